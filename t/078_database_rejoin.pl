@@ -137,8 +137,10 @@ foreach my $step (1, 2, 2)
 $database->wait_for(sub { defined $database->try_status($former) },
 	"node $former to serve clients");
 $node->_update_pid(1);
+
+# By a base backup, if pg_rewind itself was hit.
 $primary =
-  check_whole($former, $from, 'Rewinding its data', 'killed meanwhile');
+  check_whole($former, $from, '(Rewinding|Replacing) .*', 'killed meanwhile');
 $database->start($third);
 $database->wait_for_standbys($primary);
 

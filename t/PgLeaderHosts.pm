@@ -119,6 +119,7 @@ sub new
 		$self->ip($id, 'link set lo up');
 		$self->ip($id, 'link set eth0 up');
 		$self->ip($id, "address add 10.9.0.1$id/24 dev eth0");
+		$self->mount($id, "$self->{folder}/host$id", '/etc/hosts');
 
 		# Beside the data, which may be replaced.
 		append_to_file($cluster->node($id)->basedir . '/host', "host$id\n");
@@ -133,12 +134,28 @@ for ((i = 1; i < \$#; i++)); do
 		-D | --pgdata) i=\$((i + 1)); host=\$(cat "\${!i}/../host") ;;
 	esac
 done
-exec ip netns exec "\$host" bash -c 'mount --bind "\$0" /etc/hosts && exec "\$@"' \\
+exec ip netns exec "\$host" bash -c 'set -e; . "\$0.mounts"; exec "\$@"' \\
 	"$self->{folder}/\$host" '$pg_ctl' "\$@"
 END
 	chmod 0755, "$self->{folder}/pg_ctl";
 	$ENV{PATH} = "$self->{folder}:$ENV{PATH}";
 	return $self;
+}
+
+=item $hosts->mount($id, $source, $target)
+
+From its next start on, node $id finds that file or directory at the target.
+
+=cut
+
+sub mount
+{
+	my ($self, $id, $source, $target) = @_;
+
+	append_to_file(
+		"$self->{folder}/host$id.mounts",
+		"mount --bind '$source' '$target'\n");
+	return;
 }
 
 =item $hosts->ip($id, $command)

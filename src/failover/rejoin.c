@@ -43,8 +43,8 @@
 typedef enum RejoinStep
 {
 	STEP_REWIND = 1,			/* not begun, so the old data is as it was */
-	STEP_REWINDING,				/* the old data is set aside, and changes */
-	STEP_COPY,
+	STEP_REWINDING,				/* the old data is set aside, and recovered */
+	STEP_COPY,					/* also while pg_rewind runs */
 	STEP_CLEAR,					/* a copy is whole, and the old data goes */
 	STEP_RETURN_FORMER,
 	STEP_RETURN_COPY,
@@ -227,17 +227,26 @@ choose_source(const RejoinPlan *plan, int attempt)
 	return source;
 }
 
+/*
+ * pg_rewind runs once at most, and the plan says before that a copy comes next.
+ * What a run leaves that fails or is interrupted may look sound, but is not known to
+ * be on disk; and to recover it for a second run would write records of this server's
+ * own into the leader's timeline, behind which it would confirm WAL that it can never
+ * replay.
+ */
 static bool
-rewind_data(const RejoinPlan *plan)
+rewind_data(RejoinPlan *plan)
 {
 	for (int attempt = 0; attempt < ATTEMPTS; attempt++)
 	{
 		RejoinSource source = choose_source(plan, attempt);
 
 		rejoin_files_set_aside();
-		if (rejoin_tools_recover(REJOIN_FORMER) && rejoin_tools_can_rewind(&source) &&
-			rejoin_tools_rewind(REJOIN_FORMER, &source))
-			return true;
+		if (rejoin_tools_recover(REJOIN_FORMER) && rejoin_tools_can_rewind(&source))
+		{
+			go_on_with(plan, STEP_COPY);
+			return rejoin_tools_rewind(REJOIN_FORMER, &source);
+		}
 		rejoin_tools_pause(1);
 	}
 	return false;
@@ -251,11 +260,13 @@ copy_data(const RejoinPlan *plan)
 	for (int attempt = 0; attempt < ATTEMPTS || plan->is_lost; attempt++)
 	{
 		RejoinSource source = choose_source(plan, attempt);
+		List	   *places = rejoin_tools_places(&source);
 
-		rejoin_files_prepare_copy();
+		rejoin_files_prepare_copy(places);
 		if (rejoin_tools_copy(REJOIN_COPY, rejoin_files_copy_of_wal(),
-							  rejoin_files_tablespaces(), &source))
+							  rejoin_files_tablespaces(places), &source))
 			return true;
+		rejoin_files_prepare_copy(places);
 		if (plan->is_lost)
 			ereport(LOG,
 					(errmsg("node %d has no data with which it could start", config_node_id),
@@ -264,7 +275,6 @@ copy_data(const RejoinPlan *plan)
 		rejoin_tools_pause(pause_s);
 		pause_s = Min(2 * pause_s, PAUSE_MAX_S);
 	}
-	rejoin_files_prepare_copy();
 	return false;
 }
 

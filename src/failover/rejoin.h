@@ -9,8 +9,9 @@
  * is whole.  What is the node's own stays where it is: configuration, logs, identity
  * and vote.  So does the PID file, which keeps other servers out.
  *
- * The plan is a file, written anew before each step, and each step can begin again.
- * So whatever ends the process, the next start of the server goes on.
+ * The plan is a file, written anew before each step, and each step can begin again,
+ * but for pg_rewind, in whose place a base backup comes.  So whatever ends the process,
+ * the next start of the server goes on.
  *
  * Why the vote is safe: the node has noted durably (RAFT_INPUT_MARK_DATA) how far its
  * data had come before the first byte of it changes.

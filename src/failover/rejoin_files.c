@@ -178,6 +178,28 @@ list_places(const char *tablespaces)
 	return places;
 }
 
+/*
+ * Those, and the places of tablespaces that this server has missed: pg_basebackup would
+ * write there directly, and refuse them after an interruption.  A place with data that
+ * is not this server's is left for it to refuse.
+ */
+static List *
+list_places_of_copy(List *leaders_places)
+{
+	List	   *places = list_places(old_tablespaces());
+	ListCell   *cell;
+
+	foreach(cell, leaders_places)
+	{
+		char	   *place = lfirst(cell);
+
+		if (access(psprintf("%s/%s", place, TABLESPACE_VERSION_DIRECTORY), F_OK) != 0 &&
+			errno == ENOENT)
+			places = lappend(places, place);
+	}
+	return places;
+}
+
 /* As pg_basebackup wants it: the first bare equals sign parts the two. */
 static char *
 escape_place(const char *place)
@@ -196,12 +218,12 @@ escape_place(const char *place)
 }
 
 List *
-rejoin_files_tablespaces(void)
+rejoin_files_tablespaces(List *leaders_places)
 {
 	List	   *mappings = NIL;
 	ListCell   *cell;
 
-	foreach(cell, list_places(old_tablespaces()))
+	foreach(cell, list_places_of_copy(leaders_places))
 	{
 		char	   *place = escape_place(lfirst(cell));
 
@@ -233,11 +255,15 @@ settle_tablespaces(const char *tablespaces)
 		if (exists(copy))
 			move_content(copy, place, "");
 		remove_path(copy);
+
+		/* It is on another disk than the link, which must not be ahead. */
+		fsync_fname(place, true);
 		remove_path(new_link);
 		if (symlink(place, new_link) != 0)
 			fail("create symbolic link", new_link);
 		move(new_link, path);
 	}
+	fsync_fname(tablespaces, true);
 }
 
 /* ----------
@@ -305,13 +331,13 @@ rejoin_files_copy_of_wal(void)
 }
 
 void
-rejoin_files_prepare_copy(void)
+rejoin_files_prepare_copy(List *leaders_places)
 {
 	ListCell   *cell;
 
 	remove_path(REJOIN_COPY);
 	remove_path(rejoin_files_copy_of_wal());
-	foreach(cell, list_places(old_tablespaces()))
+	foreach(cell, list_places_of_copy(leaders_places))
 	{
 		remove_path(psprintf("%s/" REJOIN_COPY, (char *) lfirst(cell)));
 	}

@@ -25,14 +25,17 @@
 /* Set the database aside, for pg_rewind. */
 extern void rejoin_files_set_aside(void);
 
-/* Make room for a base backup: remove what an interrupted one has left. */
-extern void rejoin_files_prepare_copy(void);
+/*
+ * Make room for a base backup: remove what an interrupted one has left.  The list has
+ * the paths of the leader's tablespaces, as far as they are known.
+ */
+extern void rejoin_files_prepare_copy(List *leaders_places);
 
 /*
  * Where the tablespaces are, as "place=place/pg_leader.copy" for pg_basebackup, and
  * where it is to write WAL.
  */
-extern List *rejoin_files_tablespaces(void);
+extern List *rejoin_files_tablespaces(List *leaders_places);
 extern char *rejoin_files_copy_of_wal(void);
 
 /* Remove the old database; a copy is there, whole. */

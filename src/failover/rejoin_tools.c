@@ -16,6 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "access/xlog.h"
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
 #include "failover/rejoin_tools.h"
@@ -34,6 +35,19 @@
 	" pg_ls_dir('global', true, false) AS name, pg_read_binary_file('PG_VERSION', 0, 1, true)" \
 	" WHERE name = 'pg_control'"
 #define CHECKPOINT_WAIT_S	600
+
+#define PLACES_QUESTION \
+	"SELECT pg_catalog.pg_tablespace_location(oid) FROM pg_catalog.pg_tablespace"
+
+/*
+ * What recovery needs, and notes in the control file.  In another directory it does not
+ * find what ALTER SYSTEM or the command line have set.
+ */
+static const char *const recovery_settings[] = {
+	"max_connections", "max_locks_per_transaction", "max_prepared_transactions",
+	"max_wal_senders", "max_worker_processes", "track_commit_timestamp", "wal_level",
+	"wal_log_hints"
+};
 
 static const int stop_signals[] = {SIGTERM, SIGINT, SIGQUIT};
 
@@ -89,7 +103,7 @@ typedef struct Program
 	int			count;
 	const char *password;		/* or NULL */
 	bool		is_answer;		/* its output is not for the log */
-	char		last_line[LINE_MAX_LENGTH];
+	List	   *lines;			/* of an answer, but for empty ones */
 } Program;
 
 static void
@@ -148,9 +162,11 @@ read_output(Program *program, int fd)
 		line[strcspn(line, "\r\n")] = '\0';
 		if (line[0] == '\0')
 			continue;
-		strlcpy(program->last_line, line, sizeof(program->last_line));
 		if (program->is_answer)
+		{
+			program->lines = lappend(program->lines, pstrdup(line));
 			continue;
+		}
 
 		/* Errors begin with that name already. */
 		if (strncmp(line, name, name_length) == 0 && line[name_length] == ':')
@@ -186,29 +202,62 @@ run(Program *program)
 	return status == 0;
 }
 
+/* The lines are the rows, after any warnings; if false, the error. */
+static bool
+ask(const RejoinSource *source, const char *question, List **lines)
+{
+	Program		psql;
+	bool		is_answered;
+
+	begin_program(&psql, "psql");
+	psql.is_answer = true;
+	psql.password = source->password;
+	add_argument(&psql, "-XAtqw");
+	add_argument(&psql, "-d");
+	add_argument(&psql, source->conninfo);
+	add_argument(&psql, "-c");
+	add_argument(&psql, question);
+	is_answered = run(&psql);
+	*lines = psql.lines;
+	return is_answered;
+}
+
+List *
+rejoin_tools_places(const RejoinSource *source)
+{
+	List	   *places = NIL;
+	List	   *lines;
+	ListCell   *cell;
+
+	if (!ask(source, PLACES_QUESTION, &lines))
+		return NIL;
+	foreach(cell, lines)
+	{
+		char	   *line = lfirst(cell);
+
+		if (is_absolute_path(line))
+			places = lappend(places, line);
+	}
+	return places;
+}
+
 bool
 rejoin_tools_can_rewind(const RejoinSource *source)
 {
 	for (int waited_s = 0; waited_s < CHECKPOINT_WAIT_S; waited_s++)
 	{
-		Program		psql;
+		List	   *lines;
+		bool		is_answered = ask(source, REWIND_QUESTION, &lines);
+		const char *last_line = lines == NIL ? "" : llast(lines);
 
-		begin_program(&psql, "psql");
-		psql.is_answer = true;
-		psql.password = source->password;
-		add_argument(&psql, "-XAtqw");
-		add_argument(&psql, "-d");
-		add_argument(&psql, source->conninfo);
-		add_argument(&psql, "-c");
-		add_argument(&psql, REWIND_QUESTION);
-		if (!run(&psql))
+		if (!is_answered)
 		{
 			ereport(LOG,
 					(errmsg("pg_rewind cannot read the leader's files"),
-					 errdetail_internal("%s", psql.last_line)));
+					 errdetail_internal("%s", last_line)));
 			return false;
 		}
-		if (strcmp(psql.last_line, "t") == 0)
+		if (strcmp(last_line, "t") == 0)
 			return true;
 		rejoin_tools_pause(1);
 	}
@@ -217,7 +266,8 @@ rejoin_tools_can_rewind(const RejoinSource *source)
 
 /*
  * As pg_rewind would, but that one lets the configuration's data_directory lead it
- * astray.  Recovery must not remove WAL that pg_rewind needs to find the fork.
+ * astray.  Recovery must not remove WAL that pg_rewind needs to find the fork.  And it
+ * syncs what it writes, as the next start believes a control file that says "shut down".
  */
 bool
 rejoin_tools_recover(const char *directory)
@@ -232,7 +282,6 @@ rejoin_tools_recover(const char *directory)
 		return true;
 	begin_program(&postgres, "postgres");
 	add_argument(&postgres, "--single");
-	add_argument(&postgres, "-F");
 	add_argument(&postgres, "-D");
 	add_argument(&postgres, path);
 	add_argument(&postgres, "-c");
@@ -241,6 +290,12 @@ rejoin_tools_recover(const char *directory)
 	add_argument(&postgres, psprintf("data_directory=%s", path));
 	add_argument(&postgres, "-c");
 	add_argument(&postgres, "wal_keep_size=1TB");
+	for (int i = 0; i < lengthof(recovery_settings); i++)
+	{
+		const char *name = recovery_settings[i];
+
+		add_argument(&postgres, psprintf("--%s=%s", name, GetConfigOption(name, false, false)));
+	}
 	add_argument(&postgres, "template1");
 	return run(&postgres);
 }
@@ -257,7 +312,13 @@ rejoin_tools_rewind(const char *directory, const RejoinSource *source)
 	add_argument(&rewind, "--source-server");
 	add_argument(&rewind, source->conninfo);
 	add_argument(&rewind, "--no-ensure-shutdown");
-	return run(&rewind);
+
+	/*
+	 * It leaves no label if it finds nothing to do, as with a later leader
+	 * that has more of this server's timeline.  But recovery has written
+	 * records there which that one does not have.
+	 */
+	return run(&rewind) && access(psprintf("%s/" BACKUP_LABEL_FILE, directory), F_OK) == 0;
 }
 
 bool

@@ -29,7 +29,11 @@ extern bool rejoin_tools_can_rewind(const RejoinSource *source);
 /* Recover the database in that directory up to its own end, and close it. */
 extern bool rejoin_tools_recover(const char *directory);
 
+/* False: what is in that directory is of no use any more. */
 extern bool rejoin_tools_rewind(const char *directory, const RejoinSource *source);
+
+/* The paths of that server's tablespaces; NIL also if it cannot be asked. */
+extern List *rejoin_tools_places(const RejoinSource *source);
 
 /* A base backup into "directory", WAL into another one; "tablespaces" as -T has it. */
 extern bool rejoin_tools_copy(const char *directory, const char *wal_directory,

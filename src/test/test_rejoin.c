@@ -63,12 +63,12 @@ rejoin_files_set_aside(void)
 }
 
 void
-rejoin_files_prepare_copy(void)
+rejoin_files_prepare_copy(List *leaders_places)
 {
 }
 
 List *
-rejoin_files_tablespaces(void)
+rejoin_files_tablespaces(List *leaders_places)
 {
 	return NIL;
 }
@@ -110,6 +110,12 @@ rejoin_tools_rewind(const char *directory, const RejoinSource *source)
 {
 	note('R');
 	return failing_rewinds-- <= 0;
+}
+
+List *
+rejoin_tools_places(const RejoinSource *source)
+{
+	return NIL;
 }
 
 bool
@@ -201,7 +207,7 @@ test_spoiled_data_needs_a_copy(void **state)
 {
 	failing_rewinds = 1000;
 	failing_copies = 5;
-	assert_string_equal(rejoin(REJOIN_DIVERGED), "?AS?RAS?RbbbbbbXC");
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?AS?RbbbbbbXC");
 	assert_true(pauses >= 5);
 }
 
@@ -215,13 +221,14 @@ start_server(void)
 static void
 test_each_start_goes_on(void **state)
 {
-	for (int steps = 0; steps < CRASHES_MAX; steps++)
+	for (int round = 0; round < 2 * CRASHES_MAX; round++)
 	{
 		const char *removed;
+		int			steps = round / 2;
 		int			lives = 0;
 
 		trace[0] = '\0';
-		failing_rewinds = 2;
+		failing_rewinds = round % 2;
 		rejoin_plan(REJOIN_DIVERGED, LEADER, TERM);
 		while (crashes_after(steps + lives, start_server))
 			assert_true(lives++ < CRASHES_MAX);
@@ -231,6 +238,10 @@ test_each_start_goes_on(void **state)
 		assert_true(strchr(trace, 'F') != NULL || strchr(trace, 'C') != NULL);
 		if (removed != NULL)
 			assert_int_equal(removed[-1], 'b');
+
+		/* What pg_rewind has touched is neither recovered nor rewound again. */
+		if (strchr(trace, 'R') != NULL)
+			assert_null(strpbrk(strchr(trace, 'R') + 1, "SR"));
 	}
 }
 

@@ -146,6 +146,12 @@ assert_database(const char *whose)
 }
 
 static void
+prepare_copy(void)
+{
+	rejoin_files_prepare_copy(NIL);
+}
+
+static void
 return_former(void)
 {
 	rejoin_files_return(REJOIN_FORMER);
@@ -196,7 +202,7 @@ test_a_copy(void **state)
 			rejoin_files_set_aside();
 		make(REJOIN_COPY "/base/1/1259", "half of it");
 		make(SPACE "/" REJOIN_COPY "/half", "of it");
-		do_with_crashes(rejoin_files_prepare_copy, steps);
+		do_with_crashes(prepare_copy, steps);
 		assert_false(files_exist(REJOIN_COPY));
 		assert_false(files_exist(SPACE "/" REJOIN_COPY));
 
@@ -225,9 +231,26 @@ test_places_of_tablespaces(void **state)
 	make_server();
 	assert_int_equal(unlink("pg_tblspc/16385"), 0);
 	assert_int_equal(symlink("/a=b", "pg_tblspc/16385"), 0);
-	mappings = rejoin_files_tablespaces();
+	mappings = rejoin_files_tablespaces(NIL);
 	assert_int_equal(list_length(mappings), 1);
 	assert_string_equal(linitial(mappings), "/a\\=b=/a\\=b/" REJOIN_COPY);
+	files_end();
+}
+
+static void
+test_tablespaces_that_were_missed(void **state)
+{
+	List	   *places = lappend(lappend(NIL, pstrdup("missed")), pstrdup("taken"));
+	List	   *mappings;
+
+	make_server();
+	make("missed/" REJOIN_COPY "/half", "of it");
+	make("taken/" TABLESPACE_VERSION_DIRECTORY "/5/2619", "another server's");
+	rejoin_files_prepare_copy(places);
+	assert_false(files_exist("missed/" REJOIN_COPY));
+	mappings = rejoin_files_tablespaces(places);
+	assert_int_equal(list_length(mappings), 2);
+	assert_string_equal(lsecond(mappings), "missed=missed/" REJOIN_COPY);
 	files_end();
 }
 
@@ -238,6 +261,7 @@ main(void)
 		cmocka_unit_test(test_rewinding),
 		cmocka_unit_test(test_a_copy),
 		cmocka_unit_test(test_places_of_tablespaces),
+		cmocka_unit_test(test_tablespaces_that_were_missed),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

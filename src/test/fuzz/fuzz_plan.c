@@ -18,7 +18,6 @@
 #include <cmocka.h>
 
 #include "../error_fixture.h"
-#include "../files_fixture.h"
 #include "../shared_fixture.h"
 #include "failover/conninfo.h"
 #include "failover/rejoin.h"
@@ -26,7 +25,7 @@
 #include "failover/rejoin_tools.h"
 #include "failover/timelines.h"
 #include "file_identity.h"
-#include "fuzz.h"
+#include "fuzz_files.h"
 
 #define PLAN_FILE		"pg_leader.rejoin"
 #define NAMES_MAX		32
@@ -68,12 +67,12 @@ rejoin_files_set_aside(void)
 }
 
 void
-rejoin_files_prepare_copy(void)
+rejoin_files_prepare_copy(List *leaders_places)
 {
 }
 
 List *
-rejoin_files_tablespaces(void)
+rejoin_files_tablespaces(List *leaders_places)
 {
 	return NIL;
 }
@@ -110,6 +109,12 @@ bool
 rejoin_tools_rewind(const char *directory, const RejoinSource *source)
 {
 	return succeeds();
+}
+
+List *
+rejoin_tools_places(const RejoinSource *source)
+{
+	return NIL;
 }
 
 bool
@@ -212,18 +217,14 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	FuzzInput	input = {data, size};
 	char	   *plan;
 	char	   *timeline;
-	int			home = open(".", O_RDONLY | O_DIRECTORY);
 
-	setenv("CMOCKA_TEST_ABORT", "1", 1);
-	if (access(FUZZ_FAST_FOLDER, W_OK) == 0)
-		strlcpy(data_directory, FUZZ_FAST_FOLDER "/plan_XXXXXX", sizeof(data_directory));
 	choices = fuzz_byte(&input);
 	choices |= fuzz_byte(&input) << 8;
 	calls = 0;
 	plan = fuzz_line(&input);
 	timeline = fuzz_line(&input);
 
-	files_begin();
+	fuzz_files_begin();
 	shared_fixture_begin();
 	shared_fixture_publish(1, 8, 0);
 	config_rejoin = true;
@@ -246,9 +247,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		free(names[--name_count]);
 
 	shared_fixture_end();
-	files_end();
-	FUZZ_CHECK(fchdir(home) == 0);
-	close(home);
+	fuzz_files_end();
 	free(plan);
 	free(timeline);
 	return 0;
