@@ -91,4 +91,11 @@ compat_create_wait_event_set(int event_count)
 #define PG_MODULE_MAGIC_EXT(...) PG_MODULE_MAGIC
 #endif
 
+/* All settings of this process, and their number (utils/guc_tables.h). */
+#if PG_VERSION_NUM >= 160000
+#define compat_get_guc_variables(count)	get_guc_variables(count)
+#else
+#define compat_get_guc_variables(count)	(*(count) = GetNumConfigOptions(), get_guc_variables())
+#endif
+
 #endif							/* PG_LEADER_COMPAT_H */

@@ -7,68 +7,20 @@ use warnings;
 
 use FindBin;
 use lib $FindBin::RealBin;
+use PgLeaderCertificates;
 use PgLeaderDatabase;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-plan skip_all => 'openssl, which makes the certificates, is not there'
-  if system_log('openssl', 'version') != 0;
-
 #
-# Certificates of servers and of the role that replicates, by one authority
+# A cluster that replicates with certificates alone
 #
-my $keys = PostgreSQL::Test::Utils::tempdir();
-
-sub openssl
-{
-	system_or_bail('openssl', @_);
-	return;
-}
-
-sub make_certificate
-{
-	my ($name, $subject, $more) = @_;
-
-	append_to_file("$keys/$name.ext", $more);
-	openssl(
-		'req',             '-new',  '-newkey', 'rsa:2048',
-		'-nodes',          '-subj', $subject,  '-keyout',
-		"$keys/$name.key", '-out',  "$keys/$name.csr");
-	openssl(
-		'x509',            '-req',
-		'-in',             "$keys/$name.csr",
-		'-CA',             "$keys/root.crt",
-		'-CAkey',          "$keys/root.key",
-		'-CAcreateserial', '-extfile',
-		"$keys/$name.ext", '-out',
-		"$keys/$name.crt");
-	chmod 0600, "$keys/$name.key";
-	return;
-}
-
-openssl(
-	'req',            '-x509', '-newkey',       'rsa:2048',
-	'-nodes',         '-subj', '/CN=authority', '-keyout',
-	"$keys/root.key", '-out',  "$keys/root.crt");
-make_certificate('server', '/CN=server', "subjectAltName = IP:127.0.0.1\n");
-make_certificate('rep',    '/CN=rep',    "extendedKeyUsage = clientAuth\n");
-
-#
-# A cluster that replicates with these alone
-#
-my $conf = <<"END";
-ssl = on
-ssl_ca_file = '$keys/root.crt'
-ssl_cert_file = '$keys/server.crt'
-ssl_key_file = '$keys/server.key'
-log_connections = on
-END
+my ($conf, $connection) = PgLeaderCertificates::make('IP:127.0.0.1');
+$conf .= "log_connections = on\n";
 my $database = PgLeaderDatabase->new(nodes => 3, secret => 1, conf => $conf);
 my $primary  = $database->start_database;
 $database->ask($primary, 'CREATE ROLE rep LOGIN REPLICATION');
 
-my $connection = 'user=rep sslmode=verify-full'
-  . " sslrootcert=$keys/root.crt sslcert=$keys/rep.crt sslkey=$keys/rep.key";
 foreach my $id ($database->ids)
 {
 	my $node = $database->node($id);
@@ -134,38 +86,51 @@ check_followers($next, '... also the next primary', $other);
 #
 # The name of the node that is down
 #
-sub replicate_as
+sub replicate
 {
-	my ($name) = @_;
-	my ($out, $error) = ('', '');
+	my ($parameters, $command) = @_;
+	my $port = $database->node($next)->port;
 
-	IPC::Run::run(
+	return join "\n",
+	  run_command(
 		[
+			'env',
+			'-u',
+			'PGAPPNAME',
 			'psql',
 			'-XAtc',
-			'IDENTIFY_SYSTEM',
+			$command // 'SHOW application_name',
 			'-d',
-			"$connection host=127.0.0.1 port="
-			  . $database->node($next)->port
-			  . " replication=true application_name='$name'"
-		],
-		'<',
-		\undef,
-		'>',
-		\$out,
-		'2>',
-		\$error);
-	return $error;
+			"$connection host=127.0.0.1 port=$port replication=true $parameters"
+		]);
 }
 
-is(replicate_as('a backup'), '', 'others may replicate, too');
-foreach my $name ("pg_leader_$primary", "pg_leader_$primary " . 'a' x 32)
-{
-	like(
-		replicate_as($name),
-		qr/connection does not prove to be that of node $primary$/m,
-		"... but not as \"$name\"");
-}
+my $name    = "pg_leader_$primary";
+my $refusal = qr/connection does not prove to be that of node $primary$/m;
+my $no_name = "application_name=''";
+my $logical = 'replication=database dbname=postgres';
+
+is(replicate("application_name='a backup'"),
+	"a backup\n", 'others may replicate, too');
+like(replicate("application_name='$_'"), $refusal, "... but not as \"$_\"")
+  foreach $name, uc $name, "$name " . 'a' x 32;
+
+# There are more ways to a name.
+like(replicate("$no_name options='-c application_name=$name'"),
+	$refusal, '... nor by options');
+like(replicate($logical, "SET application_name = $name"),
+	$refusal, '... nor by SET');
+like(
+	replicate(
+		$logical, "SELECT set_config('application_name', '$name', false)"),
+	$refusal,
+	'... nor by a function');
+is(replicate($logical, 'SET application_name = other'),
+	"SET\n", 'other names can be set');
+$database->ask($next,
+	"ALTER ROLE rep IN DATABASE postgres SET application_name = $name");
+unlike(replicate("$logical $no_name"),
+	qr/^$name$/m, 'a role does not bring the name along');
 
 $database->start($primary);
 check_followers(

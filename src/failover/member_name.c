@@ -49,7 +49,7 @@ member_name_node(const char *name)
 	char	   *end;
 	long		node_id;
 
-	if (name == NULL || strncmp(name, MEMBER_NAME_PREFIX, strlen(MEMBER_NAME_PREFIX)) != 0)
+	if (name == NULL || pg_strncasecmp(name, MEMBER_NAME_PREFIX, strlen(MEMBER_NAME_PREFIX)) != 0)
 		return RAFT_NO_NODE;
 	digits = name + strlen(MEMBER_NAME_PREFIX);
 	node_id = strtol(digits, &end, 10);

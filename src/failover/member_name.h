@@ -19,10 +19,15 @@
 /* And behind it the node id. */
 #define MEMBER_NAME_PREFIX		"pg_leader_"
 
+/* For who has such a name without a proof; each takes the node id. */
+#define MEMBER_NAME_REFUSAL		"connection does not prove to be that of node %d"
+#define MEMBER_NAME_HINT \
+	"The name " MEMBER_NAME_PREFIX "%d is for the standby of that node alone: give this client another application_name."
+
 /* This node's, palloc'd, for a connection to its present leader. */
 extern char *member_name_make(const PublishedState *published);
 
-/* Whose walreceiver has such a name, or RAFT_NO_NODE. */
+/* Whose walreceiver has such a name, or RAFT_NO_NODE.  As for PostgreSQL, in any case. */
 extern int32 member_name_node(const char *name);
 
 /* Leader: may who connects with that name, a member's, count as that member? */

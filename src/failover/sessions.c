@@ -30,6 +30,7 @@
 #include "executor/executor.h"
 #include "failover/commits.h"
 #include "failover/member_name.h"
+#include "failover/name_guard.h"
 #include "failover/sessions.h"
 #include "failover/walsenders.h"
 #include "libpq/auth.h"
@@ -193,9 +194,8 @@ admit_member(const char *name)
 	if (!member_name_is_genuine(published, name))
 		ereport(FATAL,
 				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
-				 errmsg("connection does not prove to be that of node %d", node_id),
-				 errhint("The name " MEMBER_NAME_PREFIX "%d is for the standby of that node alone: give this client another application_name.",
-						 node_id)));
+				 errmsg(MEMBER_NAME_REFUSAL, node_id),
+				 errhint(MEMBER_NAME_HINT, node_id)));
 	pfree(published);
 	replace_walsender(node_id);
 }
@@ -236,6 +236,8 @@ admit(Port *port, int status)
 		admit_member(port->application_name);
 		cut_name(port);
 	}
+	if (am_walsender)
+		name_guard_begin(member_name_node(port->application_name));
 }
 
 void

@@ -146,13 +146,14 @@ test_names_of_others(void **state)
 {
 	static const char *const others[] = {
 		"", "walreceiver", "pg_leader_", "pg_leader_x", "pg_leader_1x", "pg_leader_-1",
-		"pg_leader_99", "pg_leader_ 1", "PG_LEADER_1"
+		"pg_leader_99", "pg_leader_ 1"
 	};
 
 	assert_int_equal(member_name_node(NULL), RAFT_NO_NODE);
 	for (int i = 0; i < lengthof(others); i++)
 		assert_int_equal(member_name_node(others[i]), RAFT_NO_NODE);
 	assert_int_equal(member_name_node("pg_leader_2"), 2);
+	assert_int_equal(member_name_node("PG_Leader_1"), 1);
 }
 
 static int

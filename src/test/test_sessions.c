@@ -34,6 +34,7 @@
 #include "error_fixture.h"
 #include "executor/executor.h"
 #include "failover/commits.h"
+#include "failover/name_guard.h"
 #include "failover/sessions.h"
 #include "failover/walsenders.h"
 #include "libpq/auth.h"
@@ -122,6 +123,14 @@ bool
 auth_is_proof(const char *statement, const char *proof)
 {
 	return strcmp(proof, PROOF) == 0;
+}
+
+static int32 guarded_as;
+
+void
+name_guard_begin(int32 proved_node)
+{
+	guarded_as = proved_node;
 }
 
 /* What clients are told of their commits is another test's matter. */
@@ -408,8 +417,10 @@ test_name_of_a_member_is_not_borrowed(void **state)
 	connect_as("pg_leader_1 " PROOF);
 	assert_int_equal(pg_atomic_read_u32(&shared_state->failover.followers[1]), OWN_PID);
 	assert_string_equal(session_name, "pg_leader_1");
+	assert_int_equal(guarded_as, 1);
 	connect_as("a backup");
 	assert_string_equal(session_name, "a backup");
+	assert_int_equal(guarded_as, RAFT_NO_NODE);
 	has_secret = false;
 }
 
