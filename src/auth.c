@@ -17,9 +17,7 @@
 #include <unistd.h>
 
 #include "auth.h"
-#include "common/hmac.h"
-#include "common/sha2.h"
-#include "utils/resowner.h"
+#include "signer.h"
 
 /* Bytes for a newline of either kind, which does not belong to the secret. */
 #define NEWLINE_MAX_BYTES	2
@@ -43,6 +41,9 @@ typedef struct Secrets
 } Secrets;
 
 static Secrets secrets;
+
+/* For datagrams, by secret; each is made when it is first needed. */
+static Signer signers[AUTH_SECRETS_MAX];
 
 /*
  * Refuse the file for what it is, not for what is in it.
@@ -254,13 +255,21 @@ read_secrets(const char *path, int elevel, Secrets *found)
 	return is_taken;
 }
 
+static void
+forget_signers(void)
+{
+	for (int i = 0; i < AUTH_SECRETS_MAX; i++)
+		signer_end(&signers[i]);
+}
+
 void
 auth_load(const char *path)
 {
-	StaticAssertStmt(WIRE_TAG_SIZE == PG_SHA256_DIGEST_LENGTH,
+	StaticAssertStmt(WIRE_TAG_SIZE == SIGNER_TAG_SIZE,
 					 "a tag is a whole HMAC-SHA256");
 
 	(void) read_secrets(path, FATAL, &secrets);
+	forget_signers();
 }
 
 /* What has several lines, and is one secret, was made by mistake. */
@@ -297,7 +306,10 @@ auth_reload(const char *path, int elevel)
 	if (!is_read || memcmp(&found, &secrets, sizeof(found)) != 0)
 	{
 		if (is_read && is_adopted(path, elevel, &found))
+		{
 			secrets = found;
+			forget_signers();
+		}
 		else
 			ereport(elevel,
 					(errmsg("pg_leader keeps the secrets that it has")));
@@ -311,29 +323,13 @@ auth_enabled(void)
 	return secrets.count > 0;
 }
 
-/* HMAC-SHA256; false if out of memory. */
+/* By the secret with that index; false if out of memory. */
 static bool
-sign_by(const Secret *secret, const uint8_t *data, size_t length,
-		uint8_t tag[WIRE_TAG_SIZE])
+sign_by(int index, const uint8_t *data, size_t length, uint8_t tag[WIRE_TAG_SIZE])
 {
-	pg_hmac_ctx *hmac;
-	bool		ok;
+	const Secret *secret = &secrets.list[index];
 
-	/* pg_hmac_create() registers what it allocates with the owner. */
-	Assert(CurrentResourceOwner != NULL);
-
-	/*
-	 * A context for each tag: about a microsecond in all, and nothing that
-	 * could outlive its resource owner.
-	 */
-	hmac = pg_hmac_create(PG_SHA256);
-	if (hmac == NULL)
-		return false;
-	ok = pg_hmac_init(hmac, secret->bytes, secret->length) >= 0 &&
-		pg_hmac_update(hmac, data, length) >= 0 &&
-		pg_hmac_final(hmac, tag, WIRE_TAG_SIZE) >= 0;
-	pg_hmac_free(hmac);
-	return ok;
+	return signer_sign(&signers[index], secret->bytes, secret->length, data, length, tag);
 }
 
 /* A WireTagFunction. */
@@ -341,7 +337,7 @@ static bool
 sign(void *context, const uint8_t *data, size_t length,
 	 uint8_t tag[WIRE_TAG_SIZE])
 {
-	return sign_by(&secrets.list[0], data, length, tag);
+	return sign_by(0, data, length, tag);
 }
 
 /*
@@ -367,7 +363,7 @@ verify(void *context, const uint8_t *data, size_t length, const uint8_t *tag)
 
 	for (int i = 0; i < secrets.count; i++)
 	{
-		if (sign_by(&secrets.list[i], data, length, expected) &&
+		if (sign_by(i, data, length, expected) &&
 			is_same(expected, tag, WIRE_TAG_SIZE))
 			return true;
 	}
@@ -384,8 +380,13 @@ static bool
 prove_by(const Secret *secret, const char *statement, char proof[AUTH_PROOF_LENGTH + 1])
 {
 	uint8_t		tag[WIRE_TAG_SIZE];
+	Signer		signer = {0};	/* the caller's resource owner may end soon */
+	bool		is_signed;
 
-	if (!sign_by(secret, (const uint8_t *) statement, strlen(statement), tag))
+	is_signed = signer_sign(&signer, secret->bytes, secret->length,
+							(const uint8_t *) statement, strlen(statement), tag);
+	signer_end(&signer);
+	if (!is_signed)
 		return false;
 	for (int i = 0; i < AUTH_PROOF_LENGTH / 2; i++)
 		snprintf(proof + 2 * i, 3, "%02x", tag[i]);

@@ -58,7 +58,8 @@ extern bool auth_is_proof(const char *statement, const char *proof);
 
 /*
  * Fill in the functions that sign by the first secret and verify by any, or none
- * if none has been loaded.  They need a resource owner.
+ * if none has been loaded.  They need a resource owner that lasts as long as the
+ * process.
  */
 extern void auth_set_up_wire(WireConfig *wire);
 

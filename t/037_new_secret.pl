@@ -84,6 +84,16 @@ $database->wait_for_heartbeats($_, 20)
   foreach grep { $_ != $primary } $database->ids;
 $database->stop_all;
 
+# One more line would make three secrets of this one, none of which other nodes know.
+my $wrapped = PostgreSQL::Test::Utils::tempdir() . '/wrapped';
+my $lines   = ('Zm9v' x 16 . "\n") x 2;
+append_to_file($wrapped, $lines);
+command_fails_like(
+	[ qw(pg_leaderctl secret add), $wrapped ],
+	qr/one secret that fills several lines/,
+	'a secret that openssl has wrapped');
+is(slurp_file($wrapped), $lines, '... stays as it is');
+
 #
 # As a whole, by a restart of each node
 #

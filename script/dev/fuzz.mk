@@ -35,9 +35,9 @@ ifneq ($(SERVER_INCLUDE),)
 objects = $(foreach file,$(1),$(call object_of,$(file)))
 
 # What includes headers of libpq's, and is linked with it.
-LIBPQ_FUZZERS := $(addprefix $(BUILD)/fuzz/,config conninfo print servers)
+LIBPQ_FUZZERS := $(addprefix $(BUILD)/fuzz/,config conninfo print secret servers)
 LIBPQ_OBJS := $(LIBPQ_FUZZERS:$(BUILD)/fuzz/%=$(BUILD)/test/fuzz/fuzz_%.o) \
-	$(call objects,conninfo ctl_config ctl_config_file ctl_json ctl_servers ctl_table)
+	$(call objects,conninfo ctl_config ctl_config_file ctl_json ctl_secret ctl_servers ctl_table)
 
 $(SERVER_FUZZERS:$(BUILD)/fuzz/%=$(BUILD)/test/fuzz/fuzz_%.o): CFLAGS += \
 	-D_GNU_SOURCE -isystem $(dir $(SERVER_INCLUDE)) \
@@ -48,14 +48,16 @@ $(LIBPQ_FUZZERS): LIBRARIES := -L$(shell $(PG_CONFIG) --libdir) -lpq
 
 $(BUILD)/fuzz/config: $(call objects,ctl_config ctl_config_file)
 $(BUILD)/fuzz/conninfo: $(call objects,conninfo)
+$(BUILD)/fuzz/history: $(call objects,note_file timelines)
 $(BUILD)/fuzz/log: $(call objects,event_fields event_format) \
 	$(patsubst %,$(BUILD)/raft/test/replay/%.o,log_reader session)
+$(BUILD)/fuzz/member: $(SHARED_OBJS) $(call objects,auth member_name)
 $(BUILD)/fuzz/output: $(call objects,hook_output)
 $(BUILD)/fuzz/peers: $(call objects,config hook_command peers)
 $(BUILD)/fuzz/plan: $(SHARED_OBJS) $(call objects,note_file rejoin timelines)
 $(BUILD)/fuzz/print: $(call objects,ctl_json ctl_table) \
 	$(wildcard $(dir $(firstword $(PG_LIBS)))libpgfeutils.a)
-$(BUILD)/fuzz/secret: $(call objects,auth)
+$(BUILD)/fuzz/secret: $(call objects,auth ctl_secret)
 $(BUILD)/fuzz/servers: $(call objects,ctl_config ctl_config_file ctl_servers)
 $(BUILD)/fuzz/state: $(call objects,state_file state_record)
 $(SERVER_FUZZERS): $(RAFT_OBJS) $(WIRE_OBJS) $(PG_LIBS)

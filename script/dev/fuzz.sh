@@ -84,7 +84,7 @@ check()
 	for name in $(names_of); do
 		case $name in
 			cluster | core) runs=300 ;;
-			plan | state) runs=500 ;;
+			history | plan | state) runs=500 ;;
 			*) runs=3000 ;;
 		esac
 		fuzz "$name" "$build/check/$name" -seed=1 "-runs=$runs" || status=1

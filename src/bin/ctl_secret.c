@@ -16,10 +16,12 @@
 #include "common/string.h"
 #include "ctl_secret.h"
 
-/* As the server has them (src/auth.h). */
+/* As the server has them (src/auth.c); src/test/fuzz/fuzz_secret.c compares the two. */
 #define SECRET_MIN_BYTES		32
 #define SECRET_MAX_BYTES		1024
 #define SECRETS_MAX				8
+#define PEM_LINE_BYTES			64
+#define MIME_LINE_BYTES			76
 
 /* A new secret, in hexadecimal digits. */
 #define NEW_SECRET_BYTES		32
@@ -37,13 +39,36 @@ typedef struct SecretFile
 } SecretFile;
 
 /* Secrets that are no lines have to be replaced as a whole. */
+static void
+hint_at_replacing(void)
+{
+	pg_log_error_hint("Such a secret can only be replaced as a whole, which needs a restart of all nodes: make the new one in another file.");
+}
+
+/* Would a server take these lines for one text that base64 or openssl has wrapped? */
+static bool
+is_wrapped(const SecretFile *file)
+{
+	size_t		full = file->count < 2 ? 0 : strlen(file->lines[0]);
+
+	for (int i = 0; i < file->count; i++)
+	{
+		size_t		length = strlen(file->lines[i]);
+
+		if (length > full || (length < full && i < file->count - 1) ||
+			strspn(file->lines[i], "0123456789abcdefABCDEF") == length)
+			return false;
+	}
+	return full == PEM_LINE_BYTES || full == MIME_LINE_BYTES;
+}
+
 static bool
 take_line(SecretFile *file, char *line)
 {
-	size_t		length;
+	size_t		length = strlen(line);
 
-	pg_strip_crlf(line);
-	length = strlen(line);
+	if (length > 0 && line[length - 1] == '\r')
+		line[--length] = '\0';
 	if (length == 0)
 		return true;
 	for (const char *letter = line; *letter != '\0'; letter++)
@@ -55,7 +80,7 @@ take_line(SecretFile *file, char *line)
 	{
 		pg_log_error("secret file \"%s\" has something else than up to %d lines of %d to %d printable characters",
 					 file->path, SECRETS_MAX, SECRET_MIN_BYTES, SECRET_MAX_BYTES);
-		pg_log_error_hint("Such a secret can only be replaced as a whole, which needs a restart of all nodes: make the new one in another file.");
+		hint_at_replacing();
 		return false;
 	}
 	file->lines[file->count++] = line;
@@ -95,6 +120,7 @@ read_secrets(SecretFile *file, const char *path)
 	/* What is cut off, or has a zero in it, is no line of text. */
 	if (length > FILE_MAX_BYTES || memchr(file->text, '\0', length) != NULL)
 		file->text[0] = '\1';
+	pg_strip_crlf(file->text);
 	for (line = file->text; line != NULL;)
 	{
 		char	   *next = strchr(line, '\n');
@@ -104,6 +130,14 @@ read_secrets(SecretFile *file, const char *path)
 		if (!take_line(file, line))
 			return false;
 		line = next;
+	}
+
+	/* Empty lines before a lone secret are part of it. */
+	if (is_wrapped(file) || (file->count == 1 && file->lines[0] != file->text))
+	{
+		pg_log_error("secret file \"%s\" has one secret that fills several lines", file->path);
+		hint_at_replacing();
+		return false;
 	}
 	return true;
 }
@@ -182,13 +216,21 @@ use_newest(SecretFile *file)
 	newest = file->lines[file->count - 1];
 	memmove(file->lines + 1, file->lines, (file->count - 1) * sizeof(char *));
 	file->lines[0] = newest;
+	if (is_wrapped(file))
+	{
+		pg_log_error("servers would take the lines of secret file \"%s\" for one secret if the last came first",
+					 file->path);
+		pg_log_error_hint("Use \"secret add\" first, and reload all nodes with that file.");
+		return false;
+	}
 	return true;
 }
 
 CtlExit
 ctl_secret_change(const char *step, const char *path)
 {
-	SecretFile *file = pg_malloc0(sizeof(*file));
+	SecretFile	content = {0};
+	SecretFile *file = &content;
 	bool		is_done;
 
 	if (strcmp(step, "add") != 0 && strcmp(step, "use") != 0 && strcmp(step, "drop") != 0)

@@ -21,9 +21,8 @@
 #include <cmocka.h>
 
 #include "auth.h"
-#include "common/hmac.h"
 #include "error_fixture.h"
-#include "utils/resowner.h"
+#include "signer_fixture.h"
 
 #define ROOT			0
 #define OTHER_USER		(geteuid() + 1)
@@ -36,8 +35,6 @@ static mode_t file_mode;
 
 /* ----- stand-ins ----- */
 
-ResourceOwner CurrentResourceOwner = NULL;
-
 int
 fstat(int fd, struct stat *found)
 {
@@ -45,43 +42,6 @@ fstat(int fd, struct stat *found)
 	found->st_uid = file_owner;
 	found->st_mode = file_mode;
 	return 0;
-}
-
-/* Every tag tells the length and the first bytes of its secret. */
-static uint8 key[WIRE_TAG_SIZE];
-
-pg_hmac_ctx *
-pg_hmac_create(pg_cryptohash_type type)
-{
-	return (pg_hmac_ctx *) path;
-}
-
-int
-pg_hmac_init(pg_hmac_ctx *ctx, const uint8 *secret, size_t len)
-{
-	assert_true(len >= sizeof(key));
-	for (int i = 0; i < sizeof(key); i++)
-		key[i] = secret[i] + (uint8) len;
-	return 0;
-}
-
-int
-pg_hmac_update(pg_hmac_ctx *ctx, const uint8 *data, size_t len)
-{
-	return 0;
-}
-
-int
-pg_hmac_final(pg_hmac_ctx *ctx, uint8 *dest, size_t len)
-{
-	for (size_t i = 0; i < len; i++)
-		dest[i] = key[i] + (uint8) i;
-	return 0;
-}
-
-void
-pg_hmac_free(pg_hmac_ctx *ctx)
-{
 }
 
 /* ----- tests ----- */
@@ -94,6 +54,8 @@ pg_hmac_free(pg_hmac_ctx *ctx)
 #define BASE64			"Zm9vYmFyYmF6cXV4"
 #define PEM_LINE		BASE64 BASE64 BASE64 BASE64
 #define MIME_LINE		PEM_LINE "Zm9vYmFyYmF6"
+
+static const uint8 message[] = "a datagram";
 
 static void
 write_file(const char *text, size_t length)
@@ -169,12 +131,12 @@ test_only_the_same_tag_is_taken(void **state)
 
 	assert_true(is_taken(geteuid(), 0600));
 	auth_set_up_wire(&wire);
-	assert_true(wire.tag(NULL, tag, 1, tag));
-	assert_true(wire.verify(NULL, tag, 1, tag));
+	assert_true(wire.tag(NULL, message, sizeof(message), tag));
+	assert_true(wire.verify(NULL, message, sizeof(message), tag));
 	for (int bit = 0; bit < WIRE_TAG_SIZE * 8; bit++)
 	{
 		tag[bit / 8] ^= 1 << (bit % 8);
-		assert_false(wire.verify(NULL, tag, 1, tag));
+		assert_false(wire.verify(NULL, message, sizeof(message), tag));
 		tag[bit / 8] ^= 1 << (bit % 8);
 	}
 }
@@ -185,8 +147,10 @@ test_only_the_same_tag_is_taken(void **state)
 static void
 sign(const char *secret, size_t length, uint8 tag[WIRE_TAG_SIZE])
 {
-	(void) pg_hmac_init(NULL, (const uint8 *) secret, length);
-	(void) pg_hmac_final(NULL, tag, WIRE_TAG_SIZE);
+	Signer		signer = {0};
+
+	(void) signer_sign(&signer, (const uint8 *) secret, length, message, sizeof(message), tag);
+	signer_end(&signer);
 }
 
 static bool
@@ -197,7 +161,7 @@ is_accepted(const char *secret)
 
 	sign(secret, strlen(secret), tag);
 	auth_set_up_wire(&wire);
-	return wire.verify(NULL, tag, 1, tag);
+	return wire.verify(NULL, message, sizeof(message), tag);
 }
 
 static bool
@@ -209,7 +173,7 @@ signs_by(const char *secret, size_t length)
 
 	sign(secret, length, expected);
 	auth_set_up_wire(&wire);
-	assert_true(wire.tag(NULL, tag, 1, tag));
+	assert_true(wire.tag(NULL, message, sizeof(message), tag));
 	return memcmp(tag, expected, sizeof(tag)) == 0;
 }
 

@@ -1,93 +1,139 @@
 /*-------------------------------------------------------------------------
  *
  * fuzz_secret.c
- *		The secret file, of one secret or several, as it is read at the start and again
- *		when the configuration is.
+ *		The secret file, of one secret or several, as a server reads it at its start
+ *		and at a reload, and as "pg_leaderctl secret" changes it.
+ *
+ * The file is the input, as often as its first byte says.  Each step of a rotation is
+ * refused and changes nothing, or leaves a file by which a node understands those that
+ * are a step behind, and they it.
  *
  *-------------------------------------------------------------------------
  */
-#ifndef _GNU_SOURCE
-#define _GNU_SOURCE				/* memfd_create() */
-#endif
-
 #include "postgres.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
 #include "../error_fixture.h"
+#include "../signer_fixture.h"
 #include "auth.h"
-#include "common/hmac.h"
+#include "bin/ctl_secret.h"
+#include "common/logging.h"
 #include "fuzz.h"
-#include "utils/resowner.h"
 
-ResourceOwner CurrentResourceOwner = NULL;
-
-/* Takes note of the key alone. */
-static size_t key_length;
-
-pg_hmac_ctx *
-pg_hmac_create(pg_cryptohash_type type)
+typedef struct Tag
 {
-	return (pg_hmac_ctx *) &key_length;
+	uint8		bytes[WIRE_TAG_SIZE];
+} Tag;
+
+static const uint8 message[] = "a datagram";
+static char path[MAXPGPATH];
+static char former_path[MAXPGPATH];
+static WireConfig wire;
+
+/* False: a server would not start with that file. */
+static bool
+start_server(void)
+{
+	if (setjmp(error.point) != 0)
+		return false;
+	error.expected = true;
+	auth_load(path);
+	error.expected = false;
+	auth_set_up_wire(&wire);
+	return true;
 }
 
-int
-pg_hmac_init(pg_hmac_ctx *ctx, const uint8 *key, size_t len)
+static Tag
+sign(void)
 {
-	key_length = len;
-	FUZZ_CHECK(key[len - 1] != '\n' && key[len - 1] != '\r');
-	return 0;
+	Tag			tag;
+
+	FUZZ_CHECK(wire.tag(NULL, message, sizeof(message), tag.bytes));
+	return tag;
 }
 
-int
-pg_hmac_update(pg_hmac_ctx *ctx, const uint8 *data, size_t len)
+static bool
+accepts(Tag tag)
 {
-	return 0;
+	return wire.verify(NULL, message, sizeof(message), tag.bytes);
 }
 
-int
-pg_hmac_final(pg_hmac_ctx *ctx, uint8 *dest, size_t len)
+/* False: refused. */
+static bool
+take_step(const char *step)
 {
-	return 0;
+	Tag			before = sign();
+	Tag			after;
+	bool		is_taken;
+
+	FUZZ_CHECK(link(path, former_path) == 0);
+	is_taken = ctl_secret_change(step, path) == CTL_YES;
+	auth_reload(path, LOG);
+	FUZZ_CHECK(accepts(before));
+	after = sign();
+	auth_load(former_path);
+	FUZZ_CHECK(accepts(after));
+	FUZZ_CHECK(unlink(former_path) == 0);
+
+	/* A node that restarts reads the same as one that reloads. */
+	FUZZ_CHECK(start_server() && accepts(before) && accepts(after));
+	return is_taken;
 }
 
-void
-pg_hmac_free(pg_hmac_ctx *ctx)
+static void
+rotate(void)
 {
+	Tag			first = sign();
+
+	if (take_step("add"))
+	{
+		FUZZ_CHECK(take_step("use") && take_step("drop"));
+		FUZZ_CHECK(!accepts(first));
+	}
+}
+
+static void
+write_file(FuzzInput input)
+{
+	int			repeat = 1 + fuzz_byte(&input);
+	int			file;
+
+	snprintf(path, sizeof(path), "%s/secret_XXXXXX",
+			 access(FUZZ_FAST_FOLDER, W_OK) == 0 ? FUZZ_FAST_FOLDER : P_tmpdir);
+	file = mkstemp(path);
+	FUZZ_CHECK(file >= 0);
+	for (int i = 0; i < repeat && input.size > 0; i++)
+		FUZZ_CHECK(write(file, input.data, input.size) == (ssize_t) input.size);
+	close(file);
+	snprintf(former_path, sizeof(former_path), "%s.former", path);
 }
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+	static const char *const steps[] = {"add", "use", "drop"};
 	FuzzInput	input = {data, size};
-	int			file = memfd_create("secret", 0);
-	int			repeat = 1 + fuzz_byte(&input);
-	char		path[64];
 
-	for (int i = 0; i < repeat && input.size > 0; i++)
-		FUZZ_CHECK(write(file, input.data, input.size) == (ssize_t) input.size);
-	FUZZ_CHECK(fchmod(file, 0600) == 0);
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", file);
-	if (setjmp(error.point) == 0)
+	setenv("CMOCKA_TEST_ABORT", "1", 1);
+	pg_logging_set_level(PG_LOG_OFF);
+
+	/* An operator may begin with any step. */
+	for (int i = 0; i < lengthof(steps); i++)
 	{
-		WireConfig	wire = {0};
-		uint8		tag[WIRE_TAG_SIZE] = {0};
-
-		error.expected = true;
-		auth_load(path);
-		auth_set_up_wire(&wire);
-		FUZZ_CHECK(wire.tag(NULL, data, 0, tag));
-		FUZZ_CHECK(key_length >= AUTH_SECRET_MIN_BYTES && key_length <= AUTH_SECRET_MAX_BYTES);
-		auth_reload(path, LOG);
-		FUZZ_CHECK(auth_enabled());
+		write_file(input);
+		if (!start_server())
+			(void) ctl_secret_change(steps[i], path);
+		else if (i == 0)
+			rotate();
+		else
+			(void) take_step(steps[i]);
+		FUZZ_CHECK(unlink(path) == 0);
 	}
-	error.expected = false;
-	close(file);
 	return 0;
 }
