@@ -29,6 +29,24 @@ sub pids
 	return (grep { !$_ } values %pids) ? undef : \%pids;
 }
 
+# The pipeline runs before others that wake up with it.
+SKIP:
+{
+	my ($major, $minor) = (POSIX::uname())[2] =~ /^(\d+)\.(\d+)/;
+	skip 'processes cannot choose their time slice here, or it is not shown',
+	  scalar @pipeline
+	  if 100 * $major + $minor < 612
+	  || !-e '/proc/self/sched'
+	  || slurp_file('/proc/self/sched')  !~ /^policy\s*:\s*0$/m
+	  || slurp_file('/proc/self/status') !~ /^Seccomp:\s*0$/m;
+
+	my $pids = $cluster->wait_for(sub { pids(0) }, 'the workers of node 0');
+	like(
+		slurp_file("/proc/$pids->{$_}/sched"),
+		qr/^se\.slice\s*:\s*100000$/m,
+		"the $_ has the shortest time slice") foreach @pipeline;
+}
+
 # Wait until none of these processes is left, all run again, and the node is a
 # voter as before.
 sub await_new_workers

@@ -10,9 +10,8 @@
  * Who notices whose death: when a process ends, however it does so but for a
  * crash of the whole server, it is detached from the segment and with that
  * from its ends of the queues, and its counterparts are woken and told
- * QUEUE_DETACHED.  A process that dies before it has taken its end, or while the
- * other takes its last message, is not noticed here; the launcher looks for that
- * (launcher.c).
+ * QUEUE_DETACHED.  A process that dies before it has taken its end is not noticed
+ * here; the launcher looks for that (launcher.c).
  *
  *-------------------------------------------------------------------------
  */
@@ -50,6 +49,7 @@ typedef struct QueueCounts
 {
 	pg_atomic_uint64 written;
 	pg_atomic_uint64 taken;
+	pg_atomic_uint32 is_final;	/* the writer leaves, or has left */
 } QueueCounts;
 
 typedef struct PipelineHeader
@@ -70,9 +70,6 @@ struct Queue
 	 */
 	bool		is_pending;
 	RaftMessage pending;
-
-	/* Reader: since the queue was empty last. */
-	bool		has_taken;
 };
 
 /* Bytes of one queue. */
@@ -134,6 +131,7 @@ queues_create(int node_count)
 	{
 		pg_atomic_init_u64(&header->counts[name].written, 0);
 		pg_atomic_init_u64(&header->counts[name].taken, 0);
+		pg_atomic_init_u32(&header->counts[name].is_final, false);
 		shm_toc_insert(toc, QUEUES_KEY_FIRST + name,
 					   shm_mq_create(shm_toc_allocate(toc, queue_size),
 									 queue_size));
@@ -223,13 +221,26 @@ queue_attach_reader(dsm_segment *segment, QueueName name)
 	return attach_end(segment, name, mq);
 }
 
+static void
+end_writing(dsm_segment *segment, Datum argument)
+{
+	QueueCounts *counts = (QueueCounts *) DatumGetPointer(argument);
+
+	pg_atomic_write_u32(&counts->is_final, true);
+}
+
 Queue *
 queue_attach_writer(dsm_segment *segment, QueueName name)
 {
 	shm_mq	   *mq = look_up(segment, QUEUES_KEY_FIRST + name);
+	Queue	   *queue;
 
 	shm_mq_set_sender(mq, MyProc);
-	return attach_end(segment, name, mq);
+	queue = attach_end(segment, name, mq);
+
+	/* The last callback runs first: before shm_mq's, which wakes the reader. */
+	on_dsm_detach(segment, end_writing, PointerGetDatum(queue->counts));
+	return queue;
 }
 
 QueueResult
@@ -294,11 +305,8 @@ queue_receive(Queue *queue, RaftMessage *message)
 	 * A queue that is asked for more than it has returns its room, and wakes
 	 * the writer for that: after each message, if there is one at a time.
 	 */
-	if (queue->has_taken && queue_depth(queue) == 0)
-	{
-		queue->has_taken = false;
+	if (queue_depth(queue) == 0 && !pg_atomic_read_u32(&queue->counts->is_final))
 		return QUEUE_EMPTY;
-	}
 
 	result = shm_mq_receive(queue->handle, &length, &data, true);
 	if (result == SHM_MQ_WOULD_BLOCK)
@@ -310,6 +318,5 @@ queue_receive(Queue *queue, RaftMessage *message)
 			 length, sizeof(*message));
 	memcpy(message, data, length);
 	count_one(&queue->counts->taken);
-	queue->has_taken = true;
 	return QUEUE_OK;
 }

@@ -48,8 +48,12 @@
 /* No event tells that another process has released its flock(). */
 #define LOCK_RETRY_MS			100
 
-/* How often to look whether the state file is still in its place. */
+/*
+ * How often to look whether the state file is still in its place; and how much later
+ * at most, so that a heartbeat comes first and no wake-up is needed for it.
+ */
 #define STORAGE_CHECK_NS		CLOCK_NS_PER_S
+#define STORAGE_SLACK_NS		(200 * CLOCK_NS_PER_MS)
 
 /*
  * The second copy of a record is written so much later.  Most records are votes,
@@ -709,7 +713,7 @@ leave_orderly(void)
 static void
 sleep_until_needed(bool hurry)
 {
-	uint64		deadline_ns = ticker.storage_checked_ns + STORAGE_CHECK_NS;
+	uint64		deadline_ns = ticker.storage_checked_ns + STORAGE_CHECK_NS + STORAGE_SLACK_NS;
 	uint64		now_ns = clock_now_ns();
 	long		timeout_ms;
 

@@ -18,6 +18,7 @@
 #include "config.h"
 #include "miscadmin.h"
 #include "postmaster/interrupt.h"
+#include "process/time_slice.h"
 #include "process/worker.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
@@ -79,6 +80,8 @@ worker_begin(WorkerKind kind)
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);
 	pqsignal(SIGUSR1, handle_sigusr1);
 	BackgroundWorkerUnblockSignals();
+	if (kind == WORKER_RECEIVER || kind == WORKER_TICKER || kind == WORKER_SENDER)
+		time_slice_shorten();
 
 	/* For what the server counts by owner: segments, wait sets, HMACs. */
 	CurrentResourceOwner = ResourceOwnerCreate(NULL,

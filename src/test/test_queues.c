@@ -47,6 +47,8 @@ static int	ring_count;
 static void *contents[8];		/* of the segment, by key */
 static int	latches_set;
 static PGPROC process;
+static on_dsm_detach_callback at_writers_end;
+static Datum its_argument;
 
 /* What queues.c needs of the server. */
 PGPROC	   *MyProc = &process;
@@ -94,6 +96,13 @@ dsm_attach(dsm_handle handle)
 void
 dsm_pin_mapping(dsm_segment *segment)
 {
+}
+
+void
+on_dsm_detach(dsm_segment *segment, on_dsm_detach_callback function, Datum argument)
+{
+	at_writers_end = function;
+	its_argument = argument;
 }
 
 void *
@@ -297,11 +306,10 @@ test_writer_is_not_woken(void **state)
 		expect_term(term);
 		expect_nothing();
 	}
-	assert_int_equal(ring->asked_in_vain, 0);
 
-	/* Woken again, it may be that the writer has gone. */
+	/* Nor when a timer has woken the reader. */
 	expect_nothing();
-	assert_int_equal(ring->asked_in_vain, 1);
+	assert_int_equal(ring->asked_in_vain, 0);
 }
 
 /* The one that has begun goes on, byte for byte; the next ones are refused. */
@@ -329,12 +337,22 @@ test_full_ring(void **state)
 }
 
 static void
-test_other_side_has_gone(void **state)
+test_reader_has_gone(void **state)
+{
+	rings[QUEUE_OUTBOX].is_detached = true;
+	assert_int_equal(send_term(1), QUEUE_DETACHED);
+}
+
+static void
+test_writer_has_gone(void **state)
 {
 	RaftMessage message;
 
+	rings[QUEUE_OUTBOX].room = RING_SIZE;
+	assert_int_equal(send_term(1), QUEUE_OK);
+	at_writers_end(NULL, its_argument);
 	rings[QUEUE_OUTBOX].is_detached = true;
-	assert_int_equal(send_term(1), QUEUE_DETACHED);
+	expect_term(1);
 	assert_int_equal(queue_receive(reader, &message), QUEUE_DETACHED);
 }
 
@@ -358,7 +376,8 @@ main(void)
 		TEST(test_order),
 		TEST(test_writer_is_not_woken),
 		TEST(test_full_ring),
-		TEST(test_other_side_has_gone),
+		TEST(test_reader_has_gone),
+		TEST(test_writer_has_gone),
 		TEST(test_hearing),
 	};
 
