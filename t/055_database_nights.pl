@@ -213,4 +213,35 @@ foreach my $why ('paused replay', 'a query that conflicts with replay')
 	$database->wait_for_standbys($primary);
 }
 
+#
+# A primary does not tell what kept it from following when it was a standby
+#
+{
+	my $former  = $primary = $database->wait_until_whole;
+	my $hba     = $database->node($former)->data_dir . '/pg_hba.conf';
+	my $trouble = qr/connecting|receives no WAL/i;
+
+	unlink $hba;
+	append_to_file($hba, "local all all trust\n");
+	$database->node($former)->reload;
+	foreach my $id (standbys())
+	{
+		$database->wait_for(
+			sub {
+				$database->ask($former,
+					'SELECT pg_terminate_backend(pid) FROM pg_stat_replication'
+				);
+				return ($database->status($id)->{note} // '') =~ $trouble;
+			},
+			"node $id to be turned away");
+	}
+	$database->kill9($former);
+	my $next = $database->wait_for_primary(not => $former);
+	$database->wait_for(
+		sub { $database->status($next)->{database_role} eq 'primary' },
+		"node $next to be the primary");
+	unlike($database->status($next)->{note} // '',
+		$trouble, 'a promotion ends the troubles of a standby');
+}
+
 done_testing();
