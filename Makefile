@@ -47,7 +47,8 @@
 #:   make bench           medians, and ratios to a peer measured in the same run;
 #:                        BENCH=hook for some of them only, ROUNDS=20; BENCH=peers, which
 #:                        takes an hour or more and only runs if named, compares failovers
-#:                        and idle cost with Patroni and pg_auto_failover
+#:                        and idle cost with Patroni and pg_auto_failover; BENCH=idle compares
+#:                        with etcd, BENCH=steps takes a failover apart
 #:   make installcheck    regression and TAP tests, as an ordinary user, after
 #:                        make install
 #:
@@ -228,7 +229,7 @@ endif
 endif
 
 bench:
-	@$(DEV)/install_packages.sh $(if $(filter peers,$(BENCH)),peers,check)
+	@$(DEV)/install_packages.sh $(if $(filter idle peers,$(BENCH)),peers,check)
 	@$(DEV)/as_test_user.sh $(DEV)/bench.sh $(or $(ROUNDS),20) $(BENCH)
 
 check-core:

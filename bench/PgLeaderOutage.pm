@@ -121,6 +121,7 @@ sub measure
 	my $line = "$system: $fault";
 	push @{ $self->{lines} },        $line unless $self->{times}{$line};
 	push @{ $self->{times}{$line} }, 1000 * ($next->[2] - $fault_at);
+	$self->{last} = [ $fault_at, $next->[2] ];
 
 	foreach my $client ($writer, $loyal)
 	{
@@ -141,6 +142,18 @@ sub measure
 	}
 	$database->ask($heir, 'TRUNCATE written');
 	return $primary;
+}
+
+=item $outages->last_outage
+
+When the last one began and ended, in seconds since 1970.
+
+=cut
+
+sub last_outage
+{
+	my ($self) = @_;
+	return @{ $self->{last} };
 }
 
 =item $outages->lines, $outages->systems

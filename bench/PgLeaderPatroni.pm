@@ -23,7 +23,7 @@ use parent qw(PgLeaderManaged);
 
 use HTTP::Tiny;
 use JSON::PP;
-use PostgreSQL::Test::Cluster;
+use PgLeaderEtcd;
 
 # With the last one, a crash makes another server the primary at once.
 my %timings = (
@@ -59,9 +59,7 @@ C<default> or C<fastest>.
 sub new
 {
 	my ($class, $timings) = @_;
-	my $self =
-	  $class->SUPER::new(
-		etcd => '127.0.0.1:' . PostgreSQL::Test::Cluster::get_free_port());
+	my $self = $class->SUPER::new(etcd => PgLeaderEtcd::free_address());
 
 	$self->_configure($_, $timings{$timings}) foreach $self->ids;
 	return $self;
@@ -73,7 +71,7 @@ sub _configure
 	my ($self, $id, $timings) = @_;
 	my $node = $self->node($id);
 	my $rest = $self->{rest}[$id] =
-	  '127.0.0.1:' . PostgreSQL::Test::Cluster::get_free_port();
+	  PgLeaderEtcd::free_address();
 	my $sql   = '127.0.0.1:' . $node->port;
 	my $user  = getpwuid $>;
 	my %trust = (
@@ -126,18 +124,8 @@ sub start_agent
 sub start_database
 {
 	my ($self) = @_;
-	my $peer = '127.0.0.1:' . PostgreSQL::Test::Cluster::get_free_port();
 
-	push @{ $self->{others} },
-	  $self->launch(
-		'etcd',                          'etcd',
-		'--name',                        'store',
-		'--data-dir',                    "$self->{folder}/etcd",
-		'--listen-client-urls',          "http://$self->{etcd}",
-		'--advertise-client-urls',       "http://$self->{etcd}",
-		'--listen-peer-urls',            "http://$peer",
-		'--initial-advertise-peer-urls', "http://$peer",
-		'--initial-cluster',             "store=http://$peer");
+	PgLeaderEtcd::launch_members($self, $self->{etcd});
 	return $self->SUPER::start_database;
 }
 

@@ -1,0 +1,82 @@
+# idle.pl ROUNDS: what does an idle node cost, beside an idle member of etcd?
+#
+# Three servers of a replicated database and three members of etcd rest side by side,
+# both with their default timings, which are the same: a heartbeat in 100 ms, an election
+# after 1 s.  pg_leader signs its datagrams; etcd runs without TLS.  A round is some
+# seconds of that, and gives the mean of each system's three nodes.
+
+use strict;
+use warnings;
+
+use PgLeaderBench qw(report);
+use PgLeaderDatabase;
+use PgLeaderEtcd;
+use Time::HiRes qw(sleep time);
+
+use constant ROUND_SECONDS => 3;
+use constant NODES         => 3;
+
+my ($rounds) = @ARGV;
+
+if (defined PgLeaderEtcd->missing)
+{
+	report 'Left out, as there is no program "etcd".';
+	exit 0;
+}
+
+my $database = PgLeaderDatabase->new(
+	nodes    => NODES,
+	settings => { PgLeaderBench::default_timings() });
+$database->start_database;
+my $etcd = PgLeaderEtcd->new(NODES);
+$database->wait_until_whole;
+
+# Standbys look around more often for two seconds after an election.
+$database->wait_for_heartbeats($_, 10) foreach $database->ids;
+my $leadership = join ' ', $database->wait_for_leader;
+
+# Process ids: of each system, and of each kind of process of pg_leader.
+my %pids      = (etcd => [ $etcd->members ]);
+my %processes = map { $database->processes($_) } $database->ids;
+foreach my $pid (keys %processes)
+{
+	my ($kind) = $processes{$pid} =~ /: (pg_leader [a-z ]*[a-z])/ or next;
+	push @{ $pids{$_} }, $pid foreach 'pg_leader', $kind;
+}
+
+sub take_stock
+{
+	return map { $_ => [ PgLeaderBench::usage(@{ $pids{$_} }) ] } keys %pids;
+}
+
+my (%busy_ms, %wake_ups);    # a second and node, of each round
+foreach (1 .. $rounds)
+{
+	my $began  = time;
+	my %before = take_stock();
+	sleep ROUND_SECONDS;
+	my $seconds = NODES * (time - $began);
+	my %after   = take_stock();
+
+	foreach my $name (keys %pids)
+	{
+		my ($busy, $sleeps) =
+		  map { ($after{$name}[$_] - $before{$name}[$_]) / $seconds } 0, 1;
+		push @{ $busy_ms{$name} },  1000 * $busy;
+		push @{ $wake_ups{$name} }, $sleeps;
+	}
+}
+die "there was an election meanwhile\n"
+  if $leadership ne join ' ', $database->wait_for_leader;
+$database->stop_all('immediate');
+$etcd->end;
+
+report sprintf '%-28s %14s %10s', 'a second and node', 'processor, ms',
+  'wake-ups';
+report sprintf '%-28s %14.2f %10.1f', $_,
+  PgLeaderBench::median(@{ $busy_ms{$_} }),
+  PgLeaderBench::median(@{ $wake_ups{$_} })
+  foreach sort keys %pids;
+report '';
+PgLeaderBench::compare('processor, ms a second',
+	map { $_ => $busy_ms{$_} } qw(pg_leader etcd));
