@@ -131,8 +131,11 @@ foreach my $step (1, 2, 2)
 	$database->wait_for(sub { !$database->processes($former) },
 		'the end of its processes');
 	unlink $node->data_dir . '/postmaster.pid';
+	my $before = $database->log_size($former);
 	system_or_bail('pg_ctl', '-W', '-D', $node->data_dir, '-l',
 		$node->logfile, 'start');
+	$database->wait_for_log($former, qr/makes its data|starting PostgreSQL/,
+		$before);
 }
 $database->wait_for(sub { defined $database->try_status($former) },
 	"node $former to serve clients");
