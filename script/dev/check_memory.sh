@@ -62,7 +62,7 @@ ASAN_OPTIONS=detect_leaks=0:log_path=$reports/process"
 		script/dev/stage.sh build/stage
 		# shellcheck source=/dev/null
 		. build/stage/env
-		[ "$tool" = valgrind ] || nm -D pg_leader.so | grep -q __asan_init ||
+		[ "$tool" = valgrind ] || [[ $(nm -D pg_leader.so) == *__asan_init* ]] ||
 			die "the extension was built without AddressSanitizer"
 		wrap_server "$STAGE_BINDIR" "$command"
 		set_test_folders "$copy"
