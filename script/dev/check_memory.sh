@@ -52,7 +52,7 @@ ASAN_OPTIONS=detect_leaks=0:log_path=$reports/process"
 			;;
 		valgrind)
 			flags=-O1
-			command="valgrind --quiet --trace-children=yes --trace-children-skip=/bin/*,/usr/bin/*,*/pg_* \
+			command="valgrind --quiet --trace-children=yes --trace-children-skip=/bin/*,/usr/bin/*,*/bin/pg_* \
 --fullpath-after= --num-callers=30 --error-limit=no --log-file=$reports/process.%p"
 			;;
 	esac
