@@ -33,6 +33,17 @@ foreach my $id (grep { $_ != $primary } $database->ids)
 	is($sqlstate, '25006', '... and takes no writes');
 }
 
+# What the tests with random faults rely on
+{
+	no warnings 'once';
+	local *PgLeaderDatabase::processes = sub { return };
+	$database->revive($primary);
+	unlike(
+		$database->log_of($primary),
+		qr/could not bind|already exists|still in use/,
+		'a server that is not seen in its directory is not started again');
+}
+
 # Each way to lose the server that takes the writes
 foreach my $way (qw(postmaster process immediate power))
 {

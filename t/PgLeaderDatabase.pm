@@ -331,12 +331,25 @@ sub revive
 {
 	my ($self, $id) = @_;
 
-	return if $self->processes($id);
+	return if $self->processes($id) || $self->_has_postmaster($id);
 	$self->node($id)->{_pid} = undef;
 	$self->_forget($id);
-	$self->{running}{$id} = 1
-	  if $self->node($id)->start(fail_ok => 1);
+	$self->node($id)->start(fail_ok => 1);
+
+	# pg_ctl may give up on a server that goes on starting.
+	$self->{running}{$id} = 1 if defined $self->node($id)->{_pid};
 	return;
+}
+
+# Processes are known by their directory, which a postmaster that restarts in place
+# leaves for a moment.
+sub _has_postmaster
+{
+	my ($self, $id) = @_;
+	my $pid = $self->node($id)->{_pid} // return 0;
+
+	open my $file, '<', "/proc/$pid/cmdline" or return 0;
+	return index(readline($file) // '', $self->node($id)->data_dir) >= 0;
 }
 
 =item $database->connection(@ids)
