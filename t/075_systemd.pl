@@ -49,7 +49,8 @@ sub stop
 	my $seen = seen($id);
 	is( "$seen->{ActiveState} $seen->{Result}",
 		'inactive success',
-		"$services[$id] is stopped");
+		"$services[$id] is stopped"
+	) or diag substr $database->log_of($id), -4000;
 	return;
 }
 

@@ -252,10 +252,18 @@ promote(void)
 /*
  * PostgreSQL ends all sessions, and starts recovery: as a standby's, and with no
  * memory of what was acknowledged.
+ *
+ * A shutdown does as much, and may be the very reason why the node has resigned.
+ * Status 2 would make a crash of it, which service managers report as a failure.
  */
 static void
 stop_server(const char *reason)
 {
+	if (handover_meets_shutdown())
+	{
+		handover_at_shutdown();
+		proc_exit(0);
+	}
 	ereport(LOG,
 			(errmsg("restarting this server as a standby"),
 			 errdetail("%s", reason)));

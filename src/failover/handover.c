@@ -24,10 +24,12 @@
 #include "postmaster/bgwriter.h"
 #include "postmaster/interrupt.h"
 #include "shared/shared_state.h"
+#include "storage/fd.h"
 #include "storage/latch.h"
 #include "storage/lwlock.h"
 #include "storage/proc.h"
 #include "storage/procarray.h"
+#include "utils/pidfile.h"
 
 #define LOOK_INTERVAL_MS		1
 
@@ -45,6 +47,9 @@
 #define LAST_ANSWER_MS			20
 
 #define LAUNCHER_ENDS_NS		CLOCK_NS_PER_S
+
+/* A postmaster that stops has told all of its processes by then. */
+#define ALL_ARE_TOLD_NS			CLOCK_NS_PER_S
 
 static void
 look_later(long wait_ms)
@@ -208,6 +213,34 @@ handover_may_leave(void)
 {
 	return !handover_is_wanted() || handover_has_closed() ||
 		shared_state_worker_pid(WORKER_FAILOVER) == 0;
+}
+
+/* The postmaster notes it before it tells the first of its processes. */
+static bool
+has_shutdown_begun(void)
+{
+	FILE	   *file = AllocateFile("postmaster.pid", "r");
+	char		line[MAXPGPATH + 1];
+	int			number = 0;
+
+	if (file == NULL)
+		return false;
+	while (number < LOCK_FILE_LINE_PM_STATUS && fgets(line, sizeof(line), file) != NULL)
+		number++;
+	(void) FreeFile(file);
+	return number == LOCK_FILE_LINE_PM_STATUS && strcmp(line, PM_STATUS_STOPPING "\n") == 0;
+}
+
+bool
+handover_meets_shutdown(void)
+{
+	uint64		deadline_ns = clock_now_ns() + ALL_ARE_TOLD_NS;
+
+	if (!has_shutdown_begun())
+		return false;
+	while (!ShutdownRequestPending && clock_now_ns() < deadline_ns)
+		look_later(LOOK_INTERVAL_MS);
+	return ShutdownRequestPending;
 }
 
 /*

@@ -24,6 +24,13 @@
 extern bool handover_carry_out(void);
 
 /*
+ * Failover worker: is the postmaster ending all sessions and workers?  It tells them
+ * one by one, so this waits for the caller's turn, 1 s at most.  False also in a smart
+ * shutdown that still waits for sessions.
+ */
+extern bool handover_meets_shutdown(void);
+
+/*
  * Failover worker, at its end: if the server stops as a primary, write what would
  * delay its end while it still leads, and then let the other workers go.
  */

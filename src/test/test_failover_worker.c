@@ -222,6 +222,14 @@ handover_carry_out(void)
 	return false;
 }
 
+static bool is_shutting_down;
+
+bool
+handover_meets_shutdown(void)
+{
+	return is_shutting_down;
+}
+
 void
 handover_at_shutdown(void)
 {
@@ -264,6 +272,7 @@ set_up(void **state)
 	checkpoints = conflicts = last_signal = 0;
 	exit_code = -1;
 	receiver.pid = 0;
+	is_shutting_down = false;
 	may_rejoin = true;
 	planned = REJOIN_NOT_NEEDED;
 	return 0;
@@ -499,6 +508,19 @@ test_primary_that_leads_no_more(void **state)
 	assert_int_equal(exit_code, 2);
 }
 
+/* The ticker has heard of the shutdown first, and has resigned. */
+static void
+test_shutdown_does_not_become_a_crash(void **state)
+{
+	static const Step none[] = {NULL};
+
+	promote_server(TERM);
+	shared_fixture_publish(RAFT_NO_NODE, TERM, 0);
+	shared_state->published.raft.must_stop = is_shutting_down = true;
+	run(none);
+	assert_int_equal(exit_code, 0);
+}
+
 /* ----------
  * Standbys
  * ----------
@@ -642,6 +664,7 @@ main(void)
 		TEST(test_first_own_record_is_committed_before_clients_come),
 		TEST(test_promotion_that_nobody_has_elected),
 		TEST(test_primary_that_leads_no_more),
+		TEST(test_shutdown_does_not_become_a_crash),
 		TEST(test_new_leader_is_followed),
 		TEST(test_copy_is_adopted_once_that_is_noted),
 		TEST(test_data_is_marked_before_it_is_replaced),

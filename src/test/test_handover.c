@@ -30,8 +30,10 @@
 #include "replication/walsender.h"
 #include "replication/walsender_private.h"
 #include "shared_fixture.h"
+#include "storage/fd.h"
 #include "storage/proc.h"
 #include "storage/procarray.h"
+#include "utils/pidfile.h"
 
 #define TERM			7
 #define SUCCESSOR		1
@@ -121,6 +123,27 @@ ResetLatch(Latch *latch)
 {
 }
 
+/* The last line of postmaster.pid; NULL: somebody has removed the file. */
+static const char *postmaster_status;
+
+FILE *
+AllocateFile(const char *name, const char *mode)
+{
+	static char text[128];
+
+	assert_string_equal(name, "postmaster.pid");
+	if (postmaster_status == NULL)
+		return NULL;
+	snprintf(text, sizeof(text), "99\n/data\n1700000000\n5432\n/tmp\n\n  1  2\n%s\n", postmaster_status);
+	return fmemopen(text, strlen(text), mode);
+}
+
+int
+FreeFile(FILE *file)
+{
+	return fclose(file);
+}
+
 /* For the whole program, as no such process is ours. */
 int
 kill(pid_t pid, int signal_number)
@@ -168,6 +191,7 @@ set_up(void **state)
 	WalSndCtl->walsnds[0].flush = END - 1;
 	next_record = end = END;
 	meanwhile = NULL;
+	ShutdownRequestPending = false;
 	processes[SLOW_CLIENT].pid = 0;
 	client_is_stuck = has_stood_still = false;
 	sleeps = checkpoints = workers_let_go = 0;
@@ -360,6 +384,41 @@ test_server_that_does_not_stop(void **state)
 	assert_int_equal(workers_let_go, 0);
 }
 
+static void
+postmaster_tells_this_worker(void)
+{
+	ShutdownRequestPending = sleeps >= 5;
+}
+
+static void
+test_worker_that_is_told_last(void **state)
+{
+	postmaster_status = PM_STATUS_STOPPING;
+	meanwhile = postmaster_tells_this_worker;
+	assert_true(handover_meets_shutdown());
+	assert_int_equal(sleeps, 5);
+}
+
+/* Its sessions may stay for ever, which those of a former primary must not. */
+static void
+test_smart_shutdown_is_not_awaited(void **state)
+{
+	postmaster_status = PM_STATUS_STOPPING;
+	assert_false(handover_meets_shutdown());
+}
+
+static void
+test_no_shutdown_costs_no_time(void **state)
+{
+	ShutdownRequestPending = true;
+	postmaster_status = PM_STATUS_READY;
+	assert_false(handover_meets_shutdown());
+	ShutdownRequestPending = false;
+	postmaster_status = NULL;
+	assert_false(handover_meets_shutdown());
+	assert_int_equal(sleeps, 0);
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -376,6 +435,9 @@ main(void)
 		TEST(test_nobody_is_to_take_over),
 		TEST(test_workers_stay_until_all_is_written),
 		TEST(test_server_that_does_not_stop),
+		TEST(test_worker_that_is_told_last),
+		TEST(test_smart_shutdown_is_not_awaited),
+		TEST(test_no_shutdown_costs_no_time),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
