@@ -48,7 +48,8 @@ foreach my $round (1 .. $rounds)
 {
 	my $log   = '';
 	my $count = transactions($primary);
-	my $load  = IPC::Run::start(pgbench($primary, '-c', CLIENTS, '-T', 1000),
+	my $load =
+	  IPC::Run::start(pgbench($primary, '-n', '-c', CLIENTS, '-T', 1000),
 		'<', \undef, '>', \$log, '2>', \$log);
 	$database->wait_for(sub { transactions($primary) >= $count + ENOUGH },
 		'transactions');
