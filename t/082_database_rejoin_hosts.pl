@@ -174,11 +174,23 @@ $database->power_off($former);
 start_and_check($former, 'base backup', 'pg_rewind was interrupted');
 
 #
-# pg_rewind takes the records that recovery has written for the leader's.
+# pg_rewind takes the records that recovery has written for the leader's.  So the old
+# data is spoiled; and no base backup works until a human has helped.
 #
 $former = $primary;
 $database->let_diverge($former);
-append_to_file("$folder/pg_rewind.skip", '');
+append_to_file("$folder/$_", '')
+  foreach qw(pg_rewind.skip pg_basebackup.fail);
+$database->start($former);
+$database->wait_for_log($former, qr/could not replace its data/);
+$database->wait_for(sub { !$database->processes($former) },
+	'the server to end');
+like(
+	$database->log_of($former),
+	qr/has failed 6 times\.\n.*HINT: .* start the server again/,
+	'a server without data gives up, and says what to do');
+$database->node($former)->_update_pid(0);
+unlink "$folder/pg_basebackup.fail";
 start_and_check($former, 'base backup', 'pg_rewind has done nothing');
 
 #

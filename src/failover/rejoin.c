@@ -37,7 +37,11 @@
 #define ROUNDS				3
 #define ROUND_INTERVAL_S	60
 
-/* After a failure, where nothing is left to go back to: from 1 s up to this. */
+/*
+ * Where nothing is left to go back to: so many base backups may fail in one life of the
+ * server, with pauses from 1 s up to this.
+ */
+#define LAST_ATTEMPTS		(ROUNDS * ATTEMPTS)
 #define PAUSE_MAX_S			60
 
 typedef enum RejoinStep
@@ -227,6 +231,22 @@ choose_source(const RejoinPlan *plan, int attempt)
 	return source;
 }
 
+/* A leader that has just gone is no reason to copy the whole database. */
+static bool
+can_rewind(const RejoinPlan *plan)
+{
+	for (int attempt = 0; attempt < ATTEMPTS; attempt++)
+	{
+		RejoinSource source = choose_source(plan, attempt);
+
+		if (attempt > 0)
+			rejoin_tools_pause(1);
+		if (rejoin_tools_can_rewind(&source))
+			return true;
+	}
+	return false;
+}
+
 /*
  * pg_rewind runs once at most, and the plan says before that a copy comes next.
  * What a run leaves that fails or is interrupted may look sound, but is not known to
@@ -252,10 +272,15 @@ rewind_data(RejoinPlan *plan)
 	return false;
 }
 
+/*
+ * Each base backup costs the primary a checkpoint, and may read all of its data.  To wait
+ * until there is a primary costs nothing, so that has no limit.
+ */
 static bool
 copy_data(const RejoinPlan *plan)
 {
 	int			pause_s = 1;
+	int			failures = 0;
 
 	for (int attempt = 0; attempt < ATTEMPTS || plan->is_lost; attempt++)
 	{
@@ -267,6 +292,12 @@ copy_data(const RejoinPlan *plan)
 							  rejoin_files_tablespaces(places), &source))
 			return true;
 		rejoin_files_prepare_copy(places);
+		if (plan->is_lost && rejoin_tools_finds_primary(&source) && ++failures == LAST_ATTEMPTS)
+			ereport(FATAL,
+					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					 errmsg("node %d could not replace its data", config_node_id),
+					 errdetail("Its old data cannot be used, and pg_basebackup has failed %d times.", failures),
+					 errhint("Correct what pg_basebackup reports above and start the server again, or replace the data directory with a new base backup.")));
 		if (plan->is_lost)
 			ereport(LOG,
 					(errmsg("node %d has no data with which it could start", config_node_id),
@@ -281,13 +312,10 @@ copy_data(const RejoinPlan *plan)
 static void
 carry_out_step(RejoinPlan *plan)
 {
-	RejoinSource source;
-
 	switch (plan->step)
 	{
 		case STEP_REWIND:
-			source = choose_source(plan, 0);
-			plan->is_lost = rejoin_tools_can_rewind(&source);
+			plan->is_lost = can_rewind(plan);
 			go_on_with(plan, plan->is_lost ? STEP_REWINDING : STEP_COPY);
 			break;
 		case STEP_REWINDING:

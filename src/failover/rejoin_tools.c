@@ -20,6 +20,7 @@
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
 #include "failover/rejoin_tools.h"
+#include "lib/stringinfo.h"
 #include "miscadmin.h"
 #include "utils/guc.h"
 
@@ -242,22 +243,42 @@ rejoin_tools_places(const RejoinSource *source)
 }
 
 bool
+rejoin_tools_finds_primary(const RejoinSource *source)
+{
+	List	   *lines;
+
+	return ask(source, "SELECT pg_catalog.pg_is_in_recovery()", &lines) &&
+		lines != NIL && strcmp(llast(lines), "f") == 0;
+}
+
+/* An error of libpq has several. */
+static char *
+join_lines(List *lines)
+{
+	StringInfoData text;
+	ListCell   *cell;
+
+	initStringInfo(&text);
+	foreach(cell, lines)
+		appendStringInfo(&text, "%s%s", text.len == 0 ? "" : "\n", (char *) lfirst(cell));
+	return text.data;
+}
+
+bool
 rejoin_tools_can_rewind(const RejoinSource *source)
 {
 	for (int waited_s = 0; waited_s < CHECKPOINT_WAIT_S; waited_s++)
 	{
 		List	   *lines;
-		bool		is_answered = ask(source, REWIND_QUESTION, &lines);
-		const char *last_line = lines == NIL ? "" : llast(lines);
 
-		if (!is_answered)
+		if (!ask(source, REWIND_QUESTION, &lines))
 		{
 			ereport(LOG,
 					(errmsg("pg_rewind cannot read the leader's files"),
-					 errdetail_internal("%s", last_line)));
+					 errdetail_internal("%s", join_lines(lines))));
 			return false;
 		}
-		if (strcmp(last_line, "t") == 0)
+		if (lines != NIL && strcmp(llast(lines), "t") == 0)
 			return true;
 		rejoin_tools_pause(1);
 	}

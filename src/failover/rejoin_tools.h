@@ -26,6 +26,9 @@ typedef struct RejoinSource
  */
 extern bool rejoin_tools_can_rewind(const RejoinSource *source);
 
+/* Does a server answer there that is no standby? */
+extern bool rejoin_tools_finds_primary(const RejoinSource *source);
+
 /* Recover the database in that directory up to its own end, and close it. */
 extern bool rejoin_tools_recover(const char *directory);
 

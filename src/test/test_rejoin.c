@@ -34,6 +34,8 @@ char	   *PrimaryConnInfo = conninfo;
 /* A letter for each thing that was done; capitals change or remove data. */
 static char trace[4096];
 static bool can_rewind;
+static bool has_leader_gone;
+static bool has_primary;
 static int	failing_rewinds;
 static int	failing_copies;
 static int	pauses;
@@ -95,7 +97,15 @@ bool
 rejoin_tools_can_rewind(const RejoinSource *source)
 {
 	note('?');
-	return can_rewind;
+
+	/* Only a list of all hosts leads to its successor. */
+	return can_rewind && (!has_leader_gone || strchr(source->conninfo, ',') != NULL);
+}
+
+bool
+rejoin_tools_finds_primary(const RejoinSource *source)
+{
+	return has_primary;
 }
 
 bool
@@ -139,7 +149,8 @@ set_up(void **state)
 	files_begin();
 	shared_fixture_begin();
 	shared_fixture_publish(LEADER, TERM, 0);
-	config_rejoin = can_rewind = true;
+	config_rejoin = can_rewind = has_primary = true;
+	has_leader_gone = false;
 	failing_rewinds = failing_copies = pauses = 0;
 	trace[0] = '\0';
 	return 0;
@@ -180,7 +191,14 @@ test_copy_where_rewinding_cannot_work(void **state)
 {
 	assert_string_equal(rejoin(REJOIN_TOO_OLD), "bXC");
 	can_rewind = false;
-	assert_string_equal(rejoin(REJOIN_DIVERGED), "?bXC");
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "??bXC");
+}
+
+static void
+test_next_leader_is_asked_before_a_copy(void **state)
+{
+	has_leader_gone = true;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "??AS?AS?RF");
 }
 
 /* Nothing has changed the old data, so the server can go on with it. */
@@ -189,7 +207,7 @@ test_old_data_stays_until_there_is_a_copy(void **state)
 {
 	can_rewind = false;
 	failing_copies = 1000;
-	assert_string_equal(rejoin(REJOIN_DIVERGED), "?bb");
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "??bb");
 
 	/*
 	 * A moment later it would fail again; the next leader may have better
@@ -209,6 +227,26 @@ test_spoiled_data_needs_a_copy(void **state)
 	failing_copies = 5;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?AS?RbbbbbbXC");
 	assert_true(pauses >= 5);
+}
+
+static void
+test_copies_that_fail_end_the_server(void **state)
+{
+	failing_rewinds = failing_copies = 1000;
+	ASSERT_ERROR((void) rejoin(REJOIN_DIVERGED), "could not replace its data");
+	assert_string_equal(trace, "?AS?Rbbbbbb");
+
+	failing_copies = 0;
+	assert_true(rejoin_carry_out());
+	assert_string_equal(trace, "?AS?RbbbbbbbXC");
+}
+
+static void
+test_primary_is_awaited_without_a_limit(void **state)
+{
+	failing_rewinds = failing_copies = 100;
+	has_primary = false;
+	assert_non_null(strstr(rejoin(REJOIN_DIVERGED), "bXC"));
 }
 
 /* The postmaster dies; the next one goes on with the plan. */
@@ -284,8 +322,11 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_rewinding_comes_first),
 		TEST(test_copy_where_rewinding_cannot_work),
+		TEST(test_next_leader_is_asked_before_a_copy),
 		TEST(test_old_data_stays_until_there_is_a_copy),
 		TEST(test_spoiled_data_needs_a_copy),
+		TEST(test_copies_that_fail_end_the_server),
+		TEST(test_primary_is_awaited_without_a_limit),
 		TEST(test_each_start_goes_on),
 		TEST(test_copied_plan_does_not_count),
 		TEST(test_damaged_plan),
