@@ -64,18 +64,80 @@ pass('the old primary follows');
 # The old and the new primary are lost for good, and new machines take their places.
 #
 
-my $rows = 'SELECT count(*) FROM visit';
-my (undef, $before) = $hosts->run(2, "psql -XAtq -d postgres -c '$rows'");
-foreach my $id (0, 1)
+my %disaster = slurp_file("$FindBin::RealBin/../docs/disaster.md") =~
+  /^## (.*?)\n(.*?)(?=^## |\z)/msg;
+my $client = q{PGPASSWORD='another one' psql -XAtq 'host=db0,db1,db2 user=app}
+  . q{ dbname=postgres target_session_attrs=read-write'};
+
+sub output_of
 {
-	$hosts->run($id, 'pg_ctl -D "$PGDATA" -m immediate stop');
-	is(($hosts->run($id, 'rm -rf "$PGDATA" ~/.pgpass'))[0],
-		0, "db$id is gone");
+	my ($id,     $commands) = @_;
+	my ($status, $output)   = $hosts->run($id, $commands);
+
+	die "db$id: $commands: $output" if $status != 0;
+	return $output =~ s/\n\z//r;
 }
-$text = slurp_file("$FindBin::RealBin/../docs/disaster.md");
-cmp_ok(run_commands($text), '>', 7, 'all commands were run');
-my (undef, $after) = $hosts->run(2, "psql -XAtq -d postgres -c '$rows'");
-cmp_ok($after, '>', $before, 'the database is whole again');
+
+sub rows_of_db2
+{
+	return output_of(2,
+		q{psql -XAtq -d postgres -c 'SELECT count(*) FROM visit'});
+}
+
+sub rows_of_primary
+{
+	return output_of(2, "$client -c 'SELECT count(*) FROM visit'");
+}
+
+sub lose
+{
+	my (@ids) = @_;
+
+	$hosts->run($_, 'pg_ctl -D "$PGDATA" -m immediate stop') foreach @ids;
+	output_of($_, 'rm -rf "$PGDATA" && sed -i /replicator/d ~/.pgpass')
+	  foreach @ids;
+	return;
+}
+
+sub recover_by
+{
+	my ($section) = @_;
+
+	cmp_ok(
+		run_commands(
+			$disaster{$section} . $disaster{'A new cluster from one server'}),
+		'>', 7,
+		"$section: all commands were run");
+	return;
+}
+
+# From its next start on; the copies take it along.
+my $archive = output_of(2, 'mkdir ~/archive && echo ~/archive');
+append_to_file(output_of(2, 'echo "$PGDATA/postgresql.conf"'), <<"END");
+archive_mode = on
+archive_command = 'cp %p $archive/%f.\$\$ && mv $archive/%f.\$\$ $archive/%f'
+END
+
+my $before = rows_of_db2();
+lose(0, 1);
+recover_by('Go on with what is left');
+cmp_ok(rows_of_primary(), '>', $before, 'the database is whole again');
+
+#
+# All are lost.  The last row is only in the archive.
+#
+
+my $primary = output_of(2, "$client -c 'SELECT pg_leader_node_id()'");
+output_of(2, "pg_basebackup -h db$primary -U replicator -c fast -D ~/backup");
+output_of(2, "$client -c 'INSERT INTO visit VALUES (now())'");
+$before = rows_of_primary();
+my $segment = output_of($primary,
+	q{psql -XAtq -d postgres -c 'SELECT pg_walfile_name(pg_switch_wal())'});
+$cluster->wait_for(sub { -e "$archive/$segment" }, 'the archive to have it');
+lose($cluster->ids);
+recover_by('Restore a backup');
+cmp_ok(rows_of_primary(), '>', $before,
+	'the restored database has all rows, and takes more');
 
 END
 {
