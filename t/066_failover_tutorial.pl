@@ -78,10 +78,12 @@ sub output_of
 	return $output =~ s/\n\z//r;
 }
 
-sub rows_of_db2
+# Or why it does not answer.
+sub rows_of
 {
-	return output_of(2,
-		q{psql -XAtq -d postgres -c 'SELECT count(*) FROM visit'});
+	my ($id) = @_;
+	return output_of($id,
+		q{psql -XAtq -d postgres -c 'SELECT count(*) FROM visit' || true});
 }
 
 sub rows_of_primary
@@ -108,6 +110,17 @@ sub recover_by
 			$disaster{$section} . $disaster{'A new cluster from one server'}),
 		'>', 7,
 		"$section: all commands were run");
+
+	my $visited = rows_of_primary();
+	foreach my $id ($cluster->ids)
+	{
+		$cluster->wait_for(sub { rows_of($id) eq $visited },
+			"db$id to have all rows");
+	}
+	unlike(
+		output_of(2, 'cat "$PGDATA/log"'),
+		qr/has already been removed/,
+		'... and no copy was too old to follow');
 	return;
 }
 
@@ -118,7 +131,7 @@ archive_mode = on
 archive_command = 'cp %p $archive/%f.\$\$ && mv $archive/%f.\$\$ $archive/%f'
 END
 
-my $before = rows_of_db2();
+my $before = rows_of(2);
 lose(0, 1);
 recover_by('Go on with what is left');
 cmp_ok(rows_of_primary(), '>', $before, 'the database is whole again');
