@@ -251,7 +251,7 @@ rejoin_tools_finds_primary(const RejoinSource *source)
 		lines != NIL && strcmp(llast(lines), "f") == 0;
 }
 
-/* An error of libpq has several. */
+/* An error of libpq has several lines. */
 static char *
 join_lines(List *lines)
 {
@@ -260,7 +260,11 @@ join_lines(List *lines)
 
 	initStringInfo(&text);
 	foreach(cell, lines)
-		appendStringInfo(&text, "%s%s", text.len == 0 ? "" : "\n", (char *) lfirst(cell));
+	{
+		if (text.len > 0)
+			appendStringInfoChar(&text, '\n');
+		appendStringInfoString(&text, lfirst(cell));
+	}
 	return text.data;
 }
 
