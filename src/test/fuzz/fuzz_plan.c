@@ -100,6 +100,12 @@ rejoin_tools_can_rewind(const RejoinSource *source)
 }
 
 bool
+rejoin_tools_finds_primary(const RejoinSource *source)
+{
+	return true;
+}
+
+bool
 rejoin_tools_recover(const char *directory)
 {
 	return succeeds();
