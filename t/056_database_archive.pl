@@ -179,7 +179,16 @@ $database->stop('immediate', $database->running);
 # What a primary has not archived when it dies, the others do: if they are to.
 begin('always');
 append_to_file("$archive/away", '');
-add_rows($first);
+my $unarchived = add_rows($first);
+
+# A standby replays the switch before it has the rest of the segment, and archives only
+# whole ones.
+foreach my $data (map { $database->node($_)->data_dir } $database->ids)
+{
+	$database->wait_for(
+		sub { -e "$data/pg_wal/archive_status/$unarchived.ready" },
+		"$unarchived to be whole");
+}
 $database->kill9($first);
 my $heir = $database->wait_for_primary(not => $first);
 add_rows($heir);
