@@ -455,13 +455,7 @@ $log->wait_for($follower, event => 'start', clock => qr/./);
 is($cluster->value($follower, 'SELECT 1'), 1, 'and starts');
 $cluster->wait_for_leader;
 $log->enable($node, 'on');
-$cluster->node($node)->reload;
-$cluster->wait_for(
-	sub {
-		my ($pid) = pids($node, 'logger');
-		return defined $pid && -s $log->file($node);
-	},
-	'the log to be where it was');
+restart_log($node);
 
 #
 # Off
