@@ -192,7 +192,7 @@ handover_carry_out(void)
 	if (end_sessions(clock_now_ns() + PATIENCE_NS))
 		stand_still();
 	pg_atomic_write_u32(&failover->is_closing, 0);
-	return successor() != 0;
+	return true;
 }
 
 bool

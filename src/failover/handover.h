@@ -19,7 +19,8 @@
 /*
  * Failover worker, on a primary that takes writes: is somebody to take over?
  * Then end all sessions but the one that asks, and have the ticker resign;
- * does not return if it has.  False: nobody is, or it has not come to that.
+ * does not return if it has.  False: nobody is.  True: it has not come to that,
+ * and the latch was reset meanwhile, so look again without sleeping.
  */
 extern bool handover_carry_out(void);
 

@@ -339,6 +339,21 @@ test_clients_that_connect_again(void **state)
 }
 
 static void
+withdraw_request(void)
+{
+	pg_atomic_write_u32(&shared_state->failover.successor, 0);
+}
+
+/* The ticker may have resigned as well, and its call of the latch is used up. */
+static void
+test_request_that_is_withdrawn(void **state)
+{
+	meanwhile = withdraw_request;
+	assert_true(handover_carry_out());
+	assert_false(handover_carry_out());
+}
+
+static void
 test_nobody_is_to_take_over(void **state)
 {
 	pg_atomic_write_u32(&shared_state->failover.successor, 0);
@@ -432,6 +447,7 @@ main(void)
 		TEST(test_successor_that_has_gone),
 		TEST(test_session_that_does_not_end),
 		TEST(test_clients_that_connect_again),
+		TEST(test_request_that_is_withdrawn),
 		TEST(test_nobody_is_to_take_over),
 		TEST(test_workers_stay_until_all_is_written),
 		TEST(test_server_that_does_not_stop),
