@@ -32,6 +32,7 @@ char	   *config_log_file = NULL;
 bool		config_failover = false;
 bool		config_commit_quorum = true;
 bool		config_rejoin = true;
+int			config_stall_timeout_ms = 10000;
 
 PeerList	config_peers;
 uint64		config_fingerprint;

@@ -37,6 +37,7 @@ extern char *config_log_file;	/* empty: the server log */
 extern bool config_failover;	/* the leader is the primary */
 extern bool config_commit_quorum;	/* its commits wait for others */
 extern bool config_rejoin;		/* data that cannot follow is replaced */
+extern int	config_stall_timeout_ms;	/* 0: a stalled primary stays */
 
 /* The parsed pg_leader.cluster; valid once settings_check_at_start() is done. */
 extern PeerList config_peers;

@@ -104,7 +104,8 @@ static GivenValue given_values[] = {
 	{"pg_leader.log_file", NULL},
 	{"pg_leader.failover", NULL},
 	{"pg_leader.commit_quorum", NULL},
-	{"pg_leader.rejoin", NULL}
+	{"pg_leader.rejoin", NULL},
+	{"pg_leader.stall_timeout", NULL}
 };
 
 /*-------------------------------------------------------------------------
@@ -381,6 +382,12 @@ define_failover(void)
 							 &config_rejoin,
 							 true,
 							 PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.stall_timeout",
+							"Sets the time after which a primary resigns if a majority of the nodes answers it, but receives none of its WAL.",
+							"Zero disables the timeout.",
+							&config_stall_timeout_ms,
+							10000, 0, INT_MAX,
+							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 }
 
 void

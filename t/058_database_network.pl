@@ -13,7 +13,7 @@ use Test::More;
 
 my $database = PgLeaderDatabase->new(
 	nodes    => 3,
-	settings => { cluster => PgLeaderHosts::list(3) },
+	settings => { cluster => PgLeaderHosts::list(3), stall_timeout => '10s' },
 	conf     => "listen_addresses = '*'\n");
 my $hosts = PgLeaderHosts->new($database);
 foreach my $id ($database->ids)
@@ -78,31 +78,35 @@ foreach my $protocol (qw(udp tcp))
 	$database->wait_for_standbys($primary);
 	my $former = $primary;
 	my $start  = started_at($former);
+	my $from   = $database->log_size($former);
+	my $what   = $protocol eq 'udp' ? 'datagrams' : 'streams';
 
 	$hosts->drop($former, $protocol);
-	if ($protocol eq 'udp')
+	if ($protocol eq 'tcp')
 	{
-		my $next = $database->wait_for_primary(not => $former);
-		ok(insert($next),    'without datagrams another server takes over');
-		ok(!insert($former), '... and the former one writes nothing');
-		$hosts->drop($former);
-		$database->wait_for(
-			sub {
-				(eval { started_at($former) } // $start) ne $start;
-			},
-			'the former primary to restart');
-		$database->wait_for_standbys($next);
-		pass('... and follows when it hears of that');
+		isnt(
+			scalar $database->node($former)->psql(
+				'postgres', 'INSERT INTO written VALUES (0)',
+				stderr  => \my $error,
+				timeout => $PostgreSQL::Test::Utils::timeout_default),
+			0,
+			'a commit that reaches no standby ends without an answer');
+		like(
+			$database->log_of($former, $from),
+			qr/node $former resigns because its standbys receive no WAL/,
+			'... as the primary gives up');
 	}
-	else
-	{
-		is($database->value($former, 'SELECT pg_leader_is_leader()'),
-			't', 'without streams the leader leads');
-		$hosts->drop($former);
-		$database->wait_for(sub { insert($database->wait_for_primary) },
-			'somebody to take writes');
-		pass('... and writes go on when they are back');
-	}
+	my $next = $database->wait_for_primary(not => $former);
+	ok(insert($next),    "without $what another server takes over");
+	ok(!insert($former), '... and the former one writes nothing');
+	$hosts->drop($former);
+	$database->wait_for(
+		sub {
+			(eval { started_at($former) } // $start) ne $start;
+		},
+		'the former primary to restart');
+	$database->wait_for_standbys($next);
+	pass('... and follows when they are back');
 }
 
 done_testing();

@@ -49,7 +49,8 @@ my %programs;
 
 =item PgLeaderDatabase->new(%params)
 
-Takes the parameters of a L<PgLeaderCluster>.
+Takes the parameters of a L<PgLeaderCluster>.  C<stall_timeout> is off unless they
+set it: tests hold WAL back on purpose, for as long as a slow machine needs.
 
 =cut
 
@@ -58,8 +59,9 @@ sub new
 	my ($class, %params) = @_;
 
 	$params{streaming} = 1;
-	$params{settings}  = { failover => 'on', %{ $params{settings} // {} } };
-	$params{conf}      = $conf . ($params{conf} // '');
+	$params{settings} =
+	  { failover => 'on', stall_timeout => 0, %{ $params{settings} // {} } };
+	$params{conf} = $conf . ($params{conf} // '');
 	return $class->SUPER::new(%params);
 }
 

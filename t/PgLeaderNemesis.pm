@@ -99,9 +99,10 @@ sub new
 
 	$self->{database} = PgLeaderDatabase->new(
 		nodes    => $params{nodes},
-		settings => $has_hosts
-		? { cluster => PgLeaderHosts::list($params{nodes}) }
-		: {},
+		settings => {
+			stall_timeout => '10s',
+			$has_hosts ? (cluster => PgLeaderHosts::list($params{nodes})) : ()
+		},
 		conf => $conf . ($has_hosts ? "listen_addresses = '*'\n" : ''));
 	$self->_make_hosts if $has_hosts;
 	$self->{began} = clock_gettime(CLOCK_MONOTONIC);
@@ -598,7 +599,7 @@ sub _hold_back_wal
 
 	kill 'STOP', grep { $processes{$_} =~ /walsender/ } keys %processes;
 
-	# It leads on, so nobody can commit; and to have it step down would take long.
+	# It leads on until stall_timeout, and nobody can commit meanwhile.
 	$self->{is_away}{ $self->{primary} } = 'silent';
 	$self->_note_majority;
 	return;

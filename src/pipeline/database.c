@@ -9,6 +9,8 @@
  */
 #include "postgres.h"
 
+#include "clock.h"
+#include "config.h"
 #include "failover/position.h"
 #include "pipeline/database.h"
 #include "shared/shared_state.h"
@@ -124,6 +126,43 @@ database_end_caretaking(Drive *drive, DatabaseCarryOut carry_out)
 		return;
 	input.of.successor = drive->view.hand_over_to;
 	(void) drive_feed(drive, &input);
+	carry_out();
+}
+
+/*
+ * What was committed without a quorum may be on this server alone, so it stays
+ * until the others have that.  Standbys tell their positions with each heartbeat
+ * only, so a shorter time than an election timeout would show nothing.
+ */
+void
+database_end_stall(Drive *drive, DatabaseCarryOut carry_out)
+{
+	FailoverState *failover = &shared_state->failover;
+	RaftPosition needed = {.lsn = pg_atomic_read_u64(&failover->without_quorum)};
+	uint64		timeout_ns = Max(config_stall_timeout_ms * CLOCK_NS_PER_MS,
+								 drive->view.timings.election_timeout_min_ns);
+	RaftInput	input = {RAFT_INPUT_STEP_DOWN};
+
+	if (drive->view.data.state != RAFT_DATA_PRIMARY)
+		return;
+	if (!config_commit_quorum)
+	{
+		RaftData	data;
+
+		position_read(&data);
+		pg_atomic_write_u64(&failover->without_quorum, data.position.lsn);
+		return;
+	}
+	if (needed.lsn != 0)
+		needed.timeline = drive->view.term;
+	if (config_stall_timeout_ms == 0 || !raft_is_stalled(drive->node, timeout_ns, &needed))
+		return;
+	input.of.reason = RAFT_REASON_STALLED;
+	if (drive_feed(drive, &input) == RAFT_OK)
+		ereport(LOG,
+				(errmsg("node %d resigns because its standbys receive no WAL", config_node_id),
+				 errdetail("A majority of the nodes answers, but has received nothing for longer than pg_leader.stall_timeout."),
+				 errhint("The logs of the standbys say why.  Check that they can connect to this server.")));
 	carry_out();
 }
 

@@ -45,6 +45,9 @@ extern bool database_may_resign(Drive *drive, const ControlCall *call,
 /* A node that is never to lead does so until another one can. */
 extern void database_end_caretaking(Drive *drive, DatabaseCarryOut carry_out);
 
+/* Each turn: a primary resigns if pg_leader.stall_timeout has passed. */
+extern void database_end_stall(Drive *drive, DatabaseCarryOut carry_out);
+
 /*
  * A data directory that was replaced may lack what this node has confirmed with
  * the former one.  The core asks its leader how far it has to come.  What a copy

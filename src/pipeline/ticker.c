@@ -805,6 +805,7 @@ pg_leader_ticker_main(Datum main_arg)
 			database_tell_state(&ticker.drive, carry_out);
 			database_serve_promotion(&ticker.drive, carry_out);
 			database_mark_data(&ticker.drive, carry_out);
+			database_end_stall(&ticker.drive, carry_out);
 		}
 		serve_request();
 

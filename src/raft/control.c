@@ -26,6 +26,7 @@ control_is_valid(const RaftNode *node, const RaftInput *input)
 		case RAFT_INPUT_STEP_DOWN:
 			return input->of.reason == RAFT_REASON_STEP_DOWN ||
 				input->of.reason == RAFT_REASON_SHUTDOWN ||
+				input->of.reason == RAFT_REASON_STALLED ||
 				input->of.reason == RAFT_REASON_STORAGE;
 		case RAFT_INPUT_TRANSFER:
 			return input->of.successor >= 0 &&

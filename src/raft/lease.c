@@ -99,6 +99,7 @@ send_round(RaftNode *node)
 		node->expiry_ns[self] = expiry;
 	extend_lease(node);
 	succession_rank_peers(node);
+	stall_watch(node);
 
 	for (i = 0; i < node->config.node_count; i++)
 	{

@@ -109,6 +109,7 @@ raft_reason_name(RaftReason reason)
 		[RAFT_REASON_TAKES_PART] = "takes part again",
 		[RAFT_REASON_NOT_WRITABLE] = "took no writes in time",
 		[RAFT_REASON_DATA] = "data not fit to lead",
+		[RAFT_REASON_STALLED] = "replication stalled",
 	};
 
 	return look_up(names, LENGTH_OF(names), (int) reason);

@@ -317,7 +317,8 @@ typedef enum RaftReason
 								 * again */
 	RAFT_REASON_NOT_WRITABLE,	/* elected, but took no writes in time */
 	RAFT_REASON_DATA,			/* its data is not fit to lead any more */
-	RAFT_REASON_LAST = RAFT_REASON_DATA
+	RAFT_REASON_STALLED,		/* see raft_is_stalled() */
+	RAFT_REASON_LAST = RAFT_REASON_STALLED
 } RaftReason;
 
 /* Why a node became amnesiac. */
@@ -557,7 +558,8 @@ typedef struct RaftInput
 	{
 		RaftMessage message;	/* MESSAGE */
 		uint64_t	storage_ns; /* PERSISTED: how long the write took */
-		RaftReason	reason;		/* STEP_DOWN: STEP_DOWN, SHUTDOWN or STORAGE */
+		RaftReason	reason;		/* STEP_DOWN: STEP_DOWN, SHUTDOWN, STORAGE or
+								 * STALLED */
 		int32_t		successor;	/* TRANSFER */
 		RaftTimings timings;	/* RECONFIGURE */
 		RaftData	data;		/* DATA; PROMOTE: a standby's */
@@ -638,6 +640,15 @@ extern void raft_view(const RaftNode *node, RaftView *view);
 /* peer_id may be the node's own; false if it is out of range. */
 extern bool raft_peer_view(const RaftNode *node, int32_t peer_id,
 						   RaftPeerView *view);
+
+/*
+ * Is this a primary that can commit nothing, while the others could?  A majority
+ * of all nodes answers it, but has received none of its records for timeout_ns.
+ * Only those count that have come as far as "needed".  The caller then feeds
+ * STEP_DOWN, for RAFT_REASON_STALLED.
+ */
+extern bool raft_is_stalled(const RaftNode *node, uint64_t timeout_ns,
+							const RaftPosition *needed);
 
 extern const RaftCounters *raft_counters(const RaftNode *node);
 

@@ -103,6 +103,10 @@ typedef struct RaftPeer
 	uint64_t	acknowledged_ns;
 	uint64_t	promise_ns;		/* and for how long that promises; 0: none yet */
 	int32_t		rank;			/* leader's: that it is told, or RAFT_NO_RANK */
+
+	/* Primary's: where it has waited for more records, and since when. */
+	RaftPosition still_at;
+	uint64_t	still_since_ns;
 } RaftPeer;
 
 struct RaftNode
@@ -349,6 +353,11 @@ extern void primary_learn_term(RaftNode *node);
 extern RaftResult primary_take_data(RaftNode *node, const RaftData *data);
 extern RaftResult primary_promote(RaftNode *node, const RaftData *data);
 extern RaftResult primary_mark_data(RaftNode *node);
+
+/* stall.c */
+
+/* Leaders, before each round: note who has moved on, or has no need to. */
+extern void stall_watch(RaftNode *node);
 
 /* succession.c */
 

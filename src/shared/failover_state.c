@@ -32,6 +32,7 @@ failover_state_init(FailoverState *state)
 	pg_atomic_init_u64(&state->lacking_at, 0);
 	pg_atomic_init_u32(&state->mark, MARK_NOT_WANTED);
 	pg_atomic_init_u32(&state->is_open, 0);
+	pg_atomic_init_u64(&state->without_quorum, 0);
 	pg_atomic_init_u32(&state->successor, 0);
 	pg_atomic_init_u32(&state->requester, 0);
 	pg_atomic_init_u32(&state->is_closing, 0);

@@ -25,6 +25,7 @@
  *	lacking_at			walreceiver			walreceiver
  *	mark				failover worker, and the ticker when it has done it
  *	is_open				failover worker		any
+ *	without_quorum		ticker				ticker
  *	successor			ticker				failover worker
  *	requester			ticker, and the session itself
  *	is_closing, is_closed	failover worker	any
@@ -112,6 +113,9 @@ typedef struct FailoverState
 
 	/* 1: the first record of the own timeline is committed. */
 	pg_atomic_uint32 is_open;
+
+	/* Up to where this primary has written with commit_quorum off; 0: never. */
+	pg_atomic_uint64 without_quorum;
 
 	/*
 	 * A planned end of this leadership: 1 + the node that is to take over, 0:

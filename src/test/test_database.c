@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_database.c
- *		Unit tests of how the ticker has a primary hand over.
+ *		Unit tests of how the ticker has a primary hand over, or give up.
  *
  * If this broke, a primary that is asked to step down would go at once, though
  * somebody could take over: its last records would be nobody else's, and it would
@@ -17,6 +17,7 @@
 
 #include <cmocka.h>
 
+#include "error_fixture.h"
 #include "failover/position.h"
 #include "pipeline/database.h"
 #include "raft/test/core_fixture.h"
@@ -42,6 +43,8 @@ drive_feed(Drive *with, RaftInput *input)
 {
 	RaftData   *data = &input->of.data;
 
+	if (input->type == RAFT_INPUT_STEP_DOWN)
+		return core_step_down(&core, input->of.reason);
 	assert_int_equal(input->type, RAFT_INPUT_DATA);
 	return core_tell_data(&core, data->state, data->position.timeline, data->position.lsn);
 }
@@ -58,7 +61,8 @@ static int
 set_up(void **state)
 {
 	shared_fixture_begin();
-	config_failover = true;
+	config_failover = config_commit_quorum = true;
+	config_stall_timeout_ms = 10000;
 	core_start_standby(&core, NODE_COUNT, 5, 5, END);
 	core_elect(&core);
 	core_ack(&core, 1, 1, PROMISE_NS);
@@ -132,6 +136,55 @@ test_primary_goes_when_successor_has_all(void **state)
 	assert_true(database_may_resign(&drive, &call, carry_out));
 }
 
+/* Does it lead on, when both standbys have stayed at that place for so long? */
+static bool
+outlasts(uint64 length_ns, uint64 lsn)
+{
+	RaftData	data = {RAFT_DATA_STANDBY, {core.disk.term, lsn}};
+
+	core_hear_standbys(&core, length_ns, 2, &data);
+	drive.view = core_view(&core);
+	database_end_stall(&drive, carry_out);
+	return drive.view.role == RAFT_LEADER;
+}
+
+static void
+test_stalled_primary_resigns(void **state)
+{
+	assert_true(outlasts(SECONDS(9), END - 8));
+	assert_false(outlasts(SECONDS(2), END - 8));
+	assert_int_equal(drive.view.role_reason, RAFT_REASON_STALLED);
+	assert_non_null(strstr(error.message, "its standbys receive no WAL"));
+}
+
+static void
+test_stall_timeout_is_off(void **state)
+{
+	config_stall_timeout_ms = 0;
+	assert_true(outlasts(SECONDS(60), END - 8));
+}
+
+static void
+test_stall_timeout_is_an_election_timeout_at_least(void **state)
+{
+	config_stall_timeout_ms = 1;
+	assert_true(outlasts(MS(800), END - 8));
+	assert_false(outlasts(MS(800), END - 8));
+}
+
+/* Clients were told of them, and no other node has them. */
+static void
+test_commits_without_quorum_keep_the_primary(void **state)
+{
+	config_commit_quorum = false;
+	assert_true(outlasts(SECONDS(60), END - 8));
+	config_commit_quorum = true;
+	assert_true(outlasts(SECONDS(60), END - 8));
+
+	core.data.position.lsn = END + 8;
+	assert_false(outlasts(SECONDS(11), END));
+}
+
 int
 main(void)
 {
@@ -139,6 +192,14 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_successor_without_rank_is_waited_for,
 										set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_primary_goes_when_successor_has_all,
+										set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_stalled_primary_resigns,
+										set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_stall_timeout_is_off,
+										set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_stall_timeout_is_an_election_timeout_at_least,
+										set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_commits_without_quorum_keep_the_primary,
 										set_up, tear_down),
 	};
 

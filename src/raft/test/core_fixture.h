@@ -222,6 +222,10 @@ extern void core_lead(Core *core);
 /* And on to a primary that takes writes. */
 extern void core_become_primary(Core *core);
 
+/* For so long, nodes 1 to "count" acknowledge each round, and tell of that data. */
+extern void core_hear_standbys(Core *core, uint64_t length_ns, int32_t count,
+							   const RaftData *data);
+
 /* The newest message of that type to that node since the latest call. */
 extern const RaftMessage *core_sent(const Core *core, RaftMessageType type,
 									int32_t to);

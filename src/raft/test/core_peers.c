@@ -237,6 +237,31 @@ core_become_primary(Core *core)
 }
 
 void
+core_hear_standbys(Core *core, uint64_t length_ns, int32_t count, const RaftData *data)
+{
+	uint64_t	until_ns = core->now_ns + length_ns;
+
+	while (core->now_ns < until_ns)
+	{
+		const RaftMessage *heartbeat;
+		uint64_t	round;
+
+		core_run_until(core, core->now_ns + HEARTBEAT_NS);
+		heartbeat = core_sent(core, RAFT_MESSAGE_HEARTBEAT, 1);
+		assert_non_null(heartbeat);
+		round = heartbeat->round;
+		for (int32_t from = 1; from <= count; from++)
+		{
+			RaftMessage message = core_ack_message(core, from, round, PROMISE_NS);
+
+			message.data_state = data->state;
+			message.position = data->position;
+			core_receive(core, &message);
+		}
+	}
+}
+
+void
 core_meet_peers(Core *core)
 {
 	int32_t		i;

@@ -360,6 +360,7 @@ find_source(World *world, const Host *host)
 	int32_t		id = host->view.leader_id;
 
 	if (id == RAFT_NO_NODE || id == host->id ||
+		host->database.is_walled_off || world->hosts[id].database.is_walled_off ||
 		world->hosts[id].database.state != DATABASE_PRIMARY)
 		return NULL;
 	return &world->hosts[id];
@@ -541,6 +542,17 @@ hand_over(World *world, Host *host)
 }
 
 static void
+end_stall(World *world, Host *host)
+{
+	const RaftPosition nothing = {0, 0};
+
+	if (ticker_is_free(world, host) &&
+		raft_is_stalled(host->drive.node, SIM_STALL_TIMEOUTS * world_timeout_ns(world), &nothing) &&
+		host_step_down(world, host, RAFT_REASON_STALLED) == RAFT_OK)
+		world_cover(world, COVER_DATA_STALLED);
+}
+
+static void
 step_primary(World *world, Host *host)
 {
 	Database   *database = &host->database;
@@ -559,6 +571,7 @@ step_primary(World *world, Host *host)
 	}
 	if (host->up && (host->view.hand_over_to != RAFT_NO_NODE || database->hands_over))
 		hand_over(world, host);
+	end_stall(world, host);
 	if (database->state != DATABASE_PRIMARY)
 		return;
 	if (!database->hands_over && sim_below(&world->data_random, 100) <

@@ -25,7 +25,9 @@
  *	2.	thereafter, for 10 timeouts, the same leader with the same lease;
  *	3.	few terms: MAX_TERMS_SPENT from the end of faults to that lease;
  *	4.	if all are healed: every node a member, an amnesiac by asking alone,
- *		if it is the only one, within its minute.
+ *		if it is the only one, within its minute;
+ *	5.	if then the primary loses its streams for good, but no datagram, and the
+ *		others can do without it: one of them takes writes.
  *
  *-------------------------------------------------------------------------
  */
@@ -539,6 +541,46 @@ has_data(World *world)
 	return false;
 }
 
+/* Demand 5; bound_ns is what an election and a promotion may take. */
+static void
+wall_primary_off(World *world, uint64_t bound_ns, Outsider *kinds)
+{
+	uint64_t	timeout_ns = world_timeout_ns(world);
+	uint64_t	end_ns = world->now_ns + 2 * SIM_STALL_TIMEOUTS * timeout_ns + bound_ns;
+	Host	   *primary = NULL;
+	int32_t		standbys = 0;
+	bool		may_lead = false;
+	int32_t		i;
+
+	for (i = 0; i < world->count; i++)
+	{
+		Host	   *host = &world->hosts[i];
+
+		if (!world->in_core[i] || host->view.standing != RAFT_MEMBER)
+			continue;
+		if (host->view.data.state == RAFT_DATA_PRIMARY)
+			primary = host;
+		else if (host->view.data.state == RAFT_DATA_STANDBY &&
+				 !host->view.data_mark.is_set && !host->database.wants_copy)
+		{
+			standbys++;
+			may_lead |= host->timings.priority > 0;
+		}
+	}
+	if (primary == NULL || standbys <= world->count / 2 || !may_lead)
+		return;
+
+	trace_event(world, primary, "loses its streams for good");
+	primary->database.is_walled_off = true;
+	while (!world->failed && (cell_is_valid(world, primary) || !core_is_served(world)))
+	{
+		if (world->now_ns > end_ns)
+			fail(world, primary, "nobody has replaced a primary without streams");
+		run_for(world, timeout_ns, kinds, false);
+	}
+	world_cover(world, COVER_DATA_WALLED_OFF);
+}
+
 void
 liveness_run(World *world)
 {
@@ -621,4 +663,6 @@ liveness_run(World *world)
 	run_for(world, 10 * max_ns, kinds, false);
 	if (!world->failed && (world->leader_changes != leases || !core_has_lease(world)))
 		fail(world, NULL, "leadership changed without need");
+	if (!world->failed)
+		wall_primary_off(world, bound_ns, kinds);
 }

@@ -476,6 +476,8 @@ typedef enum Coverage
 	COVER_DATA_COMMITTED,
 	COVER_DATA_COMMITTED_DEPOSED,
 	COVER_DATA_NOT_WRITABLE,
+	COVER_DATA_STALLED,
+	COVER_DATA_WALLED_OFF,
 	COVER_DATA_LAPSED,
 	COVER_DATA_LEASE_AGAIN,
 	COVER_DATA_STOPPED,
@@ -681,6 +683,9 @@ typedef enum DatabaseState
 /* Of standbys at one time, with those that have broken. */
 #define SIM_CONNECTIONS		(2 * SIM_MAX_STANDBYS)
 
+/* pg_leader.stall_timeout, in election timeouts: as by default. */
+#define SIM_STALL_TIMEOUTS	10
+
 typedef struct Database
 {
 	DatabaseState state;
@@ -704,6 +709,7 @@ typedef struct Database
 								 * fork */
 	uint64_t	arrival_ns;		/* of its latest report: they keep their order */
 	uint64_t	stalled_ns;		/* real: until then it receives nothing */
+	bool		is_walled_off;	/* no stream or copy to it, or from it */
 	uint32_t	told;			/* ghost: the last record that it has reported */
 
 	/* Data that is not whole. */

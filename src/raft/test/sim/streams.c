@@ -29,6 +29,8 @@ is_cut(World *world, const Host *host, int32_t other)
 	const Link *out = &world->links[host->place * world->places + other];
 	const Link *back = &world->links[other * world->places + host->place];
 
+	if (host->database.is_walled_off || world->hosts[other].database.is_walled_off)
+		return true;
 	return !world->options.streams_apart &&
 		(out->cuts > 0 || back->cuts > 0 || out->severed || back->severed) &&
 		!one_in(world, 16);

@@ -1,0 +1,201 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_stall.c
+ *		A primary that is heard, but whose records reach nobody.
+ *
+ * If this broke, commits would wait for ever behind a firewall; or a primary
+ * would be restarted, though no other one could do better.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "core_fixture.h"
+
+#define TERM		6
+#define END			1000		/* of the primary's records */
+#define LIMIT_NS	SECONDS(10)
+
+static const RaftData behind = {RAFT_DATA_STANDBY, {TERM, END / 2}};
+
+static void
+start_primary(Core *core, int32_t node_count)
+{
+	core_start_standby(core, node_count, TERM - 1, 3, 100);
+	core_become_primary(core);
+	core->data.position.lsn = END;
+}
+
+static bool
+is_stalled(const Core *core)
+{
+	const RaftPosition nothing = {0, 0};
+
+	return raft_is_stalled(core->raft, LIMIT_NS, &nothing);
+}
+
+/* From now on, it takes the whole time. */
+static void
+assert_stalls_in_time(Core *core, const RaftData *data)
+{
+	core_hear_standbys(core, LIMIT_NS - 2 * HEARTBEAT_NS, 2, data);
+	assert_false(is_stalled(core));
+	core_hear_standbys(core, 5 * HEARTBEAT_NS, 2, data);
+	assert_true(is_stalled(core));
+}
+
+static void
+test_stalled_primary_names_a_successor(void **state)
+{
+	Core		core;
+
+	(void) state;
+	start_primary(&core, 3);
+	assert_stalls_in_time(&core, &behind);
+	assert_int_equal(core_step_down(&core, RAFT_REASON_STALLED), RAFT_OK);
+	assert_non_null(core_sent(&core, RAFT_MESSAGE_TIMEOUT_NOW, 1));
+	assert_true(core_view(&core).must_stop);
+	assert_false(is_stalled(&core));
+	core_free(&core);
+}
+
+static void
+test_idle_time_does_not_count(void **state)
+{
+	const RaftData level = {RAFT_DATA_STANDBY, {TERM, END}};
+	Core		core;
+
+	(void) state;
+	start_primary(&core, 3);
+	core_hear_standbys(&core, 2 * LIMIT_NS, 2, &level);
+	core.data.position.lsn++;
+	assert_stalls_in_time(&core, &level);
+	core_free(&core);
+}
+
+static void
+test_slow_standbys_do_not_count(void **state)
+{
+	RaftData	data = behind;
+	Core		core;
+
+	(void) state;
+	start_primary(&core, 3);
+	core_hear_standbys(&core, LIMIT_NS / 2, 2, &data);
+	data.position.lsn++;
+	assert_stalls_in_time(&core, &data);
+	core_free(&core);
+}
+
+/* They copy from this very primary. */
+static void
+test_time_of_mending_does_not_count(void **state)
+{
+	RaftData	data = behind;
+	Core		core;
+
+	(void) state;
+	start_primary(&core, 3);
+	data.state = RAFT_DATA_UNKNOWN;
+	core_hear_standbys(&core, 2 * LIMIT_NS, 2, &data);
+	assert_stalls_in_time(&core, &behind);
+	core_free(&core);
+}
+
+static void
+test_time_of_absence_does_not_count(void **state)
+{
+	Core		core;
+
+	(void) state;
+	start_primary(&core, 3);
+	core_hear_standbys(&core, SECONDS(1), 2, &behind);
+	core_hear_standbys(&core, 2 * LIMIT_NS, 1, &behind);
+	assert_stalls_in_time(&core, &behind);
+	core_free(&core);
+}
+
+static void
+test_lost_datagrams_change_nothing(void **state)
+{
+	Core		core;
+
+	(void) state;
+	start_primary(&core, 3);
+	core_hear_standbys(&core, LIMIT_NS / 2, 2, &behind);
+	core_hear_standbys(&core, 6 * HEARTBEAT_NS, 1, &behind);
+	core_hear_standbys(&core, LIMIT_NS / 2, 2, &behind);
+	assert_true(is_stalled(&core));
+	core_free(&core);
+}
+
+static void
+test_others_must_be_a_majority(void **state)
+{
+	(void) state;
+	for (int32_t node_count = 2; node_count <= 6; node_count++)
+	{
+		for (int32_t count = node_count / 2; count < node_count; count++)
+		{
+			Core		core;
+
+			start_primary(&core, node_count);
+			core_hear_standbys(&core, 2 * LIMIT_NS, count, &behind);
+			assert_int_equal(is_stalled(&core), 2 * count > node_count);
+			core_free(&core);
+		}
+	}
+}
+
+static void
+test_another_one_must_be_meant_to_lead(void **state)
+{
+	Core		core;
+
+	(void) state;
+	start_primary(&core, 3);
+	core_hear_standbys(&core, 2 * LIMIT_NS, 2, &behind);
+	for (int32_t from = 1; from <= 2; from++)
+	{
+		RaftMessage probe = core_message(&core, RAFT_MESSAGE_PROBE, from, TERM);
+
+		assert_true(is_stalled(&core));
+		probe.position = behind.position;
+		probe.priority = 0;
+		core_receive(&core, &probe);
+	}
+	assert_false(is_stalled(&core));
+	core_free(&core);
+}
+
+/* It has a time limit of its own, and a longer one. */
+static void
+test_promotion_does_not_count(void **state)
+{
+	const RaftData data = {RAFT_DATA_STANDBY, {3, 50}};
+	Core		core;
+
+	(void) state;
+	core_start_standby(&core, 3, TERM - 1, 3, 100);
+	core_lead(&core);
+	core_hear_standbys(&core, 2 * LIMIT_NS, 2, &data);
+	assert_false(is_stalled(&core));
+	core_free(&core);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_stalled_primary_names_a_successor),
+		cmocka_unit_test(test_idle_time_does_not_count),
+		cmocka_unit_test(test_slow_standbys_do_not_count),
+		cmocka_unit_test(test_time_of_mending_does_not_count),
+		cmocka_unit_test(test_time_of_absence_does_not_count),
+		cmocka_unit_test(test_lost_datagrams_change_nothing),
+		cmocka_unit_test(test_others_must_be_a_majority),
+		cmocka_unit_test(test_another_one_must_be_meant_to_lead),
+		cmocka_unit_test(test_promotion_does_not_count),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
