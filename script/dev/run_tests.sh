@@ -43,6 +43,12 @@ free_udp_port()
 		die "no free UDP port\n";'
 }
 
+# Once more at the end, which may be all that is kept of a long run's output.
+show_failed_checks()
+{
+	grep -h -m 2 -A 4 '#   Failed test' tmp_check/log/regress_log_* | cut -c 1-200 || true
+}
+
 if [ -n "$regress_tests" ]; then
 	heading "regression tests"
 	port=$(free_udp_port)
@@ -58,5 +64,8 @@ if [ -n "$tap_tests" ]; then
 	heading "TAP tests"
 	set_test_folders "$top"
 	# shellcheck disable=SC2086 # options and patterns are words
-	prove -I "$PG_TEST_PERL" -I t ${PROVE_FLAGS--j 2} $tap_tests
+	prove -I "$PG_TEST_PERL" -I t ${PROVE_FLAGS--j 2} $tap_tests || {
+		show_failed_checks
+		exit 1
+	}
 fi
