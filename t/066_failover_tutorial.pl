@@ -118,8 +118,8 @@ sub recover_by
 			"db$id to have all rows");
 	}
 	unlike(
-		output_of(2, 'cat "$PGDATA/log"'),
-		qr/has already been removed/,
+		join('', map { output_of($_, 'cat "$PGDATA/log"') } 0, 1),
+		qr/Replacing its data|makes its data that of its leader/,
 		'... and no copy was too old to follow');
 	return;
 }

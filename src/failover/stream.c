@@ -402,16 +402,32 @@ names_segment(const char *message)
 	return false;
 }
 
+/* Was its promotion over when it was asked for this stream? */
+static bool
+is_sender_promoted(void)
+{
+	PublishedState *published = palloc(sizeof(*published));
+	bool		is_promoted = shared_state_read(published) &&
+	sender_timeline == published->raft.leader_term;
+
+	pfree(published);
+	return is_promoted;
+}
+
 /*
  * Between two complaints PostgreSQL looks into the archive, if there is one.  If
  * that has not helped, nothing will.
+ *
+ * But a server that archives renames its last segment to ".partial" while it is
+ * promoted, and until that is over its walsenders take the segment for removed.
  */
 static void
 note_missing_wal(void)
 {
 	uint64		replayed = GetXLogReplayRecPtr(NULL);
 
-	if (pg_atomic_exchange_u64(&shared_state->failover.lacking_at, replayed) != replayed)
+	if (!is_sender_promoted() ||
+		pg_atomic_exchange_u64(&shared_state->failover.lacking_at, replayed) != replayed)
 		return;
 	tell_problem(psprintf(mends_itself() ? "Node %d has removed WAL that it needs, so it takes a new base backup." :
 						  "Node %d has removed WAL that it needs: make a new base backup.",

@@ -255,6 +255,17 @@ test_leader_lacks_wal(void **state)
 }
 
 static void
+test_leader_lacks_wal_during_promotion(void **state)
+{
+	static const char words[] = "ERROR:  requested WAL segment 000000050000000000000003 has already been removed";
+
+	sender_timeline = replayed_timeline;
+	start_stream(replayed_timeline);
+	assert_int_equal(need_after(words), REJOIN_NOT_NEEDED);
+	assert_int_equal(need_after(words), REJOIN_NOT_NEEDED);
+}
+
+static void
 test_other_complaints(void **state)
 {
 	static const char *const others[] = {
@@ -388,6 +399,7 @@ main(void)
 		TEST(test_diverged_data),
 		TEST(test_timeline_that_nobody_continues),
 		TEST(test_leader_lacks_wal),
+		TEST(test_leader_lacks_wal_during_promotion),
 		TEST(test_other_complaints),
 		TEST(test_told_to_leave),
 		TEST(test_waits_for_the_next_leader),
