@@ -345,8 +345,8 @@ foreach my $mutant (qw(lease_from_the_receipt promise_is_not_made))
 	my $source = "$folder/$mutant/src";
 	system_or_bail('mkdir', '-p', "$folder/$mutant");
 	system_or_bail('cp', '-a', "$top/src", $source);
-	system_or_bail('patch', '-s', '-p2', '-d', $source, '-i',
-		"$top/src/raft/test/mutants/$mutant.patch");
+	system_or_bail($^X, "$top/script/dev/mutate.pl", 'apply', $mutant,
+		"$folder/$mutant");
 	my $broken = build($source, "$mutant/build");
 	($status, $output) = replay($broken, @logs);
 	is($status, 1, "core with the bug $mutant: the difference is found");
