@@ -32,5 +32,5 @@ rm -rf "$packages/source"
 options=(--fail-on "error,warning")
 [ "$(id -u)" -ne 0 ] || options+=(--allow-root)
 lintian "${options[@]}" "$packages"/*.changes
-echo "lintian found nothing to mend. The packages:"
+echo "lintian found no problems. The packages:"
 ls "$packages"/*.deb

@@ -17,7 +17,8 @@
 #	deb	make deb
 #	check-deb	make check-deb
 #	dist	make dist
-#	versions	make check-versions
+#	versions	make check-versions, except micromamba, which is not installed from here
+#	upgrade	make check-upgrade
 #
 # What is needed is probed as a program, header or module, not as a package, so
 # that a PostgreSQL of one's own, named by PG_CONFIG, counts.  With nothing
@@ -32,7 +33,7 @@ pg_major()
 	local major
 	major=$("$PG_CONFIG" --version 2>/dev/null | sed -n 's/^PostgreSQL \([0-9]*\).*/\1/p') || true
 	[ -n "$major" ] ||
-		major=$(cd /usr/lib/postgresql 2>/dev/null && printf '%s\n' [0-9]* | sort -n | tail -1) || true
+		major=$(cd /usr/lib/postgresql 2>/dev/null && compgen -G '[0-9]*' | sort -n | tail -1) || true
 	[ -n "$major" ] ||
 		major=$(apt-cache show postgresql 2>/dev/null | sed -n 's/^Version: \([0-9]*\)+.*/\1/p' | head -1) || true
 	echo "${major:-15}"
@@ -48,7 +49,9 @@ clang_major()
 	echo "${major:-14}"
 }
 
-has_command()	{ command -v "$1"; }
+# An ordinary user's PATH lacks sbin, where Debian has haproxy and pgbouncer.
+has_command()	{ PATH=$PATH:/usr/sbin:/sbin command -v "$1"; }
+has_dh_addon()	{ [ -f "/usr/share/perl5/Debian/Debhelper/Sequence/$1.pm" ]; }
 has_fuzzer()	{ echo 'int LLVMFuzzerTestOneInput(void) { return 0; }' | clang -fsanitize=fuzzer -x c -o /dev/null -; }
 has_header()	{ echo "#include <$1>" | gcc -E -; }
 has_perl()		{ perl -M"$1" -e 1; }
@@ -65,6 +68,9 @@ has_libpq()		{ [ -f "$("$PG_CONFIG" --includedir)/libpq-fe.h" ]; }
 has_module()	{ [ -f "$("$PG_CONFIG" --pkglibdir)/$1.so" ]; }
 
 # need PACKAGE WHY PROBE...
+#
+# The probe must look for something that PACKAGE itself ships (see dpkg -S), not
+# one of its dependencies, which may be installed without it.
 need()
 {
 	local package=$1 why=$2
@@ -110,6 +116,11 @@ need_set()
 			need_set core
 			need_set demo
 			need libipc-run-perl "PostgreSQL's TAP test modules" has_perl IPC::Run
+			need libio-pty-perl "emulates a terminal, in tests" has_perl IO::Pty
+			need iproute2 "makes network namespaces, in tests" has_command ip
+			need util-linux "runs tests in namespaces of their own" has_command unshare
+			need mount "makes small file systems, in tests" has_command mount
+			need openssl "makes certificates, in tests" has_command openssl
 			need patch "breaks the code on purpose, in tests" has_command patch
 			need pgbackrest "backs up the database, in tests" has_command pgbackrest
 			;;
@@ -120,8 +131,6 @@ need_set()
 			;;
 		stand)
 			need_set check
-			need iproute2 "makes network namespaces" has_command ip
-			need util-linux "runs tests in a namespace of their own" has_command unshare
 			need iptables "drops packets (ebtables), rejects them" has_command ebtables
 			need iptables "drops packets (ebtables), rejects them" has_command iptables
 			need nftables "loses packets by chance" has_command nft
@@ -161,12 +170,14 @@ need_set()
 			need_set build
 			need dpkg-dev "builds Debian packages" has_command dpkg-buildpackage
 			need debhelper "builds Debian packages" has_command dh
-			need postgresql-server-dev-all "builds packages of extensions" has_command pg_buildext
+			need postgresql-common "builds for each version of PostgreSQL" has_command pg_buildext
+			need postgresql-server-dev-all "debhelper's rules for extensions" has_dh_addon pgxs_loop
 			need help2man "makes a manual page" has_command help2man
 			need lintian "checks Debian packages" has_command lintian
 			;;
 		check-deb)
-			need_set versions
+			need debootstrap "installs Debian into a directory" has_command debootstrap
+			need mount "mounts an overlay on it" has_command mount
 			need iproute2 "sets up loopback in a network namespace" has_command ip
 			need util-linux "makes namespaces" has_command unshare
 			;;
@@ -176,7 +187,11 @@ need_set()
 			need unzip "unpacks the distribution, to try it" has_command unzip
 			;;
 		versions)
-			need debootstrap "installs other Debian releases into directories" has_command debootstrap
+			need_set check
+			;;
+		upgrade)
+			need_set check
+			need git "extracts the last release" has_command git
 			;;
 		*) die "\"$1\" is no set of packages" ;;
 	esac
@@ -249,7 +264,7 @@ install_missing()
 	echo "Installed."
 }
 
-[ $# -gt 0 ] || die "say which set of packages: build, core, fuzz, demo, check, stand, systemd, peers, lint, clients, deb, check-deb, dist, versions"
+[ $# -gt 0 ] || die "say which set of packages: build, core, fuzz, demo, check, memory, stand, systemd, peers, lint, clients, deb, check-deb, dist, versions, upgrade"
 [ "$PG_CONFIG" = pg_config ] || "$PG_CONFIG" --version >/dev/null ||
 	die "PG_CONFIG=$PG_CONFIG cannot be run"
 
