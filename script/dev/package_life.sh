@@ -1,7 +1,8 @@
 #!/bin/bash
 # package_life.sh: what check_deb.sh runs in a Debian that has PostgreSQL, but not
-# pg_leader: installs /packages/old.deb, sets up a cluster of three as README.md
-# says, upgrades to new.deb under it, removes it, and looks for what is left.
+# pg_leader: installs /packages/old.deb, sets up a cluster of three as
+# docs/election_only.md says, upgrades to new.deb under it, removes it, and looks
+# for what is left.
 set -Eeuo pipefail
 cd /
 export DEBIAN_FRONTEND=noninteractive

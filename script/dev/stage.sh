@@ -27,11 +27,16 @@ pgxs_top=$(cd "$(dirname "$("$PG_CONFIG" --pgxs)")/../.." && pwd)
 if [ ! -x "$stage$bindir/postgres" ] || [ "$bindir/postgres" -nt "$stage$bindir/postgres" ] ||
 	[ "$pkglibdir" -nt "$stage$bindir/postgres" ]; then
 	rm -rf "${stage:?}"/*
-	tar -C / --exclude=bitcode --exclude=pgxs --exclude=man \
+	tar -C / --exclude=bitcode --exclude=pgxs --exclude=man --exclude='*.a' \
 		-cf - "${bindir#/}" "${pkglibdir#/}" "${sharedir#/}" |
 		tar -C "$stage" -m -xf -
 fi
 make -s install DESTDIR="$stage"
+
+if [ "$("$stage$bindir/pg_config" --pkglibdir)" = "$pkglibdir" ]; then
+	echo "warning: this PostgreSQL is not relocatable, so it will look for pg_leader in $pkglibdir;" \
+		"run \"make install\" first, or see script/dev/conda_postgres.sh" >&2
+fi
 
 {
 	printf 'export PATH=%q:%s\n' "$stage$bindir" "\"\$PATH\""
