@@ -211,6 +211,29 @@ foreach my $document (@texts)
 }
 
 #
+# The README's setup is an excerpt of the tutorial, which another test runs
+#
+
+# The lines of the code blocks below a heading.
+sub commands_of
+{
+	my ($document, $heading) = @_;
+
+	my ($text) =
+	  slurp_file("$top/$document") =~ /^## \Q$heading\E\n(.*?)^## /ms
+	  or die "$document has no heading \"$heading\"";
+	return map { split /\n/ } $text =~ /^```\n(.*?)^```$/msg;
+}
+
+my %in_tutorial = map { $_ => 1 }
+  commands_of('docs/failover.md', 'From three machines to a failover');
+my @setup = commands_of('README.md', 'Set up failover');
+same_lines(
+	\@setup,
+	[ grep { $in_tutorial{$_} } @setup ],
+	'commands of the README are in the tutorial');
+
+#
 # Links between the documents, and what the source refers to
 #
 
