@@ -73,6 +73,20 @@ test_expired_lease_is_void(void **state)
 	assert_int_equal(lease_cell_term(&cell), 7);
 }
 
+/*
+ * The second reading may be too low by CLOCK_ERROR_NS, so the lease has only
+ * that much left.  Repeated, as a pause of this process would end it as well.
+ */
+static void
+test_lease_within_the_clock_error_is_void(void **state)
+{
+	for (int i = 0; i < 1000; i++)
+	{
+		lease_cell_raise(&cell, 7, clock_now_ns() + CLOCK_ERROR_NS);
+		assert_int_equal(lease_cell_valid_term(&cell, NULL), 0);
+	}
+}
+
 static void
 test_cleared_lease_is_void(void **state)
 {
@@ -257,6 +271,7 @@ main(void)
 		cmocka_unit_test_setup(test_new_cell_holds_no_lease, set_up),
 		cmocka_unit_test_setup(test_lease_is_valid_until_its_end, set_up),
 		cmocka_unit_test_setup(test_expired_lease_is_void, set_up),
+		cmocka_unit_test_setup(test_lease_within_the_clock_error_is_void, set_up),
 		cmocka_unit_test_setup(test_cleared_lease_is_void, set_up),
 		cmocka_unit_test_setup(test_revoked_lease_is_void, set_up),
 		cmocka_unit_test_setup(test_revoked_term_stays_void_when_raised_again,

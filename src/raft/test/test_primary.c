@@ -172,6 +172,15 @@ test_lapsed_primary_gives_up_for_a_vote(void **state)
 	core_ask_vote(&core, 2, 10);
 	assert_true(core_refused(&core, VOTE_REPLY, 2, RAFT_REFUSAL_PRIMARY));
 	assert_stopped(&core);
+
+	/* It answers no heartbeat, not even to reject it. */
+	for (uint64_t term = 5; term <= 7; term += 2)
+	{
+		core_heartbeat(&core, 2, term, 1);
+		assert_null(core_sent(&core, RAFT_MESSAGE_HEARTBEAT_ACK, 2));
+		assert_stopped(&core);
+	}
+	assert_int_equal(core_view(&core).leader_id, 2);
 	core_free(&core);
 }
 
