@@ -4,12 +4,10 @@
 #	explore.sh [default]	closes the default spaces, in some minutes
 #	explore.sh big			larger ones: an hour or two, and up to 10 gigabytes
 #	explore.sh check		tiny ones, under sanitizers, with checks of the explorer
-#	explore.sh planted		copies of the core with a bug each: which run finds it?
+#	explore.sh planted		checks that it finds the mutants that have an "Explore:" line
 #	explore.sh [KEY=VALUE]... RUN	one run, with changed bounds (explore.c)
 set -euo pipefail
 . "$(dirname "$0")/environment.sh"
-
-planted=src/raft/test/explore/planted
 
 build()
 {
@@ -26,31 +24,34 @@ find_bug()
 		<<< "$output" | paste -sd ' '
 }
 
-# "Run: ..." in a patch says which run has to find it.  The second line tells
-# what would come of it in the end, if no single node were looked into.
+# "Explore:" in a mutant names the run that has to find it.  The second line
+# shows what the checks of the whole cluster find without those of single nodes.
 explore_planted()
 {
-	local patch name run tree found harm missed=0
+	local mutant name run found harm missed=0
+	local base=build/explore/planted/base tree=build/explore/planted/mutant
 
-	printf '%-29s %-19s %s\n' "planted bug" run "found"
-	for patch in "$planted"/*.patch; do
-		name=$(basename "$patch" .patch)
-		run=$(sed -n 's/^Run: //p' "$patch")
-		tree=build/explore/planted-$name
+	rm -rf "$base"
+	mkdir -p "$base/src"
+	cp -r src/raft "$base/src"
+	build SOURCE="$base/src" BUILD="$base"
+
+	printf '%-33s %-19s %s\n' "planted bug" run "found"
+	for mutant in src/raft/test/mutants/*.mutant; do
+		name=$(basename "$mutant" .mutant)
+		run=$(sed -n 's/^Explore: //p' "$mutant")
+		[[ -n $run ]] || continue
 		rm -rf "$tree"
-		mkdir -p "$tree/raft/test"
-		cp src/raft/*.[ch] "$tree/raft"
-		cp src/raft/test/*.h "$tree/raft/test"
-		cp -r src/raft/test/explore "$tree/raft/test"
-		patch -s -F 0 -p2 -d "$tree" < "$patch" || die "$patch does not apply any more"
-		build SOURCE="$tree" BUILD="$tree"
+		cp -a "$base" "$tree"
+		script/dev/mutate.pl apply "$name" "$tree"
+		build SOURCE="$tree/src" BUILD="$tree" WERROR=
 		# shellcheck disable=SC2086 # several words
 		found=$(find_bug "$tree/explore" $run)
 		# shellcheck disable=SC2086
 		harm=$(find_bug "$tree/explore" whole=1 $run)
 		[[ -n $found ]] || missed=1
-		printf '%-29s %-19s %s\n' "$name" "$run" "${found:-MISSED}"
-		[[ $harm = "$found" ]] || printf '%-29s %-19s %s\n' "" "  seen from outside" \
+		printf '%-33s %-19s %s\n' "$name" "$run" "${found:-MISSED}"
+		[[ $harm = "$found" ]] || printf '%-33s %-19s %s\n' "" "  seen from outside" \
 			"${harm:-(nothing, within these bounds)}"
 	done
 	[[ $missed = 0 ]] || die "a planted bug was missed"

@@ -53,7 +53,7 @@ check_text()
 	local file
 	for file in "${files[@]}"; do
 		case $file in
-			expected/* | *.patch) continue ;;
+			expected/*) continue ;;
 		esac
 		grep -HnE '[[:blank:]]+$' "$file" | sed 's/$/  <- blanks at the end/'
 		[ -z "$(tail -c 1 "$file")" ] || echo "$file: no newline at the end"
@@ -269,7 +269,7 @@ check_dead()
 		name=${file##*/}
 		case $file in
 			Makefile | LICENSE | META.json | *.md | .[a-z]* | debian/* | pg_leader.control | t/*.pl | bench/*.pl | src/*.c) continue ;;
-			sql/pg_leader--*.sql | src/raft/test/*/*.patch | src/raft/test/scenarios/refused/*.txt | script/test_stand/scenarios/*.txt) continue ;;
+			sql/pg_leader--*.sql | src/raft/test/mutants/*.mutant | src/raft/test/scenarios/refused/*.txt | script/test_stand/scenarios/*.txt) continue ;;
 			sql/*.sql)
 				[ -f "expected/${name%.sql}.out" ] || echo "$file has no expected output"
 				continue
@@ -303,15 +303,6 @@ check_dead()
 			}' "$scratch/to_be_named" -
 }
 
-# A patch that fits by guessing only may break another line than it says.
-check_mutants()
-{
-	local patch
-	for patch in src/raft/test/mutants/*.patch src/raft/test/explore/planted/*.patch; do
-		patch --dry-run -s -F 0 -p1 <"$patch" >/dev/null || echo "$patch does not fit"
-	done
-}
-
 run "layout of C and Perl" check_format
 run "typedefs.list" check_typedefs
 run "ends of lines and files" check_text
@@ -328,7 +319,6 @@ run "one version" check_versions
 run "no path of one machine" check_paths
 run "no marks of unfinished work" check_marks
 run "no dead files" check_dead
-run "mutants fit" check_mutants
 
 if [ "$failures" -gt 0 ]; then
 	echo "lint: $failures failed"

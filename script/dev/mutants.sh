@@ -1,195 +1,87 @@
 #!/bin/bash
-# mutants.sh [NAME...]: breaks the code on purpose, in each way that a file of
-# src/raft/test/mutants describes, and sees who notices.
+# mutants.sh [NAME...]: applies each mutant of src/raft/test/mutants to a copy of
+# the tree, and checks that the test which it names fails.
 #
 #	JOBS=n		mutants at a time (default: one for each core)
-#	SEEDS=n		the simulator tries 200 seeds, and that many while nobody has
-#				noticed (20000)
-#	EXPLORE=1	the explorer looks at every mutant of the core, not only at
-#				those that the others let pass
+#	SEEDS=n		seeds for the simulator (default: 200)
+#	TEST=path	run this test instead of the one that the mutant names
 #
-# Only a failed check counts: not a signal, a time-out, a compile error, or the
-# golden datagram, which any change of the layout changes.  A mutant that says
-# "Equivalent: why" changes nothing that can be seen, and has to survive.  One
-# that only real servers can notice names the tests that do: "Run: t/x.pl" or
-# "Run: sql/x.sql"; then "make check" runs these, and nothing else.
+# Only a failed check counts as caught: not a crash, a timeout or a compile
+# error.  The output of each test is kept in build/mutants/log.
 set -euo pipefail
 . "$(dirname "$0")/environment.sh"
 
 work=$top/build/mutants
-patches=$top/src/raft/test/mutants
-limit=1200						# seconds of a processor for each tool
+mutants=$top/src/raft/test/mutants
+simulator=src/raft/test/sim
+limit=600						# seconds for a test program: a mutant may loop
 
-# Runs a tool; also on a busy machine it gets that time.
-limited()
+# field KEY NAME
+field()
 {
-	(
-		ulimit -t "$limit"
-		exec timeout $((5 * limit)) "$@"
-	)
+	sed -n "s/^$1: //p" "$mutants/$2.mutant"
 }
 
-# Does the simulator run that file?
-is_simulated()
+test_of()
 {
-	case $1 in
-		raft/* | wire/* | pipeline/drive.c | pipeline/last_words.c | shared/lease_cell.c | state/state_past.c) ;;
-		*) false ;;
-	esac
+	echo "${TEST:-$(field Test "$1")}"
 }
 
-# What the mutant of that file can be noticed by.
-build_for()
-{
-	case $1 in
-		raft/* | wire/*) make -s -f script/dev/core_tests.mk SANITIZE= core || return ;;
-		*) make -s -f script/dev/core_tests.mk SANITIZE= all || return ;;
-	esac
-	! is_simulated "$1" || make -s -f script/dev/sim.mk KIND=fast WERROR=
-}
-
-# Runs a program of cmocka; says the first check that failed, or nothing.
-failed_check()
-{
-	local status=0 output
-	output=$(CMOCKA_MESSAGE_OUTPUT=TAP limited "$1" 2>&1) || status=$?
-	[ "$status" -ne 0 ] || return 0
-	# cmocka ends with 255 when a check fails between two tests
-	if { [ "$status" -ge 124 ] && [ "$status" -ne 255 ]; } || grep -q 'Test failed with exception' <<<"$output"; then
-		echo "$(basename "$1") died" >>died
-		return 0
-	fi
-	sed -n 's/^not ok [0-9]* - //p' <<<"$output" | grep -v '^test_golden_datagram$' | head -n 1
-}
-
-# The tests that this mutant names.
-named_tests()
-{
-	sed -n 's/^Run: //p' "$patches/$1.patch"
-}
-
-# The same for tests of real servers, t/*.pl and sql/*.sql.
-failed_server_check()
-{
-	local status=0 output tap regress
-	tap=$(printf '%s\n' "$@" | sed -n '/^t\//p')
-	regress=$(printf '%s\n' "$@" | sed -n 's|^sql/\(.*\)\.sql$|\1|p')
-	output=$(limited make check PROVE_TESTS="${tap//$'\n'/ }" REGRESS="${regress//$'\n'/ }" 2>&1) || status=$?
-	[ "$status" -ne 0 ] || return 0
-	sed -n "s/^.*#   Failed test '\(.*\)'$/\1/p; s/^test \([^ ]*\) .*FAILED.*/\1/p; s/^not ok [0-9]* *- \([^ ]*\) .*/\1/p" <<<"$output" |
-		head -n 1 | grep . || echo "$* died" >>died
-}
-
-# The first of these programs that notices, and what.
-first_to_notice()
-{
-	local program check
-	for program; do
-		check=$(failed_check "$program")
-		if [ -n "$check" ]; then
-			echo "$check"
-			return
-		fi
-	done
-}
-
-# The simulator's first seed that fails, from $1 to $2.
-simulate()
-{
-	local status=0 output
-	output=$(SEEDS=$(($2 - $1 + 1)) FIRST=$1 JOBS=1 COVERAGE=0 limited build/sim/fast/sim 2>&1) ||
-		status=$?
-	case $status in
-		0) ;;
-		1) sed -n 's/^seed \([0-9]*\): \(I[0-9]*\).*/\1 \2/p; s/^seed \([0-9]*\): \([^I].*\)/\1 \2/p' <<<"$output" |
-			head -n 1 ;;
-		*) echo "the simulator died" >>died ;;
-	esac
-}
-
-explore()
-{
-	local status=0 output
-	[ -x script/dev/explore.sh ] || return 0
-	output=$(limited script/dev/explore.sh 2>&1) || status=$?
-	case $status in
-		0) ;;
-		1) sed -n 's/^violation in run \([^:]*\).*/\1/p' <<<"$output" | head -n 1 | grep . || echo "noticed" ;;
-		*) echo "the explorer died" >>died ;;
-	esac
-}
-
-# The unit tests that may notice a mutant of that file, its own ones first: core
-# and wire have theirs, and all else has others.
-unit_tests()
-{
-	local places=(build/core/test) name=${1##*/}
-	case $1 in
-		raft/* | wire/*) places=(build/core/raft/test build/core/wire/test) ;;
-	esac
-	find "${places[@]}" -maxdepth 1 -name 'test_*' -type f -perm -u+x |
-		sed "s|/test_${name%.c}|& 0|; t; s|\$| 1|" | LC_ALL=C sort -k 2 | sed 's/ [01]//'
-}
-
-# Looks with all that runs without a server: sets unit, story, seed, explored.
-look_for_notice()
-{
-	local tests
-	mapfile -t tests < <(unit_tests "$file")
-	unit=$(first_to_notice "${tests[@]}")
-	case $file in
-		raft/* | wire/*) story=$(failed_check build/core/raft/test/scenarios/run_stories) ;;
-	esac
-	if is_simulated "$file"; then
-		seed=$(simulate 1 200)
-		if [ -z "$unit$story$seed" ]; then
-			seed=$(simulate 201 "${SEEDS:-20000}")
-		fi
-	fi
-	case $file in
-		raft/* | wire/*)
-			if [ -n "${EXPLORE-}" ] || [ -z "$unit$story$seed" ]; then
-				explored=$(explore)
-			fi
+# run_test TREE TEST: builds only what the test needs, and runs it.  Except for
+# the simulator, optimising takes longer than it saves.
+run_test()
+(
+	cd "$1" || exit
+	case $2 in
+		t/*.pl)
+			make check PROVE_TESTS="$2" REGRESS= WERROR= COPT='-O0 -g0'
+			;;
+		"$simulator")
+			make -s -f script/dev/sim.mk KIND=fast WERROR= OPTIMISE='-O2 -g0' &&
+				SEEDS=${SEEDS:-200} FIRST=1 JOBS=1 COVERAGE=0 timeout --foreground "$limit" build/sim/fast/sim
+			;;
+		*)
+			program=build/core/${2#src/}
+			make -s -f script/dev/core_tests.mk WERROR= SANITIZE='-O0 -g0' "${program%.c}" &&
+				CMOCKA_MESSAGE_OUTPUT=TAP timeout --foreground "$limit" "${program%.c}"
 			;;
 	esac
+)
+
+# failed_check TEST STATUS LOG: prints the first check that failed, if any.
+failed_check()
+{
+	local status=$2 log=$3
+
+	# A timeout or a signal.  cmocka exits with 255 if a check fails between tests.
+	[ "$status" -lt 124 ] || [ "$status" -eq 255 ] || return 0
+	case $1 in
+		t/*.pl) sed -n "s/^.*#   Failed test '\(.*\)'$/\1/p; T; q" "$log" ;;
+		"$simulator") sed -n 's/ broken at .*//; /^seed [0-9]*: /{p; q}' "$log" ;;
+		*) grep -q 'Test failed with exception' "$log" || sed -n 's/^not ok [0-9]* - \([^ ]*\).*/\1/p; T; q' "$log" ;;
+	esac
 }
 
-# One mutant; its line of the table goes to results/NAME.
+# Runs one mutant and prints its line of the report.
 try()
 {
-	local name=$1 patch=$patches/$1.patch
-	local file unit='' story='' seed='' explored='' verdict named
-	file=$(sed -n 's|^+++ b/src/||p' "$patch" | tail -n 1)
-	mapfile -t named < <(named_tests "$name")
+	local name=$1 tree=$work/trees/$1 log=$work/log/$1
+	local test check verdict status=0
 
-	rm -rf "${work:?}/$name"
-	cp -a "$work/base" "$work/$name"
-	cd "$work/$name"
-	if ! patch -p1 -s --no-backup-if-mismatch -F 0 <"$patch" >patch.log 2>&1 ||
-		! { [ ${#named[@]} -gt 0 ] || build_for "$file" >build.log 2>&1; }; then
-		verdict="BROKEN: does not apply or compile"
+	test=$(test_of "$name")
+	cp -a "$work/base" "$tree"
+	script/dev/mutate.pl apply "$name" "$tree"
+	run_test "$tree" "$test" >"$log" 2>&1 || status=$?
+	check=$(failed_check "$test" "$status" "$log")
+	if [ "$status" -eq 0 ]; then
+		verdict=SURVIVED check=passed
+	elif [ -z "$check" ]; then
+		verdict=ERROR check="exit status $status, see ${log#"$top"/}"
 	else
-		if [ ${#named[@]} -gt 0 ]; then
-			unit=$(failed_server_check "${named[@]}")
-		else
-			look_for_notice
-		fi
-		if [ -n "$unit$story$seed$explored" ]; then
-			verdict=caught
-		elif [ -s died ]; then
-			verdict="NOT CAUGHT: $(head -n 1 died)"
-		else
-			verdict="NOT CAUGHT"
-		fi
-		if grep -q '^Equivalent: ' "$patch"; then
-			[ "$verdict" = "NOT CAUGHT" ] && verdict=equivalent || verdict="NOT EQUIVALENT: $verdict"
-		fi
+		verdict=caught
 	fi
-	printf '%s\t%s\t%s\t%s\t%s\t%s\t%s\n' "$name" "$file" "$verdict" \
-		"${unit:--}" "${story:--}" "${seed:--}" "${explored:--}" >"$work/results/$name"
-	cd "$top"
-	rm -rf "${work:?}/$name"
+	printf '%-8s %-3s %-38s %s: %s\n' "$verdict" "$(field Rule "$name")" "$name" "${test##*/}" "$check"
+	rm -rf "$tree"
 }
 
 if [ "${1-}" = --try ]; then
@@ -197,44 +89,34 @@ if [ "${1-}" = --try ]; then
 	exit
 fi
 
-mapfile -t names < <(if [ $# -gt 0 ]; then printf '%s\n' "$@"; else basename -s .patch "$patches"/*.patch; fi)
+jobs=${JOBS:-$(nproc)}
+check_count "$jobs" jobs
+script/dev/mutate.pl check "$@"
+[ $# -gt 0 ] || set -- "$mutants"/*.mutant
+mapfile -t names < <(basename -s .mutant "$@" | sort -u)
+mapfile -t tests < <(for name in "${names[@]}"; do test_of "$name"; done | sort -u)
 
-heading "the code as it is"
+heading "${#tests[@]} tests on the unchanged code"
 rm -rf "$work"
-mkdir -p "$work/base" "$work/results"
+mkdir -p "$work"/{base,trees,log}
 tree_files | tar -cf - -T - | tar -xf - -C "$work/base"
-cd "$work/base"
-build_for raft/raft.c
-build_for state_file.c
-mapfile -t tests < <(find build/core -path '*/test/test_*' -type f -perm -u+x | LC_ALL=C sort)
-noticed=$(first_to_notice "${tests[@]}" build/core/raft/test/scenarios/run_stories)$(simulate 1 200)
-mapfile -t named < <(for name in "${names[@]}"; do named_tests "$name"; done | sort -u)
-if [ ${#named[@]} -gt 0 ]; then
-	noticed+=$(failed_server_check "${named[@]}")
-fi
-if [ -n "$noticed" ] || [ -s died ]; then
-	die "the code as it is fails: $noticed $(cat died 2>/dev/null)"
-fi
-cd "$top"
-echo "passes unit tests, stories, 200 seeds of the simulator, and ${named[*]:-no tests of servers}"
+
+# Each mutant copies "base" with its objects, so installations and data
+# directories stay out of it.
+cp -a "$work/base" "$work/servers"
+for test in "${tests[@]}"; do
+	tree=$work/base
+	[[ $test != t/* ]] || tree=$work/servers
+	if ! run_test "$tree" "$test" >"$work/log/unchanged" 2>&1; then
+		tail -n 40 "$work/log/unchanged" >&2
+		die "$test fails without a mutant"
+	fi
+done
+rm -rf "$work/servers"
+echo "all pass"
 
 heading "${#names[@]} mutants"
-printf '%s\n' "${names[@]}" | xargs -P "${JOBS:-$(nproc)}" -I{} "$0" --try {}
-
-cat "$work"/results/* | awk -F '\t' '
-	BEGIN {
-		format = "%-40s %-20s %-34.34s %-34.34s %-10s %s\n"
-		printf format, "mutant", "file", "tests", "stories", "seed", "explorer"
-	}
-	{
-		printf format, $1, $2, $4, $5, $6, $7
-		if ($3 == "caught") caught++
-		else if ($3 == "equivalent") equivalent++
-		else { bad++; print "    ^ " $3 }
-		unit += $4 != "-"; story += $5 != "-"; seed += $6 != "-"; explored += $7 != "-"
-	}
-	END {
-		printf "noticed by: tests %d, stories %d, simulator %d, explorer %d\n", unit, story, seed, explored
-		if (bad) { printf "mutants: %d not caught\n", bad; exit 1 }
-		printf "mutants ok: %d caught, %d equivalent\n", caught, equivalent
-	}'
+printf '%s\n' "${names[@]}" | xargs -P "$jobs" -n 1 script/dev/mutants.sh --try | tee "$work/report"
+caught=$(grep -c '^caught' "$work/report") || true
+[ "$caught" -eq ${#names[@]} ] || die "$((${#names[@]} - caught)) of ${#names[@]} mutants were not caught"
+echo "mutants ok: $caught caught"
