@@ -310,6 +310,13 @@ ask(DiskRequest *request, DiskAnswer *answer)
 		answered = child_process_receive(disk_socket, &error, sizeof(error));
 	waiting = false;
 
+	/*
+	 * Also after a failure: a dying child closes its socket before it can be
+	 * reaped, and end_child() must wait for that.  A postmaster with process
+	 * ID 1 would adopt the child, and take its death for a crash.
+	 */
+	asked_ns = 0;
+
 	if (!answered)
 		ereport(ERROR,
 				(errcode(ERRCODE_IO_ERROR),
@@ -321,7 +328,6 @@ ask(DiskRequest *request, DiskAnswer *answer)
 				 errmsg_internal("%s", error.message),
 				 error.detail[0] != '\0' ? errdetail_internal("%s", error.detail) : 0,
 				 error.hint[0] != '\0' ? errhint("%s", error.hint) : 0));
-	asked_ns = 0;
 }
 
 bool

@@ -45,6 +45,8 @@ typedef struct Seen
 	volatile bool is_answered_early;
 	volatile int write_errno;	/* the next write fails so; 0: it does not */
 	volatile bool is_broken;	/* the next write is an error */
+	volatile bool is_dying;		/* the child dies slowly in the next write */
+	volatile bool is_awaited;	/* the ticker waits for the child to exit */
 	char		calls[256];
 } Seen;
 
@@ -118,6 +120,8 @@ poll(struct pollfd *fds, nfds_t count, int timeout)
 {
 	struct timespec none = {0, 0};
 
+	if (count == 0)
+		seen->is_awaited = true;
 	for (;;)
 	{
 		bool		is_writing = seen->is_writing;
@@ -126,6 +130,8 @@ poll(struct pollfd *fds, nfds_t count, int timeout)
 		if (is_writing && !seen->may_write)
 		{
 			seen->is_answered_early = (result > 0);
+			if (seen->is_dying)
+				now_ns += CLOCK_NS_PER_S;
 			seen->may_write = true;
 		}
 		if (result != 0 || count == 0)
@@ -170,6 +176,14 @@ state_file_write(StateFile *file, const RaftDurable *durable)
 	while (!seen->may_write)
 		usleep(100);
 	seen->is_writing = false;
+	if (seen->is_dying)
+	{
+		for (int fd = STDERR_FILENO + 1; fd < FD_SETSIZE; fd++)
+			(void) close(fd);
+		while (!seen->is_awaited)
+			usleep(100);
+		_exit(1);
+	}
 	note_call(psprintf("write(" UINT64_FORMAT ")", durable->term));
 	if (seen->is_broken)
 	{
@@ -292,6 +306,21 @@ test_error_reaches_the_ticker(void **state)
 	ASSERT_ERROR(write_term(8), "state file");
 }
 
+/* However long the request took, a child that has died is not left an orphan. */
+static void
+test_dying_child_is_reaped(void **state)
+{
+	pid_t		left;
+
+	seen->is_dying = true;
+	ASSERT_ERROR(write_term(7), "state file");
+	end_child(0, (Datum) 0);
+	end_child = NULL;
+	left = waitpid(-1, NULL, WNOHANG);
+	seen->is_awaited = true;
+	assert_int_equal(left, -1);
+}
+
 /* The ticker ends right after a vote: the record is written twice. */
 static void
 test_end(void **state)
@@ -321,6 +350,7 @@ main(void)
 		TEST(test_answer_follows_the_write),
 		TEST(test_failed_write),
 		TEST(test_error_reaches_the_ticker),
+		TEST(test_dying_child_is_reaped),
 		TEST(test_end),
 		TEST(test_stop_of_a_primary),
 	};
