@@ -3,7 +3,7 @@
  * stream_source.c
  *		Whom a standby follows, and how its walreceiver connects to that node.
  *
- * Owns nothing that is shared but the word of an idle receiver; no locks.
+ * Owns nothing that is shared but the word of an idle receiver.
  *
  *-------------------------------------------------------------------------
  */

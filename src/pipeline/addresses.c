@@ -3,7 +3,7 @@
  * addresses.c
  *		Where the nodes are: names and ways, and what follows from them.
  *
- * Runs in the launcher only.  Takes no lock, and waits for nothing: names are
+ * Runs in the launcher only.  Waits for nothing but SharedState.lock: names are
  * resolved in a child process (resolver.c).
  *
  * Peers believe a datagram only if it comes from where their own list has the
@@ -568,11 +568,12 @@ publish(void)
 	if (!publish_due)
 		return;
 	publish_due = false;
-	change_begin(&shared_state->addresses_changes);
+	(void) shared_state_lock_exclusive(WORKER_LAUNCHER, true);
 	memcpy(known->nodes, addresses, sizeof(known->nodes));
 	known->listen = addresses[LISTEN_KEY];
 	strlcpy(known->note, note, SHARED_NOTE_SIZE);
-	change_end(&shared_state->addresses_changes);
+	pg_atomic_fetch_add_u64(&shared_state->addresses_changes, 1);
+	shared_state_unlock();
 }
 
 /*

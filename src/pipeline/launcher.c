@@ -5,8 +5,8 @@
  *		together; the hook runner, alone.
  *
  * Runs in the launcher, the extension's one static worker, which also keeps the
- * nodes' addresses (addresses.c).  Takes no lock of its own, and waits for
- * nothing but its latch.
+ * nodes' addresses (addresses.c).  Waits for nothing but its latch and
+ * SharedState.lock.
  *
  * The three workers are one Raft node.  When one of them ends, the others are
  * ended, the death of every one is awaited, and all start again, with a new

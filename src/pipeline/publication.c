@@ -13,6 +13,7 @@
 #include "pipeline/publication.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
+#include "storage/pmsignal.h"
 #include "utils/timestamp.h"
 
 void
@@ -77,12 +78,13 @@ publication_publish(Publication *publication, const RaftView *view, bool force)
 	uint64		now_ns = clock_now_ns();
 	PublishedState *next = &publication->next;
 	PublishedState *shared = &shared_state->published;
+	bool		must_wait;
 	bool		changed;
 	int			id;
 
-	if (!force && next->published_ns != 0 &&
-		now_ns - next->published_ns < view->timings.heartbeat_interval_ns / 2 &&
-		!is_visible_change(&next->raft, view))
+	must_wait = force || next->published_ns == 0 || is_visible_change(&next->raft, view);
+	if (!must_wait && !publication->is_postponed &&
+		now_ns - next->published_ns < view->timings.heartbeat_interval_ns / 2)
 		return;
 
 	changed = next->published_ns == 0 || is_change(&next->raft, view);
@@ -108,10 +110,14 @@ publication_publish(Publication *publication, const RaftView *view, bool force)
 	/* Of a former ticker's view, too. */
 	next->leader_changes = published_leader_changes(shared, view);
 
-	change_begin(&shared_state->published_changes);
+	must_wait = must_wait || next->leader_changes != shared->leader_changes ||
+		!shared_state_is_live(shared);
+	publication->is_postponed = !shared_state_lock_exclusive(WORKER_TICKER, must_wait);
+	if (publication->is_postponed)
+		return;
 	memcpy(shared, next, offsetof(PublishedState, peers) +
 		   publication->node_count * sizeof(RaftPeerView));
-	change_end(&shared_state->published_changes);
+	shared_state_unlock();
 	shared_state->ticker_latch = MyLatch;
 
 	if (changed)
@@ -125,7 +131,10 @@ publication_end(Publication *publication)
 	if (publication->next.published_ns == 0)
 		return;
 	shared_state->ticker_latch = NULL;
-	change_begin(&shared_state->published_changes);
+
+	/* Without a postmaster, nothing would end a wait for a killed holder. */
+	if (!shared_state_lock_exclusive(WORKER_TICKER, PostmasterIsAlive()))
+		return;
 	count_up(publication, &shared_state->published.counters);
-	change_end(&shared_state->published_changes);
+	shared_state_unlock();
 }

@@ -18,6 +18,7 @@ typedef struct Publication
 	const RaftNode *node;
 	int			node_count;
 	RaftCounters earlier_counters;	/* of this process's predecessors */
+	bool		is_postponed;	/* the lock was busy: publish again soon */
 	PublishedState next;		/* as published last (published_ns 0: nothing
 								 * yet), but for settings and state_note,
 								 * which the ticker fills in for the next time */
@@ -33,6 +34,12 @@ extern void publication_begin(Publication *publication, const RaftNode *node,
 /*
  * Publish the view if something in it is new, or if it is half a heartbeat
  * old, or if "force" says so, and wake those who wait for a change.
+ *
+ * A change waits for the lock: the failover worker and the next ticker rely on
+ * finding whatever the peers have been told.  A mere refresh is postponed if the
+ * lock is busy, so that a reader that has lost its processor delays no heartbeat.
+ * Once the published state is so old that the node counts as down, a refresh
+ * waits too; then the lease expires and another node takes over.
  */
 extern void publication_publish(Publication *publication, const RaftView *view,
 								bool force);

@@ -4,9 +4,9 @@
  *		Takes datagrams from the network, and hands to the ticker what it
  *		believes.
  *
- * Runs in the receiver worker only.  Takes no lock, and never waits for anything
- * but the network and its latch: what finds the inbox full is dropped and
- * counted.
+ * Runs in the receiver worker only.  Takes SharedState.lock to copy new
+ * addresses, and otherwise waits only for the network and its latch: what finds
+ * the inbox full is dropped and counted.
  *
  * Every datagram passes the same gates, in this order: header, source
  * address, tag and ranges (wire.h), session and sequence number (session.h).

@@ -4,7 +4,7 @@
  *		Puts the ticker's messages on the network, and speaks the node's last
  *		words.
  *
- * Runs in the sender worker only.  Takes no lock.
+ * Runs in the sender worker only.  Takes SharedState.lock to copy new addresses.
  *
  * Its last act, however it ends, is last_words.h's; nothing is sent after it.
  *

@@ -9,7 +9,7 @@
  * It sleeps until the next message or the core's own next deadline; there is no
  * fixed rate, but for a look at the state file's place each second.
  *
- * Takes no lock.
+ * Takes SharedState.lock to publish; publication.h says when it waits for it.
  *
  * What must stay true: however this process ends, its lease ends before it.
  *
@@ -61,6 +61,9 @@
  * lease waits for its acknowledgement, which is not to wait for the disk.
  */
 #define MIRROR_DELAY_NS			(50 * CLOCK_NS_PER_MS)
+
+/* Each turn publishes; the next comes this soon if the lock was busy. */
+#define PUBLISH_RETRY_NS		(2 * CLOCK_NS_PER_MS)
 
 /* The core keeps no more, and most entries bring none. */
 #define EVENTS_PER_ENTRY		32
@@ -719,6 +722,8 @@ sleep_until_needed(bool hurry)
 
 	deadline_ns = Min(deadline_ns, raft_next_deadline(ticker.node));
 	deadline_ns = Min(deadline_ns, server_log_next_deadline(&ticker.lines));
+	if (ticker.publication.is_postponed)
+		deadline_ns = Min(deadline_ns, now_ns + PUBLISH_RETRY_NS);
 	if (ticker.mirror_at_ns != 0)
 		deadline_ns = Min(deadline_ns, ticker.mirror_at_ns);
 	timeout_ms = hurry ? 0 : worker_timeout_ms(now_ns, deadline_ns);

@@ -3,7 +3,7 @@
  * published_state.h
  *		What ticker and launcher tell all processes of the server.
  *
- * Each has one writer, and changes are counted (change_count.h): readers take
+ * Each has one writer, and is guarded by SharedState.lock: readers take
  * copies, by the functions of shared_state.h.
  *
  *-------------------------------------------------------------------------

@@ -23,8 +23,14 @@
 /* Name of the segment and of the tranche of locks. */
 #define SHARED_STATE_NAME	"pg_leader"
 
-/* Locks of the tranche: ControlSlot.lock, Baseline.lock. */
-#define SHARED_STATE_LOCKS	2
+/* Locks of the tranche: SharedState.lock, ControlSlot.lock, Baseline.lock. */
+#define SHARED_STATE_LOCKS	3
+
+/*
+ * How long a backend holds back for a waiting writer.  With a limit, the views
+ * keep working if the writer waits for a process that has been stopped.
+ */
+#define YIELD_MS			20
 
 /*
  * The ticker wakes and publishes every second, or twice in a heartbeat if that
@@ -62,15 +68,15 @@ init_state(SharedState *state)
 		pg_atomic_init_u32(&state->workers[i].pid, 0);
 		pg_atomic_init_u64(&state->workers[i].starts, 0);
 	}
-	change_init(&state->addresses_changes);
-
+	state->lock = &locks[0].lock;
+	pg_atomic_init_u32(&state->waiting_writers, 0);
+	pg_atomic_init_u64(&state->addresses_changes, 0);
 	ConditionVariableInit(&state->changed);
-	change_init(&state->published_changes);
 
-	control_slot_init(&state->control, &locks[0].lock);
+	control_slot_init(&state->control, &locks[1].lock);
 	counters_init(&state->receiver, &state->ticker, &state->sender,
 				  &state->hook, &state->logger);
-	state->baseline.lock = &locks[1].lock;
+	state->baseline.lock = &locks[2].lock;
 	state->baseline.reset_at = GetCurrentTimestamp();
 	history_init(&state->history);
 	failover_state_init(&state->failover);
@@ -118,14 +124,48 @@ shared_state_is_live(const PublishedState *state)
 		clock_elapsed_ns(state->published_ns, clock_now_ns()) <= limit_ns;
 }
 
+void
+shared_state_lock_shared(void)
+{
+	/* Processes without a database are few, and a failover depends on them. */
+	if (OidIsValid(MyDatabaseId))
+	{
+		for (int ms = 0; ms < YIELD_MS &&
+			 pg_atomic_read_u32(&shared_state->waiting_writers) != 0; ms++)
+			pg_usleep(1000L);
+	}
+	LWLockAcquire(shared_state->lock, LW_SHARED);
+}
+
+bool
+shared_state_lock_exclusive(WorkerKind writer, bool wait)
+{
+	uint32		bit = 1U << writer;
+
+	if (!LWLockConditionalAcquire(shared_state->lock, LW_EXCLUSIVE))
+	{
+		pg_atomic_fetch_or_u32(&shared_state->waiting_writers, bit);
+		if (!wait)
+			return false;
+		LWLockAcquire(shared_state->lock, LW_EXCLUSIVE);
+	}
+	pg_atomic_fetch_and_u32(&shared_state->waiting_writers, ~bit);
+	return true;
+}
+
+void
+shared_state_unlock(void)
+{
+	LWLockRelease(shared_state->lock);
+}
+
 bool
 shared_state_read(PublishedState *copy)
 {
-	if (!change_copy(&shared_state->published_changes, copy,
-					 &shared_state->published,
-					 offsetof(PublishedState, peers) +
-					 config_peers.count * sizeof(RaftPeerView)))
-		copy->valid = false;
+	shared_state_lock_shared();
+	memcpy(copy, &shared_state->published,
+		   offsetof(PublishedState, peers) + config_peers.count * sizeof(RaftPeerView));
+	shared_state_unlock();
 	return copy->valid;
 }
 
@@ -157,23 +197,13 @@ shared_state_wake_ticker(void)
 bool
 shared_state_read_addresses(uint64 *changes, KnownAddresses *copy)
 {
-	ChangeCount *count = &shared_state->addresses_changes;
-	uint64		present = pg_atomic_read_u64(&count->value);
-	KnownAddresses read;
-	bool		is_whole;
-
 	/* Most calls end here: names rarely move. */
-	if (present == *changes)
+	if (pg_atomic_read_u64(&shared_state->addresses_changes) == *changes)
 		return false;
 
-	/* Whoever has addresses goes on with them while a writer stands still. */
-	if (*changes != 0)
-		is_whole = change_try_copy(count, &read, &shared_state->addresses, sizeof(read));
-	else
-		is_whole = change_copy(count, &read, &shared_state->addresses, sizeof(read));
-	if (!is_whole)
-		return false;
-	*copy = read;
-	*changes = present;
+	shared_state_lock_shared();
+	*copy = shared_state->addresses;
+	*changes = pg_atomic_read_u64(&shared_state->addresses_changes);
+	shared_state_unlock();
 	return true;
 }

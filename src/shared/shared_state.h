@@ -7,8 +7,8 @@
  * Locks:
  *
  *	field				written by		under			read under
- *	published			ticker			changes counted	a copy
- *	addresses			launcher		changes counted	a copy
+ *	published			ticker			lock, exclusive	lock, shared
+ *	addresses			launcher		lock, exclusive	lock, shared
  *	ticker_latch		ticker			none			none: a pointer
  *	lease				see lease_cell.h, lock-free
  *	workers				each its own	atomics			atomics
@@ -21,15 +21,19 @@
  *	control				see control_slot.h
  *	failover			see failover_state.h, atomics
  *
- * "Changes counted" is the protocol of change_count.h: no writer ever waits for
- * those who read.
+ * Nothing but copying is done under "lock", and no other lock is acquired.  The
+ * ticker, as the only writer of "published", reads that field without the lock.
+ *
+ * An LWLock admits new shared holders while a writer waits, so sessions that ask
+ * for the leader in a loop, as any role may, could starve the ticker.  A writer
+ * that finds the lock busy therefore sets its bit in "waiting_writers", and
+ * backends hold back for a limited time.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_SHARED_STATE_H
 #define PG_LEADER_SHARED_STATE_H
 
-#include "shared/change_count.h"
 #include "shared/control_slot.h"
 #include "shared/counters.h"
 #include "shared/failover_state.h"
@@ -37,6 +41,7 @@
 #include "shared/lease_cell.h"
 #include "shared/published_state.h"
 #include "shared/statistics.h"
+#include "storage/lwlock.h"
 
 /* The processes of pg_leader. */
 typedef enum WorkerKind
@@ -66,7 +71,11 @@ typedef struct SharedState
 	LeaseCell	lease;
 	WorkerSlot	workers[WORKER_KINDS];
 
-	ChangeCount addresses_changes;
+	LWLock	   *lock;			/* guards "addresses" and "published" */
+	pg_atomic_uint32 waiting_writers;	/* a bit for each WorkerKind */
+
+	/* Lets receiver and sender skip the lock while their copies are current. */
+	pg_atomic_uint64 addresses_changes;
 	KnownAddresses addresses;
 
 	/*
@@ -78,7 +87,6 @@ typedef struct SharedState
 
 	ConditionVariable changed;	/* broadcast when the published role, leader,
 								 * term, standing or lease changes */
-	ChangeCount published_changes;
 	PublishedState published;
 	ControlSlot control;
 
@@ -98,11 +106,22 @@ extern SharedState *shared_state;
 /* Postmaster, in _PG_init(): install the shared memory hooks. */
 extern void shared_state_install_hooks(void);
 
+/* Acquire the lock to read.  Not in the postmaster, or in a worker's child. */
+extern void shared_state_lock_shared(void);
+
+/*
+ * Acquire the lock to write.  Unless "wait" is set, returns false if it is busy;
+ * the caller must then try again soon, because backends hold back until it
+ * succeeds.
+ */
+extern bool shared_state_lock_exclusive(WorkerKind writer, bool wait);
+
+extern void shared_state_unlock(void);
+
 /*
  * Copy the published state, of "peers" as many as there are nodes; false if no
- * ticker has published since the server's start, or one was stopped in the
- * middle of that: then copy->valid is false as well.  Any process.  For three
- * nodes these are 2.5 kB, for 128 nodes 17 kB.
+ * ticker has published since the server's start.  For three nodes these are
+ * 2.5 kB, for 128 nodes 17 kB.
  */
 extern bool shared_state_read(PublishedState *copy);
 

@@ -33,9 +33,9 @@ read_totals(Totals *totals)
 	SenderCounters *sender = &shared_state->sender;
 	HookState  *hook = &shared_state->hook;
 
-	/* Each is right by itself, also if the ticker was stopped in the middle. */
-	(void) change_copy(&shared_state->published_changes, &totals->core,
-					   &shared_state->published.counters, sizeof(RaftCounters));
+	shared_state_lock_shared();
+	totals->core = shared_state->published.counters;
+	shared_state_unlock();
 
 	copy_counters(&totals->pipeline_starts,
 				  &shared_state->workers[WORKER_TICKER].starts, 1);

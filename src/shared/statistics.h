@@ -8,7 +8,8 @@
  * moment, and a reader subtracts it, so that no increment is lost.  Maxima
  * are set to 0.  Any backend.
  *
- * Locks: the baseline's, shared to read and exclusive to reset.
+ * Locks: the baseline's, shared to read and exclusive to reset; inside it,
+ * SharedState.lock.
  *
  *-------------------------------------------------------------------------
  */

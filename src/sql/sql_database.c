@@ -5,7 +5,7 @@
  *		standby, whom it follows, and how far it is behind.
  *
  * Runs in any backend, on a standby too.  Reads copies of what is published, and
- * takes no lock but PostgreSQL's spinlocks of a moment.
+ * holds no lock while rows are formed.
  *
  *-------------------------------------------------------------------------
  */

@@ -4,8 +4,8 @@
  *		The functions that ask a question of this node, or make it act.
  *
  * Run in any backend, on a standby too.  Questions read a copy of the published
- * state.  Whether this node leads at this moment is asked of the lease cell.
- * Neither takes a lock.
+ * state.  Whether this node leads at this moment is asked of the lease cell,
+ * which takes no lock.
  *
  * Acting functions leave a request in the control slot and wait for the
  * ticker's answer with the slot's lock held.  They can be cancelled

@@ -4,7 +4,7 @@
  *		The functions behind the views of this node, its peers and its history.
  *
  * Run in any backend, on a standby too, on copies of the published state and
- * of the peers' addresses.  No locks but that of the statistics.
+ * of the peers' addresses.  No lock is held while rows are formed.
  *
  *-------------------------------------------------------------------------
  */

@@ -343,7 +343,6 @@ set_address(int32 node_id, const char *host, int family)
 {
 	PeerAddress *address = &shared_state->addresses.nodes[node_id];
 
-	change_begin(&shared_state->addresses_changes);
 	memset(address, 0, sizeof(*address));
 	address->address.ss_family = family;
 	if (family == AF_INET6)
@@ -360,7 +359,7 @@ set_address(int32 node_id, const char *host, int family)
 		address->length = sizeof(*v4);
 		assert_int_equal(inet_pton(family, host, &v4->sin_addr), 1);
 	}
-	change_end(&shared_state->addresses_changes);
+	pg_atomic_fetch_add_u64(&shared_state->addresses_changes, 1);
 }
 
 static int

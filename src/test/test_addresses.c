@@ -169,11 +169,11 @@ assert_published(int id, uint32 number)
 static void
 test_start(void **state)
 {
-	uint64		generation = pg_atomic_read_u64(&shared_state->addresses_changes.value);
+	uint64		generation = pg_atomic_read_u64(&shared_state->addresses_changes);
 
 	(void) wait_seconds(1);
 	assert_true(addresses_ready());
-	assert_true(pg_atomic_read_u64(&shared_state->addresses_changes.value) > generation);
+	assert_true(pg_atomic_read_u64(&shared_state->addresses_changes) > generation);
 	assert_published(0, HOST(9));
 	assert_published(1, HOST(1));
 	assert_published(2, HOST(2));
@@ -185,7 +185,7 @@ test_start(void **state)
 static void
 test_moved_peer(void **state)
 {
-	uint64		generation = pg_atomic_read_u64(&shared_state->addresses_changes.value);
+	uint64		generation = pg_atomic_read_u64(&shared_state->addresses_changes);
 
 	shared_fixture_publish(2, 5, 0);
 	leads_to[1] = HOST(11);
@@ -197,7 +197,7 @@ test_moved_peer(void **state)
 	}
 	assert_published(1, HOST(11));
 	assert_published(2, HOST(2));
-	assert_true(pg_atomic_read_u64(&shared_state->addresses_changes.value) > generation);
+	assert_true(pg_atomic_read_u64(&shared_state->addresses_changes) > generation);
 }
 
 /* A resolver that fails takes no address away. */

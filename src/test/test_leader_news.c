@@ -179,23 +179,6 @@ test_dead_ticker(void **state)
 	assert_true(leader_news_next_look_ns(&watch, now_ns) < now_ns + LONG_NS);
 }
 
-/* The ticker stands still while it publishes: nobody will say when it goes on. */
-static void
-test_half_published(void **state)
-{
-	shared_fixture_publish(1, 5, 0);
-	expect_news(1, 5);
-	shared_fixture_publish(NOBODY, 5, 0);
-	expect_news(NOBODY, 5);
-	shared_fixture_publish(1, 6, 0);
-	change_begin(&shared_state->published_changes);
-	expect_none();
-	assert_true(leader_news_next_look_ns(&watch, now_ns) < now_ns + LONG_NS);
-	change_end(&shared_state->published_changes);
-	shared_fixture_refresh();
-	expect_news(1, 6);
-}
-
 /* A node that has lost its state may hear a leader that is past. */
 static void
 test_term_never_goes_back(void **state)
@@ -370,7 +353,6 @@ main(void)
 		TEST(test_own_lease),
 		TEST(test_lease_of_a_later_term),
 		TEST(test_dead_ticker),
-		TEST(test_half_published),
 		TEST(test_term_never_goes_back),
 		TEST(test_what_was_too_brief_is_counted),
 		TEST(test_shutdown),

@@ -298,9 +298,8 @@ expect_challenge(void)
 static void
 move(int id, int host_number)
 {
-	change_begin(&shared_state->addresses_changes);
 	shared_state->addresses.nodes[id] = host(host_number);
-	change_end(&shared_state->addresses_changes);
+	pg_atomic_fetch_add_u64(&shared_state->addresses_changes, 1);
 }
 
 static int
@@ -312,7 +311,7 @@ set_up(void **state)
 
 	/* The worker's copy is of the last test. */
 	generation += 100;
-	pg_atomic_write_u64(&shared_state->addresses_changes.value, generation);
+	pg_atomic_write_u64(&shared_state->addresses_changes, generation);
 	for (int id = 0; id < NODE_COUNT; id++)
 		move(id, id);
 	wire.fingerprint = wire_fingerprint(NODE_COUNT, "test");

@@ -116,9 +116,8 @@ test_address_with_a_scope(void **state)
 	(struct sockaddr_in6 *) &shared_state->addresses.nodes[LEADER].address;
 
 	set_address(LEADER, "fe80::1", AF_INET6);
-	change_begin(&shared_state->addresses_changes);
 	address->sin6_scope_id = if_nametoindex("lo");
-	change_end(&shared_state->addresses_changes);
+	pg_atomic_fetch_add_u64(&shared_state->addresses_changes, 1);
 	connect_with("user=rep");
 	assert_string_equal(option(parse(connected_with), "hostaddr"), "fe80::1%lo");
 	connect_with("postgresql://rep@old/db");

@@ -1,0 +1,79 @@
+
+=head1 NAME
+
+PgLeaderBuild - compiles the C files of this directory that need PostgreSQL's headers
+
+=cut
+
+package PgLeaderBuild;
+
+use strict;
+use warnings;
+
+use Cwd qw(abs_path);
+use File::Basename;
+use PostgreSQL::Test::Utils;
+
+my $sources = dirname(abs_path(__FILE__));
+my %built;
+
+# The pg_config of a temporary installation, first in PATH, has no headers.
+sub _directory
+{
+	my ($option) = @_;
+
+	foreach my $pg_config (
+		grep { -x } $ENV{PG_CONFIG} // (),
+		map  { "$_/pg_config" } split /:/,
+		$ENV{PATH})
+	{
+		my ($include, $directory) = split /\n/,
+		  `'$pg_config' --includedir --$option`;
+		return $directory if -e "$include/libpq-fe.h";
+	}
+	die 'there is no pg_config with the headers of libpq';
+}
+
+sub _compile
+{
+	my ($name, @options) = @_;
+	my $path = PostgreSQL::Test::Utils::tempdir() . "/$name";
+
+	system_or_bail($ENV{CC} // 'cc',
+		'-o', $path, "$sources/$name.c",
+		'-I' . _directory('includedir'), @options);
+	return $path;
+}
+
+=over
+
+=item PgLeaderBuild::program($name)
+
+Compiles $name.c, a client of libpq, and returns its path.
+
+=item PgLeaderBuild::module($name)
+
+Likewise for a module that the server loads.
+
+=back
+
+=cut
+
+sub program
+{
+	my ($name) = @_;
+	my $libdir = _directory('libdir');
+
+	return $built{$name} //=
+	  _compile($name, "-L$libdir", "-Wl,-rpath,$libdir", '-lpq');
+}
+
+sub module
+{
+	my ($name) = @_;
+
+	return $built{$name} //= _compile($name, '-shared', '-fPIC',
+		'-D_GNU_SOURCE', '-I' . _directory('includedir-server'));
+}
+
+1;
