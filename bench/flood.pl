@@ -12,6 +12,7 @@ use IO::Socket::INET;
 use IPC::Run;
 use List::Util    qw(max sum);
 use PgLeaderBench qw(report);
+use PgLeaderBuild;
 use PgLeaderDatabase;
 use PgLeaderDatagram;
 use PostgreSQL::Test::Utils;
@@ -74,9 +75,8 @@ sub start_flood
 
 	$flood->{run} = IPC::Run::start(
 		[
-			PgLeaderDatabase::build_program('flooder'),
-			$database->udp_port($id),
-			RATE, PgLeaderDatagram::SIZE
+			PgLeaderBuild::program('flooder'), $database->udp_port($id),
+			RATE,                              PgLeaderDatagram::SIZE
 		],
 		'<', $file, '>',
 		\$flood->{sent});

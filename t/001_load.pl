@@ -51,7 +51,7 @@ is($status->{standing},             'member',      'status: standing');
 is($status->{in_recovery},          'f',           'status: not a standby');
 is($status->{settings_in_force},    't',           'status: settings');
 is($status->{heartbeat_interval},   '00:00:00.05', 'status: heartbeat');
-is($status->{election_timeout_min}, '00:00:00.5',  'status: timeout');
+is($status->{election_timeout_min}, '00:00:01',    'status: timeout');
 
 my %processes = $cluster->processes(0);
 foreach my $worker (qw(launcher receiver ticker sender))

@@ -71,6 +71,7 @@ foreach my $case ('a follower', 'the leader')
 
 	$cluster->stop('immediate', $victim);
 	rmtree $cluster->state_directory($victim);
+	$cluster->set($victim, initial_state => 'new');
 	$cluster->start($victim);
 
 	$cluster->wait_for(

@@ -98,6 +98,10 @@ my ($before, $after);
 $cluster->wait_for(
 	sub {
 		my ($first_leader, $first_term) = $cluster->wait_for_leader;
+
+		# A restarted node writes both copies again, with the same content.
+		$cluster->wait_for_heartbeats($_, 10) foreach $cluster->ids;
+		$cluster->wait_for_both_slots($_) foreach $cluster->ids;
 		$before = file_stamps();
 		$cluster->wait_for_heartbeats($_, 100) foreach $cluster->ids;
 		$after = file_stamps();

@@ -99,8 +99,7 @@ $cluster->wait_for(
 	'the log to tell that the ticker stood still');
 
 # A request that was cancelled is withdrawn even if the ticker runs again at
-# once.  The second of two changes tells that the turn of the first is over,
-# with all that the ticker found to do in it.
+# once.  When a reload is in force, the ticker has finished a whole turn.
 $ticker = $cluster->status($leader)->{ticker_pid};
 my $from = $cluster->log_size($leader);
 $cluster->ask($leader, q{SET statement_timeout = '100ms'});
@@ -111,14 +110,7 @@ is($code, '57014',
 	'a request to a ticker that hangs for a moment: cancelled');
 $cluster->ask($leader, 'RESET statement_timeout');
 
-foreach my $priority (90, 80)
-{
-	$cluster->set($leader, priority => $priority);
-	$cluster->node($leader)->reload;
-	$cluster->wait_for(
-		sub { $cluster->status($leader)->{priority} == $priority },
-		"priority $priority to be in force");
-}
+$cluster->reload($leader);
 my $log = $cluster->log_of($leader, $from);
 unlike(
 	$log,

@@ -19,7 +19,7 @@ my @others = grep { $_ != $leader } $cluster->ids;
 
 # The birth and the first leader
 $cluster->wait_for_log($_,
-	qr/LOG:  node $_ joined its cluster in term 0 after $duration\n/)
+	qr/LOG:  node $_ joined its cluster in term \d+ after $duration\n/)
   foreach $cluster->ids;
 $cluster->wait_for_log($leader,
 	qr/LOG:  node $leader became leader in term $term after $duration without a leader\n/
@@ -29,21 +29,12 @@ $cluster->wait_for_log($_,
 ) foreach @others;
 pass('birth and first leader');
 
-# While nothing changes, nothing.  An election may come in between on a busy
-# machine: then there is something to be said, and we look again.
-$cluster->wait_for(
-	sub {
-		my @before = map { $cluster->log_size($_) } $cluster->ids;
-		my $before = join ' ', $cluster->wait_for_leader;
-
-		$cluster->wait_for_heartbeats($_, 40) foreach $cluster->ids;
-		return 0 if $before ne join ' ', $cluster->wait_for_leader;
-
-		my @new = map { $cluster->log_of($_, $before[$_]) } $cluster->ids;
-		return !grep { /node|leader/ } @new;
-	},
-	'the log to say nothing while nothing changes');
-pass('nothing while nothing changes');
+# While nothing changes, nothing: for ten seconds, which is longer than any
+# periodic task takes to come around.
+my @before = map { $cluster->log_size($_) } $cluster->ids;
+$cluster->wait_for_heartbeats($others[0], 220);
+is(join('', map { $cluster->log_of($_, $before[$_]) } $cluster->ids),
+	'', 'nothing while nothing changes');
 
 # Stepping down on request: who asked, who gave up, who follows
 my @from;

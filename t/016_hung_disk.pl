@@ -75,7 +75,7 @@ sub start
 
 # Nothing is written while nothing changes, so let something change: a longer
 # promise than ever has to be durable before it is given.
-my $timeout_ms = 500;
+my $timeout_ms = 1000;
 
 sub hang_ticker
 {
@@ -87,6 +87,8 @@ sub hang_ticker
 		$id,
 		election_timeout_min => "${timeout_ms}ms",
 		election_timeout_max => $timeout_ms + 250 . 'ms');
+
+	# Only the signal: this reload is meant to hang.
 	$cluster->node($id)->reload;
 	wait_for_hang($id);
 	return;

@@ -171,8 +171,7 @@ is($code, '22023', 'but for those to whom it is granted');
 $cluster->ask(0, 'RESET ROLE');
 
 # Priority 0 never leads.
-$cluster->set(2, priority => 0);
-$cluster->node(2)->reload;
+$cluster->reload(2, priority => 0);
 $cluster->wait_for(
 	sub {
 		($leader) = $cluster->wait_for_leader;
@@ -185,8 +184,7 @@ is($code, '55000', 'not to a node of priority 0');
 like($message,
 	qr/node 2 cannot take over leadership.*DETAIL: .*Its priority is 0\./s,
 	'and why');
-$cluster->set(2, priority => $priority{2});
-$cluster->node(2)->reload;
+$cluster->reload(2, priority => $priority{2});
 
 # Nor does one that is down.
 ($leader) = transfer(1) if ($cluster->wait_for_leader)[0] == 2;

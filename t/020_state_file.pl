@@ -99,14 +99,7 @@ foreach my $slot (0, 1)
 	{
 		my $name = "bit flipped in byte $byte of slot $slot";
 
-		# The second copy is written a little later than the first.
-		$cluster->wait_for(
-			sub {
-				my ($one, $two) =
-				  map { $_->{record}{generation} } $cluster->state_slots(2);
-				return defined $one && defined $two && $one == $two;
-			},
-			'both slots to hold the same record');
+		$cluster->wait_for_both_slots(2);
 		$cluster->stop('fast', 2);
 		my $before = $cluster->state_of(2);
 		flip_bit(state_path($cluster, 2), $slots[$slot]{offset} + $byte);
@@ -141,12 +134,14 @@ sub has_sigterm
 # A longer promise is a change, and the second copy comes 50 ms later; unless
 # this test is slower than that.
 my $ticker     = $cluster->status(2)->{ticker_pid};
-my $timeout_ms = 500;
+my $timeout_ms = 1000;
 $cluster->wait_for(
 	sub {
 		my $newest = max(generations());
 		$timeout_ms += 10;
 		$cluster->set(2, election_timeout_min => "${timeout_ms}ms");
+
+		# Only the signal, to lose no time.
 		$cluster->node(2)->reload;
 		$cluster->wait_for(
 			sub { max(generations()) > $newest },
@@ -332,10 +327,7 @@ $node->safe_psql('postgres',
 		"CREATE DATABASE utf8 TEMPLATE template0 ENCODING 'UTF8'"
 	  . " LC_COLLATE 'C' LC_CTYPE 'C'");
 $node->safe_psql('utf8', 'CREATE EXTENSION pg_leader');
-$cluster->set(
-	$second,
-	initial_state   => 'existing',
-	state_directory => "\303\251" x 125);
+$cluster->set($second, state_directory => "\303\251" x 125);
 $cluster->stop('fast', $second);
 $cluster->start($second);
 $cluster->wait_for(

@@ -33,11 +33,10 @@ my $session = $cluster->value($old, 'SELECT pg_backend_pid()');
 # Nothing is written while nothing changes, so let something change: a longer
 # promise has to be durable before it is given.
 limit_writes($disk, 0);
-$cluster->set(
+$cluster->reload(
 	$old,
-	election_timeout_min => '900ms',
-	election_timeout_max => '1200ms');
-$cluster->node($old)->reload;
+	election_timeout_min => '1200ms',
+	election_timeout_max => '1800ms');
 
 ($leader, my $new_term) = $cluster->wait_for_leader(
 	among => \@others,

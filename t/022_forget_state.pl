@@ -34,8 +34,7 @@ foreach my $id ($cluster->ids)
 
 # Two of three lose their state: nobody is left to ask, and nobody can lead.
 $cluster->stop('fast', 1, 2);
-rmtree($cluster->state_directory($_))          foreach 1, 2;
-$cluster->set($_, initial_state => 'existing') foreach 1, 2;
+rmtree($cluster->state_directory($_)) foreach 1, 2;
 $cluster->start(1, 2);
 foreach my $id (1, 2)
 {
@@ -86,10 +85,11 @@ cmp_ok(
 	'>=',
 	$term + 1000,
 	'its term is beyond any that it can have forgotten');
-$cluster->wait_for_log(
-	1,
+$cluster->wait_for_log(1, qr/rejoined in term .*\n/, $from);
+like(
+	$cluster->log_of(1, $from),
 	qr/LOG:  node 1, which had lost its state, rejoined in term \d+ after \d+\.\d s: forgetting was requested\n/,
-	$from);
+	'the log says how that came about');
 
 # And the history, with who asked
 my $history = $cluster->records(
@@ -102,7 +102,6 @@ like(
 	'the history tells of both');
 is(scalar(grep { ($_->{requested_by} // '') !~ /^user "/ } @$history),
 	0, 'and who asked');
-pass('it says how that came about');
 
 # Now the other one, whom nobody told to forget, has two to ask who both know
 # their terms; it may be the first to lead.

@@ -48,12 +48,7 @@ $cluster->ask(0, 'SELECT pg_leader_step_down()');
 my $ticker = $cluster->status(0)->{ticker_pid};
 
 # The second copy is written when the node has time: not over what comes now.
-$cluster->wait_for(
-	sub {
-		my @slots = $cluster->state_slots(0);
-		return $slots[0]{record}{generation} == $slots[1]{record}{generation};
-	},
-	'both copies of the state to be written');
+$cluster->wait_for_both_slots(0);
 set_back($file, $old_state);
 kill 'TERM', $ticker;
 
@@ -89,8 +84,7 @@ $cluster->start_all;
 $file      = $cluster->state_directory(1) . '/state';
 $old_state = slurp_file($file);
 my $generation = $cluster->state_of(1)->{generation};
-$cluster->set(1, election_timeout_min => '600ms');
-$cluster->node(1)->reload;
+$cluster->reload(1, election_timeout_min => '1100ms');
 $cluster->wait_for(sub { $cluster->state_of(1)->{generation} > $generation },
 	'node 1 to write its state');
 $cluster->wait_for_heartbeats(0, 10);
@@ -107,7 +101,7 @@ $cluster->wait_for(
 
 # With the setting that was in force then, it has nothing to write either.
 set_back($file, $old_state);
-$cluster->set(1, election_timeout_min => '500ms');
+$cluster->set(1, election_timeout_min => '1000ms');
 $cluster->start(1);
 $status = $cluster->wait_for(
 	sub {

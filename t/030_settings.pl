@@ -5,6 +5,9 @@
 use strict;
 use warnings;
 
+use FindBin;
+use lib $FindBin::RealBin;
+use PgLeaderProcess;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -106,26 +109,11 @@ sub workers
 {
 	my $postmaster =
 	  (split /\n/, slurp_file($node->data_dir . '/postmaster.pid'))[0];
-	my @titles;
+	my %children = PgLeaderProcess::children($postmaster);
 
-	foreach my $stat (glob '/proc/[0-9]*/stat')
-	{
-		my ($pid) = $stat =~ m!/(\d+)/!;
-		open(my $file, '<', $stat) or next;
-		my $line = <$file>;
-		close $file;
-		next
-		  unless defined $line
-		  && $line =~ /\) \S (\d+) /
-		  && $1 == $postmaster;
-		open($file, '<', "/proc/$pid/cmdline") or next;
-		my $title = <$file> // '';
-		close $file;
-
-		# A child that was just forked still has the postmaster's words.
-		push @titles, $title if $title =~ /^postgres: .*pg_leader/;
-	}
-	return @titles;
+	# A child that was just forked still has the postmaster's words.
+	return grep { /^postgres: .*pg_leader/ }
+	  map { PgLeaderProcess::title($_) } keys %children;
 }
 
 # A file in the folder for secrets, with these contents and permissions.
@@ -652,7 +640,7 @@ sub reloaded
 	my $log = -s $node->logfile;
 
 	configure(@$settings);
-	$node->reload;
+	PgLeaderProcess::reload($node);
 	ok( $node->poll_query_until('postgres', $in_force, join(' ', @expected)),
 		"$what: status");
 	return $log;
@@ -705,7 +693,7 @@ if (started('reload'))
 
 	$log = -s $node->logfile;
 	configure(node_id => 1, cluster => "$peer, $own");
-	$node->reload;
+	PgLeaderProcess::reload($node);
 	$node->wait_for_log(
 		qr/parameter "pg_leader\.node_id" cannot be changed without restarting/,
 		$log);

@@ -62,13 +62,6 @@ sub restart
 	return $from;
 }
 
-sub reload
-{
-	my ($id) = @_;
-	$cluster->ask($id, 'SELECT pg_reload_conf()');
-	return;
-}
-
 #
 # Own names on loopback, in each way that there is
 #
@@ -103,7 +96,7 @@ my $pids = join ' ',
   map { $cluster->status(1)->{"${_}_pid"} } qw(receiver ticker sender);
 $hosts->ip(1, 'address add 10.8.0.11/24 dev eth0');
 $hosts->ip(1, 'route replace 10.9.0.0/24 dev eth0 src 10.8.0.11');
-reload(1);
+$cluster->reload(1);
 $cluster->wait_for_heartbeats(1, 20);
 $cluster->wait_for_leader;
 is( join(' ',
@@ -156,10 +149,10 @@ wait_for_note(
 	qr/host name "db1" of node 1 resolves to this host/,
 	'a peer\'s name that leads to this host: the note says so');
 $hosts->name(0, '10.9.0.10 db0', others(0));
-reload(0);
+$cluster->reload(0);
 $cluster->wait_for(sub { ($cluster->peers(0)->[1]{reachable} // '') eq 't' },
 	'node 0 to hear node 1');
-reload(0);
+$cluster->reload(0);
 $cluster->wait_for(sub { note_of(0) eq '' }, 'node 0 to be content');
 pass('/etc/hosts mended: a reload is enough');
 
@@ -206,14 +199,14 @@ like($cluster->log_of(2, $from), $back, 'and the log says so');
 # It goes while the node runs, and comes back.
 $from = $cluster->log_size(2);
 $hosts->ip(2, 'address del 10.9.0.12/24 dev eth0');
-reload(2);
+$cluster->reload(2);
 $cluster->wait_for_log(2, $absent, $from);
 wait_for_note(
 	2,
 	qr/this host does not have the node's address/,
 	'the address has gone: the note says so');
 $hosts->ip(2, 'address add 10.9.0.12/24 dev eth0');
-reload(2);
+$cluster->reload(2);
 $cluster->wait_for_log(2, $back, $from);
 $cluster->wait_for_leader;
 wait_for_note(2, qr/^$/, 'the address is back, and so is the node');
@@ -230,7 +223,7 @@ $cluster->wait_for(
 	},
 	'node 0 to refuse datagrams from another address');
 $hosts->ip(2, 'address add 10.9.0.12/24 dev eth0');
-reload(2);
+$cluster->reload(2);
 $cluster->wait_for_leader;
 pass('the address appears on a node that listens on all: it is used');
 

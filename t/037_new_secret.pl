@@ -24,7 +24,7 @@ my $before  = $database->status($primary);
 my $writer  = $database->start_writer;
 
 # Both who sign and who verify say so, the former at debug1.
-sub reload
+sub distribute_secret
 {
 	my ($about) = @_;
 	my $acknowledged = $database->written($writer);
@@ -34,9 +34,11 @@ sub reload
 		my $log = $database->log_size($id);
 
 		system_or_bail('cp', $files[0], $files[$id]) if $id != 0;
-		$database->ask($id, 'SELECT pg_reload_conf()');
-		$database->wait_for_log($id,
-			qr/(?:has read its secret file again.*){2}/s, $log);
+		$database->reload($id);
+		like(
+			$database->log_of($id, $log),
+			qr/(?:has read its secret file again.*){2}/s,
+			"$about: node $id has read the file");
 	}
 	$database->wait_for_heartbeats($_, 20)
 	  foreach grep { $_ != $primary } $database->ids;
@@ -57,7 +59,7 @@ foreach my $step ('add', 'use', 'drop')
 {
 	command_ok([ 'pg_leaderctl', 'secret', $step, $files[0] ],
 		"secret $step");
-	reload($step);
+	distribute_secret($step);
 }
 is_deeply(
 	[ @{ $database->status($primary) }{qw(term leader_id since)} ],
@@ -77,7 +79,7 @@ $database->check_writer($writer, 'a new secret');
 # What nobody means changes nothing.
 my $log = $database->log_size($primary);
 append_to_file($files[$primary], "one more\n");
-$database->ask($primary, 'SELECT pg_reload_conf()');
+$database->reload($primary);
 $database->wait_for_log($primary,
 	qr/has lines of which not each is a secret.*keeps the secrets/s, $log);
 $database->wait_for_heartbeats($_, 20)

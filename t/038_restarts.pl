@@ -11,17 +11,15 @@ use warnings;
 
 use FindBin;
 use lib $FindBin::RealBin;
+use List::Util qw(min);
 use PgLeaderDatabase;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $restarts = $ENV{RESTARTS} // 5;
+my $restarts = $ENV{RESTARTS} // 16;
 
 # What a process needs once, it has after the first ones.
 my $first_ones = 2 + $restarts / 20;
-
-# Pages that libc may take some time; what is lost at each restart is more in the end.
-my $allowance = 8 + $restarts / 20;
 
 # A standby that never leads: a primary restarts as a whole when its workers do.
 my $id       = 2;
@@ -46,7 +44,7 @@ sub usage
 
 		my @descriptors = glob "/proc/$pid/fd/*";
 		my ($kilobytes) =
-		  slurp_file("/proc/$pid/status") =~ /^RssAnon:\s*(\d+)/m;
+		  slurp_file("/proc/$pid/smaps_rollup") =~ /^Anonymous:\s*(\d+)/m;
 		$title =~ s/.*: //;
 		$usage{$title} = {
 			pid         => $pid,
@@ -80,7 +78,9 @@ sub restart
 
 restart($first_ones);
 my $before = usage();
-restart($restarts);
+restart($restarts / 2);
+my $halfway = usage();
+restart($restarts / 2);
 my $after = usage();
 
 is(scalar keys %$before, 4, 'four processes live on');
@@ -95,8 +95,11 @@ foreach my $name (sort keys %$before)
 	is( $present->{descriptors},
 		$former->{descriptors},
 		"... with as many descriptors after $restarts restarts");
-	cmp_ok($present->{pages} - $former->{pages},
-		'<=', $allowance, '... and as much memory');
+
+	# A process may touch a new page once; a leak grows in both halves.
+	my $between = $halfway->{$name}{pages};
+	cmp_ok(min($between - $former->{pages}, $present->{pages} - $between),
+		'<=', 0, '... and its memory does not keep growing');
 }
 $database->wait_for_standbys($primary);
 $database->stop_all;

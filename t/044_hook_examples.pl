@@ -28,7 +28,7 @@ sub run_example
 # Promote the standby of the node that becomes leader
 #
 
-# The primary never leads, until it is let.
+# Only node 1 may lead at first, so that node 2 stays a standby.
 my $states  = PostgreSQL::Test::Utils::tempdir();
 my $cluster = PgLeaderCluster->new(
 	nodes         => 3,
@@ -36,7 +36,7 @@ my $cluster = PgLeaderCluster->new(
 	node_settings => {
 		map {
 			$_ => {
-				priority         => $_ == 0 ? 0 : 100,
+				priority         => $_ == 1 ? 100 : 0,
 				state_directory  => "$states/$_",
 				on_leader_change => "$examples/promote_standby.sh postgres"
 			}
@@ -53,24 +53,13 @@ foreach my $id (1, 2)
 	$cluster->configure($id);
 }
 $cluster->start(1, 2);
-$cluster->wait_for(
-	sub {
-		grep { $cluster->value($_, 'SELECT pg_is_in_recovery()') eq 'f' } 1,
-		  2;
-	},
-	'a standby that became leader to be promoted');
-my ($promoted, @both) =
-  grep { $cluster->value($_, 'SELECT pg_is_in_recovery()') eq 'f' } 1, 2;
+my ($promoted, $standby) = (1, 2);
 $cluster->wait_for_log($promoted,
 	qr/pg_leader hook \d+: promoted, as leader in term \d+\n/);
 is($cluster->value($promoted, 'SELECT pg_is_in_recovery()'),
 	'f', 'promote: the standby that became leader is a primary');
-my $standby = 3 - $promoted;
-
-# The other one was told of the same leader, and is a standby still, unless it
-# has been the leader itself meanwhile.
 unlike(
-	$cluster->log_of(0),
+	$cluster->log_of(0) . $cluster->log_of($standby),
 	qr/hook \d+: promoted/,
 	'promote: nobody who has not led is promoted');
 
@@ -78,27 +67,22 @@ unlike(
 my $before = $cluster->node($standby);
 local $ENV{PGHOST} = $before->host;
 local $ENV{PGPORT} = $before->port;
-SKIP:
-{
-	skip 'the other standby has led, too', 3 if @both;
-	my ($status, $said) = run_example(
-		'promote_standby.sh postgres',
-		IS_LEADER => 'true',
-		TERM      => 1_000_000);
-	is($status, 1, 'promote: a term that is over is refused');
-	is( $said,
-		"not promoted: this node is not the leader in term 1000000 any more\n",
-		'promote: with the reason');
-	is($cluster->value($standby, 'SELECT pg_is_in_recovery()'),
-		't', 'promote: and the standby stays one');
-}
-my ($status, $said) =
+my ($status, $said) = run_example(
+	'promote_standby.sh postgres',
+	IS_LEADER => 'true',
+	TERM      => 1_000_000);
+is($status, 1, 'promote: a term that is over is refused');
+is( $said,
+	"not promoted: this node is not the leader in term 1000000 any more\n",
+	'promote: with the reason');
+is($cluster->value($standby, 'SELECT pg_is_in_recovery()'),
+	't', 'promote: and the standby stays one');
+($status, $said) =
   run_example('promote_standby.sh', IS_LEADER => 'false', TERM => 1);
 is("$status $said", '0 ', 'promote: a node that does not lead does nothing');
 
 # A primary becomes the leader.
-$cluster->set(0, priority => 100);
-$cluster->node(0)->reload;
+$cluster->reload(0, priority => 100);
 my $from = $cluster->log_size(0);
 $cluster->wait_for(
 	sub {

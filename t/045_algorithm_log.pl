@@ -32,15 +32,6 @@ sub wait_for_process
 		"the $title of node $id to run");
 }
 
-sub reload
-{
-	my ($id, %settings) = @_;
-
-	$cluster->set($id, %settings);
-	$cluster->node($id)->reload;
-	return;
-}
-
 sub names
 {
 	return join ' ', map { $_->{event} } @_;
@@ -64,7 +55,7 @@ foreach my $id ($cluster->ids)
 #
 
 $log->enable($_, 'on') foreach $cluster->ids;
-$cluster->node($_)->reload foreach $cluster->ids;
+$cluster->reload($_)   foreach $cluster->ids;
 foreach my $id ($cluster->ids)
 {
 	my $event = $log->wait_for($id, event => 'settings');
@@ -203,7 +194,7 @@ is( names(grep { $_->{event} eq 'silence' } @first),
 my ($node) = $cluster->wait_for_leader;
 $file = $log->file($node);
 rename $file, "$file.1" or die "could not rename \"$file\": $!";
-$cluster->node($node)->reload;
+$cluster->reload($node);
 $log->wait_for($node, event => 'settings');
 is(($log->events($node))[-1]{event}, 'settings', 'rotated: a new file');
 my $old_size = -s "$file.1";
@@ -219,7 +210,7 @@ $cluster->wait_for_leader;
 my $folder = $cluster->node($node)->basedir . '/folder';
 my $from   = $cluster->log_size($node);
 $cluster->node($node)->append_conf('postgresql.conf', 'log_file_mode = 0640');
-reload($node, log_file => "$folder/events.log");
+$cluster->reload($node, log_file => "$folder/events.log");
 $cluster->wait_for_log(
 	$node,
 	qr{LOG:  could not open log file "\Q$folder\E/events.log" of pg_leader: No such file or directory},
@@ -245,7 +236,7 @@ is((stat "$folder/events.log")[2] & 07777,
 
 # Nobody writes into a directory.
 $from = $cluster->log_size($node);
-reload($node, log_file => $folder);
+$cluster->reload($node, log_file => $folder);
 $cluster->wait_for_log($node,
 	qr{could not open log file "\Q$folder\E" of pg_leader: Is a directory},
 	$from);
@@ -255,12 +246,12 @@ SKIP:
 {
 	skip 'there is no /dev/full', 1 unless -w '/dev/full';
 	$from = $cluster->log_size($node);
-	reload($node, log_file => '/dev/full');
+	$cluster->reload($node, log_file => '/dev/full');
 	$cluster->wait_for_log(
 		$node,
 		qr{could not write log file "/dev/full" of pg_leader: No space left on device},
 		$from);
-	reload($node, log_file => $log->file($node));
+	$cluster->reload($node, log_file => $log->file($node));
 	$log->wait_for($node, event => 'settings', clock => qr/./);
 	pass('full disk: another file helps');
 }
@@ -272,7 +263,7 @@ SKIP:
 $from = $cluster->log_size($node);
 $cluster->node($node)
   ->append_conf('postgresql.conf', "log_line_prefix = '%m [%p] %b '");
-reload($node, log_file => '');
+$cluster->reload($node, log_file => '');
 $cluster->wait_for_log(
 	$node,
 	qr/ pg_leader logger LOG:  time=\S+ clock=\d+ node=$node term=\d+ role=\S+ leader=-?\d+ event=settings /,
@@ -281,7 +272,7 @@ $cluster->wait_for_log(
 # What the file ends with, if it was cut off, is a line of its own.
 my $cut = 'time=2026-11-25T09:33:01.123456Z clo';
 append_to_file($log->file($node), $cut);
-reload($node, log_file => $log->file($node));
+$cluster->reload($node, log_file => $log->file($node));
 $cluster->wait_for(
 	sub {
 		slurp_file($log->file($node)) =~ /^\Q$cut\E\ntime=\S+ clock=/m;
@@ -289,7 +280,7 @@ $cluster->wait_for(
 	'a line that was cut off to be ended');
 pass('a line that was cut off is ended');
 unlink $log->file($node) or die "could not remove the log: $!";
-$cluster->node($node)->reload;
+$cluster->reload($node);
 $log->wait_for($node, event => 'settings');
 
 #
@@ -308,7 +299,7 @@ $cluster->wait_for(
 is($cluster->status($node)->{ticker_pid},
 	$status->{ticker_pid}, 'logger ended: the ticker goes on');
 $events = @{ [ $log->events($node, event => 'settings') ] };
-$cluster->node($node)->reload;
+$cluster->reload($node);
 $cluster->wait_for(
 	sub {
 		@{ [ $log->events($node, event => 'settings') ] } > $events;
@@ -317,7 +308,7 @@ $cluster->wait_for(
 
 kill 'KILL', (pids($node, 'logger'))[0];
 $events = @{ [ $log->events($node, event => 'settings') ] };
-$cluster->node($node)->reload;
+$cluster->reload($node);
 $cluster->wait_for(
 	sub {
 		@{ [ $log->events($node, event => 'settings') ] } > $events;
@@ -330,7 +321,7 @@ SKIP:
 {
 	skip 'there is no /dev/full', 2 unless -w '/dev/full';
 	$from = $cluster->log_size($node);
-	reload($node, log_file => '/dev/full');
+	$cluster->reload($node, log_file => '/dev/full');
 	$cluster->wait_for_log($node,
 		qr{could not write log file "/dev/full" of pg_leader}, $from);
 	my $ticker = $cluster->status($node)->{ticker_pid};
@@ -340,7 +331,7 @@ SKIP:
 			($cluster->status($node)->{ticker_pid} // $ticker) != $ticker;
 		},
 		'a ticker that knows nothing of these');
-	reload($node, log_file => $log->file($node));
+	$cluster->reload($node, log_file => $log->file($node));
 	my $taken = $log->wait_for($node, event => 'lost');
 	cmp_ok($taken->{count}, '>', 0,
 		'ticker ended at a full disk: what it takes with it is told');
@@ -387,7 +378,7 @@ sub check_all_counted
 	my $settings = @{ [ $log->events($id, event => 'settings') ] };
 	$cluster->wait_for(
 		sub {
-			$cluster->node($id)->reload;
+			$cluster->reload($id);
 			@{ [ $log->events($id, event => 'settings') ] } > $settings;
 		},
 		"$name: node $id to log again");
@@ -407,7 +398,7 @@ sub restart_log
 	my ($id) = @_;
 
 	unlink $log->file($id) or die "could not remove the log: $!";
-	$cluster->node($id)->reload;
+	$cluster->reload($id);
 	$log->wait_for($id, event => 'settings');
 	return;
 }
@@ -433,7 +424,7 @@ $cluster->wait_for_log(
 	$node,
 	qr/LOG:  the disk of log file "\Q$file\E" of pg_leader has not responded/,
 	$from);
-reload($node, log_file => "$folder/events.log");
+$cluster->reload($node, log_file => "$folder/events.log");
 $cluster->wait_for(
 	sub {
 		slurp_file("$folder/events.log") =~ /request=forget_state/;
@@ -461,7 +452,7 @@ restart_log($node);
 # Off
 #
 
-reload($node, enable_log => 'off');
+$cluster->reload($node, enable_log => 'off');
 $cluster->wait_for(sub { !defined $cluster->status($node)->{logger_pid} },
 	'the logger to end');
 is(scalar(pids($node, 'logger')), 0, 'off: no process is left');
@@ -475,7 +466,7 @@ $cluster->value($leader, 'SELECT pg_leader_step_down()');
 $cluster->wait_for_leader(above => $term);
 is(-s $log->file($node), $size, 'off: nothing more is written');
 
-reload($node, enable_log => 'on');
+$cluster->reload($node, enable_log => 'on');
 $log->wait_for(
 	$node,
 	event      => 'settings',

@@ -82,15 +82,6 @@ sub lose_state
 	return;
 }
 
-sub reload
-{
-	my (%settings) = @_;
-
-	$cluster->set($leader, %settings);
-	$cluster->node($leader)->reload;
-	return;
-}
-
 # Another one than the leader.
 sub successor
 {
@@ -119,17 +110,18 @@ my @failovers = (
 	'SIGTERM for the sender'   => sub { signal_worker('TERM', 'sender') },
 	'SIGTERM for the ticker'   => sub { signal_worker('TERM', 'ticker') },
 	'SIGKILL for the ticker'   => sub { signal_worker('KILL', 'ticker') },
-	'reload: never leads'                  => sub { reload(priority => 0) },
+	'reload: never leads' => sub { $cluster->reload($leader, priority => 0) },
 	'reload: other timings, and step-down' => sub {
-		reload(
-			election_timeout_min => '600ms',
-			election_timeout_max => '900ms');
+		$cluster->reload(
+			$leader,
+			election_timeout_min => '1100ms',
+			election_timeout_max => '1600ms');
 		$cluster->wait_for(
 			sub {
 				$log->events(
 					$leader,
 					event                => 'in_reconfigure',
-					election_timeout_min => 600_000_000);
+					election_timeout_min => 1_100_000_000);
 			},
 			'the timings to change');
 		$cluster->session($leader)->query('SELECT pg_leader_step_down()');

@@ -125,7 +125,6 @@ my $before = $cluster->status(2)->{term};
 $cluster->stop('fast', 2);
 make_standby(2, 'rebuilt');
 $cluster->configure(2);
-$cluster->set(2, initial_state => 'existing');
 $cluster->start(2);
 $cluster->wait_for_leader;
 is($cluster->status(2)->{standing},

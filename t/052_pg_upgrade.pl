@@ -38,7 +38,6 @@ sub configure
 
 	$servers->adopt($id, $upgraded);
 	$servers->configure($id);
-	$servers->set($id, initial_state => 'existing');
 	return;
 }
 
@@ -48,7 +47,7 @@ sub upgrade
 
 	my $former   = $servers->node($first);
 	my $upgraded = PostgreSQL::Test::Cluster->new("$name$first");
-	$upgraded->init(allows_streaming => 1);
+	$servers->initdb($upgraded, allows_streaming => 1);
 	configure($servers, $first, $upgraded);
 
 	my ($bindir) = run_command([ 'pg_config', '--bindir' ]);
@@ -134,7 +133,7 @@ $cluster->stop_all;
 my $database = PgLeaderDatabase->new(nodes => 3);
 my $primary  = $database->start_database;
 $term = $database->status($primary)->{term};
-$database->ask($primary, 'INSERT INTO written VALUES (1)');
+$database->ask_primary('INSERT INTO written VALUES (1)');
 $database->stop('fast', grep { $_ != $primary } $database->ids);
 $database->stop('fast', $primary);
 %old = map { $_ => $database->state_directory($_) } $database->ids;
@@ -148,7 +147,7 @@ cmp_ok($database->status($primary)->{term},
 	'>', $term, 'a replicated database: the next primary has a greater term');
 is($database->value($primary, 'SELECT id FROM written'),
 	'1', '... and the rows');
-$database->ask($primary, 'INSERT INTO written VALUES (2)');
+$database->ask_primary('INSERT INTO written VALUES (2)');
 $database->wait_for_standbys($primary);
 
 $database->stop_all;

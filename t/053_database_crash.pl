@@ -57,8 +57,9 @@ foreach my $way (qw(postmaster process immediate power))
 	}
 	elsif ($way eq 'process')
 	{
+		my $starts = $database->starts($former);
 		kill 'KILL', $database->wal_writer($former);
-		$database->wait_for_log($former, qr/restarts the server in place/);
+		$database->wait_for_restart($former, $starts);
 	}
 	elsif ($way eq 'immediate')
 	{
@@ -75,13 +76,7 @@ foreach my $way (qw(postmaster process immediate power))
 	$database->wait_for_rows($writer, 20);
 	$database->check_writer($writer, "end of the $way");
 
-	# What only the former primary had is of no use to anybody.  There may be such
-	# records each time, unless it has been elected again.
-	if ($next != $former)
-	{
-		$database->stop('immediate', $former) if $way eq 'process';
-		$database->make_anew($former);
-	}
+	$database->start($former) if $way ne 'process';
 	$database->wait_for_standbys($next);
 }
 

@@ -35,9 +35,10 @@ sub check_return
 
 foreach my $way ('fast stop', 'restart', 'transfer', 'step down')
 {
+	my $former = $database->wait_until_whole;
 	my $writer = $database->start_writer;
-	my $former = $database->wait_for_primary;
 	my $pid    = $database->node($former)->{_pid};
+	my $starts = $database->starts($former);
 
 	$database->wait_for_rows($writer, 20);
 	if ($way eq 'fast stop')
@@ -55,10 +56,6 @@ foreach my $way ('fast stop', 'restart', 'transfer', 'step down')
 	{
 		my ($successor) = grep { $_ != $former } $database->ids;
 
-		# Who has restarted does not vote yet.
-		$database->wait_for(
-			sub { defined $database->peers($former)->[$successor]{rank} },
-			"node $successor to be fit");
 		is( $database->value(
 				$former, "SELECT pg_leader_transfer($successor)"),
 			$successor,
@@ -70,11 +67,12 @@ foreach my $way ('fast stop', 'restart', 'transfer', 'step down')
 	{
 		$database->ask($former, 'SELECT pg_leader_step_down()');
 	}
+	$database->wait_for_restart($former, $starts);
 	check_return($former, $way);
 	$database->wait_for_rows($writer, 20);
 	$database->check_writer($writer, $way);
-	is($database->node($former)->{_pid},
-		$pid, "$way: the server keeps its process id")
+	like(slurp_file($database->node($former)->data_dir . '/postmaster.pid'),
+		qr/\A$pid\n/, "$way: the server keeps its process id")
 	  if $way =~ /transfer|step/;
 }
 

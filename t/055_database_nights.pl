@@ -47,16 +47,10 @@ foreach my $case ([ off => '' ],
 {
 	my ($value, $names) = @$case;
 
-	$database->set($primary, commit_quorum => $value);
-	$database->node($primary)->reload;
-	$database->wait_for(
-		sub {
-			$database->value($primary, 'SHOW synchronous_standby_names') eq
-			  $names;
-		},
-		"pg_leader.commit_quorum = $value to take effect");
+	$database->reload($primary, commit_quorum => $value);
+	is($database->value($primary, 'SHOW synchronous_standby_names'),
+		$names, "pg_leader.commit_quorum = $value takes effect at reload");
 }
-pass('pg_leader.commit_quorum changes at reload');
 
 #
 # One standby down: nobody notices.  Two: no writes, and nothing is restarted.
@@ -94,6 +88,7 @@ pass('pg_leader.commit_quorum changes at reload');
 	my $writer = $database->start_writer;
 	my ($one, $other) = standbys();
 	my $former = $primary;
+	my $from   = $database->log_size($former);
 
 	$database->freeze($former);
 	delete $database->{running}{$former};
@@ -104,18 +99,22 @@ pass('pg_leader.commit_quorum changes at reload');
 	$database->{running}{$former} = 1;
 
 	# A stop that is asked for while the server restarts in place is a clean one.
-	$database->wait_for_log($former, qr/restarts the server in place/);
+	$database->wait_for_log($former, qr/restarts the server in place/, $from);
 	$database->stop('fast', $former);
 	$database->wait_for_rows($writer, 20);
 	$database->check_writer($writer, 'a primary that was frozen');
 
-	# It may have written what nobody else has.  So it gets a new copy of the data,
-	# beside the state of before.
+	$database->rejoin($former);
+
+	# An operator replaces its data, and keeps its state.
+	$database->wait_until_whole;
+	$database->stop('fast', $former);
+	$from = $database->log_size($former);
 	$database->make_anew($former);
 	$primary = $database->wait_for_primary;
 	$database->wait_for_standbys($primary);
 	like(
-		$database->log_of($former),
+		$database->log_of($former, $from),
 		qr/data directory of node $former was replaced/,
 		'a replaced data directory is noticed');
 	$database->wait_for(
@@ -124,7 +123,7 @@ pass('pg_leader.commit_quorum changes at reload');
 	$database->stop('fast', $former);
 	$database->start($former);
 	$database->wait_for_standbys($primary);
-	is(scalar(() = $database->log_of($former) =~ /was replaced/g),
+	is(scalar(() = $database->log_of($former, $from) =~ /was replaced/g),
 		1, '... and adopted');
 }
 
@@ -149,7 +148,7 @@ pass('pg_leader.commit_quorum changes at reload');
 	unlink $hba;
 	append_to_file($hba,
 		"host replication guarded 127.0.0.1/32 scram-sha-256\n$all");
-	$database->node($primary)->reload;
+	$database->reload($primary);
 	$database->ask($primary,
 		"CREATE ROLE guarded LOGIN REPLICATION PASSWORD 'right'");
 
@@ -158,7 +157,7 @@ pass('pg_leader.commit_quorum changes at reload');
 		$database->node($one)
 		  ->append_conf('postgresql.conf',
 			"primary_conninfo = 'user=guarded password=$password'");
-		$database->node($one)->reload;
+		$database->reload($one);
 		wait_for_note($one, qr/password authentication failed/)
 		  if $password eq 'wrong';
 	}
@@ -166,7 +165,7 @@ pass('pg_leader.commit_quorum changes at reload');
 	pass('... such as a wrong password');
 	$database->node($one)
 	  ->append_conf('postgresql.conf', "primary_conninfo = ''");
-	$database->node($one)->reload;
+	$database->reload($one);
 	like(
 		wait_for_note($one, qr/follows nobody/),
 		qr/primary_conninfo is empty/,
@@ -174,7 +173,7 @@ pass('pg_leader.commit_quorum changes at reload');
 	$database->node($one)
 	  ->append_conf('postgresql.conf',
 		"primary_conninfo = 'connect_timeout=9'");
-	$database->node($one)->reload;
+	$database->reload($one);
 	$database->wait_for_standbys($primary);
 	$database->wait_for(sub { !defined $database->status($one)->{note} },
 		'nothing to be left to say');
@@ -206,11 +205,11 @@ foreach my $why ('paused replay', 'a query that conflicts with replay')
 	$database->wait_for_primary(not => $former);
 	$database->wait_for_rows($writer, 20);
 	$database->check_writer($writer, $why);
-	$database->make_anew($former);
+	$database->start($former);
 	$primary = $database->wait_for_primary;
 	$database->ask($_, 'ROLLBACK; SELECT pg_wal_replay_resume()')
 	  foreach grep { $_ != $primary && $_ != $former } $database->ids;
-	$database->wait_for_standbys($primary);
+	$database->wait_until_whole;
 }
 
 #
@@ -223,7 +222,7 @@ foreach my $why ('paused replay', 'a query that conflicts with replay')
 
 	unlink $hba;
 	append_to_file($hba, "local all all trust\n");
-	$database->node($former)->reload;
+	$database->reload($former);
 	foreach my $id (standbys())
 	{
 		$database->wait_for(

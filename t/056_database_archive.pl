@@ -166,7 +166,7 @@ my ($last, $unseen) = hand_over_twice($fourth,
 my $name = sprintf '%08X.history', $unseen;
 $database->wait_for_log($last, qr/"$name" could not be archived/);
 $database->node($last)->append_conf('postgresql.conf', restore_command());
-$database->node($last)->reload;
+$database->reload($last);
 archive_rows($last);
 like(
 	$database->log_of($last),
@@ -193,7 +193,7 @@ $database->kill9($first);
 my $heir = $database->wait_for_primary(not => $first);
 add_rows($heir);
 unlink "$archive/away" or die "could not remove \"$archive/away\": $!";
-$database->node($_)->reload foreach $database->running;
+$database->reload($_) foreach $database->running;
 archive_rows($heir);
 check_restore($heir, 'after a crash while the archive was away');
 

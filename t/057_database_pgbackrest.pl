@@ -55,7 +55,7 @@ sub add_rows
 {
 	my ($primary) = @_;
 
-	$database->ask($primary,
+	$database->ask_primary(
 		"INSERT INTO written SELECT generate_series($rows + 1, $rows + 100)");
 	$rows += 100;
 	$database->wait_for_standbys($primary);

@@ -13,7 +13,7 @@ use Test::More;
 
 my $database = PgLeaderDatabase->new(
 	nodes    => 3,
-	settings => { cluster => PgLeaderHosts::list(3), stall_timeout => '10s' },
+	settings => { cluster => PgLeaderHosts::list(3) },
 	conf     => "listen_addresses = '*'\n");
 my $hosts = PgLeaderHosts->new($database);
 foreach my $id ($database->ids)
@@ -28,12 +28,6 @@ foreach my $id ($database->ids)
 }
 my $primary = $database->start_database;
 
-sub started_at
-{
-	my ($id) = @_;
-	return $database->value($id, 'SELECT pg_postmaster_start_time()');
-}
-
 # A session that is there before and after, which PgLeaderDatabase's are
 sub insert
 {
@@ -47,8 +41,8 @@ sub insert
 # No host hears another one: nobody takes writes, nobody is restarted.
 #
 {
-	my $start = started_at($primary);
-	my $pid   = $database->value($primary, 'SELECT pg_backend_pid()');
+	my $starts = $database->starts($primary);
+	my $pid    = $database->value($primary, 'SELECT pg_backend_pid()');
 
 	$hosts->ip($_, 'link set eth0 down') foreach $database->ids;
 	$database->wait_for(sub { !$database->takes_writes($primary) },
@@ -64,7 +58,8 @@ sub insert
 	  foreach $primary, grep { $_ != $primary } $database->ids;
 	$database->wait_for(sub { insert($primary) },
 		'the same primary to write again');
-	is(started_at($primary), $start, '... its server was not restarted');
+	is($database->starts($primary),
+		$starts, '... its server was not restarted');
 	is($database->value($primary, 'SELECT pg_backend_pid()'),
 		$pid, '... its sessions are there');
 }
@@ -77,7 +72,7 @@ foreach my $protocol (qw(udp tcp))
 	$primary = $database->wait_for_primary;
 	$database->wait_for_standbys($primary);
 	my $former = $primary;
-	my $start  = started_at($former);
+	my $starts = $database->starts($former);
 	my $from   = $database->log_size($former);
 	my $what   = $protocol eq 'udp' ? 'datagrams' : 'streams';
 
@@ -100,11 +95,7 @@ foreach my $protocol (qw(udp tcp))
 	ok(insert($next),    "without $what another server takes over");
 	ok(!insert($former), '... and the former one writes nothing');
 	$hosts->drop($former);
-	$database->wait_for(
-		sub {
-			(eval { started_at($former) } // $start) ne $start;
-		},
-		'the former primary to restart');
+	$database->wait_for_restart($former, $starts);
 	$database->wait_for_standbys($next);
 	pass('... and follows when they are back');
 }

@@ -26,17 +26,11 @@ my $outside = $container->outside(1);
 
 foreach my $row (1, 2)
 {
-	my $start = $database->value(0, 'SELECT pg_postmaster_start_time()');
+	my $starts = $database->starts(0);
 
 	$database->ask(0, "INSERT INTO written VALUES ($row)");
 	kill 'KILL', $container->outside($database->wal_writer(0));
-	$database->wait_for(
-		sub {
-			my $rows = $database->session(0)
-			  ->query('SELECT pg_postmaster_start_time()');
-			return defined $rows && $rows->[0][0] ne $start;
-		},
-		'the server to restart');
+	$database->wait_for_restart(0, $starts);
 	$database->wait_for_primary;
 	is($database->value(0, 'SELECT count(*) FROM written'),
 		$row, "restart $row: the data is there");

@@ -261,7 +261,7 @@ foreach my $node (@{ $answer->{nodes} })
 
 	# Whatever is a time is a number of seconds.
 	is($node->{status}{election_timeout_max},
-		0.75, "status --json: seconds are numbers");
+		1.5, "status --json: seconds are numbers");
 	is( join(' ',
 			grep { ($_ // '') =~ /^-?\d+:\d\d:/ }
 			  values %{ $node->{status} }),
@@ -824,7 +824,7 @@ is($status, 0, 'wait: until it knows one, by the word of others too');
 		'... and which ones');
 	$pair->ask($_, 'ALTER SYSTEM SET default_transaction_read_only = on')
 	  foreach $pair->ids;
-	$pair->ask($_, 'SELECT pg_reload_conf()') foreach $pair->ids;
+	$pair->reload($_) foreach $pair->ids;
 	is($look->(), '1 yes', '... even if not by default');
 
 	# One server that is asked twice is not two.
@@ -1228,7 +1228,6 @@ is(($err =~ tr/\n//), 2, '... a message for each');
 is("$status$out", '1', 'forget-state: a node that has its state');
 like($err, qr/has not lost its state/, '... has nothing to forget');
 rmtree($cluster->state_directory($_)) foreach @gone;
-$cluster->set($_, initial_state => 'existing') foreach @gone;
 $cluster->start(@gone);
 foreach my $id (@gone)
 {

@@ -11,6 +11,7 @@ use IO::Pty;
 use IPC::Run;
 use JSON::PP;
 use PgLeaderCluster;
+use PgLeaderProcess;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -294,9 +295,9 @@ use PostgreSQL::Test::Utils;
 my ($end, $file) = @ARGV;
 my $cluster = PgLeaderCluster->new(nodes => 1);
 $cluster->start_all;
-my @processes = keys %{ { $cluster->processes(0) } };
+my $count = keys %{ { $cluster->processes(0) } };
 $cluster->freeze(0);
-append_to_file($file, "@processes");
+append_to_file($file, "$count " . $cluster->node(0)->data_dir);
 die if $end eq 'die';
 kill $end, $$;
 $cluster->wait_for(sub { 0 }, 'the signal');
@@ -322,19 +323,11 @@ foreach my $end ('die', 'INT', 'TERM')
 		\$output);
 	isnt($?, 0, "$end: it fails");
 	unlike($output, qr/Bail out/, "$end: but the server has ended");
-	my @processes = split ' ', slurp_file("$folder/$end/processes");
-	cmp_ok(scalar @processes, '>', 5, "$end: there was one");
-	is(join(' ', grep { (process_state($_) // 'Z') ne 'Z' } @processes),
-		'', "$end: no process is left");
+	my ($count, $data) = split ' ', slurp_file("$folder/$end/processes"), 2;
+	cmp_ok($count, '>', 5, "$end: there was one");
+
+	# The children of workers may outlive the postmaster for a moment.
+	ok( PgLeaderProcess::poll(sub { !PgLeaderProcess::in_directory($data) }),
+		"$end: no process is left");
 }
 done_testing();
-
-# The letter that ps shows; undef if there is no such process.
-sub process_state
-{
-	my ($pid) = @_;
-
-	open my $file, '<', "/proc/$pid/stat" or return undef;
-	my $stat = readline($file) // '';
-	return $stat =~ /\) (\S) / ? $1 : undef;
-}

@@ -116,8 +116,7 @@ is( join(' ',
 
 # A standby that has its data, but does not replay it
 $database->ask(2, 'SELECT pg_wal_replay_pause()');
-$database->ask($primary,
-	'INSERT INTO written SELECT generate_series(1, 1000)');
+$database->ask_primary('INSERT INTO written SELECT generate_series(1, 1000)');
 (undef, $out) = ctl_until(
 	sub {
 		my ($row) = grep { $_->{node_id} eq '2' } rows_of($_[1]);
@@ -129,7 +128,7 @@ pass('status: a standby is behind');
 $database->ask(2, 'SELECT pg_wal_replay_resume()');
 
 # A database whose extension was not updated
-$database->ask($primary, 'CREATE DATABASE former');
+$database->ask_primary('CREATE DATABASE former');
 $database->node($primary)
   ->safe_psql('former', q{CREATE EXTENSION pg_leader VERSION '0.1'});
 $database->wait_for_standbys($primary);
@@ -149,7 +148,7 @@ is( join(' ', map { $_->{in_recovery} } rows_of($out)),
 # wait --for=writable
 #
 
-$database->ask($primary, 'CREATE ROLE nobody LOGIN');
+$database->ask_primary('CREATE ROLE nobody LOGIN');
 $database->wait_for_standbys($primary);
 foreach my $who ([$all], [$former], [ '-U', 'nobody', $all ])
 {
@@ -178,7 +177,7 @@ is($status, 0,            'wait: until a standby is promoted');
 is($next,   1 - $primary, '... which is told');
 $database->ask($next, 'INSERT INTO written VALUES (1)');
 pass('... and takes writes');
-$database->make_anew($primary);
+$database->rejoin($primary);
 
 #
 # transfer and step-down: the server restarts right after its answer

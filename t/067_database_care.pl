@@ -74,7 +74,7 @@ sub wait_until_fit
 		  ->append_conf('postgresql.conf',
 			"work_mem = '5MB'\nprimary_conninfo = 'connect_timeout=9'");
 	}
-	$database->node($_)->reload foreach $database->ids;
+	$database->reload($_) foreach $database->ids;
 	foreach my $id ($database->ids)
 	{
 		$database->wait_for(
@@ -166,8 +166,8 @@ sub wait_until_fit
 		100000,
 		'... then it has all');
 	$database->check_writer($writer, '...');
-	$database->make_anew($former);
-	$database->wait_for_standbys($primary);
+	$database->rejoin($former);
+	$primary = $database->wait_until_whole;
 }
 
 #

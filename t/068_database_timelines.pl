@@ -21,13 +21,12 @@ my $datagrams = 40;
 
 # Processes that stand still keep their connections.
 my $database = PgLeaderDatabase->new(
-	nodes    => 3,
-	settings => { rejoin => 'off' },
-	conf     => <<'END_OF_CONF');
+	nodes          => 3,
+	wal_segment_mb => 16,
+	conf           => <<'END_OF_CONF');
 wal_sender_timeout = 0
 wal_receiver_timeout = 0
 wal_receiver_status_interval = 1s
-wal_retrieve_retry_interval = 100ms
 END_OF_CONF
 $database->start_database;
 
@@ -256,7 +255,7 @@ sub settle
 			$voter, "SELECT count(*) FROM written WHERE id = $client->{to}"),
 		0,
 		'... and takes nothing, so that it can follow whom it has voted for');
-	$database->make_anew($former);
+	$database->rejoin($former);
 	check_rows('a vote while the former primary sends');
 }
 
@@ -273,7 +272,7 @@ sub settle
 	is($database->wait_for_primary,
 		$ahead, 'the standby that is ahead is the next primary');
 	insert(1);
-	$database->make_anew($former);
+	$database->rejoin($former);
 	check_rows('a standby that is ahead');
 }
 
@@ -294,6 +293,9 @@ sub settle
 	insert(1);
 
 	my $words = qr/has records that node $next does not have: rewind it/;
+
+	# It stays diverged until the end of this case.
+	$database->set($former, rejoin => 'off');
 	$database->start($former);
 	wait_for_note($former, $words);
 	my $status = $database->status($former);
@@ -322,8 +324,7 @@ sub settle
 	$database->start($third);
 	finish_client($client);
 	ok(was_told($client), '... until another one has it');
-	$database->stop('fast', $former);
-	$database->make_anew($former);
+	$database->reload($former, rejoin => 'on');
 	check_rows('a diverged standby');
 }
 
@@ -439,7 +440,7 @@ foreach my $share (0, 0.2, 0.4)
 	is(missing_rows($killed), 0, '... with each row that it has confirmed');
 	$node->append_conf('postgresql.conf',
 		"primary_conninfo = 'connect_timeout=9'");
-	$node->reload;
+	$database->reload($killed);
 	check_rows($about);
 }
 

@@ -9,10 +9,11 @@ use FindBin;
 use IO::Socket::INET;
 use IPC::Run;
 use lib $FindBin::RealBin;
+use PgLeaderProcess;
 use PgLeaderSession;
+use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
-use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
 
 my $scripts      = "$FindBin::RealBin/../script";
 my $folder       = PostgreSQL::Test::Utils::tempdir_short();
@@ -61,37 +62,23 @@ sub wait_for
 {
 	my ($condition, $what) = @_;
 
-	my $end =
-	  clock_gettime(CLOCK_MONOTONIC) +
-	  $PostgreSQL::Test::Utils::timeout_default;
-	while (clock_gettime(CLOCK_MONOTONIC) < $end)
-	{
-		my $result = $condition->();
-		return $result if $result;
-		select undef, undef, undef, 0.05;
-	}
-	die "waited in vain for $what\n";
+	return PgLeaderProcess::poll($condition)
+	  // die "waited in vain for $what\n";
 }
 
+# The first of so many consecutive ports, reserved against other tests.
 sub free_ports
 {
 	my ($count) = @_;
+	my @ports;
 
-	while (1)
+	while (@ports < $count)
 	{
-		my $first = 10200 + int rand 22000;
-		return $first
-		  unless grep {
-			my $port = $_;
-			grep {
-				!IO::Socket::INET->new(
-					Proto     => $_,
-					LocalAddr => '127.0.0.1',
-					LocalPort => $port,
-					$_ eq 'tcp' ? (Listen => 1, ReuseAddr => 1) : ())
-			} 'tcp', 'udp'
-		  } $first .. $first + $count - 1;
+		my $port = PostgreSQL::Test::Cluster::get_free_port();
+		@ports = () if @ports && $port != $ports[-1] + 1;
+		push @ports, $port;
 	}
+	return $ports[0];
 }
 
 sub session
@@ -590,11 +577,7 @@ is(value($next, 'SELECT count(*) FROM written WHERE id = 1'),
 	1, 'and has what was written');
 
 # Whether the killed one can follow depends on what it had written last.
-wait_for(
-	sub {
-		!grep { (readlink("$_/cwd") // '') eq "$prefix$former" }
-		  glob '/proc/[0-9]*';
-	},
+wait_for(sub { !PgLeaderProcess::in_directory("$prefix$former") },
 	'the end of its processes');
 system_or_bail('rm', '-rf', "$prefix$former");
 is((run_script('nodelaunch.sh', $former))[0],

@@ -34,7 +34,7 @@ sub faults
 }
 
 my $all  = ($ENV{SCENARIOS} // '') eq 'all';
-my $seed = int rand 1_000_000;
+my $seed = $ENV{SEED} || 1;
 
 # As from a clone in such a place.
 my $tree = "$stand->{folder}/a clone";

@@ -8,6 +8,7 @@ use warnings;
 use FindBin;
 use lib $FindBin::RealBin;
 use IPC::Run;
+use PgLeaderBuild;
 use PgLeaderDatabase;
 use PgLeaderSession;
 use PostgreSQL::Test::Cluster;
@@ -247,7 +248,7 @@ my $server = $database->node($primary)->connstr('postgres');
 check_unanswered(
 	'pipeline',
 	sub {
-		start(PgLeaderDatabase::build_program('pipeline'),
+		start(PgLeaderBuild::program('pipeline'),
 			$server, map { "INSERT INTO had VALUES ('pipeline $_')" } 1 .. 3);
 	});
 release_standbys();
@@ -300,12 +301,28 @@ SKIP:
 	  . getpwuid $>;
 	foreach my $way ('autocommit', 'commit')
 	{
+		# Java may take longer to start than a primary tolerates a stall.
+		$database->ask($primary, 'SELECT pg_advisory_lock(1)');
+		my $client = start(
+			'java',
+			'-cp',
+			$driver,
+			"$FindBin::RealBin/JdbcClient.java",
+			$url,
+			$way,
+			"INSERT INTO had SELECT 'JDBC $way' FROM pg_advisory_xact_lock(1)"
+		);
+		$database->wait_for(
+			sub {
+				$database->value($primary,
+					'SELECT count(*) FROM pg_locks WHERE NOT granted');
+			},
+			'Java to connect');
 		check_unanswered(
 			"JDBC, $way",
 			sub {
-				start('java', '-cp', $driver,
-					"$FindBin::RealBin/JdbcClient.java",
-					$url, $way, "INSERT INTO had VALUES ('JDBC $way')");
+				$database->ask($primary, 'SELECT pg_advisory_unlock(1)');
+				return $client;
 			});
 		release_standbys();
 	}
@@ -331,10 +348,12 @@ $publisher->safe_psql('postgres',
 	'CREATE TABLE published (id text); CREATE PUBLICATION everything FOR ALL TABLES'
 );
 $database->ask($primary, 'CREATE TABLE published (id text)');
+
+# The default of max_worker_processes leaves no slot for an initial copy.
 $database->ask($primary,
 		'CREATE SUBSCRIPTION own CONNECTION $$'
 	  . $publisher->connstr('postgres')
-	  . '$$ PUBLICATION everything WITH (two_phase = on)');
+	  . '$$ PUBLICATION everything WITH (two_phase = on, copy_data = off)');
 
 sub subscribed
 {

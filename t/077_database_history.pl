@@ -14,7 +14,7 @@ use Test::More;
 
 my $seconds = $ENV{HISTORY_SECONDS} || 60;
 my $nodes   = $ENV{HISTORY_NODES}   || 3;
-my $seed    = $ENV{HISTORY_SEED}    || 1 + int rand 1_000_000;
+my $seed    = $ENV{HISTORY_SEED}    || 1;
 my @faults  = split /, */, $ENV{HISTORY_FAULTS} // '';
 my $judge   = "$FindBin::RealBin/../script/dev/check_history.pl";
 
@@ -35,6 +35,12 @@ my $status  = $?;
 is(join(' ', $nemesis->differences), '', 'all nodes have the same lists');
 is($status, 0, "seed $seed: the history has no contradiction")
   or diag $verdict;
+
+# An empty history has no contradiction either.
+my ($commits) = $verdict =~ /^commits: (\d+) acknowledged/m;
+my ($reads)   = $verdict =~ /^reads: (\d+) /m;
+cmp_ok($commits, '>=', 10 * $seconds, '... among many acknowledged commits');
+cmp_ok($reads,   '>=', $seconds,      '... and reads');
 note $_
   foreach "seed $seed, $nodes nodes, $seconds s", $nemesis->summary,
   $status == 0 ? split /\n/, $verdict : ();

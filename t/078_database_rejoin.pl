@@ -11,7 +11,6 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeaderDatabase->new(nodes => 3, conf => <<'END_OF_CONF');
-wal_retrieve_retry_interval = 100ms
 wal_keep_size = 32MB
 max_wal_size = 32MB
 min_wal_size = 32MB
@@ -23,12 +22,13 @@ my $functions =
 	'FUNCTION pg_ls_dir(text, boolean, boolean),'
   . ' pg_stat_file(text, boolean), pg_read_binary_file(text),'
   . ' pg_read_binary_file(text, bigint, bigint, boolean)';
-$database->ask($primary,
+$database->ask_primary(
 	q{CREATE ROLE rep REPLICATION LOGIN PASSWORD 'it''s a secret'});
-$database->ask($primary, "GRANT EXECUTE ON $functions TO rep");
+$database->ask_primary("GRANT EXECUTE ON $functions TO rep");
 $database->wait_for_standbys($primary);
-foreach my $node (map { $database->node($_) } $database->ids)
+foreach my $id ($database->ids)
 {
+	my $node = $database->node($id);
 	my $file = $node->data_dir . '/pg_hba.conf';
 	my $all  = slurp_file($file);
 	unlink $file;
@@ -36,7 +36,7 @@ foreach my $node (map { $database->node($_) } $database->ids)
 		"host all,replication rep 127.0.0.1/32 scram-sha-256\n$all");
 	$node->append_conf('postgresql.conf',
 		q{primary_conninfo = 'user=rep password=''it\\\\''s a secret'''});
-	$node->reload;
+	$database->reload($id);
 }
 $database->wait_for(
 	sub {
@@ -56,10 +56,9 @@ sub check_whole
 	$database->wait_for_log($former, $log, $from);
 	like(($database->log_of($former, $from) =~ $log)[0],
 		qr/^$how$/, "$about: $how");
-	my $present = $database->wait_for_primary;
 
-	$database->ask($present, 'INSERT INTO written VALUES (0)');
-	$database->wait_for_standbys($present);
+	$database->ask_primary('INSERT INTO written VALUES (0)');
+	my $present  = $database->wait_for_standbys($database->wait_for_primary);
 	my %contents = map {
 		$database->value($_, 'SELECT (count(*), sum(id)) FROM written') => 1
 	} $database->running;
@@ -152,12 +151,7 @@ $database->wait_for_standbys($primary);
 #
 
 $database->stop('fast', $third);
-foreach (1 .. 6)
-{
-	$database->ask($primary, 'INSERT INTO written VALUES (0)');
-	$database->ask($primary, 'SELECT pg_switch_wal()');
-	$database->ask($primary, 'CHECKPOINT');
-}
+$database->remove_wal;
 $from = $database->log_size($third);
 $database->start($third);
 $primary = check_whole(
@@ -169,7 +163,7 @@ $primary = check_whole(
 # A former primary, where pg_rewind may not read files
 #
 
-$database->ask($primary, "REVOKE EXECUTE ON $functions FROM rep");
+$database->ask_primary("REVOKE EXECUTE ON $functions FROM rep");
 $former = $primary;
 $database->let_diverge($former);
 $from = $database->log_size($former);

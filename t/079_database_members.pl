@@ -19,7 +19,8 @@ my ($conf, $connection) = PgLeaderCertificates::make('IP:127.0.0.1');
 $conf .= "log_connections = on\n";
 my $database = PgLeaderDatabase->new(nodes => 3, secret => 1, conf => $conf);
 my $primary  = $database->start_database;
-$database->ask($primary, 'CREATE ROLE rep LOGIN REPLICATION');
+$database->ask_primary('CREATE ROLE rep LOGIN REPLICATION');
+$primary = $database->wait_for_standbys($primary);
 
 foreach my $id ($database->ids)
 {
@@ -32,7 +33,7 @@ foreach my $id ($database->ids)
 			"hostssl replication all 127.0.0.1/32 cert\n"
 		  . "host replication all all reject\n$old");
 	$node->append_conf('postgresql.conf', "primary_conninfo = '$connection'");
-	$database->ask($id, 'SELECT pg_reload_conf()');
+	$database->reload($id);
 }
 
 # Each standby gets there, and the next leader too.
@@ -61,14 +62,15 @@ sub check_followers
 		} @ids
 	];
 
+	my $found;
 	$database->wait_for(
 		sub {
-			my $found = followers($leader);
+			$found = followers($leader);
 			return @$found == @ids && !grep { $_->{usename} ne 'rep' }
 			  @$found;
 		},
 		'standbys with certificates');
-	is_deeply(followers($leader), $expected, $about);
+	is_deeply($found, $expected, $about);
 	return;
 }
 
@@ -132,7 +134,8 @@ $database->ask($next,
 unlike(replicate("$logical $no_name"),
 	qr/^$name$/m, 'a role does not bring the name along');
 
-$database->start($primary);
+# It may stream for a moment before it finds that it has diverged.
+$next = $database->rejoin($primary);
 check_followers(
 	$next,
 	'the node itself does',

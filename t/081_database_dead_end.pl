@@ -16,11 +16,14 @@ use Test::More;
 my $witness  = 2;
 my $database = PgLeaderDatabase->new(
 	nodes         => 3,
-	node_settings => { $witness => { priority => 0 } },
-	conf          => 'wal_retrieve_retry_interval = 100ms');
-my $first    = $database->start_database;
+	node_settings => { $witness => { priority => 0 } });
+$database->start_database;
+
+# If the witness is elected, it hands over.
+my $first = $database->wait_for_primary(not => $witness);
+$database->wait_for_standbys($first);
 my ($second) = grep { $_ != $first && $_ != $witness } $database->ids;
-my $data     = $database->node($witness)->data_dir;
+my $data = $database->node($witness)->data_dir;
 
 # The witness votes, and receives nothing.
 my $receiver =
@@ -54,7 +57,7 @@ $database->wait_for_log($witness,
 $database->wait_for_log($witness, qr/a timeline that no leader continues/,
 	$from);
 my $primary = $database->wait_for_primary;
-$database->ask($primary, 'INSERT INTO written VALUES (1)');
+$database->ask_primary('INSERT INTO written VALUES (1)');
 $database->wait_for_standbys($primary);
 is($database->value($witness, 'SELECT count(*) FROM written'),
 	1, 'a standby that has heard of a timeline without records follows');

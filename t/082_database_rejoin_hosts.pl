@@ -27,7 +27,6 @@ my $database = PgLeaderDatabase->new(
 	conf => $tls . <<"END");
 listen_addresses = '*'
 wal_log_hints = off
-wal_retrieve_retry_interval = 100ms
 wal_keep_size = 32MB
 max_wal_size = 32MB
 min_wal_size = 32MB
@@ -90,25 +89,12 @@ sub move_table
 {
 	my ($space) = @_;
 
-	$database->ask($primary,
+	$database->ask_primary(
 		"CREATE TABLESPACE $space LOCATION '$disk/$space'");
-	$database->ask($primary, "ALTER TABLE written SET TABLESPACE $space");
-	$database->ask($primary, 'INSERT INTO written VALUES (7)');
+	$database->ask_primary("ALTER TABLE written SET TABLESPACE $space");
+	$database->ask_primary('INSERT INTO written VALUES (7)');
 	$database->ask($primary, 'CHECKPOINT');
 	$database->wait_for_standbys($primary);
-	return;
-}
-
-sub remove_wal
-{
-	foreach (1 .. 6)
-	{
-		$database->ask($primary, 'SELECT pg_switch_wal()');
-		$database->ask($primary, 'CHECKPOINT');
-
-		# Or the standby that runs would need a base backup, too.
-		$database->wait_for_standbys($primary);
-	}
 	return;
 }
 
@@ -138,8 +124,7 @@ sub start_and_check
 	$database->wait_for_log($id, $end, $from);
 	like(($database->log_of($id, $from) =~ /($end)/)[0],
 		qr/$how/, "$about: $how");
-	$database->ask($database->wait_for_primary,
-		'INSERT INTO written VALUES (1)');
+	$database->ask_primary('INSERT INTO written VALUES (1)');
 	$primary = $database->wait_until_whole;
 	is( $database->value($id,      $content),
 		$database->value($primary, $content),
@@ -199,7 +184,7 @@ start_and_check($former, 'base backup', 'pg_rewind has done nothing');
 my $standby = ($primary + 1) % 3;
 $database->stop('fast', $standby);
 move_table('second');
-remove_wal();
+$database->remove_wal;
 start_and_hold($standby, 'pg_basebackup');
 $database->power_off($standby);
 start_and_check($standby, 'base backup', 'pg_basebackup was interrupted');
@@ -209,7 +194,7 @@ start_and_check($standby, 'base backup', 'pg_basebackup was interrupted');
 #
 $standby = ($primary + 1) % 3;
 $database->stop('fast', $standby);
-remove_wal();
+$database->remove_wal;
 append_to_file("$folder/pg_basebackup.fail", '');
 $database->start($standby);
 $database->wait_for_log($standby, qr/starts with the data that it had/);

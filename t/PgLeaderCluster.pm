@@ -33,23 +33,21 @@ package PgLeaderCluster;
 use strict;
 use warnings;
 
+use Fcntl qw(LOCK_EX);
 use IO::Socket::INET;
+use PgLeaderProcess;
 use PgLeaderSampler;
 use PgLeaderSession;
 use PgLeaderStateFile;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
-use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
 
 # The secret of every cluster that has one.
 our $secret = 'a secret for tests, known to everyone';
 
-# Short enough for tests, long enough for two cores that are busy otherwise.
-my %default_settings = (
-	heartbeat_interval   => '50ms',
-	election_timeout_min => '500ms',
-	election_timeout_max => '750ms');
+# Tests count heartbeats to let time pass.  Timeouts keep their defaults.
+my %default_settings = (heartbeat_interval => '50ms');
 
 my $clusters = 0;
 
@@ -62,7 +60,7 @@ my @nodes;
 END
 {
 	my $status = $?;
-	kill 'CONT', map { _processes_in($_) }
+	kill 'CONT', map { PgLeaderProcess::in_directory($_) }
 	  grep { -d $_ } map { $_->data_dir } @nodes
 	  if $$ == $test;
 	$? = $status;
@@ -118,6 +116,10 @@ whether datagrams are signed
 
 whether nodes can be the primary of a standby
 
+=item wal_segment_mb => 16
+
+the size of WAL segments; the default is PG_LEADER_WAL_SEGMENT_MB, or else 16
+
 =item install_paths => [ '/path/to/postgres', ... ]
 
 a PostgreSQL of its own for each node, where one is named
@@ -131,18 +133,20 @@ sub new
 	my ($class, %params) = @_;
 
 	my $self = bless {
-		count         => 3,
-		settings      => {},
-		node_settings => {},
-		conf          => '',
-		secret        => 1,
-		streaming     => 0,
-		install_paths => [],
-		number        => $clusters++,
-		nodes         => [],
-		udp_ports     => [],
-		sessions      => [],
-		running       => {},
+		count          => 3,
+		settings       => {},
+		node_settings  => {},
+		conf           => '',
+		secret         => 1,
+		streaming      => 0,
+		install_paths  => [],
+		wal_segment_mb => $ENV{PG_LEADER_WAL_SEGMENT_MB} // 16,
+		is_new         => 1,
+		number         => $clusters++,
+		nodes          => [],
+		udp_ports      => [],
+		sessions       => [],
+		running        => {},
 	}, $class;
 	$self->{count} = delete $params{nodes} if defined $params{nodes};
 	foreach my $name (keys %params)
@@ -164,27 +168,80 @@ sub _make_node
 	my $node =
 	  PostgreSQL::Test::Cluster->new("cluster$self->{number}_node$id",
 		defined $install_path ? (install_path => $install_path) : ());
-	if ($id == 0)
-	{
-		$node->init(allows_streaming => $self->{streaming});
-	}
-	else
-	{
-		# A copy of the first: initdb takes longer than this.
-		mkdir $node->backup_dir;
-		mkdir $node->archive_dir;
-		system_or_bail('cp', '-a', $self->{template}, $node->data_dir);
-		$node->append_conf('postgresql.conf', 'port = ' . $node->port);
-	}
-	if ($id == 0 && $self->{count} > 1)
-	{
-		$self->{template} = $node->basedir . '/template';
-		system_or_bail('cp', '-a', $node->data_dir, $self->{template});
-	}
+	my $template = $self->_template;
+
+	mkdir $node->backup_dir;
+	mkdir $node->archive_dir;
+	system_or_bail('cp', '-a', $template, $node->data_dir);
+	$node->append_conf('postgresql.conf',
+		sprintf "port = %d\nunix_socket_directories = '%s'",
+		$node->port, $node->host);
 
 	push @nodes, $node;
 	$self->{nodes}[$id] = $node;
 	$self->configure($id);
+	return;
+}
+
+# The data directory that nodes are copied from.  The first test that needs it runs
+# initdb, for all tests of the run.
+sub _template
+{
+	my ($self) = @_;
+	my $name   = "template_$self->{streaming}_$self->{wal_segment_mb}";
+	my $path   = "$PostgreSQL::Test::Utils::tmp_check/$name";
+
+	open my $lock, '>>', "$path.lock"
+	  or die "could not open \"$path.lock\": $!";
+	flock $lock, LOCK_EX or die "could not lock \"$path.lock\": $!";
+	if (!-d $path)
+	{
+		my $node = PostgreSQL::Test::Cluster->new($name);
+
+		$self->initdb($node, allows_streaming => $self->{streaming});
+		rename $node->data_dir, $path or die "could not create \"$path\": $!";
+	}
+	close $lock;
+	return $path;
+}
+
+=item $cluster->initdb($node, %params)
+
+Initializes a PostgreSQL::Test::Cluster with this cluster's size of WAL segments.
+
+=cut
+
+sub initdb
+{
+	my ($self, $node, %params) = @_;
+
+	$node->init(%params, extra => ["--wal-segsize=$self->{wal_segment_mb}"]);
+
+	# PostgreSQL::Test shortens it, which would hide a standby that waits it out.
+	_remove_setting($node, 'wal_retrieve_retry_interval');
+	return;
+}
+
+# By a rename, as the server may read the file at any time.
+sub _remove_setting
+{
+	my ($node, $name) = @_;
+	my $path = $node->data_dir . '/postgresql.conf';
+
+	append_to_file("$path.new",
+		slurp_file($path) =~ s/^\Q$name\E = .*\n//mgr);
+	rename "$path.new", $path or die "could not replace \"$path\": $!";
+	return;
+}
+
+# As the manual says, initial_state is removed once there is a leader.
+sub _end_bootstrap
+{
+	my ($self) = @_;
+
+	return unless delete $self->{is_new};
+	_remove_setting($_, 'pg_leader.initial_state')
+	  foreach @{ $self->{nodes} };
 	return;
 }
 
@@ -202,8 +259,8 @@ sub configure
 
 	my %settings = (
 		%default_settings,
-		cluster       => $self->membership,
-		initial_state => 'new',
+		cluster => $self->membership,
+		$self->{is_new} ? (initial_state => 'new') : (),
 		%{ $self->{settings} },
 		%{ $self->{node_settings}{$id} // {} },
 		node_id => $id);
@@ -217,7 +274,6 @@ sub configure
 	my @lines = (
 		"shared_preload_libraries = 'pg_leader'",
 		'restart_after_crash = on',
-		'max_worker_processes = 16',
 		'log_statement = none',
 		map { "pg_leader.$_ = '$settings{$_}'" } sort keys %settings);
 	$node->append_conf('postgresql.conf', join "\n", @lines, $self->{conf});
@@ -299,6 +355,22 @@ sub set
 
 	$self->{nodes}[$id]->append_conf('postgresql.conf', join "\n",
 		map { "pg_leader.$_ = '$settings{$_}'" } sort keys %settings);
+	return;
+}
+
+=item $cluster->reload($id, name => 'value', ...)
+
+Changes these settings, if any, reloads the node, and waits until its configuration
+files are in force.
+
+=cut
+
+sub reload
+{
+	my ($self, $id, %settings) = @_;
+
+	$self->set($id, %settings) if %settings;
+	PgLeaderProcess::reload($self->{nodes}[$id]);
 	return;
 }
 
@@ -518,7 +590,7 @@ sub power_off
 
 	# Stopped first, the postmaster starts no more, and nobody gets to notice.
 	kill 'STOP', $node->{_pid};
-	my @processes = _processes_in($node->data_dir);
+	my @processes = PgLeaderProcess::in_directory($node->data_dir);
 	kill 'STOP', @processes;
 	kill 'KILL', grep { $_ != $node->{_pid} } @processes;
 	$node->kill9;
@@ -540,7 +612,7 @@ sub freeze
 
 	$self->_forget_session($id);
 	kill 'STOP', $node->{_pid};
-	kill 'STOP', _processes_in($node->data_dir);
+	kill 'STOP', PgLeaderProcess::in_directory($node->data_dir);
 	return;
 }
 
@@ -548,7 +620,7 @@ sub thaw
 {
 	my ($self, $id) = @_;
 
-	kill 'CONT', _processes_in($self->{nodes}[$id]->data_dir);
+	kill 'CONT', PgLeaderProcess::in_directory($self->{nodes}[$id]->data_dir);
 	return;
 }
 
@@ -557,7 +629,8 @@ sub _await_end
 	my ($self, $id) = @_;
 
 	delete $self->{running}{$id};
-	$self->wait_for(sub { !_processes_in($self->{nodes}[$id]->data_dir) },
+	$self->wait_for(
+		sub { !PgLeaderProcess::in_directory($self->{nodes}[$id]->data_dir) },
 		"the end of every process of node $id");
 	$self->_forget($id);
 	return;
@@ -577,19 +650,6 @@ sub _forget
 	unlink $node->data_dir . '/postmaster.pid',
 	  $node->host . '/.s.PGSQL.' . $node->port . '.lock';
 	return;
-}
-
-# Every process of a server has its data directory as current directory.
-sub _processes_in
-{
-	my ($directory) = @_;
-
-	my ($device, $inode) = stat $directory
-	  or die "could not stat \"$directory\": $!";
-	return grep {
-		my @there = stat "/proc/$_/cwd";
-		@there && $there[0] == $device && $there[1] == $inode
-	} map { m{^/proc/(\d+)$} ? $1 : () } glob '/proc/[0-9]*';
 }
 
 sub _forget_session
@@ -679,16 +739,12 @@ Process id of the ticker's child that keeps the state file.
 sub disk_pid
 {
 	my ($self, $id) = @_;
-	my $ticker = $self->status($id)->{ticker_pid};
+	my $ticker   = $self->status($id)->{ticker_pid};
+	my %children = PgLeaderProcess::children($ticker);
+	my ($pid) =
+	  grep { PgLeaderProcess::title($_) =~ /pg_leader disk/ } keys %children;
 
-	foreach my $path (glob '/proc/[0-9]*/stat')
-	{
-		open my $file, '<', $path or next;
-		my $stat = readline($file) // '';
-		close $file;
-		return $1 if $stat =~ /^(\d+) \(pg_leader disk\) \S $ticker /;
-	}
-	return undef;
+	return $pid;
 }
 
 =item $cluster->counters($id)
@@ -770,20 +826,8 @@ sub wait_for
 {
 	my ($self, $condition, $what) = @_;
 
-	my $start  = clock_gettime(CLOCK_MONOTONIC);
-	my $waited = 0;
-	while ($waited < $PostgreSQL::Test::Utils::timeout_default)
-	{
-		my $result = $condition->();
-		return $result if $result;
-
-		# Look seldom at what takes long.
-		my $pause = $waited / 20;
-		$pause = 0.01 if $pause < 0.01;
-		$pause = 0.2  if $pause > 0.2;
-		select undef, undef, undef, $pause;
-		$waited = clock_gettime(CLOCK_MONOTONIC) - $start;
-	}
+	my $result = PgLeaderProcess::poll($condition);
+	return $result if $result;
 	$self->dump_all("waited in vain for $what");
 	die "waited in vain for $what\n";
 }
@@ -791,7 +835,7 @@ sub wait_for
 =item $cluster->wait_for_leader(%params)
 
 Waits until all nodes agree on a leader which says so itself; returns its id
-and term.
+and term.  The first time, it removes pg_leader.initial_state from all nodes.
 
 =over
 
@@ -832,6 +876,7 @@ sub wait_for_leader
 			  : undef;
 		},
 		$what);
+	$self->_end_bootstrap;
 	return @$found;
 }
 
@@ -963,17 +1008,40 @@ Titles of all processes of a node's server, by process id.
 sub processes
 {
 	my ($self, $id) = @_;
-	my %titles;
 
-	foreach my $pid (_processes_in($self->{nodes}[$id]->data_dir))
-	{
-		open my $file, '<', "/proc/$pid/cmdline" or next;
-		local $/ = "\0";
-		my $title = <$file> // '';
-		$title =~ s/[\0 ]+\z//;
-		$titles{$pid} = $title;
-	}
-	return %titles;
+	return
+	  map { $_ => PgLeaderProcess::title($_) }
+	  PgLeaderProcess::in_directory($self->{nodes}[$id]->data_dir);
+}
+
+=item $cluster->starts($id)
+
+How often the node's server has started.  This counts restarts in place, which
+keep the process ID.
+
+=item $cluster->wait_for_restart($id, $starts)
+
+Waits until it has started more often than that, and answers.
+
+=cut
+
+sub starts
+{
+	my ($self, $id) = @_;
+	return scalar(() = $self->log_of($id) =~ /LOG:  starting PostgreSQL /g);
+}
+
+sub wait_for_restart
+{
+	my ($self, $id, $starts) = @_;
+
+	$self->wait_for(
+		sub {
+			$self->starts($id) > $starts
+			  && defined $self->session($id)->query('SELECT 1');
+		},
+		"node $id to restart");
+	return;
 }
 
 =item $cluster->start_sampler(@ids)
@@ -1048,6 +1116,26 @@ sub state_slots
 {
 	my ($self, $id) = @_;
 	return PgLeaderStateFile::slots($self->state_directory($id) . '/state');
+}
+
+=item $cluster->wait_for_both_slots($id)
+
+Waits until the second copy of the state, which is written later, is up to date.
+
+=cut
+
+sub wait_for_both_slots
+{
+	my ($self, $id) = @_;
+
+	$self->wait_for(
+		sub {
+			my ($one, $two) =
+			  map { $_->{record}{generation} } $self->state_slots($id);
+			return defined $one && defined $two && $one == $two;
+		},
+		"both slots of node $id to hold the same record");
+	return;
 }
 
 =item $cluster->dump_all($title)

@@ -25,9 +25,8 @@ use warnings;
 
 use parent qw(PgLeaderCluster);
 
-use Cwd qw(abs_path);
-use File::Basename;
 use IPC::Run;
+use PgLeaderBuild;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -41,7 +40,9 @@ listen_addresses = '127.0.0.1'
 max_connections = 100
 END
 
-my %programs;
+# Each writer has a range of its own, or an earlier one's rows would stand in for
+# those that were lost.
+use constant ROWS_PER_WRITER => 10_000_000_000;
 
 =head1 METHODS
 
@@ -49,8 +50,7 @@ my %programs;
 
 =item PgLeaderDatabase->new(%params)
 
-Takes the parameters of a L<PgLeaderCluster>.  C<stall_timeout> is off unless they
-set it: tests hold WAL back on purpose, for as long as a slow machine needs.
+Takes the parameters of a L<PgLeaderCluster>.
 
 =cut
 
@@ -60,7 +60,7 @@ sub new
 
 	$params{streaming} = 1;
 	$params{settings} =
-	  { failover => 'on', stall_timeout => 0, %{ $params{settings} // {} } };
+	  { failover => 'on', %{ $params{settings} // {} } };
 	$params{conf} = $conf . ($params{conf} // '');
 	return $class->SUPER::new(%params);
 }
@@ -95,11 +95,34 @@ sub start_database
 	my ($self) = @_;
 
 	$self->start_all;
-	my $primary = $self->wait_for_primary;
-	$self->ask($primary,
+	$self->ask_primary(
 		'CREATE EXTENSION pg_leader; CREATE TABLE written (id bigint)');
-	$self->wait_for_standbys($primary);
-	return $primary;
+	return $self->wait_for_standbys($self->wait_for_primary);
+}
+
+=item $database->ask_primary($sql)
+
+Runs one transaction on whichever node is the primary, and returns its rows.  A
+server that has just become read-only has done nothing, so the search goes on; any
+other error is fatal.
+
+=cut
+
+sub ask_primary
+{
+	my ($self, $sql) = @_;
+
+	return $self->wait_for(
+		sub {
+			my $id      = $self->wait_for_primary;
+			my $session = $self->session($id);
+			my $rows    = $session->query($sql);
+
+			die "node $id, $sql: " . $session->error
+			  if !defined $rows && ($session->sqlstate // '') ne '25006';
+			return $rows;
+		},
+		"a primary to run $sql");
 }
 
 =item $database->wait_for_primary(not => $id)
@@ -112,7 +135,7 @@ sub wait_for_primary
 {
 	my ($self, %but) = @_;
 
-	return ${
+	my $primary = ${
 		$self->wait_for(
 			sub {
 				foreach my $id ($self->running)
@@ -124,6 +147,8 @@ sub wait_for_primary
 			},
 			'a primary')
 	};
+	$self->_end_bootstrap;
+	return $primary;
 }
 
 =item $database->takes_writes($id)
@@ -172,31 +197,99 @@ sub wal_writer
 =item $database->wait_for_standbys($primary, @ids)
 
 Waits until these, or all running ones, have replayed what the primary has
-written by now.
+written by now, and returns the primary.  If that node has been replaced, its
+successor counts.
 
 =cut
 
 sub wait_for_standbys
 {
 	my ($self, $primary, @ids) = @_;
+	my $target;
 
-	@ids = grep { $_ != $primary } $self->running unless @ids;
-	my $lsn = $self->value($primary, 'SELECT pg_current_wal_flush_lsn()');
+	@ids = $self->running unless @ids;
 	$self->wait_for(
-		sub { $self->_have_replayed($lsn, @ids) },
-		"nodes @ids to have $lsn of node $primary");
-	return;
+		sub {
+			my $end = $self->_end_of_wal($primary);
+			if (!defined $end)
+			{
+				$primary = $self->wait_for_primary;
+				return 0;
+			}
+			$target = $end
+			  if !defined $target || $target->{timeline} != $end->{timeline};
+			return $self->_have_replayed($target,
+				grep { $_ != $primary } @ids);
+		},
+		"nodes @ids to have the WAL of the primary");
+	return $primary;
 }
 
+# Undef if the node is no primary.
+sub _end_of_wal
+{
+	my ($self, $id) = @_;
+	my $rows =
+	  $self->session($id)
+	  ->query(
+		'SELECT lsn, left(pg_walfile_name(lsn), 8) FROM pg_current_wal_flush_lsn() AS lsn'
+	  ) // return undef;
+
+	return { lsn => $rows->[0][0], timeline => hex $rows->[0][1] };
+}
+
+# The position alone would not do: a diverged node is ahead until it is rewound.
 sub _have_replayed
 {
-	my ($self, $lsn, @ids) = @_;
-	my $sql = "SELECT pg_last_wal_replay_lsn() >= '$lsn'";
+	my ($self, $end, @ids) = @_;
+	my $sql =
+		"SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'"
+	  . " AND received_tli = $end->{timeline}"
+	  . " AND pg_last_wal_replay_lsn() >= '$end->{lsn}'";
 
-	return !grep {
-		my $rows = $self->session($_)->query($sql);    # it may be starting
-		!defined $rows || ($rows->[0][0] // 'f') ne 't'
-	} @ids;
+	return !grep { !@{ $self->session($_)->query($sql) // [] } } @ids;
+}
+
+=item $database->rejoin($id)
+
+Starts a node that is down, and waits until it follows: pg_leader rewinds or clones
+it if need be.  Returns the primary.
+
+=cut
+
+sub rejoin
+{
+	my ($self, $id) = @_;
+
+	$self->start($id);
+	return $self->wait_for_standbys($self->wait_for_primary);
+}
+
+=item $database->remove_wal
+
+Writes WAL until the primary has removed its current segment, so that a node that is
+down cannot catch up.  The standbys that run are not left behind.
+
+=cut
+
+sub remove_wal
+{
+	my ($self) = @_;
+	my $segment = $self->ask_primary(
+		'SELECT pg_walfile_name(pg_current_wal_insert_lsn())')->[0][0];
+	my $switches = 0;
+
+	while (
+		@{
+			$self->ask_primary(
+				"SELECT FROM pg_ls_waldir() WHERE name = '$segment'")
+		})
+	{
+		die "$segment is not removed" if ++$switches > 1000;
+		$self->ask_primary($_) foreach 'SELECT pg_switch_wal()', 'CHECKPOINT';
+		$self->wait_for_standbys($self->wait_for_primary);
+	}
+	return;
 }
 
 =item $database->wait_until_whole
@@ -233,14 +326,13 @@ sub _is_whole
 		  || !defined $status->{streams_from}
 		  || defined $status->{note};
 	}
-	my $rows =
-	  $self->session($primary)
-	  ->query('SELECT count(rank), pg_current_wal_flush_lsn()'
-		  . ' FROM pg_leader_peers');
+	my $end  = $self->_end_of_wal($primary) // return 0;
+	my $rows = $self->session($primary)
+	  ->query('SELECT count(rank) FROM pg_leader_peers');
 	return
 		 defined $rows
 	  && $rows->[0][0] == @standbys
-	  && $self->_have_replayed($rows->[0][1], @standbys);
+	  && $self->_have_replayed($end, @standbys);
 }
 
 =item $database->let_diverge($primary)
@@ -287,7 +379,7 @@ sub let_diverge
 =item $database->make_anew($id)
 
 Replaces the data of a node that is down by a base backup of the primary, and
-starts it.
+starts it, as an operator does after the loss of a disk.  After a crash use rejoin().
 
 =cut
 
@@ -382,8 +474,9 @@ sub start_writer
 {
 	my ($self, @arguments) = @_;
 
-	my $program = build_program('writer');
-	@arguments = $self->connection unless @arguments;
+	my $program = PgLeaderBuild::program('writer');
+	@arguments = ($self->connection, ++$self->{writers} * ROWS_PER_WRITER)
+	  unless @arguments;
 	my $writer = { acknowledged => '', refused => '' };
 	$writer->{run} = IPC::Run::start(
 		[ $program, @arguments ],
@@ -391,34 +484,6 @@ sub start_writer
 		'2>', \$writer->{refused});
 	$self->wait_for(sub { $self->written($writer) > 0 }, 'the first row');
 	return $writer;
-}
-
-=item PgLeaderDatabase::build_program($name)
-
-Compiles a client of libpq, $name.c in this directory; returns its path.
-
-=cut
-
-# The pg_config that comes first may be one of a copy without headers.
-sub build_program
-{
-	my ($name) = @_;
-	return $programs{$name} if defined $programs{$name};
-
-	my $program = PostgreSQL::Test::Utils::tempdir() . "/$name";
-	my $source  = dirname(abs_path(__FILE__)) . "/$name.c";
-
-	foreach
-	  my $pg_config (grep { -x } map { "$_/pg_config" } split /:/, $ENV{PATH})
-	{
-		chomp(my $include = `$pg_config --includedir`);
-		chomp(my $library = `$pg_config --libdir`);
-		next unless -e "$include/libpq-fe.h";
-		system_or_bail($ENV{CC} // 'cc',
-			'-o', $program, "-I$include", $source, "-L$library", '-lpq');
-		return $programs{$name} = $program;
-	}
-	die 'there is no pg_config with the headers of libpq';
 }
 
 =item $database->written($writer)
@@ -464,9 +529,8 @@ sub check_writer
 
 	$writer->{run}->signal('TERM');
 	$writer->{run}->finish;
-	my $primary = $self->wait_for_primary;
-	my %there   = map { $_->[0] => 1 }
-	  @{ $self->ask($primary, 'SELECT id FROM written') };
+	my %there =
+	  map { $_->[0] => 1 } @{ $self->ask_primary('SELECT id FROM written') };
 	my @acknowledged = map  { [split] } split /\n/, $writer->{acknowledged};
 	my @lost         = grep { !$there{ $_->[0] } } @acknowledged;
 

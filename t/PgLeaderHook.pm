@@ -23,6 +23,7 @@ package PgLeaderHook;
 use strict;
 use warnings;
 
+use PgLeaderProcess;
 use PostgreSQL::Test::Utils;
 
 # By place; the last one is what the server itself says during the run.
@@ -170,38 +171,16 @@ sub parent
 sub children
 {
 	my ($self, $parent) = @_;
-	my %children;
-
-	foreach my $path (glob '/proc/[0-9]*/stat')
-	{
-		open my $file, '<', $path or next;
-		$children{$1} = $2
-		  if (readline($file) // '') =~ /^(\d+) \(.*\) (\S) $parent /s;
-	}
-	return %children;
+	return PgLeaderProcess::children($parent);
 }
 
 sub change
 {
 	my ($self, $id, %settings) = @_;
 
-	$self->{cluster}->set($id, %settings);
-	$self->{cluster}->node($id)->reload;
-
-	# The postmaster's signal may be under way still, so send one more: once
-	# none is pending and the runner sleeps, it has read the file.
-	my $runner = $self->{cluster}
+	$self->{cluster}
 	  ->wait_for(sub { $self->runner($id) }, "a hook runner on node $id");
-	kill 'HUP', $runner;
-	$self->{cluster}->wait_for(
-		sub {
-			my $status = slurp_file("/proc/$runner/status");
-			return
-				 $status =~ /^SigPnd:\s*0+$/m
-			  && $status =~ /^ShdPnd:\s*0+$/m
-			  && $status =~ /^State:\s*S/m;
-		},
-		"the hook runner of node $id to read its settings");
+	$self->{cluster}->reload($id, %settings);
 	return;
 }
 

@@ -36,7 +36,6 @@ sub start
 		$cluster->wait_for(
 			sub { $cluster->state_of($id)->{standing} eq 'member' },
 			"node $id to be a member");
-		$cluster->set($id, initial_state => 'existing');
 	}
 	return $cluster;
 }

@@ -33,6 +33,7 @@ use strict;
 use warnings;
 
 use IPC::Run;
+use PgLeaderBuild;
 use PgLeaderDatabase;
 use PgLeaderHosts ();
 use PostgreSQL::Test::Utils;
@@ -100,14 +101,13 @@ sub new
 	$self->{database} = PgLeaderDatabase->new(
 		nodes    => $params{nodes},
 		settings => {
-			stall_timeout => '10s',
 			$has_hosts ? (cluster => PgLeaderHosts::list($params{nodes})) : ()
 		},
 		conf => $conf . ($has_hosts ? "listen_addresses = '*'\n" : ''));
 	$self->_make_hosts if $has_hosts;
 	$self->{began} = clock_gettime(CLOCK_MONOTONIC);
 	$self->{database}->start_database;
-	$self->{database}->ask($self->{database}->wait_for_primary,
+	$self->{database}->ask_primary(
 		'CREATE TABLE lists (id bigint PRIMARY KEY, content text NOT NULL)');
 	return $self;
 }
@@ -166,7 +166,7 @@ sub run
 {
 	my ($self, $seconds) = @_;
 	my $database = $self->{database};
-	my $program  = PgLeaderDatabase::build_program('appender');
+	my $program  = PgLeaderBuild::program('appender');
 	foreach my $client (0 .. $#ways)
 	{
 		push @{ $self->{clients} },
