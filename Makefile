@@ -1,6 +1,8 @@
 # Build, installation, and every developer command of pg_leader.
 # "make help" prints the lines that begin with "#:".
 #
+#: pg_leader: automatic failover and leader election for PostgreSQL
+#:
 #: Build  (PG_CONFIG=/path/to/pg_config chooses the PostgreSQL)
 #:   make                 build the extension; WERROR=1 turns warnings into errors,
 #:                        with_llvm=yes adds bitcode for JIT
@@ -11,24 +13,29 @@
 #:   make dist            what PGXN takes: a zip of the last commit, tried by a build
 #:
 #: See it work
-#:   make demo            three servers on loopback elect a leader, lose it to a
-#:                        crash, elect another; KEEP=1 leaves them running
+#:   make demo            three servers on loopback: kills the primary under load, and shows
+#:                        when writes resume; KEEP=1 leaves them running
 #:
 #: Test
-#:   make check           every test, on a temporary installation of its own;
+#:   make check           each main feature once, on a temporary installation (5 minutes);
 #:                        PROVE_TESTS='t/001_x.pl' or REGRESS=x runs only those,
 #:                        PROVE_FLAGS='-j 4 -v' are options for prove
-#:   make check-core      only what tests the core: unit tests, scenarios, a short run
-#:                        of simulator, explorer and fuzz targets; with sanitizers
+#:   make check-all       that and all other deterministic tests; none may be skipped (root)
+#:   make check-long      fresh random seeds, fuzzers, mutants, memory checkers, all versions
+#:                        of PostgreSQL, the package (root; an hour); SEED=n repeats a run
+#:
+#: Parts of these
+#:   make check-core      what needs no server: unit tests, stories, a short run of
+#:                        simulator and explorer, the fuzz corpus; with sanitizers
 #:   make check-data      clients write to a replicated database, and note what they are told,
 #:                        while its servers fail in every way; SECONDS=120, NODES=3, SEED=n
-#:                        chooses the faults; make check does it for less than a minute
+#:                        chooses the faults
 #:   make check-memory    a failover and a rewind while AddressSanitizer, and then valgrind,
 #:                        watch the servers; TOOL=asan or TOOL=valgrind for one of them
 #:   make check-stand     test stand of five nodes in network namespaces: every scenario
-#:                        of script/test_stand/scenarios (root; make check runs a few)
+#:                        of script/test_stand/scenarios (root)
 #:   make check-systemd   servers under a real systemd, which must not notice that a former
-#:                        primary restarts in place (root; make check runs it, too)
+#:                        primary restarts in place (root)
 #:   make check-upgrade   a cluster of three of version 0.1, made from this repository's
 #:                        history, is upgraded node by node while it runs
 #:   make check-deb       the package's life in a Debian without a compiler, under systemd:
@@ -120,8 +127,8 @@ DEV = script/dev
 # redefining it draws a warning.  So: only goals of ours - PGXS is not needed,
 # and perhaps not installed yet; "check" among others - each goal gets a make
 # of its own, in order; anything else - PGXS.
-OUR_GOALS = bench check check-core check-data check-deb check-memory check-stand check-systemd check-upgrade check-versions coverage deb demo dist \
-	explore failover format fuzz help idle lint mutants replay sim soak
+OUR_GOALS = bench check check-all check-core check-data check-deb check-long check-memory check-stand check-systemd check-upgrade \
+	check-versions coverage deb demo dist explore failover format fuzz help idle lint mutants replay sim soak
 GOALS := $(or $(MAKECMDGOALS),all)
 .DEFAULT_GOAL := all
 .PHONY: $(OUR_GOALS)
@@ -215,22 +222,23 @@ uninstall-documents:
 
 else
 
-# Tests that need root, if only some tests are to run; and whether they are.
-STAND_TESTS = $(shell grep -lE '^use PgLeader(Stand|Systemd)\b' /dev/null $(wildcard $(PROVE_TESTS)))
-SOME_TESTS = $(PROVE_TESTS)$(and $(filter command,$(origin REGRESS)),$(REGRESS))
-
 check:
 	@$(DEV)/install_packages.sh check $$([ "$$(id -u)" -ne 0 ] || echo stand)
-	@$(DEV)/as_test_user.sh $(DEV)/run_tests.sh
-ifneq ($(or $(STAND_TESTS),$(if $(SOME_TESTS),,all)),)
-	@STAND=optional $(DEV)/check_stand.sh $(STAND_TESTS)
-endif
+	@$(DEV)/check.sh quick
 
 endif
 
 bench:
 	@$(DEV)/install_packages.sh $(if $(filter idle peers,$(BENCH)),peers,check)
 	@$(DEV)/as_test_user.sh $(DEV)/bench.sh $(or $(ROUNDS),20) $(BENCH)
+
+check-all:
+	@$(DEV)/install_packages.sh check stand systemd clients
+	@$(DEV)/check.sh quick rest
+
+check-long:
+	@$(DEV)/install_packages.sh check stand versions
+	@$(DEV)/check.sh long
 
 check-core:
 	@$(DEV)/install_packages.sh core

@@ -6,6 +6,7 @@
 # Root, or one who cannot, runs it in a copy of the tree below TMPDIR (/tmp):
 # root as the user "postgres" or, where there is none, "nobody", in a clean
 # environment.  So the clone may lie in a folder that only root can enter.
+# ALSO_COPY names what the command needs of the folder "build".
 #
 # The copy goes away in any case; servers that the command left running in it
 # are stopped first.  If the command fails, the logs of the tests come back as
@@ -32,14 +33,8 @@ fi
 
 # Variables that say what to build and test; all else stays behind.
 passed_on=(PATH LANG TERM TMPDIR TZ MAKEFLAGS PG_CONFIG WERROR COPT with_llvm
-	PROVE_TESTS PROVE_FLAGS REGRESS HOURS KEEP
+	PROVE_TESTS PROVE_FLAGS REGRESS HOURS KEEP NO_SKIP TEST_DATA RESTARTS
 	HOOK_CHANGES CONTAINER_ROUNDS PG_TEST_TIMEOUT_DEFAULT PG_TEST_NOCLEAN)
-
-copy_tree()
-{
-	tar --exclude=./.git --exclude=./build --exclude='./tmp_*' \
-		--exclude='*.o' --exclude='*.so' --exclude=./src/bin/pg_leaderctl -cf - . | tar -C "$copy" --no-same-owner -xf -
-}
 
 keep_logs()
 {
@@ -67,42 +62,12 @@ keep_logs()
 	[ "$uid" -ne 0 ] || chown -R --reference="$top" "$logs"
 }
 
-# A process is one of ours if it works below the copy; one that has ended, but
-# was not yet waited for, has no working directory.
-works_in_copy()
-{
-	case $(readlink "/proc/$1/cwd") in
-		"$copy"/*) return 0 ;;
-		*) return 1 ;;
-	esac
-}
-
-# Processes that a test has stopped go on, as only these can end.
-stop_servers()
-{
-	local pidfile pid tenths process
-	for process in /proc/[0-9]*; do
-		! works_in_copy "${process#/proc/}" || kill -CONT "${process#/proc/}" || true
-	done
-	find "$copy" -name postmaster.pid |
-		while read -r pidfile; do
-			pid=$(head -1 "$pidfile" 2>/dev/null) || continue
-			works_in_copy "$pid" || continue
-			kill -QUIT "$pid" || continue
-			for ((tenths = 0; tenths < 100; tenths++)); do
-				works_in_copy "$pid" || continue 2
-				sleep 0.1
-			done
-			kill -KILL "$pid" || true
-		done
-}
-
 clean_up()
 {
 	local status=$?
 	trap '' INT TERM HUP
 	cd "$top"
-	stop_servers || true
+	stop_servers "$copy" || true
 	[ "$status" -eq 0 ] || keep_logs || true
 	rm -rf "$copy"
 	exit "$status"
@@ -113,7 +78,8 @@ trap clean_up EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM HUP
 chmod 755 "$copy"
-copy_tree
+# shellcheck disable=SC2086 # the paths are words
+copy_tree "$copy" ${ALSO_COPY-}
 
 drop=()
 user=$(id -un)

@@ -1,22 +1,38 @@
 #!/bin/bash
-# check_core.sh: what tests the core, under AddressSanitizer and UBSan: the unit
-# tests in C, the scenarios, and short runs of simulator, explorer and fuzz targets.
+# check_core.sh PART...: the tests that need no server, under AddressSanitizer and UBSan.
+#
+#	build	compiles what "quick" runs
+#	quick	unit tests, stories, and the simulator's recorded seeds
+#	rest	fixed seeds of the simulator, the explorer with tiny bounds, the fuzz corpus
 #
 # Needs no PostgreSQL, except for src/test: that is built against the server's
 # headers, and left out with a word where there are none.
 set -euo pipefail
 . "$(dirname "$0")/environment.sh"
 
-make -s -j"$(nproc)" -f script/dev/core_tests.mk all
 export CMOCKA_MESSAGE_OUTPUT=TAP
 export UBSAN_OPTIONS=print_stacktrace=1
-make -s -f script/dev/core_tests.mk run
 
-heading "simulator, a short run"
-script/dev/sim.sh check
+build()
+{
+	make -s -j"$(nproc)" -f script/dev/core_tests.mk all
+	make -s -j"$(nproc)" -f script/dev/sim.mk KIND=safe
+}
 
-heading "explorer, tiny bounds"
-script/dev/explore.sh check
-
-heading "fuzz targets, a short run"
-script/dev/fuzz.sh check
+[ $# -gt 0 ] || set -- quick rest
+for part; do
+	case $part in
+		build) build ;;
+		quick)
+			build
+			make -s -f script/dev/core_tests.mk run
+			KIND=safe SEEDFILE=src/raft/test/sim/seeds.txt script/dev/sim.sh
+			;;
+		rest)
+			KIND=safe SEEDS=${SEEDS:-1000} COVERAGE=0 script/dev/sim.sh
+			script/dev/explore.sh check
+			script/dev/fuzz.sh check
+			;;
+		*) die "there is no part \"$part\"" ;;
+	esac
+done

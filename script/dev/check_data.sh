@@ -12,7 +12,7 @@ check_count "$1" seconds
 check_count "$2" nodes
 [[ $2 =~ ^[3-9]$ ]] || die "this is made for 3 to 9 nodes"
 [ -z "${3-}" ] || check_count "$3" "a seed"
-export HISTORY_SECONDS=$1 HISTORY_NODES=$2 HISTORY_SEED=${3-} HISTORY_WAYS=${4-} HISTORY_FAULTS=${5-}
+export HISTORY_SECONDS=$1 HISTORY_NODES=$2 HISTORY_SEED=${3:-$(random_seed)} HISTORY_WAYS=${4-} HISTORY_FAULTS=${5-}
 
 use_temporary_installation
 

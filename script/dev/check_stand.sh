@@ -7,7 +7,7 @@
 # of processes, so that nothing outlives the run, however it ends.
 #
 # With STAND=optional, where something is missing, it says what and why nothing is
-# tested, and that is no failure.
+# tested, and that is no failure, unless NO_SKIP is set.
 # SCENARIOS=all runs every file of script/test_stand/scenarios, otherwise a few
 # of them are.
 set -euo pipefail
@@ -16,16 +16,23 @@ umask 022
 
 leave_out()
 {
-	if [ "${STAND-}" = optional ]; then
+	if [ "${STAND-}" = optional ] && [ -z "${NO_SKIP-}" ]; then
 		echo "The tests that need root are left out: $*"
 		exit 0
 	fi
-	die "$*"
+	die "the tests that need root cannot run: $*"
 }
 
 # In namespaces as below, what the stand needs does work.
 namespaces=(unshare --net --mount --pid --fork --kill-child --mount-proc)
 prepare='mount -t tmpfs none /run && mkdir -p /run/netns && ip link set lo up'
+
+# How prove runs each test: in namespaces of its own, so that all can run at once.
+# The shell stays their first process, and reaps orphans.
+if [ "${1-}" = --one ]; then
+	# shellcheck disable=SC2016 # for the inner shell
+	exec "${namespaces[@]}" bash -c "$prepare"' && perl -I "$PG_TEST_PERL" -I t "$0"; exit' "$2"
+fi
 
 [ "$(id -u)" -eq 0 ] || leave_out "they make network namespaces"
 for command in ip ebtables unshare setpriv; do
@@ -35,6 +42,7 @@ error=$("${namespaces[@]}" bash -c "$prepare && ip netns add pgld_probe && ebtab
 	leave_out "this kernel or container does not allow what they do (${error%%$'\n'*})"
 
 tests=
+data=
 clean_up()
 {
 	local status=$?
@@ -44,7 +52,7 @@ clean_up()
 		wait "$tests" || true
 	fi
 	cd "$top"
-	rm -rf "$copy"
+	rm -rf "$copy" ${data:+"$data"}
 	exit "$status"
 }
 
@@ -53,10 +61,11 @@ trap clean_up EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM HUP
 chmod 755 "$copy"
-tar --exclude=./.git --exclude=./build --exclude='./tmp_*' \
-	--exclude='*.o' --exclude='*.so' -cf - . | tar -C "$copy" --no-same-owner -xf -
+copy_tree "$copy"
+place=$(test_data_folder)
+data=$(mktemp -d "$place/pg_leader-data.XXXXXX")
+chmod 755 "$data"
 
-heading "tests that need root"
 (
 	cd "$copy"
 	script/dev/stage.sh "$copy/build/stage"
@@ -66,13 +75,13 @@ heading "tests that need root"
 
 cd "$copy"
 # shellcheck disable=SC2046 # the names are words
-[ $# -gt 0 ] || set -- $(grep -lE '^use PgLeader(Stand|Systemd)\b' t/*.pl)
-# One test at a time, as they share a network.
+[ $# -gt 0 ] || set -- $(root_tests t/*.pl)
 # The namespaces end with unshare, and that with this script, killed or not.
 # shellcheck disable=SC2016,SC2086 # for the inner shell; options are words
-env PG_LEADER_STAND_NAMESPACE=yes TMPDIR="$copy" TERM=dumb \
-	setpriv --pdeathsig KILL "${namespaces[@]}" bash -c "$prepare"' && prove -I "$0" -I t "$@"' \
-	"$PG_TEST_PERL" ${PROVE_FLAGS-} -j 1 "$@" &
+env PG_LEADER_STAND_NAMESPACE=yes TMPDIR="$data" TERM=dumb \
+	setpriv --pdeathsig KILL "${namespaces[@]}" bash -o pipefail -c 'prove "$@" | tee prove.out' bash \
+	--exec 'script/dev/check_stand.sh --one' --timer -j $# ${PROVE_FLAGS-} "$@" &
 tests=$!
 wait "$tests"
 tests=
+refuse_skips prove.out

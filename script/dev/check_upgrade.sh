@@ -34,10 +34,6 @@ major=$("$PG_CONFIG" --version | sed 's/^PostgreSQL \([0-9]*\).*/\1/')
 [ "$major" -eq 15 ] ||
 	die "version 0.1 runs in PostgreSQL 15, not in $major; name one by PG_CONFIG=/path/to/pg_config"
 
-# To optimise would take longer than the test.  Debian's flags warn of that.
-export COPT="${COPT--O0 -g0 -Wno-cpp}"
-unset WERROR
-
 # Not the one of a temporary installation, which is about to come first in PATH.
 PG_CONFIG=$(command -v "$PG_CONFIG")
 
@@ -50,6 +46,8 @@ hosts=$top/build/hosts
 rm -rf "$old" "$hosts"
 mkdir -p "$old" "$hosts"
 cp -a "$1/." "$old"
+# To optimise would take longer than the test.  Debian's flags warn of that.
+sed -i '1i override COPT = -O0 -g0 -Wno-cpp\noverride WERROR =' "$old/Makefile" "$old/src/bin/Makefile"
 "$old/script/dev/stage.sh" "$hosts/0"
 cp -al "$hosts/0" "$hosts/1"
 cp -al "$hosts/0" "$hosts/2"

@@ -56,7 +56,7 @@ run:
 ifeq ($(SERVER_INCLUDE),)
 	@echo "without src/test: no server headers found by $(PG_CONFIG)"
 endif
-	@prove -e '' $(TESTS)
+	@prove -j $$(nproc) -e '' $(TESTS)
 
 run-core:
 	@prove -e '' $(CORE_TESTS)
@@ -76,6 +76,13 @@ $(TESTS:%=%.o): CFLAGS += -Wno-unused-parameter
 $(SERVER_TESTS:%=%.o) $(SERVER_OBJS): CFLAGS += \
 	-D_GNU_SOURCE -isystem $(dir $(SERVER_INCLUDE)) \
 	-Wno-unused-parameter -Wno-sign-compare -Wno-missing-field-initializers
+
+# Another PostgreSQL has other headers.
+$(SERVER_TESTS:%=%.o) $(SERVER_OBJS): $(BUILD)/headers
+$(BUILD)/headers: FORCE
+	@mkdir -p $(@D)
+	@echo '$(SERVER_INCLUDE)' | cmp -s - $@ || echo '$(SERVER_INCLUDE)' >$@
+.PHONY: FORCE
 
 # An archive, of which the linker takes what a test uses.
 $(BUILD)/raft_helpers.a: $(RAFT_HELPERS)

@@ -54,11 +54,90 @@ set_test_folders()
 # follows.  Logs of tests go to tmp_check, which is emptied.
 use_temporary_installation()
 {
-	heading "temporary installation"
 	script/dev/stage.sh build/stage
 	# shellcheck source=/dev/null
 	. build/stage/env
 	set_test_folders "$top"
 	rm -rf tmp_check
 	mkdir -p tmp_check/log
+}
+
+# copy_tree FOLDER [PATH...]: with the extension's objects, so that the copy need
+# not compile them again, and with these paths below build.  The POSIX format
+# keeps the fractions of seconds, which make compares.
+copy_tree()
+{
+	local folder=$1 path
+	shift
+	tar --format=posix --exclude=./.git --exclude=./build --exclude='./tmp_*' -cf - . |
+		tar -C "$folder" --no-same-owner -xf -
+	for path in build/flags "$@"; do
+		[ ! -e "$path" ] || cp -R --parents --preserve=timestamps "$path" "$folder"
+	done
+}
+
+# The TAP tests among these that need root.
+root_tests()
+{
+	grep -lE '^use PgLeader(Stand|Systemd)\b' /dev/null "$@" || true
+}
+
+# Where servers under test keep their data: in memory if there is room, because
+# on a shared disk one test's fsync can outlast another test's election timeout.
+# TEST_DATA=folder overrides that.
+test_data_folder()
+{
+	local needed_kb=$((3 * 1024 * 1024))
+	if [ -n "${TEST_DATA-}" ]; then
+		(cd "$TEST_DATA" && pwd)
+	elif [ -w /dev/shm ] && [[ $(findmnt -n -o OPTIONS -T /dev/shm) != *noexec* ]] &&
+		[ "$(df -k --output=avail /dev/shm | tail -n 1)" -ge "$needed_kb" ]; then
+		echo /dev/shm
+	else
+		echo "${TMPDIR:-/tmp}"
+	fi
+}
+
+# refuse_skips FILE: with NO_SKIP=1, fails if prove's output has a skipped test file.
+refuse_skips()
+{
+	if [ -n "${NO_SKIP-}" ] && grep -E '\.\. skipped: ' "$1" >&2; then
+		die "test files were skipped"
+	fi
+}
+
+random_seed()
+{
+	echo $((RANDOM * 32768 + RANDOM + 1))
+}
+
+# works_below FOLDER PID.  A process that has ended, but was not yet waited for,
+# has no working directory.
+works_below()
+{
+	case $(readlink "/proc/$2/cwd") in
+		"$1"/*) return 0 ;;
+		*) return 1 ;;
+	esac
+}
+
+# stop_servers FOLDER: those that tests have left running below it.  Stopped
+# processes are continued first, or they could not end.
+stop_servers()
+{
+	local pidfile pid tenths process
+	for process in /proc/[0-9]*; do
+		! works_below "$1" "${process#/proc/}" || kill -CONT "${process#/proc/}" || true
+	done
+	find "$1" -name postmaster.pid |
+		while read -r pidfile; do
+			pid=$(head -1 "$pidfile" 2>/dev/null) || continue
+			works_below "$1" "$pid" || continue
+			kill -QUIT "$pid" || continue
+			for ((tenths = 0; tenths < 100; tenths++)); do
+				works_below "$1" "$pid" || continue 2
+				sleep 0.1
+			done
+			kill -KILL "$pid" || true
+		done
 }

@@ -6,8 +6,8 @@
 # build/fuzz/findings, and the exit status is 1: mend the code, and add the input to
 # src/test/fuzz/corpus/NAME, under a name that says what it is.
 #
-# "check" is what make check-core runs: each file of the corpus once, then a fixed number
-# of inputs made from them.  Where clang has no libFuzzer, a build by gcc does the former.
+# "check" is what make check-all runs: each file of the corpus once.  It needs no
+# libFuzzer, and uses the objects of the unit tests.
 #
 # "keep [NAME...]" adds to the corpus the fewest inputs that reach what it does not.
 set -euo pipefail
@@ -63,31 +63,18 @@ fuzz()
 
 check()
 {
-	local name status=0 runs
-	if ! has_fuzzer; then
-		echo "without libFuzzer, which clang has: the corpus alone"
-		make -s -j"$(nproc)" -f script/dev/fuzz.mk all-fuzzers
-		mkdir -p "$build"
-		for name in build/core/fuzz/*; do
-			name=${name##*/}
-			"build/core/fuzz/$name" "$corpus/$name"/* >"$build/$name.log" 2>&1 || {
-				tail -n 60 "$build/$name.log"
-				echo "$name: FAILED"
-				status=1
-			}
-		done
-		return "$status"
-	fi
-
-	build_with_fuzzer
-	rm -rf "$build/check"
-	for name in $(names_of); do
-		case $name in
-			cluster | core) runs=300 ;;
-			history | plan | state) runs=500 ;;
-			*) runs=3000 ;;
-		esac
-		fuzz "$name" "$build/check/$name" -seed=1 "-runs=$runs" || status=1
+	local name status=0
+	make -s -j"$(nproc)" -f script/dev/fuzz.mk all-fuzzers
+	mkdir -p "$build"
+	for name in build/core/fuzz/*; do
+		name=${name##*/}
+		if "build/core/fuzz/$name" "$corpus/$name"/* >"$build/$name.log" 2>&1; then
+			echo "fuzz corpus of $name: ok"
+		else
+			tail -n 60 "$build/$name.log"
+			echo "fuzz corpus of $name: FAILED"
+			status=1
+		fi
 	done
 	return "$status"
 }

@@ -1,31 +1,10 @@
 #!/bin/bash
-# run_tests.sh: the tests of "make check", in this tree, as an ordinary user.
+# run_tests.sh regress 'NAME...' | tap FILE...
 #
-# All of them: unit tests, regression tests, TAP tests; the first suite that
-# fails ends the run.  With REGRESS or PROVE_TESTS only what these name.
-# Everything is written to build (what is built) and tmp_check (what tests
-# leave behind: log, regress/regression.diffs).
+# Runs regression or TAP tests on a temporary installation, as an ordinary user.
+# Logs go to tmp_check: log, regress/regression.diffs.
 set -euo pipefail
 . "$(dirname "$0")/environment.sh"
-
-stage=build/stage
-regress_tests=${REGRESS-}
-tap_tests=${PROVE_TESTS-}
-if [ -z "$regress_tests$tap_tests" ]; then
-	regress_tests=$(find sql -name '*.sql' ! -name 'pg_leader--*' -printf '%f\n' | sed 's/\.sql$//' | sort)
-	tap_tests='t/*.pl'
-	heading "unit tests, with sanitizers"
-	script/dev/check_core.sh
-fi
-
-heading "temporary installation"
-script/dev/stage.sh "$stage"
-# shellcheck source=/dev/null
-. "$stage/env"
-echo "$("$STAGE_BINDIR/postgres" --version) with pg_leader in $stage"
-
-rm -rf tmp_check
-mkdir -p tmp_check/regress
 
 # A UDP port for pg_leader that nobody uses, below those that the kernel hands
 # out by itself.
@@ -46,26 +25,58 @@ free_udp_port()
 # Once more at the end, which may be all that is kept of a long run's output.
 show_failed_checks()
 {
-	grep -h -m 2 -A 4 '#   Failed test' tmp_check/log/regress_log_* | cut -c 1-200 || true
+	grep -a -m 2 -A 4 -E '#   Failed test|^waited in vain|^timed out|^node [0-9].* line [0-9]+' tmp_check/log/regress_log_* | cut -c 1-200 || true
 }
 
-if [ -n "$regress_tests" ]; then
-	heading "regression tests"
-	port=$(free_udp_port)
-	echo "pg_leader.cluster = '127.0.0.1:$port'" >tmp_check/regress/port.conf
+run_regress()
+{
+	mkdir tmp_check/regress
+	echo "pg_leader.cluster = '127.0.0.1:$(free_udp_port)'" >tmp_check/regress/port.conf
 	# shellcheck disable=SC2086 # the names are words
 	"$PG_REGRESS" --inputdir=. --outputdir=tmp_check/regress --bindir="$STAGE_BINDIR" \
 		--temp-instance=tmp_check/regress/instance --no-locale --encoding=UTF8 \
-		--temp-config=regress.conf --temp-config=tmp_check/regress/port.conf \
-		$regress_tests
-fi
+		--temp-config=regress.conf --temp-config=tmp_check/regress/port.conf $1
+}
 
-if [ -n "$tap_tests" ]; then
-	heading "TAP tests"
-	set_test_folders "$top"
-	# shellcheck disable=SC2086 # options and patterns are words
-	prove -I "$PG_TEST_PERL" -I t ${PROVE_FLAGS--j 2} $tap_tests || {
+remove_data()
+{
+	trap '' INT TERM HUP
+	stop_servers "$data" || true
+	if [ -n "${PG_TEST_NOCLEAN-}" ]; then
+		echo "The data directories are kept in $data."
+	else
+		rm -rf "$data"
+	fi
+}
+
+run_tap()
+{
+	local place jobs=3
+	place=$(test_data_folder)
+	data=$(mktemp -d "$place/pg_leader-data.XXXXXX")
+	trap remove_data EXIT
+	trap 'exit 130' INT
+	trap 'exit 143' TERM HUP
+	mkdir "$data/tmp_check"
+	ln -s "$top/tmp_check/log" "$data/tmp_check/log"
+	set_test_folders "$data"
+
+	# Each promotion and each rewind copies whole segments.
+	export PG_LEADER_WAL_SEGMENT_MB=1
+
+	# The tests mostly wait, so a disk limits their number sooner than the processors.
+	[ "$(stat -f -c %T "$data")" != tmpfs ] || jobs=$(($(nproc) > 2 ? 8 : 3 * $(nproc)))
+
+	# shellcheck disable=SC2086 # options are words
+	prove -I "$PG_TEST_PERL" -I t --timer -j $((jobs < $# ? jobs : $#)) ${PROVE_FLAGS-} "$@" |
+		tee tmp_check/log/prove.out || {
 		show_failed_checks
 		exit 1
 	}
-fi
+	refuse_skips tmp_check/log/prove.out
+}
+
+[[ $# -ge 2 && $1 =~ ^(regress|tap)$ ]] || die "usage: run_tests.sh regress 'NAME...' | tap FILE..."
+use_temporary_installation
+"$STAGE_BINDIR/postgres" --version
+"run_$1" "${@:2}"

@@ -1,7 +1,7 @@
 #!/bin/bash
-# sim.sh [check]: the simulator of whole clusters (src/raft/test/sim).
+# sim.sh: the simulator of whole clusters (src/raft/test/sim).
 #
-# Without arguments: a batch of seeds in the optimised build.  Variables:
+# A batch of seeds in the optimised build.  Variables:
 #
 #	SEEDS=n	FIRST=n	so many seeds (default 2000) from that one on (1)
 #	JOBS=n		processes (default: one for each core)
@@ -16,23 +16,10 @@
 #	STUDY=failover	how long a leader's death lasts; DEATHS=n (10000)
 #	KIND=safe	with sanitizers, instead of fast
 #
-# "check": what "make check-core" runs, under AddressSanitizer and UBSan.  The
-# exit status is 1 if anything was found.
+# The exit status is 1 if anything was found.
 set -euo pipefail
 . "$(dirname "$0")/environment.sh"
 
-build()
-{
-	make -s -j"$(nproc)" -f script/dev/sim.mk "KIND=$1"
-}
-
-if [ "${1-}" = check ]; then
-	export UBSAN_OPTIONS=print_stacktrace=1
-	build safe
-	SEEDFILE=src/raft/test/sim/seeds.txt build/sim/safe/sim
-	exec env SEEDS="${SEEDS:-1000}" COVERAGE=0 build/sim/safe/sim
-fi
-
 kind=${KIND:-fast}
-build "$kind"
+make -s -j"$(nproc)" -f script/dev/sim.mk "KIND=$kind"
 exec "build/sim/$kind/sim"

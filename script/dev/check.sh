@@ -1,0 +1,134 @@
+#!/bin/bash
+# check.sh TIER...: runs tiers of tests, and prints the time of each stage.
+#
+#	quick	make check; with PROVE_TESTS or REGRESS, only the tests that these name
+#	rest	what make check-all adds to that
+#	long	make check-long
+#
+# The first stage that fails ends the run.  docs/testing.md describes the tiers.
+set -euo pipefail
+. "$(dirname "$0")/environment.sh"
+
+dev=script/dev
+
+# Each main feature once.  All other TAP tests belong to "rest".
+quick_tests=(t/{066,078,013,020,076,040,010,053,054,017,064,005,011,031,001,032}_*.pl)
+
+# These wait for most of a minute or more, so they start first.
+slow_tests=(t/{077,038,082,024,022,070,060,046,052,061,065,067}_*.pl)
+
+# without 'EXCLUDED...' FILE...
+without()
+{
+	local excluded=" ${1//$'\n'/ } " file
+	shift
+	for file; do
+		[[ $excluded == *" $file "* ]] || echo "$file"
+	done
+}
+
+times=()
+
+# stage TITLE COMMAND...
+stage()
+{
+	local title=$1 began=$SECONDS status=0 line
+	shift
+	heading "$title"
+	"$@" || status=$?
+	printf -v line '%5d s  %s' $((SECONDS - began)) "$title"
+	[ "$status" -eq 0 ] || line+=': FAILED'
+	times+=("$line")
+	[ "$status" -eq 0 ] || exit "$status"
+}
+
+print_times()
+{
+	[ ${#times[@]} -gt 0 ] || return 0
+	heading "time of each stage"
+	printf '%s\n' "${times[@]}"
+	printf '%5d s  in all\n' "$SECONDS"
+}
+
+# In the tree, so that all stages share it.  Those of a read-only tree build in
+# their copies.
+build()
+{
+	[ ! -w . ] || stage "$@"
+}
+
+# server_tests 'REGRESSION TESTS' TAP_TEST...
+server_tests()
+{
+	local regress=$1 as_root as_user
+	shift
+	mapfile -t as_root < <(root_tests "$@")
+	mapfile -t as_user < <(without "${as_root[*]}" "$@")
+	[ -z "$regress" ] ||
+		stage "regression tests" $dev/as_test_user.sh $dev/run_tests.sh regress "$regress"
+	[ ${#as_user[@]} -eq 0 ] ||
+		stage "TAP tests (${#as_user[@]})" $dev/as_test_user.sh $dev/run_tests.sh tap "${as_user[@]}"
+	[ ${#as_root[@]} -eq 0 ] ||
+		stage "TAP tests as root (${#as_root[@]})" env STAND=optional $dev/check_stand.sh "${as_root[@]}"
+}
+
+tier_quick()
+{
+	local file
+	for file in ${PROVE_TESTS-}; do
+		[ -f "$file" ] || die "there is no test file \"$file\""
+	done
+	build "build of the extension" make -s -j"$(nproc)" all
+	if [ -n "${PROVE_TESTS-}${REGRESS-}" ]; then
+		# shellcheck disable=SC2086 # patterns are words
+		server_tests "${REGRESS-}" ${PROVE_TESTS-}
+		return
+	fi
+	build "build of the unit tests" $dev/check_core.sh build
+	stage "unit tests, stories, recorded seeds" \
+		env ALSO_COPY='build/core build/sim/safe' $dev/as_test_user.sh $dev/check_core.sh quick
+	server_tests "$(find sql -name '*.sql' ! -name 'pg_leader--*' -printf '%f\n' | sed 's/\.sql$//' | sort)" \
+		"${quick_tests[@]}"
+}
+
+tier_rest()
+{
+	local others
+	mapfile -t others < <(without "${quick_tests[*]} ${slow_tests[*]}" t/*.pl)
+	stage "simulator, explorer, fuzz corpus" $dev/check_core.sh rest
+	stage "upgrade" $dev/check_upgrade.sh
+	SCENARIOS=all server_tests '' "${slow_tests[@]}" "${others[@]}"
+}
+
+tier_long()
+{
+	local seed=${SEED:-$(random_seed)}
+	check_count "$seed" "a seed"
+	echo "To repeat this run: make check-long SEED=$seed"
+
+	# SEED would make the simulator run that seed alone.
+	stage "simulator, fresh seeds" env -u SEED "FIRST=$seed" "SEEDS=${SEEDS:-20000}" $dev/sim.sh
+	stage "explorer" make explore
+	stage "fuzzers" make fuzz
+	stage "mutants" env -u SEED -u SEEDS $dev/mutants.sh
+	stage "explorer, planted bugs" make explore BOUNDS=planted
+	stage "clients under random faults" make check-data "SEED=$seed"
+	stage "test stand under random faults" make check-stand "SEED=$seed" PROVE_TESTS=t/074_stand_nemesis.pl
+	stage "memory checkers" make check-memory
+	stage "all versions of PostgreSQL" env -u SEED -u SEEDS $dev/check_versions.sh
+	stage "Debian package" make check-deb
+}
+
+[ $# -gt 0 ] || die "usage: check.sh quick|rest|long..."
+for tier; do
+	[ "$(type -t "tier_$tier")" = function ] || die "there is no tier \"$tier\""
+	[ "$tier" != quick ] || continue
+	[ "$(id -u)" -eq 0 ] || die "some of these tests need root; \"make check\" does not"
+	[ -z "${PROVE_TESTS-}${REGRESS-}" ] || die "PROVE_TESTS and REGRESS are for \"make check\""
+	export NO_SKIP=1
+done
+
+trap print_times EXIT
+for tier; do
+	"tier_$tier"
+done
