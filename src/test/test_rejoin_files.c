@@ -17,6 +17,7 @@
 #include <cmocka.h>
 
 #include "common/file_perm.h"
+#include "common/file_utils.h"
 #include "common/relpath.h"
 #include "error_fixture.h"
 #include "failover/rejoin_files.h"
@@ -50,6 +51,23 @@ MakePGDirectory(const char *directoryName)
 {
 	take_step();
 	return mkdir(directoryName, 0700);
+}
+
+/*
+ * rmtree() calls this from PostgreSQL 16 on.  The one in libpgcommon shares an
+ * object file with functions that the fixture replaces.
+ */
+PGFileType
+get_dirent_type(const char *path, const struct dirent *de,
+				bool look_through_symlinks, int elevel)
+{
+	struct stat status;
+
+	if ((look_through_symlinks ? stat(path, &status) : lstat(path, &status)) != 0)
+		return PGFILETYPE_ERROR;
+	if (S_ISDIR(status.st_mode))
+		return PGFILETYPE_DIR;
+	return S_ISLNK(status.st_mode) ? PGFILETYPE_LNK : PGFILETYPE_REG;
 }
 
 static void
