@@ -27,7 +27,7 @@ pgxs_top=$(cd "$(dirname "$("$PG_CONFIG" --pgxs)")/../.." && pwd)
 if [ ! -x "$stage$bindir/postgres" ] || [ "$bindir/postgres" -nt "$stage$bindir/postgres" ] ||
 	[ "$pkglibdir" -nt "$stage$bindir/postgres" ]; then
 	rm -rf "${stage:?}"/*
-	tar -C / --exclude=bitcode --exclude=pgxs --exclude=man --exclude='*.a' \
+	tar -C / --exclude=bitcode --exclude=pgxs --exclude=man --exclude=terminfo --exclude='*.a' \
 		-cf - "${bindir#/}" "${pkglibdir#/}" "${sharedir#/}" |
 		tar -C "$stage" -m -xf -
 fi
