@@ -121,7 +121,6 @@ need_set()
 			need util-linux "runs tests in namespaces of their own" has_command unshare
 			need mount "makes small file systems, in tests" has_command mount
 			need openssl "makes certificates, in tests" has_command openssl
-			need patch "breaks the code on purpose, in tests" has_command patch
 			need pgbackrest "backs up the database, in tests" has_command pgbackrest
 			;;
 		memory)
@@ -158,7 +157,6 @@ need_set()
 			need perltidy "lays out Perl" has_command perltidy
 			need shellcheck "checks shell scripts" has_command shellcheck
 			need cppcheck "checks C" has_command cppcheck
-			need patch "tries whether mutants fit" has_command patch
 			;;
 		clients)
 			need haproxy "leads clients to the leader, in tests" has_command haproxy
