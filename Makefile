@@ -41,10 +41,9 @@
 #:   make check-deb       the package's life in a Debian without a compiler, under systemd:
 #:                        installed, a cluster of three, upgraded, removed (root);
 #:                        CHROOT=dir says where (build/chroot, 1 GiB)
-#:   make check-versions  build and tests on every supported version of PostgreSQL that
-#:                        Debian has, each in a directory of its own, which later runs
-#:                        use again (root; an hour); VERSIONS='17 18' for some of them,
-#:                        CHROOTS=dir says where (build/versions, 2 GiB each)
+#:   make check-versions  make check on PostgreSQL 15 to 18, or on VERSIONS='17 18'; those
+#:                        not installed come from conda-forge (needs micromamba);
+#:                        CHROOTS=dir keeps them for later runs, 200 MB each
 #:   make soak            TAP tests over and over, for HOURS=1 or until one fails
 #:   make failover        kill the leader of three nodes 50 times and measure how
 #:                        long it takes; KILLS=n, WHAT=power kills all at once,
@@ -69,7 +68,7 @@
 #:   make fuzz            any bytes at all for whatever parses something, and for the core:
 #:                        libFuzzer, for SECONDS=600 in all; TARGETS='wire state' for
 #:                        some of src/test/fuzz only
-#:   make mutants         plant a hundred bugs in the code, one by one: who notices?
+#:   make mutants         break each rule of docs/correctness.md, and check that a test fails
 #:   make replay          feed the core what algorithm logs of real servers say that it
 #:                        was given, and compare: LOG=file or LOG='file file ...'
 #:   make coverage        lines and branches of the core that the unit tests reach
@@ -233,7 +232,7 @@ bench:
 	@$(DEV)/as_test_user.sh $(DEV)/bench.sh $(or $(ROUNDS),20) $(BENCH)
 
 check-all:
-	@$(DEV)/install_packages.sh check stand systemd clients
+	@$(DEV)/install_packages.sh check stand systemd clients upgrade
 	@$(DEV)/check.sh quick rest
 
 check-long:
@@ -266,7 +265,7 @@ check-systemd:
 	@$(DEV)/check_stand.sh t/075_systemd.pl
 
 check-upgrade:
-	@$(DEV)/install_packages.sh check
+	@$(DEV)/install_packages.sh upgrade
 	@$(DEV)/check_upgrade.sh
 
 check-versions:

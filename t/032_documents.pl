@@ -277,7 +277,7 @@ my @sources;
 find(
 	{
 		no_chdir => 1,
-		wanted   => sub { push @sources, $_ if /\.(?:[ch]|txt|md|patch)$/ }
+		wanted   => sub { push @sources, $_ if /\.(?:[ch]|txt|md|mutant)$/ }
 	},
 	"$top/src");
 my @broken;

@@ -26,6 +26,7 @@ $database->ask_primary(
 	q{CREATE ROLE rep REPLICATION LOGIN PASSWORD 'it''s a secret'});
 $database->ask_primary("GRANT EXECUTE ON $functions TO rep");
 $database->wait_for_standbys($primary);
+my $login = q{user=rep password=''it\\\\''s a secret''};
 foreach my $id ($database->ids)
 {
 	my $node = $database->node($id);
@@ -35,7 +36,7 @@ foreach my $id ($database->ids)
 	append_to_file($file,
 		"host all,replication rep 127.0.0.1/32 scram-sha-256\n$all");
 	$node->append_conf('postgresql.conf',
-		q{primary_conninfo = 'user=rep password=''it\\\\''s a secret'''});
+		"primary_conninfo = '$login'");
 	$database->reload($id);
 }
 $database->wait_for(
@@ -115,7 +116,13 @@ my ($third) = grep { $_ != $former && $_ != $primary } $database->ids;
 $database->power_off($third);
 my $node = $database->node($former);
 $from = $database->log_size($former);
-$database->start($former);
+
+# Each step opens a connection, and so lasts long enough to be interrupted.  pg_ctl
+# must not wait, as it might do so until the rejoin is over.
+$node->append_conf('postgresql.conf',
+	"primary_conninfo = '$login options=-cpost_auth_delay=1'");
+system_or_bail('pg_ctl', '-W', '-D', $node->data_dir, '-l', $node->logfile,
+	'start');
 foreach my $step (1, 2, 2)
 {
 	my $seen = $database->wait_for(
@@ -139,10 +146,13 @@ foreach my $step (1, 2, 2)
 $database->wait_for(sub { defined $database->try_status($former) },
 	"node $former to serve clients");
 $node->_update_pid(1);
+$database->{running}{$former} = 1;
 
 # By a base backup, if pg_rewind itself was hit.
 $primary =
   check_whole($former, $from, '(Rewinding|Replacing) .*', 'killed meanwhile');
+$node->append_conf('postgresql.conf', "primary_conninfo = '$login'");
+$database->reload($former);
 $database->start($third);
 $database->wait_for_standbys($primary);
 

@@ -125,7 +125,7 @@ $(filter-out %_load,$(SERVER_TESTS)): $(BUILD)/test/test_%: $(BUILD)/test/test_%
 $(BUILD)/test/test_state_file_load: %: %.o $(call object_of,state_file) \
 	$(RAFT_OBJS) $(WIRE_OBJS) $(PG_LIBS)
 $(BUILD)/test/test_event_format: $(call object_of,event_fields)
-$(BUILD)/test/test_database: $(BUILD)/raft_helpers.a $(RAFT_OBJS)
+$(addprefix $(BUILD)/test/test_,database drive): $(BUILD)/raft_helpers.a $(RAFT_OBJS)
 $(BUILD)/test/test_logger: $(foreach file,log_writer event_format event_fields,$(call object_of,$(file)))
 
 # Connection strings are read by libpq itself.

@@ -18,9 +18,7 @@
 #include <cmocka.h>
 
 #include "pipeline/drive.h"
-#include "raft/test/core_checks.c"
-#include "raft/test/core_fixture.c"
-#include "raft/test/core_peers.c"
+#include "raft/test/core_fixture.h"
 
 static Core core;
 
