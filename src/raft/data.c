@@ -55,6 +55,12 @@ raft_is_whole_again(const RaftData *data, const RaftDataMark *mark)
 		raft_compare_positions(&data->position, &mark->bound) >= 0;
 }
 
+bool
+raft_may_confirm(const RaftDataMark *mark)
+{
+	return !mark->is_set;
+}
+
 uint64_t
 raft_reported_lsn(const RaftAllegiance *allegiance, const RaftStream *stream,
 				  uint64_t flushed_lsn)

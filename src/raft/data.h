@@ -86,6 +86,12 @@ extern RaftPosition raft_voting_position(const RaftData *data,
 /* Has data that is not whole by its mark come to that bound again? */
 extern bool raft_is_whole_again(const RaftData *data, const RaftDataMark *mark);
 
+/*
+ * May a node with this mark confirm records?  Not until the mark has been cleared
+ * on disk: after a crash it would vote by a bound below what it has confirmed.
+ */
+extern bool raft_may_confirm(const RaftDataMark *mark);
+
 /* Whose records a standby may confirm; RaftView.confirms. */
 typedef struct RaftAllegiance
 {

@@ -188,11 +188,10 @@ primary_tell(const RaftNode *node, RaftMessage *message)
 static bool
 may_confirm(const RaftNode *node)
 {
-	const RaftDataMark *mark = &node->wanted.data_mark;
-
 	return node->config.failover && !primary_runs(node) && !node->is_data_leaving &&
 		membership_takes_part(node) && node->wanted.term == node->durable.term &&
-		!(mark->is_set && !raft_is_known(&mark->bound)) &&
+		raft_may_confirm(&node->wanted.data_mark) &&
+		raft_may_confirm(&node->durable.data_mark) &&
 		!(node->has_waiting && node->waiting.type == RAFT_MESSAGE_VOTE);
 }
 

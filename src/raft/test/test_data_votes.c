@@ -278,11 +278,12 @@ test_lost_data_is_learned_from_the_leader(void **state)
 	core_receive(&core, &heartbeat);
 	assert_int_equal(core.disk.data_mark.bound.timeline, 5);
 	assert_int_equal(core.disk.data_mark.bound.lsn, 300);
-	assert_int_equal(core.report_term, 5);
 	core_tell_data(&core, RAFT_DATA_STANDBY, 5, 299);
 	assert_true(core.disk.data_mark.is_set);
+	assert_int_equal(core.report_term, 0);
 	core_tell_data(&core, RAFT_DATA_STANDBY, 5, 300);
 	assert_false(core.disk.data_mark.is_set);
+	assert_int_equal(core.report_term, 5);
 	core_free(&core);
 }
 

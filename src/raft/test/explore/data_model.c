@@ -30,6 +30,7 @@ typedef enum DataAction
 	RECOVER,					/* its WAL's end is known */
 	REWIND,						/* to the fork with the other */
 	LEARN_BOUND,				/* from the other, its leader */
+	END_MARK,
 	LOSE_DATA,
 	COPY_DATA,					/* is replaced by what the other has */
 	LOSE_STATE,
@@ -91,14 +92,17 @@ set_mark(DataNode *node, RaftPosition bound)
 	node->bound_lsn = (uint8_t) bound.lsn;
 }
 
-static void
+/* A step of its own: the ticker takes it, while the walreceiver goes on. */
+static bool
 end_mark(DataNode *node)
 {
 	RaftData	data = data_of(node);
 	RaftDataMark mark = mark_of(node);
 
-	if (node->is_marked != 0 && raft_is_whole_again(&data, &mark))
-		node->is_marked = node->bound_timeline = node->bound_lsn = 0;
+	if (node->is_marked == 0 || !raft_is_whole_again(&data, &mark))
+		return false;
+	node->is_marked = node->bound_timeline = node->bound_lsn = 0;
+	return true;
 }
 
 static bool
@@ -225,7 +229,6 @@ stream(DataNode *node, const DataNode *from)
 		return false;
 	node->log[node->length] = from->log[node->length];
 	node->length++;
-	end_mark(node);
 	return true;
 }
 
@@ -241,6 +244,7 @@ report(const DataNode *node, int32_t id, DataNode *leader, int32_t leader_id,
 	uint8_t		timeline = current_timeline(leader);
 	RaftStream	stream = {leader_id, timeline, true};
 	RaftAllegiance allegiance = {0, leader_id};
+	RaftDataMark mark = mark_of(node);
 	uint64_t	lsn;
 
 	if (node->mode != DATA_STANDBY || leader->leads == 0)
@@ -261,7 +265,7 @@ report(const DataNode *node, int32_t id, DataNode *leader, int32_t leader_id,
 			timeline_of(leader->log[node->length - 1]) == end.timeline;
 
 	/* It has heard who leads in its term, or it has not. */
-	if (node->is_amnesiac == 0)
+	if (node->is_amnesiac == 0 && raft_may_confirm(&mark))
 		allegiance.term = node->term;
 	if (leader->term != node->term)
 		allegiance.leader = RAFT_NO_NODE;
@@ -351,7 +355,6 @@ learn_bound(DataNode *node, const DataNode *leader)
 		leader->leads == 0 || leader->term != node->term)
 		return false;
 	set_mark(node, end_of(leader));
-	end_mark(node);
 	return true;
 }
 
@@ -418,7 +421,6 @@ regain_state(DataCluster *cluster, int32_t id, const ExploreBounds *bounds)
 	node->term = term;
 	node->votes[term] = SPOILED;
 	set_mark(node, bound);
-	end_mark(node);
 	return true;
 }
 
@@ -479,12 +481,13 @@ act(DataCluster *cluster, const DataMove *move, const ExploreBounds *bounds,
 			if (node->mode != DATA_RECOVERING)
 				return false;
 			node->mode = DATA_STANDBY;
-			end_mark(node);
 			return true;
 		case REWIND:
 			return rewind_to_fork(node, other);
 		case LEARN_BOUND:
 			return learn_bound(node, other);
+		case END_MARK:
+			return end_mark(node);
 		case LOSE_DATA:
 			return lose_data(cluster, node, NULL, bounds);
 		case COPY_DATA:
@@ -589,6 +592,7 @@ data_describe(const DataMove *move, const DataCluster *next, const ExploreBounds
 		[REPORT] = "reports to",[REPORT_ASTRAY] = "reports, past the fork, to",
 		[COMMIT] = "tells its clients",[RESTART] = "restarts",[RECOVER] = "has recovered",
 		[REWIND] = "is rewound to its fork with",[LEARN_BOUND] = "learns what it had from",
+		[END_MARK] = "clears its mark",
 		[LOSE_DATA] = "loses its data",[COPY_DATA] = "has its data replaced by that of",
 		[LOSE_STATE] = "loses its state",[REGAIN_STATE] = "has asked all others",
 	};

@@ -284,6 +284,18 @@ new_way(World *world)
 	return index;
 }
 
+/* I15: if the node crashed now, it would vote by the mark that is on its disk. */
+static void
+check_bound(World *world, Host *host, uint32_t confirmed)
+{
+	const RaftDataMark *mark = &host->disk.confirmed.data_mark;
+	RaftPosition position = {world->records[confirmed].timeline, world->records[confirmed].lsn};
+
+	if (!world->claims_over && mark->is_set && raft_is_known(&mark->bound) &&
+		raft_compare_positions(&position, &mark->bound) > 0)
+		invariants_fail(world, 15, host, "it confirms a record beyond the bound by which it votes");
+}
+
 static void
 report(World *world, Host *host)
 {
@@ -309,7 +321,10 @@ report(World *world, Host *host)
 		host->view.term < host->ghost.lost_term)
 		ghost_end_claims(world, "an old state came up, and its node reported");
 	if (way->report.lsn != 0)
+	{
+		check_bound(world, host, database->published);
 		database->told = database->published;
+	}
 	else
 		world_cover(world, stream.is_on_history ? COVER_DATA_REPORT_WITHHELD :
 					COVER_DATA_REPORT_OFF_HISTORY);
