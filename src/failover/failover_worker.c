@@ -29,6 +29,7 @@
 #include "failover/handover.h"
 #include "failover/rejoin.h"
 #include "failover/timelines.h"
+#include "failover/wal_tail.h"
 #include "failover/walsenders.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -201,14 +202,38 @@ has_stopped_receiving(void)
  * ----------
  */
 
+/*
+ * The mark makes the node resign, and go on voting by what it had received.  After
+ * a restart it streams the damaged part again, which clears the mark.
+ */
+static void
+decline_promotion(const char *damage)
+{
+	FailoverState *failover = &shared_state->failover;
+
+	ereport(WARNING,
+			(errcode(ERRCODE_DATA_CORRUPTED),
+			 errmsg("node %d is not promoted because its WAL is damaged", config_node_id),
+			 errdetail("%s", damage),
+			 errhint("The node fetches this WAL again from the next primary.  Check its storage.")));
+	pg_atomic_write_u32(&failover->is_wal_damaged, 1);
+}
+
 /* Returns when to look again. */
 static long
 prepare_promotion(uint64 timeline)
 {
 	FailoverState *failover = &shared_state->failover;
 	TimeLineID	present;
+	char	   *damage;
+	WalTail		tail;
 
 	if (pg_atomic_read_u64(&failover->asked_timeline) != 0 || !has_stopped_receiving())
+		return LOOK_INTERVAL_MS;
+	tail = wal_tail_examine(&damage);
+	if (tail == WAL_TAIL_DAMAGED)
+		decline_promotion(damage);
+	if (tail != WAL_TAIL_EMPTY)
 		return LOOK_INTERVAL_MS;
 	(void) GetXLogReplayRecPtr(&present);
 	(void) timelines_reserve(present, (TimeLineID) timeline);
@@ -369,6 +394,17 @@ watch_receiver(pid_t receiver, int32 leader, uint64 now_ns)
 									psprintf("It receives no WAL from node %d: the server log says why.", leader));
 }
 
+/* Ask the ticker to mark the data; true once the mark is durable. */
+static bool
+mark_data(void)
+{
+	uint32		state = MARK_NOT_WANTED;
+
+	(void) pg_atomic_compare_exchange_u32(&shared_state->failover.mark, &state, MARK_WANTED);
+	shared_state_wake_ticker();
+	return state == MARK_DONE;
+}
+
 /*
  * The data cannot follow: the next life of the server replaces it.  Returns whether
  * that is under way.
@@ -382,13 +418,11 @@ begin_rejoin(const RaftView *view)
 	if (need == REJOIN_NOT_NEEDED || view->leader_id == RAFT_NO_NODE ||
 		view->leader_id == config_node_id || !rejoin_may_begin(view->leader_term))
 		return false;
-	if (pg_atomic_read_u32(&failover->mark) == MARK_DONE)
+	if (mark_data())
 	{
 		rejoin_plan(need, view->leader_id, view->leader_term);
 		stop_server("Its data has to become that of its leader.");
 	}
-	pg_atomic_write_u32(&failover->mark, MARK_WANTED);
-	shared_state_wake_ticker();
 	return true;
 }
 
@@ -475,6 +509,12 @@ act(const RaftView *view)
 		return open_database(granted);
 	if (granted != 0)
 		return promote();
+	if (pg_atomic_read_u32(&failover->is_wal_damaged) != 0)
+	{
+		if (mark_data())
+			stop_server("It has to fetch damaged WAL again.");
+		return LOOK_INTERVAL_MS;
+	}
 	if (view->promote_to != 0)
 		return prepare_promotion(view->promote_to);
 	return begin_rejoin(view) ? LOOK_INTERVAL_MS : follow(view->leader_id);

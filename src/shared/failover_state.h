@@ -22,6 +22,7 @@
  *	is_copy				postmaster, then the failover worker
  *	rejoin_need			walreceiver			failover worker
  *	is_astray			walreceiver			failover worker
+ *	is_wal_damaged		failover worker		failover worker
  *	lacking_at			walreceiver			walreceiver
  *	mark				failover worker, and the ticker when it has done it
  *	is_open				failover worker		any
@@ -101,6 +102,9 @@ typedef struct FailoverState
 
 	/* 1: recovery waits for a timeline that the leader's has not grown from. */
 	pg_atomic_uint32 is_astray;
+
+	/* 1: this standby cannot replay all that it has received. */
+	pg_atomic_uint32 is_wal_damaged;
 
 	/*
 	 * What had been replayed when the leader had removed WAL that this

@@ -29,6 +29,7 @@
 #include "failover/handover.h"
 #include "failover/rejoin.h"
 #include "failover/timelines.h"
+#include "failover/wal_tail.h"
 #include "failover/walsenders.h"
 #include "files_fixture.h"
 #include "postmaster/bgwriter.h"
@@ -251,6 +252,12 @@ rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term)
 	assert_int_equal(leader_id, 1);
 	assert_int_equal(leader_term, TERM);
 	planned = need;
+}
+
+WalTail
+wal_tail_examine(char **damage)
+{
+	return WAL_TAIL_EMPTY;
 }
 
 void

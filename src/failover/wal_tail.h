@@ -1,0 +1,28 @@
+/*-------------------------------------------------------------------------
+ *
+ * wal_tail.h
+ *		Examines the WAL that a standby has received but not replayed.
+ *
+ * A node is elected for what it has received.  PostgreSQL's recovery takes any
+ * invalid record for the end of WAL, and a promotion would silently discard
+ * the rest.  That is right only if the rest is a single incomplete record.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_WAL_TAIL_H
+#define PG_LEADER_WAL_TAIL_H
+
+typedef enum WalTail
+{
+	WAL_TAIL_EMPTY,				/* nothing, or one incomplete record */
+	WAL_TAIL_REPLAYABLE,		/* begins with a valid record */
+	WAL_TAIL_DAMAGED
+} WalTail;
+
+/*
+ * Failover worker, once the standby has stopped receiving.  For a damaged tail,
+ * *damage says where and what.
+ */
+extern WalTail wal_tail_examine(char **damage);
+
+#endif							/* PG_LEADER_WAL_TAIL_H */
