@@ -170,6 +170,18 @@ $primary = check_whole(
 	'a standby that lacks WAL');
 
 #
+# A former primary that was away for too long: pg_rewind succeeds, but does not help
+#
+
+$former = $primary;
+$database->let_diverge($former);
+$database->remove_wal;
+$from = $database->log_size($former);
+$database->start($former);
+$primary = check_whole($former, $from, 'Replacing its data by a base backup',
+	'a former primary that lacks WAL');
+
+#
 # A former primary, where pg_rewind may not read files
 #
 

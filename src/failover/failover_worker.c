@@ -426,6 +426,20 @@ begin_rejoin(const RaftView *view)
 	return true;
 }
 
+/*
+ * A connection does not show that a rejoin has worked.  Replay has to be on the
+ * leader's timeline, and consistent.
+ */
+static void
+finish_rejoin(const RaftView *view)
+{
+	TimeLineID	timeline;
+
+	(void) GetXLogReplayRecPtr(&timeline);
+	if (!RecoveryInProgress() || (HotStandbyActive() && timeline == view->leader_term))
+		rejoin_report();
+}
+
 /* See report_dead_end() in stream.c. */
 static void
 leave_dead_end(void)
@@ -474,8 +488,6 @@ follow(int32 leader)
 	}
 	leave_dead_end();
 	watch_receiver(pid, leader, now_ns);
-	if (following == FOLLOWING(pid, leader))
-		rejoin_report();
 	if (now_ns - followed_since_ns > HURRY_NS)
 		return IDLE_INTERVAL_MS;
 	if (pid == 0 || has_no_stream())
@@ -503,6 +515,7 @@ act(const RaftView *view)
 		timelines_adopt();
 		pg_atomic_write_u32(&failover->is_copy, 0);
 	}
+	finish_rejoin(view);
 	if (view->must_stop)
 		stop_server("It does not lead the cluster any more.");
 	if (!RecoveryInProgress())

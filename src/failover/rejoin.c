@@ -52,7 +52,7 @@ typedef enum RejoinStep
 	STEP_CLEAR,					/* a copy is whole, and the old data goes */
 	STEP_RETURN_FORMER,
 	STEP_RETURN_COPY,
-	STEP_DONE,					/* to be told of */
+	STEP_DONE,					/* until it has reached the leader's timeline */
 	STEP_FAILED					/* the old data is as it was */
 } RejoinStep;
 
@@ -148,10 +148,20 @@ rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term)
 {
 	PublishedState *published = palloc(sizeof(*published));
 	RejoinPlan	plan;
-	bool		is_repeated = read_plan(&plan) && plan.leader_term == leader_term;
+	bool		has_plan = read_plan(&plan);
+	bool		is_repeated = has_plan && plan.leader_term == leader_term;
 
-	plan.step = need == REJOIN_DIVERGED ? STEP_REWIND : STEP_COPY;
-	plan.is_lost = false;
+	/*
+	 * pg_rewind succeeds even if the leader has removed the WAL that follows
+	 * the fork.  Recovery then replays this server's own records again, on top
+	 * of the leader's pages, and another rewind would end the same way.
+	 */
+	plan.is_lost = has_plan && plan.step == STEP_DONE && plan.is_lost;
+	if (plan.is_lost)
+		ereport(LOG,
+				(errmsg("node %d still cannot follow its leader after a rewind, and takes a base backup",
+						config_node_id)));
+	plan.step = need == REJOIN_DIVERGED && !plan.is_lost ? STEP_REWIND : STEP_COPY;
 	plan.leader_id = leader_id;
 	plan.leader_term = leader_term;
 	plan.round = is_repeated ? plan.round + 1 : 1;

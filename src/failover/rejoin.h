@@ -40,7 +40,7 @@ extern bool rejoin_may_begin(uint64 leader_term);
 /* Failover worker, once the data is marked: note durably what the next life does. */
 extern void rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term);
 
-/* Failover worker, when the server follows its leader: say what has made it so. */
+/* Failover worker, when the server is on its leader's timeline: end the rejoin. */
 extern void rejoin_report(void);
 
 /*

@@ -254,6 +254,12 @@ rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term)
 	planned = need;
 }
 
+bool
+HotStandbyActive(void)
+{
+	return true;
+}
+
 WalTail
 wal_tail_examine(char **damage)
 {

@@ -195,6 +195,16 @@ test_copy_where_rewinding_cannot_work(void **state)
 }
 
 static void
+test_rewind_that_did_not_help_is_not_repeated(void **state)
+{
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?AS?RF");
+
+	/* Nor does the server go back to that data. */
+	failing_copies = 3;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "bbbbXC");
+}
+
+static void
 test_next_leader_is_asked_before_a_copy(void **state)
 {
 	has_leader_gone = true;
@@ -267,6 +277,7 @@ test_each_start_goes_on(void **state)
 
 		trace[0] = '\0';
 		failing_rewinds = round % 2;
+		(void) unlink("pg_leader.rejoin");
 		rejoin_plan(REJOIN_DIVERGED, LEADER, TERM);
 		while (crashes_after(steps + lives, start_server))
 			assert_true(lives++ < CRASHES_MAX);
@@ -322,6 +333,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_rewinding_comes_first),
 		TEST(test_copy_where_rewinding_cannot_work),
+		TEST(test_rewind_that_did_not_help_is_not_repeated),
 		TEST(test_next_leader_is_asked_before_a_copy),
 		TEST(test_old_data_stays_until_there_is_a_copy),
 		TEST(test_spoiled_data_needs_a_copy),
