@@ -18,6 +18,7 @@
  */
 #include "postgres.h"
 
+#include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
 #include "compat.h"
@@ -143,13 +144,15 @@ present_sender(WalReceiverConn *connection)
 }
 
 /*
- * For the walreceiver this is the end of the stream.  A temporary slot is the
- * connection's own, and only a new process forgets it.
+ * For the walreceiver this is the end of the stream.  In two cases it has to exit
+ * instead.  A temporary slot is the connection's own, and only a new process forgets
+ * it.  And at the end of a stream the walreceiver takes its open segment for
+ * finished, so with archive_mode = always it would archive a partial one.
  */
 static int
 leave_sender(const char *reason)
 {
-	if (WalRcv->is_temp_slot)
+	if (WalRcv->is_temp_slot || XLogArchivingAlways())
 		ereport(ERROR,
 				(errcode(ERRCODE_CONNECTION_FAILURE),
 				 errmsg("%s", reason)));
