@@ -38,7 +38,8 @@ my $folder = PostgreSQL::Test::Utils::tempdir();
 my $disk   = "$folder/disk";
 
 # The real programs; but while NAME.hold is there, one that has done its work stays.
-# With NAME.skip it finds nothing to do, with NAME.fail it fails.
+# With NAME.skip it finds nothing to do, with NAME.fail it fails.  NAME.control
+# becomes the control file of the copy.
 my @tools = qw(pg_rewind pg_basebackup);
 foreach my $tool (@tools)
 {
@@ -48,6 +49,7 @@ foreach my $tool (@tools)
 [ ! -e '$folder/$tool.fail' ] || exit
 rm '$folder/$tool.skip' 2>/dev/null && exit 0
 '$folder/$tool' "\$@" || exit
+[ ! -e '$folder/$tool.control' ] || mv '$folder/$tool.control' pg_leader.copy/global/pg_control
 rm '$folder/$tool.hold' 2>/dev/null || exit 0
 kill -STOP \$\$
 END
@@ -188,6 +190,19 @@ $database->remove_wal;
 start_and_hold($standby, 'pg_basebackup');
 $database->power_off($standby);
 start_and_check($standby, 'base backup', 'pg_basebackup was interrupted');
+
+#
+# The first base backup is of another database.
+#
+$standby = ($primary + 1) % 3;
+$database->stop('fast', $standby);
+$database->remove_wal;
+system_or_bail('initdb', '--no-sync', "$folder/other");
+system_or_bail('cp', "$folder/other/global/pg_control", "$folder/pg_basebackup.control");
+start_and_check($standby, 'base backup', 'a copy of another database');
+like($database->log_of($standby),
+	qr/discarding the base backup because it is not of this database system/,
+	'... that copy was not used');
 
 #
 # Nothing works: it keeps its data, and asks for a human.

@@ -346,6 +346,25 @@ rejoin_tools_rewind(const char *directory, const RejoinSource *source)
 	return run(&rewind) && access(psprintf("%s/" BACKUP_LABEL_FILE, directory), F_OK) == 0;
 }
 
+/* An address can lead to another database, and pg_basebackup copies any. */
+static bool
+is_same_database(const char *directory)
+{
+	bool		is_own_sound;
+	bool		is_copy_sound;
+	uint64		own = get_controlfile(DataDir, &is_own_sound)->system_identifier;
+	uint64		copy = get_controlfile(directory, &is_copy_sound)->system_identifier;
+
+	if (is_own_sound && is_copy_sound && own == copy)
+		return true;
+	ereport(LOG,
+			(errmsg("discarding the base backup because it is not of this database system"),
+			 errdetail("Its system identifier is " UINT64_FORMAT ", and this server's is " UINT64_FORMAT ".",
+					   copy, own),
+			 errhint("Check which server answers at the leader's host and port.")));
+	return false;
+}
+
 bool
 rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces,
 				  const RejoinSource *source)
@@ -369,5 +388,5 @@ rejoin_tools_copy(const char *directory, const char *wal_directory, List *tables
 		add_argument(&basebackup, "-T");
 		add_argument(&basebackup, lfirst(cell));
 	}
-	return run(&basebackup);
+	return run(&basebackup) && is_same_database(directory);
 }

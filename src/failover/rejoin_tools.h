@@ -38,7 +38,10 @@ extern bool rejoin_tools_rewind(const char *directory, const RejoinSource *sourc
 /* The paths of that server's tablespaces; NIL also if it cannot be asked. */
 extern List *rejoin_tools_places(const RejoinSource *source);
 
-/* A base backup into "directory", WAL into another one; "tablespaces" as -T has it. */
+/*
+ * A base backup into "directory", WAL into another one; "tablespaces" as -T has it.
+ * False also if it turns out to be of another database system.
+ */
 extern bool rejoin_tools_copy(const char *directory, const char *wal_directory,
 							  List *tablespaces, const RejoinSource *source);
 
