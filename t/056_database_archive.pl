@@ -181,14 +181,20 @@ begin('always');
 $database->ask($first, 'SELECT pg_switch_wal()');
 $database->ask($first, 'CREATE TABLE before_the_break ()');
 $database->wait_for_standbys($first);
-my $open = $database->value($first, 'SELECT pg_walfile_name(pg_current_wal_lsn())');
+my $open =
+  $database->value($first, 'SELECT pg_walfile_name(pg_current_wal_lsn())');
 $database->ask($first,
 	'SELECT pg_terminate_backend(min(pid), 180000) FROM pg_stat_replication');
 $database->ask($first, 'CREATE TABLE after_the_break ()');
 $database->wait_for_standbys($first);
-is( join(' ',
-		map { glob $database->node($_)->data_dir . "/pg_wal/archive_status/$open.*" } $database->ids),
-	'', 'a partial segment is not archived when a stream breaks');
+is( join(
+		' ',
+		map {
+			glob $database->node($_)->data_dir
+			  . "/pg_wal/archive_status/$open.*"
+		} $database->ids),
+	'',
+	'a partial segment is not archived when a stream breaks');
 
 # What a primary has not archived when it dies, the others do: if they are to.
 append_to_file("$archive/away", '');

@@ -35,8 +35,7 @@ foreach my $id ($database->ids)
 	unlink $file;
 	append_to_file($file,
 		"host all,replication rep 127.0.0.1/32 scram-sha-256\n$all");
-	$node->append_conf('postgresql.conf',
-		"primary_conninfo = '$login'");
+	$node->append_conf('postgresql.conf', "primary_conninfo = '$login'");
 	$database->reload($id);
 }
 $database->wait_for(
@@ -178,7 +177,9 @@ $database->let_diverge($former);
 $database->remove_wal;
 $from = $database->log_size($former);
 $database->start($former);
-$primary = check_whole($former, $from, 'Replacing its data by a base backup',
+$primary = check_whole(
+	$former, $from,
+	'Replacing its data by a base backup',
 	'a former primary that lacks WAL');
 
 #

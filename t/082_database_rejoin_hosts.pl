@@ -198,9 +198,13 @@ $standby = ($primary + 1) % 3;
 $database->stop('fast', $standby);
 $database->remove_wal;
 system_or_bail('initdb', '--no-sync', "$folder/other");
-system_or_bail('cp', "$folder/other/global/pg_control", "$folder/pg_basebackup.control");
+system_or_bail(
+	'cp',
+	"$folder/other/global/pg_control",
+	"$folder/pg_basebackup.control");
 start_and_check($standby, 'base backup', 'a copy of another database');
-like($database->log_of($standby),
+like(
+	$database->log_of($standby),
 	qr/discarding the base backup because it is not of this database system/,
 	'... that copy was not used');
 

@@ -23,23 +23,21 @@ sub wait_until
 	return;
 }
 
+sub overwrite
+{
+	my ($path, $offset, $bytes) = @_;
+
+	open my $file, '+<:raw', $path or die "could not open $path: $!";
+	seek $file, $offset, 0;
+	print {$file} $bytes;
+	close $file or die "could not write $path: $!";
+	return;
+}
+
+# Where in a page, and what.
 my %damage = (
-	'a changed byte' => sub {
-		my ($path, $offset) = @_;
-
-		open my $file, '+<:raw', $path or die "could not open $path: $!";
-		seek $file, $offset, 0;
-		print {$file} '?';
-		close $file or die "could not write $path: $!";
-	},
-	'a zeroed page' => sub {
-		my ($path, $offset) = @_;
-
-		open my $file, '+<:raw', $path or die "could not open $path: $!";
-		seek $file, $offset - $offset % 8192, 0;
-		print {$file} "\0" x 8192;
-		close $file or die "could not write $path: $!";
-	});
+	'a changed byte' => [ 100, '?' ],
+	'a zeroed page'  => [ 0,   "\0" x 8192 ]);
 
 my $row = 0;
 foreach my $kind (sort keys %damage)
@@ -54,7 +52,8 @@ foreach my $kind (sort keys %damage)
 
 	# Further ahead than recovery prefetches.
 	$database->ask_primary(
-		"SELECT pg_logical_emit_message(false, '', repeat('x', 1000)) FROM generate_series(1, 2000)");
+		"SELECT pg_logical_emit_message(false, '', repeat('x', 1000)) FROM generate_series(1, 2000)"
+	);
 	my ($segment, $offset) = @{
 		$database->ask_primary(
 			"SELECT * FROM pg_walfile_name_offset(pg_logical_emit_message(true, '', repeat('x', 40000)) - 20000)"
@@ -64,10 +63,9 @@ foreach my $kind (sort keys %damage)
 	my $end = $database->value($primary, 'SELECT pg_current_wal_flush_lsn()');
 	wait_until($victim, "pg_last_wal_receive_lsn() >= '$end'");
 
-	# Not in a page header, some of whose bytes nobody checks.
-	$damage{$kind}->(
-		$database->node($victim)->data_dir . "/pg_wal/$segment",
-		$offset | 64);
+	my ($place, $bytes) = @{ $damage{$kind} };
+	overwrite($database->node($victim)->data_dir . "/pg_wal/$segment",
+		$offset - $offset % 8192 + $place, $bytes);
 	$database->ask($primary, "SELECT pg_leader_transfer($victim)");
 	$database->wait_for_leader(above => $term);
 	$database->wait_until_whole;
@@ -94,10 +92,12 @@ my %from     = map  { $_ => $database->log_size($_) } @standbys;
 $database->wait_for(
 	sub {
 		$database->ask($primary,
-			"SELECT pg_logical_emit_message(false, '', repeat('x', 1500000))");
+			"SELECT pg_logical_emit_message(false, '', repeat('x', 1500000))"
+		);
 		return !grep {
 			$database->value($_,
-				'SELECT pg_last_wal_receive_lsn() > pg_last_wal_replay_lsn()') ne 't'
+				'SELECT pg_last_wal_receive_lsn() > pg_last_wal_replay_lsn()')
+			  ne 't'
 		} @standbys;
 	},
 	'the standbys to have part of a record');

@@ -179,7 +179,7 @@ hurry_replay(void)
 }
 
 /*
- * No WAL comes any more, and all that has come is replayed.  False: not yet.
+ * No WAL comes any more, and replay has gone as far as it can.  False: not yet.
  */
 static bool
 has_stopped_receiving(void)
@@ -226,14 +226,21 @@ prepare_promotion(uint64 timeline)
 	FailoverState *failover = &shared_state->failover;
 	TimeLineID	present;
 	char	   *damage;
+	bool		has_stopped;
 	WalTail		tail;
 
-	if (pg_atomic_read_u64(&failover->asked_timeline) != 0 || !has_stopped_receiving())
+	if (pg_atomic_read_u64(&failover->asked_timeline) != 0)
 		return LOOK_INTERVAL_MS;
+
+	/*
+	 * In any case: at a damaged record recovery keeps replacing the
+	 * walreceiver.
+	 */
+	has_stopped = has_stopped_receiving();
 	tail = wal_tail_examine(&damage);
 	if (tail == WAL_TAIL_DAMAGED)
 		decline_promotion(damage);
-	if (tail != WAL_TAIL_EMPTY)
+	if (!has_stopped || tail != WAL_TAIL_EMPTY)
 		return LOOK_INTERVAL_MS;
 	(void) GetXLogReplayRecPtr(&present);
 	(void) timelines_reserve(present, (TimeLineID) timeline);

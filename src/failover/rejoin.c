@@ -153,8 +153,8 @@ rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term)
 
 	/*
 	 * pg_rewind succeeds even if the leader has removed the WAL that follows
-	 * the fork.  Recovery then replays this server's own records again, on top
-	 * of the leader's pages, and another rewind would end the same way.
+	 * the fork.  Recovery then replays this server's own records again, on
+	 * top of the leader's pages, and another rewind would end the same way.
 	 */
 	plan.is_lost = has_plan && plan.step == STEP_DONE && plan.is_lost;
 	if (plan.is_lost)

@@ -18,6 +18,8 @@
  */
 #include "postgres.h"
 
+#include <unistd.h>
+
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
@@ -309,6 +311,27 @@ has_received(uint64 timeline, XLogRecPtr position)
 		received_timeline == timeline;
 }
 
+static bool
+has_segment(TimeLineID timeline, XLogRecPtr position)
+{
+	char		path[MAXPGPATH];
+
+	XLogFilePath(path, timeline, position / wal_segment_size, wal_segment_size);
+	return access(path, F_OK) == 0;
+}
+
+/* Recovery reads a segment from the latest timeline that has a file of it. */
+static bool
+was_replayed_from(TimeLineID timeline, XLogRecPtr position)
+{
+	for (TimeLineID later = timeline + 1; later <= sender_timeline; later++)
+	{
+		if (has_segment(later, position))
+			return false;
+	}
+	return has_segment(timeline, position);
+}
+
 /*
  * The startup process asks for a stream when it has replayed all that is there.
  * A server that was ahead of its new leader, or has recovered past the fork, does
@@ -345,9 +368,12 @@ start(WalReceiverConn *connection, const WalRcvStreamOptions *options)
 
 		/*
 		 * PostgreSQL asks for the whole segment, lest half a file be made. If
-		 * it was received on this timeline before, the file is there.
+		 * the file is there, that would overwrite WAL that has been verified
+		 * with the sender's, which may be damaged.
 		 */
-		if (has_received(stream.timeline, replayed) && options->startpoint < replayed &&
+		if ((has_received(stream.timeline, replayed) ||
+			 (stream.timeline == replayed_timeline && was_replayed_from(replayed_timeline, replayed))) &&
+			options->startpoint < replayed &&
 			XLByteInSeg(replayed, options->startpoint / wal_segment_size, wal_segment_size))
 			exact.startpoint = replayed;
 	}

@@ -76,7 +76,9 @@ wal_tail_examine(char **damage)
 				(errcode(ERRCODE_OUT_OF_MEMORY),
 				 errmsg("out of memory")));
 	XLogBeginRead(reader, replayed);
-	if (XLogReadRecord(reader, &error) != NULL)
+
+	/* If replay has moved on meanwhile, the files may have changed. */
+	if (XLogReadRecord(reader, &error) != NULL || GetXLogReplayRecPtr(NULL) != replayed)
 		tail = WAL_TAIL_REPLAYABLE;
 	else if (wal.is_exhausted)
 		tail = WAL_TAIL_EMPTY;

@@ -19,10 +19,7 @@ typedef enum WalTail
 	WAL_TAIL_DAMAGED
 } WalTail;
 
-/*
- * Failover worker, once the standby has stopped receiving.  For a damaged tail,
- * *damage says where and what.
- */
+/* Failover worker.  For a damaged tail, *damage says where and what. */
 extern WalTail wal_tail_examine(char **damage);
 
 #endif							/* PG_LEADER_WAL_TAIL_H */

@@ -381,6 +381,11 @@ test_what_is_there_is_not_sent_again(void **state)
 	start_stream(5);
 	assert_int_equal(started_at, FORK);
 
+	/* After a restart, the files tell. */
+	files_write("pg_wal/000000050000000000000003", "");
+	start_stream(5);
+	assert_int_equal(started_at, FORK + 100);
+
 	replayed = FORK;
 	sender_timeline = TERM;
 	start_stream(TERM);
