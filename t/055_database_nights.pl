@@ -7,6 +7,7 @@ use warnings;
 use FindBin;
 use lib $FindBin::RealBin;
 use PgLeaderDatabase;
+use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -60,6 +61,13 @@ foreach my $case ([ off => '' ],
 	my ($one, $other) = standbys();
 	my $pid = $database->value($primary, 'SELECT pg_backend_pid()');
 
+	$database->ask($primary, <<'END');
+CREATE ROLE plain LOGIN;
+CREATE ROLE reader LOGIN;
+CREATE ROLE writer LOGIN;
+ALTER ROLE reader SET default_transaction_read_only = on;
+ALTER ROLE writer SET default_transaction_read_only = off;
+END
 	$database->stop('immediate', $one);
 	$database->wait_for_rows($writer, 20);
 	$database->stop('immediate', $other);
@@ -72,10 +80,26 @@ foreach my $case ([ off => '' ],
 	is($database->value($primary, 'SELECT count(*) > 0 FROM written'),
 		't', '... and reads');
 
+	my @newcomers = map {
+		PgLeaderSession->new(
+			host => $database->node($primary)->host,
+			port => $database->node($primary)->port,
+			user => $_)
+	} qw(plain reader writer);
+	my $read_only = sub {
+		return join ' ',
+		  map { $_->query('SHOW default_transaction_read_only')->[0][0] }
+		  @newcomers;
+	};
+	is($read_only->(), 'on on on', '... and new sessions are read-only');
+
 	$database->start($one);
+	$database->wait_for_primary;
 	$database->wait_for_rows($writer, 20);
 	is($database->value($primary, 'SELECT pg_backend_pid()'),
 		$pid, 'one is back: the same session writes again');
+	is($read_only->(), 'off on off',
+		'... and a read-only role stays read-only');
 	$database->start($other);
 	$database->wait_for_standbys($primary);
 	$database->check_writer($writer, 'one and two standbys down');

@@ -51,8 +51,12 @@ static ExecutorStart_hook_type previous_executor_start = NULL;
 static ProcessUtility_hook_type previous_process_utility = NULL;
 static ClientAuthentication_hook_type previous_client_authentication = NULL;
 
-/* This session was told that the server takes no writes. */
+/* Authenticated, but the settings of role and database are still to be applied. */
+static bool is_starting = false;
+
+/* This session was made read-only because the server took no writes; and how. */
 static bool was_turned_away = false;
+static GucSource read_only_source;
 
 /* ----------
  * Statements
@@ -75,7 +79,7 @@ pass_gate(bool touches_data)
 	else if (was_turned_away)
 	{
 		was_turned_away = false;
-		SetConfigOption("default_transaction_read_only", "off", PGC_USERSET, PGC_S_OVERRIDE);
+		SetConfigOption("default_transaction_read_only", "off", PGC_USERSET, read_only_source);
 	}
 }
 
@@ -218,6 +222,34 @@ cut_name(Port *port)
 	}
 }
 
+static void
+make_read_only(GucSource source)
+{
+	read_only_source = source;
+	SetConfigOption("default_transaction_read_only", "on", PGC_USERSET, source);
+}
+
+/*
+ * libpq's target_session_attrs goes by default_transaction_read_only.  This runs at
+ * the end of the startup transaction, when the session's own value is known and has
+ * not been reported yet: one that is read-only by its own settings must stay so.
+ */
+static void
+finish_startup(XactEvent event, void *arg)
+{
+	if (!is_starting || event != XACT_EVENT_PRE_COMMIT)
+		return;
+	is_starting = false;
+	if (DefaultXactReadOnly || RecoveryInProgress() || commits_are_taken())
+		return;
+	was_turned_away = true;
+
+	/* An override would hide later reloads, so it is the last resort. */
+	make_read_only(PGC_S_DYNAMIC_DEFAULT);
+	if (!DefaultXactReadOnly)
+		make_read_only(PGC_S_OVERRIDE);
+}
+
 /* After authentication; nothing has been told to the client yet. */
 static void
 admit(Port *port, int status)
@@ -226,11 +258,7 @@ admit(Port *port, int status)
 		previous_client_authentication(port, status);
 	if (status != STATUS_OK)
 		return;
-	if (!am_walsender && !RecoveryInProgress() && !commits_are_taken())
-	{
-		was_turned_away = true;
-		SetConfigOption("default_transaction_read_only", "on", PGC_USERSET, PGC_S_OVERRIDE);
-	}
+	is_starting = !am_walsender;
 	if (am_walsender && member_name_node(port->application_name) != RAFT_NO_NODE)
 	{
 		admit_member(port->application_name);
@@ -249,5 +277,6 @@ sessions_install(void)
 	ProcessUtility_hook = process_utility;
 	previous_client_authentication = ClientAuthentication_hook;
 	ClientAuthentication_hook = admit;
+	RegisterXactCallback(finish_startup, NULL);
 	commits_install();
 }

@@ -63,6 +63,7 @@ int			MyProcPid = OWN_PID;
 BackendType MyBackendType = B_BACKEND;
 int			ParallelWorkerNumber = -1;
 bool		XactReadOnly;
+bool		DefaultXactReadOnly;
 bool		am_walsender;
 ExecutorStart_hook_type ExecutorStart_hook;
 ProcessUtility_hook_type ProcessUtility_hook;
@@ -87,6 +88,14 @@ standard_ProcessUtility(PlannedStmt *pstmt, const char *queryString, bool readOn
 						QueryCompletion *qc)
 {
 	passed++;
+}
+
+static XactCallback xact_callback;
+
+void
+RegisterXactCallback(XactCallback callback, void *arg)
+{
+	xact_callback = callback;
 }
 
 void
@@ -365,6 +374,7 @@ connect_as(const char *application_name)
 	}
 	strcpy(session_name, name);
 	ClientAuthentication_hook(&port, STATUS_OK);
+	xact_callback(XACT_EVENT_PRE_COMMIT, NULL);
 }
 
 /* target_session_attrs=read-write asks for this. */
