@@ -13,6 +13,7 @@ use PgLeaderCluster;
 use PgLeaderSession;
 use Test::More;
 
+# lock_holder.c holds the lock for as long as the test needs.
 my $module  = PgLeaderBuild::module('lock_holder');
 my $cluster = PgLeaderCluster->new(nodes => 3);
 $cluster->start_all;
