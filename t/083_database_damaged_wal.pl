@@ -1,6 +1,5 @@
 # If this broke, one damaged byte on a standby would cost the whole cluster every
-# commit after it; or a record that the primary had only half sent would prevent
-# the failover.
+# commit after it.
 
 use strict;
 use warnings;
@@ -10,8 +9,11 @@ use lib $FindBin::RealBin;
 use PgLeaderDatabase;
 use Test::More;
 
-my $database = PgLeaderDatabase->new(nodes => 3, wal_segment_mb => 1);
+my $database = PgLeaderDatabase->new(nodes => 3, conf => 'autovacuum = off');
 $database->start_database;
+
+# Hint bits would add page images to the end of WAL.
+$database->ask_primary('VACUUM FREEZE');
 
 sub wait_until
 {
@@ -34,10 +36,12 @@ sub overwrite
 	return;
 }
 
-# Where in a page, and what.
+# The size of a record, where in it the damage is, and what.  A greater length makes
+# a record near the end of WAL look incomplete.
 my %damage = (
-	'a changed byte' => [ 100, '?' ],
-	'a zeroed page'  => [ 0,   "\0" x 8192 ]);
+	'a changed byte'   => [ 40000, 10000, '?' ],
+	'a zeroed page'    => [ 40000, 10000, "\0" x 16384 ],
+	'a greater length' => [ 10,    0,     pack 'L', 70000 ]);
 
 my $row = 0;
 foreach my $kind (sort keys %damage)
@@ -54,18 +58,20 @@ foreach my $kind (sort keys %damage)
 	$database->ask_primary(
 		"SELECT pg_logical_emit_message(false, '', repeat('x', 1000)) FROM generate_series(1, 2000)"
 	);
+	my ($size, $place, $bytes) = @{ $damage{$kind} };
+	$database->ask_primary('SELECT pg_switch_wal()');
 	my ($segment, $offset) = @{
 		$database->ask_primary(
-			"SELECT * FROM pg_walfile_name_offset(pg_logical_emit_message(true, '', repeat('x', 40000)) - 20000)"
+			"SELECT *, pg_logical_emit_message(true, '', repeat('x', $size))"
+			  . ' FROM pg_walfile_name_offset(pg_current_wal_insert_lsn())'
 		)->[0]
 	};
 	$database->ask_primary('INSERT INTO written VALUES (' . ++$row . ')');
 	my $end = $database->value($primary, 'SELECT pg_current_wal_flush_lsn()');
 	wait_until($victim, "pg_last_wal_receive_lsn() >= '$end'");
 
-	my ($place, $bytes) = @{ $damage{$kind} };
 	overwrite($database->node($victim)->data_dir . "/pg_wal/$segment",
-		$offset - $offset % 8192 + $place, $bytes);
+		$offset + $place, $bytes);
 	$database->ask($primary, "SELECT pg_leader_transfer($victim)");
 	$database->wait_for_leader(above => $term);
 	$database->wait_until_whole;
@@ -78,32 +84,5 @@ foreach my $kind (sort keys %damage)
 		qr/node $victim is not promoted because its WAL is damaged\n.*DETAIL:  It has received WAL up to/,
 		'... and the log says why the elected node gave up');
 }
-
-#
-# A record that the primary has not finished sending is no damage
-#
-
-my $primary  = $database->wait_until_whole;
-my @standbys = grep { $_ != $primary } $database->ids;
-my %from     = map  { $_ => $database->log_size($_) } @standbys;
-
-# The WAL writer flushes whole pages only, so the end of this record stays behind
-# unless something else is flushed after it.
-$database->wait_for(
-	sub {
-		$database->ask($primary,
-			"SELECT pg_logical_emit_message(false, '', repeat('x', 1500000))"
-		);
-		return !grep {
-			$database->value($_,
-				'SELECT pg_last_wal_receive_lsn() > pg_last_wal_replay_lsn()')
-			  ne 't'
-		} @standbys;
-	},
-	'the standbys to have part of a record');
-$database->power_off($primary);
-my $next = $database->wait_for_primary;
-unlike($database->log_of($next, $from{$next}),
-	qr/is damaged/, 'an incomplete last record does not prevent a promotion');
 
 done_testing();

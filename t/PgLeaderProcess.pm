@@ -106,6 +106,22 @@ sub title
 	return _read($pid, 'cmdline') =~ s/ *\0.*//sr;
 }
 
+=item PgLeaderProcess::suspend($pid)
+
+Sends SIGSTOP to a process when it sleeps, and so is unlikely to hold a lock.
+
+=cut
+
+sub suspend
+{
+	my ($pid) = @_;
+
+	poll(sub { _read($pid, 'status') =~ /^State:\s*S/m })
+	  or die "process $pid does not sleep";
+	kill 'STOP', $pid;
+	return;
+}
+
 =item PgLeaderProcess::reload($node)
 
 Reloads the configuration of a PostgreSQL::Test::Cluster, and waits until it is in

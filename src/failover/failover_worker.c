@@ -447,6 +447,21 @@ finish_rejoin(const RaftView *view)
 		rejoin_report();
 }
 
+/*
+ * See start_at_fork() in stream.c.  The files of the new timeline survive a restart
+ * once it is joined; a node that has been elected cannot wait for that.
+ */
+static void
+leave_torn_record(const RaftView *view)
+{
+	TimeLineID	missed = pg_atomic_read_u32(&shared_state->failover.missed_timeline);
+	TimeLineID	replayed;
+
+	(void) GetXLogReplayRecPtr(&replayed);
+	if (replayed < missed && (timelines_joined() >= missed || view->promote_to != 0))
+		stop_server("Its recovery waits for the rest of a record that the former primary did not finish.");
+}
+
 /* See report_dead_end() in stream.c. */
 static void
 leave_dead_end(void)
@@ -535,6 +550,7 @@ act(const RaftView *view)
 			stop_server("It has to fetch damaged WAL again.");
 		return LOOK_INTERVAL_MS;
 	}
+	leave_torn_record(view);
 	if (view->promote_to != 0)
 		return prepare_promotion(view->promote_to);
 	return begin_rejoin(view) ? LOOK_INTERVAL_MS : follow(view->leader_id);

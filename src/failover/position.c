@@ -20,6 +20,26 @@
 #define SETTLE_INTERVAL_US		500
 
 /*
+ * Until something arrives, PostgreSQL reports the point at which it has asked the
+ * stream to begin.  After a record torn at the end of a segment, that is beyond the
+ * replayed position, on a timeline of which the server may have nothing.  And the
+ * archive can take replay to a later timeline than that of the last stream.
+ */
+XLogRecPtr
+position_received(XLogRecPtr *replayed, TimeLineID *timeline)
+{
+	TimeLineID	received_timeline;
+	XLogRecPtr	last_chunk;
+	XLogRecPtr	received = GetWalRcvFlushRecPtr(&last_chunk, &received_timeline);
+
+	*replayed = GetXLogReplayRecPtr(timeline);
+	if (received <= *replayed || received == last_chunk || received_timeline < *timeline)
+		return *replayed;
+	*timeline = received_timeline;
+	return received;
+}
+
+/*
  * A standby has what it has replayed, and what it has received and not replayed
  * yet.  Both are needed: the latter is where the stream begins after a restart or
  * a change of timelines, which is the start of a segment.  For the same reason a
@@ -32,16 +52,18 @@
 static void
 read_standby(RaftData *data)
 {
-	TimeLineID	replayed_timeline;
-	TimeLineID	received_timeline;
-	XLogRecPtr	received = GetWalRcvFlushRecPtr(NULL, &received_timeline);
-	XLogRecPtr	replayed = GetXLogReplayRecPtr(&replayed_timeline);
+	TimeLineID	timeline;
+	XLogRecPtr	replayed;
+	XLogRecPtr	end;
 
-	if (XLogRecPtrIsInvalid(received) || XLogRecPtrIsInvalid(replayed))
+	if (XLogRecPtrIsInvalid(GetWalRcvFlushRecPtr(NULL, NULL)))
+		return;
+	end = position_received(&replayed, &timeline);
+	if (XLogRecPtrIsInvalid(replayed))
 		return;
 	data->state = RAFT_DATA_STANDBY;
-	data->position.timeline = received > replayed ? received_timeline : replayed_timeline;
-	data->position.lsn = Max(received, replayed);
+	data->position.timeline = timeline;
+	data->position.lsn = end;
 }
 
 void

@@ -8,7 +8,11 @@
 #ifndef PG_LEADER_POSITION_H
 #define PG_LEADER_POSITION_H
 
+#include "access/xlogdefs.h"
 #include "raft/raft.h"
+
+/* Where a standby's WAL ends, and on which timeline; at least *replayed. */
+extern XLogRecPtr position_received(XLogRecPtr *replayed, TimeLineID *timeline);
 
 /*
  * What the data is good for at this moment, and where its WAL ends.  Any process

@@ -18,6 +18,7 @@
  */
 #include "postgres.h"
 
+#include <dlfcn.h>
 #include <unistd.h>
 
 #include "access/xlog.h"
@@ -221,6 +222,22 @@ read_history(WalReceiverConn *connection, TimeLineID timeline, char **name,
  * ----------
  */
 
+/*
+ * Recent minor releases wait, before they start a stream, until the sender has
+ * reached its start point.  On a new timeline that may never happen; see
+ * start_at_fork().  Older releases lack the variable, so it is looked up by name.
+ */
+static void
+skip_wait_for_sender(void)
+{
+	XLogRecPtr *sender_position = dlsym(RTLD_DEFAULT, "WalRcvIdentifySystemLsn");
+	TimeLineID	replayed_timeline;
+
+	(void) GetXLogReplayRecPtr(&replayed_timeline);
+	if (sender_position != NULL && sender_timeline > replayed_timeline)
+		*sender_position = InvalidXLogRecPtr;
+}
+
 /* It says who it is each time before it is asked for a stream. */
 static char *
 identify(WalReceiverConn *connection, TimeLineID *timeline)
@@ -228,6 +245,8 @@ identify(WalReceiverConn *connection, TimeLineID *timeline)
 	char	   *identifier = (server_functions.walrcv_identify_system) (present_sender(connection), timeline);
 
 	sender_timeline = *timeline;
+	if (AmWalReceiverProcess())
+		skip_wait_for_sender();
 	return identifier;
 }
 
@@ -333,6 +352,29 @@ was_replayed_from(TimeLineID timeline, XLogRecPtr position)
 }
 
 /*
+ * If the former timeline ends with a record torn at the end of a segment, recovery
+ * asks the new timeline for the next segment, and would never get the one in which
+ * that timeline begins.  So the stream starts there instead.  Recovery goes on
+ * waiting for the rest of the record until the failover worker restarts the server.
+ */
+static void
+start_at_fork(WalRcvStreamOptions *options, XLogRecPtr fork)
+{
+	XLogRecPtr	segment = fork - XLogSegmentOffset(fork, wal_segment_size);
+
+	if (options->startpoint <= segment)
+		return;
+	options->startpoint = segment;
+
+	/* As RequestXLogStreaming() would have, or no flush would be published. */
+	SpinLockAcquire(&WalRcv->mutex);
+	if (WalRcv->flushedUpto == WalRcv->latestChunkStart)
+		WalRcv->flushedUpto = WalRcv->latestChunkStart = segment;
+	SpinLockRelease(&WalRcv->mutex);
+	pg_atomic_write_u32(&shared_state->failover.missed_timeline, (uint32) stream.timeline);
+}
+
+/*
  * The startup process asks for a stream when it has replayed all that is there.
  * A server that was ahead of its new leader, or has recovered past the fork, does
  * not have what that leader has, though it may have as many bytes.
@@ -376,6 +418,8 @@ start(WalReceiverConn *connection, const WalRcvStreamOptions *options)
 			options->startpoint < replayed &&
 			XLByteInSeg(replayed, options->startpoint / wal_segment_size, wal_segment_size))
 			exact.startpoint = replayed;
+		else if (stream.timeline > replayed_timeline)
+			start_at_fork(&exact, replayed);
 	}
 	is_started = (server_functions.walrcv_startstreaming) (present_sender(connection), &exact);
 	if (!AmWalReceiverProcess())

@@ -16,15 +16,15 @@
 #include "access/xlog_internal.h"
 #include "access/xlogreader.h"
 #include "access/xlogrecovery.h"
+#include "failover/position.h"
 #include "failover/wal_tail.h"
-#include "replication/walreceiver.h"
 #include "storage/fd.h"
 
 typedef struct ReceivedWal
 {
 	TimeLineID	timeline;
 	XLogRecPtr	end;
-	bool		is_exhausted;	/* the reader has asked for more */
+	bool		is_exhausted;	/* it ends within the record */
 	char	   *read_error;
 } ReceivedWal;
 
@@ -40,13 +40,23 @@ read_page(XLogReaderState *reader, XLogRecPtr page, int needed, XLogRecPtr recor
 
 	if (page + needed > wal->end)
 	{
-		wal->is_exhausted = true;
+		/* The replication protocol splits a record only between pages. */
+		if (wal->end % XLOG_BLCKSZ == 0)
+			wal->is_exhausted = true;
+		else
+			wal->read_error = pstrdup("record extends beyond the received WAL");
 		return -1;
 	}
 	XLogFilePath(path, wal->timeline, page / wal_segment_size, wal_segment_size);
 	fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
 	if (fd >= 0)
 		length = pread(fd, buffer, XLOG_BLCKSZ, XLogSegmentOffset(page, wal_segment_size));
+
+	/* A lack of descriptors or memory says nothing about the WAL. */
+	if (length < 0 && errno != ENOENT && errno != EIO)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not read file \"%s\": %m", path)));
 	if (length < 0)
 		wal->read_error = psprintf("could not read file \"%s\": %m", path);
 	else if (length < XLOG_BLCKSZ)
@@ -56,17 +66,25 @@ read_page(XLogReaderState *reader, XLogRecPtr page, int needed, XLogRecPtr recor
 	return wal->read_error != NULL ? -1 : (int) Min(wal->end - page, XLOG_BLCKSZ);
 }
 
+static XLogRecPtr
+skip_page_header(XLogRecPtr position)
+{
+	if (XLogSegmentOffset(position, wal_segment_size) == 0)
+		return position + SizeOfXLogLongPHD;
+	return position % XLOG_BLCKSZ == 0 ? position + SizeOfXLogShortPHD : position;
+}
+
 WalTail
 wal_tail_examine(char **damage)
 {
 	XLogReaderRoutine routine = {.page_read = read_page};
-	XLogRecPtr	replayed = GetXLogReplayRecPtr(NULL);
+	XLogRecPtr	replayed;
 	ReceivedWal wal = {0};
 	XLogReaderState *reader;
 	char	   *error;
 	WalTail		tail;
 
-	wal.end = GetWalRcvFlushRecPtr(NULL, &wal.timeline);
+	wal.end = position_received(&replayed, &wal.timeline);
 	if (wal.end <= replayed)
 		return WAL_TAIL_EMPTY;
 
@@ -75,7 +93,7 @@ wal_tail_examine(char **damage)
 		ereport(ERROR,
 				(errcode(ERRCODE_OUT_OF_MEMORY),
 				 errmsg("out of memory")));
-	XLogBeginRead(reader, replayed);
+	XLogBeginRead(reader, skip_page_header(replayed));
 
 	/* If replay has moved on meanwhile, the files may have changed. */
 	if (XLogReadRecord(reader, &error) != NULL || GetXLogReplayRecPtr(NULL) != replayed)

@@ -29,6 +29,7 @@ failover_state_init(FailoverState *state)
 	pg_atomic_init_u32(&state->is_copy, 0);
 	pg_atomic_init_u32(&state->rejoin_need, 0);
 	pg_atomic_init_u32(&state->is_astray, 0);
+	pg_atomic_init_u32(&state->missed_timeline, 0);
 	pg_atomic_init_u32(&state->is_wal_damaged, 0);
 	pg_atomic_init_u64(&state->lacking_at, 0);
 	pg_atomic_init_u32(&state->mark, MARK_NOT_WANTED);

@@ -22,6 +22,7 @@
  *	is_copy				postmaster, then the failover worker
  *	rejoin_need			walreceiver			failover worker
  *	is_astray			walreceiver			failover worker
+ *	missed_timeline		walreceiver			failover worker
  *	is_wal_damaged		failover worker		failover worker
  *	lacking_at			walreceiver			walreceiver
  *	mark				failover worker, and the ticker when it has done it
@@ -102,6 +103,9 @@ typedef struct FailoverState
 
 	/* 1: recovery waits for a timeline that the leader's has not grown from. */
 	pg_atomic_uint32 is_astray;
+
+	/* A timeline whose beginning recovery has read past; 0: none. */
+	pg_atomic_uint32 missed_timeline;
 
 	/* 1: this standby cannot replay all that it has received. */
 	pg_atomic_uint32 is_wal_damaged;

@@ -39,6 +39,7 @@ static void (*meanwhile) (void);
 static int	sleeps;
 static bool is_in_recovery;
 static Place received;
+static XLogRecPtr last_chunk;
 static Place replayed;
 static Place written;			/* by a primary */
 
@@ -60,6 +61,8 @@ RecoveryInProgress(void)
 XLogRecPtr
 GetWalRcvFlushRecPtr(XLogRecPtr *latestChunkStart, TimeLineID *receiveTLI)
 {
+	if (latestChunkStart != NULL)
+		*latestChunkStart = last_chunk;
 	if (receiveTLI != NULL)
 		*receiveTLI = received.timeline;
 	return received.lsn;
@@ -103,6 +106,7 @@ set_up(void **state)
 	WalRcv->pid = 0;
 	meanwhile = NULL;
 	sleeps = 0;
+	last_chunk = InvalidXLogRecPtr;
 	is_in_recovery = true;
 	received = replayed = written = place(InvalidXLogRecPtr, 0);
 	return 0;
@@ -125,6 +129,24 @@ assert_position(RaftDataState state, TimeLineID timeline, XLogRecPtr lsn)
 	assert_int_equal(data.state, state);
 	assert_int_equal(data.position.timeline, timeline);
 	assert_int_equal(data.position.lsn, lsn);
+}
+
+/* Recovery asks the next timeline for the rest of a torn record. */
+static void
+test_stream_that_has_brought_nothing(void **state)
+{
+	replayed = place(SEGMENT - 100, 5);
+	received = place(SEGMENT, 6);
+	last_chunk = SEGMENT;
+	assert_position(RAFT_DATA_STANDBY, 5, SEGMENT - 100);
+}
+
+static void
+test_stream_of_an_earlier_timeline(void **state)
+{
+	replayed = place(SEGMENT - 100, 6);
+	received = place(SEGMENT, 5);
+	assert_position(RAFT_DATA_STANDBY, 6, SEGMENT - 100);
 }
 
 /* There may be more on disk than what was replayed. */
@@ -231,6 +253,8 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(test_stream_that_has_brought_nothing),
+		TEST(test_stream_of_an_earlier_timeline),
 		TEST(test_standby_that_still_reads_its_own_wal),
 		TEST(test_standby_that_lags_behind_in_replay),
 		TEST(test_stream_of_a_new_timeline),
