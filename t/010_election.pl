@@ -103,8 +103,8 @@ foreach my $case (
 	# And back, one by one.
 	$cluster->start($lost);
 	(undef, my $new_term) = $cluster->wait_for_leader;
-	cmp_ok($new_term, '>',  $term,    "$name: a majority elects again");
-	cmp_ok($new_term, '>=', $highest, "$name: no term is used twice");
+	cmp_ok($new_term, '>', $term,    "$name: a majority elects again");
+	cmp_ok($new_term, '>', $highest, "$name: no term is used twice");
 	$cluster->start_all;
 	check_agreement($cluster, "$name, all back");
 

@@ -10,7 +10,7 @@ use PgLeaderCluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $cluster = PgLeaderCluster->new(nodes => 3);
+my $cluster = PgLeaderCluster->new(nodes => 3, steady => 1);
 $cluster->start_all;
 $cluster->start_sampler;
 my ($leader, $term) = $cluster->wait_for_leader;
@@ -63,20 +63,18 @@ is($code, '55000', 'a follower cannot step down');
 
 foreach my $round (1 .. 3)
 {
-	# An election may come in between; then there is another leader to ask.
-	my $successor;
+	# A node that has just restarted cannot succeed yet.
 	$cluster->wait_for(
 		sub {
 			($leader, $term) = $cluster->wait_for_leader;
-			my $rows = $cluster->session($leader)
-			  ->query('SELECT pg_leader_step_down()');
-			$successor = $rows->[0][0] if defined $rows;
-			return defined $successor;
+			return 2 == grep { defined $_->{rank} }
+			  @{ $cluster->peers($leader) };
 		},
-		'a leader to step down for another');
+		'both followers to have a rank');
+	my $successor = $cluster->value($leader, 'SELECT pg_leader_step_down()');
 	isnt($successor, $leader, "step down $round: it names a successor");
-	(undef, my $new_term) = $cluster->wait_for_leader(above => $term);
-	cmp_ok($new_term, '>', $term, "step down $round: a greater term");
+	is(($cluster->wait_for_leader(above => $term))[0],
+		$successor, "step down $round: which leads");
 }
 
 $cluster->check_samples('leaders lost in every way');

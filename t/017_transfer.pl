@@ -17,28 +17,31 @@ my $duration = qr/\d+ ms|\d+\.\d s/;
 my %priority = (0 => 300, 1 => 200, 2 => 100);
 my $cluster  = PgLeaderCluster->new(
 	nodes         => 3,
+	steady        => 1,
 	node_settings => { map { $_ => { priority => $priority{$_} } } 0 .. 2 });
 $cluster->start_all;
 $cluster->start_sampler;
 
-# Elections may come in between on a busy machine: then once more.  Returns
+# Waits while the node is refused as a successor, which changes nothing.  Returns
 # the term before, and that of the leadership that came of it.
 sub transfer
 {
 	my ($target) = @_;
 	my ($leader, $term, @from);
 
-	$cluster->wait_for(
+	my $answer = $cluster->wait_for(
 		sub {
 			($leader, $term) = $cluster->wait_for_leader;
 			@from = map { $cluster->log_size($_) } $cluster->ids;
 			return 0 if $leader == $target;
-			my $rows =
-			  $cluster->session($leader)
-			  ->query("SELECT pg_leader_transfer($target)");
-			return defined $rows && ($rows->[0][0] // -1) == $target;
+			my $session = $cluster->session($leader);
+			my $rows = $session->query("SELECT pg_leader_transfer($target)");
+			die $session->error
+			  if !defined $rows && ($session->sqlstate // '') ne '55000';
+			return $rows;
 		},
 		"leadership to be handed over to node $target");
+	is($answer->[0][0], $target, "node $target is elected");
 	$cluster->wait_for_log($target,
 		qr/LOG:  node $target became leader in term \d+/,
 		$from[$target]);

@@ -16,6 +16,7 @@ use Test::More;
 #
 my $database = PgLeaderDatabase->new(
 	nodes  => 3,
+	steady => 1,
 	secret => 1,
 	conf   => "log_min_messages = debug1\n");
 my $primary = $database->start_database;

@@ -11,7 +11,6 @@ use warnings;
 
 use FindBin;
 use lib $FindBin::RealBin;
-use List::Util qw(min);
 use PgLeaderDatabase;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -78,9 +77,7 @@ sub restart
 
 restart($first_ones);
 my $before = usage();
-restart($restarts / 2);
-my $halfway = usage();
-restart($restarts / 2);
+restart($restarts);
 my $after = usage();
 
 is(scalar keys %$before, 4, 'four processes live on');
@@ -96,10 +93,9 @@ foreach my $name (sort keys %$before)
 		$former->{descriptors},
 		"... with as many descriptors after $restarts restarts");
 
-	# A process may touch a new page once; a leak grows in both halves.
-	my $between = $halfway->{$name}{pages};
-	cmp_ok(min($between - $former->{pages}, $present->{pages} - $between),
-		'<=', 0, '... and its memory does not keep growing');
+	# A signal may find the stack a page deeper than ever before.
+	cmp_ok($present->{pages} - $former->{pages},
+		'<=', 1, '... and as much memory');
 }
 $database->wait_for_standbys($primary);
 $database->stop_all;

@@ -211,7 +211,8 @@ foreach my $id ($cluster->ids)
 		{
 			$tokens++;
 		}
-		elsif ($i == $#runs)
+		elsif ($i == $#runs
+			|| ($run->{token} ne '' && $run->{token} < $run->{term}))
 		{
 			push @wrong, "$run->{sequence}: term $run->{term},"
 			  . " token \"$run->{token}\"";

@@ -10,7 +10,7 @@ use PgLeaderDatabase;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeaderDatabase->new(nodes => 3);
+my $database = PgLeaderDatabase->new(nodes => 3, steady => 1);
 my $primary  = $database->start_database;
 my $term     = $database->status($primary)->{term};
 

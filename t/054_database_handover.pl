@@ -10,7 +10,7 @@ use PgLeaderDatabase;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeaderDatabase->new(nodes => 3);
+my $database = PgLeaderDatabase->new(nodes => 3, steady => 1);
 $database->start_database;
 
 # The former primary is a standby again: by itself, with the data that it has.

@@ -19,6 +19,7 @@ my $json = JSON::PP->new->utf8;
 # Nodes 0 and 1 succeed each other: who is next is known.
 my $database = PgLeaderDatabase->new(
 	nodes         => 3,
+	steady        => 1,
 	node_settings => { 2 => { priority => 0 } });
 my $primary = $database->start_database;
 
@@ -131,7 +132,7 @@ $database->ask(2, 'SELECT pg_wal_replay_resume()');
 $database->ask_primary('CREATE DATABASE former');
 $database->node($primary)
   ->safe_psql('former', q{CREATE EXTENSION pg_leader VERSION '0.1'});
-$database->wait_for_standbys($primary);
+$primary = $database->wait_for_standbys($primary);
 my $former = $all =~ s/postgres/former/r;
 foreach my $command ('status', 'peers')
 {
@@ -149,7 +150,7 @@ is( join(' ', map { $_->{in_recovery} } rows_of($out)),
 #
 
 $database->ask_primary('CREATE ROLE nobody LOGIN');
-$database->wait_for_standbys($primary);
+$primary = $database->wait_for_standbys($primary);
 foreach my $who ([$all], [$former], [ '-U', 'nobody', $all ])
 {
 	my ($status, $told) =
@@ -227,10 +228,12 @@ $database->wait_for(
 			'a request that is not answered');
 		$run->finish;
 		(undef, $seen) = ctl('status', '--json', $all);
+		my ($elected) =
+		  $database->wait_for_leader(among => [ $next, 2 ], not => $primary);
 		kill 'CONT', $ticker;    # unless its server has restarted
 
 		# On a busy machine any other node may be the first to miss the leader.
-		return $is_lost && $out =~ /"leader_id":\s*$next\b/;
+		return $is_lost && $elected == $next;
 	},
 	'a request whose connection is lost');
 is($run->full_result(0) >> 8, 0, 'transfer: the connection is lost');

@@ -11,14 +11,9 @@ use PgLeaderDatabase;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-# Elections take so long that none happens because the machine is busy.
 my $database = PgLeaderDatabase->new(
-	nodes    => 3,
-	settings => {
-		heartbeat_interval   => '100ms',
-		election_timeout_min => '3s',
-		election_timeout_max => '4s'
-	});
+	nodes  => 3,
+	steady => 1);
 my $primary = $database->start_database;
 
 sub standbys

@@ -27,14 +27,9 @@ BEGIN
 	}
 }
 
-# Elections take so long that none happens because the machine is busy.
 my $database = PgLeaderDatabase->new(
-	nodes    => 3,
-	settings => {
-		heartbeat_interval   => '100ms',
-		election_timeout_min => '3s',
-		election_timeout_max => '4s'
-	});
+	nodes  => 3,
+	steady => 1);
 my @disks = map { PostgreSQL::Test::Utils::tempdir() } $database->ids;
 
 foreach my $id ($database->ids)

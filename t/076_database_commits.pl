@@ -15,15 +15,10 @@ use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-# Elections take so long that none happens because the machine is busy.
 my $database = PgLeaderDatabase->new(
-	nodes    => 3,
-	settings => {
-		heartbeat_interval   => '100ms',
-		election_timeout_min => '3s',
-		election_timeout_max => '4s'
-	},
-	conf => 'max_prepared_transactions = 10');
+	nodes  => 3,
+	steady => 1,
+	conf   => 'max_prepared_transactions = 10');
 my $primary = $database->start_database;
 $database->ask($primary, 'CREATE TABLE had (id text PRIMARY KEY)');
 

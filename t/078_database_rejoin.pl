@@ -10,7 +10,8 @@ use PgLeaderDatabase;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeaderDatabase->new(nodes => 3, conf => <<'END_OF_CONF');
+my $database =
+  PgLeaderDatabase->new(nodes => 3, steady => 1, conf => <<'END_OF_CONF');
 wal_keep_size = 32MB
 max_wal_size = 32MB
 min_wal_size = 32MB
@@ -25,7 +26,7 @@ my $functions =
 $database->ask_primary(
 	q{CREATE ROLE rep REPLICATION LOGIN PASSWORD 'it''s a secret'});
 $database->ask_primary("GRANT EXECUTE ON $functions TO rep");
-$database->wait_for_standbys($primary);
+$primary = $database->wait_for_standbys($primary);
 my $login = q{user=rep password=''it\\\\''s a secret''};
 foreach my $id ($database->ids)
 {
@@ -40,7 +41,7 @@ foreach my $id ($database->ids)
 }
 $database->wait_for(
 	sub {
-		return $database->value($primary,
+		return $database->value($database->wait_for_primary,
 			q{SELECT count(*) = 2 FROM pg_stat_replication WHERE usename = 'rep'}
 		) eq 't';
 	},
@@ -82,6 +83,7 @@ sub check_whole
 # A former primary
 #
 
+$primary = $database->wait_until_whole;
 $database->ask($primary, q{ALTER SYSTEM SET work_mem = '7MB'});
 my $data = $database->node($primary)->data_dir;
 append_to_file("$data/of_its_own", 'kept');
@@ -105,7 +107,7 @@ sub step_of
 {
 	my ($id) = @_;
 	my $path = $database->node($id)->data_dir . '/pg_leader.rejoin';
-	my @plan = -e $path ? split(/ /, slurp_file($path)) : ();
+	my @plan = split / /, eval { slurp_file($path) } // '';
 	return $plan[3] // 0;
 }
 
@@ -131,11 +133,16 @@ foreach my $step (1, 2, 2)
 		},
 		"step $step");
 	note "killed at step $seen";
-	my %processes = $database->processes($former);
-	kill 'KILL', keys %processes;
-	$database->wait_for(sub { !$database->processes($former) },
-		'the end of its processes');
-	unlink $node->data_dir . '/postmaster.pid';
+
+	# A restart in place writes the file anew.
+	$node->{_pid} = $database->wait_for(
+		sub {
+			my $text =
+			  eval { slurp_file($node->data_dir . '/postmaster.pid') };
+			return ($text // '') =~ /\A(\d+)\n/ && $1;
+		},
+		'its process ID');
+	$database->power_off($former);
 	my $before = $database->log_size($former);
 	system_or_bail('pg_ctl', '-W', '-D', $node->data_dir, '-l',
 		$node->logfile, 'start');
@@ -153,7 +160,7 @@ $primary =
 $node->append_conf('postgresql.conf', "primary_conninfo = '$login'");
 $database->reload($former);
 $database->start($third);
-$database->wait_for_standbys($primary);
+$primary = $database->wait_for_standbys($primary);
 
 #
 # A standby that was away for too long

@@ -9,7 +9,8 @@ use lib $FindBin::RealBin;
 use PgLeaderDatabase;
 use Test::More;
 
-my $database = PgLeaderDatabase->new(nodes => 3, conf => 'autovacuum = off');
+my $database =
+  PgLeaderDatabase->new(nodes => 3, steady => 1, conf => 'autovacuum = off');
 $database->start_database;
 
 # Hint bits would add page images to the end of WAL.

@@ -16,6 +16,7 @@ my $segment_size = 1024 * 1024;
 # Nothing else is to flush WAL; a standby's report wakes its walsender.
 my $database = PgLeaderDatabase->new(
 	nodes          => 3,
+	steady         => 1,
 	wal_segment_mb => 1,
 	conf           => "autovacuum = off\nwal_receiver_status_interval = 1s\n"
 );

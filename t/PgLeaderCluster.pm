@@ -49,6 +49,11 @@ our $secret = 'a secret for tests, known to everyone';
 # Tests count heartbeats to let time pass.  Timeouts keep their defaults.
 my %default_settings = (heartbeat_interval => '50ms');
 
+my %steady_settings = (
+	heartbeat_interval   => '100ms',
+	election_timeout_min => '3s',
+	election_timeout_max => '4s');
+
 my $clusters = 0;
 
 # Whatever ends a test, PostgreSQL::Test::Cluster's END block ends the servers;
@@ -56,6 +61,7 @@ my $clusters = 0;
 # the first to run.
 my $test = $$;
 my @nodes;
+my %segments;
 
 END
 {
@@ -63,6 +69,7 @@ END
 	kill 'CONT', map { PgLeaderProcess::in_directory($_) }
 	  grep { -d $_ } map { $_->data_dir } @nodes
 	  if $$ == $test;
+	unlink keys %segments if $$ == $test;
 	$? = $status;
 }
 
@@ -99,6 +106,11 @@ how many
 
 settings of every node, without their prefix; these are added to the default
 ones of this module
+
+=item steady => 0
+
+long election timeouts, for a test whose steps concern one particular leader: a
+busy machine then causes no election
 
 =item node_settings => { 2 => { priority => 0 } }
 
@@ -142,6 +154,7 @@ sub new
 		install_paths  => [],
 		wal_segment_mb => $ENV{PG_LEADER_WAL_SEGMENT_MB} // 16,
 		is_new         => 1,
+		steady         => 0,
 		number         => $clusters++,
 		nodes          => [],
 		udp_ports      => [],
@@ -259,6 +272,7 @@ sub configure
 
 	my %settings = (
 		%default_settings,
+		$self->{steady} ? %steady_settings : (),
 		cluster => $self->membership,
 		$self->{is_new} ? (initial_state => 'new') : (),
 		%{ $self->{settings} },
@@ -556,6 +570,7 @@ sub kill9
 {
 	my ($self, $id) = @_;
 
+	_note_segments($self->{nodes}[$id]);
 	$self->{nodes}[$id]->kill9;
 	$self->_await_end($id);
 	return;
@@ -592,6 +607,7 @@ sub power_off
 	kill 'STOP', $node->{_pid};
 	my @processes = PgLeaderProcess::in_directory($node->data_dir);
 	kill 'STOP', @processes;
+	_note_segments($node);
 	kill 'KILL', grep { $_ != $node->{_pid} } @processes;
 	$node->kill9;
 	$self->_await_end($id);
@@ -621,6 +637,17 @@ sub thaw
 	my ($self, $id) = @_;
 
 	kill 'CONT', PgLeaderProcess::in_directory($self->{nodes}[$id]->data_dir);
+	return;
+}
+
+# A killed server leaves them behind, unless it is started again.
+sub _note_segments
+{
+	my ($node) = @_;
+
+	$segments{$_} = 1
+	  foreach map { PgLeaderProcess::segments($_) }
+	  PgLeaderProcess::in_directory($node->data_dir);
 	return;
 }
 

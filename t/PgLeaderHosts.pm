@@ -49,7 +49,7 @@ sub import
 	{
 		my $problem =
 		  `@unshare ip link add eth0 type veth peer name eth1 2>&1`;
-		return if $? != 0 && $is_optional;
+		return if $? != 0 && $is_optional && !$ENV{NO_SKIP};
 		plan skip_all => "no namespaces for an ordinary user: $problem"
 		  if $? != 0;
 		$ENV{PG_LEADER_HOSTS} = 1;

@@ -106,6 +106,18 @@ sub title
 	return _read($pid, 'cmdline') =~ s/ *\0.*//sr;
 }
 
+=item PgLeaderProcess::segments($pid)
+
+The files of the dynamic shared memory that a process has mapped.
+
+=cut
+
+sub segments
+{
+	my ($pid) = @_;
+	return _read($pid, 'maps') =~ m{ (/dev/shm/PostgreSQL\.\d+)$}mg;
+}
+
 =item PgLeaderProcess::suspend($pid)
 
 Sends SIGSTOP to a process when it sleeps, and so is unlikely to hold a lock.

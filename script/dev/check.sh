@@ -42,8 +42,10 @@ stage()
 	[ "$status" -eq 0 ] || exit "$status"
 }
 
-print_times()
+finish()
 {
+	# After sudo, the tree's owner must be able to build again.
+	[ "$(id -u)" -ne 0 ] || [ -O . ] || [ ! -d build ] || chown -R --from=0 --reference=. build
 	[ ${#times[@]} -gt 0 ] || return 0
 	heading "time of each stage"
 	printf '%s\n' "${times[@]}"
@@ -68,8 +70,11 @@ server_tests()
 		stage "regression tests" $dev/as_test_user.sh $dev/run_tests.sh regress "$regress"
 	[ ${#as_user[@]} -eq 0 ] ||
 		stage "TAP tests (${#as_user[@]})" $dev/as_test_user.sh $dev/run_tests.sh tap "${as_user[@]}"
+
+	# A pattern may take these in by the way; if they are all there is, they must run.
+	[ ${#as_user[@]} -eq 0 ] || local -x STAND=optional
 	[ ${#as_root[@]} -eq 0 ] ||
-		stage "TAP tests as root (${#as_root[@]})" env STAND=optional $dev/check_stand.sh "${as_root[@]}"
+		stage "TAP tests as root (${#as_root[@]})" $dev/check_stand.sh "${as_root[@]}"
 }
 
 tier_quick()
@@ -104,6 +109,7 @@ tier_long()
 {
 	local seed=${SEED:-$(random_seed)}
 	check_count "$seed" "a seed"
+	command -v micromamba >/dev/null || die "the other versions of PostgreSQL need micromamba"
 	echo "To repeat this run: make check-long SEED=$seed"
 
 	# SEED would make the simulator run that seed alone.
@@ -128,7 +134,12 @@ for tier; do
 	export NO_SKIP=1
 done
 
-trap print_times EXIT
+if [ -n "${TEST_DATA-}" ]; then
+	[ -d "$TEST_DATA" ] || die "TEST_DATA=$TEST_DATA is not a directory"
+	TEST_DATA=$(realpath "$TEST_DATA")
+fi
+
+trap finish EXIT
 for tier; do
 	"tier_$tier"
 done

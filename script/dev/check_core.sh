@@ -29,7 +29,7 @@ for part; do
 			KIND=safe SEEDFILE=src/raft/test/sim/seeds.txt script/dev/sim.sh
 			;;
 		rest)
-			KIND=safe SEEDS=${SEEDS:-1000} COVERAGE=0 script/dev/sim.sh
+			env -u SEED KIND=safe SEEDS="${SEEDS:-1000}" COVERAGE=0 script/dev/sim.sh
 			script/dev/explore.sh check
 			script/dev/fuzz.sh check
 			;;

@@ -27,11 +27,15 @@ leave_out()
 namespaces=(unshare --net --mount --pid --fork --kill-child --mount-proc)
 prepare='mount -t tmpfs none /run && mkdir -p /run/netns && ip link set lo up'
 
+# What killed servers leave in /dev/shm goes away with the test's data.
+# shellcheck disable=SC2016 # for the inner shell
+private_shm='mount --bind "$TMPDIR" /dev/shm && export TMPDIR=/dev/shm'
+
 # How prove runs each test: in namespaces of its own, so that all can run at once.
 # The shell stays their first process, and reaps orphans.
 if [ "${1-}" = --one ]; then
 	# shellcheck disable=SC2016 # for the inner shell
-	exec "${namespaces[@]}" bash -c "$prepare"' && perl -I "$PG_TEST_PERL" -I t "$0"; exit' "$2"
+	exec "${namespaces[@]}" bash -c "$prepare && $private_shm"' && perl -I "$PG_TEST_PERL" -I t "$0"; exit' "$2"
 fi
 
 [ "$(id -u)" -eq 0 ] || leave_out "they make network namespaces"
@@ -64,7 +68,7 @@ chmod 755 "$copy"
 copy_tree "$copy"
 place=$(test_data_folder)
 data=$(mktemp -d "$place/pg_leader-data.XXXXXX")
-chmod 755 "$data"
+chmod 1777 "$data"
 
 (
 	cd "$copy"

@@ -69,11 +69,12 @@ copy_tree()
 {
 	local folder=$1 path
 	shift
-	tar --format=posix --exclude=./.git --exclude=./build --exclude='./tmp_*' -cf - . |
+	tar --format=posix --mode=u+w --exclude=./.git --exclude=./build --exclude='./tmp_*' -cf - . |
 		tar -C "$folder" --no-same-owner -xf -
 	for path in build/flags "$@"; do
 		[ ! -e "$path" ] || cp -R --parents --preserve=timestamps "$path" "$folder"
 	done
+	[ ! -d "$folder/build" ] || chmod -R u+w "$folder/build"
 }
 
 # The TAP tests among these that need root.

@@ -27,7 +27,7 @@ while [ $# -gt 0 ]; do
 			exit 0
 			;;
 		--seed | --seconds)
-			if [[ ! ${2-} =~ ^[0-9]{1,9}$ ]]; then
+			if [[ ! ${2-} =~ ^[0-9]{1,10}$ ]]; then
 				usage >&2
 				exit 2
 			fi
