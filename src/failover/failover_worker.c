@@ -27,6 +27,7 @@
 #include "config.h"
 #include "failover/archive.h"
 #include "failover/handover.h"
+#include "failover/position.h"
 #include "failover/rejoin.h"
 #include "failover/timelines.h"
 #include "failover/wal_tail.h"
@@ -449,16 +450,21 @@ finish_rejoin(const RaftView *view)
 
 /*
  * See start_at_fork() in stream.c.  The files of the new timeline survive a restart
- * once it is joined; a node that has been elected cannot wait for that.
+ * once it is joined.  After a rewind it is joined before any of it has arrived.  A
+ * node that has been elected cannot wait for either.
  */
 static void
 leave_torn_record(const RaftView *view)
 {
 	TimeLineID	missed = pg_atomic_read_u32(&shared_state->failover.missed_timeline);
 	TimeLineID	replayed;
+	TimeLineID	received;
+	XLogRecPtr	position;
 
+	(void) position_received(&position, &received);
 	(void) GetXLogReplayRecPtr(&replayed);
-	if (replayed < missed && (timelines_joined() >= missed || view->promote_to != 0))
+	if (replayed < missed &&
+		((received >= missed && timelines_joined() >= missed) || view->promote_to != 0))
 		stop_server("Its recovery waits for the rest of a record that the former primary did not finish.");
 }
 

@@ -325,9 +325,11 @@ static bool
 has_received(uint64 timeline, XLogRecPtr position)
 {
 	TimeLineID	received_timeline;
+	XLogRecPtr	last_chunk = InvalidXLogRecPtr;
+	XLogRecPtr	received = GetWalRcvFlushRecPtr(&last_chunk, &received_timeline);
 
-	return GetWalRcvFlushRecPtr(NULL, &received_timeline) >= position &&
-		received_timeline == timeline;
+	/* See position_received(). */
+	return received >= position && received != last_chunk && received_timeline == timeline;
 }
 
 static bool

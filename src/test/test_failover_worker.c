@@ -27,6 +27,7 @@
 #include "error_fixture.h"
 #include "failover/archive.h"
 #include "failover/handover.h"
+#include "failover/position.h"
 #include "failover/rejoin.h"
 #include "failover/timelines.h"
 #include "failover/wal_tail.h"
@@ -157,6 +158,15 @@ GetXLogReplayRecPtr(TimeLineID *replayTLI)
 XLogRecPtr
 GetWalRcvFlushRecPtr(XLogRecPtr *latestChunkStart, TimeLineID *receiveTLI)
 {
+	return received;
+}
+
+XLogRecPtr
+position_received(XLogRecPtr *replayed_end, TimeLineID *timeline)
+{
+	*replayed_end = GetXLogReplayRecPtr(timeline);
+	if (received > replayed)
+		*timeline = TERM;
 	return received;
 }
 
@@ -663,6 +673,26 @@ test_recovery_that_waits_for_a_dead_end(void **state)
 	assert_int_equal(planned, REJOIN_NOT_NEEDED);
 }
 
+static void
+fork_arrives(void)
+{
+	received = replayed + 100;
+}
+
+/* A restart before that would change nothing, and be repeated for ever. */
+static void
+test_torn_record_restarts_once_the_fork_has_arrived(void **state)
+{
+	static const Step steps[] = {fork_arrives, NULL};
+
+	shared_fixture_publish(1, TERM, 0);
+	timelines_join(TERM);
+	pg_atomic_write_u32(&shared_state->failover.missed_timeline, TERM);
+	run(steps);
+	assert_int_equal(exit_code, 2);
+	assert_true(received > replayed);
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -683,6 +713,7 @@ main(void)
 		TEST(test_data_is_marked_before_it_is_replaced),
 		TEST(test_data_is_left_to_a_human),
 		TEST(test_recovery_that_waits_for_a_dead_end),
+		TEST(test_torn_record_restarts_once_the_fork_has_arrived),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
