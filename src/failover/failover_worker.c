@@ -26,7 +26,9 @@
 #include "clock.h"
 #include "config.h"
 #include "failover/archive.h"
+#include "failover/data_check.h"
 #include "failover/handover.h"
+#include "failover/origin.h"
 #include "failover/position.h"
 #include "failover/rejoin.h"
 #include "failover/timelines.h"
@@ -81,6 +83,9 @@
  * of the leader's timeline.
  */
 #define LEAST_LIFE_NS			(10 * CLOCK_NS_PER_S)
+
+/* A primary records its progress, and an unchecked standby looks, this often. */
+#define PROGRESS_INTERVAL_MS	100
 
 /* Otherwise. */
 #define IDLE_INTERVAL_MS		1000
@@ -264,10 +269,12 @@ ask_server(void)
 }
 
 static long
-promote(void)
+promote(uint64 granted_timeline)
 {
 	uint64		now_ns = clock_now_ns();
 
+	if (asked_at_ns == 0)
+		origin_grant((TimeLineID) granted_timeline);
 	if (asked_at_ns == 0 || now_ns - asked_at_ns > ASK_INTERVAL_NS)
 	{
 		asked_at_ns = now_ns;
@@ -294,6 +301,7 @@ stop_server(const char *reason)
 {
 	if (handover_meets_shutdown())
 	{
+		pg_atomic_write_u32(&shared_state->failover.has_successor, 1);
 		handover_at_shutdown();
 		proc_exit(0);
 	}
@@ -327,7 +335,7 @@ open_database(uint64 granted_timeline)
 	TimeLineID	timeline = GetWALInsertionTimeLine();
 
 	if (pg_atomic_read_u32(&failover->is_open) != 0)
-		return handover_carry_out() ? LOOK_INTERVAL_MS : IDLE_INTERVAL_MS;
+		return handover_carry_out() ? LOOK_INTERVAL_MS : PROGRESS_INTERVAL_MS;
 	if (timeline != granted_timeline)
 		stop_server(psprintf("It was promoted to timeline %u, and not by pg_leader.",
 							 timeline));
@@ -352,7 +360,20 @@ open_database(uint64 granted_timeline)
 					config_node_id, timeline)));
 	is_noted_on_disk = false;
 	note_timeline_on_disk();
-	return IDLE_INTERVAL_MS;
+	return PROGRESS_INTERVAL_MS;
+}
+
+/* See stay_standby() in start.c. */
+static void
+note_successor(void)
+{
+	bool		has_successor = false;
+
+	if (RecoveryInProgress())
+		return;
+	for (int i = 0; i < config_peers.count && !has_successor; i++)
+		has_successor = walsenders_flushed_by(i) != InvalidXLogRecPtr;
+	pg_atomic_write_u32(&shared_state->failover.has_successor, has_successor);
 }
 
 /* ----------
@@ -418,11 +439,8 @@ mark_data(void)
  * that is under way.
  */
 static bool
-begin_rejoin(const RaftView *view)
+begin_rejoin(const RaftView *view, RejoinNeed need)
 {
-	FailoverState *failover = &shared_state->failover;
-	RejoinNeed	need = (RejoinNeed) pg_atomic_read_u32(&failover->rejoin_need);
-
 	if (need == REJOIN_NOT_NEEDED || view->leader_id == RAFT_NO_NODE ||
 		view->leader_id == config_node_id || !rejoin_may_begin(view->leader_term))
 		return false;
@@ -432,6 +450,19 @@ begin_rejoin(const RaftView *view)
 		stop_server("Its data has to become that of its leader.");
 	}
 	return true;
+}
+
+/* A base backup would fail if its source were promoted meanwhile. */
+static long
+replace_foreign_data(const PublishedState *published)
+{
+	const RaftView *view = &published->raft;
+
+	if (view->leader_id != RAFT_NO_NODE &&
+		published->peers[view->leader_id].position.timeline == view->leader_term &&
+		begin_rejoin(view, REJOIN_FOREIGN))
+		return LOOK_INTERVAL_MS;
+	return PROGRESS_INTERVAL_MS;
 }
 
 /*
@@ -532,34 +563,38 @@ follow(int32 leader)
 
 /* Do the next thing that is to be done; returns when to look again, in ms. */
 static long
-act(const RaftView *view)
+act(const PublishedState *published)
 {
 	FailoverState *failover = &shared_state->failover;
+	const RaftView *view = &published->raft;
 	uint64		granted = pg_atomic_read_u64(&failover->granted_timeline);
+	DataVerdict verdict;
+	long		wait_ms;
 
-	/* What is published is durable, so the node knows of it. */
-	if (pg_atomic_read_u32(&failover->is_copy) != 0)
-	{
-		timelines_adopt();
-		pg_atomic_write_u32(&failover->is_copy, 0);
-	}
+	data_check_record_progress(published);
 	finish_rejoin(view);
 	if (view->must_stop)
 		stop_server("It does not lead the cluster any more.");
 	if (!RecoveryInProgress())
 		return open_database(granted);
 	if (granted != 0)
-		return promote();
-	if (pg_atomic_read_u32(&failover->is_wal_damaged) != 0)
+		return promote(granted);
+	verdict = data_check(published);
+	if (verdict == DATA_FOREIGN)
+		return replace_foreign_data(published);
+	if (verdict == DATA_INCOMPLETE || pg_atomic_read_u32(&failover->is_wal_damaged) != 0)
 	{
 		if (mark_data())
-			stop_server("It has to fetch damaged WAL again.");
+			stop_server("It has to fetch damaged or missing WAL again.");
 		return LOOK_INTERVAL_MS;
 	}
 	leave_torn_record(view);
 	if (view->promote_to != 0)
 		return prepare_promotion(view->promote_to);
-	return begin_rejoin(view) ? LOOK_INTERVAL_MS : follow(view->leader_id);
+	if (begin_rejoin(view, (RejoinNeed) pg_atomic_read_u32(&failover->rejoin_need)))
+		return LOOK_INTERVAL_MS;
+	wait_ms = follow(view->leader_id);
+	return verdict == DATA_UNCHECKED ? Min(wait_ms, PROGRESS_INTERVAL_MS) : wait_ms;
 }
 
 void
@@ -589,7 +624,8 @@ pg_leader_failover_main(Datum main_arg)
 		 */
 		ConditionVariablePrepareToSleep(&shared_state->changed);
 		if (shared_state_read(published))
-			wait_ms = act(&published->raft);
+			wait_ms = act(published);
+		note_successor();
 		archive_watch();
 		MemoryContextReset(CurrentMemoryContext);
 		if (WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_POSTMASTER_DEATH,
@@ -597,6 +633,8 @@ pg_leader_failover_main(Datum main_arg)
 			proc_exit(1);
 		ResetLatch(MyLatch);
 	}
+	note_successor();
 	handover_at_shutdown();
+	data_check_record_progress(published);
 	proc_exit(0);
 }

@@ -35,6 +35,8 @@ note_file_read(const char *path, Note *note)
 	note->number = strtou64(text, &rest, 10);
 	noted.inode = strtou64(rest, &rest, 10);
 	noted.birth_ns = strtou64(rest, &rest, 10);
+	note->rest_offset = (int) (rest - text);
+	rest[strcspn(rest, "\n")] = '\0';
 	strlcpy(note->rest, rest, sizeof(note->rest));
 	note->is_copy = file_identity_differs(&noted, &found);
 	return true;
@@ -68,4 +70,23 @@ note_file_write(const char *path, uint64 number, const char *rest)
 				 errmsg("could not write file \"%s\": %m", temporary)));
 	}
 	(void) durable_rename(temporary, path, ERROR);
+}
+
+void
+note_file_update(const char *path, const char *rest)
+{
+	Note		note;
+	char		text[NOTE_MAX_LENGTH];
+	int			length = snprintf(text, sizeof(text), "%s\n", rest);
+	int			fd;
+
+	(void) note_file_read(path, &note);
+	fd = OpenTransientFile(path, O_WRONLY | PG_BINARY);
+	if (fd >= 0)
+		errno = ENOSPC;			/* for a short write */
+	if (fd < 0 || pwrite(fd, text, length, note.rest_offset) != length ||
+		pg_fsync(fd) != 0 || CloseTransientFile(fd) != 0)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not write file \"%s\": %m", path)));
 }

@@ -18,6 +18,7 @@ typedef struct Note
 {
 	uint64		number;
 	bool		is_copy;
+	int			rest_offset;
 	char		rest[NOTE_MAX_LENGTH];
 } Note;
 
@@ -26,5 +27,11 @@ extern bool note_file_read(const char *path, Note *note);
 
 /* Durably, and whole: a new file takes the old one's place.  Or ereport(ERROR)s. */
 extern void note_file_write(const char *path, uint64 number, const char *rest);
+
+/*
+ * Durably replace the rest of the line by a text that is no shorter.  The line must
+ * stay within 512 bytes, which a disk writes in one piece.  Or ereport(ERROR)s.
+ */
+extern void note_file_update(const char *path, const char *rest);
 
 #endif							/* PG_LEADER_NOTE_FILE_H */

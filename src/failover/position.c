@@ -45,9 +45,8 @@ position_received(XLogRecPtr *replayed, TimeLineID *timeline)
  * a change of timelines, which is the start of a segment.  For the same reason a
  * stream's timeline counts only once it has brought more than was there.
  *
- * Whether there is more on disk than was replayed nobody knows before the first
- * walreceiver is asked for, which happens when the startup process has come to
- * the end.
+ * There is no position before recovery has reached the end of the WAL on disk and
+ * the data has been checked (data_check.h).
  */
 static void
 read_standby(RaftData *data)
@@ -56,7 +55,7 @@ read_standby(RaftData *data)
 	XLogRecPtr	replayed;
 	XLogRecPtr	end;
 
-	if (XLogRecPtrIsInvalid(GetWalRcvFlushRecPtr(NULL, NULL)))
+	if (pg_atomic_read_u32(&shared_state->failover.is_checked) == 0)
 		return;
 	end = position_received(&replayed, &timeline);
 	if (XLogRecPtrIsInvalid(replayed))
@@ -70,20 +69,30 @@ void
 position_read(RaftData *data)
 {
 	FailoverState *failover = &shared_state->failover;
+	uint64		granted = pg_atomic_read_u64(&failover->granted_timeline);
 	TimeLineID	timeline;
 
 	memset(data, 0, sizeof(*data));
 	data->state = RAFT_DATA_UNKNOWN;
 	if (!RecoveryInProgress())
 	{
-		data->state = pg_atomic_read_u32(&failover->is_open) != 0 ?
-			RAFT_DATA_PRIMARY : RAFT_DATA_PROMOTING;
-		data->position.lsn = GetFlushRecPtr(&timeline);
-		data->position.timeline = timeline;
-		return;
+		XLogRecPtr	flushed = GetFlushRecPtr(&timeline);
+
+		if (timeline == granted)
+		{
+			data->state = pg_atomic_read_u32(&failover->is_open) != 0 ?
+				RAFT_DATA_PRIMARY : RAFT_DATA_PROMOTING;
+			data->position.lsn = flushed;
+			data->position.timeline = timeline;
+			return;
+		}
+
+		/* A manual promotion makes a timeline that is no term. */
+		if (granted == 0)
+			return;
 	}
 	read_standby(data);
-	if (pg_atomic_read_u64(&failover->granted_timeline) != 0)
+	if (granted != 0)
 		data->state = RAFT_DATA_PROMOTING;
 }
 

@@ -28,7 +28,8 @@ typedef enum RejoinNeed
 {
 	REJOIN_NOT_NEEDED = 0,
 	REJOIN_DIVERGED,			/* it has records that the leader lacks */
-	REJOIN_TOO_OLD				/* the leader lacks WAL that it needs */
+	REJOIN_TOO_OLD,				/* the leader lacks WAL that it needs */
+	REJOIN_FOREIGN				/* something else than pg_leader wrote it */
 } RejoinNeed;
 
 /*

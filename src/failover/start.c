@@ -20,6 +20,7 @@
 #include "config.h"
 #include "failover/farewell.h"
 #include "failover/member_name.h"
+#include "failover/origin.h"
 #include "failover/rejoin.h"
 #include "failover/restart.h"
 #include "failover/sessions.h"
@@ -79,12 +80,12 @@ check_recovery_settings(void)
 		if (is_set(targets[i]))
 			refuse(psprintf("%s is set", targets[i]),
 				   "A member of the cluster follows the leader, and stops nowhere.",
-				   "Restore the database with pg_leader.failover off, or remove the setting.");
+				   "To restore a member, remove the setting.  To return to an earlier point, recover without pg_leader, and then make a new cluster from this server.");
 	}
 	if (access(RECOVERY_SIGNAL_FILE, F_OK) == 0)
 		refuse("the data directory holds a file \"" RECOVERY_SIGNAL_FILE "\"",
 			   "A member of the cluster follows the leader, and does not end recovery by itself.",
-			   "Restore the database with pg_leader.failover off, or remove the file.");
+			   "To restore a member, remove the file: the server then recovers as a standby.  To restore the whole cluster, recover without pg_leader, and then make a new cluster from this server.");
 	if (is_set("recovery_min_apply_delay"))
 		refuse("recovery_min_apply_delay is set",
 			   "A standby that does not know the end of its WAL cannot vote.",
@@ -207,6 +208,19 @@ become_standby(void)
 	fsync_fname(".", true);
 }
 
+/*
+ * At the postmaster's exit.  A primary that has handed over must not come back as a
+ * second one if it is started without pg_leader.  One that is stopped after its
+ * standbys remains a primary, as pg_upgrade requires.
+ */
+static void
+stay_standby(int code, Datum argument)
+{
+	if (MyProcPid == PostmasterPid && code == 0 &&
+		pg_atomic_read_u32(&shared_state->failover.has_successor) != 0)
+		become_standby();
+}
+
 static void
 request_memory(void)
 {
@@ -226,10 +240,13 @@ prepare_start(void)
 	if (previous_shmem_startup_hook != NULL)
 		previous_shmem_startup_hook();
 	has_started = true;
+	if (origin_begin())
+		restart_server();
+
+	/* Callbacks run in reverse order, and the other nodes wait for the last. */
+	on_shmem_exit(stay_standby, (Datum) 0);
 	farewell_prepare();
 	timelines_clean();
-	if (timelines_is_copy())
-		pg_atomic_write_u32(&shared_state->failover.is_copy, 1);
 	become_standby();
 }
 

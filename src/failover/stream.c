@@ -26,6 +26,7 @@
 #include "access/xlogrecovery.h"
 #include "compat.h"
 #include "config.h"
+#include "failover/progress.h"
 #include "failover/rejoin.h"
 #include "failover/stream.h"
 #include "failover/stream_source.h"
@@ -104,15 +105,12 @@ connect_to_leader(bool is_idle, char **problem)
 static WalReceiverConn *
 connect_to(COMPAT_CONNECT_PARAMETERS)
 {
-	TimeLineID	replayed_timeline;
-
 	if (!AmWalReceiverProcess())
 		return (server_functions.walrcv_connect) (COMPAT_CONNECT_ARGUMENTS(conninfo));
 
-	/* From here on another timeline can come. */
-	(void) GetXLogReplayRecPtr(&replayed_timeline);
-	if (timelines_joined() == 0)
-		timelines_join(replayed_timeline);
+	/* Recovery has reached the end of WAL, which the failover worker awaits. */
+	if (pg_atomic_read_u32(&shared_state->failover.is_checked) == 0)
+		ConditionVariableBroadcast(&shared_state->changed);
 
 	own_conninfo = MemoryContextStrdup(TopMemoryContext, conninfo);
 	own_name = MemoryContextStrdup(TopMemoryContext, appname);
@@ -572,6 +570,7 @@ receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
 static uint64
 confirmed_lsn(uint64 flushed)
 {
+	RaftPosition confirmed = {.timeline = stream.timeline};
 	RaftAllegiance allegiance;
 
 	if (!is_joined)
@@ -582,7 +581,16 @@ confirmed_lsn(uint64 flushed)
 		is_joined = true;
 	}
 	allegiance = failover_state_allegiance(&shared_state->failover);
-	return raft_reported_lsn(&allegiance, &stream, flushed);
+	confirmed.lsn = raft_reported_lsn(&allegiance, &stream, flushed);
+	if (confirmed.lsn > stream_begin)
+	{
+		progress_raise_confirmed(&confirmed);
+
+		/* With the leader's own copy, this one may complete a quorum. */
+		if (raft_copies_needed(config_peers.count) == 1)
+			progress_raise_committed(&confirmed);
+	}
+	return confirmed.lsn;
 }
 
 static void

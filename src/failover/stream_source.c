@@ -81,7 +81,8 @@ stream_source_await(StreamSource *source, bool is_idle)
 	{
 		ConditionVariablePrepareToSleep(&shared_state->changed);
 		(void) pg_atomic_exchange_u32(&failover->idle_receiver, 0);
-		if (pg_atomic_read_u32(&failover->is_held) == 0 && find_source(source))
+		if (pg_atomic_read_u32(&failover->is_held) == 0 &&
+			pg_atomic_read_u32(&failover->is_checked) != 0 && find_source(source))
 			break;
 		if (is_idle)
 		{

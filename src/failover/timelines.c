@@ -39,25 +39,15 @@ timelines_joined(void)
 	return note_file_read(TIMELINE_FILE, &note) ? (TimeLineID) note.number : 0;
 }
 
-bool
-timelines_is_copy(void)
-{
-	Note		note;
-
-	return note_file_read(TIMELINE_FILE, &note) && note.number != 0 && note.is_copy;
-}
-
+/* The rest of the line is origin.c's. */
 void
 timelines_join(TimeLineID timeline)
 {
-	if (timeline > timelines_joined())
-		note_file_write(TIMELINE_FILE, timeline, "");
-}
+	Note		note;
 
-void
-timelines_adopt(void)
-{
-	note_file_write(TIMELINE_FILE, timelines_joined(), "");
+	(void) note_file_read(TIMELINE_FILE, &note);
+	if (timeline > note.number)
+		note_file_write(TIMELINE_FILE, timeline, note.rest);
 }
 
 /* The timeline to which a file of pg_wal belongs; 0: to none. */

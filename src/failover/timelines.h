@@ -36,14 +36,6 @@ extern TimeLineID timelines_joined(void);
 /* Note it durably, unless that or a greater one is; ereport(ERROR)s if it cannot. */
 extern void timelines_join(TimeLineID timeline);
 
-/*
- * Was the data directory copied, from another node or a backup, since that was
- * noted?  Then this node may lack what it has confirmed.  Once it knows that
- * durably, the copy is adopted: it is the node's own from then on.
- */
-extern bool timelines_is_copy(void);
-extern void timelines_adopt(void);
-
 /* Postmaster, before recovery: remove what belongs to timelines not joined. */
 extern void timelines_clean(void);
 

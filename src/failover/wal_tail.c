@@ -74,17 +74,14 @@ skip_page_header(XLogRecPtr position)
 	return position % XLOG_BLCKSZ == 0 ? position + SizeOfXLogShortPHD : position;
 }
 
-WalTail
-wal_tail_examine(char **damage)
+static WalTail
+examine(XLogRecPtr replayed, ReceivedWal wal, char **damage)
 {
 	XLogReaderRoutine routine = {.page_read = read_page};
-	XLogRecPtr	replayed;
-	ReceivedWal wal = {0};
 	XLogReaderState *reader;
 	char	   *error;
 	WalTail		tail;
 
-	wal.end = position_received(&replayed, &wal.timeline);
 	if (wal.end <= replayed)
 		return WAL_TAIL_EMPTY;
 
@@ -111,4 +108,22 @@ wal_tail_examine(char **damage)
 	}
 	XLogReaderFree(reader);
 	return tail;
+}
+
+WalTail
+wal_tail_examine(char **damage)
+{
+	XLogRecPtr	replayed;
+	ReceivedWal wal = {0};
+
+	wal.end = position_received(&replayed, &wal.timeline);
+	return examine(replayed, wal, damage);
+}
+
+WalTail
+wal_tail_examine_to(const RaftPosition *end, char **damage)
+{
+	ReceivedWal wal = {.timeline = (TimeLineID) end->timeline,.end = end->lsn};
+
+	return examine(GetXLogReplayRecPtr(NULL), wal, damage);
 }

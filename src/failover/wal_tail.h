@@ -12,6 +12,8 @@
 #ifndef PG_LEADER_WAL_TAIL_H
 #define PG_LEADER_WAL_TAIL_H
 
+#include "raft/data.h"
+
 typedef enum WalTail
 {
 	WAL_TAIL_EMPTY,				/* nothing, or one incomplete record */
@@ -21,5 +23,8 @@ typedef enum WalTail
 
 /* Failover worker.  For a damaged tail, *damage says where and what. */
 extern WalTail wal_tail_examine(char **damage);
+
+/* Likewise, if the WAL was once known to end there. */
+extern WalTail wal_tail_examine_to(const RaftPosition *end, char **damage);
 
 #endif							/* PG_LEADER_WAL_TAIL_H */

@@ -26,7 +26,10 @@ failover_state_init(FailoverState *state)
 	pg_atomic_init_u32(&state->idle_receiver, 0);
 	pg_atomic_init_u64(&state->asked_timeline, 0);
 	pg_atomic_init_u64(&state->granted_timeline, 0);
+	pg_atomic_init_u32(&state->origin, 0);
 	pg_atomic_init_u32(&state->is_copy, 0);
+	pg_atomic_init_u32(&state->is_checked, 0);
+	pg_atomic_init_u32(&state->has_successor, 0);
 	pg_atomic_init_u32(&state->rejoin_need, 0);
 	pg_atomic_init_u32(&state->is_astray, 0);
 	pg_atomic_init_u32(&state->missed_timeline, 0);

@@ -19,7 +19,9 @@
  *	idle_receiver		walreceiver			failover worker
  *	asked_timeline		failover worker, and the ticker when it has answered
  *	granted_timeline	ticker				any
- *	is_copy				postmaster, then the failover worker
+ *	origin, is_copy		postmaster, then the failover worker
+ *	is_checked			failover worker		any
+ *	has_successor		failover worker		postmaster
  *	rejoin_need			walreceiver			failover worker
  *	is_astray			walreceiver			failover worker
  *	missed_timeline		walreceiver			failover worker
@@ -95,8 +97,17 @@ typedef struct FailoverState
 	pg_atomic_uint64 asked_timeline;
 	pg_atomic_uint64 granted_timeline;	/* 0: none */
 
-	/* 1: the data directory is a copy, which the node has not noted yet. */
+	/* What is known against the data: an Origin of failover/origin_rules.h. */
+	pg_atomic_uint32 origin;
+
+	/* 1: the data may be incomplete, so the ticker has to mark it. */
 	pg_atomic_uint32 is_copy;
+
+	/* 1: the data has passed failover/data_check.h, and has a position. */
+	pg_atomic_uint32 is_checked;
+
+	/* 1: another node has taken over from this primary, or could. */
+	pg_atomic_uint32 has_successor;
 
 	/* Why this standby cannot follow: a RejoinNeed of failover/rejoin.h. */
 	pg_atomic_uint32 rejoin_need;

@@ -24,6 +24,7 @@
 
 #include "compat.h"
 #include "error_fixture.h"
+#include "failover/progress.h"
 #include "failover/rejoin.h"
 #include "failover/stream.h"
 #include "failover/timelines.h"
@@ -119,6 +120,16 @@ bool
 rejoin_may_begin(uint64 leader_term)
 {
 	return false;
+}
+
+void
+progress_raise_confirmed(const RaftPosition *position)
+{
+}
+
+void
+progress_raise_committed(const RaftPosition *position)
+{
 }
 
 static XLogRecPtr received;
@@ -395,6 +406,7 @@ set_up(void **state)
 	set_address(LEADER, "10.0.0.1", AF_INET);
 	set_address(OTHER, "10.0.0.2", AF_INET);
 	failover_state_init(&shared_state->failover);
+	pg_atomic_write_u32(&shared_state->failover.is_checked, 1);
 	obey(LEADER, TERM);
 	return 0;
 }

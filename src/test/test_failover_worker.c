@@ -26,7 +26,9 @@
 #include "compat.h"
 #include "error_fixture.h"
 #include "failover/archive.h"
+#include "failover/data_check.h"
 #include "failover/handover.h"
+#include "failover/origin.h"
 #include "failover/position.h"
 #include "failover/rejoin.h"
 #include "failover/timelines.h"
@@ -222,6 +224,32 @@ walsenders_committed(void)
 	return committed;
 }
 
+XLogRecPtr
+walsenders_flushed_by(int32 node_id)
+{
+	return InvalidXLogRecPtr;
+}
+
+DataVerdict
+data_check(const PublishedState *published)
+{
+	return DATA_SOUND;
+}
+
+void
+data_check_record_progress(const PublishedState *published)
+{
+}
+
+static TimeLineID recorded_grant;
+
+void
+origin_grant(TimeLineID timeline)
+{
+	assert_false(files_exist(PROMOTE_SIGNAL_FILE));
+	recorded_grant = timeline;
+}
+
 void
 archive_watch(void)
 {
@@ -359,6 +387,7 @@ server_is_asked(void)
 {
 	assert_true(files_exist(PROMOTE_SIGNAL_FILE));
 	assert_int_equal(last_signal, SIGUSR1);
+	assert_int_equal(recorded_grant, TERM);
 }
 
 /* What the node has confirmed, and nothing else may come after that. */
@@ -585,25 +614,6 @@ test_new_leader_is_followed(void **state)
 	run(steps);
 }
 
-/* The node has noted that its data is a copy: from then on it is its own. */
-static void
-test_copy_is_adopted_once_that_is_noted(void **state)
-{
-	static const Step none[] = {NULL};
-
-	timelines_join(5);
-	files_write("copy", files_read(TIMELINE_FILE));
-	assert_int_equal(rename("copy", TIMELINE_FILE), 0);
-	pg_atomic_write_u32(&shared_state->failover.is_copy, 1);
-	shared_state->published.valid = false;
-	run(none);
-	assert_true(timelines_is_copy());
-	shared_state->published.valid = true;
-	run(none);
-	assert_false(timelines_is_copy());
-	assert_int_equal(pg_atomic_read_u32(&shared_state->failover.is_copy), 0);
-}
-
 /* ----------
  * Data that cannot follow
  * ----------
@@ -709,7 +719,6 @@ main(void)
 		TEST(test_primary_that_leads_no_more),
 		TEST(test_shutdown_does_not_become_a_crash),
 		TEST(test_new_leader_is_followed),
-		TEST(test_copy_is_adopted_once_that_is_noted),
 		TEST(test_data_is_marked_before_it_is_replaced),
 		TEST(test_data_is_left_to_a_human),
 		TEST(test_recovery_that_waits_for_a_dead_end),

@@ -108,6 +108,7 @@ set_up(void **state)
 	sleeps = 0;
 	last_chunk = InvalidXLogRecPtr;
 	is_in_recovery = true;
+	pg_atomic_write_u32(&shared_state->failover.is_checked, 1);
 	received = replayed = written = place(InvalidXLogRecPtr, 0);
 	return 0;
 }
@@ -149,15 +150,27 @@ test_stream_of_an_earlier_timeline(void **state)
 	assert_position(RAFT_DATA_STANDBY, 6, SEGMENT - 100);
 }
 
-/* There may be more on disk than what was replayed. */
+/* There may be more on disk than what was replayed, or it may be foreign. */
 static void
-test_standby_that_still_reads_its_own_wal(void **state)
+test_standby_that_is_not_checked(void **state)
 {
-	assert_position(RAFT_DATA_UNKNOWN, 0, 0);
 	replayed = place(WITHIN, 5);
-	assert_position(RAFT_DATA_UNKNOWN, 0, 0);
 	received = place(SEGMENT, 5);
 	assert_position(RAFT_DATA_STANDBY, 5, WITHIN);
+	pg_atomic_write_u32(&shared_state->failover.is_checked, 0);
+	assert_position(RAFT_DATA_UNKNOWN, 0, 0);
+}
+
+/* The core would take the timeline for a term, and depose the leader. */
+static void
+test_timeline_that_was_not_granted(void **state)
+{
+	replayed = received = place(WITHIN, 5);
+	is_in_recovery = false;
+	written = place(WITHIN + 8, 9);
+	assert_position(RAFT_DATA_UNKNOWN, 0, 0);
+	pg_atomic_write_u64(&shared_state->failover.granted_timeline, 7);
+	assert_position(RAFT_DATA_PROMOTING, 5, WITHIN);
 }
 
 /* What was confirmed counts, replayed or not. */
@@ -255,7 +268,8 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_stream_that_has_brought_nothing),
 		TEST(test_stream_of_an_earlier_timeline),
-		TEST(test_standby_that_still_reads_its_own_wal),
+		TEST(test_standby_that_is_not_checked),
+		TEST(test_timeline_that_was_not_granted),
 		TEST(test_standby_that_lags_behind_in_replay),
 		TEST(test_stream_of_a_new_timeline),
 		TEST(test_promotion),

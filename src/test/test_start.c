@@ -22,6 +22,7 @@
 #include "compat.h"
 #include "error_fixture.h"
 #include "failover/farewell.h"
+#include "failover/origin.h"
 #include "failover/rejoin.h"
 #include "failover/restart.h"
 #include "failover/sessions.h"
@@ -31,6 +32,7 @@
 #include "files_fixture.h"
 #include "replication/walsender.h"
 #include "shared_fixture.h"
+#include "storage/ipc.h"
 #include "utils/guc.h"
 
 /* What the configuration says, and what start.c makes of it. */
@@ -45,8 +47,8 @@ static Setting settings[16];
 static int	setting_count;
 
 /*
- * What has happened: f, the farewell's memory; c, files removed before there is a
- * signal file (C: after); r, a restart.
+ * What has happened: f, the farewell's memory; o, the data judged, and c, files
+ * removed, before there is a signal file (O, C: after); r, a restart.
  */
 static char trace[16];
 
@@ -56,6 +58,8 @@ bool		enableFsync;
 bool		fullPageWrites;
 bool		wal_log_hints;
 int			max_wal_senders;
+pid_t		PostmasterPid;
+int			MyProcPid;
 static char conninfo[] = "user=rep";
 char	   *PrimaryConnInfo;
 
@@ -123,9 +127,15 @@ timelines_clean(void)
 }
 
 bool
-timelines_is_copy(void)
+origin_begin(void)
 {
-	return true;
+	note(files_exist(STANDBY_SIGNAL_FILE) ? "O" : "o");
+	return false;
+}
+
+void
+on_shmem_exit(pg_on_exit_callback function, Datum arg)
+{
 }
 
 void
@@ -309,13 +319,12 @@ test_every_start_is_a_standbys(void **state)
 	trace[0] = '\0';
 
 	make_shared_memory();
-	assert_string_equal(trace, "fc");
+	assert_string_equal(trace, "ofc");
 	assert_true(files_exist(STANDBY_SIGNAL_FILE));
-	assert_int_equal(pg_atomic_read_u32(&shared_state->failover.is_copy), 1);
 
 	/* Its processes have crashed, or it does not lead any more. */
 	assert_true(crashes_after(0, make_shared_memory));
-	assert_string_equal(trace, "fcr");
+	assert_string_equal(trace, "ofcr");
 }
 
 #define TEST(function) \

@@ -175,13 +175,20 @@ test_held_back(void **state)
 	assert_int_equal(waits, 1);
 }
 
-/* Before anything of another timeline can come. */
 static void
-test_first_timeline_is_noted(void **state)
+pass_check(void)
 {
-	assert_int_equal(timelines_joined(), 0);
+	pg_atomic_write_u32(&shared_state->failover.is_checked, 1);
+}
+
+/* New WAL would hide that some was lost. */
+static void
+test_unchecked_data_receives_nothing(void **state)
+{
+	pg_atomic_write_u32(&shared_state->failover.is_checked, 0);
+	meanwhile = pass_check;
 	connect_with("");
-	assert_int_equal(timelines_joined(), 5);
+	assert_int_equal(waits, 1);
 }
 
 int
@@ -200,7 +207,7 @@ main(void)
 		TEST(test_subscriptions_are_left_alone),
 		TEST(test_nobody_to_follow),
 		TEST(test_held_back),
-		TEST(test_first_timeline_is_noted),
+		TEST(test_unchecked_data_receives_nothing),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

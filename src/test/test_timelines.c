@@ -19,6 +19,7 @@
 #include <cmocka.h>
 
 #include "error_fixture.h"
+#include "failover/note_file.h"
 #include "failover/timelines.h"
 #include "files_fixture.h"
 
@@ -171,10 +172,12 @@ join_next(void)
 	timelines_join(6);
 }
 
-static void
-adopt(void)
+static bool
+is_copy(void)
 {
-	timelines_adopt();
+	Note		note;
+
+	return note_file_read(TIMELINE_FILE, &note) && note.is_copy;
 }
 
 static void
@@ -204,7 +207,7 @@ test_crash_while_a_timeline_is_noted(void **state)
 		has_crashed = crashes_after(steps++, join_next);
 		found = timelines_joined();
 		assert_true(found == 6 || (has_crashed && found == 5));
-		assert_false(timelines_is_copy());
+		assert_false(is_copy());
 		timelines_join(6);
 		assert_int_equal(timelines_joined(), 6);
 	} while (has_crashed);
@@ -224,23 +227,26 @@ copy_note(void)
 static void
 test_copied_data_is_found_out(void **state)
 {
-	bool		has_crashed;
-	int			steps = 0;
-
-	assert_false(timelines_is_copy());
 	timelines_join(5);
-	assert_false(timelines_is_copy());
+	assert_false(is_copy());
+	copy_note();
+	assert_true(is_copy());
+	assert_int_equal(timelines_joined(), 5);
+}
 
-	/* Until the copy is adopted it is one, at each start. */
-	do
-	{
-		copy_note();
-		assert_true(timelines_is_copy());
-		assert_int_equal(timelines_joined(), 5);
-		has_crashed = crashes_after(steps++, adopt);
-		assert_int_equal(timelines_joined(), 5);
-		assert_true(has_crashed || !timelines_is_copy());
-	} while (has_crashed);
+/* The rest of the line is the record of origin.c. */
+static void
+test_rest_of_the_line_is_kept(void **state)
+{
+	Note		note;
+
+	timelines_join(5);
+	note_file_update(TIMELINE_FILE, " 1 2");
+	assert_false(is_copy());
+	timelines_join(6);
+	assert_true(note_file_read(TIMELINE_FILE, &note));
+	assert_int_equal(note.number, 6);
+	assert_string_equal(note.rest, " 1 2");
 }
 
 /* The data directory itself has moved, within its file system. */
@@ -250,7 +256,7 @@ test_renamed_data_is_no_copy(void **state)
 	timelines_join(5);
 	assert_int_equal(rename(TIMELINE_FILE, "moved"), 0);
 	assert_int_equal(rename("moved", TIMELINE_FILE), 0);
-	assert_false(timelines_is_copy());
+	assert_false(is_copy());
 }
 
 /* ----------
@@ -365,6 +371,7 @@ main(void)
 		TEST(test_greatest_timeline_is_noted),
 		TEST(test_crash_while_a_timeline_is_noted),
 		TEST(test_copied_data_is_found_out),
+		TEST(test_rest_of_the_line_is_kept),
 		TEST(test_renamed_data_is_no_copy),
 		TEST(test_numbers_between_are_reserved),
 		TEST(test_nothing_for_an_archive_that_is_off),

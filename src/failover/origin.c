@@ -1,0 +1,218 @@
+/*-------------------------------------------------------------------------
+ *
+ * origin.c
+ *		Keeps the record of who has written the data directory.
+ *
+ * Runs in the postmaster, at its start and its exit, and in the failover worker.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "access/twophase.h"
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "common/controldata_utils.h"
+#include "config.h"
+#include "failover/note_file.h"
+#include "failover/origin.h"
+#include "failover/timelines.h"
+#include "miscadmin.h"
+#include "replication/walsender.h"
+#include "shared/shared_state.h"
+#include "storage/fd.h"
+#include "storage/ipc.h"
+#include "storage/lock.h"
+
+#define OPTIONS_FILE	"postmaster.opts"
+
+/* Returns whether the file is a copy. */
+static bool
+read_record(OriginRecord *record)
+{
+	Note		note;
+
+	(void) note_file_read(TIMELINE_FILE, &note);
+	record->joined = (TimeLineID) note.number;
+	origin_parse(note.rest, record);
+	return note.is_copy;
+}
+
+/* In place if possible, so that a server with a full disk can still restart. */
+static void
+write_record(const OriginRecord *record)
+{
+	OriginRecord former;
+	char		text[ORIGIN_TEXT_SIZE];
+
+	origin_format(record, text);
+	if (read_record(&former) || former.joined != record->joined)
+		note_file_write(TIMELINE_FILE, record->joined, text);
+	else
+		note_file_update(TIMELINE_FILE, text);
+}
+
+static struct timespec
+options_written(void)
+{
+	struct stat found = {0};
+
+	if (stat(OPTIONS_FILE, &found) != 0 && errno != ENOENT)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not stat file \"%s\": %m", OPTIONS_FILE)));
+	return found.st_mtim;
+}
+
+static ControlFileData *
+read_control(void)
+{
+	bool		is_sound;
+	ControlFileData *control = get_controlfile(DataDir, &is_sound);
+
+	if (!is_sound)
+		ereport(ERROR,
+				(errcode(ERRCODE_DATA_CORRUPTED),
+				 errmsg("incorrect checksum in control file")));
+	return control;
+}
+
+/* Brings the record up to date with the data directory, but does not write it. */
+static void
+examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
+{
+	OriginEvidence found = {
+		.timeline = Max(control->checkPointCopy.ThisTimeLineID, control->minRecoveryPointTLI),
+		.checkpoint = control->checkPoint,
+		.state = control->state,
+		.is_wal_minimal = control->wal_level == WAL_LEVEL_MINIMAL,
+		.has_backup_label = access(BACKUP_LABEL_FILE, F_OK) == 0,
+		.has_standby_signal = access(STANDBY_SIGNAL_FILE, F_OK) == 0,
+		.is_copy = read_record(record),
+		.options_written = options_written()
+	};
+
+	record->origin = origin_judge(record, &found);
+	record->joined = Max(record->joined, found.timeline);
+	record->granted = 0;
+	record->phase = phase;
+	record->checkpoint = found.checkpoint;
+	record->state = found.state;
+}
+
+/* Postmaster: all other processes have ended. */
+static void
+record_stop(int code, Datum argument)
+{
+	ControlFileData *control;
+	OriginRecord record;
+
+	if (MyProcPid != PostmasterPid || code != 0 || access(XLOG_CONTROL_FILE, F_OK) != 0)
+		return;
+	control = read_control();
+	if (control->state != DB_SHUTDOWNED && control->state != DB_SHUTDOWNED_IN_RECOVERY)
+		return;
+	examine(control, PHASE_STOPPED, &record);
+	if (record.origin != ORIGIN_UNCLAIMED)
+		write_record(&record);
+}
+
+/*
+ * pg_resetwal leaves settings in pg_control with which no standby starts, and a
+ * server has to run to find its leader.  After a clean shutdown there is no WAL to
+ * which they could apply.
+ */
+static bool
+allow_standby(ControlFileData *control)
+{
+	if (control->wal_level != WAL_LEVEL_MINIMAL || control->state != DB_SHUTDOWNED)
+		return false;
+	control->wal_level = WAL_LEVEL_REPLICA;
+	control->MaxConnections = MaxConnections;
+	control->max_worker_processes = max_worker_processes;
+	control->max_wal_senders = max_wal_senders;
+	control->max_prepared_xacts = max_prepared_xacts;
+	control->max_locks_per_xact = max_locks_per_xact;
+	update_controlfile(DataDir, control, true);
+	return true;
+}
+
+static void
+publish(Origin origin)
+{
+	pg_atomic_write_u32(&shared_state->failover.origin, origin);
+}
+
+bool
+origin_begin(void)
+{
+	ControlFileData *control = read_control();
+	OriginRecord record;
+
+	examine(control, PHASE_STARTING, &record);
+	if (record.origin != ORIGIN_UNCLAIMED)
+		write_record(&record);
+	publish(record.origin);
+
+	/* A node that is alone would have nobody to catch up with. */
+	if ((record.origin == ORIGIN_COPY || record.origin == ORIGIN_SHORT) && config_peers.count > 1)
+		pg_atomic_write_u32(&shared_state->failover.is_copy, 1);
+	if (allow_standby(control))
+		return true;
+	on_shmem_exit(record_stop, (Datum) 0);
+	return false;
+}
+
+void
+origin_accept(TimeLineID timeline)
+{
+	OriginRecord record;
+
+	/* Its time is evidence, which a power failure must not change. */
+	fsync_fname(OPTIONS_FILE, false);
+	(void) read_record(&record);
+	record.joined = Max(record.joined, timeline);
+	record.phase = PHASE_RUNNING;
+	record.origin = ORIGIN_OWN;
+	record.options_written = options_written();
+	write_record(&record);
+	publish(ORIGIN_OWN);
+}
+
+void
+origin_reject(Origin origin)
+{
+	OriginRecord record;
+
+	(void) read_record(&record);
+	record.origin = origin;
+	if (record.joined != 0)
+		write_record(&record);
+	publish(origin);
+}
+
+void
+origin_grant(TimeLineID timeline)
+{
+	OriginRecord record;
+
+	(void) read_record(&record);
+	record.granted = timeline;
+	write_record(&record);
+}
+
+bool
+origin_note_damage(XLogRecPtr position)
+{
+	OriginRecord record;
+
+	(void) read_record(&record);
+	if (record.damaged_at == position)
+		return false;
+	record.damaged_at = position;
+	write_record(&record);
+	return true;
+}
