@@ -349,7 +349,12 @@ static const EventField message_fields[] = {
 	FIELD(RaftMessage, position, FIELD_POSITION, NULL),
 	FIELD(RaftMessage, advertised_port, FIELD_UINT16, NULL),
 	FIELD(RaftMessage, proves_streams, FIELD_UINT8, NULL),
-	FIELD(RaftMessage, database, FIELD_UINT64, NULL)
+	FIELD(RaftMessage, database, FIELD_UINT64, NULL),
+	FIELD(RaftMessage, commit_distance, FIELD_UINT32, NULL),
+	FIELD(RaftMessage, wal_digest, FIELD_UINT32, NULL),
+	FIELD(RaftMessage, wal_origin, FIELD_UINT8, NULL),
+	FIELD(RaftMessage, conflict, FIELD_UINT8, NULL),
+	FIELD(RaftMessage, conflict_node, FIELD_UINT8, NULL)
 };
 
 static const EventField persisted_fields[] = {

@@ -227,6 +227,16 @@ typedef struct RaftMessage
 									 * interpreted */
 	uint8_t		proves_streams; /* sender's; likewise */
 	uint64_t	database;		/* sender's, RaftConfig.database */
+
+	/* The caller's: the core sends them as zero, and does not read them. */
+	uint32_t	commit_distance;	/* HEARTBEAT: 1 + the bytes by which the
+									 * commit position is behind "position";
+									 * 0: not known */
+	uint32_t	wal_digest;		/* TERM_REPORT: of the WAL before "position";
+								 * 0: none.  See pipeline/bootstrap.h */
+	uint8_t		wal_origin;		/* TERM_REPORT: a WalOrigin */
+	uint8_t		conflict;		/* TERM_REPORT: a WalConflict */
+	uint8_t		conflict_node;	/* with which node the sender has it */
 } RaftMessage;
 
 /* What must survive every crash; written as one atomic record. */
