@@ -69,9 +69,15 @@ my @layout = (
 	[ known_leader      => 's<' ],
 	[ priority          => 's<' ],
 	[ advertised_port   => 'S<' ],
-	[ filler            => 'S<' ],
+	[ conflict          => 'C' ],
+	[ conflict_node     => 'C' ],
 	[ position          => 'a16' ],
-	[ membership        => 'a16' ],
+	[ data_state        => 'C' ],
+	[ proves_streams    => 'C' ],
+	[ wal_origin        => 'C' ],
+	[ filler            => 'C' ],
+	[ wal_detail        => 'L<' ],
+	[ database          => 'Q<' ],
 	[ former_generation => 'Q<' ]);
 
 my $format = join ' ', map { $_->[1] } @layout;
@@ -84,8 +90,7 @@ my %default = (
 	token_leader => -1,
 	successor    => -1,
 	known_leader => -1,
-	position     => '',
-	membership   => '');
+	position     => '');
 
 =over
 

@@ -48,11 +48,14 @@
 #define OFFSET_KNOWN_LEADER			(OFFSET_SUCCESSOR + 2)
 #define OFFSET_PRIORITY				(OFFSET_KNOWN_LEADER + 2)
 #define OFFSET_ADVERTISED_PORT		(OFFSET_PRIORITY + 2)
-#define OFFSET_FILLER				(OFFSET_ADVERTISED_PORT + 2)
-#define OFFSET_POSITION				(OFFSET_FILLER + 2)
+#define OFFSET_CONFLICT				(OFFSET_ADVERTISED_PORT + 2)
+#define OFFSET_CONFLICT_NODE		(OFFSET_CONFLICT + 1)
+#define OFFSET_POSITION				(OFFSET_CONFLICT_NODE + 1)
 #define OFFSET_DATA_STATE			(OFFSET_POSITION + 16)
 #define OFFSET_PROVES_STREAMS		(OFFSET_DATA_STATE + 1)
-#define OFFSET_DATABASE				(OFFSET_DATA_STATE + 8)
+#define OFFSET_WAL_ORIGIN			(OFFSET_PROVES_STREAMS + 1)
+#define OFFSET_WAL_DETAIL			(OFFSET_WAL_ORIGIN + 2)
+#define OFFSET_DATABASE				(OFFSET_WAL_DETAIL + 4)
 #define OFFSET_FORMER_GENERATION	(OFFSET_DATABASE + 8)
 #define OFFSET_TAG					(OFFSET_FORMER_GENERATION + 8)
 #define OFFSET_END					(OFFSET_TAG + WIRE_TAG_SIZE)
@@ -187,6 +190,8 @@ check_ranges(const RaftMessage *message, int32_t node_count)
 		return false;
 	if (message->rank != RAFT_NO_RANK && !is_node(message->rank, node_count))
 		return false;
+	if (!is_node(message->conflict_node, node_count))
+		return false;
 	if (message->priority < 0 || message->priority > WIRE_MAX_PRIORITY)
 		return false;
 
@@ -241,7 +246,7 @@ wire_encode(const WireConfig *config, const RaftMessage *message,
 	if (config->tag == NULL && config->verify != NULL)
 		return false;
 
-	/* filler, what is kept for membership, and the tag if there is none */
+	/* what is kept free, and the tag if there is none */
 	memset(d, 0, WIRE_DATAGRAM_SIZE);
 
 	memcpy(d + OFFSET_MAGIC, magic, sizeof(magic));
@@ -281,6 +286,15 @@ wire_encode(const WireConfig *config, const RaftMessage *message,
 	d[OFFSET_DATA_STATE] = (uint8_t) message->data_state;
 	d[OFFSET_PROVES_STREAMS] = message->proves_streams;
 	put_number(d + OFFSET_DATABASE, 8, message->database);
+	if (message->type == RAFT_MESSAGE_HEARTBEAT)
+		put_number(d + OFFSET_WAL_DETAIL, 4, message->commit_distance);
+	else if (message->type == RAFT_MESSAGE_TERM_REPORT)
+	{
+		put_number(d + OFFSET_WAL_DETAIL, 4, message->wal_digest);
+		d[OFFSET_WAL_ORIGIN] = message->wal_origin;
+		d[OFFSET_CONFLICT] = message->conflict;
+		d[OFFSET_CONFLICT_NODE] = message->conflict_node;
+	}
 
 	if (config->tag == NULL)
 		return true;
@@ -383,6 +397,15 @@ wire_decode_body(const WireConfig *config,
 	decoded.data_state = (RaftDataState) d[OFFSET_DATA_STATE];
 	decoded.proves_streams = d[OFFSET_PROVES_STREAMS] != 0;
 	decoded.database = get_number(d + OFFSET_DATABASE, 8);
+	if (decoded.type == RAFT_MESSAGE_HEARTBEAT)
+		decoded.commit_distance = (uint32_t) get_number(d + OFFSET_WAL_DETAIL, 4);
+	else if (decoded.type == RAFT_MESSAGE_TERM_REPORT)
+	{
+		decoded.wal_digest = (uint32_t) get_number(d + OFFSET_WAL_DETAIL, 4);
+		decoded.wal_origin = d[OFFSET_WAL_ORIGIN];
+		decoded.conflict = d[OFFSET_CONFLICT];
+		decoded.conflict_node = d[OFFSET_CONFLICT_NODE];
+	}
 
 	if (!check_ranges(&decoded, config->node_count))
 		return WIRE_DROP_MALFORMED;

@@ -43,17 +43,23 @@
  *	144		2		known_leader, signed; -1: none
  *	146		2		priority, signed; 0 ... 1000
  *	148		2		advertised_port, the sender's PostgreSQL port
- *	150		2		filler, written as zero, ignored on receipt
+ *	150		1		TERM_REPORT: conflict
+ *	151		1		TERM_REPORT: conflict_node
  *	152		8		position: timeline
  *	160		8		position: LSN
  *	168		1		data state, RaftDataState; versions without failover write
  *					zero, and ignore it
  *	169		1		proves streams: not zero; versions that do not write zero
- *	170		6		kept free, written as zero, ignored on receipt
+ *	170		1		TERM_REPORT: wal_origin
+ *	171		1		kept free, written as zero, ignored on receipt
+ *	172		4		TERM_REPORT: wal_digest; HEARTBEAT: commit_distance
  *	176		8		database, PostgreSQL's system identifier; as data state
  *	184		8		former_generation_seen
  *	192		32		tag over the bytes 0 ... 191; all zero: not signed
  *	224				end
+ *
+ * Bytes that name a type are kept free in all other types, and by versions that
+ * do not know them.
  *
  * Magic and version keep their place in every version, so that a version
  * that is not spoken here is told apart from noise.

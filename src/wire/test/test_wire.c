@@ -14,8 +14,9 @@
 #define AT_FROM				10
 #define AT_TO				12
 #define AT_FINGERPRINT		16
-#define AT_FILLER			150
+#define AT_CONFLICT			150
 #define AT_DATA_STATE		168
+#define AT_WAL_ORIGIN		170
 #define AT_TAG				192
 
 #define ROUND_TRIPS			50000
@@ -140,6 +141,15 @@ draw_message(int32_t node_count)
 	m.position.timeline = draw_edgy(UINT64_MAX);
 	m.position.lsn = draw_edgy(UINT64_MAX);
 	m.advertised_port = (uint16_t) draw_random();
+	if (m.type == RAFT_MESSAGE_HEARTBEAT)
+		m.commit_distance = (uint32_t) draw_random();
+	if (m.type == RAFT_MESSAGE_TERM_REPORT)
+	{
+		m.wal_digest = (uint32_t) draw_random();
+		m.wal_origin = (uint8_t) draw_random();
+		m.conflict = (uint8_t) draw_random();
+		m.conflict_node = (uint8_t) draw_edgy((uint64_t) node_count);
+	}
 
 	m.token_leader = RAFT_NO_NODE;
 	if ((m.flags & RAFT_FLAG_HAS_TOKEN) != 0)
@@ -314,6 +324,38 @@ test_golden_datagram(void **state)
 	assert_int_equal(wire_decode_body(&receiver, golden, &header, &received),
 					 WIRE_OK);
 	assert_memory_equal(&received, &m, sizeof(m));
+}
+
+/* Fields that only one type has lie where wire.h says, and travel in no other. */
+static void
+test_fields_of_one_type(void **state)
+{
+	WireConfig	sender = make_config(1, 3, NULL);
+	WireConfig	receiver = make_config(0, 3, NULL);
+	RaftMessage m = make_message(RAFT_MESSAGE_TERM_REPORT);
+	RaftMessage received;
+	uint8_t		d[WIRE_DATAGRAM_SIZE];
+
+	(void) state;
+	m.commit_distance = UINT32_C(0x11121314);
+	m.wal_digest = UINT32_C(0x21222324);
+	m.wal_origin = 3;
+	m.conflict = 1;
+	m.conflict_node = 2;
+	assert_true(wire_encode(&sender, &m, 1, d));
+	assert_memory_equal(d + AT_CONFLICT, "\x01\x02", 2);
+	assert_memory_equal(d + AT_WAL_ORIGIN, "\x03\x00\x24\x23\x22\x21", 6);
+	d[AT_CONFLICT + 1] = 3;
+	assert_int_equal(decode(&receiver, d, sizeof(d), &received), WIRE_DROP_MALFORMED);
+
+	m.type = RAFT_MESSAGE_HEARTBEAT;
+	assert_true(wire_encode(&sender, &m, 1, d));
+	assert_memory_equal(d + AT_CONFLICT, "\0\0", 2);
+	assert_memory_equal(d + AT_WAL_ORIGIN, "\0\0\x14\x13\x12\x11", 6);
+
+	m.type = RAFT_MESSAGE_RESIGN;
+	assert_true(wire_encode(&sender, &m, 1, d));
+	assert_memory_equal(d + AT_WAL_ORIGIN, "\0\0\0\0\0\0", 6);
 }
 
 /* The tag is the last 32 bytes and covers all before them, once. */
@@ -609,9 +651,9 @@ test_garbled_datagrams(void **state)
 			continue;
 		taken++;
 		assert_true(wire_encode(&sender, &received, header.sequence, again));
-		memset(d + AT_FILLER, 0, 2);
+		memset(d + AT_CONFLICT, 0, 2);
 		d[AT_DATA_STATE + 1] = d[AT_DATA_STATE + 1] != 0;
-		memset(d + AT_DATA_STATE + 2, 0, 6);
+		memset(d + AT_WAL_ORIGIN, 0, received.type == RAFT_MESSAGE_HEARTBEAT ? 2 : 6);
 		assert_memory_equal(again, d, sizeof(d));
 	}
 	assert_in_range(taken, 1, GARBLED_DATAGRAMS - 1);
@@ -657,6 +699,7 @@ main(void)
 		cmocka_unit_test(test_round_trip),
 		cmocka_unit_test(test_receivers_fields_stay),
 		cmocka_unit_test(test_golden_datagram),
+		cmocka_unit_test(test_fields_of_one_type),
 		cmocka_unit_test(test_tag_covers_all),
 		cmocka_unit_test(test_every_flipped_bit),
 		cmocka_unit_test(test_every_length),
