@@ -43,7 +43,10 @@ failover_state_init(FailoverState *state)
 	pg_atomic_init_u32(&state->is_closing, 0);
 	pg_atomic_init_u32(&state->is_closed, 0);
 	for (int i = 0; i < RAFT_MAX_NODES; i++)
+	{
 		pg_atomic_init_u32(&state->followers[i], 0);
+		pg_atomic_init_u32(&state->wal_probes[i].state, WAL_PROBE_UNUSED);
+	}
 	pg_atomic_init_u64(&state->doubt, 0);
 }
 

@@ -34,6 +34,7 @@
  *	requester			ticker, and the session itself
  *	is_closing, is_closed	failover worker	any
  *	followers			walsenders			walsenders
+ *	wal_probes			ticker and failover worker, in turns
  *	doubt				any					any
  *
  * Atomics, but for "problem"; no locks.
@@ -47,6 +48,7 @@
 #include "raft/raft.h"
 #include "shared/change_count.h"
 #include "shared/published_state.h"
+#include "shared/wal_probe.h"
 
 /* The node has to note durably how far its data had come, before it changes. */
 typedef enum MarkRequest
@@ -147,6 +149,9 @@ typedef struct FailoverState
 
 	/* By node id: the walsender that serves it; 0: none has. */
 	pg_atomic_uint32 followers[RAFT_MAX_NODES];
+
+	/* By node id: what this server's WAL holds at that node's position. */
+	WalProbe	wal_probes[RAFT_MAX_NODES];
 
 	/*
 	 * Where the newest commit ends that is visible, though its client was not
