@@ -18,6 +18,9 @@
 /* Room for a sentence, of what the state file was found to be for example. */
 #define SHARED_NOTE_SIZE		256
 
+/* Room for a few conflicts between the nodes of a new cluster, and the remedy. */
+#define CONFLICT_NOTE_SIZE		512
+
 /*
  * The published state: what views show.  A snapshot of the core, taken by
  * the ticker after each change has become durable.
@@ -38,6 +41,12 @@ typedef struct PublishedState
 	char		settings_detail[SHARED_NOTE_SIZE];	/* why not */
 	char		state_note[SHARED_NOTE_SIZE];	/* what was wrong with the
 												 * state file, or empty */
+	char		conflict_note[CONFLICT_NOTE_SIZE];	/* why a new cluster does
+													 * not form, or empty */
+	RaftPosition committed;		/* the greatest commit position that a primary
+								 * has sent since the server's start, on that
+								 * primary's timeline; all zero: none.  This
+								 * node's own WAL may end before it */
 	TimestampTz session_starts[RAFT_MAX_NODES]; /* when this node accepted
 												 * each peer's present
 												 * session, if it has */
