@@ -9,9 +9,12 @@
  */
 #include "postgres.h"
 
+#include "access/xlog.h"
 #include "clock.h"
 #include "config.h"
 #include "failover/position.h"
+#include "failover/walsenders.h"
+#include "pipeline/bootstrap.h"
 #include "pipeline/database.h"
 #include "shared/shared_state.h"
 
@@ -171,4 +174,46 @@ database_is_replaced(const RaftDurable *durable)
 {
 	return durable->standing == RAFT_MEMBER && !durable->data_mark.is_set &&
 		pg_atomic_read_u32(&shared_state->failover.is_copy) != 0;
+}
+
+/*
+ * Raft's commitIndex.  It may be too low, never too high: so the heartbeat's own
+ * position stands in for a later one, and one too far behind is left out.
+ */
+static uint32
+commit_distance(const RaftMessage *heartbeat)
+{
+	XLogRecPtr	committed;
+	uint64		distance;
+
+	if (heartbeat->data_state != RAFT_DATA_PRIMARY)
+		return 0;
+	committed = walsenders_committed();
+	distance = heartbeat->position.lsn - Min(committed, heartbeat->position.lsn);
+	if (XLogRecPtrIsInvalid(committed) || distance >= PG_UINT32_MAX)
+		return 0;
+	return (uint32) distance + 1;
+}
+
+bool
+database_complete_message(const RaftView *view, RaftMessage *message)
+{
+	if (message->type == RAFT_MESSAGE_HEARTBEAT)
+		message->commit_distance = commit_distance(message);
+	return message->type != RAFT_MESSAGE_TERM_REPORT || bootstrap_complete(view, message);
+}
+
+/* What a deposed primary says is committed is so all the same. */
+void
+database_learn_commit(const RaftMessage *message, RaftPosition *committed)
+{
+	RaftPosition position = message->position;
+
+	if (message->commit_distance == 0 || message->commit_distance > position.lsn ||
+		position.timeline != message->subject_term ||
+		message->database != GetSystemIdentifier())
+		return;
+	position.lsn -= message->commit_distance - 1;
+	if (raft_compare_positions(&position, committed) > 0)
+		*committed = position;
 }

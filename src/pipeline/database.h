@@ -55,4 +55,13 @@ extern void database_end_stall(Drive *drive, DatabaseCarryOut carry_out);
  */
 extern bool database_is_replaced(const RaftDurable *durable);
 
+/*
+ * Fill in the fields of an outgoing message that the core leaves to its caller.
+ * False: the message must not be sent.
+ */
+extern bool database_complete_message(const RaftView *view, RaftMessage *message);
+
+/* Raise *committed to the commit position in a message that the core has accepted. */
+extern void database_learn_commit(const RaftMessage *message, RaftPosition *committed);
+
 #endif							/* PG_LEADER_DATABASE_H */

@@ -23,6 +23,7 @@ publication_begin(Publication *publication, const RaftNode *node,
 	publication->node = node;
 	publication->node_count = node_count;
 	publication->earlier_counters = shared_state->published.counters;
+	publication->next.committed = shared_state->published.committed;
 }
 
 /* All that the cores of this server have counted. */

@@ -20,8 +20,9 @@ typedef struct Publication
 	RaftCounters earlier_counters;	/* of this process's predecessors */
 	bool		is_postponed;	/* the lock was busy: publish again soon */
 	PublishedState next;		/* as published last (published_ns 0: nothing
-								 * yet), but for settings and state_note,
-								 * which the ticker fills in for the next time */
+								 * yet), but for settings, notes and the
+								 * commit position, which the ticker fills in
+								 * for the next time */
 } Publication;
 
 /*

@@ -17,8 +17,11 @@
 
 #include <cmocka.h>
 
+#include "access/xlog.h"
 #include "error_fixture.h"
 #include "failover/position.h"
+#include "failover/walsenders.h"
+#include "pipeline/bootstrap.h"
 #include "pipeline/database.h"
 #include "raft/test/core_fixture.h"
 #include "shared_fixture.h"
@@ -26,12 +29,32 @@
 #define SUCCESSOR		2
 #define REQUESTER_PID	100
 #define END				UINT64CONST(0x3000100)	/* of what was written */
+#define DATABASE		4711
 
 static Core core;
 static Drive drive;
 static int	carried_out;
+static XLogRecPtr committed_lsn;
 
 /* What database.c needs of its neighbours. */
+XLogRecPtr
+walsenders_committed(void)
+{
+	return committed_lsn;
+}
+
+uint64
+GetSystemIdentifier(void)
+{
+	return DATABASE;
+}
+
+bool
+bootstrap_complete(const RaftView *view, RaftMessage *report)
+{
+	return true;
+}
+
 void
 position_read(RaftData *data)
 {
@@ -185,6 +208,67 @@ test_commits_without_quorum_keep_the_primary(void **state)
 	assert_false(outlasts(SECONDS(11), END));
 }
 
+/* The heartbeat of a primary of that term, with its commit position. */
+static RaftMessage
+heartbeat_of(uint64 term, uint64 lsn, XLogRecPtr committed)
+{
+	RaftMessage message = {
+		.type = RAFT_MESSAGE_HEARTBEAT,.subject_term = term,.database = DATABASE,
+		.data_state = RAFT_DATA_PRIMARY,.position = {term, lsn}
+	};
+
+	committed_lsn = committed;
+	assert_true(database_complete_message(&drive.view, &message));
+	return message;
+}
+
+static uint64
+learnt_from(RaftMessage message)
+{
+	RaftPosition committed = {0, 0};
+
+	database_learn_commit(&message, &committed);
+	return committed.lsn;
+}
+
+static void
+test_commit_position_is_never_too_high(void **state)
+{
+	const uint64 farthest = END + (uint64) PG_UINT32_MAX - 1;
+	RaftMessage message;
+
+	assert_int_equal(learnt_from(heartbeat_of(6, END, END)), END);
+	assert_int_equal(learnt_from(heartbeat_of(6, END, END - 8)), END - 8);
+	assert_int_equal(learnt_from(heartbeat_of(6, END, END + 8)), END);
+	assert_int_equal(heartbeat_of(6, END, 0).commit_distance, 0);
+	assert_int_equal(learnt_from(heartbeat_of(6, farthest, END)), END);
+	assert_int_equal(learnt_from(heartbeat_of(6, farthest + 8, END)), 0);
+
+	message = heartbeat_of(6, END, END);
+	message.database++;
+	assert_int_equal(learnt_from(message), 0);
+
+	message = heartbeat_of(6, END, END);
+	message.data_state = RAFT_DATA_PROMOTING;
+	assert_true(database_complete_message(&drive.view, &message));
+	assert_int_equal(learnt_from(message), 0);
+}
+
+static void
+test_commit_position_only_grows(void **state)
+{
+	const RaftMessage heartbeats[] = {
+		heartbeat_of(6, END, END - 16), heartbeat_of(7, END, END),
+		heartbeat_of(7, END, END - 8), heartbeat_of(6, END + 8, END - 16)
+	};
+	RaftPosition committed = {0, 0};
+
+	for (int i = 0; i < lengthof(heartbeats); i++)
+		database_learn_commit(&heartbeats[i], &committed);
+	assert_int_equal(committed.timeline, 7);
+	assert_int_equal(committed.lsn, END);
+}
+
 int
 main(void)
 {
@@ -200,6 +284,10 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_stall_timeout_is_an_election_timeout_at_least,
 										set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_commits_without_quorum_keep_the_primary,
+										set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_commit_position_is_never_too_high,
+										set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_commit_position_only_grows,
 										set_up, tear_down),
 	};
 
