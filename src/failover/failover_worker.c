@@ -32,6 +32,7 @@
 #include "failover/position.h"
 #include "failover/rejoin.h"
 #include "failover/timelines.h"
+#include "failover/wal_digest.h"
 #include "failover/wal_tail.h"
 #include "failover/walsenders.h"
 #include "miscadmin.h"
@@ -623,6 +624,7 @@ pg_leader_failover_main(Datum main_arg)
 		 * missed.
 		 */
 		ConditionVariablePrepareToSleep(&shared_state->changed);
+		wal_digest_serve();
 		if (shared_state_read(published))
 			wait_ms = act(published);
 		note_successor();

@@ -28,6 +28,7 @@
 #include "log/event_log.h"
 #include "miscadmin.h"
 #include "pgstat.h"
+#include "pipeline/bootstrap.h"
 #include "pipeline/database.h"
 #include "pipeline/drive.h"
 #include "pipeline/publication.h"
@@ -238,7 +239,12 @@ take_message(void *context, RaftMessage *message)
 		case QUEUE_OK:
 			contact_heard(&ticker.contact, message->from);
 			server_log_message(&ticker.lines, message);
-			return true;
+			if (!config_failover || bootstrap_admit(&ticker.drive.view, message))
+				return true;
+
+			/* This ends the turn, and more messages may be waiting. */
+			SetLatch(MyLatch);
+			break;
 		case QUEUE_DETACHED:
 			leave_broken_pipeline();
 			break;
@@ -260,6 +266,8 @@ static void
 end_input(void *context, const RaftInput *input, RaftResult result)
 {
 	event_log_result(result);
+	if (config_failover && input->type == RAFT_INPUT_MESSAGE && result == RAFT_OK)
+		database_learn_commit(&input->of.message, &ticker.publication.next.committed);
 }
 
 static void
@@ -291,8 +299,13 @@ static const DriveCalls drive_calls[] = {
 static void
 send_message(const RaftMessage *message)
 {
+	RaftMessage completed = *message;
+
+	/* As the core has made it, which is what a replay yields. */
 	event_log_message(message);
-	switch (queue_send(ticker.outbox, message))
+	if (config_failover && !database_complete_message(&ticker.drive.view, &completed))
+		return;
+	switch (queue_send(ticker.outbox, &completed))
 	{
 		case QUEUE_FULL:
 			pg_atomic_fetch_add_u64(&shared_state->ticker.outbox_full, 1);
@@ -811,6 +824,7 @@ pg_leader_ticker_main(Datum main_arg)
 			database_serve_promotion(&ticker.drive, carry_out);
 			database_mark_data(&ticker.drive, carry_out);
 			database_end_stall(&ticker.drive, carry_out);
+			bootstrap_report(&ticker.drive.view, ticker.publication.next.conflict_note);
 		}
 		serve_request();
 

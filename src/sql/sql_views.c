@@ -180,6 +180,7 @@ describe_node(const PublishedState *state, bool live, uint64 now_ns)
 
 	(void) diagnosis_self(&note, &state->raft, state->peers,
 						  config_peers.count, now_ns);
+	append_sentence(&note, state->conflict_note);
 
 	/* What kept a standby from following is over with its promotion. */
 	if (config_failover && state->raft.data.state != RAFT_DATA_PRIMARY)

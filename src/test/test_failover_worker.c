@@ -32,6 +32,7 @@
 #include "failover/position.h"
 #include "failover/rejoin.h"
 #include "failover/timelines.h"
+#include "failover/wal_digest.h"
 #include "failover/wal_tail.h"
 #include "failover/walsenders.h"
 #include "files_fixture.h"
@@ -252,6 +253,11 @@ origin_grant(TimeLineID timeline)
 
 void
 archive_watch(void)
+{
+}
+
+void
+wal_digest_serve(void)
 {
 }
 
