@@ -140,15 +140,16 @@ foreach my $fault (@faults)
 		sub {
 			my $own   = $database->try_status($victim)  // return 0;
 			my $other = $database->try_status($lagging) // return 0;
-			die "$about: node $own->{leader_id} was elected"
-			  if defined $own->{leader_id};
-			return ($own->{note} // '') =~ /before its data has caught up/
+			return defined $own->{leader_id}
+			  || ($own->{note}   // '') =~ /before its data has caught up/
 			  && ($other->{note} // '') =~
 			  /node $victim refuses: does not know/;
 		},
 		'the node to refuse its vote');
-	like($database->log_of($victim, $from),
-		$message, "$about: the node notices its loss, and does not vote");
+	is($database->status($victim)->{leader_id},
+		undef, "$about: nobody is elected")
+	  or die "the test cannot go on without that row";
+	like($database->log_of($victim, $from), $message, '... the log says why');
 	$database->start($primary);
 	check_rows();
 }

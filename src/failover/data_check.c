@@ -308,7 +308,7 @@ void
 data_check_record_progress(const PublishedState *published)
 {
 	FailoverState *failover = &shared_state->failover;
-	RaftPosition position;
+	RaftPosition position = replayed_position();
 
 	if (pg_atomic_read_u32(&failover->is_open) != 0)
 	{
@@ -318,6 +318,16 @@ data_check_record_progress(const PublishedState *published)
 		position.timeline = timeline;
 		progress_raise_confirmed(&position);
 		position.lsn = Min(position.lsn, walsenders_committed());
+		if (position.lsn != InvalidXLogRecPtr)
+			progress_raise_committed(&position);
+	}
+
+	/* In a smaller cluster the walreceiver knows better; see confirmed_lsn(). */
+	else if (raft_copies_needed(config_peers.count) > 1 &&
+			 pg_atomic_read_u32(&failover->is_checked) != 0 &&
+			 position.timeline == published->committed.timeline)
+	{
+		position.lsn = Min(position.lsn, published->committed.lsn);
 		if (position.lsn != InvalidXLogRecPtr)
 			progress_raise_committed(&position);
 	}

@@ -35,9 +35,9 @@
  * stopped before it received them, and have the pages of a recycled file instead.
  */
 static bool
-read_page(int fd, const char *path, XLogRecPtr address, PGAlignedXLogBlock * page)
+read_page(int fd, const char *path, XLogRecPtr address, PGAlignedXLogBlock *page)
 {
-	const		XLogPageHeaderData *header = (const XLogPageHeaderData *) page->data;
+	const XLogPageHeaderData *header = (const XLogPageHeaderData *) page->data;
 	ssize_t		length = pread(fd, page->data, XLOG_BLCKSZ,
 							   XLogSegmentOffset(address, wal_segment_size));
 
@@ -129,7 +129,7 @@ is_base_backup(TimeLineID own_timeline)
 }
 
 static void
-answer(WalProbe * probe)
+answer(WalProbe *probe)
 {
 	const RaftPosition *position = &probe->position;
 	XLogRecPtr	replayed;

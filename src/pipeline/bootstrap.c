@@ -84,7 +84,7 @@ knows_all_positions(void)
  * and is the original, whereas a base backup has no WAL from before its start.
  */
 static bool
-has_better_judge(const WalProbe * own)
+has_better_judge(const WalProbe *own)
 {
 	for (int id = 0; id < config_peers.count; id++)
 	{
@@ -118,11 +118,11 @@ is_timeline_elected(const RaftView *view)
 
 /* Compare a peer's latest report with this server's WAL.  False: not possible yet. */
 static bool
-compare(const RaftView *view, int32 peer_id, WalConflict * conflict)
+compare(const RaftView *view, int32 peer_id, WalConflict *conflict)
 {
 	const RaftMessage *report = &reports[peer_id];
-	const		WalProbe *own;
-	const		WalProbe *there;
+	const WalProbe *own;
+	const WalProbe *there;
 	int			order = raft_compare_positions(&report->position, &view->data.position);
 
 	*conflict = WAL_CONFLICT_NONE;
@@ -184,7 +184,7 @@ bootstrap_admit(const RaftView *view, const RaftMessage *message)
 bool
 bootstrap_complete(const RaftView *view, RaftMessage *report)
 {
-	const		WalProbe *own;
+	const WalProbe *own;
 
 	if (report->standing >= RAFT_MEMBER)
 		return true;

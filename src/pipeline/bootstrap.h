@@ -26,7 +26,7 @@ typedef enum WalOrigin
 	WAL_ORIGIN_BASE_BACKUP,		/* it has never run as a primary */
 	WAL_ORIGIN_MEMBER			/* it was a member before the cluster's size
 								 * or name changed */
-}			WalOrigin;
+} WalOrigin;
 
 /* RaftMessage.conflict; values are part of the wire format. */
 typedef enum WalConflict
@@ -34,7 +34,7 @@ typedef enum WalConflict
 	WAL_CONFLICT_NONE = 0,
 	WAL_CONFLICT_DIVERGED,		/* the other node has WAL that this one lacks */
 	WAL_CONFLICT_UNVERIFIABLE	/* this node no longer has the WAL to compare */
-}			WalConflict;
+} WalConflict;
 
 /* May the core have this message? */
 extern bool bootstrap_admit(const RaftView *view, const RaftMessage *message);

@@ -21,7 +21,7 @@ typedef enum WalProbeState
 	WAL_PROBE_UNUSED = 0,
 	WAL_PROBE_ASKED,
 	WAL_PROBE_ANSWERED
-}			WalProbeState;
+} WalProbeState;
 
 typedef struct WalProbe
 {
@@ -33,6 +33,6 @@ typedef struct WalProbe
 	uint32		digest;			/* 0: pg_wal does not have that WAL */
 	bool		is_base_backup; /* this server's data is a base backup that
 								 * has never run as a primary */
-}			WalProbe;
+} WalProbe;
 
 #endif							/* PG_LEADER_WAL_PROBE_H */
