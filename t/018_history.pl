@@ -66,7 +66,8 @@ sub leaders
 	my ($id) = @_;
 	my @leaders;
 
-	foreach my $entry (history($id))
+	# A node can hear the first leader before it is a member and has a term.
+	foreach my $entry (grep { $_->{term} > 0 } history($id))
 	{
 		push @leaders, "became leader in term $entry->{term}"
 		  if $entry->{new_role} eq 'leader' && $entry->{old_role} ne 'leader';
