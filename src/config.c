@@ -31,6 +31,7 @@ int			config_enable_log = 0;
 char	   *config_log_file = NULL;
 bool		config_failover = false;
 bool		config_commit_quorum = true;
+bool		config_stale_reads = true;
 bool		config_rejoin = true;
 int			config_stall_timeout_ms = 10000;
 

@@ -36,6 +36,7 @@ extern int	config_enable_log;	/* a LogLevel of log/event_fields.h */
 extern char *config_log_file;	/* empty: the server log */
 extern bool config_failover;	/* the leader is the primary */
 extern bool config_commit_quorum;	/* its commits wait for others */
+extern bool config_stale_reads; /* its primary is read without a lease */
 extern bool config_rejoin;		/* data that cannot follow is replaced */
 extern int	config_stall_timeout_ms;	/* 0: a stalled primary stays */
 

@@ -104,6 +104,7 @@ static GivenValue given_values[] = {
 	{"pg_leader.log_file", NULL},
 	{"pg_leader.failover", NULL},
 	{"pg_leader.commit_quorum", NULL},
+	{"pg_leader.stale_reads", NULL},
 	{"pg_leader.rejoin", NULL},
 	{"pg_leader.stall_timeout", NULL}
 };
@@ -376,6 +377,12 @@ define_failover(void)
 							 &config_commit_quorum,
 							 true,
 							 PGC_SIGHUP, 0, NULL, assign_commit_quorum, NULL);
+	DefineCustomBoolVariable("pg_leader.stale_reads",
+							 "Sets whether a primary serves reads while it does not hold the lease.",
+							 "It matters with pg_leader.failover only.",
+							 &config_stale_reads,
+							 true,
+							 PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("pg_leader.rejoin",
 							 "Sets whether a standby whose data cannot follow the leader rewinds or replaces it by itself.",
 							 "It matters with pg_leader.failover only.",

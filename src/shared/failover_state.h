@@ -29,13 +29,14 @@
  *	lacking_at			walreceiver			walreceiver
  *	mark				failover worker, and the ticker when it has done it
  *	is_open				failover worker		any
- *	without_quorum		ticker				ticker
+ *	without_quorum		ticker				any
  *	successor			ticker				failover worker
  *	requester			ticker, and the session itself
  *	is_closing, is_closed	failover worker	any
- *	followers			walsenders			walsenders
  *	wal_probes			ticker and failover worker, in turns
- *	doubt				any					any
+ *	followers			walsenders			any
+ *	own_lsn, committed	any					any
+ *	doubt, abandoned	any					any
  *
  * Atomics, but for "problem"; no locks.
  *
@@ -147,11 +148,18 @@ typedef struct FailoverState
 	pg_atomic_uint32 is_closing;	/* 1: clients write nothing more */
 	pg_atomic_uint32 is_closed; /* 1: nobody does, and the successor has all */
 
-	/* By node id: the walsender that serves it; 0: none has. */
+	/* By node id: the walsender that serves it; 0: none does. */
 	pg_atomic_uint32 followers[RAFT_MAX_NODES];
 
 	/* By node id: what this server's WAL holds at that node's position. */
 	WalProbe	wal_probes[RAFT_MAX_NODES];
+
+	/* For walsenders_committed(): where it starts counting, and its result. */
+	pg_atomic_uint64 own_lsn;
+	pg_atomic_uint64 committed;
+
+	/* How many processes hold a commit whose client was disconnected. */
+	pg_atomic_uint32 abandoned;
 
 	/*
 	 * Where the newest commit ends that is visible, though its client was not
