@@ -7,8 +7,10 @@
  */
 #include "postgres.h"
 
+#include "access/xlog.h"
+#include "config.h"
 #include "failover/walsenders.h"
-#include "replication/syncrep.h"
+#include "raft/data.h"
 #include "replication/walsender.h"
 #include "replication/walsender_private.h"
 #include "shared/shared_state.h"
@@ -46,24 +48,52 @@ walsenders_flushed_by(int32 node_id)
 	return flushed;
 }
 
+/*
+ * PostgreSQL's own count is not used: it goes by names, and by whichever
+ * synchronous_standby_names each walsender has read.
+ */
 XLogRecPtr
 walsenders_committed(void)
 {
-	XLogRecPtr	committed;
+	FailoverState *failover = &shared_state->failover;
+	RaftReport	reports[RAFT_MAX_NODES];
+	int32		count = 0;
+	TimeLineID	timeline;
+	XLogRecPtr	flushed;
+	uint64		own_lsn = pg_atomic_read_u64(&failover->own_lsn);
+	uint64		known = pg_atomic_read_u64(&failover->committed);
+	uint64		counted;
 
-	LWLockAcquire(SyncRepLock, LW_SHARED);
-	committed = WalSndCtl->lsn[SYNC_REP_WAIT_FLUSH];
-	LWLockRelease(SyncRepLock);
-	return committed;
+	if (RecoveryInProgress())
+		return InvalidXLogRecPtr;
+	flushed = GetFlushRecPtr(&timeline);
+	if (timeline != pg_atomic_read_u64(&failover->granted_timeline))
+		return InvalidXLogRecPtr;
+
+	/* The first record of the timeline is flushed before recovery ends. */
+	if (own_lsn == 0 && pg_atomic_compare_exchange_u64(&failover->own_lsn, &own_lsn, flushed))
+		own_lsn = flushed;
+
+	for (int32 node_id = 0; node_id < config_peers.count; node_id++)
+	{
+		if (node_id != config_node_id)
+		{
+			RaftReport	report = {.node_id = node_id,.lsn = walsenders_flushed_by(node_id)};
+
+			reports[count++] = report;
+		}
+	}
+	counted = raft_committed_lsn(reports, count, config_peers.count, own_lsn, flushed);
+
+	/* A standby that disconnects takes its report along, but not the WAL. */
+	while (known < counted && !pg_atomic_compare_exchange_u64(&failover->committed, &known, counted))
+		;
+	return Max(known, counted);
 }
 
 bool
 walsenders_have_committed(XLogRecPtr lsn)
 {
-#ifdef PG_HAVE_8BYTE_SINGLE_COPY_ATOMICITY
-	/* It only grows. */
-	if (((volatile WalSndCtlData *) WalSndCtl)->lsn[SYNC_REP_WAIT_FLUSH] >= lsn)
-		return true;
-#endif
-	return walsenders_committed() >= lsn;
+	return pg_atomic_read_u64(&shared_state->failover.committed) >= lsn ||
+		walsenders_committed() >= lsn;
 }

@@ -15,10 +15,15 @@ extern bool walsenders_include(pid_t pid);
 /* What a member says to have on disk; 0: nothing, or it does not follow. */
 extern XLogRecPtr walsenders_flushed_by(int32 node_id);
 
-/* Up to where enough nodes have said so that commits are acknowledged. */
+/*
+ * The greatest position that is known to be committed by a quorum in this life of
+ * the primary, whatever pg_leader.commit_quorum says.  It never decreases.  It is 0
+ * on a standby, and until a record of the own timeline is committed.  Any process
+ * may call this: it takes spinlocks only, and raises no error.
+ */
 extern XLogRecPtr walsenders_committed(void);
 
-/* Likewise, at the price of a lock only if it seems not to be so. */
+/* Likewise, but counts only if the last result is not enough. */
 extern bool walsenders_have_committed(XLogRecPtr lsn);
 
 #endif							/* PG_LEADER_WALSENDERS_H */
