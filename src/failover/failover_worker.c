@@ -315,8 +315,7 @@ stop_server(const char *reason)
 static bool
 is_committed(XLogRecPtr lsn)
 {
-	return !config_commit_quorum || raft_copies_needed(config_peers.count) == 0 ||
-		walsenders_committed() >= lsn;
+	return walsenders_committed() >= lsn || !config_commit_quorum;
 }
 
 /* pg_rewind takes this server's timeline from its last checkpoint. */

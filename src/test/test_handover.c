@@ -78,6 +78,19 @@ s_lock(volatile slock_t *lock, const char *file, int line, const char *func)
 	return 0;
 }
 
+bool
+RecoveryInProgress(void)
+{
+	return false;
+}
+
+XLogRecPtr
+GetFlushRecPtr(TimeLineID *insertTLI)
+{
+	fail_msg("a switchover counts no commits");
+	return InvalidXLogRecPtr;
+}
+
 PGPROC *
 BackendPidGetProc(int pid)
 {
