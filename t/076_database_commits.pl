@@ -53,6 +53,15 @@ sub hold_standbys
 sub release_standbys
 {
 	kill 'CONT', splice @held;
+
+	# Interrupted commits end.
+	$database->wait_for(
+		sub {
+			!$database->value($primary,
+				q{SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'}
+			);
+		},
+		'the standbys to confirm');
 	return;
 }
 
@@ -84,7 +93,8 @@ sub has_ended
 	return !$client->{run}->pumpable;
 }
 
-# Sessions that wait for standbys, also if they have written nothing
+# Sessions that wait for standbys, also if they have written nothing.  interrupt()
+# excludes those that go on waiting without a client.
 my $waiting = q{FROM pg_stat_activity WHERE wait_event = 'SyncRep'};
 
 # Does it wait for the standbys?  Otherwise it has its answer.
@@ -115,7 +125,9 @@ sub finish
 sub interrupt
 {
 	my ($function) = @_;
-	$database->ask($primary, "SELECT $function(pid) $waiting");
+	$waiting .= " AND pid <> $_->[0]"
+	  foreach
+	  @{ $database->ask($primary, "SELECT pid, $function(pid) $waiting") };
 	return;
 }
 
@@ -375,11 +387,10 @@ sub is_confirmed
 
 sub wait_for_worker
 {
-	my ($but) = @_;
 	return $database->wait_for(
 		sub {
 			my $rows = $database->ask($primary,
-				"SELECT pid $waiting AND backend_type LIKE 'logical replication%' AND pid <> $but"
+				"SELECT pid $waiting AND backend_type LIKE 'logical replication%'"
 			);
 			return @$rows ? $rows->[0] : undef;
 		},
@@ -401,7 +412,7 @@ $database->wait_for(sub { is_confirmed($lsn) },
 
 hold_standbys();
 $lsn = publish("COMMIT PREPARED 'it'");
-my $worker = wait_for_worker(0);
+my $worker = wait_for_worker();
 ok(!is_confirmed($lsn), 'subscription: a prepared transaction waits');
 release_standbys();
 $database->wait_for(sub { is_confirmed($lsn) },
@@ -409,11 +420,13 @@ $database->wait_for(sub { is_confirmed($lsn) },
 
 hold_standbys();
 $lsn    = publish("INSERT INTO published VALUES ('last')");
-$worker = wait_for_worker(0);
+$worker = wait_for_worker();
 ok(!is_confirmed($lsn), '... and so does another');
+$log = $database->log_size($primary);
 $database->ask($primary, "SELECT pg_terminate_backend($worker)");
-wait_for_worker($worker);
-ok(!is_confirmed($lsn), '... and whoever finds it there');
+$database->wait_for_log($primary, qr/closing the connection, as/, $log);
+is(wait_for_worker(), $worker, '... also when its worker is told to end');
+ok(!is_confirmed($lsn), '... and the publisher hears nothing');
 
 #
 # What the standbys do not have is lost now, and nobody was told of it.
@@ -421,7 +434,7 @@ ok(!is_confirmed($lsn), '... and whoever finds it there');
 my $former = $primary;
 $database->kill9($former);
 kill 'TERM', @held;
-release_standbys();
+kill 'CONT', splice @held;
 $primary = $database->wait_for_primary(not => $former);
 $database->wait_for(sub { subscribed('last') },
 	'the subscription to receive again what was lost');

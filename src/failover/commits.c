@@ -7,9 +7,11 @@
  * Runs in every process that has transactions, at their ends:
  *
  *	before the commit	no lease: refuse.  Have PostgreSQL wait for the standbys
- *	after its wait		enough of them have the commit: answer.  Else remember in
- *						shared memory that there is a visible commit in doubt,
- *						and end the connection without an answer
+ *	its wait is			disconnect the client, and go on waiting: the commit is
+ *	interrupted			"abandoned", and still invisible
+ *	after its wait		count the copies.  If they are too few, note in shared
+ *						memory that a visible commit is in doubt, and go on
+ *						waiting, with all locks
  *	nothing written		wait until no commit is in doubt
  *
  * No clock decides whether a commit is safe: one life of a server is one
@@ -27,6 +29,9 @@
 #undef USE_OPENSSL
 #undef USE_SSL
 
+#include <sys/socket.h>
+#include <unistd.h>
+
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "compat.h"
@@ -38,7 +43,9 @@
 #include "postmaster/interrupt.h"
 #include "replication/logicalworker.h"
 #include "shared/shared_state.h"
+#include "storage/latch.h"
 #include "storage/pmsignal.h"
+#include "storage/proc.h"
 #include "tcop/dest.h"
 #include "tcop/tcopprot.h"
 #include "utils/guc.h"
@@ -48,17 +55,20 @@
 #define LOOK_INTERVAL_MS		100
 
 /* While a commit is about to be confirmed. */
-#define CONFIRM_INTERVAL_US		500
+#define CONFIRM_INTERVAL_MS		1
 
 /* The session's own settings while those of a commit are in force. */
 typedef struct OwnSettings
 {
 	int			synchronous_commit;
 	int			client_min_messages;
+	int			log_min_messages;
 } OwnSettings;
 
+static emit_log_hook_type previous_emit_log = NULL;
 static OwnSettings own_settings;
 static bool is_guarded = false; /* this commit waits, by our settings */
+static bool is_abandoned = false;	/* its client was disconnected */
 static bool has_read = false;	/* this transaction has seen stored data */
 
 bool
@@ -68,10 +78,15 @@ commits_are_taken(void)
 		pg_atomic_read_u32(&shared_state->failover.is_closing) == 0;
 }
 
+/*
+ * Need a commit that ends there wait no longer?  A process cannot reload its settings
+ * while it waits, so it learns from the ticker that commit_quorum was turned off.
+ */
 static bool
-need_copies(void)
+is_settled(XLogRecPtr end)
 {
-	return config_commit_quorum && raft_copies_needed(config_peers.count) > 0;
+	return walsenders_have_committed(end) ||
+		(ConfigReloadPending && pg_atomic_read_u64(&shared_state->failover.without_quorum) >= end);
 }
 
 /* ----------
@@ -100,9 +115,9 @@ is_certain(void)
 	/* What the server has inherited is certain once it has opened. */
 	if (pg_atomic_read_u32(&failover->is_open) == 0)
 		return false;
-	if (doubt == 0 || !need_copies())
+	if (doubt == 0 || !config_commit_quorum)
 		return true;
-	if (!walsenders_have_committed(doubt))
+	if (!is_settled(doubt))
 		return false;
 
 	/* Unless another commit has come into doubt meanwhile. */
@@ -110,19 +125,37 @@ is_certain(void)
 	return true;
 }
 
-void
-commits_await_certainty(void)
+static bool
+none_is_abandoned(void)
 {
-	has_read = true;
-	while (!is_certain())
+	return pg_atomic_read_u32(&shared_state->failover.abandoned) == 0;
+}
+
+static void
+await(bool (*condition) (void))
+{
+	while (!condition())
 	{
 		ConditionVariablePrepareToSleep(&shared_state->changed);
-		if (!is_certain())
+		if (!condition())
 			(void) ConditionVariableTimedSleep(&shared_state->changed, LOOK_INTERVAL_MS,
 											   WAIT_EVENT_SYNC_REP);
 		ConditionVariableCancelSleep();
 		CHECK_FOR_INTERRUPTS();
 	}
+}
+
+void
+commits_await_certainty(void)
+{
+	await(is_certain);
+	has_read = true;
+}
+
+void
+commits_await_abandoned(void)
+{
+	await(none_is_abandoned);
 }
 
 /* ----------
@@ -150,19 +183,25 @@ set_synchronous_commit(int value)
 /*
  * For one commit, and behind the back of SET and SHOW.  If the wait is ended,
  * PostgreSQL warns the client, and with the warning it would send what it has
- * buffered: results that look as if they were committed.
+ * buffered: results that look as if they were committed.  That warning has to reach
+ * the log instead, for the sake of handle_message().
  */
 static void
 begin_guard(void)
 {
-	if (!need_copies())
+	if (!config_commit_quorum)
 		return;
 	own_settings.synchronous_commit = synchronous_commit;
 	own_settings.client_min_messages = client_min_messages;
+	own_settings.log_min_messages = log_min_messages;
 	is_guarded = true;
 	if (synchronous_commit < SYNCHRONOUS_COMMIT_REMOTE_FLUSH)
 		set_synchronous_commit(SYNCHRONOUS_COMMIT_REMOTE_FLUSH);
 	client_min_messages = Max(client_min_messages, ERROR);
+
+	/* For the log, LOG ranks above ERROR. */
+	if (log_min_messages > WARNING || log_min_messages == LOG)
+		log_min_messages = WARNING;
 }
 
 static void
@@ -172,6 +211,7 @@ end_guard(void)
 		return;
 	is_guarded = false;
 	client_min_messages = own_settings.client_min_messages;
+	log_min_messages = own_settings.log_min_messages;
 	if (synchronous_commit != own_settings.synchronous_commit)
 		set_synchronous_commit(own_settings.synchronous_commit);
 }
@@ -206,49 +246,138 @@ end_reading(void)
  * ----------
  */
 
-/* The connection ends at the next check for interrupts. */
+/* The client notices at once, and gets nothing of what is buffered. */
 static void
-withhold_answer(XLogRecPtr end)
+disconnect(void)
 {
-	raise_doubt(end);
-
-	/* Here too, a message would take along what is buffered. */
-	if (pq_is_send_pending())
-		whereToSendOutput = DestNone;
-	ereport(WARNING,
-			(errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
-			 errmsg("closing the connection, as it is not certain that the transaction will last"),
-			 errdetail("The wait for other nodes was ended. The transaction is committed on this server, but a failover may lose it."),
-			 errhint("Connect again and see whether it was made.")));
 	whereToSendOutput = DestNone;
+	if (MyProcPort != NULL)
+		(void) shutdown(MyProcPort->sock, SHUT_RDWR);
+}
+
+/* At the next check for interrupts. */
+static void
+end_process(void)
+{
 	ProcDiePending = true;
 	InterruptPending = true;
 }
 
+static void
+abandon(void)
+{
+	is_abandoned = true;
+	pg_atomic_fetch_add_u32(&shared_state->failover.abandoned, 1);
+
+	/* Here too, a message would take along what is buffered. */
+	if (pq_is_send_pending())
+		whereToSendOutput = DestNone;
+	client_min_messages = own_settings.client_min_messages;
+	ereport(WARNING,
+			(errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
+			 errmsg("closing the connection, as it is not certain that the transaction will last"),
+			 errdetail("The wait for other nodes was interrupted. The transaction takes effect when enough of them have it, but a failover may lose it."),
+			 errhint("Connect again and see whether it was made.")));
+	disconnect();
+}
+
+/* Once the commit is visible. */
+static void
+end_abandoned(void)
+{
+	if (!is_abandoned)
+		return;
+	is_abandoned = false;
+	pg_atomic_fetch_sub_u32(&shared_state->failover.abandoned, 1);
+	ConditionVariableBroadcast(&shared_state->changed);
+	end_process();
+}
+
 /*
- * PostgreSQL has waited, unless it was interrupted, which it leaves to be seen, or
- * its postmaster has died, which it does not tell, or it does not know of the
- * standbys yet, after a change of pg_leader.commit_quorum.
+ * An interrupt ends the client's wait, but not that of its process, which has the
+ * locks.  Only the end of the server does that; in a shutdown the launcher goes first.
  */
 static void
-confirm(XLogRecPtr end)
+await_copies(XLogRecPtr end, bool was_interrupted)
 {
-	HOLD_INTERRUPTS();
-	while (!walsenders_have_committed(end))
+	while (!is_settled(end))
 	{
-		if (InterruptPending || ConfigReloadPending || !PostmasterIsAlive())
+		/* An orderly exit would wake those who wait for the locks. */
+		if (!PostmasterIsAlive())
+			_exit(1);
+		if (!is_abandoned && (was_interrupted || QueryCancelPending || ProcDiePending))
+			abandon();
+		if (is_abandoned && ProcDiePending && shared_state_worker_pid(WORKER_LAUNCHER) == 0)
 		{
-			withhold_answer(end);
-			break;
+			raise_doubt(end);
+			return;
 		}
-		pg_usleep(CONFIRM_INTERVAL_US);
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_POSTMASTER_DEATH,
+						 is_abandoned ? LOOK_INTERVAL_MS : CONFIRM_INTERVAL_MS,
+						 WAIT_EVENT_SYNC_REP);
+		ResetLatch(MyLatch);
 	}
-	RESUME_INTERRUPTS();
+}
+
+/*
+ * SyncRepWaitForLSN() warns before it gives up.  That is the only hook between the
+ * commit record and the end of the transaction in the ProcArray.  While we stay here,
+ * the transaction is in progress for snapshots, indexes, catalogs, locks and listeners.
+ * Interrupts are held, and no LWLock is.
+ *
+ * An error can tell of a visible commit too, as "duplicate key" does.  It cannot wait
+ * here, as it may have been raised under any lock.
+ */
+static void
+handle_message(ErrorData *message)
+{
+	if (is_guarded && !is_abandoned && message->elevel == WARNING &&
+		MyProc->waitLSN != InvalidXLogRecPtr)
+	{
+		message->output_to_server = false;
+		await_copies(MyProc->waitLSN, true);
+		return;
+	}
+	if (has_read && message->elevel == ERROR && message->output_to_client &&
+		message->sqlerrcode != ERRCODE_QUERY_CANCELED && !is_certain())
+	{
+		message->output_to_client = false;
+		disconnect();
+		end_process();
+	}
+	if (previous_emit_log != NULL)
+		previous_emit_log(message);
+}
+
+/*
+ * PostgreSQL's wait may have ended too early: its postmaster has died, it has not
+ * caught up with pg_leader.commit_quorum, or it counts otherwise.
+ */
+static void
+confirm(XLogRecPtr end, bool is_visible)
+{
+	if (is_guarded && !is_settled(end))
+	{
+		if (is_visible)
+			raise_doubt(end);
+		HOLD_INTERRUPTS();
+		await_copies(end, false);
+		RESUME_INTERRUPTS();
+		if (is_visible)
+			ConditionVariableBroadcast(&shared_state->changed);
+	}
+	end_guard();
+	end_abandoned();
 }
 
 void
 commits_begin_second_phase(void)
 {
+	demand_lease();
+
+	/* An earlier attempt may be the reason why the transaction is gone. */
+	commits_await_abandoned();
+	commits_await_certainty();
 	demand_lease();
 	begin_guard();
 }
@@ -256,11 +385,7 @@ commits_begin_second_phase(void)
 void
 commits_end_second_phase(void)
 {
-	bool		was_guarded = is_guarded;
-
-	end_guard();
-	if (was_guarded)
-		confirm(XactLastRecEnd);
+	confirm(XactLastRecEnd, true);
 }
 
 /* ----------
@@ -287,17 +412,6 @@ begin_end(bool prepares)
 		end_reading();
 }
 
-static void
-finish_end(XLogRecPtr end)
-{
-	bool		was_guarded = is_guarded;
-
-	has_read = false;
-	end_guard();
-	if (was_guarded)
-		confirm(end);
-}
-
 /* Parallel workers have events of their own; their leader commits for them. */
 static void
 handle_event(XactEvent event, void *arg)
@@ -311,16 +425,19 @@ handle_event(XactEvent event, void *arg)
 			begin_end(true);
 			break;
 		case XACT_EVENT_COMMIT:
-			finish_end(XactLastCommitEnd);
+			has_read = false;
+			confirm(XactLastCommitEnd, true);
 			break;
 		case XACT_EVENT_PREPARE:
+			has_read = false;
 
 			/* Where the record ends is not told; it is on disk. */
-			finish_end(GetFlushRecPtr(NULL));
+			confirm(GetFlushRecPtr(NULL), false);
 			break;
 		case XACT_EVENT_ABORT:
 			has_read = false;
 			end_guard();
+			end_abandoned();
 			break;
 		default:
 			break;
@@ -331,4 +448,6 @@ void
 commits_install(void)
 {
 	RegisterXactCallback(handle_event, NULL);
+	previous_emit_log = emit_log_hook;
+	emit_log_hook = handle_message;
 }

@@ -9,12 +9,14 @@
  * every commit waits, whatever synchronous_commit says, and a client whose wait
  * was ended loses its connection instead of being told "COMMIT".
  *
- * Such a commit is visible from then on, and so is what a server inherits when it
- * becomes the primary.  Whoever has seen that gets no answer either, until it can
- * not be lost any more: otherwise a client that tries again would be told that its
- * row is there.
+ * Its process goes on waiting, so that the commit stays invisible.
  *
- * With pg_leader.commit_quorum off, or in a cluster of one node, nobody waits.
+ * What a server inherits when it becomes the primary is visible before it is safe,
+ * and so is a commit that PostgreSQL lets go too early.  Whoever has seen that gets no
+ * answer either, until it cannot be lost any more: otherwise a client that tries again
+ * would be told that its row is there.
+ *
+ * With pg_leader.commit_quorum off, nobody waits.
  *
  *-------------------------------------------------------------------------
  */
@@ -32,6 +34,13 @@ extern bool commits_are_taken(void);
  * nothing of it can be lost.  The transaction's end will wait likewise.
  */
 extern void commits_await_certainty(void);
+
+/*
+ * Wait until the commits whose clients were disconnected have become visible.  These
+ * clients are going to look for them; and each further commit would occupy another
+ * process that cannot be ended.
+ */
+extern void commits_await_abandoned(void);
 
 /*
  * Around COMMIT PREPARED and ROLLBACK PREPARED, which are no commits of their own

@@ -21,11 +21,17 @@
 
 #include <signal.h>
 
-#include "access/parallel.h"
 #include "access/transam.h"
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "catalog/objectaccess.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_database.h"
+#include "catalog/pg_db_role_setting.h"
+#include "catalog/pg_extension.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_tablespace.h"
 #include "config.h"
 #include "executor/executor.h"
 #include "failover/commits.h"
@@ -36,17 +42,31 @@
 #include "libpq/auth.h"
 #include "libpq/libpq-be.h"
 #include "miscadmin.h"
+#include "optimizer/planner.h"
 #include "pgstat.h"
 #include "replication/walsender.h"
 #include "shared/shared_state.h"
+#include "storage/ipc.h"
 #include "storage/latch.h"
 #include "tcop/utility.h"
+#include "utils/fmgroids.h"
 #include "utils/guc.h"
 
 /* A member's former walsender has so long to end. */
 #define END_INTERVAL_US			1000
 #define END_ATTEMPTS			2000
 
+/* What a statement can tell its client about. */
+typedef enum Reach
+{
+	REACH_SERVER,				/* the server itself: always answered */
+	REACH_CATALOGS,
+	REACH_COMMAND,				/* a utility command, which may do anything */
+	REACH_DATA					/* what clients have stored */
+} Reach;
+
+static planner_hook_type previous_planner = NULL;
+static object_access_hook_type previous_object_access = NULL;
 static ExecutorStart_hook_type previous_executor_start = NULL;
 static ProcessUtility_hook_type previous_process_utility = NULL;
 static ClientAuthentication_hook_type previous_client_authentication = NULL;
@@ -63,16 +83,31 @@ static GucSource read_only_source;
  * ----------
  */
 
+static void
+refuse_stale_read(void)
+{
+	if (!config_stale_reads && lease_cell_valid_term(&shared_state->lease, NULL) == 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot read data because this server does not hold the lease"),
+				 errdetail("Another node may have become the primary, and pg_leader.stale_reads is off."),
+				 errhint("Connect to the server that takes writes, and repeat the transaction.")));
+}
+
 /*
- * Before a statement on a primary; touches_data: it reads or writes what clients
- * have stored.  Subscribers of the database send theirs to walsenders.
+ * Before a statement on a primary.  Subscribers of the database send theirs to
+ * walsenders; a parallel worker's leader has passed for it.
  */
 static void
-pass_gate(bool touches_data)
+pass_gate(Reach reach)
 {
 	if ((MyBackendType != B_BACKEND && MyBackendType != B_WAL_SENDER) || RecoveryInProgress())
 		return;
-	if (touches_data)
+	if (reach >= REACH_DATA)
+		refuse_stale_read();
+	if (reach >= REACH_COMMAND)
+		commits_await_abandoned();
+	if (reach >= REACH_CATALOGS)
 		commits_await_certainty();
 	if (!commits_are_taken())
 		XactReadOnly = true;
@@ -83,28 +118,112 @@ pass_gate(bool touches_data)
 	}
 }
 
-/* What is said of the server itself can be asked at any time. */
-static bool
-touches_data(const PlannedStmt *statement)
+static Reach
+reach_of_relation(Oid relation)
 {
+	switch (relation)
+	{
+			/* For pg_stat_activity and its like, pg_leaderctl, and a rejoin. */
+		case AuthIdRelationId:
+		case DatabaseRelationId:
+		case DbRoleSettingRelationId:
+		case ExtensionRelationId:
+		case NamespaceRelationId:
+		case TableSpaceRelationId:
+			return REACH_SERVER;
+		default:
+			return relation < FirstNormalObjectId ? REACH_CATALOGS : REACH_DATA;
+	}
+}
+
+static Reach
+reach_of_plan(const PlannedStmt *statement)
+{
+	Reach		reach = REACH_SERVER;
 	ListCell   *cell;
 
 	foreach(cell, statement->rtable)
 	{
 		const RangeTblEntry *entry = lfirst_node(RangeTblEntry, cell);
 
-		if (entry->rtekind == RTE_RELATION && entry->relkind != RELKIND_VIEW &&
-			entry->relid >= FirstNormalObjectId)
-			return true;
+		if (entry->rtekind == RTE_RELATION && entry->relkind != RELKIND_VIEW)
+			reach = Max(reach, reach_of_relation(entry->relid));
 	}
-	return false;
+	return reach;
+}
+
+static Reach
+reach_of_utility(const Node *statement)
+{
+	switch (nodeTag(statement))
+	{
+		case T_AlterSystemStmt:
+		case T_VariableSetStmt:
+		case T_VariableShowStmt:
+			return REACH_SERVER;
+		case T_CopyStmt:
+			return REACH_DATA;
+		default:
+			return REACH_COMMAND;
+	}
+}
+
+/* Built-in functions that tell of data or of commits without a table in the plan. */
+static bool
+reads_data(Oid function)
+{
+	switch (function)
+	{
+		case F_LO_CREATE:
+		case F_LO_EXPORT:
+		case F_LO_FROM_BYTEA:
+		case F_LO_GET_OID:
+		case F_LO_GET_OID_INT8_INT4:
+		case F_LO_IMPORT_TEXT_OID:
+		case F_LO_OPEN:
+		case F_LO_PUT:
+		case F_LO_UNLINK:
+		case F_PG_LAST_COMMITTED_XACT:
+		case F_PG_PREPARED_XACT:
+		case F_PG_XACT_COMMIT_TIMESTAMP:
+		case F_PG_XACT_COMMIT_TIMESTAMP_ORIGIN:
+		case F_PG_XACT_STATUS:
+		case F_TXID_STATUS:
+			return true;
+		default:
+			return false;
+	}
+}
+
+/* Also for fast-path calls and PL/pgSQL's expressions, which need no executor. */
+static void
+access_object(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+{
+	if (previous_object_access != NULL)
+		previous_object_access(access, class_id, object_id, sub_id, arg);
+	if (access == OAT_FUNCTION_EXECUTE && reads_data(object_id))
+		pass_gate(REACH_DATA);
+}
+
+/*
+ * The executor is given its snapshot.  A query that waits here instead takes it
+ * afterwards, in READ COMMITTED, and so sees the commits that it has waited for.
+ */
+static PlannedStmt *
+plan(Query * query, const char *text, int options, ParamListInfo parameters)
+{
+	planner_hook_type next = previous_planner != NULL ? previous_planner : standard_planner;
+	PlannedStmt *statement = next(query, text, options, parameters);
+
+	if (reach_of_plan(statement) == REACH_DATA)
+		pass_gate(REACH_DATA);
+	return statement;
 }
 
 static void
 start_executor(QueryDesc *query, int flags)
 {
-	if (!IsParallelWorker())
-		pass_gate(touches_data(query->plannedstmt));
+	pass_gate(reach_of_plan(query->plannedstmt));
 	if (previous_executor_start != NULL)
 		previous_executor_start(query, flags);
 	else
@@ -135,8 +254,7 @@ process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
 
 	/* Transactions must always be able to end. */
 	if (!IsA(statement->utilityStmt, TransactionStmt))
-		pass_gate(!IsA(statement->utilityStmt, VariableSetStmt) &&
-				  !IsA(statement->utilityStmt, VariableShowStmt));
+		pass_gate(reach_of_utility(statement->utilityStmt));
 	if (ends_prepared)
 		commits_begin_second_phase();
 	next(statement, query, read_only_tree, context, parameters, environment,
@@ -164,6 +282,16 @@ end_walsender(pid_t pid, int32 node_id)
 				 errmsg("process %d still serves node %d", (int) pid, node_id)));
 }
 
+/* Another walsender, which serves no member, may get the same process ID. */
+static void
+forget_walsender(int code, Datum node_id)
+{
+	uint32		pid = MyProcPid;
+
+	(void) pg_atomic_compare_exchange_u32(&shared_state->failover.followers[DatumGetInt32(node_id)],
+										  &pid, 0);
+}
+
 /*
  * A connection that has died unnoticed would count as another node, so that one
  * node could confirm a commit twice.  Until it has ended it keeps its place, for
@@ -175,6 +303,7 @@ replace_walsender(int32 node_id)
 	pg_atomic_uint32 *follower = &shared_state->failover.followers[node_id];
 	uint32		former = pg_atomic_read_u32(follower);
 
+	on_shmem_exit(forget_walsender, Int32GetDatum(node_id));
 	do
 		end_walsender((pid_t) former, node_id);
 	while (!pg_atomic_compare_exchange_u32(follower, &former, MyProcPid));
@@ -271,6 +400,10 @@ admit(Port *port, int status)
 void
 sessions_install(void)
 {
+	previous_planner = planner_hook;
+	planner_hook = plan;
+	previous_object_access = object_access_hook;
+	object_access_hook = access_object;
 	previous_executor_start = ExecutorStart_hook;
 	ExecutorStart_hook = start_executor;
 	previous_process_utility = ProcessUtility_hook;

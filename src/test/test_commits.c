@@ -21,6 +21,8 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -34,6 +36,7 @@
 #include "postmaster/interrupt.h"
 #include "replication/logicalworker.h"
 #include "shared_fixture.h"
+#include "storage/proc.h"
 #include "tcop/dest.h"
 #include "tcop/tcopprot.h"
 #include "utils/guc.h"
@@ -49,6 +52,10 @@ static int	sleeps;
 static XLogRecPtr confirmed;	/* by enough other nodes */
 static bool is_in_recovery;
 static bool is_logical_worker;
+static bool is_disconnected;
+static PGPROC process;
+static Port port;
+static sigjmp_buf exit_point;
 
 /* What commits.c needs of the server. */
 BackendType MyBackendType;
@@ -57,6 +64,12 @@ XLogRecPtr	XactLastRecEnd;
 XLogRecPtr	XactLastCommitEnd;
 int			synchronous_commit;
 int			client_min_messages;
+int			log_min_messages;
+emit_log_hook_type emit_log_hook;
+PGPROC	   *MyProc = &process;
+Port	   *MyProcPort = &port;
+struct Latch *MyLatch;
+volatile sig_atomic_t QueryCancelPending;
 CommandDest whereToSendOutput;
 volatile sig_atomic_t ProcDiePending;
 volatile sig_atomic_t ConfigReloadPending;
@@ -137,11 +150,30 @@ sleep_once(void)
 	meanwhile();
 }
 
-void
-pg_usleep(long microsec)
+int
+WaitLatch(Latch *latch, int wakeEvents, long timeout, uint32 wait_event_info)
 {
 	assert_true(InterruptHoldoffCount > 0);
 	sleep_once();
+	return WL_TIMEOUT;
+}
+
+void
+ResetLatch(Latch *latch)
+{
+}
+
+int
+shutdown(int socket, int how)
+{
+	is_disconnected = true;
+	return 0;
+}
+
+void
+_exit(int status)
+{
+	siglongjmp(exit_point, 1);
 }
 
 void
@@ -182,12 +214,15 @@ set_up(void **state)
 	shared_fixture_begin();
 	shared_fixture_publish(SELF, TERM, CLOCK_NS_PER_S);
 	pg_atomic_write_u32(&shared_state->failover.is_open, 1);
+	pg_atomic_write_u32(&shared_state->workers[WORKER_LAUNCHER].pid, 1);
 	config_commit_quorum = true;
 	MyBackendType = B_BACKEND;
 	top_xid = InvalidTransactionId;
 	XactLastRecEnd = XactLastCommitEnd = confirmed = InvalidXLogRecPtr;
 	synchronous_commit = wait_level = SYNCHRONOUS_COMMIT_ON;
 	client_min_messages = NOTICE;
+	log_min_messages = LOG;
+	QueryCancelPending = is_disconnected = false;
 	whereToSendOutput = DestRemote;
 	InterruptPending = ProcDiePending = ConfigReloadPending = false;
 	postmaster_possibly_dead = false;
@@ -241,11 +276,29 @@ confirm_commit(void)
 	confirmed = COMMITTED;
 }
 
-/* The wait is over; PostgreSQL leaves this to be seen. */
+/* SyncRepWaitForLSN() gives up, with a warning. */
 static void
 cancel(void)
 {
-	InterruptPending = true;
+	ErrorData	warning = {.elevel = WARNING,.output_to_server = true};
+
+	assert_int_equal(log_min_messages, WARNING);
+	process.waitLSN = COMMITTED;
+	emit_log_hook(&warning);
+	process.waitLSN = InvalidXLogRecPtr;
+}
+
+static void
+confirm_late(void)
+{
+	if (sleeps == 3)
+		confirm_commit();
+}
+
+static uint32
+abandoned(void)
+{
+	return pg_atomic_read_u32(&shared_state->failover.abandoned);
 }
 
 static uint64
@@ -258,7 +311,7 @@ static void
 assert_answered(void)
 {
 	assert_int_equal(whereToSendOutput, DestRemote);
-	assert_false(ProcDiePending);
+	assert_false(ProcDiePending || is_disconnected);
 	assert_int_equal(doubt(), 0);
 }
 
@@ -266,7 +319,8 @@ static void
 assert_not_answered(void)
 {
 	assert_int_equal(whereToSendOutput, DestNone);
-	assert_true(ProcDiePending && InterruptPending);
+	assert_true(ProcDiePending && InterruptPending && is_disconnected);
+	assert_int_equal(abandoned(), 0);
 	assert_int_equal(error.level, WARNING);
 }
 
@@ -325,6 +379,17 @@ cancel_in_silence(void)
 {
 	assert_int_equal(client_min_messages, ERROR);
 	cancel();
+
+	/* Only now would PostgreSQL make it visible. */
+	assert_int_equal(confirmed, COMMITTED);
+}
+
+static void
+confirm_without_client(void)
+{
+	assert_true(is_disconnected);
+	assert_int_equal(abandoned(), 1);
+	confirm_late();
 }
 
 static void
@@ -332,9 +397,11 @@ test_no_answer_unless_confirmed(void **state)
 {
 	write_something();
 	confirmed = COMMITTED - 1;
+	meanwhile = confirm_without_client;
 	commit(cancel_in_silence);
 	assert_not_answered();
-	assert_int_equal(doubt(), COMMITTED);
+	assert_int_equal(doubt(), 0);
+	assert_int_equal(log_min_messages, LOG);
 	assert_int_equal(client_min_messages, NOTICE);
 }
 
@@ -354,16 +421,22 @@ test_interrupt_after_confirmation(void **state)
 }
 
 static void
-confirm_late(void)
+terminate_and_shut_down(void)
 {
+	ProcDiePending = true;
 	if (sleeps == 3)
-		confirm_commit();
+		pg_atomic_write_u32(&shared_state->workers[WORKER_LAUNCHER].pid, 0);
 }
 
 static void
-reload(void)
+test_only_shutdown_ends_the_wait(void **state)
 {
-	ConfigReloadPending = true;
+	meanwhile = terminate_and_shut_down;
+	write_something();
+	commit(cancel);
+	assert_int_equal(sleeps, 3);
+	assert_not_answered();
+	assert_int_equal(doubt(), COMMITTED);
 }
 
 /* PostgreSQL's wait ends, and asks for no check for interrupts. */
@@ -379,25 +452,61 @@ static void
 test_connection_ends_with_postmaster(void **state)
 {
 	write_something();
-	commit(lose_postmaster);
-	assert_not_answered();
+	if (sigsetjmp(exit_point, 0) == 0)
+	{
+		commit(lose_postmaster);
+		fail_msg("the locks are released");
+	}
+	assert_int_equal(doubt(), COMMITTED);
+}
+
+static void
+reload_and_confirm(void)
+{
+	assert_int_equal(doubt(), COMMITTED);
+	ConfigReloadPending = true;
+	confirm_late();
 }
 
 /* PostgreSQL may not know yet that it has to wait, or not any more. */
 static void
 test_wait_that_was_none(void **state)
 {
-	meanwhile = confirm_late;
+	meanwhile = reload_and_confirm;
 	write_something();
 	commit(NULL);
 	assert_int_equal(sleeps, 3);
+	commits_await_certainty();
 	assert_answered();
+}
 
-	confirmed = InvalidXLogRecPtr;
-	meanwhile = reload;
+/* The ticker may lag behind a reload that has turned commit_quorum on. */
+static void
+turn_quorum_off(void)
+{
+	pg_atomic_write_u64(&shared_state->failover.without_quorum, COMMITTED);
+	ConfigReloadPending = sleeps == 3;
+}
+
+static void
+test_wait_ends_with_commit_quorum(void **state)
+{
+	meanwhile = turn_quorum_off;
 	write_something();
 	commit(NULL);
-	assert_not_answered();
+	assert_int_equal(sleeps, 3);
+	assert_false(is_disconnected);
+}
+
+/* Its own disk is the quorum. */
+static void
+test_single_node_flushes(void **state)
+{
+	config_peers.count = 1;
+	synchronous_commit = SYNCHRONOUS_COMMIT_OFF;
+	write_something();
+	commit(expect_wait);
+	assert_answered();
 }
 
 static void
@@ -446,11 +555,6 @@ test_what_does_not_wait(void **state)
 	write_something();
 	config_commit_quorum = false;
 	commit(expect_no_wait);
-	config_commit_quorum = true;
-
-	write_something();
-	config_peers.count = 1;
-	commit(expect_no_wait);
 	assert_answered();
 }
 
@@ -479,6 +583,7 @@ test_first_phase(void **state)
 
 	confirmed = InvalidXLogRecPtr;
 	callback(XACT_EVENT_PRE_PREPARE, NULL);
+	InterruptHoldoffCount++;
 	cancel();
 	callback(XACT_EVENT_PREPARE, NULL);
 	assert_not_answered();
@@ -498,11 +603,12 @@ test_second_phase(void **state)
 	assert_answered();
 
 	commits_begin_second_phase();
-	XactLastRecEnd = WRITTEN + 1;
+	XactLastRecEnd = COMMITTED;
+	meanwhile = confirm_without_client;
+	InterruptHoldoffCount++;
 	cancel();
 	commits_end_second_phase();
 	assert_not_answered();
-	assert_int_equal(doubt(), WRITTEN + 1);
 }
 
 /* ----------
@@ -553,8 +659,32 @@ test_no_answer_from_what_may_be_lost(void **state)
 	/* A later doubt includes the former ones, not the other way round. */
 	raise_doubt(COMMITTED + 1);
 	write_something();
-	commit(cancel);
+	sleeps = 0;
+	commit(NULL);
 	assert_int_equal(doubt(), COMMITTED + 1);
+}
+
+static bool
+is_error_sent(int code)
+{
+	ErrorData	message = {.elevel = ERROR,.sqlerrcode = code,.output_to_client = true};
+
+	emit_log_hook(&message);
+	assert_int_equal(is_disconnected, !message.output_to_client);
+	return message.output_to_client;
+}
+
+static void
+test_no_error_from_what_may_be_lost(void **state)
+{
+	raise_doubt(COMMITTED);
+	assert_true(is_error_sent(ERRCODE_SYNTAX_ERROR));
+	raise_doubt(InvalidXLogRecPtr);
+	commits_await_certainty();
+	assert_true(is_error_sent(ERRCODE_UNIQUE_VIOLATION));
+	raise_doubt(COMMITTED);
+	assert_true(is_error_sent(ERRCODE_QUERY_CANCELED));
+	assert_false(is_error_sent(ERRCODE_UNIQUE_VIOLATION));
 }
 
 /* What it has confirmed to its publisher would be lost for good. */
@@ -604,13 +734,17 @@ main(void)
 		TEST(test_no_answer_unless_confirmed),
 		TEST(test_interrupt_after_confirmation),
 		TEST(test_connection_ends_with_postmaster),
+		TEST(test_only_shutdown_ends_the_wait),
 		TEST(test_wait_that_was_none),
+		TEST(test_wait_ends_with_commit_quorum),
+		TEST(test_single_node_flushes),
 		TEST(test_no_commit_without_the_lease),
 		TEST(test_what_does_not_wait),
 		TEST(test_first_phase),
 		TEST(test_second_phase),
 		TEST(test_new_primary_lets_nobody_see_its_data),
 		TEST(test_no_answer_from_what_may_be_lost),
+		TEST(test_no_error_from_what_may_be_lost),
 		TEST(test_subscriptions),
 		TEST(test_workers_of_a_standby),
 	};

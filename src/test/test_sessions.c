@@ -25,11 +25,13 @@
 
 #include <cmocka.h>
 
-#include "access/parallel.h"
 #include "access/transam.h"
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "catalog/objectaccess.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_database.h"
+#include "catalog/pg_proc.h"
 #include "auth.h"
 #include "error_fixture.h"
 #include "executor/executor.h"
@@ -39,9 +41,12 @@
 #include "failover/walsenders.h"
 #include "libpq/auth.h"
 #include "libpq/libpq-be.h"
+#include "optimizer/planner.h"
 #include "replication/walsender.h"
 #include "shared_fixture.h"
+#include "storage/ipc.h"
 #include "tcop/utility.h"
+#include "utils/fmgroids.h"
 #include "utils/guc.h"
 
 #define LEASE_NS		CLOCK_NS_PER_S
@@ -50,6 +55,7 @@
 #define TERM			7
 
 static int	waits;				/* for data that cannot be lost */
+static int	abandoned_waits;
 static char phases[8];			/* of what was prepared */
 static bool is_in_recovery;
 static bool former_lives;
@@ -61,10 +67,11 @@ static char read_only_default[8];
 /* What sessions.c needs of the server. */
 int			MyProcPid = OWN_PID;
 BackendType MyBackendType = B_BACKEND;
-int			ParallelWorkerNumber = -1;
 bool		XactReadOnly;
 bool		DefaultXactReadOnly;
 bool		am_walsender;
+planner_hook_type planner_hook;
+object_access_hook_type object_access_hook;
 ExecutorStart_hook_type ExecutorStart_hook;
 ProcessUtility_hook_type ProcessUtility_hook;
 ClientAuthentication_hook_type ClientAuthentication_hook;
@@ -73,6 +80,24 @@ bool
 RecoveryInProgress(void)
 {
 	return is_in_recovery;
+}
+
+PlannedStmt *
+standard_planner(Query * parse, const char *query_string, int cursorOptions,
+				 ParamListInfo boundParams)
+{
+	fail_msg("nothing is planned here");
+	return NULL;
+}
+
+static pg_on_exit_callback at_exit;
+static Datum at_exit_argument;
+
+void
+on_shmem_exit(pg_on_exit_callback function, Datum arg)
+{
+	at_exit = function;
+	at_exit_argument = arg;
 }
 
 void
@@ -162,6 +187,12 @@ commits_await_certainty(void)
 }
 
 void
+commits_await_abandoned(void)
+{
+	abandoned_waits++;
+}
+
+void
 commits_begin_second_phase(void)
 {
 	assert_int_equal(passed, 0);
@@ -214,7 +245,8 @@ set_up(void **state)
 	MyBackendType = B_BACKEND;
 	is_in_recovery = former_lives = was_told_to_end = is_stuck = XactReadOnly = am_walsender = false;
 	MyProcPid = OWN_PID;
-	waits = passed = 0;
+	waits = abandoned_waits = passed = 0;
+	config_stale_reads = true;
 	phases[0] = read_only_default[0] = '\0';
 	return 0;
 }
@@ -292,14 +324,51 @@ test_clients_see_data_only_when_it_is_certain(void **state)
 	MyBackendType = B_WAL_SENDER;
 	execute_utility(T_CopyStmt);
 	assert_int_equal(waits, 3);
+	assert_int_equal(abandoned_waits, 3);
+
+	/* An abandoned commit does not show in the catalogs. */
+	execute(ProcedureRelationId, RELKIND_RELATION);
+	assert_int_equal(waits, 4);
+	assert_int_equal(abandoned_waits, 3);
+}
+
+static void
+call(Oid function)
+{
+	passed = 0;
+	object_access_hook(OAT_FUNCTION_EXECUTE, ProcedureRelationId, function, 0, NULL);
+}
+
+static void
+test_functions_that_read_data(void **state)
+{
+	call(F_PG_CANCEL_BACKEND);
+	assert_int_equal(waits, 0);
+	call(F_PG_XACT_STATUS);
+	call(F_LO_OPEN);
+	assert_int_equal(waits, 2);
+}
+
+static void
+test_stale_reads_can_be_refused(void **state)
+{
+	config_stale_reads = false;
+	execute_on_table();
+	now_ns += LEASE_NS;
+	ASSERT_ERROR(execute_on_table(), "does not hold the lease");
+	ASSERT_ERROR(execute_utility(T_CopyStmt), "does not hold the lease");
+	execute(ProcedureRelationId, RELKIND_RELATION);
+	is_in_recovery = true;
+	execute_on_table();
 }
 
 static void
 test_server_always_answers_for_itself(void **state)
 {
-	execute(FirstNormalObjectId - 1, RELKIND_RELATION);
+	execute(DatabaseRelationId, RELKIND_RELATION);
 	execute(FirstNormalObjectId, RELKIND_VIEW);
 	execute_utility(T_VariableShowStmt);
+	execute_utility(T_AlterSystemStmt);
 	end_transaction(TRANS_STMT_COMMIT);
 	assert_int_equal(waits, 0);
 }
@@ -399,6 +468,8 @@ test_members_follow_only_the_leader(void **state)
 	am_walsender = true;
 	connect_as("pg_leader_1");
 	assert_int_equal(pg_atomic_read_u32(&shared_state->failover.followers[1]), OWN_PID);
+	at_exit(0, at_exit_argument);
+	assert_int_equal(pg_atomic_read_u32(&shared_state->failover.followers[1]), 0);
 
 	shared_fixture_publish(2, TERM + 1, 0);
 	ASSERT_ERROR(connect_as("pg_leader_1"), "node 0 is not the leader");
@@ -462,6 +533,8 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_clients_see_data_only_when_it_is_certain),
+		TEST(test_functions_that_read_data),
+		TEST(test_stale_reads_can_be_refused),
 		TEST(test_server_always_answers_for_itself),
 		TEST(test_second_phase_is_a_commit_as_well),
 		TEST(test_sessions_write_only_while_the_lease_is_held),
