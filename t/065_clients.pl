@@ -27,6 +27,9 @@ my $sockets = PostgreSQL::Test::Utils::tempdir_short();
 # Before a program that must not outlive this test, however that ends
 my @until_test_ends = ('setpriv', '--pdeathsig', 'KILL');
 
+# t/086_database_outcome.pl runs what comes before.
+$document =~ s/.*^## Without failover$//ms or die 'no such section';
+
 # What the document shows, in order, by language; without the indentation.
 my %blocks;
 while ($document =~ /^( *)```(\w*)\n(.*?)^\1```$/gms)
