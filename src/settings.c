@@ -106,6 +106,8 @@ static GivenValue given_values[] = {
 	{"pg_leader.commit_quorum", NULL},
 	{"pg_leader.stale_reads", NULL},
 	{"pg_leader.rejoin", NULL},
+	{"pg_leader.allow_discard", NULL},
+	{"pg_leader.max_saved_wal_size", NULL},
 	{"pg_leader.stall_timeout", NULL}
 };
 
@@ -130,6 +132,19 @@ check_cluster(char **newval, void **extra, GucSource source)
 		pfree(detail);
 	}
 	return ok;
+}
+
+static bool
+check_allow_discard(char **newval, void **extra, GucSource source)
+{
+	int			length = 0;
+
+	if (sscanf(*newval, "%*10[0-9]:%*8[0-9A-Fa-f]/%*8[0-9A-Fa-f]%n", &length) <= 0 &&
+		(*newval)[length] == '\0')
+		return true;
+	GUC_check_errdetail("The value must be a timeline and a WAL location, such as \"3:0/5000A28\".");
+	GUC_check_errhint("Copy it from the column \"note\" of pg_leader_status.");
+	return false;
 }
 
 static bool
@@ -389,6 +404,18 @@ define_failover(void)
 							 &config_rejoin,
 							 true,
 							 PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomStringVariable("pg_leader.allow_discard",
+							   "Allows a rejoin to discard acknowledged commits beyond one particular fork.",
+							   "A node that refuses to rejoin shows the value in pg_leader_status.",
+							   &config_allow_discard,
+							   "",
+							   PGC_SIGHUP, 0, check_allow_discard, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.max_saved_wal_size",
+							"Sets the maximum total size of the discarded WAL that rejoins keep.",
+							"Zero keeps none.",
+							&config_max_saved_wal_mb,
+							1024, 0, INT_MAX,
+							PGC_SIGHUP, GUC_UNIT_MB, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_leader.stall_timeout",
 							"Sets the time after which a primary resigns if a majority of the nodes answers it, but receives none of its WAL.",
 							"Zero disables the timeout.",

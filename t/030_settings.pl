@@ -213,6 +213,7 @@ foreach my $try (
 	[ 'log_file', 'folder/',      $invalid, qr/does not end with "\/"\.$/ ],
 	[ 'log_file', 'x' x 1024,     $invalid, qr/at most 1023 characters/ ],
 	[ 'stall_timeout',        '-1',  qr/^-1 ms is outside / ],
+	[ 'max_saved_wal_size',   '-1',  qr/^-1 MB is outside / ],
 	[ 'hook_timeout',         '-1',  qr/^-1 ms is outside / ],
 	[ 'hook_retry_interval',  '25h', qr/^90000000 ms is outside / ],
 	[ 'hook_repeat_interval', '25h', qr/^90000000 ms is outside / ])
