@@ -97,6 +97,24 @@ is($database->value($former, 'SHOW work_mem'),
 	'7MB', '... with its own configuration');
 is(slurp_file("$data/of_its_own"), 'kept', '... and what else is its own');
 
+# The log of a node that had one unacknowledged commit names a directory with its WAL.
+sub check_saved
+{
+	my ($id,   $from)    = @_;
+	my ($path, $segment) = $database->log_of($id, $from) =~
+	  /discards in "(.*)"\n.*saved WAL: [1-9].* in segment (\w+)/;
+
+	ok(defined $path && -f "$path/$segment", '... its last commit is saved');
+	return;
+}
+check_saved($former, $from);
+
+my $backup = $database->node($former)->basedir . '/copy';
+system_or_bail('pg_basebackup', '-d', $database->node($former)->connstr,
+	'-D', $backup, '-c', 'fast', '--no-sync');
+is(join(' ', glob "$backup/pg_leader.saved/*"),
+	'', '... and is left out of base backups');
+
 #
 # The same, while it is killed again and again, and no third node is there: its
 # leader cannot commit anything before it is back.
@@ -202,5 +220,6 @@ $primary = check_whole(
 	$former, $from,
 	'Replacing its data by a base backup',
 	'no right to read files');
+check_saved($former, $from);
 
 done_testing();

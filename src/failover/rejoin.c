@@ -16,12 +16,15 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
 #include "config.h"
 #include "failover/conninfo.h"
 #include "failover/note_file.h"
 #include "failover/rejoin.h"
 #include "failover/rejoin_files.h"
+#include "failover/rejoin_loss.h"
+#include "failover/rejoin_save.h"
 #include "failover/rejoin_tools.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
@@ -36,6 +39,7 @@
 /* Until a human has to help: so often for one leadership, and not sooner again. */
 #define ROUNDS				3
 #define ROUND_INTERVAL_S	60
+#define LATE_ROUND_INTERVAL_S	600
 
 /*
  * Where nothing is left to go back to: so many base backups may fail in one life of the
@@ -56,6 +60,14 @@ typedef enum RejoinStep
 	STEP_FAILED					/* the old data is as it was */
 } RejoinStep;
 
+/* Why the old data has to stay, although the source is there. */
+typedef enum RejoinObstacle
+{
+	OBSTACLE_NONE = 0,
+	OBSTACLE_ACKNOWLEDGED,		/* the source lacks acknowledged commits */
+	OBSTACLE_NOT_SAVED			/* its other commits could not be saved */
+} RejoinObstacle;
+
 typedef struct RejoinPlan
 {
 	RejoinStep	step;
@@ -66,6 +78,15 @@ typedef struct RejoinPlan
 	int64		since_s;		/* when this round was planned, by the
 								 * calendar */
 	int			ports[RAFT_MAX_NODES];	/* of PostgreSQL; 0: not known */
+
+	/* The plan of an older version ends here, and the rest reads as zero. */
+	bool		is_foreign;
+	bool		is_overwritten; /* pg_rewind has begun: nothing is left to
+								 * protect */
+	TimeLineID	timeline;		/* of the old data; 0: not read yet */
+	RejoinObstacle obstacle;
+	XLogRecPtr	fork;			/* with OBSTACLE_ACKNOWLEDGED */
+	uint64		acknowledged;	/* likewise; 0: the WAL cannot be read */
 } RejoinPlan;
 
 /* ----------
@@ -95,6 +116,12 @@ read_plan(RejoinPlan *plan)
 	plan->since_s = (int64) strtou64(rest, &rest, 10);
 	for (int i = 0; i < RAFT_MAX_NODES; i++)
 		plan->ports[i] = (int) strtol(rest, &rest, 10);
+	plan->is_foreign = strtol(rest, &rest, 10) != 0;
+	plan->is_overwritten = strtol(rest, &rest, 10) != 0;
+	plan->timeline = (TimeLineID) strtou64(rest, &rest, 10);
+	plan->obstacle = (RejoinObstacle) strtol(rest, &rest, 10);
+	plan->fork = strtou64(rest, &rest, 10);
+	plan->acknowledged = strtou64(rest, &rest, 10);
 	if (note.is_copy)
 		return false;
 	if (plan->step < STEP_REWIND || plan->step > STEP_FAILED)
@@ -117,6 +144,9 @@ write_plan(const RejoinPlan *plan)
 					  plan->round, plan->since_s);
 	for (int i = 0; i < RAFT_MAX_NODES; i++)
 		length += snprintf(rest + length, sizeof(rest) - length, " %d", plan->ports[i]);
+	snprintf(rest + length, sizeof(rest) - length, " %d %d %u %d " UINT64_FORMAT " " UINT64_FORMAT,
+			 plan->is_foreign, plan->is_overwritten, plan->timeline, plan->obstacle,
+			 plan->fork, plan->acknowledged);
 	note_file_write(PLAN_FILE, PLAN_FORMAT, rest);
 }
 
@@ -125,6 +155,72 @@ go_on_with(RejoinPlan *plan, RejoinStep step)
 {
 	plan->step = step;
 	write_plan(plan);
+}
+
+/* ----------
+ * The operator's decision
+ * ----------
+ */
+
+/*
+ * The value of pg_leader.allow_discard that applies.  It has the old data's timeline,
+ * as the same backup may be restored twice, and then the fork is the same.
+ */
+static char *
+name_fork(const RejoinPlan *plan)
+{
+	return psprintf("%u:%X/%X", plan->timeline, LSN_FORMAT_ARGS(plan->fork));
+}
+
+static bool
+may_discard(const RejoinPlan *plan)
+{
+	return config_allow_discard != NULL && pg_strcasecmp(config_allow_discard, name_fork(plan)) == 0;
+}
+
+static char *
+describe_commits(const RejoinPlan *plan)
+{
+	if (plan->acknowledged == 0)
+		return pstrdup("committed WAL that cannot be read");
+	return psprintf(UINT64_FORMAT " acknowledged commit%s", plan->acknowledged,
+					plan->acknowledged == 1 ? "" : "s");
+}
+
+/*
+ * Does the last rejoin's failure hold for the leader of that term?  Nodes that refuse
+ * may be the majority, and their leader is then elected again and again.  So a refusal
+ * holds until the walreceiver has fetched a history with another fork.  Foreign data
+ * has no walreceiver.
+ */
+static bool
+has_failed(const RejoinPlan *plan, uint64 leader_term)
+{
+	RejoinHistory own;
+	RejoinHistory leaders;
+
+	if (plan->step != STEP_FAILED || plan->leader_term == leader_term)
+		return plan->step == STEP_FAILED;
+	return plan->obstacle == OBSTACLE_ACKNOWLEDGED && !plan->is_foreign &&
+		rejoin_loss_own_timeline() == plan->timeline &&
+		rejoin_history_read(XLOGDIR, plan->timeline, &own) &&
+		rejoin_history_read(XLOGDIR, (TimeLineID) leader_term, &leaders) &&
+		(leaders.count == 1 || rejoin_history_fork(&own, &leaders).lsn == plan->fork);
+}
+
+char *
+rejoin_obstacle(uint64 leader_term)
+{
+	RejoinPlan	plan;
+
+	if (!read_plan(&plan) || !has_failed(&plan, leader_term))
+		return NULL;
+	if (plan.obstacle == OBSTACLE_NOT_SAVED)
+		return pstrdup("It cannot save the WAL that a rejoin would discard: make room in its data directory, or lower pg_leader.max_saved_wal_size.");
+	if (plan.obstacle != OBSTACLE_ACKNOWLEDGED)
+		return NULL;
+	return psprintf("It keeps its data because the leader lacks %s: make a new cluster from this node, or set pg_leader.allow_discard = '%s' to accept the loss.",
+					describe_commits(&plan), name_fork(&plan));
 }
 
 /* ----------
@@ -139,8 +235,16 @@ rejoin_may_begin(uint64 leader_term)
 
 	if (!config_rejoin)
 		return false;
-	return !read_plan(&plan) || plan.step != STEP_FAILED || plan.leader_term != leader_term ||
-		(plan.round < ROUNDS && time(NULL) - plan.since_s > ROUND_INTERVAL_S);
+	if (!read_plan(&plan) || !has_failed(&plan, leader_term))
+		return true;
+	if (plan.obstacle == OBSTACLE_ACKNOWLEDGED)
+		return may_discard(&plan);
+
+	if (plan.round < ROUNDS)
+		return time(NULL) - plan.since_s > ROUND_INTERVAL_S;
+
+	/* A full disk must not keep the node out after there is room again. */
+	return plan.obstacle == OBSTACLE_NOT_SAVED && time(NULL) - plan.since_s > LATE_ROUND_INTERVAL_S;
 }
 
 void
@@ -162,6 +266,10 @@ rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term)
 				(errmsg("node %d still cannot follow its leader after a rewind, and takes a base backup",
 						config_node_id)));
 	plan.step = need == REJOIN_DIVERGED && !plan.is_lost ? STEP_REWIND : STEP_COPY;
+	plan.is_foreign = need == REJOIN_FOREIGN;
+	plan.is_overwritten = false;
+	plan.timeline = 0;
+	plan.obstacle = OBSTACLE_NONE;
 	plan.leader_id = leader_id;
 	plan.leader_term = leader_term;
 	plan.round = is_repeated ? plan.round + 1 : 1;
@@ -202,59 +310,109 @@ rejoin_report(void)
  * ----------
  */
 
+static char *
+make_conninfo(const RejoinPlan *plan, int node_id, const char *kind, bool is_replication,
+			  char **password)
+{
+	const ConninfoItem items[] = {
+		{"host", config_peers.peers[node_id].host},
+		{"hostaddr", NULL},
+		{"port", psprintf("%d", plan->ports[node_id])},
+		{"dbname", is_replication ? "replication" : "postgres"},
+		{"replication", is_replication ? "true" : NULL},
+		{"application_name", "pg_leader rejoin"},
+		{"target_session_attrs", kind},
+		{"connect_timeout", "10",.is_default = true},
+		{NULL}
+	};
+
+	return conninfo_change(PrimaryConnInfo, items, password);
+}
+
 /*
  * First the leader of that time, whether or not it can commit without this node;
- * then whoever leads by now.
+ * then whoever leads by now.  The source names one host, so that the history is that of
+ * the server which the tools reach.  A standby will not do, as it may lag.
  */
-static RejoinSource
-choose_source(const RejoinPlan *plan, int attempt)
+static bool
+find_source(const RejoinPlan *plan, int attempt, RejoinSource *source, RejoinHistory *history)
 {
 	bool		is_first = attempt % 2 == 0;
-	char	   *hosts = NULL;
-	char	   *ports = NULL;
-	RejoinSource source;
+	const char *kind = is_first ? "primary" : "read-write";
 
 	for (int i = 0; i < config_peers.count; i++)
 	{
 		if (i == config_node_id || plan->ports[i] == 0 ||
 			(is_first && i != plan->leader_id))
 			continue;
-		hosts = hosts == NULL ? pstrdup(config_peers.peers[i].host) :
-			psprintf("%s,%s", hosts, config_peers.peers[i].host);
-		ports = ports == NULL ? psprintf("%d", plan->ports[i]) :
-			psprintf("%s,%d", ports, plan->ports[i]);
-	}
-	{
-		const ConninfoItem items[] = {
-			{"host", hosts},
-			{"hostaddr", NULL},
-			{"port", ports},
-			{"dbname", "postgres"},
-			{"application_name", "pg_leader rejoin"},
-			{"target_session_attrs", is_first ? "any" : "read-write"},
-			{"connect_timeout", "10",.is_default = true},
-			{NULL}
-		};
-
-		source.conninfo = conninfo_change(PrimaryConnInfo, items, &source.password);
-	}
-	return source;
-}
-
-/* A leader that has just gone is no reason to copy the whole database. */
-static bool
-can_rewind(const RejoinPlan *plan)
-{
-	for (int attempt = 0; attempt < ATTEMPTS; attempt++)
-	{
-		RejoinSource source = choose_source(plan, attempt);
-
-		if (attempt > 0)
-			rejoin_tools_pause(1);
-		if (rejoin_tools_can_rewind(&source))
+		source->conninfo = make_conninfo(plan, i, kind, false, &source->password);
+		source->replication_conninfo = make_conninfo(plan, i, kind, true, &source->password);
+		if (rejoin_tools_history(source, history))
 			return true;
 	}
 	return false;
+}
+
+/*
+ * May data of that history replace the old data?  If not, the plan says why.  With
+ * "is_final" the old data is about to change, so what it loses is saved.
+ */
+static bool
+may_replace(RejoinPlan *plan, const RejoinHistory *history, bool is_final)
+{
+	RejoinLoss	loss;
+
+	plan->obstacle = OBSTACLE_NONE;
+	if (plan->is_overwritten)
+		return true;
+	rejoin_loss_assess(plan->timeline, plan->is_foreign, history, &loss);
+	plan->fork = loss.fork;
+	plan->acknowledged = loss.acknowledged;
+	if (loss.is_acknowledged && !may_discard(plan))
+	{
+		plan->obstacle = OBSTACLE_ACKNOWLEDGED;
+		ereport(WARNING,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("node %d refuses to discard %s", config_node_id, describe_commits(plan)),
+				 errdetail("The leader's timeline %u forks from this server's timeline %u at %X/%X, but a majority of the nodes had WAL beyond that position.",
+						   rejoin_history_timeline(history), plan->timeline, LSN_FORMAT_ARGS(loss.fork)),
+				 errhint("Make a new cluster from this node's data, or set pg_leader.allow_discard = '%s' on this node to accept the loss.",
+						 name_fork(plan))));
+		return false;
+	}
+	if (!is_final)
+		return true;
+	if (!rejoin_save(&loss, plan->since_s))
+	{
+		plan->obstacle = OBSTACLE_NOT_SAVED;
+		return false;
+	}
+	if (loss.is_acknowledged)
+		ereport(WARNING,
+				(errmsg("node %d discards %s, as pg_leader.allow_discard allows",
+						config_node_id, describe_commits(plan))));
+	return true;
+}
+
+/* A leader that has just gone is no reason to copy the whole database. */
+static RejoinStep
+prepare_rewind(RejoinPlan *plan)
+{
+	for (int attempt = 0; attempt < ATTEMPTS; attempt++)
+	{
+		RejoinSource source;
+		RejoinHistory history;
+
+		if (attempt > 0)
+			rejoin_tools_pause(1);
+		if (!find_source(plan, attempt, &source, &history) || !rejoin_tools_can_rewind(&source))
+			continue;
+		if (!may_replace(plan, &history, true))
+			return STEP_FAILED;
+		plan->is_lost = true;
+		return STEP_REWINDING;
+	}
+	return STEP_COPY;
 }
 
 /*
@@ -269,11 +427,19 @@ rewind_data(RejoinPlan *plan)
 {
 	for (int attempt = 0; attempt < ATTEMPTS; attempt++)
 	{
-		RejoinSource source = choose_source(plan, attempt);
+		RejoinSource source;
+		RejoinHistory history;
 
+		/*
+		 * Recovery and the wait for a checkpoint take time, so the source's
+		 * history is read again after them.
+		 */
 		rejoin_files_set_aside();
-		if (rejoin_tools_recover(REJOIN_FORMER) && rejoin_tools_can_rewind(&source))
+		if (rejoin_tools_recover(REJOIN_FORMER) && find_source(plan, attempt, &source, &history) &&
+			rejoin_tools_can_rewind(&source) && rejoin_tools_history(&source, &history) &&
+			may_replace(plan, &history, true))
 		{
+			plan->is_overwritten = true;
 			go_on_with(plan, STEP_COPY);
 			return rejoin_tools_rewind(REJOIN_FORMER, &source);
 		}
@@ -282,27 +448,51 @@ rewind_data(RejoinPlan *plan)
 	return false;
 }
 
+/* The copy's own history decides; the first check only spares a copy in vain. */
+static bool
+take_copy(RejoinPlan *plan, const RejoinSource *source, RejoinHistory *history)
+{
+	List	   *places = rejoin_tools_places(source);
+
+	rejoin_files_prepare_copy(places);
+	if (may_replace(plan, history, false) &&
+		rejoin_tools_copy(REJOIN_COPY, rejoin_files_copy_of_wal(),
+						  rejoin_files_tablespaces(places), source, history) &&
+		may_replace(plan, history, true))
+		return true;
+	rejoin_files_prepare_copy(places);
+	return false;
+}
+
 /*
  * Each base backup costs the primary a checkpoint, and may read all of its data.  To wait
  * until there is a primary costs nothing, so that has no limit.
  */
 static bool
-copy_data(const RejoinPlan *plan)
+copy_data(RejoinPlan *plan)
 {
 	int			pause_s = 1;
 	int			failures = 0;
 
 	for (int attempt = 0; attempt < ATTEMPTS || plan->is_lost; attempt++)
 	{
-		RejoinSource source = choose_source(plan, attempt);
-		List	   *places = rejoin_tools_places(&source);
+		RejoinSource source;
+		RejoinHistory history;
+		bool		has_source = find_source(plan, attempt, &source, &history);
 
-		rejoin_files_prepare_copy(places);
-		if (rejoin_tools_copy(REJOIN_COPY, rejoin_files_copy_of_wal(),
-							  rejoin_files_tablespaces(places), &source))
+		if (!has_source)
+			rejoin_files_prepare_copy(NIL);
+		else if (take_copy(plan, &source, &history))
 			return true;
-		rejoin_files_prepare_copy(places);
-		if (plan->is_lost && rejoin_tools_finds_primary(&source) && ++failures == LAST_ATTEMPTS)
+		if (plan->obstacle != OBSTACLE_NONE && !plan->is_lost)
+			return false;
+		if (plan->obstacle != OBSTACLE_NONE && has_source)
+			ereport(FATAL,
+					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					 errmsg("node %d could not replace its data", config_node_id),
+					 errdetail("Its old data has to be kept, but was already prepared for a rewind, so the server cannot start with it."),
+					 errhint("Follow the hint above, and start the server again.")));
+		if (plan->is_lost && has_source && ++failures == LAST_ATTEMPTS)
 			ereport(FATAL,
 					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					 errmsg("node %d could not replace its data", config_node_id),
@@ -325,8 +515,7 @@ carry_out_step(RejoinPlan *plan)
 	switch (plan->step)
 	{
 		case STEP_REWIND:
-			plan->is_lost = can_rewind(plan);
-			go_on_with(plan, plan->is_lost ? STEP_REWINDING : STEP_COPY);
+			go_on_with(plan, prepare_rewind(plan));
 			break;
 		case STEP_REWINDING:
 			go_on_with(plan, rewind_data(plan) ? STEP_RETURN_FORMER : STEP_COPY);
@@ -363,11 +552,14 @@ rejoin_carry_out(void)
 	ereport(LOG,
 			(errmsg("node %d makes its data that of its leader, node %d, before it starts",
 					config_node_id, plan.leader_id)));
+	if (plan.timeline == 0)
+		plan.timeline = rejoin_loss_own_timeline();
 	while (plan.step != STEP_DONE && plan.step != STEP_FAILED)
 		carry_out_step(&plan);
 	if (plan.step == STEP_FAILED)
 		ereport(LOG,
 				(errmsg("node %d starts with the data that it had", config_node_id),
+				 plan.obstacle != OBSTACLE_NONE ? 0 :
 				 errdetail("Neither pg_rewind nor pg_basebackup has worked: see above.")));
 	return true;
 }

@@ -13,6 +13,10 @@
  * but for pg_rewind, in whose place a base backup comes.  So whatever ends the process,
  * the next start of the server goes on.
  *
+ * Nothing changes before it is known that the source has all commits which this node
+ * knows to be acknowledged (rejoin_loss.h), and before the WAL that it lacks is saved
+ * (rejoin_save.h).  Otherwise the server starts with its old data.
+ *
  * Why the vote is safe: the node has noted durably (RAFT_INPUT_MARK_DATA) how far its
  * data had come before the first byte of it changes.
  *
@@ -34,9 +38,16 @@ typedef enum RejoinNeed
 
 /*
  * Failover worker: may the server be mended by itself now?  Not if
- * pg_leader.rejoin is off, or if that was tried in vain, a few times or a moment ago.
+ * pg_leader.rejoin is off, or if that was tried in vain, a few times or a moment ago,
+ * or if it would discard acknowledged commits and no operator has allowed that.
  */
 extern bool rejoin_may_begin(uint64 leader_term);
+
+/*
+ * Any process: why the data was kept rather than replaced by that leader's, as a
+ * sentence for "note".  NULL: there was no such reason.
+ */
+extern char *rejoin_obstacle(uint64 leader_term);
 
 /* Failover worker, once the data is marked: note durably what the next life does. */
 extern void rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term);

@@ -205,17 +205,17 @@ run(Program *program)
 
 /* The lines are the rows, after any warnings; if false, the error. */
 static bool
-ask(const RejoinSource *source, const char *question, List **lines)
+ask(const char *conninfo, const char *password, const char *question, List **lines)
 {
 	Program		psql;
 	bool		is_answered;
 
 	begin_program(&psql, "psql");
 	psql.is_answer = true;
-	psql.password = source->password;
+	psql.password = password;
 	add_argument(&psql, "-XAtqw");
 	add_argument(&psql, "-d");
-	add_argument(&psql, source->conninfo);
+	add_argument(&psql, conninfo);
 	add_argument(&psql, "-c");
 	add_argument(&psql, question);
 	is_answered = run(&psql);
@@ -230,7 +230,7 @@ rejoin_tools_places(const RejoinSource *source)
 	List	   *lines;
 	ListCell   *cell;
 
-	if (!ask(source, PLACES_QUESTION, &lines))
+	if (!ask(source->conninfo, source->password, PLACES_QUESTION, &lines))
 		return NIL;
 	foreach(cell, lines)
 	{
@@ -240,15 +240,6 @@ rejoin_tools_places(const RejoinSource *source)
 			places = lappend(places, line);
 	}
 	return places;
-}
-
-bool
-rejoin_tools_finds_primary(const RejoinSource *source)
-{
-	List	   *lines;
-
-	return ask(source, "SELECT pg_catalog.pg_is_in_recovery()", &lines) &&
-		lines != NIL && strcmp(llast(lines), "f") == 0;
 }
 
 /* An error of libpq has several lines. */
@@ -268,6 +259,50 @@ join_lines(List *lines)
 	return text.data;
 }
 
+/*
+ * What follows the expected first column in a replication command's answer, or NULL.
+ * These commands need no right that a standby does not need anyway.
+ */
+static char *
+ask_walsender(const RejoinSource *source, const char *command, const char *first_column)
+{
+	List	   *lines;
+	bool		is_answered = ask(source->replication_conninfo, source->password, command, &lines);
+	char	   *text = join_lines(lines);
+	char	   *row = is_answered ? strstr(text, first_column) : NULL;
+
+	if (row != NULL)
+		return row + strlen(first_column);
+	ereport(LOG,
+			(is_answered ? errmsg("the server at the leader's address is not of this database system") :
+			 errmsg("could not ask for the leader's timeline history"),
+			 errdetail_internal("%s", text)));
+	return NULL;
+}
+
+bool
+rejoin_tools_history(const RejoinSource *source, RejoinHistory *history)
+{
+	bool		is_sound;
+	uint64		identifier = get_controlfile(DataDir, &is_sound)->system_identifier;
+	const char *text = ask_walsender(source, "IDENTIFY_SYSTEM", psprintf(UINT64_FORMAT "|", identifier));
+	TimeLineID	timeline;
+
+	if (text == NULL)
+		return false;
+	timeline = (TimeLineID) strtoul(text, NULL, 10);
+	text = timeline == 1 ? "" :
+		ask_walsender(source, psprintf("TIMELINE_HISTORY %u", timeline), ".history|");
+	if (text == NULL)
+		return false;
+	if (rejoin_history_parse(timeline, text, history))
+		return true;
+	ereport(LOG,
+			(errcode(ERRCODE_DATA_CORRUPTED),
+			 errmsg("invalid data in the leader's history file of timeline %u", timeline)));
+	return false;
+}
+
 bool
 rejoin_tools_can_rewind(const RejoinSource *source)
 {
@@ -275,7 +310,7 @@ rejoin_tools_can_rewind(const RejoinSource *source)
 	{
 		List	   *lines;
 
-		if (!ask(source, REWIND_QUESTION, &lines))
+		if (!ask(source->conninfo, source->password, REWIND_QUESTION, &lines))
 		{
 			ereport(LOG,
 					(errmsg("pg_rewind cannot read the leader's files"),
@@ -367,9 +402,10 @@ is_same_database(const char *directory)
 
 bool
 rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces,
-				  const RejoinSource *source)
+				  const RejoinSource *source, RejoinHistory *history)
 {
 	Program		basebackup;
+	bool		is_sound;
 	ListCell   *cell;
 
 	begin_program(&basebackup, "pg_basebackup");
@@ -388,5 +424,8 @@ rejoin_tools_copy(const char *directory, const char *wal_directory, List *tables
 		add_argument(&basebackup, "-T");
 		add_argument(&basebackup, lfirst(cell));
 	}
-	return run(&basebackup) && is_same_database(directory);
+	return run(&basebackup) && is_same_database(directory) &&
+		rejoin_history_read(wal_directory,
+							get_controlfile(directory, &is_sound)->checkPointCopy.ThisTimeLineID,
+							history);
 }

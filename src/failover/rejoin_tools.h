@@ -11,12 +11,14 @@
 #ifndef PG_LEADER_REJOIN_TOOLS_H
 #define PG_LEADER_REJOIN_TOOLS_H
 
+#include "failover/rejoin_history.h"
 #include "nodes/pg_list.h"
 
 /* A server from which data is taken. */
 typedef struct RejoinSource
 {
-	char	   *conninfo;		/* without the password */
+	char	   *conninfo;		/* of one host, without the password */
+	char	   *replication_conninfo;	/* the same, for replication commands */
 	char	   *password;		/* or NULL */
 } RejoinSource;
 
@@ -26,8 +28,8 @@ typedef struct RejoinSource
  */
 extern bool rejoin_tools_can_rewind(const RejoinSource *source);
 
-/* Does a server answer there that is no standby? */
-extern bool rejoin_tools_finds_primary(const RejoinSource *source);
+/* False, with a line in the log: no server of this database system answers there. */
+extern bool rejoin_tools_history(const RejoinSource *source, RejoinHistory *history);
 
 /* Recover the database in that directory up to its own end, and close it. */
 extern bool rejoin_tools_recover(const char *directory);
@@ -40,10 +42,11 @@ extern List *rejoin_tools_places(const RejoinSource *source);
 
 /*
  * A base backup into "directory", WAL into another one; "tablespaces" as -T has it.
- * False also if it turns out to be of another database system.
+ * False also if it turns out to be of another database system.  "history" is the copy's.
  */
 extern bool rejoin_tools_copy(const char *directory, const char *wal_directory,
-							  List *tablespaces, const RejoinSource *source);
+							  List *tablespaces, const RejoinSource *source,
+							  RejoinHistory *history);
 
 /* Wait, unless the server is to stop. */
 extern void rejoin_tools_pause(int seconds);

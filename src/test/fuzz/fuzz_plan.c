@@ -22,6 +22,7 @@
 #include "failover/conninfo.h"
 #include "failover/rejoin.h"
 #include "failover/rejoin_files.h"
+#include "failover/rejoin_save.h"
 #include "failover/rejoin_tools.h"
 #include "failover/timelines.h"
 #include "file_identity.h"
@@ -100,9 +101,29 @@ rejoin_tools_can_rewind(const RejoinSource *source)
 }
 
 bool
-rejoin_tools_finds_primary(const RejoinSource *source)
+rejoin_tools_history(const RejoinSource *source, RejoinHistory *history)
 {
-	return true;
+	return rejoin_history_parse(8, "", history);
+}
+
+TimeLineID
+rejoin_loss_own_timeline(void)
+{
+	return 1;
+}
+
+void
+rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, const RejoinHistory *other,
+				   RejoinLoss *loss)
+{
+	memset(loss, 0, sizeof(*loss));
+	loss->is_acknowledged = !succeeds();
+}
+
+bool
+rejoin_save(const RejoinLoss *loss, int64 planned_at_s)
+{
+	return succeeds();
 }
 
 bool
@@ -125,7 +146,7 @@ rejoin_tools_places(const RejoinSource *source)
 
 bool
 rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces,
-				  const RejoinSource *source)
+				  const RejoinSource *source, RejoinHistory *history)
 {
 	return succeeds();
 }
@@ -169,6 +190,7 @@ static void
 carry_out_plan(void)
 {
 	(void) rejoin_may_begin(8);
+	(void) rejoin_obstacle(8);
 	if (rejoin_carry_out())
 		FUZZ_CHECK(!rejoin_carry_out());
 	rejoin_plan(REJOIN_DIVERGED, 1, 8);
@@ -195,14 +217,11 @@ clean_wal(void)
 {
 	TimeLineID	joined = timelines_joined();
 
-	(void) timelines_is_copy();
 	timelines_clean();
 	for (int i = 0; i < name_count; i++)
 		check_removed(names[i], joined);
 	timelines_join(joined + 1);
 	FUZZ_CHECK(joined == PG_UINT32_MAX || timelines_joined() == joined + 1);
-	timelines_adopt();
-	FUZZ_CHECK(!timelines_is_copy());
 }
 
 /* Takes the name. */

@@ -1,0 +1,59 @@
+/*-------------------------------------------------------------------------
+ *
+ * rejoin_history.h
+ *		Compares the timeline histories of two servers.
+ *
+ * A timeline's number alone proves nothing, as a server that was promoted outside of
+ * the cluster takes the next free one.  So switch points are compared too.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_REJOIN_HISTORY_H
+#define PG_LEADER_REJOIN_HISTORY_H
+
+#include "access/timeline.h"
+
+/* The end of a timeline that nothing has succeeded. */
+#define HISTORY_NO_END		PG_UINT64_MAX
+
+/* Oldest first; the last entry is the server's own timeline. */
+typedef struct RejoinHistory
+{
+	TimeLineHistoryEntry *entries;
+	int			count;
+} RejoinHistory;
+
+/* Where two histories part. */
+typedef struct RejoinFork
+{
+	TimeLineID	timeline;		/* the last that they share; 0: none */
+	XLogRecPtr	lsn;			/* HISTORY_NO_END: they are the same */
+} RejoinFork;
+
+/* From the text of that timeline's history file.  False: it is not valid. */
+extern bool rejoin_history_parse(TimeLineID timeline, const char *text, RejoinHistory *history);
+
+/*
+ * From the file in that directory.  If it is missing, the timeline has no known
+ * ancestors.  False, with a line in the log: it is unreadable or not valid.
+ */
+extern bool rejoin_history_read(const char *directory, TimeLineID timeline,
+								RejoinHistory *history);
+
+/* NULL: the history has no such timeline. */
+extern const TimeLineHistoryEntry *rejoin_history_find(const RejoinHistory *history,
+													   TimeLineID timeline);
+
+extern RejoinFork rejoin_history_fork(const RejoinHistory *one, const RejoinHistory *other);
+
+/* The timeline under which recovery reads the segment that ends at that position. */
+extern TimeLineID rejoin_history_segment_timeline(const RejoinHistory *history,
+												  XLogRecPtr segment_end);
+
+static inline TimeLineID
+rejoin_history_timeline(const RejoinHistory *history)
+{
+	return history->entries[history->count - 1].tli;
+}
+
+#endif							/* PG_LEADER_REJOIN_HISTORY_H */

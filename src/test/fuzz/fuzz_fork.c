@@ -1,0 +1,57 @@
+/*-------------------------------------------------------------------------
+ *
+ * fuzz_fork.c
+ *		Two timeline histories, as a rejoin compares them.
+ *
+ * A byte for each timeline's number, then the two texts, each on one line with ";" in
+ * place of newlines.  The order of the two does not matter, and a history does not fork
+ * from itself.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#include "../error_fixture.h"
+#include "failover/rejoin_history.h"
+#include "fuzz_files.h"
+
+static bool
+parse(FuzzInput *input, TimeLineID timeline, RejoinHistory *history)
+{
+	char	   *text = fuzz_line(input);
+	bool		is_valid;
+
+	for (char *place = text; (place = strchr(place, ';')) != NULL;)
+		*place = '\n';
+	is_valid = rejoin_history_parse(timeline, text, history);
+	free(text);
+	return is_valid;
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	FuzzInput	input = {data, size};
+	TimeLineID	one_timeline = fuzz_byte(&input);
+	TimeLineID	other_timeline = fuzz_byte(&input);
+	RejoinHistory one;
+	RejoinHistory other;
+	bool		is_valid = parse(&input, one_timeline, &one);
+
+	if (parse(&input, other_timeline, &other) && is_valid)
+	{
+		RejoinFork	fork = rejoin_history_fork(&one, &other);
+
+		FUZZ_CHECK(fork.lsn == rejoin_history_fork(&other, &one).lsn);
+		FUZZ_CHECK(fork.timeline == 0 || rejoin_history_find(&other, fork.timeline) != NULL);
+		FUZZ_CHECK(rejoin_history_fork(&one, &one).lsn == HISTORY_NO_END);
+	}
+	pfree(one.entries);
+	pfree(other.entries);
+	return 0;
+}
