@@ -120,6 +120,8 @@ $(BUILD)/test/test_stream: $(call object_of,conninfo) $(call object_of,stream_so
 $(BUILD)/test/test_stream_source: $(call object_of,conninfo) $(call object_of,stream)
 $(BUILD)/test/test_sessions: $(call object_of,member_name)
 $(addprefix $(BUILD)/test/test_,failover_worker rejoin stream stream_source timelines): $(call object_of,note_file)
+$(addprefix $(BUILD)/test/test_,rejoin rejoin_loss rejoin_save): $(call object_of,rejoin_history)
+$(BUILD)/test/test_rejoin_save: $(call object_of,config)
 $(BUILD)/test/test_hook_process: $(foreach file,clock config process_tree,$(call object_of,$(file)))
 $(filter-out %_load,$(SERVER_TESTS)): $(BUILD)/test/test_%: $(BUILD)/test/test_%.o \
 	$$(call object_of,$$*) $(RAFT_OBJS) $(WIRE_OBJS) $(PG_LIBS)

@@ -54,7 +54,8 @@ $(BUILD)/fuzz/log: $(call objects,event_fields event_format) \
 $(BUILD)/fuzz/member: $(SHARED_OBJS) $(call objects,auth member_name)
 $(BUILD)/fuzz/output: $(call objects,hook_output)
 $(BUILD)/fuzz/peers: $(call objects,config hook_command peers)
-$(BUILD)/fuzz/plan: $(SHARED_OBJS) $(call objects,note_file rejoin timelines)
+$(BUILD)/fuzz/plan: $(SHARED_OBJS) $(call objects,note_file rejoin rejoin_history timelines)
+$(BUILD)/fuzz/fork: $(call objects,rejoin_history)
 $(BUILD)/fuzz/print: $(call objects,ctl_json ctl_table) \
 	$(wildcard $(dir $(firstword $(PG_LIBS)))libpgfeutils.a)
 $(BUILD)/fuzz/secret: $(call objects,auth ctl_secret)

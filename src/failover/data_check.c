@@ -15,6 +15,7 @@
 #include "failover/origin.h"
 #include "failover/position.h"
 #include "failover/progress.h"
+#include "failover/rejoin.h"
 #include "failover/wal_tail.h"
 #include "failover/walsenders.h"
 #include "replication/walreceiver.h"
@@ -273,10 +274,11 @@ report_foreign(const PublishedState *published)
 	static bool is_logged = false;
 	const char *cause = origin_describe(present_origin());
 	const char *remedy = "It is replaced by a base backup of the next leader.";
+	const char *obstacle = rejoin_obstacle(published->raft.leader_term);
 
 	if (!config_rejoin || published->raft.standing < RAFT_MEMBER)
 		remedy = "Replace it by a base backup of the primary.";
-	tell_problem(psprintf("%s %s", cause, remedy));
+	tell_problem(obstacle != NULL ? obstacle : psprintf("%s %s", cause, remedy));
 	if (!is_logged)
 		ereport(WARNING,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

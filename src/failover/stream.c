@@ -260,6 +260,15 @@ mends_itself(void)
 	return mends;
 }
 
+/* Why a rejoin has kept the data; NULL if none has. */
+static char *
+find_obstacle(void)
+{
+	PublishedState *published = palloc(sizeof(*published));
+
+	return shared_state_read(published) ? rejoin_obstacle(published->raft.leader_term) : NULL;
+}
+
 static void
 need_rejoin(RejoinNeed need)
 {
@@ -268,9 +277,9 @@ need_rejoin(RejoinNeed need)
 }
 
 static void
-await_other_leader(void)
+await_other_leader(uint64 last_term)
 {
-	stream_source_await_other(stream.sender);
+	stream_source_await_other(stream.sender, last_term);
 	ereport(ERROR,
 			(errcode(ERRCODE_CONNECTION_FAILURE),
 			 errmsg("node %d does not lead any more", stream.sender)));
@@ -284,8 +293,10 @@ static void
 report_divergence(TimeLineID replayed_timeline, XLogRecPtr replayed)
 {
 	bool		mends = mends_itself();
+	char	   *obstacle = mends ? NULL : find_obstacle();
 
-	tell_problem(psprintf(mends ? "Its data has records that node %d does not have, and will be rewound." :
+	tell_problem(obstacle != NULL ? obstacle :
+				 psprintf(mends ? "Its data has records that node %d does not have, and will be rewound." :
 						  "Its data has records that node %d does not have: rewind it (pg_rewind), or make a new base backup.",
 						  stream.sender));
 	ereport(LOG,
@@ -293,10 +304,12 @@ report_divergence(TimeLineID replayed_timeline, XLogRecPtr replayed)
 					config_node_id, stream.sender),
 			 errdetail("It has recovered up to %X/%X on timeline %u, which timeline %u does not contain.",
 					   LSN_FORMAT_ARGS(replayed), replayed_timeline, sender_timeline),
-			 mends ? 0 :
+			 mends ? 0 : obstacle != NULL ? errhint("%s", obstacle) :
 			 errhint("Stop this server, run pg_rewind with the leader as its source, and start it again; or replace its data directory with a new base backup.")));
 	need_rejoin(REJOIN_DIVERGED);
-	await_other_leader();
+
+	/* A refusal ends by the history of a later timeline, so fetch each. */
+	await_other_leader(obstacle != NULL ? sender_timeline : PG_UINT64_MAX);
 }
 
 /*
@@ -315,7 +328,7 @@ report_dead_end(TimeLineID wanted_timeline)
 					   wanted_timeline, sender_timeline)));
 	pg_atomic_write_u32(&shared_state->failover.is_astray, 1);
 	ConditionVariableBroadcast(&shared_state->changed);
-	await_other_leader();
+	await_other_leader(PG_UINT64_MAX);
 }
 
 /* In this life of the server; what was replayed may come from another file. */
@@ -498,11 +511,13 @@ static void
 note_missing_wal(void)
 {
 	uint64		replayed = GetXLogReplayRecPtr(NULL);
+	char	   *obstacle = find_obstacle();
 
 	if (!is_sender_promoted() ||
 		pg_atomic_exchange_u64(&shared_state->failover.lacking_at, replayed) != replayed)
 		return;
-	tell_problem(psprintf(mends_itself() ? "Node %d has removed WAL that it needs, so it takes a new base backup." :
+	tell_problem(obstacle != NULL ? obstacle :
+				 psprintf(mends_itself() ? "Node %d has removed WAL that it needs, so it takes a new base backup." :
 						  "Node %d has removed WAL that it needs: make a new base backup.",
 						  stream.sender));
 	need_rejoin(REJOIN_TOO_OLD);

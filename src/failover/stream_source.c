@@ -95,14 +95,14 @@ stream_source_await(StreamSource *source, bool is_idle)
 }
 
 void
-stream_source_await_other(int32 node_id)
+stream_source_await_other(int32 node_id, uint64 last_term)
 {
 	StreamSource source;
 
 	for (;;)
 	{
 		stream_source_await(&source, true);
-		if (source.node_id != node_id)
+		if (source.node_id != node_id || published.raft.leader_term > last_term)
 			return;
 		ConditionVariablePrepareToSleep(&shared_state->changed);
 		(void) pg_atomic_exchange_u32(&shared_state->failover.idle_receiver, MyProcPid);

@@ -26,8 +26,11 @@ typedef struct StreamSource
  */
 extern void stream_source_await(StreamSource *source, bool is_idle);
 
-/* Wait, idle, until a node other than that one is to be followed. */
-extern void stream_source_await_other(int32 node_id);
+/*
+ * Wait, idle, until a node other than that one is to be followed, or that one
+ * in a term after "last_term".
+ */
+extern void stream_source_await_other(int32 node_id, uint64 last_term);
 
 /*
  * The user's connection string, palloc'd, but to that source, to which this node

@@ -116,6 +116,12 @@ member_name_make(const PublishedState *published)
 	return pstrdup("pg_leader_0");
 }
 
+char *
+rejoin_obstacle(uint64 leader_term)
+{
+	return NULL;
+}
+
 bool
 rejoin_may_begin(uint64 leader_term)
 {
