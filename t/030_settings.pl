@@ -407,7 +407,7 @@ foreach my $case (
 	],
 	[
 		'recovery_target_name',          'a',
-		qr/recovery_target_name is set/, qr/failover off/
+		qr/recovery_target_name is set/, qr/To restore a member/
 	])
 {
 	my ($name, $value, $message, $hint) = @$case;
