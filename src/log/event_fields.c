@@ -506,6 +506,8 @@ const EventShape event_shapes[LOG_EVENT_TYPES] = {
 		{INPUT, PART(position_fields, AT(of.input))},
 	END_OF(of.input.of.data)},
 	[LOG_EVENT_IN_MARK_DATA] = {"in_mark_data", {INPUT}, END_OF(of.input.draw)},
+	[LOG_EVENT_IN_RENEW] = {"in_renew", {INPUT}, END_OF(of.input.draw)},
+	[LOG_EVENT_IN_RENEWED] = {"in_renewed", {INPUT}, END_OF(of.input.draw)},
 
 	[LOG_EVENT_OUT_RESULT] = {"out_result", {PART(result_fields, 0)}, END_OF(of.result)},
 	[LOG_EVENT_OUT_VIEW] = {"out_view",

@@ -58,6 +58,8 @@ typedef enum LogEventType
 	LOG_EVENT_IN_POSITION,
 	LOG_EVENT_IN_PROMOTE,
 	LOG_EVENT_IN_MARK_DATA,
+	LOG_EVENT_IN_RENEW,
+	LOG_EVENT_IN_RENEWED,
 
 	/* ... and what it answered. */
 	LOG_EVENT_OUT_RESULT,

@@ -227,6 +227,27 @@ drive_write_failed(Drive *drive)
 }
 
 bool
+drive_renew(Drive *drive, RaftDurable *record)
+{
+	RaftInput	input;
+
+	input.type = RAFT_INPUT_RENEW;
+	if (!raft_wants_renewal(drive->node) || drive_feed(drive, &input) != RAFT_OK)
+		return false;
+	raft_renewal(drive->node, record);
+	return true;
+}
+
+void
+drive_renewed(Drive *drive)
+{
+	RaftInput	input;
+
+	input.type = RAFT_INPUT_RENEWED;
+	(void) drive_feed(drive, &input);
+}
+
+bool
 drive_has_more(const Drive *drive)
 {
 	return drive->messages_left == 0;

@@ -118,6 +118,14 @@ extern void drive_write_failed(Drive *drive);
  */
 extern RaftResult drive_feed(Drive *drive, RaftInput *input);
 
+/*
+ * Between two turns, if no renewal is under way: begin one, if it is due.  The
+ * caller has the record written without waiting for it, and calls drive_renewed()
+ * between two later turns if it has become durable.  drive_next() goes on after both.
+ */
+extern bool drive_renew(Drive *drive, RaftDurable *record);
+extern void drive_renewed(Drive *drive);
+
 /* Has the last turn left messages, as it took as many as it might? */
 extern bool drive_has_more(const Drive *drive);
 

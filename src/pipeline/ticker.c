@@ -63,6 +63,9 @@
  */
 #define MIRROR_DELAY_NS			(50 * CLOCK_NS_PER_MS)
 
+/* A renewal of the record that takes longer is worth a line in the log. */
+#define SLOW_RENEWAL_NS			(5 * CLOCK_NS_PER_S)
+
 /* Each turn publishes; the next comes this soon if the lock was busy. */
 #define PUBLISH_RETRY_NS		(2 * CLOCK_NS_PER_MS)
 
@@ -100,6 +103,8 @@ typedef struct Ticker
 	bool		file_lost;		/* deleted or replaced under our feet */
 	uint64		storage_checked_ns;
 	LogLimit	write_limit;	/* messages about failed writes */
+	uint64		renewal_ns;		/* when the latest renewal began */
+	LogLimit	renewal_limit;	/* messages about failed and slow ones */
 	uint64		overslept_ns;	/* how much too late it woke; 0: told */
 	LogLimit	overslept_limit;	/* messages about that */
 
@@ -667,6 +672,61 @@ abandon_lost_file(void)
 					state_process_path(), config_node_id)));
 }
 
+/* Nothing depends on a renewal, so the node goes on as before. */
+static void
+report_renewal(StateRenewal renewal, uint64 now_ns)
+{
+	int			write_errno = errno;
+	uint64		suppressed;
+
+	if (!worker_may_log(&ticker.renewal_limit, now_ns, &suppressed))
+		return;
+	errno = write_errno;
+	ereport(LOG,
+			(renewal == STATE_RENEWAL_FAILED ?
+			 errmsg("could not renew state file \"%s\": %m", state_process_path()) :
+			 errmsg("renewal of state file \"%s\" has not finished after %s",
+					state_process_path(), diagnosis_duration(ticker.renewal_ns, now_ns)),
+			 errdetail("If node %d is restored from a recent snapshot, its peers might not notice.",
+					   config_node_id)));
+}
+
+/*
+ * Take the result of the last renewal, or begin the next.  This never waits for
+ * the disk, and is not worth a wake-up of its own.
+ */
+static void
+renew_state(uint64 now_ns)
+{
+	StateRenewal renewal = state_process_renewal();
+	RaftDurable record;
+
+	switch (renewal)
+	{
+		case STATE_RENEWAL_NONE:
+			if (drive_renew(&ticker.drive, &record))
+			{
+				ticker.renewal_ns = now_ns;
+				state_process_renew(&record);
+			}
+			break;
+		case STATE_RENEWAL_UNDER_WAY:
+			if (now_ns - ticker.renewal_ns >= SLOW_RENEWAL_NS)
+				report_renewal(renewal, now_ns);
+			break;
+		case STATE_RENEWAL_DONE:
+			drive_renewed(&ticker.drive);
+			break;
+		case STATE_RENEWAL_FAILED:
+			if (errno == ESTALE)
+				ticker.file_lost = true;
+			else
+				report_renewal(renewal, now_ns);
+			break;
+	}
+	carry_out();
+}
+
 /* Is the state file still there?  Asked once a second. */
 static void
 check_storage(uint64 now_ns)
@@ -829,6 +889,7 @@ pg_leader_ticker_main(Datum main_arg)
 		serve_request();
 
 		now_ns = clock_now_ns();
+		renew_state(now_ns);
 		check_storage(now_ns);
 		check_contact(now_ns);
 		server_log_note(&ticker.lines, ticker.node, now_ns);

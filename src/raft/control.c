@@ -40,6 +40,8 @@ control_is_valid(const RaftNode *node, const RaftInput *input)
 			return node->config.failover && is_data_valid(&input->of.data) &&
 				input->of.data.state == RAFT_DATA_STANDBY;
 		case RAFT_INPUT_MARK_DATA:
+		case RAFT_INPUT_RENEW:
+		case RAFT_INPUT_RENEWED:
 			return node->config.failover;
 		default:
 			return true;

@@ -17,7 +17,7 @@ persistence_want(RaftNode *node)
 	uint64_t	promise = raft_promise_ns(&node->config.timings);
 	int32_t		i;
 
-	/* What we have seen of others is written along, never by itself. */
+	/* What we have seen of others is written along, and by renewals. */
 	for (i = 0; i < node->config.node_count; i++)
 		node->wanted.peer_generation[i] = node->peers[i].generation;
 

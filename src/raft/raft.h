@@ -556,7 +556,15 @@ typedef enum RaftInputType
 	 * durable then; if the write failed, ask again.  RAFT_INVALID while the
 	 * data is a primary's.
 	 */
-	RAFT_INPUT_MARK_DATA
+	RAFT_INPUT_MARK_DATA,
+
+	/*
+	 * A renewal of the record begins (RAFT_INVALID unless
+	 * raft_wants_renewal()), and the latest one is durable.  Nothing is fed
+	 * for one that has failed.
+	 */
+	RAFT_INPUT_RENEW,
+	RAFT_INPUT_RENEWED
 } RaftInputType;
 
 typedef struct RaftInput
@@ -630,6 +638,15 @@ extern bool raft_asks_data(const RaftNode *node);
  * the write.
  */
 extern bool raft_ready(const RaftNode *node, RaftDurable *durable);
+
+/*
+ * Is it time to renew the record (docs/correctness.md, "Restored snapshots")?  If
+ * no renewal is under way, the caller then feeds RENEW, fetches the record with
+ * raft_renewal() at once, and has it written while the node goes on.  A record
+ * that raft_ready() asks for meanwhile must reach the disk after it.
+ */
+extern bool raft_wants_renewal(const RaftNode *node);
+extern void raft_renewal(const RaftNode *node, RaftDurable *durable);
 
 /* Fetch the oldest message to be sent; false: none (or not durable yet). */
 extern bool raft_next_message(RaftNode *node, RaftMessage *message);

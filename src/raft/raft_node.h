@@ -6,7 +6,8 @@
  *
  * Who may change what:
  *
- *	durable				persistence.c only, when the caller has confirmed the write
+ *	durable				persistence.c only, when the caller has confirmed the write;
+ *						its generation also renewal.c
  *	wanted				persistence_want() and its callers
  *	role				election.c, handover.c, through election_become_follower
  *	round, expiry, lease_end_ns		lease.c
@@ -129,6 +130,8 @@ struct RaftNode
 	uint64_t	generation_used;	/* greatest, also of failed writes */
 	uint64_t	generation_reported;	/* greatest of our own that a peer
 										 * told us of */
+	uint64_t	renewal_generation; /* of the latest renewal begun; 0: none */
+	uint64_t	renew_at_ns;	/* the next one begins no earlier */
 
 	/* All. */
 	RaftRole	role;
@@ -257,6 +260,10 @@ extern void persistence_failed(RaftNode *node);
 /* Ask again after a failed write, or for a lower longest promise. */
 extern void persistence_tick(RaftNode *node);
 extern uint64_t persistence_deadline(const RaftNode *node);
+
+/* renewal.c */
+extern RaftResult renewal_begin(RaftNode *node);
+extern void renewal_done(RaftNode *node);
 
 /* receive.c */
 extern RaftResult receive_message(RaftNode *node, const RaftMessage *message);

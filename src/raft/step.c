@@ -103,6 +103,11 @@ raft_step(RaftNode *node, const RaftInput *input)
 			return primary_promote(node, &input->of.data);
 		case RAFT_INPUT_MARK_DATA:
 			return primary_mark_data(node);
+		case RAFT_INPUT_RENEW:
+			return renewal_begin(node);
+		case RAFT_INPUT_RENEWED:
+			renewal_done(node);
+			break;
 		case RAFT_INPUT_PERSISTED:
 		case RAFT_INPUT_PERSIST_FAILED:
 			break;

@@ -12,7 +12,8 @@
  *	   one that is left behind would keep the server from starting again;
  *	2. it ends when the ticker has ended, which its socket tells, and no
  *	   sooner than what it was asked to write is written, twice;
- *	3. one request is under way at a time, and each has one answer.
+ *	3. requests are carried out in their order, and each has one answer.  Only a
+ *	   write is ever sent while another request, a renewal, is under way.
  *
  *-------------------------------------------------------------------------
  */
@@ -49,6 +50,7 @@ typedef enum DiskCall
 	DISK_OPEN = 0,
 	DISK_LOAD,
 	DISK_WRITE,
+	DISK_RENEW,
 	DISK_MIRROR,
 	DISK_IN_PLACE
 } DiskCall;
@@ -62,14 +64,14 @@ typedef struct DiskRequest
 	int			node_count;
 	uint64		fingerprint;
 	bool		declared_new;
-	RaftDurable durable;		/* WRITE */
+	RaftDurable durable;		/* WRITE, RENEW */
 } DiskRequest;
 
 typedef struct DiskAnswer
 {
 	bool		failed;			/* a DiskError follows, and the child ends */
-	bool		ok;				/* OPEN: locked; WRITE; IN_PLACE */
-	int			write_errno;	/* WRITE */
+	bool		ok;				/* OPEN: locked; WRITE; RENEW; IN_PLACE */
+	int			write_errno;	/* WRITE, RENEW */
 	StateFileStatus status;		/* LOAD: this and the next two */
 	RaftDurable durable;
 	char		note[SHARED_NOTE_SIZE];
@@ -88,16 +90,28 @@ static int	disk_socket = -1;	/* the ticker's end */
 static pid_t disk_pid = 0;
 static uint64 asked_ns = 0;		/* when the request under way was made; 0:
 								 * there is none */
+static StateRenewal renewal = STATE_RENEWAL_NONE;
+static int	renewal_errno;
 static char state_path[MAXPGPATH];
 static volatile sig_atomic_t waiting = false;
 static bool (*may_end) (void);	/* what state_process_start() was given */
+
+/* Has the other side sent something, or gone? */
+static bool
+is_readable(int fd)
+{
+	char		byte;
+
+	return recv(fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) >= 0 ||
+		(errno != EAGAIN && errno != EINTR);
+}
 
 /*
  * The child
  */
 
 static void
-carry_out_request(StateFile **file, const DiskRequest *request,
+carry_out_request(int fd, StateFile **file, const DiskRequest *request,
 				  DiskAnswer *answer)
 {
 	memset(answer, 0, sizeof(*answer));
@@ -119,6 +133,14 @@ carry_out_request(StateFile **file, const DiskRequest *request,
 			answer->ok = state_file_write(*file, &request->durable);
 			answer->write_errno = errno;
 			break;
+		case DISK_RENEW:
+			answer->ok = state_file_write(*file, &request->durable);
+			answer->write_errno = errno;
+
+			/* Not if a vote waits, which goes to that slot anyway. */
+			if (!is_readable(fd))
+				state_file_mirror(*file);
+			break;
 		case DISK_MIRROR:
 			state_file_mirror(*file);
 			break;
@@ -137,7 +159,7 @@ serve_requests(int fd)
 
 	while (child_process_receive(fd, &request, sizeof(request)))
 	{
-		carry_out_request(&file, &request, &answer);
+		carry_out_request(fd, &file, &request, &answer);
 		if (!child_process_send(fd, &answer, sizeof(answer)))
 			break;
 	}
@@ -292,20 +314,25 @@ await_answer(void)
 	}
 }
 
+/* If the child has gone, take_answer() finds that out. */
 static void
-ask(DiskRequest *request, DiskAnswer *answer)
+send_request(const DiskRequest *request)
+{
+	if (asked_ns == 0)
+		asked_ns = clock_now_ns();
+	(void) child_process_send(disk_socket, request, sizeof(*request));
+}
+
+/* Wait for the answer to the oldest request. */
+static void
+take_answer(DiskAnswer *answer)
 {
 	DiskError	error;
 	bool		answered;
 
-	asked_ns = clock_now_ns();
 	begin_to_wait();
-	answered = child_process_send(disk_socket, request, sizeof(*request));
-	if (answered)
-	{
-		await_answer();
-		answered = child_process_receive(disk_socket, answer, sizeof(*answer));
-	}
+	await_answer();
+	answered = child_process_receive(disk_socket, answer, sizeof(*answer));
 	if (answered && answer->failed)
 		answered = child_process_receive(disk_socket, &error, sizeof(error));
 	waiting = false;
@@ -328,6 +355,28 @@ ask(DiskRequest *request, DiskAnswer *answer)
 				 errmsg_internal("%s", error.message),
 				 error.detail[0] != '\0' ? errdetail_internal("%s", error.detail) : 0,
 				 error.hint[0] != '\0' ? errhint("%s", error.hint) : 0));
+}
+
+static void
+end_renewal(void)
+{
+	DiskAnswer	answer;
+
+	take_answer(&answer);
+	renewal = answer.ok ? STATE_RENEWAL_DONE : STATE_RENEWAL_FAILED;
+	renewal_errno = answer.write_errno;
+}
+
+static void
+ask(DiskRequest *request, DiskAnswer *answer)
+{
+	send_request(request);
+	if (renewal == STATE_RENEWAL_UNDER_WAY)
+	{
+		end_renewal();
+		asked_ns = clock_now_ns();
+	}
+	take_answer(answer);
 }
 
 bool
@@ -373,12 +422,38 @@ state_process_write(const RaftDurable *durable)
 }
 
 void
+state_process_renew(const RaftDurable *durable)
+{
+	DiskRequest request = {.call = DISK_RENEW};
+
+	Assert(renewal == STATE_RENEWAL_NONE);
+	request.durable = *durable;
+	send_request(&request);
+	renewal = STATE_RENEWAL_UNDER_WAY;
+}
+
+StateRenewal
+state_process_renewal(void)
+{
+	StateRenewal result;
+
+	if (renewal == STATE_RENEWAL_UNDER_WAY && is_readable(disk_socket))
+		end_renewal();
+	result = renewal;
+	if (result != STATE_RENEWAL_UNDER_WAY)
+		renewal = STATE_RENEWAL_NONE;
+	errno = renewal_errno;
+	return result;
+}
+
+void
 state_process_mirror(void)
 {
 	DiskRequest request = {.call = DISK_MIRROR};
 	DiskAnswer	answer;
 
-	ask(&request, &answer);
+	if (renewal != STATE_RENEWAL_UNDER_WAY)
+		ask(&request, &answer);
 }
 
 bool
@@ -387,6 +462,8 @@ state_process_in_place(void)
 	DiskRequest request = {.call = DISK_IN_PLACE};
 	DiskAnswer	answer;
 
+	if (renewal == STATE_RENEWAL_UNDER_WAY)
+		return true;
 	ask(&request, &answer);
 	return answer.ok;
 }

@@ -8,7 +8,8 @@
  * a server that stops waits for all of its workers.  So the ticker does not
  * touch the disk itself: a child of it does, which is no process of the
  * server's, and answers over a pair of sockets.  The ticker waits for each
- * answer, durable before reply as ever, but can leave at any moment.
+ * answer, durable before reply as ever, but can leave at any moment.  Only a
+ * renewal of the record is not waited for.
  *
  * The child holds the lock of the state directory (state_file.h).  If it is
  * left behind in a write, the lock stays taken until that write is over, and
@@ -44,6 +45,25 @@ extern StateFileStatus state_process_load(int node_id, int node_count, uint64 fi
 extern bool state_process_write(const RaftDurable *durable);
 extern void state_process_mirror(void);
 extern bool state_process_in_place(void);
+
+typedef enum StateRenewal
+{
+	STATE_RENEWAL_NONE = 0,
+	STATE_RENEWAL_UNDER_WAY,
+	STATE_RENEWAL_DONE,
+	STATE_RENEWAL_FAILED		/* errno as of state_file_write() */
+} StateRenewal;
+
+/*
+ * Have the record written to both slots, without waiting; only if
+ * state_process_renewal() says NONE.  That function never waits either, and
+ * reports the end of each renewal once.
+ *
+ * While a renewal is under way, state_process_write() waits for it as well.  The
+ * other two calls return at once, as a renewal includes their work.
+ */
+extern void state_process_renew(const RaftDurable *durable);
+extern StateRenewal state_process_renewal(void);
 
 /* The state file's path, for messages. */
 extern const char *state_process_path(void);

@@ -339,6 +339,63 @@ test_stop_of_a_primary(void **state)
 	ShutdownRequestPending = false;
 }
 
+static void
+begin_slow_renewal(void)
+{
+	RaftDurable durable = {.term = 6};
+
+	state_process_renew(&durable);
+	while (!seen->is_writing)
+		usleep(100);
+}
+
+static StateRenewal
+finish_renewal(void)
+{
+	StateRenewal renewal;
+
+	seen->may_write = true;
+	while ((renewal = state_process_renewal()) == STATE_RENEWAL_UNDER_WAY)
+		usleep(100);
+	return renewal;
+}
+
+/* Any wait of the ticker's would let the write go on; see poll(). */
+static void
+test_renewal_is_not_waited_for(void **state)
+{
+	begin_slow_renewal();
+	assert_int_equal(state_process_renewal(), STATE_RENEWAL_UNDER_WAY);
+	assert_true(state_process_in_place());
+	state_process_mirror();
+	assert_false(seen->may_write);
+
+	assert_int_equal(finish_renewal(), STATE_RENEWAL_DONE);
+	assert_string_equal(seen->calls, "open write(6) mirror ");
+	assert_int_equal(state_process_renewal(), STATE_RENEWAL_NONE);
+}
+
+/* The slot that it may have damaged is written again. */
+static void
+test_failed_renewal(void **state)
+{
+	seen->write_errno = EIO;
+	begin_slow_renewal();
+	assert_int_equal(finish_renewal(), STATE_RENEWAL_FAILED);
+	assert_int_equal(errno, EIO);
+	assert_string_equal(seen->calls, "open write(6) mirror ");
+}
+
+/* The answer to the renewal must not be taken for that to the vote. */
+static void
+test_write_behind_a_renewal(void **state)
+{
+	begin_slow_renewal();
+	assert_true(write_term(7));
+	assert_string_equal(seen->calls, "open write(6) write(7) ");
+	assert_int_equal(state_process_renewal(), STATE_RENEWAL_DONE);
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -353,6 +410,9 @@ main(void)
 		TEST(test_dying_child_is_reaped),
 		TEST(test_end),
 		TEST(test_stop_of_a_primary),
+		TEST(test_renewal_is_not_waited_for),
+		TEST(test_failed_renewal),
+		TEST(test_write_behind_a_renewal),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
