@@ -59,7 +59,8 @@ is_visible_change(const RaftView *old, const RaftView *new)
 	return is_change(old, new) ||
 		old->since_ns != new->since_ns ||
 		old->vote != new->vote ||
-		old->generation != new->generation ||
+		old->max_promise_ns != new->max_promise_ns ||
+		old->data_mark.is_set != new->data_mark.is_set ||
 		old->amnesia != new->amnesia ||
 		old->leader_term != new->leader_term ||
 		old->reported_leader_id != new->reported_leader_id ||
