@@ -51,7 +51,8 @@ raft_voting_position(const RaftData *data, const RaftDataMark *mark)
 bool
 raft_is_whole_again(const RaftData *data, const RaftDataMark *mark)
 {
-	return data->state == RAFT_DATA_STANDBY && raft_is_known(&mark->bound) &&
+	return data->state == RAFT_DATA_STANDBY && !data->is_provisional &&
+		raft_is_known(&mark->bound) &&
 		raft_compare_positions(&data->position, &mark->bound) >= 0;
 }
 

@@ -47,6 +47,9 @@ typedef struct RaftData
 {
 	RaftDataState state;
 	RaftPosition position;		/* all zero with NONE and UNKNOWN */
+	bool		is_provisional; /* a standby that has not joined the
+								 * position's timeline: a restart would remove
+								 * that WAL */
 } RaftData;
 
 /*
@@ -83,7 +86,10 @@ extern bool raft_may_lead(const RaftData *data, const RaftDataMark *mark);
 extern RaftPosition raft_voting_position(const RaftData *data,
 										 const RaftDataMark *mark);
 
-/* Has data that is not whole by its mark come to that bound again? */
+/*
+ * Has data that is not whole by its mark come to that bound again, with WAL that a
+ * restart keeps?
+ */
 extern bool raft_is_whole_again(const RaftData *data, const RaftDataMark *mark);
 
 /*

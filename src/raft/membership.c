@@ -187,9 +187,12 @@ static void
 compare_copies(RaftNode *node)
 {
 	RaftDataMark mark = {true, greatest_position(node)};
+	RaftData	data = node->data;
 
+	/* There is no leader yet whose timeline could be joined. */
+	data.is_provisional = false;
 	if (node->config.failover && node->config.node_count > 1 &&
-		!raft_is_whole_again(&node->data, &mark))
+		!raft_is_whole_again(&data, &mark))
 		node->wanted.data_mark = mark;
 }
 

@@ -216,11 +216,14 @@ test_the_longest_lines_fit(void **state)
 		else if (type == LOG_EVENT_OUT_VIEW)
 			event.of.view.view.abstains = event.of.view.view.awaits_successor =
 				event.of.view.view.storage_failed = event.of.view.view.must_stop =
+				event.of.view.view.data.is_provisional =
 				event.of.view.view.data_mark.is_set = true;
 		else if (type == LOG_EVENT_OUT_READY)
 			event.of.durable.data_mark.is_set = true;
 		else if (type == LOG_EVENT_IN_RECEIVE)
 			event.of.input.of.message.stranger = true;
+		else if (type == LOG_EVENT_IN_POSITION || type == LOG_EVENT_IN_PROMOTE)
+			event.of.input.of.data.is_provisional = true;
 		else if (type == LOG_EVENT_OUT_MESSAGE)
 			event.of.message.stranger = true;
 		else if (type == LOG_EVENT_LEASE || type == LOG_EVENT_SILENCE ||
@@ -248,6 +251,9 @@ assert_complete(const EventPart *part, size_t begin, size_t structure_size)
 		const EventField *field = &part->fields[i];
 		size_t		alignment = field->size > sizeof(uint64_t) ? sizeof(uint64_t) : field->size;
 
+		/* A structure within the structure ends in padding. */
+		if (strcmp(field->key, "data_marked") == 0)
+			alignment = __alignof__(RaftDataMark);
 		if (field->offset != (end + alignment - 1) / alignment * alignment)
 			fail_msg("a field before \"%s\" is missing", field->key);
 		end = field->offset + field->size;

@@ -247,6 +247,45 @@ test_mark_that_is_not_written_is_none(void **state)
 	core_free(&core);
 }
 
+/* After a crash during that write it would vote by the bound again. */
+static void
+test_nothing_is_confirmed_while_the_mark_is_cleared(void **state)
+{
+	Core		core;
+
+	(void) state;
+	core_start_standby(&core, 3, 5, 5, 100);
+	core_mark_data(&core);
+	core_restart(&core, MS(10));
+	core_tell_data(&core, RAFT_DATA_STANDBY, 5, 90);
+	core_heartbeat(&core, 1, 5, 1);
+	core.data.position.lsn = 100;
+	assert_int_equal(raft_tell_data(core.raft, &core.data, core.now_ns, 1), RAFT_OK);
+	assert_int_equal(core_view(&core).confirms.term, 0);
+	assert_int_equal(raft_persisted(core.raft, core.now_ns, MS(1), 1), RAFT_OK);
+	assert_int_equal(core_view(&core).confirms.term, 5);
+	core_free(&core);
+}
+
+/* A restart would remove that WAL, and the node would vote by what is left. */
+static void
+test_mark_outlasts_a_timeline_that_is_not_joined(void **state)
+{
+	Core		core;
+
+	(void) state;
+	core_start_standby(&core, 3, 5, 5, 100);
+	core_mark_data(&core);
+	core_restart(&core, MS(10));
+	core.data.is_provisional = true;
+	core_tell_data(&core, RAFT_DATA_STANDBY, 5, 100);
+	assert_true(core.disk.data_mark.is_set);
+	core.data.is_provisional = false;
+	core_tell_data(&core, RAFT_DATA_STANDBY, 5, 100);
+	assert_false(core.disk.data_mark.is_set);
+	core_free(&core);
+}
+
 /* Its leader has all that was committed of what it had. */
 static void
 test_lost_data_is_learned_from_the_leader(void **state)
@@ -496,6 +535,8 @@ main(void)
 		cmocka_unit_test(test_failed_write_does_not_forget_the_datas_term),
 		cmocka_unit_test(test_marked_data_votes_by_what_it_had),
 		cmocka_unit_test(test_mark_that_is_not_written_is_none),
+		cmocka_unit_test(test_nothing_is_confirmed_while_the_mark_is_cleared),
+		cmocka_unit_test(test_mark_outlasts_a_timeline_that_is_not_joined),
 		cmocka_unit_test(test_lost_data_is_learned_from_the_leader),
 		cmocka_unit_test(test_node_that_learns_of_its_loss_confirms_nothing),
 		cmocka_unit_test(test_recovered_node_has_to_catch_up),

@@ -14,7 +14,7 @@
 #define END			1000		/* of the primary's records */
 #define LIMIT_NS	SECONDS(10)
 
-static const RaftData behind = {RAFT_DATA_STANDBY, {TERM, END / 2}};
+static const RaftData behind = {RAFT_DATA_STANDBY, {TERM, END / 2}, false};
 
 static void
 start_primary(Core *core, int32_t node_count)
@@ -60,7 +60,7 @@ test_stalled_primary_names_a_successor(void **state)
 static void
 test_idle_time_does_not_count(void **state)
 {
-	const RaftData level = {RAFT_DATA_STANDBY, {TERM, END}};
+	const RaftData level = {RAFT_DATA_STANDBY, {TERM, END}, false};
 	Core		core;
 
 	(void) state;
@@ -170,7 +170,7 @@ test_another_one_must_be_meant_to_lead(void **state)
 static void
 test_promotion_does_not_count(void **state)
 {
-	const RaftData data = {RAFT_DATA_STANDBY, {3, 50}};
+	const RaftData data = {RAFT_DATA_STANDBY, {3, 50}, false};
 	Core		core;
 
 	(void) state;

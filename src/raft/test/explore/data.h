@@ -50,6 +50,7 @@ typedef struct DataNode
 	uint8_t		bound_timeline;
 	uint8_t		bound_lsn;
 	uint8_t		length;			/* of the log */
+	uint8_t		unjoined;		/* records at its end that a restart removes */
 	DataRecord	log[DATA_MAX_RECORDS];
 	uint8_t		reported[DATA_MAX_NODES];	/* leaders: the most, by standby */
 } DataNode;

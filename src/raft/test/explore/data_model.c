@@ -23,6 +23,7 @@ typedef enum DataAction
 	END_PROMOTION,
 	WRITE,
 	STREAM,						/* a record of the other's */
+	JOIN,						/* the timeline of its last record */
 	REPORT,						/* to the other */
 	REPORT_ASTRAY,				/* it streams the new timeline past its fork */
 	COMMIT,
@@ -69,7 +70,7 @@ data_of(const DataNode *node)
 		[DATA_PROMOTING] = RAFT_DATA_PROMOTING,
 		[DATA_PRIMARY] = RAFT_DATA_PRIMARY,
 	};
-	RaftData	data = {states[node->mode], {0, 0}};
+	RaftData	data = {states[node->mode], {0, 0}, node->unjoined != 0};
 
 	if (node->mode != DATA_RECOVERING)
 		data.position = end_of(node);
@@ -222,11 +223,15 @@ win(DataCluster *cluster, int32_t id, const ExploreBounds *bounds)
 }
 
 static bool
-stream(DataNode *node, const DataNode *from)
+stream(DataNode *node, const DataNode *from, const ExploreBounds *bounds)
 {
 	if (node->mode != DATA_STANDBY || from->mode == DATA_RECOVERING ||
 		node->length >= from->length || !is_prefix(node->log, node->length, from))
 		return false;
+	if (node->unjoined != 0 ||
+		((node->is_marked != 0 || bounds->all_join_late) &&
+		 timeline_of(from->log[node->length]) != end_of(node).timeline))
+		node->unjoined++;
 	node->log[node->length] = from->log[node->length];
 	node->length++;
 	return true;
@@ -247,7 +252,7 @@ report(const DataNode *node, int32_t id, DataNode *leader, int32_t leader_id,
 	RaftDataMark mark = mark_of(node);
 	uint64_t	lsn;
 
-	if (node->mode != DATA_STANDBY || leader->leads == 0)
+	if (node->mode != DATA_STANDBY || node->unjoined != 0 || leader->leads == 0)
 		return false;
 	if (is_prefix(node->log, node->length, leader))
 	{
@@ -329,6 +334,8 @@ restart(DataNode *node)
 {
 	if (node->mode == DATA_RECOVERING)
 		return false;
+	for (; node->unjoined > 0; node->unjoined--)
+		node->log[--node->length] = 0;
 	node->mode = DATA_RECOVERING;
 	node->campaigns = node->leads = 0;
 	return true;
@@ -345,6 +352,7 @@ rewind_to_fork(DataNode *node, const DataNode *leader)
 		set_mark(node, end_of(node));
 	while (!is_prefix(node->log, node->length, leader))
 		node->log[--node->length] = 0;
+	node->unjoined = 0;
 	return restart(node);
 }
 
@@ -368,6 +376,7 @@ lose_data(DataCluster *cluster, DataNode *node, const DataNode *other,
 	if (cluster->losses >= bounds->data_losses)
 		return false;
 	cluster->losses++;
+	node->unjoined = 0;
 	node->length = other == NULL ? 0 : other->length;
 	memset(node->log, 0, sizeof(node->log));
 	if (other != NULL)
@@ -458,6 +467,7 @@ act(DataCluster *cluster, const DataMove *move, const ExploreBounds *bounds,
 			if (node->mode != DATA_PROMOTING)
 				return false;
 			node->mode = DATA_PRIMARY;
+			node->unjoined = 0;
 			return true;
 		case WRITE:
 			if (node->mode != DATA_PRIMARY || node->length >= bounds->records)
@@ -465,7 +475,12 @@ act(DataCluster *cluster, const DataMove *move, const ExploreBounds *bounds,
 			node->log[node->length++] = make_record(node->term, move->node);
 			return true;
 		case STREAM:
-			return stream(node, other);
+			return stream(node, other, bounds);
+		case JOIN:
+			if (node->mode != DATA_STANDBY || node->unjoined == 0)
+				return false;
+			node->unjoined = 0;
+			return true;
 		case REPORT:
 		case REPORT_ASTRAY:
 			return report(node, move->node, other, move->other, move->action == REPORT_ASTRAY);
@@ -592,7 +607,7 @@ data_describe(const DataMove *move, const DataCluster *next, const ExploreBounds
 		[REPORT] = "reports to",[REPORT_ASTRAY] = "reports, past the fork, to",
 		[COMMIT] = "tells its clients",[RESTART] = "restarts",[RECOVER] = "has recovered",
 		[REWIND] = "is rewound to its fork with",[LEARN_BOUND] = "learns what it had from",
-		[END_MARK] = "clears its mark",
+		[END_MARK] = "clears its mark",[JOIN] = "joins its timeline",
 		[LOSE_DATA] = "loses its data",[COPY_DATA] = "has its data replaced by that of",
 		[LOSE_STATE] = "loses its state",[REGAIN_STATE] = "has asked all others",
 	};

@@ -99,6 +99,8 @@ typedef struct ExploreBounds
 	/* Replicated data, without whole cores (data.h); 0: none. */
 	int			records;
 	int			data_losses;	/* of all data, or copies of another node's */
+	bool		all_join_late;	/* to join a timeline is a step of its own for
+								 * every node, not for marked ones alone */
 
 	bool		whole_only;		/* do not check what each node does */
 	bool		keeps_dead;		/* keep dead messages, and check that they are */

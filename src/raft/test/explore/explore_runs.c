@@ -177,7 +177,7 @@ static const ExploreBounds check_runs[] = {
 	},
 	{
 		DATA_RUN("tiny-data", "2 terms, 1 record, 1 loses its data", 3, 2, 1),
-		.data_losses = 1,
+		.data_losses = 1,.all_join_late = true,
 	},
 };
 
