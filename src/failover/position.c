@@ -54,6 +54,7 @@ read_standby(RaftData *data)
 	TimeLineID	timeline;
 	XLogRecPtr	replayed;
 	XLogRecPtr	end;
+	TimeLineID	unjoined;
 
 	if (pg_atomic_read_u32(&shared_state->failover.is_checked) == 0)
 		return;
@@ -63,6 +64,11 @@ read_standby(RaftData *data)
 	data->state = RAFT_DATA_STANDBY;
 	data->position.timeline = timeline;
 	data->position.lsn = end;
+
+	/* This is set before any WAL of that timeline arrives, so read it last. */
+	pg_read_barrier();
+	unjoined = pg_atomic_read_u32(&shared_state->failover.unjoined_timeline);
+	data->is_provisional = unjoined != 0 && timeline >= unjoined;
 }
 
 void

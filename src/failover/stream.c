@@ -409,6 +409,8 @@ start(WalReceiverConn *connection, const WalRcvStreamOptions *options)
 												 replayed_timeline, replayed,
 												 &stream_begin);
 		is_joined = stream.timeline <= timelines_joined();
+		if (!is_joined && pg_atomic_read_u32(&shared_state->failover.unjoined_timeline) == 0)
+			pg_atomic_write_u32(&shared_state->failover.unjoined_timeline, (uint32) stream.timeline);
 		is_obeyed = false;
 		pg_atomic_write_u64(&shared_state->failover.taken, 0);
 		if (!timelines_include(sender_timeline, replayed_timeline, replayed, NULL))
@@ -593,6 +595,7 @@ confirmed_lsn(uint64 flushed)
 		if (!stream.is_on_history || flushed <= stream_begin)
 			return 0;
 		timelines_join((TimeLineID) stream.timeline);
+		pg_atomic_write_u32(&shared_state->failover.unjoined_timeline, 0);
 		is_joined = true;
 	}
 	allegiance = failover_state_allegiance(&shared_state->failover);

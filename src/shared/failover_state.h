@@ -13,6 +13,7 @@
  *	following			walreceiver			any
  *	leaving				failover worker, and the walreceiver when it has left
  *	taken				walreceiver			ticker
+ *	unjoined_timeline	walreceiver			ticker
  *	problem				walreceiver, or the failover worker if none runs
  *												any, changes counted
  *	is_held				failover worker		walreceiver
@@ -78,6 +79,9 @@ typedef struct FailoverState
 	 * disk or not yet; 0: none since the stream began.
 	 */
 	pg_atomic_uint64 taken;
+
+	/* The first timeline that was streamed but not joined yet; 0: none. */
+	pg_atomic_uint32 unjoined_timeline;
 
 	/* Why this standby does not follow the leader, a sentence; or empty. */
 	ChangeCount problem_changes;

@@ -150,6 +150,23 @@ test_stream_of_an_earlier_timeline(void **state)
 	assert_position(RAFT_DATA_STANDBY, 6, SEGMENT - 100);
 }
 
+static void
+test_timeline_that_is_not_joined(void **state)
+{
+	RaftData	data;
+
+	replayed = place(SEGMENT, 5);
+	received = place(WITHIN, 6);
+	position_read(&data);
+	assert_false(data.is_provisional);
+	pg_atomic_write_u32(&shared_state->failover.unjoined_timeline, 6);
+	position_read(&data);
+	assert_true(data.is_provisional);
+	received = place(WITHIN, 5);
+	position_read(&data);
+	assert_false(data.is_provisional);
+}
+
 /* There may be more on disk than what was replayed, or it may be foreign. */
 static void
 test_standby_that_is_not_checked(void **state)
@@ -272,6 +289,7 @@ main(void)
 		TEST(test_timeline_that_was_not_granted),
 		TEST(test_standby_that_lags_behind_in_replay),
 		TEST(test_stream_of_a_new_timeline),
+		TEST(test_timeline_that_is_not_joined),
 		TEST(test_promotion),
 		TEST(test_vote_awaits_what_was_taken),
 		TEST(test_vote_does_not_await_a_sick_disk),

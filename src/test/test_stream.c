@@ -26,8 +26,10 @@ test_first_bytes_of_a_timeline(void **state)
 	assert_int_equal(report(replayed), 0);
 	assert_int_equal(report(FORK), 0);
 	assert_int_equal(timelines_joined(), 5);
+	assert_int_equal(pg_atomic_read_u32(&shared_state->failover.unjoined_timeline), TERM);
 	assert_int_equal(report(FORK + 1), FORK + 1);
 	assert_int_equal(timelines_joined(), TERM);
+	assert_int_equal(pg_atomic_read_u32(&shared_state->failover.unjoined_timeline), 0);
 	start_stream(TERM);
 	assert_int_equal(report(FORK), FORK);
 }
