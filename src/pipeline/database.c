@@ -71,6 +71,17 @@ database_mark_data(Drive *drive, DatabaseCarryOut carry_out)
 	ConditionVariableBroadcast(&shared_state->changed);
 }
 
+void
+database_resume_mark(Drive *drive, DatabaseCarryOut carry_out)
+{
+	RaftInput	input = {RAFT_INPUT_MARK_DATA};
+
+	if (pg_atomic_read_u32(&shared_state->failover.mark) == MARK_NOT_WANTED)
+		return;
+	(void) drive_feed(drive, &input);
+	carry_out();
+}
+
 /* Whom is this primary to hand over to, if it can?  RAFT_NO_NODE: to nobody. */
 static int32
 choose_successor(const Drive *drive, const ControlCall *call)

@@ -35,6 +35,12 @@ extern void database_serve_promotion(Drive *drive, DatabaseCarryOut carry_out);
 extern void database_mark_data(Drive *drive, DatabaseCarryOut carry_out);
 
 /*
+ * At the ticker's start, before the data is read.  If a former ticker has marked the
+ * data, the failover worker relies on that mark, and this one must not clear it.
+ */
+extern void database_resume_mark(Drive *drive, DatabaseCarryOut carry_out);
+
+/*
  * May this node do what an operator asks for?  A primary resigns when it has
  * closed and its successor has said that it has all.  False: that is yet to come,
  * and the failover worker is at it.

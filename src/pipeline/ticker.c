@@ -862,6 +862,8 @@ pg_leader_ticker_main(Datum main_arg)
 
 	MemoryContextSwitchTo(ticker.turn_context);
 	start_node(queues_session(segment));
+	if (config_failover)
+		database_resume_mark(&ticker.drive, carry_out);
 	for (;;)
 	{
 		uint64		now_ns;

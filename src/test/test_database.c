@@ -68,6 +68,8 @@ drive_feed(Drive *with, RaftInput *input)
 
 	if (input->type == RAFT_INPUT_STEP_DOWN)
 		return core_step_down(&core, input->of.reason);
+	if (input->type == RAFT_INPUT_MARK_DATA)
+		return core_mark_data(&core);
 	assert_int_equal(input->type, RAFT_INPUT_DATA);
 	return core_tell_data(&core, data->state, data->position.timeline, data->position.lsn);
 }
@@ -269,6 +271,23 @@ test_commit_position_only_grows(void **state)
 	assert_int_equal(committed.lsn, END);
 }
 
+/* The ticker restarts after the failover worker was told that it may rewind. */
+static void
+test_next_ticker_keeps_the_mark(void **state)
+{
+	core_free(&core);
+	core_start_standby(&core, NODE_COUNT, 5, 5, END);
+	database_resume_mark(&drive, carry_out);
+	assert_false(core.disk.data_mark.is_set);
+
+	core_mark_data(&core);
+	pg_atomic_write_u32(&shared_state->failover.mark, MARK_DONE);
+	core_restart(&core, MS(10));
+	database_resume_mark(&drive, carry_out);
+	core_tell_data(&core, RAFT_DATA_STANDBY, 5, END);
+	assert_true(core.disk.data_mark.is_set);
+}
+
 int
 main(void)
 {
@@ -288,6 +307,8 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_commit_position_is_never_too_high,
 										set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_commit_position_only_grows,
+										set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_next_ticker_keeps_the_mark,
 										set_up, tear_down),
 	};
 
