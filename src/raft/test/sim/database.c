@@ -90,6 +90,7 @@ database_read(World *world, Host *host, RaftData *data)
 	const Database *database = &host->database;
 
 	data->position.timeline = data->position.lsn = 0;
+	data->is_provisional = database->is_provisional;
 	switch (database->state)
 	{
 		case DATABASE_STANDBY:
@@ -117,18 +118,20 @@ database_tell(World *world, Host *host)
 	Database   *database = &host->database;
 	RaftInput	input = {.type = RAFT_INPUT_DATA};
 
-	if (database->is_news)
+	if (database->asks_for_mark)
 	{
-		database->is_news = false;
-		database_read(world, host, &input.of.data);
+		database->asks_for_mark = false;
+		database->has_asked = true;
+		input.type = RAFT_INPUT_MARK_DATA;
 		server_enter(world, host);
 		(void) drive_feed(&host->drive, &input);
 		ticker_carry_out(world, host);
 	}
-	if (database->asks_for_mark && ticker_is_free(world, host))
+	if (database->is_news && ticker_is_free(world, host))
 	{
-		database->asks_for_mark = false;
-		input.type = RAFT_INPUT_MARK_DATA;
+		database->is_news = false;
+		input.type = RAFT_INPUT_DATA;
+		database_read(world, host, &input.of.data);
 		server_enter(world, host);
 		(void) drive_feed(&host->drive, &input);
 		ticker_carry_out(world, host);
@@ -145,6 +148,13 @@ database_start(World *world, Host *host)
 {
 	Database   *database = &host->database;
 
+	/* As database_resume_mark() of the server. */
+	database->has_asked = false;
+	if (database->was_marked)
+	{
+		world_cover(world, COVER_DATA_MARK_RESUMED);
+		database->asks_for_mark = true;
+	}
 	if (database->state != DATABASE_DOWN)
 		return;
 	database->life++;
@@ -170,12 +180,18 @@ database_end(World *world, Host *host)
 	if (database->state == DATABASE_STANDBY &&
 		world->records[database->received].timeline != world->records[database->flushed].timeline)
 		world_cover(world, COVER_DATA_HALF_CHANGED);
+	if (database->is_provisional)
+	{
+		world_cover(world, COVER_DATA_UNJOINED_REMOVED);
+		database->flushed = database->kept;
+		database->is_provisional = false;
+	}
 	database->life++;
 	database->state = DATABASE_DOWN;
 	database->received = database->published = database->flushed;
 	database->confirms.term = 0;
 	database->upstream = RAFT_NO_NODE;
-	database->wants_copy = database->asks_for_mark = false;
+	database->wants_copy = database->asks_for_mark = database->was_marked = false;
 	database->own = 0;
 	database->acknowledged = 0;
 	database->is_open = false;
@@ -208,6 +224,20 @@ database_lose(World *world, Host *host)
 	host->database.is_lost = true;
 }
 
+/* A snapshot of state and data is restored; the host must be down. */
+void
+database_roll_back(World *world, Host *host, uint32_t record)
+{
+	Database   *database = &host->database;
+
+	if (!can_lose(world) || database->is_lost || database->is_half_copied || one_in(world, 4))
+		return;
+	world->data_was_lost = true;
+	database->received = database->published = database->flushed = record;
+	if (database_lacks(world, host))
+		world_cover(world, COVER_ROLLBACK_WITH_DATA);
+}
+
 /* Whoever takes a node's state away may take its data, too, or put back old. */
 void
 database_goes_with_state(World *world, Host *host)
@@ -227,6 +257,7 @@ database_goes_with_state(World *world, Host *host)
 	else
 		database->flushed = other->database.flushed;
 	database->received = database->published = database->flushed;
+	database->is_provisional = false;
 }
 
 /*
@@ -252,7 +283,7 @@ voting_position(const World *world, const Host *host, bool *is_whole)
 {
 	const Database *database = &host->database;
 	const RaftDataMark *mark = &host->disk.confirmed.data_mark;
-	RaftData	data = {RAFT_DATA_UNKNOWN, {0, 0}};
+	RaftData	data = {RAFT_DATA_UNKNOWN, {0, 0}, false};
 
 	*is_whole = !mark->is_set && !database->is_lost && !database->wants_copy &&
 		!database->is_half_copied;
@@ -340,7 +371,12 @@ database_note_view(World *world, Host *host, const RaftView *former)
 	if (former->data_mark.is_set && !mark->is_set)
 	{
 		world_cover(world, COVER_DATA_WHOLE_AGAIN);
-		host->database.told = host->database.published;
+		if (host->database.is_provisional && !world->claims_over && !host->ghost.has_lost &&
+			raft_is_known(&former->data_mark.bound) &&
+			world->records[host->database.kept].timeline < former->data_mark.bound.timeline)
+			invariants_fail(world, 15, host, "its mark ends by WAL that a restart would remove");
+		host->database.told = host->database.is_provisional ?
+			host->database.kept : host->database.published;
 	}
 	if (mark->is_set && former->vote != view->vote && view->vote >= 0)
 		world_cover(world, COVER_DATA_VOTED_BY_BOUND);
@@ -392,9 +428,13 @@ choose_copy(World *world, const Host *source)
 static bool
 is_marked(Host *host)
 {
-	if (host->up && host->view.data_mark.is_set)
+	Database   *database = &host->database;
+
+	if (host->up && database->has_asked && host->view.data_mark.is_set)
+		database->was_marked = true;
+	if (database->was_marked)
 		return true;
-	host->database.asks_for_mark = host->up;
+	database->asks_for_mark = host->up;
 	ticker_reschedule(host->world, host);
 	return false;
 }
@@ -410,7 +450,10 @@ copy(World *world, Host *host)
 		return;
 	if (!database->is_half_copied)
 	{
+		if (!host->disk.confirmed.data_mark.is_set && !host->ghost.has_lost)
+			invariants_fail(world, 15, host, "its data changes, and is not marked");
 		database->is_half_copied = true;
+		database->is_provisional = false;
 		database->flushed = database->is_lost ? 0 :
 			wal_fork(world, database->flushed, source->database.flushed);
 		database->received = database->published = database->flushed;
@@ -442,7 +485,8 @@ promote(World *world, Host *host)
 
 	/* Whatever was received is replayed first. */
 	database->upstream = RAFT_NO_NODE;
-	database->published = database->flushed = database->received;
+	streams_flush(world, host);
+	database->published = database->flushed;
 	database_read(world, host, &input.of.data);
 	server_enter(world, host);
 	if (drive_feed(&host->drive, &input) == RAFT_OK)
@@ -468,6 +512,7 @@ end_promotion(World *world, Host *host)
 	if (database->timeline > former + 1)
 		world_cover(world, COVER_DATA_SKIPPED_TIMELINE);
 	database->received = database->flushed;
+	database->is_provisional = false;
 	database->upstream = RAFT_NO_NODE;
 	database->writer = commits_new_writer(world, host, database->timeline);
 	database_change(host, DATABASE_PRIMARY);
@@ -594,7 +639,13 @@ step_standby(World *world, Host *host)
 
 	if (host->up && database->wants_copy)
 	{
-		if (is_marked(host) && find_source(world, host) != NULL)
+		bool		was_marked = database->was_marked;
+
+		if (!is_marked(host))
+			return;
+		if (!was_marked)
+			fault_aims_marked(world, host);
+		else if (find_source(world, host) != NULL && one_in(world, 4))
 			database_change(host, DATABASE_COPYING);
 		return;
 	}

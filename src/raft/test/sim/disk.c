@@ -43,10 +43,15 @@ count_known(const World *world, const Disk *disk)
 }
 
 static void
-keep_history(const World *world, Disk *disk)
+keep_history(const World *world, Host *host)
 {
+	Disk	   *disk = &host->disk;
+	const Database *database = &host->database;
+
 	if (disk->content != DISK_RECORD)
 		return;
+	disk->history_wal[disk->history_count % SIM_HISTORY] =
+		database->is_lost || database->is_half_copied ? SIM_NO_WAL : database->flushed;
 	disk->history_known[disk->history_count % SIM_HISTORY] =
 		count_known(world, disk);
 	disk->history[disk->history_count++ % SIM_HISTORY] = disk->confirmed;
@@ -59,7 +64,7 @@ disk_confirm(World *world, Host *host, const RaftDurable *record)
 
 	if ((world->options.faults >> FAULT_ROLL_BACK & 1) != 0 ||
 		world->options.roll_back_ppm > 0 || host->id == world->clone_of)
-		keep_history(world, disk);
+		keep_history(world, host);
 	disk->content = DISK_RECORD;
 	disk->confirmed = *record;
 	disk->has_stray = false;
@@ -91,6 +96,12 @@ disk_crash(World *world, Host *host, bool was_writing)
 {
 	Disk	   *disk = &host->disk;
 
+	if (host->renewing)
+	{
+		world_cover(world, COVER_RENEWAL_CUT_SHORT);
+		if (sim_chance(&world->disk_random, 500000))
+			leave_stray(world, disk, host, &host->renewal);
+	}
 	if (was_writing)
 	{
 		if (world->options.tear && sim_chance(&world->disk_random, 500000))
@@ -122,7 +133,7 @@ disk_load(World *world, Host *host, RaftDurable *durable, bool *confirmed)
 	if (is_valid && disk->has_stray && sim_chance(&world->disk_random, 500000))
 	{
 		world_cover(world, COVER_WRITE_FAILED_BUT_LANDED);
-		keep_history(world, disk);
+		keep_history(world, host);
 		disk->confirmed = disk->stray;
 		ghost_note_way_back(world, disk->stray_way, disk->stray.term);
 	}
@@ -249,6 +260,10 @@ put_back(World *world, Host *host, uint32_t place)
 	disk->has_stray = false;
 	bodies_forgets(world, host, disk->history_known[place]);
 	host->ghost.rolled_back = true;
+	host->ghost.excused = former->generation;
+	memset(host->ghost.has_heard, 0, sizeof(host->ghost.has_heard));
+	if (disk->history_wal[place] != SIM_NO_WAL)
+		database_roll_back(world, host, disk->history_wal[place]);
 	return true;
 }
 

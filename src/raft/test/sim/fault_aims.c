@@ -267,7 +267,13 @@ fault_aims_committed(World *world, Host *host, uint32_t record)
 			sim_chance(&world->fault_random, 700000))
 			streams_stall(world, &world->hosts[i]);
 	}
-	if (sim_chance(&world->fault_random, 300000))
+	if ((world->options.faults >> FAULT_ROLL_BACK & 1) != 0 &&
+		sim_chance(&world->fault_random, 500000))
+	{
+		host_crash(world, other, true, false, 0);
+		(void) disk_roll_back(world, other);
+	}
+	else if (sim_chance(&world->fault_random, 300000))
 		faults_lose_state(world, other, false);
 	else
 	{
@@ -286,6 +292,14 @@ fault_aims_promoted(World *world, Host *host)
 		return;
 	world_cover(world, COVER_AIMED_PROMOTION);
 	kill_host(world, host);
+}
+
+/* The data is marked and still whole, and the next ticker has not marked it. */
+void
+fault_aims_marked(World *world, Host *host)
+{
+	if (sim_chance(&world->fault_random, world->options.copy_aim_ppm))
+		host_crash(world, host, false, false, 0);
 }
 
 /* A node has old data, and knows by now what it had; nobody may rely on it yet. */

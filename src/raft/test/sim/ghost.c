@@ -261,6 +261,22 @@ ghost_note_way_back(World *world, WayBack way, uint64_t term)
 	}
 }
 
+/*
+ * Renewals may hide a rollback only from a node that has heard a majority since,
+ * without being told: these could have elected a leader with it anyway.
+ */
+void
+ghost_note_renewal(const World *world, Host *host)
+{
+	int32_t		count = 1;
+	int32_t		i;
+
+	for (i = 0; i < world->count; i++)
+		count += host->ghost.has_heard[i];
+	if (count >= world->count / 2 + 1)
+		host->ghost.excused = host->renewal.generation;
+}
+
 void
 ghost_record_durable(World *world, Host *host)
 {
@@ -293,6 +309,9 @@ ghost_record_durable(World *world, Host *host)
 		ghost->voted_term < record->term)
 		ghost->voted_term = record->term;
 	bodies_note_record(world, host);
+	if (record->standing == RAFT_AMNESIAC && ghost->rolled_back &&
+		record->term == ghost->lost_term && database_lacks(world, host))
+		world_cover(world, COVER_ROLLBACK_IN_TERM_TOLD);
 	if (record->standing == RAFT_AMNESIAC)
 		ghost->rolled_back = false;
 	if (record->standing == RAFT_READY || record->standing == RAFT_MEMBER)
@@ -433,6 +452,7 @@ ghost_note_received(World *world, Host *host, const RaftMessage *message)
 		message->from < 0 || message->from >= world->count)
 		return;
 	bodies_note_believed(world, host, message);
+	host->ghost.has_heard[message->from] = true;
 	counted = &host->ghost.counted[message->from];
 	if (counted->session != 0 &&
 		(message->standing == RAFT_AMNESIAC ||

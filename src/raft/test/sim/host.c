@@ -152,7 +152,7 @@ host_crash(World *world, Host *host, bool whole_machine, bool orderly,
 		}
 	}
 	host->up = false;
-	host->writing = false;
+	host->writing = host->renewing = host->is_renewed = false;
 	host->write_number++;
 	host->start_number++;
 	host->crash_step = CRASH_NOWHERE;

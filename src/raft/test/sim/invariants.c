@@ -314,9 +314,12 @@ invariants_check_told(World *world, Host *host, const RaftMessage *message,
 					  const RaftView *before)
 {
 	RaftStanding standing = host->writing ? host->record.standing : host->view.standing;
+	uint64_t	generation = before->generation;
 
+	if (host->ghost.rolled_back && host->ghost.excused < generation)
+		generation = host->ghost.excused;
 	if (host->up && !host->misconfigured && !message->stranger &&
-		message->generation_seen > before->generation &&
+		message->generation_seen > generation &&
 		message->term <= before->term + RAFT_TERM_JUMP_LIMIT &&
 		before->standing != RAFT_AMNESIAC && standing != RAFT_AMNESIAC && host->view.amnesia == RAFT_AMNESIA_NONE)
 		invariants_fail(world, 8, host, "it is told that its state is an old one, and goes on");

@@ -349,6 +349,12 @@ typedef enum Coverage
 	COVER_AMNESIAC_REPORTED,
 	COVER_RECOVERED_BY_ASKING,
 	COVER_STATE_FORGOTTEN,
+	COVER_RENEWED,
+	COVER_RENEWAL_FAILED,
+	COVER_RENEWAL_CUT_SHORT,
+	COVER_RENEWAL_BEFORE_WRITE,
+	COVER_ROLLBACK_WITH_DATA,
+	COVER_ROLLBACK_IN_TERM_TOLD,
 	COVER_ROLLBACK_STRUCK,
 	COVER_ROLLBACK_REPORTED,
 	COVER_ROLLBACK_TAKEN_BACK,
@@ -499,6 +505,8 @@ typedef enum Coverage
 	COVER_DATA_COPIED_BACKUP,
 	COVER_DATA_WENT_WITH_STATE,
 	COVER_DATA_WHOLE_AGAIN,
+	COVER_DATA_UNJOINED_REMOVED,
+	COVER_DATA_MARK_RESUMED,
 	COVER_DATA_WAIT_CANCELLED,
 	COVER_DATA_FORGOTTEN,
 	COVER_DATA_LIVE,
@@ -522,6 +530,8 @@ typedef enum EventKind
 {
 	EVENT_PACKET = 0,			/* a datagram is due; index: packet */
 	EVENT_DISK,					/* a write ends; index: of the host's writes */
+	EVENT_RENEWAL,				/* a renewal ends; index: of the host's
+								 * renewals */
 	EVENT_START,				/* a host's pipeline starts; index: its number */
 	EVENT_RESUME_SENDER,
 	EVENT_RESUME_RECEIVER,
@@ -626,6 +636,8 @@ typedef struct WayBack
 	bool		lacks_data;		/* that it had told others of */
 } WayBack;
 
+#define SIM_NO_WAL			UINT32_MAX
+
 typedef struct Disk
 {
 	DiskContent content;
@@ -640,6 +652,9 @@ typedef struct Disk
 	uint64_t	stuck_ns;		/* mean length of a slow write */
 	RaftDurable history[SIM_HISTORY];	/* former records, for rollbacks */
 	uint64_t	history_known[SIM_HISTORY]; /* what "known" was at their ends */
+	uint32_t	history_wal[SIM_HISTORY];	/* the last record of the WAL
+											 * then; SIM_NO_WAL: it was not
+											 * whole */
 	uint32_t	history_count;
 	uint64_t	known;			/* the record tells of its node's deeds up to
 								 * that; UINT64_MAX: of all */
@@ -697,6 +712,8 @@ typedef struct Database
 	uint32_t	received;		/* or written */
 	uint32_t	flushed;
 	uint32_t	published;		/* told in shared memory: flushed, or before */
+	bool		is_provisional; /* its last timeline is not joined, and */
+	uint32_t	kept;			/* a start removes what follows this record */
 
 	/* Shared memory of the server. */
 	RaftAllegiance confirms;
@@ -715,6 +732,8 @@ typedef struct Database
 	/* Data that is not whole. */
 	bool		wants_copy;		/* from another server, once that is marked */
 	bool		asks_for_mark;	/* the core is to be asked */
+	bool		has_asked;		/* the present core was */
+	bool		was_marked;		/* in shared memory: the answer */
 	bool		is_lost;		/* nothing of its own is left */
 	bool		is_half_copied;
 
@@ -755,6 +774,9 @@ typedef struct Ghost
 	uint64_t	candidacy_term; /* of the node that runs twice: asked last for */
 	uint64_t	candidacy_session;	/* a vote in that term, and by whom */
 	bool		rolled_back;	/* holds an old record, and nobody has told */
+	uint64_t	excused;		/* then: a peer that has seen a greater
+								 * generation must be believed */
+	bool		has_heard[RAFT_MAX_NODES];	/* then: since the rollback */
 	LowReport	low_reports[SIM_HISTORY];	/* its own, of several sessions */
 	uint32_t	low_report_count;
 	LowReport  *counted;		/* by peer: the low report of it that this
@@ -826,6 +848,10 @@ typedef struct Host
 	RaftDurable record;			/* being written */
 	uint32_t	write_number;
 	uint64_t	write_began_ns; /* real */
+	bool		renewing;		/* the next record is being written meanwhile */
+	RaftDurable renewal;
+	uint32_t	renewal_number;
+	bool		is_renewed;		/* it is durable, and the core is to be told */
 	uint64_t	entry_ns;		/* real time of the present entry */
 	uint64_t	entry_local_ns;
 	bool		had_lease;		/* when this entry began */
@@ -1118,6 +1144,7 @@ extern const DriveCalls ticker_calls;
 extern void ticker_begin_entry(World *world, Host *host, RaftInputType type);
 extern RaftResult ticker_feed(World *world, Host *host, RaftInput *input);
 extern void ticker_carry_out(World *world, Host *host);
+extern void ticker_renewal_ended(World *world, Host *host);
 extern void ticker_write_ended(World *world, Host *host);
 extern void ticker_reschedule(World *world, Host *host);
 extern bool ticker_is_free(const World *world, const Host *host);
@@ -1207,6 +1234,7 @@ extern void fault_aims_message_left(World *world, Host *host,
 extern void fault_aims_lease_raised(World *world, Host *host, bool is_new);
 extern void fault_aims_committed(World *world, Host *host, uint32_t record);
 extern void fault_aims_promoted(World *world, Host *host);
+extern void fault_aims_marked(World *world, Host *host);
 extern void fault_aims_bound_learned(World *world, Host *leader);
 
 /* clones.c */
@@ -1257,6 +1285,7 @@ extern void database_build(World *world);
 extern void database_start(World *world, Host *host);
 extern void database_end(World *world, Host *host);
 extern void database_step(World *world, Host *host);
+extern void database_roll_back(World *world, Host *host, uint32_t record);
 extern void database_lose(World *world, Host *host);
 extern bool database_lacks(const World *world, const Host *host);
 extern bool database_is_there(const World *world);
@@ -1269,6 +1298,7 @@ extern void database_tell(World *world, Host *host);
 extern void database_read(World *world, Host *host, RaftData *data);
 
 /* streams.c */
+extern void streams_flush(const World *world, Host *host);
 extern void streams_step(World *world, Host *host);
 extern void streams_stall(World *world, Host *host);
 extern void streams_arrive(World *world, uint32_t index);
@@ -1294,6 +1324,7 @@ extern void ghost_state_lost(World *world, Host *host);
 extern WayBack ghost_way_back(const World *world, const Host *host,
 							  const RaftDurable *record);
 extern void ghost_note_way_back(World *world, WayBack way, uint64_t term);
+extern void ghost_note_renewal(const World *world, Host *host);
 extern void ghost_record_durable(World *world, Host *host);
 extern void ghost_note_message(World *world, Host *host,
 							   const RaftMessage *message);

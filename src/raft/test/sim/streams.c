@@ -261,6 +261,23 @@ receive(World *world, Host *host)
 	database->received = wal_at(world, end, lsn);
 }
 
+/* WAL of a new timeline is on disk, and published, before that is joined. */
+void
+streams_flush(const World *world, Host *host)
+{
+	Database   *database = &host->database;
+	uint32_t	timeline = world->records[database->flushed].timeline;
+
+	if (!database->is_provisional && world->records[database->received].timeline > timeline)
+	{
+		database->is_provisional = true;
+		database->kept = database->received;
+		while (world->records[database->kept].timeline > timeline)
+			database->kept = world->records[database->kept].parent;
+	}
+	database->flushed = database->received;
+}
+
 static uint32_t
 new_way(World *world)
 {
@@ -311,6 +328,8 @@ report(World *world, Host *host)
 	uint32_t	index = new_way(world);
 	ReportOnWay *way = &world->reports[index];
 
+	if (stream.is_on_history)
+		database->is_provisional = false;
 	way->to = database->upstream;
 	way->life = database->upstream_life;
 	way->report.node_id = host->id;
@@ -318,7 +337,8 @@ report(World *world, Host *host)
 	way->report.lsn = raft_reported_lsn(&database->confirms, &stream,
 										world->records[database->published].lsn);
 	if (way->report.lsn != 0 && host->ghost.rolled_back &&
-		host->view.term < host->ghost.lost_term)
+		(host->view.term < host->ghost.lost_term ||
+		 !wal_has(world, database->published, database->told)))
 		ghost_end_claims(world, "an old state came up, and its node reported");
 	if (way->report.lsn != 0)
 	{
@@ -355,7 +375,7 @@ streams_step(World *world, Host *host)
 			break;
 		case 3:
 		case 4:
-			database->flushed = database->received;
+			streams_flush(world, host);
 			if (one_in(world, 2))
 				database->published = database->flushed;
 			break;

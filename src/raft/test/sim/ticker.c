@@ -65,6 +65,24 @@ end_write(World *world, Host *host)
 	return true;
 }
 
+/* The ticker learns of it in its next turn, whenever that is. */
+void
+ticker_renewal_ended(World *world, Host *host)
+{
+	host->renewing = false;
+	if (disk_write_fails(world, host))
+	{
+		world_cover(world, COVER_RENEWAL_FAILED);
+		disk_refuse(world, host, &host->renewal);
+		return;
+	}
+	world_cover(world, COVER_RENEWED);
+	trace_event(world, host, "has renewed its record, generation %llu",
+				(unsigned long long) host->renewal.generation);
+	disk_confirm(world, host, &host->renewal);
+	host->is_renewed = true;
+}
+
 static void
 take_view(World *world, Host *host)
 {
@@ -86,7 +104,14 @@ make_durable(World *world, Host *host)
 {
 	uint64_t	time_ns;
 
+	/* One process does both, in their order. */
+	if (host->renewing)
+	{
+		world_cover(world, COVER_RENEWAL_BEFORE_WRITE);
+		ticker_renewal_ended(world, host);
+	}
 	host->record = host->drive.durable;
+	host->ghost.excused = host->record.generation;
 	invariants_check_record(world, host, &host->record);
 	if (sim_chance(&world->fault_random, 20 * world->options.crash_step_ppm))
 		host->crash_step = CRASH_BEFORE_WRITE;
@@ -391,6 +416,28 @@ ticker_feed(World *world, Host *host, RaftInput *input)
 	return result;
 }
 
+static void
+renew(World *world, Host *host)
+{
+	server_enter(world, host);
+	if (host->is_renewed)
+	{
+		host->is_renewed = false;
+		drive_renewed(&host->drive);
+	}
+	else if (!host->renewing && drive_renew(&host->drive, &host->renewal))
+	{
+		invariants_check_record(world, host, &host->renewal);
+		ghost_note_renewal(world, host);
+		host->renewing = true;
+		world_schedule(world, world->now_ns + disk_write_time(world, host), EVENT_RENEWAL,
+					   host->place, ++host->renewal_number);
+	}
+	else
+		return;
+	ticker_carry_out(world, host);
+}
+
 void
 ticker_turn(World *world, Host *host)
 {
@@ -409,6 +456,8 @@ ticker_turn(World *world, Host *host)
 		drive_turn(&host->drive, most, world->options.tick_each_turn);
 		ticker_carry_out(world, host);
 	}
+	if (ticker_is_free(world, host))
+		renew(world, host);
 	ticker_reschedule(world, host);
 }
 

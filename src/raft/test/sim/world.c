@@ -436,6 +436,10 @@ handle_event(World *world, const Event *event)
 			if (host->up && host->writing && event->index == host->write_number)
 				ticker_write_ended(world, host);
 			break;
+		case EVENT_RENEWAL:
+			if (host->renewing && event->index == host->renewal_number)
+				ticker_renewal_ended(world, host);
+			break;
 		case EVENT_START:
 			if (!host->up && is_current)
 				host_start(world, host);
