@@ -9,6 +9,7 @@ use FindBin;
 use lib $FindBin::RealBin;
 use File::Find;
 use PgLeaderDatabase;
+use PgLeaderEventLog;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -22,7 +23,9 @@ system_or_bail("$compiler -shared -fPIC -o '$folder/hung_disk.so'"
 	  . " '$FindBin::RealBin/hung_disk.c'");
 
 my $database = PgLeaderDatabase->new(nodes => 3, steady => 1);
-my $primary  = do
+my $log      = PgLeaderEventLog->new($database);
+$log->enable($_, 'replay') foreach $database->ids;
+my $primary = do
 {
 	local $ENV{LD_PRELOAD} = "$folder/hung_disk.so";
 	local $ENV{HUNG_DISK}  = $flag;
@@ -91,4 +94,17 @@ is($database->ask_primary('SELECT count(*) FROM written')->[0][0],
 	100, 'no acknowledged row is lost');
 
 $database->stop_all('immediate');
+
+system_or_bail(
+	'make',          '-s',
+	'-C',            "$FindBin::RealBin/..",
+	'-f',            'script/dev/replay.mk',
+	"BUILD=$folder", "$folder/replay");
+like(slurp_file($log->file($lagging)),
+	qr/event=in_renewed/, 'renewals are logged');
+command_like(
+	[ "$folder/replay", $log->file($lagging) ],
+	qr/^replay ok$/m,
+	'and the log of a node with failover can be replayed');
+
 done_testing();

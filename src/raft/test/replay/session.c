@@ -196,7 +196,12 @@ session_feed(Session *session, const LogEvent *event, char *reason)
 	bool		is_answer = event->type == LOG_EVENT_IN_PERSISTED ||
 	event->type == LOG_EVENT_IN_PERSIST_FAILED;
 
-	if (!(is_answer ? awaits_persisted(session, reason) :
+	/* The ticker logs the view only after it has fed the data asked for. */
+	bool		is_asked_for = event->type == LOG_EVENT_IN_POSITION &&
+	raft_asks_data(session->node) && session->result == RAFT_OK;
+
+	if (!is_asked_for &&
+		!(is_answer ? awaits_persisted(session, reason) :
 		  session_is_settled(session, reason)))
 		return false;
 
