@@ -91,6 +91,13 @@ compat_create_wait_event_set(int event_count)
 #define PG_MODULE_MAGIC_EXT(...) PG_MODULE_MAGIC
 #endif
 
+/* Has the WAL writer started (storage/proc.h)? */
+#if PG_VERSION_NUM >= 180000
+#define compat_has_wal_writer()	(ProcGlobal->walwriterProc != INVALID_PROC_NUMBER)
+#else
+#define compat_has_wal_writer()	(ProcGlobal->walwriterLatch != NULL)
+#endif
+
 /* All settings of this process, and their number (utils/guc_tables.h). */
 #if PG_VERSION_NUM >= 160000
 #define compat_get_guc_variables(count)	get_guc_variables(count)

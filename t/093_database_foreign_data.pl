@@ -93,11 +93,6 @@ my @faults = (
 		}
 	],
 	[
-		'pg_resetwal',
-		qr/Its WAL was reset by pg_resetwal/,
-		sub { system_or_bail('pg_resetwal', '-f', data_of($_[0])) }
-	],
-	[
 		'a backup from before the cluster',
 		qr/Its data is not from this cluster, or is older/,
 		sub {
@@ -171,6 +166,26 @@ foreach my $fault (@faults)
 		$primary, $from,
 		qr/A server has run on its data without pg_leader/,
 		'a crashed primary that has run alone');
+}
+
+# pg_resetwal goes on from the last restartpoint, which is on an earlier timeline.
+{
+	my $former = $database->wait_until_whole;
+
+	$database->power_off($former);
+	commit_row();
+
+	my $primary = $database->wait_for_standbys($database->wait_for_primary);
+	my ($victim) = grep { $_ != $primary } $database->running;
+
+	$database->rejoin($former);
+	$database->power_off($victim);
+	system_or_bail('pg_resetwal', '-f', data_of($victim));
+
+	my $from = $database->log_size($victim);
+	$database->start($victim);
+	check_replaced($victim, $from, qr/Its WAL was reset by pg_resetwal/,
+		'pg_resetwal');
 }
 
 {

@@ -24,6 +24,7 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "clock.h"
+#include "compat.h"
 #include "config.h"
 #include "failover/archive.h"
 #include "failover/data_check.h"
@@ -84,6 +85,9 @@
  * of the leader's timeline.
  */
 #define LEAST_LIFE_NS			(10 * CLOCK_NS_PER_S)
+
+/* A restart waits so long for a promotion that is under way. */
+#define PROMOTION_WAIT_NS		(10 * CLOCK_NS_PER_S)
 
 /* A primary records its progress, and an unchecked standby looks, this often. */
 #define PROGRESS_INTERVAL_MS	100
@@ -291,6 +295,27 @@ promote(uint64 granted_timeline)
  */
 
 /*
+ * A postmaster that sees the startup process succeed forgets a crash that it is
+ * handling, and goes on with half of its processes gone.  It starts the WAL writer
+ * when it has seen that.
+ */
+static void
+await_end_of_promotion(void)
+{
+	uint64		deadline_ns = clock_now_ns() + PROMOTION_WAIT_NS;
+
+	if (RecoveryInProgress() && asked_at_ns == 0 && !PromoteIsTriggered())
+		return;
+	while (!compat_has_wal_writer() && !ShutdownRequestPending && clock_now_ns() < deadline_ns)
+	{
+		WakeupRecovery();
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
+						 LOOK_INTERVAL_MS, PG_WAIT_EXTENSION);
+		ResetLatch(MyLatch);
+	}
+}
+
+/*
  * PostgreSQL ends all sessions, and starts recovery: as a standby's, and with no
  * memory of what was acknowledged.
  *
@@ -300,6 +325,7 @@ promote(uint64 granted_timeline)
 static void
 stop_server(const char *reason)
 {
+	await_end_of_promotion();
 	if (handover_meets_shutdown())
 	{
 		pg_atomic_write_u32(&shared_state->failover.has_successor, 1);
@@ -593,6 +619,10 @@ act(const PublishedState *published)
 		return prepare_promotion(view->promote_to);
 	if (begin_rejoin(view, (RejoinNeed) pg_atomic_read_u32(&failover->rejoin_need)))
 		return LOOK_INTERVAL_MS;
+
+	/* Once it has asked for a mark, the node confirms nothing in this life. */
+	if (pg_atomic_read_u32(&failover->mark) == MARK_DONE)
+		stop_server("The rejoin that it had prepared for cannot begin.");
 	wait_ms = follow(view->leader_id);
 	return verdict == DATA_UNCHECKED ? Min(wait_ms, PROGRESS_INTERVAL_MS) : wait_ms;
 }

@@ -96,7 +96,15 @@ examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
 	};
 
 	record->origin = origin_judge(record, &found);
-	record->joined = Max(record->joined, found.timeline);
+
+	/*
+	 * A later timeline does not continue what a foreign primary has written,
+	 * and recovery would refuse to start; timelines_clean() removes it.
+	 */
+	if (found.timeline > record->joined ||
+		(origin_is_foreign(record->origin) &&
+		 (found.state == DB_SHUTDOWNED || found.state == DB_IN_PRODUCTION) && !found.has_backup_label))
+		record->joined = found.timeline;
 	record->granted = 0;
 	record->phase = phase;
 	record->checkpoint = found.checkpoint;

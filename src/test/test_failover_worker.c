@@ -191,6 +191,12 @@ GetRecoveryPauseState(void)
 	return RECOVERY_NOT_PAUSED;
 }
 
+bool
+PromoteIsTriggered(void)
+{
+	return false;
+}
+
 void
 SetRecoveryPause(bool recoveryPause)
 {
@@ -521,8 +527,19 @@ clients_come(void)
 }
 
 static void
+set_wal_writer(bool runs)
+{
+#if PG_VERSION_NUM >= 180000
+	processes.walwriterProc = runs ? 0 : INVALID_PROC_NUMBER;
+#else
+	processes.walwriterLatch = runs ? &sessions[0].procLatch : NULL;
+#endif
+}
+
+static void
 promote_server(TimeLineID timeline)
 {
+	set_wal_writer(true);
 	is_in_recovery = false;
 	own_timeline = timeline;
 	shared_fixture_publish(SELF, TERM, CLOCK_NS_PER_S);
@@ -539,15 +556,23 @@ test_first_own_record_is_committed_before_clients_come(void **state)
 	assert_int_equal(exit_code, 0);
 }
 
+static void
+postmaster_sees_promotion(void)
+{
+	assert_int_equal(exit_code, -1);
+	set_wal_writer(true);
+}
+
 /* By pg_promote(), or by a timeline that somebody else has made. */
 static void
 test_promotion_that_nobody_has_elected(void **state)
 {
-	static const Step none[] = {NULL};
+	static const Step steps[] = {postmaster_sees_promotion, NULL};
 
 	promote_server(TERM - 1);
+	set_wal_writer(false);
 	committed = WITHIN;
-	run(none);
+	run(steps);
 	assert_int_equal(exit_code, 2);
 	assert_false(is_open());
 }
@@ -647,6 +672,25 @@ test_data_is_marked_before_it_is_replaced(void **state)
 }
 
 static void
+need_passes(void)
+{
+	ticker_marks_data();
+	pg_atomic_write_u32(&shared_state->failover.rejoin_need, REJOIN_NOT_NEEDED);
+}
+
+static void
+test_mark_without_a_rejoin_ends_in_a_restart(void **state)
+{
+	static const Step steps[] = {need_passes, NULL};
+
+	shared_fixture_publish(1, TERM, 0);
+	pg_atomic_write_u32(&shared_state->failover.rejoin_need, REJOIN_DIVERGED);
+	run(steps);
+	assert_int_equal(planned, REJOIN_NOT_NEEDED);
+	assert_int_equal(exit_code, 2);
+}
+
+static void
 nothing_is_marked(void)
 {
 	assert_int_equal(pg_atomic_read_u32(&shared_state->failover.mark), MARK_NOT_WANTED);
@@ -726,6 +770,7 @@ main(void)
 		TEST(test_shutdown_does_not_become_a_crash),
 		TEST(test_new_leader_is_followed),
 		TEST(test_data_is_marked_before_it_is_replaced),
+		TEST(test_mark_without_a_rejoin_ends_in_a_restart),
 		TEST(test_data_is_left_to_a_human),
 		TEST(test_recovery_that_waits_for_a_dead_end),
 		TEST(test_torn_record_restarts_once_the_fork_has_arrived),
