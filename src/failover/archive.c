@@ -1,177 +1,295 @@
 /*-------------------------------------------------------------------------
  *
  * archive.c
- *		Keeps the files of timelines that nobody used from holding up the archive.
+ *		Keeps the archive complete across changes of the primary.
  *
- * Runs in the failover worker, which others wait for.  So a child of its runs
- * restore_command, and the worker looks later what has come of it.
+ * Runs in the failover worker.  A worker that starts anew repeats what its
+ * predecessor did, which at worst archives some files twice.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
 
-#include <signal.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
+#include "access/timeline.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogarchive.h"
 #include "access/xlogrecovery.h"
 #include "clock.h"
-#include "common/archive.h"
 #include "failover/archive.h"
-#include "pgstat.h"
-#include "postmaster/pgarch.h"
-#include "process/child_process.h"
+#include "failover/archive_files.h"
+#include "failover/archive_progress.h"
+#include "failover/archive_restore.h"
+#include "failover/archive_retry.h"
+#include "failover/archive_slot.h"
+#include "shared/shared_state.h"
 #include "storage/fd.h"
 
-#define LOOK_INTERVAL_NS	CLOCK_NS_PER_S
+#define LOOK_INTERVAL_MS	1000
 
-/* How the files begin that timelines_reserve() writes. */
-#define COMMENT_BEGIN		"# pg_leader: "
+/* Before replay begins, and while a new primary archives history files in turn. */
+#define HURRY_INTERVAL_MS	50
+#define HURRY_NS			(5 * CLOCK_NS_PER_S)
 
-/* Where restore_command puts what it finds. */
-#define FOUND_FILE			XLOGDIR "/pg_leader.found"
+/* What this primary has archived, and since when it is one; 0: it is not. */
+static ArchiveProgress progress;
+static uint64 primary_since_ns = 0;
 
-/* For %r: no file may be removed from the archive. */
-#define NO_RESTART_POINT	"000000000000000000000000"
+void
+archive_install(void)
+{
+	archive_restore_install();
+	archive_progress_install();
+}
+
+static void
+tell_problem(const char *problem)
+{
+	FailoverState *failover = &shared_state->failover;
+
+	if (strcmp(failover->archive_problem, problem) == 0)
+		return;
+	change_begin(&failover->archive_problem_changes);
+	strlcpy(failover->archive_problem, problem, SHARED_NOTE_SIZE);
+	change_end(&failover->archive_problem_changes);
+}
+
+/* ----------
+ * Files of earlier timelines
+ * ----------
+ */
 
 /*
- * The child's status has to be 0 or 1 (child_process.h), and a signal that the
- * shell ignored would be ignored by the command, too.
+ * A standby marks all that it receives as archived, unless it has an archiver of
+ * its own.  Comments have to wait: see offer_comments().
  */
-#define SHELL_COMMAND		"trap : HUP INT TERM\n(%s\n) || exit 1"
-
-static pid_t asking = 0;		/* the child; 0: none */
-static char asked_for[MAXFNAMELEN]; /* by the last child, or told of */
-
-/* Is it a comment of ours that is still to be archived? */
-static bool
-is_waiting_comment(const char *name)
-{
-	char		path[MAXPGPATH];
-	char		text[sizeof(COMMENT_BEGIN)] = "";
-	int			fd;
-
-	if (!IsTLHistoryFileName(name) || !XLogArchiveIsReady(name))
-		return false;
-	snprintf(path, sizeof(path), XLOGDIR "/%s", name);
-	fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
-	if (fd < 0)
-		return false;
-	if (read(fd, text, sizeof(text) - 1) < 0)
-		text[0] = '\0';
-	CloseTransientFile(fd);
-	return strcmp(text, COMMENT_BEGIN) == 0;
-}
-
-/* The name of one that the archiver has failed with since the last call, or NULL. */
-static const char *
-find_refused(void)
-{
-	static PgStat_Counter failures_seen = 0;
-	const PgStat_ArchiverStats *archiver;
-
-	pgstat_clear_snapshot();
-	archiver = pgstat_fetch_stat_archiver();
-	if (archiver->failed_count == failures_seen)
-		return NULL;
-	failures_seen = archiver->failed_count;
-	return is_waiting_comment(archiver->last_failed_wal) ? archiver->last_failed_wal : NULL;
-}
-
-/* Child */
 static void
-run_restore_command(int socket, const void *name)
+inherit(const char *name)
 {
-	const char *command = BuildRestoreCommand(recoveryRestoreCommand, FOUND_FILE,
-											  name, NO_RESTART_POINT);
-
-	for (int i = 1; i < NSIG; i++)
-		(void) signal(i, SIG_DFL);
-	(void) execl("/bin/sh", "sh", "-c", psprintf(SHELL_COMMAND, command), (char *) NULL);
-	_exit(1);
+	if (XLogArchivingAlways() && !XLogArchiveIsBusy(name))
+		return;
+	XLogArchiveCleanup(name);
+	if (!archive_files_is_comment(name))
+		archive_retry_offer(name);
 }
 
-static void
-ask_archive(const char *name)
+/*
+ * Corrects the archive status of the files in pg_wal.  A checkpoint would archive
+ * any segment that has none, such as the partial one at the end of a timeline, and a
+ * former primary or a rewind leaves ".ready" for files that were archived since.
+ * Returns the first segment that a primary has inherited, or 0.
+ */
+static XLogSegNo
+survey(TimeLineID timeline, List *history, const ArchiveProgress *known, bool is_primary)
 {
-	const ChildPlan plan = {
-		.title = "archive",
-		.end = CHILD_ENDS_WHEN_DONE,
-		.run = run_restore_command,
-		.argument = name
-	};
-	int			socket;
-	pid_t		child;
+	DIR		   *directory = AllocateDir(XLOGDIR);
+	struct dirent *entry;
+	XLogSegNo	first = 0;
 
-	(void) unlink(FOUND_FILE);
-	child = child_process_start(&plan, &socket);
-	if (child < 0)
+	while ((entry = ReadDir(directory, XLOGDIR)) != NULL)
 	{
-		ereport(LOG,
-				(errmsg("could not start a process for restore_command: %m")));
-		return;
+		const char *name = entry->d_name;
+		TimeLineID	of_file;
+		XLogSegNo	segment = 0;
+		bool		is_archived;
+
+		if (IsXLogFileName(name))
+			XLogFromFileName(name, &of_file, &segment, wal_segment_size);
+		else if (IsTLHistoryFileName(name))
+			of_file = (TimeLineID) strtoul(name, NULL, 16);
+		else
+			continue;
+		if (of_file > timeline || (of_file == timeline && is_primary))
+			continue;
+		is_archived = segment != 0 ? segment < known->segment : of_file <= known->history_files;
+
+		if (segment != 0 && of_file != archive_files_timeline(history, segment))
+			XLogArchiveForceDone(name);
+		else if (is_archived && !XLogArchivingAlways())
+			XLogArchiveForceDone(name);
+		else if (is_archived || !is_primary)
+			continue;
+		else if (segment == 0)
+			inherit(name);
+		else if (archive_files_is_segment(psprintf(XLOGDIR "/%s", name), segment))
+		{
+			inherit(name);
+			first = first == 0 ? segment : Min(first, segment);
+		}
+		else
+			XLogArchiveForceDone(name);
 	}
-	close(socket);
-	asking = child;
-	strlcpy(asked_for, name, sizeof(asked_for));
+	FreeDir(directory);
+	return first;
 }
 
-/* The child has ended. */
-static void
-take_answer(int status)
-{
-	bool		is_found = status == 0 && access(FOUND_FILE, F_OK) == 0;
+/* ----------
+ * Standbys
+ * ----------
+ */
 
-	(void) unlink(FOUND_FILE);
-	if (!is_found || !is_waiting_comment(asked_for))
-		return;
-	XLogArchiveForceDone(asked_for);
-	PgArchWakeup();
-	ereport(LOG,
-			(errmsg("file \"%s\" is not archived, as the archive has another one of that name",
-					asked_for),
-			 errdetail("This server's file holds only a comment, which nobody needs.")));
+static long
+watch_standby(void)
+{
+	static ArchiveProgress surveyed;
+	static TimeLineID surveyed_timeline = 0;
+	TimeLineID	timeline;
+	XLogRecPtr	replayed = GetXLogReplayRecPtr(&timeline);
+	List	   *history;
+	ArchiveProgress known;
+
+	/* The startup process has yet to load the replication slots. */
+	if (XLogRecPtrIsInvalid(replayed))
+		return HURRY_INTERVAL_MS;
+	history = readTimeLineHistory(timeline);
+	known = archive_progress_read(history);
+	if (timeline != surveyed_timeline || memcmp(&known, &surveyed, sizeof(known)) != 0)
+		(void) survey(timeline, history, &known, false);
+	surveyed = known;
+	surveyed_timeline = timeline;
+	archive_slot_keep(known.segment, replayed);
+	if (XLogArchivingAlways())
+		tell_problem(archive_retry_step(timeline));
+	return LOOK_INTERVAL_MS;
 }
 
+/* ----------
+ * Primaries
+ * ----------
+ */
+
 static void
-tell_operator(const char *name)
+take_over(TimeLineID timeline, List *history)
 {
-	if (strcmp(name, asked_for) == 0)
+	XLogSegNo	first;
+
+	progress = archive_progress_read(history);
+	first = survey(timeline, history, &progress, true);
+	if (first == 0)
+		first = ((TimeLineHistoryEntry *) linitial(history))->begin / wal_segment_size;
+	if (progress.segment != 0 && progress.segment < first)
+		ereport(WARNING,
+				(errmsg("the archive may lack the WAL from %X/%X to %X/%X",
+						LSN_FORMAT_ARGS((XLogRecPtr) progress.segment * wal_segment_size),
+						LSN_FORMAT_ARGS((XLogRecPtr) first * wal_segment_size)),
+				 errdetail("The former primary is not known to have archived it, and this server does not have it."),
+				 errhint("Take a new base backup.")));
+	progress.segment = Max(progress.segment, first);
+	progress.timeline = timeline;
+
+	/* Their status protects the files from here on. */
+	archive_slot_drop();
+}
+
+static bool
+is_history_pending(TimeLineID timeline, bool *is_comment)
+{
+	char		name[MAXFNAMELEN];
+
+	TLHistoryFileName(name, timeline);
+	if (!XLogArchiveIsBusy(name))
+		return false;
+	if (is_comment != NULL)
+		*is_comment = archive_files_is_comment(name);
+	return true;
+}
+
+/*
+ * A restore tries the timelines in ascending order until one is missing, and fails
+ * if the last is a comment.  So a comment is archived only once all later files are,
+ * or while a comment below it is missing.  A later file that was refused does not
+ * count: if the archive lacks it, it follows as soon as the comment is accepted.
+ */
+static void
+offer_comments(TimeLineID timeline)
+{
+	bool		are_later_done = true;
+
+	if (is_history_pending(timeline, NULL))
 		return;
-	strlcpy(asked_for, name, sizeof(asked_for));
-	ereport(WARNING,
-			(errmsg("file \"%s\" could not be archived, and WAL waits behind it", name),
-			 errdetail("It holds only a comment. If the archive has another file of that name, it will never take this one."),
-			 errhint("If it has, rename \"%s/archive_status/%s.ready\" to \"%s.done\".",
-					 XLOGDIR, name, name)));
+	for (TimeLineID earlier = timeline - 1; earlier > progress.history_files; earlier--)
+	{
+		char		name[MAXFNAMELEN];
+		bool		is_comment;
+		bool		is_hidden = false;
+
+		if (!is_history_pending(earlier, &is_comment))
+			continue;
+		(void) is_history_pending(earlier - 1, &is_hidden);
+		TLHistoryFileName(name, earlier);
+		if (is_comment && (are_later_done || is_hidden))
+			archive_retry_offer(name);
+		if (!archive_retry_is_deferred(name))
+			are_later_done = false;
+	}
+}
+
+/* It is repeated in each segment, for standbys that were cloned meanwhile. */
+static void
+report_progress(List *history)
+{
+	static ArchiveProgress reported;
+	static XLogSegNo reported_in = 0;
+	XLogSegNo	current = GetFlushRecPtr(NULL) / wal_segment_size;
+
+	while (progress.history_files < progress.timeline &&
+		   !is_history_pending(progress.history_files + 1, NULL))
+		progress.history_files++;
+	for (; progress.segment < current; progress.segment++)
+	{
+		char		name[MAXFNAMELEN];
+
+		XLogFileName(name, archive_files_timeline(history, progress.segment), progress.segment,
+					 wal_segment_size);
+		if (XLogArchiveIsBusy(name))
+			break;
+	}
+	if (current > reported_in || memcmp(&progress, &reported, sizeof(progress)) != 0)
+		reported_in = archive_progress_write(&progress) / wal_segment_size;
+	reported = progress;
+}
+
+static long
+watch_primary(void)
+{
+	TimeLineID	timeline = GetWALInsertionTimeLine();
+	List	   *history = readTimeLineHistory(timeline);
+
+	if (primary_since_ns == 0)
+	{
+		take_over(timeline, history);
+		primary_since_ns = clock_now_ns();
+	}
+	tell_problem(archive_retry_step(timeline));
+	offer_comments(timeline);
+	report_progress(history);
+	return progress.history_files < timeline && clock_now_ns() - primary_since_ns < HURRY_NS ?
+		HURRY_INTERVAL_MS : LOOK_INTERVAL_MS;
 }
 
 void
+archive_report(void)
+{
+	if (primary_since_ns != 0)
+		report_progress(readTimeLineHistory(progress.timeline));
+}
+
+long
 archive_watch(void)
 {
-	static uint64 looked_at_ns = 0;
+	static uint64 due_ns = 0;
+	FailoverState *failover = &shared_state->failover;
+	bool		is_open = pg_atomic_read_u32(&failover->is_open) != 0;
 	uint64		now_ns = clock_now_ns();
-	const char *name;
-	int			status;
+	long		wait_ms;
 
-	if (!XLogArchivingActive() || now_ns - looked_at_ns < LOOK_INTERVAL_NS)
-		return;
-	looked_at_ns = now_ns;
-	if (asking != 0)
-	{
-		if (waitpid(asking, &status, WNOHANG) == 0)
-			return;
-		asking = 0;
-		take_answer(status);
-	}
-	name = find_refused();
-	if (name == NULL)
-		return;
-	if (recoveryRestoreCommand != NULL && recoveryRestoreCommand[0] != '\0')
-		ask_archive(name);
-	else
-		tell_operator(name);
+	/* A promotion is not to wait for any of this. */
+	if (!XLogArchivingActive() ||
+		(!is_open && (pg_atomic_read_u32(&failover->is_held) != 0 || !RecoveryInProgress())))
+		return LOOK_INTERVAL_MS;
+	if (now_ns < due_ns && (!is_open || primary_since_ns != 0))
+		return (long) ((due_ns - now_ns) / CLOCK_NS_PER_MS) + 1;
+	wait_ms = is_open ? watch_primary() : watch_standby();
+	due_ns = now_ns + wait_ms * CLOCK_NS_PER_MS;
+	return wait_ms;
 }

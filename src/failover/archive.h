@@ -1,23 +1,31 @@
 /*-------------------------------------------------------------------------
  *
  * archive.h
- *		Keeps the files of timelines that nobody used from holding up the archive.
+ *		Keeps the archive complete across changes of the primary.
  *
- * Their comments are archived like any history file (timelines.h).  But a leader
- * of that term may have been promoted after all, and have archived the real file
- * before it died unseen.  An archive_command that overwrites nothing then refuses
- * ours for ever, and PostgreSQL archives no WAL before the history files.  The
- * archive does not need ours: there is a file of that number.
+ * PostgreSQL leaves a timeline's files to its own primary, which may be gone.  So the
+ * primary tells the standbys what it has archived (archive_progress.h), they keep
+ * the rest (archive_slot.h), and the next primary archives that, though some of it
+ * may be there already (archive_retry.h).  A switchover therefore does not wait for
+ * the archiver.
+ *
+ * For what a member takes from the archive, see archive_restore.h and archive_fetch.h.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_ARCHIVE_H
 #define PG_LEADER_ARCHIVE_H
 
+/* Postmaster, in _PG_init(). */
+extern void archive_install(void);
+
 /*
- * Failover worker, now and then: if such a file cannot be archived, ask the
- * archive for it, and give ours up if it has one.  Does not wait for the answer.
+ * Failover worker, in each turn.  Never waits for the archive.  Returns when to call
+ * it again, in ms.
  */
-extern void archive_watch(void);
+extern long archive_watch(void);
+
+/* Failover worker, before a primary closes: tell the standbys now what is archived. */
+extern void archive_report(void);
 
 #endif							/* PG_LEADER_ARCHIVE_H */

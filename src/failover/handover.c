@@ -17,6 +17,7 @@
 #include "access/xlog_internal.h"
 #include "clock.h"
 #include "config.h"
+#include "failover/archive.h"
 #include "failover/handover.h"
 #include "failover/walsenders.h"
 #include "miscadmin.h"
@@ -190,7 +191,10 @@ handover_carry_out(void)
 	RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_FORCE | CHECKPOINT_WAIT);
 	pg_atomic_write_u32(&failover->is_closing, 1);
 	if (end_sessions(clock_now_ns() + PATIENCE_NS))
+	{
+		archive_report();
 		stand_still();
+	}
 	pg_atomic_write_u32(&failover->is_closing, 0);
 	return true;
 }
@@ -276,6 +280,7 @@ handover_at_shutdown(void)
 		look_later(LOOK_INTERVAL_MS);
 	}
 	RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_FORCE | CHECKPOINT_WAIT);
+	archive_report();
 	pg_atomic_write_u32(&failover->is_closed, 1);
 
 	/* They know that they are to end, and look again. */

@@ -190,6 +190,15 @@ describe_node(const PublishedState *state, bool live, uint64 now_ns)
 		failover_state_read_problem(&shared_state->failover, problem);
 		append_sentence(&note, problem);
 	}
+	if (config_failover)
+	{
+		FailoverState *failover = &shared_state->failover;
+		char		problem[SHARED_NOTE_SIZE];
+
+		if (change_copy(&failover->archive_problem_changes, problem,
+						failover->archive_problem, sizeof(problem)))
+			append_sentence(&note, problem);
+	}
 	if (state->raft.standing != RAFT_MEMBER)
 		append_sentence(&note, state->state_note);
 	else if (state->raft.leader_id == RAFT_NO_NODE)

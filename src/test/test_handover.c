@@ -24,6 +24,7 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "error_fixture.h"
+#include "failover/archive.h"
 #include "failover/handover.h"
 #include "postmaster/bgwriter.h"
 #include "postmaster/interrupt.h"
@@ -112,6 +113,11 @@ void
 XLogFlush(XLogRecPtr RecPtr)
 {
 	assert_true(RecPtr <= end);
+}
+
+void
+archive_report(void)
+{
 }
 
 void

@@ -1,0 +1,352 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_archive_retry.c
+ *		Unit tests of what is done when the archive refuses a file.
+ *
+ * If this broke, no WAL would be archived any more, or a file that the archive
+ * lacks would be taken for archived.
+ *
+ * The test is the failover worker, on timeline 7.  restore_command is run by a real
+ * shell.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <sys/wait.h>
+
+#include <cmocka.h>
+
+#include "access/xlogrecovery.h"
+#include "compat.h"
+#include "error_fixture.h"
+#include "failover/archive_restore.h"
+#include "failover/archive_retry.h"
+#include "files_fixture.h"
+#include "pgstat.h"
+#include "postmaster/pgarch.h"
+#include "shared_fixture.h"
+#include "storage/pg_shmem.h"
+#include "storage/proc.h"
+#include "utils/guc_tables.h"
+#include "utils/ps_status.h"
+
+#define TIMELINE	7
+#define INHERITED	"000000050000000000000003"
+#define OWN			"000000070000000000000009"
+#define COMMENT		"# pg_leader: no database followed a leader of term 6\n"
+#define HISTORY		"5\t0/3000000\treal\n"
+
+static char restore_command[] = "cp archive/%f %p 2>/dev/null";
+static char none[] = "";
+static PgStat_ArchiverStats archiver;
+static struct config_string setting = {.gen.name = "restore_command"};
+static struct config_generic *settings[] = {&setting.gen};
+static const char *problem;
+
+/* What archive_retry.c and its child need of the server. */
+char	   *recoveryRestoreCommand;
+int			MyProcPid;
+PGPROC	   *MyProc;
+emit_log_hook_type emit_log_hook;
+int			wal_segment_size = 1024 * 1024;
+MemoryContext TopMemoryContext;
+
+#if PG_VERSION_NUM >= 160000
+struct config_generic **
+get_guc_variables(int *count)
+{
+	*count = lengthof(settings);
+	return settings;
+}
+#else
+struct config_generic **
+get_guc_variables(void)
+{
+	return settings;
+}
+
+int
+GetNumConfigOptions(void)
+{
+	return lengthof(settings);
+}
+#endif
+
+void *
+MemoryContextAllocZero(MemoryContext context, Size size)
+{
+	return palloc0(size);
+}
+
+uint64
+GetSystemIdentifier(void)
+{
+	return 1;
+}
+
+TimeLineID
+tliOfPointInHistory(XLogRecPtr position, List *history)
+{
+	return TIMELINE;
+}
+
+static bool
+is_done(const char *name)
+{
+	return files_exist(status_path(name, ".done"));
+}
+
+bool
+XLogArchiveIsBusy(const char *xlog)
+{
+	return !is_done(xlog) && files_exist(psprintf(XLOGDIR "/%s", xlog));
+}
+
+bool
+XLogArchiveIsReadyOrDone(const char *xlog)
+{
+	return is_done(xlog) || XLogArchiveIsReady(xlog);
+}
+
+void
+PgArchForceDirScan(void)
+{
+}
+
+void
+pgstat_clear_snapshot(void)
+{
+}
+
+PgStat_ArchiverStats *
+pgstat_fetch_stat_archiver(void)
+{
+	return &archiver;
+}
+
+void
+PgArchWakeup(void)
+{
+}
+
+void
+on_exit_reset(void)
+{
+}
+
+void
+pgstat_reset_wait_event_storage(void)
+{
+}
+
+void
+PGSharedMemoryDetach(void)
+{
+}
+
+void
+init_ps_display(const char *fixed_part)
+{
+}
+
+/* The worker looks until no answer is awaited. */
+static void
+watch(void)
+{
+	siginfo_t	ended;
+
+	do
+		problem = archive_retry_step(TIMELINE);
+	while (waitid(P_ALL, 0, &ended, WEXITED | WNOWAIT) == 0);
+}
+
+static int
+set_up(void **state)
+{
+	files_begin();
+	shared_fixture_begin();
+	assert_int_equal(mkdir("archive", 0700), 0);
+	recoveryRestoreCommand = restore_command;
+	archive_restore_install();
+	memset(&archiver, 0, sizeof(archiver));
+	watch();
+	return 0;
+}
+
+static int
+tear_down(void **state)
+{
+	shared_fixture_end();
+	files_end();
+	return 0;
+}
+
+static void
+add_file(const char *name, const char *text)
+{
+	files_write(psprintf(XLOGDIR "/%s", name), text);
+	archive_retry_offer(name);
+}
+
+/* The archiver tries that file, and fails. */
+static void
+refuse(const char *name)
+{
+	assert_true(XLogArchiveIsReady(name));
+	archiver.failed_count++;
+	strlcpy(archiver.last_failed_wal, name, sizeof(archiver.last_failed_wal));
+	watch();
+}
+
+static void
+accept_file(const char *name)
+{
+	archiver.archived_count++;
+	strlcpy(archiver.last_archived_wal, name, sizeof(archiver.last_archived_wal));
+	watch();
+}
+
+static void
+let_minute_pass(void)
+{
+	now_ns += 60 * CLOCK_NS_PER_S;
+	watch();
+}
+
+static void
+test_recovery_sees_no_command(void **state)
+{
+	assert_string_equal(recoveryRestoreCommand, "");
+	assert_string_equal(*setting.variable, restore_command);
+}
+
+static void
+test_equal_file_is_archived(void **state)
+{
+	files_write("archive/" INHERITED, "records");
+	add_file(INHERITED, "records");
+	refuse(INHERITED);
+	assert_true(is_done(INHERITED));
+	assert_false(files_exist(XLOGDIR "/pg_leader.found"));
+}
+
+static void
+test_comment_is_given_up_for_a_real_file(void **state)
+{
+	files_write("archive/00000006.history", HISTORY);
+	add_file("00000006.history", COMMENT);
+	refuse("00000006.history");
+	assert_true(is_done("00000006.history"));
+}
+
+/* A primary has died while it copied the file. */
+static void
+test_shorter_file_is_reported(void **state)
+{
+	files_write("archive/" INHERITED, "rec");
+	add_file(INHERITED, "records");
+	refuse(INHERITED);
+	assert_false(XLogArchiveIsReadyOrDone(INHERITED));
+	assert_non_null(strstr(problem, "different file \"" INHERITED));
+}
+
+static void
+test_missing_file_is_never_given_up(void **state)
+{
+	add_file(INHERITED, "records");
+	for (int i = 0; i < 10; i++)
+	{
+		refuse(INHERITED);
+		accept_file(OWN);
+		let_minute_pass();
+	}
+	assert_false(is_done(INHERITED));
+	assert_non_null(strstr(problem, "restore_command does not find it"));
+}
+
+static void
+test_refusals_between_successes(void **state)
+{
+	*setting.variable = none;
+	add_file(INHERITED, "records");
+	for (int i = 0; i < 3; i++)
+	{
+		refuse(INHERITED);
+		assert_false(XLogArchiveIsReadyOrDone(INHERITED));
+		accept_file(OWN);
+	}
+	assert_true(is_done(INHERITED));
+}
+
+/* Not even if small files get through, or the statistics are reset. */
+static void
+test_outage_is_not_taken_for_a_duplicate(void **state)
+{
+	*setting.variable = none;
+	add_file(INHERITED, "records");
+	for (int i = 0; i < 10; i++)
+	{
+		refuse(INHERITED);
+		accept_file("00000007.history");
+		refuse(INHERITED);
+		memset(&archiver, 0, sizeof(archiver));
+		let_minute_pass();
+	}
+	refuse(INHERITED);
+	accept_file(OWN);
+	assert_true(XLogArchiveIsReady(INHERITED));
+}
+
+static void
+test_own_segment_is_not_deferred(void **state)
+{
+	files_write("archive/" OWN, "records");
+	add_file(OWN, "records");
+	refuse(OWN);
+	assert_true(XLogArchiveIsReady(OWN));
+}
+
+/* Segments that passed it would mix with those of the other server. */
+static void
+test_foreign_history_is_reported(void **state)
+{
+	*setting.variable = none;
+	files_write("archive/00000007.history", "foreign");
+	add_file("00000007.history", HISTORY);
+	refuse("00000007.history");
+	assert_non_null(strstr(problem, "if it has another server's file"));
+	*setting.variable = restore_command;
+	refuse("00000007.history");
+	assert_non_null(strstr(problem, "has another server's file \"00000007.history\": move"));
+	assert_true(XLogArchiveIsReady("00000007.history"));
+	XLogArchiveForceDone("00000007.history");
+	watch();
+	assert_string_equal(problem, "");
+}
+
+#define TEST(function) \
+	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_recovery_sees_no_command),
+		TEST(test_equal_file_is_archived),
+		TEST(test_comment_is_given_up_for_a_real_file),
+		TEST(test_shorter_file_is_reported),
+		TEST(test_missing_file_is_never_given_up),
+		TEST(test_refusals_between_successes),
+		TEST(test_outage_is_not_taken_for_a_duplicate),
+		TEST(test_own_segment_is_not_deferred),
+		TEST(test_foreign_history_is_reported),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,117 @@
+# If this broke, the segments that a primary had not archived when it crashed or
+# handed over would never reach the archive, and a restore would end there without
+# an error; or one that it had archived would stop all archiving.
+
+use strict;
+use warnings;
+
+use File::Copy;
+use FindBin;
+use lib $FindBin::RealBin;
+use PgLeaderArchive;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+# The archive refuses each file that it has, and there is no restore_command.
+my $database = PgLeaderArchive->new(
+	nodes    => 3,
+	steady   => 1,
+	refusing => 1,
+	conf     => "wal_keep_size = 2MB\n");
+my $first    = $database->start_database;
+my @standbys = grep { $_ != $first } $database->ids;
+
+sub in_wal
+{
+	my ($id, $name) = @_;
+	return $database->node($id)->data_dir . "/pg_wal/$name";
+}
+
+sub remove_old_wal
+{
+	my ($primary) = @_;
+
+	$database->ask($primary, 'CHECKPOINT');
+	$database->wait_for_standbys($primary);
+	$database->ask($_, 'CHECKPOINT') foreach $database->running;
+	return;
+}
+
+# Standbys keep what is not archived, and nothing else.
+my $archived = $database->archive_rows($first);
+$database->wait_for(
+	sub { -e in_wal($first, "archive_status/$archived.done") },
+	'the archiver to finish');
+$database->begin_outage;
+my @waiting = map { $database->add_rows($first) } 1 .. 5;
+$database->wait_for(
+	sub {
+		remove_old_wal($first);
+		return !grep { -e in_wal($_, $archived) } @standbys;
+	},
+	'the standbys to remove an archived segment');
+ok(-e in_wal($_, $waiting[0]), "node $_ keeps a segment that is not archived")
+  foreach @standbys;
+
+# A standby makes a restartpoint when it stops.
+my $restarted = $standbys[0];
+$database->ask($first, 'CHECKPOINT');
+$database->wait_for_standbys($first);
+$database->stop('fast', $restarted);
+ok(-e in_wal($restarted, $waiting[0]), '... also when it stops');
+$database->rejoin($restarted);
+
+# The primary archives one more, and crashes before it has said so.
+copy(in_wal($first, $waiting[0]), $database->archived($waiting[0]))
+  or die "could not copy $waiting[0]: $!";
+$database->power_off($first);
+my $second = $database->wait_for_primary(not => $first);
+$database->add_rows($second);
+$database->end_outage;
+$database->wait_for(
+	sub {
+		$database->archive_rows($second);
+		return -e in_wal($second, "archive_status/$waiting[0].done");
+	},
+	'the next primary to pass over the file that the archive has');
+$database->wait_for_archive(map { $database->archived($_) } @waiting);
+is_deeply(
+	[ $database->log_of($second) =~ /already has file "(\w+)"/g ],
+	[ $waiting[0] ],
+	'only the file that the archive has is taken for archived');
+
+# A switchover does not wait for the archive, and leaves no gap.
+$database->rejoin($first);
+$database->begin_outage;
+@waiting = map { $database->add_rows($second) } 1 .. 2;
+my $third = $database->hand_over($second);
+$database->end_outage;
+$database->archive_rows($third);
+$database->wait_for_archive(map { $database->archived($_) } @waiting);
+$database->check_restore($third, 'after a crash and a switchover');
+$database->wait_for(
+	sub {
+		my @ready = glob in_wal($second, 'archive_status/*.ready');
+		$database->archive_rows($third);
+		return !@ready;
+	},
+	'the former primary to learn that its files are archived');
+is($database->value($third, 'SELECT count(*) FROM pg_replication_slots'),
+	0, 'a primary has no slot for the archive');
+
+# There is a limit to what standbys keep.
+foreach my $id ($database->ids)
+{
+	$database->node($id)
+	  ->append_conf('postgresql.conf', 'max_slot_wal_keep_size = 3MB');
+	$database->reload($id);
+}
+$database->begin_outage;
+@waiting = map { $database->add_rows($third) } 1 .. 5;
+remove_old_wal($third);
+my $fourth = $database->hand_over($third);
+ok(!-e in_wal($fourth, $waiting[0]),
+	'a standby keeps no more than the limit');
+$database->wait_for_log($fourth, qr/the archive may lack the WAL from/);
+
+done_testing();
