@@ -641,6 +641,7 @@ pg_leader_failover_main(Datum main_arg)
 	while (!ShutdownRequestPending)
 	{
 		long		wait_ms = IDLE_INTERVAL_MS;
+		long		archive_wait_ms;
 
 		if (ConfigReloadPending)
 		{
@@ -657,10 +658,10 @@ pg_leader_failover_main(Datum main_arg)
 		if (shared_state_read(published))
 			wait_ms = act(published);
 		note_successor();
-		archive_watch();
+		archive_wait_ms = archive_watch();
 		MemoryContextReset(CurrentMemoryContext);
 		if (WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_POSTMASTER_DEATH,
-					  wait_ms, PG_WAIT_EXTENSION) & WL_POSTMASTER_DEATH)
+					  Min(wait_ms, archive_wait_ms), PG_WAIT_EXTENSION) & WL_POSTMASTER_DEATH)
 			proc_exit(1);
 		ResetLatch(MyLatch);
 	}

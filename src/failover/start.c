@@ -18,6 +18,8 @@
 #include "access/xlogrecovery.h"
 #include "common/file_utils.h"
 #include "config.h"
+#include "failover/archive.h"
+#include "failover/archive_fetch.h"
 #include "failover/farewell.h"
 #include "failover/member_name.h"
 #include "failover/origin.h"
@@ -247,6 +249,7 @@ prepare_start(void)
 	on_shmem_exit(stay_standby, (Datum) 0);
 	farewell_prepare();
 	timelines_clean();
+	archive_fetch_prepare();
 	become_standby();
 }
 
@@ -257,6 +260,7 @@ start_install(void)
 	is_installed = true;
 	set_up_server();
 	stream_install();
+	archive_install();
 	sessions_install();
 	restart_prepare();
 	previous_shmem_request_hook = shmem_request_hook;

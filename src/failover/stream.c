@@ -26,6 +26,7 @@
 #include "access/xlogrecovery.h"
 #include "compat.h"
 #include "config.h"
+#include "failover/archive_fetch.h"
 #include "failover/progress.h"
 #include "failover/rejoin.h"
 #include "failover/stream.h"
@@ -190,6 +191,10 @@ end_stream(WalReceiverConn *connection, TimeLineID *next_timeline)
 
 	if (end == STREAM_GOES_ON)
 	{
+		/* A timeline's last segment is partial, too: see leave_sender(). */
+		if (AmWalReceiverProcess() && XLogArchivingAlways() &&
+			pg_atomic_read_u64(&shared_state->failover.taken) % wal_segment_size != 0)
+			(void) leave_sender(psprintf("node %d has ended the stream", stream.sender));
 		(server_functions.walrcv_endstreaming) (present_sender(connection), next_timeline);
 		return;
 	}
@@ -403,6 +408,12 @@ start(WalReceiverConn *connection, const WalRcvStreamOptions *options)
 		TimeLineID	replayed_timeline;
 		XLogRecPtr	replayed = GetXLogReplayRecPtr(&replayed_timeline);
 
+		/* A backup without WAL needs a stream to read its first record. */
+		if (XLogRecPtrIsInvalid(replayed))
+		{
+			replayed = options->startpoint;
+			replayed_timeline = options->proto.physical.startpointTLI;
+		}
 		stream.timeline = options->proto.physical.startpointTLI;
 		stream_begin = InvalidXLogRecPtr;
 		stream.is_on_history = timelines_include(options->proto.physical.startpointTLI,
@@ -503,8 +514,8 @@ is_sender_promoted(void)
 }
 
 /*
- * Between two complaints PostgreSQL looks into the archive, if there is one.  If
- * that has not helped, nothing will.
+ * After the first complaint the archive is asked, if there is one.  If that has not
+ * helped by the second, nothing will.
  *
  * But a server that archives renames its last segment to ".partial" while it is
  * promoted, and until that is over its walsenders take the segment for removed.
@@ -512,12 +523,18 @@ is_sender_promoted(void)
 static void
 note_missing_wal(void)
 {
-	uint64		replayed = GetXLogReplayRecPtr(NULL);
+	/* Not 0 even if nothing is replayed yet. */
+	uint64		place = GetXLogReplayRecPtr(NULL) + 1;
 	char	   *obstacle = find_obstacle();
 
-	if (!is_sender_promoted() ||
-		pg_atomic_exchange_u64(&shared_state->failover.lacking_at, replayed) != replayed)
+	if (!is_sender_promoted())
 		return;
+	if (pg_atomic_read_u64(&shared_state->failover.lacking_at) != place)
+	{
+		archive_fetch_wal(sender_timeline);
+		pg_atomic_write_u64(&shared_state->failover.lacking_at, place);
+		return;
+	}
 	tell_problem(obstacle != NULL ? obstacle :
 				 psprintf(mends_itself() ? "Node %d has removed WAL that it needs, so it takes a new base backup." :
 						  "Node %d has removed WAL that it needs: make a new base backup.",

@@ -120,7 +120,6 @@ timelines_reserve(TimeLineID present, TimeLineID next)
 
 	for (TimeLineID timeline = present + 1; timeline < next; timeline++)
 	{
-		char		name[MAXFNAMELEN];
 		char		comment[64];
 
 		if (existsTimeLineHistory(timeline))
@@ -128,11 +127,6 @@ timelines_reserve(TimeLineID present, TimeLineID next)
 		snprintf(comment, sizeof(comment),
 				 "# pg_leader: no database followed a leader of term %u\n", timeline);
 		writeTimeLineHistoryFile(timeline, comment, (int) strlen(comment));
-		if (XLogArchivingActive())
-		{
-			TLHistoryFileName(name, timeline);
-			XLogArchiveNotify(name);
-		}
 		count++;
 	}
 	return count;

@@ -8,7 +8,7 @@
  * the first number without a history file.  So each number between gets one that
  * holds a comment and nothing else: it counts, and no server ever follows it.
  * Recovery to the newest timeline looks for the numbers one by one, too, so these
- * files have to be in the archive like any other.
+ * files have to be in the archive, where archive.c puts them.
  *
  * A standby that changes its timeline gets the segment of the fork anew.  If it
  * ends in the middle of that, recovery would prefer the shorter file, and lose

@@ -23,6 +23,7 @@ failover_state_init(FailoverState *state)
 	pg_atomic_init_u64(&state->taken, 0);
 	pg_atomic_init_u32(&state->unjoined_timeline, 0);
 	change_init(&state->problem_changes);
+	change_init(&state->archive_problem_changes);
 	pg_atomic_init_u32(&state->is_held, 0);
 	pg_atomic_init_u32(&state->idle_receiver, 0);
 	pg_atomic_init_u64(&state->asked_timeline, 0);

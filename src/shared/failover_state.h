@@ -87,6 +87,13 @@ typedef struct FailoverState
 	ChangeCount problem_changes;
 	char		problem[SHARED_NOTE_SIZE];
 
+	/*
+	 * Likewise what the archive needs an operator for; by the failover
+	 * worker.
+	 */
+	ChangeCount archive_problem_changes;
+	char		archive_problem[SHARED_NOTE_SIZE];
+
 	/* 1: this standby receives nothing, as it is about to be promoted. */
 	pg_atomic_uint32 is_held;
 
@@ -129,7 +136,7 @@ typedef struct FailoverState
 	pg_atomic_uint32 is_wal_damaged;
 
 	/*
-	 * What had been replayed when the leader had removed WAL that this
+	 * 1 + what had been replayed when the leader had removed WAL that this
 	 * standby needs; 0: it never had.  An archive may have it.
 	 */
 	pg_atomic_uint64 lacking_at;

@@ -24,6 +24,7 @@
 
 #include "compat.h"
 #include "error_fixture.h"
+#include "failover/archive_fetch.h"
 #include "failover/progress.h"
 #include "failover/rejoin.h"
 #include "failover/stream.h"
@@ -120,6 +121,11 @@ char *
 rejoin_obstacle(uint64 leader_term)
 {
 	return NULL;
+}
+
+void
+archive_fetch_wal(TimeLineID timeline)
+{
 }
 
 bool

@@ -257,9 +257,10 @@ origin_grant(TimeLineID timeline)
 	recorded_grant = timeline;
 }
 
-void
+long
 archive_watch(void)
 {
+	return 1000;
 }
 
 void

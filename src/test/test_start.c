@@ -21,6 +21,8 @@
 #include "access/xlogrecovery.h"
 #include "compat.h"
 #include "error_fixture.h"
+#include "failover/archive.h"
+#include "failover/archive_fetch.h"
 #include "failover/farewell.h"
 #include "failover/origin.h"
 #include "failover/rejoin.h"
@@ -140,6 +142,16 @@ on_shmem_exit(pg_on_exit_callback function, Datum arg)
 
 void
 stream_install(void)
+{
+}
+
+void
+archive_install(void)
+{
+}
+
+void
+archive_fetch_prepare(void)
 {
 }
 

@@ -297,22 +297,14 @@ test_numbers_between_are_reserved(void **state)
 	assert_int_equal(files_read(XLOGDIR "/00000006.history")[0], '#');
 	assert_non_null(strchr(files_read(XLOGDIR "/00000006.history"), '\n'));
 
-	/* Recovery from the archive looks for one number after the other. */
-	assert_true(XLogArchiveIsReady("00000006.history"));
-	assert_false(XLogArchiveIsReady("00000007.history"));
-	assert_true(XLogArchiveIsReady("00000008.history"));
-}
-
-static void
-test_nothing_for_an_archive_that_is_off(void **state)
-{
-	XLogArchiveMode = ARCHIVE_MODE_OFF;
-	reserve();
-	assert_reserved();
+	/*
+	 * A restore would fail on a comment that is archived before the real
+	 * file.
+	 */
 	assert_false(XLogArchiveIsReady("00000006.history"));
 }
 
-/* The server starts again, and is elected again: all of them are archived. */
+/* The server starts again, and is elected again. */
 static void
 test_crash_while_numbers_are_reserved(void **state)
 {
@@ -325,9 +317,6 @@ test_crash_while_numbers_are_reserved(void **state)
 		assert_false(is_there("00000006.history"));
 		reserve();
 		assert_reserved();
-		assert_true(XLogArchiveIsReady("00000006.history"));
-		assert_true(XLogArchiveIsReady("00000007.history"));
-		assert_true(XLogArchiveIsReady("00000008.history"));
 		timelines_clean();
 	}
 	assert_true(steps > 3);
@@ -374,7 +363,6 @@ main(void)
 		TEST(test_rest_of_the_line_is_kept),
 		TEST(test_renamed_data_is_no_copy),
 		TEST(test_numbers_between_are_reserved),
-		TEST(test_nothing_for_an_archive_that_is_off),
 		TEST(test_crash_while_numbers_are_reserved),
 		TEST(test_history_ends_at_the_fork),
 	};
