@@ -52,6 +52,12 @@ like(
 	slurp_file($database->archived_history($unused)),
 	qr/\A# pg_leader: .*\n\z/,
 	'... whose file in the archive is a comment');
+my ($comment, $history) =
+  map { sprintf '%08X', $_ } $unused, $database->timeline($third);
+like(
+	slurp_file($database->archived('order')),
+	qr/^$history\.history$ .* ^$comment\.history$/msx,
+	'... and never the newest, on which a restore would fail');
 my $fourth = $database->hand_over($third);
 $database->archive_rows($fourth);
 $database->check_restore($fourth, 'after failovers');

@@ -66,9 +66,9 @@ foreach my $id ($database->ids)
 {
 	configure("node$id", $database->node($id));
 	my $push = join ' ', pgbackrest("node$id", 'archive-push', '%p');
-	$database->node($id)
-	  ->append_conf('postgresql.conf',
-		"archive_mode = on\narchive_command = '$push'");
+	$database->node($id)->append_conf('postgresql.conf',
+		"archive_mode = on\narchive_command = '[ ! -e $folder/away ] && $push'"
+	);
 }
 
 my $first = $database->start_database;
@@ -86,12 +86,29 @@ my $second = $database->wait_for_primary(not => $first);
 add_rows($second);
 command_ok([ pgbackrest("node$second", '--type=incr', 'backup') ],
 	'an incremental one of the next primary');
-add_rows($second);
 
+# This segment is left to the next primary.
+append_to_file("$folder/away", '');
+add_rows($second);
+$database->ask($second, 'SELECT pg_switch_wal()');
 $database->ask($second, 'SELECT pg_leader_step_down()');
 my $last = $database->wait_for_primary(not => $second);
+unlink "$folder/away" or die "could not remove \"$folder/away\": $!";
+$database->reload($last);
 add_rows($last);
 command_ok([ pgbackrest("node$last", 'check') ], 'check after a failover');
+my $wal = $database->node($last)->data_dir . '/pg_wal';
+$database->wait_for(
+	sub {
+		my $open = $database->value($last,
+			'SELECT pg_walfile_name(pg_current_wal_lsn())');
+		return !grep {
+				 /^\w+(\.history)?$/
+			  && $_ lt $open
+			  && !-e "$wal/archive_status/$_.done"
+		} grep { /^[0-9A-F]{8}/ } slurp_dir($wal);
+	},
+	'the files of the former primary to be archived');
 my $timeline =
   $database->value($last, 'SELECT timeline FROM pg_leader_status');
 

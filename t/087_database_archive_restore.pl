@@ -175,6 +175,22 @@ $log = log_of_rejoin($away);
 like($log, qr/restored log file/, '... catches up from the archive');
 unlike($log, qr/makes its data that of its leader/, '... and is not cloned');
 
+# The archive's segment lacks records that the standby has.
+$database->ask_primary('CREATE TABLE confirmed ()');
+my $segment =
+  $database->value($primary, 'SELECT pg_walfile_name(pg_current_wal_lsn())');
+$database->wait_for_standbys($primary);
+$database->stop('fast', $away);
+remove_wal();
+my $length = -s $database->archived($segment);
+truncate $database->archived($segment), $_
+  or die "could not truncate: $!"
+  foreach 64, $length;
+like(
+	log_of_rejoin($away),
+	qr/"$segment" from the archive does not continue/,
+	'a partial segment is not taken');
+
 # The archive's timeline of that number is another server's.
 $database->stop('fast', $away);
 remove_wal();

@@ -96,8 +96,12 @@ $database->wait_for(
 		return !@ready;
 	},
 	'the former primary to learn that its files are archived');
-is($database->value($third, 'SELECT count(*) FROM pg_replication_slots'),
-	0, 'a primary has no slot for the archive');
+is( $database->value(
+		$third,
+		q{SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'archive_of_pg_leader'}
+	),
+	0,
+	'a primary has no slot for the archive');
 
 # There is a limit to what standbys keep.
 foreach my $id ($database->ids)

@@ -34,7 +34,7 @@ use Test::More;
 =item PgLeaderArchive->new(mode => 'on', refusing => 0, %params)
 
 The archive accepts a file that it has, but no other of that name; with C<refusing>,
-neither.  It accepts nothing while it is away.
+neither.  It accepts nothing while it is away.  Its file C<order> lists what has come.
 
 =cut
 
@@ -48,7 +48,7 @@ sub new
 
 	$params{conf} = <<"END" . ($params{conf} // '');
 archive_mode = $mode
-archive_command = '[ ! -e "$archive/away" ] && if [ -e "$there" ]; then $again; else cp "%p" "$there.\$\$" && mv "$there.\$\$" "$there"; fi'
+archive_command = '[ ! -e "$archive/away" ] && if [ -e "$there" ]; then $again; else echo %f >>"$archive/order" && cp "%p" "$there.\$\$" && mv "$there.\$\$" "$there"; fi'
 END
 	my $self = $class->SUPER::new(%params);
 	$self->{archive} = $archive;

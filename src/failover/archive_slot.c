@@ -14,7 +14,7 @@
 #include "failover/archive_slot.h"
 #include "replication/slot.h"
 
-#define SLOT_NAME			"pg_leader_archive"
+#define SLOT_NAME			"archive_of_pg_leader"
 
 /* The default limit, in multiples of max_wal_size. */
 #define WAL_SIZES_KEPT		4
