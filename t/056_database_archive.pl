@@ -99,8 +99,18 @@ is( join(
 	'',
 	'a partial segment is not archived when a stream breaks');
 
-# Nor when its timeline ends, and restartpoints remove it.  The former primary has
-# more of it than the others, and is rewound.
+# Nor when a standby streams to the end of its timeline, or restartpoints remove it.
+my ($behind) = grep { $_ != $first } $database->ids;
+my $starts = $database->starts($first);
+$database->stop('fast', $behind);
+$database->ask($first, 'CREATE TABLE before_the_fork ()');
+$database->session($first)->query('SELECT pg_leader_step_down()');
+$database->wait_for_restart($first, $starts);
+$first = $database->rejoin($behind);
+
+# Nor by a former primary that has more of it than the others, and is rewound.
+my $diverged =
+  $database->value($first, 'SELECT pg_walfile_name(pg_current_wal_lsn())');
 $second = $database->let_diverge($first);
 $database->rejoin($first);
 $database->wait_for(
@@ -109,11 +119,12 @@ $database->wait_for(
 		$database->ask($second, 'CHECKPOINT');
 		$database->wait_for_standbys($second);
 		$database->ask($_, 'CHECKPOINT') foreach $database->ids;
-		return !grep { -e $database->node($_)->data_dir . "/pg_wal/$open" }
-		  $database->ids;
+		return !grep { -e "$_/pg_wal/$open" || -e "$_/pg_wal/$diverged" }
+		  map { $database->node($_)->data_dir } $database->ids;
 	},
 	"$open to be removed");
-ok(!-e $database->archived($open), '... nor when its timeline ends');
+ok(!-e $database->archived($open),     '... nor when its timeline ends');
+ok(!-e $database->archived($diverged), '... nor by a rewind');
 
 # What a primary has not archived when it dies, the others do.
 $database->begin_outage;
