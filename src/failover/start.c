@@ -177,6 +177,13 @@ set_up_server(void)
 {
 	start_set_quorum(config_commit_quorum);
 
+	/* They were checked, but a reload could turn them off. */
+	override_setting("fsync", "on");
+	override_setting("full_page_writes", "on");
+
+	/* A restore may have left another target, and each leader has a timeline. */
+	override_setting("recovery_target_timeline", "latest");
+
 	/* How a primary that has lost its leadership becomes a standby. */
 	override_setting("restart_after_crash", "on");
 

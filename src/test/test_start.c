@@ -45,7 +45,7 @@ typedef struct Setting
 	GucSource	source;
 } Setting;
 
-static Setting settings[16];
+static Setting settings[24];
 static int	setting_count;
 
 /*
@@ -314,6 +314,15 @@ make_shared_memory(void)
 	shmem_startup_hook();
 }
 
+static void
+test_settings_that_a_reload_cannot_change(void **state)
+{
+	start_install();
+	assert_setting("fsync", "on", PGC_S_OVERRIDE);
+	assert_setting("full_page_writes", "on", PGC_S_OVERRIDE);
+	assert_setting("recovery_target_timeline", "latest", PGC_S_OVERRIDE);
+}
+
 /* The last test, as what it begins lasts as long as the postmaster. */
 static void
 test_every_start_is_a_standbys(void **state)
@@ -351,6 +360,7 @@ main(void)
 		TEST(test_quorum_that_is_not_wanted),
 		TEST(test_conninfo),
 		TEST(test_what_would_lose_commits_is_refused),
+		TEST(test_settings_that_a_reload_cannot_change),
 		TEST(test_every_start_is_a_standbys),
 	};
 
