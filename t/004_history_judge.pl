@@ -8,12 +8,16 @@ use File::Temp qw(tempfile);
 use FindBin;
 use Test::More;
 
-# Lines without the client; returns exit status and what is said.
+# Lines without the client; returns exit status and what is said.  The restored lists
+# are the final ones, unless some are given.
 sub judge
 {
+	my (@lines) = @_;
 	my ($file, $path) = tempfile(UNLINK => 1);
 
-	print $file map { s/^(\S+ \S+) /$1 someone /r . "\n" } @_;
+	push @lines, map { s/ final / restored /r } grep { / final / } @lines
+	  unless grep { / restored / } @lines;
+	print $file map { s/^(\S+ \S+) /$1 someone /r . "\n" } @lines;
 	close $file;
 	my $verdict =
 	  `$^X '$FindBin::RealBin/../script/dev/check_history.pl' '$path' 2>&1`;
@@ -29,7 +33,7 @@ sub is_broken
 	is($status,                     1,     "$name: found");
 	is(join(' ', sort keys %rules), $rule, "$name: rule $rule")
 	  or diag $verdict;
-	return;
+	return $verdict;
 }
 
 # Two lists, a failover, a number that was asked for again.
@@ -51,12 +55,16 @@ my ($status, $verdict) = judge(@good, @end);
 is($status, 0, 'a good history') or diag $verdict;
 like(
 	$verdict,
-	qr/^commits: 4 acknowledged, 2 unknown, 1 refused; 0 lost$/m,
+	qr/^commits: 4 acknowledged, 2 unknown, 1 refused; 0 lost, 0 foreign$/m,
 	'... its commits are counted');
 like(
 	$verdict,
 	qr/^reads: 3 answered, 1 not; 0 out of order$/m,
 	'... and its reads');
+like(
+	$verdict,
+	qr/^restored: 2 lists; 0 differ, 0 acknowledged commits missing$/m,
+	'... and the restored lists');
 ($status, $verdict) = judge(reverse @good, @end);
 is($status, 0, 'the order of the lines does not matter') or diag $verdict;
 
@@ -88,6 +96,21 @@ is_broken(
 	6,     'a former primary that still commits',
 	@good, '3 3.1 append 9 9 ok 0 4 9,',
 	@end,  '9 9 final 9 0 ok 1 - 9,');
+
+$verdict = is_broken(3, 'a list from another server',
+	@good, @end, '9 9 final -1 0 ok - - -1,');
+like($verdict, qr/; 0 lost, 1 foreign$/m, '... is counted');
+
+my @restored = map { s/final/restored/r } @end;
+$verdict = is_broken(7, 'a restore that ends early',
+	@good, @end, $restored[0], '9 9 restored 8 0 ok - - 5,');
+like(
+	$verdict,
+	qr/^restored: 2 lists; 1 differ, 1 acknowledged commits missing$/m,
+	'... is counted');
+is_broken(7, 'a restore without a list', @good, @end, $restored[0]);
+is_broken(7, 'a restore of a foreign timeline',
+	@good, @end, @restored, '9 9 restored -1 0 ok - - -1,');
 
 ($status, $verdict) = judge(@good);
 isnt($status, 0, 'a history without an end proves nothing');

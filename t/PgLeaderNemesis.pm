@@ -19,6 +19,10 @@ string with all servers.  Meanwhile faults come in rounds, one to three at a tim
 and after each round all nodes have to become one database again.  What the clients
 were told is for script/dev/check_history.pl to judge.
 
+Some rounds begin with a fault of L<PgLeaderDba>.  Its node counts as lost until the
+cluster is whole again.  In the end the first base backup is restored through the
+archive, and its lists go into the history, too.
+
 The same seed chooses the same faults.  They hit the primary and its standbys,
 whichever nodes these are by then.
 
@@ -35,6 +39,7 @@ use warnings;
 use IPC::Run;
 use PgLeaderBuild;
 use PgLeaderDatabase;
+use PgLeaderDba;
 use PgLeaderHosts ();
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -42,6 +47,9 @@ use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
 
 # Room for a base backup beside the data.
 use constant DISK_SIZE => '700m';
+
+# A run gives up on a fault that it could not make so often.
+use constant MOST_MISSES => 5;
 
 # How clients commit (appender.c), one client each.
 our @ways = qw(plain plain async retry block block prepared never never);
@@ -78,7 +86,8 @@ END
 
 =item PgLeaderNemesis->new(nodes => 3, seed => 7, faults => [ 'freeze' ])
 
-Starts the servers.  Makes only these faults, if some are named.
+Starts the servers.  Makes only these faults, if some are named.  The name
+C<failures> stands for all that are not the DBA's, C<dba> for the DBA's.
 
 =cut
 
@@ -87,15 +96,16 @@ sub new
 	my ($class, %params) = @_;
 	my $has_hosts = PgLeaderHosts::is_possible();
 	my $self      = bless {
-		state   => $params{seed},
-		faults  => _choose_faults($has_hosts, @{ $params{faults} // [] }),
-		deck    => [],
-		made    => {},
-		is_away => {},
-		is_cut  => {},
-		log     => [],
-		history => "$PostgreSQL::Test::Utils::log_path/history",
-		clients => [],
+		state     => $params{seed},
+		decks     => { failures => [], dba => [] },
+		made      => {},
+		missed    => {},
+		is_harmed => {},
+		is_away   => {},
+		is_cut    => {},
+		log       => [],
+		history   => "$PostgreSQL::Test::Utils::log_path/history",
+		clients   => [],
 	}, $class;
 
 	$self->{database} = PgLeaderDatabase->new(
@@ -103,27 +113,41 @@ sub new
 		settings => {
 			$has_hosts ? (cluster => PgLeaderHosts::list($params{nodes})) : ()
 		},
-		conf => $conf . ($has_hosts ? "listen_addresses = '*'\n" : ''));
+		conf => $conf . ($has_hosts ? "listen_addresses = '*'\n" : ''),
+
+		# Each round adds some segments to the archive.
+		wal_segment_mb => 1);
+	$self->{dba} = PgLeaderDba->new($self->{database});
+	$self->_choose_faults($has_hosts, @{ $params{faults} // [] });
 	$self->_make_hosts if $has_hosts;
 	$self->{began} = clock_gettime(CLOCK_MONOTONIC);
 	$self->{database}->start_database;
 	$self->{database}->ask_primary(
 		'CREATE TABLE lists (id bigint PRIMARY KEY, content text NOT NULL)');
+	$self->{dba}->take_first_backup;
 	return $self;
 }
 
 sub _choose_faults
 {
-	my ($has_hosts, @names) = @_;
-	my %all = (%faults, $has_hosts ? %host_faults : ());
+	my ($self, $has_hosts, @names) = @_;
+	my %kinds = (
+		failures =>
+		  [ sort keys %faults, $has_hosts ? keys %host_faults : () ],
+		dba => [ $self->{dba}->faults ]);
+	my %all = map { $_ => 1 } map { @$_ } values %kinds;
 
+	@names = map { @{ $kinds{$_} // [$_] } } @names ? @names : keys %kinds;
 	foreach my $name (grep { !$all{$_} } @names)
 	{
 		die "there is no fault \"$name\" here, but: "
 		  . join(', ', sort keys %all) . "\n";
 	}
-	return { %all{@names} } if @names;
-	return \%all;
+	$self->{made}{$_} = 0 foreach @names;
+	$self->{faults}{$_} =
+	  [ grep { exists $self->{made}{$_} } @{ $kinds{$_} } ]
+	  foreach keys %kinds;
+	return;
 }
 
 # A network and a disk for each node.
@@ -158,7 +182,8 @@ sub _make_hosts
 
 =item $nemesis->run($seconds)
 
-Starts the clients, and breaks things for so long, but each at least once.
+Starts the clients, and breaks things for so long, but each at least once.  Dies
+if the cluster does not recover from a round.
 
 =cut
 
@@ -179,13 +204,25 @@ sub run
 	}
 	$self->{began} = clock_gettime(CLOCK_MONOTONIC);
 	$self->_tell('clients: ' . join ' ', @ways);
-	while (clock_gettime(CLOCK_MONOTONIC) < $self->{began} + $seconds
-		|| keys %{ $self->{made} } < keys %{ $self->{faults} })
+	$self->{end} = $self->{began} + $seconds;
+	while ($self->_wanted('dba') || $self->_wanted('failures'))
 	{
 		$self->_break;
 		$self->_heal;
 	}
 	return;
+}
+
+# The faults of a kind that are still to be made.
+sub _wanted
+{
+	my ($self, $kind) = @_;
+	my $has_time = clock_gettime(CLOCK_MONOTONIC) < $self->{end};
+
+	return grep {
+		$has_time
+		  || !$self->{made}{$_} && ($self->{missed}{$_} // 0) < MOST_MISSES
+	} @{ $self->{faults}{$kind} };
 }
 
 # Clients begin their search at different servers.
@@ -204,32 +241,73 @@ sub _connection
 
 =item $nemesis->finish
 
-Ends the clients, and notes what the lists are now.  Returns the history's path.
+Ends the clients, and notes what the lists are now, on the primary and in a restored
+backup.  Returns the history's path.  That takes only a primary, so it also shows
+what a run that died has lost.
 
 =cut
 
 sub finish
 {
-	my ($self) = @_;
+	my ($self)   = @_;
 	my $database = $self->{database};
+	my $sql      = 'SELECT id, content FROM lists';
 
 	$_->signal('TERM') foreach @{ $self->{clients} };
 	$_->finish foreach @{ $self->{clients} };
-	$self->_heal;
 
-	my $primary = $database->wait_for_primary;
-	$database->ask($primary, "ROLLBACK PREPARED '$_->[0]'")
-	  foreach
-	  @{ $database->ask($primary, 'SELECT gid FROM pg_prepared_xacts') };
-	$database->wait_for_standbys($primary);
+	$database->ask_primary("ROLLBACK PREPARED '$_->[0]'")
+	  foreach @{ $database->ask_primary('SELECT gid FROM pg_prepared_xacts')
+	  };
+	$self->_add_lists('final', $database->ask_primary($sql));
 
-	my $now = clock_gettime(CLOCK_MONOTONIC);
-	append_to_file(
-		$self->{history},
-		join '',
-		map { "$now $now nobody final $_->[0] 0 ok $primary - $_->[1]\n" }
-		  @{ $database->ask($primary, 'SELECT id, content FROM lists') });
+	(my $rows, $self->{is_archived}) =
+	  $self->{dba}->restore_first_backup($sql);
+	$self->_add_lists('restored', $rows // []);
 	return $self->{history};
+}
+
+sub _add_lists
+{
+	my ($self, $act, $rows) = @_;
+	my $now = clock_gettime(CLOCK_MONOTONIC);
+
+	append_to_file($self->{history}, join '',
+		map { "$now $now nobody $act $_->[0] 0 ok - - $_->[1]\n" } @$rows);
+	return;
+}
+
+=item $nemesis->is_archived
+
+Whether the primary has archived all its WAL, after finish().
+
+=item $nemesis->unmet
+
+The faults that were never made.
+
+=item $nemesis->refusals
+
+How often a rejoin has refused to discard committed WAL, which only a leader without
+that WAL can cause.
+
+=cut
+
+sub is_archived
+{
+	my ($self) = @_;
+	return $self->{is_archived};
+}
+
+sub refusals
+{
+	my ($self) = @_;
+	return $self->_count_in_logs(qr/node \d+ refuses to discard/);
+}
+
+sub unmet
+{
+	my ($self) = @_;
+	return grep { !$self->{made}{$_} } sort keys %{ $self->{made} };
 }
 
 =item $nemesis->differences
@@ -244,6 +322,8 @@ sub differences
 	my $sql =
 	  q{SELECT md5(string_agg(id || ' ' || content, ' ' ORDER BY id)) FROM lists};
 	my ($first, @others) = $self->{database}->ids;
+
+	$self->{database}->wait_for_standbys($self->{database}->wait_for_primary);
 	my $sum = $self->{database}->value($first, $sql);
 
 	return grep { $self->{database}->value($_, $sql) ne $sum } @others;
@@ -269,6 +349,7 @@ sub summary
 			'while a majority was connected, nothing was committed for %.1f s'
 			  . ' at most, from %.1f on',
 			$self->_longest_gap),
+		$self->{dba}->summary,
 		sprintf 'data that nodes mended by themselves: %d by pg_rewind,'
 		  . ' %d by a base backup',
 		$self->_count_in_logs(qr/Rewinding its data took/),
@@ -325,11 +406,11 @@ sub _draw
 # Each fault once, in any order, before one comes again.
 sub _next_fault
 {
-	my ($self) = @_;
+	my ($self, $kind) = @_;
+	my $deck = $self->{decks}{$kind};
 
-	$self->{deck} = [ sort keys %{ $self->{faults} } ]
-	  unless @{ $self->{deck} };
-	return splice @{ $self->{deck} }, $self->_draw * @{ $self->{deck} }, 1;
+	@$deck = @{ $self->{faults}{$kind} } unless @$deck;
+	return splice @$deck, $self->_draw * @$deck, 1;
 }
 
 sub _wait_a_moment
@@ -361,7 +442,8 @@ sub _note_majority
 sub _has_majority
 {
 	my ($self) = @_;
-	my @there = grep { !$self->{is_away}{$_} } $self->{database}->ids;
+	my @there = grep { !$self->{is_away}{$_} && !$self->{is_harmed}{$_} }
+	  $self->{database}->ids;
 
 	return 0 if grep { $_ eq 'silent' } values %{ $self->{is_away} };
 	foreach my $id (@there)
@@ -621,11 +703,93 @@ sub _lose_primary
 sub _break
 {
 	my ($self) = @_;
+	my $is_for_dba = $self->_draw < 0.4 || !$self->_wanted('failures');
+
+	$self->_play_dba if $is_for_dba && $self->_wanted('dba');
+	$self->_fail     if @{ $self->{faults}{failures} };
+	return;
+}
+
+# In every other case the node is one of a bare majority that has the latest commits,
+# and returns when the rest of that majority is down.  Then nothing but its own
+# knowledge of its data keeps the lagging nodes from electing a leader without them.
+sub _play_dba
+{
+	my ($self)   = @_;
+	my $database = $self->{database};
+	my $dba      = $self->{dba};
+	my $name     = $self->_next_fault('dba');
+	my ($place, $part, $pause) = map { $self->_draw } 1 .. 3;
+
+	$self->_wait_until_all_can_lead;
+	my $primary = $self->{primary};
+	my @others  = grep { $_ != $primary } $database->ids;
+	my $hits    = $dba->hits($name);
+	my $id =
+		$hits eq 'primary' || $hits eq 'any' && $place < 0.3
+	  ? $primary
+	  : splice @others, $place * 1000 % @others, 1;
+	my $case =
+	  { fault => $name, id => $id, primary => $primary, part => $part };
+	my @lagging =
+	  $self->{dba_rounds}++ % 2 == 0
+	  ? splice @others, 0, ($database->ids - 1) / 2
+	  : ();
+	my $done;
+
+	$self->_tell("... $name");
+	if ($dba->prepare($case) && $self->_wait_until_all_can_lead == $primary)
+	{
+		$self->_switch_off(@lagging);
+		$dba->wait_for_wal($id);
+		$self->{is_harmed}{$id} = 1;
+		$self->_note_majority;
+		$done = $dba->harm($case);
+	}
+	$self->_tell($done // 'that did not succeed');
+	if (!defined $done)
+	{
+		$self->{missed}{$name}++;
+		push @{ $self->{decks}{dba} }, $name;
+		$dba->release($id);
+		return;
+	}
+
+	$self->{made}{$name}++;
+	$self->_switch_off(grep { $_ != $id } $primary, @others) if @lagging;
+	foreach my $returning ($id, @lagging)
+	{
+		$dba->release($returning);
+		delete $self->{is_away}{$returning};
+	}
+	$self->_tell('back as members: ' . join ' ', $id, @lagging);
+
+	# Time for an election that must not happen, and for clients to use its winner.
+	$self->_wait_a_moment(@lagging ? 4 : 2 * $pause**2);
+	return;
+}
+
+sub _switch_off
+{
+	my ($self, @ids) = @_;
+
+	foreach my $id (@ids)
+	{
+		$self->{is_away}{$id} = 'off';
+		$self->_tell($self->_cut_power($id));
+	}
+	return;
+}
+
+sub _fail
+{
+	my ($self) = @_;
+	my %make = (%faults, %host_faults);
 
 	$self->_find_primary;
 	foreach my $fault (1 .. 1 + int(3 * $self->_draw**2))
 	{
-		my $name   = $self->_next_fault;
+		my $name   = $self->_next_fault('failures');
 		my $place  = $self->_draw;
 		my $part   = $self->_draw;
 		my $pause  = $self->_draw;
@@ -637,16 +801,18 @@ sub _break
 
 		if (   $self->{is_away}{$id}
 			|| $self->{is_away}{ $self->{primary} }
-			|| ($name eq 'data lost' && !$self->_may_lose_data))
+			|| ($name eq 'data lost' && !$self->_may_lose_data)
+			|| grep { !defined $self->{database}->node($_)->{_pid} } $id,
+			$self->{primary})
 		{
-			push @{ $self->{deck} }, $name;    # in another round
+			push @{ $self->{decks}{failures} }, $name;    # in another round
 			next;
 		}
 		$self->{is_away}{$id} = 'off'
 		  if $name =~ /killed|power cut$|stop|full|lost/;
 		$self->{made}{$name}++;
 		$self->_tell("... $name");
-		$self->_tell($self->{faults}{$name}->($self, $id, $part));
+		$self->_tell($make{$name}->($self, $id, $part));
 		$self->_wait_a_moment(1.5 * $pause**2);
 		$self->_find_primary if $pause < 0.5;
 	}
@@ -657,16 +823,18 @@ sub _break
 sub _may_lose_data
 {
 	my ($self) = @_;
-	my $lost = grep { $_ eq 'lost' } values %{ $self->{is_away} };
+	my $lost = keys(%{ $self->{is_harmed} }) + grep { $_ eq 'lost' }
+	  values %{ $self->{is_away} };
 
 	return 2 * ($lost + 1) < $self->{database}->ids;
 }
 
 sub _heal
 {
-	my ($self)   = @_;
-	my $database = $self->{database};
-	my $is_away  = $self->{is_away};
+	my ($self)    = @_;
+	my $database  = $self->{database};
+	my $is_away   = $self->{is_away};
+	my $is_harmed = $self->{is_harmed};
 
 	if ($self->{hosts})
 	{
@@ -675,19 +843,50 @@ sub _heal
 	}
 	$self->{is_cut} = {};
 	$database->thaw($_) foreach $database->ids;
-	foreach my $id (grep { ($is_away->{$_} // '') ne 'lost' } $database->ids)
+
+	# A harmed node last: its start may wait for a leader.
+	foreach my $id (
+		sort { !$is_harmed->{$b} <=> !$is_harmed->{$a} }
+		grep { ($is_away->{$_} // '') ne 'lost' } $database->ids)
 	{
 		$database->revive($id);
 		delete $is_away->{$id};
 	}
 	$self->_tell('healed');
 	$database->wait_for(sub { $self->_is_whole }, 'one database again');
+	$self->_tell($_)
+	  foreach $self->{dba}->resolve_clash($self->{primary}) // ();
+	$self->_wait_until_all_can_lead if %$is_harmed;
+	%$is_harmed = ();
 	$self->_tell("whole: node $self->{primary} is the primary");
 
 	# Each timeline has its own file for the present piece of WAL, and nobody
 	# removes those: two dozen would fill the disk.
 	$database->session($self->{primary})->query('SELECT pg_switch_wal()');
 	return;
+}
+
+# Positions alone say nothing about foreign data.  Returns the primary.
+sub _wait_until_all_can_lead
+{
+	my ($self) = @_;
+	my $database = $self->{database};
+
+	$database->wait_for(
+		sub {
+			$self->_is_whole or return 0;
+			foreach my $id (grep { $_ != $self->{primary} } $database->ids)
+			{
+				my $status = $database->try_status($id) // return 0;
+				return 0
+				  if !defined $status->{rank}
+				  || !defined $status->{streams_from}
+				  || defined $status->{note};
+			}
+			return 1;
+		},
+		'standbys that can take over');
+	return $self->{primary};
 }
 
 # Does everybody have what the primary has had?

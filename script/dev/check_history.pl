@@ -9,6 +9,7 @@
 #	ACT			append: the number, to the end of the list
 #				read: the list
 #				final: the same, when all was over
+#				restored: the same, in a backup that was restored through the archive
 #	OUTCOME		ok; failed: certainly not done; unknown: there was no answer
 #	NODE, TERM	the server that answered, and the term in which it led
 #	CONTENT		the list as that server had it: numbers, each with a comma
@@ -24,13 +25,14 @@
 #	5	who reads after an append was acknowledged sees it
 #	6	a term has one server; once a later one has acknowledged something, no
 #		earlier one does
+#	7	the restored lists are the final ones
 
 use strict;
 use warnings;
 
 use constant MOST_LINES => 100;
 
-my %lists;     # number => { appends, answers, final }
+my %lists;     # number => { appends, answers, final, restored }
 my @writes;    # acknowledged
 my %count;
 my $problems = 0;
@@ -62,6 +64,11 @@ sub read_history
 
 		my $list = $lists{ $did{list} } //= {};
 		$count{"$did{act} $did{outcome}"}++;
+		if ($did{act} eq 'restored')
+		{
+			$list->{restored} = $did{content};
+			next;
+		}
 		$list->{final} = $did{content} if $did{act} eq 'final';
 		push @{ $list->{appends} }, \%did if $did{act} eq 'append';
 		push @{ $list->{answers} }, \%did if $did{content} ne '-';
@@ -96,8 +103,32 @@ sub check_appends
 		problem(3, "list $name has $what, which failed")
 		  if $append->{outcome} eq 'failed' && exists $place->{$number};
 	}
-	problem(3, "list $name has $_, which nobody has appended")
-	  foreach grep { !exists $outcome{$_} } sort keys %$place;
+	foreach my $number (grep { !exists $outcome{$_} } sort keys %$place)
+	{
+		problem(3, "list $name has $number, which nobody has appended");
+		$count{foreign}++;
+	}
+	return;
+}
+
+# Rule 7
+sub check_restored
+{
+	my ($name, $list) = @_;
+	my $restored = $list->{restored} // '';
+
+	return if $restored eq $list->{final};
+	my %is_restored = map { $_ => 1 } split /,/, $restored;
+	my %is_lost     = map { $_->{number} => 1 }
+	  grep { $_->{outcome} eq 'ok' && !$is_restored{ $_->{number} } }
+	  @{ $list->{appends} };
+
+	$count{'not restored'} += keys %is_lost;
+	problem(7,
+			"list $name was restored as "
+		  . ($restored || 'nothing')
+		  . ' but is '
+		  . ($list->{final} || 'nothing'));
 	return;
 }
 
@@ -192,6 +223,9 @@ foreach my $name (sort { $a <=> $b } keys %lists)
 }
 check_writers();
 
+# Last, as a gap in the archive concerns so many lists that it would hide the rest.
+check_restored($_, $lists{$_}) foreach sort { $a <=> $b } keys %lists;
+
 sub counted
 {
 	my (@names) = @_;
@@ -200,10 +234,14 @@ sub counted
 	$sum += $count{$_} // 0 foreach @names;
 	return $sum;
 }
-printf "commits: %d acknowledged, %d unknown, %d refused; %d lost\n",
-  map { counted($_) } 'append ok', 'append unknown', 'append failed', 1;
+printf
+  "commits: %d acknowledged, %d unknown, %d refused; %d lost, %d foreign\n",
+  map { counted($_) } 'append ok', 'append unknown', 'append failed', 1,
+  'foreign';
 printf "reads: %d answered, %d not; %d out of order\n",
   counted('read ok'), counted('read unknown', 'read failed'), counted(4, 5);
+printf "restored: %d lists; %d differ, %d acknowledged commits missing\n",
+  map { counted($_) } 'restored ok', 7, 'not restored';
 print $problems == 0
   ? "history ok\n"
   : "history broken: $problems problems\n";
