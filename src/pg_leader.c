@@ -16,6 +16,7 @@
 
 #include "compat.h"
 #include "config.h"
+#include "failover/origin.h"
 #include "failover/start.h"
 #include "fmgr.h"
 #include "miscadmin.h"
@@ -72,6 +73,8 @@ _PG_init(void)
 	 * pg_upgrade has started take no part in elections.  Neither may be kept
 	 * from starting by a setting that is about to be mended.
 	 */
+	if (!IsPostmasterEnvironment)
+		origin_enter_single_user_mode();
 	if (IsBinaryUpgrade || !IsPostmasterEnvironment)
 		return;
 

@@ -111,8 +111,27 @@ foreach my $id ($database->ids)
 	$database->reload($id);
 }
 $database->begin_outage;
+
+# A restartpoint invalidates the slot if the worker has not moved it in time.
+my $late   = ($third + 1) % 3;
+my $worker = $database->wait_for(
+	sub {
+		my ($pid) = grep {
+			(eval { slurp_file("/proc/$_/cmdline") } // '') =~
+			  /pg_leader failover/
+		} $database->processes($late);
+		return $pid;
+	},
+	'the failover worker');
+my $is_lost = "SELECT wal_status = 'lost' FROM pg_replication_slots";
+kill 'STOP', $worker;
 @waiting = map { $database->add_rows($third) } 1 .. 5;
 remove_old_wal($third);
+is($database->value($late, $is_lost), 't', 'the limit invalidates the slot');
+kill 'CONT', $worker;
+$database->wait_for(sub { $database->value($late, $is_lost) eq 'f' },
+	'the slot to keep WAL again');
+
 my $fourth = $database->hand_over($third);
 ok(!-e in_wal($fourth, $waiting[0]),
 	'a standby keeps no more than the limit');

@@ -147,7 +147,6 @@ check_rows(5, 'after the remedy the cluster forms, with the rows of node 0');
 
 my $former = $database->wait_for_primary;
 $database->wait_for_standbys($database->let_diverge($former));
-$database->stop_all;
 $database->set($_, cluster_name => 'renamed') foreach $database->ids;
 my $log = PgLeaderEventLog->new($database);
 $log->enable($_, 'replay') foreach $database->ids;
@@ -192,5 +191,17 @@ check_refusal('node 1 may have written independently of node 0',
 replace_running(0, 1);
 check_rows(5, 'a base backup is accepted without a comparison');
 $database->stop_all('immediate');
+
+# While the last node is awaited, the original may still run alone.
+new_database();
+copy(0, $_) foreach 1, 2;
+$database->start(0, 1);
+$database->wait_for(sub { ($database->try_status(0) // return 0)->{term} },
+	'node 0 to accept its data');
+$database->stop('fast', 0);
+unlink $database->node(0)->data_dir . '/standby.signal';
+run_alone(0, insert(3));
+$database->start(0, 2);
+check_rows(3, 'a cluster that has never formed takes what was written alone');
 
 done_testing();

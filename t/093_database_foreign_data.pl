@@ -6,6 +6,7 @@ use warnings;
 
 use FindBin;
 use lib $FindBin::RealBin;
+use IPC::Run;
 use PgLeaderDatabase;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -166,6 +167,25 @@ foreach my $fault (@faults)
 		$primary, $from,
 		qr/A server has run on its data without pg_leader/,
 		'a crashed primary that has run alone');
+}
+
+# It erases the traces of pg_resetwal, and a crash leaves none of its own.
+{
+	my $primary = $database->wait_until_whole;
+	my $from    = $database->log_size($primary);
+
+	$database->power_off($primary);
+	commit_row();
+	system_or_bail('pg_resetwal', '-f', data_of($primary));
+	IPC::Run::run(
+		[ 'postgres', '--single', '-D', data_of($primary), 'postgres' ],
+		'<', \"COPY (SELECT) TO PROGRAM 'kill -KILL \$PPID'\n");
+	unlink data_of($primary) . '/postmaster.pid' or die "not killed: $!";
+	$database->start($primary);
+	check_replaced(
+		$primary, $from,
+		qr/A server has run on its data without pg_leader/,
+		'single-user mode');
 }
 
 # pg_resetwal goes on from the last restartpoint, which is on an earlier timeline.

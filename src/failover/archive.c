@@ -61,12 +61,13 @@ tell_problem(const char *problem)
 
 /*
  * A standby marks all that it receives as archived, unless it has an archiver of
- * its own.  Comments have to wait: see offer_comments().
+ * its own, and pg_basebackup does so even then.  Comments have to wait: see
+ * offer_comments().
  */
 static void
 inherit(const char *name)
 {
-	if (XLogArchivingAlways() && !XLogArchiveIsBusy(name))
+	if (XLogArchivingAlways() && IsTLHistoryFileName(name) && !XLogArchiveIsBusy(name))
 		return;
 	XLogArchiveCleanup(name);
 	if (!archive_files_is_comment(name))

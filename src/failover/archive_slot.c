@@ -42,18 +42,46 @@ create_slot(void)
 	SpinLockRelease(&slot->mutex);
 }
 
-static void
-drop_slot(void)
+/*
+ * False if the slot is missing.  The checkpointer invalidates one that holds too much,
+ * and remains its owner, so it could not be dropped.  It is made valid again instead.
+ */
+static bool
+move_slot(XLogRecPtr position)
 {
-	if (SearchNamedReplicationSlot(SLOT_NAME, true) != NULL)
-		ReplicationSlotDrop(SLOT_NAME, true);
+	ReplicationSlot *slot;
+
+	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
+	slot = SearchNamedReplicationSlot(SLOT_NAME, false);
+	if (slot != NULL)
+	{
+		SpinLockAcquire(&slot->mutex);
+#if PG_VERSION_NUM >= 160000
+		if (slot->data.invalidated != RS_INVAL_NONE)
+			slot->active_pid = 0;
+		slot->data.invalidated = RS_INVAL_NONE;
+#else
+		if (!XLogRecPtrIsInvalid(slot->data.invalidated_at))
+			slot->active_pid = 0;
+		slot->data.invalidated_at = InvalidXLogRecPtr;
+#endif
+#if PG_VERSION_NUM >= 170000
+		slot->inactive_since = 0;	/* for idle_replication_slot_timeout */
+#endif
+		slot->data.restart_lsn = position;
+		SpinLockRelease(&slot->mutex);
+	}
+	LWLockRelease(ReplicationSlotControlLock);
+	if (slot != NULL)
+		ReplicationSlotsComputeRequiredLSN();
+	return slot != NULL;
 }
 
 static void
-renew_slot(void)
+drop_slot(void)
 {
-	drop_slot();
-	create_slot();
+	if (move_slot(InvalidXLogRecPtr))
+		ReplicationSlotDrop(SLOT_NAME, true);
 }
 
 /* Neither a full disk nor a lack of slots may end the worker, which failovers need. */
@@ -86,33 +114,6 @@ attempt(void (*action) (void), const char *verb)
 	return has_worked;
 }
 
-/* False if the slot is missing, or was invalidated. */
-static bool
-move_slot(XLogRecPtr position)
-{
-	ReplicationSlot *slot;
-	bool		is_valid = false;
-
-	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
-	slot = SearchNamedReplicationSlot(SLOT_NAME, false);
-	if (slot != NULL)
-	{
-		SpinLockAcquire(&slot->mutex);
-#if PG_VERSION_NUM >= 160000
-		is_valid = slot->data.invalidated == RS_INVAL_NONE;
-#else
-		is_valid = XLogRecPtrIsInvalid(slot->data.invalidated_at);
-#endif
-		if (is_valid)
-			slot->data.restart_lsn = position;
-		SpinLockRelease(&slot->mutex);
-	}
-	LWLockRelease(ReplicationSlotControlLock);
-	if (is_valid)
-		ReplicationSlotsComputeRequiredLSN();
-	return is_valid;
-}
-
 void
 archive_slot_keep(XLogSegNo segment, XLogRecPtr replayed)
 {
@@ -127,7 +128,7 @@ archive_slot_keep(XLogSegNo segment, XLogRecPtr replayed)
 	position = Min(segment, last) * wal_segment_size;
 	if (move_slot(position) || clock_now_ns() < retry_at_ns)
 		return;
-	if (attempt(renew_slot, "create"))
+	if (attempt(create_slot, "create"))
 		(void) move_slot(position);
 	else
 		retry_at_ns = clock_now_ns() + RETRY_INTERVAL_NS;

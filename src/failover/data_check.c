@@ -115,14 +115,15 @@ check_unclaimed(const PublishedState *published)
 
 /*
  * A node that is alone has no other data to prefer.  A cluster that changes its size
- * is bootstrapped again, but keeps its term, and its data has to be its own.
+ * is bootstrapped again, but its data has to be its own.  Only a former member has
+ * made a promise.
  */
 static DataVerdict
 check_foreign(const PublishedState *published)
 {
 	if (config_peers.count == 1)
 		return DATA_SOUND;
-	if (published->raft.standing >= RAFT_MEMBER || published->raft.term != 0)
+	if (published->raft.standing >= RAFT_MEMBER || published->raft.max_promise_ns != 0)
 		return DATA_FOREIGN;
 	return is_cluster_new(published) ? DATA_SOUND : DATA_UNCHECKED;
 }
@@ -178,12 +179,10 @@ check_at_start(const PublishedState *published)
 		origin_reject(ORIGIN_SHORT);
 		return DATA_INCOMPLETE;
 	}
-	if (view->standing != RAFT_MEMBER || view->data_mark.is_set)
-	{
+	if (view->standing != RAFT_MEMBER)
 		progress_reset_confirmed();
-		if (origin == ORIGIN_SHORT)
-			tell_problem(origin_describe(origin));
-	}
+	if (origin == ORIGIN_SHORT)
+		tell_problem(origin_describe(origin));
 	origin_accept((TimeLineID) first_position.timeline);
 	pg_atomic_write_u32(&failover->is_copy, 0);
 	pg_atomic_write_u32(&failover->is_checked, 1);

@@ -329,6 +329,7 @@ stop_server(const char *reason)
 	if (handover_meets_shutdown())
 	{
 		pg_atomic_write_u32(&shared_state->failover.has_successor, 1);
+		origin_note_shutdown();
 		handover_at_shutdown();
 		proc_exit(0);
 	}
@@ -666,6 +667,7 @@ pg_leader_failover_main(Datum main_arg)
 		ResetLatch(MyLatch);
 	}
 	note_successor();
+	origin_note_shutdown();
 	handover_at_shutdown();
 	data_check_record_progress(published);
 	proc_exit(0);

@@ -3,7 +3,8 @@
  * origin.c
  *		Keeps the record of who has written the data directory.
  *
- * Runs in the postmaster, at its start and its exit, and in the failover worker.
+ * Runs in the postmaster, at its start and its exit, in the failover worker, and in a
+ * single-user server.
  *
  *-------------------------------------------------------------------------
  */
@@ -95,6 +96,9 @@ examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
 		.options_written = options_written()
 	};
 
+	/* The failover worker may have been down when the shutdown began. */
+	if (phase == PHASE_STOPPED && record->phase == PHASE_RUNNING)
+		record->phase = PHASE_STOPPING;
 	record->origin = origin_judge(record, &found);
 
 	/*
@@ -175,6 +179,21 @@ origin_begin(void)
 }
 
 void
+origin_enter_single_user_mode(void)
+{
+	OriginRecord record;
+
+	/* With that file, the server is about to refuse to start. */
+	if (access(STANDBY_SIGNAL_FILE, F_OK) == 0)
+		return;
+	(void) read_record(&record);
+	if (record.joined == 0 || origin_is_foreign(record.origin))
+		return;
+	record.origin = ORIGIN_UNMANAGED;
+	write_record(&record);
+}
+
+void
 origin_accept(TimeLineID timeline)
 {
 	OriginRecord record;
@@ -209,6 +228,18 @@ origin_grant(TimeLineID timeline)
 
 	(void) read_record(&record);
 	record.granted = timeline;
+	write_record(&record);
+}
+
+void
+origin_note_shutdown(void)
+{
+	OriginRecord record;
+
+	(void) read_record(&record);
+	if (record.phase != PHASE_RUNNING || record.granted == 0)
+		return;
+	record.phase = PHASE_STOPPING;
 	write_record(&record);
 }
 

@@ -20,6 +20,9 @@
  */
 extern bool origin_begin(void);
 
+/* A single-user server that is killed leaves no other evidence. */
+extern void origin_enter_single_user_mode(void);
+
 /* The rest is for the failover worker, and durable when it returns. */
 
 /* Recovery has reached the end of WAL, on this timeline: the data is the node's. */
@@ -30,6 +33,9 @@ extern void origin_reject(Origin origin);
 
 /* Before the server is asked for promotion. */
 extern void origin_grant(TimeLineID timeline);
+
+/* Before a primary's shutdown checkpoint, as the postmaster may be killed after it. */
+extern void origin_note_shutdown(void);
 
 /* Replay has met a damaged record.  False: it has before, at the same place. */
 extern bool origin_note_damage(XLogRecPtr position);

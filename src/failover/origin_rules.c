@@ -36,8 +36,10 @@ has_other_postmaster_run(const OriginRecord *record, const OriginEvidence *found
 static Origin
 judge_interrupted_run(const OriginRecord *record, const OriginEvidence *found)
 {
+	/* Single-user mode leaves that, and does not touch postmaster.opts. */
 	if (found->timeline == record->granted)
-		return ORIGIN_OWN;
+		return found->state == DB_SHUTDOWNED && record->phase != PHASE_STOPPING ?
+			ORIGIN_UNMANAGED : ORIGIN_OWN;
 	if (found->timeline > record->joined)
 		return is_in_recovery(found->state) && found->has_standby_signal ?
 			ORIGIN_OWN : ORIGIN_PROMOTED;
@@ -65,6 +67,7 @@ has_been_written(const OriginRecord *record, const OriginEvidence *found)
 			return !is_in_recovery(found->state) &&
 				!(is_same_checkpoint && found->state == record->state);
 		case PHASE_RUNNING:
+		case PHASE_STOPPING:
 			return true;
 		case PHASE_STOPPED:
 			return !is_same_checkpoint ||
@@ -78,8 +81,8 @@ judge_writer(const OriginRecord *record, const OriginEvidence *found)
 {
 	if (found->is_wal_minimal)
 		return ORIGIN_RESET;
-	if (record->phase == PHASE_RUNNING && !found->has_backup_label &&
-		!has_other_postmaster_run(record, found))
+	if ((record->phase == PHASE_RUNNING || record->phase == PHASE_STOPPING) &&
+		!found->has_backup_label && !has_other_postmaster_run(record, found))
 		return judge_interrupted_run(record, found);
 	if (found->timeline > Max(record->joined, record->granted))
 		return ORIGIN_TIMELINE;

@@ -45,6 +45,7 @@ typedef enum OriginPhase
 	PHASE_UNRECORDED = 0,		/* pg_leader 0.2 recorded the timeline only */
 	PHASE_STARTING,				/* recovery has not reached the end of WAL */
 	PHASE_RUNNING,
+	PHASE_STOPPING,				/* a primary's shutdown has begun */
 	PHASE_STOPPED,				/* cleanly */
 	PHASE_LAST = PHASE_STOPPED
 } OriginPhase;

@@ -42,7 +42,7 @@ extern RaftPosition progress_read_committed(void);
 extern void progress_raise_confirmed(const RaftPosition *position);
 extern void progress_raise_committed(const RaftPosition *position);
 
-/* The data is known to be incomplete, and the node's mark covers that. */
+/* The node is no member, and may become one with less than it had. */
 extern void progress_reset_confirmed(void);
 
 #endif							/* PG_LEADER_PROGRESS_H */

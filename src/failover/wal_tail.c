@@ -117,7 +117,9 @@ wal_tail_examine(char **damage)
 	ReceivedWal wal = {0};
 
 	wal.end = position_received(&replayed, &wal.timeline);
-	return examine(replayed, wal, damage);
+
+	/* A restored backup replays nothing before its checkpoint has arrived. */
+	return XLogRecPtrIsInvalid(replayed) ? WAL_TAIL_EMPTY : examine(replayed, wal, damage);
 }
 
 WalTail

@@ -248,6 +248,11 @@ data_check_record_progress(const PublishedState *published)
 {
 }
 
+void
+origin_note_shutdown(void)
+{
+}
+
 static TimeLineID recorded_grant;
 
 void

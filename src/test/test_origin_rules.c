@@ -70,6 +70,7 @@ test_crash_at_each_step_of_a_promotion(void **state)
 	assert_verdict(ORIGIN_OWN);
 
 	/* Killed while it waits for the archiver, after the shutdown checkpoint. */
+	record.phase = PHASE_STOPPING;
 	found.state = DB_SHUTDOWNED;
 	assert_verdict(ORIGIN_OWN);
 }
@@ -134,7 +135,7 @@ test_start_without_pg_leader(void **state)
 	for (OriginPhase phase = PHASE_STARTING; phase <= PHASE_LAST; phase++)
 	{
 		leave(phase, DB_SHUTDOWNED);
-		record.granted = phase == PHASE_RUNNING ? JOINED : 0;
+		record.granted = phase == PHASE_RUNNING || phase == PHASE_STOPPING ? JOINED : 0;
 		run_other_server(DB_IN_PRODUCTION, 0);
 		assert_verdict(ORIGIN_UNMANAGED);
 		run_other_server(DB_SHUTDOWNED, 1);
@@ -148,6 +149,8 @@ test_single_user_mode(void **state)
 {
 	leave(PHASE_RUNNING, DB_IN_ARCHIVE_RECOVERY);
 	found.state = DB_SHUTDOWNED;
+	assert_verdict(ORIGIN_UNMANAGED);
+	record.granted = JOINED;
 	assert_verdict(ORIGIN_UNMANAGED);
 	leave(PHASE_STOPPED, DB_SHUTDOWNED);
 	found.checkpoint++;
