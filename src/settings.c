@@ -134,13 +134,27 @@ check_cluster(char **newval, void **extra, GucSource source)
 	return ok;
 }
 
+/* Skips one to "most" of these digits, and the character that has to follow. */
+static bool
+skip_number(const char **text, const char *digits, size_t most, char next)
+{
+	size_t		length = strspn(*text, digits);
+
+	if (length < 1 || length > most || (*text)[length] != next)
+		return false;
+	*text += length + 1;
+	return true;
+}
+
 static bool
 check_allow_discard(char **newval, void **extra, GucSource source)
 {
-	int			length = 0;
+	static const char hexadecimal[] = "0123456789ABCDEFabcdef";
+	const char *text = *newval;
 
-	if (sscanf(*newval, "%*10[0-9]:%*8[0-9A-Fa-f]/%*8[0-9A-Fa-f]%n", &length) <= 0 &&
-		(*newval)[length] == '\0')
+	if (*text == '\0' ||
+		(skip_number(&text, "0123456789", 10, ':') && skip_number(&text, hexadecimal, 8, '/') &&
+		 skip_number(&text, hexadecimal, 8, '\0')))
 		return true;
 	GUC_check_errdetail("The value must be a timeline and a WAL location, such as \"3:0/5000A28\".");
 	GUC_check_errhint("Copy it from the column \"note\" of pg_leader_status.");

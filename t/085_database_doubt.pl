@@ -14,6 +14,7 @@ use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
+# early_count.c makes PostgreSQL wake commits too early.
 my $database = PgLeaderDatabase->new(
 	nodes    => 3,
 	steady   => 1,

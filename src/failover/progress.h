@@ -23,7 +23,7 @@
 #ifndef PG_LEADER_PROGRESS_H
 #define PG_LEADER_PROGRESS_H
 
-#include "raft/data.h"
+#include "raft/raft.h"
 
 /*
  * False if this node has never followed or led with this database.  *confirmed can

@@ -30,6 +30,31 @@ append_timeline(RejoinHistory *history, TimeLineID timeline, XLogRecPtr end)
 	return timeline > (is_first ? 0 : entry[-1].tli);
 }
 
+static bool
+take_number(const char **text, int base, uint32 *number)
+{
+	char	   *rest;
+	uint64		value = strtou64(*text, &rest, base);
+	bool		is_valid = rest != *text && value <= PG_UINT32_MAX;
+
+	*text = rest;
+	*number = (uint32) value;
+	return is_valid;
+}
+
+/* An ancestor, and where it ends. */
+static bool
+parse_line(const char *text, RejoinHistory *history)
+{
+	TimeLineID	ancestor;
+	uint32		high;
+	uint32		low;
+
+	return take_number(&text, 10, &ancestor) && take_number(&text, 16, &high) &&
+		*text++ == '/' && take_number(&text, 16, &low) &&
+		append_timeline(history, ancestor, (uint64) high << 32 | low);
+}
+
 bool
 rejoin_history_parse(TimeLineID timeline, const char *text, RejoinHistory *history)
 {
@@ -41,13 +66,7 @@ rejoin_history_parse(TimeLineID timeline, const char *text, RejoinHistory *histo
 	history->count = 0;
 	for (text += strspn(text, " \t\r\n"); *text != '\0'; text += strspn(text, " \t\r\n"))
 	{
-		TimeLineID	ancestor;
-		uint32		high;
-		uint32		low;
-
-		if (*text != '#' &&
-			(sscanf(text, "%u\t%X/%X", &ancestor, &high, &low) != 3 ||
-			 !append_timeline(history, ancestor, (uint64) high << 32 | low)))
+		if (*text != '#' && !parse_line(text, history))
 			return false;
 		text += strcspn(text, "\n");
 	}

@@ -210,7 +210,7 @@ access_object(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
  * afterwards, in READ COMMITTED, and so sees the commits that it has waited for.
  */
 static PlannedStmt *
-plan(Query * query, const char *text, int options, ParamListInfo parameters)
+plan(Query *query, const char *text, int options, ParamListInfo parameters)
 {
 	planner_hook_type next = previous_planner != NULL ? previous_planner : standard_planner;
 	PlannedStmt *statement = next(query, text, options, parameters);

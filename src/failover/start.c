@@ -256,6 +256,7 @@ prepare_start(void)
 	on_shmem_exit(stay_standby, (Datum) 0);
 	farewell_prepare();
 	timelines_clean();
+	timelines_complete();
 	archive_fetch_prepare();
 	become_standby();
 }

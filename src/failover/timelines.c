@@ -15,6 +15,7 @@
 
 #include "postgres.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "access/timeline.h"
@@ -130,6 +131,59 @@ timelines_reserve(TimeLineID present, TimeLineID next)
 		count++;
 	}
 	return count;
+}
+
+/* NULL if there is no such file. */
+static char *
+read_history_file(TimeLineID timeline)
+{
+	char		path[MAXPGPATH];
+	struct stat found;
+	char	   *text;
+	int			fd;
+
+	TLHistoryFilePath(path, timeline);
+	if (stat(path, &found) != 0)
+		return NULL;
+	text = palloc0(found.st_size + 1);
+	fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
+	if (fd < 0 || read(fd, text, found.st_size) < 0 || CloseTransientFile(fd) != 0)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not read file \"%s\": %m", path)));
+	return text;
+}
+
+/*
+ * A history file is its parent's, an empty line, and a line that names the parent.  So
+ * the ancestors' files can be made again byte for byte, as an archive requires.
+ */
+void
+timelines_complete(void)
+{
+	TimeLineID	joined = timelines_joined();
+	char	   *text = read_history_file(joined);
+	TimeLineID	previous = 1;
+	int			length = 0;		/* of the file of the next ancestor */
+
+	if (text == NULL)
+		return;
+	for (const char *line = text; *line != '\0';)
+	{
+		TimeLineID	ancestor = *line == '\n' ? 0 : (TimeLineID) strtoul(line, NULL, 10);
+
+		line += strcspn(line, "\n");
+		line += *line == '\n';
+		if (ancestor < previous || ancestor >= joined)
+			continue;
+		(void) timelines_reserve(previous, ancestor);
+		if (length > 0 && !existsTimeLineHistory(ancestor))
+			writeTimeLineHistoryFile(ancestor, text, length);
+		previous = ancestor;
+		length = (int) (line - text);
+	}
+	(void) timelines_reserve(previous, joined);
+	pfree(text);
 }
 
 bool

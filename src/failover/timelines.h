@@ -46,6 +46,13 @@ extern void timelines_clean(void);
 extern int	timelines_reserve(TimeLineID present, TimeLineID next);
 
 /*
+ * Postmaster, before recovery: write the history files below the joined timeline that
+ * are missing.  A base backup has only the last, but a standby that has been away asks
+ * its leader for every number.
+ */
+extern void timelines_complete(void);
+
+/*
  * Is that position part of what the timeline has grown from?  Its history file
  * must be there.  "begin", unless NULL, is where the timeline itself begins.
  */

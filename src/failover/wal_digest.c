@@ -93,9 +93,10 @@ digest_position(TimeLineID own_timeline, const RaftPosition *position)
 	{
 		const TimeLineHistoryEntry *entry = lfirst(cell);
 
-		if (digest == 0 && entry->tli >= position->timeline &&
-			entry->begin / wal_segment_size <= segment)
+		if (entry->tli >= position->timeline && entry->begin / wal_segment_size <= segment)
 			digest = digest_segment(entry->tli, segment, position->lsn);
+		if (digest != 0)
+			break;
 	}
 	list_free_deep(history);
 	return digest;

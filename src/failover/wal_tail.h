@@ -12,7 +12,7 @@
 #ifndef PG_LEADER_WAL_TAIL_H
 #define PG_LEADER_WAL_TAIL_H
 
-#include "raft/data.h"
+#include "raft/raft.h"
 
 typedef enum WalTail
 {

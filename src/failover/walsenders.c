@@ -10,7 +10,7 @@
 #include "access/xlog.h"
 #include "config.h"
 #include "failover/walsenders.h"
-#include "raft/data.h"
+#include "raft/raft.h"
 #include "replication/walsender.h"
 #include "replication/walsender_private.h"
 #include "shared/shared_state.h"

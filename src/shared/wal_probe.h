@@ -14,7 +14,7 @@
 #define PG_LEADER_WAL_PROBE_H
 
 #include "port/atomics.h"
-#include "raft/data.h"
+#include "raft/raft.h"
 
 typedef enum WalProbeState
 {

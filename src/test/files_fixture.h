@@ -240,9 +240,12 @@ existsTimeLineHistory(TimeLineID probeTLI)
 void
 writeTimeLineHistoryFile(TimeLineID tli, char *content, int size)
 {
+	char		text[1024];
+
 	take_step();
-	assert_int_equal(strlen(content), size);
-	files_write_history(tli, content);
+	assert_in_range(size, 1, Min(strlen(content), sizeof(text) - 1));
+	strlcpy(text, content, size + 1);
+	files_write_history(tli, text);
 }
 
 /*

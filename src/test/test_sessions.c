@@ -83,7 +83,7 @@ RecoveryInProgress(void)
 }
 
 PlannedStmt *
-standard_planner(Query * parse, const char *query_string, int cursorOptions,
+standard_planner(Query *parse, const char *query_string, int cursorOptions,
 				 ParamListInfo boundParams)
 {
 	fail_msg("nothing is planned here");

@@ -128,6 +128,11 @@ timelines_clean(void)
 	note(files_exist(STANDBY_SIGNAL_FILE) ? "C" : "c");
 }
 
+void
+timelines_complete(void)
+{
+}
+
 bool
 origin_begin(void)
 {

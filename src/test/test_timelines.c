@@ -346,6 +346,24 @@ test_history_ends_at_the_fork(void **state)
 	assert_false(timelines_include(7, 8, 0x28, NULL));
 }
 
+/* A base backup has the last history file only. */
+static void
+test_missing_history_files_are_made(void **state)
+{
+	files_write_history(8, "1\t0/100\ta\n\n3\t0/200\tb\n\n6\t0/300\tc\n");
+	files_write_history(5, "1\t0/180\tdead end\n");
+	timelines_join(8);
+	timelines_complete();
+	assert_false(existsTimeLineHistory(1));
+	assert_string_equal(files_read(XLOGDIR "/00000003.history"), "1\t0/100\ta\n");
+	assert_string_equal(files_read(XLOGDIR "/00000006.history"), "1\t0/100\ta\n\n3\t0/200\tb\n");
+	assert_string_equal(files_read(XLOGDIR "/00000005.history"), "1\t0/180\tdead end\n");
+	assert_int_equal(files_read(XLOGDIR "/00000002.history")[0], '#');
+	assert_int_equal(files_read(XLOGDIR "/00000004.history")[0], '#');
+	assert_int_equal(files_read(XLOGDIR "/00000007.history")[0], '#');
+	assert_false(existsTimeLineHistory(9));
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -364,6 +382,7 @@ main(void)
 		TEST(test_renamed_data_is_no_copy),
 		TEST(test_numbers_between_are_reserved),
 		TEST(test_crash_while_numbers_are_reserved),
+		TEST(test_missing_history_files_are_made),
 		TEST(test_history_ends_at_the_fork),
 	};
 
