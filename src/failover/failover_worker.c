@@ -371,6 +371,7 @@ open_database(uint64 granted_timeline)
 		own_lsn = GetFlushRecPtr(NULL);
 		own_since_ns = clock_now_ns();
 		timelines_join(timeline);
+		timelines_complete();
 	}
 	if (!is_committed(own_lsn))
 	{

@@ -46,9 +46,9 @@ extern void timelines_clean(void);
 extern int	timelines_reserve(TimeLineID present, TimeLineID next);
 
 /*
- * Postmaster, before recovery: write the history files below the joined timeline that
- * are missing.  A base backup has only the last, but a standby that has been away asks
- * its leader for every number.
+ * Write the history files below the joined timeline that are missing.  A base backup
+ * has only the last, or none, but a standby that has been away asks its leader for
+ * every number.
  */
 extern void timelines_complete(void);
 
