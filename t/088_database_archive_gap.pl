@@ -27,6 +27,19 @@ sub in_wal
 	return $database->node($id)->data_dir . "/pg_wal/$name";
 }
 
+sub wait_for_note
+{
+	my ($id, $words) = @_;
+
+	$database->wait_for(
+		sub {
+			(($database->try_status($id) // { note => 'down' })->{note} // '')
+			  =~ $words;
+		},
+		"the note of node $id to match $words");
+	return;
+}
+
 sub remove_old_wal
 {
 	my ($primary) = @_;
@@ -136,5 +149,12 @@ my $fourth = $database->hand_over($third);
 ok(!-e in_wal($fourth, $waiting[0]),
 	'a standby keeps no more than the limit');
 $database->wait_for_log($fourth, qr/the archive may lack the WAL from/);
+
+# The note says so until there is a backup that does not need that WAL.
+$database->end_outage;
+$database->archive_rows($fourth);
+wait_for_note($fourth, qr/may lack the WAL from .*: take a new base backup/);
+$database->node($fourth)->backup('after_the_gap');
+wait_for_note($fourth, qr/\A\z/);
 
 done_testing();

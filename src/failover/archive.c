@@ -18,6 +18,7 @@
 #include "clock.h"
 #include "failover/archive.h"
 #include "failover/archive_files.h"
+#include "failover/archive_gap.h"
 #include "failover/archive_progress.h"
 #include "failover/archive_restore.h"
 #include "failover/archive_retry.h"
@@ -162,20 +163,14 @@ watch_standby(void)
 static void
 take_over(TimeLineID timeline, List *history)
 {
+	XLogSegNo	own = ((TimeLineHistoryEntry *) linitial(history))->begin / wal_segment_size;
 	XLogSegNo	first;
 
 	progress = archive_progress_read(history);
 	first = survey(timeline, history, &progress, true);
-	if (first == 0)
-		first = ((TimeLineHistoryEntry *) linitial(history))->begin / wal_segment_size;
-	if (progress.segment != 0 && progress.segment < first)
-		ereport(WARNING,
-				(errmsg("the archive may lack the WAL from %X/%X to %X/%X",
-						LSN_FORMAT_ARGS((XLogRecPtr) progress.segment * wal_segment_size),
-						LSN_FORMAT_ARGS((XLogRecPtr) first * wal_segment_size)),
-				 errdetail("The former primary is not known to have archived it, and this server does not have it."),
-				 errhint("Take a new base backup.")));
-	progress.segment = Max(progress.segment, first);
+	if (progress.segment != 0)
+		archive_gap_check(history, progress.segment, own);
+	progress.segment = Max(progress.segment, first != 0 ? first : own);
 	progress.timeline = timeline;
 
 	/* Their status protects the files from here on. */
@@ -255,13 +250,17 @@ watch_primary(void)
 {
 	TimeLineID	timeline = GetWALInsertionTimeLine();
 	List	   *history = readTimeLineHistory(timeline);
+	const char *problem;
+	const char *gap;
 
 	if (primary_since_ns == 0)
 	{
 		take_over(timeline, history);
 		primary_since_ns = clock_now_ns();
 	}
-	tell_problem(archive_retry_step(timeline));
+	problem = archive_retry_step(timeline);
+	gap = archive_gap_describe();
+	tell_problem(problem[0] != '\0' ? problem : gap);
 	offer_comments(timeline);
 	report_progress(history);
 	return progress.history_files < timeline && clock_now_ns() - primary_since_ns < HURRY_NS ?

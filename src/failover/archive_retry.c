@@ -33,6 +33,9 @@
 #define FIRST_PAUSE_NS		(5 * CLOCK_NS_PER_S)
 #define LONGEST_PAUSE_NS	(60 * CLOCK_NS_PER_S)
 
+/* The archiver's three attempts take two seconds. */
+#define STUCK_NS			(5 * CLOCK_NS_PER_S)
+
 #define TIMELINE_DIGITS		8
 
 /* A file that the archiver has failed on. */
@@ -50,6 +53,10 @@ typedef struct Refused
 } Refused;
 
 static Refused *refused_files = NULL;
+
+/* Any other file of this timeline that has failed, and when first; empty: none. */
+static char stuck[MAXFNAMELEN];
+static uint64 stuck_since_ns;
 
 /* The file that restore_command is asked for; empty: none. */
 static char compared[MAXFNAMELEN];
@@ -104,8 +111,15 @@ note_failure(const char *name, TimeLineID timeline)
 	bool		is_own = timeline_of(name) >= timeline;
 	char		path[MAXPGPATH];
 
-	if (!XLogArchiveIsReady(name) || (is_own && !IsTLHistoryFileName(name)))
+	if (!XLogArchiveIsReady(name))
 		return;
+	if (is_own && !IsTLHistoryFileName(name))
+	{
+		if (strcmp(stuck, name) != 0)
+			stuck_since_ns = clock_now_ns();
+		strlcpy(stuck, name, sizeof(stuck));
+		return;
+	}
 	if (file == NULL)
 	{
 		file = MemoryContextAllocZero(TopMemoryContext, sizeof(*file));
@@ -257,6 +271,8 @@ forget_archived(void)
 {
 	Refused   **link = &refused_files;
 
+	if (stuck[0] != '\0' && !XLogArchiveIsReady(stuck))
+		stuck[0] = '\0';
 	while (*link != NULL)
 	{
 		Refused    *file = *link;
@@ -298,6 +314,11 @@ archive_retry_step(TimeLineID timeline)
 	watch_archiver(timeline);
 	ask_archive();
 	forget_archived();
+
+	/* Some archives overwrite a history file, so a clash first shows here. */
+	if (stuck[0] != '\0' && clock_now_ns() - stuck_since_ns >= STUCK_NS)
+		return psprintf("The archive refuses file \"%s\", and WAL waits behind it: either the archive is down, or a restored copy has archived on this timeline; then move that copy's files whose names begin with %08X out of the archive.",
+						stuck, timeline_of(stuck));
 
 	/* The file that has failed first is the last of the list. */
 	for (const Refused *file = refused_files; file != NULL; file = file->next)

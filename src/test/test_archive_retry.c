@@ -311,6 +311,22 @@ test_own_segment_is_not_deferred(void **state)
 	assert_true(XLogArchiveIsReady(OWN));
 }
 
+static void
+test_own_segment_is_reported(void **state)
+{
+	add_file(OWN, "records");
+	refuse(OWN);
+	assert_string_equal(problem, "");
+	let_minute_pass();
+	refuse(OWN);
+	assert_non_null(strstr(problem, "refuses file \"" OWN));
+	assert_non_null(strstr(problem, "begin with 00000007 out of the archive."));
+	assert_true(strlen(problem) < SHARED_NOTE_SIZE - strlen(".00000028.backup"));
+	XLogArchiveForceDone(OWN);
+	watch();
+	assert_string_equal(problem, "");
+}
+
 /* Segments that passed it would mix with those of the other server. */
 static void
 test_foreign_history_is_reported(void **state)
@@ -344,6 +360,7 @@ main(void)
 		TEST(test_refusals_between_successes),
 		TEST(test_outage_is_not_taken_for_a_duplicate),
 		TEST(test_own_segment_is_not_deferred),
+		TEST(test_own_segment_is_reported),
 		TEST(test_foreign_history_is_reported),
 	};
 
