@@ -19,6 +19,7 @@
 #include "access/xlog.h"
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
+#include "failover/archive_gap.h"
 #include "failover/rejoin_tools.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
@@ -419,6 +420,7 @@ rejoin_tools_copy(const char *directory, const char *wal_directory, List *tables
 	add_argument(&basebackup, source->conninfo);
 	add_argument(&basebackup, "--checkpoint=fast");
 	add_argument(&basebackup, "--no-manifest");
+	add_argument(&basebackup, "--label=" ARCHIVE_GAP_CLONE_LABEL);
 	foreach(cell, tablespaces)
 	{
 		add_argument(&basebackup, "-T");
