@@ -65,6 +65,8 @@ $database->wait_for(
 	'the standbys to remove an archived segment');
 ok(-e in_wal($_, $waiting[0]), "node $_ keeps a segment that is not archived")
   foreach @standbys;
+wait_for_note($first,
+	qr/refuses file "$waiting[0]", and WAL waits behind it/);
 
 # A standby makes a restartpoint when it stops.
 my $restarted = $standbys[0];
@@ -116,11 +118,66 @@ is( $database->value(
 	0,
 	'a primary has no slot for the archive');
 
+# A clone fetches the WAL that is not archived, here of three timelines.  A
+# walsender refuses segments below any that was removed, such as a fork's leftover.
+foreach my $id ($database->ids)
+{
+	$database->node($id)
+	  ->append_conf('postgresql.conf', 'wal_keep_size = 32MB');
+	$database->reload($id);
+}
+$database->begin_outage;
+@waiting = map { $database->add_rows($third) } 1 .. 2;
+$third   = $database->hand_over($third);
+push @waiting, $database->add_rows($third);
+my $between = sprintf '%08X.history', $database->timeline($third);
+my $history = slurp_file(in_wal($third, $between));
+$third = $database->hand_over($third);
+push @waiting, $database->add_rows($third);
+my $clone = ($third + 1) % 3;
+$database->stop('fast', $clone);
+
+# The note warns while it cannot: the primary is made to miss a segment.
+my $hidden = in_wal($third, $waiting[2]);
+rename $hidden, "$hidden.hidden" or die "could not rename $hidden: $!";
+$database->make_anew($clone);
+wait_for_note($clone, qr/has yet to fetch the WAL .* would leave a gap/);
+$database->wait_for_log($clone,
+	qr/pg_receivewal: .* has already been removed/);
+rename "$hidden.hidden", $hidden or die "could not restore $hidden: $!";
+wait_for_note($clone, qr/\A\z/);
+ok(-e in_wal($clone, "archive_status/$_.done"), "a clone has fetched $_")
+  foreach @waiting;
+$database->wait_for(
+	sub { !-e in_wal($clone, 'pgsql_tmp.backlog') },
+	'the temporary directory to be removed');
+$third = $database->hand_over($third, $clone);
+$database->end_outage;
+$database->archive_rows($third);
+$database->wait_for_archive(map { $database->archived($_) } @waiting);
+$database->wait_for(
+	sub {
+		$database->archive_rows($third);
+		my %archived = map { substr($_, -16) => 1 }
+		  grep { /[0-9A-F]{24}$/ } glob $database->archived('*');
+		my @numbers = map { hex substr $_, -8 } sort keys %archived;
+		return @numbers == $numbers[-1] - $numbers[0] + 1;
+	},
+	'the archive to have no gap');
+$database->check_restore($third, 'after a switchover to a clone');
+is(slurp_file($database->archived($between)),
+	$history, '... with a history file that the clone never had');
+unlike(
+	$database->log_of($third),
+	qr/may lack the WAL/,
+	'... without a warning');
+
 # There is a limit to what standbys keep.
 foreach my $id ($database->ids)
 {
 	$database->node($id)
-	  ->append_conf('postgresql.conf', 'max_slot_wal_keep_size = 3MB');
+	  ->append_conf('postgresql.conf',
+		"wal_keep_size = 2MB\nmax_slot_wal_keep_size = 3MB");
 	$database->reload($id);
 }
 $database->begin_outage;

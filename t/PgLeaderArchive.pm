@@ -173,28 +173,33 @@ sub wait_for_archive
 	return;
 }
 
-=item $database->hand_over($primary)
+=item $database->hand_over($primary, $successor)
 
-Returns the next primary.
+Returns the next primary.  Without C<$successor>, the cluster chooses one.
 
 =cut
 
 sub hand_over
 {
-	my ($self, $former) = @_;
+	my ($self, $former, $successor) = @_;
 
 	my $next = $former;
+	my $call = defined $successor ? "transfer($successor)" : 'step_down()';
 
 	# A successor that has just started does not campaign yet.
 	while ($next == $former)
 	{
 		$self->wait_for(
 			sub {
-				grep { defined $_->{rank} } @{ $self->peers($former) };
+				grep {
+					defined $_->{rank}
+					  && $_->{node_id} ==
+					  ($successor // $_->{node_id})
+				} @{ $self->peers($former) };
 			},
 			'a successor');
 		my $starts = $self->starts($former);
-		$self->session($former)->query('SELECT pg_leader_step_down()');
+		$self->session($former)->query("SELECT pg_leader_$call");
 		$self->wait_for_restart($former, $starts);
 		$next = $self->wait_for_primary;
 	}

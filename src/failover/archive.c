@@ -17,6 +17,7 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "failover/archive.h"
+#include "failover/archive_backlog.h"
 #include "failover/archive_files.h"
 #include "failover/archive_gap.h"
 #include "failover/archive_progress.h"
@@ -139,6 +140,9 @@ watch_standby(void)
 	XLogRecPtr	replayed = GetXLogReplayRecPtr(&timeline);
 	List	   *history;
 	ArchiveProgress known;
+	SegmentRange kept;
+	const char *problem = "";
+	const char *backlog;
 
 	/* The startup process has yet to load the replication slots. */
 	if (XLogRecPtrIsInvalid(replayed))
@@ -149,9 +153,16 @@ watch_standby(void)
 		(void) survey(timeline, history, &known, false);
 	surveyed = known;
 	surveyed_timeline = timeline;
-	archive_slot_keep(known.segment, replayed);
+	kept.begin = archive_slot_keep(known.segment, replayed);
+	kept.end = replayed / wal_segment_size;
+
+	/* Without a report, nothing is known to be missing. */
+	if (known.segment == 0)
+		kept.begin = kept.end = 0;
+	backlog = archive_backlog_step(history, kept);
 	if (XLogArchivingAlways())
-		tell_problem(archive_retry_step(timeline));
+		problem = archive_retry_step(timeline);
+	tell_problem(backlog[0] != '\0' ? backlog : problem);
 	return LOOK_INTERVAL_MS;
 }
 
@@ -280,12 +291,15 @@ archive_watch(void)
 	static uint64 due_ns = 0;
 	FailoverState *failover = &shared_state->failover;
 	bool		is_open = pg_atomic_read_u32(&failover->is_open) != 0;
+	bool		is_standby = pg_atomic_read_u32(&failover->is_held) == 0 && RecoveryInProgress();
 	uint64		now_ns = clock_now_ns();
 	long		wait_ms;
 
+	if (!is_standby)
+		archive_backlog_cancel();
+
 	/* A promotion is not to wait for any of this. */
-	if (!XLogArchivingActive() ||
-		(!is_open && (pg_atomic_read_u32(&failover->is_held) != 0 || !RecoveryInProgress())))
+	if (!XLogArchivingActive() || (!is_open && !is_standby))
 		return LOOK_INTERVAL_MS;
 	if (now_ns < due_ns && (!is_open || primary_since_ns != 0))
 		return (long) ((due_ns - now_ns) / CLOCK_NS_PER_MS) + 1;

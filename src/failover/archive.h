@@ -7,7 +7,7 @@
  * primary tells the standbys what it has archived (archive_progress.h), they keep
  * the rest (archive_slot.h), and the next primary archives that, though some of it
  * may be there already (archive_retry.h).  A switchover therefore does not wait for
- * the archiver.
+ * the archiver.  A clone fetches what it should have kept (archive_backlog.h).
  *
  * For what a member takes from the archive, see archive_restore.h and archive_fetch.h.
  *

@@ -114,7 +114,7 @@ attempt(void (*action) (void), const char *verb)
 	return has_worked;
 }
 
-void
+XLogSegNo
 archive_slot_keep(XLogSegNo segment, XLogRecPtr replayed)
 {
 	static uint64 retry_at_ns = 0;
@@ -127,11 +127,12 @@ archive_slot_keep(XLogSegNo segment, XLogRecPtr replayed)
 	segment = Max(segment, last > limit ? last - limit : 1);
 	position = Min(segment, last) * wal_segment_size;
 	if (move_slot(position) || clock_now_ns() < retry_at_ns)
-		return;
+		return segment;
 	if (attempt(create_slot, "create"))
 		(void) move_slot(position);
 	else
 		retry_at_ns = clock_now_ns() + RETRY_INTERVAL_NS;
+	return segment;
 }
 
 void

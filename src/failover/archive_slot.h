@@ -17,9 +17,9 @@
 /*
  * Failover worker, once replay has begun: keep this segment and all later ones, but
  * no more than max_slot_wal_keep_size, or four times max_wal_size if that is not
- * set.  Warns if there is no slot to be had.
+ * set.  Warns if there is no slot to be had.  Returns the first segment to be kept.
  */
-extern void archive_slot_keep(XLogSegNo segment, XLogRecPtr replayed);
+extern XLogSegNo archive_slot_keep(XLogSegNo segment, XLogRecPtr replayed);
 
 /* Likewise: keep nothing any more. */
 extern void archive_slot_drop(void);
