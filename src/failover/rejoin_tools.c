@@ -151,6 +151,38 @@ become_program(const Program *program, int output, pid_t parent)
 	_exit(1);
 }
 
+/*
+ * pg_basebackup forks a process that would stream WAL for ever if only its parent were
+ * killed.  So this process stands between the postmaster and the program, and kills the
+ * program's process group when either has ended.  It reaps these processes, as a
+ * postmaster with process ID 1 would take their end for a crash.
+ */
+static void
+guard_program(const Program *program, int output, pid_t parent)
+{
+	pid_t		self = getpid();
+	pid_t		child;
+	sigset_t	signals;
+	int			status = -1;
+
+	sigfillset(&signals);
+	(void) sigprocmask(SIG_SETMASK, &signals, NULL);
+	(void) prctl(PR_SET_CHILD_SUBREAPER, 1);
+	if (prctl(PR_SET_PDEATHSIG, SIGHUP) != 0 || (child = fork()) < 0)
+		_exit(1);
+
+	/* Both set the group, as either may run first. */
+	(void) setpgid(child, child);
+	if (child == 0)
+		become_program(program, output, self);
+	while (getppid() == parent && waitpid(child, &status, WNOHANG) == 0)
+		(void) sigwaitinfo(&signals, NULL);
+	(void) kill(-child, SIGKILL);
+	while (waitpid(-child, NULL, 0) > 0)
+		;
+	_exit(status == 0 ? 0 : 1);
+}
+
 static void
 read_output(Program *program, int fd)
 {
@@ -194,7 +226,7 @@ run(Program *program)
 		ereport(FATAL,
 				(errmsg("could not start \"%s\": %m", program->arguments[0])));
 	if (child == 0)
-		become_program(program, fds[1], self);
+		guard_program(program, fds[1], self);
 	close(fds[1]);
 	set_stop_handlers(true, former);
 	read_output(program, fds[0]);
