@@ -37,7 +37,8 @@ my $hosts  = PgLeaderHosts->new($database);
 my $folder = PostgreSQL::Test::Utils::tempdir();
 my $disk   = "$folder/disk";
 
-# The real programs; but while NAME.hold is there, one that has done its work stays.
+# The real programs; but while NAME.hold is there, one that has done its work stays,
+# and has a child, as pg_basebackup has for WAL.
 # With NAME.skip it finds nothing to do, with NAME.fail it fails.  NAME.control
 # becomes the control file of the copy.
 my @tools = qw(pg_rewind pg_basebackup);
@@ -50,7 +51,9 @@ foreach my $tool (@tools)
 rm '$folder/$tool.skip' 2>/dev/null && exit 0
 '$folder/$tool' "\$@" || exit
 [ ! -e '$folder/$tool.control' ] || mv '$folder/$tool.control' pg_leader.copy/global/pg_control
-rm '$folder/$tool.hold' 2>/dev/null || exit 0
+[ -e '$folder/$tool.hold' ] || exit 0
+tail -f /dev/null &
+rm '$folder/$tool.hold'
 kill -STOP \$\$
 END
 	chmod 0755, "$folder/$tool.sh";
@@ -181,14 +184,15 @@ unlink "$folder/pg_basebackup.fail";
 start_and_check($former, 'base backup', 'pg_rewind has done nothing');
 
 #
-# A standby has missed a new tablespace, and loses power at the end of its base backup.
+# A standby has missed a new tablespace, and its postmaster is killed at the end of its
+# base backup.  No process may be left.
 #
 my $standby = ($primary + 1) % 3;
 $database->stop('fast', $standby);
 move_table('second');
 $database->remove_wal;
 start_and_hold($standby, 'pg_basebackup');
-$database->power_off($standby);
+$database->kill9($standby);
 start_and_check($standby, 'base backup', 'pg_basebackup was interrupted');
 
 #
