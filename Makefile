@@ -36,8 +36,8 @@
 #:                        of script/test_stand/scenarios (root)
 #:   make check-systemd   servers under a real systemd, which must not notice that a former
 #:                        primary restarts in place (root)
-#:   make check-upgrade   a cluster of three of version 0.1, made from this repository's
-#:                        history, is upgraded node by node while it runs
+#:   make check-upgrade   clusters of versions 0.1 and 0.2, made from this repository's
+#:                        history, are upgraded node by node while they run
 #:   make check-deb       the package's life in a Debian without a compiler, under systemd:
 #:                        installed, a cluster of three, upgraded, removed (root);
 #:                        CHROOT=dir says where (build/chroot, 1 GiB)
