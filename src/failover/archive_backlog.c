@@ -81,10 +81,12 @@ static void
 become_receiver(const Fetch *fetch)
 {
 	char	   *program = pstrdup(my_exec_path);
+	int			fd = -1;
 
-	if (MakePGDirectory(DIRECTORY) != 0 ||
-		open(psprintf(DIRECTORY "/%s.partial", fetch->first), O_WRONLY | O_CREAT | O_CLOEXEC,
-			 pg_file_create_mode) < 0)
+	if (MakePGDirectory(DIRECTORY) == 0)
+		fd = open(psprintf(DIRECTORY "/%s.partial", fetch->first), O_WRONLY | O_CREAT,
+				  pg_file_create_mode);
+	if (fd < 0 || close(fd) != 0)
 	{
 		ereport(LOG,
 				(errcode_for_file_access(),
