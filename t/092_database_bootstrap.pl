@@ -147,6 +147,7 @@ check_rows(5, 'after the remedy the cluster forms, with the rows of node 0');
 
 my $former = $database->wait_for_primary;
 $database->wait_for_standbys($database->let_diverge($former));
+$database->stop_all;
 $database->set($_, cluster_name => 'renamed') foreach $database->ids;
 my $log = PgLeaderEventLog->new($database);
 $log->enable($_, 'replay') foreach $database->ids;
