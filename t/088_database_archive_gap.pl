@@ -27,11 +27,21 @@ sub in_wal
 	return $database->node($id)->data_dir . "/pg_wal/$name";
 }
 
+# A wait whose end is the behaviour under test.
+sub expect
+{
+	my ($condition, $what) = @_;
+
+	ok(eval { $database->wait_for($condition, $what) }, "waited for $what")
+	  or die $@;
+	return;
+}
+
 sub wait_for_note
 {
 	my ($id, $words) = @_;
 
-	$database->wait_for(
+	expect(
 		sub {
 			(($database->try_status($id) // { note => 'down' })->{note} // '')
 			  =~ $words;
@@ -83,7 +93,7 @@ $database->power_off($first);
 my $second = $database->wait_for_primary(not => $first);
 $database->add_rows($second);
 $database->end_outage;
-$database->wait_for(
+expect(
 	sub {
 		$database->archive_rows($second);
 		return -e in_wal($second, "archive_status/$waiting[0].done");
