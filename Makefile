@@ -85,7 +85,7 @@ EXTENSION = pg_leader
 DATA = $(sort $(wildcard sql/pg_leader--*.sql))
 
 CORE_OBJS = $(patsubst %.c,%.o,$(sort $(wildcard src/raft/*.c src/wire/*.c)))
-SERVER_OBJS = $(filter-out $(CORE_OBJS) src/bin/% src/test/%,$(patsubst %.c,%.o,$(sort $(wildcard src/*.c src/*/*.c))))
+SERVER_OBJS = $(filter-out $(CORE_OBJS) src/bin/% src/test/%,$(patsubst %.c,%.o,$(sort $(wildcard src/*.c src/*/*.c src/failover/*/*.c))))
 OBJS = $(CORE_OBJS) $(SERVER_OBJS)
 
 SHLIB_EXPORTS = src/exports.txt
@@ -164,7 +164,7 @@ endif
 
 # Distributions build PostgreSQL without dependency tracking, and PGXS follows
 # suit.  Instead, a change to any header or to the flags rebuilds all.
-$(OBJS): $(wildcard src/*.h src/*/*.h) build/flags
+$(OBJS): $(wildcard src/*.h src/*/*.h src/failover/*/*.h) build/flags
 build/flags: FORCE
 	@mkdir -p build; echo "$(CC) $(CFLAGS) $(CPPFLAGS)" > $@.new; \
 	cmp -s $@.new $@ && rm $@.new || mv $@.new $@

@@ -17,7 +17,7 @@
 #include "compat.h"
 #include "config.h"
 #include "failover/origin.h"
-#include "failover/start.h"
+#include "failover/postmaster/startup.h"
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "process/worker.h"
@@ -85,7 +85,7 @@ _PG_init(void)
 	warn_of_missing_slots();
 	shared_state_install_hooks();
 	if (config_failover)
-		start_install();
+		startup_install();
 	worker_register_launcher();
 }
 

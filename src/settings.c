@@ -15,7 +15,7 @@
 #include "auth.h"
 #include "clock.h"
 #include "config.h"
-#include "failover/start.h"
+#include "failover/postmaster/startup.h"
 #include "hook/hook_command.h"
 #include "log/event_fields.h"
 #include "settings.h"
@@ -246,7 +246,7 @@ assign_initial_state(int newval, void *extra)
 static void
 assign_commit_quorum(bool newval, void *extra)
 {
-	start_set_quorum(newval);
+	startup_set_quorum(newval);
 }
 
 static void

@@ -27,7 +27,7 @@ RAFT_TESTS := $(call tests_in,src/raft/test)
 WIRE_TESTS := $(call tests_in,src/wire/test)
 RAFT_OBJS := $(call objects_of,src/raft)
 WIRE_OBJS := $(call objects_of,src/wire)
-SERVER_OBJS := $(filter-out $(RAFT_OBJS) $(WIRE_OBJS),$(call objects_of,src) $(call objects_of,src/*))
+SERVER_OBJS := $(filter-out $(RAFT_OBJS) $(WIRE_OBJS),$(call objects_of,src) $(call objects_of,src/*) $(call objects_of,src/failover/*))
 RAFT_HELPERS := $(filter-out $(RAFT_TESTS:%=%.o),$(call objects_of,src/raft/test))
 WIRE_HELPERS := $(filter-out $(WIRE_TESTS:%=%.o),$(call objects_of,src/wire/test))
 
@@ -61,7 +61,7 @@ endif
 run-core:
 	@prove -e '' $(CORE_TESTS)
 
-$(BUILD)/%.o: src/%.c $(wildcard src/*.h src/*/*.h src/*/test/*.h src/test/*.h)
+$(BUILD)/%.o: src/%.c $(wildcard src/*.h src/*/*.h src/failover/*/*.h src/*/test/*.h src/test/*.h)
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) -c -o $@ $<
 
@@ -98,7 +98,7 @@ $(STORIES): $(STORY_OBJS) $(BUILD)/raft_helpers.a $(RAFT_OBJS)
 $(RAFT_TESTS): %: %.o $(BUILD)/raft_helpers.a $(RAFT_OBJS)
 $(WIRE_TESTS): %: %.o $(BUILD)/wire_helpers.a $(RAFT_OBJS) $(WIRE_OBJS)
 # X.o, in whatever folder of src/ that file lies.
-object_of = $(patsubst src/%.c,$(BUILD)/%.o,$(wildcard src/$(1).c src/*/$(1).c))
+object_of = $(patsubst src/%.c,$(BUILD)/%.o,$(wildcard src/$(1).c src/*/$(1).c src/failover/*/$(1).c))
 
 # Ahead of the libraries, which they need.
 $(BUILD)/test/test_contact: $(call object_of,diagnosis)
@@ -109,17 +109,17 @@ $(addprefix $(BUILD)/test/test_,drive last_words): $(call object_of,lease_cell)
 # What lies in shared memory, for shared_fixture.h.
 SHARED_OBJS := $(filter-out %/statistics.o,$(call objects_of,src/shared)) $(call object_of,config)
 $(BUILD)/test/test_leader_news: $(filter-out %/leader_news.o,$(SHARED_OBJS))
-$(addprefix $(BUILD)/test/test_,addresses archive_retry commits database failover_worker handover hook_command hook_runner logger member_name position receiver rejoin sessions sql_functions start state_process state_recovery stream stream_source): $(SHARED_OBJS)
+$(addprefix $(BUILD)/test/test_,addresses archive_retry commits database failover_worker hook_command hook_runner logger member_name position receiver rejoin sql_functions startup state_process state_recovery stream stream_source switchover write_gate): $(SHARED_OBJS)
 $(addprefix $(BUILD)/test/test_,bootstrap wal_digest walsenders): $(SHARED_OBJS)
 $(BUILD)/test/test_hook_runner: $(call object_of,hook_command)
 $(BUILD)/test/test_state_recovery: $(call object_of,state_past)
 $(addprefix $(BUILD)/test/test_,archive_retry hook_process state_process): $(call object_of,child_process)
 $(BUILD)/test/test_archive_retry: $(call object_of,archive_files) $(call object_of,archive_restore)
-$(BUILD)/test/test_handover: $(call object_of,walsenders)
+$(BUILD)/test/test_switchover: $(call object_of,walsenders)
 $(addprefix $(BUILD)/test/test_,failover_worker stream stream_source): $(call object_of,timelines)
 $(BUILD)/test/test_stream: $(call object_of,conninfo) $(call object_of,stream_source)
 $(BUILD)/test/test_stream_source: $(call object_of,conninfo) $(call object_of,stream)
-$(BUILD)/test/test_sessions: $(call object_of,member_name)
+$(BUILD)/test/test_write_gate: $(call object_of,member_name)
 $(addprefix $(BUILD)/test/test_,failover_worker rejoin stream stream_source timelines): $(call object_of,note_file)
 $(addprefix $(BUILD)/test/test_,rejoin rejoin_loss rejoin_save): $(call object_of,rejoin_history)
 $(BUILD)/test/test_rejoin_save: $(call object_of,config)

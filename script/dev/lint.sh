@@ -90,7 +90,7 @@ layer_of()
 check_extension_includes()
 {
 	local file room layer header other
-	for file in $(cd src && ls -- *.[ch] */*.[ch]); do
+	for file in $(cd src && ls -- *.[ch] */*.[ch] failover/*/*.[ch]); do
 		room=$(room_of "$file")
 		case $room in
 			raft | wire | bin | test) continue ;;
@@ -111,7 +111,7 @@ check_extension_includes()
 	done
 
 	# Within a folder, headers have an order.
-	for file in src/*.h src/*/*.h; do
+	for file in src/*.h src/*/*.h src/failover/*/*.h; do
 		for header in $(includes_of "$file"); do
 			[ ! -f "src/$header" ] || echo "src/$header $file"
 		done

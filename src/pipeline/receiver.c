@@ -26,7 +26,7 @@
 #include "clock.h"
 #include "compat.h"
 #include "config.h"
-#include "failover/handover.h"
+#include "failover/worker/switchover.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "pipeline/queues.h"
@@ -445,7 +445,7 @@ pg_leader_receiver_main(Datum main_arg)
 	set_up(queues_attach(DatumGetUInt32(main_arg)));
 	set = create_wait_set();
 
-	while (!ShutdownRequestPending || !handover_may_leave())
+	while (!ShutdownRequestPending || !shutdown_may_exit())
 	{
 		WaitEvent	event;
 

@@ -30,8 +30,8 @@
 #include "auth.h"
 #include "clock.h"
 #include "config.h"
-#include "failover/farewell.h"
-#include "failover/handover.h"
+#include "failover/postmaster/shutdown_notice.h"
+#include "failover/worker/switchover.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "pipeline/last_words.h"
@@ -86,14 +86,14 @@ speak_last_words(void)
 static bool
 leave_datagram(void *context, const PeerAddress *to, const uint8_t *datagram)
 {
-	farewell_add(to, datagram);
+	shutdown_notice_add(to, datagram);
 	return true;
 }
 
 static void
 leave_last_words(void)
 {
-	farewell_begin(&source);
+	shutdown_notice_begin(&source);
 	(void) last_words_speak(&last_words, leave_datagram, NULL);
 }
 
@@ -101,7 +101,7 @@ leave_last_words(void)
 static void
 speak_at_exit(int code, Datum argument)
 {
-	if (handover_has_closed())
+	if (shutdown_has_closed())
 		leave_last_words();
 	else
 		speak_last_words();
@@ -116,7 +116,7 @@ handle_sigterm(SIGNAL_ARGS)
 {
 	int			saved_errno = errno;
 
-	if (!handover_is_wanted())
+	if (!shutdown_is_deferred())
 		speak_last_words();
 	errno = saved_errno;
 	SignalHandlerForShutdownRequest(postgres_signal_arg);
@@ -341,7 +341,7 @@ pg_leader_sender_main(Datum main_arg)
 	segment = queues_attach(DatumGetUInt32(main_arg));
 	set_up(segment);
 
-	while (!ShutdownRequestPending || !handover_may_leave())
+	while (!ShutdownRequestPending || !shutdown_may_exit())
 	{
 		int			events = WL_LATCH_SET | WL_POSTMASTER_DEATH;
 		bool		is_more;

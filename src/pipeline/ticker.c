@@ -22,9 +22,9 @@
 #include "clock.h"
 #include "common/pg_prng.h"
 #include "config.h"
-#include "failover/handover.h"
 #include "failover/position.h"
-#include "failover/stream.h"
+#include "failover/walreceiver/stream.h"
+#include "failover/worker/switchover.h"
 #include "log/event_log.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -156,7 +156,7 @@ end_at_exit(int code, Datum arg)
 static void
 handle_shutdown_request(SIGNAL_ARGS)
 {
-	if (state_process_is_waiting() && !proc_exit_inprogress && handover_may_leave())
+	if (state_process_is_waiting() && !proc_exit_inprogress && shutdown_may_exit())
 		proc_exit(0);
 	SignalHandlerForShutdownRequest(postgres_signal_arg);
 }
@@ -775,7 +775,7 @@ leave_orderly(void)
 	RaftDurable durable;
 
 	/* A primary's resignation comes when the standbys have all of its WAL. */
-	if (handover_has_closed())
+	if (shutdown_has_closed())
 		proc_exit(0);
 	if (step_down(RAFT_REASON_SHUTDOWN) == RAFT_OK &&
 		!raft_ready(ticker.node, &durable))
@@ -846,7 +846,7 @@ pg_leader_ticker_main(Datum main_arg)
 	drive_begin(&ticker.drive, ticker.node, &shared_state->lease, &drive_calls[config_failover ? 1 : 0], NULL);
 	before_shmem_exit(end_at_exit, (Datum) 0);
 
-	state_process_start(handover_may_leave);
+	state_process_start(shutdown_may_exit);
 	segment = queues_attach(DatumGetUInt32(main_arg));
 	ticker.inbox = queue_attach_reader(segment, QUEUE_INBOX);
 	ticker.outbox = queue_attach_writer(segment, QUEUE_OUTBOX);
@@ -869,7 +869,7 @@ pg_leader_ticker_main(Datum main_arg)
 		uint64		now_ns;
 		bool		more;
 
-		if (ShutdownRequestPending && handover_may_leave())
+		if (ShutdownRequestPending && shutdown_may_exit())
 			leave_orderly();
 		if (ConfigReloadPending)
 		{

@@ -117,13 +117,13 @@ typedef struct FailoverState
 	/* 1: the data may be incomplete, so the ticker has to mark it. */
 	pg_atomic_uint32 is_copy;
 
-	/* 1: the data has passed failover/data_check.h, and has a position. */
+	/* 1: the data has passed failover/worker/data_check.h, and has a position. */
 	pg_atomic_uint32 is_checked;
 
 	/* 1: another node has taken over from this primary, or could. */
 	pg_atomic_uint32 has_successor;
 
-	/* Why this standby cannot follow: a RejoinNeed of failover/rejoin.h. */
+	/* Why this standby cannot follow: a RejoinNeed of failover/postmaster/rejoin.h. */
 	pg_atomic_uint32 rejoin_need;
 
 	/* 1: recovery waits for a timeline that the leader's has not grown from. */

@@ -24,10 +24,10 @@
 
 #include "compat.h"
 #include "error_fixture.h"
-#include "failover/archive_fetch.h"
+#include "failover/walreceiver/archive_fetch.h"
 #include "failover/progress.h"
-#include "failover/rejoin.h"
-#include "failover/stream.h"
+#include "failover/postmaster/rejoin.h"
+#include "failover/walreceiver/stream.h"
 #include "failover/timelines.h"
 #include "files_fixture.h"
 #include "libpq-fe.h"

@@ -25,7 +25,7 @@
 #include "compat.h"
 #include "error_fixture.h"
 #include "failover/archive_restore.h"
-#include "failover/archive_retry.h"
+#include "failover/worker/archive_retry.h"
 #include "files_fixture.h"
 #include "pgstat.h"
 #include "postmaster/pgarch.h"

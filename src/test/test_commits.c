@@ -13,7 +13,7 @@
  */
 #include "postgres.h"
 
-/* As in sessions.c. */
+/* As in write_gate.c. */
 #undef ENABLE_GSS
 #undef USE_OPENSSL
 #undef USE_SSL
@@ -30,7 +30,7 @@
 #include "access/xlog.h"
 #include "compat.h"
 #include "error_fixture.h"
-#include "failover/commits.h"
+#include "failover/backend/commits.h"
 #include "failover/walsenders.h"
 #include "libpq/libpq.h"
 #include "postmaster/interrupt.h"

@@ -25,15 +25,15 @@
 #include "access/xlogrecovery.h"
 #include "compat.h"
 #include "error_fixture.h"
-#include "failover/archive.h"
-#include "failover/data_check.h"
-#include "failover/handover.h"
+#include "failover/worker/archive.h"
+#include "failover/worker/data_check.h"
+#include "failover/worker/switchover.h"
 #include "failover/origin.h"
 #include "failover/position.h"
-#include "failover/rejoin.h"
+#include "failover/postmaster/rejoin.h"
 #include "failover/timelines.h"
-#include "failover/wal_digest.h"
-#include "failover/wal_tail.h"
+#include "failover/worker/wal_digest.h"
+#include "failover/worker/wal_tail.h"
 #include "failover/walsenders.h"
 #include "files_fixture.h"
 #include "postmaster/bgwriter.h"
@@ -274,7 +274,7 @@ wal_digest_serve(void)
 }
 
 bool
-handover_carry_out(void)
+switchover_carry_out(void)
 {
 	return false;
 }
@@ -282,13 +282,13 @@ handover_carry_out(void)
 static bool is_shutting_down;
 
 bool
-handover_meets_shutdown(void)
+shutdown_is_under_way(void)
 {
 	return is_shutting_down;
 }
 
 void
-handover_at_shutdown(void)
+shutdown_close_primary(void)
 {
 }
 

@@ -24,7 +24,7 @@
 
 #include "auth.h"
 #include "error_fixture.h"
-#include "failover/handover.h"
+#include "failover/worker/switchover.h"
 #include "pipeline/queues.h"
 #include "pipeline/udp.h"
 #include "process/worker.h"
@@ -87,7 +87,7 @@ create_wait_event_set(void *owner, int count)
 }
 
 bool
-handover_may_leave(void)
+shutdown_may_exit(void)
 {
 	return true;
 }

@@ -20,7 +20,7 @@
 #include "common/file_utils.h"
 #include "common/relpath.h"
 #include "error_fixture.h"
-#include "failover/rejoin_files.h"
+#include "failover/postmaster/rejoin_files.h"
 #include "failover/timelines.h"
 #include "files_fixture.h"
 

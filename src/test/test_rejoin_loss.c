@@ -18,8 +18,8 @@
 
 #include "error_fixture.h"
 #include "failover/progress.h"
-#include "failover/rejoin_loss.h"
-#include "failover/rejoin_wal.h"
+#include "failover/postmaster/rejoin_loss.h"
+#include "failover/postmaster/rejoin_wal.h"
 #include "failover/timelines.h"
 #include "files_fixture.h"
 

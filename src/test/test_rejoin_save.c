@@ -22,8 +22,8 @@
 
 #include "config.h"
 #include "error_fixture.h"
-#include "failover/rejoin_save.h"
-#include "failover/rejoin_wal.h"
+#include "failover/postmaster/rejoin_save.h"
+#include "failover/postmaster/rejoin_wal.h"
 #include "files_fixture.h"
 
 #define MB				(1024 * 1024)

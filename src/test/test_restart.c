@@ -22,7 +22,7 @@
 #include <cmocka.h>
 
 #include "error_fixture.h"
-#include "failover/restart.h"
+#include "failover/postmaster/restart.h"
 #include "files_fixture.h"
 #include "utils/guc.h"
 

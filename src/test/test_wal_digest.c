@@ -24,7 +24,7 @@
 #include "error_fixture.h"
 #include "failover/position.h"
 #include "failover/timelines.h"
-#include "failover/wal_digest.h"
+#include "failover/worker/wal_digest.h"
 #include "shared_fixture.h"
 #include "storage/fd.h"
 

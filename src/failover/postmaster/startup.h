@@ -1,0 +1,26 @@
+/*-------------------------------------------------------------------------
+ *
+ * startup.h
+ *		How a server with a replicated database starts: always as a standby.
+ *
+ * Whether it is to be the primary, an election says.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_STARTUP_H
+#define PG_LEADER_STARTUP_H
+
+/*
+ * Postmaster, in _PG_init(), once the settings are checked: see to the settings
+ * of PostgreSQL's that failover needs, and prepare each start of the server.
+ * ereport(FATAL)s if something could not work.
+ */
+extern void startup_install(void);
+
+/*
+ * Any process, when pg_leader.commit_quorum has changed: whether commits wait for
+ * other nodes.
+ */
+extern void startup_set_quorum(bool is_wanted);
+
+#endif							/* PG_LEADER_STARTUP_H */

@@ -1,0 +1,128 @@
+/*-------------------------------------------------------------------------
+ *
+ * stream_source.c
+ *		Whom a standby follows, and how its walreceiver connects to that node.
+ *
+ * Owns nothing that is shared but the word of an idle receiver.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "common/ip.h"
+#include "config.h"
+#include "failover/conninfo.h"
+#include "failover/member_name.h"
+#include "failover/walreceiver/stream_source.h"
+#include "miscadmin.h"
+#include "pgstat.h"
+#include "postmaster/interrupt.h"
+#include "shared/shared_state.h"
+#include "storage/latch.h"
+
+/* While there is nobody to follow, look this often without being woken. */
+#define LOOK_INTERVAL_MS	1000
+
+/*
+ * A host that is gone answers nothing, and connecting to one ends by this alone:
+ * connect_timeout does not count in a walreceiver.
+ */
+#define USER_TIMEOUT_MS		"2000"
+
+/* What the node knew at the last look for a leader. */
+static PublishedState published;
+
+/* The leader that this node follows; false: there is none, or it is this one. */
+static bool
+find_source(StreamSource *source)
+{
+	static KnownAddresses addresses;
+	static uint64 addresses_changes = 0;
+	const PeerAddress *address;
+
+	if (!shared_state_read(&published))
+		return false;
+	source->node_id = published.raft.leader_id;
+	if (source->node_id == RAFT_NO_NODE || source->node_id == config_node_id)
+		return false;
+	(void) shared_state_read_addresses(&addresses_changes, &addresses);
+	source->port = published.peers[source->node_id].advertised_port;
+	address = &addresses.nodes[source->node_id];
+	return source->port != 0 && address->length != 0 &&
+		pg_getnameinfo_all(&address->address, address->length, source->host,
+						   sizeof(source->host), NULL, 0, NI_NUMERICHOST) == 0;
+}
+
+/* For a change that is prepared for; ends the process as the walreceiver's own loop does. */
+static void
+wait_for_change(void)
+{
+	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
+					 LOOK_INTERVAL_MS, PG_WAIT_EXTENSION);
+	ResetLatch(MyLatch);
+	CHECK_FOR_INTERRUPTS();
+	if (ShutdownRequestPending)
+		ereport(FATAL,
+				(errcode(ERRCODE_ADMIN_SHUTDOWN),
+				 errmsg("terminating walreceiver process due to administrator command")));
+}
+
+/*
+ * The failover worker holds the receiver back when this node itself is to be
+ * promoted, and takes an idle one's word that it receives nothing: so that is taken
+ * back before the last look.
+ */
+void
+stream_source_await(StreamSource *source, bool is_idle)
+{
+	FailoverState *failover = &shared_state->failover;
+
+	for (;;)
+	{
+		ConditionVariablePrepareToSleep(&shared_state->changed);
+		(void) pg_atomic_exchange_u32(&failover->idle_receiver, 0);
+		if (pg_atomic_read_u32(&failover->is_held) == 0 &&
+			pg_atomic_read_u32(&failover->is_checked) != 0 && find_source(source))
+			break;
+		if (is_idle)
+		{
+			(void) pg_atomic_exchange_u32(&failover->idle_receiver, MyProcPid);
+			shared_state_wake_ticker();
+		}
+		wait_for_change();
+	}
+	ConditionVariableCancelSleep();
+}
+
+void
+stream_source_await_other(int32 node_id, uint64 last_term)
+{
+	StreamSource source;
+
+	for (;;)
+	{
+		stream_source_await(&source, true);
+		if (source.node_id != node_id || published.raft.leader_term > last_term)
+			return;
+		ConditionVariablePrepareToSleep(&shared_state->changed);
+		(void) pg_atomic_exchange_u32(&shared_state->failover.idle_receiver, MyProcPid);
+		wait_for_change();
+		ConditionVariableCancelSleep();
+	}
+}
+
+/* The host's name is what a certificate is compared with. */
+char *
+stream_source_conninfo(const char *conninfo, const StreamSource *source)
+{
+	const ConninfoItem items[] = {
+		{"tcp_user_timeout", USER_TIMEOUT_MS,.is_default = true},
+		{"host", config_peers.peers[source->node_id].host},
+		{"hostaddr", source->host},
+		{"port", psprintf("%d", source->port)},
+		{"application_name", member_name_make(&published)},
+		{NULL}
+	};
+
+	return conninfo_change(conninfo, items, NULL);
+}

@@ -1,0 +1,309 @@
+/*-------------------------------------------------------------------------
+ *
+ * archive.c
+ *		Keeps the archive complete across changes of the primary.
+ *
+ * Runs in the failover worker.  A worker that starts anew repeats what its
+ * predecessor did, which at worst archives some files twice.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/timeline.h"
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "access/xlogarchive.h"
+#include "access/xlogrecovery.h"
+#include "clock.h"
+#include "failover/archive_files.h"
+#include "failover/archive_progress.h"
+#include "failover/archive_restore.h"
+#include "failover/worker/archive.h"
+#include "failover/worker/archive_backlog.h"
+#include "failover/worker/archive_gap.h"
+#include "failover/worker/archive_retry.h"
+#include "failover/worker/archive_slot.h"
+#include "shared/shared_state.h"
+#include "storage/fd.h"
+
+#define LOOK_INTERVAL_MS	1000
+
+/* Before replay begins, and while a new primary archives history files in turn. */
+#define HURRY_INTERVAL_MS	50
+#define HURRY_NS			(5 * CLOCK_NS_PER_S)
+
+/* What this primary has archived, and since when it is one; 0: it is not. */
+static ArchiveProgress progress;
+static uint64 primary_since_ns = 0;
+
+void
+archive_install(void)
+{
+	archive_restore_install();
+	archive_progress_install();
+}
+
+static void
+tell_problem(const char *problem)
+{
+	FailoverState *failover = &shared_state->failover;
+
+	if (strcmp(failover->archive_problem, problem) == 0)
+		return;
+	change_begin(&failover->archive_problem_changes);
+	strlcpy(failover->archive_problem, problem, SHARED_NOTE_SIZE);
+	change_end(&failover->archive_problem_changes);
+}
+
+/* ----------
+ * Files of earlier timelines
+ * ----------
+ */
+
+/*
+ * A standby marks all that it receives as archived, unless it has an archiver of
+ * its own, and pg_basebackup does so even then.  Comments have to wait: see
+ * offer_comments().
+ */
+static void
+inherit(const char *name)
+{
+	if (XLogArchivingAlways() && IsTLHistoryFileName(name) && !XLogArchiveIsBusy(name))
+		return;
+	XLogArchiveCleanup(name);
+	if (!archive_files_is_comment(name))
+		archive_retry_offer(name);
+}
+
+/*
+ * Corrects the archive status of the files in pg_wal.  A checkpoint would archive
+ * any segment that has none, such as the partial one at the end of a timeline, and a
+ * former primary or a rewind leaves ".ready" for files that were archived since.
+ * Returns the first segment that a primary has inherited, or 0.
+ */
+static XLogSegNo
+survey(TimeLineID timeline, List *history, const ArchiveProgress *known, bool is_primary)
+{
+	DIR		   *directory = AllocateDir(XLOGDIR);
+	struct dirent *entry;
+	XLogSegNo	first = 0;
+
+	while ((entry = ReadDir(directory, XLOGDIR)) != NULL)
+	{
+		const char *name = entry->d_name;
+		TimeLineID	of_file;
+		XLogSegNo	segment = 0;
+		bool		is_archived;
+
+		if (IsXLogFileName(name))
+			XLogFromFileName(name, &of_file, &segment, wal_segment_size);
+		else if (IsTLHistoryFileName(name))
+			of_file = (TimeLineID) strtoul(name, NULL, 16);
+		else
+			continue;
+		if (of_file > timeline || (of_file == timeline && is_primary))
+			continue;
+		is_archived = segment != 0 ? segment < known->segment : of_file <= known->history_files;
+
+		if (segment != 0 && of_file != archive_files_timeline(history, segment))
+			XLogArchiveForceDone(name);
+		else if (is_archived && !XLogArchivingAlways())
+			XLogArchiveForceDone(name);
+		else if (is_archived || !is_primary)
+			continue;
+		else if (segment == 0)
+			inherit(name);
+		else if (archive_files_is_segment(psprintf(XLOGDIR "/%s", name), segment))
+		{
+			inherit(name);
+			first = first == 0 ? segment : Min(first, segment);
+		}
+		else
+			XLogArchiveForceDone(name);
+	}
+	FreeDir(directory);
+	return first;
+}
+
+/* ----------
+ * Standbys
+ * ----------
+ */
+
+static long
+watch_standby(void)
+{
+	static ArchiveProgress surveyed;
+	static TimeLineID surveyed_timeline = 0;
+	TimeLineID	timeline;
+	XLogRecPtr	replayed = GetXLogReplayRecPtr(&timeline);
+	List	   *history;
+	ArchiveProgress known;
+	SegmentRange kept;
+	const char *problem = "";
+	const char *backlog;
+
+	/* The startup process has yet to load the replication slots. */
+	if (XLogRecPtrIsInvalid(replayed))
+		return HURRY_INTERVAL_MS;
+	history = readTimeLineHistory(timeline);
+	known = archive_progress_read(history);
+	if (timeline != surveyed_timeline || memcmp(&known, &surveyed, sizeof(known)) != 0)
+		(void) survey(timeline, history, &known, false);
+	surveyed = known;
+	surveyed_timeline = timeline;
+	kept.begin = archive_slot_keep(known.segment, replayed);
+	kept.end = replayed / wal_segment_size;
+
+	/* Without a report, nothing is known to be missing. */
+	if (known.segment == 0)
+		kept.begin = kept.end = 0;
+	backlog = archive_backlog_step(history, kept);
+	if (XLogArchivingAlways())
+		problem = archive_retry_step(timeline);
+	tell_problem(backlog[0] != '\0' ? backlog : problem);
+	return LOOK_INTERVAL_MS;
+}
+
+/* ----------
+ * Primaries
+ * ----------
+ */
+
+static void
+take_over(TimeLineID timeline, List *history)
+{
+	XLogSegNo	own = ((TimeLineHistoryEntry *) linitial(history))->begin / wal_segment_size;
+	XLogSegNo	first;
+
+	progress = archive_progress_read(history);
+	first = survey(timeline, history, &progress, true);
+	if (progress.segment != 0)
+		archive_gap_check(history, progress.segment, own);
+	progress.segment = Max(progress.segment, first != 0 ? first : own);
+	progress.timeline = timeline;
+
+	/* Their status protects the files from here on. */
+	archive_slot_drop();
+}
+
+static bool
+is_history_pending(TimeLineID timeline, bool *is_comment)
+{
+	char		name[MAXFNAMELEN];
+
+	TLHistoryFileName(name, timeline);
+	if (!XLogArchiveIsBusy(name))
+		return false;
+	if (is_comment != NULL)
+		*is_comment = archive_files_is_comment(name);
+	return true;
+}
+
+/*
+ * A restore tries the timelines in ascending order until one is missing, and fails
+ * if the last is a comment.  So a comment is archived only once all later files are,
+ * or while a comment below it is missing.  A later file that was refused does not
+ * count: if the archive lacks it, it follows as soon as the comment is accepted.
+ */
+static void
+offer_comments(TimeLineID timeline)
+{
+	bool		are_later_done = true;
+
+	if (is_history_pending(timeline, NULL))
+		return;
+	for (TimeLineID earlier = timeline - 1; earlier > progress.history_files; earlier--)
+	{
+		char		name[MAXFNAMELEN];
+		bool		is_comment;
+		bool		is_hidden = false;
+
+		if (!is_history_pending(earlier, &is_comment))
+			continue;
+		(void) is_history_pending(earlier - 1, &is_hidden);
+		TLHistoryFileName(name, earlier);
+		if (is_comment && (are_later_done || is_hidden))
+			archive_retry_offer(name);
+		if (!archive_retry_is_deferred(name))
+			are_later_done = false;
+	}
+}
+
+/* It is repeated in each segment, for standbys that were cloned meanwhile. */
+static void
+report_progress(List *history)
+{
+	static ArchiveProgress reported;
+	static XLogSegNo reported_in = 0;
+	XLogSegNo	current = GetFlushRecPtr(NULL) / wal_segment_size;
+
+	while (progress.history_files < progress.timeline &&
+		   !is_history_pending(progress.history_files + 1, NULL))
+		progress.history_files++;
+	for (; progress.segment < current; progress.segment++)
+	{
+		char		name[MAXFNAMELEN];
+
+		XLogFileName(name, archive_files_timeline(history, progress.segment), progress.segment,
+					 wal_segment_size);
+		if (XLogArchiveIsBusy(name))
+			break;
+	}
+	if (current > reported_in || memcmp(&progress, &reported, sizeof(progress)) != 0)
+		reported_in = archive_progress_write(&progress) / wal_segment_size;
+	reported = progress;
+}
+
+static long
+watch_primary(void)
+{
+	TimeLineID	timeline = GetWALInsertionTimeLine();
+	List	   *history = readTimeLineHistory(timeline);
+	const char *problem;
+	const char *gap;
+
+	if (primary_since_ns == 0)
+	{
+		take_over(timeline, history);
+		primary_since_ns = clock_now_ns();
+	}
+	problem = archive_retry_step(timeline);
+	gap = archive_gap_describe();
+	tell_problem(problem[0] != '\0' ? problem : gap);
+	offer_comments(timeline);
+	report_progress(history);
+	return progress.history_files < timeline && clock_now_ns() - primary_since_ns < HURRY_NS ?
+		HURRY_INTERVAL_MS : LOOK_INTERVAL_MS;
+}
+
+void
+archive_report(void)
+{
+	if (primary_since_ns != 0)
+		report_progress(readTimeLineHistory(progress.timeline));
+}
+
+long
+archive_watch(void)
+{
+	static uint64 due_ns = 0;
+	FailoverState *failover = &shared_state->failover;
+	bool		is_open = pg_atomic_read_u32(&failover->is_open) != 0;
+	bool		is_standby = pg_atomic_read_u32(&failover->is_held) == 0 && RecoveryInProgress();
+	uint64		now_ns = clock_now_ns();
+	long		wait_ms;
+
+	if (!is_standby)
+		archive_backlog_cancel();
+
+	/* A promotion is not to wait for any of this. */
+	if (!XLogArchivingActive() || (!is_open && !is_standby))
+		return LOOK_INTERVAL_MS;
+	if (now_ns < due_ns && (!is_open || primary_since_ns != 0))
+		return (long) ((due_ns - now_ns) / CLOCK_NS_PER_MS) + 1;
+	wait_ms = is_open ? watch_primary() : watch_standby();
+	due_ns = now_ns + wait_ms * CLOCK_NS_PER_MS;
+	return wait_ms;
+}

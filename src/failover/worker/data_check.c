@@ -1,0 +1,335 @@
+/*-------------------------------------------------------------------------
+ *
+ * data_check.c
+ *		Checks what the election rules assume of this node's data.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/xlog.h"
+#include "access/xlogrecovery.h"
+#include "clock.h"
+#include "config.h"
+#include "failover/origin.h"
+#include "failover/position.h"
+#include "failover/postmaster/rejoin.h"
+#include "failover/progress.h"
+#include "failover/walsenders.h"
+#include "failover/worker/data_check.h"
+#include "failover/worker/wal_tail.h"
+#include "replication/walreceiver.h"
+#include "shared/shared_state.h"
+
+/* What one look finds can be a moment of transition; what lasts so long is not. */
+#define PERSISTENCE_NS		(2 * CLOCK_NS_PER_S)
+
+/* Where the WAL ended before any had been received. */
+static RaftPosition first_position;
+
+/* In this life of the server, so a restart is due. */
+static bool is_incomplete = false;
+
+static Origin
+present_origin(void)
+{
+	return (Origin) pg_atomic_read_u32(&shared_state->failover.origin);
+}
+
+static void
+tell_problem(const char *problem)
+{
+	failover_state_tell_problem(&shared_state->failover, problem);
+}
+
+static RaftPosition
+replayed_position(void)
+{
+	TimeLineID	timeline;
+	RaftPosition position;
+
+	position.lsn = GetXLogReplayRecPtr(&timeline);
+	position.timeline = timeline;
+	return position;
+}
+
+/* The startup process asks for a stream when it has read all WAL that is there. */
+static bool
+has_replayed_all(void)
+{
+	return !XLogRecPtrIsInvalid(GetWalRcvFlushRecPtr(NULL, NULL));
+}
+
+/* ----------
+ * At the start
+ * ----------
+ */
+
+/*
+ * A new cluster takes the data that it is given.  That this node says "new" shows
+ * nothing, as a restored backup can bring the setting along: a majority has to say
+ * so, and nobody otherwise.
+ */
+static bool
+is_cluster_new(const PublishedState *published)
+{
+	int			count = 1;
+
+	if (published->raft.standing >= RAFT_MEMBER)
+		return false;
+	for (int i = 0; i < config_peers.count; i++)
+	{
+		const RaftPeerView *peer = &published->peers[i];
+
+		if (i == config_node_id || peer->last_heard_ns == 0)
+			continue;
+		if (peer->standing >= RAFT_MEMBER)
+			return false;
+		count++;
+	}
+	return count >= published->raft.quorum;
+}
+
+/*
+ * Data on which pg_leader has never run is also normal for a member that has never
+ * had this database: after pg_upgrade, or when failover has just been enabled.
+ */
+static DataVerdict
+check_unclaimed(const PublishedState *published)
+{
+	const RaftView *view = &published->raft;
+	RaftPosition confirmed;
+
+	if (view->standing < RAFT_MEMBER)
+		return is_cluster_new(published) ? DATA_SOUND : DATA_UNCHECKED;
+
+	/* The operator may yet vouch for it, by pg_leader_forget_state(). */
+	if (view->standing == RAFT_AMNESIAC && view->leader_id == RAFT_NO_NODE)
+		return DATA_UNCHECKED;
+	if (view->standing == RAFT_MEMBER && !view->data_mark.is_set &&
+		!progress_read_confirmed(&confirmed))
+		return DATA_SOUND;
+	origin_reject(ORIGIN_PREDATES);
+	return DATA_FOREIGN;
+}
+
+/*
+ * A node that is alone has no other data to prefer.  A cluster that changes its size
+ * is bootstrapped again, but its data has to be its own.  Only a former member has
+ * made a promise.
+ */
+static DataVerdict
+check_foreign(const PublishedState *published)
+{
+	if (config_peers.count == 1)
+		return DATA_SOUND;
+	if (published->raft.standing >= RAFT_MEMBER || published->raft.max_promise_ns != 0)
+		return DATA_FOREIGN;
+	return is_cluster_new(published) ? DATA_SOUND : DATA_UNCHECKED;
+}
+
+/* What was confirmed may have ended within a record, which is lost harmlessly. */
+static bool
+has_all_confirmed(void)
+{
+	RaftPosition confirmed;
+	char	   *damage;
+
+	(void) progress_read_confirmed(&confirmed);
+	if (raft_compare_positions(&first_position, &confirmed) >= 0)
+		return true;
+	if (confirmed.lsn > first_position.lsn &&
+		wal_tail_examine_to(&confirmed, &damage) == WAL_TAIL_EMPTY)
+		return true;
+	ereport(WARNING,
+			(errcode(ERRCODE_DATA_CORRUPTED),
+			 errmsg("node %d has less WAL than it has confirmed", config_node_id),
+			 errdetail("Its WAL ends at %X/%X on timeline %u, but had reached %X/%X on timeline %u.",
+					   LSN_FORMAT_ARGS(first_position.lsn), (TimeLineID) first_position.timeline,
+					   LSN_FORMAT_ARGS(confirmed.lsn), (TimeLineID) confirmed.timeline),
+			 config_peers.count == 1 ? 0 :
+			 errhint("The node does not vote until it has heard from a leader, and then catches up.  Unless its data was restored, check its storage.")));
+	return config_peers.count == 1;
+}
+
+static DataVerdict
+check_at_start(const PublishedState *published)
+{
+	FailoverState *failover = &shared_state->failover;
+	const RaftView *view = &published->raft;
+	Origin		origin = present_origin();
+	DataVerdict verdict = DATA_SOUND;
+
+	/* The view may show a mark that is not durable. */
+	if (view->storage_failed)
+		return DATA_UNCHECKED;
+	if (origin == ORIGIN_UNCLAIMED)
+		verdict = check_unclaimed(published);
+	else if (origin_is_foreign(origin))
+		verdict = check_foreign(published);
+	if (verdict != DATA_SOUND)
+		return verdict;
+	if (!has_replayed_all())
+		return DATA_UNCHECKED;
+
+	/* Who is no member compares its data with all others before it votes. */
+	first_position = replayed_position();
+	if (view->standing == RAFT_MEMBER && !view->data_mark.is_set && !has_all_confirmed())
+	{
+		origin_reject(ORIGIN_SHORT);
+		return DATA_INCOMPLETE;
+	}
+	if (view->standing != RAFT_MEMBER)
+		progress_reset_confirmed();
+	if (origin == ORIGIN_SHORT)
+		tell_problem(origin_describe(origin));
+	origin_accept((TimeLineID) first_position.timeline);
+	pg_atomic_write_u32(&failover->is_copy, 0);
+	pg_atomic_write_u32(&failover->is_checked, 1);
+	shared_state_wake_ticker();
+	ConditionVariableBroadcast(&shared_state->changed);
+	return DATA_SOUND;
+}
+
+/* ----------
+ * While the node follows
+ * ----------
+ */
+
+static bool
+has_lasted(uint64 *since_ns, bool is_so)
+{
+	uint64		now_ns = clock_now_ns();
+
+	if (!is_so)
+		*since_ns = 0;
+	else if (*since_ns == 0)
+		*since_ns = now_ns;
+	return is_so && now_ns - *since_ns >= PERSISTENCE_NS;
+}
+
+/* The leader sends only WAL that it has, so somebody else has written the rest. */
+static bool
+is_ahead_of_leader(const RaftPeerView *leader)
+{
+	static uint64 since_ns = 0;
+
+	return has_lasted(&since_ns,
+					  leader->position.timeline == first_position.timeline &&
+					  leader->position.lsn < first_position.lsn);
+}
+
+/*
+ * PostgreSQL reads a damaged record again and again, and fetches it anew only after
+ * a restart.  If the leader's copy cannot be replayed either, it does not continue
+ * this node's WAL.
+ */
+static DataVerdict
+check_replay(void)
+{
+	static XLogRecPtr former = InvalidXLogRecPtr;
+	static uint64 since_ns = 0;
+	XLogRecPtr	replayed = GetXLogReplayRecPtr(NULL);
+	bool		is_still = replayed == former;
+	char	   *damage = NULL;
+
+	former = replayed;
+	if (!has_lasted(&since_ns, is_still && wal_tail_examine(&damage) == WAL_TAIL_DAMAGED))
+		return DATA_SOUND;
+	ereport(WARNING,
+			(errcode(ERRCODE_DATA_CORRUPTED),
+			 errmsg("WAL of node %d is damaged", config_node_id),
+			 errdetail("%s", damage),
+			 errhint("Check the storage of this node.")));
+	return origin_note_damage(replayed) ? DATA_INCOMPLETE : DATA_FOREIGN;
+}
+
+static DataVerdict
+check_while_following(const PublishedState *published)
+{
+	int32		leader_id = published->raft.leader_id;
+	DataVerdict verdict;
+
+	if (leader_id == RAFT_NO_NODE || leader_id == config_node_id ||
+		published->peers[leader_id].position.timeline != published->raft.leader_term)
+		return DATA_SOUND;
+	verdict = is_ahead_of_leader(&published->peers[leader_id]) ? DATA_FOREIGN : check_replay();
+	if (verdict == DATA_FOREIGN)
+	{
+		pg_atomic_write_u32(&shared_state->failover.is_checked, 0);
+		origin_reject(ORIGIN_MISMATCH);
+	}
+	return verdict;
+}
+
+/* ----------
+ * Each turn
+ * ----------
+ */
+
+static void
+report_foreign(const PublishedState *published)
+{
+	static bool is_logged = false;
+	const char *cause = origin_describe(present_origin());
+	const char *remedy = "It is replaced by a base backup of the next leader.";
+	const char *obstacle = rejoin_obstacle(published->raft.leader_term);
+
+	if (!config_rejoin || published->raft.standing < RAFT_MEMBER)
+		remedy = "Replace it by a base backup of the primary.";
+	tell_problem(obstacle != NULL ? obstacle : psprintf("%s %s", cause, remedy));
+	if (!is_logged)
+		ereport(WARNING,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("data of node %d cannot be used by the cluster", config_node_id),
+				 errdetail("%s", cause),
+				 errhint("%s  To keep this data instead, stop all nodes and make a new cluster from this server.",
+						 remedy)));
+	is_logged = true;
+}
+
+DataVerdict
+data_check(const PublishedState *published)
+{
+	DataVerdict verdict;
+
+	if (is_incomplete)
+		return DATA_INCOMPLETE;
+	if (pg_atomic_read_u32(&shared_state->failover.is_checked) == 0)
+		verdict = check_at_start(published);
+	else
+		verdict = check_while_following(published);
+	is_incomplete = verdict == DATA_INCOMPLETE;
+	if (verdict == DATA_FOREIGN)
+		report_foreign(published);
+	return verdict;
+}
+
+void
+data_check_record_progress(const PublishedState *published)
+{
+	FailoverState *failover = &shared_state->failover;
+	RaftPosition position = replayed_position();
+
+	if (pg_atomic_read_u32(&failover->is_open) != 0)
+	{
+		TimeLineID	timeline;
+
+		position.lsn = GetFlushRecPtr(&timeline);
+		position.timeline = timeline;
+		progress_raise_confirmed(&position);
+		position.lsn = Min(position.lsn, walsenders_committed());
+		if (position.lsn != InvalidXLogRecPtr)
+			progress_raise_committed(&position);
+	}
+
+	/* In a smaller cluster the walreceiver knows better; see confirmed_lsn(). */
+	else if (raft_copies_needed(config_peers.count) > 1 &&
+			 pg_atomic_read_u32(&failover->is_checked) != 0 &&
+			 position.timeline == published->committed.timeline)
+	{
+		position.lsn = Min(position.lsn, published->committed.lsn);
+		if (position.lsn != InvalidXLogRecPtr)
+			progress_raise_committed(&position);
+	}
+}
