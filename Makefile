@@ -74,7 +74,7 @@
 #:   make coverage        lines and branches of the core that the unit tests reach
 #:
 #: Change
-#:   make format          lay out C and Perl, renew typedefs.list
+#:   make format          lay out C and Perl, renew typedefs.list and the diagram of states
 #:   make lint            layout, layers, exports, static analysis, hygiene
 #:
 #: All but "make", "make install" and "make clean" install the Debian packages that
@@ -109,7 +109,7 @@ EXTRA_CLEAN = build tmp_regress
 SCRIPT_TREE = $(sort $(patsubst $(srcdir)/%,%,$(shell find $(srcdir)/script $(srcdir)/config \
 	-path $(srcdir)/script/dev -prune -o -type f ! -name '*~' ! -name '.*' -print))) \
 	t/PgLeaderSampler.pm t/PgLeaderSession.pm
-DOCUMENT_TREE = README.md CHANGELOG.md CONTRIBUTING.md LICENSE src/README.md $(sort $(patsubst $(srcdir)/%,%,$(wildcard \
+DOCUMENT_TREE = README.md CHANGELOG.md CONTRIBUTING.md LICENSE src/README.md src/failover/README.md $(sort $(patsubst $(srcdir)/%,%,$(wildcard \
 	$(srcdir)/docs/*.md $(srcdir)/docs/*.svg)))
 script_folder = $(datadir)/pg_leader
 document_folder = $(docdir)/pg_leader
@@ -324,6 +324,7 @@ format:
 	@$(DEV)/install_packages.sh lint
 	@$(DEV)/list_typedefs.sh > typedefs.list.new && mv typedefs.list.new typedefs.list
 	@$(DEV)/format.sh
+	@$(DEV)/lifecycle_page.sh > lifecycle.md.new && mv lifecycle.md.new docs/lifecycle.md
 
 lint:
 	@$(DEV)/install_packages.sh lint

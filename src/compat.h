@@ -98,6 +98,33 @@ compat_create_wait_event_set(int event_count)
 #define compat_has_wal_writer()	(ProcGlobal->walwriterLatch != NULL)
 #endif
 
+/* 17 has a WAL summarizer, for which the end of recovery waits. */
+#if PG_VERSION_NUM >= 170000
+#include "postmaster/walsummarizer.h"
+
+static inline XLogRecPtr
+compat_summarized_lsn(void)
+{
+	TimeLineID	timeline;
+	XLogRecPtr	summarized;
+	XLogRecPtr	pending;
+	int			pid;
+
+	GetWalSummarizerState(&timeline, &summarized, &pending, &pid);
+	return pending;
+}
+#else
+#define compat_summarized_lsn()		0
+#endif
+
+#if PG_VERSION_NUM >= 180000
+#define compat_wake_summarizer()	WakeupWalSummarizer()
+#elif PG_VERSION_NUM >= 170000
+#define compat_wake_summarizer()	SetWalSummarizerLatch()
+#else
+#define compat_wake_summarizer()	((void) 0)
+#endif
+
 /* All settings of this process, and their number (utils/guc_tables.h). */
 #if PG_VERSION_NUM >= 160000
 #define compat_get_guc_variables(count)	get_guc_variables(count)

@@ -15,7 +15,7 @@
 #include "auth.h"
 #include "clock.h"
 #include "config.h"
-#include "failover/postmaster/startup.h"
+#include "failover/postmaster/server_settings.h"
 #include "hook/hook_command.h"
 #include "log/event_fields.h"
 #include "settings.h"
@@ -246,7 +246,7 @@ assign_initial_state(int newval, void *extra)
 static void
 assign_commit_quorum(bool newval, void *extra)
 {
-	startup_set_quorum(newval);
+	server_settings_set_quorum(newval);
 }
 
 static void

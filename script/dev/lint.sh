@@ -48,6 +48,11 @@ check_typedefs()
 	script/dev/list_typedefs.sh | diff -u typedefs.list - || echo "make format renews typedefs.list"
 }
 
+check_lifecycle_page()
+{
+	script/dev/lifecycle_page.sh | diff -u docs/lifecycle.md - || echo "make format renews docs/lifecycle.md"
+}
+
 check_text()
 {
 	local file
@@ -305,6 +310,7 @@ check_dead()
 
 run "layout of C and Perl" check_format
 run "typedefs.list" check_typedefs
+run "diagram of states" check_lifecycle_page
 run "ends of lines and files" check_text
 run "layers: includes of the extension" check_extension_includes
 run "layers: includes of core and wire" check_core_includes

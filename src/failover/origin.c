@@ -155,7 +155,7 @@ allow_standby(ControlFileData *control)
 static void
 publish(Origin origin)
 {
-	pg_atomic_write_u32(&shared_state->failover.origin, origin);
+	LIFECYCLE_SET(origin, origin);
 }
 
 bool
@@ -171,7 +171,7 @@ origin_begin(void)
 
 	/* A node that is alone would have nobody to catch up with. */
 	if ((record.origin == ORIGIN_COPY || record.origin == ORIGIN_SHORT) && config_peers.count > 1)
-		pg_atomic_write_u32(&shared_state->failover.is_copy, 1);
+		LIFECYCLE_SET(is_copy, true);
 	if (allow_standby(control))
 		return true;
 	on_shmem_exit(record_stop, (Datum) 0);

@@ -56,7 +56,7 @@ read_standby(RaftData *data)
 	XLogRecPtr	end;
 	TimeLineID	unjoined;
 
-	if (pg_atomic_read_u32(&shared_state->failover.is_checked) == 0)
+	if (!lifecycle_has(GATE_POSITION))
 		return;
 	end = position_received(&replayed, &timeline);
 	if (XLogRecPtrIsInvalid(replayed))
@@ -86,8 +86,7 @@ position_read(RaftData *data)
 
 		if (timeline == granted)
 		{
-			data->state = pg_atomic_read_u32(&failover->is_open) != 0 ?
-				RAFT_DATA_PRIMARY : RAFT_DATA_PROMOTING;
+			data->state = lifecycle_has(GATE_OPEN) ? RAFT_DATA_PRIMARY : RAFT_DATA_PROMOTING;
 			data->position.lsn = flushed;
 			data->position.timeline = timeline;
 			return;

@@ -3,8 +3,6 @@
  * database.c
  *		What the ticker does for a replicated database.
  *
- * Takes no lock.
- *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
@@ -38,7 +36,7 @@ void
 database_serve_promotion(Drive *drive, DatabaseCarryOut carry_out)
 {
 	FailoverState *failover = &shared_state->failover;
-	uint64		timeline = pg_atomic_read_u64(&failover->asked_timeline);
+	uint64		timeline = lifecycle_read().asked_timeline;
 	RaftInput	input = {RAFT_INPUT_PROMOTE};
 
 	if (timeline == 0)
@@ -50,24 +48,22 @@ database_serve_promotion(Drive *drive, DatabaseCarryOut carry_out)
 			pg_atomic_write_u64(&failover->granted_timeline, timeline);
 		carry_out();
 	}
-	pg_write_barrier();
-	pg_atomic_write_u64(&failover->asked_timeline, 0);
+	LIFECYCLE_SET(asked_timeline, 0);
 	ConditionVariableBroadcast(&shared_state->changed);
 }
 
 void
 database_mark_data(Drive *drive, DatabaseCarryOut carry_out)
 {
-	FailoverState *failover = &shared_state->failover;
 	RaftInput	input = {RAFT_INPUT_MARK_DATA};
 
-	if (pg_atomic_read_u32(&failover->mark) != MARK_WANTED)
+	if (!lifecycle_has(GATE_MARK) || lifecycle_read().is_marked)
 		return;
 	(void) drive_feed(drive, &input);
 	carry_out();
 	if (!drive->view.data_mark.is_set)
 		return;
-	pg_atomic_write_u32(&failover->mark, MARK_DONE);
+	LIFECYCLE_SET(is_marked, true);
 	ConditionVariableBroadcast(&shared_state->changed);
 }
 
@@ -76,7 +72,7 @@ database_resume_mark(Drive *drive, DatabaseCarryOut carry_out)
 {
 	RaftInput	input = {RAFT_INPUT_MARK_DATA};
 
-	if (pg_atomic_read_u32(&shared_state->failover.mark) == MARK_NOT_WANTED)
+	if (!lifecycle_has(GATE_MARK))
 		return;
 	(void) drive_feed(drive, &input);
 	carry_out();
@@ -100,10 +96,26 @@ choose_successor(const Drive *drive, const ControlCall *call)
 	return successor;
 }
 
+/* With RAFT_NO_NODE, the request is withdrawn. */
+static void
+ask_for_switchover(int32 successor, pid_t requester)
+{
+	Lifecycle	present = lifecycle_read();
+	Lifecycle  *life;
+
+	if (successor == (present.wants_switchover ? present.successor : RAFT_NO_NODE))
+		return;
+	life = lifecycle_lock();
+	life->wants_switchover = successor != RAFT_NO_NODE;
+	life->successor = successor;
+	life->requester = requester;
+	shared_state_unlock();
+	ConditionVariableBroadcast(&shared_state->changed);
+}
+
 bool
 database_may_resign(Drive *drive, const ControlCall *call, DatabaseCarryOut carry_out)
 {
-	FailoverState *failover = &shared_state->failover;
 	const RaftView *view = &drive->view;
 	RaftInput	input = {RAFT_INPUT_DATA};
 	RaftPeerView peer;
@@ -112,15 +124,10 @@ database_may_resign(Drive *drive, const ControlCall *call, DatabaseCarryOut carr
 	if (view->role != RAFT_LEADER || view->data.state != RAFT_DATA_PRIMARY)
 		return true;
 	successor = choose_successor(drive, call);
-	if (pg_atomic_read_u32(&failover->successor) != (uint32) (successor + 1))
-	{
-		pg_atomic_write_u32(&failover->requester, call->requester_pid);
-		pg_atomic_write_u32(&failover->successor, successor + 1);
-		ConditionVariableBroadcast(&shared_state->changed);
-	}
+	ask_for_switchover(successor, call->requester_pid);
 	if (successor == RAFT_NO_NODE)
 		return true;
-	if (pg_atomic_read_u32(&failover->is_closed) == 0)
+	if (!lifecycle_has(GATE_CLOSED))
 		return false;
 	position_read(&input.of.data);
 	(void) drive_feed(drive, &input);
@@ -184,7 +191,7 @@ bool
 database_is_replaced(const RaftDurable *durable)
 {
 	return durable->standing == RAFT_MEMBER && !durable->data_mark.is_set &&
-		pg_atomic_read_u32(&shared_state->failover.is_copy) != 0;
+		lifecycle_read().is_copy;
 }
 
 /*

@@ -7,7 +7,7 @@
  * It tells the core of the data, and stands between the core and the failover
  * worker: that one asks whether the server may be promoted, and is asked to
  * close it before its leadership ends.  The requests and answers are in
- * shared_state->failover.
+ * shared/lifecycle.h.
  *
  * For the ticker alone.  Each function may feed the core; then it calls
  * "carry_out", which does what the core has decided.

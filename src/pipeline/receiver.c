@@ -26,7 +26,7 @@
 #include "clock.h"
 #include "compat.h"
 #include "config.h"
-#include "failover/worker/switchover.h"
+#include "failover/shutdown.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "pipeline/queues.h"

@@ -31,7 +31,7 @@
 #include "clock.h"
 #include "config.h"
 #include "failover/postmaster/shutdown_notice.h"
-#include "failover/worker/switchover.h"
+#include "failover/shutdown.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "pipeline/last_words.h"

@@ -17,33 +17,13 @@ StaticAssertDecl(RAFT_MAX_NODES < (1 << LEADER_BITS), "a node id and \"nobody\" 
 void
 failover_state_init(FailoverState *state)
 {
+	pg_atomic_init_u32(&state->gates, 0);
+	pg_atomic_init_u64(&state->granted_timeline, 0);
 	pg_atomic_init_u64(&state->allegiance, 0);
-	pg_atomic_init_u64(&state->following, 0);
 	pg_atomic_init_u64(&state->leaving, 0);
 	pg_atomic_init_u64(&state->taken, 0);
 	pg_atomic_init_u32(&state->unjoined_timeline, 0);
-	change_init(&state->problem_changes);
-	change_init(&state->archive_problem_changes);
-	pg_atomic_init_u32(&state->is_held, 0);
-	pg_atomic_init_u32(&state->idle_receiver, 0);
-	pg_atomic_init_u64(&state->asked_timeline, 0);
-	pg_atomic_init_u64(&state->granted_timeline, 0);
-	pg_atomic_init_u32(&state->origin, 0);
-	pg_atomic_init_u32(&state->is_copy, 0);
-	pg_atomic_init_u32(&state->is_checked, 0);
-	pg_atomic_init_u32(&state->has_successor, 0);
-	pg_atomic_init_u32(&state->rejoin_need, 0);
-	pg_atomic_init_u32(&state->is_astray, 0);
-	pg_atomic_init_u32(&state->missed_timeline, 0);
-	pg_atomic_init_u32(&state->is_wal_damaged, 0);
-	pg_atomic_init_u64(&state->lacking_at, 0);
-	pg_atomic_init_u32(&state->mark, MARK_NOT_WANTED);
-	pg_atomic_init_u32(&state->is_open, 0);
 	pg_atomic_init_u64(&state->without_quorum, 0);
-	pg_atomic_init_u32(&state->successor, 0);
-	pg_atomic_init_u32(&state->requester, 0);
-	pg_atomic_init_u32(&state->is_closing, 0);
-	pg_atomic_init_u32(&state->is_closed, 0);
 	for (int i = 0; i < RAFT_MAX_NODES; i++)
 	{
 		pg_atomic_init_u32(&state->followers[i], 0);
@@ -81,29 +61,4 @@ failover_state_allegiance(FailoverState *state)
 	allegiance.term = word >> LEADER_BITS;
 	allegiance.leader = (int32) (word & ((1 << LEADER_BITS) - 1)) - 1;
 	return allegiance;
-}
-
-void
-failover_state_release(FailoverState *state, int session)
-{
-	uint32		expected = session;
-
-	(void) pg_atomic_compare_exchange_u32(&state->requester, &expected, 0);
-}
-
-void
-failover_state_tell_problem(FailoverState *state, const char *problem)
-{
-	if (strcmp(state->problem, problem) == 0)
-		return;
-	change_begin(&state->problem_changes);
-	strlcpy(state->problem, problem, SHARED_NOTE_SIZE);
-	change_end(&state->problem_changes);
-}
-
-void
-failover_state_read_problem(FailoverState *state, char problem[SHARED_NOTE_SIZE])
-{
-	if (!change_copy(&state->problem_changes, problem, state->problem, SHARED_NOTE_SIZE))
-		problem[0] = '\0';
 }

@@ -79,6 +79,8 @@ init_state(SharedState *state)
 	state->baseline.lock = &locks[2].lock;
 	state->baseline.reset_at = GetCurrentTimestamp();
 	history_init(&state->history);
+	state->lifecycle.since = GetCurrentTimestamp();
+	state->lifecycle.since_ns = state->lifecycle.progress_ns = clock_now_ns();
 	failover_state_init(&state->failover);
 }
 

@@ -9,6 +9,7 @@
  *	field				written by		under			read under
  *	published			ticker			lock, exclusive	lock, shared
  *	addresses			launcher		lock, exclusive	lock, shared
+ *	lifecycle, failover_notes	see lifecycle.h: lock, exclusive; shared
  *	ticker_latch		ticker			none			none: a pointer
  *	lease				see lease_cell.h, lock-free
  *	workers				each its own	atomics			atomics
@@ -39,6 +40,7 @@
 #include "shared/failover_state.h"
 #include "shared/history.h"
 #include "shared/lease_cell.h"
+#include "shared/lifecycle.h"
 #include "shared/published_state.h"
 #include "shared/statistics.h"
 #include "storage/lwlock.h"
@@ -71,7 +73,7 @@ typedef struct SharedState
 	LeaseCell	lease;
 	WorkerSlot	workers[WORKER_KINDS];
 
-	LWLock	   *lock;			/* guards "addresses" and "published" */
+	LWLock	   *lock;			/* see above */
 	pg_atomic_uint32 waiting_writers;	/* a bit for each WorkerKind */
 
 	/* Lets receiver and sender skip the lock while their copies are current. */
@@ -86,7 +88,8 @@ typedef struct SharedState
 	struct Latch *ticker_latch;
 
 	ConditionVariable changed;	/* broadcast when the published role, leader,
-								 * term, standing or lease changes */
+								 * term, standing or lease changes, or the
+								 * life cycle's state */
 	PublishedState published;
 	ControlSlot control;
 
@@ -97,6 +100,8 @@ typedef struct SharedState
 	Baseline	baseline;
 	History		history;
 	LoggerState logger;
+	Lifecycle	lifecycle;
+	char		failover_notes[NOTE_TOPICS][SHARED_NOTE_SIZE];
 	FailoverState failover;
 } SharedState;
 

@@ -89,20 +89,19 @@ add_delay(SqlRow *row, bool has_all)
 static void
 add_standby(SqlRow *row, const PublishedState *state)
 {
-	uint64		following = pg_atomic_read_u64(&shared_state->failover.following);
+	ReceiverReport receiver = lifecycle_read().receiver;
 	XLogRecPtr	replayed = GetXLogReplayRecPtr(NULL);
 	XLogRecPtr	end;
 	bool		is_streaming;
 
 	SpinLockAcquire(&WalRcv->mutex);
 	end = WalRcv->latestWalEnd;
-	is_streaming = WalRcv->pid != 0 && WalRcv->pid == FOLLOWING_PID(following) &&
-		WalRcv->ready_to_display &&
-		(pid_t) pg_atomic_read_u32(&shared_state->failover.idle_receiver) != WalRcv->pid;
+	is_streaming = WalRcv->pid != 0 && WalRcv->pid == receiver.pid &&
+		WalRcv->ready_to_display && receiver.idle_pid != WalRcv->pid;
 	SpinLockRelease(&WalRcv->mutex);
 
 	end = Max(end, end_of_leader(state));
-	sql_row_add_id(row, is_streaming ? FOLLOWING_NODE(following) : RAFT_NO_NODE);
+	sql_row_add_id(row, is_streaming ? receiver.source : RAFT_NO_NODE);
 
 	/* Who is ahead, and does not follow, has other records. */
 	if (!is_streaming && replayed > end)

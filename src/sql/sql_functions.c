@@ -497,7 +497,7 @@ pg_leader_step_down(PG_FUNCTION_ARGS)
 	if (answer.result != RAFT_OK)
 		elog(ERROR, "step-down was refused with result %d", answer.result);
 
-	failover_state_release(&shared_state->failover, MyProcPid);
+	lifecycle_release_requester(MyProcPid);
 	if (answer.successor == RAFT_NO_NODE)
 		PG_RETURN_NULL();
 	PG_RETURN_INT32(answer.successor);
@@ -575,7 +575,7 @@ pg_leader_transfer(PG_FUNCTION_ARGS)
 		elog(ERROR, "transfer was refused with result %d", answer.result);
 
 	leader_id = wait_for_next_leader(answer.term);
-	failover_state_release(&shared_state->failover, MyProcPid);
+	lifecycle_release_requester(MyProcPid);
 	if (leader_id == RAFT_NO_NODE)
 	{
 		ereport(WARNING,

@@ -182,22 +182,15 @@ describe_node(const PublishedState *state, bool live, uint64 now_ns)
 						  config_peers.count, now_ns);
 	append_sentence(&note, state->conflict_note);
 
-	/* What kept a standby from following is over with its promotion. */
-	if (config_failover && state->raft.data.state != RAFT_DATA_PRIMARY)
+	for (NoteTopic topic = 0; config_failover && topic < NOTE_TOPICS; topic++)
 	{
-		char		problem[SHARED_NOTE_SIZE];
+		char		sentence[SHARED_NOTE_SIZE];
 
-		failover_state_read_problem(&shared_state->failover, problem);
-		append_sentence(&note, problem);
-	}
-	if (config_failover)
-	{
-		FailoverState *failover = &shared_state->failover;
-		char		problem[SHARED_NOTE_SIZE];
-
-		if (change_copy(&failover->archive_problem_changes, problem,
-						failover->archive_problem, sizeof(problem)))
-			append_sentence(&note, problem);
+		/* What kept a standby from following is over with its promotion. */
+		if (topic == NOTE_STANDBY && state->raft.data.state == RAFT_DATA_PRIMARY)
+			continue;
+		failover_note_get(topic, sentence);
+		append_sentence(&note, sentence);
 	}
 	if (state->raft.standing != RAFT_MEMBER)
 		append_sentence(&note, state->state_note);

@@ -178,6 +178,17 @@ shared_fixture_end(void)
 	assert_int_equal(held, 0);
 }
 
+/* The server is in that state of its life cycle. */
+static pg_attribute_unused()
+void
+shared_fixture_enter(ServerState state)
+{
+	pg_atomic_uint32 *gates = &shared_state->failover.gates;
+
+	shared_state->lifecycle.state = state;
+	pg_atomic_write_u32(gates, lifecycle_gates(state, pg_atomic_read_u32(gates)));
+}
+
 /* The ticker tells that it lives. */
 static void
 shared_fixture_refresh(void)

@@ -79,6 +79,7 @@ AuxProcType MyAuxProcType = WalReceiverProcess;
 
 MemoryContext CurrentMemoryContext;
 MemoryContext TopMemoryContext;
+int			wal_receiver_status_interval = 10;
 int			wal_segment_size = 16 * 1024 * 1024;
 
 static WalRcvData walreceiver;
@@ -88,6 +89,11 @@ char *
 MemoryContextStrdup(MemoryContext context, const char *string)
 {
 	return pstrdup(string);
+}
+
+void
+before_shmem_exit(pg_on_exit_callback function, Datum arg)
+{
 }
 
 void
@@ -191,7 +197,7 @@ int
 WaitLatch(Latch *latch, int wakeEvents, long timeout, uint32 wait_event_info)
 {
 	assert_true(waits++ < 10);
-	assert_int_equal(pg_atomic_read_u32(&shared_state->failover.idle_receiver), idle_receiver);
+	assert_int_equal(shared_state->lifecycle.receiver.idle_pid, idle_receiver);
 	assert_non_null(meanwhile);
 	meanwhile();
 	return 0;
@@ -418,7 +424,9 @@ set_up(void **state)
 	set_address(LEADER, "10.0.0.1", AF_INET);
 	set_address(OTHER, "10.0.0.2", AF_INET);
 	failover_state_init(&shared_state->failover);
-	pg_atomic_write_u32(&shared_state->failover.is_checked, 1);
+	memset(&shared_state->lifecycle, 0, sizeof(shared_state->lifecycle));
+	failover_note_set(NOTE_STANDBY, "");
+	shared_fixture_enter(SERVER_AWAITING_LEADER);
 	obey(LEADER, TERM);
 	return 0;
 }

@@ -213,7 +213,7 @@ set_up(void **state)
 {
 	shared_fixture_begin();
 	shared_fixture_publish(SELF, TERM, CLOCK_NS_PER_S);
-	pg_atomic_write_u32(&shared_state->failover.is_open, 1);
+	shared_fixture_enter(SERVER_PRIMARY);
 	pg_atomic_write_u32(&shared_state->workers[WORKER_LAUNCHER].pid, 1);
 	config_commit_quorum = true;
 	MyBackendType = B_BACKEND;
@@ -518,9 +518,9 @@ test_no_commit_without_the_lease(void **state)
 
 	/* Nor during a handover: the successor is to have all that there is. */
 	shared_fixture_publish(SELF, TERM, CLOCK_NS_PER_S);
-	assert_true(commits_are_taken());
-	pg_atomic_write_u32(&shared_state->failover.is_closing, 1);
-	assert_false(commits_are_taken());
+	assert_int_equal(lifecycle_write_status(), WRITES_TAKEN);
+	shared_fixture_enter(SERVER_SWITCHOVER);
+	assert_int_equal(lifecycle_write_status(), WRITES_REFUSED);
 	ASSERT_ERROR(commit(NULL), "does not lead");
 	ASSERT_ERROR(commits_begin_second_phase(), "does not lead");
 
@@ -620,7 +620,7 @@ static void
 open_database(void)
 {
 	if (sleeps == 3)
-		pg_atomic_write_u32(&shared_state->failover.is_open, 1);
+		shared_fixture_enter(SERVER_PRIMARY);
 }
 
 /* What it has inherited may be lost with it, until its own first record is not. */
@@ -628,7 +628,7 @@ static void
 test_new_primary_lets_nobody_see_its_data(void **state)
 {
 	meanwhile = open_database;
-	pg_atomic_write_u32(&shared_state->failover.is_open, 0);
+	shared_fixture_enter(SERVER_AWAITING_QUORUM);
 	commits_await_certainty();
 	assert_int_equal(sleeps, 3);
 }
@@ -717,7 +717,7 @@ test_workers_of_a_standby(void **state)
 {
 	MyBackendType = B_BG_WORKER;
 	is_in_recovery = true;
-	pg_atomic_write_u32(&shared_state->failover.is_open, 0);
+	shared_fixture_enter(SERVER_AWAITING_QUORUM);
 	commit(NULL);
 	assert_int_equal(sleeps, 0);
 }

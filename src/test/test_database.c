@@ -110,7 +110,7 @@ tear_down(void **state)
 static uint32
 asked_successor(void)
 {
-	return pg_atomic_read_u32(&shared_state->failover.successor);
+	return shared_state->lifecycle.wants_switchover ? 1 + shared_state->lifecycle.successor : 0;
 }
 
 /* It acknowledges the present round, having all up to that place. */
@@ -140,7 +140,7 @@ test_successor_without_rank_is_waited_for(void **state)
 	assert_int_equal(core_peer(&core, SUCCESSOR).rank, RAFT_NO_RANK);
 	assert_false(database_may_resign(&drive, &call, carry_out));
 	assert_int_equal(asked_successor(), 1 + SUCCESSOR);
-	assert_int_equal(pg_atomic_read_u32(&shared_state->failover.requester), REQUESTER_PID);
+	assert_int_equal(shared_state->lifecycle.requester, REQUESTER_PID);
 }
 
 static void
@@ -154,7 +154,7 @@ test_primary_goes_when_successor_has_all(void **state)
 
 	/* The last record, of which it has not told yet. */
 	core.data.position.lsn = end + 8;
-	pg_atomic_write_u32(&shared_state->failover.is_closed, 1);
+	shared_fixture_enter(SERVER_HANDED_OVER);
 	assert_false(database_may_resign(&drive, &call, carry_out));
 	assert_int_equal(carried_out, 1);
 	hear_successor(end + 8);
@@ -281,7 +281,8 @@ test_next_ticker_keeps_the_mark(void **state)
 	assert_false(core.disk.data_mark.is_set);
 
 	core_mark_data(&core);
-	pg_atomic_write_u32(&shared_state->failover.mark, MARK_DONE);
+	shared_fixture_enter(SERVER_MARKING);
+	shared_state->lifecycle.is_marked = true;
 	core_restart(&core, MS(10));
 	database_resume_mark(&drive, carry_out);
 	core_tell_data(&core, RAFT_DATA_STANDBY, 5, END);

@@ -21,19 +21,10 @@
 
 static FailoverState failover;
 
-/* What change_count.h needs of the server. */
-volatile sig_atomic_t InterruptPending = false;
-
-void
-ProcessInterrupts(void)
-{
-}
-
 static int
 set_up(void **state)
 {
 	memset(&failover, 0xff, sizeof(failover));
-	failover.problem[0] = '\0';
 	failover_state_init(&failover);
 	return 0;
 }
@@ -68,35 +59,6 @@ test_allegiance(void **state)
 	assert_kept(0, 1, 0, RAFT_NO_NODE);
 }
 
-/* Another session that ends does not answer for the one that has asked. */
-static void
-test_only_who_has_asked_is_released(void **state)
-{
-	pg_atomic_write_u32(&failover.requester, 4711);
-	failover_state_release(&failover, 4712);
-	assert_int_equal(pg_atomic_read_u32(&failover.requester), 4711);
-	failover_state_release(&failover, 4711);
-	assert_int_equal(pg_atomic_read_u32(&failover.requester), 0);
-}
-
-static void
-test_problem(void **state)
-{
-	char		problem[SHARED_NOTE_SIZE];
-	char		text[2 * SHARED_NOTE_SIZE];
-
-	failover_state_read_problem(&failover, problem);
-	assert_string_equal(problem, "");
-	memset(text, 'x', sizeof(text));
-	text[sizeof(text) - 1] = '\0';
-	failover_state_tell_problem(&failover, text);
-	failover_state_read_problem(&failover, problem);
-	assert_int_equal(strlen(problem), SHARED_NOTE_SIZE - 1);
-	failover_state_tell_problem(&failover, "");
-	failover_state_read_problem(&failover, problem);
-	assert_string_equal(problem, "");
-}
-
 #define TEST(function)	cmocka_unit_test_setup(function, set_up)
 
 int
@@ -105,8 +67,6 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_nobody_at_first),
 		TEST(test_allegiance),
-		TEST(test_only_who_has_asked_is_released),
-		TEST(test_problem),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

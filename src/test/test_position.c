@@ -108,7 +108,7 @@ set_up(void **state)
 	sleeps = 0;
 	last_chunk = InvalidXLogRecPtr;
 	is_in_recovery = true;
-	pg_atomic_write_u32(&shared_state->failover.is_checked, 1);
+	shared_fixture_enter(SERVER_AWAITING_LEADER);
 	received = replayed = written = place(InvalidXLogRecPtr, 0);
 	return 0;
 }
@@ -174,7 +174,7 @@ test_standby_that_is_not_checked(void **state)
 	replayed = place(WITHIN, 5);
 	received = place(SEGMENT, 5);
 	assert_position(RAFT_DATA_STANDBY, 5, WITHIN);
-	pg_atomic_write_u32(&shared_state->failover.is_checked, 0);
+	shared_fixture_enter(SERVER_RECOVERING);
 	assert_position(RAFT_DATA_UNKNOWN, 0, 0);
 }
 
@@ -224,7 +224,7 @@ test_promotion(void **state)
 	is_in_recovery = false;
 	written = place(WITHIN + 8, 7);
 	assert_position(RAFT_DATA_PROMOTING, 7, WITHIN + 8);
-	pg_atomic_write_u32(&failover->is_open, 1);
+	shared_fixture_enter(SERVER_PRIMARY);
 	assert_position(RAFT_DATA_PRIMARY, 7, WITHIN + 8);
 }
 

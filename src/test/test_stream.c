@@ -114,8 +114,8 @@ ends_with(int length)
 	walrcv_endstreaming(NULL, &next);
 	assert_string_equal(option(parse(connected_with), "hostaddr"), "10.0.0.2");
 	assert_int_equal(next, sender_timeline);
-	assert_int_equal(pg_atomic_read_u64(&shared_state->failover.following),
-					 FOLLOWING(RECEIVER_PID, OTHER));
+	assert_int_equal(shared_state->lifecycle.receiver.pid, RECEIVER_PID);
+	assert_int_equal(shared_state->lifecycle.receiver.source, OTHER);
 	shared_fixture_publish(LEADER, TERM, 0);
 	connect_with("");
 	return true;
@@ -176,9 +176,9 @@ test_diverged_data(void **state)
 	replayed = FORK + 1;
 	meanwhile = elect_other;
 	ASSERT_ERROR(start_stream(TERM), "node 1 does not lead any more");
-	assert_int_equal(pg_atomic_read_u32(&shared_state->failover.rejoin_need), REJOIN_DIVERGED);
+	assert_int_equal(shared_state->lifecycle.receiver.rejoin_need, REJOIN_DIVERGED);
 	assert_int_equal(streams_started, 0);
-	failover_state_read_problem(&shared_state->failover, problem);
+	failover_note_get(NOTE_STANDBY, problem);
 	assert_non_null(strstr(problem, "rewind"));
 
 	/* Exactly to the fork is not past it. */
@@ -186,32 +186,31 @@ test_diverged_data(void **state)
 	replayed = FORK;
 	start_stream(TERM);
 	assert_int_equal(streams_started, 1);
-	failover_state_read_problem(&shared_state->failover, problem);
+	failover_note_get(NOTE_STANDBY, problem);
 	assert_string_equal(problem, "");
-	assert_int_equal(pg_atomic_read_u32(&shared_state->failover.rejoin_need), REJOIN_NOT_NEEDED);
+	assert_int_equal(shared_state->lifecycle.receiver.rejoin_need, REJOIN_NOT_NEEDED);
 }
 
 /* Its leader was gone before it had written anything that this node received. */
 static void
 test_timeline_that_nobody_continues(void **state)
 {
-	FailoverState *failover = &shared_state->failover;
 	char		problem[SHARED_NOTE_SIZE];
 
 	connect_with("");
 	meanwhile = elect_other;
 	files_write_history(TERM - 1, "5\t0/3000000\t\n");
 	ASSERT_ERROR(start_stream(TERM - 1), "node 1 does not lead any more");
-	assert_int_equal(pg_atomic_read_u32(&failover->is_astray), 1);
-	failover_state_read_problem(failover, problem);
+	assert_int_equal(shared_state->lifecycle.receiver.awaits_abandoned, 1);
+	failover_note_get(NOTE_STANDBY, problem);
 	assert_non_null(strstr(problem, "restarts"));
-	assert_int_equal(pg_atomic_read_u32(&failover->rejoin_need), REJOIN_NOT_NEEDED);
+	assert_int_equal(shared_state->lifecycle.receiver.rejoin_need, REJOIN_NOT_NEEDED);
 	assert_int_equal(streams_started, 0);
 
 	/* A leader may be about to be promoted, and know of less. */
 	sender_timeline = 5;
 	start_stream(TERM - 1);
-	assert_int_equal(pg_atomic_read_u32(&failover->is_astray), 0);
+	assert_int_equal(shared_state->lifecycle.receiver.awaits_abandoned, 0);
 	assert_int_equal(streams_started, 1);
 }
 
@@ -236,7 +235,7 @@ need_after(const char *words)
 {
 	ASSERT_ERROR((void) hear(words), words);
 	complaint = NULL;
-	return (RejoinNeed) pg_atomic_read_u32(&shared_state->failover.rejoin_need);
+	return shared_state->lifecycle.receiver.rejoin_need;
 }
 
 /* In any language; the archive may have it. */
@@ -252,7 +251,7 @@ test_leader_lacks_wal(void **state)
 	replayed++;
 	assert_int_equal(need_after(words), REJOIN_NOT_NEEDED);
 	assert_int_equal(need_after(german), REJOIN_TOO_OLD);
-	failover_state_read_problem(&shared_state->failover, problem);
+	failover_note_get(NOTE_STANDBY, problem);
 	assert_non_null(strstr(problem, "new base backup"));
 }
 
@@ -284,7 +283,7 @@ test_other_complaints(void **state)
 
 		assert_int_equal(hear(others[i]), -1);
 		assert_int_equal(hear(others[i]), -1);
-		assert_int_equal(pg_atomic_read_u32(&shared_state->failover.rejoin_need),
+		assert_int_equal(shared_state->lifecycle.receiver.rejoin_need,
 						 REJOIN_NOT_NEEDED);
 		walrcv_endstreaming(NULL, &next);
 	}
@@ -303,9 +302,9 @@ test_told_to_leave(void **state)
 	connect_with("");
 	start_stream(TERM);
 	assert_int_equal(take(FORK, 10), 10);
-	pg_atomic_write_u64(&shared_state->failover.leaving, FOLLOWING(RECEIVER_PID, OTHER));
+	pg_atomic_write_u64(&shared_state->failover.leaving, STREAM_ID(RECEIVER_PID, OTHER));
 	assert_int_equal(take(FORK + 10, 10), 10);
-	pg_atomic_write_u64(&shared_state->failover.leaving, FOLLOWING(RECEIVER_PID, LEADER));
+	pg_atomic_write_u64(&shared_state->failover.leaving, STREAM_ID(RECEIVER_PID, LEADER));
 	assert_true(ends_with(take(FORK + 20, 10)));
 
 	/* That was long ago when the same node leads again. */

@@ -143,21 +143,20 @@ test_subscriptions_are_left_alone(void **state)
 static void
 let_go(void)
 {
-	pg_atomic_write_u32(&shared_state->failover.is_held, 0);
+	shared_fixture_enter(SERVER_AWAITING_LEADER);
 }
 
 static void
 test_nobody_to_follow(void **state)
 {
-	FailoverState *failover = &shared_state->failover;
-
 	meanwhile = elect_other;
 	shared_fixture_publish(RAFT_NO_NODE, TERM + 1, 0);
 	connect_with("");
 	assert_int_equal(waits, 1);
 	assert_string_equal(option(parse(connected_with), "hostaddr"), "10.0.0.2");
-	assert_int_equal(pg_atomic_read_u32(&failover->idle_receiver), 0);
-	assert_int_equal(pg_atomic_read_u64(&failover->following), FOLLOWING(RECEIVER_PID, OTHER));
+	assert_int_equal(shared_state->lifecycle.receiver.idle_pid, 0);
+	assert_int_equal(shared_state->lifecycle.receiver.pid, RECEIVER_PID);
+	assert_int_equal(shared_state->lifecycle.receiver.source, OTHER);
 
 	/* Nor does a node follow itself. */
 	shared_fixture_publish(SELF, TERM + 1, CLOCK_NS_PER_S);
@@ -169,7 +168,7 @@ test_nobody_to_follow(void **state)
 static void
 test_held_back(void **state)
 {
-	pg_atomic_write_u32(&shared_state->failover.is_held, 1);
+	shared_fixture_enter(SERVER_DRAINING);
 	meanwhile = let_go;
 	connect_with("");
 	assert_int_equal(waits, 1);
@@ -178,14 +177,14 @@ test_held_back(void **state)
 static void
 pass_check(void)
 {
-	pg_atomic_write_u32(&shared_state->failover.is_checked, 1);
+	shared_fixture_enter(SERVER_AWAITING_LEADER);
 }
 
 /* New WAL would hide that some was lost. */
 static void
 test_unchecked_data_receives_nothing(void **state)
 {
-	pg_atomic_write_u32(&shared_state->failover.is_checked, 0);
+	shared_fixture_enter(SERVER_RECOVERING);
 	meanwhile = pass_check;
 	connect_with("");
 	assert_int_equal(waits, 1);

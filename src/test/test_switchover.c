@@ -24,6 +24,8 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "error_fixture.h"
+#include "failover/origin.h"
+#include "failover/shutdown.h"
 #include "failover/worker/archive.h"
 #include "failover/worker/switchover.h"
 #include "postmaster/bgwriter.h"
@@ -116,6 +118,11 @@ XLogFlush(XLogRecPtr RecPtr)
 }
 
 void
+origin_note_shutdown(void)
+{
+}
+
+void
 archive_report(void)
 {
 }
@@ -173,7 +180,7 @@ kill(pid_t pid, int signal_number)
 	else
 	{
 		assert_true(pid == PID(CLIENT) || pid == PID(SLOW_CLIENT));
-		assert_int_equal(pg_atomic_read_u32(&shared_state->failover.is_closing), 1);
+		assert_int_equal(shared_state->lifecycle.state, SERVER_SWITCHOVER);
 		if (pid == PID(CLIENT) && !client_is_stuck)
 			processes[CLIENT].pid = 0;
 	}
@@ -194,9 +201,10 @@ set_up(void **state)
 	shared_fixture_begin();
 	shared_fixture_publish(SELF, TERM, CLOCK_NS_PER_S);
 	config_failover = true;
-	pg_atomic_write_u32(&shared_state->failover.is_open, 1);
-	pg_atomic_write_u32(&shared_state->failover.successor, 1 + SUCCESSOR);
-	pg_atomic_write_u32(&shared_state->failover.requester, PID(REQUESTER));
+	shared_fixture_enter(SERVER_PRIMARY);
+	shared_state->lifecycle.wants_switchover = true;
+	shared_state->lifecycle.successor = SUCCESSOR;
+	shared_state->lifecycle.requester = PID(REQUESTER);
 	pg_atomic_write_u32(&shared_state->failover.followers[SUCCESSOR], PID(WALSENDER));
 	for (int i = 0; i < PROCESS_COUNT; i++)
 	{
@@ -239,8 +247,6 @@ is_closed(void)
 static void
 successor_catches_up(void)
 {
-	FailoverState *failover = &shared_state->failover;
-
 	switch (sleeps)
 	{
 		case 10:
@@ -254,7 +260,7 @@ successor_catches_up(void)
 			shared_state->published.raft.must_stop = true;
 			break;
 		case 14:
-			pg_atomic_write_u32(&failover->requester, 0);
+			shared_state->lifecycle.requester = 0;
 			shared_state->published.raft.leader_id = SUCCESSOR;
 			break;
 		default:
@@ -306,7 +312,7 @@ test_successor_that_does_not_catch_up(void **state)
 {
 	assert_true(switchover_carry_out());
 	assert_false(is_closed());
-	assert_int_equal(pg_atomic_read_u32(&shared_state->failover.is_closing), 0);
+	assert_int_equal(shared_state->lifecycle.state, SERVER_PRIMARY);
 	assert_int_equal(locks_held, 0);
 }
 
@@ -334,7 +340,7 @@ test_session_that_does_not_end(void **state)
 	WalSndCtl->walsnds[0].flush = END;
 	meanwhile = expect_no_end;
 	assert_true(switchover_carry_out());
-	assert_int_equal(pg_atomic_read_u32(&shared_state->failover.is_closing), 0);
+	assert_int_equal(shared_state->lifecycle.state, SERVER_PRIMARY);
 }
 
 static void
@@ -360,7 +366,7 @@ test_clients_that_connect_again(void **state)
 static void
 withdraw_request(void)
 {
-	pg_atomic_write_u32(&shared_state->failover.successor, 0);
+	shared_state->lifecycle.wants_switchover = false;
 }
 
 /* The ticker may have resigned as well, and its call of the latch is used up. */
@@ -375,7 +381,7 @@ test_request_that_is_withdrawn(void **state)
 static void
 test_nobody_is_to_take_over(void **state)
 {
-	pg_atomic_write_u32(&shared_state->failover.successor, 0);
+	shared_state->lifecycle.wants_switchover = false;
 	assert_false(switchover_carry_out());
 	assert_int_equal(checkpoints, 0);
 	assert_int_equal(processes[CLIENT].pid, PID(CLIENT));

@@ -24,7 +24,7 @@
  */
 #include "postgres.h"
 
-/* As in write_gate.c. */
+/* As in standby_auth.c. */
 #undef ENABLE_GSS
 #undef USE_OPENSSL
 #undef USE_SSL
@@ -71,13 +71,6 @@ static bool is_guarded = false; /* this commit waits, by our settings */
 static bool is_abandoned = false;	/* its client was disconnected */
 static bool has_read = false;	/* this transaction has seen stored data */
 
-bool
-commits_are_taken(void)
-{
-	return lease_cell_valid_term(&shared_state->lease, NULL) != 0 &&
-		pg_atomic_read_u32(&shared_state->failover.is_closing) == 0;
-}
-
 /*
  * Need a commit that ends there wait no longer?  A process cannot reload its settings
  * while it waits, so it learns from the ticker that commit_quorum was turned off.
@@ -113,7 +106,7 @@ is_certain(void)
 	uint64		doubt = pg_atomic_read_u64(&failover->doubt);
 
 	/* What the server has inherited is certain once it has opened. */
-	if (pg_atomic_read_u32(&failover->is_open) == 0)
+	if (!lifecycle_has(GATE_OPEN))
 		return false;
 	if (doubt == 0 || !config_commit_quorum)
 		return true;
@@ -166,7 +159,7 @@ commits_await_abandoned(void)
 static void
 demand_lease(void)
 {
-	if (!commits_are_taken())
+	if (lifecycle_write_status() == WRITES_REFUSED)
 		ereport(ERROR,
 				(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
 				 errmsg("could not commit, as this server does not lead the cluster at present"),

@@ -26,9 +26,6 @@
 /* Postmaster, in _PG_init(): have the server's processes do so. */
 extern void commits_install(void);
 
-/* Any process: may this primary take writes, right now? */
-extern bool commits_are_taken(void);
-
 /*
  * Before a statement that reads or writes what clients have stored: wait until
  * nothing of it can be lost.  The transaction's end will wait likewise.

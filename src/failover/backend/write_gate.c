@@ -1,8 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * write_gate.c
- *		What clients may do, and who may follow: only the leader writes, and
- *		only from it does a member take WAL.
+ *		What clients may do: only the leader writes.
  *
  * Runs in backends and walsenders.  On a primary that leads, a statement pays for
  * a look at the lease (lease_cell.h), which takes no lock.
@@ -11,15 +10,10 @@
  */
 #include "postgres.h"
 
-/*
- * What of struct Port depends on libraries comes behind the fields that are used
- * here, or has the same size without them; so their headers are not needed.
- */
+/* As in standby_auth.c. */
 #undef ENABLE_GSS
 #undef USE_OPENSSL
 #undef USE_SSL
-
-#include <signal.h>
 
 #include "access/transam.h"
 #include "access/xact.h"
@@ -35,26 +29,16 @@
 #include "config.h"
 #include "executor/executor.h"
 #include "failover/backend/commits.h"
-#include "failover/backend/name_guard.h"
+#include "failover/backend/standby_auth.h"
 #include "failover/backend/write_gate.h"
-#include "failover/member_name.h"
-#include "failover/walsenders.h"
 #include "libpq/auth.h"
-#include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "optimizer/planner.h"
-#include "pgstat.h"
 #include "replication/walsender.h"
 #include "shared/shared_state.h"
-#include "storage/ipc.h"
-#include "storage/latch.h"
 #include "tcop/utility.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
-
-/* A member's former walsender has so long to end. */
-#define END_INTERVAL_US			1000
-#define END_ATTEMPTS			2000
 
 /* What a statement can tell its client about. */
 typedef enum Reach
@@ -109,7 +93,7 @@ pass_gate(Reach reach)
 		commits_await_abandoned();
 	if (reach >= REACH_CATALOGS)
 		commits_await_certainty();
-	if (!commits_are_taken())
+	if (lifecycle_write_status() == WRITES_REFUSED)
 		XactReadOnly = true;
 	else if (was_turned_away)
 	{
@@ -269,89 +253,6 @@ process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
  */
 
 static void
-end_walsender(pid_t pid, int32 node_id)
-{
-	if (!walsenders_include(pid))
-		return;
-	(void) kill(pid, SIGTERM);
-	for (int i = 0; i < END_ATTEMPTS && walsenders_include(pid); i++)
-		pg_usleep(END_INTERVAL_US);
-	if (walsenders_include(pid))
-		ereport(FATAL,
-				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("process %d still serves node %d", (int) pid, node_id)));
-}
-
-/* Another walsender, which serves no member, may get the same process ID. */
-static void
-forget_walsender(int code, Datum node_id)
-{
-	uint32		pid = MyProcPid;
-
-	(void) pg_atomic_compare_exchange_u32(&shared_state->failover.followers[DatumGetInt32(node_id)],
-										  &pid, 0);
-}
-
-/*
- * A connection that has died unnoticed would count as another node, so that one
- * node could confirm a commit twice.  Until it has ended it keeps its place, for
- * whoever tries next.
- */
-static void
-replace_walsender(int32 node_id)
-{
-	pg_atomic_uint32 *follower = &shared_state->failover.followers[node_id];
-	uint32		former = pg_atomic_read_u32(follower);
-
-	on_shmem_exit(forget_walsender, Int32GetDatum(node_id));
-	do
-		end_walsender((pid_t) former, node_id);
-	while (!pg_atomic_compare_exchange_u32(follower, &former, MyProcPid));
-}
-
-/*
- * What a member takes WAL from has to be the leader, elected at least; and who takes
- * it as a member has to be one, as commits count by that.
- */
-static void
-admit_member(const char *name)
-{
-	int32		node_id = member_name_node(name);
-	PublishedState *published = palloc(sizeof(*published));
-
-	if (!shared_state_read(published) || published->raft.leader_id != config_node_id)
-		ereport(FATAL,
-				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("node %d is not the leader, so node %d cannot follow it",
-						config_node_id, node_id)));
-	if (!member_name_is_genuine(published, name))
-		ereport(FATAL,
-				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
-				 errmsg(MEMBER_NAME_REFUSAL, node_id),
-				 errhint(MEMBER_NAME_HINT, node_id)));
-	pfree(published);
-	replace_walsender(node_id);
-}
-
-/* What the session will be called is taken from the list later on. */
-static void
-cut_name(Port *port)
-{
-	ListCell   *cell = list_head(port->guc_options);
-
-	member_name_cut(port->application_name);
-	while (cell != NULL)
-	{
-		const char *option = lfirst(cell);
-
-		cell = lnext(port->guc_options, cell);
-		if (strcmp(option, "application_name") == 0)
-			member_name_cut(lfirst(cell));
-		cell = lnext(port->guc_options, cell);
-	}
-}
-
-static void
 make_read_only(GucSource source)
 {
 	read_only_source = source;
@@ -369,7 +270,7 @@ finish_startup(XactEvent event, void *arg)
 	if (!is_starting || event != XACT_EVENT_PRE_COMMIT)
 		return;
 	is_starting = false;
-	if (DefaultXactReadOnly || RecoveryInProgress() || commits_are_taken())
+	if (DefaultXactReadOnly || RecoveryInProgress() || lifecycle_write_status() != WRITES_REFUSED)
 		return;
 	was_turned_away = true;
 
@@ -388,13 +289,8 @@ admit(Port *port, int status)
 	if (status != STATUS_OK)
 		return;
 	is_starting = !am_walsender;
-	if (am_walsender && member_name_node(port->application_name) != RAFT_NO_NODE)
-	{
-		admit_member(port->application_name);
-		cut_name(port);
-	}
 	if (am_walsender)
-		name_guard_begin(member_name_node(port->application_name));
+		standby_auth_admit(port);
 }
 
 void

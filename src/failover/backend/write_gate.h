@@ -1,8 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * write_gate.h
- *		What clients may do, and who may follow: only the leader writes, and
- *		only from it does a member take WAL.
+ *		What clients may do: only the leader writes.
  *
  * On a standby PostgreSQL itself refuses writes.  A primary that has no lease
  * refuses them the same way, in sessions that were there before as well, and lets

@@ -26,6 +26,7 @@
 #include "failover/postmaster/rejoin_loss.h"
 #include "failover/postmaster/rejoin_save.h"
 #include "failover/postmaster/rejoin_tools.h"
+#include "failover/transition.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 
@@ -512,6 +513,8 @@ copy_data(RejoinPlan *plan)
 static void
 carry_out_step(RejoinPlan *plan)
 {
+	if (plan->step <= STEP_COPY)
+		(void) transition_make(SET_OF(plan->step == STEP_COPY ? ON_CLONE : ON_REWIND));
 	switch (plan->step)
 	{
 		case STEP_REWIND:
@@ -556,6 +559,7 @@ rejoin_carry_out(void)
 		plan.timeline = rejoin_loss_own_timeline();
 	while (plan.step != STEP_DONE && plan.step != STEP_FAILED)
 		carry_out_step(&plan);
+	(void) transition_make(SET_OF(ON_REJOIN_END));
 	if (plan.step == STEP_FAILED)
 		ereport(LOG,
 				(errmsg("node %d starts with the data that it had", config_node_id),

@@ -25,16 +25,7 @@
 #ifndef PG_LEADER_REJOIN_H
 #define PG_LEADER_REJOIN_H
 
-#include "c.h"
-
-/* What is wrong with the data. */
-typedef enum RejoinNeed
-{
-	REJOIN_NOT_NEEDED = 0,
-	REJOIN_DIVERGED,			/* it has records that the leader lacks */
-	REJOIN_TOO_OLD,				/* the leader lacks WAL that it needs */
-	REJOIN_FOREIGN				/* something else than pg_leader wrote it */
-} RejoinNeed;
+#include "shared/lifecycle.h"
 
 /*
  * Failover worker: may the server be mended by itself now?  Not if

@@ -17,10 +17,4 @@
  */
 extern void startup_install(void);
 
-/*
- * Any process, when pg_leader.commit_quorum has changed: whether commits wait for
- * other nodes.
- */
-extern void startup_set_quorum(bool is_wanted);
-
 #endif							/* PG_LEADER_STARTUP_H */

@@ -162,8 +162,7 @@ archive_fetch_wal(TimeLineID timeline)
 
 	if (!archive_restore_is_configured())
 		return;
-	failover_state_tell_problem(&shared_state->failover,
-								"It fetches WAL from the archive, as its leader has removed it.");
+	failover_note_set(NOTE_STANDBY, "It fetches WAL from the archive, as its leader has removed it.");
 	SpinLockAcquire(&WalRcv->mutex);
 	wanted = WalRcv->receiveStart;
 	SpinLockRelease(&WalRcv->mutex);

@@ -36,6 +36,7 @@
 #include "port/pg_bswap.h"
 #include "replication/walreceiver.h"
 #include "shared/shared_state.h"
+#include "storage/ipc.h"
 
 /* WAL: 'w', then its beginning, 8 bytes, two more numbers, and the records. */
 #define WAL_TYPE				'w'
@@ -48,6 +49,8 @@
 #define REPORT_FLUSHED		9
 #define REPORT_APPLIED		17
 #define REPORT_MIN_SIZE		25
+
+#define DEFAULT_STATUS_INTERVAL_S	10
 
 static WalReceiverFunctionsType own_functions;
 static WalReceiverFunctionsType server_functions;
@@ -72,6 +75,7 @@ static RaftStream stream;
 static XLogRecPtr stream_begin; /* of its timeline; 0: that of the first */
 static bool is_joined;			/* and that is durable */
 static bool is_obeyed;			/* the sender has been this node's leader */
+static TimeLineID confirmed_timeline;	/* as last reported */
 static TimeLineID sender_timeline;	/* that it is on */
 
 /* ----------
@@ -82,7 +86,30 @@ static TimeLineID sender_timeline;	/* that it is on */
 static void
 tell_problem(const char *problem)
 {
-	failover_state_tell_problem(&shared_state->failover, problem);
+	failover_note_set(NOTE_STANDBY, problem);
+}
+
+static void
+wake_worker(void)
+{
+	ConditionVariableBroadcast(&shared_state->changed);
+}
+
+/* 0: this process confirms nothing any more. */
+static void
+report_confirming(uint32 timeline)
+{
+	if (timeline == confirmed_timeline)
+		return;
+	confirmed_timeline = timeline;
+	LIFECYCLE_SET(receiver.confirmed_timeline, timeline);
+	wake_worker();
+}
+
+static void
+report_exit(int code, Datum argument)
+{
+	report_confirming(0);
 }
 
 static void
@@ -95,8 +122,6 @@ connect_to_leader(bool is_idle, char **problem)
 
 	/* It may have been told to leave that node when another one led. */
 	pg_atomic_write_u64(&shared_state->failover.leaving, 0);
-	pg_atomic_write_u64(&shared_state->failover.following,
-						FOLLOWING(MyProcPid, source.node_id));
 	sender = (server_functions.walrcv_connect) (COMPAT_CONNECT_STANDBY(stream_source_conninfo(own_conninfo, &source),
 																	   own_name, problem));
 	if (sender == NULL)
@@ -110,8 +135,9 @@ connect_to(COMPAT_CONNECT_PARAMETERS)
 		return (server_functions.walrcv_connect) (COMPAT_CONNECT_ARGUMENTS(conninfo));
 
 	/* Recovery has reached the end of WAL, which the failover worker awaits. */
-	if (pg_atomic_read_u32(&shared_state->failover.is_checked) == 0)
-		ConditionVariableBroadcast(&shared_state->changed);
+	if (!lifecycle_has(GATE_POSITION))
+		wake_worker();
+	before_shmem_exit(report_exit, (Datum) 0);
 
 	own_conninfo = MemoryContextStrdup(TopMemoryContext, conninfo);
 	own_name = MemoryContextStrdup(TopMemoryContext, appname);
@@ -189,6 +215,7 @@ end_stream(WalReceiverConn *connection, TimeLineID *next_timeline)
 	StreamEnd	end = AmWalReceiverProcess() ? stream_end : STREAM_GOES_ON;
 	char	   *problem = NULL;
 
+	report_confirming(0);
 	if (end == STREAM_GOES_ON)
 	{
 		/* A timeline's last segment is partial, too: see leave_sender(). */
@@ -200,7 +227,7 @@ end_stream(WalReceiverConn *connection, TimeLineID *next_timeline)
 	}
 	if (end == STREAM_IS_LEFT)
 	{
-		pg_atomic_write_u64(&shared_state->failover.following, 0);
+		LIFECYCLE_SET(receiver.pid, 0);
 		disconnect(connection);
 		connect_to_leader(false, &problem);
 		if (sender == NULL)
@@ -277,8 +304,8 @@ find_obstacle(void)
 static void
 need_rejoin(RejoinNeed need)
 {
-	pg_atomic_write_u32(&shared_state->failover.rejoin_need, need);
-	ConditionVariableBroadcast(&shared_state->changed);
+	LIFECYCLE_SET(receiver.rejoin_need, need);
+	wake_worker();
 }
 
 static void
@@ -331,8 +358,8 @@ report_dead_end(TimeLineID wanted_timeline)
 					config_node_id, stream.sender),
 			 errdetail("Recovery waits for timeline %u, which timeline %u does not contain.",
 					   wanted_timeline, sender_timeline)));
-	pg_atomic_write_u32(&shared_state->failover.is_astray, 1);
-	ConditionVariableBroadcast(&shared_state->changed);
+	LIFECYCLE_SET(receiver.awaits_abandoned, true);
+	wake_worker();
 	await_other_leader(PG_UINT64_MAX);
 }
 
@@ -389,7 +416,7 @@ start_at_fork(WalRcvStreamOptions *options, XLogRecPtr fork)
 	if (WalRcv->flushedUpto == WalRcv->latestChunkStart)
 		WalRcv->flushedUpto = WalRcv->latestChunkStart = segment;
 	SpinLockRelease(&WalRcv->mutex);
-	pg_atomic_write_u32(&shared_state->failover.missed_timeline, (uint32) stream.timeline);
+	LIFECYCLE_SET(receiver.missed_timeline, (uint32) stream.timeline);
 }
 
 /*
@@ -426,13 +453,13 @@ start(WalReceiverConn *connection, const WalRcvStreamOptions *options)
 		pg_atomic_write_u64(&shared_state->failover.taken, 0);
 		if (!timelines_include(sender_timeline, replayed_timeline, replayed, NULL))
 			report_divergence(replayed_timeline, replayed);
-		if (pg_atomic_read_u32(&shared_state->failover.rejoin_need) == REJOIN_DIVERGED)
+		if (lifecycle_read().receiver.rejoin_need == REJOIN_DIVERGED)
 			need_rejoin(REJOIN_NOT_NEEDED);
 		tell_problem("");
 		if (stream.timeline < sender_timeline &&
 			!timelines_include(sender_timeline, (TimeLineID) stream.timeline, InvalidXLogRecPtr, NULL))
 			report_dead_end((TimeLineID) stream.timeline);
-		pg_atomic_write_u32(&shared_state->failover.is_astray, 0);
+		LIFECYCLE_SET(receiver.awaits_abandoned, false);
 
 		/*
 		 * PostgreSQL asks for the whole segment, lest half a file be made. If
@@ -529,10 +556,10 @@ note_missing_wal(void)
 
 	if (!is_sender_promoted())
 		return;
-	if (pg_atomic_read_u64(&shared_state->failover.lacking_at) != place)
+	if (lifecycle_read().receiver.lacking_at != place)
 	{
 		archive_fetch_wal(sender_timeline);
-		pg_atomic_write_u64(&shared_state->failover.lacking_at, place);
+		LIFECYCLE_SET(receiver.lacking_at, place);
 		return;
 	}
 	tell_problem(obstacle != NULL ? obstacle :
@@ -586,14 +613,20 @@ receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
 		return (server_functions.walrcv_receive) (connection, buffer, wait_fd);
 	if (stream_end == STREAM_WAS_NONE)
 		return -1;
-	if (pg_atomic_read_u64(&failover->leaving) == FOLLOWING(MyProcPid, stream.sender))
+
+	/* With 0, PostgreSQL would confirm nothing. */
+	if (wal_receiver_status_interval <= 0)
+		wal_receiver_status_interval = DEFAULT_STATUS_INTERVAL_S;
+	if (pg_atomic_read_u64(&failover->leaving) == STREAM_ID(MyProcPid, stream.sender))
 		return leave_sender(psprintf("node %d does not lead any more", stream.sender));
 	length = receive_or_leave(buffer, wait_fd);
 	if (length < WAL_HEADER_SIZE || (*buffer)[0] != WAL_TYPE)
 		return length;
-	(void) pg_atomic_exchange_u64(&failover->taken,
-								  read_position(*buffer, WAL_BEGIN) + length - WAL_HEADER_SIZE);
-	if (pg_atomic_read_u32(&failover->rejoin_need) != REJOIN_NOT_NEEDED)
+
+	/* The first WAL of a stream shows that the sender has what is needed. */
+	if (pg_atomic_exchange_u64(&failover->taken,
+							   read_position(*buffer, WAL_BEGIN) + length - WAL_HEADER_SIZE) == 0 &&
+		lifecycle_read().receiver.rejoin_need != REJOIN_NOT_NEEDED)
 		need_rejoin(REJOIN_NOT_NEEDED);
 	if (!obeys_sender() && is_obeyed)
 		return leave_sender(psprintf("node %d does not lead any more", stream.sender));
@@ -625,6 +658,7 @@ confirmed_lsn(uint64 flushed)
 		if (raft_copies_needed(config_peers.count) == 1)
 			progress_raise_committed(&confirmed);
 	}
+	report_confirming(confirmed.lsn > stream_begin ? (uint32) stream.timeline : 0);
 	return confirmed.lsn;
 }
 

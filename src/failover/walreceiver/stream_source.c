@@ -3,8 +3,6 @@
  * stream_source.c
  *		Whom a standby follows, and how its walreceiver connects to that node.
  *
- * Owns nothing that is shared but the word of an idle receiver.
- *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
@@ -68,27 +66,44 @@ wait_for_change(void)
 }
 
 /*
- * The failover worker holds the receiver back when this node itself is to be
- * promoted, and takes an idle one's word that it receives nothing: so that is taken
- * back before the last look.
+ * When this node is to be promoted, the failover worker closes GATE_RECEIVE, and then
+ * relies on an idle walreceiver to receive nothing.  So the gate is checked under the
+ * same lock that ends the idleness.
  */
+static bool
+choose(const StreamSource *source)
+{
+	Lifecycle  *life = lifecycle_lock();
+	bool		may_receive = lifecycle_has(GATE_RECEIVE);
+
+	if (may_receive)
+	{
+		life->receiver.idle_pid = 0;
+		life->receiver.pid = MyProcPid;
+		life->receiver.source = source->node_id;
+		life->receiver.confirmed_timeline = 0;
+	}
+	shared_state_unlock();
+	return may_receive;
+}
+
+static void
+become_idle(void)
+{
+	LIFECYCLE_SET(receiver.idle_pid, MyProcPid);
+	shared_state_wake_ticker();
+}
+
 void
 stream_source_await(StreamSource *source, bool is_idle)
 {
-	FailoverState *failover = &shared_state->failover;
-
 	for (;;)
 	{
 		ConditionVariablePrepareToSleep(&shared_state->changed);
-		(void) pg_atomic_exchange_u32(&failover->idle_receiver, 0);
-		if (pg_atomic_read_u32(&failover->is_held) == 0 &&
-			pg_atomic_read_u32(&failover->is_checked) != 0 && find_source(source))
+		if (find_source(source) && choose(source))
 			break;
 		if (is_idle)
-		{
-			(void) pg_atomic_exchange_u32(&failover->idle_receiver, MyProcPid);
-			shared_state_wake_ticker();
-		}
+			become_idle();
 		wait_for_change();
 	}
 	ConditionVariableCancelSleep();
@@ -99,16 +114,16 @@ stream_source_await_other(int32 node_id, uint64 last_term)
 {
 	StreamSource source;
 
+	become_idle();
 	for (;;)
 	{
-		stream_source_await(&source, true);
-		if (source.node_id != node_id || published.raft.leader_term > last_term)
-			return;
 		ConditionVariablePrepareToSleep(&shared_state->changed);
-		(void) pg_atomic_exchange_u32(&shared_state->failover.idle_receiver, MyProcPid);
+		if (lifecycle_has(GATE_RECEIVE) && find_source(&source) &&
+			(source.node_id != node_id || published.raft.leader_term > last_term))
+			break;
 		wait_for_change();
-		ConditionVariableCancelSleep();
 	}
+	ConditionVariableCancelSleep();
 }
 
 /* The host's name is what a certificate is compared with. */

@@ -44,18 +44,6 @@ archive_install(void)
 	archive_progress_install();
 }
 
-static void
-tell_problem(const char *problem)
-{
-	FailoverState *failover = &shared_state->failover;
-
-	if (strcmp(failover->archive_problem, problem) == 0)
-		return;
-	change_begin(&failover->archive_problem_changes);
-	strlcpy(failover->archive_problem, problem, SHARED_NOTE_SIZE);
-	change_end(&failover->archive_problem_changes);
-}
-
 /* ----------
  * Files of earlier timelines
  * ----------
@@ -162,7 +150,7 @@ watch_standby(void)
 	backlog = archive_backlog_step(history, kept);
 	if (XLogArchivingAlways())
 		problem = archive_retry_step(timeline);
-	tell_problem(backlog[0] != '\0' ? backlog : problem);
+	failover_note_set(NOTE_ARCHIVE, backlog[0] != '\0' ? backlog : problem);
 	return LOOK_INTERVAL_MS;
 }
 
@@ -271,7 +259,7 @@ watch_primary(void)
 	}
 	problem = archive_retry_step(timeline);
 	gap = archive_gap_describe();
-	tell_problem(problem[0] != '\0' ? problem : gap);
+	failover_note_set(NOTE_ARCHIVE, problem[0] != '\0' ? problem : gap);
 	offer_comments(timeline);
 	report_progress(history);
 	return progress.history_files < timeline && clock_now_ns() - primary_since_ns < HURRY_NS ?
@@ -289,9 +277,9 @@ long
 archive_watch(void)
 {
 	static uint64 due_ns = 0;
-	FailoverState *failover = &shared_state->failover;
-	bool		is_open = pg_atomic_read_u32(&failover->is_open) != 0;
-	bool		is_standby = pg_atomic_read_u32(&failover->is_held) == 0 && RecoveryInProgress();
+	bool		is_open = lifecycle_has(GATE_OPEN);
+	bool		is_standby = RecoveryInProgress() &&
+	(lifecycle_has(GATE_RECEIVE) || !lifecycle_has(GATE_POSITION));
 	uint64		now_ns = clock_now_ns();
 	long		wait_ms;
 

@@ -27,19 +27,10 @@
 /* Where the WAL ended before any had been received. */
 static RaftPosition first_position;
 
-/* In this life of the server, so a restart is due. */
-static bool is_incomplete = false;
-
 static Origin
 present_origin(void)
 {
-	return (Origin) pg_atomic_read_u32(&shared_state->failover.origin);
-}
-
-static void
-tell_problem(const char *problem)
-{
-	failover_state_tell_problem(&shared_state->failover, problem);
+	return (Origin) lifecycle_read().origin;
 }
 
 static RaftPosition
@@ -155,7 +146,6 @@ has_all_confirmed(void)
 static DataVerdict
 check_at_start(const PublishedState *published)
 {
-	FailoverState *failover = &shared_state->failover;
 	const RaftView *view = &published->raft;
 	Origin		origin = present_origin();
 	DataVerdict verdict = DATA_SOUND;
@@ -182,12 +172,9 @@ check_at_start(const PublishedState *published)
 	if (view->standing != RAFT_MEMBER)
 		progress_reset_confirmed();
 	if (origin == ORIGIN_SHORT)
-		tell_problem(origin_describe(origin));
+		failover_note_set(NOTE_STANDBY, origin_describe(origin));
 	origin_accept((TimeLineID) first_position.timeline);
-	pg_atomic_write_u32(&failover->is_copy, 0);
-	pg_atomic_write_u32(&failover->is_checked, 1);
-	shared_state_wake_ticker();
-	ConditionVariableBroadcast(&shared_state->changed);
+	LIFECYCLE_SET(is_copy, false);
 	return DATA_SOUND;
 }
 
@@ -255,10 +242,7 @@ check_while_following(const PublishedState *published)
 		return DATA_SOUND;
 	verdict = is_ahead_of_leader(&published->peers[leader_id]) ? DATA_FOREIGN : check_replay();
 	if (verdict == DATA_FOREIGN)
-	{
-		pg_atomic_write_u32(&shared_state->failover.is_checked, 0);
 		origin_reject(ORIGIN_MISMATCH);
-	}
 	return verdict;
 }
 
@@ -277,7 +261,7 @@ report_foreign(const PublishedState *published)
 
 	if (!config_rejoin || published->raft.standing < RAFT_MEMBER)
 		remedy = "Replace it by a base backup of the primary.";
-	tell_problem(obstacle != NULL ? obstacle : psprintf("%s %s", cause, remedy));
+	failover_note_set(NOTE_STANDBY, obstacle != NULL ? obstacle : psprintf("%s %s", cause, remedy));
 	if (!is_logged)
 		ereport(WARNING,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -293,13 +277,10 @@ data_check(const PublishedState *published)
 {
 	DataVerdict verdict;
 
-	if (is_incomplete)
-		return DATA_INCOMPLETE;
-	if (pg_atomic_read_u32(&shared_state->failover.is_checked) == 0)
+	if (!lifecycle_has(GATE_POSITION))
 		verdict = check_at_start(published);
 	else
 		verdict = check_while_following(published);
-	is_incomplete = verdict == DATA_INCOMPLETE;
 	if (verdict == DATA_FOREIGN)
 		report_foreign(published);
 	return verdict;
@@ -308,10 +289,9 @@ data_check(const PublishedState *published)
 void
 data_check_record_progress(const PublishedState *published)
 {
-	FailoverState *failover = &shared_state->failover;
 	RaftPosition position = replayed_position();
 
-	if (pg_atomic_read_u32(&failover->is_open) != 0)
+	if (lifecycle_has(GATE_OPEN))
 	{
 		TimeLineID	timeline;
 
@@ -324,8 +304,7 @@ data_check_record_progress(const PublishedState *published)
 	}
 
 	/* In a smaller cluster the walreceiver knows better; see confirmed_lsn(). */
-	else if (raft_copies_needed(config_peers.count) > 1 &&
-			 pg_atomic_read_u32(&failover->is_checked) != 0 &&
+	else if (raft_copies_needed(config_peers.count) > 1 && lifecycle_has(GATE_POSITION) &&
 			 position.timeline == published->committed.timeline)
 	{
 		position.lsn = Min(position.lsn, published->committed.lsn);

@@ -1,0 +1,23 @@
+/*-------------------------------------------------------------------------
+ *
+ * server_settings.h
+ *		The settings of PostgreSQL's that failover depends on.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_SERVER_SETTINGS_H
+#define PG_LEADER_SERVER_SETTINGS_H
+
+/*
+ * Postmaster, in _PG_init(): check them, and keep reloads from changing them.
+ * ereport(FATAL)s if something could not work.
+ */
+extern void server_settings_install(void);
+
+/*
+ * Any process, when pg_leader.commit_quorum has changed: whether commits wait for
+ * other nodes.
+ */
+extern void server_settings_set_quorum(bool is_wanted);
+
+#endif							/* PG_LEADER_SERVER_SETTINGS_H */

@@ -1,0 +1,150 @@
+/*-------------------------------------------------------------------------
+ *
+ * shutdown.c
+ *		A primary whose server shuts down leads until its data is written.
+ *
+ * Runs in the failover worker; the three predicates, in all workers.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <signal.h>
+
+#include "access/xlog.h"
+#include "clock.h"
+#include "config.h"
+#include "failover/origin.h"
+#include "failover/shutdown.h"
+#include "failover/transition.h"
+#include "failover/walsenders.h"
+#include "failover/worker/archive.h"
+#include "failover/worker/switchover.h"
+#include "miscadmin.h"
+#include "pgstat.h"
+#include "postmaster/bgwriter.h"
+#include "postmaster/interrupt.h"
+#include "shared/shared_state.h"
+#include "storage/fd.h"
+#include "storage/latch.h"
+#include "utils/pidfile.h"
+
+#define LAUNCHER_ENDS_NS		CLOCK_NS_PER_S
+
+/* A postmaster that stops has told all of its processes by then. */
+#define ALL_ARE_TOLD_NS			CLOCK_NS_PER_S
+
+static void
+wait_a_moment(void)
+{
+	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 1,
+					 PG_WAIT_EXTENSION);
+	ResetLatch(MyLatch);
+}
+
+bool
+shutdown_is_deferred(void)
+{
+	return config_failover && lifecycle_has(GATE_OPEN);
+}
+
+bool
+shutdown_has_closed(void)
+{
+	return shutdown_is_deferred() && lifecycle_has(GATE_CLOSED);
+}
+
+bool
+shutdown_may_exit(void)
+{
+	return !shutdown_is_deferred() || shutdown_has_closed() ||
+		shared_state_worker_pid(WORKER_FAILOVER) == 0;
+}
+
+/* The postmaster notes it before it tells the first of its processes. */
+static bool
+has_shutdown_begun(void)
+{
+	FILE	   *file = AllocateFile("postmaster.pid", "r");
+	char		line[MAXPGPATH + 1];
+	int			number = 0;
+
+	if (file == NULL)
+		return false;
+	while (number < LOCK_FILE_LINE_PM_STATUS && fgets(line, sizeof(line), file) != NULL)
+		number++;
+	(void) FreeFile(file);
+	return number == LOCK_FILE_LINE_PM_STATUS && strcmp(line, PM_STATUS_STOPPING "\n") == 0;
+}
+
+bool
+shutdown_is_under_way(void)
+{
+	uint64		deadline_ns = clock_now_ns() + ALL_ARE_TOLD_NS;
+
+	if (!has_shutdown_begun())
+		return false;
+	while (!ShutdownRequestPending && clock_now_ns() < deadline_ns)
+		wait_a_moment();
+	return ShutdownRequestPending;
+}
+
+/*
+ * Does the server stop?  The launcher ends at once then, and no other one comes;
+ * otherwise only this process was told to end.
+ */
+static bool
+is_stopping(void)
+{
+	uint64		deadline_ns = clock_now_ns() + LAUNCHER_ENDS_NS;
+
+	while (shared_state_worker_pid(WORKER_LAUNCHER) != 0)
+	{
+		if (clock_now_ns() > deadline_ns)
+			return false;
+		wait_a_moment();
+	}
+	return true;
+}
+
+void
+shutdown_note_successor(void)
+{
+	bool		has_successor = false;
+
+	if (RecoveryInProgress())
+		return;
+	for (int i = 0; i < config_peers.count && !has_successor; i++)
+		has_successor = walsenders_flushed_by(i) != InvalidXLogRecPtr;
+	if (lifecycle_read().has_successor != has_successor)
+		LIFECYCLE_SET(has_successor, has_successor);
+}
+
+void
+shutdown_close_primary(void)
+{
+	static const WorkerKind others[] = {WORKER_RECEIVER, WORKER_TICKER, WORKER_SENDER};
+
+	origin_note_shutdown();
+	if (!lifecycle_has(GATE_OPEN) || !is_stopping())
+		return;
+	while (switchover_count_sessions(0) > 0)
+	{
+		if (shared_state_worker_pid(WORKER_LAUNCHER) != 0)
+			return;
+		wait_a_moment();
+	}
+	(void) transition_make(SET_OF(ON_SHUTDOWN));
+	RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_FORCE | CHECKPOINT_WAIT);
+	archive_report();
+	(void) transition_make(SET_OF(ON_DATA_WRITTEN));
+
+	/* They know that they are to end, and look again. */
+	for (int i = 0; i < lengthof(others); i++)
+	{
+		pid_t		pid = (pid_t) shared_state_worker_pid(others[i]);
+
+		if (pid != 0)
+			(void) kill(pid, SIGTERM);
+	}
+}

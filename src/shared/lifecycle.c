@@ -1,0 +1,80 @@
+/*-------------------------------------------------------------------------
+ *
+ * lifecycle.c
+ *		Access to the life cycle in shared memory.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "shared/shared_state.h"
+
+Lifecycle
+lifecycle_read(void)
+{
+	Lifecycle	copy;
+
+	shared_state_lock_shared();
+	copy = shared_state->lifecycle;
+	shared_state_unlock();
+	return copy;
+}
+
+/* Changes are rare, so all writers share one bit of waiting_writers. */
+Lifecycle *
+lifecycle_lock(void)
+{
+	(void) shared_state_lock_exclusive(WORKER_FAILOVER, true);
+	return &shared_state->lifecycle;
+}
+
+bool
+lifecycle_has(uint32 gate)
+{
+	return (pg_atomic_read_u32(&shared_state->failover.gates) & gate) != 0;
+}
+
+WriteStatus
+lifecycle_write_status(void)
+{
+	uint32		gates = pg_atomic_read_u32(&shared_state->failover.gates);
+
+	if ((gates & (GATE_OPENING | GATE_WRITE)) == 0 ||
+		lease_cell_valid_term(&shared_state->lease, NULL) == 0)
+		return WRITES_REFUSED;
+	return (gates & GATE_WRITE) != 0 ? WRITES_TAKEN : WRITES_DEFERRED;
+}
+
+void
+lifecycle_release_requester(pid_t session)
+{
+	Lifecycle  *life;
+
+	if (lifecycle_read().requester != session)
+		return;
+	life = lifecycle_lock();
+	if (life->requester == session)
+		life->requester = 0;
+	shared_state_unlock();
+}
+
+void
+failover_note_set(NoteTopic topic, const char *sentence)
+{
+	char		present[SHARED_NOTE_SIZE];
+
+	failover_note_get(topic, present);
+	if (strncmp(present, sentence, SHARED_NOTE_SIZE - 1) == 0)
+		return;
+	(void) lifecycle_lock();
+	strlcpy(shared_state->failover_notes[topic], sentence, SHARED_NOTE_SIZE);
+	shared_state_unlock();
+}
+
+void
+failover_note_get(NoteTopic topic, char sentence[SHARED_NOTE_SIZE])
+{
+	shared_state_lock_shared();
+	memcpy(sentence, shared_state->failover_notes[topic], SHARED_NOTE_SIZE);
+	shared_state_unlock();
+}

@@ -1,0 +1,125 @@
+/*-------------------------------------------------------------------------
+ *
+ * lifecycle.h
+ *		The state of this server's life cycle, and what its processes tell each other
+ *		about it.
+ *
+ * Guarded by SharedState.lock.  Only failover/transition.h changes the state.  All of
+ * it belongs to one life of the server, as shared memory is new after each start.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_LIFECYCLE_H
+#define PG_LEADER_LIFECYCLE_H
+
+#include "datatype/timestamp.h"
+#include "shared/lifecycle_rules.h"
+#include "shared/published_state.h"
+
+/* Why a standby's data cannot follow the leader. */
+typedef enum RejoinNeed
+{
+	REJOIN_NOT_NEEDED = 0,
+	REJOIN_DIVERGED,			/* it has records that the leader lacks */
+	REJOIN_TOO_OLD,				/* the leader lacks WAL that it needs */
+	REJOIN_FOREIGN				/* something other than pg_leader wrote it */
+} RejoinNeed;
+
+/* What walreceivers report.  It may outlive the process. */
+typedef struct ReceiverReport
+{
+	pid_t		pid;			/* which has chosen a source; 0: none has */
+	int32		source;			/* a node ID */
+	uint32		confirmed_timeline; /* of which it confirms WAL; 0: none */
+
+	/*
+	 * The walreceiver that waits for a source, which it does only when all
+	 * received WAL is replayed; 0: none does.
+	 */
+	pid_t		idle_pid;
+
+	RejoinNeed	rejoin_need;
+	bool		awaits_abandoned;	/* a timeline that no leader continues */
+	uint32		missed_timeline;	/* whose beginning recovery has read past */
+
+	/*
+	 * 1 + the replayed position when the leader had removed needed WAL; 0: it
+	 * never had.  An archive may have it.
+	 */
+	uint64		lacking_at;
+} ReceiverReport;
+
+typedef struct Lifecycle
+{
+	ServerState state;
+	ServerEvent cause;
+	TimestampTz since;
+	uint64		since_ns;
+	uint64		progress_ns;	/* when the state last made progress */
+
+	/* Set by the postmaster, and then by the failover worker. */
+	int			origin;			/* an Origin of failover/origin_rules.h */
+	bool		is_copy;		/* so the ticker has to mark the data */
+	bool		has_successor;	/* another node has taken over, or could */
+
+	/*
+	 * The failover worker asks for promotion to this timeline.  The ticker
+	 * sets FailoverState.granted_timeline or not, and then clears this.
+	 */
+	uint64		asked_timeline;
+
+	/* Set by the ticker. */
+	bool		is_marked;		/* durably, as GATE_MARK asks */
+	bool		wants_switchover;
+	int32		successor;
+	pid_t		requester;		/* the session that awaits the answer; or 0 */
+
+	ReceiverReport receiver;
+} Lifecycle;
+
+/* The sentences that failover adds to "note", in this order. */
+typedef enum NoteTopic
+{
+	NOTE_STANDBY = 0,			/* why this standby does not follow */
+	NOTE_REPLAY,				/* what holds up its replay */
+	NOTE_SERVICE,				/* why this primary cannot serve */
+	NOTE_KEPT_WAL,				/* for whom no WAL is kept */
+	NOTE_REJOIN,				/* what would make a rejoin fail */
+	NOTE_ARCHIVE
+} NoteTopic;
+
+#define NOTE_TOPICS			(NOTE_ARCHIVE + 1)
+
+typedef enum WriteStatus
+{
+	WRITES_REFUSED,
+	WRITES_DEFERRED,			/* until the first record is committed */
+	WRITES_TAKEN
+} WriteStatus;
+
+/* Returns a copy. */
+extern Lifecycle lifecycle_read(void);
+
+/* Acquire the lock to change fields; shared_state_unlock() releases it. */
+extern Lifecycle *lifecycle_lock(void);
+
+#define LIFECYCLE_SET(field, value) \
+	do { \
+		lifecycle_lock()->field = (value); \
+		shared_state_unlock(); \
+	} while (0)
+
+/* Is that gate open in the present state?  Lock-free, and async-signal-safe. */
+extern bool lifecycle_has(uint32 gate);
+
+/* The definition of "takes writes", for commits, SQL and pg_leaderctl.  Lock-free. */
+extern WriteStatus lifecycle_write_status(void);
+
+/* The session has its answer, so a switchover need not wait for it any more. */
+extern void lifecycle_release_requester(pid_t session);
+
+/* An empty sentence ends the note. */
+extern void failover_note_set(NoteTopic topic, const char *sentence);
+extern void failover_note_get(NoteTopic topic, char sentence[SHARED_NOTE_SIZE]);
+
+#endif							/* PG_LEADER_LIFECYCLE_H */

@@ -1,0 +1,97 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_lifecycle.c
+ *		Who takes writes, and the notes of failover.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "shared_fixture.h"
+
+#define TERM	7
+
+static int
+set_up(void **state)
+{
+	shared_fixture_begin();
+	return 0;
+}
+
+static int
+tear_down(void **state)
+{
+	shared_fixture_end();
+	return 0;
+}
+
+static void
+test_writes_need_the_lease_and_the_state(void **state)
+{
+	for (ServerState server = 0; server < SERVER_STATES; server++)
+	{
+		WriteStatus expected = WRITES_REFUSED;
+
+		if (server == SERVER_PRIMARY || server == SERVER_READ_ONLY)
+			expected = WRITES_TAKEN;
+		else if (server == SERVER_PROMOTING || server == SERVER_AWAITING_QUORUM)
+			expected = WRITES_DEFERRED;
+		shared_fixture_enter(SERVER_STARTING);
+		shared_fixture_enter(server);
+		shared_fixture_publish(SELF, TERM + server, CLOCK_NS_PER_S);
+		assert_int_equal(lifecycle_write_status(), expected);
+		now_ns += 2 * CLOCK_NS_PER_S;
+		assert_int_equal(lifecycle_write_status(), WRITES_REFUSED);
+	}
+}
+
+/* Another session that ends does not answer for the one that has asked. */
+static void
+test_only_the_requester_is_released(void **state)
+{
+	LIFECYCLE_SET(requester, 4711);
+	lifecycle_release_requester(4712);
+	assert_int_equal(lifecycle_read().requester, 4711);
+	lifecycle_release_requester(4711);
+	assert_int_equal(lifecycle_read().requester, 0);
+}
+
+static void
+test_long_note_is_cut_within_its_topic(void **state)
+{
+	char		note[SHARED_NOTE_SIZE];
+	char		text[2 * SHARED_NOTE_SIZE];
+
+	memset(text, 'x', sizeof(text));
+	text[sizeof(text) - 1] = '\0';
+	failover_note_set(NOTE_STANDBY, text);
+	failover_note_get(NOTE_STANDBY, note);
+	assert_int_equal(strlen(note), SHARED_NOTE_SIZE - 1);
+	failover_note_get(NOTE_STANDBY + 1, note);
+	assert_string_equal(note, "");
+	failover_note_set(NOTE_STANDBY, "");
+	failover_note_get(NOTE_STANDBY, note);
+	assert_string_equal(note, "");
+}
+
+#define TEST(function)	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_writes_need_the_lease_and_the_state),
+		TEST(test_only_the_requester_is_released),
+		TEST(test_long_note_is_cut_within_its_topic),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
