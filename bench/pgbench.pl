@@ -2,8 +2,8 @@
 #
 # Two clusters of three servers, in both of which a commit waits for one standby of
 # two.  In one the leader is the primary (pg_leader.failover), the other is plain
-# PostgreSQL.  They take turns of a few seconds, as a machine's speed changes more
-# from minute to minute than pg_leader costs.
+# PostgreSQL.  A machine's speed changes more within seconds than pg_leader costs.  So
+# they take short turns, and each turn is compared with the one next to it.
 
 use strict;
 use warnings;
@@ -14,7 +14,8 @@ use PostgreSQL::Test::Utils;
 
 use constant SCALE   => 10;
 use constant CLIENTS => 4;
-use constant SECONDS => 3;
+use constant SECONDS => 1;
+use constant TURNS_PER_ROUND => 4;
 
 my ($rounds) = @ARGV;
 
@@ -64,12 +65,12 @@ PgLeaderBench::make_plain_standby($without, 0, $_) foreach 1, 2;
 pgbench($_, '-i', '-q', '-s', SCALE) foreach $with, $without;
 
 my (@with, @without);
-foreach my $round (1 .. $rounds)
+foreach my $turn (1 .. $rounds * TURNS_PER_ROUND)
 {
 	# Neither is always the first, in case a machine gets slower by and by.
-	push @with,    measure($with,    $without) if $round % 2;
+	push @with,    measure($with,    $without) if $turn % 2;
 	push @without, measure($without, $with);
-	push @with,    measure($with,    $without) unless $round % 2;
+	push @with,    measure($with,    $without) unless $turn % 2;
 }
 
 PgLeaderBench::report(
@@ -78,3 +79,6 @@ PgLeaderBench::compare(
 	'',
 	'failover = on'    => \@with,
 	'plain PostgreSQL' => \@without);
+PgLeaderBench::report(
+	sprintf 'median of the ratios     %.2f',
+	PgLeaderBench::median(map { $with[$_] / $without[$_] } 0 .. $#with));
