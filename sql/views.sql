@@ -9,6 +9,9 @@ SELECT node_id, role, leader_id, leader_host, is_leader, voted_for, quorum,
 FROM pg_leader_status;
 \x off
 
+-- Without pg_leader.failover there is no life cycle.
+SELECT server_state, server_state_since, takes_writes FROM pg_leader_status;
+
 -- One word and one thing: views and functions agree.
 SELECT term = pg_leader_term() AS term,
 	   leader_id = pg_leader_leader_id() AS leader_id,

@@ -24,6 +24,7 @@
 #include "utils/timestamp.h"
 
 PG_FUNCTION_INFO_V1(pg_leader_get_database);
+PG_FUNCTION_INFO_V1(pg_leader_get_server_state);
 
 /* "leads": as far as this node knows. */
 static const char *
@@ -152,5 +153,26 @@ pg_leader_get_database(PG_FUNCTION_ARGS)
 			sql_row_add_null(&row);
 		sql_row_add_null(&row);
 	}
+	PG_RETURN_DATUM(HeapTupleGetDatum(sql_row_finish(&row)));
+}
+
+/* Unlike the above, this does not depend on the ticker. */
+Datum
+pg_leader_get_server_state(PG_FUNCTION_ARGS)
+{
+	SqlRow		row;
+
+	sql_functions_check_running();
+	sql_row_begin(fcinfo, &row);
+	if (config_failover)
+	{
+		Lifecycle	life = lifecycle_read();
+
+		sql_row_add_text(&row, lifecycle_states[life.state].name);
+		sql_row_add_timestamp(&row, life.since);
+		sql_row_add_datum(&row, BoolGetDatum(lifecycle_write_status() == WRITES_TAKEN));
+	}
+	else
+		sql_row_add_nulls(&row);
 	PG_RETURN_DATUM(HeapTupleGetDatum(sql_row_finish(&row)));
 }

@@ -1,0 +1,18 @@
+/* sql/pg_leader--0.2--0.3.sql */
+
+-- complain if script is sourced in psql, rather than via ALTER EXTENSION
+\echo Use "ALTER EXTENSION pg_leader UPDATE TO '0.3'" to load this file. \quit
+
+-- Everybody may call it, like pg_leader_get_database().
+CREATE FUNCTION pg_leader_get_server_state(
+	OUT server_state text,
+	OUT server_state_since timestamptz,
+	OUT takes_writes boolean)
+RETURNS record
+AS 'MODULE_PATHNAME', 'pg_leader_get_server_state'
+LANGUAGE C STRICT VOLATILE PARALLEL SAFE;
+
+CREATE OR REPLACE VIEW pg_leader_status AS
+	SELECT s.*, d.*, l.*
+	FROM pg_leader_get_status() AS s, pg_leader_get_database(s.node_id) AS d,
+		pg_leader_get_server_state() AS l;

@@ -1,0 +1,15 @@
+/* sql/pg_leader--0.3--0.2.sql */
+
+-- complain if script is sourced in psql, rather than via ALTER EXTENSION
+\echo Use "ALTER EXTENSION pg_leader UPDATE TO '0.2'" to load this file. \quit
+
+-- Before a return to the library of 0.2, which lacks a function.
+DROP VIEW pg_leader_status;
+DROP FUNCTION pg_leader_get_server_state();
+
+CREATE VIEW pg_leader_status AS
+	SELECT s.*, d.*
+	FROM pg_leader_get_status() AS s, pg_leader_get_database(s.node_id) AS d;
+COMMENT ON VIEW pg_leader_status IS
+'this node''s view of the cluster, one row; leader means primary only with pg_leader.failover';
+GRANT SELECT ON pg_leader_status TO pg_monitor;
