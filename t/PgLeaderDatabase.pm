@@ -151,6 +151,27 @@ sub wait_for_primary
 	return $primary;
 }
 
+=item $database->wait_for_state($id, @states)
+
+Waits until the C<server_state> of that node is one of these, and returns its status.
+Only for states that last: for others, read the server log.
+
+=cut
+
+sub wait_for_state
+{
+	my ($self, $id, @states) = @_;
+
+	return $self->wait_for(
+		sub {
+			my $status = $self->try_status($id) // return undef;
+			return (grep { $_ eq $status->{server_state} } @states)
+			  ? $status
+			  : undef;
+		},
+		"node $id to be in state " . join(' or ', @states));
+}
+
 =item $database->takes_writes($id)
 
 Does it open for one now?  Writes nothing.
