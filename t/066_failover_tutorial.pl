@@ -145,7 +145,8 @@ output_of(2, "pg_basebackup -h db$primary -U replicator -c fast -D ~/backup");
 output_of(2, "$client -c 'INSERT INTO visit VALUES (now())'");
 $before = rows_of_primary();
 my $segment = output_of($primary,
-	q{psql -XAtq -d postgres -c 'SELECT pg_walfile_name(pg_switch_wal())'});
+	q{psql -XAtq -d postgres -c 'SELECT pg_walfile_name(pg_switch_wal() - 1)'}
+);
 $cluster->wait_for(sub { -e "$archive/$segment" }, 'the archive to have it');
 lose($cluster->ids);
 recover_by('Restore a backup');

@@ -286,30 +286,46 @@ sub rejoin
 	return $self->wait_for_standbys($self->wait_for_primary);
 }
 
+=item $database->current_segment
+
+The WAL segment in which the primary's next record begins.  Its file may not exist yet.
+
+=cut
+
+# At a segment's boundary, pg_walfile_name() names the previous one before
+# PostgreSQL 17.  The insert position is never there: it is past the page header.
+sub current_segment
+{
+	my ($self) = @_;
+
+	return $self->ask_primary(
+		'SELECT pg_walfile_name(pg_current_wal_insert_lsn())')->[0][0];
+}
+
 =item $database->remove_wal
 
-Writes WAL until the primary has removed its current segment, so that a node that is
-down cannot catch up.  The standbys that run are not left behind.
+Writes WAL until no node that runs has the current segment or an earlier one, so that
+a node that is down cannot catch up.  The standbys that run are not left behind.
 
 =cut
 
 sub remove_wal
 {
 	my ($self) = @_;
-	my $segment = $self->ask_primary(
-		'SELECT pg_walfile_name(pg_current_wal_insert_lsn())')->[0][0];
-	my $switches = 0;
+	my $segment = $self->current_segment;
 
-	while (
-		@{
-			$self->ask_primary(
-				"SELECT FROM pg_ls_waldir() WHERE name = '$segment'")
-		})
-	{
-		die "$segment is not removed" if ++$switches > 1000;
-		$self->ask_primary($_) foreach 'SELECT pg_switch_wal()', 'CHECKPOINT';
-		$self->wait_for_standbys($self->wait_for_primary);
-	}
+	$self->wait_for(
+		sub {
+			$self->ask_primary($_)
+			  foreach 'SELECT pg_switch_wal()', 'CHECKPOINT';
+			$self->wait_for_standbys($self->wait_for_primary);
+			$self->session($_)->query('CHECKPOINT') foreach $self->running;
+			return !grep {
+				/^[0-9A-F]{24}$/ && substr($_, 8) le substr($segment, 8)
+			} map { slurp_dir($self->node($_)->data_dir . '/pg_wal') }
+			  $self->running;
+		},
+		"$segment to be removed");
 	return;
 }
 
