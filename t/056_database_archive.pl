@@ -75,17 +75,17 @@ $database->check_restore($last, 'after a leader that nobody saw');
 $database->stop('immediate', $database->running);
 
 # A broken stream does not make a standby archive the segment that it is receiving.
+# Autovacuum could fill that segment.
 $database = PgLeaderArchive->new(
 	nodes  => 3,
 	steady => 1,
 	mode   => 'always',
-	conf   => "wal_keep_size = 3MB\n");
+	conf   => "wal_keep_size = 3MB\nautovacuum = off\n");
 $first = $database->start_database;
 $database->ask($first, 'SELECT pg_switch_wal()');
 $database->ask($first, 'CREATE TABLE before_the_break ()');
 $database->wait_for_standbys($first);
-my $open =
-  $database->value($first, 'SELECT pg_walfile_name(pg_current_wal_lsn())');
+my $open = $database->current_segment;
 $database->ask($first,
 	'SELECT pg_terminate_backend(min(pid), 180000) FROM pg_stat_replication');
 $database->ask($first, 'CREATE TABLE after_the_break ()');
@@ -109,20 +109,10 @@ $database->wait_for_restart($first, $starts);
 $first = $database->rejoin($behind);
 
 # Nor by a former primary that has more of it than the others, and is rewound.
-my $diverged =
-  $database->value($first, 'SELECT pg_walfile_name(pg_current_wal_lsn())');
+my $diverged = $database->current_segment;
 $second = $database->let_diverge($first);
 $database->rejoin($first);
-$database->wait_for(
-	sub {
-		$database->archive_rows($second);
-		$database->ask($second, 'CHECKPOINT');
-		$database->wait_for_standbys($second);
-		$database->ask($_, 'CHECKPOINT') foreach $database->ids;
-		return !grep { -e "$_/pg_wal/$open" || -e "$_/pg_wal/$diverged" }
-		  map { $database->node($_)->data_dir } $database->ids;
-	},
-	"$open to be removed");
+$database->remove_wal;
 ok(!-e $database->archived($open),     '... nor when its timeline ends');
 ok(!-e $database->archived($diverged), '... nor by a rewind');
 

@@ -100,8 +100,7 @@ command_ok([ pgbackrest("node$last", 'check') ], 'check after a failover');
 my $wal = $database->node($last)->data_dir . '/pg_wal';
 $database->wait_for(
 	sub {
-		my $open = $database->value($last,
-			'SELECT pg_walfile_name(pg_current_wal_lsn())');
+		my $open = $database->current_segment;
 		return !grep {
 				 /^\w+(\.history)?$/
 			  && $_ lt $open

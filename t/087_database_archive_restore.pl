@@ -17,6 +17,7 @@ my $database = PgLeaderArchive->new(
 	steady => 1,
 	conf   => <<"END");
 wal_keep_size = 2MB
+autovacuum = off
 wal_retrieve_retry_interval = 100ms
 restore_command = 'echo %f >>"$folder/asked"; sleep 1000'
 END
@@ -38,34 +39,14 @@ sub wait_for_note
 	return;
 }
 
-# Until no node that runs has the current segment.
-sub remove_wal
-{
-	my $segment =
-	  $database->value($primary,
-		'SELECT pg_walfile_name(pg_current_wal_lsn())');
-
-	$database->wait_for(
-		sub {
-			$database->archive_rows($primary);
-			$database->ask($primary, 'CHECKPOINT');
-			$database->wait_for_standbys($primary);
-			$database->ask($_, 'CHECKPOINT') foreach $database->running;
-			return !
-			  grep { -e $database->node($_)->data_dir . "/pg_wal/$segment" }
-			  $database->running;
-		},
-		"$segment to be removed");
-	return;
-}
-
-# Returns what the node has logged by the time that it follows.
+# Returns what the node has logged by the time that its rejoin is over.
 sub log_of_rejoin
 {
 	my ($id) = @_;
 	my $size = $database->log_size($id);
 
 	$database->rejoin($id);
+	$database->wait_until_whole;
 	return $database->log_of($id, $size);
 }
 
@@ -122,12 +103,12 @@ my $starts = $database->starts($primary);
 $database->session($primary)->query('SELECT pg_leader_step_down()');
 $database->wait_for_restart($primary, $starts);
 $primary = $database->wait_for_primary;
-remove_wal();
+$database->remove_wal;
 append_to_file("$folder/hang", '');
 my $size = $database->log_size($away);
 $database->start($away);
 $database->wait_for(sub { !-e "$folder/hang" }, 'restore_command to hang');
-like(note_of($away), qr/fetches WAL from the archive/, 'the wait shows');
+wait_for_note($away, qr/fetches WAL from the archive/);
 
 # The next primary cannot open without it.
 $former  = $primary;
@@ -145,7 +126,7 @@ unlike(
 	'... and is not cloned');
 
 # The former primary returns when the leader has removed the WAL of the fork.
-remove_wal();
+$database->remove_wal;
 my $log = log_of_rejoin($former);
 like(
 	$log,
@@ -170,18 +151,17 @@ foreach my $own (grep { -e "$data/$_" }
 }
 system_or_bail('rm', '-rf',            $data);
 system_or_bail('mv', "$folder/backup", $data);
-remove_wal();
+$database->remove_wal;
 $log = log_of_rejoin($away);
 like($log, qr/restored log file/, '... catches up from the archive');
 unlike($log, qr/makes its data that of its leader/, '... and is not cloned');
 
 # The archive's segment lacks records that the standby has.
 $database->ask_primary('CREATE TABLE confirmed ()');
-my $segment =
-  $database->value($primary, 'SELECT pg_walfile_name(pg_current_wal_lsn())');
+my $segment = $database->current_segment;
 $database->wait_for_standbys($primary);
 $database->stop('fast', $away);
-remove_wal();
+$database->remove_wal;
 my $length = -s $database->archived($segment);
 truncate $database->archived($segment), $_
   or die "could not truncate: $!"
@@ -193,7 +173,7 @@ like(
 
 # The archive's timeline of that number is another server's.
 $database->stop('fast', $away);
-remove_wal();
+$database->remove_wal;
 append_to_file($database->archived_history($database->timeline($primary)),
 	"# foreign\n");
 $log = log_of_rejoin($away);

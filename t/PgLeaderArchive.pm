@@ -148,7 +148,7 @@ sub add_rows
 	$self->ask_primary('INSERT INTO written SELECT generate_series(1, 100)');
 	$self->{rows} += 100;
 	my $segment =
-	  $self->value($primary, 'SELECT pg_walfile_name(pg_switch_wal())');
+	  $self->value($primary, 'SELECT pg_walfile_name(pg_switch_wal() - 1)');
 	$self->wait_for_standbys($primary);
 	return $segment;
 }
