@@ -62,7 +62,8 @@ my $fourth = $database->hand_over($third);
 $database->archive_rows($fourth);
 $database->check_restore($fourth, 'after failovers');
 
-# The leader of that term was promoted, and archived its file, but nobody saw it.
+# The archive has a real file of that number: a restore test's, or that of a leader
+# that was promoted unseen.
 my $parent = $database->timeline($fourth);
 my $real =
   slurp_file($database->archived_history($parent)) . "$parent\t0/0\tunseen\n";
@@ -72,6 +73,18 @@ $database->archive_rows($last);
 is(slurp_file($database->archived_history($unseen)),
 	$real, 'a comment neither holds up WAL nor replaces a real file');
 $database->check_restore($last, 'after a leader that nobody saw');
+
+# The comment takes its place when it is removed, also under a later primary.
+my $clash = sprintf '"%08X.history": if it has another server', $unseen;
+$database->wait_for_note($last, qr/\Q$clash/);
+$last = $database->hand_over($last);
+$database->archive_rows($last);
+$database->wait_for_note($last, qr/\Q$clash/);
+unlink $database->archived_history($unseen)
+  or die "could not remove the history file: $!";
+$database->reload($last);
+$database->check_restore($last, 'after the removal of a foreign file');
+$database->wait_for_note($last, qr/\A\z/);
 $database->stop('immediate', $database->running);
 
 # A broken stream does not make a standby archive the segment that it is receiving.
@@ -126,5 +139,23 @@ $database->end_outage;
 $database->archive_rows($heir);
 $database->wait_for_archive($database->archived($unarchived));
 $database->check_restore($heir, 'after a crash while the archive was away');
+
+# pg_basebackup marks the segments that it has streamed to their end as archived.  Only
+# a longer backup is sure to get that far, so the test does it.
+$database->begin_outage;
+$database->make_anew($second);
+$database->wait_until_whole;
+my $data     = $database->node($second)->data_dir;
+my ($marked) = slurp_file("$data/backup_label.old") =~ /\(file (\w+)\)/;
+my $mark     = "$data/pg_wal/archive_status/$marked.done";
+append_to_file($mark, '');
+$heir = $database->hand_over($heir, $second) until $heir == $second;
+
+# The other nodes could archive it as well.
+ok( $database->wait_for(sub { !-e $mark }, 'the mark to be removed'),
+	'a clone that is promoted does not take its first segment for archived');
+$database->end_outage;
+$database->archive_rows($heir);
+$database->wait_for_archive($database->archived($marked));
 
 done_testing();

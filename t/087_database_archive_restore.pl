@@ -24,21 +24,6 @@ END
 my $primary = $database->start_database;
 my ($away) = grep { $_ != $primary } $database->ids;
 
-sub note_of
-{
-	my ($id) = @_;
-	return ($database->try_status($id) // { note => 'down' })->{note} // '';
-}
-
-sub wait_for_note
-{
-	my ($id, $words) = @_;
-
-	$database->wait_for(sub { note_of($id) =~ $words },
-		"node $id to say $words");
-	return;
-}
-
 # Returns what the node has logged by the time that its rejoin is over.
 sub log_of_rejoin
 {
@@ -66,7 +51,7 @@ unlike(
 	qr/from archive/,
 	"after a failover node $_ has taken nothing from it"
 ) foreach $database->ids;
-wait_for_note($primary,
+$database->wait_for_note($primary,
 	qr/archive refuses file "\w+\.history", and WAL waits behind it/);
 
 # A reload changes the command; the first call ends with the worker.
@@ -86,14 +71,14 @@ kill 'TERM', grep { $processes{$_} =~ /pg_leader failover/ } keys %processes;
 $database->wait_for(
 	sub {
 		$database->reload($primary);
-		return note_of($primary) =~
+		return $database->note_of($primary) =~
 		  /has another server's file "\w+\.history": move/;
 	},
 	'the note to name the foreign file');
 unlink @foreign;
 $database->reload($primary);
 $database->archive_rows($primary);
-wait_for_note($primary, qr/\A\z/);
+$database->wait_for_note($primary, qr/\A\z/);
 
 # A standby has missed WAL that the leader has removed, and a timeline.
 ($away) = grep { $_ != $primary } $database->ids;
@@ -108,7 +93,7 @@ append_to_file("$folder/hang", '');
 my $size = $database->log_size($away);
 $database->start($away);
 $database->wait_for(sub { !-e "$folder/hang" }, 'restore_command to hang');
-wait_for_note($away, qr/fetches WAL from the archive/);
+$database->wait_for_note($away, qr/fetches WAL from the archive/);
 
 # The next primary cannot open without it.
 $former  = $primary;

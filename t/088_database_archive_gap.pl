@@ -37,19 +37,6 @@ sub expect
 	return;
 }
 
-sub wait_for_note
-{
-	my ($id, $words) = @_;
-
-	expect(
-		sub {
-			(($database->try_status($id) // { note => 'down' })->{note} // '')
-			  =~ $words;
-		},
-		"the note of node $id to match $words");
-	return;
-}
-
 sub remove_old_wal
 {
 	my ($primary) = @_;
@@ -75,7 +62,7 @@ $database->wait_for(
 	'the standbys to remove an archived segment');
 ok(-e in_wal($_, $waiting[0]), "node $_ keeps a segment that is not archived")
   foreach @standbys;
-wait_for_note($first,
+$database->wait_for_note($first,
 	qr/refuses file "$waiting[0]", and WAL waits behind it/);
 
 # A standby makes a restartpoint when it stops.
@@ -151,11 +138,12 @@ $database->stop('fast', $clone);
 my $hidden = in_wal($third, $waiting[2]);
 rename $hidden, "$hidden.hidden" or die "could not rename $hidden: $!";
 $database->make_anew($clone);
-wait_for_note($clone, qr/has yet to fetch the WAL .* would leave a gap/);
+$database->wait_for_note($clone,
+	qr/has yet to fetch the WAL .* would leave a gap/);
 $database->wait_for_log($clone,
 	qr/pg_receivewal: .* has already been removed/);
 rename "$hidden.hidden", $hidden or die "could not restore $hidden: $!";
-wait_for_note($clone, qr/\A\z/);
+$database->wait_for_note($clone, qr/\A\z/);
 ok(-e in_wal($clone, "archive_status/$_.done"), "a clone has fetched $_")
   foreach @waiting;
 $database->wait_for(
@@ -220,8 +208,9 @@ $database->wait_for_log($fourth, qr/the archive may lack the WAL from/);
 # The note says so until there is a backup that does not need that WAL.
 $database->end_outage;
 $database->archive_rows($fourth);
-wait_for_note($fourth, qr/may lack the WAL from .*: take a new base backup/);
+$database->wait_for_note($fourth,
+	qr/may lack the WAL from .*: take a new base backup/);
 $database->node($fourth)->backup('after_the_gap');
-wait_for_note($fourth, qr/\A\z/);
+$database->wait_for_note($fourth, qr/\A\z/);
 
 done_testing();

@@ -34,10 +34,13 @@
 #include "storage/proc.h"
 #include "utils/guc_tables.h"
 #include "utils/ps_status.h"
+#include "utils/timestamp.h"
 
 #define TIMELINE	7
 #define INHERITED	"000000050000000000000003"
 #define OWN			"000000070000000000000009"
+#define ARCHIVED	"00000005.history"
+#define UNUSED		"00000006.history"
 #define COMMENT		"# pg_leader: no database followed a leader of term 6\n"
 #define HISTORY		"5\t0/3000000\treal\n"
 
@@ -47,6 +50,7 @@ static PgStat_ArchiverStats archiver;
 static struct config_string setting = {.gen.name = "restore_command"};
 static struct config_generic *settings[] = {&setting.gen};
 static const char *problem;
+static TimeLineID history_files;
 
 /* What archive_retry.c and its child need of the server. */
 char	   *recoveryRestoreCommand;
@@ -55,6 +59,7 @@ PGPROC	   *MyProc;
 emit_log_hook_type emit_log_hook;
 int			wal_segment_size = 1024 * 1024;
 MemoryContext TopMemoryContext;
+TimestampTz PgReloadTime;
 
 #if PG_VERSION_NUM >= 160000
 struct config_generic **
@@ -161,7 +166,7 @@ watch(void)
 	siginfo_t	ended;
 
 	do
-		problem = archive_retry_step(TIMELINE);
+		problem = archive_retry_step(TIMELINE, history_files);
 	while (waitid(P_ALL, 0, &ended, WEXITED | WNOWAIT) == 0);
 }
 
@@ -174,6 +179,8 @@ set_up(void **state)
 	recoveryRestoreCommand = restore_command;
 	archive_restore_install();
 	memset(&archiver, 0, sizeof(archiver));
+	history_files = 5;
+	PgReloadTime++;
 	watch();
 	return 0;
 }
@@ -236,12 +243,83 @@ test_equal_file_is_archived(void **state)
 }
 
 static void
-test_comment_is_given_up_for_a_real_file(void **state)
+test_comment_waits_until_foreign_file_is_gone(void **state)
 {
-	files_write("archive/00000006.history", HISTORY);
-	add_file("00000006.history", COMMENT);
-	refuse("00000006.history");
-	assert_true(is_done("00000006.history"));
+	files_write("archive/" UNUSED, HISTORY);
+	add_file(UNUSED, COMMENT);
+	refuse(UNUSED);
+	for (int i = 0; i < 10; i++)
+	{
+		accept_file(OWN);
+		let_minute_pass();
+		assert_false(XLogArchiveIsReadyOrDone(UNUSED));
+		assert_non_null(strstr(problem, "has another server's file \"" UNUSED "\": move"));
+	}
+	assert_int_equal(unlink("archive/" UNUSED), 0);
+	let_minute_pass();
+	assert_true(XLogArchiveIsReady(UNUSED));
+}
+
+static void
+refuse_three_times(const char *name)
+{
+	for (int i = 0; i < 3; i++)
+	{
+		refuse(name);
+		accept_file(OWN);
+	}
+}
+
+/* Returns when the archiver has been given a file that the archive has. */
+static void
+clash_without_restore_command(const char *text)
+{
+	*setting.variable = none;
+	files_write(XLOGDIR "/" ARCHIVED, HISTORY);
+	XLogArchiveForceDone(ARCHIVED);
+	add_file(UNUSED, text);
+	refuse_three_times(UNUSED);
+	assert_false(is_done(UNUSED));
+	assert_true(XLogArchiveIsReady(ARCHIVED));
+	assert_string_equal(problem, "");
+}
+
+static void
+test_clash_shows_if_archive_accepts_duplicates(void **state)
+{
+	clash_without_restore_command(HISTORY);
+	XLogArchiveForceDone(ARCHIVED);
+	let_minute_pass();
+	refuse(UNUSED);
+	accept_file(OWN);
+	assert_false(XLogArchiveIsReadyOrDone(UNUSED));
+	assert_non_null(strstr(problem, "refuses file \"" UNUSED "\": if it has another server's"));
+	PgReloadTime++;
+	watch();
+	assert_true(XLogArchiveIsReady(UNUSED));
+}
+
+static void
+test_history_is_assumed_if_archive_refuses_duplicates(void **state)
+{
+	clash_without_restore_command(COMMENT);
+	let_minute_pass();
+	refuse(UNUSED);
+	refuse_three_times(ARCHIVED);
+	assert_true(is_done(ARCHIVED));
+	assert_true(is_done(UNUSED));
+	assert_string_equal(problem, "");
+}
+
+static void
+test_first_comment_is_not_assumed(void **state)
+{
+	*setting.variable = none;
+	history_files = 1;
+	add_file(UNUSED, COMMENT);
+	refuse_three_times(UNUSED);
+	assert_false(is_done(UNUSED));
+	assert_non_null(strstr(problem, "refuses file \"" UNUSED));
 }
 
 /* A primary has died while it copied the file. */
@@ -354,7 +432,10 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_recovery_sees_no_command),
 		TEST(test_equal_file_is_archived),
-		TEST(test_comment_is_given_up_for_a_real_file),
+		TEST(test_comment_waits_until_foreign_file_is_gone),
+		TEST(test_clash_shows_if_archive_accepts_duplicates),
+		TEST(test_history_is_assumed_if_archive_refuses_duplicates),
+		TEST(test_first_comment_is_not_assumed),
 		TEST(test_shorter_file_is_reported),
 		TEST(test_missing_file_is_never_given_up),
 		TEST(test_refusals_between_successes),

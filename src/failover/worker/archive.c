@@ -57,8 +57,6 @@ archive_install(void)
 static void
 inherit(const char *name)
 {
-	if (XLogArchivingAlways() && IsTLHistoryFileName(name) && !XLogArchiveIsBusy(name))
-		return;
 	XLogArchiveCleanup(name);
 	if (!archive_files_is_comment(name))
 		archive_retry_offer(name);
@@ -149,7 +147,7 @@ watch_standby(void)
 		kept.begin = kept.end = 0;
 	backlog = archive_backlog_step(history, kept);
 	if (XLogArchivingAlways())
-		problem = archive_retry_step(timeline);
+		problem = archive_retry_step(timeline, known.history_files);
 	failover_note_set(NOTE_ARCHIVE, backlog[0] != '\0' ? backlog : problem);
 	return LOOK_INTERVAL_MS;
 }
@@ -257,7 +255,7 @@ watch_primary(void)
 		take_over(timeline, history);
 		primary_since_ns = clock_now_ns();
 	}
-	problem = archive_retry_step(timeline);
+	problem = archive_retry_step(timeline, progress.history_files);
 	gap = archive_gap_describe();
 	failover_note_set(NOTE_ARCHIVE, problem[0] != '\0' ? problem : gap);
 	offer_comments(timeline);

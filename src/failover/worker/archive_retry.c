@@ -21,6 +21,7 @@
 #include "pgstat.h"
 #include "postmaster/pgarch.h"
 #include "utils/memutils.h"
+#include "utils/timestamp.h"
 
 /* Where restore_command puts what it finds. */
 #define FOUND_FILE			XLOGDIR "/pg_leader.found"
@@ -37,6 +38,9 @@
 #define STUCK_NS			(5 * CLOCK_NS_PER_S)
 
 #define TIMELINE_DIGITS		8
+
+/* Timeline 1 has no history file. */
+#define FIRST_HISTORY		2
 
 /* A file that the archiver has failed on. */
 typedef struct Refused
@@ -57,6 +61,13 @@ static Refused *refused_files = NULL;
 /* Any other file of this timeline that has failed, and when first; empty: none. */
 static char stuck[MAXFNAMELEN];
 static uint64 stuck_since_ns;
+
+/* The history files up to this one are known to be archived. */
+static TimeLineID archived_history;
+
+/* One of these, offered again to see what the archive does; empty: none was. */
+static char duplicate[MAXFNAMELEN];
+static bool refuses_duplicates;
 
 /* The file that restore_command is asked for; empty: none. */
 static char compared[MAXFNAMELEN];
@@ -97,6 +108,70 @@ mark_done(Refused *file)
 	file->is_to_compare = false;
 	XLogArchiveForceDone(file->name);
 	PgArchWakeup();
+}
+
+static void
+try_again(Refused *file)
+{
+	file->is_waiting = false;
+	notify(file->name);
+}
+
+/* ----------
+ * Without restore_command
+ * ----------
+ */
+
+/*
+ * Is this a history file in whose place the archive may have another server's?  Once
+ * that was removed, a restore would end there.
+ */
+static bool
+may_clash(const Refused *file)
+{
+	return IsTLHistoryFileName(file->name) && timeline_of(file->name) > archived_history;
+}
+
+/* A refusal means a different file if the archive accepts one that it has. */
+static void
+offer_duplicate(void)
+{
+	if (duplicate[0] != '\0' || archived_history < FIRST_HISTORY)
+		return;
+	TLHistoryFileName(duplicate, archived_history);
+	XLogArchiveCleanup(duplicate);
+	notify(duplicate);
+}
+
+static bool
+accepts_duplicates(void)
+{
+	return duplicate[0] != '\0' && !refuses_duplicates && !XLogArchiveIsBusy(duplicate);
+}
+
+static bool
+may_assume_archived(const Refused *file)
+{
+	if (file->rounds < ROUNDS || file->is_own || file->is_different)
+		return false;
+	if (!may_clash(file) || refuses_duplicates)
+		return true;
+
+	/* There is no duplicate to offer.  A real file is most likely our own. */
+	return archived_history < FIRST_HISTORY && !archive_files_is_comment(file->name);
+}
+
+static void
+assume_archived(Refused *file)
+{
+	if (strcmp(file->name, duplicate) == 0)
+		refuses_duplicates = true;
+	else
+		ereport(WARNING,
+				(errmsg("assuming that the archive already has file \"%s\"", file->name),
+				 errdetail("A former primary may have archived it, and the archive keeps refusing it while it accepts other files."),
+				 errhint("Set restore_command to have such files compared.")));
+	mark_done(file);
 }
 
 /* ----------
@@ -161,20 +236,48 @@ retry(Refused *file, const char *accepted)
 		if (IsXLogFileName(accepted))
 			file->rounds++;
 	}
-	if (file->rounds == ROUNDS && !file->is_own && !file->is_different &&
-		!archive_restore_is_configured())
+	if (!archive_restore_is_configured())
 	{
-		ereport(WARNING,
-				(errmsg("assuming that the archive already has file \"%s\"", file->name),
-				 errdetail("A former primary may have archived it, and the archive keeps refusing it while it accepts other files."),
-				 errhint("Set restore_command to have such files compared.")));
-		mark_done(file);
+		/* Not in an outage.  A comment is offered only after a success. */
+		if (may_clash(file) && !file->is_own &&
+			(file->rounds > 0 || archive_files_is_comment(file->name)))
+			offer_duplicate();
+		if (may_assume_archived(file))
+		{
+			assume_archived(file);
+			return;
+		}
 	}
-	else if (is_due)
+	if (!is_due)
+		return;
+	file->pause_ns = Min(2 * file->pause_ns, LONGEST_PAUSE_NS);
+	file->retry_at_ns = clock_now_ns() + file->pause_ns;
+
+	/* The archiver is spared the attempt while the other file is there. */
+	if (file->is_different && archive_restore_is_configured())
+		file->is_to_compare = true;
+	else
+		try_again(file);
+}
+
+/* The operator may have removed a file, or changed the commands. */
+static void
+notice_reload(void)
+{
+	static TimestampTz seen = 0;
+
+	if (PgReloadTime == seen)
+		return;
+	seen = PgReloadTime;
+	for (Refused *file = refused_files; file != NULL; file = file->next)
 	{
-		file->is_waiting = false;
-		file->pause_ns = Min(2 * file->pause_ns, LONGEST_PAUSE_NS);
-		notify(file->name);
+		file->retry_at_ns = 0;
+		file->pause_ns = FIRST_PAUSE_NS;
+	}
+	if (duplicate[0] != '\0' && !XLogArchiveIsBusy(duplicate))
+	{
+		duplicate[0] = '\0';
+		refuses_duplicates = false;
 	}
 }
 
@@ -216,8 +319,8 @@ compare(Refused *file)
 {
 	bool		is_equal = archive_restore_matches(FOUND_FILE, psprintf(XLOGDIR "/%s", file->name), -1);
 
-	/* Recovery needs only some file in a comment's place, and no ".partial". */
-	if (is_equal || archive_files_is_comment(file->name) || IsPartialXLogFileName(file->name))
+	/* Recovery needs no ".partial". */
+	if (is_equal || IsPartialXLogFileName(file->name))
 	{
 		ereport(LOG,
 				(errmsg("the archive already has file \"%s\"", file->name)));
@@ -246,6 +349,8 @@ ask_archive(void)
 			archive_restore_cancel(&call);
 		else if (result == RESTORE_FOUND && file != NULL)
 			compare(file);
+		else if (file != NULL && file->is_different)
+			try_again(file);
 		(void) unlink(FOUND_FILE);
 		compared[0] = '\0';
 	}
@@ -299,17 +404,23 @@ describe(const Refused *file)
 	if (file->is_own)
 		return psprintf("The archive refuses file \"%s\", and WAL waits behind it: if it has another server's file of that name, move the files whose names begin with %08X out of the archive.",
 						file->name, timeline_of(file->name));
-	if (file->rounds == ROUNDS)
-		return psprintf("The archive refuses file \"%s\", and restore_command does not find it: the server log says why.",
-						file->name);
+	if (archive_restore_is_configured())
+		return file->rounds < ROUNDS ? NULL :
+			psprintf("The archive refuses file \"%s\", and restore_command does not find it: the server log says why.",
+					 file->name);
+	if (may_clash(file) && (accepts_duplicates() || (duplicate[0] == '\0' && file->rounds == ROUNDS)))
+		return psprintf("The archive refuses file \"%s\": if it has another server's file of that name, move the files whose names begin with %08X out of the archive.",
+						file->name, timeline_of(file->name));
 	return NULL;
 }
 
 const char *
-archive_retry_step(TimeLineID timeline)
+archive_retry_step(TimeLineID timeline, TimeLineID history_files)
 {
 	const char *problem = "";
 
+	archived_history = history_files;
+	notice_reload();
 	forget_archived();
 	watch_archiver(timeline);
 	ask_archive();

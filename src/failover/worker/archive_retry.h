@@ -10,7 +10,11 @@
  *
  *	- restore_command returns an equal file; or,
  *	- without a restore_command, the archive has three times refused this file and
- *	  then accepted another segment.
+ *	  then accepted another segment.  For a history file, it must also have
+ *	  refused one that it is known to have.
+ *
+ * Another server's file is no substitute, not even for a comment: the operator may
+ * remove it.
  *
  * A deferred file has no status file.  That protects it from checkpoints, which
  * merely hand it to the archiver again.
@@ -23,10 +27,11 @@
 #include "access/xlogdefs.h"
 
 /*
- * Failover worker, while the archiver runs; "timeline" is this server's.  Does not
- * wait for restore_command.  Returns a sentence for the operator, or "".
+ * Failover worker, while the archiver runs; "timeline" is this server's, and the
+ * history files up to "history_files" are archived.  Does not wait for
+ * restore_command.  Returns a sentence for the operator, or "".
  */
-extern const char *archive_retry_step(TimeLineID timeline);
+extern const char *archive_retry_step(TimeLineID timeline, TimeLineID history_files);
 
 /* Hand a file to the archiver, unless it has it, or the file is deferred. */
 extern void archive_retry_offer(const char *name);
