@@ -119,6 +119,7 @@ $(BUILD)/test/test_archive_retry: $(call object_of,archive_files) $(call object_
 $(BUILD)/test/test_switchover: $(call object_of,shutdown) $(call object_of,walsenders)
 $(addprefix $(BUILD)/test/test_,rejoin switchover): $(call object_of,transition)
 $(addprefix $(BUILD)/test/test_,stream stream_source): $(call object_of,timelines)
+$(addprefix $(BUILD)/test/test_,stream stream_source): $(call object_of,divergence)
 $(BUILD)/test/test_stream: $(call object_of,conninfo) $(call object_of,stream_source)
 $(BUILD)/test/test_stream_source: $(call object_of,conninfo) $(call object_of,stream)
 $(addprefix $(BUILD)/test/test_,rejoin stream stream_source timelines): $(call object_of,note_file)

@@ -26,10 +26,9 @@
 #include "access/xlogrecovery.h"
 #include "compat.h"
 #include "config.h"
-#include "failover/postmaster/rejoin.h"
 #include "failover/progress.h"
 #include "failover/timelines.h"
-#include "failover/walreceiver/archive_fetch.h"
+#include "failover/walreceiver/divergence.h"
 #include "failover/walreceiver/stream.h"
 #include "failover/walreceiver/stream_source.h"
 #include "miscadmin.h"
@@ -84,12 +83,6 @@ static TimeLineID sender_timeline;	/* that it is on */
  */
 
 static void
-tell_problem(const char *problem)
-{
-	failover_note_set(NOTE_STANDBY, problem);
-}
-
-static void
 wake_worker(void)
 {
 	ConditionVariableBroadcast(&shared_state->changed);
@@ -125,7 +118,8 @@ connect_to_leader(bool is_idle, char **problem)
 	sender = (server_functions.walrcv_connect) (COMPAT_CONNECT_STANDBY(stream_source_conninfo(own_conninfo, &source),
 																	   own_name, problem));
 	if (sender == NULL)
-		tell_problem(psprintf("Connecting to node %d failed: %s", source.node_id, pchomp(*problem)));
+		failover_note_set(NOTE_STANDBY,
+						  psprintf("Connecting to node %d failed: %s", source.node_id, pchomp(*problem)));
 }
 
 static WalReceiverConn *
@@ -280,89 +274,6 @@ identify(WalReceiverConn *connection, TimeLineID *timeline)
 	return identifier;
 }
 
-/* Is a human spared?  See rejoin.h. */
-static bool
-mends_itself(void)
-{
-	PublishedState *published = palloc(sizeof(*published));
-	bool		mends = shared_state_read(published) &&
-	rejoin_may_begin(published->raft.leader_term);
-
-	pfree(published);
-	return mends;
-}
-
-/* Why a rejoin has kept the data; NULL if none has. */
-static char *
-find_obstacle(void)
-{
-	PublishedState *published = palloc(sizeof(*published));
-
-	return shared_state_read(published) ? rejoin_obstacle(published->raft.leader_term) : NULL;
-}
-
-static void
-need_rejoin(RejoinNeed need)
-{
-	LIFECYCLE_SET(receiver.rejoin_need, need);
-	wake_worker();
-}
-
-static void
-await_other_leader(uint64 last_term)
-{
-	stream_source_await_other(stream.sender, last_term);
-	ereport(ERROR,
-			(errcode(ERRCODE_CONNECTION_FAILURE),
-			 errmsg("node %d does not lead any more", stream.sender)));
-}
-
-/*
- * PostgreSQL would try again every few seconds, and say the same each time.  So the
- * receiver waits here until another node leads, or the data is about to be mended.
- */
-static void
-report_divergence(TimeLineID replayed_timeline, XLogRecPtr replayed)
-{
-	bool		mends = mends_itself();
-	char	   *obstacle = mends ? NULL : find_obstacle();
-
-	tell_problem(obstacle != NULL ? obstacle :
-				 psprintf(mends ? "Its data has records that node %d does not have, and will be rewound." :
-						  "Its data has records that node %d does not have: rewind it (pg_rewind), or make a new base backup.",
-						  stream.sender));
-	ereport(LOG,
-			(errmsg("node %d cannot follow node %d, as its data has diverged",
-					config_node_id, stream.sender),
-			 errdetail("It has recovered up to %X/%X on timeline %u, which timeline %u does not contain.",
-					   LSN_FORMAT_ARGS(replayed), replayed_timeline, sender_timeline),
-			 mends ? 0 : obstacle != NULL ? errhint("%s", obstacle) :
-			 errhint("Stop this server, run pg_rewind with the leader as its source, and start it again; or replace its data directory with a new base backup.")));
-	need_rejoin(REJOIN_DIVERGED);
-
-	/* A refusal ends by the history of a later timeline, so fetch each. */
-	await_other_leader(obstacle != NULL ? sender_timeline : PG_UINT64_MAX);
-}
-
-/*
- * A leader may be gone before anybody has a record of its timeline, but not before
- * this server has its history.  PostgreSQL then goes for that timeline, and for no
- * other that does not grow from it, until it is started anew.
- */
-static void
-report_dead_end(TimeLineID wanted_timeline)
-{
-	tell_problem("It restarts within seconds, as its recovery waits for a timeline that no leader continues.");
-	ereport(LOG,
-			(errmsg("node %d cannot follow node %d before this server has restarted",
-					config_node_id, stream.sender),
-			 errdetail("Recovery waits for timeline %u, which timeline %u does not contain.",
-					   wanted_timeline, sender_timeline)));
-	LIFECYCLE_SET(receiver.awaits_abandoned, true);
-	wake_worker();
-	await_other_leader(PG_UINT64_MAX);
-}
-
 /* In this life of the server; what was replayed may come from another file. */
 static bool
 has_received(uint64 timeline, XLogRecPtr position)
@@ -451,15 +362,7 @@ start(WalReceiverConn *connection, const WalRcvStreamOptions *options)
 			pg_atomic_write_u32(&shared_state->failover.unjoined_timeline, (uint32) stream.timeline);
 		is_obeyed = false;
 		pg_atomic_write_u64(&shared_state->failover.taken, 0);
-		if (!timelines_include(sender_timeline, replayed_timeline, replayed, NULL))
-			report_divergence(replayed_timeline, replayed);
-		if (lifecycle_read().receiver.rejoin_need == REJOIN_DIVERGED)
-			need_rejoin(REJOIN_NOT_NEEDED);
-		tell_problem("");
-		if (stream.timeline < sender_timeline &&
-			!timelines_include(sender_timeline, (TimeLineID) stream.timeline, InvalidXLogRecPtr, NULL))
-			report_dead_end((TimeLineID) stream.timeline);
-		LIFECYCLE_SET(receiver.awaits_abandoned, false);
+		divergence_check(stream.sender, sender_timeline, (TimeLineID) stream.timeline, replayed_timeline, replayed);
 
 		/*
 		 * PostgreSQL asks for the whole segment, lest half a file be made. If
@@ -508,67 +411,6 @@ obeys_sender(void)
 	return true;
 }
 
-/*
- * "requested WAL segment ... has already been removed", in the leader's language.
- * Other complaints have more than the name alone.
- */
-static bool
-names_segment(const char *message)
-{
-	static const char digits[] = "0123456789ABCDEF";
-
-	for (const char *place = message; *place != '\0'; place++)
-	{
-		int			length = (int) strspn(place, digits);
-
-		if (length == XLOG_FNAME_LEN)
-			return (place == message || place[-1] != '/') && place[length] != ',';
-		place += Max(length - 1, 0);
-	}
-	return false;
-}
-
-/* Was its promotion over when it was asked for this stream? */
-static bool
-is_sender_promoted(void)
-{
-	PublishedState *published = palloc(sizeof(*published));
-	bool		is_promoted = shared_state_read(published) &&
-	sender_timeline == published->raft.leader_term;
-
-	pfree(published);
-	return is_promoted;
-}
-
-/*
- * After the first complaint the archive is asked, if there is one.  If that has not
- * helped by the second, nothing will.
- *
- * But a server that archives renames its last segment to ".partial" while it is
- * promoted, and until that is over its walsenders take the segment for removed.
- */
-static void
-note_missing_wal(void)
-{
-	/* Not 0 even if nothing is replayed yet. */
-	uint64		place = GetXLogReplayRecPtr(NULL) + 1;
-	char	   *obstacle = find_obstacle();
-
-	if (!is_sender_promoted())
-		return;
-	if (lifecycle_read().receiver.lacking_at != place)
-	{
-		archive_fetch_wal(sender_timeline);
-		LIFECYCLE_SET(receiver.lacking_at, place);
-		return;
-	}
-	tell_problem(obstacle != NULL ? obstacle :
-				 psprintf(mends_itself() ? "Node %d has removed WAL that it needs, so it takes a new base backup." :
-						  "Node %d has removed WAL that it needs: make a new base backup.",
-						  stream.sender));
-	need_rejoin(REJOIN_TOO_OLD);
-}
-
 static int
 receive_or_leave(char **buffer, pgsocket *wait_fd)
 {
@@ -585,9 +427,9 @@ receive_or_leave(char **buffer, pgsocket *wait_fd)
 
 		MemoryContextSwitchTo(context);
 		error = CopyErrorData();
-		if (names_segment(error->message))
+		if (divergence_is_removed_wal(error->message))
 		{
-			note_missing_wal();
+			divergence_note_removed_wal(stream.sender, sender_timeline);
 			PG_RE_THROW();
 		}
 		FlushErrorState();
@@ -625,9 +467,8 @@ receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
 
 	/* The first WAL of a stream shows that the sender has what is needed. */
 	if (pg_atomic_exchange_u64(&failover->taken,
-							   read_position(*buffer, WAL_BEGIN) + length - WAL_HEADER_SIZE) == 0 &&
-		lifecycle_read().receiver.rejoin_need != REJOIN_NOT_NEEDED)
-		need_rejoin(REJOIN_NOT_NEEDED);
+							   read_position(*buffer, WAL_BEGIN) + length - WAL_HEADER_SIZE) == 0)
+		divergence_clear();
 	if (!obeys_sender() && is_obeyed)
 		return leave_sender(psprintf("node %d does not lead any more", stream.sender));
 	return length;
