@@ -96,9 +96,19 @@ $database->freeze($standby);
 $database->wait_for(
 	sub { $database->value($primary, 'SELECT pg_leader_is_leader()') eq 'f' },
 	'the lease to end');
-is($database->error($primary, $_), '55000', "without one it refuses $_")
-  foreach 'TABLE account', 'EXECUTE balance', 'COPY account TO STDOUT',
-  'SELECT lo_get(1)', 'DO $$BEGIN PERFORM FROM account; END$$';
+
+foreach my $sql (
+	'TABLE account',
+	'EXECUTE balance',
+	'COPY account TO STDOUT',
+	'SELECT lo_get(1)',
+	'DO $$BEGIN PERFORM FROM account; END$$')
+{
+	my $session = $database->session($primary);
+
+	$session->query($sql);
+	is($session->sqlstate, '55000', "without one it refuses $sql");
+}
 is( $database->value($primary, 'SELECT database_role FROM pg_leader_status'),
 	'primary',
 	'... and answers monitoring');
