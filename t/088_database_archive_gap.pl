@@ -12,11 +12,13 @@ use PgLeaderArchive;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-# The archive refuses each file that it has, and there is no restore_command.
+# The archive refuses each file that it has, and there is no restore_command.  No WAL
+# is kept for members, as that would hide what is kept for the archive.
 my $database = PgLeaderArchive->new(
 	nodes    => 3,
 	steady   => 1,
 	refusing => 1,
+	settings => { member_wal_keep_size => 0 },
 	conf     => "wal_keep_size = 2MB\n");
 my $first    = $database->start_database;
 my @standbys = grep { $_ != $first } $database->ids;
@@ -108,12 +110,12 @@ $database->wait_for(
 		return !@ready;
 	},
 	'the former primary to learn that its files are archived');
-is( $database->value(
-		$third,
-		q{SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'archive_of_pg_leader'}
-	),
-	0,
-	'a primary has no slot for the archive');
+expect(
+	sub {
+		$database->value($third, 'SELECT count(*) FROM pg_replication_slots')
+		  == 0;
+	},
+	'the primary to drop its slot');
 
 # A clone fetches the WAL that is not archived, here of three timelines.  A
 # walsender refuses segments below any that was removed, such as a fork's leftover.

@@ -23,7 +23,7 @@
 #include "failover/worker/archive_backlog.h"
 #include "failover/worker/archive_gap.h"
 #include "failover/worker/archive_retry.h"
-#include "failover/worker/archive_slot.h"
+#include "failover/worker/wal_retention.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 
@@ -32,6 +32,9 @@
 /* Before replay begins, and while a new primary archives history files in turn. */
 #define HURRY_INTERVAL_MS	50
 #define HURRY_NS			(5 * CLOCK_NS_PER_S)
+
+/* What a standby keeps at most, in multiples of max_wal_size. */
+#define WAL_SIZES_KEPT		4
 
 /* What this primary has archived, and since when it is one; 0: it is not. */
 static ArchiveProgress progress;
@@ -117,6 +120,19 @@ survey(TimeLineID timeline, List *history, const ArchiveProgress *known, bool is
  * ----------
  */
 
+/* Restartpoints ignore the archive status unless archive_mode is "always". */
+static SegmentRange
+keep_unarchived(XLogSegNo first, XLogRecPtr replayed)
+{
+	uint64		limit_mb = max_slot_wal_keep_size_mb >= 0 ? (uint64) max_slot_wal_keep_size_mb :
+	(uint64) max_wal_size_mb * WAL_SIZES_KEPT;
+	XLogSegNo	limit = limit_mb * 1024 * 1024 / wal_segment_size;
+	SegmentRange kept = {.end = replayed / wal_segment_size};
+
+	kept.begin = wal_retention_keep_unarchived(Max(first, kept.end > limit ? kept.end - limit : 1));
+	return kept;
+}
+
 static long
 watch_standby(void)
 {
@@ -130,7 +146,7 @@ watch_standby(void)
 	const char *problem = "";
 	const char *backlog;
 
-	/* The startup process has yet to load the replication slots. */
+	/* Replay has yet to begin. */
 	if (XLogRecPtrIsInvalid(replayed))
 		return HURRY_INTERVAL_MS;
 	history = readTimeLineHistory(timeline);
@@ -139,8 +155,7 @@ watch_standby(void)
 		(void) survey(timeline, history, &known, false);
 	surveyed = known;
 	surveyed_timeline = timeline;
-	kept.begin = archive_slot_keep(known.segment, replayed);
-	kept.end = replayed / wal_segment_size;
+	kept = keep_unarchived(known.segment, replayed);
 
 	/* Without a report, nothing is known to be missing. */
 	if (known.segment == 0)
@@ -171,7 +186,7 @@ take_over(TimeLineID timeline, List *history)
 	progress.timeline = timeline;
 
 	/* Their status protects the files from here on. */
-	archive_slot_drop();
+	(void) wal_retention_keep_unarchived(0);
 }
 
 static bool

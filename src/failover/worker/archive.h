@@ -5,7 +5,7 @@
  *
  * PostgreSQL leaves a timeline's files to its own primary, which may be gone.  So the
  * primary tells the standbys what it has archived (archive_progress.h), they keep
- * the rest (archive_slot.h), and the next primary archives that, though some of it
+ * the rest (wal_retention.h), and the next primary archives that, though some of it
  * may be there already (archive_retry.h).  A switchover therefore does not wait for
  * the archiver.  A clone fetches what it should have kept (archive_backlog.h).
  *

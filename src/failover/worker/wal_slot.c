@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
- * archive_slot.c
- *		A standby keeps the WAL that is not known to be archived.
+ * wal_slot.c
+ *		The replication slot by which this server keeps WAL.
  *
  * Runs in the failover worker.
  *
@@ -10,16 +10,22 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
-#include "clock.h"
-#include "failover/worker/archive_slot.h"
+#include "failover/worker/wal_slot.h"
 #include "replication/slot.h"
 
-#define SLOT_NAME			"archive_of_pg_leader"
+#define SLOT_NAME			"pg_leader"
 
-/* The default limit, in multiples of max_wal_size. */
-#define WAL_SIZES_KEPT		4
+static int
+count_free_slots(void)
+{
+	int			count = 0;
 
-#define RETRY_INTERVAL_NS	(60 * CLOCK_NS_PER_S)
+	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
+	for (int i = 0; i < max_replication_slots; i++)
+		count += !ReplicationSlotCtl->replication_slots[i].in_use;
+	LWLockRelease(ReplicationSlotControlLock);
+	return count;
+}
 
 /*
  * The slot has no owner.  It would be dropped when its owner exits, which is before
@@ -30,6 +36,12 @@ create_slot(void)
 {
 	ReplicationSlot *slot;
 
+	/* pg_basebackup needs one, also for a clone. */
+	if (count_free_slots() < 2)
+		ereport(ERROR,
+				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+				 errmsg("fewer than two replication slots are free"),
+				 errhint("Increase max_replication_slots.")));
 #if PG_VERSION_NUM >= 170000
 	ReplicationSlotCreate(SLOT_NAME, false, RS_TEMPORARY, false, false, false);
 #else
@@ -53,6 +65,10 @@ move_slot(XLogRecPtr position)
 
 	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
 	slot = SearchNamedReplicationSlot(SLOT_NAME, false);
+
+	/* A user's slot of that name is left alone. */
+	if (slot != NULL && (slot->data.persistency != RS_TEMPORARY || SlotIsLogical(slot)))
+		slot = NULL;
 	if (slot != NULL)
 	{
 		SpinLockAcquire(&slot->mutex);
@@ -88,6 +104,7 @@ drop_slot(void)
 static bool
 attempt(void (*action) (void), const char *verb)
 {
+	static bool has_failed_before = false;
 	MemoryContext context = CurrentMemoryContext;
 	volatile bool has_worked = true;
 
@@ -105,38 +122,28 @@ attempt(void (*action) (void), const char *verb)
 		MemoryContextSwitchTo(context);
 		error = CopyErrorData();
 		FlushErrorState();
-		ereport(WARNING,
-				(errmsg("could not %s replication slot \"%s\": %s", verb, SLOT_NAME, error->message),
-				 errdetail("The slot keeps WAL on a standby until the primary has archived it.")));
+		if (!has_failed_before)
+			ereport(WARNING,
+					(errmsg("could not %s replication slot \"%s\": %s", verb, SLOT_NAME, error->message),
+					 errdetail("The slot keeps WAL for the other nodes and for the archive."),
+					 error->hint != NULL ? errhint("%s", error->hint) : 0));
 		has_worked = false;
 	}
 	PG_END_TRY();
+	has_failed_before = !has_worked;
 	return has_worked;
 }
 
-XLogSegNo
-archive_slot_keep(XLogSegNo segment, XLogRecPtr replayed)
+bool
+wal_slot_set(XLogRecPtr position)
 {
-	static uint64 retry_at_ns = 0;
-	uint64		limit_mb = max_slot_wal_keep_size_mb >= 0 ? (uint64) max_slot_wal_keep_size_mb :
-	(uint64) max_wal_size_mb * WAL_SIZES_KEPT;
-	XLogSegNo	limit = limit_mb * 1024 * 1024 / wal_segment_size;
-	XLogSegNo	last = replayed / wal_segment_size;
-	XLogRecPtr	position;
-
-	segment = Max(segment, last > limit ? last - limit : 1);
-	position = Min(segment, last) * wal_segment_size;
-	if (move_slot(position) || clock_now_ns() < retry_at_ns)
-		return segment;
-	if (attempt(create_slot, "create"))
-		(void) move_slot(position);
-	else
-		retry_at_ns = clock_now_ns() + RETRY_INTERVAL_NS;
-	return segment;
-}
-
-void
-archive_slot_drop(void)
-{
-	(void) attempt(drop_slot, "drop");
+	/* Without slots, nobody else sets what checkpoints keep for them. */
+	if (max_replication_slots == 0)
+	{
+		XLogSetReplicationSlotMinimumLSN(position);
+		return true;
+	}
+	if (XLogRecPtrIsInvalid(position))
+		return attempt(drop_slot, "drop");
+	return move_slot(position) || (attempt(create_slot, "create") && move_slot(position));
 }
