@@ -35,6 +35,7 @@ bool		config_stale_reads = true;
 bool		config_rejoin = true;
 char	   *config_allow_discard = NULL;
 int			config_max_saved_wal_mb = 1024;
+int			config_member_wal_keep_mb = 16384;
 int			config_stall_timeout_ms = 10000;
 
 PeerList	config_peers;

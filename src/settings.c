@@ -108,6 +108,7 @@ static GivenValue given_values[] = {
 	{"pg_leader.rejoin", NULL},
 	{"pg_leader.allow_discard", NULL},
 	{"pg_leader.max_saved_wal_size", NULL},
+	{"pg_leader.member_wal_keep_size", NULL},
 	{"pg_leader.stall_timeout", NULL}
 };
 
@@ -429,6 +430,12 @@ define_failover(void)
 							"Zero keeps none.",
 							&config_max_saved_wal_mb,
 							1024, 0, INT_MAX,
+							PGC_SIGHUP, GUC_UNIT_MB, NULL, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.member_wal_keep_size",
+							"Sets the maximum size of the WAL that is kept for members that do not stream.",
+							"Zero keeps no WAL for any member.",
+							&config_member_wal_keep_mb,
+							16384, 0, INT_MAX,
 							PGC_SIGHUP, GUC_UNIT_MB, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_leader.stall_timeout",
 							"Sets the time after which a primary resigns if a majority of the nodes answers it, but receives none of its WAL.",

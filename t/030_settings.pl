@@ -214,6 +214,7 @@ foreach my $try (
 	[ 'log_file', 'x' x 1024,     $invalid, qr/at most 1023 characters/ ],
 	[ 'stall_timeout',        '-1',  qr/^-1 ms is outside / ],
 	[ 'max_saved_wal_size',   '-1',  qr/^-1 MB is outside / ],
+	[ 'member_wal_keep_size', '-1',  qr/^-1 MB is outside / ],
 	[ 'hook_timeout',         '-1',  qr/^-1 ms is outside / ],
 	[ 'hook_retry_interval',  '25h', qr/^90000000 ms is outside / ],
 	[ 'hook_repeat_interval', '25h', qr/^90000000 ms is outside / ])
@@ -401,10 +402,7 @@ foreach my $case (
 		'recovery_min_apply_delay',          '1min',
 		qr/recovery_min_apply_delay is set/, qr/Remove the setting/
 	],
-	[
-		'primary_slot_name',          'a',
-		qr/primary_slot_name is set/, qr/wal_keep_size/
-	],
+	[ 'primary_slot_name', 'a', qr/primary_slot_name is set/, qr/keeps WAL/ ],
 	[
 		'recovery_target_name',          'a',
 		qr/recovery_target_name is set/, qr/To restore a member/

@@ -305,7 +305,8 @@ sub current_segment
 =item $database->remove_wal
 
 Writes WAL until no node that runs has the current segment or an earlier one, so that
-a node that is down cannot catch up.  The standbys that run are not left behind.
+a node that is down cannot catch up.  The standbys that run are not left behind.  From
+then on, no node keeps WAL for members.
 
 =cut
 
@@ -314,6 +315,8 @@ sub remove_wal
 	my ($self) = @_;
 	my $segment = $self->current_segment;
 
+	$self->set($_, member_wal_keep_size => 0) foreach $self->ids;
+	$self->reload($_) foreach $self->running;
 	$self->wait_for(
 		sub {
 			$self->ask_primary($_)

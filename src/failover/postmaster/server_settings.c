@@ -199,7 +199,7 @@ set_up_server(void)
 	if (PrimaryConnInfo[0] == '\0')
 		override_setting("primary_conninfo", DEFAULT_CONNINFO);
 
-	/* What a standby lacks after its restart, as no slot keeps it. */
+	/* For standbys that are no members, and in case no slot is free. */
 	suggest_setting("wal_keep_size", "1GB");
 }
 

@@ -26,6 +26,7 @@
 #include "failover/worker/replay.h"
 #include "failover/worker/switchover.h"
 #include "failover/worker/wal_digest.h"
+#include "failover/worker/wal_retention.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "postmaster/interrupt.h"
@@ -272,8 +273,9 @@ pg_leader_failover_main(Datum main_arg)
 		if (wait_ms > 0)
 		{
 			long		archive_wait_ms = archive_watch();
+			long		retention_wait_ms = wal_retention_watch();
 
-			wait_ms = Min(wait_ms, archive_wait_ms);
+			wait_ms = Min(wait_ms, Min(archive_wait_ms, retention_wait_ms));
 		}
 		MemoryContextReset(CurrentMemoryContext);
 		if (WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_POSTMASTER_DEATH,
