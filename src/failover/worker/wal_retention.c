@@ -41,7 +41,7 @@ typedef struct Checkpoint
 {
 	XLogRecPtr	redo;			/* invalid: not known */
 	XLogRecPtr	seen_at;		/* its record ends here at the latest */
-}			Checkpoint;
+} Checkpoint;
 
 typedef struct Member
 {
@@ -49,7 +49,7 @@ typedef struct Member
 	XLogRecPtr	redo;			/* of a checkpoint that it has; or invalid */
 	Checkpoint	next;			/* a later one that it has yet to receive */
 	const char *given_up;		/* why its WAL is not kept; NULL: it is */
-}			Member;
+} Member;
 
 /* This server's WAL at one look. */
 typedef struct Wal
@@ -64,7 +64,7 @@ typedef struct Wal
 	XLogSegNo	by_space;
 	XLogSegNo	by_slot_limit;
 	XLogSegNo	by_member_limit;
-}			Wal;
+} Wal;
 
 static Member members[RAFT_MAX_NODES];
 static XLogSegNo unarchived = 1;
@@ -82,7 +82,7 @@ segment_of(XLogRecPtr position)
 
 /* The first segment that is at most so many bytes behind the last. */
 static XLogSegNo
-first_within(const Wal * wal, uint64 bytes)
+first_within(const Wal *wal, uint64 bytes)
 {
 	return wal->last - Min(wal->last, bytes / wal_segment_size);
 }
@@ -112,7 +112,7 @@ read_redo_point(void)
  * remaining room, half is left for the tables, which grow along with the WAL.
  */
 static void
-measure_disk(Wal * wal)
+measure_disk(Wal *wal)
 {
 	DIR		   *directory = AllocateDir(XLOGDIR);
 	struct dirent *entry;
@@ -159,7 +159,7 @@ read_wal(bool is_primary)
 
 /* Up to where the member's WAL is the same as this server's; invalid: not known. */
 static XLogRecPtr
-common_position(const Member * member, const Wal * wal)
+common_position(const Member *member, const Wal *wal)
 {
 	XLogRecPtr	fork;
 
@@ -170,7 +170,7 @@ common_position(const Member * member, const Wal * wal)
 }
 
 static void
-update_member(Member * member, const RaftPeerView *peer, const Wal * wal)
+update_member(Member *member, const RaftPeerView *peer, const Wal *wal)
 {
 	if (raft_is_known(&peer->position) && !peer->is_other_database)
 		member->position = peer->position;
@@ -182,7 +182,7 @@ update_member(Member * member, const RaftPeerView *peer, const Wal * wal)
 
 /* The first segment that any member needs, within pg_leader.member_wal_keep_size. */
 static XLogSegNo
-first_for_members(const Wal * wal)
+first_for_members(const Wal *wal)
 {
 	PublishedState *published = palloc(sizeof(*published));
 	bool		is_read = shared_state_read(published);
@@ -223,7 +223,7 @@ first_for_streams(void)
 
 /* A member on another timeline may have to be rewound. */
 static XLogSegNo
-needed_by(const Member * member, const Wal * wal)
+needed_by(const Member *member, const Wal *wal)
 {
 	XLogRecPtr	common = common_position(member, wal);
 
@@ -235,7 +235,7 @@ needed_by(const Member * member, const Wal * wal)
 }
 
 static const char *
-reason_to_give_up(XLogSegNo needed, const Wal * wal)
+reason_to_give_up(XLogSegNo needed, const Wal *wal)
 {
 	if (needed < wal->by_space)
 		return "the disk of pg_wal is short of space";
@@ -248,7 +248,7 @@ reason_to_give_up(XLogSegNo needed, const Wal * wal)
 
 /* Primary: returns the note.  "first" is what the slot keeps. */
 static const char *
-report_members(const Wal * wal, XLogSegNo first)
+report_members(const Wal *wal, XLogSegNo first)
 {
 	const char *note = "";
 
