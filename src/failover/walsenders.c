@@ -97,3 +97,17 @@ walsenders_have_committed(XLogRecPtr lsn)
 	return pg_atomic_read_u64(&shared_state->failover.committed) >= lsn ||
 		walsenders_committed() >= lsn;
 }
+
+bool
+walsenders_is_catching_up(int32 node_id)
+{
+	WalSnd	   *sender = find_sender((pid_t) pg_atomic_read_u32(&shared_state->failover.followers[node_id]));
+	WalSndState state;
+
+	if (sender == NULL)
+		return false;
+	SpinLockAcquire(&sender->mutex);
+	state = sender->state;
+	SpinLockRelease(&sender->mutex);
+	return state == WALSNDSTATE_CATCHUP;
+}

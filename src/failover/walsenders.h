@@ -26,4 +26,7 @@ extern XLogRecPtr walsenders_committed(void);
 /* Likewise, but counts only if the last result is not enough. */
 extern bool walsenders_have_committed(XLogRecPtr lsn);
 
+/* Has its stream never reached the end of the WAL?  Until then it releases no commit. */
+extern bool walsenders_is_catching_up(int32 node_id);
+
 #endif							/* PG_LEADER_WALSENDERS_H */

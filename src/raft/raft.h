@@ -493,6 +493,8 @@ typedef struct RaftPeerView
 								 * comes with the next heartbeat */
 	RaftDataState data_state;	/* last heard of */
 	RaftPosition position;		/* last heard of */
+	uint64_t	still_since_ns; /* primaries: when it last advanced, or lacked
+								 * nothing */
 	bool		differs;		/* heard, and RaftConfig.failover is not the
 								 * same */
 	bool		is_other_database;	/* heard, and RaftConfig.database is not */

@@ -90,6 +90,7 @@ raft_peer_view(const RaftNode *node, int32_t peer_id, RaftPeerView *view)
 		view->is_eligible = succession_is_eligible(node, peer_id);
 		view->acknowledged_ns = peer->acknowledged_ns;
 		view->expiry_ns = node->expiry_ns[peer_id];
+		view->still_since_ns = peer->still_since_ns;
 	}
 	view->refusal = peer->refusal;
 	view->granted = quorum_set_has(&node->granted_by, peer_id);
