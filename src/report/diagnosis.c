@@ -43,17 +43,18 @@ diagnosis_separate(StringInfo out, int start)
 		appendStringInfoString(out, "; ");
 }
 
+uint64
+diagnosis_patience_ns(const RaftView *view)
+{
+	return Max(REACHABLE_MIN_NS, REACHABLE_HEARTBEATS * view->timings.heartbeat_interval_ns);
+}
+
 bool
 diagnosis_reachable(const RaftView *view, const RaftPeerView *peer,
 					uint64 now_ns)
 {
-	uint64		limit_ns;
-
-	if (peer->last_heard_ns == 0)
-		return false;
-	limit_ns = Max(REACHABLE_MIN_NS,
-				   REACHABLE_HEARTBEATS * view->timings.heartbeat_interval_ns);
-	return clock_elapsed_ns(peer->last_heard_ns, now_ns) <= limit_ns;
+	return peer->last_heard_ns != 0 &&
+		clock_elapsed_ns(peer->last_heard_ns, now_ns) <= diagnosis_patience_ns(view);
 }
 
 bool
@@ -319,6 +320,13 @@ can_vote_for_itself(const RaftView *view)
 		!view->storage_failed && view->timings.priority > 0;
 }
 
+static bool
+can_be_elected(const RaftView *view)
+{
+	return can_vote_for_itself(view) &&
+		(view->data.state == RAFT_DATA_NONE || raft_may_lead(&view->data, &view->data_mark));
+}
+
 void
 diagnosis_votes(StringInfo out, const RaftView *view,
 				const RaftPeerView *peers, int node_id, int node_count,
@@ -355,8 +363,12 @@ diagnosis_votes(StringInfo out, const RaftView *view,
 	if (view->role == RAFT_PRE_CANDIDATE || view->role == RAFT_CANDIDATE)
 		votes = view->granted_count;
 	diagnosis_separate(out, 0);
-	appendStringInfo(out, "%d of %d needed votes", Min(votes, view->quorum),
-					 view->quorum);
+	if (votes < view->quorum)
+		appendStringInfo(out, "%d of %d needed votes", votes, view->quorum);
+	else if (can_be_elected(view))
+		appendStringInfoString(out, "enough nodes can vote");
+	else
+		appendStringInfoString(out, "another node has to be elected");
 	if (problems.len > 0)
 		appendStringInfo(out, "; %s", problems.data);
 }

@@ -15,6 +15,9 @@
 #include "lib/stringinfo.h"
 #include "raft/raft.h"
 
+/* How long a silence has to last before it is worth a word. */
+extern uint64 diagnosis_patience_ns(const RaftView *view);
+
 /*
  * Has the peer been heard of lately: within three heartbeats, and never less
  * than three of the seconds after which a node probes a quiet peer?  false
@@ -52,7 +55,7 @@ extern bool diagnosis_self(StringInfo out, const RaftView *view,
  * Append what is missing for a majority, "1 of 2 needed votes; node 2 silent
  * for 12.3 s" for example, for a MEMBER that knows of no leader.  A candidate
  * counts the votes that it has, another node those that nothing stands in the
- * way of.  peers has node_count entries.
+ * way of.  If these are enough, no count is given.  peers has node_count entries.
  */
 extern void diagnosis_votes(StringInfo out, const RaftView *view,
 							const RaftPeerView *peers, int node_id,

@@ -18,6 +18,8 @@
 #include "fmgr.h"
 #include "funcapi.h"
 #include "replication/walreceiver.h"
+#include "report/availability.h"
+#include "report/diagnosis.h"
 #include "shared/shared_state.h"
 #include "sql/sql_functions.h"
 #include "sql/sql_row.h"
@@ -50,27 +52,6 @@ role_of(RaftDataState state, bool leads)
 	return NULL;
 }
 
-/* Where the leader's WAL ended when it was heard last; 0: not known. */
-static uint64
-end_of_leader(const PublishedState *state)
-{
-	int32		leader_id = state->raft.leader_id;
-
-	if (leader_id == RAFT_NO_NODE)
-		return 0;
-	return leader_id == config_node_id ? state->raft.data.position.lsn :
-		state->peers[leader_id].position.lsn;
-}
-
-static void
-add_distance(SqlRow *row, uint64 from, uint64 to)
-{
-	if (from == 0 || to == 0)
-		sql_row_add_null(row);
-	else
-		sql_row_add_datum(row, Int64GetDatum((int64) (to > from ? to - from : 0)));
-}
-
 /* How old the last transaction is that was replayed, if there is more to replay. */
 static void
 add_delay(SqlRow *row, bool has_all)
@@ -91,27 +72,41 @@ static void
 add_standby(SqlRow *row, const PublishedState *state)
 {
 	ReceiverReport receiver = lifecycle_read().receiver;
-	XLogRecPtr	replayed = GetXLogReplayRecPtr(NULL);
-	XLogRecPtr	end;
+	TimeLineID	timeline;
+	RaftPosition replayed = {.lsn = GetXLogReplayRecPtr(&timeline)};
+	int32		leader_id = state->raft.leader_id;
+	XLogRecPtr	sender_end;
 	bool		is_streaming;
+	bool		is_following;
+	uint64		lag;
 
 	SpinLockAcquire(&WalRcv->mutex);
-	end = WalRcv->latestWalEnd;
+	sender_end = WalRcv->latestWalEnd;
 	is_streaming = WalRcv->pid != 0 && WalRcv->pid == receiver.pid &&
 		WalRcv->ready_to_display && receiver.idle_pid != WalRcv->pid;
 	SpinLockRelease(&WalRcv->mutex);
-
-	end = Max(end, end_of_leader(state));
 	sql_row_add_id(row, is_streaming ? receiver.source : RAFT_NO_NODE);
 
-	/* Who is ahead, and does not follow, has other records. */
-	if (!is_streaming && replayed > end)
+	/* An elected standby lags behind what it has received itself. */
+	is_following = leader_id == config_node_id || (is_streaming && receiver.source == leader_id);
+	replayed.timeline = timeline;
+
+	/* Unchecked data may be foreign, whatever the number of its timeline. */
+	if ((!is_following && state->raft.data.state != RAFT_DATA_STANDBY) ||
+		receiver.rejoin_need == REJOIN_DIVERGED ||
+		!availability_lag(&state->raft, state->peers, config_node_id, clock_now_ns(),
+						  replayed, is_following, &lag))
 	{
 		sql_row_add_nulls(row);
 		return;
 	}
-	add_distance(row, replayed, end);
-	add_delay(row, replayed >= end);
+
+	/* The stream has later news than the last heartbeat. */
+	if (is_streaming && receiver.source == leader_id && timeline == state->raft.leader_term &&
+		sender_end > replayed.lsn)
+		lag = Max(lag, sender_end - replayed.lsn);
+	sql_row_add_count(row, lag);
+	add_delay(row, lag == 0);
 }
 
 /* Of this node as it is; of another one as it was when it was heard last. */
@@ -145,10 +140,14 @@ pg_leader_get_database(PG_FUNCTION_ARGS)
 	}
 	else
 	{
+		uint64		now_ns = clock_now_ns();
+		uint64		lag;
+
 		sql_row_add_text(&row, role_of(peer->data_state, leads));
 		sql_row_add_null(&row);
-		if (peer->data_state == RAFT_DATA_STANDBY)
-			add_distance(&row, peer->position.lsn, end_of_leader(state));
+		if (peer->data_state == RAFT_DATA_STANDBY && diagnosis_reachable(&state->raft, peer, now_ns) &&
+			availability_lag(&state->raft, state->peers, config_node_id, now_ns, peer->position, false, &lag))
+			sql_row_add_count(&row, lag);
 		else
 			sql_row_add_null(&row);
 		sql_row_add_null(&row);

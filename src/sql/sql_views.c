@@ -11,19 +11,19 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
-#include "access/xlogrecovery.h"
 #include "catalog/pg_type.h"
 #include "clock.h"
 #include "config.h"
+#include "failover/position.h"
 #include "funcapi.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "postmaster/postmaster.h"
-#include "replication/walreceiver.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 #include "shared/statistics.h"
 #include "sql/sql_functions.h"
+#include "sql/sql_note.h"
 #include "sql/sql_row.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
@@ -71,25 +71,9 @@ static void
 add_position(SqlRow *row)
 {
 	bool		in_recovery = RecoveryInProgress();
-	XLogRecPtr	lsn;
 	TimeLineID	timeline;
-
-	if (!in_recovery)
-		lsn = GetFlushRecPtr(&timeline);
-	else
-	{
-		XLogRecPtr	received;
-		TimeLineID	received_timeline;
-
-		/* Received is more than replayed, unless it comes from an archive. */
-		lsn = GetXLogReplayRecPtr(&timeline);
-		received = GetWalRcvFlushRecPtr(NULL, &received_timeline);
-		if (received > lsn)
-		{
-			lsn = received;
-			timeline = received_timeline;
-		}
-	}
+	XLogRecPtr	replayed;
+	XLogRecPtr	lsn = in_recovery ? position_received(&replayed, &timeline) : GetFlushRecPtr(&timeline);
 
 	sql_row_add_datum(row, BoolGetDatum(in_recovery));
 	sql_row_add_number(row, timeline);
@@ -131,78 +115,6 @@ add_prospects(SqlRow *row, const PublishedState *state, uint64 now_ns)
 		sql_row_add_interval_ns(row, clock_elapsed_ns(now_ns, view->recover_at_ns));
 	else
 		sql_row_add_null(row);
-}
-
-static void
-append_note(StringInfo note, const char *text)
-{
-	diagnosis_separate(note, 0);
-	appendStringInfoString(note, text);
-}
-
-/* The same for a sentence, which loses its full stop; or for nothing. */
-static void
-append_sentence(StringInfo note, const char *sentence)
-{
-	if (sentence[0] == '\0')
-		return;
-	append_note(note, sentence);
-	note->data[note->len - strlen(sentence)] = pg_tolower((unsigned char) sentence[0]);
-	if (note->data[note->len - 1] == '.')
-		note->data[--note->len] = '\0';
-}
-
-/* What a reader of the status must know beside the columns. */
-static char *
-describe_node(const PublishedState *state, bool live, uint64 now_ns)
-{
-	StringInfoData note;
-	KnownAddresses addresses;
-	uint64		changes = 0;
-
-	initStringInfo(&note);
-	if (shared_state_read_addresses(&changes, &addresses) &&
-		addresses.note[0] != '\0')
-		append_note(&note, addresses.note);
-	if (!live)
-	{
-		uint32		ticker_pid = shared_state_worker_pid(WORKER_TICKER);
-
-		if (ticker_pid == 0)
-			append_note(&note, "the ticker process is not running");
-		else if (!state->valid || (uint32) state->ticker_pid != ticker_pid)
-			append_note(&note, "the ticker process has not read the state file yet; the server log says whether another process holds the state directory");
-		else
-			appendStringInfo(&note, "the ticker process has not responded for %s",
-							 diagnosis_duration(state->published_ns, now_ns));
-		return note.data;
-	}
-
-	(void) diagnosis_self(&note, &state->raft, state->peers,
-						  config_peers.count, now_ns);
-	append_sentence(&note, state->conflict_note);
-
-	for (NoteTopic topic = 0; config_failover && topic < NOTE_TOPICS; topic++)
-	{
-		char		sentence[SHARED_NOTE_SIZE];
-
-		/* What kept a standby from following is over with its promotion. */
-		if (topic == NOTE_STANDBY && state->raft.data.state == RAFT_DATA_PRIMARY)
-			continue;
-		failover_note_get(topic, sentence);
-		append_sentence(&note, sentence);
-	}
-	if (state->raft.standing != RAFT_MEMBER)
-		append_sentence(&note, state->state_note);
-	else if (state->raft.leader_id == RAFT_NO_NODE)
-		diagnosis_votes(&note, &state->raft, state->peers, config_node_id,
-						config_peers.count, now_ns);
-	if (!state->settings_in_force)
-	{
-		append_note(&note, "conflicting settings; older values are in effect");
-		append_sentence(&note, state->settings_detail);
-	}
-	return note.data;
 }
 
 Datum
@@ -268,7 +180,7 @@ pg_leader_get_status(PG_FUNCTION_ARGS)
 		sql_row_add_null(&row);
 	}
 	sql_row_add_text(&row, known ? raft_standing_name(view->standing) : NULL);
-	add_foreign_text(&row, describe_node(state, live, now_ns));
+	add_foreign_text(&row, sql_note_describe(state, live, now_ns));
 	sql_row_add_id(&row, live && leader_id == RAFT_NO_NODE ?
 				   view->reported_leader_id : RAFT_NO_NODE);
 	if (live)
@@ -382,7 +294,7 @@ add_self(SqlRow *row, const PublishedState *state, uint64 now_ns)
 	else
 		sql_row_add_null(row);
 	sql_row_add_id(row, view->rank);
-	add_foreign_text(row, describe_node(state, true, now_ns));
+	add_foreign_text(row, sql_note_describe(state, true, now_ns));
 }
 
 /*

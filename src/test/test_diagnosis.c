@@ -167,6 +167,29 @@ test_failover_on_some_nodes_only(void **state)
 	assert_string_equal(text.data, "differs in pg_leader.failover");
 }
 
+static const char *
+count_votes(void)
+{
+	StringInfoData text;
+
+	initStringInfo(&text);
+	diagnosis_votes(&text, &view, peers, SELF, NODES, NOW_NS);
+	return text.data;
+}
+
+/* "2 of 2 needed votes" would read as if nothing were missing. */
+static void
+test_votes_are_counted_only_if_too_few(void **state)
+{
+	peers[2].last_heard_ns = 0;
+	assert_string_equal(count_votes(), "enough nodes can vote; node 2 never heard");
+	view.data.state = RAFT_DATA_STANDBY;
+	view.data_mark.is_set = true;
+	assert_string_equal(count_votes(), "another node has to be elected; node 2 never heard");
+	peers[1].last_heard_ns = 0;
+	assert_string_equal(count_votes(), "1 of 2 needed votes; node 1 never heard; node 2 never heard");
+}
+
 int
 main(void)
 {
@@ -178,6 +201,7 @@ main(void)
 		cmocka_unit_test_setup(test_amnesiac_that_is_alone, set_up),
 		cmocka_unit_test_setup(test_priority_of_zero, set_up),
 		cmocka_unit_test_setup(test_failover_on_some_nodes_only, set_up),
+		cmocka_unit_test_setup(test_votes_are_counted_only_if_too_few, set_up),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -1,0 +1,260 @@
+/*-------------------------------------------------------------------------
+ *
+ * availability.c
+ *		In words: why a replicated database takes no writes, or might not survive
+ *		the loss of its primary.
+ *
+ * A busy cluster must look as healthy as an idle one, so nothing here depends on
+ * how far a standby lags, only on whether it advances.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "clock.h"
+#include "report/availability.h"
+#include "report/diagnosis.h"
+
+/* Nodes whose problems one note names at most. */
+#define PROBLEMS_MAX		10
+
+/* All nodes but the leader. */
+typedef struct Standbys
+{
+	int			confirming;		/* as the leader knows */
+	int			fit;			/* could vote for, and follow, a new primary */
+	int			preferred;		/* fit, with a priority above 0 */
+	int			problem_count;
+	StringInfoData problems;
+}			Standbys;
+
+static bool
+leads(const AvailabilityFacts * facts)
+{
+	return facts->view->leader_id == facts->node_id;
+}
+
+/* Before that, no standby can stream the leader's timeline. */
+static bool
+is_leader_promoted(const RaftView *view, const RaftPeerView *peers, int node_id)
+{
+	if (view->leader_id == RAFT_NO_NODE)
+		return false;
+	return view->leader_term == (view->leader_id == node_id ? view->data.position.timeline :
+								 peers[view->leader_id].position.timeline);
+}
+
+static bool
+is_long_ago(const AvailabilityFacts * facts, uint64 then_ns)
+{
+	return clock_elapsed_ns(then_ns, facts->now_ns) > diagnosis_patience_ns(facts->view);
+}
+
+/* ----------
+ * Other nodes
+ * ----------
+ */
+
+/* What the leader knows of a standby's stream; NULL: it confirms WAL. */
+static const char *
+stream_problem(const AvailabilityFacts * facts, int id)
+{
+	const RaftPeerView *peer = &facts->peers[id];
+	uint64		still_since_ns = Max(peer->still_since_ns, facts->life.since_ns);
+
+	if (facts->followers[id] == FOLLOWER_ABSENT)
+		return "does not stream from this node";
+	if (facts->view->data.state == RAFT_DATA_PRIMARY &&
+		peer->position.lsn < facts->view->data.position.lsn && is_long_ago(facts, still_since_ns))
+		return psprintf("has reported no new WAL for %s", diagnosis_duration(still_since_ns, facts->now_ns));
+	if (facts->followers[id] == FOLLOWER_CATCHING_UP)
+		return "is catching up";
+	return NULL;
+}
+
+/* A marked node reports the position that it has to reach. */
+static const char *
+data_problem(const RaftPeerView *peer)
+{
+	if (peer->data_state == RAFT_DATA_STANDBY)
+		return NULL;
+	if (peer->data_state != RAFT_DATA_UNKNOWN)
+		return "still runs as a primary";
+	if (peer->position.timeline != 0)
+		return "cannot be promoted before its data has caught up";
+	return "is recovering, or has data that cannot be used";
+}
+
+/* Why that node is no help in a failover; NULL: it is. */
+static const char *
+peer_problem(const AvailabilityFacts * facts, int id)
+{
+	const RaftView *view = facts->view;
+	const RaftPeerView *peer = &facts->peers[id];
+	StringInfoData problem;
+
+	/* Without a leader, diagnosis_votes() names these. */
+	initStringInfo(&problem);
+	if (diagnosis_peer(&problem, view, peer, facts->now_ns))
+		return view->leader_id != RAFT_NO_NODE ? problem.data : NULL;
+	if (data_problem(peer) != NULL || view->leader_id == RAFT_NO_NODE)
+		return data_problem(peer);
+	if (peer->known_leader != view->leader_id)
+		return "does not hear the leader";
+	if (leads(facts) && !facts->has_lease && peer->expiry_ns <= facts->now_ns)
+		return "does not acknowledge heartbeats";
+	if (!is_leader_promoted(view, facts->peers, facts->node_id))
+		return NULL;
+	if (leads(facts) && stream_problem(facts, id) != NULL)
+		return stream_problem(facts, id);
+	if (peer->position.timeline != view->leader_term)
+		return "has no WAL of the leader's timeline";
+	return NULL;
+}
+
+/* If it is not, other parts of the note say why. */
+static bool
+is_self_fit(const AvailabilityFacts * facts)
+{
+	const RaftView *view = facts->view;
+
+	return facts->life.state == SERVER_STREAMING && facts->has_failover_worker &&
+		view->standing == RAFT_MEMBER && !view->abstains && !view->storage_failed &&
+		!view->data_mark.is_set;
+}
+
+static void
+survey_standbys(const AvailabilityFacts * facts, Standbys * standbys)
+{
+	memset(standbys, 0, sizeof(*standbys));
+	initStringInfo(&standbys->problems);
+	for (int id = 0; id < facts->node_count; id++)
+	{
+		bool		is_self = id == facts->node_id;
+		const char *problem;
+
+		if (id == facts->view->leader_id)
+			continue;
+		if (leads(facts) && stream_problem(facts, id) == NULL)
+			standbys->confirming++;
+		problem = is_self ? NULL : peer_problem(facts, id);
+		if (is_self ? is_self_fit(facts) : problem == NULL)
+		{
+			standbys->fit++;
+			if ((is_self ? facts->view->timings.priority : facts->peers[id].priority) > 0)
+				standbys->preferred++;
+		}
+		if (problem != NULL && standbys->problem_count++ < PROBLEMS_MAX)
+		{
+			diagnosis_separate(&standbys->problems, 0);
+			appendStringInfo(&standbys->problems, "node %d %s", id, problem);
+		}
+	}
+	if (standbys->problem_count > PROBLEMS_MAX)
+		appendStringInfo(&standbys->problems, "; and %d more nodes", standbys->problem_count - PROBLEMS_MAX);
+}
+
+/* ----------
+ * The note
+ * ----------
+ */
+
+static void
+append_phrase(StringInfo note, const char *phrase)
+{
+	diagnosis_separate(note, 0);
+	appendStringInfoString(note, phrase);
+}
+
+/* From the life cycle's table, so that no state can be silent. */
+static void
+describe_state(StringInfo note, const AvailabilityFacts * facts)
+{
+	const Lifecycle *life = &facts->life;
+	const ServerStateRules *rules = &lifecycle_states[life->state];
+
+	if (life->state == SERVER_PRIMARY || life->state == SERVER_STREAMING)
+		return;
+	append_phrase(note, psprintf("this server (state \"%s\") has waited %s for %s", rules->name,
+								 diagnosis_duration(life->since_ns, facts->now_ns), rules->waits_for));
+	if (rules->progress != NULL && is_long_ago(facts, life->progress_ns))
+		appendStringInfo(note, ", without progress for %s",
+						 diagnosis_duration(life->progress_ns, facts->now_ns));
+}
+
+static void
+describe_writes(StringInfo note, const AvailabilityFacts * facts, const Standbys * standbys)
+{
+	const RaftView *view = facts->view;
+	int			needed = raft_copies_needed(facts->node_count);
+	bool		is_open = view->data.state == RAFT_DATA_PRIMARY;
+
+	if (is_open && !facts->has_lease)
+		append_phrase(note, "this server takes no writes because it does not hold the lease");
+	else if (view->leader_id != RAFT_NO_NODE &&
+			 (leads(facts) ? !is_open : facts->peers[view->leader_id].data_state != RAFT_DATA_PRIMARY))
+		append_phrase(note, psprintf("the cluster takes no writes until node %d has become the primary",
+									 view->leader_id));
+
+	if (leads(facts) && is_leader_promoted(view, facts->peers, facts->node_id))
+	{
+		if (!facts->commit_quorum)
+			append_phrase(note, "a failover may lose commits because pg_leader.commit_quorum is off");
+		else if (standbys->confirming < needed)
+			append_phrase(note, psprintf("commits wait because only %d of %d needed standbys confirm WAL",
+										 standbys->confirming, needed));
+	}
+	if (facts->abandoned_commits > 0)
+		append_phrase(note, psprintf("queries wait until standbys confirm %u canceled commit%s",
+									 facts->abandoned_commits, facts->abandoned_commits == 1 ? "" : "s"));
+}
+
+/* The next primary needs a majority for its election, and for its commits. */
+static void
+describe_redundancy(StringInfo note, const AvailabilityFacts * facts, const Standbys * standbys)
+{
+	int			quorum = facts->view->quorum;
+
+	if (facts->node_count - 1 < quorum)
+		append_phrase(note, "a cluster of fewer than three nodes does not survive the loss of its primary");
+	else if (standbys->fit < quorum)
+		append_phrase(note, psprintf("the cluster might not survive the loss of its primary: only %d of %d needed standbys are ready",
+									 standbys->fit, quorum));
+	else if (standbys->preferred == 0)
+		append_phrase(note, "all standbys that could take over have priority 0");
+}
+
+void
+availability_describe(StringInfo note, const AvailabilityFacts * facts)
+{
+	Standbys	standbys;
+
+	survey_standbys(facts, &standbys);
+	describe_writes(note, facts, &standbys);
+	describe_state(note, facts);
+	if (facts->view->leader_id != RAFT_NO_NODE)
+		describe_redundancy(note, facts, &standbys);
+	if (standbys.problem_count > 0)
+		append_phrase(note, standbys.problems.data);
+}
+
+bool
+availability_lag(const RaftView *view, const RaftPeerView *peers, int node_id,
+				 uint64 now_ns, RaftPosition position, bool is_following, uint64 *bytes)
+{
+	RaftPosition end = view->data.position;
+
+	if (view->leader_id != node_id)
+	{
+		if (!is_leader_promoted(view, peers, node_id) ||
+			!diagnosis_reachable(view, &peers[view->leader_id], now_ns))
+			return false;
+		end = peers[view->leader_id].position;
+	}
+	if (position.lsn == 0 || end.lsn == 0)
+		return false;
+
+	/* A standby can be ahead of the leader's last heartbeat. */
+	*bytes = end.lsn > position.lsn ? end.lsn - position.lsn : 0;
+	return position.timeline == end.timeline || (is_following && *bytes > 0);
+}

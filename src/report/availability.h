@@ -1,0 +1,55 @@
+/*-------------------------------------------------------------------------
+ *
+ * availability.h
+ *		In words: why a replicated database takes no writes, or might not survive
+ *		the loss of its primary.
+ *
+ * A function of the facts alone.  Phrases are as those of diagnosis.h.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_AVAILABILITY_H
+#define PG_LEADER_AVAILABILITY_H
+
+#include "lib/stringinfo.h"
+#include "raft/raft.h"
+#include "shared/lifecycle.h"
+
+/* What a member's WAL stream is worth to commits. */
+typedef enum FollowerStatus
+{
+	FOLLOWER_ABSENT = 0,		/* it has no stream, or confirms nothing */
+	FOLLOWER_CATCHING_UP,
+	FOLLOWER_STREAMING
+}			FollowerStatus;
+
+typedef struct AvailabilityFacts
+{
+	uint64		now_ns;
+	int			node_id;
+	int			node_count;
+	const RaftView *view;
+	const RaftPeerView *peers;
+	Lifecycle	life;
+	bool		has_failover_worker;
+
+	/* These matter on a primary only. */
+	bool		has_lease;
+	bool		commit_quorum;
+	uint32		abandoned_commits;
+	FollowerStatus followers[RAFT_MAX_NODES];
+}			AvailabilityFacts;
+
+/* Append to a note, which may be empty.  A healthy cluster adds nothing. */
+extern void availability_describe(StringInfo note, const AvailabilityFacts * facts);
+
+/*
+ * How much of the leader's WAL a standby at that position lacks, if that is known:
+ * positions on different timelines, or of nodes that are silent, tell nothing.
+ * "is_following": its stream shows that the position is on the leader's history.
+ */
+extern bool availability_lag(const RaftView *view, const RaftPeerView *peers, int node_id,
+							 uint64 now_ns, RaftPosition position, bool is_following,
+							 uint64 *bytes);
+
+#endif							/* PG_LEADER_AVAILABILITY_H */

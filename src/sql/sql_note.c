@@ -1,0 +1,126 @@
+/*-------------------------------------------------------------------------
+ *
+ * sql_note.c
+ *		The column "note" of pg_leader_status: gathers the facts, and joins what
+ *		report/ and the processes of failover say.
+ *
+ * Runs in any backend.  It waits for nothing but SharedState.lock, so that it is
+ * answered whatever the trouble is.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "config.h"
+#include "failover/walsenders.h"
+#include "report/availability.h"
+#include "report/diagnosis.h"
+#include "shared/shared_state.h"
+#include "sql/sql_note.h"
+
+static void
+append_note(StringInfo note, const char *text)
+{
+	diagnosis_separate(note, 0);
+	appendStringInfoString(note, text);
+}
+
+/* The same for a sentence, which loses its full stop; or for nothing. */
+static void
+append_sentence(StringInfo note, const char *sentence)
+{
+	if (sentence[0] == '\0')
+		return;
+	append_note(note, sentence);
+	note->data[note->len - strlen(sentence)] = pg_tolower((unsigned char) sentence[0]);
+	if (note->data[note->len - 1] == '.')
+		note->data[--note->len] = '\0';
+}
+
+static void
+append_missing_workers(StringInfo note)
+{
+	if (config_failover && shared_state_worker_pid(WORKER_FAILOVER) == 0)
+		append_note(note, "the failover worker is not running, so this server is neither promoted nor demoted");
+	if (config_on_leader_change[0] != '\0' && shared_state_worker_pid(WORKER_HOOK_RUNNER) == 0)
+		append_note(note, "the hook runner is not running, so pg_leader.on_leader_change is not run; check max_worker_processes");
+}
+
+static void
+append_availability(StringInfo note, const PublishedState *state, uint64 now_ns)
+{
+	AvailabilityFacts facts = {
+		.now_ns = now_ns,
+		.node_id = config_node_id,
+		.node_count = config_peers.count,
+		.view = &state->raft,
+		.peers = state->peers,
+		.life = lifecycle_read(),
+		.has_failover_worker = shared_state_worker_pid(WORKER_FAILOVER) != 0,
+		.has_lease = lease_cell_valid_term(&shared_state->lease, NULL) != 0,
+		.commit_quorum = config_commit_quorum,
+		.abandoned_commits = pg_atomic_read_u32(&shared_state->failover.abandoned)
+	};
+
+	for (int id = 0; id < config_peers.count; id++)
+	{
+		if (walsenders_flushed_by(id) != InvalidXLogRecPtr)
+			facts.followers[id] = walsenders_is_catching_up(id) ? FOLLOWER_CATCHING_UP : FOLLOWER_STREAMING;
+	}
+	availability_describe(note, &facts);
+}
+
+char *
+sql_note_describe(const PublishedState *state, bool live, uint64 now_ns)
+{
+	StringInfoData note;
+	KnownAddresses addresses;
+	uint64		changes = 0;
+
+	initStringInfo(&note);
+	if (shared_state_read_addresses(&changes, &addresses) &&
+		addresses.note[0] != '\0')
+		append_note(&note, addresses.note);
+	if (!live)
+	{
+		uint32		ticker_pid = shared_state_worker_pid(WORKER_TICKER);
+
+		if (ticker_pid == 0)
+			append_note(&note, "the ticker process is not running");
+		else if (!state->valid || (uint32) state->ticker_pid != ticker_pid)
+			append_note(&note, "the ticker process has not read the state file yet; the server log says whether another process holds the state directory");
+		else
+			append_note(&note, psprintf("the ticker process has not responded for %s",
+										diagnosis_duration(state->published_ns, now_ns)));
+		return note.data;
+	}
+
+	(void) diagnosis_self(&note, &state->raft, state->peers,
+						  config_peers.count, now_ns);
+	append_sentence(&note, state->conflict_note);
+
+	for (NoteTopic topic = 0; config_failover && topic < NOTE_TOPICS; topic++)
+	{
+		char		sentence[SHARED_NOTE_SIZE];
+
+		/* What kept a standby from following is over with its promotion. */
+		if (topic == NOTE_STANDBY && state->raft.data.state == RAFT_DATA_PRIMARY)
+			continue;
+		failover_note_get(topic, sentence);
+		append_sentence(&note, sentence);
+	}
+	append_missing_workers(&note);
+	if (config_failover)
+		append_availability(&note, state, now_ns);
+	if (state->raft.standing != RAFT_MEMBER)
+		append_sentence(&note, state->state_note);
+	else if (state->raft.leader_id == RAFT_NO_NODE)
+		diagnosis_votes(&note, &state->raft, state->peers, config_node_id,
+						config_peers.count, now_ns);
+	if (!state->settings_in_force)
+	{
+		append_note(&note, "conflicting settings; older values are in effect");
+		append_sentence(&note, state->settings_detail);
+	}
+	return note.data;
+}

@@ -1,0 +1,16 @@
+/*-------------------------------------------------------------------------
+ *
+ * sql_note.h
+ *		The column "note" of pg_leader_status.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_SQL_NOTE_H
+#define PG_LEADER_SQL_NOTE_H
+
+#include "shared/published_state.h"
+
+/* Empty if all is well.  "live": by shared_state_is_live(). */
+extern char *sql_note_describe(const PublishedState *state, bool live, uint64 now_ns);
+
+#endif							/* PG_LEADER_SQL_NOTE_H */

@@ -1,0 +1,390 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_availability.c
+ *		Unit tests of the note of a replicated database, and of its lag.
+ *
+ * If this broke, trouble would be silent, or a healthy cluster would raise an alarm.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "clock.h"
+#include "report/availability.h"
+
+#define NOW_NS			(1000 * CLOCK_NS_PER_S)
+#define AGO(seconds)	(NOW_NS - (seconds) * CLOCK_NS_PER_S)
+#define TERM			7
+#define END				50000
+
+/* Node 0 leads.  The note is its own, or that of node 1. */
+#define ON_PRIMARY		0
+#define ON_STANDBY		1
+
+#define AT_RISK(fit) \
+	"the cluster might not survive the loss of its primary: only " #fit " of 2 needed standbys are ready"
+#define COMMITS_WAIT	"commits wait because only 0 of 1 needed standbys confirm WAL"
+#define NOT_YET			"the cluster takes no writes until node 0 has become the primary"
+
+/* What happens to the last node, unless the name says otherwise. */
+typedef enum Fault
+{
+	NONE = 0,
+	BUSY,
+	SILENT,
+	NEVER_HEARD,
+	AMNESIAC,
+	RESTARTED,
+	RECOVERING,
+	MARKED,
+	FORMER_PRIMARY,
+	DEAF,
+	NO_STREAM,
+	CATCHING_UP,
+	STUCK,
+	OLD_TIMELINE,
+	PRIORITY_0,
+	FIRST_NO_STREAM,
+	FIRST_PRIORITY_0,
+	NO_LEADER,
+	NO_LEASE,
+	NO_QUORUM_SETTING,
+	CANCELED,
+	LEADER_DRAINS,
+	LEADER_AWAITS_QUORUM,
+	NO_PROGRESS,
+	SWITCHOVER,
+	SELF_DIVERGED,
+	SELF_WITHOUT_WORKER
+} Fault;
+
+typedef struct Case
+{
+	int			node_count;
+	int			node_id;
+	Fault		faults[3];
+	const char *note;
+} Case;
+
+static const Case cases[] = {
+	{3, ON_PRIMARY, {NONE}, ""},
+	{3, ON_STANDBY, {NONE}, ""},
+	{3, ON_PRIMARY, {BUSY}, ""},
+	{3, ON_STANDBY, {BUSY}, ""},
+	{3, ON_PRIMARY, {PRIORITY_0}, ""},
+
+	/* No redundancy. */
+	{3, ON_PRIMARY, {SILENT}, AT_RISK(1) "; node 2 silent for 10.0 s"},
+	{3, ON_STANDBY, {SILENT}, AT_RISK(1) "; node 2 silent for 10.0 s"},
+	{5, ON_PRIMARY, {SILENT}, "node 4 silent for 10.0 s"},
+	{3, ON_PRIMARY, {NEVER_HEARD}, AT_RISK(1) "; node 2 never heard"},
+	{3, ON_PRIMARY, {AMNESIAC}, AT_RISK(1) "; node 2 has lost its state"},
+	{3, ON_PRIMARY, {RESTARTED}, AT_RISK(1) "; node 2 restarted, not voting yet"},
+	{3, ON_STANDBY, {RECOVERING}, AT_RISK(1) "; node 2 is recovering, or has data that cannot be used"},
+	{3, ON_PRIMARY, {MARKED}, AT_RISK(1) "; node 2 cannot be promoted before its data has caught up"},
+	{3, ON_PRIMARY, {FORMER_PRIMARY}, AT_RISK(1) "; node 2 still runs as a primary"},
+	{3, ON_PRIMARY, {DEAF}, AT_RISK(1) "; node 2 does not hear the leader"},
+	{3, ON_PRIMARY, {NO_STREAM}, AT_RISK(1) "; node 2 does not stream from this node"},
+	{3, ON_PRIMARY, {CATCHING_UP}, AT_RISK(1) "; node 2 is catching up"},
+	{3, ON_PRIMARY, {STUCK}, AT_RISK(1) "; node 2 has reported no new WAL for 10.0 s"},
+	{3, ON_STANDBY, {OLD_TIMELINE}, AT_RISK(1) "; node 2 has no WAL of the leader's timeline"},
+	{3, ON_STANDBY, {SELF_WITHOUT_WORKER}, AT_RISK(1)},
+	{3, ON_STANDBY, {SELF_DIVERGED},
+	"this server (state \"diverged\") has waited 20.0 s for the next attempt to rejoin, another leader, or an operator; " AT_RISK(1)},
+	{3, ON_PRIMARY, {PRIORITY_0, FIRST_PRIORITY_0}, "all standbys that could take over have priority 0"},
+	{3, ON_STANDBY, {PRIORITY_0, FIRST_PRIORITY_0}, "all standbys that could take over have priority 0"},
+	{3, ON_PRIMARY, {NO_QUORUM_SETTING}, "a failover may lose commits because pg_leader.commit_quorum is off"},
+	{1, ON_PRIMARY, {NONE}, "a cluster of fewer than three nodes does not survive the loss of its primary"},
+	{2, ON_STANDBY, {NONE}, "a cluster of fewer than three nodes does not survive the loss of its primary"},
+
+	/* No writes. */
+	{3, ON_PRIMARY, {FIRST_NO_STREAM, STUCK},
+	COMMITS_WAIT "; " AT_RISK(0) "; node 1 does not stream from this node; node 2 has reported no new WAL for 10.0 s"},
+	{3, ON_PRIMARY, {FIRST_NO_STREAM, CATCHING_UP},
+	COMMITS_WAIT "; " AT_RISK(0) "; node 1 does not stream from this node; node 2 is catching up"},
+	{3, ON_PRIMARY, {CANCELED}, "queries wait until standbys confirm 2 canceled commits"},
+	{3, ON_PRIMARY, {NO_LEASE},
+	"this server takes no writes because it does not hold the lease; " AT_RISK(0)
+	"; node 1 does not acknowledge heartbeats; node 2 does not acknowledge heartbeats"},
+	{3, ON_STANDBY, {NO_LEADER, MARKED},
+	"this server (state \"awaiting leader\") has waited 20.0 s for an election; node 2 cannot be promoted before its data has caught up"},
+	{3, ON_STANDBY, {LEADER_DRAINS}, NOT_YET},
+	{3, ON_STANDBY, {LEADER_AWAITS_QUORUM}, NOT_YET},
+	{3, ON_PRIMARY, {LEADER_DRAINS, NO_PROGRESS},
+	NOT_YET "; this server (state \"draining\") has waited 20.0 s for the replay of all WAL that it has received, without progress for 10.0 s"},
+	{3, ON_PRIMARY, {LEADER_AWAITS_QUORUM, FIRST_NO_STREAM, NO_STREAM},
+	NOT_YET "; " COMMITS_WAIT "; this server (state \"awaiting quorum\") has waited 20.0 s for enough standbys to confirm its first record; "
+	AT_RISK(0) "; node 1 does not stream from this node; node 2 does not stream from this node"},
+	{3, ON_PRIMARY, {SWITCHOVER},
+	"this server (state \"switchover\") has waited 20.0 s for the end of all sessions, and its successor to receive all WAL"},
+};
+
+static RaftView view;
+static RaftPeerView peers[RAFT_MAX_NODES];
+static AvailabilityFacts facts;
+
+/* The server frees what the code allocates, with the memory's context. */
+extern const char *__asan_default_options(void);
+
+const char *
+__asan_default_options(void)
+{
+	return "detect_leaks=0";
+}
+
+static void
+make_healthy(int node_count, int node_id)
+{
+	RaftPosition end = {TERM, END};
+
+	view = (RaftView)
+	{
+		.standing = RAFT_MEMBER,.leader_term = TERM,.quorum = node_count / 2 + 1,
+			.timings =
+		{
+			.heartbeat_interval_ns = 100 * CLOCK_NS_PER_MS,.priority = 100
+		},
+			.data =
+		{
+			node_id == ON_PRIMARY ? RAFT_DATA_PRIMARY : RAFT_DATA_STANDBY, end
+		}
+	};
+	facts = (AvailabilityFacts)
+	{
+		.now_ns = NOW_NS,.node_id = node_id,.node_count = node_count,.view = &view,.peers = peers,
+			.has_failover_worker = true,.has_lease = node_id == ON_PRIMARY,.commit_quorum = true,
+			.life =
+		{
+			.state = node_id == ON_PRIMARY ? SERVER_PRIMARY : SERVER_STREAMING,
+				.since_ns = AGO(20),.progress_ns = NOW_NS
+		}
+	};
+	memset(peers, 0, sizeof(peers));
+	for (int id = 0; id < node_count; id++)
+	{
+		if (id == node_id)
+			continue;
+		peers[id].last_heard_ns = AGO(1);
+		peers[id].standing = RAFT_MEMBER;
+		peers[id].priority = 100;
+		peers[id].data_state = id == ON_PRIMARY ? RAFT_DATA_PRIMARY : RAFT_DATA_STANDBY;
+		peers[id].position = end;
+		if (node_id == ON_PRIMARY)
+		{
+			peers[id].still_since_ns = AGO(1);
+			facts.followers[id] = FOLLOWER_STREAMING;
+		}
+	}
+}
+
+static void
+set_leader(RaftDataState data_state, uint64 timeline, ServerState state)
+{
+	if (facts.node_id == ON_PRIMARY)
+	{
+		view.data.state = data_state;
+		view.data.position.timeline = timeline;
+		facts.life.state = state;
+	}
+	else
+	{
+		peers[0].data_state = data_state;
+		peers[0].position.timeline = timeline;
+	}
+}
+
+static void
+inflict(Fault fault)
+{
+	int			id = facts.node_count - 1;
+	RaftPeerView *last = &peers[id];
+
+	switch (fault)
+	{
+		case NONE:
+			break;
+		case BUSY:
+			last->position.lsn = 1;
+			break;
+		case SILENT:
+			last->last_heard_ns = AGO(10);
+			break;
+		case NEVER_HEARD:
+			memset(last, 0, sizeof(*last));
+			break;
+		case AMNESIAC:
+			last->standing = RAFT_AMNESIAC;
+			break;
+		case RESTARTED:
+			last->abstains = true;
+			break;
+		case RECOVERING:
+			memset(&last->position, 0, sizeof(last->position));
+			last->data_state = RAFT_DATA_UNKNOWN;
+			break;
+		case MARKED:
+			last->data_state = RAFT_DATA_UNKNOWN;
+			break;
+		case FORMER_PRIMARY:
+			last->data_state = RAFT_DATA_PRIMARY;
+			break;
+		case DEAF:
+			last->known_leader = RAFT_NO_NODE;
+			break;
+		case NO_STREAM:
+			facts.followers[id] = FOLLOWER_ABSENT;
+			break;
+		case CATCHING_UP:
+			facts.followers[id] = FOLLOWER_CATCHING_UP;
+			break;
+		case STUCK:
+			last->position.lsn--;
+			last->still_since_ns = AGO(10);
+			break;
+		case OLD_TIMELINE:
+			last->position.timeline--;
+			break;
+		case PRIORITY_0:
+			last->priority = 0;
+			break;
+		case FIRST_NO_STREAM:
+			facts.followers[1] = FOLLOWER_ABSENT;
+			break;
+		case FIRST_PRIORITY_0:
+			*(facts.node_id == 1 ? &view.timings.priority : &peers[1].priority) = 0;
+			break;
+		case NO_LEADER:
+			view.leader_id = RAFT_NO_NODE;
+			facts.life.state = SERVER_AWAITING_LEADER;
+			peers[0].last_heard_ns = AGO(10);
+			break;
+		case NO_LEASE:
+			facts.has_lease = false;
+			break;
+		case NO_QUORUM_SETTING:
+			facts.commit_quorum = false;
+			break;
+		case CANCELED:
+			facts.abandoned_commits = 2;
+			break;
+		case LEADER_DRAINS:
+			set_leader(RAFT_DATA_STANDBY, TERM - 1, SERVER_DRAINING);
+			break;
+		case LEADER_AWAITS_QUORUM:
+			set_leader(RAFT_DATA_PROMOTING, TERM, SERVER_AWAITING_QUORUM);
+			break;
+		case NO_PROGRESS:
+			facts.life.progress_ns = AGO(10);
+			break;
+		case SWITCHOVER:
+			facts.life.state = SERVER_SWITCHOVER;
+			break;
+		case SELF_DIVERGED:
+			facts.life.state = SERVER_DIVERGED;
+			break;
+		case SELF_WITHOUT_WORKER:
+			facts.has_failover_worker = false;
+			break;
+	}
+}
+
+static const char *
+describe(void)
+{
+	StringInfoData note;
+
+	initStringInfo(&note);
+	availability_describe(&note, &facts);
+	return note.data;
+}
+
+static void
+test_cases(void **state)
+{
+	for (int i = 0; i < lengthof(cases); i++)
+	{
+		make_healthy(cases[i].node_count, cases[i].node_id);
+		for (int f = 0; f < lengthof(cases[i].faults); f++)
+			inflict(cases[i].faults[f]);
+		assert_string_equal(describe(), cases[i].note);
+	}
+}
+
+static void
+test_no_state_is_silent(void **state)
+{
+	for (ServerState server = 0; server < SERVER_STATES; server++)
+	{
+		make_healthy(3, ON_PRIMARY);
+		facts.life.state = server;
+		if (server != SERVER_PRIMARY && server != SERVER_STREAMING)
+			assert_non_null(strstr(describe(), lifecycle_states[server].waits_for));
+	}
+}
+
+static void
+test_many_problems(void **state)
+{
+	make_healthy(RAFT_MAX_NODES, ON_PRIMARY);
+	memset(facts.followers, 0, sizeof(facts.followers));
+	assert_non_null(strstr(describe(), "node 10 does not stream from this node; and 117 more nodes"));
+}
+
+#define UNKNOWN		(-1)
+
+static void
+test_lag(void **state)
+{
+	static const struct
+	{
+		Fault		fault;
+		RaftPosition position;
+		bool		is_following;
+		int64		lag;
+	}			lags[] = {
+		{NONE, {TERM, END}, true, 0},
+		{NONE, {TERM, END + 8}, true, 0},
+		{NONE, {TERM, END - 8}, false, 8},
+		{NONE, {TERM - 1, END - 8}, true, 8},
+		{NONE, {TERM - 1, END - 8}, false, UNKNOWN},
+		{NONE, {TERM - 1, END + 8}, true, UNKNOWN},
+		{NONE, {0, 0}, true, UNKNOWN},
+		{NO_LEADER, {TERM, END}, true, UNKNOWN},
+		{LEADER_DRAINS, {TERM - 1, END}, false, UNKNOWN},
+	};
+	uint64		bytes;
+
+	for (int i = 0; i < lengthof(lags); i++)
+	{
+		make_healthy(3, ON_STANDBY);
+		inflict(lags[i].fault);
+		if (!availability_lag(&view, peers, ON_STANDBY, NOW_NS, lags[i].position, lags[i].is_following, &bytes))
+			bytes = UNKNOWN;
+		assert_int_equal(bytes, lags[i].lag);
+	}
+
+	/* With long timeouts, a leader is known long after it has fallen silent. */
+	make_healthy(3, ON_STANDBY);
+	peers[0].last_heard_ns = AGO(10);
+	assert_false(availability_lag(&view, peers, ON_STANDBY, NOW_NS, view.data.position, true, &bytes));
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_cases),
+		cmocka_unit_test(test_no_state_is_silent),
+		cmocka_unit_test(test_many_problems),
+		cmocka_unit_test(test_lag),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
