@@ -67,7 +67,12 @@ sub check_whole
 	$database->wait_for(
 		sub {
 			my $status = $database->try_status($former);
-			return defined $status && !defined $status->{note};
+
+			# The note may tell of another node that is down.
+			return
+				 defined $status
+			  && $status->{server_state} eq 'streaming'
+			  && ($status->{note} // '') !~ /this node|this server|\bit\b/;
 		},
 		"node $former to vote again");
 	my $data = $database->node($former)->data_dir;
