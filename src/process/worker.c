@@ -24,8 +24,8 @@
 #include "storage/latch.h"
 #include "utils/resowner.h"
 
-/* Seconds until the postmaster starts an ended launcher again. */
-#define LAUNCHER_RESTART_S	1
+/* Seconds until the postmaster starts an ended static worker again. */
+#define STATIC_RESTART_S	1
 
 /* A LogLimit lets one message through in this time. */
 #define LOG_INTERVAL_NS		(60 * CLOCK_NS_PER_S)
@@ -151,14 +151,27 @@ worker_describe(WorkerKind kind, BackgroundWorker *worker)
 			sizeof(worker->bgw_function_name));
 }
 
-void
-worker_register_launcher(void)
+static void
+register_static(WorkerKind kind)
 {
 	BackgroundWorker worker;
 
-	worker_describe(WORKER_LAUNCHER, &worker);
-	worker.bgw_restart_time = LAUNCHER_RESTART_S;
+	worker_describe(kind, &worker);
+	worker.bgw_restart_time = STATIC_RESTART_S;
 	RegisterBackgroundWorker(&worker);
+}
+
+/*
+ * A static worker keeps its slot while it restarts, unless it exits with status 0.
+ * The failover worker must never lack one: its node could win an election, and
+ * then not be promoted.  A node that lacks another worker is simply not elected.
+ */
+void
+worker_register_static(void)
+{
+	register_static(WORKER_LAUNCHER);
+	if (config_failover)
+		register_static(WORKER_FAILOVER);
 }
 
 bool

@@ -43,8 +43,8 @@ extern const char *worker_name(WorkerKind kind);
  */
 extern void worker_describe(WorkerKind kind, BackgroundWorker *worker);
 
-/* Postmaster, in _PG_init(): register the launcher. */
-extern void worker_register_launcher(void);
+/* Postmaster, in _PG_init(): register the launcher and the failover worker. */
+extern void worker_register_static(void);
 
 /*
  * At most one message a minute for each "slot": returns whether this one may

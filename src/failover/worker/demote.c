@@ -63,7 +63,7 @@ demote_restart(const Turn *turn)
 	{
 		LIFECYCLE_SET(has_successor, true);
 		shutdown_close_primary();
-		proc_exit(0);
+		proc_exit(1);
 	}
 	ereport(LOG,
 			(errmsg("restarting this server as a standby"),

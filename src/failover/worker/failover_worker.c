@@ -286,5 +286,7 @@ pg_leader_failover_main(Datum main_arg)
 	shutdown_note_successor();
 	shutdown_close_primary();
 	data_check_record_progress(&turn->published);
-	proc_exit(0);
+
+	/* After status 0 the postmaster would not start another. */
+	proc_exit(1);
 }
