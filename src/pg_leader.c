@@ -86,7 +86,7 @@ _PG_init(void)
 	shared_state_install_hooks();
 	if (config_failover)
 		startup_install();
-	worker_register_launcher();
+	worker_register_static();
 }
 
 /*

@@ -4,8 +4,8 @@
  *		Starts receiver, ticker and sender together, and restarts them
  *		together; the hook runner, alone.
  *
- * Runs in the launcher, the extension's one static worker, which also keeps the
- * nodes' addresses (addresses.c).  Waits for nothing but its latch and
+ * Runs in the launcher, a static worker, which also keeps the nodes'
+ * addresses (addresses.c).  Waits for nothing but its latch and
  * SharedState.lock.
  *
  * The three workers are one Raft node.  When one of them ends, the others are
@@ -24,7 +24,8 @@
  * The hook runner is no part of that: its end ends nobody, and it is started
  * again alone.  It never takes a slot that the pipeline needs: it starts while
  * the pipeline runs, and has to leave when that finds no slot.  What the pipeline
- * has got it keeps, and asks for the rest.
+ * has got it keeps, and asks for the rest.  The failover worker is static, too: see
+ * worker_register_static().
  *
  * None of this guards against a second ticker; the lock on the state
  * directory does (state_file.h).
@@ -114,27 +115,26 @@ static uint64 say_at_ns;		/* ORPHANED, STOPPING: when to say so */
 static LogLimit no_slot_limit;	/* last_ns 0: slots were not missing */
 static uint64 no_slot_since_ns;
 
-/* A worker that is no part of the pipeline; its handle is among the children. */
-typedef struct LoneWorker
+/* The hook runner's handle is among the children. */
+static struct
 {
-	WorkerKind	kind;
-	const char *without;		/* what is not done while it has no slot */
 	uint64		started_ns;		/* when it was started last; 0: never */
 	uint64		start_at_ns;	/* not running: when to start it */
 	int			short_lives;	/* one after another */
 	LogLimit	slot_limit;		/* last_ns 0: a slot was not missing */
-} LoneWorker;
+}			hook_runner;
 
-static LoneWorker lone_workers[] = {
-	{WORKER_HOOK_RUNNER, "pg_leader.on_leader_change is not run"},
-	{WORKER_FAILOVER, "this server is neither promoted nor stopped"}
-};
-
-/* The failover worker, which is the last, only where there is a database. */
-static int
-lone_worker_count(void)
+/* How long to wait after a life of that length; counts the short ones. */
+static uint64
+restart_delay_ns(uint64 life_ns, int *count)
 {
-	return lengthof(lone_workers) - (config_failover ? 0 : 1);
+	if (life_ns >= SHORT_LIFE_NS)
+	{
+		*count = 0;
+		return 0;
+	}
+	(*count)++;
+	return Min(*count - 1, MAX_RESTART_DELAYS) * RESTART_DELAY_NS;
 }
 
 /*
@@ -160,13 +160,10 @@ terminate_pipeline(void)
 }
 
 static void
-terminate_lone_workers(void)
+terminate_hook_runner(void)
 {
-	for (int i = 0; i < lone_worker_count(); i++)
-	{
-		if (children[lone_workers[i].kind] != NULL)
-			TerminateBackgroundWorker(children[lone_workers[i].kind]);
-	}
+	if (children[WORKER_HOOK_RUNNER] != NULL)
+		TerminateBackgroundWorker(children[WORKER_HOOK_RUNNER]);
 }
 
 static void
@@ -180,7 +177,7 @@ end_launcher(int code, Datum argument)
 	if (PostmasterIsAlive())
 	{
 		terminate_pipeline();
-		terminate_lone_workers();
+		terminate_hook_runner();
 	}
 }
 
@@ -248,7 +245,7 @@ fill_pipeline(uint64 now_ns)
 		{
 			children[kind] = NULL;
 			report_no_slot(now_ns);
-			terminate_lone_workers();
+			terminate_hook_runner();
 			start_at_ns = now_ns +
 				Min(Max((now_ns - no_slot_since_ns) / SLOT_INTERVAL_DIVISOR,
 						MIN_SLOT_INTERVAL_NS), NO_SLOT_INTERVAL_NS);
@@ -336,14 +333,7 @@ await_deaths(uint64 now_ns)
 	segment = NULL;
 
 	phase = PHASE_STOPPED;
-	start_at_ns = now_ns;
-	if (waiting_since_ns - started_ns >= SHORT_LIFE_NS)
-		short_lives = 0;
-	else
-	{
-		start_at_ns += Min(short_lives, MAX_RESTART_DELAYS) * RESTART_DELAY_NS;
-		short_lives++;
-	}
+	start_at_ns = now_ns + restart_delay_ns(waiting_since_ns - started_ns, &short_lives);
 }
 
 /* ORPHANED: do workers of a former launcher live? */
@@ -406,89 +396,74 @@ advance_pipeline(uint64 now_ns)
 }
 
 /*
- * Workers that are no part of the pipeline
+ * The hook runner
  */
 
 static void
-start_lone_worker(LoneWorker *lone, uint64 now_ns)
+start_hook_runner(uint64 now_ns)
 {
 	BackgroundWorker worker;
 	uint64		suppressed;
 
-	worker_describe(lone->kind, &worker);
+	worker_describe(WORKER_HOOK_RUNNER, &worker);
 	worker.bgw_notify_pid = MyProcPid;
-	if (RegisterDynamicBackgroundWorker(&worker, &children[lone->kind]))
+	if (RegisterDynamicBackgroundWorker(&worker, &children[WORKER_HOOK_RUNNER]))
 	{
-		if (lone->slot_limit.last_ns != 0)
+		if (hook_runner.slot_limit.last_ns != 0)
 			ereport(LOG,
-					(errmsg("pg_leader's %s has a background worker slot again",
-							worker_name(lone->kind))));
-		memset(&lone->slot_limit, 0, sizeof(lone->slot_limit));
-		lone->started_ns = now_ns;
+					(errmsg("pg_leader's hook runner has a background worker slot again")));
+		memset(&hook_runner.slot_limit, 0, sizeof(hook_runner.slot_limit));
+		hook_runner.started_ns = now_ns;
 		return;
 	}
 
-	children[lone->kind] = NULL;
-	lone->start_at_ns = now_ns + NO_SLOT_INTERVAL_NS;
-	if (worker_may_log(&lone->slot_limit, now_ns, &suppressed))
+	children[WORKER_HOOK_RUNNER] = NULL;
+	hook_runner.start_at_ns = now_ns + NO_SLOT_INTERVAL_NS;
+	if (worker_may_log(&hook_runner.slot_limit, now_ns, &suppressed))
 		ereport(WARNING,
 				(errcode(ERRCODE_INSUFFICIENT_RESOURCES),
-				 errmsg("no background worker slot is free for pg_leader's %s",
-						worker_name(lone->kind)),
-				 errdetail("Elections continue, but %s until a slot is free.",
-						   lone->without),
+				 errmsg("no background worker slot is free for pg_leader's hook runner"),
+				 errdetail("Elections continue, but pg_leader.on_leader_change is not run until a slot is free."),
 				 errhint("Increase max_worker_processes.")));
 }
 
 /* It has ended: the next one may start at once, but not over and over. */
 static void
-reap_worker(LoneWorker *lone, uint64 now_ns)
+reap_hook_runner(uint64 now_ns)
 {
-	pfree(children[lone->kind]);
-	children[lone->kind] = NULL;
-
-	if (now_ns - lone->started_ns >= SHORT_LIFE_NS)
-		lone->short_lives = 0;
-	lone->start_at_ns = now_ns +
-		Min(lone->short_lives, MAX_RESTART_DELAYS) * RESTART_DELAY_NS;
-	lone->short_lives++;
+	pfree(children[WORKER_HOOK_RUNNER]);
+	children[WORKER_HOOK_RUNNER] = NULL;
+	hook_runner.start_at_ns = now_ns +
+		restart_delay_ns(now_ns - hook_runner.started_ns, &hook_runner.short_lives);
 	if (phase == PHASE_RUNNING)
 		ereport(LOG,
-				(errmsg("pg_leader %s has ended, restarting it alone",
-						worker_name(lone->kind))));
+				(errmsg("pg_leader hook runner has ended, restarting it alone")));
 }
 
 static void
-advance_lone_worker(LoneWorker *lone, uint64 now_ns)
+advance_hook_runner(uint64 now_ns)
 {
 	uint32		other_pid;
 
-	if (children[lone->kind] != NULL && has_ended(lone->kind))
-		reap_worker(lone, now_ns);
-	if (children[lone->kind] != NULL || phase != PHASE_RUNNING ||
-		now_ns < lone->start_at_ns)
+	if (children[WORKER_HOOK_RUNNER] != NULL && has_ended(WORKER_HOOK_RUNNER))
+		reap_hook_runner(now_ns);
+	if (children[WORKER_HOOK_RUNNER] != NULL || phase != PHASE_RUNNING ||
+		now_ns < hook_runner.start_at_ns)
 		return;
 
 	/*
 	 * Two of them would run two hooks at a time.  One of a former launcher
 	 * has been told to end; if it was started only then, it has not.
 	 */
-	other_pid = pg_atomic_read_u32(&shared_state->workers[lone->kind].pid);
+	other_pid = pg_atomic_read_u32(&shared_state->workers[WORKER_HOOK_RUNNER].pid);
 	if (other_pid != 0)
 	{
-		if (lone->started_ns == 0)
+		if (hook_runner.started_ns == 0)
 			(void) kill(other_pid, SIGTERM);
-		lone->start_at_ns = now_ns + RETRY_INTERVAL_NS;
+		hook_runner.start_at_ns = now_ns + RETRY_INTERVAL_NS;
 		return;
 	}
-	start_lone_worker(lone, now_ns);
-}
-
-static void
-advance_lone_workers(uint64 now_ns)
-{
-	for (int i = 0; i < lone_worker_count(); i++)
-		advance_lone_worker(&lone_workers[i], now_ns);
+	start_hook_runner(now_ns);
 }
 
 /*
@@ -508,13 +483,8 @@ next_deadline(uint64 now_ns)
 		deadline_ns = Min(deadline_ns, start_at_ns);
 	if (phase == PHASE_STOPPING)
 		deadline_ns = Min(deadline_ns, say_at_ns);
-	for (int i = 0; i < lone_worker_count(); i++)
-	{
-		const LoneWorker *lone = &lone_workers[i];
-
-		if (phase == PHASE_RUNNING && children[lone->kind] == NULL)
-			deadline_ns = Min(deadline_ns, lone->start_at_ns);
-	}
+	if (phase == PHASE_RUNNING && children[WORKER_HOOK_RUNNER] == NULL)
+		deadline_ns = Min(deadline_ns, hook_runner.start_at_ns);
 	return deadline_ns;
 }
 
@@ -564,7 +534,7 @@ pg_leader_launcher_main(Datum main_arg)
 		if (addresses_advance(now_ns, is_running) && is_running)
 			stop_pipeline(now_ns);
 		advance_pipeline(now_ns);
-		advance_lone_workers(now_ns);
+		advance_hook_runner(now_ns);
 		wait_for_something(now_ns);
 	}
 	proc_exit(1);
