@@ -19,19 +19,10 @@
 #include "auth.h"
 #include "signer.h"
 
-/* Bytes for a newline of either kind, which does not belong to the secret. */
-#define NEWLINE_MAX_BYTES	2
-
-#define FILE_MAX_BYTES		(AUTH_SECRETS_MAX * (AUTH_SECRET_MAX_BYTES + NEWLINE_MAX_BYTES))
-
-/* Where openssl and base64 begin a new line. */
-#define PEM_LINE_BYTES		64
-#define MIME_LINE_BYTES		76
-
 typedef struct Secret
 {
 	size_t		length;			/* in bytes */
-	uint8_t		bytes[AUTH_SECRET_MAX_BYTES];
+	uint8_t		bytes[AUTH_SECRET_MAX_BYTES + 1];	/* a line ends with NUL */
 } Secret;
 
 typedef struct Secrets
@@ -145,44 +136,12 @@ read_file(const char *path, int elevel, uint8_t *buffer, size_t size)
 	return length;
 }
 
-static bool
-is_printable(const uint8_t *text, size_t length)
-{
-	for (size_t i = 0; i < length; i++)
-	{
-		if (text[i] < ' ' || text[i] > '~')
-			return false;
-	}
-	return true;
-}
-
-/*
- * One text in base64 of which all lines but the last are full?  Hexadecimal
- * secrets may be as long, but no such text has hexadecimal digits only.
- */
-static bool
-is_wrapped(const Secrets *lines)
-{
-	size_t		full = lines->list[0].length;
-
-	if (full != PEM_LINE_BYTES && full != MIME_LINE_BYTES)
-		return false;
-	for (int i = 0; i < lines->count; i++)
-	{
-		const Secret *line = &lines->list[i];
-
-		if (line->length > full || (line->length < full && i < lines->count - 1) ||
-			strspn((const char *) line->bytes, "0123456789abcdefABCDEF") >= line->length)
-			return false;
-	}
-	return true;
-}
-
 /* Is each line a secret?  Empty ones do not count. */
 static bool
 take_lines(const uint8_t *text, size_t length, Secrets *found)
 {
 	const uint8_t *end = text + length;
+	char	   *lines[AUTH_SECRETS_MAX];
 
 	while (text < end)
 	{
@@ -195,14 +154,15 @@ take_lines(const uint8_t *text, size_t length, Secrets *found)
 			size--;
 		if (size == 0)
 			continue;
-		if (size < AUTH_SECRET_MIN_BYTES || size > AUTH_SECRET_MAX_BYTES ||
-			!is_printable(line, size) || found->count == AUTH_SECRETS_MAX)
+		if (!secret_is_line((const char *) line, size) || found->count == AUTH_SECRETS_MAX)
 			return false;
 		memcpy(found->list[found->count].bytes, line, size);
+		found->list[found->count].bytes[size] = '\0';
 		found->list[found->count].length = size;
+		lines[found->count] = (char *) found->list[found->count].bytes;
 		found->count++;
 	}
-	return found->count > 1 && !is_wrapped(found);
+	return found->count > 1 && !secret_is_wrapped(lines, found->count);
 }
 
 /* False: reported at this level. */
@@ -238,7 +198,7 @@ take_whole(const char *path, int elevel, const uint8_t *text, size_t length,
 static bool
 read_secrets(const char *path, int elevel, Secrets *found)
 {
-	uint8_t		text[FILE_MAX_BYTES + 1];
+	uint8_t		text[SECRET_FILE_MAX_BYTES + 1];
 	ssize_t		length = read_file(path, elevel, text, sizeof(text));
 	bool		is_taken = false;
 

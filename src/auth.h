@@ -18,14 +18,8 @@
 #ifndef PG_LEADER_AUTH_H
 #define PG_LEADER_AUTH_H
 
+#include "secret_format.h"
 #include "wire/wire.h"
-
-/* Of each secret; what has fewer bytes or more is refused. */
-#define AUTH_SECRET_MIN_BYTES	32
-#define AUTH_SECRET_MAX_BYTES	1024
-
-/* So many a file may hold. */
-#define AUTH_SECRETS_MAX		8
 
 /*
  * Read the secrets.  ereport(FATAL)s, naming file and rule, if the file cannot be

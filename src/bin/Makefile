@@ -1,5 +1,5 @@
 # Builds and installs pg_leaderctl; the Makefile of the source tree calls it.
-# A program of libpq's: nothing of the extension's sources is included.
+# A program of libpq's: of the extension's sources it includes secret_format.h only.
 
 PROGRAM = pg_leaderctl
 OBJS = $(patsubst %.c,%.o,$(sort $(wildcard *.c)))
@@ -25,7 +25,7 @@ include $(PGXS)
 override LIBS := -lm
 
 # As in the Makefile of the source tree: PGXS may know no dependencies.
-$(OBJS): Makefile $(wildcard *.h) ../../pg_leader.control ../../build/flags
+$(OBJS): Makefile $(wildcard *.h) ../secret_format.h ../../pg_leader.control ../../build/flags
 
 # Made by the Makefile of the source tree, but not by its dry run.
 ../../build/flags:

@@ -11,30 +11,22 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "../secret_format.h"
 #include "common/file_utils.h"
 #include "common/logging.h"
 #include "common/string.h"
 #include "ctl_secret.h"
 
-/* As the server has them (src/auth.c); src/test/fuzz/fuzz_secret.c compares the two. */
-#define SECRET_MIN_BYTES		32
-#define SECRET_MAX_BYTES		1024
-#define SECRETS_MAX				8
-#define PEM_LINE_BYTES			64
-#define MIME_LINE_BYTES			76
-
 /* A new secret, in hexadecimal digits. */
 #define NEW_SECRET_BYTES		32
-
-#define FILE_MAX_BYTES			(SECRETS_MAX * (SECRET_MAX_BYTES + 2))
 
 typedef struct SecretFile
 {
 	char		path[PATH_MAX]; /* not that of a link */
 	bool		is_new;
 	struct stat stat;
-	char		text[FILE_MAX_BYTES + 2];
-	char	   *lines[SECRETS_MAX];
+	char		text[SECRET_FILE_MAX_BYTES + 2];
+	char	   *lines[AUTH_SECRETS_MAX];
 	int			count;
 } SecretFile;
 
@@ -43,23 +35,6 @@ static void
 hint_at_replacing(void)
 {
 	pg_log_error_hint("Such a secret can only be replaced as a whole, which needs a restart of all nodes: make the new one in another file.");
-}
-
-/* Would a server take these lines for one text that base64 or openssl has wrapped? */
-static bool
-is_wrapped(const SecretFile *file)
-{
-	size_t		full = file->count < 2 ? 0 : strlen(file->lines[0]);
-
-	for (int i = 0; i < file->count; i++)
-	{
-		size_t		length = strlen(file->lines[i]);
-
-		if (length > full || (length < full && i < file->count - 1) ||
-			strspn(file->lines[i], "0123456789abcdefABCDEF") == length)
-			return false;
-	}
-	return full == PEM_LINE_BYTES || full == MIME_LINE_BYTES;
 }
 
 static bool
@@ -71,15 +46,10 @@ take_line(SecretFile *file, char *line)
 		line[--length] = '\0';
 	if (length == 0)
 		return true;
-	for (const char *letter = line; *letter != '\0'; letter++)
-	{
-		if (*letter < ' ' || *letter > '~')
-			length = 0;
-	}
-	if (length < SECRET_MIN_BYTES || length > SECRET_MAX_BYTES || file->count == SECRETS_MAX)
+	if (!secret_is_line(line, length) || file->count == AUTH_SECRETS_MAX)
 	{
 		pg_log_error("secret file \"%s\" has something else than up to %d lines of %d to %d printable characters",
-					 file->path, SECRETS_MAX, SECRET_MIN_BYTES, SECRET_MAX_BYTES);
+					 file->path, AUTH_SECRETS_MAX, AUTH_SECRET_MIN_BYTES, AUTH_SECRET_MAX_BYTES);
 		hint_at_replacing();
 		return false;
 	}
@@ -108,7 +78,7 @@ read_secrets(SecretFile *file, const char *path)
 		pg_log_error("could not open secret file \"%s\": %m", file->path);
 		return false;
 	}
-	length = fread(file->text, 1, FILE_MAX_BYTES + 1, stream);
+	length = fread(file->text, 1, SECRET_FILE_MAX_BYTES + 1, stream);
 	if (ferror(stream) || fstat(fileno(stream), &file->stat) != 0)
 	{
 		pg_log_error("could not read secret file \"%s\": %m", file->path);
@@ -118,7 +88,7 @@ read_secrets(SecretFile *file, const char *path)
 	fclose(stream);
 
 	/* What is cut off, or has a zero in it, is no line of text. */
-	if (length > FILE_MAX_BYTES || memchr(file->text, '\0', length) != NULL)
+	if (length > SECRET_FILE_MAX_BYTES || memchr(file->text, '\0', length) != NULL)
 		file->text[0] = '\1';
 	pg_strip_crlf(file->text);
 	for (line = file->text; line != NULL;)
@@ -133,7 +103,7 @@ read_secrets(SecretFile *file, const char *path)
 	}
 
 	/* Empty lines before a lone secret are part of it. */
-	if (is_wrapped(file) || (file->count == 1 && file->lines[0] != file->text))
+	if (secret_is_wrapped(file->lines, file->count) || (file->count == 1 && file->lines[0] != file->text))
 	{
 		pg_log_error("secret file \"%s\" has one secret that fills several lines", file->path);
 		hint_at_replacing();
@@ -184,10 +154,10 @@ add_secret(SecretFile *file)
 	static char secret[2 * NEW_SECRET_BYTES + 1];
 	uint8		bytes[NEW_SECRET_BYTES];
 
-	if (file->count == SECRETS_MAX)
+	if (file->count == AUTH_SECRETS_MAX)
 	{
 		pg_log_error("secret file \"%s\" has %d secrets already, the most that it may have",
-					 file->path, SECRETS_MAX);
+					 file->path, AUTH_SECRETS_MAX);
 		pg_log_error_hint("Use \"secret drop\" first.");
 		return false;
 	}
@@ -216,7 +186,7 @@ use_newest(SecretFile *file)
 	newest = file->lines[file->count - 1];
 	memmove(file->lines + 1, file->lines, (file->count - 1) * sizeof(char *));
 	file->lines[0] = newest;
-	if (is_wrapped(file))
+	if (secret_is_wrapped(file->lines, file->count))
 	{
 		pg_log_error("servers would take the lines of secret file \"%s\" for one secret if the last came first",
 					 file->path);
