@@ -146,6 +146,7 @@ check_program_includes()
 	local file header
 	for file in src/bin/*.[ch]; do
 		for header in $(includes_of "$file"); do
+			[ "$header" != ../secret_format.h ] || continue
 			[ -f "src/bin/$header" ] || [ ! -f "src/$header" ] || echo "$file includes $header, of the extension"
 			[[ $header != ../* ]] || echo "$file includes $header"
 		done

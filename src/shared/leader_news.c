@@ -68,17 +68,10 @@ static const char *
 role_word(const RaftView *view)
 {
 	if (view->acting_leader == config_node_id)
-		return "leader";
-	switch (view->role)
-	{
-		case RAFT_FOLLOWER:
-			return "follower";
-		case RAFT_PRE_CANDIDATE:
-		case RAFT_CANDIDATE:
-		case RAFT_LEADER:		/* without a lease */
-			break;
-	}
-	return "candidate";
+		return history_role_word(HISTORY_LEADER);
+
+	/* A leader without a lease is still a candidate. */
+	return history_role_word(view->role == RAFT_FOLLOWER ? HISTORY_FOLLOWER : HISTORY_CANDIDATE);
 }
 
 /* Copy what is published; false: nothing is. */
@@ -119,7 +112,7 @@ look(Known *known)
 			 lease_cell_valid_term(&shared_state->lease, NULL) != known->term)
 	{
 		known->leader_id = RAFT_NO_NODE;
-		known->role = "candidate";
+		known->role = history_role_word(HISTORY_CANDIDATE);
 		known->reason = "lease ran out";
 		known->believe_after_ns = LEASE_GRACE_NS;
 	}
