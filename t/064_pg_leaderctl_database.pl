@@ -71,8 +71,10 @@ sub wait_until_settled
 my (undef, $out) = ctl_until(
 	sub {
 		my ($status, $table) = @_;
-		return $status == 0 && 2 == grep { $_->{streams_from} =~ /\d/ }
-		  rows_of($table);
+		return $status == 0 && 2 == grep {
+			"$_->{server_state} $_->{streams_from} $_->{behind_bytes} $_->{behind_time}"
+			  =~ /^streaming \d+ \d+ \d/
+		} rows_of($table);
 	},
 	'status',
 	$all);
@@ -104,16 +106,20 @@ foreach my $status (map { $_->{status} } @{ $json->decode($out)->{nodes} })
 		qr/^[\d.]+$/, '... with the time in seconds');
 }
 
-(undef, $out) = ctl('peers', $all);
+# Standbys hear of each other once a second.
+(undef, $out) = ctl_until(
+	sub {
+		return !
+		  grep { $_->{node_id} != $primary && $_->{behind_bytes} !~ /^\d+$/ }
+		  rows_of($_[1]);
+	},
+	'peers',
+	$all);
+pass('peers: how far standbys are behind');
 is_deeply(
 	{ map { $_->{node_id} => $_->{database_role} } rows_of($out) },
 	{ map { $_ => $_ == $primary ? 'primary' : 'standby' } $database->ids },
 	'peers: the role of each node');
-is( join(' ',
-		grep { $_->{behind_bytes} !~ /^\d+$/ }
-		grep { $_->{node_id} != $primary } rows_of($out)),
-	'',
-	'peers: how far standbys are behind');
 
 # A standby that has its data, but does not replay it
 $database->ask(2, 'SELECT pg_wal_replay_pause()');
@@ -132,8 +138,17 @@ $database->ask(2, 'SELECT pg_wal_replay_resume()');
 $database->ask_primary('CREATE DATABASE former');
 $database->node($primary)
   ->safe_psql('former', q{CREATE EXTENSION pg_leader VERSION '0.1'});
+$database->ask_primary('CREATE DATABASE previous');
+$database->node($primary)
+  ->safe_psql('previous', q{CREATE EXTENSION pg_leader VERSION '0.2'});
 $primary = $database->wait_for_standbys($primary);
-my $former = $all =~ s/postgres/former/r;
+my $former   = $all =~ s/postgres/former/r;
+my $previous = $all =~ s/postgres/previous/r;
+(undef, $out) = ctl_until(sub { $_[0] == 0 }, 'status', $previous);
+is( join(' ', map { "$_->{database_role}$_->{server_state}" } rows_of($out)),
+	join(' ', map { $_ == $primary ? 'primary' : 'standby' } $database->ids),
+	'status: version 0.2 has roles, but no states');
+
 foreach my $command ('status', 'peers')
 {
 	my ($status, $table) = ctl_until(sub { $_[0] == 0 }, $command, $former);
@@ -151,7 +166,7 @@ is( join(' ', map { $_->{in_recovery} } rows_of($out)),
 
 $database->ask_primary('CREATE ROLE nobody LOGIN');
 $primary = $database->wait_for_standbys($primary);
-foreach my $who ([$all], [$former], [ '-U', 'nobody', $all ])
+foreach my $who ([$all], [$former], [$previous], [ '-U', 'nobody', $all ])
 {
 	my ($status, $told) =
 	  ctl('wait', '--for', 'writable', '--timeout=180', @$who);
@@ -161,6 +176,15 @@ foreach my $who ([$all], [$former], [ '-U', 'nobody', $all ])
 		qr/^\S+: node $primary takes writes$/,
 		'... and which server it is');
 }
+
+# The server's word counts, not what lease and role suggest.
+$database->node($primary)->safe_psql(
+	'previous',
+	q{CREATE FUNCTION pg_leader_get_server_state(OUT takes_writes boolean)
+	LANGUAGE sql AS 'SELECT false'});
+is((ctl('wait', '--for=writable', '--timeout=0', $previous))[0],
+	1, 'wait: a primary that says that it takes no writes');
+
 my @standbys = grep { $_ != $primary } $database->ids;
 my ($status, $told, $err) =
   ctl('wait', '--for=writable', '--timeout=0', string_of(@standbys));

@@ -53,14 +53,15 @@
 " CASE WHEN token IS NULL THEN pg_leader_leader_id() ELSE pg_leader_node_id() END," \
 " token IS NOT NULL, " TRANSFER_LIMIT ", " HAS_FAILOVER
 
-/*
- * As above, the call is in a text.  Who may not make it goes by the lease: a new
- * primary has that some moments before it lets anybody write.
- */
-#define DATABASE_ROLE \
-"CASE WHEN has_function_privilege(to_regprocedure('pg_leader_get_database(integer)'), 'EXECUTE') THEN" \
-" substring(query_to_xml('SELECT database_role FROM pg_leader_get_database(pg_leader_node_id())'," \
+/* As above, the call is in a text.  NULL if the function is missing, or forbidden. */
+#define WORD_OF(column, function, signature, arguments) \
+"CASE WHEN has_function_privilege(to_regprocedure('" function signature "'), 'EXECUTE') THEN" \
+" substring(query_to_xml('SELECT " column " FROM " function arguments "'," \
 " false, true, '')::text FROM '>([a-z]+)<') END"
+
+#define TAKES_WRITES WORD_OF("takes_writes", "pg_leader_get_server_state", "()", "()")
+#define DATABASE_ROLE \
+WORD_OF("database_role", "pg_leader_get_database", "(integer)", "(pg_leader_node_id())")
 
 /* Of the answer to ctl_view_writable_query: the first after the short one's. */
 #define TAKES_WRITES_COLUMN (CTL_STATUS_HAS_FAILOVER + 1)
@@ -68,10 +69,14 @@
 const char *const ctl_view_leader_query =
 "SELECT " LEADER_COLUMNS " FROM pg_leader_fencing_token() AS token";
 
+/*
+ * Before version 0.3 it is inferred: from lease and role, or in 0.1 from the lease
+ * alone, which a new primary has some moments before it lets anybody write.
+ */
 const char *const ctl_view_writable_query =
 "SELECT " LEADER_COLUMNS ", CASE WHEN pg_is_in_recovery() THEN false"
-" WHEN " HAS_FAILOVER " THEN token IS NOT NULL AND"
-" coalesce(" DATABASE_ROLE ", 'primary') = 'primary' ELSE true END"
+" WHEN " HAS_FAILOVER " THEN coalesce((" TAKES_WRITES ")::boolean, token IS NOT NULL AND"
+" coalesce(" DATABASE_ROLE ", 'primary') = 'primary') ELSE true END"
 " FROM pg_leader_fencing_token() AS token";
 
 const char *const ctl_view_status_query =
@@ -84,6 +89,7 @@ const char *const ctl_view_status_query =
 " (1000000 * extract(epoch FROM pg_postmaster_start_time()))::bigint,"
 " " LATER("database_role") ", " LATER("streams_from") ", " LATER("behind_bytes") ","
 " trim_scale(round(" LATER_INTERVAL("behind_time") ", 3)) || ' s',"
+" " LATER("server_state") ", " LATER("takes_writes") ","
 " jsonb_set_lax(data, '{behind_time}', to_jsonb(" LATER_INTERVAL("behind_time") "), false)"
 " || jsonb_build_object("
 SECONDS("lease_remaining") ", " SECONDS("recovers_in") ", "
@@ -265,7 +271,10 @@ static bool
 takes_writes(const CtlNode *node)
 {
 	const char *in_recovery = ctl_view_field(node, CTL_STATUS_IN_RECOVERY);
+	const char *told = ctl_view_field(node, CTL_STATUS_TAKES_WRITES);
 
+	if (told)
+		return told[0] == 't';
 	return in_recovery && strcmp(in_recovery, "no") == 0 &&
 		(!ctl_view_has_failover(node) || ctl_view_is_leader(node));
 }

@@ -55,6 +55,8 @@ typedef enum CtlStatusColumn
 	CTL_STATUS_STREAMS_FROM,
 	CTL_STATUS_BEHIND_BYTES,
 	CTL_STATUS_BEHIND_TIME,		/* as text, with its unit */
+	CTL_STATUS_SERVER_STATE,	/* NULL before version 0.3, as the next */
+	CTL_STATUS_TAKES_WRITES,	/* true or false */
 	CTL_STATUS_JSON				/* the view's row as it is, times in seconds */
 } CtlStatusColumn;
 

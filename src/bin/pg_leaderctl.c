@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "common/logging.h"
+#include "common/string.h"
 #include "ctl_commands.h"
 #include "ctl_secret.h"
 #include "getopt_long.h"
@@ -179,16 +180,10 @@ static bool
 read_number(const char *text, int *number)
 {
 	char	   *end;
-	long		value;
 
-	if (!isdigit((unsigned char) text[0]))
-		return false;
 	errno = 0;
-	value = strtol(text, &end, 10);
-	if (*end != '\0' || errno != 0 || value > INT_MAX)
-		return false;
-	*number = (int) value;
-	return true;
+	*number = strtoint(text, &end, 10);
+	return isdigit((unsigned char) text[0]) && *end == '\0' && errno == 0;
 }
 
 static int
