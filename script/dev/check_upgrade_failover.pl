@@ -11,7 +11,7 @@ use PgLeaderDatabase;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my ($new_tree, undef, $hosts) = @ARGV;
+my ($new_tree, $old_tree, $hosts) = @ARGV;
 
 my $bindir   = $ENV{STAGE_BINDIR} =~ s{^.*/build/stage/}{}r;
 my $database = PgLeaderDatabase->new(
@@ -55,6 +55,46 @@ foreach my $id ($database->ids)
 		qr/pg_rewind|pg_basebackup|cannot be used|has less WAL/,
 		'... with the data that it had');
 }
+
+sub is_writable
+{
+	my ($when) = @_;
+
+	foreach my $tree ($old_tree, $new_tree)
+	{
+		command_ok(
+			[
+				"$tree/src/bin/pg_leaderctl", 'wait',
+				'--for=writable',             '--timeout=180',
+				$database->connection
+			],
+			"$when: pg_leaderctl finds the primary");
+	}
+	return;
+}
+
+# The extension goes to the new version, and back.
+my $columns = sub { join ' ', sort keys %{ $database->status($_[0]) } };
+my $primary = $database->wait_for_primary;
+my $before  = $columns->($primary);
+is_writable('not updated');
+$database->ask_primary('ALTER EXTENSION pg_leader UPDATE');
+$primary = $database->wait_until_whole;
+is($database->wait_for_state($primary, 'primary')->{takes_writes},
+	't', 'updated: the primary shows its state');
+is_writable('updated');
+$database->ask_primary("ALTER EXTENSION pg_leader UPDATE TO '0.2'");
+$primary = $database->wait_for_standbys($primary);
+is($columns->($primary), $before, 'set back: the view is that of 0.2');
+
+my $back = ($primary + 1) % 3;
+$database->stop('fast', $back);
+system_or_bail("$old_tree/script/dev/stage.sh", "$hosts/$back");
+$database->rejoin($back);
+is( $database->value(
+		$back, 'SELECT pg_leader_version() FROM pg_leader_status'),
+	'0.2',
+	'the library of 0.2 follows again, and serves the view');
 
 $database->stop_all;
 done_testing();
