@@ -90,12 +90,14 @@ my $status = expect_note(
 is(state_of($status), 'primary t', '... the state is answered meanwhile');
 is($database->peers($primary)->[$other]{behind_bytes},
 	undef, '... the lag of the silent node is unknown');
-$status =
-  expect_note('a node is down', $one, $at_risk, qr/node $other silent/);
+expect_note('a node is down', $one, $at_risk, qr/node $other silent/);
 
 kill 'CONT', $receiver;
-expect_note('a node is down',
-	$primary, qr/\Athe cluster $at_risk[^;]*; node $other silent[^;]*\z/);
+expect_note(
+	'commits go on',
+	$primary, $at_risk,
+	qr/node $other silent/,
+	qr/\A(?!.*(?:commits wait|queries wait|node $one))/);
 
 # A standby that was in step when it last heard anybody.
 $database->wait_for_standbys($primary, $one);

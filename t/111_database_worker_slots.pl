@@ -60,16 +60,22 @@ $database->ask_primary(
 	  AS 'SELECT pg_sleep(CASE leader WHEN pg_backend_pid() THEN 0.02 ELSE 3600 END) IS NULL'}
 );
 $database->wait_for_standbys($primary);
+my $settings = join ' ',
+  map { "SET $_ = 0;" }
+  qw(parallel_setup_cost parallel_tuple_cost min_parallel_table_scan_size);
+my $query = 'SELECT count(*) FROM sleepers WHERE keep_slot';
+like(
+	$database->node($standby)
+	  ->safe_psql('postgres', "$settings EXPLAIN $query(0)"),
+	qr/Workers Planned/,
+	'a query asks for slots');
 my $script = PostgreSQL::Test::Utils::tempdir() . '/greedy.sql';
-append_to_file(
-	$script, q{
-	SET parallel_setup_cost = 0;
-	SET parallel_tuple_cost = 0;
-	SET min_parallel_table_scan_size = 0;
-	SET parallel_leader_participation = off;
-	SELECT pg_backend_pid() AS leader \gset
-	SELECT count(*) FROM sleepers WHERE keep_slot(:leader) \watch 0.01
-});
+append_to_file($script, <<"END");
+$settings
+SET parallel_leader_participation = off;
+SELECT pg_backend_pid() AS leader \\gset
+$query(:leader) \\watch 0.01
+END
 my @queries = map {
 	IPC::Run::start(
 		[
@@ -79,8 +85,18 @@ my @queries = map {
 		'<',
 		\undef)
 } @standbys;
+foreach my $id (@standbys)
+{
+	$database->wait_for(
+		sub {
+			$database->value($id,
+				"SELECT count(*) FROM pg_stat_activity WHERE starts_with(query, '$query')"
+			);
+		},
+		"the query on node $id");
+}
 
-# Twice, as a worker that ends again and again is restarted later.
+# Twice, as a back-off would leave the slot free for longer the second time.
 foreach my $round (1, 2)
 {
 	my %former = map { $_ => failover_worker($_) } @standbys;
