@@ -125,7 +125,7 @@ is(join(' ', glob "$backup/pg_leader.saved/*"),
 # leader cannot commit anything before it is back.
 #
 
-# What the plan says, as rejoin.c numbers the steps.
+# What the plan says, as rejoin_plan.h numbers the steps.
 sub step_of
 {
 	my ($id) = @_;
@@ -199,7 +199,7 @@ $primary = check_whole(
 	'a standby that lacks WAL');
 
 #
-# A former primary that was away for too long: pg_rewind succeeds, but does not help
+# A former primary that was away for too long: pg_rewind would not help
 #
 
 $former = $primary;

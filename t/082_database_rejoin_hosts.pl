@@ -47,6 +47,7 @@ foreach my $tool (@tools)
 	system_or_bail('cp', "$programs/$tool", "$folder/$tool");
 	append_to_file("$folder/$tool.sh", <<"END");
 #!/bin/sh
+[ "\$1" != -V ] || exec '$folder/$tool' -V
 [ ! -e '$folder/$tool.fail' ] || exit
 rm '$folder/$tool.skip' 2>/dev/null && exit 0
 '$folder/$tool' "\$@" || exit
@@ -165,21 +166,17 @@ start_and_check($former, 'base backup', 'pg_rewind was interrupted');
 
 #
 # pg_rewind takes the records that recovery has written for the leader's.  So the old
-# data is spoiled; and no base backup works until a human has helped.
+# data is spoiled; and no base backup works for a while.
 #
 $former = $primary;
 $database->let_diverge($former);
 append_to_file("$folder/$_", '')
   foreach qw(pg_rewind.skip pg_basebackup.fail);
-$database->start($former);
-$database->wait_for_log($former, qr/could not replace its data/);
-$database->wait_for(sub { !$database->processes($former) },
-	'the server to end');
-like(
-	$database->log_of($former),
-	qr/has failed 6 times\.\n.*HINT: .* start the server again/,
-	'a server without data gives up, and says what to do');
-$database->node($former)->_update_pid(0);
+my $from = $database->log_size($former);
+$database->start_without_waiting($former);
+$database->wait_for_log($former,
+	qr/has no data with which it could start\n.*begins in 4 s/, $from);
+$database->stop('fast', $former);
 unlink "$folder/pg_basebackup.fail";
 start_and_check($former, 'base backup', 'pg_rewind has done nothing');
 
@@ -213,7 +210,7 @@ like(
 	'... that copy was not used');
 
 #
-# Nothing works: it keeps its data, and asks for a human.
+# Nothing works: it keeps its data, says so, and tries again.
 #
 $standby = ($primary + 1) % 3;
 $database->stop('fast', $standby);
@@ -226,9 +223,15 @@ my $status = $database->wait_for(
 	sub {
 		my ($text) = run_command([ qw(pg_leaderctl status -d), $server ]);
 		$text =~ s/\s+/ /g;
-		return $text =~ /has removed WAL/ ? $text : undef;
+		return $text =~ /rejoin has failed/ ? $text : undef;
 	},
 	'pg_leaderctl to tell what is wrong');
-like($status, qr/make a new base backup/, 'pg_leaderctl says what to do');
+like(
+	$status,
+	qr/tried again: pg_basebackup has failed/,
+	'pg_leaderctl says what has failed');
+$from = $database->log_size($standby);
+unlink "$folder/pg_basebackup.fail";
+$database->wait_for_log($standby, qr/can follow its leader again/, $from);
 
 done_testing();

@@ -21,7 +21,6 @@ max_prepared_transactions = 1
 log_replication_commands = on
 END
 $database->start_database;
-$database->ask_primary('CREATE ROLE rep REPLICATION LOGIN');
 my $survivor = $database->wait_until_whole;
 my @majority = grep { $_ != $survivor } $database->ids;
 my $node     = $database->node($survivor);
@@ -198,7 +197,7 @@ is( join(' ',
 # keeps the survivor's data.
 #
 
-$node->append_conf('postgresql.conf', "primary_conninfo = 'user=rep'");
+append_to_file($node->data_dir . '/pg_wal/foreign', '');
 $database->ask_primary('INSERT INTO written VALUES (3)');
 $note = restore_majority();
 like(
@@ -207,7 +206,7 @@ like(
 	'... as the former permission does not apply');
 like(
 	$database->log_of($survivor),
-	qr/pg_rewind cannot read/,
+	qr/cannot be rewound\n.*pg_wal\/foreign/,
 	'... although a clone was due');
 unlike(join('', map { $database->log_of($_) } @majority),
 	qr/BASE_BACKUP/, '... and no copy was made in vain');

@@ -4,7 +4,7 @@
  *		The user's primary_conninfo, for a connection to a server that pg_leader
  *		has chosen.
  *
- * Runs in the walreceiver, and in the postmaster.
+ * Any process.
  *
  *-------------------------------------------------------------------------
  */
@@ -79,4 +79,28 @@ conninfo_change(const char *conninfo, const ConninfoItem *items, char **password
 	}
 	PQconninfoFree(options);
 	return string.data;
+}
+
+/* With tcp_user_timeout, unanswered keepalives end a connection after that time. */
+char *
+conninfo_for_rejoin(const char *conninfo, const char *host, int port, bool is_replication,
+					char **password)
+{
+	const ConninfoItem items[] = {
+		{"host", host},
+		{"hostaddr", NULL},
+		{"port", psprintf("%d", port)},
+		{"dbname", is_replication ? "replication" : "postgres"},
+		{"replication", is_replication ? "true" : NULL},
+		{"application_name", "pg_leader rejoin"},
+		{"target_session_attrs", "any"},
+		{"connect_timeout", "5",.is_default = true},
+		{"keepalives_idle", "2",.is_default = true},
+		{"keepalives_interval", "1",.is_default = true},
+		{"keepalives_count", "8",.is_default = true},
+		{"tcp_user_timeout", "10000",.is_default = true},
+		{NULL}
+	};
+
+	return conninfo_change(conninfo, items, password);
 }

@@ -26,4 +26,11 @@ typedef struct ConninfoItem
 extern char *conninfo_change(const char *conninfo, const ConninfoItem *items,
 							 char **password);
 
+/*
+ * The same for a rejoin's connection to that server.  It breaks within seconds if the
+ * server's host is lost.
+ */
+extern char *conninfo_for_rejoin(const char *conninfo, const char *host, int port,
+								 bool is_replication, char **password);
+
 #endif							/* PG_LEADER_CONNINFO_H */

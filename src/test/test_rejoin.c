@@ -17,181 +17,108 @@
 #include <cmocka.h>
 
 #include "error_fixture.h"
-#include "failover/conninfo.h"
 #include "failover/note_file.h"
-#include "failover/postmaster/rejoin.h"
-#include "failover/postmaster/rejoin_files.h"
-#include "failover/postmaster/rejoin_save.h"
-#include "failover/postmaster/rejoin_tools.h"
+#include "failover/timelines.h"
 #include "files_fixture.h"
 #include "shared_fixture.h"
+
+/* After the others. */
+#include "rejoin_fixture.h"
 
 #define LEADER			1
 #define TERM			8
 #define CRASHES_MAX		60
 
-static char conninfo[] = "user=rep";
-char	   *PrimaryConnInfo = conninfo;
-
-/* A letter for each thing that was done; capitals change or remove data. */
+/* The letters of the deeds that matter here. */
 static char trace[4096];
-static bool can_rewind;
-static bool has_leader_gone;
-static int	pauses_without_primary;
-static int	failing_rewinds;
-static int	failing_copies;
+
+/* By deed: after so many successes, it fails so often. */
+static int	successes[128];
+static int	failures[128];
+
+/* The primary is lost when that is done first, for so many seconds. */
+static Deed fatal_deed;
+static int	absence_s;
+static int	absent_for_s;
+
+static int	primary_id;
+static RaftPosition standby_position;
+static bool was_foreign;
 static int	pauses;
 
-/* After so many checks the source lacks acknowledged commits; below 0: never. */
-static int	good_checks;
-static bool can_save;
-static bool was_foreign;
-
-static void
-note(char what)
+static bool
+succeeds(Deed deed)
 {
 	size_t		length = strlen(trace);
 
 	assert_true(length + 1 < sizeof(trace));
-	trace[length] = what;
-	trace[length + 1] = '\0';
+	if (strchr("fckrp", deed) == NULL)
+	{
+		trace[length] = deed;
+		trace[length + 1] = '\0';
+	}
 	take_step();
+	pauses += deed == PAUSE;
+	absent_for_s -= deed == PAUSE;
+	if (deed == fatal_deed)
+	{
+		fatal_deed = 0;
+		absent_for_s = absence_s;
+	}
+	return successes[deed]-- > 0 || failures[deed]-- <= 0;
 }
 
-char *
-conninfo_change(const char *string, const ConninfoItem *items, char **password)
+static bool
+answers(RejoinSource *source)
 {
-	*password = NULL;
-	return pstrdup(items[6].value); /* target_session_attrs */
+	RaftPosition primary_position = {TERM, 0x2000};
+
+	source->is_primary = source->node_id == primary_id;
+	source->position = source->is_primary ? primary_position : standby_position;
+	return !source->is_primary || absent_for_s <= 0;
 }
 
-void
-rejoin_files_set_aside(void)
-{
-	note('A');
-}
-
-void
-rejoin_files_prepare_copy(List *leaders_places)
-{
-}
-
-List *
-rejoin_files_tablespaces(List *leaders_places)
-{
-	return NIL;
-}
-
-char *
-rejoin_files_copy_of_wal(void)
-{
-	return pstrdup("wal");
-}
-
-void
-rejoin_files_clear(void)
-{
-	note('X');
-}
-
-void
-rejoin_files_return(const char *directory)
-{
-	note(strcmp(directory, REJOIN_COPY) == 0 ? 'C' : 'F');
-}
-
-bool
-rejoin_tools_can_rewind(const RejoinSource *source)
-{
-	note('?');
-
-	return can_rewind;
-}
-
-bool
-rejoin_tools_history(const RejoinSource *source, RejoinHistory *history)
-{
-	static TimeLineHistoryEntry entry = {TERM, 0, HISTORY_NO_END};
-
-	history->entries = &entry;
-	history->count = 1;
-	if (pauses < pauses_without_primary)
-		return false;
-	return !has_leader_gone || strcmp(source->conninfo, "read-write") == 0;
-}
-
-TimeLineID
-rejoin_loss_own_timeline(void)
-{
-	return 7;
-}
-
-void
-rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, const RejoinHistory *other,
-				   RejoinLoss *loss)
+static void
+check_loss(TimeLineID own_timeline, bool is_foreign)
 {
 	assert_int_equal(own_timeline, 7);
 	was_foreign = is_foreign;
-	loss->fork = 0xA28;
-	loss->is_acknowledged = good_checks == 0;
-	loss->acknowledged = 90;
-	if (good_checks > 0)
-		good_checks--;
 }
 
-bool
-rejoin_save(const RejoinLoss *loss, int64 planned_at_s)
+static void
+lose_primary(Deed at, int seconds)
 {
-	note('w');
-	return can_save;
-}
-
-bool
-rejoin_tools_recover(const char *directory)
-{
-	note('S');
-	return true;
-}
-
-bool
-rejoin_tools_rewind(const char *directory, const RejoinSource *source)
-{
-	note('R');
-	return failing_rewinds-- <= 0;
-}
-
-List *
-rejoin_tools_places(const RejoinSource *source)
-{
-	return NIL;
-}
-
-bool
-rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces,
-				  const RejoinSource *source, RejoinHistory *history)
-{
-	note('b');
-	return failing_copies-- <= 0;
-}
-
-void
-rejoin_tools_pause(int seconds)
-{
-	assert_in_range(seconds, 1, 60);
-	pauses++;
+	fatal_deed = at;
+	absence_s = seconds;
 }
 
 static int
 set_up(void **state)
 {
 	files_begin();
+	files_write_control(7, 0);
 	shared_fixture_begin();
 	shared_fixture_publish(LEADER, TERM, 0);
-	config_rejoin = can_rewind = can_save = true;
+	for (int i = 0; i < config_peers.count; i++)
+		shared_state->published.peers[i].advertised_port = 5432;
+	shared_state->published.raft.data_mark.bound = (RaftPosition)
+	{
+		7, 0x1000
+	};
+	known_committed = (RaftPosition)
+	{
+		7, 0x900
+	};
+	standby_position = (RaftPosition)
+	{
+		TERM, 0xB00
+	};
+	config_rejoin = true;
 	config_allow_discard = NULL;
-	good_checks = -1;
-	has_leader_gone = false;
-	failing_rewinds = failing_copies = pauses = pauses_without_primary = 0;
+	memset(successes, 0, sizeof(successes));
+	memset(failures, 0, sizeof(failures));
+	primary_id = LEADER;
+	fatal_deed = absent_for_s = pauses = replayed_timeline = 0;
 	trace[0] = '\0';
 	return 0;
 }
@@ -209,6 +136,7 @@ static const char *
 rejoin(RejoinNeed need)
 {
 	trace[0] = '\0';
+	shared_fixture_refresh();
 	rejoin_plan(need, LEADER, TERM);
 	assert_true(rejoin_carry_out());
 	assert_false(rejoin_carry_out());
@@ -219,7 +147,7 @@ static void
 test_rewinding_comes_first(void **state)
 {
 	assert_false(rejoin_carry_out());
-	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wAS?wRF");
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
 	rejoin_report();
 	assert_non_null(strstr(error.message, "can follow its leader again"));
 	assert_non_null(strstr(error.detail, "Rewinding"));
@@ -230,73 +158,127 @@ static void
 test_copy_where_rewinding_cannot_work(void **state)
 {
 	assert_string_equal(rejoin(REJOIN_TOO_OLD), "bwXC");
-	can_rewind = false;
+	failures[CHECK_SOURCE] = 2;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "??bwXC");
+	failures[CHECK_FILES] = 1;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "bwXC");
+	failures[CHECK_FORK] = 1;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RbXC");
 }
 
 static void
 test_rewind_that_did_not_help_is_not_repeated(void **state)
 {
-	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wAS?wRF");
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
+
+	/* This one has helped, and the next leader lacks some of what it brought. */
+	replayed_timeline = TERM;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
 
 	/* Nor does the server go back to that data. */
-	failing_copies = 3;
+	replayed_timeline = 7;
+	failures[COPY_PRIMARY] = 3;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "bbbbwXC");
 }
 
 static void
 test_next_leader_is_asked_before_a_copy(void **state)
 {
-	has_leader_gone = true;
-	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASAS?wRF");
+	primary_id = 2;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
+}
+
+static void
+test_short_absence_causes_no_copy(void **state)
+{
+	replayed_timeline = TERM;
+	lose_primary(RECOVER, 9);
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
+
+	/* pg_rewind has found nobody there, and has changed nothing. */
+	lose_primary(START_REWIND, 9);
+	failures[START_REWIND] = 1;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?w?RF");
+}
+
+/* The other node needs its vote. */
+static void
+test_server_starts_if_there_is_no_primary(void **state)
+{
+	absent_for_s = 1000;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
+	assert_true(rejoin_may_begin(TERM + 1));
+
+	absent_for_s = 0;
+	lose_primary(COPY_PRIMARY, 1000);
+	failures[COPY_PRIMARY] = 1;
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "b");
+	assert_in_range(pauses, 1, 5);
+}
+
+static void
+test_standby_is_copied_if_the_data_is_lost(void **state)
+{
+	lose_primary(REWIND, 1000);
+	failures[REWIND] = 1;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RsXC");
+}
+
+/* The primary is then used within a second of its return. */
+static void
+test_standby_that_lags_is_not_copied(void **state)
+{
+	standby_position = (RaftPosition)
+	{
+		7, 0xFFF
+	};
+	lose_primary(REWIND, 100);
+	failures[REWIND] = 1;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RbXC");
+	assert_int_equal(pauses, 100);
+
+	/* Also if the mark has no bound. */
+	shared_state->published.raft.data_mark.bound = (RaftPosition)
+	{
+		0, 0
+	};
+	standby_position.lsn = known_committed.lsn - 1;
+	lose_primary(REWIND, 100);
+	failures[REWIND] = 1;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RbXC");
 }
 
 /* Nothing has changed the old data, so the server can go on with it. */
 static void
 test_old_data_stays_until_there_is_a_copy(void **state)
 {
-	can_rewind = false;
-	failing_copies = 1000;
-	assert_string_equal(rejoin(REJOIN_DIVERGED), "??bb");
+	RejoinPlan	plan;
 
-	/*
-	 * A moment later it would fail again; the next leader may have better
-	 * luck.
-	 */
+	failures[COPY_PRIMARY] = 1000;
+	for (int round = 0; round < 20; round++)
+		assert_string_equal(rejoin(REJOIN_TOO_OLD), "bb");
+	assert_non_null(strstr(rejoin_obstacle(TERM), "tried again: error of b"));
+
+	/* A moment later it would fail again; the next leader may be luckier. */
 	assert_false(rejoin_may_begin(TERM));
 	assert_true(rejoin_may_begin(TERM + 1));
+
+	assert_true(rejoin_plan_read(&plan));
+	plan.failed_s -= 60;
+	rejoin_plan_write(&plan);
+	assert_true(rejoin_may_begin(TERM));
 	config_rejoin = false;
-	assert_false(rejoin_may_begin(TERM + 1));
+	assert_false(rejoin_may_begin(TERM));
 }
 
 /* There is nothing left to go back to. */
 static void
 test_spoiled_data_needs_a_copy(void **state)
 {
-	failing_rewinds = 1000;
-	failing_copies = 5;
-	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wAS?wRbbbbbbXC");
-	assert_true(pauses >= 5);
-}
-
-static void
-test_copies_that_fail_end_the_server(void **state)
-{
-	failing_rewinds = failing_copies = 1000;
-	ASSERT_ERROR((void) rejoin(REJOIN_DIVERGED), "could not replace its data");
-	assert_string_equal(trace, "?wAS?wRbbbbbb");
-
-	failing_copies = 0;
-	assert_true(rejoin_carry_out());
-	assert_string_equal(trace, "?wAS?wRbbbbbbbXC");
-}
-
-static void
-test_primary_is_awaited_without_a_limit(void **state)
-{
-	(void) rejoin(REJOIN_DIVERGED);
-	pauses_without_primary = 100;
-	assert_string_equal(rejoin(REJOIN_DIVERGED), "bwXC");
+	failures[REWIND] = 1;
+	failures[COPY_PRIMARY] = 10;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RbbbbbbbbbbbXC");
+	assert_in_range(pauses, 100, 300);
 }
 
 static void
@@ -309,8 +291,8 @@ test_foreign_data_is_cloned(void **state)
 static void
 test_acknowledged_commits_are_kept(void **state)
 {
-	good_checks = 0;
-	assert_string_equal(rejoin(REJOIN_DIVERGED), "?");
+	failures[CHECK_COMMITS] = 1000;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
 	assert_string_equal(rejoin(REJOIN_TOO_OLD), "");
 	assert_non_null(strstr(rejoin_obstacle(TERM), "90 acknowledged commits"));
 	assert_non_null(strstr(rejoin_obstacle(TERM), "allow_discard = '7:0/A28'"));
@@ -324,42 +306,42 @@ test_acknowledged_commits_are_kept(void **state)
 	files_write_history(TERM + 2, "7\t0/B00\n");
 	assert_true(rejoin_may_begin(TERM + 2));
 	assert_null(rejoin_obstacle(TERM + 2));
-	good_checks = -1;
-	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wAS?wRF");
+	failures[CHECK_COMMITS] = 0;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
 }
 
 static void
 test_operator_allows_one_fork(void **state)
 {
-	good_checks = 0;
+	failures[CHECK_COMMITS] = 1000;
 	config_allow_discard = "6:0/A28";
-	assert_string_equal(rejoin(REJOIN_DIVERGED), "?");
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
 	assert_false(rejoin_may_begin(TERM));
 	config_allow_discard = "7:0/A2";
 	assert_false(rejoin_may_begin(TERM));
 	config_allow_discard = "7:0/a28";
 	assert_true(rejoin_may_begin(TERM));
-	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wAS?wRF");
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
 }
 
 static void
 test_source_changes_after_the_first_check(void **state)
 {
-	good_checks = 1;
+	successes[CHECK_COMMITS] = 1;
+	failures[CHECK_COMMITS] = 1;
 	assert_string_equal(rejoin(REJOIN_TOO_OLD), "b");
 
-	good_checks = 1;
-	ASSERT_ERROR((void) rejoin(REJOIN_DIVERGED), "could not replace its data");
-	assert_null(strpbrk(trace, "RbX"));
-	config_allow_discard = "7:0/A28";
-	assert_true(rejoin_carry_out());
-	assert_non_null(strstr(trace, "bwXC"));
+	/* Data that is set aside stays until a leader has the commits. */
+	successes[CHECK_COMMITS] = 2;
+	failures[CHECK_COMMITS] = 5;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASbwXC");
+	assert_true(pauses >= 4);
 }
 
 static void
 test_nothing_changes_before_wal_is_saved(void **state)
 {
-	can_save = false;
+	failures[SAVE_WAL] = 1000;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?w");
 	assert_string_equal(rejoin(REJOIN_TOO_OLD), "bw");
 	assert_non_null(strstr(rejoin_obstacle(TERM), "cannot save"));
@@ -371,13 +353,13 @@ test_plan_of_an_older_version(void **state)
 {
 	note_file_write("pg_leader.rejoin", 1, " 1 0 1 8 1 1700000000 6000 6001 6002");
 	assert_true(rejoin_carry_out());
-	assert_string_equal(trace, "?wAS?wRF");
+	assert_string_equal(trace, "?wASw?RF");
 
 	/* Time alone ends a failure, but no refusal. */
 	note_file_write("pg_leader.rejoin", 1, " 8 0 1 8 1 1700000000 6000 6001 6002");
 	assert_true(rejoin_may_begin(TERM));
 	note_file_write("pg_leader.rejoin", 1, " 1 0 1 8 1 1700000000 6000 6001 6002");
-	good_checks = 0;
+	failures[CHECK_COMMITS] = 1000;
 	assert_true(rejoin_carry_out());
 	assert_false(rejoin_may_begin(TERM));
 }
@@ -399,8 +381,10 @@ test_each_start_goes_on(void **state)
 		int			lives = 0;
 
 		trace[0] = '\0';
-		failing_rewinds = round % 2;
+		successes[REWIND] = 0;
+		failures[REWIND] = round % 2;
 		(void) unlink("pg_leader.rejoin");
+		shared_fixture_refresh();
 		rejoin_plan(REJOIN_DIVERGED, LEADER, TERM);
 		while (crashes_after(steps + lives, start_server))
 			assert_true(lives++ < CRASHES_MAX);
@@ -459,10 +443,12 @@ main(void)
 		TEST(test_copy_where_rewinding_cannot_work),
 		TEST(test_rewind_that_did_not_help_is_not_repeated),
 		TEST(test_next_leader_is_asked_before_a_copy),
+		TEST(test_short_absence_causes_no_copy),
+		TEST(test_server_starts_if_there_is_no_primary),
+		TEST(test_standby_is_copied_if_the_data_is_lost),
+		TEST(test_standby_that_lags_is_not_copied),
 		TEST(test_old_data_stays_until_there_is_a_copy),
 		TEST(test_spoiled_data_needs_a_copy),
-		TEST(test_copies_that_fail_end_the_server),
-		TEST(test_primary_is_awaited_without_a_limit),
 		TEST(test_foreign_data_is_cloned),
 		TEST(test_acknowledged_commits_are_kept),
 		TEST(test_operator_allows_one_fork),

@@ -23,6 +23,7 @@
 #include "failover/postmaster/rejoin_files.h"
 #include "failover/timelines.h"
 #include "files_fixture.h"
+#include "storage/copydir.h"
 
 #define SPACE			"space" /* a tablespace's place, which is no part of
 								 * it */
@@ -51,6 +52,20 @@ MakePGDirectory(const char *directoryName)
 {
 	take_step();
 	return mkdir(directoryName, 0700);
+}
+
+#if PG_VERSION_NUM >= 160000
+void
+copy_file(const char *fromfile, const char *tofile)
+#else
+void
+copy_file(char *fromfile, char *tofile)
+#endif
+{
+	assert_false(files_exist(tofile));
+	files_write(tofile, "half");
+	take_step();
+	files_write(tofile, files_read(fromfile));
 }
 
 /*
@@ -218,6 +233,8 @@ test_a_copy(void **state)
 		/* Perhaps pg_rewind has been tried before. */
 		if (steps % 2 == 1)
 			rejoin_files_set_aside();
+		make(XLOGDIR "/lost+found/1", "foreign");
+		make(SPACE "/PG_14_202107181/5/2619", "foreign");
 		make(REJOIN_COPY "/base/1/1259", "half of it");
 		make(SPACE "/" REJOIN_COPY "/half", "of it");
 		do_with_crashes(prepare_copy, steps);
@@ -237,6 +254,8 @@ test_a_copy(void **state)
 		assert_database("new");
 		assert_text(XLOGDIR "/000000050000000000000009", "new");
 		assert_text(XLOGDIR "/000000010000000000000001", NULL);
+		assert_text(XLOGDIR "/lost+found/1", "foreign");
+		assert_text(SPACE "/PG_14_202107181/5/2619", "foreign");
 		files_end();
 	}
 }
@@ -272,12 +291,35 @@ test_tablespaces_that_were_missed(void **state)
 	files_end();
 }
 
+/* pg_rewind would remove them. */
+static void
+test_foreign_files_rule_out_a_rewind(void **state)
+{
+	make_server();
+	make(XLOGDIR "/00000002.history", "");
+	make(XLOGDIR "/000000010000000000000001.00000028.backup", "");
+	make(XLOGDIR "/000000010000000000000002.partial", "");
+	make(XLOGDIR "/xlogtemp.123", "");
+	assert_null(rejoin_files_check_replace());
+	assert_null(rejoin_files_check_rewind());
+
+	assert_int_equal(symlink("/", "pg_replslot"), 0);
+	assert_non_null(strstr(rejoin_files_check_rewind(), "\"pg_replslot\" is a symbolic link"));
+	make(SPACE "/PG_14_202107181/5/2619", "foreign");
+	assert_non_null(strstr(rejoin_files_check_rewind(), "/PG_14_202107181\" is not part"));
+	make(XLOGDIR "/notes", "foreign");
+	assert_non_null(strstr(rejoin_files_check_rewind(), "pg_wal/notes\" is not part"));
+	assert_null(rejoin_files_check_replace());
+	files_end();
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_rewinding),
 		cmocka_unit_test(test_a_copy),
+		cmocka_unit_test(test_foreign_files_rule_out_a_rewind),
 		cmocka_unit_test(test_places_of_tablespaces),
 		cmocka_unit_test(test_tablespaces_that_were_missed),
 	};

@@ -49,12 +49,6 @@ progress_read_committed(void)
 	return committed;
 }
 
-TimeLineID
-timelines_joined(void)
-{
-	return OWN_TIMELINE;
-}
-
 RejoinScan
 rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to)
 {
@@ -97,7 +91,7 @@ assess(TimeLineID timeline, const char *text)
 	RejoinLoss	loss;
 
 	assert_true(rejoin_history_parse(timeline, text, &other));
-	rejoin_loss_assess(rejoin_loss_own_timeline(), is_foreign, &other, &loss);
+	rejoin_loss_assess(OWN_TIMELINE, is_foreign, &other, &loss);
 	return loss;
 }
 

@@ -38,6 +38,7 @@ __asan_default_options(void)
 /* What the postmaster is told by the test, and the new program by it. */
 #define FOLDER_VARIABLE		"TEST_DATA_DIRECTORY"
 #define CONFIG_VARIABLE		"TEST_CONFIG_FILE"
+#define STOP_VARIABLE		"TEST_IS_STOPPED"
 #define STARTED_VARIABLE	"TEST_HAS_STARTED"
 
 /* The highest number of a file that the postmaster could have. */
@@ -46,6 +47,13 @@ __asan_default_options(void)
 /* What restart.c needs of the server. */
 char		my_exec_path[MAXPGPATH];
 char	   *ConfigFileName;
+
+/* As that of PostgreSQL 16 and later. */
+static void
+request_shutdown(int signal_number)
+{
+	close(creat("requested", 0600));
+}
 
 /* A postmaster whose log is collected, and whose processes have ended. */
 static int
@@ -59,7 +67,10 @@ run_postmaster(void)
 	strlcpy(my_exec_path, "/proc/self/exe", sizeof(my_exec_path));
 	if (chdir(DataDir) != 0)
 		return 1;
+	(void) signal(SIGINT, request_shutdown);
 	restart_prepare();
+	if (getenv(STOP_VARIABLE) != NULL)
+		(void) raise(SIGINT);
 	collector = open("log", O_WRONLY | O_CREAT, 0600);
 	(void) dup2(collector, STDOUT_FILENO);
 	(void) dup2(collector, STDERR_FILENO);
@@ -81,6 +92,8 @@ run_next(int count, char **arguments)
 	fprintf(file, "process %d, %d files, %s", (int) getpid(), open_files,
 			sigismember(&blocked, SIGTERM) ? "deaf" : "mortal");
 	fclose(file);
+	(void) sigpending(&blocked);
+	files_write("pending", sigismember(&blocked, SIGINT) ? "stop" : "");
 	file = fopen("arguments", "w");
 	for (int i = 1; i < count; i++)
 		fprintf(file, "%s\n", arguments[i]);
@@ -97,6 +110,7 @@ set_up(void **state)
 	files_begin();
 	assert_int_equal(setenv(FOLDER_VARIABLE, DataDir, 1), 0);
 	assert_int_equal(unsetenv(CONFIG_VARIABLE), 0);
+	assert_int_equal(unsetenv(STOP_VARIABLE), 0);
 	return 0;
 }
 
@@ -177,6 +191,19 @@ test_first_words(void **state)
 	assert_string_equal(files_read("log"), "");
 }
 
+static void
+test_request_to_stop_is_passed_on(void **state)
+{
+	char	   *arguments[] = {"postgres", "-D", "data", NULL};
+
+	restart(arguments);
+	assert_string_equal(files_read("pending"), "");
+	assert_int_equal(setenv(STOP_VARIABLE, "1", 1), 0);
+	restart(arguments);
+	assert_true(files_exist("requested"));
+	assert_string_equal(files_read("pending"), "stop");
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -187,6 +214,7 @@ main(int argc, char **argv)
 		TEST(test_arguments),
 		TEST(test_configuration_elsewhere),
 		TEST(test_first_words),
+		TEST(test_request_to_stop_is_passed_on),
 	};
 
 	if (argc > 1)

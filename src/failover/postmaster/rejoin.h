@@ -3,11 +3,11 @@
  * rejoin.h
  *		A server whose data cannot follow the leader gets data that can.
  *
- * A standby finds out while it runs, notes a plan, and restarts in place.  Its next
- * life carries the plan out before PostgreSQL touches the data: pg_rewind, or, where
- * that cannot work, a base backup beside the old data, which takes its place when it
- * is whole.  What is the node's own stays where it is: configuration, logs, identity
- * and vote.  So does the PID file, which keeps other servers out.
+ * A standby finds out while it runs, writes a plan (failover/rejoin_plan.h), and ends its
+ * processes.  The postmaster carries the plan out before it restarts in place: pg_rewind,
+ * or, where that cannot work, a base backup beside the old data, which takes its place
+ * when it is whole.  What is the node's own stays where it is: configuration, logs,
+ * identity and vote.  So does the PID file, which keeps other servers out.
  *
  * The plan is a file, written anew before each step, and each step can begin again,
  * but for pg_rewind, in whose place a base backup comes.  So whatever ends the process,
@@ -18,33 +18,16 @@
  * (rejoin_save.h).  Otherwise the server starts with its old data.
  *
  * Why the vote is safe: the node has noted durably (RAFT_INPUT_MARK_DATA) how far its
- * data had come before the first byte of it changes.
+ * data had come before the first byte of it changes.  It has no vote during a rejoin, so
+ * it does not wait for a primary that may need this vote: it starts with its old data, or
+ * else with a copy of a standby.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_REJOIN_H
 #define PG_LEADER_REJOIN_H
 
-#include "shared/lifecycle.h"
-
-/*
- * Failover worker: may the server be mended by itself now?  Not if
- * pg_leader.rejoin is off, or if that was tried in vain, a few times or a moment ago,
- * or if it would discard acknowledged commits and no operator has allowed that.
- */
-extern bool rejoin_may_begin(uint64 leader_term);
-
-/*
- * Any process: why the data was kept rather than replaced by that leader's, as a
- * sentence for "note".  NULL: there was no such reason.
- */
-extern char *rejoin_obstacle(uint64 leader_term);
-
-/* Failover worker, once the data is marked: note durably what the next life does. */
-extern void rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term);
-
-/* Failover worker, when the server is on its leader's timeline: end the rejoin. */
-extern void rejoin_report(void);
+#include "failover/rejoin_plan.h"
 
 /*
  * Postmaster, before recovery: carry out what was planned.  True: something was,

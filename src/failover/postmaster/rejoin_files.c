@@ -10,17 +10,19 @@
  */
 #include "postgres.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "access/xlog_internal.h"
-#include "catalog/pg_control.h"
 #include "common/file_perm.h"
+#include "common/file_utils.h"
 #include "common/relpath.h"
 #include "failover/postmaster/rejoin_files.h"
+#include "failover/rejoin_checks.h"
 #include "failover/timelines.h"
 #include "miscadmin.h"
+#include "storage/copydir.h"
 #include "storage/fd.h"
 
 #define CONTROL_FILE		XLOG_CONTROL_FILE	/* global/pg_control */
@@ -28,13 +30,16 @@
 
 /* All else in the data directory is the node's own. */
 static const char *const database[] = {
-	"base", "pg_commit_ts", "pg_logical", "pg_multixact", "pg_replslot", "pg_serial", "pg_snapshots", "pg_stat", "pg_stat_tmp",
+	"base", "pg_commit_ts", "pg_logical", "pg_multixact", "pg_replslot", "pg_serial", "pg_snapshots", "pg_stat",
 	"pg_subtrans", TABLESPACES, "pg_twophase", "pg_xact",
 	"backup_label", "tablespace_map", TIMELINE_FILE
 };
 
-/* PostgreSQL empties these before the postmaster comes to the rest. */
-static const char *const emptied[] = {"pg_dynshmem", "pg_notify"};
+/* Nothing in these outlasts a restart, so they stay, and can be mount points. */
+static const char *const emptied[] = {"pg_dynshmem", "pg_notify", "pg_stat_tmp"};
+
+/* Of what could not be removed.  Base backups skip such names. */
+#define LEFT_PREFIX			PG_TEMP_FILE_PREFIX ".left."
 
 static void
 fail(const char *action, const char *path)
@@ -57,6 +62,12 @@ exists(const char *path)
 }
 
 static bool
+has_prefix(const char *name, const char *prefix)
+{
+	return strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
+static bool
 is_directory(const char *path)
 {
 	struct stat found;
@@ -64,11 +75,25 @@ is_directory(const char *path)
 	return lstat(path, &found) == 0 && S_ISDIR(found.st_mode);
 }
 
+/* What holds another user's files gets out of the way by another name. */
 static void
 remove_path(const char *path)
 {
-	if (is_directory(path) ? !rmtree(path, true) : unlink(path) != 0 && errno != ENOENT)
+	const char *slash = strrchr(path, '/');
+	const char *name = slash != NULL ? slash + 1 : path;
+	char	   *left;
+
+	if (is_directory(path) ? rmtree(path, true) : unlink(path) == 0 || errno == ENOENT)
+		return;
+	left = psprintf("%.*s" LEFT_PREFIX "%s." INT64_FORMAT, (int) (name - path), path, name,
+					(int64) time(NULL));
+	while (exists(left))
+		left = psprintf("%s_", left);
+	if (rename(path, left) != 0)
 		fail("remove", path);
+	ereport(WARNING,
+			(errmsg("could not remove \"%s\", and renamed it to \"%s\"", path, left),
+			 errhint("The server does not need it.  Remove it.")));
 }
 
 static void
@@ -113,21 +138,48 @@ move_content(const char *from, const char *to, const char *spared)
 	{
 		const char *name = lfirst(cell);
 
-		if (strcmp(name, spared) != 0)
+		if (strcmp(name, spared) != 0 && !has_prefix(name, LEFT_PREFIX))
 			move(psprintf("%s/%s", from, name), psprintf("%s/%s", to, name));
 	}
 }
 
 static void
-remove_content(const char *directory, const char *spared)
+remove_content(const char *directory, bool (*is_wanted) (const char *name), const char *spared)
 {
 	ListCell   *cell;
 
 	foreach(cell, list_names(directory))
 	{
-		if (strcmp(lfirst(cell), spared) != 0)
-			remove_path(psprintf("%s/%s", directory, (char *) lfirst(cell)));
+		const char *name = lfirst(cell);
+
+		if (strcmp(name, spared) != 0 && !has_prefix(name, LEFT_PREFIX) &&
+			(is_wanted == NULL || is_wanted(name)))
+			remove_path(psprintf("%s/%s", directory, name));
 	}
+}
+
+/* Does PostgreSQL or pg_leader make that in pg_wal? */
+static bool
+belongs_to_wal(const char *name)
+{
+	static const char *const prefixes[] = {
+		"archive_status", "summaries", "xlogtemp.", "RECOVERYXLOG", "RECOVERYHISTORY",
+		"pg_leader.", PG_TEMP_FILE_PREFIX
+	};
+
+	for (int i = 0; i < lengthof(prefixes); i++)
+	{
+		if (has_prefix(name, prefixes[i]))
+			return true;
+	}
+	return IsXLogFileName(name) || IsPartialXLogFileName(name) || IsTLHistoryFileName(name) ||
+		IsBackupHistoryFileName(name);
+}
+
+static bool
+belongs_to_tablespace(const char *name)
+{
+	return strcmp(name, TABLESPACE_VERSION_DIRECTORY) == 0 || strcmp(name, REJOIN_COPY) == 0;
 }
 
 static const char *
@@ -267,25 +319,90 @@ settle_tablespaces(const char *tablespaces)
 }
 
 /* ----------
+ * Before anything changes
+ * ----------
+ */
+
+/* The control file is moved into "global" from another directory. */
+static char *
+check_movable(const char *path)
+{
+	struct stat top;
+	struct stat found;
+
+	if (stat(".", &top) != 0 ||
+		(strcmp(path, "global") == 0 ? stat(path, &found) : lstat(path, &found)) != 0)
+		return NULL;
+	if (found.st_dev != top.st_dev)
+		return psprintf("\"%s\" is on another file system than the data directory", path);
+	return NULL;
+}
+
+char *
+rejoin_files_check_replace(void)
+{
+	char	   *problem = check_movable("global");
+
+	for (int i = 0; i < lengthof(database) && problem == NULL; i++)
+		problem = check_movable(database[i]);
+	return problem;
+}
+
+/* pg_rewind works on all that it finds in pg_wal, and in a tablespace's place. */
+static char *
+check_place(const char *place, bool (*belongs) (const char *name))
+{
+	ListCell   *cell;
+
+	if (access(place, R_OK | W_OK | X_OK) != 0)
+		return psprintf("\"%s\" cannot be written (%s)", place, strerror(errno));
+	foreach(cell, list_names(place))
+	{
+		if (!belongs(lfirst(cell)))
+			return psprintf("\"%s/%s\" is not part of the database", place, (char *) lfirst(cell));
+	}
+	return rejoin_checks_rewind_target(place);
+}
+
+char *
+rejoin_files_check_rewind(void)
+{
+	char	   *problem = check_place(XLOGDIR, belongs_to_wal);
+	ListCell   *cell;
+
+	foreach(cell, list_places(TABLESPACES))
+	{
+		if (problem == NULL)
+			problem = check_place(lfirst(cell), belongs_to_tablespace);
+	}
+	for (int i = 0; i < lengthof(database) && problem == NULL; i++)
+	{
+		if (link_target(database[i]) != NULL)
+			problem = psprintf("\"%s\" is a symbolic link", database[i]);
+		else if (is_directory(database[i]))
+			problem = rejoin_checks_rewind_target(database[i]);
+	}
+	return problem != NULL ? problem : rejoin_checks_rewind_target("global");
+}
+
+/* ----------
  * Out, and in
  * ----------
  */
 
-/* Of no more than a control file's size, which PostgreSQL writes in one piece, too. */
+/* Under another name first, as half of a file would be taken for the whole. */
 static void
-copy_small_file(const char *from, const char *to)
+copy_aside(const char *path)
 {
-	char		content[PG_CONTROL_FILE_SIZE];
-	int			fd = OpenTransientFile(from, O_RDONLY | PG_BINARY);
-	ssize_t		length = fd < 0 ? -1 : read(fd, content, sizeof(content));
+	char	   *aside = psprintf(REJOIN_FORMER "/%s", path);
+	char	   *half = psprintf("%s.new", aside);
 
-	if (length < 0 || CloseTransientFile(fd) != 0)
-		fail("read file", from);
-	fd = OpenTransientFile(to, O_WRONLY | O_CREAT | O_TRUNC | PG_BINARY);
-	errno = fd < 0 ? errno : ENOSPC;
-	if (fd < 0 || write(fd, content, length) != length || pg_fsync(fd) != 0 ||
-		CloseTransientFile(fd) != 0)
-		fail("write file", to);
+	if (exists(aside))
+		return;
+	remove_path(half);
+	copy_file(unconstify(char *, path), half);
+	fsync_fname(half, false);
+	move(half, aside);
 }
 
 void
@@ -308,14 +425,8 @@ rejoin_files_set_aside(void)
 			move(database[i], aside);
 	}
 	move_content("global", REJOIN_FORMER "/global", file_name(CONTROL_FILE));
-
-	/* Under another name first, as half of one would be taken for the whole. */
-	if (!exists(REJOIN_FORMER "/" CONTROL_FILE))
-	{
-		copy_small_file(CONTROL_FILE, REJOIN_FORMER "/" CONTROL_FILE ".new");
-		move(REJOIN_FORMER "/" CONTROL_FILE ".new", REJOIN_FORMER "/" CONTROL_FILE);
-	}
-	copy_small_file("PG_VERSION", REJOIN_FORMER "/PG_VERSION");
+	copy_aside(CONTROL_FILE);
+	copy_aside("PG_VERSION");
 
 	/* It may be on a file system of its own, and pg_rewind follows this link. */
 	if (!exists(link_to_wal) &&
@@ -355,8 +466,8 @@ rejoin_files_clear(void)
 	remove_path(REJOIN_FORMER);
 	for (int i = 0; i < lengthof(database); i++)
 		remove_path(database[i]);
-	remove_content("global", file_name(CONTROL_FILE));
-	remove_content(XLOGDIR, REJOIN_COPY);
+	remove_content("global", NULL, file_name(CONTROL_FILE));
+	remove_content(XLOGDIR, belongs_to_wal, REJOIN_COPY);
 }
 
 void
@@ -385,6 +496,9 @@ rejoin_files_return(const char *directory)
 		remove_path(XLOGDIR "/" REJOIN_COPY);
 	}
 	remove_path(directory);
+
+	/* An older version may have set it aside. */
+	make_directory("pg_stat_tmp");
 	fsync_fname("global", true);
 	fsync_fname(XLOGDIR, true);
 	fsync_fname(".", true);

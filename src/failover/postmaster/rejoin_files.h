@@ -22,6 +22,13 @@
 #define REJOIN_FORMER		"pg_leader.former"	/* the old data, being rewound */
 #define REJOIN_COPY			"pg_leader.copy"	/* a base backup */
 
+/*
+ * Why no other database can take this one's place, and why pg_rewind would fail on it or
+ * would remove files that are not the database's: a clause, or NULL.
+ */
+extern char *rejoin_files_check_replace(void);
+extern char *rejoin_files_check_rewind(void);
+
 /* Set the database aside, for pg_rewind. */
 extern void rejoin_files_set_aside(void);
 
@@ -38,7 +45,10 @@ extern void rejoin_files_prepare_copy(List *leaders_places);
 extern List *rejoin_files_tablespaces(List *leaders_places);
 extern char *rejoin_files_copy_of_wal(void);
 
-/* Remove the old database; a copy is there, whole. */
+/*
+ * Remove the old database; a copy is there, whole.  Other files in pg_wal and in the
+ * tablespaces' places stay.
+ */
 extern void rejoin_files_clear(void);
 
 /* The database that lies in one of the two directories becomes the server's. */

@@ -15,7 +15,6 @@
 #include "failover/postmaster/rejoin_loss.h"
 #include "failover/postmaster/rejoin_wal.h"
 #include "failover/progress.h"
-#include "failover/timelines.h"
 #include "miscadmin.h"
 
 /* The postmaster has verified its checksum already. */
@@ -25,15 +24,6 @@ read_control_file(void)
 	bool		is_sound;
 
 	return get_controlfile(DataDir, &is_sound);
-}
-
-TimeLineID
-rejoin_loss_own_timeline(void)
-{
-	ControlFileData *control = read_control_file();
-	TimeLineID	joined = timelines_joined();
-
-	return Max(joined, Max(control->checkPointCopy.ThisTimeLineID, control->minRecoveryPointTLI));
 }
 
 /* The control file tells even if the WAL at the fork has been removed. */

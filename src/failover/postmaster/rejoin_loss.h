@@ -14,7 +14,7 @@
 #ifndef PG_LEADER_REJOIN_LOSS_H
 #define PG_LEADER_REJOIN_LOSS_H
 
-#include "failover/postmaster/rejoin_history.h"
+#include "failover/rejoin_history.h"
 
 typedef struct RejoinLoss
 {
@@ -33,9 +33,6 @@ typedef struct RejoinLoss
 	/* There are some, or there may be, in WAL that cannot be read. */
 	bool		is_acknowledged;
 } RejoinLoss;
-
-/* The timeline of this server's data, before any of its files are set aside. */
-extern TimeLineID rejoin_loss_own_timeline(void);
 
 /* "is_foreign": see REJOIN_FOREIGN. */
 extern void rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign,

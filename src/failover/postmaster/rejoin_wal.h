@@ -10,7 +10,7 @@
 #ifndef PG_LEADER_REJOIN_WAL_H
 #define PG_LEADER_REJOIN_WAL_H
 
-#include "failover/postmaster/rejoin_history.h"
+#include "failover/rejoin_history.h"
 
 typedef struct RejoinScan
 {

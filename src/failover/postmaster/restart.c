@@ -13,6 +13,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "compat.h"
@@ -22,6 +23,7 @@
 
 #define COMMAND_LINE_FILE	"/proc/self/cmdline"
 #define DESCRIPTORS			"/proc/self/fd"
+#define PID_FILE			"postmaster.pid"
 
 /* Longest command line, and most arguments, ours included. */
 #define COMMAND_LINE_MAX	65536
@@ -31,11 +33,44 @@
 static int	first_output = -1;
 static int	first_error = -1;
 
+static const int stop_signals[] = {SIGTERM, SIGINT, SIGQUIT};
+static void (*server_handlers[lengthof(stop_signals)]) (int);
+
+/* The last of these signals that has arrived; 0: none. */
+static volatile sig_atomic_t stop_signal = 0;
+static volatile sig_atomic_t is_reload_pending = false;
+
+/*
+ * From PostgreSQL 16 on, the postmaster's handlers only set a private flag for its main
+ * loop, to which it does not return before the restart.
+ */
+static void
+note_stop(int signal_number)
+{
+	stop_signal = signal_number;
+	for (int i = 0; i < lengthof(stop_signals); i++)
+	{
+		if (stop_signals[i] == signal_number)
+			server_handlers[i] (signal_number);
+	}
+}
+
 void
 restart_prepare(void)
 {
 	first_output = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3);
 	first_error = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 3);
+	for (int i = 0; i < lengthof(stop_signals); i++)
+	{
+		struct sigaction action;
+
+		if (sigaction(stop_signals[i], NULL, &action) != 0 || (action.sa_flags & SA_SIGINFO) != 0 ||
+			action.sa_handler == SIG_DFL || action.sa_handler == SIG_IGN)
+			continue;
+		server_handlers[i] = action.sa_handler;
+		action.sa_handler = note_stop;
+		(void) sigaction(stop_signals[i], &action, NULL);
+	}
 }
 
 /* Returns how many there are, or 0, with errno. */
@@ -74,9 +109,9 @@ add_option(char **arguments, int count, const char *option, const char *value)
 	return count;
 }
 
-/* Shared memory, sockets and files end with them. */
+/* But for the standard ones. */
 static void
-close_descriptors_on_exec(void)
+visit_descriptors(void (*visit) (int fd))
 {
 	DIR		   *directory = opendir(DESCRIPTORS);
 	struct dirent *entry;
@@ -86,10 +121,73 @@ close_descriptors_on_exec(void)
 		int			fd = (int) strtol(entry->d_name, NULL, 10);
 
 		if (fd > STDERR_FILENO)
-			(void) fcntl(fd, F_SETFD, FD_CLOEXEC);
+			visit(fd);
 	}
 	if (directory != NULL)
 		closedir(directory);
+}
+
+/* Shared memory, sockets and files end with them. */
+static void
+close_on_exec(int fd)
+{
+	(void) fcntl(fd, F_SETFD, FD_CLOEXEC);
+}
+
+/* The number stays in use, as the postmaster closes it if it exits. */
+static void
+stop_listening(int fd)
+{
+	int			is_listening = 0;
+	socklen_t	size = sizeof(is_listening);
+	int			nowhere;
+
+	if (getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &is_listening, &size) != 0 || !is_listening ||
+		(nowhere = open("/dev/null", O_RDONLY)) < 0)
+		return;
+	(void) dup2(nowhere, fd);
+	close(nowhere);
+}
+
+/* A program that runs is killed, and the next start goes on with the work. */
+static void
+exit_at_once(int signal_number)
+{
+	(void) unlink(PID_FILE);
+	_exit(0);
+}
+
+static void
+note_reload(int signal_number)
+{
+	is_reload_pending = true;
+}
+
+void
+restart_suspend_service(void)
+{
+	struct sigaction stop = {.sa_handler = exit_at_once};
+	struct sigaction reload = {.sa_handler = note_reload,.sa_flags = SA_RESTART};
+	sigset_t	blocked;
+
+	visit_descriptors(stop_listening);
+	sigfillset(&blocked);
+	sigdelset(&blocked, SIGHUP);
+	(void) sigaction(SIGHUP, &reload, NULL);
+	for (int i = 0; i < lengthof(stop_signals); i++)
+	{
+		sigdelset(&blocked, stop_signals[i]);
+		(void) sigaction(stop_signals[i], &stop, NULL);
+	}
+	(void) sigprocmask(SIG_SETMASK, &blocked, NULL);
+	if (stop_signal != 0)
+		exit_at_once(stop_signal);
+}
+
+bool
+restart_is_reload_pending(void)
+{
+	return is_reload_pending;
 }
 
 void
@@ -110,7 +208,7 @@ restart_server(void)
 		count = add_option(arguments, count, "-c", psprintf("config_file=%s", ConfigFileName));
 	arguments[count] = NULL;
 
-	close_descriptors_on_exec();
+	visit_descriptors(close_on_exec);
 	if (first_output >= 0)
 		(void) dup2(first_output, STDOUT_FILENO);
 	if (first_error >= 0)
@@ -119,10 +217,12 @@ restart_server(void)
 	/*
 	 * A request to stop that comes now waits for the new program's handlers,
 	 * which unblock signals.  Before them it would kill the process, and
-	 * leave its PID file.
+	 * leave its PID file.  One that has come already is passed on likewise.
 	 */
 	sigfillset(&all);
 	(void) sigprocmask(SIG_SETMASK, &all, NULL);
+	if (stop_signal != 0)
+		(void) kill(getpid(), stop_signal);
 	(void) execv(my_exec_path, arguments);
 	ereport(FATAL,
 			(errcode_for_file_access(),

@@ -19,6 +19,16 @@
 /* Postmaster, in _PG_init(): keep what the next life begins with. */
 extern void restart_prepare(void);
 
+/*
+ * Postmaster, when all its processes have ended, and it has long work to do before
+ * restart_server().  From now on clients are refused, and a request to stop ends the
+ * process at once, as does one that it has received already.
+ */
+extern void restart_suspend_service(void);
+
+/* After that: has the server been asked to reload its configuration? */
+extern bool restart_is_reload_pending(void);
+
 /* Postmaster, when all its processes have ended: does not return. */
 pg_noreturn extern void restart_server(void);
 

@@ -17,7 +17,7 @@
 #include <cmocka.h>
 
 #include "../error_fixture.h"
-#include "failover/postmaster/rejoin_history.h"
+#include "failover/rejoin_history.h"
 #include "fuzz_files.h"
 
 static bool

@@ -19,23 +19,18 @@
 
 #include "../error_fixture.h"
 #include "../shared_fixture.h"
-#include "failover/conninfo.h"
-#include "failover/postmaster/rejoin.h"
-#include "failover/postmaster/rejoin_files.h"
-#include "failover/postmaster/rejoin_save.h"
-#include "failover/postmaster/rejoin_tools.h"
 #include "failover/timelines.h"
 #include "file_identity.h"
 #include "fuzz_files.h"
+
+/* After the others. */
+#include "../rejoin_fixture.h"
 
 #define PLAN_FILE		"pg_leader.rejoin"
 #define NAMES_MAX		32
 
 /* More steps than any plan has, and more attempts. */
-#define CALLS_MAX		100
-
-static char conninfo[] = "user=rep";
-char	   *PrimaryConnInfo = conninfo;
+#define CALLS_MAX		200
 
 static int	choices;
 static int	calls;
@@ -46,7 +41,7 @@ static int	name_count;
 
 /* Has the next tool done its work?  In the end they all have. */
 static bool
-succeeds(void)
+succeeds(Deed deed)
 {
 	bool		result = (choices & 1) != 0 || calls > CALLS_MAX / 2;
 
@@ -55,106 +50,17 @@ succeeds(void)
 	return result;
 }
 
-char *
-conninfo_change(const char *string, const ConninfoItem *items, char **password)
+static bool
+answers(RejoinSource *source)
 {
-	*password = NULL;
-	return NULL;
+	source->is_primary = succeeds(CHECK_SOURCE);
+	source->position.timeline = PG_UINT64_MAX;
+	return succeeds(CHECK_SOURCE);
 }
 
-void
-rejoin_files_set_aside(void)
+static void
+check_loss(TimeLineID own_timeline, bool is_foreign)
 {
-}
-
-void
-rejoin_files_prepare_copy(List *leaders_places)
-{
-}
-
-List *
-rejoin_files_tablespaces(List *leaders_places)
-{
-	return NIL;
-}
-
-char *
-rejoin_files_copy_of_wal(void)
-{
-	return NULL;
-}
-
-void
-rejoin_files_clear(void)
-{
-}
-
-void
-rejoin_files_return(const char *directory)
-{
-}
-
-bool
-rejoin_tools_can_rewind(const RejoinSource *source)
-{
-	return succeeds();
-}
-
-bool
-rejoin_tools_history(const RejoinSource *source, RejoinHistory *history)
-{
-	return rejoin_history_parse(8, "", history);
-}
-
-TimeLineID
-rejoin_loss_own_timeline(void)
-{
-	return 1;
-}
-
-void
-rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, const RejoinHistory *other,
-				   RejoinLoss *loss)
-{
-	memset(loss, 0, sizeof(*loss));
-	loss->is_acknowledged = !succeeds();
-}
-
-bool
-rejoin_save(const RejoinLoss *loss, int64 planned_at_s)
-{
-	return succeeds();
-}
-
-bool
-rejoin_tools_recover(const char *directory)
-{
-	return succeeds();
-}
-
-bool
-rejoin_tools_rewind(const char *directory, const RejoinSource *source)
-{
-	return succeeds();
-}
-
-List *
-rejoin_tools_places(const RejoinSource *source)
-{
-	return NIL;
-}
-
-bool
-rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces,
-				  const RejoinSource *source, RejoinHistory *history)
-{
-	return succeeds();
-}
-
-void
-rejoin_tools_pause(int seconds)
-{
-	FUZZ_CHECK(seconds >= 1 && seconds <= 60);
 }
 
 /* ereport(ERROR) ends the action. */

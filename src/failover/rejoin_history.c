@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "access/xlog_internal.h"
-#include "failover/postmaster/rejoin_history.h"
+#include "failover/rejoin_history.h"
 #include "storage/fd.h"
 
 static bool
@@ -73,9 +73,8 @@ rejoin_history_parse(TimeLineID timeline, const char *text, RejoinHistory *histo
 	return append_timeline(history, timeline, HISTORY_NO_END);
 }
 
-/* NULL, with errno, if it cannot be read. */
-static char *
-read_text(const char *path)
+char *
+rejoin_history_text(const char *path)
 {
 	int			fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
 	struct stat found;
@@ -103,7 +102,7 @@ rejoin_history_read(const char *directory, TimeLineID timeline, RejoinHistory *h
 
 	TLHistoryFileName(name, timeline);
 	path = psprintf("%s/%s", directory, name);
-	text = read_text(path);
+	text = rejoin_history_text(path);
 	if (text == NULL && errno != ENOENT)
 		ereport(LOG,
 				(errcode_for_file_access(),

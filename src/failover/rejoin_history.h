@@ -30,6 +30,9 @@ typedef struct RejoinFork
 	XLogRecPtr	lsn;			/* HISTORY_NO_END: they are the same */
 } RejoinFork;
 
+/* The content of a history file; NULL, with errno, if it cannot be read. */
+extern char *rejoin_history_text(const char *path);
+
 /* From the text of that timeline's history file.  False: it is not valid. */
 extern bool rejoin_history_parse(TimeLineID timeline, const char *text, RejoinHistory *history);
 

@@ -1,0 +1,24 @@
+/*-------------------------------------------------------------------------
+ *
+ * rejoin_checks.h
+ *		Finds the files that make pg_rewind or pg_basebackup fail.
+ *
+ * The functions return a clause that names the first such file, or NULL.  They read
+ * directories, and so can take long.  Any process, in the data directory.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_REJOIN_CHECKS_H
+#define PG_LEADER_REJOIN_CHECKS_H
+
+/* What keeps other nodes from cloning this server, or from being rewound from it. */
+extern char *rejoin_checks_clone_source(void);
+extern char *rejoin_checks_rewind_source(void);
+
+/* What pg_rewind could not read, write or remove in that directory. */
+extern char *rejoin_checks_rewind_target(const char *directory);
+
+/* Makes a text fit for a line of the plan, and for "note" in any encoding. */
+extern void rejoin_checks_copy_text(char *target, const char *text, size_t size);
+
+#endif							/* PG_LEADER_REJOIN_CHECKS_H */
