@@ -83,6 +83,31 @@ sub start
 	return;
 }
 
+=item $database->start_without_waiting($id)
+
+Starts a node that may accept no connections for long, as during a rejoin.
+
+=cut
+
+sub start_without_waiting
+{
+	my ($self, $id) = @_;
+	my $node = $self->node($id);
+	my $file = $node->data_dir . '/postmaster.pid';
+
+	# That of a server that was killed.
+	unlink $file;
+	system_or_bail('pg_ctl', '-W', '-D', $node->data_dir, '-l',
+		$node->logfile, 'start');
+	$node->{_pid} = $self->wait_for(
+		sub {
+			(eval { slurp_file($file) } // '') =~ /\A(\d+)\n/ && $1;
+		},
+		"the process ID of node $id");
+	$self->{running}{$id} = 1;
+	return;
+}
+
 =item $database->start_database
 
 Starts all nodes, makes the extension and the table C<written>, and returns the

@@ -48,13 +48,13 @@ $(LIBPQ_FUZZERS): LIBRARIES := -L$(shell $(PG_CONFIG) --libdir) -lpq
 
 $(BUILD)/fuzz/config: $(call objects,ctl_config ctl_config_file)
 $(BUILD)/fuzz/conninfo: $(call objects,conninfo)
-$(BUILD)/fuzz/history: $(call objects,note_file timelines)
+$(BUILD)/fuzz/history: $(call objects,note_file rejoin_history timelines)
 $(BUILD)/fuzz/log: $(call objects,event_fields event_format) \
 	$(patsubst %,$(BUILD)/raft/test/replay/%.o,log_reader session)
 $(BUILD)/fuzz/member: $(SHARED_OBJS) $(call objects,auth member_name)
 $(BUILD)/fuzz/output: $(call objects,hook_output)
 $(BUILD)/fuzz/peers: $(call objects,config hook_command peers)
-$(BUILD)/fuzz/plan: $(SHARED_OBJS) $(call objects,note_file rejoin rejoin_history timelines)
+$(BUILD)/fuzz/plan: $(SHARED_OBJS) $(call objects,note_file rejoin rejoin_checks rejoin_history rejoin_plan timelines)
 $(BUILD)/fuzz/fork: $(call objects,rejoin_history)
 $(BUILD)/fuzz/print: $(call objects,ctl_json ctl_table) \
 	$(wildcard $(dir $(firstword $(PG_LIBS)))libpgfeutils.a)

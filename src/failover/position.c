@@ -69,6 +69,10 @@ read_standby(RaftData *data)
 	pg_read_barrier();
 	unjoined = pg_atomic_read_u32(&shared_state->failover.unjoined_timeline);
 	data->is_provisional = unjoined != 0 && timeline >= unjoined;
+
+	/* Such data could not be promoted, so it must not clear its mark. */
+	if (pg_atomic_read_u32(&shared_state->failover.is_consistent) == 0)
+		data->is_provisional = true;
 }
 
 void

@@ -15,7 +15,6 @@
 
 #include "postgres.h"
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "access/timeline.h"
@@ -25,6 +24,7 @@
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
 #include "failover/note_file.h"
+#include "failover/rejoin_history.h"
 #include "failover/timelines.h"
 #include "miscadmin.h"
 #include "storage/fd.h"
@@ -68,13 +68,14 @@ timeline_of_file(const char *name)
  * A primary that ended right after its promotion may not have noted it, but its
  * checkpoint shows it.
  */
-static TimeLineID
-timeline_of_checkpoint(void)
+TimeLineID
+timelines_of_data(void)
 {
+	TimeLineID	joined = timelines_joined();
 	bool		is_sound;
 	ControlFileData *control = get_controlfile(DataDir, &is_sound);
 
-	return Max(control->checkPointCopy.ThisTimeLineID, control->minRecoveryPointTLI);
+	return Max(joined, Max(control->checkPointCopy.ThisTimeLineID, control->minRecoveryPointTLI));
 }
 
 void
@@ -88,7 +89,7 @@ timelines_clean(void)
 	/* A database that nobody has managed yet has joined what it has. */
 	if (joined == 0)
 		return;
-	joined = Max(joined, timeline_of_checkpoint());
+	joined = timelines_of_data();
 	directory = AllocateDir(XLOGDIR);
 	while ((entry = ReadDir(directory, XLOGDIR)) != NULL)
 	{
@@ -138,16 +139,11 @@ static char *
 read_history_file(TimeLineID timeline)
 {
 	char		path[MAXPGPATH];
-	struct stat found;
 	char	   *text;
-	int			fd;
 
 	TLHistoryFilePath(path, timeline);
-	if (stat(path, &found) != 0)
-		return NULL;
-	text = palloc0(found.st_size + 1);
-	fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
-	if (fd < 0 || read(fd, text, found.st_size) < 0 || CloseTransientFile(fd) != 0)
+	text = rejoin_history_text(path);
+	if (text == NULL && errno != ENOENT)
 		ereport(ERROR,
 				(errcode_for_file_access(),
 				 errmsg("could not read file \"%s\": %m", path)));

@@ -33,6 +33,9 @@
 /* The greatest timeline that was joined; 0: none was noted yet. */
 extern TimeLineID timelines_joined(void);
 
+/* That, or a later one which pg_control shows. */
+extern TimeLineID timelines_of_data(void);
+
 /* Note it durably, unless that or a greater one is; ereport(ERROR)s if it cannot. */
 extern void timelines_join(TimeLineID timeline);
 

@@ -48,8 +48,9 @@ typedef struct RaftData
 	RaftDataState state;
 	RaftPosition position;		/* all zero with NONE and UNKNOWN */
 	bool		is_provisional; /* a standby that has not joined the
-								 * position's timeline: a restart would remove
-								 * that WAL */
+								 * position's timeline, so that a restart
+								 * would remove that WAL; or whose data is not
+								 * consistent yet */
 } RaftData;
 
 /*

@@ -13,6 +13,7 @@
  *	leaving				failover worker, and the walreceiver when it has left
  *	taken				walreceiver			ticker
  *	unjoined_timeline	walreceiver			ticker
+ *	is_consistent		failover worker		ticker, walreceiver
  *	without_quorum		ticker				any
  *	wal_probes			ticker and failover worker, in turns
  *	followers			walsenders			any
@@ -53,6 +54,9 @@ typedef struct FailoverState
 
 	/* The first timeline that was streamed but not joined yet; 0: none. */
 	pg_atomic_uint32 unjoined_timeline;
+
+	/* 1: recovery has made the data consistent; see consistency.h. */
+	pg_atomic_uint32 is_consistent;
 
 	/* Up to where this primary has written with commit_quorum off; 0: never. */
 	pg_atomic_uint64 without_quorum;

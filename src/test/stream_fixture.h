@@ -26,7 +26,8 @@
 #include "error_fixture.h"
 #include "failover/walreceiver/archive_fetch.h"
 #include "failover/progress.h"
-#include "failover/postmaster/rejoin.h"
+#include "failover/consistency.h"
+#include "failover/rejoin_plan.h"
 #include "failover/walreceiver/stream.h"
 #include "failover/timelines.h"
 #include "files_fixture.h"
@@ -121,6 +122,12 @@ char *
 member_name_make(const PublishedState *published)
 {
 	return pstrdup("pg_leader_0");
+}
+
+XLogRecPtr
+consistency_awaited(TimeLineID *timeline)
+{
+	return InvalidXLogRecPtr;
 }
 
 char *

@@ -157,6 +157,11 @@ test_timeline_that_is_not_joined(void **state)
 
 	replayed = place(SEGMENT, 5);
 	received = place(WITHIN, 6);
+
+	/* Nor does WAL count before the data is consistent. */
+	position_read(&data);
+	assert_true(data.is_provisional);
+	pg_atomic_write_u32(&shared_state->failover.is_consistent, 1);
 	position_read(&data);
 	assert_false(data.is_provisional);
 	pg_atomic_write_u32(&shared_state->failover.unjoined_timeline, 6);

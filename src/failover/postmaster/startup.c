@@ -75,8 +75,15 @@ prepare_start(void)
 {
 	static bool has_started = false;
 
-	/* Nobody else is to look at data that is not whole. */
-	if (has_started || rejoin_carry_out())
+	/* That of the former life is gone. */
+	shared_state = NULL;
+
+	/*
+	 * Nobody else is to look at data that is not whole.  The rejoin comes
+	 * before the restart, as a postmaster that restarts again before it has
+	 * reached its main loop can lose a request to stop.
+	 */
+	if (rejoin_carry_out() || has_started)
 		restart_server();
 	if (previous_shmem_startup_hook != NULL)
 		previous_shmem_startup_hook();

@@ -10,7 +10,8 @@
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
 #include "config.h"
-#include "failover/postmaster/rejoin.h"
+#include "failover/consistency.h"
+#include "failover/rejoin_plan.h"
 #include "failover/timelines.h"
 #include "failover/walreceiver/archive_fetch.h"
 #include "failover/walreceiver/divergence.h"
@@ -58,7 +59,7 @@ report_divergence(int32 sender, TimeLineID sender_timeline, TimeLineID replayed_
 	ereport(LOG,
 			(errmsg("node %d cannot follow node %d, as its data has diverged",
 					config_node_id, sender),
-			 errdetail("It has recovered up to %X/%X on timeline %u, which timeline %u does not contain.",
+			 errdetail("Its data reaches up to %X/%X on timeline %u, which timeline %u does not contain.",
 					   LSN_FORMAT_ARGS(replayed), replayed_timeline, sender_timeline),
 			 will_rejoin ? 0 : obstacle != NULL ? errhint("%s", obstacle) :
 			 errhint("Stop this server, run pg_rewind with the leader as its source, and start it again; or replace its data directory with a new base backup.")));
@@ -92,8 +93,16 @@ void
 divergence_check(int32 sender, TimeLineID sender_timeline, TimeLineID wanted,
 				 TimeLineID replayed_timeline, XLogRecPtr replayed)
 {
+	TimeLineID	awaited_timeline;
+	XLogRecPtr	awaited = consistency_awaited(&awaited_timeline);
+
 	if (!timelines_include(sender_timeline, replayed_timeline, replayed, NULL))
 		report_divergence(sender, sender_timeline, replayed_timeline, replayed);
+
+	/* A rewind brings pages whose WAL may have been lost with its source. */
+	if (!XLogRecPtrIsInvalid(awaited) && awaited_timeline <= sender_timeline &&
+		!timelines_include(sender_timeline, awaited_timeline, awaited, NULL))
+		report_divergence(sender, sender_timeline, awaited_timeline, awaited);
 	if (lifecycle_read().receiver.rejoin_need == REJOIN_DIVERGED)
 		need_rejoin(REJOIN_NOT_NEEDED);
 	failover_note_set(NOTE_STANDBY, "");

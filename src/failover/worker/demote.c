@@ -10,7 +10,7 @@
  */
 #include "postgres.h"
 
-#include "failover/postmaster/rejoin.h"
+#include "failover/rejoin_plan.h"
 #include "failover/shutdown.h"
 #include "failover/transition.h"
 #include "failover/worker/demote.h"
@@ -33,8 +33,11 @@ demote_may_rejoin(const Turn *turn)
 	if (need == REJOIN_NOT_NEEDED || turn->leader_id == RAFT_NO_NODE)
 		return false;
 
-	/* A base backup would fail if its source were promoted meanwhile. */
-	if (need == REJOIN_FOREIGN && turn->published.peers[turn->leader_id].position.timeline != term)
+	/*
+	 * Until it is promoted, the leader is no source, and may need this node
+	 * for its lease.
+	 */
+	if (turn->published.peers[turn->leader_id].position.timeline != term)
 		return false;
 	return rejoin_may_begin(term);
 }

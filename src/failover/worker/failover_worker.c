@@ -15,7 +15,8 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "config.h"
-#include "failover/postmaster/rejoin.h"
+#include "failover/consistency.h"
+#include "failover/rejoin_plan.h"
 #include "failover/shutdown.h"
 #include "failover/transition.h"
 #include "failover/worker/archive.h"
@@ -23,6 +24,7 @@
 #include "failover/worker/demote.h"
 #include "failover/worker/follow.h"
 #include "failover/worker/promote.h"
+#include "failover/worker/rejoin_watch.h"
 #include "failover/worker/replay.h"
 #include "failover/worker/switchover.h"
 #include "failover/worker/wal_digest.h"
@@ -104,6 +106,7 @@ observe_data(const Turn *turn)
 		case DATA_UNCHECKED:
 			break;
 		case DATA_SOUND:
+			consistency_watch();
 			return SET_OF(ON_DATA_SOUND);
 		case DATA_INCOMPLETE:
 			return SET_OF(ON_DATA_INCOMPLETE);
@@ -276,6 +279,8 @@ pg_leader_failover_main(Datum main_arg)
 			long		retention_wait_ms = wal_retention_watch();
 
 			wait_ms = Min(wait_ms, Min(archive_wait_ms, retention_wait_ms));
+			if (turn->life.state == SERVER_PRIMARY)
+				rejoin_watch();
 		}
 		MemoryContextReset(CurrentMemoryContext);
 		if (WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_POSTMASTER_DEATH,

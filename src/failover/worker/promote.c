@@ -30,6 +30,7 @@
 #include "storage/fd.h"
 #include "storage/latch.h"
 #include "storage/proc.h"
+#include "storage/standby.h"
 
 /* Ask PostgreSQL again, if it has not taken notice. */
 #define REQUEST_INTERVAL_NS		(200 * CLOCK_NS_PER_MS)
@@ -136,6 +137,23 @@ request_checkpoint(void)
 	RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_FORCE);
 }
 
+/*
+ * A rewound standby confirms nothing until it has this server's WAL up to where that was
+ * inserted, and without commits nothing would flush it for many seconds.  The WAL writer
+ * flushes this record.
+ */
+static void
+flush_for_rewound(const Turn *turn)
+{
+	static uint64 looked_ns = 0;
+
+	if (turn->now_ns - looked_ns < ALONE_NS)
+		return;
+	looked_ns = turn->now_ns;
+	if (GetXLogInsertRecPtr() > GetFlushRecPtr(NULL))
+		(void) LogStandbySnapshot();
+}
+
 long
 promote_open(const Turn *turn)
 {
@@ -157,6 +175,8 @@ promote_open(const Turn *turn)
 			has_checkpoint = true;
 			request_checkpoint();
 		}
+		if (has_checkpoint)
+			flush_for_rewound(turn);
 		return TURN_URGENT_MS;
 	}
 	(void) transition_make(SET_OF(ON_QUORUM));
