@@ -117,5 +117,37 @@ is($database->value($primary, 'EXECUTE balance'),
 	800, 'with stale_reads = on, it serves reads');
 $database->thaw($standby);
 
+#
+# A commit that was confirmed is answered, even if the standby has gone by the time
+# that its process runs.  The workers that also count copies are held meanwhile.
+#
+$primary = $database->wait_for_standbys($database->wait_for_primary);
+$clients = PgLeaderClients->new($database, $primary);
+$clients->hold_standbys;
+my $late = $clients->start('INSERT INTO written VALUES (1)');
+$clients->outcome($late) eq 'waits' or die 'the commit does not wait';
+my $end     = $database->value($primary, 'SELECT pg_current_wal_flush_lsn()');
+my $backend = $clients->of_process($late, 'pid');
+my %titles  = $database->processes($primary);
+my @workers =
+  grep { $titles{$_} =~ /pg_leader (ticker|failover)/ } keys %titles;
+kill 'STOP', $backend, @workers;
+$clients->release_standbys;
+$database->wait_for(
+	sub {
+		!@{
+			$database->ask($primary,
+				"SELECT FROM pg_stat_replication WHERE flush_lsn < '$end'")
+		};
+	},
+	'the standby to confirm the commit');
+$database->power_off($_) foreach grep { $_ != $primary } $database->running;
+$database->wait_for(
+	sub { !@{ $database->ask($primary, 'SELECT FROM pg_stat_replication') } },
+	'its walsender to exit');
+kill 'CONT', $backend;
+is($clients->finish($late), '', 'a confirmation outlasts its standby');
+kill 'CONT', @workers;
+
 $database->stop_all;
 done_testing();

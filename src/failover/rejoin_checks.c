@@ -25,7 +25,7 @@ typedef enum Reader
 	/* Lists all directories, follows links, and reads a socket as a file. */
 	REWIND_SOURCE,
 	REWIND_TARGET
-}			Reader;
+} Reader;
 
 /* Neither program copies the files in these. */
 static bool

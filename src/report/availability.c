@@ -26,10 +26,10 @@ typedef struct Standbys
 	int			preferred;		/* fit, with a priority above 0 */
 	int			problem_count;
 	StringInfoData problems;
-}			Standbys;
+} Standbys;
 
 static bool
-leads(const AvailabilityFacts * facts)
+leads(const AvailabilityFacts *facts)
 {
 	return facts->view->leader_id == facts->node_id;
 }
@@ -45,7 +45,7 @@ is_leader_promoted(const RaftView *view, const RaftPeerView *peers, int node_id)
 }
 
 static bool
-is_long_ago(const AvailabilityFacts * facts, uint64 then_ns)
+is_long_ago(const AvailabilityFacts *facts, uint64 then_ns)
 {
 	return clock_elapsed_ns(then_ns, facts->now_ns) > diagnosis_patience_ns(facts->view);
 }
@@ -57,7 +57,7 @@ is_long_ago(const AvailabilityFacts * facts, uint64 then_ns)
 
 /* What the leader knows of a standby's stream; NULL: it confirms WAL. */
 static const char *
-stream_problem(const AvailabilityFacts * facts, int id)
+stream_problem(const AvailabilityFacts *facts, int id)
 {
 	const RaftPeerView *peer = &facts->peers[id];
 	uint64		still_since_ns = Max(peer->still_since_ns, facts->life.since_ns);
@@ -87,7 +87,7 @@ data_problem(const RaftPeerView *peer)
 
 /* Why that node is no help in a failover; NULL: it is. */
 static const char *
-peer_problem(const AvailabilityFacts * facts, int id)
+peer_problem(const AvailabilityFacts *facts, int id)
 {
 	const RaftView *view = facts->view;
 	const RaftPeerView *peer = &facts->peers[id];
@@ -114,7 +114,7 @@ peer_problem(const AvailabilityFacts * facts, int id)
 
 /* If it is not, other parts of the note say why. */
 static bool
-is_self_fit(const AvailabilityFacts * facts)
+is_self_fit(const AvailabilityFacts *facts)
 {
 	const RaftView *view = facts->view;
 
@@ -124,7 +124,7 @@ is_self_fit(const AvailabilityFacts * facts)
 }
 
 static void
-survey_standbys(const AvailabilityFacts * facts, Standbys * standbys)
+survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 {
 	memset(standbys, 0, sizeof(*standbys));
 	initStringInfo(&standbys->problems);
@@ -168,7 +168,7 @@ append_phrase(StringInfo note, const char *phrase)
 
 /* From the life cycle's table, so that no state can be silent. */
 static void
-describe_state(StringInfo note, const AvailabilityFacts * facts)
+describe_state(StringInfo note, const AvailabilityFacts *facts)
 {
 	const Lifecycle *life = &facts->life;
 	const ServerStateRules *rules = &lifecycle_states[life->state];
@@ -183,7 +183,7 @@ describe_state(StringInfo note, const AvailabilityFacts * facts)
 }
 
 static void
-describe_writes(StringInfo note, const AvailabilityFacts * facts, const Standbys * standbys)
+describe_writes(StringInfo note, const AvailabilityFacts *facts, const Standbys *standbys)
 {
 	const RaftView *view = facts->view;
 	int			needed = raft_copies_needed(facts->node_count);
@@ -211,7 +211,7 @@ describe_writes(StringInfo note, const AvailabilityFacts * facts, const Standbys
 
 /* The next primary needs a majority for its election, and for its commits. */
 static void
-describe_redundancy(StringInfo note, const AvailabilityFacts * facts, const Standbys * standbys)
+describe_redundancy(StringInfo note, const AvailabilityFacts *facts, const Standbys *standbys)
 {
 	int			quorum = facts->view->quorum;
 
@@ -225,7 +225,7 @@ describe_redundancy(StringInfo note, const AvailabilityFacts * facts, const Stan
 }
 
 void
-availability_describe(StringInfo note, const AvailabilityFacts * facts)
+availability_describe(StringInfo note, const AvailabilityFacts *facts)
 {
 	Standbys	standbys;
 

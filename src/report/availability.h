@@ -21,7 +21,7 @@ typedef enum FollowerStatus
 	FOLLOWER_ABSENT = 0,		/* it has no stream, or confirms nothing */
 	FOLLOWER_CATCHING_UP,
 	FOLLOWER_STREAMING
-}			FollowerStatus;
+} FollowerStatus;
 
 typedef struct AvailabilityFacts
 {
@@ -38,10 +38,10 @@ typedef struct AvailabilityFacts
 	bool		commit_quorum;
 	uint32		abandoned_commits;
 	FollowerStatus followers[RAFT_MAX_NODES];
-}			AvailabilityFacts;
+} AvailabilityFacts;
 
 /* Append to a note, which may be empty.  A healthy cluster adds nothing. */
-extern void availability_describe(StringInfo note, const AvailabilityFacts * facts);
+extern void availability_describe(StringInfo note, const AvailabilityFacts *facts);
 
 /*
  * How much of the leader's WAL a standby at that position lacks, if that is known:

@@ -45,12 +45,17 @@ end_walsender(pid_t pid, int32 node_id)
 				 errmsg("process %d still serves node %d", (int) pid, node_id)));
 }
 
-/* Another walsender, which serves no member, may get the same process ID. */
+/*
+ * Another walsender, which serves no member, may get the same process ID.  The standby's
+ * last report is counted first: a commit that it has released may not have looked yet, and
+ * would otherwise be in doubt until a standby returns.
+ */
 static void
 forget_walsender(int code, Datum node_id)
 {
 	uint32		pid = MyProcPid;
 
+	(void) walsenders_committed();
 	(void) pg_atomic_compare_exchange_u32(&shared_state->failover.followers[DatumGetInt32(node_id)],
 										  &pid, 0);
 }

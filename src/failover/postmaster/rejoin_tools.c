@@ -45,7 +45,7 @@ typedef struct Output
 	char	   *error;			/* its first, or NULL */
 	uint64		progress_logged_ns; /* 0: never */
 	bool		has_rewind_begun;
-}			Output;
+} Output;
 
 /* How many programs were ended for their silence. */
 static int	timeouts = 0;
@@ -93,7 +93,7 @@ log_line(Program *program, const char *line)
 }
 
 static char *
-run(Program *program, Output * output)
+run(Program *program, Output *output)
 {
 	memset(output, 0, sizeof(*output));
 	program->take_line = log_line;

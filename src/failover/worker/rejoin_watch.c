@@ -44,7 +44,7 @@ typedef struct Findings
 	/* The privileges were checked, and none is missing, or nobody can tell. */
 	bool		are_privileges_settled;
 	char		sentence[SHARED_NOTE_SIZE];
-}			Findings;
+} Findings;
 
 static pid_t child = 0;			/* that is not buried yet; 0: none */
 static int	child_socket = -1;
@@ -79,7 +79,7 @@ check_privileges(void)
 
 /* Tells of the first obstacle, beginning with the worst. */
 static char *
-find_obstacle(bool asks_privileges, Findings * findings)
+find_obstacle(bool asks_privileges, Findings *findings)
 {
 	char	   *problem;
 
