@@ -298,7 +298,9 @@ static const EventField promotion_fields[] = {
 	NAMED("database", LogInit, config.database, FIELD_UINT64, NULL),
 	NAMED("proves_streams", LogInit, config.proves_streams, FIELD_UINT8, NULL),
 	NAMED("data_marked", LogInit, durable.data_mark.is_set, FIELD_BOOL, NULL),
-	NAMED("data_bound", LogInit, durable.data_mark.bound, FIELD_POSITION, NULL)
+	NAMED("data_bound", LogInit, durable.data_mark.bound, FIELD_POSITION, NULL),
+	NAMED("waits_for_standbys", LogInit, config.waits_for_standbys, FIELD_BOOL, NULL),
+	NAMED("cold_start_wait", LogInit, config.cold_start_wait_ns, FIELD_UINT64, NULL)
 };
 
 static const EventField mark_fields[] = {
@@ -431,7 +433,9 @@ static const EventField data_view_fields[] = {
 	NAMED("confirms_leader", RaftView, confirms.leader, FIELD_INT32, NULL),
 	FIELD(RaftView, promote_to, FIELD_UINT64, NULL),
 	FIELD(RaftView, must_stop, FIELD_BOOL, NULL),
-	FIELD(RaftView, hand_over_to, FIELD_INT32, NULL)
+	FIELD(RaftView, hand_over_to, FIELD_INT32, NULL),
+	FIELD(RaftView, defers_to, FIELD_INT32, NULL),
+	NAMED("defers_until", RaftView, defers_until_ns, FIELD_UINT64, NULL)
 };
 
 static const EventField event_fields[] = {
@@ -513,6 +517,7 @@ const EventShape event_shapes[LOG_EVENT_TYPES] = {
 	[LOG_EVENT_IN_MARK_DATA] = {"in_mark_data", {INPUT}, END_OF(of.input.draw)},
 	[LOG_EVENT_IN_RENEW] = {"in_renew", {INPUT}, END_OF(of.input.draw)},
 	[LOG_EVENT_IN_RENEWED] = {"in_renewed", {INPUT}, END_OF(of.input.draw)},
+	[LOG_EVENT_IN_PROGRESS] = {"in_progress", {INPUT}, END_OF(of.input.draw)},
 
 	[LOG_EVENT_OUT_RESULT] = {"out_result", {PART(result_fields, 0)}, END_OF(of.result)},
 	[LOG_EVENT_OUT_VIEW] = {"out_view",

@@ -60,6 +60,7 @@ typedef enum LogEventType
 	LOG_EVENT_IN_MARK_DATA,
 	LOG_EVENT_IN_RENEW,
 	LOG_EVENT_IN_RENEWED,
+	LOG_EVENT_IN_PROGRESS,
 
 	/* ... and what it answered. */
 	LOG_EVENT_OUT_RESULT,

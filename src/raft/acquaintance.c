@@ -196,6 +196,14 @@ acquaintance_tick(RaftNode *node)
 }
 
 bool
+acquaintance_is_in_touch(const RaftNode *node, const RaftPeer *peer)
+{
+	return peer->last_heard_ns != 0 && peer->measured_ns != 0 &&
+		node->now_ns - peer->last_heard_ns < 3 * RAFT_PROBE_INTERVAL_NS &&
+		node->now_ns - peer->measured_ns < 2 * RAFT_MEASURE_INTERVAL_NS;
+}
+
+bool
 acquaintance_has_majority(const RaftNode *node)
 {
 	int32_t		count = 1;

@@ -27,6 +27,7 @@ control_is_valid(const RaftNode *node, const RaftInput *input)
 			return input->of.reason == RAFT_REASON_STEP_DOWN ||
 				input->of.reason == RAFT_REASON_SHUTDOWN ||
 				input->of.reason == RAFT_REASON_STALLED ||
+				input->of.reason == RAFT_REASON_UNHEALTHY ||
 				input->of.reason == RAFT_REASON_STORAGE;
 		case RAFT_INPUT_TRANSFER:
 			return input->of.successor >= 0 &&
@@ -42,6 +43,7 @@ control_is_valid(const RaftNode *node, const RaftInput *input)
 		case RAFT_INPUT_MARK_DATA:
 		case RAFT_INPUT_RENEW:
 		case RAFT_INPUT_RENEWED:
+		case RAFT_INPUT_PROGRESS:
 			return node->config.failover;
 		default:
 			return true;
@@ -53,7 +55,7 @@ control_step_down(RaftNode *node, RaftReason reason)
 {
 	if (node->role != RAFT_LEADER)
 		return RAFT_NOT_LEADER;
-	if (reason == RAFT_REASON_STORAGE)
+	if (reason == RAFT_REASON_STORAGE || reason == RAFT_REASON_UNHEALTHY)
 		node->ranks_last_until_ns = node->now_ns + timings_last_rank_ns(node);
 	handover_resign(node, succession_first(node), reason);
 	return RAFT_OK;

@@ -613,6 +613,8 @@ election_tick(RaftNode *node)
 	if (election_may_campaign(node) && !primary_has_data(node, NULL))
 		return;
 	node->awaits_successor = false;
+	if (election_may_campaign(node) && cold_start_defers(node))
+		return;
 	if (election_may_campaign(node))
 		begin_pre_vote(node);
 	else

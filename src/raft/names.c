@@ -110,6 +110,7 @@ raft_reason_name(RaftReason reason)
 		[RAFT_REASON_NOT_WRITABLE] = "took no writes in time",
 		[RAFT_REASON_DATA] = "data not fit to lead",
 		[RAFT_REASON_STALLED] = "replication stalled",
+		[RAFT_REASON_UNHEALTHY] = "cannot serve clients",
 	};
 
 	return look_up(names, LENGTH_OF(names), (int) reason);

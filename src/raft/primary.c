@@ -156,6 +156,7 @@ primary_note_leader(RaftNode *node, const RaftMessage *heartbeat)
 	if (!node->config.failover)
 		return;
 	node->term_leader = heartbeat->from;
+	cold_start_end(node);
 	if (!mark->is_set || node->is_data_leaving ||
 		raft_is_known(&mark->bound) || !raft_is_known(&heartbeat->position))
 		return;
@@ -213,15 +214,6 @@ primary_allegiance(const RaftNode *node)
  * ----------
  */
 
-/* Has the peer said something of late, and heard what this node says? */
-static bool
-is_in_touch(const RaftNode *node, const RaftPeer *peer)
-{
-	return peer->last_heard_ns != 0 && peer->measured_ns != 0 &&
-		node->now_ns - peer->last_heard_ns < 3 * RAFT_PROBE_INTERVAL_NS &&
-		node->now_ns - peer->measured_ns < 2 * RAFT_MEASURE_INTERVAL_NS;
-}
-
 /* Is there somebody who is to lead, and lacks nothing that this node has? */
 static bool
 is_dispensable(const RaftNode *node)
@@ -232,7 +224,7 @@ is_dispensable(const RaftNode *node)
 	{
 		const RaftPeer *peer = &node->peers[i];
 
-		if (is_in_touch(node, peer) && peer->priority > 0 &&
+		if (acquaintance_is_in_touch(node, peer) && peer->priority > 0 &&
 			peer->standing == RAFT_MEMBER && peer->data_state == RAFT_DATA_STANDBY &&
 			raft_compare_positions(&peer->position, &node->data.position) >= 0)
 			return true;
@@ -277,6 +269,9 @@ primary_refusal(RaftNode *node, const RaftMessage *message)
 		return RAFT_REFUSAL_DATA;
 	if (raft_compare_positions(&message->position, &own) >= 0)
 		return RAFT_REFUSAL_NONE;
+
+	/* In a cold start it would wait for this node; so this is a failover. */
+	cold_start_end(node);
 	stand_instead(node);
 	return RAFT_REFUSAL_POSITION;
 }
@@ -289,8 +284,18 @@ primary_refusal(RaftNode *node, const RaftMessage *message)
 void
 primary_begin_leadership(RaftNode *node)
 {
+	cold_start_end(node);
 	if (node->config.failover)
 		node->writable_by_ns = node->now_ns + node->config.promotion_timeout_ns;
+}
+
+RaftResult
+primary_note_progress(RaftNode *node)
+{
+	if (node->role != RAFT_LEADER)
+		return RAFT_NOT_LEADER;
+	node->writable_by_ns = node->now_ns + node->config.promotion_timeout_ns;
+	return RAFT_OK;
 }
 
 /*
@@ -338,6 +343,29 @@ primary_deadline(const RaftNode *node)
 	return node->writable_by_ns;
 }
 
+/*
+ * Has this leader done its part, and could no other do better?  Then its restart
+ * would only cut off the standbys that copy from it.
+ */
+static bool
+can_only_wait(const RaftNode *node)
+{
+	int32_t		copies = 0;
+
+	if (!node->config.waits_for_standbys || node->data.position.timeline != node->wanted.term ||
+		succession_first(node) != RAFT_NO_NODE)
+		return false;
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		const RaftPeer *peer = &node->peers[i];
+
+		if (succession_is_fresh(node, peer) && peer->data_state == RAFT_DATA_STANDBY &&
+			peer->position.timeline == node->wanted.term)
+			copies++;
+	}
+	return copies < raft_copies_needed(node->config.node_count);
+}
+
 /* A leader that cannot be written to keeps others from being so: it goes last. */
 void
 primary_expire(RaftNode *node)
@@ -346,6 +374,11 @@ primary_expire(RaftNode *node)
 
 	if (node->now_ns < primary_deadline(node))
 		return;
+	if (can_only_wait(node))
+	{
+		node->writable_by_ns = node->now_ns + node->config.promotion_timeout_ns;
+		return;
+	}
 	node->ranks_last_until_ns = node->now_ns + timings_last_rank_ns(node);
 	handover_resign(node, succession_first(node), RAFT_REASON_NOT_WRITABLE);
 	node->election_deadline_ns = node->now_ns + timings->election_timeout_max_ns +

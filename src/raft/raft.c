@@ -175,6 +175,7 @@ raft_init(RaftNode *node, const RaftConfig *config, const RaftDurable *durable,
 	node->max_known_term = durable->term;
 	if (config->failover)
 		node->data.state = RAFT_DATA_UNKNOWN;
+	node->is_cold = config->failover;
 	for (i = 0; i < RAFT_MAX_NODES; i++)
 	{
 		node->peers[i].priority = -1;

@@ -279,12 +279,20 @@ typedef struct RaftConfig
 								 * database.  Nodes that differ in this do not
 								 * elect each other */
 	uint64_t	promotion_timeout_ns;	/* failover: a leader that takes no
-										 * writes by then resigns, > 0 */
+										 * writes yet resigns after so long
+										 * without progress, > 0 */
 	uint64_t	database;		/* failover: which it is a copy of.  Nodes of
 								 * two databases do not elect each other */
 	uint8_t		proves_streams; /* failover: 1: who follows this server has to
 								 * prove which node it is, and can do so
 								 * itself.  Sent with each message */
+
+	/* With failover.  Zero in the logs of versions without these rules. */
+	bool		waits_for_standbys; /* a promoted leader that lacks only
+									 * standbys does not resign unless it has
+									 * a successor */
+	uint64_t	cold_start_wait_ns; /* how long a node that has just started
+									 * waits for one with newer data */
 } RaftConfig;
 
 /* Result of an entry or a control call. */
@@ -328,7 +336,8 @@ typedef enum RaftReason
 	RAFT_REASON_NOT_WRITABLE,	/* elected, but took no writes in time */
 	RAFT_REASON_DATA,			/* its data is not fit to lead any more */
 	RAFT_REASON_STALLED,		/* see raft_is_stalled() */
-	RAFT_REASON_LAST = RAFT_REASON_STALLED
+	RAFT_REASON_UNHEALTHY,		/* its server cannot serve clients */
+	RAFT_REASON_LAST = RAFT_REASON_UNHEALTHY
 } RaftReason;
 
 /* Why a node became amnesiac. */
@@ -456,6 +465,10 @@ typedef struct RaftView
 	bool		must_stop;		/* it runs as a primary, and does not lead */
 	int32_t		hand_over_to;	/* it leads only until that node can, which it
 								 * can now; or RAFT_NO_NODE */
+	int32_t		defers_to;		/* after a cold start: it does not campaign,
+								 * as that node may have newer data; or
+								 * RAFT_NO_NODE */
+	uint64_t	defers_until_ns;	/* but no longer than this */
 } RaftView;
 
 /* What the node knows of one peer; a snapshot. */
@@ -566,7 +579,13 @@ typedef enum RaftInputType
 	 * for one that has failed.
 	 */
 	RAFT_INPUT_RENEW,
-	RAFT_INPUT_RENEWED
+	RAFT_INPUT_RENEWED,
+
+	/*
+	 * A leader that takes no writes yet has come closer to that, so
+	 * RaftConfig.promotion_timeout_ns starts again.
+	 */
+	RAFT_INPUT_PROGRESS
 } RaftInputType;
 
 typedef struct RaftInput
@@ -578,8 +597,8 @@ typedef struct RaftInput
 	{
 		RaftMessage message;	/* MESSAGE */
 		uint64_t	storage_ns; /* PERSISTED: how long the write took */
-		RaftReason	reason;		/* STEP_DOWN: STEP_DOWN, SHUTDOWN, STORAGE or
-								 * STALLED */
+		RaftReason	reason;		/* STEP_DOWN: STEP_DOWN, SHUTDOWN, STORAGE,
+								 * STALLED or UNHEALTHY */
 		int32_t		successor;	/* TRANSFER */
 		RaftTimings timings;	/* RECONFIGURE */
 		RaftData	data;		/* DATA; PROMOTE: a standby's */
@@ -678,6 +697,12 @@ extern bool raft_peer_view(const RaftNode *node, int32_t peer_id,
  */
 extern bool raft_is_stalled(const RaftNode *node, uint64_t timeout_ns,
 							const RaftPosition *needed);
+
+/*
+ * Could the others elect one of themselves, without this leader's vote?  Only a
+ * successor counts that has come as far as "needed".
+ */
+extern bool raft_is_replaceable(const RaftNode *node, const RaftPosition *needed);
 
 extern const RaftCounters *raft_counters(const RaftNode *node);
 

@@ -108,6 +108,10 @@ typedef struct RaftPeer
 	/* Primary's: where it has waited for more records, and since when. */
 	RaftPosition still_at;
 	uint64_t	still_since_ns;
+	uint64_t	followed_ns;	/* when it was last seen to follow, */
+	uint64_t	followed_session;	/* and in which session */
+	bool		is_away;		/* it has been missed since */
+	uint64_t	back_ns;		/* when its last absence ended */
 } RaftPeer;
 
 struct RaftNode
@@ -210,6 +214,8 @@ struct RaftNode
 	bool		is_data_leaving;	/* marked in this life */
 	int32_t		term_leader;	/* heard in this term, also if it is silent by
 								 * now; or RAFT_NO_NODE */
+	bool		is_cold;		/* see cold_start.c */
+	uint64_t	cold_until_ns;	/* end of its wait; 0: none has begun */
 
 	RaftPeer	peers[RAFT_MAX_NODES];
 	RaftCounters counters;
@@ -351,6 +357,7 @@ extern RaftRefusal primary_refusal(RaftNode *node, const RaftMessage *message);
 extern void primary_tell(const RaftNode *node, RaftMessage *message);
 extern void primary_note_leader(RaftNode *node, const RaftMessage *heartbeat);
 extern void primary_begin_leadership(RaftNode *node);
+extern RaftResult primary_note_progress(RaftNode *node);
 extern void primary_expire(RaftNode *node);
 extern uint64_t primary_deadline(const RaftNode *node);
 extern RaftAllegiance primary_allegiance(const RaftNode *node);
@@ -360,6 +367,17 @@ extern void primary_learn_term(RaftNode *node);
 extern RaftResult primary_take_data(RaftNode *node, const RaftData *data);
 extern RaftResult primary_promote(RaftNode *node, const RaftData *data);
 extern RaftResult primary_mark_data(RaftNode *node);
+
+/* cold_start.c */
+
+/* It is time to campaign.  True: not yet, and the timer is set again. */
+extern bool cold_start_defers(RaftNode *node);
+
+/* For whom the node waits, or RAFT_NO_NODE. */
+extern int32_t cold_start_awaited(const RaftNode *node);
+
+/* The cluster turns out to be running: wait for nobody in this life. */
+extern void cold_start_end(RaftNode *node);
 
 /* stall.c */
 
@@ -372,6 +390,7 @@ extern void stall_watch(RaftNode *node);
 extern bool succession_has_all(const RaftNode *node, int32_t peer_id);
 extern bool succession_is_in_step(const RaftNode *node, int32_t peer_id);
 extern bool succession_is_eligible(const RaftNode *node, int32_t peer_id);
+extern bool succession_is_fresh(const RaftNode *node, const RaftPeer *peer);
 extern int32_t succession_first(const RaftNode *node);
 extern void succession_begin(RaftNode *node);
 extern void succession_rank_peers(RaftNode *node);
@@ -409,6 +428,9 @@ extern void acquaintance_note_peer(RaftNode *node, const RaftMessage *message);
 extern void acquaintance_note_round_trip(RaftNode *node, int32_t peer_id,
 										 uint64_t round_trip_ns);
 extern void acquaintance_tick(RaftNode *node);
+
+/* Has the peer said something of late, and heard what this node says? */
+extern bool acquaintance_is_in_touch(const RaftNode *node, const RaftPeer *peer);
 
 /* Does this node hear a majority, that hears it?  If not, ask. */
 extern bool acquaintance_vouches(RaftNode *node, int32_t peer_id);

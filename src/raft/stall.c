@@ -16,28 +16,46 @@
  */
 #include "raft_node.h"
 
-/*
- * Does the peer follow this primary, and lack records?  A few lost datagrams
- * change nothing.  A network that was away does: its streams need time to
- * connect again.
- */
-static bool
-awaits_records(const RaftNode *node, int32_t peer_id)
-{
-	const RaftPeer *peer = &node->peers[peer_id];
+/* A standby that is back has this part of the timeout to connect, at least. */
+#define RECONNECT_DIVISOR	5
 
+/* A few lost datagrams change nothing. */
+static bool
+follows(const RaftNode *node, const RaftPeer *peer)
+{
 	return node->data.state == RAFT_DATA_PRIMARY && peer->acknowledged_ns != 0 &&
 		node->now_ns - peer->acknowledged_ns < node->config.timings.election_timeout_min_ns &&
-		peer->data_state == RAFT_DATA_STANDBY && !succession_has_all(node, peer_id);
+		peer->data_state == RAFT_DATA_STANDBY;
 }
 
+/* A restart can set a position back, which is no progress. */
 static bool
 stands_still(const RaftNode *node, int32_t peer_id)
 {
 	const RaftPeer *peer = &node->peers[peer_id];
 
-	return awaits_records(node, peer_id) &&
-		raft_compare_positions(&peer->position, &peer->still_at) == 0;
+	return !succession_has_all(node, peer_id) &&
+		raft_compare_positions(&peer->position, &peer->still_at) <= 0;
+}
+
+/*
+ * After a network fault the wait starts again, as TCP may take that long to
+ * resume.  A standby that has restarted connects at once, so its wait goes on.
+ * The time of its absence counts too, but for no more than it had waited before:
+ * any standby of a busy primary lacks some records when it stops.
+ */
+static void
+note_return(const RaftNode *node, RaftPeer *peer)
+{
+	uint64_t	waited_ns = peer->followed_ns - peer->still_since_ns;
+	uint64_t	away_ns = node->now_ns - peer->followed_ns;
+
+	if (peer->session == peer->followed_session)
+		peer->still_since_ns = node->now_ns;
+	else if (away_ns > waited_ns)
+		peer->still_since_ns += away_ns - waited_ns;
+	peer->is_away = false;
+	peer->back_ns = node->now_ns;
 }
 
 void
@@ -49,10 +67,18 @@ stall_watch(RaftNode *node)
 	{
 		RaftPeer   *peer = &node->peers[i];
 
-		if (stands_still(node, i))
+		if (!follows(node, peer))
+		{
+			peer->is_away = true;
 			continue;
+		}
+		if (peer->is_away)
+			note_return(node, peer);
+		if (!stands_still(node, i))
+			peer->still_since_ns = node->now_ns;
 		peer->still_at = peer->position;
-		peer->still_since_ns = node->now_ns;
+		peer->followed_ns = node->now_ns;
+		peer->followed_session = peer->session;
 	}
 }
 
@@ -68,7 +94,9 @@ raft_is_stalled(const RaftNode *node, uint64_t timeout_ns, const RaftPosition *n
 	{
 		const RaftPeer *peer = &node->peers[i];
 
-		if (stands_still(node, i) && node->now_ns - peer->still_since_ns >= timeout_ns &&
+		if (follows(node, peer) && !peer->is_away && stands_still(node, i) &&
+			node->now_ns - peer->still_since_ns >= timeout_ns &&
+			node->now_ns - peer->back_ns >= timeout_ns / RECONNECT_DIVISOR &&
 			raft_compare_positions(&peer->position, needed) >= 0)
 			stalled++;
 	}

@@ -108,6 +108,8 @@ raft_step(RaftNode *node, const RaftInput *input)
 		case RAFT_INPUT_RENEWED:
 			renewal_done(node);
 			break;
+		case RAFT_INPUT_PROGRESS:
+			return primary_note_progress(node);
 		case RAFT_INPUT_PERSISTED:
 		case RAFT_INPUT_PERSIST_FAILED:
 			break;

@@ -29,8 +29,8 @@
  */
 #define IN_STEP_BYTES			(UINT64_C(16) << 20)
 
-static bool
-is_fresh(const RaftNode *node, const RaftPeer *peer)
+bool
+succession_is_fresh(const RaftNode *node, const RaftPeer *peer)
 {
 	uint64_t	fresh = RAFT_FRESH_HEARTBEATS * node->config.timings.heartbeat_interval_ns;
 
@@ -44,7 +44,7 @@ succession_is_eligible(const RaftNode *node, int32_t peer_id)
 {
 	const RaftPeer *peer = &node->peers[peer_id];
 
-	return peer_id != node->config.node_id && is_fresh(node, peer) &&
+	return peer_id != node->config.node_id && succession_is_fresh(node, peer) &&
 		peer->standing == RAFT_MEMBER && !peer->abstains && peer->priority > 0 &&
 		(!node->config.failover || peer->data_state == RAFT_DATA_STANDBY);
 }
@@ -106,6 +106,39 @@ succession_first(const RaftNode *node)
 			first = i;
 	}
 	return first;
+}
+
+/*
+ * The standby with the newest data can win, if need be as a caretaker.  A node
+ * with marked data votes for it unless its bound is higher.
+ */
+bool
+raft_is_replaceable(const RaftNode *node, const RaftPosition *needed)
+{
+	RaftPosition newest = {0, 0};
+	int32_t		voters = 0;
+
+	if (!lease_is_valid(node) || succession_first(node) == RAFT_NO_NODE)
+		return false;
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		const RaftPeer *peer = &node->peers[i];
+
+		if (succession_is_fresh(node, peer) && peer->data_state == RAFT_DATA_STANDBY &&
+			raft_compare_positions(&peer->position, &newest) > 0)
+			newest = peer->position;
+	}
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		const RaftPeer *peer = &node->peers[i];
+
+		if (succession_is_fresh(node, peer) && peer->standing == RAFT_MEMBER &&
+			!peer->abstains && raft_is_known(&peer->position) &&
+			raft_compare_positions(&peer->position, &newest) <= 0)
+			voters++;
+	}
+	return voters >= quorum_size(node->config.node_count) &&
+		raft_compare_positions(&newest, needed) >= 0;
 }
 
 /* Leaders, at the start of a term: nobody has acknowledged anything yet. */

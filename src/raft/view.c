@@ -60,6 +60,9 @@ raft_view(const RaftNode *node, RaftView *view)
 	view->promote_to = primary_promote_to(node);
 	view->must_stop = primary_must_stop(node);
 	view->hand_over_to = primary_hand_over_to(node);
+	view->defers_to = cold_start_awaited(node);
+	if (view->defers_to != RAFT_NO_NODE)
+		view->defers_until_ns = node->cold_until_ns;
 }
 
 bool

@@ -122,6 +122,85 @@ test_unwritable_leader_resigns_and_goes_last(void **state)
 }
 
 static void
+test_progress_restarts_the_promotion_timeout(void **state)
+{
+	RaftInput	progress = {.type = RAFT_INPUT_PROGRESS};
+	Core		core;
+
+	(void) state;
+	core_start_standby(&core, 3, 5, 3, 100);
+	core_lead(&core);
+	for (int i = 0; i < 3; i++)
+	{
+		progress.now_ns = core.now_ns;
+		assert_int_equal(raft_step(core.raft, &progress), RAFT_OK);
+		answer_heartbeats(&core, core.config.promotion_timeout_ns - MS(200));
+		assert_int_equal(core_view(&core).role, RAFT_LEADER);
+	}
+	core_run_until(&core, core.now_ns + MS(300));
+	assert_int_equal(core_view(&core).role_reason, RAFT_REASON_NOT_WRITABLE);
+	core_free(&core);
+}
+
+static void
+start_promoted(Core *core, int32_t node_count)
+{
+	core_start_standby(core, node_count, 5, 3, 100);
+	if (node_count == 1)
+		core_run_until_role(core, RAFT_LEADER);
+	else
+		core_lead(core);
+	assert_int_equal(core_promote(core), RAFT_OK);
+	assert_int_equal(core_tell_data(core, RAFT_DATA_PROMOTING, 6, 101), RAFT_OK);
+}
+
+/* One standby is dead.  The other is cloned, catches up, and then gets no further. */
+static void
+test_leader_without_successor_waits_for_standbys(void **state)
+{
+	const RaftData marked = {RAFT_DATA_UNKNOWN, {3, 50}, false};
+	const RaftData stuck = {RAFT_DATA_STANDBY, {3, 100}, false};
+	Core		core;
+
+	(void) state;
+	start_promoted(&core, 3);
+	for (int i = 0; i < 100; i++)
+		core_run_until(&core, core.now_ns + SECONDS(1));
+	assert_int_equal(core_view(&core).role, RAFT_LEADER);
+	core_free(&core);
+
+	start_promoted(&core, 3);
+	core_hear_standbys(&core, 3 * core.config.promotion_timeout_ns - SECONDS(1), 1, &marked);
+	core_hear_standbys(&core, MS(800), 1, &stuck);
+	assert_int_equal(core_view(&core).role, RAFT_LEADER);
+	core_run_until(&core, core.now_ns + MS(300));
+	assert_int_equal(core_view(&core).role_reason, RAFT_REASON_NOT_WRITABLE);
+	core_free(&core);
+}
+
+/* The fault is this server's, and a restart may fix it. */
+static void
+test_stuck_leader_resigns_without_successor(void **state)
+{
+	Core		core;
+
+	(void) state;
+	core_start_standby(&core, 3, 5, 3, 100);
+	core_lead(&core);
+	assert_int_equal(core_promote(&core), RAFT_OK);
+	for (int i = 0; i < 31; i++)
+		core_run_until(&core, core.now_ns + SECONDS(1));
+	assert_true(core_view(&core).must_stop);
+	core_free(&core);
+
+	start_promoted(&core, 1);
+	for (int i = 0; i < 31; i++)
+		core_run_until(&core, core.now_ns + SECONDS(1));
+	assert_true(core_view(&core).must_stop);
+	core_free(&core);
+}
+
+static void
 test_writable_leader_stays(void **state)
 {
 	Core		core;
@@ -453,6 +532,9 @@ main(void)
 		cmocka_unit_test(test_no_promotion_without_a_lease),
 		cmocka_unit_test(test_no_promotion_on_top_of_a_later_timeline),
 		cmocka_unit_test(test_unwritable_leader_resigns_and_goes_last),
+		cmocka_unit_test(test_progress_restarts_the_promotion_timeout),
+		cmocka_unit_test(test_leader_without_successor_waits_for_standbys),
+		cmocka_unit_test(test_stuck_leader_resigns_without_successor),
 		cmocka_unit_test(test_writable_leader_stays),
 		cmocka_unit_test(test_lapsed_primary_gives_up_for_a_vote),
 		cmocka_unit_test(test_primary_gives_up_for_whoever_tells_of_a_higher_term),

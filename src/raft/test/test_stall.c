@@ -113,6 +113,58 @@ test_time_of_absence_does_not_count(void **state)
 	core_free(&core);
 }
 
+/* Node 2 is away for so long, and comes back in a new session, with less WAL. */
+static uint64_t
+time_to_stall_after_restart(uint64_t waited_ns, uint64_t away_ns)
+{
+	Core		core;
+	uint64_t	back_ns;
+	uint64_t	took_ns;
+
+	start_primary(&core, 3);
+	core_hear_standbys(&core, waited_ns, 2, &behind);
+	core_hear_standbys(&core, away_ns, 1, &behind);
+	back_ns = core.now_ns;
+	while (!is_stalled(&core) && core.now_ns < back_ns + 2 * LIMIT_NS)
+	{
+		uint64_t	round;
+
+		core_run_until(&core, core.now_ns + HEARTBEAT_NS);
+		round = core_sent(&core, RAFT_MESSAGE_HEARTBEAT, 1)->round;
+		for (int32_t from = 1; from <= 2; from++)
+		{
+			RaftMessage message = core_ack_message(&core, from, round, PROMISE_NS);
+
+			message.position = behind.position;
+			if (from == 2)
+			{
+				message.from_session += 100;
+				message.position.lsn--;
+			}
+			core_receive(&core, &message);
+		}
+	}
+	took_ns = core.now_ns - back_ns;
+	core_free(&core);
+	return took_ns;
+}
+
+static void
+test_restart_of_a_standby_resets_nothing(void **state)
+{
+	(void) state;
+	assert_in_range(time_to_stall_after_restart(SECONDS(3), SECONDS(2)), SECONDS(5), MS(5500));
+	assert_in_range(time_to_stall_after_restart(SECONDS(3), MS(500)), MS(6500), SECONDS(7));
+}
+
+static void
+test_restarted_standby_has_time_to_connect(void **state)
+{
+	(void) state;
+	assert_in_range(time_to_stall_after_restart(SECONDS(9), SECONDS(5)), SECONDS(2), MS(2500));
+	assert_true(time_to_stall_after_restart(2 * HEARTBEAT_NS, SECONDS(60)) > SECONDS(7));
+}
+
 static void
 test_lost_datagrams_change_nothing(void **state)
 {
@@ -181,6 +233,59 @@ test_promotion_does_not_count(void **state)
 	core_free(&core);
 }
 
+/* "count" standbys answer, with that data. */
+static bool
+is_replaceable(int32_t node_count, int32_t count, const RaftData *data, uint64_t needed_lsn)
+{
+	RaftPosition needed = {needed_lsn == 0 ? 0 : TERM, needed_lsn};
+	Core		core;
+	bool		result;
+
+	start_primary(&core, node_count);
+	core_hear_standbys(&core, SECONDS(1), count, data);
+	result = raft_is_replaceable(core.raft, &needed);
+	core_free(&core);
+	return result;
+}
+
+static void
+test_who_can_replace_a_primary(void **state)
+{
+	const RaftData marked = {RAFT_DATA_UNKNOWN, {TERM, END}, false};
+
+	(void) state;
+	for (int32_t node_count = 2; node_count <= 6; node_count++)
+	{
+		for (int32_t count = node_count / 2; count < node_count; count++)
+			assert_int_equal(is_replaceable(node_count, count, &behind, 0), 2 * count > node_count);
+	}
+	assert_false(is_replaceable(3, 2, &marked, 0));
+	assert_true(is_replaceable(3, 2, &behind, behind.position.lsn));
+	assert_false(is_replaceable(3, 2, &behind, behind.position.lsn + 1));
+}
+
+static void
+test_marked_node_must_be_able_to_vote(void **state)
+{
+	const RaftPosition nothing = {0, 0};
+	const RaftPosition bounds[] = {behind.position, {TERM, END}, nothing};
+	Core		core;
+
+	(void) state;
+	start_primary(&core, 3);
+	core_hear_standbys(&core, SECONDS(1), 2, &behind);
+	for (int i = 0; i < 3; i++)
+	{
+		RaftMessage probe = core_message(&core, RAFT_MESSAGE_PROBE, 2, TERM);
+
+		probe.data_state = RAFT_DATA_UNKNOWN;
+		probe.position = bounds[i];
+		core_receive(&core, &probe);
+		assert_int_equal(raft_is_replaceable(core.raft, &nothing), i == 0);
+	}
+	core_free(&core);
+}
+
 int
 main(void)
 {
@@ -190,10 +295,14 @@ main(void)
 		cmocka_unit_test(test_slow_standbys_do_not_count),
 		cmocka_unit_test(test_time_of_mending_does_not_count),
 		cmocka_unit_test(test_time_of_absence_does_not_count),
+		cmocka_unit_test(test_restart_of_a_standby_resets_nothing),
+		cmocka_unit_test(test_restarted_standby_has_time_to_connect),
 		cmocka_unit_test(test_lost_datagrams_change_nothing),
 		cmocka_unit_test(test_others_must_be_a_majority),
 		cmocka_unit_test(test_another_one_must_be_meant_to_lead),
 		cmocka_unit_test(test_promotion_does_not_count),
+		cmocka_unit_test(test_who_can_replace_a_primary),
+		cmocka_unit_test(test_marked_node_must_be_able_to_vote),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -309,7 +309,8 @@ database_heal(World *world)
 
 /*
  * How long it may take until a primary that does not lead has stopped, recovered,
- * and votes again, or until an elected standby takes writes.
+ * and votes again, or until an elected standby takes writes; and the wait of a
+ * node that has just started.
  */
 uint64_t
 database_patience_ns(const World *world)
@@ -324,7 +325,8 @@ database_patience_ns(const World *world)
 		if (world->in_core[i] && promise_ns < world->hosts[i].disk.confirmed.max_promise_ns)
 			promise_ns = world->hosts[i].disk.confirmed.max_promise_ns;
 	}
-	return promise_ns * 13 / 10 + 200 * (uint64_t) world->options.database_us * SIM_US;
+	return promise_ns * 13 / 10 + 200 * (uint64_t) world->options.database_us * SIM_US +
+		SIM_COLD_START_TIMEOUTS * world_timeout_ns(world);
 }
 
 /*
@@ -366,6 +368,8 @@ database_note_view(World *world, Host *host, const RaftView *former)
 	const RaftView *view = &host->view;
 	const RaftDataMark *mark = &view->data_mark;
 
+	if (view->defers_until_ns > former->defers_until_ns)
+		world_cover(world, COVER_DATA_COLD_START);
 	if (!world->options.failover || former->generation == view->generation)
 		return;
 	if (former->data_mark.is_set && !mark->is_set)
@@ -505,6 +509,7 @@ end_promotion(World *world, Host *host)
 {
 	Database   *database = &host->database;
 	uint32_t	former = world->records[database->flushed].timeline;
+	RaftInput	progress = {.type = RAFT_INPUT_PROGRESS};
 
 	world_cover(world, COVER_DATA_PROMOTED);
 	if (host->view.role != RAFT_LEADER || host->view.term != database->timeline)
@@ -516,6 +521,8 @@ end_promotion(World *world, Host *host)
 	database->upstream = RAFT_NO_NODE;
 	database->writer = commits_new_writer(world, host, database->timeline);
 	database_change(host, DATABASE_PRIMARY);
+	if (ticker_is_free(world, host) && ticker_feed(world, host, &progress) == RAFT_OK)
+		world_cover(world, COVER_DATA_PROGRESS);
 }
 
 static void

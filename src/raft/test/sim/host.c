@@ -83,6 +83,8 @@ host_start(World *world, Host *host)
 	host->config.failover = world->options.failover != 0;
 	host->config.promotion_timeout_ns = world_timeout_ns(world) / 100 *
 		(uint64_t) world->options.promotion_limit_percent;
+	host->config.waits_for_standbys = true;
+	host->config.cold_start_wait_ns = SIM_COLD_START_TIMEOUTS * world_timeout_ns(world);
 	host->wire.fingerprint = wire_fingerprint(count, "sim");
 	host->wire.node_id = host->id;
 	host->wire.node_count = count;

@@ -482,6 +482,8 @@ typedef enum Coverage
 	COVER_DATA_COMMITTED,
 	COVER_DATA_COMMITTED_DEPOSED,
 	COVER_DATA_NOT_WRITABLE,
+	COVER_DATA_PROGRESS,
+	COVER_DATA_COLD_START,
 	COVER_DATA_STALLED,
 	COVER_DATA_WALLED_OFF,
 	COVER_DATA_LAPSED,
@@ -700,6 +702,9 @@ typedef enum DatabaseState
 
 /* pg_leader.stall_timeout, in election timeouts: as by default. */
 #define SIM_STALL_TIMEOUTS	10
+
+/* Likewise, RaftConfig.cold_start_wait_ns. */
+#define SIM_COLD_START_TIMEOUTS	5
 
 typedef struct Database
 {

@@ -1,0 +1,70 @@
+/*-------------------------------------------------------------------------
+ *
+ * cold_start.c
+ *		After a start of all nodes, the one with the newest data campaigns first.
+ *
+ * Any majority can elect a leader that has every acknowledged commit.  But a
+ * node with more WAL than that leader has diverged, and needs a rewind.  After a
+ * power cut that is usually the former primary, which also recovers longest.
+ *
+ * So a node that has not known a leader since its start does not campaign while
+ * it hears a peer that is still recovering, or has newer data.  It votes all the
+ * same, and its wait has an end, so no guarantee depends on this rule.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "raft_node.h"
+
+/* Marked data is told as unknown too, but with its bound, if there is one. */
+static bool
+may_be_newer(const RaftNode *node, const RaftPeer *peer)
+{
+	if (!acquaintance_is_in_touch(node, peer) || peer->standing != RAFT_MEMBER ||
+		peer->database != node->config.database)
+		return false;
+	if (peer->data_state == RAFT_DATA_UNKNOWN)
+		return !raft_is_known(&peer->position);
+	return peer->data_state == RAFT_DATA_STANDBY &&
+		raft_compare_positions(&peer->position, &node->data.position) > 0;
+}
+
+int32_t
+cold_start_awaited(const RaftNode *node)
+{
+	if (node->role != RAFT_FOLLOWER || node->now_ns >= node->cold_until_ns)
+		return RAFT_NO_NODE;
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		if (may_be_newer(node, &node->peers[i]))
+			return i;
+	}
+	return RAFT_NO_NODE;
+}
+
+bool
+cold_start_defers(RaftNode *node)
+{
+	bool		begins = node->is_cold && node->cold_until_ns == 0;
+
+	if (begins)
+		node->cold_until_ns = node->now_ns + node->config.cold_start_wait_ns;
+	if (cold_start_awaited(node) == RAFT_NO_NODE)
+	{
+		if (begins)
+			node->cold_until_ns = 0;
+		return false;
+	}
+
+	/* Nothing else would tell soon that the peer has finished its recovery. */
+	acquaintance_probe_again(node);
+	node->election_deadline_ns = node->now_ns + node->config.timings.heartbeat_interval_ns +
+		raft_random_below(node, timings_delta_ns(node));
+	return true;
+}
+
+void
+cold_start_end(RaftNode *node)
+{
+	node->is_cold = false;
+	node->cold_until_ns = 0;
+}
