@@ -165,7 +165,7 @@ test_views_show_what_has_changed(void **state)
 	RaftView	new_view;
 
 	memset(&old, 0, sizeof(old));
-	old.hand_over_to = old.confirms.leader = RAFT_NO_NODE;
+	old.hand_over_to = old.defers_to = old.confirms.leader = RAFT_NO_NODE;
 	new_view = old;
 	assert_true(event_fields_changed(&old, &new_view) == 0);
 
@@ -212,6 +212,7 @@ test_the_longest_lines_fit(void **state)
 		memset(&event.of, 0xff, sizeof(event.of));
 		if (type == LOG_EVENT_IN_INIT)
 			event.of.init.confirmed = event.of.init.config.failover =
+				event.of.init.config.waits_for_standbys =
 				event.of.init.durable.data_mark.is_set = true;
 		else if (type == LOG_EVENT_OUT_VIEW)
 			event.of.view.view.abstains = event.of.view.view.awaits_successor =
