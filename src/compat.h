@@ -46,6 +46,10 @@
 #define InitMaterializedSRF(fcinfo, flags)	SetSingleFuncCall(fcinfo, flags)
 #endif
 
+#if PG_VERSION_NUM < 160000
+#define pgstat_get_local_beentry_by_index(index)	pgstat_fetch_stat_local_beentry(index)
+#endif
+
 /* 17 asks for a resource owner, and NULL is none; before it was a context. */
 static inline WaitEventSet *
 compat_create_wait_event_set(int event_count)

@@ -438,7 +438,7 @@ define_failover(void)
 							16384, 0, INT_MAX,
 							PGC_SIGHUP, GUC_UNIT_MB, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_leader.stall_timeout",
-							"Sets the time after which a primary resigns if a majority of the nodes answers it, but receives none of its WAL.",
+							"Sets the time after which a primary resigns if it cannot serve clients, or its standbys receive no WAL.",
 							"Zero disables the timeout.",
 							&config_stall_timeout_ms,
 							10000, 0, INT_MAX,

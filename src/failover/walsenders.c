@@ -32,19 +32,41 @@ walsenders_include(pid_t pid)
 	return find_sender(pid) != NULL;
 }
 
-XLogRecPtr
-walsenders_flushed_by(int32 node_id)
+static void
+read_positions(int32 node_id, XLogRecPtr *sent, XLogRecPtr *flushed)
 {
 	pid_t		pid = (pid_t) pg_atomic_read_u32(&shared_state->failover.followers[node_id]);
 	WalSnd	   *sender = find_sender(pid);
-	XLogRecPtr	flushed = InvalidXLogRecPtr;
 
+	*sent = *flushed = InvalidXLogRecPtr;
 	if (sender == NULL)
-		return InvalidXLogRecPtr;
+		return;
 	SpinLockAcquire(&sender->mutex);
 	if (sender->pid == pid)
-		flushed = sender->flush;
+	{
+		*sent = sender->sentPtr;
+		*flushed = sender->flush;
+	}
 	SpinLockRelease(&sender->mutex);
+}
+
+XLogRecPtr
+walsenders_sent_to(int32 node_id)
+{
+	XLogRecPtr	sent;
+	XLogRecPtr	flushed;
+
+	read_positions(node_id, &sent, &flushed);
+	return sent;
+}
+
+XLogRecPtr
+walsenders_flushed_by(int32 node_id)
+{
+	XLogRecPtr	sent;
+	XLogRecPtr	flushed;
+
+	read_positions(node_id, &sent, &flushed);
 	return flushed;
 }
 

@@ -12,6 +12,9 @@
 
 extern bool walsenders_include(pid_t pid);
 
+/* How far WAL was sent to a member; 0: it does not follow. */
+extern XLogRecPtr walsenders_sent_to(int32 node_id);
+
 /* What a member says to have on disk; 0: nothing, or it does not follow. */
 extern XLogRecPtr walsenders_flushed_by(int32 node_id);
 

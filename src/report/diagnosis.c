@@ -288,6 +288,15 @@ diagnosis_self(StringInfo out, const RaftView *view, const RaftPeerView *peers,
 		diagnosis_separate(out, start);
 		appendStringInfoString(out, "this node resigned and is waiting for a new leader");
 	}
+	if (view->defers_until_ns > now_ns)
+	{
+		diagnosis_separate(out, start);
+		appendStringInfo(out, "this node is waiting for node %d, which %s, and will campaign in %s at the latest",
+						 view->defers_to,
+						 peers[view->defers_to].data_state == RAFT_DATA_STANDBY ?
+						 "has newer data" : "is still recovering",
+						 diagnosis_duration(now_ns, view->defers_until_ns));
+	}
 	if (view->leader_id == RAFT_NO_NODE && view->timings.priority == 0)
 	{
 		diagnosis_separate(out, start);

@@ -25,6 +25,7 @@ failover_state_init(FailoverState *state)
 	pg_atomic_init_u32(&state->unjoined_timeline, 0);
 	pg_atomic_init_u32(&state->is_consistent, 0);
 	pg_atomic_init_u64(&state->without_quorum, 0);
+	pg_atomic_init_u32(&state->probe_port, 0);
 	for (int i = 0; i < RAFT_MAX_NODES; i++)
 	{
 		pg_atomic_init_u32(&state->followers[i], 0);

@@ -61,6 +61,9 @@ typedef struct FailoverState
 	/* Up to where this primary has written with commit_quorum off; 0: never. */
 	pg_atomic_uint64 without_quorum;
 
+	/* From which TCP port the ticker probes its own server; 0: from none. */
+	pg_atomic_uint32 probe_port;
+
 	/* By node id: the walsender that serves it; 0: none does. */
 	pg_atomic_uint32 followers[RAFT_MAX_NODES];
 
