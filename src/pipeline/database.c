@@ -151,17 +151,31 @@ database_end_caretaking(Drive *drive, DatabaseCarryOut carry_out)
 }
 
 /*
- * What was committed without a quorum may be on this server alone, so it stays
- * until the others have that.  Standbys tell their positions with each heartbeat
- * only, so a shorter time than an election timeout would show nothing.
+ * Standbys tell their positions with each heartbeat only, so a shorter time than an
+ * election timeout would show nothing.
  */
+uint64
+database_stall_timeout_ns(const RaftView *view)
+{
+	return Max(config_stall_timeout_ms * CLOCK_NS_PER_MS, view->timings.election_timeout_min_ns);
+}
+
+RaftPosition
+database_needed_position(const RaftView *view)
+{
+	RaftPosition needed = {.lsn = pg_atomic_read_u64(&shared_state->failover.without_quorum)};
+
+	if (needed.lsn != 0)
+		needed.timeline = view->term;
+	return needed;
+}
+
 void
 database_end_stall(Drive *drive, DatabaseCarryOut carry_out)
 {
 	FailoverState *failover = &shared_state->failover;
-	RaftPosition needed = {.lsn = pg_atomic_read_u64(&failover->without_quorum)};
-	uint64		timeout_ns = Max(config_stall_timeout_ms * CLOCK_NS_PER_MS,
-								 drive->view.timings.election_timeout_min_ns);
+	RaftPosition needed = database_needed_position(&drive->view);
+	uint64		timeout_ns = database_stall_timeout_ns(&drive->view);
 	RaftInput	input = {RAFT_INPUT_STEP_DOWN};
 
 	if (drive->view.data.state != RAFT_DATA_PRIMARY)
@@ -174,8 +188,6 @@ database_end_stall(Drive *drive, DatabaseCarryOut carry_out)
 		pg_atomic_write_u64(&failover->without_quorum, data.position.lsn);
 		return;
 	}
-	if (needed.lsn != 0)
-		needed.timeline = drive->view.term;
 	if (config_stall_timeout_ms == 0 || !raft_is_stalled(drive->node, timeout_ns, &needed))
 		return;
 	input.of.reason = RAFT_REASON_STALLED;

@@ -51,6 +51,15 @@ extern bool database_may_resign(Drive *drive, const ControlCall *call,
 /* A node that is never to lead does so until another one can. */
 extern void database_end_caretaking(Drive *drive, DatabaseCarryOut carry_out);
 
+/* pg_leader.stall_timeout as it applies, unless it is 0. */
+extern uint64 database_stall_timeout_ns(const RaftView *view);
+
+/*
+ * What a successor must have, as it was committed without a quorum and may be on
+ * this server alone; all zero: nothing was.
+ */
+extern RaftPosition database_needed_position(const RaftView *view);
+
 /* Each turn: a primary resigns if pg_leader.stall_timeout has passed. */
 extern void database_end_stall(Drive *drive, DatabaseCarryOut carry_out);
 

@@ -31,6 +31,8 @@
 #include "pipeline/bootstrap.h"
 #include "pipeline/database.h"
 #include "pipeline/drive.h"
+#include "pipeline/health_watch.h"
+#include "pipeline/promotion_watch.h"
 #include "pipeline/publication.h"
 #include "pipeline/queues.h"
 #include "postmaster/interrupt.h"
@@ -73,11 +75,10 @@
 #define EVENTS_PER_ENTRY		32
 
 /*
- * An elected node that does not take writes by then gives up.  Until it may be
- * promoted it replays what it has received, which can take long, and no other one
- * would be faster.
+ * After a cold start, the wait for a node that may have newer data.  It trades the
+ * downtime against that node's rewind, after which the cluster lacks a standby.
  */
-#define PROMOTION_TIMEOUT_NS	(60 * CLOCK_NS_PER_S)
+#define COLD_START_WAIT_NS		(15 * CLOCK_NS_PER_S)
 
 /* Messages taken from the inbox before timers get their turn. */
 #define MESSAGES_PER_TURN(node_count)	Max(4 * (node_count), 64)
@@ -631,11 +632,13 @@ start_node(uint64 session)
 	config.session = session;
 	config.advertised_port = (uint16_t) PostPortNumber;
 	config.failover = config_failover;
-	config.promotion_timeout_ns = PROMOTION_TIMEOUT_NS;
+	config.promotion_timeout_ns = promotion_timeout_ns();
 	if (config_failover)
 	{
 		config.database = GetSystemIdentifier();
 		config.proves_streams = auth_enabled();
+		config.waits_for_standbys = true;
+		config.cold_start_wait_ns = COLD_START_WAIT_NS;
 	}
 
 	now_ns = clock_now_ns();
@@ -886,6 +889,8 @@ pg_leader_ticker_main(Datum main_arg)
 			database_serve_promotion(&ticker.drive, carry_out);
 			database_mark_data(&ticker.drive, carry_out);
 			database_end_stall(&ticker.drive, carry_out);
+			promotion_watch(&ticker.drive, carry_out);
+			health_watch(&ticker.drive, carry_out);
 			bootstrap_report(&ticker.drive.view, ticker.publication.next.conflict_note);
 		}
 		serve_request();

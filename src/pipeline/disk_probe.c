@@ -1,0 +1,304 @@
+/*-------------------------------------------------------------------------
+ *
+ * disk_probe.c
+ *		Finds out whether the server's disks take writes, without waiting for them.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "access/xlog_internal.h"
+#include "clock.h"
+#include "common/file_perm.h"
+#include "config.h"
+#include "miscadmin.h"
+#include "nodes/pg_list.h"
+#include "pipeline/disk_probe.h"
+#include "process/child_process.h"
+#include "process/worker.h"
+#include "storage/ipc.h"
+#include "utils/memutils.h"
+#include "utils/pidfile.h"
+
+/* Removed as soon as it is open. */
+#define PROBE_FILE_NAME		"pg_leader.probe"
+
+#define TABLESPACES			"pg_tblspc"
+
+/*
+ * The child keeps its files open.  Overwriting one takes no commit of the file
+ * system's journal, which would wait for other processes' data.
+ */
+typedef struct ProbeFile
+{
+	char		directory[MAXPGPATH];
+	int			fd;				/* -1: not open */
+	bool		is_wanted;		/* in the present round */
+}			ProbeFile;
+
+/* Each process has its own; the child sends it whenever it has changed. */
+static DiskProbe probe;
+
+static int	child_socket = -1;
+static pid_t child_pid = 0;
+static uint64 asked_ns;
+
+/*
+ * The child
+ */
+
+static List *files = NIL;
+
+static void
+report(int socket)
+{
+	probe.steps++;
+	if (!child_process_send(socket, &probe, sizeof(probe)))
+		_exit(0);
+}
+
+/* The postmaster notes it before it tells the first of its processes. */
+static bool
+is_postmaster_stopping(void)
+{
+	FILE	   *file = fopen("postmaster.pid", "r");
+	char		line[MAXPGPATH + 1];
+	int			number = 0;
+
+	if (file == NULL)
+		return false;
+	while (number < LOCK_FILE_LINE_PM_STATUS && fgets(line, sizeof(line), file) != NULL)
+		number++;
+	(void) fclose(file);
+	return number == LOCK_FILE_LINE_PM_STATUS && strcmp(line, PM_STATUS_STOPPING "\n") == 0;
+}
+
+static void
+want_directory(const char *directory)
+{
+	ProbeFile  *file;
+	ListCell   *cell;
+
+	foreach(cell, files)
+	{
+		file = lfirst(cell);
+		if (strcmp(file->directory, directory) == 0)
+		{
+			file->is_wanted = true;
+			return;
+		}
+	}
+	file = palloc(sizeof(*file));
+	strlcpy(file->directory, directory, sizeof(file->directory));
+	file->fd = -1;
+	file->is_wanted = true;
+	files = lappend(files, file);
+}
+
+/* One without a link is in the data directory, and a file would keep it there. */
+static void
+want_tablespaces(void)
+{
+	DIR		   *directory = opendir(TABLESPACES);
+	struct dirent *entry;
+
+	if (directory == NULL)
+		return;
+	/* cppcheck-suppress readdirCalled; there is one thread */
+	while ((entry = readdir(directory)) != NULL)
+	{
+		char		path[MAXPGPATH];
+		struct stat status;
+
+		snprintf(path, sizeof(path), TABLESPACES "/%s", entry->d_name);
+		if (strspn(entry->d_name, "0123456789") == strlen(entry->d_name) &&
+			lstat(path, &status) == 0 && S_ISLNK(status.st_mode))
+			want_directory(path);
+	}
+	closedir(directory);
+}
+
+static void
+close_file(ProbeFile * file)
+{
+	if (file->fd >= 0)
+		(void) close(file->fd);
+	file->fd = -1;
+}
+
+/* Returns an errno, or 0. */
+static int
+write_file(ProbeFile * file)
+{
+	char		path[MAXPGPATH + sizeof(PROBE_FILE_NAME)];
+
+	if (access(file->directory, W_OK) != 0)
+		return errno;
+	if (file->fd < 0)
+	{
+		snprintf(path, sizeof(path), "%s/%s", file->directory, PROBE_FILE_NAME);
+		file->fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK, pg_file_create_mode);
+
+		/* Whatever else has this name says nothing of the disk. */
+		if (file->fd < 0)
+			return errno == EROFS || errno == EIO ? errno : 0;
+		(void) unlink(path);
+	}
+	if (pwrite(file->fd, &probe.steps, sizeof(probe.steps), 0) < 0 || fdatasync(file->fd) != 0)
+		return errno;
+	return 0;
+}
+
+/*
+ * A full disk is none of the probe's business: the standbys' disks hold the same,
+ * and it takes a primary to delete something.  A tablespace may have been dropped.
+ */
+static bool
+is_fault(int error)
+{
+	return error != 0 && error != ENOSPC && error != EDQUOT && error != ENOMEM && error != ENOENT;
+}
+
+static bool
+is_on_wal_disk(const char *directory)
+{
+	struct stat own;
+	struct stat wal;
+
+	return stat(directory, &own) == 0 && stat(XLOGDIR, &wal) == 0 && own.st_dev == wal.st_dev;
+}
+
+static void
+probe_disks(int socket)
+{
+	const		ProbeFile *failed = NULL;
+	int			first_error = 0;
+	ListCell   *cell;
+
+	probe.is_under_way = true;
+	probe.is_stopping = is_postmaster_stopping();
+	want_directory(XLOGDIR);
+	want_directory(DataDir);
+	want_directory(config_state_directory);
+	want_tablespaces();
+	foreach(cell, files)
+	{
+		ProbeFile  *file = lfirst(cell);
+		int			error;
+
+		strlcpy(probe.directory, file->directory, sizeof(probe.directory));
+		probe.is_wal_disk = false;
+		report(socket);
+		if (!file->is_wanted)
+		{
+			close_file(file);
+			pfree(file);
+			files = foreach_delete_current(files, cell);
+			continue;
+		}
+		file->is_wanted = false;
+		probe.is_wal_disk = is_on_wal_disk(file->directory);
+		report(socket);
+		error = write_file(file);
+		if (error != 0)
+			close_file(file);
+		if (is_fault(error) && failed == NULL)
+		{
+			failed = file;
+			first_error = error;
+		}
+	}
+	probe.error = first_error;
+	if (failed != NULL)
+		strlcpy(probe.failed_directory, failed->directory, sizeof(probe.failed_directory));
+	probe.is_under_way = false;
+	report(socket);
+}
+
+static void
+run_child(int socket, const void *argument)
+{
+	char		request;
+
+	MemoryContextSwitchTo(TopMemoryContext);
+	while (child_process_receive(socket, &request, sizeof(request)))
+		probe_disks(socket);
+}
+
+/*
+ * The ticker
+ */
+
+static void
+end_child(int code, Datum argument)
+{
+	if (child_socket < 0)
+		return;
+	close(child_socket);
+	child_socket = -1;
+	child_process_end(child_pid, probe.is_under_way ? asked_ns : clock_now_ns());
+	probe.is_under_way = false;
+	probe.error = 0;
+}
+
+static bool
+start_child(void)
+{
+	static const ChildPlan plan = {.title = "probe",.end = CHILD_ENDS_AT_ONCE,.run = run_child};
+	static LogLimit limit;
+	uint64		suppressed;
+	int			start_errno;
+
+	if (child_pid == 0)
+		on_proc_exit(end_child, (Datum) 0);
+	child_pid = child_process_start(&plan, &child_socket);
+	start_errno = errno;
+	if (child_pid < 0 && worker_may_log(&limit, clock_now_ns(), &suppressed))
+	{
+		errno = start_errno;
+		ereport(LOG,
+				(errcode(ERRCODE_INSUFFICIENT_RESOURCES),
+				 errmsg("could not start the process that checks the disks: %m")));
+	}
+	return child_pid > 0;
+}
+
+static bool
+has_report(void)
+{
+	struct pollfd readable = {.fd = child_socket,.events = POLLIN};
+
+	return child_socket >= 0 && poll(&readable, 1, 0) > 0;
+}
+
+const		DiskProbe *
+disk_probe_poll(bool begin)
+{
+	DiskProbe	received;
+
+	/* A report is sent in one piece, so this does not wait. */
+	while (has_report())
+	{
+		if (child_process_receive(child_socket, &received, sizeof(received)))
+			probe = received;
+		else
+		{
+			probe.is_under_way = false;
+			end_child(0, (Datum) 0);
+		}
+	}
+	if (begin && !probe.is_under_way && (child_socket >= 0 || start_child()))
+	{
+		asked_ns = clock_now_ns();
+		probe.is_under_way = child_process_send(child_socket, "", 1);
+		probe.is_wal_disk = false;
+		strlcpy(probe.directory, DataDir, sizeof(probe.directory));
+	}
+	return &probe;
+}

@@ -1,0 +1,33 @@
+/*-------------------------------------------------------------------------
+ *
+ * disk_probe.h
+ *		Finds out whether the server's disks take writes, without waiting for them.
+ *
+ * A child of the ticker writes and syncs a few bytes in pg_wal, the data
+ * directory, the state directory and each tablespace.  Its files have no names,
+ * so backups and rewinds do not meet them.  It also reads postmaster.pid, which
+ * the ticker must not wait for either.
+ *
+ * For the ticker alone.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_DISK_PROBE_H
+#define PG_LEADER_DISK_PROBE_H
+
+typedef struct DiskProbe
+{
+	uint64		steps;			/* grows whenever the child gets further */
+	bool		is_under_way;	/* a round is, and has come to: */
+	char		directory[MAXPGPATH];
+	bool		is_wal_disk;	/* on the file system of pg_wal */
+
+	int			error;			/* errno of the last whole round, or 0 */
+	char		failed_directory[MAXPGPATH];
+	bool		is_stopping;	/* the postmaster has begun a shutdown */
+}			DiskProbe;
+
+/* Take the child's reports; with "begin", start a round unless one is under way. */
+extern const DiskProbe *disk_probe_poll(bool begin);
+
+#endif							/* PG_LEADER_DISK_PROBE_H */

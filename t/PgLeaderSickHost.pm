@@ -1,0 +1,105 @@
+
+=head1 NAME
+
+PgLeaderSickHost - a replicated database whose hosts can be given faults
+
+=head1 SYNOPSIS
+
+  my $database = PgLeaderSickHost->new(steady => 1);
+  my $primary  = $database->start_database;
+  $database->begin_fault($primary, 'disk_hangs');
+
+=head1 DESCRIPTION
+
+A L<PgLeaderDatabase> whose servers load "sick_host.c", which lists the faults.
+
+=cut
+
+package PgLeaderSickHost;
+
+use strict;
+use warnings;
+
+use parent qw(PgLeaderDatabase);
+
+use PgLeaderBuild;
+use PostgreSQL::Test::Utils;
+
+# A server that hangs could not be stopped after a failure.
+my %faults;
+END { unlink keys %faults }
+
+sub start
+{
+	my ($self, @ids) = @_;
+
+	local $ENV{LD_PRELOAD} = PgLeaderBuild::module('sick_host');
+	return $self->SUPER::start(@ids);
+}
+
+=head1 METHODS
+
+=over
+
+=item $database->begin_fault($id, $name), $database->end_fault($id, $name)
+
+=cut
+
+sub begin_fault
+{
+	my ($self, $id, $name) = @_;
+	my $flag = $self->node($id)->basedir . "/$name";
+
+	$faults{$flag} = 1;
+	append_to_file($flag, '');
+	return;
+}
+
+sub end_fault
+{
+	my ($self, $id, $name) = @_;
+
+	unlink $self->node($id)->basedir . "/$name"
+	  or die "could not end fault $name: $!";
+	return;
+}
+
+=item $database->launch($id)
+
+Starts a node without waiting for it to accept connections.
+
+=cut
+
+sub launch
+{
+	my ($self, $id) = @_;
+	my $node = $self->node($id);
+
+	local $ENV{LD_PRELOAD} = PgLeaderBuild::module('sick_host');
+	system_or_bail('pg_ctl', '-W', '-D', $node->data_dir, '-l',
+		$node->logfile, 'start');
+	$self->wait_for(sub { -s $node->data_dir . '/postmaster.pid' },
+		"the postmaster of node $id");
+	$node->_update_pid(1);
+	$self->{running}{$id} = 1;
+	return;
+}
+
+=item $database->wait_for_note($id, $pattern)
+
+=cut
+
+sub wait_for_note
+{
+	my ($self, $id, $pattern) = @_;
+
+	return $self->wait_for(
+		sub { (($self->try_status($id) // {})->{note} // '') =~ $pattern },
+		"the note of node $id to match $pattern");
+}
+
+=back
+
+=cut
+
+1;
