@@ -20,6 +20,7 @@
 #include "failover/postmaster/startup.h"
 #include "fmgr.h"
 #include "miscadmin.h"
+#include "pipeline/connection_probe.h"
 #include "process/worker.h"
 #include "replication/logicallauncher.h"
 #include "settings.h"
@@ -85,7 +86,10 @@ _PG_init(void)
 	warn_of_missing_slots();
 	shared_state_install_hooks();
 	if (config_failover)
+	{
 		startup_install();
+		connection_probe_install();
+	}
 	worker_register_static();
 }
 
