@@ -3,9 +3,9 @@
  * ticker.c
  *		The process that runs the Raft core of this node.
  *
- * drive.c feeds the core, and says what it has decided; this carries it out,
- * serves what operators ask for, and reads changed settings.  Runs in the
- * ticker worker only, the one process that touches the core and the state file.
+ * drive.c feeds the core, and says what it has decided; this carries it out, and
+ * reads changed settings.  Runs in the ticker worker only, the one process that
+ * touches the core and the state file (state_writes.h).
  * It sleeps until the next message or the core's own next deadline; there is no
  * fixed rate, but for a look at the state file's place each second.
  *
@@ -35,6 +35,8 @@
 #include "pipeline/promotion_watch.h"
 #include "pipeline/publication.h"
 #include "pipeline/queues.h"
+#include "pipeline/requests.h"
+#include "pipeline/state_writes.h"
 #include "postmaster/interrupt.h"
 #include "postmaster/postmaster.h"
 #include "process/worker.h"
@@ -50,23 +52,6 @@
 
 /* No event tells that another process has released its flock(). */
 #define LOCK_RETRY_MS			100
-
-/*
- * How often to look whether the state file is still in its place; and how much later
- * at most, so that a heartbeat comes first and no wake-up is needed for it.
- */
-#define STORAGE_CHECK_NS		CLOCK_NS_PER_S
-#define STORAGE_SLACK_NS		(200 * CLOCK_NS_PER_MS)
-
-/*
- * The second copy of a record is written so much later.  Most records are votes,
- * and what follows one is the leader's first heartbeat, a round trip later: the
- * lease waits for its acknowledgement, which is not to wait for the disk.
- */
-#define MIRROR_DELAY_NS			(50 * CLOCK_NS_PER_MS)
-
-/* A renewal of the record that takes longer is worth a line in the log. */
-#define SLOW_RENEWAL_NS			(5 * CLOCK_NS_PER_S)
 
 /* Each turn publishes; the next comes this soon if the lock was busy. */
 #define PUBLISH_RETRY_NS		(2 * CLOCK_NS_PER_MS)
@@ -95,17 +80,9 @@ typedef struct Ticker
 	ServerLog	lines;
 	HistoryWriter history;
 	Contact		contact;
-	const ControlCall *call;	/* an operator's, while it is carried out */
 
 	const char *stop_reason;	/* why this process is to end, if not as it
 								 * was told to, or for an error; else NULL */
-	uint64		mirror_at_ns;	/* when to bring the state file's other slot
-								 * up to date; 0: it is */
-	bool		file_lost;		/* deleted or replaced under our feet */
-	uint64		storage_checked_ns;
-	LogLimit	write_limit;	/* messages about failed writes */
-	uint64		renewal_ns;		/* when the latest renewal began */
-	LogLimit	renewal_limit;	/* messages about failed and slow ones */
 	uint64		overslept_ns;	/* how much too late it woke; 0: told */
 	LogLimit	overslept_limit;	/* messages about that */
 
@@ -179,49 +156,6 @@ wait_or_exit(long timeout_ms)
 		proc_exit(1);
 	}
 	ResetLatch(MyLatch);
-}
-
-/* Make the record durable and tell the core whether that went well. */
-static void
-persist(const RaftDurable *durable)
-{
-	uint64		begin_ns = clock_now_ns();
-	uint64		end_ns;
-	bool		written;
-	int			write_errno;
-	uint64		suppressed;
-
-	written = state_process_write(durable);
-	write_errno = errno;
-	end_ns = clock_now_ns();
-
-	if (written)
-	{
-		TickerCounters *counters = &shared_state->ticker;
-		uint64		took_ns = end_ns - begin_ns;
-
-		pg_atomic_fetch_add_u64(&counters->state_writes, 1);
-		pg_atomic_fetch_add_u64(&counters->state_write_ns, took_ns);
-		counters_raise(&counters->state_write_max_ns, took_ns);
-
-		ticker.mirror_at_ns = end_ns + MIRROR_DELAY_NS;
-		drive_written(&ticker.drive, took_ns);
-		return;
-	}
-
-	if (write_errno == ESTALE)
-		ticker.file_lost = true;
-	else if (worker_may_log(&ticker.write_limit, end_ns, &suppressed))
-	{
-		errno = write_errno;
-		ereport(LOG,
-				(errcode_for_file_access(),
-				 errmsg("could not write state file \"%s\": %m",
-						state_process_path()),
-				 errdetail("Node %d neither leads nor votes until a write succeeds.",
-						   config_node_id)));
-	}
-	drive_write_failed(&ticker.drive);
 }
 
 /*
@@ -328,13 +262,6 @@ send_message(const RaftMessage *message)
 	}
 }
 
-/* Who has asked for what the core does now; NULL: nobody. */
-static const char *
-requested_by(void)
-{
-	return ticker.call != NULL ? ticker.call->requested_by : NULL;
-}
-
 /*
  * Show this server's processes what the core has decided; returns how many
  * events there were.
@@ -342,6 +269,7 @@ requested_by(void)
 static int
 publish(RaftEvent *events)
 {
+	const ControlCall *call = requests_current();
 	int			count = 0;
 
 	/* Before it is published, so that a session that waits for that finds it. */
@@ -349,7 +277,7 @@ publish(RaftEvent *events)
 		   raft_next_event(ticker.node, &events[count]))
 	{
 		event_log_event(&events[count]);
-		history_event(&ticker.history, &events[count++], requested_by());
+		history_event(&ticker.history, &events[count++], call != NULL ? call->requested_by : NULL);
 	}
 	history_flush(&ticker.history);
 	publication_publish(&ticker.publication, &ticker.drive.view, false);
@@ -360,8 +288,8 @@ publish(RaftEvent *events)
 static void
 write_server_log(const RaftEvent *events, int count)
 {
-	if (ticker.call != NULL)
-		server_log_call(&ticker.lines, ticker.call);
+	if (requests_current() != NULL)
+		server_log_call(&ticker.lines, requests_current());
 	for (int i = 0; i < count; i++)
 		server_log_event(&ticker.lines, ticker.node, &events[i]);
 }
@@ -393,7 +321,7 @@ carry_out(void)
 			case DRIVE_WRITE:
 				event_log_view(&drive->view);
 				event_log_ready(&drive->durable);
-				persist(&drive->durable);
+				state_writes_persist(&ticker.drive);
 				break;
 			case DRIVE_PUBLISH:
 				event_log_view(&drive->view);
@@ -419,82 +347,6 @@ static void
 publish_at_once(void)
 {
 	publication_publish(&ticker.publication, &ticker.drive.view, true);
-}
-
-/* Why the core finds that this peer cannot lead, into the answer. */
-static void
-tell_ineligibility(int peer_id, uint64 now_ns)
-{
-	RaftView	view;
-	RaftPeerView peer;
-	StringInfoData detail;
-
-	initStringInfo(&detail);
-	raft_view(ticker.node, &view);
-	if (raft_peer_view(ticker.node, peer_id, &peer))
-		diagnosis_ineligible(&detail, &view, &peer, now_ns);
-	strlcpy(shared_state->control.detail, detail.data, SHARED_NOTE_SIZE);
-}
-
-/* Carry out what an SQL function asked for, and answer. */
-static void
-serve_request(void)
-{
-	ControlSlot *control = &shared_state->control;
-	ControlCall call = {0};
-	RaftInput	input;
-	RaftView	before;
-	RaftView	after;
-
-	if (!control_slot_take(control, &call))
-	{
-		if (config_failover)
-			database_end_caretaking(&ticker.drive, carry_out);
-		return;
-	}
-	if (config_failover && !database_may_resign(&ticker.drive, &call, carry_out))
-		return;
-
-	raft_view(ticker.node, &before);
-	switch (call.request)
-	{
-		case CONTROL_STEP_DOWN:
-			call.result = step_down(RAFT_REASON_STEP_DOWN);
-			break;
-		case CONTROL_TRANSFER:
-			input.type = RAFT_INPUT_TRANSFER;
-			input.of.successor = call.argument;
-			call.result = drive_feed(&ticker.drive, &input);
-			if (call.result == RAFT_NOT_ELIGIBLE)
-				tell_ineligibility(call.argument, input.now_ns);
-			break;
-		case CONTROL_FORGET_STATE:
-			input.type = RAFT_INPUT_FORGET_STATE;
-			call.result = drive_feed(&ticker.drive, &input);
-			if (call.result == RAFT_OK)
-			{
-				server_log_forget_requested(&ticker.lines);
-				history_forget_requested(&ticker.history, before.term,
-										 call.requested_by);
-			}
-			break;
-		case CONTROL_NONE:
-			break;				/* nobody waits any more */
-	}
-	if (call.request != CONTROL_NONE)
-	{
-		ticker.call = &call;
-		event_log_control(&call);
-	}
-	carry_out();
-	ticker.call = NULL;
-
-	raft_view(ticker.node, &after);
-	control->result = call.result;
-	control->wait_ns = clock_elapsed_ns(clock_now_ns(), after.forget_at_ns);
-	control->successor = before.successor;
-	control->term = before.term;
-	control_slot_answer(control, &call);
 }
 
 /* The previous settings stay in effect; say why. */
@@ -642,7 +494,7 @@ start_node(uint64 session)
 	}
 
 	now_ns = clock_now_ns();
-	ticker.storage_checked_ns = now_ns;
+	state_writes_begin(now_ns);
 	if (event_log_init(ticker.node, &config, &durable, is_confirmed,
 					   now_ns, draw()) != RAFT_OK)
 		ereport(ERROR,
@@ -673,84 +525,6 @@ abandon_lost_file(void)
 			(errcode(ERRCODE_DATA_CORRUPTED),
 			 errmsg("state file \"%s\" was deleted or replaced while node %d was running",
 					state_process_path(), config_node_id)));
-}
-
-/* Nothing depends on a renewal, so the node goes on as before. */
-static void
-report_renewal(StateRenewal renewal, uint64 now_ns)
-{
-	int			write_errno = errno;
-	uint64		suppressed;
-
-	if (!worker_may_log(&ticker.renewal_limit, now_ns, &suppressed))
-		return;
-	errno = write_errno;
-	ereport(LOG,
-			(renewal == STATE_RENEWAL_FAILED ?
-			 errmsg("could not renew state file \"%s\": %m", state_process_path()) :
-			 errmsg("renewal of state file \"%s\" has not finished after %s",
-					state_process_path(), diagnosis_duration(ticker.renewal_ns, now_ns)),
-			 errdetail("If node %d is restored from a recent snapshot, its peers might not notice.",
-					   config_node_id)));
-}
-
-/*
- * Take the result of the last renewal, or begin the next.  This never waits for
- * the disk, and is not worth a wake-up of its own.
- */
-static void
-renew_state(uint64 now_ns)
-{
-	StateRenewal renewal = state_process_renewal();
-	RaftDurable record;
-
-	switch (renewal)
-	{
-		case STATE_RENEWAL_NONE:
-			if (drive_renew(&ticker.drive, &record))
-			{
-				ticker.renewal_ns = now_ns;
-				state_process_renew(&record);
-			}
-			break;
-		case STATE_RENEWAL_UNDER_WAY:
-			if (now_ns - ticker.renewal_ns >= SLOW_RENEWAL_NS)
-				report_renewal(renewal, now_ns);
-			break;
-		case STATE_RENEWAL_DONE:
-			drive_renewed(&ticker.drive);
-			break;
-		case STATE_RENEWAL_FAILED:
-			if (errno == ESTALE)
-				ticker.file_lost = true;
-			else
-				report_renewal(renewal, now_ns);
-			break;
-	}
-	carry_out();
-}
-
-/* Is the state file still there?  Asked once a second. */
-static void
-check_storage(uint64 now_ns)
-{
-	if (!ticker.file_lost && now_ns - ticker.storage_checked_ns >= STORAGE_CHECK_NS)
-	{
-		ticker.storage_checked_ns = now_ns;
-		ticker.file_lost = !state_process_in_place();
-	}
-	if (ticker.file_lost)
-		abandon_lost_file();
-}
-
-/* Write the second copy, unless messages wait. */
-static void
-mirror_state(uint64 now_ns, bool more)
-{
-	if (ticker.mirror_at_ns == 0 || now_ns < ticker.mirror_at_ns || more)
-		return;
-	ticker.mirror_at_ns = 0;
-	state_process_mirror();
 }
 
 /* Which peers are lost, or back? */
@@ -792,7 +566,7 @@ leave_orderly(void)
 static void
 sleep_until_needed(bool hurry)
 {
-	uint64		deadline_ns = ticker.storage_checked_ns + STORAGE_CHECK_NS + STORAGE_SLACK_NS;
+	uint64		deadline_ns = state_writes_next_deadline();
 	uint64		now_ns = clock_now_ns();
 	long		timeout_ms;
 
@@ -800,8 +574,6 @@ sleep_until_needed(bool hurry)
 	deadline_ns = Min(deadline_ns, server_log_next_deadline(&ticker.lines));
 	if (ticker.publication.is_postponed)
 		deadline_ns = Min(deadline_ns, now_ns + PUBLISH_RETRY_NS);
-	if (ticker.mirror_at_ns != 0)
-		deadline_ns = Min(deadline_ns, ticker.mirror_at_ns);
 	timeout_ms = hurry ? 0 : worker_timeout_ms(now_ns, deadline_ns);
 	wait_or_exit(timeout_ms);
 
@@ -893,16 +665,19 @@ pg_leader_ticker_main(Datum main_arg)
 			health_watch(&ticker.drive, carry_out);
 			bootstrap_report(&ticker.drive.view, ticker.publication.next.conflict_note);
 		}
-		serve_request();
+		requests_serve(&ticker.drive, carry_out, &ticker.lines, &ticker.history);
 
 		now_ns = clock_now_ns();
-		renew_state(now_ns);
-		check_storage(now_ns);
+		state_writes_renew(&ticker.drive, now_ns);
+		carry_out();
+		if (!state_writes_file_is_in_place(now_ns))
+			abandon_lost_file();
 		check_contact(now_ns);
 		server_log_note(&ticker.lines, ticker.node, now_ns);
 		report_oversleeping(now_ns);
 
-		mirror_state(now_ns, more);
+		if (!more)
+			state_writes_mirror(now_ns);
 
 		if (queue_flush(ticker.outbox) == QUEUE_DETACHED)
 			leave_broken_pipeline();

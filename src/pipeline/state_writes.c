@@ -1,0 +1,172 @@
+/*-------------------------------------------------------------------------
+ *
+ * state_writes.c
+ *		When the ticker writes the state file, and what it makes of the outcome.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "clock.h"
+#include "config.h"
+#include "pipeline/state_writes.h"
+#include "process/worker.h"
+#include "report/diagnosis.h"
+#include "shared/shared_state.h"
+#include "state/state_process.h"
+
+/*
+ * How often to look whether the state file is still in its place; and how much later
+ * at most, so that a heartbeat comes first and no wake-up is needed for it.
+ */
+#define STORAGE_CHECK_NS		CLOCK_NS_PER_S
+#define STORAGE_SLACK_NS		(200 * CLOCK_NS_PER_MS)
+
+/*
+ * The second copy of a record is written so much later.  Most records are votes,
+ * and what follows one is the leader's first heartbeat, a round trip later: the
+ * lease waits for its acknowledgement, which is not to wait for the disk.
+ */
+#define MIRROR_DELAY_NS			(50 * CLOCK_NS_PER_MS)
+
+/* A renewal of the record that takes longer is worth a line in the log. */
+#define SLOW_RENEWAL_NS			(5 * CLOCK_NS_PER_S)
+
+typedef struct StateWrites
+{
+	uint64		mirror_at_ns;	/* when to bring the state file's other slot
+								 * up to date; 0: it is */
+	bool		file_lost;		/* deleted or replaced under our feet */
+	uint64		storage_checked_ns;
+	LogLimit	write_limit;	/* messages about failed writes */
+	uint64		renewal_ns;		/* when the latest renewal began */
+	LogLimit	renewal_limit;	/* messages about failed and slow ones */
+}			StateWrites;
+
+static StateWrites writes;
+
+void
+state_writes_begin(uint64 now_ns)
+{
+	writes.storage_checked_ns = now_ns;
+}
+
+void
+state_writes_persist(Drive *drive)
+{
+	uint64		begin_ns = clock_now_ns();
+	uint64		end_ns;
+	bool		written;
+	int			write_errno;
+	uint64		suppressed;
+
+	written = state_process_write(&drive->durable);
+	write_errno = errno;
+	end_ns = clock_now_ns();
+
+	if (written)
+	{
+		TickerCounters *counters = &shared_state->ticker;
+		uint64		took_ns = end_ns - begin_ns;
+
+		pg_atomic_fetch_add_u64(&counters->state_writes, 1);
+		pg_atomic_fetch_add_u64(&counters->state_write_ns, took_ns);
+		counters_raise(&counters->state_write_max_ns, took_ns);
+
+		writes.mirror_at_ns = end_ns + MIRROR_DELAY_NS;
+		drive_written(drive, took_ns);
+		return;
+	}
+
+	if (write_errno == ESTALE)
+		writes.file_lost = true;
+	else if (worker_may_log(&writes.write_limit, end_ns, &suppressed))
+	{
+		errno = write_errno;
+		ereport(LOG,
+				(errcode_for_file_access(),
+				 errmsg("could not write state file \"%s\": %m",
+						state_process_path()),
+				 errdetail("Node %d neither leads nor votes until a write succeeds.",
+						   config_node_id)));
+	}
+	drive_write_failed(drive);
+}
+
+/* Nothing depends on a renewal, so the node goes on as before. */
+static void
+report_renewal(StateRenewal renewal, uint64 now_ns)
+{
+	int			write_errno = errno;
+	uint64		suppressed;
+
+	if (!worker_may_log(&writes.renewal_limit, now_ns, &suppressed))
+		return;
+	errno = write_errno;
+	ereport(LOG,
+			(renewal == STATE_RENEWAL_FAILED ?
+			 errmsg("could not renew state file \"%s\": %m", state_process_path()) :
+			 errmsg("renewal of state file \"%s\" has not finished after %s",
+					state_process_path(), diagnosis_duration(writes.renewal_ns, now_ns)),
+			 errdetail("If node %d is restored from a recent snapshot, its peers might not notice.",
+					   config_node_id)));
+}
+
+void
+state_writes_renew(Drive *drive, uint64 now_ns)
+{
+	StateRenewal renewal = state_process_renewal();
+	RaftDurable record;
+
+	switch (renewal)
+	{
+		case STATE_RENEWAL_NONE:
+			if (drive_renew(drive, &record))
+			{
+				writes.renewal_ns = now_ns;
+				state_process_renew(&record);
+			}
+			break;
+		case STATE_RENEWAL_UNDER_WAY:
+			if (now_ns - writes.renewal_ns >= SLOW_RENEWAL_NS)
+				report_renewal(renewal, now_ns);
+			break;
+		case STATE_RENEWAL_DONE:
+			drive_renewed(drive);
+			break;
+		case STATE_RENEWAL_FAILED:
+			if (errno == ESTALE)
+				writes.file_lost = true;
+			else
+				report_renewal(renewal, now_ns);
+			break;
+	}
+}
+
+bool
+state_writes_file_is_in_place(uint64 now_ns)
+{
+	if (!writes.file_lost && now_ns - writes.storage_checked_ns >= STORAGE_CHECK_NS)
+	{
+		writes.storage_checked_ns = now_ns;
+		writes.file_lost = !state_process_in_place();
+	}
+	return !writes.file_lost;
+}
+
+void
+state_writes_mirror(uint64 now_ns)
+{
+	if (writes.mirror_at_ns == 0 || now_ns < writes.mirror_at_ns)
+		return;
+	writes.mirror_at_ns = 0;
+	state_process_mirror();
+}
+
+uint64
+state_writes_next_deadline(void)
+{
+	uint64		check_ns = writes.storage_checked_ns + STORAGE_CHECK_NS + STORAGE_SLACK_NS;
+
+	return writes.mirror_at_ns != 0 ? Min(check_ns, writes.mirror_at_ns) : check_ns;
+}
