@@ -62,8 +62,8 @@ shutdown_may_exit(void)
 }
 
 /* The postmaster notes it before it tells the first of its processes. */
-static bool
-has_shutdown_begun(void)
+bool
+shutdown_has_begun(void)
 {
 	FILE	   *file = AllocateFile("postmaster.pid", "r");
 	char		line[MAXPGPATH + 1];
@@ -82,7 +82,7 @@ shutdown_is_under_way(void)
 {
 	uint64		deadline_ns = clock_now_ns() + ALL_ARE_TOLD_NS;
 
-	if (!has_shutdown_begun())
+	if (!shutdown_has_begun())
 		return false;
 	while (!ShutdownRequestPending && clock_now_ns() < deadline_ns)
 		wait_a_moment();

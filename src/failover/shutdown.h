@@ -11,6 +11,9 @@
 #ifndef PG_LEADER_SHUTDOWN_H
 #define PG_LEADER_SHUTDOWN_H
 
+/* Has the postmaster begun any kind of shutdown?  Reads a file. */
+extern bool shutdown_has_begun(void);
+
 /*
  * Failover worker: is the postmaster ending all sessions and workers?  It tells them
  * one by one, so this waits for the caller's turn, 1 s at most.  False also in a smart
