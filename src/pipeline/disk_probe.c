@@ -17,6 +17,7 @@
 #include "clock.h"
 #include "common/file_perm.h"
 #include "config.h"
+#include "failover/shutdown.h"
 #include "miscadmin.h"
 #include "nodes/pg_list.h"
 #include "pipeline/disk_probe.h"
@@ -24,7 +25,6 @@
 #include "process/worker.h"
 #include "storage/ipc.h"
 #include "utils/memutils.h"
-#include "utils/pidfile.h"
 
 /* Removed as soon as it is open. */
 #define PROBE_FILE_NAME		"pg_leader.probe"
@@ -61,22 +61,6 @@ report(int socket)
 	probe.steps++;
 	if (!child_process_send(socket, &probe, sizeof(probe)))
 		_exit(0);
-}
-
-/* The postmaster notes it before it tells the first of its processes. */
-static bool
-is_postmaster_stopping(void)
-{
-	FILE	   *file = fopen("postmaster.pid", "r");
-	char		line[MAXPGPATH + 1];
-	int			number = 0;
-
-	if (file == NULL)
-		return false;
-	while (number < LOCK_FILE_LINE_PM_STATUS && fgets(line, sizeof(line), file) != NULL)
-		number++;
-	(void) fclose(file);
-	return number == LOCK_FILE_LINE_PM_STATUS && strcmp(line, PM_STATUS_STOPPING "\n") == 0;
 }
 
 static void
@@ -182,7 +166,7 @@ probe_disks(int socket)
 	ListCell   *cell;
 
 	probe.is_under_way = true;
-	probe.is_stopping = is_postmaster_stopping();
+	probe.is_stopping = shutdown_has_begun();
 	want_directory(XLOGDIR);
 	want_directory(DataDir);
 	want_directory(config_state_directory);
