@@ -230,6 +230,11 @@ database_complete_message(const RaftView *view, RaftMessage *message)
 {
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 		message->commit_distance = commit_distance(message);
+
+	/* After a cold start, the others would take it for recovering, and wait. */
+	if (message->data_state == RAFT_DATA_UNKNOWN &&
+		(view->data_mark.is_set || lifecycle_read().state == SERVER_FOREIGN))
+		message->flags |= RAFT_FLAG_RANKS_LAST;
 	return message->type != RAFT_MESSAGE_TERM_REPORT || bootstrap_complete(view, message);
 }
 

@@ -15,7 +15,10 @@
  */
 #include "raft_node.h"
 
-/* Marked data is told as unknown too, but with its bound, if there is one. */
+/*
+ * Data that waits for a leader, being marked or foreign, is told as unknown too.  But
+ * its node has a bound, or ranks last.
+ */
 static bool
 may_be_newer(const RaftNode *node, const RaftPeer *peer)
 {
@@ -23,7 +26,7 @@ may_be_newer(const RaftNode *node, const RaftPeer *peer)
 		peer->database != node->config.database)
 		return false;
 	if (peer->data_state == RAFT_DATA_UNKNOWN)
-		return !raft_is_known(&peer->position);
+		return !raft_is_known(&peer->position) && !peer->ranks_last;
 	return peer->data_state == RAFT_DATA_STANDBY &&
 		raft_compare_positions(&peer->position, &node->data.position) > 0;
 }

@@ -158,7 +158,8 @@ typedef enum RaftRefusal
 											 * set */
 #define RAFT_FLAG_RANKS_LAST		0x10	/* sender has lost a lease, or
 											 * resigned as its disk failed,
-											 * not long ago */
+											 * not long ago; or its data is
+											 * marked or foreign */
 #define RAFT_FLAGS_ALL				0x1f
 
 /*

@@ -17,6 +17,9 @@ static const RaftData recovering = {RAFT_DATA_UNKNOWN, {0, 0}, false};
 static const RaftData newer = {RAFT_DATA_STANDBY, {TERM, END + 1}, false};
 static const RaftData level = {RAFT_DATA_STANDBY, {TERM, END}, false};
 
+/* Told with RAFT_FLAG_RANKS_LAST. */
+static const RaftData foreign = {RAFT_DATA_UNKNOWN, {0, 0}, false};
+
 static void
 start(Core *core)
 {
@@ -53,6 +56,7 @@ time_to_campaign(Core *core, const RaftData *data, uint64_t limit_ns)
 			reply.nonce = probe->nonce;
 			reply.data_state = data->state;
 			reply.position = data->position;
+			reply.flags = data == &foreign ? RAFT_FLAG_RANKS_LAST : 0;
 			core_receive(core, &reply);
 		}
 	}
@@ -86,10 +90,10 @@ test_nobody_else_is_awaited(void **state)
 {
 	const RaftData older = {RAFT_DATA_STANDBY, {TERM - 1, END + 1}, false};
 	const RaftData marked = {RAFT_DATA_UNKNOWN, {TERM, END + 1}, false};
-	const RaftData *others[] = {NULL, &level, &older, &marked};
+	const RaftData *others[] = {NULL, &level, &older, &marked, &foreign};
 
 	(void) state;
-	for (int i = 0; i < 4; i++)
+	for (int i = 0; i < 5; i++)
 	{
 		Core		core;
 
