@@ -31,17 +31,21 @@ may_be_newer(const RaftNode *node, const RaftPeer *peer)
 		raft_compare_positions(&peer->position, &node->data.position) > 0;
 }
 
+/* A node that recovers is named first, as one with newer data waits for it too. */
 int32_t
 cold_start_awaited(const RaftNode *node)
 {
+	int32_t		awaited = RAFT_NO_NODE;
+
 	if (node->role != RAFT_FOLLOWER || node->now_ns >= node->cold_until_ns)
 		return RAFT_NO_NODE;
 	for (int32_t i = 0; i < node->config.node_count; i++)
 	{
-		if (may_be_newer(node, &node->peers[i]))
-			return i;
+		if (may_be_newer(node, &node->peers[i]) &&
+			(awaited == RAFT_NO_NODE || node->peers[i].data_state == RAFT_DATA_UNKNOWN))
+			awaited = i;
 	}
-	return RAFT_NO_NODE;
+	return awaited;
 }
 
 bool
