@@ -37,7 +37,7 @@
 
 static Health health;
 static uint64 probed_ns;
-static HealthFault logged = HEALTH_OK;
+static char logged[SHARED_NOTE_SIZE];	/* the problem that lasts, or empty */
 static bool has_hastened_shutdown;
 
 /*
@@ -179,7 +179,7 @@ stop_watching(const RaftView *view)
 	if (health.last.now_ns == 0)
 		return;
 	memset(&health, 0, sizeof(health));
-	logged = HEALTH_OK;
+	logged[0] = '\0';
 	connection_probe_end();
 	if (!view->must_stop)
 		failover_note_set(NOTE_SERVICE, "");
@@ -217,13 +217,13 @@ health_watch(Drive *drive, DatabaseCarryOut carry_out)
 
 	if (fault == HEALTH_OK)
 	{
-		if (logged != HEALTH_OK && !health.last.is_stopping)
+		if (logged[0] != '\0' && !health.last.is_stopping)
 			ereport(LOG,
 					(errmsg("node %d can serve clients again", config_node_id)));
 	}
 	else if (obstacle != NULL)
 	{
-		if (fault != logged)
+		if (strcmp(problem, logged) != 0)
 			ereport(LOG,
 					(errmsg("node %d cannot serve clients", config_node_id),
 					 errdetail("%s  %s", problem, obstacle)));
@@ -232,5 +232,5 @@ health_watch(Drive *drive, DatabaseCarryOut carry_out)
 		resign(drive, carry_out, problem);
 	else if (!has_hastened_shutdown)
 		hasten_shutdown();
-	logged = fault;
+	strlcpy(logged, fault == HEALTH_OK ? "" : problem, sizeof(logged));
 }
