@@ -103,5 +103,6 @@ ok($database->takes_writes($primary), 'with stall_timeout = 0 it stays');
 $database->reload($primary, stall_timeout => '3s');
 isnt($database->wait_for_primary(not => $primary),
 	$primary, 'otherwise it gives way once another node can take over');
+$database->wait_until_whole;
 
 done_testing();

@@ -85,4 +85,7 @@ $database->wait_for(
 	'a leader to resign');
 pass('a promotion without progress is timed out');
 
+# They would go on restarting in turns.
+$database->power_off($_) foreach $database->running;
+
 done_testing();
