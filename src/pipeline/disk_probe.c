@@ -40,7 +40,7 @@ typedef struct ProbeFile
 	char		directory[MAXPGPATH];
 	int			fd;				/* -1: not open */
 	bool		is_wanted;		/* in the present round */
-}			ProbeFile;
+} ProbeFile;
 
 /* Each process has its own; the child sends it whenever it has changed. */
 static DiskProbe probe;
@@ -109,7 +109,7 @@ want_tablespaces(void)
 }
 
 static void
-close_file(ProbeFile * file)
+close_file(ProbeFile *file)
 {
 	if (file->fd >= 0)
 		(void) close(file->fd);
@@ -118,7 +118,7 @@ close_file(ProbeFile * file)
 
 /* Returns an errno, or 0. */
 static int
-write_file(ProbeFile * file)
+write_file(ProbeFile *file)
 {
 	char		path[MAXPGPATH + sizeof(PROBE_FILE_NAME)];
 
@@ -161,7 +161,7 @@ is_on_wal_disk(const char *directory)
 static void
 probe_disks(int socket)
 {
-	const		ProbeFile *failed = NULL;
+	const ProbeFile *failed = NULL;
 	int			first_error = 0;
 	ListCell   *cell;
 
@@ -261,7 +261,7 @@ has_report(void)
 	return child_socket >= 0 && poll(&readable, 1, 0) > 0;
 }
 
-const		DiskProbe *
+const DiskProbe *
 disk_probe_poll(bool begin)
 {
 	DiskProbe	received;

@@ -25,7 +25,7 @@ typedef struct DiskProbe
 	int			error;			/* errno of the last whole round, or 0 */
 	char		failed_directory[MAXPGPATH];
 	bool		is_stopping;	/* the postmaster has begun a shutdown */
-}			DiskProbe;
+} DiskProbe;
 
 /* Take the child's reports; with "begin", start a round unless one is under way. */
 extern const DiskProbe *disk_probe_poll(bool begin);

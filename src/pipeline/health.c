@@ -20,7 +20,7 @@
 #define SMART_SHUTDOWN_NS	CLOCK_NS_PER_S
 
 static bool
-takes_no_connections(const Health * health, const HealthSample * sample)
+takes_no_connections(const Health *health, const HealthSample *sample)
 {
 	switch (sample->connection)
 	{
@@ -44,9 +44,9 @@ takes_no_connections(const Health * health, const HealthSample * sample)
 
 /* Was it so all the time since the last sample, for all that is known? */
 static bool
-persists(const Health * health, const HealthSample * sample, HealthFault fault)
+persists(const Health *health, const HealthSample *sample, HealthFault fault)
 {
-	const		HealthSample *last = &health->last;
+	const HealthSample *last = &health->last;
 	bool		wal_moves = sample->flushed != last->flushed;
 
 	switch (fault)
@@ -72,7 +72,7 @@ persists(const Health * health, const HealthSample * sample, HealthFault fault)
 }
 
 void
-health_observe(Health * health, const HealthSample * sample)
+health_observe(Health *health, const HealthSample *sample)
 {
 	uint64		step_ns = Min(sample->now_ns - health->last.now_ns, LONGEST_STEP_NS);
 
@@ -90,7 +90,7 @@ health_observe(Health * health, const HealthSample * sample)
 }
 
 HealthFault
-health_fault(const Health * health, uint64 limit_ns)
+health_fault(const Health *health, uint64 limit_ns)
 {
 	for (int fault = HEALTH_OK + 1; fault < HEALTH_FAULTS; fault++)
 	{

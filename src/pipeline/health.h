@@ -24,7 +24,7 @@ typedef enum HealthFault
 	HEALTH_NO_CONNECTIONS,
 	HEALTH_SHUTDOWN_HANGS,
 	HEALTH_SMART_SHUTDOWN
-}			HealthFault;
+} HealthFault;
 
 #define HEALTH_FAULTS	(HEALTH_SMART_SHUTDOWN + 1)
 
@@ -37,7 +37,7 @@ typedef enum HealthConnection
 	HEALTH_CONNECTION_REFUSED,	/* nobody listens */
 	HEALTH_CONNECTION_IGNORED,	/* the postmaster has not taken it so far */
 	HEALTH_CONNECTION_NO_PROCESS	/* it could not start a backend */
-}			HealthConnection;
+} HealthConnection;
 
 typedef struct HealthSample
 {
@@ -58,7 +58,7 @@ typedef struct HealthSample
 	bool		is_stopping;	/* the postmaster says so */
 	bool		ends_sessions;	/* and has told its processes to end */
 	bool		checkpointer_is_idle;
-}			HealthSample;
+} HealthSample;
 
 /* All zero at first. */
 typedef struct Health
@@ -67,14 +67,14 @@ typedef struct Health
 	bool		has_connected;	/* the server does listen at the probed
 								 * address */
 	uint64		lasted_ns[HEALTH_FAULTS];
-}			Health;
+} Health;
 
-extern void health_observe(Health * health, const HealthSample * sample);
+extern void health_observe(Health *health, const HealthSample *sample);
 
 /*
  * Which fault has lasted for limit_ns, if any?  A smart shutdown does not pass,
  * so it counts after a second.
  */
-extern HealthFault health_fault(const Health * health, uint64 limit_ns);
+extern HealthFault health_fault(const Health *health, uint64 limit_ns);
 
 #endif							/* PG_LEADER_HEALTH_H */

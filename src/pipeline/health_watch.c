@@ -45,7 +45,7 @@ static bool has_hastened_shutdown;
  * be no evidence: that of an open transaction may stay so for a long time.
  */
 static void
-observe_processes(HealthSample * sample)
+observe_processes(HealthSample *sample)
 {
 	static pid_t *sessions = NULL;
 
@@ -79,7 +79,7 @@ static const DiskProbe *
 observe(uint64 now_ns, uint64 limit_ns)
 {
 	bool		is_due = now_ns - probed_ns >= Min(PROBE_INTERVAL_NS, limit_ns / PROBES_PER_LIMIT);
-	const		DiskProbe *disk = disk_probe_poll(is_due);
+	const DiskProbe *disk = disk_probe_poll(is_due);
 	HealthSample sample = {
 		.now_ns = now_ns,
 		.disk_steps = disk->steps,
@@ -104,7 +104,7 @@ observe(uint64 now_ns, uint64 limit_ns)
 
 /* A sentence. */
 static const char *
-describe(HealthFault fault, const DiskProbe * disk)
+describe(HealthFault fault, const DiskProbe *disk)
 {
 	switch (fault)
 	{
@@ -191,7 +191,7 @@ health_watch(Drive *drive, DatabaseCarryOut carry_out)
 	uint64		now_ns = clock_now_ns();
 	uint64		limit_ns = config_stall_timeout_ms == 0 ? REPORT_LIMIT_NS :
 	database_stall_timeout_ns(&drive->view);
-	const		DiskProbe *disk;
+	const DiskProbe *disk;
 	const char *obstacle = NULL;
 	const char *problem;
 	HealthFault fault;

@@ -38,7 +38,7 @@ typedef struct Promotion
 	XLogRecPtr	goal;			/* what standbys need; 0: not promoted yet */
 	XLogRecPtr	sent[RAFT_MAX_NODES];
 	XLogRecPtr	reported[RAFT_MAX_NODES];
-}			Promotion;
+} Promotion;
 
 static Promotion promotion;
 
@@ -94,7 +94,7 @@ serves_rejoin(void)
 
 	for (int i = 1; i <= count && !found; i++)
 	{
-		const		PgBackendStatus *status = &pgstat_get_local_beentry_by_index(i)->backendStatus;
+		const PgBackendStatus *status = &pgstat_get_local_beentry_by_index(i)->backendStatus;
 
 		found = strcmp(status->st_appname, "pg_leader rejoin") == 0 &&
 			TimestampDifferenceExceeds(status->st_proc_start_timestamp, now, LEAST_REJOIN_AGE_MS);

@@ -41,7 +41,7 @@ typedef struct StateWrites
 	LogLimit	write_limit;	/* messages about failed writes */
 	uint64		renewal_ns;		/* when the latest renewal began */
 	LogLimit	renewal_limit;	/* messages about failed and slow ones */
-}			StateWrites;
+} StateWrites;
 
 static StateWrites writes;
 

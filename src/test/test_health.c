@@ -121,7 +121,7 @@ test_port_must_have_been_open(void **state)
 static void
 test_storm_of_connections_does_not_count(void **state)
 {
-	const		HealthConnection outcomes[] = {
+	const HealthConnection outcomes[] = {
 		HEALTH_CONNECTION_IGNORED, HEALTH_CONNECTION_UNREACHED, HEALTH_CONNECTION_NO_PROCESS
 	};
 

@@ -46,16 +46,21 @@ end_walsender(pid_t pid, int32 node_id)
 }
 
 /*
- * Another walsender, which serves no member, may get the same process ID.  The standby's
- * last report is counted first: a commit that it has released may not have looked yet, and
- * would otherwise be in doubt until a standby returns.
+ * A commit that the standby's last report has released may not have counted its copies
+ * yet.  Without that report it would be in doubt until a standby returns.
  */
+static void
+count_last_report(int code, Datum argument)
+{
+	(void) walsenders_committed();
+}
+
+/* Another walsender, which serves no member, may get the same process ID. */
 static void
 forget_walsender(int code, Datum node_id)
 {
 	uint32		pid = MyProcPid;
 
-	(void) walsenders_committed();
 	(void) pg_atomic_compare_exchange_u32(&shared_state->failover.followers[DatumGetInt32(node_id)],
 										  &pid, 0);
 }
@@ -71,6 +76,7 @@ replace_walsender(int32 node_id)
 	pg_atomic_uint32 *follower = &shared_state->failover.followers[node_id];
 	uint32		former = pg_atomic_read_u32(follower);
 
+	before_shmem_exit(count_last_report, (Datum) 0);
 	on_shmem_exit(forget_walsender, Int32GetDatum(node_id));
 	do
 		end_walsender((pid_t) former, node_id);
