@@ -12,9 +12,9 @@ use PgLeaderBench;
 use PgLeaderDatabase;
 use PostgreSQL::Test::Utils;
 
-use constant SCALE   => 10;
-use constant CLIENTS => 4;
-use constant SECONDS => 1;
+use constant SCALE           => 10;
+use constant CLIENTS         => 4;
+use constant SECONDS         => 1;
 use constant TURNS_PER_ROUND => 4;
 
 my ($rounds) = @ARGV;
@@ -79,6 +79,5 @@ PgLeaderBench::compare(
 	'',
 	'failover = on'    => \@with,
 	'plain PostgreSQL' => \@without);
-PgLeaderBench::report(
-	sprintf 'median of the ratios     %.2f',
+PgLeaderBench::report(sprintf 'median of the ratios     %.2f',
 	PgLeaderBench::median(map { $with[$_] / $without[$_] } 0 .. $#with));
