@@ -1,5 +1,5 @@
-# If this broke, a database could lose commits while its test says that all is well:
-# it tests the judge of histories, with histories made up for it.
+# If this broke, a database could lose commits or take no writes while its test says
+# that all is well: it tests the judges, with histories made up for them.
 
 use strict;
 use warnings;
@@ -118,5 +118,81 @@ like($verdict, qr/no final list/, '... and that is said');
 ($status, $verdict) = judge('nonsense');
 isnt($status, 0, 'neither does something else');
 like($verdict, qr/line 1: this is no history/, '... nor that');
+
+# Commits at 101 and at $end, in a cluster that is healthy but for these events.
+sub judge_gap
+{
+	my ($end, @events) = @_;
+	my ($history,    $history_path) = tempfile(UNLINK => 1);
+	my ($event_file, $events_path)  = tempfile(UNLINK => 1);
+
+	print $history "100 101 someone append 7 1 ok 0 4 1,\n",
+	  "102 103 someone append 7 2 unknown - - -\n",
+	  "102 104 someone read 7 0 ok 0 4 1,\n";
+	print $history "102 $end someone append 7 3 ok 1 5 1,3,\n"
+	  if defined $end;
+	print $event_file map { "$_\n" } @events, '90 state 0 primary',
+	  '90 state 1 streaming',        '90 state 2 streaming',
+	  '90 groups 0,1,2 0,1,2 0,1,2', '100 start 3',
+	  ($end // 400) + 1 . ' end';
+	close $_ foreach $history, $event_file;
+	my $gaps =
+	  `$^X '$FindBin::RealBin/../script/dev/check_liveness.pl' '$history_path' '$events_path' 2>&1`;
+	return ($? >> 8) . "\n$gaps";
+}
+
+my @hang   = ('101 begins disk hangs', '101 groups 1,2 1,2');
+my @rewind = (
+	'95 state 2 rewinding',
+	'101 begins power cut',
+	'101 state 0 down',
+	'101 groups 1,2 1,2');
+
+like(judge_gap(105), qr/^0\ngaps: 0 /, 'a short gap needs no cause');
+like(
+	judge_gap(107),
+	qr/^1\ngap of 6.0 s from 1.0 on .*\nproblem: .* 6.0 s have no cause/,
+	'a long one does');
+like(
+	judge_gap(110, '95 begins freeze', '102 ends freeze'),
+	qr/^1\n.*\nproblem: .* 8.0 s have no cause/,
+	'... and a fault that has ended is none');
+is( judge_gap(
+		114,
+		@hang,
+		'111 state 1 awaiting leader',
+		'111 state 2 awaiting leader',
+		'112 state 1 promoting') =~ s/\ngaps: .*//sr,
+	"0\ngap of 13.0 s from 1.0 on (disk hangs): 10.0 s node 0 leads but is out of"
+	  . ' service; 1.0 s no node is elected; 2.0 s node 1 is "promoting"',
+	'a gap is explained by faults and states');
+like(
+	judge_gap(132, @hang),
+	qr/^1\n.*\nproblem: .* could serve for 31.0 s/,
+	'a cause does not lift the limit');
+like(
+	judge_gap(undef, @hang),
+	qr/^1\ngap of 300.0 s/,
+	'a gap that never ends counts');
+like(
+	judge_gap(300, '101 groups 0 1', '290 groups 0,1 0,1', '101 begins cut'),
+	qr/^0\n.* 189.0 s no majority is up and connected; 10.0 s the fault/,
+	'time without a connected majority does not');
+like(
+	judge_gap(161, @rewind, '121 state 2 recovering'),
+	qr/^0\n.* 20.0 s node 2 is "rewinding"; 40.0 s node 2 is "recovering"/,
+	'a node that rejoins cannot serve');
+like(
+	judge_gap(161, @rewind, '121 state 2 streaming'),
+	qr/^1\n.*\nproblem: .* could serve for 40.0 s/,
+	'... until it streams');
+like(
+	judge_gap(222, @rewind),
+	qr/^1\n.*\nproblem: .* was up for 121.0 s/,
+	'... and has a limit of its own');
+like(
+	judge_gap(105, 'nonsense'),
+	qr/^[1-9]\d*\nline 1: this is no event/,
+	'other lines are refused');
 
 done_testing();

@@ -1,7 +1,7 @@
 # If this broke, some fault that nobody has thought of would cost clients what they
-# were told to be committed, or show them what never was.
+# were told to be committed, show them what never was, or keep them waiting.
 #
-# "make check-data" runs it for longer, and with all faults of the DBA; the environment
+# "make check-data" runs it for longer, with all faults and little WAL; the environment
 # then says how.
 
 use strict;
@@ -18,7 +18,11 @@ my $nodes   = $ENV{HISTORY_NODES}   || 3;
 my $seed    = $ENV{HISTORY_SEED}    || 1;
 my @faults  = split /, */,
   $ENV{HISTORY_FAULTS} // 'failures, archive recovery, snapshot rolled back';
-my $judge = "$FindBin::RealBin/../script/dev/check_history.pl";
+my $judges  = "$FindBin::RealBin/../script/dev";
+my $is_long = !!$ENV{HISTORY_SECONDS};
+
+# Among the other tests, the machine may stand still for a long time.
+my $patience = $is_long ? 1 : 12;
 
 @PgLeaderNemesis::ways = split ' ', $ENV{HISTORY_WAYS} if $ENV{HISTORY_WAYS};
 note "seed $seed";
@@ -28,14 +32,23 @@ note 'no namespaces for an ordinary user: neither networks nor disks fail'
 my $nemesis = PgLeaderNemesis->new(
 	nodes  => $nodes,
 	seed   => $seed,
+	harsh  => $is_long,
 	faults => \@faults);
-my $has_recovered = eval { $nemesis->run($seconds); 1 };
-ok($has_recovered, 'the cluster recovers from each round by itself')
-  or diag $@;
+my $has_recovered = $nemesis->run($seconds);
+my ($history, $events) = $nemesis->records;
+
+is(join("\n", $nemesis->findings),
+	'', 'after each round all nodes are back in step without help');
 is(join(', ', $nemesis->unmet), '', 'each fault was made');
 
-my $history = $nemesis->finish;
-my $verdict = `$^X '$judge' '$history'`;
+my $gaps =
+  `$^X '$judges/check_liveness.pl' '$history' '$events' $patience 2>&1`;
+ok($? == 0, 'the cluster takes writes when it can, and each gap has a cause')
+  ? note $gaps
+  : diag $gaps;
+
+$nemesis->finish;
+my $verdict = `$^X '$judges/check_history.pl' '$history'`;
 my $status  = $?;
 
 is(join(' ', $nemesis->differences), '', 'all nodes have the same lists')
@@ -52,5 +65,6 @@ cmp_ok($commits, '>=', 10 * $seconds, '... among many acknowledged commits');
 cmp_ok($reads,   '>=', $seconds,      '... and reads');
 note $_
   foreach "seed $seed, $nodes nodes, $seconds s", $nemesis->summary,
-  grep { !/^rule / } split /\n/, $verdict;
+  map({ "finding: $_" } $nemesis->findings),
+  grep { !/^(rule|gap of|problem:) / } split /\n/, $gaps . $verdict;
 done_testing();

@@ -89,6 +89,13 @@ sub new
 	$database->set($_,
 		state_directory => $database->node($_)->basedir . '/state')
 	  foreach $database->ids;
+
+	# The WAL summarizer would only delay the promotions of ordinary servers.
+	$self->{ordinary} = [
+		$database->node(0)->pg_version >= 17
+		? (summarize_wal => 'off')
+		: ()
+	];
 	$self->{has_pgbackrest} = $self->_set_up_pgbackrest;
 	return $self;
 }
@@ -145,7 +152,7 @@ may be down afterwards.
 
 =item $dba->release($id)
 
-Lets the node go on as a member, with whatever data it has now.
+Resumes the node's replay, if harm() has paused it.
 
 =cut
 
@@ -166,28 +173,8 @@ sub harm
 sub release
 {
 	my ($self, $id) = @_;
-	my $database = $self->{database};
-	my $node     = $database->node($id);
 
-	if (defined $node->{_pid})
-	{
-		$database->session($id)->query('SELECT pg_wal_replay_resume()');
-		return;
-	}
-
-	# Not start(): this server may accept no connection until there is a leader.
-	my $from = $database->log_size($id);
-	system_or_bail('pg_ctl', '-W', '-D', $node->data_dir, '-l',
-		$node->logfile, '-o', '--cluster-name=' . $node->name, 'start');
-	$database->wait_for(
-		sub {
-			$database->log_of($id, $from) =~
-			  /FATAL|database system is shut down/
-			  || -s $node->data_dir . '/postmaster.pid';
-		},
-		"node $id to start");
-	$node->_update_pid(-1);
-	$database->{running}{$id} = 1 if defined $node->{_pid};
+	$self->{database}->session($id)->query('SELECT pg_wal_replay_resume()');
 	return;
 }
 
@@ -265,8 +252,9 @@ sub restore_first_backup
 	  $backups->wait_until_archived(
 		$PostgreSQL::Test::Utils::timeout_default);
 	$backups->list_archive;
-	my ($rows) =
-	  $backups->restore($self->{first}, $sql,
+	my ($rows) = $backups->restore(
+		$self->{first}, $sql,
+		@{ $self->{ordinary} },
 		recovery_target_timeline => 'latest');
 	return ($rows, $is_archived);
 }
@@ -335,8 +323,10 @@ sub _foreign_writes
 sub _write
 {
 	my ($self, $case) = @_;
-	my ($rows) = $self->{backups}
-	  ->run_alone($self->_data($case), $self->_foreign_writes($case));
+	my ($rows) = $self->{backups}->run_alone(
+		$self->_data($case),
+		$self->_foreign_writes($case),
+		@{ $self->{ordinary} });
 
 	return defined $rows;
 }
@@ -470,9 +460,8 @@ sub _test_restore
 	my $backups = $self->{backups};
 	my $stopped = $self->_stop($case);
 	my (undef, $log) = $backups->restore(
-		$case->{backup},
-		$self->_foreign_writes($case),
-		archive_mode => 'on');
+		$case->{backup},        $self->_foreign_writes($case),
+		@{ $self->{ordinary} }, archive_mode => 'on');
 	my $files = $backups->note_foreign($log) or return;
 
 	return "$stopped, while a restore test archived $files files";

@@ -10,7 +10,8 @@ PgLeaderNemesis - breaks a replicated database at random, under clients that app
 
   my $nemesis = PgLeaderNemesis->new(nodes => 3, seed => 7);
   $nemesis->run(60);
-  my $history = $nemesis->finish;
+  $nemesis->finish;
+  my ($history, $events) = $nemesis->records;
 
 =head1 DESCRIPTION
 
@@ -22,6 +23,13 @@ were told is for script/dev/check_history.pl to judge.
 Some rounds begin with a fault of L<PgLeaderDba>.  Its node counts as lost until the
 cluster is whole again.  In the end the first base backup is restored through the
 archive, and its lists go into the history, too.
+
+Other rounds consist of one fault of L<PgLeaderOutages>.  Whether clients could commit
+whenever they should is for script/dev/check_liveness.pl to judge.
+
+The nemesis takes back its own faults, and starts the servers that it has stopped.  It
+replaces data that it has deleted, and removes foreign timelines from the archive.  Any
+other help is a finding, after which the run goes on.
 
 The same seed chooses the same faults.  They hit the primary and its standbys,
 whichever nodes these are by then.
@@ -37,10 +45,14 @@ use strict;
 use warnings;
 
 use IPC::Run;
+use PgLeaderBackups;
 use PgLeaderBuild;
-use PgLeaderDatabase;
+use PgLeaderChronicle;
 use PgLeaderDba;
 use PgLeaderHosts ();
+use PgLeaderOutages;
+use PgLeaderProcess;
+use PgLeaderSickHost;
 use PostgreSQL::Test::Utils;
 use Test::More;
 use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
@@ -50,6 +62,15 @@ use constant DISK_SIZE => '700m';
 
 # A run gives up on a fault that it could not make so often.
 use constant MOST_MISSES => 5;
+
+# ... and ends early with so many findings.
+use constant MOST_FINDINGS => 20;
+
+# Seconds.  A round that takes longer has its part of the servers' logs saved.
+use constant LONG_ROUND => 30;
+
+# Seconds that a standby's note may delay a fault which needs a whole cluster.
+use constant NOTE_PATIENCE => 20;
 
 # How clients commit (appender.c), one client each.
 our @ways = qw(plain plain async retry block block prepared never never);
@@ -75,19 +96,32 @@ my %host_faults = (
 
 my $conf = <<'END';
 max_prepared_transactions = 50
+log_timezone = UTC
+END
+
+my $ample_wal = <<'END';
 wal_keep_size = 64MB
 max_wal_size = 64MB
 min_wal_size = 32MB
+END
+
+my $little_wal = <<'END';
+wal_keep_size = 0
+pg_leader.member_wal_keep_size = 16MB
+max_wal_size = 8MB
+min_wal_size = 2MB
 END
 
 =head1 METHODS
 
 =over
 
-=item PgLeaderNemesis->new(nodes => 3, seed => 7, faults => [ 'freeze' ])
+=item PgLeaderNemesis->new(nodes => 3, seed => 7, faults => [ 'freeze' ], harsh => 1)
 
 Starts the servers.  Makes only these faults, if some are named.  The name
-C<failures> stands for all that are not the DBA's, C<dba> for the DBA's.
+C<dba> stands for those of L<PgLeaderDba>, C<outages> for those of L<PgLeaderOutages>,
+and C<failures> for the rest.  With C<harsh> the nodes keep little WAL, and summarize it
+if they can.
 
 =cut
 
@@ -96,30 +130,44 @@ sub new
 	my ($class, %params) = @_;
 	my $has_hosts = PgLeaderHosts::is_possible();
 	my $self      = bless {
-		state     => $params{seed},
-		decks     => { failures => [], dba => [] },
+		chance    => { map { $_ => $params{seed} } qw(common outages) },
+		decks     => { failures => [], dba => [], outages => [] },
 		made      => {},
 		missed    => {},
 		is_harmed => {},
 		is_away   => {},
 		is_cut    => {},
-		log       => [],
+		may_end   => {},
+		must_end  => {},
+		in_force  => [],
+		findings  => [],
 		history   => "$PostgreSQL::Test::Utils::log_path/history",
 		clients   => [],
 	}, $class;
 
-	$self->{database} = PgLeaderDatabase->new(
+	$self->{database} = PgLeaderSickHost->new(
 		nodes    => $params{nodes},
 		settings => {
 			$has_hosts ? (cluster => PgLeaderHosts::list($params{nodes})) : ()
 		},
-		conf => $conf . ($has_hosts ? "listen_addresses = '*'\n" : ''),
+		conf => $conf
+		  . ($params{harsh} ? $little_wal                : $ample_wal)
+		  . ($has_hosts     ? "listen_addresses = '*'\n" : ''),
 
 		# Each round adds some segments to the archive.
 		wal_segment_mb => 1);
+	foreach
+	  my $node (map { $self->{database}->node($_) } $self->{database}->ids)
+	{
+		$node->append_conf('postgresql.conf', 'summarize_wal = on')
+		  if $params{harsh} && $node->pg_version >= 17;
+	}
 	$self->{dba} = PgLeaderDba->new($self->{database});
-	$self->_choose_faults($has_hosts, @{ $params{faults} // [] });
 	$self->_make_hosts if $has_hosts;
+	$self->{chronicle} = PgLeaderChronicle->new(@$self{qw(database history)});
+	$self->{outages} =
+	  PgLeaderOutages->new($self, @$self{qw(database hosts chronicle)});
+	$self->_choose_faults($has_hosts, @{ $params{faults} // [] });
 	$self->{began} = clock_gettime(CLOCK_MONOTONIC);
 	$self->{database}->start_database;
 	$self->{database}->ask_primary(
@@ -134,7 +182,8 @@ sub _choose_faults
 	my %kinds = (
 		failures =>
 		  [ sort keys %faults, $has_hosts ? keys %host_faults : () ],
-		dba => [ $self->{dba}->faults ]);
+		dba     => [ $self->{dba}->faults ],
+		outages => [ $self->{outages}->faults ]);
 	my %all = map { $_ => 1 } map { @$_ } values %kinds;
 
 	@names = map { @{ $kinds{$_} // [$_] } } @names ? @names : keys %kinds;
@@ -147,6 +196,20 @@ sub _choose_faults
 	$self->{faults}{$_} =
 	  [ grep { exists $self->{made}{$_} } @{ $kinds{$_} } ]
 	  foreach keys %kinds;
+	return;
+}
+
+# With those of the test's namespace, no file would be unreadable for a server.
+sub _drop_capabilities_of_servers
+{
+	my $folder = PostgreSQL::Test::Utils::tempdir();
+
+	chomp(my $pg_ctl = `sh -c 'command -v pg_ctl'`);
+	append_to_file("$folder/pg_ctl",
+		"#!/bin/sh\nexec setpriv --inh-caps=-all --ambient-caps=-all '$pg_ctl' \"\$@\"\n"
+	);
+	chmod 0755, "$folder/pg_ctl";
+	$ENV{PATH} = "$folder:$ENV{PATH}";
 	return;
 }
 
@@ -171,6 +234,7 @@ sub _make_hosts
 			$database->node($id)->data_dir . '/pg_hba.conf',
 			"host all,replication all 10.9.0.0/24 trust\n");
 	}
+	_drop_capabilities_of_servers();
 	$self->{hosts} = PgLeaderHosts->new($database);
 	$self->{hosts}->enter;
 	$self->{hosts}->name(
@@ -182,8 +246,8 @@ sub _make_hosts
 
 =item $nemesis->run($seconds)
 
-Starts the clients, and breaks things for so long, but each at least once.  Dies
-if the cluster does not recover from a round.
+Starts the clients, and breaks things for so long, but each at least once.  Ends the
+clients then.  Returns false if it had to give up.
 
 =cut
 
@@ -203,14 +267,21 @@ sub run
 			]);
 	}
 	$self->{began} = clock_gettime(CLOCK_MONOTONIC);
-	$self->_tell('clients: ' . join ' ', @ways);
+	$self->{chronicle}->record('start ' . $database->ids, $self->{began});
+	$self->announce('clients: ' . join ' ', @ways);
 	$self->{end} = $self->{began} + $seconds;
-	while ($self->_wanted('dba') || $self->_wanted('failures'))
-	{
-		$self->_break;
-		$self->_heal;
-	}
-	return;
+
+	my $is_whole = 1;
+	$is_whole = $self->_play_round
+	  while $is_whole
+	  && @{ $self->{findings} } < MOST_FINDINGS
+	  && grep { $self->_wanted($_) } keys %{ $self->{decks} };
+
+	$self->{chronicle}->state_of($_) foreach $database->ids;
+	$self->{chronicle}->record('end');
+	$_->signal('TERM') foreach @{ $self->{clients} };
+	$_->finish foreach @{ $self->{clients} };
+	return $is_whole;
 }
 
 # The faults of a kind that are still to be made.
@@ -239,11 +310,33 @@ sub _connection
 	  'port=' . join(',', map { $self->{database}->node($_)->port } @ids);
 }
 
+=item $nemesis->findings
+
+What has gone wrong in run(), a line each.
+
+=item $nemesis->records
+
+The paths of the history and of the events.
+
+=cut
+
+sub findings
+{
+	my ($self) = @_;
+	return @{ $self->{findings} };
+}
+
+sub records
+{
+	my ($self) = @_;
+	return ($self->{history}, $self->{chronicle}->path);
+}
+
 =item $nemesis->finish
 
-Ends the clients, and notes what the lists are now, on the primary and in a restored
-backup.  Returns the history's path.  That takes only a primary, so it also shows
-what a run that died has lost.
+Notes what the lists are now, on the primary and in a restored
+backup.  That takes only a primary, so it also shows
+what a run that gave up has lost.
 
 =cut
 
@@ -253,9 +346,6 @@ sub finish
 	my $database = $self->{database};
 	my $sql      = 'SELECT id, content FROM lists';
 
-	$_->signal('TERM') foreach @{ $self->{clients} };
-	$_->finish foreach @{ $self->{clients} };
-
 	$database->ask_primary("ROLLBACK PREPARED '$_->[0]'")
 	  foreach @{ $database->ask_primary('SELECT gid FROM pg_prepared_xacts')
 	  };
@@ -264,7 +354,7 @@ sub finish
 	(my $rows, $self->{is_archived}) =
 	  $self->{dba}->restore_first_backup($sql);
 	$self->_add_lists('restored', $rows // []);
-	return $self->{history};
+	return;
 }
 
 sub _add_lists
@@ -345,10 +435,7 @@ sub summary
 		'faults: '
 		  . join(', ',
 			map { "$self->{made}{$_} $_" } sort keys %{ $self->{made} }),
-		sprintf(
-			'while a majority was connected, nothing was committed for %.1f s'
-			  . ' at most, from %.1f on',
-			$self->_longest_gap),
+		map({ "not possible here: $_" } $self->{outages}->impossible_faults),
 		$self->{dba}->summary,
 		sprintf 'data that nodes mended by themselves: %d by pg_rewind,'
 		  . ' %d by a base backup',
@@ -364,43 +451,180 @@ sub _count_in_logs
 	  $self->{database}->ids;
 }
 
-# From both logs: what was acknowledged, and when a majority was there.
-sub _longest_gap
+=head1 METHODS FOR FAULTS
+
+=over
+
+=item $nemesis->announce($words)
+
+Prints what happens, with its time.
+
+=item $nemesis->report($words)
+
+Likewise for a finding.
+
+=cut
+
+sub announce
 {
-	my ($self) = @_;
-	my ($longest, $begin, $is_there, $since) = (0, 0, 0, 0);
-	my @events = @{ $self->{log} };
+	my ($self, $words) = @_;
 
-	open my $file, '<', $self->{history}
-	  or die "could not open \"$self->{history}\": $!";
-	while (<$file>)
-	{
-		push @events, [$1] if /^\S+ (\S+) \S+ append \S+ \S+ ok /;
-	}
-	close $file;
-	foreach my $event (sort { $a->[0] <=> $b->[0] } @events)
-	{
-		my ($at, $majority) = @$event;
+	$self->_record_groups;
+	note sprintf '%8.3f  %s',
+	  clock_gettime(CLOCK_MONOTONIC) - $self->{began}, $words;
+	return;
+}
 
-		($longest, $begin) = ($at - $since, $since)
-		  if $is_there && $at - $since > $longest;
-		$since    = $at if !defined $majority || !$is_there;
-		$is_there = $majority // $is_there;
-	}
-	return ($longest, $begin - $self->{began});
+sub report
+{
+	my ($self, $words) = @_;
+	my $states = join ', ',
+	  map { "node $_ is \"" . $self->{chronicle}->state_of($_) . '"' }
+	  $self->{database}->ids;
+
+	$self->announce("FINDING: $words; $states");
+	push @{ $self->{findings} },
+	  sprintf 'round %d (%s), at %.1f: %s; %s', $self->{round}{number},
+	  join(', ', @{ $self->{round}{faults} }),
+	  clock_gettime(CLOCK_MONOTONIC) - $self->{began}, $words, $states;
+	return;
+}
+
+=item $nemesis->set_away($id, $how)
+
+The node is no part of a majority, and is not asked, until the round ends or it starts.
+
+=item $nemesis->allow_end($id)
+
+The server may exit once in this round, and is started again at the round's end.
+
+=item $nemesis->request_stop($id, $signal)
+
+Signals the postmaster, which has to exit in this round.
+
+=item $nemesis->switch_off(@ids)
+
+Cuts the power of these nodes.
+
+=cut
+
+sub set_away
+{
+	my ($self, $id, $how) = @_;
+
+	$self->{is_away}{$id} = $how;
+	$self->_record_groups;
+	return;
+}
+
+sub allow_end
+{
+	my ($self, $id) = @_;
+
+	$self->{may_end}{$id} = 1;
+	return;
+}
+
+sub request_stop
+{
+	my ($self, $id, $signal) = @_;
+
+	$self->allow_end($id);
+	$self->{must_end}{$id} = 1;
+	kill $signal, $self->{database}->node($id)->{_pid}
+	  if $self->_has_postmaster($id);
+	return;
+}
+
+sub switch_off
+{
+	my ($self, @ids) = @_;
+
+	$self->announce($self->_cut_power($_)) foreach @ids;
+	return;
+}
+
+=item $nemesis->start($id)
+
+Starts a server that is down.  Does not wait until it accepts connections, for which it
+may need the other nodes.
+
+=cut
+
+sub start
+{
+	my ($self, $id) = @_;
+	my $database = $self->{database};
+	my $node     = $database->node($id);
+	my $from     = $database->log_size($id);
+
+	local $ENV{LD_PRELOAD} = PgLeaderBuild::module('sick_host');
+	$node->{_pid} = undef;
+	$database->_forget($id);
+	$self->{chronicle}->set_state($id, 'starting');
+	system_or_bail('pg_ctl', '-W', '-D', $node->data_dir, '-l',
+		$node->logfile, '-o', '--cluster-name=' . $node->name, 'start');
+	$database->wait_for(
+		sub {
+			$self->_has_postmaster($id)
+			  || $database->log_of($id, $from) =~
+			  /FATAL|^postgres: |database system is shut down/m;
+		},
+		"node $id to start");
+	$database->{running}{$id} = 1;
+	delete $self->{$_}{$id} foreach qw(is_away may_end must_end);
+	$self->announce("node $id started");
+	return;
+}
+
+=item $nemesis->cut($from, $to, $protocol)
+
+As in L<PgLeaderHosts>, until the round ends.
+
+=item $nemesis->commit_alone($primary, $part)
+
+The primary sends nothing more, and is lost a moment later with what it has committed
+alone.  Returns these words.
+
+=back
+
+=cut
+
+sub cut
+{
+	my ($self, $from, $to, $protocol) = @_;
+
+	$self->{is_cut}{"$from $to"} = 1;
+	$self->{tcp_cut_at} //= clock_gettime(CLOCK_MONOTONIC)
+	  if $protocol eq 'tcp';
+	$self->_record_groups;
+	$self->{hosts}->cut($from, $to, $protocol);
+	return;
+}
+
+sub commit_alone
+{
+	my ($self, $primary, $part) = @_;
+
+	$self->_hold_back_wal($primary);
+	$self->_wait_a_moment(0.2 + $part / 2);
+	return $self->_lose_primary($primary);
 }
 
 #
 # Chance, and what is known
 #
 
-# From 0 to 1; nobody else draws from it.
+# From 0 to 1.  The outages have a sequence of their own, so that they stay the same if
+# timing changes how many numbers the other faults take.
 sub _draw
 {
-	my ($self) = @_;
+	my ($self, $kind) = @_;
+	my $state =
+	  \$self->{chance}{ ($kind // '') eq 'outages' ? $kind : 'common' };
 
-	$self->{state} = ($self->{state} * 1103515245 + 12345) % 2**31;
-	return $self->{state} / 2**31;
+	$$state = ($$state * 1103515245 + 12345) % 2**31;
+	return $$state / 2**31;
 }
 
 # Each fault once, in any order, before one comes again.
@@ -410,7 +634,7 @@ sub _next_fault
 	my $deck = $self->{decks}{$kind};
 
 	@$deck = @{ $self->{faults}{$kind} } unless @$deck;
-	return splice @$deck, $self->_draw * @$deck, 1;
+	return splice @$deck, $self->_draw($kind) * @$deck, 1;
 }
 
 sub _wait_a_moment
@@ -420,43 +644,54 @@ sub _wait_a_moment
 	return;
 }
 
-sub _tell
-{
-	my ($self, $words) = @_;
-
-	note sprintf '%8.3f  %s', $self->_note_majority - $self->{began}, $words;
-	return;
-}
-
-# Returns when that was.
-sub _note_majority
-{
-	my ($self) = @_;
-	my $at = clock_gettime(CLOCK_MONOTONIC);
-
-	push @{ $self->{log} }, [ $at, $self->_has_majority ];
-	return $at;
-}
-
-# Can one server talk to enough others, by either protocol?
-sub _has_majority
+# For each node that is there, those that it can talk to by both protocols.
+sub _record_groups
 {
 	my ($self) = @_;
 	my @there = grep { !$self->{is_away}{$_} && !$self->{is_harmed}{$_} }
 	  $self->{database}->ids;
+	my $groups = 'groups';
 
-	return 0 if grep { $_ eq 'silent' } values %{ $self->{is_away} };
+	@there = () if grep { $_ eq 'silent' } values %{ $self->{is_away} };
 	foreach my $id (@there)
 	{
-		my @heard =
+		$groups .= ' ' . join ',',
 		  grep { !$self->{is_cut}{"$id $_"} && !$self->{is_cut}{"$_ $id"} }
 		  @there;
-		return 1 if 2 * @heard > $self->{database}->ids;
 	}
-	return 0;
+	$self->{chronicle}->record($groups) if $groups ne ($self->{groups} // '');
+	$self->{groups} = $groups;
+	return;
 }
 
-# Whoever takes writes, if somebody but $former does now.  A frozen server is not asked.
+# A server that is starting may not have written its process ID yet.
+sub _has_postmaster
+{
+	my ($self, $id) = @_;
+	my $database = $self->{database};
+	my $node     = $database->node($id);
+
+	if (!defined $node->{_pid} && open my $file,
+		'<', $node->data_dir . '/postmaster.pid')
+	{
+		($node->{_pid}) = (readline($file) // '') =~ /^(\d+)\n/;
+	}
+	return $database->_has_postmaster($id);
+}
+
+# Twice, as a postmaster has no command line for a moment when it restarts in place.
+sub _is_down
+{
+	my ($self, $id) = @_;
+
+	return
+		 !$self->_has_postmaster($id)
+	  && !$self->{database}->processes($id)
+	  && !$self->_has_postmaster($id);
+}
+
+# Whoever takes writes, if somebody but $former does now.  Any other server might keep
+# the question waiting.
 sub _find_primary
 {
 	my ($self, $former) = @_;
@@ -465,7 +700,9 @@ sub _find_primary
 	foreach my $id (grep { !$self->{is_away}{$_} && $_ != ($former // -1) }
 		$database->ids)
 	{
-		return $self->{primary} = $id if $database->takes_writes($id);
+		return $self->{primary} = $id
+		  if $self->{chronicle}->state_of($id) eq 'primary'
+		  && $database->takes_writes($id);
 	}
 	return;
 }
@@ -479,6 +716,7 @@ sub _kill_postmaster
 	my ($self, $id) = @_;
 
 	$self->{database}->kill9($id);
+	$self->{chronicle}->set_state($id, 'down');
 	return "postmaster of node $id killed";
 }
 
@@ -500,7 +738,12 @@ sub _cut_power
 {
 	my ($self, $id) = @_;
 
-	$self->{database}->power_off($id);
+	$self->set_away($id, 'off');
+	$self->allow_end($id);
+	$self->{database}->power_off($id)
+	  if !$self->_is_down($id)
+	  && defined $self->{database}->node($id)->{_pid};
+	$self->{chronicle}->set_state($id, 'down');
 	return "node $id without power";
 }
 
@@ -511,9 +754,10 @@ sub _cut_all_power
 	my @there   = grep { ($is_away->{$_} // 'frozen') eq 'frozen' }
 	  $self->{database}->ids;
 
-	$is_away->{$_} = 'off' foreach @there;
-	$self->{database}->freeze($_)    foreach @there;
-	$self->{database}->power_off($_) foreach @there;
+	$self->set_away($_, 'off') foreach @there;
+	$self->{database}->freeze($_)
+	  foreach grep { $self->_has_postmaster($_) } @there;
+	$self->_cut_power($_) foreach @there;
 	return 'no node has power';
 }
 
@@ -531,7 +775,7 @@ sub _stop
 	my ($self, $id, $part) = @_;
 	my ($signal, $mode) = $part < 0.5 ? qw(INT fast) : qw(QUIT immediate);
 
-	kill $signal, $self->{database}->node($id)->{_pid};
+	$self->request_stop($id, $signal);
 	return "node $id: $mode stop";
 }
 
@@ -562,8 +806,8 @@ sub _lose_data
 	my ($self, $id) = @_;
 	my $data = $self->{database}->node($id)->data_dir;
 
-	$self->{database}->power_off($id);
-	$self->{is_away}{$id} = 'lost';
+	$self->_cut_power($id);
+	$self->set_away($id, 'lost');
 	system_or_bail('rm', '-rf', "$data/base", "$data/pg_wal");
 	return "node $id lost its data";
 }
@@ -600,8 +844,8 @@ sub _cut_network
 	{
 		foreach my $protocol (@protocols)
 		{
-			$self->_cut($id,    $other, $protocol) unless $way eq 'to';
-			$self->_cut($other, $id,    $protocol) unless $way eq 'from';
+			$self->cut($id,    $other, $protocol) unless $way eq 'to';
+			$self->cut($other, $id,    $protocol) unless $way eq 'from';
 		}
 	}
 	return
@@ -619,8 +863,8 @@ sub _mute_primary
 
 	foreach my $other (grep { $_ != $former } $self->{database}->ids)
 	{
-		$self->_cut($former, $other,  'udp');
-		$self->_cut($other,  $former, 'udp') if $part < 0.7;
+		$self->cut($former, $other,  'udp');
+		$self->cut($other,  $former, 'udp') if $part < 0.7;
 	}
 	$self->_wait_a_moment(0.01)
 	  until ($self->_find_primary($former) // $former) != $former
@@ -631,28 +875,13 @@ sub _mute_primary
 	return "no datagrams from node $former, so node $self->{primary} leads";
 }
 
-sub _cut
-{
-	my ($self, $from, $to, $protocol) = @_;
-
-	$self->{is_cut}{"$from $to"} = 1;
-	$self->_note_majority;
-	$self->{hosts}->cut($from, $to, $protocol);
-	return;
-}
-
-# The primary sends nothing more, and is lost a moment later with what it has
-# committed alone.
 sub _commit_alone
 {
 	my ($self, $id, $part) = @_;
-
-	$self->_hold_back_wal;
-	$self->_wait_a_moment(0.2 + $part / 2);
-	return $self->_lose_primary;
+	return $self->commit_alone($self->{primary}, $part);
 }
 
-# The same, but clients do not wait for a standby any more; or the server lives on.
+# As commit_alone(), but clients do not wait for a standby any more; or the server lives on.
 sub _cancel_commits
 {
 	my ($self, $id, $part) = @_;
@@ -661,7 +890,7 @@ sub _cancel_commits
 	my $waiting = q{FROM pg_stat_activity WHERE wait_event = 'SyncRep'};
 	my $end     = clock_gettime(CLOCK_MONOTONIC) + 2;
 
-	$self->_hold_back_wal;
+	$self->_hold_back_wal($self->{primary});
 	until (@{ $session->query("SELECT pid $waiting") // [1] }
 		  || clock_gettime(CLOCK_MONOTONIC) > $end)
 	{
@@ -671,42 +900,132 @@ sub _cancel_commits
 	  @{ $session->query("SELECT pg_${way}_backend(pid) $waiting") // [] };
 	$self->_wait_a_moment(0.1);
 	return "node $self->{primary}: $way $ended commits; "
-	  . ($part * 10 % 2 ? $self->_lose_primary : 'it sends nothing more');
+	  . (
+		  $part * 10 % 2
+		? $self->_lose_primary($self->{primary})
+		: 'it sends nothing more');
 }
 
 sub _hold_back_wal
 {
-	my ($self) = @_;
-	my %processes = $self->{database}->processes($self->{primary});
+	my ($self, $primary) = @_;
+	my %processes = $self->{database}->processes($primary);
 
 	kill 'STOP', grep { $processes{$_} =~ /walsender/ } keys %processes;
 
 	# It leads on until stall_timeout, and nobody can commit meanwhile.
-	$self->{is_away}{ $self->{primary} } = 'silent';
-	$self->_note_majority;
+	$self->set_away($primary, 'silent');
 	return;
 }
 
 sub _lose_primary
 {
-	my ($self) = @_;
+	my ($self, $primary) = @_;
 
-	$self->{database}->power_off($self->{primary});
-	$self->{is_away}{ $self->{primary} } = 'off';
-	return "node $self->{primary} sent nothing more, and lost power";
+	$self->_cut_power($primary);
+	return "node $primary sent nothing more, and lost power";
 }
 
 #
 # Rounds
 #
 
+# Returns whether the cluster is whole again, be it with help.
+sub _play_round
+{
+	my ($self)   = @_;
+	my $database = $self->{database};
+	my $began    = clock_gettime(CLOCK_MONOTONIC);
+	my $findings = $self->findings;
+	my @offsets  = map { $database->log_size($_) } $database->ids;
+	my $number   = ++$self->{rounds};
+
+	$self->{round} = { number => $number, faults => [] };
+	$self->_try('_break');
+	my $is_whole = $self->_try('_heal') || $self->_try('_heal');
+
+	# Of a long log, only the end is kept.
+	if ($self->findings > $findings
+		|| clock_gettime(CLOCK_MONOTONIC) - $began > LONG_ROUND)
+	{
+		append_to_file(
+			"$PostgreSQL::Test::Utils::log_path/round${number}_node$_.log",
+			$database->log_of($_, $offsets[$_]))
+		  foreach $database->ids;
+		$self->announce("that was round $number");
+	}
+	return $is_whole;
+}
+
+sub _try
+{
+	my ($self, $step) = @_;
+
+	# PostgreSQL::Test would end the whole run if a program fails.
+	no warnings 'redefine';
+	local *Test::Builder::BAIL_OUT = sub { die "$_[1]\n" };
+
+	return 1 if eval { $self->$step; 1 };
+	$self->report($@ =~ s/\s+/ /gr =~ s/ $//r);
+	return 0;
+}
+
+sub _begin_fault
+{
+	my ($self, $name) = @_;
+
+	push @{ $self->{round}{faults} }, $name;
+	push @{ $self->{in_force} },      $name;
+	$self->{chronicle}->record("begins $name");
+	$self->announce("... $name");
+	return;
+}
+
+# It comes again in another round.
+sub _miss
+{
+	my ($self, $kind, $name) = @_;
+
+	$self->announce('that did not succeed');
+	$self->{missed}{$name}++;
+	push @{ $self->{decks}{$kind} }, $name;
+	return;
+}
+
 sub _break
 {
 	my ($self) = @_;
+
+	return $self->_play_outage
+	  if $self->_wanted('outages')
+	  && ($self->_draw('outages') < 0.25
+		|| !$self->_wanted('dba') && !$self->_wanted('failures'));
+
 	my $is_for_dba = $self->_draw < 0.4 || !$self->_wanted('failures');
 
 	$self->_play_dba if $is_for_dba && $self->_wanted('dba');
 	$self->_fail     if @{ $self->{faults}{failures} };
+	return;
+}
+
+sub _play_outage
+{
+	my ($self) = @_;
+	my $name = $self->_next_fault('outages');
+	my ($place, $part) = map { $self->_draw('outages') } 1 .. 2;
+
+	# In overtime, only what is still missing is worth its time.
+	return unless grep { $_ eq $name } $self->_wanted('outages');
+
+	my $primary  = $self->_wait_until_all_can_lead;
+	my @standbys = grep { $_ != $primary } $self->{database}->ids;
+
+	push @standbys, splice @standbys, 0, $place * @standbys;
+	$self->_begin_fault($name);
+	return $self->_miss('outages', $name)
+	  unless $self->{outages}->make($name,
+		{ primary => $primary, standbys => \@standbys, part => $part });
+	$self->{made}{$name}++;
 	return;
 }
 
@@ -737,47 +1056,36 @@ sub _play_dba
 	  : ();
 	my $done;
 
-	$self->_tell("... $name");
+	$self->_begin_fault($name);
 	if ($dba->prepare($case) && $self->_wait_until_all_can_lead == $primary)
 	{
-		$self->_switch_off(@lagging);
+		$self->switch_off(@lagging);
 		$dba->wait_for_wal($id);
 		$self->{is_harmed}{$id} = 1;
-		$self->_note_majority;
+		$self->allow_end($id);
+		$self->_record_groups;
 		$done = $dba->harm($case);
 	}
-	$self->_tell($done // 'that did not succeed');
 	if (!defined $done)
 	{
-		$self->{missed}{$name}++;
-		push @{ $self->{decks}{dba} }, $name;
 		$dba->release($id);
-		return;
+		return $self->_miss('dba', $name);
 	}
 
+	$self->announce($done);
 	$self->{made}{$name}++;
-	$self->_switch_off(grep { $_ != $id } $primary, @others) if @lagging;
+	$self->switch_off(grep { $_ != $id } $primary, @others) if @lagging;
 	foreach my $returning ($id, @lagging)
 	{
-		$dba->release($returning);
-		delete $self->{is_away}{$returning};
+		$self->_is_down($returning)
+		  ? $self->start($returning)
+		  : $dba->release($returning);
 	}
-	$self->_tell('back as members: ' . join ' ', $id, @lagging);
+	delete $self->{may_end}{$id};
+	$self->announce('back as members: ' . join ' ', $id, @lagging);
 
 	# Time for an election that must not happen, and for clients to use its winner.
 	$self->_wait_a_moment(@lagging ? 4 : 2 * $pause**2);
-	return;
-}
-
-sub _switch_off
-{
-	my ($self, @ids) = @_;
-
-	foreach my $id (@ids)
-	{
-		$self->{is_away}{$id} = 'off';
-		$self->_tell($self->_cut_power($id));
-	}
 	return;
 }
 
@@ -802,17 +1110,20 @@ sub _fail
 		if (   $self->{is_away}{$id}
 			|| $self->{is_away}{ $self->{primary} }
 			|| ($name eq 'data lost' && !$self->_may_lose_data)
-			|| grep { !defined $self->{database}->node($_)->{_pid} } $id,
+			|| grep { !$self->_has_postmaster($_) } $id,
 			$self->{primary})
 		{
 			push @{ $self->{decks}{failures} }, $name;    # in another round
 			next;
 		}
-		$self->{is_away}{$id} = 'off'
-		  if $name =~ /killed|power cut$|stop|full|lost/;
+		if ($name =~ /killed|stop|full/)
+		{
+			$self->set_away($id, 'off');
+			$self->allow_end($id);
+		}
 		$self->{made}{$name}++;
-		$self->_tell("... $name");
-		$self->_tell($make{$name}->($self, $id, $part));
+		$self->_begin_fault($name);
+		$self->announce($make{$name}->($self, $id, $part));
 		$self->_wait_a_moment(1.5 * $pause**2);
 		$self->_find_primary if $pause < 0.5;
 	}
@@ -831,11 +1142,31 @@ sub _may_lose_data
 
 sub _heal
 {
-	my ($self)    = @_;
-	my $database  = $self->{database};
-	my $is_away   = $self->{is_away};
-	my $is_harmed = $self->{is_harmed};
+	my ($self) = @_;
+	my $was_harmed = %{ $self->{is_harmed} };
 
+	$self->_end_faults;
+	$self->_help unless PgLeaderProcess::poll(sub { $self->_is_whole });
+	$self->announce($_)
+	  foreach $self->{dba}->resolve_clash($self->{primary}) // ();
+	%$_ = () foreach @$self{qw(is_harmed may_end)};
+	$self->_wait_until_all_can_lead if $was_harmed;
+	$self->announce("whole: node $self->{primary} is the primary");
+
+	# Each timeline has its own file for the present piece of WAL, and nobody
+	# removes those: two dozen would fill the disk.
+	$self->{database}->session($self->{primary})
+	  ->query('SELECT pg_switch_wal()');
+	return;
+}
+
+sub _end_faults
+{
+	my ($self) = @_;
+	my ($database, $chronicle, $is_away) =
+	  @$self{qw(database chronicle is_away)};
+
+	$self->{outages}->undo;
 	if ($self->{hosts})
 	{
 		$self->{hosts}->mend;
@@ -843,27 +1174,83 @@ sub _heal
 	}
 	$self->{is_cut} = {};
 	$database->thaw($_) foreach $database->ids;
+	$self->_start_ended_servers;
+	delete $is_away->{$_}
+	  foreach grep { $is_away->{$_} ne 'lost' && !$self->{must_end}{$_} }
+	  keys %$is_away;
 
-	# A harmed node last: its start may wait for a leader.
-	foreach my $id (
-		sort { !$is_harmed->{$b} <=> !$is_harmed->{$a} }
-		grep { ($is_away->{$_} // '') ne 'lost' } $database->ids)
+	# TCP doubles its pauses, so it can be silent for as long again as it was cut.
+	if (defined(my $cut_at = delete $self->{tcp_cut_at}))
 	{
-		$database->revive($id);
-		delete $is_away->{$id};
+		$chronicle->record('begins TCP backoff');
+		$chronicle->record('ends TCP backoff',
+			2 * clock_gettime(CLOCK_MONOTONIC) - $cut_at);
 	}
-	$self->_tell('healed');
-	$database->wait_for(sub { $self->_is_whole }, 'one database again');
-	$self->_tell($_)
-	  foreach $self->{dba}->resolve_clash($self->{primary}) // ();
-	$self->_wait_until_all_can_lead if %$is_harmed;
-	%$is_harmed = ();
-	$self->_tell("whole: node $self->{primary} is the primary");
-
-	# Each timeline has its own file for the present piece of WAL, and nobody
-	# removes those: two dozen would fill the disk.
-	$database->session($self->{primary})->query('SELECT pg_switch_wal()');
+	$chronicle->record("ends $_") foreach splice @{ $self->{in_force} };
+	$self->announce('healed');
 	return;
+}
+
+sub _start_ended_servers
+{
+	my ($self) = @_;
+	my $database = $self->{database};
+
+	foreach my $id ($database->ids)
+	{
+		next
+		  if ($self->{is_away}{$id} // '') eq 'lost' || !$self->_is_down($id);
+		if (!$self->{may_end}{$id})
+		{
+			# A server that cannot start is left to _help().
+			next if $self->{round}{exits}{$id}++;
+			my @errors = $database->log_of($id) =~
+			  /((?:FATAL|PANIC):  (?!the database system is|terminating).*)/g;
+			$self->report("node $id has exited by itself ("
+				  . ($errors[-1] // 'no error')
+				  . ')');
+		}
+		$self->start($id);
+	}
+	return;
+}
+
+sub _out_of_step
+{
+	my ($self) = @_;
+
+	return grep {
+			 $self->{must_end}{$_}
+		  || $self->{chronicle}->state_of($_) !~ /^(primary|streaming)$/
+	} $self->{database}->ids;
+}
+
+# So that the run can go on: first a restart, then new data.
+sub _help
+{
+	my ($self) = @_;
+	my $database = $self->{database};
+
+	$self->report(
+		'the nodes are not back in step after '
+		  . $PostgreSQL::Test::Utils::timeout_default . ' s'
+		  . join '',
+		map { ", node $_ has not stopped" } keys %{ $self->{must_end} });
+	$database->dump_all('before the nemesis helps');
+	foreach my $harm (qw(_cut_power _lose_data))
+	{
+		my @ids = $self->_out_of_step;
+
+		@ids = $database->ids unless @ids;
+		last if $harm eq '_lose_data' && !defined $self->_find_primary;
+		foreach my $id (grep { ($self->{is_away}{$_} // '') ne 'lost' } @ids)
+		{
+			next if $harm eq '_lose_data' && $id == $self->{primary};
+			$self->announce('to help: ' . $self->$harm($id));
+		}
+		return if PgLeaderBackups::within(60, sub { $self->_is_whole });
+	}
+	die "no help makes the cluster whole\n";
 }
 
 # Positions alone say nothing about foreign data.  Returns the primary.
@@ -871,46 +1258,61 @@ sub _wait_until_all_can_lead
 {
 	my ($self) = @_;
 	my $database = $self->{database};
+	my $noted_at;
 
 	$database->wait_for(
 		sub {
 			$self->_is_whole or return 0;
+			my @notes;
 			foreach my $id (grep { $_ != $self->{primary} } $database->ids)
 			{
 				my $status = $database->try_status($id) // return 0;
 				return 0
 				  if !defined $status->{rank}
-				  || !defined $status->{streams_from}
-				  || defined $status->{note};
+				  || !defined $status->{streams_from};
+				push @notes, $status->{note} // ();
 			}
+			@notes = grep { !$self->{lasting_notes}{$_} } @notes or return 1;
+			$noted_at //= clock_gettime(CLOCK_MONOTONIC);
+			return 0
+			  if clock_gettime(CLOCK_MONOTONIC) < $noted_at + NOTE_PATIENCE;
+			$self->announce("a standby's note stays: $_") foreach @notes;
+			$self->{lasting_notes}{$_} = 1 foreach @notes;
 			return 1;
 		},
 		'standbys that can take over');
 	return $self->{primary};
 }
 
-# Does everybody have what the primary has had?
+# Does everybody stream, and have what the primary has had?
 sub _is_whole
 {
 	my ($self)   = @_;
 	my $database = $self->{database};
-	my @there    = grep { !$self->{is_away}{$_} } $database->ids;
-	my $primary  = $self->_find_primary;
+	my @lost = grep { ($self->{is_away}{$_} // '') eq 'lost' } $database->ids;
+	my %is_lost = map { $_ => 1 } @lost;
 
-	$database->revive($_) foreach @there;
-	return 0 unless defined $primary;
+	$self->_start_ended_servers;
+	return 0 if grep { !$is_lost{$_} } $self->_out_of_step;
+
+	my $primary = $self->_find_primary // return 0;
 	my $lsn =
 	  $database->session($primary)->query('SELECT pg_current_wal_flush_lsn()')
 	  // return 0;
 	my $sql = "SELECT pg_last_wal_replay_lsn() >= '$lsn->[0][0]'";
-	foreach my $id (grep { $_ != $primary } @there)
+	foreach my $id (grep { $_ != $primary && !$is_lost{$_} } $database->ids)
 	{
-		my $rows = $database->session($id)->query($sql) // return 0;
-		return 0 if ($rows->[0][0] // 'f') ne 't';
+		PgLeaderBackups::within(
+			1,
+			sub {
+				my $rows = $database->session($id)->query($sql) // return 0;
+				return ($rows->[0][0] // 'f') eq 't';
+			})
+		  && $self->{chronicle}->state_of($id) eq 'streaming'
+		  || return 0;
 	}
 
 	# Now there is somebody to copy from, and to go on meanwhile.
-	my @lost = grep { $self->{is_away}{$_} } $database->ids;
 	$self->_replace_data($_) foreach @lost;
 	return @lost == 0;
 }
@@ -919,10 +1321,13 @@ sub _replace_data
 {
 	my ($self, $id) = @_;
 
-	$self->{is_away}{$id} = 'lost';
+	# An earlier attempt may have left a server behind.
+	$self->_cut_power($id);
+	$self->set_away($id, 'lost');
+	$self->{database}->node($id)->{_pid} = undef;
 	$self->{database}->make_anew($id);
-	delete $self->{is_away}{$id};
-	$self->_tell("node $id has a new copy of the data");
+	delete $self->{$_}{$id} foreach qw(is_away may_end must_end);
+	$self->announce("node $id has a new copy of the data");
 	return;
 }
 

@@ -3,8 +3,9 @@
 #
 # Runs t/077_database_history.pl for that long, and prints what it does as it does it.
 # WAYS are those of t/appender.c, one for each client; FAULTS are names with commas
-# between them, as the output has them, or "dba" or "failures" for all of a kind.  If
-# something is wrong, tmp_check/log has the history and the servers' logs.
+# between them, as the output has them, or "failures", "dba" or "outages" for all of a
+# kind.  If something is wrong, tmp_check/log has the history, the events and the
+# servers' logs.
 set -euo pipefail
 . "$(dirname "$0")/environment.sh"
 
