@@ -122,8 +122,10 @@ sub wait_until_archived
 				  . q{ WHERE name LIKE '%.ready'}) // return 0;
 			my ($current, $waiting) = @{ $rows->[0] };
 
-			return $waiting == 0
+			return
+				 $waiting == 0
 			  && -e "$self->{archive}/$segment"
+			  && $self->_has_history_files(_timeline_of($segment))
 			  if defined $segment
 			  && _timeline_of($segment) == _timeline_of($current);
 			$rows =
@@ -284,7 +286,20 @@ sub remove_foreign
 	  foreach sort { ($a =~ /history/) <=> ($b =~ /history/) }
 	  keys %{ $self->{foreign} };
 	$self->{foreign} = {};
+
+	# As the manual says: the cluster's own files are then offered again at once.
+	my $database = $self->{database};
+	$database->session($database->wait_for_primary)
+	  ->query('SELECT pg_reload_conf()');
 	return;
+}
+
+sub _has_history_files
+{
+	my ($self, $timeline) = @_;
+
+	return !grep { !-e sprintf('%s/%08X.history', $self->{archive}, $_) }
+	  2 .. $timeline;
 }
 
 =item $backups->list_archive
