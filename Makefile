@@ -48,7 +48,8 @@
 #:   make failover        kill the leader of three nodes 50 times and measure how
 #:                        long it takes; KILLS=n, WHAT=power kills all at once,
 #:                        WHAT=database measures that of a replicated database, beside
-#:                        PostgreSQL's own promotion and Patroni with etcd
+#:                        PostgreSQL's own promotion and Patroni with etcd, or with
+#:                        BASE=commit in turns with that commit
 #:   make idle            what three idle nodes cost, over SECONDS=60
 #:   make bench           medians, and ratios to a peer measured in the same run;
 #:                        BENCH=hook for some of them only, ROUNDS=20; BENCH=peers, which
@@ -309,8 +310,8 @@ demo:
 	@KEEP="$(KEEP)" $(DEV)/as_test_user.sh $(DEV)/demo.sh
 
 failover:
-	@$(DEV)/install_packages.sh $(if $(filter database,$(WHAT)),peers,check)
-	@$(DEV)/as_test_user.sh $(DEV)/failover.sh $(or $(KILLS),50) $(WHAT)
+	@$(DEV)/install_packages.sh $(if $(BASE),check,$(if $(filter database,$(WHAT)),peers,check))
+	@BASE="$(BASE)" $(DEV)/failover.sh $(or $(KILLS),50) $(WHAT)
 
 idle:
 	@$(DEV)/install_packages.sh check

@@ -1,10 +1,11 @@
-# failover_database.pl ROUNDS: what failover.sh runs with "database", in a temporary
+# failover_database.pl ROUNDS database [BASE]: what failover.sh runs, in a temporary
 # installation.
 #
 # The primary of three servers is lost in each of several ways, ROUNDS times each,
 # while clients insert a row after the other.  The time of a failover is that from
 # the fault to the first commit that is acknowledged afterwards.  Beside it:
 #
+#	base		another version of pg_leader, installed in the folder BASE, in turns
 #	floor		what PostgreSQL needs without any election: the same clients and the
 #				same fault, and pg_promote() of a lone standby at once
 #	Patroni		the same clients and faults, if it is installed (PgLeaderPatroni.pm)
@@ -20,17 +21,29 @@ use PgLeaderDatabase;
 use PgLeaderOutage;
 use PgLeaderPatroni;
 
-my ($rounds) = @ARGV;
+my ($rounds, undef, $base) = @ARGV;
 my $outages = PgLeaderOutage->new;
 
 #
 # Three servers with pg_leader
 #
 
-my $database = PgLeaderDatabase->new(
-	nodes    => 3,
-	settings => { PgLeaderBench::default_timings() });
-$database->start_database;
+my %common  = (nodes => 3, settings => { PgLeaderBench::default_timings() });
+my @systems = ([ pg_leader => PgLeaderDatabase->new(%common) ]);
+if (defined $base)
+{
+	my $bindir = $ENV{STAGE_BINDIR} =~ s{^.*/build/stage/}{}r;
+
+	push @systems,
+	  [
+		base => PgLeaderDatabase->new(
+			%common, install_paths => [ ("$base/$bindir/..") x 3 ])
+	  ];
+}
+$_->[1]->start_database foreach @systems;
+
+# The one that is measured at present.
+my $database;
 
 sub kill_backend
 {
@@ -75,14 +88,22 @@ foreach my $round (1 .. $rounds)
 	{
 		my ($fault, $deed, $mend, %option) = @$_;
 
-		$database->wait_until_whole;
-		my $former =
-		  $outages->measure('pg_leader', $fault, $database, $deed, %option);
-		$mend->($former) if defined $mend;
+		foreach my $system ($round % 2 ? @systems : reverse @systems)
+		{
+			$database = $system->[1];
+			$database->wait_until_whole;
+			my $former =
+			  $outages->measure($system->[0], $fault, $database, $deed,
+				%option);
+			$mend->($former) if defined $mend;
+
+			# A rewind would slow the other system down.
+			$database->wait_for_standbys($database->wait_for_primary);
+		}
 	}
 	report "  pg_leader, round $round" if $round % 5 == 0;
 }
-$database->stop_all('immediate');
+$_->[1]->stop_all('immediate') foreach @systems;
 
 #
 # The floor: two plain servers, without pg_leader
@@ -145,7 +166,11 @@ sub measure_patroni
 }
 
 my $missing = PgLeaderPatroni->missing;
-if (defined $missing)
+if (defined $base)
+{
+	report 'Without Patroni beside it, as there is a base.';
+}
+elsif (defined $missing)
 {
 	report "Without Patroni beside it, as there is no program \"$missing\".";
 }
