@@ -99,7 +99,7 @@ $database->wait_for_state($primary, 'read-only');
 is($database->status($primary)->{takes_writes},
 	'f', 'a primary without a lease takes no writes');
 $database->thaw($_) foreach standbys();
-$primary = $database->wait_for_standbys($database->wait_for_primary);
+$primary = $database->wait_until_whole;
 $database->wait_for_state($primary, 'primary');
 
 $from = $database->log_size($primary);

@@ -24,7 +24,11 @@ my ($standby) = grep { $_ != $primary } $database->ids;
 	my $term = $database->status($primary)->{term};
 	my @sessions;
 
+	# A reload also makes it check the role of a rejoin, by a real connection.
+	my $reloaded = $database->log_size($primary);
 	$database->reload($primary, stall_timeout => '4s');
+	$database->wait_for_log($primary, qr/application_name=pg_leader check/,
+		$reloaded);
 	do
 	{
 		push @sessions,

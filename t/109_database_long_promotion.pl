@@ -64,9 +64,13 @@ $database->wait_for(
 	'a successor');
 is(wait_for_long_copy(), $copy, '... and so does one with a successor');
 
+# The clone's own recovery may take longer than this test's timeout.
+$database->stop('fast', $third);
 $database->end_fault($leader, 'copy_waits');
+$database->wait_for_state($cloned, 'streaming');
 $database->ask_primary('INSERT INTO written VALUES (1)');
 pass('it takes writes when the clone is complete');
+$database->start($third);
 
 # Now nobody can confirm the next leader's first record.
 my $primary = $database->wait_for_primary;

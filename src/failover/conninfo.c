@@ -92,7 +92,7 @@ conninfo_for_rejoin(const char *conninfo, const char *host, int port, bool is_re
 		{"port", psprintf("%d", port)},
 		{"dbname", is_replication ? "replication" : "postgres"},
 		{"replication", is_replication ? "true" : NULL},
-		{"application_name", "pg_leader rejoin"},
+		{"application_name", REJOIN_APPLICATION_NAME},
 		{"target_session_attrs", "any"},
 		{"connect_timeout", "5",.is_default = true},
 		{"keepalives_idle", "2",.is_default = true},

@@ -9,6 +9,9 @@
 #ifndef PG_LEADER_CONNINFO_H
 #define PG_LEADER_CONNINFO_H
 
+/* By this, a source knows the connections of a node that rejoins. */
+#define REJOIN_APPLICATION_NAME		"pg_leader rejoin"
+
 /* One parameter of libpq's; lists of them end with a keyword NULL. */
 typedef struct ConninfoItem
 {

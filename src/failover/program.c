@@ -62,7 +62,10 @@ become_program(const Program *program, int output, pid_t parent)
 	(void) dup2(input, STDIN_FILENO);
 	(void) dup2(output, STDOUT_FILENO);
 	(void) dup2(output, STDERR_FILENO);
+
+	/* Its output is parsed. */
 	(void) setenv("LC_ALL", "C", 1);
+	(void) unsetenv("PG_COLOR");
 	if (program->password != NULL)
 		(void) setenv("PGPASSWORD", program->password, 1);
 	for (int i = 0; i < list_length(program->arguments); i++)
@@ -135,6 +138,14 @@ is_working(pid_t pid)
 	return name_end != NULL && (strncmp(name_end, ") R", 3) == 0 || strncmp(name_end, ") D", 3) == 0);
 }
 
+static bool
+has_exited(pid_t child)
+{
+	siginfo_t	info = {0};
+
+	return waitid(P_PID, child, &info, WEXITED | WNOHANG | WNOWAIT) == 0 && info.si_pid != 0;
+}
+
 /* Until the guard has ended.  The program's process ID comes first. */
 static void
 read_output(Program *program, int fd, pid_t guard)
@@ -161,6 +172,10 @@ read_output(Program *program, int fd, pid_t guard)
 			program->has_timed_out = true;
 			(void) kill(guard, END_SIGNAL);
 		}
+
+		/* A guard that was killed leaves processes that hold the pipe open. */
+		if (ready == 0 && pid > 0 && has_exited(guard))
+			(void) kill(-pid, SIGKILL);
 		if (ready == 0)
 			continue;
 		is_open = read(fd, &next, 1) == 1;

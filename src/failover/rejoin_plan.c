@@ -67,6 +67,7 @@ rejoin_plan_read(RejoinPlan *plan)
 	plan->bound.timeline = strtou64(rest, &rest, 10);
 	plan->bound.lsn = strtou64(rest, &rest, 10);
 	plan->failed_s = (int64) strtou64(rest, &rest, 10);
+	plan->timeouts = (int) strtol(rest, &rest, 10);
 	strlcpy(plan->failure, rest + strspn(rest, " "), sizeof(plan->failure));
 	if (note.is_copy)
 		return false;
@@ -93,8 +94,8 @@ rejoin_plan_write(const RejoinPlan *plan)
 	length += snprintf(rest + length, sizeof(rest) - length, " %d %d %u %d " UINT64_FORMAT " " UINT64_FORMAT,
 					   plan->is_foreign, plan->is_overwritten, plan->timeline, plan->obstacle,
 					   plan->fork, plan->acknowledged);
-	snprintf(rest + length, sizeof(rest) - length, " " UINT64_FORMAT " " UINT64_FORMAT " " INT64_FORMAT " %s",
-			 plan->bound.timeline, plan->bound.lsn, plan->failed_s, plan->failure);
+	snprintf(rest + length, sizeof(rest) - length, " " UINT64_FORMAT " " UINT64_FORMAT " " INT64_FORMAT " %d %s",
+			 plan->bound.timeline, plan->bound.lsn, plan->failed_s, plan->timeouts, plan->failure);
 	note_file_write(PLAN_FILE, PLAN_FORMAT, rest);
 }
 
@@ -231,6 +232,8 @@ rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term)
 	plan.step = need == REJOIN_DIVERGED && !plan.is_lost ? STEP_REWIND : STEP_COPY;
 	if (has_former && former.leader_term == leader_term)
 		plan.round = Min(former.round, PG_INT32_MAX - 1) + 1;
+	if (has_former && former.step == STEP_FAILED)
+		plan.timeouts = former.timeouts;
 	if (has_former)
 		memcpy(plan.ports, former.ports, sizeof(plan.ports));
 	if (shared_state_read(published))

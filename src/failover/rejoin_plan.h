@@ -63,7 +63,8 @@ typedef struct RejoinPlan
 								 * cannot be read */
 	RaftPosition bound;			/* of the node's mark */
 	int64		failed_s;		/* with STEP_FAILED: when */
-	char		failure[REJOIN_FAILURE_SIZE];	/* and the last error */
+	int			timeouts;		/* programs that were ended for their silence */
+	char		failure[REJOIN_FAILURE_SIZE];	/* the last error */
 } RejoinPlan;
 
 /*

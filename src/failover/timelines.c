@@ -160,13 +160,15 @@ timelines_complete(void)
 	TimeLineID	joined = timelines_joined();
 	char	   *text = read_history_file(joined);
 	TimeLineID	previous = 1;
-	int			length = 0;		/* of the file of the next ancestor */
 
 	if (text == NULL)
 		return;
 	for (const char *line = text; *line != '\0';)
 	{
 		TimeLineID	ancestor = *line == '\n' ? 0 : (TimeLineID) strtoul(line, NULL, 10);
+
+		/* The ancestor's own file may end with an empty line, too. */
+		int			length = (int) (line - text) - 1;
 
 		line += strcspn(line, "\n");
 		line += *line == '\n';
@@ -176,7 +178,6 @@ timelines_complete(void)
 		if (length > 0 && !existsTimeLineHistory(ancestor))
 			writeTimeLineHistoryFile(ancestor, text, length);
 		previous = ancestor;
-		length = (int) (line - text);
 	}
 	(void) timelines_reserve(previous, joined);
 	pfree(text);

@@ -13,6 +13,7 @@
 #include "clock.h"
 #include "compat.h"
 #include "config.h"
+#include "failover/conninfo.h"
 #include "failover/walsenders.h"
 #include "pipeline/promotion_watch.h"
 #include "shared/shared_state.h"
@@ -96,7 +97,7 @@ serves_rejoin(void)
 	{
 		const PgBackendStatus *status = &pgstat_get_local_beentry_by_index(i)->backendStatus;
 
-		found = strcmp(status->st_appname, "pg_leader rejoin") == 0 &&
+		found = strcmp(status->st_appname, REJOIN_APPLICATION_NAME) == 0 &&
 			TimestampDifferenceExceeds(status->st_proc_start_timestamp, now, LEAST_REJOIN_AGE_MS);
 	}
 	pgstat_clear_backend_activity_snapshot();

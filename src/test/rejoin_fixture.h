@@ -182,6 +182,11 @@ rejoin_tools_copy(const char *directory, const char *wal_directory, List *tables
 }
 
 void
+rejoin_tools_count_timeouts(int *counter)
+{
+}
+
+void
 rejoin_tools_pause(int seconds)
 {
 	now_ns += seconds * CLOCK_NS_PER_S;

@@ -350,13 +350,13 @@ test_history_ends_at_the_fork(void **state)
 static void
 test_missing_history_files_are_made(void **state)
 {
-	files_write_history(8, "1\t0/100\ta\n\n3\t0/200\tb\n\n6\t0/300\tc\n");
+	files_write_history(8, "1\t0/100\ta\n\n3\t0/200\tb\n\n\n6\t0/300\tc\n");
 	files_write_history(5, "1\t0/180\tdead end\n");
 	timelines_join(8);
 	timelines_complete();
 	assert_false(existsTimeLineHistory(1));
 	assert_string_equal(files_read(XLOGDIR "/00000003.history"), "1\t0/100\ta\n");
-	assert_string_equal(files_read(XLOGDIR "/00000006.history"), "1\t0/100\ta\n\n3\t0/200\tb\n");
+	assert_string_equal(files_read(XLOGDIR "/00000006.history"), "1\t0/100\ta\n\n3\t0/200\tb\n\n");
 	assert_string_equal(files_read(XLOGDIR "/00000005.history"), "1\t0/180\tdead end\n");
 	assert_int_equal(files_read(XLOGDIR "/00000002.history")[0], '#');
 	assert_int_equal(files_read(XLOGDIR "/00000004.history")[0], '#');

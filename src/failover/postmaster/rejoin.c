@@ -464,6 +464,7 @@ rejoin_carry_out(void)
 	restart_suspend_service();
 	no_primary_since_ns = 0;
 	paused_s = 0;
+	rejoin_tools_count_timeouts(&plan.timeouts);
 	ereport(LOG,
 			(errmsg("node %d makes its data that of its leader, node %d, before it starts",
 					config_node_id, plan.leader_id)));

@@ -48,7 +48,13 @@ typedef struct Output
 } Output;
 
 /* How many programs were ended for their silence. */
-static int	timeouts = 0;
+static int *timeouts;
+
+void
+rejoin_tools_count_timeouts(int *counter)
+{
+	timeouts = counter;
+}
 
 /*
  * A source is silent during its checkpoint, too.  So the limit doubles until that fits
@@ -57,7 +63,7 @@ static int	timeouts = 0;
 int
 rejoin_tools_timeout_s(void)
 {
-	return (int) (((int64) wal_receiver_timeout + 999) / 1000) << Min(timeouts, DOUBLINGS_MAX);
+	return (int) (((int64) wal_receiver_timeout + 999) / 1000) << Min(Max(*timeouts, 0), DOUBLINGS_MAX);
 }
 
 void
@@ -102,7 +108,7 @@ run(Program *program, Output *output)
 		return NULL;
 	if (!program->has_timed_out)
 		return output->error != NULL ? output->error : psprintf("%s has failed", program->name);
-	timeouts++;
+	*timeouts = Min(*timeouts + 1, DOUBLINGS_MAX);
 	ereport(LOG,
 			(errmsg("terminated %s because it has made no progress for %d s",
 					program->name, program->timeout_s),

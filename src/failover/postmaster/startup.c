@@ -16,6 +16,7 @@
 
 #include "access/xlog.h"
 #include "common/file_utils.h"
+#include "failover/backend/rewind_guard.h"
 #include "failover/backend/write_gate.h"
 #include "failover/origin.h"
 #include "failover/postmaster/rejoin.h"
@@ -107,6 +108,7 @@ startup_install(void)
 	stream_install();
 	archive_install();
 	write_gate_install();
+	rewind_guard_install();
 	restart_prepare();
 	previous_shmem_request_hook = shmem_request_hook;
 	shmem_request_hook = request_memory;
