@@ -66,6 +66,11 @@ check_note(
 	$id,
 	qr/instead of a rewind, as role "rep" may not execute pg_ls_dir/,
 	'the primary warns of a missing privilege');
+$database->ask_primary('ALTER ROLE rep NOLOGIN');
+check_note(
+	$id,
+	qr/role "rep" cannot log in/,
+	'... of a role that cannot log in');
 $database->ask($id, 'ALTER SYSTEM RESET primary_conninfo');
 
 mkfifo("$data/pipe", 0600) or die "could not create a pipe: $!";

@@ -7,6 +7,7 @@ use warnings;
 use FindBin;
 use lib $FindBin::RealBin;
 use IPC::Run;
+use PgLeaderSession;
 use PgLeaderSickHost;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -72,6 +73,31 @@ gives_way(
 	qr/the postmaster does not respond/,
 	sub { kill 'STOP', $database->node(shift)->{_pid} },
 	sub { kill 'CONT', $database->node(shift)->{_pid} });
+
+# Clients go on trying.  The test's own session stays open.
+{
+	my $former = $database->wait_until_whole;
+	my $node   = $database->node($former);
+	my $starts = $database->starts($former);
+	my $from   = $database->log_size($former);
+	my $file   = $node->data_dir . '/global/pg_filenode.map';
+
+	$database->reload($former, stall_timeout => '3s');
+	$database->set($former, stall_timeout => '10s');
+	chmod 0, $file;
+	$database->wait_for(
+		sub {
+			PgLeaderSession->new(host => $node->host, port => $node->port)
+			  ->query('SELECT 1');
+			return $database->log_of($former, $from) =~
+			  /resigns because it cannot serve clients\n.*new sessions cannot read/;
+		},
+		'a primary on which every session fails to resign');
+	chmod 0600, $file;
+	$database->wait_for_restart($former, $starts);
+	isnt($database->wait_for_primary(not => $former),
+		$former, 'new sessions fail: another node takes writes');
+}
 
 # The test's own session stays open, as that of a connection pool would.
 {

@@ -63,6 +63,8 @@ persists(const Health *health, const HealthSample *sample, HealthFault fault)
 				sample->wal_io == last->wal_io;
 		case HEALTH_NO_CONNECTIONS:
 			return takes_no_connections(health, sample) && takes_no_connections(health, last);
+		case HEALTH_SESSIONS_FAIL:
+			return sample->sessions_fail && last->sessions_fail;
 		case HEALTH_SHUTDOWN_HANGS:
 			return last->is_stopping && sample->ends_sessions && sample->checkpointer_is_idle;
 		case HEALTH_SMART_SHUTDOWN:

@@ -22,6 +22,7 @@ typedef enum HealthFault
 	HEALTH_DISK_HANGS,
 	HEALTH_WAL_HANGS,
 	HEALTH_NO_CONNECTIONS,
+	HEALTH_SESSIONS_FAIL,
 	HEALTH_SHUTDOWN_HANGS,
 	HEALTH_SMART_SHUTDOWN
 } HealthFault;
@@ -54,6 +55,7 @@ typedef struct HealthSample
 
 	HealthConnection connection;
 	bool		has_new_session;	/* since the last sample */
+	bool		sessions_fail;	/* the latest one did, not long ago */
 
 	bool		is_stopping;	/* the postmaster says so */
 	bool		ends_sessions;	/* and has told its processes to end */

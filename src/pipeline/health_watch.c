@@ -80,6 +80,7 @@ observe(uint64 now_ns, uint64 limit_ns)
 {
 	bool		is_due = now_ns - probed_ns >= Min(PROBE_INTERVAL_NS, limit_ns / PROBES_PER_LIMIT);
 	const DiskProbe *disk = disk_probe_poll(is_due);
+	uint64		failed_ns = pg_atomic_read_u64(&shared_state->failover.startup_failed_ns);
 	HealthSample sample = {
 		.now_ns = now_ns,
 		.disk_steps = disk->steps,
@@ -87,6 +88,9 @@ observe(uint64 now_ns, uint64 limit_ns)
 		.is_wal_disk = disk->is_wal_disk,
 		.disk_fails = disk->error != 0,
 		.connection = connection_probe_poll(is_due),
+
+		/* So one failure alone never lasts for the limit. */
+		.sessions_fail = failed_ns != 0 && clock_elapsed_ns(failed_ns, now_ns) < limit_ns / 2,
 		.is_stopping = disk->is_stopping,
 		.ends_sessions = ShutdownRequestPending
 	};
@@ -123,6 +127,8 @@ describe(HealthFault fault, const DiskProbe *disk)
 			if (health.last.connection == HEALTH_CONNECTION_NO_PROCESS)
 				return "It accepts no connections: the postmaster cannot start a process.";
 			return "It accepts no connections: the postmaster does not respond.";
+		case HEALTH_SESSIONS_FAIL:
+			return "It accepts no connections: new sessions cannot read its files.";
 		case HEALTH_SHUTDOWN_HANGS:
 			return "It accepts no connections: its shutdown makes no progress.";
 		case HEALTH_SMART_SHUTDOWN:

@@ -17,6 +17,7 @@
  *	without_quorum		ticker				any
  *	wal_probes			ticker and failover worker, in turns
  *	followers			walsenders			any
+ *	startup_failed_ns	backends			ticker
  *	own_lsn, committed	any					any
  *	doubt, abandoned	any					any
  *
@@ -69,6 +70,12 @@ typedef struct FailoverState
 
 	/* By node id: what this server's WAL holds at that node's position. */
 	WalProbe	wal_probes[RAFT_MAX_NODES];
+
+	/*
+	 * When a backend last failed on the server's own files before
+	 * authentication; 0: another one has got that far since.
+	 */
+	pg_atomic_uint64 startup_failed_ns;
 
 	/* For walsenders_committed(): where it starts counting, and its result. */
 	pg_atomic_uint64 own_lsn;

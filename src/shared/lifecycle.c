@@ -58,16 +58,32 @@ lifecycle_release_requester(pid_t session)
 	shared_state_unlock();
 }
 
+/* Messages of libpq's have several lines, and monitoring may read only one. */
+static void
+copy_as_line(char line[SHARED_NOTE_SIZE], const char *text)
+{
+	int			length = 0;
+
+	for (; *text != '\0' && length < SHARED_NOTE_SIZE - 1; text++)
+	{
+		if (*text != '\t')
+			line[length++] = *text == '\n' ? ' ' : *text;
+	}
+	line[length] = '\0';
+}
+
 void
 failover_note_set(NoteTopic topic, const char *sentence)
 {
 	char		present[SHARED_NOTE_SIZE];
+	char		line[SHARED_NOTE_SIZE];
 
+	copy_as_line(line, sentence);
 	failover_note_get(topic, present);
-	if (strncmp(present, sentence, SHARED_NOTE_SIZE - 1) == 0)
+	if (strcmp(present, line) == 0)
 		return;
 	(void) lifecycle_lock();
-	strlcpy(shared_state->failover_notes[topic], sentence, SHARED_NOTE_SIZE);
+	strlcpy(shared_state->failover_notes[topic], line, SHARED_NOTE_SIZE);
 	shared_state_unlock();
 }
 

@@ -81,7 +81,6 @@ typedef struct Lifecycle
 typedef enum NoteTopic
 {
 	NOTE_STANDBY = 0,			/* why this standby does not follow */
-	NOTE_REPLAY,				/* what holds up its replay */
 	NOTE_SERVICE,				/* why this primary cannot serve */
 	NOTE_KEPT_WAL,				/* for whom no WAL is kept */
 	NOTE_REJOIN,				/* what would make a rejoin fail */

@@ -187,6 +187,7 @@ const char *const lifecycle_events[SERVER_EVENTS] = {
 	[ON_MARKED] = "Its data is marked.",
 	[ON_TORN_RECORD] = "Its recovery waits for the rest of a record that the former primary did not finish.",
 	[ON_ABANDONED_TIMELINE] = "Its recovery waits for a timeline that no leader continues.",
+	[ON_LOW_SETTING] = "It needs a setting as high as on the primary.",
 	[ON_ELECTED] = "It is elected.",
 	[ON_NOT_ELECTED] = "It no longer holds the lease.",
 	[ON_GRANTED] = "All WAL is replayed, and it still holds the lease.",
@@ -243,6 +244,7 @@ const ServerTransition lifecycle_transitions[] = {
 	{IN(RECOVERING) | IN(FOREIGN) | ELIGIBLE | IN(DRAINING), ON_DATA_INCOMPLETE, SERVER_MARKING},
 	{IN(RECOVERING) | IN(FOREIGN), ON_DATA_SOUND, SERVER_AWAITING_LEADER},
 	{ELIGIBLE | IN(DRAINING), ON_TORN_RECORD, SERVER_RESTARTING},
+	{IN(RECOVERING) | ELIGIBLE | IN(DRAINING), ON_LOW_SETTING, SERVER_RESTARTING},
 	{ELIGIBLE, ON_ELECTED, SERVER_DRAINING},
 	{IN(DRAINING), ON_NOT_ELECTED, SERVER_AWAITING_LEADER},
 

@@ -64,7 +64,7 @@ test_only_the_requester_is_released(void **state)
 }
 
 static void
-test_long_note_is_cut_within_its_topic(void **state)
+test_note_is_one_line_within_its_topic(void **state)
 {
 	char		note[SHARED_NOTE_SIZE];
 	char		text[2 * SHARED_NOTE_SIZE];
@@ -76,6 +76,9 @@ test_long_note_is_cut_within_its_topic(void **state)
 	assert_int_equal(strlen(note), SHARED_NOTE_SIZE - 1);
 	failover_note_get(NOTE_STANDBY + 1, note);
 	assert_string_equal(note, "");
+	failover_note_set(NOTE_STANDBY, "refused\n\tIs it running?");
+	failover_note_get(NOTE_STANDBY, note);
+	assert_string_equal(note, "refused Is it running?");
 	failover_note_set(NOTE_STANDBY, "");
 	failover_note_get(NOTE_STANDBY, note);
 	assert_string_equal(note, "");
@@ -89,7 +92,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_writes_need_the_lease_and_the_state),
 		TEST(test_only_the_requester_is_released),
-		TEST(test_long_note_is_cut_within_its_topic),
+		TEST(test_note_is_one_line_within_its_topic),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

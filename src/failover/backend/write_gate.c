@@ -26,6 +26,7 @@
 #include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_tablespace.h"
+#include "clock.h"
 #include "config.h"
 #include "executor/executor.h"
 #include "failover/backend/commits.h"
@@ -36,6 +37,7 @@
 #include "optimizer/planner.h"
 #include "replication/walsender.h"
 #include "shared/shared_state.h"
+#include "storage/proc.h"
 #include "tcop/utility.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
@@ -54,6 +56,10 @@ static object_access_hook_type previous_object_access = NULL;
 static ExecutorStart_hook_type previous_executor_start = NULL;
 static ProcessUtility_hook_type previous_process_utility = NULL;
 static ClientAuthentication_hook_type previous_client_authentication = NULL;
+static emit_log_hook_type previous_emit_log = NULL;
+
+/* Authentication has ended, well or not. */
+static bool is_authenticated = false;
 
 /* Authenticated, but the settings of role and database are still to be applied. */
 static bool is_starting = false;
@@ -280,12 +286,30 @@ finish_startup(XactEvent event, void *arg)
 		make_read_only(PGC_S_OVERRIDE);
 }
 
+/*
+ * Up to authentication all sessions read the same files, so no client can cause such an
+ * error, and it hits them all.  The ticker's probe does not get that far.
+ */
+static void
+note_startup_failure(ErrorData *error)
+{
+	if (error->elevel == FATAL && !is_authenticated && MyBackendType == B_BACKEND && MyProc != NULL &&
+		(error->sqlerrcode == ERRCODE_DATA_CORRUPTED || error->sqlerrcode == ERRCODE_INDEX_CORRUPTED ||
+		 (error->message_id != NULL && strstr(error->message_id, "file \"%s\"") != NULL)))
+		pg_atomic_write_u64(&shared_state->failover.startup_failed_ns, clock_now_ns());
+	if (previous_emit_log != NULL)
+		previous_emit_log(error);
+}
+
 /* After authentication; nothing has been told to the client yet. */
 static void
 admit(Port *port, int status)
 {
 	if (previous_client_authentication != NULL)
 		previous_client_authentication(port, status);
+	is_authenticated = true;
+	if (pg_atomic_read_u64(&shared_state->failover.startup_failed_ns) != 0)
+		pg_atomic_write_u64(&shared_state->failover.startup_failed_ns, 0);
 	if (status != STATUS_OK)
 		return;
 	is_starting = !am_walsender;
@@ -306,6 +330,8 @@ write_gate_install(void)
 	ProcessUtility_hook = process_utility;
 	previous_client_authentication = ClientAuthentication_hook;
 	ClientAuthentication_hook = admit;
+	previous_emit_log = emit_log_hook;
+	emit_log_hook = note_startup_failure;
 	RegisterXactCallback(finish_startup, NULL);
 	commits_install();
 }

@@ -18,6 +18,7 @@
 #include "config.h"
 #include "failover/member_name.h"
 #include "failover/postmaster/server_settings.h"
+#include "failover/standby_limits.h"
 #include "miscadmin.h"
 #include "replication/walsender.h"
 #include "utils/guc.h"
@@ -210,6 +211,7 @@ server_settings_install(void)
 	const char *checked = getenv(CHECKED_VARIABLE);
 
 	is_restart = checked != NULL && strcmp(checked, pid) == 0;
+	standby_limits_raise();
 	check_server();
 	(void) setenv(CHECKED_VARIABLE, pid, 1);
 	is_installed = true;

@@ -24,6 +24,7 @@
 #include "failover/postmaster/server_settings.h"
 #include "failover/postmaster/shutdown_notice.h"
 #include "failover/postmaster/startup.h"
+#include "failover/program.h"
 #include "failover/timelines.h"
 #include "failover/walreceiver/archive_fetch.h"
 #include "failover/walreceiver/stream.h"
@@ -71,6 +72,23 @@ request_memory(void)
 	RequestAddinShmemSpace(shutdown_notice_size());
 }
 
+/* The new program would exit, and nobody would start it again. */
+static void
+await_valid_configuration(void)
+{
+	for (int seconds = 0; !program_accepts_configuration(); seconds++)
+	{
+		restart_suspend_service();
+		if (seconds % SECS_PER_MINUTE == 0)
+			ereport(WARNING,
+					(errcode(ERRCODE_CONFIG_FILE_ERROR),
+					 errmsg("cannot restart the server because its configuration contains errors"),
+					 errdetail("The server restarts as soon as they are corrected."),
+					 errhint("\"postgres -D %s -C port\" shows them.", DataDir)));
+		pg_usleep(USECS_PER_SEC);
+	}
+}
+
 static void
 prepare_start(void)
 {
@@ -84,7 +102,14 @@ prepare_start(void)
 	 * before the restart, as a postmaster that restarts again before it has
 	 * reached its main loop can lose a request to stop.
 	 */
-	if (rejoin_carry_out() || has_started)
+	if (has_started)
+		await_valid_configuration();
+	if (rejoin_carry_out())
+	{
+		await_valid_configuration();
+		restart_server();
+	}
+	if (has_started)
 		restart_server();
 	if (previous_shmem_startup_hook != NULL)
 		previous_shmem_startup_hook();

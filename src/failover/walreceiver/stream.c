@@ -119,7 +119,7 @@ connect_to_leader(bool is_idle, char **problem)
 																	   own_name, problem));
 	if (sender == NULL)
 		failover_note_set(NOTE_STANDBY,
-						  psprintf("Connecting to node %d failed: %s", source.node_id, pchomp(*problem)));
+						  psprintf(STREAM_CONNECTION_FAILURE " %s", source.node_id, pchomp(*problem)));
 }
 
 static WalReceiverConn *

@@ -129,6 +129,7 @@ observe_standby(const Turn *turn)
 		EITHER(follow_is_confirming(turn), ON_CONFIRMING, ON_NOT_CONFIRMING) |
 		EITHER(life->receiver.rejoin_need != REJOIN_NOT_NEEDED, ON_DIVERGED, ON_NOT_DIVERGED) |
 		EVENT_IF(needs_rejoin && demote_may_rejoin(turn), ON_MAY_REJOIN) |
+		EVENT_IF(replay_needs_restart(), ON_LOW_SETTING) |
 		EVENT_IF(follow_meets_torn_record(turn), ON_TORN_RECORD) |
 		EVENT_IF(has_leader && life->receiver.awaits_abandoned &&
 				 turn->now_ns - started_ns >= LEAST_LIFE_NS, ON_ABANDONED_TIMELINE) |
@@ -238,7 +239,7 @@ take_turn(Turn *turn)
 		return 0;
 	}
 	data_check_record_progress(&turn->published);
-	failover_note_set(NOTE_REPLAY, replay_describe());
+	follow_forget_failure(turn);
 	wait_ms = act(turn);
 	return finish_rejoin(turn) || turn->life.state != SERVER_STREAMING ?
 		wait_ms : Min(wait_ms, TURN_WATCH_MS);
@@ -279,7 +280,7 @@ pg_leader_failover_main(Datum main_arg)
 			long		retention_wait_ms = wal_retention_watch();
 
 			wait_ms = Min(wait_ms, Min(archive_wait_ms, retention_wait_ms));
-			if (turn->life.state == SERVER_PRIMARY)
+			if (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING)
 				rejoin_watch();
 		}
 		MemoryContextReset(CurrentMemoryContext);

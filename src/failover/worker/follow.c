@@ -14,6 +14,7 @@
 #include "clock.h"
 #include "failover/position.h"
 #include "failover/timelines.h"
+#include "failover/walreceiver/stream.h"
 #include "failover/worker/follow.h"
 #include "failover/worker/replay.h"
 #include "replication/walreceiver.h"
@@ -97,6 +98,20 @@ follow_meets_torn_record(const Turn *turn)
 	(void) GetXLogReplayRecPtr(&replayed);
 	return replayed < missed &&
 		((received >= missed && timelines_joined() >= missed) || turn->published.raft.promote_to != 0);
+}
+
+void
+follow_forget_failure(const Turn *turn)
+{
+	char		present[SHARED_NOTE_SIZE];
+	const char *prefix;
+
+	if (turn->life.receiver.source == turn->leader_id)
+		return;
+	prefix = psprintf(STREAM_CONNECTION_FAILURE, turn->life.receiver.source);
+	failover_note_get(NOTE_STANDBY, present);
+	if (strncmp(present, prefix, strlen(prefix)) == 0)
+		failover_note_set(NOTE_STANDBY, "");
 }
 
 /* The server at the other end cannot shut down while it waits for a confirmation. */

@@ -22,6 +22,9 @@ extern bool follow_is_confirming(const Turn *turn);
 /* Does recovery wait for the rest of a record that will never come? */
 extern bool follow_meets_torn_record(const Turn *turn);
 
+/* In each turn: a failure to connect to a former leader is no news. */
+extern void follow_forget_failure(const Turn *turn);
+
 /* The action of the states in which the walreceiver may connect. */
 extern long follow_leader(const Turn *turn);
 

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * rejoin_watch.c
- *		A primary warns of what would make another node's rewind or clone fail.
+ *		Warns of what would make a restart in place fail, or, on a primary, another
+ *		node's rewind or clone.
  *
  * Runs in the failover worker, and in its child.
  *
@@ -39,6 +40,13 @@
 	" \"pg_read_binary_file(text)\", \"pg_read_binary_file(text, bigint, bigint, boolean)\"}'::text[]) AS name" \
 	" WHERE NOT has_function_privilege(name, 'EXECUTE')"
 
+/* Those that are wanted besides the one of the configuration. */
+typedef struct Checks
+{
+	bool		of_source;
+	bool		of_role;
+} Checks;
+
 typedef struct Findings
 {
 	/* The privileges were checked, and none is missing, or nobody can tell. */
@@ -58,20 +66,37 @@ static TimestampTz reload_time;
  */
 
 /*
- * Other nodes are taken to use the same role.  If it cannot connect, that shows nothing:
- * pg_hba.conf need not admit it from this host.
+ * pg_hba.conf need not admit the role from this host, so most errors show nothing.  These
+ * are recognized only in English, as libpq gives no SQLSTATE for a connection.
  */
+static bool
+is_login_refused(PGconn *connection)
+{
+	const char *error = PQerrorMessage(connection);
+
+	return PQstatus(connection) == CONNECTION_BAD &&
+		(strstr(error, "is not permitted to log in") != NULL ||
+		 strstr(error, "password authentication failed") != NULL ||
+		 strstr(error, psprintf("role \"%s\" does not exist", PQuser(connection))) != NULL);
+}
+
+/* Other nodes are taken to use the same role.  Returns a sentence, or NULL. */
 static char *
-check_privileges(void)
+check_role(void)
 {
 	char	   *conninfo = conninfo_for_rejoin(PrimaryConnInfo, config_peers.peers[config_node_id].host,
 											   PostPortNumber, false, NULL);
 	PGconn	   *connection = PQconnectdb(psprintf("%s application_name='pg_leader check'", conninfo));
-	PGresult   *result = PQexec(connection, MISSING_PRIVILEGE_QUERY);
+	PGresult   *result;
 	char	   *problem = NULL;
 
+	if (is_login_refused(connection))
+		problem = psprintf("No standby could connect after a failover, as role \"%s\" cannot log in: the server log says why.",
+						   PQuser(connection));
+	result = PQexec(connection, MISSING_PRIVILEGE_QUERY);
 	if (PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) > 0)
-		problem = psprintf("role \"%s\" may not execute %s", PQuser(connection), PQgetvalue(result, 0, 0));
+		problem = psprintf("A diverged node would need a base backup instead of a rewind, as role \"%s\" may not execute %s.",
+						   PQuser(connection), PQgetvalue(result, 0, 0));
 	PQclear(result);
 	PQfinish(connection);
 	return problem;
@@ -79,20 +104,25 @@ check_privileges(void)
 
 /* Tells of the first obstacle, beginning with the worst. */
 static char *
-find_obstacle(bool asks_privileges, Findings *findings)
+find_obstacle(const Checks *checks, Findings *findings)
 {
 	char	   *problem;
 
+	if (!program_accepts_configuration())
+		return "It could not restart as a standby, as its configuration contains errors: see pg_file_settings.";
+	if (!checks->of_source)
+		return "";
 	if ((problem = rejoin_checks_clone_source()) != NULL)
 		return psprintf("No node could be cloned or rewound from it, as %s.", problem);
 	if ((problem = program_check("pg_basebackup")) != NULL)
 		return psprintf("It could not take a base backup to rejoin, as %s.", problem);
 	if ((problem = program_check("pg_rewind")) != NULL)
 		return psprintf("It would need a base backup after a crash, as %s.", problem);
-	if ((problem = rejoin_checks_rewind_source()) != NULL ||
-		(asks_privileges && (problem = check_privileges()) != NULL))
+	if ((problem = rejoin_checks_rewind_source()) != NULL)
 		return psprintf("A diverged node would need a base backup instead of a rewind, as %s.", problem);
-	findings->are_privileges_settled = asks_privileges;
+	if (checks->of_role && (problem = check_role()) != NULL)
+		return problem;
+	findings->are_privileges_settled = checks->of_role;
 	return "";
 }
 
@@ -101,7 +131,7 @@ run_checks(int socket, const void *argument)
 {
 	Findings	findings = {0};
 
-	rejoin_checks_copy_text(findings.sentence, find_obstacle(*(const bool *) argument, &findings),
+	rejoin_checks_copy_text(findings.sentence, find_obstacle(argument, &findings),
 							sizeof(findings.sentence));
 	(void) child_process_send(socket, &findings, sizeof(findings));
 }
@@ -151,12 +181,15 @@ take_findings(uint64 now_ns)
 static void
 start_checks(uint64 now_ns)
 {
-	bool		asks_privileges = now_ns >= privileges_due_ns;
+	Checks		checks = {
+		.of_source = lifecycle_has(GATE_OPEN) && config_rejoin && config_peers.count > 1,
+		.of_role = now_ns >= privileges_due_ns
+	};
 	ChildPlan	plan = {
 		.title = "rejoin checks",
 		.end = CHILD_ENDS_AT_ONCE,
 		.run = run_checks,
-		.argument = &asks_privileges
+		.argument = &checks
 	};
 
 	due_ns = now_ns + INTERVAL_NS;
@@ -167,10 +200,13 @@ start_checks(uint64 now_ns)
 void
 rejoin_watch(void)
 {
+	static bool was_open = false;
 	uint64		now_ns = clock_now_ns();
 
-	if (due_ns == 0)
+	/* Also after a promotion. */
+	if (due_ns == 0 || was_open != lifecycle_has(GATE_OPEN))
 	{
+		was_open = lifecycle_has(GATE_OPEN);
 		due_ns = now_ns + FIRST_DELAY_NS;
 		reload_time = PgReloadTime;
 	}
@@ -188,8 +224,6 @@ rejoin_watch(void)
 		due_ns = now_ns;
 		privileges_due_ns = 0;
 	}
-	if (!config_rejoin || config_peers.count == 1)
-		failover_note_set(NOTE_REJOIN, "");
-	else if (now_ns >= due_ns)
+	if (now_ns >= due_ns)
 		start_checks(now_ns);
 }

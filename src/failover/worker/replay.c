@@ -9,15 +9,13 @@
 
 #include <signal.h>
 
-#include "access/twophase.h"
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "clock.h"
-#include "common/controldata_utils.h"
 #include "compat.h"
+#include "failover/standby_limits.h"
 #include "failover/worker/replay.h"
 #include "miscadmin.h"
-#include "replication/walsender.h"
 #include "storage/lock.h"
 #include "storage/proc.h"
 #include "storage/procarray.h"
@@ -132,53 +130,22 @@ end_conflicts(void)
 	cancel_readers(now_ns - still_since_ns);
 }
 
-/*
- * The setting that the primary has greater than this server, or NULL.  PostgreSQL
- * pauses replay for that, and shuts down if it is resumed.
- */
-static const char *
-find_small_setting(void)
+bool
+replay_needs_restart(void)
 {
-	bool		is_sound;
-	const ControlFileData *control = get_controlfile(DataDir, &is_sound);
-
-	if (!is_sound)
-		return NULL;
-	if (control->MaxConnections > MaxConnections)
-		return "max_connections";
-	if (control->max_worker_processes > max_worker_processes)
-		return "max_worker_processes";
-	if (control->max_wal_senders > max_wal_senders)
-		return "max_wal_senders";
-	if (control->max_prepared_xacts > max_prepared_xacts)
-		return "max_prepared_transactions";
-	return control->max_locks_per_xact > max_locks_per_xact ? "max_locks_per_transaction" : NULL;
+	return GetRecoveryPauseState() != RECOVERY_NOT_PAUSED && standby_limits_are_too_low();
 }
 
 void
 replay_unblock(void)
 {
 	end_conflicts();
-	if (GetRecoveryPauseState() == RECOVERY_NOT_PAUSED || find_small_setting() != NULL)
+	if (GetRecoveryPauseState() == RECOVERY_NOT_PAUSED || replay_needs_restart())
 		return;
 	SetRecoveryPause(false);
 	ereport(LOG,
 			(errmsg("resuming replay, which was paused"),
 			 errdetail("This server has to follow another leader, or to lead.")));
-}
-
-const char *
-replay_describe(void)
-{
-	const char *setting;
-
-	if (!RecoveryInProgress() || GetRecoveryPauseState() == RECOVERY_NOT_PAUSED)
-		return "";
-	setting = find_small_setting();
-	if (setting == NULL)
-		return "";
-	return psprintf("Its replay is paused because %s is lower than on the primary: raise it, and restart this server.",
-					setting);
 }
 
 uint64
