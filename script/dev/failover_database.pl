@@ -109,9 +109,11 @@ $_->[1]->stop_all('immediate') foreach @systems;
 # The floor: two plain servers, without pg_leader
 #
 
+# Recovery can sleep for that interval although it was asked for promotion.
 my $floor = PgLeaderDatabase->new(
 	nodes => 2,
-	conf  => "shared_preload_libraries = ''\n");
+	conf  =>
+	  "shared_preload_libraries = ''\nwal_retrieve_retry_interval = 5ms\n");
 $floor->start(0);
 $floor->ask(0, 'CREATE TABLE written (id bigint)');
 foreach my $round (1 .. $rounds)

@@ -28,6 +28,9 @@
 
 #define SAMPLE_INTERVAL_NS		(150 * CLOCK_NS_PER_MS)
 
+/* The probes' processes and syncs would slow down the promotion. */
+#define FIRST_SAMPLE_NS			CLOCK_NS_PER_S
+
 /* Probes run this often, and at least so many times within the limit. */
 #define PROBE_INTERVAL_NS		(2 * CLOCK_NS_PER_S)
 #define PROBES_PER_LIMIT		5
@@ -208,8 +211,7 @@ health_watch(Drive *drive, DatabaseCarryOut carry_out)
 		return;
 	}
 
-	/* Starting processes would slow down the promotion. */
-	if (now_ns - drive->view.since_ns < SAMPLE_INTERVAL_NS ||
+	if (now_ns - drive->view.since_ns < FIRST_SAMPLE_NS ||
 		now_ns - health.last.now_ns < SAMPLE_INTERVAL_NS)
 		return;
 	disk = observe(now_ns, limit_ns);
