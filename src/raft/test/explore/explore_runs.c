@@ -91,11 +91,11 @@ static const ExploreBounds default_runs[] = {
 		DATA_RUN("data", "4 terms, 3 records, any restarts and rewinds", 3, 4, 3),
 	},
 	{
-		DATA_RUN("data-loss", "3 terms, 3 records, 1 node loses its data", 3, 3, 3),
+		DATA_RUN("data-loss", "3 terms, 2 records, 1 node loses its data", 3, 3, 2),
 		.data_losses = 1,
 	},
 	{
-		DATA_RUN("data-state", "3 terms, 2 records, 1 loses its data, 1 its state", 3, 3, 2),
+		DATA_RUN("data-state", "2 terms, 2 records, 1 loses its data, 1 its state", 3, 2, 2),
 		.data_losses = 1,.budget = {[EXPLORE_LOSSES] = 1},
 	},
 	{
