@@ -20,6 +20,7 @@
 #include "error_fixture.h"
 #include "failover/program.h"
 #include "files_fixture.h"
+#include "utils/guc.h"
 
 /* The server frees with a memory context what was allocated in it. */
 extern const char *__asan_default_options(void);
@@ -31,6 +32,7 @@ __asan_default_options(void)
 }
 
 char		my_exec_path[MAXPGPATH];
+char	   *ConfigFileName;
 
 static char *output;
 

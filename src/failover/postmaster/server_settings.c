@@ -127,7 +127,9 @@ check_server(void)
 		reject("hot_standby", "on", "hot_standby is off",
 			   "Standbys could not report their status.",
 			   "Set hot_standby to on.");
-	if (max_wal_senders < config_peers.count)
+
+	/* After a restart in place, standby_limits_raise() sees to that. */
+	if (max_wal_senders < config_peers.count && !is_restart)
 		refuse(psprintf("max_wal_senders is %d", max_wal_senders),
 			   psprintf("The primary serves %d standbys, and a backup now and then.",
 						config_peers.count - 1),
@@ -211,8 +213,8 @@ server_settings_install(void)
 	const char *checked = getenv(CHECKED_VARIABLE);
 
 	is_restart = checked != NULL && strcmp(checked, pid) == 0;
-	standby_limits_raise();
 	check_server();
+	standby_limits_raise();
 	(void) setenv(CHECKED_VARIABLE, pid, 1);
 	is_installed = true;
 	set_up_server();
