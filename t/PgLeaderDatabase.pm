@@ -378,6 +378,16 @@ sub wait_until_whole
 	};
 }
 
+# An archive that is down shows after some seconds, and keeps no node from taking over.
+sub _is_obstacle
+{
+	my ($note) = @_;
+
+	return defined $note
+	  && ( $note !~ /^the archive /
+		|| $note =~ /might not survive|has waited/);
+}
+
 sub _is_whole
 {
 	my ($self, $primary) = @_;
@@ -389,7 +399,7 @@ sub _is_whole
 		return 0
 		  if !defined $status
 		  || !defined $status->{streams_from}
-		  || defined $status->{note};
+		  || _is_obstacle($status->{note});
 	}
 	my $end  = $self->_end_of_wal($primary) // return 0;
 	my $rows = $self->session($primary)
