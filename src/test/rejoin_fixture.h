@@ -13,6 +13,7 @@
 #define REJOIN_FIXTURE_H
 
 #include "access/xlogrecovery.h"
+#include "failover/archive_restore.h"
 #include "failover/postmaster/rejoin.h"
 #include "failover/postmaster/rejoin_files.h"
 #include "failover/postmaster/rejoin_save.h"
@@ -179,6 +180,12 @@ rejoin_tools_copy(const char *directory, const char *wal_directory, List *tables
 {
 	*history = source->history;
 	return error_of(source->is_primary ? COPY_PRIMARY : COPY_STANDBY);
+}
+
+bool
+archive_restore_is_configured(void)
+{
+	return false;
 }
 
 void

@@ -14,6 +14,7 @@
 #include "clock.h"
 #include "config.h"
 #include "datatype/timestamp.h"
+#include "failover/archive_restore.h"
 #include "failover/postmaster/rejoin.h"
 #include "failover/postmaster/rejoin_files.h"
 #include "failover/postmaster/rejoin_loss.h"
@@ -286,12 +287,14 @@ prepare_rewind(RejoinPlan *plan)
 
 /*
  * Without the source's segment of the fork, recovery would replay this server's own
- * records again, on top of the source's pages.
+ * records again, on top of the source's pages.  With an archive it fetches that
+ * segment instead; see archive_fetch_prepare().
  */
 static RejoinStep
 finish_rewind(RejoinPlan *plan, const RejoinSource *source)
 {
-	if (rejoin_wal_scan(&source->history, plan->fork, plan->fork + 1).end > plan->fork)
+	if (archive_restore_is_configured() ||
+		rejoin_wal_scan(&source->history, plan->fork, plan->fork + 1).end > plan->fork)
 		return STEP_RETURN_FORMER;
 	(void) is_rewind_ruled_out(plan, "the source has removed the WAL that follows the fork");
 	return STEP_COPY;

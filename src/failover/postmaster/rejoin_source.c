@@ -16,6 +16,7 @@
 #include "access/xlogrecovery.h"
 #include "common/controldata_utils.h"
 #include "config.h"
+#include "failover/archive_restore.h"
 #include "failover/conninfo.h"
 #include "failover/postmaster/rejoin_source.h"
 #include "failover/postmaster/rejoin_tools.h"
@@ -188,7 +189,8 @@ rejoin_source_check_rewind(const RejoinSource *source, XLogRecPtr fork)
 	await_checkpoint(&session, source);
 
 	/* pg_rewind succeeds without the WAL that follows the fork. */
-	if (ask(&session, psprintf("SELECT size FROM pg_stat_file('" XLOGDIR "/%s', true)", segment),
+	if (!archive_restore_is_configured() &&
+		ask(&session, psprintf("SELECT size FROM pg_stat_file('" XLOGDIR "/%s', true)", segment),
 			rejoin_tools_timeout_s()) && value(&session, 0)[0] == '\0')
 		session.error = psprintf("it has removed WAL segment %s, which follows the fork", segment);
 	return close_session(&session);
