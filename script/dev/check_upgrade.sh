@@ -47,6 +47,14 @@ PG_CONFIG=$(command -v "$PG_CONFIG")
 
 use_temporary_installation
 
+# As for the TAP tests.  On the disk that the installations are written to, a vote can
+# take so long to sync that a transfer goes to the second successor.
+data=$(mktemp -d "$(test_data_folder)/pg_leader-data.XXXXXX")
+trap 'stop_servers "$data" || true; rm -rf "$data"' EXIT
+mkdir "$data/tmp_check"
+ln -s "$top/tmp_check/log" "$data/tmp_check/log"
+set_test_folders "$data"
+
 # upgrade_from VERSION TEST: each node gets a PostgreSQL of its own, as on a host.
 upgrade_from()
 {
