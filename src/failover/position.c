@@ -105,15 +105,21 @@ position_read(RaftData *data)
 		data->state = RAFT_DATA_PROMOTING;
 }
 
-static bool
-is_settled(void)
+pid_t
+position_receiver_pid(void)
 {
 	pid_t		pid;
 
 	SpinLockAcquire(&WalRcv->mutex);
 	pid = WalRcv->pid;
 	SpinLockRelease(&WalRcv->mutex);
-	return pid == 0 ||
+	return pid;
+}
+
+static bool
+is_settled(void)
+{
+	return position_receiver_pid() == 0 ||
 		GetWalRcvFlushRecPtr(NULL, NULL) >= pg_atomic_read_u64(&shared_state->failover.taken);
 }
 

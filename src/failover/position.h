@@ -20,6 +20,9 @@ extern XLogRecPtr position_received(XLogRecPtr *replayed, TimeLineID *timeline);
  */
 extern void position_read(RaftData *data);
 
+/* The walreceiver's process ID; 0: none runs. */
+extern pid_t position_receiver_pid(void);
+
 /*
  * Ticker, when its allegiance has ended and before a vote: wait until the
  * walreceiver has flushed what it has taken from the former leader, or the next one

@@ -159,13 +159,6 @@ survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
  * ----------
  */
 
-static void
-append_phrase(StringInfo note, const char *phrase)
-{
-	diagnosis_separate(note, 0);
-	appendStringInfoString(note, phrase);
-}
-
 /* From the life cycle's table, so that no state can be silent. */
 static void
 describe_state(StringInfo note, const AvailabilityFacts *facts)
@@ -175,8 +168,8 @@ describe_state(StringInfo note, const AvailabilityFacts *facts)
 
 	if (life->state == SERVER_PRIMARY || life->state == SERVER_STREAMING)
 		return;
-	append_phrase(note, psprintf("this server (state \"%s\") has waited %s for %s", rules->name,
-								 diagnosis_duration(life->since_ns, facts->now_ns), rules->waits_for));
+	diagnosis_append(note, psprintf("this server (state \"%s\") has waited %s for %s", rules->name,
+									diagnosis_duration(life->since_ns, facts->now_ns), rules->waits_for));
 	if (rules->progress != NULL && is_long_ago(facts, life->progress_ns))
 		appendStringInfo(note, ", without progress for %s",
 						 diagnosis_duration(life->progress_ns, facts->now_ns));
@@ -190,23 +183,23 @@ describe_writes(StringInfo note, const AvailabilityFacts *facts, const Standbys 
 	bool		is_open = view->data.state == RAFT_DATA_PRIMARY;
 
 	if (is_open && !facts->has_lease)
-		append_phrase(note, "this server takes no writes because it does not hold the lease");
+		diagnosis_append(note, "this server takes no writes because it does not hold the lease");
 	else if (view->leader_id != RAFT_NO_NODE &&
 			 (leads(facts) ? !is_open : facts->peers[view->leader_id].data_state != RAFT_DATA_PRIMARY))
-		append_phrase(note, psprintf("the cluster takes no writes until node %d has become the primary",
-									 view->leader_id));
+		diagnosis_append(note, psprintf("the cluster takes no writes until node %d has become the primary",
+										view->leader_id));
 
 	if (leads(facts) && is_leader_promoted(view, facts->peers, facts->node_id))
 	{
 		if (!facts->commit_quorum)
-			append_phrase(note, "a failover may lose commits because pg_leader.commit_quorum is off");
+			diagnosis_append(note, "a failover may lose commits because pg_leader.commit_quorum is off");
 		else if (standbys->confirming < needed)
-			append_phrase(note, psprintf("commits wait because only %d of %d needed standbys confirm WAL",
-										 standbys->confirming, needed));
+			diagnosis_append(note, psprintf("commits wait because only %d of %d needed standbys confirm WAL",
+											standbys->confirming, needed));
 	}
 	if (facts->abandoned_commits > 0)
-		append_phrase(note, psprintf("queries wait until standbys confirm %u canceled commit%s",
-									 facts->abandoned_commits, facts->abandoned_commits == 1 ? "" : "s"));
+		diagnosis_append(note, psprintf("queries wait until standbys confirm %u canceled commit%s",
+										facts->abandoned_commits, facts->abandoned_commits == 1 ? "" : "s"));
 }
 
 /* The next primary needs a majority for its election, and for its commits. */
@@ -216,12 +209,12 @@ describe_redundancy(StringInfo note, const AvailabilityFacts *facts, const Stand
 	int			quorum = facts->view->quorum;
 
 	if (facts->node_count - 1 < quorum)
-		append_phrase(note, "a cluster of fewer than three nodes does not survive the loss of its primary");
+		diagnosis_append(note, "a cluster of fewer than three nodes does not survive the loss of its primary");
 	else if (standbys->fit < quorum)
-		append_phrase(note, psprintf("the cluster might not survive the loss of its primary: only %d of %d needed standbys are ready",
-									 standbys->fit, quorum));
+		diagnosis_append(note, psprintf("the cluster might not survive the loss of its primary: only %d of %d needed standbys are ready",
+										standbys->fit, quorum));
 	else if (standbys->preferred == 0)
-		append_phrase(note, "all standbys that could take over have priority 0");
+		diagnosis_append(note, "all standbys that could take over have priority 0");
 }
 
 void
@@ -235,7 +228,7 @@ availability_describe(StringInfo note, const AvailabilityFacts *facts)
 	if (facts->view->leader_id != RAFT_NO_NODE)
 		describe_redundancy(note, facts, &standbys);
 	if (standbys.problem_count > 0)
-		append_phrase(note, standbys.problems.data);
+		diagnosis_append(note, standbys.problems.data);
 }
 
 bool

@@ -43,6 +43,13 @@ diagnosis_separate(StringInfo out, int start)
 		appendStringInfoString(out, "; ");
 }
 
+void
+diagnosis_append(StringInfo note, const char *phrase)
+{
+	diagnosis_separate(note, 0);
+	appendStringInfoString(note, phrase);
+}
+
 uint64
 diagnosis_patience_ns(const RaftView *view)
 {

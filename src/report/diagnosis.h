@@ -64,6 +64,9 @@ extern void diagnosis_votes(StringInfo out, const RaftView *view,
 /* Append "; " if something was appended since "start". */
 extern void diagnosis_separate(StringInfo out, int start);
 
+/* Add a phrase to a note. */
+extern void diagnosis_append(StringInfo note, const char *phrase);
+
 /* The time between the two, "7 ms" or "12.3 s"; palloc'd. */
 extern const char *diagnosis_duration(uint64 from_ns, uint64 to_ns);
 

@@ -18,20 +18,13 @@
 #include "shared/shared_state.h"
 #include "sql/sql_note.h"
 
-static void
-append_note(StringInfo note, const char *text)
-{
-	diagnosis_separate(note, 0);
-	appendStringInfoString(note, text);
-}
-
-/* The same for a sentence, which loses its full stop; or for nothing. */
+/* A sentence loses its full stop; an empty one adds nothing. */
 static void
 append_sentence(StringInfo note, const char *sentence)
 {
 	if (sentence[0] == '\0')
 		return;
-	append_note(note, sentence);
+	diagnosis_append(note, sentence);
 	note->data[note->len - strlen(sentence)] = pg_tolower((unsigned char) sentence[0]);
 	if (note->data[note->len - 1] == '.')
 		note->data[--note->len] = '\0';
@@ -41,9 +34,9 @@ static void
 append_missing_workers(StringInfo note)
 {
 	if (config_failover && shared_state_worker_pid(WORKER_FAILOVER) == 0)
-		append_note(note, "the failover worker is not running, so this server is neither promoted nor demoted");
+		diagnosis_append(note, "the failover worker is not running, so this server is neither promoted nor demoted");
 	if (config_on_leader_change[0] != '\0' && shared_state_worker_pid(WORKER_HOOK_RUNNER) == 0)
-		append_note(note, "the hook runner is not running, so pg_leader.on_leader_change is not run; check max_worker_processes");
+		diagnosis_append(note, "the hook runner is not running, so pg_leader.on_leader_change is not run; check max_worker_processes");
 }
 
 static void
@@ -80,18 +73,18 @@ sql_note_describe(const PublishedState *state, bool live, uint64 now_ns)
 	initStringInfo(&note);
 	if (shared_state_read_addresses(&changes, &addresses) &&
 		addresses.note[0] != '\0')
-		append_note(&note, addresses.note);
+		diagnosis_append(&note, addresses.note);
 	if (!live)
 	{
 		uint32		ticker_pid = shared_state_worker_pid(WORKER_TICKER);
 
 		if (ticker_pid == 0)
-			append_note(&note, "the ticker process is not running");
+			diagnosis_append(&note, "the ticker process is not running");
 		else if (!state->valid || (uint32) state->ticker_pid != ticker_pid)
-			append_note(&note, "the ticker process has not read the state file yet; the server log says whether another process holds the state directory");
+			diagnosis_append(&note, "the ticker process has not read the state file yet; the server log says whether another process holds the state directory");
 		else
-			append_note(&note, psprintf("the ticker process has not responded for %s",
-										diagnosis_duration(state->published_ns, now_ns)));
+			diagnosis_append(&note, psprintf("the ticker process has not responded for %s",
+											 diagnosis_duration(state->published_ns, now_ns)));
 		return note.data;
 	}
 
@@ -119,7 +112,7 @@ sql_note_describe(const PublishedState *state, bool live, uint64 now_ns)
 						config_peers.count, now_ns);
 	if (!state->settings_in_force)
 	{
-		append_note(&note, "conflicting settings; older values are in effect");
+		diagnosis_append(&note, "conflicting settings; older values are in effect");
 		append_sentence(&note, state->settings_detail);
 	}
 	return note.data;

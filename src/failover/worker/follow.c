@@ -39,17 +39,6 @@
 /* So long a standby may be without a walreceiver before that is a problem. */
 #define NO_RECEIVER_NS			(3 * CLOCK_NS_PER_S)
 
-pid_t
-follow_receiver_pid(void)
-{
-	pid_t		pid;
-
-	SpinLockAcquire(&WalRcv->mutex);
-	pid = WalRcv->pid;
-	SpinLockRelease(&WalRcv->mutex);
-	return pid;
-}
-
 /* Does the walreceiver wait until the startup process wants a stream? */
 static bool
 is_receiver_waiting(void)
@@ -65,7 +54,7 @@ is_receiver_waiting(void)
 void
 follow_end_receiver(void)
 {
-	pid_t		pid = follow_receiver_pid();
+	pid_t		pid = position_receiver_pid();
 
 	if (pid != 0)
 		(void) kill(pid, SIGTERM);
@@ -180,7 +169,7 @@ follow_leader(const Turn *turn)
 	static uint64 term_since_ns = 0;
 	static uint64 woken_ns = 0;
 	const ReceiverReport *receiver = &turn->life.receiver;
-	pid_t		pid = follow_receiver_pid();
+	pid_t		pid = position_receiver_pid();
 	TimeLineID	replayed;
 	bool		is_recent;
 
@@ -218,7 +207,7 @@ follow_leader(const Turn *turn)
 long
 follow_recovery(const Turn *turn)
 {
-	report_missing_receiver(turn, follow_receiver_pid());
+	report_missing_receiver(turn, position_receiver_pid());
 	replay_unblock();
 	return TURN_WATCH_MS;
 }

@@ -10,10 +10,7 @@
 
 #include "failover/worker/turn.h"
 
-/* The walreceiver's process ID; 0: none runs. */
-extern pid_t follow_receiver_pid(void);
-
-/* Tell it to exit, which takes a moment. */
+/* Tell the walreceiver to exit, which takes a moment. */
 extern void follow_end_receiver(void);
 
 /* Does this standby confirm WAL of the leader's timeline to the leader? */

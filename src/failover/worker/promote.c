@@ -15,6 +15,7 @@
 #include "compat.h"
 #include "config.h"
 #include "failover/origin.h"
+#include "failover/position.h"
 #include "failover/timelines.h"
 #include "failover/transition.h"
 #include "failover/walsenders.h"
@@ -51,7 +52,7 @@ static uint64 requested_ns = 0;
 static bool
 has_stopped_receiving(const Turn *turn)
 {
-	pid_t		pid = follow_receiver_pid();
+	pid_t		pid = position_receiver_pid();
 
 	if (pid != 0 && turn->life.receiver.idle_pid == pid)
 		return true;
