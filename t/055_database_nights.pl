@@ -258,7 +258,15 @@ foreach my $why ('paused replay', 'a query that conflicts with replay')
 			},
 			"node $id to be turned away");
 	}
+
+	# Without a leader, no new attempt to connect replaces the note.
+	my ($stays, $leaves) = standbys();
+	$database->stop('immediate', $leaves);
 	$database->kill9($former);
+	$database->wait_for(
+		sub { ($database->status($stays)->{note} // '') !~ /connecting to/ },
+		"node $stays to forget the former primary's refusal");
+	$database->start($leaves);
 	my $next = $database->wait_for_primary(not => $former);
 	$database->wait_for(
 		sub { $database->status($next)->{database_role} eq 'primary' },
