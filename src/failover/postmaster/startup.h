@@ -11,8 +11,8 @@
 #define PG_LEADER_STARTUP_H
 
 /*
- * Postmaster, in _PG_init(), once the settings are checked: see to the settings
- * of PostgreSQL's that failover needs, and prepare each start of the server.
+ * Postmaster, in _PG_init(), once the settings are checked: install the hooks of
+ * failover, and prepare each start of the server.
  * ereport(FATAL)s if something could not work.
  */
 extern void startup_install(void);

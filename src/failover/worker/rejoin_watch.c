@@ -27,7 +27,7 @@
 #include "shared/shared_state.h"
 #include "utils/timestamp.h"
 
-/* A new primary has better things to do. */
+/* A server that has just started or been promoted has more urgent work. */
 #define FIRST_DELAY_NS		(5 * CLOCK_NS_PER_S)
 #define INTERVAL_NS			(30 * CLOCK_NS_PER_S)
 

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * rejoin_watch.h
- *		A primary warns of what would make another node's rewind or clone fail.
+ *		Warns of what would make a restart in place fail, or, on a primary, another
+ *		node's rewind or clone.
  *
  * Failover worker only.  A child process does the checks, and the worker never waits for
  * it.
@@ -11,7 +12,7 @@
 #ifndef PG_LEADER_REJOIN_WATCH_H
 #define PG_LEADER_REJOIN_WATCH_H
 
-/* In each turn while the server takes writes. */
+/* In each turn while the server is a primary, or streams. */
 extern void rejoin_watch(void);
 
 #endif							/* PG_LEADER_REJOIN_WATCH_H */
