@@ -48,10 +48,34 @@ sub usage
 		$usage{$title} = {
 			pid         => $pid,
 			descriptors => scalar @descriptors,
-			pages       => $kilobytes / 4
+			sockets     => scalar(
+				grep { (readlink($_) // '') =~ /^socket:/ } @descriptors),
+			pages => $kilobytes / 4
 		};
 	}
 	return \%usage;
+}
+
+# The failover worker has a child check the configuration now and then, over a socket.
+# What that needs once, it has when it has reaped the first of them.
+sub usage_at_rest
+{
+	my $has_reaped = 0;
+
+	return $database->wait_for(
+		sub {
+			my $was_ready = $has_reaped;
+			my $usage     = usage();
+			my ($worker) =
+			  map { $usage->{$_} } grep { /failover worker/ } keys %$usage;
+
+			# The page faults of reaped children.
+			$has_reaped = (
+				split ' ',
+				slurp_file("/proc/$worker->{pid}/stat") =~ s/.*\)//sr)[8] > 0;
+			return $was_ready && !$worker->{sockets} ? $usage : undef;
+		},
+		'the failover worker to be between two checks');
 }
 
 sub restart
@@ -76,9 +100,9 @@ sub restart
 }
 
 restart($first_ones);
-my $before = usage();
+my $before = usage_at_rest();
 restart($restarts);
-my $after = usage();
+my $after = usage_at_rest();
 
 is(scalar keys %$before, 4, 'four processes live on');
 foreach my $name (sort keys %$before)
