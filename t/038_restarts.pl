@@ -100,9 +100,13 @@ sub restart
 }
 
 restart($first_ones);
-my $before = usage_at_rest();
-restart($restarts);
-my $after = usage_at_rest();
+my @samples = usage_at_rest();
+foreach (1 .. 4)
+{
+	restart($restarts / 4);
+	push @samples, usage_at_rest();
+}
+my ($before, $after) = @samples[ 0, -1 ];
 
 is(scalar keys %$before, 4, 'four processes live on');
 foreach my $name (sort keys %$before)
@@ -116,6 +120,17 @@ foreach my $name (sort keys %$before)
 	is( $present->{descriptors},
 		$former->{descriptors},
 		"... with as many descriptors after $restarts restarts");
+
+	# Timing decides when the failover worker first takes each of its paths.  A leak
+	# would show in every quarter of the run.
+	if ($name =~ /failover worker/)
+	{
+		my @pages = map { $_->{$name}{pages} } @samples;
+
+		ok(scalar(grep { $pages[$_] <= $pages[ $_ - 1 ] } 1 .. 4),
+			'... and no steady growth of memory');
+		next;
+	}
 
 	# A signal may find the stack a page deeper than ever before.
 	cmp_ok($present->{pages} - $former->{pages},
