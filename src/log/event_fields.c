@@ -356,7 +356,8 @@ static const EventField message_fields[] = {
 	FIELD(RaftMessage, wal_digest, FIELD_UINT32, NULL),
 	FIELD(RaftMessage, wal_origin, FIELD_UINT8, NULL),
 	FIELD(RaftMessage, conflict, FIELD_UINT8, NULL),
-	FIELD(RaftMessage, conflict_node, FIELD_UINT8, NULL)
+	FIELD(RaftMessage, conflict_node, FIELD_UINT8, NULL),
+	FIELD(RaftMessage, replay_backlog, FIELD_UINT32, NULL)
 };
 
 static const EventField persisted_fields[] = {
@@ -369,6 +370,11 @@ static const EventField step_down_fields[] = {
 
 static const EventField transfer_fields[] = {
 	NAMED("successor", RaftInput, of.successor, FIELD_INT32, NULL)
+};
+
+static const EventField switchover_fields[] = {
+	NAMED("successor", RaftInput, of.switchover.successor, FIELD_INT32, NULL),
+	NAMED("reason", RaftInput, of.switchover.reason, FIELD_PHRASE, reason_word)
 };
 
 static const EventField position_fields[] = {
@@ -518,6 +524,9 @@ const EventShape event_shapes[LOG_EVENT_TYPES] = {
 	[LOG_EVENT_IN_RENEW] = {"in_renew", {INPUT}, END_OF(of.input.draw)},
 	[LOG_EVENT_IN_RENEWED] = {"in_renewed", {INPUT}, END_OF(of.input.draw)},
 	[LOG_EVENT_IN_PROGRESS] = {"in_progress", {INPUT}, END_OF(of.input.draw)},
+	[LOG_EVENT_IN_SWITCHOVER] = {"in_switchover",
+		{INPUT, PART(switchover_fields, AT(of.input))},
+	END_OF(of.input.of.switchover)},
 
 	[LOG_EVENT_OUT_RESULT] = {"out_result", {PART(result_fields, 0)}, END_OF(of.result)},
 	[LOG_EVENT_OUT_VIEW] = {"out_view",

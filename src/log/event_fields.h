@@ -61,6 +61,7 @@ typedef enum LogEventType
 	LOG_EVENT_IN_RENEW,
 	LOG_EVENT_IN_RENEWED,
 	LOG_EVENT_IN_PROGRESS,
+	LOG_EVENT_IN_SWITCHOVER,
 
 	/* ... and what it answered. */
 	LOG_EVENT_OUT_RESULT,

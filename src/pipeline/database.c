@@ -8,6 +8,7 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
+#include "access/xlogrecovery.h"
 #include "clock.h"
 #include "config.h"
 #include "failover/position.h"
@@ -225,11 +226,23 @@ commit_distance(const RaftMessage *heartbeat)
 	return (uint32) distance + 1;
 }
 
+static uint32
+replay_backlog(const RaftMessage *ack)
+{
+	XLogRecPtr	replayed = GetXLogReplayRecPtr(NULL);
+
+	if (ack->data_state != RAFT_DATA_STANDBY || ack->position.lsn <= replayed)
+		return 0;
+	return (uint32) Min(ack->position.lsn - replayed, PG_UINT32_MAX);
+}
+
 bool
 database_complete_message(const RaftView *view, RaftMessage *message)
 {
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 		message->commit_distance = commit_distance(message);
+	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+		message->replay_backlog = replay_backlog(message);
 
 	/* After a cold start, the others would take it for recovering, and wait. */
 	if (message->data_state == RAFT_DATA_UNKNOWN &&

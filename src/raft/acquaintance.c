@@ -63,6 +63,8 @@ acquaintance_note_peer(RaftNode *node, const RaftMessage *message)
 	peer->storage_ns = message->storage_ns;
 	peer->data_state = message->data_state;
 	peer->position = message->position;
+	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+		peer->replay_backlog = message->replay_backlog;
 	peer->database = message->database;
 	peer->advertised_port = message->advertised_port;
 	peer->proves_streams = message->proves_streams;

@@ -18,6 +18,12 @@ is_data_valid(const RaftData *data)
 		data->position.timeline < RAFT_TIMELINE_LIMIT;
 }
 
+static bool
+is_other_node(const RaftNode *node, int32_t id)
+{
+	return id >= 0 && id < node->config.node_count && id != node->config.node_id;
+}
+
 bool
 control_is_valid(const RaftNode *node, const RaftInput *input)
 {
@@ -30,9 +36,12 @@ control_is_valid(const RaftNode *node, const RaftInput *input)
 				input->of.reason == RAFT_REASON_UNHEALTHY ||
 				input->of.reason == RAFT_REASON_STORAGE;
 		case RAFT_INPUT_TRANSFER:
-			return input->of.successor >= 0 &&
-				input->of.successor < node->config.node_count &&
-				input->of.successor != node->config.node_id;
+			return is_other_node(node, input->of.successor);
+		case RAFT_INPUT_SWITCHOVER:
+			return node->config.failover && is_other_node(node, input->of.switchover.successor) &&
+				(input->of.switchover.reason == RAFT_REASON_TRANSFER ||
+				 input->of.switchover.reason == RAFT_REASON_STEP_DOWN ||
+				 input->of.switchover.reason == RAFT_REASON_SHUTDOWN);
 		case RAFT_INPUT_RECONFIGURE:
 			return raft_check_timings(&input->of.timings) == NULL;
 		case RAFT_INPUT_DATA:
@@ -70,6 +79,23 @@ control_transfer(RaftNode *node, int32_t successor)
 		!succession_has_all(node, successor))
 		return RAFT_NOT_ELIGIBLE;
 	handover_resign(node, successor, RAFT_REASON_TRANSFER);
+	return RAFT_OK;
+}
+
+RaftResult
+control_switchover(RaftNode *node, const RaftSwitchover *switchover)
+{
+	if (node->role != RAFT_LEADER)
+		return RAFT_NOT_LEADER;
+	if (!succession_is_eligible(node, switchover->successor))
+		return RAFT_NOT_ELIGIBLE;
+	if (!succession_has_all(node, switchover->successor))
+	{
+		/* No writes are taken while it waits for the answer. */
+		node->heartbeat_ns = node->now_ns;
+		return RAFT_NOT_ELIGIBLE;
+	}
+	handover_resign(node, switchover->successor, switchover->reason);
 	return RAFT_OK;
 }
 

@@ -166,6 +166,9 @@ typedef enum RaftRefusal
  * One message between two nodes.  Every field travels in every message; one
  * that a type does not use is zero (ids: RAFT_NO_NODE; rank: RAFT_NO_RANK).
  */
+/* A switchover is being prepared, so queries must not hold up replay. */
+#define RAFT_REPLAY_NOW				1
+
 typedef struct RaftMessage
 {
 	RaftMessageType type;
@@ -187,7 +190,8 @@ typedef struct RaftMessage
 								 * RESIGN, the one that ends */
 	uint64_t	nonce;			/* PRE_VOTE, VOTE and replies: the candidacy;
 								 * PROBE and reply: the challenge; TERM_QUERY
-								 * and report: the query */
+								 * and report: the query; HEARTBEAT, set by
+								 * the caller: RAFT_REPLAY_NOW, or 0 */
 	uint64_t	round;			/* HEARTBEAT, ACK: round of heartbeats, from 1 */
 	uint64_t	promise_ns;		/* ACK: for how long after processing the
 								 * heartbeat its sender grants nobody else;
@@ -228,6 +232,9 @@ typedef struct RaftMessage
 									 * interpreted */
 	uint8_t		proves_streams; /* sender's; likewise */
 	uint64_t	database;		/* sender's, RaftConfig.database */
+	uint32_t	replay_backlog; /* ACK, set by the caller: bytes before
+								 * "position" that are not replayed yet, up to
+								 * UINT32_MAX; 0 from older versions */
 
 	/* The caller's: the core sends them as zero, and does not read them. */
 	uint32_t	commit_distance;	/* HEARTBEAT: 1 + the bytes by which the
@@ -507,6 +514,7 @@ typedef struct RaftPeerView
 								 * comes with the next heartbeat */
 	RaftDataState data_state;	/* last heard of */
 	RaftPosition position;		/* last heard of */
+	uint32_t	replay_backlog; /* in its last ACK */
 	uint64_t	still_since_ns; /* primaries: when it last advanced, or lacked
 								 * nothing */
 	bool		differs;		/* heard, and RaftConfig.failover is not the
@@ -586,8 +594,22 @@ typedef enum RaftInputType
 	 * A leader that takes no writes yet has come closer to that, so
 	 * RaftConfig.promotion_timeout_ns starts again.
 	 */
-	RAFT_INPUT_PROGRESS
+	RAFT_INPUT_PROGRESS,
+
+	/*
+	 * A primary that writes no more WAL resigns in favor of that node: as
+	 * TRANSFER, for a reason of its choice.  If only the successor's report
+	 * of the last record is missing, the answer is RAFT_NOT_ELIGIBLE, and a
+	 * heartbeat asks for it at once.
+	 */
+	RAFT_INPUT_SWITCHOVER
 } RaftInputType;
+
+typedef struct RaftSwitchover
+{
+	int32_t		successor;
+	RaftReason	reason;			/* TRANSFER, STEP_DOWN or SHUTDOWN */
+} RaftSwitchover;
 
 typedef struct RaftInput
 {
@@ -601,6 +623,7 @@ typedef struct RaftInput
 		RaftReason	reason;		/* STEP_DOWN: STEP_DOWN, SHUTDOWN, STORAGE,
 								 * STALLED or UNHEALTHY */
 		int32_t		successor;	/* TRANSFER */
+		RaftSwitchover switchover;	/* SWITCHOVER */
 		RaftTimings timings;	/* RECONFIGURE */
 		RaftData	data;		/* DATA; PROMOTE: a standby's */
 	}			of;

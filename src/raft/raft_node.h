@@ -82,6 +82,7 @@ typedef struct RaftPeer
 								 * probe, however far ahead */
 	uint16_t	advertised_port;
 	uint8_t		proves_streams;
+	uint32_t	replay_backlog; /* in its last ACK */
 	uint64_t	generation;		/* greatest ever seen of it, across its
 								 * sessions and ours */
 	uint64_t	former_generation;	/* greatest seen of it before its present
@@ -284,6 +285,7 @@ extern bool control_is_valid(const RaftNode *node, const RaftInput *input);
 
 extern RaftResult control_step_down(RaftNode *node, RaftReason reason);
 extern RaftResult control_transfer(RaftNode *node, int32_t successor);
+extern RaftResult control_switchover(RaftNode *node, const RaftSwitchover *switchover);
 extern RaftResult control_forget_state(RaftNode *node);
 extern void control_reconfigure(RaftNode *node, const RaftTimings *timings);
 

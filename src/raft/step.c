@@ -92,6 +92,8 @@ raft_step(RaftNode *node, const RaftInput *input)
 			return control_step_down(node, input->of.reason);
 		case RAFT_INPUT_TRANSFER:
 			return control_transfer(node, input->of.successor);
+		case RAFT_INPUT_SWITCHOVER:
+			return control_switchover(node, &input->of.switchover);
 		case RAFT_INPUT_FORGET_STATE:
 			return control_forget_state(node);
 		case RAFT_INPUT_RECONFIGURE:

@@ -29,6 +29,9 @@
  */
 #define IN_STEP_BYTES			(UINT64_C(16) << 20)
 
+/* Replay backlogs count in whole steps: milliseconds of replay change no rank. */
+#define BACKLOG_STEP_BYTES		(UINT32_C(1) << 20)
+
 bool
 succession_is_fresh(const RaftNode *node, const RaftPeer *peer)
 {
@@ -71,8 +74,8 @@ succession_is_in_step(const RaftNode *node, int32_t peer_id)
  * Does one of two fit peers come before the other?  One that could not hold a
  * lease, or could not write, not long ago comes last; before it one that lags
  * with the data, and would be refused.  Among the others, which are now a few
- * records ahead and now behind, priority decides, then the position, then the
- * id.
+ * records ahead and now behind, priority decides, then the least WAL left to
+ * replay, which a promotion waits for, then the position, then the id.
  */
 static bool
 comes_before(const RaftNode *node, int32_t one_id, int32_t other_id)
@@ -89,6 +92,8 @@ comes_before(const RaftNode *node, int32_t one_id, int32_t other_id)
 		return in_step;
 	if (one->priority != other->priority)
 		return one->priority > other->priority;
+	if (one->replay_backlog / BACKLOG_STEP_BYTES != other->replay_backlog / BACKLOG_STEP_BYTES)
+		return one->replay_backlog < other->replay_backlog;
 	return order != 0 ? order > 0 : one_id < other_id;
 }
 

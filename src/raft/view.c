@@ -103,6 +103,7 @@ raft_peer_view(const RaftNode *node, int32_t peer_id, RaftPeerView *view)
 	view->awaited = membership_awaits(node, peer_id);
 	view->data_state = peer->data_state;
 	view->position = peer->position;
+	view->replay_backlog = peer->replay_backlog;
 	view->differs = peer->last_heard_ns != 0 &&
 		(peer->data_state != RAFT_DATA_NONE) != node->config.failover;
 	view->is_other_database = peer->last_heard_ns != 0 && node->config.failover &&

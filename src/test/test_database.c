@@ -18,6 +18,7 @@
 #include <cmocka.h>
 
 #include "access/xlog.h"
+#include "access/xlogrecovery.h"
 #include "error_fixture.h"
 #include "failover/position.h"
 #include "failover/walsenders.h"
@@ -47,6 +48,12 @@ uint64
 GetSystemIdentifier(void)
 {
 	return DATABASE;
+}
+
+XLogRecPtr
+GetXLogReplayRecPtr(TimeLineID *replayTLI)
+{
+	return END;
 }
 
 bool

@@ -288,6 +288,8 @@ wire_encode(const WireConfig *config, const RaftMessage *message,
 	put_number(d + OFFSET_DATABASE, 8, message->database);
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 		put_number(d + OFFSET_WAL_DETAIL, 4, message->commit_distance);
+	else if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+		put_number(d + OFFSET_WAL_DETAIL, 4, message->replay_backlog);
 	else if (message->type == RAFT_MESSAGE_TERM_REPORT)
 	{
 		put_number(d + OFFSET_WAL_DETAIL, 4, message->wal_digest);
@@ -399,6 +401,8 @@ wire_decode_body(const WireConfig *config,
 	decoded.database = get_number(d + OFFSET_DATABASE, 8);
 	if (decoded.type == RAFT_MESSAGE_HEARTBEAT)
 		decoded.commit_distance = (uint32_t) get_number(d + OFFSET_WAL_DETAIL, 4);
+	else if (decoded.type == RAFT_MESSAGE_HEARTBEAT_ACK)
+		decoded.replay_backlog = (uint32_t) get_number(d + OFFSET_WAL_DETAIL, 4);
 	else if (decoded.type == RAFT_MESSAGE_TERM_REPORT)
 	{
 		decoded.wal_digest = (uint32_t) get_number(d + OFFSET_WAL_DETAIL, 4);

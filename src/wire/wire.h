@@ -52,7 +52,8 @@
  *	169		1		proves streams: not zero; versions that do not write zero
  *	170		1		TERM_REPORT: wal_origin
  *	171		1		kept free, written as zero, ignored on receipt
- *	172		4		TERM_REPORT: wal_digest; HEARTBEAT: commit_distance
+ *	172		4		TERM_REPORT: wal_digest; HEARTBEAT: commit_distance;
+ *					ACK: replay_backlog
  *	176		8		database, PostgreSQL's system identifier; as data state
  *	184		8		former_generation_seen
  *	192		32		tag over the bytes 0 ... 191; all zero: not signed

@@ -478,6 +478,73 @@ test_successors_in_step_go_first(void **state)
 	core_free(&core);
 }
 
+/* Among equals, the node that can be promoted soonest goes first. */
+static void
+test_least_replay_backlog_goes_first(void **state)
+{
+	Core		core;
+	RaftMessage ack;
+
+	(void) state;
+	start_primary(&core, 3);
+	core_tell_data(&core, RAFT_DATA_PRIMARY, 6, UINT64_C(1) << 30);
+	acknowledge_at(&core, 2, 6, UINT64_C(1) << 30);
+	ack = core_ack_message(&core, 1, 1, PROMISE_NS);
+	ack.position = core_position(6, UINT64_C(1) << 30);
+	ack.replay_backlog = 100000;
+	core_receive(&core, &ack);
+	assert_int_equal(core_view(&core).successor, 1);
+
+	ack.replay_backlog = 5000000;
+	core_receive(&core, &ack);
+	assert_int_equal(core_view(&core).successor, 2);
+
+	ack.priority++;
+	core_receive(&core, &ack);
+	assert_int_equal(core_view(&core).successor, 1);
+	core_free(&core);
+}
+
+static RaftResult
+switch_over(Core *core, int32_t successor, RaftReason reason)
+{
+	RaftInput	input = {RAFT_INPUT_SWITCHOVER, core->now_ns, 0, {.switchover = {successor, reason}}};
+
+	return raft_step(core->raft, &input);
+}
+
+/* The successor was checked, so it is named even if another node ranks first. */
+static void
+test_switchover_waits_for_the_last_record(void **state)
+{
+	Core		core;
+	RaftView	view;
+
+	(void) state;
+	start_primary(&core, 3);
+	core_tell_data(&core, RAFT_DATA_PRIMARY, 6, 500);
+	acknowledge_at(&core, 1, 6, 500);
+	assert_int_equal(switch_over(&core, 2, RAFT_REASON_STEP_DOWN), RAFT_NOT_ELIGIBLE);
+	acknowledge_at(&core, 2, 6, 499);
+	assert_int_equal(switch_over(&core, 2, RAFT_REASON_STALLED), RAFT_INVALID);
+	core_tick(&core, core.now_ns);
+	core_tick(&core, core.now_ns);
+	assert_int_equal(core_count_sent(&core, RAFT_MESSAGE_HEARTBEAT, 2), 0);
+	assert_int_equal(switch_over(&core, 2, RAFT_REASON_STEP_DOWN), RAFT_NOT_ELIGIBLE);
+	core_tick(&core, core.now_ns);
+	assert_int_equal(core_count_sent(&core, RAFT_MESSAGE_HEARTBEAT, 2), 1);
+
+	acknowledge_at(&core, 2, 6, 500);
+	assert_int_equal(core_view(&core).successor, 1);
+	assert_int_equal(switch_over(&core, 2, RAFT_REASON_STEP_DOWN), RAFT_OK);
+	core_tick(&core, core.now_ns);
+	assert_non_null(core_sent(&core, RAFT_MESSAGE_TIMEOUT_NOW, 2));
+	view = core_view(&core);
+	assert_true(view.must_stop);
+	assert_int_equal(view.role_reason, RAFT_REASON_STEP_DOWN);
+	core_free(&core);
+}
+
 /* Priority 0 stands if it has what all others lack, and does not stay. */
 static void
 test_caretaker(void **state)
@@ -546,6 +613,8 @@ main(void)
 		cmocka_unit_test(test_elected_standby_steps_down),
 		cmocka_unit_test(test_successor_must_have_all),
 		cmocka_unit_test(test_successors_in_step_go_first),
+		cmocka_unit_test(test_least_replay_backlog_goes_first),
+		cmocka_unit_test(test_switchover_waits_for_the_last_record),
 		cmocka_unit_test(test_caretaker),
 	};
 

@@ -143,6 +143,8 @@ draw_message(int32_t node_count)
 	m.advertised_port = (uint16_t) draw_random();
 	if (m.type == RAFT_MESSAGE_HEARTBEAT)
 		m.commit_distance = (uint32_t) draw_random();
+	if (m.type == RAFT_MESSAGE_HEARTBEAT_ACK)
+		m.replay_backlog = (uint32_t) draw_random();
 	if (m.type == RAFT_MESSAGE_TERM_REPORT)
 	{
 		m.wal_digest = (uint32_t) draw_random();
@@ -339,6 +341,7 @@ test_fields_of_one_type(void **state)
 	(void) state;
 	m.commit_distance = UINT32_C(0x11121314);
 	m.wal_digest = UINT32_C(0x21222324);
+	m.replay_backlog = UINT32_C(0x31323334);
 	m.wal_origin = 3;
 	m.conflict = 1;
 	m.conflict_node = 2;
@@ -352,6 +355,10 @@ test_fields_of_one_type(void **state)
 	assert_true(wire_encode(&sender, &m, 1, d));
 	assert_memory_equal(d + AT_CONFLICT, "\0\0", 2);
 	assert_memory_equal(d + AT_WAL_ORIGIN, "\0\0\x14\x13\x12\x11", 6);
+
+	m.type = RAFT_MESSAGE_HEARTBEAT_ACK;
+	assert_true(wire_encode(&sender, &m, 1, d));
+	assert_memory_equal(d + AT_WAL_ORIGIN, "\0\0\x34\x33\x32\x31", 6);
 
 	m.type = RAFT_MESSAGE_RESIGN;
 	assert_true(wire_encode(&sender, &m, 1, d));

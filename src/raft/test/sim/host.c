@@ -210,6 +210,12 @@ host_transfer(World *world, Host *host, int32_t successor)
 
 	trace_event(world, host, "is asked to hand over to %d", successor);
 	input.of.successor = successor;
+	if (host->view.data.state == RAFT_DATA_PRIMARY)
+	{
+		input.type = RAFT_INPUT_SWITCHOVER;
+		input.of.switchover.successor = successor;
+		input.of.switchover.reason = RAFT_REASON_TRANSFER;
+	}
 	return ticker_feed(world, host, &input);
 }
 
