@@ -357,7 +357,11 @@ static const EventField message_fields[] = {
 	FIELD(RaftMessage, wal_origin, FIELD_UINT8, NULL),
 	FIELD(RaftMessage, conflict, FIELD_UINT8, NULL),
 	FIELD(RaftMessage, conflict_node, FIELD_UINT8, NULL),
-	FIELD(RaftMessage, replay_backlog, FIELD_UINT32, NULL)
+	FIELD(RaftMessage, replay_backlog, FIELD_UINT32, NULL),
+	FIELD(RaftMessage, conditions, FIELD_UINT8, NULL),
+	FIELD(RaftMessage, refused_by, FIELD_UINT8, NULL),
+	FIELD(RaftMessage, login_round, FIELD_UINT8, NULL),
+	FIELD(RaftMessage, login_detail, FIELD_UINT8, NULL)
 };
 
 static const EventField persisted_fields[] = {

@@ -245,6 +245,13 @@ typedef struct RaftMessage
 	uint8_t		wal_origin;		/* TERM_REPORT: a WalOrigin */
 	uint8_t		conflict;		/* TERM_REPORT: a WalConflict */
 	uint8_t		conflict_node;	/* with which node the sender has it */
+	uint8_t		conditions;		/* all but TERM_REPORT: of the sender's
+								 * server.  See shared/peer_status.h */
+	uint8_t		refused_by;		/* likewise: 1 + a node at which the sender
+								 * cannot log in; 0: none */
+	uint8_t		login_round;	/* HEARTBEAT, ACK: of a login check; 0: none */
+	uint8_t		login_detail;	/* HEARTBEAT: the node to log in at; ACK: the
+								 * result */
 } RaftMessage;
 
 /* What must survive every crash; written as one atomic record. */

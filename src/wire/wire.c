@@ -60,6 +60,12 @@
 #define OFFSET_TAG					(OFFSET_FORMER_GENERATION + 8)
 #define OFFSET_END					(OFFSET_TAG + WIRE_TAG_SIZE)
 
+/* Bytes that have another meaning in a TERM_REPORT. */
+#define OFFSET_CONDITIONS			OFFSET_CONFLICT
+#define OFFSET_REFUSED_BY			OFFSET_CONFLICT_NODE
+#define OFFSET_LOGIN_DETAIL			OFFSET_WAL_ORIGIN
+#define OFFSET_LOGIN_ROUND			(OFFSET_LOGIN_DETAIL + 1)
+
 _Static_assert(OFFSET_END == WIRE_DATAGRAM_SIZE,
 			   "fields must fill the datagram");
 _Static_assert(OFFSET_TAG == WIRE_SIGNED_SIZE,
@@ -153,6 +159,12 @@ static bool
 is_node_or_none(int32_t id, int32_t node_count)
 {
 	return id == RAFT_NO_NODE || is_node(id, node_count);
+}
+
+static bool
+has_login_check(RaftMessageType type)
+{
+	return type == RAFT_MESSAGE_HEARTBEAT || type == RAFT_MESSAGE_HEARTBEAT_ACK;
 }
 
 /*
@@ -285,6 +297,16 @@ wire_encode(const WireConfig *config, const RaftMessage *message,
 	put_number(d + OFFSET_POSITION + 8, 8, message->position.lsn);
 	d[OFFSET_DATA_STATE] = (uint8_t) message->data_state;
 	d[OFFSET_PROVES_STREAMS] = message->proves_streams;
+	if (message->type != RAFT_MESSAGE_TERM_REPORT)
+	{
+		d[OFFSET_CONDITIONS] = message->conditions;
+		d[OFFSET_REFUSED_BY] = message->refused_by;
+	}
+	if (has_login_check(message->type))
+	{
+		d[OFFSET_LOGIN_DETAIL] = message->login_detail;
+		d[OFFSET_LOGIN_ROUND] = message->login_round;
+	}
 	put_number(d + OFFSET_DATABASE, 8, message->database);
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 		put_number(d + OFFSET_WAL_DETAIL, 4, message->commit_distance);
@@ -398,6 +420,16 @@ wire_decode_body(const WireConfig *config,
 	decoded.position.lsn = get_number(d + OFFSET_POSITION + 8, 8);
 	decoded.data_state = (RaftDataState) d[OFFSET_DATA_STATE];
 	decoded.proves_streams = d[OFFSET_PROVES_STREAMS] != 0;
+	if (decoded.type != RAFT_MESSAGE_TERM_REPORT)
+	{
+		decoded.conditions = d[OFFSET_CONDITIONS];
+		decoded.refused_by = d[OFFSET_REFUSED_BY];
+	}
+	if (has_login_check(decoded.type))
+	{
+		decoded.login_detail = d[OFFSET_LOGIN_DETAIL];
+		decoded.login_round = d[OFFSET_LOGIN_ROUND];
+	}
 	decoded.database = get_number(d + OFFSET_DATABASE, 8);
 	if (decoded.type == RAFT_MESSAGE_HEARTBEAT)
 		decoded.commit_distance = (uint32_t) get_number(d + OFFSET_WAL_DETAIL, 4);

@@ -43,15 +43,15 @@
  *	144		2		known_leader, signed; -1: none
  *	146		2		priority, signed; 0 ... 1000
  *	148		2		advertised_port, the sender's PostgreSQL port
- *	150		1		TERM_REPORT: conflict
- *	151		1		TERM_REPORT: conflict_node
+ *	150		1		TERM_REPORT: conflict; all others: conditions
+ *	151		1		TERM_REPORT: conflict_node; all others: refused_by
  *	152		8		position: timeline
  *	160		8		position: LSN
  *	168		1		data state, RaftDataState; versions without failover write
  *					zero, and ignore it
  *	169		1		proves streams: not zero; versions that do not write zero
- *	170		1		TERM_REPORT: wal_origin
- *	171		1		kept free, written as zero, ignored on receipt
+ *	170		1		TERM_REPORT: wal_origin; HEARTBEAT, ACK: login_detail
+ *	171		1		HEARTBEAT, ACK: login_round
  *	172		4		TERM_REPORT: wal_digest; HEARTBEAT: commit_distance;
  *					ACK: replay_backlog
  *	176		8		database, PostgreSQL's system identifier; as data state

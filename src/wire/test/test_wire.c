@@ -152,6 +152,16 @@ draw_message(int32_t node_count)
 		m.conflict = (uint8_t) draw_random();
 		m.conflict_node = (uint8_t) draw_edgy((uint64_t) node_count);
 	}
+	else
+	{
+		m.conditions = (uint8_t) draw_random();
+		m.refused_by = (uint8_t) draw_random();
+	}
+	if (m.type == RAFT_MESSAGE_HEARTBEAT || m.type == RAFT_MESSAGE_HEARTBEAT_ACK)
+	{
+		m.login_round = (uint8_t) draw_random();
+		m.login_detail = (uint8_t) draw_random();
+	}
 
 	m.token_leader = RAFT_NO_NODE;
 	if ((m.flags & RAFT_FLAG_HAS_TOKEN) != 0)
@@ -345,6 +355,10 @@ test_fields_of_one_type(void **state)
 	m.wal_origin = 3;
 	m.conflict = 1;
 	m.conflict_node = 2;
+	m.conditions = 5;
+	m.refused_by = 6;
+	m.login_detail = 7;
+	m.login_round = 8;
 	assert_true(wire_encode(&sender, &m, 1, d));
 	assert_memory_equal(d + AT_CONFLICT, "\x01\x02", 2);
 	assert_memory_equal(d + AT_WAL_ORIGIN, "\x03\x00\x24\x23\x22\x21", 6);
@@ -353,8 +367,8 @@ test_fields_of_one_type(void **state)
 
 	m.type = RAFT_MESSAGE_HEARTBEAT;
 	assert_true(wire_encode(&sender, &m, 1, d));
-	assert_memory_equal(d + AT_CONFLICT, "\0\0", 2);
-	assert_memory_equal(d + AT_WAL_ORIGIN, "\0\0\x14\x13\x12\x11", 6);
+	assert_memory_equal(d + AT_CONFLICT, "\x05\x06", 2);
+	assert_memory_equal(d + AT_WAL_ORIGIN, "\x07\x08\x14\x13\x12\x11", 6);
 
 	m.type = RAFT_MESSAGE_HEARTBEAT_ACK;
 	assert_true(wire_encode(&sender, &m, 1, d));
@@ -658,9 +672,11 @@ test_garbled_datagrams(void **state)
 			continue;
 		taken++;
 		assert_true(wire_encode(&sender, &received, header.sequence, again));
-		memset(d + AT_CONFLICT, 0, 2);
 		d[AT_DATA_STATE + 1] = d[AT_DATA_STATE + 1] != 0;
-		memset(d + AT_WAL_ORIGIN, 0, received.type == RAFT_MESSAGE_HEARTBEAT ? 2 : 6);
+		if (received.type == RAFT_MESSAGE_TERM_REPORT)
+			d[AT_WAL_ORIGIN + 1] = 0;
+		else if (received.type != RAFT_MESSAGE_HEARTBEAT && received.type != RAFT_MESSAGE_HEARTBEAT_ACK)
+			memset(d + AT_WAL_ORIGIN, 0, 6);
 		assert_memory_equal(again, d, sizeof(d));
 	}
 	assert_in_range(taken, 1, GARBLED_DATAGRAMS - 1);
