@@ -81,6 +81,26 @@ conninfo_change(const char *conninfo, const ConninfoItem *items, char **password
 	return string.data;
 }
 
+/*
+ * The host's name is what a certificate is compared with.  Only tcp_user_timeout ends an
+ * attempt to connect to a lost host: connect_timeout does not count in a walreceiver.
+ */
+char *
+conninfo_for_stream(const char *conninfo, const char *host, const char *address, int port,
+					const char *name)
+{
+	const ConninfoItem items[] = {
+		{"tcp_user_timeout", "2000",.is_default = true},
+		{"host", host},
+		{"hostaddr", address},
+		{"port", psprintf("%d", port)},
+		{"application_name", name},
+		{NULL}
+	};
+
+	return conninfo_change(conninfo, items, NULL);
+}
+
 /* With tcp_user_timeout, unanswered keepalives end a connection after that time. */
 char *
 conninfo_for_rejoin(const char *conninfo, const char *host, int port, bool is_replication,

@@ -29,6 +29,10 @@ typedef struct ConninfoItem
 extern char *conninfo_change(const char *conninfo, const ConninfoItem *items,
 							 char **password);
 
+/* The same for a walreceiver's connection to that server, under that name. */
+extern char *conninfo_for_stream(const char *conninfo, const char *host, const char *address,
+								 int port, const char *name);
+
 /*
  * The same for a rejoin's connection to that server.  It breaks within seconds if the
  * server's host is lost.

@@ -13,6 +13,10 @@
 
 #define SEPARATOR	' '
 
+/* Nobody leads in this term, so a probe's proof admits no stream. */
+#define PROBE_TERM		0
+#define PROBE_PREFIX	"pg_leader_login_"
+
 /* What is proved. */
 static char *
 make_statement(int32 follower, int32 leader, uint64 term)
@@ -30,33 +34,56 @@ has_secret(void)
 	return auth_enabled();
 }
 
+static char *
+make_name(const char *prefix, const PublishedState *published, int32 leader, uint64 term)
+{
+	char		proof[AUTH_PROOF_LENGTH + 1];
+
+	if (!published->peers[leader].proves_streams || !has_secret() ||
+		!auth_prove(make_statement(config_node_id, leader, term), proof))
+		return psprintf("%s%d", prefix, config_node_id);
+	return psprintf("%s%d%c%s", prefix, config_node_id, SEPARATOR, proof);
+}
+
 char *
 member_name_make(const PublishedState *published)
 {
-	const RaftView *view = &published->raft;
-	char		proof[AUTH_PROOF_LENGTH + 1];
-
-	if (!published->peers[view->leader_id].proves_streams || !has_secret() ||
-		!auth_prove(make_statement(config_node_id, view->leader_id, view->leader_term), proof))
-		return psprintf(MEMBER_NAME_PREFIX "%d", config_node_id);
-	return psprintf(MEMBER_NAME_PREFIX "%d%c%s", config_node_id, SEPARATOR, proof);
+	return make_name(MEMBER_NAME_PREFIX, published, published->raft.leader_id, published->raft.leader_term);
 }
 
-int32
-member_name_node(const char *name)
+char *
+member_name_make_probe(const PublishedState *published, int32 target)
+{
+	return make_name(PROBE_PREFIX, published, target, PROBE_TERM);
+}
+
+static int32
+parse_name(const char *prefix, const char *name)
 {
 	const char *digits;
 	char	   *end;
 	long		node_id;
 
-	if (name == NULL || pg_strncasecmp(name, MEMBER_NAME_PREFIX, strlen(MEMBER_NAME_PREFIX)) != 0)
+	if (name == NULL || pg_strncasecmp(name, prefix, strlen(prefix)) != 0)
 		return RAFT_NO_NODE;
-	digits = name + strlen(MEMBER_NAME_PREFIX);
+	digits = name + strlen(prefix);
 	node_id = strtol(digits, &end, 10);
 	if (!isdigit((unsigned char) digits[0]) || (*end != '\0' && *end != SEPARATOR) || node_id < 0 ||
 		node_id >= config_peers.count)
 		return RAFT_NO_NODE;
 	return (int32) node_id;
+}
+
+int32
+member_name_node(const char *name)
+{
+	return parse_name(MEMBER_NAME_PREFIX, name);
+}
+
+int32
+member_name_probing_node(const char *name)
+{
+	return parse_name(PROBE_PREFIX, name);
 }
 
 /*
@@ -66,14 +93,15 @@ member_name_node(const char *name)
 bool
 member_name_is_genuine(const PublishedState *published, const char *name)
 {
-	int32		node_id = member_name_node(name);
+	bool		is_probe = member_name_node(name) == RAFT_NO_NODE;
+	int32		node_id = is_probe ? member_name_probing_node(name) : member_name_node(name);
 	const RaftPeerView *peer = &published->peers[node_id];
 	const char *separator = strchr(name, SEPARATOR);
 
 	if (!has_secret() || (peer->priority >= 0 && !peer->proves_streams))
 		return true;
 	return separator != NULL &&
-		auth_is_proof(make_statement(node_id, config_node_id, published->raft.leader_term),
+		auth_is_proof(make_statement(node_id, config_node_id, is_probe ? PROBE_TERM : published->raft.leader_term),
 					  separator + 1);
 }
 

@@ -30,7 +30,11 @@ extern char *member_name_make(const PublishedState *published);
 /* Whose walreceiver has such a name, or RAFT_NO_NODE.  As for PostgreSQL, in any case. */
 extern int32 member_name_node(const char *name);
 
-/* Leader: may who connects with that name, a member's, count as that member? */
+/* The same two for a connection that only tests the login; see peer_probe.h. */
+extern char *member_name_make_probe(const PublishedState *published, int32 target);
+extern int32 member_name_probing_node(const char *name);
+
+/* Does a connection with that name, a member's or its probe's, come from that member? */
 extern bool member_name_is_genuine(const PublishedState *published, const char *name);
 
 /* "pg_leader_2", in place. */

@@ -206,8 +206,11 @@ static void
 end_input(void *context, const RaftInput *input, RaftResult result)
 {
 	event_log_result(result);
-	if (config_failover && input->type == RAFT_INPUT_MESSAGE && result == RAFT_OK)
-		database_learn_commit(&input->of.message, &ticker.publication.next.committed);
+	if (!config_failover || input->type != RAFT_INPUT_MESSAGE || result != RAFT_OK)
+		return;
+	database_learn_commit(&input->of.message, &ticker.publication.next.committed);
+	if (peer_status_learn(&shared_state->failover.board, &input->of.message))
+		ConditionVariableBroadcast(&shared_state->changed);
 }
 
 static void
@@ -245,6 +248,8 @@ send_message(const RaftMessage *message)
 	event_log_message(message);
 	if (config_failover && !database_complete_message(&ticker.drive.view, &completed))
 		return;
+	if (config_failover)
+		peer_status_tell(&shared_state->failover.board, &completed);
 	switch (queue_send(ticker.outbox, &completed))
 	{
 		case QUEUE_FULL:

@@ -31,6 +31,7 @@ failover_state_init(FailoverState *state)
 		pg_atomic_init_u32(&state->followers[i], 0);
 		pg_atomic_init_u32(&state->wal_probes[i].state, WAL_PROBE_UNUSED);
 	}
+	peer_status_init(&state->board);
 	pg_atomic_init_u64(&state->startup_failed_ns, 0);
 	pg_atomic_init_u64(&state->own_lsn, 0);
 	pg_atomic_init_u64(&state->committed, 0);

@@ -17,6 +17,7 @@
  *	without_quorum		ticker				any
  *	wal_probes			ticker and failover worker, in turns
  *	followers			walsenders			any
+ *	board				see peer_status.h
  *	startup_failed_ns	backends			ticker
  *	own_lsn, committed	any					any
  *	doubt, abandoned	any					any
@@ -28,6 +29,7 @@
 
 #include "port/atomics.h"
 #include "raft/raft.h"
+#include "shared/peer_status.h"
 #include "shared/wal_probe.h"
 
 typedef struct FailoverState
@@ -70,6 +72,9 @@ typedef struct FailoverState
 
 	/* By node id: what this server's WAL holds at that node's position. */
 	WalProbe	wal_probes[RAFT_MAX_NODES];
+
+	/* What the nodes tell each other about their servers. */
+	PeerStatusBoard board;
 
 	/*
 	 * When a backend last failed on the server's own files before

@@ -82,6 +82,8 @@ typedef enum NoteTopic
 {
 	NOTE_STANDBY = 0,			/* why this standby does not follow */
 	NOTE_SERVICE,				/* why this primary cannot serve */
+	NOTE_LOGIN,					/* why it cannot log in at another node */
+	NOTE_DIFFERENCE,			/* a setting that differs between nodes */
 	NOTE_KEPT_WAL,				/* for whom no WAL is kept */
 	NOTE_REJOIN,				/* what would make a rejoin fail */
 	NOTE_ARCHIVE

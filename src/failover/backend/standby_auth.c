@@ -107,6 +107,20 @@ admit_member(const char *name)
 	replace_walsender(node_id);
 }
 
+/* It is refused if its node's walreceiver would be, but it counts for nothing. */
+static void
+admit_probe(const char *name)
+{
+	PublishedState *published = palloc(sizeof(*published));
+
+	if (shared_state_read(published) && !member_name_is_genuine(published, name))
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
+				 errmsg(MEMBER_NAME_REFUSAL, member_name_probing_node(name)),
+				 errhint("Check that pg_leader.secret_file has the same secret on all nodes.")));
+	pfree(published);
+}
+
 /* What the session will be called is taken from the list later on. */
 static void
 cut_name(Port *port)
@@ -131,6 +145,11 @@ standby_auth_admit(Port *port)
 	if (member_name_node(port->application_name) != RAFT_NO_NODE)
 	{
 		admit_member(port->application_name);
+		cut_name(port);
+	}
+	else if (member_name_probing_node(port->application_name) != RAFT_NO_NODE)
+	{
+		admit_probe(port->application_name);
 		cut_name(port);
 	}
 	name_guard_begin(member_name_node(port->application_name));

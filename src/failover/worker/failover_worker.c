@@ -23,6 +23,7 @@
 #include "failover/worker/data_check.h"
 #include "failover/worker/demote.h"
 #include "failover/worker/follow.h"
+#include "failover/worker/peer_login.h"
 #include "failover/worker/promote.h"
 #include "failover/worker/rejoin_watch.h"
 #include "failover/worker/replay.h"
@@ -278,7 +279,9 @@ pg_leader_failover_main(Datum main_arg)
 		{
 			long		archive_wait_ms = archive_watch();
 			long		retention_wait_ms = wal_retention_watch();
+			long		login_wait_ms = peer_login_watch();
 
+			wait_ms = Min(wait_ms, login_wait_ms);
 			wait_ms = Min(wait_ms, Min(archive_wait_ms, retention_wait_ms));
 			if (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING)
 				rejoin_watch();
