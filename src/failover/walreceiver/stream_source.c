@@ -21,12 +21,6 @@
 /* While there is nobody to follow, look this often without being woken. */
 #define LOOK_INTERVAL_MS	1000
 
-/*
- * A host that is gone answers nothing, and connecting to one ends by this alone:
- * connect_timeout does not count in a walreceiver.
- */
-#define USER_TIMEOUT_MS		"2000"
-
 /* What the node knew at the last look for a leader. */
 static PublishedState published;
 
@@ -126,18 +120,9 @@ stream_source_await_other(int32 node_id, uint64 last_term)
 	ConditionVariableCancelSleep();
 }
 
-/* The host's name is what a certificate is compared with. */
 char *
 stream_source_conninfo(const char *conninfo, const StreamSource *source)
 {
-	const ConninfoItem items[] = {
-		{"tcp_user_timeout", USER_TIMEOUT_MS,.is_default = true},
-		{"host", config_peers.peers[source->node_id].host},
-		{"hostaddr", source->host},
-		{"port", psprintf("%d", source->port)},
-		{"application_name", member_name_make(&published)},
-		{NULL}
-	};
-
-	return conninfo_change(conninfo, items, NULL);
+	return conninfo_for_stream(conninfo, config_peers.peers[source->node_id].host, source->host,
+							   source->port, member_name_make(&published));
 }

@@ -1,0 +1,174 @@
+/*-------------------------------------------------------------------------
+ *
+ * peer_status.c
+ *		What the nodes tell each other about their servers.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "shared/peer_status.h"
+
+/* Terms are timelines, so a check and its answer fit in one word. */
+#define MAKE_CHECK(term, round, target)	((uint64) (term) << 24 | (uint64) (round) << 16 | (uint64) (target) << 8)
+#define CHECK_TERM(check)				((check) >> 24)
+#define CHECK_ROUND(check)				((uint8) ((check) >> 16))
+#define CHECK_TARGET(check)				((uint8) ((check) >> 8))
+#define ANSWER_MASK						UINT64CONST(0xff)
+
+/* Tells a status of an older version from none. */
+#define STATUS_HEARD					0x10000
+
+void
+peer_status_init(PeerStatusBoard * board)
+{
+	for (int i = 0; i < RAFT_MAX_NODES; i++)
+	{
+		pg_atomic_init_u32(&board->statuses[i], 0);
+		pg_atomic_init_u64(&board->answers[i], 0);
+	}
+	pg_atomic_init_u32(&board->rounds, 0);
+	pg_atomic_init_u64(&board->asked, 0);
+	pg_atomic_init_u64(&board->received, 0);
+	pg_atomic_init_u64(&board->refused_term, 0);
+	pg_atomic_init_u64(&board->first_refused_ns, 0);
+	pg_atomic_init_u64(&board->last_refused_ns, 0);
+}
+
+static uint32
+pack(PeerStatus status)
+{
+	return STATUS_HEARD | (uint32) status.refused_by << 8 | status.conditions;
+}
+
+PeerStatus
+peer_status_read(PeerStatusBoard * board, int32 node_id)
+{
+	uint32		word = pg_atomic_read_u32(&board->statuses[node_id]);
+	PeerStatus	status = {.conditions = (uint8) word,.refused_by = (uint8) (word >> 8)};
+
+	return status;
+}
+
+void
+peer_status_write(PeerStatusBoard * board, int32 node_id, PeerStatus status)
+{
+	status.conditions |= CONDITION_REPORTED;
+	pg_atomic_write_u32(&board->statuses[node_id], pack(status));
+}
+
+static LoginAnswer
+answer_to(PeerStatusBoard * board, int32 node_id, LoginCheck check)
+{
+	uint64		word = pg_atomic_read_u64(&board->answers[node_id]);
+
+	return (word & ~ANSWER_MASK) == check ? (LoginAnswer) (word & ANSWER_MASK) : ANSWER_NONE;
+}
+
+void
+peer_status_tell(PeerStatusBoard * board, RaftMessage *message)
+{
+	PeerStatus	own = peer_status_read(board, message->from);
+	bool		asks = message->type == RAFT_MESSAGE_HEARTBEAT;
+	LoginCheck	check = pg_atomic_read_u64(asks ? &board->asked : &board->received);
+
+	message->conditions = own.conditions | CONDITION_REPORTED;
+	message->refused_by = own.refused_by;
+	if (message->known_leader_term != 0 &&
+		message->known_leader_term == pg_atomic_read_u64(&board->refused_term))
+		message->conditions |= CONDITION_NO_STREAM;
+
+	if ((!asks && message->type != RAFT_MESSAGE_HEARTBEAT_ACK) || CHECK_TERM(check) != message->subject_term)
+		return;
+	message->login_round = CHECK_ROUND(check);
+	message->login_detail = asks ? CHECK_TARGET(check) : (uint8) answer_to(board, message->from, check);
+}
+
+static bool
+learn_check(PeerStatusBoard * board, const RaftMessage *heartbeat)
+{
+	LoginCheck	check = 0;
+
+	if (heartbeat->login_round != 0)
+		check = MAKE_CHECK(heartbeat->subject_term, heartbeat->login_round, heartbeat->login_detail);
+	return pg_atomic_exchange_u64(&board->received, check) != check;
+}
+
+static bool
+learn_answer(PeerStatusBoard * board, const RaftMessage *ack)
+{
+	LoginCheck	check = pg_atomic_read_u64(&board->asked);
+	uint64		word = check | ack->login_detail;
+
+	if (CHECK_TERM(check) != ack->subject_term || CHECK_ROUND(check) != ack->login_round ||
+		(ack->login_detail != ANSWER_WORKS && ack->login_detail != ANSWER_FAILS))
+		return false;
+	return pg_atomic_exchange_u64(&board->answers[ack->from], word) != word;
+}
+
+bool
+peer_status_learn(PeerStatusBoard * board, const RaftMessage *message)
+{
+	PeerStatus	status = {.conditions = message->conditions,.refused_by = message->refused_by};
+	bool		has_news;
+
+	/* A stranger's datagram may be a recorded one. */
+	if (message->stranger || message->type == RAFT_MESSAGE_TERM_REPORT)
+		return false;
+	has_news = pg_atomic_exchange_u32(&board->statuses[message->from], pack(status)) != pack(status);
+	if (message->type == RAFT_MESSAGE_HEARTBEAT)
+		return learn_check(board, message) || has_news;
+	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+		return learn_answer(board, message) || has_news;
+	return has_news;
+}
+
+void
+peer_status_ask(PeerStatusBoard * board, uint64 term, int32 target)
+{
+	uint32		round;
+
+	pg_atomic_write_u64(&board->asked, 0);
+	if (target == RAFT_NO_NODE)
+		return;
+	round = pg_atomic_fetch_add_u32(&board->rounds, 1) % PG_UINT8_MAX + 1;
+	for (int i = 0; i < RAFT_MAX_NODES; i++)
+		pg_atomic_write_u64(&board->answers[i], 0);
+	(void) pg_atomic_exchange_u64(&board->asked, MAKE_CHECK(term, round, target));
+}
+
+LoginAnswer
+peer_status_answer_of(PeerStatusBoard * board, int32 node_id)
+{
+	LoginCheck	check = pg_atomic_read_u64(&board->asked);
+
+	if (check == 0)
+		return ANSWER_NONE;
+	if (node_id == CHECK_TARGET(check))
+		return ANSWER_WORKS;
+	if ((pg_atomic_read_u32(&board->statuses[node_id]) & (STATUS_HEARD | CONDITION_REPORTED)) == STATUS_HEARD)
+		return ANSWER_NEVER;
+	return answer_to(board, node_id, check);
+}
+
+/* A leader remembers the last check of its predecessor, and the other way round. */
+LoginCheck
+peer_status_check(PeerStatusBoard * board)
+{
+	LoginCheck	asked = pg_atomic_read_u64(&board->asked);
+	LoginCheck	received = pg_atomic_read_u64(&board->received);
+
+	return Max(asked, received);
+}
+
+int32
+peer_status_target(LoginCheck check)
+{
+	return CHECK_TARGET(check);
+}
+
+void
+peer_status_answer(PeerStatusBoard * board, int32 node_id, LoginCheck check, LoginAnswer answer)
+{
+	pg_atomic_write_u64(&board->answers[node_id], check | answer);
+}

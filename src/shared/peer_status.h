@@ -1,0 +1,99 @@
+/*-------------------------------------------------------------------------
+ *
+ * peer_status.h
+ *		What the nodes tell each other about their servers, in fields of the
+ *		datagrams that the core does not read.
+ *
+ * Each node reports its conditions, and a node at which its replication login fails.
+ * Also, a leader can ask all nodes to try their login at one node now.  Such a *check*
+ * is repeated in each heartbeat, and its result in each acknowledgement.
+ *
+ * None of this matters to safety.  All fields are atomic.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_PEER_STATUS_H
+#define PG_LEADER_PEER_STATUS_H
+
+#include "port/atomics.h"
+#include "raft/raft.h"
+
+/* Bits of RaftMessage.conditions; values are part of the wire format. */
+#define CONDITION_REPORTED		0x01	/* older versions send no bit at all */
+#define CONDITION_ACCEPTING		0x02	/* recovery is consistent, or over */
+#define CONDITION_STOPPING		0x04	/* any kind of shutdown has begun */
+#define CONDITION_READ_ONLY		0x08	/* default_transaction_read_only */
+#define CONDITION_NO_STREAM		0x10	/* the walreceiver could not connect
+										 * to the present leader */
+#define CONDITION_RELOADS		0xe0	/* counts reloads, and wraps around */
+#define CONDITION_ONE_RELOAD	0x20
+
+typedef struct PeerStatus
+{
+	uint8		conditions;
+	uint8		refused_by;		/* 1 + a node at which it cannot log in, the
+								 * leader only if there is no other; 0: none */
+}			PeerStatus;
+
+/* A login check: term, round and target in one word; 0: none. */
+typedef uint64 LoginCheck;
+
+/* Values are part of the wire format. */
+typedef enum LoginAnswer
+{
+	ANSWER_NONE = 0,
+	ANSWER_WORKS,
+	ANSWER_FAILS,
+	ANSWER_NEVER				/* not sent: that version knows no checks */
+}			LoginAnswer;
+
+/* In the arrays, the failover worker writes the own node, and the ticker all others. */
+typedef struct PeerStatusBoard
+{
+	pg_atomic_uint32 statuses[RAFT_MAX_NODES];
+	pg_atomic_uint64 answers[RAFT_MAX_NODES];	/* with their checks */
+
+	/* The failover worker's, on a leader. */
+	pg_atomic_uint32 rounds;
+	pg_atomic_uint64 asked;
+
+	/* The ticker's, on a follower. */
+	pg_atomic_uint64 received;
+
+	/*
+	 * The walreceiver's: the term of the leader to which its last attempt to
+	 * connect failed (0: it succeeded), and the first and last such failure.
+	 */
+	pg_atomic_uint64 refused_term;
+	pg_atomic_uint64 first_refused_ns;
+	pg_atomic_uint64 last_refused_ns;
+}			PeerStatusBoard;
+
+extern void peer_status_init(PeerStatusBoard * board);
+
+/* What that node said last, however long ago; all zero: nothing. */
+extern PeerStatus peer_status_read(PeerStatusBoard * board, int32 node_id);
+extern void peer_status_write(PeerStatusBoard * board, int32 node_id, PeerStatus status);
+
+/* Ticker: fill in an outgoing message. */
+extern void peer_status_tell(PeerStatusBoard * board, RaftMessage *message);
+
+/* Ticker: read a message that the core has accepted.  Returns whether it had news. */
+extern bool peer_status_learn(PeerStatusBoard * board, const RaftMessage *message);
+
+/* Leader of that term: begin a check, or with RAFT_NO_NODE end it. */
+extern void peer_status_ask(PeerStatusBoard * board, uint64 term, int32 target);
+
+/* Leader: that node's answer to the present check. */
+extern LoginAnswer peer_status_answer_of(PeerStatusBoard * board, int32 node_id);
+
+/* The check that this node is to answer, its own or its leader's. */
+extern LoginCheck peer_status_check(PeerStatusBoard * board);
+
+/* As received, so it may be out of range. */
+extern int32 peer_status_target(LoginCheck check);
+
+extern void peer_status_answer(PeerStatusBoard * board, int32 node_id, LoginCheck check,
+							   LoginAnswer answer);
+
+#endif							/* PG_LEADER_PEER_STATUS_H */

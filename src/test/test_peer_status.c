@@ -1,0 +1,169 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_peer_status.c
+ *		Unit tests of login checks and conditions, between a leader and a follower.
+ *
+ * If this broke, a switchover could rely on a login that was tried before it was asked
+ * for, or wait for a node that cannot answer.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "shared/peer_status.h"
+
+#define LEADER		0
+#define FOLLOWER	1
+#define TARGET		2
+#define TERM		7
+
+static PeerStatusBoard boards[2];
+static PeerStatusBoard * const leader = &boards[LEADER];
+static PeerStatusBoard * const follower = &boards[FOLLOWER];
+
+static int
+set_up(void **state)
+{
+	peer_status_init(leader);
+	peer_status_init(follower);
+	return 0;
+}
+
+/* A heartbeat, or its acknowledgement. */
+static RaftMessage
+message_from(int32 from, uint64 term)
+{
+	RaftMessage message = {
+		.type = from == LEADER ? RAFT_MESSAGE_HEARTBEAT : RAFT_MESSAGE_HEARTBEAT_ACK,
+		.from = from,
+		.to = 1 - from,
+		.subject_term = term,
+		.known_leader_term = term
+	};
+
+	peer_status_tell(&boards[from], &message);
+	return message;
+}
+
+static bool
+deliver(RaftMessage message)
+{
+	return peer_status_learn(&boards[message.to], &message);
+}
+
+static LoginAnswer
+exchange(uint64 term)
+{
+	(void) deliver(message_from(LEADER, term));
+	(void) deliver(message_from(FOLLOWER, term));
+	return peer_status_answer_of(leader, FOLLOWER);
+}
+
+static void
+ask_and_answer(LoginAnswer answer)
+{
+	peer_status_ask(leader, TERM, TARGET);
+	assert_int_equal(exchange(TERM), ANSWER_NONE);
+	assert_int_equal(peer_status_target(peer_status_check(follower)), TARGET);
+	peer_status_answer(follower, FOLLOWER, peer_status_check(follower), answer);
+	assert_int_equal(exchange(TERM), answer);
+}
+
+static void
+test_each_round_is_answered_anew(void **state)
+{
+	for (int i = 0; i < 600; i++)
+		ask_and_answer(i % 2 == 0 ? ANSWER_WORKS : ANSWER_FAILS);
+	assert_int_equal(peer_status_answer_of(leader, TARGET), ANSWER_WORKS);
+	peer_status_ask(leader, TERM, RAFT_NO_NODE);
+	assert_int_equal(exchange(TERM), ANSWER_NONE);
+	assert_int_equal(peer_status_check(follower), 0);
+}
+
+static void
+test_late_answers_do_not_count(void **state)
+{
+	RaftMessage late;
+
+	ask_and_answer(ANSWER_WORKS);
+	late = message_from(FOLLOWER, TERM);
+	peer_status_ask(leader, TERM, TARGET);
+	assert_false(deliver(late));
+	assert_int_equal(peer_status_answer_of(leader, FOLLOWER), ANSWER_NONE);
+
+	/* After a restart the leader numbers its rounds from the beginning. */
+	peer_status_init(leader);
+	peer_status_ask(leader, TERM + 1, TARGET);
+	(void) deliver(late);
+	assert_int_equal(exchange(TERM + 1), ANSWER_NONE);
+}
+
+static void
+test_answer_of_a_node_that_is_down_expires(void **state)
+{
+	ask_and_answer(ANSWER_WORKS);
+	for (int i = 0; i < 600; i++)
+	{
+		peer_status_ask(leader, TERM, TARGET);
+		assert_int_equal(peer_status_answer_of(leader, FOLLOWER), ANSWER_NONE);
+	}
+}
+
+static void
+test_older_version(void **state)
+{
+	RaftMessage old = {.type = RAFT_MESSAGE_HEARTBEAT_ACK,.from = FOLLOWER,.subject_term = TERM};
+
+	peer_status_ask(leader, TERM, TARGET);
+	assert_int_equal(peer_status_answer_of(leader, FOLLOWER), ANSWER_NONE);
+	(void) deliver(old);
+	assert_int_equal(peer_status_answer_of(leader, FOLLOWER), ANSWER_NEVER);
+	assert_int_equal(exchange(TERM), ANSWER_NONE);
+}
+
+static void
+test_only_news_wakes(void **state)
+{
+	PeerStatus	stopping = {.conditions = CONDITION_STOPPING,.refused_by = 1 + TARGET};
+	RaftMessage message;
+
+	(void) exchange(TERM);
+	assert_false(deliver(message_from(FOLLOWER, TERM)));
+	peer_status_write(follower, FOLLOWER, stopping);
+	message = message_from(FOLLOWER, TERM);
+	message.stranger = true;
+	assert_false(deliver(message));
+	assert_true(deliver(message_from(FOLLOWER, TERM)));
+	assert_int_equal(peer_status_read(leader, FOLLOWER).conditions, CONDITION_REPORTED | CONDITION_STOPPING);
+	assert_int_equal(peer_status_read(leader, FOLLOWER).refused_by, 1 + TARGET);
+}
+
+static void
+test_refusal_belongs_to_one_leader(void **state)
+{
+	pg_atomic_write_u64(&follower->refused_term, TERM);
+	assert_true(message_from(FOLLOWER, TERM).conditions & CONDITION_NO_STREAM);
+	assert_false(message_from(FOLLOWER, TERM + 1).conditions & CONDITION_NO_STREAM);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(test_each_round_is_answered_anew, set_up),
+		cmocka_unit_test_setup(test_late_answers_do_not_count, set_up),
+		cmocka_unit_test_setup(test_answer_of_a_node_that_is_down_expires, set_up),
+		cmocka_unit_test_setup(test_older_version, set_up),
+		cmocka_unit_test_setup(test_only_news_wakes, set_up),
+		cmocka_unit_test_setup(test_refusal_belongs_to_one_leader, set_up),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
