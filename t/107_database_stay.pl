@@ -44,9 +44,18 @@ my ($standby) = grep { $_ != $primary } $database->ids;
 	  foreach 1 .. 13;
 	$database->end_fault($primary, 'disk_is_slow');
 	is($database->status($primary)->{term}, $term, 'a busy primary stays');
+
+	# After the reload, the standbys also try their logins.
+	$database->wait_for(
+		sub {
+			my $log = $database->log_of($primary, $from);
+			return (() = $log =~ /connection received: host=127/g) <=
+			  (() = $log =~ /application_name=probe_pg_leader_/g);
+		},
+		'all connections in the log to be those of login checks');
 	unlike(
 		$database->log_of($primary, $from),
-		qr/cannot serve|connection received: host=127|too many clients/,
+		qr/cannot serve|too many clients/,
 		'... and its probes leave nothing in the log');
 	$_->close foreach @sessions;
 }

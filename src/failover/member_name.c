@@ -15,7 +15,7 @@
 
 /* Nobody leads in this term, so a probe's proof admits no stream. */
 #define PROBE_TERM		0
-#define PROBE_PREFIX	"pg_leader_login_"
+#define PROBE_PREFIX	"probe_pg_leader_"
 
 /* What is proved. */
 static char *

@@ -119,6 +119,20 @@ test_proof_of_something_else(void **state)
 	assert_false(is_genuine(name));
 }
 
+/* A probe needs the secret as well, but its proof admits no stream. */
+static void
+test_proof_of_a_probe(void **state)
+{
+	char	   *name = member_name_make_probe(&published, LEADER);
+
+	assert_int_equal(member_name_node(name), RAFT_NO_NODE);
+	assert_int_equal(member_name_probing_node(name), FOLLOWER);
+	assert_true(is_genuine(name));
+	assert_false(is_genuine(strstr(name, MEMBER_NAME_PREFIX)));
+	secret = "another";
+	assert_false(is_genuine(name));
+}
+
 static void
 test_versions_without_proofs(void **state)
 {
@@ -176,6 +190,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_proof, set_up),
 		cmocka_unit_test_setup(test_proof_of_something_else, set_up),
+		cmocka_unit_test_setup(test_proof_of_a_probe, set_up),
 		cmocka_unit_test_setup(test_versions_without_proofs, set_up),
 		cmocka_unit_test_setup(test_without_a_secret, set_up),
 		cmocka_unit_test_setup(test_names_of_others, set_up),

@@ -117,6 +117,7 @@ connect_to_leader(bool is_idle, char **problem)
 	pg_atomic_write_u64(&shared_state->failover.leaving, 0);
 	sender = (server_functions.walrcv_connect) (COMPAT_CONNECT_STANDBY(stream_source_conninfo(own_conninfo, &source),
 																	   own_name, problem));
+	stream_source_note_attempt(&source, sender != NULL);
 	if (sender == NULL)
 		failover_note_set(NOTE_STANDBY,
 						  psprintf(STREAM_CONNECTION_FAILURE " %s", source.node_id, pchomp(*problem)));
