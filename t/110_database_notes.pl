@@ -8,6 +8,7 @@ use FindBin;
 use lib $FindBin::RealBin;
 use IPC::Run;
 use PgLeaderDatabase;
+use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -55,6 +56,18 @@ $database->check_writer($writer, 'busy');
 $database->reload($primary, commit_quorum => 'off');
 expect_note('asynchronous', $primary, qr/commit_quorum is off/);
 $database->reload($primary, commit_quorum => 'on');
+
+foreach my $value ('on', 'off')
+{
+	$database->node($primary)
+	  ->append_conf('postgresql.conf',
+		"default_transaction_read_only = $value");
+	$database->reload($primary);
+	expect_note("read-only by default: $value",
+		$_,
+		$value eq 'on' ? qr/default_transaction_read_only is on/ : $healthy)
+	  foreach $primary, $one;
+}
 
 # One standby is down, and the other has a stream that carries nothing.
 $database->wait_for_standbys($primary);
@@ -123,6 +136,22 @@ is(state_of($status), 'read-only f', '... as the columns say');
 # Nothing is written on the way back, which must not keep a note alive.
 $database->start($one, $other);
 expect_note('healthy again', $_, $healthy) foreach $database->ids;
+
+# A session keeps each of these servers in its smart shutdown.
+$primary = $database->wait_until_whole;
+($one, $other) = grep { $_ != $primary } $database->ids;
+my @sessions =
+  map { PgLeaderSession->new(host => $_->host, port => $_->port) }
+  map { $database->node($_) } $primary, $one;
+$_->query('SELECT') // die $_->error foreach @sessions;
+
+kill 'TERM', $database->node($one)->{_pid};
+expect_note('a standby in a smart shutdown',
+	$_, $at_risk, qr/node $one is shutting down/)
+  foreach $primary, $other;
+kill 'TERM', $database->node($primary)->{_pid};
+expect_note('the primary in a smart shutdown',
+	$other, qr/the leader, node $primary, is shutting down/);
 
 $database->stop_all('immediate');
 done_testing();

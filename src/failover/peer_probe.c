@@ -36,7 +36,7 @@ const char *const peer_probe_limit_names[PEER_PROBE_LIMITS] = {
 };
 
 void
-peer_probe_prepare(PeerProbe * probe, const PublishedState *published, int32 node_id)
+peer_probe_prepare(PeerProbe *probe, const PublishedState *published, int32 node_id)
 {
 	KnownAddresses *addresses = palloc0(sizeof(*addresses));
 	const PeerAddress *address = &addresses->nodes[node_id];
@@ -116,7 +116,7 @@ show_setting(PGconn *connection, const char *name, uint64 deadline_ns, int *valu
 
 /* The reader's encoding is not known. */
 static void
-set_error(PeerProbeResult * result, const char *error)
+set_error(PeerProbeResult *result, const char *error)
 {
 	strlcpy(result->error, error, sizeof(result->error));
 	for (char *place = result->error; *place != '\0'; place++)
@@ -131,7 +131,7 @@ set_error(PeerProbeResult * result, const char *error)
 
 /* As libpqrcv_connect(), but the other node need not be a primary yet. */
 static void
-attempt(const char *conninfo, bool wants_limits, uint64 deadline_ns, PeerProbeResult * result)
+attempt(const char *conninfo, bool wants_limits, uint64 deadline_ns, PeerProbeResult *result)
 {
 	const char *keywords[] = {"dbname", "replication", "dbname", "target_session_attrs", NULL};
 	const char *values[] = {conninfo, "true", "replication", "any", NULL};
@@ -158,7 +158,7 @@ attempt(const char *conninfo, bool wants_limits, uint64 deadline_ns, PeerProbeRe
 }
 
 void
-peer_probe_run(const PeerProbe * probe, const PublishedState *published, PeerProbeResult * result)
+peer_probe_run(const PeerProbe *probe, const PublishedState *published, PeerProbeResult *result)
 {
 	uint64		deadline_ns = clock_now_ns() + probe->timeout_ms * CLOCK_NS_PER_MS;
 	const char *conninfo;

@@ -32,7 +32,7 @@ typedef struct PeerProbe
 	/* The caller may change these. */
 	int			timeout_ms;
 	bool		wants_limits;
-}			PeerProbe;
+} PeerProbe;
 
 typedef struct PeerProbeResult
 {
@@ -41,13 +41,13 @@ typedef struct PeerProbeResult
 	char		error[SHARED_NOTE_SIZE];	/* libpq's; may have several lines */
 	bool		has_limits;
 	int			limits[PEER_PROBE_LIMITS];	/* in effect on that node */
-}			PeerProbeResult;
+} PeerProbeResult;
 
 /* Look up where another node is.  Needs shared memory. */
-extern void peer_probe_prepare(PeerProbe * probe, const PublishedState *published, int32 node_id);
+extern void peer_probe_prepare(PeerProbe *probe, const PublishedState *published, int32 node_id);
 
 /* Waits up to timeout_ms.  A backend can be interrupted meanwhile. */
-extern void peer_probe_run(const PeerProbe * probe, const PublishedState *published,
-						   PeerProbeResult * result);
+extern void peer_probe_run(const PeerProbe *probe, const PublishedState *published,
+						   PeerProbeResult *result);
 
 #endif							/* PG_LEADER_PEER_PROBE_H */

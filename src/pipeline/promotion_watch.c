@@ -16,6 +16,7 @@
 #include "failover/conninfo.h"
 #include "failover/walsenders.h"
 #include "pipeline/promotion_watch.h"
+#include "report/diagnosis.h"
 #include "shared/shared_state.h"
 #include "utils/backend_status.h"
 #include "utils/timestamp.h"
@@ -36,6 +37,7 @@ typedef struct Promotion
 	uint64		term;
 	uint64		looked_ns;
 	uint64		progress_ns;	/* of the life cycle */
+	uint64		refusing_ns;	/* since when it refuses its standbys; or 0 */
 	XLogRecPtr	goal;			/* what standbys need; 0: not promoted yet */
 	XLogRecPtr	sent[RAFT_MAX_NODES];
 	XLogRecPtr	reported[RAFT_MAX_NODES];
@@ -117,6 +119,62 @@ has_progressed(const Drive *drive)
 	return standbys_advance(drive) || serves_rejoin();
 }
 
+/*
+ * Can a majority not log in here, while enough of these nodes can at each other?  If a
+ * password is wrong everywhere, another leader would only add a rewind to the trouble.
+ */
+static bool
+alone_refuses_standbys(const Drive *drive, uint64 now_ns)
+{
+	int32		refused = 0;
+	int32		admitted_elsewhere = 0;
+
+	for (int32 id = 0; id < config_peers.count; id++)
+	{
+		PeerStatus	status = peer_status_read(&shared_state->failover.board, id);
+		RaftPeerView peer;
+
+		if (id == config_node_id || !raft_peer_view(drive->node, id, &peer) ||
+			!diagnosis_reachable(&drive->view, &peer, now_ns) || peer.known_leader_term != drive->view.term ||
+			(status.conditions & (CONDITION_NO_STREAM | CONDITION_STOPPING)) != CONDITION_NO_STREAM)
+			continue;
+		refused++;
+		if ((status.conditions & CONDITION_LOGS_IN) != 0)
+			admitted_elsewhere++;
+	}
+	return refused >= drive->view.quorum && admitted_elsewhere >= raft_copies_needed(config_peers.count);
+}
+
+/* It has acknowledged no commit yet, so a successor needs nothing of its timeline. */
+static bool
+must_give_way(const Drive *drive, uint64 now_ns)
+{
+	const RaftPosition nothing = {0, 0};
+
+	if (config_stall_timeout_ms == 0 || RecoveryInProgress() || !alone_refuses_standbys(drive, now_ns))
+	{
+		promotion.refusing_ns = 0;
+		return false;
+	}
+	if (promotion.refusing_ns == 0)
+		promotion.refusing_ns = now_ns;
+	return now_ns - promotion.refusing_ns >= database_stall_timeout_ns(&drive->view) &&
+		raft_is_replaceable(drive->node, &nothing);
+}
+
+static void
+give_way(Drive *drive, DatabaseCarryOut carry_out)
+{
+	RaftInput	input = {.type = RAFT_INPUT_STEP_DOWN,.of.reason = RAFT_REASON_UNHEALTHY};
+
+	if (drive_feed(drive, &input) == RAFT_OK)
+		ereport(LOG,
+				(errmsg("node %d resigns because its standbys cannot log in", config_node_id),
+				 errdetail("A majority of the nodes has failed to connect to it for longer than pg_leader.stall_timeout."),
+				 errhint("Check pg_hba.conf on this server.  The logs of the standbys have the error.")));
+	carry_out();
+}
+
 void
 promotion_watch(Drive *drive, DatabaseCarryOut carry_out)
 {
@@ -134,8 +192,11 @@ promotion_watch(Drive *drive, DatabaseCarryOut carry_out)
 	if (now_ns - promotion.looked_ns < LOOK_INTERVAL_NS)
 		return;
 	promotion.looked_ns = now_ns;
-	if (!has_progressed(drive))
-		return;
-	(void) drive_feed(drive, &input);
-	carry_out();
+	if (must_give_way(drive, now_ns))
+		give_way(drive, carry_out);
+	else if (has_progressed(drive))
+	{
+		(void) drive_feed(drive, &input);
+		carry_out();
+	}
 }

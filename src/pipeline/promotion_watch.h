@@ -7,6 +7,9 @@
  * But replay, or a standby's way back, takes as long as the database is large,
  * and another leader would only start it again.
  *
+ * A promoted leader at which the standbys cannot log in makes no progress for certain,
+ * and resigns after pg_leader.stall_timeout.
+ *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_PROMOTION_WATCH_H

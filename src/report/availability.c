@@ -50,10 +50,42 @@ is_long_ago(const AvailabilityFacts *facts, uint64 then_ns)
 	return clock_elapsed_ns(then_ns, facts->now_ns) > diagnosis_patience_ns(facts->view);
 }
 
+static bool
+has_condition(const AvailabilityFacts *facts, int id, uint8 condition)
+{
+	return (facts->statuses[id].conditions & condition) != 0;
+}
+
+/* A node at which that one cannot log in, or RAFT_NO_NODE. */
+static int
+refusing_node(const AvailabilityFacts *facts, int id)
+{
+	int			refusing = facts->statuses[id].refused_by - 1;
+
+	return refusing < facts->node_count ? refusing : RAFT_NO_NODE;
+}
+
+/* Could that standby follow whichever other standby is elected? */
+static bool
+logs_in_at_standbys(const AvailabilityFacts *facts, int id)
+{
+	return refusing_node(facts, id) == RAFT_NO_NODE || refusing_node(facts, id) == facts->view->leader_id;
+}
+
 /* ----------
  * Other nodes
  * ----------
  */
+
+#define SHUTTING_DOWN		"is shutting down and accepts no connections"
+
+static const char *
+login_problem(const AvailabilityFacts *facts, int id)
+{
+	if (refusing_node(facts, id) == RAFT_NO_NODE)
+		return NULL;
+	return psprintf("cannot log in at node %d for replication", refusing_node(facts, id));
+}
 
 /* What the leader knows of a standby's stream; NULL: it confirms WAL. */
 static const char *
@@ -97,14 +129,20 @@ peer_problem(const AvailabilityFacts *facts, int id)
 	initStringInfo(&problem);
 	if (diagnosis_peer(&problem, view, peer, facts->now_ns))
 		return view->leader_id != RAFT_NO_NODE ? problem.data : NULL;
+	if (has_condition(facts, id, CONDITION_STOPPING))
+		return SHUTTING_DOWN;
 	if (data_problem(peer) != NULL || view->leader_id == RAFT_NO_NODE)
 		return data_problem(peer);
 	if (peer->known_leader != view->leader_id)
 		return "does not hear the leader";
 	if (leads(facts) && !facts->has_lease && peer->expiry_ns <= facts->now_ns)
 		return "does not acknowledge heartbeats";
+	if (!logs_in_at_standbys(facts, id))
+		return login_problem(facts, id);
 	if (!is_leader_promoted(view, facts->peers, facts->node_id))
 		return NULL;
+	if (has_condition(facts, id, CONDITION_NO_STREAM))
+		return "cannot log in at the leader for replication";
 	if (leads(facts) && stream_problem(facts, id) != NULL)
 		return stream_problem(facts, id);
 	if (peer->position.timeline != view->leader_term)
@@ -120,7 +158,17 @@ is_self_fit(const AvailabilityFacts *facts)
 
 	return facts->life.state == SERVER_STREAMING && facts->has_failover_worker &&
 		view->standing == RAFT_MEMBER && !view->abstains && !view->storage_failed &&
-		!view->data_mark.is_set;
+		!view->data_mark.is_set && !has_condition(facts, facts->node_id, CONDITION_STOPPING) &&
+		logs_in_at_standbys(facts, facts->node_id);
+}
+
+static void
+add_problem(Standbys *standbys, int id, const char *problem)
+{
+	if (problem == NULL || standbys->problem_count++ >= PROBLEMS_MAX)
+		return;
+	diagnosis_separate(&standbys->problems, 0);
+	appendStringInfo(&standbys->problems, "node %d %s", id, problem);
 }
 
 static void
@@ -134,7 +182,11 @@ survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 		const char *problem;
 
 		if (id == facts->view->leader_id)
+		{
+			/* It could not rejoin after a failover. */
+			add_problem(standbys, id, is_self ? NULL : login_problem(facts, id));
 			continue;
+		}
 		if (leads(facts) && stream_problem(facts, id) == NULL)
 			standbys->confirming++;
 		problem = is_self ? NULL : peer_problem(facts, id);
@@ -144,11 +196,11 @@ survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 			if ((is_self ? facts->view->timings.priority : facts->peers[id].priority) > 0)
 				standbys->preferred++;
 		}
-		if (problem != NULL && standbys->problem_count++ < PROBLEMS_MAX)
-		{
-			diagnosis_separate(&standbys->problems, 0);
-			appendStringInfo(&standbys->problems, "node %d %s", id, problem);
-		}
+
+		/* A login that fails at the leader alone does not hinder a failover. */
+		if (problem == NULL && !is_self && facts->view->leader_id != RAFT_NO_NODE)
+			problem = login_problem(facts, id);
+		add_problem(standbys, id, problem);
 	}
 	if (standbys->problem_count > PROBLEMS_MAX)
 		appendStringInfo(&standbys->problems, "; and %d more nodes", standbys->problem_count - PROBLEMS_MAX);
@@ -202,6 +254,23 @@ describe_writes(StringInfo note, const AvailabilityFacts *facts, const Standbys 
 										facts->abandoned_commits, facts->abandoned_commits == 1 ? "" : "s"));
 }
 
+/* A leader's own shutdown is told by health_watch.c. */
+static void
+describe_conditions(StringInfo note, const AvailabilityFacts *facts)
+{
+	int			leader = facts->view->leader_id;
+
+	if (!leads(facts) && has_condition(facts, facts->node_id, CONDITION_STOPPING))
+		diagnosis_append(note, "this server " SHUTTING_DOWN);
+	if (leader == RAFT_NO_NODE)
+		return;
+	if (!leads(facts) && has_condition(facts, leader, CONDITION_STOPPING))
+		diagnosis_append(note, psprintf("the leader, node %d, " SHUTTING_DOWN, leader));
+	if (has_condition(facts, leader, CONDITION_READ_ONLY))
+		diagnosis_append(note, psprintf("transactions are read-only because default_transaction_read_only is on at the leader, node %d",
+										leader));
+}
+
 /* The next primary needs a majority for its election, and for its commits. */
 static void
 describe_redundancy(StringInfo note, const AvailabilityFacts *facts, const Standbys *standbys)
@@ -224,6 +293,7 @@ availability_describe(StringInfo note, const AvailabilityFacts *facts)
 
 	survey_standbys(facts, &standbys);
 	describe_writes(note, facts, &standbys);
+	describe_conditions(note, facts);
 	describe_state(note, facts);
 	if (facts->view->leader_id != RAFT_NO_NODE)
 		describe_redundancy(note, facts, &standbys);

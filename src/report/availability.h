@@ -14,6 +14,7 @@
 #include "lib/stringinfo.h"
 #include "raft/raft.h"
 #include "shared/lifecycle.h"
+#include "shared/peer_status.h"
 
 /* What a member's WAL stream is worth to commits. */
 typedef enum FollowerStatus
@@ -32,6 +33,7 @@ typedef struct AvailabilityFacts
 	const RaftPeerView *peers;
 	Lifecycle	life;
 	bool		has_failover_worker;
+	PeerStatus	statuses[RAFT_MAX_NODES];	/* this node's too */
 
 	/* These matter on a primary only. */
 	bool		has_lease;

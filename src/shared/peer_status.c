@@ -20,7 +20,7 @@
 #define STATUS_HEARD					0x10000
 
 void
-peer_status_init(PeerStatusBoard * board)
+peer_status_init(PeerStatusBoard *board)
 {
 	for (int i = 0; i < RAFT_MAX_NODES; i++)
 	{
@@ -42,7 +42,7 @@ pack(PeerStatus status)
 }
 
 PeerStatus
-peer_status_read(PeerStatusBoard * board, int32 node_id)
+peer_status_read(PeerStatusBoard *board, int32 node_id)
 {
 	uint32		word = pg_atomic_read_u32(&board->statuses[node_id]);
 	PeerStatus	status = {.conditions = (uint8) word,.refused_by = (uint8) (word >> 8)};
@@ -51,14 +51,14 @@ peer_status_read(PeerStatusBoard * board, int32 node_id)
 }
 
 void
-peer_status_write(PeerStatusBoard * board, int32 node_id, PeerStatus status)
+peer_status_write(PeerStatusBoard *board, int32 node_id, PeerStatus status)
 {
 	status.conditions |= CONDITION_REPORTED;
 	pg_atomic_write_u32(&board->statuses[node_id], pack(status));
 }
 
 static LoginAnswer
-answer_to(PeerStatusBoard * board, int32 node_id, LoginCheck check)
+answer_to(PeerStatusBoard *board, int32 node_id, LoginCheck check)
 {
 	uint64		word = pg_atomic_read_u64(&board->answers[node_id]);
 
@@ -66,7 +66,7 @@ answer_to(PeerStatusBoard * board, int32 node_id, LoginCheck check)
 }
 
 void
-peer_status_tell(PeerStatusBoard * board, RaftMessage *message)
+peer_status_tell(PeerStatusBoard *board, RaftMessage *message)
 {
 	PeerStatus	own = peer_status_read(board, message->from);
 	bool		asks = message->type == RAFT_MESSAGE_HEARTBEAT;
@@ -85,7 +85,7 @@ peer_status_tell(PeerStatusBoard * board, RaftMessage *message)
 }
 
 static bool
-learn_check(PeerStatusBoard * board, const RaftMessage *heartbeat)
+learn_check(PeerStatusBoard *board, const RaftMessage *heartbeat)
 {
 	LoginCheck	check = 0;
 
@@ -95,7 +95,7 @@ learn_check(PeerStatusBoard * board, const RaftMessage *heartbeat)
 }
 
 static bool
-learn_answer(PeerStatusBoard * board, const RaftMessage *ack)
+learn_answer(PeerStatusBoard *board, const RaftMessage *ack)
 {
 	LoginCheck	check = pg_atomic_read_u64(&board->asked);
 	uint64		word = check | ack->login_detail;
@@ -107,7 +107,7 @@ learn_answer(PeerStatusBoard * board, const RaftMessage *ack)
 }
 
 bool
-peer_status_learn(PeerStatusBoard * board, const RaftMessage *message)
+peer_status_learn(PeerStatusBoard *board, const RaftMessage *message)
 {
 	PeerStatus	status = {.conditions = message->conditions,.refused_by = message->refused_by};
 	bool		has_news;
@@ -124,7 +124,7 @@ peer_status_learn(PeerStatusBoard * board, const RaftMessage *message)
 }
 
 void
-peer_status_ask(PeerStatusBoard * board, uint64 term, int32 target)
+peer_status_ask(PeerStatusBoard *board, uint64 term, int32 target)
 {
 	uint32		round;
 
@@ -138,7 +138,7 @@ peer_status_ask(PeerStatusBoard * board, uint64 term, int32 target)
 }
 
 LoginAnswer
-peer_status_answer_of(PeerStatusBoard * board, int32 node_id)
+peer_status_answer_of(PeerStatusBoard *board, int32 node_id)
 {
 	LoginCheck	check = pg_atomic_read_u64(&board->asked);
 
@@ -153,7 +153,7 @@ peer_status_answer_of(PeerStatusBoard * board, int32 node_id)
 
 /* A leader remembers the last check of its predecessor, and the other way round. */
 LoginCheck
-peer_status_check(PeerStatusBoard * board)
+peer_status_check(PeerStatusBoard *board)
 {
 	LoginCheck	asked = pg_atomic_read_u64(&board->asked);
 	LoginCheck	received = pg_atomic_read_u64(&board->received);
@@ -168,7 +168,7 @@ peer_status_target(LoginCheck check)
 }
 
 void
-peer_status_answer(PeerStatusBoard * board, int32 node_id, LoginCheck check, LoginAnswer answer)
+peer_status_answer(PeerStatusBoard *board, int32 node_id, LoginCheck check, LoginAnswer answer)
 {
 	pg_atomic_write_u64(&board->answers[node_id], check | answer);
 }

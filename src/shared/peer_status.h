@@ -25,15 +25,16 @@
 #define CONDITION_READ_ONLY		0x08	/* default_transaction_read_only */
 #define CONDITION_NO_STREAM		0x10	/* the walreceiver could not connect
 										 * to the present leader */
-#define CONDITION_RELOADS		0xe0	/* counts reloads, and wraps around */
-#define CONDITION_ONE_RELOAD	0x20
+#define CONDITION_LOGS_IN		0x20	/* at some node other than the leader */
+#define CONDITION_RELOADS		0xc0	/* counts reloads, and wraps around */
+#define CONDITION_ONE_RELOAD	0x40
 
 typedef struct PeerStatus
 {
 	uint8		conditions;
 	uint8		refused_by;		/* 1 + a node at which it cannot log in, the
 								 * leader only if there is no other; 0: none */
-}			PeerStatus;
+} PeerStatus;
 
 /* A login check: term, round and target in one word; 0: none. */
 typedef uint64 LoginCheck;
@@ -45,7 +46,7 @@ typedef enum LoginAnswer
 	ANSWER_WORKS,
 	ANSWER_FAILS,
 	ANSWER_NEVER				/* not sent: that version knows no checks */
-}			LoginAnswer;
+} LoginAnswer;
 
 /* In the arrays, the failover worker writes the own node, and the ticker all others. */
 typedef struct PeerStatusBoard
@@ -67,33 +68,33 @@ typedef struct PeerStatusBoard
 	pg_atomic_uint64 refused_term;
 	pg_atomic_uint64 first_refused_ns;
 	pg_atomic_uint64 last_refused_ns;
-}			PeerStatusBoard;
+} PeerStatusBoard;
 
-extern void peer_status_init(PeerStatusBoard * board);
+extern void peer_status_init(PeerStatusBoard *board);
 
 /* What that node said last, however long ago; all zero: nothing. */
-extern PeerStatus peer_status_read(PeerStatusBoard * board, int32 node_id);
-extern void peer_status_write(PeerStatusBoard * board, int32 node_id, PeerStatus status);
+extern PeerStatus peer_status_read(PeerStatusBoard *board, int32 node_id);
+extern void peer_status_write(PeerStatusBoard *board, int32 node_id, PeerStatus status);
 
 /* Ticker: fill in an outgoing message. */
-extern void peer_status_tell(PeerStatusBoard * board, RaftMessage *message);
+extern void peer_status_tell(PeerStatusBoard *board, RaftMessage *message);
 
 /* Ticker: read a message that the core has accepted.  Returns whether it had news. */
-extern bool peer_status_learn(PeerStatusBoard * board, const RaftMessage *message);
+extern bool peer_status_learn(PeerStatusBoard *board, const RaftMessage *message);
 
 /* Leader of that term: begin a check, or with RAFT_NO_NODE end it. */
-extern void peer_status_ask(PeerStatusBoard * board, uint64 term, int32 target);
+extern void peer_status_ask(PeerStatusBoard *board, uint64 term, int32 target);
 
 /* Leader: that node's answer to the present check. */
-extern LoginAnswer peer_status_answer_of(PeerStatusBoard * board, int32 node_id);
+extern LoginAnswer peer_status_answer_of(PeerStatusBoard *board, int32 node_id);
 
 /* The check that this node is to answer, its own or its leader's. */
-extern LoginCheck peer_status_check(PeerStatusBoard * board);
+extern LoginCheck peer_status_check(PeerStatusBoard *board);
 
 /* As received, so it may be out of range. */
 extern int32 peer_status_target(LoginCheck check);
 
-extern void peer_status_answer(PeerStatusBoard * board, int32 node_id, LoginCheck check,
+extern void peer_status_answer(PeerStatusBoard *board, int32 node_id, LoginCheck check,
 							   LoginAnswer answer);
 
 #endif							/* PG_LEADER_PEER_STATUS_H */

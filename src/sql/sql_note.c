@@ -57,6 +57,7 @@ append_availability(StringInfo note, const PublishedState *state, uint64 now_ns)
 
 	for (int id = 0; id < config_peers.count; id++)
 	{
+		facts.statuses[id] = peer_status_read(&shared_state->failover.board, id);
 		if (walsenders_flushed_by(id) != InvalidXLogRecPtr)
 			facts.followers[id] = walsenders_is_catching_up(id) ? FOLLOWER_CATCHING_UP : FOLLOWER_STREAMING;
 	}

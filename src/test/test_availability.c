@@ -61,7 +61,18 @@ typedef enum Fault
 	NO_PROGRESS,
 	SWITCHOVER,
 	SELF_DIVERGED,
-	SELF_WITHOUT_WORKER
+	SELF_WITHOUT_WORKER,
+	STOPPING,
+	FIRST_STOPPING,
+	LEADER_STOPPING,
+	READ_ONLY_DEFAULT,
+	LEADER_READ_ONLY_DEFAULT,
+	REFUSED_BY_FIRST,
+	REFUSED_BY_LEADER,
+	REFUSED_BY_NO_MEMBER,
+	FIRST_REFUSED,
+	LEADER_REFUSED,
+	STREAM_REFUSED
 } Fault;
 
 typedef struct Case
@@ -102,6 +113,25 @@ static const Case cases[] = {
 	{3, ON_PRIMARY, {NO_QUORUM_SETTING}, "a failover may lose commits because pg_leader.commit_quorum is off"},
 	{1, ON_PRIMARY, {NONE}, "a cluster of fewer than three nodes does not survive the loss of its primary"},
 	{2, ON_STANDBY, {NONE}, "a cluster of fewer than three nodes does not survive the loss of its primary"},
+
+	/* Logins. */
+	{3, ON_PRIMARY, {REFUSED_BY_FIRST}, AT_RISK(1) "; node 2 cannot log in at node 1 for replication"},
+	{3, ON_STANDBY, {REFUSED_BY_FIRST}, AT_RISK(1) "; node 2 cannot log in at node 1 for replication"},
+	{3, ON_STANDBY, {FIRST_REFUSED}, AT_RISK(1)},
+	{3, ON_PRIMARY, {REFUSED_BY_LEADER}, "node 2 cannot log in at node 0 for replication"},
+	{3, ON_STANDBY, {LEADER_REFUSED}, "node 0 cannot log in at node 1 for replication"},
+	{3, ON_PRIMARY, {REFUSED_BY_NO_MEMBER}, ""},
+	{3, ON_PRIMARY, {REFUSED_BY_FIRST, SILENT}, AT_RISK(1) "; node 2 silent for 10.0 s"},
+	{3, ON_STANDBY, {STREAM_REFUSED}, AT_RISK(1) "; node 2 cannot log in at the leader for replication"},
+
+	/* Conditions of a server. */
+	{3, ON_PRIMARY, {STOPPING}, AT_RISK(1) "; node 2 is shutting down and accepts no connections"},
+	{3, ON_PRIMARY, {STOPPING, SILENT}, AT_RISK(1) "; node 2 silent for 10.0 s"},
+	{3, ON_STANDBY, {FIRST_STOPPING}, "this server is shutting down and accepts no connections; " AT_RISK(1)},
+	{3, ON_STANDBY, {LEADER_STOPPING}, "the leader, node 0, is shutting down and accepts no connections"},
+	{3, ON_PRIMARY, {READ_ONLY_DEFAULT}, ""},
+	{3, ON_STANDBY, {LEADER_READ_ONLY_DEFAULT},
+	"transactions are read-only because default_transaction_read_only is on at the leader, node 0"},
 
 	/* No writes. */
 	{3, ON_PRIMARY, {FIRST_NO_STREAM, STUCK},
@@ -284,6 +314,39 @@ inflict(Fault fault)
 			break;
 		case SWITCHOVER:
 			facts.life.state = SERVER_SWITCHOVER;
+			break;
+		case STOPPING:
+			facts.statuses[id].conditions = CONDITION_STOPPING;
+			break;
+		case FIRST_STOPPING:
+			facts.statuses[1].conditions = CONDITION_STOPPING;
+			break;
+		case LEADER_STOPPING:
+			facts.statuses[0].conditions = CONDITION_STOPPING;
+			break;
+		case READ_ONLY_DEFAULT:
+			facts.statuses[id].conditions = CONDITION_READ_ONLY;
+			break;
+		case LEADER_READ_ONLY_DEFAULT:
+			facts.statuses[0].conditions = CONDITION_READ_ONLY;
+			break;
+		case REFUSED_BY_FIRST:
+			facts.statuses[id].refused_by = 1 + 1;
+			break;
+		case REFUSED_BY_LEADER:
+			facts.statuses[id].refused_by = 1 + 0;
+			break;
+		case REFUSED_BY_NO_MEMBER:
+			facts.statuses[id].refused_by = 1 + facts.node_count;
+			break;
+		case FIRST_REFUSED:
+			facts.statuses[1].refused_by = 1 + id;
+			break;
+		case LEADER_REFUSED:
+			facts.statuses[0].refused_by = 1 + 1;
+			break;
+		case STREAM_REFUSED:
+			facts.statuses[id].conditions = CONDITION_NO_STREAM;
 			break;
 		case SELF_DIVERGED:
 			facts.life.state = SERVER_DIVERGED;

@@ -24,8 +24,8 @@
 #define TERM		7
 
 static PeerStatusBoard boards[2];
-static PeerStatusBoard * const leader = &boards[LEADER];
-static PeerStatusBoard * const follower = &boards[FOLLOWER];
+static PeerStatusBoard *const leader = &boards[LEADER];
+static PeerStatusBoard *const follower = &boards[FOLLOWER];
 
 static int
 set_up(void **state)

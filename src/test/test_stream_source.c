@@ -10,6 +10,8 @@
  */
 #include "stream_fixture.h"
 
+#include "failover/walreceiver/stream_source.h"
+
 /* ----------
  * The connection string
  * ----------
@@ -190,6 +192,41 @@ test_unchecked_data_receives_nothing(void **state)
 	assert_int_equal(waits, 1);
 }
 
+static void
+let_a_second_pass(void)
+{
+	now_ns += CLOCK_NS_PER_S;
+}
+
+static void
+be_refused_at(uint64 at_ns)
+{
+	StreamSource source;
+
+	now_ns = at_ns;
+	stream_source_await(&source, true);
+	stream_source_note_attempt(&source, false);
+}
+
+static void
+test_retries_slow_down_after_a_second(void **state)
+{
+	uint64		first_ns = now_ns;
+
+	meanwhile = let_a_second_pass;
+	for (int ms = 0; ms <= 1000; ms += 5)
+		be_refused_at(first_ns + ms * CLOCK_NS_PER_MS);
+	assert_int_equal(waits, 0);
+	be_refused_at(now_ns);
+	assert_int_equal(waits, 1);
+
+	/* The next leader is not kept waiting. */
+	elect_other();
+	be_refused_at(now_ns);
+	be_refused_at(now_ns);
+	assert_int_equal(waits, 1);
+}
+
 int
 main(void)
 {
@@ -206,6 +243,7 @@ main(void)
 		TEST(test_subscriptions_are_left_alone),
 		TEST(test_nobody_to_follow),
 		TEST(test_held_back),
+		TEST(test_retries_slow_down_after_a_second),
 		TEST(test_unchecked_data_receives_nothing),
 	};
 

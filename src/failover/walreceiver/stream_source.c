@@ -7,6 +7,7 @@
  */
 #include "postgres.h"
 
+#include "clock.h"
 #include "common/ip.h"
 #include "config.h"
 #include "failover/conninfo.h"
@@ -20,6 +21,12 @@
 
 /* While there is nobody to follow, look this often without being woken. */
 #define LOOK_INTERVAL_MS	1000
+
+/*
+ * A new leader may refuse connections for a moment, so they are retried at once.  If it
+ * goes on for this long, attempts are this far apart: both servers log each one.
+ */
+#define RETRY_NS			CLOCK_NS_PER_S
 
 /* What the node knew at the last look for a leader. */
 static PublishedState published;
@@ -37,6 +44,7 @@ find_source(StreamSource *source)
 	source->node_id = published.raft.leader_id;
 	if (source->node_id == RAFT_NO_NODE || source->node_id == config_node_id)
 		return false;
+	source->term = published.raft.leader_term;
 	(void) shared_state_read_addresses(&addresses_changes, &addresses);
 	source->port = published.peers[source->node_id].advertised_port;
 	address = &addresses.nodes[source->node_id];
@@ -47,10 +55,10 @@ find_source(StreamSource *source)
 
 /* For a change that is prepared for; ends the process as the walreceiver's own loop does. */
 static void
-wait_for_change(void)
+wait_for_change(long timeout_ms)
 {
 	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
-					 LOOK_INTERVAL_MS, PG_WAIT_EXTENSION);
+					 timeout_ms, PG_WAIT_EXTENSION);
 	ResetLatch(MyLatch);
 	CHECK_FOR_INTERRUPTS();
 	if (ShutdownRequestPending)
@@ -88,17 +96,45 @@ become_idle(void)
 	shared_state_wake_ticker();
 }
 
+/* In shared memory, as each attempt has a new walreceiver. */
+void
+stream_source_note_attempt(const StreamSource *source, bool has_connected)
+{
+	PeerStatusBoard *board = &shared_state->failover.board;
+	uint64		term = has_connected ? 0 : source->term;
+	uint64		now_ns = clock_now_ns();
+
+	if (pg_atomic_exchange_u64(&board->refused_term, term) != term)
+		pg_atomic_write_u64(&board->first_refused_ns, now_ns);
+	pg_atomic_write_u64(&board->last_refused_ns, now_ns);
+}
+
+/* The milliseconds until the next attempt to connect there. */
+static long
+retry_delay_ms(const StreamSource *source)
+{
+	PeerStatusBoard *board = &shared_state->failover.board;
+	uint64		last_ns = pg_atomic_read_u64(&board->last_refused_ns);
+
+	if (pg_atomic_read_u64(&board->refused_term) != source->term ||
+		last_ns - pg_atomic_read_u64(&board->first_refused_ns) < RETRY_NS)
+		return 0;
+	return (long) (clock_elapsed_ns(clock_now_ns(), last_ns + RETRY_NS) / CLOCK_NS_PER_MS);
+}
+
 void
 stream_source_await(StreamSource *source, bool is_idle)
 {
 	for (;;)
 	{
+		long		delay_ms = 0;
+
 		ConditionVariablePrepareToSleep(&shared_state->changed);
-		if (find_source(source) && choose(source))
+		if (find_source(source) && (delay_ms = retry_delay_ms(source)) == 0 && choose(source))
 			break;
 		if (is_idle)
 			become_idle();
-		wait_for_change();
+		wait_for_change(delay_ms > 0 ? delay_ms : LOOK_INTERVAL_MS);
 	}
 	ConditionVariableCancelSleep();
 }
@@ -115,7 +151,7 @@ stream_source_await_other(int32 node_id, uint64 last_term)
 		if (lifecycle_has(GATE_RECEIVE) && find_source(&source) &&
 			(source.node_id != node_id || published.raft.leader_term > last_term))
 			break;
-		wait_for_change();
+		wait_for_change(LOOK_INTERVAL_MS);
 	}
 	ConditionVariableCancelSleep();
 }

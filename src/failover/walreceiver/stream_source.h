@@ -15,6 +15,7 @@
 typedef struct StreamSource
 {
 	int32		node_id;
+	uint64		term;			/* in which it leads */
 	int			port;
 	char		host[NI_MAXHOST];	/* an address */
 } StreamSource;
@@ -25,6 +26,9 @@ typedef struct StreamSource
  * if the server says so.
  */
 extern void stream_source_await(StreamSource *source, bool is_idle);
+
+/* After each attempt to connect.  The leader learns of failures, and retries slow down. */
+extern void stream_source_note_attempt(const StreamSource *source, bool has_connected);
 
 /*
  * Wait, idle, until a node other than that one is to be followed, or that one

@@ -55,11 +55,12 @@ typedef struct Peer
 	uint64		session;
 	uint8		reloads;
 	uint64		due_ns;
+	bool		works;			/* and nothing has cast doubt on that since */
 	int			failures;		/* in a row */
 	char		error[SHARED_NOTE_SIZE];
 	bool		has_limits;
 	int			limits[PEER_PROBE_LIMITS];
-}			Peer;
+} Peer;
 
 /* The probe that is under way. */
 typedef struct Attempt
@@ -132,11 +133,12 @@ cancel_probe(void)
 }
 
 static void
-record_result(int32 node_id, const PeerProbeResult * result, uint64 now_ns)
+record_result(int32 node_id, const PeerProbeResult *result, uint64 now_ns)
 {
 	Peer	   *peer = &peers[node_id];
 	bool		is_leader = node_id == published.raft.leader_id;
 
+	peer->works = result->works;
 	if (result->has_limits)
 	{
 		peer->has_limits = true;
@@ -221,6 +223,11 @@ report_status(bool has_reloaded)
 		status.conditions |= CONDITION_STOPPING;
 	if (DefaultXactReadOnly)
 		status.conditions |= CONDITION_READ_ONLY;
+	for (int32 id = 0; id < config_peers.count; id++)
+	{
+		if (peers[id].works && id != published.raft.leader_id)
+			status.conditions |= CONDITION_LOGS_IN;
+	}
 	status.refused_by = (uint8) (refusing + 1);
 	peer_status_write(BOARD, config_node_id, status);
 	failover_note_set(NOTE_LOGIN, refusing == RAFT_NO_NODE ? "" :
@@ -300,7 +307,7 @@ accepts_connections(int32 node_id, uint64 now_ns)
 
 /* Returns whether that node may be probed. */
 static bool
-observe_peer(int32 node_id, bool has_reloaded, uint64 now_ns)
+observe_peer(int32 node_id, bool is_doubtful, uint64 now_ns)
 {
 	Peer	   *peer = &peers[node_id];
 	uint8		reloads = peer_status_read(BOARD, node_id).conditions & CONDITION_RELOADS;
@@ -309,8 +316,9 @@ observe_peer(int32 node_id, bool has_reloaded, uint64 now_ns)
 
 	if (is_new)
 		memset(peer, 0, sizeof(*peer));
-	if (is_new || has_reloaded || peer->reloads != reloads)
+	if (is_new || is_doubtful || peer->reloads != reloads)
 	{
+		peer->works = false;
 		peer->due_ns = 0;
 
 		/* Its result would be out of date. */
@@ -334,15 +342,21 @@ static void
 look_around(uint64 now_ns)
 {
 	static TimestampTz reload_time = 0;
+	static uint64 known_refused_term = 0;
+	uint64		refused_term = pg_atomic_read_u64(&BOARD->refused_term);
 	bool		has_reloaded = reload_time != PgReloadTime;
+
+	/* What keeps the walreceiver from logging in may do so everywhere. */
+	bool		is_doubtful = has_reloaded || refused_term != known_refused_term;
 	Lifecycle	life = lifecycle_read();
 	int32		next = RAFT_NO_NODE;
 
 	looked_ns = now_ns;
 	reload_time = PgReloadTime;
+	known_refused_term = refused_term;
 	for (int32 id = 0; id < config_peers.count; id++)
 	{
-		if (id == config_node_id || !observe_peer(id, has_reloaded, now_ns))
+		if (id == config_node_id || !observe_peer(id, is_doubtful, now_ns))
 			continue;
 
 		/*

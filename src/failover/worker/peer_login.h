@@ -18,7 +18,7 @@ typedef enum LoginResult
 	LOGIN_WORKS,
 	LOGIN_FAILS,
 	LOGIN_UNKNOWN				/* that node's version cannot tell */
-}			LoginResult;
+} LoginResult;
 
 /*
  * Primary: have all nodes, this one included, try their login at the target now.  Each
