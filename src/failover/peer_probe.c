@@ -18,6 +18,7 @@
 #include "failover/conninfo.h"
 #include "failover/member_name.h"
 #include "failover/peer_probe.h"
+#include "failover/rejoin_checks.h"
 #include "libpq-fe.h"
 #include "miscadmin.h"
 #include "shared/shared_state.h"
@@ -88,13 +89,14 @@ log_in(PGconn *connection, uint64 deadline_ns)
 	return pchomp(PQerrorMessage(connection));
 }
 
-static bool
-show_setting(PGconn *connection, const char *name, uint64 deadline_ns, int *value)
+/* The first column of the last result, as a list with commas; NULL: the query has failed. */
+static char *
+ask(PGconn *connection, const char *query, uint64 deadline_ns)
 {
-	bool		is_shown = false;
+	char	   *values = NULL;
 
-	if (!PQsendQuery(connection, psprintf("SHOW %s", name)))
-		return false;
+	if (!PQsendQuery(connection, query))
+		return NULL;
 	for (;;)
 	{
 		PGresult   *result;
@@ -102,16 +104,25 @@ show_setting(PGconn *connection, const char *name, uint64 deadline_ns, int *valu
 		while (PQisBusy(connection))
 		{
 			if (!await_socket(connection, POLLIN, deadline_ns) || !PQconsumeInput(connection))
-				return false;
+				return NULL;
 		}
 		if ((result = PQgetResult(connection)) == NULL)
-			return is_shown;
-		is_shown = PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) == 1 &&
-			PQnfields(result) == 1;
-		if (is_shown)
-			*value = (int) strtol(PQgetvalue(result, 0, 0), NULL, 10);
+			return values;
+		values = PQresultStatus(result) == PGRES_TUPLES_OK && PQnfields(result) > 0 ? pstrdup("") : NULL;
+		for (int row = 0; values != NULL && row < PQntuples(result); row++)
+			values = psprintf("%s%s%s", values, row > 0 ? ", " : "", PQgetvalue(result, row, 0));
 		PQclear(result);
 	}
+}
+
+static bool
+show_setting(PGconn *connection, const char *name, uint64 deadline_ns, int *value)
+{
+	const char *shown = ask(connection, psprintf("SHOW %s", name), deadline_ns);
+
+	if (shown != NULL)
+		*value = (int) strtol(shown, NULL, 10);
+	return shown != NULL;
 }
 
 /* The reader's encoding is not known. */
@@ -161,6 +172,7 @@ void
 peer_probe_run(const PeerProbe *probe, const PublishedState *published, PeerProbeResult *result)
 {
 	uint64		deadline_ns = clock_now_ns() + probe->timeout_ms * CLOCK_NS_PER_MS;
+	PQconninfoOption *options;
 	const char *conninfo;
 
 	memset(result, 0, sizeof(*result));
@@ -169,6 +181,14 @@ peer_probe_run(const PeerProbe *probe, const PublishedState *published, PeerProb
 		set_error(result, "its address or port is not known");
 		return;
 	}
+
+	/* libpq's message would quote the string, with its password. */
+	if ((options = PQconninfoParse(PrimaryConnInfo, NULL)) == NULL)
+	{
+		set_error(result, "primary_conninfo is not a valid connection string");
+		return;
+	}
+	PQconninfoFree(options);
 	conninfo = conninfo_for_stream(PrimaryConnInfo, config_peers.peers[probe->node_id].host, probe->address,
 								   probe->port, member_name_make_probe(published, probe->node_id));
 	for (int i = 1;; i++)
@@ -178,4 +198,31 @@ peer_probe_run(const PeerProbe *probe, const PublishedState *published, PeerProb
 			return;
 		(void) poll(NULL, 0, FULL_PAUSE_MS);
 	}
+}
+
+/* With the address, libpq looks up no name, which could not be interrupted. */
+void
+peer_probe_rewind(const PeerProbe * probe, PeerRewindResult *result)
+{
+	uint64		deadline_ns = clock_now_ns() + probe->timeout_ms * CLOCK_NS_PER_MS;
+	const ConninfoItem items[] = {{"hostaddr", probe->address}, {"application_name", "pg_leader check"}, {NULL}};
+	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, config_peers.peers[probe->node_id].host,
+											   probe->port, false, NULL);
+	PGconn	   *connection = PQconnectStart(conninfo_change(conninfo, items, NULL));
+
+	memset(result, 0, sizeof(*result));
+	PG_TRY();
+	{
+		result->error = log_in(connection, deadline_ns);
+		if (result->error == NULL)
+		{
+			result->role = pstrdup(PQuser(connection));
+			result->missing = ask(connection, MISSING_PRIVILEGE_QUERY, deadline_ns);
+		}
+	}
+	PG_FINALLY();
+	{
+		PQfinish(connection);
+	}
+	PG_END_TRY();
 }

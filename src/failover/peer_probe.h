@@ -50,4 +50,15 @@ extern void peer_probe_prepare(PeerProbe *probe, const PublishedState *published
 extern void peer_probe_run(const PeerProbe *probe, const PublishedState *published,
 						   PeerProbeResult *result);
 
+typedef struct PeerRewindResult
+{
+	const char *error;			/* why the login failed; NULL: it worked */
+	const char *role;
+	const char *missing;		/* the functions that it may not execute, or
+								 * ""; NULL: not known */
+} PeerRewindResult;
+
+/* Likewise for the ordinary connection of pg_rewind, once peer_probe_run() has worked. */
+extern void peer_probe_rewind(const PeerProbe * probe, PeerRewindResult *result);
+
 #endif							/* PG_LEADER_PEER_PROBE_H */

@@ -11,6 +11,13 @@
 #ifndef PG_LEADER_REJOIN_CHECKS_H
 #define PG_LEADER_REJOIN_CHECKS_H
 
+/* A row for each function that pg_rewind calls, and the session's user may not. */
+#define MISSING_PRIVILEGE_QUERY \
+	"SET statement_timeout = '10s'; SET search_path = '';" \
+	"SELECT name FROM unnest('{\"pg_ls_dir(text, boolean, boolean)\", \"pg_stat_file(text, boolean)\"," \
+	" \"pg_read_binary_file(text)\", \"pg_read_binary_file(text, bigint, bigint, boolean)\"}'::text[]) AS name" \
+	" WHERE NOT has_function_privilege(name, 'EXECUTE')"
+
 /* What keeps other nodes from cloning this server, or from being rewound from it. */
 extern char *rejoin_checks_clone_source(void);
 extern char *rejoin_checks_rewind_source(void);

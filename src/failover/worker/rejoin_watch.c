@@ -34,12 +34,6 @@
 /* Asking for privileges takes a connection, which the server may log. */
 #define PRIVILEGES_INTERVAL_NS	(600 * CLOCK_NS_PER_S)
 
-#define MISSING_PRIVILEGE_QUERY \
-	"SET statement_timeout = '10s'; SET search_path = '';" \
-	"SELECT name FROM unnest('{\"pg_ls_dir(text, boolean, boolean)\", \"pg_stat_file(text, boolean)\"," \
-	" \"pg_read_binary_file(text)\", \"pg_read_binary_file(text, bigint, bigint, boolean)\"}'::text[]) AS name" \
-	" WHERE NOT has_function_privilege(name, 'EXECUTE')"
-
 /* Those that are wanted besides the one of the configuration. */
 typedef struct Checks
 {
