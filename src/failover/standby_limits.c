@@ -16,6 +16,11 @@
 #include "storage/lock.h"
 #include "utils/guc.h"
 
+const char *const standby_limit_names[STANDBY_LIMIT_COUNT] = {
+	"max_connections", "max_worker_processes", "max_wal_senders",
+	"max_prepared_transactions", "max_locks_per_transaction"
+};
+
 typedef struct Limit
 {
 	const char *name;

@@ -12,6 +12,10 @@
 #ifndef PG_LEADER_STANDBY_LIMITS_H
 #define PG_LEADER_STANDBY_LIMITS_H
 
+#define STANDBY_LIMIT_COUNT		5
+
+extern const char *const standby_limit_names[STANDBY_LIMIT_COUNT];
+
 /* Is one of them lower here than in pg_control? */
 extern bool standby_limits_are_too_low(void);
 
