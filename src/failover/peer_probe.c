@@ -31,11 +31,6 @@
 #define ATTEMPTS_IF_FULL		3
 #define FULL_PAUSE_MS			100
 
-const char *const peer_probe_limit_names[PEER_PROBE_LIMITS] = {
-	"max_connections", "max_worker_processes", "max_wal_senders",
-	"max_prepared_transactions", "max_locks_per_transaction"
-};
-
 void
 peer_probe_prepare(PeerProbe *probe, const PublishedState *published, int32 node_id)
 {
@@ -157,8 +152,8 @@ attempt(const char *conninfo, bool wants_limits, uint64 deadline_ns, PeerProbeRe
 		if (error != NULL)
 			set_error(result, error);
 		result->has_limits = result->works && wants_limits;
-		for (int i = 0; i < PEER_PROBE_LIMITS && result->has_limits; i++)
-			result->has_limits = show_setting(connection, peer_probe_limit_names[i], deadline_ns,
+		for (int i = 0; i < STANDBY_LIMIT_COUNT && result->has_limits; i++)
+			result->has_limits = show_setting(connection, standby_limit_names[i], deadline_ns,
 											  &result->limits[i]);
 	}
 	PG_FINALLY();
@@ -202,7 +197,7 @@ peer_probe_run(const PeerProbe *probe, const PublishedState *published, PeerProb
 
 /* With the address, libpq looks up no name, which could not be interrupted. */
 void
-peer_probe_rewind(const PeerProbe * probe, PeerRewindResult *result)
+peer_probe_rewind(const PeerProbe *probe, PeerRewindResult *result)
 {
 	uint64		deadline_ns = clock_now_ns() + probe->timeout_ms * CLOCK_NS_PER_MS;
 	const ConninfoItem items[] = {{"hostaddr", probe->address}, {"application_name", "pg_leader check"}, {NULL}};

@@ -17,11 +17,8 @@
 
 #include <netdb.h>
 
+#include "failover/standby_limits.h"
 #include "shared/published_state.h"
-
-/* The settings that a standby needs at least as high as its primary. */
-#define PEER_PROBE_LIMITS	5
-extern const char *const peer_probe_limit_names[PEER_PROBE_LIMITS];
 
 typedef struct PeerProbe
 {
@@ -40,7 +37,7 @@ typedef struct PeerProbeResult
 	bool		is_full;		/* it failed for lack of max_wal_senders */
 	char		error[SHARED_NOTE_SIZE];	/* libpq's; may have several lines */
 	bool		has_limits;
-	int			limits[PEER_PROBE_LIMITS];	/* in effect on that node */
+	int			limits[STANDBY_LIMIT_COUNT];	/* in effect on that node */
 } PeerProbeResult;
 
 /* Look up where another node is.  Needs shared memory. */
@@ -59,6 +56,6 @@ typedef struct PeerRewindResult
 } PeerRewindResult;
 
 /* Likewise for the ordinary connection of pg_rewind, once peer_probe_run() has worked. */
-extern void peer_probe_rewind(const PeerProbe * probe, PeerRewindResult *result);
+extern void peer_probe_rewind(const PeerProbe *probe, PeerRewindResult *result);
 
 #endif							/* PG_LEADER_PEER_PROBE_H */

@@ -59,7 +59,7 @@ typedef struct Peer
 	int			failures;		/* in a row */
 	char		error[SHARED_NOTE_SIZE];
 	bool		has_limits;
-	int			limits[PEER_PROBE_LIMITS];
+	int			limits[STANDBY_LIMIT_COUNT];
 } Peer;
 
 /* The probe that is under way. */
@@ -269,17 +269,17 @@ report_differences(void)
 	StringInfoData note;
 	StringInfoData values;
 
-	for (int i = 0; i < PEER_PROBE_LIMITS && !self->has_limits; i++)
-		self->limits[i] = (int) strtol(GetConfigOption(peer_probe_limit_names[i], false, false), NULL, 10);
+	for (int i = 0; i < STANDBY_LIMIT_COUNT && !self->has_limits; i++)
+		self->limits[i] = (int) strtol(GetConfigOption(standby_limit_names[i], false, false), NULL, 10);
 	self->has_limits = true;
 
 	initStringInfo(&note);
 	initStringInfo(&values);
-	for (int i = 0; i < PEER_PROBE_LIMITS; i++)
+	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
 	{
 		resetStringInfo(&values);
 		if (describe_limit(&values, i) > 1)
-			diagnosis_append(&note, psprintf("%s is %s", peer_probe_limit_names[i], values.data));
+			diagnosis_append(&note, psprintf("%s is %s", standby_limit_names[i], values.data));
 	}
 	if (note.len >= SHARED_NOTE_SIZE)
 		strlcpy(note.data + SHARED_NOTE_SIZE - sizeof(" ...."), " ....", sizeof(" ...."));
