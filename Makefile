@@ -1,7 +1,7 @@
 # Build, installation, and every developer command of pg_leader.
 # "make help" prints the lines that begin with "#:".
 #
-#: pg_leader: automatic failover and leader election for PostgreSQL
+#: pg_leader: high availability with automatic failover for PostgreSQL
 #:
 #: Build  (PG_CONFIG=/path/to/pg_config chooses the PostgreSQL)
 #:   make                 build the extension; WERROR=1 turns warnings into errors,

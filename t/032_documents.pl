@@ -147,7 +147,7 @@ my @rights =
 	join ' | ',
 	  map { $_ // '' }
 	  @{$_}[ 0 .. 3 ]
-  } table_rows('docs/security.md', 'Who may do what');
+  } table_rows('docs/security.md', 'Privileges');
 $cluster->ask(0, 'CREATE ROLE anybody; CREATE ROLE super SUPERUSER');
 my $may = join ', ', map {
 	"CASE WHEN has_%1\$s_privilege('$_', o.oid, '%2\$s') THEN 'yes' ELSE '' END"
@@ -211,27 +211,15 @@ foreach my $document (@texts)
 }
 
 #
-# The README's setup is an excerpt of the tutorial, which another test runs
+# Connection strings for clients do not hang on a dead host
 #
 
-# The lines of the code blocks below a heading.
-sub commands_of
-{
-	my ($document, $heading) = @_;
-
-	my ($text) =
-	  slurp_file("$top/$document") =~ /^## \Q$heading\E\n(.*?)^## /ms
-	  or die "$document has no heading \"$heading\"";
-	return map { split /\n/ } $text =~ /^```\n(.*?)^```$/msg;
-}
-
-my %in_tutorial = map { $_ => 1 }
-  commands_of('docs/failover.md', 'From three machines to a failover');
-my @setup = commands_of('README.md', 'Set up failover');
-same_lines(
-	\@setup,
-	[ grep { $in_tutorial{$_} } @setup ],
-	'commands of the README are in the tutorial');
+my $timeouts = 'connect_timeout=2 tcp_user_timeout=5000'
+  . ' keepalives_idle=2 keepalives_interval=1 keepalives_count=3';
+my @strings = grep { /host=\S+,.*target_session_attrs=/ }
+  map { split /\n/, slurp_file("$top/$_") =~ s/\\\n\s*//gr } @texts;
+same_lines([ grep { /\Q$timeouts\E/ } @strings ],
+	\@strings, 'connection strings have timeouts');
 
 #
 # Links between the documents, and what the source refers to
