@@ -292,7 +292,7 @@ sub settle
 	my ($third) = grep { $_ != $next } @standbys;
 	insert(1);
 
-	my $words = qr/has records that node $next does not have: rewind it/;
+	my $words = qr/has WAL that node $next does not have: run pg_rewind/;
 
 	# It stays diverged until the end of this case.
 	$database->set($former, rejoin => 'off');

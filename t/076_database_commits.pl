@@ -191,9 +191,9 @@ my $said = check_unanswered('cancelled',
 	sub { start_psql("INSERT INTO had VALUES ('cancelled')") });
 like(
 	$said,
-	qr/WARNING:  closing the connection, as it is not certain/,
+	qr/WARNING:  terminating connection because the commit is not confirmed/,
 	'... and says why');
-$database->wait_for_log($primary, qr/closing the connection, as/, $log);
+$database->wait_for_log($primary, qr/not confirmed by a quorum/, $log);
 
 #
 # The same client tries again.
@@ -424,7 +424,7 @@ $worker = wait_for_worker();
 ok(!is_confirmed($lsn), '... and so does another');
 $log = $database->log_size($primary);
 $database->ask($primary, "SELECT pg_terminate_backend($worker)");
-$database->wait_for_log($primary, qr/closing the connection, as/, $log);
+$database->wait_for_log($primary, qr/not confirmed by a quorum/, $log);
 is(wait_for_worker(), $worker, '... also when its worker is told to end');
 ok(!is_confirmed($lsn), '... and the publisher hears nothing');
 

@@ -228,7 +228,7 @@ my $status = $database->wait_for(
 	'pg_leaderctl to tell what is wrong');
 like(
 	$status,
-	qr/tried again: pg_basebackup has failed/,
+	qr/retried: pg_basebackup has failed/,
 	'pg_leaderctl says what has failed');
 $from = $database->log_size($standby);
 unlink "$folder/pg_basebackup.fail";

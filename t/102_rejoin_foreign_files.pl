@@ -108,7 +108,7 @@ $database->wait_for_log($id, qr/starts with the data that it had/, $from);
 $database->wait_for(
 	sub {
 		my $status = $database->try_status($id) // return;
-		return ($status->{note} // '') =~ /will be tried again: .*old\.conf/;
+		return ($status->{note} // '') =~ /will be retried: .*old\.conf/;
 	},
 	'its note to name the file');
 unlink $blocker;

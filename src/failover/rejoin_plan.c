@@ -75,7 +75,7 @@ rejoin_plan_read(RejoinPlan *plan)
 		ereport(ERROR,
 				(errcode(ERRCODE_DATA_CORRUPTED),
 				 errmsg("file \"%s\" is damaged", PLAN_FILE),
-				 errdetail("The server's data was being replaced, and may not be whole."),
+				 errdetail("The data directory was being replaced, and may be incomplete."),
 				 errhint("Replace the data directory with a new base backup.")));
 	return true;
 }
@@ -158,9 +158,9 @@ rejoin_obstacle(uint64 leader_term)
 	if (!rejoin_plan_read(&plan) || !has_failed(&plan, leader_term))
 		return NULL;
 	if (plan.obstacle == OBSTACLE_NOT_SAVED)
-		return pstrdup("It cannot save the WAL that a rejoin would discard: make room in its data directory, or lower pg_leader.max_saved_wal_size.");
+		return pstrdup("It cannot save the WAL that a rejoin would discard: free some space in its data directory, or lower pg_leader.max_saved_wal_size.");
 	if (plan.obstacle != OBSTACLE_ACKNOWLEDGED)
-		return psprintf("Its rejoin has failed, and will be tried again: %s",
+		return psprintf("Its rejoin has failed, and will be retried: %s",
 						plan.failure[0] != '\0' ? plan.failure : "the server log says why.");
 	return psprintf("It keeps its data because the leader lacks %s: make a new cluster from this node, or set pg_leader.allow_discard = '%s' to accept the loss.",
 					rejoin_plan_describe_commits(&plan), rejoin_plan_name_fork(&plan));

@@ -514,15 +514,15 @@ test_no_commit_without_the_lease(void **state)
 {
 	write_something();
 	now_ns += CLOCK_NS_PER_S;
-	ASSERT_ERROR(commit(NULL), "does not lead");
+	ASSERT_ERROR(commit(NULL), "does not hold the lease");
 
 	/* Nor during a handover: the successor is to have all that there is. */
 	shared_fixture_publish(SELF, TERM, CLOCK_NS_PER_S);
 	assert_int_equal(lifecycle_write_status(), WRITES_TAKEN);
 	shared_fixture_enter(SERVER_SWITCHOVER);
 	assert_int_equal(lifecycle_write_status(), WRITES_REFUSED);
-	ASSERT_ERROR(commit(NULL), "does not lead");
-	ASSERT_ERROR(commits_begin_second_phase(), "does not lead");
+	ASSERT_ERROR(commit(NULL), "does not hold the lease");
+	ASSERT_ERROR(commits_begin_second_phase(), "does not hold the lease");
 
 	/* What wrote nothing must be able to end, as must who has asked for it. */
 	XactLastRecEnd = top_xid = 0;

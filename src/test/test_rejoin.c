@@ -257,7 +257,7 @@ test_old_data_stays_until_there_is_a_copy(void **state)
 	failures[COPY_PRIMARY] = 1000;
 	for (int round = 0; round < 20; round++)
 		assert_string_equal(rejoin(REJOIN_TOO_OLD), "bb");
-	assert_non_null(strstr(rejoin_obstacle(TERM), "tried again: error of b"));
+	assert_non_null(strstr(rejoin_obstacle(TERM), "retried: error of b"));
 
 	/* A moment later it would fail again; the next leader may be luckier. */
 	assert_false(rejoin_may_begin(TERM));

@@ -162,8 +162,8 @@ demand_lease(void)
 	if (lifecycle_write_status() == WRITES_REFUSED)
 		ereport(ERROR,
 				(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
-				 errmsg("could not commit, as this server does not lead the cluster at present"),
-				 errhint("Connect to the server that takes writes, and repeat the transaction.")));
+				 errmsg("cannot commit because this server does not hold the lease"),
+				 errhint("Connect to the primary and retry the transaction.")));
 }
 
 static void
@@ -268,9 +268,9 @@ abandon(void)
 	client_min_messages = own_settings.client_min_messages;
 	ereport(WARNING,
 			(errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
-			 errmsg("closing the connection, as it is not certain that the transaction will last"),
-			 errdetail("The wait for other nodes was interrupted. The transaction takes effect when enough of them have it, but a failover may lose it."),
-			 errhint("Connect again and see whether it was made.")));
+			 errmsg("terminating connection because the commit is not confirmed by a quorum"),
+			 errdetail("The wait for the standbys was interrupted.  The transaction takes effect when enough of them confirm it, but a failover may lose it."),
+			 errhint("Reconnect and check whether the transaction was committed.")));
 	disconnect();
 }
 

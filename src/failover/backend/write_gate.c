@@ -81,7 +81,7 @@ refuse_stale_read(void)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot read data because this server does not hold the lease"),
 				 errdetail("Another node may have become the primary, and pg_leader.stale_reads is off."),
-				 errhint("Connect to the server that takes writes, and repeat the transaction.")));
+				 errhint("Connect to the primary and retry the transaction.")));
 }
 
 /*

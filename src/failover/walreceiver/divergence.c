@@ -53,13 +53,13 @@ report_divergence(int32 sender, TimeLineID sender_timeline, TimeLineID replayed_
 	char	   *obstacle = will_rejoin ? NULL : rejoin_obstacle(term);
 
 	failover_note_set(NOTE_STANDBY, obstacle != NULL ? obstacle :
-					  psprintf(will_rejoin ? "Its data has records that node %d does not have, and will be rewound." :
-							   "Its data has records that node %d does not have: rewind it (pg_rewind), or make a new base backup.",
+					  psprintf(will_rejoin ? "It has WAL that node %d does not have, and will be rewound." :
+							   "It has WAL that node %d does not have: run pg_rewind, or take a new base backup.",
 							   sender));
 	ereport(LOG,
-			(errmsg("node %d cannot follow node %d, as its data has diverged",
+			(errmsg("node %d cannot follow node %d, because its data has diverged",
 					config_node_id, sender),
-			 errdetail("Its data reaches up to %X/%X on timeline %u, which timeline %u does not contain.",
+			 errdetail("Its WAL ends at %X/%X on timeline %u, which timeline %u does not contain.",
 					   LSN_FORMAT_ARGS(replayed), replayed_timeline, sender_timeline),
 			 will_rejoin ? 0 : obstacle != NULL ? errhint("%s", obstacle) :
 			 errhint("Stop this server, run pg_rewind with the leader as its source, and start it again; or replace its data directory with a new base backup.")));
@@ -78,7 +78,7 @@ static void
 report_abandoned_timeline(int32 sender, TimeLineID sender_timeline, TimeLineID wanted)
 {
 	failover_note_set(NOTE_STANDBY,
-					  "It restarts within seconds, as its recovery waits for a timeline that no leader continues.");
+					  "It is about to restart because its recovery waits for an abandoned timeline.");
 	ereport(LOG,
 			(errmsg("node %d cannot follow node %d before this server has restarted",
 					config_node_id, sender),
@@ -158,7 +158,7 @@ divergence_note_removed_wal(int32 sender, TimeLineID sender_timeline)
 	obstacle = rejoin_obstacle(term);
 	failover_note_set(NOTE_STANDBY, obstacle != NULL ? obstacle :
 					  psprintf(rejoin_may_begin(term) ? "Node %d has removed WAL that it needs, so it takes a new base backup." :
-							   "Node %d has removed WAL that it needs: make a new base backup.",
+							   "Node %d has removed WAL that it needs: take a new base backup.",
 							   sender));
 	need_rejoin(REJOIN_TOO_OLD);
 }
