@@ -54,7 +54,7 @@ check_file(const char *path, const struct stat *file, int elevel)
 	if (!S_ISREG(file->st_mode))
 		ereport(elevel,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("secret file \"%s\" is not a plain file", path),
+				 errmsg("secret file \"%s\" is not a regular file", path),
 				 errhint("Set pg_leader.secret_file to a file with at least %d bytes, the same on all nodes.",
 						 AUTH_SECRET_MIN_BYTES)));
 	else if (!is_own && file->st_uid != 0)
@@ -174,9 +174,9 @@ take_whole(const char *path, int elevel, const uint8_t *text, size_t length,
 		ereport(elevel,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("secret file \"%s\" is too short", path),
-				 errdetail("It has %d bytes, newlines at the end not counted, and needs at least %d.",
+				 errdetail("It has %d bytes, not counting trailing newlines, and needs at least %d.",
 						   (int) length, AUTH_SECRET_MIN_BYTES),
-				 errhint("\"openssl rand -hex 32\" writes a good secret.")));
+				 errhint("Generate one with \"openssl rand -hex 32\".")));
 	else if (length > AUTH_SECRET_MAX_BYTES)
 		ereport(elevel,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
@@ -248,7 +248,7 @@ is_adopted(const char *path, int elevel, const Secrets *found)
 	}
 	ereport(elevel,
 			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-			 errmsg("secret file \"%s\" has lines of which not each is a secret", path),
+			 errmsg("secret file \"%s\" contains a line that is not a valid secret", path),
 			 errhint("Give the file at most %d lines, of %d to %d printable characters each.",
 					 AUTH_SECRETS_MAX, AUTH_SECRET_MIN_BYTES, AUTH_SECRET_MAX_BYTES)));
 	return false;
@@ -272,7 +272,7 @@ auth_reload(const char *path, int elevel)
 		}
 		else
 			ereport(elevel,
-					(errmsg("pg_leader keeps the secrets that it has")));
+					(errmsg("pg_leader keeps its previous secrets")));
 	}
 	explicit_bzero(&found, sizeof(found));
 }

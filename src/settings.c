@@ -338,7 +338,7 @@ define_timings(void)
 							PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_leader.priority",
 							"Sets the priority of this node as the next leader.",
-							"A node with priority 0 votes, but never leads.",
+							"A node with priority 0 votes, but does not lead.  With pg_leader.failover, it does while it alone has the newest WAL.",
 							&config_priority,
 							100, 0, 1000,
 							PGC_SIGHUP, 0, NULL, NULL, NULL);
@@ -396,26 +396,26 @@ static void
 define_failover(void)
 {
 	DefineCustomBoolVariable("pg_leader.failover",
-							 "Makes the leader the primary of a replicated database, and all other nodes its standbys.",
+							 "Enables automatic failover: the leader is the primary, and all other nodes are its standbys.",
 							 "It must be the same on every node.",
 							 &config_failover,
 							 false,
 							 PGC_POSTMASTER, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("pg_leader.commit_quorum",
-							 "Sets whether commits wait until enough nodes have them that no failover loses them.",
-							 "It matters with pg_leader.failover only.",
+							 "Sets whether commits wait for a majority of the nodes, so that no failover loses them.",
+							 "This has no effect without pg_leader.failover.",
 							 &config_commit_quorum,
 							 true,
 							 PGC_SIGHUP, 0, NULL, assign_commit_quorum, NULL);
 	DefineCustomBoolVariable("pg_leader.stale_reads",
 							 "Sets whether a primary serves reads while it does not hold the lease.",
-							 "It matters with pg_leader.failover only.",
+							 "This has no effect without pg_leader.failover.",
 							 &config_stale_reads,
 							 true,
 							 PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("pg_leader.rejoin",
-							 "Sets whether a standby whose data cannot follow the leader rewinds or replaces it by itself.",
-							 "It matters with pg_leader.failover only.",
+							 "Sets whether a standby that cannot follow the primary is rewound or cloned automatically.",
+							 "This has no effect without pg_leader.failover.",
 							 &config_rejoin,
 							 true,
 							 PGC_SIGHUP, 0, NULL, NULL, NULL);

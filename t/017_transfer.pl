@@ -202,7 +202,7 @@ $cluster->wait_for(
 is($code, '55000', 'not to a node that is down');
 like(
 	$message,
-	qr/node 2 cannot take over leadership.*DETAIL: .*It (has been silent for \d+\.\d s|was never heard)\..*HINT: .*Node $leader still leads/s,
+	qr/node 2 cannot take over leadership.*DETAIL: .*(It has been silent for \d+\.\d s|No message has arrived from it)\..*HINT: .*Node $leader still leads/s,
 	'and why');
 is($cluster->peers($leader)->[2]{rank}, undef, 'it has no rank either');
 $cluster->start(2);

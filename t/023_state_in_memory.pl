@@ -167,7 +167,7 @@ is($status->{standing}, 'amnesiac',
 	'state set back, and no room to write that: the new ticker remembers');
 like(
 	$status->{note},
-	qr/does not say what was found/,
+	qr/is out of date because a change/,
 	'state set back, and no room to write that: and the status says so');
 is($cluster->state_of(1)->{standing},
 	'amnesiac', 'state set back: and now it is written');

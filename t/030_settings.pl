@@ -310,8 +310,8 @@ foreach my $try (
 		'missing', "$secrets/none",
 		qr/^could not open secret file .*: No such/
 	],
-	[ 'directory', $secrets,    qr/ is not a plain file$/ ],
-	[ 'device',    '/dev/zero', qr/ is not a plain file$/ ],
+	[ 'directory', $secrets,    qr/ is not a regular file$/ ],
+	[ 'device',    '/dev/zero', qr/ is not a regular file$/ ],
 	[
 		'of root, read by others',
 		'/etc/passwd',
@@ -340,7 +340,7 @@ foreach my $try (
 		'short',
 		secret_file('short', "$short\r\n\n", 0600),
 		qr/ is too short$/,
-		qr/^It has 31 bytes, newlines at the end not counted, .* at least 32\./
+		qr/^It has 31 bytes, not counting trailing newlines, .* at least 32\./
 	],
 	[
 		'long',
@@ -374,7 +374,7 @@ SKIP:
 	refused(
 		'secret file a pipe',
 		[ secret_file => $fifo ],
-		qr/ is not a plain file$/);
+		qr/ is not a regular file$/);
 }
 
 #

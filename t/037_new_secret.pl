@@ -81,8 +81,10 @@ $database->check_writer($writer, 'a new secret');
 my $log = $database->log_size($primary);
 append_to_file($files[$primary], "one more\n");
 $database->reload($primary);
-$database->wait_for_log($primary,
-	qr/has lines of which not each is a secret.*keeps the secrets/s, $log);
+$database->wait_for_log(
+	$primary,
+	qr/contains a line that is not a valid secret.*keeps its previous secrets/s,
+	$log);
 $database->wait_for_heartbeats($_, 20)
   foreach grep { $_ != $primary } $database->ids;
 $database->stop_all;

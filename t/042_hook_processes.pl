@@ -154,7 +154,7 @@ foreach my $id ($cluster->ids)
 		$session, "runner of node $id ended: the server serves on");
 	like(
 		$cluster->log_of($id),
-		qr/pg_leader hook runner has ended, restarting it alone/,
+		qr/pg_leader hook runner has ended, restarting it/,
 		"runner of node $id ended: the log says so");
 }
 my ($new_leader, $new_term) = $cluster->wait_for_leader;

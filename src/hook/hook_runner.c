@@ -140,11 +140,11 @@ describe_hold(ProcessHold hold)
 		case PROCESS_NOT_OURS:
 			return "It runs as another user, so this server may not signal it.";
 		case PROCESS_WAITS_FOR_DEVICE:
-			return "It waits for a device, and cannot end before that answers.";
+			return "It is waiting for a device, and cannot exit until the device responds.";
 		case PROCESS_FREE:
 			break;
 	}
-	return "It was killed, and lives still.";
+	return "It has been killed, but has not exited yet.";
 }
 
 /* Say what keeps a command from being over, now and then. */
@@ -198,7 +198,7 @@ report_not_started(uint64 now_ns, int start_errno)
 			(errcode(ERRCODE_INSUFFICIENT_RESOURCES),
 			 errmsg("could not start pg_leader hook " UINT64_FORMAT " (%s): %m",
 					run.news.sequence, leader_news_describe(&run.news)),
-			 errdetail("It is tried again every second.")));
+			 errdetail("It is retried every second.")));
 }
 
 static void

@@ -177,7 +177,7 @@ report_failure(const char *what, uint64 now_ns, int error_number)
 	ereport(LOG,
 			(errcode_for_file_access(),
 			 errmsg("could not %s log file \"%s\" of pg_leader: %m", what, path),
-			 errdetail("It is tried again every second.  Events are kept in memory meanwhile, and are lost when there is no more room for them.")));
+			 errdetail("It is retried every second.  Events are kept in memory meanwhile, and are lost when there is no more room for them.")));
 }
 
 static void

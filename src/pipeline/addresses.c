@@ -134,7 +134,7 @@ report_loopback(const Surroundings *around, uint64 now_ns)
 	ereport(WARNING,
 			(errcode(ERRCODE_CONNECTION_EXCEPTION),
 			 errmsg("other hosts cannot reach this node's address \"%s\"", host),
-			 errdetail("Each host reaches only itself by it, and node %d is at \"%s\".",
+			 errdetail("It is a loopback address, and node %d is at \"%s\".",
 					   around->outside,
 					   peers_format_address(&found[around->outside], text,
 											sizeof(text))),

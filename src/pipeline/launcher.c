@@ -437,7 +437,7 @@ reap_hook_runner(uint64 now_ns)
 		restart_delay_ns(now_ns - hook_runner.started_ns, &hook_runner.short_lives);
 	if (phase == PHASE_RUNNING)
 		ereport(LOG,
-				(errmsg("pg_leader hook runner has ended, restarting it alone")));
+				(errmsg("pg_leader hook runner has ended, restarting it")));
 }
 
 static void

@@ -172,7 +172,7 @@ explain_drop(WireDrop drop, const Datagram *datagram,
 		case WIRE_DROP_SESSION:
 			return pstrdup("It belongs to a session that has ended or has not been accepted yet.");
 		case WIRE_DROP_REPLAY:
-			return pstrdup("It has arrived before, or is too old.");
+			return pstrdup("It is a duplicate, or is too old.");
 		case WIRE_DROP_CLONE:
 			*hint = "Stop one of them, or give it another pg_leader.node_id.  Messages from the other one are accepted again a few seconds later.";
 			return psprintf("Two servers use node ID %d in this cluster, and messages from both are dropped.",

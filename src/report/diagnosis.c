@@ -101,7 +101,7 @@ diagnosis_ineligible(StringInfo out, const RaftView *view, const RaftPeerView *p
 					 uint64 now_ns)
 {
 	if (peer->last_heard_ns == 0)
-		appendStringInfoString(out, "It was never heard.");
+		appendStringInfoString(out, "No message has arrived from it.");
 	else if (!diagnosis_reachable(view, peer, now_ns))
 		appendStringInfo(out, "It has been silent for %s.",
 						 diagnosis_duration(peer->last_heard_ns, now_ns));

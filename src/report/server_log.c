@@ -415,7 +415,7 @@ server_log_event(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 							   lines->node_id) :
 					 errdetail("Node %d still follows node %d.",
 							   lines->node_id, event->leader),
-					 errhint("Look for two servers with the same pg_leader.node_id, or for a state directory that was restored from a copy.")));
+					 errhint("This risks split brain.  Look for two servers with the same pg_leader.node_id, or for a state directory that was restored from a copy.")));
 			break;
 		case RAFT_EVENT_STORAGE_FAILED:
 			/* The ticker has told why. */
@@ -431,9 +431,9 @@ server_log_event(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 			break;
 		case RAFT_EVENT_LEASE_LAPSED:
 			ereport(LOG,
-					(errmsg("node %d has lost its lease, and leads on in term " UINT64_FORMAT,
+					(errmsg("node %d has lost its lease, but remains the leader in term " UINT64_FORMAT,
 							lines->node_id, event->term),
-					 errdetail("Too few nodes answer. It has a lease again when a majority does, unless another node was elected.")));
+					 errdetail("Too few nodes respond.  The lease is renewed when a majority does, unless another node was elected.")));
 			break;
 	}
 }

@@ -497,14 +497,14 @@ judge(const StateFile *file, const StateSlot *slots, size_t length,
 	if (record->node_count != file->node_count)
 	{
 		snprintf(note, note_size,
-				 "State file \"%s\" is of a cluster with %d nodes, but this one has %d.",
+				 "State file \"%s\" belongs to a cluster with %d nodes, but this one has %d.",
 				 file->path, record->node_count, file->node_count);
 		return STATE_REBORN;
 	}
 	if (record->fingerprint != file->fingerprint)
 	{
 		snprintf(note, note_size,
-				 "State file \"%s\" is of a cluster with another name.",
+				 "State file \"%s\" belongs to a cluster with another name.",
 				 file->path);
 		return STATE_REBORN;
 	}

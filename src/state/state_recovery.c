@@ -41,7 +41,7 @@ remember_past(int node_count, StateFileStatus *status, RaftDurable *durable,
 	*status = STATE_COPIED;
 	snprintf(note, note_size, objection == STATE_RECORD_IS_OLDER ?
 			 "State file \"%s\" is older than the state that this node has written since the server's start." :
-			 "State file \"%s\" does not say what was found since the server's start, as that could not be written.",
+			 "State file \"%s\" is out of date because a change since the server's start could not be written.",
 			 state_process_path());
 }
 
@@ -76,7 +76,7 @@ log_status(int node_count, StateFileStatus on_disk, StateFileStatus status,
 				 errmsg("state of node %d is lost", config_node_id),
 				 errdetail("%s The node neither votes nor leads, because it does not know its former votes and promises.",
 						   status == STATE_VALID ?
-						   "That was found at an earlier start." : note),
+						   "This was detected at an earlier start." : note),
 				 server_log_recovery_hint(way_to_original(on_disk),
 										  config_node_id, node_count)));
 	else if (status == STATE_REBORN)

@@ -262,12 +262,12 @@ test_bad_file_changes_nothing(void **state)
 {
 	START_WITH(SECRET "\n");
 	reload_with(SECRET "\ntoo short");
-	assert_non_null(strstr(error.message, "keeps the secrets"));
+	assert_non_null(strstr(error.message, "keeps its previous secrets"));
 	reload_with("");
-	assert_non_null(strstr(error.message, "keeps the secrets"));
+	assert_non_null(strstr(error.message, "keeps its previous secrets"));
 	file_mode = S_IFREG | 0644;
 	reload_with(OTHER_SECRET);
-	assert_non_null(strstr(error.message, "keeps the secrets"));
+	assert_non_null(strstr(error.message, "keeps its previous secrets"));
 	assert_true(is_signing(SECRET));
 	assert_false(is_accepted(OTHER_SECRET));
 }
