@@ -57,7 +57,7 @@ find_node()
 	case ${#found[@]} in
 		0) die "this host has no address of IPv4_CLUSTER ($IPv4_CLUSTER)" ;;
 		1) id=${found[0]} ;;
-		*) die "say which node: this host has the addresses of nodes ${found[*]}" ;;
+		*) die "specify a node: this host has the addresses of nodes ${found[*]}" ;;
 	esac
 }
 
@@ -194,7 +194,7 @@ fill_replicated_database()
 		watcher_rights
 	} | "${as_server_user[@]}" postgres --single -D "$new" -c exit_on_error=true postgres 2>&1) || {
 		rm -rf "$new"
-		die "could not make data directory \"$data\": $(grep -E -m 1 '(ERROR|FATAL|PANIC): ' <<<"$output" || tail -n 1 <<<"$output")"
+		die "could not create data directory \"$data\": $(grep -E -m 1 '(ERROR|FATAL|PANIC): ' <<<"$output" || tail -n 1 <<<"$output")"
 	}
 }
 
@@ -205,7 +205,7 @@ make_database()
 	output=$("${as_server_user[@]}" initdb -D "$new" -U postgres \
 		--auth-local=trust --auth-host=scram-sha-256 --no-instructions 2>&1) || {
 		rm -rf "$new"
-		die "could not make data directory \"$data\": $(printf '%s\n' "$output" | grep -m 1 -i error || printf '%s\n' "$output" | tail -n 1)"
+		die "could not create data directory \"$data\": $(printf '%s\n' "$output" | grep -m 1 -i error || printf '%s\n' "$output" | tail -n 1)"
 	}
 	[ "$FAILOVER" = off ] || fill_replicated_database "$new"
 
@@ -275,8 +275,8 @@ explain_missing_copy()
 	rm -rf "$new"
 	[ -z "$answer" ] || die "node $id could not copy the database of another node: $answer"
 	[ ! -e "$state/state" ] ||
-		die "node $id has lost its data, and there is no primary to copy them from: start the other nodes first"
-	die "node $id has no data yet, and no node runs to copy them from: start node 0 first, which makes them (on ${node_address[0]}: script/nodelaunch.sh 0)"
+		die "node $id has lost its data, and there is no primary to clone: start the other nodes first"
+	die "node $id has no data yet, and no running node to clone: start node 0 first, which creates the database (on ${node_address[0]}: script/nodelaunch.sh 0)"
 }
 
 # Made beside its place and moved there, so that there is a whole one or none.
@@ -352,7 +352,7 @@ state=$(state_directory "$id")
 log=$(server_log "$id")
 
 pid=$(postmaster_pid "$id")
-[ -z "$pid" ] || die "node $id is running already (process $pid)"
+[ -z "$pid" ] || die "node $id is already running (process $pid)"
 check_port udp "$address" "${election_port[id]}"
 check_port tcp "$address" "${server_port[id]}"
 if [ -f "$data/PG_VERSION" ] && ! grep -q "^[[:blank:]]*include.*pg_leader\.conf" "$data/postgresql.conf"; then
@@ -362,7 +362,7 @@ if [ -d "$data" ] && [ ! -f "$data/PG_VERSION" ] && [ -n "$(ls -A "$data")" ]; t
 	die "directory \"$data\" is neither a data directory nor empty"
 fi
 if [ "$FAILOVER" = on ] && [ -f "$data/PG_VERSION" ] && [ ! -f "$data/$standby_password_file" ]; then
-	die "data directory \"$data\" was made with FAILOVER=off, so it holds another database than those of the other nodes: move it away, or set FAILOVER to off"
+	die "data directory \"$data\" was made with FAILOVER=off, so it is not a copy of the cluster's database: move it away, or set FAILOVER to off"
 fi
 check_secret
 cd /
@@ -370,7 +370,7 @@ cd /
 make_common_files
 make_private_directory "$(socket_directory "$id")"
 exec 9<"$(socket_directory "$id")"
-flock -n 9 || die "node $id is being started by somebody else"
+flock -n 9 || die "node $id is being started by another process"
 make_private_directory "$state"
 make_private_file "$log"
 [ "$ENABLE_LOG" = off ] || make_private_file "$(algorithm_log "$id")"

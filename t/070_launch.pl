@@ -216,7 +216,7 @@ foreach my $mistake (
 	[
 		'a place that cannot be made',
 		{ PGLD_DB_PATHNAME_PREFIX => '/proc/here/node' },
-		'could not make directory "/proc/here": No such file'
+		'could not create directory "/proc/here": No such file'
 	],
 	[
 		'a place that is a file',
@@ -226,7 +226,7 @@ foreach my $mistake (
 	[
 		'a secret without a place',
 		{ PGLD_SECRET_FILE => "'$folder/none/secret'" },
-		'could not make secret file ".*secret": there is no directory'
+		'could not create secret file ".*secret": there is no directory'
 	],
 	[
 		'a bridge with the name of an interface',
@@ -246,11 +246,11 @@ foreach my $mistake (
 write_config(%config);
 is_refused(
 	'a node too many',
-	'"3" is no node: ids go from 0 to 2',
+	'"3" is not a node: IDs range from 0 to 2',
 	'nodelaunch.sh', 3);
-is_refused('no number of a node', '"-1" is no node', 'nodelaunch.sh', -1);
-is_refused('nor to be watched',   '"01" is no node', 'watchpsql.sh',  '01');
-is_refused('no node at all',      'say which node.*0 1 2', 'nodelaunch.sh');
+is_refused('no number of a node', '"-1" is not a node', 'nodelaunch.sh', -1);
+is_refused('nor to be watched',   '"01" is not a node', 'watchpsql.sh', '01');
+is_refused('no node at all',      'specify a node.*0 1 2', 'nodelaunch.sh');
 foreach my $in_use ([ 'udp', $election_port ], [ 'tcp', $server_port ])
 {
 	my ($protocol, $port) = @$in_use;
@@ -305,7 +305,7 @@ is(value(0, 'SHOW max_worker_processes'),
 is(value(0, 'SHOW pg_leader.initial_state'),
 	'new', 'a node is declared new at its first start');
 is_refused('a node that runs',
-	'node 0 is running already \(process \d+\)', @launch);
+	'node 0 is already running \(process \d+\)', @launch);
 
 #
 # Watching
@@ -469,7 +469,7 @@ is_refused('a directory with something else in it',
 unlink "${prefix}0/somebody";
 chmod 0777, "$folder/a place";
 is_refused('a place that others can change',
-	'can be changed by others', @launch);
+	'is writable by group or others', @launch);
 chmod 0755, "$folder/a place";
 
 #

@@ -114,7 +114,7 @@ with_program(
 	'echo "Operation not permitted" >&2; exit 1',
 	sub { is_refused('no namespaces', 'no network namespaces') });
 with_program('perl', 'exit 1',
-	sub { is_refused('nothing passes', 'do not get from node to node') });
+	sub { is_refused('nothing passes', 'do not pass between the nodes') });
 with_program('id', 'echo 1000',
 	sub { is_refused('not root', 'run this as root') });
 
@@ -144,7 +144,7 @@ like(
 my $made = $stand->leftovers;
 ($status, $output) = $stand->net_init;
 is($status, 0, 'made again, it is as it was');
-like($output, qr/there already/, 'and that is said');
+like($output, qr/already exists/, 'and that is said');
 is($stand->leftovers, $made, 'nothing has changed');
 is( system(
 			"ip netns exec pgld0 $^X -MIO::Socket::INET -e '"
@@ -163,7 +163,7 @@ with_program(
 		$stand->refuses(
 			'loss 0 1 9',
 			'no random numbers',
-			'cannot lose packets by chance \(Error: no numgen\)');
+			'cannot drop packets at random \(Error: no numgen\)');
 	});
 with_program(
 	'iptables',

@@ -126,7 +126,7 @@ foreach my $count (3, 5)
 	type('st ' . join(',', 1 .. $last - 1),
 		qr/node ${\($last - 1)} started\r\n.*> \z/s);
 	type('st',               qr/node $last started\r\n.*> \z/s);
-	type('start ALL',        qr/all nodes are running already\r\n/);
+	type('start ALL',        qr/all nodes are already running\r\n/);
 	type("wait leader @ids", qr/node \d leads in term \d+\r\n.*> \z/s);
 	type('disconnect 0 1',   qr/no packets from 0 to 1\r\n.*> \z/s);
 	type(
@@ -280,13 +280,16 @@ foreach my $count (3, 5)
 	my $before = ($stand->ctl('stat'))[1];
 	foreach my $mistake (
 		[ 'frobnicate', 'there is no command "frobnicate"' ],
-		[ 'start 0',    'node 0 is running already' ],
-		[ "st $count",  "\"$count\" is no node: ids go from 0 to $last" ],
-		[ 'stop x',     '"x" is no node' ],
-		[ 'kill',       'usage: kill NODES' ],
-		[ 'resume 0',   'node 0 is not paused' ],
-		[ "stop ALL $count", '"ALL" names all nodes: nothing may stand' ],
-		[ 'b ALL ; 0',       '"ALL" names all nodes: nothing may stand' ],
+		[ 'start 0',    'node 0 is already running' ],
+		[
+			"st $count",
+			"\"$count\" is not a node: IDs range from 0 to $last"
+		],
+		[ 'stop x',          '"x" is not a node' ],
+		[ 'kill',            'usage: kill NODES' ],
+		[ 'resume 0',        'node 0 is not paused' ],
+		[ "stop ALL $count", '"ALL" names all nodes: it cannot be combined' ],
+		[ 'b ALL ; 0',       '"ALL" names all nodes: it cannot be combined' ],
 		[ 'd 0',             'usage: disconnect ONE ANOTHER \[both\]' ],
 		[ 'd 0 0',           'node 0 is named twice' ],
 		[ 'd 0 1 neither',   'usage: disconnect' ],
@@ -296,21 +299,27 @@ foreach my $count (3, 5)
 		[ 'b 0 ; 1 ; 2',     'usage: brainsplit' ],
 		[ 'loss 0 1 101',    'usage: loss ONE ANOTHER PERCENT' ],
 		[ 'unplug',          'usage: unplug NODES' ],
-		[ 'plug 9',          '"9" is no node' ],
+		[ 'plug 9',          '"9" is not a node' ],
 		[ 'f 1',             '"f" is the whole command' ],
 		[ 'd L 0',           '"L" has no meaning before "mark"' ],
 		[ 'echo "x',         'a quote is not closed' ],
-		[ 'wait weather',    '"weather" is no condition' ],
-		[ 'wait leader within x',     '"x" is no number of seconds' ],
-		[ 'expect no-leader',         'not so: no-leader \(0 term' ],
-		[ 'hold 1 no-leader',         'no longer so after \d+ s: no-leader' ],
-		[ 'wait no-leader within 1',  'waited 1 s in vain for: no-leader' ],
-		[ 'watch',                    'say for how many seconds' ],
-		[ 'watch 0.5',                'usage: watch \[SECONDS\]' ],
-		[ 'watch "UID[$(kill $$)]"',  'usage: watch \[SECONDS\]' ],
-		[ 'hold 08 no-leader',        'no longer so after \d+ s: no-leader' ],
-		[ 'wait no-leader within 01', 'waited 1 s in vain for: no-leader' ],
-		[ 'log',                      'set ENABLE_LOG in .* to on' ])
+		[ 'wait weather',    '"weather" is not a condition' ],
+		[ 'wait leader within x', '"x" is not a number of seconds' ],
+		[ 'expect no-leader',     'not so: no-leader \(0 term' ],
+		[ 'hold 1 no-leader',     'no longer so after \d+ s: no-leader' ],
+		[
+			'wait no-leader within 1',
+			'waited 1 s without success for: no-leader'
+		],
+		[ 'watch',                   'specify a duration' ],
+		[ 'watch 0.5',               'usage: watch \[SECONDS\]' ],
+		[ 'watch "UID[$(kill $$)]"', 'usage: watch \[SECONDS\]' ],
+		[ 'hold 08 no-leader',       'no longer so after \d+ s: no-leader' ],
+		[
+			'wait no-leader within 01',
+			'waited 1 s without success for: no-leader'
+		],
+		[ 'log', 'set ENABLE_LOG in .* to on' ])
 	{
 		$stand->refuses($mistake->[0], $mistake->[0], $mistake->[1]);
 	}
@@ -338,7 +347,7 @@ foreach my $count (3, 5)
 	like($said, qr/^a; b\nc\n/m, 'it is carried out');
 	like(
 		$errors,
-		qr/no command "nonsense".*script, line 4: the rest is left out/s,
+		qr/no command "nonsense".*script, line 4: skipping the rest/s,
 		'where it has ended is said');
 
 	foreach my $file ('/nowhere', $stand->{folder})

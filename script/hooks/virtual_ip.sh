@@ -37,7 +37,7 @@ announce()
 		as_root arping -q -c 2 -U -I "$device" "${address%/*}" ||
 			echo "could not announce ${address%/*} on $device"
 	else
-		echo "no arping: neighbours may look for ${address%/*} elsewhere for a while"
+		echo "no arping: neighbors may look for ${address%/*} elsewhere for a while"
 	fi
 }
 

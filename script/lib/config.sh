@@ -300,7 +300,7 @@ is_node_id()
 check_node_id()
 {
 	if ! is_node_id "$1"; then
-		die "\"$1\" is no node: ids go from 0 to $((N_NODES - 1))"
+		die "\"$1\" is not a node: IDs range from 0 to $((N_NODES - 1))"
 	fi
 }
 

@@ -69,7 +69,7 @@ make_parent_directory()
 
 	if [ ! -e "$parent" ]; then
 		error=$( (umask 022 && mkdir -p "$parent") 2>&1) ||
-			die "could not make directory \"$parent\": $(reason "$error")"
+			die "could not create directory \"$parent\": $(reason "$error")"
 		chown "$server_user:" "$parent"
 	fi
 	[ -d "$parent" ] || die "\"$parent\" is not a directory; $config_file has it in PGLD_DB_PATHNAME_PREFIX"
@@ -78,7 +78,7 @@ make_parent_directory()
 		die "directory \"$parent\" belongs neither to root nor to \"$server_user\": choose another PGLD_DB_PATHNAME_PREFIX in $config_file"
 	fi
 	((8#$mode & 8#22)) &&
-		die "directory \"$parent\" can be changed by others than its owner: choose another PGLD_DB_PATHNAME_PREFIX in $config_file"
+		die "directory \"$parent\" is writable by group or others: choose another PGLD_DB_PATHNAME_PREFIX in $config_file"
 	"${as_server_user[@]}" test -x "$parent" ||
 		die "user \"$server_user\" cannot enter directory \"$parent\": choose another PGLD_DB_PATHNAME_PREFIX in $config_file"
 }
@@ -88,7 +88,7 @@ make_private_directory()
 {
 	local error
 	[ -d "$1" ] && return 0
-	error=$(mkdir -m 0700 "$1" 2>&1) || die "could not make directory \"$1\": $(reason "$error")"
+	error=$(mkdir -m 0700 "$1" 2>&1) || die "could not create directory \"$1\": $(reason "$error")"
 	chown "$server_user:" "$1"
 }
 
@@ -97,7 +97,7 @@ make_private_file()
 {
 	local error
 	[ -e "$1" ] && return 0
-	error=$( (umask 077 && : >"$1") 2>&1) || die "could not make file \"$1\": $(reason "$error")"
+	error=$( (umask 077 && : >"$1") 2>&1) || die "could not create file \"$1\": $(reason "$error")"
 	chown "$server_user:" "$1"
 }
 
@@ -107,11 +107,11 @@ make_secret()
 	local new
 	[ -e "$PGLD_SECRET_FILE" ] && return 0
 	new=$(mktemp "$PGLD_SECRET_FILE.XXXXXX" 2>&1) ||
-		die "could not make secret file \"$PGLD_SECRET_FILE\": $(reason "$new")"
+		die "could not create secret file \"$PGLD_SECRET_FILE\": $(reason "$new")"
 	head -c 32 /dev/urandom | base64 >"$new"
 	chown "$server_user:" "$new"
 	ln "$new" "$PGLD_SECRET_FILE" 2>/dev/null || [ -e "$PGLD_SECRET_FILE" ] ||
-		die "could not make secret file \"$PGLD_SECRET_FILE\""
+		die "could not create secret file \"$PGLD_SECRET_FILE\""
 	rm -f "$new"
 }
 
@@ -122,7 +122,7 @@ make_common_files()
 	local folder
 	folder=$(dirname "$PGLD_SECRET_FILE")
 	[ -d "$folder" ] || [ "$folder" = "$(dirname "$PGLD_DB_PATHNAME_PREFIX"x)" ] ||
-		die "could not make secret file \"$PGLD_SECRET_FILE\": there is no directory \"$folder\""
+		die "could not create secret file \"$PGLD_SECRET_FILE\": there is no directory \"$folder\""
 	make_parent_directory
 	make_secret
 }

@@ -161,7 +161,7 @@ run_script()
 		line=${line%$'\r'}
 		[[ $line =~ ^[[:blank:]]*(#.*)?$ ]] || echo "> $line"
 		run_line "$line" || {
-			echo "ctl.sh: $1, line $number: the rest is left out" >&2
+			echo "ctl.sh: $1, line $number: skipping the rest" >&2
 			return 1
 		}
 	done

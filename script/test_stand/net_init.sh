@@ -36,7 +36,7 @@ if [ -n "$down" ]; then
 		other) die "\"$PGLD_BRIDGE\" is not the bridge of a test stand" ;;
 		*)
 			remove_network
-			echo "The test stand is gone."
+			echo "The test stand was removed."
 			;;
 	esac
 	exit 0
@@ -46,10 +46,10 @@ check_placement
 case $up in
 	yes)
 		check_stand
-		echo "The test stand is there already: $N_NODES nodes."
+		echo "The test stand already exists: $N_NODES nodes."
 		exit 0
 		;;
 	unfinished) remove_network ;;
 esac
 build_network
-echo "The test stand is there: nodes 0 to $((N_NODES - 1)), $NETWORK.10 to $NETWORK.$((9 + N_NODES)), bridge $PGLD_BRIDGE."
+echo "The test stand is ready: nodes 0 to $((N_NODES - 1)), $NETWORK.10 to $NETWORK.$((9 + N_NODES)), bridge $PGLD_BRIDGE."

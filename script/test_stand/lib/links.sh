@@ -64,7 +64,7 @@ command_loss()
 	take_two loss "$1" "$2" || return 1
 	command -v nft >/dev/null || complain "nft is missing; Debian has it in the package nftables" || return 1
 	error=$(set_loss "${nodes[0]}" "${nodes[1]}" "$((10#$percent))") ||
-		complain "this kernel cannot lose packets by chance (${error%%$'\n'*}): nftables of the family bridge with random numbers are needed" || return 1
+		complain "this kernel cannot drop packets at random (${error%%$'\n'*}): nftables of the family bridge with random numbers are needed" || return 1
 	echo "$((10#$percent)) % of the packets from ${nodes[0]} to ${nodes[1]} are lost"
 }
 

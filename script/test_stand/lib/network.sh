@@ -72,9 +72,9 @@ reason_of_silence()
 {
 	local file=/proc/sys/net/bridge/bridge-nf-call-iptables
 	if [ "$(cat "$file" 2>/dev/null)" = 1 ]; then
-		echo "packets do not get from node to node; net.bridge.bridge-nf-call-iptables is 1, so look at the chain FORWARD of iptables: rules that accept what comes from interfaces ${PGLD_INTERFACE_PREFIX}+ are needed, or set it to 0"
+		echo "packets do not pass between the nodes; net.bridge.bridge-nf-call-iptables is 1, so look at the chain FORWARD of iptables: rules that accept what comes from interfaces ${PGLD_INTERFACE_PREFIX}+ are needed, or set it to 0"
 	else
-		echo "packets do not get from node to node: look at the rules of ebtables and nft, family bridge"
+		echo "packets do not pass between the nodes: look at the rules of ebtables and nft, family bridge"
 	fi
 }
 
@@ -92,7 +92,7 @@ build_network()
 		} 2>&1
 	) || {
 		remove_network
-		die "could not make the test stand: ${error%%$'\n'*}"
+		die "could not create the test stand: ${error%%$'\n'*}"
 	}
 	# what is made last
 	ip link set dev "$PGLD_BRIDGE" up

@@ -49,7 +49,7 @@ choose()
 		elif [ "$called_all" = no ]; then
 			case $wanted in
 				up) complain "node $id does not run" ;;
-				down) complain "node $id is running already" ;;
+				down) complain "node $id is already running" ;;
 				paused) complain "node $id is not paused" ;;
 			esac
 			return 1
@@ -97,7 +97,7 @@ command_start()
 {
 	choose down "${@:-ALL}" || return 1
 	if [ ${#nodes[@]} -eq 0 ]; then
-		echo "all nodes are running already"
+		echo "all nodes are already running"
 		return
 	fi
 	# one secret for all, as a node sees no address but its own

@@ -104,5 +104,5 @@ check_stand()
 	up=$(stand_is_up)
 	[ "$up" = yes ] || die "there is no test stand: make it with script/test_stand/net_init.sh"
 	[ "$(built_names)" = "$PGLD_INTERFACE_PREFIX $N_NODES" ] ||
-		die "the test stand was made for other nodes ($(built_names)) than $config_file has: take it down with net_init.sh --down, and make it anew"
+		die "the test stand was made for other nodes ($(built_names)) than $config_file has: take it down with net_init.sh --down, and create it again"
 }

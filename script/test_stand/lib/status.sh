@@ -84,7 +84,7 @@ command_watch()
 	local seconds=${1-} end home=''
 	[[ $seconds =~ ^[0-9]{0,6}$ ]] && [ $# -le 1 ] || complain "usage: watch [SECONDS]" || return 1
 	end=$((SECONDS + 10#0$seconds))
-	[ -n "$seconds" ] || [ -t 0 ] || complain "say for how many seconds: watch SECONDS" || return 1
+	[ -n "$seconds" ] || [ -t 0 ] || complain "specify a duration: watch SECONDS" || return 1
 	[ ! -t 1 ] || home=$'\033[H\033[2J'
 	while [ "$interrupted" = no ]; do
 		printf '%s' "$home"
@@ -150,7 +150,7 @@ check_condition()
 			[ "$word $#" = "new-term 0" ] || [ "$word" = undisturbed ] || complain "usage: new-term" || return 1
 			[ -n "$marked_leader" ] || complain "\"$word\" has no meaning before \"mark\"" || return 1
 			;;
-		*) complain "\"$word\" is no condition: $conditions" || return 1 ;;
+		*) complain "\"$word\" is not a condition: $conditions" || return 1 ;;
 	esac
 	take_nodes "$@"
 }
@@ -221,14 +221,14 @@ command_wait()
 	local limit=60 began=$SECONDS
 	if [ $# -ge 3 ] && [ "${*: -2:1}" = within ]; then
 		limit=${*: -1}
-		[[ $limit =~ ^[0-9]{1,6}$ ]] || complain "\"$limit\" is no number of seconds" || return 1
+		[[ $limit =~ ^[0-9]{1,6}$ ]] || complain "\"$limit\" is not a number of seconds" || return 1
 		limit=$((10#$limit))
 		set -- "${@:1:$#-2}"
 	fi
 	check_condition "$@" || return 1
 	while [ "$interrupted" = yes ] || ! holds "$@"; do
 		[ "$interrupted" = no ] || complain "interrupted" || return 1
-		((SECONDS - began < limit)) || complain "waited $limit s in vain for: $* ($found)" || return 1
+		((SECONDS - began < limit)) || complain "waited $limit s without success for: $* ($found)" || return 1
 		sleep 0.05
 	done
 	echo "$found"

@@ -80,7 +80,7 @@ take_nodes()
 			[ -n "$part" ] || continue
 			case $part in
 				ALL | all)
-					[ "$word $#" = "$part 1" ] || complain "\"$part\" names all nodes: nothing may stand beside it" || return 1
+					[ "$word $#" = "$part 1" ] || complain "\"$part\" names all nodes: it cannot be combined with others" || return 1
 					take_all_nodes
 					called_all=yes
 					return
@@ -94,7 +94,7 @@ take_nodes()
 					part=${marked_others[${part#F} - 1]}
 					;;
 			esac
-			is_node_id "$part" || complain "\"$part\" is no node: ids go from 0 to $((N_NODES - 1))" || return 1
+			is_node_id "$part" || complain "\"$part\" is not a node: IDs range from 0 to $((N_NODES - 1))" || return 1
 			case $seen in
 				*" $part "*) complain "node $part is named twice" || return 1 ;;
 			esac
