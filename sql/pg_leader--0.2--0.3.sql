@@ -3,6 +3,16 @@
 -- complain if script is sourced in psql, rather than via ALTER EXTENSION
 \echo Use "ALTER EXTENSION pg_leader UPDATE TO '0.3'" to load this file. \quit
 
+CREATE FUNCTION pg_leader_prepare_switchover(
+	node_id integer DEFAULT NULL,
+	check_only boolean DEFAULT false)
+RETURNS integer
+AS 'MODULE_PATHNAME', 'pg_leader_prepare_switchover'
+LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pg_leader_prepare_switchover(integer, boolean) IS
+'check and prepare a switchover without ending a session; returns the id of the successor';
+REVOKE ALL ON FUNCTION pg_leader_prepare_switchover(integer, boolean) FROM PUBLIC;
+
 -- Everybody may call it, like pg_leader_get_database().
 CREATE FUNCTION pg_leader_get_server_state(
 	OUT server_state text,

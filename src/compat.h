@@ -136,4 +136,11 @@ compat_summarized_lsn(void)
 #define compat_get_guc_variables(count)	(*(count) = GetNumConfigOptions(), get_guc_variables())
 #endif
 
+/* Of a PGPROC; 0 outside of a transaction. */
+#if PG_VERSION_NUM >= 170000
+#define compat_local_transaction_id(process)	((process)->vxid.lxid)
+#else
+#define compat_local_transaction_id(process)	((process)->lxid)
+#endif
+
 #endif							/* PG_LEADER_COMPAT_H */

@@ -42,6 +42,7 @@ extern char *config_allow_discard;	/* fork beyond which commits may be lost */
 extern int	config_max_saved_wal_mb;	/* of what rejoins have discarded */
 extern int	config_member_wal_keep_mb;	/* 0: no WAL is kept for members */
 extern int	config_stall_timeout_ms;	/* 0: a stalled primary stays */
+extern int	config_drain_timeout_ms;
 
 /* The parsed pg_leader.cluster; valid once settings_check_at_start() is done. */
 extern PeerList config_peers;

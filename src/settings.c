@@ -109,7 +109,8 @@ static GivenValue given_values[] = {
 	{"pg_leader.allow_discard", NULL},
 	{"pg_leader.max_saved_wal_size", NULL},
 	{"pg_leader.member_wal_keep_size", NULL},
-	{"pg_leader.stall_timeout", NULL}
+	{"pg_leader.stall_timeout", NULL},
+	{"pg_leader.switchover_drain_timeout", NULL}
 };
 
 /*-------------------------------------------------------------------------
@@ -442,6 +443,12 @@ define_failover(void)
 							"Zero disables the timeout.",
 							&config_stall_timeout_ms,
 							10000, 0, INT_MAX,
+							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.switchover_drain_timeout",
+							"Sets the time that running transactions have to finish in a switchover.",
+							"Zero terminates them at once.",
+							&config_drain_timeout_ms,
+							1000, 0, 60000,
 							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 }
 

@@ -212,12 +212,13 @@ foreach my $try (
 	[ 'enable_log',       'loud', $invalid ],
 	[ 'log_file', 'folder/',      $invalid, qr/does not end with "\/"\.$/ ],
 	[ 'log_file', 'x' x 1024,     $invalid, qr/at most 1023 characters/ ],
-	[ 'stall_timeout',        '-1',  qr/^-1 ms is outside / ],
-	[ 'max_saved_wal_size',   '-1',  qr/^-1 MB is outside / ],
-	[ 'member_wal_keep_size', '-1',  qr/^-1 MB is outside / ],
-	[ 'hook_timeout',         '-1',  qr/^-1 ms is outside / ],
-	[ 'hook_retry_interval',  '25h', qr/^90000000 ms is outside / ],
-	[ 'hook_repeat_interval', '25h', qr/^90000000 ms is outside / ])
+	[ 'stall_timeout',            '-1',  qr/^-1 ms is outside / ],
+	[ 'switchover_drain_timeout', '61s', qr/^61000 ms is outside / ],
+	[ 'max_saved_wal_size',       '-1',  qr/^-1 MB is outside / ],
+	[ 'member_wal_keep_size',     '-1',  qr/^-1 MB is outside / ],
+	[ 'hook_timeout',             '-1',  qr/^-1 ms is outside / ],
+	[ 'hook_retry_interval',      '25h', qr/^90000000 ms is outside / ],
+	[ 'hook_repeat_interval',     '25h', qr/^90000000 ms is outside / ])
 {
 	my ($name, $value, $message, $detail) = @$try;
 

@@ -19,6 +19,8 @@
 #include "failover/transition.h"
 #include "failover/walsenders.h"
 #include "failover/worker/archive.h"
+#include "failover/worker/checkpoint.h"
+#include "failover/worker/sessions.h"
 #include "failover/worker/switchover.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -30,6 +32,9 @@
 #include "utils/pidfile.h"
 
 #define LAUNCHER_ENDS_NS		CLOCK_NS_PER_S
+
+/* With few dirty buffers, it may still have to sync what the kernel holds. */
+#define SHORT_CHECKPOINT_NS		CLOCK_NS_PER_S
 
 /* A postmaster that stops has told all of its processes by then. */
 #define ALL_ARE_TOLD_NS			CLOCK_NS_PER_S
@@ -110,14 +115,35 @@ is_stopping(void)
 void
 shutdown_note_successor(void)
 {
-	bool		has_successor = false;
+	int			standbys = 0;
+	bool		has_successor;
 
 	if (RecoveryInProgress())
 		return;
-	for (int i = 0; i < config_peers.count && !has_successor; i++)
-		has_successor = walsenders_flushed_by(i) != InvalidXLogRecPtr;
+	for (int i = 0; i < config_peers.count; i++)
+		standbys += walsenders_flushed_by(i) != InvalidXLogRecPtr;
+	has_successor = standbys > config_peers.count / 2;
 	if (lifecycle_read().has_successor != has_successor)
 		LIFECYCLE_SET(has_successor, has_successor);
+}
+
+/* False: it would take long, or does. */
+static bool
+make_short_checkpoint(void)
+{
+	uint64		deadline_ns = clock_now_ns() + SHORT_CHECKPOINT_NS;
+	XLogRecPtr	request;
+
+	if (checkpoint_would_be_long())
+		return false;
+	request = checkpoint_request();
+	while (!checkpoint_is_done(request))
+	{
+		if (clock_now_ns() > deadline_ns)
+			return false;
+		wait_a_moment();
+	}
+	return true;
 }
 
 void
@@ -128,14 +154,18 @@ shutdown_close_primary(void)
 	origin_note_shutdown();
 	if (!lifecycle_has(GATE_OPEN) || !is_stopping())
 		return;
-	while (switchover_count_sessions(0) > 0)
+	while (sessions_signal(SESSIONS_ALL, 0) > 0)
 	{
 		if (shared_state_worker_pid(WORKER_LAUNCHER) != 0)
 			return;
 		wait_a_moment();
 	}
 	(void) transition_make(SET_OF(ON_SHUTDOWN));
-	RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_FORCE | CHECKPOINT_WAIT);
+	if (!make_short_checkpoint())
+	{
+		switchover_at_shutdown();
+		RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_FORCE | CHECKPOINT_WAIT);
+	}
 	archive_report();
 	(void) transition_make(SET_OF(ON_DATA_WRITTEN));
 

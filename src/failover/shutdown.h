@@ -4,7 +4,8 @@
  *		A primary whose server shuts down leads until its data is written.
  *
  * PostgreSQL sends its last record to the standbys before the postmaster exits, and only
- * then are they told (postmaster/shutdown_notice.h).  So nothing has to be rewound.
+ * then are they told (postmaster/shutdown_notice.h).  So nothing has to be rewound.  If the
+ * checkpoint would take long, the primary hands over without one (worker/switchover.h).
  *
  *-------------------------------------------------------------------------
  */

@@ -127,6 +127,8 @@ event_log_put_control(const ControlCall *call)
 		case CONTROL_FORGET_STATE:
 			control->request = LOG_REQUEST_FORGET_STATE;
 			break;
+		case CONTROL_CHECK_SWITCHOVER:
+		case CONTROL_PREPARE_SWITCHOVER:
 		case CONTROL_NONE:
 			return;
 	}

@@ -79,78 +79,6 @@ database_resume_mark(Drive *drive, DatabaseCarryOut carry_out)
 	carry_out();
 }
 
-/* Whom is this primary to hand over to, if it can?  RAFT_NO_NODE: to nobody. */
-static int32
-choose_successor(const Drive *drive, const ControlCall *call)
-{
-	const RaftView *view = &drive->view;
-	int32		successor = view->hand_over_to;
-	RaftPeerView peer;
-
-	if (call->request == CONTROL_TRANSFER)
-		successor = call->argument;
-	else if (call->request == CONTROL_STEP_DOWN)
-		successor = view->successor;
-	if (successor == RAFT_NO_NODE || !raft_peer_view(drive->node, successor, &peer) ||
-		!peer.is_eligible)
-		return RAFT_NO_NODE;
-	return successor;
-}
-
-/* With RAFT_NO_NODE, the request is withdrawn. */
-static void
-ask_for_switchover(int32 successor, pid_t requester)
-{
-	Lifecycle	present = lifecycle_read();
-	Lifecycle  *life;
-
-	if (successor == (present.wants_switchover ? present.successor : RAFT_NO_NODE))
-		return;
-	life = lifecycle_lock();
-	life->wants_switchover = successor != RAFT_NO_NODE;
-	life->successor = successor;
-	life->requester = requester;
-	shared_state_unlock();
-	ConditionVariableBroadcast(&shared_state->changed);
-}
-
-bool
-database_may_resign(Drive *drive, const ControlCall *call, DatabaseCarryOut carry_out)
-{
-	const RaftView *view = &drive->view;
-	RaftInput	input = {RAFT_INPUT_DATA};
-	RaftPeerView peer;
-	int32		successor;
-
-	if (view->role != RAFT_LEADER || view->data.state != RAFT_DATA_PRIMARY)
-		return true;
-	successor = choose_successor(drive, call);
-	ask_for_switchover(successor, call->requester_pid);
-	if (successor == RAFT_NO_NODE)
-		return true;
-	if (!lifecycle_has(GATE_CLOSED))
-		return false;
-	position_read(&input.of.data);
-	(void) drive_feed(drive, &input);
-	carry_out();
-	return raft_peer_view(drive->node, successor, &peer) &&
-		raft_compare_positions(&peer.position, &input.of.data.position) >= 0;
-}
-
-void
-database_end_caretaking(Drive *drive, DatabaseCarryOut carry_out)
-{
-	RaftInput	input = {RAFT_INPUT_TRANSFER};
-	ControlCall nobody = {0};
-
-	if (!database_may_resign(drive, &nobody, carry_out) ||
-		drive->view.hand_over_to == RAFT_NO_NODE)
-		return;
-	input.of.successor = drive->view.hand_over_to;
-	(void) drive_feed(drive, &input);
-	carry_out();
-}
-
 /*
  * Standbys tell their positions with each heartbeat only, so a shorter time than an
  * election timeout would show nothing.
@@ -240,7 +168,13 @@ bool
 database_complete_message(const RaftView *view, RaftMessage *message)
 {
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
+	{
+		Switchover	switchover = lifecycle_read().switchover;
+
 		message->commit_distance = commit_distance(message);
+		if (switchover.goal != SWITCHOVER_NONE && switchover.hurries_replay)
+			message->nonce = RAFT_REPLAY_NOW;
+	}
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 		message->replay_backlog = replay_backlog(message);
 
@@ -253,10 +187,16 @@ database_complete_message(const RaftView *view, RaftMessage *message)
 
 /* What a deposed primary says is committed is so all the same. */
 void
-database_learn_commit(const RaftMessage *message, RaftPosition *committed)
+database_read_message(const RaftMessage *message, RaftPosition *committed)
 {
 	RaftPosition position = message->position;
 
+	if (message->type == RAFT_MESSAGE_HEARTBEAT && message->nonce == RAFT_REPLAY_NOW &&
+		message->database == GetSystemIdentifier())
+	{
+		LIFECYCLE_SET(replay_now_ns, clock_now_ns());
+		ConditionVariableBroadcast(&shared_state->changed);
+	}
 	if (message->commit_distance == 0 || message->commit_distance > position.lsn ||
 		position.timeline != message->subject_term ||
 		message->database != GetSystemIdentifier())

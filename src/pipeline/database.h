@@ -5,9 +5,8 @@
  *		primary (pg_leader.failover).
  *
  * It tells the core of the data, and stands between the core and the failover
- * worker: that one asks whether the server may be promoted, and is asked to
- * close it before its leadership ends.  The requests and answers are in
- * shared/lifecycle.h.
+ * worker: that one asks whether the server may be promoted, or its data marked.  The
+ * requests and answers are in shared/lifecycle.h.
  *
  * For the ticker alone.  Each function may feed the core; then it calls
  * "carry_out", which does what the core has decided.
@@ -18,7 +17,6 @@
 #define PG_LEADER_DATABASE_H
 
 #include "pipeline/drive.h"
-#include "shared/control_slot.h"
 
 typedef void (*DatabaseCarryOut) (void);
 
@@ -39,17 +37,6 @@ extern void database_mark_data(Drive *drive, DatabaseCarryOut carry_out);
  * data, the failover worker relies on that mark, and this one must not clear it.
  */
 extern void database_resume_mark(Drive *drive, DatabaseCarryOut carry_out);
-
-/*
- * May this node do what an operator asks for?  A primary resigns when it has
- * closed and its successor has said that it has all.  False: that is yet to come,
- * and the failover worker is at it.
- */
-extern bool database_may_resign(Drive *drive, const ControlCall *call,
-								DatabaseCarryOut carry_out);
-
-/* A node that is never to lead does so until another one can. */
-extern void database_end_caretaking(Drive *drive, DatabaseCarryOut carry_out);
 
 /* pg_leader.stall_timeout as it applies, unless it is 0. */
 extern uint64 database_stall_timeout_ns(const RaftView *view);
@@ -76,7 +63,10 @@ extern bool database_is_replaced(const RaftDurable *durable);
  */
 extern bool database_complete_message(const RaftView *view, RaftMessage *message);
 
-/* Raise *committed to the commit position in a message that the core has accepted. */
-extern void database_learn_commit(const RaftMessage *message, RaftPosition *committed);
+/*
+ * Read those fields of a message that the core has accepted: raise *committed to its
+ * commit position, and pass RAFT_REPLAY_NOW on to the failover worker.
+ */
+extern void database_read_message(const RaftMessage *message, RaftPosition *committed);
 
 #endif							/* PG_LEADER_DATABASE_H */

@@ -11,6 +11,7 @@
 #include "config.h"
 #include "log/event_log.h"
 #include "pipeline/requests.h"
+#include "pipeline/switchover_request.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 
@@ -37,64 +38,82 @@ tell_ineligibility(const RaftNode *node, int peer_id, uint64 now_ns)
 	strlcpy(shared_state->control.detail, detail.data, SHARED_NOTE_SIZE);
 }
 
-void
-requests_serve(Drive *drive, DatabaseCarryOut carry_out, ServerLog *lines, HistoryWriter *history)
+/* Without a primary to close, the core answers at once. */
+static void
+ask_core(Drive *drive, ControlCall *call, ServerLog *lines, HistoryWriter *history)
 {
-	ControlSlot *control = &shared_state->control;
-	ControlCall call = {0};
+	uint64		term = drive->view.term;
 	RaftInput	input;
-	RaftView	before;
-	RaftView	after;
+	RaftPeerView peer;
 
-	if (!control_slot_take(control, &call))
-	{
-		if (config_failover)
-			database_end_caretaking(drive, carry_out);
-		return;
-	}
-	if (config_failover && !database_may_resign(drive, &call, carry_out))
-		return;
-
-	raft_view(drive->node, &before);
-	switch (call.request)
+	switch (call->request)
 	{
 		case CONTROL_STEP_DOWN:
 			input.type = RAFT_INPUT_STEP_DOWN;
 			input.of.reason = RAFT_REASON_STEP_DOWN;
-			call.result = drive_feed(drive, &input);
+			call->result = drive_feed(drive, &input);
 			break;
 		case CONTROL_TRANSFER:
 			input.type = RAFT_INPUT_TRANSFER;
-			input.of.successor = call.argument;
-			call.result = drive_feed(drive, &input);
-			if (call.result == RAFT_NOT_ELIGIBLE)
-				tell_ineligibility(drive->node, call.argument, input.now_ns);
+			input.of.successor = call->argument;
+			call->result = drive_feed(drive, &input);
+			break;
+		case CONTROL_CHECK_SWITCHOVER:
+		case CONTROL_PREPARE_SWITCHOVER:
+			if (drive->view.role != RAFT_LEADER)
+				call->result = RAFT_NOT_LEADER;
+			else if (raft_peer_view(drive->node, call->argument, &peer))
+				call->result = peer.is_eligible ? RAFT_OK : RAFT_NOT_ELIGIBLE;
 			break;
 		case CONTROL_FORGET_STATE:
 			input.type = RAFT_INPUT_FORGET_STATE;
-			call.result = drive_feed(drive, &input);
-			if (call.result == RAFT_OK)
+			call->result = drive_feed(drive, &input);
+			if (call->result == RAFT_OK)
 			{
 				server_log_forget_requested(lines);
-				history_forget_requested(history, before.term,
-										 call.requested_by);
+				history_forget_requested(history, term, call->requested_by);
 			}
 			break;
 		case CONTROL_NONE:
 			break;				/* nobody waits any more */
 	}
-	if (call.request != CONTROL_NONE)
-	{
-		current = &call;
-		event_log_control(&call);
-	}
-	carry_out();
-	current = NULL;
+	if (call->result == RAFT_NOT_ELIGIBLE)
+		tell_ineligibility(drive->node, call->argument, clock_now_ns());
+}
 
-	raft_view(drive->node, &after);
-	control->result = call.result;
-	control->wait_ns = clock_elapsed_ns(clock_now_ns(), after.forget_at_ns);
-	control->successor = before.successor;
-	control->term = before.term;
-	control_slot_answer(control, &call);
+void
+requests_serve(Drive *drive, DatabaseCarryOut carry_out, ServerLog *lines, HistoryWriter *history)
+{
+	ControlSlot *control = &shared_state->control;
+	ControlCall call = {0};
+
+	if (control_slot_take(control, &call))
+	{
+		RaftView	before;
+		RaftView	after;
+		int32		successor;
+
+		raft_view(drive->node, &before);
+		successor = before.successor;
+		if (!config_failover || !switchover_request_applies(drive, &call))
+			ask_core(drive, &call, lines, history);
+		else if (!switchover_request_serve(drive, &call, carry_out, &successor, control->detail))
+			return;
+		if (call.request != CONTROL_NONE)
+		{
+			current = &call;
+			event_log_control(&call);
+		}
+		carry_out();
+		current = NULL;
+
+		raft_view(drive->node, &after);
+		control->result = call.result;
+		control->wait_ns = clock_elapsed_ns(clock_now_ns(), after.forget_at_ns);
+		control->successor = successor;
+		control->term = before.term;
+		control_slot_answer(control, &call);
+	}
+	if (config_failover)
+		switchover_request_watch(drive, carry_out);
 }

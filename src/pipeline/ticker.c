@@ -208,7 +208,7 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 	event_log_result(result);
 	if (!config_failover || input->type != RAFT_INPUT_MESSAGE || result != RAFT_OK)
 		return;
-	database_learn_commit(&input->of.message, &ticker.publication.next.committed);
+	database_read_message(&input->of.message, &ticker.publication.next.committed);
 	if (peer_status_learn(&shared_state->failover.board, &input->of.message))
 		ConditionVariableBroadcast(&shared_state->changed);
 }

@@ -67,6 +67,10 @@ describe_call(const ControlCall *call)
 		case CONTROL_TRANSFER:
 			return psprintf("to hand leadership over to node %d",
 							call->argument);
+		case CONTROL_CHECK_SWITCHOVER:
+			return psprintf("to check a switchover to node %d", call->argument);
+		case CONTROL_PREPARE_SWITCHOVER:
+			return psprintf("to prepare a switchover to node %d", call->argument);
 		case CONTROL_FORGET_STATE:
 			return "to forget its lost state";
 		case CONTROL_STEP_DOWN:
@@ -89,6 +93,8 @@ detail_of_call(const ControlCall *call)
 		case RAFT_NOT_AMNESIAC:
 			return errdetail("The node refused because it has not lost its state.");
 		case RAFT_NOT_ELIGIBLE:
+			if (call->request == CONTROL_STEP_DOWN)
+				return errdetail("The node refused because no other node can take over.  %s", call->detail);
 			return errdetail("The node refused because node %d cannot take over.  %s",
 							 call->argument, call->detail);
 		default:
@@ -279,12 +285,15 @@ log_leader(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 	else if (event->leader != lines->node_id)
 	{
 		const char *after = end_leaderless_time(lines, event->at_ns);
+		RaftView	view;
 
-		lines->followed_term = event->term;
+		/* A former primary stays in its own term until it has restarted. */
+		raft_view(node, &view);
+		lines->followed_term = view.leader_id == event->leader ? view.leader_term : event->term;
 		if (event->standing == RAFT_MEMBER)
 			ereport(LOG,
 					(errmsg("node %d follows leader %d in term " UINT64_FORMAT "%s",
-							lines->node_id, event->leader, event->term,
+							lines->node_id, event->leader, lines->followed_term,
 							after)));
 		else if (event->leader != event->old_leader)
 			ereport(LOG,

@@ -35,7 +35,9 @@ typedef enum ControlRequest
 	CONTROL_NONE = 0,
 	CONTROL_STEP_DOWN,
 	CONTROL_TRANSFER,			/* argument: the node that is to lead */
-	CONTROL_FORGET_STATE
+	CONTROL_FORGET_STATE,
+	CONTROL_CHECK_SWITCHOVER,	/* argument: as for TRANSFER */
+	CONTROL_PREPARE_SWITCHOVER	/* likewise */
 } ControlRequest;
 
 /* Who asks. */

@@ -42,20 +42,9 @@ lifecycle_write_status(void)
 	if ((gates & (GATE_OPENING | GATE_WRITE)) == 0 ||
 		lease_cell_valid_term(&shared_state->lease, NULL) == 0)
 		return WRITES_REFUSED;
+	if ((gates & GATE_ENDING) != 0)
+		return WRITES_ENDING;
 	return (gates & GATE_WRITE) != 0 ? WRITES_TAKEN : WRITES_DEFERRED;
-}
-
-void
-lifecycle_release_requester(pid_t session)
-{
-	Lifecycle  *life;
-
-	if (lifecycle_read().requester != session)
-		return;
-	life = lifecycle_lock();
-	if (life->requester == session)
-		life->requester = 0;
-	shared_state_unlock();
 }
 
 /* Messages of libpq's have several lines, and monitoring may read only one. */

@@ -49,6 +49,36 @@ typedef struct ReceiverReport
 	uint64		lacking_at;
 } ReceiverReport;
 
+/* How far a switchover is to go; each includes those before. */
+typedef enum SwitchoverGoal
+{
+	SWITCHOVER_NONE = 0,
+	SWITCHOVER_CHECK,			/* changes nothing */
+	SWITCHOVER_PREPARE,			/* a checkpoint, and the standbys' replay */
+	SWITCHOVER_RESIGN
+} SwitchoverGoal;
+
+typedef enum SwitchoverVerdict
+{
+	SWITCHOVER_PENDING = 0,
+	SWITCHOVER_READY,
+	SWITCHOVER_REFUSED			/* NOTE_SWITCHOVER says why */
+} SwitchoverVerdict;
+
+/* The ticker asks (pipeline/switchover_request.h), the failover worker answers. */
+typedef struct Switchover
+{
+	uint64		number;			/* grows with each attempt */
+	uint64		call_number;	/* of the ControlCall; 0: nobody has asked */
+	SwitchoverGoal goal;
+	int32		successor;
+	pid_t		requester;		/* the session that awaits the answer; or 0 */
+
+	SwitchoverVerdict verdict;
+	bool		hurries_replay; /* heartbeats carry RAFT_REPLAY_NOW */
+	bool		needs_own_vote; /* which this node has only after its restart */
+} Switchover;
+
 typedef struct Lifecycle
 {
 	ServerState state;
@@ -70,10 +100,15 @@ typedef struct Lifecycle
 
 	/* Set by the ticker. */
 	bool		is_marked;		/* durably, as GATE_MARK asks */
-	bool		wants_switchover;
-	int32		successor;
-	pid_t		requester;		/* the session that awaits the answer; or 0 */
+	uint64		replay_now_ns;	/* when RAFT_REPLAY_NOW last came; 0: never */
 
+	/*
+	 * Set by the failover worker: 1 + who has all WAL of this stopping
+	 * primary.
+	 */
+	int32		stop_successor;
+
+	Switchover	switchover;
 	ReceiverReport receiver;
 } Lifecycle;
 
@@ -84,6 +119,7 @@ typedef enum NoteTopic
 	NOTE_SERVICE,				/* why this primary cannot serve */
 	NOTE_LOGIN,					/* why it cannot log in at another node */
 	NOTE_DIFFERENCE,			/* a setting that differs between nodes */
+	NOTE_SWITCHOVER,			/* what a switchover waits for */
 	NOTE_KEPT_WAL,				/* for whom no WAL is kept */
 	NOTE_REJOIN,				/* what would make a rejoin fail */
 	NOTE_ARCHIVE
@@ -95,6 +131,7 @@ typedef enum WriteStatus
 {
 	WRITES_REFUSED,
 	WRITES_DEFERRED,			/* until the first record is committed */
+	WRITES_ENDING,				/* only of transactions that are running */
 	WRITES_TAKEN
 } WriteStatus;
 
@@ -115,9 +152,6 @@ extern bool lifecycle_has(uint32 gate);
 
 /* The definition of "takes writes", for commits, SQL and pg_leaderctl.  Lock-free. */
 extern WriteStatus lifecycle_write_status(void);
-
-/* The session has its answer, so a switchover need not wait for it any more. */
-extern void lifecycle_release_requester(pid_t session);
 
 /* An empty sentence ends the note. */
 extern void failover_note_set(NoteTopic topic, const char *sentence);

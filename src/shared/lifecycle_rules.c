@@ -135,14 +135,14 @@ const ServerStateRules lifecycle_states[SERVER_STATES] = {
 	},
 	[SERVER_SWITCHOVER] = {
 		.name = "switchover",
-		.gates = PRIMARY_GATES,
-		.waits_for = "the end of all sessions, and its successor to receive all WAL",
-		.limit = "7 s",
+		.gates = PRIMARY_GATES | GATE_WRITE | GATE_ENDING,
+		.waits_for = "running transactions, and its successor to receive all WAL",
+		.limit = "`pg_leader.switchover_drain_timeout` + 2 s",
 		.at_limit = ON_SWITCHOVER_FAILED
 	},
 	[SERVER_HANDED_OVER] = {
 		.name = "handed over",
-		.gates = PRIMARY_GATES | GATE_CLOSED,
+		.gates = PRIMARY_GATES | GATE_ENDING,
 		.waits_for = "its own resignation",
 		.limit = "2 s",
 		.at_limit = ON_SWITCHOVER_FAILED
@@ -156,7 +156,7 @@ const ServerStateRules lifecycle_states[SERVER_STATES] = {
 	[SERVER_STOPPING] = {
 		.name = "stopping",
 		.kept_gates = PRIMARY_GATES | GATE_WRITE,
-		.waits_for = "a checkpoint"
+		.waits_for = "a checkpoint, or its successor to receive all WAL"
 	},
 	[SERVER_STOPPED] = {
 		.name = "stopped",
@@ -232,7 +232,7 @@ const ServerTransition lifecycle_transitions[] = {
 	{SERVING, ON_SWITCHOVER, SERVER_SWITCHOVER},
 	{IN(SWITCHOVER), ON_SUCCESSOR_READY, SERVER_HANDED_OVER},
 	{CLOSING, ON_SWITCHOVER_FAILED, SERVER_PRIMARY},
-	{SERVING | IN(DEMOTING), ON_SHUTDOWN, SERVER_STOPPING},
+	{SERVING | IN(SWITCHOVER) | IN(DEMOTING), ON_SHUTDOWN, SERVER_STOPPING},
 	{IN(STOPPING), ON_DATA_WRITTEN, SERVER_STOPPED},
 
 	/* The former worker has failed halfway. */

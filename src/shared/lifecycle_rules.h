@@ -95,8 +95,8 @@ typedef uint64_t ServerSet;
 #define GATE_OPEN			0x10	/* the timeline's first record is
 									 * committed */
 #define GATE_WRITE			0x20	/* with the lease, writes are taken */
-#define GATE_CLOSED			0x40	/* the WAL is complete, so the node may
-									 * resign */
+#define GATE_CLOSED			0x40	/* a stopping primary has written its data */
+#define GATE_ENDING			0x80	/* no new transactions begin */
 
 /* What the failover worker watches to see that a state makes progress. */
 typedef enum ServerMeasure

@@ -39,7 +39,7 @@
 /* How long an acting function waits for its turn and for the answer. */
 #define REQUEST_TIMEOUT_NS		(10 * CLOCK_NS_PER_S)
 
-/* A primary writes a checkpoint before it hands over. */
+/* More than all stages of a switchover together, each of which has its limit. */
 #define HANDOVER_TIMEOUT_NS		(300 * CLOCK_NS_PER_S)
 
 /* While waiting, look this often whether the ticker still runs. */
@@ -69,6 +69,7 @@ PG_FUNCTION_INFO_V1(pg_leader_fencing_token);
 PG_FUNCTION_INFO_V1(pg_leader_wait);
 PG_FUNCTION_INFO_V1(pg_leader_step_down);
 PG_FUNCTION_INFO_V1(pg_leader_transfer);
+PG_FUNCTION_INFO_V1(pg_leader_prepare_switchover);
 PG_FUNCTION_INFO_V1(pg_leader_forget_state);
 
 /*-------------------------------------------------------------------------
@@ -474,6 +475,18 @@ hint_at_leader(void)
 }
 
 static void
+report_refusal(int32 successor, const char *detail)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 successor == RAFT_NO_NODE ? errmsg("no other node can take over leadership") :
+			 errmsg("node %d cannot take over leadership", successor),
+			 errdetail_internal("%s", detail),
+			 errhint("Node %d still leads.  pg_leader_peers.rank shows which nodes can take over.",
+					 config_node_id)));
+}
+
+static void
 report_not_leader(void)
 {
 	ereport(ERROR,
@@ -494,10 +507,11 @@ pg_leader_step_down(PG_FUNCTION_ARGS)
 	send_request(CONTROL_STEP_DOWN, 0, &answer);
 	if (answer.result == RAFT_NOT_LEADER)
 		report_not_leader();
+	if (answer.result == RAFT_NOT_ELIGIBLE)
+		report_refusal(answer.successor, answer.detail);
 	if (answer.result != RAFT_OK)
 		elog(ERROR, "step-down was refused with result %d", answer.result);
 
-	lifecycle_release_requester(MyProcPid);
 	if (answer.successor == RAFT_NO_NODE)
 		PG_RETURN_NULL();
 	PG_RETURN_INT32(answer.successor);
@@ -529,6 +543,18 @@ read_successor(FunctionCallInfo fcinfo)
 	return successor;
 }
 
+static int32
+read_first_successor(void)
+{
+	PublishedState *state = palloc(sizeof(PublishedState));
+
+	if (!shared_state_read(state) || state->raft.role != RAFT_LEADER)
+		report_not_leader();
+	if (state->raft.successor == RAFT_NO_NODE)
+		report_refusal(RAFT_NO_NODE, "No standby can be elected.");
+	return state->raft.successor;
+}
+
 /* Wait for who leads after that term; RAFT_NO_NODE: nobody, up to now. */
 static int
 wait_for_next_leader(uint64 term)
@@ -555,6 +581,7 @@ pg_leader_transfer(PG_FUNCTION_ARGS)
 	Answer		answer;
 	int32		successor;
 	int			leader_id;
+	bool		needs_own_vote;
 
 	sql_functions_check_running();
 	successor = read_successor(fcinfo);
@@ -565,23 +592,23 @@ pg_leader_transfer(PG_FUNCTION_ARGS)
 	if (answer.result == RAFT_NOT_LEADER)
 		report_not_leader();
 	if (answer.result == RAFT_NOT_ELIGIBLE)
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("node %d cannot take over leadership", successor),
-				 errdetail_internal("%s", answer.detail),
-				 errhint("Node %d still leads.  pg_leader_peers.rank shows which nodes can take over.",
-						 config_node_id)));
+		report_refusal(successor, answer.detail);
 	if (answer.result != RAFT_OK)
 		elog(ERROR, "transfer was refused with result %d", answer.result);
 
-	leader_id = wait_for_next_leader(answer.term);
-	lifecycle_release_requester(MyProcPid);
+	/*
+	 * No leader is elected before this server restarts, and this session
+	 * ends.
+	 */
+	needs_own_vote = config_failover && lifecycle_read().switchover.needs_own_vote;
+	leader_id = needs_own_vote ? RAFT_NO_NODE : wait_for_next_leader(answer.term);
 	if (leader_id == RAFT_NO_NODE)
 	{
 		ereport(WARNING,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("node %d has handed leadership over to node %d, but no new leader is known yet",
 						config_node_id, successor),
+				 needs_own_vote ? errdetail("The election needs the vote of this node, which restarts first.") : 0,
 				 errhint("Check pg_leader_status for the reason.")));
 		PG_RETURN_NULL();
 	}
@@ -591,6 +618,28 @@ pg_leader_transfer(PG_FUNCTION_ARGS)
 				 errmsg("node %d has handed leadership over to node %d, but node %d was elected",
 						config_node_id, successor, leader_id)));
 	PG_RETURN_INT32(leader_id);
+}
+
+Datum
+pg_leader_prepare_switchover(PG_FUNCTION_ARGS)
+{
+	bool		check_only = PG_ARGISNULL(1) || PG_GETARG_BOOL(1);
+	Answer		answer;
+	int32		successor;
+
+	sql_functions_check_running();
+	successor = PG_ARGISNULL(0) ? read_first_successor() : read_successor(fcinfo);
+	if (shared_state_worker_pid(WORKER_TICKER) == 0)
+		report_no_ticker();
+
+	send_request(check_only ? CONTROL_CHECK_SWITCHOVER : CONTROL_PREPARE_SWITCHOVER, successor, &answer);
+	if (answer.result == RAFT_NOT_LEADER)
+		report_not_leader();
+	if (answer.result == RAFT_NOT_ELIGIBLE)
+		report_refusal(successor, answer.detail);
+	if (answer.result != RAFT_OK)
+		elog(ERROR, "switchover was refused with result %d", answer.result);
+	PG_RETURN_INT32(successor);
 }
 
 Datum

@@ -152,7 +152,7 @@ static const Case cases[] = {
 	NOT_YET "; " COMMITS_WAIT "; this server (state \"awaiting quorum\") has waited 20.0 s for enough standbys to confirm its first record; "
 	AT_RISK(0) "; node 1 does not stream from this node; node 2 does not stream from this node"},
 	{3, ON_PRIMARY, {SWITCHOVER},
-	"this server (state \"switchover\") has waited 20.0 s for the end of all sessions, and its successor to receive all WAL"},
+	"this server (state \"switchover\") has waited 20.0 s for running transactions, and its successor to receive all WAL"},
 };
 
 static RaftView view;

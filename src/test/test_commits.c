@@ -519,7 +519,7 @@ test_no_commit_without_the_lease(void **state)
 	/* Nor during a handover: the successor is to have all that there is. */
 	shared_fixture_publish(SELF, TERM, CLOCK_NS_PER_S);
 	assert_int_equal(lifecycle_write_status(), WRITES_TAKEN);
-	shared_fixture_enter(SERVER_SWITCHOVER);
+	shared_fixture_enter(SERVER_HANDED_OVER);
 	assert_int_equal(lifecycle_write_status(), WRITES_REFUSED);
 	ASSERT_ERROR(commit(NULL), "does not hold the lease");
 	ASSERT_ERROR(commits_begin_second_phase(), "does not hold the lease");

@@ -1,11 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * test_database.c
- *		Unit tests of how the ticker has a primary hand over, or give up.
+ *		Unit tests of what the ticker does for a replicated database.
  *
- * If this broke, a primary that is asked to step down would go at once, though
- * somebody could take over: its last records would be nobody else's, and it would
- * have to be rewound.
+ * If this broke, a primary whose WAL reaches nobody would lead on, or nodes would
+ * learn a commit position that is too high.
  *
  *-------------------------------------------------------------------------
  */
@@ -27,8 +26,6 @@
 #include "raft/test/core_fixture.h"
 #include "shared_fixture.h"
 
-#define SUCCESSOR		2
-#define REQUESTER_PID	100
 #define END				UINT64CONST(0x3000100)	/* of what was written */
 #define DATABASE		4711
 
@@ -114,60 +111,6 @@ tear_down(void **state)
 	return 0;
 }
 
-static uint32
-asked_successor(void)
-{
-	return shared_state->lifecycle.wants_switchover ? 1 + shared_state->lifecycle.successor : 0;
-}
-
-/* It acknowledges the present round, having all up to that place. */
-static void
-hear_successor(uint64 lsn)
-{
-	RaftMessage message = core_ack_message(&core, SUCCESSOR, 1, PROMISE_NS);
-
-	message.data_state = RAFT_DATA_STANDBY;
-	message.position = core_position(core.data.position.timeline, lsn);
-	core_receive(&core, &message);
-	drive.view = core_view(&core);
-}
-
-static void
-test_successor_without_rank_is_waited_for(void **state)
-{
-	const ControlCall call = {
-		.request = CONTROL_TRANSFER,.argument = SUCCESSOR,.requester_pid = REQUESTER_PID
-	};
-
-	/* Nobody to wait for: the core says why not. */
-	assert_true(database_may_resign(&drive, &call, carry_out));
-	assert_int_equal(asked_successor(), 0);
-
-	hear_successor(core.data.position.lsn);
-	assert_int_equal(core_peer(&core, SUCCESSOR).rank, RAFT_NO_RANK);
-	assert_false(database_may_resign(&drive, &call, carry_out));
-	assert_int_equal(asked_successor(), 1 + SUCCESSOR);
-	assert_int_equal(shared_state->lifecycle.requester, REQUESTER_PID);
-}
-
-static void
-test_primary_goes_when_successor_has_all(void **state)
-{
-	const ControlCall call = {.request = CONTROL_TRANSFER,.argument = SUCCESSOR};
-	uint64		end = core.data.position.lsn;
-
-	hear_successor(end);
-	assert_false(database_may_resign(&drive, &call, carry_out));
-
-	/* The last record, of which it has not told yet. */
-	core.data.position.lsn = end + 8;
-	shared_fixture_enter(SERVER_HANDED_OVER);
-	assert_false(database_may_resign(&drive, &call, carry_out));
-	assert_int_equal(carried_out, 1);
-	hear_successor(end + 8);
-	assert_true(database_may_resign(&drive, &call, carry_out));
-}
-
 /* Does it lead on, when both standbys have stayed at that place for so long? */
 static bool
 outlasts(uint64 length_ns, uint64 lsn)
@@ -236,7 +179,7 @@ learnt_from(RaftMessage message)
 {
 	RaftPosition committed = {0, 0};
 
-	database_learn_commit(&message, &committed);
+	database_read_message(&message, &committed);
 	return committed.lsn;
 }
 
@@ -273,7 +216,7 @@ test_commit_position_only_grows(void **state)
 	RaftPosition committed = {0, 0};
 
 	for (int i = 0; i < lengthof(heartbeats); i++)
-		database_learn_commit(&heartbeats[i], &committed);
+		database_read_message(&heartbeats[i], &committed);
 	assert_int_equal(committed.timeline, 7);
 	assert_int_equal(committed.lsn, END);
 }
@@ -300,10 +243,6 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_successor_without_rank_is_waited_for,
-										set_up, tear_down),
-		cmocka_unit_test_setup_teardown(test_primary_goes_when_successor_has_all,
-										set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_stalled_primary_resigns,
 										set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_stall_timeout_is_off,

@@ -43,6 +43,8 @@ test_writes_need_the_lease_and_the_state(void **state)
 			expected = WRITES_TAKEN;
 		else if (server == SERVER_PROMOTING || server == SERVER_AWAITING_QUORUM)
 			expected = WRITES_DEFERRED;
+		else if (server == SERVER_SWITCHOVER)
+			expected = WRITES_ENDING;
 		shared_fixture_enter(SERVER_STARTING);
 		shared_fixture_enter(server);
 		shared_fixture_publish(SELF, TERM + server, CLOCK_NS_PER_S);
@@ -50,17 +52,6 @@ test_writes_need_the_lease_and_the_state(void **state)
 		now_ns += 2 * CLOCK_NS_PER_S;
 		assert_int_equal(lifecycle_write_status(), WRITES_REFUSED);
 	}
-}
-
-/* Another session that ends does not answer for the one that has asked. */
-static void
-test_only_the_requester_is_released(void **state)
-{
-	LIFECYCLE_SET(requester, 4711);
-	lifecycle_release_requester(4712);
-	assert_int_equal(lifecycle_read().requester, 4711);
-	lifecycle_release_requester(4711);
-	assert_int_equal(lifecycle_read().requester, 0);
 }
 
 static void
@@ -91,7 +82,6 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_writes_need_the_lease_and_the_state),
-		TEST(test_only_the_requester_is_released),
 		TEST(test_note_is_one_line_within_its_topic),
 	};
 

@@ -27,7 +27,10 @@
 #include "failover/origin.h"
 #include "failover/shutdown.h"
 #include "failover/worker/archive.h"
+#include "failover/worker/checkpoint.h"
 #include "failover/worker/switchover.h"
+#include "failover/worker/switchover_check.h"
+#include "miscadmin.h"
 #include "postmaster/bgwriter.h"
 #include "postmaster/interrupt.h"
 #include "replication/walsender.h"
@@ -36,7 +39,9 @@
 #include "storage/fd.h"
 #include "storage/proc.h"
 #include "storage/procarray.h"
+#include "utils/memutils.h"
 #include "utils/pidfile.h"
+#include "utils/wait_event.h"
 
 #define TERM			7
 #define SUCCESSOR		1
@@ -47,10 +52,17 @@ enum
 {
 	REQUESTER,					/* has asked for it */
 	CLIENT,
-	SLOW_CLIENT,				/* only where a test says so */
 	WALSENDER,					/* serves the successor */
 	CHECKPOINTER,				/* connected to no database */
 	PROCESS_COUNT
+};
+
+/* What becomes of the server. */
+enum
+{
+	END_NONE,
+	END_RESTART,
+	END_IMMEDIATE
 };
 
 #define PID(process)	(100 + (process))
@@ -61,8 +73,9 @@ static WalSndCtlData *wal_sender_memory;
 
 static void (*meanwhile) (void);
 static int	sleeps;
-static bool client_is_stuck;
-static bool has_stood_still;	/* nobody could write */
+static int	late_records;		/* each is inserted right after a flush */
+static bool has_dirty_buffers;
+static bool is_refused;
 static int	checkpoints;
 static int	workers_let_go;
 static sigjmp_buf exit_point;
@@ -73,6 +86,14 @@ volatile sig_atomic_t ShutdownRequestPending = false;
 PROC_HDR   *ProcGlobal = &proc_header;
 WalSndCtlData *WalSndCtl;
 int			max_wal_senders = 1;
+pid_t		PostmasterPid = 99;
+MemoryContext TopMemoryContext;
+
+void *
+MemoryContextAllocZero(MemoryContext context, Size size)
+{
+	return calloc(1, size);
+}
 
 int
 s_lock(volatile slock_t *lock, const char *file, int line, const char *func)
@@ -97,7 +118,7 @@ GetFlushRecPtr(TimeLineID *insertTLI)
 PGPROC *
 BackendPidGetProc(int pid)
 {
-	return &processes[pid - PID(0)];
+	return pid != 0 && processes[pid - PID(0)].pid == pid ? &processes[pid - PID(0)] : NULL;
 }
 
 /* PostgreSQL says where the next record would begin, and has written up to "end". */
@@ -115,6 +136,53 @@ void
 XLogFlush(XLogRecPtr RecPtr)
 {
 	assert_true(RecPtr <= end);
+	if (late_records > 0)
+	{
+		late_records--;
+		next_record = end += 64;
+	}
+}
+
+XLogRecPtr
+checkpoint_request(void)
+{
+	checkpoints++;
+	return END;
+}
+
+bool
+checkpoint_is_done(XLogRecPtr request)
+{
+	return true;
+}
+
+bool
+checkpoint_would_be_long(void)
+{
+	return has_dirty_buffers;
+}
+
+bool
+switchover_check_advance(const Turn *turn)
+{
+	return true;
+}
+
+bool
+switchover_check_others_suffice(const PublishedState *published, int32 successor)
+{
+	return true;
+}
+
+void
+switchover_check_conclude(const Switchover *switchover, SwitchoverVerdict verdict)
+{
+}
+
+void
+switchover_check_refuse(const Switchover *switchover, const char *reason)
+{
+	is_refused = true;
 }
 
 void
@@ -174,16 +242,16 @@ FreeFile(FILE *file)
 int
 kill(pid_t pid, int signal_number)
 {
+	if (pid == PostmasterPid)
+	{
+		assert_int_equal(signal_number, SIGQUIT);
+		siglongjmp(exit_point, END_IMMEDIATE);
+	}
 	assert_int_equal(signal_number, SIGTERM);
 	if (pid == TICKER_PID)
 		workers_let_go++;
 	else
-	{
-		assert_true(pid == PID(CLIENT) || pid == PID(SLOW_CLIENT));
-		assert_int_equal(shared_state->lifecycle.state, SERVER_SWITCHOVER);
-		if (pid == PID(CLIENT) && !client_is_stuck)
-			processes[CLIENT].pid = 0;
-	}
+		assert_int_equal(pid, PID(CLIENT));
 	return 0;
 }
 
@@ -191,7 +259,7 @@ void
 _exit(int status)
 {
 	assert_int_equal(status, 2);
-	siglongjmp(exit_point, 1);
+	siglongjmp(exit_point, END_RESTART);
 }
 
 /* A primary that takes writes, and has been asked to hand over. */
@@ -202,13 +270,15 @@ set_up(void **state)
 	shared_fixture_publish(SELF, TERM, CLOCK_NS_PER_S);
 	config_failover = true;
 	shared_fixture_enter(SERVER_PRIMARY);
-	shared_state->lifecycle.wants_switchover = true;
-	shared_state->lifecycle.successor = SUCCESSOR;
-	shared_state->lifecycle.requester = PID(REQUESTER);
+	shared_state->published.raft.successor = SUCCESSOR;
+	shared_state->lifecycle.switchover.number = 1;
+	shared_state->lifecycle.switchover.successor = SUCCESSOR;
+	shared_state->lifecycle.switchover.requester = PID(REQUESTER);
 	pg_atomic_write_u32(&shared_state->failover.followers[SUCCESSOR], PID(WALSENDER));
 	for (int i = 0; i < PROCESS_COUNT; i++)
 	{
 		processes[i].pid = PID(i);
+		processes[i].wait_event_info = 0;
 		processes[i].databaseId = i == CHECKPOINTER ? InvalidOid : 5;
 	}
 	if (wal_sender_memory == NULL)
@@ -218,10 +288,10 @@ set_up(void **state)
 	WalSndCtl->walsnds[0].flush = END - 1;
 	next_record = end = END;
 	meanwhile = NULL;
+	postmaster_status = PM_STATUS_READY;
 	ShutdownRequestPending = false;
-	processes[SLOW_CLIENT].pid = 0;
-	client_is_stuck = has_stood_still = false;
-	sleeps = checkpoints = workers_let_go = 0;
+	has_dirty_buffers = is_refused = false;
+	late_records = sleeps = checkpoints = workers_let_go = 0;
 	return 0;
 }
 
@@ -233,9 +303,28 @@ tear_down(void **state)
 }
 
 static bool
-is_closed(void)
+is_ready(void)
 {
-	return shutdown_has_closed();
+	return shared_state->lifecycle.state == SERVER_HANDED_OVER || shared_state->lifecycle.stop_successor != 0;
+}
+
+/* Nothing may be written until the server has ended, so the lock stays held. */
+static int
+outcome_of(void (*action) (void))
+{
+	switch (sigsetjmp(exit_point, 0))
+	{
+		case END_NONE:
+			action();
+			assert_int_equal(locks_held, 0);
+			return END_NONE;
+		case END_RESTART:
+			assert_int_equal(locks_held--, 1);
+			return END_RESTART;
+		default:
+			assert_int_equal(locks_held--, 1);
+			return END_IMMEDIATE;
+	}
 }
 
 /* ----------
@@ -243,49 +332,48 @@ is_closed(void)
  * ----------
  */
 
-/* The last record arrives, then the ticker's word that it has resigned. */
+static void
+switch_over(void)
+{
+	static Turn turn;
+
+	turn.life = lifecycle_read();
+	(void) switchover_prepare(&turn);
+	turn.life = lifecycle_read();
+	(void) switchover_close(&turn);
+}
+
+/* The last record arrives, the ticker resigns, and the requester hears of the election. */
 static void
 successor_catches_up(void)
 {
-	switch (sleeps)
+	if (sleeps <= 12)
+		assert_int_equal(is_ready(), sleeps > 10);
+	if (sleeps == 10)
+		WalSndCtl->walsnds[0].flush = end;
+	if (sleeps == 12)
 	{
-		case 10:
-			assert_false(is_closed());
-			WalSndCtl->walsnds[0].flush = end;
-			break;
-		case 12:
-			assert_true(is_closed());
-			assert_int_equal(locks_held, 1);
-			shared_fixture_publish(RAFT_NO_NODE, TERM, 0);
-			shared_state->published.raft.must_stop = true;
-			break;
-		case 14:
-			shared_state->lifecycle.requester = 0;
-			shared_state->published.raft.leader_id = SUCCESSOR;
-			break;
-		default:
-			assert_int_equal(is_closed(), sleeps > 10);
+		shared_fixture_publish(RAFT_NO_NODE, TERM, 0);
+		shared_state->published.raft.must_stop = true;
+	}
+	if (sleeps == 14)
+	{
+		shared_state->published.raft.leader_id = SUCCESSOR;
+		shared_state->published.raft.leader_term = TERM + 1;
+	}
+	if (sleeps == 100)
+	{
+		processes[REQUESTER].wait_event_info = WAIT_EVENT_CLIENT_READ;
+		shared_state->published.peers[SUCCESSOR].position.timeline = TERM + 1;
 	}
 }
 
 static void
 test_successor_has_all_before_the_primary_goes(void **state)
 {
-	volatile bool has_left = true;
-
 	meanwhile = successor_catches_up;
-	if (sigsetjmp(exit_point, 0) == 0)
-	{
-		(void) switchover_carry_out();
-		has_left = false;
-	}
-	assert_true(has_left);
-	assert_true(sleeps >= 14);
-	assert_int_equal(checkpoints, 1);
-
-	/* Nothing is written until the server has ended. */
-	assert_int_equal(locks_held, 1);
-	locks_held = 0;
+	assert_int_equal(outcome_of(switch_over), END_RESTART);
+	assert_int_equal(sleeps, 100);
 }
 
 /* The last record fills a page, or a whole segment. */
@@ -306,14 +394,21 @@ test_last_record_ends_with_its_page(void **state)
 	}
 }
 
-/* It takes writes again, and tries once more. */
+/* The successor has all that was flushed, but a page write may have taken more along. */
+static void
+test_record_between_flush_and_lock(void **state)
+{
+	WalSndCtl->walsnds[0].flush = END;
+	late_records = 2;
+	test_successor_has_all_before_the_primary_goes(state);
+}
+
 static void
 test_successor_that_does_not_catch_up(void **state)
 {
-	assert_true(switchover_carry_out());
-	assert_false(is_closed());
+	assert_int_equal(outcome_of(switch_over), END_NONE);
 	assert_int_equal(shared_state->lifecycle.state, SERVER_PRIMARY);
-	assert_int_equal(locks_held, 0);
+	assert_true(is_refused);
 }
 
 /* The walsender that counts is that of the successor's present connection. */
@@ -322,69 +417,35 @@ test_successor_that_has_gone(void **state)
 {
 	WalSndCtl->walsnds[0].flush = END;
 	pg_atomic_write_u32(&shared_state->failover.followers[SUCCESSOR], PID(WALSENDER) + 1);
-	assert_true(switchover_carry_out());
-	assert_false(is_closed());
-}
-
-static void
-expect_no_end(void)
-{
-	assert_false(is_closed());
-	assert_int_equal(locks_held, 0);
-}
-
-static void
-test_session_that_does_not_end(void **state)
-{
-	client_is_stuck = true;
-	WalSndCtl->walsnds[0].flush = END;
-	meanwhile = expect_no_end;
-	assert_true(switchover_carry_out());
-	assert_int_equal(shared_state->lifecycle.state, SERVER_PRIMARY);
-}
-
-static void
-connect_again(void)
-{
-	if (sleeps == 1)
-		processes[CLIENT].pid = PID(CLIENT);
-	else if (sleeps == 3)
-		processes[SLOW_CLIENT].pid = 0;
-	has_stood_still |= locks_held > 0;
-}
-
-/* As those of a connection pool do, while others still end. */
-static void
-test_clients_that_connect_again(void **state)
-{
-	processes[SLOW_CLIENT].pid = PID(SLOW_CLIENT);
-	meanwhile = connect_again;
-	assert_true(switchover_carry_out());
-	assert_true(has_stood_still);
+	assert_int_equal(outcome_of(switch_over), END_NONE);
+	assert_int_equal(shared_state->lifecycle.cause, ON_SWITCHOVER_FAILED);
+	assert_true(sleeps <= 2000);
 }
 
 static void
 withdraw_request(void)
 {
-	shared_state->lifecycle.wants_switchover = false;
+	shared_state->lifecycle.switchover.number++;
 }
 
-/* The ticker may have resigned as well, and its call of the latch is used up. */
 static void
 test_request_that_is_withdrawn(void **state)
 {
 	meanwhile = withdraw_request;
-	assert_true(switchover_carry_out());
-	assert_false(switchover_carry_out());
+	assert_int_equal(outcome_of(switch_over), END_NONE);
+	assert_int_equal(shared_state->lifecycle.state, SERVER_PRIMARY);
+	assert_int_equal(sleeps, 1);
+	assert_false(is_refused);
 }
 
+/* Status 2 would make a failure of the shutdown. */
 static void
-test_nobody_is_to_take_over(void **state)
+test_shutdown_during_a_switchover(void **state)
 {
-	shared_state->lifecycle.wants_switchover = false;
-	assert_false(switchover_carry_out());
-	assert_int_equal(checkpoints, 0);
-	assert_int_equal(processes[CLIENT].pid, PID(CLIENT));
+	meanwhile = successor_catches_up;
+	postmaster_status = PM_STATUS_STOPPING;
+	ShutdownRequestPending = true;
+	assert_int_equal(outcome_of(switch_over), END_IMMEDIATE);
 }
 
 /* ----------
@@ -414,13 +475,44 @@ test_workers_stay_until_all_is_written(void **state)
 	assert_true(shutdown_may_exit());
 }
 
+static void
+test_long_checkpoint_is_left_out(void **state)
+{
+	processes[CLIENT].pid = 0;
+	has_dirty_buffers = true;
+	meanwhile = successor_catches_up;
+	assert_int_equal(outcome_of(shutdown_close_primary), END_IMMEDIATE);
+	assert_int_equal(sleeps, 100);
+	assert_int_equal(checkpoints, 0);
+	assert_true(shared_state->lifecycle.has_successor);
+}
+
+static void
+nobody_is_elected(void)
+{
+	if (sleeps < 14)
+		successor_catches_up();
+}
+
+/* As when all servers are stopped at once. */
+static void
+test_checkpoint_if_nobody_takes_over(void **state)
+{
+	processes[CLIENT].pid = 0;
+	has_dirty_buffers = true;
+	meanwhile = nobody_is_elected;
+	assert_int_equal(outcome_of(shutdown_close_primary), END_NONE);
+	assert_int_equal(checkpoints, 1);
+	assert_true(shutdown_has_closed());
+}
+
 /* Somebody has ended this worker alone: the primary goes on. */
 static void
 test_server_that_does_not_stop(void **state)
 {
 	pg_atomic_write_u32(&shared_state->workers[WORKER_LAUNCHER].pid, PID(PROCESS_COUNT));
 	shutdown_close_primary();
-	assert_false(is_closed());
+	assert_false(shutdown_has_closed());
 	assert_int_equal(workers_let_go, 0);
 }
 
@@ -470,10 +562,11 @@ main(void)
 		TEST(test_last_record_ends_with_its_page),
 		TEST(test_successor_that_does_not_catch_up),
 		TEST(test_successor_that_has_gone),
-		TEST(test_session_that_does_not_end),
-		TEST(test_clients_that_connect_again),
+		TEST(test_record_between_flush_and_lock),
 		TEST(test_request_that_is_withdrawn),
-		TEST(test_nobody_is_to_take_over),
+		TEST(test_shutdown_during_a_switchover),
+		TEST(test_long_checkpoint_is_left_out),
+		TEST(test_checkpoint_if_nobody_takes_over),
 		TEST(test_workers_stay_until_all_is_written),
 		TEST(test_server_that_does_not_stop),
 		TEST(test_worker_that_is_told_last),

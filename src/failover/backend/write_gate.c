@@ -85,6 +85,23 @@ refuse_stale_read(void)
 }
 
 /*
+ * During a switchover.  A session that began as read-only because of it stays, and so
+ * does one that only asks about the server.
+ */
+static void
+refuse_new_transaction(Reach reach)
+{
+	if (GetCurrentTransactionStartTimestamp() < lifecycle_read().since)
+		return;
+	XactReadOnly = true;
+	if (reach > REACH_SERVER && !was_turned_away && MyBackendType == B_BACKEND)
+		ereport(FATAL,
+				(errcode(ERRCODE_ADMIN_SHUTDOWN),
+				 errmsg("terminating connection due to a switchover"),
+				 errhint("Connect to the server that takes writes, and repeat the transaction.")));
+}
+
+/*
  * Before a statement on a primary.  Subscribers of the database send theirs to
  * walsenders; a parallel worker's leader has passed for it.
  */
@@ -93,6 +110,8 @@ pass_gate(Reach reach)
 {
 	if ((MyBackendType != B_BACKEND && MyBackendType != B_WAL_SENDER) || RecoveryInProgress())
 		return;
+	if (lifecycle_has(GATE_ENDING))
+		refuse_new_transaction(reach);
 	if (reach >= REACH_DATA)
 		refuse_stale_read();
 	if (reach >= REACH_COMMAND)
@@ -101,7 +120,7 @@ pass_gate(Reach reach)
 		commits_await_certainty();
 	if (lifecycle_write_status() == WRITES_REFUSED)
 		XactReadOnly = true;
-	else if (was_turned_away)
+	else if (was_turned_away && !lifecycle_has(GATE_ENDING))
 	{
 		was_turned_away = false;
 		SetConfigOption("default_transaction_read_only", "off", PGC_USERSET, read_only_source);
@@ -276,7 +295,8 @@ finish_startup(XactEvent event, void *arg)
 	if (!is_starting || event != XACT_EVENT_PRE_COMMIT)
 		return;
 	is_starting = false;
-	if (DefaultXactReadOnly || RecoveryInProgress() || lifecycle_write_status() != WRITES_REFUSED)
+	if (DefaultXactReadOnly || RecoveryInProgress() ||
+		(lifecycle_write_status() != WRITES_REFUSED && !lifecycle_has(GATE_ENDING)))
 		return;
 	was_turned_away = true;
 

@@ -43,6 +43,10 @@
 /* A standby does not restart more often to leave an abandoned timeline. */
 #define LEAST_LIFE_NS			(10 * CLOCK_NS_PER_S)
 
+/* For how long RAFT_REPLAY_NOW holds, and how often replay is looked at meanwhile. */
+#define REPLAY_NOW_NS			CLOCK_NS_PER_S
+#define REPLAY_NOW_MS			10
+
 #define EVENT_IF(condition, event)		((condition) ? SET_OF(event) : 0)
 #define EITHER(condition, event, other)	SET_OF((condition) ? (event) : (other))
 
@@ -160,6 +164,19 @@ observe(const Turn *turn)
  * ----------
  */
 
+/* The primary that prepares a switchover waits for this standby's replay. */
+static long
+follow(const Turn *turn)
+{
+	long		wait_ms = follow_leader(turn);
+	uint64		asked_ns = turn->life.replay_now_ns;
+
+	if (asked_ns == 0 || clock_elapsed_ns(asked_ns, turn->now_ns) > REPLAY_NOW_NS)
+		return wait_ms;
+	replay_unblock();
+	return Min(wait_ms, REPLAY_NOW_MS);
+}
+
 static long
 act(const Turn *turn)
 {
@@ -171,7 +188,7 @@ act(const Turn *turn)
 		case SERVER_CATCHING_UP:
 		case SERVER_STREAMING:
 		case SERVER_DIVERGED:
-			return follow_leader(turn);
+			return follow(turn);
 		case SERVER_MARKING:
 			return demote_await_mark(turn);
 		case SERVER_RESTARTING:
@@ -185,7 +202,9 @@ act(const Turn *turn)
 			return promote_open(turn);
 		case SERVER_PRIMARY:
 		case SERVER_READ_ONLY:
-			return switchover_carry_out() ? TURN_URGENT_MS : TURN_WATCH_MS;
+			return switchover_prepare(turn);
+		case SERVER_SWITCHOVER:
+			return switchover_close(turn);
 		case SERVER_FOREIGN:
 			break;
 
@@ -193,7 +212,6 @@ act(const Turn *turn)
 		case SERVER_STARTING:
 		case SERVER_REWINDING:
 		case SERVER_CLONING:
-		case SERVER_SWITCHOVER:
 		case SERVER_HANDED_OVER:
 		case SERVER_STOPPING:
 		case SERVER_STOPPED:

@@ -1,28 +1,29 @@
 /*-------------------------------------------------------------------------
  *
  * switchover.h
- *		A primary hands over to another node while its server runs.
+ *		A primary hands over to another node on purpose.
  *
- * It writes nothing more, and resigns only when its successor has all WAL, so nothing has
- * to be rewound.  It then restarts as a standby.
+ * It checks first (switchover_check.h).  Then it writes no more WAL, and resigns only when
+ * its successor has all of it, so nothing has to be rewound.  Its server ends without a
+ * shutdown checkpoint, which no other node would have.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_SWITCHOVER_H
 #define PG_LEADER_SWITCHOVER_H
 
-/*
- * On an open primary: if another node is to take over, end all sessions but the one
- * that asks, and have the ticker resign; does not return if it has.  False: no node is.
- * True: it has not come to that, and the latch was reset meanwhile, so look again
- * without sleeping.
- */
-extern bool switchover_carry_out(void);
+#include "failover/worker/turn.h"
+
+/* "primary" and "read-only": check a switchover, if one is asked for. */
+extern long switchover_prepare(const Turn *turn);
+
+/* "switchover": let transactions finish and hand over; does not return if that works. */
+extern long switchover_close(const Turn *turn);
 
 /*
- * How many processes could write: sessions, autovacuum and other extensions'
- * workers.  A signal other than 0 is sent to each.
+ * "stopping", without sessions: if the other nodes can go on by themselves, hand over now
+ * and make the shutdown an immediate one.  Returns if no other node has taken over.
  */
-extern int	switchover_count_sessions(int signal_number);
+extern void switchover_at_shutdown(void);
 
 #endif							/* PG_LEADER_SWITCHOVER_H */

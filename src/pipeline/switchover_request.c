@@ -1,0 +1,177 @@
+/*-------------------------------------------------------------------------
+ *
+ * switchover_request.c
+ *		The ticker's part in a planned change of primary.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "clock.h"
+#include "failover/position.h"
+#include "pipeline/switchover_request.h"
+#include "report/diagnosis.h"
+#include "shared/shared_state.h"
+
+/* Between the attempts of a node with priority 0. */
+#define RETRY_NS		(10 * CLOCK_NS_PER_S)
+
+static bool
+is_primary(const RaftView *view)
+{
+	return view->role == RAFT_LEADER && view->data.state == RAFT_DATA_PRIMARY;
+}
+
+static void
+ask(SwitchoverGoal goal, int32 successor, uint64 call_number, pid_t requester)
+{
+	Switchover *switchover = &lifecycle_lock()->switchover;
+
+	*switchover = (Switchover)
+	{
+		.number = switchover->number + 1,
+			.call_number = call_number,
+			.goal = goal,
+			.successor = successor,
+			.requester = requester
+	};
+	shared_state_unlock();
+	ConditionVariableBroadcast(&shared_state->changed);
+}
+
+/* The WAL is complete.  True: the node has resigned, which is still to be carried out. */
+static bool
+resign(Drive *drive, int32 successor, RaftReason reason, DatabaseCarryOut carry_out)
+{
+	static uint64 polled_for_ns = 0;
+	uint64		since_ns = lifecycle_read().since_ns;
+	RaftInput	data = {RAFT_INPUT_DATA};
+	RaftInput	input = {.type = RAFT_INPUT_SWITCHOVER,.of.switchover = {successor, reason}};
+	RaftPeerView peer;
+
+	position_read(&data.of.data);
+	(void) drive_feed(drive, &data);
+	carry_out();
+
+	/* One extra heartbeat is enough, as the successor has all WAL by now. */
+	if (polled_for_ns == since_ns &&
+		(!raft_peer_view(drive->node, successor, &peer) ||
+		 raft_compare_positions(&peer.position, &data.of.data.position) < 0))
+		return false;
+	polled_for_ns = since_ns;
+	if (drive_feed(drive, &input) == RAFT_OK)
+		return true;
+	carry_out();
+	return false;
+}
+
+static SwitchoverGoal
+goal_of(const ControlCall *call)
+{
+	switch (call->request)
+	{
+		case CONTROL_CHECK_SWITCHOVER:
+			return SWITCHOVER_CHECK;
+		case CONTROL_PREPARE_SWITCHOVER:
+			return SWITCHOVER_PREPARE;
+		case CONTROL_STEP_DOWN:
+		case CONTROL_TRANSFER:
+			return SWITCHOVER_RESIGN;
+		case CONTROL_FORGET_STATE:
+		case CONTROL_NONE:
+			break;
+	}
+	return SWITCHOVER_NONE;
+}
+
+bool
+switchover_request_applies(const Drive *drive, const ControlCall *call)
+{
+	/* A primary without a lease takes no writes that a check could preserve. */
+	if (call->request == CONTROL_STEP_DOWN && drive->view.lease_term == 0 &&
+		lifecycle_read().switchover.call_number != call->number)
+		return false;
+	return is_primary(&drive->view) && goal_of(call) != SWITCHOVER_NONE;
+}
+
+/* RAFT_NO_NODE, and why, if the node that is meant cannot be elected. */
+static int32
+choose_successor(const Drive *drive, const ControlCall *call, char detail[SHARED_NOTE_SIZE])
+{
+	int32		successor = call->request == CONTROL_STEP_DOWN ? drive->view.successor : call->argument;
+	RaftPeerView peer;
+	StringInfoData text;
+
+	initStringInfo(&text);
+	if (successor == RAFT_NO_NODE || !raft_peer_view(drive->node, successor, &peer))
+		appendStringInfoString(&text, "No standby can be elected.");
+	else if (!peer.is_eligible)
+		diagnosis_ineligible(&text, &drive->view, &peer, clock_now_ns());
+	else
+		return successor;
+	strlcpy(detail, text.data, SHARED_NOTE_SIZE);
+	return RAFT_NO_NODE;
+}
+
+bool
+switchover_request_serve(Drive *drive, ControlCall *call, DatabaseCarryOut carry_out,
+						 int32 *successor, char detail[SHARED_NOTE_SIZE])
+{
+	Lifecycle	life = lifecycle_read();
+	const Switchover *switchover = &life.switchover;
+
+	call->result = RAFT_NOT_ELIGIBLE;
+	if (switchover->goal == SWITCHOVER_NONE || switchover->call_number != call->number)
+	{
+		/* Chosen once, as ranks change with every few records. */
+		*successor = choose_successor(drive, call, detail);
+		if (*successor == RAFT_NO_NODE)
+			return true;
+		ask(goal_of(call), *successor, call->number, call->requester_pid);
+		return false;
+	}
+	*successor = switchover->successor;
+	if (switchover->verdict == SWITCHOVER_PENDING)
+		return false;
+	if (switchover->verdict == SWITCHOVER_REFUSED)
+	{
+		failover_note_get(NOTE_SWITCHOVER, detail);
+		return true;
+	}
+	call->result = RAFT_OK;
+	return switchover->goal != SWITCHOVER_RESIGN ||
+		(life.state == SERVER_HANDED_OVER &&
+		 resign(drive, *successor, call->request == CONTROL_STEP_DOWN ? RAFT_REASON_STEP_DOWN : RAFT_REASON_TRANSFER, carry_out));
+}
+
+void
+switchover_request_watch(Drive *drive, DatabaseCarryOut carry_out)
+{
+	static uint64 retry_ns = 0;
+	const RaftView *view = &drive->view;
+	Lifecycle	life;
+	const Switchover *switchover = &life.switchover;
+	bool		is_asked;
+
+	if (!is_primary(view))
+		return;
+	life = lifecycle_read();
+	is_asked = switchover->goal != SWITCHOVER_NONE;
+	if (life.stop_successor != 0)
+	{
+		if (resign(drive, life.stop_successor - 1, RAFT_REASON_SHUTDOWN, carry_out))
+			carry_out();
+	}
+	else if (is_asked && (switchover->call_number != 0 || view->timings.priority != 0))
+		ask(SWITCHOVER_NONE, RAFT_NO_NODE, 0, 0);
+	else if (!is_asked || (switchover->verdict == SWITCHOVER_REFUSED && clock_now_ns() > retry_ns))
+	{
+		if (view->hand_over_to != RAFT_NO_NODE)
+			ask(SWITCHOVER_RESIGN, view->hand_over_to, 0, 0);
+	}
+	else if (switchover->verdict == SWITCHOVER_PENDING)
+		retry_ns = clock_now_ns() + RETRY_NS;
+	else if (switchover->verdict == SWITCHOVER_READY && life.state == SERVER_HANDED_OVER &&
+			 resign(drive, switchover->successor, RAFT_REASON_TRANSFER, carry_out))
+		carry_out();
+}

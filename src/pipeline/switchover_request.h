@@ -1,0 +1,34 @@
+/*-------------------------------------------------------------------------
+ *
+ * switchover_request.h
+ *		The ticker's part in a planned change of primary.
+ *
+ * It names the successor and asks the failover worker (failover/worker/switchover.h) to
+ * check and to close the primary.  Only then does the node resign.  What is under way is in
+ * Lifecycle.switchover, so the next ticker continues it.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_SWITCHOVER_REQUEST_H
+#define PG_LEADER_SWITCHOVER_REQUEST_H
+
+#include "pipeline/database.h"
+#include "shared/control_slot.h"
+
+/* Is the call one for switchover_request_serve(), rather than for the core alone? */
+extern bool switchover_request_applies(const Drive *drive, const ControlCall *call);
+
+/*
+ * In each turn, until it returns true.  Then call->result is set, and "detail" if that is
+ * RAFT_NOT_ELIGIBLE, and the caller has to carry out what the core has decided.
+ */
+extern bool switchover_request_serve(Drive *drive, ControlCall *call, DatabaseCarryOut carry_out,
+									 int32 *successor, char detail[SHARED_NOTE_SIZE]);
+
+/*
+ * In each turn without such a call.  Withdraws what nobody waits for, and hands over if
+ * this node has priority 0, or is stopping.
+ */
+extern void switchover_request_watch(Drive *drive, DatabaseCarryOut carry_out);
+
+#endif							/* PG_LEADER_SWITCHOVER_REQUEST_H */
