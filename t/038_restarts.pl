@@ -28,6 +28,21 @@ my $database = PgLeaderDatabase->new(
 my $primary = $database->start_database;
 my $status  = $database->status($id);
 
+sub open_files
+{
+	return map { "$_ " . (readlink($_) // 'closed') } glob "/proc/$_[0]/fd/*";
+}
+
+# Without those that are open for a moment, as for another node's login check.
+sub lasting_files
+{
+	my ($pid) = @_;
+	my %before = map { $_ => 1 } open_files($pid);
+
+	$database->node($id)->safe_psql('postgres', 'SELECT');
+	return grep { $before{$_} && !/ closed$/ } open_files($pid);
+}
+
 # Of the processes that a restart leaves alone, by title: descriptors, and pages of
 # their own.
 sub usage
@@ -41,16 +56,15 @@ sub usage
 		my $title = $processes{$pid};
 		next if $title !~ /postmaster|launcher|hook runner|failover worker/;
 
-		my @descriptors = glob "/proc/$pid/fd/*";
+		my @descriptors = lasting_files($pid);
 		my ($kilobytes) =
 		  slurp_file("/proc/$pid/smaps_rollup") =~ /^Anonymous:\s*(\d+)/m;
 		$title =~ s/.*: //;
 		$usage{$title} = {
 			pid         => $pid,
 			descriptors => scalar @descriptors,
-			sockets     => scalar(
-				grep { (readlink($_) // '') =~ /^socket:/ } @descriptors),
-			pages => $kilobytes / 4
+			sockets     => scalar(grep { / socket:/ } @descriptors),
+			pages       => $kilobytes / 4
 		};
 	}
 	return \%usage;

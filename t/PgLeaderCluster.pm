@@ -1036,9 +1036,17 @@ sub processes
 {
 	my ($self, $id) = @_;
 
-	return
-	  map { $_ => PgLeaderProcess::title($_) }
+	my %titles = map { $_ => PgLeaderProcess::title($_) }
 	  PgLeaderProcess::in_directory($self->{nodes}[$id]->data_dir);
+
+	# For a moment, a child of the failover worker has its parent's title.
+	my @workers = grep { $titles{$_} =~ /pg_leader failover/ } keys %titles;
+	if (@workers > 1)
+	{
+		my %children = map { PgLeaderProcess::children($_) } @workers;
+		delete @titles{ grep { exists $children{$_} } @workers };
+	}
+	return %titles;
 }
 
 =item $cluster->starts($id)
