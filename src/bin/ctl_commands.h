@@ -46,6 +46,7 @@ typedef struct Ctl
 } Ctl;
 
 extern CtlExit ctl_commands_status(Ctl *ctl);
+extern CtlExit ctl_commands_check(Ctl *ctl);
 extern CtlExit ctl_commands_peers(Ctl *ctl);
 extern CtlExit ctl_commands_history(Ctl *ctl);
 extern CtlExit ctl_commands_leader(Ctl *ctl);

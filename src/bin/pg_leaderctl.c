@@ -50,6 +50,7 @@ typedef struct Command
 
 static const Command commands[] = {
 	{"status", ctl_commands_status, false, TAKES_WATCH},
+	{"check", ctl_commands_check, false, TAKES_QUIET},
 	{"peers", ctl_commands_peers, false, TAKES_WATCH},
 	{"history", ctl_commands_history, false, TAKES_NODE | TAKES_LIMIT},
 	{"leader", ctl_commands_leader, false, TAKES_QUIET},
@@ -85,6 +86,7 @@ print_help(const char *program)
 	printf("  %s [OPTION]... COMMAND [CONNECTION-STRING]\n\n", program);
 	printf("Commands:\n");
 	printf("  status         show each node's view, and whether the nodes agree\n");
+	printf("  check          check whether the cluster would survive a failover now\n");
 	printf("  peers          show what each node knows about the others\n");
 	printf("  history        show the changes of leader and role of all nodes\n");
 	printf("  leader         print a connection string for the leader\n");
@@ -131,6 +133,7 @@ print_help(const char *program)
 	printf("  0  yes, or done; status: all servers agree on a leader\n");
 	printf("  1  no, refused, or timed out; status: no agreed leader, a server\n"
 		   "     is unreachable, or there may be more than one primary\n");
+	printf("     check: there is a critical finding or a warning\n");
 	printf("  2  unknown: a server that had to answer did not respond\n");
 	printf("  3  wrong usage: nothing was done\n");
 }
