@@ -3,7 +3,8 @@
 -- complain if script is sourced in psql, rather than via ALTER EXTENSION
 \echo Use "ALTER EXTENSION pg_leader UPDATE TO '0.2'" to load this file. \quit
 
--- Before a return to the library of 0.2, which lacks a function.
+-- Before a return to the library of 0.2, which lacks these functions.
+DROP FUNCTION pg_leader_check(interval);
 DROP FUNCTION pg_leader_prepare_switchover(integer, boolean);
 DROP VIEW pg_leader_status;
 DROP FUNCTION pg_leader_get_server_state();

@@ -491,15 +491,21 @@ end_question(CtlNode *node, int64 limit_us)
 }
 
 static void
-ask(const CtlServers *servers, CtlNode *nodes, int count, const char *query,
-	bool is_repeatable, int64 deadline_us, CtlSettled settled, const void *about)
+ask(const CtlServers *servers, CtlNode *nodes, int count, const bool *chosen,
+	const char *query, bool is_repeatable, int64 deadline_us, CtlSettled settled,
+	const void *about)
 {
 	int64		limit_us = deadline_us - ctl_query_now_us();
 	bool		enough = false;
 	int			i;
 
 	for (i = 0; i < count; i++)
-		start(servers, &nodes[i], query, is_repeatable);
+	{
+		if (!chosen || chosen[i])
+			start(servers, &nodes[i], query, is_repeatable);
+		else
+			forget_answer(&nodes[i]);
+	}
 
 	while (!enough && is_any_under_way(nodes, count) &&
 		   ctl_query_now_us() < deadline_us)
@@ -529,14 +535,21 @@ ctl_query_ask(const CtlServers *servers, CtlNode *nodes, int count,
 			  const char *query, int64 deadline_us, CtlSettled settled,
 			  const void *about)
 {
-	ask(servers, nodes, count, query, true, deadline_us, settled, about);
+	ask(servers, nodes, count, NULL, query, true, deadline_us, settled, about);
+}
+
+void
+ctl_query_ask_some(const CtlServers *servers, CtlNode *nodes, int count,
+				   const bool *chosen, const char *query, int64 deadline_us)
+{
+	ask(servers, nodes, count, chosen, query, true, deadline_us, NULL, NULL);
 }
 
 void
 ctl_query_act(const CtlServers *servers, CtlNode *node, const char *statement,
 			  int64 deadline_us)
 {
-	ask(servers, node, 1, statement, false, deadline_us, NULL, NULL);
+	ask(servers, node, 1, NULL, statement, false, deadline_us, NULL, NULL);
 }
 
 /* If a node has answered, that becomes what is known of it. */

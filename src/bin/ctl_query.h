@@ -62,6 +62,11 @@ extern void ctl_query_ask(const CtlServers *servers, CtlNode *nodes, int count,
 						  const char *query, int64 deadline_us,
 						  CtlSettled settled, const void *about);
 
+/* The same for the nodes whose element of "chosen" is true; the others are idle. */
+extern void ctl_query_ask_some(const CtlServers *servers, CtlNode *nodes, int count,
+							   const bool *chosen, const char *query,
+							   int64 deadline_us);
+
 /*
  * Asks one node to do something.  Unlike a question, that is not sent again if
  * the connection turns out to be lost.
