@@ -1,5 +1,4 @@
-# If this broke, a restart in place would end a server for a typo in its configuration,
-# or a greater max_connections on one node would keep the others from taking over.
+# If this broke, a restart in place would end a server for an error in its configuration.
 
 use strict;
 use warnings;
@@ -15,53 +14,67 @@ $database->start_database;
 my $primary = $database->wait_until_whole;
 my ($id)    = grep { $_ != $primary } $database->ids;
 my $node    = $database->node($id);
-my $file    = $node->data_dir . '/postgresql.conf';
-my $size    = -s $file;
+my $pid     = $node->{_pid};
 
-append_to_file($file, "work_mem = 'lots'\n");
-$node->reload;
-$database->wait_for(
-	sub {
-		($database->status($id)->{note} // '') =~
-		  /configuration contains errors/;
-	},
-	'the note to tell of the typo');
-my $starts = $database->starts($id);
-kill 'KILL', $database->value($id, 'SELECT pg_backend_pid()');
-$database->wait_for_log($id,
-	qr/cannot restart the server because its configuration/, 0);
-is($database->starts($id),
-	$starts, 'a restart in place waits for a valid configuration');
+my $waits   = qr/cannot restart the server because its configuration/;
+my $retries = qr/could not restart the server, will retry/;
 
-# The correction also raises a setting, on this node alone.
-truncate $file, $size or die "could not truncate $file: $!";
-append_to_file($file, "max_connections = 123\n");
-$database->wait_for_restart($id, $starts);
-$database->stop('fast', $id);
-$database->rejoin($id);
-$database->wait_for(
-	sub {
-		$primary = $database->wait_until_whole;
-		return 1 if $primary == $id;
-		$starts = $database->starts($primary);
-		$database->session($primary)->query("SELECT pg_leader_transfer($id)");
-		$database->wait_for(sub { $database->starts($primary) > $starts },
-			'a switchover');
-		return 0;
-	},
-	"node $id to be the primary");
-foreach my $other (grep { $_ != $id } $database->ids)
+sub wait_for_note
 {
-	is($database->value($other, 'SHOW max_connections'),
-		123, "node $other has restarted with the primary's max_connections");
-	like(
-		$database->log_of($other),
-		qr/raising max_connections from 100 to 123/,
-		'... and says so');
+	$node->reload;
+	$database->wait_for(
+		sub {
+			($database->status($id)->{note} // '') =~
+			  /configuration contains errors/;
+		},
+		'the note to tell of the error');
+	return;
 }
-$database->power_off($id);
-$database->ask_primary('INSERT INTO written VALUES (1)');
-isnt($database->wait_for_primary,
-	$id, '... so that one of them can take over');
+
+# Returns the size of the log before the crash.
+sub crash
+{
+	my $from = $database->log_size($id);
+
+	kill 'KILL', $database->value($id, 'SELECT pg_backend_pid()');
+	return $from;
+}
+
+foreach my $case (
+	[ 'postgresql.auto.conf', "pg_leader.priority = 'high'", $waits ],
+	[ 'postgresql.conf',      "work_mem = 'lots'",           $waits ],
+	[ 'postgresql.conf',      'pg_leader.node_id = 3',       $retries ],
+	[ 'pg_hba.conf',          'no such line',                $retries ])
+{
+	my ($name, $line, $message) = @$case;
+	my $file = $node->data_dir . "/$name";
+	my $size = -s $file;
+
+	append_to_file($file, "$line\n");
+	wait_for_note() if $name eq 'postgresql.auto.conf';
+	$database->wait_for_log($id, $message, crash());
+	my $starts = $database->starts($id);
+	truncate $file, $size or die "could not truncate $file: $!";
+	kill 'HUP', $pid;
+	$database->wait_for_restart($id, $starts);
+	like(slurp_file($node->data_dir . '/postmaster.pid'),
+		qr/\A$pid\n/, "a restart in place outlasts \"$line\" in $name");
+}
+
+# A start accepts these, so the restart must not wait.
+my $starts = $database->starts($id);
+$node->append_conf('postgresql.conf',
+	"pg_leader.priority = 'high'\npg_leader.priority = 100\npg_leader.typo = 1"
+);
+my $from = crash();
+$database->wait_for_restart($id, $starts);
+unlike($database->log_of($id, $from),
+	qr/$waits|$retries/, 'an overridden value or unknown name is no error');
+
+$node->append_conf('postgresql.conf', 'pg_leader.node_id = 3');
+$database->wait_for_log($id, $retries, crash());
+$database->stop('fast', $id);
+ok(!-e $node->data_dir . '/postmaster.pid',
+	'a server that retries its restart can be stopped');
 
 done_testing();

@@ -13,7 +13,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "access/twophase.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "common/controldata_utils.h"
@@ -22,11 +21,9 @@
 #include "failover/origin.h"
 #include "failover/timelines.h"
 #include "miscadmin.h"
-#include "replication/walsender.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 #include "storage/ipc.h"
-#include "storage/lock.h"
 
 #define OPTIONS_FILE	"postmaster.opts"
 
@@ -133,9 +130,9 @@ record_stop(int code, Datum argument)
 }
 
 /*
- * pg_resetwal leaves settings in pg_control with which no standby starts, and a
+ * pg_resetwal leaves a wal_level in pg_control with which no standby starts, and a
  * server has to run to find its leader.  After a clean shutdown there is no WAL to
- * which they could apply.
+ * which it could apply.
  */
 static bool
 allow_standby(ControlFileData *control)
@@ -143,11 +140,6 @@ allow_standby(ControlFileData *control)
 	if (control->wal_level != WAL_LEVEL_MINIMAL || control->state != DB_SHUTDOWNED)
 		return false;
 	control->wal_level = WAL_LEVEL_REPLICA;
-	control->MaxConnections = MaxConnections;
-	control->max_worker_processes = max_worker_processes;
-	control->max_wal_senders = max_wal_senders;
-	control->max_prepared_xacts = max_prepared_xacts;
-	control->max_locks_per_xact = max_locks_per_xact;
 	update_controlfile(DataDir, control, true);
 	return true;
 }

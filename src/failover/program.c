@@ -16,7 +16,6 @@
 
 #include "failover/program.h"
 #include "miscadmin.h"
-#include "utils/guc.h"
 
 #define LINE_MAX_LENGTH		1024
 #define LOOK_INTERVAL_MS	1000
@@ -251,26 +250,4 @@ program_check(const char *name)
 	if (major != PG_VERSION_NUM / 10000)
 		return psprintf("program \"%s\" is of PostgreSQL %ld", (char *) linitial(program.arguments), major);
 	return NULL;
-}
-
-static void
-ignore_line(Program *program, const char *line)
-{
-}
-
-/* Only a new process can tell: a reload skips a file with errors, and some settings. */
-bool
-program_accepts_configuration(void)
-{
-	Program		postgres;
-
-	program_begin(&postgres, "postgres");
-	program_add(&postgres, "-C");
-	program_add(&postgres, "port");
-	program_add(&postgres, "-D");
-	program_add(&postgres, DataDir);
-	program_add(&postgres, psprintf("--config_file=%s", ConfigFileName));
-	postgres.timeout_s = VERSION_TIMEOUT_S;
-	postgres.take_line = ignore_line;
-	return program_run(&postgres);
 }

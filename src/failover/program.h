@@ -35,9 +35,6 @@ extern void program_add(Program *program, const char *argument);
 /* Has it succeeded? */
 extern bool program_run(Program *program);
 
-/* Would a start of this server get past its configuration files? */
-extern bool program_accepts_configuration(void);
-
 /* Why this server cannot use that program, as a clause; NULL: it can. */
 extern char *program_check(const char *name);
 

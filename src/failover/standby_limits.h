@@ -1,11 +1,19 @@
 /*-------------------------------------------------------------------------
  *
  * standby_limits.h
- *		The settings that a standby needs at least as high as its primary.
+ *		Lets a standby run with lower limits than its primary.
  *
- * The primary's values are in pg_control.  PostgreSQL does not start with lower ones, or
- * pauses replay and shuts down if that is resumed.  Such a member could neither lead nor
- * follow another leader.
+ * PostgreSQL refuses to replay WAL if max_connections or one of four related settings is
+ * lower than it was on the primary.  Every member starts as a standby, so they could
+ * never be lowered, and raising one on a single node would stop the others.
+ *
+ * The check is a precaution for three tables in shared memory: locks, running
+ * transactions, and prepared transactions.  Each reports its own overflow before anything
+ * is lost.  So a member skips the check and runs with its own values.  If a table does
+ * overflow, the server restarts in place with a larger one, and replays the WAL again.
+ *
+ * Nothing about this is stored.  A server that is killed or stopped starts with its
+ * configured values, and meets the overflow again if it still has to replay that WAL.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,10 +24,17 @@
 
 extern const char *const standby_limit_names[STANDBY_LIMIT_COUNT];
 
-/* Is one of them lower here than in pg_control? */
-extern bool standby_limits_are_too_low(void);
+/*
+ * Postmaster, in _PG_init(): install the hooks.  In a restart in place, also raise the
+ * settings that have proved too low.
+ */
+extern void standby_limits_install(bool is_restart);
 
-/* Postmaster, in _PG_init(): raise those that are. */
-extern void standby_limits_raise(void);
+/* Postmaster: the shared memory to request, and its setup before recovery starts. */
+extern Size standby_limits_size(void);
+extern void standby_limits_prepare(void);
+
+/* Has recovery stopped at an overflow, and is it waiting for the restart? */
+extern bool standby_limits_need_restart(void);
 
 #endif							/* PG_LEADER_STANDBY_LIMITS_H */

@@ -32,7 +32,14 @@
 #define CHECKED_VARIABLE		"PG_LEADER_CHECKED_PID"
 
 static bool is_installed = false;
-static bool is_restart = false;
+
+bool
+server_settings_is_restart(void)
+{
+	const char *checked = getenv(CHECKED_VARIABLE);
+
+	return checked != NULL && strtol(checked, NULL, 10) == getpid();
+}
 
 /* In force whatever the configuration says: pg_settings.source is "override". */
 static void
@@ -61,7 +68,7 @@ static void
 reject(const char *name, const char *needed, const char *problem, const char *reason,
 	   const char *hint)
 {
-	if (!is_restart)
+	if (!server_settings_is_restart())
 		refuse(problem, reason, hint);
 	ereport(WARNING,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -127,10 +134,9 @@ check_server(void)
 		reject("hot_standby", "on", "hot_standby is off",
 			   "Standbys could not report their status.",
 			   "Set hot_standby to on.");
-
-	/* After a restart in place, standby_limits_raise() sees to that. */
-	if (max_wal_senders < config_peers.count && !is_restart)
-		refuse(psprintf("max_wal_senders is %d", max_wal_senders),
+	if (max_wal_senders < config_peers.count)
+		reject("max_wal_senders", psprintf("%d", config_peers.count),
+			   psprintf("max_wal_senders is %d", max_wal_senders),
 			   psprintf("The primary serves %d standbys, and a backup now and then.",
 						config_peers.count - 1),
 			   psprintf("Set max_wal_senders to at least %d.", config_peers.count));
@@ -209,13 +215,9 @@ set_up_server(void)
 void
 server_settings_install(void)
 {
-	char	   *pid = psprintf("%d", (int) getpid());
-	const char *checked = getenv(CHECKED_VARIABLE);
-
-	is_restart = checked != NULL && strcmp(checked, pid) == 0;
 	check_server();
-	standby_limits_raise();
-	(void) setenv(CHECKED_VARIABLE, pid, 1);
+	standby_limits_install(server_settings_is_restart());
+	(void) setenv(CHECKED_VARIABLE, psprintf("%d", (int) getpid()), 1);
 	is_installed = true;
 	set_up_server();
 }

@@ -8,6 +8,9 @@
 #ifndef PG_LEADER_SERVER_SETTINGS_H
 #define PG_LEADER_SERVER_SETTINGS_H
 
+/* Postmaster, before server_settings_install(): is this start a restart in place? */
+extern bool server_settings_is_restart(void);
+
 /*
  * Postmaster, in _PG_init(): check them, and keep reloads from changing them.
  * ereport(FATAL)s if something could not work.

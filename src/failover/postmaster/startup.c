@@ -18,13 +18,14 @@
 #include "common/file_utils.h"
 #include "failover/backend/rewind_guard.h"
 #include "failover/backend/write_gate.h"
+#include "failover/configuration.h"
 #include "failover/origin.h"
 #include "failover/postmaster/rejoin.h"
 #include "failover/postmaster/restart.h"
 #include "failover/postmaster/server_settings.h"
 #include "failover/postmaster/shutdown_notice.h"
 #include "failover/postmaster/startup.h"
-#include "failover/program.h"
+#include "failover/standby_limits.h"
 #include "failover/timelines.h"
 #include "failover/walreceiver/archive_fetch.h"
 #include "failover/walreceiver/stream.h"
@@ -34,6 +35,9 @@
 #include "storage/fd.h"
 #include "storage/ipc.h"
 #include "storage/shmem.h"
+#include "utils/timestamp.h"
+
+#define RETRY_INTERVAL_S	5
 
 static shmem_request_hook_type previous_shmem_request_hook = NULL;
 static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
@@ -70,13 +74,14 @@ request_memory(void)
 	if (previous_shmem_request_hook != NULL)
 		previous_shmem_request_hook();
 	RequestAddinShmemSpace(shutdown_notice_size());
+	RequestAddinShmemSpace(standby_limits_size());
 }
 
-/* The new program would exit, and nobody would start it again. */
+/* Most errors can be found beforehand, without filling the log with failed starts. */
 static void
 await_valid_configuration(void)
 {
-	for (int seconds = 0; !program_accepts_configuration(); seconds++)
+	for (int seconds = 0; !configuration_is_valid(); seconds++)
 	{
 		restart_suspend_service();
 		if (seconds % SECS_PER_MINUTE == 0)
@@ -84,9 +89,38 @@ await_valid_configuration(void)
 					(errcode(ERRCODE_CONFIG_FILE_ERROR),
 					 errmsg("cannot restart the server because its configuration contains errors"),
 					 errdetail("The server restarts as soon as they are corrected."),
-					 errhint("\"postgres -D %s -C port\" shows them.", DataDir)));
+					 errhint("Check the pg_leader settings.  \"postgres -D %s -C port\" shows other errors.", DataDir)));
 		pg_usleep(USECS_PER_SEC);
 	}
+}
+
+/*
+ * At the postmaster's exit.  Nobody attends a restart in place, so nobody would start the
+ * server again.  PgStartTime is set when the last file, pg_hba.conf, has been accepted.
+ */
+static void
+retry_restart(int code, Datum argument)
+{
+	if (MyProcPid != PostmasterPid || code == 0 || PgStartTime != 0)
+		return;
+	restart_suspend_service();
+	ereport(WARNING,
+			(errcode(ERRCODE_CONFIG_FILE_ERROR),
+			 errmsg("could not restart the server, will retry in %d seconds", RETRY_INTERVAL_S),
+			 errhint("Correct the error that is reported above.")));
+	for (int seconds = 0; seconds < RETRY_INTERVAL_S && !restart_is_reload_pending(); seconds++)
+		pg_usleep(USECS_PER_SEC);
+	await_valid_configuration();
+	restart_server();
+}
+
+void
+startup_begin(void)
+{
+	if (!server_settings_is_restart())
+		return;
+	restart_prepare();
+	on_proc_exit(retry_restart, (Datum) 0);
 }
 
 static void
@@ -120,6 +154,7 @@ prepare_start(void)
 	/* Callbacks run in reverse order, and the other nodes wait for the last. */
 	on_shmem_exit(stay_standby, (Datum) 0);
 	shutdown_notice_prepare();
+	standby_limits_prepare();
 	timelines_clean();
 	timelines_complete();
 	archive_fetch_prepare();
@@ -129,12 +164,13 @@ prepare_start(void)
 void
 startup_install(void)
 {
+	if (!server_settings_is_restart())
+		restart_prepare();
 	server_settings_install();
 	stream_install();
 	archive_install();
 	write_gate_install();
 	rewind_guard_install();
-	restart_prepare();
 	previous_shmem_request_hook = shmem_request_hook;
 	shmem_request_hook = request_memory;
 	previous_shmem_startup_hook = shmem_startup_hook;

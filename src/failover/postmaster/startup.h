@@ -11,6 +11,12 @@
 #define PG_LEADER_STARTUP_H
 
 /*
+ * Postmaster, in _PG_init(), before the settings are checked.  If this is a restart in
+ * place, an error from here on makes the server try again instead of exiting.
+ */
+extern void startup_begin(void);
+
+/*
  * Postmaster, in _PG_init(), once the settings are checked: install the hooks of
  * failover, and prepare each start of the server.
  * ereport(FATAL)s if something could not work.

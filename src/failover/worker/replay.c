@@ -13,7 +13,6 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "compat.h"
-#include "failover/standby_limits.h"
 #include "failover/worker/replay.h"
 #include "miscadmin.h"
 #include "storage/lock.h"
@@ -130,17 +129,11 @@ end_conflicts(void)
 	cancel_readers(now_ns - still_since_ns);
 }
 
-bool
-replay_needs_restart(void)
-{
-	return GetRecoveryPauseState() != RECOVERY_NOT_PAUSED && standby_limits_are_too_low();
-}
-
 void
 replay_unblock(void)
 {
 	end_conflicts();
-	if (GetRecoveryPauseState() == RECOVERY_NOT_PAUSED || replay_needs_restart())
+	if (GetRecoveryPauseState() == RECOVERY_NOT_PAUSED)
 		return;
 	SetRecoveryPause(false);
 	ereport(LOG,

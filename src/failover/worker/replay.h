@@ -14,9 +14,6 @@
 /* Cancel what replay is waiting for, and resume it if it is paused. */
 extern void replay_unblock(void);
 
-/* Is replay paused for a setting that only a restart can raise? */
-extern bool replay_needs_restart(void);
-
 /* A number that grows while recovery advances. */
 extern uint64 replay_progress(void);
 

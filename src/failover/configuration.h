@@ -1,0 +1,17 @@
+/*-------------------------------------------------------------------------
+ *
+ * configuration.h
+ *		Checks the configuration files before a restart in place.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_CONFIGURATION_H
+#define PG_LEADER_CONFIGURATION_H
+
+/*
+ * Is the syntax correct, and each single value?  Conflicts between settings only show in
+ * a start.  Runs a program: for the postmaster, or a child of a worker.
+ */
+extern bool configuration_is_valid(void);
+
+#endif							/* PG_LEADER_CONFIGURATION_H */
