@@ -17,6 +17,7 @@
 #include "common/controldata_utils.h"
 #include "failover/postmaster/rejoin_tools.h"
 #include "failover/program.h"
+#include "failover/standby_limits.h"
 #include "failover/worker/archive_gap.h"
 #include "miscadmin.h"
 #include "replication/walreceiver.h"
@@ -31,13 +32,11 @@
 #define DOUBLINGS_MAX			8
 
 /*
- * What recovery needs, and notes in the control file.  In another directory it does not
- * find what ALTER SYSTEM or the command line have set.
+ * What recovery needs and notes in the control file, besides standby_limit_names.  In
+ * another directory it does not find what ALTER SYSTEM or the command line have set.
  */
 static const char *const recovery_settings[] = {
-	"max_connections", "max_locks_per_transaction", "max_prepared_transactions",
-	"max_wal_senders", "max_worker_processes", "track_commit_timestamp", "wal_level",
-	"wal_log_hints"
+	"track_commit_timestamp", "wal_level", "wal_log_hints"
 };
 
 typedef struct Output
@@ -125,6 +124,12 @@ begin_client(Program *program, const char *name, const RejoinSource *source)
 	program_add(program, "--progress");
 }
 
+static void
+pass_setting(Program *postgres, const char *name)
+{
+	program_add(postgres, psprintf("--%s=%s", name, GetConfigOption(name, false, false)));
+}
+
 /*
  * As pg_rewind would, but that one lets the configuration's data_directory lead it
  * astray.  Recovery must not remove WAL that pg_rewind needs to find the fork.  And it
@@ -153,11 +158,9 @@ rejoin_tools_recover(const char *directory)
 	program_add(&postgres, "-c");
 	program_add(&postgres, "wal_keep_size=1TB");
 	for (int i = 0; i < lengthof(recovery_settings); i++)
-	{
-		const char *name = recovery_settings[i];
-
-		program_add(&postgres, psprintf("--%s=%s", name, GetConfigOption(name, false, false)));
-	}
+		pass_setting(&postgres, recovery_settings[i]);
+	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
+		pass_setting(&postgres, standby_limit_names[i]);
 	program_add(&postgres, "template1");
 	return run(&postgres, &output);
 }
