@@ -14,6 +14,7 @@
 
 #include "fmgr.h"
 #include "funcapi.h"
+#include "postmaster/startup.h"
 #include "storage/latch.h"
 #include "utils/memutils.h"
 
@@ -100,6 +101,10 @@ compat_create_wait_event_set(int event_count)
 #define compat_has_wal_writer()	(ProcGlobal->walwriterProc != INVALID_PROC_NUMBER)
 #else
 #define compat_has_wal_writer()	(ProcGlobal->walwriterLatch != NULL)
+#endif
+
+#if PG_VERSION_NUM < 180000
+#define ProcessStartupProcInterrupts()	HandleStartupProcInterrupts()
 #endif
 
 /* 17 has a WAL summarizer, for which the end of recovery waits. */

@@ -79,6 +79,7 @@ _PG_init(void)
 	if (IsBinaryUpgrade || !IsPostmasterEnvironment)
 		return;
 
+	startup_begin();
 	settings_check_at_start();
 	if (!config_enabled())
 		return;

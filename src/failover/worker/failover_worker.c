@@ -18,6 +18,7 @@
 #include "failover/consistency.h"
 #include "failover/rejoin_plan.h"
 #include "failover/shutdown.h"
+#include "failover/standby_limits.h"
 #include "failover/transition.h"
 #include "failover/worker/archive.h"
 #include "failover/worker/data_check.h"
@@ -28,6 +29,7 @@
 #include "failover/worker/rejoin_watch.h"
 #include "failover/worker/replay.h"
 #include "failover/worker/switchover.h"
+#include "failover/worker/unlogged.h"
 #include "failover/worker/wal_digest.h"
 #include "failover/worker/wal_retention.h"
 #include "miscadmin.h"
@@ -134,7 +136,6 @@ observe_standby(const Turn *turn)
 		EITHER(follow_is_confirming(turn), ON_CONFIRMING, ON_NOT_CONFIRMING) |
 		EITHER(life->receiver.rejoin_need != REJOIN_NOT_NEEDED, ON_DIVERGED, ON_NOT_DIVERGED) |
 		EVENT_IF(needs_rejoin && demote_may_rejoin(turn), ON_MAY_REJOIN) |
-		EVENT_IF(replay_needs_restart(), ON_LOW_SETTING) |
 		EVENT_IF(follow_meets_torn_record(turn), ON_TORN_RECORD) |
 		EVENT_IF(has_leader && life->receiver.awaits_abandoned &&
 				 turn->now_ns - started_ns >= LEAST_LIFE_NS, ON_ABANDONED_TIMELINE) |
@@ -145,7 +146,8 @@ static ServerSet
 observe(const Turn *turn)
 {
 	ServerSet	events = EVENT_IF(turn->granted_timeline != 0, ON_GRANTED) |
-	EVENT_IF(turn->published.raft.must_stop, ON_DEPOSED);
+	EVENT_IF(turn->published.raft.must_stop, ON_DEPOSED) |
+	EVENT_IF(standby_limits_need_restart(), ON_LOW_SETTING);
 
 	/* The ticker may be granting the promotion at this moment. */
 	if (turn->life.asked_timeline != 0)
@@ -303,6 +305,8 @@ pg_leader_failover_main(Datum main_arg)
 			wait_ms = Min(wait_ms, Min(archive_wait_ms, retention_wait_ms));
 			if (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING)
 				rejoin_watch();
+			if (turn->life.state == SERVER_PRIMARY)
+				unlogged_warn();
 		}
 		MemoryContextReset(CurrentMemoryContext);
 		if (WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_POSTMASTER_DEATH,

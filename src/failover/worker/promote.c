@@ -16,6 +16,7 @@
 #include "config.h"
 #include "failover/origin.h"
 #include "failover/position.h"
+#include "failover/standby_limits.h"
 #include "failover/timelines.h"
 #include "failover/transition.h"
 #include "failover/walsenders.h"
@@ -200,7 +201,8 @@ promote_await_end(void)
 
 	if (RecoveryInProgress() && requested_ns == 0 && !PromoteIsTriggered())
 		return;
-	while (!compat_has_wal_writer() && !ShutdownRequestPending && clock_now_ns() < deadline_ns)
+	while (!compat_has_wal_writer() && !standby_limits_need_restart() && !ShutdownRequestPending &&
+		   clock_now_ns() < deadline_ns)
 	{
 		replay_wake();
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,

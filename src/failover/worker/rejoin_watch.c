@@ -17,6 +17,7 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "config.h"
+#include "failover/configuration.h"
 #include "failover/conninfo.h"
 #include "failover/program.h"
 #include "failover/rejoin_checks.h"
@@ -102,7 +103,7 @@ find_obstacle(const Checks *checks, Findings *findings)
 {
 	char	   *problem;
 
-	if (!program_accepts_configuration())
+	if (!configuration_is_valid())
 		return "It could not restart as a standby, as its configuration contains errors: see pg_file_settings.";
 	if (!checks->of_source)
 		return "";
