@@ -73,13 +73,14 @@ sub make_primary
 
 	$database->wait_for(
 		sub {
-			my $primary = $database->wait_until_whole;
+			my $primary = $database->wait_for_primary;
 			$database->session($primary)
 			  ->query("SELECT pg_leader_transfer($id)")
 			  if $primary != $id;
 			return $primary == $id;
 		},
 		"node $id to be the primary");
+	$database->wait_for_standbys($id);
 	return;
 }
 

@@ -24,14 +24,21 @@ max_prepared_transactions = 0
 max_locks_per_transaction = 10
 END
 $database->start_database;
-my $primary = $database->wait_for(
-	sub {
-		my $id = $database->wait_until_whole;
-		return [$id] if $id != $low;
-		$database->session($low)->query('SELECT pg_leader_transfer(0)');
-		return 0;
-	},
-	'a primary with high limits')->[0];
+my $primary;
+
+sub choose_high_primary
+{
+	$database->wait_for(
+		sub {
+			$primary =
+			  $database->wait_for_standbys($database->wait_for_primary);
+			$database->session($low)->query('SELECT pg_leader_transfer(0)')
+			  if $primary == $low;
+			return $primary != $low;
+		},
+		'a primary with high limits');
+	return;
+}
 
 sub rows_on
 {
@@ -46,8 +53,9 @@ sub rows_on
 sub check_overflow
 {
 	my ($about, $name, $rows, $provoke) = @_;
-	my $from = $database->log_size($low);
 
+	choose_high_primary();
+	my $from = $database->log_size($low);
 	$provoke->();
 	$database->wait_for_log($low, qr/WARNING:  raising $name from/, $from);
 	$primary = $database->wait_for_standbys($primary);

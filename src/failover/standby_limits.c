@@ -18,6 +18,7 @@
 #include "failover/standby_limits.h"
 #include "miscadmin.h"
 #include "replication/walsender.h"
+#include "shared/shared_state.h"
 #include "storage/ipc.h"
 #include "storage/lock.h"
 #include "storage/shmem.h"
@@ -162,6 +163,7 @@ await_restart(StandbyLimit limit)
 	/* The worker may need one of them.  The full table was left unchanged. */
 	LWLockReleaseAll();
 	*exhausted = limit;
+	ConditionVariableBroadcast(&shared_state->changed);
 	while (clock_now_ns() < deadline_ns)
 	{
 		ProcessStartupProcInterrupts();
