@@ -12,8 +12,24 @@ use File::Path qw(rmtree);
 use FindBin;
 use lib $FindBin::RealBin;
 use PgLeaderCluster;
+use PgLeaderDatabase;
 use PostgreSQL::Test::Utils;
 use Test::More;
+
+# The procedure of docs/troubleshooting.md with failover.  It is checked at the end,
+# so that both clusters wait at the same time.
+my $database = PgLeaderDatabase->new(nodes => 3, wal_segment_mb => 1);
+$database->start_database;
+$database->ask_primary('INSERT INTO written VALUES (1)');
+my $former   = $database->wait_until_whole;
+my @standbys = grep { $_ != $former } $database->ids;
+$database->stop('fast', @standbys);
+rmtree($database->state_directory($_)) foreach @standbys;
+$database->start(@standbys);
+$database->wait_for(
+	sub { ($database->status($standbys[0])->{standing} // '') eq 'amnesiac' },
+	'a standby to have lost its state');
+$database->ask($standbys[0], 'SELECT pg_leader_forget_state()');
 
 my $cluster = PgLeaderCluster->new(
 	nodes    => 3,
@@ -116,4 +132,12 @@ my (undef, $new_term) = $cluster->wait_for_leader;
 cmp_ok($new_term, '>', $term + 1000, 'and the cluster goes on from there');
 
 $cluster->stop_all;
+
+$database->ask_primary('INSERT INTO written VALUES (2)');
+$database->wait_until_whole;
+is($database->value($_, 'SELECT sum(id) FROM written'),
+	3, "with failover: node $_ has the old commit and a new one")
+  foreach $database->ids;
+$database->stop_all;
+
 done_testing();

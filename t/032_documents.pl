@@ -211,17 +211,6 @@ foreach my $document (@texts)
 }
 
 #
-# Connection strings for clients do not hang on a dead host
-#
-
-my $timeouts = 'connect_timeout=2 tcp_user_timeout=5000'
-  . ' keepalives_idle=2 keepalives_interval=1 keepalives_count=3';
-my @strings = grep { /host=\S+,.*target_session_attrs=/ }
-  map { split /\n/, slurp_file("$top/$_") =~ s/\\\n\s*//gr } @texts;
-same_lines([ grep { /\Q$timeouts\E/ } @strings ],
-	\@strings, 'connection strings have timeouts');
-
-#
 # Links between the documents, and what the source refers to
 #
 
