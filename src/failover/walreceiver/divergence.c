@@ -78,7 +78,7 @@ static void
 report_abandoned_timeline(int32 sender, TimeLineID sender_timeline, TimeLineID wanted)
 {
 	failover_note_set(NOTE_STANDBY,
-					  "It is about to restart because its recovery waits for an abandoned timeline.");
+					  "It restarts within seconds because its recovery waits for an abandoned timeline.");
 	ereport(LOG,
 			(errmsg("node %d cannot follow node %d before this server has restarted",
 					config_node_id, sender),
