@@ -5,8 +5,9 @@
 # node becomes the leader.  DATABASE, "postgres" unless given, is one in which
 # the extension pg_leader was created.
 #
-# It demotes nobody: a former primary that runs goes on taking writes.  Read in
-# docs/hook.md when there are two of them, before you use it.
+# It demotes nobody: a former primary that runs goes on taking writes, which is
+# split brain.  Use pg_leader.failover instead.  With that it refuses to act, as
+# the data of a standby that pg_leader has not promoted itself is replaced.
 #
 # What the hook was told may be history by the time at which it acts.  So one
 # SQL statement asks whether this node still leads in that very term, and
@@ -38,6 +39,11 @@ until pg_isready -q -d "$database"; do
 		refuse "this server has taken no connections for $patience_s s"
 	sleep 0.2
 done
+
+failover=$(ask "SELECT setting FROM pg_settings WHERE name = 'pg_leader.failover'") ||
+	refuse "this server does not answer"
+[ "$failover" != on ] ||
+	refuse "pg_leader.failover is on; remove this script from pg_leader.on_leader_change"
 
 in_recovery=$(ask 'SELECT pg_is_in_recovery()') ||
 	refuse "this server does not answer"
