@@ -1,10 +1,11 @@
-# If this broke, who follows docs/clients.md would send clients to a server that
-# does not lead, or let a former leader write.
+# If this broke, who follows docs/election_only.md would send clients to a server
+# that does not lead, or let a former leader write.
 
 use strict;
 use warnings;
 
-use Fcntl qw(O_NONBLOCK O_WRONLY);
+use Fcntl      qw(O_NONBLOCK O_WRONLY);
+use File::Find qw(find);
 use FindBin;
 use lib $FindBin::RealBin;
 use IO::Socket::UNIX;
@@ -18,7 +19,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $top      = "$FindBin::RealBin/..";
-my $document = slurp_file("$top/docs/clients.md");
+my $document = slurp_file("$top/docs/election_only.md");
 my $scratch  = PostgreSQL::Test::Utils::tempdir();
 
 # Where the path of a Unix socket is short enough
@@ -26,9 +27,6 @@ my $sockets = PostgreSQL::Test::Utils::tempdir_short();
 
 # Before a program that must not outlive this test, however that ends
 my @until_test_ends = ('setpriv', '--pdeathsig', 'KILL');
-
-# t/086_database_outcome.pl runs what comes before.
-$document =~ s/.*^## Without failover$//ms or die 'no such section';
 
 # What the document shows, in order, by language; without the indentation.
 my %blocks;
@@ -39,14 +37,52 @@ while ($document =~ /^( *)```(\w*)\n(.*?)^\1```$/gms)
 	push @{ $blocks{$language} }, $text;
 }
 is_deeply(
-	{ map { ($_ || 'session') => scalar @{ $blocks{$_} } } keys %blocks },
-	{ session => 1, haproxy => 1, sql => 2, crontab => 1, bash => 1 },
+	{ map { $_ => scalar @{ $blocks{$_} } } grep { $_ ne '' } keys %blocks },
+	{ sql => 1, crontab => 1, bash => 1 },
 	'what the document shows is tested here');
-my ($session)       = @{ $blocks{''} };
-my ($configuration) = @{ $blocks{haproxy} };
-my ($create_role, $create_fence) = @{ $blocks{sql} };
-my ($crontab)     = @{ $blocks{crontab} };
-my ($application) = @{ $blocks{bash} };
+my ($configuration) =
+  slurp_file("$top/docs/clients.md") =~ /^```haproxy\n(.*?)^```$/ms;
+my ($create_fence) = @{ $blocks{sql} };
+my ($crontab)      = @{ $blocks{crontab} };
+my ($application)  = @{ $blocks{bash} };
+
+#
+# Every connection string has the options that t/129_runbooks_clients.pl tries.
+#
+
+my ($tried) =
+  slurp_file("$top/docs/clients.md") =~
+  /^```conninfo\n.*?(connect_timeout.*)/m;
+my ($timeouts) = slurp_file("$top/docs/setup.md") =~ /^TIMEOUTS='(.*)'/m;
+my @files      = ("$top/README.md", glob "$top/docs/*.md");
+my $strings    = 0;
+find(sub { push @files, $File::Find::name if /\.sh$/ }, "$top/script");
+foreach my $file (grep { !m{/pg_leaderctl\.md$} } @files)
+{
+	my $text = slurp_file($file) =~ s/\\\n//gr =~ s/\$TIMEOUTS/$timeouts/gr;
+	my $string =
+	  $file =~ /\.sh$/
+	  ? qr/target_session_attrs=/
+	  : qr{\bhost=\S+(?:,| \w+=)|postgres(?:ql)?://};
+
+	# pg_leaderctl has its own time limit, and "[databases]" is PgBouncer's syntax.
+	foreach
+	  my $line (grep { /$string/ && !/pg_leaderctl|\S += +host=/ } split /\n/,
+		$text)
+	{
+		my @wanted =
+		  $line =~ /jdbc:/
+		  ? qw(connectTimeout= socketTimeout= tcpKeepAlive=true)
+		  : split ' ', $tried;
+
+		$strings++;
+		is( join(' ', grep { index($line, $_) < 0 } @wanted),
+			'',
+			'options of a connection string in ' . $file =~ s{^\Q$top\E/}{}r
+		) or diag $line;
+	}
+}
+cmp_ok($strings, '>', 5, 'connection strings are found');
 
 # Puts what is true here in place of the document's examples.
 sub adapted
@@ -118,32 +154,12 @@ sub while_leading
 }
 
 #
-# target_session_attrs
-#
-
-my $hosts    = join(',', @directories) . ' port=' . join(',', @ports);
-my @commands = $session =~ /^\$ (.*)$/mg;
-my @expected = $session =~ /^([^\$].*)$/mg;
-is(scalar(@commands), 2, 'two commands');
-foreach my $i (0, 1)
-{
-	my $out;
-	while_leading(
-		2,
-		sub {
-			(undef, $out) =
-			  shell(adapted($commands[$i], 'db0,db1,db2' => $hosts));
-		});
-	is($out, "$expected[$i]\n", "as documented: $commands[$i]");
-}
-
-#
 # HAProxy
 #
 
 foreach my $id ($cluster->ids)
 {
-	$cluster->ask($id, $create_role);
+	$cluster->ask($id, 'CREATE ROLE leader_check LOGIN');
 }
 my $check = "$top/script/health/haproxy_external_check.sh";
 
@@ -211,7 +227,7 @@ my ($haproxy) =
   '/usr/local/sbin';
 SKIP:
 {
-	skip 'haproxy is not installed', 6 unless defined $haproxy;
+	skip 'haproxy is not installed', 5 unless defined $haproxy;
 
 	my $listen = PostgreSQL::Test::Cluster::get_free_port();
 
@@ -220,9 +236,10 @@ SKIP:
 	my %here = (
 		'bind *:5000' =>
 		  "bind 127.0.0.1:$listen\n    bind unix\@$sockets/.s.PGSQL.$listen",
-		'/usr/lib/postgresql/15/bin:/usr/bin'                  => $ENV{PATH},
-		'/usr/local/share/pg_leader/haproxy_external_check.sh' =>
-		  "$scratch/check.sh",
+		'/usr/lib/postgresql/15/bin:/usr/bin' => $ENV{PATH},
+		'maxconn 85'                          => 'maxconn 12',
+		'/usr/share/postgresql/15/pg_leader/script/health/haproxy_primary_check.sh'
+		  => "$scratch/check.sh",
 		'inter 3s fastinter 500ms downinter 1s' =>
 		  'inter 4s fastinter 200ms downinter 200ms',
 		map { ("db$_:5432" => "127.0.0.1:$ports[$_]") } $cluster->ids);
@@ -362,27 +379,6 @@ SKIP:
 		$kept_err,
 		qr/server closed the connection unexpectedly/,
 		'haproxy: closes connections to a former leader');
-	$proxy->signal('TERM');
-	$proxy->finish;
-
-	# What it is not to be mistaken for
-	my $living = PostgreSQL::Test::Cluster::get_free_port();
-	append_to_file("$scratch/living.cfg",
-		$adapted =~ s/bind \S+/bind 127.0.0.1:$living/r =~
-		  s/^ *option external-check\n.*\n.*$/    option pgsql-check user leader_check/mr
-	);
-	$proxy = IPC::Run::start(
-		[ @until_test_ends, $haproxy, '-db', '-f', "$scratch/living.cfg" ],
-		'<', \undef, '>>', $log, '2>&1');
-	my %reached;
-	$cluster->wait_for(
-		sub {
-			$reached{ $asked->($living) }++;
-			return 3 == grep { /^\d$/ } keys %reached;
-		},
-		'every node to be reached');
-	is(join(' ', sort grep { $_ ne '' } keys %reached),
-		'0 1 2', 'haproxy: pgsql-check leads to all that live');
 	$proxy->signal('TERM');
 	$proxy->finish;
 }

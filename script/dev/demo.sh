@@ -15,6 +15,8 @@ fi
 
 nodes=(0 1 2)
 batch=200 # rows that the client inserts before the crash, and again after it
+client_options="target_session_attrs=read-write connect_timeout=2 tcp_user_timeout=5000 \
+keepalives_idle=2 keepalives_interval=1 keepalives_count=3"
 unset PGDATA PGDATABASE PGHOST PGHOSTADDR PGOPTIONS PGPASSFILE PGPORT PGSERVICE PGUSER
 
 folder=$(mktemp -d "${TMPDIR:-/tmp}/pg_leader-demo.XXXXXX")
@@ -236,7 +238,7 @@ echo "   in $folder"
 
 heading "They elect a leader, which becomes the primary"
 any_server="host=127.0.0.1,127.0.0.1,127.0.0.1 port=$(IFS=, && echo "${ports[*]}")"
-any_server+=" user=postgres dbname=postgres connect_timeout=2 target_session_attrs=read-write"
+any_server+=" user=postgres dbname=postgres $client_options"
 wait_until "a primary" "$STAGE_BINDIR/psql" -Xq -v ON_ERROR_STOP=1 -d "$any_server" \
 	-c 'CREATE EXTENSION pg_leader; CREATE TABLE written (id bigint)'
 wait_until "standbys that follow it" is_replicated "${nodes[@]}"
@@ -302,7 +304,7 @@ if [ "${KEEP:-0}" != 0 ] && [ -n "${KEEP-}" ]; then
 	for node in "${nodes[@]}"; do
 		echo "   connect to node $node:  psql -h $folder -p ${ports[node]} -U postgres"
 	done
-	echo "   to the primary:     psql 'host=$folder,$folder,$folder port=$(IFS=, && echo "${ports[*]}") user=postgres target_session_attrs=read-write'"
+	echo "   to the primary:     psql 'host=$folder,$folder,$folder port=$(IFS=, && echo "${ports[*]}") user=postgres $client_options'"
 	echo "   log of a node:      $folder/node0.log"
 	echo "   stop and remove:    $folder/stop.sh"
 else
