@@ -96,7 +96,7 @@ sub wait_until_fit
 }
 
 #
-# A new minor version, as docs/operations.md says: standbys first
+# A new minor version, as docs/upgrade.md says: standbys first
 #
 {
 	my $writer = $database->start_writer;
