@@ -237,7 +237,8 @@ copy_from()
 {
 	output=$(PGPASSWORD=$(password_of "$standby_role") LC_ALL=C "${as_server_user[@]}" \
 		pg_basebackup -w -c fast -D "$new" \
-		-d "host=$hosts port=$ports user=$standby_role connect_timeout=2 target_session_attrs=$1" 2>&1)
+		-d "host=$hosts port=$ports user=$standby_role target_session_attrs=$1 connect_timeout=2 \
+			tcp_user_timeout=5000 keepalives_idle=2 keepalives_interval=1 keepalives_count=3" 2>&1)
 }
 
 # copy_database DIRECTORY: from the primary.  A node that is new takes any node's,

@@ -14,7 +14,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my ($section) = slurp_file("$FindBin::RealBin/../docs/clients.md") =~
-  /(.*)^## Without failover$/ms;
+  /^## A commit whose outcome is unknown$(.*)/ms;
 my @blocks = $section =~ /^```\w*\n(.*?)^```$/gms;
 is(scalar @blocks, 4, 'what the document shows is tested here');
 my ($create_request, $payment, $get_token, $create_outcome) = @blocks;

@@ -15,7 +15,7 @@ dev=script/dev
 quick_tests=(t/{066,078,013,020,076,040,010,053,054,017,064,005,011,031,001,032}_*.pl)
 
 # These wait for most of a minute or more, so they start first.
-slow_tests=(t/{077,038,082,024,022,070,060,046,052,061,065,067}_*.pl)
+slow_tests=(t/{077,127,038,082,024,022,070,060,046,052,061,126,065,067}_*.pl)
 
 # without 'EXCLUDED...' FILE...
 without()
