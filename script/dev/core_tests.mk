@@ -105,7 +105,7 @@ $(BUILD)/test/test_contact: $(call object_of,diagnosis)
 $(BUILD)/test/test_failover_state: $(call object_of,peer_status)
 $(BUILD)/test/test_availability: $(call object_of,diagnosis) $(call object_of,lifecycle_rules)
 $(addprefix $(BUILD)/test/test_,addresses receiver udp): $(call object_of,peers)
-$(BUILD)/test/test_addresses: $(call object_of,diagnosis)
+$(BUILD)/test/test_addresses $(BUILD)/test/test_sql_functions: $(call object_of,diagnosis)
 $(addprefix $(BUILD)/test/test_,drive history last_words lease_cell): $(call object_of,clock)
 $(addprefix $(BUILD)/test/test_,drive last_words): $(call object_of,lease_cell)
 # What lies in shared memory, for shared_fixture.h.

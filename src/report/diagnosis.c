@@ -169,6 +169,24 @@ append_birth(StringInfo out, const RaftPeerView *peers, int node_count)
 		diagnosis_nodes(out, ids, count);
 }
 
+bool
+diagnosis_blocks_bootstrap(const RaftView *view, const RaftPeerView *peers, int node_count)
+{
+	bool		is_one_new = false;
+
+	if (view->standing != RAFT_AMNESIAC || view->data.state == RAFT_DATA_NONE)
+		return false;
+	for (int id = 0; id < node_count; id++)
+	{
+		if (peers[id].last_heard_ns == 0 || peers[id].standing == RAFT_AMNESIAC)
+			continue;
+		if (peers[id].standing >= RAFT_READY)
+			return false;
+		is_one_new = true;
+	}
+	return is_one_new;
+}
+
 /*
  * Append what a node that has lost its state waits for: "waiting for the terms
  * of node 0, node 1 (silent for 12.3 s), and for at least 43.2 s".
@@ -187,6 +205,11 @@ append_recovery(StringInfo out, const RaftView *view,
 	{
 		appendStringInfo(out, "it will rejoin in %s, as requested",
 						 diagnosis_duration(now_ns, view->forget_at_ns));
+		return;
+	}
+	if (diagnosis_blocks_bootstrap(view, peers, node_count))
+	{
+		appendStringInfoString(out, "the other nodes form a new cluster, which cannot include it: stop all nodes, remove their state directories, and start them with pg_leader.initial_state = 'new'");
 		return;
 	}
 	if (view->recover_at_ns == 0)

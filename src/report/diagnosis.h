@@ -44,6 +44,13 @@ extern void diagnosis_ineligible(StringInfo out, const RaftView *view,
 extern void diagnosis_nodes(StringInfo out, const int *ids, int count);
 
 /*
+ * With failover: has this node lost its state, while those that it has heard form a
+ * new cluster?  If it became a member by itself, they would all lose theirs.
+ */
+extern bool diagnosis_blocks_bootstrap(const RaftView *view, const RaftPeerView *peers,
+									   int node_count);
+
+/*
  * Append what keeps this node from voting or from leading; returns whether
  * there was anything to say.  peers has node_count entries.
  */

@@ -645,11 +645,20 @@ pg_leader_prepare_switchover(PG_FUNCTION_ARGS)
 Datum
 pg_leader_forget_state(PG_FUNCTION_ARGS)
 {
+	PublishedState *state = palloc(sizeof(PublishedState));
 	Answer		answer;
 
 	sql_functions_check_running();
 	if (shared_state_worker_pid(WORKER_TICKER) == 0)
 		report_no_ticker();
+	if (shared_state_read(state) &&
+		diagnosis_blocks_bootstrap(&state->raft, state->peers, config_peers.count))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("node %d cannot forget its state while the other nodes form a new cluster",
+						config_node_id),
+				 errdetail("They would lose their own state."),
+				 errhint("Stop all nodes, remove their state directories, and start them with pg_leader.initial_state = 'new'.")));
 
 	send_request(CONTROL_FORGET_STATE, 0, &answer);
 	if (answer.result == RAFT_NOT_AMNESIAC)

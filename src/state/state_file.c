@@ -434,6 +434,14 @@ make_amnesiac(const StateFile *file, const StateSlot *slots,
 	}
 }
 
+static void
+make_new(RaftDurable *durable)
+{
+	durable->standing = RAFT_NEW;
+	durable->vote = RAFT_VOTE_NONE;
+	durable->generation = 1;
+}
+
 /* Judge an existing file; for STATE_VALID and STATE_REBORN, which slot. */
 static StateFileStatus
 judge(const StateFile *file, const StateSlot *slots, size_t length,
@@ -556,9 +564,7 @@ state_file_load(StateFile *file, int node_id, int node_count,
 		snprintf(note, note_size,
 				 "State file \"%s\" does not exist, and the node is declared new.",
 				 file->path);
-		durable->standing = RAFT_NEW;
-		durable->vote = RAFT_VOTE_NONE;
-		durable->generation = 1;
+		make_new(durable);
 		return STATE_BORN;
 	}
 
@@ -576,6 +582,17 @@ state_file_load(StateFile *file, int node_id, int node_count,
 	}
 
 	status = judge(file, slots, length, &file->newest_slot, note, note_size);
+
+	/*
+	 * An added node has got this file with its base backup.  It holds no vote
+	 * of this node, and none in a cluster of this size.
+	 */
+	if (status == STATE_FOREIGN && declared_new &&
+		slots[file->newest_slot].record.node_count <= node_id)
+	{
+		make_new(durable);
+		return STATE_BORN;
+	}
 	switch (status)
 	{
 		case STATE_VALID:

@@ -31,7 +31,8 @@
 typedef enum StateFileStatus
 {
 	STATE_VALID = 0,			/* this node's own record */
-	STATE_BORN,					/* no file, and the node is declared new */
+	STATE_BORN,					/* declared new; no file, or one from before
+								 * the node was added */
 	STATE_REBORN,				/* valid, but for another number of nodes or
 								 * cluster name: a birth that keeps the term */
 	STATE_MISSING,				/* no file, and not declared new */

@@ -150,6 +150,23 @@ test_reborn(void **state)
 }
 
 static void
+test_added_node_with_a_copied_file(void **state)
+{
+	StateFile  *file = make_member();
+
+	(void) state;
+	assert_int_equal(load_as(file, NODE_COUNT, NODE_COUNT + 1, FINGERPRINT + 1, true),
+					 STATE_BORN);
+	assert_int_equal(found.standing, RAFT_NEW);
+	assert_int_equal(load_as(file, NODE_COUNT, NODE_COUNT + 1, FINGERPRINT + 1, false),
+					 STATE_FOREIGN);
+
+	/* This node was in the smaller cluster, and may have voted there. */
+	assert_int_equal(load_as(file, NODE_COUNT - 1, NODE_COUNT + 1, FINGERPRINT + 1, true),
+					 STATE_FOREIGN);
+}
+
+static void
 test_amnesiac_is_not_reborn(void **state)
 {
 	StateFile  *file = open_file();
@@ -333,6 +350,7 @@ main(void)
 		STATE_TEST(test_other_birth_time),
 		STATE_TEST(test_foreign),
 		STATE_TEST(test_reborn),
+		STATE_TEST(test_added_node_with_a_copied_file),
 		STATE_TEST(test_amnesiac_is_not_reborn),
 		STATE_TEST(test_one_slot_unreadable),
 		STATE_TEST(test_each_bit_flipped),
