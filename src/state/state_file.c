@@ -442,7 +442,7 @@ make_new(RaftDurable *durable)
 	durable->generation = 1;
 }
 
-/* Judge an existing file; for STATE_VALID and STATE_REBORN, which slot. */
+/* Judge an existing file; if it has a readable record, which slot. */
 static StateFileStatus
 judge(const StateFile *file, const StateSlot *slots, size_t length,
 	  int *newest_slot, char *note, size_t note_size)
@@ -507,6 +507,10 @@ judge(const StateFile *file, const StateSlot *slots, size_t length,
 		snprintf(note, note_size,
 				 "State file \"%s\" belongs to a cluster with %d nodes, but this one has %d.",
 				 file->path, record->node_count, file->node_count);
+
+		/* A larger cluster that never formed has no commits of its own. */
+		if (2 * file->node_count < record->node_count && record->durable.standing >= RAFT_MEMBER)
+			return STATE_SHRUNK;
 		return STATE_REBORN;
 	}
 	if (record->fingerprint != file->fingerprint)
@@ -605,6 +609,7 @@ state_file_load(StateFile *file, int node_id, int node_count,
 			break;
 
 		case STATE_REBORN:
+		case STATE_SHRUNK:
 
 			/*
 			 * A birth that keeps the term and the silence.  The vote may be

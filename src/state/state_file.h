@@ -35,6 +35,8 @@ typedef enum StateFileStatus
 								 * the node was added */
 	STATE_REBORN,				/* valid, but for another number of nodes or
 								 * cluster name: a birth that keeps the term */
+	STATE_SHRUNK,				/* likewise, but less than half of the nodes
+								 * are left */
 	STATE_MISSING,				/* no file, and not declared new */
 	STATE_DAMAGED,				/* no slot holds a readable record */
 	STATE_FOREIGN,				/* the record of another node id */

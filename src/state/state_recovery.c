@@ -103,6 +103,16 @@ state_recovery_load(int node_count, RaftDurable *durable, char *note, size_t not
 
 	on_disk = state_process_load(config_node_id, node_count, config_fingerprint,
 								 config_initial_state_new, durable, note, note_size);
+
+	/* A commit is on floor(N / 2) + 1 nodes, and these may all be gone. */
+	if (on_disk == STATE_SHRUNK && config_failover)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot remove more than half of the nodes at once"),
+				 errdetail("%s  The removed nodes may hold the only copies of acknowledged commits.", note),
+				 errhint("Keep at least half of the nodes in pg_leader.cluster, and repeat that if necessary.  If the others are lost, make a new cluster from the node with the newest data.")));
+	if (on_disk == STATE_SHRUNK)
+		on_disk = STATE_REBORN;
 	status = on_disk;
 	remember_past(node_count, &status, durable, note, note_size);
 	log_status(node_count, on_disk, status, durable->standing, note);

@@ -126,9 +126,11 @@ test_reborn(void **state)
 	reborn.standing = RAFT_NEW;
 	memset(reborn.peer_generation, 0, sizeof(reborn.peer_generation));
 	assert_int_equal(load_as(file, NODE_ID, 5, FINGERPRINT + 1, false),
-					 STATE_REBORN);
+					 STATE_SHRUNK);
 	assert_state(&found, &reborn);
 	assert_non_null(strstr(note, "with 125 nodes, but this one has 5"));
+	assert_int_equal(load_as(file, NODE_ID, 62, FINGERPRINT + 1, false), STATE_SHRUNK);
+	assert_int_equal(load_as(file, NODE_ID, 63, FINGERPRINT + 1, false), STATE_REBORN);
 	assert_int_equal(load_as(file, NODE_ID, NODE_COUNT, FINGERPRINT + 1,
 							 false), STATE_REBORN);
 	assert_state(&found, &reborn);
@@ -176,7 +178,7 @@ test_amnesiac_is_not_reborn(void **state)
 	assert_peer_generations(0, 0);
 	found.peer_generation[0] = 7;
 	assert_true(state_file_write(file, &found));
-	assert_int_equal(load_as(file, NODE_ID, 5, FINGERPRINT + 1, true),
+	assert_int_equal(load_as(file, NODE_ID, 100, FINGERPRINT + 1, true),
 					 STATE_REBORN);
 	assert_amnesiac(2, 0);
 	assert_peer_generations(0, 0);
