@@ -85,8 +85,15 @@ if ($has_haproxy)
 }
 
 note 'clients start';
-my $query   = q{DO 'BEGIN PERFORM pg_sleep(3600); END'};
-my %waiting = (libpq => $site->start(3, psql_command($conninfo, $query)));
+my $query = q{DO 'BEGIN PERFORM pg_sleep(3600); END'};
+
+# A busy machine can take longer than connect_timeout to accept it.
+my %waiting = (
+	libpq => $site->start(
+		3,
+		'until '
+		  . psql_command($conninfo, $query)
+		  . ' 2>&1 | grep "could not receive"; do :; done'));
 if ($has_java)
 {
 	$waiting{JDBC} = $site->start(3, java_command($url, $query));

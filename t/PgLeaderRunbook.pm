@@ -363,7 +363,7 @@ sub primary
 
 Runs a section's commands.  "The primary" is the one that primary() has found last.
 C<host> is the host of which the page says "that" or "the new"; C<blocks> chooses among
-the blocks, by position.
+the blocks, by position; the host C<first> goes ahead until its server answers.
 
 =cut
 
@@ -391,8 +391,20 @@ sub follow
 	foreach my $block (@blocks)
 	{
 		note "$heading:$block->{where}";
-		$self->run([ $self->_hosts_of($block->{where}, $options{host}) ],
-			$block->{text});
+		my @ids   = $self->_hosts_of($block->{where}, $options{host});
+		my $first = $options{first} // -1;
+		my @early =
+		  map { $self->start($_, $block->{text}) } grep { $_ == $first } @ids;
+
+		$self->wait_for(sub { $self->value($first, 'SELECT 1') eq '1' },
+			"db$first to start")
+		  if @early;
+		$self->run([ grep { $_ != $first } @ids ], $block->{text});
+		foreach my $job (@early)
+		{
+			my ($status, $output) = $self->finish($job);
+			die "db$first failed: $output" if $status != 0;
+		}
 		$self->{followed}{$page}{ $block->{where} . $block->{text} } = 1;
 	}
 	return;

@@ -45,8 +45,16 @@ sub _set_up
 sub _maintain
 {
 	my ($site) = @_;
+	my $primary = $site->primary;
 
-	$site->follow('nodes.md', 'Stop and start the cluster');
+	$site->follow(
+		'nodes.md',
+		'Stop and start the cluster',
+		blocks => [ 0, 1 ]);
+	$site->follow(
+		'nodes.md', 'Stop and start the cluster',
+		blocks => [2],
+		first  => $primary);
 	$site->check_rows('stop and start');
 
 	my $standby = ($site->primary + 1) % 3;
