@@ -11,6 +11,7 @@ use PgLeaderRunbook;
 use PgLeaderRunbookTour;
 use Test::More;
 
-PgLeaderRunbookTour::run(PgLeaderRunbook->new('plain'));
+PgLeaderRunbookTour::run(PgLeaderRunbook->new('plain'),
+	default_state_directory => 1);
 
 done_testing();

@@ -6,7 +6,8 @@ PgLeaderRunbookTour - the life of a cluster, by the manual
 =head1 DESCRIPTION
 
 PgLeaderRunbookTour::run($site) takes one database through F<setup.md>, F<nodes.md> and
-F<disaster.md> under a writing client.  It is the same for both layouts.
+F<disaster.md> under a writing client.  It is the same for both layouts.  With
+C<default_state_directory>, base backups contain the state of their source.
 
 =cut
 
@@ -20,12 +21,15 @@ use Test::More;
 
 sub _set_up
 {
-	my ($site) = @_;
+	my ($site, %options) = @_;
 
 	$site->create_database;
 	$site->follow('setup.md', $_)
-	  foreach 'Prepare the primary', 'If you have no standbys',
-	  'Enable failover';
+	  foreach 'Prepare the primary', 'If you have no standbys';
+	$site->follow('setup.md', 'Enable failover', blocks => [0]);
+	$site->run([ 0 .. 2 ], 'configure pg_leader.state_directory')
+	  if $options{default_state_directory};
+	$site->follow('setup.md', 'Enable failover', blocks => [ 1 .. 3 ]);
 	$site->check_rows('setup');
 	is( $site->value(
 			$_,
@@ -189,9 +193,9 @@ sub _remove
 
 sub run
 {
-	my ($site) = @_;
+	my ($site, %options) = @_;
 
-	_set_up($site);
+	_set_up($site, %options);
 	_maintain($site);
 	_resize($site);
 	_replace($site);
