@@ -12,7 +12,8 @@ use PgLeaderDatabase;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeaderDatabase->new;
+my $database = PgLeaderDatabase->new(
+	conf => "shared_buffers = 64MB\nbgwriter_lru_maxpages = 0\n");
 my @services;    # by node
 
 # What an administrator may add to these
@@ -155,8 +156,14 @@ sub check_services
 		$before[$primary]{MainPID},
 		"$services[$primary] is restarted");
 
+	# With so many dirty buffers, it hands over without a checkpoint.
+	$database->ask_primary(
+			'CREATE TABLE sparse (x text) WITH (fillfactor = 10);'
+		  . " INSERT INTO sparse SELECT repeat('x', 500) FROM generate_series(1, 3000)"
+	);
 	$primary = wait_for_all();
 	stop($primary);
+	$database->ask_primary('DROP TABLE sparse');
 	$database->wait_for_rows($writer, 10);
 	start($primary);
 	wait_for_all();

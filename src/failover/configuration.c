@@ -38,9 +38,9 @@ postgres_accepts_configuration(void)
 }
 
 static bool
-is_overridden(const ConfigVariable * item)
+is_overridden(const ConfigVariable *item)
 {
-	for (const ConfigVariable * later = item->next; later != NULL; later = later->next)
+	for (const ConfigVariable *later = item->next; later != NULL; later = later->next)
 	{
 		if (pg_strcasecmp(later->name, item->name) == 0)
 			return true;
@@ -59,7 +59,7 @@ own_settings_are_valid(void)
 	if (!ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG1, &first, &last) ||
 		!ParseConfigFile(PG_AUTOCONF_FILENAME, false, NULL, 0, 0, DEBUG1, &first, &last))
 		return false;
-	for (const ConfigVariable * item = first; item != NULL; item = item->next)
+	for (const ConfigVariable *item = first; item != NULL; item = item->next)
 	{
 		/* An unknown name only causes a warning. */
 		if (pg_strncasecmp(item->name, prefix, strlen(prefix)) != 0 ||

@@ -84,7 +84,7 @@ const ServerStateRules lifecycle_states[SERVER_STATES] = {
 		.name = "marking",
 		.gates = GATE_MARK,
 		.kept_gates = FOLLOWER_GATES,
-		.waits_for = "the state file to record how far the data has come"
+		.waits_for = "the state file to record its WAL position"
 	},
 	[SERVER_RESTARTING] = {
 		.name = "restarting",
@@ -196,7 +196,7 @@ const char *const lifecycle_events[SERVER_EVENTS] = {
 	[ON_QUORUM] = "Its first record is committed.",
 	[ON_LEASE] = "Its lease is renewed.",
 	[ON_NO_LEASE] = "Its lease has expired.",
-	[ON_DEPOSED] = "It does not lead the cluster any more.",
+	[ON_DEPOSED] = "It is no longer the leader.",
 	[ON_SWITCHOVER] = "Another node is to take over.",
 	[ON_SUCCESSOR_READY] = "Its successor has all WAL.",
 	[ON_SWITCHOVER_FAILED] = "The switchover was canceled, or has timed out.",

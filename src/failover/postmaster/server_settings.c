@@ -108,7 +108,7 @@ check_recovery_settings(void)
 	if (is_set("recovery_min_apply_delay"))
 		reject("recovery_min_apply_delay", "0", "recovery_min_apply_delay is set",
 			   "A standby that does not know the end of its WAL cannot vote.",
-			   "Remove the setting, or delay a standby that is no member of the cluster.");
+			   "Remove the setting, or delay a standby that is not a member of the cluster.");
 	if (is_set("primary_slot_name"))
 		reject("primary_slot_name", "", "primary_slot_name is set",
 			   "The next primary would not have that replication slot.",
@@ -124,7 +124,7 @@ check_server(void)
 			   "Set wal_log_hints to on, or enable checksums with pg_checksums.");
 	if (!enableFsync)
 		reject("fsync", "on", "fsync is off",
-			   "A server would confirm commits that a power cut takes from it.",
+			   "A server would confirm commits that a power failure would lose.",
 			   "Set fsync to on.");
 	if (!fullPageWrites)
 		reject("full_page_writes", "on", "full_page_writes is off",
@@ -137,7 +137,7 @@ check_server(void)
 	if (max_wal_senders < config_peers.count)
 		reject("max_wal_senders", psprintf("%d", config_peers.count),
 			   psprintf("max_wal_senders is %d", max_wal_senders),
-			   psprintf("The primary serves %d standbys, and a backup now and then.",
+			   psprintf("The primary serves %d standbys, and base backups.",
 						config_peers.count - 1),
 			   psprintf("Set max_wal_senders to at least %d.", config_peers.count));
 	check_recovery_settings();

@@ -147,7 +147,7 @@ report(const char *sentence)
 	failover_note_set(NOTE_REJOIN, sentence);
 	if (sentence[0] == '\0')
 		ereport(LOG,
-				(errmsg("node %d finds no obstacle to a rejoin any more", config_node_id)));
+				(errmsg("node %d no longer has an obstacle to a rejoin", config_node_id)));
 	else
 		ereport(WARNING,
 				(errmsg("node %d has found an obstacle to a rejoin", config_node_id),

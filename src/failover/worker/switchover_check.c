@@ -245,6 +245,14 @@ reached_by(const Turn *turn, int32 id)
 	return peer->position.lsn - backlog;
 }
 
+static void
+mark_lag(LagWatch *lag, uint64 now_ns, bool keeps_up)
+{
+	lag->mark = GetFlushRecPtr(NULL);
+	lag->mark_ns = now_ns;
+	lag->keeps_up = keeps_up;
+}
+
 static StageObstacle
 check_lag(const Turn *turn)
 {
@@ -260,7 +268,7 @@ check_lag(const Turn *turn)
 		bool		is_late = turn->now_ns - lag->mark_ns > limit_ns;
 
 		if (reached_by(turn, id) >= lag->mark)
-			*lag = (LagWatch) {flushed, turn->now_ns, !is_late};
+			mark_lag(lag, turn->now_ns, !is_late);
 		else if (is_late)
 			lag->keeps_up = false;
 		if (slow == successor && can_follow(turn, id) && !lag->keeps_up)
@@ -324,7 +332,7 @@ enter_stage(const Turn *turn, SwitchoverStage next)
 	if (stage == STAGE_RECEIVE || stage == STAGE_REPLAY)
 	{
 		for (int32 id = 0; id < config_peers.count; id++)
-			lags[id] = (LagWatch) {GetFlushRecPtr(NULL), turn->now_ns, false};
+			mark_lag(&lags[id], turn->now_ns, false);
 	}
 	if (stage == STAGE_CHECKPOINT)
 		checkpoint = !is_prepared && checkpoint_is_old() ? checkpoint_request() : InvalidXLogRecPtr;
