@@ -184,6 +184,8 @@ $database->node($primary)->safe_psql(
 	LANGUAGE sql AS 'SELECT false'});
 is((ctl('wait', '--for=writable', '--timeout=0', $previous))[0],
 	1, 'wait: a primary that says that it takes no writes');
+$database->node($primary)
+  ->safe_psql('previous', 'DROP FUNCTION pg_leader_get_server_state');
 
 my @standbys = grep { $_ != $primary } $database->ids;
 my ($status, $told, $err) =
@@ -203,6 +205,50 @@ is($next,   1 - $primary, '... which is told');
 $database->ask($next, 'INSERT INTO written VALUES (1)');
 pass('... and takes writes');
 $database->rejoin($primary);
+
+#
+# switchover; t/124_switchover_failures.pl has what can go wrong
+#
+
+my @switchover = qw(switchover -t 180 --timeout=180);
+$primary = wait_until_settled();
+$next    = 1 - $primary;
+($status, $out, $err) = ctl(@switchover, '--dry-run', $previous);
+like(
+	"$status $err",
+	qr/\A2 .*needs version 0\.3/,
+	'switchover: no dry run with version 0.2');
+
+($status, $out) = ctl(@switchover, '--dry-run', $all);
+is( "$status $out",
+	"0 node $next can take over from node $primary\n",
+	'switchover --dry-run');
+($status, $out, $err) = ctl(@switchover, 2, $all);
+like(
+	"$status $out$err",
+	qr/\A1 .*node 2 cannot take over.*detail: \S/s,
+	'switchover: a refusal, with the reason of the server');
+ok($database->takes_writes($primary), '... and the primary is the same');
+
+($status, $out) = ctl(@switchover, '--json', $previous);
+ok($database->takes_writes($next),
+	'switchover returns when the successor takes writes');
+my $result = $json->decode($out);
+like(
+	"$status " . delete $result->{writes_stopped},
+	qr/\A0 \d+(?:\.\d+)?\z/,
+	'... with how long they stopped');
+is_deeply(
+	$result,
+	{
+		done           => JSON::PP::true,
+		former_primary => $primary,
+		successor      => $next,
+		primary        => $next,
+		message        => undef,
+		detail         => undef
+	},
+	'... and who took over from whom');
 
 #
 # transfer and step-down: the server restarts right after its answer

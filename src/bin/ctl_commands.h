@@ -8,6 +8,7 @@
 #ifndef CTL_COMMANDS_H
 #define CTL_COMMANDS_H
 
+#include "ctl_pgbouncer.h"
 #include "ctl_query.h"
 
 /* Exit statuses; scripts know them. */
@@ -43,6 +44,10 @@ typedef struct Ctl
 	int			node_id;		/* argument of a command, or of the goal; -1:
 								 * none */
 	int			row_limit;		/* of the history; 0: none */
+	bool		dry_run;		/* this and the rest: of a switchover */
+	int64		pause_timeout_us;
+	CtlPooler  *poolers;
+	int			pooler_count;
 } Ctl;
 
 extern CtlExit ctl_commands_status(Ctl *ctl);
@@ -52,6 +57,7 @@ extern CtlExit ctl_commands_history(Ctl *ctl);
 extern CtlExit ctl_commands_leader(Ctl *ctl);
 extern CtlExit ctl_commands_is_leader(Ctl *ctl);
 extern CtlExit ctl_commands_wait(Ctl *ctl);
+extern CtlExit ctl_commands_switchover(Ctl *ctl);
 extern CtlExit ctl_commands_transfer(Ctl *ctl);
 extern CtlExit ctl_commands_step_down(Ctl *ctl);
 extern CtlExit ctl_commands_forget_state(Ctl *ctl);

@@ -26,6 +26,7 @@
 
 #define NODE_LIMIT_DEFAULT_S	3
 #define WATCH_DEFAULT_S			2
+#define PAUSE_DEFAULT_S			5
 #define SECONDS_MAX				86400
 
 /* Options that not every command has. */
@@ -36,6 +37,12 @@
 #define TAKES_YES				0x10
 #define TAKES_NODE				0x20
 #define TAKES_LIMIT				0x40
+#define TAKES_DRY_RUN			0x80
+#define TAKES_PGBOUNCER			0x100
+#define TAKES_PAUSE_TIMEOUT		0x200
+
+/* No option: a node ID may follow the command, and need not. */
+#define MAY_NAME_NODE			0x400
 
 /* Asks no server. */
 #define SECRET_COMMAND			"secret"
@@ -56,6 +63,8 @@ static const Command commands[] = {
 	{"leader", ctl_commands_leader, false, TAKES_QUIET},
 	{"is-leader", ctl_commands_is_leader, false, TAKES_QUIET | TAKES_NODE},
 	{"wait", ctl_commands_wait, false, TAKES_QUIET | TAKES_TIMEOUT | TAKES_FOR},
+	{"switchover", ctl_commands_switchover, false,
+	MAY_NAME_NODE | TAKES_QUIET | TAKES_TIMEOUT | TAKES_DRY_RUN | TAKES_PGBOUNCER | TAKES_PAUSE_TIMEOUT},
 	{"transfer", ctl_commands_transfer, true, TAKES_QUIET | TAKES_TIMEOUT},
 	{"step-down", ctl_commands_step_down, false, TAKES_QUIET | TAKES_TIMEOUT},
 	{"forget-state", ctl_commands_forget_state, false,
@@ -75,6 +84,9 @@ typedef struct Arguments
 	CtlGoal		goal;
 	int			node_id;		/* -1: not given */
 	int			row_limit;		/* 0: not given */
+	double		pause_timeout_s;
+	CtlPooler  *poolers;
+	int			pooler_count;
 } Arguments;
 
 static void
@@ -92,6 +104,8 @@ print_help(const char *program)
 	printf("  leader         print a connection string for the leader\n");
 	printf("  is-leader      check by exit status whether one of the servers leads\n");
 	printf("  wait           wait until there is a leader\n");
+	printf("  switchover [NODE]\n"
+		   "                 make a standby the primary, and wait until it takes writes\n");
 	printf("  transfer NODE  hand leadership over to a node\n");
 	printf("  step-down      make the leader step down\n");
 	printf("  forget-state   let a node that has lost its state rejoin\n");
@@ -118,6 +132,15 @@ print_help(const char *program)
 		   "                             forgotten\n");
 	printf("  -V, --version              output version information, then exit\n");
 	printf("  -?, --help                 show this help, then exit\n");
+	printf("\nOptions of switchover:\n");
+	printf("      --dry-run              only check that it is possible\n");
+	printf("      --pgbouncer=CONNSTR    pause, repoint and resume the PgBouncer with this\n"
+		   "                             admin console; can be repeated, each followed by\n"
+		   "                             one of the next two\n");
+	printf("      --pgbouncer-file=FILE  file of database entries that it includes\n");
+	printf("      --pgbouncer-command=COMMAND\n"
+		   "                             shell command that rewrites such a file\n");
+	printf("      --pause-timeout=SECS   time limit for PAUSE (default: %d)\n", PAUSE_DEFAULT_S);
 	printf("\nConnection options:\n");
 	printf("      --config=FILE          read the servers from a file like\n"
 		   "                             config/pg_leader.config\n");
@@ -224,16 +247,54 @@ read_goal(const char *program, const char *text, Arguments *arguments)
 }
 
 static void
+add_pooler(const char *program, const char *string, Arguments *arguments)
+{
+	CtlPooler	pooler = {0};
+	const char *problem = ctl_pgbouncer_define(&pooler, string);
+
+	if (problem)
+	{
+		pg_log_error("invalid value for option --pgbouncer");
+		pg_log_error_detail("%s", problem);
+		wrong_usage(program);
+	}
+	arguments->poolers = pg_realloc(arguments->poolers,
+									(arguments->pooler_count + 1) * sizeof(CtlPooler));
+	arguments->poolers[arguments->pooler_count++] = pooler;
+}
+
+/* The pooler that an option with this value says how to repoint. */
+static CtlPooler *
+require_pooler(const char *program, const char *option, const char *value,
+			   const Arguments *arguments)
+{
+	CtlPooler  *pooler = arguments->pooler_count > 0 ?
+	&arguments->poolers[arguments->pooler_count - 1] : NULL;
+
+	if (!pooler || pooler->file || pooler->command)
+		pg_log_error("option %s must follow a --pgbouncer of its own", option);
+	else if (value[0] == '\0')
+		pg_log_error("option %s must not be empty", option);
+	else
+		return pooler;
+	wrong_usage(program);
+	return NULL;
+}
+
+static void
 read_options(int argc, char **argv, const char *program, Arguments *arguments)
 {
 	enum
 	{
 		OPTION_JSON = 1000, OPTION_TIMEOUT, OPTION_WATCH, OPTION_FOR, OPTION_YES,
-		OPTION_NODE, OPTION_LIMIT, OPTION_CONFIG, OPTION_HELP
+		OPTION_NODE, OPTION_LIMIT, OPTION_CONFIG, OPTION_HELP,
+		OPTION_DRY_RUN, OPTION_PAUSE_TIMEOUT, OPTION_PGBOUNCER,
+		OPTION_PGBOUNCER_COMMAND, OPTION_PGBOUNCER_FILE
 	};
 	static const struct option options[] = {
 		{"config", required_argument, NULL, OPTION_CONFIG},
 		{"dbname", required_argument, NULL, 'd'},
+		{"dry-run", no_argument, NULL, OPTION_DRY_RUN},
 		{"for", required_argument, NULL, OPTION_FOR},
 		{"help", no_argument, NULL, OPTION_HELP},
 		{"host", required_argument, NULL, 'h'},
@@ -241,6 +302,10 @@ read_options(int argc, char **argv, const char *program, Arguments *arguments)
 		{"limit", required_argument, NULL, OPTION_LIMIT},
 		{"node", required_argument, NULL, OPTION_NODE},
 		{"node-timeout", required_argument, NULL, 't'},
+		{"pause-timeout", required_argument, NULL, OPTION_PAUSE_TIMEOUT},
+		{"pgbouncer", required_argument, NULL, OPTION_PGBOUNCER},
+		{"pgbouncer-command", required_argument, NULL, OPTION_PGBOUNCER_COMMAND},
+		{"pgbouncer-file", required_argument, NULL, OPTION_PGBOUNCER_FILE},
 		{"port", required_argument, NULL, 'p'},
 		{"quiet", no_argument, NULL, 'q'},
 		{"timeout", required_argument, NULL, OPTION_TIMEOUT},
@@ -315,6 +380,24 @@ read_options(int argc, char **argv, const char *program, Arguments *arguments)
 			case OPTION_YES:
 				arguments->given |= TAKES_YES;
 				break;
+			case OPTION_DRY_RUN:
+				arguments->given |= TAKES_DRY_RUN;
+				break;
+			case OPTION_PAUSE_TIMEOUT:
+				arguments->given |= TAKES_PAUSE_TIMEOUT;
+				arguments->pause_timeout_s = require_seconds(program, "--pause-timeout",
+															 optarg, 0.01);
+				break;
+			case OPTION_PGBOUNCER:
+				arguments->given |= TAKES_PGBOUNCER;
+				add_pooler(program, optarg, arguments);
+				break;
+			case OPTION_PGBOUNCER_COMMAND:
+				require_pooler(program, "--pgbouncer-command", optarg, arguments)->command = optarg;
+				break;
+			case OPTION_PGBOUNCER_FILE:
+				require_pooler(program, "--pgbouncer-file", optarg, arguments)->file = optarg;
+				break;
 			case OPTION_HELP:
 				print_help(program);
 				exit(CTL_YES);
@@ -343,6 +426,9 @@ check_options(const char *program, const Arguments *arguments)
 		{TAKES_YES, "--yes"},
 		{TAKES_NODE, "--node"},
 		{TAKES_LIMIT, "--limit"},
+		{TAKES_DRY_RUN, "--dry-run"},
+		{TAKES_PGBOUNCER, "--pgbouncer"},
+		{TAKES_PAUSE_TIMEOUT, "--pause-timeout"},
 	};
 	size_t		i;
 
@@ -363,6 +449,25 @@ check_options(const char *program, const Arguments *arguments)
 		pg_log_error_detail("Usually the node rejoins by itself: \"status\" shows what it is waiting for.");
 		pg_log_error_hint("To confirm that the lost state may be forgotten, add --yes.");
 		exit(CTL_USAGE);
+	}
+}
+
+static void
+check_poolers(const char *program, const Arguments *arguments)
+{
+	if ((arguments->given & TAKES_PAUSE_TIMEOUT) != 0 && arguments->pooler_count == 0)
+	{
+		pg_log_error("option --pause-timeout needs --pgbouncer");
+		wrong_usage(program);
+	}
+	for (int i = 0; i < arguments->pooler_count; i++)
+	{
+		if (!arguments->poolers[i].file && !arguments->poolers[i].command)
+		{
+			pg_log_error("PgBouncer %s needs --pgbouncer-file or --pgbouncer-command",
+						 arguments->poolers[i].name);
+			wrong_usage(program);
+		}
 	}
 }
 
@@ -411,6 +516,9 @@ read_words(int argc, char **argv, const char *program, Arguments *arguments)
 		}
 		arguments->node_id = require_node(program, argv[next++]);
 	}
+	else if ((arguments->command->options & MAY_NAME_NODE) != 0 && next < argc &&
+			 !ctl_servers_is_connection_string(argv[next]))
+		arguments->node_id = require_node(program, argv[next++]);
 	if (next < argc && !arguments->connection.dbname &&
 		ctl_servers_is_connection_string(argv[next]))
 		arguments->connection.dbname = argv[next++];
@@ -477,6 +585,10 @@ run(const char *program, const Arguments *arguments)
 	ctl.goal = arguments->goal;
 	ctl.node_id = arguments->node_id;
 	ctl.row_limit = arguments->row_limit;
+	ctl.dry_run = (arguments->given & TAKES_DRY_RUN) != 0;
+	ctl.pause_timeout_us = to_us(arguments->pause_timeout_s);
+	ctl.poolers = arguments->poolers;
+	ctl.pooler_count = arguments->pooler_count;
 
 	status = end_output(arguments->command->run(&ctl));
 	ctl_query_end(ctl.nodes, ctl.count);
@@ -517,7 +629,7 @@ int
 main(int argc, char **argv)
 {
 	const char *program = get_progname(argv[0]);
-	Arguments	arguments = {.goal = CTL_GOAL_LEADER,.node_id = -1};
+	Arguments	arguments = {.goal = CTL_GOAL_LEADER,.node_id = -1,.pause_timeout_s = PAUSE_DEFAULT_S};
 
 	occupy_standard_streams();
 	allow_open_files();
@@ -542,5 +654,6 @@ main(int argc, char **argv)
 		run_secret(argc, argv, program);
 	read_words(argc, argv, program, &arguments);
 	check_options(program, &arguments);
+	check_poolers(program, &arguments);
 	return run(program, &arguments);
 }

@@ -1,0 +1,30 @@
+/*-------------------------------------------------------------------------
+ *
+ * ctl_guard.h
+ *		Lets a job be finished even if one of its processes is killed.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_GUARD_H
+#define CTL_GUARD_H
+
+typedef enum CtlGuardRole
+{
+	CTL_GUARD_FAILED,			/* there is no worker; errno says why */
+	CTL_GUARD_WORKER,			/* this process is to do the job */
+	CTL_GUARD_WORKER_ENDED		/* the original process, after the worker */
+} CtlGuardRole;
+
+/* Zeroed memory that both processes see; NULL with errno set. */
+extern void *ctl_guard_share(size_t size);
+
+/*
+ * Forks a worker, and returns twice: in the worker at once, and in the caller
+ * when the worker has ended, with its status as from waitpid().
+ */
+extern CtlGuardRole ctl_guard_fork(int *wait_status);
+
+/* Has either process got a signal to end, or has the original one died? */
+extern bool ctl_guard_interrupted(void);
+
+#endif							/* CTL_GUARD_H */
