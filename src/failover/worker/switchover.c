@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "access/xlog.h"
-#include "access/xlog_internal.h"
 #include "clock.h"
 #include "config.h"
 #include "failover/shutdown.h"
@@ -46,22 +45,6 @@ look_later(long wait_ms)
 }
 
 /*
- * Where the last record ends.  If that is the end of a page, PostgreSQL says where
- * the next one would begin, behind a page header that nobody has written.
- */
-static XLogRecPtr
-end_of_wal(void)
-{
-	XLogRecPtr	next = GetXLogInsertRecPtr();
-
-	if (XLogSegmentOffset(next, wal_segment_size) == SizeOfXLogLongPHD)
-		return next - SizeOfXLogLongPHD;
-	if (next % XLOG_BLCKSZ == SizeOfXLogShortPHD)
-		return next - SizeOfXLogShortPHD;
-	return next;
-}
-
-/*
  * Keep any further WAL off the disk, and so any page that depends on it, by holding
  * WALWriteLock.  Returns where the WAL ends; 0, and no lock, if a record came between.
  * Such a record may be on disk in part or in whole, as PostgreSQL writes whole pages.
@@ -69,11 +52,11 @@ end_of_wal(void)
 static XLogRecPtr
 freeze_wal(void)
 {
-	XLogRecPtr	end = end_of_wal();
+	XLogRecPtr	end = switchover_check_end_of_wal();
 
 	XLogFlush(end);
 	LWLockAcquire(WALWriteLock, LW_EXCLUSIVE);
-	if (end_of_wal() == end)
+	if (switchover_check_end_of_wal() == end)
 		return end;
 	LWLockRelease(WALWriteLock);
 	return InvalidXLogRecPtr;

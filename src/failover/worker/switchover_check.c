@@ -8,6 +8,7 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
+#include "access/xlog_internal.h"
 #include "clock.h"
 #include "config.h"
 #include "failover/walsenders.h"
@@ -233,6 +234,35 @@ check_logins(const Turn *turn)
 	return obstacle;
 }
 
+XLogRecPtr
+switchover_check_end_of_wal(void)
+{
+	XLogRecPtr	next = GetXLogInsertRecPtr();
+
+	if (XLogSegmentOffset(next, wal_segment_size) == SizeOfXLogLongPHD)
+		return next - SizeOfXLogLongPHD;
+	if (next % XLOG_BLCKSZ == SizeOfXLogShortPHD)
+		return next - SizeOfXLogShortPHD;
+	return next;
+}
+
+/*
+ * The WAL writer flushes whole pages, and so may stop within a record.  No standby can
+ * replay that far before the rest follows, which takes long if the clients are paused.
+ */
+static XLogRecPtr
+flushed_records(void)
+{
+	XLogRecPtr	end = GetFlushRecPtr(NULL);
+
+	if (stage == STAGE_REPLAY && end % XLOG_BLCKSZ == 0)
+	{
+		end = switchover_check_end_of_wal();
+		XLogFlush(end);
+	}
+	return end;
+}
+
 /* How far it has received, or replayed, by its last acknowledgement. */
 static XLogRecPtr
 reached_by(const Turn *turn, int32 id)
@@ -248,7 +278,7 @@ reached_by(const Turn *turn, int32 id)
 static void
 mark_lag(LagWatch *lag, uint64 now_ns, bool keeps_up)
 {
-	lag->mark = GetFlushRecPtr(NULL);
+	lag->mark = flushed_records();
 	lag->mark_ns = now_ns;
 	lag->keeps_up = keeps_up;
 }

@@ -6,13 +6,15 @@
  * The stages, in order: enough nodes can log in at the successor; it and they receive WAL
  * without delay; a checkpoint, so that this server is soon a standby; they replay without
  * delay; the running transactions have had their time.  Clients go on throughout, and the
- * stages that change anything come last.  The failover worker never blocks here.
+ * stages that change anything come last.  The failover worker waits for nothing here but a
+ * rare flush of WAL.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_SWITCHOVER_CHECK_H
 #define PG_LEADER_SWITCHOVER_CHECK_H
 
+#include "access/xlogdefs.h"
 #include "failover/worker/turn.h"
 
 /* Record the verdict, unless the ticker has asked for something else meanwhile. */
@@ -29,5 +31,11 @@ extern bool switchover_check_advance(const Turn *turn);
 
 /* Could the other nodes elect a primary, and confirm its commits, without this one? */
 extern bool switchover_check_others_suffice(const PublishedState *published, int32 successor);
+
+/*
+ * Where the last record ends.  If that is the end of a page, PostgreSQL says where
+ * the next one would begin, behind a page header that nobody has written.
+ */
+extern XLogRecPtr switchover_check_end_of_wal(void);
 
 #endif							/* PG_LEADER_SWITCHOVER_CHECK_H */
