@@ -113,10 +113,11 @@ SHARED_OBJS := $(filter-out %/statistics.o,$(call objects_of,src/shared)) $(call
 $(BUILD)/test/test_lifecycle: $(filter-out %/lifecycle.o,$(SHARED_OBJS))
 $(BUILD)/test/test_leader_news: $(filter-out %/leader_news.o,$(SHARED_OBJS))
 $(addprefix $(BUILD)/test/test_,addresses archive_retry commits database hook_command hook_runner logger member_name position receiver rejoin sql_functions state_process state_recovery stream stream_source switchover switchover_check): $(SHARED_OBJS)
-$(addprefix $(BUILD)/test/test_,bootstrap wal_digest walsenders): $(SHARED_OBJS)
+$(addprefix $(BUILD)/test/test_,archive bootstrap wal_digest walsenders): $(SHARED_OBJS)
 $(BUILD)/test/test_hook_runner: $(call object_of,hook_command)
 $(BUILD)/test/test_state_recovery: $(call object_of,state_past)
 $(addprefix $(BUILD)/test/test_,archive_retry hook_process state_process): $(call object_of,child_process)
+$(BUILD)/test/test_archive: $(foreach file,archive_backlog archive_files archive_gap conninfo,$(call object_of,$(file)))
 $(BUILD)/test/test_archive_retry: $(call object_of,archive_files) $(call object_of,archive_restore)
 $(BUILD)/test/test_switchover: $(call object_of,shutdown) $(call object_of,walsenders)
 $(BUILD)/test/test_switchover: $(call object_of,transition) $(call object_of,sessions)
@@ -141,8 +142,8 @@ $(BUILD)/test/test_logger: $(foreach file,log_writer event_format event_fields,$
 
 # Connection strings are read by libpq itself.
 ifneq ($(SERVER_INCLUDE),)
-$(addprefix $(BUILD)/test/test_stream,.o _source.o) $(BUILD)/failover/conninfo.o: CFLAGS += -isystem $(shell $(PG_CONFIG) --includedir)
-$(addprefix $(BUILD)/test/test_,stream stream_source): LIBRARIES := -L$(shell $(PG_CONFIG) --libdir) -lpq
+$(addprefix $(BUILD)/test/test_,conninfo.o stream.o stream_source.o) $(BUILD)/failover/conninfo.o: CFLAGS += -isystem $(shell $(PG_CONFIG) --includedir)
+$(addprefix $(BUILD)/test/test_,archive conninfo stream stream_source): LIBRARIES := -L$(shell $(PG_CONFIG) --libdir) -lpq
 endif
 
 $(TESTS):
