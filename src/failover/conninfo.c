@@ -14,6 +14,12 @@
 #include "lib/stringinfo.h"
 #include "libpq-fe.h"
 
+/*
+ * Stands in for a string that cannot be parsed, of which libpq's error message would
+ * quote a part, perhaps of the password.  libpq rejects this one, too.
+ */
+#define INVALID_CONNINFO	"invalid_primary_conninfo=''"
+
 static void
 append_item(StringInfo string, const char *keyword, const char *value)
 {
@@ -51,6 +57,17 @@ is_given(const PQconninfoOption *options, const char *keyword)
 }
 
 char *
+conninfo_check(const char *conninfo)
+{
+	PQconninfoOption *options = PQconninfoParse(conninfo, NULL);
+
+	if (options == NULL)
+		return pstrdup("primary_conninfo is not a valid connection string");
+	PQconninfoFree(options);
+	return NULL;
+}
+
+char *
 conninfo_change(const char *conninfo, const ConninfoItem *items, char **password)
 {
 	PQconninfoOption *options = PQconninfoParse(conninfo, NULL);
@@ -59,7 +76,7 @@ conninfo_change(const char *conninfo, const ConninfoItem *items, char **password
 	if (password != NULL)
 		*password = NULL;
 	if (options == NULL)
-		return pstrdup(conninfo);
+		return pstrdup(INVALID_CONNINFO);
 
 	initStringInfo(&string);
 	for (const PQconninfoOption *option = options; option->keyword != NULL; option++)

@@ -20,11 +20,14 @@ typedef struct ConninfoItem
 	bool		is_default;		/* the user's value comes first */
 } ConninfoItem;
 
+/* NULL if libpq can parse the string; else a message that quotes nothing of it. */
+extern char *conninfo_check(const char *conninfo);
+
 /*
  * A keyword/value string (palloc'd) with what the user has said, which may be a URI,
  * and with these parameters.  "password", unless NULL, gets the user's, or NULL, and
- * the string is without it.  What libpq cannot read is returned as it is, for libpq
- * to complain of.
+ * the string is without it.  If libpq cannot parse the user's string, the result has
+ * nothing of it, and any attempt to connect with it fails.
  */
 extern char *conninfo_change(const char *conninfo, const ConninfoItem *items,
 							 char **password);

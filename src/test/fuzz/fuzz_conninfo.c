@@ -63,7 +63,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	PQconninfoOption *said = PQconninfoParse(conninfo, NULL);
 
 	if (said == NULL)
-		FUZZ_CHECK(strcmp(changed, conninfo) == 0);
+		FUZZ_CHECK(strcmp(changed, "invalid_primary_conninfo=''") == 0 && password == NULL);
 	else
 		check_change(said, changed, password);
 	PQconninfoFree(said);
