@@ -167,7 +167,7 @@ void
 peer_probe_run(const PeerProbe *probe, const PublishedState *published, PeerProbeResult *result)
 {
 	uint64		deadline_ns = clock_now_ns() + probe->timeout_ms * CLOCK_NS_PER_MS;
-	PQconninfoOption *options;
+	const char *invalid = conninfo_check(PrimaryConnInfo);
 	const char *conninfo;
 
 	memset(result, 0, sizeof(*result));
@@ -176,14 +176,11 @@ peer_probe_run(const PeerProbe *probe, const PublishedState *published, PeerProb
 		set_error(result, "its address or port is not known");
 		return;
 	}
-
-	/* libpq's message would quote the string, with its password. */
-	if ((options = PQconninfoParse(PrimaryConnInfo, NULL)) == NULL)
+	if (invalid != NULL)
 	{
-		set_error(result, "primary_conninfo is not a valid connection string");
+		set_error(result, invalid);
 		return;
 	}
-	PQconninfoFree(options);
 	conninfo = conninfo_for_stream(PrimaryConnInfo, config_peers.peers[probe->node_id].host, probe->address,
 								   probe->port, member_name_make_probe(published, probe->node_id));
 	for (int i = 1;; i++)

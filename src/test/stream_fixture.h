@@ -314,8 +314,8 @@ load_file(const char *filename, bool restricted)
  * ----------
  */
 
-static void
-connect_with(const char *conninfo)
+static WalReceiverConn *
+try_to_connect(const char *conninfo)
 {
 	bool		logical = false;
 	const char *appname = "walreceiver";
@@ -328,7 +328,13 @@ connect_with(const char *conninfo)
 	bool		replication = true;
 #endif
 
-	assert_non_null((WalReceiverFunctions->walrcv_connect) (COMPAT_CONNECT_ARGUMENTS(conninfo)));
+	return (WalReceiverFunctions->walrcv_connect) (COMPAT_CONNECT_ARGUMENTS(conninfo));
+}
+
+static void
+connect_with(const char *conninfo)
+{
+	assert_non_null(try_to_connect(conninfo));
 }
 
 static pg_attribute_unused()

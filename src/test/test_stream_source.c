@@ -82,6 +82,16 @@ test_uri_that_ends_with_a_question_mark(void **state)
 	assert_leads_to_leader("postgresql://rep@old/db?");
 }
 
+static void
+test_invalid_string_is_not_quoted(void **state)
+{
+	char		note[SHARED_NOTE_SIZE];
+
+	assert_null(try_to_connect("password=abc hush"));
+	failover_note_get(NOTE_STANDBY, note);
+	assert_string_equal(note, "Connecting to node 1 failed: primary_conninfo is not a valid connection string");
+}
+
 /* connect_timeout does not count in a walreceiver. */
 static void
 test_dead_host_is_given_up(void **state)
@@ -236,6 +246,7 @@ main(void)
 		TEST(test_uri),
 		TEST(test_uri_whose_password_has_a_question_mark),
 		TEST(test_uri_that_ends_with_a_question_mark),
+		TEST(test_invalid_string_is_not_quoted),
 		TEST(test_dead_host_is_given_up),
 		TEST(test_dead_host_is_given_up_by_uri),
 		TEST(test_address_of_ipv6),

@@ -26,6 +26,7 @@
 #include "access/xlogrecovery.h"
 #include "compat.h"
 #include "config.h"
+#include "failover/conninfo.h"
 #include "failover/progress.h"
 #include "failover/timelines.h"
 #include "failover/walreceiver/divergence.h"
@@ -115,8 +116,11 @@ connect_to_leader(bool is_idle, char **problem)
 
 	/* It may have been told to leave that node when another one led. */
 	pg_atomic_write_u64(&shared_state->failover.leaving, 0);
-	sender = (server_functions.walrcv_connect) (COMPAT_CONNECT_STANDBY(stream_source_conninfo(own_conninfo, &source),
-																	   own_name, problem));
+	sender = NULL;
+	*problem = conninfo_check(own_conninfo);
+	if (*problem == NULL)
+		sender = (server_functions.walrcv_connect) (COMPAT_CONNECT_STANDBY(stream_source_conninfo(own_conninfo, &source),
+																		   own_name, problem));
 	stream_source_note_attempt(&source, sender != NULL);
 	if (sender == NULL)
 		failover_note_set(NOTE_STANDBY,

@@ -162,10 +162,6 @@ begin_attempt(List *history, SegmentRange missing, int port)
 	XLogFileName(fetch.first, archive_files_timeline(history, missing.begin), missing.begin,
 				 wal_segment_size);
 	fetch.conninfo = conninfo_change(PrimaryConnInfo, items, &fetch.password);
-
-	/* A string that libpq cannot parse comes back with its password. */
-	if (strcmp(fetch.conninfo, PrimaryConnInfo) == 0)
-		return;
 	ereport(LOG,
 			(errmsg("fetching the WAL from %X/%X to %X/%X from node %d",
 					LSN_FORMAT_ARGS((XLogRecPtr) missing.begin * wal_segment_size),
