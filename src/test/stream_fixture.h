@@ -141,6 +141,11 @@ archive_fetch_wal(TimeLineID timeline)
 {
 }
 
+void
+spare_segment_install(TimeLineID timeline, XLogSegNo segment)
+{
+}
+
 bool
 rejoin_may_begin(uint64 leader_term)
 {

@@ -28,6 +28,7 @@
 #include "config.h"
 #include "failover/conninfo.h"
 #include "failover/progress.h"
+#include "failover/spare_segment.h"
 #include "failover/timelines.h"
 #include "failover/walreceiver/divergence.h"
 #include "failover/walreceiver/stream.h"
@@ -455,6 +456,8 @@ receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
 {
 	FailoverState *failover = &shared_state->failover;
 	int			length;
+	XLogRecPtr	begin;
+	bool		is_first;
 
 	if (!AmWalReceiverProcess())
 		return (server_functions.walrcv_receive) (connection, buffer, wait_fd);
@@ -471,11 +474,19 @@ receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
 		return length;
 
 	/* The first WAL of a stream shows that the sender has what is needed. */
-	if (pg_atomic_exchange_u64(&failover->taken,
-							   read_position(*buffer, WAL_BEGIN) + length - WAL_HEADER_SIZE) == 0)
+	begin = read_position(*buffer, WAL_BEGIN);
+	is_first = pg_atomic_exchange_u64(&failover->taken, begin + length - WAL_HEADER_SIZE) == 0;
+	if (is_first)
 		divergence_clear();
 	if (!obeys_sender() && is_obeyed)
 		return leave_sender(psprintf("node %d does not lead any more", stream.sender));
+
+	/*
+	 * No sooner than PostgreSQL would create the file, as recovery prefers it
+	 * to the former timeline's even while it is empty.
+	 */
+	if (is_first && !is_joined && length > WAL_HEADER_SIZE)
+		spare_segment_install((TimeLineID) stream.timeline, begin / wal_segment_size);
 	return length;
 }
 

@@ -13,6 +13,7 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "failover/position.h"
+#include "failover/spare_segment.h"
 #include "failover/timelines.h"
 #include "failover/walreceiver/stream.h"
 #include "failover/worker/follow.h"
@@ -38,6 +39,10 @@
 
 /* So long a standby may be without a walreceiver before that is a problem. */
 #define NO_RECEIVER_NS			(3 * CLOCK_NS_PER_S)
+
+/* The spare segment leaves the disk to the first commits after a failover. */
+#define SETTLE_NS				(1 * CLOCK_NS_PER_S)
+#define SPARE_INTERVAL_MS		10
 
 /* Does the walreceiver wait until the startup process wants a stream? */
 static bool
@@ -161,6 +166,16 @@ leave_former_leader(const ReceiverReport *receiver, uint64 waited_ns)
 	}
 }
 
+static long
+prepare_next_timeline(const Turn *turn)
+{
+	uint64		due_ns = turn->life.since_ns + SETTLE_NS;
+
+	if (turn->now_ns < due_ns)
+		return (long) ((due_ns - turn->now_ns) / CLOCK_NS_PER_MS) + 1;
+	return spare_segment_prepare(turn->now_ns) ? SPARE_INTERVAL_MS : TURN_IDLE_MS;
+}
+
 /* A walreceiver that has not chosen a source yet chooses the present leader. */
 long
 follow_leader(const Turn *turn)
@@ -179,7 +194,7 @@ follow_leader(const Turn *turn)
 		return TURN_IDLE_MS;
 	}
 	if (turn->life.state == SERVER_STREAMING)
-		return TURN_IDLE_MS;
+		return prepare_next_timeline(turn);
 	if (turn->published.raft.leader_term != term)
 	{
 		term = turn->published.raft.leader_term;

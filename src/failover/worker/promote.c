@@ -17,6 +17,7 @@
 #include "failover/origin.h"
 #include "failover/position.h"
 #include "failover/standby_limits.h"
+#include "failover/spare_segment.h"
 #include "failover/timelines.h"
 #include "failover/transition.h"
 #include "failover/walsenders.h"
@@ -117,11 +118,27 @@ signal_promotion(void)
 	(void) kill(PostmasterPid, SIGUSR1);
 }
 
+/*
+ * Before a promotion ends, PostgreSQL creates the next segment if three quarters of the
+ * last one are used.  If the promotion does not happen, timelines_clean() removes the file.
+ */
+static void
+provide_next_segment(TimeLineID timeline)
+{
+	XLogRecPtr	end = GetXLogReplayRecPtr(NULL);
+
+	if ((end - 1) % wal_segment_size >= wal_segment_size / 4 * 3)
+		spare_segment_install(timeline, (end - 1) / wal_segment_size + 1);
+}
+
 long
 promote_request(const Turn *turn)
 {
 	if (requested_ns == 0)
+	{
 		origin_grant((TimeLineID) turn->granted_timeline);
+		provide_next_segment((TimeLineID) turn->granted_timeline);
+	}
 	if (requested_ns == 0 || turn->now_ns - requested_ns > REQUEST_INTERVAL_NS)
 	{
 		requested_ns = turn->now_ns;
