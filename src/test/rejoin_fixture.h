@@ -160,7 +160,7 @@ rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to)
 }
 
 char *
-rejoin_tools_recover(const char *directory)
+rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork)
 {
 	return error_of(RECOVER);
 }

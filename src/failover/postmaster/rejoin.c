@@ -311,7 +311,7 @@ static RejoinStep
 rewind_data(RejoinPlan *plan)
 {
 	rejoin_files_set_aside();
-	if (is_rewind_ruled_out(plan, rejoin_tools_recover(REJOIN_FORMER)))
+	if (is_rewind_ruled_out(plan, rejoin_tools_recover(REJOIN_FORMER, plan->timeline, plan->fork)))
 		return STEP_COPY;
 	for (int failures = 0; failures < ATTEMPTS;)
 	{

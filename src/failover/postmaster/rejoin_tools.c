@@ -12,10 +12,12 @@
 #include <unistd.h>
 
 #include "access/xlog.h"
+#include "access/xlog_internal.h"
 #include "catalog/pg_control.h"
 #include "clock.h"
 #include "common/controldata_utils.h"
 #include "failover/postmaster/rejoin_tools.h"
+#include "failover/postmaster/rejoin_wal.h"
 #include "failover/program.h"
 #include "failover/standby_limits.h"
 #include "failover/worker/archive_gap.h"
@@ -78,6 +80,10 @@ log_line(Program *program, const char *line)
 	int			name_length = strlen(program->name);
 
 	line += strspn(line, " \t");
+
+	/* pg_rewind copies mostly WAL, and syncs nothing before its end. */
+	if (output->has_rewind_begun && strstr(line, " kB (") != NULL)
+		rejoin_wal_start_writeback();
 	if (strstr(line, " kB (") != NULL && strstr(line, "(100%)") == NULL)
 	{
 		if (output->progress_logged_ns != 0 &&
@@ -131,12 +137,63 @@ pass_setting(Program *postgres, const char *name)
 }
 
 /*
+ * pg_rewind insists on a clean shutdown only to learn where the target's WAL ends.  The
+ * data files need not be up to date: it copies each page that has changed since the last
+ * common checkpoint, and recovery then begins at that checkpoint.  So they have to have
+ * all that precedes it, which is certain if the control file names the last checkpoint
+ * in the WAL.  That holds for a former primary; a standby's restartpoint is often older.
+ *
+ * Returns the end of WAL, or InvalidXLogRecPtr if the database has to be recovered.
+ */
+static XLogRecPtr
+find_end_without_replay(const char *directory, const ControlFileData *control, TimeLineID timeline)
+{
+	RejoinHistory history;
+	RejoinScan	scan;
+
+	/* pg_rewind of PostgreSQL 15 takes the timeline from the checkpoint. */
+	if (control->state != DB_IN_ARCHIVE_RECOVERY ||
+		control->checkPointCopy.ThisTimeLineID != timeline || control->minRecoveryPointTLI > timeline)
+		return InvalidXLogRecPtr;
+
+	/* An inconsistent backup has pages that its WAL does not cover. */
+	if (!XLogRecPtrIsInvalid(control->backupStartPoint) || control->backupEndRequired ||
+		access(psprintf("%s/" BACKUP_LABEL_FILE, directory), F_OK) == 0)
+		return InvalidXLogRecPtr;
+	if (!rejoin_history_read(XLOGDIR, timeline, &history))
+		return InvalidXLogRecPtr;
+
+	/* WAL that ends before minRecoveryPoint is damaged. */
+	scan = rejoin_wal_scan(&history, control->checkPoint, HISTORY_NO_END);
+	return scan.checkpoints == 1 && scan.end >= control->minRecoveryPoint ? scan.end : InvalidXLogRecPtr;
+}
+
+/*
+ * Records the end of WAL as a standby's shutdown does.  If that is not beyond the fork,
+ * pg_rewind would do nothing; recovery adds a checkpoint there.
+ */
+static bool
+close_without_replay(const char *directory, ControlFileData *control, TimeLineID timeline,
+					 XLogRecPtr fork)
+{
+	XLogRecPtr	end = find_end_without_replay(directory, control, timeline);
+
+	if (end <= fork)
+		return false;
+	control->state = DB_SHUTDOWNED_IN_RECOVERY;
+	control->minRecoveryPoint = end;
+	control->minRecoveryPointTLI = timeline;
+	update_controlfile(directory, control, true);
+	return true;
+}
+
+/*
  * As pg_rewind would, but that one lets the configuration's data_directory lead it
  * astray.  Recovery must not remove WAL that pg_rewind needs to find the fork.  And it
  * syncs what it writes, as the next start believes a control file that says "shut down".
  */
 char *
-rejoin_tools_recover(const char *directory)
+rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork)
 {
 	bool		is_sound;
 	ControlFileData *control = get_controlfile(directory, &is_sound);
@@ -145,8 +202,11 @@ rejoin_tools_recover(const char *directory)
 	Output		output;
 
 	if (is_sound && (control->state == DB_SHUTDOWNED ||
-					 control->state == DB_SHUTDOWNED_IN_RECOVERY))
+					 control->state == DB_SHUTDOWNED_IN_RECOVERY ||
+					 close_without_replay(directory, control, timeline, fork)))
 		return NULL;
+	ereport(LOG,
+			(errmsg("replaying WAL in single-user mode to prepare for pg_rewind")));
 	program_begin(&postgres, "postgres");
 	program_add(&postgres, "--single");
 	program_add(&postgres, "-D");

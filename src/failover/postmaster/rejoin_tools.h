@@ -13,8 +13,11 @@
 
 #include "failover/postmaster/rejoin_source.h"
 
-/* Recover the database in that directory up to its own end, and close it. */
-extern char *rejoin_tools_recover(const char *directory);
+/*
+ * Make the database in that directory a target that pg_rewind accepts; it must not be
+ * started afterwards.  "timeline" is its own, which the source has left at "fork".
+ */
+extern char *rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork);
 
 /* After an error the directory is of no use any more, unless it "is_untouched". */
 extern char *rejoin_tools_rewind(const char *directory, const RejoinSource *source,

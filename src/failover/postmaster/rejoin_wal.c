@@ -17,6 +17,7 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogreader.h"
+#include "catalog/pg_control.h"
 #include "failover/postmaster/rejoin_wal.h"
 #include "storage/fd.h"
 
@@ -65,6 +66,15 @@ is_commit(XLogReaderState *reader)
 		 operation == XLOG_XACT_COMMIT_PREPARED);
 }
 
+static bool
+is_checkpoint(XLogReaderState *reader)
+{
+	uint8		operation = XLogRecGetInfo(reader) & ~XLR_INFO_MASK;
+
+	return XLogRecGetRmid(reader) == RM_XLOG_ID &&
+		(operation == XLOG_CHECKPOINT_ONLINE || operation == XLOG_CHECKPOINT_SHUTDOWN);
+}
+
 RejoinScan
 rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to)
 {
@@ -86,6 +96,8 @@ rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to)
 			scan.end = reader->EndRecPtr;
 			if (scan.end <= to && is_commit(reader))
 				scan.commits++;
+			if (is_checkpoint(reader))
+				scan.checkpoints++;
 		}
 	}
 	XLogReaderFree(reader);
@@ -137,4 +149,26 @@ rejoin_wal_segments(const RejoinHistory *history, XLogRecPtr from, XLogSegNo **s
 	FreeDir(directory);
 	qsort(*segments, count, sizeof(XLogSegNo), compare_segments);
 	return count;
+}
+
+void
+rejoin_wal_start_writeback(void)
+{
+	DIR		   *directory = AllocateDir(XLOGDIR);
+	struct dirent *entry;
+
+	while ((entry = ReadDirExtended(directory, XLOGDIR, DEBUG1)) != NULL)
+	{
+		char		path[MAXPGPATH];
+		int			fd;
+
+		snprintf(path, sizeof(path), XLOGDIR "/%s", entry->d_name);
+		if (!IsXLogFileName(entry->d_name) || (fd = OpenTransientFile(path, O_RDONLY | PG_BINARY)) < 0)
+			continue;
+
+		/* This does not wait, and so leaves errors for fsync() to report. */
+		(void) sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+		(void) CloseTransientFile(fd);
+	}
+	FreeDir(directory);
 }

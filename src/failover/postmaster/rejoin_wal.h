@@ -17,6 +17,9 @@ typedef struct RejoinScan
 	/* Records of COMMIT, PREPARE TRANSACTION and COMMIT PREPARED. */
 	uint64		commits;
 
+	/* Checkpoint records, online or of a shutdown. */
+	uint64		checkpoints;
+
 	/* End of the last record that was read; where it began, if none was. */
 	XLogRecPtr	end;
 } RejoinScan;
@@ -33,6 +36,9 @@ extern RejoinScan rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from,
  */
 extern int	rejoin_wal_segments(const RejoinHistory *history, XLogRecPtr from,
 								XLogSegNo **segments);
+
+/* Have the kernel begin to write all segments to disk.  Only a hint: it syncs nothing. */
+extern void rejoin_wal_start_writeback(void);
 
 /* The name of such a segment's file. */
 extern char *rejoin_wal_file_name(const RejoinHistory *history, XLogSegNo segment);
