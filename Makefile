@@ -45,17 +45,16 @@
 #:                        not installed come from conda-forge (needs micromamba);
 #:                        CHROOTS=dir keeps them for later runs, 200 MB each
 #:   make soak            TAP tests over and over, for HOURS=1 or until one fails
+#:   make bench           medians, and ratios to a peer measured in the same run; ROUNDS=20,
+#:                        BENCH=name for one file of bench/, whose head says more
+#:   make bench BENCH=size   how long a database in use takes no writes, beside pg_promote()
+#:                        and Patroni; ROUNDS=7, CASES, FAULTS, SYSTEMS, BASE=commit
+#:   make bench BENCH=rejoin   how long a rewind takes; ROUNDS=7, BASE=commit
+#:   make bench BENCH=peers   "size" of an empty database beside all peers, for an hour
 #:   make failover        kill the leader of three nodes 50 times and measure how
 #:                        long it takes; KILLS=n, WHAT=power kills all at once,
-#:                        WHAT=database measures that of a replicated database, beside
-#:                        PostgreSQL's own promotion and Patroni with etcd, or with
-#:                        BASE=commit in turns with that commit
+#:                        WHAT=database is "size" of an empty database with every fault
 #:   make idle            what three idle nodes cost, over SECONDS=60
-#:   make bench           medians, and ratios to a peer measured in the same run;
-#:                        BENCH=hook for some of them only, ROUNDS=20; BENCH=peers, which
-#:                        takes an hour or more and only runs if named, compares failovers
-#:                        and idle cost with Patroni and pg_auto_failover; BENCH=idle compares
-#:                        with etcd, BENCH=steps takes a failover apart
 #:   make installcheck    regression and TAP tests, as an ordinary user, after
 #:                        make install
 #:
@@ -228,9 +227,15 @@ check:
 
 endif
 
+# Variables of the command line reach bench.sh through the environment.
 bench:
-	@$(DEV)/install_packages.sh $(if $(filter idle peers,$(BENCH)),peers,check)
-	@$(DEV)/as_test_user.sh $(DEV)/bench.sh $(or $(ROUNDS),20) $(BENCH)
+	@$(DEV)/install_packages.sh $(if $(filter idle peers size,$(BENCH)),peers,check)
+ifeq ($(BENCH),peers)
+	@CASES=empty FAULTS='kill host' SYSTEMS='pg_leader pg_leader_fastest floor patroni patroni_default=3 pg_auto_failover pg_auto_failover_default=3' \
+		$(DEV)/bench.sh $(or $(ROUNDS),7) size
+else
+	@$(DEV)/bench.sh $(or $(ROUNDS),$(if $(filter size rejoin,$(BENCH)),7,20)) $(BENCH)
+endif
 
 check-all:
 	@$(DEV)/install_packages.sh check stand systemd clients upgrade
@@ -311,11 +316,16 @@ demo:
 
 failover:
 	@$(DEV)/install_packages.sh $(if $(BASE),check,$(if $(filter database,$(WHAT)),peers,check))
-	@BASE="$(BASE)" $(DEV)/failover.sh $(or $(KILLS),50) $(WHAT)
+ifeq ($(WHAT),database)
+	@CASES=empty FAULTS="$(or $(FAULTS),kill stop switchover backend immediate host)" \
+		SYSTEMS="$(or $(SYSTEMS),pg_leader $(if $(BASE),base floor,floor patroni))" $(DEV)/bench.sh $(or $(KILLS),50) size
+else
+	@$(DEV)/bench.sh $(or $(KILLS),50) election
+endif
 
 idle:
 	@$(DEV)/install_packages.sh check
-	@$(DEV)/as_test_user.sh $(DEV)/idle.sh $(or $(SECONDS),60)
+	@$(DEV)/bench.sh $$((($(or $(SECONDS),60) + 2) / 3)) idle
 
 soak:
 	@$(DEV)/install_packages.sh check

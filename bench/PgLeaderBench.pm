@@ -24,8 +24,9 @@ use PgLeaderCluster;
 use POSIX ();
 use PostgreSQL::Test::Utils;
 use Test::More;
+use Time::Local qw(timegm);
 
-our @EXPORT_OK = qw(report percentile);
+our @EXPORT_OK = qw(report percentile median);
 
 my $ticks = POSIX::sysconf(POSIX::_SC_CLK_TCK());    # a second
 
@@ -66,7 +67,7 @@ sub median
 
 =item compare($unit, $name => \@values, $peer => \@values)
 
-Prints a table of both, and the ratio of their medians.
+Prints a table of both, and the ratio of their medians.  The peer is optional.
 
 =cut
 
@@ -84,7 +85,8 @@ sub compare
 		  percentile(0.9, @$times), max(@$times);
 	}
 	report sprintf 'ratio of the medians     %.2f',
-	  median(@$values) / median(@$peer);
+	  median(@$values) / median(@$peer)
+	  if defined $peer;
 	return;
 }
 
@@ -138,6 +140,49 @@ sub default_timings
 		heartbeat_interval   => '100ms',
 		election_timeout_min => '1000ms',
 		election_timeout_max => '1500ms');
+}
+
+=item time_of_line($log, $pattern)
+
+When the first line that matches was logged, in seconds since 1970; undef if none does.
+The server's C<log_timezone> has to be UTC.
+
+=cut
+
+sub time_of_line
+{
+	my ($log, $pattern) = @_;
+	my ($year, $month, $day, $hour, $minute, $second) =
+	  $log =~ /^(\d+)-(\d+)-(\d+) (\d+):(\d+):([\d.]+) .*$pattern/m
+	  or return undef;
+
+	return timegm(0, $minute, $hour, $day, $month - 1, $year) + $second;
+}
+
+=item base_installation()
+
+The parameters of a cluster that runs the commit BASE; none if there is none.
+
+=cut
+
+sub base_installation
+{
+	return () unless $ENV{BASE_BINDIR};
+	return (install_paths => [ ("$ENV{BASE_BINDIR}/..") x 3 ]);
+}
+
+=item checkpoint($database, $id)
+
+Makes one, however long a session would wait.
+
+=cut
+
+sub checkpoint
+{
+	my ($database, $id) = @_;
+
+	system_or_bail(qw(psql -X -c CHECKPOINT), $database->connection($id));
+	return;
 }
 
 =item make_plain_standby($database, $primary, $standby)

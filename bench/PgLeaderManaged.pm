@@ -219,18 +219,6 @@ sub _family
 	return @family;
 }
 
-=item $peer->managers
-
-The processes that are there beside the three servers.
-
-=cut
-
-sub managers
-{
-	my ($self) = @_;
-	return $self->_programs_without($self->ids);
-}
-
 # What was launched, and all it has started, but for the servers of these nodes.
 sub _programs_without
 {

@@ -5,17 +5,17 @@ PgLeaderOutage - how long a database takes no writes after a fault
 
 =head1 SYNOPSIS
 
-  my $outages = PgLeaderOutage->new;
-  $outages->measure('pg_leader', 'host dead', $database,
-      sub { $database->power_off($_[0]) });
-  $outages->report_times;
-  $outages->report_rows('pg_leader');
+  my $outage = PgLeaderOutage::measure($database, $primary,
+      sub { $database->power_off($primary) });
+  print "$outage->{ms} ms, $outage->{lost} rows lost\n";
 
 =head1 DESCRIPTION
 
-Clients insert a row after the other into a L<PgLeaderDatabase>, or into one that
-something else manages, while its primary is lost.  The time of an outage is that
-from the fault to the first commit that is acknowledged afterwards.
+A client inserts one row after another into a L<PgLeaderDatabase>, or into one that
+something else manages, while its primary is lost.  The outage is the longest time
+between two of its acknowledged commits, from the fault until shortly after the next
+primary's first one.  A second client knows the former primary only, and would be
+the one to notice two primaries.
 
 =cut
 
@@ -24,224 +24,179 @@ package PgLeaderOutage;
 use strict;
 use warnings;
 
-use List::Util    qw(first max);
-use PgLeaderBench qw(report percentile);
-use Time::HiRes   qw(time);
+use Fcntl qw(SEEK_SET);
+use IPC::Run;
+use List::Util qw(max);
+use PgLeaderBuild;
+use PostgreSQL::Test::Utils;
+use Time::HiRes qw(time);
 
-# Rows of the client that knows one server only begin here.
-use constant LOYAL_ROWS => 1_000_000_000;
+# The next primary is watched for so long, as its first checkpoint begins then.
+use constant AFTERMATH_SECONDS => 0.3;
 
-=head1 METHODS
+# Each attempt makes the servers fork, on the processors that the failover needs.
+use constant RECONNECT_MS => 5;
 
-=over
+use constant WARM_UP_SECONDS => 0.2;
+use constant ROWS_PER_CLIENT => 1_000_000_000;
+use constant TAIL_BYTES      => 256;
 
-=item PgLeaderOutage->new
+my $clients = 0;
+my $folder;
 
-=cut
-
-sub new
+# Into a file: with a full pipe the client would wait for this program.
+sub _start_client
 {
-	my ($class) = @_;
+	my ($connection, $pause_ms) = @_;
 
-	return bless {
-		lines => []
-		,    # "system: fault", in the order of their first measurement
-		times => {},    # milliseconds, by line
-		rows  => {}     # acknowledged, lost, late: by system and by line
-	}, $class;
+	$folder //= PostgreSQL::Test::Utils::tempdir();
+	my $first  = ++$clients * ROWS_PER_CLIENT;
+	my $client = { path => "$folder/client$clients" };
+	append_to_file($client->{path}, '');
+	$client->{run} = IPC::Run::start(
+		[ PgLeaderBuild::program('writer'), $connection, $first, $pause_ms ],
+		'<', '/dev/null', '>>', $client->{path}, '2>', '/dev/null');
+	return $client;
 }
 
-# What the writer was told: [ row, port, time, backend ], ...
-sub _acknowledged
+sub _parse
 {
-	my ($writer) = @_;
+	my ($line) = @_;
+	my %answer;
 
-	return map { [split] } $writer->{acknowledged} =~ /^(.*)\n/mg;
+	@answer{qw(row port time backend)} = split ' ', $line;
+	return \%answer;
+}
+
+# Reads little, as it shares the processors with the failover.
+sub _last_answer
+{
+	my ($client) = @_;
+
+	open my $file, '<', $client->{path}
+	  or die "could not open \"$client->{path}\": $!";
+	seek $file, max(0, (-s $file) - TAIL_BYTES), SEEK_SET;
+	read $file, my $tail, TAIL_BYTES;
+	return $tail =~ /\n(.+)\n.*\z/ ? _parse($1) : undef;
+}
+
+sub _await_answer
+{
+	my ($database, $client, $is_wanted, $what) = @_;
+
+	return $database->wait_for(
+		sub {
+			my $answer = _last_answer($client);
+			return defined $answer && $is_wanted->($answer) ? $answer : undef;
+		},
+		$what);
+}
+
+# Returns all that it was told to be committed.
+sub _end_client
+{
+	my ($client) = @_;
+
+	$client->{run}->kill_kill(grace => 1);
+	my @answers = map { _parse($_) } slurp_file($client->{path}) =~ /(.+)\n/g;
+	unlink $client->{path};
+	return @answers;
 }
 
 # Counts what a server acknowledged after another one had taken over.
 sub _count_late
 {
-	my (@answers) = sort { $a->[2] <=> $b->[2] } @_;
+	my (@answers) = sort { $a->{time} <=> $b->{time} } @_;
 	my %left;
 	my $port = 0;
 	my $late = 0;
 
 	foreach my $answer (@answers)
 	{
-		if ($answer->[1] != $port)
+		if ($answer->{port} != $port)
 		{
 			$left{$port} = 1;
-			$port = $answer->[1];
+			$port = $answer->{port};
 		}
 		$late++ if $left{$port};
 	}
 	return $late;
 }
 
-=item $outages->measure($system, $fault, $database, $deed, %option)
-
-One fault under load: $deed is called with the id of the primary, which is returned.
-With C<elsewhere> only a commit on another server counts, as the former one may well
-take some more until it has closed.
-
-=cut
-
-sub measure
+# Its beginning and its end.
+sub _longest_gap
 {
-	my ($self, $system, $fault, $database, $deed, %option) = @_;
-	my $primary = $database->wait_for_primary;
-	my $port    = $database->node($primary)->port;
-	my $writer  = $database->start_writer;
-	my $loyal   = $database->start_writer($database->connection($primary),
-		LOYAL_ROWS, 10);
+	my ($from, $to, @times) = @_;
+	my @gap = (0, 0);
 
-	$database->wait_for_rows($writer, 100);
-	my $fault_at = time;
-	$deed->($primary);
-	my $next;
-	$database->wait_for(
-		sub {
-			$database->written($writer);
-			my @answers = _acknowledged($writer);
-			my ($before) = grep { $_->[2] <= $fault_at } reverse @answers;
-			$next = first
-			{
-				$_->[2] > $fault_at
-				  && (
-					  $option{elsewhere}
-					? $_->[1] != $port
-					: "@{$_}[1, 3]" ne "@{$before}[1, 3]")
-			} @answers;
-			return defined $next;
-		},
-		"a commit after the fault \"$fault\"");
-	$database->wait_for_rows($writer, 20);
-
-	my $line = "$system: $fault";
-	push @{ $self->{lines} },        $line unless $self->{times}{$line};
-	push @{ $self->{times}{$line} }, 1000 * ($next->[2] - $fault_at);
-	$self->{last} = [ $fault_at, $next->[2] ];
-
-	foreach my $client ($writer, $loyal)
+	foreach
+	  my $i (grep { $times[$_] > $from && $times[$_] <= $to } 1 .. $#times)
 	{
-		$client->{run}->signal('TERM');
-		$client->{run}->finish;
+		@gap = @times[ $i - 1, $i ]
+		  if $times[$i] - $times[ $i - 1 ] > $gap[1] - $gap[0];
 	}
-	my $heir  = $database->wait_for_primary;
-	my %there = map { $_->[0] => 1 }
-	  @{ $database->ask($heir, 'SELECT id FROM written') };
-	my @answers = (_acknowledged($writer), _acknowledged($loyal));
-	my $lost    = grep { !$there{ $_->[0] } } @answers;
-	my $late    = _count_late(@answers);
-	foreach my $rows (map { $self->{rows}{$_} //= {} } $system, $line)
-	{
-		$rows->{acknowledged} += @answers;
-		$rows->{lost}         += $lost;
-		$rows->{late}         += $late;
-	}
-	$database->ask($heir, 'TRUNCATE written');
-	return $primary;
+	return @gap;
 }
 
-=item $outages->last_outage
+=head1 FUNCTIONS
 
-When the last one began and ended, in seconds since 1970.
+=over
 
-=cut
+=item measure($database, $primary, $fault, %option)
 
-sub last_outage
-{
-	my ($self) = @_;
-	return @{ $self->{last} };
-}
+Calls $fault under load.  Returns a hash with the outage in C<ms>, its C<began> and
+C<ended> in seconds since 1970, and the numbers of rows that were C<acknowledged>,
+C<lost>, and acknowledged C<late>: after another server had taken over.
 
-=item $outages->lines, $outages->systems
-
-What was measured: "system: fault", in order; the systems by name.
-
-=cut
-
-sub lines
-{
-	my ($self) = @_;
-	return @{ $self->{lines} };
-}
-
-sub systems
-{
-	my ($self)  = @_;
-	my %is_line = map { $_ => 1 } $self->lines;
-	return grep { !$is_line{$_} } sort keys %{ $self->{rows} };
-}
-
-=item $outages->report_times($floor)
-
-Prints a table of the times; if a line is named, with the ratio of each median to
-that of this one.
-
-=cut
-
-sub report_times
-{
-	my ($self, $floor) = @_;
-	my $least =
-	  defined $floor ? percentile(0.5, @{ $self->{times}{$floor} }) : undef;
-	my $width = max(30, map { length } $self->lines);
-
-	report sprintf(
-		"%-${width}s %6s %8s %8s %8s",
-		'ms until a commit',
-		'rounds', 'median', 'p95', 'maximum'),
-	  defined $least ? sprintf(' %8s', 'x floor') : '';
-	foreach my $line ($self->lines)
-	{
-		my @sample = @{ $self->{times}{$line} };
-		my $median = percentile(0.5, @sample);
-
-		report sprintf(
-			"%-${width}s %6d %8.0f %8.0f %8.0f",
-			$line,   scalar @sample,
-			$median, percentile(0.95, @sample),
-			max(@sample)),
-		  defined $least ? sprintf(' %8.1f', $median / $least) : '';
-	}
-	return;
-}
-
-=item $outages->report_rows(@names)
-
-Prints what became of the rows, of these systems or lines.
-
-=cut
-
-sub report_rows
-{
-	my ($self, @names) = @_;
-	my $width = max(12, map { length } @names);
-
-	report sprintf "%-${width}s %14s %8s %22s", 'rows', 'acknowledged',
-	  'lost', 'after another primary';
-	report sprintf "%-${width}s %14d %8d %22d", $_,
-	  @{ $self->{rows}{$_} }{qw(acknowledged lost late)}
-	  foreach @names;
-	return;
-}
-
-=item $outages->wrong_rows($system)
-
-How many rows were lost, or acknowledged after another server had taken over.
+The outage ends with a commit on another server; with the option C<anywhere> also in
+a new session on the same one.  The option C<then> is called when the clients have
+ended, before the rows are verified.
 
 =back
 
 =cut
 
-sub wrong_rows
+sub measure
 {
-	my ($self, $system) = @_;
-	my $rows = $self->{rows}{$system};
+	my ($database, $primary, $fault, %option) = @_;
+	my $writer = _start_client($database->connection,           RECONNECT_MS);
+	my $loyal  = _start_client($database->connection($primary), RECONNECT_MS);
+	my $answer = sub { _await_answer($database, $writer, @_) };
 
-	return $rows->{lost} + $rows->{late};
+	my $first  = $answer->(sub { 1 }, 'the first commit');
+	my $before = $answer->(
+		sub { $_[0]{time} > $first->{time} + WARM_UP_SECONDS },
+		'more commits');
+	die "node $primary is not the primary any more\n"
+	  if $before->{port} != $database->node($primary)->port;
+
+	my $fault_at = time;
+	$fault->();
+	my $key  = $option{anywhere} ? 'backend' : 'port';
+	my $next = $answer->(
+		sub { $_[0]{$key} != $before->{$key} },
+		'a commit after the fault');
+	my $last = $answer->(
+		sub { $_[0]{time} > $next->{time} + AFTERMATH_SECONDS },
+		'more commits after the fault');
+
+	my @answers = _end_client($writer);
+	my ($began, $ended) =
+	  _longest_gap($fault_at, $last->{time}, map { $_->{time} } @answers);
+	push @answers, _end_client($loyal);
+	$option{then}->() if defined $option{then};
+
+	my %there =
+	  map { $_->[0] => 1 }
+	  @{ $database->ask_primary('DELETE FROM written RETURNING id') };
+	return {
+		ms           => 1000 * ($ended - $began),
+		began        => $began,
+		ended        => $ended,
+		acknowledged => scalar @answers,
+		lost         => scalar(grep { !$there{ $_->{row} } } @answers),
+		late         => _count_late(@answers)
+	};
 }
 
 1;

@@ -48,27 +48,76 @@ sub missing
 	return PgLeaderManaged::find_missing(qw(patroni etcd));
 }
 
-=item PgLeaderPatroni->new($timings)
+=item PgLeaderPatroni->new($timings, %settings)
 
-C<default> or C<fastest>.
-
-=back
+C<default> or C<fastest>, and settings of PostgreSQL.
 
 =cut
 
 sub new
 {
-	my ($class, $timings) = @_;
+	my ($class, $timings, %settings) = @_;
 	my $self = $class->SUPER::new(etcd => PgLeaderEtcd::free_address());
 
-	$self->_configure($_, $timings{$timings}) foreach $self->ids;
+	$self->_configure($_, $timings{$timings}, \%settings) foreach $self->ids;
 	return $self;
+}
+
+=item $patroni->stop_agent($id)
+
+Begins to stop the agent, as its service manager does; the agent stops the server.
+
+=cut
+
+sub stop_agent
+{
+	my ($self, $id) = @_;
+
+	kill 'TERM', $self->{agents}[$id];
+	return;
+}
+
+=item $patroni->await_agent($id)
+
+Waits for its end, after which it can be started again.
+
+=cut
+
+sub await_agent
+{
+	my ($self, $id) = @_;
+
+	waitpid $self->{agents}[$id], 0;
+	$self->{agents}[$id] = undef;
+	return;
+}
+
+=item $patroni->switch_over($primary)
+
+As C<patronictl switchover> does.
+
+=back
+
+=cut
+
+sub switch_over
+{
+	my ($self, $primary) = @_;
+	my $answer =
+	  HTTP::Tiny->new(no_proxy => '127.0.0.1')
+	  ->post("http://$self->{rest}[$primary]/switchover",
+		{ content => encode_json({ leader => "node$primary" }) });
+
+	# It also gives up waiting for a switchover that goes on.
+	die "Patroni refuses a switchover: $answer->{content}\n"
+	  if $answer->{status} =~ /^4/;
+	return;
 }
 
 # Patroni reads YAML, and JSON is that.
 sub _configure
 {
-	my ($self, $id, $timings) = @_;
+	my ($self, $id, $timings, $settings) = @_;
 	my $node = $self->node($id);
 	my $rest = $self->{rest}[$id] =
 	  PgLeaderEtcd::free_address();
@@ -92,7 +141,10 @@ sub _configure
 				dcs => {
 					%$timings,
 					synchronous_mode => JSON::PP::true,
-					postgresql       => { use_pg_rewind => JSON::PP::true }
+					postgresql       => {
+						use_pg_rewind => JSON::PP::true,
+						parameters    => $settings
+					}
 				},
 				initdb => [ 'data-checksums', { locale => 'C' } ],
 				%trust

@@ -3,7 +3,10 @@
 # Three servers of a replicated database and three members of etcd rest side by side,
 # both with their default timings, which are the same: a heartbeat in 100 ms, an election
 # after 1 s.  pg_leader signs its datagrams; etcd runs without TLS.  A round is some
-# seconds of that, and gives the mean of each system's three nodes.
+# seconds of that, and gives the mean of each system's three nodes.  Without etcd on the
+# machine, pg_leader rests alone.
+#
+# Fails if there is an election meanwhile, or a node writes its state file.
 
 use strict;
 use warnings;
@@ -18,25 +21,28 @@ use constant NODES         => 3;
 
 my ($rounds) = @ARGV;
 
-if (defined PgLeaderEtcd->missing)
-{
-	report 'Left out, as there is no program "etcd".';
-	exit 0;
-}
-
 my $database = PgLeaderDatabase->new(
 	nodes    => NODES,
 	settings => { PgLeaderBench::default_timings() });
 $database->start_database;
-my $etcd = PgLeaderEtcd->new(NODES);
+my $etcd = defined PgLeaderEtcd->missing ? undef : PgLeaderEtcd->new(NODES);
 $database->wait_until_whole;
 
 # Standbys look around more often for two seconds after an election.
-$database->wait_for_heartbeats($_, 10) foreach $database->ids;
-my $leadership = join ' ', $database->wait_for_leader;
+$database->wait_for_heartbeats($_, 20) foreach $database->ids;
+$database->wait_for_both_slots($_) foreach $database->ids;
+
+# Leader and term; inode, size and times of each state file.
+sub what_must_stay
+{
+	return join ' ', $database->wait_for_leader,
+	  map { (stat $database->state_directory($_) . '/state')[ 1, 7, 9, 10 ] }
+	  $database->ids;
+}
+my $at_first = what_must_stay();
 
 # Process ids: of each system, and of each kind of process of pg_leader.
-my %pids      = (etcd => [ $etcd->members ]);
+my %pids      = defined $etcd ? (etcd => [ $etcd->members ]) : ();
 my %processes = map { $database->processes($_) } $database->ids;
 foreach my $pid (keys %processes)
 {
@@ -66,10 +72,10 @@ foreach (1 .. $rounds)
 		push @{ $wake_ups{$name} }, $sleeps;
 	}
 }
-die "there was an election meanwhile\n"
-  if $leadership ne join ' ', $database->wait_for_leader;
+die "there was an election meanwhile, or a state file was written\n"
+  if $at_first ne what_must_stay();
 $database->stop_all('immediate');
-$etcd->end;
+$etcd->end if defined $etcd;
 
 report sprintf '%-28s %14s %10s', 'a second and node', 'processor, ms',
   'wake-ups';
@@ -79,4 +85,4 @@ report sprintf '%-28s %14.2f %10.1f', $_,
   foreach sort keys %pids;
 report '';
 PgLeaderBench::compare('processor, ms a second',
-	map { $_ => $busy_ms{$_} } qw(pg_leader etcd));
+	map { $_ => $busy_ms{$_} } grep { $busy_ms{$_} } qw(pg_leader etcd));

@@ -1,80 +1,108 @@
-# rejoin.pl ROUNDS: how long until a killed primary is a standby again?
+# rejoin.pl ROUNDS: how long until a former primary that has diverged is a standby again?
 #
-# The primary of three servers is killed while pgbench writes, and started again at
-# once, as by systemd or an operator.  Nobody does anything else.  The time is that
-# from the start until all three have the same and could take over.
+# After a checkpoint the primary of three servers updates pgbench's accounts, and is killed
+# with a few rows that no standby has.  When its successor has made its first checkpoint it
+# is started again, and nobody does anything else.  The time is that from this start until
+# all three have the same and could take over.  With a BASE, the two versions take turns.
+#
+# SIZE is a percentage of the 1,000,000 accounts, which make about 300 MB of WAL.
 
 use strict;
 use warnings;
 
-use IPC::Run;
-use List::Util    qw(max);
-use PgLeaderBench qw(percentile report);
+use PgLeaderBench qw(report);
 use PgLeaderDatabase;
 use PostgreSQL::Test::Utils;
+use Test::More;
 use Time::HiRes qw(time);
 
-use constant SCALE   => 10;
-use constant CLIENTS => 4;
-use constant ENOUGH  => 500;    # transactions
-
 my ($rounds) = @ARGV;
+my $scale = int(($ENV{SIZE} || 100) / 10) || 1;
 
-my $database =
-  PgLeaderDatabase->new(settings => { PgLeaderBench::default_timings() });
+# PostgreSQL's defaults, which its test modules replace; and no checkpoint by itself.
+my $conf = <<'END';
+shared_buffers = 128MB
+max_wal_size = 1GB
+checkpoint_timeout = 1h
+autovacuum = off
+log_timezone = 'UTC'
+END
 
-sub pgbench
+# The steps, and the line in the log that ends each.
+my @steps = (
+	[ 'replay'  => qr/makes its data that of its leader/ ],
+	[ 'prepare' => qr/pg_rewind: connected/ ],
+	[ 'copy'    => qr/pg_rewind: syncing/ ],
+	[ 'sync'    => qr/pg_rewind: Done/ ],
+	[ 'replay'  => qr/can follow its leader again/ ]);
+
+sub describe_steps
 {
-	my ($primary, @options) = @_;
-	my $node = $database->node($primary);
+	my ($log, $before) = @_;
+	my @parts;
 
-	return [
-		'pgbench',   '-h',     $node->host, '-p',
-		$node->port, @options, 'postgres'
-	];
+	foreach my $step (@steps)
+	{
+		my $at = PgLeaderBench::time_of_line($log, $step->[1]) // next;
+
+		push @parts, sprintf '%s %.1f', $step->[0], $at - $before;
+		$before = $at;
+	}
+	return join ', ', @parts;
 }
 
-sub transactions
+# Each round has a new cluster, as pg_rewind copies all WAL that earlier ones would leave.
+sub measure
 {
-	my ($primary) = @_;
-	return $database->value($primary, 'SELECT count(*) FROM pgbench_history');
-}
+	my ($name, %params) = @_;
+	my $database = PgLeaderDatabase->new(
+		%params,
+		settings => { PgLeaderBench::default_timings() },
+		conf     => $conf);
+	my $former = $database->start_database;
 
-my %times   = ('as it was' => [], 'rewound' => []);
-my $primary = $database->start_database;
-system_or_bail(@{ pgbench($primary, '-i', '-q', '-s', SCALE) });
+	system_or_bail(qw(pgbench -i -q -s),
+		$scale, $database->connection($former));
+	PgLeaderBench::checkpoint($database, $former);
+	$database->ask($former,
+		'UPDATE pgbench_accounts SET abalance = abalance + 1');
+	$database->wait_for_standbys($former);
+	PgLeaderBench::checkpoint($database, $database->let_diverge($former));
 
-foreach my $round (1 .. $rounds)
-{
-	my $log   = '';
-	my $count = transactions($primary);
-	my $load =
-	  IPC::Run::start(pgbench($primary, '-n', '-c', CLIENTS, '-T', 1000),
-		'<', \undef, '>', \$log, '2>', \$log);
-	$database->wait_for(sub { transactions($primary) >= $count + ENOUGH },
-		'transactions');
-
-	my $former = $primary;
-	my $from   = $database->log_size($former);
-	$round % 2 ? $database->kill9($former) : $database->power_off($former);
-	$load->finish;
+	my $from  = $database->log_size($former);
 	my $began = time;
 	$database->start($former);
-	$primary = $database->wait_until_whole;
-	my $how =
-	  $database->log_of($former, $from) =~ /can follow its leader again/
-	  ? 'rewound'
-	  : 'as it was';
-	push @{ $times{$how} }, time - $began;
+	$database->wait_for_log($former, qr/can follow its leader again/, $from);
+	my $primary = $database->wait_until_whole;
+	my $seconds = time - $began;
+
+	my $log = $database->log_of($former, $from);
+	my ($copied) = $log =~ /need to copy (\d+) MB/;
+	die "$name: node $former was not rewound\n"
+	  if $log !~ /Rewinding its data took/;
+	my $sum =
+		'SELECT (count(*), sum(abalance), (SELECT count(*) FROM written))'
+	  . ' FROM pgbench_accounts';
+	die "$name: node $former has other rows than the primary\n"
+	  if $database->value($former, $sum) ne $database->value($primary, $sum);
+	report sprintf '%-10s %5.1f s  (%s; %d MB copied)', $name, $seconds,
+	  describe_steps($log, $began), $copied;
+
+	$database->stop_all('immediate');
+	system_or_bail('rm', '-rf',
+		map { $database->node($_)->data_dir } $database->ids);
+	return $seconds;
 }
 
-report "$rounds primaries killed under pgbench, and all are standbys again.";
-report sprintf '%-26s %7s %8s %8s', 's until three are whole', 'rounds',
-  'median', 'maximum';
-foreach my $how (grep { @{ $times{$_} } } sort keys %times)
+my (@own, @base);
+foreach (1 .. $rounds)
 {
-	my @sample = @{ $times{$how} };
-
-	report sprintf '%-26s %7d %8.1f %8.1f', $how, scalar @sample,
-	  percentile(0.5, @sample), max(@sample);
+	push @own, measure('pg_leader');
+	push @base, measure('base', PgLeaderBench::base_installation())
+	  if $ENV{BASE_BINDIR};
 }
+PgLeaderBench::compare(
+	's until three are whole',
+	pg_leader => \@own,
+	@base ? (base => \@base) : ());
+done_testing();

@@ -11,7 +11,7 @@
 #	memory	make check-memory
 #	stand	make check-stand, and the test stand
 #	systemd	make check-systemd
-#	peers	what make failover WHAT=database and make bench BENCH='idle peers' compare with
+#	peers	what make failover WHAT=database and make bench BENCH='idle size' compare with
 #	lint	make lint, make format
 #	clients	load balancers and poolers that tests talk to if they are there
 #	deb	make deb

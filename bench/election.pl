@@ -1,4 +1,11 @@
-# failover.pl KILLS WHAT: what failover.sh runs, in a temporary installation.
+# election.pl KILLS: how long does an election take, without a replicated database?
+#
+# The leader of three nodes is killed while every node is asked all the time whether it
+# leads.  Fails unless each kill is followed by exactly one new leader, in a greater term,
+# and no two answers contradict each other.
+#
+# The postmaster is killed, and its children tell the other nodes.  With WHAT=power all
+# processes are killed at once, so that the others have to find out by themselves.
 
 use strict;
 use warnings;
@@ -7,7 +14,14 @@ use List::Util    qw(min max);
 use PgLeaderBench qw(report percentile);
 use PgLeaderCluster;
 
-my ($kills, $what) = @ARGV;
+my ($kills) = @ARGV;
+my $what = $ENV{WHAT} || 'postmaster';
+
+if ($what !~ /^(postmaster|power)$/)
+{
+	report "\"$what\" is neither postmaster nor power nor database";
+	exit 1;
+}
 
 my $cluster = PgLeaderCluster->new(
 	nodes    => 3,

@@ -1,0 +1,294 @@
+
+=head1 NAME
+
+PgLeaderSystems - what fails over in size.pl, and how each fault is caused there
+
+=head1 DESCRIPTION
+
+A system is a hash:
+
+=over
+
+=item C<make>
+
+takes settings of PostgreSQL, and returns a running L<PgLeaderDatabase>, or one that
+something else manages
+
+=item C<faults>
+
+by name, a function that causes the fault without waiting for its effect, and one that
+brings the node back unless it comes by itself; both take the database and its primary
+
+=item C<settle>
+
+waits until the database can take the next fault, and returns its primary
+
+=item C<end>
+
+stops it
+
+=item C<missing>
+
+if present, returns what this machine lacks for it, or undef
+
+=back
+
+=cut
+
+package PgLeaderSystems;
+
+use strict;
+use warnings;
+
+use PgLeaderAutoFailover;
+use PgLeaderBench;
+use PgLeaderDatabase;
+use PgLeaderPatroni;
+use PostgreSQL::Test::Utils;
+
+sub _conf
+{
+	my (%settings) = @_;
+	return join '', map { "$_ = '$settings{$_}'\n" } sort keys %settings;
+}
+
+sub _signal
+{
+	my ($signal) = @_;
+
+	return sub {
+		my ($database, $id) = @_;
+		my $file = $database->node($id)->data_dir . '/postmaster.pid';
+
+		kill $signal, slurp_file($file) =~ /\A(\d+)/;
+	};
+}
+
+sub _kill_backend
+{
+	my ($database, $id) = @_;
+
+	kill 'KILL', $database->value($id, 'SELECT pg_backend_pid()');
+	return;
+}
+
+sub _power_off
+{
+	my ($database, $id) = @_;
+
+	$database->power_off($id);
+	return;
+}
+
+sub _start
+{
+	my ($database, $id) = @_;
+
+	$database->start($id);
+	return;
+}
+
+#
+# pg_leader
+#
+
+sub _await_end
+{
+	my ($database, $id) = @_;
+
+	$database->wait_for(sub { !(my @left = $database->processes($id)) },
+		"the end of node $id");
+	return;
+}
+
+sub _start_when_stopped
+{
+	my ($database, $id) = @_;
+
+	_await_end($database, $id);
+	$database->revive($id);
+	return;
+}
+
+# As a service manager does: a busy backend outlives its postmaster.
+sub _kill_remains
+{
+	my ($database, $id) = @_;
+
+	$database->power_off($id);
+	return;
+}
+
+sub _start_when_killed
+{
+	my ($database, $id) = @_;
+
+	_kill_remains($database, $id);
+	$database->start($id);
+	return;
+}
+
+sub _pg_leader
+{
+	my ($timings, %params) = @_;
+
+	return {
+		make => sub {
+			my $database = PgLeaderDatabase->new(
+				%params,
+				settings => $timings,
+				conf     => _conf(@_, log_timezone => 'UTC'));
+			$database->start_database;
+			return $database;
+		},
+		faults => {
+			kill       => [ _signal('KILL'), \&_start_when_killed ],
+			stop       => [ _signal('INT'),  \&_start_when_stopped ],
+			switchover =>
+			  [ sub { $_[0]->ask($_[1], 'SELECT pg_leader_step_down()') } ],
+			backend   => [ \&_kill_backend ],
+			immediate => [ _signal('QUIT'), \&_start_when_stopped ],
+			host      => [ \&_power_off,    \&_start ]
+		},
+		settle => sub { $_[0]->wait_until_whole },
+		end    => sub { $_[0]->stop_all('immediate') }
+	};
+}
+
+#
+# The floor: two plain servers, and pg_promote() at the moment of the fault
+#
+
+sub _make_floor
+{
+	# Recovery can sleep for that interval although it was asked for promotion.
+	my $database = PgLeaderDatabase->new(
+		nodes => 2,
+		conf  => _conf(
+			@_,
+			shared_preload_libraries    => '',
+			wal_retrieve_retry_interval => '5ms'));
+
+	$database->start(0);
+	$database->ask(0, 'CREATE TABLE written (id bigint)');
+	return $database;
+}
+
+# Its standby is made when it is needed.  Commits wait for it, as in the others.
+sub _settle_floor
+{
+	my ($database) = @_;
+	my $primary = $database->wait_for_primary;
+
+	return $database->wait_for_standbys($primary) if $database->running == 2;
+	PgLeaderBench::make_plain_standby($database, $primary, 1 - $primary);
+	$database->node($primary)
+	  ->append_conf('postgresql.conf', "synchronous_standby_names = '*'");
+	$database->reload($primary);
+	return $primary;
+}
+
+# Reports that hold up replay are ended, or they would decide the time.
+sub _promote
+{
+	my ($database, $primary) = @_;
+
+	_signal('KILL')->($database, $primary);
+	$database->ask(1 - $primary, <<'END');
+SELECT pg_promote(false);
+SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+WHERE state = 'idle in transaction'
+END
+	return;
+}
+
+#
+# Peers
+#
+
+sub _peer
+{
+	my ($class, $timings, %faults) = @_;
+
+	return {
+		make => sub {
+			my $peer = $class->new($timings, @_);
+			$peer->start_database;
+			return $peer;
+		},
+		faults => {
+			kill      => [ _signal('KILL') ],
+			backend   => [ \&_kill_backend ],
+			immediate => [ _signal('QUIT') ],
+			host      => [ \&_power_off, \&_start ],
+			%faults
+		},
+		settle  => sub { $_[0]->wait_for_standbys($_[0]->wait_until_whole) },
+		end     => sub { $_[0]->end },
+		missing => sub { $class->missing }
+	};
+}
+
+# Patroni cannot start a server while a backend of the killed one is left.
+sub _kill_orphans
+{
+	my ($database, $id) = @_;
+	my %processes = $database->processes($id);
+
+	kill 'KILL', grep { $processes{$_} =~ / UPDATE\s*$/ } keys %processes;
+	return;
+}
+
+sub _patroni
+{
+	return _peer(
+		'PgLeaderPatroni',
+		$_[0],
+		kill => [ _signal('KILL'), \&_kill_orphans ],
+		stop => [
+			sub { $_[0]->stop_agent($_[1]) },
+			sub { $_[0]->await_agent($_[1]); $_[0]->start($_[1]) }
+		],
+		switchover => [ sub { $_[0]->switch_over($_[1]) } ]);
+}
+
+=head1 FUNCTIONS
+
+=over
+
+=item all()
+
+The systems, as pairs of name and hash.  C<base> is pg_leader as of another commit.
+
+=back
+
+=cut
+
+sub all
+{
+	my %default = PgLeaderBench::default_timings();
+	my %fastest = (
+		heartbeat_interval   => '30ms',
+		election_timeout_min => '300ms',
+		election_timeout_max => '450ms');
+
+	return (
+		pg_leader => _pg_leader(\%default),
+		base      => {
+			%{ _pg_leader(\%default, PgLeaderBench::base_installation()) },
+			missing => sub { $ENV{BASE_BINDIR} ? undef : 'BASE' }
+		},
+		pg_leader_fastest => _pg_leader(\%fastest),
+		floor             => {
+			make   => \&_make_floor,
+			faults => { kill => [ \&_promote, \&_kill_remains ] },
+			settle => \&_settle_floor,
+			end    => sub { $_[0]->stop_all('immediate') }
+		},
+		patroni                  => _patroni('fastest'),
+		patroni_default          => _patroni('default'),
+		pg_auto_failover         => _peer('PgLeaderAutoFailover', 'fastest'),
+		pg_auto_failover_default => _peer('PgLeaderAutoFailover', 'default'));
+}
+
+1;

@@ -1,0 +1,333 @@
+# size.pl ROUNDS: how long does a database take no writes when it loses its primary?
+#
+# Each system (PgLeaderSystems) meets each fault in each case (PgLeaderCases).  These
+# variables choose, by lists of names:
+#
+#	CASES		empty sessions replay dirty pgbench update tables; all by default
+#	FAULTS		kill stop switchover by default; also backend, immediate and host
+#	SYSTEMS		pg_leader floor patroni by default, and base if there is a BASE; also
+#				pg_leader_fastest, patroni_default, pg_auto_failover and
+#				pg_auto_failover_default, of which the last two run "empty" only
+#
+# A case can name its own faults, as in "dirty:stop,switchover", and a case or a system
+# its own rounds, as in "tables=1" or "dirty:kill=1"; then the lesser number counts.  SIZE
+# is a percentage of the cases' sizes.
+#
+# Fails if pg_leader loses an acknowledged row, has two primaries, or cannot be measured.
+
+use strict;
+use warnings;
+
+use List::Util    qw(min pairkeys sum0);
+use PgLeaderBench qw(median report);
+use PgLeaderCases;
+use PgLeaderOutage;
+use PgLeaderSystems;
+use Time::HiRes qw(sleep time);
+
+# A standby has done what it does after a failover within that time.
+use constant REST_SECONDS => 1.5;
+
+my ($rounds) = @ARGV;
+
+my %cases   = PgLeaderCases::all();
+my %systems = PgLeaderSystems::all();
+my @faults  = (
+	kill       => 'postmaster killed',
+	stop       => 'fast stop',
+	switchover => 'switchover',
+	backend    => 'backend killed',
+	immediate  => 'immediate stop',
+	host       => 'host dead');
+my %fault_titles = @faults;
+
+# The steps of a failover, and the line in the successor's log that ends each.
+my @steps = (
+	[ 'the others hear of it' => qr/has lost leader/ ],
+	[ 'election'              => qr/became leader/ ],
+	[ 'replay ends'           => qr/redo done/ ],
+	[ 'PostgreSQL promotes'   => qr/ready to accept connections/ ],
+	[ 'a standby confirms'    => qr/takes writes/ ]);
+
+my %plan;           # rounds, by case and fault
+my %most_rounds;    # by system
+my %outages;        # lists, by case, fault and system
+my %step_times;     # lists of milliseconds, by system and step
+my $has_failed = 0;
+
+#
+# What to measure
+#
+
+sub check_name
+{
+	my ($name, $known, $what) = @_;
+
+	return $name if exists $known->{$name};
+	report "There is no $what \"$name\", only: ", join ' ', sort keys %$known;
+	exit 1;
+}
+
+sub chosen
+{
+	my ($variable, @default) = @_;
+	return $ENV{$variable} ? split ' ', $ENV{$variable} : @default;
+}
+
+foreach (chosen('CASES', keys %cases))
+{
+	my ($case, $own_faults, $count) = /^(.*?)(?::(.+?))?(?:=([1-9]\d*))?$/;
+
+	$plan{ check_name($case, \%cases, 'case') }
+	  { check_name($_, \%fault_titles, 'fault') } =
+	  $count // $rounds
+	  foreach defined $own_faults
+	  ? split /,/, $own_faults
+	  : chosen('FAULTS', qw(kill stop switchover));
+}
+my @case_names = grep { $plan{$_} } pairkeys PgLeaderCases::all();
+
+my @system_names;
+foreach (
+	chosen(
+		'SYSTEMS',                       'pg_leader',
+		$ENV{BASE_BINDIR} ? 'base' : (), qw(floor patroni)))
+{
+	my ($name, $count) = /^(.*?)(?:=([1-9]\d*))?$/;
+	my $missing = $systems{ check_name($name, \%systems, 'system') }{missing};
+
+	if (defined $missing && defined $missing->())
+	{
+		report "Without $name, as there is no \"", $missing->(), '".';
+		next;
+	}
+	push @system_names, $name;
+	$most_rounds{$name} = $count // $rounds;
+}
+
+
+sub rounds_of
+{
+	my ($name, $case, $fault) = @_;
+	my $count = $plan{$case}{$fault} // 0;
+
+	return 0 if !$systems{$name}{faults}{$fault};
+	return 0 if $name =~ /^pg_auto_failover/ && $case ne 'empty';
+	return min($count, $most_rounds{$name});
+}
+
+#
+# Measuring
+#
+
+sub note_steps
+{
+	my ($name, $log, $before) = @_;
+
+	foreach my $step (@steps)
+	{
+		my $at = PgLeaderBench::time_of_line($log, $step->[1]) // return;
+
+		push @{ $step_times{$name}{ $step->[0] } }, 1000 * ($at - $before);
+		$before = $at;
+	}
+	return;
+}
+
+# Each round begins after a checkpoint, with nothing left of the one before.
+sub come_to_rest
+{
+	my ($system, $database) = @_;
+	my $primary = $system->{settle}->($database);
+
+	PgLeaderBench::checkpoint($database, $primary);
+	return $system->{settle}->($database);
+}
+
+sub measure
+{
+	my ($name, $database, $case, $fault) = @_;
+	my ($cause, $repair) = @{ $systems{$name}{faults}{$fault} };
+	my $began   = time;
+	my $primary = come_to_rest($systems{$name}, $database);
+
+	sleep REST_SECONDS;
+	my ($state, $end_load) =
+	  $cases{$case}{begin} ? $cases{$case}{begin}->($database, $primary) : ();
+	my @from   = map { $database->log_size($_) } $database->ids;
+	my $outage = PgLeaderOutage::measure(
+		$database, $primary,
+		sub { $cause->($database, $primary) },
+		anywhere => $fault ne 'stop' && $fault ne 'switchover',
+		then     => $end_load);
+
+	if ($case eq 'empty' && $fault eq 'kill' && $name =~ /^(pg_leader|base)/)
+	{
+		my $next = $database->wait_for_primary;
+		note_steps($name, $database->log_of($next, $from[$next]),
+			$outage->{began});
+	}
+	$repair->($database, $primary) if defined $repair;
+
+	# A rewind would slow the next system down.
+	$systems{$name}{settle}->($database) if $name ne 'floor';
+	push @{ $outages{$case}{$fault}{$name} }, $outage;
+	report sprintf '%-10s %-9s %-11s %6.0f ms  (%s%d rows lost, %.0f s)',
+	  $name, $case, $fault, $outage->{ms}, defined $state ? "$state, " : '',
+	  $outage->{lost}, time - $began;
+	return;
+}
+
+sub measure_case
+{
+	my ($case, %databases) = @_;
+	my @names = grep {
+		my $name = $_;
+		grep { rounds_of($name, $case, $_) } pairkeys @faults
+	} sort keys %databases;
+	my $on_each = sub {
+		my ($step) = @_;
+		return if !$cases{$case}{$step};
+		$cases{$case}{$step}
+		  ->($databases{$_}, $databases{$_}->wait_for_primary)
+		  foreach @names;
+	};
+
+	$on_each->('build');
+	foreach my $round (1 .. $rounds)
+	{
+		foreach my $fault (pairkeys @faults)
+		{
+			measure($_, $databases{$_}, $case, $fault)
+			  foreach grep { $round <= rounds_of($_, $case, $fault) }
+			  $round % 2 ? @names : reverse @names;
+		}
+	}
+	$on_each->('drop');
+	return;
+}
+
+# Systems of one group take turns.
+sub measure_group
+{
+	my (@names) = @_;
+	my %databases;
+	my $is_done = eval {
+		$databases{$_} = $systems{$_}{make}->(PgLeaderCases::settings())
+		  foreach @names;
+		measure_case($_, %databases) foreach @case_names;
+		1;
+	};
+
+	if (!$is_done)
+	{
+		report "Giving up on @names: $@";
+		$has_failed = 1 if grep { /^pg_leader/ } @names;
+	}
+	eval { $systems{$_}{end}->($databases{$_}); 1 }
+	  or report "Could not stop $_: $@"
+	  foreach keys %databases;
+	return;
+}
+
+#
+# The results
+#
+
+sub median_of
+{
+	my ($case, $fault, $name) = @_;
+	my $sample = $outages{$case}{$fault}{$name} // return undef;
+
+	return median(map { $_->{ms} } @$sample);
+}
+
+sub cell
+{
+	my ($case, $fault, $name) = @_;
+	my $median = median_of($case, $fault, $name) // return '';
+	my $count  = @{ $outages{$case}{$fault}{$name} };
+
+	return sprintf '%.0f%s', $median, $count < $rounds ? " ($count)" : '';
+}
+
+sub ratio
+{
+	my ($value, $reference) = @_;
+	return $value && $reference ? sprintf '%.1f', $value / $reference : '';
+}
+
+sub report_table
+{
+	my ($own, @others) = @system_names;
+	my @heads = ('database', 'fault', $own, 'x empty', 'x floor', @others);
+
+	report "Milliseconds without a commit: medians of $rounds,"
+	  . ' or of the number in parentheses.';
+	report '';
+	report '| ', join(' | ', @heads), ' |';
+	report '|', '---|' x @heads;
+	foreach my $case (@case_names)
+	{
+		foreach my $fault (grep { $plan{$case}{$_} } pairkeys @faults)
+		{
+			my $median = median_of($case, $fault, $own);
+
+			report '| ',
+			  join(' | ',
+				$cases{$case}{title},
+				$fault_titles{$fault},
+				cell($case, $fault, $own),
+				ratio($median, median_of('empty', $fault, $own)),
+				ratio($median, median_of($case,   'kill', 'floor')),
+				map { cell($case, $fault, $_) } @others),
+			  ' |';
+		}
+	}
+	return;
+}
+
+sub report_steps
+{
+	foreach my $name (sort keys %step_times)
+	{
+		report "$name, empty, postmaster killed, ms: ", join ', ',
+		  map { sprintf '%s %.0f', $_, median(@{ $step_times{$name}{$_} }) }
+		  grep { $step_times{$name}{$_} } map { $_->[0] } @steps;
+	}
+	return;
+}
+
+sub report_rows
+{
+	foreach my $name (@system_names)
+	{
+		my @all =
+		  map { @{ $_->{$name} // [] } } map { values %$_ } values %outages;
+		my ($acknowledged, $lost, $late) = map {
+			my $key = $_;
+			sum0(map { $_->{$key} } @all)
+		} qw(acknowledged lost late);
+
+		report "$name: $acknowledged rows acknowledged, $lost lost,"
+		  . " $late acknowledged after another server had taken over";
+		$has_failed = 1 if $name =~ /^pg_leader/ && $lost + $late > 0;
+	}
+	return;
+}
+
+# Peers may take minutes until they are whole.
+$PostgreSQL::Test::Utils::timeout_default *= 2;
+PgLeaderCases::install_slow_disk() if $plan{dirty};
+
+my @in_turns = grep { $_ eq 'pg_leader' || $_ eq 'base' } @system_names;
+measure_group(@in_turns);
+measure_group($_)
+  foreach grep { $_ ne 'pg_leader' && $_ ne 'base' } @system_names;
+
+foreach my $part (\&report_table, \&report_steps, \&report_rows)
+{
+	report '';
+	$part->();
+}
+exit $has_failed;
