@@ -128,6 +128,18 @@ sub _start_when_killed
 	return;
 }
 
+# The session may end with the server, before or instead of its answer.
+sub _step_down
+{
+	my ($database, $id) = @_;
+	my $session = $database->session($id);
+
+	die "node $id refuses a switchover: " . $session->error
+	  if !defined $session->query('SELECT pg_leader_step_down()')
+	  && ($session->sqlstate // '57P') !~ /^57P/;
+	return;
+}
+
 sub _pg_leader
 {
 	my ($timings, %params) = @_;
@@ -144,11 +156,10 @@ sub _pg_leader
 		faults => {
 			kill       => [ _signal('KILL'), \&_start_when_killed ],
 			stop       => [ _signal('INT'),  \&_start_when_stopped ],
-			switchover =>
-			  [ sub { $_[0]->ask($_[1], 'SELECT pg_leader_step_down()') } ],
-			backend   => [ \&_kill_backend ],
-			immediate => [ _signal('QUIT'), \&_start_when_stopped ],
-			host      => [ \&_power_off,    \&_start ]
+			switchover => [ \&_step_down ],
+			backend    => [ \&_kill_backend ],
+			immediate  => [ _signal('QUIT'), \&_start_when_stopped ],
+			host       => [ \&_power_off,    \&_start ]
 		},
 		settle => sub { $_[0]->wait_until_whole },
 		end    => sub { $_[0]->stop_all('immediate') }

@@ -5,7 +5,7 @@
 # is started again, and nobody does anything else.  The time is that from this start until
 # all three have the same and could take over.  With a BASE, the two versions take turns.
 #
-# SIZE is a percentage of the 1,000,000 accounts, which make about 300 MB of WAL.
+# SIZE is a percentage of the 500,000 accounts, whose update makes 220 MB of WAL.
 
 use strict;
 use warnings;
@@ -17,7 +17,7 @@ use Test::More;
 use Time::HiRes qw(time);
 
 my ($rounds) = @ARGV;
-my $scale = int(($ENV{SIZE} || 100) / 10) || 1;
+my $scale = int(($ENV{SIZE} || 100) / 20) || 1;
 
 # PostgreSQL's defaults, which its test modules replace; and no checkpoint by itself.
 my $conf = <<'END';

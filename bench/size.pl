@@ -4,7 +4,8 @@
 # variables choose, by lists of names:
 #
 #	CASES		empty sessions replay dirty pgbench update tables; all by default
-#	FAULTS		kill stop switchover by default; also backend, immediate and host
+#	FAULTS		kill stop switchover by default, and for "empty" host; also backend and
+#				immediate
 #	SYSTEMS		pg_leader floor patroni by default, and base if there is a BASE; also
 #				pg_leader_fastest, patroni_default, pg_auto_failover and
 #				pg_auto_failover_default, of which the last two run "empty" only
@@ -74,7 +75,7 @@ sub chosen
 	return $ENV{$variable} ? split ' ', $ENV{$variable} : @default;
 }
 
-foreach (chosen('CASES', keys %cases))
+foreach (chosen('CASES', keys %cases, $ENV{FAULTS} ? () : 'empty:host'))
 {
 	my ($case, $own_faults, $count) = /^(.*?)(?::(.+?))?(?:=([1-9]\d*))?$/;
 
