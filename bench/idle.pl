@@ -6,12 +6,14 @@
 # seconds of that, and gives the mean of each system's three nodes.  Without etcd on the
 # machine, pg_leader rests alone.
 #
-# Fails if there is an election meanwhile, or a node writes its state file.
+# Three nodes without failover rest beside them.  Fails if one of these writes its state
+# file, or if there is an election meanwhile.
 
 use strict;
 use warnings;
 
 use PgLeaderBench qw(report);
+use PgLeaderCluster;
 use PgLeaderDatabase;
 use PgLeaderEtcd;
 use Time::HiRes qw(sleep time);
@@ -25,19 +27,24 @@ my $database = PgLeaderDatabase->new(
 	nodes    => NODES,
 	settings => { PgLeaderBench::default_timings() });
 $database->start_database;
+my $electors = PgLeaderCluster->new(
+	nodes    => NODES,
+	settings => { PgLeaderBench::default_timings() });
+$electors->start_all;
+$electors->wait_for_leader;
 my $etcd = defined PgLeaderEtcd->missing ? undef : PgLeaderEtcd->new(NODES);
 $database->wait_until_whole;
 
 # Standbys look around more often for two seconds after an election.
 $database->wait_for_heartbeats($_, 20) foreach $database->ids;
-$database->wait_for_both_slots($_) foreach $database->ids;
+$electors->wait_for_both_slots($_) foreach $electors->ids;
 
-# Leader and term; inode, size and times of each state file.
+# Leaders and terms; inode, size and times of each state file.
 sub what_must_stay
 {
-	return join ' ', $database->wait_for_leader,
-	  map { (stat $database->state_directory($_) . '/state')[ 1, 7, 9, 10 ] }
-	  $database->ids;
+	return join ' ', $database->wait_for_leader, $electors->wait_for_leader,
+	  map { (stat $electors->state_directory($_) . '/state')[ 1, 7, 9, 10 ] }
+	  $electors->ids;
 }
 my $at_first = what_must_stay();
 
@@ -49,6 +56,10 @@ foreach my $pid (keys %processes)
 	my ($kind) = $processes{$pid} =~ /: (pg_leader [a-z ]*[a-z])/ or next;
 	push @{ $pids{$_} }, $pid foreach 'pg_leader', $kind;
 }
+
+%processes = map { $electors->processes($_) } $electors->ids;
+$pids{'without failover'} =
+  [ grep { $processes{$_} =~ /: pg_leader / } keys %processes ];
 
 sub take_stock
 {
@@ -72,9 +83,14 @@ foreach (1 .. $rounds)
 		push @{ $wake_ups{$name} }, $sleeps;
 	}
 }
-die "there was an election meanwhile, or a state file was written\n"
-  if $at_first ne what_must_stay();
-$database->stop_all('immediate');
+my $at_last = what_must_stay();
+if ($at_first ne $at_last)
+{
+	report 'There was an election meanwhile, or a state file was written.';
+	report "  $_" foreach $at_first, $at_last;
+	exit 1;
+}
+$_->stop_all('immediate') foreach $database, $electors;
 $etcd->end if defined $etcd;
 
 report sprintf '%-28s %14s %10s', 'a second and node', 'processor, ms',
