@@ -29,7 +29,10 @@ sub hand_over_twice
 	}
 	is(scalar @startup, 2, 'both standbys replay');
 	kill 'STOP', @startup;
-	$database->ask($former, 'SELECT pg_leader_step_down()');
+
+	# A switchover would wait for their replay.
+	$database->stop('fast', $former);
+	$database->start($former);
 	my ($elected, $term) =
 	  $database->wait_for_leader(among => \@standbys, not => $former);
 	$database->power_off($elected);

@@ -356,8 +356,9 @@ sub kill_between_timelines
 
 	# The next primary is promoted when the others follow it, and not before.
 	kill 'STOP', values %startup;
-	$database->session($former)->query('SELECT pg_leader_step_down()');
+	$database->stop('fast', $former);
 	my ($next, $term) = $database->wait_for_leader(among => \@standbys);
+	$database->start($former);
 	my ($follower) = grep { $_ != $next } @standbys;
 	kill 'CONT', $startup{$follower};
 	foreach my $id ($former, $follower)

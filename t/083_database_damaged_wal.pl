@@ -73,9 +73,15 @@ foreach my $kind (sort keys %damage)
 
 	overwrite($database->node($victim)->data_dir . "/pg_wal/$segment",
 		$offset + $place, $bytes);
-	$database->ask($primary, "SELECT pg_leader_transfer($victim)");
+
+	# A switchover would have it replay first.
+	$database->reload($victim, priority => 1000);
+	wait_until($victim, '(SELECT rank = 0 FROM pg_leader_status)');
+	$database->stop('fast', $primary);
+	$database->start($primary);
 	$database->wait_for_leader(above => $term);
 	$database->wait_until_whole;
+	$database->reload($victim, priority => 100);
 
 	is($database->value($_, 'SELECT count(*) FROM written'),
 		$row, "$kind: node $_ has every acknowledged row")

@@ -201,6 +201,18 @@ await_cluster();
 		$named, '... and the node that was named takes over');
 }
 
+# A standby cannot be elected in the first second after its start.
+await_cluster();
+{
+	$database->stop('fast', $successor);
+	$database->start($successor);
+	$database->wait_for_standbys($primary);
+	is( $database->value(
+			$primary, "SELECT pg_leader_prepare_switchover($successor)"),
+		$successor,
+		'a successor that has just restarted is waited for');
+}
+
 # The former primary has to vote, and to be the only standby.
 await_cluster();
 {

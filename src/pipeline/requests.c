@@ -44,7 +44,6 @@ ask_core(Drive *drive, ControlCall *call, ServerLog *lines, HistoryWriter *histo
 {
 	uint64		term = drive->view.term;
 	RaftInput	input;
-	RaftPeerView peer;
 
 	switch (call->request)
 	{
@@ -60,11 +59,10 @@ ask_core(Drive *drive, ControlCall *call, ServerLog *lines, HistoryWriter *histo
 			break;
 		case CONTROL_CHECK_SWITCHOVER:
 		case CONTROL_PREPARE_SWITCHOVER:
-			if (drive->view.role != RAFT_LEADER)
-				call->result = RAFT_NOT_LEADER;
-			else if (raft_peer_view(drive->node, call->argument, &peer))
-				call->result = peer.is_eligible ? RAFT_OK : RAFT_NOT_ELIGIBLE;
-			break;
+			call->result = drive->view.role == RAFT_LEADER ? RAFT_NOT_ELIGIBLE : RAFT_NOT_LEADER;
+			strlcpy(shared_state->control.detail, "A switchover needs pg_leader.failover, and a primary that takes writes.",
+					SHARED_NOTE_SIZE);
+			return;
 		case CONTROL_FORGET_STATE:
 			input.type = RAFT_INPUT_FORGET_STATE;
 			call->result = drive_feed(drive, &input);

@@ -8,10 +8,14 @@
 #include "postgres.h"
 
 #include "clock.h"
+#include "config.h"
 #include "failover/position.h"
 #include "pipeline/switchover_request.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
+
+/* The longest wait for a successor to become eligible. */
+#define ELIGIBLE_NS		(10 * CLOCK_NS_PER_S)
 
 /* Between the attempts of a node with priority 0. */
 #define RETRY_NS		(10 * CLOCK_NS_PER_S)
@@ -94,11 +98,40 @@ switchover_request_applies(const Drive *drive, const ControlCall *call)
 	return is_primary(&drive->view) && goal_of(call) != SWITCHOVER_NONE;
 }
 
+static bool
+means(const ControlCall *call, int32 id)
+{
+	return call->request == CONTROL_STEP_DOWN || call->argument == CONTROL_ANY_NODE || call->argument == id;
+}
+
+/* A standby that has just restarted, or missed a few heartbeats, is eligible again soon. */
+static bool
+may_become_eligible(const Drive *drive, const ControlCall *call)
+{
+	static uint64 call_number = 0;
+	static uint64 asked_ns;
+	uint64		limit_ns = 2 * drive->view.timings.election_timeout_max_ns;
+	uint64		now_ns = clock_now_ns();
+
+	if (call_number != call->number)
+		asked_ns = now_ns;
+	call_number = call->number;
+	for (int32 id = 0; id < config_peers.count && now_ns - asked_ns < Min(limit_ns, ELIGIBLE_NS); id++)
+	{
+		RaftPeerView peer;
+
+		if (id != config_node_id && means(call, id) && raft_peer_view(drive->node, id, &peer) &&
+			peer.priority > 0 && clock_elapsed_ns(peer.last_heard_ns, now_ns) < limit_ns)
+			return true;
+	}
+	return false;
+}
+
 /* RAFT_NO_NODE, and why, if the node that is meant cannot be elected. */
 static int32
 choose_successor(const Drive *drive, const ControlCall *call, char detail[SHARED_NOTE_SIZE])
 {
-	int32		successor = call->request == CONTROL_STEP_DOWN ? drive->view.successor : call->argument;
+	int32		successor = means(call, drive->view.successor) ? drive->view.successor : call->argument;
 	RaftPeerView peer;
 	StringInfoData text;
 
@@ -126,7 +159,7 @@ switchover_request_serve(Drive *drive, ControlCall *call, DatabaseCarryOut carry
 		/* Chosen once, as ranks change with every few records. */
 		*successor = choose_successor(drive, call, detail);
 		if (*successor == RAFT_NO_NODE)
-			return true;
+			return !may_become_eligible(drive, call);
 		ask(goal_of(call), *successor, call->number, call->requester_pid);
 		return false;
 	}

@@ -68,9 +68,9 @@ describe_call(const ControlCall *call)
 			return psprintf("to hand leadership over to node %d",
 							call->argument);
 		case CONTROL_CHECK_SWITCHOVER:
-			return psprintf("to check a switchover to node %d", call->argument);
+			return "to check a switchover";
 		case CONTROL_PREPARE_SWITCHOVER:
-			return psprintf("to prepare a switchover to node %d", call->argument);
+			return "to prepare a switchover";
 		case CONTROL_FORGET_STATE:
 			return "to forget its lost state";
 		case CONTROL_STEP_DOWN:
@@ -93,8 +93,8 @@ detail_of_call(const ControlCall *call)
 		case RAFT_NOT_AMNESIAC:
 			return errdetail("The node refused because it has not lost its state.");
 		case RAFT_NOT_ELIGIBLE:
-			if (call->request == CONTROL_STEP_DOWN)
-				return errdetail("The node refused because no other node can take over.  %s", call->detail);
+			if (call->request != CONTROL_TRANSFER)
+				return errdetail("The node refused because the switchover would fail.  %s", call->detail);
 			return errdetail("The node refused because node %d cannot take over.  %s",
 							 call->argument, call->detail);
 		default:

@@ -36,9 +36,11 @@ typedef enum ControlRequest
 	CONTROL_STEP_DOWN,
 	CONTROL_TRANSFER,			/* argument: the node that is to lead */
 	CONTROL_FORGET_STATE,
-	CONTROL_CHECK_SWITCHOVER,	/* argument: as for TRANSFER */
+	CONTROL_CHECK_SWITCHOVER,	/* argument: a node, or CONTROL_ANY_NODE */
 	CONTROL_PREPARE_SWITCHOVER	/* likewise */
 } ControlRequest;
+
+#define CONTROL_ANY_NODE	255
 
 /* Who asks. */
 typedef struct ControlRequester
@@ -77,7 +79,7 @@ typedef struct ControlSlot
 #define CONTROL_WORD_ARGUMENT(word)		((int32) (((word) >> 8) & 0xff))
 #define CONTROL_WORD_REQUEST(word)		((ControlRequest) ((word) & 0xff))
 
-StaticAssertDecl(RAFT_MAX_NODES <= 256, "a node id must fit into CONTROL_WORD");
+StaticAssertDecl(RAFT_MAX_NODES <= CONTROL_ANY_NODE, "a node id must fit into CONTROL_WORD");
 
 /* One request, as the ticker carries it out. */
 typedef struct ControlCall

@@ -543,18 +543,6 @@ read_successor(FunctionCallInfo fcinfo)
 	return successor;
 }
 
-static int32
-read_first_successor(void)
-{
-	PublishedState *state = palloc(sizeof(PublishedState));
-
-	if (!shared_state_read(state) || state->raft.role != RAFT_LEADER)
-		report_not_leader();
-	if (state->raft.successor == RAFT_NO_NODE)
-		report_refusal(RAFT_NO_NODE, "No standby can be elected.");
-	return state->raft.successor;
-}
-
 /* Wait for who leads after that term; RAFT_NO_NODE: nobody, up to now. */
 static int
 wait_for_next_leader(uint64 term)
@@ -628,7 +616,7 @@ pg_leader_prepare_switchover(PG_FUNCTION_ARGS)
 	int32		successor;
 
 	sql_functions_check_running();
-	successor = PG_ARGISNULL(0) ? read_first_successor() : read_successor(fcinfo);
+	successor = PG_ARGISNULL(0) ? CONTROL_ANY_NODE : read_successor(fcinfo);
 	if (shared_state_worker_pid(WORKER_TICKER) == 0)
 		report_no_ticker();
 
@@ -636,10 +624,10 @@ pg_leader_prepare_switchover(PG_FUNCTION_ARGS)
 	if (answer.result == RAFT_NOT_LEADER)
 		report_not_leader();
 	if (answer.result == RAFT_NOT_ELIGIBLE)
-		report_refusal(successor, answer.detail);
+		report_refusal(PG_ARGISNULL(0) ? answer.successor : successor, answer.detail);
 	if (answer.result != RAFT_OK)
 		elog(ERROR, "switchover was refused with result %d", answer.result);
-	PG_RETURN_INT32(successor);
+	PG_RETURN_INT32(answer.successor);
 }
 
 Datum

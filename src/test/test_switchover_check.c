@@ -48,11 +48,29 @@ static bool checkpoint_hangs;
 static int	login_rounds;
 static int	transactions;
 static int	elapsed_ms;
+static bool is_idle;
 
 XLogRecPtr
 GetFlushRecPtr(TimeLineID *insertTLI)
 {
 	return flushed;
+}
+
+/* The rest of a record that the WAL writer has flushed up to a page boundary. */
+static uint64 unflushed;
+int			wal_segment_size = DEFAULT_XLOG_SEG_SIZE;
+
+XLogRecPtr
+GetXLogInsertRecPtr(void)
+{
+	return flushed + unflushed;
+}
+
+void
+XLogFlush(XLogRecPtr RecPtr)
+{
+	flushed = RecPtr;
+	unflushed = 0;
 }
 
 XLogRecPtr
@@ -127,7 +145,7 @@ set_up(void **state)
 	};
 	flushed = 100000000;
 	checkpoints = login_rounds = transactions = 0;
-	checkpoint_hangs = false;
+	checkpoint_hangs = is_idle = false;
 	return 0;
 }
 
@@ -144,7 +162,7 @@ pass_time(void)
 {
 	RaftView   *view = &turn.published.raft;
 
-	flushed += STEP_BYTES;
+	flushed += is_idle ? 0 : STEP_BYTES;
 	turn.now_ns += STEP_MS * CLOCK_NS_PER_MS;
 	turn.published.published_ns = turn.now_ns;
 	turn.life = lifecycle_read();
@@ -163,7 +181,7 @@ pass_time(void)
 		{
 			TERM, flushed - (uint64) nodes[id].receive_lag * STEP_BYTES
 		};
-		peer->replay_backlog = nodes[id].replay_lag * STEP_BYTES;
+		peer->replay_backlog = nodes[id].replay_lag * STEP_BYTES + unflushed;
 	}
 }
 
@@ -220,6 +238,15 @@ test_successor_has_to_replay(void **state)
 	nodes[SUCCESSOR].replay_lag = nodes[SUCCESSOR].receive_lag = 1;
 	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
 	assert_true(elapsed_ms < 1000);
+}
+
+static void
+test_half_a_record_is_not_waited_for(void **state)
+{
+	is_idle = true;
+	flushed = UINT64CONST(10000) * XLOG_BLCKSZ;
+	unflushed = 200;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
 }
 
 /* The successor needs two standbys, and this node can be one. */
@@ -299,6 +326,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_lagging_successor_is_refused_before_anything_changes),
 		TEST(test_successor_has_to_replay),
+		TEST(test_half_a_record_is_not_waited_for),
 		TEST(test_enough_nodes_have_to_log_in),
 		TEST(test_other_standbys_may_lag_if_enough_do_not),
 		TEST(test_checkpoint_is_required_if_this_node_is),

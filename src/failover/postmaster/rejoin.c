@@ -186,7 +186,7 @@ await_source(RejoinPlan *plan, uint64 patience_ns, RejoinSource *source)
 			ereport(LOG,
 					(errmsg("node %d waits for a primary to take its data from", config_node_id),
 					 !plan->is_lost ? 0 :
-					 errdetail("It has no data with which it could start.  A standby will do if it has all WAL that this node has confirmed.")));
+					 errdetail("It has no usable data.  A standby can be cloned if it has all WAL that this node has confirmed.")));
 		}
 		pause_for(1);
 	}

@@ -81,9 +81,10 @@ request_memory(void)
 static void
 await_valid_configuration(void)
 {
+	/* First, or clients that look for the new primary would wait here. */
+	restart_suspend_service();
 	for (int seconds = 0; !configuration_is_valid(); seconds++)
 	{
-		restart_suspend_service();
 		if (seconds % SECS_PER_MINUTE == 0)
 			ereport(WARNING,
 					(errcode(ERRCODE_CONFIG_FILE_ERROR),

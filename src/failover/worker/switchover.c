@@ -20,6 +20,7 @@
 #include "failover/worker/sessions.h"
 #include "failover/worker/switchover.h"
 #include "failover/worker/switchover_check.h"
+#include "failover/worker/wal_end.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "storage/latch.h"
@@ -52,11 +53,11 @@ look_later(long wait_ms)
 static XLogRecPtr
 freeze_wal(void)
 {
-	XLogRecPtr	end = switchover_check_end_of_wal();
+	XLogRecPtr	end = wal_end();
 
 	XLogFlush(end);
 	LWLockAcquire(WALWriteLock, LW_EXCLUSIVE);
-	if (switchover_check_end_of_wal() == end)
+	if (wal_end() == end)
 		return end;
 	LWLockRelease(WALWriteLock);
 	return InvalidXLogRecPtr;

@@ -8,7 +8,6 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
-#include "access/xlog_internal.h"
 #include "clock.h"
 #include "config.h"
 #include "failover/walsenders.h"
@@ -16,6 +15,7 @@
 #include "failover/worker/peer_login.h"
 #include "failover/worker/sessions.h"
 #include "failover/worker/switchover_check.h"
+#include "failover/worker/wal_end.h"
 #include "report/diagnosis.h"
 
 /* For a stage that should take no time, and for one that may have much to do. */
@@ -234,18 +234,6 @@ check_logins(const Turn *turn)
 	return obstacle;
 }
 
-XLogRecPtr
-switchover_check_end_of_wal(void)
-{
-	XLogRecPtr	next = GetXLogInsertRecPtr();
-
-	if (XLogSegmentOffset(next, wal_segment_size) == SizeOfXLogLongPHD)
-		return next - SizeOfXLogLongPHD;
-	if (next % XLOG_BLCKSZ == SizeOfXLogShortPHD)
-		return next - SizeOfXLogShortPHD;
-	return next;
-}
-
 /*
  * The WAL writer flushes whole pages, and so may stop within a record.  No standby can
  * replay that far before the rest follows, which takes long if the clients are paused.
@@ -257,7 +245,7 @@ flushed_records(void)
 
 	if (stage == STAGE_REPLAY && end % XLOG_BLCKSZ == 0)
 	{
-		end = switchover_check_end_of_wal();
+		end = wal_end();
 		XLogFlush(end);
 	}
 	return end;

@@ -14,7 +14,6 @@
 #ifndef PG_LEADER_SWITCHOVER_CHECK_H
 #define PG_LEADER_SWITCHOVER_CHECK_H
 
-#include "access/xlogdefs.h"
 #include "failover/worker/turn.h"
 
 /* Record the verdict, unless the ticker has asked for something else meanwhile. */
@@ -31,11 +30,5 @@ extern bool switchover_check_advance(const Turn *turn);
 
 /* Could the other nodes elect a primary, and confirm its commits, without this one? */
 extern bool switchover_check_others_suffice(const PublishedState *published, int32 successor);
-
-/*
- * Where the last record ends.  If that is the end of a page, PostgreSQL says where
- * the next one would begin, behind a page header that nobody has written.
- */
-extern XLogRecPtr switchover_check_end_of_wal(void);
 
 #endif							/* PG_LEADER_SWITCHOVER_CHECK_H */
