@@ -135,6 +135,26 @@ await_cluster();
 	ok($database->takes_writes($primary), '... while the primary serves');
 }
 
+# The WAL writer flushes whole pages, so an open transaction leaves half a record.
+{
+	my $session = open_session($primary,
+		'BEGIN; INSERT INTO written SELECT generate_series(1001, 2000)');
+	my $end =
+	  $database->value($primary, 'SELECT pg_current_wal_insert_lsn()');
+
+	$database->wait_for(
+		sub {
+			$database->value($primary,
+				"SELECT '$end' - pg_current_wal_flush_lsn() < 8192") eq 't';
+		},
+		'the WAL writer');
+	$database->ask($primary,
+		"SET statement_timeout = '8s'; SELECT pg_leader_prepare_switchover($successor); RESET statement_timeout"
+	);
+	pass('a preparation does not wait for the rest of a record');
+	$session->query('ROLLBACK');
+}
+
 # A canceled switchover, and then one that waits for WAL and for transactions.
 {
 	$database->reload($primary, switchover_drain_timeout => '60s');
