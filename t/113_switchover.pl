@@ -244,6 +244,20 @@ await_cluster();
 			) eq 't';
 		},
 		"node $other to be missed");
+
+	my $file = $database->node($primary)->data_dir . '/postgresql.conf';
+	my $size = -s $file;
+
+	append_to_file($file, "work_mem = 'lots'\n");
+	$database->node($primary)->reload;
+	wait_for_note(qr/configuration contains errors/);
+	like(
+		finish_query(start_query("SELECT pg_leader_transfer($successor)")),
+		qr/needed as a standby, but cannot restart/,
+		'a primary that is needed and could not restart does not hand over');
+	truncate $file, $size or die "could not truncate $file: $!";
+	$database->node($primary)->reload;
+
 	like(
 		finish_query(start_query("SELECT pg_leader_transfer($successor)")),
 		qr/needs the vote of this node/,

@@ -21,6 +21,7 @@
 #include "failover/walsenders.h"
 #include "failover/worker/checkpoint.h"
 #include "failover/worker/peer_login.h"
+#include "failover/worker/rejoin_watch.h"
 #include "failover/worker/sessions.h"
 #include "failover/worker/switchover_check.h"
 #include "report/diagnosis.h"
@@ -89,6 +90,12 @@ LoginResult
 peer_login_result(int32 node_id)
 {
 	return nodes[node_id].is_down ? LOGIN_PENDING : nodes[node_id].login;
+}
+
+bool
+rejoin_watch_cannot_restart(void)
+{
+	return false;
 }
 
 bool

@@ -13,6 +13,7 @@
 #include "failover/walsenders.h"
 #include "failover/worker/checkpoint.h"
 #include "failover/worker/peer_login.h"
+#include "failover/worker/rejoin_watch.h"
 #include "failover/worker/sessions.h"
 #include "failover/worker/switchover_check.h"
 #include "failover/worker/wal_end.h"
@@ -314,6 +315,13 @@ check_stage(const Turn *turn)
 	if (obstacle.text != NULL)
 		return obstacle;
 	obstacle.is_final = false;
+	if (rejoin_watch_cannot_restart() &&
+		(!others_can_elect(&turn->published) || count_missing_standbys(turn, false) > 0))
+	{
+		obstacle.text = "The primary is needed as a standby, but cannot restart because its configuration contains errors.";
+		obstacle.is_tolerable = false;
+		return obstacle;
+	}
 	if (stage == STAGE_RECEIVE || stage == STAGE_REPLAY)
 		return check_lag(turn);
 	if (stage == STAGE_CHECKPOINT && checkpoint != InvalidXLogRecPtr && !checkpoint_is_done(checkpoint))
