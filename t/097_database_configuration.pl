@@ -6,6 +6,7 @@ use warnings;
 use FindBin;
 use lib $FindBin::RealBin;
 use PgLeaderDatabase;
+use PgLeaderProcess;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -70,6 +71,37 @@ my $from = crash();
 $database->wait_for_restart($id, $starts);
 unlike($database->log_of($id, $from),
 	qr/$waits|$retries/, 'an overridden value or unknown name is no error');
+
+# Each attempt that gets as far as pg_hba.conf starts a logging collector.
+{
+	my ($conf, $rules) =
+	  map { $node->data_dir . "/$_" } qw(postgresql.conf pg_hba.conf);
+	my %sizes = map { $_ => -s $_ } $conf, $rules;
+	my $log   = $node->data_dir . '/log/retries';
+
+	$node->append_conf('postgresql.conf',
+		"logging_collector = on\nlog_filename = 'retries'");
+	$node->append_conf('pg_hba.conf', 'no such line');
+	crash();
+	$database->wait_for(
+		sub {
+			my $count = () = (-e $log ? slurp_file($log) : '') =~ /$retries/g;
+			kill 'HUP', $pid if $count > 0;
+			return $count >= 6;
+		},
+		'several attempts');
+	my %children = PgLeaderProcess::children($pid);
+	cmp_ok(scalar(grep { $_ eq 'Z' } values %children),
+		'<=', 2, 'retries leave no zombies behind');
+
+	$from = $database->log_size($id);
+	truncate $conf, $sizes{$conf} or die "could not truncate $conf: $!";
+	$database->wait_for_log($id, $retries, $from);
+	$starts = $database->starts($id);
+	truncate $rules, $sizes{$rules} or die "could not truncate $rules: $!";
+	kill 'HUP', $pid;
+	$database->wait_for_restart($id, $starts);
+}
 
 $node->append_conf('postgresql.conf', 'pg_leader.node_id = 3');
 $database->wait_for_log($id, $retries, crash());

@@ -12,6 +12,7 @@
  */
 #include "postgres.h"
 
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "access/xlog.h"
@@ -111,6 +112,10 @@ retry_restart(int code, Datum argument)
 			 errhint("Correct the error that is reported above.")));
 	for (int seconds = 0; seconds < RETRY_INTERVAL_S && !restart_is_reload_pending(); seconds++)
 		pg_usleep(USECS_PER_SEC);
+
+	/* Each attempt may start a logging collector, which ends with the next. */
+	while (waitpid(-1, NULL, WNOHANG) > 0)
+		;
 	await_valid_configuration();
 	restart_server();
 }
