@@ -155,6 +155,29 @@ await_cluster();
 	$session->query('ROLLBACK');
 }
 
+# The successor fails while the primary is closing.
+{
+	$database->reload($primary, switchover_drain_timeout => '60s');
+	my $early =
+	  open_session($primary, 'BEGIN; INSERT INTO written VALUES (10)');
+	my $call = start_query("SELECT pg_leader_transfer($successor)");
+
+	wait_for_note(qr/transactions are still running/);
+	my $late =
+	  open_session($primary, 'BEGIN; INSERT INTO written VALUES (11)');
+	$early->query('COMMIT');
+	$database->wait_for_state($primary, 'switchover');
+	$database->stop('fast', $successor);
+	like(
+		finish_query($call),
+		qr/no longer streams/,
+		'a switchover ends when its successor does');
+	$late->query('COMMIT');
+	is(rows_among(10, 11), '10 11', '... without harm to transactions');
+	$database->start($successor);
+	await_cluster();
+}
+
 # A canceled switchover, and then one that waits for WAL and for transactions.
 {
 	$database->reload($primary, switchover_drain_timeout => '60s');

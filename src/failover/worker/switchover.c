@@ -188,6 +188,13 @@ switchover_close(const Turn *turn)
 		(void) transition_make(SET_OF(ON_SWITCHOVER_FAILED));
 		return 0;
 	}
+	if (walsenders_flushed_by(switchover->successor) == InvalidXLogRecPtr)
+	{
+		(void) transition_make(SET_OF(ON_SWITCHOVER_FAILED));
+		switchover_check_refuse(switchover, psprintf("Node %d no longer streams from the primary.",
+													 switchover->successor));
+		return 0;
+	}
 	if (sessions_count_watched() > 0 &&
 		turn->now_ns - turn->life.since_ns < config_drain_timeout_ms * CLOCK_NS_PER_MS)
 		return TURN_URGENT_MS;
