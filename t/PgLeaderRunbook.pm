@@ -145,7 +145,7 @@ sub new
 	symlink $bindir, "$folder/lib/$version/bin"
 	  or die "could not link $bindir: $!";
 	append_to_file("$folder/passwd",
-			"root:x:0:0::/root:/bin/sh\n"
+			"root:x:0:0::/:/bin/sh\n"
 		  . "postgres:x:$>:@{[ $) + 0 ]}::$home:/bin/bash\n");
 	append_to_file(
 		"$folder/hosts", join '',

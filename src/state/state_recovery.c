@@ -110,7 +110,7 @@ state_recovery_load(int node_count, RaftDurable *durable, char *note, size_t not
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot remove more than half of the nodes at once"),
 				 errdetail("%s  The removed nodes may hold the only copies of acknowledged commits.", note),
-				 errhint("Keep at least half of the nodes in pg_leader.cluster, and repeat that if necessary.  If the others are lost, make a new cluster from the node with the newest data.")));
+				 errhint("Keep at least half of the nodes in pg_leader.cluster, and let that cluster elect a primary before you remove more.  If the others are lost, make a new cluster from the node with the newest data.")));
 	if (on_disk == STATE_SHRUNK)
 		on_disk = STATE_REBORN;
 	status = on_disk;

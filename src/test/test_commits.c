@@ -97,6 +97,14 @@ RegisterXactCallback(XactCallback new_callback, void *arg)
 	callback = new_callback;
 }
 
+static int	forced_flushes = 0;
+
+void
+ForceSyncCommit(void)
+{
+	forced_flushes++;
+}
+
 TransactionId
 GetTopTransactionIdIfAny(void)
 {
@@ -509,6 +517,17 @@ test_single_node_flushes(void **state)
 	assert_answered();
 }
 
+/* An asynchronous commit would be acknowledged, and then not be handed over. */
+static void
+test_commit_in_a_switchover_is_flushed(void **state)
+{
+	config_commit_quorum = false;
+	shared_fixture_enter(SERVER_SWITCHOVER);
+	write_something();
+	commit(NULL);
+	assert_int_equal(forced_flushes, 1);
+}
+
 static void
 test_no_commit_without_the_lease(void **state)
 {
@@ -738,6 +757,7 @@ main(void)
 		TEST(test_wait_that_was_none),
 		TEST(test_wait_ends_with_commit_quorum),
 		TEST(test_single_node_flushes),
+		TEST(test_commit_in_a_switchover_is_flushed),
 		TEST(test_no_commit_without_the_lease),
 		TEST(test_what_does_not_wait),
 		TEST(test_first_phase),

@@ -506,6 +506,23 @@ test_checkpoint_if_nobody_takes_over(void **state)
 	assert_true(shutdown_has_closed());
 }
 
+static void
+successor_is_not_promoted(void)
+{
+	if (sleeps < 100)
+		successor_catches_up();
+}
+
+static void
+test_checkpoint_if_the_successor_is_not_promoted(void **state)
+{
+	processes[CLIENT].pid = 0;
+	has_dirty_buffers = true;
+	meanwhile = successor_is_not_promoted;
+	assert_int_equal(outcome_of(shutdown_close_primary), END_NONE);
+	assert_int_equal(checkpoints, 1);
+}
+
 /* Somebody has ended this worker alone: the primary goes on. */
 static void
 test_server_that_does_not_stop(void **state)
@@ -567,6 +584,7 @@ main(void)
 		TEST(test_shutdown_during_a_switchover),
 		TEST(test_long_checkpoint_is_left_out),
 		TEST(test_checkpoint_if_nobody_takes_over),
+		TEST(test_checkpoint_if_the_successor_is_not_promoted),
 		TEST(test_workers_stay_until_all_is_written),
 		TEST(test_server_that_does_not_stop),
 		TEST(test_worker_that_is_told_last),

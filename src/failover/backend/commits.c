@@ -400,6 +400,10 @@ begin_end(bool prepares)
 	{
 		demand_lease();
 		begin_guard();
+
+		/* A switchover hands over only the WAL that is flushed. */
+		if (lifecycle_has(GATE_ENDING))
+			ForceSyncCommit();
 	}
 	else
 		end_reading();

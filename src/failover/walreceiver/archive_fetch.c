@@ -206,7 +206,11 @@ archive_fetch_prepare(void)
 	ListCell   *cell;
 	bool		is_sound;
 
-	if (!archive_restore_is_configured() || !is_rewound())
+	/*
+	 * Also without restore_command, which may have been set during the
+	 * rewind.
+	 */
+	if (!is_rewound())
 		return;
 	history = readTimeLineHistory(get_controlfile(DataDir, &is_sound)->minRecoveryPointTLI);
 	foreach(cell, history)

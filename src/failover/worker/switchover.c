@@ -34,8 +34,8 @@
 /* For the election, of which the requester is to hear. */
 #define ELECTION_NS				(2 * CLOCK_NS_PER_S)
 
-/* For the promotion of the elected node, before a server stops without a checkpoint. */
-#define PROMOTION_NS			(10 * CLOCK_NS_PER_S)
+/* For the promotion of the elected node, before a server makes its checkpoint after all. */
+#define PROMOTION_NS			(30 * CLOCK_NS_PER_S)
 
 static void
 look_later(long wait_ms)
@@ -221,14 +221,11 @@ await_promotion(PublishedState *published)
 	{
 		uint64		waited_ns = clock_now_ns() - start_ns;
 
-		if (!knows_leader(published))
-		{
-			if (waited_ns > ELECTION_NS)
-				return false;
-		}
-		else if (waited_ns > PROMOTION_NS ||
-				 published->peers[published->raft.leader_id].position.timeline == published->raft.leader_term)
+		if (knows_leader(published) &&
+			published->peers[published->raft.leader_id].position.timeline == published->raft.leader_term)
 			return true;
+		if (waited_ns > (published->raft.leader_id == RAFT_NO_NODE ? ELECTION_NS : PROMOTION_NS))
+			return false;
 		look_later(CHECK_INTERVAL_MS);
 	}
 }

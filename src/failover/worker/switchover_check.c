@@ -21,6 +21,7 @@
 
 /* For a stage that should take no time, and for one that may have much to do. */
 #define SHORT_LIMIT_NS		(10 * CLOCK_NS_PER_S)
+#define SHORT_HEARTBEATS	4
 #define LONG_LIMIT_NS		(60 * CLOCK_NS_PER_S)
 
 /* By how much a standby may lag, besides the two heartbeats that tell of it. */
@@ -399,6 +400,7 @@ bool
 switchover_check_advance(const Turn *turn)
 {
 	const Switchover *switchover = &turn->life.switchover;
+	uint64		short_ns = Max(SHORT_LIMIT_NS, SHORT_HEARTBEATS * turn->published.raft.timings.heartbeat_interval_ns);
 
 	if (switchover->goal == SWITCHOVER_NONE)
 		end_attempt(turn);
@@ -412,7 +414,7 @@ switchover_check_advance(const Turn *turn)
 	while (stage != STAGE_DONE)
 	{
 		StageObstacle obstacle = check_stage(turn);
-		bool		is_over = turn->now_ns - stage_ns >= (stage <= STAGE_RECEIVE ? SHORT_LIMIT_NS : LONG_LIMIT_NS);
+		bool		is_over = turn->now_ns - stage_ns >= (stage <= STAGE_RECEIVE ? short_ns : LONG_LIMIT_NS);
 
 		if (obstacle.text != NULL && !(is_over && obstacle.is_tolerable))
 		{

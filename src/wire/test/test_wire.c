@@ -372,7 +372,7 @@ test_fields_of_one_type(void **state)
 
 	m.type = RAFT_MESSAGE_HEARTBEAT_ACK;
 	assert_true(wire_encode(&sender, &m, 1, d));
-	assert_memory_equal(d + AT_WAL_ORIGIN, "\0\0\x34\x33\x32\x31", 6);
+	assert_memory_equal(d + AT_WAL_ORIGIN, "\x07\x08\x34\x33\x32\x31", 6);
 
 	m.type = RAFT_MESSAGE_RESIGN;
 	assert_true(wire_encode(&sender, &m, 1, d));
