@@ -185,6 +185,10 @@ is_refused(
 	'a successor that is not named',
 	qr/node $next is not among the servers/,
 	$next, servers($primary));
+is_refused(
+	'a primary that is not named',
+	qr/takes writes\n.*hint: Name the servers of all nodes/,
+	servers($next));
 
 my $file    = $other->file;
 my $entries = slurp_file($file);
