@@ -227,7 +227,7 @@ chmod 0700, $other->directory or die "could not restore the directory: $!";
 replace_file($file, $entries =~ s/port=\d+/port=1/gr);
 is_refused(
 	'the file of another cluster',
-	qr/points at 127\.0\.0\.1:1, but/,
+	qr/points at 127\.0\.0\.1:1, but.*hint: .* current primary as NODE/s,
 	$all, @both);
 replace_file($file, $entries);
 

@@ -372,10 +372,13 @@ is_for_primary(CtlPooler *pooler, const CtlTargetFile *file, const CtlTarget *pr
 	if (file->other_line > 0)
 		return set_error(pooler, psprintf("line %d of file \"%s\" points at another server than the first entry",
 										  file->other_line, file->path));
-	return known ||
-		set_error(pooler, psprintf("file \"%s\" points at %s:%s, but the primary is at %s:%s",
-								   file->path, file->target.host, file->target.port,
-								   primary->host, primary->port));
+	if (known)
+		return true;
+	(void) set_error(pooler, psprintf("file \"%s\" points at %s:%s, but the primary is at %s:%s",
+									  file->path, file->target.host, file->target.port,
+									  primary->host, primary->port));
+	pooler->hint = "If it points at a former primary, repoint it: give the current primary as NODE.";
+	return false;
 }
 
 /*
