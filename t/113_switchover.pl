@@ -271,15 +271,17 @@ await_cluster();
 	my $file = $database->node($primary)->data_dir . '/postgresql.conf';
 	my $size = -s $file;
 
-	append_to_file($file, "work_mem = 'lots'\n");
-	$database->node($primary)->reload;
-	wait_for_note(qr/configuration contains errors/);
-	like(
-		finish_query(start_query("SELECT pg_leader_transfer($successor)")),
-		qr/needed as a standby, but cannot restart/,
-		'a primary that is needed and could not restart does not hand over');
-	truncate $file, $size or die "could not truncate $file: $!";
-	$database->node($primary)->reload;
+	foreach
+	  my $line ("work_mem = 'lots'", 'max_connections = 3', 'two = = signs')
+	{
+		append_to_file($file, "$line\n");
+		like(
+			finish_query(
+				start_query("SELECT pg_leader_transfer($successor)")),
+			qr/needed as a standby, but might not restart/,
+			"a primary that is needed does not hand over with $line");
+		truncate $file, $size or die "could not truncate $file: $!";
+	}
 
 	like(
 		finish_query(start_query("SELECT pg_leader_transfer($successor)")),

@@ -61,6 +61,11 @@ sub _maintain
 		first  => $primary);
 	$site->check_rows('stop and start');
 
+	$primary = $site->primary;
+	$site->follow('switchover.md', $_) foreach 'Create a role', 'Switch over';
+	$site->check_rows('a switchover');
+	isnt($site->primary, $primary, '... has changed the primary');
+
 	my $standby = ($site->primary + 1) % 3;
 	$site->follow('nodes.md', 'Clone a standby again', host => $standby);
 	$site->check_rows('a new clone');
@@ -202,7 +207,7 @@ sub run
 	_recover($site);
 	_remove($site);
 	is(join('', $site->left_out($_)), '', "all commands of $_ were run")
-	  foreach 'nodes.md', 'disaster.md';
+	  foreach 'switchover.md', 'nodes.md', 'disaster.md';
 	return;
 }
 

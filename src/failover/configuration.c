@@ -7,10 +7,12 @@
  */
 #include "postgres.h"
 
+#include "compat.h"
 #include "failover/configuration.h"
 #include "failover/program.h"
 #include "miscadmin.h"
 #include "utils/guc.h"
+#include "utils/guc_tables.h"
 #include "utils/memutils.h"
 
 #define CHECK_TIMEOUT_S		60
@@ -48,16 +50,24 @@ is_overridden(const ConfigVariable *item)
 	return false;
 }
 
+static bool
+read_files(ConfigVariable **first)
+{
+	ConfigVariable *last = NULL;
+
+	*first = NULL;
+	return ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG1, first, &last) &&
+		ParseConfigFile(PG_AUTOCONF_FILENAME, false, NULL, 0, 0, DEBUG1, first, &last);
+}
+
 /* "postgres -C" loads no libraries, so it accepts any value for their settings. */
 static bool
 own_settings_are_valid(void)
 {
 	static const char prefix[] = "pg_leader.";
-	ConfigVariable *first = NULL;
-	ConfigVariable *last = NULL;
+	ConfigVariable *first;
 
-	if (!ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG1, &first, &last) ||
-		!ParseConfigFile(PG_AUTOCONF_FILENAME, false, NULL, 0, 0, DEBUG1, &first, &last))
+	if (!read_files(&first))
 		return false;
 	for (const ConfigVariable *item = first; item != NULL; item = item->next)
 	{
@@ -84,4 +94,36 @@ configuration_is_valid(void)
 	MemoryContextSwitchTo(previous);
 	MemoryContextDelete(context);
 	return is_valid;
+}
+
+/* As by the command line, or by pg_leader itself. */
+static bool
+outranks_files(const char *name)
+{
+	int			count;
+	struct config_generic **settings = compat_get_guc_variables(&count);
+
+	for (int i = 0; i < count; i++)
+	{
+		if (pg_strcasecmp(settings[i]->name, name) == 0)
+			return settings[i]->source > PGC_S_FILE;
+	}
+	return false;
+}
+
+const char *
+configuration_find_risk(void)
+{
+	ConfigVariable *first;
+
+	if (!read_files(&first))
+		return "its configuration contains errors";
+	for (const ConfigVariable *item = first; item != NULL; item = item->next)
+	{
+		if (!is_overridden(item) && !outranks_files(item->name) &&
+			set_config_option(item->name, item->value, PGC_SIGHUP, PGC_S_FILE, GUC_ACTION_SET,
+							  false, DEBUG1, false) == 0)
+			return psprintf("parameter \"%s\" is invalid, or would change", item->name);
+	}
+	return NULL;
 }

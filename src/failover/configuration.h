@@ -14,4 +14,10 @@
  */
 extern bool configuration_is_valid(void);
 
+/*
+ * Why a restart might not bring the server back as it runs now; NULL: no reason is known.
+ * Any change that needs a restart counts.  Only reads the files, so a worker may call it.
+ */
+extern const char *configuration_find_risk(void);
+
 #endif							/* PG_LEADER_CONFIGURATION_H */

@@ -482,8 +482,8 @@ report_refusal(int32 successor, const char *detail)
 			 successor == RAFT_NO_NODE ? errmsg("no other node can take over leadership") :
 			 errmsg("node %d cannot take over leadership", successor),
 			 errdetail_internal("%s", detail),
-			 errhint("Node %d still leads.  pg_leader_peers.rank shows which nodes can take over.",
-					 config_node_id)));
+			 errhint("Node %d still leads.  pg_leader_peers.rank shows which nodes can take over%s.",
+					 config_node_id, config_failover ? ", and \"pg_leaderctl check\" what is wrong" : "")));
 }
 
 static void

@@ -251,7 +251,10 @@ kill(pid_t pid, int signal_number)
 	if (pid == TICKER_PID)
 		workers_let_go++;
 	else
+	{
 		assert_int_equal(pid, PID(CLIENT));
+		processes[CLIENT].wait_event_info = sleeps >= 20 ? PG_WAIT_LWLOCK : 0;
+	}
 	return 0;
 }
 

@@ -18,10 +18,10 @@
 
 #include "access/xlog.h"
 #include "error_fixture.h"
+#include "failover/configuration.h"
 #include "failover/walsenders.h"
 #include "failover/worker/checkpoint.h"
 #include "failover/worker/peer_login.h"
-#include "failover/worker/rejoin_watch.h"
 #include "failover/worker/sessions.h"
 #include "failover/worker/switchover_check.h"
 #include "report/diagnosis.h"
@@ -92,10 +92,10 @@ peer_login_result(int32 node_id)
 	return nodes[node_id].is_down ? LOGIN_PENDING : nodes[node_id].login;
 }
 
-bool
-rejoin_watch_cannot_restart(void)
+const char *
+configuration_find_risk(void)
 {
-	return false;
+	return NULL;
 }
 
 bool

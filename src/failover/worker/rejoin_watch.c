@@ -46,7 +46,6 @@ typedef struct Findings
 {
 	/* The privileges were checked, and none is missing, or nobody can tell. */
 	bool		are_privileges_settled;
-	bool		cannot_restart;
 	char		sentence[SHARED_NOTE_SIZE];
 } Findings;
 
@@ -55,7 +54,6 @@ static int	child_socket = -1;
 static uint64 due_ns = 0;
 static uint64 privileges_due_ns = 0;
 static TimestampTz reload_time;
-static bool cannot_restart = false;
 
 /* ----------
  * The child
@@ -105,8 +103,7 @@ find_obstacle(const Checks *checks, Findings *findings)
 {
 	char	   *problem;
 
-	findings->cannot_restart = !configuration_is_valid();
-	if (findings->cannot_restart)
+	if (!configuration_is_valid())
 		return "It could not restart as a standby, as its configuration contains errors: see pg_file_settings.";
 	if (!checks->of_source)
 		return "";
@@ -173,14 +170,7 @@ take_findings(uint64 now_ns)
 		return;
 	if (findings.are_privileges_settled)
 		privileges_due_ns = now_ns + PRIVILEGES_INTERVAL_NS;
-	cannot_restart = findings.cannot_restart;
 	report(findings.sentence);
-}
-
-bool
-rejoin_watch_cannot_restart(void)
-{
-	return cannot_restart;
 }
 
 static void

@@ -15,7 +15,4 @@
 /* In each turn while the server is a primary, or streams. */
 extern void rejoin_watch(void);
 
-/* Did the last check find errors in the configuration? */
-extern bool rejoin_watch_cannot_restart(void);
-
 #endif							/* PG_LEADER_REJOIN_WATCH_H */

@@ -20,6 +20,8 @@
 #include "storage/procarray.h"
 #include "utils/wait_event.h"
 
+#define WAIT_CLASS_MASK		0xFF000000U
+
 typedef struct WatchedTransaction
 {
 	pid_t		pid;
@@ -38,6 +40,14 @@ is_session(const PGPROC *process, pid_t pid, pid_t requester)
 		!walsenders_include(pid) && BackendPidGetProc(pid) == process;
 }
 
+static bool
+is_of_kind(const PGPROC *process, SessionKind kind)
+{
+	if (kind == SESSIONS_IN_TRANSACTION)
+		return LocalTransactionIdIsValid(compat_local_transaction_id(process));
+	return kind == SESSIONS_ALL || (process->wait_event_info & WAIT_CLASS_MASK) != PG_WAIT_LWLOCK;
+}
+
 int
 sessions_signal(SessionKind kind, int signal_number)
 {
@@ -49,8 +59,7 @@ sessions_signal(SessionKind kind, int signal_number)
 		const PGPROC *process = &ProcGlobal->allProcs[i];
 		pid_t		pid = process->pid;
 
-		if ((kind == SESSIONS_IN_TRANSACTION && !LocalTransactionIdIsValid(compat_local_transaction_id(process))) ||
-			!is_session(process, pid, requester))
+		if (!is_of_kind(process, kind) || !is_session(process, pid, requester))
 			continue;
 		count++;
 		if (signal_number != 0)

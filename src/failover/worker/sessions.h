@@ -14,7 +14,8 @@
 typedef enum SessionKind
 {
 	SESSIONS_ALL,
-	SESSIONS_IN_TRANSACTION
+	SESSIONS_IN_TRANSACTION,
+	SESSIONS_UNBLOCKED			/* that wait for no LWLock */
 } SessionKind;
 
 /* Returns how many there are.  A signal other than 0 is sent to each. */

@@ -139,8 +139,13 @@ restart(const Switchover *switchover, PublishedState *published)
 {
 	uint64		deadline_ns = clock_now_ns() + ELECTION_NS;
 
-	/* Their clients get the error of a shutdown, rather than that of a crash. */
+	/*
+	 * Their clients get the error of a shutdown, rather than that of a crash.
+	 * One that drops its temporary tables sends that, and then waits for us.
+	 */
 	(void) sessions_signal(SESSIONS_ALL, SIGTERM);
+	while (clock_now_ns() < deadline_ns && sessions_signal(SESSIONS_UNBLOCKED, SIGTERM) > 0)
+		look_later(TURN_URGENT_MS);
 	while (clock_now_ns() < deadline_ns &&
 		   (!sessions_requester_is_done() ||
 			(!switchover->needs_own_vote && !knows_leader(published))))

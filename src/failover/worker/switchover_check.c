@@ -10,10 +10,10 @@
 #include "access/xlog.h"
 #include "clock.h"
 #include "config.h"
+#include "failover/configuration.h"
 #include "failover/walsenders.h"
 #include "failover/worker/checkpoint.h"
 #include "failover/worker/peer_login.h"
-#include "failover/worker/rejoin_watch.h"
 #include "failover/worker/sessions.h"
 #include "failover/worker/switchover_check.h"
 #include "failover/worker/wal_end.h"
@@ -61,6 +61,7 @@ static SwitchoverStage stage;
 static uint64 stage_ns;
 static LagWatch lags[RAFT_MAX_NODES];
 static XLogRecPtr checkpoint;
+static char restart_risk[SHARED_NOTE_SIZE];
 
 /* At which node the logins are being tried, and until when it counts as prepared. */
 static int32 login_target = RAFT_NO_NODE;
@@ -316,11 +317,14 @@ check_stage(const Turn *turn)
 	if (obstacle.text != NULL)
 		return obstacle;
 	obstacle.is_final = false;
-	if (rejoin_watch_cannot_restart() &&
+	if (restart_risk[0] != '\0' &&
 		(!others_can_elect(&turn->published) || count_missing_standbys(turn, false) > 0))
 	{
-		obstacle.text = "The primary is needed as a standby, but cannot restart because its configuration contains errors.";
+		obstacle.text = psprintf("The primary is needed as a standby, but might not restart because %s.", restart_risk);
 		obstacle.is_tolerable = false;
+
+		/* A node that has just restarted can vote again in a moment. */
+		obstacle.is_final = count_missing_standbys(turn, false) > 0;
 		return obstacle;
 	}
 	if (stage == STAGE_RECEIVE || stage == STAGE_REPLAY)
@@ -350,6 +354,12 @@ enter_stage(const Turn *turn, SwitchoverStage next)
 
 	stage = next;
 	stage_ns = turn->now_ns;
+	if (stage == STAGE_LOGIN)
+	{
+		const char *risk = configuration_find_risk();
+
+		strlcpy(restart_risk, risk != NULL ? risk : "", sizeof(restart_risk));
+	}
 	if (stage == STAGE_LOGIN && !is_prepared)
 	{
 		prepared_until_ns = 0;
