@@ -126,6 +126,19 @@ like(
 expect_check('... and stays text in JSON',
 	servers("\e[2J\""), 2, qr/role "\e\[2J"" does not exist/);
 
+{
+	local $ENV{PGPASSWORD} = 'outdated';
+	expect_check(
+		"a wrong password of the client",
+		[
+			@{ servers('replicator') }[ 0 .. 5 ], '-h',
+			'127.0.0.1',                          '-p',
+			$database->node($one)->port
+		],
+		2,
+		qr/^unknown node .*authentication failed.* -- .*PGPASSWORD\.$/);
+}
+
 #
 # Logins.  The streams that are there go on meanwhile.
 #
@@ -133,15 +146,16 @@ write_file($primary, 'passwords', '*:*:*:replicator:outdated');
 admit($other, 'replication');
 $database->ask_primary("REVOKE EXECUTE ON $read_file FROM replicator");
 mkfifo(file_of($one, 's'), 0600) or die "could not create a pipe: $!";
-expect_check(
+@findings = expect_check(
 	'logins and rewind',
 	$all,
 	1,
 	qr/^critical login $primary $one: .*password authentication failed.* -- .*password file/,
 	qr/^critical login $primary $other: /,
 	qr/^warning rewind $one $other: .*no pg_hba\.conf entry.* -- .*pg_hba\.conf/,
-	qr/^warning rewind $other $one: .*may not execute.* -- .*GRANT EXECUTE ON \Q$read_file\E TO replicator/,
+	qr/^warning rewind \d \d: .*may not execute.* -- .*GRANT EXECUTE ON \Q$read_file\E TO replicator/,
 	qr/^warning rewind $one -: .*"s" is not a regular file/);
+is(scalar(grep { /GRANT/ } @findings), 1, '... with the GRANT once');
 unlink file_of($one, 's');
 write_file($primary, 'passwords', '*:*:*:replicator:hush');
 admit($other, 'all,replication');
@@ -171,7 +185,7 @@ write_file($other, 'postgresql.auto.conf', "\ninclude 'hush'");
 	qr/^notice node - $one: .*priority 0/,
 	qr/^warning initial_state $one -: .* -- Remove line 6 of ".*auto\.conf"/,
 	qr/^critical commit_quorum $primary -: /,
-	qr/^warning note $primary -: .*a failover may lose commits/,
+	qr/^warning note $primary -: .*a failover may lose commits.* -- .*troubleshooting\.md/,
 	qr/^warning configuration $other -: line 2 of /);
 is(scalar(grep { / settings - -: / } @findings),
 	3, '... but not those that describe the host');
@@ -208,7 +222,7 @@ expect_check(
 	$all,
 	1,
 	qr/^warning replay_lag $other -: replay is paused.* -- .*pg_wal_replay_resume/,
-	qr/^warning replay_lag $one -: \d+ \w+ of WAL .* -- End the queries/,
+	qr/^warning replay_lag $one -: a query holds up replay; \d+ \w+ of WAL .* -- End the queries/,
 	qr/^warning archive $primary -: .*archiving fails for \w{24}/,
 	qr/^warning slot $primary -: inactive replication slot "forgotten" holds /,
 	qr/^notice slot $primary -: replication slot "unused" does not fail over/
@@ -240,21 +254,42 @@ $database->stop('fast', $other);
 	$all,
 	1,
 	qr/^warning node - $other: node $other is down.* -- Start its server/,
+	qr/^unknown node - -: .* -- The server is not running, or not listening/,
 	qr/^critical quorum - -: without the leader, 1 of 2 needed/);
 is(scalar(grep { /^\w+ (?:udp|login) \d $other/ } @findings),
 	0, '... which is said once');
 
-write_file($other, 'postgresql.auto.conf', "max_connections = 110");
-write_file($other, 'passwords',            '*:*:*:replicator:outdated');
+# A note names the limits of a node only after a login there.
+write_file($other, 'postgresql.auto.conf', 'max_connections = 110');
 $database->start($other);
-expect_check(
+$database->wait_for(
+	sub {
+		($database->status($primary)->{note} // '') =~ /max_connections is/;
+	},
+	'the note about the limit');
+@findings = expect_check(
+	'a limit that differs',
+	$all, 1,
+	qr/^warning settings - -: max_connections differs/,
+	qr/^notice workers $other /);
+is(scalar(grep { /max_connections/ } @findings), 1, '... is reported once');
+$database->stop('fast', $other);
+
+write_file($other, 'postgresql.auto.conf',
+	"max_connections = 110\nlisten_addresses = ''");
+write_file($other, 'passwords', '*:*:*:replicator:outdated');
+$database->start($other);
+@findings = expect_check(
 	'other limits, and no stream',
 	$all,
 	1,
 	qr/^warning node - $other: node $other is not ready/,
 	qr/^critical quorum /,
-	qr/^warning settings - -: max_connections differs: .*"110" on node $other/
+	qr/^warning settings - -: max_connections differs: .*"110" on node $other/,
+	qr/^critical login \d $other: .*refused.* -- .*not running, or not listening/
 );
+is(scalar(grep { /^critical login \d $other: .*refused/ } @findings),
+	1, '... and a server that does not listen is reported once');
 
 #
 # An older extension

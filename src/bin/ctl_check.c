@@ -13,6 +13,7 @@
 
 #include "ctl_check.h"
 #include "ctl_view.h"
+#include "pqexpbuffer.h"
 
 /* A row for each node, in the order of IDs. */
 static const char *const peers_query =
@@ -97,11 +98,37 @@ add_unfit(CtlCheck *check, int id, const char *reason)
 				  "Its note and its server log say what it waits for.");
 }
 
+/* If all nodes answer, the check of settings reports the limits that differ. */
+static const char *
+note_of(const CtlCheck *check, int server)
+{
+	const char *note = status_of(check, server, CTL_STATUS_NOTE);
+	PQExpBuffer rest;
+
+	for (int id = 0; id < check->node_count; id++)
+	{
+		if (check->nodes[id].server == CTL_NONE)
+			return note;
+	}
+	rest = createPQExpBuffer();
+	while (note[0] != '\0')
+	{
+		const char *end = strstr(note, "; ");
+		char	   *phrase = pnstrdup(note, end ? end - note : strlen(note));
+
+		if (strncmp(phrase, "max_", strlen("max_")) != 0 || !strstr(phrase, " but "))
+			appendPQExpBuffer(rest, "%s%s", rest->len > 0 ? "; " : "", phrase);
+		pg_free(phrase);
+		note = end ? end + strlen("; ") : "";
+	}
+	return rest->data;
+}
+
 static void
 check_member(CtlCheck *check, int server)
 {
 	const char *reason = find_unfitness(check, server);
-	const char *note = status_of(check, server, CTL_STATUS_NOTE);
+	const char *note = note_of(check, server);
 
 	if (reason)
 		add_unfit(check, check->servers[server].node_id, reason);
@@ -110,7 +137,7 @@ check_member(CtlCheck *check, int server)
 	if (note[0] != '\0')
 		ctl_check_add(check, strstr(note, "not survive") || strstr(note, "commits wait") ?
 					  CTL_CRITICAL : CTL_WARNING, "note", server, CTL_NONE, note,
-					  "Begin with the other findings.  The server logs of the nodes that are named have the details.");
+					  "See the server logs of this node and of those that are named, and the manual's page \"Troubleshooting\" (troubleshooting.md).");
 }
 
 /* Before version 0.3, it is inferred from the role. */
@@ -171,7 +198,13 @@ check_status(CtlCheck *check)
 		if (ctl->nodes[server].state == CTL_ANSWERED)
 			identify_server(check, server, &summary);
 		else
+		{
 			ctl_check_add_failure(check, "node", server);
+			check->silent_count++;
+		}
+	}
+	for (int server = 0; server < ctl->count; server++)
+	{
 		if (!check->servers[server].is_member)
 			continue;
 		check->has_failover |= ctl_view_has_failover(&ctl->nodes[server]);
@@ -239,7 +272,10 @@ check_absent(CtlCheck *check, int id)
 	{
 		ctl_check_add(check, CTL_UNKNOWN, "node", CTL_NONE, id,
 					  psprintf("could not check node %d: none of the given servers answers for it", id),
-					  "Name the servers of all nodes, and check those that give no answer.");
+					  check->silent_count == 0 ? "Name the servers of all nodes." :
+					  check->ctl->count < check->node_count ?
+					  "Name the servers of all nodes, and check those that give no answer." :
+					  "Check the servers that give no answer.");
 		return;
 	}
 	check->nodes[id].is_down = check->nodes[id].is_unfit = true;

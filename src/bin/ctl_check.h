@@ -50,6 +50,7 @@ typedef struct CtlCheckedNode
 	bool		is_unfit;		/* it could not vote for a new leader, or
 								 * follow it */
 	bool		never_leads;	/* its priority is 0 */
+	bool		is_refusing;	/* it is reported to refuse connections */
 } CtlCheckedNode;
 
 typedef struct CtlCheck
@@ -58,6 +59,7 @@ typedef struct CtlCheck
 	CtlCheckedServer *servers;	/* in the order of ctl->nodes */
 	CtlCheckedNode *nodes;		/* by node ID */
 	int			node_count;		/* 0: no server has answered */
+	int			silent_count;	/* of the given servers that do not answer */
 	int			leader_id;
 	bool		has_failover;
 	CtlFinding *findings;

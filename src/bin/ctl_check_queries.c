@@ -73,12 +73,15 @@ static const QueryCheck query_checks[] = {
 	{"replay_lag", true,
 		"WITH s AS MATERIALIZED (SELECT behind_time, pg_last_wal_receive_lsn() AS received,"
 		"  greatest(pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn(), 0) AS lag,"
-		"  CASE WHEN in_recovery THEN pg_is_wal_replay_paused() END AS paused"
+		"  CASE WHEN in_recovery THEN pg_is_wal_replay_paused() END AS paused,"
+		"  EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup' AND"
+		"  (wait_event_type IN ('Lock', 'BufferPin') OR wait_event LIKE 'RecoveryConflict%')) AS held"
 		"  FROM pg_leader_status WHERE in_recovery)"
 		" SELECT 'replay_lag', 'warning', NULL,"
 		" format('%s%s of WAL would have to be replayed before a promotion',"
-		"  CASE WHEN paused THEN 'replay is paused; ' END, pg_size_pretty(lag)),"
+		"  CASE WHEN paused THEN 'replay is paused; ' WHEN held THEN 'a query holds up replay; ' END, pg_size_pretty(lag)),"
 		" CASE WHEN paused THEN 'Find the reason in the server log, then call pg_wal_replay_resume().'"
+		"  WHEN held THEN 'End the queries that hold it up (see pg_stat_activity), or lower max_standby_streaming_delay.'"
 		"  ELSE 'End the queries that hold up replay, lower max_standby_streaming_delay, or check the disk.' END"
 		" FROM s WHERE CASE WHEN paused OR lag > " LAG_LIMIT " THEN true"
 		"  WHEN lag = 0 OR behind_time < '5 s' THEN false"
@@ -144,6 +147,29 @@ ctl_check_ask(CtlCheck *check, const char *name, const char *query)
 	pg_free(chosen);
 }
 
+/* Neither pg_hba.conf nor a password is at fault then, and all nodes find the same. */
+static void
+add_refusal(CtlCheck *check, int server, int peer, const char *text)
+{
+	if (!check->nodes[peer].is_refusing)
+		ctl_check_add(check, CTL_CRITICAL, "login", server, peer, text,
+					  psprintf("The server of node %d is not running, or not listening on that address and TCP port.  Start it, or check its listen_addresses.",
+							   peer));
+	check->nodes[peer].is_refusing = true;
+}
+
+/* One GRANT on the primary serves all pairs of nodes. */
+static bool
+is_repeated_grant(const CtlCheck *check, const char *remedy)
+{
+	for (int i = 0; i < check->finding_count; i++)
+	{
+		if (strstr(remedy, "GRANT ") && strcmp(check->findings[i].remedy, remedy) == 0)
+			return true;
+	}
+	return false;
+}
+
 /* That a node is down is said once, not by each of the others. */
 static void
 take_findings(CtlCheck *check)
@@ -157,12 +183,18 @@ take_findings(CtlCheck *check)
 		{
 			int			peer = PQgetisnull(rows, row, FINDING_PEER) ? CTL_NONE :
 			(int) strtol(PQgetvalue(rows, row, FINDING_PEER), NULL, 10);
+			bool		has_peer = peer >= 0 && peer < check->node_count;
+			const char *name = PQgetvalue(rows, row, FINDING_CHECK);
+			const char *text = PQgetvalue(rows, row, FINDING_TEXT);
+			const char *remedy = PQgetvalue(rows, row, FINDING_REMEDY);
 
-			if (peer >= 0 && peer < check->node_count && check->nodes[peer].is_down)
+			if ((has_peer && check->nodes[peer].is_down) || is_repeated_grant(check, remedy))
 				continue;
-			ctl_check_add(check, ctl_check_severity(PQgetvalue(rows, row, FINDING_SEVERITY)),
-						  PQgetvalue(rows, row, FINDING_CHECK), server, peer,
-						  PQgetvalue(rows, row, FINDING_TEXT), PQgetvalue(rows, row, FINDING_REMEDY));
+			if (has_peer && strcmp(name, "login") == 0 && strstr(text, strerror(ECONNREFUSED)))
+				add_refusal(check, server, peer, text);
+			else
+				ctl_check_add(check, ctl_check_severity(PQgetvalue(rows, row, FINDING_SEVERITY)),
+							  name, server, peer, text, remedy);
 		}
 	}
 }

@@ -46,6 +46,19 @@ ctl_check_add(CtlCheck *check, CtlSeverity severity, const char *name, int serve
 	};
 }
 
+/* libpq gives no code for a connection that fails, only a text. */
+static const char *
+remedy_for_connection(const char *message)
+{
+	if (strstr(message, strerror(ECONNREFUSED)) || strstr(message, strerror(ENOENT)))
+		return "The server is not running, or not listening there.  Start it, or check the host, the port and listen_addresses.";
+	if (strstr(message, "password"))
+		return "Check this client's user name, and its password in the password file or PGPASSWORD.";
+	if (strstr(message, " within "))
+		return "Check that the server runs and can be reached, or allow more time with --node-timeout.";
+	return "Check that the server runs and admits this client.";
+}
+
 void
 ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 {
@@ -53,7 +66,7 @@ ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 	const char *remedy = node->hint;
 
 	if (node->state == CTL_UNREACHABLE)
-		remedy = "Check that the server runs and admits this client, or allow more time with --node-timeout.";
+		remedy = remedy_for_connection(node->message);
 	else if (!remedy)
 		remedy = "Connect as a member of pg_monitor.  If an upgrade is under way, finish it on all nodes, and run ALTER EXTENSION pg_leader UPDATE.";
 	ctl_check_add(check, CTL_UNKNOWN, name, server, CTL_NONE,
