@@ -316,16 +316,66 @@ like(
 release_request();
 poolers_serve($primary, 'a lost request');
 
+# The lock is still held, so only a cancel request can have ended the wait.
+sub is_withdrawn
+{
+	my ($about, $run, $message) = @_;
+
+	like(finish_ctl($run), $message, $about);
+	is( $database->value(
+			$primary,
+			q{SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted}
+		),
+		0,
+		'... and the server has ended the call');
+	release_request();
+	is(state_now(), $unchanged, '... and nothing has changed');
+	return;
+}
+
+$unchanged = state_now();
+foreach my $case ([ 'INT', 'alone' ], [ 'TERM', 'with poolers', @patient ])
+{
+	my ($signal, $how, @options) = @$case;
+
+	($ctl) = start_request($next, $all, @options);
+	kill $signal, -$ctl->{pid};
+	is_withdrawn("SIG$signal during the request, $how",
+		$ctl,
+		qr/\A1 .*interrupted: .* withdrawn, and node $primary is still the/);
+}
+
+# The time is up during the server's check, which waits at the lock too.
+$database->ask_primary(<<'END');
+ALTER FUNCTION pg_leader_prepare_switchover RENAME TO real_prepare;
+CREATE FUNCTION pg_leader_prepare_switchover(node integer, check_only boolean)
+RETURNS integer LANGUAGE sql AS 'SELECT pg_advisory_xact_lock(1); SELECT node'
+END
+$database->ask($primary, 'SELECT pg_advisory_lock(1)');
+is_withdrawn(
+	'the time limit',
+	start_ctl($next, $all, '--timeout=0.2'),
+	qr/\A1 .*timed out before the switchover began/);
+$database->ask_primary(<<'END');
+DROP FUNCTION pg_leader_prepare_switchover;
+ALTER FUNCTION real_prepare RENAME TO pg_leader_prepare_switchover
+END
+
 #
 # The primary changes
 #
 
 chmod 0640, $file or die "could not change the mode: $!";
 ($ctl) = start_request($next, $all, @patient);
-kill 'KILL', -$ctl->{pid};
+my %worker = PgLeaderProcess::children($ctl->{pid});
+kill 'STOP', keys %worker;
 release_request();
-finish_ctl($ctl);
-poolers_serve($next, 'SIGKILL during the request');
+$database->wait_for(sub { $database->takes_writes($next) }, 'the successor');
+kill 'KILL', -$ctl->{pid};
+kill 'TERM', keys %worker;    # as the parent's death does, but without delay
+kill 'CONT', keys %worker;
+like(finish_ctl($ctl), qr/too late to withdraw/, 'a signal comes too late');
+poolers_serve($next, 'SIGKILL after the hand-over');
 is( slurp_file($file) =~ s/\A; leader of term \d+, .*\n//r,
 	$entries =~ s/port=\d+/'port=' . $database->node($next)->port/ger,
 	'... only the target of each entry has changed');
@@ -400,7 +450,9 @@ is( join(' ', map { ($_->is_paused, $_->target) } @poolers),
 
 $database->wait_until_whole;
 ($status, $out) = ctl(@switchover, $third, $database->connection, @both);
-is("$status $out", "0 node $third is already the primary\n", 'no switchover');
+is( "$status $out",
+	"0 node $third is already the primary; PgBouncer was pointed at it\n",
+	'no switchover');
 poolers_serve($third, 'no switchover');
 
 # The primary never answers, and a pooler dies.

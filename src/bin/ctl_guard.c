@@ -47,8 +47,8 @@ handle_signal(int signal_number)
 	errno = saved_errno;
 }
 
-static void
-catch_signals(void)
+void
+ctl_guard_catch_signals(void)
 {
 	struct sigaction action = {.sa_handler = handle_signal,.sa_flags = SA_RESTART};
 	struct sigaction hangup;
@@ -70,7 +70,7 @@ ctl_guard_fork(int *wait_status)
 	pid_t		parent = getpid();
 	pid_t		child;
 
-	catch_signals();
+	ctl_guard_catch_signals();
 	fflush(NULL);
 	child = fork();
 	if (child < 0)

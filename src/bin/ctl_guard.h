@@ -24,6 +24,9 @@ extern void *ctl_guard_share(size_t size);
  */
 extern CtlGuardRole ctl_guard_fork(int *wait_status);
 
+/* For a job without a worker: a signal to end only sets ctl_guard_interrupted(). */
+extern void ctl_guard_catch_signals(void);
+
 /* Has either process got a signal to end, or has the original one died? */
 extern bool ctl_guard_interrupted(void);
 

@@ -15,7 +15,11 @@
 
 #include <limits.h>
 #include <poll.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "ctl_query.h"
 #include "pqexpbuffer.h"
@@ -69,6 +73,8 @@ typedef enum ExtensionColumn
  */
 #define PARTING_US	INT64CONST(100000)
 
+#define CANCEL_INTERVAL_US	100000
+
 int64
 ctl_query_now_us(void)
 {
@@ -85,9 +91,41 @@ is_under_way(const CtlNode *node)
 		node->state == CTL_ASKING;
 }
 
+/*
+ * PQcancel() can block without a limit, so a child calls it.  It does so again and
+ * again, as a server ignores a cancel request that overtakes the query.
+ */
+static void
+start_canceler(CtlNode *node)
+{
+	pid_t		parent = getpid();
+	PGcancel   *cancel;
+	char		error[256];
+
+	if (node->canceler > 0 || (node->canceler = fork()) != 0)
+		return;
+	(void) prctl(PR_SET_PDEATHSIG, SIGKILL);
+	cancel = PQgetCancel(node->connection);
+	while (cancel && getppid() == parent)
+	{
+		(void) PQcancel(cancel, error, sizeof(error));
+		pg_usleep(CANCEL_INTERVAL_US);
+	}
+	_exit(0);
+}
+
+static void
+stop_canceler(CtlNode *node)
+{
+	if (node->canceler > 0 && kill(node->canceler, SIGKILL) == 0)
+		(void) waitpid(node->canceler, NULL, 0);
+	node->canceler = 0;
+}
+
 static void
 disconnect(CtlNode *node)
 {
+	stop_canceler(node);
 	ctl_resolve_end(&node->resolver);
 	PQfinish(node->connection);
 	node->connection = NULL;
@@ -308,6 +346,7 @@ explain_error(CtlNode *node)
 static void
 conclude(CtlNode *node)
 {
+	stop_canceler(node);
 	if (!node->message)
 		node->state = CTL_ANSWERED;
 	else
@@ -600,26 +639,54 @@ take_turn(const CtlServers *servers, CtlNode *known, CtlNode *asked,
 	return take_answer(known, asked) || news;	/* it may fail at once */
 }
 
+/* Cancels the first query, or replaces it if it has not been sent yet. */
+static void
+withdraw(CtlNode *asked, const CtlRepetition *repetition)
+{
+	if (asked->query != repetition->first_query)
+		return;
+	if (asked->state == CTL_ASKING)
+		start_canceler(asked);
+	else
+		asked->query = repetition->query;
+}
+
 bool
 ctl_query_repeat(const CtlServers *servers, CtlNode *nodes, int count,
 				 const CtlRepetition *repetition, CtlSettled settled,
 				 const void *about)
 {
 	CtlNode    *asked = pg_malloc0(count * sizeof(CtlNode));
+	int64		end_us = repetition->end_us;
+	bool		withdraws = false;
 	bool		enough = false;
 	int			i;
 
 	for (i = 0; i < count; i++)
 		asked[i].server = nodes[i].server;
 
-	while (!enough && ctl_query_now_us() < repetition->end_us)
+	while (!enough)
 	{
-		int64		until_us = repetition->end_us;
+		int64		now_us = ctl_query_now_us();
+		int64		until_us;
 		bool		news = false;
 
+		if (repetition->is_interrupted && !withdraws &&
+			(now_us >= end_us || repetition->is_interrupted()))
+		{
+			withdraws = true;
+			end_us = now_us + repetition->grace_us;
+		}
+		if (now_us >= end_us)
+			break;
+
+		/* A signal that comes just before poll() does not end it. */
+		until_us = repetition->is_interrupted ? Min(end_us, now_us + CANCEL_INTERVAL_US) : end_us;
 		for (i = 0; i < count; i++)
 		{
 			news = take_turn(servers, &nodes[i], &asked[i], repetition) || news;
+			if (withdraws)
+				withdraw(&asked[i], repetition);
 			until_us = Min(until_us, is_under_way(&asked[i]) ?
 						   asked[i].deadline_us : asked[i].turn_us);
 		}

@@ -44,6 +44,7 @@ typedef struct CtlNode
 	bool		lost;			/* the server has ended the connection */
 	int64		deadline_us;	/* if it is asked repeatedly: for the answer */
 	int64		turn_us;		/* ... not asked again before; 0: first time */
+	pid_t		canceler;		/* sends cancel requests; not positive: none */
 } CtlNode;
 
 /* Is what has come so far enough? */
@@ -83,6 +84,13 @@ typedef struct CtlRepetition
 	int64		limit_us;		/* for each answer */
 	int64		interval_us;	/* between two questions at least */
 	int64		end_us;			/* by ctl_query_now_us() */
+
+	/*
+	 * If this is not NULL, first_query is canceled when it returns true, or
+	 * at end_us.  From then on, the asking lasts for grace_us.
+	 */
+	bool		(*is_interrupted) (void);
+	int64		grace_us;
 } CtlRepetition;
 
 /*

@@ -4,8 +4,8 @@
  *		The command "switchover": a planned change of primary.
  *
  * Whatever can be refused comes first, while clients go on: the check of the
- * poolers, then the server's.  Once the request is sent there is no way back, so
- * the command follows it to its end even if it is interrupted.  The result is what
+ * poolers, then the server's.  A signal or the time limit cancels the request, but
+ * that may come too late, so the command still follows it.  The result is what
  * the servers show, not what the former primary answers: that answer may be lost.
  *
  *-------------------------------------------------------------------------
@@ -60,6 +60,7 @@ typedef struct Switchover
 	/* The request and its answer, which is missing while answered_us is 0. */
 	int64		answered_us;
 	bool		lost;
+	const char *canceled;		/* why it was canceled; NULL: it was not */
 	CtlNode		refusal;		/* only server and texts */
 
 	int64		stopped_us;		/* when writes may have stopped; 0: never */
@@ -249,11 +250,27 @@ check_poolers(Switchover *run)
 	return fit;
 }
 
+/* Asks the statement once, and cancels it at a signal or at end_us; then looks. */
+static CtlRepetition
+make_repetition(const Switchover *run, const char *statement, int64 end_us)
+{
+	return (CtlRepetition)
+	{
+		.first_query = statement ? statement : run->look_query,
+			.query = run->look_query,
+			.limit_us = end_us - ctl_query_now_us() + run->ctl->limit_us,
+			.interval_us = LOOK_INTERVAL_US,
+			.end_us = end_us,
+			.is_interrupted = statement ? ctl_guard_interrupted : NULL,
+			.grace_us = run->ctl->limit_us,
+	};
+}
+
 /* A CtlSettled. */
 static bool
-is_interrupted(const CtlNode *nodes, int count, const void *about)
+is_any_answer(const CtlNode *nodes, int count, const void *about)
 {
-	return ctl_guard_interrupted();
+	return true;
 }
 
 /* Before version 0.3 the server has no check of its own to call. */
@@ -275,18 +292,26 @@ prepare(Switchover *run)
 	Ctl		   *ctl = run->ctl;
 	CtlNode    *former = &ctl->nodes[run->former_index];
 	bool		can_prepare = look_up(former, "can_prepare")[0] == 't';
+	int64		end_us = deadline(ctl, PREPARE_LIMIT_US);
+	CtlRepetition repetition;
 	char	   *query;
 
 	if (!can_prepare && ctl->dry_run)
 		return fail(run, CTL_CANNOT_TELL,
 					pg_strdup("--dry-run needs version 0.3 of the extension in this database"),
 					NULL, "Run ALTER EXTENSION pg_leader UPDATE.");
+	if (!may_go_on(run))
+		return false;
 	query = make_prepare_query(ctl, can_prepare);
-	ctl_query_ask(ctl->servers, former, 1, query, deadline(ctl, PREPARE_LIMIT_US),
-				  is_interrupted, NULL);
+	repetition = make_repetition(run, query, end_us);
+	ctl_query_end(former, 1);
+	(void) ctl_query_repeat(ctl->servers, former, 1, &repetition, is_any_answer, NULL);
 	pg_free(query);
 	if (!may_go_on(run))
 		return false;
+	if (former->state != CTL_UNREACHABLE && ctl_query_now_us() >= end_us)
+		return fail(run, CTL_NO, pg_strdup("timed out before the switchover began"), NULL,
+					"Allow more time with --timeout.");
 	if (former->state != CTL_ANSWERED)
 		return fail_at_node(run, former->state == CTL_REFUSED ? CTL_NO : CTL_CANNOT_TELL, former);
 	run->successor_id = (int) ctl_view_number(former, 0, -1);
@@ -359,21 +384,15 @@ has_settled(const CtlNode *nodes, int count, const void *about)
 }
 
 /*
- * Asks all servers until one takes writes, beginning with the query given.  So a
+ * Asks all servers until one takes writes, beginning with the statement, if any.  So a
  * former primary that hangs, or answers late, delays nothing.
  */
 static bool
-await_primary(Switchover *run, const char *first_query, int64 end_us)
+await_primary(Switchover *run, const char *statement, int64 end_us)
 {
 	Ctl		   *ctl = run->ctl;
 	CtlNode    *nodes = pg_malloc0(ctl->count * sizeof(CtlNode));
-	CtlRepetition repetition = {
-		.first_query = first_query,
-		.query = run->look_query,
-		.limit_us = end_us - ctl_query_now_us(),
-		.interval_us = LOOK_INTERVAL_US,
-		.end_us = end_us,
-	};
+	CtlRepetition repetition = make_repetition(run, statement, end_us);
 	bool		found;
 
 	for (int i = 0; i < ctl->count; i++)
@@ -399,6 +418,18 @@ request(Switchover *run, int64 end_us)
 	run->progress->requested_term = run->former.term;
 	found = await_primary(run, statement, end_us);
 	pg_free(statement);
+	if (ctl_guard_interrupted())
+		run->canceled = "interrupted";
+	else if (ctl_query_now_us() >= end_us)
+		run->canceled = "timed out";
+
+	/* Poolers need a primary, so a signal does not shorten the wait for one. */
+	if (!found && run->ctl->pooler_count > 0)
+	{
+		run->lost = run->lost || run->answered_us == 0;
+		run->answered_us = ctl_query_now_us();
+		found = await_primary(run, NULL, end_us);
+	}
 	return found;
 }
 
@@ -422,7 +453,7 @@ repoint_poolers(Switchover *run, int64 end_us)
 	{
 		for (int i = 0; i < ctl->pooler_count; i++)
 			done[i] = ctl_pgbouncer_repoint(&ctl->poolers[i], &run->primary);
-	} while (!is_still_primary(run) && await_primary(run, run->look_query, end_us));
+	} while (!is_still_primary(run) && await_primary(run, NULL, end_us));
 
 	for (int i = 0; i < ctl->pooler_count; i++)
 	{
@@ -466,13 +497,23 @@ judge(Switchover *run)
 	int			primary_id = run->primary.node_id;
 	bool		unchanged = primary_id == run->former.node_id && run->primary.term == run->former.term;
 
+	if (run->canceled && unchanged)
+	{
+		(void) fail(run, CTL_NO, psprintf("%s: the switchover was withdrawn, and node %d is still the primary",
+										  run->canceled, primary_id), NULL, NULL);
+		return;
+	}
+	if (run->canceled && primary_id >= 0 && !run->ctl->quiet)
+		pg_log_warning("%s, but too late to withdraw the switchover", run->canceled);
 	if (primary_id == run->successor_id)
 		return;
-	if (run->refusal.message && (!run->lost || unchanged))
+	if (run->refusal.message && !run->canceled && (!run->lost || unchanged))
 		(void) fail_at_node(run, CTL_NO, &run->refusal);
 
 	if (primary_id < 0)
-		(void) fail(run, CTL_CANNOT_TELL, pg_strdup("timed out: no server has reported that it takes writes"),
+		(void) fail(run, CTL_CANNOT_TELL,
+					psprintf("%s: no server has reported that it takes writes",
+							 run->canceled ? run->canceled : "timed out"),
 					"The switchover may be carried out nevertheless.",
 					run->ctl->pooler_count > 0 ? "Check \"status\", and where PgBouncer points." : NULL);
 	else if (primary_id == run->former.node_id)
@@ -527,7 +568,7 @@ clean_up(Switchover *run)
 
 	run->answered_us = ctl_query_now_us();
 	run->lost = true;
-	if (run->progress->requested_term > 0 && await_primary(run, run->look_query, end_us) &&
+	if (run->progress->requested_term > 0 && await_primary(run, NULL, end_us) &&
 		run->primary.term != run->progress->requested_term)
 		repoint_poolers(run, end_us);
 	resume_poolers(run);
@@ -592,7 +633,9 @@ tell(const Switchover *run)
 		printf("node %d is the primary; writes stopped for at most %s s\n",
 			   run->primary.node_id, seconds);
 	else if (run->status == CTL_YES && run->primary.node_id >= 0)
-		printf("node %d is already the primary\n", run->primary.node_id);
+		printf("node %d is already the primary%s\n", run->primary.node_id,
+			   run->ctl->pooler_count == 0 ? "" :
+			   run->ctl->dry_run ? "; PgBouncer would be pointed at it" : "; PgBouncer was pointed at it");
 	else if (run->status == CTL_YES)
 		printf("node %d can take over from node %d\n", run->successor_id, run->former.node_id);
 }
@@ -648,7 +691,10 @@ ctl_commands_switchover(Ctl *ctl)
 	else if (ctl->pooler_count > 0)
 		has_result = switch_over_guarded(&run);
 	else
+	{
+		ctl_guard_catch_signals();
 		switch_over(&run);
+	}
 	if (has_result)
 		tell(&run);
 
