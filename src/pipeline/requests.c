@@ -96,7 +96,12 @@ requests_serve(Drive *drive, DatabaseCarryOut carry_out, ServerLog *lines, Histo
 		if (!config_failover || !switchover_request_applies(drive, &call))
 			ask_core(drive, &call, lines, history);
 		else if (!switchover_request_serve(drive, &call, carry_out, &successor, control->detail))
+		{
+			/* While the call has no successor, another switchover may go on. */
+			if (lifecycle_read().switchover.call_number != call.number)
+				switchover_request_watch(drive, carry_out);
 			return;
+		}
 		if (call.request != CONTROL_NONE)
 		{
 			current = &call;

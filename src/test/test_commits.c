@@ -97,14 +97,6 @@ RegisterXactCallback(XactCallback new_callback, void *arg)
 	callback = new_callback;
 }
 
-static int	forced_flushes = 0;
-
-void
-ForceSyncCommit(void)
-{
-	forced_flushes++;
-}
-
 TransactionId
 GetTopTransactionIdIfAny(void)
 {
@@ -129,9 +121,12 @@ GetFlushRecPtr(TimeLineID *insertTLI)
 	return FLUSHED;
 }
 
+static int	flushes = 0;
+
 void
 XLogFlush(XLogRecPtr record)
 {
+	flushes++;
 	assert_int_equal(record, WRITTEN);
 }
 
@@ -524,8 +519,9 @@ test_commit_in_a_switchover_is_flushed(void **state)
 	config_commit_quorum = false;
 	shared_fixture_enter(SERVER_SWITCHOVER);
 	write_something();
+	flushes = 0;
 	commit(NULL);
-	assert_int_equal(forced_flushes, 1);
+	assert_int_equal(flushes, 1);
 }
 
 static void

@@ -386,10 +386,15 @@ commits_end_second_phase(void)
  * ----------
  */
 
+/* The transaction that is ending has a commit record. */
+static bool has_written = false;
+
 /* To be called at their end: "prepares" is the first of two phases. */
 static void
 begin_end(bool prepares)
 {
+	has_written = false;
+
 	/* It keeps no promise to anybody, and must go on without standbys. */
 	if (MyBackendType == B_AUTOVAC_WORKER)
 		return;
@@ -400,10 +405,7 @@ begin_end(bool prepares)
 	{
 		demand_lease();
 		begin_guard();
-
-		/* A switchover hands over only the WAL that is flushed. */
-		if (lifecycle_has(GATE_ENDING))
-			ForceSyncCommit();
+		has_written = !prepares;
 	}
 	else
 		end_reading();
@@ -423,6 +425,10 @@ handle_event(XactEvent event, void *arg)
 			break;
 		case XACT_EVENT_COMMIT:
 			has_read = false;
+
+			/* A switchover hands over only the WAL that is flushed. */
+			if (has_written && (lifecycle_has(GATE_ENDING) || !lifecycle_has(GATE_WRITE)))
+				XLogFlush(XactLastCommitEnd);
 			confirm(XactLastCommitEnd, true);
 			break;
 		case XACT_EVENT_PREPARE:

@@ -143,7 +143,11 @@ prepare_start(void)
 	 * reached its main loop can lose a request to stop.
 	 */
 	if (has_started)
+	{
+		/* A request to stop may end the postmaster from here on. */
+		become_standby();
 		await_valid_configuration();
+	}
 	if (rejoin_carry_out())
 	{
 		await_valid_configuration();
