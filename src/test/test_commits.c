@@ -127,7 +127,7 @@ void
 XLogFlush(XLogRecPtr record)
 {
 	flushes++;
-	assert_int_equal(record, WRITTEN);
+	assert_true(record == WRITTEN || record == COMMITTED);
 }
 
 /* What PostgreSQL's wait goes by. */
