@@ -259,7 +259,14 @@ await_cluster();
 # The former primary has to vote, and to be the only standby.
 await_cluster();
 {
+	# It ranks first until the primary misses its acknowledgements.
+	$database->reload($other, priority => 1000);
+	$database->wait_for(
+		sub { ($database->status($other)->{rank} // -1) == 0 },
+		"node $other to rank first");
 	$database->stop('fast', $other);
+	is($database->value($primary, 'SELECT pg_leader_prepare_switchover()'),
+		$successor, 'a node that has just stopped is passed over');
 	$database->wait_for(
 		sub {
 			$database->value($primary,

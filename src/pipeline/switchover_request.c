@@ -146,6 +146,18 @@ choose_successor(const Drive *drive, const ControlCall *call, char detail[SHARED
 	return RAFT_NO_NODE;
 }
 
+/* The caller has left the choice to this node, whose first choice has just gone. */
+static bool
+has_better_successor(const Drive *drive, const ControlCall *call, const Lifecycle *life)
+{
+	RaftPeerView peer;
+
+	return life->state == SERVER_PRIMARY && life->switchover.verdict == SWITCHOVER_PENDING &&
+		drive->view.successor != RAFT_NO_NODE && drive->view.successor != life->switchover.successor &&
+		means(call, drive->view.successor) &&
+		raft_peer_view(drive->node, life->switchover.successor, &peer) && !peer.is_eligible;
+}
+
 bool
 switchover_request_serve(Drive *drive, ControlCall *call, DatabaseCarryOut carry_out,
 						 int32 *successor, char detail[SHARED_NOTE_SIZE])
@@ -154,7 +166,8 @@ switchover_request_serve(Drive *drive, ControlCall *call, DatabaseCarryOut carry
 	const Switchover *switchover = &life.switchover;
 
 	call->result = RAFT_NOT_ELIGIBLE;
-	if (switchover->goal == SWITCHOVER_NONE || switchover->call_number != call->number)
+	if (switchover->goal == SWITCHOVER_NONE || switchover->call_number != call->number ||
+		has_better_successor(drive, call, &life))
 	{
 		/* Chosen once, as ranks change with every few records. */
 		*successor = choose_successor(drive, call, detail);
