@@ -26,6 +26,7 @@ $database->start_database;
 # 24 MB, in little WAL.
 sub dirty_buffers
 {
+	$database->ask_primary('CHECKPOINT');
 	$database->ask_primary(
 		'INSERT INTO sparse SELECT repeat(\'x\', 500) FROM generate_series(1, 3000)'
 	);
@@ -51,7 +52,7 @@ sub is_standby
 
 $database->ask_primary('CREATE TABLE sparse (x text) WITH (fillfactor = 10)');
 
-# No checkpoint can end while the checkpointer is suspended.
+# In the first case a checkpoint would end in time, so only the buffers decide.
 foreach my $case ('many dirty buffers', 'a checkpoint that hangs')
 {
 	my $former = $database->wait_until_whole;
@@ -63,11 +64,11 @@ foreach my $case ('many dirty buffers', 'a checkpoint that hangs')
 		"SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'"
 	);
 
-	PgLeaderProcess::suspend($checkpointer);
+	PgLeaderProcess::suspend($checkpointer) if $case =~ /hangs/;
 	kill 'INT', $database->node($former)->{_pid};
 	$database->wait_for_log($former,
 		qr/stopping this server without a checkpoint/);
-	kill 'CONT', $checkpointer;
+	kill 'CONT', $checkpointer if $case =~ /hangs/;
 	$database->wait_for_primary(not => $former);
 	$database->wait_for_rows($writer, 20);
 	$database->check_writer($writer, $case);
