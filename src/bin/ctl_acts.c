@@ -278,7 +278,7 @@ ctl_commands_step_down(Ctl *ctl)
 	if (!leader)
 		return tell(ctl, NULL, &outcome);
 
-	/* A primary writes a checkpoint and ends its sessions first. */
+	/* A primary first checks its successor and drains its sessions. */
 	if (ctl_view_has_failover(leader))
 		limit_us = handover_limit(ctl, leader);
 	next_id = hand_over(ctl, &summary, "SELECT pg_leader_step_down()", limit_us,
