@@ -35,6 +35,9 @@ extern int	config_hook_repeat_interval_ms; /* 0: others are not, either */
 extern int	config_enable_log;	/* a LogLevel of log/event_fields.h */
 extern char *config_log_file;	/* empty: the server log */
 extern bool config_failover;	/* the leader is the primary */
+extern bool config_witness;		/* of a cluster with failover; config_failover
+								 * is off then */
+extern int	config_port;		/* UDP; 0: that of the node's own address */
 extern bool config_commit_quorum;	/* its commits wait for others */
 extern bool config_stale_reads; /* its primary is read without a lease */
 extern bool config_rejoin;		/* data that cannot follow is replaced */

@@ -13,6 +13,7 @@
 #include "raft/raft.h"
 #include "replication/walsender.h"
 #include "replication/walsender_private.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 
 static WalSnd *
@@ -79,6 +80,7 @@ walsenders_committed(void)
 {
 	FailoverState *failover = &shared_state->failover;
 	RaftReport	reports[RAFT_MAX_NODES];
+	RaftCommitRule rule;
 	int32		count = 0;
 	TimeLineID	timeline;
 	XLogRecPtr	flushed;
@@ -105,7 +107,8 @@ walsenders_committed(void)
 			reports[count++] = report;
 		}
 	}
-	counted = raft_committed_lsn(reports, count, config_peers.count, own_lsn, flushed);
+	raft_commit_rule_of(&members_current()->roster, config_node_id, &rule);
+	counted = raft_committed_lsn(reports, count, &rule, own_lsn, flushed);
 
 	/* A standby that disconnects takes its report along, but not the WAL. */
 	while (known < counted && !pg_atomic_compare_exchange_u64(&failover->committed, &known, counted))

@@ -139,6 +139,8 @@ result_word(int value)
 		[RAFT_NOT_LEADER] = "not the leader",
 		[RAFT_NOT_AMNESIAC] = "state is not lost",
 		[RAFT_NOT_ELIGIBLE] = "that node cannot lead now",
+		[RAFT_BUSY] = "busy",
+		[RAFT_REFUSED] = "refused",
 	};
 
 	return look_up(words, LENGTH_OF(words), value);

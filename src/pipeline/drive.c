@@ -113,6 +113,19 @@ show_less(Drive *drive)
 	drive->calls->set_allegiance(drive->context, confirms);
 }
 
+static void
+show_commit_rule(Drive *drive)
+{
+	RaftCommitRule rule;
+
+	if (drive->view.role != RAFT_LEADER || drive->view.commit_epoch == drive->commit_epoch ||
+		drive->calls->set_commit_rule == NULL)
+		return;
+	drive->commit_epoch = drive->view.commit_epoch;
+	raft_commit_rule(drive->node, &rule);
+	drive->calls->set_commit_rule(drive->context, &rule);
+}
+
 static bool
 is_broken(Drive *drive)
 {
@@ -189,6 +202,7 @@ drive_next(Drive *drive)
 				if (is_broken(drive))
 					return DRIVE_BROKEN;
 				show_less(drive);
+				show_commit_rule(drive);
 				if (tell_data(drive))
 					break;
 				return carry_out_decision(drive);

@@ -18,7 +18,8 @@
  *
  * What must stay true:
  *	1. Order of effects: lower the lease, persist, raise the lease, publish,
- *	   send.  A standby stops to confirm records before its data is read.
+ *	   send.  A standby stops to confirm records before its data is read,
+ *	   and so does a primary begin to count by another rule.
  *	2. The clock is read after a message was taken from the inbox: a promise
  *	   that is dated before the heartbeat was sent is too short.
  *	3. The inbox is drained before timers are acted on: after a pause the
@@ -66,6 +67,13 @@ typedef struct DriveCalls
 	 */
 	void		(*set_allegiance) (void *context, const RaftAllegiance *allegiance);
 	void		(*read_data) (void *context, RaftData *data);
+
+	/*
+	 * Likewise, and optional.  Let commits count by this rule from now on, in
+	 * all processes; it stays in force when the leadership or the caller
+	 * ends.
+	 */
+	void		(*set_commit_rule) (void *context, const RaftCommitRule *rule);
 } DriveCalls;
 
 typedef struct Drive
@@ -84,6 +92,7 @@ typedef struct Drive
 	uint64		raised_term;	/* of the lease in the cell; 0: none */
 	uint64		raised_end_ns;
 	RaftAllegiance confirms;	/* as the standby was told */
+	uint32		commit_epoch;	/* of the rule in force */
 	int			phase;
 	int			messages_left;	/* that this turn may still take */
 	bool		is_tick_due;	/* later in this turn */

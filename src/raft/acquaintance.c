@@ -31,6 +31,12 @@ send_probe(RaftNode *node, int32_t to, uint64_t to_session, uint64_t nonce)
 	node->peers[to].probe_nonce = nonce;
 }
 
+void
+acquaintance_probe(RaftNode *node, int32_t peer_id)
+{
+	send_probe(node, peer_id, node->peers[peer_id].session, raft_random(node));
+}
+
 /* Note what every message of an accepted session tells of its sender. */
 void
 acquaintance_note_peer(RaftNode *node, const RaftMessage *message)
@@ -56,7 +62,7 @@ acquaintance_note_peer(RaftNode *node, const RaftMessage *message)
 	peer->role = message->role;
 	peer->standing = message->standing;
 	peer->priority = message->priority;
-	peer->known_leader = message->known_leader;
+	peer->known_leader = message->known_leader < node->config.node_count ? message->known_leader : RAFT_NO_NODE;
 	peer->known_leader_term = message->known_leader_term;
 	peer->abstains = (message->flags & RAFT_FLAG_ABSTAINS) != 0;
 	peer->ranks_last = (message->flags & RAFT_FLAG_RANKS_LAST) != 0;
@@ -68,7 +74,11 @@ acquaintance_note_peer(RaftNode *node, const RaftMessage *message)
 	peer->database = message->database;
 	peer->advertised_port = message->advertised_port;
 	peer->proves_streams = message->proves_streams;
-	if (peer->generation < message->generation)
+	peer->stamp = message->stamp;
+	peer->incarnation = message->incarnation;
+	peer->is_witness = message->is_witness;
+	if (message->incarnation == node->wanted.roster.members[message->from].incarnation &&
+		peer->generation < message->generation)
 		peer->generation = message->generation;
 	if (node->max_known_term < message->term)
 		node->max_known_term = message->term;
@@ -189,7 +199,7 @@ acquaintance_tick(RaftNode *node)
 	{
 		RaftPeer   *peer = &node->peers[i];
 
-		if (i == node->config.node_id)
+		if (!exchange_is_peer(node, i))
 			continue;
 		if (is_quiet(node, peer) ||
 			(is_measure_due(node, peer) && !is_asked(node, peer)))
@@ -208,18 +218,19 @@ acquaintance_is_in_touch(const RaftNode *node, const RaftPeer *peer)
 bool
 acquaintance_has_majority(const RaftNode *node)
 {
-	int32_t		count = 1;
+	QuorumSet	answering = {{0}};
 	int32_t		i;
 
+	quorum_set_add(&answering, node->config.node_id);
 	for (i = 0; i < node->config.node_count; i++)
 	{
 		const RaftPeer *peer = &node->peers[i];
 
 		if (peer->measured_ns != 0 && node->now_ns - peer->measured_ns <
 			node->config.timings.election_timeout_min_ns)
-			count++;
+			quorum_set_add(&answering, i);
 	}
-	return count >= quorum_size(node->config.node_count);
+	return exchange_is_majority(node, &answering);
 }
 
 /* Those that have not answered the last one for longer than they should take. */
@@ -232,7 +243,7 @@ acquaintance_probe_again(RaftNode *node)
 	{
 		RaftPeer   *peer = &node->peers[i];
 
-		if (i != node->config.node_id && !is_asked(node, peer))
+		if (exchange_is_peer(node, i) && !is_asked(node, peer))
 			send_probe(node, i, peer->session, raft_random(node));
 	}
 }

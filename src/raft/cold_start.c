@@ -37,11 +37,12 @@ cold_start_awaited(const RaftNode *node)
 {
 	int32_t		awaited = RAFT_NO_NODE;
 
-	if (node->role != RAFT_FOLLOWER || node->now_ns >= node->cold_until_ns)
+	if (node->role != RAFT_FOLLOWER || node->now_ns >= node->cold_until_ns ||
+		node->wanted.roster.is_paused)
 		return RAFT_NO_NODE;
 	for (int32_t i = 0; i < node->config.node_count; i++)
 	{
-		if (may_be_newer(node, &node->peers[i]) &&
+		if (exchange_role(node, i) == RAFT_NODE_VOTER && may_be_newer(node, &node->peers[i]) &&
 			(awaited == RAFT_NO_NODE || node->peers[i].data_state == RAFT_DATA_UNKNOWN))
 			awaited = i;
 	}

@@ -45,11 +45,16 @@ control_is_valid(const RaftNode *node, const RaftInput *input)
 		case RAFT_INPUT_RECONFIGURE:
 			return raft_check_timings(&input->of.timings) == NULL;
 		case RAFT_INPUT_DATA:
-			return node->config.failover && is_data_valid(&input->of.data);
+			return node->config.failover && !node->config.is_witness && is_data_valid(&input->of.data);
 		case RAFT_INPUT_PROMOTE:
-			return node->config.failover && is_data_valid(&input->of.data) &&
+			return node->config.failover && !node->config.is_witness && is_data_valid(&input->of.data) &&
 				input->of.data.state == RAFT_DATA_STANDBY;
+		case RAFT_INPUT_ROSTER:
+			return roster_is_valid(input->of.roster);
+		case RAFT_INPUT_REQUEST:
+			return plan_is_valid(&input->of.request);
 		case RAFT_INPUT_MARK_DATA:
+			return node->config.failover && !node->config.is_witness;
 		case RAFT_INPUT_RENEW:
 		case RAFT_INPUT_RENEWED:
 		case RAFT_INPUT_PROGRESS:
@@ -102,7 +107,7 @@ control_switchover(RaftNode *node, const RaftSwitchover *switchover)
 RaftResult
 control_forget_state(RaftNode *node)
 {
-	if (node->wanted.standing != RAFT_AMNESIAC)
+	if (node->wanted.standing != RAFT_AMNESIAC || node->config.node_count == 0)
 		return RAFT_NOT_AMNESIAC;
 	node->forget_at_ns = node->start_ns + RAFT_MAX_PROMISE_NS;
 	return RAFT_OK;

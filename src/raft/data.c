@@ -7,7 +7,7 @@
  */
 #include "data.h"
 
-#include "quorum.h"
+#include <string.h>
 
 bool
 raft_is_known(const RaftPosition *position)
@@ -94,23 +94,35 @@ is_newest(const RaftReport *reports, int32_t count, int32_t place)
 	return true;
 }
 
+void
+raft_commit_rule_of(const RaftRoster *roster, int32_t primary, RaftCommitRule *rule)
+{
+	memset(rule, 0, sizeof(*rule));
+	rule->primary = primary;
+	rule->quorums[rule->quorum_count++] = roster_copies(roster);
+	for (int32_t i = 0; i < roster->count; i++)
+		rule->incarnations[i] = roster->members[i].incarnation;
+}
+
 uint64_t
 raft_committed_lsn(const RaftReport *reports, int32_t count,
-				   int32_t node_count, uint64_t own_lsn, uint64_t flushed_lsn)
+				   const RaftCommitRule *rule, uint64_t own_lsn, uint64_t flushed_lsn)
 {
 	uint64_t	reached[RAFT_MAX_NODES] = {0};
 	uint64_t	committed = flushed_lsn;
-	int32_t		copies = raft_copies_needed(node_count);
 	int32_t		i;
 
+	if (rule->quorum_count == 0)
+		return 0;
 	for (i = 0; i < count; i++)
 	{
-		if (is_newest(reports, count, i))
+		if (is_newest(reports, count, i) && reports[i].incarnation == rule->incarnations[reports[i].node_id])
 			reached[reports[i].node_id] = reports[i].lsn;
 	}
-	if (copies > 0)
+	reached[rule->primary] = UINT64_MAX;
+	for (i = 0; i < rule->quorum_count; i++)
 	{
-		uint64_t	reported = quorum_kth_greatest(reached, node_count, copies);
+		uint64_t	reported = quorum_reached(&rule->quorums[i], reached);
 
 		if (reported < committed)
 			committed = reported;

@@ -19,6 +19,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "roster.h"
+
 /*
  * Where a node's WAL ends.  The timeline is that of its last record, by the
  * history file, and never that of the stream through which it came: after a
@@ -133,16 +135,33 @@ typedef struct RaftReport
 	int32_t		node_id;
 	uint64_t	connection;		/* grows with each that the primary accepts */
 	uint64_t	lsn;
+	uint64_t	incarnation;	/* of the node that has connected */
 } RaftReport;
+
+/* Whose reports make a commit. */
+typedef struct RaftCommitRule
+{
+	int32_t		primary;
+	int32_t		quorum_count;	/* 0: nothing is committed; 2: the membership
+								 * changes, and both have to be met */
+	Quorum		quorums[2];		/* the primary is a member of each */
+	uint64_t	incarnations[RAFT_MAX_NODES];	/* others' reports do not
+												 * count */
+} RaftCommitRule;
+
+/* The rule of a roster that is settled, and is not being changed. */
+extern void raft_commit_rule_of(const RaftRoster *roster, int32_t primary, RaftCommitRule *rule);
 
 /*
  * Up to where a primary's records are committed; 0: none is.  Nothing is before
  * the first record of its own timeline, which ends at own_lsn: a record of a
  * former leader can be on a majority and still be lost (Raft paper, 5.4.2).
- * flushed_lsn is what the primary itself has on disk.
+ * flushed_lsn is what the primary itself has on disk.  It must have been read before
+ * the rule: a change of membership carries over only the WAL that was flushed when
+ * the rule changed.
  */
 extern uint64_t raft_committed_lsn(const RaftReport *reports, int32_t count,
-								   int32_t node_count, uint64_t own_lsn,
+								   const RaftCommitRule *rule, uint64_t own_lsn,
 								   uint64_t flushed_lsn);
 
 #endif							/* RAFT_DATA_H */

@@ -79,6 +79,17 @@ election_arm_first(RaftNode *node)
 			raft_random_below(node, spread);
 }
 
+/* During a pause the last leader may return, and a transfer may be completed. */
+static bool
+is_free_to_campaign(const RaftNode *node)
+{
+	const RaftRoster *roster = &node->wanted.roster;
+
+	return exchange_role(node, node->config.node_id) == RAFT_NODE_VOTER &&
+		(!roster->is_paused || roster->stamp.author == node->config.node_id ||
+		 node->is_named_successor || node->is_resuming);
+}
+
 /*
  * Priority keeps a node from asking for votes; it is never a reason to refuse
  * one.  One's own vote is a vote: a promise forbids it too.
@@ -91,12 +102,14 @@ election_may_campaign(const RaftNode *node)
 		 node->config.timings.priority > 0) &&
 		(node->promise_leader == RAFT_NO_NODE ||
 		 node->now_ns >= node->promise_until_ns) &&
-		node->wanted.term + 1 < raft_term_limit(node);
+		node->wanted.term + 1 < raft_term_limit(node) && is_free_to_campaign(node);
 }
 
 void
 election_become_follower(RaftNode *node, RaftReason reason)
 {
+	if (node->role == RAFT_LEADER)
+		change_end_leadership(node);
 	node->lease_end_ns = 0;
 	quorum_set_clear(&node->granted_by);
 	if (node->leader_id == node->config.node_id)
@@ -181,6 +194,10 @@ refusal_of(const RaftNode *node, const RaftMessage *message)
 		return RAFT_REFUSAL_SILENT;
 	if (promised && node->promise_leader != message->from && !released)
 		return RAFT_REFUSAL_PROMISED;
+
+	/* Both have to agree on who counts, and on who compares positions. */
+	if (!exchange_has_own_stamp(node, &message->stamp) || exchange_role(node, message->from) != RAFT_NODE_VOTER)
+		return RAFT_REFUSAL_MEMBERSHIP;
 	return RAFT_REFUSAL_NONE;
 }
 
@@ -330,8 +347,8 @@ send_request(RaftNode *node, int32_t to)
 }
 
 /*
- * For the sake of a promise, of a silence that stands for one, or of a server
- * that restarts or recovers: it ends.
+ * For the sake of a promise, of a silence that stands for one, of a server that
+ * restarts or recovers, or of a roster that is on its way: it ends.
  */
 static bool
 is_refused_for_a_time(const RaftPeer *peer)
@@ -339,6 +356,7 @@ is_refused_for_a_time(const RaftPeer *peer)
 	return peer->refusal == RAFT_REFUSAL_PROMISED ||
 		peer->refusal == RAFT_REFUSAL_SILENT ||
 		peer->refusal == RAFT_REFUSAL_DATA ||
+		peer->refusal == RAFT_REFUSAL_MEMBERSHIP ||
 		peer->refusal == RAFT_REFUSAL_PRIMARY;
 }
 
@@ -355,7 +373,8 @@ send_requests(RaftNode *node)
 	{
 		RaftPeer   *peer = &node->peers[i];
 
-		if (i == node->config.node_id || quorum_set_has(&node->granted_by, i))
+		if (i == node->config.node_id || quorum_set_has(&node->granted_by, i) ||
+			roster_role(&node->wanted.roster, i) < RAFT_NODE_WITNESS)
 			continue;
 		if (is_refused_for_a_time(peer) &&
 			node->now_ns >= peer->ask_again_ns)
@@ -387,8 +406,9 @@ begin_round(RaftNode *node, RaftRole role, RaftReason reason)
 static bool
 has_majority(const RaftNode *node)
 {
-	return quorum_set_count(&node->granted_by) >=
-		quorum_size(node->config.node_count);
+	Quorum		majority = roster_majority(&node->wanted.roster);
+
+	return quorum_is_met(&majority, &node->granted_by);
 }
 
 /*
@@ -463,6 +483,8 @@ count_grant(RaftNode *node, int32_t from)
 {
 	bool		had_majority = has_majority(node);
 
+	if (exchange_role(node, from) == RAFT_NODE_NONE)
+		return;
 	quorum_set_add(&node->granted_by, from);
 
 	/* A network that comes back brings one answer after the other. */
@@ -492,7 +514,7 @@ election_own_vote_durable(RaftNode *node)
 static bool
 is_refused_by_too_many(const RaftNode *node)
 {
-	int32_t		refused = 0;
+	Quorum		majority = roster_majority(&node->wanted.roster);
 	int32_t		i;
 
 	for (i = 0; i < node->config.node_count; i++)
@@ -504,9 +526,9 @@ is_refused_by_too_many(const RaftNode *node)
 			(is_refused_for_a_time(peer) &&
 			 peer->ask_again_ns < node->candidacy_deadline_ns))
 			continue;
-		refused++;
+		quorum_set_remove(&majority.members, i);
 	}
-	return node->config.node_count - refused < quorum_size(node->config.node_count);
+	return quorum_set_count(&majority.members) < majority.needed;
 }
 
 /*

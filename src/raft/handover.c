@@ -22,7 +22,7 @@ tell_resignation(RaftNode *node)
 	{
 		RaftMessage message;
 
-		if (i == node->config.node_id)
+		if (!exchange_is_peer(node, i))
 			continue;
 		outbox_prepare(node, &message, i == node->resign_successor ?
 					   RAFT_MESSAGE_TIMEOUT_NOW : RAFT_MESSAGE_RESIGN, i);
@@ -41,6 +41,7 @@ raft_last_words(const RaftMessage *heartbeat, RaftMessage *resign)
 	resign->known_leader = RAFT_NO_NODE;
 	resign->known_leader_term = 0;
 	resign->flags = 0;
+	resign->offers_roster = false;
 
 	/* What only a heartbeat tells. */
 	resign->round = 0;
@@ -160,6 +161,7 @@ handover_receive_timeout_now(RaftNode *node, const RaftMessage *message)
 {
 	if (!primary_has_data(node, message) || !release(node, message))
 		return;
+	node->is_named_successor = true;
 	follow_on(node);
 }
 

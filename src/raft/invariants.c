@@ -16,6 +16,7 @@ raft_check(const RaftNode *node)
 	const RaftDurable *wanted = &node->wanted;
 	int32_t		self = node->config.node_id;
 	bool		active = node->role != RAFT_FOLLOWER;
+	Quorum		majority = roster_majority(&wanted->roster);
 
 	/* Durable state moves one way. */
 	if (wanted->term < durable->term)
@@ -52,9 +53,7 @@ raft_check(const RaftNode *node)
 		(node->role != RAFT_LEADER || node->lease_ended))
 		return "11: a lease without leadership";
 	if (node->lease_end_ns > node->now_ns &&
-		node->lease_end_ns > quorum_kth_greatest(node->expiry_ns,
-												 node->config.node_count,
-												 quorum_size(node->config.node_count)))
+		node->lease_end_ns > quorum_reached(&majority, node->expiry_ns))
 		return "12: the lease outlives a majority's promises";
 	if (node->role == RAFT_LEADER && node->released_leader == self &&
 		node->released_term == wanted->term)
@@ -85,6 +84,19 @@ raft_check(const RaftNode *node)
 	if (primary_runs(node) && node->data.state == RAFT_DATA_PRIMARY &&
 		node->role == RAFT_LEADER && node->data.position.timeline != wanted->term)
 		return "20: a leader writes another timeline than its term";
+
+	/* The roster. */
+	if (active && exchange_role(node, self) != RAFT_NODE_VOTER)
+		return "21: a node campaigns or leads that is no voter";
+	if (wanted->roster.stamp.term > wanted->term)
+		return "22: the roster is of a later term";
+	if (wanted->roster.cluster_id == durable->roster.cluster_id &&
+		roster_compare_stamps(&wanted->roster.stamp, &durable->roster.stamp) < 0)
+		return "23: the roster goes back";
+	if (node->role == RAFT_LEADER && roster_is_stored(&wanted->roster) && wanted->roster.stamp.term != wanted->term)
+		return "24: a leader has not stamped its roster";
+	if (node->role != RAFT_LEADER && node->change.phase != RAFT_CHANGE_NONE)
+		return "25: a node changes the roster without leading";
 
 	/* The rings. */
 	if (node->outbox_count < 0 || node->outbox_count > RAFT_OUTBOX_SIZE ||

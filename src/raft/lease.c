@@ -51,9 +51,7 @@ lease_acting_leader(const RaftNode *node)
 static void
 extend_lease(RaftNode *node)
 {
-	uint64_t	reached = quorum_kth_greatest(node->expiry_ns,
-											  node->config.node_count,
-											  quorum_size(node->config.node_count));
+	uint64_t	reached = change_promised_until(node);
 
 	if (reached <= node->lease_end_ns || reached <= node->now_ns)
 		return;
@@ -105,7 +103,7 @@ send_round(RaftNode *node)
 	{
 		RaftMessage heartbeat;
 
-		if (i == self)
+		if (!exchange_is_peer(node, i))
 			continue;
 		outbox_prepare(node, &heartbeat, RAFT_MESSAGE_HEARTBEAT, i);
 		heartbeat.subject_term = node->wanted.term;
@@ -148,8 +146,8 @@ beat_ns(const RaftNode *node)
 }
 
 /*
- * Until the lease begins, rounds are repeated as requests are: a lost one must
- * not cost a whole heartbeat.  Not faster than the ring of rounds allows,
+ * Until the lease begins, and while the roster changes, rounds are repeated as
+ * requests are: a lost one must not cost a whole heartbeat.  Not faster than the ring of rounds allows,
  * lest an acknowledgement that took long is no longer known.
  */
 static uint64_t
@@ -159,7 +157,7 @@ round_interval_ns(const RaftNode *node)
 	uint64_t	interval = timings_resend_interval_ns(node);
 	uint64_t	least = raft_promise_ns(&node->config.timings) / (RAFT_ROUND_HISTORY / 2);
 
-	if (node->lease_end_ns != 0)
+	if (node->lease_end_ns != 0 && !change_is_urgent(node))
 		return beat_ns(node);
 	if (interval < least)
 		interval = least;
@@ -197,6 +195,8 @@ lease_begin_leadership(RaftNode *node)
 	node->has_lapsed = false;
 	succession_begin(node);
 	primary_begin_leadership(node);
+	change_begin_leadership(node);
+	node->is_named_successor = false;
 	memset(node->expiry_ns, 0, sizeof(node->expiry_ns));
 	for (i = 0; i < node->config.node_count; i++)
 	{
@@ -225,7 +225,7 @@ step_down(RaftNode *node, RaftReason reason)
 		raft_random_below(node, timings->election_timeout_max_ns + 1);
 
 	/* Alone there is nobody to stay back for. */
-	if (node->config.node_count == 1)
+	if (roster_majority(&node->wanted.roster).needed == 1)
 		node->election_deadline_ns = node->now_ns;
 }
 
@@ -431,6 +431,7 @@ lease_receive_heartbeat(RaftNode *node, const RaftMessage *message)
 	node->deferrals = 0;
 	node->awaits_successor = false;
 	node->resigns_left = 0;
+	node->is_named_successor = node->is_resuming = false;
 	succession_note_rank(node, message);
 	primary_note_leader(node, message);
 	election_arm(node);
@@ -446,6 +447,8 @@ lease_receive_heartbeat_ack(RaftNode *node, const RaftMessage *message)
 
 	if (node->role != RAFT_LEADER || node->lease_ended ||
 		message->subject_term != node->wanted.term)
+		return;
+	if (exchange_role(node, message->from) == RAFT_NODE_NONE)
 		return;
 	if (message->round == 0 || message->round > node->round ||
 		node->round - message->round >= RAFT_ROUND_HISTORY)
@@ -467,4 +470,5 @@ lease_receive_heartbeat_ack(RaftNode *node, const RaftMessage *message)
 	}
 	extend_lease(node);
 	lease_cap_heartbeat(node);
+	change_note_ack(node, message);
 }

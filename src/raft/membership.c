@@ -11,6 +11,9 @@
  * accepts the risk.  The reasons are in docs/correctness.md, "Lost state" and
  * "Bootstrap".
  *
+ * With a stored roster neither is needed: an amnesiac begins anew, as another
+ * incarnation (roster_exchange.c).
+ *
  *-------------------------------------------------------------------------
  */
 #include "raft_node.h"
@@ -29,7 +32,8 @@ is_being_born(const RaftNode *node)
 static bool
 is_asking(const RaftNode *node)
 {
-	return node->config.node_count > 1 && node->wanted.standing != RAFT_MEMBER;
+	return node->config.node_count > 1 && node->wanted.standing != RAFT_MEMBER &&
+		!roster_is_stored(&node->wanted.roster);
 }
 
 bool
@@ -100,6 +104,8 @@ membership_note_peer(RaftNode *node, const RaftMessage *message)
 {
 	RaftPeer   *peer = &node->peers[message->from];
 
+	if (message->to_incarnation != node->wanted.incarnation)
+		return;
 	if (node->generation_reported < message->generation_seen)
 		node->generation_reported = message->generation_seen;
 	if (node->generation_reported < message->former_generation_seen)
@@ -197,8 +203,8 @@ compare_copies(RaftNode *node)
 }
 
 /* Take part from that term on, but not in it, if it has existed before. */
-static void
-become_member(RaftNode *node, uint64_t term)
+void
+membership_become_member(RaftNode *node, uint64_t term)
 {
 	node->wanted.standing = RAFT_MEMBER;
 	if (term > 0)
@@ -241,7 +247,7 @@ climb(RaftNode *node)
 	if (node->config.node_count == 1 || node->wanted.standing == RAFT_READY)
 	{
 		compare_copies(node);
-		become_member(node, term);
+		membership_become_member(node, term);
 	}
 	else
 	{
@@ -264,7 +270,7 @@ recover(RaftNode *node)
 	RaftDataMark mark = {0};
 	int32_t		i;
 
-	if (node->config.node_count == 1 || awaits_anybody(node) ||
+	if (node->config.node_count <= 1 || awaits_anybody(node) ||
 		node->now_ns < membership_recover_at_ns(node))
 		return;
 	for (i = 0; i < node->config.node_count; i++)
@@ -281,7 +287,7 @@ recover(RaftNode *node)
 	mark.is_set = node->config.failover;
 	mark.bound = greatest_position(node);
 	node->wanted.data_mark = mark;
-	become_member(node, term);
+	membership_become_member(node, term);
 }
 
 /* Up, or back, as far as the reports allow. */
@@ -292,6 +298,8 @@ membership_advance(RaftNode *node)
 		return;
 	if (is_being_born(node))
 		climb(node);
+	else if (node->durable.standing == RAFT_AMNESIAC && roster_is_stored(&node->durable.roster))
+		exchange_reincarnate(node);
 	else if (node->durable.standing == RAFT_AMNESIAC)
 		recover(node);
 }
@@ -300,20 +308,14 @@ membership_advance(RaftNode *node)
 uint64_t
 membership_recover_at_ns(const RaftNode *node)
 {
-	if (node->wanted.standing != RAFT_AMNESIAC || node->config.node_count == 1)
+	if (node->wanted.standing != RAFT_AMNESIAC || !is_asking(node))
 		return 0;
 	return node->start_ns + RAFT_MAX_PROMISE_NS;
 }
 
-/*
- * The operator's word, after the longest promise that the forgotten state may
- * have held has passed in silence.  The jump puts the new term past any that
- * can have been forgotten.
- */
-static void
-forget_state(RaftNode *node)
+uint64_t
+membership_term_past_all(const RaftNode *node)
 {
-	static const RaftDataMark whole = {false, {0, 0}};
 	uint64_t	term = node->wanted.term > node->max_known_term ?
 	node->wanted.term : node->max_known_term;
 	uint64_t	jump = node->config.failover ?
@@ -322,11 +324,22 @@ forget_state(RaftNode *node)
 	/* A record must not name a term that raft_init() would refuse. */
 	if (term >= raft_term_limit(node) - jump)
 		term = raft_term_limit(node) - jump - 1;
+	return term + jump;
+}
 
-	/* Likewise for records that a peer has seen which is not here to tell. */
+/*
+ * The operator's word, after the longest promise that the forgotten state may
+ * have held has passed in silence.
+ */
+static void
+forget_state(RaftNode *node)
+{
+	static const RaftDataMark whole = {false, {0, 0}};
+
+	/* A peer that is not here to tell may have seen later records. */
 	node->generation_used += FORGET_GENERATION_JUMP;
 	node->wanted.data_mark = whole;
-	become_member(node, term + jump);
+	membership_become_member(node, membership_term_past_all(node));
 }
 
 /* On the way up all are asked, as standings grow; on the way back, the rest. */
@@ -401,6 +414,10 @@ membership_receive_term_report(RaftNode *node, const RaftMessage *message)
 
 	/* Asked for in this session, or it may be older than what we forgot. */
 	if (message->nonce != node->config.session)
+		return;
+
+	/* A node with a stored roster sends that instead. */
+	if (message->stamp.version != 0)
 		return;
 
 	/* And not made before it found out that its own state is lost. */

@@ -81,6 +81,7 @@ raft_refusal_name(RaftRefusal refusal)
 		[RAFT_REFUSAL_POSITION] = "is further with the data",
 		[RAFT_REFUSAL_DATA] = "does not know its own data yet",
 		[RAFT_REFUSAL_PRIMARY] = "runs as a primary",
+		[RAFT_REFUSAL_MEMBERSHIP] = "has another membership",
 	};
 
 	return look_up(names, LENGTH_OF(names), (int) refusal);
@@ -111,6 +112,7 @@ raft_reason_name(RaftReason reason)
 		[RAFT_REASON_DATA] = "data not fit to lead",
 		[RAFT_REASON_STALLED] = "replication stalled",
 		[RAFT_REASON_UNHEALTHY] = "cannot serve clients",
+		[RAFT_REASON_MEMBERSHIP] = "membership changed",
 	};
 
 	return look_up(names, LENGTH_OF(names), (int) reason);

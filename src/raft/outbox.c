@@ -39,6 +39,11 @@ outbox_prepare(const RaftNode *node, RaftMessage *message,
 	message->advertised_port = node->config.advertised_port;
 	message->proves_streams = node->config.proves_streams;
 	message->database = node->config.database;
+	message->cluster_id = node->wanted.roster.cluster_id;
+	message->stamp = node->wanted.roster.stamp;
+	message->incarnation = node->wanted.incarnation;
+	message->to_incarnation = node->wanted.roster.members[to].incarnation;
+	message->is_witness = node->config.is_witness;
 	if (node->abstains)
 		message->flags |= RAFT_FLAG_ABSTAINS;
 	if (lease_is_valid(node))
@@ -50,6 +55,8 @@ outbox_prepare(const RaftNode *node, RaftMessage *message,
 void
 outbox_send(RaftNode *node, const RaftMessage *message)
 {
+	RaftMessage *place;
+
 	/* Only a PROBE is taken from a node that does not echo the session. */
 	if (message->to_session == 0 && message->type != RAFT_MESSAGE_PROBE)
 		return;
@@ -59,8 +66,12 @@ outbox_send(RaftNode *node, const RaftMessage *message)
 		node->counters.outbox_full++;
 		return;
 	}
-	node->outbox[(node->outbox_first + node->outbox_count) % RAFT_OUTBOX_SIZE] = *message;
+	place = &node->outbox[(node->outbox_first + node->outbox_count) % RAFT_OUTBOX_SIZE];
 	node->outbox_count++;
+	*place = *message;
+	place->offers_roster = exchange_offer_is_due(node, message->to);
+	if (place->offers_roster)
+		node->peers[message->to].offered_ns = node->now_ns;
 }
 
 bool

@@ -96,6 +96,7 @@ persistence_done(RaftNode *node, uint64_t storage_ns)
 	election_own_vote_durable(node);
 	raft_expire(node);
 	membership_advance(node);
+	change_advance(node);
 }
 
 void
@@ -108,6 +109,7 @@ persistence_failed(RaftNode *node)
 	/* What was to be told rests on what is not on disk: forget both. */
 	node->persist_pending = false;
 	node->wanted = node->durable;
+	node->config.node_count = node->wanted.roster.count;
 	node->outbox_count = 0;
 
 	/* But a lost state is lost, and told so, also while that is unwritten. */

@@ -46,7 +46,7 @@ raft_asks_data(const RaftNode *node)
 bool
 primary_has_data(RaftNode *node, const RaftMessage *message)
 {
-	if (!node->config.failover || node->is_data_fresh)
+	if (!node->config.failover || node->config.is_witness || node->is_data_fresh)
 		return true;
 	node->asks_data = true;
 	node->has_waiting = message != NULL;
@@ -117,6 +117,7 @@ primary_take_data(RaftNode *node, const RaftData *data)
 	node->asks_data = false;
 	node->is_data_fresh = true;
 	node->data = *data;
+	change_note_data(node);
 	primary_learn_term(node);
 	if (node->is_data_leaving)
 		begin_mark(node);
@@ -201,7 +202,7 @@ primary_allegiance(const RaftNode *node)
 {
 	RaftAllegiance allegiance = {0, RAFT_NO_NODE};
 
-	if (node->term_leader != RAFT_NO_NODE && may_confirm(node))
+	if (node->term_leader != RAFT_NO_NODE && may_confirm(node) && !node->config.is_witness)
 	{
 		allegiance.term = node->durable.term;
 		allegiance.leader = node->term_leader;
@@ -225,6 +226,7 @@ is_dispensable(const RaftNode *node)
 		const RaftPeer *peer = &node->peers[i];
 
 		if (acquaintance_is_in_touch(node, peer) && peer->priority > 0 &&
+			exchange_role(node, i) == RAFT_NODE_VOTER &&
 			peer->standing == RAFT_MEMBER && peer->data_state == RAFT_DATA_STANDBY &&
 			raft_compare_positions(&peer->position, &node->data.position) >= 0)
 			return true;
@@ -241,7 +243,7 @@ primary_may_campaign(const RaftNode *node)
 {
 	return raft_may_lead(&node->data, &node->wanted.data_mark) &&
 		node->data.position.timeline <= node->wanted.term &&
-		(node->config.timings.priority > 0 || !is_dispensable(node));
+		(node->config.timings.priority > 0 || !is_dispensable(node) || node->wanted.roster.is_paused);
 }
 
 /* Who refuses for that is the one to ask, and does not wait any longer. */
@@ -263,6 +265,13 @@ primary_refusal(RaftNode *node, const RaftMessage *message)
 	RaftPosition own;
 
 	if (!node->config.failover)
+		return RAFT_REFUSAL_NONE;
+
+	/*
+	 * No commit rests on a witness, and what it has may be of a dead
+	 * timeline.
+	 */
+	if (exchange_role(node, node->config.node_id) == RAFT_NODE_WITNESS)
 		return RAFT_REFUSAL_NONE;
 	own = raft_voting_position(&node->data, &node->wanted.data_mark);
 	if (!raft_is_known(&own))
@@ -360,10 +369,10 @@ can_only_wait(const RaftNode *node)
 		const RaftPeer *peer = &node->peers[i];
 
 		if (succession_is_fresh(node, peer) && peer->data_state == RAFT_DATA_STANDBY &&
-			peer->position.timeline == node->wanted.term)
+			peer->position.timeline == node->wanted.term && exchange_role(node, i) == RAFT_NODE_VOTER)
 			copies++;
 	}
-	return copies < raft_copies_needed(node->config.node_count);
+	return copies + 1 < roster_copies(&node->wanted.roster).needed;
 }
 
 /* A leader that cannot be written to keeps others from being so: it goes last. */

@@ -30,6 +30,12 @@ quorum_set_add(QuorumSet *set, int32_t node_id)
 	return is_new;
 }
 
+void
+quorum_set_remove(QuorumSet *set, int32_t node_id)
+{
+	set->words[node_id / 64] &= ~(UINT64_C(1) << (node_id % 64));
+}
+
 int32_t
 quorum_set_count(const QuorumSet *set)
 {
@@ -76,4 +82,31 @@ quorum_kth_greatest(const uint64_t *values, int32_t count, int32_t k)
 		greatest[place] = values[i];
 	}
 	return kept < k ? 0 : greatest[k - 1];
+}
+
+bool
+quorum_is_met(const Quorum *quorum, const QuorumSet *nodes)
+{
+	QuorumSet	common;
+
+	for (size_t i = 0; i < RAFT_MAX_NODES / 64; i++)
+		common.words[i] = quorum->members.words[i] & nodes->words[i];
+	return quorum_set_count(&common) >= quorum->needed;
+}
+
+uint64_t
+quorum_reached(const Quorum *quorum, const uint64_t *values)
+{
+	uint64_t	of_members[RAFT_MAX_NODES];
+	int32_t		members = quorum_set_count(&quorum->members);
+	int32_t		count = 0;
+
+	if (quorum->needed < 1 || members < quorum->needed)
+		return 0;
+	for (int32_t i = 0; count < members; i++)
+	{
+		if (quorum_set_has(&quorum->members, i))
+			of_members[count++] = values[i];
+	}
+	return quorum_kth_greatest(of_members, count, quorum->needed);
 }

@@ -8,7 +8,14 @@
 #ifndef RAFT_QUORUM_H
 #define RAFT_QUORUM_H
 
-#include "raft.h"
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Greatest number of nodes of a cluster. */
+#define RAFT_MAX_NODES				128
+
+/* "No node" wherever a node id is expected; ids go from 0 to N - 1. */
+#define RAFT_NO_NODE				(-1)
 
 /*
  * A set of node ids.  Votes are kept in sets and never in counters, so that a
@@ -19,10 +26,18 @@ typedef struct QuorumSet
 	uint64_t	words[RAFT_MAX_NODES / 64];
 } QuorumSet;
 
+/* So many of these nodes. */
+typedef struct Quorum
+{
+	QuorumSet	members;
+	int32_t		needed;
+} Quorum;
+
 extern void quorum_set_clear(QuorumSet *set);
 
 /* Returns whether the node was not in the set yet. */
 extern bool quorum_set_add(QuorumSet *set, int32_t node_id);
+extern void quorum_set_remove(QuorumSet *set, int32_t node_id);
 extern bool quorum_set_has(const QuorumSet *set, int32_t node_id);
 extern int32_t quorum_set_count(const QuorumSet *set);
 
@@ -35,5 +50,11 @@ extern int32_t quorum_size(int32_t node_count);
  */
 extern uint64_t quorum_kth_greatest(const uint64_t *values, int32_t count,
 									int32_t k);
+
+/* Are enough of its members among these nodes? */
+extern bool quorum_is_met(const Quorum *quorum, const QuorumSet *nodes);
+
+/* What enough of its members reach, of values by node ID; 0 if it has too few. */
+extern uint64_t quorum_reached(const Quorum *quorum, const uint64_t *values);
 
 #endif							/* RAFT_QUORUM_H */

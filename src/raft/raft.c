@@ -126,8 +126,9 @@ raft_set_leader(RaftNode *node, int32_t leader_id, uint64_t term,
 static bool
 config_is_valid(const RaftConfig *config)
 {
-	return config->node_count >= 1 && config->node_count <= RAFT_MAX_NODES &&
-		config->node_id >= 0 && config->node_id < config->node_count &&
+	return config->node_count >= 0 && config->node_count <= RAFT_MAX_NODES &&
+		config->node_id >= 0 && config->node_id < RAFT_MAX_NODES &&
+		(config->failover || !config->is_witness) &&
 		config->session != 0 &&
 		(!config->failover || config->promotion_timeout_ns > 0) &&
 		raft_check_timings(&config->timings) == NULL;
@@ -138,6 +139,16 @@ durable_is_valid(const RaftDurable *durable, const RaftConfig *config)
 {
 	int32_t		node_count = config->node_count;
 
+	if (roster_is_stored(&durable->roster))
+	{
+		if (!roster_is_valid(&durable->roster) || durable->roster.stamp.term > durable->term ||
+			durable->standing < RAFT_MEMBER)
+			return false;
+		node_count = durable->roster.count;
+	}
+	else if (durable->incarnation != 0 ||
+			 (node_count == 0 ? durable->standing != RAFT_AMNESIAC : config->node_id >= node_count))
+		return false;
 	return durable->term < (config->failover ? RAFT_TIMELINE_LIMIT : RAFT_TERM_LIMIT) &&
 		durable->vote >= RAFT_VOTE_SPOILED && durable->vote < node_count &&
 		durable->max_promise_ns <= RAFT_MAX_PROMISE_NS &&
@@ -159,7 +170,11 @@ raft_init(RaftNode *node, const RaftConfig *config, const RaftDurable *durable,
 	node->config = *config;
 	raft_begin_entry(node, now_ns, draw);
 	node->start_ns = node->since_ns = node->now_ns;
-	node->durable = node->wanted = *durable;
+	node->durable = *durable;
+	if (!roster_is_stored(&durable->roster))
+		roster_from_setting(&node->durable.roster, config->node_count);
+	node->wanted = node->durable;
+	node->config.node_count = node->wanted.roster.count;
 	node->generation_loaded = node->generation_used = durable->generation;
 	node->persist_pending = !confirmed;
 	node->role = RAFT_FOLLOWER;
@@ -180,7 +195,7 @@ raft_init(RaftNode *node, const RaftConfig *config, const RaftDurable *durable,
 	{
 		node->peers[i].priority = -1;
 		node->peers[i].rank = RAFT_NO_RANK;
-		if (i < config->node_count && i != config->node_id)
+		if (i < node->config.node_count && i != config->node_id)
 			node->peers[i].generation = durable->peer_generation[i];
 		node->peers[i].known_leader = RAFT_NO_NODE;
 	}

@@ -13,7 +13,8 @@
  * How to drive it.  After raft_init() and after each raft_step() the caller
  * drains the node, in this order:
  *
- *	1. raft_view(): if the lease or "confirms" ended, publish that first;
+ *	1. raft_view(): if the lease or "confirms" ended, publish that first; so
+ *	   too raft_commit_rule(), if a leader's commit_epoch is new;
  *	2. raft_asks_data(): if it does, read how far the data has come, feed that,
  *	   and begin again at 1;
  *	3. raft_ready(): if something must be made durable, do so, feed what became
@@ -42,12 +43,6 @@
 #include <stdint.h>
 
 #include "data.h"
-
-/* Greatest number of nodes of a cluster. */
-#define RAFT_MAX_NODES				128
-
-/* "No node" wherever a node id is expected; ids go from 0 to N - 1. */
-#define RAFT_NO_NODE				(-1)
 
 /*
  * Values of RaftDurable.vote beside a node id.  A spoiled vote: no vote may
@@ -146,7 +141,9 @@ typedef enum RaftRefusal
 	RAFT_REFUSAL_POSITION,		/* is further with the data */
 	RAFT_REFUSAL_DATA,			/* does not know how far its data has come */
 	RAFT_REFUSAL_PRIMARY,		/* runs as a primary */
-	RAFT_REFUSAL_LAST = RAFT_REFUSAL_PRIMARY
+	RAFT_REFUSAL_MEMBERSHIP,	/* has another roster, or the candidate is no
+								 * voter */
+	RAFT_REFUSAL_LAST = RAFT_REFUSAL_MEMBERSHIP
 } RaftRefusal;
 
 /* Bits of RaftMessage.flags; values are part of the wire format. */
@@ -162,13 +159,13 @@ typedef enum RaftRefusal
 											 * marked or foreign */
 #define RAFT_FLAGS_ALL				0x1f
 
+/* A switchover is being prepared, so queries must not hold up replay. */
+#define RAFT_REPLAY_NOW				1
+
 /*
  * One message between two nodes.  Every field travels in every message; one
  * that a type does not use is zero (ids: RAFT_NO_NODE; rank: RAFT_NO_RANK).
  */
-/* A switchover is being prepared, so queries must not hold up replay. */
-#define RAFT_REPLAY_NOW				1
-
 typedef struct RaftMessage
 {
 	RaftMessageType type;
@@ -236,6 +233,22 @@ typedef struct RaftMessage
 								 * "position" that are not replayed yet, up to
 								 * UINT32_MAX; 0 from older versions */
 
+	/*
+	 * Of the sender's roster.  Zero, but for the cluster, unless it is
+	 * stored.
+	 */
+	uint64_t	cluster_id;
+	RaftStamp	stamp;
+	uint64_t	incarnation;	/* sender's own, whatever the roster says */
+	uint64_t	to_incarnation; /* addressee's by the roster; the generations
+								 * seen are of that one */
+	bool		is_witness;		/* sender's RaftConfig.is_witness */
+	bool		offers_roster;	/* not on the wire: the caller sends
+								 * raft_roster() ahead of this message */
+	uint64_t	confirmed_lsn;	/* not on the wire: set by the caller on an
+								 * ACK that it feeds, to what the stream of
+								 * that incarnation has reported; 0: nothing */
+
 	/* The caller's: the core sends them as zero, and does not read them. */
 	uint32_t	commit_distance;	/* HEARTBEAT: 1 + the bytes by which the
 									 * commit position is behind "position";
@@ -268,6 +281,10 @@ typedef struct RaftDurable
 													 * records, as of this
 													 * write; 0: none */
 	RaftDataMark data_mark;
+	uint64_t	incarnation;	/* 0 until a node with a stored roster begins
+								 * anew */
+	RaftRoster	roster;			/* unless it is stored, raft_init() takes only
+								 * cluster ID and addresses from it */
 } RaftDurable;
 
 /* Settings that may change while the node runs. */
@@ -285,8 +302,10 @@ typedef struct RaftTimings
 
 typedef struct RaftConfig
 {
-	int32_t		node_id;		/* 0 ... node_count - 1 */
-	int32_t		node_count;		/* 1 ... RAFT_MAX_NODES */
+	int32_t		node_id;		/* below node_count, if that counts */
+	int32_t		node_count;		/* of the setting, up to RAFT_MAX_NODES; 0:
+								 * the node waits for a roster, and is
+								 * amnesiac.  A stored roster overrides it */
 	uint64_t	session;		/* of this incarnation: random, not 0 */
 	uint16_t	advertised_port;	/* sent with each message */
 	RaftTimings timings;
@@ -308,6 +327,7 @@ typedef struct RaftConfig
 									 * a successor */
 	uint64_t	cold_start_wait_ns; /* how long a node that has just started
 									 * waits for one with newer data */
+	bool		is_witness;		/* has no data, and is never asked for any */
 } RaftConfig;
 
 /* Result of an entry or a control call. */
@@ -321,10 +341,12 @@ typedef enum RaftResult
 	RAFT_NOT_LEADER,			/* step down, transfer, promote: this node
 								 * does not lead, or not with a lease */
 	RAFT_NOT_AMNESIAC,			/* forget state: this node has not lost it */
-	RAFT_NOT_ELIGIBLE			/* transfer: the node asked for cannot follow
+	RAFT_NOT_ELIGIBLE,			/* transfer: the node asked for cannot follow
 								 * now: no fresh acknowledgement of it, it is
 								 * silent, its priority is 0, or it lacks
 								 * records */
+	RAFT_BUSY,					/* request: not now; ask again */
+	RAFT_REFUSED				/* request: raft_objection() says why */
 } RaftResult;
 
 /* Why a role or the known leader changed. */
@@ -352,7 +374,8 @@ typedef enum RaftReason
 	RAFT_REASON_DATA,			/* its data is not fit to lead any more */
 	RAFT_REASON_STALLED,		/* see raft_is_stalled() */
 	RAFT_REASON_UNHEALTHY,		/* its server cannot serve clients */
-	RAFT_REASON_LAST = RAFT_REASON_UNHEALTHY
+	RAFT_REASON_MEMBERSHIP,		/* it has got another roster */
+	RAFT_REASON_LAST = RAFT_REASON_MEMBERSHIP
 } RaftReason;
 
 /* Why a node became amnesiac. */
@@ -427,6 +450,25 @@ typedef struct RaftCounters
 	uint64_t	persist_failures;
 } RaftCounters;
 
+/* How far a leader has come with a roster; see roster_change.c. */
+typedef enum RaftChangePhase
+{
+	RAFT_CHANGE_NONE = 0,
+	RAFT_CHANGE_READS_WAL,
+	RAFT_CHANGE_CATCHES_UP,
+	RAFT_CHANGE_SETTLES
+} RaftChangePhase;
+
+/* What became of the last request to a leader that was answered with RAFT_OK. */
+typedef enum RaftOutcome
+{
+	RAFT_OUTCOME_NONE = 0,
+	RAFT_OUTCOME_PENDING,
+	RAFT_OUTCOME_DONE,			/* settled: it stays */
+	RAFT_OUTCOME_FAILED,		/* given up: it will not happen */
+	RAFT_OUTCOME_UNKNOWN		/* stored, but the leadership has ended */
+} RaftOutcome;
+
 /* What the node knows of itself; a snapshot. */
 typedef struct RaftView
 {
@@ -457,7 +499,7 @@ typedef struct RaftView
 	bool		storage_failed;
 	uint64_t	forget_at_ns;	/* forget-state was asked for and will be
 								 * carried out then; 0: was not */
-	int32_t		quorum;			/* floor(N / 2) + 1 */
+	int32_t		quorum;			/* a majority of voters and witnesses */
 	int32_t		granted_count;	/* candidates: grants so far, with its own */
 	uint64_t	recover_at_ns;	/* amnesiacs: not before then can asking the
 								 * others bring the node back; 0: is none, or
@@ -470,6 +512,18 @@ typedef struct RaftView
 	uint64_t	promise_ns;		/* that this node makes with each ack */
 	uint64_t	promised_until_ns;	/* 0: no promise in force */
 	int32_t		promised_to;	/* or RAFT_NO_NODE */
+
+	/* Of the durable roster, raft_roster(). */
+	uint64_t	cluster_id;
+	RaftStamp	stamp;
+	int32_t		node_count;
+	bool		is_paused;
+	uint64_t	incarnation;	/* this node's own */
+	RaftNodeRole node_role;		/* NONE also while the roster names another
+								 * incarnation */
+	RaftChangePhase change;		/* leaders */
+	RaftOutcome outcome;
+	uint32_t	commit_epoch;	/* changes with raft_commit_rule() */
 
 	/* With RaftConfig.failover; else all zero. */
 	RaftData	data;			/* as the node was told last */
@@ -527,6 +581,11 @@ typedef struct RaftPeerView
 	bool		differs;		/* heard, and RaftConfig.failover is not the
 								 * same */
 	bool		is_other_database;	/* heard, and RaftConfig.database is not */
+	RaftNodeRole node_role;		/* NONE also if it was last heard of with
+								 * another incarnation than the roster's */
+	RaftStamp	stamp;			/* last heard of; likewise the next two */
+	uint64_t	incarnation;
+	bool		is_witness;
 } RaftPeerView;
 
 /* What can be fed into a node. */
@@ -609,8 +668,47 @@ typedef enum RaftInputType
 	 * of the last record is missing, the answer is RAFT_NOT_ELIGIBLE, and a
 	 * heartbeat asks for it at once.
 	 */
-	RAFT_INPUT_SWITCHOVER
+	RAFT_INPUT_SWITCHOVER,
+
+	/*
+	 * A stored roster that some node has sent, whole and authenticated.  It
+	 * needs no session.  RAFT_DROPPED: it is not newer, or not for this node.
+	 */
+	RAFT_INPUT_ROSTER,
+
+	/*
+	 * An operator asks for another roster.  After RAFT_OK a birth is written
+	 * at once; of all else, RaftView.outcome tells.
+	 */
+	RAFT_INPUT_REQUEST
 } RaftInputType;
+
+typedef enum RaftRequestKind
+{
+	RAFT_REQUEST_FOUND = 0,		/* a cluster of this node alone, at "address" */
+	RAFT_REQUEST_FORCE,			/* likewise, leaving its present cluster */
+
+	/* To the leader. */
+	RAFT_REQUEST_STORE,			/* the setting's roster, for good */
+	RAFT_REQUEST_ADD,			/* "node_id", from roster_free_id(), at
+								 * "address", to have "role" */
+	RAFT_REQUEST_ALTER,			/* likewise; address 0 keeps it, and role NONE
+								 * removes the node */
+	RAFT_REQUEST_MIN_COPIES,
+	RAFT_REQUEST_PAUSE,
+	RAFT_REQUEST_RESUME			/* or to a voter without a leader: that says
+								 * RAFT_BUSY, campaigns, and resumes if it
+								 * wins */
+} RaftRequestKind;
+
+typedef struct RaftRequest
+{
+	RaftRequestKind kind;
+	int32_t		node_id;
+	uint64_t	address;
+	RaftNodeRole role;
+	int32_t		min_copies;
+} RaftRequest;
 
 typedef struct RaftSwitchover
 {
@@ -633,6 +731,8 @@ typedef struct RaftInput
 		RaftSwitchover switchover;	/* SWITCHOVER */
 		RaftTimings timings;	/* RECONFIGURE */
 		RaftData	data;		/* DATA; PROMOTE: a standby's */
+		const RaftRoster *roster;	/* ROSTER */
+		RaftRequest request;	/* REQUEST */
 	}			of;
 } RaftInput;
 
@@ -715,6 +815,18 @@ extern void raft_last_words(const RaftMessage *heartbeat, RaftMessage *resign);
 extern bool raft_next_event(RaftNode *node, RaftEvent *event);
 
 extern void raft_view(const RaftNode *node, RaftView *view);
+
+/* The durable roster; the pointer stays valid as long as the node does. */
+extern const RaftRoster *raft_roster(const RaftNode *node);
+
+/*
+ * By which a leader's commits count.  When the leadership ends, the caller keeps the
+ * last rule in force.
+ */
+extern void raft_commit_rule(const RaftNode *node, RaftCommitRule *rule);
+
+/* Why a valid request is RAFT_REFUSED, as a constant sentence; NULL: it is not. */
+extern const char *raft_objection(const RaftNode *node, const RaftRequest *request);
 
 /* peer_id may be the node's own; false if it is out of range. */
 extern bool raft_peer_view(const RaftNode *node, int32_t peer_id,

@@ -12,6 +12,9 @@
  *	role				election.c, handover.c, through election_become_follower
  *	round, expiry, lease_end_ns		lease.c
  *	data				primary.c
+ *	wanted.roster		exchange_set_roster(), which keeps config.node_count equal to its
+ *						count; the stamp alone also elsewhere in roster_*.c
+ *	change				roster_change.c, roster_plan.c
  *	ranks				succession.c; cleared with the leader by raft_set_leader()
  *
  * "The term" within an entry is wanted.term: until the caller has made it
@@ -48,6 +51,12 @@
 
 /* Delta, the step between two nodes' timers, is at least this. */
 #define RAFT_DELTA_MIN_NS		(10 * RAFT_NS_PER_MS)
+
+/*
+ * A standby that lacks less than this is in step: about what a busy primary
+ * writes from one heartbeat to the next, a segment of WAL.
+ */
+#define RAFT_IN_STEP_BYTES		(UINT64_C(16) << 20)
 
 /* Room for a broadcast, a second one of the same entry, and some replies. */
 #define RAFT_OUTBOX_SIZE		(2 * RAFT_MAX_NODES + 8)
@@ -88,6 +97,12 @@ typedef struct RaftPeer
 	uint64_t	former_generation;	/* greatest seen of it before its present
 									 * session; 0: not known */
 
+	/* Last heard of; and when this node's roster was last offered, 0: never. */
+	RaftStamp	stamp;
+	uint64_t	incarnation;
+	bool		is_witness;
+	uint64_t	offered_ns;
+
 	/* Answer to a TERM_QUERY of this session of ours, by its present one. */
 	bool		reported;
 	RaftStanding reported_standing;
@@ -113,7 +128,25 @@ typedef struct RaftPeer
 	uint64_t	followed_session;	/* and in which session */
 	bool		is_away;		/* it has been missed since */
 	uint64_t	back_ns;		/* when its last absence ended */
+	uint64_t	confirmed_lsn;	/* the most that its stream has reported */
+	uint64_t	confirming_until_ns;	/* then it counts as silent */
 } RaftPeer;
+
+/* A leader's change of the roster. */
+typedef struct RaftChange
+{
+	RaftChangePhase phase;
+	bool		is_joint;		/* "other" counts too */
+	bool		may_commit;		/* a roster was settled in this leadership */
+	uint32_t	commit_epoch;
+	uint64_t	lsn;			/* that the new roster has to have */
+	uint64_t	give_up_ns;
+	QuorumSet	acknowledged_by;	/* with the present stamp */
+	RaftOutcome outcome;
+	uint32_t	failures;		/* of its own changes, in a row */
+	uint64_t	retry_ns;
+	RaftRoster	other;			/* the new one; once that is stored, the old */
+} RaftChange;
 
 struct RaftNode
 {
@@ -218,6 +251,11 @@ struct RaftNode
 	bool		is_cold;		/* see cold_start.c */
 	uint64_t	cold_until_ns;	/* end of its wait; 0: none has begun */
 
+	/* Either lets it campaign during a pause. */
+	bool		is_named_successor;
+	bool		is_resuming;
+
+	RaftChange	change;
 	RaftPeer	peers[RAFT_MAX_NODES];
 	RaftCounters counters;
 
@@ -415,6 +453,10 @@ extern bool membership_takes_part(const RaftNode *node);
 
 extern void membership_mark_lost(RaftNode *node);
 extern void membership_become_amnesiac(RaftNode *node, RaftAmnesia amnesia);
+extern void membership_become_member(RaftNode *node, uint64_t term);
+
+/* A term past any that this node can have forgotten, or not heard of. */
+extern uint64_t membership_term_past_all(const RaftNode *node);
 extern void membership_tell_generation(const RaftNode *node, RaftMessage *message);
 extern void membership_note_peer(RaftNode *node, const RaftMessage *message);
 extern void membership_advance(RaftNode *node);
@@ -425,11 +467,59 @@ extern uint64_t membership_deadline(const RaftNode *node);
 extern void membership_receive_term_query(RaftNode *node, const RaftMessage *message);
 extern void membership_receive_term_report(RaftNode *node, const RaftMessage *message);
 
+/* roster_exchange.c */
+
+/* The role of that node, or NONE if it is not the incarnation that the roster names. */
+extern RaftNodeRole exchange_role(const RaftNode *node, int32_t node_id);
+
+/* Does this node speak to that one unasked?  Not if either has been removed. */
+extern bool exchange_is_peer(const RaftNode *node, int32_t node_id);
+
+/* Are these nodes, as they were last heard of, a majority? */
+extern bool exchange_is_majority(const RaftNode *node, const QuorumSet *nodes);
+extern bool exchange_has_own_stamp(const RaftNode *node, const RaftStamp *stamp);
+extern bool exchange_offer_is_due(const RaftNode *node, int32_t peer_id);
+extern void exchange_set_roster(RaftNode *node, const RaftRoster *roster);
+
+/* Take a newer stamp for the same contents.  False: the message waits for the data. */
+extern bool exchange_note_stamp(RaftNode *node, const RaftMessage *message);
+extern RaftResult exchange_take_roster(RaftNode *node, const RaftRoster *roster);
+extern void exchange_reincarnate(RaftNode *node);
+extern const char *exchange_birth_objection(const RaftNode *node, const RaftRequest *request);
+extern void exchange_found(RaftNode *node, const RaftRequest *request);
+
+/* roster_change.c */
+
+/* Until when a majority's promises reach, of each roster that counts. */
+extern uint64_t change_promised_until(const RaftNode *node);
+extern void change_stamp(RaftNode *node);
+extern void change_begin_leadership(RaftNode *node);
+extern void change_end_leadership(RaftNode *node);
+extern bool change_is_promoted(const RaftNode *node);
+extern bool change_may_begin(const RaftNode *node);
+
+/* Towards change.other.  False: not before the promotion. */
+extern bool change_begin(RaftNode *node);
+extern void change_note_data(RaftNode *node);
+extern void change_note_ack(RaftNode *node, const RaftMessage *ack);
+extern void change_advance(RaftNode *node);
+extern bool change_is_urgent(const RaftNode *node);
+
+/* roster_plan.c */
+extern void plan_begin_leadership(RaftNode *node);
+extern void plan_note_ack(RaftNode *node, const RaftMessage *ack);
+
+/* Fill in the roster that the leader wants next; false: none. */
+extern bool plan_next(const RaftNode *node, RaftRoster *next);
+extern bool plan_is_valid(const RaftRequest *request);
+extern RaftResult plan_request(RaftNode *node, const RaftRequest *request);
+
 /* acquaintance.c */
 extern void acquaintance_note_peer(RaftNode *node, const RaftMessage *message);
 extern void acquaintance_note_round_trip(RaftNode *node, int32_t peer_id,
 										 uint64_t round_trip_ns);
 extern void acquaintance_tick(RaftNode *node);
+extern void acquaintance_probe(RaftNode *node, int32_t peer_id);
 
 /* Has the peer said something of late, and heard what this node says? */
 extern bool acquaintance_is_in_touch(const RaftNode *node, const RaftPeer *peer);

@@ -68,7 +68,9 @@ message_is_plausible(const RaftNode *node, const RaftMessage *message)
 		message->to != node->config.node_id ||
 		message->from_session == 0 ||
 		message->known_leader < RAFT_NO_NODE ||
-		message->known_leader >= node->config.node_count)
+		message->known_leader >= (message->stamp.version == 0 ? node->config.node_count : RAFT_MAX_NODES))
+		return false;
+	if (message->cluster_id != node->wanted.roster.cluster_id || message->stamp.term > message->term)
 		return false;
 
 	limit = greatest_plausible_term(node, message);
@@ -140,18 +142,22 @@ must_refuse(const RaftNode *node, const RaftMessage *message)
 
 /*
  * Nodes of which one only elects have nothing to do with each other's leaders,
- * nor have those of two databases, whose positions mean nothing to each other.
+ * nor have those of two databases, whose positions mean nothing to each other.  A
+ * witness has none.
  */
 static bool
 differs(const RaftNode *node, const RaftMessage *message)
 {
 	return (message->data_state != RAFT_DATA_NONE) != node->config.failover ||
-		(node->config.failover && message->database != node->config.database);
+		(node->config.failover && !node->config.is_witness && !message->is_witness &&
+		 message->database != node->config.database);
 }
 
 static void
 dispatch(RaftNode *node, const RaftMessage *message)
 {
+	if (!differs(node, message) && !exchange_note_stamp(node, message))
+		return;
 	switch (message->type)
 	{
 		case RAFT_MESSAGE_PROBE:
@@ -174,6 +180,8 @@ dispatch(RaftNode *node, const RaftMessage *message)
 				dispatch_to_member(node, message);
 			break;
 	}
+	if (exchange_offer_is_due(node, message->from))
+		acquaintance_probe(node, message->from);
 }
 
 void
@@ -208,6 +216,14 @@ receive_message(RaftNode *node, const RaftMessage *message)
 	{
 		node->counters.dropped++;
 		return RAFT_DROPPED;
+	}
+
+	/* A removed node disturbs nobody, and is told of its removal. */
+	if (is_about_a_term(message->type) && roster_role(&node->wanted.roster, message->from) == RAFT_NODE_NONE)
+	{
+		if (exchange_offer_is_due(node, message->from))
+			acquaintance_probe(node, message->from);
+		return RAFT_OK;
 	}
 	dispatch(node, message);
 	return RAFT_OK;

@@ -30,17 +30,18 @@
 static bool
 hears_majority(const RaftNode *node)
 {
-	int32_t		count = 1;
+	QuorumSet	heard = {{0}};
 	int32_t		i;
 
+	quorum_set_add(&heard, node->config.node_id);
 	for (i = 0; i < node->config.node_count; i++)
 	{
 		uint64_t	heard_ns = node->peers[i].last_heard_ns;
 
 		if (heard_ns != 0 && node->now_ns - heard_ns < 3 * RAFT_PROBE_INTERVAL_NS)
-			count++;
+			quorum_set_add(&heard, i);
 	}
-	return count >= quorum_size(node->config.node_count);
+	return exchange_is_majority(node, &heard);
 }
 
 bool

@@ -10,7 +10,7 @@
  *
  * Giving up costs a restart, and helps only if the others can do without the
  * primary.  So it takes a majority of all nodes that could follow, and get
- * nothing.  Slow standbys do not count, nor do those that are being mended.
+ * nothing, or are witnesses.  Slow standbys do not count, nor do those that rejoin.
  *
  *-------------------------------------------------------------------------
  */
@@ -85,7 +85,8 @@ stall_watch(RaftNode *node)
 bool
 raft_is_stalled(const RaftNode *node, uint64_t timeout_ns, const RaftPosition *needed)
 {
-	int32_t		stalled = 0;
+	QuorumSet	against = {{0}};
+	bool		is_stalled = false;
 	int32_t		i;
 
 	if (!lease_is_valid(node))
@@ -94,12 +95,19 @@ raft_is_stalled(const RaftNode *node, uint64_t timeout_ns, const RaftPosition *n
 	{
 		const RaftPeer *peer = &node->peers[i];
 
+		if (exchange_role(node, i) == RAFT_NODE_WITNESS && succession_is_fresh(node, peer))
+			quorum_set_add(&against, i);
+		if (exchange_role(node, i) != RAFT_NODE_VOTER)
+			continue;
 		if (follows(node, peer) && !peer->is_away && stands_still(node, i) &&
 			node->now_ns - peer->still_since_ns >= timeout_ns &&
 			node->now_ns - peer->back_ns >= timeout_ns / RECONNECT_DIVISOR &&
 			raft_compare_positions(&peer->position, needed) >= 0)
-			stalled++;
+		{
+			is_stalled = true;
+			quorum_set_add(&against, i);
+		}
 	}
-	return stalled >= quorum_size(node->config.node_count) &&
+	return is_stalled && exchange_is_majority(node, &against) &&
 		succession_first(node) != RAFT_NO_NODE;
 }

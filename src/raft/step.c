@@ -41,6 +41,7 @@ tick(RaftNode *node)
 		membership_tick(node);
 	if (!raft_waits(node))
 		acquaintance_tick(node);
+	change_advance(node);
 	if (!raft_waits(node))
 		lease_tick(node);
 	if (!raft_waits(node))
@@ -112,6 +113,10 @@ raft_step(RaftNode *node, const RaftInput *input)
 			break;
 		case RAFT_INPUT_PROGRESS:
 			return primary_note_progress(node);
+		case RAFT_INPUT_ROSTER:
+			return exchange_take_roster(node, input->of.roster);
+		case RAFT_INPUT_REQUEST:
+			return plan_request(node, &input->of.request);
 		case RAFT_INPUT_PERSISTED:
 		case RAFT_INPUT_PERSIST_FAILED:
 			break;

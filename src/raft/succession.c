@@ -23,12 +23,6 @@
 /* ... or this part of the span between the two timeouts, if that is less. */
 #define RANKED_PERCENT_OF_SPAN	60
 
-/*
- * A standby that lacks less than this is in step: about what a busy primary
- * writes from one heartbeat to the next, a segment of WAL.
- */
-#define IN_STEP_BYTES			(UINT64_C(16) << 20)
-
 /* Replay backlogs count in whole steps: milliseconds of replay change no rank. */
 #define BACKLOG_STEP_BYTES		(UINT32_C(1) << 20)
 
@@ -49,7 +43,8 @@ succession_is_eligible(const RaftNode *node, int32_t peer_id)
 
 	return peer_id != node->config.node_id && succession_is_fresh(node, peer) &&
 		peer->standing == RAFT_MEMBER && !peer->abstains && peer->priority > 0 &&
-		(!node->config.failover || peer->data_state == RAFT_DATA_STANDBY);
+		(!node->config.failover || peer->data_state == RAFT_DATA_STANDBY) &&
+		exchange_role(node, peer_id) == RAFT_NODE_VOTER && exchange_has_own_stamp(node, &peer->stamp);
 }
 
 /* Then nobody has a reason to refuse it, and nobody has to be rewound. */
@@ -66,7 +61,7 @@ succession_is_in_step(const RaftNode *node, int32_t peer_id)
 {
 	RaftPosition reached = node->peers[peer_id].position;
 
-	reached.lsn += IN_STEP_BYTES;
+	reached.lsn += RAFT_IN_STEP_BYTES;
 	return raft_compare_positions(&reached, &node->data.position) >= 0;
 }
 
@@ -97,13 +92,15 @@ comes_before(const RaftNode *node, int32_t one_id, int32_t other_id)
 	return order != 0 ? order > 0 : one_id < other_id;
 }
 
-/* Who is to follow the leader, or RAFT_NO_NODE. */
+/* Who is to follow the leader, or RAFT_NO_NODE.  During a pause an operator says that. */
 int32_t
 succession_first(const RaftNode *node)
 {
 	int32_t		first = RAFT_NO_NODE;
 	int32_t		i;
 
+	if (node->wanted.roster.is_paused)
+		return RAFT_NO_NODE;
 	for (i = 0; i < node->config.node_count; i++)
 	{
 		if (succession_is_eligible(node, i) &&
@@ -115,13 +112,13 @@ succession_first(const RaftNode *node)
 
 /*
  * The standby with the newest data can win, if need be as a caretaker.  A node
- * with marked data votes for it unless its bound is higher.
+ * with marked data votes for it unless its bound is higher, and a witness does.
  */
 bool
 raft_is_replaceable(const RaftNode *node, const RaftPosition *needed)
 {
 	RaftPosition newest = {0, 0};
-	int32_t		voters = 0;
+	QuorumSet	voters = {{0}};
 
 	if (!lease_is_valid(node) || succession_first(node) == RAFT_NO_NODE)
 		return false;
@@ -130,7 +127,7 @@ raft_is_replaceable(const RaftNode *node, const RaftPosition *needed)
 		const RaftPeer *peer = &node->peers[i];
 
 		if (succession_is_fresh(node, peer) && peer->data_state == RAFT_DATA_STANDBY &&
-			raft_compare_positions(&peer->position, &newest) > 0)
+			exchange_role(node, i) == RAFT_NODE_VOTER && raft_compare_positions(&peer->position, &newest) > 0)
 			newest = peer->position;
 	}
 	for (int32_t i = 0; i < node->config.node_count; i++)
@@ -138,11 +135,12 @@ raft_is_replaceable(const RaftNode *node, const RaftPosition *needed)
 		const RaftPeer *peer = &node->peers[i];
 
 		if (succession_is_fresh(node, peer) && peer->standing == RAFT_MEMBER &&
-			!peer->abstains && raft_is_known(&peer->position) &&
-			raft_compare_positions(&peer->position, &newest) <= 0)
-			voters++;
+			!peer->abstains &&
+			(exchange_role(node, i) == RAFT_NODE_WITNESS ||
+			 (raft_is_known(&peer->position) && raft_compare_positions(&peer->position, &newest) <= 0)))
+			quorum_set_add(&voters, i);
 	}
-	return voters >= quorum_size(node->config.node_count) &&
+	return exchange_is_majority(node, &voters) &&
 		raft_compare_positions(&newest, needed) >= 0;
 }
 

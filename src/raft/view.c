@@ -12,6 +12,9 @@
 void
 raft_view(const RaftNode *node, RaftView *view)
 {
+	const RaftRoster *roster = &node->durable.roster;
+	const RaftMember *self = &roster->members[node->config.node_id];
+
 	memset(view, 0, sizeof(RaftView));
 	view->role = node->role;
 	view->role_reason = node->role_reason;
@@ -37,7 +40,7 @@ raft_view(const RaftNode *node, RaftView *view)
 	view->awaits_successor = node->awaits_successor;
 	view->storage_failed = node->storage_failed;
 	view->forget_at_ns = node->forget_at_ns;
-	view->quorum = quorum_size(node->config.node_count);
+	view->quorum = roster_majority(roster).needed;
 	view->granted_count = quorum_set_count(&node->granted_by);
 	view->recover_at_ns = membership_recover_at_ns(node);
 	view->rank = node->rank;
@@ -54,6 +57,15 @@ raft_view(const RaftNode *node, RaftView *view)
 		view->promised_to = node->promise_leader;
 		view->promised_until_ns = node->promise_until_ns;
 	}
+	view->cluster_id = roster->cluster_id;
+	view->stamp = roster->stamp;
+	view->node_count = roster->count;
+	view->is_paused = roster->is_paused;
+	view->incarnation = node->durable.incarnation;
+	view->node_role = self->incarnation == view->incarnation ? self->role : RAFT_NODE_NONE;
+	view->change = node->change.phase;
+	view->outcome = node->change.outcome;
+	view->commit_epoch = node->change.commit_epoch;
 	view->data = node->data;
 	view->data_mark = node->durable.data_mark;
 	view->confirms = primary_allegiance(node);
@@ -107,8 +119,20 @@ raft_peer_view(const RaftNode *node, int32_t peer_id, RaftPeerView *view)
 	view->differs = peer->last_heard_ns != 0 &&
 		(peer->data_state != RAFT_DATA_NONE) != node->config.failover;
 	view->is_other_database = peer->last_heard_ns != 0 && node->config.failover &&
-		!view->differs && peer->database != node->config.database;
+		!view->differs && !node->config.is_witness && !peer->is_witness &&
+		peer->database != node->config.database;
+	view->node_role = peer_id != node->config.node_id && peer->last_heard_ns == 0 ?
+		roster_role(&node->wanted.roster, peer_id) : exchange_role(node, peer_id);
+	view->stamp = peer->stamp;
+	view->incarnation = peer->incarnation;
+	view->is_witness = peer->is_witness;
 	return true;
+}
+
+const RaftRoster *
+raft_roster(const RaftNode *node)
+{
+	return &node->durable.roster;
 }
 
 const RaftCounters *

@@ -72,6 +72,7 @@ init_state(SharedState *state)
 	pg_atomic_init_u32(&state->waiting_writers, 0);
 	pg_atomic_init_u64(&state->addresses_changes, 0);
 	ConditionVariableInit(&state->changed);
+	change_init(&state->members.changes);
 
 	control_slot_init(&state->control, &locks[1].lock);
 	counters_init(&state->receiver, &state->ticker, &state->sender,
@@ -164,10 +165,15 @@ shared_state_unlock(void)
 bool
 shared_state_read(PublishedState *copy)
 {
+	size_t		size;
+
 	shared_state_lock_shared();
-	memcpy(copy, &shared_state->published,
-		   offsetof(PublishedState, peers) + config_peers.count * sizeof(RaftPeerView));
+	size = offsetof(PublishedState, peers) + members_count() * sizeof(RaftPeerView);
+	memcpy(copy, &shared_state->published, size);
 	shared_state_unlock();
+
+	/* A node may be added before the caller looks at the peers. */
+	memset((char *) copy + size, 0, sizeof(*copy) - size);
 	return copy->valid;
 }
 

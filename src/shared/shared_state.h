@@ -11,6 +11,7 @@
  *	addresses			launcher		lock, exclusive	lock, shared
  *	lifecycle, failover_notes	see lifecycle.h: lock, exclusive; shared
  *	ticker_latch		ticker			none			none: a pointer
+ *	members				see members.h, lock-free
  *	lease				see lease_cell.h, lock-free
  *	workers				each its own	atomics			atomics
  *	receiver, ticker, sender	each worker its own, atomics; maxima are set to 0
@@ -41,6 +42,7 @@
 #include "shared/history.h"
 #include "shared/lease_cell.h"
 #include "shared/lifecycle.h"
+#include "shared/members.h"
 #include "shared/published_state.h"
 #include "shared/statistics.h"
 #include "storage/lwlock.h"
@@ -91,6 +93,7 @@ typedef struct SharedState
 								 * term, standing or lease changes, or the
 								 * life cycle's state */
 	PublishedState published;
+	SharedMembers members;
 	ControlSlot control;
 
 	ReceiverCounters receiver;

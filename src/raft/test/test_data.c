@@ -121,37 +121,49 @@ test_copies_make_a_majority_with_the_primary(void **state)
 	}
 }
 
+/* On node 0 of so many voters. */
+static uint64_t
+committed_lsn(const RaftReport *reports, int32_t count, int32_t node_count, uint64_t own_lsn, uint64_t flushed_lsn)
+{
+	RaftRoster	roster = {0};
+	RaftCommitRule rule;
+
+	roster_from_setting(&roster, node_count);
+	raft_commit_rule_of(&roster, 0, &rule);
+	return raft_committed_lsn(reports, count, &rule, own_lsn, flushed_lsn);
+}
+
 static void
 test_commits_need_copies_on_different_nodes(void **state)
 {
-	RaftReport	reports[] = {{1, 1, 50}, {2, 2, 40}, {3, 3, 30}};
-	RaftReport	twice[] = {{1, 1, 50}, {1, 4, 45}, {2, 2, 20}};
-	RaftReport	broken[] = {{1, 1, 50}, {1, 4, 10}, {2, 2, 20}};
+	RaftReport	reports[] = {{1, 1, 50, 0}, {2, 2, 40, 0}, {3, 3, 30, 0}};
+	RaftReport	twice[] = {{1, 1, 50, 0}, {1, 4, 45, 0}, {2, 2, 20, 0}};
+	RaftReport	broken[] = {{1, 1, 50, 0}, {1, 4, 10, 0}, {2, 2, 20, 0}};
 
 	(void) state;
-	assert_int_equal(raft_committed_lsn(reports, 3, 5, 5, 60), 40);
-	assert_int_equal(raft_committed_lsn(reports, 3, 3, 5, 60), 50);
-	assert_int_equal(raft_committed_lsn(reports, 1, 5, 5, 60), 0);
+	assert_int_equal(committed_lsn(reports, 3, 5, 5, 60), 40);
+	assert_int_equal(committed_lsn(reports, 3, 3, 5, 60), 50);
+	assert_int_equal(committed_lsn(reports, 1, 5, 5, 60), 0);
 
 	/* Two connections are one node, and the newer one tells the truth. */
-	assert_int_equal(raft_committed_lsn(twice, 3, 5, 5, 60), 20);
-	assert_int_equal(raft_committed_lsn(broken, 3, 3, 5, 60), 20);
+	assert_int_equal(committed_lsn(twice, 3, 5, 5, 60), 20);
+	assert_int_equal(committed_lsn(broken, 3, 3, 5, 60), 20);
 
 	/* Not what the primary itself may lose; alone it needs nobody. */
-	assert_int_equal(raft_committed_lsn(reports, 3, 3, 5, 45), 45);
-	assert_int_equal(raft_committed_lsn(NULL, 0, 1, 5, 45), 45);
+	assert_int_equal(committed_lsn(reports, 3, 3, 5, 45), 45);
+	assert_int_equal(committed_lsn(NULL, 0, 1, 5, 45), 45);
 }
 
 /* Raft paper, 5.4.2: what was inherited is committed with something of one's own. */
 static void
 test_inherited_records_alone_are_not_committed(void **state)
 {
-	RaftReport	reports[] = {{1, 1, 50}};
+	RaftReport	reports[] = {{1, 1, 50, 0}};
 
 	(void) state;
-	assert_int_equal(raft_committed_lsn(reports, 1, 3, 51, 60), 0);
-	assert_int_equal(raft_committed_lsn(reports, 1, 3, 50, 60), 50);
-	assert_int_equal(raft_committed_lsn(reports, 1, 3, 0, 60), 0);
+	assert_int_equal(committed_lsn(reports, 1, 3, 51, 60), 0);
+	assert_int_equal(committed_lsn(reports, 1, 3, 50, 60), 50);
+	assert_int_equal(committed_lsn(reports, 1, 3, 0, 60), 0);
 }
 
 int

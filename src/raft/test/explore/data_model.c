@@ -286,7 +286,9 @@ static bool
 commit(DataCluster *cluster, int32_t id, const ExploreBounds *bounds, const char **broken)
 {
 	DataNode   *node = &cluster->node[id];
-	RaftReport	reports[DATA_MAX_NODES];
+	static RaftRoster roster;
+	static RaftCommitRule rule;
+	RaftReport	reports[DATA_MAX_NODES] = {{0}};
 	uint64_t	own_lsn = 0;
 	uint64_t	committed;
 	bool		is_news = false;
@@ -303,7 +305,13 @@ commit(DataCluster *cluster, int32_t id, const ExploreBounds *bounds, const char
 	}
 	for (i = node->length; i > 0 && timeline_of(node->log[i - 1]) == node->term; i--)
 		own_lsn = (uint64_t) i + 1;
-	committed = raft_committed_lsn(reports, count, bounds->node_count, own_lsn,
+	if (roster.count != bounds->node_count)
+	{
+		roster_from_setting(&roster, bounds->node_count);
+		raft_commit_rule_of(&roster, id, &rule);
+	}
+	rule.primary = id;
+	committed = raft_committed_lsn(reports, count, &rule, own_lsn,
 								   end_of(node).lsn);
 	if (committed < 2 || committed > 1 + DATA_MAX_RECORDS)
 		return false;

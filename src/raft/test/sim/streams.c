@@ -100,8 +100,12 @@ uint64_t
 streams_committed_lsn(const World *world, const Host *host)
 {
 	const Database *database = &host->database;
+	RaftRoster	roster;
+	RaftCommitRule rule;
 
-	return raft_committed_lsn(database->reports, database->report_count, world->count,
+	roster_from_setting(&roster, world->count);
+	raft_commit_rule_of(&roster, host->id, &rule);
+	return raft_committed_lsn(database->reports, database->report_count, &rule,
 							  database->own == 0 ? 0 : world->records[database->own].lsn,
 							  world->records[database->flushed].lsn);
 }

@@ -1,0 +1,35 @@
+/*-------------------------------------------------------------------------
+ *
+ * member_book.h
+ *		Keeps the addresses that the core's rosters name by their digests.
+ *
+ * A roster that the core writes has its addresses from the last one, from one that was
+ * received, or from an operator's request.  For the ticker alone.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_MEMBER_BOOK_H
+#define PG_LEADER_MEMBER_BOOK_H
+
+#include "member_list.h"
+#include "pipeline/drive.h"
+
+/* At the ticker's start: the list that it has loaded, or the setting's. */
+extern void member_book_begin(const MemberList *list);
+
+/*
+ * Returns the digest for a request.  Only the last address is kept, so do not call this
+ * while a request is pending.
+ */
+extern uint64 member_book_propose(const PeerName *address);
+
+/* Feed a list that another node has sent; the caller then carries out what follows. */
+extern RaftResult member_book_offer(Drive *drive, const MemberList *list);
+
+/* That roster with its addresses; valid until the next call. */
+extern const MemberList *member_book_complete(const RaftRoster *roster);
+
+/* If the core's durable roster has changed, show it to all processes, and say so. */
+extern bool member_book_publish(const RaftNode *node);
+
+#endif							/* PG_LEADER_MEMBER_BOOK_H */

@@ -1,0 +1,104 @@
+/*-------------------------------------------------------------------------
+ *
+ * roster.h
+ *		The membership of a cluster as a value, and the quorums that follow from it.
+ *
+ * Every node stores a roster, and only a leader changes it.  Users read
+ * "membership" for it.  docs/correctness.md, "Membership changes", has the rules.
+ *
+ * A roster of version 0 is not stored.  It stands for pg_leader.cluster: all nodes
+ * are voters of incarnation 0, and it never changes.
+ *
+ * Pure functions of their arguments.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef RAFT_ROSTER_H
+#define RAFT_ROSTER_H
+
+#include "quorum.h"
+
+/* Ordered by how much a node counts; values are part of the stored format. */
+typedef enum RaftNodeRole
+{
+	RAFT_NODE_NONE = 0,			/* removed, or the ID is unused */
+	RAFT_NODE_LEARNER,			/* follows the leader, and counts for nothing */
+	RAFT_NODE_WITNESS,			/* counts for elections and leases */
+	RAFT_NODE_VOTER				/* also counts for commits, and may lead */
+} RaftNodeRole;
+
+/* Rosters are ordered by term, then by version. */
+typedef struct RaftStamp
+{
+	uint64_t	term;			/* of the last leader that has stamped it */
+	uint64_t	changed_term;	/* in which this version was made; with the
+								 * version, it identifies the contents */
+	uint32_t	version;		/* grows with each change of the contents */
+	int32_t		author;			/* the leader of "term"; 0 with version 0 */
+} RaftStamp;
+
+typedef struct RaftMember
+{
+	uint64_t	incarnation;	/* identifies the node's state; a node with
+								 * another one counts for nothing */
+	uint64_t	address;		/* the caller's digest of it; 0: none.  A
+								 * removed node keeps it, so that it can be
+								 * told of its removal */
+	RaftNodeRole role;
+	RaftNodeRole wanted;		/* never below "role" */
+} RaftMember;
+
+typedef struct RaftRoster
+{
+	uint64_t	cluster_id;		/* random, or the fingerprint of the setting */
+	RaftStamp	stamp;
+	int32_t		count;			/* IDs from here on are unused, and all zero;
+								 * 0: this node knows no cluster */
+	int32_t		min_copies;		/* commits wait for so many voters, at least */
+	bool		is_paused;
+	RaftMember	members[RAFT_MAX_NODES];
+} RaftRoster;
+
+/* Give it the roles of a setting with so many nodes; ID and addresses stay. */
+extern void roster_from_setting(RaftRoster *roster, int32_t node_count);
+
+extern bool roster_is_stored(const RaftRoster *roster);
+
+/* Could a leader have made it? */
+extern bool roster_is_valid(const RaftRoster *roster);
+
+/* Below, at or above 0 as "one" is older than, as old as or newer than "other". */
+extern int	roster_compare_stamps(const RaftStamp *one, const RaftStamp *other);
+
+/* Do rosters with these stamps differ in nothing else? */
+extern bool roster_same_contents(const RaftStamp *one, const RaftStamp *other);
+
+/* RAFT_NODE_NONE for any ID that is out of range. */
+extern RaftNodeRole roster_role(const RaftRoster *roster, int32_t node_id);
+
+/* How many nodes have that role, or are to have it. */
+extern int32_t roster_count_role(const RaftRoster *roster, RaftNodeRole role);
+extern int32_t roster_count_wanted(const RaftRoster *roster, RaftNodeRole role);
+
+/* Who elects a leader, and grants its lease: a majority of voters and witnesses. */
+extern Quorum roster_majority(const RaftRoster *roster);
+
+/*
+ * Who must have a record so that no election can lose it: as many voters as make a
+ * majority, or all of them if they are fewer.
+ */
+extern Quorum roster_safe_copies(const RaftRoster *roster);
+
+/* Who must have a record for a commit: the same, but min_copies at least. */
+extern Quorum roster_copies(const RaftRoster *roster);
+
+/* The member with that address, or RAFT_NO_NODE; removed nodes are not found. */
+extern int32_t roster_find_address(const RaftRoster *roster, uint64_t address);
+
+/* The ID for a new node with that address, or RAFT_NO_NODE if all are taken. */
+extern int32_t roster_free_id(const RaftRoster *roster, uint64_t address);
+
+/* "voter", "witness", "replica", "removed"; constant. */
+extern const char *roster_role_name(RaftNodeRole role);
+
+#endif							/* RAFT_ROSTER_H */

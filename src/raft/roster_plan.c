@@ -1,0 +1,344 @@
+/*-------------------------------------------------------------------------
+ *
+ * roster_plan.c
+ *		Which roster comes next: what an operator asks for, and what the leader does by
+ *		itself to give each node its wanted role.
+ *
+ * In one change at most one node begins or ceases to count for majorities, so that old
+ * and new ones meet.  Any number may change between voter and witness.  The leader
+ * stays a voter.  Safety rests on nothing else in this file.
+ *
+ * An operator's request lowers a role at once or fails, so that it does not take effect
+ * by surprise later.  It raises only the wanted role.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "raft_node.h"
+
+/* ----------
+ * Who confirms
+ * ----------
+ */
+
+/* The predecessor has been silent for long enough, or has said that it is leaving. */
+void
+plan_begin_leadership(RaftNode *node)
+{
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		node->peers[i].confirmed_lsn = 0;
+		node->peers[i].confirming_until_ns = i == node->wanted.roster.stamp.author ? 0 :
+			node->now_ns + node->config.timings.election_timeout_min_ns;
+	}
+}
+
+/* Before the promotion there is nothing to confirm. */
+void
+plan_note_ack(RaftNode *node, const RaftMessage *ack)
+{
+	RaftPeer   *peer = &node->peers[ack->from];
+	bool		confirms = ack->data_state == RAFT_DATA_STANDBY;
+
+	if (change_is_promoted(node))
+		confirms = ack->confirmed_lsn > peer->confirmed_lsn || ack->confirmed_lsn >= node->data.position.lsn;
+	if (confirms)
+		peer->confirming_until_ns = node->now_ns + node->config.timings.election_timeout_min_ns;
+	if (peer->confirmed_lsn < ack->confirmed_lsn)
+		peer->confirmed_lsn = ack->confirmed_lsn;
+}
+
+static bool
+is_confirming(const RaftNode *node, int32_t node_id)
+{
+	return node_id == node->config.node_id || node->now_ns < node->peers[node_id].confirming_until_ns;
+}
+
+/* ----------
+ * The leader's own changes
+ * ----------
+ */
+
+/* Only witnesses that the operator has asked for let a cluster keep fewer copies. */
+static int32_t
+least_voters(const RaftRoster *roster)
+{
+	int32_t		least = roster_majority(roster).needed;
+
+	for (int32_t i = 0; i < roster->count; i++)
+		least -= roster->members[i].role == RAFT_NODE_WITNESS && roster->members[i].wanted == RAFT_NODE_WITNESS;
+	return least > roster->min_copies ? least : roster->min_copies;
+}
+
+/* If too few voters confirm for a commit, the silent ones become witnesses. */
+static bool
+leave_silent_behind(const RaftNode *node, RaftRoster *next)
+{
+	const RaftRoster *roster = &node->wanted.roster;
+	int32_t		confirming = 0;
+
+	if (!node->config.failover)
+		return false;
+	for (int32_t i = 0; i < roster->count; i++)
+		confirming += roster->members[i].role == RAFT_NODE_VOTER && is_confirming(node, i);
+	if (confirming >= roster_safe_copies(roster).needed || confirming < least_voters(roster))
+		return false;
+	*next = *roster;
+	for (int32_t i = 0; i < roster->count; i++)
+	{
+		if (roster->members[i].role == RAFT_NODE_VOTER && !is_confirming(node, i))
+			next->members[i].role = RAFT_NODE_WITNESS;
+	}
+	return true;
+}
+
+/* A new incarnation takes the place of the former one, as a learner. */
+static bool
+enter_incarnation(const RaftNode *node, RaftRoster *next)
+{
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		const RaftPeer *peer = &node->peers[i];
+
+		if (!exchange_is_peer(node, i) || exchange_role(node, i) != RAFT_NODE_NONE ||
+			peer->standing != RAFT_MEMBER || !exchange_has_own_stamp(node, &peer->stamp) ||
+			node->now_ns - peer->last_heard_ns >= node->config.timings.election_timeout_min_ns)
+			continue;
+		*next = node->wanted.roster;
+		next->members[i].incarnation = peer->incarnation;
+		next->members[i].role = RAFT_NODE_LEARNER;
+		return true;
+	}
+	return false;
+}
+
+static bool
+is_ready(const RaftNode *node, int32_t peer_id)
+{
+	const RaftMember *member = &node->wanted.roster.members[peer_id];
+	const RaftPeer *peer = &node->peers[peer_id];
+
+	if (member->role == member->wanted || exchange_role(node, peer_id) == RAFT_NODE_NONE ||
+		!succession_is_fresh(node, peer) || !exchange_has_own_stamp(node, &peer->stamp))
+		return false;
+	return !node->config.failover || member->wanted != RAFT_NODE_VOTER ||
+		(peer->data_state == RAFT_DATA_STANDBY && is_confirming(node, peer_id) && peer->confirmed_lsn != 0 &&
+		 peer->confirmed_lsn + RAFT_IN_STEP_BYTES >= node->data.position.lsn);
+}
+
+/*
+ * Two nodes need each other, and so are less available than one.  The second waits for
+ * a third, unless min_copies asks for it.
+ */
+static bool
+raise_roles(const RaftNode *node, RaftRoster *next)
+{
+	const RaftRoster *roster = &node->wanted.roster;
+	int32_t		learner = RAFT_NO_NODE;
+	int32_t		learners = 0;
+	bool		has_witness = false;
+
+	for (int32_t i = 0; i < roster->count; i++)
+	{
+		if (!is_ready(node, i))
+			continue;
+		if (roster->members[i].role == RAFT_NODE_WITNESS)
+			has_witness = true;
+		else if (learners++ == 0 || roster->members[i].wanted > roster->members[learner].wanted)
+			learner = i;
+	}
+	if (!has_witness &&
+		learners < (roster_majority(roster).needed == 1 && roster->min_copies == 1 ? 2 : 1))
+		return false;
+
+	*next = *roster;
+	for (int32_t i = 0; i < roster->count; i++)
+	{
+		if (has_witness ? roster->members[i].role == RAFT_NODE_WITNESS && is_ready(node, i) : i == learner)
+			next->members[i].role = roster->members[i].wanted;
+	}
+	return true;
+}
+
+bool
+plan_next(const RaftNode *node, RaftRoster *next)
+{
+	if (node->is_resuming && node->wanted.roster.is_paused)
+	{
+		*next = node->wanted.roster;
+		next->is_paused = false;
+		return true;
+	}
+	if (leave_silent_behind(node, next))
+		return true;
+	return node->now_ns >= node->change.retry_ns &&
+		(enter_incarnation(node, next) || raise_roles(node, next));
+}
+
+/* ----------
+ * Requests
+ * ----------
+ */
+
+bool
+plan_is_valid(const RaftRequest *request)
+{
+	bool		has_node = request->node_id >= 0 && request->node_id < RAFT_MAX_NODES &&
+	(int) request->role >= RAFT_NODE_NONE && request->role <= RAFT_NODE_VOTER;
+
+	switch (request->kind)
+	{
+		case RAFT_REQUEST_FOUND:
+		case RAFT_REQUEST_FORCE:
+			return request->address != 0;
+		case RAFT_REQUEST_ADD:
+			return has_node && request->role != RAFT_NODE_NONE && request->address != 0;
+		case RAFT_REQUEST_ALTER:
+			return has_node;
+		case RAFT_REQUEST_MIN_COPIES:
+			return request->min_copies >= 1 && request->min_copies <= RAFT_MAX_NODES;
+		case RAFT_REQUEST_STORE:
+		case RAFT_REQUEST_PAUSE:
+		case RAFT_REQUEST_RESUME:
+			return true;
+	}
+	return false;
+}
+
+/* A node that moves is out of reach until it runs at its new address. */
+static bool
+can_do_without(const RaftNode *node, int32_t peer_id)
+{
+	QuorumSet	others = {{0}};
+
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		if (i == node->config.node_id || (i != peer_id && succession_is_fresh(node, &node->peers[i])))
+			quorum_set_add(&others, i);
+	}
+	return exchange_is_majority(node, &others);
+}
+
+static const char *
+node_objection(const RaftNode *node, const RaftRequest *request)
+{
+	const RaftRoster *roster = &node->wanted.roster;
+	const RaftMember *member = &roster->members[request->node_id];
+	bool		moves = request->address != 0 && request->address != member->address;
+	bool		is_self = request->node_id == node->config.node_id;
+
+	if (request->kind == RAFT_REQUEST_ADD && member->role != RAFT_NODE_NONE)
+		return "The node ID is in use.";
+	if (request->kind == RAFT_REQUEST_ALTER && member->role == RAFT_NODE_NONE)
+		return "There is no such node.";
+	if ((moves || request->kind == RAFT_REQUEST_ADD) &&
+		roster_find_address(roster, request->address) != RAFT_NO_NODE)
+		return "Another node has that address.";
+	if (is_self && (request->role != RAFT_NODE_VOTER || (moves && roster_majority(roster).needed > 1)))
+		return "The node is the leader.";
+	if (moves && member->role >= RAFT_NODE_WITNESS && !can_do_without(node, request->node_id))
+		return "No majority would be left while the node moves.";
+	if (member->wanted == RAFT_NODE_VOTER && request->role != RAFT_NODE_VOTER &&
+		roster_count_wanted(roster, RAFT_NODE_VOTER) <= roster->min_copies)
+		return "There would be fewer voters than min_copies.";
+	if (request->kind == RAFT_REQUEST_ALTER && request->role == RAFT_NODE_VOTER && !moves &&
+		member->wanted != RAFT_NODE_VOTER && node->peers[request->node_id].is_witness)
+		return "The node has no data.";
+	return NULL;
+}
+
+const char *
+raft_objection(const RaftNode *node, const RaftRequest *request)
+{
+	const RaftRoster *roster = &node->wanted.roster;
+
+	if (request->kind == RAFT_REQUEST_FOUND || request->kind == RAFT_REQUEST_FORCE)
+		return exchange_birth_objection(node, request);
+	if (!roster_is_stored(roster))
+		return request->kind == RAFT_REQUEST_STORE ? NULL : "The membership is not stored yet.";
+	if (request->kind == RAFT_REQUEST_MIN_COPIES &&
+		request->min_copies > roster_count_wanted(roster, RAFT_NODE_VOTER))
+		return "There would be fewer voters than min_copies.";
+	if (request->kind == RAFT_REQUEST_ADD || request->kind == RAFT_REQUEST_ALTER)
+		return node_objection(node, request);
+	return NULL;
+}
+
+/* Returns whether the request changes anything. */
+static bool
+apply_request(const RaftRequest *request, RaftRoster *next)
+{
+	RaftMember *member;
+	RaftMember	before;
+	bool		was_paused = next->is_paused;
+	int32_t		min_copies = next->min_copies;
+
+	switch (request->kind)
+	{
+		case RAFT_REQUEST_PAUSE:
+		case RAFT_REQUEST_RESUME:
+			next->is_paused = request->kind == RAFT_REQUEST_PAUSE;
+			return next->is_paused != was_paused;
+		case RAFT_REQUEST_MIN_COPIES:
+			next->min_copies = request->min_copies;
+			return next->min_copies != min_copies;
+		case RAFT_REQUEST_ADD:
+		case RAFT_REQUEST_ALTER:
+			break;
+		default:
+			return !roster_is_stored(next);
+	}
+
+	member = &next->members[request->node_id];
+	before = *member;
+	if (next->count <= request->node_id)
+		next->count = request->node_id + 1;
+	if (request->address != 0)
+		member->address = request->address;
+	member->wanted = request->role;
+	if (request->kind == RAFT_REQUEST_ADD)
+		member->role = RAFT_NODE_LEARNER;
+	else if (member->role > member->wanted)
+		member->role = member->wanted;
+	return member->address != before.address || member->wanted != before.wanted;
+}
+
+/* Without a leader nobody could store the end of the pause, so this node campaigns. */
+static RaftResult
+resume_without_leader(RaftNode *node)
+{
+	if (!node->wanted.roster.is_paused || node->leader_id != RAFT_NO_NODE ||
+		exchange_role(node, node->config.node_id) != RAFT_NODE_VOTER)
+		return RAFT_NOT_LEADER;
+	node->is_resuming = true;
+	if (node->role == RAFT_FOLLOWER)
+		node->election_deadline_ns = node->now_ns;
+	return RAFT_BUSY;
+}
+
+RaftResult
+plan_request(RaftNode *node, const RaftRequest *request)
+{
+	bool		is_birth = request->kind == RAFT_REQUEST_FOUND || request->kind == RAFT_REQUEST_FORCE;
+
+	if (!is_birth && node->role != RAFT_LEADER)
+		return request->kind == RAFT_REQUEST_RESUME ? resume_without_leader(node) : RAFT_NOT_LEADER;
+	if (raft_objection(node, request) != NULL)
+		return RAFT_REFUSED;
+	if (is_birth)
+	{
+		exchange_found(node, request);
+		return RAFT_OK;
+	}
+	if (!change_may_begin(node))
+		return RAFT_BUSY;
+
+	node->change.other = node->wanted.roster;
+	if (!apply_request(request, &node->change.other))
+		node->change.outcome = RAFT_OUTCOME_DONE;
+	else if (change_begin(node))
+		node->change.outcome = RAFT_OUTCOME_PENDING;
+	else
+		return RAFT_BUSY;
+	change_advance(node);
+	return RAFT_OK;
+}

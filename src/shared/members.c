@@ -1,0 +1,50 @@
+/*-------------------------------------------------------------------------
+ *
+ * members.c
+ *		The membership of the cluster, for every process of the server.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "config.h"
+#include "shared/members.h"
+#include "shared/shared_state.h"
+
+static MemberList copy;
+static uint64 copy_changes = 0;
+
+const MemberList *
+members_current(void)
+{
+	static MemberList fresh;
+	SharedMembers *shared = shared_state != NULL ? &shared_state->members : NULL;
+	uint64		changes = shared != NULL ? pg_atomic_read_u64(&shared->changes.value) : 0;
+
+	if (changes != copy_changes && changes != 0 &&
+		change_try_copy(&shared->changes, &fresh, &shared->list, sizeof(fresh)))
+	{
+		copy = fresh;
+		copy_changes = changes;
+	}
+	if (copy_changes == 0 && copy.roster.count != config_peers.count)
+		member_list_from_setting(&copy, &config_peers, config_fingerprint);
+	return &copy;
+}
+
+uint64
+members_changes(void)
+{
+	(void) members_current();
+	return copy_changes;
+}
+
+void
+members_publish(const MemberList *list)
+{
+	SharedMembers *shared = &shared_state->members;
+
+	change_begin(&shared->changes);
+	shared->list = *list;
+	change_end(&shared->changes);
+}

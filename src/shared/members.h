@@ -1,0 +1,57 @@
+/*-------------------------------------------------------------------------
+ *
+ * members.h
+ *		The membership of the cluster, for every process of the server.
+ *
+ * It is the node's stored membership, or else what pg_leader.cluster stands for.  Node IDs
+ * may have gaps, and there may be no nodes at all: see raft/roster.h.
+ *
+ * The ticker is the only writer.  Readers take no lock, so the postmaster may be one.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_MEMBERS_H
+#define PG_LEADER_MEMBERS_H
+
+#include "member_list.h"
+#include "shared/change_count.h"
+
+typedef struct SharedMembers
+{
+	ChangeCount changes;		/* 0: nothing was published */
+	MemberList	list;
+} SharedMembers;
+
+/*
+ * This process's copy, brought up to date; each call may change it.  If the writer is
+ * at work, the copy stays as it is for now.
+ */
+extern const MemberList *members_current(void);
+
+/* Changes whenever members_current() gives something else. */
+extern uint64 members_changes(void);
+
+extern void members_publish(const MemberList *list);
+
+/* IDs from here on are unused. */
+static inline int
+members_count(void)
+{
+	return members_current()->roster.count;
+}
+
+/* RAFT_NODE_NONE for an ID that is no member's. */
+static inline RaftNodeRole
+members_role(int32 node_id)
+{
+	return roster_role(&members_current()->roster, node_id);
+}
+
+/* For any ID below RAFT_MAX_NODES; the host is empty if there is none. */
+static inline const PeerName *
+members_address(int32 node_id)
+{
+	return &members_current()->addresses[node_id];
+}
+
+#endif							/* PG_LEADER_MEMBERS_H */
