@@ -14,7 +14,7 @@ CFLAGS := -std=gnu99 -g -O2 $(SANITIZE) -I$(SOURCE) \
 	-Wall -Wextra -Wdeclaration-after-statement -Wno-override-init \
 	$(if $(filter-out 0,$(WERROR)),-Werror)
 
-SOURCES := $(sort $(wildcard $(SOURCE)/raft/*.c $(SOURCE)/raft/test/explore/*.c))
+SOURCES := $(sort $(wildcard $(SOURCE)/raft/*.c $(SOURCE)/raft/test/explore/*.c) $(SOURCE)/raft/test/small_cluster.c)
 OBJS := $(SOURCES:$(SOURCE)/%.c=$(BUILD)/%.o)
 
 $(BUILD)/explore: $(OBJS)

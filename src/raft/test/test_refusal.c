@@ -83,7 +83,8 @@ test_every_reason_to_refuse_counts(void **state)
 
 		/* These end, and the voter is asked again. */
 		if (refusal == RAFT_REFUSAL_PROMISED || refusal == RAFT_REFUSAL_SILENT ||
-			refusal == RAFT_REFUSAL_DATA || refusal == RAFT_REFUSAL_PRIMARY)
+			refusal == RAFT_REFUSAL_DATA || refusal == RAFT_REFUSAL_PRIMARY ||
+			refusal == RAFT_REFUSAL_MEMBERSHIP)
 			continue;
 		core_start_member(&core, 0, 3, 5);
 		core_run_until_role(&core, RAFT_PRE_CANDIDATE);

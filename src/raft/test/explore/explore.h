@@ -102,12 +102,18 @@ typedef struct ExploreBounds
 	bool		all_join_late;	/* to join a timeline is a step of its own for
 								 * every node, not for marked ones alone */
 
+	/* A change of membership that is interrupted so often; 0: none. */
+	int			faults;
+	const char *roles;			/* for small_create_stored() */
+	RaftRequest request;
+
 	bool		whole_only;		/* do not check what each node does */
 	bool		keeps_dead;		/* keep dead messages, and check that they are */
 	bool		sends_late;		/* nothing is sent before its turn */
 	uint32_t	max_states;		/* give up there */
 } ExploreBounds;
 
+#define EXPLORE_MAX_FAULTS		4
 #define EXPLORE_ALL				0xffffffffu
 
 typedef struct ExploreHash
@@ -392,5 +398,8 @@ extern void explore_search(const ExploreBounds *bounds, ExploreResult *result);
 
 /* The runs of that set, or the one of that name; NULL: there is none. */
 extern const ExploreBounds *runs_of(const char *set_or_run, int *count);
+
+/* interruptions.c */
+extern void interruptions_search(const ExploreBounds *bounds, ExploreResult *result);
 
 #endif							/* EXPLORE_H */

@@ -31,6 +31,10 @@
 	.name = run_name, .about = words, .node_count = nodes, \
 	.max_term = 1 + (terms), .records = most_records, .max_states = 120000000
 
+#define CHANGE_RUN(run_name, words, nodes, most_faults, first_roles, ...) \
+	.name = run_name, .about = words, .node_count = nodes, .faults = most_faults, \
+	.roles = first_roles, .request = {__VA_ARGS__}
+
 /* One clock, a promise lasts two steps of it. */
 #define WITH_TIME .promise_steps = 2, .promises_bind = true
 
@@ -100,6 +104,32 @@ static const ExploreBounds default_runs[] = {
 	},
 	{
 		DATA_RUN("data-five", "2 terms, 1 record, any restarts", 5, 2, 1),
+	},
+	{
+		CHANGE_RUN("store", "the setting is stored; 3 faults", 3, 3, "",.kind = RAFT_REQUEST_STORE),
+	},
+	{
+		CHANGE_RUN("grow", "a third voter joins, and so the second; 2 faults", 3, 2, "vc",
+				   .kind = RAFT_REQUEST_ADD,.node_id = 2,.role = RAFT_NODE_VOTER),
+	},
+	{
+		CHANGE_RUN("shrink", "one of four voters is removed; 2 faults", 4, 2, "vvvv",
+				   .kind = RAFT_REQUEST_ALTER,.node_id = 1,.role = RAFT_NODE_NONE),
+	},
+	{
+		CHANGE_RUN("witness", "2+1 gets a third voter; 2 faults", 4, 2, "vvw",
+				   .kind = RAFT_REQUEST_ADD,.node_id = 3,.role = RAFT_NODE_VOTER),
+	},
+	{
+		CHANGE_RUN("one-copy", "2+1 keeps one voter; 3 faults", 3, 3, "vvw",
+				   .kind = RAFT_REQUEST_ALTER,.node_id = 1,.role = RAFT_NODE_WITNESS),
+	},
+	{
+		CHANGE_RUN("sites", "2+2+1 loses a voter for good; 2 faults", 5, 2, "vvvvw",
+				   .kind = RAFT_REQUEST_ALTER,.node_id = 1,.role = RAFT_NODE_NONE),
+	},
+	{
+		CHANGE_RUN("pause", "2+1 is paused; 3 faults", 3, 3, "vvw",.kind = RAFT_REQUEST_PAUSE),
 	},
 };
 
@@ -178,6 +208,10 @@ static const ExploreBounds check_runs[] = {
 	{
 		DATA_RUN("tiny-data", "2 terms, 1 record, 1 loses its data", 3, 2, 1),
 		.data_losses = 1,.all_join_late = true,
+	},
+	{
+		CHANGE_RUN("tiny-change", "2+1 gets a third voter; 1 fault", 4, 1, "vvw",
+				   .kind = RAFT_REQUEST_ADD,.node_id = 3,.role = RAFT_NODE_VOTER),
 	},
 };
 

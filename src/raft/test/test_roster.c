@@ -1,0 +1,671 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_roster.c
+ *		Membership changes, witnesses and pause, on small clusters of whole cores.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "small_cluster.h"
+
+enum
+{
+	A, B, C, D, E
+};
+
+#define VIEW(id)			(cluster->nodes[id].view)
+#define assert_roles(id, letters)	assert_string_equal(small_roles(cluster, id), letters)
+
+/* One step after the other, as long as that holds, but for ten seconds at most. */
+#define RUN_WHILE(condition) \
+	do \
+	{ \
+		uint64_t	end_ns = cluster->now_ns + 10000 * SMALL_MS; \
+		while ((condition) && cluster->now_ns < end_ns) \
+			small_step(cluster); \
+		assert_false(condition); \
+	} while (0)
+
+static SmallCluster * cluster;
+
+static int
+check_and_free(void **state)
+{
+	const char *broken = cluster->broken;
+
+	small_free(cluster);
+	if (broken != NULL)
+		print_error("broken: %s\n", broken);
+	return broken != NULL;
+}
+
+static void
+change(RaftRequestKind kind, int32_t subject, RaftNodeRole role)
+{
+	assert_int_equal(small_change(cluster, kind, subject, role), RAFT_OUTCOME_DONE);
+}
+
+static void
+ask(int32_t id, RaftRequestKind kind, int32_t subject, RaftNodeRole role, RaftResult expected)
+{
+	assert_int_equal(small_request(cluster, id, kind, subject, role), expected);
+}
+
+/* What was written before is committed first, if it can be. */
+static void
+assert_no_commits(uint64_t ms)
+{
+	small_run(cluster, 1);
+	assert_false(small_commits(cluster, ms));
+}
+
+/* A message that the sender has made up; returns the last one that it brings about. */
+static const RaftMessage *
+hand_over(RaftMessageType type, int32_t from, int32_t to, uint64_t term, const RaftStamp *stamp)
+{
+	RaftInput	input = {.type = RAFT_INPUT_MESSAGE};
+	RaftMessage *message = &input.of.message;
+
+	message->type = type;
+	message->from = from;
+	message->to = to;
+	message->from_session = cluster->nodes[from].config.session;
+	message->to_session = cluster->nodes[to].config.session;
+	message->term = message->subject_term = term;
+	message->known_leader = RAFT_NO_NODE;
+	message->standing = RAFT_MEMBER;
+	message->data_state = RAFT_DATA_STANDBY;
+	message->position.timeline = term;
+	message->database = 1;
+	message->cluster_id = VIEW(from).cluster_id;
+	message->stamp = *stamp;
+	message->incarnation = VIEW(from).incarnation;
+	message->round = 1;
+	cluster->delivered = cluster->sent;
+	assert_int_equal(small_feed(cluster, to, &input), RAFT_OK);
+	return &cluster->queue[(cluster->sent - 1) % SMALL_QUEUE];
+}
+
+static void
+transfer(int32_t from, int32_t to)
+{
+	RaftInput	input = {.type = RAFT_INPUT_TRANSFER,.of.successor = to};
+
+	RUN_WHILE(VIEW(from).role == RAFT_LEADER && small_feed(cluster, from, &input) != RAFT_OK);
+	RUN_WHILE(small_primary(cluster) != to);
+}
+
+/* ----------
+ * How rosters travel
+ * ----------
+ */
+
+/* Otherwise the witness would refuse the only voter that is left for ever. */
+static void
+test_roster_is_taken_from_anybody(void **state)
+{
+	cluster = small_create_stored("vvw");
+	cluster->loses_rosters = SMALL_BIT(B);
+	change(RAFT_REQUEST_ADD, D, RAFT_NODE_LEARNER);
+	small_crash(cluster, A);
+	cluster->loses_rosters = 0;
+	RUN_WHILE(small_primary(cluster) != B);
+	assert_roles(B, "wvwl");
+}
+
+static void
+test_roster_brings_its_term_and_ends_a_candidacy(void **state)
+{
+	RaftRoster	roster;
+	RaftInput	input = {.type = RAFT_INPUT_ROSTER,.of.roster = &roster};
+
+	cluster = small_create_stored("vvv");
+	small_partition(cluster, SMALL_BIT(B));
+	RUN_WHILE(VIEW(B).role != RAFT_PRE_CANDIDATE);
+	roster = cluster->nodes[A].disk.roster;
+	roster.stamp.version++;
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_OK);
+	assert_int_equal(VIEW(B).role, RAFT_FOLLOWER);
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_DROPPED);
+
+	roster.stamp.term += 3;
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_OK);
+	assert_int_equal(cluster->nodes[B].disk.term, roster.stamp.term);
+
+	/* A primary cannot enter it. */
+	assert_int_equal(small_feed(cluster, A, &input), RAFT_DROPPED);
+	assert_true(VIEW(A).must_stop);
+
+	roster.stamp.term++;
+	roster.cluster_id++;
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_DROPPED);
+	roster.members[A].role = RAFT_NODE_WITNESS;
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_INVALID);
+}
+
+static void
+test_votes_need_the_same_stamp(void **state)
+{
+	RaftStamp	stamp;
+
+	cluster = small_create_stored("vvvl");
+	small_partition(cluster, SMALL_BIT(B));
+	small_run(cluster, 1000);
+	stamp = VIEW(B).stamp;
+	assert_int_equal(hand_over(RAFT_MESSAGE_VOTE, D, B, 9, &stamp)->refusal, RAFT_REFUSAL_MEMBERSHIP);
+	stamp.version++;
+	assert_int_equal(hand_over(RAFT_MESSAGE_VOTE, C, B, 9, &stamp)->refusal, RAFT_REFUSAL_MEMBERSHIP);
+	stamp.version -= 2;
+	assert_int_equal(hand_over(RAFT_MESSAGE_VOTE, C, B, 9, &stamp)->refusal, RAFT_REFUSAL_MEMBERSHIP);
+	assert_int_not_equal(VIEW(B).term, 9);
+	(void) hand_over(RAFT_MESSAGE_VOTE, C, B, 9, &VIEW(B).stamp);
+	assert_int_equal(VIEW(B).vote, C);
+}
+
+static void
+test_stale_data_node_is_never_elected(void **state)
+{
+	cluster = small_create_stored("vvw");
+	small_crash(cluster, B);
+	assert_no_commits(800);
+	assert_true(small_commits(cluster, 500));
+	assert_roles(A, "vww");
+
+	small_crash(cluster, A);
+	small_start(cluster, B);
+	assert_no_commits(8000);
+	assert_roles(B, "vww");
+	assert_int_equal(VIEW(B).term, VIEW(A).term);
+
+	small_start(cluster, A);
+	RUN_WHILE(strcmp(small_roles(cluster, A), "vvw") != 0);
+	assert_true(small_commits(cluster, 500));
+}
+
+/* What it has beyond the only voter was never committed. */
+static void
+test_witness_does_not_compare_positions(void **state)
+{
+	cluster = small_create_stored("vvw");
+	cluster->cut_from[B] = SMALL_ALL;
+	RUN_WHILE(VIEW(B).node_role != RAFT_NODE_WITNESS);
+	small_crash(cluster, C);
+	small_crash(cluster, A);
+	cluster->nodes[B].wal.length = 0;
+	while (cluster->nodes[B].wal.length <= cluster->nodes[A].wal.length)
+		cluster->nodes[B].wal.records[cluster->nodes[B].wal.length++] = (uint8_t) VIEW(A).term;
+	small_start(cluster, A);
+	RUN_WHILE(small_primary(cluster) != A);
+}
+
+static void
+test_removed_node_is_told_and_stays_out(void **state)
+{
+	uint64_t	term;
+
+	cluster = small_create_stored("vvvv");
+	small_crash(cluster, D);
+	change(RAFT_REQUEST_ALTER, D, RAFT_NODE_NONE);
+	term = VIEW(A).term;
+	small_run(cluster, 3000);
+	small_start(cluster, D);
+	small_run(cluster, 5000);
+	assert_roles(D, "vvv-");
+	assert_int_equal(VIEW(D).leader_id, RAFT_NO_NODE);
+	assert_int_equal(VIEW(A).term, term);
+
+	change(RAFT_REQUEST_ADD, D, RAFT_NODE_VOTER);
+	RUN_WHILE(VIEW(D).node_role != RAFT_NODE_VOTER);
+}
+
+static void
+test_setting_is_stored_without_a_gap(void **state)
+{
+	cluster = small_create(3, 0);
+	ask(A, RAFT_REQUEST_ADD, D, RAFT_NODE_VOTER, RAFT_REFUSED);
+	small_crash(cluster, C);
+	change(RAFT_REQUEST_STORE, A, RAFT_NODE_VOTER);
+	assert_true(small_commits(cluster, 110));
+	small_start(cluster, C);
+	RUN_WHILE(VIEW(C).stamp.version != 1);
+	assert_int_equal(VIEW(C).node_role, RAFT_NODE_VOTER);
+	small_crash(cluster, A);
+	assert_true(small_commits(cluster, 3000));
+}
+
+/* ----------
+ * Who counts
+ * ----------
+ */
+
+static void
+test_only_voters_count_for_commits(void **state)
+{
+	cluster = small_create_stored("vvvl");
+	change(RAFT_REQUEST_ALTER, C, RAFT_NODE_WITNESS);
+	cluster->cut_from[B] = SMALL_ALL;
+	assert_no_commits(800);
+}
+
+static void
+test_learners_give_neither_lease_nor_vote(void **state)
+{
+	cluster = small_create_stored("vvvll");
+	small_partition(cluster, SMALL_BIT(B) | SMALL_BIT(C));
+	small_crash(cluster, C);
+	small_run(cluster, 1000);
+	assert_int_equal(small_primary(cluster), RAFT_NO_NODE);
+	small_start(cluster, A);
+	assert_no_commits(5000);
+	assert_int_not_equal(VIEW(A).role, RAFT_LEADER);
+}
+
+static void
+test_new_leader_settles_its_stamp_before_it_commits(void **state)
+{
+	cluster = small_create_stored("vvv");
+	small_crash(cluster, A);
+	RUN_WHILE(VIEW(B).role != RAFT_LEADER);
+	assert_int_equal(cluster->nodes[B].disk.roster.stamp.term, VIEW(B).term);
+	assert_int_equal(cluster->nodes[B].rule.quorum_count, 0);
+
+	/* Nor does it count that C has the stamp, unless C says so in this term. */
+	(void) hand_over(RAFT_MESSAGE_HEARTBEAT_ACK, C, B, VIEW(B).term, &VIEW(C).stamp);
+	(void) hand_over(RAFT_MESSAGE_PROBE, C, B, VIEW(B).term + 1, &VIEW(B).stamp);
+	assert_int_equal(VIEW(B).change, RAFT_CHANGE_SETTLES);
+	assert_true(small_commits(cluster, 200));
+	assert_int_equal(VIEW(C).stamp.term, VIEW(B).term);
+}
+
+static void
+test_new_incarnation_begins_as_a_learner(void **state)
+{
+	uint64_t	former;
+
+	cluster = small_create_stored("vvv");
+	former = VIEW(C).incarnation;
+	small_crash(cluster, C);
+	small_lose_state(cluster, C);
+	small_start(cluster, C);
+	cluster->cut_from[C] = SMALL_ALL;
+	RUN_WHILE(VIEW(C).node_role != RAFT_NODE_LEARNER);
+	assert_int_not_equal(VIEW(C).incarnation, former);
+	small_run(cluster, 3000);
+	assert_roles(A, "vvl");
+	small_heal(cluster);
+	RUN_WHILE(VIEW(C).node_role != RAFT_NODE_VOTER);
+}
+
+static void
+test_new_incarnation_does_not_count_for_the_former(void **state)
+{
+	RaftReport	report = {C, 1, 1000, 0};
+
+	cluster = small_create_stored("vvv");
+	small_crash(cluster, B);
+	small_crash(cluster, C);
+	small_lose_state(cluster, C);
+	small_start(cluster, C);
+	small_run(cluster, 4000);
+	assert_int_equal(VIEW(C).standing, RAFT_MEMBER);
+	assert_int_equal(small_primary(cluster), RAFT_NO_NODE);
+	report.incarnation = VIEW(C).incarnation;
+	assert_int_equal(raft_committed_lsn(&report, 1, &cluster->nodes[A].rule, 1, 1000), 0);
+
+	small_start(cluster, A);
+	small_run(cluster, 5000);
+	assert_int_equal(VIEW(A).term, VIEW(B).term);
+}
+
+/* It has a setting, but must not recover by asking the others. */
+static void
+test_only_voter_that_lost_its_state_does_not_lead(void **state)
+{
+	cluster = small_create(3, 0);
+	change(RAFT_REQUEST_STORE, A, RAFT_NODE_VOTER);
+	change(RAFT_REQUEST_ALTER, B, RAFT_NODE_WITNESS);
+	change(RAFT_REQUEST_ALTER, C, RAFT_NODE_WITNESS);
+	small_crash(cluster, A);
+	small_lose_state(cluster, A);
+	cluster->nodes[A].wal.length = 1;
+	cluster->loses_rosters = SMALL_BIT(A);
+	small_start(cluster, A);
+	small_run(cluster, 65000);
+	assert_int_equal(VIEW(A).standing, RAFT_AMNESIAC);
+	small_heal(cluster);
+	assert_no_commits(5000);
+	assert_int_equal(VIEW(A).standing, RAFT_MEMBER);
+	assert_int_equal(VIEW(A).node_role, RAFT_NODE_NONE);
+}
+
+static void
+test_restored_snapshot_is_a_new_incarnation(void **state)
+{
+	RaftDurable snapshot;
+
+	cluster = small_create_stored("vvv");
+	snapshot = cluster->nodes[C].disk;
+	change(RAFT_REQUEST_ADD, D, RAFT_NODE_LEARNER);
+	change(RAFT_REQUEST_ALTER, D, RAFT_NODE_NONE);
+	small_run(cluster, 500);
+	cluster->nodes[C].disk = snapshot;
+	small_start(cluster, C);
+	RUN_WHILE(VIEW(C).incarnation == snapshot.incarnation || VIEW(C).node_role != RAFT_NODE_VOTER);
+}
+
+/* ----------
+ * The steps of a change
+ * ----------
+ */
+
+static void
+test_change_counts_by_both_rosters_until_it_is_settled(void **state)
+{
+	cluster = small_create_stored("vvw");
+	ask(A, RAFT_REQUEST_ALTER, B, RAFT_NODE_WITNESS, RAFT_OK);
+	assert_int_equal(VIEW(A).change, RAFT_CHANGE_READS_WAL);
+	assert_int_equal(cluster->nodes[A].rule.quorum_count, 2);
+	ask(A, RAFT_REQUEST_ADD, D, RAFT_NODE_VOTER, RAFT_BUSY);
+
+	cluster->loses_rosters = SMALL_ALL;
+	cluster->cut_from[B] = SMALL_ALL;
+	RUN_WHILE(VIEW(A).change != RAFT_CHANGE_SETTLES);
+	assert_no_commits(2000);
+	ask(A, RAFT_REQUEST_ALTER, C, RAFT_NODE_NONE, RAFT_BUSY);
+	assert_int_equal(VIEW(A).outcome, RAFT_OUTCOME_PENDING);
+
+	cluster->loses_rosters = SMALL_BIT(B);
+	assert_true(small_commits(cluster, 200));
+	assert_int_equal(VIEW(A).outcome, RAFT_OUTCOME_DONE);
+}
+
+/* Only C has the last commits beside the primary. */
+static void
+test_change_waits_for_the_wal(void **state)
+{
+	cluster = small_create_stored("vvv");
+	cluster->cut_from[B] = SMALL_ALL;
+	assert_true(small_commits(cluster, 200));
+	assert_true(small_commits(cluster, 200));
+	assert_int_equal(small_change(cluster, RAFT_REQUEST_ALTER, C, RAFT_NODE_NONE), RAFT_OUTCOME_FAILED);
+	assert_true(small_commits(cluster, 110));
+	small_heal(cluster);
+	small_run(cluster, 3000);
+	assert_roles(A, "vvv");
+	change(RAFT_REQUEST_ALTER, C, RAFT_NODE_NONE);
+}
+
+/* The lease rests on C. */
+static void
+test_change_waits_for_the_promises(void **state)
+{
+	cluster = small_create_stored("vvw");
+	change(RAFT_REQUEST_ALTER, B, RAFT_NODE_WITNESS);
+	small_crash(cluster, B);
+	small_run(cluster, 200);
+	assert_int_equal(small_change(cluster, RAFT_REQUEST_ALTER, C, RAFT_NODE_NONE), RAFT_OUTCOME_FAILED);
+	assert_roles(A, "vww");
+	assert_true(small_commits(cluster, 500));
+}
+
+static void
+test_change_waits_for_the_promotion(void **state)
+{
+	cluster = small_create_stored("vvw");
+	cluster->is_not_promoted = SMALL_BIT(B);
+	small_crash(cluster, A);
+	RUN_WHILE(VIEW(B).role != RAFT_LEADER);
+	small_run(cluster, 2000);
+	assert_roles(B, "vvw");
+	ask(B, RAFT_REQUEST_ALTER, A, RAFT_NODE_NONE, RAFT_BUSY);
+
+	/* It does not wait for its predecessor again. */
+	cluster->is_not_promoted = 0;
+	assert_true(small_commits(cluster, 100));
+	assert_roles(B, "wvw");
+}
+
+/* And the second waits for a third. */
+static void
+test_one_node_begins_to_count_at_a_time(void **state)
+{
+	cluster = small_create_stored("v");
+	change(RAFT_REQUEST_ADD, B, RAFT_NODE_VOTER);
+	change(RAFT_REQUEST_ADD, C, RAFT_NODE_VOTER);
+	small_start(cluster, B);
+	small_run(cluster, 3000);
+	assert_roles(A, "vll");
+	small_start(cluster, C);
+	RUN_WHILE(VIEW(A).quorum == 1);
+	assert_roles(A, "vvl");
+	RUN_WHILE(VIEW(C).node_role != RAFT_NODE_VOTER);
+}
+
+static void
+test_every_original_node_is_replaced(void **state)
+{
+	cluster = small_create_stored("vvvvv");
+	change(RAFT_REQUEST_ALTER, B, RAFT_NODE_NONE);
+	ask(A, RAFT_REQUEST_ALTER, A, RAFT_NODE_NONE, RAFT_REFUSED);
+	transfer(A, E);
+	change(RAFT_REQUEST_ALTER, A, RAFT_NODE_NONE);
+	assert_roles(E, "--vvv");
+	small_crash(cluster, E);
+	assert_true(small_commits(cluster, 3000));
+}
+
+/* ----------
+ * Roles
+ * ----------
+ */
+
+static void
+test_two_sites_and_a_witness_lose_the_site_of_the_primary(void **state)
+{
+	cluster = small_create_stored("vvvvw");
+	small_partition(cluster, SMALL_BIT(A) | SMALL_BIT(B));
+	assert_no_commits(900);
+	assert_true(small_commits(cluster, 2000));
+	assert_roles(E, "wwvvw");
+
+	/* Two copies are the least. */
+	cluster->cut_from[C] = cluster->cut_from[D] = SMALL_ALL;
+	assert_no_commits(4000);
+	small_heal(cluster);
+	RUN_WHILE(strcmp(small_roles(cluster, E), "vvvvw") != 0);
+}
+
+static void
+test_cluster_without_witnesses_never_keeps_fewer_copies(void **state)
+{
+	cluster = small_create_stored("vvv");
+	cluster->cut_from[B] = cluster->cut_from[C] = SMALL_ALL;
+	assert_no_commits(5000);
+	assert_roles(A, "vvv");
+}
+
+static void
+test_predecessor_is_not_waited_for_again(void **state)
+{
+	cluster = small_create_stored("vvw");
+	small_crash(cluster, A);
+	RUN_WHILE(VIEW(B).role != RAFT_LEADER);
+	assert_true(small_commits(cluster, 200));
+}
+
+static void
+test_min_copies_makes_commits_wait(void **state)
+{
+	cluster = small_create_stored("vvw");
+	ask(A, RAFT_REQUEST_MIN_COPIES, 3, RAFT_NODE_NONE, RAFT_REFUSED);
+	change(RAFT_REQUEST_MIN_COPIES, 2, RAFT_NODE_NONE);
+	ask(A, RAFT_REQUEST_ALTER, B, RAFT_NODE_NONE, RAFT_REFUSED);
+	small_crash(cluster, B);
+	assert_no_commits(3000);
+	assert_roles(A, "vvw");
+
+	/* Also while the other voter is a learner again. */
+	small_lose_state(cluster, B);
+	small_start(cluster, B);
+	cluster->cut_from[B] = SMALL_ALL;
+	assert_no_commits(3000);
+	assert_roles(A, "vlw");
+	change(RAFT_REQUEST_MIN_COPIES, 1, RAFT_NODE_NONE);
+	assert_true(small_commits(cluster, 200));
+}
+
+static void
+test_min_copies_makes_a_pair(void **state)
+{
+	cluster = small_create_stored("vl");
+	change(RAFT_REQUEST_ALTER, B, RAFT_NODE_VOTER);
+	change(RAFT_REQUEST_MIN_COPIES, 2, RAFT_NODE_NONE);
+	RUN_WHILE(VIEW(B).node_role != RAFT_NODE_VOTER);
+	assert_true(small_commits(cluster, 200));
+}
+
+/* ----------
+ * Birth, force and pause
+ * ----------
+ */
+
+static void
+test_birth_is_an_act(void **state)
+{
+	cluster = small_create(0, SMALL_BIT(B));
+	small_start(cluster, A);
+	small_start(cluster, B);
+	assert_no_commits(65000);
+	ask(B, RAFT_REQUEST_FOUND, B, RAFT_NODE_VOTER, RAFT_REFUSED);
+	ask(A, RAFT_REQUEST_FOUND, A, RAFT_NODE_VOTER, RAFT_OK);
+	assert_true(small_commits(cluster, 1000));
+	ask(A, RAFT_REQUEST_FOUND, A, RAFT_NODE_VOTER, RAFT_REFUSED);
+}
+
+static void
+test_force_keeps_the_former_cluster_out(void **state)
+{
+	uint64_t	term;
+
+	cluster = small_create_stored("vvvvv");
+	ask(A, RAFT_REQUEST_FORCE, A, RAFT_NODE_VOTER, RAFT_REFUSED);
+	ask(C, RAFT_REQUEST_FORCE, C, RAFT_NODE_VOTER, RAFT_REFUSED);
+	cluster->cut_from[C] = SMALL_ALL;
+	small_run(cluster, 300);
+	small_crash(cluster, B);
+	small_crash(cluster, D);
+	small_crash(cluster, E);
+	small_run(cluster, 5000);
+	ask(C, RAFT_REQUEST_FORCE, C, RAFT_NODE_VOTER, RAFT_REFUSED);
+
+	term = VIEW(A).term;
+	ask(A, RAFT_REQUEST_FORCE, A, RAFT_NODE_VOTER, RAFT_OK);
+	assert_true(small_commits(cluster, 3000));
+	assert_true(VIEW(A).term > term + RAFT_FORGET_TIMELINE_JUMP);
+	small_heal(cluster);
+	change(RAFT_REQUEST_ADD, C, RAFT_NODE_LEARNER);
+	small_run(cluster, 3000);
+	assert_int_equal(VIEW(C).term, term);
+
+	small_lose_state(cluster, C);
+	small_start(cluster, C);
+	RUN_WHILE(VIEW(C).node_role != RAFT_NODE_LEARNER);
+}
+
+static void
+test_force_needs_the_newest_data(void **state)
+{
+	cluster = small_create_stored("vvvvv");
+	cluster->cut_from[C] = SMALL_ALL;
+	small_run(cluster, 300);
+	small_crash(cluster, A);
+	small_crash(cluster, D);
+	small_crash(cluster, E);
+	small_run(cluster, 5000);
+	ask(C, RAFT_REQUEST_FORCE, C, RAFT_NODE_VOTER, RAFT_REFUSED);
+	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
+	assert_true(small_commits(cluster, 3000));
+}
+
+static void
+test_only_the_last_leader_returns_during_a_pause(void **state)
+{
+	cluster = small_create_stored("vvv");
+	change(RAFT_REQUEST_PAUSE, A, RAFT_NODE_NONE);
+	assert_int_equal(VIEW(A).successor, RAFT_NO_NODE);
+	small_run(cluster, 200);
+	small_crash(cluster, A);
+	assert_no_commits(5000);
+	small_start(cluster, A);
+	RUN_WHILE(small_primary(cluster) != A);
+
+	small_run(cluster, 200);
+	transfer(A, C);
+	small_run(cluster, 200);
+	small_crash(cluster, C);
+	assert_no_commits(5000);
+}
+
+static void
+test_resume_without_a_leader(void **state)
+{
+	cluster = small_create_stored("vvv");
+	change(RAFT_REQUEST_PAUSE, A, RAFT_NODE_NONE);
+	ask(B, RAFT_REQUEST_RESUME, B, RAFT_NODE_NONE, RAFT_NOT_LEADER);
+	small_crash(cluster, A);
+	small_run(cluster, 2000);
+	ask(B, RAFT_REQUEST_RESUME, B, RAFT_NODE_NONE, RAFT_BUSY);
+	RUN_WHILE(small_primary(cluster) != B || VIEW(C).is_paused);
+
+	/* The next pause stays. */
+	change(RAFT_REQUEST_PAUSE, A, RAFT_NODE_NONE);
+	small_run(cluster, 1000);
+	assert_true(VIEW(B).is_paused);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_teardown(test_roster_is_taken_from_anybody, check_and_free),
+		cmocka_unit_test_teardown(test_roster_brings_its_term_and_ends_a_candidacy, check_and_free),
+		cmocka_unit_test_teardown(test_votes_need_the_same_stamp, check_and_free),
+		cmocka_unit_test_teardown(test_stale_data_node_is_never_elected, check_and_free),
+		cmocka_unit_test_teardown(test_witness_does_not_compare_positions, check_and_free),
+		cmocka_unit_test_teardown(test_removed_node_is_told_and_stays_out, check_and_free),
+		cmocka_unit_test_teardown(test_setting_is_stored_without_a_gap, check_and_free),
+		cmocka_unit_test_teardown(test_only_voters_count_for_commits, check_and_free),
+		cmocka_unit_test_teardown(test_learners_give_neither_lease_nor_vote, check_and_free),
+		cmocka_unit_test_teardown(test_new_leader_settles_its_stamp_before_it_commits, check_and_free),
+		cmocka_unit_test_teardown(test_new_incarnation_begins_as_a_learner, check_and_free),
+		cmocka_unit_test_teardown(test_new_incarnation_does_not_count_for_the_former, check_and_free),
+		cmocka_unit_test_teardown(test_only_voter_that_lost_its_state_does_not_lead, check_and_free),
+		cmocka_unit_test_teardown(test_restored_snapshot_is_a_new_incarnation, check_and_free),
+		cmocka_unit_test_teardown(test_change_counts_by_both_rosters_until_it_is_settled, check_and_free),
+		cmocka_unit_test_teardown(test_change_waits_for_the_wal, check_and_free),
+		cmocka_unit_test_teardown(test_change_waits_for_the_promises, check_and_free),
+		cmocka_unit_test_teardown(test_change_waits_for_the_promotion, check_and_free),
+		cmocka_unit_test_teardown(test_one_node_begins_to_count_at_a_time, check_and_free),
+		cmocka_unit_test_teardown(test_every_original_node_is_replaced, check_and_free),
+		cmocka_unit_test_teardown(test_two_sites_and_a_witness_lose_the_site_of_the_primary, check_and_free),
+		cmocka_unit_test_teardown(test_cluster_without_witnesses_never_keeps_fewer_copies, check_and_free),
+		cmocka_unit_test_teardown(test_predecessor_is_not_waited_for_again, check_and_free),
+		cmocka_unit_test_teardown(test_min_copies_makes_commits_wait, check_and_free),
+		cmocka_unit_test_teardown(test_min_copies_makes_a_pair, check_and_free),
+		cmocka_unit_test_teardown(test_birth_is_an_act, check_and_free),
+		cmocka_unit_test_teardown(test_force_keeps_the_former_cluster_out, check_and_free),
+		cmocka_unit_test_teardown(test_force_needs_the_newest_data, check_and_free),
+		cmocka_unit_test_teardown(test_only_the_last_leader_returns_during_a_pause, check_and_free),
+		cmocka_unit_test_teardown(test_resume_without_a_leader, check_and_free),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
