@@ -26,6 +26,7 @@
 #include "storage/ipc.h"
 
 #define OPTIONS_FILE	"postmaster.opts"
+#define JOIN_FILE		"pg_leader.join"
 
 /* Returns whether the file is a copy. */
 static bool
@@ -89,6 +90,7 @@ examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
 		.is_wal_minimal = control->wal_level == WAL_LEVEL_MINIMAL,
 		.has_backup_label = access(BACKUP_LABEL_FILE, F_OK) == 0,
 		.has_standby_signal = access(STANDBY_SIGNAL_FILE, F_OK) == 0,
+		.has_join_file = access(JOIN_FILE, F_OK) == 0,
 		.is_copy = read_record(record),
 		.options_written = options_written()
 	};
@@ -161,8 +163,10 @@ origin_begin(void)
 		write_record(&record);
 	publish(record.origin);
 
-	/* A node that is alone would have nobody to catch up with. */
-	if ((record.origin == ORIGIN_COPY || record.origin == ORIGIN_SHORT) && config_peers.count > 1)
+	/* It vouches for this start only; the record has the verdict now. */
+	if (access(JOIN_FILE, F_OK) == 0)
+		(void) durable_unlink(JOIN_FILE, ERROR);
+	if ((record.origin == ORIGIN_COPY || record.origin == ORIGIN_SHORT) && config_peers.count != 1)
 		LIFECYCLE_SET(is_copy, true);
 	if (allow_standby(control))
 		return true;

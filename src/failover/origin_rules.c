@@ -94,10 +94,16 @@ origin_judge(const OriginRecord *record, const OriginEvidence *found)
 {
 	Origin		writer;
 
+	if (record->joined != 0 && origin_is_foreign(record->origin))
+		return record->origin;
+
+	/* That it was a standby of the cluster says nothing of a later promotion. */
+	if (found->has_join_file && !found->is_wal_minimal &&
+		(found->has_backup_label || found->state == DB_IN_ARCHIVE_RECOVERY ||
+		 found->state == DB_SHUTDOWNED_IN_RECOVERY))
+		return ORIGIN_COPY;
 	if (record->joined == 0)
 		return ORIGIN_UNCLAIMED;
-	if (origin_is_foreign(record->origin))
-		return record->origin;
 	writer = judge_writer(record, found);
 	if (writer != ORIGIN_OWN)
 		return writer;

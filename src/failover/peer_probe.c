@@ -21,6 +21,7 @@
 #include "failover/rejoin_checks.h"
 #include "libpq-fe.h"
 #include "miscadmin.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/proc.h"
 
@@ -181,7 +182,7 @@ peer_probe_run(const PeerProbe *probe, const PublishedState *published, PeerProb
 		set_error(result, invalid);
 		return;
 	}
-	conninfo = conninfo_for_stream(PrimaryConnInfo, config_peers.peers[probe->node_id].host, probe->address,
+	conninfo = conninfo_for_stream(PrimaryConnInfo, members_address(probe->node_id)->host, probe->address,
 								   probe->port, member_name_make_probe(published, probe->node_id));
 	for (int i = 1;; i++)
 	{
@@ -198,7 +199,7 @@ peer_probe_rewind(const PeerProbe *probe, PeerRewindResult *result)
 {
 	uint64		deadline_ns = clock_now_ns() + probe->timeout_ms * CLOCK_NS_PER_MS;
 	const ConninfoItem items[] = {{"hostaddr", probe->address}, {"application_name", "pg_leader check"}, {NULL}};
-	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, config_peers.peers[probe->node_id].host,
+	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, members_address(probe->node_id)->host,
 											   probe->port, false, NULL);
 	PGconn	   *connection = PQconnectStart(conninfo_change(conninfo, items, NULL));
 

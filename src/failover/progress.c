@@ -32,6 +32,8 @@ typedef enum ProgressLine
 	LINE_COUNT
 } ProgressLine;
 
+static const RaftPosition none = {0, 0};
+
 /* What this process has read or written last. */
 static RaftPosition recorded[LINE_COUNT];
 static bool is_loaded[LINE_COUNT];
@@ -119,13 +121,19 @@ write_line(ProgressLine line, const RaftPosition *position)
 	has_failed = true;
 }
 
-static void
-raise_line(ProgressLine line, const RaftPosition *position)
+static const RaftPosition *
+load_line(ProgressLine line)
 {
 	if (!is_loaded[line])
 		(void) read_line(line, &recorded[line]);
 	is_loaded[line] = true;
-	if (raft_compare_positions(position, &recorded[line]) > 0)
+	return &recorded[line];
+}
+
+static void
+raise_line(ProgressLine line, const RaftPosition *position)
+{
+	if (raft_compare_positions(position, load_line(line)) > 0)
 		write_line(line, position);
 }
 
@@ -159,9 +167,24 @@ progress_raise_committed(const RaftPosition *position)
 void
 progress_reset_confirmed(void)
 {
-	static const RaftPosition none = {0, 0};
 	RaftPosition former;
 
 	if (read_line(LINE_CONFIRMED, &former) && raft_is_known(&former))
 		write_line(LINE_CONFIRMED, &none);
+}
+
+void
+progress_limit_confirmed(uint64 timeline)
+{
+	RaftPosition former;
+
+	if (read_line(LINE_CONFIRMED, &former) && former.timeline > timeline)
+		write_line(LINE_CONFIRMED, &none);
+}
+
+void
+progress_limit_committed(uint64 timeline)
+{
+	if (load_line(LINE_COMMITTED)->timeline > timeline)
+		write_line(LINE_COMMITTED, &none);
 }

@@ -45,4 +45,22 @@ extern void progress_raise_committed(const RaftPosition *position);
 /* The node is no member, and may become one with less than it had. */
 extern void progress_reset_confirmed(void);
 
+/*
+ * Neither the node's cluster nor its data has come beyond that timeline.  So a later
+ * position is a former cluster's: it protects nothing, and would hide all that follow.
+ */
+extern void progress_limit_confirmed(uint64 timeline);
+extern void progress_limit_committed(uint64 timeline);
+
+/*
+ * Is all that a standby confirms committed, by its own copy and the primary's?  Then
+ * the walreceiver records that, and otherwise the failover worker does.  Never with a
+ * stored membership, as the primary may count by one that the standby has yet to learn.
+ */
+static inline bool
+progress_is_committed_at_once(const RaftRoster *roster)
+{
+	return !roster_is_stored(roster) && roster_copies(roster).needed == 2;
+}
+
 #endif							/* PG_LEADER_PROGRESS_H */

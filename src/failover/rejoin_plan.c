@@ -16,7 +16,9 @@
 #include "access/xlogrecovery.h"
 #include "config.h"
 #include "failover/note_file.h"
+#include "failover/other_nodes.h"
 #include "failover/rejoin_history.h"
+#include "failover/rejoin_nodes.h"
 #include "failover/rejoin_plan.h"
 #include "failover/timelines.h"
 #include "shared/shared_state.h"
@@ -150,13 +152,20 @@ has_failed(const RejoinPlan *plan, uint64 leader_term)
 		(leaders.count == 1 || rejoin_history_fork(&own, &leaders).lsn == plan->fork);
 }
 
+static bool
+is_paused(void)
+{
+	return members_current()->roster.is_paused;
+}
+
 char *
 rejoin_obstacle(uint64 leader_term)
 {
 	RejoinPlan	plan;
 
 	if (!rejoin_plan_read(&plan) || !has_failed(&plan, leader_term))
-		return NULL;
+		return config_rejoin && is_paused() ?
+			pstrdup("It cannot follow the leader, and is not rewound or cloned until the paused cluster is resumed.") : NULL;
 	if (plan.obstacle == OBSTACLE_NOT_SAVED)
 		return pstrdup("It cannot save the WAL that a rejoin would discard: free some space in its data directory, or lower pg_leader.max_saved_wal_size.");
 	if (plan.obstacle != OBSTACLE_ACKNOWLEDGED)
@@ -186,7 +195,7 @@ rejoin_may_begin(uint64 leader_term)
 {
 	RejoinPlan	plan;
 
-	if (!config_rejoin)
+	if (!config_rejoin || is_paused())
 		return false;
 	if (!rejoin_plan_read(&plan) || !has_failed(&plan, leader_term))
 		return true;
@@ -239,13 +248,16 @@ rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term)
 	if (shared_state_read(published))
 	{
 		plan.bound = published->raft.data_mark.bound;
-		for (int i = 0; i < config_peers.count; i++)
+		for (int i = 0; i < members_count(); i++)
 		{
-			if (published->peers[i].advertised_port != 0)
+			if (i != config_node_id && !other_node_has_data(published, i))
+				plan.ports[i] = REJOIN_NO_SOURCE;
+			else if (published->peers[i].advertised_port != 0 || plan.ports[i] == REJOIN_NO_SOURCE)
 				plan.ports[i] = published->peers[i].advertised_port;
 		}
 	}
 	pfree(published);
+	rejoin_nodes_save(members_current());
 	rejoin_plan_write(&plan);
 }
 
@@ -264,6 +276,7 @@ rejoin_report(void)
 		ereport(ERROR,
 				(errcode_for_file_access(),
 				 errmsg("could not remove file \"%s\": %m", PLAN_FILE)));
+	rejoin_nodes_remove();
 	ereport(LOG,
 			(errmsg("node %d can follow its leader again", config_node_id),
 			 errdetail("%s took " INT64_FORMAT " s.",

@@ -41,6 +41,9 @@ typedef enum RejoinObstacle
 
 #define REJOIN_FAILURE_SIZE		190
 
+/* In place of a port: that node has no data, or is no member. */
+#define REJOIN_NO_SOURCE		(-1)
+
 typedef struct RejoinPlan
 {
 	RejoinStep	step;
@@ -68,15 +71,15 @@ typedef struct RejoinPlan
 } RejoinPlan;
 
 /*
- * Any process: may a rejoin begin now?  Not if pg_leader.rejoin is off, if one has failed
- * a moment ago, or if it would discard acknowledged commits and no operator has allowed
- * that.
+ * Any process: may a rejoin begin now?  Not if pg_leader.rejoin is off, if the cluster is
+ * paused, if one has failed a moment ago, or if it would discard acknowledged commits
+ * and no operator has allowed that.
  */
 extern bool rejoin_may_begin(uint64 leader_term);
 
 /*
  * Any process: why the data was kept rather than replaced by that leader's, as a
- * sentence for "note".  NULL: no rejoin has failed.
+ * sentence for "note".  NULL: no rejoin has failed, and no pause holds it up.
  */
 extern char *rejoin_obstacle(uint64 leader_term);
 

@@ -17,11 +17,11 @@
 #include "failover/origin.h"
 #include "failover/shutdown.h"
 #include "failover/transition.h"
-#include "failover/walsenders.h"
 #include "failover/worker/archive.h"
 #include "failover/worker/checkpoint.h"
 #include "failover/worker/sessions.h"
 #include "failover/worker/switchover.h"
+#include "failover/worker/switchover_check.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "postmaster/bgwriter.h"
@@ -113,16 +113,13 @@ is_stopping(void)
 }
 
 void
-shutdown_note_successor(void)
+shutdown_note_successor(const PublishedState *published)
 {
-	int			standbys = 0;
 	bool		has_successor;
 
 	if (RecoveryInProgress())
 		return;
-	for (int i = 0; i < config_peers.count; i++)
-		standbys += walsenders_flushed_by(i) != InvalidXLogRecPtr;
-	has_successor = standbys > config_peers.count / 2;
+	has_successor = switchover_check_others_remain(published);
 	if (lifecycle_read().has_successor != has_successor)
 		LIFECYCLE_SET(has_successor, has_successor);
 }

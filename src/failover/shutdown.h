@@ -12,6 +12,8 @@
 #ifndef PG_LEADER_SHUTDOWN_H
 #define PG_LEADER_SHUTDOWN_H
 
+#include "shared/published_state.h"
+
 /* Has the postmaster begun any kind of shutdown?  Reads a file. */
 extern bool shutdown_has_begun(void);
 
@@ -23,7 +25,7 @@ extern bool shutdown_has_begun(void);
 extern bool shutdown_is_under_way(void);
 
 /* Failover worker, in each turn: see stay_standby() in startup.c. */
-extern void shutdown_note_successor(void);
+extern void shutdown_note_successor(const PublishedState *published);
 
 /*
  * Failover worker, at its end: if the server stops as a primary, write what would

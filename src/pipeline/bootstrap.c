@@ -13,6 +13,7 @@
 #include "lib/stringinfo.h"
 #include "pipeline/bootstrap.h"
 #include "process/worker.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 
 /* So many fit into CONFLICT_NOTE_SIZE, with the remedy. */
@@ -71,7 +72,7 @@ probe_wal(int32 node_id, const RaftPosition *position)
 static bool
 knows_all_positions(void)
 {
-	for (int id = 0; id < config_peers.count; id++)
+	for (int id = 0; id < members_count(); id++)
 	{
 		if (id != config_node_id && !raft_is_known(&reports[id].position))
 			return false;
@@ -86,7 +87,7 @@ knows_all_positions(void)
 static bool
 has_better_judge(const WalProbe *own)
 {
-	for (int id = 0; id < config_peers.count; id++)
+	for (int id = 0; id < members_count(); id++)
 	{
 		const RaftMessage *report = &reports[id];
 		int			order = raft_compare_positions(&report->position, &own->position);
@@ -107,7 +108,7 @@ has_better_judge(const WalProbe *own)
 static bool
 is_timeline_elected(const RaftView *view)
 {
-	for (int id = 0; id < config_peers.count; id++)
+	for (int id = 0; id < members_count(); id++)
 	{
 		if (reports[id].wal_origin == WAL_ORIGIN_MEMBER && is_same_database(&reports[id]) &&
 			reports[id].position.timeline == view->data.position.timeline)
@@ -202,9 +203,9 @@ bootstrap_complete(const RaftView *view, RaftMessage *report)
 		report->wal_origin = WAL_ORIGIN_BASE_BACKUP;
 
 	/* There is room for one conflict: the addressee's own, if it has one. */
-	for (int i = 0; i < config_peers.count && report->conflict == WAL_CONFLICT_NONE; i++)
+	for (int i = 0; i < members_count() && report->conflict == WAL_CONFLICT_NONE; i++)
 	{
-		int32		id = (report->to + i) % config_peers.count;
+		int32		id = (report->to + i) % members_count();
 
 		report->conflict = conflict_with(view, id);
 		if (report->conflict != WAL_CONFLICT_NONE)
@@ -233,9 +234,9 @@ describe_conflicts(const RaftView *view, StringInfo out)
 {
 	int			count = 0;
 
-	for (int one = 0; one < config_peers.count; one++)
+	for (int one = 0; one < members_count(); one++)
 	{
-		for (int other = one + 1; other < config_peers.count; other++)
+		for (int other = one + 1; other < members_count(); other++)
 		{
 			WalConflict by_one = found_by(view, one, other);
 			WalConflict by_other = found_by(view, other, one);

@@ -176,6 +176,8 @@ find_obstacle(const Drive *drive, HealthFault fault)
 
 	if (config_stall_timeout_ms == 0)
 		return "It stays the leader because pg_leader.stall_timeout is 0.";
+	if (drive->view.is_paused)
+		return "It stays the leader because the cluster is paused.";
 	if (!raft_is_replaceable(drive->node, fault == HEALTH_SMART_SHUTDOWN ? &nothing : &needed))
 		return "It stays the leader because no other node can take over.";
 	return NULL;

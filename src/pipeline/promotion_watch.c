@@ -14,6 +14,7 @@
 #include "compat.h"
 #include "config.h"
 #include "failover/conninfo.h"
+#include "failover/other_nodes.h"
 #include "failover/walsenders.h"
 #include "pipeline/promotion_watch.h"
 #include "report/diagnosis.h"
@@ -73,11 +74,13 @@ standbys_advance(const Drive *drive)
 {
 	bool		any = false;
 
-	for (int32 id = 0; id < config_peers.count; id++)
+	for (int32 id = 0; id < members_count(); id++)
 	{
 		RaftPeerView peer;
 
-		if (id == config_node_id || !raft_peer_view(drive->node, id, &peer))
+		/* No commit will ever rest on the others. */
+		if (id == config_node_id || members_current()->roster.members[id].wanted != RAFT_NODE_VOTER ||
+			!raft_peer_view(drive->node, id, &peer))
 			continue;
 		if (advances(&promotion.sent[id], Min(walsenders_sent_to(id), promotion.goal)))
 			any = true;
@@ -127,22 +130,26 @@ static bool
 alone_refuses_standbys(const Drive *drive, uint64 now_ns)
 {
 	int32		refused = 0;
+	int32		witnesses = 0;
 	int32		admitted_elsewhere = 0;
 
-	for (int32 id = 0; id < config_peers.count; id++)
+	for (int32 id = 0; id < members_count(); id++)
 	{
 		PeerStatus	status = peer_status_read(&shared_state->failover.board, id);
 		RaftPeerView peer;
 
 		if (id == config_node_id || !raft_peer_view(drive->node, id, &peer) ||
-			!diagnosis_reachable(&drive->view, &peer, now_ns) || peer.known_leader_term != drive->view.term ||
+			!diagnosis_reachable(&drive->view, &peer, now_ns) || peer.known_leader_term != drive->view.term)
+			continue;
+		witnesses += peer.node_role == RAFT_NODE_WITNESS;
+		if (peer.node_role != RAFT_NODE_VOTER ||
 			(status.conditions & (CONDITION_NO_STREAM | CONDITION_STOPPING)) != CONDITION_NO_STREAM)
 			continue;
 		refused++;
 		if ((status.conditions & CONDITION_LOGS_IN) != 0)
 			admitted_elsewhere++;
 	}
-	return refused >= drive->view.quorum && admitted_elsewhere >= raft_copies_needed(config_peers.count);
+	return refused > 0 && refused + witnesses >= drive->view.quorum && admitted_elsewhere >= other_nodes_needed();
 }
 
 /* It has acknowledged no commit yet, so a successor needs nothing of its timeline. */

@@ -12,6 +12,7 @@
 #include "failover/position.h"
 #include "pipeline/switchover_request.h"
 #include "report/diagnosis.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 
 /* The longest wait for a successor to become eligible. */
@@ -99,9 +100,15 @@ switchover_request_applies(const Drive *drive, const ControlCall *call)
 }
 
 static bool
+means_any(const ControlCall *call)
+{
+	return call->request == CONTROL_STEP_DOWN || call->argument == CONTROL_ANY_NODE;
+}
+
+static bool
 means(const ControlCall *call, int32 id)
 {
-	return call->request == CONTROL_STEP_DOWN || call->argument == CONTROL_ANY_NODE || call->argument == id;
+	return means_any(call) || call->argument == id;
 }
 
 /* A standby that has just restarted, or missed a few heartbeats, is eligible again soon. */
@@ -116,11 +123,14 @@ may_become_eligible(const Drive *drive, const ControlCall *call)
 	if (call_number != call->number)
 		asked_ns = now_ns;
 	call_number = call->number;
-	for (int32 id = 0; id < config_peers.count && now_ns - asked_ns < Min(limit_ns, ELIGIBLE_NS); id++)
+	if (drive->view.is_paused && means_any(call))
+		return false;
+	for (int32 id = 0; id < members_count() && now_ns - asked_ns < Min(limit_ns, ELIGIBLE_NS); id++)
 	{
 		RaftPeerView peer;
 
 		if (id != config_node_id && means(call, id) && raft_peer_view(drive->node, id, &peer) &&
+			members_current()->roster.members[id].wanted == RAFT_NODE_VOTER &&
 			peer.priority > 0 && clock_elapsed_ns(peer.last_heard_ns, now_ns) < limit_ns)
 			return true;
 	}
@@ -136,7 +146,9 @@ choose_successor(const Drive *drive, const ControlCall *call, char detail[SHARED
 	StringInfoData text;
 
 	initStringInfo(&text);
-	if (successor == RAFT_NO_NODE || !raft_peer_view(drive->node, successor, &peer))
+	if (drive->view.is_paused && means_any(call))
+		appendStringInfoString(&text, "The cluster is paused, so the successor must be named.");
+	else if (successor == RAFT_NO_NODE || !raft_peer_view(drive->node, successor, &peer))
 		appendStringInfoString(&text, "No standby can be elected.");
 	else if (!peer.is_eligible)
 		diagnosis_ineligible(&text, &drive->view, &peer, clock_now_ns());

@@ -148,6 +148,25 @@ roster_copies(const RaftRoster *roster)
 	return quorum;
 }
 
+/* Only witnesses that the operator has asked for let a cluster keep fewer copies. */
+int32_t
+roster_least_voters(const RaftRoster *roster)
+{
+	int32_t		least = roster_majority(roster).needed;
+
+	for (int32_t i = 0; i < roster->count; i++)
+		least -= roster->members[i].role == RAFT_NODE_WITNESS && roster->members[i].wanted == RAFT_NODE_WITNESS;
+	return least > roster->min_copies ? least : roster->min_copies;
+}
+
+bool
+roster_is_only(const RaftRoster *roster, int32_t node_id)
+{
+	QuorumSet	members = members_from(roster, RAFT_NODE_LEARNER);
+
+	return quorum_set_count(&members) == 1 && quorum_set_has(&members, node_id);
+}
+
 int32_t
 roster_find_address(const RaftRoster *roster, uint64_t address)
 {

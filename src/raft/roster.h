@@ -92,6 +92,12 @@ extern Quorum roster_safe_copies(const RaftRoster *roster);
 /* Who must have a record for a commit: the same, but min_copies at least. */
 extern Quorum roster_copies(const RaftRoster *roster);
 
+/* A leader leaves silent voters behind only if so many remain. */
+extern int32_t roster_least_voters(const RaftRoster *roster);
+
+/* Is that node a member, and no other one? */
+extern bool roster_is_only(const RaftRoster *roster, int32_t node_id);
+
 /* The member with that address, or RAFT_NO_NODE; removed nodes are not found. */
 extern int32_t roster_find_address(const RaftRoster *roster, uint64_t address);
 

@@ -58,17 +58,6 @@ is_confirming(const RaftNode *node, int32_t node_id)
  * ----------
  */
 
-/* Only witnesses that the operator has asked for let a cluster keep fewer copies. */
-static int32_t
-least_voters(const RaftRoster *roster)
-{
-	int32_t		least = roster_majority(roster).needed;
-
-	for (int32_t i = 0; i < roster->count; i++)
-		least -= roster->members[i].role == RAFT_NODE_WITNESS && roster->members[i].wanted == RAFT_NODE_WITNESS;
-	return least > roster->min_copies ? least : roster->min_copies;
-}
-
 /* If too few voters confirm for a commit, the silent ones become witnesses. */
 static bool
 leave_silent_behind(const RaftNode *node, RaftRoster *next)
@@ -80,7 +69,7 @@ leave_silent_behind(const RaftNode *node, RaftRoster *next)
 		return false;
 	for (int32_t i = 0; i < roster->count; i++)
 		confirming += roster->members[i].role == RAFT_NODE_VOTER && is_confirming(node, i);
-	if (confirming >= roster_safe_copies(roster).needed || confirming < least_voters(roster))
+	if (confirming >= roster_safe_copies(roster).needed || confirming < roster_least_voters(roster))
 		return false;
 	*next = *roster;
 	for (int32_t i = 0; i < roster->count; i++)

@@ -25,6 +25,7 @@
 #include "failover/program.h"
 #include "failover/progress.h"
 #include "failover/rejoin_checks.h"
+#include "failover/rejoin_nodes.h"
 #include "failover/timelines.h"
 #include "failover/transition.h"
 #include "postmaster/postmaster.h"
@@ -117,19 +118,23 @@ is_primary(const RejoinPlan *plan, const RejoinSource *source)
 static bool
 find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best)
 {
-	int			first = plan->leader_id >= 0 && plan->leader_id < config_peers.count ? plan->leader_id : 0;
+	const MemberList *nodes = rejoin_nodes_load();
+	int			count = nodes->roster.count;
+	int			first = plan->leader_id >= 0 && plan->leader_id < count ? plan->leader_id : 0;
 	bool		is_found = false;
 
-	for (int i = 0; i < config_peers.count; i++)
+	for (int i = 0; i < count; i++)
 	{
-		RejoinSource source = {.node_id = (first + i) % config_peers.count};
+		RejoinSource source = {.node_id = (first + i) % count};
 		char	   *error;
 
 		source.port = plan->ports[plan->ports[source.node_id] != 0 ? source.node_id : first];
 		if (source.port == 0)
 			source.port = PostPortNumber;
-		if (source.node_id == config_node_id)
+		if (source.node_id == config_node_id || source.port == REJOIN_NO_SOURCE ||
+			roster_role(&nodes->roster, source.node_id) == RAFT_NODE_NONE)
 			continue;
+		source.name = nodes->addresses[source.node_id];
 		if ((error = rejoin_source_identify(&source)) != NULL)
 		{
 			if (i == 0)

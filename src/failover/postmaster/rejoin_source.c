@@ -105,7 +105,7 @@ value(const Session *session, int column)
 static char *
 make_conninfo(const RejoinSource *source, bool is_replication, char **password)
 {
-	return conninfo_for_rejoin(PrimaryConnInfo, config_peers.peers[source->node_id].host,
+	return conninfo_for_rejoin(PrimaryConnInfo, source->name.host,
 							   source->port, is_replication, password);
 }
 

@@ -13,11 +13,13 @@
 
 #include "failover/rejoin_history.h"
 #include "nodes/pg_list.h"
+#include "peers.h"
 #include "raft/raft.h"
 
 typedef struct RejoinSource
 {
 	int			node_id;
+	PeerName	name;
 	int			port;
 
 	/* The rest is set by rejoin_source_identify(). */

@@ -36,6 +36,7 @@
 #include "miscadmin.h"
 #include "port/pg_bswap.h"
 #include "replication/walreceiver.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
 
@@ -510,9 +511,7 @@ confirmed_lsn(uint64 flushed)
 	if (confirmed.lsn > stream_begin)
 	{
 		progress_raise_confirmed(&confirmed);
-
-		/* With the leader's own copy, this one may complete a quorum. */
-		if (raft_copies_needed(config_peers.count) == 1)
+		if (progress_is_committed_at_once(&members_current()->roster))
 			progress_raise_committed(&confirmed);
 	}
 	report_confirming(confirmed.lsn > stream_begin ? (uint32) stream.timeline : 0);

@@ -16,6 +16,7 @@
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "postmaster/interrupt.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/latch.h"
 
@@ -42,7 +43,8 @@ find_source(StreamSource *source)
 	if (!shared_state_read(&published))
 		return false;
 	source->node_id = published.raft.leader_id;
-	if (source->node_id == RAFT_NO_NODE || source->node_id == config_node_id)
+	if (source->node_id == RAFT_NO_NODE || source->node_id == config_node_id ||
+		members_role(config_node_id) == RAFT_NODE_NONE)
 		return false;
 	source->term = published.raft.leader_term;
 	(void) shared_state_read_addresses(&addresses_changes, &addresses);
@@ -159,6 +161,6 @@ stream_source_await_other(int32 node_id, uint64 last_term)
 char *
 stream_source_conninfo(const char *conninfo, const StreamSource *source)
 {
-	return conninfo_for_stream(conninfo, config_peers.peers[source->node_id].host, source->host,
+	return conninfo_for_stream(conninfo, members_address(source->node_id)->host, source->host,
 							   source->port, member_name_make(&published));
 }

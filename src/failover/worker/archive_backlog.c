@@ -30,6 +30,7 @@
 #include "failover/worker/archive_backlog.h"
 #include "miscadmin.h"
 #include "process/child_process.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 
@@ -137,7 +138,7 @@ static void
 begin_attempt(List *history, SegmentRange missing, int port)
 {
 	const ConninfoItem items[] = {
-		{"host", config_peers.peers[source].host},
+		{"host", members_address(source)->host},
 		{"hostaddr", NULL},
 		{"port", psprintf("%d", port)},
 		{"dbname", NULL},

@@ -12,6 +12,7 @@
 #include "clock.h"
 #include "config.h"
 #include "failover/origin.h"
+#include "failover/other_nodes.h"
 #include "failover/position.h"
 #include "failover/progress.h"
 #include "failover/rejoin_plan.h"
@@ -68,7 +69,7 @@ is_cluster_new(const PublishedState *published)
 
 	if (published->raft.standing >= RAFT_MEMBER)
 		return false;
-	for (int i = 0; i < config_peers.count; i++)
+	for (int i = 0; i < members_count(); i++)
 	{
 		const RaftPeerView *peer = &published->peers[i];
 
@@ -94,7 +95,11 @@ check_unclaimed(const PublishedState *published)
 	if (view->standing < RAFT_MEMBER)
 		return is_cluster_new(published) ? DATA_SOUND : DATA_UNCHECKED;
 
-	/* The operator may yet vouch for it, by pg_leader_forget_state(). */
+	/* pg_leader_init() has made the cluster from this data. */
+	if (view->stamp.version != 0 && !view->data_mark.is_set && other_nodes_are_none(view))
+		return DATA_SOUND;
+
+	/* The operator may yet vouch for it, by that or pg_leader_forget_state(). */
 	if (view->standing == RAFT_AMNESIAC && view->leader_id == RAFT_NO_NODE)
 		return DATA_UNCHECKED;
 	if (view->standing == RAFT_MEMBER && !view->data_mark.is_set &&
@@ -106,13 +111,13 @@ check_unclaimed(const PublishedState *published)
 
 /*
  * A node that is alone has no other data to prefer.  A cluster that changes its size
- * is bootstrapped again, but its data has to be its own.  Only a former member has
- * made a promise.
+ * by pg_leader.cluster is bootstrapped again, but its data has to be its own.  Only a
+ * former member has made a promise.
  */
 static DataVerdict
 check_foreign(const PublishedState *published)
 {
-	if (config_peers.count == 1)
+	if (other_nodes_are_none(&published->raft))
 		return DATA_SOUND;
 	if (published->raft.standing >= RAFT_MEMBER || published->raft.max_promise_ns != 0)
 		return DATA_FOREIGN;
@@ -121,7 +126,7 @@ check_foreign(const PublishedState *published)
 
 /* What was confirmed may have ended within a record, which is lost harmlessly. */
 static bool
-has_all_confirmed(void)
+has_all_confirmed(bool is_alone)
 {
 	RaftPosition confirmed;
 	char	   *damage;
@@ -138,9 +143,9 @@ has_all_confirmed(void)
 			 errdetail("Its WAL ends at %X/%X on timeline %u, but had reached %X/%X on timeline %u.",
 					   LSN_FORMAT_ARGS(first_position.lsn), (TimeLineID) first_position.timeline,
 					   LSN_FORMAT_ARGS(confirmed.lsn), (TimeLineID) confirmed.timeline),
-			 config_peers.count == 1 ? 0 :
+			 is_alone ? 0 :
 			 errhint("The node does not vote until it has heard from a leader, and then catches up.  Unless its data was restored, check its storage.")));
-	return config_peers.count == 1;
+	return is_alone;
 }
 
 static DataVerdict
@@ -149,9 +154,10 @@ check_at_start(const PublishedState *published)
 	const RaftView *view = &published->raft;
 	Origin		origin = present_origin();
 	DataVerdict verdict = DATA_SOUND;
+	bool		is_alone = other_nodes_are_none(view);
 
 	/* The view may show a mark that is not durable. */
-	if (view->storage_failed)
+	if (view->storage_failed || !other_nodes_are_known(view))
 		return DATA_UNCHECKED;
 	if (origin == ORIGIN_UNCLAIMED)
 		verdict = check_unclaimed(published);
@@ -164,13 +170,15 @@ check_at_start(const PublishedState *published)
 
 	/* Who is no member compares its data with all others before it votes. */
 	first_position = replayed_position();
-	if (view->standing == RAFT_MEMBER && !view->data_mark.is_set && !has_all_confirmed())
+	if (view->standing == RAFT_MEMBER && !view->data_mark.is_set && !has_all_confirmed(is_alone))
 	{
 		origin_reject(ORIGIN_SHORT);
 		return DATA_INCOMPLETE;
 	}
 	if (view->standing != RAFT_MEMBER)
 		progress_reset_confirmed();
+	else if (view->stamp.version != 0)
+		progress_limit_confirmed(Max(view->term, first_position.timeline));
 	if (origin == ORIGIN_SHORT)
 		failover_note_set(NOTE_STANDBY, origin_describe(origin));
 	origin_accept((TimeLineID) first_position.timeline);
@@ -259,7 +267,9 @@ report_foreign(const PublishedState *published)
 	const char *remedy = "It is replaced by a base backup of the next leader.";
 	const char *obstacle = rejoin_obstacle(published->raft.leader_term);
 
-	if (!config_rejoin || published->raft.standing < RAFT_MEMBER)
+	if (published->raft.standing == RAFT_AMNESIAC && members_count() == 0)
+		remedy = "It is replaced by a base backup if this node joins a cluster.";
+	else if (!config_rejoin || published->raft.standing < RAFT_MEMBER)
 		remedy = "Replace it by a base backup of the primary.";
 	failover_note_set(NOTE_STANDBY, obstacle != NULL ? obstacle : psprintf("%s %s", cause, remedy));
 	if (!is_logged)
@@ -289,8 +299,11 @@ data_check(const PublishedState *published)
 void
 data_check_record_progress(const PublishedState *published)
 {
+	const RaftView *view = &published->raft;
 	RaftPosition position = replayed_position();
 
+	if (view->stamp.version != 0 && view->leader_term != 0 && lifecycle_has(GATE_POSITION))
+		progress_limit_committed(Max(view->term, position.timeline));
 	if (lifecycle_has(GATE_OPEN))
 	{
 		TimeLineID	timeline;
@@ -302,9 +315,7 @@ data_check_record_progress(const PublishedState *published)
 		if (position.lsn != InvalidXLogRecPtr)
 			progress_raise_committed(&position);
 	}
-
-	/* In a smaller cluster the walreceiver knows better; see confirmed_lsn(). */
-	else if (raft_copies_needed(config_peers.count) > 1 && lifecycle_has(GATE_POSITION) &&
+	else if (!progress_is_committed_at_once(&members_current()->roster) && lifecycle_has(GATE_POSITION) &&
 			 position.timeline == published->committed.timeline)
 	{
 		position.lsn = Min(position.lsn, published->committed.lsn);

@@ -292,7 +292,7 @@ pg_leader_failover_main(Datum main_arg)
 		ConditionVariablePrepareToSleep(&shared_state->changed);
 		wal_digest_serve();
 		wait_ms = take_turn(turn);
-		shutdown_note_successor();
+		shutdown_note_successor(&turn->published);
 
 		/* What does not belong to the life cycle never delays a transition. */
 		if (wait_ms > 0)
@@ -314,7 +314,7 @@ pg_leader_failover_main(Datum main_arg)
 			proc_exit(1);
 		ResetLatch(MyLatch);
 	}
-	shutdown_note_successor();
+	shutdown_note_successor(&turn->published);
 	shutdown_close_primary();
 	data_check_record_progress(&turn->published);
 

@@ -24,6 +24,7 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "config.h"
+#include "failover/other_nodes.h"
 #include "failover/peer_probe.h"
 #include "failover/shutdown.h"
 #include "failover/worker/peer_login.h"
@@ -39,7 +40,7 @@
 #define SETTLED_NS				CLOCK_NS_PER_S
 
 /* The other server may log each probe, and logs each that fails. */
-#define INTERVAL_NS				(Max(30, 5 * config_peers.count) * CLOCK_NS_PER_S)
+#define INTERVAL_NS				(Max(30, 5 * members_count()) * CLOCK_NS_PER_S)
 #define LEADER_INTERVAL_NS		(20 * INTERVAL_NS)
 #define FIRST_RETRY_NS			CLOCK_NS_PER_S
 
@@ -201,7 +202,7 @@ find_refusing_node(void)
 {
 	int32		found = RAFT_NO_NODE;
 
-	for (int32 id = 0; id < config_peers.count; id++)
+	for (int32 id = 0; id < members_count(); id++)
 	{
 		if (peers[id].failures >= FAILURES_TO_REPORT &&
 			(found == RAFT_NO_NODE || found == published.raft.leader_id))
@@ -223,9 +224,9 @@ report_status(bool has_reloaded)
 		status.conditions |= CONDITION_STOPPING;
 	if (DefaultXactReadOnly)
 		status.conditions |= CONDITION_READ_ONLY;
-	for (int32 id = 0; id < config_peers.count; id++)
+	for (int32 id = 0; id < members_count(); id++)
 	{
-		if (peers[id].works && id != published.raft.leader_id)
+		if (peers[id].works && id != published.raft.leader_id && members_role(id) == RAFT_NODE_VOTER)
 			status.conditions |= CONDITION_LOGS_IN;
 	}
 	status.refused_by = (uint8) (refusing + 1);
@@ -241,14 +242,14 @@ describe_limit(StringInfo text, int limit)
 	bool		is_named[RAFT_MAX_NODES] = {0};
 	int			values = 0;
 
-	for (int first = 0; first < config_peers.count; first++)
+	for (int first = 0; first < members_count(); first++)
 	{
 		int			ids[RAFT_MAX_NODES];
 		int			count = 0;
 
 		if (!peers[first].has_limits || is_named[first])
 			continue;
-		for (int id = first; id < config_peers.count; id++)
+		for (int id = first; id < members_count(); id++)
 		{
 			if (peers[id].has_limits && peers[id].limits[limit] == peers[first].limits[limit])
 			{
@@ -298,7 +299,8 @@ accepts_connections(int32 node_id, uint64 now_ns)
 	const RaftPeerView *view = &published.peers[node_id];
 	uint8		conditions = peer_status_read(BOARD, node_id).conditions;
 
-	if (!diagnosis_reachable(&published.raft, view, now_ns) || view->differs || view->is_other_database)
+	if (!other_node_has_data(&published, node_id) ||
+		!diagnosis_reachable(&published.raft, view, now_ns) || view->differs || view->is_other_database)
 		return false;
 	if ((conditions & CONDITION_REPORTED) == 0)
 		return view->data_state == RAFT_DATA_STANDBY || view->data_state == RAFT_DATA_PRIMARY;
@@ -354,7 +356,7 @@ look_around(uint64 now_ns)
 	looked_ns = now_ns;
 	reload_time = PgReloadTime;
 	known_refused_term = refused_term;
-	for (int32 id = 0; id < config_peers.count; id++)
+	for (int32 id = 0; id < members_count(); id++)
 	{
 		if (id == config_node_id || !observe_peer(id, is_doubtful, now_ns))
 			continue;
@@ -380,7 +382,7 @@ static void
 serve_check(LoginCheck check, uint64 now_ns)
 {
 	int32		target = peer_status_target(check);
-	bool		needs_probe = check != 0 && target != config_node_id && target < config_peers.count;
+	bool		needs_probe = check != 0 && target != config_node_id && members_role(target) != RAFT_NODE_NONE;
 
 	/* Round numbers are used again. */
 	peer_status_answer(BOARD, config_node_id, check, ANSWER_NONE);

@@ -25,6 +25,7 @@
 #include "libpq-fe.h"
 #include "postmaster/postmaster.h"
 #include "process/child_process.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 #include "utils/timestamp.h"
 
@@ -79,7 +80,7 @@ is_login_refused(PGconn *connection)
 static char *
 check_role(void)
 {
-	char	   *conninfo = conninfo_for_rejoin(PrimaryConnInfo, config_peers.peers[config_node_id].host,
+	char	   *conninfo = conninfo_for_rejoin(PrimaryConnInfo, members_address(config_node_id)->host,
 											   PostPortNumber, false, NULL);
 	PGconn	   *connection = PQconnectdb(psprintf("%s application_name='pg_leader check'", conninfo));
 	PGresult   *result;
@@ -177,7 +178,8 @@ static void
 start_checks(uint64 now_ns)
 {
 	Checks		checks = {
-		.of_source = lifecycle_has(GATE_OPEN) && config_rejoin && config_peers.count > 1,
+		.of_source = lifecycle_has(GATE_OPEN) && config_rejoin &&
+		!roster_is_only(&members_current()->roster, config_node_id),
 		.of_role = now_ns >= privileges_due_ns
 	};
 	ChildPlan	plan = {

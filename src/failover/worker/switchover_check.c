@@ -11,6 +11,7 @@
 #include "clock.h"
 #include "config.h"
 #include "failover/configuration.h"
+#include "failover/other_nodes.h"
 #include "failover/walsenders.h"
 #include "failover/worker/checkpoint.h"
 #include "failover/worker/peer_login.h"
@@ -108,10 +109,31 @@ answers(const PublishedState *published, int32 id)
 }
 
 static bool
+is_connected_voter(const PublishedState *published, int32 id)
+{
+	return published->peers[id].node_role == RAFT_NODE_VOTER && walsenders_flushed_by(id) != InvalidXLogRecPtr;
+}
+
+/* What replicas and witnesses receive counts for no commit. */
+static bool
 streams(const PublishedState *published, int32 id)
 {
 	return answers(published, id) && published->peers[id].data_state == RAFT_DATA_STANDBY &&
-		walsenders_flushed_by(id) != InvalidXLogRecPtr;
+		is_connected_voter(published, id);
+}
+
+bool
+switchover_check_others_remain(const PublishedState *published)
+{
+	int			voters = 0;
+	int			witnesses = 0;
+
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		voters += is_connected_voter(published, id);
+		witnesses += published->peers[id].node_role == RAFT_NODE_WITNESS && answers(published, id);
+	}
+	return !published->raft.is_paused && voters > 0 && voters + witnesses >= published->raft.quorum;
 }
 
 static bool
@@ -119,26 +141,28 @@ others_can_elect(const PublishedState *published)
 {
 	int			voters = 0;
 
-	for (int32 id = 0; id < config_peers.count; id++)
+	for (int32 id = 0; id < members_count(); id++)
 	{
 		const RaftPeerView *peer = &published->peers[id];
 
 		if (answers(published, id) && peer->standing == RAFT_MEMBER && !peer->abstains &&
-			raft_is_known(&peer->position))
+			(peer->node_role == RAFT_NODE_WITNESS ||
+			 (peer->node_role == RAFT_NODE_VOTER && raft_is_known(&peer->position))))
 			voters++;
 	}
 	return voters >= published->raft.quorum;
 }
 
+/* With witnesses, the successor can leave this node behind, and do with fewer copies. */
 bool
 switchover_check_others_suffice(const PublishedState *published, int32 successor)
 {
+	int			needed = Min(other_nodes_needed(), roster_least_voters(&members_current()->roster) - 1);
 	int			standbys = 0;
 
-	for (int32 id = 0; id < config_peers.count; id++)
+	for (int32 id = 0; id < members_count(); id++)
 		standbys += id != successor && streams(published, id);
-	return streams(published, successor) && others_can_elect(published) &&
-		standbys >= raft_copies_needed(config_peers.count);
+	return streams(published, successor) && others_can_elect(published) && standbys >= needed;
 }
 
 static bool
@@ -160,9 +184,9 @@ can_follow(const Turn *turn, int32 id)
 static int
 count_missing_standbys(const Turn *turn, bool must_keep_up)
 {
-	int			missing = raft_copies_needed(config_peers.count);
+	int			missing = other_nodes_needed();
 
-	for (int32 id = 0; id < config_peers.count; id++)
+	for (int32 id = 0; id < members_count(); id++)
 		missing -= can_follow(turn, id) && (!must_keep_up || lags[id].keeps_up);
 	return Max(missing, 0);
 }
@@ -208,7 +232,7 @@ check_logins(const Turn *turn)
 	int			count = 0;
 	StringInfoData names;
 
-	for (int32 id = 0; id < config_peers.count; id++)
+	for (int32 id = 0; id < members_count(); id++)
 	{
 		LoginResult result = peer_login_result(id);
 
@@ -283,7 +307,7 @@ check_lag(const Turn *turn)
 	int32		slow = successor;
 	StageObstacle obstacle = {NULL};
 
-	for (int32 id = 0; id < config_peers.count; id++)
+	for (int32 id = 0; id < members_count(); id++)
 	{
 		LagWatch   *lag = &lags[id];
 		bool		is_late = turn->now_ns - lag->mark_ns > limit_ns;
@@ -368,7 +392,7 @@ enter_stage(const Turn *turn, SwitchoverStage next)
 	}
 	if (stage == STAGE_RECEIVE || stage == STAGE_REPLAY)
 	{
-		for (int32 id = 0; id < config_peers.count; id++)
+		for (int32 id = 0; id < members_count(); id++)
 			mark_lag(&lags[id], turn->now_ns, false);
 	}
 	if (stage == STAGE_CHECKPOINT)

@@ -31,4 +31,7 @@ extern bool switchover_check_advance(const Turn *turn);
 /* Could the other nodes elect a primary, and confirm its commits, without this one? */
 extern bool switchover_check_others_suffice(const PublishedState *published, int32 successor);
 
+/* Are enough nodes still running to elect one of themselves, now or soon? */
+extern bool switchover_check_others_remain(const PublishedState *published);
+
 #endif							/* PG_LEADER_SWITCHOVER_CHECK_H */

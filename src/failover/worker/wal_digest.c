@@ -26,6 +26,7 @@
 #include "failover/position.h"
 #include "failover/timelines.h"
 #include "failover/worker/wal_digest.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 
@@ -146,7 +147,7 @@ answer(WalProbe *probe)
 void
 wal_digest_serve(void)
 {
-	for (int id = 0; id < config_peers.count; id++)
+	for (int id = 0; id < members_count(); id++)
 	{
 		WalProbe   *probe = &shared_state->failover.wal_probes[id];
 

@@ -4,7 +4,8 @@
  *		Decides which WAL this server keeps, for the members and for the archive.
  *
  * Nothing is stored.  A new worker keeps all that pg_wal has, within the limits, until
- * it has heard from every member.
+ * it has heard from every member.  So it does for a node that is added, which may be
+ * taking a base backup.
  *
  *-------------------------------------------------------------------------
  */
@@ -18,6 +19,7 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "config.h"
+#include "failover/other_nodes.h"
 #include "failover/walsenders.h"
 #include "failover/worker/wal_retention.h"
 #include "failover/worker/wal_slot.h"
@@ -45,6 +47,9 @@ typedef struct Checkpoint
 
 typedef struct Member
 {
+	uint64		since_ns;		/* when this worker first kept WAL for it; 0:
+								 * it needs none */
+	XLogSegNo	oldest;			/* the first segment that there was then */
 	RaftPosition position;		/* the last that it knew */
 	XLogRecPtr	redo;			/* of a checkpoint that it has; or invalid */
 	Checkpoint	next;			/* a later one that it has yet to receive */
@@ -70,9 +75,8 @@ static Member members[RAFT_MAX_NODES];
 static XLogSegNo unarchived = 1;
 static XLogSegNo first_allowed = 0;
 
-/* Of this worker's first look. */
-static uint64 started_ns = 0;
-static XLogSegNo oldest_at_start;
+/* The last that could be read. */
+static PublishedState published;
 
 static XLogSegNo
 segment_of(XLogRecPtr position)
@@ -180,21 +184,43 @@ update_member(Member *member, const RaftPeerView *peer, const Wal *wal)
 	member->next = wal->checkpoint;
 }
 
+/* Returns whether any other node needs WAL. */
+static bool
+update_members(bool is_read, const Wal *wal)
+{
+	bool		any = false;
+
+	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		Member	   *member = &members[id];
+
+		if (!other_node_has_data(&published, id))
+		{
+			memset(member, 0, sizeof(*member));
+			continue;
+		}
+		if (member->since_ns == 0)
+		{
+			member->since_ns = clock_now_ns();
+			member->oldest = wal->oldest;
+		}
+		if (is_read)
+			update_member(member, &published.peers[id], wal);
+		any = true;
+	}
+	return any;
+}
+
 /* The first segment that any member needs, within pg_leader.member_wal_keep_size. */
 static XLogSegNo
 first_for_members(const Wal *wal)
 {
-	PublishedState *published = palloc(sizeof(*published));
-	bool		is_read = shared_state_read(published);
 	XLogSegNo	first = NO_SEGMENT;
 
-	for (int32 id = 0; id < config_peers.count; id++)
+	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
 	{
-		if (id == config_node_id)
-			continue;
-		if (is_read)
-			update_member(&members[id], &published->peers[id], wal);
-		first = Min(first, segment_of(members[id].redo));
+		if (members[id].since_ns != 0)
+			first = Min(first, segment_of(members[id].redo));
 	}
 	return Max(first, wal->by_member_limit);
 }
@@ -206,11 +232,12 @@ first_for_streams(void)
 	XLogRecPtr	committed = walsenders_committed();
 	XLogSegNo	first = XLogRecPtrIsInvalid(committed) ? NO_SEGMENT : segment_of(committed);
 
-	for (int32 id = 0; id < config_peers.count; id++)
+	for (int32 id = 0; id < members_count(); id++)
 	{
 		XLogRecPtr	flushed = walsenders_flushed_by(id);
 
-		if (!XLogRecPtrIsInvalid(flushed))
+		/* No commit waits for a node that is to stay a replica or a witness. */
+		if (!XLogRecPtrIsInvalid(flushed) && members_current()->roster.members[id].wanted == RAFT_NODE_VOTER)
 			first = Min(first, segment_of(flushed));
 	}
 	return first;
@@ -231,7 +258,7 @@ needed_by(const Member *member, const Wal *wal)
 		return segment_of(member->redo);
 	if (!XLogRecPtrIsInvalid(common))
 		return segment_of(common);
-	return clock_now_ns() - started_ns < PATIENCE_NS ? NO_SEGMENT : oldest_at_start;
+	return clock_now_ns() - member->since_ns < PATIENCE_NS ? NO_SEGMENT : member->oldest;
 }
 
 static const char *
@@ -255,12 +282,12 @@ report_members(const Wal *wal, XLogSegNo first)
 	/* PostgreSQL keeps some WAL by itself. */
 	first = Min(first, first_within(wal, wal_keep_size_mb * BYTES_PER_MB));
 	first = Max(wal->oldest, Min(first, segment_of(wal->checkpoint.redo)));
-	for (int32 id = config_peers.count - 1; id >= 0; id--)
+	for (int32 id = members_count() - 1; id >= 0; id--)
 	{
 		Member	   *member = &members[id];
 		XLogSegNo	needed = needed_by(member, wal);
 
-		if (id == config_node_id || needed >= first ||
+		if (member->since_ns == 0 || needed >= first ||
 			!XLogRecPtrIsInvalid(walsenders_flushed_by(id)))
 		{
 			member->given_up = NULL;
@@ -285,18 +312,13 @@ report_members(const Wal *wal, XLogSegNo first)
  */
 
 static void
-keep_wal(bool is_primary)
+keep_wal(bool is_primary, bool is_read)
 {
 	Wal			wal = read_wal(is_primary);
-	bool		is_for_members = config_member_wal_keep_mb > 0 && config_peers.count > 1;
+	bool		is_for_members = update_members(is_read, &wal) && config_member_wal_keep_mb > 0;
 	XLogSegNo	first = XLogArchivingActive() && unarchived != 0 ? unarchived : NO_SEGMENT;
 	const char *note = "";
 
-	if (started_ns == 0)
-	{
-		started_ns = clock_now_ns();
-		oldest_at_start = wal.oldest;
-	}
 	if (is_for_members)
 	{
 		XLogSegNo	for_members = first_for_members(&wal);
@@ -335,7 +357,12 @@ wal_retention_watch(void)
 		return LOOK_INTERVAL_MS;
 	if (now_ns >= due_ns)
 	{
-		keep_wal(is_primary);
+		bool		is_read = shared_state_read(&published);
+
+		/* A stored membership may yet turn out to have other nodes. */
+		if (members_count() <= 1 && !(is_read && other_nodes_are_known(&published.raft)))
+			return HURRY_INTERVAL_MS;
+		keep_wal(is_primary, is_read);
 		due_ns = now_ns + LOOK_INTERVAL_MS * CLOCK_NS_PER_MS;
 	}
 	return (long) ((due_ns - now_ns) / CLOCK_NS_PER_MS) + 1;
