@@ -121,6 +121,7 @@ $(BUILD)/test/test_archive: $(foreach file,archive_backlog archive_files archive
 $(BUILD)/test/test_archive_retry: $(call object_of,archive_files) $(call object_of,archive_restore)
 $(BUILD)/test/test_switchover: $(call object_of,shutdown) $(call object_of,walsenders)
 $(BUILD)/test/test_switchover: $(call object_of,transition) $(call object_of,sessions)
+$(addprefix $(BUILD)/test/test_,rejoin switchover_check): $(call object_of,other_nodes)
 $(BUILD)/test/test_switchover_check: $(RAFT_OBJS)
 $(addprefix $(BUILD)/test/test_,stream stream_source): $(call object_of,timelines)
 $(addprefix $(BUILD)/test/test_,stream stream_source): $(call object_of,divergence)
@@ -129,7 +130,7 @@ $(BUILD)/test/test_stream_source: $(call object_of,conninfo) $(call object_of,st
 $(addprefix $(BUILD)/test/test_,rejoin stream stream_source timelines): $(call object_of,note_file)
 $(addprefix $(BUILD)/test/test_,rejoin rejoin_loss rejoin_save stream stream_source timelines): $(call object_of,rejoin_history)
 $(addprefix $(BUILD)/test/test_,rejoin rejoin_files): $(call object_of,rejoin_checks)
-$(BUILD)/test/test_rejoin: $(call object_of,rejoin_plan) $(call object_of,timelines)
+$(BUILD)/test/test_rejoin: $(call object_of,rejoin_plan) $(call object_of,rejoin_nodes) $(call object_of,timelines)
 $(BUILD)/test/test_rejoin_save: $(call object_of,config)
 $(BUILD)/test/test_hook_process: $(foreach file,clock config process_tree,$(call object_of,$(file)))
 $(filter-out %_load,$(SERVER_TESTS)): $(BUILD)/test/test_%: $(BUILD)/test/test_%.o \

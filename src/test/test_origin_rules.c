@@ -244,6 +244,25 @@ test_stored_format(void **state)
 	}
 }
 
+static void
+test_join_file_vouches_for_a_standby_only(void **state)
+{
+	leave(PHASE_RUNNING, DB_IN_ARCHIVE_RECOVERY);
+	run_other_server(DB_SHUTDOWNED_IN_RECOVERY, 1);
+	assert_verdict(ORIGIN_UNMANAGED);
+	found.has_join_file = true;
+	assert_verdict(ORIGIN_COPY);
+	record.origin = ORIGIN_PROMOTED;
+	assert_verdict(ORIGIN_PROMOTED);
+
+	memset(&record, 0, sizeof(record));
+	assert_verdict(ORIGIN_COPY);
+	found.state = DB_IN_PRODUCTION;
+	assert_verdict(ORIGIN_UNCLAIMED);
+	found.has_backup_label = true;
+	assert_verdict(ORIGIN_COPY);
+}
+
 int
 main(void)
 {
@@ -258,6 +277,7 @@ main(void)
 		cmocka_unit_test(test_stopped_node_may_run_as_a_plain_standby),
 		cmocka_unit_test(test_pg_resetwal),
 		cmocka_unit_test(test_copies),
+		cmocka_unit_test(test_join_file_vouches_for_a_standby_only),
 		cmocka_unit_test(test_verdict_outlasts_its_evidence),
 		cmocka_unit_test(test_data_of_earlier_versions),
 		cmocka_unit_test(test_stored_format),

@@ -85,6 +85,17 @@ test_life_of_the_file(void **state)
 	progress_reset_confirmed();
 	assert_confirmed(true, 0, 0);
 	assert_int_equal(progress_read_committed().lsn, earlier.lsn);
+
+	/* Only what is beyond the present cluster's timelines is dropped. */
+	progress_raise_confirmed(&later);
+	progress_limit_confirmed(later.timeline);
+	progress_limit_committed(earlier.timeline);
+	assert_confirmed(true, later.timeline, later.lsn);
+	assert_int_equal(progress_read_committed().lsn, earlier.lsn);
+	progress_limit_confirmed(later.timeline - 1);
+	progress_limit_committed(earlier.timeline - 1);
+	assert_confirmed(true, 0, 0);
+	assert_int_equal(progress_read_committed().lsn, 0);
 	files_end();
 }
 

@@ -113,6 +113,7 @@ set_up(void **state)
 	{
 		TERM, 0xB00
 	};
+	config_state_directory = pstrdup(".");
 	config_rejoin = true;
 	config_allow_discard = NULL;
 	memset(successes, 0, sizeof(successes));

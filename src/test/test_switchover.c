@@ -174,6 +174,12 @@ switchover_check_others_suffice(const PublishedState *published, int32 successor
 	return true;
 }
 
+bool
+switchover_check_others_remain(const PublishedState *published)
+{
+	return true;
+}
+
 void
 switchover_check_conclude(const Switchover *switchover, SwitchoverVerdict verdict)
 {

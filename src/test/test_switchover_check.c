@@ -25,6 +25,7 @@
 #include "failover/worker/sessions.h"
 #include "failover/worker/switchover_check.h"
 #include "report/diagnosis.h"
+#include "shared/members.h"
 #include "shared_fixture.h"
 
 #define NODES			5
@@ -77,7 +78,7 @@ XLogFlush(XLogRecPtr RecPtr)
 XLogRecPtr
 walsenders_flushed_by(int32 node_id)
 {
-	return nodes[node_id].is_down ? InvalidXLogRecPtr : turn.published.peers[node_id].position.lsn;
+	return nodes[node_id].is_down || node_id == SELF ? InvalidXLogRecPtr : turn.published.peers[node_id].position.lsn;
 }
 
 void
@@ -140,11 +141,30 @@ diagnosis_nodes(StringInfo out, const int *ids, int count)
 		appendStringInfo(out, "%d", ids[i]);
 }
 
+/* A letter for each node: voter, witness or replica. */
+static void
+set_roles(const char *roles)
+{
+	static MemberList list;
+	static uint64 changes = 0;
+
+	roster_from_setting(&list.roster, NODES);
+	for (int id = 0; id < NODES; id++)
+		list.roster.members[id].role = list.roster.members[id].wanted =
+			roles[id] == 'v' ? RAFT_NODE_VOTER : roles[id] == 'w' ? RAFT_NODE_WITNESS : RAFT_NODE_LEARNER;
+
+	/* This process keeps its copy when the shared memory is new. */
+	pg_atomic_write_u64(&shared_state->members.changes.value, changes);
+	members_publish(&list);
+	changes = members_changes();
+}
+
 static int
 set_up(void **state)
 {
 	shared_fixture_begin();
 	config_peers.count = NODES;
+	set_roles("vvvvv");
 	for (int id = 0; id < NODES; id++)
 		nodes[id] = (Standby)
 	{
@@ -174,7 +194,7 @@ pass_time(void)
 	turn.published.published_ns = turn.now_ns;
 	turn.life = lifecycle_read();
 	view->term = TERM;
-	view->quorum = NODES / 2 + 1;
+	view->quorum = roster_majority(&members_current()->roster).needed;
 	view->timings.heartbeat_interval_ns = STEP_MS * CLOCK_NS_PER_MS;
 	for (int id = 0; id < NODES; id++)
 	{
@@ -183,6 +203,7 @@ pass_time(void)
 		peer->is_eligible = !nodes[id].is_down;
 		peer->acknowledged_ns = nodes[id].is_down ? 0 : turn.now_ns;
 		peer->standing = RAFT_MEMBER;
+		peer->node_role = members_role(id);
 		peer->data_state = RAFT_DATA_STANDBY;
 		peer->position = (RaftPosition)
 		{
@@ -325,6 +346,41 @@ test_preparation_is_not_repeated_for_a_while(void **state)
 	assert_int_equal(login_rounds, 2);
 }
 
+static void
+test_replicas_count_for_nothing(void **state)
+{
+	set_roles("vvvrr");
+	nodes[2].is_down = true;
+	nodes[SELF].login = LOGIN_FAILS;
+	assert_refused("too few standbys");
+	assert_false(switchover_check_others_suffice(&turn.published, SUCCESSOR));
+	assert_false(switchover_check_others_remain(&turn.published));
+
+	nodes[2].is_down = false;
+	nodes[3].receive_lag = nodes[4].receive_lag = 30;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_true(elapsed_ms < 1000);
+}
+
+static void
+test_two_voters_and_a_witness(void **state)
+{
+	set_roles("vvwrr");
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_false(shared_state->lifecycle.switchover.needs_own_vote);
+	assert_true(switchover_check_others_suffice(&turn.published, SUCCESSOR));
+	assert_true(switchover_check_others_remain(&turn.published));
+
+	turn.published.raft.is_paused = true;
+	assert_false(switchover_check_others_remain(&turn.published));
+	turn.published.raft.is_paused = false;
+
+	nodes[2].is_down = true;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_true(shared_state->lifecycle.switchover.needs_own_vote);
+	assert_false(switchover_check_others_suffice(&turn.published, SUCCESSOR));
+}
+
 #define TEST(name)	cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int
@@ -337,6 +393,8 @@ main(void)
 		TEST(test_enough_nodes_have_to_log_in),
 		TEST(test_other_standbys_may_lag_if_enough_do_not),
 		TEST(test_checkpoint_is_required_if_this_node_is),
+		TEST(test_replicas_count_for_nothing),
+		TEST(test_two_voters_and_a_witness),
 		TEST(test_transactions_have_the_timeout),
 		TEST(test_preparation_is_not_repeated_for_a_while),
 	};
