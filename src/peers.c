@@ -540,6 +540,14 @@ peers_literal_family(const PeerName *name)
 	return literal.address.ss_family;
 }
 
+uint16
+peers_port(const PeerAddress *address)
+{
+	if (address->address.ss_family == AF_INET6)
+		return ntohs(((const struct sockaddr_in6 *) &address->address)->sin6_port);
+	return ntohs(((const struct sockaddr_in *) &address->address)->sin_port);
+}
+
 void
 peers_set_port(PeerAddress *address, uint16 port)
 {

@@ -81,6 +81,7 @@ extern bool peers_is_loopback(const PeerName *name);
  */
 extern int	peers_literal_family(const PeerName *name);
 
+extern uint16 peers_port(const PeerAddress *address);
 extern void peers_set_port(PeerAddress *address, uint16 port);
 
 /* "192.0.2.1:5433" or "[2001:db8::1]:5433"; returns buffer. */

@@ -86,6 +86,7 @@ _PG_init(void)
 
 	warn_of_missing_slots();
 	shared_state_install_hooks();
+	settings_check_later();
 	if (config_failover)
 	{
 		startup_install();

@@ -4,7 +4,7 @@
  *		Defines the settings (GUCs) of pg_leader, and checks them at the start.
  *
  * Check hooks run wherever PostgreSQL reads the configuration; all else here
- * runs in the postmaster, called by _PG_init().  No locks.
+ * runs in the postmaster, when the server starts.  No locks.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,6 +19,8 @@
 #include "hook/hook_command.h"
 #include "log/event_fields.h"
 #include "settings.h"
+#include "shared/members.h"
+#include "storage/ipc.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "wire/wire.h"
@@ -87,6 +89,7 @@ static GivenValue given_values[] = {
 	{"pg_leader.cluster", NULL},
 	{"pg_leader.cluster_name", NULL},
 	{"pg_leader.listen_addresses", NULL},
+	{"pg_leader.port", NULL},
 	{"pg_leader.heartbeat_interval", NULL},
 	{"pg_leader.election_timeout_min", NULL},
 	{"pg_leader.election_timeout_max", NULL},
@@ -103,6 +106,7 @@ static GivenValue given_values[] = {
 	{"pg_leader.enable_log", NULL},
 	{"pg_leader.log_file", NULL},
 	{"pg_leader.failover", NULL},
+	{"pg_leader.witness", NULL},
 	{"pg_leader.commit_quorum", NULL},
 	{"pg_leader.stale_reads", NULL},
 	{"pg_leader.rejoin", NULL},
@@ -255,8 +259,8 @@ static void
 define_identity(void)
 {
 	DefineCustomIntVariable("pg_leader.node_id",
-							"Sets the ID of this node: its position in pg_leader.cluster, starting at 0.",
-							"-1 disables pg_leader.",
+							"Sets the ID of this node.",
+							"With pg_leader.cluster, it is the node's position in that list, starting at 0.  -1 disables pg_leader.",
 							&config_node_id,
 							-1, -1, RAFT_MAX_NODES - 1,
 							PGC_POSTMASTER, 0, NULL, NULL, NULL);
@@ -276,11 +280,17 @@ define_identity(void)
 							   check_cluster_name, NULL, NULL);
 	DefineCustomStringVariable("pg_leader.listen_addresses",
 							   "Sets the address on which this node receives datagrams.",
-							   "If empty, the node uses its own address in pg_leader.cluster.  \"*\" means all addresses of this host.",
+							   "\"*\" means all addresses of this host.  If empty, the node uses all addresses if pg_leader.port is set, and otherwise its own address in the cluster.",
 							   &config_listen_addresses,
 							   "",
 							   PGC_POSTMASTER, 0,
 							   check_listen_addresses, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.port",
+							"Sets the UDP port on which this node receives datagrams.",
+							"Zero uses the port of the node's own address in the cluster.",
+							&config_port,
+							0, 0, PG_UINT16_MAX,
+							PGC_POSTMASTER, 0, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_leader.secret_file",
 							   "Sets the file with the secret that signs datagrams.",
 							   "If empty, datagrams are not signed.  Only the server's user may have access to the file.",
@@ -402,6 +412,12 @@ define_failover(void)
 							 &config_failover,
 							 false,
 							 PGC_POSTMASTER, 0, NULL, NULL, NULL);
+	DefineCustomBoolVariable("pg_leader.witness",
+							 "Makes this server a witness, which votes in a cluster with failover but holds none of its data.",
+							 NULL,
+							 &config_witness,
+							 false,
+							 PGC_POSTMASTER, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("pg_leader.commit_quorum",
 							 "Sets whether commits wait for a majority of the nodes, so that no failover loses them.",
 							 "This has no effect without pg_leader.failover.",
@@ -491,9 +507,17 @@ refuse_invalid_value(const GivenValue *given)
 								 false, FATAL, false);
 }
 
-/* The id and the list of nodes; fills in config_peers and config_fingerprint. */
+/* Of pg_leader.cluster, even if this node is not among them. */
+static int	listed_count;
+
+static shmem_startup_hook_type previous_shmem_startup_hook;
+
+/*
+ * Fills in config_peers and config_fingerprint.  A list without this node says
+ * nothing about it: a node that joins has its primary's configuration.
+ */
 static void
-check_membership(void)
+read_cluster(void)
 {
 	char	   *detail;
 
@@ -503,23 +527,63 @@ check_membership(void)
 				 errmsg("invalid value for parameter \"%s\": \"%s\"",
 						"pg_leader.cluster", config_cluster),
 				 errdetail_internal("%s", detail)));
-	if (config_peers.count == 0)
+	listed_count = config_peers.count;
+	if (config_node_id >= config_peers.count)
+		memset(&config_peers, 0, sizeof(config_peers));
+	config_fingerprint = wire_fingerprint(config_peers.count,
+										  config_cluster_name);
+}
+
+static void
+check_witness(void)
+{
+	if (!config_witness)
+		return;
+	if (config_failover)
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("pg_leader.witness and pg_leader.failover cannot both be on"),
+				 errdetail("A witness holds none of the cluster's data, so it is never a primary or a standby."),
+				 errhint("Set pg_leader.failover to off on a witness.")));
+	if (config_initial_state_new)
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("pg_leader.initial_state cannot be \"new\" on a witness"),
+				 errdetail("A witness can only join a cluster that exists."),
+				 errhint("Remove pg_leader.initial_state from the configuration.")));
+	if (config_port == 0)
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("pg_leader.witness is on, but pg_leader.port is not set"),
+				 errhint("Set pg_leader.port to the UDP port of this node's address in the cluster.")));
+}
+
+/* Without a stored membership, the settings must say where this node listens. */
+static void
+check_own_entry(void)
+{
+	if (config_peers.count > 0 && config_port != 0 &&
+		config_port != config_peers.peers[config_node_id].port)
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("pg_leader.port is %d, but node %d has port %d in pg_leader.cluster",
+						config_port, config_node_id, config_peers.peers[config_node_id].port),
+				 errhint("Use the same port in both settings, or remove one of them.")));
+	if (config_peers.count > 0 || config_port != 0)
+		return;
+	if (listed_count == 0)
 		ereport(FATAL,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("pg_leader.node_id is %d, but pg_leader.cluster is empty",
 						config_node_id),
 				 errdetail("The node knows neither its own address nor its peers."),
-				 errhint("Set pg_leader.cluster to the addresses of all nodes, such as " CLUSTER_EXAMPLE ", or pg_leader.node_id to -1 to disable pg_leader.")));
-	if (config_node_id >= config_peers.count)
-		ereport(FATAL,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("pg_leader.node_id is %d, but there is no such node in pg_leader.cluster",
-						config_node_id),
-				 errdetail("The highest ID in the list is %d.",
-						   config_peers.count - 1),
-				 errhint("Set pg_leader.node_id to this node's position in the list, starting at 0.")));
-	config_fingerprint = wire_fingerprint(config_peers.count,
-										  config_cluster_name);
+				 errhint("Set pg_leader.port to create or join a cluster, pg_leader.cluster to the addresses of all nodes, such as " CLUSTER_EXAMPLE ", or pg_leader.node_id to -1 to disable pg_leader.")));
+	ereport(FATAL,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("pg_leader.node_id is %d, but there is no such node in pg_leader.cluster",
+					config_node_id),
+			 errdetail("The highest ID in the list is %d.", listed_count - 1),
+			 errhint("Set pg_leader.node_id to this node's position in the list, starting at 0.")));
 }
 
 /*
@@ -555,7 +619,7 @@ check_address_families(void)
 	}
 
 	/* IPv6's wildcard takes IPv4 too. */
-	if (config_listen_addresses[0] == '\0' ||
+	if (config_peers.count == 0 || config_listen_addresses[0] == '\0' ||
 		strcmp(config_listen_addresses, "::") == 0 ||
 		strcmp(config_listen_addresses, "[::]") == 0 ||
 		!peers_parse_host(config_listen_addresses, listen.host, &detail))
@@ -573,32 +637,95 @@ check_address_families(void)
 				 errhint("Set pg_leader.listen_addresses to an address of the same kind, or to \"*\".")));
 }
 
+static void
+demand_secret(const char *reason)
+{
+	ereport(FATAL,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("pg_leader needs a secret to communicate with other hosts"),
+			 errdetail("%s, and pg_leader.secret_file is not set.  Without a secret, anybody who can send datagrams to this node can forge votes.",
+					   reason),
+			 errhint("Set pg_leader.secret_file to a file with at least %d bytes, the same on all nodes.  If nobody else can reach the network, you can set pg_leader.allow_unauthenticated to on instead.",
+					 AUTH_SECRET_MIN_BYTES)));
+}
+
 /*
- * Load the secret, or see to it that none is needed.  The node's own entry
- * counts too, so that the same list gets the same verdict on every node; a
- * node that is alone talks to nobody.
+ * The node's own entry counts too, so that the same list gets the same verdict
+ * on every node; a node that is alone talks to nobody.
  */
+static void
+check_unsigned_peers(const PeerName *peers, const char *origin)
+{
+	int			count = 0;
+
+	for (int i = 0; i < RAFT_MAX_NODES; i++)
+		count += peers[i].port != 0;
+	if (auth_enabled() || config_allow_unauthenticated || count < 2)
+		return;
+	for (int i = 0; i < RAFT_MAX_NODES; i++)
+	{
+		if (peers[i].port != 0 && !peers_is_loopback(&peers[i]))
+			demand_secret(psprintf("Node %d of %s, \"%s\", is not on the loopback interface",
+								   i, origin, peers[i].host));
+	}
+}
+
+/* Load the secret, or see to it that none is needed. */
 static void
 check_authentication(void)
 {
+	PeerName	listen;
+	char	   *detail;
+
 	if (config_secret_file[0] != '\0')
 	{
 		auth_load(config_secret_file);
 		return;
 	}
-	if (config_allow_unauthenticated || config_peers.count < 2)
+	check_unsigned_peers(config_peers.peers, "pg_leader.cluster");
+	if (config_port != 0 && !config_allow_unauthenticated &&
+		!(peers_parse_host(config_listen_addresses, listen.host, &detail) &&
+		  peers_is_loopback(&listen)))
+		demand_secret("With pg_leader.port, this node receives datagrams from other hosts unless pg_leader.listen_addresses is a loopback address");
+}
+
+/* The stored membership is known once there is shared memory. */
+static void
+check_membership(void)
+{
+	static bool is_checked = false;
+	const MemberList *list;
+	PeerList   *members;
+
+	if (previous_shmem_startup_hook != NULL)
+		previous_shmem_startup_hook();
+
+	/* The restart after a crash must not fail. */
+	if (is_checked)
 		return;
-	for (int i = 0; i < config_peers.count; i++)
+	is_checked = true;
+
+	list = members_current();
+	if (!roster_is_stored(&list->roster))
 	{
-		if (!peers_is_loopback(&config_peers.peers[i]))
-			ereport(FATAL,
-					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					 errmsg("pg_leader needs a secret to communicate with other hosts"),
-					 errdetail("Node %d of pg_leader.cluster, \"%s\", is not on the loopback interface, and pg_leader.secret_file is not set.  Without a secret, anybody who can send datagrams to this node can forge votes.",
-							   i, config_peers.peers[i].host),
-					 errhint("Set pg_leader.secret_file to a file with at least %d bytes, the same on all nodes.  If nobody else can reach the network, you can set pg_leader.allow_unauthenticated to on instead.",
-							 AUTH_SECRET_MIN_BYTES)));
+		check_own_entry();
+		return;
 	}
+	members = palloc0(sizeof(*members));
+	for (int i = 0; i < list->roster.count; i++)
+	{
+		if (roster_role(&list->roster, i) != RAFT_NODE_NONE)
+			members->peers[i] = list->addresses[i];
+	}
+	check_unsigned_peers(members->peers, "the stored membership");
+	pfree(members);
+}
+
+void
+settings_check_later(void)
+{
+	previous_shmem_startup_hook = shmem_startup_hook;
+	shmem_startup_hook = check_membership;
 }
 
 void
@@ -613,7 +740,8 @@ settings_check_at_start(void)
 	for (int i = 1; i < lengthof(given_values); i++)
 		refuse_invalid_value(&given_values[i]);
 
-	check_membership();
+	read_cluster();
+	check_witness();
 	check_address_families();
 	if (!config_read_timings(&config_start_timings, &detail, &hint))
 		ereport(FATAL,

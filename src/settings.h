@@ -24,4 +24,10 @@ extern void settings_define(void);
  */
 extern void settings_check_at_start(void);
 
+/*
+ * Likewise for what depends on the stored membership, as soon as shared memory
+ * exists.  To be called right after shared_state_install_hooks().
+ */
+extern void settings_check_later(void);
+
 #endif							/* PG_LEADER_SETTINGS_H */

@@ -16,6 +16,9 @@
  * "addresses" of it, and those are published.  What an operator has written as
  * a number is never replaced.
  *
+ * The names follow the membership.  With pg_leader.port, where the node listens
+ * does not depend on them, so the pipeline runs even without an own address.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
@@ -29,6 +32,7 @@
 #include "pipeline/udp.h"
 #include "process/worker.h"
 #include "report/diagnosis.h"
+#include "shared/members.h"
 #include "utils/memutils.h"
 
 /* Ask again for a name that could not be resolved / of a silent peer. */
@@ -48,6 +52,9 @@
 
 static PeerName names[ADDRESS_KEYS];
 static bool is_wanted[ADDRESS_KEYS];	/* part of the configuration */
+static bool is_removed[ADDRESS_KEYS];	/* is answered, but never missed */
+static uint64 names_changes;	/* members_changes() that they are of */
+static bool is_stored;			/* they are not of pg_leader.cluster */
 static bool is_name[ADDRESS_KEYS];	/* needs the system's resolver */
 static int	name_count;			/* how many do */
 static bool is_answered[ADDRESS_KEYS];	/* a name that was asked for */
@@ -70,7 +77,7 @@ static bool is_preferred_due;	/* it has not answered yet */
 static bool was_local;
 
 static MemoryContext turn_context;	/* reset after each turn */
-static uint64 begin_ns;
+static uint64 begin_ns;			/* since when the names are as they are */
 static uint64 resolve_at_ns;
 static bool is_asked_anew;		/* all names are to be resolved once more */
 static uint64 look_at_ns;
@@ -121,6 +128,13 @@ note_trouble(Trouble *trouble, const char *phrase, uint64 now_ns)
 	return true;
 }
 
+/* Where the operator finds the nodes' addresses. */
+static const char *
+list_name(void)
+{
+	return is_stored ? "pg_leader_nodes" : "pg_leader.cluster";
+}
+
 static void
 report_loopback(const Surroundings *around, uint64 now_ns)
 {
@@ -128,8 +142,8 @@ report_loopback(const Surroundings *around, uint64 now_ns)
 	char		text[NI_MAXHOST];
 
 	if (!note_trouble(&address_trouble,
-					  psprintf("other hosts cannot reach this node's address \"%s\" in pg_leader.cluster",
-							   host), now_ns))
+					  psprintf("other hosts cannot reach this node's address \"%s\" in %s",
+							   host, list_name()), now_ns))
 		return;
 	ereport(WARNING,
 			(errcode(ERRCODE_CONNECTION_EXCEPTION),
@@ -138,6 +152,7 @@ report_loopback(const Surroundings *around, uint64 now_ns)
 					   around->outside,
 					   peers_format_address(&found[around->outside], text,
 											sizeof(text))),
+			 is_stored ? errhint("Use pg_leader_alter_node() to set the address by which other hosts reach this node.") :
 			 errhint("In pg_leader.cluster, write the address by which other hosts reach this node.")));
 }
 
@@ -191,7 +206,8 @@ report_socket(const PeerAddress *address, uint64 now_ns)
 			 bind_errno == EADDRINUSE ?
 			 errhint("Is another server with the same pg_leader.node_id running on this host?") :
 			 bind_errno == EADDRNOTAVAIL ?
-			 errhint("The address does not belong to this host.  Check pg_leader.node_id and pg_leader.cluster, or set pg_leader.listen_addresses to an address of this host.") :
+			 errhint("The address does not belong to this host.  Check pg_leader.node_id and %s, or set pg_leader.listen_addresses to an address of this host.",
+					 list_name()) :
 			 0));
 }
 
@@ -215,13 +231,20 @@ end_socket_trouble(uint64 now_ns)
  * From what was found to what is published
  */
 
+/* Has this node a name that is not resolved? */
+static bool
+is_own_unknown(void)
+{
+	return is_wanted[config_node_id] && found[config_node_id].length == 0;
+}
+
 /* Is there a name that was not even asked for yet? */
 static bool
 is_any_unasked(void)
 {
-	for (int id = 0; id < config_peers.count; id++)
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
 	{
-		if (is_name[id] && !is_answered[id])
+		if (is_name[id] && !is_answered[id] && !is_removed[id])
 			return true;
 	}
 	return false;
@@ -237,12 +260,12 @@ look_around(Surroundings *around)
 
 	around->outside = RAFT_NO_NODE;
 	around->source.length = 0;
-	for (int id = 0; id < config_peers.count; id++)
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
 	{
 		PeerAddress source;
 		int			i = 0;
 
-		if (id == config_node_id || found[id].length == 0 ||
+		if (id == config_node_id || found[id].length == 0 || is_removed[id] ||
 			peers_on_loopback(&found[id]))
 			continue;
 
@@ -296,6 +319,8 @@ drop_other_families(uint64 now_ns)
 			found[key].address.ss_family != wanted_family)
 		{
 			found[key].length = 0;
+			if (is_removed[key])
+				is_answered[key] = false;
 			resolve_at_ns = now_ns;
 		}
 	}
@@ -322,9 +347,10 @@ is_still_good(const PeerAddress *address, uint64 now_ns)
 	if (address->length == 0 || peers_on_loopback(address) ||
 		!udp_can_open(address, 0) || !shared_state_read(&published))
 		return false;
-	for (int id = 0; id < config_peers.count; id++)
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
 	{
-		if (id != config_node_id && !is_silent(id, &published, now_ns))
+		if (id != config_node_id && is_wanted[id] && !is_removed[id] &&
+			!is_silent(id, &published, now_ns))
 			return true;
 	}
 	return false;
@@ -412,6 +438,13 @@ use_address(int key, const PeerAddress *address)
 		return false;
 	addresses[key] = *address;
 	publish_due = true;
+
+	/* The sender follows by itself. */
+	if (key == config_node_id && config_port != 0)
+	{
+		was_local = address->length > 0 && udp_can_open(address, 0);
+		return false;
+	}
 	return former.length > 0 && (key == config_node_id || key == LISTEN_KEY);
 }
 
@@ -454,12 +487,13 @@ settle(uint64 now_ns)
 		!peers_same_host(&own, &former))
 		report_learnt_address();
 
-	if (own.length > 0 && is_wanted[LISTEN_KEY] &&
+	if ((own.length > 0 || config_port != 0) && is_wanted[LISTEN_KEY] &&
 		strcmp(names[LISTEN_KEY].host, PEER_HOST_ANY) == 0)
 	{
 		const char *problem;
 
-		if (!peers_resolve(&names[LISTEN_KEY], own.address.ss_family,
+		if (!peers_resolve(&names[LISTEN_KEY],
+						   config_port != 0 ? AF_UNSPEC : own.address.ss_family,
 						   &found[LISTEN_KEY], &problem))
 			elog(ERROR, "could not make wildcard address: %s", problem);
 	}
@@ -468,7 +502,7 @@ settle(uint64 now_ns)
 	{
 		PeerAddress address;
 
-		if (key == config_node_id || (key != LISTEN_KEY && !is_wanted[key]))
+		if (key == config_node_id)
 			continue;
 		address = choose_other(key, &around, &own);
 		has_moved |= use_address(key, &address);
@@ -489,12 +523,12 @@ look_for_misled(uint64 now_ns)
 	if (name_count == 0)
 		return;
 	is_published = shared_state_read(&published);
-	for (int id = 0; id < config_peers.count; id++)
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
 	{
 		char		text[NI_MAXHOST];
 		bool		was_misled = is_misled[id];
 
-		is_misled[id] = id != config_node_id && is_name[id] &&
+		is_misled[id] = id != config_node_id && is_name[id] && !is_removed[id] &&
 			found[id].length > 0 && peers_on_loopback(&found[id]) &&
 			!peers_is_loopback(&names[id]) &&
 			pg_strcasecmp(names[id].host, names[config_node_id].host) != 0 &&
@@ -521,18 +555,23 @@ update_note(void)
 	int			own = config_node_id;
 
 	initStringInfo(&text);
-	if (found[own].length == 0 || (is_wanted[LISTEN_KEY] && is_name[LISTEN_KEY] &&
-								   found[LISTEN_KEY].length == 0))
+	if (is_own_unknown() || (is_name[LISTEN_KEY] && found[LISTEN_KEY].length == 0))
 	{
-		int			key = found[own].length == 0 ? own : LISTEN_KEY;
+		int			key = is_own_unknown() ? own : LISTEN_KEY;
 
 		appendStringInfo(&text, is_reported[key] ?
 						 "this node's host name \"%s\" cannot be resolved" :
 						 "this node's host name \"%s\" is being resolved",
 						 names[key].host);
 	}
-	else if (addresses[own].length == 0 && address_trouble.since_ns == 0)
+	else if (is_wanted[own] && addresses[own].length == 0 && address_trouble.since_ns == 0)
 		appendStringInfoString(&text, "the host names of this node's peers are being resolved");
+	if (config_port != 0 && is_wanted[own] && names[own].port != config_port)
+	{
+		diagnosis_separate(&text, 0);
+		appendStringInfo(&text, "this node's address in the cluster has port %d, but pg_leader.port is %d",
+						 names[own].port, config_port);
+	}
 	if (address_trouble.since_ns != 0)
 	{
 		diagnosis_separate(&text, 0);
@@ -543,7 +582,7 @@ update_note(void)
 		diagnosis_separate(&text, 0);
 		appendStringInfoString(&text, socket_trouble.phrase);
 	}
-	for (int id = 0; id < config_peers.count; id++)
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
 	{
 		if (!is_misled[id])
 			continue;
@@ -574,53 +613,97 @@ publish(void)
 	strlcpy(known->note, note, SHARED_NOTE_SIZE);
 	pg_atomic_fetch_add_u64(&shared_state->addresses_changes, 1);
 	shared_state_unlock();
+
+	/* Messages may wait for an address. */
+	worker_wake(WORKER_SENDER);
 }
 
 /*
  * Names and numbers
  */
 
-static void
-set_up_names(void)
+/* Give a key that name, or none if the host is empty; returns whether it is a new one. */
+static bool
+set_name(int key, const PeerName *name)
 {
-	for (int i = 0; i < config_peers.count; i++)
+	const char *problem;
+
+	if (name->port == names[key].port && strcmp(name->host, names[key].host) == 0)
+		return false;
+	names[key] = *name;
+	is_wanted[key] = name->host[0] != '\0';
+	is_answered[key] = is_reported[key] = false;
+	memset(&found[key], 0, sizeof(found[key]));
+	if (key == config_node_id)
 	{
-		names[i] = config_peers.peers[i];
-		is_wanted[i] = true;
+		preferred.length = 0;
+		is_preferred_due = false;
+		memset(&address_trouble, 0, sizeof(address_trouble));
 	}
+
+	/* The number of an interface changes when it is created again. */
+	is_name[key] = is_wanted[key] && (resolver_needed(name) || strchr(name->host, '%') != NULL);
+	if (is_wanted[key] && !is_name[key] && strcmp(name->host, PEER_HOST_ANY) != 0 &&
+		!peers_resolve(name, AF_UNSPEC, &found[key], &problem))
+		elog(ERROR, "could not resolve address \"%s\": %s", name->host, problem);
+	return true;
+}
+
+/* Where to listen; an empty host: on the own address. */
+static PeerName
+choose_listen_name(void)
+{
+	PeerName	name = {.port = config_port != 0 ? config_port : names[config_node_id].port};
+	char	   *detail = NULL;
+
 	if (config_listen_addresses[0] != '\0')
 	{
-		char	   *detail = NULL;
-
-		if (!peers_parse_host(config_listen_addresses, names[LISTEN_KEY].host,
-							  &detail))
-			elog(ERROR, "could not parse pg_leader.listen_addresses: %s",
-				 detail);
-		names[LISTEN_KEY].port = names[config_node_id].port;
-		is_wanted[LISTEN_KEY] = true;
+		if (!peers_parse_host(config_listen_addresses, name.host, &detail))
+			elog(ERROR, "could not parse pg_leader.listen_addresses: %s", detail);
 	}
+	else if (config_port != 0)
+		strlcpy(name.host, PEER_HOST_ANY, sizeof(name.host));
+	return name;
+}
 
+/* Take the names from the membership; what is known of those that stay is kept. */
+static void
+follow_members(uint64 now_ns)
+{
+	const MemberList *list;
+	PeerName	listen;
+	bool		is_changed = false;
+
+	/* In this order: a change in between is noticed at the next call. */
+	names_changes = members_changes();
+	list = members_current();
+	is_stored = roster_is_stored(&list->roster);
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		bool		was_removed = is_removed[id];
+
+		is_removed[id] = id != config_node_id && roster_role(&list->roster, id) == RAFT_NODE_NONE;
+		is_changed |= set_name(id, &list->addresses[id]) || is_removed[id] != was_removed;
+	}
+	listen = choose_listen_name();
+	if (!set_name(LISTEN_KEY, &listen) && !is_changed)
+		return;
+
+	name_count = 0;
+	literal_family = AF_UNSPEC;
 	for (int key = 0; key < ADDRESS_KEYS; key++)
 	{
-		const char *problem;
-
-		if (!is_wanted[key])
-			continue;
-
-		/* The number of an interface changes when it is created again. */
-		is_name[key] = resolver_needed(&names[key]) ||
-			strchr(names[key].host, '%') != NULL;
 		name_count += is_name[key];
 
-		/* All have one kind (config.c), but IPv6's wildcard takes IPv4 too. */
-		if (literal_family == AF_UNSPEC && strcmp(names[key].host, "::") != 0)
+		/* All have one kind (settings.c), but IPv6's wildcard takes IPv4 too. */
+		if (literal_family == AF_UNSPEC && !is_removed[key] && strcmp(names[key].host, "::") != 0)
 			literal_family = peers_literal_family(&names[key]);
-		if (is_name[key] || strcmp(names[key].host, PEER_HOST_ANY) == 0)
-			continue;
-		if (!peers_resolve(&names[key], AF_UNSPEC, &found[key], &problem))
-			elog(ERROR, "could not resolve address \"%s\": %s",
-				 names[key].host, problem);
 	}
+	memset(is_misled, 0, sizeof(is_misled));
+	begin_ns = resolve_at_ns = look_at_ns = now_ns;
+
+	/* Answers that are on their way may be for former names. */
+	resolver_stop();
 }
 
 static void
@@ -628,7 +711,7 @@ report_unresolved(const ResolverAnswer *answer)
 {
 	int			key = answer->key;
 
-	if (is_reported[key])
+	if (is_reported[key] || is_removed[key])
 		return;
 	is_reported[key] = true;
 
@@ -638,7 +721,8 @@ report_unresolved(const ResolverAnswer *answer)
 				 errmsg("could not resolve this node's host name \"%s\": %s",
 						names[key].host, answer->problem),
 				 errdetail("This node takes no part in elections until the name can be resolved."),
-				 errhint("Check pg_leader.cluster and pg_leader.listen_addresses, and this host's resolver.")));
+				 errhint("Check %s and pg_leader.listen_addresses, and this host's resolver.",
+						 list_name())));
 	else
 		ereport(LOG,
 				(errcode(ERRCODE_CONNECTION_EXCEPTION),
@@ -695,8 +779,10 @@ is_question(int key, const PublishedState *published, uint64 now_ns)
 		return false;
 
 	/* The own address comes first: its kind may decide on the others'. */
-	if (found[config_node_id].length == 0 && key != config_node_id)
+	if (is_own_unknown() && key != config_node_id && !(key == LISTEN_KEY && config_port != 0))
 		return false;
+	if (is_removed[key])
+		return !is_answered[key] || is_asked_anew;
 	if (found[key].length == 0 || (key == config_node_id && is_preferred_due))
 		return true;
 
@@ -734,7 +820,7 @@ start_resolver(uint64 now_ns)
 	static ResolverQuestion questions[ADDRESS_KEYS];
 	static PublishedState published;
 	int			count = 0;
-	bool		is_any_unknown = found[config_node_id].length == 0;
+	bool		is_any_unknown = is_own_unknown();
 	bool		is_published = shared_state_read(&published);
 	uint64		suppressed;
 
@@ -769,8 +855,7 @@ addresses_begin(void)
 	turn_context = AllocSetContextCreate(TopMemoryContext,
 										 "pg_leader addresses' turn",
 										 ALLOCSET_SMALL_SIZES);
-	begin_ns = clock_now_ns();
-	set_up_names();
+	follow_members(clock_now_ns());
 }
 
 void
@@ -790,7 +875,7 @@ addresses_look_again(void)
 bool
 addresses_ready(void)
 {
-	return addresses[config_node_id].length > 0 &&
+	return (addresses[config_node_id].length > 0 || config_port != 0) &&
 		addresses[LISTEN_KEY].length > 0;
 }
 
@@ -799,7 +884,7 @@ addresses_can_listen(uint64 now_ns)
 {
 	const PeerAddress *address = &addresses[LISTEN_KEY];
 	MemoryContext caller = MemoryContextSwitchTo(turn_context);
-	bool		can_listen = udp_can_open(address, names[config_node_id].port);
+	bool		can_listen = udp_can_open(address, peers_port(address));
 
 	if (can_listen)
 		end_socket_trouble(now_ns);
@@ -808,7 +893,7 @@ addresses_can_listen(uint64 now_ns)
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(turn_context);
 
-	was_local = udp_can_open(&addresses[config_node_id], 0);
+	was_local = addresses[config_node_id].length > 0 && udp_can_open(&addresses[config_node_id], 0);
 	return can_listen;
 }
 
@@ -821,7 +906,7 @@ watch_sockets(uint64 now_ns)
 {
 	const PeerAddress *own = &addresses[config_node_id];
 	const PeerAddress *listen = &addresses[LISTEN_KEY];
-	bool		is_local = udp_can_open(own, 0);
+	bool		is_local = own->length > 0 && udp_can_open(own, 0);
 
 	if (was_local && !is_local)
 		report_socket(own, now_ns);
@@ -840,6 +925,8 @@ addresses_advance(uint64 now_ns, bool is_running)
 	bool		is_new = false;
 	bool		has_moved = false;
 
+	if (members_changes() != names_changes)
+		follow_members(now_ns);
 	while (resolver_next(&answer))
 	{
 		take_answer(&answer, now_ns);
@@ -853,7 +940,7 @@ addresses_advance(uint64 now_ns, bool is_running)
 		if (is_running && !has_moved)
 			has_moved = watch_sockets(now_ns);
 		look_for_misled(now_ns);
-		look_at_ns = now_ns + (addresses[config_node_id].length > 0 ?
+		look_at_ns = now_ns + (addresses[config_node_id].length > 0 || !is_wanted[config_node_id] ?
 							   LOOK_INTERVAL_NS : LOST_INTERVAL_NS);
 	}
 

@@ -14,7 +14,7 @@
 #include "port.h"
 
 /*
- * Start of the launcher: take the names from the settings.  ereport(ERROR)s if
+ * Start of the launcher: take the names from the membership.  ereport(ERROR)s if
  * an address literal is none of this system's.
  */
 extern void addresses_begin(void);
@@ -23,9 +23,9 @@ extern void addresses_begin(void);
 extern void addresses_end(void);
 
 /*
- * Resolve what is due, look at the ways to the peers now and then, and publish
- * what is new; waits for nothing.  Returns whether this node's own address, or
- * the one to listen on, has changed: workers bind their sockets once, so those
+ * Follow the membership, resolve what is due, look at the ways to the peers now
+ * and then, and publish what is new; waits for nothing.  Returns whether the address to listen
+ * on has changed, or without pg_leader.port this node's own: then the workers
  * that run have to restart.
  */
 extern bool addresses_advance(uint64 now_ns, bool is_running);

@@ -45,7 +45,7 @@ typedef struct Resignation
 {
 	uint64		term;			/* that it ends */
 	PeerAddress address;
-	uint8_t		datagram[WIRE_DATAGRAM_SIZE];
+	uint8_t		datagram[WIRE_MAX_SIZE];
 } Resignation;
 
 /*
@@ -61,7 +61,7 @@ typedef struct LastWords
 	Resignation copies[RAFT_MAX_NODES][2];
 } LastWords;
 
-/* Sends a datagram; false if that failed.  Async-signal-safe. */
+/* Sends wire_length() bytes; false if that failed.  Async-signal-safe. */
 typedef bool (*LastWordsSend) (void *context, const PeerAddress *address,
 							   const uint8_t *datagram);
 

@@ -277,7 +277,7 @@ start_pipeline(uint64 now_ns)
 	/* The cell may hold a lease of the pipeline before. */
 	revoke_lease();
 
-	segment = queues_create(config_peers.count);
+	segment = queues_create();
 	phase = PHASE_STARTING;
 	started_ns = start_at_ns = now_ns;
 }

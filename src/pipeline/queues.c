@@ -1,11 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * queues.c
- *		The dynamic shared memory segment with inbox and outbox.
+ *		The dynamic shared memory segment with the queues.
  *
  * The launcher creates the segment; receiver, ticker and sender attach to it.
- * It has a table of contents with three entries: a header, and a queue of
- * messages (shm_mq) for each QueueName.  No locks beyond shm_mq's own.
+ * It has a table of contents with a header, and a queue
+ * (shm_mq) for each QueueName.  No locks beyond shm_mq's own.
  *
  * Who notices whose death: when a process ends, however it does so but for a
  * crash of the whole server, it is detached from the segment and with that
@@ -33,7 +33,7 @@
 /* Entries of the table of contents; the queues follow, by QueueName. */
 #define QUEUES_KEY_HEADER	0
 #define QUEUES_KEY_FIRST	1
-#define QUEUES				2
+#define QUEUES				3
 #define QUEUES_KEYS			(QUEUES_KEY_FIRST + QUEUES)
 
 /*
@@ -42,7 +42,8 @@
  */
 #define MESSAGES_PER_NODE	4
 
-#define MIN_RING_BYTES		(64 * 1024)
+/* A longer list passes through in parts. */
+#define LIST_RING_BYTES		(16 * 1024)
 
 /* Messages since the segment's creation; each end writes its own. */
 typedef struct QueueCounts
@@ -68,21 +69,21 @@ struct Queue
 	 * Writer: once a part of a message is in the ring, the rest must follow,
 	 * so it is kept until there is room.
 	 */
-	bool		is_pending;
-	RaftMessage pending;
+	Size		pending_length; /* 0: nothing is pending */
+	char		pending[FLEXIBLE_ARRAY_MEMBER];
 };
 
-/* Bytes of one queue. */
+/* Bytes of one queue; nodes may be added while it exists. */
 static Size
-choose_queue_size(int node_count)
+choose_queue_size(QueueName name)
 {
 	/* shm_mq puts a length before each message and aligns both. */
 	Size		message = MAXALIGN(sizeof(Size)) + MAXALIGN(sizeof(RaftMessage));
-	Size		ring = (Size) node_count * MESSAGES_PER_NODE * message;
+	Size		ring = (Size) RAFT_MAX_NODES * MESSAGES_PER_NODE * message;
 
 	/* A reader returns the room that it has read a quarter of a ring late. */
 	ring += ring / 3 + message;
-	return MAXALIGN(shm_mq_minimum_size + Max(ring, MIN_RING_BYTES));
+	return MAXALIGN(shm_mq_minimum_size + (name == QUEUE_LISTS ? LIST_RING_BYTES : ring));
 }
 
 static uint64
@@ -101,9 +102,8 @@ draw_session(void)
 }
 
 dsm_segment *
-queues_create(int node_count)
+queues_create(void)
 {
-	Size		queue_size = choose_queue_size(node_count);
 	shm_toc_estimator estimator;
 	Size		segment_size;
 	dsm_segment *segment;
@@ -112,8 +112,8 @@ queues_create(int node_count)
 
 	shm_toc_initialize_estimator(&estimator);
 	shm_toc_estimate_chunk(&estimator, sizeof(PipelineHeader));
-	shm_toc_estimate_chunk(&estimator, queue_size);
-	shm_toc_estimate_chunk(&estimator, queue_size);
+	for (int name = 0; name < QUEUES; name++)
+		shm_toc_estimate_chunk(&estimator, choose_queue_size(name));
 	shm_toc_estimate_keys(&estimator, QUEUES_KEYS);
 	segment_size = shm_toc_estimate(&estimator);
 
@@ -127,8 +127,10 @@ queues_create(int node_count)
 	pg_atomic_init_u32(&header->is_hearing, false);
 	shm_toc_insert(toc, QUEUES_KEY_HEADER, header);
 
-	for (int name = QUEUE_INBOX; name <= QUEUE_OUTBOX; name++)
+	for (int name = 0; name < QUEUES; name++)
 	{
+		Size		queue_size = choose_queue_size(name);
+
 		pg_atomic_init_u64(&header->counts[name].written, 0);
 		pg_atomic_init_u64(&header->counts[name].taken, 0);
 		pg_atomic_init_u32(&header->counts[name].is_final, false);
@@ -204,7 +206,8 @@ attach_end(dsm_segment *segment, QueueName name, shm_mq *mq)
 {
 	PipelineHeader *header = look_up(segment, QUEUES_KEY_HEADER);
 	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
-	Queue	   *queue = palloc0(sizeof(Queue));
+	Queue	   *queue = palloc0(offsetof(Queue, pending) +
+								(name == QUEUE_LISTS ? MEMBER_LIST_MAX_SIZE : sizeof(RaftMessage)));
 
 	queue->counts = &header->counts[name];
 	queue->handle = shm_mq_attach(mq, segment, NULL);
@@ -248,15 +251,15 @@ queue_flush(Queue *queue)
 {
 	shm_mq_result result;
 
-	if (!queue->is_pending)
+	if (queue->pending_length == 0)
 		return QUEUE_OK;
 
 	/* Flush at once: a message is worth more than the cost of a latch. */
-	result = shm_mq_send(queue->handle, sizeof(queue->pending),
-						 &queue->pending, true, true);
+	result = shm_mq_send(queue->handle, queue->pending_length,
+						 queue->pending, true, true);
 	if (result == SHM_MQ_WOULD_BLOCK)
 		return QUEUE_FULL;
-	queue->is_pending = false;
+	queue->pending_length = 0;
 	return result == SHM_MQ_DETACHED ? QUEUE_DETACHED : QUEUE_OK;
 }
 
@@ -277,16 +280,16 @@ queue_depth(const Queue *queue)
 	return pg_atomic_read_u64(&queue->counts->written) - taken;
 }
 
-QueueResult
-queue_send(Queue *queue, const RaftMessage *message)
+static QueueResult
+send_bytes(Queue *queue, const void *bytes, Size length)
 {
 	QueueResult result = queue_flush(queue);
 
 	if (result != QUEUE_OK)
 		return result;
 
-	queue->pending = *message;
-	queue->is_pending = true;
+	memcpy(queue->pending, bytes, length);
+	queue->pending_length = length;
 	count_one(&queue->counts->written);
 	result = queue_flush(queue);
 
@@ -295,10 +298,21 @@ queue_send(Queue *queue, const RaftMessage *message)
 }
 
 QueueResult
-queue_receive(Queue *queue, RaftMessage *message)
+queue_send(Queue *queue, const RaftMessage *message)
 {
-	Size		length;
-	void	   *data;
+	return send_bytes(queue, message, sizeof(*message));
+}
+
+QueueResult
+queue_send_list(Queue *queue, const uint8 *bytes, size_t length)
+{
+	Assert(length <= MEMBER_LIST_MAX_SIZE);
+	return queue_depth(queue) < QUEUE_MAX_LISTS ? send_bytes(queue, bytes, length) : QUEUE_FULL;
+}
+
+static QueueResult
+receive_bytes(Queue *queue, Size *length, void **data)
+{
 	shm_mq_result result;
 
 	/*
@@ -308,15 +322,39 @@ queue_receive(Queue *queue, RaftMessage *message)
 	if (queue_depth(queue) == 0 && !pg_atomic_read_u32(&queue->counts->is_final))
 		return QUEUE_EMPTY;
 
-	result = shm_mq_receive(queue->handle, &length, &data, true);
+	result = shm_mq_receive(queue->handle, length, data, true);
 	if (result == SHM_MQ_WOULD_BLOCK)
 		return QUEUE_EMPTY;
 	if (result == SHM_MQ_DETACHED)
 		return QUEUE_DETACHED;
+	count_one(&queue->counts->taken);
+	return QUEUE_OK;
+}
+
+QueueResult
+queue_receive(Queue *queue, RaftMessage *message)
+{
+	Size		length;
+	void	   *data;
+	QueueResult result = receive_bytes(queue, &length, &data);
+
+	if (result != QUEUE_OK)
+		return result;
 	if (length != sizeof(*message))
 		elog(ERROR, "message of %zu bytes in queue, expected %zu",
 			 length, sizeof(*message));
 	memcpy(message, data, length);
-	count_one(&queue->counts->taken);
 	return QUEUE_OK;
+}
+
+QueueResult
+queue_receive_list(Queue *queue, MemberList *list)
+{
+	Size		length;
+	void	   *data;
+	QueueResult result = receive_bytes(queue, &length, &data);
+
+	if (result == QUEUE_OK && !member_list_decode(data, length, list))
+		elog(ERROR, "invalid member list in queue");
+	return result;
 }

@@ -1,26 +1,31 @@
 /*-------------------------------------------------------------------------
  *
  * queues.h
- *		The two queues between the workers, in one dynamic shared memory
+ *		The queues between the workers, in one dynamic shared memory
  *		segment:  receiver --inbox--> ticker --outbox--> sender.
  *
  * The launcher creates the segment for each start of the pipeline and hands
  * its handle to the workers.  Each queue has one writer and one reader.  What
- * travels in both is a RaftMessage.  Nobody ever blocks on a queue: Raft
- * tolerates the loss of a message.
+ * travels in these two is a RaftMessage.  Member lists go from receiver to ticker
+ * in a third, so that they take no room from messages.  Nobody ever blocks on a
+ * queue: Raft tolerates the loss of a message.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_QUEUES_H
 #define PG_LEADER_QUEUES_H
 
-#include "raft/raft.h"
+#include "member_list.h"
 #include "storage/dsm.h"
+
+/* So many member lists can wait. */
+#define QUEUE_MAX_LISTS		4
 
 typedef enum QueueName
 {
 	QUEUE_INBOX = 0,			/* receiver to ticker */
-	QUEUE_OUTBOX				/* ticker to sender */
+	QUEUE_OUTBOX,				/* ticker to sender */
+	QUEUE_LISTS					/* receiver to ticker */
 } QueueName;
 
 typedef enum QueueResult
@@ -37,7 +42,7 @@ typedef struct Queue Queue;		/* one end, private to the process */
  * Launcher: a new segment, pinned to this process until dsm_detach(), with a
  * new session number.  ereport(ERROR)s if there is no memory.
  */
-extern dsm_segment *queues_create(int node_count);
+extern dsm_segment *queues_create(void);
 
 /*
  * Worker: attach to the segment.  Once in a process; ereport(ERROR)s if the
@@ -80,5 +85,9 @@ extern uint64 queue_depth(const Queue *queue);
 
 /* Take the oldest message; never blocks; the writer sets our latch. */
 extern QueueResult queue_receive(Queue *queue, RaftMessage *message);
+
+/* Likewise for QUEUE_LISTS.  The bytes must have passed member_list_decode(). */
+extern QueueResult queue_send_list(Queue *queue, const uint8 *bytes, size_t length);
+extern QueueResult queue_receive_list(Queue *queue, MemberList *list);
 
 #endif							/* PG_LEADER_QUEUES_H */

@@ -8,8 +8,10 @@
  * addresses, and otherwise waits only for the network and its latch: what finds
  * the inbox full is dropped and counted.
  *
- * Every datagram passes the same gates, in this order: header, source
- * address, tag and ranges (wire.h), session and sequence number (session.h).
+ * Every message passes the same gates, in this order: header, source
+ * address, tag and ranges (wire.h), cluster ID, session and sequence number
+ * (session.h).  A member list (pieces.h) may come from any address and needs no
+ * session, as it is how a node learns of its peers.
  * Nothing that comes in can make the receiver fail.
  *
  * It ends, and with it the pipeline, if the ticker has gone or the socket
@@ -33,11 +35,13 @@
 #include "pipeline/udp.h"
 #include "postmaster/interrupt.h"
 #include "process/worker.h"
+#include "shared/members.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/wait_event.h"
+#include "wire/pieces.h"
 #include "wire/session.h"
 #include "wire/wire.h"
 
@@ -58,21 +62,34 @@
  */
 #define CONTEST_INTERVAL_NS		(800 * CLOCK_NS_PER_MS)
 
+/*
+ * A member list is followed by a message, which may be refused until the list is
+ * stored and its names are resolved.  For so long, that is not worth a log line.
+ */
+#define LIST_GRACE_NS			(2 * CLOCK_NS_PER_S)
+
+StaticAssertDecl(MEMBER_LIST_MAX_SIZE <= PIECES_MAX_LENGTH, "every member list can be sent");
+
 /* A datagram as it came in; one byte more tells of longer ones. */
 typedef struct Datagram
 {
 	PeerAddress source;
 	size_t		length;
-	uint8_t		bytes[WIRE_DATAGRAM_SIZE + 1];
+	uint8_t		bytes[PIECE_MAX_SIZE + 1];
 } Datagram;
 
 static int	udp_socket;
 static Queue *inbox;
+static Queue *lists;
+static PieceTable pieces;
+static uint64 quiet_until_ns;	/* see LIST_GRACE_NS */
+static RaftRoster roster;		/* as published */
 static WireConfig wire_config;
 static SessionTable sessions;
 static KnownAddresses addresses;
 static uint64 addresses_changes = 0;
 static LogLimit drop_limits[WIRE_DROP_REASONS];
+static LogLimit catching_up_limit;
 static LogLimit clone_limits[RAFT_MAX_NODES];
 static uint64 contest_ns[RAFT_MAX_NODES];	/* when the last challenge in a
 											 * contest was made */
@@ -109,7 +126,7 @@ find_suspect(const Datagram *datagram, const WireHeader *header)
 		return peers_same_host(&datagram->source, &addresses.nodes[header->from]) ?
 			header->from : RAFT_NO_NODE;
 
-	for (int i = 0; i < config_peers.count; i++)
+	for (int i = 0; i < roster.count; i++)
 	{
 		if (i == config_node_id ||
 			!peers_same_host(&datagram->source, &addresses.nodes[i]))
@@ -127,34 +144,51 @@ explain_drop(WireDrop drop, const Datagram *datagram,
 			 const WireHeader *header, const char **hint)
 {
 	char		text[NI_MAXHOST];
+	bool		is_piece = pieces_recognize(datagram->bytes, datagram->length);
+	bool		is_stored = is_piece || header->version == WIRE_VERSION_STORED;
 
 	*hint = NULL;
 	switch (drop)
 	{
 		case WIRE_DROP_LENGTH:
-			if (datagram->length > WIRE_DATAGRAM_SIZE)
-				return psprintf("It is longer than %d bytes.",
-								WIRE_DATAGRAM_SIZE);
-			return psprintf("It has %zu bytes instead of %d.",
-							datagram->length, WIRE_DATAGRAM_SIZE);
+			if (datagram->length > PIECE_MAX_SIZE)
+				return psprintf("It is longer than %d bytes.", PIECE_MAX_SIZE);
+			return psprintf("It has %zu bytes instead of %d.", datagram->length,
+							is_stored ? WIRE_MAX_SIZE : WIRE_DATAGRAM_SIZE);
 		case WIRE_DROP_MAGIC:
 			return pstrdup("It was not sent by pg_leader.");
 		case WIRE_DROP_VERSION:
 			*hint = "Install the same version of pg_leader on all nodes.";
 			return psprintf("It has format version %d, but this node uses version %d.",
-							header->version, WIRE_VERSION);
+							header->version,
+							is_piece ? PIECE_VERSION :
+							roster_is_stored(&roster) ? WIRE_VERSION_STORED : WIRE_VERSION);
 		case WIRE_DROP_FINGERPRINT:
+			if (is_stored && header->fingerprint != wire_config.name_fingerprint)
+			{
+				*hint = "Check that pg_leader.cluster_name is the same on all nodes.";
+				return pstrdup("Its sender has another cluster name.");
+			}
+			if (roster.count == 0)
+				return pstrdup("This node does not belong to a cluster yet.");
+			if (is_stored || roster_is_stored(&roster))
+			{
+				*hint = "If the cluster was created anew, the nodes of the former one must join it again.";
+				return pstrdup("Its sender belongs to another cluster.");
+			}
 			*hint = "Check that pg_leader.cluster and pg_leader.cluster_name are the same on all nodes.";
 			return pstrdup("Its sender has another number of nodes or another cluster name.");
 		case WIRE_DROP_ADDRESSEE:
-			*hint = "Check that pg_leader.cluster is the same on all nodes, and that pg_leader.node_id is each node's position in it.";
+			*hint = is_stored ? "Check that pg_leader.node_id is the ID that pg_leader_nodes shows for this address." :
+				"Check that pg_leader.cluster is the same on all nodes, and that pg_leader.node_id is each node's position in it.";
 			return psprintf("It is addressed to node %d, but this is node %d.",
 							header->to, config_node_id);
 		case WIRE_DROP_SENDER:
 			*hint = "Check that pg_leader.node_id is different on all nodes.";
 			return pstrdup("It claims to come from this node, or from one that is not in the cluster.");
 		case WIRE_DROP_ADDRESS:
-			*hint = "Check that pg_leader.cluster is the same on all nodes, and that nodes send from the address that it gives them.";
+			*hint = is_stored ? "Check that nodes send from the addresses that pg_leader_nodes shows." :
+				"Check that pg_leader.cluster is the same on all nodes, and that nodes send from the address that it gives them.";
 			if (addresses.nodes[header->from].length == 0)
 				return psprintf("It claims to come from node %d, whose address is not known yet.",
 								header->from);
@@ -164,6 +198,8 @@ explain_drop(WireDrop drop, const Datagram *datagram,
 												 text, sizeof(text)));
 		case WIRE_DROP_TAG:
 			*hint = "Check that pg_leader.secret_file holds the same secret on all nodes.";
+			if (!auth_enabled() && is_piece)
+				return pstrdup("This node has no secret, so it accepts only a membership that is not signed, and only among loopback addresses unless pg_leader.allow_unauthenticated is on.");
 			if (!auth_enabled())
 				return pstrdup("It is signed, but this node has no secret.");
 			return pstrdup("It is not signed with this node's secret.");
@@ -185,6 +221,19 @@ explain_drop(WireDrop drop, const Datagram *datagram,
 	return NULL;
 }
 
+/* Does the sender merely know of a membership change sooner than this process? */
+static bool
+is_catching_up(WireDrop drop, const Datagram *datagram, const WireHeader *header, uint64 now_ns)
+{
+	if (pieces_recognize(datagram->bytes, datagram->length))
+		return drop == WIRE_DROP_QUEUE_FULL;
+	if (header->version != WIRE_VERSION_STORED)
+		return false;
+	if (drop == WIRE_DROP_ADDRESS && addresses.nodes[header->from].length == 0)
+		return true;
+	return (drop == WIRE_DROP_ADDRESS || drop == WIRE_DROP_FINGERPRINT) && now_ns < quiet_until_ns;
+}
+
 static void
 report_drop(WireDrop drop, const Datagram *datagram, const WireHeader *header,
 			uint64 now_ns)
@@ -204,6 +253,11 @@ report_drop(WireDrop drop, const Datagram *datagram, const WireHeader *header,
 	else if (drop == WIRE_DROP_SESSION)
 	{
 		/* When a peer restarts, some of its old session are on their way. */
+		level = DEBUG1;
+	}
+	else if (is_catching_up(drop, datagram, header, now_ns))
+	{
+		limit = &catching_up_limit;
 		level = DEBUG1;
 	}
 	if (!worker_may_log(limit, now_ns, &suppressed))
@@ -237,7 +291,7 @@ count_drop(WireDrop drop, const Datagram *datagram, const WireHeader *header)
 		suspect = header->from;
 	else
 		suspect = find_suspect(datagram, header);
-	if (suspect != RAFT_NO_NODE)
+	if (suspect != RAFT_NO_NODE && !is_catching_up(drop, datagram, header, now_ns))
 	{
 		pg_atomic_write_u64(&counters->peer_drop_ns[suspect], now_ns);
 		pg_atomic_write_u32(&counters->peer_drop[suspect], drop);
@@ -304,6 +358,8 @@ check_datagram(const Datagram *datagram, WireHeader *header,
 	drop = wire_decode_body(&wire_config, datagram->bytes, header, message);
 	if (drop != WIRE_OK)
 		return drop;
+	if (message->cluster_id != roster.cluster_id)
+		return WIRE_DROP_FINGERPRINT;
 
 	message->stranger = false;
 	message->challenge = 0;
@@ -331,15 +387,69 @@ check_datagram(const Datagram *datagram, WireHeader *header,
 	return WIRE_DROP_SESSION;
 }
 
+/* Without a secret, only this host may tell of a membership, and only of one on this host. */
+static bool
+needs_loopback(void)
+{
+	return !auth_enabled() && !config_allow_unauthenticated;
+}
+
+static WireDrop
+hand_over_list(const uint8 *bytes, size_t length)
+{
+	static MemberList list;
+	QueueResult result;
+
+	if (!member_list_decode(bytes, length, &list))
+		return WIRE_DROP_MALFORMED;
+	for (int i = 0; i < list.roster.count && needs_loopback(); i++)
+	{
+		if (list.roster.members[i].role != RAFT_NODE_NONE && !peers_is_loopback(&list.addresses[i]))
+			return WIRE_DROP_TAG;
+	}
+
+	/* Several nodes may have offered it.  The core judges all others. */
+	if (list.roster.cluster_id == roster.cluster_id &&
+		roster_compare_stamps(&list.roster.stamp, &roster.stamp) <= 0)
+		return WIRE_OK;
+
+	result = queue_send_list(lists, bytes, length);
+	if (result == QUEUE_DETACHED)
+		proc_exit(0);
+
+	/*
+	 * Another cluster's list is refused for good if this node has one of its
+	 * own.
+	 */
+	if (list.roster.cluster_id == roster.cluster_id || roster.count == 0)
+		quiet_until_ns = clock_now_ns() + LIST_GRACE_NS;
+	return result == QUEUE_FULL ? WIRE_DROP_QUEUE_FULL : WIRE_OK;
+}
+
 static void
-handle_datagram(const Datagram *datagram)
+handle_piece(const Datagram *datagram)
+{
+	WireHeader	header;
+	Piece		piece;
+	const uint8 *bytes;
+	WireDrop	drop = pieces_decode(&wire_config, datagram->bytes, datagram->length, &header, &piece);
+
+	if (drop == WIRE_OK && needs_loopback() && !peers_on_loopback(&datagram->source))
+		drop = WIRE_DROP_TAG;
+	if (drop == WIRE_OK && (bytes = pieces_add(&pieces, &piece)) != NULL)
+		drop = hand_over_list(bytes, piece.length);
+	if (drop != WIRE_OK)
+		count_drop(drop, datagram, &header);
+}
+
+static void
+handle_message(const Datagram *datagram)
 {
 	ReceiverCounters *counters = &shared_state->receiver;
 	WireHeader	header;
 	RaftMessage message;
 	WireDrop	drop;
 
-	pg_atomic_fetch_add_u64(&counters->datagrams, 1);
 	drop = check_datagram(datagram, &header, &message);
 	if (drop == WIRE_OK)
 	{
@@ -401,13 +511,41 @@ receive_datagram(Datagram *datagram)
 }
 
 static void
+follow_members(void)
+{
+	const RaftRoster *current = &members_current()->roster;
+
+	if (current->cluster_id == roster.cluster_id && current->count == roster.count &&
+		roster_compare_stamps(&current->stamp, &roster.stamp) == 0)
+		return;
+	for (int i = 0; i < RAFT_MAX_NODES; i++)
+	{
+		if (current->members[i].address == roster.members[i].address)
+			continue;
+		session_forget_former(&sessions, i);
+		pg_atomic_write_u32(&shared_state->receiver.peer_drop[i], WIRE_OK);
+	}
+	roster = *current;
+	wire_config.cluster_id = roster_is_stored(&roster) ? roster.cluster_id : 0;
+}
+
+static void
 receive_batch(void)
 {
 	Datagram	datagram;
 
-	(void) shared_state_read_addresses(&addresses_changes, &addresses);
 	for (int i = 0; i < BATCH_SIZE && receive_datagram(&datagram); i++)
-		handle_datagram(&datagram);
+	{
+		/* It may answer what was sent after a change a moment ago. */
+		follow_members();
+		(void) shared_state_read_addresses(&addresses_changes, &addresses);
+
+		pg_atomic_fetch_add_u64(&shared_state->receiver.datagrams, 1);
+		if (pieces_recognize(datagram.bytes, datagram.length))
+			handle_piece(&datagram);
+		else
+			handle_message(&datagram);
+	}
 }
 
 static WaitEventSet *
@@ -426,13 +564,15 @@ set_up(dsm_segment *segment)
 {
 	worker_set_up_wire(&wire_config);
 	if (!session_table_init(&sessions, queues_session(segment),
-							config_peers.count, draw_number()))
+							RAFT_MAX_NODES, draw_number()))
 		elog(ERROR, "could not set up table of sessions");
 
 	inbox = queue_attach_writer(segment, QUEUE_INBOX);
+	lists = queue_attach_writer(segment, QUEUE_LISTS);
+	roster = members_current()->roster;
+	wire_config.cluster_id = roster_is_stored(&roster) ? roster.cluster_id : 0;
 	(void) shared_state_read_addresses(&addresses_changes, &addresses);
-	udp_socket = udp_open(&addresses.listen,
-						  config_peers.peers[config_node_id].port);
+	udp_socket = udp_open(&addresses.listen, peers_port(&addresses.listen));
 	queues_begin_hearing(segment);
 }
 
@@ -458,7 +598,7 @@ pg_leader_receiver_main(Datum main_arg)
 			ProcessConfigFile(PGC_SIGHUP);
 			auth_reload(config_secret_file, LOG);
 		}
-		if (queue_flush(inbox) == QUEUE_DETACHED)
+		if (queue_flush(inbox) == QUEUE_DETACHED || queue_flush(lists) == QUEUE_DETACHED)
 			proc_exit(0);
 		receive_batch();
 	}

@@ -15,7 +15,8 @@
  *
  * What the first messages of a new session ask for would find no hearing while
  * the receiver has no socket, and be asked for again a second later.  So until
- * then nothing is sent.
+ * then nothing is sent.  Likewise the first words between a new node and its
+ * peers come before the launcher has their addresses, and wait for these.
  *
  *-------------------------------------------------------------------------
  */
@@ -39,12 +40,13 @@
 #include "pipeline/udp.h"
 #include "postmaster/interrupt.h"
 #include "process/worker.h"
+#include "shared/members.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
 #include "storage/pmsignal.h"
 #include "utils/guc.h"
 #include "utils/wait_event.h"
-#include "wire/wire.h"
+#include "wire/pieces.h"
 
 /* Signals and postmaster are looked at after at most this many messages. */
 #define BATCH_SIZE		64
@@ -52,6 +54,18 @@
 /* While nothing can be sent, look at most this often whose fault it is. */
 #define SOCKET_CHECK_NS	CLOCK_NS_PER_S
 
+/* A PROBE measures the round trip, so one that has waited longer is given up. */
+#define PROBE_WAIT_NS	(100 * CLOCK_NS_PER_MS)
+
+/* What waits for a peer's address. */
+typedef struct Postponed
+{
+	bool		has_list;
+	uint64		probe_ns;		/* 0: no PROBE */
+	RaftMessage probe;
+}			Postponed;
+
+static Postponed postponed[RAFT_MAX_NODES];
 static int	udp_socket = -1;
 static PeerAddress source;		/* to which that is bound */
 static Queue *outbox;
@@ -66,11 +80,17 @@ static LastWords last_words;
 
 /* Async-signal-safe.  If it fails, errno says why. */
 static bool
-send_datagram(void *context, const PeerAddress *to, const uint8_t *datagram)
+send_bytes(const PeerAddress *to, const uint8_t *datagram, size_t length)
 {
-	return sendto(udp_socket, datagram, WIRE_DATAGRAM_SIZE,
+	return sendto(udp_socket, datagram, length,
 				  MSG_DONTWAIT | MSG_NOSIGNAL,
 				  (const struct sockaddr *) &to->address, to->length) >= 0;
+}
+
+static bool
+send_datagram(void *context, const PeerAddress *to, const uint8_t *datagram)
+{
+	return send_bytes(to, datagram, wire_length(datagram));
 }
 
 /* Async-signal-safe. */
@@ -247,26 +267,74 @@ count_sent(const RaftMessage *message)
 	pg_atomic_fetch_add_u64(&counters->by_peer[message->to], 1);
 }
 
+/* If this fails, so does the message that follows, which is reported. */
+static void
+send_member_list(int32 to)
+{
+	static uint8 bytes[MEMBER_LIST_MAX_SIZE];
+	const MemberList *list = members_current();
+	size_t		length;
+
+	if (!roster_is_stored(&list->roster))
+		return;
+	length = member_list_encode(list, bytes);
+	for (int i = 0; i < pieces_count(length) && !last_words.has_spoken; i++)
+	{
+		uint8_t		datagram[PIECE_MAX_SIZE];
+		size_t		size = pieces_encode(&wire_config, to, bytes, length, i, datagram);
+
+		if (size != 0 && send_bytes(&addresses.nodes[to], datagram, size))
+			pg_atomic_fetch_add_u64(&shared_state->sender.datagrams, 1);
+		else
+			pg_atomic_fetch_add_u64(&shared_state->sender.errors, 1);
+	}
+}
+
+static bool
+can_reach(int32 to)
+{
+	return udp_socket >= 0 && addresses.nodes[to].length > 0;
+}
+
+/* Its name is not resolved yet; the launcher tells if it cannot be. */
+static void
+postpone(const RaftMessage *message)
+{
+	Postponed  *place = &postponed[message->to];
+	bool		keeps_probe = message->type == RAFT_MESSAGE_PROBE && message->stamp.version != 0;
+
+	if (!keeps_probe || place->probe_ns != 0)
+		pg_atomic_fetch_add_u64(&shared_state->sender.errors, 1);
+	place->has_list |= message->offers_roster;
+	if (keeps_probe)
+	{
+		place->probe = *message;
+		place->probe.offers_roster = false;
+		place->probe_ns = clock_now_ns();
+	}
+}
+
 static void
 send_message(const RaftMessage *message)
 {
 	int32		to = message->to;
-	uint8_t		datagram[WIRE_DATAGRAM_SIZE];
+	uint8_t		datagram[WIRE_MAX_SIZE];
 
-	if (to < 0 || to >= config_peers.count ||
+	if (to < 0 || to >= RAFT_MAX_NODES ||
 		!wire_encode(&wire_config, message, ++sequences[to], datagram))
 	{
 		report_unencodable(message);
 		return;
 	}
 
-	/* Its name is not resolved yet; the launcher tells if it cannot be. */
-	if (addresses.nodes[to].length == 0)
+	if (!can_reach(to))
 	{
-		pg_atomic_fetch_add_u64(&shared_state->sender.errors, 1);
+		postpone(message);
 		return;
 	}
 
+	if (message->offers_roster)
+		send_member_list(to);
 	if (last_words.has_spoken)
 		return;
 	if (send_datagram(NULL, &addresses.nodes[to], datagram))
@@ -285,11 +353,61 @@ send_message(const RaftMessage *message)
 						   &addresses.nodes[to]);
 }
 
+/*
+ * Peers know this node by its address in the cluster.  Where that is not this
+ * host's own, because it is translated on the way, they see it all the same when
+ * datagrams come from where it leads to.  If the node has moved, they still accept
+ * its member lists.  A node that knows no cluster has nothing to say, and no socket.
+ */
+static void
+open_socket(void)
+{
+	PeerAddress wanted = addresses.nodes[config_node_id];
+	int			former = udp_socket;
+
+	if (wanted.length == 0)
+		return;
+	if ((config_listen_addresses[0] != '\0' || config_port != 0) && !udp_can_open(&wanted, 0))
+		wanted = addresses.listen;
+	udp_socket = udp_open(&wanted, 0);
+	source = wanted;
+
+	/* A signal handler may send at any moment. */
+	pg_compiler_barrier();
+	if (former >= 0)
+		close(former);
+}
+
+static void
+follow_addresses(void)
+{
+	PeerAddress own = addresses.nodes[config_node_id];
+
+	if (!shared_state_read_addresses(&addresses_changes, &addresses))
+		return;
+	if (!peers_same_host(&own, &addresses.nodes[config_node_id]))
+		open_socket();
+
+	for (int32 to = 0; to < RAFT_MAX_NODES; to++)
+	{
+		Postponed  *place = &postponed[to];
+
+		if (!can_reach(to))
+			continue;
+		if (place->has_list)
+			send_member_list(to);
+		if (place->probe_ns != 0 && clock_now_ns() - place->probe_ns < PROBE_WAIT_NS)
+			send_message(&place->probe);
+		place->has_list = false;
+		place->probe_ns = 0;
+	}
+}
+
 /* Send what is in the outbox; true: there may be more. */
 static bool
 drain_outbox(void)
 {
-	(void) shared_state_read_addresses(&addresses_changes, &addresses);
+	follow_addresses();
 	for (int i = 0; i < BATCH_SIZE && !last_words.has_spoken; i++)
 	{
 		RaftMessage message;
@@ -313,17 +431,7 @@ set_up(dsm_segment *segment)
 {
 	worker_set_up_wire(&wire_config);
 	outbox = queue_attach_reader(segment, QUEUE_OUTBOX);
-
-	/*
-	 * Peers know this node by its address in pg_leader.cluster.  Where that
-	 * is not this host's own, because it is translated on the way, they see
-	 * it all the same when datagrams come from where it leads to.
-	 */
-	(void) shared_state_read_addresses(&addresses_changes, &addresses);
-	source = addresses.nodes[config_node_id];
-	if (config_listen_addresses[0] != '\0' && !udp_can_open(&source, 0))
-		source = addresses.listen;
-	udp_socket = udp_open(&source, 0);
+	follow_addresses();
 }
 
 void

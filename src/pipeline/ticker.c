@@ -32,6 +32,7 @@
 #include "pipeline/database.h"
 #include "pipeline/drive.h"
 #include "pipeline/health_watch.h"
+#include "pipeline/member_book.h"
 #include "pipeline/promotion_watch.h"
 #include "pipeline/publication.h"
 #include "pipeline/queues.h"
@@ -75,6 +76,7 @@ typedef struct Ticker
 	int			node_count;
 	Queue	   *inbox;
 	Queue	   *outbox;
+	Queue	   *lists;
 	pg_prng_state prng;
 	MemoryContext turn_context; /* reset after each turn of the main loop */
 	ServerLog	lines;
@@ -347,6 +349,19 @@ carry_out(void)
 	}
 }
 
+/* Before the messages of a turn, as a member list is sent ahead of its message. */
+static void
+take_member_lists(void)
+{
+	static MemberList list;
+
+	for (int i = 0; i < QUEUE_MAX_LISTS && queue_receive_list(ticker.lists, &list) == QUEUE_OK; i++)
+	{
+		(void) member_book_offer(&ticker.drive, &list);
+		carry_out();
+	}
+}
+
 /* Publish also what is no decision of the core's. */
 static void
 publish_at_once(void)
@@ -472,6 +487,8 @@ start_node(uint64 session)
 	if (status != STATE_VALID && status != STATE_BORN)
 		strlcpy(ticker.publication.next.state_note, note, SHARED_NOTE_SIZE);
 
+	if (!roster_is_stored(&durable.roster))
+		durable.roster.cluster_id = config_fingerprint;
 	is_confirmed = status == STATE_VALID;
 	if (config_failover && database_is_replaced(&durable))
 	{
@@ -629,6 +646,7 @@ pg_leader_ticker_main(Datum main_arg)
 	state_process_start(shutdown_may_exit);
 	segment = queues_attach(DatumGetUInt32(main_arg));
 	ticker.inbox = queue_attach_reader(segment, QUEUE_INBOX);
+	ticker.lists = queue_attach_reader(segment, QUEUE_LISTS);
 	ticker.outbox = queue_attach_writer(segment, QUEUE_OUTBOX);
 	ticker.node_count = config_peers.count;
 	ticker.turn_context = AllocSetContextCreate(TopMemoryContext,
@@ -657,6 +675,7 @@ pg_leader_ticker_main(Datum main_arg)
 			reload();
 		}
 
+		take_member_lists();
 		drive_turn(&ticker.drive, MESSAGES_PER_TURN(ticker.node_count), true);
 		carry_out();
 		more = drive_has_more(&ticker.drive);

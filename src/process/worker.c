@@ -101,12 +101,22 @@ worker_set_up_wire(WireConfig *wire)
 {
 	memset(wire, 0, sizeof(WireConfig));
 	wire->fingerprint = config_fingerprint;
+	wire->name_fingerprint = wire_fingerprint(0, config_cluster_name);
 	wire->node_id = config_node_id;
 	wire->node_count = config_peers.count;
 
 	/* The postmaster has those of the server's start. */
 	auth_reload(config_secret_file, DEBUG1);
 	auth_set_up_wire(wire);
+}
+
+void
+worker_wake(WorkerKind kind)
+{
+	uint32		pid = pg_atomic_read_u32(&shared_state->workers[kind].pid);
+
+	if (pid != 0)
+		(void) kill(pid, SIGUSR1);
 }
 
 long

@@ -28,6 +28,9 @@ extern void worker_begin(WorkerKind kind);
 /* How this node encodes and checks datagrams, from settings and secret. */
 extern void worker_set_up_wire(WireConfig *wire);
 
+/* Set that worker's latch, if it runs. */
+extern void worker_wake(WorkerKind kind);
+
 /* Milliseconds from now until then, rounded up, for WaitLatch(); -1: never. */
 extern long worker_timeout_ms(uint64 now_ns, uint64 deadline_ns);
 

@@ -342,3 +342,10 @@ session_renew_challenge(SessionTable *table, int32_t peer_id, uint64_t draw)
 	peer->answered = false;
 	return true;
 }
+
+void
+session_forget_former(SessionTable *table, int32_t peer_id)
+{
+	if (peer_id >= 0 && peer_id < table->node_count && !table->peers[peer_id].contested)
+		memset(table->peers[peer_id].former, 0, sizeof(table->peers[peer_id].former));
+}

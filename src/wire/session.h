@@ -229,4 +229,10 @@ extern bool session_awaits_proof(const SessionTable *table, int32_t peer_id);
 extern bool session_renew_challenge(SessionTable *table, int32_t peer_id,
 									uint64_t draw);
 
+/*
+ * The ID has gone to another address.  A server that had it before may still run,
+ * and is no clone if it gets the ID back.  Its session needs a proof, as any new one.
+ */
+extern void session_forget_former(SessionTable *table, int32_t peer_id);
+
 #endif							/* SESSION_H */

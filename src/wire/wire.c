@@ -13,6 +13,8 @@
 
 #include <string.h>
 
+#include "wire/wire_bytes.h"
+
 /*
  * Where each field begins.  Each one is the end of the field before it, so
  * that a field cannot overlap another and the last line is the size.
@@ -60,6 +62,16 @@
 #define OFFSET_TAG					(OFFSET_FORMER_GENERATION + 8)
 #define OFFSET_END					(OFFSET_TAG + WIRE_TAG_SIZE)
 
+/* Version 2 has these in the place of the tag, which follows them. */
+#define OFFSET_CLUSTER_ID			OFFSET_TAG
+#define OFFSET_INCARNATION			(OFFSET_CLUSTER_ID + 8)
+#define OFFSET_TO_INCARNATION		(OFFSET_INCARNATION + 8)
+#define OFFSET_STAMP_TERM			(OFFSET_TO_INCARNATION + 8)
+#define OFFSET_STAMP_CHANGED		(OFFSET_STAMP_TERM + 8)
+#define OFFSET_STAMP_VERSION		(OFFSET_STAMP_CHANGED + 8)
+#define OFFSET_STAMP_AUTHOR			(OFFSET_STAMP_VERSION + 4)
+#define OFFSET_IS_WITNESS			(OFFSET_STAMP_AUTHOR + 2)
+
 /* Bytes that have another meaning in a TERM_REPORT. */
 #define OFFSET_CONDITIONS			OFFSET_CONFLICT
 #define OFFSET_REFUSED_BY			OFFSET_CONFLICT_NODE
@@ -68,6 +80,8 @@
 
 _Static_assert(OFFSET_END == WIRE_DATAGRAM_SIZE,
 			   "fields must fill the datagram");
+_Static_assert(OFFSET_IS_WITNESS < WIRE_MAX_SIZE - WIRE_TAG_SIZE,
+			   "fields of version 2 must lie before its tag");
 _Static_assert(OFFSET_TAG == WIRE_SIGNED_SIZE,
 			   "tag must cover all that is before it");
 _Static_assert(OFFSET_FINGERPRINT % 8 == 0 && OFFSET_STORAGE % 8 == 0 &&
@@ -75,10 +89,6 @@ _Static_assert(OFFSET_FINGERPRINT % 8 == 0 && OFFSET_STORAGE % 8 == 0 &&
 			   "fields of eight bytes must be aligned");
 _Static_assert(RAFT_MAX_NODES <= INT16_MAX,
 			   "node ids must fit signed numbers of 16 bits");
-
-/* FNV-1a, 64 bits. */
-#define FNV_OFFSET_BASIS			UINT64_C(0xcbf29ce484222325)
-#define FNV_PRIME					UINT64_C(0x00000100000001b3)
 
 static const uint8_t magic[OFFSET_VERSION - OFFSET_MAGIC] = {
 	'P', 'G', 'L', 'D'
@@ -101,26 +111,6 @@ static const char *const drop_names[WIRE_DROP_REASONS] = {
 	[WIRE_DROP_QUEUE_FULL] = "queue full"
 };
 
-static void
-put_number(uint8_t *field, int size, uint64_t value)
-{
-	int			i;
-
-	for (i = 0; i < size; i++)
-		field[i] = (uint8_t) (value >> (8 * i));
-}
-
-static uint64_t
-get_number(const uint8_t *field, int size)
-{
-	uint64_t	value = 0;
-	int			i;
-
-	for (i = 0; i < size; i++)
-		value |= (uint64_t) field[i] << (8 * i);
-	return value;
-}
-
 /* For node ids, ranks and priorities. */
 static void
 put_signed16(uint8_t *field, int32_t value)
@@ -134,19 +124,6 @@ get_signed16(const uint8_t *field)
 	int32_t		value = (int32_t) get_number(field, 2);
 
 	return value > INT16_MAX ? value - 0x10000 : value;
-}
-
-static bool
-is_all_zero(const uint8_t *data, size_t length)
-{
-	size_t		i;
-
-	for (i = 0; i < length; i++)
-	{
-		if (data[i] != 0)
-			return false;
-	}
-	return true;
 }
 
 static bool
@@ -230,39 +207,75 @@ check_ranges(const RaftMessage *message, int32_t node_count)
 uint64_t
 wire_fingerprint(int32_t node_count, const char *cluster_name)
 {
-	uint64_t	hash = FNV_OFFSET_BASIS;
 	uint8_t		count[4];
-	size_t		i;
 
 	put_number(count, sizeof(count), (uint32_t) node_count);
-	for (i = 0; i < sizeof(count); i++)
-		hash = (hash ^ count[i]) * FNV_PRIME;
-	for (i = 0; cluster_name[i] != '\0'; i++)
-		hash = (hash ^ (uint8_t) cluster_name[i]) * FNV_PRIME;
-	return hash;
+	return add_to_hash(add_to_hash(HASH_BASIS, count, sizeof(count)),
+					   (const uint8_t *) cluster_name, strlen(cluster_name));
 }
 
-bool
+size_t
+wire_length(const uint8_t *datagram)
+{
+	return datagram[OFFSET_VERSION] == WIRE_VERSION_STORED ? WIRE_MAX_SIZE : WIRE_DATAGRAM_SIZE;
+}
+
+static void
+put_membership(uint8_t *d, const RaftMessage *message)
+{
+	put_number(d + OFFSET_CLUSTER_ID, 8, message->cluster_id);
+	put_number(d + OFFSET_INCARNATION, 8, message->incarnation);
+	put_number(d + OFFSET_TO_INCARNATION, 8, message->to_incarnation);
+	put_number(d + OFFSET_STAMP_TERM, 8, message->stamp.term);
+	put_number(d + OFFSET_STAMP_CHANGED, 8, message->stamp.changed_term);
+	put_number(d + OFFSET_STAMP_VERSION, 4, message->stamp.version);
+	put_signed16(d + OFFSET_STAMP_AUTHOR, message->stamp.author);
+	d[OFFSET_IS_WITNESS] = message->is_witness;
+}
+
+static void
+get_membership(const uint8_t *d, RaftMessage *message)
+{
+	message->cluster_id = get_number(d + OFFSET_CLUSTER_ID, 8);
+	message->incarnation = get_number(d + OFFSET_INCARNATION, 8);
+	message->to_incarnation = get_number(d + OFFSET_TO_INCARNATION, 8);
+	message->stamp.term = get_number(d + OFFSET_STAMP_TERM, 8);
+	message->stamp.changed_term = get_number(d + OFFSET_STAMP_CHANGED, 8);
+	message->stamp.version = (uint32_t) get_number(d + OFFSET_STAMP_VERSION, 4);
+	message->stamp.author = get_signed16(d + OFFSET_STAMP_AUTHOR);
+	message->is_witness = d[OFFSET_IS_WITNESS] != 0;
+}
+
+static bool
+is_stored_stamp(const RaftStamp *stamp)
+{
+	return stamp->version != 0 && stamp->term < RAFT_TERM_LIMIT &&
+		stamp->changed_term <= stamp->term && is_node(stamp->author, RAFT_MAX_NODES);
+}
+
+size_t
 wire_encode(const WireConfig *config, const RaftMessage *message,
-			uint64_t sequence, uint8_t datagram[WIRE_DATAGRAM_SIZE])
+			uint64_t sequence, uint8_t *datagram)
 {
 	uint8_t    *d = datagram;
+	bool		is_stored = message->stamp.version != 0;
+	int32_t		node_count = is_stored ? RAFT_MAX_NODES : config->node_count;
+	size_t		length = is_stored ? WIRE_MAX_SIZE : WIRE_DATAGRAM_SIZE;
 
 	if (sequence == 0 ||
 		message->from != config->node_id ||
 		message->to == message->from ||
-		!is_node(message->from, config->node_count) ||
-		!is_node(message->to, config->node_count) ||
-		!check_ranges(message, config->node_count))
-		return false;
-	if (config->tag == NULL && config->verify != NULL)
-		return false;
+		!is_node(message->from, node_count) ||
+		!is_node(message->to, node_count) ||
+		!check_ranges(message, node_count) ||
+		(is_stored && !is_stored_stamp(&message->stamp)))
+		return 0;
 
-	/* what is kept free, and the tag if there is none */
-	memset(d, 0, WIRE_DATAGRAM_SIZE);
+	/* what is kept free */
+	memset(d, 0, length);
 
 	memcpy(d + OFFSET_MAGIC, magic, sizeof(magic));
-	d[OFFSET_VERSION] = WIRE_VERSION;
+	d[OFFSET_VERSION] = is_stored ? WIRE_VERSION_STORED : WIRE_VERSION;
 	d[OFFSET_TYPE] = (uint8_t) message->type;
 	d[OFFSET_FLAGS] = message->flags;
 	d[OFFSET_STANDING] = (uint8_t) message->standing;
@@ -271,7 +284,7 @@ wire_encode(const WireConfig *config, const RaftMessage *message,
 	put_number(d + OFFSET_FROM, 2, (uint32_t) message->from);
 	put_number(d + OFFSET_TO, 2, (uint32_t) message->to);
 	put_signed16(d + OFFSET_RANK, message->rank);
-	put_number(d + OFFSET_FINGERPRINT, 8, config->fingerprint);
+	put_number(d + OFFSET_FINGERPRINT, 8, is_stored ? config->name_fingerprint : config->fingerprint);
 	put_number(d + OFFSET_SEQUENCE, 8, sequence);
 	put_number(d + OFFSET_FROM_SESSION, 8, message->from_session);
 	put_number(d + OFFSET_TO_SESSION, 8, message->to_session);
@@ -320,10 +333,28 @@ wire_encode(const WireConfig *config, const RaftMessage *message,
 		d[OFFSET_CONFLICT_NODE] = message->conflict_node;
 	}
 
-	if (config->tag == NULL)
-		return true;
-	return config->tag(config->tag_context, d, WIRE_SIGNED_SIZE,
-					   d + OFFSET_TAG);
+	if (is_stored)
+		put_membership(d, message);
+	return put_tag(config, d, length) ? length : 0;
+}
+
+static bool
+has_own_fingerprint(const WireConfig *config, const WireHeader *header)
+{
+	if (header->version == WIRE_VERSION_STORED)
+		return header->fingerprint == config->name_fingerprint;
+	return header->fingerprint == config->fingerprint ||
+		(config->cluster_id != 0 && header->fingerprint == config->cluster_id);
+}
+
+/* Node IDs are below this.  Only this node's own setting tells how many there are. */
+static int32_t
+id_limit(const WireConfig *config, const WireHeader *header)
+{
+	if (header->version == WIRE_VERSION_STORED ||
+		(header->fingerprint != config->fingerprint && has_own_fingerprint(config, header)))
+		return RAFT_MAX_NODES;
+	return config->node_count;
 }
 
 WireDrop
@@ -336,22 +367,24 @@ wire_decode_header(const WireConfig *config, const uint8_t *data,
 	header->from = RAFT_NO_NODE;
 	header->to = RAFT_NO_NODE;
 
-	if (length != WIRE_DATAGRAM_SIZE)
+	if (length != WIRE_DATAGRAM_SIZE && length != WIRE_MAX_SIZE)
 		return WIRE_DROP_LENGTH;
 	if (memcmp(data + OFFSET_MAGIC, magic, sizeof(magic)) != 0)
 		return WIRE_DROP_MAGIC;
 	header->version = data[OFFSET_VERSION];
-	if (header->version != WIRE_VERSION)
+	if (header->version != WIRE_VERSION && header->version != WIRE_VERSION_STORED)
 		return WIRE_DROP_VERSION;
+	if (length != wire_length(data))
+		return WIRE_DROP_LENGTH;
 
+	header->fingerprint = get_number(data + OFFSET_FINGERPRINT, 8);
 	from = (int32_t) get_number(data + OFFSET_FROM, 2);
-	if (is_node(from, config->node_count) && from != config->node_id)
+	if (is_node(from, id_limit(config, header)) && from != config->node_id)
 		header->from = from;
 	header->to = (int32_t) get_number(data + OFFSET_TO, 2);
-	header->fingerprint = get_number(data + OFFSET_FINGERPRINT, 8);
 	header->sequence = get_number(data + OFFSET_SEQUENCE, 8);
 
-	if (header->fingerprint != config->fingerprint)
+	if (!has_own_fingerprint(config, header))
 		return WIRE_DROP_FINGERPRINT;
 	if (header->to != config->node_id)
 		return WIRE_DROP_ADDRESSEE;
@@ -360,30 +393,15 @@ wire_decode_header(const WireConfig *config, const uint8_t *data,
 	return WIRE_OK;
 }
 
-/*
- * With no secret a tag is refused, not ignored: that a peer signs while this
- * node does not is a mistake in the configuration, and must show.
- */
-static bool
-check_tag(const WireConfig *config, const uint8_t *datagram)
-{
-	const uint8_t *tag = datagram + OFFSET_TAG;
-
-	if (config->verify != NULL)
-		return config->verify(config->tag_context, datagram,
-							  WIRE_SIGNED_SIZE, tag);
-	return config->tag == NULL && is_all_zero(tag, WIRE_TAG_SIZE);
-}
-
 WireDrop
 wire_decode_body(const WireConfig *config,
-				 const uint8_t datagram[WIRE_DATAGRAM_SIZE],
+				 const uint8_t *datagram,
 				 const WireHeader *header, RaftMessage *message)
 {
 	const uint8_t *d = datagram;
 	RaftMessage decoded;
 
-	if (!check_tag(config, d))
+	if (!check_tag(config, d, wire_length(d)))
 		return WIRE_DROP_TAG;
 
 	memset(&decoded, 0, sizeof(decoded));
@@ -443,7 +461,15 @@ wire_decode_body(const WireConfig *config,
 		decoded.conflict_node = d[OFFSET_CONFLICT_NODE];
 	}
 
-	if (!check_ranges(&decoded, config->node_count))
+	decoded.cluster_id = header->fingerprint;
+	if (header->version == WIRE_VERSION_STORED)
+	{
+		get_membership(d, &decoded);
+		if (!is_stored_stamp(&decoded.stamp))
+			return WIRE_DROP_MALFORMED;
+	}
+
+	if (!check_ranges(&decoded, id_limit(config, header)))
 		return WIRE_DROP_MALFORMED;
 	*message = decoded;
 	return WIRE_OK;

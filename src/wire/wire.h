@@ -7,13 +7,14 @@
  * that authenticates a datagram is computed by callbacks of the caller.  In
  * the extension the sender encodes and the receiver decodes; no locks.
  *
- * A datagram has one fixed size.  Numbers are unsigned and little-endian,
+ * Each version has one fixed size.  A node writes version 2 if its roster is
+ * stored, and else version 1, which older libraries read.  Numbers are unsigned and little-endian,
  * those marked "signed" are two's complement.  Eight-byte fields lie at
  * multiples of eight; structs are never copied as they are.
  *
  *	OFFSET	SIZE	MEANING
  *	0		4		magic, the characters "PGLD"
- *	4		1		version of the layout, WIRE_VERSION
+ *	4		1		version of the layout, 1 or 2
  *	5		1		type, RaftMessageType
  *	6		1		flags, RAFT_FLAG_...
  *	7		1		standing, RaftStanding
@@ -22,7 +23,8 @@
  *	10		2		from, the sender's id
  *	12		2		to, the addressee's id
  *	14		2		rank, signed; -1: none
- *	16		8		fingerprint of the cluster, wire_fingerprint()
+ *	16		8		wire_fingerprint(): in version 1 of the setting, which is
+ *					the cluster ID; in version 2 of the name and no nodes
  *	24		8		sequence number within the sender's session, from 1
  *	32		8		from_session, the sender's session, not 0
  *	40		8		to_session, echo of the addressee's session; 0: not known
@@ -59,6 +61,20 @@
  *	192		32		tag over the bytes 0 ... 191; all zero: not signed
  *	224				end
  *
+ * Version 2 has more fields before the tag:
+ *
+ *	192		8		cluster ID
+ *	200		8		incarnation
+ *	208		8		to_incarnation
+ *	216		8		stamp: term
+ *	224		8		stamp: changed_term
+ *	232		4		stamp: version, from 1
+ *	236		2		stamp: author
+ *	238		1		is_witness: not zero
+ *	239		17		kept free
+ *	256		32		tag over the bytes 0 ... 255; all zero: not signed
+ *	288				end
+ *
  * Bytes that name a type are kept free in all other types, and by versions that
  * do not know them.
  *
@@ -82,16 +98,18 @@
 
 #include "raft/raft.h"
 
-/* Version of the layout that is written, and the only one that is read. */
+/* The versions of the layout. */
 #define WIRE_VERSION			1
+#define WIRE_VERSION_STORED		2
 
-/* Bytes of every datagram. */
+/* Bytes of a datagram of version 1, and of version 2. */
 #define WIRE_DATAGRAM_SIZE		224
+#define WIRE_MAX_SIZE			288
 
 /* Bytes of the tag, at the datagram's end: those of an HMAC-SHA256. */
 #define WIRE_TAG_SIZE			32
 
-/* Bytes that the tag covers. */
+/* Bytes that the tag covers in version 1. */
 #define WIRE_SIGNED_SIZE		(WIRE_DATAGRAM_SIZE - WIRE_TAG_SIZE)
 
 /* Greatest priority of a node. */
@@ -104,10 +122,10 @@
 typedef enum WireDrop
 {
 	WIRE_OK = 0,
-	WIRE_DROP_LENGTH,			/* not WIRE_DATAGRAM_SIZE bytes */
+	WIRE_DROP_LENGTH,			/* not the size of its version */
 	WIRE_DROP_MAGIC,			/* not a datagram of ours */
 	WIRE_DROP_VERSION,			/* a layout that is not spoken here */
-	WIRE_DROP_FINGERPRINT,		/* another cluster name or number of nodes */
+	WIRE_DROP_FINGERPRINT,		/* of another cluster */
 	WIRE_DROP_ADDRESSEE,		/* meant for another node */
 	WIRE_DROP_SENDER,			/* claims to come from this node, or from one
 								 * that is not in the cluster */
@@ -139,19 +157,22 @@ typedef bool (*WireVerifyFunction) (void *context, const uint8_t *data,
 									size_t length, const uint8_t *tag);
 
 /*
- * What does not change while a process runs.  With a secret both callbacks
+ * What a node is, and how it signs.  With a secret both callbacks
  * are set, without one both are NULL.  If only one is set, the other
  * direction fails: nothing is encoded unsigned, or taken unverified, by
  * oversight.
  */
 typedef struct WireConfig
 {
-	uint64_t	fingerprint;	/* of the cluster, wire_fingerprint() */
-	int32_t		node_id;		/* this node, 0 ... node_count - 1 */
-	int32_t		node_count;		/* 1 ... RAFT_MAX_NODES */
+	uint64_t	fingerprint;	/* of the setting, wire_fingerprint() */
+	int32_t		node_id;		/* this node */
+	int32_t		node_count;		/* of the setting, 0 ... RAFT_MAX_NODES */
 	WireTagFunction tag;		/* signs what is sent */
 	WireVerifyFunction verify;	/* verifies what was received */
 	void	   *tag_context;	/* handed to both */
+	uint64_t	name_fingerprint;	/* wire_fingerprint() with no nodes */
+	uint64_t	cluster_id;		/* of the stored roster; 0: none.  Version 1
+								 * is read with this fingerprint, too */
 } WireConfig;
 
 /*
@@ -178,19 +199,21 @@ typedef struct WireHeader
 extern uint64_t wire_fingerprint(int32_t node_count, const char *cluster_name);
 
 /*
- * Write one datagram.  The message must be from config->node_id; its fields
- * "stranger" and "challenge" do not travel.  False: sequence is 0, a field is
- * out of the range that a receiver would check, or the tag could not be
- * computed; the datagram must not be sent then.
+ * Write one datagram, of up to WIRE_MAX_SIZE bytes, and return its length.  The
+ * message must be from config->node_id.  0: sequence is 0, a field is out of
+ * the range that a receiver would check, or the tag could not be computed; the
+ * datagram must not be sent then.
  */
-extern bool wire_encode(const WireConfig *config, const RaftMessage *message,
-						uint64_t sequence,
-						uint8_t datagram[WIRE_DATAGRAM_SIZE]);
+extern size_t wire_encode(const WireConfig *config, const RaftMessage *message,
+						  uint64_t sequence, uint8_t *datagram);
+
+/* The length of a datagram that wire_encode() has written.  Async-signal-safe. */
+extern size_t wire_length(const uint8_t *datagram);
 
 /*
  * First half of decoding: all checks that come before the source address.
  * "length" is the length of what was received; a caller whose buffer is not
- * longer than WIRE_DATAGRAM_SIZE must find out otherwise whether more came.
+ * longer than WIRE_MAX_SIZE must find out otherwise whether more came.
  */
 extern WireDrop wire_decode_header(const WireConfig *config,
 								   const uint8_t *data, size_t length,
@@ -199,10 +222,10 @@ extern WireDrop wire_decode_header(const WireConfig *config,
 /*
  * Second half, to be called only if wire_decode_header() said WIRE_OK of the
  * same datagram and config: tag, then ranges.  Unless the result is WIRE_OK,
- * the message is left as it was.
+ * the message is left as it was.  The caller compares its cluster ID.
  */
 extern WireDrop wire_decode_body(const WireConfig *config,
-								 const uint8_t datagram[WIRE_DATAGRAM_SIZE],
+								 const uint8_t *datagram,
 								 const WireHeader *header,
 								 RaftMessage *message);
 

@@ -13,7 +13,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "config.h"
 #include "failover/postmaster/shutdown_notice.h"
 #include "miscadmin.h"
 #include "port/atomics.h"
@@ -27,8 +26,8 @@ typedef struct ShutdownNotice
 	struct
 	{
 		PeerAddress address;
-		uint8_t		datagram[WIRE_DATAGRAM_SIZE];
-	}			datagrams[FLEXIBLE_ARRAY_MEMBER];
+		uint8_t		datagram[WIRE_MAX_SIZE];
+	}			datagrams[RAFT_MAX_NODES];
 } ShutdownNotice;
 
 static ShutdownNotice *notice = NULL;
@@ -36,7 +35,7 @@ static ShutdownNotice *notice = NULL;
 Size
 shutdown_notice_size(void)
 {
-	return offsetof(ShutdownNotice, datagrams) + config_peers.count * sizeof(notice->datagrams[0]);
+	return sizeof(ShutdownNotice);
 }
 
 /* Postmaster: all other processes have ended. */
@@ -54,7 +53,8 @@ send_notice(int code, Datum argument)
 			 notice->source.length) == 0)
 	{
 		for (int i = 0; i < notice->count; i++)
-			(void) sendto(udp_socket, notice->datagrams[i].datagram, WIRE_DATAGRAM_SIZE,
+			(void) sendto(udp_socket, notice->datagrams[i].datagram,
+						  wire_length(notice->datagrams[i].datagram),
 						  MSG_DONTWAIT | MSG_NOSIGNAL,
 						  (struct sockaddr *) &notice->datagrams[i].address.address,
 						  notice->datagrams[i].address.length);
@@ -84,10 +84,10 @@ shutdown_notice_begin(const PeerAddress *source)
 void
 shutdown_notice_add(const PeerAddress *address, const uint8_t *datagram)
 {
-	if (notice->count >= config_peers.count)
+	if (notice->count >= RAFT_MAX_NODES)
 		return;
 	notice->datagrams[notice->count].address = *address;
-	memcpy(notice->datagrams[notice->count].datagram, datagram, WIRE_DATAGRAM_SIZE);
+	memcpy(notice->datagrams[notice->count].datagram, datagram, wire_length(datagram));
 	pg_write_barrier();
 	notice->count++;
 }
