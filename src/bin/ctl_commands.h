@@ -8,6 +8,7 @@
 #ifndef CTL_COMMANDS_H
 #define CTL_COMMANDS_H
 
+#include "ctl_local_options.h"
 #include "ctl_pgbouncer.h"
 #include "ctl_query.h"
 
@@ -44,8 +45,10 @@ typedef struct Ctl
 	int			node_id;		/* argument of a command, or of the goal; -1:
 								 * none */
 	int			row_limit;		/* of the history; 0: none */
-	bool		dry_run;		/* this and the rest: of a switchover */
-	int64		pause_timeout_us;
+	const CtlLocalOptions *local;	/* with TAKES_SERVER, there are no servers */
+	bool		is_confirmed;	/* --yes */
+	bool		dry_run;
+	int64		pause_timeout_us;	/* this and the rest: of a switchover */
 	CtlPooler  *poolers;
 	int			pooler_count;
 } Ctl;

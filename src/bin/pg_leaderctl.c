@@ -22,6 +22,7 @@
 #include "common/string.h"
 #include "ctl_commands.h"
 #include "ctl_secret.h"
+#include "ctl_steps.h"
 #include "getopt_long.h"
 
 #define NODE_LIMIT_DEFAULT_S	3
@@ -87,6 +88,7 @@ typedef struct Arguments
 	double		pause_timeout_s;
 	CtlPooler  *poolers;
 	int			pooler_count;
+	CtlLocalOptions local;
 } Arguments;
 
 static void
@@ -141,6 +143,7 @@ print_help(const char *program)
 	printf("      --pgbouncer-command=COMMAND\n"
 		   "                             shell command that rewrites such a file\n");
 	printf("      --pause-timeout=SECS   time limit for PAUSE (default: %d)\n", PAUSE_DEFAULT_S);
+	ctl_local_options_help();
 	printf("\nConnection options:\n");
 	printf("      --config=FILE          read the servers from a file like\n"
 		   "                             config/pg_leader.config\n");
@@ -315,9 +318,10 @@ read_options(int argc, char **argv, const char *program, Arguments *arguments)
 		{"yes", no_argument, NULL, OPTION_YES},
 		{NULL, 0, NULL, 0}
 	};
+	const struct option *all = ctl_local_options_append(options);
 	int			option;
 
-	while ((option = getopt_long(argc, argv, "d:h:p:qt:U:V", options, NULL)) != -1)
+	while ((option = getopt_long(argc, argv, "D:d:h:p:qt:U:V", all, NULL)) != -1)
 	{
 		switch (option)
 		{
@@ -405,8 +409,9 @@ read_options(int argc, char **argv, const char *program, Arguments *arguments)
 				print_version();
 				exit(CTL_YES);
 			default:
-				/* getopt_long has said what is wrong */
-				wrong_usage(program);
+				/* that function or getopt_long has said what is wrong */
+				if (!ctl_local_options_read(&arguments->local, option, optarg))
+					wrong_usage(program);
 		}
 	}
 }
@@ -430,8 +435,14 @@ check_options(const char *program, const Arguments *arguments)
 		{TAKES_PGBOUNCER, "--pgbouncer"},
 		{TAKES_PAUSE_TIMEOUT, "--pause-timeout"},
 	};
+	const char *surplus = ctl_local_options_surplus(arguments->command->options);
 	size_t		i;
 
+	if (surplus)
+	{
+		pg_log_error("command \"%s\" has no option --%s", arguments->command->name, surplus);
+		wrong_usage(program);
+	}
 	for (i = 0; i < lengthof(names); i++)
 	{
 		if ((arguments->given & names[i].option) != 0 &&
@@ -442,7 +453,7 @@ check_options(const char *program, const Arguments *arguments)
 			wrong_usage(program);
 		}
 	}
-	if ((arguments->command->options & TAKES_YES) != 0 &&
+	if (arguments->command->run == ctl_commands_forget_state &&
 		(arguments->given & TAKES_YES) == 0)
 	{
 		pg_log_error("a node that forgets its state may vote a second time in a term");
@@ -519,6 +530,15 @@ read_words(int argc, char **argv, const char *program, Arguments *arguments)
 	else if ((arguments->command->options & MAY_NAME_NODE) != 0 && next < argc &&
 			 !ctl_servers_is_connection_string(argv[next]))
 		arguments->node_id = require_node(program, argv[next++]);
+	if ((arguments->command->options & TAKES_JOIN) != 0)
+	{
+		if (next >= argc)
+		{
+			pg_log_error("command \"%s\" needs the file that \"init\" has written", arguments->command->name);
+			wrong_usage(program);
+		}
+		arguments->local.join_file = argv[next++];
+	}
 	if (next < argc && !arguments->connection.dbname &&
 		ctl_servers_is_connection_string(argv[next]))
 		arguments->connection.dbname = argv[next++];
@@ -545,6 +565,34 @@ end_output(CtlExit status)
 	return CTL_CANNOT_TELL;
 }
 
+/* The server is found by its directory. */
+static CtlExit
+run_local(const char *program, Arguments *arguments)
+{
+	const CtlConnectionArguments *connection = &arguments->connection;
+	bool		names_host = connection->host || connection->port;
+	const char *surplus = connection->dbname ? "connection string" : connection->config ? "option --config" :
+	arguments->json ? "option --json" : arguments->limit_s > 0 ? "option --node-timeout" :
+	names_host && (arguments->command->options & TAKES_JOIN) == 0 ? "option -h or -p" : NULL;
+	Ctl			ctl = {0};
+
+	if (surplus)
+	{
+		pg_log_error("command \"%s\" has no %s", arguments->command->name, surplus);
+		wrong_usage(program);
+	}
+	arguments->local.superuser = connection->user;
+	arguments->local.hosts = connection->host;
+	arguments->local.ports = connection->port;
+	ctl.local = &arguments->local;
+	ctl.timeout_us = (arguments->given & TAKES_TIMEOUT) != 0 ? to_us(arguments->timeout_s) : -1;
+	ctl.quiet = (arguments->given & TAKES_QUIET) != 0;
+	ctl.dry_run = (arguments->given & TAKES_DRY_RUN) != 0;
+	ctl.is_confirmed = (arguments->given & TAKES_YES) != 0;
+	ctl_steps_set_quiet(ctl.quiet);
+	return end_output(arguments->command->run(&ctl));
+}
+
 static CtlExit
 run(const char *program, const Arguments *arguments)
 {
@@ -559,7 +607,7 @@ run(const char *program, const Arguments *arguments)
 		pg_log_error("%s", error);
 		wrong_usage(program);
 	}
-	if ((arguments->command->options & TAKES_YES) != 0 && servers->count != 1)
+	if (arguments->command->run == ctl_commands_forget_state && servers->count != 1)
 	{
 		pg_log_error("\"%s\" acts on one server, not on %d",
 					 arguments->command->name, servers->count);
@@ -589,6 +637,7 @@ run(const char *program, const Arguments *arguments)
 	ctl.pause_timeout_us = to_us(arguments->pause_timeout_s);
 	ctl.poolers = arguments->poolers;
 	ctl.pooler_count = arguments->pooler_count;
+	ctl.local = &arguments->local;
 
 	status = end_output(arguments->command->run(&ctl));
 	ctl_query_end(ctl.nodes, ctl.count);
@@ -631,6 +680,7 @@ main(int argc, char **argv)
 	const char *program = get_progname(argv[0]);
 	Arguments	arguments = {.goal = CTL_GOAL_LEADER,.node_id = -1,.pause_timeout_s = PAUSE_DEFAULT_S};
 
+	arguments.local.replaced_id = -1;
 	occupy_standard_streams();
 	allow_open_files();
 	pg_logging_init(argv[0]);
@@ -655,5 +705,7 @@ main(int argc, char **argv)
 	read_words(argc, argv, program, &arguments);
 	check_options(program, &arguments);
 	check_poolers(program, &arguments);
+	if ((arguments.command->options & TAKES_SERVER) != 0)
+		return run_local(program, &arguments);
 	return run(program, &arguments);
 }

@@ -1,0 +1,130 @@
+/*-------------------------------------------------------------------------
+ *
+ * ctl_sql.c
+ *		Runs statements on one server, and waits for each.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "common/string.h"
+#include "ctl_sql.h"
+#include "ctl_steps.h"
+
+#define PARAMETERS_MAX	8
+
+/* Whatever the role or the database sets. */
+#define SESSION_OPTIONS \
+"-c search_path=pg_catalog -c statement_timeout=2min -c idle_session_timeout=0 " \
+"-c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed " \
+"-c client_min_messages=warning"
+
+/* A server that restarts says goodbye with a warning. */
+static void
+ignore_notice(void *argument, const char *message)
+{
+}
+
+void
+ctl_sql_find_extension(PGconn *connection)
+{
+	PQclear(ctl_sql_try(connection,
+						"SELECT set_config('search_path', 'pg_catalog,' || extnamespace::regnamespace::text, false)"
+						" FROM pg_extension WHERE extname = 'pg_leader'", NULL));
+}
+
+PGconn *
+ctl_sql_connect(const char *host, int port, const char *database, const char *user,
+				const char *password, char **error)
+{
+	char		port_text[16];
+	const char *const keywords[] = {
+		"host", "port", "dbname", "user", "password", "options", "fallback_application_name",
+		"connect_timeout", "keepalives_idle", "keepalives_interval", "tcp_user_timeout", NULL
+	};
+	const char *const values[] = {
+		host, port_text, database, user, password, SESSION_OPTIONS, "pg_leaderctl",
+		getenv("PGCONNECT_TIMEOUT") ? NULL : "10", "5", "2", "20000", NULL
+	};
+	PGconn	   *connection;
+
+	snprintf(port_text, sizeof(port_text), "%d", port);
+	connection = PQconnectdbParams(keywords, values, false);
+	if (PQstatus(connection) != CONNECTION_OK)
+	{
+		*error = pg_strdup(PQerrorMessage(connection));
+		pg_strip_crlf(*error);
+		PQfinish(connection);
+		return NULL;
+	}
+	PQsetNoticeProcessor(connection, ignore_notice, NULL);
+	ctl_sql_find_extension(connection);
+	return connection;
+}
+
+static PGresult *
+execute(PGconn *connection, const char *statement, va_list arguments)
+{
+	const char *parameters[PARAMETERS_MAX];
+	int			count = 0;
+
+	while (count < PARAMETERS_MAX && (parameters[count] = va_arg(arguments, const char *)) != NULL)
+		count++;
+	return PQexecParams(connection, statement, count, NULL, parameters, NULL, NULL, 0);
+}
+
+static bool
+has_succeeded(const PGresult *result)
+{
+	return PQresultStatus(result) == PGRES_TUPLES_OK || PQresultStatus(result) == PGRES_COMMAND_OK;
+}
+
+PGresult *
+ctl_sql(PGconn *connection, const char *statement,...)
+{
+	va_list		arguments;
+	PGresult   *result;
+	const char *message;
+
+	va_start(arguments, statement);
+	result = execute(connection, statement, arguments);
+	va_end(arguments);
+	if (has_succeeded(result))
+		return result;
+	message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
+	ctl_fail(PQresultErrorField(result, PG_DIAG_MESSAGE_DETAIL), PQresultErrorField(result, PG_DIAG_MESSAGE_HINT),
+			 "%s", message ? message : PQerrorMessage(connection));
+}
+
+PGresult *
+ctl_sql_try(PGconn *connection, const char *statement,...)
+{
+	va_list		arguments;
+	PGresult   *result;
+
+	va_start(arguments, statement);
+	result = execute(connection, statement, arguments);
+	va_end(arguments);
+	if (has_succeeded(result))
+		return result;
+	PQclear(result);
+	return NULL;
+}
+
+const char *
+ctl_sql_text(const PGresult *rows, const char *column)
+{
+	return PQntuples(rows) > 0 ? PQgetvalue(rows, 0, PQfnumber(rows, column)) : "";
+}
+
+int
+ctl_sql_integer(const PGresult *rows, const char *column)
+{
+	return (int) strtol(ctl_sql_text(rows, column), NULL, 10);
+}
+
+bool
+ctl_sql_is(const PGresult *rows, const char *column)
+{
+	return ctl_sql_text(rows, column)[0] == 't';
+}
