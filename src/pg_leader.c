@@ -16,6 +16,7 @@
 
 #include "compat.h"
 #include "config.h"
+#include "failover/backend/witness.h"
 #include "failover/origin.h"
 #include "failover/postmaster/startup.h"
 #include "fmgr.h"
@@ -92,6 +93,8 @@ _PG_init(void)
 		startup_install();
 		connection_probe_install();
 	}
+	if (config_witness)
+		witness_install();
 	worker_register_static();
 }
 

@@ -7,10 +7,9 @@
  */
 #include "postgres.h"
 
-#include "compat.h"
 #include "failover/backend/name_guard.h"
 #include "failover/member_name.h"
-#include "utils/guc_tables.h"
+#include "failover/setting_table.h"
 
 static GucStringCheckHook previous_check;
 static int32 own_node;
@@ -33,20 +32,9 @@ check_name(char **name, void **extra, GucSource source)
 void
 name_guard_begin(int32 proved_node)
 {
-	int			count;
-	struct config_generic **settings = compat_get_guc_variables(&count);
+	struct config_string *setting = (struct config_string *) setting_table_find("application_name");
 
 	own_node = proved_node;
-	for (int i = 0; i < count; i++)
-	{
-		if (strcmp(settings[i]->name, "application_name") == 0)
-		{
-			struct config_string *setting = (struct config_string *) settings[i];
-
-			previous_check = setting->check_hook;
-			setting->check_hook = check_name;
-			return;
-		}
-	}
-	elog(FATAL, "could not find setting application_name");
+	previous_check = setting->check_hook;
+	setting->check_hook = check_name;
 }

@@ -1,0 +1,149 @@
+/*-------------------------------------------------------------------------
+ *
+ * witness.c
+ *		Keeps clients from taking a witness for the database (pg_leader.witness).
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "executor/executor.h"
+#include "failover/backend/witness.h"
+#include "failover/setting_table.h"
+#include "miscadmin.h"
+#include "tcop/utility.h"
+
+/* How libpq tells a primary from a standby if in_hot_standby is not reported. */
+#define LIBPQ_QUESTION		"SELECT pg_catalog.pg_is_in_recovery()"
+
+static ExecutorStart_hook_type previous_executor_start = NULL;
+static ProcessUtility_hook_type previous_process_utility = NULL;
+static emit_log_hook_type previous_emit_log = NULL;
+
+static bool is_first_statement = true;
+static bool is_administering = false;
+
+/* ----------
+ * Writes
+ * ----------
+ */
+
+/* The default alone would give way to BEGIN READ WRITE, which drivers send. */
+static void
+refuse_writes(void)
+{
+	is_first_statement = false;
+	if (!is_administering)
+		XactReadOnly = true;
+}
+
+static bool
+is_own_extension(const char *name)
+{
+	return strcmp(name, "pg_leader") == 0;
+}
+
+/* What it takes to log in at a witness and to monitor it. */
+static bool
+is_administration(Node *statement)
+{
+	switch (nodeTag(statement))
+	{
+		case T_CreateExtensionStmt:
+			return is_own_extension(castNode(CreateExtensionStmt, statement)->extname);
+		case T_AlterExtensionStmt:
+			return is_own_extension(castNode(AlterExtensionStmt, statement)->extname);
+		case T_DropStmt:
+			return castNode(DropStmt, statement)->removeType == OBJECT_EXTENSION;
+		case T_CreateRoleStmt:
+		case T_AlterRoleStmt:
+		case T_AlterRoleSetStmt:
+		case T_DropRoleStmt:
+		case T_GrantRoleStmt:
+		case T_GrantStmt:
+			return true;
+		default:
+			return false;
+	}
+}
+
+static void
+process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
+				ProcessUtilityContext context, ParamListInfo parameters,
+				QueryEnvironment *environment, DestReceiver *receiver,
+				QueryCompletion *completion)
+{
+	ProcessUtility_hook_type next = previous_process_utility != NULL ?
+	previous_process_utility : standard_ProcessUtility;
+	bool		was_administering = is_administering;
+
+	if (is_administration(statement->utilityStmt))
+	{
+		is_administering = true;
+		XactReadOnly = false;
+	}
+	refuse_writes();
+	PG_TRY();
+	{
+		next(statement, query, read_only_tree, context, parameters, environment, receiver, completion);
+	}
+	PG_FINALLY();
+	{
+		is_administering = was_administering;
+	}
+	PG_END_TRY();
+}
+
+/* ----------
+ * Clients that choose among hosts
+ * ----------
+ */
+
+/* Either answer would attract some clients; after an error, libpq tries the next host. */
+static void
+start_executor(QueryDesc *query, int flags)
+{
+	if (is_first_statement && query->sourceText != NULL && strcmp(query->sourceText, LIBPQ_QUESTION) == 0)
+	{
+		is_first_statement = false;
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("this server is a witness, and neither a primary nor a standby"),
+				 errhint("Remove it from the client's list of hosts.")));
+	}
+	refuse_writes();
+	if (previous_executor_start != NULL)
+		previous_executor_start(query, flags);
+	else
+		standard_ExecutorStart(query, flags);
+}
+
+/*
+ * An application's role and database do not exist here.  After such an error libpq
+ * would give up; it tries the next host only after this code.
+ */
+static void
+pass_client_on(ErrorData *error)
+{
+	if (error->elevel == FATAL && MyBackendType == B_BACKEND && !IsNormalProcessingMode() &&
+		(error->sqlerrcode == ERRCODE_UNDEFINED_DATABASE ||
+		 ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION))
+		error->sqlerrcode = ERRCODE_CANNOT_CONNECT_NOW;
+	if (previous_emit_log != NULL)
+		previous_emit_log(error);
+}
+
+void
+witness_install(void)
+{
+	SetConfigOption("default_transaction_read_only", "on", PGC_POSTMASTER, PGC_S_OVERRIDE);
+	setting_table_find("in_hot_standby")->flags &= ~GUC_REPORT;
+
+	previous_executor_start = ExecutorStart_hook;
+	ExecutorStart_hook = start_executor;
+	previous_process_utility = ProcessUtility_hook;
+	ProcessUtility_hook = process_utility;
+	previous_emit_log = emit_log_hook;
+	emit_log_hook = pass_client_on;
+}
