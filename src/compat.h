@@ -148,4 +148,17 @@ compat_summarized_lsn(void)
 #define compat_local_transaction_id(process)	((process)->lxid)
 #endif
 
+/* A queue of WalSndCtl (replication/walsender_private.h); NULL: it is empty. */
+#if PG_VERSION_NUM >= 160000
+#define compat_first_sync_rep_waiter(queue) \
+	(dlist_is_empty(queue) ? NULL : dlist_head_element(PGPROC, syncRepLinks, queue))
+#define compat_remove_sync_rep_waiter(process)	dlist_delete_thoroughly(&(process)->syncRepLinks)
+#define compat_wake_walsenders()	WalSndWakeup(true, false)
+#else
+#define compat_first_sync_rep_waiter(queue) \
+	((PGPROC *) SHMQueueNext(queue, queue, offsetof(PGPROC, syncRepLinks)))
+#define compat_remove_sync_rep_waiter(process)	SHMQueueDelete(&(process)->syncRepLinks)
+#define compat_wake_walsenders()	WalSndWakeup()
+#endif
+
 #endif							/* PG_LEADER_COMPAT_H */

@@ -10,20 +10,28 @@
 #include "auth.h"
 #include "config.h"
 #include "failover/member_name.h"
+#include "shared/members.h"
 
-#define SEPARATOR	' '
+#define SEPARATOR			' '
+#define INCARNATION_MARK	':'
+#define INCARNATION_DIGITS	16
+
+StaticAssertDecl(sizeof(MEMBER_NAME_PREFIX "999: ") + INCARNATION_DIGITS + AUTH_PROOF_LENGTH <= NAMEDATALEN,
+				 "application_name must hold the longest name");
 
 /* Nobody leads in this term, so a probe's proof admits no stream. */
 #define PROBE_TERM		0
 #define PROBE_PREFIX	"probe_pg_leader_"
 
-/* What is proved. */
+/* What is proved.  Released versions know only incarnation 0. */
 static char *
-make_statement(int32 follower, int32 leader, uint64 term)
+make_statement(int32 follower, uint64 incarnation, int32 leader, uint64 term)
 {
-	return psprintf("pg_leader: node %d follows node %d in term " UINT64_FORMAT
-					" of cluster " UINT64_FORMAT,
-					follower, leader, term, config_fingerprint);
+	char	   *statement = psprintf("pg_leader: node %d follows node %d in term " UINT64_FORMAT
+									 " of cluster " UINT64_FORMAT,
+									 follower, leader, term, members_current()->roster.cluster_id);
+
+	return incarnation == 0 ? statement : psprintf("%s as incarnation " UINT64_FORMAT, statement, incarnation);
 }
 
 /* The workers have read the secrets again, but this process is no child of theirs. */
@@ -35,26 +43,40 @@ has_secret(void)
 }
 
 static char *
-make_name(const char *prefix, const PublishedState *published, int32 leader, uint64 term)
+make_name(const char *prefix, uint64 incarnation, const PublishedState *published, int32 leader, uint64 term)
 {
 	char		proof[AUTH_PROOF_LENGTH + 1];
+	char	   *name = psprintf("%s%d", prefix, config_node_id);
 
+	if (incarnation != 0)
+		name = psprintf("%s%c%0*llx", name, INCARNATION_MARK, INCARNATION_DIGITS, (unsigned long long) incarnation);
 	if (!published->peers[leader].proves_streams || !has_secret() ||
-		!auth_prove(make_statement(config_node_id, leader, term), proof))
-		return psprintf("%s%d", prefix, config_node_id);
-	return psprintf("%s%d%c%s", prefix, config_node_id, SEPARATOR, proof);
+		!auth_prove(make_statement(config_node_id, incarnation, leader, term), proof))
+		return name;
+	return psprintf("%s%c%s", name, SEPARATOR, proof);
 }
 
 char *
 member_name_make(const PublishedState *published)
 {
-	return make_name(MEMBER_NAME_PREFIX, published, published->raft.leader_id, published->raft.leader_term);
+	return make_name(MEMBER_NAME_PREFIX, published->raft.incarnation, published,
+					 published->raft.leader_id, published->raft.leader_term);
 }
 
+/* A probe counts for nothing, and its name has no room for an incarnation. */
 char *
 member_name_make_probe(const PublishedState *published, int32 target)
 {
-	return make_name(PROBE_PREFIX, published, target, PROBE_TERM);
+	return make_name(PROBE_PREFIX, 0, published, target, PROBE_TERM);
+}
+
+/* A stored membership may come to use any ID. */
+static int32
+id_limit(void)
+{
+	const RaftRoster *roster = &members_current()->roster;
+
+	return roster_is_stored(roster) ? RAFT_MAX_NODES : roster->count;
 }
 
 static int32
@@ -68,10 +90,29 @@ parse_name(const char *prefix, const char *name)
 		return RAFT_NO_NODE;
 	digits = name + strlen(prefix);
 	node_id = strtol(digits, &end, 10);
+	if (*end == INCARNATION_MARK && strspn(end + 1, "0123456789abcdef") == INCARNATION_DIGITS)
+		end += 1 + INCARNATION_DIGITS;
 	if (!isdigit((unsigned char) digits[0]) || (*end != '\0' && *end != SEPARATOR) || node_id < 0 ||
-		node_id >= config_peers.count)
+		node_id >= id_limit())
 		return RAFT_NO_NODE;
 	return (int32) node_id;
+}
+
+/* The length of "pg_leader_2". */
+static size_t
+short_length(const char *name)
+{
+	static const char ends[] = {INCARNATION_MARK, SEPARATOR, '\0'};
+
+	return strcspn(name, ends);
+}
+
+uint64
+member_name_incarnation(const char *name)
+{
+	const char *end = name + short_length(name);
+
+	return *end == INCARNATION_MARK ? strtou64(end + 1, NULL, 16) : 0;
 }
 
 int32
@@ -101,15 +142,13 @@ member_name_is_genuine(const PublishedState *published, const char *name)
 	if (!has_secret() || (peer->priority >= 0 && !peer->proves_streams))
 		return true;
 	return separator != NULL &&
-		auth_is_proof(make_statement(node_id, config_node_id, is_probe ? PROBE_TERM : published->raft.leader_term),
+		auth_is_proof(make_statement(node_id, member_name_incarnation(name), config_node_id,
+									 is_probe ? PROBE_TERM : published->raft.leader_term),
 					  separator + 1);
 }
 
 void
 member_name_cut(char *name)
 {
-	char	   *separator = strchr(name, SEPARATOR);
-
-	if (separator != NULL)
-		*separator = '\0';
+	name[short_length(name)] = '\0';
 }

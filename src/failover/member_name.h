@@ -8,6 +8,9 @@
  * when it connects, and the leader cuts the proof off.  It holds for one follower,
  * one leader and its term.  Versions that know no proofs are taken by their name.
  *
+ * A node whose incarnation is not 0 says "pg_leader_2:INCARNATION PROOF", so that the
+ * leader can tell it from a server that had the same node ID before.
+ *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_MEMBER_NAME_H
@@ -29,6 +32,9 @@ extern char *member_name_make(const PublishedState *published);
 
 /* Whose walreceiver has such a name, or RAFT_NO_NODE.  As for PostgreSQL, in any case. */
 extern int32 member_name_node(const char *name);
+
+/* Of a name that is a member's. */
+extern uint64 member_name_incarnation(const char *name);
 
 /* The same two for a connection that only tests the login; see peer_probe.h. */
 extern char *member_name_make_probe(const PublishedState *published, int32 target);

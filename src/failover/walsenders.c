@@ -8,7 +8,6 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
-#include "config.h"
 #include "failover/walsenders.h"
 #include "raft/raft.h"
 #include "replication/walsender.h"
@@ -33,42 +32,101 @@ walsenders_include(pid_t pid)
 	return find_sender(pid) != NULL;
 }
 
-static void
-read_positions(int32 node_id, XLogRecPtr *sent, XLogRecPtr *flushed)
+/* What is known of a node's stream; all zero: it has none. */
+typedef struct StreamProgress
 {
-	pid_t		pid = (pid_t) pg_atomic_read_u32(&shared_state->failover.followers[node_id]);
-	WalSnd	   *sender = find_sender(pid);
+	uint64		incarnation;
+	XLogRecPtr	sent;
+	XLogRecPtr	flushed;
+	XLogRecPtr	applied;
+	bool		is_catching_up;
+}			StreamProgress;
 
-	*sent = *flushed = InvalidXLogRecPtr;
+static StreamProgress
+read_stream(int32 node_id)
+{
+	FailoverState *failover = &shared_state->failover;
+	pid_t		pid = (pid_t) pg_atomic_read_u32(&failover->followers[node_id]);
+	WalSnd	   *sender = find_sender(pid);
+	StreamProgress none = {0};
+	StreamProgress stream = {0};
+
 	if (sender == NULL)
-		return;
+		return none;
 	SpinLockAcquire(&sender->mutex);
 	if (sender->pid == pid)
 	{
-		*sent = sender->sentPtr;
-		*flushed = sender->flush;
+		stream.sent = sender->sentPtr;
+		stream.flushed = sender->flush;
+		stream.applied = sender->apply;
+		stream.is_catching_up = sender->state == WALSNDSTATE_CATCHUP;
 	}
 	SpinLockRelease(&sender->mutex);
+
+	/* The incarnation is this walsender's, unless another has taken over. */
+	stream.incarnation = pg_atomic_read_u64(&failover->incarnations[node_id]);
+	pg_read_barrier();
+	return (pid_t) pg_atomic_read_u32(&failover->followers[node_id]) == pid ? stream : none;
+}
+
+static StreamProgress
+read_member_stream(int32 node_id)
+{
+	StreamProgress none = {0};
+	StreamProgress stream = read_stream(node_id);
+
+	return walsenders_is_member(node_id, stream.incarnation) ? stream : none;
+}
+
+bool
+walsenders_is_member(int32 node_id, uint64 incarnation)
+{
+	const RaftRoster *roster = &members_current()->roster;
+
+	return roster_role(roster, node_id) != RAFT_NODE_NONE &&
+		roster->members[node_id].incarnation == incarnation;
 }
 
 XLogRecPtr
 walsenders_sent_to(int32 node_id)
 {
-	XLogRecPtr	sent;
-	XLogRecPtr	flushed;
-
-	read_positions(node_id, &sent, &flushed);
-	return sent;
+	return read_member_stream(node_id).sent;
 }
 
 XLogRecPtr
 walsenders_flushed_by(int32 node_id)
 {
-	XLogRecPtr	sent;
-	XLogRecPtr	flushed;
+	return read_member_stream(node_id).flushed;
+}
 
-	read_positions(node_id, &sent, &flushed);
-	return flushed;
+XLogRecPtr
+walsenders_confirmed_by(int32 node_id, uint64 incarnation)
+{
+	StreamProgress stream = read_stream(node_id);
+
+	return stream.incarnation == incarnation ? stream.flushed : InvalidXLogRecPtr;
+}
+
+/* "flushed" must have been read before the rule is, which happens here. */
+static XLogRecPtr
+count_copies(XLogRecPtr own_lsn, XLogRecPtr flushed, bool needs_replay)
+{
+	const RaftCommitRule *rule = failover_state_rule(&shared_state->failover);
+	RaftReport	reports[RAFT_MAX_NODES];
+	int32		count = 0;
+
+	for (int32 node_id = 0; node_id < RAFT_MAX_NODES; node_id++)
+	{
+		if (pg_atomic_read_u32(&shared_state->failover.followers[node_id]) != 0)
+		{
+			StreamProgress stream = read_stream(node_id);
+			RaftReport	report = {.node_id = node_id,.incarnation = stream.incarnation};
+
+			report.lsn = needs_replay ? Min(stream.applied, stream.flushed) : stream.flushed;
+			reports[count++] = report;
+		}
+	}
+	return raft_committed_lsn(reports, count, rule, own_lsn, flushed);
 }
 
 /*
@@ -79,9 +137,6 @@ XLogRecPtr
 walsenders_committed(void)
 {
 	FailoverState *failover = &shared_state->failover;
-	RaftReport	reports[RAFT_MAX_NODES];
-	RaftCommitRule rule;
-	int32		count = 0;
 	TimeLineID	timeline;
 	XLogRecPtr	flushed;
 	uint64		own_lsn = pg_atomic_read_u64(&failover->own_lsn);
@@ -97,23 +152,18 @@ walsenders_committed(void)
 	/* The first record of the timeline is flushed before recovery ends. */
 	if (own_lsn == 0 && pg_atomic_compare_exchange_u64(&failover->own_lsn, &own_lsn, flushed))
 		own_lsn = flushed;
-
-	for (int32 node_id = 0; node_id < config_peers.count; node_id++)
-	{
-		if (node_id != config_node_id)
-		{
-			RaftReport	report = {.node_id = node_id,.lsn = walsenders_flushed_by(node_id)};
-
-			reports[count++] = report;
-		}
-	}
-	raft_commit_rule_of(&members_current()->roster, config_node_id, &rule);
-	counted = raft_committed_lsn(reports, count, &rule, own_lsn, flushed);
+	counted = count_copies(own_lsn, flushed, false);
 
 	/* A standby that disconnects takes its report along, but not the WAL. */
 	while (known < counted && !pg_atomic_compare_exchange_u64(&failover->committed, &known, counted))
 		;
 	return Max(known, counted);
+}
+
+XLogRecPtr
+walsenders_applied(XLogRecPtr committed)
+{
+	return count_copies(pg_atomic_read_u64(&shared_state->failover.own_lsn), committed, true);
 }
 
 bool
@@ -126,13 +176,5 @@ walsenders_have_committed(XLogRecPtr lsn)
 bool
 walsenders_is_catching_up(int32 node_id)
 {
-	WalSnd	   *sender = find_sender((pid_t) pg_atomic_read_u32(&shared_state->failover.followers[node_id]));
-	WalSndState state;
-
-	if (sender == NULL)
-		return false;
-	SpinLockAcquire(&sender->mutex);
-	state = sender->state;
-	SpinLockRelease(&sender->mutex);
-	return state == WALSNDSTATE_CATCHUP;
+	return read_member_stream(node_id).is_catching_up;
 }

@@ -12,11 +12,17 @@
 
 extern bool walsenders_include(pid_t pid);
 
+/* Does the membership name that incarnation of that node? */
+extern bool walsenders_is_member(int32 node_id, uint64 incarnation);
+
 /* How far WAL was sent to a member; 0: it does not follow. */
 extern XLogRecPtr walsenders_sent_to(int32 node_id);
 
 /* What a member says to have on disk; 0: nothing, or it does not follow. */
 extern XLogRecPtr walsenders_flushed_by(int32 node_id);
+
+/* The same for any incarnation, whatever the membership says. */
+extern XLogRecPtr walsenders_confirmed_by(int32 node_id, uint64 incarnation);
 
 /*
  * The greatest position that is known to be committed by a quorum in this life of
@@ -29,7 +35,10 @@ extern XLogRecPtr walsenders_committed(void);
 /* Likewise, but counts only if the last result is not enough. */
 extern bool walsenders_have_committed(XLogRecPtr lsn);
 
-/* Has its stream never reached the end of the WAL?  Until then it releases no commit. */
+/* How much of that committed WAL a quorum has also replayed. */
+extern XLogRecPtr walsenders_applied(XLogRecPtr committed);
+
+/* Has its stream never reached the end of the WAL? */
 extern bool walsenders_is_catching_up(int32 node_id);
 
 #endif							/* PG_LEADER_WALSENDERS_H */

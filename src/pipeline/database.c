@@ -11,6 +11,7 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "config.h"
+#include "failover/commit_queue.h"
 #include "failover/position.h"
 #include "failover/walsenders.h"
 #include "pipeline/bootstrap.h"
@@ -18,10 +19,24 @@
 #include "shared/shared_state.h"
 
 void
+database_set_commit_rule(void *context, const RaftCommitRule *rule)
+{
+	commit_queue_set_rule(rule);
+}
+
+void
+database_add_confirmation(RaftMessage *message)
+{
+	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK && message->from >= 0 && message->from < RAFT_MAX_NODES)
+		message->confirmed_lsn = walsenders_confirmed_by(message->from, message->incarnation);
+}
+
+void
 database_tell_state(Drive *drive, DatabaseCarryOut carry_out)
 {
 	RaftInput	input = {RAFT_INPUT_DATA};
 
+	commit_queue_follow_rule();
 	position_read(&input.of.data);
 	if (input.of.data.state == drive->view.data.state)
 		return;
@@ -131,6 +146,9 @@ database_end_stall(Drive *drive, DatabaseCarryOut carry_out)
 bool
 database_is_replaced(const RaftDurable *durable)
 {
+	/* A node that is alone would have nobody to catch up with. */
+	if (roster_is_stored(&durable->roster) && roster_is_only(&durable->roster, config_node_id))
+		return false;
 	return durable->standing == RAFT_MEMBER && !durable->data_mark.is_set &&
 		lifecycle_read().is_copy;
 }

@@ -20,8 +20,14 @@
 
 typedef void (*DatabaseCarryOut) (void);
 
+/* For DriveCalls. */
+extern void database_set_commit_rule(void *context, const RaftCommitRule *rule);
+
+/* Set confirmed_lsn in a message that is about to be fed. */
+extern void database_add_confirmation(RaftMessage *message);
+
 /*
- * Has the server become a standby or a primary?  Whatever else of its data the
+ * Each turn.  Has the server become a standby or a primary?  Whatever else of its data the
  * core needs to know, it asks for.
  */
 extern void database_tell_state(Drive *drive, DatabaseCarryOut carry_out);

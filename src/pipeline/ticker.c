@@ -181,6 +181,8 @@ take_message(void *context, RaftMessage *message)
 		case QUEUE_OK:
 			contact_heard(&ticker.contact, message->from);
 			server_log_message(&ticker.lines, message);
+			if (config_failover)
+				database_add_confirmation(message);
 			if (!config_failover || bootstrap_admit(&ticker.drive.view, message))
 				return true;
 
@@ -218,6 +220,7 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 static void
 set_allegiance(void *context, const RaftAllegiance *allegiance)
 {
+	pg_atomic_write_u64(&shared_state->failover.incarnation, ticker.drive.view.incarnation);
 	failover_state_set_allegiance(&shared_state->failover, allegiance);
 
 	/* What was told last is nothing, and the next report may be far off. */
@@ -237,7 +240,7 @@ read_data(void *context, RaftData *data)
 static const DriveCalls drive_calls[] = {
 	{.take = take_message,.feed = begin_input,.answered = end_input},
 	{.take = take_message,.feed = begin_input,.answered = end_input,
-	.set_allegiance = set_allegiance,.read_data = read_data}
+	.set_allegiance = set_allegiance,.read_data = read_data,.set_commit_rule = database_set_commit_rule}
 };
 
 /* Hand a message to the sender. */

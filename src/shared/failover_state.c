@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * failover_state.c
- *		Whose records a standby may confirm, in one word of shared memory.
+ *		Whose records a standby may confirm, and whose copies a primary counts.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,6 +20,7 @@ failover_state_init(FailoverState *state)
 	pg_atomic_init_u32(&state->gates, 0);
 	pg_atomic_init_u64(&state->granted_timeline, 0);
 	pg_atomic_init_u64(&state->allegiance, 0);
+	pg_atomic_init_u64(&state->incarnation, 0);
 	pg_atomic_init_u64(&state->leaving, 0);
 	pg_atomic_init_u64(&state->taken, 0);
 	pg_atomic_init_u32(&state->unjoined_timeline, 0);
@@ -29,8 +30,11 @@ failover_state_init(FailoverState *state)
 	for (int i = 0; i < RAFT_MAX_NODES; i++)
 	{
 		pg_atomic_init_u32(&state->followers[i], 0);
+		pg_atomic_init_u64(&state->incarnations[i], 0);
 		pg_atomic_init_u32(&state->wal_probes[i].state, WAL_PROBE_UNUSED);
 	}
+	pg_atomic_init_u64(&state->rule_changes, 0);
+	memset(state->rules, 0, sizeof(state->rules));
 	peer_status_init(&state->board);
 	pg_atomic_init_u64(&state->startup_failed_ns, 0);
 	pg_atomic_init_u64(&state->own_lsn, 0);
@@ -65,4 +69,29 @@ failover_state_allegiance(FailoverState *state)
 	allegiance.term = word >> LEADER_BITS;
 	allegiance.leader = (int32) (word & ((1 << LEADER_BITS) - 1)) - 1;
 	return allegiance;
+}
+
+void
+failover_state_set_rule(FailoverState *state, const RaftCommitRule *rule)
+{
+	state->rules[(pg_atomic_read_u64(&state->rule_changes) + 1) % 2] = *rule;
+	(void) pg_atomic_fetch_add_u64(&state->rule_changes, 1);
+}
+
+/* The copy is repeated only if the ticker has finished another change meanwhile. */
+const RaftCommitRule *
+failover_state_rule(FailoverState *state)
+{
+	static RaftCommitRule copy;
+	uint64		changes;
+
+	pg_memory_barrier();
+	do
+	{
+		changes = pg_atomic_read_u64(&state->rule_changes);
+		pg_read_barrier();
+		copy = state->rules[changes % 2];
+		pg_read_barrier();
+	} while (pg_atomic_read_u64(&state->rule_changes) != changes);
+	return &copy;
 }

@@ -9,14 +9,15 @@
  *	field				written by			read by
  *	gates				transition_make()	any
  *	granted_timeline	ticker				any
- *	allegiance			ticker				walreceiver
+ *	allegiance, incarnation	ticker			walreceiver
  *	leaving				failover worker, and the walreceiver when it has left
  *	taken				walreceiver			ticker
  *	unjoined_timeline	walreceiver			ticker
  *	is_consistent		failover worker		ticker, walreceiver
  *	without_quorum		ticker				any
  *	wal_probes			ticker and failover worker, in turns
- *	followers			walsenders			any
+ *	followers, incarnations	walsenders		any
+ *	rules				ticker				any
  *	board				see peer_status.h
  *	startup_failed_ns	backends			ticker
  *	own_lsn, committed	any					any
@@ -46,6 +47,9 @@ typedef struct FailoverState
 	/* Whose records this standby may confirm: a packed RaftAllegiance. */
 	pg_atomic_uint64 allegiance;
 
+	/* This node's own, as of the last allegiance; written before that. */
+	pg_atomic_uint64 incarnation;
+
 	/* The STREAM_ID() of a stream that is to end, as another node leads. */
 	pg_atomic_uint64 leaving;
 
@@ -69,6 +73,19 @@ typedef struct FailoverState
 
 	/* By node id: the walsender that serves it; 0: none does. */
 	pg_atomic_uint32 followers[RAFT_MAX_NODES];
+
+	/*
+	 * By node id: which incarnation that walsender serves.  Both are set
+	 * together under the lock, before the stream begins.
+	 */
+	pg_atomic_uint64 incarnations[RAFT_MAX_NODES];
+
+	/*
+	 * rules[rule_changes % 2] is in force.  The ticker writes the other one,
+	 * so no reader has to wait for it.
+	 */
+	pg_atomic_uint64 rule_changes;
+	RaftCommitRule rules[2];
 
 	/* By node id: what this server's WAL holds at that node's position. */
 	WalProbe	wal_probes[RAFT_MAX_NODES];
@@ -110,5 +127,14 @@ extern void failover_state_set_allegiance(FailoverState *state,
 
 /* Walreceiver, after a flush was published. */
 extern RaftAllegiance failover_state_allegiance(FailoverState *state);
+
+/* Ticker: commits count by this rule from now on.  A full barrier. */
+extern void failover_state_set_rule(FailoverState *state, const RaftCommitRule *rule);
+
+/*
+ * The rule in force, after a full barrier; by the first, nothing is committed.  The
+ * result is this process's copy, which the next call may change.
+ */
+extern const RaftCommitRule *failover_state_rule(FailoverState *state);
 
 #endif							/* PG_LEADER_FAILOVER_STATE_H */

@@ -19,6 +19,7 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "error_fixture.h"
+#include "failover/commit_queue.h"
 #include "failover/position.h"
 #include "failover/walsenders.h"
 #include "pipeline/bootstrap.h"
@@ -39,6 +40,22 @@ XLogRecPtr
 walsenders_committed(void)
 {
 	return committed_lsn;
+}
+
+XLogRecPtr
+walsenders_confirmed_by(int32 node_id, uint64 incarnation)
+{
+	return InvalidXLogRecPtr;
+}
+
+void
+commit_queue_set_rule(const RaftCommitRule *rule)
+{
+}
+
+void
+commit_queue_follow_rule(void)
+{
 }
 
 uint64

@@ -119,6 +119,29 @@ test_proof_of_something_else(void **state)
 	assert_false(is_genuine(name));
 }
 
+static void
+test_incarnation(void **state)
+{
+	char	   *name;
+
+	assert_int_equal(member_name_incarnation(member_name_make(&published)), 0);
+	published.raft.incarnation = UINT64CONST(0xf00000000000002a);
+	name = member_name_make(&published);
+	assert_int_equal(member_name_node(name), FOLLOWER);
+	assert_int_equal(member_name_incarnation(name), published.raft.incarnation);
+	assert_true(is_genuine(name));
+	assert_true(is_genuine(member_name_make_probe(&published, LEADER)));
+
+	/* The proof does not hold for the successor, nor for incarnation 0. */
+	assert_false(is_genuine(psprintf("pg_leader_0:f00000000000002b%s", strchr(name, ' '))));
+	assert_false(is_genuine(psprintf("pg_leader_0%s", strchr(name, ' '))));
+	member_name_cut(name);
+	assert_string_equal(name, "pg_leader_0");
+
+	secret = NULL;
+	assert_string_equal(member_name_make(&published), "pg_leader_0:f00000000000002a");
+}
+
 /* A probe needs the secret as well, but its proof admits no stream. */
 static void
 test_proof_of_a_probe(void **state)
@@ -160,7 +183,7 @@ test_names_of_others(void **state)
 {
 	static const char *const others[] = {
 		"", "walreceiver", "pg_leader_", "pg_leader_x", "pg_leader_1x", "pg_leader_-1",
-		"pg_leader_99", "pg_leader_ 1"
+		"pg_leader_99", "pg_leader_ 1", "pg_leader_1:", "pg_leader_1:2a"
 	};
 
 	assert_int_equal(member_name_node(NULL), RAFT_NO_NODE);
@@ -190,6 +213,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_proof, set_up),
 		cmocka_unit_test_setup(test_proof_of_something_else, set_up),
+		cmocka_unit_test_setup(test_incarnation, set_up),
 		cmocka_unit_test_setup(test_proof_of_a_probe, set_up),
 		cmocka_unit_test_setup(test_versions_without_proofs, set_up),
 		cmocka_unit_test_setup(test_without_a_secret, set_up),

@@ -29,6 +29,8 @@
 
 static bool is_in_recovery;
 static XLogRecPtr flushed;
+static RaftRoster roster;
+static void (*before_flush) (void); /* while the flush position is read */
 
 /* What walsenders.c needs of the server. */
 WalSndCtlData *WalSndCtl;
@@ -52,7 +54,26 @@ GetFlushRecPtr(TimeLineID *insertTLI)
 {
 	assert_false(is_in_recovery);
 	*insertTLI = TERM;
+	if (before_flush != NULL)
+		before_flush();
 	return flushed;
+}
+
+/* Commits count by that membership from now on. */
+static void
+count_by(const RaftRoster *next)
+{
+	RaftCommitRule rule;
+
+	raft_commit_rule_of(next, SELF, &rule);
+	failover_state_set_rule(&shared_state->failover, &rule);
+}
+
+static void
+count_by_nodes(int count)
+{
+	roster_from_setting(&roster, count);
+	count_by(&roster);
 }
 
 /* A primary that has just been promoted; walsender i serves node i. */
@@ -69,8 +90,10 @@ set_up(void **state)
 	}
 	pg_atomic_write_u64(&shared_state->failover.granted_timeline, TERM);
 	is_in_recovery = false;
+	before_flush = NULL;
 	flushed = OWN;
 	assert_int_equal(walsenders_committed(), 0);
+	count_by_nodes(NODE_COUNT);
 	flushed = OWN + 100;
 	return 0;
 }
@@ -111,12 +134,12 @@ test_only_other_members_count(void **state)
 static void
 test_quorum_follows_the_size_of_the_cluster(void **state)
 {
-	config_peers.count = 5;
+	count_by_nodes(5);
 	report(4, OWN + 20);
 	assert_int_equal(walsenders_committed(), 0);
 	report(2, OWN + 10);
 	assert_int_equal(walsenders_committed(), OWN + 10);
-	config_peers.count = 1;
+	count_by_nodes(1);
 	assert_int_equal(walsenders_committed(), flushed);
 }
 
@@ -142,6 +165,59 @@ test_only_an_elected_primary_commits(void **state)
 	assert_int_equal(walsenders_committed(), 0);
 }
 
+static void
+test_nothing_before_the_first_rule(void **state)
+{
+	pg_atomic_write_u64(&shared_state->failover.rule_changes, 0);
+	report(1, flushed);
+	report(2, flushed);
+	assert_int_equal(walsenders_committed(), 0);
+}
+
+static void
+test_only_voters_count(void **state)
+{
+	roster_from_setting(&roster, 4);
+	roster.members[2].role = RAFT_NODE_WITNESS;
+	roster.members[3].role = RAFT_NODE_LEARNER;
+	count_by(&roster);
+	report(2, flushed);
+	report(3, flushed);
+	assert_int_equal(walsenders_committed(), 0);
+	report(1, OWN + 10);
+	assert_int_equal(walsenders_committed(), OWN + 10);
+}
+
+static void
+test_stream_of_a_replaced_server(void **state)
+{
+	roster.members[1].incarnation = 42;
+	count_by(&roster);
+	report(1, flushed);
+	assert_int_equal(walsenders_committed(), 0);
+	assert_int_equal(walsenders_confirmed_by(1, 42), 0);
+
+	pg_atomic_write_u64(&shared_state->failover.incarnations[1], 42);
+	assert_int_equal(walsenders_confirmed_by(1, 42), flushed);
+	assert_int_equal(walsenders_confirmed_by(1, 0), 0);
+	assert_int_equal(walsenders_committed(), flushed);
+}
+
+static void
+add_voters(void)
+{
+	count_by_nodes(NODE_COUNT);
+}
+
+/* The change has not carried over what was flushed after it. */
+static void
+test_rule_is_read_after_the_flush(void **state)
+{
+	count_by_nodes(1);
+	before_flush = add_voters;
+	assert_int_equal(walsenders_committed(), 0);
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -154,6 +230,10 @@ main(void)
 		TEST(test_quorum_follows_the_size_of_the_cluster),
 		TEST(test_position_never_decreases),
 		TEST(test_only_an_elected_primary_commits),
+		TEST(test_nothing_before_the_first_rule),
+		TEST(test_only_voters_count),
+		TEST(test_stream_of_a_replaced_server),
+		TEST(test_rule_is_read_after_the_flush),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -20,10 +20,12 @@
 #include "config.h"
 #include "failover/backend/name_guard.h"
 #include "failover/backend/standby_auth.h"
+#include "failover/backend/walsender_turn.h"
 #include "failover/member_name.h"
 #include "failover/walsenders.h"
 #include "libpq/libpq-be.h"
 #include "miscadmin.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
 
@@ -45,16 +47,6 @@ end_walsender(pid_t pid, int32 node_id)
 				 errmsg("process %d still serves node %d", (int) pid, node_id)));
 }
 
-/*
- * A commit that the standby's last report has released may not have counted its copies
- * yet.  Without that report it would be in doubt until a standby returns.
- */
-static void
-count_last_report(int code, Datum argument)
-{
-	(void) walsenders_committed();
-}
-
 /* Another walsender, which serves no member, may get the same process ID. */
 static void
 forget_walsender(int code, Datum node_id)
@@ -65,22 +57,50 @@ forget_walsender(int code, Datum node_id)
 										  &pid, 0);
 }
 
+/* If another walsender has come in between, *former becomes that one. */
+static bool
+take_place(int32 node_id, uint64 incarnation, uint32 *former)
+{
+	FailoverState *failover = &shared_state->failover;
+	bool		is_taken;
+
+	LWLockAcquire(shared_state->lock, LW_EXCLUSIVE);
+	is_taken = pg_atomic_compare_exchange_u32(&failover->followers[node_id], former, MyProcPid);
+	if (is_taken)
+		pg_atomic_write_u64(&failover->incarnations[node_id], incarnation);
+	LWLockRelease(shared_state->lock);
+	return is_taken;
+}
+
 /*
  * A connection that has died unnoticed would count as another node, so that one
  * node could confirm a commit twice.  Until it has ended it keeps its place, for
  * whoever tries next.
  */
 static void
-replace_walsender(int32 node_id)
+replace_walsender(int32 node_id, uint64 incarnation)
 {
-	pg_atomic_uint32 *follower = &shared_state->failover.followers[node_id];
-	uint32		former = pg_atomic_read_u32(follower);
+	uint32		former = pg_atomic_read_u32(&shared_state->failover.followers[node_id]);
 
-	before_shmem_exit(count_last_report, (Datum) 0);
 	on_shmem_exit(forget_walsender, Int32GetDatum(node_id));
 	do
 		end_walsender((pid_t) former, node_id);
-	while (!pg_atomic_compare_exchange_u32(follower, &former, MyProcPid));
+	while (!take_place(node_id, incarnation, &former));
+}
+
+/* Before it can displace the stream of the server that now has its node ID. */
+static void
+refuse_former_member(int32 node_id, uint64 incarnation)
+{
+	if (members_role(node_id) == RAFT_NODE_NONE)
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("node %d is not a member of the cluster", node_id)));
+	if (!walsenders_is_member(node_id, incarnation))
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("the membership names another server as node %d", node_id),
+				 errdetail("The connecting server was replaced, or the leader has not added it yet.")));
 }
 
 /*
@@ -91,6 +111,7 @@ static void
 admit_member(const char *name)
 {
 	int32		node_id = member_name_node(name);
+	uint64		incarnation = member_name_incarnation(name);
 	PublishedState *published = palloc(sizeof(*published));
 
 	if (!shared_state_read(published) || published->raft.leader_id != config_node_id)
@@ -104,7 +125,9 @@ admit_member(const char *name)
 				 errmsg(MEMBER_NAME_REFUSAL, node_id),
 				 errhint(MEMBER_NAME_HINT, node_id)));
 	pfree(published);
-	replace_walsender(node_id);
+	refuse_former_member(node_id, incarnation);
+	replace_walsender(node_id, incarnation);
+	walsender_turn_install(node_id, incarnation);
 }
 
 /* It is refused if its node's walreceiver would be, but it counts for nothing. */

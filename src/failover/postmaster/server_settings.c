@@ -16,11 +16,14 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "config.h"
+#include "failover/commit_queue.h"
 #include "failover/member_name.h"
 #include "failover/postmaster/server_settings.h"
+#include "failover/setting_table.h"
 #include "failover/standby_limits.h"
 #include "miscadmin.h"
 #include "replication/walsender.h"
+#include "shared/members.h"
 #include "utils/guc.h"
 
 /* Nodes that can do without one of them. */
@@ -141,7 +144,7 @@ check_server(void)
 						config_peers.count - 1),
 			   psprintf("Set max_wal_senders to at least %d.", config_peers.count));
 	check_recovery_settings();
-	if (config_peers.count < LEAST_NODES)
+	if (config_peers.count > 0 && config_peers.count < LEAST_NODES)
 		ereport(WARNING,
 				(errmsg("pg_leader.failover is on, but the cluster has fewer than %d nodes",
 						LEAST_NODES),
@@ -160,33 +163,54 @@ suggest_setting(const char *name, const char *value)
 	SetConfigOption(name, value, PGC_POSTMASTER, PGC_S_DYNAMIC_DEFAULT);
 }
 
-/* All nodes have the same list; nobody waits for the node itself. */
+/* So many of the voters.  All nodes have the same list; nobody waits for the node itself. */
+static const char *
+make_standby_names(int standbys)
+{
+	static char names[RAFT_MAX_NODES * 24];
+	const RaftRoster *roster = &members_current()->roster;
+	const char *separator = "";
+	int			length = snprintf(names, sizeof(names), "ANY %d (", standbys);
+
+	for (int i = 0; i < RAFT_MAX_NODES; i++)
+	{
+		if (roster_role(roster, i) == RAFT_NODE_VOTER || (roster->count == 0 && i == config_node_id))
+		{
+			length += snprintf(names + length, sizeof(names) - length, "%s" MEMBER_NAME_PREFIX "%d", separator, i);
+			separator = ", ";
+		}
+	}
+	snprintf(names + length, sizeof(names) - length, ")");
+	return names;
+}
+
+static int
+standbys_needed(void)
+{
+	return members_count() == 0 ? 0 : roster_copies(&members_current()->roster).needed - 1;
+}
+
+/* What commits wait for, also where the real value is that of commit_queue.h. */
+static const char *
+show_standby_names(void)
+{
+	return config_commit_quorum && standbys_needed() > 0 ? make_standby_names(standbys_needed()) : "";
+}
+
 void
 server_settings_set_quorum(bool is_wanted)
 {
-	char		names[RAFT_MAX_NODES * 24];
-	int			copies = raft_copies_needed(config_peers.count);
-	int			length;
-
 	if (!is_installed)
 		return;
-	if (!is_wanted || copies == 0)
-	{
-		override_setting("synchronous_standby_names", "");
-		return;
-	}
-	length = snprintf(names, sizeof(names), "ANY %d (", copies);
-	for (int i = 0; i < config_peers.count; i++)
-		length += snprintf(names + length, sizeof(names) - length, "%s" MEMBER_NAME_PREFIX "%d",
-						   i == 0 ? "" : ", ", i);
-	snprintf(names + length, sizeof(names) - length, ")");
-	override_setting("synchronous_standby_names", names);
+	override_setting("synchronous_standby_names",
+					 is_wanted ? make_standby_names(commit_queue_is_managed() ? RAFT_MAX_NODES : standbys_needed()) : "");
 }
 
 static void
 set_up_server(void)
 {
 	server_settings_set_quorum(config_commit_quorum);
+	((struct config_string *) setting_table_find("synchronous_standby_names"))->show_hook = show_standby_names;
 
 	/* They were checked, but a reload could change them. */
 	override_setting("fsync", "on");

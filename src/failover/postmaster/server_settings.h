@@ -18,8 +18,8 @@ extern bool server_settings_is_restart(void);
 extern void server_settings_install(void);
 
 /*
- * Any process, when pg_leader.commit_quorum has changed: whether commits wait for
- * other nodes.
+ * Any process, when pg_leader.commit_quorum has changed, and a member's walsender when
+ * the membership has: whether commits wait for other nodes.
  */
 extern void server_settings_set_quorum(bool is_wanted);
 
