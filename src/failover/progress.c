@@ -22,6 +22,7 @@
 #define PROGRESS_FORMAT		1
 
 /* Where the fields of a line begin; see format_line(). */
+#define NODE_OFFSET			19
 #define TIMELINE_OFFSET		22
 #define LINE_LENGTH			57
 
@@ -45,14 +46,14 @@ make_path(char *path)
 }
 
 static void
-format_line(char *text, const RaftPosition *position)
+format_line(char *text, int node_id, const RaftPosition *position)
 {
 	uint64		database = GetSystemIdentifier();
 	pg_crc32c	crc;
 	int			length;
 
 	length = snprintf(text, LINE_LENGTH + 1, "%X %016llX %02X %08X %016llX ",
-					  PROGRESS_FORMAT, (unsigned long long) database, config_node_id,
+					  PROGRESS_FORMAT, (unsigned long long) database, node_id,
 					  (uint32) position->timeline, (unsigned long long) position->lsn);
 	INIT_CRC32C(crc);
 	COMP_CRC32C(crc, text, length);
@@ -82,7 +83,10 @@ read_line(ProgressLine line, RaftPosition *position)
 
 	found.timeline = (uint32) strtou64(text + TIMELINE_OFFSET, &rest, 16);
 	found.lsn = strtou64(rest, NULL, 16);
-	format_line(expected, &found);
+
+	/* A node that joins a cluster again may get another ID. */
+	format_line(expected, line == LINE_COMMITTED ? (uint8) strtou64(text + NODE_OFFSET, NULL, 16) : config_node_id,
+				&found);
 	if (memcmp(text, expected, LINE_LENGTH) != 0)
 		return false;
 	*position = found;
@@ -97,7 +101,7 @@ write_line(ProgressLine line, const RaftPosition *position)
 	char		path[MAXPGPATH];
 	char		text[LINE_LENGTH + 1];
 
-	format_line(text, position);
+	format_line(text, config_node_id, position);
 	if (fd < 0)
 	{
 		make_path(path);

@@ -14,7 +14,8 @@
  *
  * The file has two lines of equal length, overwritten in place: format (1), system
  * identifier, node ID, timeline, LSN, and a CRC-32C of these, all hexadecimal.  A
- * line that is damaged, or belongs to another node or database, counts as missing.
+ * line that is damaged, or belongs to another database, counts as missing.  So does
+ * what another node has confirmed; what is committed is so for every node.
  *
  * No locks: at any time, only one process writes a line.
  *

@@ -68,6 +68,7 @@ test_life_of_the_file(void **state)
 	/* A copy of another node's, and what pg_upgrade leaves. */
 	config_node_id++;
 	assert_confirmed(false, 0, 0);
+	assert_int_equal(progress_read_committed().lsn, earlier.lsn);
 	config_node_id--;
 	database++;
 	assert_confirmed(false, 0, 0);
