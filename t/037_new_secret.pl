@@ -95,7 +95,7 @@ my $lines   = ('Zm9v' x 16 . "\n") x 2;
 append_to_file($wrapped, $lines);
 command_fails_like(
 	[ qw(pg_leaderctl secret add), $wrapped ],
-	qr/one secret that fills several lines/,
+	qr/a single secret that spans several lines/,
 	'a secret that openssl has wrapped');
 is(slurp_file($wrapped), $lines, '... stays as it is');
 

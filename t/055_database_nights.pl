@@ -191,7 +191,7 @@ END
 	  ->append_conf('postgresql.conf', "primary_conninfo = ''");
 	$database->reload($one);
 	like(
-		wait_for_note($one, qr/follows nobody/),
+		wait_for_note($one, qr/cannot stream while/),
 		qr/primary_conninfo is empty/,
 		'... or that it is not allowed to');
 	$database->node($one)

@@ -137,11 +137,11 @@ rmdir "$scratch/node3.socket";
 my $line = 5;
 my $form = qr/not of the form NAME=value/;
 foreach my $case (
-	[ 'PGLD_PORT_START=$(date)',  $line, qr/stand for themselves only/ ],
-	[ 'PGLD_PORT_START=`echo 1`', $line, $form ],
-	[ 'PGLD_PORT_START=`date`',   $line, qr/stand for themselves only/ ],
-	[ 'PGLD_USER="$(echo 1)"',    $line, qr/stand for themselves only/ ],
-	[ 'PGLD_USER=a\\b',           $line, qr/stand for themselves only/ ],
+	[ 'PGLD_PORT_START=$(date)',         $line, qr/are allowed only/ ],
+	[ 'PGLD_PORT_START=`echo 1`',        $line, $form ],
+	[ 'PGLD_PORT_START=`date`',          $line, qr/are allowed only/ ],
+	[ 'PGLD_USER="$(echo 1)"',           $line, qr/are allowed only/ ],
+	[ 'PGLD_USER=a\\b',                  $line, qr/are allowed only/ ],
 	[ "PGLD_USER=1; touch $scratch/ran", $line, $form ],
 	[ "PGLD_USER=1 touch $scratch/ran",  $line, $form ],
 	[ "touch $scratch/ran",              $line, $form ],
@@ -153,7 +153,7 @@ foreach my $case (
 	[ 'PGLD_USER="a"b',                  $line, $form ],
 	[ 'PGLD_USER=a"b"',                  $line, $form ],
 	[ "\n\nN NODES=2",                   7,     $form ],
-	[ 'N_NODE=2',    $line, qr/there is no setting "N_NODE"/ ],
+	[ 'N_NODE=2',    $line, qr/unrecognized setting "N_NODE"/ ],
 	[ 'N_NODES=',    $line, qr/N_NODES is "", .* 1 to 128/ ],
 	[ 'N_NODES=0',   $line, qr/N_NODES is "0"/ ],
 	[ 'N_NODES=129', $line, qr/N_NODES is "129"/ ],
@@ -230,7 +230,7 @@ ok($status == 3 && $err =~ /could not read configuration file/,
 	'a directory');
 write_config("A=\0\n$rest$first");
 ($status, $out, $err) = ctl('is-leader', '--config', $config);
-ok($status == 3 && $err =~ /this is no text/, 'not a text');
+ok($status == 3 && $err =~ /not a text file/, 'not a text');
 
 write_config("$rest$first");
 foreach my $also ([ '-h', 'db0' ], [ '-p', '5432' ], ['hostaddr=127.0.0.1'])

@@ -243,7 +243,7 @@ sub settle
 
 	# What comes now, the next primary does not have.
 	kill 'CONT', $sender{$voter};
-	$database->wait_for_log($voter, qr/node $former does not lead any more/,
+	$database->wait_for_log($voter, qr/node $former is no longer the leader/,
 		$size);
 	kill 'CONT', $worker{$voter};
 	$database->power_off($former);

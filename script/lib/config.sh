@@ -121,7 +121,7 @@ parse_config()
 	local text line number=0 name value raw
 	local assignment="^[[:blank:]]*([A-Za-z_][A-Za-z0-9_]*)=(\"([^\"]*)\"|'([^']*)'|[^[:blank:]#\"']*)[[:blank:]]*(#.*)?$"
 
-	read_text || die "configuration file \"$config_file\": this is no text"
+	read_text || die "configuration file \"$config_file\": not a text file"
 	config_line=()
 	while IFS= read -r line || [ -n "$line" ]; do
 		number=$((number + 1))
@@ -141,11 +141,11 @@ parse_config()
 		case $raw in
 			\'*) ;;
 			*[\$\`\\]*)
-				refuse here "\"\$\", \"\`\" and \"\\\" stand for themselves only between single quotes"
+				refuse here "\"\$\", \"\`\" and \"\\\" are allowed only within single quotes"
 				;;
 		esac
 		[[ $setting_names =~ (^|[[:space:]])"$name"([[:space:]]|$) ]] ||
-			refuse here "there is no setting \"$name\""
+			refuse here "unrecognized setting \"$name\""
 		config_line[$name]=$number
 		printf -v "$name" '%s' "$value"
 	done <<<"$text"

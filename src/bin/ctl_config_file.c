@@ -169,7 +169,7 @@ read_text(CtlConfigFile *file)
 		file->error = psprintf("could not read configuration file \"%s\": %m",
 							   file->path);
 	else if ((decoded = decode(text)) == NULL)
-		fail(file, 0, "this is no text");
+		fail(file, 0, "not a text file");
 	else
 		result = pg_strdup(decoded);
 	fclose(stream);
@@ -208,7 +208,7 @@ keep(CtlConfigFile *file, int line, const char *name, const char *value)
 			return;
 		}
 	}
-	reason = psprintf("there is no setting \"%s\"", name);
+	reason = psprintf("unrecognized setting \"%s\"", name);
 	fail(file, line, reason);
 	pg_free(reason);
 }
@@ -263,7 +263,7 @@ read_line(CtlConfigFile *file, int number, const char *line)
 	if (!take_apart(line, &name, &value, &quote))
 		fail(file, number, "not of the form NAME=value, NAME=\"value\" or NAME='value'");
 	else if (quote != '\'' && value[strcspn(value, "$`\\")] != '\0')
-		fail(file, number, "\"$\", \"`\" and \"\\\" stand for themselves only between single quotes");
+		fail(file, number, "\"$\", \"`\" and \"\\\" are allowed only within single quotes");
 	else
 		keep(file, number, name, value);
 	pg_free(name);

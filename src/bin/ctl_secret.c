@@ -34,7 +34,7 @@ typedef struct SecretFile
 static void
 hint_at_replacing(void)
 {
-	pg_log_error_hint("Such a secret can only be replaced as a whole, which needs a restart of all nodes: make the new one in another file.");
+	pg_log_error_hint("Create the new secret in another file, replace this file on every node, and restart the nodes.");
 }
 
 static bool
@@ -48,7 +48,7 @@ take_line(SecretFile *file, char *line)
 		return true;
 	if (!secret_is_line(line, length) || file->count == AUTH_SECRETS_MAX)
 	{
-		pg_log_error("secret file \"%s\" has something else than up to %d lines of %d to %d printable characters",
+		pg_log_error("secret file \"%s\" must consist of at most %d lines of %d to %d printable characters",
 					 file->path, AUTH_SECRETS_MAX, AUTH_SECRET_MIN_BYTES, AUTH_SECRET_MAX_BYTES);
 		hint_at_replacing();
 		return false;
@@ -105,7 +105,7 @@ read_secrets(SecretFile *file, const char *path)
 	/* Empty lines before a lone secret are part of it. */
 	if (secret_is_wrapped(file->lines, file->count) || (file->count == 1 && file->lines[0] != file->text))
 	{
-		pg_log_error("secret file \"%s\" has one secret that fills several lines", file->path);
+		pg_log_error("secret file \"%s\" contains a single secret that spans several lines", file->path);
 		hint_at_replacing();
 		return false;
 	}
@@ -156,7 +156,7 @@ add_secret(SecretFile *file)
 
 	if (file->count == AUTH_SECRETS_MAX)
 	{
-		pg_log_error("secret file \"%s\" has %d secrets already, the most that it may have",
+		pg_log_error("secret file \"%s\" already contains the maximum of %d secrets",
 					 file->path, AUTH_SECRETS_MAX);
 		pg_log_error_hint("Use \"secret drop\" first.");
 		return false;
@@ -188,7 +188,7 @@ use_newest(SecretFile *file)
 	file->lines[0] = newest;
 	if (secret_is_wrapped(file->lines, file->count))
 	{
-		pg_log_error("servers would take the lines of secret file \"%s\" for one secret if the last came first",
+		pg_log_error("cannot reorder secret file \"%s\" because servers would read it as a single secret",
 					 file->path);
 		pg_log_error_hint("Use \"secret add\" first, and reload all nodes with that file.");
 		return false;
@@ -205,7 +205,7 @@ ctl_secret_change(const char *step, const char *path)
 
 	if (strcmp(step, "add") != 0 && strcmp(step, "use") != 0 && strcmp(step, "drop") != 0)
 	{
-		pg_log_error("there is no step \"%s\"", step);
+		pg_log_error("unrecognized step \"%s\"", step);
 		pg_log_error_hint("The steps are add, use and drop.");
 		return CTL_USAGE;
 	}
@@ -213,7 +213,7 @@ ctl_secret_change(const char *step, const char *path)
 		return CTL_NO;
 	if (file->is_new && step[0] != 'a')
 	{
-		pg_log_error("there is no secret file \"%s\"", path);
+		pg_log_error("secret file \"%s\" does not exist", path);
 		return CTL_NO;
 	}
 	if (step[0] == 'a')

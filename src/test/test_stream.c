@@ -103,7 +103,7 @@ ends_with(int length)
 {
 	TimeLineID	next;
 
-	if (length != -1 || strcmp(error.message, "node 1 does not lead any more") != 0)
+	if (length != -1 || strcmp(error.message, "node 1 is no longer the leader") != 0)
 		return false;
 
 	/* Nothing of the old one is confirmed any more. */
@@ -175,7 +175,7 @@ test_diverged_data(void **state)
 	connect_with("");
 	replayed = FORK + 1;
 	meanwhile = elect_other;
-	ASSERT_ERROR(start_stream(TERM), "node 1 does not lead any more");
+	ASSERT_ERROR(start_stream(TERM), "node 1 is no longer the leader");
 	assert_int_equal(shared_state->lifecycle.receiver.rejoin_need, REJOIN_DIVERGED);
 	assert_int_equal(streams_started, 0);
 	failover_note_get(NOTE_STANDBY, problem);
@@ -200,7 +200,7 @@ test_timeline_that_nobody_continues(void **state)
 	connect_with("");
 	meanwhile = elect_other;
 	files_write_history(TERM - 1, "5\t0/3000000\t\n");
-	ASSERT_ERROR(start_stream(TERM - 1), "node 1 does not lead any more");
+	ASSERT_ERROR(start_stream(TERM - 1), "node 1 is no longer the leader");
 	assert_int_equal(shared_state->lifecycle.receiver.awaits_abandoned, 1);
 	failover_note_get(NOTE_STANDBY, problem);
 	assert_non_null(strstr(problem, "restarts"));

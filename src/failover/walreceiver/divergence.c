@@ -41,7 +41,7 @@ await_other_leader(int32 sender, uint64 last_term)
 	stream_source_await_other(sender, last_term);
 	ereport(ERROR,
 			(errcode(ERRCODE_CONNECTION_FAILURE),
-			 errmsg("node %d does not lead any more", sender)));
+			 errmsg("node %d is no longer the leader", sender)));
 }
 
 static void

@@ -469,7 +469,7 @@ receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
 	if (wal_receiver_status_interval <= 0)
 		wal_receiver_status_interval = DEFAULT_STATUS_INTERVAL_S;
 	if (pg_atomic_read_u64(&failover->leaving) == STREAM_ID(MyProcPid, stream.sender))
-		return leave_sender(psprintf("node %d does not lead any more", stream.sender));
+		return leave_sender(psprintf("node %d is no longer the leader", stream.sender));
 	length = receive_or_leave(buffer, wait_fd);
 	if (length < WAL_HEADER_SIZE || (*buffer)[0] != WAL_TYPE)
 		return length;
@@ -480,7 +480,7 @@ receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
 	if (is_first)
 		divergence_clear();
 	if (!obeys_sender() && is_obeyed)
-		return leave_sender(psprintf("node %d does not lead any more", stream.sender));
+		return leave_sender(psprintf("node %d is no longer the leader", stream.sender));
 
 	/*
 	 * No sooner than PostgreSQL would create the file, as recovery prefers it

@@ -137,7 +137,7 @@ report_missing_receiver(const Turn *turn, pid_t pid)
 	if (pid != 0)
 		return;
 	if (PrimaryConnInfo[0] == '\0')
-		failover_note_set(NOTE_STANDBY, "It follows nobody while primary_conninfo is empty: remove the setting.");
+		failover_note_set(NOTE_STANDBY, "It cannot stream while primary_conninfo is empty: remove the setting.");
 	else if (turn->life.state == SERVER_CATCHING_UP && turn->now_ns - seen_ns > NO_RECEIVER_NS)
 	{
 		char		present[SHARED_NOTE_SIZE];
