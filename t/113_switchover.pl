@@ -290,6 +290,26 @@ await_cluster();
 		truncate $file, $size or die "could not truncate $file: $!";
 	}
 
+	foreach my $case (
+		[ $primary,   'all all trusted', qr/might not restart.*pg_hba/ ],
+		[ $successor, 'all all reject',  qr/node $primary cannot log in/ ])
+	{
+		my ($id, $rule, $refusal) = @$case;
+		my $hba   = $database->node($id)->data_dir . '/pg_hba.conf';
+		my $rules = slurp_file($hba);
+
+		rename $hba, "$hba.saved" or die "could not rename $hba: $!";
+		append_to_file($hba, "host replication $rule\n$rules");
+		PgLeaderProcess::reload($database->node($id)) if $id == $successor;
+		like(
+			finish_query(
+				start_query("SELECT pg_leader_transfer($successor)")),
+			$refusal,
+			"... nor with \"$rule\" in pg_hba.conf of node $id");
+		rename "$hba.saved", $hba or die "could not restore $hba: $!";
+		PgLeaderProcess::reload($database->node($id)) if $id == $successor;
+	}
+
 	like(
 		finish_query(start_query("SELECT pg_leader_transfer($successor)")),
 		qr/needs the vote of this node/,

@@ -10,7 +10,9 @@
 #include "compat.h"
 #include "failover/configuration.h"
 #include "failover/program.h"
+#include "libpq/hba.h"
 #include "miscadmin.h"
+#include "storage/fd.h"
 #include "utils/guc.h"
 #include "utils/guc_tables.h"
 #include "utils/memutils.h"
@@ -111,6 +113,51 @@ outranks_files(const char *name)
 	return false;
 }
 
+/* By the rules of load_hba(), which only the postmaster can call. */
+static bool
+hba_lines_are_valid(List *lines)
+{
+	ListCell   *cell;
+
+	foreach(cell, lines)
+	{
+		TokenizedAuthLine *line = lfirst(cell);
+
+		if (line->err_msg != NULL || parse_hba_line(line, DEBUG1) == NULL)
+			return false;
+	}
+	return lines != NIL;
+}
+
+/* A running server ignores such a file, but a start fails.  Not so for pg_ident.conf. */
+static bool
+hba_file_is_valid(void)
+{
+	List	   *lines = NIL;
+	bool		is_valid;
+
+#if PG_VERSION_NUM >= 160000
+	FILE	   *file = open_auth_file(HbaFileName, DEBUG1, 0, NULL);
+
+	if (file == NULL)
+		return false;
+	tokenize_auth_file(HbaFileName, file, &lines, DEBUG1, 0);
+	is_valid = hba_lines_are_valid(lines);
+	free_auth_file(file, 0);
+#else
+	FILE	   *file = AllocateFile(HbaFileName, "r");
+	MemoryContext tokens;
+
+	if (file == NULL)
+		return false;
+	tokens = tokenize_auth_file(HbaFileName, file, &lines, DEBUG1);
+	(void) FreeFile(file);
+	is_valid = hba_lines_are_valid(lines);
+	MemoryContextDelete(tokens);
+#endif
+	return is_valid;
+}
+
 const char *
 configuration_find_risk(void)
 {
@@ -118,6 +165,8 @@ configuration_find_risk(void)
 
 	if (!read_files(&first))
 		return "its configuration contains errors";
+	if (!hba_file_is_valid())
+		return "its pg_hba.conf contains errors";
 	for (const ConfigVariable *item = first; item != NULL; item = item->next)
 	{
 		if (!is_overridden(item) && !outranks_files(item->name) &&
