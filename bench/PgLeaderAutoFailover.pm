@@ -20,6 +20,7 @@ use warnings;
 
 use parent qw(PgLeaderManaged);
 
+use PgLeaderBench qw(run_or_die);
 use PgLeaderSession;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
@@ -135,12 +136,12 @@ sub start_database
 {
 	my ($self) = @_;
 
-	system_or_bail(
+	run_or_die(
 		$self->_command(
 			MONITOR,
 			'create monitor',
 			$self->_create_options(MONITOR)));
-	system_or_bail(
+	run_or_die(
 		$self->_command(
 			MONITOR,                       'config set',
 			'postgresql.listen_addresses', '127.0.0.1'));

@@ -26,7 +26,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 use Time::Local qw(timegm);
 
-our @EXPORT_OK = qw(report percentile median);
+our @EXPORT_OK = qw(report percentile median run_or_die);
 
 my $ticks = POSIX::sysconf(POSIX::_SC_CLK_TCK());    # a second
 
@@ -181,7 +181,21 @@ sub checkpoint
 {
 	my ($database, $id) = @_;
 
-	system_or_bail(qw(psql -X -c CHECKPOINT), $database->connection($id));
+	run_or_die(qw(psql -X -c CHECKPOINT), $database->connection($id));
+	return;
+}
+
+=item run_or_die(@command)
+
+Unlike system_or_bail(), which ends the program, it fails in a way that can be caught.
+
+=cut
+
+sub run_or_die
+{
+	my (@command) = @_;
+
+	system_log(@command) == 0 or die "command \"@command\" failed\n";
 	return;
 }
 
@@ -198,7 +212,7 @@ sub make_plain_standby
 	my ($from, $to) = map { $database->node($_) } $primary, $standby;
 
 	system_or_bail('rm', '-rf', $to->data_dir);
-	system_or_bail('pg_basebackup', '-R', '-c', 'fast', '-D', $to->data_dir,
+	run_or_die('pg_basebackup', '-R', '-c', 'fast', '-D', $to->data_dir,
 		'-d',        sprintf 'host=127.0.0.1 port=%d application_name=node%d',
 		$from->port, $standby);
 	$to->append_conf('postgresql.conf', 'port = ' . $to->port);

@@ -29,6 +29,7 @@ use strict;
 use warnings;
 
 use IPC::Run;
+use PgLeaderBench qw(run_or_die);
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Time::HiRes qw(sleep);
@@ -118,6 +119,18 @@ sub install_slow_disk
 	return;
 }
 
+=item end_slow_disk()
+
+Makes the disk fast again, also after a round that has failed.
+
+=cut
+
+sub end_slow_disk
+{
+	unlink $ENV{SLOW_DISK} if defined $ENV{SLOW_DISK};
+	return;
+}
+
 # One short row on each page, so that little WAL makes many pages dirty.
 sub _build_wide
 {
@@ -143,7 +156,7 @@ sub _make_dirty
 	my $megabytes = $database->value($primary,
 		'SELECT count(*) / 128 FROM pg_buffercache WHERE isdirty');
 	append_to_file($ENV{SLOW_DISK}, '');
-	return ("$megabytes MB dirty", sub { unlink $ENV{SLOW_DISK} });
+	return ("$megabytes MB dirty", \&end_slow_disk);
 }
 
 #
@@ -209,8 +222,7 @@ sub _build_pgbench
 	return
 	  if defined $database->value($primary,
 		"SELECT to_regclass('pgbench_accounts')");
-	system_or_bail(qw(pgbench -i -q -s),
-		$scale, $database->connection($primary));
+	run_or_die(qw(pgbench -i -q -s), $scale, $database->connection($primary));
 	return;
 }
 

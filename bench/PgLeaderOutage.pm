@@ -43,6 +43,7 @@ use constant TAIL_BYTES      => 256;
 
 my $clients = 0;
 my $folder;
+my %running;
 
 # Into a file: with a full pipe the client would wait for this program.
 sub _start_client
@@ -56,7 +57,7 @@ sub _start_client
 	$client->{run} = IPC::Run::start(
 		[ PgLeaderBuild::program('writer'), $connection, $first, $pause_ms ],
 		'<', '/dev/null', '>>', $client->{path}, '2>', '/dev/null');
-	return $client;
+	return $running{$client} = $client;
 }
 
 sub _parse
@@ -97,6 +98,7 @@ sub _end_client
 {
 	my ($client) = @_;
 
+	delete $running{$client};
 	$client->{run}->kill_kill(grace => 1);
 	my @answers = map { _parse($_) } slurp_file($client->{path}) =~ /(.+)\n/g;
 	unlink $client->{path};
@@ -141,6 +143,20 @@ sub _longest_gap
 =head1 FUNCTIONS
 
 =over
+
+=item end_clients()
+
+Ends those that a failed measure() has left.
+
+=cut
+
+sub end_clients
+{
+	my @left = values %running;
+
+	_end_client($_) foreach @left;
+	return;
+}
 
 =item measure($database, $primary, $fault, %option)
 

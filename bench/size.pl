@@ -15,6 +15,7 @@
 # is a percentage of the cases' sizes.
 #
 # Fails if pg_leader loses an acknowledged row, has two primaries, or cannot be measured.
+# Any failure ends only the rounds of that system, case and fault.
 
 use strict;
 use warnings;
@@ -52,6 +53,9 @@ my @steps = (
 
 my %plan;           # rounds, by case and fault
 my %most_rounds;    # by system
+my %databases;      # those that run, by system
+my %built;          # has the present case's tables, by system
+my %failures;       # by case, fault and system
 my %outages;        # lists, by case, fault and system
 my %step_times;     # lists of milliseconds, by system and step
 my $has_failed = 0;
@@ -179,55 +183,88 @@ sub measure
 	return;
 }
 
+sub discard
+{
+	my ($name) = @_;
+	my $database = delete $databases{$name} // return;
+
+	delete $built{$name};
+	eval { $systems{$name}{end}->($database); 1 }
+	  or report "Could not stop $name: $@";
+	return;
+}
+
+# After a failure the database is in an unknown state, so the next step gets a new one.
+# Patroni, for one, demotes its primary when a busy disk keeps etcd from answering.
+sub attempt
+{
+	my ($name, $what, $step) = @_;
+
+	return 1 if eval { $step->(); 1 };
+	report "$name has failed in $what: $@" =~ s/\n\z//r;
+	$has_failed = 1 if $name =~ /^pg_leader/;
+	PgLeaderOutage::end_clients();
+	PgLeaderCases::end_slow_disk();
+	discard($name);
+	return 0;
+}
+
+sub run_step
+{
+	my ($name, $case, $step) = @_;
+	my $database = $databases{$name};
+
+	$cases{$case}{$step}->($database, $database->wait_for_primary)
+	  if $cases{$case}{$step};
+	return;
+}
+
+sub database_for
+{
+	my ($name, $case) = @_;
+
+	$databases{$name} //= $systems{$name}{make}->(PgLeaderCases::settings());
+	run_step($name, $case, 'build') unless $built{$name}++;
+	return $databases{$name};
+}
+
+# The systems take turns.
 sub measure_case
 {
-	my ($case, %databases) = @_;
-	my @names = grep {
-		my $name = $_;
-		grep { rounds_of($name, $case, $_) } pairkeys @faults
-	} sort keys %databases;
-	my $on_each = sub {
-		my ($step) = @_;
-		return if !$cases{$case}{$step};
-		$cases{$case}{$step}
-		  ->($databases{$_}, $databases{$_}->wait_for_primary)
-		  foreach @names;
-	};
+	my ($case, @names) = @_;
 
-	$on_each->('build');
 	foreach my $round (1 .. $rounds)
 	{
 		foreach my $fault (pairkeys @faults)
 		{
-			measure($_, $databases{$_}, $case, $fault)
-			  foreach grep { $round <= rounds_of($_, $case, $fault) }
-			  $round % 2 ? @names : reverse @names;
+			foreach my $name ($round % 2 ? @names : reverse @names)
+			{
+				next
+				  if $round > rounds_of($name, $case, $fault)
+				  || $failures{$case}{$fault}{$name};
+				attempt(
+					$name,
+					"$case, $fault",
+					sub {
+						measure($name, database_for($name, $case),
+							$case, $fault);
+					}) or $failures{$case}{$fault}{$name} = 1;
+			}
 		}
 	}
-	$on_each->('drop');
+	foreach my $name (grep { delete $built{$_} } @names)
+	{
+		attempt($name, $case, sub { run_step($name, $case, 'drop') });
+	}
 	return;
 }
 
-# Systems of one group take turns.
 sub measure_group
 {
 	my (@names) = @_;
-	my %databases;
-	my $is_done = eval {
-		$databases{$_} = $systems{$_}{make}->(PgLeaderCases::settings())
-		  foreach @names;
-		measure_case($_, %databases) foreach @case_names;
-		1;
-	};
 
-	if (!$is_done)
-	{
-		report "Giving up on @names: $@";
-		$has_failed = 1 if grep { /^pg_leader/ } @names;
-	}
-	eval { $systems{$_}{end}->($databases{$_}); 1 }
-	  or report "Could not stop $_: $@"
-	  foreach keys %databases;
+	measure_case($_, sort @names) foreach @case_names;
+	discard($_) foreach @names;
 	return;
 }
 
@@ -246,8 +283,9 @@ sub median_of
 sub cell
 {
 	my ($case, $fault, $name) = @_;
-	my $median = median_of($case, $fault, $name) // return '';
-	my $count  = @{ $outages{$case}{$fault}{$name} };
+	my $median = median_of($case, $fault, $name)
+	  // return $failures{$case}{$fault}{$name} ? 'failed' : '';
+	my $count = @{ $outages{$case}{$fault}{$name} };
 
 	return sprintf '%.0f%s', $median, $count < $rounds ? " ($count)" : '';
 }
