@@ -249,6 +249,28 @@ refused(
 	qr/starting at 0/);
 
 refused(
+	'two ports for one node',
+	[ cluster => '127.0.0.1:5', port => 6, listen_addresses => '127.0.0.1' ],
+	qr/^pg_leader\.port is 6, but node 0 has port 5 in pg_leader\.cluster$/);
+refused(
+	'a port on all addresses, and no secret',
+	[ cluster => undef, port => 6 ],
+	qr/^pg_leader needs a secret/,
+	qr/^With pg_leader\.port, /);
+refused(
+	'a witness with failover',
+	[ witness => 'on', failover => 'on' ],
+	qr/^pg_leader\.witness and pg_leader\.failover cannot both be on$/);
+refused(
+	'a witness as a new cluster',
+	[ witness => 'on' ],
+	qr/^pg_leader\.initial_state cannot be "new" on a witness$/);
+refused(
+	'a witness without a port',
+	[ witness => 'on', initial_state => undef ],
+	qr/^pg_leader\.witness is on, but pg_leader\.port is not set$/);
+
+refused(
 	'two kinds of addresses',
 	[ cluster => "localhost:1, $own, [::ffff:127.0.0.1]:5433, [::1]:5433" ],
 	qr/^pg_leader\.cluster mixes IPv4 and IPv6 addresses$/,

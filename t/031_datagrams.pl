@@ -120,7 +120,7 @@ check_dropped('length',  'a byte too long', forged() . 'x');
 check_dropped('length',  'a very long one', 'PGLD' . 'x' x 60_000);
 check_dropped('magic',   'garbage',         'x' x PgLeaderDatagram::SIZE);
 check_dropped('magic',   'zeros',           "\0" x PgLeaderDatagram::SIZE);
-check_dropped('version', 'another version', forged(version => $version + 1));
+check_dropped('version', 'another version', forged(version => 99));
 check_dropped(
 	'fingerprint',
 	'another cluster\'s name',

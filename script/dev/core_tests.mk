@@ -102,6 +102,7 @@ object_of = $(patsubst src/%.c,$(BUILD)/%.o,$(wildcard src/$(1).c src/*/$(1).c s
 
 # Ahead of the libraries, which they need.
 $(BUILD)/test/test_contact: $(call object_of,diagnosis)
+$(BUILD)/test/test_queues: $(call object_of,member_list)
 $(BUILD)/test/test_failover_state: $(call object_of,peer_status)
 $(BUILD)/test/test_availability: $(call object_of,diagnosis) $(call object_of,lifecycle_rules)
 $(addprefix $(BUILD)/test/test_,addresses receiver udp): $(call object_of,peers)

@@ -13,7 +13,7 @@ FUZZ_MAIN := $(BUILD)/test/fuzz/fuzz_main.o
 FUZZERS := $(patsubst $(BUILD)/test/fuzz/fuzz_%.o,$(BUILD)/fuzz/%,$(filter-out $(FUZZ_MAIN),$(FUZZ_OBJS)))
 
 # Those that need nothing of PostgreSQL's; where there are no headers, the only ones.
-CORE_FUZZERS := $(addprefix $(BUILD)/fuzz/,cluster core wire)
+CORE_FUZZERS := $(addprefix $(BUILD)/fuzz/,cluster core pieces wire)
 SERVER_FUZZERS := $(filter-out $(CORE_FUZZERS),$(FUZZERS))
 ifeq ($(SERVER_INCLUDE),)
 FUZZERS := $(CORE_FUZZERS)
@@ -52,6 +52,7 @@ $(BUILD)/fuzz/history: $(call objects,note_file rejoin_history timelines)
 $(BUILD)/fuzz/log: $(call objects,event_fields event_format) \
 	$(patsubst %,$(BUILD)/raft/test/replay/%.o,log_reader session)
 $(BUILD)/fuzz/member: $(SHARED_OBJS) $(call objects,auth member_name)
+$(BUILD)/fuzz/nodes: $(call objects,member_list)
 $(BUILD)/fuzz/output: $(call objects,hook_output)
 $(BUILD)/fuzz/peers: $(call objects,config hook_command peers)
 $(BUILD)/fuzz/plan: $(SHARED_OBJS) $(call objects,note_file rejoin rejoin_checks rejoin_history rejoin_plan timelines)

@@ -26,6 +26,7 @@
 #include "pipeline/resolver.h"
 #include "pipeline/udp.h"
 #include "process/worker.h"
+#include "shared/members.h"
 #include "shared_fixture.h"
 #include "utils/memutils.h"
 
@@ -35,11 +36,13 @@
 #define NOWHERE			0
 
 /* Where the nodes' names lead to, and by which address this host sends. */
-static uint32 leads_to[NODE_COUNT] = {LOOPBACK, HOST(1), HOST(2)};
+static uint32 leads_to[NODE_COUNT + 1] = {LOOPBACK, HOST(1), HOST(2)};
 static uint32 own_host = HOST(9);
 
 static ResolverQuestion questions[RAFT_MAX_NODES + 1];
 static int	question_count;
+static int	times_asked[RAFT_MAX_NODES + 1];
+static MemberList list;
 
 static char listen_anywhere[] = "";
 
@@ -51,6 +54,11 @@ bool
 worker_may_log(LogLimit *limit, uint64 at_ns, uint64 *suppressed)
 {
 	return false;
+}
+
+void
+worker_wake(WorkerKind kind)
+{
 }
 
 static PeerAddress
@@ -95,6 +103,7 @@ resolver_next(ResolverAnswer *answer)
 		return false;
 	memset(answer, 0, sizeof(*answer));
 	answer->key = questions[--question_count].key;
+	times_asked[answer->key]++;
 	answer->address = make_address(leads_to[answer->key], UDP_PORT);
 	return true;
 }
@@ -102,6 +111,7 @@ resolver_next(ResolverAnswer *answer)
 void
 resolver_stop(void)
 {
+	question_count = 0;
 }
 
 bool
@@ -129,6 +139,8 @@ start_launcher(void **state)
 		snprintf(config_peers.peers[id].host, PEER_HOST_MAX, "node%d", id);
 		config_peers.peers[id].port = UDP_PORT;
 	}
+	member_list_from_setting(&list, &config_peers, 1);
+	members_publish(&list);
 	addresses_begin();
 	return 0;
 }
@@ -219,6 +231,54 @@ test_moved_host(void **state)
 	assert_published(0, HOST(19));
 }
 
+static void
+name_node(int id, const char *host, RaftNodeRole role)
+{
+	strlcpy(list.addresses[id].host, host, PEER_HOST_MAX);
+	list.addresses[id].port = UDP_PORT;
+	list.roster.members[id].role = role;
+	list.roster.count = Max(list.roster.count, id + 1);
+	list.roster.stamp.version++;
+	members_publish(&list);
+}
+
+/* A new name is resolved at once; the others keep their addresses, and the workers run on. */
+static void
+test_added_node(void **state)
+{
+	leads_to[3] = HOST(3);
+	name_node(3, "node3", RAFT_NODE_LEARNER);
+	assert_false(addresses_advance(now_ns, true));
+	assert_false(addresses_advance(now_ns, true));
+	assert_published(3, HOST(3));
+	assert_published(1, HOST(11));
+}
+
+/* Neither the former address nor a late answer for the former name counts. */
+static void
+test_renamed_node(void **state)
+{
+	addresses_look_again();
+	(void) addresses_advance(now_ns, true);
+	name_node(3, "other", RAFT_NODE_LEARNER);
+	(void) addresses_advance(now_ns, true);
+	assert_int_equal(shared_state->addresses.nodes[3].length, 0);
+	leads_to[3] = HOST(13);
+	(void) addresses_advance(now_ns, true);
+	assert_published(3, HOST(13));
+}
+
+/* It can still be answered, but nobody looks for it. */
+static void
+test_removed_node(void **state)
+{
+	name_node(3, "other", RAFT_NODE_NONE);
+	times_asked[3] = 0;
+	assert_false(wait_seconds(30));
+	assert_published(3, HOST(13));
+	assert_int_equal(times_asked[3], 0);
+}
+
 int
 main(void)
 {
@@ -227,6 +287,9 @@ main(void)
 		cmocka_unit_test(test_moved_peer),
 		cmocka_unit_test(test_failing_resolver),
 		cmocka_unit_test(test_moved_host),
+		cmocka_unit_test(test_added_node),
+		cmocka_unit_test(test_renamed_node),
+		cmocka_unit_test(test_removed_node),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -42,7 +42,7 @@ typedef struct Ring
 	PGPROC	   *receiver;
 } Ring;
 
-static Ring rings[2];
+static Ring rings[3];
 static int	ring_count;
 static void *contents[8];		/* of the segment, by key */
 static int	latches_set;
@@ -233,7 +233,7 @@ set_up(void **state)
 	memset(rings, 0, sizeof(rings));
 	ring_count = 0;
 	latches_set = 0;
-	(void) queues_create(3);
+	(void) queues_create();
 	writer = queue_attach_writer(NULL, QUEUE_OUTBOX);
 	reader = queue_attach_reader(NULL, QUEUE_OUTBOX);
 	return 0;
@@ -336,6 +336,20 @@ test_full_ring(void **state)
 	assert_int_equal(queue_depth(writer), 0);
 }
 
+/* However many lists come, the ticker has few to read before its timers. */
+static void
+test_few_lists_wait(void **state)
+{
+	Queue	   *lists = queue_attach_writer(NULL, QUEUE_LISTS);
+	const uint8 bytes[8] = {0};
+
+	rings[QUEUE_LISTS].room = RING_SIZE;
+	for (int i = 0; i < QUEUE_MAX_LISTS; i++)
+		assert_int_equal(queue_send_list(lists, bytes, sizeof(bytes)), QUEUE_OK);
+	assert_int_equal(queue_send_list(lists, bytes, sizeof(bytes)), QUEUE_FULL);
+	pfree(lists);
+}
+
 static void
 test_reader_has_gone(void **state)
 {
@@ -376,6 +390,7 @@ main(void)
 		TEST(test_order),
 		TEST(test_writer_is_not_woken),
 		TEST(test_full_ring),
+		TEST(test_few_lists_wait),
 		TEST(test_reader_has_gone),
 		TEST(test_writer_has_gone),
 		TEST(test_hearing),

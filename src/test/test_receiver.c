@@ -28,8 +28,10 @@
 #include "pipeline/queues.h"
 #include "pipeline/udp.h"
 #include "process/worker.h"
+#include "shared/members.h"
 #include "shared_fixture.h"
 #include "utils/memutils.h"
+#include "wire/pieces.h"
 #include "wire/session.h"
 #include "worker_fixture.h"
 
@@ -48,7 +50,7 @@ typedef struct Incoming
 {
 	PeerAddress source;
 	size_t		length;
-	uint8		bytes[WIRE_DATAGRAM_SIZE + 1];
+	uint8		bytes[PIECE_MAX_SIZE];
 } Incoming;
 
 static Incoming network[MAX_MESSAGES];
@@ -60,6 +62,10 @@ static RaftMessage inbox[MAX_MESSAGES];
 static int	inbox_count;
 static bool inbox_is_full;
 static int	inbox_flushes;
+static int	list_count;
+
+static MemberList own_list;
+static RaftRoster peer_roster;	/* of which node 1 tells in its messages */
 
 static uint64 contested_since_ns;
 static uint64 last_challenge;
@@ -204,13 +210,13 @@ queues_begin_hearing(dsm_segment *segment)
 Queue *
 queue_attach_writer(dsm_segment *segment, QueueName name)
 {
-	return NULL;
+	return name == QUEUE_INBOX ? (Queue *) inbox : NULL;
 }
 
 QueueResult
 queue_flush(Queue *queue)
 {
-	inbox_flushes++;
+	inbox_flushes += queue == (Queue *) inbox;
 	return QUEUE_OK;
 }
 
@@ -227,6 +233,13 @@ queue_send(Queue *queue, const RaftMessage *message)
 		return QUEUE_FULL;
 	assert_true(inbox_count < MAX_MESSAGES);
 	inbox[inbox_count++] = *message;
+	return QUEUE_OK;
+}
+
+QueueResult
+queue_send_list(Queue *queue, const uint8 *bytes, size_t length)
+{
+	list_count++;
 	return QUEUE_OK;
 }
 
@@ -253,14 +266,14 @@ say_from(int host_number, Server *server, RaftMessageType type, uint64 nonce)
 		.from_session = server->session,.to_session = OWN_SESSION,
 		.nonce = nonce,.standing = RAFT_MEMBER,
 		.rank = RAFT_NO_RANK,.token_leader = RAFT_NO_NODE,
-		.successor = RAFT_NO_NODE,.known_leader = RAFT_NO_NODE
+		.successor = RAFT_NO_NODE,.known_leader = RAFT_NO_NODE,
+		.cluster_id = peer_roster.cluster_id,.stamp = peer_roster.stamp
 	};
 
 	assert_true(network_count <= MAX_MESSAGES);
 	config.node_id = 1;
-	assert_true(wire_encode(&config, &message, ++server->sequence,
-							incoming->bytes));
-	incoming->length = WIRE_DATAGRAM_SIZE;
+	incoming->length = wire_encode(&config, &message, ++server->sequence, incoming->bytes);
+	assert_int_not_equal(incoming->length, 0);
 	incoming->source = host(host_number);
 }
 
@@ -317,6 +330,18 @@ set_up(void **state)
 	wire.fingerprint = wire_fingerprint(NODE_COUNT, "test");
 	wire.node_id = SELF;
 	wire.node_count = NODE_COUNT;
+
+	config_allow_unauthenticated = false;
+	for (int id = 0; id < NODE_COUNT; id++)
+	{
+		strlcpy(config_peers.peers[id].host, "localhost", PEER_HOST_MAX);
+		config_peers.peers[id].port = 1 + id;
+	}
+	member_list_from_setting(&own_list, &config_peers, wire.fingerprint);
+	pg_atomic_write_u64(&shared_state->members.changes.value, generation);
+	members_publish(&own_list);
+	peer_roster = own_list.roster;
+	list_count = 0;
 	former.sequence = newer.sequence = 0;
 	network_first = network_count = 0;
 	inbox_count = 0;
@@ -625,6 +650,119 @@ test_two_servers_with_one_id(void **state)
 	run(steps);
 }
 
+/* ----- a stored membership ----- */
+
+static void
+store_version(uint32 version)
+{
+	own_list.roster.stamp.version = version;
+	members_publish(&own_list);
+	peer_roster = own_list.roster;
+}
+
+/* Such a message must not open a session, which would keep the right node out. */
+static void
+speak_from_two_clusters(void)
+{
+	store_version(1);
+	peer_roster.cluster_id++;
+	say(&newer, RAFT_MESSAGE_HEARTBEAT, 0);
+	peer_roster.cluster_id--;
+	say(&former, RAFT_MESSAGE_HEARTBEAT, 0);
+}
+
+static void
+expect_own_cluster(void)
+{
+	assert_int_equal(inbox[0].from_session, former.session);
+	expect_messages(1);
+	assert_int_equal(dropped(WIRE_DROP_FINGERPRINT), 1);
+}
+
+static void
+test_other_cluster(void **state)
+{
+	static const Step steps[] = {speak_from_two_clusters, expect_own_cluster, NULL};
+
+	run(steps);
+}
+
+static void
+give_id_back(void)
+{
+	own_list.roster.members[1].address++;
+	store_version(1);
+	probe_as_former();
+}
+
+static void
+expect_no_clone(void)
+{
+	expect_messages(1);
+	assert_int_equal(dropped(WIRE_DROP_CLONE), 0);
+}
+
+static void
+test_id_returns_to_running_server(void **state)
+{
+	static const Step steps[] = {
+		speak_as_former, speak_as_newer, prove_newer, give_id_back, prove_former, expect_no_clone, NULL
+	};
+
+	run(steps);
+}
+
+/* Node 1 sends the stored list in that version, with node 2 on that host. */
+static void
+offer(uint32 source, uint32 version, const char *host_name)
+{
+	static MemberList list;
+	static uint8 bytes[MEMBER_LIST_MAX_SIZE];
+	WireConfig	config = wire;
+	Incoming   *incoming = &network[network_count++];
+
+	list = own_list;
+	list.roster.stamp.version = version;
+	strlcpy(list.addresses[2].host, host_name, PEER_HOST_MAX);
+	config.node_id = 1;
+	incoming->length = pieces_encode(&config, SELF, bytes, member_list_encode(&list, bytes), 0, incoming->bytes);
+	incoming->source = host(0);
+	((struct sockaddr_in *) &incoming->source.address)->sin_addr.s_addr = htonl(source);
+}
+
+static void
+offer_lists(void)
+{
+	store_version(5);
+	offer(INADDR_LOOPBACK, 5, "localhost");
+	offer(INADDR_LOOPBACK, 6, "localhost");
+	offer(INADDR_LOOPBACK, 6, "elsewhere");
+	offer(0x0a000063, 6, "localhost");
+}
+
+static void
+expect_local_list(void)
+{
+	assert_int_equal(list_count, 1);
+	assert_int_equal(dropped(WIRE_DROP_TAG), 2);
+	config_allow_unauthenticated = true;
+	offer_lists();
+}
+
+static void
+expect_newer_lists(void)
+{
+	assert_int_equal(list_count, 1 + 3);
+}
+
+static void
+test_lists_without_secret(void **state)
+{
+	static const Step steps[] = {offer_lists, expect_local_list, expect_newer_lists, NULL};
+
+	run(steps);
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -639,6 +777,9 @@ main(void)
 		TEST(test_failing_socket),
 		TEST(test_restarted_peer),
 		TEST(test_two_servers_with_one_id),
+		TEST(test_other_cluster),
+		TEST(test_id_returns_to_running_server),
+		TEST(test_lists_without_secret),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -21,6 +21,7 @@
 /* Places in a datagram that nothing is read from (wire.h). */
 #define FILLER			150
 #define FREE_BYTES		169
+#define FREE_IN_VERSION_2	238
 
 typedef struct Accepted
 {
@@ -32,7 +33,8 @@ typedef struct Accepted
 static SessionTable table;
 static Accepted accepted[DATAGRAMS_MAX];
 static int	accepted_count;
-static uint8_t sent[DATAGRAMS_MAX][WIRE_DATAGRAM_SIZE];
+static uint8_t sent[DATAGRAMS_MAX][WIRE_MAX_SIZE];
+static size_t sent_lengths[DATAGRAMS_MAX];
 static int	sent_count;
 static uint64_t sequence;
 static uint64_t draw;
@@ -65,7 +67,8 @@ check_round_trip(const WireConfig *config, const uint8_t *datagram,
 				 const WireHeader *header, const RaftMessage *message)
 {
 	WireConfig	sender = *config;
-	uint8_t		again[WIRE_DATAGRAM_SIZE];
+	uint8_t		again[WIRE_MAX_SIZE];
+	size_t		signed_size = wire_length(datagram) - WIRE_TAG_SIZE;
 
 	sender.node_id = message->from;
 	FUZZ_CHECK(header->sequence == 0 ||
@@ -74,7 +77,9 @@ check_round_trip(const WireConfig *config, const uint8_t *datagram,
 		return;
 	memcpy(again + FILLER, datagram + FILLER, 2);
 	memcpy(again + FREE_BYTES, datagram + FREE_BYTES, 7);
-	FUZZ_CHECK(memcmp(again, datagram, WIRE_SIGNED_SIZE) == 0);
+	if (message->stamp.version != 0)
+		memcpy(again + FREE_IN_VERSION_2, datagram + FREE_IN_VERSION_2, signed_size - FREE_IN_VERSION_2);
+	FUZZ_CHECK(memcmp(again, datagram, signed_size) == 0);
 }
 
 static void
@@ -113,10 +118,11 @@ receive(const WireConfig *config, const uint8_t *bytes, size_t length)
 	if (wire_decode_header(config, datagram, length, &header) == WIRE_OK &&
 		wire_decode_body(config, datagram, &header, &message) == WIRE_OK)
 	{
-		FUZZ_CHECK(message.from > SELF && message.from < NODES && message.to == SELF);
+		FUZZ_CHECK(message.from > SELF && message.to == SELF);
+		FUZZ_CHECK(message.from < (message.stamp.version != 0 ? RAFT_MAX_NODES : NODES));
 		if (config->verify != NULL)
-			(void) sign(NULL, datagram, WIRE_SIGNED_SIZE, tag);
-		FUZZ_CHECK(memcmp(tag, datagram + WIRE_SIGNED_SIZE, WIRE_TAG_SIZE) == 0);
+			(void) sign(NULL, datagram, length - WIRE_TAG_SIZE, tag);
+		FUZZ_CHECK(memcmp(tag, datagram + length - WIRE_TAG_SIZE, WIRE_TAG_SIZE) == 0);
 		check_round_trip(config, datagram, &header, &message);
 		check_session(&message, header.sequence);
 	}
@@ -127,7 +133,8 @@ receive(const WireConfig *config, const uint8_t *bytes, size_t length)
 static void
 receive_message(FuzzInput *input, const WireConfig *config)
 {
-	uint8_t    *datagram = sent[sent_count++];
+	uint8_t    *datagram = sent[sent_count];
+	size_t		length;
 	int			what = fuzz_byte(input);
 	WireConfig	sender = *config;
 	RaftMessage message = {
@@ -145,16 +152,19 @@ receive_message(FuzzInput *input, const WireConfig *config)
 	if ((what & 2) == 0)
 		message.nonce = session_challenge(&table, message.from);
 	sender.node_id = message.from;
-	FUZZ_CHECK(wire_encode(&sender, &message, ++sequence, datagram));
+	message.stamp.version = (what & 128) != 0;
+	length = sent_lengths[sent_count++] = wire_encode(&sender, &message, ++sequence, datagram);
+	FUZZ_CHECK(length != 0);
 	for (int left = (what >> 4) & 7; left > 0; left--)
 	{
-		int			place = fuzz_below(input, WIRE_DATAGRAM_SIZE);
+		int			place = fuzz_below(input, (int) length - WIRE_TAG_SIZE);
 
-		datagram[place] = fuzz_byte(input);
+		/* One byte cannot name every place of version 2. */
+		datagram[left == 7 ? place + WIRE_TAG_SIZE : place] = fuzz_byte(input);
 	}
 	if (config->tag != NULL && (what & 12) != 0)
-		(void) sign(NULL, datagram, WIRE_SIGNED_SIZE, datagram + WIRE_SIGNED_SIZE);
-	receive(config, datagram, WIRE_DATAGRAM_SIZE);
+		(void) sign(NULL, datagram, length - WIRE_TAG_SIZE, datagram + length - WIRE_TAG_SIZE);
+	receive(config, datagram, length);
 }
 
 int
@@ -185,7 +195,11 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 				break;
 			case 1:				/* once more */
 				if (sent_count > 0)
-					receive(&config, sent[fuzz_below(&input, sent_count)], WIRE_DATAGRAM_SIZE);
+				{
+					int			which = fuzz_below(&input, sent_count);
+
+					receive(&config, sent[which], sent_lengths[which]);
+				}
 				break;
 			case 2:
 				(void) session_renew_challenge(&table, fuzz_below(&input, NODES + 1), ++draw);

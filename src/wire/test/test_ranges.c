@@ -213,7 +213,7 @@ test_token(void **state)
 		m.flags = cases[i].has_token ? RAFT_FLAG_HAS_TOKEN : 0;
 		m.token_leader = cases[i].leader;
 		m.token_term = cases[i].term;
-		assert_int_equal(wire_encode(&sender, &m, 1, d), cases[i].is_valid);
+		assert_int_equal(wire_encode(&sender, &m, 1, d) != 0, cases[i].is_valid);
 	}
 }
 

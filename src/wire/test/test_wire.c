@@ -228,6 +228,7 @@ test_round_trip(void **state)
 		memset(&received, 0xff, sizeof(received));
 		assert_int_equal(wire_decode_body(&receiver, datagram, &header,
 										  &received), WIRE_OK);
+		sent.cluster_id = sender.fingerprint;
 		assert_memory_equal(&received, &sent, sizeof(sent));
 	}
 }
@@ -335,6 +336,7 @@ test_golden_datagram(void **state)
 	assert_true(header.sequence == UINT64_C(0x1112131415161718));
 	assert_int_equal(wire_decode_body(&receiver, golden, &header, &received),
 					 WIRE_OK);
+	m.cluster_id = receiver.fingerprint;
 	assert_memory_equal(&received, &m, sizeof(m));
 }
 
@@ -490,7 +492,7 @@ test_order_of_checks(void **state)
 	make_datagram(&probe, good);
 	memcpy(d, good, sizeof(d));
 	d[0] = 'p';
-	d[AT_VERSION] = WIRE_VERSION + 1;
+	d[AT_VERSION] = WIRE_VERSION_STORED + 1;
 	d[AT_FINGERPRINT] ^= 1;
 	d[AT_TO] = 2;
 	d[AT_FROM] = 0;
@@ -508,7 +510,7 @@ test_order_of_checks(void **state)
 	d[0] = 'P';
 	assert_int_equal(wire_decode_header(&receiver, d, sizeof(d), &header),
 					 WIRE_DROP_VERSION);
-	assert_int_equal(header.version, WIRE_VERSION + 1);
+	assert_int_equal(header.version, WIRE_VERSION_STORED + 1);
 	assert_int_equal(header.from, RAFT_NO_NODE);
 	d[AT_VERSION] = WIRE_VERSION;
 	assert_int_equal(wire_decode_header(&receiver, d, sizeof(d), &header),

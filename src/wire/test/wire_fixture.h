@@ -53,8 +53,42 @@ make_plain_config(int32_t node_id, int32_t node_count)
 
 	memset(&config, 0, sizeof(config));
 	config.fingerprint = wire_fingerprint(node_count, "test");
+	config.name_fingerprint = wire_fingerprint(0, "test");
 	config.node_id = node_id;
 	config.node_count = node_count;
+	return config;
+}
+
+/* A tag that changes with every byte. */
+static inline bool
+toy_tag(void *context, const uint8_t *data, size_t length, uint8_t *tag)
+{
+	uint64_t	hash = length;
+
+	(void) context;
+	for (size_t i = 0; i < length; i++)
+		hash = (hash ^ data[i]) * UINT64_C(0x100000001b3);
+	for (int i = 0; i < WIRE_TAG_SIZE; i++)
+		tag[i] = (uint8_t) (hash >> (8 * (i % 8)));
+	return true;
+}
+
+static inline bool
+toy_verify(void *context, const uint8_t *data, size_t length, const uint8_t *tag)
+{
+	uint8_t		expected[WIRE_TAG_SIZE];
+
+	return toy_tag(context, data, length, expected) && memcmp(expected, tag, WIRE_TAG_SIZE) == 0;
+}
+
+/* With a secret, and an empty pg_leader.cluster. */
+static inline WireConfig
+make_joined_config(int32_t node_id)
+{
+	WireConfig	config = make_plain_config(node_id, 0);
+
+	config.tag = toy_tag;
+	config.verify = toy_verify;
 	return config;
 }
 
