@@ -332,6 +332,27 @@ test_waits_for_the_next_leader(void **state)
 }
 
 static void
+test_new_incarnation_needs_a_new_connection(void **state)
+{
+	timelines_join(TERM);
+	connect_with("");
+	start_stream(TERM);
+	assert_int_equal(report(FORK + 5), FORK + 5);
+	pg_atomic_write_u64(&shared_state->failover.incarnation, 42);
+	assert_int_equal(report(FORK + 5), 0);
+	assert_int_equal(take(FORK + 5, 10), -1);
+
+	shared_state->published.raft.incarnation = 42;
+	connect_with("");
+	start_stream(TERM);
+	assert_int_equal(report(FORK + 5), FORK + 5);
+
+	/* Later tests use this connection. */
+	shared_state->published.raft.incarnation = 0;
+	connect_with("");
+}
+
+static void
 test_temporary_slot_needs_a_new_process(void **state)
 {
 	walreceiver.is_temp_slot = true;
@@ -409,6 +430,7 @@ main(void)
 		TEST(test_other_complaints),
 		TEST(test_told_to_leave),
 		TEST(test_waits_for_the_next_leader),
+		TEST(test_new_incarnation_needs_a_new_connection),
 		TEST(test_temporary_slot_needs_a_new_process),
 		TEST(test_sender_was_promoted_meanwhile),
 		TEST(test_what_is_there_is_not_sent_again),

@@ -61,6 +61,7 @@ static WalReceiverFunctionsType server_functions;
 static WalReceiverConn *sender; /* NULL: from nobody, for now */
 static char *own_conninfo;
 static char *own_name;
+static uint64 own_incarnation;	/* as which it has connected */
 
 /* What the walreceiver sees as the stream's end, and what is behind it. */
 typedef enum StreamEnd
@@ -115,6 +116,7 @@ connect_to_leader(bool is_idle, char **problem)
 
 	stream_source_await(&source, is_idle);
 	stream.sender = source.node_id;
+	own_incarnation = source.incarnation;
 
 	/* It may have been told to leave that node when another one led. */
 	pg_atomic_write_u64(&shared_state->failover.leaving, 0);
@@ -407,6 +409,19 @@ write_position(char *report, int offset, uint64 value)
 	memcpy(report + offset, &value, sizeof(value));
 }
 
+/*
+ * The sender would count reports for the incarnation that has connected.  That one may
+ * have voted in a later term, which its successor has forgotten.  To be asked after the
+ * allegiance was read.
+ */
+static bool
+is_reincarnated(const RaftAllegiance *allegiance)
+{
+	pg_read_barrier();
+	return allegiance->term != 0 &&
+		pg_atomic_read_u64(&shared_state->failover.incarnation) != own_incarnation;
+}
+
 static bool
 obeys_sender(void)
 {
@@ -456,6 +471,7 @@ static int
 receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
 {
 	FailoverState *failover = &shared_state->failover;
+	RaftAllegiance allegiance;
 	int			length;
 	XLogRecPtr	begin;
 	bool		is_first;
@@ -470,6 +486,9 @@ receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
 		wal_receiver_status_interval = DEFAULT_STATUS_INTERVAL_S;
 	if (pg_atomic_read_u64(&failover->leaving) == STREAM_ID(MyProcPid, stream.sender))
 		return leave_sender(psprintf("node %d is no longer the leader", stream.sender));
+	allegiance = failover_state_allegiance(failover);
+	if (is_reincarnated(&allegiance))
+		return leave_sender("this node has lost its state, and connects again");
 	length = receive_or_leave(buffer, wait_fd);
 	if (length < WAL_HEADER_SIZE || (*buffer)[0] != WAL_TYPE)
 		return length;
@@ -507,7 +526,7 @@ confirmed_lsn(uint64 flushed)
 		is_joined = true;
 	}
 	allegiance = failover_state_allegiance(&shared_state->failover);
-	confirmed.lsn = raft_reported_lsn(&allegiance, &stream, flushed);
+	confirmed.lsn = is_reincarnated(&allegiance) ? 0 : raft_reported_lsn(&allegiance, &stream, flushed);
 	if (confirmed.lsn > stream_begin)
 	{
 		progress_raise_confirmed(&confirmed);

@@ -47,6 +47,7 @@ find_source(StreamSource *source)
 		members_role(config_node_id) == RAFT_NODE_NONE)
 		return false;
 	source->term = published.raft.leader_term;
+	source->incarnation = published.raft.incarnation;
 	(void) shared_state_read_addresses(&addresses_changes, &addresses);
 	source->port = published.peers[source->node_id].advertised_port;
 	address = &addresses.nodes[source->node_id];

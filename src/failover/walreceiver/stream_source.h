@@ -16,6 +16,7 @@ typedef struct StreamSource
 {
 	int32		node_id;
 	uint64		term;			/* in which it leads */
+	uint64		incarnation;	/* as which this node connects */
 	int			port;
 	char		host[NI_MAXHOST];	/* an address */
 } StreamSource;
