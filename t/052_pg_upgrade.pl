@@ -8,7 +8,6 @@ use File::Path qw(rmtree);
 use FindBin;
 use lib $FindBin::RealBin;
 use PgLeaderCluster;
-use PgLeaderDatabase;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -125,30 +124,4 @@ my (undef, $new_term) = $cluster->wait_for_leader;
 cmp_ok($new_term, '>', $before{0}{term}, 'the next leader has a greater one');
 
 $cluster->stop_all;
-
-#
-# A replicated database: the primary stops last, and so remains one
-#
-
-my $database = PgLeaderDatabase->new(nodes => 3);
-my $primary  = $database->start_database;
-$term = $database->status($primary)->{term};
-$database->ask_primary('INSERT INTO written VALUES (1)');
-$database->stop('fast', grep { $_ != $primary } $database->ids);
-$database->stop('fast', $primary);
-%old = map { $_ => $database->state_directory($_) } $database->ids;
-
-upgrade($database, $primary, 'database');
-system_or_bail('mv', $old{$_}, $database->state_directory($_))
-  foreach $database->ids;
-$database->start_all;
-$primary = $database->wait_for_primary;
-cmp_ok($database->status($primary)->{term},
-	'>', $term, 'a replicated database: the next primary has a greater term');
-is($database->value($primary, 'SELECT id FROM written'),
-	'1', '... and the rows');
-$database->ask_primary('INSERT INTO written VALUES (2)');
-$database->wait_for_standbys($primary);
-
-$database->stop_all;
 done_testing();

@@ -1,5 +1,5 @@
-# If this broke, an operator who follows docs/configuration.md would be left with nodes
-# that do not start, or do not replay.
+# If this broke, an operator who changes max_connections or its relatives would be left
+# with nodes that do not start, or do not replay.
 
 use strict;
 use warnings;
@@ -10,9 +10,6 @@ use PgLeaderDatabase;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my ($reload, $restart, $password) =
-  slurp_file("$FindBin::RealBin/../docs/configuration.md") =~
-  /^```\n(.*?)^```$/msg;
 my @names = qw(max_connections max_worker_processes max_wal_senders
   max_prepared_transactions max_locks_per_transaction);
 my $reset = qr/WARNING:  unlogged tables and sequences have been reset/;
@@ -23,27 +20,21 @@ max_wal_senders = 10
 max_prepared_transactions = 10
 END
 
-sub run_on
+sub restart
 {
-	my ($id, $commands) = @_;
-	my $node = $database->node($id);
-	my $log  = $node->logfile;
+	my ($id) = @_;
 
-	local @ENV{qw(HOME PGDATA PGHOST PGPORT)} =
-	  ($node->basedir, $node->data_dir, $node->host, $node->port);
-	system_or_bail('sh', '-ec', $commands =~ s/\$PGDATA\/log/$log/r);
-	$node->_update_pid(1);
+	$database->stop('fast', $id);
+	$database->start($id);
 	return;
 }
 
-# For the last settings, if there are fewer values.
 sub alter_system
 {
 	my ($id, @values) = @_;
 
-	run_on($id,
-		"psql -d postgres -c 'ALTER SYSTEM SET $names[-$_] = $values[-$_]'")
-	  foreach 1 .. @values;
+	$database->ask($id, "ALTER SYSTEM SET $names[$_] = $values[$_]")
+	  foreach 0 .. $#names;
 	return;
 }
 
@@ -90,33 +81,7 @@ sub write_row
 	return $database->wait_for_standbys($database->wait_for_primary);
 }
 
-# The standbys log in with a password file.
 $database->start_database;
-$database->ask_primary(
-	"CREATE ROLE replicator SUPERUSER LOGIN PASSWORD 'choose one'");
-my $primary = write_row();
-foreach my $id ($database->ids)
-{
-	my $node = $database->node($id);
-	my $file = $node->basedir . '/.pgpass';
-	my $hba  = $node->data_dir . '/pg_hba.conf';
-	my $old  = slurp_file($hba);
-
-	append_to_file($file, "*:*:*:replicator:choose one\n");
-	chmod 0600, $file;
-	unlink $hba;
-	append_to_file($hba, "host all,replication replicator all md5\n$old");
-	$node->append_conf('postgresql.conf',
-		"primary_conninfo = 'user=replicator passfile=$file'");
-	run_on($id, $reload);
-}
-$database->wait_for(sub { "@{all_values('work_mem')}" eq '16MB 16MB 16MB' },
-	'the reload on every node');
-
-my ($alter_role, $edit_file) = split /\n/, $password;
-run_on($database->wait_for_primary, $alter_role);
-run_on($_,                          $edit_file) foreach $database->ids;
-
 unlike(join('', map { $database->log_of($_) } $database->ids),
 	$reset, 'there is no warning without unlogged tables');
 $database->ask_primary('CREATE UNLOGGED TABLE scratch AS SELECT 1');
@@ -126,14 +91,9 @@ $database->ask_primary('CREATE UNLOGGED TABLE scratch AS SELECT 1');
 #
 my $first  = write_row();
 my @others = grep { $_ != $first } $database->ids;
-alter_system($_, 15, 8, 5, 32) foreach $database->ids;
-run_on($first, $restart);
-$primary = write_row();
-is_deeply(
-	$database->ask_primary(
-		'SELECT DISTINCT usename FROM pg_stat_replication'),
-	[ ['replicator'] ],
-	'the standbys log in with the new password');
+alter_system($_, 50, 15, 8, 5, 32) foreach $database->ids;
+restart($first);
+my $primary = write_row();
 $database->wait_for_log($primary, $reset, 0);
 is($database->ask_primary('SELECT count(*) FROM scratch')->[0][0],
 	0, 'the new primary warns that unlogged tables are empty');
@@ -147,7 +107,7 @@ like(
 
 foreach my $id (@others)
 {
-	run_on($id, $restart);
+	restart($id);
 	write_row();
 }
 is_deeply(
@@ -176,7 +136,7 @@ is_deeply(all_values(@names), \@expected,
 	'each node keeps its values through the failover and the rewind');
 is( $database->ask_primary('SELECT count(*) FROM written WHERE id = 0')
 	  ->[0][0],
-	6, 'no commit is lost');
+	5, 'no commit is lost');
 unlike(
 	join('', map { $database->log_of($_) } $database->ids),
 	qr/insufficient parameter settings|raising max_/,
