@@ -26,6 +26,7 @@
 #include "replication/logicallauncher.h"
 #include "settings.h"
 #include "shared/shared_state.h"
+#include "state/state_preload.h"
 #include "utils/builtins.h"
 
 /* The version of the sources, as in pg_leader.control. */
@@ -87,6 +88,7 @@ _PG_init(void)
 
 	warn_of_missing_slots();
 	shared_state_install_hooks();
+	state_preload_install_hook();
 	settings_check_later();
 	if (config_failover)
 	{

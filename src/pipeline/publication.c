@@ -17,11 +17,10 @@
 #include "utils/timestamp.h"
 
 void
-publication_begin(Publication *publication, const RaftNode *node,
-				  int node_count)
+publication_begin(Publication *publication, const RaftNode *node)
 {
 	publication->node = node;
-	publication->node_count = node_count;
+	publication->node_count = shared_state->published.raft.node_count;
 	publication->earlier_counters = shared_state->published.counters;
 	publication->next.committed = shared_state->published.committed;
 }
@@ -49,7 +48,14 @@ is_change(const RaftView *old, const RaftView *new)
 		old->promote_to != new->promote_to ||
 		old->must_stop != new->must_stop ||
 		old->hand_over_to != new->hand_over_to ||
-		old->data.state != new->data.state;
+		old->data.state != new->data.state ||
+		old->cluster_id != new->cluster_id ||
+		roster_compare_stamps(&old->stamp, &new->stamp) != 0 ||
+		old->incarnation != new->incarnation ||
+		old->node_role != new->node_role ||
+		old->is_paused != new->is_paused ||
+		old->change != new->change ||
+		old->outcome != new->outcome;
 }
 
 /* Does it differ in anything but times that move with every heartbeat? */
@@ -100,11 +106,13 @@ publication_publish(Publication *publication, const RaftView *view, bool force)
 	next->raft = *view;
 	count_up(publication, &next->counters);
 	next->published_ns = now_ns;
+	publication->node_count = Max(publication->node_count, view->node_count);
 	for (id = 0; id < publication->node_count; id++)
 	{
 		uint64		session = next->peers[id].session;
 
-		(void) raft_peer_view(publication->node, id, &next->peers[id]);
+		if (!raft_peer_view(publication->node, id, &next->peers[id]))
+			memset(&next->peers[id], 0, sizeof(next->peers[id]));
 		if (next->peers[id].session != session)
 			next->session_starts[id] = GetCurrentTimestamp();
 	}

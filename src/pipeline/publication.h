@@ -16,7 +16,8 @@
 typedef struct Publication
 {
 	const RaftNode *node;
-	int			node_count;
+	int			node_count;		/* the greatest that was published, so that no
+								 * entry of a former cluster stays */
 	RaftCounters earlier_counters;	/* of this process's predecessors */
 	bool		is_postponed;	/* the lock was busy: publish again soon */
 	PublishedState next;		/* as published last (published_ns 0: nothing
@@ -29,8 +30,7 @@ typedef struct Publication
  * Start of the ticker, once it is the only one.  Reads what the last one has
  * published.  "node" need not be initialised yet.
  */
-extern void publication_begin(Publication *publication, const RaftNode *node,
-							  int node_count);
+extern void publication_begin(Publication *publication, const RaftNode *node);
 
 /*
  * Publish the view if something in it is new, or if it is half a heartbeat

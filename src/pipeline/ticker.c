@@ -73,7 +73,6 @@ typedef struct Ticker
 {
 	RaftNode   *node;
 	Drive		drive;
-	int			node_count;
 	Queue	   *inbox;
 	Queue	   *outbox;
 	Queue	   *lists;
@@ -236,7 +235,7 @@ read_data(void *context, RaftData *data)
 	position_read(data);
 }
 
-/* Without failover the core does not ask for data. */
+/* Without failover, and on a witness, the core does not ask for data. */
 static const DriveCalls drive_calls[] = {
 	{.take = take_message,.feed = begin_input,.answered = end_input},
 	{.take = take_message,.feed = begin_input,.answered = end_input,
@@ -281,6 +280,10 @@ publish(RaftEvent *events)
 {
 	const ControlCall *call = requests_current();
 	int			count = 0;
+
+	/* The sender and the sessions that are woken look up addresses in it. */
+	if (member_book_publish(ticker.node))
+		worker_wake(WORKER_LAUNCHER);
 
 	/* Before it is published, so that a session that waits for that finds it. */
 	while (count < EVENTS_PER_ENTRY &&
@@ -471,6 +474,7 @@ open_state(void)
 static void
 start_node(uint64 session)
 {
+	static MemberList list;
 	RaftConfig	config = {0};
 	RaftDurable durable = {0};
 	RaftView	view;
@@ -486,13 +490,15 @@ start_node(uint64 session)
 	 * shared state does not change while it is read.
 	 */
 	choose_first_timings(&config.timings);
-	status = state_recovery_load(ticker.node_count, &durable, note, sizeof(note));
+	status = state_recovery_load(&durable, &list, note, sizeof(note));
 	if (status != STATE_VALID && status != STATE_BORN)
 		strlcpy(ticker.publication.next.state_note, note, SHARED_NOTE_SIZE);
 
-	if (!roster_is_stored(&durable.roster))
-		durable.roster.cluster_id = config_fingerprint;
-	is_confirmed = status == STATE_VALID;
+	member_book_begin(&list);
+	worker_wake(WORKER_LAUNCHER);
+
+	/* A node that knows no cluster has nothing to write. */
+	is_confirmed = status == STATE_VALID || list.roster.count == 0;
 	if (config_failover && database_is_replaced(&durable))
 	{
 		durable.data_mark.is_set = true;
@@ -503,12 +509,13 @@ start_node(uint64 session)
 				 errdetail("The node cannot be promoted before it has caught up with its leader.")));
 	}
 
-	publication_begin(&ticker.publication, ticker.node, ticker.node_count);
+	publication_begin(&ticker.publication, ticker.node);
 	config.node_id = config_node_id;
-	config.node_count = ticker.node_count;
+	config.node_count = config_peers.count;
 	config.session = session;
 	config.advertised_port = (uint16_t) PostPortNumber;
-	config.failover = config_failover;
+	config.failover = config_failover || config_witness;
+	config.is_witness = config_witness;
 	config.promotion_timeout_ns = promotion_timeout_ns();
 	if (config_failover)
 	{
@@ -528,9 +535,8 @@ start_node(uint64 session)
 						state_process_path())));
 	raft_view(ticker.node, &view);
 	history_begin(&ticker.history, &shared_state->history, &view);
-	contact_begin(&ticker.contact, config_node_id, ticker.node_count, now_ns);
-	server_log_begin(&ticker.lines, ticker.node, config_node_id,
-					 ticker.node_count, now_ns);
+	contact_begin(&ticker.contact, config_node_id, now_ns);
+	server_log_begin(&ticker.lines, ticker.node, config_node_id, now_ns);
 	carry_out();
 }
 
@@ -651,7 +657,6 @@ pg_leader_ticker_main(Datum main_arg)
 	ticker.inbox = queue_attach_reader(segment, QUEUE_INBOX);
 	ticker.lists = queue_attach_reader(segment, QUEUE_LISTS);
 	ticker.outbox = queue_attach_writer(segment, QUEUE_OUTBOX);
-	ticker.node_count = config_peers.count;
 	ticker.turn_context = AllocSetContextCreate(TopMemoryContext,
 												"pg_leader ticker's turn",
 												ALLOCSET_DEFAULT_SIZES);
@@ -679,7 +684,7 @@ pg_leader_ticker_main(Datum main_arg)
 		}
 
 		take_member_lists();
-		drive_turn(&ticker.drive, MESSAGES_PER_TURN(ticker.node_count), true);
+		drive_turn(&ticker.drive, MESSAGES_PER_TURN(ticker.drive.view.node_count), true);
 		carry_out();
 		more = drive_has_more(&ticker.drive);
 		if (config_failover)

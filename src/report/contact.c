@@ -16,19 +16,18 @@
 #define LOOK_INTERVAL_NS	(CLOCK_NS_PER_S / 2)
 
 void
-contact_begin(Contact *contact, int32 node_id, int32 node_count,
-			  uint64 now_ns)
+contact_begin(Contact *contact, int32 node_id, uint64 now_ns)
 {
 	memset(contact, 0, sizeof(*contact));
 	contact->node_id = node_id;
-	contact->node_count = node_count;
-	contact->start_ns = now_ns;
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+		contact->peers[id].start_ns = now_ns;
 }
 
 void
 contact_heard(Contact *contact, int32 peer_id)
 {
-	if (peer_id >= 0 && peer_id < contact->node_count &&
+	if (peer_id >= 0 && peer_id < RAFT_MAX_NODES &&
 		contact->peers[peer_id].is_lost)
 		contact->next_look_ns = 0;
 }
@@ -61,18 +60,18 @@ tell_loss(ContactPeer *peer, ContactChange *change, uint64 now_ns)
 /* Has anything changed about this peer? */
 static bool
 look_at_peer(ContactPeer *peer, const RaftView *view,
-			 const RaftPeerView *seen, uint64 start_ns, uint64 now_ns,
+			 const RaftPeerView *seen, uint64 now_ns,
 			 ContactChange *change)
 {
 	uint64		last_ns = seen->last_heard_ns;
 	bool		is_reachable = diagnosis_reachable(view, seen, now_ns);
 
 	/* One that was never heard is not lost before it could have been. */
-	if (last_ns == 0)
+	if (last_ns < peer->start_ns)
 	{
 		RaftPeerView since_start = *seen;
 
-		since_start.last_heard_ns = last_ns = start_ns;
+		since_start.last_heard_ns = last_ns = peer->start_ns;
 		is_reachable = !peer->is_lost &&
 			diagnosis_reachable(view, &since_start, now_ns);
 	}
@@ -113,20 +112,31 @@ bool
 contact_next_change(Contact *contact, const RaftNode *node, uint64 now_ns,
 					ContactChange *change)
 {
+	const RaftRoster *roster = raft_roster(node);
 	RaftView	view;
 
 	if (contact->next_peer == 0 && now_ns < contact->next_look_ns)
 		return false;
 	raft_view(node, &view);
-	while (contact->next_peer < contact->node_count)
+	while (contact->next_peer < RAFT_MAX_NODES)
 	{
+		ContactPeer *peer = &contact->peers[contact->next_peer];
 		RaftPeerView seen;
 
 		change->peer_id = contact->next_peer++;
+
+		/* A removed node calls nobody, and nobody calls it. */
+		if (roster_role(roster, change->peer_id) == RAFT_NODE_NONE ||
+			roster_role(roster, contact->node_id) == RAFT_NODE_NONE)
+		{
+			memset(peer, 0, sizeof(*peer));
+			continue;
+		}
+		if (peer->start_ns == 0)
+			peer->start_ns = now_ns;
 		if (change->peer_id != contact->node_id &&
 			raft_peer_view(node, change->peer_id, &seen) &&
-			look_at_peer(&contact->peers[change->peer_id], &view, &seen,
-						 contact->start_ns, now_ns, change))
+			look_at_peer(peer, &view, &seen, now_ns, change))
 			return true;
 	}
 	contact->next_peer = 0;

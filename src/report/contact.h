@@ -46,6 +46,7 @@ typedef struct ContactChange
 /* What is known of one peer. */
 typedef struct ContactPeer
 {
+	uint64		start_ns;		/* since when it is a peer; 0: it is none */
 	bool		is_lost;
 	bool		is_told;		/* the log has told of that */
 	bool		was_heard;		/* ever */
@@ -60,16 +61,13 @@ typedef struct ContactPeer
 typedef struct Contact
 {
 	int32		node_id;
-	int32		node_count;
-	uint64		start_ns;
 	uint64		next_look_ns;
 	int32		next_peer;		/* a look that is under way goes on here */
 	ContactPeer peers[RAFT_MAX_NODES];
 } Contact;
 
 /* Start of the ticker. */
-extern void contact_begin(Contact *contact, int32 node_id, int32 node_count,
-						  uint64 now_ns);
+extern void contact_begin(Contact *contact, int32 node_id, uint64 now_ns);
 
 /* A message of that peer has come in. */
 extern void contact_heard(Contact *contact, int32 peer_id);

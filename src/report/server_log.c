@@ -34,15 +34,13 @@ schedule_note(ServerLog *lines, const RaftView *view, uint64 now_ns)
 }
 
 void
-server_log_begin(ServerLog *lines, const RaftNode *node, int node_id,
-				 int node_count, uint64 now_ns)
+server_log_begin(ServerLog *lines, const RaftNode *node, int node_id, uint64 now_ns)
 {
 	RaftView	view;
 
 	raft_view(node, &view);
 	memset(lines, 0, sizeof(ServerLog));
 	lines->node_id = node_id;
-	lines->node_count = node_count;
 	lines->start_ns = now_ns;
 	lines->leaderless_since_ns = now_ns;
 	if (view.standing != RAFT_MEMBER)
@@ -112,13 +110,17 @@ server_log_call(const ServerLog *lines, const ControlCall *call)
 }
 
 int
-server_log_recovery_hint(const char *first, int node_id, int node_count)
+server_log_recovery_hint(const char *first, int node_id, const RaftRoster *roster)
 {
+	int			node_count = roster->count;
 	StringInfoData others;
 	int			ids[RAFT_MAX_NODES];
 	int			count = 0;
 	int			id;
 
+	if (roster_is_stored(roster))
+		return errhint("%sThe leader takes the node back automatically, first as a replica.  If no leader can be elected without its vote, call pg_leader_init() with force on the node that has the newest data.",
+					   first);
 	if (node_count == 1)
 		return errhint("%sFind out how the state was lost.  If the lost state does not matter, call pg_leader_forget_state().",
 					   first);
@@ -169,11 +171,12 @@ detail_of_lost_quorum(const ServerLog *lines, const RaftNode *node,
 		event->reason != RAFT_REASON_NO_LEASE)
 		return 0;
 	initStringInfo(&heard);
-	for (int id = 0; id < lines->node_count; id++)
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
 	{
 		RaftPeerView peer;
 
-		if (id == lines->node_id || !raft_peer_view(node, id, &peer))
+		if (id == lines->node_id || roster_role(raft_roster(node), id) == RAFT_NODE_NONE ||
+			!raft_peer_view(node, id, &peer))
 			continue;
 		diagnosis_separate(&heard, 0);
 		if (peer.last_heard_ns == 0)
@@ -322,11 +325,13 @@ log_membership(const ServerLog *lines, const RaftEvent *event)
 }
 
 static void
-log_standing(ServerLog *lines, const RaftEvent *event)
+log_standing(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 {
 	if (event->standing == RAFT_MEMBER)
 	{
-		log_membership(lines, event);
+		/* With a stored roster, membership_log.c tells what has happened. */
+		if (!roster_is_stored(raft_roster(node)))
+			log_membership(lines, event);
 		lines->amnesiac = lines->forget_requested = false;
 		lines->outside_since_ns = 0;
 		lines->next_note_ns = event->at_ns + LEADERLESS_NOTE_NS;
@@ -351,8 +356,7 @@ log_standing(ServerLog *lines, const RaftEvent *event)
 					(errmsg("state of node %d is lost: %s", lines->node_id,
 							raft_amnesia_name(event->amnesia)),
 					 errdetail("The node neither votes nor leads, because it does not know its former votes and promises.  This also happens after a node has run with another pg_leader.cluster or pg_leader.cluster_name."),
-					 server_log_recovery_hint("", lines->node_id,
-											  lines->node_count)));
+					 server_log_recovery_hint("", lines->node_id, raft_roster(node))));
 	}
 }
 
@@ -396,7 +400,7 @@ server_log_event(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 									 lines->node_id, event->term)));
 			break;
 		case RAFT_EVENT_STANDING:
-			log_standing(lines, event);
+			log_standing(lines, node, event);
 			break;
 		case RAFT_EVENT_SILENCE_ENDED:
 			if (event->standing == RAFT_MEMBER)
@@ -463,12 +467,16 @@ server_log_note(ServerLog *lines, const RaftNode *node, uint64 now_ns)
 	if (view.standing != RAFT_AMNESIAC && view.leader_id != RAFT_NO_NODE)
 		return;
 
-	peers = palloc0(sizeof(RaftPeerView) * lines->node_count);
-	for (id = 0; id < lines->node_count; id++)
+	/* It was said once that the node is outside any cluster. */
+	if (roster_role(raft_roster(node), lines->node_id) == RAFT_NODE_NONE)
+		return;
+
+	peers = palloc0(sizeof(RaftPeerView) * view.node_count);
+	for (id = 0; id < view.node_count; id++)
 		(void) raft_peer_view(node, id, &peers[id]);
 
 	initStringInfo(&missing);
-	(void) diagnosis_self(&missing, &view, peers, lines->node_count, now_ns);
+	(void) diagnosis_self(&missing, &view, peers, view.node_count, now_ns);
 
 	if (view.standing == RAFT_AMNESIAC)
 	{
@@ -482,7 +490,7 @@ server_log_note(ServerLog *lines, const RaftNode *node, uint64 now_ns)
 
 	if (view.standing == RAFT_MEMBER)
 		diagnosis_votes(&missing, &view, peers, lines->node_id,
-						lines->node_count, now_ns);
+						view.node_count, now_ns);
 
 	ereport(LOG,
 			(errmsg("no leader for %s: %s",

@@ -20,7 +20,6 @@
 typedef struct ServerLog
 {
 	int			node_id;
-	int			node_count;
 	uint64		start_ns;
 	uint64		leaderless_since_ns;	/* 0: a leader is known */
 	uint64		led_since_ns;	/* 0: this node does not lead */
@@ -41,7 +40,7 @@ typedef struct ServerLog
 
 /* Start of the ticker, right after raft_init(). */
 extern void server_log_begin(ServerLog *lines, const RaftNode *node,
-							 int node_id, int node_count, uint64 now_ns);
+							 int node_id, uint64 now_ns);
 
 /*
  * A message that is about to be fed to the core: what it says of its sender's
@@ -72,7 +71,7 @@ extern void server_log_forget_requested(ServerLog *lines);
  * each, or nothing.
  */
 extern int	server_log_recovery_hint(const char *first, int node_id,
-									 int node_count);
+									 const RaftRoster *roster);
 
 /*
  * Say what is missing, if something is and it is time to.  Allocates in the

@@ -44,7 +44,13 @@ members_publish(const MemberList *list)
 {
 	SharedMembers *shared = &shared_state->members;
 
+	/* After a crash, the count goes on from the postmaster's copy. */
+	if (pg_atomic_read_u64(&shared->changes.value) == 0)
+		pg_atomic_write_u64(&shared->changes.value, copy_changes);
 	change_begin(&shared->changes);
 	shared->list = *list;
 	change_end(&shared->changes);
+
+	/* The postmaster's children inherit this, so their copy is never empty. */
+	(void) members_current();
 }

@@ -6,7 +6,8 @@
  * It is the node's stored membership, or else what pg_leader.cluster stands for.  Node IDs
  * may have gaps, and there may be no nodes at all: see raft/roster.h.
  *
- * The ticker is the only writer.  Readers take no lock, so the postmaster may be one.
+ * The postmaster writes it when it creates shared memory, then only the ticker does.
+ * Readers take no lock, so the postmaster may be one.
  *
  *-------------------------------------------------------------------------
  */

@@ -3,7 +3,7 @@
  * state_file.c
  *		Keeps the node's durable state on disk: opens, locks, reads, writes.
  *
- * Runs in the ticker's child only (state_process.h), which has no shared memory: every
+ * But for state_file_peek(), this runs in the ticker's child (state_process.h): every
  * call may wait for the disk.  Plain system calls, for the server's own
  * routines obey fsync and data_sync_retry, which have no say here: a vote that
  * was given must be remembered.
@@ -17,9 +17,12 @@
  *	   that was read, too: it may be known to the page cache alone, left there
  *	   by a former ticker whose fdatasync() failed or was never reached.
  *	   state_file_load() therefore writes it again before it vouches for it.
- *	3. Both slots of a file name the same node, cluster and file.  Whatever
- *	   changes one of these makes a new file, which takes the old one's place
- *	   in one rename().
+ *	3. Both slots of a file name the same node and file, and without a stored
+ *	   roster the same cluster.  Whatever changes one of these makes a new file,
+ *	   which takes the old one's place in one rename().
+ *	4. A member list is durable before a record names it, and is overwritten only
+ *	   when the disk has the confirmed record, which names the other list, in both
+ *	   slots.
  *
  * A copy of the file must not vote: it would bring a vote into the cluster a
  * second time.  The record therefore holds the inode number and the birth
@@ -49,11 +52,11 @@
 
 #include "common/file_perm.h"
 #include "file_identity.h"
+#include "state/member_file.h"
 #include "state/state_file.h"
-#include "state/state_record.h"
+#include "state/state_io.h"
 #include "storage/fd.h"
 #include "utils/memutils.h"
-#include "utils/wait_event.h"
 
 /* Names within the state directory. */
 #define STATE_TEMPORARY_NAME	"state.new"
@@ -78,7 +81,7 @@ struct StateFile
 	bool		replace;		/* the next record goes to a new file: there
 								 * is none, or it is not to be relied on */
 
-	/* Set by state_file_load(); go into every record. */
+	/* Set by state_file_load(); the last two are the setting's. */
 	int32		node_id;
 	int32		node_count;
 	uint64		fingerprint;
@@ -89,18 +92,9 @@ struct StateFile
 	uint64		newest_generation;
 	uint8		newest[STATE_RECORD_SIZE];	/* its bytes */
 	bool		mirror_pending; /* the other slot holds something else */
+	StateListPlace place;		/* of the list that it names */
+	MemberList	list;			/* that list, if it is a stored one */
 };
-
-static void
-close_fd(int *fd)
-{
-	int			save_errno = errno;
-
-	if (*fd >= 0)
-		(void) close(*fd);
-	*fd = -1;
-	errno = save_errno;
-}
 
 /* Give back what state_file_open() took; keeps errno. */
 static void
@@ -237,45 +231,6 @@ state_file_open(const char *directory)
 	return file;
 }
 
-/* Write all of it, or return false with errno. */
-static bool
-write_bytes(int fd, const uint8 *bytes, size_t length, off_t offset)
-{
-	while (length > 0)
-	{
-		ssize_t		written;
-
-		pgstat_report_wait_start(PG_WAIT_EXTENSION);
-		written = pwrite(fd, bytes, length, offset);
-		pgstat_report_wait_end();
-		if (written < 0 && errno == EINTR)
-			continue;
-		if (written == 0)
-			errno = ENOSPC;		/* nothing else stops a write short */
-		if (written <= 0)
-			return false;
-		bytes += written;
-		length -= (size_t) written;
-		offset += written;
-	}
-	return true;
-}
-
-/* fdatasync() or fsync(), whatever the server's settings say. */
-static bool
-sync_fd(int fd, int (*sync_function) (int fd))
-{
-	int			result;
-
-	do
-	{
-		pgstat_report_wait_start(PG_WAIT_EXTENSION);
-		result = sync_function(fd);
-		pgstat_report_wait_end();
-	} while (result != 0 && errno == EINTR);
-	return result == 0;
-}
-
 /*
  * Make names durable: the file's in the directory, and the directory's in the
  * one above, for it may be new as well.
@@ -286,9 +241,7 @@ sync_directories(StateFile *file)
 	int			parent_fd;
 	bool		synced;
 
-	/* As in the server, a file system that cannot sync directories will do. */
-	if (!sync_fd(file->directory_fd, fsync) && errno != EBADF &&
-		errno != EINVAL)
+	if (!sync_directory(file->directory_fd))
 		return false;
 
 	parent_fd = openat(file->directory_fd, "..",
@@ -298,7 +251,7 @@ sync_directories(StateFile *file)
 		/* One that may not be read is not of this server's making. */
 		return errno == EACCES;
 	}
-	synced = sync_fd(parent_fd, fsync) || errno == EBADF || errno == EINVAL;
+	synced = sync_directory(parent_fd);
 	close_fd(&parent_fd);
 	return synced;
 }
@@ -333,27 +286,17 @@ open_existing(StateFile *file)
 				 errmsg("could not open state file \"%s\": %m", file->path)));
 }
 
-/* Read up to STATE_FILE_SIZE bytes; returns how many there are. */
-static size_t
-read_image(StateFile *file, uint8 *image)
+/* Returns the file's length, up to STATE_FILE_SIZE, or -1 with errno. */
+static ssize_t
+read_slots(const StateFile *file, uint8 *image, StateSlot *slots)
 {
-	size_t		length = 0;
+	ssize_t		length = read_bytes(file->fd, image, STATE_FILE_SIZE);
 
-	while (length < STATE_FILE_SIZE)
+	for (int i = 0; i < STATE_SLOT_COUNT; i++)
 	{
-		ssize_t		got = pread(file->fd, image + length,
-								STATE_FILE_SIZE - length, (off_t) length);
+		ssize_t		offset = (ssize_t) i * STATE_SLOT_SPACING;
 
-		if (got < 0 && errno == EINTR)
-			continue;
-		if (got < 0)
-			ereport(ERROR,
-					(errcode_for_file_access(),
-					 errmsg("could not read state file \"%s\": %m",
-							file->path)));
-		if (got == 0)
-			break;
-		length += (size_t) got;
+		state_record_decode(image + offset, Max(length - offset, 0), &slots[i]);
 	}
 	return length;
 }
@@ -392,7 +335,8 @@ keep_peer_generations(const StateFile *file, const StateRecord *record,
 {
 	int			id;
 
-	if (record->node_id != file->node_id ||
+	if (roster_is_stored(&record->durable.roster) ||
+		record->node_id != file->node_id ||
 		record->node_count != file->node_count ||
 		record->fingerprint != file->fingerprint)
 		return;
@@ -502,6 +446,16 @@ judge(const StateFile *file, const StateSlot *slots, size_t length,
 		return STATE_COPIED;
 	}
 
+	/* A stored roster wins over the setting. */
+	if (roster_is_stored(&record->durable.roster))
+		return STATE_VALID;
+	if (file->node_count == 0)
+	{
+		snprintf(note, note_size,
+				 "State file \"%s\" was written with a pg_leader.cluster of %d nodes, and holds no membership.",
+				 file->path, record->node_count);
+		return STATE_FOREIGN;
+	}
 	if (record->node_count != file->node_count)
 	{
 		snprintf(note, note_size,
@@ -523,6 +477,31 @@ judge(const StateFile *file, const StateSlot *slots, size_t length,
 	return STATE_VALID;
 }
 
+/* Without its list, a record is of no use. */
+static StateFileStatus
+load_list(StateFile *file, StateRecord *record, char *note, size_t note_size)
+{
+	const char *name = member_file_name(record->list.number);
+	MemberFileStatus status = member_file_read(file->directory_fd, record, &file->list);
+
+	if (status == MEMBER_FILE_UNREADABLE)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not read file \"%s/%s\": %m", file->directory, name)));
+	if (status != MEMBER_FILE_OK)
+	{
+		snprintf(note, note_size, status == MEMBER_FILE_MISSING ?
+				 "Membership file \"%s/%s\" does not exist." :
+				 "Membership file \"%s/%s\" is damaged, or does not match the state file.",
+				 file->directory, name);
+		memset(&file->list, 0, sizeof(file->list));
+		return STATE_DAMAGED;
+	}
+	file->place = record->list;
+	record->durable.roster = file->list.roster;
+	return STATE_VALID;
+}
+
 StateFileStatus
 state_file_load(StateFile *file, int node_id, int node_count,
 				uint64 fingerprint, bool declared_new, RaftDurable *durable,
@@ -530,8 +509,9 @@ state_file_load(StateFile *file, int node_id, int node_count,
 {
 	uint8		image[STATE_FILE_SIZE];
 	StateSlot	slots[STATE_SLOT_COUNT];
+	StateRecord *newest;
 	StateFileStatus status;
-	size_t		length;
+	ssize_t		length;
 	int			i;
 
 	memset(slots, 0, sizeof(slots));
@@ -545,6 +525,8 @@ state_file_load(StateFile *file, int node_id, int node_count,
 	file->node_id = node_id;
 	file->node_count = node_count;
 	file->fingerprint = fingerprint;
+	memset(&file->list, 0, sizeof(file->list));
+	memset(&file->place, 0, sizeof(file->place));
 
 	/* What a crash left of a file that was never put in place. */
 	if (unlinkat(file->directory_fd, STATE_TEMPORARY_NAME, 0) != 0 &&
@@ -557,9 +539,12 @@ state_file_load(StateFile *file, int node_id, int node_count,
 	open_existing(file);
 	if (file->fd < 0)
 	{
-		if (!declared_new)
+		bool		had_list = member_file_any_exists(file->directory_fd);
+
+		if (!declared_new || node_count == 0 || had_list)
 		{
-			snprintf(note, note_size,
+			snprintf(note, note_size, node_count == 0 || had_list ?
+					 "State file \"%s\" does not exist." :
 					 "State file \"%s\" does not exist, and pg_leader.initial_state is not \"new\".",
 					 file->path);
 			make_amnesiac(file, slots, durable);
@@ -576,23 +561,23 @@ state_file_load(StateFile *file, int node_id, int node_count,
 		ereport(ERROR,
 				(errcode_for_file_access(),
 				 errmsg("could not stat state file \"%s\": %m", file->path)));
-	length = read_image(file, image);
-	for (i = 0; i < STATE_SLOT_COUNT; i++)
-	{
-		size_t		offset = (size_t) i * STATE_SLOT_SPACING;
-
-		if (offset < length)
-			state_record_decode(image + offset, length - offset, &slots[i]);
-	}
+	length = read_slots(file, image, slots);
+	if (length < 0)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not read state file \"%s\": %m", file->path)));
 
 	status = judge(file, slots, length, &file->newest_slot, note, note_size);
+	newest = &slots[file->newest_slot].record;
+	if (status == STATE_VALID && roster_is_stored(&newest->durable.roster))
+		status = load_list(file, newest, note, note_size);
 
 	/*
 	 * An added node has got this file with its base backup.  It holds no vote
 	 * of this node, and none in a cluster of this size.
 	 */
-	if (status == STATE_FOREIGN && declared_new &&
-		slots[file->newest_slot].record.node_count <= node_id)
+	if (status == STATE_FOREIGN && declared_new && node_count > 0 &&
+		!roster_is_stored(&newest->durable.roster) && newest->node_count <= node_id)
 	{
 		make_new(durable);
 		return STATE_BORN;
@@ -600,7 +585,7 @@ state_file_load(StateFile *file, int node_id, int node_count,
 	switch (status)
 	{
 		case STATE_VALID:
-			*durable = slots[file->newest_slot].record.durable;
+			*durable = newest->durable;
 			memcpy(file->newest,
 				   image + file->newest_slot * STATE_SLOT_SPACING,
 				   STATE_RECORD_SIZE);
@@ -617,7 +602,7 @@ state_file_load(StateFile *file, int node_id, int node_count,
 			 * may be another's now; and who has lost its state does not
 			 * regain it by a new name.
 			 */
-			*durable = slots[file->newest_slot].record.durable;
+			*durable = newest->durable;
 			memset(durable->peer_generation, 0,
 				   sizeof(durable->peer_generation));
 			durable->vote = RAFT_VOTE_SPOILED;
@@ -631,6 +616,46 @@ state_file_load(StateFile *file, int node_id, int node_count,
 			break;
 	}
 	return status;
+}
+
+const PeerName *
+state_file_addresses(const StateFile *file)
+{
+	return file->list.addresses;
+}
+
+bool
+state_file_peek(const char *directory, int node_id, MemberList *list)
+{
+	static StateFile file;
+	uint8		image[STATE_FILE_SIZE];
+	StateSlot	slots[STATE_SLOT_COUNT];
+	struct stat found;
+	char		note[1];
+	int			slot = 0;
+	bool		is_found = false;
+
+	file.node_id = node_id;
+	file.fd = -1;
+	file.directory_fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (file.directory_fd < 0)
+		return false;
+	if (fstat(file.directory_fd, &found) == 0 && is_private(&found) &&
+		fstatat(file.directory_fd, STATE_FILE_NAME, &found, AT_SYMLINK_NOFOLLOW) == 0 &&
+		S_ISREG(found.st_mode))
+		file.fd = openat(file.directory_fd, STATE_FILE_NAME, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	if (file.fd >= 0 && file_identity_read(file.fd, &file.identity))
+	{
+		ssize_t		length = read_slots(&file, image, slots);
+
+		/* With a node count of 0, only a record with a roster is valid. */
+		is_found = length >= 0 &&
+			judge(&file, slots, length, &slot, note, sizeof(note)) == STATE_VALID &&
+			member_file_read(file.directory_fd, &slots[slot].record, list) == MEMBER_FILE_OK;
+	}
+	close_fd(&file.fd);
+	close_fd(&file.directory_fd);
+	return is_found;
 }
 
 bool
@@ -661,10 +686,14 @@ static void
 fill_record(const StateFile *file, const RaftDurable *durable,
 			StateRecord *record)
 {
+	bool		is_stored = roster_is_stored(&durable->roster);
+
 	memset(record, 0, sizeof(*record));
 	record->node_id = file->node_id;
-	record->node_count = file->node_count;
-	record->fingerprint = file->fingerprint;
+	record->node_count = is_stored ? durable->roster.count : file->node_count;
+	record->fingerprint = is_stored ? durable->roster.cluster_id : file->fingerprint;
+	if (is_stored)
+		record->list = file->place;
 	record->inode = file->identity.inode;
 	record->birth_ns = file->identity.birth_ns;
 	record->durable = *durable;
@@ -677,10 +706,9 @@ fill_record(const StateFile *file, const RaftDurable *durable,
  * record goes to a new file again.
  */
 static bool
-replace_file(StateFile *file, const RaftDurable *durable)
+replace_file(StateFile *file, StateRecord *record)
 {
 	uint8		image[STATE_FILE_SIZE];
-	StateRecord record;
 	int			fd;
 	int			i;
 
@@ -698,10 +726,11 @@ replace_file(StateFile *file, const RaftDurable *durable)
 		close_fd(&fd);
 		return false;
 	}
-	fill_record(file, durable, &record);
+	record->inode = file->identity.inode;
+	record->birth_ns = file->identity.birth_ns;
 	memset(image, 0, sizeof(image));
 	for (i = 0; i < STATE_SLOT_COUNT; i++)
-		state_record_encode(&record, image + i * STATE_SLOT_SPACING);
+		state_record_encode(record, image + i * STATE_SLOT_SPACING);
 
 	if (!write_bytes(fd, image, sizeof(image), 0) ||
 		!sync_fd(fd, fsync) ||
@@ -720,7 +749,7 @@ replace_file(StateFile *file, const RaftDurable *durable)
 
 	memcpy(file->newest, image, STATE_RECORD_SIZE);
 	file->newest_slot = 0;
-	file->newest_generation = durable->generation;
+	file->newest_generation = record->durable.generation;
 	file->mirror_pending = false;
 	file->replace = false;
 	return true;
@@ -732,14 +761,12 @@ replace_file(StateFile *file, const RaftDurable *durable)
  * failures never touch the confirmed record.
  */
 static bool
-change_in_place(StateFile *file, const RaftDurable *durable)
+change_in_place(StateFile *file, const StateRecord *record)
 {
 	uint8		bytes[STATE_RECORD_SIZE];
-	StateRecord record;
 	int			slot = 1 - file->newest_slot;
 
-	fill_record(file, durable, &record);
-	state_record_encode(&record, bytes);
+	state_record_encode(record, bytes);
 
 	/* Even if it fails, the slot's old contents are gone. */
 	file->mirror_pending = true;
@@ -750,14 +777,54 @@ change_in_place(StateFile *file, const RaftDurable *durable)
 
 	memcpy(file->newest, bytes, sizeof(bytes));
 	file->newest_slot = slot;
-	file->newest_generation = durable->generation;
+	file->newest_generation = record->durable.generation;
+	return true;
+}
+
+static bool
+write_record(StateFile *file, StateRecord *record)
+{
+	return file->replace ? replace_file(file, record) : change_in_place(file, record);
+}
+
+/* The list goes to the file that the confirmed record does not name. */
+static bool
+write_list_and_record(StateFile *file, StateRecord *record, const PeerName *addresses)
+{
+	static MemberList list;
+
+	if (addresses == NULL)
+		elog(ERROR, "changed membership has no addresses");
+	memset(&list, 0, sizeof(list));
+	list.roster = record->durable.roster;
+	memcpy(list.addresses, addresses, list.roster.count * sizeof(PeerName));
+
+	/*
+	 * The other slot may name that file.  After a failed write it may even
+	 * hold the record that a restart would choose.
+	 */
+	state_file_mirror(file);
+	if (!file->replace && file->mirror_pending)
+		return false;
+
+	record->list.number = roster_is_stored(&file->list.roster) ? 1 - file->place.number : 0;
+	if (!member_file_write(file->directory_fd, &list, &record->list) || !write_record(file, record))
+		return false;
+	file->place = record->list;
+	file->list = list;
 	return true;
 }
 
 bool
-state_file_write(StateFile *file, const RaftDurable *durable)
+state_file_write(StateFile *file, const RaftDurable *durable, const PeerName *addresses)
 {
+	const RaftRoster *roster = &durable->roster;
+	const RaftRoster *on_disk = &file->list.roster;
 	StateRecord record;
+
+	/* Nothing rests on the state of a node that knows no cluster. */
+	if (file->node_count == 0 && !roster_is_stored(roster))
+		return true;
 
 	/* A record that the next start would not choose is not durable. */
 	fill_record(file, durable, &record);
@@ -772,8 +839,11 @@ state_file_write(StateFile *file, const RaftDurable *durable)
 		errno = ESTALE;
 		return false;
 	}
-	return file->replace ? replace_file(file, durable) :
-		change_in_place(file, durable);
+	if (roster_is_stored(roster) &&
+		(roster->cluster_id != on_disk->cluster_id ||
+		 !roster_same_contents(&roster->stamp, &on_disk->stamp)))
+		return write_list_and_record(file, &record, addresses);
+	return write_record(file, &record);
 }
 
 /*

@@ -2,7 +2,8 @@
  *
  * state_file.h
  *		The node's durable state on disk: term, vote, longest promise,
- *		standing, generation, and the generations seen of the others.
+ *		standing, generation, and the generations seen of the others, and
+ *		the membership.
  *
  * The ticker alone uses this, through a process of its own (state_process.h), and holds
  * an exclusive lock (flock) on the state directory for its life, taken before
@@ -22,6 +23,7 @@
 #ifndef PG_LEADER_STATE_FILE_H
 #define PG_LEADER_STATE_FILE_H
 
+#include "member_list.h"
 #include "raft/raft.h"
 
 /* Name of the file in the state directory. */
@@ -38,8 +40,10 @@ typedef enum StateFileStatus
 	STATE_SHRUNK,				/* likewise, but less than half of the nodes
 								 * are left */
 	STATE_MISSING,				/* no file, and not declared new */
-	STATE_DAMAGED,				/* no slot holds a readable record */
-	STATE_FOREIGN,				/* the record of another node id */
+	STATE_DAMAGED,				/* no slot holds a readable record, or its
+								 * member list is missing or damaged */
+	STATE_FOREIGN,				/* the record of another node id, or of a
+								 * setting that is now empty */
 	STATE_COPIED				/* the file is a copy: its identity (inode and
 								 * birth time) is not the recorded one */
 } StateFileStatus;
@@ -59,7 +63,9 @@ extern StateFile *state_file_open(const char *directory);
  * status tells whether that is on disk already (STATE_VALID) or must be
  * written first (all others).  MISSING, DAMAGED, FOREIGN and COPIED give an
  * amnesiac's record.  note (of note_size bytes) gets one English sentence
- * about what was found unless STATE_VALID.
+ * about what was found unless STATE_VALID.  node_count, which may be 0, and
+ * fingerprint are the setting's; they do not matter if a roster is stored.
+ * Otherwise durable->roster is all zero.
  * ereport(ERROR)s if the file exists but cannot be read.
  */
 extern StateFileStatus state_file_load(StateFile *file, int node_id,
@@ -67,13 +73,26 @@ extern StateFileStatus state_file_load(StateFile *file, int node_id,
 									   bool declared_new, RaftDurable *durable,
 									   char *note, size_t note_size);
 
+/* By node ID, of the stored roster that was loaded or written last. */
+extern const PeerName *state_file_addresses(const StateFile *file);
+
+/*
+ * The stored membership that state_file_load() would find; false if none.  For any
+ * process: it takes no lock, changes nothing and reports no error.
+ */
+extern bool state_file_peek(const char *directory, int node_id, MemberList *list);
+
 /*
  * Make the record durable; false and errno if that failed, in which case the
  * last confirmed record is still the one that a restart would find, or the
  * one that was just refused.  Checks first that the file is still the one in
  * the directory (it may have been deleted or replaced): errno is ESTALE then.
+ *
+ * "addresses", by node ID, is needed if a stored roster has other contents than
+ * before.  Nothing is written while the node knows no cluster.
  */
-extern bool state_file_write(StateFile *file, const RaftDurable *durable);
+extern bool state_file_write(StateFile *file, const RaftDurable *durable,
+							 const PeerName *addresses);
 
 /* Write the newest record to the other slot too; failure is harmless. */
 extern void state_file_mirror(StateFile *file);

@@ -24,6 +24,15 @@ loss_is_unwritten(const RaftView *past, const RaftDurable *durable)
 		durable->generation <= past->generation;
 }
 
+/* Generations are those of the incarnations that a roster names. */
+static bool
+has_same_members(const RaftView *past, const RaftRoster *roster)
+{
+	return past->stamp.version == roster->stamp.version &&
+		(!roster_is_stored(roster) ||
+		 (past->cluster_id == roster->cluster_id && roster_same_contents(&past->stamp, &roster->stamp)));
+}
+
 StateObjection
 state_past_merge(const StatePast *past, bool is_valid, RaftDurable *durable)
 {
@@ -43,9 +52,20 @@ state_past_merge(const StatePast *past, bool is_valid, RaftDurable *durable)
 			objection = STATE_LOSS_IS_UNWRITTEN;
 
 		/* On disk these are only as new as the last record. */
-		for (int id = 0; id < RAFT_MAX_NODES; id++)
-			durable->peer_generation[id] = Max(durable->peer_generation[id],
-											   past->peer_generation[id]);
+		if (has_same_members(past->published, &durable->roster))
+		{
+			for (int id = 0; id < RAFT_MAX_NODES; id++)
+				durable->peer_generation[id] = Max(durable->peer_generation[id],
+												   past->peer_generation[id]);
+		}
+
+		/* No setting makes a node new that has had a stored roster. */
+		if (!is_valid && past->published->stamp.version != 0)
+		{
+			durable->standing = RAFT_AMNESIAC;
+			durable->vote = RAFT_VOTE_SPOILED;
+			durable->max_promise_ns = RAFT_MAX_PROMISE_NS;
+		}
 	}
 
 	if (is_valid && objection == STATE_NO_OBJECTION)

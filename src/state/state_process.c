@@ -55,7 +55,10 @@ typedef enum DiskCall
 	DISK_IN_PLACE
 } DiskCall;
 
-/* Both ends are the same program: structs travel as they are. */
+/*
+ * Both ends are the same program: structs travel as they are.  The addresses of a
+ * stored roster follow a request to WRITE, and the answer to LOAD.
+ */
 typedef struct DiskRequest
 {
 	DiskCall	call;
@@ -106,9 +109,17 @@ is_readable(int fd)
 		(errno != EAGAIN && errno != EINTR);
 }
 
+static size_t
+size_of_addresses(const RaftDurable *durable)
+{
+	return roster_is_stored(&durable->roster) ? durable->roster.count * sizeof(PeerName) : 0;
+}
+
 /*
  * The child
  */
+
+static PeerName received_addresses[RAFT_MAX_NODES];
 
 static void
 carry_out_request(int fd, StateFile **file, const DiskRequest *request,
@@ -130,11 +141,11 @@ carry_out_request(int fd, StateFile **file, const DiskRequest *request,
 											 sizeof(answer->note));
 			break;
 		case DISK_WRITE:
-			answer->ok = state_file_write(*file, &request->durable);
+			answer->ok = state_file_write(*file, &request->durable, received_addresses);
 			answer->write_errno = errno;
 			break;
 		case DISK_RENEW:
-			answer->ok = state_file_write(*file, &request->durable);
+			answer->ok = state_file_write(*file, &request->durable, NULL);
 			answer->write_errno = errno;
 
 			/* Not if a vote waits, which goes to that slot anyway. */
@@ -159,8 +170,14 @@ serve_requests(int fd)
 
 	while (child_process_receive(fd, &request, sizeof(request)))
 	{
+		if (request.call == DISK_WRITE &&
+			!child_process_receive(fd, received_addresses, size_of_addresses(&request.durable)))
+			break;
 		carry_out_request(fd, &file, &request, &answer);
 		if (!child_process_send(fd, &answer, sizeof(answer)))
+			break;
+		if (request.call == DISK_LOAD &&
+			!child_process_send(fd, state_file_addresses(file), size_of_addresses(&answer.durable)))
 			break;
 	}
 
@@ -323,9 +340,9 @@ send_request(const DiskRequest *request)
 	(void) child_process_send(disk_socket, request, sizeof(*request));
 }
 
-/* Wait for the answer to the oldest request. */
+/* Wait for the answer to the oldest request; "addresses" is for LOAD. */
 static void
-take_answer(DiskAnswer *answer)
+take_answer(DiskAnswer *answer, PeerName *addresses)
 {
 	DiskError	error;
 	bool		answered;
@@ -335,6 +352,8 @@ take_answer(DiskAnswer *answer)
 	answered = child_process_receive(disk_socket, answer, sizeof(*answer));
 	if (answered && answer->failed)
 		answered = child_process_receive(disk_socket, &error, sizeof(error));
+	else if (answered && addresses != NULL)
+		answered = child_process_receive(disk_socket, addresses, size_of_addresses(&answer->durable));
 	waiting = false;
 
 	/*
@@ -362,21 +381,17 @@ end_renewal(void)
 {
 	DiskAnswer	answer;
 
-	take_answer(&answer);
+	take_answer(&answer, NULL);
 	renewal = answer.ok ? STATE_RENEWAL_DONE : STATE_RENEWAL_FAILED;
 	renewal_errno = answer.write_errno;
 }
 
+/* For calls that are never made while a renewal is under way. */
 static void
 ask(DiskRequest *request, DiskAnswer *answer)
 {
 	send_request(request);
-	if (renewal == STATE_RENEWAL_UNDER_WAY)
-	{
-		end_renewal();
-		asked_ns = clock_now_ns();
-	}
-	take_answer(answer);
+	take_answer(answer, NULL);
 }
 
 bool
@@ -394,7 +409,7 @@ state_process_open(const char *directory)
 
 StateFileStatus
 state_process_load(int node_id, int node_count, uint64 fingerprint, bool declared_new,
-				   RaftDurable *durable, char *note, size_t note_size)
+				   RaftDurable *durable, PeerName *addresses, char *note, size_t note_size)
 {
 	DiskRequest request = {.call = DISK_LOAD};
 	DiskAnswer	answer;
@@ -403,20 +418,28 @@ state_process_load(int node_id, int node_count, uint64 fingerprint, bool declare
 	request.node_count = node_count;
 	request.fingerprint = fingerprint;
 	request.declared_new = declared_new;
-	ask(&request, &answer);
+	send_request(&request);
+	take_answer(&answer, addresses);
 	*durable = answer.durable;
 	strlcpy(note, answer.note, note_size);
 	return answer.status;
 }
 
 bool
-state_process_write(const RaftDurable *durable)
+state_process_write(const RaftDurable *durable, const PeerName *addresses)
 {
 	DiskRequest request = {.call = DISK_WRITE};
 	DiskAnswer	answer;
 
 	request.durable = *durable;
-	ask(&request, &answer);
+	send_request(&request);
+	(void) child_process_send(disk_socket, addresses, size_of_addresses(durable));
+	if (renewal == STATE_RENEWAL_UNDER_WAY)
+	{
+		end_renewal();
+		asked_ns = clock_now_ns();
+	}
+	take_answer(&answer, NULL);
 	errno = answer.write_errno;
 	return answer.ok;
 }

@@ -38,11 +38,14 @@ extern void state_process_start(bool (*may_leave) (void));
 /* As state_file_open(): false if another process holds the lock. */
 extern bool state_process_open(const char *directory);
 
-/* As their counterparts of state_file.h. */
+/*
+ * As their counterparts of state_file.h.  "addresses" is filled in, or read, if the
+ * roster is a stored one.
+ */
 extern StateFileStatus state_process_load(int node_id, int node_count, uint64 fingerprint,
 										  bool declared_new, RaftDurable *durable,
-										  char *note, size_t note_size);
-extern bool state_process_write(const RaftDurable *durable);
+										  PeerName *addresses, char *note, size_t note_size);
+extern bool state_process_write(const RaftDurable *durable, const PeerName *addresses);
 extern void state_process_mirror(void);
 extern bool state_process_in_place(void);
 

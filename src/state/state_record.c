@@ -30,7 +30,13 @@
 #define OFFSET_DATA_MARK		76
 #define OFFSET_PEER_GENERATIONS	80
 #define OFFSET_DATA_BOUND		1104
-#define OFFSET_RESERVED			1120
+#define OFFSET_INCARNATION		1120
+#define OFFSET_STAMP_TERM		1128
+#define OFFSET_STAMP_VERSION	1136
+#define OFFSET_LIST_CHECKSUM	1140
+#define OFFSET_STAMP_AUTHOR		1144
+#define OFFSET_LIST_NUMBER		1145
+#define OFFSET_RESERVED			1146
 #define OFFSET_CHECKSUM			1148
 #define OFFSET_END				1152
 
@@ -51,8 +57,14 @@ ASSERT_FOLLOWS(OFFSET_MAX_PROMISE, 8, OFFSET_STANDING);
 ASSERT_FOLLOWS(OFFSET_STANDING, 4, OFFSET_DATA_MARK);
 ASSERT_FOLLOWS(OFFSET_DATA_MARK, 4, OFFSET_PEER_GENERATIONS);
 ASSERT_FOLLOWS(OFFSET_PEER_GENERATIONS, 8 * RAFT_MAX_NODES, OFFSET_DATA_BOUND);
-ASSERT_FOLLOWS(OFFSET_DATA_BOUND, 16, OFFSET_RESERVED);
-ASSERT_FOLLOWS(OFFSET_RESERVED, 28, OFFSET_CHECKSUM);
+ASSERT_FOLLOWS(OFFSET_DATA_BOUND, 16, OFFSET_INCARNATION);
+ASSERT_FOLLOWS(OFFSET_INCARNATION, 8, OFFSET_STAMP_TERM);
+ASSERT_FOLLOWS(OFFSET_STAMP_TERM, 8, OFFSET_STAMP_VERSION);
+ASSERT_FOLLOWS(OFFSET_STAMP_VERSION, 4, OFFSET_LIST_CHECKSUM);
+ASSERT_FOLLOWS(OFFSET_LIST_CHECKSUM, 4, OFFSET_STAMP_AUTHOR);
+ASSERT_FOLLOWS(OFFSET_STAMP_AUTHOR, 1, OFFSET_LIST_NUMBER);
+ASSERT_FOLLOWS(OFFSET_LIST_NUMBER, 1, OFFSET_RESERVED);
+ASSERT_FOLLOWS(OFFSET_RESERVED, 2, OFFSET_CHECKSUM);
 ASSERT_FOLLOWS(OFFSET_CHECKSUM, 4, OFFSET_END);
 StaticAssertDecl(OFFSET_END == STATE_RECORD_SIZE, "fields must fill the record");
 StaticAssertDecl(STATE_RECORD_SIZE <= STATE_SLOT_SPACING,
@@ -129,15 +141,44 @@ is_mark_valid(const RaftDataMark *mark)
 	return mark->bound.timeline < RAFT_TIMELINE_LIMIT;
 }
 
+static bool
+has_roster(const StateRecord *record)
+{
+	return record->durable.roster.stamp.version != 0;
+}
+
+static bool
+fits_setting(const StateRecord *record)
+{
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		bool		is_peer = (id < record->node_count && id != record->node_id);
+
+		if (!is_peer && record->durable.peer_generation[id] != 0)
+			return false;
+	}
+	return record->node_id < record->node_count && record->durable.incarnation == 0;
+}
+
+static bool
+fits_roster(const StateRecord *record)
+{
+	const RaftStamp *stamp = &record->durable.roster.stamp;
+
+	return stamp->term <= record->durable.term &&
+		stamp->author >= 0 && stamp->author < record->node_count &&
+		record->durable.standing >= RAFT_MEMBER &&
+		(record->list.number == 0 || record->list.number == 1);
+}
+
 bool
 state_record_is_valid(const StateRecord *record)
 {
 	const RaftDurable *durable = &record->durable;
-	int			id;
 
 	if (record->node_count < 1 || record->node_count > RAFT_MAX_NODES)
 		return false;
-	if (record->node_id < 0 || record->node_id >= record->node_count)
+	if (record->node_id < 0 || record->node_id >= RAFT_MAX_NODES)
 		return false;
 	if (durable->vote != RAFT_VOTE_NONE && durable->vote != RAFT_VOTE_SPOILED &&
 		(durable->vote < 0 || durable->vote >= record->node_count))
@@ -145,13 +186,8 @@ state_record_is_valid(const StateRecord *record)
 	if (durable->generation < 1 || durable->term >= RAFT_TERM_LIMIT ||
 		durable->max_promise_ns > RAFT_MAX_PROMISE_NS)
 		return false;
-	for (id = 0; id < RAFT_MAX_NODES; id++)
-	{
-		bool		is_peer = (id < record->node_count && id != record->node_id);
-
-		if (!is_peer && durable->peer_generation[id] != 0)
-			return false;
-	}
+	if (!(has_roster(record) ? fits_roster(record) : fits_setting(record)))
+		return false;
 	if (!is_mark_valid(&durable->data_mark))
 		return false;
 
@@ -167,7 +203,8 @@ state_record_encode(const StateRecord *record, uint8 *bytes)
 
 	memset(bytes, 0, STATE_RECORD_SIZE);
 	memcpy(bytes + OFFSET_MAGIC, magic, sizeof(magic));
-	put_uint32(bytes + OFFSET_VERSION, STATE_RECORD_VERSION);
+	put_uint32(bytes + OFFSET_VERSION,
+			   has_roster(record) ? STATE_RECORD_VERSION : STATE_RECORD_VERSION_SETTING);
 	put_uint32(bytes + OFFSET_NODE_ID, (uint32) record->node_id);
 	put_uint32(bytes + OFFSET_NODE_COUNT, (uint32) record->node_count);
 	put_uint32(bytes + OFFSET_VOTE, (uint32) durable->vote);
@@ -184,6 +221,15 @@ state_record_encode(const StateRecord *record, uint8 *bytes)
 	for (id = 0; id < RAFT_MAX_NODES; id++)
 		put_uint64(bytes + OFFSET_PEER_GENERATIONS + 8 * id,
 				   durable->peer_generation[id]);
+	if (has_roster(record))
+	{
+		put_uint64(bytes + OFFSET_INCARNATION, durable->incarnation);
+		put_uint64(bytes + OFFSET_STAMP_TERM, durable->roster.stamp.term);
+		put_uint32(bytes + OFFSET_STAMP_VERSION, durable->roster.stamp.version);
+		put_uint32(bytes + OFFSET_LIST_CHECKSUM, record->list.checksum);
+		bytes[OFFSET_STAMP_AUTHOR] = (uint8) durable->roster.stamp.author;
+		bytes[OFFSET_LIST_NUMBER] = (uint8) record->list.number;
+	}
 	put_uint32(bytes + OFFSET_CHECKSUM, compute_checksum(bytes));
 }
 
@@ -192,6 +238,7 @@ read_record(const uint8 *bytes, size_t length, StateRecord *record)
 {
 	RaftDurable *durable = &record->durable;
 	uint32		version;
+	int			unused_from;
 	int			id;
 
 	if (length < STATE_RECORD_SIZE)
@@ -206,7 +253,7 @@ read_record(const uint8 *bytes, size_t length, StateRecord *record)
 	version = get_uint32(bytes + OFFSET_VERSION);
 	if (version > STATE_RECORD_VERSION)
 		return STATE_RECORD_NEWER;
-	if (version < STATE_RECORD_VERSION)
+	if (version < STATE_RECORD_VERSION_SETTING)
 		return STATE_RECORD_RANGE;
 
 	record->node_id = (int32) get_uint32(bytes + OFFSET_NODE_ID);
@@ -225,9 +272,17 @@ read_record(const uint8 *bytes, size_t length, StateRecord *record)
 	for (id = 0; id < RAFT_MAX_NODES; id++)
 		durable->peer_generation[id] =
 			get_uint64(bytes + OFFSET_PEER_GENERATIONS + 8 * id);
+	durable->incarnation = get_uint64(bytes + OFFSET_INCARNATION);
+	durable->roster.stamp.term = get_uint64(bytes + OFFSET_STAMP_TERM);
+	durable->roster.stamp.version = get_uint32(bytes + OFFSET_STAMP_VERSION);
+	durable->roster.stamp.author = bytes[OFFSET_STAMP_AUTHOR];
+	record->list.checksum = get_uint32(bytes + OFFSET_LIST_CHECKSUM);
+	record->list.number = bytes[OFFSET_LIST_NUMBER];
 
+	unused_from = has_roster(record) ? OFFSET_RESERVED : OFFSET_INCARNATION;
 	if (get_uint32(bytes + OFFSET_DATA_MARK) > 1 ||
-		!are_zero(bytes + OFFSET_RESERVED, OFFSET_CHECKSUM - OFFSET_RESERVED) ||
+		has_roster(record) != (version == STATE_RECORD_VERSION) ||
+		!are_zero(bytes + unused_from, OFFSET_CHECKSUM - unused_from) ||
 		!state_record_is_valid(record))
 		return STATE_RECORD_RANGE;
 	return STATE_RECORD_OK;
@@ -246,25 +301,23 @@ state_record_decode(const uint8 *bytes, size_t length, StateSlot *slot)
 static bool
 are_of_one_file(const StateRecord *first, const StateRecord *second)
 {
+	if (!has_roster(first) && !has_roster(second) &&
+		(first->node_count != second->node_count || first->fingerprint != second->fingerprint))
+		return false;
 	return first->node_id == second->node_id &&
-		first->node_count == second->node_count &&
-		first->fingerprint == second->fingerprint &&
 		first->inode == second->inode &&
 		first->birth_ns == second->birth_ns;
 }
 
 static bool
-are_same_state(const RaftDurable *first, const RaftDurable *second)
+are_same_record(const StateRecord *first, const StateRecord *second)
 {
-	return first->term == second->term &&
-		first->vote == second->vote &&
-		first->max_promise_ns == second->max_promise_ns &&
-		first->generation == second->generation &&
-		first->standing == second->standing &&
-		first->data_mark.is_set == second->data_mark.is_set &&
-		raft_compare_positions(&first->data_mark.bound, &second->data_mark.bound) == 0 &&
-		memcmp(first->peer_generation, second->peer_generation,
-			   sizeof(first->peer_generation)) == 0;
+	uint8		one[STATE_RECORD_SIZE];
+	uint8		two[STATE_RECORD_SIZE];
+
+	state_record_encode(first, one);
+	state_record_encode(second, two);
+	return memcmp(one, two, STATE_RECORD_SIZE) == 0;
 }
 
 /*
@@ -303,7 +356,7 @@ state_record_choose(const StateSlot *first, const StateSlot *second)
 	if (!are_of_one_file(&first->record, &second->record))
 		return STATE_CHOICE_CONTRADICTION;
 	if (one->generation == two->generation)
-		return are_same_state(one, two) ?
+		return are_same_record(&first->record, &second->record) ?
 			STATE_CHOICE_FIRST : STATE_CHOICE_CONTRADICTION;
 	if (one->generation > two->generation)
 		return one->term >= two->term ?

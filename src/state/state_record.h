@@ -14,7 +14,7 @@
  *
  *	OFFSET	SIZE	MEANING
  *	0		8		magic, the characters "PGLSTATE"
- *	8		4		version of the layout, STATE_RECORD_VERSION
+ *	8		4		version of the layout, 1 or 2
  *	12		4		node id
  *	16		4		node count, 1 ... RAFT_MAX_NODES
  *	20		4		vote, signed: a node id, -1: none, -2: spoiled
@@ -35,6 +35,20 @@
  *	1148	4		CRC-32C over the bytes 0 ... 1147
  *	1152			end
  *
+ * Version 2 is written exactly when the node has a stored roster.  It differs in:
+ *
+ *	16		4		number of node IDs in the roster
+ *	24		8		cluster ID
+ *	1120	8		the node's incarnation
+ *	1128	8		stamp: term
+ *	1136	4		stamp: version, from 1
+ *	1140	4		the CRC with which the member list ends (member_list.h)
+ *	1144	1		stamp: author
+ *	1145	1		which file holds that list, 0 or 1 (member_file.h)
+ *	1146	2		kept free, zero
+ *
+ * The list's own term and author may be older: a new leader changes only the record.
+ *
  * Versions without failover take a record for damaged whose data is not whole:
  * the node has lost its state then, and does not vote, which is safe.
  *
@@ -53,8 +67,9 @@
 
 #include "raft/raft.h"
 
-/* Version of the layout that is written, and the only one that is read. */
-#define STATE_RECORD_VERSION	1
+/* Versions of the layout: without a stored roster, and with one. */
+#define STATE_RECORD_VERSION_SETTING	1
+#define STATE_RECORD_VERSION	2
 
 /* Bytes of every record. */
 #define STATE_RECORD_SIZE		1152
@@ -63,13 +78,23 @@
 #define STATE_SLOT_SPACING		4096
 #define STATE_FILE_SIZE			(STATE_SLOT_COUNT * STATE_SLOT_SPACING)
 
+/* Where the member list is. */
+typedef struct StateListPlace
+{
+	int32		number;			/* of the file, 0 or 1 */
+	uint32		checksum;
+}			StateListPlace;
+
+/* Of durable.roster, a record holds only the stamp's term, version and author. */
 typedef struct StateRecord
 {
-	int32		node_id;		/* 0 ... node_count - 1 */
+	int32		node_id;		/* below node_count, unless the roster is
+								 * stored */
 	int32		node_count;		/* 1 ... RAFT_MAX_NODES */
-	uint64		fingerprint;	/* of the cluster */
+	uint64		fingerprint;	/* of the setting, or the cluster ID */
 	uint64		inode;			/* of the file */
 	uint64		birth_ns;		/* of the file; 0: not known */
+	StateListPlace list;		/* all zero unless the roster is stored */
 	RaftDurable durable;
 } StateRecord;
 

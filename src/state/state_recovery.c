@@ -17,7 +17,7 @@
 
 /* What this server's memory still knows goes into the record, too. */
 static void
-remember_past(int node_count, StateFileStatus *status, RaftDurable *durable,
+remember_past(StateFileStatus *status, RaftDurable *durable,
 			  char *note, size_t note_size)
 {
 	const PublishedState *published = &shared_state->published;
@@ -28,7 +28,7 @@ remember_past(int node_count, StateFileStatus *status, RaftDurable *durable,
 	};
 	StateObjection objection;
 
-	for (int id = 0; id < node_count; id++)
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
 	{
 		if (id != config_node_id)
 			peer_generation[id] = published->peers[id].generation;
@@ -62,15 +62,31 @@ way_to_original(StateFileStatus on_disk)
 					directory);
 }
 
+/* No state is the usual case here, and so is that of a base backup's source. */
+static void
+log_unattached(StateFileStatus on_disk, const char *note)
+{
+	ereport(on_disk == STATE_DAMAGED ? WARNING : LOG,
+			(errmsg("node %d belongs to no cluster, and waits for a leader to contact it",
+					config_node_id),
+			 errdetail("%s", note),
+			 errhint("%sA former member rejoins automatically.  To add a new node, call pg_leader_add_node() on the leader.  To create a cluster, call pg_leader_init() on its first node only.",
+					 on_disk == STATE_COPIED ? way_to_original(on_disk) : "")));
+}
+
 /*
  * Say what was found on disk, if it is not simply a member's state; on_disk is
  * the status on that alone.
  */
 static void
-log_status(int node_count, StateFileStatus on_disk, StateFileStatus status,
-		   RaftStanding standing, const char *note)
+log_status(StateFileStatus on_disk, StateFileStatus status, const RaftDurable *durable,
+		   const char *note)
 {
-	if (standing == RAFT_AMNESIAC)
+	RaftStanding standing = durable->standing;
+
+	if (durable->roster.count == 0)
+		log_unattached(on_disk, note);
+	else if (standing == RAFT_AMNESIAC)
 		ereport(WARNING,
 				(errcode(ERRCODE_DATA_CORRUPTED),
 				 errmsg("state of node %d is lost", config_node_id),
@@ -78,7 +94,7 @@ log_status(int node_count, StateFileStatus on_disk, StateFileStatus status,
 						   status == STATE_VALID ?
 						   "This was detected at an earlier start." : note),
 				 server_log_recovery_hint(way_to_original(on_disk),
-										  config_node_id, node_count)));
+										  config_node_id, &durable->roster)));
 	else if (status == STATE_REBORN)
 		ereport(LOG,
 				(errmsg("node %d joins a cluster of another name or size, and keeps its term",
@@ -96,13 +112,21 @@ log_status(int node_count, StateFileStatus on_disk, StateFileStatus status,
 }
 
 StateFileStatus
-state_recovery_load(int node_count, RaftDurable *durable, char *note, size_t note_size)
+state_recovery_load(RaftDurable *durable, MemberList *list, char *note, size_t note_size)
 {
 	StateFileStatus on_disk;
 	StateFileStatus status;
 
-	on_disk = state_process_load(config_node_id, node_count, config_fingerprint,
-								 config_initial_state_new, durable, note, note_size);
+	memset(list, 0, sizeof(*list));
+	on_disk = state_process_load(config_node_id, config_peers.count, config_fingerprint,
+								 config_initial_state_new, durable, list->addresses, note, note_size);
+	if (roster_is_stored(&durable->roster))
+		list->roster = durable->roster;
+	else
+	{
+		member_list_from_setting(list, &config_peers, config_fingerprint);
+		durable->roster = list->roster;
+	}
 
 	/* A commit is on floor(N / 2) + 1 nodes, and these may all be gone. */
 	if (on_disk == STATE_SHRUNK && config_failover)
@@ -114,7 +138,7 @@ state_recovery_load(int node_count, RaftDurable *durable, char *note, size_t not
 	if (on_disk == STATE_SHRUNK)
 		on_disk = STATE_REBORN;
 	status = on_disk;
-	remember_past(node_count, &status, durable, note, note_size);
-	log_status(node_count, on_disk, status, durable->standing, note);
+	remember_past(&status, durable, note, note_size);
+	log_status(on_disk, status, durable, note);
 	return status;
 }

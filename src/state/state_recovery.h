@@ -17,9 +17,9 @@
  * alone calls this, once, when the state directory is open (state_process_open()).
  * Reads the published state without the lock.  "note" gets a sentence about
  * what is wrong with the state file, if something is.  Logs what a DBA should
- * know of it.
+ * know of it.  "list" gets the stored membership, or else the setting's.
  */
-extern StateFileStatus state_recovery_load(int node_count, RaftDurable *durable,
+extern StateFileStatus state_recovery_load(RaftDurable *durable, MemberList *list,
 										   char *note, size_t note_size);
 
 #endif							/* PG_LEADER_STATE_RECOVERY_H */

@@ -1,0 +1,93 @@
+/*-------------------------------------------------------------------------
+ *
+ * member_file.c
+ *		The two files of the state directory that can hold the member list.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include "common/file_perm.h"
+#include "state/member_file.h"
+#include "state/state_io.h"
+
+/* One byte more, to notice a file that is too long. */
+static uint8 image[MEMBER_LIST_MAX_SIZE + 1];
+
+const char *
+member_file_name(int number)
+{
+	return number == 0 ? "members.0" : "members.1";
+}
+
+bool
+member_file_any_exists(int directory_fd)
+{
+	return faccessat(directory_fd, member_file_name(0), F_OK, 0) == 0 ||
+		faccessat(directory_fd, member_file_name(1), F_OK, 0) == 0;
+}
+
+/* A list ends with its CRC. */
+static uint32
+checksum_of_image(size_t length)
+{
+	uint32		checksum = 0;
+
+	for (size_t i = 1; i <= sizeof(checksum); i++)
+		checksum = checksum << 8 | image[length - i];
+	return checksum;
+}
+
+MemberFileStatus
+member_file_read(int directory_fd, const StateRecord *record, MemberList *list)
+{
+	const char *name = member_file_name(record->list.number);
+	const RaftRoster *named = &record->durable.roster;
+	RaftRoster *roster = &list->roster;
+	struct stat found;
+	ssize_t		length;
+	int			fd;
+
+	if (fstatat(directory_fd, name, &found, AT_SYMLINK_NOFOLLOW) != 0)
+		return errno == ENOENT ? MEMBER_FILE_MISSING : MEMBER_FILE_UNREADABLE;
+	if (!S_ISREG(found.st_mode))
+		return MEMBER_FILE_DAMAGED;
+	fd = openat(directory_fd, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd < 0)
+		return MEMBER_FILE_UNREADABLE;
+	length = read_bytes(fd, image, sizeof(image));
+	close_fd(&fd);
+	if (length < 0)
+		return MEMBER_FILE_UNREADABLE;
+
+	if (!member_list_decode(image, length, list) ||
+		checksum_of_image(length) != record->list.checksum ||
+		roster->cluster_id != record->fingerprint || roster->count != record->node_count ||
+		roster->stamp.version != named->stamp.version)
+		return MEMBER_FILE_DAMAGED;
+	roster->stamp.term = named->stamp.term;
+	roster->stamp.author = named->stamp.author;
+	return roster_is_valid(roster) ? MEMBER_FILE_OK : MEMBER_FILE_DAMAGED;
+}
+
+bool
+member_file_write(int directory_fd, const MemberList *list, StateListPlace * place)
+{
+	const char *name = member_file_name(place->number);
+	size_t		length = member_list_encode(list, image);
+	bool		is_written;
+	int			fd;
+
+	place->checksum = checksum_of_image(length);
+	if (unlinkat(directory_fd, name, 0) != 0 && errno != ENOENT)
+		return false;
+	fd = openat(directory_fd, name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, pg_file_create_mode);
+	if (fd < 0)
+		return false;
+	is_written = write_bytes(fd, image, length, 0) && sync_fd(fd, fsync);
+	close_fd(&fd);
+	return is_written && sync_directory(directory_fd);
+}
