@@ -13,7 +13,7 @@ COMMENT ON FUNCTION pg_leader_prepare_switchover(integer, boolean) IS
 'check and prepare a switchover without ending a session; returns the id of the successor';
 REVOKE ALL ON FUNCTION pg_leader_prepare_switchover(integer, boolean) FROM PUBLIC;
 
--- Everybody may call it, like pg_leader_get_database().
+-- Everybody may call these two, like pg_leader_get_database().
 CREATE FUNCTION pg_leader_get_server_state(
 	OUT server_state text,
 	OUT server_state_since timestamptz,
@@ -22,10 +22,20 @@ RETURNS record
 AS 'MODULE_PATHNAME', 'pg_leader_get_server_state'
 LANGUAGE C STRICT VOLATILE PARALLEL SAFE;
 
+CREATE FUNCTION pg_leader_get_membership(
+	OUT node_role text,
+	OUT copies integer,
+	OUT min_copies integer,
+	OUT paused boolean,
+	OUT membership_version bigint)
+RETURNS record
+AS 'MODULE_PATHNAME', 'pg_leader_get_membership'
+LANGUAGE C STRICT VOLATILE PARALLEL SAFE;
+
 CREATE OR REPLACE VIEW pg_leader_status AS
-	SELECT s.*, d.*, l.*
+	SELECT s.*, d.*, l.*, m.*
 	FROM pg_leader_get_status() AS s, pg_leader_get_database(s.node_id) AS d,
-		pg_leader_get_server_state() AS l;
+		pg_leader_get_server_state() AS l, pg_leader_get_membership() AS m;
 
 -- It reads pg_file_settings with its owner's rights, and returns no value of it.
 CREATE FUNCTION pg_leader_check(
@@ -43,3 +53,85 @@ COMMENT ON FUNCTION pg_leader_check(interval) IS
 'tries this node''s logins at the other nodes, and checks its files and worker slots; a row for each finding';
 REVOKE ALL ON FUNCTION pg_leader_check(interval) FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION pg_leader_check(interval) TO pg_monitor;
+
+---
+--- Membership
+---
+
+CREATE FUNCTION pg_leader_get_nodes(
+	OUT node_id integer,
+	OUT address text,
+	OUT role text,
+	OUT wanted_role text,
+	OUT is_self boolean,
+	OUT is_leader boolean,
+	OUT membership_version bigint,
+	OUT note text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME', 'pg_leader_get_nodes'
+LANGUAGE C STRICT VOLATILE PARALLEL SAFE ROWS 8;
+REVOKE ALL ON FUNCTION pg_leader_get_nodes() FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION pg_leader_get_nodes() TO pg_monitor;
+
+CREATE VIEW pg_leader_nodes AS
+	SELECT * FROM pg_leader_get_nodes();
+COMMENT ON VIEW pg_leader_nodes IS
+'the membership as this node knows it, a row for each node';
+GRANT SELECT ON pg_leader_nodes TO pg_monitor;
+
+CREATE FUNCTION pg_leader_init(
+	address text,
+	force boolean DEFAULT false)
+RETURNS void
+AS 'MODULE_PATHNAME', 'pg_leader_init'
+LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pg_leader_init(text, boolean) IS
+'create a cluster of this node alone; with force, leave its present cluster for that';
+REVOKE ALL ON FUNCTION pg_leader_init(text, boolean) FROM PUBLIC;
+
+CREATE FUNCTION pg_leader_store_membership()
+RETURNS void
+AS 'MODULE_PATHNAME', 'pg_leader_store_membership'
+LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pg_leader_store_membership() IS
+'store the nodes of pg_leader.cluster as the membership, so that it can be changed';
+REVOKE ALL ON FUNCTION pg_leader_store_membership() FROM PUBLIC;
+
+CREATE FUNCTION pg_leader_add_node(
+	address text,
+	role text DEFAULT 'voter')
+RETURNS integer
+AS 'MODULE_PATHNAME', 'pg_leader_add_node'
+LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pg_leader_add_node(text, text) IS
+'add a voter, a witness or a replica; returns its node id';
+REVOKE ALL ON FUNCTION pg_leader_add_node(text, text) FROM PUBLIC;
+
+CREATE FUNCTION pg_leader_alter_node(
+	node_id integer,
+	address text DEFAULT NULL,
+	role text DEFAULT NULL)
+RETURNS void
+AS 'MODULE_PATHNAME', 'pg_leader_alter_node'
+LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pg_leader_alter_node(integer, text, text) IS
+'change the address or the role of a node';
+REVOKE ALL ON FUNCTION pg_leader_alter_node(integer, text, text) FROM PUBLIC;
+
+CREATE FUNCTION pg_leader_remove_node(node_id integer)
+RETURNS void
+AS 'MODULE_PATHNAME', 'pg_leader_remove_node'
+LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pg_leader_remove_node(integer) IS
+'remove a node from the cluster';
+REVOKE ALL ON FUNCTION pg_leader_remove_node(integer) FROM PUBLIC;
+
+CREATE FUNCTION pg_leader_alter_cluster(
+	paused boolean DEFAULT NULL,
+	min_copies integer DEFAULT NULL)
+RETURNS void
+AS 'MODULE_PATHNAME', 'pg_leader_alter_cluster'
+LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pg_leader_alter_cluster(boolean, integer) IS
+'pause or resume failover, or set on how many voters a commit has to be';
+REVOKE ALL ON FUNCTION pg_leader_alter_cluster(boolean, integer) FROM PUBLIC;

@@ -284,6 +284,30 @@ peers_parse(const char *value, PeerList *list, char **detail)
 }
 
 bool
+peers_parse_one(const char *value, PeerName *name, char **detail)
+{
+	Item		item = {0};
+	const char *fault;
+
+	while (is_blank(*value))
+		value++;
+	item.start = value;
+	item.length = (int) strlen(value);
+	while (item.length > 0 && is_blank(value[item.length - 1]))
+		item.length--;
+
+	if (item.length == 0)
+		fault = "the host is missing";
+	else if (strchr(value, ',') != NULL)
+		fault = "there is more than one address";
+	else
+		fault = parse_item(&item, name);
+	if (fault != NULL)
+		*detail = psprintf("%c%s.", fault[0] - 'a' + 'A', fault + 1);
+	return fault == NULL;
+}
+
+bool
 peers_parse_host(const char *value, char *host, char **detail)
 {
 	const char *fault;

@@ -46,6 +46,9 @@ typedef struct PeerAddress
  */
 extern bool peers_parse(const char *value, PeerList *list, char **detail);
 
+/* The same for a single "host:port". */
+extern bool peers_parse_one(const char *value, PeerName *name, char **detail);
+
 /*
  * Parse a host without a port: a name, an address literal (IPv6 with or
  * without brackets) or PEER_HOST_ANY.  host has PEER_HOST_MAX + 1 bytes.  On

@@ -11,13 +11,13 @@ use warnings;
 use File::Path qw(rmtree);
 use FindBin;
 use lib $FindBin::RealBin;
-use PgLeaderMembers;
+use PgLeaderBootstrapped;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 sub new_cluster
 {
-	return PgLeaderMembers::start(
+	return PgLeaderBootstrapped::start(
 		settings => {
 			heartbeat_interval   => '100ms',
 			election_timeout_min => '1000ms',

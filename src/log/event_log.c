@@ -129,6 +129,7 @@ event_log_put_control(const ControlCall *call)
 			break;
 		case CONTROL_CHECK_SWITCHOVER:
 		case CONTROL_PREPARE_SWITCHOVER:
+		case CONTROL_CHANGE:
 		case CONTROL_NONE:
 			return;
 	}

@@ -10,6 +10,7 @@
 #include "clock.h"
 #include "config.h"
 #include "log/event_log.h"
+#include "pipeline/member_request.h"
 #include "pipeline/requests.h"
 #include "pipeline/switchover_request.h"
 #include "report/diagnosis.h"
@@ -72,6 +73,9 @@ ask_core(Drive *drive, ControlCall *call, ServerLog *lines, HistoryWriter *histo
 				history_forget_requested(history, term, call->requested_by);
 			}
 			break;
+		case CONTROL_CHANGE:
+			member_request_feed(drive, call);
+			break;
 		case CONTROL_NONE:
 			break;				/* nobody waits any more */
 	}
@@ -85,6 +89,7 @@ requests_serve(Drive *drive, DatabaseCarryOut carry_out, ServerLog *lines, Histo
 	ControlSlot *control = &shared_state->control;
 	ControlCall call = {0};
 
+	member_request_watch(drive);
 	if (control_slot_take(control, &call))
 	{
 		RaftView	before;
@@ -102,13 +107,17 @@ requests_serve(Drive *drive, DatabaseCarryOut carry_out, ServerLog *lines, Histo
 				switchover_request_watch(drive, carry_out);
 			return;
 		}
-		if (call.request != CONTROL_NONE)
+
+		/* A request that has to wait is repeated, and logged only once. */
+		if (call.request != CONTROL_NONE && call.result != RAFT_BUSY)
 		{
 			current = &call;
 			event_log_control(&call);
 		}
 		carry_out();
 		current = NULL;
+		if (call.request == CONTROL_CHANGE && call.result == RAFT_OK)
+			member_request_issue_ticket(drive, &call);
 
 		raft_view(drive->node, &after);
 		control->result = call.result;

@@ -83,6 +83,7 @@ goal_of(const ControlCall *call)
 		case CONTROL_TRANSFER:
 			return SWITCHOVER_RESIGN;
 		case CONTROL_FORGET_STATE:
+		case CONTROL_CHANGE:
 		case CONTROL_NONE:
 			break;
 	}

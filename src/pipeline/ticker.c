@@ -33,6 +33,7 @@
 #include "pipeline/drive.h"
 #include "pipeline/health_watch.h"
 #include "pipeline/member_book.h"
+#include "pipeline/member_request.h"
 #include "pipeline/promotion_watch.h"
 #include "pipeline/publication.h"
 #include "pipeline/queues.h"
@@ -209,7 +210,10 @@ static void
 end_input(void *context, const RaftInput *input, RaftResult result)
 {
 	event_log_result(result);
-	if (!config_failover || input->type != RAFT_INPUT_MESSAGE || result != RAFT_OK)
+	if (input->type != RAFT_INPUT_MESSAGE || result != RAFT_OK)
+		return;
+	member_request_learn(&input->of.message);
+	if (!config_failover)
 		return;
 	database_read_message(&input->of.message, &ticker.publication.next.committed);
 	if (peer_status_learn(&shared_state->failover.board, &input->of.message))
@@ -250,6 +254,7 @@ send_message(const RaftMessage *message)
 
 	/* As the core has made it, which is what a replay yields. */
 	event_log_message(message);
+	member_request_tell(&completed);
 	if (config_failover && !database_complete_message(&ticker.drive.view, &completed))
 		return;
 	if (config_failover)

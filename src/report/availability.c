@@ -18,11 +18,13 @@
 /* Nodes whose problems one note names at most. */
 #define PROBLEMS_MAX		10
 
-/* All nodes but the leader. */
+/* All members but the leader. */
 typedef struct Standbys
 {
-	int			confirming;		/* as the leader knows */
-	int			fit;			/* could vote for, and follow, a new primary */
+	int			confirming;		/* voters, as the leader knows */
+	int			fit;			/* voters that could elect, and follow, a new
+								 * primary */
+	int			witnesses;		/* that could vote */
 	int			preferred;		/* fit, with a priority above 0 */
 	int			problem_count;
 	StringInfoData problems;
@@ -62,7 +64,7 @@ refusing_node(const AvailabilityFacts *facts, int id)
 {
 	int			refusing = facts->statuses[id].refused_by - 1;
 
-	return refusing < facts->node_count ? refusing : RAFT_NO_NODE;
+	return roster_role(facts->roster, refusing) != RAFT_NODE_NONE ? refusing : RAFT_NO_NODE;
 }
 
 /* Could that standby follow whichever other standby is elected? */
@@ -131,6 +133,9 @@ peer_problem(const AvailabilityFacts *facts, int id)
 		return view->leader_id != RAFT_NO_NODE ? problem.data : NULL;
 	if (has_condition(facts, id, CONDITION_STOPPING))
 		return SHUTTING_DOWN;
+	if (peer->is_witness)
+		return view->leader_id != RAFT_NO_NODE && peer->known_leader != view->leader_id ?
+			"does not hear the leader" : NULL;
 	if (data_problem(peer) != NULL || view->leader_id == RAFT_NO_NODE)
 		return data_problem(peer);
 	if (peer->known_leader != view->leader_id)
@@ -171,31 +176,54 @@ add_problem(Standbys *standbys, int id, const char *problem)
 	appendStringInfo(&standbys->problems, "node %d %s", id, problem);
 }
 
+/* A witness needs no data for that. */
+static bool
+can_vote(const AvailabilityFacts *facts, int id)
+{
+	const RaftView *view = facts->view;
+	StringInfoData problem;
+
+	if (id == facts->node_id)
+		return view->node_role != RAFT_NODE_NONE && !view->abstains && !view->storage_failed;
+	initStringInfo(&problem);
+	return !diagnosis_peer(&problem, view, &facts->peers[id], facts->now_ns);
+}
+
 static void
 survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 {
 	memset(standbys, 0, sizeof(*standbys));
 	initStringInfo(&standbys->problems);
-	for (int id = 0; id < facts->node_count; id++)
+	for (int id = 0; id < facts->roster->count; id++)
 	{
+		const RaftMember *member = &facts->roster->members[id];
 		bool		is_self = id == facts->node_id;
+		bool		is_voter = member->role == RAFT_NODE_VOTER;
 		const char *problem;
 
+		if (member->role == RAFT_NODE_NONE)
+			continue;
 		if (id == facts->view->leader_id)
 		{
 			/* It could not rejoin after a failover. */
 			add_problem(standbys, id, is_self ? NULL : login_problem(facts, id));
 			continue;
 		}
-		if (leads(facts) && stream_problem(facts, id) == NULL)
+		if (is_voter && leads(facts) && stream_problem(facts, id) == NULL)
 			standbys->confirming++;
 		problem = is_self ? NULL : peer_problem(facts, id);
-		if (is_self ? is_self_fit(facts) : problem == NULL)
+		if (member->role == RAFT_NODE_WITNESS && can_vote(facts, id))
+			standbys->witnesses++;
+		if (is_voter && (is_self ? is_self_fit(facts) : problem == NULL))
 		{
 			standbys->fit++;
 			if ((is_self ? facts->view->timings.priority : facts->peers[id].priority) > 0)
 				standbys->preferred++;
 		}
+
+		/* member_notes.c has named it, with its role. */
+		if (member->role != member->wanted && !is_self && !can_vote(facts, id))
+			continue;
 
 		/* A login that fails at the leader alone does not hinder a failover. */
 		if (problem == NULL && !is_self && facts->view->leader_id != RAFT_NO_NODE)
@@ -231,7 +259,7 @@ static void
 describe_writes(StringInfo note, const AvailabilityFacts *facts, const Standbys *standbys)
 {
 	const RaftView *view = facts->view;
-	int			needed = raft_copies_needed(facts->node_count);
+	int			needed = roster_copies(facts->roster).needed - 1;
 	bool		is_open = view->data.state == RAFT_DATA_PRIMARY;
 
 	if (is_open && !facts->has_lease)
@@ -245,9 +273,12 @@ describe_writes(StringInfo note, const AvailabilityFacts *facts, const Standbys 
 	{
 		if (!facts->commit_quorum)
 			diagnosis_append(note, "a failover may lose commits because pg_leader.commit_quorum is off");
-		else if (standbys->confirming < needed)
-			diagnosis_append(note, psprintf("commits wait because only %d of %d needed standbys confirm WAL",
-											standbys->confirming, needed));
+		else if (standbys->confirming < needed &&
+				 roster_count_role(facts->roster, RAFT_NODE_VOTER) >= facts->roster->min_copies)
+			diagnosis_append(note, psprintf("commits wait because only %d of %d needed standbys confirm WAL%s",
+											standbys->confirming, needed,
+											standbys->confirming + 1 < facts->roster->min_copies ?
+											psprintf(", and min_copies is %d", facts->roster->min_copies) : ""));
 	}
 	if (facts->abandoned_commits > 0)
 		diagnosis_append(note, psprintf("queries wait until standbys confirm %u canceled commit%s",
@@ -271,17 +302,26 @@ describe_conditions(StringInfo note, const AvailabilityFacts *facts)
 										leader));
 }
 
-/* The next primary needs a majority for its election, and for its commits. */
+/*
+ * The next primary needs a majority for its election, and enough voters for its commits
+ * once it has left the silent ones behind.
+ */
 static void
 describe_redundancy(StringInfo note, const AvailabilityFacts *facts, const Standbys *standbys)
 {
+	const RaftRoster *roster = facts->roster;
 	int			quorum = facts->view->quorum;
+	int			voters = roster_count_role(roster, RAFT_NODE_VOTER);
+	int			needed = Max(quorum - standbys->witnesses, roster_least_voters(roster));
 
-	if (facts->node_count - 1 < quorum)
-		diagnosis_append(note, "a cluster of fewer than three nodes does not survive the loss of its primary");
-	else if (standbys->fit < quorum)
+	if (voters + roster_count_role(roster, RAFT_NODE_WITNESS) - 1 < quorum)
+		diagnosis_append(note, psprintf("a cluster of fewer than three %s does not survive the loss of its primary",
+										roster_is_stored(roster) ? "voting nodes" : "nodes"));
+	else if (voters == 1)
+		diagnosis_append(note, "no other node can take over, as the primary is the only voter");
+	else if (standbys->fit < needed)
 		diagnosis_append(note, psprintf("the cluster might not survive the loss of its primary: only %d of %d needed standbys are ready",
-										standbys->fit, quorum));
+										standbys->fit, needed));
 	else if (standbys->preferred == 0)
 		diagnosis_append(note, "all standbys that could take over have priority 0");
 }
@@ -291,6 +331,9 @@ availability_describe(StringInfo note, const AvailabilityFacts *facts)
 {
 	Standbys	standbys;
 
+	/* Such a server waits for nothing but an operator; diagnosis_self() says so. */
+	if (roster_role(facts->roster, facts->node_id) == RAFT_NODE_NONE)
+		return;
 	survey_standbys(facts, &standbys);
 	describe_writes(note, facts, &standbys);
 	describe_conditions(note, facts);

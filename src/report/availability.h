@@ -28,7 +28,7 @@ typedef struct AvailabilityFacts
 {
 	uint64		now_ns;
 	int			node_id;
-	int			node_count;
+	const RaftRoster *roster;
 	const RaftView *view;
 	const RaftPeerView *peers;
 	Lifecycle	life;

@@ -84,6 +84,8 @@ diagnosis_peer(StringInfo out, const RaftView *view, const RaftPeerView *peer,
 	else if (peer->standing != RAFT_MEMBER)
 		appendStringInfo(out, "not a member yet (%s)",
 						 raft_standing_name(peer->standing));
+	else if (view->stamp.version != 0 && peer->node_role == RAFT_NODE_NONE)
+		appendStringInfoString(out, "has a new state, and is not yet admitted by a leader");
 	else if (view->leader_id == RAFT_NO_NODE &&
 			 peer->refusal != RAFT_REFUSAL_NONE)
 	{
@@ -100,7 +102,10 @@ void
 diagnosis_ineligible(StringInfo out, const RaftView *view, const RaftPeerView *peer,
 					 uint64 now_ns)
 {
-	if (peer->last_heard_ns == 0)
+	if (view->stamp.version != 0 && peer->node_role != RAFT_NODE_VOTER)
+		appendStringInfo(out, "It is a %s, and only a voter can lead.",
+						 roster_role_name(Max(peer->node_role, RAFT_NODE_LEARNER)));
+	else if (peer->last_heard_ns == 0)
 		appendStringInfoString(out, "No message has arrived from it.");
 	else if (!diagnosis_reachable(view, peer, now_ns))
 		appendStringInfo(out, "It has been silent for %s.",
@@ -118,6 +123,8 @@ diagnosis_ineligible(StringInfo out, const RaftView *view, const RaftPeerView *p
 		appendStringInfoString(out, "Its priority is 0.");
 	else if (peer->abstains)
 		appendStringInfoString(out, "It restarted and does not vote yet.");
+	else if (roster_compare_stamps(&peer->stamp, &view->stamp) != 0)
+		appendStringInfoString(out, "It does not have the current membership yet.");
 	else if (peer->acknowledged_ns == 0)
 		appendStringInfoString(out, "It has not acknowledged a heartbeat of this leader yet.");
 	else if (clock_elapsed_ns(peer->acknowledged_ns, now_ns) >
@@ -257,7 +264,8 @@ hears_only_witnesses(const RaftView *view, const RaftPeerView *peers,
 
 	for (id = 0; id < node_count; id++)
 	{
-		if (!diagnosis_reachable(view, &peers[id], now_ns))
+		if (!diagnosis_reachable(view, &peers[id], now_ns) ||
+			(view->stamp.version != 0 && peers[id].node_role != RAFT_NODE_VOTER))
 			continue;
 		if (peers[id].priority > 0)
 			return false;
@@ -268,14 +276,14 @@ hears_only_witnesses(const RaftView *view, const RaftPeerView *peers,
 
 /* Also while somebody leads, as there are fewer nodes for it than it seems. */
 static void
-append_differing(StringInfo out, int start, const RaftPeerView *peers, int node_count)
+append_differing(StringInfo out, int start, const RaftPeerView *peers, const RaftRoster *roster)
 {
 	int			ids[RAFT_MAX_NODES];
 	int			count = 0;
 
-	for (int id = 0; id < node_count; id++)
+	for (int id = 0; id < roster->count; id++)
 	{
-		if (peers[id].differs)
+		if (peers[id].differs && roster_role(roster, id) != RAFT_NODE_NONE)
 			ids[count++] = id;
 	}
 	if (count == 0)
@@ -288,11 +296,27 @@ append_differing(StringInfo out, int start, const RaftPeerView *peers, int node_
 
 bool
 diagnosis_self(StringInfo out, const RaftView *view, const RaftPeerView *peers,
-			   int node_count, uint64 now_ns)
+			   int node_id, const RaftRoster *roster, uint64 now_ns)
 {
 	int			start = out->len;
+	int			node_count = roster->count;
 
-	if (view->standing == RAFT_AMNESIAC)
+	if (node_count == 0)
+	{
+		appendStringInfoString(out, "this node belongs to no cluster: call pg_leader_add_node() on a leader, or pg_leader_init() here to create one");
+		return true;
+	}
+	if (roster_role(roster, node_id) == RAFT_NODE_NONE)
+	{
+		appendStringInfoString(out, "this node was removed from the cluster: stop it, or call pg_leader_add_node() on the leader to add it again");
+		return true;
+	}
+
+	if (roster_is_stored(roster) && view->node_role == RAFT_NODE_NONE)
+		appendStringInfoString(out, "this node has a new state, and neither votes nor leads until a leader has admitted it");
+	else if (roster_is_stored(roster) && view->standing != RAFT_MEMBER)
+		appendStringInfoString(out, "this node has lost its state, and rejoins as a replica");
+	else if (view->standing == RAFT_AMNESIAC)
 	{
 		appendStringInfoString(out, "this node neither votes nor leads: ");
 		appendStringInfoString(out, raft_amnesia_name(view->amnesia));
@@ -341,7 +365,7 @@ diagnosis_self(StringInfo out, const RaftView *view, const RaftPeerView *peers,
 		appendStringInfo(out, "other nodes follow leader %d, which this node does not hear",
 						 view->reported_leader_id);
 	}
-	append_differing(out, start, peers, node_count);
+	append_differing(out, start, peers, roster);
 	if (view->data_mark.is_set)
 	{
 		diagnosis_separate(out, start);
@@ -368,21 +392,26 @@ can_be_elected(const RaftView *view)
 
 void
 diagnosis_votes(StringInfo out, const RaftView *view,
-				const RaftPeerView *peers, int node_id, int node_count,
+				const RaftPeerView *peers, int node_id, const RaftRoster *roster,
 				uint64 now_ns)
 {
 	StringInfoData problems;
+	bool		is_stored = roster_is_stored(roster);
 	int			votes = can_vote_for_itself(view) ? 1 : 0;
 	int			told = 0;
 	int			left_out = 0;
 	int			id;
 
+	if (roster_role(roster, node_id) == RAFT_NODE_NONE)
+		return;
+	if (is_stored && view->node_role != RAFT_NODE_VOTER)
+		votes = view->node_role == RAFT_NODE_WITNESS && !view->abstains && !view->storage_failed;
 	initStringInfo(&problems);
-	for (id = 0; id < node_count; id++)
+	for (id = 0; id < roster->count; id++)
 	{
 		StringInfoData problem;
 
-		if (id == node_id)
+		if (id == node_id || roster_role(roster, id) < RAFT_NODE_WITNESS)
 			continue;
 		initStringInfo(&problem);
 		if (!diagnosis_peer(&problem, view, &peers[id], now_ns))
@@ -404,7 +433,7 @@ diagnosis_votes(StringInfo out, const RaftView *view,
 	diagnosis_separate(out, 0);
 	if (votes < view->quorum)
 		appendStringInfo(out, "%d of %d needed votes", votes, view->quorum);
-	else if (can_be_elected(view))
+	else if (can_be_elected(view) && (!is_stored || view->node_role == RAFT_NODE_VOTER))
 		appendStringInfoString(out, "enough nodes can vote");
 	else
 		appendStringInfoString(out, "another node has to be elected");

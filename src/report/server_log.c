@@ -71,6 +71,8 @@ describe_call(const ControlCall *call)
 			return "to prepare a switchover";
 		case CONTROL_FORGET_STATE:
 			return "to forget its lost state";
+		case CONTROL_CHANGE:
+			return psprintf("to %s", call->change.purpose);
 		case CONTROL_STEP_DOWN:
 		case CONTROL_NONE:
 			break;
@@ -95,6 +97,8 @@ detail_of_call(const ControlCall *call)
 				return errdetail("The node refused because the switchover would fail.  %s", call->detail);
 			return errdetail("The node refused because node %d cannot take over.  %s",
 							 call->argument, call->detail);
+		case RAFT_REFUSED:
+			return errdetail("The node refused.  %s", call->detail);
 		default:
 			return errdetail("The node refused with result %d.", call->result);
 	}
@@ -476,7 +480,7 @@ server_log_note(ServerLog *lines, const RaftNode *node, uint64 now_ns)
 		(void) raft_peer_view(node, id, &peers[id]);
 
 	initStringInfo(&missing);
-	(void) diagnosis_self(&missing, &view, peers, view.node_count, now_ns);
+	(void) diagnosis_self(&missing, &view, peers, lines->node_id, raft_roster(node), now_ns);
 
 	if (view.standing == RAFT_AMNESIAC)
 	{
@@ -490,7 +494,7 @@ server_log_note(ServerLog *lines, const RaftNode *node, uint64 now_ns)
 
 	if (view.standing == RAFT_MEMBER)
 		diagnosis_votes(&missing, &view, peers, lines->node_id,
-						view.node_count, now_ns);
+						raft_roster(node), now_ns);
 
 	ereport(LOG,
 			(errmsg("no leader for %s: %s",

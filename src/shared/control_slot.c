@@ -19,6 +19,8 @@ control_slot_init(ControlSlot *slot, LWLock *lock)
 	pg_atomic_init_u64(&slot->request, 0);
 	change_init(&slot->requester_changes);
 	pg_atomic_init_u64(&slot->answer_sequence, 0);
+	for (int i = 0; i < CONTROL_OUTCOMES; i++)
+		pg_atomic_init_u64(&slot->outcomes[i], 0);
 }
 
 /*
@@ -27,7 +29,7 @@ control_slot_init(ControlSlot *slot, LWLock *lock)
 
 uint64
 control_slot_prepare(ControlSlot *slot, ControlRequest request, int32 argument,
-					 const char *requester, int session)
+					 const ControlChange *change, const char *requester, int session)
 {
 	uint64		number = CONTROL_WORD_NUMBER(pg_atomic_read_u64(&slot->request)) + 1;
 
@@ -35,6 +37,8 @@ control_slot_prepare(ControlSlot *slot, ControlRequest request, int32 argument,
 	slot->requester.number = number;
 	slot->requester.pid = session;
 	strlcpy(slot->requester.words, requester, HISTORY_REQUESTER_SIZE);
+	if (change != NULL)
+		slot->requester.change = *change;
 	change_end(&slot->requester_changes);
 	return CONTROL_WORD(number, request, argument);
 }
@@ -64,6 +68,15 @@ control_slot_withdraw(ControlSlot *slot, uint64 word)
 													   CONTROL_NONE, 0));
 }
 
+RaftOutcome
+control_slot_outcome(ControlSlot *slot, uint64 ticket)
+{
+	uint64		word = pg_atomic_read_u64(&slot->outcomes[ticket % CONTROL_OUTCOMES]);
+
+	pg_read_barrier();
+	return word >> 8 == ticket ? (RaftOutcome) (word & 0xff) : RAFT_OUTCOME_UNKNOWN;
+}
+
 /*
  * The ticker
  */
@@ -89,6 +102,7 @@ control_slot_take(ControlSlot *slot, ControlCall *call)
 	{
 		strlcpy(call->requested_by, requester.words, HISTORY_REQUESTER_SIZE);
 		call->requester_pid = requester.pid;
+		call->change = requester.change;
 	}
 	else
 		call->request = CONTROL_NONE;	/* nobody waits any more */
@@ -100,5 +114,13 @@ control_slot_answer(ControlSlot *slot, const ControlCall *call)
 {
 	pg_write_barrier();
 	pg_atomic_write_u64(&slot->answer_sequence, call->number);
+	ConditionVariableBroadcast(&slot->answered);
+}
+
+void
+control_slot_set_outcome(ControlSlot *slot, uint64 ticket, RaftOutcome outcome)
+{
+	pg_write_barrier();
+	pg_atomic_write_u64(&slot->outcomes[ticket % CONTROL_OUTCOMES], ticket << 8 | outcome);
 	ConditionVariableBroadcast(&slot->answered);
 }

@@ -16,6 +16,10 @@
  * finds another requester there, or one that is being written, another backend
  * has the slot already, and nobody waits for this request any more.
  *
+ * A change of the membership is answered as soon as the core has taken it, with a
+ * ticket.  The backend then waits for the ticket's outcome without the lock, so
+ * that a switchover is not kept waiting.
+ *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_CONTROL_SLOT_H
@@ -37,10 +41,26 @@ typedef enum ControlRequest
 	CONTROL_TRANSFER,			/* argument: the node that is to lead */
 	CONTROL_FORGET_STATE,
 	CONTROL_CHECK_SWITCHOVER,	/* argument: a node, or CONTROL_ANY_NODE */
-	CONTROL_PREPARE_SWITCHOVER	/* likewise */
+	CONTROL_PREPARE_SWITCHOVER, /* likewise */
+	CONTROL_CHANGE				/* of the membership: a ControlChange */
 } ControlRequest;
 
 #define CONTROL_ANY_NODE	255
+
+/* Outcomes that are kept for backends that have not looked yet. */
+#define CONTROL_OUTCOMES	32
+
+typedef struct ControlChange
+{
+	RaftRequest request;
+	PeerName	address;		/* of which request.address is the digest */
+
+	/* The membership from which the backend has made the request. */
+	uint64		cluster_id;
+	RaftStamp	stamp;
+
+	char		purpose[PEER_HOST_MAX + 80];	/* "remove node 2" */
+} ControlChange;
 
 /* Who asks. */
 typedef struct ControlRequester
@@ -48,6 +68,7 @@ typedef struct ControlRequester
 	uint64		number;			/* of the request */
 	int			pid;			/* of the session */
 	char		words[HISTORY_REQUESTER_SIZE];	/* user, database, client ... */
+	ControlChange change;		/* CONTROL_CHANGE */
 } ControlRequester;
 
 typedef struct ControlSlot
@@ -65,8 +86,12 @@ typedef struct ControlSlot
 	uint64		term;			/* this node's before the request was carried
 								 * out: TRANSFER, that of the leadership given
 								 * up */
-	char		detail[SHARED_NOTE_SIZE];	/* RAFT_NOT_ELIGIBLE: why, a
-											 * sentence */
+	char		detail[SHARED_NOTE_SIZE];	/* RAFT_NOT_ELIGIBLE, RAFT_BUSY,
+											 * RAFT_REFUSED: why, a sentence */
+	char		hint[SHARED_NOTE_SIZE]; /* CHANGE: what to do, or empty */
+	uint64		ticket;			/* CHANGE: the last that was issued */
+
+	pg_atomic_uint64 outcomes[CONTROL_OUTCOMES];	/* ticket and RaftOutcome */
 } ControlSlot;
 
 /*
@@ -88,7 +113,8 @@ typedef struct ControlCall
 	ControlRequest request;
 	int32		argument;
 	RaftResult	result;			/* what the core said */
-	const char *detail;			/* RAFT_NOT_ELIGIBLE: why, a sentence */
+	const char *detail;			/* as ControlSlot.detail */
+	ControlChange change;		/* CONTROL_CHANGE */
 	int			requester_pid;	/* who asked; 0: nobody */
 	char		requested_by[HISTORY_REQUESTER_SIZE];	/* in words */
 } ControlCall;
@@ -99,10 +125,11 @@ extern void control_slot_init(ControlSlot *slot, LWLock *lock);
 /*
  * A backend that holds the lock: write down who asks, in words and by its process
  * id; returns the request's word, by which to ask, and to look for the answer.
+ * "change" is NULL but for CONTROL_CHANGE.
  */
 extern uint64 control_slot_prepare(ControlSlot *slot, ControlRequest request,
-								   int32 argument, const char *requester,
-								   int session);
+								   int32 argument, const ControlChange *change,
+								   const char *requester, int session);
 extern void control_slot_ask(ControlSlot *slot, uint64 word);
 extern bool control_slot_is_answered(ControlSlot *slot, uint64 word);
 
@@ -118,5 +145,11 @@ extern void control_slot_withdraw(ControlSlot *slot, uint64 word);
  */
 extern bool control_slot_take(ControlSlot *slot, ControlCall *call);
 extern void control_slot_answer(ControlSlot *slot, const ControlCall *call);
+
+/* The ticker: tell what has become of a change, and wake who waits at "answered". */
+extern void control_slot_set_outcome(ControlSlot *slot, uint64 ticket, RaftOutcome outcome);
+
+/* Without the lock.  RAFT_OUTCOME_UNKNOWN also if it is no longer kept. */
+extern RaftOutcome control_slot_outcome(ControlSlot *slot, uint64 ticket);
 
 #endif							/* PG_LEADER_CONTROL_SLOT_H */

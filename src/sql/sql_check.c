@@ -193,6 +193,14 @@ check_login(SqlRow *row, const PublishedState *state, int peer, int timeout_ms)
 		check_rewind_login(row, &probe);
 }
 
+/* Is it another node, from which this one might have to stream? */
+static bool
+may_become_primary(int peer)
+{
+	return peer != config_node_id && members_current()->roster.members[peer].wanted == RAFT_NODE_VOTER &&
+		members_role(config_node_id) != RAFT_NODE_NONE;
+}
+
 /*
  * The logins are tried in turn, first at the nodes that are heard.  None begins after one
  * and a half timeouts, however many nodes hang.
@@ -203,11 +211,11 @@ check_logins(SqlRow *row, const PublishedState *state, int timeout_ms)
 	uint64		start_ns = clock_now_ns();
 	uint64		end_ns = start_ns + timeout_ms * CLOCK_NS_PER_MS * 3 / 2;
 
-	for (int turn = 0; turn < 2 * config_peers.count; turn++)
+	for (int turn = 0; turn < 2 * RAFT_MAX_NODES; turn++)
 	{
-		int			peer = turn % config_peers.count;
+		int			peer = turn % RAFT_MAX_NODES;
 
-		if (peer == config_node_id ||
+		if (!may_become_primary(peer) ||
 			diagnosis_reachable(&state->raft, &state->peers[peer], start_ns) != (turn == peer))
 			continue;
 		if (clock_now_ns() < end_ns)
@@ -245,7 +253,7 @@ pg_leader_check(PG_FUNCTION_ARGS)
 
 	if (config_failover)
 		check_logins(&row, state, timeout_ms);
-	if (config_failover && config_rejoin && config_peers.count > 1)
+	if (config_failover && config_rejoin && !roster_is_only(&members_current()->roster, config_node_id))
 		check_files(&row);
 	check_configuration(&row, state);
 	check_worker_slots(&row);

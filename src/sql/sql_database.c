@@ -121,7 +121,7 @@ pg_leader_get_database(PG_FUNCTION_ARGS)
 
 	sql_functions_check_running();
 	sql_row_begin(fcinfo, &row);
-	if (!config_failover || (uint32) node_id >= (uint32) config_peers.count ||
+	if (!config_failover || (node_id != config_node_id && members_role(node_id) == RAFT_NODE_NONE) ||
 		!shared_state_read(state) || !shared_state_is_live(state))
 	{
 		sql_row_add_nulls(&row);
@@ -143,7 +143,7 @@ pg_leader_get_database(PG_FUNCTION_ARGS)
 		uint64		now_ns = clock_now_ns();
 		uint64		lag;
 
-		sql_row_add_text(&row, role_of(peer->data_state, leads));
+		sql_row_add_text(&row, peer->is_witness ? NULL : role_of(peer->data_state, leads));
 		sql_row_add_null(&row);
 		if (peer->data_state == RAFT_DATA_STANDBY && diagnosis_reachable(&state->raft, peer, now_ns) &&
 			availability_lag(&state->raft, state->peers, config_node_id, now_ns, peer->position, false, &lag))

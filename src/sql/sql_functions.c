@@ -221,9 +221,8 @@ read_wait_deadline(FunctionCallInfo fcinfo)
 	return clock_now_ns() + (uint64) wait_ns;
 }
 
-/* Milliseconds that a wait may last, at most an hour at a time; 0: over. */
-static long
-remaining_ms(uint64 deadline_ns)
+long
+sql_functions_remaining_ms(uint64 deadline_ns)
 {
 	uint64		now_ns = clock_now_ns();
 	uint64		left_ns = clock_elapsed_ns(now_ns, deadline_ns);
@@ -232,9 +231,8 @@ remaining_ms(uint64 deadline_ns)
 	return (long) ((left_ns + CLOCK_NS_PER_MS - 1) / CLOCK_NS_PER_MS);
 }
 
-/* Until a leader of a term above that one acts; RAFT_NO_NODE: none has. */
-static int
-await_leader(uint64 above_term, uint64 deadline_ns)
+int
+sql_functions_await_leader(uint64 above_term, uint64 deadline_ns)
 {
 	int			leader_id;
 
@@ -242,7 +240,7 @@ await_leader(uint64 above_term, uint64 deadline_ns)
 	ConditionVariablePrepareToSleep(&shared_state->changed);
 	while ((leader_id = shared_state_acting_leader(above_term)) == RAFT_NO_NODE)
 	{
-		long		timeout_ms = remaining_ms(deadline_ns);
+		long		timeout_ms = sql_functions_remaining_ms(deadline_ns);
 
 		if (timeout_ms == 0)
 			break;
@@ -263,7 +261,7 @@ pg_leader_wait(PG_FUNCTION_ARGS)
 	sql_functions_check_running();
 	deadline_ns = read_wait_deadline(fcinfo);
 
-	leader_id = await_leader(0, deadline_ns);
+	leader_id = sql_functions_await_leader(0, deadline_ns);
 	if (leader_id == RAFT_NO_NODE)
 		PG_RETURN_NULL();
 	PG_RETURN_INT32(leader_id);
@@ -273,16 +271,6 @@ pg_leader_wait(PG_FUNCTION_ARGS)
  * Acts
  *-------------------------------------------------------------------------
  */
-
-/* The answer to a request. */
-typedef struct Answer
-{
-	RaftResult	result;
-	uint64		wait_ns;
-	int32		successor;
-	uint64		term;
-	char		detail[SHARED_NOTE_SIZE];
-} Answer;
 
 static void
 report_no_ticker(void)
@@ -367,7 +355,7 @@ lock_control_slot(uint64 deadline_ns)
 {
 	while (!LWLockConditionalAcquire(shared_state->control.lock, LW_EXCLUSIVE))
 	{
-		if (remaining_ms(deadline_ns) == 0)
+		if (sql_functions_remaining_ms(deadline_ns) == 0)
 			ereport(ERROR,
 					(errcode(ERRCODE_LOCK_NOT_AVAILABLE),
 					 errmsg("another request to pg_leader is still in progress")));
@@ -403,16 +391,16 @@ withdraw_request(int code, Datum argument)
 
 /* Have the ticker carry out the request; ereport(ERROR)s if it does not. */
 static void
-send_request(ControlRequest request, int32 argument, Answer *answer)
+send_request(ControlRequest request, int32 argument, const ControlChange *change, Answer *answer)
 {
 	ControlSlot *control = &shared_state->control;
 	uint64		deadline_ns = clock_now_ns() +
-	(config_failover ? HANDOVER_TIMEOUT_NS : REQUEST_TIMEOUT_NS);
+	(config_failover && change == NULL ? HANDOVER_TIMEOUT_NS : REQUEST_TIMEOUT_NS);
 	char	   *requester = describe_requester();
 	uint64		word;
 
 	lock_control_slot(deadline_ns);
-	word = control_slot_prepare(control, request, argument, requester, MyProcPid);
+	word = control_slot_prepare(control, request, argument, change, requester, MyProcPid);
 
 	/* However the wait ends, what is not answered is withdrawn. */
 	PG_ENSURE_ERROR_CLEANUP(withdraw_request, PointerGetDatum(&word));
@@ -423,7 +411,7 @@ send_request(ControlRequest request, int32 argument, Answer *answer)
 		ConditionVariablePrepareToSleep(&control->answered);
 		while (!control_slot_is_answered(control, word))
 		{
-			long		timeout_ms = remaining_ms(deadline_ns);
+			long		timeout_ms = sql_functions_remaining_ms(deadline_ns);
 
 			if (timeout_ms == 0)
 				break;
@@ -453,14 +441,23 @@ send_request(ControlRequest request, int32 argument, Answer *answer)
 	answer->wait_ns = control->wait_ns;
 	answer->successor = control->successor;
 	answer->term = control->term;
+	answer->ticket = control->ticket;
 	memcpy(answer->detail, control->detail, SHARED_NOTE_SIZE);
+	memcpy(answer->hint, control->hint, SHARED_NOTE_SIZE);
 	unlock_control_slot();
 	pfree(requester);
 }
 
-/* What to do about it; a part of ereport(). */
-static int
-hint_at_leader(void)
+void
+sql_functions_send_change(const ControlChange *change, Answer *answer)
+{
+	if (shared_state_worker_pid(WORKER_TICKER) == 0)
+		report_no_ticker();
+	send_request(CONTROL_CHANGE, 0, change, answer);
+}
+
+int
+sql_functions_hint_at_leader(void)
 {
 	int			port;
 	int			leader_id = read_leader(&port);
@@ -469,9 +466,9 @@ hint_at_leader(void)
 		return errhint("No leader is known.");
 	if (port == 0)
 		return errhint("Connect to node %d (%s), the current leader.", leader_id,
-					   config_peers.peers[leader_id].host);
+					   members_address(leader_id)->host);
 	return errhint("Connect to node %d (%s, port %d), the current leader.", leader_id,
-				   config_peers.peers[leader_id].host, port);
+				   members_address(leader_id)->host, port);
 }
 
 static void
@@ -492,7 +489,7 @@ report_not_leader(void)
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("node %d is not the leader", config_node_id),
-			 hint_at_leader()));
+			 sql_functions_hint_at_leader()));
 }
 
 Datum
@@ -504,7 +501,7 @@ pg_leader_step_down(PG_FUNCTION_ARGS)
 	if (shared_state_worker_pid(WORKER_TICKER) == 0)
 		report_no_ticker();
 
-	send_request(CONTROL_STEP_DOWN, 0, &answer);
+	send_request(CONTROL_STEP_DOWN, 0, NULL, &answer);
 	if (answer.result == RAFT_NOT_LEADER)
 		report_not_leader();
 	if (answer.result == RAFT_NOT_ELIGIBLE)
@@ -529,12 +526,13 @@ read_successor(FunctionCallInfo fcinfo)
 				 errmsg("node_id must not be null")));
 
 	successor = PG_GETARG_INT32(0);
-	if (successor < 0 || successor >= config_peers.count)
+	if (members_role(successor) == RAFT_NODE_NONE)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("there is no node %d in the cluster", successor),
-				 errdetail("Node IDs range from 0 to %d.",
-						   config_peers.count - 1)));
+				 roster_is_stored(&members_current()->roster) || members_count() == 0 ?
+				 errhint("The view pg_leader_nodes lists the nodes.") :
+				 errdetail("Node IDs range from 0 to %d.", members_count() - 1)));
 	if (successor == config_node_id)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
@@ -556,7 +554,7 @@ wait_for_next_leader(uint64 term)
 			TRANSFER_TIMEOUTS * state->raft.timings.election_timeout_max_ns);
 	pfree(state);
 
-	return await_leader(term, deadline_ns);
+	return sql_functions_await_leader(term, deadline_ns);
 }
 
 /*
@@ -576,7 +574,7 @@ pg_leader_transfer(PG_FUNCTION_ARGS)
 	if (shared_state_worker_pid(WORKER_TICKER) == 0)
 		report_no_ticker();
 
-	send_request(CONTROL_TRANSFER, successor, &answer);
+	send_request(CONTROL_TRANSFER, successor, NULL, &answer);
 	if (answer.result == RAFT_NOT_LEADER)
 		report_not_leader();
 	if (answer.result == RAFT_NOT_ELIGIBLE)
@@ -620,7 +618,7 @@ pg_leader_prepare_switchover(PG_FUNCTION_ARGS)
 	if (shared_state_worker_pid(WORKER_TICKER) == 0)
 		report_no_ticker();
 
-	send_request(check_only ? CONTROL_CHECK_SWITCHOVER : CONTROL_PREPARE_SWITCHOVER, successor, &answer);
+	send_request(check_only ? CONTROL_CHECK_SWITCHOVER : CONTROL_PREPARE_SWITCHOVER, successor, NULL, &answer);
 	if (answer.result == RAFT_NOT_LEADER)
 		report_not_leader();
 	if (answer.result == RAFT_NOT_ELIGIBLE)
@@ -639,8 +637,14 @@ pg_leader_forget_state(PG_FUNCTION_ARGS)
 	sql_functions_check_running();
 	if (shared_state_worker_pid(WORKER_TICKER) == 0)
 		report_no_ticker();
+	if (roster_is_stored(&members_current()->roster) || members_count() == 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("pg_leader_forget_state() applies only to a cluster that is defined by pg_leader.cluster"),
+				 errdetail("With a stored membership, the leader takes back a node that has lost its state."),
+				 errhint("If a majority of the nodes is gone for good, call pg_leader_init() with force on the node that has the newest data.")));
 	if (shared_state_read(state) &&
-		diagnosis_blocks_bootstrap(&state->raft, state->peers, config_peers.count))
+		diagnosis_blocks_bootstrap(&state->raft, state->peers, members_count()))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("node %d cannot forget its state while the other nodes form a new cluster",
@@ -648,7 +652,7 @@ pg_leader_forget_state(PG_FUNCTION_ARGS)
 				 errdetail("They would lose their own state."),
 				 errhint("Stop all nodes, remove their state directories, and start them with pg_leader.initial_state = 'new'.")));
 
-	send_request(CONTROL_FORGET_STATE, 0, &answer);
+	send_request(CONTROL_FORGET_STATE, 0, NULL, &answer);
 	if (answer.result == RAFT_NOT_AMNESIAC)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

@@ -3,7 +3,7 @@
  * sql_functions.h
  *		What the SQL functions and those behind the views have in common.
  *
- * For sql_functions.c and sql_views.c.  Any backend.
+ * For the files of this folder.  Any backend.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,6 +11,19 @@
 #define PG_LEADER_SQL_FUNCTIONS_H
 
 #include "datatype/timestamp.h"
+#include "shared/control_slot.h"
+
+/* The ticker's answer to a request; see ControlSlot. */
+typedef struct Answer
+{
+	RaftResult	result;
+	uint64		wait_ns;
+	int32		successor;
+	uint64		term;
+	uint64		ticket;
+	char		detail[SHARED_NOTE_SIZE];
+	char		hint[SHARED_NOTE_SIZE];
+} Answer;
 
 /*
  * ereport(ERROR)s, saying how to mend it, unless shared_state is there: the
@@ -20,5 +33,17 @@ extern void sql_functions_check_running(void);
 
 /* palloc'd; exact to the microsecond, rounded down. */
 extern Interval *sql_functions_make_interval(uint64 duration_ns);
+
+/* Milliseconds that a wait may last, at most an hour at a time; 0: over. */
+extern long sql_functions_remaining_ms(uint64 deadline_ns);
+
+/* Until a leader of a term above that one acts; RAFT_NO_NODE: none has. */
+extern int	sql_functions_await_leader(uint64 above_term, uint64 deadline_ns);
+
+/* Hand a change to the ticker; ereport(ERROR)s if that does not answer. */
+extern void sql_functions_send_change(const ControlChange *change, Answer *answer);
+
+/* Where the leader is; a part of ereport(). */
+extern int	sql_functions_hint_at_leader(void);
 
 #endif							/* PG_LEADER_SQL_FUNCTIONS_H */

@@ -40,12 +40,13 @@ append_missing_workers(StringInfo note)
 }
 
 static void
-append_availability(StringInfo note, const PublishedState *state, uint64 now_ns)
+append_availability(StringInfo note, const PublishedState *state, const RaftRoster *roster,
+					uint64 now_ns)
 {
 	AvailabilityFacts facts = {
 		.now_ns = now_ns,
 		.node_id = config_node_id,
-		.node_count = config_peers.count,
+		.roster = roster,
 		.view = &state->raft,
 		.peers = state->peers,
 		.life = lifecycle_read(),
@@ -55,7 +56,7 @@ append_availability(StringInfo note, const PublishedState *state, uint64 now_ns)
 		.abandoned_commits = pg_atomic_read_u32(&shared_state->failover.abandoned)
 	};
 
-	for (int id = 0; id < config_peers.count; id++)
+	for (int id = 0; id < roster->count; id++)
 	{
 		facts.statuses[id] = peer_status_read(&shared_state->failover.board, id);
 		if (walsenders_flushed_by(id) != InvalidXLogRecPtr)
@@ -64,11 +65,28 @@ append_availability(StringInfo note, const PublishedState *state, uint64 now_ns)
 	availability_describe(note, &facts);
 }
 
+MemberFacts
+sql_note_member_facts(const PublishedState *state, const RaftRoster *roster, uint64 now_ns)
+{
+	MemberFacts facts = {
+		.now_ns = now_ns,
+		.node_id = config_node_id,
+		.has_database = config_failover || config_witness,
+		.roster = roster,
+		.view = &state->raft,
+		.peers = state->peers
+	};
+
+	return facts;
+}
+
 char *
 sql_note_describe(const PublishedState *state, bool live, uint64 now_ns)
 {
 	StringInfoData note;
 	KnownAddresses addresses;
+	RaftRoster	roster = members_current()->roster;
+	MemberFacts facts = sql_note_member_facts(state, &roster, now_ns);
 	uint64		changes = 0;
 
 	initStringInfo(&note);
@@ -89,8 +107,8 @@ sql_note_describe(const PublishedState *state, bool live, uint64 now_ns)
 		return note.data;
 	}
 
-	(void) diagnosis_self(&note, &state->raft, state->peers,
-						  config_peers.count, now_ns);
+	(void) diagnosis_self(&note, &state->raft, state->peers, config_node_id, &roster, now_ns);
+	member_notes_cluster(&note, &facts);
 	append_sentence(&note, state->conflict_note);
 
 	for (NoteTopic topic = 0; config_failover && topic < NOTE_TOPICS; topic++)
@@ -105,12 +123,12 @@ sql_note_describe(const PublishedState *state, bool live, uint64 now_ns)
 	}
 	append_missing_workers(&note);
 	if (config_failover)
-		append_availability(&note, state, now_ns);
+		append_availability(&note, state, &roster, now_ns);
 	if (state->raft.standing != RAFT_MEMBER)
 		append_sentence(&note, state->state_note);
 	else if (state->raft.leader_id == RAFT_NO_NODE)
 		diagnosis_votes(&note, &state->raft, state->peers, config_node_id,
-						config_peers.count, now_ns);
+						&roster, now_ns);
 	if (!state->settings_in_force)
 	{
 		diagnosis_append(&note, "conflicting settings; older values are in effect");

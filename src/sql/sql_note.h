@@ -8,9 +8,13 @@
 #ifndef PG_LEADER_SQL_NOTE_H
 #define PG_LEADER_SQL_NOTE_H
 
+#include "report/member_notes.h"
 #include "shared/published_state.h"
 
 /* Empty if all is well.  "live": by shared_state_is_live(). */
 extern char *sql_note_describe(const PublishedState *state, bool live, uint64 now_ns);
+
+extern MemberFacts sql_note_member_facts(const PublishedState *state, const RaftRoster *roster,
+										 uint64 now_ns);
 
 #endif							/* PG_LEADER_SQL_NOTE_H */

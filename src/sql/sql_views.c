@@ -90,7 +90,7 @@ add_awaited(SqlRow *row, const PublishedState *state)
 	Datum		ids[RAFT_MAX_NODES];
 	int			count = 0;
 
-	for (int id = 0; id < config_peers.count; id++)
+	for (int id = 0; id < members_count(); id++)
 	{
 		if (state->peers[id].awaited)
 			ids[count++] = Int32GetDatum(id);
@@ -115,6 +115,16 @@ add_prospects(SqlRow *row, const PublishedState *state, uint64 now_ns)
 		sql_row_add_interval_ns(row, clock_elapsed_ns(now_ns, view->recover_at_ns));
 	else
 		sql_row_add_null(row);
+}
+
+/* quorum and node_count */
+static void
+add_sizes(SqlRow *row)
+{
+	const RaftRoster *roster = &members_current()->roster;
+
+	sql_row_add_number(row, roster->count == 0 ? 0 : roster_majority(roster).needed);
+	sql_row_add_int(row, roster->count - roster_count_role(roster, RAFT_NODE_NONE));
 }
 
 Datum
@@ -154,7 +164,7 @@ pg_leader_get_status(PG_FUNCTION_ARGS)
 	}
 	else
 	{
-		sql_row_add_text(&row, config_peers.peers[leader_id].host);
+		sql_row_add_text(&row, members_address(leader_id)->host);
 		sql_row_add_number(&row, leader_id == config_node_id ? (uint32) PostPortNumber :
 						   state->peers[leader_id].advertised_port);
 	}
@@ -166,8 +176,7 @@ pg_leader_get_status(PG_FUNCTION_ARGS)
 		sql_row_add_null(&row);
 	sql_row_add_id(&row, known ? view->vote : RAFT_NO_NODE);
 
-	sql_row_add_int(&row, config_peers.count / 2 + 1);
-	sql_row_add_int(&row, config_peers.count);
+	add_sizes(&row);
 	sql_row_add_text(&row, config_cluster_name);
 	if (live)
 	{
@@ -376,13 +385,15 @@ pg_leader_get_peers(PG_FUNCTION_ARGS)
 	statistics_read(statistics);
 	now_ns = clock_now_ns();
 
-	for (int id = 0; id < config_peers.count; id++)
+	for (int id = 0; id < members_count(); id++)
 	{
 		char		address[PEER_HOST_MAX + 16];
 
+		if (members_role(id) == RAFT_NODE_NONE)
+			continue;
 		sql_row_add_int(&row, id);
-		sql_row_add_text(&row, config_peers.peers[id].host);
-		sql_row_add_int(&row, config_peers.peers[id].port);
+		sql_row_add_text(&row, members_address(id)->host);
+		sql_row_add_int(&row, members_address(id)->port);
 		sql_row_add_text(&row, addresses->nodes[id].length == 0 ? NULL :
 						 peers_format_address(&addresses->nodes[id], address, sizeof(address)));
 		sql_row_add_datum(&row, BoolGetDatum(id == config_node_id));

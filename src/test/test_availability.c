@@ -156,6 +156,7 @@ static const Case cases[] = {
 };
 
 static RaftView view;
+static RaftRoster roster;
 static RaftPeerView peers[RAFT_MAX_NODES];
 static AvailabilityFacts facts;
 
@@ -187,7 +188,7 @@ make_healthy(int node_count, int node_id)
 	};
 	facts = (AvailabilityFacts)
 	{
-		.now_ns = NOW_NS,.node_id = node_id,.node_count = node_count,.view = &view,.peers = peers,
+		.now_ns = NOW_NS,.node_id = node_id,.roster = &roster,.view = &view,.peers = peers,
 			.has_failover_worker = true,.has_lease = node_id == ON_PRIMARY,.commit_quorum = true,
 			.life =
 		{
@@ -196,6 +197,7 @@ make_healthy(int node_count, int node_id)
 		}
 	};
 	memset(peers, 0, sizeof(peers));
+	roster_from_setting(&roster, node_count);
 	for (int id = 0; id < node_count; id++)
 	{
 		if (id == node_id)
@@ -232,7 +234,7 @@ set_leader(RaftDataState data_state, uint64 timeline, ServerState state)
 static void
 inflict(Fault fault)
 {
-	int			id = facts.node_count - 1;
+	int			id = roster.count - 1;
 	RaftPeerView *last = &peers[id];
 
 	switch (fault)
@@ -337,7 +339,7 @@ inflict(Fault fault)
 			facts.statuses[id].refused_by = 1 + 0;
 			break;
 		case REFUSED_BY_NO_MEMBER:
-			facts.statuses[id].refused_by = 1 + facts.node_count;
+			facts.statuses[id].refused_by = 1 + roster.count;
 			break;
 		case FIRST_REFUSED:
 			facts.statuses[1].refused_by = 1 + id;

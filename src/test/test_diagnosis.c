@@ -24,6 +24,7 @@
 #define NODES		3
 
 static RaftView view;
+static RaftRoster roster;
 static RaftPeerView peers[NODES];
 
 /* The server frees what diagnosis.c allocates, with the memory's context. */
@@ -44,6 +45,7 @@ set_up(void **state)
 	view.leader_id = RAFT_NO_NODE;
 	view.reported_leader_id = RAFT_NO_NODE;
 	view.quorum = 2;
+	roster_from_setting(&roster, NODES);
 	view.timings.heartbeat_interval_ns = 100 * CLOCK_NS_PER_MS;
 	view.timings.priority = 100;
 	memset(peers, 0, sizeof(peers));
@@ -64,7 +66,7 @@ diagnose(void)
 	static StringInfoData text;
 
 	initStringInfo(&text);
-	(void) diagnosis_self(&text, &view, peers, NODES, NOW_NS);
+	(void) diagnosis_self(&text, &view, peers, SELF, &roster, NOW_NS);
 	return text.data;
 }
 
@@ -173,7 +175,7 @@ count_votes(void)
 	StringInfoData text;
 
 	initStringInfo(&text);
-	diagnosis_votes(&text, &view, peers, SELF, NODES, NOW_NS);
+	diagnosis_votes(&text, &view, peers, SELF, &roster, NOW_NS);
 	return text.data;
 }
 

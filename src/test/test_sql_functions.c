@@ -326,9 +326,9 @@ test_request_of_another_requester(void **state)
 	ControlCall taken = {0};
 	uint64		word;
 
-	word = control_slot_prepare(control, CONTROL_TRANSFER, 1, "first", 11);
+	word = control_slot_prepare(control, CONTROL_TRANSFER, 1, NULL, "first", 11);
 	control_slot_ask(control, word);
-	word = control_slot_prepare(control, CONTROL_TRANSFER, 2, "second", 12);
+	word = control_slot_prepare(control, CONTROL_TRANSFER, 2, NULL, "second", 12);
 	assert_true(control_slot_take(control, &taken));
 	assert_int_equal(taken.request, CONTROL_NONE);
 

@@ -1,0 +1,214 @@
+/*-------------------------------------------------------------------------
+ *
+ * member_request.c
+ *		Brings an operator's change of the membership to the core, and tells its outcome.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "clock.h"
+#include "compat.h"
+#include "config.h"
+#include "pipeline/member_book.h"
+#include "pipeline/member_request.h"
+#include "report/diagnosis.h"
+#include "shared/shared_state.h"
+#include "utils/guc_tables.h"
+
+/* Bits of an acknowledgement's nonce, which older versions send as 0 and never read. */
+#define ACK_CAN_STORE		0x01
+#define ACK_SAYS_NEW		0x02
+
+typedef struct Readiness
+{
+	uint64		session;		/* of the last acknowledgement */
+	uint64		bits;
+} Readiness;
+
+static Readiness readiness[RAFT_MAX_NODES];
+
+/* This process's first turn. */
+static uint64 listening_since_ns = 0;
+
+/* Whose outcome the core has still to tell; 0: none. */
+static uint64 pending_ticket = 0;
+
+/* Before the last request. */
+static uint64 former_cluster_id;
+
+static RaftResult
+answer(RaftResult result, const char *detail, const char *hint)
+{
+	strlcpy(shared_state->control.detail, detail, SHARED_NOTE_SIZE);
+	strlcpy(shared_state->control.hint, hint, SHARED_NOTE_SIZE);
+	return result;
+}
+
+/* ----------
+ * Storing the membership
+ * ----------
+ */
+
+/*
+ * What matters is the next start.  The setting has two values, so a pending change
+ * means the other one.
+ */
+static bool
+says_new(void)
+{
+	static const struct config_generic *setting = NULL;
+
+	if (setting == NULL)
+	{
+		int			count;
+		struct config_generic **settings = compat_get_guc_variables(&count);
+
+		while (strcmp((*settings)->name, "pg_leader.initial_state") != 0)
+			settings++;
+		setting = *settings;
+	}
+	return config_initial_state_new != ((setting->status & GUC_PENDING_RESTART) != 0);
+}
+
+void
+member_request_tell(RaftMessage *message)
+{
+	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK && message->stamp.version == 0)
+		message->nonce = ACK_CAN_STORE | (says_new() ? ACK_SAYS_NEW : 0);
+}
+
+void
+member_request_learn(const RaftMessage *message)
+{
+	if (message->type != RAFT_MESSAGE_HEARTBEAT_ACK)
+		return;
+	readiness[message->from].session = message->from_session;
+	readiness[message->from].bits = message->stamp.version != 0 ? ACK_CAN_STORE : message->nonce;
+}
+
+/* Nodes that lose their state with this setting would bootstrap a second cluster. */
+static RaftResult
+refuse_new(int node_id)
+{
+	return answer(RAFT_REFUSED, psprintf("Node %d still has pg_leader.initial_state = 'new'.", node_id),
+				  "Remove the setting on all nodes, and reload their configuration.");
+}
+
+/* An older version could no longer read what the other nodes send. */
+static RaftResult
+check_readiness(const Drive *drive)
+{
+	uint64		now_ns = clock_now_ns();
+	RaftPeerView peer;
+
+	if (says_new())
+		return refuse_new(config_node_id);
+	for (int id = 0; raft_peer_view(drive->node, id, &peer); id++)
+	{
+		if (id == config_node_id || !diagnosis_reachable(&drive->view, &peer, now_ns))
+			continue;
+		if (peer.standing == RAFT_AMNESIAC)
+			return answer(RAFT_REFUSED,
+						  psprintf("Node %d has lost its state, so it does not report its version.", id),
+						  "Wait until it has rejoined, or stop it while you store the membership.");
+		if (readiness[id].session != peer.session)
+			return answer(RAFT_BUSY, psprintf("Node %d is running, but has not acknowledged a heartbeat.", id), "");
+		if ((readiness[id].bits & ACK_CAN_STORE) == 0)
+			return answer(RAFT_REFUSED, psprintf("Node %d runs an older version of pg_leader.", id),
+						  "Upgrade and restart all nodes first.");
+		if ((readiness[id].bits & ACK_SAYS_NEW) != 0)
+			return refuse_new(id);
+	}
+	return RAFT_OK;
+}
+
+/* ----------
+ * Requests
+ * ----------
+ */
+
+/* What the core cannot know. */
+static RaftResult
+check_change(const Drive *drive, const ControlChange *change)
+{
+	const RaftView *view = &drive->view;
+
+	if (change->cluster_id != view->cluster_id || !roster_same_contents(&change->stamp, &view->stamp))
+		return answer(RAFT_BUSY, "Another change of the membership was in progress.", "");
+	if (change->request.kind == RAFT_REQUEST_FORCE &&
+		clock_elapsed_ns(listening_since_ns, clock_now_ns()) <
+		Max(diagnosis_patience_ns(view), view->timings.election_timeout_max_ns))
+		return answer(RAFT_BUSY, "This node has not been running for long enough to hear a leader.", "");
+	if (change->request.kind == RAFT_REQUEST_STORE && view->role == RAFT_LEADER && view->stamp.version == 0)
+		return check_readiness(drive);
+	return RAFT_OK;
+}
+
+static const char *
+why_busy(const RaftView *view)
+{
+	if (view->role != RAFT_LEADER)
+		return "This node has campaigned, but was not elected.";
+	if (view->lease_end_ns <= clock_now_ns())
+		return "The leader does not hear a majority of the nodes.";
+	if (view->change != RAFT_CHANGE_NONE)
+		return "Another change of the membership was in progress.";
+	return "The leader has not been promoted yet.";
+}
+
+void
+member_request_feed(Drive *drive, ControlCall *call)
+{
+	RaftInput	input = {RAFT_INPUT_REQUEST};
+
+	former_cluster_id = drive->view.cluster_id;
+	call->result = check_change(drive, &call->change);
+	if (call->result != RAFT_OK)
+		return;
+
+	input.of.request = call->change.request;
+	call->result = drive_feed(drive, &input);
+	if (call->result == RAFT_REFUSED)
+		(void) answer(RAFT_REFUSED, raft_objection(drive->node, &input.of.request), "");
+	else if (call->result == RAFT_BUSY)
+		(void) answer(RAFT_BUSY, why_busy(&drive->view), "");
+
+	/* Not earlier, as a change in progress may need the former address. */
+	if (call->result == RAFT_OK && input.of.request.address != 0)
+		(void) member_book_propose(&call->change.address);
+}
+
+void
+member_request_issue_ticket(const Drive *drive, const ControlCall *call)
+{
+	ControlSlot *control = &shared_state->control;
+	RaftRequestKind kind = call->change.request.kind;
+	RaftOutcome outcome = drive->view.outcome;
+
+	/* If the write has failed, the record may be on disk all the same. */
+	if (kind == RAFT_REQUEST_FOUND || kind == RAFT_REQUEST_FORCE)
+		outcome = drive->view.cluster_id != former_cluster_id ? RAFT_OUTCOME_DONE : RAFT_OUTCOME_UNKNOWN;
+	control_slot_set_outcome(control, ++control->ticket, outcome);
+	if (outcome == RAFT_OUTCOME_PENDING)
+		pending_ticket = control->ticket;
+}
+
+void
+member_request_watch(const Drive *drive)
+{
+	ControlSlot *control = &shared_state->control;
+
+	if (listening_since_ns == 0)
+	{
+		/* The previous ticker may have left a change unfinished. */
+		listening_since_ns = clock_now_ns();
+		if (control_slot_outcome(control, control->ticket) == RAFT_OUTCOME_PENDING)
+			control_slot_set_outcome(control, control->ticket, RAFT_OUTCOME_UNKNOWN);
+	}
+	if (pending_ticket != 0 && drive->view.outcome != RAFT_OUTCOME_PENDING)
+	{
+		control_slot_set_outcome(control, pending_ticket, drive->view.outcome);
+		pending_ticket = 0;
+	}
+}

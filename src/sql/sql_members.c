@@ -1,0 +1,514 @@
+/*-------------------------------------------------------------------------
+ *
+ * sql_members.c
+ *		The functions that change the membership.
+ *
+ * Run in any backend, also in a read-only transaction: they write no WAL.  Each attempt
+ * makes its request anew from the current membership, and the ticker takes it only if
+ * that is still the same.  Attempts are repeated while the core is busy or gives up.
+ *
+ * Every error tells whether the change may still happen.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/xlog.h"
+#include "clock.h"
+#include "config.h"
+#include "failover/timelines.h"
+#include "fmgr.h"
+#include "miscadmin.h"
+#include "pgstat.h"
+#include "replication/walsender.h"
+#include "shared/shared_state.h"
+#include "sql/sql_address.h"
+#include "sql/sql_functions.h"
+#include "storage/latch.h"
+#include "utils/builtins.h"
+
+/* The time limit, in election timeouts, and at least. */
+#define CHANGE_TIMEOUTS			5
+#define CHANGE_TIMEOUT_MIN_NS	(20 * CLOCK_NS_PER_S)
+
+/* No event tells that the core is no longer busy. */
+#define RETRY_MS				50
+
+/* Commits wait during an attempt that is given up, so let them run in between. */
+#define RETRY_AFTER_FAILURE_MS	1000
+
+PG_FUNCTION_INFO_V1(pg_leader_init);
+PG_FUNCTION_INFO_V1(pg_leader_store_membership);
+PG_FUNCTION_INFO_V1(pg_leader_add_node);
+PG_FUNCTION_INFO_V1(pg_leader_alter_node);
+PG_FUNCTION_INFO_V1(pg_leader_remove_node);
+PG_FUNCTION_INFO_V1(pg_leader_alter_cluster);
+
+typedef struct Change
+{
+	/* What the user has asked for. */
+	ControlChange control;
+	bool		keeps_role;
+	const char *made_before;	/* by the same call, as a sentence; or NULL */
+
+	/* As of the present attempt. */
+	MemberList	members;
+	PublishedState state;
+	bool		may_happen;
+	uint64		deadline_ns;
+} Change;
+
+static Change *
+begin_change(RaftRequestKind kind)
+{
+	Change	   *change = palloc0(sizeof(Change));
+
+	sql_functions_check_running();
+	change->control.request.kind = kind;
+	return change;
+}
+
+/* ----------
+ * Requests
+ * ----------
+ */
+
+static void
+refuse(const Change *change, const char *detail, const char *hint)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("cannot %s", change->control.purpose),
+			 errdetail_internal("%s", detail),
+			 hint[0] != '\0' ? errhint("%s", hint) : 0));
+}
+
+static bool
+is_birth(const Change *change)
+{
+	return change->control.request.kind == RAFT_REQUEST_FOUND || change->control.request.kind == RAFT_REQUEST_FORCE;
+}
+
+static char *
+describe_purpose(const Change *change)
+{
+	const RaftRequest *request = &change->control.request;
+	const char *address = sql_address_format(&change->control.address);
+	const char *role = roster_role_name(request->role);
+
+	switch (request->kind)
+	{
+		case RAFT_REQUEST_FOUND:
+			return psprintf("create a cluster at \"%s\"", address);
+		case RAFT_REQUEST_FORCE:
+			return psprintf("force a new cluster at \"%s\"", address);
+		case RAFT_REQUEST_STORE:
+			return "store the membership";
+		case RAFT_REQUEST_ADD:
+			return psprintf("add a %s at \"%s\"", role, address);
+		case RAFT_REQUEST_MIN_COPIES:
+			return psprintf("set min_copies to %d", request->min_copies);
+		case RAFT_REQUEST_PAUSE:
+			return "pause the cluster";
+		case RAFT_REQUEST_RESUME:
+			return "resume the cluster";
+		case RAFT_REQUEST_ALTER:
+			break;
+	}
+	if (change->keeps_role)
+		return psprintf("move node %d to \"%s\"", request->node_id, address);
+	if (request->role == RAFT_NODE_NONE)
+		return psprintf("remove node %d", request->node_id);
+	if (request->address != 0)
+		return psprintf("make node %d a %s at \"%s\"", request->node_id, role, address);
+	return psprintf("make node %d a %s", request->node_id, role);
+}
+
+/* A node that has lost its state must not found a second cluster unnoticed. */
+static void
+prepare_birth(const Change *change)
+{
+	bool		is_forced = change->control.request.kind == RAFT_REQUEST_FORCE;
+
+	if (!is_forced && !config_witness && change->members.roster.count != 0)
+		refuse(change, "This node belongs to a cluster already.",
+			   roster_is_stored(&change->members.roster) ?
+			   "Use force only if a majority of its nodes is gone for good, or if this node was removed." :
+			   "To change the nodes of a cluster that is defined by pg_leader.cluster, call pg_leader_store_membership().");
+	if (!is_forced && config_failover && timelines_joined() != 0)
+		refuse(change, "The data of this node has been part of a cluster.",
+			   "If that cluster still runs, its leader takes this node back, or can add it.  If it is gone for good, use force.");
+	sql_address_check(&change->control.address, config_node_id, NULL);
+}
+
+/* The same rule as at a server's start, which would otherwise fail. */
+static void
+check_wal_senders(const Change *change)
+{
+	const RaftRoster *roster = &change->members.roster;
+	int			needed = 1;
+
+	for (int id = 0; id < roster->count; id++)
+		needed += id != change->control.request.node_id && roster_role(roster, id) != RAFT_NODE_NONE &&
+			!change->state.peers[id].is_witness;
+	if (max_wal_senders < needed)
+		refuse(change,
+			   psprintf("The primary would serve %d standbys, and base backups, but max_wal_senders is %d.",
+						needed - 1, max_wal_senders),
+			   psprintf("Set max_wal_senders to at least %d on all nodes, and restart them.", needed));
+}
+
+static void
+prepare_node(Change *change)
+{
+	const RaftRoster *roster = &change->members.roster;
+	RaftRequest *request = &change->control.request;
+
+	if (request->kind == RAFT_REQUEST_ADD)
+	{
+		request->node_id = roster_free_id(roster, request->address);
+		if (request->node_id == RAFT_NO_NODE)
+			refuse(change, psprintf("A cluster has at most %d nodes.", RAFT_MAX_NODES), "");
+	}
+	else if (roster_role(roster, request->node_id) == RAFT_NODE_NONE)
+		refuse(change, "There is no such node.", "The view pg_leader_nodes lists the nodes.");
+	if (change->keeps_role)
+		request->role = roster->members[request->node_id].wanted;
+	if (request->address != 0)
+		sql_address_check(&change->control.address, request->node_id, &change->members);
+	if (config_failover && request->kind == RAFT_REQUEST_ADD && request->role != RAFT_NODE_WITNESS)
+		check_wal_senders(change);
+}
+
+static void
+report_not_leader(const Change *change)
+{
+	const RaftView *view = &change->state.raft;
+
+	if (change->members.roster.count == 0)
+		refuse(change, "This node does not belong to a cluster.",
+			   "Call the function on the leader, or create a cluster with pg_leader_init().");
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("cannot %s because node %d is not the leader", change->control.purpose, config_node_id),
+			 view->leader_id == RAFT_NO_NODE && view->is_paused ?
+			 errhint("The cluster is paused and has no leader.  Call pg_leader_alter_cluster(paused => false) on a voter.") :
+			 sql_functions_hint_at_leader()));
+}
+
+static void
+prepare(Change *change)
+{
+	RaftRequestKind kind = change->control.request.kind;
+
+	(void) shared_state_read(&change->state);
+	change->members = *members_current();
+	change->control.cluster_id = change->members.roster.cluster_id;
+	change->control.stamp = change->members.roster.stamp;
+
+	if (is_birth(change))
+		prepare_birth(change);
+	else if (kind != RAFT_REQUEST_RESUME && shared_state_is_live(&change->state) &&
+			 change->state.raft.role != RAFT_LEADER)
+		report_not_leader(change);
+	else if (kind != RAFT_REQUEST_STORE && change->members.roster.count != 0 &&
+			 !roster_is_stored(&change->members.roster))
+		refuse(change, "The cluster is defined by pg_leader.cluster.", "Call pg_leader_store_membership() first.");
+	else if (kind == RAFT_REQUEST_ADD || kind == RAFT_REQUEST_ALTER)
+		prepare_node(change);
+}
+
+/* For what the core objects to. */
+static const char *
+remedy(const Change *change)
+{
+	const RaftRequest *request = &change->control.request;
+	const RaftRoster *roster = &change->members.roster;
+	const RaftView *view = &change->state.raft;
+
+	if (request->kind == RAFT_REQUEST_MIN_COPIES)
+		return "Add voters first.";
+	if (request->kind == RAFT_REQUEST_FORCE && view->leader_id != RAFT_NO_NODE)
+		return psprintf("Remove the nodes that are gone with pg_leader_remove_node() on node %d.", view->leader_id);
+	if (request->kind != RAFT_REQUEST_ALTER)
+		return "";
+	if (request->node_id == config_node_id)
+		return "Switch over to another node first, with pg_leader_transfer().";
+	if (request->role != RAFT_NODE_VOTER && roster->members[request->node_id].wanted == RAFT_NODE_VOTER &&
+		roster_count_wanted(roster, RAFT_NODE_VOTER) <= roster->min_copies)
+		return "Add a voter, or lower min_copies with pg_leader_alter_cluster(), first.";
+	return "";
+}
+
+/* ----------
+ * Attempts
+ * ----------
+ */
+
+/* Also for errors that are not raised here, such as a cancellation. */
+static void
+tell_progress(void *argument)
+{
+	const Change *change = argument;
+
+	if (change->made_before != NULL)
+		errcontext("%s", change->made_before);
+	if (change->may_happen)
+		errcontext("The request to %s may still take effect.", change->control.purpose);
+	else if (geterrcode() == ERRCODE_QUERY_CANCELED || geterrcode() == ERRCODE_ADMIN_SHUTDOWN)
+		errcontext("The request to %s was not carried out.", change->control.purpose);
+}
+
+static RaftOutcome
+await_outcome(const Change *change, uint64 ticket)
+{
+	ControlSlot *control = &shared_state->control;
+	RaftOutcome outcome;
+	long		timeout_ms;
+
+	/* An attempt that began just in time can still end. */
+	uint64		deadline_ns = change->deadline_ns + 2 * change->state.raft.timings.election_timeout_max_ns;
+
+	ConditionVariablePrepareToSleep(&control->answered);
+	while ((outcome = control_slot_outcome(control, ticket)) == RAFT_OUTCOME_PENDING &&
+		   (timeout_ms = sql_functions_remaining_ms(deadline_ns)) > 0)
+		(void) ConditionVariableTimedSleep(&control->answered, timeout_ms, PG_WAIT_EXTENSION);
+	ConditionVariableCancelSleep();
+	return outcome;
+}
+
+static void
+report_unknown(const Change *change, const char *detail)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
+			 errmsg("outcome of the request to %s is not known", change->control.purpose),
+			 errdetail_internal("%s", detail),
+			 errhint("Check pg_leader_nodes and pg_leader_status on the next leader.")));
+}
+
+static void
+pause_before_retry(const Change *change, long pause_ms, const char *obstacle)
+{
+	uint64		end_ns = clock_now_ns() + pause_ms * CLOCK_NS_PER_MS;
+
+	if (end_ns >= change->deadline_ns && change->may_happen)
+		report_unknown(change, obstacle);
+	if (end_ns >= change->deadline_ns)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("could not %s in time", change->control.purpose),
+				 errdetail_internal("%s", obstacle),
+				 errhint("The request was not carried out.  Check the column \"note\" of pg_leader_status.")));
+	while ((pause_ms = sql_functions_remaining_ms(end_ns)) > 0)
+	{
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, pause_ms, PG_WAIT_EXTENSION);
+		ResetLatch(MyLatch);
+		CHECK_FOR_INTERRUPTS();
+	}
+}
+
+/* Returns whether the change is settled; if not, it is time for another attempt. */
+static bool
+attempt(Change *change)
+{
+	bool		is_campaigning = change->may_happen;
+	Answer		answer;
+	RaftOutcome outcome;
+
+	prepare(change);
+	change->may_happen = true;
+	sql_functions_send_change(&change->control, &answer);
+	if (answer.result != RAFT_OK)
+	{
+		/* A voter that was asked to resume campaigns until there is a leader. */
+		change->may_happen = is_campaigning ||
+			(answer.result == RAFT_BUSY && change->control.request.kind == RAFT_REQUEST_RESUME &&
+			 change->state.raft.role != RAFT_LEADER);
+		if (answer.result == RAFT_NOT_LEADER)
+			report_not_leader(change);
+		if (answer.result == RAFT_REFUSED)
+			refuse(change, answer.detail, answer.hint[0] != '\0' ? answer.hint : remedy(change));
+		if (answer.result != RAFT_BUSY)
+			elog(ERROR, "change of the membership was refused with result %d", answer.result);
+		pause_before_retry(change, RETRY_MS, answer.detail);
+		return false;
+	}
+
+	outcome = await_outcome(change, answer.ticket);
+	if (outcome == RAFT_OUTCOME_DONE)
+		return true;
+	if (outcome != RAFT_OUTCOME_FAILED)
+		report_unknown(change, is_birth(change) ? "This node could not write its state." :
+					   outcome == RAFT_OUTCOME_PENDING ? "A majority of the nodes has not confirmed the change yet." :
+					   "This node ceased to lead before a majority of the nodes had confirmed the change.");
+	change->may_happen = is_campaigning;
+	pause_before_retry(change, RETRY_AFTER_FAILURE_MS,
+					   "Too few of the nodes that would remain are running and have caught up.");
+	return false;
+}
+
+static void
+make_change(Change *change)
+{
+	ErrorContextCallback context = {error_context_stack, tell_progress, change};
+
+	strlcpy(change->control.purpose, describe_purpose(change), sizeof(change->control.purpose));
+	(void) shared_state_read(&change->state);
+	change->deadline_ns = clock_now_ns() +
+		Max(CHANGE_TIMEOUT_MIN_NS, CHANGE_TIMEOUTS * change->state.raft.timings.election_timeout_max_ns);
+
+	error_context_stack = &context;
+	while (!attempt(change))
+		CHECK_FOR_INTERRUPTS();
+	error_context_stack = context.previous;
+}
+
+/* ----------
+ * The functions
+ * ----------
+ */
+
+static void
+require_argument(FunctionCallInfo fcinfo, int number, const char *name)
+{
+	if (PG_ARGISNULL(number))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("%s must not be null", name)));
+}
+
+static void
+read_address(FunctionCallInfo fcinfo, int number, Change *change)
+{
+	require_argument(fcinfo, number, "address");
+	sql_address_parse(text_to_cstring(PG_GETARG_TEXT_PP(number)), &change->control.address);
+	change->control.request.address = member_list_digest(&change->control.address);
+}
+
+static RaftNodeRole
+read_role(FunctionCallInfo fcinfo, int number)
+{
+	char	   *name;
+
+	require_argument(fcinfo, number, "role");
+	name = text_to_cstring(PG_GETARG_TEXT_PP(number));
+	for (RaftNodeRole role = RAFT_NODE_LEARNER; role <= RAFT_NODE_VOTER; role++)
+	{
+		if (pg_strcasecmp(name, roster_role_name(role)) == 0)
+			return role;
+	}
+	ereport(ERROR,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("invalid node role \"%s\"", name),
+			 errhint("The roles are \"voter\", \"witness\" and \"replica\".")));
+}
+
+static void
+require_either(FunctionCallInfo fcinfo, int first, const char *names)
+{
+	if (PG_ARGISNULL(first) && PG_ARGISNULL(first + 1))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("at least one of %s must be given", names)));
+}
+
+/* The cluster exists by now, so a late leader is no error. */
+Datum
+pg_leader_init(PG_FUNCTION_ARGS)
+{
+	Change	   *change = begin_change(!PG_ARGISNULL(1) && PG_GETARG_BOOL(1) ? RAFT_REQUEST_FORCE : RAFT_REQUEST_FOUND);
+	bool		restarts = config_failover && !RecoveryInProgress();
+
+	read_address(fcinfo, 0, change);
+	make_change(change);
+	if (restarts)
+		ereport(NOTICE,
+				(errmsg("the server restarts to become the primary of the new cluster")));
+	else if (sql_functions_await_leader(change->state.raft.term, change->deadline_ns) == RAFT_NO_NODE)
+		ereport(WARNING,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("the cluster was created, but node %d does not lead it yet", config_node_id),
+				 errhint("Check the column \"note\" of pg_leader_status.")));
+	PG_RETURN_VOID();
+}
+
+Datum
+pg_leader_store_membership(PG_FUNCTION_ARGS)
+{
+	make_change(begin_change(RAFT_REQUEST_STORE));
+	PG_RETURN_VOID();
+}
+
+Datum
+pg_leader_add_node(PG_FUNCTION_ARGS)
+{
+	Change	   *change = begin_change(RAFT_REQUEST_ADD);
+
+	read_address(fcinfo, 0, change);
+	change->control.request.role = read_role(fcinfo, 1);
+	make_change(change);
+	PG_RETURN_INT32(change->control.request.node_id);
+}
+
+Datum
+pg_leader_alter_node(PG_FUNCTION_ARGS)
+{
+	Change	   *change = begin_change(RAFT_REQUEST_ALTER);
+
+	require_argument(fcinfo, 0, "node_id");
+	require_either(fcinfo, 1, "address and role");
+	change->control.request.node_id = PG_GETARG_INT32(0);
+	if (!PG_ARGISNULL(1))
+		read_address(fcinfo, 1, change);
+	change->keeps_role = PG_ARGISNULL(2);
+	if (!change->keeps_role)
+		change->control.request.role = read_role(fcinfo, 2);
+	make_change(change);
+	PG_RETURN_VOID();
+}
+
+Datum
+pg_leader_remove_node(PG_FUNCTION_ARGS)
+{
+	Change	   *change = begin_change(RAFT_REQUEST_ALTER);
+
+	require_argument(fcinfo, 0, "node_id");
+	change->control.request.node_id = PG_GETARG_INT32(0);
+	change->control.request.role = RAFT_NODE_NONE;
+	make_change(change);
+	PG_RETURN_VOID();
+}
+
+/*
+ * These are two changes.  min_copies, which may be refused, comes first, unless only
+ * the end of the pause can bring a leader.
+ */
+Datum
+pg_leader_alter_cluster(PG_FUNCTION_ARGS)
+{
+	Change	   *pause = begin_change(!PG_ARGISNULL(0) && PG_GETARG_BOOL(0) ? RAFT_REQUEST_PAUSE : RAFT_REQUEST_RESUME);
+	Change	   *copies = begin_change(RAFT_REQUEST_MIN_COPIES);
+	bool		has_pause = !PG_ARGISNULL(0);
+
+	require_either(fcinfo, 0, "paused and min_copies");
+	if (!PG_ARGISNULL(1))
+	{
+		copies->control.request.min_copies = PG_GETARG_INT32(1);
+		if (PG_GETARG_INT32(1) < 1 || PG_GETARG_INT32(1) > RAFT_MAX_NODES)
+			ereport(ERROR,
+					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					 errmsg("min_copies must be between 1 and the number of voters")));
+		if (has_pause && !PG_GETARG_BOOL(0) && shared_state_acting_leader(0) == RAFT_NO_NODE)
+		{
+			make_change(pause);
+			has_pause = false;
+			copies->made_before = "The cluster was resumed.";
+		}
+		make_change(copies);
+		pause->made_before = "min_copies was set.";
+	}
+	if (has_pause)
+		make_change(pause);
+	PG_RETURN_VOID();
+}
