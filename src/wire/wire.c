@@ -208,10 +208,13 @@ uint64_t
 wire_fingerprint(int32_t node_count, const char *cluster_name)
 {
 	uint8_t		count[4];
+	uint64_t	hash;
 
 	put_number(count, sizeof(count), (uint32_t) node_count);
-	return add_to_hash(add_to_hash(HASH_BASIS, count, sizeof(count)),
-					   (const uint8_t *) cluster_name, strlen(cluster_name));
+	hash = add_to_hash(HASH_BASIS, count, sizeof(count));
+	for (const char *c = cluster_name; *c != '\0'; c++)
+		hash = add_to_hash(hash, (const uint8_t *) c, 1);
+	return hash;
 }
 
 size_t
