@@ -14,6 +14,7 @@ SELECT pg_leader_node_id(), pg_leader_leader_id(), pg_leader_is_leader(),
 SELECT pg_leader_term() = pg_leader_fencing_token() AS token_is_term;
 SELECT role FROM pg_leader_status;
 SELECT node_id FROM pg_leader_peers;
+SELECT node_id FROM pg_leader_nodes;
 SELECT number FROM pg_leader_history;
 SELECT * FROM pg_leader_get_status();
 SELECT * FROM pg_leader_get_peers();
@@ -35,6 +36,7 @@ SELECT pg_leader_stat_reset();
 SET ROLE regress_pg_leader_monitor;
 SELECT role FROM pg_leader_status;
 SELECT node_id FROM pg_leader_peers;
+SELECT node_id FROM pg_leader_nodes;
 SELECT count(*) > 0 AS entries FROM pg_leader_history;
 SELECT elections_won > 0 AS elected FROM pg_stat_leader;
 SELECT count(*) > 0 AS messages FROM pg_stat_leader_messages;
@@ -46,6 +48,12 @@ SELECT pg_leader_step_down();
 SELECT pg_leader_transfer(0);
 SELECT pg_leader_forget_state();
 SELECT pg_leader_stat_reset();
+SELECT pg_leader_init(NULL);
+SELECT pg_leader_store_membership();
+SELECT pg_leader_add_node(NULL);
+SELECT pg_leader_alter_node(0, role => 'voter');
+SELECT pg_leader_remove_node(0);
+SELECT pg_leader_alter_cluster(paused => true);
 
 -- Acting can be granted, one by one.
 RESET ROLE;
@@ -65,6 +73,11 @@ RESET ROLE;
 GRANT EXECUTE ON FUNCTION pg_leader_stat_reset() TO regress_pg_leader_operator;
 SET ROLE regress_pg_leader_operator;
 SELECT pg_leader_stat_reset();
+
+RESET ROLE;
+GRANT EXECUTE ON FUNCTION pg_leader_remove_node(integer) TO regress_pg_leader_operator;
+SET ROLE regress_pg_leader_operator;
+SELECT pg_leader_remove_node(0);
 
 RESET ROLE;
 DROP EXTENSION pg_leader;

@@ -174,11 +174,12 @@ sub make_server
 
 	$self->{udp_ports}[$id] //= PgLeaderCluster::_free_udp_port();
 	$self->{node_settings}{$id} = {
-		cluster          => '',
-		port             => $self->udp_port($id),
 		listen_addresses => '127.0.0.1',
-		$is_witness ? (witness => 'on', failover => 'off') : (),
 		%{ $self->{node_settings}{$id} // {} },
+		cluster => '',
+		port    => $self->udp_port($id),
+		witness => $is_witness ? 'on' : 'off',
+		$self->_has_failover ? (failover => $is_witness ? 'off' : 'on') : (),
 		%{ $params{settings} // {} }
 	};
 	$self->{count} = $id + 1 if $id >= $self->{count};

@@ -128,7 +128,48 @@ check_readiness(const Drive *drive)
  * ----------
  */
 
-/* What the core cannot know. */
+/* Could that membership work with these nodes alone? */
+static bool
+are_enough(const RaftRoster *roster, const QuorumSet *nodes)
+{
+	Quorum		majority = roster_majority(roster);
+	Quorum		copies = roster_safe_copies(roster);
+
+	return quorum_is_met(&majority, nodes) && (!config_failover || quorum_is_met(&copies, nodes));
+}
+
+/*
+ * During an attempt, lease and commits also depend on the new membership.  So one that
+ * is bound to fail would cause an outage.
+ */
+static RaftResult
+check_remaining(const Drive *drive, const RaftRequest *request)
+{
+	RaftRoster	next = *raft_roster(drive->node);
+	uint64		now_ns = clock_now_ns();
+	uint64		fresh_ns = RAFT_FRESH_HEARTBEATS * drive->view.timings.heartbeat_interval_ns;
+	QuorumSet	running = {{0}};
+	QuorumSet	fresh = {{0}};
+	RaftPeerView peer;
+
+	if (request->role >= roster_role(&next, request->node_id) || raft_objection(drive->node, request) != NULL)
+		return RAFT_OK;
+	next.members[request->node_id].role = request->role;
+	for (int id = 0; raft_peer_view(drive->node, id, &peer); id++)
+	{
+		if (id == config_node_id || diagnosis_reachable(&drive->view, &peer, now_ns))
+			quorum_set_add(&running, id);
+		if (id == config_node_id || (peer.acknowledged_ns != 0 && now_ns - peer.acknowledged_ns <= fresh_ns))
+			quorum_set_add(&fresh, id);
+	}
+	if (are_enough(&next, &fresh))
+		return RAFT_OK;
+	return answer(are_enough(&next, &running) ? RAFT_BUSY : RAFT_REFUSED,
+				  "Too few of the remaining nodes are running.",
+				  "First start or remove the nodes that are down.");
+}
+
+/* What the core does not check. */
 static RaftResult
 check_change(const Drive *drive, const ControlChange *change)
 {
@@ -142,6 +183,8 @@ check_change(const Drive *drive, const ControlChange *change)
 		return answer(RAFT_BUSY, "This node has not been running for long enough to hear a leader.", "");
 	if (change->request.kind == RAFT_REQUEST_STORE && view->role == RAFT_LEADER && view->stamp.version == 0)
 		return check_readiness(drive);
+	if (change->request.kind == RAFT_REQUEST_ALTER && view->role == RAFT_LEADER)
+		return check_remaining(drive, &change->request);
 	return RAFT_OK;
 }
 

@@ -405,6 +405,7 @@ send_request(ControlRequest request, int32 argument, const ControlChange *change
 	/* However the wait ends, what is not answered is withdrawn. */
 	PG_ENSURE_ERROR_CLEANUP(withdraw_request, PointerGetDatum(&word));
 	{
+		answer->was_sent = true;
 		control_slot_ask(control, word);
 		shared_state_wake_ticker();
 
@@ -426,10 +427,11 @@ send_request(ControlRequest request, int32 argument, const ControlChange *change
 
 		if (!control_slot_is_answered(control, word))
 		{
-			if (shared_state_worker_pid(WORKER_TICKER) == 0)
+			if (change == NULL && shared_state_worker_pid(WORKER_TICKER) == 0)
 				report_no_ticker();
 			ereport(ERROR,
-					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					(errcode(change != NULL ? ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN :
+							 ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					 errmsg("the ticker process of pg_leader does not respond"),
 					 errdetail("It may be waiting for the disk of pg_leader.state_directory, or for another process that uses the directory."),
 					 errhint("The request was withdrawn.  Check pg_leader_status to see whether it was carried out nevertheless.")));

@@ -16,6 +16,7 @@
 /* The ticker's answer to a request; see ControlSlot. */
 typedef struct Answer
 {
+	bool		was_sent;		/* set before the ticker can see the request */
 	RaftResult	result;
 	uint64		wait_ns;
 	int32		successor;

@@ -54,7 +54,8 @@ typedef struct Change
 	/* As of the present attempt. */
 	MemberList	members;
 	PublishedState state;
-	bool		may_happen;
+	Answer		answer;			/* was_sent is cleared if nothing comes of it */
+	bool		is_campaigning; /* to resume, until there is a leader */
 	uint64		deadline_ns;
 } Change;
 
@@ -245,6 +246,12 @@ remedy(const Change *change)
  * ----------
  */
 
+static bool
+may_happen(const Change *change)
+{
+	return change->answer.was_sent || change->is_campaigning;
+}
+
 /* Also for errors that are not raised here, such as a cancellation. */
 static void
 tell_progress(void *argument)
@@ -253,7 +260,7 @@ tell_progress(void *argument)
 
 	if (change->made_before != NULL)
 		errcontext("%s", change->made_before);
-	if (change->may_happen)
+	if (may_happen(change))
 		errcontext("The request to %s may still take effect.", change->control.purpose);
 	else if (geterrcode() == ERRCODE_QUERY_CANCELED || geterrcode() == ERRCODE_ADMIN_SHUTDOWN)
 		errcontext("The request to %s was not carried out.", change->control.purpose);
@@ -292,7 +299,7 @@ pause_before_retry(const Change *change, long pause_ms, const char *obstacle)
 {
 	uint64		end_ns = clock_now_ns() + pause_ms * CLOCK_NS_PER_MS;
 
-	if (end_ns >= change->deadline_ns && change->may_happen)
+	if (end_ns >= change->deadline_ns && may_happen(change))
 		report_unknown(change, obstacle);
 	if (end_ns >= change->deadline_ns)
 		ereport(ERROR,
@@ -312,37 +319,37 @@ pause_before_retry(const Change *change, long pause_ms, const char *obstacle)
 static bool
 attempt(Change *change)
 {
-	bool		is_campaigning = change->may_happen;
-	Answer		answer;
+	Answer	   *answer = &change->answer;
 	RaftOutcome outcome;
 
 	prepare(change);
-	change->may_happen = true;
-	sql_functions_send_change(&change->control, &answer);
-	if (answer.result != RAFT_OK)
+	sql_functions_send_change(&change->control, answer);
+	if (answer->result != RAFT_OK)
 	{
-		/* A voter that was asked to resume campaigns until there is a leader. */
-		change->may_happen = is_campaigning ||
-			(answer.result == RAFT_BUSY && change->control.request.kind == RAFT_REQUEST_RESUME &&
-			 change->state.raft.role != RAFT_LEADER);
-		if (answer.result == RAFT_NOT_LEADER)
+		answer->was_sent = false;
+		if (answer->result == RAFT_BUSY && change->control.request.kind == RAFT_REQUEST_RESUME &&
+			change->state.raft.role != RAFT_LEADER)
+			change->is_campaigning = true;
+		if (answer->result == RAFT_NOT_LEADER && change->is_campaigning)
+			report_unknown(change, "Another node was elected.");
+		if (answer->result == RAFT_NOT_LEADER)
 			report_not_leader(change);
-		if (answer.result == RAFT_REFUSED)
-			refuse(change, answer.detail, answer.hint[0] != '\0' ? answer.hint : remedy(change));
-		if (answer.result != RAFT_BUSY)
-			elog(ERROR, "change of the membership was refused with result %d", answer.result);
-		pause_before_retry(change, RETRY_MS, answer.detail);
+		if (answer->result == RAFT_REFUSED)
+			refuse(change, answer->detail, answer->hint[0] != '\0' ? answer->hint : remedy(change));
+		if (answer->result != RAFT_BUSY)
+			elog(ERROR, "change of the membership was refused with result %d", answer->result);
+		pause_before_retry(change, RETRY_MS, answer->detail);
 		return false;
 	}
 
-	outcome = await_outcome(change, answer.ticket);
+	outcome = await_outcome(change, answer->ticket);
 	if (outcome == RAFT_OUTCOME_DONE)
 		return true;
 	if (outcome != RAFT_OUTCOME_FAILED)
 		report_unknown(change, is_birth(change) ? "This node could not write its state." :
 					   outcome == RAFT_OUTCOME_PENDING ? "A majority of the nodes has not confirmed the change yet." :
 					   "This node ceased to lead before a majority of the nodes had confirmed the change.");
-	change->may_happen = is_campaigning;
+	answer->was_sent = false;
 	pause_before_retry(change, RETRY_AFTER_FAILURE_MS,
 					   "Too few of the nodes that would remain are running and have caught up.");
 	return false;

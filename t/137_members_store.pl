@@ -1,0 +1,79 @@
+# pg_leader_store_membership() waits until no running node would be harmed by it.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib $FindBin::RealBin;
+use PgLeaderDatagram;
+use PgLeaderMembers;
+use PgLeaderPeer;
+use Test::More;
+
+# Only node 0 leads.
+my $cluster = PgLeaderMembers->new(
+	node_settings => { 1 => { priority => 0 }, 2 => { priority => 0 } });
+$cluster->start_all;
+$cluster->wait_for_leader;
+
+# Until the answer is about the last acknowledgement.  It must never succeed.
+sub refused_as
+{
+	my ($pattern, $name, $before) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	ok( $cluster->wait_for(
+			sub {
+				$before->() if $before;
+				my ($error) =
+				  $cluster->error(0, 'SELECT pg_leader_store_membership()');
+				return $error =~ $pattern;
+			},
+			"a refusal like $pattern"),
+		$name);
+	return;
+}
+
+# The setting is gone from the files by now.
+refused_as(qr/Node 0 still has pg_leader\.initial_state = 'new'.*reload/s,
+	'the leader checks its own initial_state');
+$cluster->reload($_) foreach 0, 2;
+refused_as(
+	qr/Node 1 still has pg_leader\.initial_state/,
+	'and, once it has reloaded, that of the others');
+
+# Older versions send no nonce in an acknowledgement.  Node 1 is still in the way.
+$cluster->stop('fast', 1);
+my $peer = PgLeaderPeer->new(cluster => $cluster, id => 1, to => 0);
+$peer->open_session(42);
+my %heartbeat =
+  $peer->receive(sub { $_[0]{type} == PgLeaderDatagram::HEARTBEAT },
+	'a heartbeat');
+refused_as(
+	qr/Node 1 runs an older version/,
+	'a node with an older version prevents it',
+	sub {
+		$peer->send(
+			$peer->message(
+				42,
+				type         => PgLeaderDatagram::HEARTBEAT_ACK,
+				term         => $heartbeat{term},
+				subject_term => $heartbeat{term},
+				round        => $heartbeat{round},
+				promise_ns   => $heartbeat{promise_ns}));
+	});
+$peer->close;
+
+$cluster->start(1);
+$cluster->store;
+is( join(' ', map { $cluster->status($_)->{membership_version} } 0 .. 2),
+	'1 1 1', 'otherwise all nodes store the membership');
+$cluster->change('SELECT pg_leader_store_membership()');
+is($cluster->status(0)->{membership_version},
+	1, 'a second call changes nothing');
+
+is($cluster->add, 3, 'the cluster can then grow');
+$cluster->wait_for_roles(3 => 'voter');
+
+$cluster->stop_all;
+done_testing();
