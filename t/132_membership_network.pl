@@ -10,14 +10,12 @@ use warnings;
 use FindBin;
 use lib $FindBin::RealBin;
 use PgLeaderCluster;
+use PgLeaderMembers;
 use PostgreSQL::Test::Cluster;
 use Test::More;
 
 # Node 0 is the only voter until the last part, so nobody else can be elected.
-my $cluster = PgLeaderCluster->new(
-	nodes    => 4,
-	steady   => 1,
-	settings => { cluster => '', initial_state => 'existing' });
+my $cluster = PgLeaderMembers->new(nodes => 4, steady => 1, is_new => 0);
 $cluster->set($_, port => $cluster->udp_port($_)) foreach $cluster->ids;
 
 # Peers accept a node's messages only if it sends from this address.
@@ -27,15 +25,13 @@ sub address
 	return "'127.0.$network.1$id:" . $cluster->udp_port($id) . "'";
 }
 
-# Makes a change on node 0, once that leads.
 sub change
 {
 	my ($call) = @_;
 
-	$cluster->wait_for(
-		sub { $cluster->value(0, 'SELECT pg_leader_is_leader()') eq 't' },
-		'node 0 to lead');
-	return $cluster->value(0, "SELECT pg_leader_$call");
+	$cluster->change("SELECT pg_leader_$call",
+		qr/has that address|no such node/);
+	return;
 }
 
 sub members
@@ -84,9 +80,17 @@ foreach my $id (0, 1, 2)
 		},
 		"the workers of node $id to run");
 }
-my @workers = map { workers($_) } 0, 1;
 
-$cluster->ask(0, 'SELECT pg_leader_init(' . address(0, 1) . ')');
+# This host does not have the address, as after a move.  A node that is alone sends
+# nothing.
+$cluster->ask(0,
+	"SELECT pg_leader_init('192.0.2.1:" . $cluster->udp_port(0) . "')");
+$cluster->stop('fast', 0);
+$cluster->start(0);
+change('alter_node(0, ' . address(0, 1) . ')');
+like(members(0), qr/^0 127\./, 'a node runs although its address is gone');
+
+my @workers = map { workers($_) } 0, 1;
 change('add_node(' . address(1, 1) . ", 'replica')");
 wait_until_in_touch(1);
 is(workers(1), $workers[1], 'a node joins without restarting its workers');
@@ -104,11 +108,12 @@ pass('with the right secret, the node joins');
 $cluster->stop('fast', 1);
 change("add_node('localhost:" . $cluster->udp_port(3) . "', 'replica')");
 my $unused_port = PostgreSQL::Test::Cluster::get_free_port();
-my @absent      = map {
-	change(
-		"add_node('[0000:0000:0000:0000:0000:ffff:127.100.100.$_]:$unused_port', 'replica')"
-	)
-} 101 .. 120;
+my @absent      = 4 .. 23;
+foreach my $id (@absent)
+{
+	my $host = '0000:0000:0000:0000:0000:ffff:127.100.100.' . (100 + $id);
+	change("add_node('[$host]:$unused_port', 'replica')");
+}
 foreach my $id (2, 0)
 {
 	change("alter_node($id, " . address($id, 2) . ')');
@@ -126,16 +131,7 @@ pass('a host name is resolved while the server runs');
 # Followers have each other's addresses too.
 change("remove_node($_)") foreach @absent;
 change("alter_node($_, role => 'voter')") foreach 1, 2, 3;
-foreach my $id ($cluster->ids)
-{
-	$cluster->wait_for(
-		sub {
-			$cluster->value($id,
-				"SELECT count(*) FROM pg_leader_nodes WHERE role = 'voter'")
-			  == 4;
-		},
-		"node $id to know four voters");
-}
+$cluster->wait_for_roles;
 my ($leader) = $cluster->wait_for_leader;
 my @others = grep { $_ != $leader } $cluster->ids;
 $cluster->stop('immediate', $leader);
