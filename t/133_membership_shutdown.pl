@@ -14,8 +14,8 @@ use Test::More;
 # The setting has one node fewer than the cluster has in the end.
 my $cluster = PgLeaderMembers->new(failover => 1, steady => 1, nodes => 3);
 $cluster->store;
-my $added   = $cluster->add(role => 'witness');
-my $primary = $cluster->wait_for_roles;
+my $added = $cluster->add(role => 'witness');
+$cluster->wait_for_roles;
 
 sub resignations
 {
@@ -24,7 +24,7 @@ sub resignations
 		"SELECT received FROM pg_stat_leader_messages WHERE type = 'resign'");
 }
 
-$cluster->wait_for_leader;
+my ($primary) = $cluster->wait_for_leader;
 my $before = resignations($added);
 $cluster->stop('fast', $primary);
 ok( $cluster->wait_for(
