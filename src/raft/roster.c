@@ -142,9 +142,10 @@ Quorum
 roster_copies(const RaftRoster *roster)
 {
 	Quorum		quorum = roster_safe_copies(roster);
+	int32_t		least = roster_least_voters(roster);
 
-	if (quorum.needed < roster->min_copies)
-		quorum.needed = roster->min_copies;
+	if (quorum.needed < least)
+		quorum.needed = least;
 	return quorum;
 }
 

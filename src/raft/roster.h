@@ -89,7 +89,10 @@ extern Quorum roster_majority(const RaftRoster *roster);
  */
 extern Quorum roster_safe_copies(const RaftRoster *roster);
 
-/* Who must have a record for a commit: the same, but min_copies at least. */
+/*
+ * Who must have a record for a commit: the same, but roster_least_voters() at least.
+ * There can be fewer voters than that, after lost state or an operator's change.
+ */
 extern Quorum roster_copies(const RaftRoster *roster);
 
 /* A leader leaves silent voters behind only if so many remain. */
