@@ -60,9 +60,8 @@ is_confirming(const RaftNode *node, int32_t node_id)
 
 /* If too few voters confirm for a commit, the silent ones become witnesses. */
 static bool
-leave_silent_behind(const RaftNode *node, RaftRoster *next)
+leave_silent_behind(const RaftNode *node, const RaftRoster *roster, RaftRoster *next)
 {
-	const RaftRoster *roster = &node->wanted.roster;
 	int32_t		confirming = 0;
 
 	if (!node->config.failover)
@@ -157,10 +156,14 @@ plan_next(const RaftNode *node, RaftRoster *next)
 		next->is_paused = false;
 		return true;
 	}
-	if (leave_silent_behind(node, next))
+	if (leave_silent_behind(node, &node->wanted.roster, next))
 		return true;
-	return node->now_ns >= node->change.retry_ns &&
-		(enter_incarnation(node, next) || raise_roles(node, next));
+	if (node->now_ns < node->change.retry_ns || !(enter_incarnation(node, next) || raise_roles(node, next)))
+		return false;
+
+	/* The new roster must not wait for a voter that had to stay until now. */
+	(void) leave_silent_behind(node, next, next);
+	return true;
 }
 
 /* ----------
