@@ -41,7 +41,10 @@ tick(RaftNode *node)
 		membership_tick(node);
 	if (!raft_waits(node))
 		acquaintance_tick(node);
-	change_advance(node);
+
+	/* A change has no deadline of its own; it moves with the rounds. */
+	if (node->now_ns >= node->heartbeat_ns)
+		change_advance(node);
 	if (!raft_waits(node))
 		lease_tick(node);
 	if (!raft_waits(node))
