@@ -62,6 +62,7 @@
 #:   make sim             simulate clusters with every fault there is, SEEDS=n of them
 #:                        from FIRST=n on, with NODES=n, STEPS=n events each, in JOBS=n
 #:                        processes; SEED=n TRACE=1 replays one, event by event;
+#:                        MEMBERSHIP=1 changes the membership in every seed;
 #:                        STUDY=failover|quiet measures, SELFCHECK=1 breaks the clocks
 #:   make explore         every interleaving of small clusters; BOUNDS=big for larger
 #:                        ones, BOUNDS=planted to see each run catch a planted bug

@@ -27,7 +27,7 @@ test_of()
 	echo "${TEST:-$(field Test "$1")}"
 }
 
-# run_test TREE TEST: builds only what the test needs, and runs it.  Except for
+# run_test TREE TEST [MEMBERSHIP]: builds only what the test needs, and runs it.  Except for
 # the simulator, optimising takes longer than it saves.
 run_test()
 (
@@ -38,7 +38,10 @@ run_test()
 			;;
 		"$simulator")
 			make -s -f script/dev/sim.mk KIND=fast WERROR= OPTIMISE='-O2 -g0' &&
-				SEEDS=${SEEDS:-200} FIRST=1 JOBS=1 COVERAGE=0 timeout --foreground "$limit" build/sim/fast/sim
+				for membership in ${3:-0 1}; do
+					MEMBERSHIP=$membership SEEDS=${SEEDS:-200} FIRST=1 JOBS=1 COVERAGE=0 \
+						timeout --foreground "$limit" build/sim/fast/sim || exit
+				done
 			;;
 		*)
 			program=build/core/${2#src/}
@@ -66,12 +69,13 @@ failed_check()
 try()
 {
 	local name=$1 tree=$work/trees/$1 log=$work/log/$1
-	local test check verdict status=0
+	local test check verdict status=0 membership=0
 
 	test=$(test_of "$name")
 	cp -a "$work/base" "$tree"
 	script/dev/mutate.pl apply "$name" "$tree"
-	run_test "$tree" "$test" >"$log" 2>&1 || status=$?
+	[[ $(field Rule "$name") != R* ]] || membership=1
+	run_test "$tree" "$test" "$membership" >"$log" 2>&1 || status=$?
 	check=$(failed_check "$test" "$status" "$log")
 	if [ "$status" -eq 0 ]; then
 		verdict=SURVIVED check=passed

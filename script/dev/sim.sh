@@ -7,6 +7,7 @@
 #	JOBS=n		processes (default: one for each core)
 #	NODES=n		that many nodes, instead of a number drawn from the seed
 #	STEPS=n		events with faults, before they end (default 10000)
+#	MEMBERSHIP=1	every seed with membership changes, instead of a quarter; 0: none
 #	OPTIONS='x=n y=n'	values instead of those drawn; a seed prints its own
 #	COVERAGE=0	without the table of what has happened
 #	SEED=n		that seed alone; TRACE=1 prints all that happens

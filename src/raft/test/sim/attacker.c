@@ -49,7 +49,7 @@
 
 typedef struct Capture
 {
-	uint8_t		bytes[WIRE_DATAGRAM_SIZE];
+	uint8_t		bytes[WIRE_MAX_SIZE];
 	uint32_t	datagram;
 	int16_t		from;			/* place */
 	int16_t		to;				/* node */
@@ -196,8 +196,8 @@ sign_elsewhere(World *world, Packet *packet)
 	int32_t		count = world->count + (int32_t) (sim_random(&world->attack_random) & 1);
 
 	put_number(packet->bytes + FINGERPRINT, 8, wire_fingerprint(count, "other"));
-	(void) tag_sign(NULL, packet->bytes, WIRE_SIGNED_SIZE,
-					packet->bytes + WIRE_SIGNED_SIZE);
+	(void) tag_sign(NULL, packet->bytes, packet->length - WIRE_TAG_SIZE,
+					packet->bytes + packet->length - WIRE_TAG_SIZE);
 }
 
 /* Returns whom it goes to. */
@@ -212,8 +212,8 @@ play_trick(World *world, Packet *packet, Trick trick)
 		case TRICK_CUT:
 			world_cover(world, COVER_ATTACK_CUT);
 			packet->length = (uint16_t) sim_below(&world->attack_random,
-												  WIRE_DATAGRAM_SIZE + 1);
-			if (packet->length == WIRE_DATAGRAM_SIZE)
+												  wire_length(packet->bytes) + 1);
+			if (packet->length == wire_length(packet->bytes))
 				packet->length++;
 			break;
 		case TRICK_REFLECT:
@@ -258,7 +258,8 @@ send_capture(World *world, const Capture *capture, Trick trick, uint64_t delay_n
 		world_cover(world, COVER_LIVE_ATTACKED);
 	index = links_new_packet(world);
 	packet = &world->packets[index];
-	memcpy(packet->bytes, capture->bytes, WIRE_DATAGRAM_SIZE);
+	memcpy(packet->bytes, capture->bytes, WIRE_MAX_SIZE);
+	packet->length = (uint16_t) wire_length(capture->bytes);
 	packet->datagram = capture->datagram;
 	packet->from = capture->from;
 	packet->to = capture->to;
@@ -355,7 +356,7 @@ attacker_hear(World *world, uint32_t index)
 
 	if (world->attacker == NULL)
 		return;
-	memcpy(capture.bytes, packet->bytes, WIRE_DATAGRAM_SIZE);
+	memcpy(capture.bytes, packet->bytes, WIRE_MAX_SIZE);
 	capture.datagram = packet->datagram;
 	capture.from = packet->from;
 	capture.to = packet->to;

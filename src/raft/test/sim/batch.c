@@ -69,7 +69,11 @@ batch_run_seed(World *world, const SimOptions *options, uint64_t seed)
 	world_build(world, options, seed);
 	world->tracing = tracing;
 	world_run_events(world, (uint64_t) options->steps);
-	if (!world->failed && options->liveness)
+	if (world->failed || world->claims_over || !options->liveness)
+		return;
+	if (options->membership)
+		member_liveness_run(world);
+	else
 		liveness_run(world);
 }
 

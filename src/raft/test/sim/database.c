@@ -37,7 +37,7 @@ begin_as_copies(World *world)
 {
 	uint32_t	end = world->hosts[0].database.flushed;
 	uint32_t	timeline = world->records[end].timeline;
-	int32_t		original = (int32_t) sim_below(&world->data_random, (uint64_t) world->count);
+	int32_t		original = (int32_t) sim_below(&world->data_random, (uint64_t) world->founders);
 	int32_t		i;
 
 	(void) commits_new_writer(world, &world->hosts[original], timeline);
@@ -197,6 +197,9 @@ database_end(World *world, Host *host)
 	database->is_open = false;
 	database->hands_over = false;
 	database->report_count = 0;
+	database->rule.rule.quorum_count = 0;
+	database->backend.readings = 0;
+	memset(database->had, 0, sizeof(database->had));
 }
 
 /* ----------
@@ -218,7 +221,7 @@ can_lose(const World *world)
 void
 database_lose(World *world, Host *host)
 {
-	if (!can_lose(world))
+	if (!can_lose(world) || host->is_dataless)
 		return;
 	world->data_was_lost = true;
 	host->database.is_lost = true;
@@ -278,8 +281,8 @@ database_lacks(const World *world, const Host *host)
 }
 
 /* Ghost: by what it will vote once its server runs; not known: it will not. */
-static RaftPosition
-voting_position(const World *world, const Host *host, bool *is_whole)
+RaftPosition
+database_voting_position(const World *world, const Host *host, bool *is_whole)
 {
 	const Database *database = &host->database;
 	const RaftDataMark *mark = &host->disk.confirmed.data_mark;
@@ -342,7 +345,7 @@ database_is_there(const World *world)
 	for (i = 0; i < world->count; i++)
 	{
 		bool		is_whole;
-		RaftPosition candidate = voting_position(world, &world->hosts[i], &is_whole);
+		RaftPosition candidate = database_voting_position(world, &world->hosts[i], &is_whole);
 		int32_t		voters = 0;
 
 		if (!world->in_core[i] || !is_whole)
@@ -350,7 +353,7 @@ database_is_there(const World *world)
 		for (j = 0; j < world->count; j++)
 		{
 			bool		ignored;
-			RaftPosition voter = voting_position(world, &world->hosts[j], &ignored);
+			RaftPosition voter = database_voting_position(world, &world->hosts[j], &ignored);
 
 			voters += world->in_core[j] && raft_is_known(&voter) &&
 				raft_compare_positions(&candidate, &voter) >= 0;
@@ -376,7 +379,7 @@ database_note_view(World *world, Host *host, const RaftView *former)
 	{
 		world_cover(world, COVER_DATA_WHOLE_AGAIN);
 		if (host->database.is_provisional && !world->claims_over && !host->ghost.has_lost &&
-			raft_is_known(&former->data_mark.bound) &&
+			raft_is_known(&former->data_mark.bound) && former->cluster_id == view->cluster_id &&
 			world->records[host->database.kept].timeline < former->data_mark.bound.timeline)
 			invariants_fail(world, 15, host, "its mark ends by WAL that a restart would remove");
 		host->database.told = host->database.is_provisional ?
@@ -674,6 +677,7 @@ void
 database_step(World *world, Host *host)
 {
 	schedule_step(world, host);
+	streams_step_old(world, host);
 	if (host->database.paused_ns > world->now_ns)
 		return;
 	switch (host->database.state)

@@ -65,6 +65,7 @@ disk_confirm(World *world, Host *host, const RaftDurable *record)
 	if ((world->options.faults >> FAULT_ROLL_BACK & 1) != 0 ||
 		world->options.roll_back_ppm > 0 || host->id == world->clone_of)
 		keep_history(world, host);
+	editions_note_durable(world, host, record);
 	disk->content = DISK_RECORD;
 	disk->confirmed = *record;
 	disk->has_stray = false;
@@ -134,6 +135,7 @@ disk_load(World *world, Host *host, RaftDurable *durable, bool *confirmed)
 	{
 		world_cover(world, COVER_WRITE_FAILED_BUT_LANDED);
 		keep_history(world, host);
+		editions_note_durable(world, host, &disk->stray);
 		disk->confirmed = disk->stray;
 		ghost_note_way_back(world, disk->stray_way, disk->stray.term);
 	}
@@ -195,7 +197,7 @@ disk_has_keeper(const World *world, const Host *but)
 {
 	int32_t		i;
 
-	for (i = 0; i < world->count; i++)
+	for (i = 0; i < world->founders; i++)
 	{
 		const Disk *disk = &world->hosts[i].disk;
 
@@ -217,7 +219,7 @@ disk_lose(World *world, Host *host, bool declared_new)
 	ghost_state_lost(world, host);
 	host->disk.content = DISK_EMPTY;
 	host->disk.has_stray = false;
-	host->disk.declared_new = declared_new;
+	host->disk.declared_new = declared_new && host->has_setting;
 	bodies_forgets(world, host, 0);
 	memset(&host->disk.confirmed, 0, sizeof(RaftDurable));
 }
@@ -256,6 +258,7 @@ put_back(World *world, Host *host, uint32_t place)
 		disk->confirmed.standing != RAFT_MEMBER)
 		return false;
 	ghost_state_lost(world, host);
+	ghost_note_rollback(world, host, former);
 	disk->confirmed = *former;
 	disk->has_stray = false;
 	bodies_forgets(world, host, disk->history_known[place]);

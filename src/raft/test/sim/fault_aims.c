@@ -234,6 +234,29 @@ fault_aims_lease_raised(World *world, Host *host, bool is_new)
 				 sim_below(&world->fault_random, span));
 }
 
+/* A leader's new roster, or stamp, is to reach some nodes at most. */
+void
+fault_aims_roster_durable(World *world, Host *host)
+{
+	uint64_t   *random = &world->membership.random;
+	uint64_t	length_ns = sim_exponential(random, 3 * world_timeout_ns(world));
+
+	if (!sim_chance(random, world->options.change_aim_ppm))
+		return;
+	world_cover(world, COVER_ROSTER_AIMED);
+	if (sim_chance(random, 300000))
+	{
+		host->crash_step = (CrashStep) (CRASH_WRITTEN + sim_below(random, 4));
+		host->sends_before_crash = (int32_t) sim_below(random, 3);
+		return;
+	}
+	for (int32_t i = 0; i < world->count; i++)
+	{
+		if (i != host->id && sim_chance(random, 700000))
+			fault_links_cut_for(world, host->place, i, length_ns);
+	}
+}
+
 /* ----------
  * Databases
  * ----------

@@ -469,5 +469,8 @@ faults_end(World *world)
 	options->commit_aim_ppm = 0;
 	options->promotion_aim_ppm = 0;
 	options->copy_aim_ppm = 0;
+	options->roster_loss_ppm = 0;
+	options->roster_replay_ppm = 0;
+	options->change_aim_ppm = 0;
 	options->ticker_late_us = 0;
 }

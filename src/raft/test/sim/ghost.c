@@ -17,6 +17,8 @@
  *		the node has heard of does not lead above all terms that exist.
  *	3.	A node runs twice, and what was believed of the two contradicts each
  *		other: see bodies.c.
+ *	4.	A rolled-back record has an older roster, or is of a former incarnation,
+ *		and its node votes by it.
  *
  * Never made: all N nodes lost and declared new (faults.c keeps a node that
  * unmasks the others), and copies of a machine's memory, a lease included.
@@ -200,6 +202,40 @@ ghost_state_lost(World *world, Host *host)
 		world_cover(world, COVER_LOST_IN_BIRTH);
 }
 
+/* That record of a new incarnation is durable: the former's deeds do not bind it. */
+void
+ghost_note_incarnation(World *world, Host *host, const RaftDurable *record)
+{
+	Ghost	   *ghost = &host->ghost;
+
+	ghost->voted_term = ghost->lost_voted_term = ghost->lost_term = 0;
+	ghost->rolled_back = ghost->is_revived = false;
+	memset(&ghost->lost_stamp, 0, sizeof(ghost->lost_stamp));
+
+	/* A forced birth keeps its promise. */
+	if (record->roster.members[host->id].incarnation == record->incarnation)
+		return;
+	world_cover(world, COVER_ROSTER_REINCARNATED);
+	ghost->promised_to = RAFT_NO_NODE;
+	ghost->promise_until_ns = 0;
+}
+
+/* The disk is about to be set back to that record. */
+void
+ghost_note_rollback(World *world, Host *host, const RaftDurable *former)
+{
+	Ghost	   *ghost = &host->ghost;
+	const RaftDurable *lost = &host->disk.confirmed;
+
+	if (roster_compare_stamps(&ghost->lost_stamp, &lost->roster.stamp) < 0)
+		ghost->lost_stamp = lost->roster.stamp;
+	if (former->incarnation == lost->incarnation)
+		return;
+	world_cover(world, COVER_ROSTER_REVIVED);
+	ghost->is_revived = true;
+	ghost->lost_voted_term = ghost->lost_term = world->max_term;
+}
+
 /*
  * A node recovers, or is born, in that term: is it misled by the report of a
  * node whose record was an old one, which neither of them knows?
@@ -223,7 +259,8 @@ ghost_way_back(const World *world, const Host *host, const RaftDurable *record)
 {
 	WayBack		way = {0};
 
-	if (host->view.standing == RAFT_MEMBER || record->standing != RAFT_MEMBER)
+	if (host->view.standing == RAFT_MEMBER || record->standing != RAFT_MEMBER ||
+		roster_is_stored(&record->roster))
 		return way;
 	way.is_forgetting = host->view.standing == RAFT_AMNESIAC &&
 		host->view.forget_at_ns != 0 &&
@@ -268,12 +305,13 @@ ghost_note_way_back(World *world, WayBack way, uint64_t term)
 void
 ghost_note_renewal(const World *world, Host *host)
 {
-	int32_t		count = 1;
+	Quorum		majority = roster_majority(rosters_of(world, host));
+	int32_t		count = 0;
 	int32_t		i;
 
 	for (i = 0; i < world->count; i++)
-		count += host->ghost.has_heard[i];
-	if (count >= world->count / 2 + 1)
+		count += (i == host->id || host->ghost.has_heard[i]) && quorum_set_has(&majority.members, i);
+	if (count >= majority.needed)
 		host->ghost.excused = host->renewal.generation;
 }
 
@@ -488,6 +526,7 @@ cover_refusal(World *world, RaftRefusal refusal)
 		[RAFT_REFUSAL_POSITION] = COVER_REFUSED_POSITION,
 		[RAFT_REFUSAL_DATA] = COVER_DATA_REFUSED_UNKNOWN,
 		[RAFT_REFUSAL_PRIMARY] = COVER_DATA_REFUSED_PRIMARY,
+		[RAFT_REFUSAL_MEMBERSHIP] = COVER_ROSTER_VOTE_REFUSED,
 	};
 
 	world_cover(world, items[refusal]);
@@ -522,6 +561,11 @@ ghost_note_message(World *world, Host *host, const RaftMessage *message)
 		case RAFT_MESSAGE_VOTE_REPLY:
 			cover_refusal(world, message->refusal);
 			if ((message->flags & RAFT_FLAG_GRANTED) == 0)
+				break;
+
+			/* No vote of the node that the candidate's roster means. */
+			if (rosters_of(world, &world->hosts[message->to])->members[host->id].incarnation !=
+				host->disk.confirmed.incarnation)
 				break;
 			election = ghost_election(world, message->subject_term, message->to_session);
 			if ((election->granted_by[host->id / 64] >> (host->id % 64) & 1) != 0)
@@ -663,6 +707,9 @@ ghost_cover_entry(World *world, Host *host, const RaftMessage *message,
 			if (higher && term == message->subject_term)
 			{
 				world_cover(world, COVER_VOTE_ADOPTED);
+				if (vote == message->from && host->view.node_role == RAFT_NODE_WITNESS &&
+					raft_compare_positions(&host->view.data.position, &message->position) > 0)
+					world_cover(world, COVER_ROSTER_WITNESS_VOTED);
 				if (vote == message->from && promised)
 					world_cover(world, ghost->promised_to == message->from ?
 								COVER_VOTE_GRANTED_TO_OWN_LEADER :
@@ -749,7 +796,12 @@ cover_standing(World *world, Host *host, const RaftEvent *event)
 
 	if (event->standing == RAFT_AMNESIAC)
 	{
-		/* A birth that an operator cut short leaves others behind. */
+		/*
+		 * A birth that an operator cuts short, or stores, leaves others
+		 * behind.
+		 */
+		if (event->amnesia == RAFT_AMNESIA_LEFT_BEHIND && host->view.stamp.version != 0)
+			host->ghost.has_lost = true;
 		if (!host->ghost.has_lost &&
 			(event->amnesia != RAFT_AMNESIA_LEFT_BEHIND ||
 			 world->coverage[COVER_STATE_FORGOTTEN] == 0))
@@ -789,6 +841,11 @@ ghost_cover_event(World *world, Host *host, const RaftEvent *event)
 			cover_role(world, host, event);
 			if (event->role == RAFT_LEADER)
 				host->ghost.was_draining = false;
+
+			/* It may have nobody to tell now, and voters later. */
+			if (event->old_role == RAFT_LEADER && world->options.membership &&
+				event->reason != RAFT_REASON_QUORUM_LOST && event->reason != RAFT_REASON_NO_LEASE)
+				release(world, host->id, event->term);
 			break;
 		case RAFT_EVENT_LEADER:
 			if (event->reason == RAFT_REASON_ELECTION_TIMEOUT &&

@@ -46,7 +46,7 @@ host_start(World *world, Host *host)
 {
 	RaftDurable durable;
 	bool		confirmed;
-	int32_t		count = world->count;
+	int32_t		count = host->has_setting ? world->founders : 0;
 
 	if (cell_is_valid(world, host))
 		world_cover(world, COVER_CELL_OUTLIVED_TICKER);
@@ -64,6 +64,7 @@ host_start(World *world, Host *host)
 	host->sender_paused_ns = 0;
 	host->receiver_paused_ns = 0;
 	host->lose_ack = false;
+	memset(&host->asked, 0, sizeof(host->asked));
 	ghost_note_start(world, host);
 	memset(host->heard, 0, sizeof(host->heard));
 	host->heard_count = 0;
@@ -81,23 +82,30 @@ host_start(World *world, Host *host)
 	host->config.advertised_port = (uint16_t) (5432 + host->id);
 	host->config.timings = host->timings;
 	host->config.failover = world->options.failover != 0;
+	host->config.is_witness = host->is_dataless;
 	host->config.promotion_timeout_ns = world_timeout_ns(world) / 100 *
 		(uint64_t) world->options.promotion_limit_percent;
 	host->config.waits_for_standbys = true;
 	host->config.cold_start_wait_ns = SIM_COLD_START_TIMEOUTS * world_timeout_ns(world);
 	host->wire.fingerprint = wire_fingerprint(count, "sim");
+	host->wire.name_fingerprint = wire_fingerprint(0, "sim");
 	host->wire.node_id = host->id;
 	host->wire.node_count = count;
 	host->wire.tag = tag_sign;
 	host->wire.verify = tag_verify;
-	if (!session_table_init(&host->sessions, host->config.session, count,
+	if (!session_table_init(&host->sessions, host->config.session, Max(count, world->count),
 							sim_random(&world->session_random)))
 		invariants_fail(world, 12, host, "no table of sessions");
 
-	if (host->config.failover)
+	host->database.is_news = host->config.failover && !host->is_dataless;
+	if (host->database.is_news)
 		database_start(world, host);
-	host->database.is_news = host->config.failover;
 	disk_load(world, host, &durable, &confirmed);
+	if (!roster_is_stored(&durable.roster))
+	{
+		durable.roster = world->membership.editions[0].roster;
+		durable.roster.cluster_id = host->wire.fingerprint;
+	}
 	host->start_record = durable;
 	host->unwritten = !confirmed;
 	ticker_begin_entry(world, host, RAFT_INPUT_RECONFIGURE);
@@ -158,7 +166,7 @@ host_crash(World *world, Host *host, bool whole_machine, bool orderly,
 	host->write_number++;
 	host->start_number++;
 	host->crash_step = CRASH_NOWHERE;
-	host->inbox_count = host->outbox_count = 0;
+	host->inbox_count = host->outbox_count = host->offer_count = 0;
 	while (host->buffer_count > 0)
 	{
 		uint32_t	index = host->buffer_first;

@@ -32,6 +32,7 @@
  *		the original (bodies.c)
  *
  *	17	a datagram is believed as it was sent, by whom it was sent to, and once
+ *	18 to 21 are of membership changes: editions.c
  *
  * When the claims of a seed are over (ghost.c), 1, 2, 5, 8, 10 and what 7 says
  * of releases are not checked any more.
@@ -70,6 +71,10 @@ static const char *const names[] = {
 	"no commit is lost",
 	"one writer for each timeline",
 	"what is believed was sent, and is believed once",
+	"a change is what it is reported to be",
+	"a change carries over what was promised",
+	"commits have their copies",
+	"a pause and a forced birth keep others from leading",
 };
 
 void
@@ -91,13 +96,12 @@ invariants_fail(World *world, int number, const Host *host, const char *detail)
 }
 
 static int32_t
-count_bits(const uint64_t *words)
+count_members(const Quorum *quorum, const QuorumSet *nodes)
 {
 	int32_t		count = 0;
-	size_t		i;
 
-	for (i = 0; i < RAFT_MAX_NODES / 64; i++)
-		count += __builtin_popcountll(words[i]);
+	for (size_t i = 0; i < RAFT_MAX_NODES / 64; i++)
+		count += __builtin_popcountll(quorum->members.words[i] & nodes->words[i]);
 	return count;
 }
 
@@ -116,23 +120,25 @@ invariants_check_view(World *world, Host *host)
 		(host->ghost.lead_term != view->term ||
 		 host->ghost.lead_session != host->config.session))
 	{
-		uint64_t	granted_by[RAFT_MAX_NODES / 64] = {0};
-		const Election *own = ghost_find_election(world, view->term,
-												  host->config.session);
+		Quorum		majority = roster_majority(rosters_of(world, host));
+		QuorumSet	granted_by = {{0}};
+		const Election *own;
 
 		ghost_leader_elected(world, host);
 		commits_check_elected(world, host);
+		editions_check_elected(world, host);
+		own = ghost_find_election(world, view->term, host->config.session);
 		term = ghost_find_election(world, view->term, 0);
 		if (!world->claims_over &&
 			(term->winner != host->id || term->winner_session != host->config.session))
 			invariants_fail(world, 1, host, "another one was elected in this term");
 
 		if (own != NULL)
-			memcpy(granted_by, own->granted_by, sizeof(granted_by));
+			memcpy(granted_by.words, own->granted_by, sizeof(granted_by.words));
 		if (host->disk.confirmed.term == view->term &&
 			host->disk.confirmed.vote == host->id)
-			granted_by[host->id / 64] |= UINT64_C(1) << (host->id % 64);
-		if (count_bits(granted_by) < world->count / 2 + 1)
+			quorum_set_add(&granted_by, host->id);
+		if (count_members(&majority, &granted_by) <= quorum_set_count(&majority.members) / 2)
 			invariants_fail(world, 9, host, "it is elected by less than a majority");
 	}
 	if (view->leader_id == RAFT_NO_NODE || world->claims_over)
@@ -190,6 +196,7 @@ invariants_check_record(World *world, Host *host, const RaftDurable *record)
 		if (former->standing == RAFT_MEMBER && record->standing < RAFT_MEMBER)
 			invariants_fail(world, 3, host, "a member becomes less than one");
 		if (record->max_promise_ns < former->max_promise_ns &&
+			record->incarnation == former->incarnation &&
 			ghost->promise_until_ns > host->entry_ns + record->max_promise_ns &&
 			!ghost->rolled_back && !world->claims_over)
 			invariants_fail(world, 5, host, "a restart would not outlast its promise");
@@ -198,7 +205,9 @@ invariants_check_record(World *world, Host *host, const RaftDurable *record)
 		return;
 	if (record->standing != RAFT_MEMBER)
 		invariants_fail(world, 8, host, "it votes without being a member");
-	if (ghost->rolled_back && record->term <= ghost->lost_term)
+	if (ghost->rolled_back &&
+		(record->term <= ghost->lost_term || ghost->is_revived ||
+		 roster_compare_stamps(&record->roster.stamp, &ghost->lost_stamp) < 0))
 	{
 		world_cover(world, COVER_ROLLBACK_STRUCK);
 		ghost_end_claims(world, "an old state came up and voted");
@@ -239,6 +248,8 @@ invariants_check_message(World *world, Host *host, const RaftMessage *message)
 		(message->standing != disk->standing &&
 		 message->standing != RAFT_AMNESIAC && !is_farewell && !was_younger) ||
 		message->generation > disk->generation ||
+		(message->cluster_id == disk->roster.cluster_id &&
+		 roster_compare_stamps(&message->stamp, &disk->roster.stamp) > 0) ||
 		message->from_session != host->config.session)
 		invariants_fail(world, 4, host, "a message tells more than the disk holds");
 	switch (message->type)
@@ -316,6 +327,10 @@ invariants_check_told(World *world, Host *host, const RaftMessage *message,
 	RaftStanding standing = host->writing ? host->record.standing : host->view.standing;
 	uint64_t	generation = before->generation;
 
+	/* It is told of another incarnation, or by a stranger; or has begun anew. */
+	if (message->to_incarnation != before->incarnation || host->view.incarnation != before->incarnation ||
+		message->cluster_id != before->cluster_id || message->from >= before->node_count)
+		return;
 	if (host->ghost.rolled_back && host->ghost.excused < generation)
 		generation = host->ghost.excused;
 	if (host->up && !host->misconfigured && !message->stranger &&
@@ -345,7 +360,9 @@ invariants_check_lease(World *world, Host *host, const Cell *former)
 	uint64_t	end_ns = latest_end_ns(world, host);
 	uint64_t   *promised_ns = host->ghost.promised_ns;
 	uint64_t	own_ns = world->now_ns + ghost_surely_lasts_ns(world, host->view.promise_ns);
+	const RaftRoster *roster = rosters_of(world, host);
 	int32_t		promises = 0;
+	int32_t		members = 0;
 	int32_t		i;
 
 	if (host->misconfigured)
@@ -362,8 +379,13 @@ invariants_check_lease(World *world, Host *host, const Cell *former)
 	if (promised_ns[host->id] < own_ns)
 		promised_ns[host->id] = own_ns;
 	for (i = 0; i < world->count; i++)
+	{
+		if (roster_role(roster, i) < RAFT_NODE_WITNESS)
+			continue;
+		members++;
 		promises += promised_ns[i] + ROUNDING_NS >= end_ns;
-	if (promises < world->count / 2 + 1)
+	}
+	if (promises <= members / 2)
 		invariants_fail(world, 6, host, "the lease outlasts a majority's promises");
 
 	if (!cell_is_valid(world, host))
@@ -426,7 +448,7 @@ invariants_check_codec(World *world, Host *host, const RaftMessage *message,
 	RaftMessage decoded;
 
 	config.node_id = message->to;
-	if (wire_decode_header(&config, datagram, WIRE_DATAGRAM_SIZE, &header) != WIRE_OK ||
+	if (wire_decode_header(&config, datagram, wire_length(datagram), &header) != WIRE_OK ||
 		wire_decode_body(&config, datagram, &header, &decoded) != WIRE_OK)
 	{
 		invariants_fail(world, 12, host, "a datagram of its own cannot be decoded");
@@ -434,6 +456,7 @@ invariants_check_codec(World *world, Host *host, const RaftMessage *message,
 	}
 	decoded.stranger = message->stranger;
 	decoded.challenge = message->challenge;
+	decoded.offers_roster = message->offers_roster;
 	if (memcmp(&decoded, message, sizeof(RaftMessage)) != 0)
 		invariants_fail(world, 12, host, "a message changes on the wire");
 }

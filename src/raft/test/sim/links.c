@@ -79,6 +79,7 @@ links_new_packet(World *world)
 	world->packet_free = world->packets[packet].next;
 	world->packets[packet].damaged = false;
 	world->packets[packet].trick = TRICK_NONE;
+	world->packets[packet].roster = 0;
 	world->packets[packet].length = WIRE_DATAGRAM_SIZE;
 	return packet;
 }
@@ -115,19 +116,19 @@ static void
 damage(World *world, Packet *packet)
 {
 	uint64_t	flips = 1 + sim_below(&world->network_random, 4);
-	uint8_t		former[WIRE_DATAGRAM_SIZE];
+	uint8_t		former[WIRE_MAX_SIZE];
 
-	memcpy(former, packet->bytes, WIRE_DATAGRAM_SIZE);
+	memcpy(former, packet->bytes, packet->length);
 	while (flips-- > 0)
 	{
 		uint64_t	bit = sim_below(&world->network_random,
-									WIRE_DATAGRAM_SIZE * 8);
+									(uint64_t) packet->length * 8);
 
 		packet->bytes[bit / 8] ^= (uint8_t) (1 << (bit % 8));
 	}
 
 	/* The second flip of a bit undoes the first. */
-	packet->damaged = memcmp(former, packet->bytes, WIRE_DATAGRAM_SIZE) != 0;
+	packet->damaged = memcmp(former, packet->bytes, packet->length) != 0;
 }
 
 static uint64_t
@@ -228,8 +229,17 @@ send_to_clones(World *world, uint32_t index)
 void
 links_send(World *world, uint32_t index)
 {
-	world->packets[index].datagram = world->datagrams++;
-	attacker_hear(world, index);
+	Packet	   *packet = &world->packets[index];
+
+	if (!rosters_knows_address(world, &world->hosts[packet->from], packet->to))
+	{
+		world_cover(world, COVER_ROSTER_WRONG_ADDRESS);
+		links_free_packet(world, index);
+		return;
+	}
+	packet->datagram = world->datagrams++;
+	if (packet->roster == 0)
+		attacker_hear(world, index);
 	if (world->present > world->count &&
 		world->packets[index].to == world->clone_of)
 		send_to_clones(world, index);

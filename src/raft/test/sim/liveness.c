@@ -206,6 +206,17 @@ forget_packets(World *world)
 	}
 }
 
+/* Of all that the hosts share; World.in_core is chosen. */
+void
+liveness_end_faults(World *world)
+{
+	links_heal_all(world);
+	if (world->options.disk_us > world->options.timeout_min_ms * 5)
+		world->options.disk_us = world->options.timeout_min_ms * 5;
+	forget_packets(world);
+	database_heal(world);
+}
+
 /* Wait for what is under way, on the disk above all. */
 static void
 await_free(World *world, Host *host)
@@ -215,8 +226,8 @@ await_free(World *world, Host *host)
 		;
 }
 
-static void
-heal(World *world, Host *host)
+void
+liveness_heal(World *world, Host *host)
 {
 	host->disk.slow_until_ns = host->disk.failing_until_ns = 0;
 	host->database.stalled_ns = host->database.paused_ns = 0;
@@ -246,8 +257,8 @@ heal(World *world, Host *host)
  * One set of timings, or one for each; somebody may
  * lead.  Returns the longest timeout of the new settings.
  */
-static uint64_t
-settle(World *world)
+uint64_t
+liveness_settle(World *world)
 {
 	uint64_t	max_ns = 0;
 	bool		may_lead = false;
@@ -594,34 +605,28 @@ liveness_run(World *world)
 	bool		is_majority;
 	int32_t		i;
 
-	if (world->claims_over)
-		return;
 	faults_end(world);
 	settle_clones(world);
 	is_majority = choose_core(world);
 	world_cover(world, is_majority ? COVER_LIVE_CORE : COVER_LIVE_ALL);
-	links_heal_all(world);
-	if (world->options.disk_us > world->options.timeout_min_ms * 5)
-		world->options.disk_us = world->options.timeout_min_ms * 5;
-	forget_packets(world);
-	database_heal(world);
+	liveness_end_faults(world);
 	for (i = 0; i < world->count; i++)
 	{
 		if (world->hosts[i].up)
 			raise_to(&former_max_ns, world->hosts[i].view.timings.election_timeout_max_ns);
 		raise_to(&former_max_ns, world->hosts[i].timings.election_timeout_max_ns);
 		if (world->in_core[i])
-			heal(world, &world->hosts[i]);
+			liveness_heal(world, &world->hosts[i]);
 		else if (world->clones_stay && i == world->clone_of)
 		{
-			heal(world, &world->hosts[i]);
-			heal(world, clones_clone(world));
+			liveness_heal(world, &world->hosts[i]);
+			liveness_heal(world, clones_clone(world));
 			kinds[i] = OUTSIDER_TWICE;
 		}
 		else
 			kinds[i] = break_for_good(world, &world->hosts[i]);
 	}
-	max_ns = settle(world);
+	max_ns = liveness_settle(world);
 	if (!is_majority)
 		await_members(world, kinds);
 	if (world->clones_stay)

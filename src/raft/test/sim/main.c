@@ -42,6 +42,7 @@ int
 main(void)
 {
 	BatchSettings settings;
+	char		overrides[4096];
 	const char *study = text_of("STUDY");
 
 	memset(&settings, 0, sizeof(settings));
@@ -52,6 +53,12 @@ main(void)
 	settings.jobs = (int64_t) number_of("JOBS", (uint64_t) sysconf(_SC_NPROCESSORS_ONLN));
 	settings.overrides = text_of("OPTIONS");
 	settings.with_coverage = number_of("COVERAGE", 1) != 0;
+	if (text_of("MEMBERSHIP")[0] != '\0')
+	{
+		snprintf(overrides, sizeof(overrides), "membership=%d%s%s", number_of("MEMBERSHIP", 0) != 0,
+				 settings.overrides[0] != '\0' ? " " : "", settings.overrides);
+		settings.overrides = overrides;
+	}
 	if (settings.jobs < 1 || settings.jobs > 1024 ||
 		settings.fixed_nodes < 0 || settings.fixed_nodes > RAFT_MAX_NODES)
 	{

@@ -45,7 +45,9 @@ static const OptionName option_names[] = {
 	OPTION(write_percent), OPTION(break_ppm), OPTION(stall_ppm), OPTION(streams_apart), OPTION(commit_aim_ppm),
 	OPTION(promotion_aim_ppm), OPTION(copy_aim_ppm), OPTION(attack_ppm),
 	OPTION(attack_count), OPTION(attack_reach_ppm), OPTION(overtake_ppm),
-	OPTION(overtake_rate), OPTION(ignored),
+	OPTION(overtake_rate), OPTION(membership), OPTION(founders), OPTION(witnesses),
+	OPTION(operator_percent), OPTION(deeds), OPTION(roster_loss_ppm),
+	OPTION(roster_replay_ppm), OPTION(change_aim_ppm), OPTION(ignored),
 };
 
 #define OPTION_COUNT (sizeof(option_names) / sizeof(option_names[0]))
@@ -231,11 +233,47 @@ draw_attacker(SimOptions *options, uint64_t *random)
 		options->overtake_ppm = perhaps(random, 50000, 1000000);
 }
 
+/*
+ * In a quarter of the seeds.  In a third of these the operator only adds nodes, so
+ * that the usual shapes last: 2+1 with three hosts, 2+2+1 with five.
+ */
+static void
+draw_membership(SimOptions *options, uint64_t *random)
+{
+	options->membership = one_in(random, 4);
+	options->founders = one_in(random, 3) ? 0 : 1 + (int64_t) sim_below(random, 5);
+	options->witnesses = one_in(random, 3) ? 0 : 1 + one_in(random, 5);
+	options->operator_percent = between(random, 10, 300);
+	options->deeds = one_in(random, 3) ? 0 : (int64_t) sim_below(random, 1 << DEEDS);
+	options->roster_loss_ppm = perhaps(random, 50000, 900000);
+	options->roster_replay_ppm = perhaps(random, 10000, 900000);
+	options->change_aim_ppm = perhaps(random, 30000, 700000);
+}
+
+/* Who forgets a state, or changes the setting, means the setting to be the membership. */
+static void
+agree_on_membership(SimOptions *options)
+{
+	if (!options->failover)
+		options->witnesses = 0;
+	if (options->witnesses > options->nodes - 1)
+		options->witnesses = options->nodes - 1;
+	if (options->founders > options->nodes - options->witnesses)
+		options->founders = options->nodes - options->witnesses;
+	if (options->founders == 0)
+		options->born = 0;
+	options->faults &= ~(INT64_C(1) << FAULT_CLONE | INT64_C(1) << FAULT_FORGET_STATE |
+						 INT64_C(1) << FAULT_MISCONFIGURE);
+	options->clone_ppm = 0;
+}
+
 void
 options_agree(SimOptions *options)
 {
 	if (options->nodes > SIM_MAX_STANDBYS)
 		options->failover = 0;
+	if (options->membership)
+		agree_on_membership(options);
 	if (!options->failover)
 	{
 		options->faults &= ~DATABASE_CLASSES;
@@ -284,6 +322,7 @@ options_draw(SimOptions *options, uint64_t seed)
 	options->uneven_for_good = one_in(random, 4);
 	draw_database(options, random);
 	draw_attacker(options, random);
+	draw_membership(options, random);
 }
 
 /* "name=value name=value ..."; false: there is no such option. */

@@ -105,9 +105,12 @@ check_packet(World *world, Host *host, uint32_t index, RaftMessage *message)
 {
 	Packet	   *packet = &world->packets[index];
 	WireHeader	header;
-	WireDrop	drop = wire_decode_header(&host->wire, packet->bytes,
-										  packet->length, &header);
+	WireDrop	drop;
 
+	if (!rosters_knows_address(world, host, packet->from))
+		return false;
+	host->wire.cluster_id = host->view.stamp.version == 0 ? 0 : host->view.cluster_id;
+	drop = wire_decode_header(&host->wire, packet->bytes, packet->length, &header);
 	if (drop == WIRE_OK && packet->is_from_elsewhere)
 		drop = WIRE_DROP_ADDRESS;
 	if (drop == WIRE_OK)
@@ -133,6 +136,12 @@ receive_packet(World *world, Host *host, uint32_t index)
 	RaftMessage *message;
 	bool		is_believed;
 
+	if (world->packets[index].roster != 0)
+	{
+		rosters_receive(world, host, &world->packets[index]);
+		links_free_packet(world, index);
+		return;
+	}
 	if (host->inbox_count == room)
 	{
 		world_cover(world, COVER_INBOX_FULL);

@@ -26,7 +26,8 @@ transmit_as(World *world, Host *host, const RaftMessage *message,
 	uint32_t	index = links_new_packet(world);
 	Packet	   *packet = &world->packets[index];
 
-	if (!wire_encode(&host->wire, message, sequence, packet->bytes))
+	packet->length = (uint16_t) wire_encode(&host->wire, message, sequence, packet->bytes);
+	if (packet->length == 0)
 	{
 		invariants_fail(world, 12, host, "a message cannot be encoded");
 		links_free_packet(world, index);
@@ -58,6 +59,8 @@ transmit(World *world, Host *host, const RaftMessage *message)
 	/* A node that believes in one node more may speak to it: nobody is there. */
 	if (message->to >= world->count)
 		return;
+	if (message->offers_roster)
+		rosters_send(world, host, message->to);
 	transmit_as(world, host, message, ++host->sequences[message->to]);
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 	{
@@ -121,7 +124,8 @@ send_last_word(void *context, const PeerAddress *address, const uint8_t *datagra
 	if (cell_is_valid(world, host))
 		invariants_fail(world, 7, host, "it says that it has resigned, and holds a lease");
 	world_cover(world, COVER_LAST_WORDS);
-	memcpy(packet->bytes, datagram, WIRE_DATAGRAM_SIZE);
+	packet->length = (uint16_t) wire_length(datagram);
+	memcpy(packet->bytes, datagram, packet->length);
 	packet->from = (int16_t) host->place;
 	packet->to = (int16_t) (address->length - 1);
 	packet->type = (uint8_t) RAFT_MESSAGE_RESIGN;

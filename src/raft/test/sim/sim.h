@@ -30,10 +30,14 @@
  *	database.c		a host's database: standby, primary, being copied
  *	streams.c		replication from one to another
  *	commits.c		what clients were told, which no later leader may lack
+ *	rosters.c		how rosters travel, and which addresses they let a node reach
+ *	operator.c		who changes the membership
+ *	editions.c		all rosters that were made, and what must hold of them
  *	ghost.c			what is really true, which no node may know
  *	bodies.c		likewise, of a node that runs twice
  *	invariants.c	what must hold, by number
  *	liveness.c		what must happen when faults end
+ *	member_liveness.c	likewise, if the membership changes
  *	coverage.c		what has happened at least once
  *	trace.c			the run as text, and its hash
  *	study.c			long and many runs for figures
@@ -153,6 +157,20 @@ typedef enum FaultClass
 	FAULT_CLASSES
 } FaultClass;
 
+/* What an operator does, besides adding nodes and repairing. */
+typedef enum Deed
+{
+	DEED_REMOVE = 0,
+	DEED_CHANGE_ROLE,
+	DEED_MOVE,
+	DEED_REPLACE,				/* a host, whose stream may go on */
+	DEED_MIN_COPIES,
+	DEED_PAUSE,
+	DEED_TRANSFER,
+	DEED_LOSE_MAJORITY,			/* and then uses force */
+	DEEDS
+} Deed;
+
 /* All are signed, so that one table serves for printing and overriding. */
 typedef struct SimOptions
 {
@@ -250,6 +268,19 @@ typedef struct SimOptions
 	int64_t		overtake_ppm;	/* of probes are overtaken by former ones */
 	int64_t		overtake_rate;	/* of each node's to each other, in a second,
 								 * when faults have ended */
+
+	/* With an operator who changes the membership; "nodes" counts hosts then. */
+	int64_t		membership;
+	int64_t		founders;		/* nodes of the setting; 0: one node founds
+								 * the cluster */
+	int64_t		witnesses;		/* the last so many hosts have no data */
+	int64_t		operator_percent;	/* mean time between deeds, of a timeout */
+	int64_t		deeds;			/* bit for each Deed */
+	int64_t		roster_loss_ppm;
+	int64_t		roster_replay_ppm;	/* of rosters sent bring an old one along */
+	int64_t		change_aim_ppm; /* cut off, or crash, a leader that has just
+								 * written a roster */
+
 	int64_t		ignored;		/* bit for each invariant not to be checked */
 } SimOptions;
 
@@ -513,6 +544,53 @@ typedef enum Coverage
 	COVER_DATA_FORGOTTEN,
 	COVER_DATA_LIVE,
 
+	/* Membership changes. */
+	COVER_ROSTER_FOUNDED,
+	COVER_ROSTER_STORED,
+	COVER_ROSTER_FORCED,
+	COVER_ROSTER_FORCE_REFUSED,
+	COVER_ROSTER_OLD_CLUSTER_REFUSED,
+	COVER_ROSTER_TAKEN,
+	COVER_ROSTER_TAKEN_TERM,
+	COVER_ROSTER_TAKEN_BY_CANDIDATE,
+	COVER_ROSTER_TAKEN_WITHOUT_LEADER,
+	COVER_ROSTER_OLDER_REFUSED,
+	COVER_ROSTER_REPLAYED,
+	COVER_ROSTER_VOTE_REFUSED,
+	COVER_ROSTER_WITNESS_VOTED,
+	COVER_ROSTER_STAMPED,
+	COVER_ROSTER_SUPERSEDED,
+	COVER_ROSTER_ADDED,
+	COVER_ROSTER_REMOVED,
+	COVER_ROSTER_MOVED,
+	COVER_ROSTER_REPLACED,
+	COVER_ROSTER_LOWERED,
+	COVER_ROSTER_RAISED,
+	COVER_ROSTER_LEFT_BEHIND,
+	COVER_ROSTER_LEFT_BEHIND_SEVERAL,
+	COVER_ROSTER_VOTER_AGAIN,
+	COVER_ROSTER_REINCARNATED,
+	COVER_ROSTER_ENTERED,
+	COVER_ROSTER_REVIVED,
+	COVER_ROSTER_OLD_STREAM,
+	COVER_ROSTER_TOLD_OF_REMOVAL,
+	COVER_ROSTER_WRONG_ADDRESS,
+	COVER_ROSTER_DONE,
+	COVER_ROSTER_FAILED,
+	COVER_ROSTER_UNKNOWN,
+	COVER_ROSTER_REFUSED,
+	COVER_ROSTER_COMMIT_JOINT,
+	COVER_ROSTER_COMMIT_OLD_RULE,
+	COVER_ROSTER_COMMIT_ALONE,
+	COVER_ROSTER_COMMIT_MIN_COPIES,
+	COVER_ROSTER_COMMIT_TWO_SITES,
+	COVER_ROSTER_PAUSED_ELECTED,
+	COVER_ROSTER_RESUMED_ALONE,
+	COVER_ROSTER_AIMED,
+	COVER_ROSTER_LIVE_PART,
+	COVER_ROSTER_LIVE_FORCED,
+	COVER_ROSTER_LIVE_ROLES,
+
 	/* One for each fault class follows. */
 	COVER_FAULTS,
 	COVER_COUNT = COVER_FAULTS + FAULT_CLASSES
@@ -545,7 +623,8 @@ typedef enum EventKind
 	EVENT_CLONE,				/* something befalls the clone; index: its
 								 * number */
 	EVENT_DATABASE,				/* a database does something */
-	EVENT_REPORT				/* a standby's report arrives; index: which */
+	EVENT_REPORT,				/* a standby's report arrives; index: which */
+	EVENT_OPERATOR				/* the operator does something */
 } EventKind;
 
 typedef struct Event
@@ -572,10 +651,12 @@ typedef enum Trick
 
 typedef struct Packet
 {
-	uint8_t		bytes[WIRE_DATAGRAM_SIZE];
+	uint8_t		bytes[WIRE_MAX_SIZE];
 	uint64_t	number;			/* of its sending on the link */
 	uint32_t	datagram;		/* counts what nodes have sent; copies and
 								 * replays have the original's */
+	uint32_t	roster;			/* 0: a datagram; else 1 + the place in
+								 * Membership.sent of the roster that it is */
 	uint16_t	length;			/* that the receiver is told */
 	uint32_t	next;			/* in the list of free ones or in a buffer */
 	int16_t		from;			/* places */
@@ -706,6 +787,31 @@ typedef enum DatabaseState
 /* Likewise, RaftConfig.cold_start_wait_ns. */
 #define SIM_COLD_START_TIMEOUTS	5
 
+/* A commit rule, and what the ghost knows of the time when it was published. */
+typedef struct Rule
+{
+	RaftCommitRule rule;
+	uint32_t	edition;		/* that its leader had on disk */
+	uint32_t	number;			/* counts them */
+}			Rule;
+
+/* A process that finds out what is committed, one reading after the other. */
+typedef struct Backend
+{
+	int32_t		readings;		/* that it has made */
+	uint32_t	flushed_lsn;
+	Rule		rule;
+}			Backend;
+
+/* The stream of a host that was replaced, and that nobody has stopped. */
+typedef struct OldStream
+{
+	uint64_t	until_ns;		/* real */
+	int32_t		upstream;
+	uint32_t	upstream_life;
+	uint64_t	connection;
+}			OldStream;
+
 typedef struct Database
 {
 	DatabaseState state;
@@ -722,11 +828,14 @@ typedef struct Database
 
 	/* Shared memory of the server. */
 	RaftAllegiance confirms;
+	Rule		rule;
 
 	/* Standby. */
 	int32_t		upstream;		/* place, or RAFT_NO_NODE */
 	uint32_t	upstream_life;
 	uint64_t	connection;
+	uint64_t	incarnation;	/* with which it has connected */
+	OldStream	old_stream;
 	bool		is_astray;		/* restarted on the new timeline, past its
 								 * fork */
 	uint64_t	arrival_ns;		/* of its latest report: they keep their order */
@@ -752,6 +861,9 @@ typedef struct Database
 								 * all */
 	RaftReport	reports[SIM_CONNECTIONS];
 	int32_t		report_count;
+	uint64_t	had[SIM_MAX_STANDBYS];	/* ghost: the most that each has
+										 * reported */
+	Backend		backend;
 } Database;
 
 /* A report under way. */
@@ -796,6 +908,12 @@ typedef struct Ghost
 	uint64_t	lead_session;
 	uint64_t   *promised_ns;	/* by voter: until when (real time) it surely
 								 * keeps its promise to lead_term */
+
+	RaftStamp	lost_stamp;		/* the newest that a rollback took away */
+	bool		is_revived;		/* a former incarnation, by a rollback */
+	RaftStamp	stamp;			/* the last that it has made as a leader, ... */
+	QuorumSet	stored_by;		/* and who has stored that in its term */
+	uint64_t	settled_term;	/* the last in which that was a majority */
 } Ghost;
 
 /* A session of the node that is cloned, as one life of a peer hears of it. */
@@ -808,6 +926,18 @@ typedef struct Heard
 	bool		was_believed;
 } Heard;
 
+/* Rosters that wait for a ticker, at most. */
+#define SIM_OFFERS			4
+
+/* What the operator has asked of the present life of a node. */
+typedef struct Asked
+{
+	RaftRequest request;
+	bool		is_pending;
+	bool		is_written;		/* or the write was tried */
+	bool		is_to_resume;	/* without a leader */
+}			Asked;
+
 typedef struct Host
 {
 	struct World *world;
@@ -815,6 +945,10 @@ typedef struct Host
 	int32_t		place;
 	int32_t		body;			/* the place, but each clone has a new one */
 	bool		has_address;	/* the one that its peers know */
+	uint64_t	address;		/* as rosters name it */
+	bool		has_setting;	/* pg_leader.cluster is not empty */
+	bool		is_dataless;
+	Asked		asked;
 	RaftNode   *raft;
 	RaftConfig	config;
 	Clock		clock;
@@ -836,6 +970,8 @@ typedef struct Host
 	RaftMessage *inbox;
 	int32_t		inbox_first;
 	int32_t		inbox_count;
+	uint32_t	offers[SIM_OFFERS]; /* places in Membership.sent */
+	int32_t		offer_count;
 	bool		is_woken;		/* a message has come since the last turn
 								 * began */
 	uint64_t	contest_ns[RAFT_MAX_NODES]; /* when the last challenge in a
@@ -977,11 +1113,43 @@ typedef struct Body
 /* A node is cloned so often at most. */
 #define SIM_BODIES			16
 
+/* The contents of a roster, whatever its stamp's term.  The first is the setting. */
+typedef struct Edition
+{
+	RaftRoster	roster;
+	uint32_t	parent;			/* from which it was made; a birth: itself */
+	bool		is_unborn;		/* a birth that is not surely on disk yet */
+}			Edition;
+
+typedef struct Membership
+{
+	uint64_t	random;
+	Edition    *editions;
+	uint32_t	edition_count;
+	RaftRoster *sent;			/* all that have ever travelled */
+	uint32_t	sent_count;
+	uint64_t	cluster_id;		/* of the latest birth; 0: there was none */
+	uint32_t	first_writer;	/* those before it wrote for former clusters */
+
+	/* The last edition that the operator was told to stay, and in which term. */
+	uint32_t	done;
+	uint64_t	done_term;
+
+	/* From that term on (0: none) a pause lets only these lead. */
+	uint64_t	paused_term;
+	QuorumSet	may_lead;
+
+	uint64_t	alive_ns;		/* real: when the cluster last had a chance */
+	Host	   *founder;		/* that was asked to found one, and may have */
+	uint64_t	last_address;
+}			Membership;
+
 typedef struct World
 {
 	SimOptions	options;
 	uint64_t	seed;
 	int32_t		count;			/* of nodes */
+	int32_t		founders;		/* the first so many are in the setting */
 	int32_t		places;			/* one more if there may be a clone */
 	int32_t		present;		/* likewise, if there is one now */
 	Host	   *hosts;			/* by place */
@@ -1053,6 +1221,8 @@ typedef struct World
 	uint32_t	writer_room;
 	uint32_t	committed;		/* the last record that a client knows of */
 	bool		data_was_lost;	/* or rewound, somewhere, once */
+
+	Membership	membership;
 
 	/* Clones. */
 	int32_t		clone_of;		/* whose they are, or RAFT_NO_NODE */
@@ -1239,6 +1409,7 @@ extern void fault_aims_message_left(World *world, Host *host,
 extern void fault_aims_lease_raised(World *world, Host *host, bool is_new);
 extern void fault_aims_committed(World *world, Host *host, uint32_t record);
 extern void fault_aims_promoted(World *world, Host *host);
+extern void fault_aims_roster_durable(World *world, Host *host);
 extern void fault_aims_marked(World *world, Host *host);
 extern void fault_aims_bound_learned(World *world, Host *leader);
 
@@ -1293,6 +1464,7 @@ extern void database_step(World *world, Host *host);
 extern void database_roll_back(World *world, Host *host, uint32_t record);
 extern void database_lose(World *world, Host *host);
 extern bool database_lacks(const World *world, const Host *host);
+extern RaftPosition database_voting_position(const World *world, const Host *host, bool *is_whole);
 extern bool database_is_there(const World *world);
 extern void database_heal(World *world);
 extern uint64_t database_patience_ns(const World *world);
@@ -1308,12 +1480,42 @@ extern void streams_step(World *world, Host *host);
 extern void streams_stall(World *world, Host *host);
 extern void streams_arrive(World *world, uint32_t index);
 extern bool streams_has_diverged(const World *world, const Host *host);
-extern uint64_t streams_committed_lsn(const World *world, const Host *host);
+extern uint64_t streams_committed_lsn(World *world, Host *host);
+extern uint64_t streams_confirmed_lsn(const Host *host, const RaftMessage *ack);
+extern void streams_leave_running(World *world, Host *host);
+extern void streams_step_old(World *world, Host *host);
 
 /* commits.c */
 extern uint32_t commits_new_writer(World *world, Host *host, uint32_t timeline);
 extern void commits_acknowledge(World *world, Host *host, uint32_t record);
 extern void commits_check_elected(World *world, Host *host);
+
+/* rosters.c */
+extern const RaftRoster *rosters_of(const World *world, const Host *host);
+extern bool rosters_knows_address(const World *world, const Host *host, int32_t other);
+extern void rosters_send(World *world, const Host *host, int32_t to);
+extern void rosters_receive(World *world, Host *host, const Packet *packet);
+extern void rosters_feed(World *world, Host *host);
+
+/* operator.c */
+extern void operator_begin(World *world);
+extern void operator_step(World *world);
+extern RaftResult operator_ask(World *world, Host *host, RaftRequestKind kind);
+extern void operator_add(World *world, Host *leader, const Host *host);
+extern void operator_repair(World *world, const RaftRoster *roster, Host *host);
+extern void operator_replace(World *world, Host *host);
+extern void operator_force(World *world);
+
+/* editions.c */
+extern void editions_begin(World *world);
+extern void editions_check_record(World *world, Host *host, const RaftDurable *record);
+extern void editions_note_durable(World *world, Host *host, const RaftDurable *record);
+extern void editions_note_answer(World *world, Host *host, const RaftInput *input, RaftResult result);
+extern void editions_check_outcome(World *world, Host *host);
+extern void editions_check_elected(World *world, Host *host);
+extern void editions_note_rule(World *world, Host *host, const RaftCommitRule *rule);
+extern void editions_check_commit(World *world, Host *host, uint64_t lsn);
+extern int32_t editions_least_copies(const RaftRoster *roster);
 
 /* reader.c */
 extern void reader_begin(World *world);
@@ -1325,6 +1527,8 @@ extern void reader_answer(World *world, uint32_t index);
 extern Election *ghost_election(World *world, uint64_t term, uint64_t session);
 extern Election *ghost_find_election(const World *world, uint64_t term,
 									 uint64_t session);
+extern void ghost_note_incarnation(World *world, Host *host, const RaftDurable *record);
+extern void ghost_note_rollback(World *world, Host *host, const RaftDurable *former);
 extern void ghost_state_lost(World *world, Host *host);
 extern WayBack ghost_way_back(const World *world, const Host *host,
 							  const RaftDurable *record);
@@ -1375,6 +1579,12 @@ extern void invariants_check_early_tick(World *world, Host *host);
 
 /* liveness.c */
 extern void liveness_run(World *world);
+extern void liveness_end_faults(World *world);
+extern void liveness_heal(World *world, Host *host);
+extern uint64_t liveness_settle(World *world);
+
+/* member_liveness.c */
+extern void member_liveness_run(World *world);
 
 /* trace.c */
 extern void trace_print(const World *world, const Host *host,

@@ -93,21 +93,100 @@ accept_standby(World *world, Host *upstream, const Host *standby)
 		return;
 	database->reports[database->report_count].node_id = standby->id;
 	database->reports[database->report_count].connection = standby->database.connection;
+	database->reports[database->report_count].incarnation = standby->database.incarnation;
 	database->reports[database->report_count++].lsn = 0;
 }
 
-uint64_t
-streams_committed_lsn(const World *world, const Host *host)
+/* Only if the rule can change does it matter that time passes between readings. */
+static bool
+stands_still(World *world)
 {
-	const Database *database = &host->database;
-	RaftRoster	roster;
-	RaftCommitRule rule;
+	return world->options.membership && one_in(world, 3);
+}
 
-	roster_from_setting(&roster, world->count);
-	raft_commit_rule_of(&roster, host->id, &rule);
-	return raft_committed_lsn(database->reports, database->report_count, &rule,
+/* 0 also while the backend has not read all that it needs. */
+uint64_t
+streams_committed_lsn(World *world, Host *host)
+{
+	Database   *database = &host->database;
+	Backend    *backend = &database->backend;
+
+	if (backend->readings == 0)
+	{
+		backend->readings++;
+		backend->flushed_lsn = world->records[database->flushed].lsn;
+	}
+	if (stands_still(world))
+		return 0;
+	if (backend->readings == 1)
+	{
+		backend->readings++;
+		backend->rule = database->rule;
+		if (stands_still(world))
+			return 0;
+	}
+	backend->readings = 0;
+	return raft_committed_lsn(database->reports, database->report_count, &backend->rule.rule,
 							  database->own == 0 ? 0 : world->records[database->own].lsn,
-							  world->records[database->flushed].lsn);
+							  backend->flushed_lsn);
+}
+
+/* What the newest stream of that incarnation has reported. */
+uint64_t
+streams_confirmed_lsn(const Host *host, const RaftMessage *ack)
+{
+	const RaftReport *newest = NULL;
+
+	for (int32_t i = 0; i < host->database.report_count; i++)
+	{
+		const RaftReport *report = &host->database.reports[i];
+
+		if (report->node_id == ack->from && (newest == NULL || report->connection > newest->connection))
+			newest = report;
+	}
+	return newest != NULL && newest->incarnation == ack->incarnation ? newest->lsn : 0;
+}
+
+static void
+take_report(Database *database, RaftReport *report, uint64_t lsn)
+{
+	report->lsn = lsn;
+	if (database->had[report->node_id] < lsn)
+		database->had[report->node_id] = lsn;
+}
+
+/* The host is about to be replaced by another one, and goes on confirming. */
+void
+streams_leave_running(World *world, Host *host)
+{
+	Database   *database = &host->database;
+	OldStream  *stream = &database->old_stream;
+
+	if (database->upstream == RAFT_NO_NODE || database->confirms.leader != database->upstream ||
+		database->confirms.term != world->hosts[database->upstream].database.timeline ||
+		database->incarnation != host->view.incarnation)
+		return;
+	stream->until_ns = world->now_ns + sim_exponential(&world->data_random, 20 * world_timeout_ns(world));
+	stream->upstream = database->upstream;
+	stream->upstream_life = database->upstream_life;
+	stream->connection = database->connection;
+}
+
+void
+streams_step_old(World *world, Host *host)
+{
+	const		OldStream *stream = &host->database.old_stream;
+	Host	   *upstream = &world->hosts[stream->upstream];
+	RaftReport *report;
+
+	if (stream->until_ns <= world->now_ns || upstream->database.life != stream->upstream_life ||
+		upstream->database.state != DATABASE_PRIMARY)
+		return;
+	report = find_report(upstream, stream->connection);
+	if (report == NULL)
+		return;
+	world_cover(world, COVER_ROSTER_OLD_STREAM);
+	take_report(&upstream->database, report, world->records[upstream->database.flushed].lsn);
 }
 
 void
@@ -121,7 +200,7 @@ streams_arrive(World *world, uint32_t index)
 		report = find_report(host, way->report.connection);
 	if (report != NULL)
 	{
-		report->lsn = way->report.lsn;
+		take_report(&host->database, report, way->report.lsn);
 		if (world->hosts[report->node_id].database.connection != report->connection)
 			world_cover(world, COVER_DATA_REPORT_OUTLIVED);
 	}
@@ -151,6 +230,7 @@ connect_to(World *world, Host *host)
 	database->upstream = id;
 	database->upstream_life = world->hosts[id].database.life;
 	database->connection = ++world->connections;
+	database->incarnation = host->view.incarnation;
 	database->is_astray = one_in(world, 2);
 	database->arrival_ns = 0;
 	accept_standby(world, &world->hosts[id], host);
@@ -166,6 +246,7 @@ is_connected(World *world, Host *host)
 		return false;
 	upstream = &world->hosts[database->upstream];
 	if (upstream->database.life == database->upstream_life && can_serve(upstream) &&
+		(database->incarnation == host->view.incarnation || !one_in(world, 8)) &&
 		!is_cut(world, host, database->upstream) &&
 		!sim_chance(&world->data_random, world->options.break_ppm) &&
 		(host->view.leader_id == RAFT_NO_NODE ||
@@ -340,6 +421,10 @@ report(World *world, Host *host)
 	way->report.connection = database->connection;
 	way->report.lsn = raft_reported_lsn(&database->confirms, &stream,
 										world->records[database->published].lsn);
+
+	/* It would count for an incarnation whose votes this one has forgotten. */
+	if (database->incarnation != host->disk.confirmed.incarnation && host->disk.content == DISK_RECORD)
+		way->report.lsn = 0;
 	if (way->report.lsn != 0 && host->ghost.rolled_back &&
 		(host->view.term < host->ghost.lost_term ||
 		 !wal_has(world, database->published, database->told)))
@@ -352,7 +437,12 @@ report(World *world, Host *host)
 	else
 		world_cover(world, stream.is_on_history ? COVER_DATA_REPORT_WITHHELD :
 					COVER_DATA_REPORT_OFF_HISTORY);
-	if (one_in(world, 16))
+
+	/*
+	 * A leader would leave such a standby behind, which is not to happen
+	 * after faults.
+	 */
+	if (one_in(world, 16) && !(world->is_quiet && world->options.membership))
 		delay_ns += world_timeout_ns(world);
 	if (database->arrival_ns < world->now_ns + delay_ns)
 		database->arrival_ns = world->now_ns + delay_ns;

@@ -228,6 +228,7 @@ study_self_check(uint64_t first, uint64_t count)
 		for (pass = 0; pass < 2; pass++)
 		{
 			options_draw(&options, first + i);
+			options.membership = 0;
 			if (options.nodes < 3)
 				options.nodes = 3;
 			options.drift_ppm = 1000;

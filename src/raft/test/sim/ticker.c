@@ -58,6 +58,9 @@ end_write(World *world, Host *host)
 	if (host->record.vote >= 0 && host->record.vote != host->id &&
 		(host->view.term != host->record.term || host->view.vote != host->record.vote))
 		fault_aims_vote_durable(world, host);
+	if (host->view.role == RAFT_LEADER &&
+		roster_compare_stamps(&host->record.roster.stamp, &host->view.stamp) != 0)
+		fault_aims_roster_durable(world, host);
 	if (crash_here(world, host, CRASH_WRITTEN, COVER_CRASH_WRITTEN))
 		return false;
 	server_enter(world, host);
@@ -96,6 +99,8 @@ take_view(World *world, Host *host)
 		former.leader_term != view->leader_term ||
 		former.standing != view->standing)
 		invariants_check_view(world, host);
+	if (host->asked.is_pending)
+		editions_check_outcome(world, host);
 }
 
 /* True: go on; false: the write takes time, or the host has crashed. */
@@ -113,6 +118,7 @@ make_durable(World *world, Host *host)
 	host->record = host->drive.durable;
 	host->ghost.excused = host->record.generation;
 	invariants_check_record(world, host, &host->record);
+	editions_check_record(world, host, &host->record);
 	if (sim_chance(&world->fault_random, 20 * world->options.crash_step_ppm))
 		host->crash_step = CRASH_BEFORE_WRITE;
 	if (host->crash_step == CRASH_BEFORE_WRITE)
@@ -280,7 +286,7 @@ ticker_reschedule(World *world, Host *host)
 	if (host->up && !host->writing)
 	{
 		host->deadline_ns = raft_next_deadline(host->raft);
-		due_ns = host->inbox_count > 0 || host->database.is_news ||
+		due_ns = host->inbox_count > 0 || host->offer_count > 0 || host->database.is_news ||
 			host->database.asks_for_mark ? world->now_ns :
 			clock_real_ns(&host->clock, host->deadline_ns);
 		if (due_ns < host->ticker_paused_ns)
@@ -313,6 +319,8 @@ take_message(void *context, RaftMessage *message)
 		*message = host->inbox[host->inbox_first];
 		host->inbox_first = (host->inbox_first + 1) % room;
 		host->inbox_count--;
+		if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+			message->confirmed_lsn = streams_confirmed_lsn(host, message);
 
 		/* A node without a term to compare with would believe what is forged. */
 		if (message->term < SIM_FAR_TERM ||
@@ -358,6 +366,7 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 {
 	Host	   *host = context;
 
+	editions_note_answer(host->world, host, input, result);
 	if (input->type == RAFT_INPUT_MESSAGE && result == RAFT_OK)
 		ghost_note_received(host->world, host, &input->of.message);
 }
@@ -399,8 +408,16 @@ read_data(void *context, RaftData *data)
 	let_standby_go_on(host->world, host);
 }
 
+static void
+set_commit_rule(void *context, const RaftCommitRule *rule)
+{
+	Host	   *host = context;
+
+	editions_note_rule(host->world, host, rule);
+}
+
 const DriveCalls ticker_calls = {
-	take_message, begin_input, end_input, set_allegiance, read_data
+	take_message, begin_input, end_input, set_allegiance, read_data, set_commit_rule
 };
 
 /* What an operator asks for; the host must be free. */
@@ -449,6 +466,7 @@ ticker_turn(World *world, Host *host)
 			clock_local_ns(&host->clock, world->now_ns) > host->deadline_ns)
 			world_cover(world, COVER_INBOX_BEFORE_TIMER);
 		database_tell(world, host);
+		rosters_feed(world, host);
 	}
 	if (ticker_is_free(world, host))
 	{

@@ -293,6 +293,10 @@ build_host(World *world, Host *host, int32_t place)
 	host->world = world;
 	host->id = host->place = host->body = place;
 	host->has_address = true;
+	host->address = (uint64_t) place + 1;
+	host->has_setting = !world->options.membership || place < world->founders;
+	host->is_dataless = world->options.membership && place >= world->count - world->options.witnesses;
+	host->ghost.has_lost = !host->has_setting;
 	host->raft = allocate(1, raft_node_size());
 	host->inbox = allocate(room, sizeof(RaftMessage));
 	host->outbox = allocate(room, sizeof(RaftMessage));
@@ -306,8 +310,8 @@ build_host(World *world, Host *host, int32_t place)
 	world_first_timings(world, host, &host->timings);
 
 	host->disk.known = UINT64_MAX;
-	host->disk.declared_new = world->options.born != 0;
-	if (!world->options.born)
+	host->disk.declared_new = world->options.born && host->has_setting;
+	if (!world->options.born && host->has_setting)
 	{
 		host->disk.content = DISK_RECORD;
 		host->disk.confirmed.vote = RAFT_VOTE_NONE;
@@ -327,6 +331,7 @@ world_build(World *world, const SimOptions *options, uint64_t seed)
 	world->options = *options;
 	world->seed = seed;
 	world->count = (int32_t) options->nodes;
+	world->founders = options->membership ? (int32_t) options->founders : world->count;
 	world->network_random = sim_random(&streams);
 	world->fault_random = sim_random(&streams);
 	world->disk_random = sim_random(&streams);
@@ -334,6 +339,7 @@ world_build(World *world, const SimOptions *options, uint64_t seed)
 	world->session_random = sim_random(&streams);
 	world->data_random = sim_random(&streams);
 	world->attack_random = sim_random(&streams);
+	world->membership.random = sim_random(&streams);
 	world->hash = UINT64_C(0xcbf29ce484222325);
 	world->packet_free = SIM_NO_PACKET;
 	world->read_free = SIM_NO_PACKET;
@@ -350,6 +356,7 @@ world_build(World *world, const SimOptions *options, uint64_t seed)
 	world->election_room = 256;
 	world->elections = allocate(world->election_room, sizeof(Election));
 	links_build(world);
+	editions_begin(world);
 
 	for (i = 0; i < world->count; i++)
 	{
@@ -368,6 +375,7 @@ world_build(World *world, const SimOptions *options, uint64_t seed)
 	attacker_begin(world);
 	faults_begin(world);
 	reader_begin(world);
+	operator_begin(world);
 }
 
 void
@@ -405,6 +413,8 @@ world_clear(World *world)
 	free(world->reports);
 	free(world->timelines);
 	free(world->told);
+	free(world->membership.editions);
+	free(world->membership.sent);
 	bodies_clear(world);
 	memset(world, 0, sizeof(World));
 }
@@ -481,6 +491,9 @@ handle_event(World *world, const Event *event)
 			break;
 		case EVENT_REPORT:
 			streams_arrive(world, event->index);
+			break;
+		case EVENT_OPERATOR:
+			operator_step(world);
 			break;
 	}
 }

@@ -1,0 +1,419 @@
+/*-------------------------------------------------------------------------
+ *
+ * member_liveness.c
+ *		What must happen when faults end, if the membership changes.
+ *
+ *	1.	Some hosts are healed and the others are down; then all are healed.  Each time,
+ *		if the newest roster among them has a majority with a voter that the others
+ *		would vote for, there is a leader.  It commits if enough wanted voters run.
+ *		During a pause the operator resumes, unless the last leader can be elected.
+ *	2.	If all hosts together are not enough, force on one of them is.
+ *	3.	The operator adds some hosts and repairs the others.  Then every node gets its
+ *		wanted role and the leader's roster, a removed one learns of its removal, and
+ *		the leader commits.
+ *	4.	Thereafter neither the leader nor the roster changes.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "sim.h"
+
+/* The operator looks so often in a timeout. */
+#define LOOKS				2
+
+/*
+ * What a demand may take: probes, and timeouts.  After changes that were given up, a
+ * leader waits for 16 of its former timeouts, each up to five of the present ones.
+ */
+#define BOUND_NS			(10 * SIM_S)
+#define BOUND_TIMEOUTS		150
+
+/* For so long the operator waits for a cluster of which nothing is promised. */
+#define HOPE_NS				(3 * SIM_S)
+#define HOPE_TIMEOUTS		5
+
+static bool
+goes_on(const World *world)
+{
+	return !world->failed && !world->claims_over;
+}
+
+static void
+look_later(World *world)
+{
+	world_run_until(world, world->now_ns + world_timeout_ns(world) / LOOKS);
+}
+
+static uint64_t
+bound_ns(const World *world)
+{
+	return world->now_ns + BOUND_NS + BOUND_TIMEOUTS * world_timeout_ns(world);
+}
+
+static void
+fail(World *world, const Host *host, const char *detail)
+{
+	for (int32_t i = 0; i < world->count; i++)
+	{
+		const Host *each = &world->hosts[i];
+		const RaftView *view = &each->view;
+
+		trace_event(world, each, "%s, %s, %s, %s, roster %llu/%u of cluster %04x, change %d, data %d at %llu/%llu%s",
+					each->up ? "up" : "down", raft_standing_name(view->standing), raft_role_name(view->role),
+					roster_role_name(view->node_role), (unsigned long long) view->stamp.term, view->stamp.version,
+					(uint16_t) view->cluster_id, (int) view->change, (int) view->data.state,
+					(unsigned long long) view->data.position.timeline, (unsigned long long) view->data.position.lsn,
+					view->data_mark.is_set ? ", marked" : "");
+	}
+	invariants_fail(world, 13, host, detail);
+}
+
+static Host *
+find_leader(World *world)
+{
+	for (int32_t i = 0; i < world->count; i++)
+	{
+		Host	   *host = &world->hosts[i];
+
+		if (host->up && host->view.role == RAFT_LEADER && cell_is_valid(world, host))
+			return host;
+	}
+	return NULL;
+}
+
+/* ----------
+ * What is promised
+ * ----------
+ */
+
+static const RaftRoster *
+newest_roster(const World *world)
+{
+	const RaftRoster *newest = NULL;
+
+	for (int32_t i = 0; i < world->count; i++)
+	{
+		const RaftRoster *roster = rosters_of(world, &world->hosts[i]);
+
+		if (world->in_core[i] && roster->cluster_id == world->membership.cluster_id &&
+			(newest == NULL || roster_compare_stamps(&roster->stamp, &newest->stamp) > 0))
+			newest = roster;
+	}
+	return newest;
+}
+
+static bool
+is_named(const RaftRoster *roster, const Host *host)
+{
+	return host->up && host->view.standing == RAFT_MEMBER && host->view.cluster_id == roster->cluster_id &&
+		host->view.incarnation == roster->members[host->id].incarnation;
+}
+
+static bool
+can_win(const World *world, const RaftRoster *roster, const Host *candidate)
+{
+	bool		is_whole = true;
+	RaftPosition position = {0, 0};
+	int32_t		votes = 0;
+
+	if (world->options.failover)
+		position = database_voting_position(world, candidate, &is_whole);
+	if (roster_role(roster, candidate->id) != RAFT_NODE_VOTER || !is_named(roster, candidate) || !is_whole)
+		return false;
+	for (int32_t i = 0; i < roster->count; i++)
+	{
+		RaftPosition own;
+
+		if (roster->members[i].role < RAFT_NODE_WITNESS || !is_named(roster, &world->hosts[i]))
+			continue;
+		if (roster->members[i].role == RAFT_NODE_VOTER && world->options.failover)
+		{
+			own = database_voting_position(world, &world->hosts[i], &is_whole);
+			if (!raft_is_known(&own) || raft_compare_positions(&position, &own) < 0)
+				continue;
+		}
+		votes++;
+	}
+	return votes >= roster_majority(roster).needed;
+}
+
+static Host *
+find_winner(World *world, const RaftRoster *roster)
+{
+	if (roster == NULL)
+		return NULL;
+	if (can_win(world, roster, &world->hosts[roster->stamp.author]))
+		return &world->hosts[roster->stamp.author];
+	for (int32_t i = 0; i < roster->count; i++)
+	{
+		if (can_win(world, roster, &world->hosts[i]))
+			return &world->hosts[i];
+	}
+	return NULL;
+}
+
+/* Without a stored roster, a node that has lost its state waits for all others. */
+static bool
+owes_commits(const World *world, const RaftRoster *roster)
+{
+	int32_t		voters = 0;
+
+	for (int32_t i = 0; i < roster->count; i++)
+		voters += world->in_core[i] && roster->members[i].wanted == RAFT_NODE_VOTER &&
+			(roster_is_stored(roster) || is_named(roster, &world->hosts[i]));
+	return world->options.failover && voters >= editions_least_copies(roster);
+}
+
+static bool
+anybody_abstains(const World *world)
+{
+	for (int32_t i = 0; i < world->count; i++)
+	{
+		const Host *host = &world->hosts[i];
+
+		if (host->up && host->view.standing == RAFT_MEMBER && host->view.abstains)
+			return true;
+	}
+	return false;
+}
+
+static void
+repair_all(World *world, const RaftRoster *roster)
+{
+	RaftRoster	copy = *roster;
+
+	for (int32_t i = 0; i < world->count; i++)
+	{
+		if (world->in_core[i])
+			operator_repair(world, &copy, &world->hosts[i]);
+	}
+}
+
+/* Demand 1; false: nothing is promised. */
+static bool
+await_service(World *world)
+{
+	uint64_t	hope_ns = HOPE_NS + HOPE_TIMEOUTS * world_timeout_ns(world);
+	uint64_t	promised_ns = world->now_ns;
+	uint64_t	end_ns = bound_ns(world);
+	uint32_t	committed = world->committed;
+
+	while (goes_on(world) && world->now_ns < promised_ns + hope_ns)
+	{
+		const RaftRoster *roster = newest_roster(world);
+		Host	   *winner = find_winner(world, roster);
+		Host	   *leader = find_leader(world);
+
+		if (winner == NULL || anybody_abstains(world))
+			end_ns = bound_ns(world);
+		if (winner != NULL)
+		{
+			promised_ns = world->now_ns;
+			if (leader != NULL && (world->committed != committed || !owes_commits(world, roster)))
+				return true;
+			if (world->now_ns > end_ns)
+				fail(world, leader, leader == NULL ? "nobody leads, though a voter could win" :
+					 "the leader does not commit, though enough voters run");
+			if (leader == NULL && roster->is_paused && winner->id != roster->stamp.author)
+				(void) operator_ask(world, winner, RAFT_REQUEST_RESUME);
+		}
+		if (newest_roster(world) != NULL)
+			repair_all(world, newest_roster(world));
+		look_later(world);
+	}
+	return false;
+}
+
+/* Demand 2; false: no host has data to found a cluster with. */
+static bool
+force(World *world)
+{
+	uint64_t	cluster_id = world->membership.cluster_id;
+	uint64_t	end_ns = world->now_ns + 2 * SIM_S + 40 * world_timeout_ns(world);
+	int32_t		survivor = (int32_t) sim_below(&world->membership.random, (uint64_t) world->count);
+
+	for (int32_t i = 0; i < world->count; i++)
+	{
+		if (i != survivor)
+			operator_replace(world, &world->hosts[i]);
+	}
+	while (goes_on(world) && world->membership.cluster_id == cluster_id && world->now_ns < end_ns)
+	{
+		operator_force(world);
+		look_later(world);
+	}
+	if (world->membership.cluster_id == cluster_id)
+		return false;
+	if (!await_service(world) && goes_on(world))
+		fail(world, NULL, "a forced birth does not lead to a leader");
+	world_cover(world, COVER_ROSTER_LIVE_FORCED);
+	return true;
+}
+
+/* ----------
+ * Wanted roles
+ * ----------
+ */
+
+/* NULL: all is as it is wanted. */
+static const char *
+what_lacks(const World *world, const Host *leader)
+{
+	const RaftRoster *roster = rosters_of(world, leader);
+	int32_t		waiting = 0;
+
+	for (int32_t i = 0; i < roster->count; i++)
+	{
+		const Host *host = &world->hosts[i];
+		const RaftMember *member = &roster->members[i];
+
+		if (member->role == RAFT_NODE_NONE)
+		{
+			if (is_named(roster, host) && host->view.node_role != RAFT_NODE_NONE &&
+				member->address == host->address && rosters_knows_address(world, host, leader->id) &&
+				roster_role(rosters_of(world, host), leader->id) != RAFT_NODE_NONE)
+				return "a removed node is not told so";
+			continue;
+		}
+		if (!is_named(roster, host) || host->address != member->address)
+			return "a node that runs is not entered in the roster";
+		if (roster_compare_stamps(&host->view.stamp, &roster->stamp) != 0)
+			return "a node does not get the leader's roster";
+		waiting += member->role != member->wanted;
+	}
+
+	/* The second node waits for a third. */
+	if (waiting > (roster_majority(roster).needed == 1 && roster->min_copies == 1))
+		return "a node does not get its wanted role";
+	return leader->view.change == RAFT_CHANGE_NONE ? NULL : "a change does not end";
+}
+
+/* Have the operator's requests all been made? */
+static bool
+complete_roster(World *world, Host *leader, uint64_t to_add)
+{
+	const RaftRoster *roster = rosters_of(world, leader);
+
+	if (!roster_is_stored(roster))
+	{
+		(void) operator_ask(world, leader, RAFT_REQUEST_STORE);
+		return false;
+	}
+	for (int32_t i = 0; i < world->count; i++)
+	{
+		if (roster->members[i].address == 0 && (to_add >> (i % 64) & 1) != 0)
+		{
+			operator_add(world, leader, &world->hosts[i]);
+			return false;
+		}
+	}
+	return true;
+}
+
+static bool
+is_unchanged(World *world, const Host *leader, const RaftStamp *stamp)
+{
+	return leader != NULL && find_leader(world) == leader && roster_compare_stamps(&leader->view.stamp, stamp) == 0;
+}
+
+/* Demands 3 and 4. */
+static void
+await_roles(World *world)
+{
+	uint64_t	to_add = sim_random(&world->membership.random) | sim_random(&world->membership.random);
+	uint64_t	end_ns = bound_ns(world);
+	uint64_t	calm_ns = 0;
+	const Host *former = NULL;
+	RaftStamp	stamp = {0};
+	uint32_t	committed = 0;
+
+	while (goes_on(world))
+	{
+		Host	   *leader = find_leader(world);
+		const RaftRoster *roster = newest_roster(world);
+		const char *lack = "nobody leads, though all hosts run";
+
+		/* A rollback may be found out only now, and take the majority away. */
+		if (leader == NULL && find_winner(world, roster) == NULL)
+		{
+			if (!await_service(world))
+				return;
+			continue;
+		}
+		if (leader != NULL)
+			lack = complete_roster(world, leader, to_add) ? what_lacks(world, leader) : "a request is not done";
+		else if (roster->is_paused && find_winner(world, roster)->id != roster->stamp.author)
+			(void) operator_ask(world, find_winner(world, roster), RAFT_REQUEST_RESUME);
+		if (lack == NULL && !is_unchanged(world, former, &stamp))
+			lack = "the leader or the roster keeps changing";
+		if (lack != NULL)
+		{
+			calm_ns = world->now_ns + 10 * world_timeout_ns(world);
+			committed = world->committed;
+		}
+		else if (world->options.failover && world->committed == committed)
+			lack = "the leader does not commit, though all hosts run";
+		else if (world->now_ns >= calm_ns)
+		{
+			world_cover(world, COVER_ROSTER_LIVE_ROLES);
+			return;
+		}
+		if (anybody_abstains(world))
+			end_ns = bound_ns(world);
+		if (lack != NULL && world->now_ns > end_ns)
+			fail(world, leader, lack);
+		former = leader;
+		if (leader != NULL)
+			stamp = leader->view.stamp;
+		if (newest_roster(world) != NULL)
+			repair_all(world, newest_roster(world));
+		look_later(world);
+	}
+}
+
+static void
+heal_core(World *world)
+{
+	for (int32_t i = 0; i < world->count; i++)
+	{
+		Host	   *host = &world->hosts[i];
+
+		host->database.old_stream.until_ns = 0;
+
+		/* Without failover nobody steps in for a voter that is never to lead. */
+		if (!world->options.failover && host->timings.priority == 0)
+			host->timings.priority = 1;
+		if (world->in_core[i])
+			liveness_heal(world, host);
+		else
+			host_crash(world, host, true, false, SIM_NEVER);
+	}
+	(void) liveness_settle(world);
+}
+
+void
+member_liveness_run(World *world)
+{
+	bool		is_all = true;
+
+	faults_end(world);
+	world->options.uneven_for_good = 0;
+	for (int32_t i = 0; i < world->count; i++)
+	{
+		world->in_core[i] = !sim_chance(&world->membership.random, 250000);
+		is_all &= world->in_core[i];
+	}
+	liveness_end_faults(world);
+	if (!is_all)
+	{
+		heal_core(world);
+		if (await_service(world))
+			world_cover(world, COVER_ROSTER_LIVE_PART);
+	}
+
+	trace_event(world, NULL, "all hosts are healed");
+	for (int32_t i = 0; i < world->count; i++)
+		world->in_core[i] = true;
+	heal_core(world);
+	if (await_service(world) || (goes_on(world) && force(world)))
+		await_roles(world);
+}
