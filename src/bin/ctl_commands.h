@@ -64,5 +64,7 @@ extern CtlExit ctl_commands_switchover(Ctl *ctl);
 extern CtlExit ctl_commands_transfer(Ctl *ctl);
 extern CtlExit ctl_commands_step_down(Ctl *ctl);
 extern CtlExit ctl_commands_forget_state(Ctl *ctl);
+extern CtlExit ctl_commands_init(Ctl *ctl);
+extern CtlExit ctl_commands_join(Ctl *ctl);
 
 #endif							/* CTL_COMMANDS_H */

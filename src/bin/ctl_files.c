@@ -43,11 +43,13 @@ ctl_file_exists(const char *path)
 char *
 ctl_file_read(const char *path, size_t *length)
 {
-	int			fd = open(path, O_RDONLY | O_CLOEXEC);
+	int			fd = path ? open(path, O_RDONLY | O_CLOEXEC) : dup(STDIN_FILENO);
 	PQExpBufferData text;
 	char		block[8192];
 	ssize_t		count;
 
+	if (!path)
+		path = "-";
 	if (fd < 0 && (errno == ENOENT || errno == ENOTDIR))
 		return NULL;
 	if (fd < 0)

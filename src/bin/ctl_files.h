@@ -12,7 +12,10 @@ extern char *ctl_path(const char *directory, const char *name);
 extern char *ctl_path_parent(const char *path);
 extern bool ctl_file_exists(const char *path);
 
-/* With a zero byte after it; NULL if there is no such file.  "length" may be NULL. */
+/*
+ * With a zero byte after it; NULL if there is no such file.  "length" may be NULL.  Without
+ * a path, reads the standard input.
+ */
 extern char *ctl_file_read(const char *path, size_t *length);
 
 /* Replaces the file at once, and keeps its permissions.  A new one is for its owner only. */

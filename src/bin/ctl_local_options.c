@@ -9,6 +9,7 @@
 
 #include "common/logging.h"
 #include "common/string.h"
+#include "ctl_address.h"
 #include "ctl_local_options.h"
 #include "getopt_long.h"
 
@@ -130,7 +131,7 @@ store(CtlLocalOptions *options, int code, const char *value)
 			return value[0] != '=' && value[strspn(value, NAME_CHARACTERS)] == '=' ? NULL : "NAME=VALUE";
 		case OPTION_ALLOW:
 			simple_string_list_append(&options->networks, value);
-			return value[strspn(value, NAME_CHARACTERS ":/-")] == '\0' ? NULL :
+			return ctl_address_is_network(value) ? NULL :
 				"an address as in pg_hba.conf, such as 10.0.0.0/24 or samenet";
 		case OPTION_REPLACE:
 			return read_number(value, 0, PG_INT32_MAX, &options->replaced_id) ? NULL : "a node ID";

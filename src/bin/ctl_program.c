@@ -50,7 +50,7 @@ ctl_program_has_root(void)
 }
 
 static void
-execute(const char *const *arguments, int flags, int output_fd)
+execute(const char *const *arguments, int flags, const char *input, int output_fd)
 {
 	/*
 	 * A server would inherit these, and use them for its replication
@@ -62,6 +62,8 @@ execute(const char *const *arguments, int flags, int output_fd)
 		unsetenv(unwanted[i]);
 	if ((flags & PROGRAM_C_LOCALE) != 0)
 		setenv("LC_ALL", "C", 1);
+	if (!freopen(input, "r", stdin))
+		_exit(127);
 	if (output_fd >= 0)
 	{
 		dup2(output_fd, STDOUT_FILENO);
@@ -76,8 +78,8 @@ execute(const char *const *arguments, int flags, int output_fd)
 	_exit(127);
 }
 
-bool
-ctl_program_run(const char *const *arguments, int flags, char **output)
+static bool
+run(const char *const *arguments, int flags, const char *input, char **output)
 {
 	int			ends[2] = {-1, -1};
 	int			status;
@@ -90,7 +92,7 @@ ctl_program_run(const char *const *arguments, int flags, char **output)
 	if (child < 0)
 		pg_fatal("could not fork: %m");
 	if (child == 0)
-		execute(arguments, flags, ends[1]);
+		execute(arguments, flags, input, ends[1]);
 	if (output)
 	{
 		PQExpBufferData text;
@@ -106,4 +108,16 @@ ctl_program_run(const char *const *arguments, int flags, char **output)
 		*output = text.data;
 	}
 	return waitpid(child, &status, 0) == child && status == 0;
+}
+
+bool
+ctl_program_run(const char *const *arguments, int flags, char **output)
+{
+	return run(arguments, flags, DEVNULL, output);
+}
+
+bool
+ctl_program_feed(const char *const *arguments, const char *input, char **output)
+{
+	return run(arguments, 0, input, output);
 }

@@ -18,6 +18,9 @@
  */
 extern bool ctl_program_run(const char *const *arguments, int flags, char **output);
 
+/* The same with a file as its standard input. */
+extern bool ctl_program_feed(const char *const *arguments, const char *input, char **output);
+
 /* If we are root, continue as that user.  Only PROGRAM_AS_ROOT goes back. */
 extern void ctl_program_become(uid_t user);
 extern bool ctl_program_has_root(void);

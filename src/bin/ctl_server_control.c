@@ -57,6 +57,14 @@ ctl_server_is_running(const CtlLocal *local)
 	return find_postmaster(local) != 0;
 }
 
+bool
+ctl_server_is_starting(const CtlLocal *local)
+{
+	const char *status = read_lock_line(local, LOCK_FILE_LINE_PM_STATUS);
+
+	return ctl_server_is_running(local) && strcmp(status, PM_STATUS_READY) != 0;
+}
+
 int
 ctl_server_port(const CtlLocal *local)
 {

@@ -19,6 +19,9 @@ extern void ctl_server_check_files(const CtlLocal *local);
 
 extern bool ctl_server_is_running(const CtlLocal *local);
 
+/* Does it run, but not accept connections yet? */
+extern bool ctl_server_is_starting(const CtlLocal *local);
+
 /* Its port: the one in use if it runs, else the one that a start would use. */
 extern int	ctl_server_port(const CtlLocal *local);
 

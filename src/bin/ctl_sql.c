@@ -40,11 +40,11 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 	char		port_text[16];
 	const char *const keywords[] = {
 		"host", "port", "dbname", "user", "password", "options", "fallback_application_name",
-		"connect_timeout", "keepalives_idle", "keepalives_interval", "tcp_user_timeout", NULL
+		"connect_timeout", "keepalives_idle", "keepalives_interval", "tcp_user_timeout", "replication", NULL
 	};
 	const char *const values[] = {
 		host, port_text, database, user, password, SESSION_OPTIONS, "pg_leaderctl",
-		getenv("PGCONNECT_TIMEOUT") ? NULL : "10", "5", "2", "20000", NULL
+		getenv("PGCONNECT_TIMEOUT") ? NULL : "5", "5", "2", "20000", database ? NULL : "true", NULL
 	};
 	PGconn	   *connection;
 
@@ -58,7 +58,8 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 		return NULL;
 	}
 	PQsetNoticeProcessor(connection, ignore_notice, NULL);
-	ctl_sql_find_extension(connection);
+	if (database)
+		ctl_sql_find_extension(connection);
 	return connection;
 }
 

@@ -12,7 +12,8 @@
 
 /*
  * In the session, the extension's objects need no schema.  "user" and "password" may be
- * NULL.  Returns NULL, and libpq's message in *error, if there is no connection.
+ * NULL.  Without a database, it is a replication connection.  Returns NULL, and libpq's
+ * message in *error, if there is no connection.
  */
 extern PGconn *ctl_sql_connect(const char *host, int port, const char *database, const char *user,
 							   const char *password, char **error);

@@ -70,6 +70,10 @@ static const Command commands[] = {
 	{"step-down", ctl_commands_step_down, false, TAKES_QUIET | TAKES_TIMEOUT},
 	{"forget-state", ctl_commands_forget_state, false,
 	TAKES_QUIET | TAKES_TIMEOUT | TAKES_YES},
+	{"init", ctl_commands_init, false,
+	TAKES_SERVER | TAKES_SETUP | TAKES_INIT | TAKES_QUIET | TAKES_TIMEOUT | TAKES_DRY_RUN | TAKES_YES},
+	{"join", ctl_commands_join, false,
+	TAKES_SERVER | TAKES_SETUP | TAKES_JOIN | TAKES_QUIET | TAKES_TIMEOUT | TAKES_DRY_RUN},
 };
 
 /* The command line, taken apart. */
@@ -99,6 +103,8 @@ print_help(const char *program)
 	printf("Usage:\n");
 	printf("  %s [OPTION]... COMMAND [CONNECTION-STRING]\n\n", program);
 	printf("Commands:\n");
+	printf("  init           make a server of this host the first node of a cluster\n");
+	printf("  join FILE      make it a node of the cluster that the file of init names\n");
 	printf("  status         show each node's view, and whether the nodes agree\n");
 	printf("  check          check whether the cluster would survive a failover now\n");
 	printf("  peers          show what each node knows about the others\n");

@@ -1,0 +1,154 @@
+/*-------------------------------------------------------------------------
+ *
+ * ctl_found_data.c
+ *		Decides what "join" does with the data that it finds.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "access/transam.h"
+#include "ctl_files.h"
+#include "ctl_found_data.h"
+#include "ctl_new_data.h"
+#include "ctl_steps.h"
+
+#define REPLACE_HINT	"With --replace-data, the directory is renamed, and the node begins with new data."
+
+#define IS_NEW_OID		" >= " CppAsString2(FirstNormalObjectId)
+
+#define USER_OBJECTS_QUERY \
+"SELECT FROM pg_database WHERE oid" IS_NEW_OID " UNION SELECT FROM pg_authid WHERE oid" IS_NEW_OID \
+" UNION SELECT FROM pg_tablespace WHERE oid" IS_NEW_OID " UNION SELECT FROM pg_namespace WHERE oid" IS_NEW_OID \
+" UNION SELECT FROM pg_depend WHERE objid" IS_NEW_OID " UNION SELECT FROM pg_largeobject_metadata"
+
+static bool
+has_no_objects(const CtlLocal *local, const char *database)
+{
+	char	   *error;
+	PGconn	   *connection = ctl_server_try_connect(local, database, &error);
+	const PGresult *rows = connection ? ctl_sql_try(connection, USER_OBJECTS_QUERY, NULL) : NULL;
+
+	PQfinish(connection);
+	return rows && PQntuples(rows) == 0;
+}
+
+/* As initdb has left it.  Anything that a user creates takes an OID. */
+static bool
+is_unused(const CtlLocal *local)
+{
+	if (ctl_server_is_running(local))
+		return has_no_objects(local, "postgres") && has_no_objects(local, "template1");
+	return strcmp(ctl_local_control(local, "Database cluster state"), "shut down") == 0 &&
+		strtoul(ctl_local_control(local, "Latest checkpoint's NextOID"), NULL, 10) <= FirstNormalObjectId;
+}
+
+static uint64
+parse_lsn(const char *text)
+{
+	char	   *end;
+	uint64		high = strtoul(text, &end, 16);
+
+	return *end == '/' ? high << 32 | strtoul(end + 1, NULL, 16) : 0;
+}
+
+/* Where a timeline ends by a history file; 0 if it is no ancestor there. */
+static uint64
+switch_point(const char *history, uint32 timeline)
+{
+	char	   *rest = pg_strdup(history);
+
+	while (rest)
+	{
+		char	   *end;
+
+		if (strtoul(strsep(&rest, "\n"), &end, 10) == timeline)
+			return parse_lsn(end);
+	}
+	return 0;
+}
+
+/* The same ID may have been given to another timeline, which then began elsewhere. */
+static bool
+has_same_ancestors(const CtlLocal *local, const CtlSource *source, uint32 timeline)
+{
+	char	   *rest = ctl_file_read(ctl_local_data_file(local, psprintf("pg_wal/%08X.history", timeline)), NULL);
+
+	while (rest)
+	{
+		char	   *end;
+		uint32		ancestor = (uint32) strtoul(strsep(&rest, "\n"), &end, 10);
+
+		if (ancestor != 0 && parse_lsn(end) != switch_point(source->history, ancestor))
+			return false;
+	}
+	return true;
+}
+
+/* The control file lags behind replay.  If only the rest has diverged, the server is rewound. */
+static bool
+is_ancestor(const CtlLocal *local, const CtlSource *source)
+{
+	uint32		checkpoint_timeline = (uint32) strtoul(ctl_local_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
+	uint32		timeline = (uint32) strtoul(ctl_local_control(local, "Min recovery ending loc's timeline"), NULL, 10);
+	uint64		checkpoint = parse_lsn(ctl_local_control(local, "Latest checkpoint location"));
+	uint64		end = parse_lsn(ctl_local_control(local, "Minimum recovery ending location"));
+
+	timeline = Max(timeline, checkpoint_timeline);
+	return has_same_ancestors(local, source, timeline) &&
+		(timeline == source->timeline || Max(end, checkpoint + 1) <= switch_point(source->history, timeline));
+}
+
+static void
+check_standby(const CtlLocal *local, const CtlSource *source)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+
+	if (!ctl_file_exists(ctl_local_data_file(local, "standby.signal")) ||
+		(!ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
+		 !strstr(ctl_local_control(local, "Database cluster state"), "recovery")))
+		ctl_fail("It may have commits that the cluster lacks.", REPLACE_HINT,
+				 "\"%s\" holds a copy of this database that is not a standby", local->data_directory);
+	if (!is_ancestor(local, source))
+		ctl_fail("It has replayed WAL that is not in the primary's history.", REPLACE_HINT,
+				 "the standby in \"%s\" has diverged from the cluster", local->data_directory);
+	if (ctl_editor_get_integer(editor, "recovery_min_apply_delay", 0) != 0)
+		ctl_fail("A node replays all WAL at once.", "Remove recovery_min_apply_delay first.", "this standby is delayed");
+}
+
+CtlFoundData
+ctl_found_data_judge(const CtlSetup *setup, const CtlSource *source)
+{
+	const CtlLocal *local = setup->local;
+	const CtlEditor *editor = ctl_local_editor(local);
+	bool		is_same;
+
+	if (ctl_new_data_has_room(local) && !ctl_new_data_is_fresh(local))
+		return CTL_DATA_NONE;
+	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
+	{
+		if (ctl_new_data_is_fresh(local))
+			return CTL_DATA_FRESH;
+		ctl_fail(NULL, NULL, "directory \"%s\" is neither empty nor a data directory", local->data_directory);
+	}
+	is_same = strcmp(ctl_local_control(local, "Database system identifier"), source->system_identifier) == 0;
+	if (ctl_new_data_is_fresh(local) && is_same != setup->is_witness)
+		return CTL_DATA_FRESH;
+	if (setup->options->replace_data || (!is_same && is_unused(local)))
+		return CTL_DATA_EXPENDABLE;
+	if (setup->is_witness && ctl_editor_get_boolean(editor, "pg_leader.witness", false))
+		return CTL_DATA_NODE;
+	if (setup->is_witness || !is_same)
+		ctl_fail(NULL, REPLACE_HINT, is_same ? "\"%s\" holds the cluster's data, which a witness does not have" :
+				 "\"%s\" holds another database", local->data_directory);
+
+	/*
+	 * An ordinary clone of a node has its configuration too, but has never
+	 * run as one.
+	 */
+	if (ctl_setup_configured_id(local) >= 0 && !ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
+		ctl_file_exists(ctl_local_data_file(local, "pg_leader.timeline")))
+		return CTL_DATA_NODE;
+	check_standby(local, source);
+	return CTL_DATA_STANDBY;
+}

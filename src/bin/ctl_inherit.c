@@ -1,0 +1,142 @@
+/*-------------------------------------------------------------------------
+ *
+ * ctl_inherit.c
+ *		Gives a joining server the configuration with which it can serve as the primary.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <unistd.h>
+
+#include "ctl_files.h"
+#include "ctl_inherit.h"
+#include "ctl_steps.h"
+
+static const char *const per_node[] = {
+	"data_directory", "config_file", "hba_file", "ident_file", "external_pid_file", "cluster_name", "port",
+	"listen_addresses", "primary_slot_name", "recovery_target*", "recovery_min_apply_delay",
+	"synchronous_standby_names", "pg_leader.node_id", "pg_leader.port", "pg_leader.cluster",
+	"pg_leader.listen_addresses", "pg_leader.secret_file", "pg_leader.state_directory", "pg_leader.initial_state",
+	"pg_leader.allow_discard", "pg_leader.priority", "pg_leader.failover", "pg_leader.witness", "pg_leader.log_file",
+	NULL
+};
+
+/* These belong in pg_leader.conf, as they are changed for pg_leader's sake. */
+static const char *const own[] = {"shared_preload_libraries", "max_worker_processes", "primary_conninfo", "wal_log_hints", NULL};
+
+/* A server does not start if what they name is missing. */
+static const char *const paths[] = {
+	"ssl_ca_file", "ssl_cert_file", "ssl_crl_dir", "ssl_crl_file", "ssl_dh_params_file", "ssl_key_file",
+	"log_directory", "unix_socket_directories", NULL
+};
+
+static const char *const of_cluster[] = {"pg_leader.*", NULL};
+
+static const char *
+find(const CtlSource *source, const char *kind, const char *name)
+{
+	for (int row = 0; row < PQntuples(source->configuration); row++)
+	{
+		if (strcmp(PQgetvalue(source->configuration, row, 0), kind) == 0 &&
+			strcmp(PQgetvalue(source->configuration, row, 1), name) == 0)
+			return PQgetvalue(source->configuration, row, 2);
+	}
+	return NULL;
+}
+
+const char *
+ctl_inherit_get(const CtlSource *source, const char *name)
+{
+	return find(source, "setting", name);
+}
+
+/* NULL if the row is not to be taken. */
+static const char *
+differing_name(const CtlSource *source, int row, const CtlEditor *editor)
+{
+	const char *name = PQgetvalue(source->configuration, row, 1);
+	const char *present = ctl_editor_get(editor, name, NULL);
+
+	if (strcmp(PQgetvalue(source->configuration, row, 0), "setting") != 0 || ctl_is_listed(name, per_node))
+		return NULL;
+	return present && strcmp(present, PQgetvalue(source->configuration, row, 2)) == 0 ? NULL : name;
+}
+
+void
+ctl_inherit_cluster_settings(const CtlSource *source, CtlEditor *editor)
+{
+	for (int row = 0; row < PQntuples(source->configuration); row++)
+	{
+		const char *name = differing_name(source, row, editor);
+
+		if (name && ctl_is_listed(name, of_cluster))
+			ctl_editor_set(editor, name, PQgetvalue(source->configuration, row, 2));
+	}
+}
+
+/* What is relative to the data directory comes with the base backup, or is created. */
+static bool
+is_usable(const char *name, const char *value)
+{
+	return !value || !ctl_is_listed(name, paths) || !is_absolute_path(value) ||
+		access(pnstrdup(value, strcspn(value, ",")), R_OK) == 0;
+}
+
+static bool
+has_certificate(const CtlSource *source)
+{
+	return is_usable("ssl_cert_file", ctl_inherit_get(source, "ssl_cert_file")) &&
+		is_usable("ssl_key_file", ctl_inherit_get(source, "ssl_key_file"));
+}
+
+void
+ctl_inherit_server_settings(const CtlSource *source, const CtlLocal *local, CtlEditor *editor)
+{
+	static const char *const of_certificate[] = {"ssl", "ssl_cert_file", "ssl_key_file", NULL};
+
+	for (int row = 0; row < PQntuples(source->configuration); row++)
+	{
+		const char *name = differing_name(source, row, editor);
+		const char *value = PQgetvalue(source->configuration, row, 2);
+
+		if (!name || ctl_is_listed(name, of_cluster))
+			continue;
+		if (!is_usable(name, value) || (ctl_is_listed(name, of_certificate) && !has_certificate(source)))
+		{
+			pg_log_warning("the primary's setting %s = '%s' is not copied, as it needs files that this host lacks", name, value);
+			continue;
+		}
+		if (ctl_is_listed(name, own))
+			ctl_editor_set(editor, name, value);
+		else
+			ctl_editor_set_main(editor, name, value);
+	}
+}
+
+static void
+copy_file(const CtlSource *source, const CtlLocal *local, const char *setting, const char *name, bool dry_run)
+{
+	const char *path = ctl_local_config_file(local, setting, name);
+	const char *original = psprintf("%s.orig", path);
+	const char *encoded = find(source, "file", name);
+	size_t		length;
+	const char *text = ctl_hex_decode(encoded ? encoded : "", &length);
+	const char *former = ctl_file_read(path, NULL);
+
+	if (!text || (former && strcmp(former, text) == 0))
+		return;
+	ctl_say("%s the primary's %s to \"%s\"", dry_run ? "would copy" : "copying", name, path);
+	if (dry_run)
+		return;
+	if (former && !ctl_file_exists(original))
+		ctl_file_write(original, former);
+	ctl_file_write_bytes(path, text, length);
+}
+
+void
+ctl_inherit_files(const CtlSource *source, const CtlLocal *local, bool dry_run)
+{
+	copy_file(source, local, "hba_file", "pg_hba.conf", dry_run);
+	copy_file(source, local, "ident_file", "pg_ident.conf", dry_run);
+}

@@ -1,0 +1,112 @@
+/*-------------------------------------------------------------------------
+ *
+ * ctl_patroni.c
+ *		Takes a server over from Patroni.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <unistd.h>
+
+#include "ctl_files.h"
+#include "ctl_patroni.h"
+#include "ctl_steps.h"
+
+/* Patroni's copy of the cluster's configuration, in the data directory. */
+#define DYNAMIC_FILE	"patroni.dynamic.json"
+
+void
+ctl_patroni_configure(const CtlLocal *local, CtlEditor *editor)
+{
+	if (ctl_file_exists(ctl_local_data_file(local, DYNAMIC_FILE)) &&
+		strcmp(ctl_editor_get(editor, "wal_keep_size", ""), "128MB") == 0)
+		ctl_editor_unset(editor, "wal_keep_size");
+}
+
+/* A process may end meanwhile, or be another user's.  Two zero bytes follow the text. */
+static char *
+read_start_of(const char *path)
+{
+	const size_t limit = 65536;
+	char	   *text = pg_malloc0(limit + 2);
+	FILE	   *stream = fopen(path, "r");
+
+	if (stream)
+	{
+		text[fread(text, 1, limit, stream)] = '\0';
+		fclose(stream);
+	}
+	return text;
+}
+
+static bool
+names_directory(const char *text, const char *directory)
+{
+	for (const char *place = strstr(text, directory); place; place = strstr(place + 1, directory))
+	{
+		const char *after = place + strlen(directory);
+
+		if (strchr(" \t\r\n\"'", after[*after == '/']))
+			return true;
+	}
+	return false;
+}
+
+/* Its command line is "[python] patroni FILE". */
+static bool
+is_patroni_of(const CtlLocal *local, const char *process)
+{
+	static const char *const names[] = {"patroni", "patroni.py", NULL};
+	char	   *words = read_start_of(psprintf("/proc/%s/cmdline", process));
+	bool		is_patroni = false;
+	bool		is_found = false;
+
+	for (const char *word = words; *word != '\0' && !is_found; word += strlen(word) + 1)
+	{
+		if (is_patroni)
+			is_found = names_directory(read_start_of(ctl_path(psprintf("/proc/%s/cwd", process), word)),
+									   local->data_directory);
+		is_patroni |= ctl_is_listed(strrchr(word, '/') ? strrchr(word, '/') + 1 : word, names);
+	}
+	free(words);
+	return is_found;
+}
+
+/* Even when it is paused, Patroni rewrites the configuration. */
+void
+ctl_patroni_check_gone(const CtlLocal *local, PGconn *connection)
+{
+	bool		runs = connection &&
+	PQntuples(ctl_sql(connection,
+					  "SELECT FROM pg_stat_activity WHERE application_name ~ '^Patroni( heartbeat| restapi)?$'", NULL)) > 0;
+
+	for (char **process = ctl_directory_list("/proc"); *process && !runs; process++)
+		runs = isdigit((unsigned char) **process) && is_patroni_of(local, *process);
+	if (runs)
+		ctl_fail(NULL, "Run \"patronictl pause --wait\", then stop and disable Patroni on all hosts.  PostgreSQL keeps running.",
+				 "Patroni still manages this server");
+}
+
+/* A slot that the configuration names is an operator's. */
+void
+ctl_patroni_drop_slots(const CtlLocal *local, PGconn *connection, bool dry_run)
+{
+	const char *dynamic = ctl_file_read(ctl_local_data_file(local, DYNAMIC_FILE), NULL);
+	PGresult   *rows;
+
+	if (!dynamic)
+		return;
+	rows = ctl_sql(connection, "SELECT slot_name FROM pg_replication_slots"
+				   " WHERE slot_type = 'physical' AND NOT active AND NOT temporary", NULL);
+	for (int row = 0; row < PQntuples(rows); row++)
+	{
+		const char *name = PQgetvalue(rows, row, 0);
+
+		if (strstr(dynamic, psprintf("\"%s\"", name)))
+			continue;
+		ctl_say("%s Patroni's replication slot \"%s\"", dry_run ? "would drop" : "dropping", name);
+		if (!dry_run && !ctl_sql_try(connection, "SELECT pg_drop_replication_slot($1)", name, NULL))
+			pg_log_warning("%s", PQerrorMessage(connection));
+	}
+}

@@ -1,0 +1,23 @@
+/*-------------------------------------------------------------------------
+ *
+ * ctl_patroni.h
+ *		Takes a server over from Patroni.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_PATRONI_H
+#define CTL_PATRONI_H
+
+#include "ctl_local.h"
+#include "ctl_sql.h"
+
+/* Removes a default of Patroni's that does not suit a cluster without its slots. */
+extern void ctl_patroni_configure(const CtlLocal *local, CtlEditor *editor);
+
+/* Fails if Patroni still runs for the server.  "connection", a superuser's, may be NULL. */
+extern void ctl_patroni_check_gone(const CtlLocal *local, PGconn *connection);
+
+/* Drops the slots that Patroni made for its members, if they are not in use. */
+extern void ctl_patroni_drop_slots(const CtlLocal *local, PGconn *connection, bool dry_run);
+
+#endif							/* CTL_PATRONI_H */
