@@ -135,3 +135,31 @@ LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pg_leader_alter_cluster(boolean, integer) IS
 'pause or resume failover, or set on how many voters a commit has to be';
 REVOKE ALL ON FUNCTION pg_leader_alter_cluster(boolean, integer) FROM PUBLIC;
+
+-- For "pg_leaderctl join": a base backup lacks files outside the data directory.
+CREATE FUNCTION pg_leader_get_configuration(
+	OUT kind text,
+	OUT name text,
+	OUT value text)
+RETURNS SETOF record
+AS $$
+	SELECT 'setting', lower(s.name), (array_agg(s.setting ORDER BY s.seqno DESC))[1]
+	FROM pg_file_settings AS s
+	WHERE s.name IS NOT NULL
+	GROUP BY lower(s.name)
+	UNION ALL
+	SELECT 'file', f.name, encode(pg_read_binary_file(f.path), 'hex')
+	FROM (VALUES ('pg_hba.conf', current_setting('hba_file')),
+		('pg_ident.conf', current_setting('ident_file'))) AS f (name, path)
+	WHERE (pg_stat_file(f.path, true)).size IS NOT NULL
+	UNION ALL
+	SELECT 'checksum', 'secret',
+		hashtext(encode(rtrim(pg_read_binary_file(f.path), decode('0d0a', 'hex')), 'hex'))::text
+	FROM current_setting('pg_leader.secret_file', true) AS f (path)
+	WHERE f.path <> ''
+$$
+LANGUAGE sql VOLATILE PARALLEL RESTRICTED
+SECURITY DEFINER SET search_path = pg_catalog, pg_temp;
+COMMENT ON FUNCTION pg_leader_get_configuration() IS
+'the settings and authentication files that a joining node copies';
+REVOKE ALL ON FUNCTION pg_leader_get_configuration() FROM PUBLIC;

@@ -4,6 +4,7 @@
 \echo Use "ALTER EXTENSION pg_leader UPDATE TO '0.2'" to load this file. \quit
 
 -- Before a return to the library of 0.2, which lacks these functions.
+DROP FUNCTION pg_leader_get_configuration();
 DROP VIEW pg_leader_nodes;
 DROP FUNCTION pg_leader_get_nodes();
 DROP FUNCTION pg_leader_init(text, boolean);
