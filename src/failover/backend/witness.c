@@ -7,18 +7,33 @@
  */
 #include "postgres.h"
 
+/* As in standby_auth.c. */
+#undef ENABLE_GSS
+#undef USE_OPENSSL
+#undef USE_SSL
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
 #include "access/xact.h"
+#include "catalog/pg_database.h"
 #include "executor/executor.h"
 #include "failover/backend/witness.h"
 #include "failover/setting_table.h"
-#include "miscadmin.h"
+#include "libpq/auth.h"
+#include "postmaster/postmaster.h"
+#include "replication/walsender.h"
 #include "tcop/utility.h"
+#include "utils/acl.h"
 
 /* How libpq tells a primary from a standby if in_hot_standby is not reported. */
 #define LIBPQ_QUESTION		"SELECT pg_catalog.pg_is_in_recovery()"
 
+#define WITNESS_DETAIL		"This server is a witness, and holds none of the cluster's data."
+
 static ExecutorStart_hook_type previous_executor_start = NULL;
 static ProcessUtility_hook_type previous_process_utility = NULL;
+static ClientAuthentication_hook_type previous_client_authentication = NULL;
 static emit_log_hook_type previous_emit_log = NULL;
 
 static bool is_first_statement = true;
@@ -119,16 +134,52 @@ start_executor(QueryDesc *query, int flags)
 		standard_ExecutorStart(query, flags);
 }
 
+/* Without an index, which the first session after a start cannot open this early. */
+static bool
+has_database(const char *name)
+{
+	Relation	databases = table_open(DatabaseRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(databases, InvalidOid, false, NULL, 0, NULL);
+	HeapTuple	row;
+	bool		is_found = false;
+
+	while (!is_found && (row = systable_getnext(scan)) != NULL)
+		is_found = strcmp(NameStr(((Form_pg_database) GETSTRUCT(row))->datname), name) == 0;
+	systable_endscan(scan);
+	table_close(databases, AccessShareLock);
+	return is_found;
+}
+
 /*
  * An application's role and database do not exist here.  After such an error libpq
- * would give up; it tries the next host only after this code.
+ * would give up.  It tries the next host only after ERRCODE_CANNOT_CONNECT_NOW, and
+ * only if that comes before authentication has succeeded.
  */
 static void
-pass_client_on(ErrorData *error)
+check_login(Port *port, int status)
 {
-	if (error->elevel == FATAL && MyBackendType == B_BACKEND && !IsNormalProcessingMode() &&
-		(error->sqlerrcode == ERRCODE_UNDEFINED_DATABASE ||
-		 ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION))
+	if (previous_client_authentication != NULL)
+		previous_client_authentication(port, status);
+	if (status != STATUS_OK || am_walsender)
+		return;
+	if (!OidIsValid(get_role_oid(port->user_name, true)))
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("role \"%s\" does not exist", port->user_name),
+				 errdetail(WITNESS_DETAIL)));
+	if (!has_database(port->database_name))
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("database \"%s\" does not exist", port->database_name),
+				 errdetail(WITNESS_DETAIL)));
+}
+
+/* The same for a password that is not known here, and for pg_hba.conf. */
+static void
+soften_refusal(ErrorData *error)
+{
+	if (error->elevel == FATAL && ClientAuthInProgress &&
+		ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION)
 		error->sqlerrcode = ERRCODE_CANNOT_CONNECT_NOW;
 	if (previous_emit_log != NULL)
 		previous_emit_log(error);
@@ -144,6 +195,8 @@ witness_install(void)
 	ExecutorStart_hook = start_executor;
 	previous_process_utility = ProcessUtility_hook;
 	ProcessUtility_hook = process_utility;
+	previous_client_authentication = ClientAuthentication_hook;
+	ClientAuthentication_hook = check_login;
 	previous_emit_log = emit_log_hook;
-	emit_log_hook = pass_client_on;
+	emit_log_hook = soften_refusal;
 }
