@@ -20,12 +20,7 @@
 #include "ctl_node_role.h"
 #include "ctl_patroni.h"
 #include "ctl_steps.h"
-
-/*
- * In the node directory, from the first change until the cluster exists.  Without it, a
- * node that knows no cluster has lost its state, and must not found a second one.
- */
-#define FOUNDING_FILE		"founding"
+#include "fe_utils/string_utils.h"
 
 #define RANDOM_BYTES		32
 
@@ -93,6 +88,23 @@ warn_of_standbys(PGconn *connection)
 	}
 }
 
+/* The port and the socket directory of its files may not be available. */
+static void
+start_for_checks(const CtlSetup *setup)
+{
+	CtlLocal   *local = setup->local;
+	CtlEditor  *planned = ctl_local_editor(local);
+	PQExpBuffer options = createPQExpBuffer();
+
+	ctl_setup_configure(setup, planned);
+	appendPQExpBuffer(options, "-p %d -k ", setup->pg_port);
+	appendShellString(options, ctl_editor_get(planned, "unix_socket_directories", DEFAULT_PGSOCKET_DIR));
+	local->start_options = options->data;
+	ctl_directory_make(local->node_directory);
+	ctl_server_start(local);
+	local->start_options = NULL;
+}
+
 /* Returns a connection, or NULL in a dry run on a server that does not run. */
 static PGconn *
 check_server(const CtlSetup *setup)
@@ -115,8 +127,7 @@ check_server(const CtlSetup *setup)
 			ctl_say("the server does not run, so its databases are not checked for unlogged tables");
 			return NULL;
 		}
-		ctl_directory_make(local->node_directory);
-		ctl_server_start(local);
+		start_for_checks(setup);
 	}
 	connection = ctl_server_connect(local);
 	ctl_patroni_check_gone(local, connection);
@@ -131,9 +142,13 @@ create_extension(PGconn *connection)
 	if (ctl_sql_is(ctl_sql(connection, "SELECT pg_is_in_recovery() AS is_standby", NULL), "is_standby"))
 		return;
 	ctl_sql(connection, "SET synchronous_commit = local", NULL);
-	ctl_sql(connection, "CREATE SCHEMA IF NOT EXISTS public", NULL);
-	ctl_sql(connection, "CREATE EXTENSION IF NOT EXISTS pg_leader SCHEMA public", NULL);
-	ctl_sql(connection, "ALTER EXTENSION pg_leader UPDATE", NULL);
+	if (PQntuples(ctl_sql(connection, "SELECT FROM pg_extension WHERE extname = 'pg_leader'", NULL)) > 0)
+		ctl_sql(connection, "ALTER EXTENSION pg_leader UPDATE", NULL);
+	else
+	{
+		ctl_sql(connection, "CREATE SCHEMA IF NOT EXISTS public", NULL);
+		ctl_sql(connection, "CREATE EXTENSION pg_leader SCHEMA public", NULL);
+	}
 }
 
 static CtlEditor *
@@ -154,13 +169,14 @@ choose_secrets(CtlSetup *setup, const CtlEditor *editor, bool is_resumed)
 {
 	CtlJoinFile *file = setup->file;
 
-	if (!is_resumed)
-		memset(file, 0, sizeof(*file));
-	if (!file->secret || !file->password)
+	/* Standbys of a former cluster may still use the password. */
+	if (!file->password)
+		file->password = random_text();
+	if (!is_resumed || !file->secret)
 	{
+		file->servers.head = file->servers.tail = NULL;
 		file->secret = psprintf("%s\n", random_text());
 		file->secret_length = strlen(file->secret);
-		file->password = random_text();
 	}
 	if (setup->options->networks.head)
 		file->networks = setup->options->networks;
@@ -208,10 +224,10 @@ prepare_server(CtlSetup *setup, bool has_data, bool is_configured)
 	if (dry_run)
 		return;
 
+	if (!is_configured)
+		ctl_setup_forget_cluster(setup);
 	ctl_file_write(founding, ctl_address_join(setup->host, setup->udp_port));
 	ctl_setup_write_secrets(setup);
-	if (!is_configured)
-		ctl_setup_forget_cluster(local);
 	(void) ctl_editor_save(editor);
 	ctl_new_data_end(local);
 	ctl_server_check_files(local);
@@ -302,6 +318,18 @@ finish(const CtlSetup *setup, PGconn *connection)
 			ctl_local_node_file(local, NODE_JOIN_FILE));
 }
 
+/* A cluster of pg_leader.cluster may not have it, or not in this version. */
+static void
+check_extension(const CtlLocal *local)
+{
+	PGconn	   *connection = ctl_server_connect(local);
+
+	if (!ctl_sql_is(ctl_sql(connection, "SELECT to_regclass('pg_leader_nodes') IS NOT NULL AS is_there", NULL), "is_there"))
+		ctl_fail(NULL, "Use CREATE EXTENSION or ALTER EXTENSION pg_leader UPDATE on the primary.",
+				 "database \"postgres\" lacks version %s of extension pg_leader", PG_LEADER_VERSION);
+	PQfinish(connection);
+}
+
 /* For a node that was set up before.  Returns whether it is to found a cluster. */
 static bool
 check_node(CtlSetup *setup, PGconn **connection)
@@ -316,6 +344,7 @@ check_node(CtlSetup *setup, PGconn **connection)
 	if (setup->ctl->dry_run && !ctl_server_is_running(setup->local))
 		ctl_fail(NULL, "Start it, or leave out --dry-run.", "the server does not run, so its cluster cannot be checked");
 	ctl_server_start(setup->local);
+	check_extension(setup->local);
 	*connection = ctl_await(setup, false, "run", setup->options->force ? has_listened : is_up, &listened_us);
 	self = ctl_sql(*connection, "SELECT n.address, s.node_count, s.membership_version"
 				   " FROM pg_leader_status s LEFT JOIN pg_leader_nodes n ON n.is_self", NULL);

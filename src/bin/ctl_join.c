@@ -161,6 +161,7 @@ check_data(Join *join)
 	if (ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
 		ctl_local_find_programs(local, local->version);
 	join->data = ctl_found_data_judge(join->setup, join->source);
+	join->setup->keeps_state_directory = join->data == CTL_DATA_NODE;
 	if (local->cluster && local->version != version)
 		pg_fatal("cluster %s is of another major version than the primary, which runs PostgreSQL %d", local->cluster, version);
 	if (join->data != CTL_DATA_NODE)
@@ -299,7 +300,7 @@ set_up(Join *join)
 		fd = ctl_address_bind(setup->host, setup->udp_port, true);
 		ctl_source_check_sending(join->source, setup, fd);
 	}
-	ctl_setup_forget_cluster(local);
+	ctl_setup_forget_cluster(setup);
 	enter_membership(join);
 	ctl_source_check_receiving(join->source, setup, fd);
 	close(fd);

@@ -134,21 +134,29 @@ find_directories(CtlLocal *local, const CtlLocalOptions *options)
 	local->data_directory = data_directory_of(local->config_directory);
 }
 
+/* NULL if the configuration names none. */
+static char *
+configured_node_directory(CtlLocal *local)
+{
+	const char *secret_file = ctl_editor_get(ctl_local_editor(local), "pg_leader.secret_file", "");
+	char	   *directory = ctl_path_parent(secret_file);
+	const char *owner = is_absolute_path(secret_file) ? ctl_file_read(ctl_path(directory, NODE_OWNER_FILE), NULL) : NULL;
+
+	/* The data directory may have been moved. */
+	local->has_copied_configuration = owner && strcmp(owner, local->data_directory) != 0 && ctl_file_exists(owner);
+	return owner && !local->has_copied_configuration ? directory : NULL;
+}
+
 /* What lies beside a mount point may not last, as in a container. */
 static char *
 choose_node_directory(const CtlLocal *local)
 {
-	const CtlEditor *editor = ctl_local_editor(local);
-	const char *state = ctl_editor_get(editor, "pg_leader.state_directory", "");
 	char	   *outer = psprintf("%s.pg_leader", local->data_directory);
 	char	   *inner = ctl_local_data_file(local, INNER_NODE_DIRECTORY);
 	char	   *parent = ctl_path_parent(local->data_directory);
 	struct stat of_data;
 	struct stat of_parent;
 
-	if (ctl_editor_has_own_file(editor) && is_absolute_path(state) &&
-		ctl_file_exists(ctl_path(ctl_path_parent(state), NODE_PASSWORD_FILE)))
-		return ctl_path_parent(state);
 	if (ctl_file_exists(outer) || stat(local->data_directory, &of_data) != 0 || stat(parent, &of_parent) != 0)
 		return outer;
 	return ctl_file_exists(inner) || of_data.st_dev != of_parent.st_dev || access(parent, W_OK) != 0 ? inner : outer;
@@ -198,7 +206,11 @@ ctl_local_find(const CtlLocalOptions *options)
 	if (chdir("/") != 0)
 		pg_fatal("could not change directory to \"/\": %m");
 	local->superuser = options->superuser;
-	local->node_directory = options->node_directory ? resolve(options->node_directory) : choose_node_directory(local);
+	local->node_directory = configured_node_directory(local);
+	if (options->node_directory)
+		local->node_directory = resolve(options->node_directory);
+	if (!local->node_directory)
+		local->node_directory = choose_node_directory(local);
 	local->log_file = ctl_local_node_file(local, "server.log");
 	if (options->unit)
 		local->unit = pg_strdup(options->unit);
@@ -222,14 +234,19 @@ ctl_local_find(const CtlLocalOptions *options)
 void
 ctl_local_lock(const CtlLocal *local)
 {
+	const char *path = ctl_local_node_file(local, NODE_OWNER_FILE);
+	const char *owner = ctl_file_read(path, NULL);
 	int			fd;
 
+	if (owner && strcmp(owner, local->data_directory) != 0 && ctl_file_exists(owner))
+		pg_fatal("node directory \"%s\" belongs to the server in \"%s\"", local->node_directory, owner);
 	ctl_directory_make(local->node_directory);
 	fd = open(local->node_directory, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		pg_fatal("could not open directory \"%s\": %m", local->node_directory);
 	if (flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
 		pg_fatal("another pg_leaderctl is working on \"%s\"", local->data_directory);
+	ctl_file_write(path, local->data_directory);
 }
 
 /* ----------

@@ -14,6 +14,7 @@
 #include "ctl_local_options.h"
 
 /* In the node directory. */
+#define NODE_OWNER_FILE		"data_directory"
 #define NODE_JOIN_FILE		"cluster.join"
 #define NODE_PASSWORD_FILE	"pgpass"
 #define NODE_SECRET_FILE	"secret"
@@ -32,6 +33,8 @@ typedef struct CtlLocal
 	char	   *cluster;		/* Debian's "15/main"; NULL: none */
 	char	   *unit;			/* NULL: systemd does not run it */
 	const char *superuser;		/* NULL: libpq's default */
+	const char *start_options;	/* for the next start by pg_ctl, or NULL */
+	bool		has_copied_configuration;	/* of another node of this host */
 	int			version;		/* major; 0: there is no database yet */
 	char	   *bin_directory;	/* see ctl_local_find_programs() */
 } CtlLocal;

@@ -59,7 +59,8 @@ ctl_setup_configured_id(const CtlLocal *local)
 {
 	const CtlEditor *editor = ctl_local_editor(local);
 
-	return ctl_editor_is_preloaded(editor) ? ctl_editor_get_integer(editor, "pg_leader.node_id", -1) : -1;
+	return ctl_editor_is_preloaded(editor) && !local->has_copied_configuration ?
+		ctl_editor_get_integer(editor, "pg_leader.node_id", -1) : -1;
 }
 
 int
@@ -67,7 +68,7 @@ ctl_setup_configured_port(const CtlLocal *local)
 {
 	const CtlEditor *editor = ctl_local_editor(local);
 	char	   *rest = pg_strdup(ctl_editor_get(editor, "pg_leader.cluster", ""));
-	int			port = ctl_editor_get_integer(editor, "pg_leader.port", 0);
+	int			port = ctl_setup_configured_id(local) < 0 ? 0 : ctl_editor_get_integer(editor, "pg_leader.port", 0);
 
 	for (int id = ctl_setup_configured_id(local); port == 0 && rest; id--)
 	{
@@ -224,8 +225,6 @@ void
 ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 {
 	bool		was_preloaded = ctl_editor_is_preloaded(editor);
-	bool		keeps_state = ctl_editor_get(editor, "pg_leader.state_directory", NULL) != NULL && was_preloaded &&
-	!ctl_editor_has_own_file(editor);
 	int			workers = ctl_editor_get_integer(editor, "max_worker_processes", DEFAULT_WORKERS);
 
 	for (const SimpleStringListCell * cell = setup->options->settings.head; cell; cell = cell->next)
@@ -245,7 +244,7 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 	ctl_editor_set(editor, "pg_leader.node_id", setup->node_id < 0 ? "(a free one)" : psprintf("%d", setup->node_id));
 	set_number(editor, "pg_leader.port", setup->udp_port);
 	ctl_editor_set(editor, "pg_leader.secret_file", ctl_local_node_file(setup->local, NODE_SECRET_FILE));
-	if (!keeps_state)
+	if (!setup->keeps_state_directory)
 		ctl_editor_set(editor, "pg_leader.state_directory", ctl_local_node_file(setup->local, NODE_STATE));
 }
 
@@ -327,15 +326,12 @@ remove_state(const char *directory)
 }
 
 void
-ctl_setup_forget_cluster(const CtlLocal *local)
+ctl_setup_forget_cluster(const CtlSetup *setup)
 {
-	const CtlEditor *editor = ctl_local_editor(local);
+	const CtlLocal *local = setup->local;
 
-	/*
-	 * The configuration of an ordinary clone names the directory of its
-	 * source.
-	 */
-	if (ctl_setup_configured_id(local) >= 0 && !ctl_editor_has_own_file(editor))
-		remove_state(ctl_local_data_file(local, ctl_editor_get(editor, "pg_leader.state_directory", "pg_leader")));
+	if (setup->keeps_state_directory)
+		remove_state(ctl_local_data_file(local, ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", "pg_leader")));
 	remove_state(ctl_local_node_file(local, NODE_STATE));
+	ctl_file_remove(ctl_local_node_file(local, FOUNDING_FILE));
 }

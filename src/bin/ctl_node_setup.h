@@ -12,6 +12,12 @@
 #include "ctl_join_file.h"
 #include "ctl_server_control.h"
 
+/*
+ * In the node directory, from the first change of "init" until the cluster exists.  Without
+ * it, a node that knows no cluster has lost its state, and must not found a second one.
+ */
+#define FOUNDING_FILE	"founding"
+
 typedef struct CtlSetup
 {
 	const Ctl  *ctl;
@@ -23,6 +29,7 @@ typedef struct CtlSetup
 	int			udp_port;
 	int			node_id;
 	bool		is_witness;
+	bool		keeps_state_directory;	/* the configured one is its own */
 } CtlSetup;
 
 /* Finds the server, and checks that the caller can change it. */
@@ -50,6 +57,6 @@ extern void ctl_setup_write_secrets(const CtlSetup *setup);
 extern CtlJoinFile *ctl_setup_read_secrets(const CtlLocal *local);
 
 /* Lets a stopped server forget its cluster.  It still knows which commits it must not discard. */
-extern void ctl_setup_forget_cluster(const CtlLocal *local);
+extern void ctl_setup_forget_cluster(const CtlSetup *setup);
 
 #endif							/* CTL_NODE_SETUP_H */

@@ -133,7 +133,7 @@ ctl_server_start(const CtlLocal *local)
 	const char *const debian[] = {"pg_ctlcluster", local->cluster, "start", NULL};
 	const char *const plain[] = {
 		ctl_local_program(local, "pg_ctl"), "start", "-s", "-w", "-t", "10", "-D", local->config_directory,
-		"-l", local->log_file, NULL
+		"-l", local->log_file, local->start_options ? "-o" : NULL, local->start_options, NULL
 	};
 	char	   *output;
 
