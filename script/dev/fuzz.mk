@@ -54,14 +54,14 @@ $(BUILD)/fuzz/log: $(call objects,event_fields event_format) \
 $(BUILD)/fuzz/member: $(SHARED_OBJS) $(call objects,auth member_name)
 $(BUILD)/fuzz/nodes: $(call objects,member_list)
 $(BUILD)/fuzz/output: $(call objects,hook_output)
-$(BUILD)/fuzz/peers: $(call objects,config hook_command peers)
-$(BUILD)/fuzz/plan: $(SHARED_OBJS) $(call objects,note_file rejoin rejoin_checks rejoin_history rejoin_plan timelines)
+$(BUILD)/fuzz/peers: $(SHARED_OBJS) $(call objects,hook_command peers)
+$(BUILD)/fuzz/plan: $(SHARED_OBJS) $(call objects,note_file other_nodes rejoin rejoin_checks rejoin_history rejoin_plan timelines)
 $(BUILD)/fuzz/fork: $(call objects,rejoin_history)
 $(BUILD)/fuzz/print: $(call objects,ctl_json ctl_table) \
 	$(wildcard $(dir $(firstword $(PG_LIBS)))libpgfeutils.a)
 $(BUILD)/fuzz/secret: $(call objects,auth ctl_secret)
 $(BUILD)/fuzz/servers: $(call objects,ctl_config ctl_config_file ctl_servers)
-$(BUILD)/fuzz/state: $(call objects,state_file state_record)
+$(BUILD)/fuzz/state: $(call objects,member_file member_list state_file state_record)
 $(SERVER_FUZZERS): $(RAFT_OBJS) $(WIRE_OBJS) $(PG_LIBS)
 endif
 

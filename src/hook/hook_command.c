@@ -8,8 +8,8 @@
  * others in the hook runner.  No locks.
  *
  * Values reach a shell.  Numbers and the four words for a role are safe as
- * they are; so is a host, of which the parser of pg_leader.cluster has let
- * pass nothing else (peers.c), and which is filtered here once more.
+ * they are; so is a host, of which peers.c and member_list.c have let
+ * pass nothing else, and which is filtered here once more.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,6 +22,7 @@
 #include "hook/hook_command.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
+#include "shared/members.h"
 #include "postmaster/postmaster.h"
 #include "shared/shared_state.h"
 #include "utils/timestamp.h"
@@ -53,7 +54,7 @@ static const char *
 leader_host(const LeaderNews *news)
 {
 	return news->leader_id == RAFT_NO_NODE ? "" :
-		config_peers.peers[news->leader_id].host;
+		members_address(news->leader_id)->host;
 }
 
 static void

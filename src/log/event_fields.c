@@ -129,6 +129,45 @@ data_word(int value)
 }
 
 static const char *
+node_role_word(int value)
+{
+	return roster_role_name((RaftNodeRole) value);
+}
+
+static const char *
+request_kind_word(int value)
+{
+	static const char *const words[] = {
+		[RAFT_REQUEST_FOUND] = "found",
+		[RAFT_REQUEST_FORCE] = "force",
+		[RAFT_REQUEST_STORE] = "store",
+		[RAFT_REQUEST_ADD] = "add",
+		[RAFT_REQUEST_ALTER] = "alter",
+		[RAFT_REQUEST_MIN_COPIES] = "min_copies",
+		[RAFT_REQUEST_PAUSE] = "pause",
+		[RAFT_REQUEST_RESUME] = "resume",
+	};
+
+	return look_up(words, LENGTH_OF(words), value);
+}
+
+static const char *
+change_word(int value)
+{
+	static const char *const words[] = {"none", "reads wal", "catches up", "settles"};
+
+	return look_up(words, LENGTH_OF(words), value);
+}
+
+static const char *
+outcome_word(int value)
+{
+	static const char *const words[] = {"none", "pending", "done", "failed", "unknown"};
+
+	return look_up(words, LENGTH_OF(words), value);
+}
+
+static const char *
 result_word(int value)
 {
 	static const char *const words[] = {
@@ -366,6 +405,43 @@ static const EventField message_fields[] = {
 	FIELD(RaftMessage, login_detail, FIELD_UINT8, NULL)
 };
 
+/* Behind the others, as new keys go at the end of a line. */
+static const EventField member_message_fields[] = {
+	FIELD(RaftMessage, cluster_id, FIELD_SESSION, NULL),
+	FIELD(RaftMessage, stamp, FIELD_STAMP, NULL),
+	FIELD(RaftMessage, incarnation, FIELD_SESSION, NULL),
+	FIELD(RaftMessage, to_incarnation, FIELD_SESSION, NULL),
+	NAMED("witness", RaftMessage, is_witness, FIELD_BOOL, NULL),
+	FIELD(RaftMessage, offers_roster, FIELD_BOOL, NULL),
+	FIELD(RaftMessage, confirmed_lsn, FIELD_UINT64, NULL)
+};
+
+static const EventField member_init_fields[] = {
+	NAMED("witness", LogInit, config.is_witness, FIELD_BOOL, NULL),
+	NAMED("incarnation", LogInit, durable.incarnation, FIELD_SESSION, NULL)
+};
+
+static const EventField incarnation_fields[] = {
+	FIELD(RaftDurable, incarnation, FIELD_SESSION, NULL)
+};
+
+static const EventField roster_fields[] = {
+	FIELD(RaftRoster, cluster_id, FIELD_SESSION, NULL),
+	FIELD(RaftRoster, stamp, FIELD_STAMP, NULL),
+	NAMED("ids", RaftRoster, count, FIELD_UINT32, NULL),
+	FIELD(RaftRoster, min_copies, FIELD_UINT32, NULL),
+	NAMED("paused", RaftRoster, is_paused, FIELD_BOOL, NULL),
+	FIELD(RaftRoster, members, FIELD_MEMBERS, NULL)
+};
+
+static const EventField request_fields[] = {
+	NAMED("request", RaftRequest, kind, FIELD_WORD, request_kind_word),
+	NAMED("member", RaftRequest, node_id, FIELD_INT32, NULL),
+	FIELD(RaftRequest, address, FIELD_SESSION, NULL),
+	NAMED("member_role", RaftRequest, role, FIELD_WORD, node_role_word),
+	FIELD(RaftRequest, min_copies, FIELD_INT32, NULL)
+};
+
 static const EventField persisted_fields[] = {
 	NAMED("took", RaftInput, of.storage_ns, FIELD_UINT64, NULL)
 };
@@ -450,6 +526,19 @@ static const EventField data_view_fields[] = {
 	NAMED("defers_until", RaftView, defers_until_ns, FIELD_UINT64, NULL)
 };
 
+/* Of nodes with a stored roster alone. */
+static const EventField member_view_fields[] = {
+	FIELD(RaftView, cluster_id, FIELD_SESSION, NULL),
+	FIELD(RaftView, stamp, FIELD_STAMP, NULL),
+	NAMED("ids", RaftView, node_count, FIELD_UINT32, NULL),
+	NAMED("paused", RaftView, is_paused, FIELD_BOOL, NULL),
+	FIELD(RaftView, incarnation, FIELD_SESSION, NULL),
+	FIELD(RaftView, node_role, FIELD_WORD, node_role_word),
+	FIELD(RaftView, change, FIELD_WORD, change_word),
+	FIELD(RaftView, outcome, FIELD_WORD, outcome_word),
+	FIELD(RaftView, commit_epoch, FIELD_UINT32, NULL)
+};
+
 static const EventField event_fields[] = {
 	FIELD(RaftEvent, type, FIELD_WORD, event_type_word),
 	NAMED("at", RaftEvent, at_ns, FIELD_UINT64, NULL),
@@ -470,9 +559,10 @@ static const EventField event_fields[] = {
  *-------------------------------------------------------------------------
  */
 
-#define PART(fields, place)	{fields, LENGTH_OF(fields), place, PART_WHOLE}
-#define SPARSE(fields, place) {fields, LENGTH_OF(fields), place, PART_SPARSE}
-#define SHOWN(fields, place) {fields, LENGTH_OF(fields), place, PART_SHOWN}
+#define PART(fields, place)	{fields, LENGTH_OF(fields), place, PART_WHOLE, 0}
+#define SPARSE(fields, place) {fields, LENGTH_OF(fields), place, PART_SPARSE, 0}
+#define SHOWN(fields, place) {fields, LENGTH_OF(fields), place, PART_SHOWN, 0}
+#define STORED(fields, place, stamp) {fields, LENGTH_OF(fields), place, PART_STORED, stamp}
 #define AT(field)			offsetof(LogEvent, field)
 #define END_OF(field)		(AT(field) + SIZE_OF(LogEvent, field))
 #define INPUT				PART(input_fields, AT(of.input))
@@ -497,13 +587,16 @@ const EventShape event_shapes[LOG_EVENT_TYPES] = {
 	[LOG_EVENT_PEER] = {"peer", {PART(peer_fields, AT(of.state))}, END_OF(of.state)},
 	[LOG_EVENT_CONTROL] = {"control", {PART(control_fields, AT(of.control))}, END_OF(of.control)},
 	[LOG_EVENT_LOST] = {"lost", {PART(lost_fields, 0)}, END_OF(of.lost_count)},
+	[LOG_EVENT_MEMBERSHIP] = {"membership", {PART(roster_fields, AT(of.roster))}, END_OF(of.roster)},
 
 	[LOG_EVENT_IN_INIT] = {"in_init",
 		{PART(init_fields, AT(of.init)), PART(config_fields, AT(of.init.config)),
-		PART(durable_fields, AT(of.init.durable)), SPARSE(promotion_fields, AT(of.init))},
+			PART(durable_fields, AT(of.init.durable)), SPARSE(promotion_fields, AT(of.init)),
+		SPARSE(member_init_fields, AT(of.init)), SPARSE(roster_fields, AT(of.init.durable.roster))},
 	END_OF(of.init)},
 	[LOG_EVENT_IN_RECEIVE] = {"in_receive",
-		{INPUT, SPARSE(message_fields, AT(of.input.of.message))},
+		{INPUT, SPARSE(message_fields, AT(of.input.of.message)),
+		SPARSE(member_message_fields, AT(of.input.of.message))},
 	END_OF(of.input.of.message)},
 	[LOG_EVENT_IN_TICK] = {"in_tick", {INPUT}, END_OF(of.input.draw)},
 	[LOG_EVENT_IN_PERSISTED] = {"in_persisted",
@@ -533,30 +626,54 @@ const EventShape event_shapes[LOG_EVENT_TYPES] = {
 	[LOG_EVENT_IN_SWITCHOVER] = {"in_switchover",
 		{INPUT, PART(switchover_fields, AT(of.input))},
 	END_OF(of.input.of.switchover)},
+	[LOG_EVENT_IN_ROSTER] = {"in_roster", {INPUT, PART(roster_fields, AT(of.offer.roster))}, END_OF(of.offer)},
+	[LOG_EVENT_IN_REQUEST] = {"in_request",
+		{INPUT, PART(request_fields, AT(of.input.of.request))},
+	END_OF(of.input.of.request)},
 
 	[LOG_EVENT_OUT_RESULT] = {"out_result", {PART(result_fields, 0)}, END_OF(of.result)},
 	[LOG_EVENT_OUT_VIEW] = {"out_view",
-		{SHOWN(view_fields, AT(of.view.view)), SPARSE(data_view_fields, AT(of.view.view))},
+		{SHOWN(view_fields, AT(of.view.view)), SPARSE(data_view_fields, AT(of.view.view)),
+		STORED(member_view_fields, AT(of.view.view), AT(of.view.view.stamp))},
 	END_OF(of.view)},
 	[LOG_EVENT_OUT_READY] = {"out_ready",
-		{PART(durable_fields, AT(of.durable)), SPARSE(mark_fields, AT(of.durable))},
+		{PART(durable_fields, AT(of.durable)), SPARSE(mark_fields, AT(of.durable)),
+			SPARSE(incarnation_fields, AT(of.durable)),
+		STORED(roster_fields, AT(of.durable.roster), AT(of.durable.roster.stamp))},
 	END_OF(of.durable)},
 	[LOG_EVENT_OUT_EVENT] = {"out_event", {PART(event_fields, AT(of.event))}, END_OF(of.event)},
-	[LOG_EVENT_OUT_MESSAGE] = {"out_message", {SPARSE(message_fields, AT(of.message))}, END_OF(of.message)}
+	[LOG_EVENT_OUT_MESSAGE] = {"out_message",
+		{SPARSE(message_fields, AT(of.message)), SPARSE(member_message_fields, AT(of.message))},
+	END_OF(of.message)}
 };
 
 bool
 event_field_is_none(const EventField *field, const void *value)
 {
-	static const RaftPosition zero;
-
 	if (field->kind == FIELD_INT32)
 		return *(const int32_t *) value == -1;
-	return field->size <= sizeof(zero) && memcmp(value, &zero, field->size) == 0;
+	for (size_t i = 0; i < field->size; i++)
+	{
+		if (((const char *) value)[i] != 0)
+			return false;
+	}
+	return true;
 }
 
-/* In LogView.shown: no field's place, as those of the data show themselves. */
-#define DATA_HAS_CHANGED	(UINT64_C(1) << 63)
+/* In LogView.shown: no field's place, as sparse fields show themselves. */
+#define SPARSE_HAS_CHANGED	(UINT64_C(1) << 63)
+
+static bool
+any_differs(const EventField *fields, size_t count, const RaftView *old, const RaftView *new_view)
+{
+	for (size_t i = 0; i < count; i++)
+	{
+		if (memcmp((const char *) old + fields[i].offset,
+				   (const char *) new_view + fields[i].offset, fields[i].size) != 0)
+			return true;
+	}
+	return false;
+}
 
 uint64_t
 event_fields_changed(const RaftView *old, const RaftView *new_view)
@@ -575,13 +692,10 @@ event_fields_changed(const RaftView *old, const RaftView *new_view)
 				   (const char *) new_view + field->offset, field->size) != 0)
 			changed |= UINT64_C(1) << i;
 	}
-	for (i = 0; old != NULL && i < LENGTH_OF(data_view_fields); i++)
-	{
-		const EventField *field = &data_view_fields[i];
-
-		if (memcmp((const char *) old + field->offset,
-				   (const char *) new_view + field->offset, field->size) != 0)
-			changed |= DATA_HAS_CHANGED;
-	}
+	if (old != NULL &&
+		(any_differs(data_view_fields, LENGTH_OF(data_view_fields), old, new_view) ||
+		 (new_view->stamp.version != 0 &&
+		  any_differs(member_view_fields, LENGTH_OF(member_view_fields), old, new_view))))
+		changed |= SPARSE_HAS_CHANGED;
 	return changed;
 }

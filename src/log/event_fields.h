@@ -44,6 +44,7 @@ typedef enum LogEventType
 	LOG_EVENT_PEER,
 	LOG_EVENT_CONTROL,
 	LOG_EVENT_LOST,
+	LOG_EVENT_MEMBERSHIP,
 
 	/* With LOG_LEVEL_REPLAY: entries into the core ... */
 	LOG_EVENT_IN_INIT,
@@ -62,6 +63,8 @@ typedef enum LogEventType
 	LOG_EVENT_IN_RENEWED,
 	LOG_EVENT_IN_PROGRESS,
 	LOG_EVENT_IN_SWITCHOVER,
+	LOG_EVENT_IN_ROSTER,
+	LOG_EVENT_IN_REQUEST,
 
 	/* ... and what it answered. */
 	LOG_EVENT_OUT_RESULT,
@@ -142,6 +145,13 @@ typedef struct LogInit
 	RaftDurable durable;
 } LogInit;
 
+/* IN_ROSTER: the input holds only a pointer. */
+typedef struct LogOffer
+{
+	RaftInput	input;
+	RaftRoster	roster;
+}			LogOffer;
+
 /* OUT_VIEW: what has changed since the one before. */
 typedef struct LogView
 {
@@ -178,6 +188,8 @@ typedef struct LogEvent
 		LogControl	control;
 		uint64_t	lost_count; /* LOST */
 		LogInit		init;
+		RaftRoster	roster;		/* MEMBERSHIP */
+		LogOffer	offer;
 		RaftInput	input;		/* the other IN_... */
 		RaftResult	result;		/* OUT_RESULT */
 		LogView		view;		/* OUT_VIEW */
@@ -202,6 +214,9 @@ typedef enum EventFieldKind
 	FIELD_POSITION,				/* 32 hexadecimal digits */
 	FIELD_GENERATIONS,			/* "id:generation,..." or "none", without
 								 * those that are 0 */
+	FIELD_STAMP,				/* "term:changed_term:version:author" */
+	FIELD_MEMBERS,				/* "id:role:wanted:incarnation:address,..." or
+								 * "none", without unused IDs */
 	FIELD_UNTOLD				/* not written: it follows from the others,
 								 * and the first logs of this format lack it */
 } EventFieldKind;
@@ -221,6 +236,8 @@ typedef enum EventPartForm
 {
 	PART_WHOLE = 0,				/* all */
 	PART_SPARSE,				/* those that are not 0; INT32: not -1 */
+	PART_STORED,				/* likewise, but none unless a roster is
+								 * stored: older logs lack them */
 	PART_SHOWN					/* those of LogView.shown */
 } EventPartForm;
 
@@ -231,10 +248,11 @@ typedef struct EventPart
 	size_t		count;
 	size_t		offset;
 	EventPartForm form;
+	size_t		stamp_offset;	/* STORED: of the roster's stamp, in LogEvent */
 } EventPart;
 
 /* Parts of one event, at most. */
-#define EVENT_PARTS				4
+#define EVENT_PARTS				6
 
 typedef struct EventShape
 {

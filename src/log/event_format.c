@@ -98,6 +98,33 @@ append_generations(Line *line, const uint64_t *generations, size_t count)
 		append(line, "none");
 }
 
+static void
+append_stamp(Line *line, const RaftStamp *stamp)
+{
+	append(line, "%" PRIu64 ":%" PRIu64 ":%" PRIu32 ":%" PRId32,
+		   stamp->term, stamp->changed_term, stamp->version, stamp->author);
+}
+
+static void
+append_members(Line *line, const RaftMember *members)
+{
+	const char *separator = "";
+
+	for (int i = 0; i < RAFT_MAX_NODES; i++)
+	{
+		const RaftMember *member = &members[i];
+
+		if (member->role == RAFT_NODE_NONE && member->address == 0 && member->incarnation == 0)
+			continue;
+		append(line, "%s%d:%s:%s:%016" PRIx64 ":%016" PRIx64, separator, i,
+			   roster_role_name(member->role), roster_role_name(member->wanted),
+			   member->incarnation, member->address);
+		separator = ",";
+	}
+	if (separator[0] == '\0')
+		append(line, "none");
+}
+
 /* The enum or bool at that place. */
 static int
 word_value(const EventField *field, const void *value)
@@ -153,6 +180,12 @@ append_field(Line *line, const EventField *field, const void *value)
 		case FIELD_GENERATIONS:
 			append_generations(line, value, field->size / sizeof(uint64_t));
 			break;
+		case FIELD_STAMP:
+			append_stamp(line, value);
+			break;
+		case FIELD_MEMBERS:
+			append_members(line, value);
+			break;
 		case FIELD_UNTOLD:
 			break;
 	}
@@ -161,15 +194,19 @@ append_field(Line *line, const EventField *field, const void *value)
 static void
 append_part(Line *line, const LogEvent *event, const EventPart *part)
 {
+	const void *stamp = (const char *) event + part->stamp_offset;
+	bool		is_sparse = part->form == PART_SPARSE || part->form == PART_STORED;
 	size_t		i;
 
+	if (part->form == PART_STORED && ((const RaftStamp *) stamp)->version == 0)
+		return;
 	for (i = 0; i < part->count; i++)
 	{
 		const EventField *field = &part->fields[i];
 		const char *value = (const char *) event + part->offset + field->offset;
 
 		if (field->kind == FIELD_UNTOLD ||
-			(part->form == PART_SPARSE && event_field_is_none(field, value)))
+			(is_sparse && event_field_is_none(field, value)))
 			continue;
 		if (part->form == PART_SHOWN &&
 			(event->of.view.shown & (UINT64_C(1) << i)) == 0)

@@ -21,10 +21,10 @@
 #include "log/event_fields.h"
 
 /*
- * Room for any line, with the zero at its end: the longest tells of 127 peers'
- * generations of 20 digits each.
+ * Room for any line, with the zero at its end: the longest tells of 128 members,
+ * and of their generations of 20 digits each.
  */
-#define EVENT_LINE_SIZE		8192
+#define EVENT_LINE_SIZE		16384
 
 /* Write the line, without a line feed; returns its length. */
 extern size_t event_format_line(const LogEvent *event,

@@ -15,7 +15,7 @@
 #include "config.h"
 #include "log/event_log.h"
 
-StaticAssertDecl(LOG_EVENT_OF_INPUT(RAFT_INPUT_SWITCHOVER) == LOG_EVENT_IN_SWITCHOVER,
+StaticAssertDecl(LOG_EVENT_OF_INPUT(RAFT_INPUT_REQUEST) == LOG_EVENT_IN_REQUEST,
 				 "inputs and their events have one order");
 StaticAssertDecl(LOG_REQUESTER_SIZE >= HISTORY_REQUESTER_SIZE,
 				 "who has asked is logged as a whole");
@@ -70,7 +70,7 @@ put_start(const RaftConfig *config, const RaftDurable *durable)
 	LogStart   *start = &event.of.start;
 
 	begin_event(LOG_EVENT_START);
-	start->node_count = config->node_count;
+	start->node_count = roster_is_stored(&durable->roster) ? durable->roster.count : config->node_count;
 	start->session = config->session;
 	start->standing = durable->standing;
 	start->vote = durable->vote;
@@ -150,6 +150,14 @@ event_log_put_peer(int32 peer_id, bool lost, uint64 silent_ns)
 	logger_put(&event);
 }
 
+void
+event_log_put_membership(const RaftRoster *roster)
+{
+	begin_event(LOG_EVENT_MEMBERSHIP);
+	event.of.roster = *roster;
+	logger_put(&event);
+}
+
 /*
  * Entries into the core
  */
@@ -172,6 +180,7 @@ event_log_init(RaftNode *node, const RaftConfig *config,
 		put_start(config, durable);
 		put_settings(&config->timings);
 	}
+	event_log_membership(&durable->roster);
 	if (EVENT_LOG_IS_REPLAY())
 	{
 		begin_event(LOG_EVENT_IN_INIT);
@@ -236,8 +245,9 @@ event_log_put_input(const RaftNode *node, const RaftInput *input)
 	if (EVENT_LOG_IS_REPLAY())
 	{
 		begin_event(type);
-		memcpy(&event.of.input, input,
-			   event_shapes[type].size - offsetof(LogEvent, of));
+		event.of.input = *input;
+		if (input->type == RAFT_INPUT_ROSTER)
+			event.of.offer.roster = *input->of.roster;
 		logger_put(&event);
 	}
 }

@@ -36,6 +36,7 @@ extern void event_log_put_event(const RaftEvent *event);
 extern void event_log_put_message(const RaftMessage *message);
 extern void event_log_put_control(const ControlCall *call);
 extern void event_log_put_peer(int32 peer_id, bool lost, uint64 silent_ns);
+extern void event_log_put_membership(const RaftRoster *roster);
 
 /* Not the core's: tell what else there is. */
 
@@ -60,6 +61,14 @@ event_log_peer(int32 peer_id, bool lost, uint64 silent_ns)
 {
 	if (EVENT_LOG_IS_ON())
 		event_log_put_peer(peer_id, lost, silent_ns);
+}
+
+/* The stored membership, at the start and when it has changed. */
+static inline void
+event_log_membership(const RaftRoster *roster)
+{
+	if (EVENT_LOG_IS_ON() && roster_is_stored(roster))
+		event_log_put_membership(roster);
 }
 
 /* The ticker ends.  Async-signal-safe, but within another function of these. */

@@ -33,7 +33,7 @@
 #define RETRY_MS		1000
 
 /* Lines are written together, up to so many bytes. */
-#define TEXT_SIZE		(32 * 1024)
+#define TEXT_SIZE		(48 * 1024)
 
 static int	log_file = -1;
 

@@ -8,6 +8,7 @@
 #include "postgres.h"
 
 #include "pipeline/member_book.h"
+#include "process/worker.h"
 #include "shared/members.h"
 
 static MemberList durable;
@@ -19,6 +20,7 @@ member_book_begin(const MemberList *list)
 {
 	durable = *list;
 	members_publish(&durable);
+	worker_wake(WORKER_LAUNCHER);
 }
 
 uint64
@@ -63,14 +65,16 @@ member_book_complete(const RaftRoster *roster)
 	return &list;
 }
 
-bool
+const MemberList *
 member_book_publish(const RaftNode *node)
 {
+	static MemberList former;
 	const RaftRoster *roster = raft_roster(node);
 
 	if (roster->cluster_id == durable.roster.cluster_id &&
 		roster_compare_stamps(&roster->stamp, &durable.roster.stamp) == 0)
-		return false;
+		return NULL;
+	former = durable;
 	member_book_begin(member_book_complete(roster));
-	return true;
+	return &former;
 }

@@ -29,7 +29,10 @@ extern RaftResult member_book_offer(Drive *drive, const MemberList *list);
 /* That roster with its addresses; valid until the next call. */
 extern const MemberList *member_book_complete(const RaftRoster *roster);
 
-/* If the core's durable roster has changed, show it to all processes, and say so. */
-extern bool member_book_publish(const RaftNode *node);
+/*
+ * If the core's durable roster has changed, show it to all processes.  Returns the former
+ * list, valid until the next call, or NULL if nothing has changed.
+ */
+extern const MemberList *member_book_publish(const RaftNode *node);
 
 #endif							/* PG_LEADER_MEMBER_BOOK_H */

@@ -44,6 +44,7 @@
 #include "process/worker.h"
 #include "report/contact.h"
 #include "report/diagnosis.h"
+#include "report/member_changes.h"
 #include "report/server_log.h"
 #include "state/state_process.h"
 #include "state/state_recovery.h"
@@ -82,6 +83,7 @@ typedef struct Ticker
 	ServerLog	lines;
 	HistoryWriter history;
 	Contact		contact;
+	List	   *member_changes; /* published, but not yet in the server log */
 
 	const char *stop_reason;	/* why this process is to end, if not as it
 								 * was told to, or for an error; else NULL */
@@ -276,6 +278,24 @@ send_message(const RaftMessage *message)
 	}
 }
 
+static void
+publish_members(void)
+{
+	const MemberList *former = member_book_publish(ticker.node);
+	ListCell   *cell;
+
+	if (former == NULL)
+		return;
+	event_log_membership(raft_roster(ticker.node));
+
+	/* What was wrong with the state at the start is over. */
+	if (!roster_is_stored(&former->roster))
+		ticker.publication.next.state_note[0] = '\0';
+	ticker.member_changes = member_changes(former, members_current(), config_node_id);
+	foreach(cell, ticker.member_changes)
+		history_membership(&ticker.history, ticker.drive.view.term, ((MemberChange *) lfirst(cell))->message);
+}
+
 /*
  * Show this server's processes what the core has decided; returns how many
  * events there were.
@@ -287,8 +307,7 @@ publish(RaftEvent *events)
 	int			count = 0;
 
 	/* The sender and the sessions that are woken look up addresses in it. */
-	if (member_book_publish(ticker.node))
-		worker_wake(WORKER_LAUNCHER);
+	publish_members();
 
 	/* Before it is published, so that a session that waits for that finds it. */
 	while (count < EVENTS_PER_ENTRY &&
@@ -308,6 +327,8 @@ write_server_log(const RaftEvent *events, int count)
 {
 	if (requests_current() != NULL)
 		server_log_call(&ticker.lines, requests_current());
+	member_changes_log(ticker.member_changes);
+	ticker.member_changes = NIL;
 	for (int i = 0; i < count; i++)
 		server_log_event(&ticker.lines, ticker.node, &events[i]);
 }
@@ -496,11 +517,12 @@ start_node(uint64 session)
 	 */
 	choose_first_timings(&config.timings);
 	status = state_recovery_load(&durable, &list, note, sizeof(note));
-	if (status != STATE_VALID && status != STATE_BORN)
+	if (roster_is_stored(&list.roster))
+		state_recovery_compare_setting(&list, ticker.publication.next.state_note, SHARED_NOTE_SIZE);
+	else if (status != STATE_VALID && status != STATE_BORN)
 		strlcpy(ticker.publication.next.state_note, note, SHARED_NOTE_SIZE);
 
 	member_book_begin(&list);
-	worker_wake(WORKER_LAUNCHER);
 
 	/* A node that knows no cluster has nothing to write. */
 	is_confirmed = status == STATE_VALID || list.roster.count == 0;

@@ -328,13 +328,26 @@ log_membership(const ServerLog *lines, const RaftEvent *event)
 						"all other nodes have reported their terms")));
 }
 
+/* The node has begun anew with a stored roster.  A founder waits for nobody. */
+static void
+log_incarnation(const ServerLog *lines, const RaftNode *node)
+{
+	RaftView	view;
+
+	raft_view(node, &view);
+	if (view.node_role == RAFT_NODE_NONE && roster_role(raft_roster(node), lines->node_id) != RAFT_NODE_NONE)
+		ereport(LOG,
+				(errmsg("node %d has created a new state, and waits for the leader to admit it", lines->node_id)));
+}
+
 static void
 log_standing(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 {
 	if (event->standing == RAFT_MEMBER)
 	{
-		/* With a stored roster, membership_log.c tells what has happened. */
-		if (!roster_is_stored(raft_roster(node)))
+		if (roster_is_stored(raft_roster(node)))
+			log_incarnation(lines, node);
+		else
 			log_membership(lines, event);
 		lines->amnesiac = lines->forget_requested = false;
 		lines->outside_since_ns = 0;
@@ -359,7 +372,9 @@ log_standing(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 			ereport(WARNING,
 					(errmsg("state of node %d is lost: %s", lines->node_id,
 							raft_amnesia_name(event->amnesia)),
-					 errdetail("The node neither votes nor leads, because it does not know its former votes and promises.  This also happens after a node has run with another pg_leader.cluster or pg_leader.cluster_name."),
+					 errdetail("The node neither votes nor leads, because it does not know its former votes and promises.%s",
+							   roster_is_stored(raft_roster(node)) ? "" :
+							   "  This also happens after a node has run with another pg_leader.cluster or pg_leader.cluster_name."),
 					 server_log_recovery_hint("", lines->node_id, raft_roster(node))));
 	}
 }

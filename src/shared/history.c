@@ -229,6 +229,7 @@ history_begin(HistoryWriter *writer, History *history, const RaftView *view)
 	writer->history = history;
 	writer->leader_id = RAFT_NO_NODE;
 	writer->is_amnesiac = (view->standing == RAFT_AMNESIAC);
+	writer->has_roster = (view->stamp.version != 0);
 	if (number > 0)
 	{
 		/* Written by tickers alone, of which this is the only one. */
@@ -264,7 +265,7 @@ tell_standing(HistoryWriter *writer, const RaftEvent *event)
 	}
 	else if (event->standing == RAFT_MEMBER)
 	{
-		if (!writer->is_amnesiac)
+		if (!writer->is_amnesiac || writer->has_roster)
 			strlcpy(reason, "member of its cluster", sizeof(reason));
 		else
 			snprintf(reason, sizeof(reason), "takes part again: %s",
@@ -340,6 +341,14 @@ history_forget_requested(HistoryWriter *writer, uint64 term,
 			HISTORY_REQUESTER_SIZE);
 	begin_pending(writer, clock_now_ns(), term,
 				  "forgetting of the lost state requested", requested_by);
+	history_flush(writer);
+}
+
+void
+history_membership(HistoryWriter *writer, uint64 term, const char *change)
+{
+	writer->has_roster = true;
+	begin_pending(writer, clock_now_ns(), term, change, NULL);
 	history_flush(writer);
 }
 

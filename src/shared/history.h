@@ -10,8 +10,8 @@
  *
  * A transition is a change of the role's word, of the acting leader (raft.h),
  * or of the term in which it leads; besides these
- * there are entries for the loss of the state and the way back.  All come
- * from the core's events, so that nothing is too short to be seen.  Only
+ * there are entries for the loss of the state and the way back, and for changes of
+ * the membership.  Transitions come from the core's events, so that nothing is too short to be seen.  Only
  * rounds of votes that fail one after the other, in one term, are told once
  * and counted: a node that is cut off for an hour would fill the ring.
  *
@@ -87,6 +87,7 @@ typedef struct HistoryWriter
 								 * told only if the round does not fail */
 	uint64		failed_candidacies; /* that the last entry tells of */
 	bool		is_amnesiac;
+	bool		has_roster;		/* a stored one */
 	char		forget_requested_by[HISTORY_REQUESTER_SIZE];	/* empty: forgetting was
 																 * not asked for */
 } HistoryWriter;
@@ -114,6 +115,9 @@ extern void history_flush(HistoryWriter *writer);
 /* Ticker: that the node's state be forgotten was asked for and granted. */
 extern void history_forget_requested(HistoryWriter *writer, uint64 term,
 									 const char *requested_by);
+
+/* Ticker: the stored membership has changed in this way. */
+extern void history_membership(HistoryWriter *writer, uint64 term, const char *change);
 
 /* Ticker, at exit: it does not run any more; safe if nothing has begun. */
 extern void history_end(HistoryWriter *writer, uint64 term,

@@ -124,9 +124,9 @@ sql_note_describe(const PublishedState *state, bool live, uint64 now_ns)
 	append_missing_workers(&note);
 	if (config_failover)
 		append_availability(&note, state, &roster, now_ns);
-	if (state->raft.standing != RAFT_MEMBER)
+	if (state->raft.standing != RAFT_MEMBER || roster_is_stored(&roster))
 		append_sentence(&note, state->state_note);
-	else if (state->raft.leader_id == RAFT_NO_NODE)
+	if (state->raft.standing == RAFT_MEMBER && state->raft.leader_id == RAFT_NO_NODE)
 		diagnosis_votes(&note, &state->raft, state->peers, config_node_id,
 						&roster, now_ns);
 	if (!state->settings_in_force)

@@ -142,3 +142,22 @@ state_recovery_load(RaftDurable *durable, MemberList *list, char *note, size_t n
 	log_status(on_disk, status, durable, note);
 	return status;
 }
+
+void
+state_recovery_compare_setting(const MemberList *stored, char *note, size_t note_size)
+{
+	for (int id = 0; config_peers.count > 0 && id < RAFT_MAX_NODES; id++)
+	{
+		uint64		listed = id < config_peers.count ? member_list_digest(&config_peers.peers[id]) : 0;
+		bool		is_member = roster_role(&stored->roster, id) != RAFT_NODE_NONE;
+
+		if (listed == (is_member ? stored->roster.members[id].address : 0))
+			continue;
+		ereport(WARNING,
+				(errmsg("ignoring pg_leader.cluster because it differs from the stored membership"),
+				 errdetail("The first difference is at node %d.", id),
+				 errhint("Set pg_leader.port and remove pg_leader.cluster.  To change the membership, use pg_leader_add_node(), pg_leader_alter_node() or pg_leader_remove_node().")));
+		strlcpy(note, "pg_leader.cluster is ignored because it differs from the stored membership.", note_size);
+		return;
+	}
+}

@@ -22,4 +22,7 @@
 extern StateFileStatus state_recovery_load(RaftDurable *durable, MemberList *list,
 										   char *note, size_t note_size);
 
+/* Warn, and write the same into "note", if pg_leader.cluster lists other nodes. */
+extern void state_recovery_compare_setting(const MemberList *stored, char *note, size_t note_size);
+
 #endif							/* PG_LEADER_STATE_RECOVERY_H */

@@ -494,7 +494,8 @@ replace_by_copy(void)
 }
 
 /* Overwrite a part of the state file without the disk model's knowledge. */
-static void
+static pg_attribute_unused()
+void
 patch_file(const uint8 *bytes, size_t length, off_t offset)
 {
 	int			fd = open(STATE_PATH, O_WRONLY);
@@ -630,6 +631,30 @@ make_state(uint64 generation, uint64 term, int32 vote)
 	return durable;
 }
 
+#define MEMBER_PORT		5000
+
+/* Three voters, whose ports tell the version; stamped in that term. */
+static pg_attribute_unused()
+RaftDurable
+make_stored_state(uint64 generation, uint64 term, uint64 cluster_id, uint32 version, MemberList *list)
+{
+	RaftDurable durable = {.term = term,.vote = 2,.generation = generation,.standing = RAFT_MEMBER};
+	RaftStamp	stamp = {.term = term,.changed_term = 1,.version = version,.author = (int32) (term % 3)};
+
+	memset(list, 0, sizeof(*list));
+	roster_from_setting(&list->roster, 3);
+	list->roster.cluster_id = cluster_id;
+	list->roster.stamp = stamp;
+	for (int id = 0; id < 3; id++)
+	{
+		strlcpy(list->addresses[id].host, "host", sizeof(list->addresses[id].host));
+		list->addresses[id].port = (uint16) (MEMBER_PORT + 10 * version + id);
+		list->roster.members[id].address = member_list_digest(&list->addresses[id]);
+	}
+	durable.roster = list->roster;
+	return durable;
+}
+
 static void
 assert_state(const RaftDurable *one, const RaftDurable *two)
 {
@@ -643,7 +668,8 @@ assert_state(const RaftDurable *one, const RaftDurable *two)
 }
 
 /* What is known of the others' records: these two, and no more. */
-static void
+static pg_attribute_unused()
+void
 assert_peer_generations(uint64 of_middle_node, uint64 of_last_node)
 {
 	int			id;
@@ -676,7 +702,7 @@ make_member(void)
 
 	assert_int_equal(load_as(file, NODE_ID, NODE_COUNT, FINGERPRINT, true),
 					 STATE_BORN);
-	assert_true(state_file_write(file, &durable));
+	assert_true(state_file_write(file, &durable, NULL));
 	reset_disk();
 	return file;
 }

@@ -76,7 +76,7 @@ set_up(void **state)
 	assert_int_equal(raft_init(node, &config, &durable, true, now_ns, 0),
 					 RAFT_OK);
 	drain();
-	contact_begin(&contact, SELF, 3, now_ns);
+	contact_begin(&contact, SELF, now_ns);
 	return 0;
 }
 

@@ -213,20 +213,27 @@ test_the_longest_lines_fit(void **state)
 		if (type == LOG_EVENT_IN_INIT)
 			event.of.init.confirmed = event.of.init.config.failover =
 				event.of.init.config.waits_for_standbys =
+				event.of.init.config.is_witness = event.of.init.durable.roster.is_paused =
 				event.of.init.durable.data_mark.is_set = true;
 		else if (type == LOG_EVENT_OUT_VIEW)
 			event.of.view.view.abstains = event.of.view.view.awaits_successor =
 				event.of.view.view.storage_failed = event.of.view.view.must_stop =
-				event.of.view.view.data.is_provisional =
+				event.of.view.view.data.is_provisional = event.of.view.view.is_paused =
 				event.of.view.view.data_mark.is_set = true;
 		else if (type == LOG_EVENT_OUT_READY)
-			event.of.durable.data_mark.is_set = true;
+			event.of.durable.data_mark.is_set = event.of.durable.roster.is_paused = true;
+		else if (type == LOG_EVENT_MEMBERSHIP)
+			event.of.roster.is_paused = true;
+		else if (type == LOG_EVENT_IN_ROSTER)
+			event.of.offer.roster.is_paused = true;
 		else if (type == LOG_EVENT_IN_RECEIVE)
-			event.of.input.of.message.stranger = true;
+			event.of.input.of.message.stranger = event.of.input.of.message.is_witness =
+				event.of.input.of.message.offers_roster = true;
 		else if (type == LOG_EVENT_IN_POSITION || type == LOG_EVENT_IN_PROMOTE)
 			event.of.input.of.data.is_provisional = true;
 		else if (type == LOG_EVENT_OUT_MESSAGE)
-			event.of.message.stranger = true;
+			event.of.message.stranger = event.of.message.is_witness =
+				event.of.message.offers_roster = true;
 		else if (type == LOG_EVENT_LEASE || type == LOG_EVENT_SILENCE ||
 				 type == LOG_EVENT_STORAGE || type == LOG_EVENT_PEER)
 			event.of.state.begun = true;
@@ -237,48 +244,68 @@ test_the_longest_lines_fit(void **state)
 	}
 }
 
+/* The field of that event which begins at that place of a LogEvent, or NULL. */
+static const EventField *
+find_field(LogEventType type, size_t place)
+{
+	for (int i = 0; i < EVENT_PARTS; i++)
+	{
+		const EventPart *part = &event_shapes[type].parts[i];
+
+		for (size_t k = 0; k < part->count; k++)
+		{
+			if (part->offset + part->fields[k].offset == place)
+				return &part->fields[k];
+		}
+	}
+	return NULL;
+}
+
 /*
- * A structure's fields follow each other from "begin" on, without a gap that
- * alignment does not ask for, up to its end: so no field is missing.
+ * The event's fields cover a structure, without a gap that alignment does not ask
+ * for: so no field is missing.
  */
 static void
-assert_complete(const EventPart *part, size_t begin, size_t structure_size)
+assert_complete(LogEventType type, size_t begin, size_t size)
 {
 	size_t		end = begin;
-	size_t		i;
 
-	for (i = 0; i < part->count; i++)
+	for (size_t place = begin; place < begin + size; place++)
 	{
-		const EventField *field = &part->fields[i];
-		size_t		alignment = field->size > sizeof(uint64_t) ? sizeof(uint64_t) : field->size;
+		const EventField *field = find_field(type, place);
+		size_t		alignment;
 
-		/* A structure within the structure ends in padding. */
-		if (strcmp(field->key, "data_marked") == 0)
-			alignment = __alignof__(RaftDataMark);
-		if (field->offset != (end + alignment - 1) / alignment * alignment)
-			fail_msg("a field before \"%s\" is missing", field->key);
-		end = field->offset + field->size;
+		if (field == NULL)
+			continue;
+		alignment = field->size > sizeof(uint64_t) ? sizeof(uint64_t) : field->size;
+
+		/* These follow a structure within the structure, or begin one. */
+		if (strcmp(field->key, "data_marked") == 0 || strcmp(field->key, "position_mode") == 0)
+			alignment = sizeof(uint64_t);
+		if (place != (end + alignment - 1) / alignment * alignment)
+			fail_msg("a field before \"%s\" of %s is missing", field->key, event_shapes[type].name);
+		end = place + field->size;
 	}
-	if (structure_size != (end + 7) / 8 * 8)
-		fail_msg("a field behind \"%s\" is missing", part->fields[part->count - 1].key);
+	if (begin + size != (end + 7) / 8 * 8)
+		fail_msg("the last field of %s is missing", event_shapes[type].name);
 }
+
+#define ASSERT_COMPLETE(type, member) \
+	assert_complete(type, offsetof(LogEvent, of.member), sizeof(event.of.member))
 
 static void
 test_replay_has_every_field(void **state)
 {
-	assert_complete(&event_shapes[LOG_EVENT_OUT_MESSAGE].parts[0], 0, sizeof(RaftMessage));
-	assert_complete(&event_shapes[LOG_EVENT_IN_RECEIVE].parts[1], 0, sizeof(RaftMessage));
-	assert_complete(&event_shapes[LOG_EVENT_OUT_READY].parts[0], 0, offsetof(RaftDurable, data_mark));
-	assert_complete(&event_shapes[LOG_EVENT_OUT_READY].parts[1], offsetof(RaftDurable, data_mark),
-					sizeof(RaftDurable));
-	assert_complete(&event_shapes[LOG_EVENT_IN_INIT].parts[2], 0, offsetof(RaftDurable, data_mark));
-	assert_complete(&event_shapes[LOG_EVENT_OUT_VIEW].parts[0], 0, offsetof(RaftView, data));
-	assert_complete(&event_shapes[LOG_EVENT_OUT_VIEW].parts[1], offsetof(RaftView, data),
-					sizeof(RaftView));
-	assert_complete(&event_shapes[LOG_EVENT_OUT_EVENT].parts[0], 0, sizeof(RaftEvent));
-	assert_complete(&event_shapes[LOG_EVENT_IN_RECONFIGURE].parts[1], 0, sizeof(RaftTimings));
-	assert_complete(&event_shapes[LOG_EVENT_IN_INIT].parts[1], 0,
-					offsetof(RaftConfig, promotion_timeout_ns));
+	ASSERT_COMPLETE(LOG_EVENT_OUT_MESSAGE, message);
+	ASSERT_COMPLETE(LOG_EVENT_IN_RECEIVE, input.of.message);
+	ASSERT_COMPLETE(LOG_EVENT_OUT_READY, durable);
+	ASSERT_COMPLETE(LOG_EVENT_IN_INIT, init.durable);
+	ASSERT_COMPLETE(LOG_EVENT_IN_INIT, init.config);
+	ASSERT_COMPLETE(LOG_EVENT_OUT_VIEW, view.view);
+	ASSERT_COMPLETE(LOG_EVENT_OUT_EVENT, event);
+	ASSERT_COMPLETE(LOG_EVENT_IN_RECONFIGURE, input.of.timings);
+	ASSERT_COMPLETE(LOG_EVENT_IN_ROSTER, offer.roster);
+	ASSERT_COMPLETE(LOG_EVENT_IN_REQUEST, input.of.request);
 }
 
 /* What the ring carries of an event is all that its line tells. */

@@ -35,12 +35,21 @@ static LeaderNews news = {
 	.skipped = 3
 };
 
+static void
+set_leader_host(const char *host)
+{
+	static MemberList list;
+
+	strlcpy(list.addresses[1].host, host, PEER_HOST_MAX);
+	members_publish(&list);
+}
+
 static int
 set_up(void **state)
 {
 	shared_fixture_begin();
 	config_cluster_name = cluster_name;
-	strlcpy(config_peers.peers[1].host, "db1.example.net", PEER_HOST_MAX);
+	set_leader_host("db1.example.net");
 	return 0;
 }
 
@@ -73,7 +82,7 @@ test_placeholders(void **state)
 static void
 test_nothing_for_the_shell_to_read(void **state)
 {
-	strlcpy(config_peers.peers[1].host, "a;b `c` $(d) 'e' \"f\"\n&|<>*", PEER_HOST_MAX);
+	set_leader_host("a;b `c` $(d) 'e' \"f\"\n&|<>*");
 	assert_string_equal(hook_command_expand("x %h", &news), "x abcdef");
 }
 

@@ -35,7 +35,7 @@ test_birth(void **state)
 	assert_int_equal(disk.calls, 0);
 	assert_false(exists(STATE_PATH));
 	assert_true(state_file_in_place(file));
-	assert_true(state_file_write(file, &born));
+	assert_true(state_file_write(file, &born, NULL));
 	assert_string_equal(disk.trace,
 						"pwrite state.new 8192@0, fsync state.new, "
 						"fsync dir(state), fsync parent");
@@ -62,7 +62,7 @@ test_missing(void **state)
 	(void) state;
 	assert_int_equal(load(file), STATE_MISSING);
 	assert_amnesiac(1, 0);
-	assert_true(state_file_write(file, &found));
+	assert_true(state_file_write(file, &found, NULL));
 
 	/* Durably so, whatever the configuration says now. */
 	crash();
@@ -91,7 +91,7 @@ test_changes_alternate(void **state)
 
 		durable = make_state(generation, generation, 0);
 		reset_disk();
-		assert_true(state_file_write(file, &durable));
+		assert_true(state_file_write(file, &durable, NULL));
 		snprintf(expected, sizeof(expected),
 				 "pwrite state 1152@%d, fdatasync state",
 				 slot * STATE_SLOT_SPACING);
@@ -133,7 +133,7 @@ test_mirror_after_failure(void **state)
 	(void) state;
 	read_file(STATE_PATH, before);
 	plan_fault(FAULT_FAIL, 1, EIO, 0);
-	assert_false(state_file_write(file, &durable));
+	assert_false(state_file_write(file, &durable, NULL));
 	read_file(STATE_PATH, after);
 	assert_memory_not_equal(before, after, sizeof(before));
 
@@ -158,7 +158,7 @@ test_unconfirmed_record_is_made_durable(void **state)
 
 	(void) state;
 	plan_fault(FAULT_FAIL, 1, EIO, 0);
-	assert_false(state_file_write(file, &durable));
+	assert_false(state_file_write(file, &durable, NULL));
 	assert_int_equal(errno, EIO);
 
 	reset_disk();
@@ -205,10 +205,10 @@ test_new_file_after_a_failure(void **state)
 			assert_int_equal(load_as(file, NODE_ID, NODE_COUNT, fingerprint, true),
 							 has_former ? STATE_REBORN : STATE_BORN);
 			plan_fault(FAULT_FAIL, call, EIO, 0);
-			failed = !state_file_write(file, &durable);
+			failed = !state_file_write(file, &durable, NULL);
 			reset_disk();
 			durable.generation++;
-			assert_true(state_file_write(file, &durable));
+			assert_true(state_file_write(file, &durable, NULL));
 
 			lose_power();
 			assert_int_equal(load_as(open_file(), NODE_ID, NODE_COUNT, fingerprint,
@@ -295,7 +295,7 @@ run_history(void)
 
 			/* Until it is confirmed, it may be found or not. */
 			history.refused[history.refused_count++] = durable;
-			if (state_file_write(file, &durable))
+			if (state_file_write(file, &durable, NULL))
 			{
 				history.confirmed = durable;
 				history.refused_count = 0;
@@ -411,20 +411,20 @@ test_short_and_interrupted_writes(void **state)
 
 	(void) state;
 	plan_fault(FAULT_SHORT, 0, 0, 100);
-	assert_true(state_file_write(file, &durable));
+	assert_true(state_file_write(file, &durable, NULL));
 	assert_string_equal(disk.trace, "pwrite state 1152@4096, "
 						"pwrite state 1052@4196, fdatasync state");
 
 	durable.generation++;
 	plan_fault(FAULT_SHORT, 0, 0, 0);
-	assert_false(state_file_write(file, &durable));
+	assert_false(state_file_write(file, &durable, NULL));
 	assert_int_equal(errno, ENOSPC);
 
 	plan_fault(FAULT_INTERRUPT, 0, 0, 0);
-	assert_true(state_file_write(file, &durable));
+	assert_true(state_file_write(file, &durable, NULL));
 	durable.generation++;
 	plan_fault(FAULT_INTERRUPT, 1, 0, 0);
-	assert_true(state_file_write(file, &durable));
+	assert_true(state_file_write(file, &durable, NULL));
 	assert_string_equal(disk.trace, "pwrite state 1152@4096, "
 						"fdatasync state, fdatasync state");
 
@@ -454,7 +454,7 @@ test_no_room(void **state)
 	for (generation = 11; generation < 14; generation++)
 	{
 		durable = make_state(generation, 8, 0);
-		assert_false(state_file_write(file, &durable));
+		assert_false(state_file_write(file, &durable, NULL));
 		assert_int_equal(errno, EFBIG);
 		read_file(STATE_PATH, after);
 		assert_memory_equal(before, after, STATE_SLOT_SPACING);
@@ -467,7 +467,7 @@ test_no_room(void **state)
 	crash();
 	file = open_file();
 	assert_int_equal(load(file), STATE_VALID);
-	assert_true(state_file_write(file, &durable));
+	assert_true(state_file_write(file, &durable, NULL));
 	assert_int_equal(load_afresh(), STATE_VALID);
 	assert_state(&found, &durable);
 }
@@ -495,7 +495,7 @@ test_lock(void **state)
 	patch_file(garbage, sizeof(garbage), 0);
 	patch_file(garbage, sizeof(garbage), STATE_SLOT_SPACING);
 	assert_int_equal(load(file), STATE_DAMAGED);
-	assert_true(state_file_write(file, &found));
+	assert_true(state_file_write(file, &found, NULL));
 	assert_int_equal(walk_descriptors(false), 3);
 	assert_null(state_file_open(DIRECTORY));
 
@@ -617,7 +617,7 @@ assert_stale(StateFile *file)
 	reset_disk();
 	assert_false(state_file_in_place(file));
 	errno = 0;
-	assert_false(state_file_write(file, &durable));
+	assert_false(state_file_write(file, &durable, NULL));
 	assert_int_equal(errno, ESTALE);
 	assert_string_equal(disk.trace, "");
 }
@@ -637,7 +637,7 @@ test_file_taken_away(void **state)
 	assert_stale(file);
 	assert_int_equal(rename("elsewhere", STATE_PATH), 0);
 	assert_true(state_file_in_place(file));
-	assert_true(state_file_write(file, &durable));
+	assert_true(state_file_write(file, &durable, NULL));
 
 	/* Replaced by a copy, the old one kept or not. */
 	assert_int_equal(link(STATE_PATH, "elsewhere"), 0);
@@ -674,7 +674,7 @@ test_directory_taken_away(void **state)
 	remove_tree(DIRECTORY);
 
 	assert_int_equal(rename("moved", DIRECTORY), 0);
-	assert_true(state_file_write(file, &durable));
+	assert_true(state_file_write(file, &durable, NULL));
 	assert_int_equal(load_afresh(), STATE_VALID);
 	assert_state(&found, &durable);
 }
@@ -686,15 +686,15 @@ test_records_that_cannot_be(void **state)
 	RaftDurable durable = make_state(10, 8, 0);
 
 	(void) state;
-	ASSERT_ERROR(state_file_write(file, &durable), "does not follow");
+	ASSERT_ERROR(state_file_write(file, &durable, NULL), "does not follow");
 	durable = make_state(11, 8, NODE_COUNT);
-	ASSERT_ERROR(state_file_write(file, &durable), "out of range");
+	ASSERT_ERROR(state_file_write(file, &durable, NULL), "out of range");
 	durable = make_state(11, 8, 0);
 	durable.peer_generation[NODE_ID] = 1;
-	ASSERT_ERROR(state_file_write(file, &durable), "out of range");
+	ASSERT_ERROR(state_file_write(file, &durable, NULL), "out of range");
 	durable = make_state(11, 8, 0);
 	durable.peer_generation[NODE_COUNT] = 1;
-	ASSERT_ERROR(state_file_write(file, &durable), "out of range");
+	ASSERT_ERROR(state_file_write(file, &durable, NULL), "out of range");
 	assert_string_equal(disk.trace, "");
 }
 

@@ -30,7 +30,7 @@ test_copied(void **state)
 	assert_int_equal(load(file), STATE_COPIED);
 	assert_amnesiac(11, 7);
 	assert_peer_generations(110, 210);
-	assert_true(state_file_write(file, &found));
+	assert_true(state_file_write(file, &found, NULL));
 	assert_int_equal(load_afresh(), STATE_VALID);
 	assert_amnesiac(11, 7);
 	assert_peer_generations(110, 210);
@@ -109,7 +109,7 @@ test_foreign(void **state)
 	replace_by_copy();
 	assert_int_equal(load_as(file, 0, NODE_COUNT, FINGERPRINT, false),
 					 STATE_FOREIGN);
-	assert_true(state_file_write(file, &found));
+	assert_true(state_file_write(file, &found, NULL));
 	crash();
 	assert_int_equal(load_as(open_file(), 0, NODE_COUNT, FINGERPRINT, false),
 					 STATE_VALID);
@@ -140,7 +140,7 @@ test_reborn(void **state)
 	assert_int_equal(load(file), STATE_VALID);
 	assert_int_equal(load_as(file, NODE_ID, NODE_COUNT, FINGERPRINT + 1,
 							 false), STATE_REBORN);
-	assert_true(state_file_write(file, &found));
+	assert_true(state_file_write(file, &found, NULL));
 	crash();
 	assert_int_equal(load_as(open_file(), NODE_ID, NODE_COUNT,
 							 FINGERPRINT + 1, false), STATE_VALID);
@@ -177,7 +177,7 @@ test_amnesiac_is_not_reborn(void **state)
 	assert_int_equal(load(file), STATE_MISSING);
 	assert_peer_generations(0, 0);
 	found.peer_generation[0] = 7;
-	assert_true(state_file_write(file, &found));
+	assert_true(state_file_write(file, &found, NULL));
 	assert_int_equal(load_as(file, NODE_ID, 100, FINGERPRINT + 1, true),
 					 STATE_REBORN);
 	assert_amnesiac(2, 0);
@@ -232,7 +232,7 @@ test_each_bit_flipped(void **state)
 	}
 
 	/* A new file, not the old one repaired. */
-	assert_true(state_file_write(file, &found));
+	assert_true(state_file_write(file, &found, NULL));
 	assert_int_equal(load_afresh(), STATE_VALID);
 	assert_amnesiac(1, 0);
 }

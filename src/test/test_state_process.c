@@ -170,7 +170,7 @@ state_file_load(StateFile *file, int node_id, int node_count, uint64 fingerprint
 }
 
 bool
-state_file_write(StateFile *file, const RaftDurable *durable)
+state_file_write(StateFile *file, const RaftDurable *durable, const PeerName *addresses)
 {
 	seen->is_writing = true;
 	while (!seen->may_write)
@@ -193,6 +193,12 @@ state_file_write(StateFile *file, const RaftDurable *durable)
 	}
 	errno = seen->write_errno;
 	return errno == 0;
+}
+
+const PeerName *
+state_file_addresses(const StateFile *file)
+{
+	return NULL;
 }
 
 void
@@ -255,7 +261,7 @@ write_term(uint64 term)
 	RaftDurable durable = {.term = term};
 
 	seen->may_write = false;
-	return state_process_write(&durable);
+	return state_process_write(&durable, NULL);
 }
 
 /* The child has nothing of the server's before it touches the disk. */
@@ -265,7 +271,7 @@ test_calls(void **state)
 	RaftDurable durable;
 	char		note[SHARED_NOTE_SIZE];
 
-	assert_int_equal(state_process_load(SELF, NODE_COUNT, 1, false, &durable, note,
+	assert_int_equal(state_process_load(SELF, NODE_COUNT, 1, false, &durable, NULL, note,
 										sizeof(note)), STATE_REBORN);
 	assert_int_equal(durable.term, NODE_COUNT);
 	assert_string_equal(note, "note");

@@ -345,8 +345,13 @@ test_versions(void **state)
 	assert_int_equal(state_record_choose(&older, &newer), STATE_CHOICE_NEWER);
 	assert_int_equal(state_record_choose(&newer, &older), STATE_CHOICE_NEWER);
 
-	set_number(bytes, AT_VERSION, 4, STATE_RECORD_VERSION - 1);
+	set_number(bytes, AT_VERSION, 4, 0);
 	set_number(bytes, AT_STANDING, 4, RAFT_MEMBER);
+	seal(bytes);
+	assert_int_equal(decode(bytes, sizeof(bytes)), STATE_RECORD_RANGE);
+
+	/* Version 2 needs a stamp. */
+	set_number(bytes, AT_VERSION, 4, STATE_RECORD_VERSION);
 	seal(bytes);
 	assert_int_equal(decode(bytes, sizeof(bytes)), STATE_RECORD_RANGE);
 }

@@ -38,7 +38,7 @@ char	   *DataDir = data_directory;
 
 StateFileStatus
 state_process_load(int node_id, int node_count, uint64 fingerprint,
-				   bool declared_new, RaftDurable *durable, char *text,
+				   bool declared_new, RaftDurable *durable, PeerName *addresses, char *text,
 				   size_t text_size)
 {
 	assert_int_equal(node_id, SELF);
@@ -54,7 +54,7 @@ state_process_path(void)
 }
 
 int
-server_log_recovery_hint(const char *first, int node_id, int node_count)
+server_log_recovery_hint(const char *first, int node_id, const RaftRoster *roster)
 {
 	return errhint("%s", first);
 }
@@ -100,7 +100,9 @@ tear_down(void **state)
 static StateFileStatus
 load(void)
 {
-	return state_recovery_load(NODE_COUNT, &found, note, sizeof(note));
+	static MemberList list;
+
+	return state_recovery_load(&found, &list, note, sizeof(note));
 }
 
 static void
@@ -116,7 +118,8 @@ static void
 test_after_the_servers_start(void **state)
 {
 	assert_int_equal(load(), STATE_VALID);
-	assert_memory_equal(&found, &disk, sizeof(found));
+	assert_memory_equal(&found, &disk, offsetof(RaftDurable, roster));
+	assert_int_equal(found.roster.count, NODE_COUNT);
 }
 
 /* A new ticker of the same server; others may have been seen since. */
@@ -182,6 +185,41 @@ test_unwritten_loss(void **state)
 	assert_int_equal(found.standing, RAFT_MEMBER);
 }
 
+/* The ticker ended between a write and its publication. */
+static void
+test_generations_of_a_former_incarnation(void **state)
+{
+	RaftView   *past = remember();
+
+	past->stamp.version = disk.roster.stamp.version = 4;
+	disk.roster.count = NODE_COUNT;
+	assert_int_equal(load(), STATE_VALID);
+	assert_int_equal(found.peer_generation[1], 30);
+
+	disk.roster.stamp.version++;
+	assert_int_equal(load(), STATE_VALID);
+	assert_int_equal(found.peer_generation[1], 10);
+
+	disk.roster.stamp.version--;
+	disk.roster.cluster_id++;
+	assert_int_equal(load(), STATE_VALID);
+	assert_int_equal(found.peer_generation[1], 10);
+}
+
+/* The directory was deleted under a server that has initial_state = new. */
+static void
+test_no_birth_after_a_stored_membership(void **state)
+{
+	RaftDurable born = {.standing = RAFT_NEW,.generation = 1,.vote = RAFT_VOTE_NONE};
+
+	remember()->stamp.version = 4;
+	disk = born;
+	on_disk = STATE_BORN;
+	(void) load();
+	assert_lost(21, 7);
+	assert_int_equal(found.peer_generation[1], 0);
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -194,6 +232,8 @@ main(void)
 		TEST(test_older_record),
 		TEST(test_deleted_file),
 		TEST(test_unwritten_loss),
+		TEST(test_generations_of_a_former_incarnation),
+		TEST(test_no_birth_after_a_stored_membership),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -2,7 +2,7 @@
  *
  * fuzz_state.c
  *		A state file in which any bytes were changed, with the right checksums or with
- *		wrong ones.
+ *		wrong ones.  It may name a member list, and the setting may be empty.
  *
  * Whatever it holds, the node gets a state with which its core starts, and which can be
  * written.
@@ -39,11 +39,11 @@ change_record(FuzzInput *input, uint8 *record)
 
 /* Does a core start with what was found? */
 static void
-start_core(bool is_confirmed)
+start_core(int node_count, bool is_confirmed)
 {
 	const RaftConfig config = {
 		.node_id = NODE_ID,
-		.node_count = NODE_COUNT,
+		.node_count = node_count,
 		.session = 1,
 		.timings = {
 			.heartbeat_interval_ns = UINT64CONST(100000000),
@@ -69,11 +69,14 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static uint8 sound[STATE_FILE_SIZE];
+	static MemberList peeked;
+	bool		is_stored;
 	uint8		image[STATE_FILE_SIZE];
 	FuzzInput	input = {data, size};
 	StateFile  *file;
 	StateFileStatus status;
-	int			cut;
+	int			cut = fuzz_byte(&input);
+	int			node_count = (cut & 8) != 0 ? 0 : NODE_COUNT;
 	int			home = open(".", O_RDONLY | O_DIRECTORY);
 
 	setenv("CMOCKA_TEST_ABORT", "1", 1);
@@ -86,11 +89,18 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	FUZZ_CHECK(begin_test(NULL) == 0);
 	file = make_member();
-	state_file_mirror(file);
+	if ((cut & 4) != 0)
+	{
+		static MemberList list;
+		RaftDurable durable = make_stored_state(11, 7, FINGERPRINT, 1, &list);
+
+		FUZZ_CHECK(state_file_write(file, &durable, list.addresses));
+	}
+	if ((cut & 16) == 0)
+		state_file_mirror(file);
 	read_file(STATE_PATH, sound);
 
 	memcpy(image, sound, sizeof(image));
-	cut = fuzz_byte(&input);
 	change_record(&input, image);
 	change_record(&input, image + STATE_SLOT_SPACING);
 	patch_file(image, sizeof(image), 0);
@@ -98,11 +108,13 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		FUZZ_CHECK(truncate(STATE_PATH, (cut - 128) * 64) == 0);
 
 	crash();
+	is_stored = state_file_peek(DIRECTORY, NODE_ID, &peeked);
 	file = open_file();
-	status = load_as(file, NODE_ID, NODE_COUNT, FINGERPRINT + (cut & 1), (cut & 2) != 0);
+	status = load_as(file, NODE_ID, node_count, FINGERPRINT + (cut & 1), (cut & 2) != 0);
 	FUZZ_CHECK(cut < 128 || status == STATE_DAMAGED);
-	start_core(status == STATE_VALID);
-	FUZZ_CHECK(status == STATE_VALID || state_file_write(file, &found));
+	FUZZ_CHECK(is_stored == roster_is_stored(&found.roster));
+	start_core(node_count, status == STATE_VALID);
+	FUZZ_CHECK(status == STATE_VALID || state_file_write(file, &found, NULL));
 	FUZZ_CHECK(fchdir(home) == 0);
 	close(home);
 	return 0;

@@ -164,6 +164,68 @@ read_generations(const char **place, uint64_t *generations)
 	}
 }
 
+/* A number, and the colon behind it. */
+static bool
+read_item(const char **place, uint64_t limit, int base, uint64_t *value)
+{
+	return read_unsigned(place, limit, base, value) && *(*place)++ == ':';
+}
+
+static bool
+read_stamp(const char **place, RaftStamp *stamp)
+{
+	uint64_t	version;
+
+	if (!read_item(place, UINT64_MAX, 10, &stamp->term) ||
+		!read_item(place, UINT64_MAX, 10, &stamp->changed_term) ||
+		!read_item(place, UINT32_MAX, 10, &version))
+		return false;
+	stamp->version = (uint32_t) version;
+	return read_int32(place, &stamp->author);
+}
+
+/* With the colon behind it. */
+static bool
+read_node_role(const char **place, RaftNodeRole *role)
+{
+	for (int i = RAFT_NODE_NONE; i <= RAFT_NODE_VOTER; i++)
+	{
+		const char *name = roster_role_name((RaftNodeRole) i);
+		size_t		length = strlen(name);
+
+		if (strncmp(*place, name, length) != 0 || (*place)[length] != ':')
+			continue;
+		*role = (RaftNodeRole) i;
+		*place += length + 1;
+		return true;
+	}
+	return false;
+}
+
+static bool
+read_members(const char **place, RaftMember *members)
+{
+	if (strncmp(*place, "none", 4) == 0)
+	{
+		*place += 4;
+		return true;
+	}
+	for (;;)
+	{
+		uint64_t	id;
+
+		if (!read_item(place, RAFT_MAX_NODES - 1, 10, &id) ||
+			!read_node_role(place, &members[id].role) ||
+			!read_node_role(place, &members[id].wanted) ||
+			!read_item(place, UINT64_MAX, 16, &members[id].incarnation) ||
+			!read_unsigned(place, UINT64_MAX, 16, &members[id].address))
+			return false;
+		if (**place != ',')
+			return true;
+		(*place)++;
+	}
+}
+
 static bool
 read_field(const char **place, const EventField *field, void *value)
 {
@@ -203,6 +265,10 @@ read_field(const char **place, const EventField *field, void *value)
 			return read_position(place, (RaftPosition *) value);
 		case FIELD_GENERATIONS:
 			return read_generations(place, (uint64_t *) value);
+		case FIELD_STAMP:
+			return read_stamp(place, (RaftStamp *) value);
+		case FIELD_MEMBERS:
+			return read_members(place, (RaftMember *) value);
 		case FIELD_GRANTED:
 		case FIELD_UNTOLD:
 			break;				/* of no event that is read */

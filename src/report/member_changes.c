@@ -1,0 +1,154 @@
+/*-------------------------------------------------------------------------
+ *
+ * member_changes.c
+ *		The differences between two memberships, in words for the server log
+ *		and the history.
+ *
+ * A node that was away learns of several changes at once, so the words describe the
+ * result and not the steps.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "lib/stringinfo.h"
+#include "report/member_changes.h"
+
+static void
+add(List **changes, const char *message, const char *detail)
+{
+	MemberChange *change = palloc(sizeof(*change));
+
+	change->message = message;
+	change->detail = detail;
+	*changes = lappend(*changes, change);
+}
+
+static const char *
+address_of(const MemberList *list, int32 id)
+{
+	const PeerName *address = &list->addresses[id];
+
+	return psprintf(strchr(address->host, ':') != NULL ? "[%s]:%d" : "%s:%d", address->host, address->port);
+}
+
+static const char *
+describe_members(const MemberList *list)
+{
+	StringInfoData text;
+
+	initStringInfo(&text);
+	for (int32 id = 0; id < list->roster.count; id++)
+	{
+		RaftNodeRole role = roster_role(&list->roster, id);
+
+		if (role != RAFT_NODE_NONE)
+			appendStringInfo(&text, "%s %d at %s is a %s", text.len == 0 ? "Node" : ", node",
+							 id, address_of(list, id), roster_role_name(role));
+	}
+	appendStringInfoString(&text, list->roster.is_paused ? ".  Automatic failover is paused." : ".");
+	return text.data;
+}
+
+/* What follows from a node's new role. */
+static const char *
+describe_role(const RaftRoster *roster, int32 id)
+{
+	const RaftMember *member = &roster->members[id];
+	int32		voters = roster_count_role(roster, RAFT_NODE_VOTER);
+	const char *meaning = "It counts for elections and commits, and can become the leader.";
+
+	if (member->role == RAFT_NODE_WITNESS)
+		meaning = "It counts for elections, but not for commits, and cannot become the leader.";
+	else if (member->role == RAFT_NODE_LEARNER)
+		meaning = "It counts for neither elections nor commits, and cannot become the leader.";
+	return psprintf("%s%s  %s", meaning,
+					member->wanted == member->role ? "" :
+					psprintf("  It becomes a %s when it is ready.", roster_role_name(member->wanted)),
+					voters == 1 ? "The cluster has only one voter, so no other node can take over." :
+					psprintf("The cluster has %d voters.", voters));
+}
+
+static void
+compare_member(List **changes, const MemberList *before, const MemberList *after, int32 id, int32 self)
+{
+	const RaftMember *was = &before->roster.members[id];
+	const RaftMember *is = &after->roster.members[id];
+
+	if (is->role == RAFT_NODE_NONE)
+	{
+		if (was->role != RAFT_NODE_NONE)
+			add(changes, psprintf("node %d at %s was removed from the cluster", id, address_of(before, id)),
+				id == self ? "This node takes no part in elections unless it is added again." : NULL);
+		return;
+	}
+	if (was->role == RAFT_NODE_NONE)
+	{
+		add(changes, psprintf("node %d at %s was added as a %s", id, address_of(after, id), roster_role_name(is->role)),
+			describe_role(&after->roster, id));
+		return;
+	}
+
+	if (was->address != is->address)
+		add(changes, psprintf("node %d was moved from %s to %s", id, address_of(before, id), address_of(after, id)), NULL);
+
+	/* A node is added before its incarnation is known. */
+	if (was->incarnation != is->incarnation && was->incarnation == 0 && was->role == RAFT_NODE_LEARNER)
+		add(changes, psprintf("node %d has joined the cluster", id), NULL);
+	else if (was->incarnation != is->incarnation)
+		add(changes, psprintf("state of node %d was replaced", id),
+			"The node has lost its state, was restored from a snapshot, or is a new server.");
+
+	if (was->role != is->role)
+		add(changes, psprintf("node %d was a %s, and is now a %s", id, roster_role_name(was->role), roster_role_name(is->role)),
+			describe_role(&after->roster, id));
+	else if (was->wanted != is->wanted)
+		add(changes, psprintf("node %d is to %s a %s", id, is->wanted == is->role ? "remain" : "become",
+							  roster_role_name(is->wanted)), NULL);
+}
+
+List *
+member_changes(const MemberList *before, const MemberList *after, int32 self)
+{
+	const RaftRoster *was = &before->roster;
+	const RaftRoster *is = &after->roster;
+	List	   *changes = NIL;
+
+	if (was->cluster_id != is->cluster_id && is->stamp.version == 1 && is->stamp.author == self)
+	{
+		add(&changes, psprintf("node %d at %s created a new cluster", self, address_of(after, self)),
+			was->count == 0 ? NULL : "It has left its former cluster, whose other nodes must join anew.");
+		return changes;
+	}
+	if (was->cluster_id != is->cluster_id || !roster_is_stored(was))
+	{
+		add(&changes, psprintf("node %d stored the membership of its cluster, version %u", self, is->stamp.version),
+			describe_members(after));
+		return changes;
+	}
+
+	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
+		compare_member(&changes, before, after, id, self);
+	if (was->min_copies != is->min_copies)
+		add(&changes, psprintf("min_copies was changed from %d to %d", was->min_copies, is->min_copies), NULL);
+	if (!was->is_paused && is->is_paused)
+		add(&changes, "automatic failover was paused", "If the leader fails, no other node takes over.");
+	else if (was->is_paused && !is->is_paused)
+		add(&changes, "automatic failover was resumed", NULL);
+	return changes;
+}
+
+void
+member_changes_log(const List *changes)
+{
+	ListCell   *cell;
+
+	foreach(cell, changes)
+	{
+		const		MemberChange *change = lfirst(cell);
+
+		ereport(LOG,
+				(errmsg("%s", change->message),
+				 change->detail != NULL ? errdetail("%s", change->detail) : 0));
+	}
+}
