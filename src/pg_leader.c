@@ -92,7 +92,7 @@ _PG_init(void)
 	settings_check_later();
 	if (config_failover)
 	{
-		startup_install();
+		startup_install(state_preload_read);
 		connection_probe_install();
 	}
 	if (config_witness)

@@ -16,7 +16,6 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "common/controldata_utils.h"
-#include "config.h"
 #include "failover/note_file.h"
 #include "failover/origin.h"
 #include "failover/timelines.h"
@@ -166,7 +165,7 @@ origin_begin(void)
 	/* It vouches for this start only; the record has the verdict now. */
 	if (access(JOIN_FILE, F_OK) == 0)
 		(void) durable_unlink(JOIN_FILE, ERROR);
-	if ((record.origin == ORIGIN_COPY || record.origin == ORIGIN_SHORT) && config_peers.count != 1)
+	if (record.origin == ORIGIN_COPY || record.origin == ORIGIN_SHORT)
 		LIFECYCLE_SET(is_copy, true);
 	if (allow_standby(control))
 		return true;

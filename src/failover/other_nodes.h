@@ -13,10 +13,7 @@
 #include "shared/members.h"
 #include "shared/published_state.h"
 
-/*
- * Is members_current() the membership of that view?  Just after a start it stands for
- * pg_leader.cluster, even if a stored membership overrides that.
- */
+/* Is members_current() the membership of that view?  They are published one by one. */
 extern bool other_nodes_are_known(const RaftView *view);
 
 /* Is this node sure to be its cluster's only member? */

@@ -18,7 +18,6 @@
 #include "failover/note_file.h"
 #include "failover/other_nodes.h"
 #include "failover/rejoin_history.h"
-#include "failover/rejoin_nodes.h"
 #include "failover/rejoin_plan.h"
 #include "failover/timelines.h"
 #include "shared/shared_state.h"
@@ -257,7 +256,6 @@ rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term)
 		}
 	}
 	pfree(published);
-	rejoin_nodes_save(members_current());
 	rejoin_plan_write(&plan);
 }
 
@@ -276,7 +274,6 @@ rejoin_report(void)
 		ereport(ERROR,
 				(errcode_for_file_access(),
 				 errmsg("could not remove file \"%s\": %m", PLAN_FILE)));
-	rejoin_nodes_remove();
 	ereport(LOG,
 			(errmsg("node %d can follow its leader again", config_node_id),
 			 errdetail("%s took " INT64_FORMAT " s.",

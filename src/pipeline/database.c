@@ -147,7 +147,7 @@ bool
 database_is_replaced(const RaftDurable *durable)
 {
 	/* A node that is alone would have nobody to catch up with. */
-	if (roster_is_stored(&durable->roster) && roster_is_only(&durable->roster, config_node_id))
+	if (roster_is_stored(&durable->roster) ? roster_is_only(&durable->roster, config_node_id) : config_peers.count == 1)
 		return false;
 	return durable->standing == RAFT_MEMBER && !durable->data_mark.is_set &&
 		lifecycle_read().is_copy;

@@ -72,13 +72,6 @@ raft_reported_lsn(const RaftAllegiance *allegiance, const RaftStream *stream,
 	return flushed_lsn;
 }
 
-/* With the primary's own, a majority has it. */
-int32_t
-raft_copies_needed(int32_t node_count)
-{
-	return node_count / 2;
-}
-
 /* A connection that has broken may not be known to have, and counts for none. */
 static bool
 is_newest(const RaftReport *reports, int32_t count, int32_t place)

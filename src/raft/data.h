@@ -126,9 +126,6 @@ typedef struct RaftStream
 extern uint64_t raft_reported_lsn(const RaftAllegiance *allegiance,
 								  const RaftStream *stream, uint64_t flushed_lsn);
 
-/* So many other nodes must have a record before a client is told of it. */
-extern int32_t raft_copies_needed(int32_t node_count);
-
 /* What came last through one connection of a standby. */
 typedef struct RaftReport
 {

@@ -16,16 +16,22 @@
 static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
 
 /* If anything is wrong with the files, the ticker reports it. */
-static void
-preload_at_startup(void)
+const MemberList *
+state_preload_read(void)
 {
 	static MemberList list;
 
-	if (previous_shmem_startup_hook != NULL)
-		previous_shmem_startup_hook();
 	if (!state_file_peek(config_state_directory, config_node_id, &list))
 		member_list_from_setting(&list, &config_peers, config_fingerprint);
-	members_publish(&list);
+	return &list;
+}
+
+static void
+preload_at_startup(void)
+{
+	if (previous_shmem_startup_hook != NULL)
+		previous_shmem_startup_hook();
+	members_publish(state_preload_read());
 }
 
 void

@@ -20,6 +20,7 @@
 #include "failover/note_file.h"
 #include "failover/timelines.h"
 #include "files_fixture.h"
+#include "shared/members.h"
 #include "shared_fixture.h"
 
 /* After the others. */
@@ -113,7 +114,6 @@ set_up(void **state)
 	{
 		TERM, 0xB00
 	};
-	config_state_directory = pstrdup(".");
 	config_rejoin = true;
 	config_allow_discard = NULL;
 	memset(successes, 0, sizeof(successes));
@@ -139,15 +139,15 @@ rejoin(RejoinNeed need)
 	trace[0] = '\0';
 	shared_fixture_refresh();
 	rejoin_plan(need, LEADER, TERM);
-	assert_true(rejoin_carry_out());
-	assert_false(rejoin_carry_out());
+	assert_true(rejoin_carry_out(members_current()));
+	assert_false(rejoin_carry_out(members_current()));
 	return trace;
 }
 
 static void
 test_rewinding_comes_first(void **state)
 {
-	assert_false(rejoin_carry_out());
+	assert_false(rejoin_carry_out(members_current()));
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
 	rejoin_report();
 	assert_non_null(strstr(error.message, "can follow its leader again"));
@@ -353,7 +353,7 @@ static void
 test_plan_of_an_older_version(void **state)
 {
 	note_file_write("pg_leader.rejoin", 1, " 1 0 1 8 1 1700000000 6000 6001 6002");
-	assert_true(rejoin_carry_out());
+	assert_true(rejoin_carry_out(members_current()));
 	assert_string_equal(trace, "?wASw?RF");
 
 	/* Time alone ends a failure, but no refusal. */
@@ -361,7 +361,7 @@ test_plan_of_an_older_version(void **state)
 	assert_true(rejoin_may_begin(TERM));
 	note_file_write("pg_leader.rejoin", 1, " 1 0 1 8 1 1700000000 6000 6001 6002");
 	failures[CHECK_COMMITS] = 1000;
-	assert_true(rejoin_carry_out());
+	assert_true(rejoin_carry_out(members_current()));
 	assert_false(rejoin_may_begin(TERM));
 }
 
@@ -369,7 +369,7 @@ test_plan_of_an_older_version(void **state)
 static void
 start_server(void)
 {
-	(void) rejoin_carry_out();
+	(void) rejoin_carry_out(members_current());
 }
 
 static void
@@ -413,7 +413,7 @@ test_copied_plan_does_not_count(void **state)
 	plan = pstrdup(files_read("pg_leader.rejoin"));
 	assert_int_equal(rename("pg_leader.rejoin", "kept"), 0);
 	files_write("pg_leader.rejoin", plan);
-	assert_false(rejoin_carry_out());
+	assert_false(rejoin_carry_out(members_current()));
 }
 
 /* Nobody knows at which step it was, so the data may be half of a database. */
@@ -430,7 +430,7 @@ test_damaged_plan(void **state)
 	*step = '0';
 	files_write("pg_leader.rejoin", plan);
 	ASSERT_ERROR((void) rejoin_may_begin(TERM), "is damaged");
-	ASSERT_ERROR((void) rejoin_carry_out(), "is damaged");
+	ASSERT_ERROR((void) rejoin_carry_out(members_current()), "is damaged");
 }
 
 #define TEST(function) \

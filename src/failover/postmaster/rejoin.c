@@ -25,7 +25,6 @@
 #include "failover/program.h"
 #include "failover/progress.h"
 #include "failover/rejoin_checks.h"
-#include "failover/rejoin_nodes.h"
 #include "failover/timelines.h"
 #include "failover/transition.h"
 #include "postmaster/postmaster.h"
@@ -45,6 +44,9 @@
 
 /* Without data to go back to, failed clones are repeated after 1 s up to this. */
 #define PAUSE_MAX_S			30
+
+/* Where the data can come from. */
+static const MemberList *nodes;
 
 /* Since when no primary has answered; 0: one did at the last attempt. */
 static uint64 no_primary_since_ns;
@@ -118,7 +120,6 @@ is_primary(const RejoinPlan *plan, const RejoinSource *source)
 static bool
 find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best)
 {
-	const MemberList *nodes = rejoin_nodes_load();
 	int			count = nodes->roster.count;
 	int			first = plan->leader_id >= 0 && plan->leader_id < count ? plan->leader_id : 0;
 	bool		is_found = false;
@@ -463,13 +464,14 @@ carry_out_step(RejoinPlan *plan)
 }
 
 bool
-rejoin_carry_out(void)
+rejoin_carry_out(const MemberList *members)
 {
 	RejoinPlan	plan;
 
 	if (!rejoin_plan_read(&plan) || plan.step == STEP_DONE || plan.step == STEP_FAILED)
 		return false;
 	restart_suspend_service();
+	nodes = members;
 	no_primary_since_ns = 0;
 	paused_s = 0;
 	rejoin_tools_count_timeouts(&plan.timeouts);

@@ -27,12 +27,14 @@
 #ifndef PG_LEADER_REJOIN_H
 #define PG_LEADER_REJOIN_H
 
+#include "member_list.h"
+
 #include "failover/rejoin_plan.h"
 
 /*
  * Postmaster, before recovery: carry out what was planned.  True: something was,
  * and the server has to start anew, as the data is not that with which it began.
  */
-extern bool rejoin_carry_out(void);
+extern bool rejoin_carry_out(const MemberList *members);
 
 #endif							/* PG_LEADER_REJOIN_H */

@@ -42,6 +42,7 @@
 
 static shmem_request_hook_type previous_shmem_request_hook = NULL;
 static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
+static MemberReader member_reader;
 
 /* As pg_basebackup -R does. */
 static void
@@ -148,7 +149,7 @@ prepare_start(void)
 		become_standby();
 		await_valid_configuration();
 	}
-	if (rejoin_carry_out())
+	if (rejoin_carry_out(member_reader()))
 	{
 		await_valid_configuration();
 		restart_server();
@@ -172,8 +173,9 @@ prepare_start(void)
 }
 
 void
-startup_install(void)
+startup_install(MemberReader read_members)
 {
+	member_reader = read_members;
 	if (!server_settings_is_restart())
 		restart_prepare();
 	server_settings_install();

@@ -10,6 +10,11 @@
 #ifndef PG_LEADER_STARTUP_H
 #define PG_LEADER_STARTUP_H
 
+#include "member_list.h"
+
+/* Reads the membership from disk, as a rejoin comes before shared memory is set up. */
+typedef const MemberList *(*MemberReader) (void);
+
 /*
  * Postmaster, in _PG_init(), before the settings are checked.  If this is a restart in
  * place, an error from here on makes the server try again instead of exiting.
@@ -21,6 +26,6 @@ extern void startup_begin(void);
  * failover, and prepare each start of the server.
  * ereport(FATAL)s if something could not work.
  */
-extern void startup_install(void);
+extern void startup_install(MemberReader read_members);
 
 #endif							/* PG_LEADER_STARTUP_H */

@@ -15,6 +15,7 @@
 #include "failover/transition.h"
 #include "failover/worker/demote.h"
 #include "failover/worker/promote.h"
+#include "shared/members.h"
 #include "storage/ipc.h"
 
 /* Only foreign data is without a position by the time of a rejoin. */
@@ -38,6 +39,10 @@ demote_may_rejoin(const Turn *turn)
 	 * for its lease.
 	 */
 	if (turn->published.peers[turn->leader_id].position.timeline != term)
+		return false;
+
+	/* The cluster may have been paused while this node was away. */
+	if (!roster_same_contents(&turn->published.peers[turn->leader_id].stamp, &members_current()->roster.stamp))
 		return false;
 	return rejoin_may_begin(term);
 }

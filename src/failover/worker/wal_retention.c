@@ -75,9 +75,6 @@ static Member members[RAFT_MAX_NODES];
 static XLogSegNo unarchived = 1;
 static XLogSegNo first_allowed = 0;
 
-/* The last that could be read. */
-static PublishedState published;
-
 static XLogSegNo
 segment_of(XLogRecPtr position)
 {
@@ -186,15 +183,17 @@ update_member(Member *member, const RaftPeerView *peer, const Wal *wal)
 
 /* Returns whether any other node needs WAL. */
 static bool
-update_members(bool is_read, const Wal *wal)
+update_members(const Wal *wal)
 {
+	PublishedState *published = palloc(sizeof(*published));
+	bool		is_read = shared_state_read(published);
 	bool		any = false;
 
 	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
 	{
 		Member	   *member = &members[id];
 
-		if (!other_node_has_data(&published, id))
+		if (!other_node_has_data(published, id))
 		{
 			memset(member, 0, sizeof(*member));
 			continue;
@@ -205,7 +204,7 @@ update_members(bool is_read, const Wal *wal)
 			member->oldest = wal->oldest;
 		}
 		if (is_read)
-			update_member(member, &published.peers[id], wal);
+			update_member(member, &published->peers[id], wal);
 		any = true;
 	}
 	return any;
@@ -312,10 +311,10 @@ report_members(const Wal *wal, XLogSegNo first)
  */
 
 static void
-keep_wal(bool is_primary, bool is_read)
+keep_wal(bool is_primary)
 {
 	Wal			wal = read_wal(is_primary);
-	bool		is_for_members = update_members(is_read, &wal) && config_member_wal_keep_mb > 0;
+	bool		is_for_members = update_members(&wal) && config_member_wal_keep_mb > 0;
 	XLogSegNo	first = XLogArchivingActive() && unarchived != 0 ? unarchived : NO_SEGMENT;
 	const char *note = "";
 
@@ -357,12 +356,7 @@ wal_retention_watch(void)
 		return LOOK_INTERVAL_MS;
 	if (now_ns >= due_ns)
 	{
-		bool		is_read = shared_state_read(&published);
-
-		/* A stored membership may yet turn out to have other nodes. */
-		if (members_count() <= 1 && !(is_read && other_nodes_are_known(&published.raft)))
-			return HURRY_INTERVAL_MS;
-		keep_wal(is_primary, is_read);
+		keep_wal(is_primary);
 		due_ns = now_ns + LOOK_INTERVAL_MS * CLOCK_NS_PER_MS;
 	}
 	return (long) ((due_ns - now_ns) / CLOCK_NS_PER_MS) + 1;

@@ -107,20 +107,6 @@ test_what_a_standby_reports(void **state)
 	assert_int_equal(report(0, 2, 0, true), 0);
 }
 
-static void
-test_copies_make_a_majority_with_the_primary(void **state)
-{
-	const int32_t copies[] = {0, 1, 1, 2, 2, 3, 3};
-	int32_t		count;
-
-	(void) state;
-	for (count = 1; count <= 7; count++)
-	{
-		assert_int_equal(raft_copies_needed(count), copies[count - 1]);
-		assert_true(raft_copies_needed(count) + 1 >= count / 2 + 1);
-	}
-}
-
 /* On node 0 of so many voters. */
 static uint64_t
 committed_lsn(const RaftReport *reports, int32_t count, int32_t node_count, uint64_t own_lsn, uint64_t flushed_lsn)
@@ -174,7 +160,6 @@ main(void)
 		cmocka_unit_test(test_who_may_lead),
 		cmocka_unit_test(test_by_what_a_node_votes),
 		cmocka_unit_test(test_what_a_standby_reports),
-		cmocka_unit_test(test_copies_make_a_majority_with_the_primary),
 		cmocka_unit_test(test_commits_need_copies_on_different_nodes),
 		cmocka_unit_test(test_inherited_records_alone_are_not_committed),
 	};

@@ -25,6 +25,7 @@
 
 /* After the others. */
 #include "../rejoin_fixture.h"
+#include "shared/members.h"
 
 #define PLAN_FILE		"pg_leader.rejoin"
 #define NAMES_MAX		32
@@ -97,10 +98,10 @@ carry_out_plan(void)
 {
 	(void) rejoin_may_begin(8);
 	(void) rejoin_obstacle(8);
-	if (rejoin_carry_out())
-		FUZZ_CHECK(!rejoin_carry_out());
+	if (rejoin_carry_out(members_current()))
+		FUZZ_CHECK(!rejoin_carry_out(members_current()));
 	rejoin_plan(REJOIN_DIVERGED, 1, 8);
-	FUZZ_CHECK(rejoin_carry_out());
+	FUZZ_CHECK(rejoin_carry_out(members_current()));
 }
 
 /* Only what begins with the number of a timeline may go, and of one not joined. */
