@@ -77,7 +77,8 @@ my %fields = (
 		result       => $text,
 		requested_by => $text
 	},
-	lost => { count => $number });
+	membership => { stamp => $text, members => $text },
+	lost       => { count => $number });
 
 my $roles = qr/follower|pre-candidate|candidate|leader/;
 
