@@ -2,12 +2,13 @@
 #
 # A replicated database of version 0.2 is upgraded node by node under a writing
 # client.  If this broke, the new version would take the data that it finds for
-# foreign or incomplete, and replace it.
+# foreign or incomplete, and replace it.  Then it stores its membership, and grows.
 
 use strict;
 use warnings;
 
 use PgLeaderDatabase;
+use PgLeaderMembers;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -95,6 +96,36 @@ is( $database->value(
 		$back, 'SELECT pg_leader_version() FROM pg_leader_status'),
 	'0.2',
 	'the library of 0.2 follows again, and serves the view');
+
+# A node of 0.2 could not read a stored membership.
+$primary = $database->wait_until_whole;
+$database->ask($primary, 'ALTER EXTENSION pg_leader UPDATE');
+my $session = $database->session($primary);
+$database->reload($_) foreach grep { $_ != $back } $database->running;
+$database->wait_for(
+	sub {
+		die 'the membership was stored'
+		  if defined $session->query('SELECT pg_leader_store_membership()');
+		return $session->error !~ /initial_state/;
+	},
+	'the primary to hear that no node is new');
+like($session->error, qr/\b$back\b.*version/s,
+	'the membership is not stored beside a node of 0.2');
+
+$writer = $database->start_writer;
+upgrade($back, 'fast');
+bless $database, 'PgLeaderMembers';    # which needs the views of 0.3
+$database->store;
+$database->add foreach 1, 2;
+$primary = $database->wait_until_whole;
+is($database->status($primary)->{copies},
+	3, 'grown to five nodes: each commit is on three');
+
+# Only with the new nodes is there a majority.
+$database->kill9($_) foreach $primary, ($primary + 1) % 3;
+$database->wait_for_primary(not => $primary);
+$database->wait_for_rows($writer, 20);
+$database->check_writer($writer, 'the growth of an upgraded cluster');
 
 $database->stop_all;
 done_testing();
