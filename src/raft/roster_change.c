@@ -248,6 +248,16 @@ store(RaftNode *node)
 	}
 }
 
+/* Does the new roster hold back a lease that is about to end? */
+static bool
+endangers_lease(const RaftNode *node)
+{
+	Quorum		majority = old_quorum(node, roster_majority);
+
+	return node->lease_end_ns < node->now_ns + raft_promise_ns(&node->config.timings) / 2 &&
+		quorum_reached(&majority, node->expiry_ns) > node->lease_end_ns;
+}
+
 /* While both rosters count, a slow node holds up commits. */
 static void
 give_up(RaftNode *node)
@@ -290,7 +300,7 @@ change_advance(RaftNode *node)
 		(void) change_begin(node);
 	if (change->phase == RAFT_CHANGE_CATCHES_UP && has_wal(node) && has_promises(node))
 		store(node);
-	else if (is_preparing(change) && node->now_ns >= change->give_up_ns)
+	else if (is_preparing(change) && (node->now_ns >= change->give_up_ns || endangers_lease(node)))
 		give_up(node);
 }
 

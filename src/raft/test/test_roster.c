@@ -413,6 +413,7 @@ test_change_waits_for_the_promises(void **state)
 	assert_int_equal(small_change(cluster, RAFT_REQUEST_ALTER, C, RAFT_NODE_NONE), RAFT_OUTCOME_FAILED);
 	assert_roles(A, "vww");
 	assert_true(small_commits(cluster, 500));
+	assert_int_equal(raft_counters(cluster->nodes[A].raft)->lease_lapses, 0);
 }
 
 static void
