@@ -543,11 +543,13 @@ start_node(uint64 session)
 	config.advertised_port = (uint16_t) PostPortNumber;
 	config.failover = config_failover || config_witness;
 	config.is_witness = config_witness;
+
+	/* Also on a witness, or anybody could stream under its name. */
+	config.proves_streams = config.failover && auth_enabled();
 	config.promotion_timeout_ns = promotion_timeout_ns();
 	if (config_failover)
 	{
 		config.database = GetSystemIdentifier();
-		config.proves_streams = auth_enabled();
 		config.waits_for_standbys = true;
 		config.cold_start_wait_ns = COLD_START_WAIT_NS;
 	}
