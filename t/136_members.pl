@@ -19,9 +19,10 @@ sub refused
 
 	my $error = $cluster->wait_for(
 		sub {
-			my ($text) =
-			  $cluster->error($id // $cluster->leader, "SELECT pg_leader_$call");
-			return defined $id || $text !~ /is not the leader/ ? $text : undef;
+			my ($text) = $cluster->error($id // $cluster->leader,
+				"SELECT pg_leader_$call");
+			return defined $id
+			  || $text !~ /is not the leader/ ? $text : undef;
 		},
 		"the answer to $call");
 	like($error, $pattern, $name // "$call is refused");
@@ -60,9 +61,10 @@ is( $cluster->value(
 my $port  = $cluster->udp_port(0);
 my $spare = PgLeaderCluster::_free_udp_port();
 refused(0, "add_node('127.0.0.1:$spare')", qr/does not belong to a cluster/);
-refused(0, 'alter_cluster(false)',     qr/does not belong to a cluster/);
-refused(0, 'forget_state()',           qr/applies only to a cluster that/);
-refused(0, "init('127.0.0.1:$spare')", qr/port $port, as set by pg_leader\.port/);
+refused(0, 'alter_cluster(false)',         qr/does not belong to a cluster/);
+refused(0, 'forget_state()', qr/applies only to a cluster that/);
+refused(0, "init('127.0.0.1:$spare')",
+	qr/port $port, as set by pg_leader\.port/);
 
 $cluster->ask(0,
 	"BEGIN READ ONLY; SELECT pg_leader_init(' 127.0.0.1:$port '); COMMIT");
@@ -100,14 +102,18 @@ like(
 my $version = $cluster->status($leader)->{membership_version};
 my $taken   = $cluster->address(3);
 
-refused(undef, "add_node('$taken')",          qr/Node 3 has that address/);
-refused(undef, "alter_node(4, '$taken')",     qr/Node 3 has that address/);
-refused(undef, 'remove_node(5)',              qr/no such node/);
-refused(undef, 'remove_node(-1)',             qr/no such node/);
-refused(undef, 'alter_cluster(true, 6)',      qr/fewer voters than min_copies/);
-refused(undef, 'remove_node(pg_leader_node_id())',
+refused(undef, "add_node('$taken')",      qr/Node 3 has that address/);
+refused(undef, "alter_node(4, '$taken')", qr/Node 3 has that address/);
+refused(undef, 'remove_node(5)',          qr/no such node/);
+refused(undef, 'remove_node(-1)',         qr/no such node/);
+refused(undef, 'alter_cluster(true, 6)',  qr/fewer voters than min_copies/);
+refused(
+	undef,
+	'remove_node(pg_leader_node_id())',
 	qr/is the leader.*Switch over/s);
-refused(undef, q{alter_node(pg_leader_node_id(), role => 'witness')},
+refused(
+	undef,
+	q{alter_node(pg_leader_node_id(), role => 'witness')},
 	qr/is the leader.*Switch over/s);
 is(columns($cluster->wait_for_roles, 'membership_version'),
 	$version, 'none of that has changed anything');
@@ -119,7 +125,8 @@ $cluster->wait_for_roles(4 => 'replica');
 like(
 	$cluster->wait_for(
 		sub {
-			my ($error) = $cluster->error(4, 'SELECT pg_leader_remove_node(3)');
+			my ($error) =
+			  $cluster->error(4, 'SELECT pg_leader_remove_node(3)');
 			return $error =~ /No leader is known/ ? undef : $error;
 		},
 		'node 4 to know the leader'),
@@ -166,8 +173,9 @@ $cluster->wait_for(
 	'node 5 to be moved');
 $cluster->start(5);
 $cluster->wait_for_roles;
-is($cluster->nodes(5)->{5}{address},
-	$cluster->address(5), 'a node that has moved learns its new address');
+is( $cluster->nodes(5)->{5}{address},
+	$cluster->address(5),
+	'a node that has moved learns its new address');
 
 # --- Pause
 
@@ -192,7 +200,9 @@ is(columns($other, qw(paused min_copies)),
 my $gone = $leader;
 $cluster->change('SELECT pg_leader_alter_cluster(min_copies => 1)');
 $cluster->wait_for(
-	sub { !grep { $cluster->peers($_)->[$gone]{reachable} eq 't' } $one, $other },
+	sub {
+		!grep { $cluster->peers($_)->[$gone]{reachable} eq 't' } $one, $other;
+	},
 	"node $gone to be missed");
 refused(
 	undef,
@@ -203,13 +213,14 @@ refused(
 # --- A request that outlasts its call
 
 $cluster->change('SELECT pg_leader_alter_cluster(paused => true)');
-my $last = $cluster->wait_for_roles;
+my $last     = $cluster->wait_for_roles;
 my $survivor = $one + $other - $last;
 $cluster->stop('immediate', $last);
 $cluster->wait_for_note($survivor,
 	qr/no majority is available.*pg_leader_init\(\) with force/);
 my (undef, undef, $error) = $cluster->node($survivor)->psql('postgres',
-	q{SET statement_timeout = '1s'; SELECT pg_leader_alter_cluster(paused => false)});
+	q{SET statement_timeout = '1s'; SELECT pg_leader_alter_cluster(paused => false)}
+);
 like(
 	$error,
 	qr/statement timeout.*The request to resume the cluster may still take effect/s,
@@ -220,7 +231,9 @@ like(
 refused($survivor, 'forget_state()', qr/pg_leader_init\(\) with force/);
 my $term = $cluster->status($survivor)->{term};
 $cluster->ask($survivor,
-	"SELECT pg_leader_init('" . $cluster->address($survivor) . "', force => true)");
+		"SELECT pg_leader_init('"
+	  . $cluster->address($survivor)
+	  . "', force => true)");
 $cluster->{removed}{$_} = 1 foreach $gone, $last;
 $cluster->wait_for_leader(above => $term + 100);
 is(roles(), "$survivor:voter", 'force makes a cluster of the survivor');

@@ -66,14 +66,28 @@ $peer->close;
 
 $cluster->start(1);
 $cluster->store;
-is( join(' ', map { $cluster->status($_)->{membership_version} } 0 .. 2),
+is(join(' ', map { $cluster->status($_)->{membership_version} } 0 .. 2),
 	'1 1 1', 'otherwise all nodes store the membership');
 $cluster->change('SELECT pg_leader_store_membership()');
 is($cluster->status(0)->{membership_version},
 	1, 'a second call changes nothing');
 
-is($cluster->add, 3, 'the cluster can then grow');
+is($cluster->add(settings => { priority => 0 }),
+	3, 'the cluster can then grow');
 $cluster->wait_for_roles(3 => 'voter');
+
+# The leader stores a change that nobody confirms.  On a slow machine it may have lost
+# its lease before the call, and then it has to say that nothing was done.
+$cluster->freeze($_) foreach 1, 2;
+my (undef, $sqlstate) =
+  $cluster->error(0, 'SELECT pg_leader_alter_cluster(paused => true)');
+$cluster->thaw($_) foreach 1, 2;
+$cluster->wait_for_roles;
+like(
+	"$sqlstate " . $cluster->status(1)->{paused},
+	qr/^(40003 t|55000 f)$/,
+	'an error tells whether the change may still take effect');
+note "the SQLSTATE was $sqlstate";
 
 $cluster->stop_all;
 done_testing();

@@ -30,7 +30,8 @@ is($cluster->status($primary)->{copies}, 2, 'commits are on both voters');
 is($cluster->peers($primary)->[$witness]{database_role},
 	undef, 'the witness is neither primary nor standby');
 is( $cluster->value(
-		$primary, "SELECT count(*) FROM pg_leader_check() WHERE peer = $witness"),
+		$primary,
+		"SELECT count(*) FROM pg_leader_check() WHERE peer = $witness"),
 	0,
 	'and pg_leader_check() tries no login there');
 
@@ -68,9 +69,10 @@ noted(
 
 $cluster->stop('immediate', $primary);
 $cluster->start($standby);
-noted($_, qr/the only voter, node $primary, is down: start it/,
-	"node $_ tells why there is no leader")
-  foreach $standby, $witness;
+noted(
+	$_,
+	qr/the only voter, node $primary, is down: start it/,
+	"node $_ tells why there is no leader") foreach $standby, $witness;
 
 # Without the witness, nobody can tell it of its cluster.
 $cluster->stop('fast', $standby, $witness);
@@ -85,6 +87,22 @@ like(
 	'a node that has lost its state creates no second cluster');
 $cluster->ask($standby, "$init, force => true)");
 is($cluster->wait_for_primary, $standby, 'unless it is forced to');
+$cluster->stop('immediate', $standby);
+
+# --- The primary loses its majority
+
+$cluster->start($primary, $witness);
+$cluster->wait_for_primary;
+$cluster->stop('immediate', $witness);
+noted($primary, qr/no majority is available/, 'a primary names the remedy');
+
+# The server restarts, perhaps before it has answered.
+$cluster->session($primary)
+  ->query(
+	"SELECT pg_leader_init('" . $cluster->address($primary) . "', true)");
+$cluster->ask_primary('INSERT INTO written VALUES (2)');
+is($cluster->value($primary, 'SELECT sum(id) FROM written'),
+	3, 'which lets it go on alone, with its data');
 
 $cluster->stop_all;
 done_testing();

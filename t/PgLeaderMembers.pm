@@ -197,7 +197,8 @@ sub make_server
 	{
 		$self->_make_node($id);
 	}
-	$self->_clone($id) if $params{clone} && $self->_has_failover && !$is_witness;
+	$self->_clone($id)
+	  if $params{clone} && $self->_has_failover && !$is_witness;
 	return;
 }
 
@@ -209,7 +210,7 @@ sub _replace_data
 
 	$make->("$data.new");
 	system_or_bail('mv', "$data/postgresql.conf", "$data.new");
-	system_or_bail('rm', '-rf', $data, "$data.new/pg_leader");
+	system_or_bail('rm', '-rf',       $data, "$data.new/pg_leader");
 	system_or_bail('mv', "$data.new", $data);
 	return;
 }
@@ -373,13 +374,15 @@ sub wait_for_roles
 			my $leader = $self->leader;
 			return $self->_have_roles($leader, \%roles) ? [$leader] : undef;
 		},
-		join(' ', 'the roles', map { "$_=$roles{$_}" } sort keys %roles))->[0];
+		join(' ', 'the roles', map { "$_=$roles{$_}" } sort keys %roles)
+	)->[0];
 }
 
 sub _have_roles
 {
 	my ($self, $leader, $roles) = @_;
-	my $rows = $self->session($leader)->records('SELECT * FROM pg_leader_nodes')
+	my $rows =
+	  $self->session($leader)->records('SELECT * FROM pg_leader_nodes')
 	  // return 0;
 	my ($own) = grep { $_->{is_self} eq 't' } @$rows;
 
@@ -388,7 +391,7 @@ sub _have_roles
 		my $id = $row->{node_id};
 
 		return 0 if $row->{role} ne ($roles->{$id} // $row->{wanted_role});
-		next if !$self->{running}{$id};
+		next     if !$self->{running}{$id};
 		my $status = $self->try_status($id) // return 0;
 		return 0
 		  if ($status->{node_role} // '') ne $row->{role}
@@ -470,7 +473,8 @@ sub wait_for_standbys
 {
 	my ($self, $primary, @ids) = @_;
 
-	@ids = grep { $self->_is_member($_) && !$self->{witnesses}{$_} }
+	@ids =
+	  grep { $self->_is_member($_) && !$self->{witnesses}{$_} }
 	  $self->running
 	  unless @ids;
 	return $self->SUPER::wait_for_standbys($primary, @ids);
@@ -483,10 +487,12 @@ sub wait_until_whole
 	return $self->wait_for(
 		sub {
 			my $primary = $self->wait_for_standbys($self->wait_for_roles);
-			my $rows    = $self->session($primary)->query(
+			my $rows =
+			  $self->session($primary)
+			  ->query(
 				'SELECT FROM pg_leader_nodes AS n JOIN pg_leader_peers AS p USING (node_id)'
 				  . " WHERE n.role = 'voter' AND NOT n.is_self AND p.rank IS NULL"
-			);
+			  );
 			return defined $rows && !@$rows ? [$primary] : undef;
 		},
 		'a whole cluster')->[0];

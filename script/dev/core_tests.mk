@@ -101,7 +101,8 @@ $(WIRE_TESTS): %: %.o $(BUILD)/wire_helpers.a $(RAFT_OBJS) $(WIRE_OBJS)
 object_of = $(patsubst src/%.c,$(BUILD)/%.o,$(wildcard src/$(1).c src/*/$(1).c src/failover/*/$(1).c))
 
 # Ahead of the libraries, which they need.
-$(BUILD)/test/test_contact: $(call object_of,diagnosis)
+$(BUILD)/test/test_contact $(BUILD)/test/test_member_notes: $(call object_of,diagnosis)
+$(BUILD)/test/test_sql_address: $(call object_of,config) $(call object_of,peers)
 $(BUILD)/test/test_queues: $(call object_of,member_list)
 $(BUILD)/test/test_failover_state: $(call object_of,peer_status)
 $(BUILD)/test/test_availability: $(call object_of,diagnosis) $(call object_of,lifecycle_rules)

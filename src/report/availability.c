@@ -331,7 +331,10 @@ availability_describe(StringInfo note, const AvailabilityFacts *facts)
 {
 	Standbys	standbys;
 
-	/* Such a server waits for nothing but an operator; diagnosis_self() says so. */
+	/*
+	 * Such a server waits for nothing but an operator; diagnosis_self() says
+	 * so.
+	 */
 	if (roster_role(facts->roster, facts->node_id) == RAFT_NODE_NONE)
 		return;
 	survey_standbys(facts, &standbys);

@@ -206,7 +206,7 @@ member_notes_cluster(StringInfo note, const MemberFacts *facts)
 	/* A primary without a majority leads on, but has no lease. */
 	if (!has_leader || (view->role == RAFT_LEADER && view->acting_leader == RAFT_NO_NODE))
 		describe_leaderless(note, facts);
-	if (facts->has_database)
+	if (facts->has_database && facts->commit_quorum)
 		describe_copies(note, facts->roster);
 	describe_roles(note, facts);
 }

@@ -18,6 +18,7 @@ typedef struct MemberFacts
 	uint64		now_ns;
 	int			node_id;
 	bool		has_database;	/* the cluster has, even if this node has none */
+	bool		commit_quorum;
 	const RaftRoster *roster;
 	const RaftView *view;
 	const RaftPeerView *peers;

@@ -72,6 +72,7 @@ sql_note_member_facts(const PublishedState *state, const RaftRoster *roster, uin
 		.now_ns = now_ns,
 		.node_id = config_node_id,
 		.has_database = config_failover || config_witness,
+		.commit_quorum = config_commit_quorum,
 		.roster = roster,
 		.view = &state->raft,
 		.peers = state->peers

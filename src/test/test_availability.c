@@ -401,6 +401,35 @@ test_many_problems(void **state)
 	assert_non_null(strstr(describe(), "node 10 does not stream from this node; and 117 more nodes"));
 }
 
+static void
+set_role(int id, RaftNodeRole role)
+{
+	roster.members[id].role = roster.members[id].wanted = role;
+	view.quorum = roster_majority(&roster).needed;
+}
+
+/* Two voters, a witness without data, a replica and a gap. */
+static void
+test_roles(void **state)
+{
+	make_healthy(5, ON_PRIMARY);
+	roster.stamp.version = 1;
+	set_role(2, RAFT_NODE_WITNESS);
+	set_role(3, RAFT_NODE_LEARNER);
+	set_role(4, RAFT_NODE_NONE);
+	peers[2].is_witness = true;
+	peers[2].data_state = RAFT_DATA_UNKNOWN;
+	peers[4].last_heard_ns = 0;
+	facts.followers[2] = FOLLOWER_ABSENT;
+	assert_string_equal(describe(), "");
+
+	/* The replica makes up for neither of the others. */
+	peers[2].last_heard_ns = 0;
+	assert_string_equal(describe(), AT_RISK(1) "; node 2 never heard");
+	facts.followers[1] = FOLLOWER_ABSENT;
+	assert_non_null(strstr(describe(), COMMITS_WAIT));
+}
+
 #define UNKNOWN		(-1)
 
 static void
@@ -447,6 +476,7 @@ main(void)
 		cmocka_unit_test(test_cases),
 		cmocka_unit_test(test_no_state_is_silent),
 		cmocka_unit_test(test_many_problems),
+		cmocka_unit_test(test_roles),
 		cmocka_unit_test(test_lag),
 	};
 

@@ -192,6 +192,22 @@ test_votes_are_counted_only_if_too_few(void **state)
 	assert_string_equal(count_votes(), "1 of 2 needed votes; node 1 never heard; node 2 never heard");
 }
 
+static void
+test_votes_follow_the_membership(void **state)
+{
+	view.stamp.version = roster.stamp.version = 1;
+	view.node_role = RAFT_NODE_WITNESS;
+	roster.members[1].role = peers[1].node_role = RAFT_NODE_LEARNER;
+	assert_string_equal(count_votes(),
+						"1 of 2 needed votes; node 2 has a new state, and is not yet admitted by a leader");
+	peers[2].node_role = RAFT_NODE_VOTER;
+	assert_string_equal(count_votes(), "another node has to be elected");
+
+	view.node_role = RAFT_NODE_NONE;
+	assert_string_equal(diagnose(),
+						"this node has a new state, and neither votes nor leads until a leader has admitted it");
+}
+
 int
 main(void)
 {
@@ -204,6 +220,7 @@ main(void)
 		cmocka_unit_test_setup(test_priority_of_zero, set_up),
 		cmocka_unit_test_setup(test_failover_on_some_nodes_only, set_up),
 		cmocka_unit_test_setup(test_votes_are_counted_only_if_too_few, set_up),
+		cmocka_unit_test_setup(test_votes_follow_the_membership, set_up),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
