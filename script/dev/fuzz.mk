@@ -54,7 +54,7 @@ $(BUILD)/fuzz/log: $(call objects,event_fields event_format) \
 $(BUILD)/fuzz/member: $(SHARED_OBJS) $(call objects,auth member_name)
 $(BUILD)/fuzz/nodes: $(call objects,member_list)
 $(BUILD)/fuzz/output: $(call objects,hook_output)
-$(BUILD)/fuzz/peers: $(SHARED_OBJS) $(call objects,hook_command peers)
+$(BUILD)/fuzz/peers: $(call objects,config hook_command member_list peers)
 $(BUILD)/fuzz/plan: $(SHARED_OBJS) $(call objects,note_file other_nodes rejoin rejoin_checks rejoin_history rejoin_plan timelines)
 $(BUILD)/fuzz/fork: $(call objects,rejoin_history)
 $(BUILD)/fuzz/print: $(call objects,ctl_json ctl_table) \

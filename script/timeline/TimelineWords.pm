@@ -238,6 +238,10 @@ my %words = (
 		return "is told to $what ($of->{result})"
 		  . ($of->{requested_by} eq '' ? '' : " by $of->{requested_by}");
 	},
+	membership => sub {
+		my (undef, undef, $version) = split /:/, $_[1]{stamp};
+		return 'has version ' . ($version // '?') . ' of the membership';
+	},
 	lost => sub { 'could not log ' . _count($_[1]{count}, 'event') . ' here' }
 );
 

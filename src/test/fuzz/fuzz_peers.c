@@ -47,6 +47,15 @@ errmsg_internal(const char *fmt,...)
 	return 0;
 }
 
+const MemberList *
+members_current(void)
+{
+	static MemberList list;
+
+	member_list_from_setting(&list, &config_peers, 0);
+	return &list;
+}
+
 static void
 check_host(const char *host)
 {
