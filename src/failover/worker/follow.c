@@ -12,7 +12,6 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "clock.h"
-#include "config.h"
 #include "failover/position.h"
 #include "failover/spare_segment.h"
 #include "failover/timelines.h"
@@ -20,7 +19,6 @@
 #include "failover/worker/follow.h"
 #include "failover/worker/replay.h"
 #include "replication/walreceiver.h"
-#include "shared/members.h"
 
 /*
  * PostgreSQL waits for wal_retrieve_retry_interval before it looks for another
@@ -192,10 +190,6 @@ follow_leader(const Turn *turn)
 
 	if (turn->leader_id == RAFT_NO_NODE)
 	{
-		/* Its former leader may still be there, and go on sending. */
-		if (members_role(config_node_id) == RAFT_NODE_NONE && pid != 0 &&
-			receiver->pid == pid && receiver->idle_pid != pid)
-			follow_end_receiver();
 		end_orphaned_stream(turn, pid);
 		return TURN_IDLE_MS;
 	}
