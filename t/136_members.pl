@@ -6,6 +6,7 @@ use warnings;
 
 use FindBin;
 use lib $FindBin::RealBin;
+use IPC::Run;
 use PgLeaderMembers;
 use Test::More;
 
@@ -189,11 +190,17 @@ $cluster->wait_for_note($_,
 	qr/paused, so only node $leader can be elected.*paused => false/)
   foreach $one, $other;
 refused($one, "remove_node($leader)", qr/paused and has no leader/);
-$cluster->ask($one,
-	'SELECT pg_leader_alter_cluster(paused => false, min_copies => 2)');
+
+# An election between its two changes may make the second one fail.
+my $is_done = $cluster->session($one)
+  ->query('SELECT pg_leader_alter_cluster(paused => false, min_copies => 2)');
+$cluster->wait_for(sub { columns($other, 'paused') eq 'f' },
+	'the resumption');
 $cluster->wait_for_roles;
-is(columns($other, qw(paused min_copies)),
-	'f|2', 'a voter resumes a cluster that has no leader');
+like(
+	columns($other, qw(paused min_copies)),
+	$is_done ? qr/^f\|2$/ : qr/^f\|/,
+	'a voter resumes a cluster that has no leader');
 
 # --- A change that would leave no majority
 
@@ -218,12 +225,28 @@ my $survivor = $one + $other - $last;
 $cluster->stop('immediate', $last);
 $cluster->wait_for_note($survivor,
 	qr/no majority is available.*pg_leader_init\(\) with force/);
-my (undef, undef, $error) = $cluster->node($survivor)->psql('postgres',
-	q{SET statement_timeout = '1s'; SELECT pg_leader_alter_cluster(paused => false)}
-);
+my $pre_votes = $cluster->counters($survivor)->{pre_votes_begun};
+my $error     = '';
+my $client    = IPC::Run::start(
+	[
+		'psql', '-X',
+		'-d',   $cluster->node($survivor)->connstr('postgres'),
+		'-c',   'SELECT pg_leader_alter_cluster(paused => false)'
+	],
+	'<',
+	\undef,
+	'2>',
+	\$error);
+$cluster->wait_for(
+	sub { $cluster->counters($survivor)->{pre_votes_begun} > $pre_votes },
+	"node $survivor to campaign");
+$cluster->ask($survivor,
+		'SELECT pg_cancel_backend(pid) FROM pg_stat_activity'
+	  . q{ WHERE query LIKE 'SELECT pg_leader_alter_cluster%'});
+$client->finish;
 like(
 	$error,
-	qr/statement timeout.*The request to resume the cluster may still take effect/s,
+	qr/canceling statement.*The request to resume the cluster may still take effect/s,
 	'a call that waits can be canceled, and tells what that means');
 
 # --- Force
@@ -238,8 +261,9 @@ $cluster->{removed}{$_} = 1 foreach $gone, $last;
 $cluster->wait_for_leader(above => $term + 100);
 is(roles(), "$survivor:voter", 'force makes a cluster of the survivor');
 
-# It has just started, and so has heard nobody yet.
-my $new = $cluster->add;
+# It has just started, and so has heard nobody yet.  It must not lose a slow leader.
+my $new = $cluster->add(settings =>
+	  { election_timeout_min => '4s', election_timeout_max => '5s' });
 refused(
 	$new,
 	"init('" . $cluster->address($new) . "', force => true)",

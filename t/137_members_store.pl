@@ -37,12 +37,12 @@ sub refused_as
 # The setting is gone from the files by now.
 refused_as(qr/Node 0 still has pg_leader\.initial_state = 'new'.*reload/s,
 	'the leader checks its own initial_state');
-$cluster->reload($_) foreach 0, 2;
+$cluster->reload(0);
 refused_as(
 	qr/Node 1 still has pg_leader\.initial_state/,
 	'and, once it has reloaded, that of the others');
 
-# Older versions send no nonce in an acknowledgement.  Node 1 is still in the way.
+# Older versions send no nonce in an acknowledgement.  Node 2 is still in the way.
 $cluster->stop('fast', 1);
 my $peer = PgLeaderPeer->new(cluster => $cluster, id => 1, to => 0);
 $peer->open_session(42);
@@ -53,12 +53,13 @@ refused_as(
 	qr/Node 1 runs an older version/,
 	'a node with an older version prevents it',
 	sub {
+		my $term = $cluster->status(0)->{term};
 		$peer->send(
 			$peer->message(
 				42,
 				type         => PgLeaderDatagram::HEARTBEAT_ACK,
-				term         => $heartbeat{term},
-				subject_term => $heartbeat{term},
+				term         => $term,
+				subject_term => $term,
 				round        => $heartbeat{round},
 				promise_ns   => $heartbeat{promise_ns}));
 	});

@@ -9,8 +9,10 @@ use lib $FindBin::RealBin;
 use PgLeaderMembers;
 use Test::More;
 
-my $cluster =
-  PgLeaderMembers->found(failover => 1, conf => "max_wal_senders = 4\n");
+my $cluster = PgLeaderMembers->found(
+	failover => 1,
+	steady   => 1,
+	conf     => "max_wal_senders = 4\n");
 
 sub noted
 {
@@ -86,7 +88,7 @@ like(
 	qr/data of this node has been part of a cluster/,
 	'a node that has lost its state creates no second cluster');
 $cluster->ask($standby, "$init, force => true)");
-is($cluster->wait_for_primary, $standby, 'unless it is forced to');
+is($cluster->status($standby)->{node_count}, 1, 'unless it is forced to');
 $cluster->stop('immediate', $standby);
 
 # --- The primary loses its majority

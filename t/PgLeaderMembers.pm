@@ -281,7 +281,8 @@ sub switch_away_from
 =item $cluster->change($sql, $done)
 
 Runs a statement on whichever node leads.  If an election comes between, it is run
-again, and an error that matches C<$done> then means that it had taken effect.
+again, and an error that matches C<$done> then means that it had taken effect.  If
+it is refused for concerning the leader, a switchover is made.
 
 =back
 
@@ -294,12 +295,20 @@ sub change
 
 	$self->wait_for(
 		sub {
-			my $session = $self->session($self->leader);
+			my $leader  = $self->leader;
+			my $session = $self->session($leader);
 
 			return 1 if defined $session->query($sql);
 			return 1
 			  if $may_be_done && defined $done && $session->error =~ $done;
-			return 0 if $session->error =~ /is not the leader/;
+			return 0
+			  if $session->error =~
+			  /is not the leader|Too few of the remaining/;
+			if ($session->error =~ /The node is the leader/)
+			{
+				$self->switch_away_from($leader);
+				return 0;
+			}
 			die "$sql: " . $session->error
 			  if ($session->sqlstate // '') !~ /^(40003|57P0.|08...|)$/;
 			$may_be_done = 1;

@@ -21,6 +21,7 @@
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "replication/walsender.h"
+#include "report/diagnosis.h"
 #include "shared/shared_state.h"
 #include "sql/sql_address.h"
 #include "sql/sql_functions.h"
@@ -426,12 +427,19 @@ pg_leader_init(PG_FUNCTION_ARGS)
 {
 	Change	   *change = begin_change(!PG_ARGISNULL(1) && PG_GETARG_BOOL(1) ? RAFT_REQUEST_FORCE : RAFT_REQUEST_FOUND);
 	bool		restarts = config_failover && !RecoveryInProgress();
+	PublishedState *now = palloc(sizeof(PublishedState));
 
 	read_address(fcinfo, 0, change);
 	make_change(change);
+	(void) shared_state_read(now);
 	if (restarts)
 		ereport(NOTICE,
 				(errmsg("the server restarts to become the primary of the new cluster")));
+	else if (now->raft.abstains && now->raft.abstains_until_ns > change->deadline_ns)
+		ereport(NOTICE,
+				(errmsg("node %d will lead the new cluster in %s", config_node_id,
+						diagnosis_duration(clock_now_ns(), now->raft.abstains_until_ns)),
+				 errdetail("It waits until any lease that it may have granted has expired.")));
 	else if (sql_functions_await_leader(change->state.raft.term, change->deadline_ns) == RAFT_NO_NODE)
 		ereport(WARNING,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
