@@ -29,7 +29,8 @@
 #:                        simulator and explorer, the fuzz corpus; with sanitizers
 #:   make check-data      clients write to a replicated database, and note what they are told,
 #:                        while its servers fail in every way; SECONDS=120, NODES=3, SEED=n
-#:                        chooses the faults
+#:                        chooses the faults; LAYOUT=changing also adds, removes and replaces
+#:                        nodes, and LAYOUT=witness has two nodes and a witness
 #:   make check-memory    a failover and a rewind while AddressSanitizer, and then valgrind,
 #:                        watch the servers; TOOL=asan or TOOL=valgrind for one of them
 #:   make check-stand     test stand of five nodes in network namespaces: every scenario
@@ -253,7 +254,7 @@ check-core:
 check-data:
 	@$(DEV)/install_packages.sh check $$([ "$$(id -u)" -ne 0 ] || echo stand)
 	@$(DEV)/as_test_user.sh $(DEV)/check_data.sh $(or $(SECONDS),120) $(or $(NODES),3) \
-		"$(SEED)" "$(WAYS)" "$(FAULTS)"
+		"$(SEED)" "$(WAYS)" "$(FAULTS)" "$(LAYOUT)"
 
 check-deb: deb
 	@$(DEV)/install_packages.sh check-deb

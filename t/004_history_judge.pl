@@ -191,6 +191,26 @@ like(
 	qr/^1\n.*\nproblem: .* was up for 121.0 s/,
 	'... and has a limit of its own');
 like(
+	judge_gap(132, @hang, '95 roles 0=voter 1=voter 2=witness'),
+	qr/^1\n.*\nproblem: .* could serve for 31.0 s/,
+	'a voter and a witness have to serve');
+like(
+	judge_gap(132, @hang, '95 roles 0=voter 1=witness 2=witness'),
+	qr/^0\n.* 31.0 s no majority/,
+	'... but two witnesses do not');
+like(
+	judge_gap(132, @hang, '95 roles 0=voter 1=voter 2=replica'),
+	qr/^0\n.* 31.0 s no majority/,
+	'... nor does a replica make a majority');
+like(
+	judge_gap(132, @hang, '95 begins pause'),
+	qr/^0\n.* 31.0 s the cluster is paused/,
+	'a paused cluster need not fail over');
+like(
+	judge_gap(132, '95 begins pause'),
+	qr/^1\n.*\nproblem: .* could serve for 31.0 s/,
+	'... but a pause alone is no excuse');
+like(
 	judge_gap(105, 'nonsense'),
 	qr/^[1-9]\d*\nline 1: this is no event/,
 	'other lines are refused');

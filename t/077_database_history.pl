@@ -10,12 +10,14 @@ use warnings;
 use FindBin;
 use lib $FindBin::RealBin;
 use PgLeaderHosts 'if possible';
+use PgLeaderMemberNemesis;
 use PgLeaderNemesis;
 use Test::More;
 
 my $seconds = $ENV{HISTORY_SECONDS} || 20;
 my $nodes   = $ENV{HISTORY_NODES}   || 3;
 my $seed    = $ENV{HISTORY_SEED}    || 1;
+my $layout  = $ENV{HISTORY_LAYOUT}  || 'fixed';
 my @faults  = split /, */,
   $ENV{HISTORY_FAULTS} // 'failures, archive recovery, snapshot rolled back';
 my $judges  = "$FindBin::RealBin/../script/dev";
@@ -29,7 +31,9 @@ note "seed $seed";
 note 'no namespaces for an ordinary user: neither networks nor disks fail'
   unless PgLeaderHosts::is_possible();
 
-my $nemesis = PgLeaderNemesis->new(
+my $class = $layout eq 'fixed' ? 'PgLeaderNemesis' : 'PgLeaderMemberNemesis';
+my $nemesis = $class->new(
+	layout => $layout,
 	nodes  => $nodes,
 	seed   => $seed,
 	harsh  => $is_long,
@@ -64,7 +68,8 @@ my ($reads)   = $verdict =~ /^reads: (\d+) /m;
 cmp_ok($commits, '>=', 10 * $seconds, '... among many acknowledged commits');
 cmp_ok($reads,   '>=', $seconds,      '... and reads');
 note $_
-  foreach "seed $seed, $nodes nodes, $seconds s", $nemesis->summary,
+  foreach "seed $seed, layout $layout, $nodes nodes, $seconds s",
+  $nemesis->summary,
   map({ "finding: $_" } $nemesis->findings),
   grep { !/^(rule|gap of|problem:) / } split /\n/, $gaps . $verdict;
 done_testing();

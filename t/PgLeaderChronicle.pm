@@ -33,6 +33,7 @@ my $log_line =
   qr/^(\d+)-(\d+)-(\d+) (\d+):(\d+):(\d+)(\.\d+) UTC \[\d+\] LOG:  /m;
 my $change = qr/server state of node \d+ changes from "[^"]+" to "([^"]+)"/;
 my $crash  = qr/terminating any other active server processes/;
+my $ready  = qr/database system is ready to accept connections/;
 
 =head1 METHODS
 
@@ -89,7 +90,8 @@ sub record
 
 =item $chronicle->state_of($id)
 
-The state that the node has entered last.
+The state that the node has entered last.  A witness without data logs none, and is
+C<witness> while it accepts connections.
 
 =item $chronicle->set_state($id, $state)
 
@@ -157,11 +159,13 @@ sub _read_log
 		\$self->{offsets}[$id]);
 	my $epoch = clock_gettime(CLOCK_REALTIME) - now();
 
-	while ($text =~ /$log_line(?:$change|$crash)/g)
+	while ($text =~ /$log_line(?:$change|$crash|($ready))/g)
 	{
-		my ($state, $fraction) = ($8 // 'restarting', $7);
-		my @time = ($6, $5, $4, $3, $2 - 1, $1);
+		my $state    = $8 // (defined $9 ? 'witness' : 'restarting');
+		my $fraction = $7;
+		my @time     = ($6, $5, $4, $3, $2 - 1, $1);
 
+		next if $state eq 'witness' && !$self->{database}->is_witness($id);
 		$self->_add_change($id, timegm(@time) + $fraction - $epoch, $state);
 	}
 	return;
@@ -190,7 +194,9 @@ sub wait_for_commit
 
 			while ($text =~ /^([\d.]+) \S+ \S+ append \S+ \S+ ok (\d+) /mg)
 			{
-				$writer = $2 if $1 > $since && $2 != ($former // -1);
+				my ($begin, $id) = ($1, $self->{database}->server_of($2));
+
+				$writer = $id if $begin > $since && $id != ($former // -1);
 			}
 			return defined $writer;
 		});

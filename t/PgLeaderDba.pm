@@ -39,6 +39,9 @@ use constant WAL_PAGE => 8192;
 # Seconds to wait for what a fault needs.  After that the attempt does not count.
 use constant PATIENCE => 20;
 
+# Ends a fault that would destroy what no other node has to have.
+use constant ONLY_COPY => "the node is the only voter\n";
+
 # "hits" restricts a fault to the primary or to standbys.
 my %faults = (
 	'archive recovery' =>
@@ -167,7 +170,10 @@ sub prepare
 sub harm
 {
 	my ($self, $case) = @_;
-	return scalar $faults{ $case->{fault} }{harm}->($self, $case);
+	my $done = eval { $faults{ $case->{fault} }{harm}->($self, $case) };
+
+	die $@ if $@ && $@ ne ONLY_COPY;
+	return $done;
 }
 
 sub release
@@ -298,15 +304,13 @@ sub _chooses
 
 sub _stop
 {
-	my ($self, $case) = @_;
+	my ($self,     $case) = @_;
+	my ($database, $id)   = ($self->{database}, $case->{id});
+	my $is_clean = _chooses($case, 2, 5);
 
-	if (_chooses($case, 2, 5))
-	{
-		$self->{database}->stop('fast', $case->{id});
-		return "node $case->{id} stopped";
-	}
-	$self->{database}->power_off($case->{id});
-	return "node $case->{id} without power";
+	$is_clean ? $database->stop('fast', $id) : $database->power_off($id);
+	die ONLY_COPY if $database->is_only_voter($id);
+	return "node $id " . ($is_clean ? 'stopped' : 'without power');
 }
 
 # Sometimes with so much WAL that the server gets ahead of the cluster.
@@ -413,7 +417,7 @@ sub _promote
 	my ($log) = split $restart, $database->log_of($id, $from);
 	return
 	  if ($log // '') !~ /received promote request/
-	  || $log =~ /node $id became leader/;
+	  || $log =~ /node \d+ became leader/;
 	my $files = $self->{backups}->note_foreign($log);
 	return "node $id promoted by pg_promote(); it archived $files files";
 }
@@ -617,7 +621,9 @@ sub _damage_running
 
 	return "node $case->{id}: $damaged" if _chooses($case, 1, 5);
 	$self->{database}->session($case->{primary})
-	  ->query("SELECT pg_leader_transfer($case->{id})");
+	  ->query('SELECT pg_leader_transfer('
+		  . $self->{database}->node_id($case->{id})
+		  . ')');
 	return "node $case->{id}: $damaged; leadership transferred to it";
 }
 

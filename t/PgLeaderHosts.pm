@@ -108,8 +108,8 @@ sub new
 	my ($class, $cluster) = @_;
 
 	my $self = bless {
-		cluster => $cluster,
-		folder  => PostgreSQL::Test::Utils::tempdir()
+		ids    => [ $cluster->ids ],
+		folder => PostgreSQL::Test::Utils::tempdir()
 	}, $class;
 	foreach my $id ($cluster->ids)
 	{
@@ -235,8 +235,7 @@ sub mend
 {
 	my ($self) = @_;
 
-	_run("ip netns exec host$_ nft flush ruleset")
-	  foreach $self->{cluster}->ids;
+	_run("ip netns exec host$_ nft flush ruleset") foreach @{ $self->{ids} };
 	return;
 }
 

@@ -145,7 +145,8 @@ sub new
 		clients   => [],
 	}, $class;
 
-	$self->{database} = PgLeaderSickHost->new(
+	$self->{database} = $self->_make_database(
+		$params{layout},
 		nodes    => $params{nodes},
 		settings => {
 			$has_hosts ? (cluster => PgLeaderHosts::list($params{nodes})) : ()
@@ -167,7 +168,7 @@ sub new
 	$self->{chronicle} = PgLeaderChronicle->new(@$self{qw(database history)});
 	$self->{outages} =
 	  PgLeaderOutages->new($self, @$self{qw(database hosts chronicle)});
-	$self->_choose_faults($has_hosts, @{ $params{faults} // [] });
+	$self->_choose_faults(@{ $params{faults} // [] });
 	$self->{began} = clock_gettime(CLOCK_MONOTONIC);
 	$self->{database}->start_database;
 	$self->{database}->ask_primary(
@@ -176,15 +177,28 @@ sub new
 	return $self;
 }
 
-sub _choose_faults
+sub _make_database
 {
-	my ($self, $has_hosts, @names) = @_;
-	my %kinds = (
+	my ($self, $layout, %params) = @_;
+	return PgLeaderSickHost->new(%params);
+}
+
+sub _kinds
+{
+	my ($self) = @_;
+
+	return (
 		failures =>
-		  [ sort keys %faults, $has_hosts ? keys %host_faults : () ],
+		  [ sort keys %faults, $self->{hosts} ? keys %host_faults : () ],
 		dba     => [ $self->{dba}->faults ],
 		outages => [ $self->{outages}->faults ]);
-	my %all = map { $_ => 1 } map { @$_ } values %kinds;
+}
+
+sub _choose_faults
+{
+	my ($self, @names) = @_;
+	my %kinds = $self->_kinds;
+	my %all   = map { $_ => 1 } map { @$_ } values %kinds;
 
 	@names = map { @{ $kinds{$_} // [$_] } } @names ? @names : keys %kinds;
 	foreach my $name (grep { !$all{$_} } @names)
@@ -300,7 +314,7 @@ sub _wanted
 sub _connection
 {
 	my ($self, $client) = @_;
-	my @ids = $self->{database}->ids;
+	my @ids = $self->{database}->servers;
 	push @ids, splice @ids, 0, $client % @ids;
 
 	return join ' ',
@@ -411,9 +425,10 @@ sub differences
 	my ($self) = @_;
 	my $sql =
 	  q{SELECT md5(string_agg(id || ' ' || content, ' ' ORDER BY id)) FROM lists};
-	my ($first, @others) = $self->{database}->ids;
+	my ($first, @others) = $self->{database}->data_nodes;
 
-	$self->{database}->wait_for_standbys($self->{database}->wait_for_primary);
+	$self->{database}->wait_for_standbys($self->{database}->wait_for_primary,
+		$first, @others);
 	my $sum = $self->{database}->value($first, $sql);
 
 	return grep { $self->{database}->value($_, $sql) ne $sum } @others;
@@ -448,7 +463,7 @@ sub _count_in_logs
 	my ($self, $pattern) = @_;
 	return scalar grep { $_ =~ $pattern }
 	  map              { split /\n/, $self->{database}->log_of($_) }
-	  $self->{database}->ids;
+	  $self->{database}->servers;
 }
 
 =head1 METHODS FOR FAULTS
@@ -785,7 +800,7 @@ sub _transfer
 	my $call =
 	  $part < 0.3 || $id == $self->{primary}
 	  ? 'pg_leader_step_down()'
-	  : "pg_leader_transfer($id)";
+	  : 'pg_leader_transfer(' . $self->{database}->node_id($id) . ')';
 
 	$self->{database}->session($self->{primary})->query("SELECT $call");
 	return "node $self->{primary}: $call";
@@ -807,6 +822,8 @@ sub _lose_data
 	my $data = $self->{database}->node($id)->data_dir;
 
 	$self->_cut_power($id);
+	return "node $id is the only voter, and loses only power"
+	  if $self->{database}->is_only_voter($id);
 	$self->set_away($id, 'lost');
 	system_or_bail('rm', '-rf', "$data/base", "$data/pg_wal");
 	return "node $id lost its data";
@@ -937,7 +954,7 @@ sub _play_round
 	my $database = $self->{database};
 	my $began    = clock_gettime(CLOCK_MONOTONIC);
 	my $findings = $self->findings;
-	my @offsets  = map { $database->log_size($_) } $database->ids;
+	my @offsets  = map { $database->log_size($_) } $database->servers;
 	my $number   = ++$self->{rounds};
 
 	$self->{round} = { number => $number, faults => [] };
@@ -951,7 +968,7 @@ sub _play_round
 		append_to_file(
 			"$PostgreSQL::Test::Utils::log_path/round${number}_node$_.log",
 			$database->log_of($_, $offsets[$_]))
-		  foreach $database->ids;
+		  foreach $database->servers;
 		$self->announce("that was round $number");
 	}
 	return $is_whole;
@@ -1018,7 +1035,7 @@ sub _play_outage
 	return unless grep { $_ eq $name } $self->_wanted('outages');
 
 	my $primary  = $self->_wait_until_all_can_lead;
-	my @standbys = grep { $_ != $primary } $self->{database}->ids;
+	my @standbys = grep { $_ != $primary } $self->{database}->voters;
 
 	push @standbys, splice @standbys, 0, $place * @standbys;
 	$self->_begin_fault($name);
@@ -1042,7 +1059,7 @@ sub _play_dba
 
 	$self->_wait_until_all_can_lead;
 	my $primary = $self->{primary};
-	my @others  = grep { $_ != $primary } $database->ids;
+	my @others  = grep { $_ != $primary } $database->voters;
 	my $hits    = $dba->hits($name);
 	my $id =
 		$hits eq 'primary' || $hits eq 'any' && $place < 0.3
@@ -1052,7 +1069,9 @@ sub _play_dba
 	  { fault => $name, id => $id, primary => $primary, part => $part };
 	my @lagging =
 	  $self->{dba_rounds}++ % 2 == 0
-	  ? splice @others, 0, ($database->ids - 1) / 2
+	  ? (
+		splice(@others, 0, ($database->voters - 1) / 2),
+		$database->witnesses)
 	  : ();
 	my $done;
 
@@ -1170,10 +1189,10 @@ sub _end_faults
 	if ($self->{hosts})
 	{
 		$self->{hosts}->mend;
-		unlink map { $self->_filler($_) } $database->ids;
+		unlink map { $self->_filler($_) } $database->servers;
 	}
 	$self->{is_cut} = {};
-	$database->thaw($_) foreach $database->ids;
+	$database->thaw($_) foreach $database->servers;
 	$self->_start_ended_servers;
 	delete $is_away->{$_}
 	  foreach grep { $is_away->{$_} ne 'lost' && !$self->{must_end}{$_} }
@@ -1221,7 +1240,8 @@ sub _out_of_step
 
 	return grep {
 			 $self->{must_end}{$_}
-		  || $self->{chronicle}->state_of($_) !~ /^(primary|streaming)$/
+		  || $self->{chronicle}->state_of($_) !~
+		  /^(primary|streaming|witness)$/
 	} $self->{database}->ids;
 }
 
@@ -1264,7 +1284,7 @@ sub _wait_until_all_can_lead
 		sub {
 			$self->_is_whole or return 0;
 			my @notes;
-			foreach my $id (grep { $_ != $self->{primary} } $database->ids)
+			foreach my $id (grep { $_ != $self->{primary} } $database->voters)
 			{
 				my $status = $database->try_status($id) // return 0;
 				return 0
@@ -1300,7 +1320,8 @@ sub _is_whole
 	  $database->session($primary)->query('SELECT pg_current_wal_flush_lsn()')
 	  // return 0;
 	my $sql = "SELECT pg_last_wal_replay_lsn() >= '$lsn->[0][0]'";
-	foreach my $id (grep { $_ != $primary && !$is_lost{$_} } $database->ids)
+	foreach
+	  my $id (grep { $_ != $primary && !$is_lost{$_} } $database->data_nodes)
 	{
 		PgLeaderBackups::within(
 			1,

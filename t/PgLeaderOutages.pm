@@ -19,7 +19,7 @@ majority down, or without redundancy.  Each begins in a whole cluster, and stays
 force until clients commit again and the node that it concerns has rejoined.  If that
 does not happen in time, it is reported to the nemesis.
 
-A case names the primary, the standbys in any order, and a number from 0 to 1 that
+A case names the primary, the other voters in any order, and a number from 0 to 1 that
 decides the rest.
 
 =cut
@@ -43,15 +43,17 @@ use constant {
 	SETUP_PATIENCE  => 30
 };
 
-# "needs" is "hosts", or a "slow network" between them.
+# "needs" is "hosts", or a "slow network" between them.  Two voters and a witness do not
+# survive a fault that "loses_two" nodes with data.
 my %faults = (
 	'disk hangs'           => { make => \&_hang_disk },
 	'smart shutdown'       => { make => \&_shut_down_smartly },
 	'no connections'       => { make => \&_refuse_connections },
 	'restart in a TCP cut' => { make => \&_restart_in_cut, needs => 'hosts' },
 	'bulk load'            => { make => \&_load, needs => 'slow network' },
-	'foreign files'          => { make => \&_leave_foreign_files },
-	'history files missing'  => { make => \&_lose_history_files },
+	'foreign files'        => { make => \&_leave_foreign_files },
+	'history files missing' =>
+	  { make => \&_lose_history_files, loses_two => 1 },
 	'lock on standbys'       => { make => \&_hold_locks },
 	'query on standbys'      => { make => \&_run_long_queries },
 	'recovery settings'      => { make => \&_leave_recovery_settings },
@@ -128,8 +130,10 @@ sub faults
 sub impossible_faults
 {
 	my ($self) = @_;
-	return grep { $faults{$_}{needs} && !$self->{has}{ $faults{$_}{needs} } }
-	  sort keys %faults;
+	return grep {
+			 $faults{$_}{needs} && !$self->{has}{ $faults{$_}{needs} }
+		  || $faults{$_}{loses_two} && $self->{database}->witnesses
+	} sort keys %faults;
 }
 
 sub make
@@ -246,10 +250,18 @@ sub _wait_for_state
 		sub { $self->{chronicle}->state_of($id) =~ $pattern });
 }
 
-# Returns the node other than $former that commits; if none does, that is a finding.
+# Returns the node other than $former that commits; if none does, that is a finding,
+# unless $former was the only voter when its fault began.
 sub _expect_writes
 {
 	my ($self, $former, $seconds) = @_;
+
+	if (defined $former && $self->{database}->is_only_voter($former))
+	{
+		$self->_tell("node $former is the only voter");
+		return undef;
+	}
+
 	my $writer =
 	  $self->{chronicle}
 	  ->wait_for_commit($seconds //= WRITE_PATIENCE, $former);
@@ -271,10 +283,20 @@ sub _expect_rejoin
 
 	return 1
 	  if $self->_wait_for_state(REJOIN_PATIENCE, $id,
-		qr/^(streaming|primary)$/);
+		qr/^(streaming|primary|witness)$/);
 	$self->{nemesis}
 	  ->report("node $id has not rejoined in " . REJOIN_PATIENCE . ' s');
 	return 0;
+}
+
+sub _transfer
+{
+	my ($self, $primary, $successor) = @_;
+	my $node_id = $self->{database}->node_id($successor);
+
+	$self->{database}->session($primary)
+	  ->query("SELECT pg_leader_transfer($node_id)");
+	return;
 }
 
 sub _fail_over
@@ -378,8 +400,11 @@ sub _restart_in_cut
 		  grep { $processes{$_} =~ /checkpointer/ } keys %processes;
 		$self->_tell("node $id: checkpointer killed");
 		$pause = 8;
+		last if $self->{database}->is_only_voter($primary);
 	}
-	$self->_expect_writes($primary);
+
+	# With a witness, the primary may go on without its standby.
+	$self->_expect_writes($self->{database}->witnesses ? undef : $primary);
 	return 1;
 }
 
@@ -434,8 +459,7 @@ sub _lose_history_files
 	{
 		$self->_wait_for_state(SETUP_PATIENCE, $others[0], qr/^streaming$/)
 		  or return 0;
-		$database->session($primary)
-		  ->query("SELECT pg_leader_transfer($others[0])");
+		$self->_transfer($primary, $others[0]);
 		my $next =
 		  $self->{chronicle}->wait_for_commit(WRITE_PATIENCE, $primary)
 		  // return 0;
@@ -522,8 +546,9 @@ sub _in_rejoin
 	my ($state, $fate) = @_;
 
 	return {
-		needs => 'slow network',
-		make  => sub { _lose_source(@_, $state, $fate eq 'returns') }
+		needs     => 'slow network',
+		loses_two => $fate ne 'returns',
+		make      => sub { _lose_source(@_, $state, $fate eq 'returns') }
 	};
 }
 
@@ -703,8 +728,7 @@ sub _leave_recovery_settings
 	_pause(1);
 	return $self->_fail_over($case) if _digit($case, 3) < 5;
 
-	$self->{database}->session($case->{primary})
-	  ->query("SELECT pg_leader_transfer($case->{standbys}[0])");
+	$self->_transfer($case->{primary}, $case->{standbys}[0]);
 	$self->_expect_rejoin($case->{primary})
 	  if defined $self->_expect_writes($case->{primary});
 	return 1;
@@ -717,13 +741,14 @@ sub _start_cold
 	my ($nemesis, $chronicle) = @$self{qw(nemesis chronicle)};
 	my $newest = $case->{primary};
 	my @ids    = $self->{database}->ids;
+	my @others = (@{ $case->{standbys} }, $self->{database}->witnesses);
 
-	$nemesis->switch_off(@{ $case->{standbys} }, $newest);
+	$nemesis->switch_off(@others, $newest);
 	$self->_sicken($newest, 'recovery_waits');
 	$nemesis->start($newest);
 	$self->_wait_for_state(SETUP_PATIENCE, $newest, qr/^recovering$/)
 	  or return 0;
-	$nemesis->start($_) foreach @{ $case->{standbys} };
+	$nemesis->start($_) foreach @others;
 	_pause(3 * $case->{part});
 	$self->undo;
 	defined $self->_expect_writes or return 1;

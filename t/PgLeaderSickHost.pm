@@ -98,8 +98,62 @@ sub wait_for_note
 		"the note of node $id to match $pattern");
 }
 
+=item $database->servers, $database->voters, $database->witnesses, $database->data_nodes
+
+=item $database->is_witness($id), $database->is_only_voter($id)
+
+=item $database->node_id($id), $database->server_of($node_id)
+
+Here every server is a voter, and its number is its node ID; but see L<PgLeaderPool>.
+
 =back
 
 =cut
+
+sub servers
+{
+	my ($self) = @_;
+	return $self->SUPER::ids;
+}
+
+sub voters
+{
+	my ($self) = @_;
+	return $self->ids;
+}
+
+sub witnesses
+{
+	my ($self) = @_;
+	return grep { $self->is_witness($_) } $self->ids;
+}
+
+sub data_nodes
+{
+	my ($self) = @_;
+	return grep { !$self->is_witness($_) } $self->ids;
+}
+
+sub is_witness
+{
+	return 0;
+}
+
+sub is_only_voter
+{
+	return 0;
+}
+
+sub node_id
+{
+	my ($self, $id) = @_;
+	return $id;
+}
+
+sub server_of
+{
+	my ($self, $node_id) = @_;
+	return $node_id;
+}
 
 1;

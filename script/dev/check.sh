@@ -119,6 +119,8 @@ tier_long()
 	stage "mutants" env -u SEED -u SEEDS $dev/mutants.sh
 	stage "explorer, planted bugs" make explore BOUNDS=planted
 	stage "clients under random faults" make check-data "SEED=$seed"
+	stage "the same while the membership changes" make check-data "SEED=$seed" LAYOUT=changing
+	stage "the same with a witness" make check-data "SEED=$seed" LAYOUT=witness
 	stage "test stand under random faults" make check-stand "SEED=$seed" PROVE_TESTS=t/074_stand_nemesis.pl
 	stage "memory checkers" make check-memory
 	stage "all versions of PostgreSQL" env -u SEED -u SEEDS $dev/check_versions.sh

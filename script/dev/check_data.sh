@@ -1,11 +1,11 @@
 #!/bin/bash
-# check_data.sh SECONDS NODES [SEED [WAYS [FAULTS]]]
+# check_data.sh SECONDS NODES [SEED [WAYS [FAULTS [LAYOUT]]]]
 #
 # Runs t/077_database_history.pl for that long, and prints what it does as it does it.
 # WAYS are those of t/appender.c, one for each client; FAULTS are names with commas
 # between them, as the output has them, or "failures", "dba" or "outages" for all of a
-# kind.  If something is wrong, tmp_check/log has the history, the events and the
-# servers' logs.
+# kind.  LAYOUT is "fixed", "changing", which adds the kind "changes", or "witness".  If
+# something is wrong, tmp_check/log has the history, the events and the servers' logs.
 set -euo pipefail
 . "$(dirname "$0")/environment.sh"
 
@@ -13,9 +13,16 @@ check_count "$1" seconds
 check_count "$2" nodes
 [[ $2 =~ ^[3-9]$ ]] || die "this is made for 3 to 9 nodes"
 [ -z "${3-}" ] || check_count "$3" "a seed"
+export HISTORY_LAYOUT=${6:-fixed}
+case $HISTORY_LAYOUT in
+	fixed) ;;
+	changing) [ "$2" -le 5 ] || die "the layout \"changing\" has 3 to 5 nodes" ;;
+	witness) [ "$2" -eq 3 ] || die "the layout \"witness\" has 3 nodes" ;;
+	*) die "the layouts are \"fixed\", \"changing\" and \"witness\"" ;;
+esac
 export HISTORY_SECONDS=$1 HISTORY_NODES=$2 HISTORY_SEED=${3:-$(random_seed)} HISTORY_WAYS=${4-} HISTORY_FAULTS=${5-}
 
 use_temporary_installation
 
-heading "$2 nodes for $1 s"
+heading "$2 nodes ($HISTORY_LAYOUT) for $1 s"
 perl -I "$PG_TEST_PERL" -I t t/077_database_history.pl

@@ -9,6 +9,9 @@
 #	state NODE STATE	a server enters that state
 #	groups 0,1 0,1,2	for each node that is up and has its data: the ones of these
 #						that it is connected with
+#	roles 0=voter 1=witness
+#						the stored membership, if there is one; a majority is then one
+#						of voters and witnesses, and includes a voter
 #	begins FAULT		a fault is in force,
 #	ends FAULT			until then
 #
@@ -19,6 +22,8 @@
 #	- 120 s in which a majority was, counting nodes that were rejoining, or
 #	- 5 s without a cause: no fault was in force, and by their states the servers
 #	  should have committed.
+#
+# While the fault "pause" is in force, no other one has to be overcome.
 #
 # FACTOR multiplies these limits, for a machine that may stand still.
 
@@ -38,7 +43,7 @@ my $ends_rejoin   = qr/^(streaming|draining)$/;
 my $leads_without_writes =
   qr/^(draining|promoting|awaiting quorum|read-only|switchover|handed over|stopping|stopped)$/;
 
-my ($nodes, $start, @groups, %state, %is_rejoining, %in_force);
+my ($nodes, $start, @groups, %roles, %state, %is_rejoining, %in_force);
 my $last_fault = 'none';
 
 # Returns [time, verb, rest] in the order of time.
@@ -50,7 +55,7 @@ sub read_events
 	open my $file, '<', $events or die "could not open \"$events\": $!\n";
 	while (<$file>)
 	{
-		/^([\d.]+) (start|end|state|groups|begins|ends)(?: (.*))?$/
+		/^([\d.]+) (start|end|state|groups|roles|begins|ends)(?: (.*))?$/
 		  or die "line $.: this is no event\n";
 		push @events, [ $1, $2, $3 // '' ];
 	}
@@ -77,6 +82,7 @@ sub apply_event
 
 	($start, $nodes) = ($at, $rest) if $verb eq 'start';
 	@groups = map { [ split /,/ ] } split ' ', $rest if $verb eq 'groups';
+	%roles  = split /[ =]/, $rest if $verb eq 'roles';
 	$in_force{ $last_fault = $rest }++ if $verb eq 'begins';
 	delete $in_force{$rest} if $verb eq 'ends' && --$in_force{$rest} <= 0;
 	if ($verb eq 'state')
@@ -93,7 +99,12 @@ sub apply_event
 sub is_majority
 {
 	my (@ids) = @_;
-	return 2 * @ids > $nodes;
+
+	return 2 * @ids > $nodes unless %roles;
+	my @there = grep { $_ ne 'replica' } map { $roles{$_} // () } @ids;
+	my @all   = grep { $_ ne 'replica' } values %roles;
+
+	return 2 * @there > @all && scalar grep { $_ eq 'voter' } @there;
 }
 
 sub in_state
@@ -117,6 +128,8 @@ sub find_cause
 	my %is_there = map  { $_ => 1 } map { @$_ } @majorities;
 	my @there    = sort { $a <=> $b } keys %is_there;
 
+	return ('excused', 'the cluster is paused')
+	  if $in_force{pause} && keys %in_force > 1;
 	return ('rejoin', describe(grep { $is_rejoining{$_} } @there))
 	  unless grep {
 		is_majority(grep { !$is_rejoining{$_} } @$_)
@@ -135,8 +148,9 @@ sub find_cause
 			? "node $lost leads but is out of service"
 			: 'no node is elected');
 	}
-	return ('serve', describe(in_state(qr/^(?!primary$|streaming$)/, @there)))
-	  unless is_majority(in_state(qr/^(primary|streaming)$/, @there));
+	return ('serve',
+		describe(in_state(qr/^(?!primary$|streaming$|witness$)/, @there)))
+	  unless is_majority(in_state(qr/^(primary|streaming|witness)$/, @there));
 	return ('serve',   'the fault holds up commits') if %in_force;
 	return ('unknown', 'no cause');
 }
