@@ -94,6 +94,7 @@ void
 ctl_inherit_server_settings(const CtlSource *source, const CtlLocal *local, CtlEditor *editor)
 {
 	static const char *const of_certificate[] = {"ssl", "ssl_cert_file", "ssl_key_file", NULL};
+	bool		uses_tls = ctl_inherit_get(source, "ssl") && pg_strcasecmp(ctl_inherit_get(source, "ssl"), "off") != 0;
 
 	for (int row = 0; row < PQntuples(source->configuration); row++)
 	{
@@ -104,7 +105,8 @@ ctl_inherit_server_settings(const CtlSource *source, const CtlLocal *local, CtlE
 			continue;
 		if (!is_usable(name, value) || (ctl_is_listed(name, of_certificate) && !has_certificate(source)))
 		{
-			pg_log_warning("the primary's setting %s = '%s' is not copied, as it needs files that this host lacks", name, value);
+			if (strncmp(name, "ssl", strlen("ssl")) != 0 || uses_tls)
+				pg_log_warning("the primary's setting %s = '%s' is not copied, as it needs files that this host lacks", name, value);
 			continue;
 		}
 		if (ctl_is_listed(name, own))

@@ -48,6 +48,7 @@ ctl_new_data_set_aside(const CtlLocal *local, bool dry_run)
 	time_t		now = time(NULL);
 	struct stat of_data;
 	struct stat of_parent;
+	struct tm	parts;
 	char		stamp[32];
 	char	   *aside;
 
@@ -59,7 +60,7 @@ ctl_new_data_set_aside(const CtlLocal *local, bool dry_run)
 				 "cannot rename data directory \"%s\"", local->data_directory);
 	if (dry_run)
 		return;
-	strftime(stamp, sizeof(stamp), "%Y%m%dT%H%M%SZ", gmtime(&now));
+	strftime(stamp, sizeof(stamp), "%Y%m%dT%H%M%SZ", gmtime_r(&now, &parts));
 	aside = psprintf("%s.old.%s", local->data_directory, stamp);
 	ctl_file_rename(local->data_directory, aside);
 	ctl_say("renamed the former data directory to \"%s\"; delete it when you no longer need it", aside);

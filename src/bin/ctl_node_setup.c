@@ -179,7 +179,11 @@ make_conninfo(const CtlSetup *setup, const char *former)
 	PQconninfoOption *options = PQconninfoParse(former, NULL);
 	PQExpBuffer text = createPQExpBuffer();
 
-	appendPQExpBufferStr(text, "user=" NODE_ROLE " passfile=");
+	/*
+	 * Without the empty password, a PGPASSWORD of whoever starts the server
+	 * would be used.
+	 */
+	appendPQExpBufferStr(text, "user=" NODE_ROLE " password='' passfile=");
 	appendConnStrVal(text, ctl_local_node_file(setup->local, NODE_PASSWORD_FILE));
 	for (const PQconninfoOption *option = options; option && option->keyword; option++)
 	{

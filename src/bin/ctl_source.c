@@ -114,7 +114,7 @@ static void
 find_primary(const CtlSetup *setup, CtlSource *source)
 {
 	SimpleStringList servers = list_servers(setup);
-	int64		end_us = deadline(setup);
+	int64		end_us = ctl_query_now_us() + PATIENCE_US;
 
 	for (;;)
 	{
