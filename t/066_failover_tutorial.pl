@@ -19,6 +19,13 @@ $hosts->name(
 	'127.0.0.1 localhost',
 	map { "10.9.0.1$_ db$_" } $cluster->ids) foreach $cluster->ids;
 
+# Stands in for the one use of ssh, as the hosts' homes are side by side.  With
+# these timeouts, a busy machine causes no election.
+my $functions = <<'END';
+pg_leaderctl() { command pg_leaderctl "$@" --set=pg_leader.election_timeout_{min=3s,max=4s}; }
+ssh() { local home=${HOME%?}${1#db}; shift; "${@/#$HOME/$home}"; }
+END
+
 # A block of commands, and the sentence before it that says where they are run.
 # Returns how many there were.
 sub run_commands
@@ -36,7 +43,8 @@ sub run_commands
 		die "no host is named: $where" unless @ids;
 		foreach my $id (@ids)
 		{
-			my ($status, $output) = $hosts->run($id, $commands);
+			my ($status, $output) =
+			  $hosts->run($id, "set -e\n$functions$commands");
 			is($status, 0, "db$id: " . (split /\n/, $commands)[0])
 			  or diag $output;
 			$count++;
@@ -47,7 +55,26 @@ sub run_commands
 
 my ($text) = slurp_file("$FindBin::RealBin/../README.md") =~
   /^## Quick start\n(.*?)^## /ms;
-cmp_ok(run_commands($text), '>', 10, 'all commands were run');
+my ($first, $rest) = $text =~ /\A(.*?^```\n.*?^```\n)(.*)/ms;
+my $count = run_commands($first);
+
+# A firewall is the usual mistake.
+my $join = $functions
+  . 'ssh db0 cat "$PGDATA.pg_leader/cluster.join" | pg_leaderctl join - --timeout=';
+$hosts->cut(1, 0, 'udp');
+like(
+	($hosts->run(1, $join . 1))[1],
+	qr/error: UDP port 10\.9\.0\.10:5433 of the primary is closed\n(?!.*stays in)/s,
+	'a closed port of the primary is found before any change');
+$hosts->mend;
+$hosts->cut(0, 1, 'udp');
+like(
+	($hosts->run(1, $join . 5))[1],
+	qr/error: UDP port 10\.9\.0\.11:5433 of this host is closed\n.*Node 1 stays in the membership/s,
+	'and one of the new host before the copy');
+$hosts->mend;
+
+is($count + run_commands($rest), 6, 'all commands were run');
 
 my $rows;
 $cluster->wait_for(

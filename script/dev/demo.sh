@@ -30,9 +30,9 @@ clean_up()
 	[ -z "$writer" ] || kill "$writer" 2>/dev/null || true
 	[ -z "$kept" ] || exit "$status"
 	for node in "${nodes[@]}"; do
-		if [ "$status" -ne 0 ] && [ -f "$folder/node$node.log" ]; then
+		if [ "$status" -ne 0 ] && [ -f "$folder/node$node.pg_leader/server.log" ]; then
 			printf '\nlast lines of the log of node %d:\n' "$node" >&2
-			tail -n 15 "$folder/node$node.log" >&2
+			tail -n 15 "$folder/node$node.pg_leader/server.log" >&2
 		fi
 		stop_node "$node" immediate || true
 	done
@@ -48,7 +48,7 @@ sql()
 {
 	local node=$1
 	shift
-	"$STAGE_BINDIR/psql" -XAtq -F ' ' -v ON_ERROR_STOP=1 -U postgres -d postgres \
+	"$STAGE_BINDIR/psql" -XAtq -F ' ' -v ON_ERROR_STOP=1 -d postgres \
 		-h "$folder" -p "${ports[node]}" "$@"
 }
 
@@ -63,41 +63,19 @@ wait_until()
 	done
 }
 
-# Who has no password gets in by the sockets in our folder only.
-make_node()
+# set_up_node NODE COMMAND...: pg_leaderctl's init or join.
+set_up_node()
 {
-	local node=$1 data=$folder/node$1
-
-	if [ "$node" -eq 0 ]; then
-		"$STAGE_BINDIR/initdb" -U postgres --auth-local=trust --auth-host=scram-sha-256 \
-			--pwfile="$folder/password" -N --no-locale -D "$data" >"$folder/initdb.log"
-	else
-		cp -a "$folder/node0" "$data" # before node 0 has its settings
-	fi
-}
-
-configure_node()
-{
-	cat >>"$folder/node$1/postgresql.conf" <<-END
-		listen_addresses = '127.0.0.1'
-		unix_socket_directories = '$folder'
-		port = ${ports[$1]}
-		cluster_name = 'node $1'
-		wal_log_hints = on
-		primary_conninfo = 'user=postgres password=$PGPASSWORD'
-
-		shared_preload_libraries = 'pg_leader'
-		pg_leader.node_id = $1
-		pg_leader.cluster = '$membership'
-		pg_leader.secret_file = '$folder/secret'
-		pg_leader.initial_state = 'new'
-		pg_leader.failover = on
-	END
+	local node=$1
+	shift
+	echo "   pg_leaderctl ${*/#$folder\//} -D node$node --pg-port=${ports[node]} --udp-port=${udp_ports[node]}"
+	"$STAGE_BINDIR/pg_leaderctl" "$@" -q -D "$folder/node$node" --address=127.0.0.1 \
+		--pg-port="${ports[node]}" --udp-port="${udp_ports[node]}" --set=unix_socket_directories="$folder"
 }
 
 start_node()
 {
-	"$STAGE_BINDIR/pg_ctl" -s -w -D "$folder/node$1" -l "$folder/node$1.log" start
+	"$STAGE_BINDIR/pg_ctl" -s -w -D "$folder/node$1" -l "$folder/node$1.pg_leader/server.log" start
 }
 
 # stop_node NODE MODE
@@ -218,29 +196,34 @@ script/dev/stage.sh "$folder/stage"
 . "$folder/stage/env"
 echo "   $("$STAGE_BINDIR/postgres" --version) with pg_leader"
 
-heading "Three servers on 127.0.0.1, with copies of one database"
+heading "Three servers on 127.0.0.1, with one command each"
 read -ra ports < <(free_ports tcp)
-udp_ports=$(free_ports udp)
-membership=127.0.0.1:${udp_ports// /, 127.0.0.1:}
-(umask 077 && random_word >"$folder/secret" && random_word >"$folder/password")
-PGPASSWORD=$(cat "$folder/password")
-export PGPASSWORD
-for node in "${nodes[@]}"; do
-	make_node "$node"
-done
-for node in "${nodes[@]}"; do
-	configure_node "$node"
-	start_node "$node"
-done
-echo "   pg_leader.cluster = '$membership'"
-echo "   pg_leader.failover = on"
+read -ra udp_ports < <(free_ports udp)
 echo "   in $folder"
+set_up_node 0 init
+for node in "${nodes[@]:1}"; do
+	set_up_node "$node" join "$folder/node0.pg_leader/cluster.join"
+done
 
-heading "They elect a leader, which becomes the primary"
+heading "One is the primary, and the others follow it"
 any_server="host=127.0.0.1,127.0.0.1,127.0.0.1 port=$(IFS=, && echo "${ports[*]}")"
-any_server+=" user=postgres dbname=postgres $client_options"
-wait_until "a primary" "$STAGE_BINDIR/psql" -Xq -v ON_ERROR_STOP=1 -d "$any_server" \
-	-c 'CREATE EXTENSION pg_leader; CREATE TABLE written (id bigint)'
+any_server+=" user=app dbname=postgres $client_options"
+PGPASSWORD=$(random_word)
+export PGPASSWORD
+prepare_database()
+{
+	is_replicated "${nodes[@]}" && sql "$primary" <<-END
+		SELECT to_regclass('written') IS NULL AS is_missing \\gset
+		\\if :is_missing
+		BEGIN;
+		CREATE ROLE app LOGIN PASSWORD '$PGPASSWORD';
+		CREATE TABLE written (id bigint);
+		GRANT ALL ON written TO app;
+		COMMIT;
+		\\endif
+	END
+}
+wait_until "a primary" prepare_database
 wait_until "standbys that follow it" is_replicated "${nodes[@]}"
 show_status "${nodes[@]}"
 
@@ -300,12 +283,12 @@ show_status "${nodes[@]}"
 if [ "${KEEP:-0}" != 0 ] && [ -n "${KEEP-}" ]; then
 	write_stop_script
 	kept=yes
-	heading "The servers run on"
+	heading "The servers run on, and admit user $(id -un)"
 	for node in "${nodes[@]}"; do
-		echo "   connect to node $node:  psql -h $folder -p ${ports[node]} -U postgres"
+		echo "   connect to node $node:  psql -h $folder -p ${ports[node]} -d postgres"
 	done
-	echo "   to the primary:     psql 'host=$folder,$folder,$folder port=$(IFS=, && echo "${ports[*]}") user=postgres $client_options'"
-	echo "   log of a node:      $folder/node0.log"
+	echo "   to the primary:     psql 'host=$folder,$folder,$folder port=$(IFS=, && echo "${ports[*]}") dbname=postgres $client_options'"
+	echo "   log of a node:      $folder/node0.pg_leader/server.log"
 	echo "   stop and remove:    $folder/stop.sh"
 else
 	heading "Stop, and remove the folder"
