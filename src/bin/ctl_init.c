@@ -221,6 +221,7 @@ prepare_server(CtlSetup *setup, bool has_data, bool is_configured)
 		PQfinish(connection);
 	}
 	(void) ctl_node_role_admit(local, setup->file, dry_run);
+	ctl_patroni_start_at_boot(local, dry_run);
 	if (dry_run)
 		return;
 

@@ -212,6 +212,7 @@ tell_plan(const Join *join)
 		ctl_inherit_files(join->source, local, true);
 	else
 		(void) ctl_node_role_admit(local, setup->file, true);
+	ctl_patroni_start_at_boot(local, true);
 	ctl_say("nothing was changed; without --dry-run, the server would join at %s as a %s",
 			ctl_address_join(setup->host, setup->udp_port), join->role);
 }
@@ -305,6 +306,7 @@ set_up(Join *join)
 	ctl_source_check_receiving(join->source, setup, fd);
 	close(fd);
 
+	ctl_patroni_start_at_boot(local, false);
 	ctl_setup_write_secrets(setup);
 	if (join->data == CTL_DATA_EXPENDABLE)
 	{

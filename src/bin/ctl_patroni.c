@@ -24,6 +24,33 @@ ctl_patroni_configure(const CtlLocal *local, CtlEditor *editor)
 		ctl_editor_unset(editor, "wal_keep_size");
 }
 
+/* Debian's Patroni makes its clusters "manual".  In any other, that is an operator's choice. */
+void
+ctl_patroni_start_at_boot(const CtlLocal *local, bool dry_run)
+{
+	const char *path = ctl_path(local->config_directory, "start.conf");
+	const char *start = local->cluster ? ctl_file_read(path, NULL) : NULL;
+	bool		is_manual = start && strncmp(start, "auto", strlen("auto")) != 0 && !strstr(start, "\nauto");
+	bool		was_managed = ctl_file_exists(ctl_local_data_file(local, DYNAMIC_FILE));
+
+	if (is_manual && was_managed)
+	{
+		ctl_say("%s \"auto\" into \"%s\", so that the server starts at boot", dry_run ? "would write" : "writing", path);
+		if (!dry_run)
+			ctl_file_write(path, "auto\n");
+	}
+	else if (is_manual)
+	{
+		pg_log_warning("cluster %s does not start when the host boots", local->cluster);
+		pg_log_warning_hint("Write \"auto\" into \"%s\".", path);
+	}
+	else if (was_managed && !local->cluster && !local->unit)
+	{
+		pg_log_warning("Patroni no longer starts this server when the host boots");
+		pg_log_warning_hint("Have a service of the host start it.  Option --unit names a systemd unit.");
+	}
+}
+
 /* A process may end meanwhile, or be another user's.  Two zero bytes follow the text. */
 static char *
 read_start_of(const char *path)

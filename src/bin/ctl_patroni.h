@@ -14,6 +14,9 @@
 /* Removes a default of Patroni's that does not suit a cluster without its slots. */
 extern void ctl_patroni_configure(const CtlLocal *local, CtlEditor *editor);
 
+/* Has the host start the server at boot, if Patroni did.  Warns if nothing will. */
+extern void ctl_patroni_start_at_boot(const CtlLocal *local, bool dry_run);
+
 /* Fails if Patroni still runs for the server.  "connection", a superuser's, may be NULL. */
 extern void ctl_patroni_check_gone(const CtlLocal *local, PGconn *connection);
 
