@@ -43,8 +43,8 @@ use constant {
 	SETUP_PATIENCE  => 30
 };
 
-# "needs" is "hosts", or a "slow network" between them.  Two voters and a witness do not
-# survive a fault that "loses_two" nodes with data.
+# "needs" is "hosts", a "slow network" between them, or a "witness".  Two voters and a
+# witness do not survive a fault that "loses_two" nodes with data.
 my %faults = (
 	'disk hangs'           => { make => \&_hang_disk },
 	'smart shutdown'       => { make => \&_shut_down_smartly },
@@ -54,10 +54,11 @@ my %faults = (
 	'foreign files'        => { make => \&_leave_foreign_files },
 	'history files missing' =>
 	  { make => \&_lose_history_files, loses_two => 1 },
-	'lock on standbys'       => { make => \&_hold_locks },
-	'query on standbys'      => { make => \&_run_long_queries },
-	'recovery settings'      => { make => \&_leave_recovery_settings },
-	'cold start'             => { make => \&_start_cold },
+	'lock on standbys'  => { make => \&_hold_locks },
+	'query on standbys' => { make => \&_run_long_queries },
+	'recovery settings' => { make => \&_leave_recovery_settings },
+	'cold start'        => { make => \&_start_cold },
+	'only voter lost'   => { make => \&_lose_only_voter, needs => 'witness' },
 	'source of rewind lost'  => _in_rejoin('rewinding', 'returns'),
 	'source of clone lost'   => _in_rejoin('cloning',   'returns'),
 	'primary lost in rewind' => _in_rejoin('rewinding', 'stays dead'),
@@ -92,6 +93,7 @@ sub new
 		"max_standby_streaming_delay = -1\n" . "include '$self->{settings}'")
 	  foreach $database->ids;
 	append_to_file($self->{settings}, '');
+	$self->{has}{witness}        = $database->witnesses;
 	$self->{has}{hosts}          = defined $hosts;
 	$self->{has}{'slow network'} = $hosts && $self->_slow_down(0, 8);
 	$self->undo;
@@ -405,6 +407,42 @@ sub _restart_in_cut
 
 	# With a witness, the primary may go on without its standby.
 	$self->_expect_writes($self->{database}->witnesses ? undef : $primary);
+	return 1;
+}
+
+# The standby returns after the primary is lost, or just before, when it may be about to
+# become a voter again.
+sub _lose_only_voter
+{
+	my ($self, $case)  = @_;
+	my ($primary, $id) = ($case->{primary}, $case->{standbys}[0]);
+	my $nemesis  = $self->{nemesis};
+	my $is_early = _digit($case, 1) < 4;
+
+	$nemesis->switch_off($id);
+	defined $self->_expect_writes($id) or return 1;
+	_pause($case->{part});
+	if ($is_early)
+	{
+		$nemesis->start($id);
+		$self->_wait_for_state(SETUP_PATIENCE, $id,
+			qr/^(catching up|streaming)$/);
+		_pause(_digit($case, 2) / 50);
+	}
+	$nemesis->switch_off($primary);
+	$nemesis->start($id) unless $is_early;
+	if (!$self->{database}->is_only_voter($primary))
+	{
+		$self->_expect_writes($primary);
+		return 0;
+	}
+
+	# Time for an election that must not happen, and for clients to use its winner.
+	$self->_wait_for_state(SETUP_PATIENCE, $id,
+		qr/^(awaiting leader|catching up|streaming|primary)$/);
+	$self->{chronicle}->wait_for_commit(6, $primary);
+	$nemesis->start($primary);
+	$self->_expect_writes;
 	return 1;
 }
 
@@ -727,6 +765,10 @@ sub _leave_recovery_settings
 	$self->_tell('all nodes have ' . join ', ', @lines);
 	_pause(1);
 	return $self->_fail_over($case) if _digit($case, 3) < 5;
+
+	# No switchover risks the restart of the only other node with data.
+	return $self->_fail_over($case)
+	  if $self->{database}->witnesses && grep { /^recovery_target =/ } @lines;
 
 	$self->_transfer($case->{primary}, $case->{standbys}[0]);
 	$self->_expect_rejoin($case->{primary})
