@@ -40,7 +40,8 @@
 #:   make check-upgrade   clusters of versions 0.1 and 0.2, made from this repository's
 #:                        history, are upgraded node by node while they run
 #:   make check-deb       the package's life in a Debian without a compiler, under systemd:
-#:                        installed, a cluster of three, upgraded, removed (root);
+#:                        installed, a cluster of three, upgraded, removed; and init,
+#:                        join and failovers on three hosts (root); PARTS=patroni for one part,
 #:                        CHROOT=dir says where (build/chroot, 1 GiB)
 #:   make check-versions  make check on PostgreSQL 15 to 18, or on VERSIONS='17 18'; those
 #:                        not installed come from conda-forge (needs micromamba);

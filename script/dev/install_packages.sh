@@ -176,7 +176,9 @@ need_set()
 		check-deb)
 			need debootstrap "installs Debian into a directory" has_command debootstrap
 			need mount "mounts an overlay on it" has_command mount
-			need iproute2 "sets up loopback in a network namespace" has_command ip
+			need iproute2 "connects network namespaces" has_command ip
+			need libipc-run-perl "runs commands on the hosts" has_perl IPC::Run
+			need "postgresql-client-$major" "writes to their database" test -x "/usr/lib/postgresql/$major/bin/psql"
 			need util-linux "makes namespaces" has_command unshare
 			;;
 		dist)
