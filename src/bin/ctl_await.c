@@ -59,8 +59,15 @@ observe(Progress *progress, const PGresult *status)
 	}
 	progress->note = state[0] == '\0' ? pg_strdup(note) :
 		psprintf("The server's state is \"%s\".%s%s", state, note[0] != '\0' ? "  Its note: " : "", note);
-	if (strstr(note, "pg_leader.allow_discard"))
-		ctl_fail(note, "With --replace-data, \"join\" sets this data aside, and clones the primary.",
+}
+
+/* Only an operator can end that wait.  The note outlasts the permission for a moment. */
+static void
+check_refusal(const CtlLocal *local, const char *note)
+{
+	if (strstr(note, "pg_leader.allow_discard") &&
+		ctl_editor_get(ctl_local_editor(local), "pg_leader.allow_discard", "")[0] == '\0')
+		ctl_fail(note, "Save what you need of them.  Then run the command with --set for that setting, or with --replace-data.",
 				 "this server has acknowledged commits that the cluster lacks");
 }
 
@@ -84,7 +91,10 @@ ctl_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReached reac
 		if (status && reached(status, about))
 			return connection;
 		if (status)
+		{
+			check_refusal(setup->local, ctl_sql_text(status, "note"));
 			observe(&progress, status);
+		}
 		else if (connection)
 		{
 			progress.note = pg_strdup(PQerrorMessage(connection));

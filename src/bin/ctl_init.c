@@ -352,9 +352,8 @@ check_node(CtlSetup *setup, PGconn **connection)
 	if (ctl_sql_text(self, "address")[0] == '\0' && !setup->options->force)
 		ctl_fail(NULL, FORCE_HINT, "this node has lost its state, or was removed from its cluster");
 	ctl_setup_choose_address(setup, ctl_sql_text(self, "address")[0] != '\0' ? ctl_sql_text(self, "address") : ctl_address_of_host());
-	if (setup->pg_port != ctl_server_port(setup->local) || setup->udp_port != ctl_setup_configured_port(setup->local) ||
-		setup->options->settings.head)
-		pg_log_warning("the ports and settings of a node that is set up already are not changed");
+	if (setup->pg_port != ctl_server_port(setup->local) || setup->udp_port != ctl_setup_configured_port(setup->local))
+		pg_log_warning("the ports of a node that is set up already are not changed");
 	setup->pg_port = ctl_server_port(setup->local);
 	setup->udp_port = ctl_setup_configured_port(setup->local);
 	if (setup->options->networks.head)
@@ -409,7 +408,10 @@ ctl_commands_init(Ctl *ctl)
 	}
 
 	if (is_prepared)
+	{
 		ctl_local_lock(local);
+		ctl_setup_update_settings(setup);
+	}
 	else
 	{
 		connection = ctl_await(setup, false, "run", is_up, NULL);

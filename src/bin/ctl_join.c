@@ -418,6 +418,7 @@ ctl_commands_join(Ctl *ctl)
 		ctl_local_find_programs(local, local->version);
 		ctl_local_lock(local);
 		ctl_setup_write_secrets(setup);
+		ctl_setup_update_settings(setup);
 		if (!ctl_sql_is(self, "reachable"))
 			warn_if_unfinished(&join);
 	}

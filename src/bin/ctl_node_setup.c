@@ -31,7 +31,6 @@ ctl_setup_begin(const Ctl *ctl)
 {
 	CtlSetup   *setup = pg_malloc0(sizeof(CtlSetup));
 	const CtlLocal *local;
-	const char *start;
 
 	setup->ctl = ctl;
 	setup->options = ctl->local;
@@ -40,12 +39,6 @@ ctl_setup_begin(const Ctl *ctl)
 		ctl_server_check_rights(local);
 	if (ctl_file_exists(local->config_directory) && access(local->config_directory, W_OK) != 0)
 		pg_fatal("cannot change directory \"%s\": %m", local->config_directory);
-	start = local->cluster ? ctl_file_read(ctl_path(local->config_directory, "start.conf"), NULL) : NULL;
-	if (start && strncmp(start, "auto", strlen("auto")) != 0 && !strstr(start, "\nauto"))
-	{
-		pg_log_warning("cluster %s does not start when the host boots", local->cluster);
-		pg_log_warning_hint("Write \"auto\" into \"%s/start.conf\".", local->config_directory);
-	}
 	return setup;
 }
 
@@ -250,6 +243,26 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 	ctl_editor_set(editor, "pg_leader.secret_file", ctl_local_node_file(setup->local, NODE_SECRET_FILE));
 	if (!setup->keeps_state_directory)
 		ctl_editor_set(editor, "pg_leader.state_directory", ctl_local_node_file(setup->local, NODE_STATE));
+}
+
+void
+ctl_setup_update_settings(const CtlSetup *setup)
+{
+	CtlEditor  *editor = ctl_local_editor(setup->local);
+
+	for (const SimpleStringListCell * cell = setup->options->settings.head; cell; cell = cell->next)
+	{
+		const char *name = pnstrdup(cell->val, strcspn(cell->val, "="));
+		const char *value = strchr(cell->val, '=') + 1;
+
+		/* These two were completed when the node was set up. */
+		if (strcmp(ctl_editor_get(editor, name, ""), value) != 0 &&
+			pg_strcasecmp(name, "primary_conninfo") != 0 && pg_strcasecmp(name, "shared_preload_libraries") != 0)
+			ctl_editor_set(editor, name, value);
+	}
+	ctl_editor_show(editor);
+	if (ctl_editor_save(editor))
+		ctl_server_reload(setup->local);
 }
 
 /* ----------

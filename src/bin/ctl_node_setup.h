@@ -50,6 +50,9 @@ extern void ctl_setup_keep_command_line(CtlEditor *editor, PGconn *connection);
 /* Edits the configuration so that the server can run as this node. */
 extern void ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor);
 
+/* For a node that is set up already: writes what --set changes, and reloads. */
+extern void ctl_setup_update_settings(const CtlSetup *setup);
+
 /* Writes the secret file, the password file, and the node's copy of the join file. */
 extern void ctl_setup_write_secrets(const CtlSetup *setup);
 
