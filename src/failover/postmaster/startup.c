@@ -22,6 +22,7 @@
 #include "failover/configuration.h"
 #include "failover/origin.h"
 #include "failover/postmaster/rejoin.h"
+#include "failover/postmaster/rejoin_request.h"
 #include "failover/postmaster/restart.h"
 #include "failover/postmaster/server_settings.h"
 #include "failover/postmaster/shutdown_notice.h"
@@ -149,8 +150,10 @@ prepare_start(void)
 		become_standby();
 		await_valid_configuration();
 	}
+	rejoin_request_take();
 	if (rejoin_carry_out(member_reader()))
 	{
+		rejoin_request_answer();
 		await_valid_configuration();
 		restart_server();
 	}
