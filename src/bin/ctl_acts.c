@@ -11,7 +11,7 @@
 #include "postgres_fe.h"
 
 #include "common/logging.h"
-#include "ctl_commands.h"
+#include "ctl_acts.h"
 #include "ctl_json.h"
 #include "ctl_print.h"
 
@@ -27,12 +27,8 @@ typedef struct Outcome
 	char	   *sentence;		/* for people, if it went well */
 } Outcome;
 
-/*
- * The node that leads, or takes itself for the leader; NULL, with a message
- * and a status, if there is none at hand.
- */
-static CtlNode *
-find_leader(Ctl *ctl, CtlSummary *summary, CtlExit *status)
+CtlNode *
+ctl_acts_find_leader(Ctl *ctl, CtlSummary *summary, CtlExit *status)
 {
 	char	   *sentence;
 	int			i;
@@ -69,9 +65,8 @@ act(Ctl *ctl, CtlNode *node, const char *statement, int64 limit_us)
 	return ctl_view_field(node, 0);
 }
 
-/* What it says of a node that has not done it. */
-static CtlExit
-explain_failure(const Ctl *ctl, const CtlNode *node)
+CtlExit
+ctl_acts_explain_failure(const Ctl *ctl, const CtlNode *node)
 {
 	if (!ctl->quiet)
 		ctl_print_failure(node);
@@ -191,7 +186,7 @@ hand_over(Ctl *ctl, const CtlSummary *summary, const char *statement,
 		}
 	}
 	else
-		*status = explain_failure(ctl, leader);
+		*status = ctl_acts_explain_failure(ctl, leader);
 	return -1;
 }
 
@@ -236,7 +231,7 @@ ctl_commands_transfer(Ctl *ctl)
 {
 	Outcome		outcome = {.status = CTL_YES,.key = "leader_id"};
 	CtlSummary	summary;
-	CtlNode    *leader = find_leader(ctl, &summary, &outcome.status);
+	CtlNode    *leader = ctl_acts_find_leader(ctl, &summary, &outcome.status);
 	char	   *statement;
 	int			next_id;
 
@@ -271,7 +266,7 @@ ctl_commands_step_down(Ctl *ctl)
 {
 	Outcome		outcome = {.status = CTL_YES,.key = "successor"};
 	CtlSummary	summary;
-	CtlNode    *leader = find_leader(ctl, &summary, &outcome.status);
+	CtlNode    *leader = ctl_acts_find_leader(ctl, &summary, &outcome.status);
 	int64		limit_us = ctl->timeout_us < 0 ? ctl->limit_us : ctl->timeout_us;
 	int			next_id;
 
@@ -312,7 +307,7 @@ ctl_commands_forget_state(Ctl *ctl)
 				  "SELECT ceil(extract(epoch FROM pg_leader_forget_state()))",
 				  ctl->timeout_us < 0 ? ctl->limit_us : ctl->timeout_us);
 	if (node->state != CTL_ANSWERED)
-		outcome.status = explain_failure(ctl, node);
+		outcome.status = ctl_acts_explain_failure(ctl, node);
 	else
 	{
 		outcome.value = pg_strdup(seconds ? seconds : "null");

@@ -3,9 +3,8 @@
  * ctl_check.c
  *		The command "check": would the cluster survive a failover now?
  *
- * This file finds out which nodes are there, whether they hear each other, and whether
- * enough of them could go on without the leader.  The program ends after one check, so
- * texts are not freed.
+ * This file finds out which nodes are there, and whether they hear each other.  The
+ * program ends after one check, so texts are not freed.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,14 +14,14 @@
 #include "ctl_view.h"
 #include "pqexpbuffer.h"
 
-/* A row for each node, in the order of IDs. */
 static const char *const peers_query =
-"SELECT host, port, reachable, priority, standing,"
+"SELECT node_id, host, port, reachable, priority, standing,"
 " substring(note FROM 'datagrams from it are dropped: (.*)')"
-" FROM pg_leader_peers ORDER BY node_id";
+" FROM pg_leader_peers";
 
 typedef enum PeerColumn
 {
+	PEER_NODE_ID,
 	PEER_HOST,
 	PEER_PORT,
 	PEER_REACHABLE,				/* empty while the ticker does not run */
@@ -49,6 +48,15 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 	int			id = (int) ctl_view_number(node, CTL_STATUS_NODE_ID, CTL_NONE);
 	int			other;
 
+	if (ctl_view_same_cluster(node, summary) && (check->is_stored || check->node_count == 0) &&
+		(id < 0 || id >= check->node_count || check->nodes[id].role == CTL_ROLE_NONE ||
+		 strcmp(status_of(check, server, CTL_STATUS_NODE_ROLE), "removed") == 0))
+	{
+		ctl_check_add(check, CTL_WARNING, "node", server, CTL_NONE,
+					  "it was removed from the cluster, or was never added",
+					  "Stop it and take it out of the clients' lists of hosts, or let it join.");
+		return;
+	}
 	if (!ctl_view_same_cluster(node, summary) || id < 0 || id >= check->node_count)
 	{
 		ctl_check_add(check, CTL_WARNING, "node", server, CTL_NONE,
@@ -57,6 +65,7 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 		return;
 	}
 	check->servers[server].node_id = id;
+	check->servers[server].is_witness = status_of(check, server, CTL_STATUS_IS_WITNESS)[0] == 't';
 	other = check->nodes[id].server;
 	if (other == CTL_NONE)
 	{
@@ -80,7 +89,8 @@ find_unfitness(const CtlCheck *check, int server)
 
 	if (strcmp(status_of(check, server, CTL_STATUS_ROLE), "down") == 0)
 		return "its ticker process does not run";
-	if (check->servers[server].node_id == check->leader_id || role[0] == '\0')
+	if (check->servers[server].node_id == check->leader_id || role[0] == '\0' ||
+		check->nodes[check->servers[server].node_id].wanted_role == CTL_ROLE_WITNESS)
 		return NULL;
 	if (state[0] != '\0' && strcmp(state, "streaming") != 0)
 		return psprintf("its server is in state \"%s\"", state);
@@ -94,32 +104,45 @@ add_unfit(CtlCheck *check, int id, const char *reason)
 {
 	check->nodes[id].is_unfit = true;
 	ctl_check_add(check, CTL_WARNING, "node", CTL_NONE, id,
-				  psprintf("node %d is not ready for a failover: %s", id, reason),
+				  psprintf(ctl_check_is_replica(check, id) ? "node %d, a replica, does not follow the leader: %s" :
+						   "node %d is not ready for a failover: %s", id, reason),
 				  "Its note and its server log say what it waits for.");
 }
 
-/* If all nodes answer, the check of settings reports the limits that differ. */
+/* A phrase of a note ends at a semicolon outside of parentheses. */
+static size_t
+phrase_length(const char *note)
+{
+	size_t		length = 0;
+
+	for (int depth = 0; note[length] != '\0' && (depth > 0 || strncmp(note + length, "; ", 2) != 0); length++)
+		depth += (note[length] == '(') - (note[length] == ')');
+	return length;
+}
+
+/*
+ * The note without what other checks find.  If all nodes answer, the check of settings
+ * reports the limits that differ.
+ */
 static const char *
 note_of(const CtlCheck *check, int server)
 {
 	const char *note = status_of(check, server, CTL_STATUS_NOTE);
-	PQExpBuffer rest;
+	PQExpBuffer rest = createPQExpBuffer();
+	bool		all_answer = true;
 
 	for (int id = 0; id < check->node_count; id++)
-	{
-		if (check->nodes[id].server == CTL_NONE)
-			return note;
-	}
-	rest = createPQExpBuffer();
+		all_answer &= check->nodes[id].role == CTL_ROLE_NONE || check->nodes[id].server != CTL_NONE;
 	while (note[0] != '\0')
 	{
-		const char *end = strstr(note, "; ");
-		char	   *phrase = pnstrdup(note, end ? end - note : strlen(note));
+		char	   *phrase = pnstrdup(note, phrase_length(note));
 
-		if (strncmp(phrase, "max_", strlen("max_")) != 0 || !strstr(phrase, " but "))
+		if (!(all_answer && strncmp(phrase, "max_", strlen("max_")) == 0 && strstr(phrase, " but ")) &&
+			!ctl_check_is_covered(check, phrase))
 			appendPQExpBuffer(rest, "%s%s", rest->len > 0 ? "; " : "", phrase);
+		note += strlen(phrase);
+		note += strspn(note, "; ");
 		pg_free(phrase);
-		note = end ? end + strlen("; ") : "";
 	}
 	return rest->data;
 }
@@ -186,11 +209,9 @@ check_status(CtlCheck *check)
 	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_view_status_query,
 				  ctl_query_now_us() + ctl->limit_us, NULL, NULL);
 	summary = ctl_view_judge(ctl->nodes, ctl->count);
-	check->node_count = summary.cluster_size;
 	check->leader_id = summary.leader_id;
-	check->nodes = pg_malloc0(check->node_count * sizeof(CtlCheckedNode));
-	for (int id = 0; id < check->node_count; id++)
-		check->nodes[id].server = CTL_NONE;
+	if (summary.told_by)
+		ctl_check_members(check, summary.told_by);
 
 	for (int server = 0; server < ctl->count; server++)
 	{
@@ -222,9 +243,12 @@ peer_field(const CtlCheck *check, int server, int id, PeerColumn column)
 {
 	const CtlNode *node = &check->ctl->nodes[server];
 
-	if (node->state != CTL_ANSWERED || id >= PQntuples(node->result))
-		return "";
-	return PQgetvalue(node->result, id, column);
+	for (int row = 0; node->state == CTL_ANSWERED && row < PQntuples(node->result); row++)
+	{
+		if (strtol(PQgetvalue(node->result, row, PEER_NODE_ID), NULL, 10) == id)
+			return PQgetvalue(node->result, row, column);
+	}
+	return "";
 }
 
 /* The first server that says so of that node, or CTL_NONE. */
@@ -267,20 +291,21 @@ static void
 check_absent(CtlCheck *check, int id)
 {
 	int			witness = find_witness(check, id, "f");
+	bool		is_replica = ctl_check_is_replica(check, id);
 
 	if (witness == CTL_NONE || find_witness(check, id, "t") != CTL_NONE)
 	{
-		ctl_check_add(check, CTL_UNKNOWN, "node", CTL_NONE, id,
+		ctl_check_add(check, is_replica ? CTL_NOTICE : CTL_UNKNOWN, "node", CTL_NONE, id,
 					  psprintf("could not check node %d: none of the given servers answers for it", id),
 					  check->silent_count == 0 ? "Name the servers of all nodes." :
-					  check->ctl->count < check->node_count ?
+					  check->ctl->count < check->member_count ?
 					  "Name the servers of all nodes, and check those that give no answer." :
 					  "Check the servers that give no answer.");
 		return;
 	}
 	check->nodes[id].is_down = check->nodes[id].is_unfit = true;
-	ctl_check_add(check, CTL_WARNING, "node", CTL_NONE, id,
-				  psprintf("node %d is down or cut off: no node hears it", id),
+	ctl_check_add(check, is_replica ? CTL_NOTICE : CTL_WARNING, "node", CTL_NONE, id,
+				  psprintf("node %d%s is down or cut off: no node hears it", id, is_replica ? ", a replica," : ""),
 				  psprintf("Start its server.  If that runs, open UDP port %s on %s in the firewall.",
 						   peer_field(check, witness, id, PEER_PORT),
 						   peer_field(check, witness, id, PEER_HOST)));
@@ -303,36 +328,10 @@ check_node(CtlCheck *check, int id)
 		add_unfit(check, id, psprintf("it has no vote, as its standing is \"%s\"",
 									  peer_field(check, witness, id, PEER_STANDING)));
 	node->never_leads = strcmp(peer_field(check, witness, id, PEER_PRIORITY), "0") == 0;
-	if (node->never_leads)
+	if (node->never_leads && node->wanted_role == CTL_ROLE_VOTER)
 		ctl_check_add(check, CTL_NOTICE, "node", CTL_NONE, id,
 					  psprintf("node %d has priority 0, so it does not become the leader", id),
 					  "If that is not intended, raise its pg_leader.priority.");
-}
-
-/* With failover, a node of priority 0 takes over if no other can. */
-static void
-check_quorum(CtlCheck *check)
-{
-	int			quorum = check->node_count / 2 + 1;
-	int			fit = 0;
-	int			willing = 0;
-
-	for (int id = 0; id < check->node_count; id++)
-	{
-		if (id == check->leader_id || check->nodes[id].is_unfit)
-			continue;
-		fit++;
-		willing += !check->nodes[id].never_leads;
-	}
-	if (fit < quorum)
-		ctl_check_add(check, CTL_CRITICAL, "quorum", CTL_NONE, CTL_NONE,
-					  psprintf("without the leader, %d of %d needed nodes would be ready", fit, quorum),
-					  check->node_count < 3 ? "Use at least three nodes." :
-					  "Bring back the nodes that are down or not ready.");
-	else if (willing == 0 && !check->has_failover)
-		ctl_check_add(check, CTL_CRITICAL, "quorum", CTL_NONE, CTL_NONE,
-					  "all nodes that could take over have priority 0",
-					  "Raise pg_leader.priority on one of them.");
 }
 
 CtlExit
@@ -343,9 +342,14 @@ ctl_commands_check(Ctl *ctl)
 	check_status(&check);
 	ctl_check_ask(&check, "udp", peers_query);
 	for (int id = 0; id < check.node_count; id++)
-		check_node(&check, id);
+	{
+		if (check.nodes[id].role != CTL_ROLE_NONE)
+			check_node(&check, id);
+	}
+	if (check.is_stored && check.has_failover)
+		ctl_check_copies(&check);
 	if (check.leader_id != CTL_NONE)
-		check_quorum(&check);
+		ctl_check_quorum(&check);
 	ctl_check_servers(&check);
 	ctl_check_settings(&check);
 	return ctl_check_report(&check);

@@ -40,11 +40,23 @@ typedef struct CtlCheckedServer
 	int			node_id;		/* CTL_NONE: it has not told */
 	bool		is_member;		/* it answers, and is the only one to count
 								 * for its node */
+	bool		is_witness;		/* it has no data */
 } CtlCheckedServer;
+
+/* Ordered by how much a node counts. */
+typedef enum CtlRole
+{
+	CTL_ROLE_NONE,				/* no node has this ID */
+	CTL_ROLE_REPLICA,
+	CTL_ROLE_WITNESS,
+	CTL_ROLE_VOTER
+} CtlRole;
 
 /* What is known of a node of the cluster. */
 typedef struct CtlCheckedNode
 {
+	CtlRole		role;
+	CtlRole		wanted_role;
 	int			server;			/* CTL_NONE: no given server answers for it */
 	bool		is_down;		/* and no node hears it */
 	bool		is_unfit;		/* it could not vote for a new leader, or
@@ -58,7 +70,10 @@ typedef struct CtlCheck
 	Ctl		   *ctl;
 	CtlCheckedServer *servers;	/* in the order of ctl->nodes */
 	CtlCheckedNode *nodes;		/* by node ID */
-	int			node_count;		/* 0: no server has answered */
+	int			node_count;		/* above all IDs; 0: no server has answered */
+	int			member_count;
+	int			min_copies;
+	bool		is_stored;		/* the membership */
 	int			silent_count;	/* of the given servers that do not answer */
 	int			leader_id;
 	bool		has_failover;
@@ -66,9 +81,24 @@ typedef struct CtlCheck
 	int			finding_count;
 } CtlCheck;
 
+/* ctl_check_members.c */
+
+/* Makes check->nodes from what that server knows, and checks the roles and a pause. */
+extern void ctl_check_members(CtlCheck *check, const CtlNode *told_by);
+
+/* Is that phrase of a note covered by a finding of this file? */
+extern bool ctl_check_is_covered(const CtlCheck *check, const char *phrase);
+
+/* Is it a node that is not meant to vote?  The ID may be CTL_NONE. */
+extern bool ctl_check_is_replica(const CtlCheck *check, int id);
+
+/* Checks on how many nodes the commits are, and who could go on without the leader. */
+extern void ctl_check_copies(CtlCheck *check);
+extern void ctl_check_quorum(CtlCheck *check);
+
 /* ctl_check_report.c */
 
-/* Copies the texts. */
+/* Copies the texts.  What concerns a replica is a warning at worst. */
 extern void ctl_check_add(CtlCheck *check, CtlSeverity severity, const char *name,
 						  int server, int peer, const char *text, const char *remedy);
 

@@ -134,17 +134,23 @@ ask_chosen(CtlCheck *check, const bool *chosen, const char *name, const char *qu
 	}
 }
 
-void
-ctl_check_ask(CtlCheck *check, const char *name, const char *query)
+static void
+ask_members(CtlCheck *check, const char *name, const char *query, bool needs_data)
 {
 	bool	   *chosen = pg_malloc(check->ctl->count * sizeof(bool));
 
 	for (int server = 0; server < check->ctl->count; server++)
-		chosen[server] = check->servers[server].is_member;
+		chosen[server] = check->servers[server].is_member && !(needs_data && check->servers[server].is_witness);
 
 	/* The check of replay may take a second by intent. */
 	ask_chosen(check, chosen, name, query, check->ctl->limit_us + INT64CONST(1000000));
 	pg_free(chosen);
+}
+
+void
+ctl_check_ask(CtlCheck *check, const char *name, const char *query)
+{
+	ask_members(check, name, query, false);
 }
 
 /* Neither pg_hba.conf nor a password is at fault then, and all nodes find the same. */
@@ -226,7 +232,7 @@ ctl_check_servers(CtlCheck *check)
 	{
 		if (query_checks[i].needs_failover && !check->has_failover)
 			continue;
-		ctl_check_ask(check, query_checks[i].name, query_checks[i].query);
+		ask_members(check, query_checks[i].name, query_checks[i].query, query_checks[i].needs_failover);
 		take_findings(check);
 	}
 }

@@ -37,6 +37,10 @@ ctl_check_add(CtlCheck *check, CtlSeverity severity, const char *name, int serve
 {
 	int			place = check->finding_count++;
 
+	if (severity == CTL_CRITICAL &&
+		(ctl_check_is_replica(check, peer) ||
+		 (server != CTL_NONE && ctl_check_is_replica(check, check->servers[server].node_id))))
+		severity = CTL_WARNING;
 	check->findings = pg_realloc(check->findings, check->finding_count * sizeof(CtlFinding));
 	for (; place > 0 && check->findings[place - 1].severity > severity; place--)
 		check->findings[place] = check->findings[place - 1];

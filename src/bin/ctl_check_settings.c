@@ -67,6 +67,28 @@ find_value(const CtlNode *node, const char *name)
 	return NULL;
 }
 
+static bool
+begins_with(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* The same, but NULL also if that server need not agree with the others in it. */
+static const char *
+find_shared_value(const CtlCheck *check, int server, const char *name)
+{
+	if (check->is_stored && strcmp(name, "pg_leader.cluster") == 0)
+		return NULL;
+	if (check->servers[server].is_witness && !begins_with(name, "pg_leader.election_timeout_") &&
+		!begins_with(name, "pg_leader.heartbeat_interval") && !begins_with(name, "pg_leader.max_clock_drift"))
+		return NULL;
+
+	/* Without failover, the servers need not have more in common. */
+	if (!check->has_failover && !begins_with(name, "pg_leader."))
+		return NULL;
+	return find_value(&check->ctl->nodes[server], name);
+}
+
 /* Compares one row of a server's answer with the servers that follow it. */
 static void
 compare_setting(CtlCheck *check, int first, int row)
@@ -86,7 +108,7 @@ compare_setting(CtlCheck *check, int first, int row)
 		appendPQExpBuffer(text, "one value on node %d", check->servers[first].node_id);
 	for (int server = first + 1; server < ctl->count; server++)
 	{
-		const char *other = find_value(&ctl->nodes[server], name);
+		const char *other = find_shared_value(check, server, name);
 		bool		is_same;
 
 		if (!other)
@@ -111,7 +133,7 @@ is_compared(const CtlCheck *check, int server, const char *name)
 {
 	for (int earlier = 0; earlier < server; earlier++)
 	{
-		if (find_value(&check->ctl->nodes[earlier], name))
+		if (find_shared_value(check, earlier, name))
 			return true;
 	}
 	return false;
@@ -137,9 +159,7 @@ ctl_check_settings(CtlCheck *check)
 		{
 			const char *name = PQgetvalue(node->result, row, SETTING_NAME);
 
-			/* Without failover, the servers need not have more in common. */
-			if ((check->has_failover || strncmp(name, "pg_leader.", strlen("pg_leader.")) == 0) &&
-				!is_compared(check, server, name))
+			if (find_shared_value(check, server, name) && !is_compared(check, server, name))
 				compare_setting(check, server, row);
 		}
 	}

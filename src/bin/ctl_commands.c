@@ -190,6 +190,23 @@ judge_servers(const Ctl *ctl, const CtlSummary *summary)
 	return summary->answered_count == ctl->count ? CTL_NO : CTL_CANNOT_TELL;
 }
 
+/* A server that has not answered may have a vote. */
+static bool
+is_named_by_majority(const Ctl *ctl, const CtlSummary *summary)
+{
+	int			voting = 0;
+	int			agreeing = 1;
+
+	for (int i = 0; i < ctl->count; i++)
+	{
+		if (ctl_view_has_no_vote(&ctl->nodes[i]))
+			continue;
+		voting++;
+		agreeing += ctl_view_agrees(&ctl->nodes[i], summary);
+	}
+	return voting > 0 && 2 * agreeing > voting;
+}
+
 /*
  * Does ctl->node_id lead?  If it cannot be asked, the others' word counts when
  * they are a majority together with the leader that they name: there can be no
@@ -201,8 +218,7 @@ judge_node(const Ctl *ctl, const CtlSummary *summary)
 	bool		is_named = summary->leader_id == ctl->node_id;
 
 	if (summary->leadership == CTL_LEADERSHIP_HELD ||
-		(summary->leadership == CTL_LEADERSHIP_NAMED &&
-		 2 * (summary->agreeing_count + 1) > ctl->count))
+		(summary->leadership == CTL_LEADERSHIP_NAMED && is_named_by_majority(ctl, summary)))
 		return is_named ? CTL_YES : CTL_NO;
 	if (summary->leadership == CTL_LEADERSHIP_WITHOUT_LEASE && is_named)
 		return CTL_NO;

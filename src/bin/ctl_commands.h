@@ -44,6 +44,8 @@ typedef struct Ctl
 	CtlGoal		goal;
 	int			node_id;		/* argument of a command, or of the goal; -1:
 								 * none */
+	const char *address;		/* argument of "add" */
+	int			min_copies;		/* argument of "min-copies" */
 	int			row_limit;		/* of the history; 0: none */
 	const CtlLocalOptions *local;	/* with TAKES_SERVER, there are no servers */
 	bool		is_confirmed;	/* --yes */
@@ -64,6 +66,16 @@ extern CtlExit ctl_commands_switchover(Ctl *ctl);
 extern CtlExit ctl_commands_transfer(Ctl *ctl);
 extern CtlExit ctl_commands_step_down(Ctl *ctl);
 extern CtlExit ctl_commands_forget_state(Ctl *ctl);
+extern CtlExit ctl_commands_nodes(Ctl *ctl);
+extern CtlExit ctl_commands_store_membership(Ctl *ctl);
+extern CtlExit ctl_commands_add(Ctl *ctl);
+extern CtlExit ctl_commands_alter(Ctl *ctl);
+extern CtlExit ctl_commands_remove(Ctl *ctl);
+extern CtlExit ctl_commands_min_copies(Ctl *ctl);
+extern CtlExit ctl_commands_pause(Ctl *ctl);
+extern CtlExit ctl_commands_resume(Ctl *ctl);
+extern CtlExit ctl_commands_reinit(Ctl *ctl);
+extern CtlExit ctl_commands_leave(Ctl *ctl);
 extern CtlExit ctl_commands_init(Ctl *ctl);
 extern CtlExit ctl_commands_join(Ctl *ctl);
 

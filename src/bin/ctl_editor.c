@@ -430,3 +430,30 @@ ctl_editor_save(CtlEditor *editor)
 		is_changed |= save_file(file);
 	return is_changed;
 }
+
+void
+ctl_editor_dissolve(CtlEditor *editor, const char *dropped)
+{
+	PQExpBuffer text = createPQExpBuffer();
+
+	if (!editor->own)
+		return;
+	appendPQExpBufferStr(text, "# Kept by \"pg_leaderctl leave\".");
+	for (const Line *line = editor->own->lines; line; line = line->next)
+	{
+		if (line->text && !sets(line, dropped) && strcmp(line->text, OWN_FILE_HEADING) != 0)
+			appendPQExpBuffer(text, "\n%s", line->text);
+	}
+	for (File *file = editor->files; file; file = file->next)
+	{
+		for (Line *line = file->lines; line; line = line->next)
+		{
+			if (line->included != editor->own)
+				continue;
+			line->text = text->data;
+			file->is_changed = true;
+		}
+		(void) save_file(file);
+	}
+	ctl_file_remove(editor->own_path);
+}

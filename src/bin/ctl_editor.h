@@ -45,4 +45,10 @@ extern void ctl_editor_show(const CtlEditor *editor);
 /* If this is interrupted, no value is lost.  Returns whether anything has changed. */
 extern bool ctl_editor_save(CtlEditor *editor);
 
+/*
+ * Puts the lines of pg_leader.conf, but for that setting, in the place where the file is
+ * included.  That takes effect at once.  The editor must have no unsaved changes.
+ */
+extern void ctl_editor_dissolve(CtlEditor *editor, const char *dropped);
+
 #endif							/* CTL_EDITOR_H */

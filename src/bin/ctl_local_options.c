@@ -30,7 +30,7 @@ static const struct
 	{{"pgdata", required_argument, NULL, 'D'}, TAKES_SERVER},
 	{{"cluster", required_argument, NULL, OPTION_CLUSTER}, TAKES_SERVER},
 	{{"unit", required_argument, NULL, OPTION_UNIT}, TAKES_SERVER},
-	{{"address", required_argument, NULL, OPTION_ADDRESS}, TAKES_SETUP},
+	{{"address", required_argument, NULL, OPTION_ADDRESS}, TAKES_SETUP | TAKES_ADDRESS},
 	{{"node-directory", required_argument, NULL, OPTION_NODE_DIRECTORY}, TAKES_SETUP},
 	{{"pg-port", required_argument, NULL, OPTION_PG_PORT}, TAKES_SETUP},
 	{{"set", required_argument, NULL, OPTION_SET}, TAKES_SETUP},
@@ -49,12 +49,18 @@ static bool is_given[lengthof(known)];
 void
 ctl_local_options_help(void)
 {
+	printf("\nOptions of add and alter:\n");
+	printf("      --role=ROLE            voter (default of add), witness or replica\n");
+	printf("      --address=HOST:PORT    alter: the node's new UDP address\n");
 	printf("\nOptions of commands for a server of this host:\n");
 	printf("  -D, --pgdata=DIR           its data directory (default: PGDATA)\n");
 	printf("      --cluster=VERSION/NAME its Debian cluster (default: the only one)\n");
 	printf("      --unit=UNIT            systemd unit that runs it (default: that of the\n"
 		   "                             Debian cluster)\n");
 	printf("      --dry-run              only check, and show what would change\n");
+	printf("\nOptions of reinit and leave:\n");
+	printf("  -h HOSTS, -p PORTS         where the primary is, if it is not found\n");
+	printf("      --yes                  reinit: even if writes stop; leave: end failover\n");
 	printf("\nOptions of init and join:\n");
 	printf("      --address=HOST         address or name at which the other nodes reach\n"
 		   "                             this host (default: its IP address)\n");

@@ -16,6 +16,8 @@
 #define TAKES_INIT		0x40000
 #define TAKES_JOIN		0x80000
 #define TAKES_ROLE		0x100000
+#define TAKES_ADDRESS	0x200000
+#define TAKES_PRIMARY	0x400000	/* -h and -p */
 
 typedef struct CtlLocalOptions
 {

@@ -207,6 +207,25 @@ kind_of(const CtlNode *nodes, int count, int role_column)
 	return CTL_TABLE_WITHOUT_FAILOVER;
 }
 
+/* Without a stored membership, all nodes are voters. */
+static int
+drop_node_role(CtlColumn *columns, int column_count, const CtlNode *nodes, int count)
+{
+	int			kept = 0;
+
+	for (int i = 0; i < count; i++)
+	{
+		if (ctl_view_is_stored(&nodes[i]))
+			return column_count;
+	}
+	for (int c = 0; c < column_count; c++)
+	{
+		if (columns[c].source != CTL_STATUS_NODE_ROLE)
+			columns[kept++] = columns[c];
+	}
+	return kept;
+}
+
 void
 ctl_print_status(FILE *file, int width, const CtlNode *nodes, int count,
 				 const CtlSummary *summary)
@@ -215,6 +234,7 @@ ctl_print_status(FILE *file, int width, const CtlNode *nodes, int count,
 		{"node_id", 'r', CTL_STATUS_NODE_ID},
 		{"server", 'l', CTL_TABLE_OWN},
 		{"view", 'l', CTL_TABLE_OWN},
+		{"node_role", 'l', CTL_STATUS_NODE_ROLE},
 		{"role", 'l', CTL_STATUS_ROLE},
 		{"term", 'r', CTL_STATUS_TERM},
 		{"leader_id", 'r', CTL_STATUS_LEADER_ID},
@@ -236,6 +256,7 @@ ctl_print_status(FILE *file, int width, const CtlNode *nodes, int count,
 	int			i,
 				c;
 
+	column_count = drop_node_role(columns, column_count, nodes, count);
 	ctl_table_begin(&table, columns, column_count, count);
 	for (i = 0; i < count; i++)
 	{

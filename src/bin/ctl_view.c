@@ -43,15 +43,16 @@
 "(SELECT ceil(greatest(3 * setting::numeric / 1000, 10)) FROM pg_settings" \
 " WHERE name = 'pg_leader.election_timeout_max')"
 
-/* Older libraries do not have it. */
-#define HAS_FAILOVER \
-"current_setting('pg_leader.failover', true) IS NOT DISTINCT FROM 'on'"
+/* Older libraries do not have these. */
+#define IS_ON(setting) "(current_setting('" setting "', true) IS NOT DISTINCT FROM 'on')"
+#define IS_WITNESS		IS_ON("pg_leader.witness")
+#define HAS_FAILOVER	"(" IS_ON("pg_leader.failover") " OR " IS_WITNESS ")"
 
 /* Whether it leads, and in which term, is one answer to one call. */
 #define LEADER_COLUMNS \
 "pg_leader_node_id(), coalesce(token, pg_leader_term())," \
 " CASE WHEN token IS NULL THEN pg_leader_leader_id() ELSE pg_leader_node_id() END," \
-" token IS NOT NULL, " TRANSFER_LIMIT ", " HAS_FAILOVER
+" token IS NOT NULL, " TRANSFER_LIMIT ", " OWN_ROLE ", " HAS_FAILOVER
 
 /* As above, the call is in a text.  NULL if the function is missing, or forbidden. */
 #define WORD_OF(column, function, signature, arguments) \
@@ -60,6 +61,7 @@
 " false, true, '')::text FROM '>([a-z]+)<') END"
 
 #define TAKES_WRITES WORD_OF("takes_writes", "pg_leader_get_server_state", "()", "()")
+#define OWN_ROLE WORD_OF("node_role", "pg_leader_get_membership", "()", "()")
 #define DATABASE_ROLE \
 WORD_OF("database_role", "pg_leader_get_database", "(integer)", "(pg_leader_node_id())")
 
@@ -80,7 +82,8 @@ const char *const ctl_view_writable_query =
 " FROM pg_leader_fencing_token() AS token";
 
 const char *const ctl_view_status_query =
-"SELECT node_id, term, leader_id, is_leader, " TRANSFER_LIMIT ", " HAS_FAILOVER ", role,"
+"SELECT node_id, term, leader_id, is_leader, " TRANSFER_LIMIT ", " LATER("node_role") ","
+" " HAS_FAILOVER ", role,"
 " CASE WHEN is_leader THEN round(1000 * extract(epoch FROM lease_remaining)) || ' ms' END,"
 " " YES_OR_NO("in_recovery") ","
 " date_trunc('second', greatest(clock_timestamp() - since, interval '0')) || ' ago',"
@@ -89,7 +92,8 @@ const char *const ctl_view_status_query =
 " (1000000 * extract(epoch FROM pg_postmaster_start_time()))::bigint,"
 " " LATER("database_role") ", " LATER("streams_from") ", " LATER("behind_bytes") ","
 " trim_scale(round(" LATER_INTERVAL("behind_time") ", 3)) || ' s',"
-" " LATER("server_state") ", " LATER("takes_writes") ","
+" " LATER("server_state") ", " LATER("takes_writes") ", " IS_WITNESS ","
+" " LATER("membership_version") ", " LATER("paused") ", " LATER("min_copies") ","
 " jsonb_set_lax(data, '{behind_time}', to_jsonb(" LATER_INTERVAL("behind_time") "), false)"
 " || jsonb_build_object("
 SECONDS("lease_remaining") ", " SECONDS("recovers_in") ", "
@@ -144,6 +148,20 @@ ctl_view_is_leader(const CtlNode *node)
 }
 
 bool
+ctl_view_is_stored(const CtlNode *node)
+{
+	return ctl_view_number(node, CTL_STATUS_MEMBERSHIP_VERSION, 0) > 0;
+}
+
+bool
+ctl_view_has_no_vote(const CtlNode *node)
+{
+	const char *role = ctl_view_field(node, CTL_STATUS_NODE_ROLE);
+
+	return role && (strcmp(role, "replica") == 0 || strcmp(role, "removed") == 0);
+}
+
+bool
 ctl_view_some_leads(const CtlNode *nodes, int count, const void *about)
 {
 	int			i;
@@ -192,8 +210,12 @@ ctl_view_same_cluster(const CtlNode *node, const CtlSummary *summary)
 	if (!summary->told_by || node->state != CTL_ANSWERED)
 		return true;
 	told = ctl_view_field(summary->told_by, CTL_STATUS_CLUSTER_NAME);
+
+	/* A node may not have heard of a change of the membership yet. */
 	return strcmp(name ? name : "", told ? told : "") == 0 &&
-		ctl_view_number(node, CTL_STATUS_NODE_COUNT, 0) == summary->cluster_size;
+		(ctl_view_number(node, CTL_STATUS_NODE_COUNT, 0) == summary->cluster_size ||
+		 ctl_view_number(node, CTL_STATUS_MEMBERSHIP_VERSION, 0) !=
+		 ctl_view_number(summary->told_by, CTL_STATUS_MEMBERSHIP_VERSION, 0));
 }
 
 bool
@@ -215,7 +237,10 @@ is_better_witness(const CtlNode *node, const CtlNode *than)
 		return ctl_view_is_leader(node);
 	if ((leader_of(node) >= 0) != (leader_of(than) >= 0))
 		return leader_of(node) >= 0;
-	return term_of(node) > term_of(than);
+	if (term_of(node) != term_of(than))
+		return term_of(node) > term_of(than);
+	return ctl_view_number(node, CTL_STATUS_MEMBERSHIP_VERSION, 0) >
+		ctl_view_number(than, CTL_STATUS_MEMBERSHIP_VERSION, 0);
 }
 
 CtlSummary

@@ -35,7 +35,8 @@ typedef enum CtlStatusColumn
 	CTL_STATUS_LEADER_ID,
 	CTL_STATUS_IS_LEADER,		/* t or f */
 	CTL_STATUS_TRANSFER_LIMIT,	/* seconds that a transfer may take */
-	CTL_STATUS_HAS_FAILOVER,	/* t or f */
+	CTL_STATUS_NODE_ROLE,		/* NULL before version 0.3 */
+	CTL_STATUS_HAS_FAILOVER,	/* t or f; t on a witness, too */
 
 	CTL_STATUS_ROLE,
 	CTL_STATUS_LEASE,			/* as text, with its unit */
@@ -57,6 +58,10 @@ typedef enum CtlStatusColumn
 	CTL_STATUS_BEHIND_TIME,		/* as text, with its unit */
 	CTL_STATUS_SERVER_STATE,	/* NULL before version 0.3, as the next */
 	CTL_STATUS_TAKES_WRITES,	/* true or false */
+	CTL_STATUS_IS_WITNESS,		/* t or f: it has no data */
+	CTL_STATUS_MEMBERSHIP_VERSION,	/* 0 or NULL: not stored */
+	CTL_STATUS_PAUSED,			/* true or false */
+	CTL_STATUS_MIN_COPIES,
 	CTL_STATUS_JSON				/* the view's row as it is, times in seconds */
 } CtlStatusColumn;
 
@@ -128,6 +133,12 @@ extern bool ctl_view_is_leader(const CtlNode *node);
 
 /* Is the leader the primary of a replicated database? */
 extern bool ctl_view_has_failover(const CtlNode *node);
+
+/* Has it stored its membership?  Needs the answer to the long question. */
+extern bool ctl_view_is_stored(const CtlNode *node);
+
+/* Does it say that it is a replica, or was removed? */
+extern bool ctl_view_has_no_vote(const CtlNode *node);
 
 /* Is it settled who leads?  (A CtlSettled that needs nothing to be about.) */
 extern bool ctl_view_some_leads(const CtlNode *nodes, int count,

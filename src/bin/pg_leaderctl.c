@@ -70,6 +70,18 @@ static const Command commands[] = {
 	{"step-down", ctl_commands_step_down, false, TAKES_QUIET | TAKES_TIMEOUT},
 	{"forget-state", ctl_commands_forget_state, false,
 	TAKES_QUIET | TAKES_TIMEOUT | TAKES_YES},
+	{"nodes", ctl_commands_nodes, false, TAKES_WATCH},
+	{"store-membership", ctl_commands_store_membership, false, TAKES_QUIET | TAKES_TIMEOUT},
+	{"add", ctl_commands_add, false, TAKES_QUIET | TAKES_TIMEOUT | TAKES_ROLE},
+	{"alter", ctl_commands_alter, true, TAKES_QUIET | TAKES_TIMEOUT | TAKES_ROLE | TAKES_ADDRESS},
+	{"remove", ctl_commands_remove, true, TAKES_QUIET | TAKES_TIMEOUT},
+	{"min-copies", ctl_commands_min_copies, false, TAKES_QUIET | TAKES_TIMEOUT},
+	{"pause", ctl_commands_pause, false, TAKES_QUIET | TAKES_TIMEOUT},
+	{"resume", ctl_commands_resume, false, TAKES_QUIET | TAKES_TIMEOUT},
+	{"reinit", ctl_commands_reinit, false,
+	TAKES_SERVER | TAKES_PRIMARY | TAKES_QUIET | TAKES_TIMEOUT | TAKES_DRY_RUN | TAKES_YES},
+	{"leave", ctl_commands_leave, false,
+	TAKES_SERVER | TAKES_PRIMARY | TAKES_QUIET | TAKES_TIMEOUT | TAKES_DRY_RUN | TAKES_YES},
 	{"init", ctl_commands_init, false,
 	TAKES_SERVER | TAKES_SETUP | TAKES_INIT | TAKES_QUIET | TAKES_TIMEOUT | TAKES_DRY_RUN | TAKES_YES},
 	{"join", ctl_commands_join, false,
@@ -88,6 +100,8 @@ typedef struct Arguments
 	bool		json;
 	CtlGoal		goal;
 	int			node_id;		/* -1: not given */
+	const char *address;
+	int			min_copies;
 	int			row_limit;		/* 0: not given */
 	double		pause_timeout_s;
 	CtlPooler  *poolers;
@@ -105,6 +119,8 @@ print_help(const char *program)
 	printf("Commands:\n");
 	printf("  init           make a server of this host the first node of a cluster\n");
 	printf("  join FILE      make it a node of the cluster that the file of init names\n");
+	printf("  reinit         clone a standby of this host again\n");
+	printf("  leave          return a server of this host to plain streaming replication\n");
 	printf("  status         show each node's view, and whether the nodes agree\n");
 	printf("  check          check whether the cluster would survive a failover now\n");
 	printf("  peers          show what each node knows about the others\n");
@@ -116,6 +132,16 @@ print_help(const char *program)
 		   "                 make a standby the primary, and wait until it takes writes\n");
 	printf("  transfer NODE  hand leadership over to a node\n");
 	printf("  step-down      make the leader step down\n");
+	printf("  nodes          show the nodes and their roles\n");
+	printf("  add HOST:PORT  add a node that is set up by hand, by its UDP address\n");
+	printf("  alter NODE     change the role or the address of a node\n");
+	printf("  remove NODE    remove a node from the cluster\n");
+	printf("  min-copies N   make commits wait for at least N voters\n");
+	printf("  pause          stop automatic failover, so that the primary can restart\n");
+	printf("  resume         end the pause\n");
+	printf("  store-membership\n"
+		   "                 replace pg_leader.cluster by a membership that can be changed;\n"
+		   "                 there is no way back to pg_leader 0.2 after that\n");
 	printf("  forget-state   let a node that has lost its state rejoin\n");
 	printf("  secret STEP FILE\n"
 		   "                 change a file of secrets: add a new one, use the newest, or\n"
@@ -128,8 +154,8 @@ print_help(const char *program)
 		   "                             or connect_timeout)\n", NODE_LIMIT_DEFAULT_S);
 	printf("      --timeout=SECS         time limit for waiting (default: none), or for the\n"
 		   "                             node to act\n");
-	printf("      --watch[=SECS]         status, peers: repeat the output (default: every\n"
-		   "                             %d seconds)\n", WATCH_DEFAULT_S);
+	printf("      --watch[=SECS]         status, peers, nodes: repeat the output (default:\n"
+		   "                             every %d seconds)\n", WATCH_DEFAULT_S);
 	printf("      --for=GOAL             wait: for leader (default), no-leader, node=N, or\n"
 		   "                             writable (a server that takes writes)\n");
 	printf("      --node=N               history: show only what node N has recorded;\n"
@@ -500,6 +526,26 @@ run_secret(int argc, char **argv, const char *program)
 	exit(ctl_secret_change(argv[optind + 1], argv[optind + 2]));
 }
 
+/* The word after "add" or "min-copies"; NULL if there is none. */
+static void
+read_operand(const char *program, const char *word, Arguments *arguments)
+{
+	if (arguments->command->run == ctl_commands_add)
+	{
+		arguments->address = word;
+		if (word && !ctl_servers_is_connection_string(word))
+			return;
+		pg_log_error("command \"add\" needs an address, as HOST:PORT");
+	}
+	else
+	{
+		if (word && read_number(word, &arguments->min_copies) && arguments->min_copies > 0)
+			return;
+		pg_log_error("command \"min-copies\" needs a number of at least 1");
+	}
+	wrong_usage(program);
+}
+
 /* The words that are no options: command, perhaps a node, a connection string. */
 static void
 read_words(int argc, char **argv, const char *program, Arguments *arguments)
@@ -536,6 +582,8 @@ read_words(int argc, char **argv, const char *program, Arguments *arguments)
 	else if ((arguments->command->options & MAY_NAME_NODE) != 0 && next < argc &&
 			 !ctl_servers_is_connection_string(argv[next]))
 		arguments->node_id = require_node(program, argv[next++]);
+	if (arguments->command->run == ctl_commands_add || arguments->command->run == ctl_commands_min_copies)
+		read_operand(program, argv[next++], arguments);
 	if ((arguments->command->options & TAKES_JOIN) != 0)
 	{
 		if (next >= argc)
@@ -579,7 +627,7 @@ run_local(const char *program, Arguments *arguments)
 	bool		names_host = connection->host || connection->port;
 	const char *surplus = connection->dbname ? "connection string" : connection->config ? "option --config" :
 	arguments->json ? "option --json" : arguments->limit_s > 0 ? "option --node-timeout" :
-	names_host && (arguments->command->options & TAKES_JOIN) == 0 ? "option -h or -p" : NULL;
+	names_host && (arguments->command->options & (TAKES_JOIN | TAKES_PRIMARY)) == 0 ? "option -h or -p" : NULL;
 	Ctl			ctl = {0};
 
 	if (surplus)
@@ -638,6 +686,8 @@ run(const char *program, const Arguments *arguments)
 	ctl.quiet = (arguments->given & TAKES_QUIET) != 0;
 	ctl.goal = arguments->goal;
 	ctl.node_id = arguments->node_id;
+	ctl.address = arguments->address;
+	ctl.min_copies = arguments->min_copies;
 	ctl.row_limit = arguments->row_limit;
 	ctl.dry_run = (arguments->given & TAKES_DRY_RUN) != 0;
 	ctl.pause_timeout_us = to_us(arguments->pause_timeout_s);
