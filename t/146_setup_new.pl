@@ -146,11 +146,33 @@ like(
 wait_until($second, 'SELECT count(*) = 3 FROM kept');
 is((stat $table)[3], 2, 'with its own files');
 
-# A node that has lost its state must not found a second cluster.
-halt($_) foreach $spare, $second;
-unlink glob $second->data_dir . '.pg_leader/state/*';
+# Its timeline is now one that a second forced survivor could have had.
+halt($second);
+$spare->safe_psql('postgres', 'SELECT pg_leader_remove_node(1)');
 refuses(
-	$second, ['init'],
+	$second,
+	[ 'join', join_file($spare) ],
+	qr/^1 .*may be from another forced cluster/,
+	'data of the forced timeline is not taken on trust');
+
+# Its join file does not name the new primary, so that it finds no leader.
+set_up_ok($first, qw(init --force --yes));
+refuses(
+	$first,
+	[ 'join', join_file($spare) ],
+	qr/^1 .*a node of another cluster/,
+	'a second forced survivor does not join while it leads');
+halt($first);
+refuses(
+	$first,
+	[ 'join', join_file($spare) ],
+	qr/^1 .*may be from another forced cluster/,
+	'nor with its data');
+
+# A node that has lost its state must not found a second cluster.
+unlink glob $first->data_dir . '.pg_leader/state/*';
+refuses(
+	$first, ['init'],
 	qr/^1 .*has lost its state/,
 	'init needs force there');
 

@@ -15,6 +15,9 @@
 
 #define REPLACE_HINT	"With --replace-data, the directory is renamed, and the node begins with new data."
 
+/* A forced cluster begins so many timelines later, at least: RAFT_FORGET_TIMELINE_JUMP. */
+#define FORCE_JUMP		100
+
 #define IS_NEW_OID		" >= " CppAsString2(FirstNormalObjectId)
 
 #define USER_OBJECTS_QUERY \
@@ -68,11 +71,17 @@ switch_point(const char *history, uint32 timeline)
 	return 0;
 }
 
+static char *
+read_history(const CtlLocal *local, uint32 timeline)
+{
+	return ctl_file_read(ctl_local_data_file(local, psprintf("pg_wal/%08X.history", timeline)), NULL);
+}
+
 /* The same ID may have been given to another timeline, which then began elsewhere. */
 static bool
 has_same_ancestors(const CtlLocal *local, const CtlSource *source, uint32 timeline)
 {
-	char	   *rest = ctl_file_read(ctl_local_data_file(local, psprintf("pg_wal/%08X.history", timeline)), NULL);
+	char	   *rest = read_history(local, timeline);
 
 	while (rest)
 	{
@@ -116,8 +125,57 @@ check_standby(const CtlLocal *local, const CtlSource *source)
 		ctl_fail("A node replays all WAL at once.", "Remove recovery_min_apply_delay first.", "this standby is delayed");
 }
 
+/* The first timeline of the last forced cluster on the way to that one; 0 if there is none. */
+static uint32
+last_forced(const char *history, uint32 timeline)
+{
+	char	   *rest = psprintf("%s\n%u", history ? history : "", timeline);
+	uint32		previous = 0;
+	uint32		forced = 0;
+
+	while (rest)
+	{
+		uint32		next = (uint32) strtoul(strsep(&rest, "\n"), NULL, 10);
+
+		if (previous != 0 && next >= previous + FORCE_JUMP)
+			forced = next;
+		previous = Max(previous, next);
+	}
+	return forced;
+}
+
+/*
+ * Two survivors that were each forced can get the same timeline, from the same position
+ * on.  Neither the server nor pg_rewind could tell their WAL apart.
+ */
+static void
+check_former_node(const CtlLocal *local, const CtlSource *source)
+{
+	const char *record = ctl_file_read(ctl_local_data_file(local, "pg_leader.timeline"), NULL);
+	uint32		recorded = (uint32) strtoul(record ? record : "", NULL, 10);
+	uint32		timeline = (uint32) strtoul(ctl_local_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
+	uint32		of_cluster = last_forced(source->history, source->timeline);
+	uint32		own;
+
+	/* A promotion shows in neither at once, but has written its history file. */
+	timeline = Max(timeline, recorded);
+	for (char **name = ctl_directory_list(ctl_local_data_file(local, "pg_wal")); *name; name++)
+	{
+		char	   *end;
+		uint32		known = (uint32) strtoul(*name, &end, 16);
+
+		if (strcmp(end, ".history") == 0)
+			timeline = Max(timeline, known);
+	}
+	own = last_forced(read_history(local, timeline), timeline);
+	if ((of_cluster != 0 && timeline >= of_cluster) ||
+		(own != 0 && (switch_point(source->history, own) == 0 || !has_same_ancestors(local, source, own))))
+		ctl_fail(psprintf("It has reached timeline %u, whose WAL need not be the primary's.", timeline), REPLACE_HINT,
+				 "the data in \"%s\" may be from another forced cluster", local->data_directory);
+}
+
 CtlFoundData
-ctl_found_data_judge(const CtlSetup *setup, const CtlSource *source)
+ctl_found_data_judge(const CtlSetup *setup, const CtlSource *source, bool is_member)
 {
 	const CtlLocal *local = setup->local;
 	const CtlEditor *editor = ctl_local_editor(local);
@@ -148,7 +206,11 @@ ctl_found_data_judge(const CtlSetup *setup, const CtlSource *source)
 	 */
 	if (ctl_setup_configured_id(local) >= 0 && !ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
 		ctl_file_exists(ctl_local_data_file(local, "pg_leader.timeline")))
+	{
+		if (!is_member)
+			check_former_node(local, source);
 		return CTL_DATA_NODE;
+	}
 	check_standby(local, source);
 	return CTL_DATA_STANDBY;
 }

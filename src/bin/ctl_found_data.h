@@ -20,7 +20,7 @@ typedef enum CtlFoundData
 	CTL_DATA_NODE				/* pg_leader has run on it */
 } CtlFoundData;
 
-/* Fails for any other data. */
-extern CtlFoundData ctl_found_data_judge(const CtlSetup *setup, const CtlSource *source);
+/* Fails for any other data.  "is_member": the membership has this very server. */
+extern CtlFoundData ctl_found_data_judge(const CtlSetup *setup, const CtlSource *source, bool is_member);
 
 #endif							/* CTL_FOUND_DATA_H */

@@ -153,14 +153,14 @@ check_tablespaces(Join *join)
 }
 
 static void
-check_data(Join *join)
+check_data(Join *join, bool is_member)
 {
 	CtlLocal   *local = join->setup->local;
 	int			version = PQserverVersion(join->source->connection) / 10000;
 
 	if (ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
 		ctl_local_find_programs(local, local->version);
-	join->data = ctl_found_data_judge(join->setup, join->source);
+	join->data = ctl_found_data_judge(join->setup, join->source, is_member);
 	join->setup->keeps_state_directory = join->data == CTL_DATA_NODE;
 	if (local->cluster && local->version != version)
 		pg_fatal("cluster %s is of another major version than the primary, which runs PostgreSQL %d", local->cluster, version);
@@ -425,7 +425,7 @@ ctl_commands_join(Ctl *ctl)
 	else
 	{
 		choose_node(&join, self);
-		check_data(&join);
+		check_data(&join, self != NULL);
 		set_up(&join);
 	}
 	PQfinish(join.superuser);
