@@ -158,7 +158,9 @@ plan_next(const RaftNode *node, RaftRoster *next)
 	}
 	if (leave_silent_behind(node, &node->wanted.roster, next))
 		return true;
-	if (node->now_ns < node->change.retry_ns || !(enter_incarnation(node, next) || raise_roles(node, next)))
+
+	/* Raising goes first: an entry may need the copies that it brings. */
+	if (node->now_ns < node->change.retry_ns || !(raise_roles(node, next) || enter_incarnation(node, next)))
 		return false;
 
 	/* The new roster must not wait for a voter that had to stay until now. */
