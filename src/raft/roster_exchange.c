@@ -35,6 +35,14 @@ exchange_role(const RaftNode *node, int32_t node_id)
 		roster->members[node_id].role : RAFT_NODE_NONE;
 }
 
+/* Nothing rests on a node that has no state, or that its roster has never counted. */
+static bool
+is_unattached(const RaftNode *node)
+{
+	return node->wanted.standing != RAFT_MEMBER ||
+		node->wanted.roster.members[node->config.node_id].incarnation != node->wanted.incarnation;
+}
+
 bool
 exchange_is_peer(const RaftNode *node, int32_t node_id)
 {
@@ -85,6 +93,13 @@ exchange_offer_is_due(const RaftNode *node, int32_t peer_id)
 	uint64_t	pause_ns = RAFT_PROBE_INTERVAL_NS / 2;
 
 	if (!roster_is_stored(&node->wanted.roster))
+		return false;
+
+	/*
+	 * Unattached nodes would draw each other from cluster to cluster for
+	 * ever.
+	 */
+	if (is_unattached(node))
 		return false;
 	if (peer->last_heard_ns != 0 && node->now_ns - peer->last_heard_ns < 2 * RAFT_PROBE_INTERVAL_NS)
 	{
@@ -152,6 +167,9 @@ enter_stamp(RaftNode *node, const RaftStamp *stamp)
 		election_adopt_term(node, stamp->term, RAFT_REASON_HIGHER_TERM);
 	}
 
+	/* A later leader may have paused the cluster, and has named nobody. */
+	node->is_named_successor = false;
+
 	/* Its grants were given for other roles. */
 	if (was_candidate)
 	{
@@ -187,14 +205,6 @@ exchange_note_stamp(RaftNode *node, const RaftMessage *message)
 	return true;
 }
 
-/* Nothing rests on a node that has no state, or that its roster has never counted. */
-static bool
-is_unattached(const RaftNode *node)
-{
-	return node->wanted.standing != RAFT_MEMBER ||
-		node->wanted.roster.members[node->config.node_id].incarnation != node->wanted.incarnation;
-}
-
 static bool
 is_acceptable(const RaftNode *node, const RaftRoster *roster)
 {
@@ -206,7 +216,10 @@ is_acceptable(const RaftNode *node, const RaftRoster *roster)
 		return false;
 	if (is_own_cluster)
 		return roster_compare_stamps(&roster->stamp, &own->stamp) > 0;
-	return is_unattached(node) && roster_role(roster, node->config.node_id) != RAFT_NODE_NONE;
+
+	/* What is left of a former cluster does not take it from a leader. */
+	return is_unattached(node) && roster_role(roster, node->config.node_id) != RAFT_NODE_NONE &&
+		node->leader_id == RAFT_NO_NODE;
 }
 
 RaftResult
