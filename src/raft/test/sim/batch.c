@@ -42,7 +42,12 @@ void
 batch_choose_options(const BatchSettings *settings, uint64_t seed,
 					 SimOptions *options)
 {
+	SimOptions	asked;
+
 	options_draw(options, seed);
+	asked = *options;
+	if (options_override(&asked, settings->overrides) && asked.membership)
+		options_suit_membership(options, seed);
 	if (settings->fixed_nodes != 0)
 	{
 		options->nodes = settings->fixed_nodes;

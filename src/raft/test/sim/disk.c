@@ -283,6 +283,26 @@ disk_roll_back(World *world, Host *host)
 					former_place(disk, (uint32_t) sim_below(&world->disk_random, kept)));
 }
 
+/* The host starts from a snapshot of its former incarnation, if one is kept. */
+void
+disk_revive(World *world, Host *host)
+{
+	Disk	   *disk = &host->disk;
+
+	for (uint32_t back = 0; back < count_kept(disk) && disk->content == DISK_RECORD; back++)
+	{
+		uint32_t	place = former_place(disk, back);
+
+		if (disk->history[place].standing != RAFT_MEMBER ||
+			disk->history[place].incarnation == disk->confirmed.incarnation)
+			continue;
+		host_crash(world, host, true, false, 0);
+		if (disk->content == DISK_RECORD)
+			(void) put_back(world, host, place);
+		return;
+	}
+}
+
 /*
  * A copy of the original's disk: as it is, with the write under way or without
  * it, or as it was some records ago.  "known" is how many of all deeds had been

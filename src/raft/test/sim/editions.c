@@ -534,6 +534,6 @@ editions_check_commit(World *world, Host *host, uint64_t lsn)
 		world_cover(world, COVER_ROSTER_COMMIT_ALONE);
 	if (voters == 4 && witnesses == 1)
 		world_cover(world, COVER_ROSTER_COMMIT_TWO_SITES);
-	if (roster->min_copies > majority_of(roster))
+	if (roster->min_copies > 1)
 		world_cover(world, COVER_ROSTER_COMMIT_MIN_COPIES);
 }

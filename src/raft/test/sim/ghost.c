@@ -532,6 +532,16 @@ cover_refusal(World *world, RaftRefusal refusal)
 	world_cover(world, items[refusal]);
 }
 
+/* A vote counts if both have one roster, and this names the voter's incarnation. */
+static bool
+counts_for(const World *world, const Host *voter, const Host *candidate)
+{
+	const RaftRoster *roster = rosters_of(world, candidate);
+
+	return roster->members[voter->id].incarnation == voter->disk.confirmed.incarnation &&
+		roster_compare_stamps(&roster->stamp, &rosters_of(world, voter)->stamp) == 0;
+}
+
 void
 ghost_note_message(World *world, Host *host, const RaftMessage *message)
 {
@@ -563,9 +573,7 @@ ghost_note_message(World *world, Host *host, const RaftMessage *message)
 			if ((message->flags & RAFT_FLAG_GRANTED) == 0)
 				break;
 
-			/* No vote of the node that the candidate's roster means. */
-			if (rosters_of(world, &world->hosts[message->to])->members[host->id].incarnation !=
-				host->disk.confirmed.incarnation)
+			if (!counts_for(world, host, &world->hosts[message->to]))
 				break;
 			election = ghost_election(world, message->subject_term, message->to_session);
 			if ((election->granted_by[host->id / 64] >> (host->id % 64) & 1) != 0)
@@ -707,8 +715,7 @@ ghost_cover_entry(World *world, Host *host, const RaftMessage *message,
 			if (higher && term == message->subject_term)
 			{
 				world_cover(world, COVER_VOTE_ADOPTED);
-				if (vote == message->from && host->view.node_role == RAFT_NODE_WITNESS &&
-					raft_compare_positions(&host->view.data.position, &message->position) > 0)
+				if (vote == message->from && host->view.node_role == RAFT_NODE_WITNESS)
 					world_cover(world, COVER_ROSTER_WITNESS_VOTED);
 				if (vote == message->from && promised)
 					world_cover(world, ghost->promised_to == message->from ?

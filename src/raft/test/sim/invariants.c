@@ -385,7 +385,12 @@ invariants_check_lease(World *world, Host *host, const Cell *former)
 		members++;
 		promises += promised_ns[i] + ROUNDING_NS >= end_ns;
 	}
-	if (promises <= members / 2)
+
+	/*
+	 * A primary's lease may run out during the write that comes before it is
+	 * shown.
+	 */
+	if (promises <= members / 2 && end_ns > world->now_ns)
 		invariants_fail(world, 6, host, "the lease outlasts a majority's promises");
 
 	if (!cell_is_valid(world, host))

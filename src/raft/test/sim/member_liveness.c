@@ -19,6 +19,7 @@
 
 /* The operator looks so often in a timeout. */
 #define LOOKS				2
+#define MAX_EVENTS_PER_LOOK	200000
 
 /*
  * What a demand may take: probes, and timeouts.  After changes that were given up, a
@@ -40,7 +41,15 @@ goes_on(const World *world)
 static void
 look_later(World *world)
 {
-	world_run_until(world, world->now_ns + world_timeout_ns(world) / LOOKS);
+	uint64_t	end_ns = world->now_ns + world_timeout_ns(world) / LOOKS;
+	uint64_t	most = world->event_count + MAX_EVENTS_PER_LOOK;
+
+	while (!world->failed && world_step(world, end_ns))
+	{
+		if (world->event_count == most)
+			invariants_fail(world, 13, NULL, "nodes keep each other busy without end");
+	}
+	world->now_ns = Max(world->now_ns, end_ns);
 }
 
 static uint64_t
@@ -85,6 +94,7 @@ find_leader(World *world)
  * ----------
  */
 
+/* Of those that can travel: a node does not offer one that does not name it. */
 static const RaftRoster *
 newest_roster(const World *world)
 {
@@ -95,6 +105,7 @@ newest_roster(const World *world)
 		const RaftRoster *roster = rosters_of(world, &world->hosts[i]);
 
 		if (world->in_core[i] && roster->cluster_id == world->membership.cluster_id &&
+			roster->members[i].incarnation == world->hosts[i].disk.confirmed.incarnation &&
 			(newest == NULL || roster_compare_stamps(&roster->stamp, &newest->stamp) > 0))
 			newest = roster;
 	}
@@ -231,11 +242,9 @@ force(World *world)
 	uint64_t	end_ns = world->now_ns + 2 * SIM_S + 40 * world_timeout_ns(world);
 	int32_t		survivor = (int32_t) sim_below(&world->membership.random, (uint64_t) world->count);
 
-	for (int32_t i = 0; i < world->count; i++)
-	{
-		if (i != survivor)
-			operator_replace(world, &world->hosts[i]);
-	}
+	/* What is left of the former cluster goes on. */
+	for (int32_t i = 1; i < world->count && operator_sees_chance(world); i++)
+		operator_replace(world, &world->hosts[(survivor + i) % world->count]);
 	while (goes_on(world) && world->membership.cluster_id == cluster_id && world->now_ns < end_ns)
 	{
 		operator_force(world);
@@ -390,20 +399,32 @@ heal_core(World *world)
 	(void) liveness_settle(world);
 }
 
+/* Mostly as many as a cluster of all hosts can lose; returns how many. */
+static int32_t
+choose_down(World *world)
+{
+	uint64_t   *random = &world->membership.random;
+	int32_t		down = (world->count - 1) / 2;
+
+	if (sim_chance(random, 400000))
+		down = (int32_t) sim_below(random, (uint64_t) world->count);
+	for (int32_t i = 0, left = down; i < world->count; i++)
+	{
+		world->in_core[i] = (int32_t) sim_below(random, (uint64_t) (world->count - i)) >= left;
+		left -= !world->in_core[i];
+	}
+	return down;
+}
+
 void
 member_liveness_run(World *world)
 {
-	bool		is_all = true;
+	int32_t		down = choose_down(world);
 
 	faults_end(world);
 	world->options.uneven_for_good = 0;
-	for (int32_t i = 0; i < world->count; i++)
-	{
-		world->in_core[i] = !sim_chance(&world->membership.random, 250000);
-		is_all &= world->in_core[i];
-	}
 	liveness_end_faults(world);
-	if (!is_all)
+	if (down > 0)
 	{
 		heal_core(world);
 		if (await_service(world))

@@ -90,11 +90,11 @@ alter(World *world, Host *leader, const Host *host, RaftNodeRole role, uint64_t 
 }
 
 static RaftNodeRole
-draw_role(World *world, const Host *host)
+draw_role(World *world, const Host *host, bool is_any)
 {
 	RaftNodeRole most = host->is_dataless ? RAFT_NODE_WITNESS : RAFT_NODE_VOTER;
 
-	if (!may(world, DEED_CHANGE_ROLE) || below(world, 2) == 0)
+	if (!is_any)
 		return most;
 	return (RaftNodeRole) (RAFT_NODE_LEARNER + below(world, most));
 }
@@ -104,7 +104,7 @@ operator_add(World *world, Host *leader, const Host *host)
 {
 	RaftRequest request = {.kind = RAFT_REQUEST_ADD,.node_id = host->id,.address = host->address};
 
-	request.role = draw_role(world, host);
+	request.role = draw_role(world, host, may(world, DEED_CHANGE_ROLE) && below(world, 2) == 0);
 	(void) ask(world, leader, &request);
 }
 
@@ -176,8 +176,8 @@ survives(const World *world, const RaftRoster *roster, const Host *host)
 }
 
 /* Could any roster that a member has, or may get, elect a leader? */
-static bool
-has_chance(const World *world)
+bool
+operator_sees_chance(const World *world)
 {
 	const		Membership *membership = &world->membership;
 	uint32_t	oldest = UINT32_MAX;
@@ -236,7 +236,7 @@ operator_force(World *world)
 	Membership *membership = &world->membership;
 	Host	   *host = membership->founder;
 
-	if (has_chance(world))
+	if (operator_sees_chance(world))
 		membership->alive_ns = world->now_ns;
 	if (membership->cluster_id != 0 &&
 		world->now_ns < membership->alive_ns + PATIENCE_TIMEOUTS * world_timeout_ns(world))
@@ -305,7 +305,7 @@ do_deed(World *world, Host *leader, Host *host, Deed deed)
 			alter(world, leader, host, RAFT_NODE_NONE, 0);
 			break;
 		case DEED_CHANGE_ROLE:
-			alter(world, leader, host, draw_role(world, host), 0);
+			alter(world, leader, host, draw_role(world, host, below(world, 4) != 0), 0);
 			break;
 		case DEED_MOVE:
 			if (below(world, 2) == 0)
@@ -347,6 +347,8 @@ operator_step(World *world)
 		return;
 	schedule_step(world);
 	operator_force(world);
+	if ((world->options.faults >> FAULT_ROLL_BACK & 1) != 0 && below(world, 4) == 0)
+		disk_revive(world, any_host(world));
 	leader = find_leader(world);
 	if (leader == NULL)
 	{

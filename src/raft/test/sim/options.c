@@ -250,6 +250,31 @@ draw_membership(SimOptions *options, uint64_t *random)
 	options->change_aim_ppm = perhaps(random, 30000, 700000);
 }
 
+/*
+ * Changes need more time than elections, and databases that get somewhere in it.  A
+ * cluster whose majority loses its state again and again sees nothing but force.
+ */
+void
+options_suit_membership(SimOptions *options, uint64_t seed)
+{
+	static const int8_t sizes[] = {2, 3, 3, 3, 4, 4, 5, 5, 5, 6, 7};
+	uint64_t	state = ~seed;
+	uint64_t   *random = &state;
+	uint64_t	timeout_us = (uint64_t) options->timeout_min_ms * 1000;
+
+	options->nodes = sizes[sim_below(random, sizeof(sizes))];
+	options->failover = !one_in(random, 4);
+	options->steps = options->failover ? 30000 : 15000;
+	options->database_us = between(random, timeout_us / 60, timeout_us / 20);
+	options->promotion_percent = between(random, 100, 1000);
+	options->fault_percent = between(random, 50, 1500);
+	if (one_in(random, 4))
+		return;
+	options->grant_loss_ppm = options->wipe_ppm = options->roll_back_ppm = 0;
+	options->ack_loss_ppm /= 4;
+	options->promotion_aim_ppm /= 4;
+}
+
 /* Who forgets a state, or changes the setting, means the setting to be the membership. */
 static void
 agree_on_membership(SimOptions *options)

@@ -285,6 +285,7 @@ typedef struct SimOptions
 } SimOptions;
 
 extern void options_draw(SimOptions *options, uint64_t seed);
+extern void options_suit_membership(SimOptions *options, uint64_t seed);
 extern bool options_override(SimOptions *options, const char *text);
 
 /* What one option rules out of the others. */
@@ -799,6 +800,7 @@ typedef struct Rule
 typedef struct Backend
 {
 	int32_t		readings;		/* that it has made */
+	uint64_t	stands_until_ns;	/* real */
 	uint32_t	flushed_lsn;
 	Rule		rule;
 }			Backend;
@@ -1355,6 +1357,7 @@ extern void disk_copy(World *world, Host *host);
 extern bool disk_roll_back(World *world, Host *host);
 extern bool disk_roll_back_before(World *world, Host *host, uint64_t term,
 								  uint32_t further);
+extern void disk_revive(World *world, Host *host);
 extern bool disk_clone(World *world, const Host *original, Host *clone,
 					   bool is_snapshot, uint64_t *known);
 extern bool disk_has_keeper(const World *world, const Host *but);
@@ -1504,6 +1507,7 @@ extern RaftResult operator_ask(World *world, Host *host, RaftRequestKind kind);
 extern void operator_add(World *world, Host *leader, const Host *host);
 extern void operator_repair(World *world, const RaftRoster *roster, Host *host);
 extern void operator_replace(World *world, Host *host);
+extern bool operator_sees_chance(const World *world);
 extern void operator_force(World *world);
 
 /* editions.c */

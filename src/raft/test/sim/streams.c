@@ -99,9 +99,13 @@ accept_standby(World *world, Host *upstream, const Host *standby)
 
 /* Only if the rule can change does it matter that time passes between readings. */
 static bool
-stands_still(World *world)
+stands_still(World *world, Backend * backend)
 {
-	return world->options.membership && one_in(world, 3);
+	if (!world->options.membership)
+		return false;
+	if (!world->is_quiet && backend->stands_until_ns <= world->now_ns && one_in(world, 16))
+		backend->stands_until_ns = world->now_ns + sim_exponential(&world->data_random, world_timeout_ns(world));
+	return backend->stands_until_ns > world->now_ns || one_in(world, 3);
 }
 
 /* 0 also while the backend has not read all that it needs. */
@@ -116,13 +120,13 @@ streams_committed_lsn(World *world, Host *host)
 		backend->readings++;
 		backend->flushed_lsn = world->records[database->flushed].lsn;
 	}
-	if (stands_still(world))
+	if (stands_still(world, backend))
 		return 0;
 	if (backend->readings == 1)
 	{
 		backend->readings++;
 		backend->rule = database->rule;
-		if (stands_still(world))
+		if (stands_still(world, backend))
 			return 0;
 	}
 	backend->readings = 0;
