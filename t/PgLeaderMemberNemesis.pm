@@ -74,7 +74,12 @@ sub run
 	my ($self, $seconds) = @_;
 
 	$self->_wait_until_all_can_lead;
-	return $self->SUPER::run($seconds);
+	my $is_whole = $self->SUPER::run($seconds);
+
+	# Such a node starts again from its state file, which clients may not notice.
+	my $broken = $self->_count_in_logs(qr/state of node \d+ is inconsistent/);
+	$self->report("nodes have broken an invariant $broken times") if $broken;
+	return $is_whole;
 }
 
 sub summary
