@@ -7,6 +7,7 @@
  */
 #include "postgres_fe.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "ctl_editor.h"
@@ -425,6 +426,11 @@ bool
 ctl_editor_save(CtlEditor *editor)
 {
 	bool		is_changed = save_file(editor->own);
+	struct stat of_main;
+
+	/* Debian's tools read the configuration as any user. */
+	if (is_changed && stat(editor->main->path, &of_main) == 0)
+		(void) chmod(editor->own_path, of_main.st_mode & 0666);
 
 	for (File *file = editor->files; file; file = file->next)
 		is_changed |= save_file(file);
