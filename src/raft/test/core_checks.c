@@ -54,13 +54,14 @@ core_check_record(const Core *core, const RaftDurable *record)
 	/* What was seen of a peer is never forgotten; nothing is seen of oneself. */
 	for (i = 0; i < core->config.node_count; i++)
 	{
-		if (i != core->config.node_id)
+		if (i != core->config.node_id && record->roster.cluster_id == old->roster.cluster_id &&
+			record->roster.members[i].incarnation == old->roster.members[i].incarnation)
 			assert_true(record->peer_generation[i] >= old->peer_generation[i]);
 	}
 	assert_int_equal(record->peer_generation[core->config.node_id], 0);
 
 	/* A restart must find how long it has to keep silent. */
-	if (core->promised_until_ns > core->now_ns)
+	if (core->promised_until_ns > core->now_ns && record->incarnation == old->incarnation)
 		assert_true(record->max_promise_ns >=
 					core->promised_until_ns - core->now_ns);
 }
@@ -130,7 +131,8 @@ core_check_message(Core *core, const RaftMessage *message)
 
 	assert_int_equal(message->from, core->config.node_id);
 	assert_int_not_equal(message->to, core->config.node_id);
-	assert_true(message->to >= 0 && message->to < core->config.node_count);
+	assert_true(message->to >= 0 && message->to < RAFT_MAX_NODES);
+	assert_true(message->stamp.version != 0 || message->to < core->config.node_count);
 	assert_true(message->term <= core->disk.term);
 	assert_true(message->generation <= core->disk.generation);
 	assert_true(message->standing <= core->disk.standing ||

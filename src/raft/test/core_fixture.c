@@ -142,6 +142,10 @@ make_durable(Core *core)
 		else
 		{
 			core_check_record(core, &record);
+
+			/* A new incarnation is not bound by the promises of the former. */
+			if (record.incarnation != core->disk.incarnation)
+				core->promised_until_ns = 0;
 			core->disk = record;
 			core->write_count++;
 			if (crash == CORE_CRASH_AFTER_WRITE)
@@ -329,6 +333,19 @@ core_receive(Core *core, const RaftMessage *message)
 	begin_call(core);
 	core_note_released(core, message);
 	result = raft_receive(core->raft, message, core->now_ns, next_draw(core));
+	drain(core);
+	return result;
+}
+
+RaftResult
+core_feed(Core *core, RaftInput *input)
+{
+	RaftResult	result;
+
+	begin_call(core);
+	input->now_ns = core->now_ns;
+	input->draw = next_draw(core);
+	result = raft_step(core->raft, input);
 	drain(core);
 	return result;
 }

@@ -162,6 +162,7 @@ extern RaftPosition core_position(uint64_t timeline, uint64_t lsn);
 
 /* Entries: feed, drain, check. */
 extern RaftResult core_receive(Core *core, const RaftMessage *message);
+extern RaftResult core_feed(Core *core, RaftInput *input);
 extern void core_tick(Core *core, uint64_t now_ns);
 extern RaftResult core_step_down(Core *core, RaftReason reason);
 extern RaftResult core_transfer(Core *core, int32_t successor);

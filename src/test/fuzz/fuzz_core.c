@@ -8,6 +8,8 @@
  * sent: a term never goes back, a vote is given once, nothing is told before it is
  * durable, and nothing is granted inside a promise.
  *
+ * An input that begins with WITH_ROSTERS or more also has any rosters and requests.
+ *
  *-------------------------------------------------------------------------
  */
 #include "fuzz.h"
@@ -16,8 +18,10 @@
 
 #define NODES_MAX		5
 #define EVENTS_MAX		200
+#define WITH_ROSTERS	240
 
 static Core core;
+static bool has_rosters;
 
 /* A later start of each peer has a later session. */
 static uint64_t sessions[NODES_MAX];
@@ -118,18 +122,89 @@ change_fields(FuzzInput *input, RaftMessage *message)
 	}
 }
 
+static void
+change_stamp(FuzzInput *input, RaftStamp *stamp)
+{
+	stamp->term = choose_term(input);
+	stamp->author = fuzz_below(input, NODES_MAX);
+	if (fuzz_below(input, 2) == 0)
+		return;
+	stamp->changed_term = fuzz_below(input, 2) == 0 ? stamp->term : choose_term(input);
+	stamp->version += (uint32_t) fuzz_below(input, 4) - 1;
+}
+
+/* Mostly the sender has the node's roster, and is the node that this names. */
+static void
+tell_roster(FuzzInput *input, RaftMessage *message)
+{
+	const RaftRoster *roster = raft_roster(core.raft);
+	int			oddity = fuzz_below(input, 8);
+
+	message->cluster_id = roster->cluster_id;
+	message->stamp = roster->stamp;
+	message->incarnation = roster->members[message->from].incarnation;
+	message->to_incarnation = core.disk.incarnation;
+	if (oddity == 1)
+		change_stamp(input, &message->stamp);
+	else if (oddity == 2)
+		message->incarnation = (uint64_t) fuzz_below(input, 3);
+	else if (oddity == 3)
+		message->is_witness = true;
+}
+
+/* The node's own roster, with some changes. */
+static void
+offer_roster(FuzzInput *input)
+{
+	RaftRoster	roster = *raft_roster(core.raft);
+	RaftInput	offer = {.type = RAFT_INPUT_ROSTER,.of.roster = &roster};
+
+	change_stamp(input, &roster.stamp);
+	if (fuzz_below(input, 8) == 7)
+		roster.cluster_id++;
+	roster.is_paused = fuzz_below(input, 4) == 3;
+	for (int left = fuzz_below(input, 4); left > 0; left--)
+	{
+		int32_t		id = fuzz_below(input, NODES_MAX);
+		RaftMember *member = &roster.members[id];
+
+		member->role = (RaftNodeRole) fuzz_below(input, RAFT_NODE_VOTER + 1);
+		member->wanted = member->role != RAFT_NODE_NONE && fuzz_below(input, 2) == 0 ?
+			RAFT_NODE_VOTER : member->role;
+		member->address = (uint64_t) id + 1;
+		if (fuzz_below(input, 2) == 1)
+			member->incarnation = id == 0 ? core.disk.incarnation : (uint64_t) fuzz_below(input, 3);
+		if (roster.count <= id)
+			roster.count = id + 1;
+	}
+	(void) core_feed(&core, &offer);
+}
+
+static void
+make_request(FuzzInput *input)
+{
+	RaftInput	request = {.type = RAFT_INPUT_REQUEST};
+
+	request.of.request.kind = (RaftRequestKind) fuzz_below(input, RAFT_REQUEST_RESUME + 1);
+	request.of.request.node_id = fuzz_below(input, NODES_MAX + 1) - 1;
+	request.of.request.address = (uint64_t) fuzz_below(input, 2 * NODES_MAX);
+	request.of.request.role = (RaftNodeRole) fuzz_below(input, RAFT_NODE_VOTER + 1);
+	request.of.request.min_copies = fuzz_below(input, NODES_MAX);
+	(void) core_feed(&core, &request);
+}
+
 /* What cannot be sent is not received. */
 static bool
 travels(RaftMessage *message)
 {
-	uint8_t		datagram[WIRE_DATAGRAM_SIZE];
+	uint8_t		datagram[WIRE_MAX_SIZE];
 	WireConfig	config = {.node_id = message->from,.node_count = core.config.node_count};
 	WireHeader	header;
 
 	if (!wire_encode(&config, message, 1, datagram))
 		return false;
 	config.node_id = message->to;
-	FUZZ_CHECK(wire_decode_header(&config, datagram, sizeof(datagram), &header) == WIRE_OK);
+	FUZZ_CHECK(wire_decode_header(&config, datagram, wire_length(datagram), &header) == WIRE_OK);
 	FUZZ_CHECK(wire_decode_body(&config, datagram, &header, message) == WIRE_OK);
 	return true;
 }
@@ -138,7 +213,7 @@ static void
 hear(FuzzInput *input)
 {
 	RaftMessageType type = (RaftMessageType) (1 + fuzz_below(input, RAFT_MESSAGE_TYPE_LAST));
-	int32_t		from = 1 + fuzz_below(input, core.config.node_count - 1);
+	int32_t		from = 1 + fuzz_below(input, (has_rosters ? NODES_MAX : core.config.node_count) - 1);
 	bool		is_answer = fuzz_below(input, 2) == 1;
 	RaftMessage message = core_message(&core, type, from, core.disk.term);
 
@@ -153,6 +228,8 @@ hear(FuzzInput *input)
 	else if (type == RAFT_MESSAGE_HEARTBEAT_ACK)
 		message = core_ack_message(&core, from, 1 + fuzz_byte(input), PROMISE_NS);
 	change_fields(input, &message);
+	if (has_rosters)
+		tell_roster(input, &message);
 
 	if (fuzz_byte(input) == 255)
 		sessions[from]++;
@@ -164,6 +241,8 @@ hear(FuzzInput *input)
 		message.stranger = true;
 		message.challenge = 1 + fuzz_byte(input);
 	}
+	if (has_rosters && message.type == RAFT_MESSAGE_HEARTBEAT_ACK)
+		message.confirmed_lsn = core.data.position.lsn - (uint64_t) fuzz_below(input, 2);
 	(void) core_receive(&core, &message);
 }
 
@@ -219,11 +298,15 @@ run(uint64_t duration_ns)
 static void
 do_something(FuzzInput *input)
 {
-	int			what = fuzz_below(input, 16);
+	int			what = fuzz_below(input, has_rosters ? 20 : 16);
 
 	if (core.crashed)
 		restart(MS(fuzz_byte(input) * 20));
-	else if (what < 9 && core.config.node_count > 1)
+	else if (what >= 18)
+		make_request(input);
+	else if (what >= 16)
+		offer_roster(input);
+	else if (what < 9 && (has_rosters || core.config.node_count > 1))
 		hear(input);
 	else if (what < 11)
 		core_tick(&core, core.now_ns + MS(fuzz_byte(input)));
@@ -273,6 +356,15 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		if (standing == RAFT_AMNESIAC)
 			core.disk.vote = RAFT_VOTE_SPOILED;
 		core_boot(&core, true);
+	}
+
+	/* A setting can be stored only with its addresses. */
+	has_rosters = size > 0 && data[0] >= WITH_ROSTERS;
+	if (has_rosters)
+	{
+		for (int i = 0; i < count; i++)
+			core.disk.roster.members[i].address = (uint64_t) i + 1;
+		restart(0);
 	}
 	for (int i = 0; i < EVENTS_MAX && input.size > 0; i++)
 		do_something(&input);
