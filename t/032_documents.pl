@@ -200,6 +200,8 @@ foreach my $document (@texts)
 		/(?<![\w\/.])(pg_(?:stat_)?leader_\w+(?:\.\w+)?|pg_(?:stat_)?leader\.\w+)/g
 	  )
 	{
+		# The file that "pg_leaderctl init" writes.
+		next if $name eq 'pg_leader.conf';
 		my ($relation, $column) =
 		  $name =~ /^(pg_leader_\w+|pg_stat_leader\w*)\.(\w+)$/;
 		push @unknown, $name
