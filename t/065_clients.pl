@@ -53,13 +53,12 @@ my ($application)  = @{ $blocks{bash} };
 my ($tried) =
   slurp_file("$top/docs/clients.md") =~
   /^```conninfo\n.*?(connect_timeout.*)/m;
-my ($timeouts) = slurp_file("$top/docs/setup.md") =~ /^TIMEOUTS='(.*)'/m;
-my @files      = ("$top/README.md", glob "$top/docs/*.md");
-my $strings    = 0;
+my @files   = ("$top/README.md", glob "$top/docs/*.md");
+my $strings = 0;
 find(sub { push @files, $File::Find::name if /\.sh$/ }, "$top/script");
 foreach my $file (grep { !m{/pg_leaderctl\.md$} } @files)
 {
-	my $text = slurp_file($file) =~ s/\\\n//gr =~ s/\$TIMEOUTS/$timeouts/gr;
+	my $text = slurp_file($file) =~ s/\\\n//gr;
 	my $string =
 	  $file =~ /\.sh$/
 	  ? qr/target_session_attrs=/

@@ -11,7 +11,6 @@ use PgLeaderRunbook;
 use PgLeaderRunbookTour;
 use Test::More;
 
-PgLeaderRunbookTour::run(PgLeaderRunbook->new('plain'),
-	default_state_directory => 1);
+PgLeaderRunbookTour::run(PgLeaderRunbook->new('plain'));
 
 done_testing();

@@ -1,5 +1,6 @@
-# If this broke, a primary with standbys could not be converted without new copies,
-# or a likely mistake in a runbook would lose commits or make two primaries.
+# If this broke, a cluster with pg_leader.cluster could not be set up, resized or given a
+# stored membership by the manual, or a likely mistake would lose commits or make two
+# primaries.
 
 use strict;
 use warnings;
@@ -12,25 +13,49 @@ use Test::More;
 
 my $site = PgLeaderRunbook->new('plain');
 
+sub stop_cluster
+{
+	$site->primary;
+	$site->follow(
+		'nodes.md',
+		'Stop and start the cluster',
+		blocks => [ 0, 1 ]);
+	return;
+}
+
+sub list_of
+{
+	my ($count) = @_;
+	my $list    = join ', ', map { "db$_:5433" } 0 .. $count - 1;
+
+	return "configure pg_leader.cluster '$list'\n";
+}
+
+my $start = "server start && ready && configure pg_leader.initial_state\n";
+
 #
-# Standbys with slots, one of them synchronous, as other tools leave them
+# A fixed list of nodes, from a primary and its standbys
 #
+my $settings =
+  PgLeaderRunbook::example('setup.md', 'ini') =~
+  s{/var/lib/postgresql}{\$HOME}r =~ s/node_id = 0/node_id = \$NODE/r;
+my $grant = PgLeaderRunbook::example('security.md', 'sql');
+
 $site->create_database;
-$site->run([0], <<'END');
-echo 'host replication postgres samenet trust' >> "$CONF/pg_hba.conf"
-configure wal_keep_size 128MB
-server stop && server start
+$site->create_standbys(1, 2);
+$site->run([0], <<"END");
+pg_leaderctl secret add ~/leader.secret
+psql -c 'CREATE EXTENSION pg_leader' -c 'CREATE ROLE replicator REPLICATION LOGIN' -c "$grant"
 END
-$site->run([ 1, 2 ], <<'END');
-pg_basebackup -h db0 -c fast -R -C -S "db$NODE" -D "$PGDATA"
-: > "$PGDATA/log"
-server start
+$site->run([ 1, 2 ],   'scp -p db0:leader.secret ~');
+$site->run([ 0 .. 2 ], <<"END");
+configure 'shared_preload_libraries'
+configure 'primary_\\(conninfo\\|slot_name\\)'
+echo 'host replication,postgres replicator samenet trust' >> "\$CONF/pg_hba.conf"
+echo "$settings" >> "\$CONF/postgresql.conf"
 END
-$site->run([0],
-	q{psql -c "ALTER SYSTEM SET synchronous_standby_names = '*'" -c 'SELECT pg_reload_conf()'}
-);
-$site->follow('setup.md', $_)
-  foreach 'Prepare the primary', 'If you have standbys', 'Enable failover';
+$site->run($_, 'server stop') foreach [0], [ 1, 2 ];
+$site->run([ 0 .. 2 ], $start);
 $site->check_rows('existing standbys');
 unlike(
 	$site->log_of($_),
@@ -57,15 +82,16 @@ foreach my $id (0 .. 2)
 # Of two added nodes, db3 has a copy of another node's state, and db4 is not
 # declared new.
 #
-$site->follow('nodes.md', 'Add nodes',                  blocks => [0]);
-$site->follow('nodes.md', 'Stop and start the cluster', blocks => [ 0, 1 ]);
-$site->run([3], 'scp -rp db0:leader.state ~');
-$site->run([4], 'configure pg_leader.initial_state');
-$site->members(0 .. 4);
-$site->run([ 0 .. 4 ], <<'END');
-configure pg_leader.cluster 'db0:5433, db1:5433, db2:5433, db3:5433, db4:5433'
-server start
+$site->primary;
+$site->run([ 3, 4 ], <<'END');
+pg_basebackup -h "$PRIMARY" -U replicator -c fast --no-sync -D "$PGDATA"
+scp -p db0:leader.secret ~
+configure pg_leader.node_id "$NODE"
 END
+stop_cluster();
+$site->run([3], 'configure pg_leader.initial_state new');
+$site->members(0 .. 4);
+$site->run([ 0 .. 4 ], list_of(5) . 'server start');
 my $standing = $site->wait_for(
 	sub {
 		$site->value(3, 'SELECT standing FROM pg_leader_status') =~ /^(\w+)$/
@@ -86,7 +112,10 @@ like(
 	'a node that is not declared new cannot make the others lose their state'
 );
 $site->run([ 0 .. 4 ], 'server stop');
-$site->follow('disaster.md', 'A new cluster from one server', blocks => [2]);
+$site->run(
+	[ 0 .. 4 ],
+	qq{rm -r "\$PGDATA/pg_leader"\nconfigure pg_leader.initial_state new\n$start}
+);
 $site->check_rows('... and after the remedy');
 
 #
@@ -95,12 +124,8 @@ $site->check_rows('... and after the remedy');
 $site->run([$_], 'server stop') foreach 0, 1;
 $site->members(2 .. 4);
 $site->wait_for_rows;
-$site->primary;
-$site->follow('nodes.md', 'Stop and start the cluster', blocks => [ 0, 1 ]);
-$site->run([ 0, 1 ], <<'END');
-configure pg_leader.cluster 'db0:5433, db1:5433'
-server start
-END
+stop_cluster();
+$site->run([ 0, 1 ], list_of(2) . 'server start');
 my $refusal = qr/cannot remove more than half of the nodes/;
 $site->wait_for(
 	sub {
@@ -113,8 +138,26 @@ like($site->log_of($_), $refusal, "db$_ refuses to go on without them")
   foreach 0, 1;
 $site->run([ 0, 1 ], 'server stop');
 $site->members(0 .. 2);
-$site->follow('nodes.md', 'Remove nodes');
+$site->run([ 0 .. 2 ], list_of(3) . $start);
 $site->check_rows('... and with a third node');
+
+#
+# The extension goes back and forth, and then the membership is stored.
+#
+foreach my $command ('UPDATE TO', 'UPDATE(?=`)')
+{
+	my $sql = PgLeaderRunbook::quoted('upgrade.md',
+		"ALTER EXTENSION pg_leader $command");
+	is($site->value($site->primary, $sql), '', $sql);
+}
+my @section = ('upgrade.md', 'Store the membership');
+$site->follow(@section, blocks => [0]);
+$site->follow(@section, blocks => [1], host => $_) foreach 0 .. 2;
+$site->check_rows('a stored membership');
+$site->follow(@section, blocks => [ 2, 3 ]);
+$site->replace_hosts(3, 4);
+$site->follow('nodes.md', 'Add a node', host => 3);
+$site->check_rows('... and a node that has joined', 3);
 
 #
 # pg_leader is removed from the primary first.
@@ -126,7 +169,7 @@ server stop && server start
 END
 is($site->value($former, 'SELECT pg_is_in_recovery()'),
 	't', 'a primary that is restarted without pg_leader is a standby');
-$site->members(grep { $_ != $former } 0 .. 2);
+$site->members(grep { $_ != $former } 0 .. 3);
 $site->check_rows('... and the others go on');
 
 done_testing();

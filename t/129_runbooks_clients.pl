@@ -32,8 +32,7 @@ system_or_bail('javac', '-J-XX:TieredStopAtLevel=1', '-d', $classes,
 
 my $site = PgLeaderRunbook->new('plain');
 $site->create_database;
-$site->follow('setup.md', $_)
-  foreach 'Prepare the primary', 'If you have no standbys', 'Enable failover';
+$site->follow('setup.md', 'Create the cluster');
 $site->wait_for(
 	sub {
 		my $primary = $site->primary;

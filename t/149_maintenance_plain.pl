@@ -10,6 +10,6 @@ use PgLeaderHosts;
 use PgLeaderRunbookCare;
 use Test::More;
 
-PgLeaderRunbookCare::run('plain', stop_together => 1);
+PgLeaderRunbookCare::run('plain');
 
 done_testing();

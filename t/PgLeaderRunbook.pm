@@ -10,15 +10,15 @@ PgLeaderRunbook - runs the commands of the manual's pages, as they stand there
 
   my $site = PgLeaderRunbook->new('Debian');
   $site->create_database;
-  $site->follow('setup.md', 'Prepare the primary');
-  $site->check_rows('the primary is prepared');
+  $site->follow('setup.md', 'Create the cluster');
+  $site->check_rows('a new cluster');
 
 =head1 DESCRIPTION
 
 Five hosts, C<db0> to C<db4>, in the namespaces that PgLeaderHosts has entered.  Each
 has its own home directory, F</run/postgresql> and, with Debian's layout,
 F</etc/postgresql>.  The test's user is C<postgres> there.  Debian's tools are the real
-ones; only C<scp> is a stand-in.
+ones; only C<scp> and C<ssh HOST cat FILE> are stand-ins.
 
 A page says where a block of commands runs in the sentence before it, such as "On
 `db1` and `db2`:" or "On each standby:".
@@ -79,6 +79,10 @@ C<where>, the sentence before it.
 
 The text of a page's first block in that language.
 
+=item PgLeaderRunbook::quoted($page, $pattern)
+
+A command that stands within a sentence, and begins with that pattern.
+
 =cut
 
 sub blocks
@@ -108,6 +112,15 @@ sub example
 	return $block->{text} =~ s/\n\z//r;
 }
 
+sub quoted
+{
+	my ($page, $pattern) = @_;
+	my ($command) = slurp_file("$docs/$page") =~ /`($pattern[^`]*)`/
+	  or die "$page has no command like $pattern";
+
+	return $command;
+}
+
 =item PgLeaderRunbook->new($layout)
 
 C<plain> or C<Debian>.
@@ -118,7 +131,7 @@ sub new
 {
 	my ($class, $layout) = @_;
 	my $folder = PostgreSQL::Test::Utils::tempdir();
-	my ($plain, $debian, $common, $clear) =
+	my ($plain, $debian, $common) =
 	  map { $_->{text} } blocks('setup.md', 'Prepare the shell');
 	my $is_debian = $layout eq 'Debian';
 	my $home      = $is_debian ? '/var/lib/postgresql' : '/run/home';
@@ -134,7 +147,6 @@ sub new
 		],
 		profile => ($is_debian ? $debian =~ s/\b15\b/$version/gr : $plain)
 		  . $common,
-		clear   => $clear,
 		program => PgLeaderBuild::program('writer'),
 		members => [ 0 .. 2 ],
 		runs    => 0,
@@ -150,7 +162,7 @@ sub new
 	append_to_file(
 		"$folder/hosts", join '',
 		"127.0.0.1 localhost\n",
-		map { "10.9.0.1$_ db$_\n" } @all);
+		map { "10.9.0.1$_ db$_\n" } @all, 5);
 	append_to_file("$folder/bin/scp", <<"END");
 #!/bin/bash
 set -e
@@ -160,7 +172,9 @@ for source in "\${\@:2:\$#-2}"; do
 	cp "\$1" "$folder/\${source%%:*}"\$path "\${!#}"
 done
 END
-	chmod 0755, "$folder/bin/scp";
+	append_to_file("$folder/bin/ssh",
+		qq{#!/bin/sh\nexec "\$2" "$folder/\$1\$3"\n});
+	chmod 0755, "$folder/bin/scp", "$folder/bin/ssh";
 	_shell( "mount --bind $folder/passwd /etc/passwd;"
 		  . " mount --bind $folder/hosts /etc/hosts;"
 		  . ' ip address add 10.9.0.1/24 dev bridge0');
@@ -205,7 +219,7 @@ sub log_of
 	my $log = $self->path($id,
 		$self->{is_debian}
 		? "/var/log/postgresql/postgresql-$version-main.log"
-		: '$PGDATA/log');
+		: '$PGDATA.pg_leader/server.log');
 
 	return -e $log ? slurp_file($log) : '';
 }
@@ -260,7 +274,7 @@ sub start
 			"PATH=$self->{folder}/bin:$ENV{PATH}",
 			"PGDATA=$self->{data}",
 			'PGHOST=/run/postgresql',
-			"NODE=$id",
+			'NODE=' .      ($self->{node}    // $id),
 			'PRIMARY=db' . ($self->{primary} // ''),
 			'bash',
 			$script
@@ -306,7 +320,15 @@ Returns the condition's first true value.
 
 =item $site->primary
 
-Waits until a member takes writes, and returns its ID.
+Waits until a member takes writes, and returns the number of its host.
+
+=item $site->node_of($id)
+
+The host's node ID.  Hosts that join at once get theirs in any order.
+
+=item $site->await_silence($node)
+
+Waits until the primary counts that node as down.
 
 =cut
 
@@ -359,11 +381,37 @@ sub primary
 	return $self->{primary};
 }
 
+sub node_of
+{
+	my ($self, $id) = @_;
+
+	return $self->wait_for(
+		sub {
+			$self->value($id, 'SHOW pg_leader.node_id') =~ /^(\d+)$/ && [$1];
+		},
+		"the node ID of db$id")->[0];
+}
+
+sub await_silence
+{
+	my ($self, $node) = @_;
+
+	$self->wait_for(
+		sub {
+			$self->value($self->primary,
+				"SELECT reachable FROM pg_leader_peers WHERE node_id = $node")
+			  eq 'f';
+		},
+		"node $node to be missed");
+	return;
+}
+
 =item $site->follow($page, $heading, %options)
 
 Runs a section's commands.  "The primary" is the one that primary() has found last.
-C<host> is the host of which the page says "that" or "the new"; C<blocks> chooses among
-the blocks, by position; the host C<first> goes ahead until its server answers.
+C<host> is the host of which the page says "that" or "the new", or a list of them; C<node>
+is C<$NODE>; C<blocks> chooses among the blocks, by position; the host C<first> goes ahead
+until its server answers.
 
 =cut
 
@@ -376,7 +424,7 @@ sub _hosts_of
 	return $self->{primary} if $where =~ /On the primary/;
 	return grep { $_ != $self->{primary} } @members
 	  if $where =~ /On each standby/;
-	return $host if $where =~ /On (?:that|the new) /;
+	return ref $host ? @$host : $host if $where =~ /On (?:that|the new) /;
 	my @named = $where =~ /`db(\d)`/g or die "no host is named: $where";
 	return @named;
 }
@@ -387,6 +435,7 @@ sub follow
 	my @blocks = blocks($page, $heading)
 	  or die "\"$heading\" has no commands";
 
+	local $self->{node} = $options{node};
 	@blocks = @blocks[ @{ $options{blocks} } ] if $options{blocks};
 	foreach my $block (@blocks)
 	{
@@ -467,7 +516,7 @@ sub replace_hosts
 =item $site->create_database
 
 Gives C<db0> a database that is in use, by a client that keeps inserting rows with the
-connection string of F<clients.md>.  The other hosts are new.
+connection string of F<clients.md>, for all five hosts.  The other hosts are new.
 
 =cut
 
@@ -479,13 +528,12 @@ sub create_database
 
 	if ($self->{is_debian})
 	{
-		# What the package does, without the two seconds of pg_ctlcluster.
-		$self->run([0],
-				"pg_createcluster $version main -- $options\n"
-			  . qq{pg_ctl -D "\$CONF" -l /dev/null start\n}
-			  . $self->{clear});
-		_shell("$image; rm -r $self->{folder}/new$self->{data}.empty");
-		$self->run([0], 'mv "$PGDATA.empty" "$PGDATA"');
+		$self->run([0], "pg_createcluster $version main -- $options");
+		_shell("$image; rm -r $self->{folder}/new$self->{data}");
+
+		# These values are too low for a witness's segments.
+		_shell( "sed -i /_wal_size/d $self->{folder}/new"
+			  . "/etc/postgresql/$version/main/postgresql.conf");
 	}
 	else
 	{
@@ -511,8 +559,10 @@ END
 	$self->{writer} = IPC::Run::start(
 		[
 			$self->{program},
-			example('clients.md', 'conninfo') . ' user=app dbname=postgres',
-			1, 100
+			example('clients.md', 'conninfo') =~
+			  s/db2/db2,db3,db4/r . ' user=app dbname=postgres',
+			1,
+			100
 		],
 		'<',
 		'/dev/null',
@@ -521,6 +571,34 @@ END
 		'2>',
 		"$self->{folder}/refused");
 	$self->wait_for_rows;
+	return;
+}
+
+=item $site->create_standbys(@ids)
+
+Ordinary standbys of C<db0>, with slots, one of them synchronous, as other tools leave them.
+
+=cut
+
+sub create_standbys
+{
+	my ($self, @ids) = @_;
+
+	$self->run([0], <<'END');
+echo 'host replication postgres samenet trust' >> "$CONF/pg_hba.conf"
+server reload
+END
+	$self->run(\@ids, <<'END');
+until psql -h db0 -d replication=true -c IDENTIFY_SYSTEM; do sleep 0.1; done
+pg_basebackup -h db0 -c fast --no-sync -R -C -S "db$NODE" -D "$PGDATA"
+scp -p "db0:$CONF/*.conf" "$CONF/"
+configure primary_conninfo 'host=db0'
+configure primary_slot_name "db$NODE"
+pg_ctl -D "$CONF" -l /dev/null start
+END
+	$self->run([0],
+		q{psql -c "ALTER SYSTEM SET synchronous_standby_names = '*'" -c 'SELECT pg_reload_conf()'}
+	);
 	return;
 }
 

@@ -7,8 +7,7 @@ PgLeaderRunbookCare - the routine maintenance of a cluster, by the manual
 
 PgLeaderRunbookCare::run($layout) takes one database through F<configuration.md>,
 F<security.md>, F<upgrade.md> and F<backup.md> under a writing client.  It is the same
-for both layouts.  With C<stop_together>, all nodes are stopped at once before the major
-upgrade, which goes from this version to itself.
+for both layouts.  The major upgrade goes from this version to itself.
 
 =cut
 
@@ -17,24 +16,10 @@ package PgLeaderRunbookCare;
 use strict;
 use warnings;
 
-use Cwd            qw(abs_path);
-use File::Basename qw(dirname);
 use PgLeaderCertificates;
 use PgLeaderRunbook;
 use PostgreSQL::Test::Utils;
 use Test::More;
-
-my $docs = dirname(abs_path(__FILE__)) . '/../docs';
-
-# A command that stands within a sentence.
-sub _quoted
-{
-	my ($page, $pattern) = @_;
-	my ($command) = slurp_file("$docs/$page") =~ /`($pattern[^`]*)`/
-	  or die "$page has no command like $pattern";
-
-	return $command;
-}
 
 sub _standbys
 {
@@ -64,31 +49,10 @@ sub _wait_for_value
 	return;
 }
 
-sub _set_up
-{
-	my ($site) = @_;
-
-	$site->create_database;
-	$site->follow('setup.md', $_)
-	  foreach 'Prepare the primary', 'If you have no standbys';
-	$site->follow('setup.md', 'Enable failover', blocks => [0]);
-	$site->run([1], 'configure pg_leader.state_directory');
-	$site->follow('setup.md', 'Enable failover', blocks => [ 1 .. 3 ]);
-	$site->check_rows('setup');
-
-	$site->follow(
-		'backup.md', 'Restoring one node',
-		blocks => [1],
-		host   => 1);
-	is($site->value(1, 'SELECT standing FROM pg_leader_status'),
-		'member', 'a moved state directory keeps its vote');
-	return;
-}
-
 sub _rotate_secret
 {
 	my ($site) = @_;
-	my $file   = $site->path(0, '~/leader.secret');
+	my $file   = $site->path(0, '$PGDATA.pg_leader/secret');
 	my $old    = slurp_file($file);
 	my $read   = qr/has read its secret file again/;
 
@@ -98,7 +62,7 @@ sub _rotate_secret
 		local $site->{profile} = "$site->{profile}STEP=$step\n";
 
 		$site->follow('security.md', 'The secret');
-		$site->run([ 1, 2 ], _quoted('security.md', 'scp '));
+		$site->run([ 1, 2 ], PgLeaderRunbook::quoted('security.md', 'scp '));
 		foreach my $id (0 .. 2)
 		{
 			$site->wait_for(
@@ -106,6 +70,8 @@ sub _rotate_secret
 				"db$id to read the secret");
 		}
 	}
+	$site->run([ 0 .. 2 ],
+		PgLeaderRunbook::quoted('security.md', 'pg_leaderctl init'));
 	unlike(slurp_file($file), qr/\Q$old\E/, 'the old secret is gone');
 	$site->check_rows('a new secret');
 	return;
@@ -146,26 +112,13 @@ sub _restore
 	my $saved   = PostgreSQL::Test::Utils::tempdir();
 
 	$site->run([$primary], <<"END");
-pg_basebackup -h "\$PRIMARY" -U replicator -c fast --no-sync -D $saved/backup
+pg_basebackup -c fast --no-sync -D $saved/backup
 [ "\$CONF" = "\$PGDATA" ] || cp -a "\$CONF" $saved/etc
 END
 
 	# The backup is older than the present timeline from here on.
-	$site->value($primary,
-		_quoted('upgrade.md', 'ALTER EXTENSION pg_leader UPDATE TO'));
-	is( $site->value(
-			$site->primary,
-			q{SELECT extversion FROM pg_extension WHERE extname = 'pg_leader'}
-		),
-		'0.2',
-		'the extension is downgraded');
 	_restart_each($site, 'upgrade.md',
 		'pg_leader, or a minor version of PostgreSQL');
-	is( $site->value(
-			$site->primary,
-			_quoted('upgrade.md', 'ALTER EXTENSION pg_leader UPDATE(?=`)')),
-		'',
-		'... and updated after a rolling restart');
 	$site->check_rows('a minor upgrade');
 
 	my @rows    = $site->wait_for_rows;
@@ -185,69 +138,64 @@ END
 		'off', '... and does not archive');
 	$site->replace_hosts(3);
 
+	# The join file has the new secret and the new password.
 	my ($standby) = _standbys($site);
+	my $node = $site->node_of($standby);
 	$site->run([$standby],
 		qq{server stop && rm -r "\$PGDATA" && mv $saved/backup "\$PGDATA"});
-	$site->follow(
-		'backup.md', 'Restoring one node',
-		blocks => [0],
-		host   => $standby);
+	$site->await_silence($node);
+	$site->follow('backup.md', 'Restoring one node', host => $standby);
 	$site->check_rows('a restored node');
 	return;
 }
 
 sub _upgrade_major
 {
-	my ($site, %options) = @_;
-	my @section = ('upgrade.md', 'A major version of PostgreSQL');
-	my $start   = _quoted('upgrade.md', 'server start');
+	my ($site) = @_;
+	my $initdb = '--no-sync --no-locale --wal-segsize=1';
 
 	# The new cluster could not use the old one's archive.
 	$site->run([ 0 .. 2 ], 'configure archive_mode off');
-	if ($options{stop_together})
-	{
-		$site->run([ 0 .. 2 ], $_) foreach 'server stop', $start;
-	}
+	my @standbys = _standbys($site);
 	my $primary  = $site->primary;
-	my @standbys = grep { $_ != $primary } 0 .. 2;
-	$site->follow(@section, blocks => [0]);
+	$site->follow('upgrade.md', 'A major version of PostgreSQL');
 
-	# A person takes longer than a lease.
-	_wait_for_value($site, $primary, 'SELECT pg_leader_is_leader()', 'f');
-	$site->follow(@section, blocks => [1]);
-
-	my $initdb = '--no-sync --no-locale --wal-segsize=1';
+	$site->run([$primary], <<"END");
+mv "\$PGDATA" ~/old
+[ "\$CONF" = "\$PGDATA" ] || cp -r "\$CONF"/*conf* ~/old
+sed -i -E '/^(data_directory|hba_file|ident_file|external_pid_file)/d' ~/old/postgresql.conf
+initdb $initdb
+cp ~/old/postgresql.auto.conf "\$PGDATA"
+[ "\$CONF" != "\$PGDATA" ] || cp ~/old/*.conf "\$PGDATA"
+bin=\$(dirname "\$(command -v pg_upgrade)")
+pg_upgrade --link --no-sync -b "\$bin" -B "\$bin" -d ~/old -D "\$CONF"
+END
+	$site->replace_hosts(@standbys);
 	$site->run([$primary],
-		$site->{is_debian}
-		? qq{version=\$(basename "\${CONF%/*}"); rm -r "\$CONF"\n}
-		  . qq{pg_createcluster "\$version" main -- $initdb}
-		: "initdb $initdb");
-	$site->run(\@standbys, 'mkdir "$PGDATA"');
-	$site->follow(@section, blocks => [ 2, 3 ]);
-	$site->run([ 0 .. 2 ], $start);
+		(PgLeaderRunbook::blocks('setup.md', 'Create the cluster'))[0]{text});
+	$site->follow('nodes.md', 'Add a node', host => \@standbys);
 	$site->check_rows('a major upgrade');
-	is($site->value($_, 'SELECT standing FROM pg_leader_status'),
-		'member', "... db$_ has kept its vote")
-	  foreach 0 .. 2;
 	return;
 }
 
 sub run
 {
-	my ($layout, %options) = @_;
-	my ($tls)  = PgLeaderCertificates::make('DNS:db0');
-	my $shared = PostgreSQL::Test::Utils::tempdir();
-	my $site   = PgLeaderRunbook->new($layout);
+	my ($layout) = @_;
+	my ($tls)    = PgLeaderCertificates::make('DNS:db0');
+	my $shared   = PostgreSQL::Test::Utils::tempdir();
+	my $site     = PgLeaderRunbook->new($layout);
 
 	mkdir "$shared/archive" or die "could not create the archive: $!";
 	system_or_bail(qw(mount --bind), $shared, '/mnt');
-	_set_up($site);
+	$site->create_database;
+	$site->follow('setup.md', 'Create the cluster');
+	$site->check_rows('setup');
 	_rotate_secret($site);
 	_configure($site, $tls);
 	_restore($site, "$shared/archive");
-	_upgrade_major($site, %options);
+	_upgrade_major($site);
 	is(join('', $site->left_out($_)), '', "all commands of $_ were run")
-	  foreach qw(configuration.md upgrade.md backup.md);
+	  foreach qw(configuration.md backup.md);
 	return;
 }
 

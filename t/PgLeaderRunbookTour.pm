@@ -5,9 +5,8 @@ PgLeaderRunbookTour - the life of a cluster, by the manual
 
 =head1 DESCRIPTION
 
-PgLeaderRunbookTour::run($site) takes one database through F<setup.md>, F<nodes.md> and
-F<disaster.md> under a writing client.  It is the same for both layouts.  With
-C<default_state_directory>, base backups contain the state of their source.
+PgLeaderRunbookTour::run($site) takes one database through F<setup.md>, F<nodes.md>,
+F<witnesses.md> and F<disaster.md> under a writing client.  It is the same for both layouts.
 
 =cut
 
@@ -19,30 +18,38 @@ use warnings;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
+# Of the hosts that join, db1 is a standby already, and db2 is empty.
 sub _set_up
 {
-	my ($site, %options) = @_;
+	my ($site) = @_;
+	my $control = $site->path(1, '$PGDATA/global/pg_control');
 
 	$site->create_database;
-	$site->follow('setup.md', $_)
-	  foreach 'Prepare the primary', 'If you have no standbys';
-	$site->follow('setup.md', 'Enable failover', blocks => [0]);
-	$site->run([ 0 .. 2 ], 'configure pg_leader.state_directory')
-	  if $options{default_state_directory};
-	$site->follow('setup.md', 'Enable failover', blocks => [ 1 .. 3 ]);
+	$site->create_standbys(1);
+	my $inode = (stat $control)[1];
+	$site->follow('setup.md', 'Create the cluster');
 	$site->check_rows('setup');
-	is( $site->value(
-			$_,
-			q{SELECT current_setting('shared_preload_libraries'),
-					 current_setting('max_worker_processes')}),
-		'pg_stat_statements,pg_leader|14',
-		"... db$_ keeps its libraries and its workers") foreach 0 .. 2;
-	is( $site->run(
-			[ 0 .. 2 ],
-			'postgres -D "$CONF" -C pg_leader.initial_state 2>/dev/null || echo none'
-		),
-		"none\nnone\nnone",
-		'... and no node is declared new any more');
+	is((stat $control)[1], $inode, '... a standby keeps its data');
+	is( $site->value($_, 'SHOW shared_preload_libraries'),
+		'pg_stat_statements,pg_leader',
+		"... db$_ keeps its libraries") foreach 0 .. 2;
+	_await_roles($site, 'voter voter voter');
+	return;
+}
+
+# As the primary knows them, in alphabetical order.
+sub _await_roles
+{
+	my ($site, $roles) = @_;
+
+	$site->wait_for(
+		sub {
+			$site->value($site->primary,
+				q{SELECT string_agg(role, ' ' ORDER BY role) FROM pg_leader_nodes}
+			) eq $roles;
+		},
+		"the roles \"$roles\"");
+	pass("... the roles are $roles");
 	return;
 }
 
@@ -66,6 +73,11 @@ sub _maintain
 	$site->check_rows('a switchover');
 	isnt($site->primary, $primary, '... has changed the primary');
 
+	$primary = $site->primary;
+	$site->follow('nodes.md', 'Restart without a failover');
+	$site->check_rows('a restart during a pause');
+	is($site->primary, $primary, '... has kept the primary');
+
 	my $standby = ($site->primary + 1) % 3;
 	$site->follow('nodes.md', 'Clone a standby again', host => $standby);
 	$site->check_rows('a new clone');
@@ -78,57 +90,52 @@ sub _resize
 {
 	my ($site) = @_;
 
-	$site->follow('nodes.md', 'Add nodes', blocks => [0]);
-	$site->follow(
-		'nodes.md',
-		'Stop and start the cluster',
-		blocks => [ 0, 1 ]);
-	$site->members(0 .. 4);
-	$site->follow('nodes.md', 'Add nodes', blocks => [1]);
-	$site->check_rows('five nodes');
+	$site->primary;
+	$site->follow('nodes.md', 'Add a node', host => 3);
+	$site->check_rows('a fourth node', 3);
+	_await_roles($site, 'voter voter voter voter');
 
-	# Of the nodes that stay, only one gets the last commits.
-	my $primary = $site->primary;
-	my @behind  = (grep { $_ != $primary } 0 .. 2)[ 0, 1 ];
-	$site->run(\@behind, 'server stop');
-	$site->wait_for_rows;
-	$site->members(grep { $_ != $behind[0] && $_ != $behind[1] } 0 .. 4);
-	$site->follow(
-		'nodes.md',
-		'Stop and start the cluster',
-		blocks => [ 0, 1 ]);
-	$site->members(0 .. 2);
-	$site->follow('nodes.md', 'Remove nodes');
-	$site->check_rows('three nodes again');
+	my $node = $site->node_of(3);
+	$site->follow('nodes.md', 'Replicas', node => $node);
+	_await_roles($site, 'replica voter voter voter');
+
+	$site->follow('nodes.md', 'Move a node', node => $node);
+	$site->run([3], <<'END');
+pg_ctl -D "$CONF" stop
+ip address del 10.9.0.13/24 dev eth0
+ip address add 10.9.0.15/24 dev eth0
+pg_ctl -D "$CONF" -l /dev/null start
+END
+	$site->check_rows('a new address', 3);
+
+	$site->follow('nodes.md', 'Remove a node', node => $node);
+	_await_roles($site, 'voter voter voter');
+	$site->replace_hosts(3);
+
+	# The client would wait for a silent address.
+	$site->run([3], 'ip address add 10.9.0.13/24 dev eth0');
 	return;
 }
 
 sub _replace
 {
 	my ($site) = @_;
+	my $host   = ($site->primary + 1) % 3;
+	my $node   = $site->node_of($host);
 
-	$site->follow('nodes.md', 'Add a non-voting replica');
-	$site->check_rows('a replica', 3);
-
-	$site->replace_hosts(1);
-	$site->primary;
-	$site->follow('nodes.md', 'Replace a host', host => 1);
+	$site->replace_hosts($host);
+	$site->await_silence($node);
+	$site->follow('nodes.md', 'Replace a host', host => $host, node => $node);
 	$site->check_rows('a new host');
-	$site->wait_for(
-		sub {
-			$site->value(1, 'SELECT standing, note FROM pg_leader_status') =~
-			  /^member|it will rejoin in/;
-		},
-		'the new host to need nothing but time');
+	_await_roles($site, 'voter voter voter');
 	return;
 }
 
 sub _recover
 {
-	my ($site) = @_;
-	my $archive = PostgreSQL::Test::Utils::tempdir();
+	my ($site, $archive) = @_;
 
-	# From its next start on; the copies take it along.
+	# From its next start on; the clones take it along.
 	$site->run([2], <<"END");
 configure archive_mode on
 configure archive_command 'cp %p $archive/%f.\$\$ && mv $archive/%f.\$\$ $archive/%f'
@@ -137,37 +144,73 @@ END
 	# Without db1, a commit needs db2: so that has all of them.
 	$site->replace_hosts(1);
 	$site->wait_for_rows;
-	$site->replace_hosts(0, 3);
-	$site->follow('disaster.md', 'Promote a surviving node');
-	$site->check_rows('one survivor', 2);
+	$site->replace_hosts(0);
+	$site->run([2], 'server restart');
 	$site->follow('disaster.md', 'A new cluster from one server');
-	$site->check_rows('a new cluster');
+	$site->check_rows('one survivor', 2);
 
-	# The last rows are only in the archive.
+	# The client tries the witness first.
+	$site->follow('nodes.md', 'Add a node', host => 1);
+	$site->follow(
+		'witnesses.md', 'Two servers and a witness',
+		blocks => [0],
+		host   => 0);
+	_await_roles($site, 'voter voter witness');
+	$site->follow('witnesses.md', 'Two servers and a witness', blocks => [1]);
+	$site->run([0], 'ready');
+	$site->check_rows('two servers and a witness', 1, 2);
+	$site->members(1, 2);
+	return;
+}
+
+# The last rows are only in the archive.  Returns all that were acknowledged.
+sub _back_up
+{
+	my ($site, $archive, $saved) = @_;
 	my $primary = $site->primary;
-	my $saved   = PostgreSQL::Test::Utils::tempdir();
+
 	$site->run([$primary], <<"END");
-pg_basebackup -h "\$PRIMARY" -U replicator -c fast -D $saved/backup
-cp -a ~/leader.secret ~/.pgpass $saved
+pg_basebackup -c fast --no-sync -D $saved/backup
 [ "\$CONF" = "\$PGDATA" ] || cp -a "\$CONF" $saved/etc
 END
-	$site->wait_for_rows;
-	$site->value($primary, 'ALTER TABLE written RENAME TO closed');
+	my @rows = $site->wait_for_rows;
 	my $segment =
 	  $site->value($primary, 'SELECT pg_walfile_name(pg_switch_wal() - 1)');
 	$site->wait_for(sub { -e "$archive/$segment" },
 		"$segment to be archived");
-	$site->replace_hosts((grep { $_ != $primary } 0 .. 2), $primary);
+	system_or_bail(
+		'cp', '-a',
+		glob("$archive/" . '[0-9A-F]' x 24),
+		glob("$archive/*.history"), $saved);
+	return @rows;
+}
+
+sub _restore
+{
+	my ($site, $saved, @rows) = @_;
+
+	$site->replace_hosts(0 .. 2);
 	$site->run([2], <<"END");
-mv $saved/backup $saved/leader.secret $saved/.pgpass ~
-ln -s $archive ~/archive
+mv $saved/backup ~
+ln -s $saved ~/archive
 [ ! -d $saved/etc ] || cp -a $saved/etc/. "\$CONF"
 END
 	$site->follow('disaster.md', 'Restore a backup');
-	is($site->value(2, 'ALTER TABLE closed RENAME TO written'),
+	is(join(' ', $site->missing(2, @rows)),
 		'', 'the restore reaches the end of the archive');
-	$site->follow('disaster.md', 'A new cluster from one server');
-	$site->check_rows('a restored cluster');
+
+	# The test does not sit out the minute.
+	my ($force) =
+	  PgLeaderRunbook::blocks('disaster.md', 'A new cluster from one server');
+	$site->start(2, "exec $force->{text}");
+	$site->wait_for(
+		sub {
+			$site->value(2,
+				'SELECT node_role, server_state FROM pg_leader_status') =~
+			  /^voter\|(?:awaiting leader|primary)$/;
+		},
+		'the restored server to need nothing but time');
+	pass('... and a new cluster accepts the data');
 	return;
 }
 
@@ -176,8 +219,6 @@ sub _remove
 	my ($site) = @_;
 	my $primary = $site->primary;
 
-	# A standby that is up before the primary would wait five seconds.
-	$site->run([ 0 .. 2 ], 'configure wal_retrieve_retry_interval 200ms');
 	$site->follow('nodes.md', 'Remove pg_leader');
 	$site->check_rows('without pg_leader');
 	is( $site->value(
@@ -185,29 +226,32 @@ sub _remove
 			q{SELECT pg_is_in_recovery(), current_setting('shared_preload_libraries')}
 		),
 		($_ == $primary ? 'f' : 't') . '|pg_stat_statements',
-		"... db$_ has its role and its other library") foreach 0 .. 2;
+		"... db$_ has its role and its other library") foreach 1, 2;
 	$site->wait_for(
 		sub {
 			$site->value($primary,
 				q{SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'}
-			) eq '2';
+			) eq '1';
 		},
-		'both standbys to stream');
+		'the standby to stream');
 	return;
 }
 
 sub run
 {
-	my ($site, %options) = @_;
+	my ($site) = @_;
+	my ($archive, $saved) = map { PostgreSQL::Test::Utils::tempdir() } 1, 2;
 
-	_set_up($site, %options);
+	_set_up($site);
 	_maintain($site);
 	_resize($site);
 	_replace($site);
-	_recover($site);
+	_recover($site, $archive);
+	my @rows = _back_up($site, $archive, $saved);
 	_remove($site);
+	_restore($site, $saved, @rows);
 	is(join('', $site->left_out($_)), '', "all commands of $_ were run")
-	  foreach 'switchover.md', 'nodes.md', 'disaster.md';
+	  foreach 'switchover.md', 'nodes.md', 'witnesses.md', 'disaster.md';
 	return;
 }
 
