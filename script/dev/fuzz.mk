@@ -35,9 +35,9 @@ ifneq ($(SERVER_INCLUDE),)
 objects = $(foreach file,$(1),$(call object_of,$(file)))
 
 # What includes headers of libpq's, and is linked with it.
-LIBPQ_FUZZERS := $(addprefix $(BUILD)/fuzz/,config conninfo print secret servers)
+LIBPQ_FUZZERS := $(addprefix $(BUILD)/fuzz/,config conninfo join print secret servers)
 LIBPQ_OBJS := $(LIBPQ_FUZZERS:$(BUILD)/fuzz/%=$(BUILD)/test/fuzz/fuzz_%.o) \
-	$(call objects,conninfo ctl_config ctl_config_file ctl_json ctl_secret ctl_servers ctl_table)
+	$(call objects,conninfo ctl_address ctl_config ctl_config_file ctl_files ctl_join_file ctl_steps ctl_json ctl_secret ctl_servers ctl_table)
 
 $(SERVER_FUZZERS:$(BUILD)/fuzz/%=$(BUILD)/test/fuzz/fuzz_%.o): CFLAGS += \
 	-D_GNU_SOURCE -isystem $(dir $(SERVER_INCLUDE)) \
@@ -49,6 +49,8 @@ $(LIBPQ_FUZZERS): LIBRARIES := -L$(shell $(PG_CONFIG) --libdir) -lpq
 $(BUILD)/fuzz/config: $(call objects,ctl_config ctl_config_file)
 $(BUILD)/fuzz/conninfo: $(call objects,conninfo)
 $(BUILD)/fuzz/history: $(call objects,note_file rejoin_history timelines)
+$(BUILD)/fuzz/join: $(call objects,ctl_address ctl_files ctl_join_file ctl_steps) \
+	$(wildcard $(dir $(firstword $(PG_LIBS)))libpgfeutils.a)
 $(BUILD)/fuzz/log: $(call objects,event_fields event_format) \
 	$(patsubst %,$(BUILD)/raft/test/replay/%.o,log_reader session)
 $(BUILD)/fuzz/member: $(SHARED_OBJS) $(call objects,auth member_name)

@@ -47,7 +47,7 @@ ctl_hex_decode(const char *text, size_t *length)
 }
 
 char *
-ctl_join_file_checksum(const CtlJoinFile *file)
+ctl_join_file_checksum(const CtlJoinFile * file)
 {
 	size_t		length = file->secret_length;
 	const char *text;
@@ -60,7 +60,7 @@ ctl_join_file_checksum(const CtlJoinFile *file)
 
 /* Returns whether the value is valid. */
 static bool
-take_value(CtlJoinFile *file, const char *key, const char *value)
+take_value(CtlJoinFile * file, const char *key, const char *value)
 {
 	int			port;
 
@@ -69,7 +69,10 @@ take_value(CtlJoinFile *file, const char *key, const char *value)
 	else if (strcmp(key, "password") == 0)
 		file->password = value;
 	else if (strcmp(key, "secret") == 0)
+	{
+		pg_free(unconstify(char *, file->secret));
 		file->secret = ctl_hex_decode(value, &file->secret_length);
+	}
 	else if (strcmp(key, "allow") == 0)
 	{
 		simple_string_list_append(&file->networks, value);
@@ -77,22 +80,23 @@ take_value(CtlJoinFile *file, const char *key, const char *value)
 	}
 	else if (strcmp(key, "server") == 0)
 	{
+		char	   *host = ctl_address_split(value, &port);
+		bool		has_host = host[0] != '\0';
+
+		pfree(host);
 		simple_string_list_append(&file->servers, value);
-		return ctl_address_split(value, &port)[0] != '\0' && port != 0;
+		return has_host && port != 0;
 	}
 	return true;
 }
 
-CtlJoinFile *
-ctl_join_file_read(const char *path)
+bool
+ctl_join_file_parse(char *text, CtlJoinFile * file)
 {
-	CtlJoinFile *file = pg_malloc0(sizeof(CtlJoinFile));
-	char	   *rest = ctl_file_read(strcmp(path, "-") == 0 ? NULL : path, NULL);
+	char	   *rest = text;
 	bool		has_format = false;
 	bool		is_valid = true;
 
-	if (!rest)
-		pg_fatal("join file \"%s\" does not exist", path);
 	while (rest)
 	{
 		char	   *value = strsep(&rest, "\n");
@@ -103,15 +107,26 @@ ctl_join_file_read(const char *path)
 		has_format |= value && strcmp(key, "format") == 0 && strcmp(value, "1") == 0;
 		is_valid &= !value || take_value(file, key, value);
 	}
-	if (!has_format || !is_valid || !file->cluster_name || !file->password || !file->servers.head ||
-		!file->secret || file->secret_length < AUTH_SECRET_MIN_BYTES)
+	return has_format && is_valid && file->cluster_name && file->password && file->servers.head &&
+		file->secret && file->secret_length >= AUTH_SECRET_MIN_BYTES;
+}
+
+CtlJoinFile *
+ctl_join_file_read(const char *path)
+{
+	CtlJoinFile *file = pg_malloc0(sizeof(CtlJoinFile));
+	char	   *text = ctl_file_read(strcmp(path, "-") == 0 ? NULL : path, NULL);
+
+	if (!text)
+		pg_fatal("join file \"%s\" does not exist", path);
+	if (!ctl_join_file_parse(text, file))
 		ctl_fail(NULL, "Copy the file that \"pg_leaderctl init\" names.",
 				 "\"%s\" is not a join file, or is damaged", path);
 	return file;
 }
 
 void
-ctl_join_file_write(const CtlJoinFile *file, const char *path)
+ctl_join_file_write(const CtlJoinFile * file, const char *path)
 {
 	PQExpBuffer text = createPQExpBuffer();
 
