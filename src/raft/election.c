@@ -603,6 +603,9 @@ election_expire(RaftNode *node)
 		node->now_ns >= node->candidacy_deadline_ns)
 		fail_round(node);
 
+	if (node->role == RAFT_FOLLOWER && node->now_ns >= node->resume_by_ns)
+		node->is_resuming = false;
+
 	if (node->abstains && node->now_ns >= node->abstains_until_ns)
 	{
 		RaftEvent	event = {0};

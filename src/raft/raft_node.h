@@ -254,6 +254,7 @@ struct RaftNode
 	/* Either lets it campaign during a pause. */
 	bool		is_named_successor;
 	bool		is_resuming;
+	uint64_t	resume_by_ns;	/* or a follower forgets that request */
 
 	RaftChange	change;
 	RaftPeer	peers[RAFT_MAX_NODES];

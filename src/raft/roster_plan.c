@@ -15,6 +15,9 @@
  */
 #include "raft_node.h"
 
+/* A request to resume lasts so many election timeouts, lest it take effect by surprise. */
+#define RESUME_TIMEOUTS		5
+
 /* ----------
  * Who confirms
  * ----------
@@ -304,6 +307,7 @@ resume_without_leader(RaftNode *node)
 		exchange_role(node, node->config.node_id) != RAFT_NODE_VOTER)
 		return RAFT_NOT_LEADER;
 	node->is_resuming = true;
+	node->resume_by_ns = node->now_ns + RESUME_TIMEOUTS * node->config.timings.election_timeout_max_ns;
 	if (node->role == RAFT_FOLLOWER)
 		node->election_deadline_ns = node->now_ns;
 	return RAFT_BUSY;

@@ -622,6 +622,14 @@ test_resume_without_a_leader(void **state)
 	ask(B, RAFT_REQUEST_RESUME, B, RAFT_NODE_NONE, RAFT_NOT_LEADER);
 	small_crash(cluster, A);
 	small_run(cluster, 2000);
+
+	/* A request that finds no majority does not wait for one for ever. */
+	small_partition(cluster, SMALL_BIT(B));
+	ask(B, RAFT_REQUEST_RESUME, B, RAFT_NODE_NONE, RAFT_BUSY);
+	small_run(cluster, 10000);
+	small_heal(cluster);
+	assert_no_commits(5000);
+
 	ask(B, RAFT_REQUEST_RESUME, B, RAFT_NODE_NONE, RAFT_BUSY);
 	RUN_WHILE(small_primary(cluster) != B || VIEW(C).is_paused);
 
