@@ -8,17 +8,25 @@
 #include "postgres.h"
 
 #include "config.h"
+#include "miscadmin.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
 
 static MemberList copy;
 static uint64 copy_changes = 0;
 
+/* The logging collector has detached from shared memory, but reloads the settings. */
+static SharedMembers *
+find_shared(void)
+{
+	return shared_state != NULL && MyBackendType != B_LOGGER ? &shared_state->members : NULL;
+}
+
 const MemberList *
 members_current(void)
 {
 	static MemberList fresh;
-	SharedMembers *shared = shared_state != NULL ? &shared_state->members : NULL;
+	SharedMembers *shared = find_shared();
 	uint64		changes = shared != NULL ? pg_atomic_read_u64(&shared->changes.value) : 0;
 
 	if (changes != copy_changes && changes != 0 &&
