@@ -83,6 +83,41 @@ is_cluster_new(const PublishedState *published)
 }
 
 /*
+ * Nodes of different databases do not elect each other, but a witness votes for any.
+ * So it could elect a voter whose data directory was made anew by initdb.  Left-behind
+ * voters count, too: otherwise the only voter would vouch for itself.
+ */
+static bool
+is_database_of_cluster(const PublishedState *published)
+{
+	const RaftRoster *roster = &members_current()->roster;
+	int			count = 0;
+
+	if (published->raft.leader_id != RAFT_NO_NODE)
+		return true;
+	for (int i = 0; i < roster->count; i++)
+	{
+		const RaftPeerView *peer = &published->peers[i];
+
+		if (roster->members[i].wanted == RAFT_NODE_VOTER &&
+			(i == config_node_id ||
+			 (peer->last_heard_ns != 0 && !peer->differs && !peer->is_witness && !peer->is_other_database)))
+			count++;
+	}
+	return count >= quorum_size(roster_count_wanted(roster, RAFT_NODE_VOTER));
+}
+
+static DataVerdict
+await_same_database(const PublishedState *published)
+{
+	bool		is_accepted = is_database_of_cluster(published);
+
+	failover_note_set(NOTE_STANDBY, is_accepted ? "" :
+					  "Its data is new to the cluster, and is used only when most voters have the same database.  Start them, or replace this data by a base backup of the primary.");
+	return is_accepted ? DATA_SOUND : DATA_UNCHECKED;
+}
+
+/*
  * Data on which pg_leader has never run is also normal for a member that has never
  * had this database: after pg_upgrade, or when failover has just been enabled.
  */
@@ -104,7 +139,7 @@ check_unclaimed(const PublishedState *published)
 		return DATA_UNCHECKED;
 	if (view->standing == RAFT_MEMBER && !view->data_mark.is_set &&
 		!progress_read_confirmed(&confirmed))
-		return DATA_SOUND;
+		return view->stamp.version == 0 ? DATA_SOUND : await_same_database(published);
 	origin_reject(ORIGIN_PREDATES);
 	return DATA_FOREIGN;
 }

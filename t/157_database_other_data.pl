@@ -1,0 +1,88 @@
+# If this broke, a witness would elect a voter whose data directory was made anew, and
+# clients would get an empty database; or a reload would crash the logging collector.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib $FindBin::RealBin;
+use PgLeaderMembers;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $database = PgLeaderMembers->found(failover => 1);
+$database->add;
+my $witness = $database->add(role => 'witness');
+$database->wait_for_roles;
+
+# So that both stay voters, in whichever order they stop.
+$database->change('SELECT pg_leader_alter_cluster(min_copies => 2)');
+$database->wait_for_roles;
+$database->ask_primary('INSERT INTO written VALUES (1)');
+$database->stop('immediate', $witness, 0, 1);
+
+my $other = PostgreSQL::Test::Cluster->new('other');
+$database->initdb($other, allows_streaming => 1);
+$other->start;
+$other->safe_psql('postgres', 'CREATE EXTENSION pg_leader');
+$other->stop;
+
+# As if the state directory and the configuration were on another volume.
+sub replace_data
+{
+	my ($id) = @_;
+	my $data = $database->node($id)->data_dir;
+
+	system_or_bail('mv', $data, "$data.old");
+	system_or_bail('cp', '-a', $other->data_dir, $data);
+	system_or_bail('mv', "$data.old/pg_leader", "$data.old/postgresql.conf",
+		$data);
+	return;
+}
+
+replace_data(1);
+$database->start($witness, 1);
+my $waits  = qr/data is new to the cluster/;
+my $status = $database->wait_for(
+	sub {
+		my $now = $database->try_status(1) // return;
+		return $now->{role} eq 'leader' || ($now->{note} // '') =~ $waits
+		  ? $now
+		  : undef;
+	},
+	'node 1 to judge its data');
+like($status->{note}, $waits,
+	'a witness does not suffice to elect a voter with another database');
+
+$database->start(0);
+is($database->leader, 0, 'the voter that has the data is elected');
+$database->change('SELECT pg_leader_alter_cluster(min_copies => 1)');
+is($database->wait_for_primary, 0, '... and can go on alone');
+cmp_ok($database->ask_primary('SELECT count(*) FROM written')->[0][0],
+	'>', 0, '... with the commit');
+
+# As after pg_upgrade.
+$database->stop('immediate', 0);
+replace_data(0);
+$database->node(0)
+  ->append_conf('postgresql.conf',
+	"logging_collector = on\nlog_filename = 'first.log'");
+$database->set(0, commit_quorum => 'on');
+$database->start(0);
+$database->wait_for_roles;
+is($database->ask_primary("SELECT to_regclass('written') IS NULL")->[0][0],
+	't', 'a database that most voters have is accepted');
+
+# The logging collector has no shared memory, but assigns commit_quorum again.
+my $logs = $database->node(0)->data_dir . '/log';
+$database->node(0)
+  ->append_conf('postgresql.conf', "log_filename = 'second.log'");
+$database->reload(0);
+$database->wait_for(sub { -e "$logs/second.log" }, 'the next log file');
+$database->stop_all;
+unlike(
+	join('', map { slurp_file($_) } glob "$logs/*"),
+	qr/logger process.*terminated by signal/,
+	'the logging collector survives a reload');
+
+done_testing();
