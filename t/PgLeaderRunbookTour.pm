@@ -18,7 +18,8 @@ use warnings;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-# Of the hosts that join, db1 is a standby already, and db2 is empty.
+# Of the hosts that join, db2 is empty, and db1 is a standby that has not received the
+# role which init creates.
 sub _set_up
 {
 	my ($site) = @_;
@@ -26,6 +27,7 @@ sub _set_up
 
 	$site->create_database;
 	$site->create_standbys(1);
+	$site->run([1], 'pg_ctl -D "$CONF" stop');
 	my $inode = (stat $control)[1];
 	$site->follow('setup.md', 'Create the cluster');
 	$site->check_rows('setup');

@@ -32,7 +32,7 @@ typedef struct Progress
 } Progress;
 
 static PGconn *
-try_to_connect(const CtlSetup *setup, bool as_node, char **error)
+try_to_connect(const CtlSetup * setup, bool as_node, char **error)
 {
 	const char *host = ctl_address_is_local(setup->host) ? setup->host : "localhost";
 
@@ -63,7 +63,7 @@ observe(Progress *progress, const PGresult *status)
 
 /* Only an operator can end that wait.  The note outlasts the permission for a moment. */
 static void
-check_refusal(const CtlLocal *local, const char *note)
+check_refusal(const CtlLocal * local, const char *note)
 {
 	if (strstr(note, "pg_leader.allow_discard") &&
 		ctl_editor_get(ctl_local_editor(local), "pg_leader.allow_discard", "")[0] == '\0')
@@ -72,7 +72,7 @@ check_refusal(const CtlLocal *local, const char *note)
 }
 
 PGconn *
-ctl_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReached reached, void *about)
+ctl_await(const CtlSetup * setup, bool as_node, const char *goal, CtlReached reached, void *about)
 {
 	int64		given_us = setup->ctl->timeout_us;
 	Progress	progress = {ctl_query_now_us(), "", PG_INT64_MAX, ctl_query_now_us(), "", ""};
@@ -83,8 +83,9 @@ ctl_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReached reac
 		PGresult   *status = NULL;
 		int64		limit_us;
 
+		/* A standby may have yet to replay the role, or its password. */
 		if (!connection && !(connection = try_to_connect(setup, as_node, &progress.note)) &&
-			ctl_node_role_is_refusal(progress.note))
+			ctl_node_role_is_refusal(progress.note) && (setup->is_witness || strstr(progress.note, "pg_hba.conf")))
 			ctl_node_role_fail(ctl_address_join(setup->host, setup->pg_port), progress.note);
 		if (connection)
 			status = ctl_sql_try(connection, "SELECT * FROM pg_leader_status", NULL);
