@@ -65,7 +65,7 @@ sub wait_for_proxy
 
 	$site->wait_for(
 		sub {
-			my $primary = $site->primary;
+			my $primary = $site->node_of($site->primary);
 			my (undef, $answers) =
 			  $site->finish($site->start(3, "$ask\n" x 3));
 			return $answers eq join "\n", ($primary) x 3;
