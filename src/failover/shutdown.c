@@ -59,11 +59,12 @@ shutdown_has_closed(void)
 	return shutdown_is_deferred() && lifecycle_has(GATE_CLOSED);
 }
 
+/* The launcher ends its workers with the same signal, and waits for them, to start them again. */
 bool
 shutdown_may_exit(void)
 {
 	return !shutdown_is_deferred() || shutdown_has_closed() ||
-		shared_state_worker_pid(WORKER_FAILOVER) == 0;
+		shared_state_worker_pid(WORKER_FAILOVER) == 0 || !shutdown_has_begun();
 }
 
 /* The postmaster notes it before it tells the first of its processes. */
