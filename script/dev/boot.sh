@@ -9,6 +9,7 @@
 # ROOT may be "/", which stays as it is.
 #
 #	OVER=dir		is copied over it first
+#	DISK=dir		keeps what is written, for the next boot with that directory
 #	LIMIT=seconds	how long the command may take (600)
 #
 # Exit status: the command's; 124 if it took too long.
@@ -64,8 +65,9 @@ space=$BOOT_FOLDER/space
 root=$space/root
 mkdir "$space"
 mount -t tmpfs none "$space"
-mkdir "$space/upper" "$space/work" "$root"
-mount -t overlay overlay -o "lowerdir=$lower,upperdir=$space/upper,workdir=$space/work" "$root"
+disk=${DISK:-$space}
+mkdir -p "$disk/upper" "$disk/work" "$root"
+mount -t overlay overlay -o "lowerdir=$lower,upperdir=$disk/upper,workdir=$disk/work" "$root"
 [ -z "${OVER-}" ] || cp -a "$OVER/." "$root/"
 mount -t proc proc "$root/proc"
 mount -t sysfs -o ro sysfs "$root/sys"

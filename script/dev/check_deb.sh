@@ -4,13 +4,15 @@
 #
 # apt installs the package there, with what it depends on.  Then that Debian is
 # booted by systemd, and package_life.sh does in it what the documents tell a user
-# to do, upgrades the package and removes it.
+# to do, upgrades the package and removes it.  Then check_hosts.pl boots it three
+# times, and sets up a cluster with failover on those hosts.
 #
+#	PARTS='...'		only some of: life empty primary patroni
 #	CHROOT=dir		the Debian (default: build/chroot); later runs use it again,
 #					and it may be deleted at any time
 #	MIRROR=url		where it comes from (default: whence this machine's apt takes it)
 #
-# Needs root.  What is booted has namespaces of its own, no network but loopback,
+# Needs root.  What is booted has namespaces of its own, no network but a private one,
 # and an overlay that is gone afterwards.
 set -euo pipefail
 . "$(dirname "$0")/environment.sh"
@@ -88,6 +90,8 @@ quietly in_root apt-get -q update
 quietly in_root apt-get -q -y --no-install-recommends install systemd-sysv /packages/new.deb
 grep -E '^(Setting up|[0-9]+ upgraded)' "$scratch/output" | tail -n 5
 quietly in_root apt-get -q -y purge "$(dpkg-deb --field "$package" Package)"
+quietly in_root apt-get -q -y --no-install-recommends install patroni python3-etcd etcd-server
+quietly in_root systemctl disable etcd patroni
 rm "$root/usr/sbin/policy-rc.d"
 
 # Its predecessor is the same but for the version.
@@ -96,4 +100,12 @@ sed -i 's/^Version: .*/Version: 0.0-1/' "$scratch/old/DEBIAN/control"
 quietly dpkg-deb --build "$scratch/old" "$root/packages/old.deb"
 
 cp script/dev/package_life.sh "$root/packages/"
-script/dev/boot.sh "$root" /packages/package_life.sh
+for part in ${PARTS:-life empty primary patroni}; do
+	heading "$part"
+	if [ "$part" = life ]; then
+		script/dev/boot.sh "$root" /packages/package_life.sh
+	else
+		unshare --net --mount --pid --fork --kill-child --mount-proc \
+			perl -I script/dev script/dev/check_hosts.pl "$root" "$part"
+	fi
+done

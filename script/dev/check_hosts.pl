@@ -1,0 +1,352 @@
+# check_hosts.pl ROOT empty|primary|patroni: run by check_deb.sh.
+#
+# Three Debian hosts with the package become a cluster, by one command on each.
+# They begin empty, with a primary that is in use, or as a cluster of Patroni's.
+# Then primaries fail and hosts reboot, while a client writes.
+
+use strict;
+use warnings;
+
+use IPC::Run;
+use List::Util qw(first);
+use PgLeaderDebian;
+use Test::More;
+
+my ($root, $start) = @ARGV;
+my %starts = (
+	empty   => \&start_empty,
+	primary => \&start_with_primary,
+	patroni => \&start_with_patroni);
+die "usage: check_hosts.pl ROOT empty|primary|patroni\n"
+  unless $starts{ $start // '' };
+
+my $version = (glob "$root/usr/lib/postgresql/*")[0] =~ s{.*/}{}r;
+my $config  = "/etc/postgresql/$version/main";
+my $data    = "/var/lib/postgresql/$version/main";
+my $unit    = "postgresql\@$version-main";
+my $hba     = 'host shop shop 10.9.0.0/24 scram-sha-256';
+
+# The string of docs/clients.md
+my $conninfo =
+	'host=10.9.0.10,10.9.0.11,10.9.0.12 dbname=shop user=shop password=secret'
+  . ' target_session_attrs=read-write connect_timeout=2 tcp_user_timeout=5000'
+  . ' keepalives_idle=2 keepalives_interval=1 keepalives_count=3';
+my $psql         = "/usr/lib/postgresql/$version/bin/psql";
+my $acknowledged = '/mnt/acknowledged';
+
+my (@hosts, $client);
+
+sub wait_for
+{
+	my (@arguments) = @_;
+	return PgLeaderDebian::wait_for(@arguments);
+}
+
+# Passes as soon as the query is true; a server may be restarting.
+sub comes_true
+{
+	my ($host, $query, $what) = @_;
+
+	wait_for("this: $host->{name} $what", sub { $host->answers($query) });
+	pass("$host->{name} $what");
+	return;
+}
+
+# The application
+
+sub create_application
+{
+	my ($host) = @_;
+
+	$host->sql(<<'END');
+CREATE ROLE shop LOGIN PASSWORD 'secret';
+CREATE DATABASE shop OWNER shop;
+\connect shop
+SET ROLE shop;
+CREATE TABLE orders (id integer PRIMARY KEY);
+END
+	return;
+}
+
+sub admit_application
+{
+	my ($host) = @_;
+
+	$host->run("echo '$hba' >>$config/pg_hba.conf; systemctl reload $unit");
+	return;
+}
+
+sub start_client
+{
+	$client = IPC::Run::start(
+		[ 'bash', '-c', <<'END', $psql, $conninfo, $acknowledged ]);
+: >"$2"
+for ((id = 1; ; id++)); do
+	"$0" -Xq "$1" -c "INSERT INTO orders VALUES ($id)" 2>"$2.error" && echo "$id" >>"$2"
+	[ ! -e "$2.enough" ] || break
+	sleep 0.2
+done
+END
+	await_writes('before any failure');
+	return;
+}
+
+sub acknowledged_ids
+{
+	open my $file, '<', $acknowledged or return ();
+	return map { /^(\d+)\n/ } readline $file;
+}
+
+# The first may have been committed earlier.
+sub await_writes
+{
+	my ($when) = @_;
+	my $goal = 3 + (() = acknowledged_ids());
+
+	wait_for("writes $when", sub { (() = acknowledged_ids()) >= $goal });
+	pass("the client writes $when");
+	return;
+}
+
+sub check_rows
+{
+	system('touch', "$acknowledged.enough");
+	$client->finish;
+
+	my @ids = acknowledged_ids();
+	my $query =
+		"\\connect shop\nSELECT count(*) = "
+	  . @ids
+	  . ' FROM orders WHERE id IN ('
+	  . join(',', @ids) . ')';
+	comes_true($_, $query, 'has all ' . @ids . ' acknowledged rows')
+	  foreach @hosts;
+	return;
+}
+
+# The setup
+
+sub type_command
+{
+	my ($host,    $command) = @_;
+	my ($is_done, $output)  = $host->attempt($command);
+
+	note("root\@$host->{name}:~# $command\n$output");
+	die "the command failed\n" unless $is_done;
+
+	# The joins of the standbys settle these two.
+	unlike(
+		$output,
+		qr/^pg_leaderctl: warning: (?!commits do not wait|these replication slots)/m,
+		"$host->{name}: \"$command\" leaves nothing to do");
+	return $output;
+}
+
+sub set_up_cluster
+{
+	my ($first, @others) = @hosts;
+	my ($path) = type_command($first, 'pg_leaderctl init') =~ m{(/\S+)\z};
+	my $text = $first->run("cat $path");
+
+	foreach my $host (@others)
+	{
+		$host->run('umask 077; cat >/root/join', "$text\n");
+		type_command($host, 'pg_leaderctl join /root/join');
+	}
+	return;
+}
+
+# What the installation of the server's package does
+sub create_default_clusters
+{
+	$_->run("pg_createcluster $version main; systemctl start $unit")
+	  foreach @hosts;
+	return;
+}
+
+sub start_empty
+{
+	create_default_clusters();
+	set_up_cluster();
+	create_application(await_whole('after the setup'));
+	admit_application($_) foreach @hosts;
+	start_client();
+	return;
+}
+
+# The other hosts have to get all of this from the primary.
+sub start_with_primary
+{
+	my $primary = $hosts[0];
+
+	create_default_clusters();
+	$primary->run(<<"END");
+pg_conftool $version main set listen_addresses '*'
+pg_conftool $version main set shared_preload_libraries pg_stat_statements
+echo 'max_connections = 150' >$config/conf.d/shop.conf
+systemctl restart $unit
+END
+	$primary->sql(<<'END');
+CREATE EXTENSION pg_stat_statements;
+ALTER SYSTEM SET work_mem = '12MB';
+CREATE TABLE articles AS SELECT generate_series(1, 10000) AS id;
+END
+	create_application($primary);
+	admit_application($primary);
+	start_client();
+	set_up_cluster();
+	await_whole('after the setup');
+	comes_true($_,
+		<<'END', "has the primary's settings, library and data") foreach @hosts;
+SELECT current_setting('work_mem') = '12MB' AND current_setting('max_connections') = '150'
+	AND count(*) = 10000 AND EXISTS (SELECT FROM pg_stat_statements) FROM articles
+END
+	return;
+}
+
+# As the README of Debian's package has it, but with synchronous commits
+sub start_patroni
+{
+	my ($host) = @_;
+
+	$host->run(<<"END");
+printf 'etcd3:\\n  host: $hosts[0]{address}:2379\\n' >/etc/patroni/dcs.yml
+sed -i -e 's/^#    synchronous_mode: false/    synchronous_mode: true/' -e 's/loop_wait: 10/loop_wait: 2/' \\
+	-e '/^      pg_hba:/a\\      - $hba' /etc/patroni/config.yml.in
+pg_createconfig_patroni --hostip=$host->{address} --network=10.9.0.0/24 $version main
+systemctl enable --now patroni\@$version-main
+END
+	return;
+}
+
+sub start_with_patroni
+{
+	my ($primary, @standbys) = @hosts;
+	my $url = "http://$primary->{address}:2379";
+
+	$primary->run(<<"END");
+printf 'ETCD_LISTEN_CLIENT_URLS=$url\\nETCD_ADVERTISE_CLIENT_URLS=$url\\n' >/etc/default/etcd
+systemctl start etcd
+END
+	start_patroni($primary);
+	wait_for(
+		'a primary of Patroni',
+		sub {
+			$primary->answers("SELECT to_regrole('replicator') IS NOT NULL");
+		});
+	start_patroni($_) foreach @standbys;
+	wait_for(
+		'two standbys of Patroni',
+		sub {
+			$primary->answers(
+					"SELECT count(*) = 2 AND bool_or(sync_state = 'sync')"
+				  . " FROM pg_stat_replication WHERE state = 'streaming'");
+		});
+	create_application($primary);
+	start_client();
+
+	# Neither a clone nor a rewind would keep it.
+	$_->run("runuser -u postgres touch $data/of_$_->{name}")
+	  foreach @standbys;
+
+	type_command($primary,
+		"patronictl -c /etc/patroni/$version-main.yml pause --wait");
+	type_command($_, "systemctl disable --now patroni\@$version-main")
+	  foreach @hosts;
+	set_up_cluster();
+	ok( ($_->attempt("test -e $data/of_$_->{name}"))[0],
+		"$_->{name} was adopted without a copy") foreach @standbys;
+	$primary->run('systemctl stop etcd');
+	await_whole('after the setup');
+	comes_true(
+		$_,
+		"SELECT count(*) = 0 FROM pg_replication_slots WHERE slot_name ~ '^db'",
+		"has no slot of Patroni's") foreach @hosts;
+	return;
+}
+
+# The failures
+
+sub find_primary
+{
+	return first
+	{
+			 $_->{init}
+		  && $_->answers('SELECT takes_writes FROM pg_leader_status')
+	} @hosts;
+}
+
+# Returns the primary.
+sub await_whole
+{
+	my ($when) = @_;
+	my $is_of_unit =
+	  "[ \$(systemctl show --value --property=MainPID $unit) = \$(head -n 1 $data/postmaster.pid) ]";
+
+	foreach my $host (@hosts)
+	{
+		wait_for(
+			"$host->{name} to be a voter $when",
+			sub {
+				$host->answers("SELECT node_role = 'voter' AND"
+					  . " (takes_writes OR server_state = 'streaming') FROM pg_leader_status"
+				);
+			});
+		wait_for("the unit to run the server of $host->{name} $when",
+			sub { ($host->attempt($is_of_unit))[0] });
+	}
+	pass("all three are voters, and run by their units, $when");
+	return wait_for("a primary $when", \&find_primary);
+}
+
+sub survive_failures
+{
+	my $primary = wait_for('a primary', \&find_primary);
+
+	$primary->lose_power;
+	await_writes("after $primary->{name}, the primary, has lost power");
+	$primary->boot(late_network => 1);
+	$primary = await_whole('after it has booted');
+
+	# Debian's unit does not restart a server.
+	$primary->run("systemctl kill --signal=KILL $unit");
+	await_writes("after the server of $primary->{name} was killed");
+	$primary->reboot;
+	$primary = await_whole('after its reboot');
+
+	$primary->reboot;
+	await_writes("after a reboot of $primary->{name}, the primary");
+	await_whole('after that');
+
+	$_->lose_power foreach @hosts;
+	$_->boot       foreach @hosts;
+	await_writes('after all hosts have lost power');
+	await_whole('in the end');
+	return;
+}
+
+sub show_logs
+{
+	diag("== the client\n", `cat $acknowledged.error 2>&1`);
+	diag(
+		"== $_->{name}\n",
+		(   $_->attempt(
+					'journalctl --no-pager --lines=15;'
+				  . ' tail -n 40 /var/log/postgresql/*.log'))[1]
+	) foreach grep { $_->{init} } @hosts;
+	return;
+}
+
+my $is_done = eval {
+	PgLeaderDebian::prepare($root, 3);
+	@hosts = map { PgLeaderDebian->new($_) } 0 .. 2;
+	$_->run('dpkg -i /packages/new.deb') foreach @hosts;
+	$starts{$start}->();
+	survive_failures();
+	check_rows();
+	1;
+};
+ok($is_done, "three hosts, from the start \"$start\"") or diag($@);
+show_logs() unless Test::More->builder->is_passing;
+$_->lose_power foreach grep { $_->{init} } @hosts;
+done_testing();
