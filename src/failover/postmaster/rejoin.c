@@ -166,6 +166,12 @@ await_source(RejoinPlan *plan, uint64 patience_ns, RejoinSource *source)
 {
 	uint64		logged_ns = 0;
 
+	if (plan->is_lost && nodes->roster.count == 0)
+		ereport(FATAL,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("node %d has no usable data, and knows no node to take it from", config_node_id),
+				 errdetail("Its state directory was lost or copied during a rejoin."),
+				 errhint("Run \"pg_leaderctl join --replace=%d --replace-data\".", config_node_id)));
 	for (;;)
 	{
 		uint64		now_ns = clock_now_ns();
