@@ -85,4 +85,24 @@ unlike(
 	qr/logger process.*terminated by signal/,
 	'the logging collector survives a reload');
 
+# A server runs without pg_leader on a node that has lost its state.
+my $data = $database->node(1)->data_dir;
+system_or_bail('rm', '-rf', "$data/pg_leader", "$data/standby.signal");
+$database->set(1, node_id => -1);
+$database->start(1);
+$database->stop('fast', 1);
+$database->set(1, node_id => 1);
+$database->start(1);
+$database->wait_for_note(1, qr/replaced by a base backup/);
+$database->ask(1,
+	"SELECT pg_leader_init('" . $database->address(1) . "', force => true)");
+$database->wait_for(
+	sub { $database->status(1)->{server_state} !~ /foreign|recovering/ },
+	'the data to be accepted');
+unlike(
+	$database->status(1)->{note} // '',
+	qr/replaced by a base backup/,
+	'force ends the note on foreign data');
+$database->stop_all;
+
 done_testing();

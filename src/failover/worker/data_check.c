@@ -216,6 +216,8 @@ check_at_start(const PublishedState *published)
 		progress_limit_confirmed(Max(view->term, first_position.timeline));
 	if (origin == ORIGIN_SHORT)
 		failover_note_set(NOTE_STANDBY, origin_describe(origin));
+	else if (origin_is_foreign(origin))
+		failover_note_set(NOTE_STANDBY, "");
 	origin_accept((TimeLineID) first_position.timeline);
 	LIFECYCLE_SET(is_copy, false);
 	return DATA_SOUND;
