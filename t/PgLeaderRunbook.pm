@@ -585,6 +585,7 @@ sub create_standbys
 	my ($self, @ids) = @_;
 
 	$self->run([0], <<'END');
+configure wal_keep_size 128MB
 echo 'host replication postgres samenet trust' >> "$CONF/pg_hba.conf"
 server reload
 END

@@ -32,7 +32,7 @@ typedef struct Progress
 } Progress;
 
 static PGconn *
-try_to_connect(const CtlSetup * setup, bool as_node, char **error)
+try_to_connect(const CtlSetup *setup, bool as_node, char **error)
 {
 	const char *host = ctl_address_is_local(setup->host) ? setup->host : "localhost";
 
@@ -63,7 +63,7 @@ observe(Progress *progress, const PGresult *status)
 
 /* Only an operator can end that wait.  The note outlasts the permission for a moment. */
 static void
-check_refusal(const CtlLocal * local, const char *note)
+check_refusal(const CtlLocal *local, const char *note)
 {
 	if (strstr(note, "pg_leader.allow_discard") &&
 		ctl_editor_get(ctl_local_editor(local), "pg_leader.allow_discard", "")[0] == '\0')
@@ -72,7 +72,7 @@ check_refusal(const CtlLocal * local, const char *note)
 }
 
 PGconn *
-ctl_await(const CtlSetup * setup, bool as_node, const char *goal, CtlReached reached, void *about)
+ctl_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReached reached, void *about)
 {
 	int64		given_us = setup->ctl->timeout_us;
 	Progress	progress = {ctl_query_now_us(), "", PG_INT64_MAX, ctl_query_now_us(), "", ""};
