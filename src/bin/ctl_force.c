@@ -60,12 +60,12 @@ ctl_force_check(const CtlSetup *setup, PGconn *connection)
 				"is silent, and may have commits that this node lacks");
 		simple_string_list_append(&servers, ctl_address_join(PQgetvalue(peers, row, 1), setup->pg_port));
 	}
-	for (const SimpleStringListCell * cell = setup->file->servers.head; cell; cell = cell->next)
+	for (const SimpleStringListCell *cell = setup->file->servers.head; cell; cell = cell->next)
 	{
 		if (!simple_string_list_member(&servers, cell->val))
 			simple_string_list_append(&servers, cell->val);
 	}
-	for (const SimpleStringListCell * cell = servers.head; cell && setup->file->password; cell = cell->next)
+	for (const SimpleStringListCell *cell = servers.head; cell && setup->file->password; cell = cell->next)
 	{
 		if (check_other_server(setup, cell->val, own))
 			ctl_say("server %s has no newer data", cell->val);

@@ -142,7 +142,7 @@ check_tablespaces(Join *join)
 		const char *directory = PQgetvalue(rows, row, 0);
 		const char *prefix = psprintf("%s=", directory);
 
-		for (const SimpleStringListCell * cell = join->setup->options->tablespace_mappings.head; cell; cell = cell->next)
+		for (const SimpleStringListCell *cell = join->setup->options->tablespace_mappings.head; cell; cell = cell->next)
 		{
 			if (strncmp(cell->val, prefix, strlen(prefix)) == 0)
 				directory = cell->val + strlen(prefix);

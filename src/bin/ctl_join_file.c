@@ -47,7 +47,7 @@ ctl_hex_decode(const char *text, size_t *length)
 }
 
 char *
-ctl_join_file_checksum(const CtlJoinFile * file)
+ctl_join_file_checksum(const CtlJoinFile *file)
 {
 	size_t		length = file->secret_length;
 	const char *text;
@@ -60,7 +60,7 @@ ctl_join_file_checksum(const CtlJoinFile * file)
 
 /* Returns whether the value is valid. */
 static bool
-take_value(CtlJoinFile * file, const char *key, const char *value)
+take_value(CtlJoinFile *file, const char *key, const char *value)
 {
 	int			port;
 
@@ -91,7 +91,7 @@ take_value(CtlJoinFile * file, const char *key, const char *value)
 }
 
 bool
-ctl_join_file_parse(char *text, CtlJoinFile * file)
+ctl_join_file_parse(char *text, CtlJoinFile *file)
 {
 	char	   *rest = text;
 	bool		has_format = false;
@@ -126,7 +126,7 @@ ctl_join_file_read(const char *path)
 }
 
 void
-ctl_join_file_write(const CtlJoinFile * file, const char *path)
+ctl_join_file_write(const CtlJoinFile *file, const char *path)
 {
 	PQExpBuffer text = createPQExpBuffer();
 
@@ -134,9 +134,9 @@ ctl_join_file_write(const CtlJoinFile * file, const char *path)
 					  "# For \"pg_leaderctl join\".  Anyone who has this file can read the whole database.\n"
 					  "format=1\ncluster_name=%s\nsecret=%s\npassword=%s\n",
 					  file->cluster_name, ctl_hex_encode(file->secret, file->secret_length), file->password);
-	for (const SimpleStringListCell * cell = file->networks.head; cell; cell = cell->next)
+	for (const SimpleStringListCell *cell = file->networks.head; cell; cell = cell->next)
 		appendPQExpBuffer(text, "allow=%s\n", cell->val);
-	for (const SimpleStringListCell * cell = file->servers.head; cell; cell = cell->next)
+	for (const SimpleStringListCell *cell = file->servers.head; cell; cell = cell->next)
 		appendPQExpBuffer(text, "server=%s\n", cell->val);
 	ctl_file_write(path, text->data);
 }

@@ -25,17 +25,17 @@ typedef struct CtlJoinFile
 	const char *password;
 	SimpleStringList networks;	/* for pg_hba.conf; none: all */
 	SimpleStringList servers;
-}			CtlJoinFile;
+} CtlJoinFile;
 
 /* Fills in a zeroed structure, which then points into the text.  False: it is not valid. */
-extern bool ctl_join_file_parse(char *text, CtlJoinFile * file);
+extern bool ctl_join_file_parse(char *text, CtlJoinFile *file);
 
 /* "-" is the standard input. */
-extern CtlJoinFile * ctl_join_file_read(const char *path);
-extern void ctl_join_file_write(const CtlJoinFile * file, const char *path);
+extern CtlJoinFile *ctl_join_file_read(const char *path);
+extern void ctl_join_file_write(const CtlJoinFile *file, const char *path);
 
 /* Of the secret, as pg_leader_get_configuration() computes it. */
-extern char *ctl_join_file_checksum(const CtlJoinFile * file);
+extern char *ctl_join_file_checksum(const CtlJoinFile *file);
 
 extern char *ctl_hex_encode(const char *bytes, size_t length);
 

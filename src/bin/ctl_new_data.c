@@ -100,7 +100,7 @@ ctl_new_data_clean(const CtlLocal *local)
 
 	if (ctl_new_data_is_fresh(local))
 		return;
-	for (const SimpleStringListCell * cell = own.head; cell; cell = cell->next)
+	for (const SimpleStringListCell *cell = own.head; cell; cell = cell->next)
 	{
 		for (char **name = ctl_directory_list(cell->val); *name; name++)
 		{
@@ -210,8 +210,8 @@ ctl_new_data_initdb(const CtlLocal *local, const char *const *statements)
 }
 
 void
-ctl_new_data_clone(const CtlLocal *local, const char *conninfo, const SimpleStringList * mappings,
-				   const SimpleStringList * tablespaces)
+ctl_new_data_clone(const CtlLocal *local, const char *conninfo, const SimpleStringList *mappings,
+				   const SimpleStringList *tablespaces)
 {
 	/* What describes the source as a node, or as a server of Patroni's. */
 	static const char *const of_source[] = {
@@ -223,14 +223,14 @@ ctl_new_data_clone(const CtlLocal *local, const char *conninfo, const SimpleStri
 	const char **arguments;
 	int			count = 0;
 
-	for (const SimpleStringListCell * cell = tablespaces->head; cell; cell = cell->next)
+	for (const SimpleStringListCell *cell = tablespaces->head; cell; cell = cell->next)
 	{
 		ctl_new_data_check_tablespace(local, cell->val);
 		appendPQExpBuffer(list, "%s\n", cell->val);
 	}
 	ctl_file_write(ctl_local_data_file(local, TABLESPACES), list->data);
 
-	for (const SimpleStringListCell * cell = mappings->head; cell; cell = cell->next)
+	for (const SimpleStringListCell *cell = mappings->head; cell; cell = cell->next)
 		count++;
 	arguments = pg_malloc0((FIXED_ARGUMENTS + count) * sizeof(char *));
 	count = 0;
@@ -243,7 +243,7 @@ ctl_new_data_clone(const CtlLocal *local, const char *conninfo, const SimpleStri
 	arguments[count++] = "--no-password";
 	if (!ctl_steps_are_quiet())
 		arguments[count++] = "--progress";
-	for (const SimpleStringListCell * cell = mappings->head; cell; cell = cell->next)
+	for (const SimpleStringListCell *cell = mappings->head; cell; cell = cell->next)
 		arguments[count++] = psprintf("--tablespace-mapping=%s", cell->val);
 	if (!ctl_program_run(arguments, 0, NULL))
 		ctl_fail(NULL, NULL, "could not clone the primary");

@@ -32,8 +32,8 @@ extern void ctl_new_data_initdb(const CtlLocal *local, const char *const *statem
  * Clones a server, as a standby without configuration files.  "tablespaces" are the
  * directories that they will have here.
  */
-extern void ctl_new_data_clone(const CtlLocal *local, const char *conninfo, const SimpleStringList * mappings,
-							   const SimpleStringList * tablespaces);
+extern void ctl_new_data_clone(const CtlLocal *local, const char *conninfo, const SimpleStringList *mappings,
+							   const SimpleStringList *tablespaces);
 
 /* Has one of these two made the data, and ctl_new_data_end() was not called yet? */
 extern bool ctl_new_data_is_fresh(const CtlLocal *local);

@@ -77,7 +77,7 @@ ctl_node_role_admit(const CtlLocal *local, const CtlJoinFile *file, bool dry_run
 {
 	const char *path = ctl_local_config_file(local, "hba_file", "pg_hba.conf");
 	const char *former = ctl_file_read(path, NULL);
-	const		SimpleStringListCell *network = file->networks.head;
+	const SimpleStringListCell *network = file->networks.head;
 	PQExpBuffer text = createPQExpBuffer();
 
 	if (former && has_line_for_role(former))

@@ -78,7 +78,7 @@ given_setting(const CtlSetup *setup, const char *name)
 {
 	const char *value = NULL;
 
-	for (const SimpleStringListCell * cell = setup->options->settings.head; cell; cell = cell->next)
+	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
 	{
 		if (pg_strncasecmp(cell->val, name, strlen(name)) == 0 && cell->val[strlen(name)] == '=')
 			value = cell->val + strlen(name) + 1;
@@ -224,7 +224,7 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 	bool		was_preloaded = ctl_editor_is_preloaded(editor);
 	int			workers = ctl_editor_get_integer(editor, "max_worker_processes", DEFAULT_WORKERS);
 
-	for (const SimpleStringListCell * cell = setup->options->settings.head; cell; cell = cell->next)
+	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
 		ctl_editor_set(editor, pnstrdup(cell->val, strcspn(cell->val, "=")), strchr(cell->val, '=') + 1);
 	configure_network(setup, editor);
 	if (!was_preloaded && !given_setting(setup, "max_worker_processes"))
@@ -250,7 +250,7 @@ ctl_setup_update_settings(const CtlSetup *setup)
 {
 	CtlEditor  *editor = ctl_local_editor(setup->local);
 
-	for (const SimpleStringListCell * cell = setup->options->settings.head; cell; cell = cell->next)
+	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
 	{
 		const char *name = pnstrdup(cell->val, strcspn(cell->val, "="));
 		const char *value = strchr(cell->val, '=') + 1;
@@ -290,7 +290,7 @@ ctl_setup_write_secrets(const CtlSetup *setup)
 	 */
 	copy.servers.head = copy.servers.tail = NULL;
 	simple_string_list_append(&copy.servers, ctl_address_join(setup->host, setup->pg_port));
-	for (const SimpleStringListCell * cell = setup->file->servers.head; cell; cell = cell->next)
+	for (const SimpleStringListCell *cell = setup->file->servers.head; cell; cell = cell->next)
 	{
 		if (!simple_string_list_member(&copy.servers, cell->val))
 			simple_string_list_append(&copy.servers, cell->val);

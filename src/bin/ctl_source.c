@@ -62,7 +62,7 @@ list_servers(const CtlSetup *setup)
 			pg_fatal("invalid host or port in options -h and -p");
 		simple_string_list_append(&list, ctl_address_join(host, own_port ? own_port : port));
 	}
-	for (const SimpleStringListCell * cell = setup->file->servers.head; cell; cell = cell->next)
+	for (const SimpleStringListCell *cell = setup->file->servers.head; cell; cell = cell->next)
 		simple_string_list_append(&list, cell->val);
 	return list;
 }
@@ -120,7 +120,7 @@ find_primary(const CtlSetup *setup, CtlSource *source)
 	{
 		Failure		failure = {0};
 
-		for (const SimpleStringListCell * cell = servers.head; cell; cell = cell->next)
+		for (const SimpleStringListCell *cell = servers.head; cell; cell = cell->next)
 		{
 			if (find_by(setup, cell->val, source, &failure))
 				return;

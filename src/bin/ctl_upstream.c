@@ -115,7 +115,7 @@ ctl_upstream_check_stream(CtlUpstream *upstream, int timeline, const char *lsn)
  */
 
 static void
-add_server(SimpleStringList * list, const char *host, int port)
+add_server(SimpleStringList *list, const char *host, int port)
 {
 	const char *server = ctl_address_join(host, port);
 
@@ -124,7 +124,7 @@ add_server(SimpleStringList * list, const char *host, int port)
 }
 
 static void
-add_given(SimpleStringList * list, const CtlLocalOptions *options, int port)
+add_given(SimpleStringList *list, const CtlLocalOptions *options, int port)
 {
 	char	   *hosts = pg_strdup(options->hosts);
 	char	   *ports = options->ports ? pg_strdup(options->ports) : NULL;
@@ -141,7 +141,7 @@ add_given(SimpleStringList * list, const CtlLocalOptions *options, int port)
 
 /* A node's TCP port is known only while it leads.  Most have this server's, or the default of "init". */
 static void
-add_node(SimpleStringList * list, const char *address, int own_port)
+add_node(SimpleStringList *list, const char *address, int own_port)
 {
 	int			udp_port;
 	const char *host = ctl_address_split(address + strspn(address, " \t"), &udp_port);
@@ -171,7 +171,7 @@ list_servers(const CtlLocalOptions *options, const CtlLocal *local, PGconn *own)
 	if (list.head)
 		return list;
 
-	for (const SimpleStringListCell * cell = ctl_file_exists(join_file) ? ctl_join_file_read(join_file)->servers.head : NULL;
+	for (const SimpleStringListCell *cell = ctl_file_exists(join_file) ? ctl_join_file_read(join_file)->servers.head : NULL;
 		 cell; cell = cell->next)
 		simple_string_list_append(&list, cell->val);
 	rows = own ? ctl_sql_try(own, "SELECT address FROM pg_leader_nodes WHERE NOT is_self", NULL) : NULL;
@@ -240,7 +240,7 @@ ctl_upstream_find(const Ctl *ctl, const CtlLocal *local, PGconn *own, char **pro
 	PQExpBuffer text = createPQExpBuffer();
 	CtlUpstream *found = NULL;
 
-	for (const SimpleStringListCell * cell = servers.head; cell; cell = cell->next)
+	for (const SimpleStringListCell *cell = servers.head; cell; cell = cell->next)
 	{
 		CtlUpstream *upstream = pg_malloc0(sizeof(CtlUpstream));
 		const char *problem;

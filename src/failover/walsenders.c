@@ -40,7 +40,7 @@ typedef struct StreamProgress
 	XLogRecPtr	flushed;
 	XLogRecPtr	applied;
 	bool		is_catching_up;
-}			StreamProgress;
+} StreamProgress;
 
 static StreamProgress
 read_stream(int32 node_id)

@@ -150,7 +150,7 @@ typedef struct LogOffer
 {
 	RaftInput	input;
 	RaftRoster	roster;
-}			LogOffer;
+} LogOffer;
 
 /* OUT_VIEW: what has changed since the one before. */
 typedef struct LogView

@@ -63,7 +63,7 @@ typedef struct Postponed
 	bool		has_list;
 	uint64		probe_ns;		/* 0: no PROBE */
 	RaftMessage probe;
-}			Postponed;
+} Postponed;
 
 static Postponed postponed[RAFT_MAX_NODES];
 static int	udp_socket = -1;

@@ -145,7 +145,7 @@ member_changes_log(const List *changes)
 
 	foreach(cell, changes)
 	{
-		const		MemberChange *change = lfirst(cell);
+		const MemberChange *change = lfirst(cell);
 
 		ereport(LOG,
 				(errmsg("%s", change->message),

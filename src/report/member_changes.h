@@ -16,7 +16,7 @@ typedef struct MemberChange
 {
 	const char *message;
 	const char *detail;			/* NULL: none */
-}			MemberChange;
+} MemberChange;
 
 /*
  * A list of MemberChange, in the current memory context; NIL if only the stamp is new.

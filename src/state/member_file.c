@@ -74,7 +74,7 @@ member_file_read(int directory_fd, const StateRecord *record, MemberList *list)
 }
 
 bool
-member_file_write(int directory_fd, const MemberList *list, StateListPlace * place)
+member_file_write(int directory_fd, const MemberList *list, StateListPlace *place)
 {
 	const char *name = member_file_name(place->number);
 	size_t		length = member_list_encode(list, image);

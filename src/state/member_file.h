@@ -20,7 +20,7 @@ typedef enum MemberFileStatus
 	MEMBER_FILE_MISSING,
 	MEMBER_FILE_DAMAGED,		/* or it is not the list that the record names */
 	MEMBER_FILE_UNREADABLE		/* see errno */
-}			MemberFileStatus;
+} MemberFileStatus;
 
 /* Within the state directory; constant. */
 extern const char *member_file_name(int number);
@@ -35,6 +35,6 @@ extern MemberFileStatus member_file_read(int directory_fd, const StateRecord *re
  * Make the file with place->number durable, with its name, and fill in place->checksum.
  * False and errno if that failed; the former contents are lost either way.
  */
-extern bool member_file_write(int directory_fd, const MemberList *list, StateListPlace * place);
+extern bool member_file_write(int directory_fd, const MemberList *list, StateListPlace *place);
 
 #endif							/* PG_LEADER_MEMBER_FILE_H */

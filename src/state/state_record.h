@@ -83,7 +83,7 @@ typedef struct StateListPlace
 {
 	int32		number;			/* of the file, 0 or 1 */
 	uint32		checksum;
-}			StateListPlace;
+} StateListPlace;
 
 /* Of durable.roster, a record holds only the stamp's term, version and author. */
 typedef struct StateRecord

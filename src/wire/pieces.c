@@ -70,7 +70,7 @@ pieces_recognize(const uint8_t *datagram, size_t length)
 
 WireDrop
 pieces_decode(const WireConfig *config, const uint8_t *datagram, size_t length,
-			  WireHeader *header, Piece * piece)
+			  WireHeader *header, Piece *piece)
 {
 	int32_t		from;
 
@@ -105,7 +105,7 @@ pieces_decode(const WireConfig *config, const uint8_t *datagram, size_t length,
 
 /* The slot of the piece's list.  A new list displaces the one that has waited longest. */
 static PieceSlot *
-find_slot(PieceTable * table, const Piece * piece)
+find_slot(PieceTable *table, const Piece *piece)
 {
 	PieceSlot  *oldest = &table->slots[0];
 
@@ -125,7 +125,7 @@ find_slot(PieceTable * table, const Piece * piece)
 }
 
 const uint8_t *
-pieces_add(PieceTable * table, const Piece * piece)
+pieces_add(PieceTable *table, const Piece *piece)
 {
 	const uint8_t *list = piece->bytes;
 

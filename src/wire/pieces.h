@@ -51,7 +51,7 @@ typedef struct Piece
 	size_t		length;			/* likewise */
 	int			index;
 	const uint8_t *bytes;
-}			Piece;
+} Piece;
 
 /* For pieces.c only. */
 typedef struct PieceSlot
@@ -61,14 +61,14 @@ typedef struct PieceSlot
 	uint64_t	used;			/* PieceTable.clock at its last piece; 0: free */
 	uint64_t	missing;		/* a bit for each piece */
 	uint8_t		bytes[PIECES_MAX_LENGTH];
-}			PieceSlot;
+} PieceSlot;
 
 /* All zero is empty. */
 typedef struct PieceTable
 {
 	uint64_t	clock;
 	PieceSlot	slots[PIECES_SLOTS];
-}			PieceTable;
+} PieceTable;
 
 /* How many pieces a list of that length has. */
 extern int	pieces_count(size_t length);
@@ -85,12 +85,12 @@ extern bool pieces_recognize(const uint8_t *datagram, size_t length);
 
 /* Check such a datagram; the header is filled in as by wire_decode_header(). */
 extern WireDrop pieces_decode(const WireConfig *config, const uint8_t *datagram,
-							  size_t length, WireHeader *header, Piece * piece);
+							  size_t length, WireHeader *header, Piece *piece);
 
 /*
  * Keep a piece.  If that completes its list, returns the piece->length bytes of
  * it, valid until the table or the datagram changes; else NULL.
  */
-extern const uint8_t *pieces_add(PieceTable * table, const Piece * piece);
+extern const uint8_t *pieces_add(PieceTable *table, const Piece *piece);
 
 #endif							/* PIECES_H */

@@ -24,14 +24,14 @@ allocate(size_t size)
 }
 
 static void
-fail(SmallCluster * cluster, const char *promise)
+fail(SmallCluster *cluster, const char *promise)
 {
 	if (cluster->broken == NULL)
 		cluster->broken = promise;
 }
 
 static RaftData
-data_of(const SmallNode * node)
+data_of(const SmallNode *node)
 {
 	RaftData	data = {node->state, {node->wal.records[node->wal.length - 1], node->wal.length}, false};
 
@@ -39,7 +39,7 @@ data_of(const SmallNode * node)
 }
 
 static bool
-has_lease(const SmallCluster * cluster, const SmallNode * node)
+has_lease(const SmallCluster *cluster, const SmallNode *node)
 {
 	return node->is_up && node->view.lease_end_ns > cluster->now_ns;
 }
@@ -50,9 +50,9 @@ has_lease(const SmallCluster * cluster, const SmallNode * node)
  */
 
 static void
-check_leader(SmallCluster * cluster, int32_t id)
+check_leader(SmallCluster *cluster, int32_t id)
 {
-	const		SmallNode *node = &cluster->nodes[id];
+	const SmallNode *node = &cluster->nodes[id];
 	uint8_t    *leader = &cluster->leader_of[node->view.term % SMALL_TERMS];
 	uint32_t	length = cluster->committed.length;
 
@@ -78,7 +78,7 @@ check_leader(SmallCluster * cluster, int32_t id)
  */
 
 static RaftResult
-step(SmallCluster * cluster, SmallNode * node, RaftInput *input)
+step(SmallCluster *cluster, SmallNode *node, RaftInput *input)
 {
 	input->now_ns = cluster->now_ns;
 	input->draw = ++cluster->draws * UINT64_C(0xd1342543de82ef95);
@@ -86,7 +86,7 @@ step(SmallCluster * cluster, SmallNode * node, RaftInput *input)
 }
 
 static void
-drain(SmallCluster * cluster, int32_t id)
+drain(SmallCluster *cluster, int32_t id)
 {
 	SmallNode  *node = &cluster->nodes[id];
 	RaftMessage message;
@@ -130,7 +130,7 @@ drain(SmallCluster * cluster, int32_t id)
 }
 
 RaftResult
-small_feed(SmallCluster * cluster, int32_t id, RaftInput *input)
+small_feed(SmallCluster *cluster, int32_t id, RaftInput *input)
 {
 	RaftResult	result = step(cluster, &cluster->nodes[id], input);
 
@@ -139,7 +139,7 @@ small_feed(SmallCluster * cluster, int32_t id, RaftInput *input)
 }
 
 static void
-tell_data(SmallCluster * cluster, int32_t id)
+tell_data(SmallCluster *cluster, int32_t id)
 {
 	RaftInput	input = {.type = RAFT_INPUT_DATA,.of.data = data_of(&cluster->nodes[id])};
 
@@ -147,7 +147,7 @@ tell_data(SmallCluster * cluster, int32_t id)
 }
 
 RaftResult
-small_request(SmallCluster * cluster, int32_t id, RaftRequestKind kind, int32_t subject, RaftNodeRole role)
+small_request(SmallCluster *cluster, int32_t id, RaftRequestKind kind, int32_t subject, RaftNodeRole role)
 {
 	RaftInput	input = {.type = RAFT_INPUT_REQUEST};
 
@@ -164,7 +164,7 @@ small_request(SmallCluster * cluster, int32_t id, RaftRequestKind kind, int32_t 
  */
 
 void
-small_start(SmallCluster * cluster, int32_t id)
+small_start(SmallCluster *cluster, int32_t id)
 {
 	SmallNode  *node = &cluster->nodes[id];
 
@@ -183,13 +183,13 @@ small_start(SmallCluster * cluster, int32_t id)
 }
 
 void
-small_crash(SmallCluster * cluster, int32_t id)
+small_crash(SmallCluster *cluster, int32_t id)
 {
 	cluster->nodes[id].is_up = false;
 }
 
 void
-small_lose_state(SmallCluster * cluster, int32_t id)
+small_lose_state(SmallCluster *cluster, int32_t id)
 {
 	SmallNode  *node = &cluster->nodes[id];
 
@@ -201,7 +201,7 @@ small_lose_state(SmallCluster * cluster, int32_t id)
 }
 
 void
-small_partition(SmallCluster * cluster, unsigned nodes)
+small_partition(SmallCluster *cluster, unsigned nodes)
 {
 	for (int32_t i = 0; i < SMALL_NODES; i++)
 	{
@@ -213,7 +213,7 @@ small_partition(SmallCluster * cluster, unsigned nodes)
 }
 
 void
-small_heal(SmallCluster * cluster)
+small_heal(SmallCluster *cluster)
 {
 	memset(cluster->deaf_to, 0, sizeof(cluster->deaf_to));
 	memset(cluster->cut_from, 0, sizeof(cluster->cut_from));
@@ -227,7 +227,7 @@ small_heal(SmallCluster * cluster)
 
 /* As the receiver does: only a probe is taken without the addressee's session. */
 static void
-deliver(SmallCluster * cluster)
+deliver(SmallCluster *cluster)
 {
 	RaftInput	input = {.type = RAFT_INPUT_MESSAGE};
 	RaftMessage *message = &input.of.message;
@@ -250,7 +250,7 @@ deliver(SmallCluster * cluster)
 }
 
 static void
-append(SmallNode * node, uint64_t timeline)
+append(SmallNode *node, uint64_t timeline)
 {
 	if (node->wal.length == SMALL_RECORDS)
 		abort();
@@ -258,7 +258,7 @@ append(SmallNode * node, uint64_t timeline)
 }
 
 static bool
-promote(SmallCluster * cluster, int32_t id)
+promote(SmallCluster *cluster, int32_t id)
 {
 	SmallNode  *node = &cluster->nodes[id];
 	RaftInput	input = {.type = RAFT_INPUT_PROMOTE,.of.data = data_of(node)};
@@ -278,7 +278,7 @@ promote(SmallCluster * cluster, int32_t id)
 }
 
 static bool
-stream(SmallCluster * cluster, int32_t id)
+stream(SmallCluster *cluster, int32_t id)
 {
 	SmallNode  *node = &cluster->nodes[id];
 	int32_t		leader_id = node->view.leader_id;
@@ -305,7 +305,7 @@ stream(SmallCluster * cluster, int32_t id)
 }
 
 static bool
-commit(SmallCluster * cluster, int32_t id)
+commit(SmallCluster *cluster, int32_t id)
 {
 	SmallNode  *node = &cluster->nodes[id];
 	SmallWal   *known = &cluster->committed;
@@ -334,7 +334,7 @@ commit(SmallCluster * cluster, int32_t id)
 }
 
 static bool
-step_database(SmallCluster * cluster, int32_t id)
+step_database(SmallCluster *cluster, int32_t id)
 {
 	if (!cluster->nodes[id].is_up)
 		return false;
@@ -347,7 +347,7 @@ step_database(SmallCluster * cluster, int32_t id)
 }
 
 static void
-pass_time(SmallCluster * cluster)
+pass_time(SmallCluster *cluster)
 {
 	RaftInput	input = {.type = RAFT_INPUT_TICK};
 	uint64_t	next_ns = cluster->write_ns;
@@ -382,7 +382,7 @@ pass_time(SmallCluster * cluster)
 }
 
 void
-small_step(SmallCluster * cluster)
+small_step(SmallCluster *cluster)
 {
 	if (cluster->delivered != cluster->sent)
 	{
@@ -398,7 +398,7 @@ small_step(SmallCluster * cluster)
 }
 
 void
-small_run(SmallCluster * cluster, uint64_t ms)
+small_run(SmallCluster *cluster, uint64_t ms)
 {
 	uint64_t	end_ns = cluster->now_ns + ms * SMALL_MS;
 
@@ -407,7 +407,7 @@ small_run(SmallCluster * cluster, uint64_t ms)
 }
 
 int32_t
-small_primary(const SmallCluster * cluster)
+small_primary(const SmallCluster *cluster)
 {
 	for (int32_t i = 0; i < SMALL_NODES; i++)
 	{
@@ -418,7 +418,7 @@ small_primary(const SmallCluster * cluster)
 }
 
 bool
-small_commits(SmallCluster * cluster, uint64_t ms)
+small_commits(SmallCluster *cluster, uint64_t ms)
 {
 	uint64_t	end_ns = cluster->now_ns + ms * SMALL_MS;
 	uint32_t	length = cluster->committed.length;
@@ -429,7 +429,7 @@ small_commits(SmallCluster * cluster, uint64_t ms)
 }
 
 RaftOutcome
-small_change(SmallCluster * cluster, RaftRequestKind kind, int32_t subject, RaftNodeRole role)
+small_change(SmallCluster *cluster, RaftRequestKind kind, int32_t subject, RaftNodeRole role)
 {
 	int32_t		id = small_primary(cluster);
 	uint64_t	end_ns = cluster->now_ns + 5000 * SMALL_MS;
@@ -523,7 +523,7 @@ small_create_stored(const char *roles)
 }
 
 SmallCluster *
-small_copy(const SmallCluster * cluster)
+small_copy(const SmallCluster *cluster)
 {
 	SmallCluster *copy = memcpy(allocate(sizeof(*copy)), cluster, sizeof(*copy));
 
@@ -533,7 +533,7 @@ small_copy(const SmallCluster * cluster)
 }
 
 void
-small_free(SmallCluster * cluster)
+small_free(SmallCluster *cluster)
 {
 	for (int32_t i = 0; i < SMALL_NODES; i++)
 		free(cluster->nodes[i].raft);
@@ -541,7 +541,7 @@ small_free(SmallCluster * cluster)
 }
 
 const char *
-small_roles(const SmallCluster * cluster, int32_t id)
+small_roles(const SmallCluster *cluster, int32_t id)
 {
 	static char letters[SMALL_NODES + 1];
 	const RaftRoster *roster = &cluster->nodes[id].disk.roster;

@@ -31,7 +31,7 @@ typedef struct SmallWal
 {
 	uint32_t	length;
 	uint8_t		records[SMALL_RECORDS];
-}			SmallWal;
+} SmallWal;
 
 typedef struct SmallNode
 {
@@ -48,7 +48,7 @@ typedef struct SmallNode
 	uint32_t	commit_epoch;
 	uint64_t	own_lsn;
 	RaftReport	reports[SMALL_NODES];
-}			SmallNode;
+} SmallNode;
 
 typedef struct SmallCluster
 {
@@ -71,53 +71,53 @@ typedef struct SmallCluster
 	uint8_t		committed_in[SMALL_RECORDS];	/* in which term */
 	uint8_t		leader_of[SMALL_TERMS]; /* 1 + ID; 0: none */
 	const char *broken;
-}			SmallCluster;
+} SmallCluster;
 
 /*
  * The first "members" nodes run as members by their setting, of which node 0 is the
  * primary.  The others are down, and know no cluster; "witnesses" have no data.
  */
-extern SmallCluster * small_create(int32_t members, unsigned witnesses);
-extern SmallCluster * small_copy(const SmallCluster * cluster);
-extern void small_free(SmallCluster * cluster);
+extern SmallCluster *small_create(int32_t members, unsigned witnesses);
+extern SmallCluster *small_copy(const SmallCluster *cluster);
+extern void small_free(SmallCluster *cluster);
 
-extern void small_start(SmallCluster * cluster, int32_t id);
-extern void small_crash(SmallCluster * cluster, int32_t id);
+extern void small_start(SmallCluster *cluster, int32_t id);
+extern void small_crash(SmallCluster *cluster, int32_t id);
 
 /* A node that is down loses its state, but not its data. */
-extern void small_lose_state(SmallCluster * cluster, int32_t id);
+extern void small_lose_state(SmallCluster *cluster, int32_t id);
 
 /* Cut all links between these nodes and the rest; end all faults, but start no node. */
-extern void small_partition(SmallCluster * cluster, unsigned nodes);
-extern void small_heal(SmallCluster * cluster);
+extern void small_partition(SmallCluster *cluster, unsigned nodes);
+extern void small_heal(SmallCluster *cluster);
 
-extern RaftResult small_feed(SmallCluster * cluster, int32_t id, RaftInput *input);
+extern RaftResult small_feed(SmallCluster *cluster, int32_t id, RaftInput *input);
 
 /* "subject" is the node that it is about, or min_copies. */
-extern RaftResult small_request(SmallCluster * cluster, int32_t id, RaftRequestKind kind, int32_t subject,
+extern RaftResult small_request(SmallCluster *cluster, int32_t id, RaftRequestKind kind, int32_t subject,
 								RaftNodeRole role);
 
 /* One message, one step of a database, or one tick. */
-extern void small_step(SmallCluster * cluster);
-extern void small_run(SmallCluster * cluster, uint64_t ms);
+extern void small_step(SmallCluster *cluster);
+extern void small_run(SmallCluster *cluster, uint64_t ms);
 
 /* The node that has a lease and takes writes, or RAFT_NO_NODE. */
-extern int32_t small_primary(const SmallCluster * cluster);
+extern int32_t small_primary(const SmallCluster *cluster);
 
 /* Run until one more record is committed; false: not within that time. */
-extern bool small_commits(SmallCluster * cluster, uint64_t ms);
+extern bool small_commits(SmallCluster *cluster, uint64_t ms);
 
 /* Ask the primary, and run until the outcome is known. */
-extern RaftOutcome small_change(SmallCluster * cluster, RaftRequestKind kind, int32_t subject, RaftNodeRole role);
+extern RaftOutcome small_change(SmallCluster *cluster, RaftRequestKind kind, int32_t subject, RaftNodeRole role);
 
 /*
  * A cluster with a stored roster and node 0 as its primary, from a letter for each
  * node: v for a voter, w for a witness without data, l for a learner, c for a second
  * node that is to be a voter and waits for a third.
  */
-extern SmallCluster * small_create_stored(const char *roles);
+extern SmallCluster *small_create_stored(const char *roles);
 
 /* The roles on that node's disk in these letters, with - for none; a static string. */
-extern const char *small_roles(const SmallCluster * cluster, int32_t id);
+extern const char *small_roles(const SmallCluster *cluster, int32_t id);
 
 #endif							/* PG_LEADER_SMALL_CLUSTER_H */

@@ -21,7 +21,7 @@
 
 /* The model database has no replay, so its backlog is put into the ACKs on their way. */
 static void
-run_with_backlogs(SmallCluster * cluster, int32_t quick)
+run_with_backlogs(SmallCluster *cluster, int32_t quick)
 {
 	uint64_t	end_ns = cluster->now_ns + 1000 * SMALL_MS;
 

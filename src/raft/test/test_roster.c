@@ -33,7 +33,7 @@ enum
 		assert_false(condition); \
 	} while (0)
 
-static SmallCluster * cluster;
+static SmallCluster *cluster;
 
 static int
 check_and_free(void **state)

@@ -26,7 +26,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	{
 		FUZZ_CHECK(file.secret_length >= AUTH_SECRET_MIN_BYTES && file.secret[file.secret_length] == '\0');
 		FUZZ_CHECK(strchr(file.cluster_name, '\n') == NULL && strchr(file.password, '\n') == NULL);
-		for (const SimpleStringListCell * cell = file.networks.head; cell; cell = cell->next)
+		for (const SimpleStringListCell *cell = file.networks.head; cell; cell = cell->next)
 			FUZZ_CHECK(cell->val[0] != '\0' && strpbrk(cell->val, " \t\r\n\"#,@\\") == NULL);
 	}
 	simple_string_list_destroy(&file.networks);

@@ -27,7 +27,7 @@ set_up(void **state)
 }
 
 static WireDrop
-check(const WireConfig *receiver, const uint8_t *datagram, size_t size, Piece * piece)
+check(const WireConfig *receiver, const uint8_t *datagram, size_t size, Piece *piece)
 {
 	WireHeader	header;
 

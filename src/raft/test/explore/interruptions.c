@@ -45,10 +45,10 @@ typedef struct Interruptions
 	const ExploreBounds *bounds;
 	ExploreResult *result;
 	Fault		path[EXPLORE_MAX_FAULTS];
-}			Interruptions;
+} Interruptions;
 
 static void
-inject(SmallCluster * cluster, const Fault *fault)
+inject(SmallCluster *cluster, const Fault *fault)
 {
 	switch (fault->kind)
 	{
@@ -73,7 +73,7 @@ inject(SmallCluster * cluster, const Fault *fault)
 
 /* One node alone does not take a second one for a voter. */
 static bool
-has_wanted_roles(const SmallCluster * cluster)
+has_wanted_roles(const SmallCluster *cluster)
 {
 	int32_t		primary = small_primary(cluster);
 	const RaftRoster *roster;
@@ -88,7 +88,7 @@ has_wanted_roles(const SmallCluster * cluster)
 }
 
 static bool
-recovers(SmallCluster * cluster, int32_t node_count)
+recovers(SmallCluster *cluster, int32_t node_count)
 {
 	uint64_t	end_ns = cluster->now_ns + RECOVERY_MS * SMALL_MS;
 
@@ -107,7 +107,7 @@ recovers(SmallCluster * cluster, int32_t node_count)
 }
 
 static void
-report(const Interruptions * search, int faults, const char *broken)
+report(const Interruptions *search, int faults, const char *broken)
 {
 	static const char *const words[] = {"crashes", "is cut off", "is no longer heard", "loses its link to node"};
 
@@ -124,10 +124,10 @@ report(const Interruptions * search, int faults, const char *broken)
 	}
 }
 
-static void follow(Interruptions * search, SmallCluster * cluster, int faults, uint64_t end_ns);
+static void follow(Interruptions *search, SmallCluster *cluster, int faults, uint64_t end_ns);
 
 static void
-branch(Interruptions * search, const SmallCluster * cluster, int faults, uint64_t end_ns)
+branch(Interruptions *search, const SmallCluster *cluster, int faults, uint64_t end_ns)
 {
 	int32_t		count = search->bounds->node_count;
 
@@ -149,7 +149,7 @@ branch(Interruptions * search, const SmallCluster * cluster, int faults, uint64_
 }
 
 static void
-follow(Interruptions * search, SmallCluster * cluster, int faults, uint64_t end_ns)
+follow(Interruptions *search, SmallCluster *cluster, int faults, uint64_t end_ns)
 {
 	ExploreResult *result = search->result;
 	uint32_t	decisions = faults == 0 ? 0 : cluster->decisions;

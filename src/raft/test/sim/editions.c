@@ -34,7 +34,7 @@ fail(World *world, int number, const Host *host, const char *detail)
 }
 
 static uint32_t
-add_edition(Membership * membership, const RaftRoster *roster, uint32_t parent)
+add_edition(Membership *membership, const RaftRoster *roster, uint32_t parent)
 {
 	Edition    *edition;
 
@@ -87,7 +87,7 @@ edition_of(const World *world, const Host *host)
 static bool
 descends(const World *world, uint32_t edition, uint32_t ancestor)
 {
-	const		Edition *editions = world->membership.editions;
+	const Edition *editions = world->membership.editions;
 
 	while (edition > ancestor && editions[edition].parent != edition)
 		edition = editions[edition].parent;
@@ -402,7 +402,7 @@ editions_note_answer(World *world, Host *host, const RaftInput *input, RaftResul
 static void
 check_keeps_done(World *world, const Host *leader)
 {
-	const		Membership *membership = &world->membership;
+	const Membership *membership = &world->membership;
 
 	if (leader->view.term > membership->done_term && !descends(world, edition_of(world, leader), membership->done))
 		fail(world, 18, leader, "it leads without a change that was reported done");
@@ -458,7 +458,7 @@ editions_check_outcome(World *world, Host *host)
 void
 editions_check_elected(World *world, Host *host)
 {
-	const		Membership *membership = &world->membership;
+	const Membership *membership = &world->membership;
 	const RaftRoster *roster = rosters_of(world, host);
 
 	if (roster->cluster_id != membership->cluster_id)
@@ -509,7 +509,7 @@ has_reported(const Host *host, int32_t id, uint64_t incarnation, uint64_t lsn)
 void
 editions_check_commit(World *world, Host *host, uint64_t lsn)
 {
-	const		Rule *rule = &host->database.backend.rule;
+	const Rule *rule = &host->database.backend.rule;
 	const RaftRoster *roster = &world->membership.editions[rule->edition].roster;
 	const RaftRoster *present = rosters_of(world, host);
 	int32_t		voters = roster_count_role(roster, RAFT_NODE_VOTER);

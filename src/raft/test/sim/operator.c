@@ -179,7 +179,7 @@ survives(const World *world, const RaftRoster *roster, const Host *host)
 bool
 operator_sees_chance(const World *world)
 {
-	const		Membership *membership = &world->membership;
+	const Membership *membership = &world->membership;
 	uint32_t	oldest = UINT32_MAX;
 	int32_t		unstored = 0;
 

@@ -32,7 +32,7 @@ rosters_knows_address(const World *world, const Host *host, int32_t other)
 
 /* Returns its place among those sent. */
 static uint32_t
-keep(Membership * membership, const RaftRoster *roster)
+keep(Membership *membership, const RaftRoster *roster)
 {
 	for (uint32_t i = membership->sent_count; i-- > 0;)
 	{

@@ -794,7 +794,7 @@ typedef struct Rule
 	RaftCommitRule rule;
 	uint32_t	edition;		/* that its leader had on disk */
 	uint32_t	number;			/* counts them */
-}			Rule;
+} Rule;
 
 /* A process that finds out what is committed, one reading after the other. */
 typedef struct Backend
@@ -803,7 +803,7 @@ typedef struct Backend
 	uint64_t	stands_until_ns;	/* real */
 	uint32_t	flushed_lsn;
 	Rule		rule;
-}			Backend;
+} Backend;
 
 /* The stream of a host that was replaced, and that nobody has stopped. */
 typedef struct OldStream
@@ -812,7 +812,7 @@ typedef struct OldStream
 	int32_t		upstream;
 	uint32_t	upstream_life;
 	uint64_t	connection;
-}			OldStream;
+} OldStream;
 
 typedef struct Database
 {
@@ -938,7 +938,7 @@ typedef struct Asked
 	bool		is_pending;
 	bool		is_written;		/* or the write was tried */
 	bool		is_to_resume;	/* without a leader */
-}			Asked;
+} Asked;
 
 typedef struct Host
 {
@@ -1121,7 +1121,7 @@ typedef struct Edition
 	RaftRoster	roster;
 	uint32_t	parent;			/* from which it was made; a birth: itself */
 	bool		is_unborn;		/* a birth that is not surely on disk yet */
-}			Edition;
+} Edition;
 
 typedef struct Membership
 {
@@ -1144,7 +1144,7 @@ typedef struct Membership
 	uint64_t	alive_ns;		/* real: when the cluster last had a chance */
 	Host	   *founder;		/* that was asked to found one, and may have */
 	uint64_t	last_address;
-}			Membership;
+} Membership;
 
 typedef struct World
 {

@@ -99,7 +99,7 @@ accept_standby(World *world, Host *upstream, const Host *standby)
 
 /* Only if the rule can change does it matter that time passes between readings. */
 static bool
-stands_still(World *world, Backend * backend)
+stands_still(World *world, Backend *backend)
 {
 	if (!world->options.membership)
 		return false;
@@ -179,7 +179,7 @@ streams_leave_running(World *world, Host *host)
 void
 streams_step_old(World *world, Host *host)
 {
-	const		OldStream *stream = &host->database.old_stream;
+	const OldStream *stream = &host->database.old_stream;
 	Host	   *upstream = &world->hosts[stream->upstream];
 	RaftReport *report;
 
