@@ -136,6 +136,17 @@ is( $spare->safe_psql(
 	3,
 	'the survivor takes writes alone');
 
+# Only its secret tells it from a copy of the database that had its own "init".
+my $secret = $second->data_dir . '.pg_leader/secret';
+my $length = -s $secret;
+append_to_file($secret, 'x');
+refuses(
+	$second,
+	[ 'join', join_file($spare) ],
+	qr/^1 .*may be from another cluster/,
+	'the data of another cluster is not discarded');
+truncate $secret, $length or die "could not truncate $secret: $!";
+
 my $table = $second->data_dir . '/'
   . $spare->safe_psql('postgres', "SELECT pg_relation_filepath('pg_am')");
 link $table, $second->basedir . '/table' or die "could not link $table: $!";

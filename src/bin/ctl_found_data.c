@@ -174,6 +174,19 @@ check_former_node(const CtlLocal *local, const CtlSource *source)
 				 "the data in \"%s\" may be from another forced cluster", local->data_directory);
 }
 
+/* Clusters that were made from copies of one database can have the same timelines. */
+static void
+check_same_cluster(const CtlLocal *local, const CtlJoinFile *file)
+{
+	const char *path = ctl_editor_get(ctl_local_editor(local), "pg_leader.secret_file", "");
+	size_t		length = 0;
+	const char *secret = path[0] != '\0' ? ctl_file_read(ctl_local_data_file(local, path), &length) : NULL;
+
+	if (secret && (length != file->secret_length || memcmp(secret, file->secret, length) != 0))
+		ctl_fail("Its secret is not that of the join file, and it may have commits that this cluster lacks.", REPLACE_HINT,
+				 "the data in \"%s\" may be from another cluster", local->data_directory);
+}
+
 CtlFoundData
 ctl_found_data_judge(const CtlSetup *setup, const CtlSource *source, bool is_member)
 {
@@ -208,7 +221,10 @@ ctl_found_data_judge(const CtlSetup *setup, const CtlSource *source, bool is_mem
 		ctl_file_exists(ctl_local_data_file(local, "pg_leader.timeline")))
 	{
 		if (!is_member)
+		{
 			check_former_node(local, source);
+			check_same_cluster(local, setup->file);
+		}
 		return CTL_DATA_NODE;
 	}
 	check_standby(local, source);
