@@ -145,6 +145,13 @@ refuses(
 	[ 'join', join_file($spare) ],
 	qr/^1 .*may be from another cluster/,
 	'the data of another cluster is not discarded');
+rename $secret, "$secret.away" or die "could not rename $secret: $!";
+refuses(
+	$second,
+	[ 'join', join_file($spare) ],
+	qr/^1 .*may have commits that the cluster lacks/s,
+	'nor if its secret is gone');
+rename "$secret.away", $secret or die "could not restore $secret: $!";
 truncate $secret, $length or die "could not truncate $secret: $!";
 
 my $table = $second->data_dir . '/'

@@ -174,14 +174,21 @@ check_former_node(const CtlLocal *local, const CtlSource *source)
 				 "the data in \"%s\" may be from another forced cluster", local->data_directory);
 }
 
-/* Clusters that were made from copies of one database can have the same timelines. */
+/*
+ * Clusters that were made from copies of one database can have the same timelines.  Without
+ * its secret, only a place in the membership shows that a former primary belongs here.
+ */
 static void
-check_same_cluster(const CtlLocal *local, const CtlJoinFile *file)
+check_same_cluster(const CtlSetup *setup, const CtlSource *source)
 {
+	const CtlLocal *local = setup->local;
+	const CtlJoinFile *file = setup->file;
 	const char *path = ctl_editor_get(ctl_local_editor(local), "pg_leader.secret_file", "");
 	size_t		length = 0;
 	const char *secret = path[0] != '\0' ? ctl_file_read(ctl_local_data_file(local, path), &length) : NULL;
 
+	if (!secret && setup->node_id < 0)
+		check_standby(local, source);
 	if (secret && (length != file->secret_length || memcmp(secret, file->secret, length) != 0))
 		ctl_fail("Its secret is not that of the join file, and it may have commits that this cluster lacks.", REPLACE_HINT,
 				 "the data in \"%s\" may be from another cluster", local->data_directory);
@@ -223,7 +230,7 @@ ctl_found_data_judge(const CtlSetup *setup, const CtlSource *source, bool is_mem
 		if (!is_member)
 		{
 			check_former_node(local, source);
-			check_same_cluster(local, setup->file);
+			check_same_cluster(setup, source);
 		}
 		return CTL_DATA_NODE;
 	}
