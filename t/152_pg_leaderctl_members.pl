@@ -93,6 +93,8 @@ answers([ 'add', q{a'); SELECT ('\\:1} ], 1, qr/invalid/);
 answers([ 'add', $cluster->address($spare) ], 1, qr/has that address/);
 answers([ 'remove', 7 ],        1, qr/no such node.*pg_leaderctl nodes/s);
 answers([ 'remove', $primary ], 1, qr/Run "pg_leaderctl switchover" first/);
+unlike((ctl(servers(), 'remove', 7))[2],
+	qr/error:.*error:/s, 'a refusal is printed once');
 answers([ 'min-copies', 4, '--json' ], 1, qr/"done":false.*min_copies/);
 is((ctl(servers($standby), 'pause'))[0],
 	2, 'a change needs the server of the leader');

@@ -75,6 +75,8 @@ limit_of(const Ctl *ctl, const CtlNode *node)
 static void
 fail(Change *change, CtlNode *node, bool has_failover)
 {
+	CtlExit		status;
+
 	if (node->hint && strstr(node->hint, "pg_leader_transfer()"))
 		node->hint = psprintf("Run \"pg_leaderctl %s\" first.", has_failover ? "switchover" : "step-down");
 	for (size_t i = 0; i < lengthof(hints); i++)
@@ -82,7 +84,8 @@ fail(Change *change, CtlNode *node, bool has_failover)
 		if (node->hint && strstr(node->hint, hints[i].sign))
 			node->hint = pg_strdup(hints[i].hint);
 	}
-	change->status = Max(change->status, ctl_acts_explain_failure(change->ctl, node));
+	status = ctl_acts_explain_failure(change->ctl, node);
+	change->status = Max(change->status, status);
 	change->message = node->message;
 
 	/* The one error after which the change may still take effect. */
