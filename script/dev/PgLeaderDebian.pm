@@ -231,8 +231,10 @@ sub attempt
 		[
 			qw(nsenter --all --target),
 			$self->{init},
-			qw(env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin),
-			qw(bash -ec), $commands
+			qw(env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin),
+			'HOME=' . (getpwuid 0)[7],
+			qw(bash -ec),
+			$commands
 		],
 		'<',
 		\($input // ''),

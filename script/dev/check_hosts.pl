@@ -150,8 +150,8 @@ sub set_up_cluster
 
 	foreach my $host (@others)
 	{
-		$host->run('umask 077; cat >/root/join', "$text\n");
-		type_command($host, 'pg_leaderctl join /root/join');
+		$host->run('umask 077; cat >~/join', "$text\n");
+		type_command($host, 'pg_leaderctl join ~/join');
 	}
 	return;
 }

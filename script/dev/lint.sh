@@ -105,7 +105,7 @@ check_extension_includes()
 		for header in $(includes_of "src/$file"); do
 			other=$(room_of "$header")
 			case $header in
-				raft/raft.h | wire/wire.h | wire/session.h) ;;
+				raft/raft.h | wire/wire.h | wire/session.h | wire/pieces.h) ;;
 				raft/* | wire/*) echo "src/$file includes $header, which is private to core or wire" ;;
 			esac
 			if [ ! -f "src/$header" ] || [ "$other" = "$room" ]; then
@@ -161,7 +161,7 @@ check_core_symbols()
 	for file in src/raft/*.c src/wire/*.c; do
 		object=$scratch/$(basename "$file" .c).o
 		gcc -std=gnu99 -O2 -Wall -Wextra -Werror -Wdeclaration-after-statement \
-			-fno-stack-protector -U_FORTIFY_SOURCE -Isrc -c -o "$object" "$file"
+			-fno-pic -fno-stack-protector -U_FORTIFY_SOURCE -Isrc -c -o "$object" "$file"
 		nm -u "$object" | awk '{ print $NF }' >>"$scratch/wanted"
 		nm --defined-only -g "$object" | awk '{ print $NF }' >>"$scratch/defined"
 	done

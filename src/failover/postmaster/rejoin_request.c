@@ -25,14 +25,15 @@ static bool
 read_request(RejoinPlan *plan)
 {
 	FILE	   *file = AllocateFile(REQUEST_FILE, "r");
-	char		line[64] = "";
-	char	   *rest = line;
+	char		line[64];
+	char	   *rest;
 
 	if (file == NULL)
 		return false;
 	if (fgets(line, sizeof(line), file) == NULL)
 		line[0] = '\0';
 	FreeFile(file);
+	rest = line;
 	plan->leader_id = (int32) (strtoul(rest, &rest, 10) % RAFT_MAX_NODES);
 	plan->leader_term = strtou64(rest, &rest, 10);
 	plan->ports[plan->leader_id] = (uint16) strtoul(rest, &rest, 10);
