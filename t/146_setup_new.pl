@@ -110,6 +110,11 @@ refuses(
 	[ 'join', $file ],
 	qr/^1 .*could not connect.*Option -h/s,
 	'join asks for another host');
+refuses(
+	$witness,
+	[ 'join', $file, qw(--replace-data -h 127.0.0.1 -p), $second->port ],
+	qr/^1 .*the primary needs this node/,
+	'a node that the majority needs does not give up its vote');
 like(
 	set_up_ok(
 		$spare, 'join', $file, '--replace=0',

@@ -89,6 +89,21 @@ find_self(const Join *join)
 	return ctl_address_is_local(host) || ctl_editor_get(ctl_local_editor(local), "pg_leader.listen_addresses", NULL) ? node : NULL;
 }
 
+/* A node that joins anew loses its vote, and only a leader can give it back. */
+static void
+check_majority_without(const Join *join, int node_id)
+{
+	const PGresult *others = ctl_sql(join->source->connection,
+									 "SELECT count(*) < (SELECT quorum FROM pg_leader_status) AS are_too_few"
+									 " FROM (" NODES_QUERY ") AS nodes"
+									 " WHERE role <> 'replica' AND (reachable OR is_self) AND node_id <> $1::integer",
+									 psprintf("%d", node_id), NULL);
+
+	if (ctl_sql_is(others, "are_too_few"))
+		ctl_fail("Too few other nodes run, so the cluster would have no leader to admit it again.",
+				 "First start, replace or remove the nodes that are down.", "the primary needs this node");
+}
+
 /* A silent node at this very address can only be this one, with its data or state lost. */
 static void
 choose_node(Join *join, const PGresult *self)
@@ -110,6 +125,8 @@ choose_node(Join *join, const PGresult *self)
 	if (ctl_sql_is(node, "reachable") && !is_self)
 		ctl_fail(NULL, "Stop its server for good, and run the command again.", "node %d at %s is still running",
 				 setup->node_id, ctl_sql_text(node, "address"));
+	if (is_self)
+		check_majority_without(join, setup->node_id);
 	join->role = setup->options->role ? setup->options->role : PQntuples(node) > 0 ? ctl_sql_text(node, "wanted_role") :
 		ctl_editor_get_boolean(ctl_local_editor(setup->local), "pg_leader.witness", false) ? "witness" : "voter";
 	setup->is_witness = strcmp(join->role, "witness") == 0;
