@@ -141,6 +141,7 @@ ghost_leader_elected(World *world, Host *host)
 		election->winner_session = host->config.session;
 		election->winner_body = host->body;
 	}
+	ghost->former_lead_term = ghost->lead_term;
 	ghost->lead_term = host->view.term;
 	ghost->lead_session = host->config.session;
 	memset(ghost->promised_ns, 0, (size_t) world->count * sizeof(uint64_t));
@@ -380,7 +381,7 @@ ghost_clone(World *world, const Host *original, Host *clone, bool is_snapshot)
 	ghost->counted = counted;
 	memset(promised_ns, 0, (size_t) world->count * sizeof(uint64_t));
 	ghost->promise_boot = 0;
-	ghost->lead_term = 0;
+	ghost->lead_term = ghost->former_lead_term = 0;
 	ghost->low_report_count = 0;
 	memset(ghost->low_reports, 0, sizeof(ghost->low_reports));
 	ghost->was_draining = false;

@@ -299,7 +299,8 @@ invariants_check_message(World *world, Host *host, const RaftMessage *message)
 			if (host->cell.lease_term == message->subject_term &&
 				cell_is_valid(world, host))
 				invariants_fail(world, 7, host, "it resigns while readers still see the lease");
-			if (host->ghost.lead_term != message->subject_term)
+			if (host->ghost.lead_term != message->subject_term &&
+				host->ghost.former_lead_term != message->subject_term)
 				invariants_fail(world, 10, host, "it resigns what it did not lead");
 			break;
 		default:

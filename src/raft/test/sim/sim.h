@@ -907,6 +907,8 @@ typedef struct Ghost
 	bool		was_draining;	/* it resigned, and has not led since */
 
 	uint64_t	lead_term;		/* newest term that this life was elected in */
+	uint64_t	former_lead_term;	/* an only voter is elected again before
+									 * its resignation has left */
 	uint64_t	lead_session;
 	uint64_t   *promised_ns;	/* by voter: until when (real time) it surely
 								 * keeps its promise to lead_term */
