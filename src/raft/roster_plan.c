@@ -61,9 +61,9 @@ is_confirming(const RaftNode *node, int32_t node_id)
  * ----------
  */
 
-/* If too few voters confirm for a commit, the silent ones become witnesses. */
+/* If too few voters confirm for a commit, but "least" do, the silent ones become witnesses. */
 static bool
-leave_silent_behind(const RaftNode *node, const RaftRoster *roster, RaftRoster *next)
+leave_silent_behind(const RaftNode *node, const RaftRoster *roster, int32_t least, RaftRoster *next)
 {
 	int32_t		confirming = 0;
 
@@ -71,7 +71,7 @@ leave_silent_behind(const RaftNode *node, const RaftRoster *roster, RaftRoster *
 		return false;
 	for (int32_t i = 0; i < roster->count; i++)
 		confirming += roster->members[i].role == RAFT_NODE_VOTER && is_confirming(node, i);
-	if (confirming >= roster_safe_copies(roster).needed || confirming < roster_least_voters(roster))
+	if (confirming >= roster_safe_copies(roster).needed || confirming < least)
 		return false;
 	*next = *roster;
 	for (int32_t i = 0; i < roster->count; i++)
@@ -150,6 +150,23 @@ raise_roles(const RaftNode *node, RaftRoster *next)
 	return true;
 }
 
+/*
+ * If that roster has a new voter, how many more are ready to become one after it.
+ * Commits go on waiting until they have.
+ */
+static int32_t
+count_following(const RaftNode *node, const RaftRoster *next)
+{
+	int32_t		following = 0;
+
+	if (roster_count_role(next, RAFT_NODE_VOTER) <= roster_count_role(&node->wanted.roster, RAFT_NODE_VOTER))
+		return 0;
+	for (int32_t i = 0; i < next->count; i++)
+		following += next->members[i].role != RAFT_NODE_VOTER && next->members[i].wanted == RAFT_NODE_VOTER &&
+			is_ready(node, i);
+	return following;
+}
+
 bool
 plan_next(const RaftNode *node, RaftRoster *next)
 {
@@ -159,7 +176,7 @@ plan_next(const RaftNode *node, RaftRoster *next)
 		next->is_paused = false;
 		return true;
 	}
-	if (leave_silent_behind(node, &node->wanted.roster, next))
+	if (leave_silent_behind(node, &node->wanted.roster, roster_least_voters(&node->wanted.roster), next))
 		return true;
 
 	/* Raising goes first: an entry may need the copies that it brings. */
@@ -167,7 +184,7 @@ plan_next(const RaftNode *node, RaftRoster *next)
 		return false;
 
 	/* The new roster must not wait for a voter that had to stay until now. */
-	(void) leave_silent_behind(node, next, next);
+	(void) leave_silent_behind(node, next, roster_least_voters(next) - count_following(node, next), next);
 	return true;
 }
 

@@ -256,7 +256,9 @@ check_roles(World *world, Host *host, const RaftRoster *old, const RaftRoster *n
 	if (left_behind > 0)
 	{
 		world_cover(world, left_behind == 1 ? COVER_ROSTER_LEFT_BEHIND : COVER_ROSTER_LEFT_BEHIND_SEVERAL);
-		if (roster_count_role(new, RAFT_NODE_VOTER) < editions_least_copies(new))
+
+		/* On the way to more voters, commits may wait for the next ones. */
+		if (roster_count_role(new, RAFT_NODE_VOTER) < editions_least_copies(new) && voter_changes == left_behind)
 			fail(world, 20, host, "it leaves too many voters behind");
 	}
 	if (majority_changes > 1)
