@@ -139,7 +139,7 @@ foreach my $mistake (
 	[
 		'an unknown setting',
 		{ NNODES => 3 },
-		'line \d+: there is no .*"NNODES"'
+		'line \d+: unrecognized setting "NNODES"'
 	],
 	[ 'no number',      { N_NODES => 'three' }, 'N_NODES is "three"' ],
 	[ 'too many nodes', { N_NODES => 129 },     'number from 1 to 128' ],
@@ -190,7 +190,7 @@ foreach my $mistake (
 		'off, on or replay'
 	],
 	[ 'a relative path', { PGLD_DB_PATHNAME_PREFIX => 'db' }, 'absolute' ],
-	[ 'a command', { PGLD_USER => '"$(id)"' }, 'between single quotes' ],
+	[ 'a command', { PGLD_USER => '"$(id)"' }, 'within single quotes' ],
 	[ 'two words', { NETWORK   => '10.0 0' },  'not of the form NAME=value' ],
 	[ 'a log of another kind', { ENABLE_LOG => 'yes' }, 'off, on or replay' ],
 	[

@@ -79,7 +79,7 @@ ctl_force_confirm(const CtlSetup *setup)
 	pg_log_warning_detail("If a majority of the former nodes ever runs again, there will be two primaries.");
 	if (setup->ctl->is_confirmed || setup->ctl->dry_run)
 		return;
-	pg_log_error("nothing was changed, as the new cluster was not confirmed");
+	pg_log_error("no new cluster was made, as that was not confirmed");
 	pg_log_error_hint("Make sure that the lost nodes cannot start again, then add --yes.");
 	exit(CTL_USAGE);
 }

@@ -71,7 +71,6 @@ int			MyProcPid = RECEIVER_PID;
 volatile sig_atomic_t ShutdownRequestPending = false;
 WalReceiverFunctionsType *WalReceiverFunctions;
 #if PG_VERSION_NUM >= 170000
-BackendType MyBackendType = B_WAL_RECEIVER;
 #define SET_WALRECEIVER(is_one) (MyBackendType = (is_one) ? B_WAL_RECEIVER : B_BG_WORKER)
 #else
 AuxProcType MyAuxProcType = WalReceiverProcess;

@@ -58,7 +58,6 @@ static Port port;
 static sigjmp_buf exit_point;
 
 /* What commits.c needs of the server. */
-BackendType MyBackendType;
 TransactionId top_xid;
 XLogRecPtr	XactLastRecEnd;
 XLogRecPtr	XactLastCommitEnd;
