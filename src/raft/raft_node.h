@@ -145,6 +145,7 @@ typedef struct RaftChange
 	RaftOutcome outcome;
 	uint32_t	failures;		/* of its own changes, in a row */
 	uint64_t	retry_ns;
+	bool		enters_first;	/* alternates with each such failure */
 	RaftRoster	other;			/* the new one; once that is stored, the old */
 } RaftChange;
 

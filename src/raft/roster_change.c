@@ -268,6 +268,7 @@ give_up(RaftNode *node)
 	{
 		if (change->failures < RETRY_BACKOFF_LIMIT)
 			change->failures++;
+		change->enters_first = !change->enters_first;
 		change->retry_ns = node->now_ns + (node->config.timings.election_timeout_min_ns << change->failures);
 	}
 	end_change(node, RAFT_OUTCOME_FAILED);

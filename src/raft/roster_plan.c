@@ -179,8 +179,12 @@ plan_next(const RaftNode *node, RaftRoster *next)
 	if (leave_silent_behind(node, &node->wanted.roster, roster_least_voters(&node->wanted.roster), next))
 		return true;
 
-	/* Raising goes first: an entry may need the copies that it brings. */
-	if (node->now_ns < node->change.retry_ns || !(raise_roles(node, next) || enter_incarnation(node, next)))
+	if (node->now_ns < node->change.retry_ns)
+		return false;
+
+	/* Either may be unable to pass before the other, so they take turns. */
+	if (!(node->change.enters_first && enter_incarnation(node, next)) &&
+		!raise_roles(node, next) && !enter_incarnation(node, next))
 		return false;
 
 	/* The new roster must not wait for a voter that had to stay until now. */
