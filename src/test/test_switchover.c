@@ -476,6 +476,7 @@ static void
 test_workers_stay_until_all_is_written(void **state)
 {
 	pg_atomic_write_u32(&shared_state->workers[WORKER_FAILOVER].pid, PID(PROCESS_COUNT));
+	postmaster_status = PM_STATUS_STOPPING;
 	meanwhile = end_clients;
 	shutdown_close_primary();
 	assert_int_equal(sleeps, 5);
