@@ -199,15 +199,6 @@ change_note_data(RaftNode *node)
 	node->change.phase = RAFT_CHANGE_CATCHES_UP;
 }
 
-void
-change_note_ack(RaftNode *node, const RaftMessage *ack)
-{
-	if (node->change.phase == RAFT_CHANGE_SETTLES && exchange_has_own_stamp(node, &ack->stamp))
-		quorum_set_add(&node->change.acknowledged_by, ack->from);
-	plan_note_ack(node, ack);
-	change_advance(node);
-}
-
 static bool
 has_wal(const RaftNode *node)
 {
@@ -284,8 +275,8 @@ is_settled(const RaftNode *node)
 	return quorum_is_met(&majority, &acknowledged_by);
 }
 
-void
-change_advance(RaftNode *node)
+static void
+advance(RaftNode *node, bool may_write)
 {
 	RaftChange *change = &node->change;
 
@@ -300,9 +291,33 @@ change_advance(RaftNode *node)
 	if (roster_is_stored(&node->wanted.roster) && change_may_begin(node) && plan_next(node, &change->other))
 		(void) change_begin(node);
 	if (change->phase == RAFT_CHANGE_CATCHES_UP && has_wal(node) && has_promises(node))
-		store(node);
+	{
+		if (may_write)
+			store(node);
+		else
+			node->heartbeat_ns = node->now_ns;
+	}
 	else if (is_preparing(change) && (node->now_ns >= change->give_up_ns || endangers_lease(node)))
 		give_up(node);
+}
+
+void
+change_advance(RaftNode *node)
+{
+	advance(node, true);
+}
+
+/*
+ * The acknowledgement may have extended the lease, which readers see only after a
+ * write.  It could run out for them meanwhile, so the next tick writes instead.
+ */
+void
+change_note_ack(RaftNode *node, const RaftMessage *ack)
+{
+	if (node->change.phase == RAFT_CHANGE_SETTLES && exchange_has_own_stamp(node, &ack->stamp))
+		quorum_set_add(&node->change.acknowledged_by, ack->from);
+	plan_note_ack(node, ack);
+	advance(node, false);
 }
 
 /* Commits may be waiting: for a change, or for a new primary to find that it needs one. */
