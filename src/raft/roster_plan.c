@@ -82,24 +82,40 @@ leave_silent_behind(const RaftNode *node, const RaftRoster *roster, int32_t leas
 	return true;
 }
 
-/* A new incarnation takes the place of the former one, as a learner. */
+static bool
+has_new_incarnation(const RaftNode *node, int32_t peer_id)
+{
+	const RaftPeer *peer = &node->peers[peer_id];
+
+	return exchange_is_peer(node, peer_id) && exchange_role(node, peer_id) == RAFT_NODE_NONE &&
+		peer->standing == RAFT_MEMBER && exchange_has_own_stamp(node, &peer->stamp) &&
+		node->now_ns - peer->last_heard_ns < node->config.timings.election_timeout_min_ns;
+}
+
+/*
+ * A new incarnation takes the place of the former one, as a learner.  Other voters that
+ * have lost their state will never confirm again, so the change must not wait for them.
+ */
 static bool
 enter_incarnation(const RaftNode *node, RaftRoster *next)
 {
+	bool		is_entered = false;
+
 	for (int32_t i = 0; i < node->config.node_count; i++)
 	{
-		const RaftPeer *peer = &node->peers[i];
-
-		if (!exchange_is_peer(node, i) || exchange_role(node, i) != RAFT_NODE_NONE ||
-			peer->standing != RAFT_MEMBER || !exchange_has_own_stamp(node, &peer->stamp) ||
-			node->now_ns - peer->last_heard_ns >= node->config.timings.election_timeout_min_ns)
+		if (!has_new_incarnation(node, i))
 			continue;
-		*next = node->wanted.roster;
-		next->members[i].incarnation = peer->incarnation;
-		next->members[i].role = RAFT_NODE_LEARNER;
-		return true;
+		if (!is_entered)
+		{
+			*next = node->wanted.roster;
+			next->members[i].incarnation = node->peers[i].incarnation;
+			next->members[i].role = RAFT_NODE_LEARNER;
+			is_entered = true;
+		}
+		else if (node->config.failover && next->members[i].role == RAFT_NODE_VOTER)
+			next->members[i].role = RAFT_NODE_WITNESS;
 	}
-	return false;
+	return is_entered;
 }
 
 static bool
