@@ -249,7 +249,9 @@ check_roles(World *world, Host *host, const RaftRoster *old, const RaftRoster *n
 		voter_changes += (before->role == RAFT_NODE_VOTER) != (after->role == RAFT_NODE_VOTER);
 		if (!is_same || after->role >= before->role || is_asked_of_node(host, i))
 			continue;
-		left_behind++;
+
+		/* A voter that has lost its state has no copy to give up. */
+		left_behind += world->hosts[i].view.incarnation == before->incarnation;
 		if (!counts)
 			fail(world, 20, host, "it takes a node's vote away unasked");
 	}
