@@ -13,7 +13,7 @@
 #	systemd	make check-systemd
 #	peers	what make failover WHAT=database and make bench BENCH='idle size' compare with
 #	lint	make lint, make format
-#	clients	load balancers and poolers that tests talk to if they are there
+#	clients	load balancers, poolers and monitors that tests talk to if they are there
 #	deb	make deb
 #	check-deb	make check-deb
 #	dist	make dist
@@ -160,6 +160,7 @@ need_set()
 			;;
 		clients)
 			need haproxy "leads clients to the leader, in tests" has_command haproxy
+			need prometheus "scrapes the nodes and tries alert rules, in tests" has_command prometheus
 			need pgbouncer "pools connections, in tests" has_command pgbouncer
 			! has_command javac >/dev/null ||
 				need libpostgresql-jdbc-java "connects Java, where there is some" test -e /usr/share/java/postgresql.jar

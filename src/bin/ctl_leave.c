@@ -249,7 +249,7 @@ remove_listed(const char *directory, const char *const *names)
 static void
 remove_state(const char *directory)
 {
-	static const char *const names[] = {"state", "state.new", "members.*", "progress", "lock", "pg_leader.probe", NULL};
+	static const char *const names[] = {"state", "state.new", "members.*", "progress", "rejoins*", "lock", "pg_leader.probe", NULL};
 	int			fd = open(ctl_path(directory, "lock"), O_RDONLY | O_CLOEXEC);
 
 	if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0)

@@ -306,13 +306,19 @@ describe_conditions(StringInfo note, const AvailabilityFacts *facts)
  * The next primary needs a majority for its election, and enough voters for its commits
  * once it has left the silent ones behind.
  */
+static int
+needed_standbys(const AvailabilityFacts *facts, const Standbys *standbys)
+{
+	return Max(facts->view->quorum - standbys->witnesses, roster_least_voters(facts->roster));
+}
+
 static void
 describe_redundancy(StringInfo note, const AvailabilityFacts *facts, const Standbys *standbys)
 {
 	const RaftRoster *roster = facts->roster;
 	int			quorum = facts->view->quorum;
 	int			voters = roster_count_role(roster, RAFT_NODE_VOTER);
-	int			needed = Max(quorum - standbys->witnesses, roster_least_voters(roster));
+	int			needed = needed_standbys(facts, standbys);
 
 	if (voters + roster_count_role(roster, RAFT_NODE_WITNESS) - 1 < quorum)
 		diagnosis_append(note, psprintf("a cluster of fewer than three %s does not survive the loss of its primary",
@@ -345,6 +351,16 @@ availability_describe(StringInfo note, const AvailabilityFacts *facts)
 		describe_redundancy(note, facts, &standbys);
 	if (standbys.problem_count > 0)
 		diagnosis_append(note, standbys.problems.data);
+}
+
+void
+availability_count_standbys(const AvailabilityFacts *facts, int *ready, int *needed)
+{
+	Standbys	standbys;
+
+	survey_standbys(facts, &standbys);
+	*ready = standbys.fit;
+	*needed = needed_standbys(facts, &standbys);
 }
 
 bool

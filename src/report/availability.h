@@ -45,6 +45,9 @@ typedef struct AvailabilityFacts
 /* Append to a note, which may be empty.  A healthy cluster adds nothing. */
 extern void availability_describe(StringInfo note, const AvailabilityFacts *facts);
 
+/* How many standbys could take part in a failover now, and how many it needs. */
+extern void availability_count_standbys(const AvailabilityFacts *facts, int *ready, int *needed);
+
 /*
  * How much of the leader's WAL a standby at that position lacks, if that is known:
  * positions on different timelines, or of nodes that are silent, tell nothing.

@@ -125,9 +125,8 @@ describe_roles(StringInfo note, const MemberFacts *facts)
  * ----------
  */
 
-/* As they would be if each node had its wanted role. */
-static int
-wanted_copies(const RaftRoster *roster)
+int
+member_notes_wanted_copies(const RaftRoster *roster)
 {
 	RaftRoster	wanted = *roster;
 
@@ -148,9 +147,9 @@ describe_copies(StringInfo note, const RaftRoster *roster)
 										voters == 1 ? "node is a voter" : "nodes are voters"));
 	else if (copies == 1)
 		diagnosis_append(note, "new commits are guaranteed to be on one node only");
-	else if (copies < wanted_copies(roster))
+	else if (copies < member_notes_wanted_copies(roster))
 		diagnosis_append(note, psprintf("new commits are guaranteed to be on %d nodes instead of %d",
-										copies, wanted_copies(roster)));
+										copies, member_notes_wanted_copies(roster)));
 }
 
 /* Only a leader can take a node back, so what is lost here needs an operator. */

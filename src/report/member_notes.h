@@ -30,4 +30,7 @@ extern void member_notes_cluster(StringInfo note, const MemberFacts *facts);
 /* Append to a member's note in pg_leader_nodes. */
 extern void member_notes_node(StringInfo note, const MemberFacts *facts, int id);
 
+/* On how many nodes a commit would be if each node had its wanted role. */
+extern int	member_notes_wanted_copies(const RaftRoster *roster);
+
 #endif							/* PG_LEADER_MEMBER_NOTES_H */

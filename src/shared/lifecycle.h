@@ -79,6 +79,14 @@ typedef struct Switchover
 	bool		needs_own_vote; /* which this node has only after its restart */
 } Switchover;
 
+/* The complete WAL segments that a primary has yet to archive. */
+typedef struct ArchiveQueue
+{
+	uint64		segments;		/* from the oldest on */
+	int64		oldest_s;		/* when that was last written, by the
+								 * calendar; 0: there is none */
+} ArchiveQueue;
+
 typedef struct Lifecycle
 {
 	ServerState state;
@@ -107,6 +115,9 @@ typedef struct Lifecycle
 	 * primary.
 	 */
 	int32		stop_successor;
+
+	/* Set by the failover worker, for monitoring. */
+	ArchiveQueue archive_queue;
 
 	Switchover	switchover;
 	ReceiverReport receiver;

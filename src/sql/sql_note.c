@@ -13,7 +13,6 @@
 
 #include "config.h"
 #include "failover/walsenders.h"
-#include "report/availability.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 #include "sql/sql_note.h"
@@ -39,9 +38,8 @@ append_missing_workers(StringInfo note)
 		diagnosis_append(note, "the hook runner is not running, so pg_leader.on_leader_change is not run; check max_worker_processes");
 }
 
-static void
-append_availability(StringInfo note, const PublishedState *state, const RaftRoster *roster,
-					uint64 now_ns)
+AvailabilityFacts
+sql_note_availability_facts(const PublishedState *state, const RaftRoster *roster, uint64 now_ns)
 {
 	AvailabilityFacts facts = {
 		.now_ns = now_ns,
@@ -62,7 +60,7 @@ append_availability(StringInfo note, const PublishedState *state, const RaftRost
 		if (walsenders_flushed_by(id) != InvalidXLogRecPtr)
 			facts.followers[id] = walsenders_is_catching_up(id) ? FOLLOWER_CATCHING_UP : FOLLOWER_STREAMING;
 	}
-	availability_describe(note, &facts);
+	return facts;
 }
 
 MemberFacts
@@ -124,7 +122,11 @@ sql_note_describe(const PublishedState *state, bool live, uint64 now_ns)
 	}
 	append_missing_workers(&note);
 	if (config_failover)
-		append_availability(&note, state, &roster, now_ns);
+	{
+		AvailabilityFacts availability = sql_note_availability_facts(state, &roster, now_ns);
+
+		availability_describe(&note, &availability);
+	}
 	if (state->raft.standing != RAFT_MEMBER || roster_is_stored(&roster))
 		append_sentence(&note, state->state_note);
 	if (state->raft.standing == RAFT_MEMBER && state->raft.leader_id == RAFT_NO_NODE)

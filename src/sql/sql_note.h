@@ -8,6 +8,7 @@
 #ifndef PG_LEADER_SQL_NOTE_H
 #define PG_LEADER_SQL_NOTE_H
 
+#include "report/availability.h"
 #include "report/member_notes.h"
 #include "shared/published_state.h"
 
@@ -16,5 +17,7 @@ extern char *sql_note_describe(const PublishedState *state, bool live, uint64 no
 
 extern MemberFacts sql_note_member_facts(const PublishedState *state, const RaftRoster *roster,
 										 uint64 now_ns);
+extern AvailabilityFacts sql_note_availability_facts(const PublishedState *state,
+													 const RaftRoster *roster, uint64 now_ns);
 
 #endif							/* PG_LEADER_SQL_NOTE_H */

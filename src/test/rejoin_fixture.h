@@ -22,6 +22,7 @@
 #include "failover/postmaster/restart.h"
 #include "failover/program.h"
 #include "failover/progress.h"
+#include "failover/rejoin_counts.h"
 #include "failover/transition.h"
 
 /* A letter for each thing that a rejoin does; capitals change or remove data. */
@@ -53,6 +54,18 @@ static void check_loss(TimeLineID own_timeline, bool is_foreign);
 
 static RaftPosition known_committed;
 static TimeLineID replayed_timeline;
+static int	outcomes[REJOIN_OUTCOMES];
+
+void
+rejoin_counts_load(void)
+{
+}
+
+void
+rejoin_counts_add(RejoinOutcome outcome)
+{
+	outcomes[outcome]++;
+}
 
 static char *
 error_of(Deed deed)

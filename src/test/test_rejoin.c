@@ -118,6 +118,7 @@ set_up(void **state)
 	config_allow_discard = NULL;
 	memset(successes, 0, sizeof(successes));
 	memset(failures, 0, sizeof(failures));
+	memset(outcomes, 0, sizeof(outcomes));
 	primary_id = LEADER;
 	fatal_deed = absent_for_s = pauses = replayed_timeline = 0;
 	trace[0] = '\0';
@@ -180,6 +181,11 @@ test_rewind_that_did_not_help_is_not_repeated(void **state)
 	replayed_timeline = 7;
 	failures[COPY_PRIMARY] = 3;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "bbbbwXC");
+
+	/* Although it cannot start in between, monitoring learns of each failure. */
+	assert_int_equal(outcomes[OUTCOME_REWOUND], 2);
+	assert_int_equal(outcomes[OUTCOME_FAILED], 3);
+	assert_int_equal(outcomes[OUTCOME_CLONED], 1);
 }
 
 static void

@@ -25,6 +25,7 @@
 #include "failover/program.h"
 #include "failover/progress.h"
 #include "failover/rejoin_checks.h"
+#include "failover/rejoin_counts.h"
 #include "failover/timelines.h"
 #include "failover/transition.h"
 #include "postmaster/postmaster.h"
@@ -420,10 +421,13 @@ clone_data(RejoinPlan *plan)
 		else if (!plan->is_lost && ++failures == ATTEMPTS)
 			return STEP_FAILED;
 		if (plan->is_lost)
+		{
+			rejoin_counts_add(OUTCOME_FAILED);
 			ereport(WARNING,
 					(errmsg("node %d has no data with which it could start", config_node_id),
 					 errdetail("The next attempt at a base backup begins in %d s.", pause_s),
 					 errhint("Correct what is reported above, and reload the configuration if that has changed.")));
+		}
 		pause_for(pause_s);
 		pause_s = Min(2 * pause_s, PAUSE_MAX_S);
 	}
@@ -474,6 +478,7 @@ rejoin_carry_out(const MemberList *members)
 {
 	RejoinPlan	plan;
 
+	rejoin_counts_load();
 	if (!rejoin_plan_read(&plan) || plan.step == STEP_DONE || plan.step == STEP_FAILED)
 		return false;
 	restart_suspend_service();
@@ -488,6 +493,10 @@ rejoin_carry_out(const MemberList *members)
 		plan.timeline = timelines_of_data();
 	while (plan.step != STEP_DONE && plan.step != STEP_FAILED)
 		carry_out_step(&plan);
+
+	/* A clone brings data that can be used at once; a rewind does not. */
+	rejoin_counts_add(plan.step == STEP_FAILED ? OUTCOME_FAILED :
+					  plan.is_lost ? OUTCOME_REWOUND : OUTCOME_CLONED);
 	(void) transition_make(SET_OF(ON_REJOIN_END));
 	if (plan.step == STEP_FAILED)
 		ereport(LOG,

@@ -10,6 +10,8 @@
  */
 #include "postgres.h"
 
+#include <sys/stat.h>
+
 #include "access/timeline.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
@@ -232,6 +234,22 @@ offer_comments(TimeLineID timeline)
 	}
 }
 
+/* The file's time is also right for a segment that a former primary has written. */
+static void
+publish_queue(List *history)
+{
+	XLogSegNo	current = GetFlushRecPtr(NULL) / wal_segment_size;
+	ArchiveQueue queue = {.segments = current - Min(progress.segment, current)};
+	char		path[MAXPGPATH];
+	struct stat oldest;
+
+	XLogFilePath(path, archive_files_timeline(history, progress.segment), progress.segment,
+				 wal_segment_size);
+	if (queue.segments > 0 && stat(path, &oldest) == 0)
+		queue.oldest_s = oldest.st_mtime;
+	LIFECYCLE_SET(archive_queue, queue);
+}
+
 /* It is repeated in each segment, for standbys that were cloned meanwhile. */
 static void
 report_progress(List *history)
@@ -275,6 +293,7 @@ watch_primary(void)
 	failover_note_set(NOTE_ARCHIVE, problem[0] != '\0' ? problem : gap);
 	offer_comments(timeline);
 	report_progress(history);
+	publish_queue(history);
 	return progress.history_files < timeline && clock_now_ns() - primary_since_ns < HURRY_NS ?
 		HURRY_INTERVAL_MS : LOOK_INTERVAL_MS;
 }
