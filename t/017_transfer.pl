@@ -22,26 +22,32 @@ my $cluster  = PgLeaderCluster->new(
 $cluster->start_all;
 $cluster->start_sampler;
 
-# Waits while the node is refused as a successor, which changes nothing.  Returns
-# the term before, and that of the leadership that came of it.
+# Waits while the node is refused as a successor, which changes nothing, or is not
+# scheduled before the others give it up.  Returns the term before, and that of the
+# leadership that came of it.
 sub transfer
 {
 	my ($target) = @_;
 	my ($leader, $term, @from);
 
-	my $answer = $cluster->wait_for(
+	$cluster->wait_for(
 		sub {
 			($leader, $term) = $cluster->wait_for_leader;
 			@from = map { $cluster->log_size($_) } $cluster->ids;
-			return 0 if $leader == $target;
+			if ($leader == $target)
+			{
+				$cluster->session($leader)
+				  ->query('SELECT pg_leader_step_down()');
+				return 0;
+			}
 			my $session = $cluster->session($leader);
 			my $rows = $session->query("SELECT pg_leader_transfer($target)");
 			die $session->error
 			  if !defined $rows && ($session->sqlstate // '') ne '55000';
-			return $rows;
+			return defined $rows && ($rows->[0][0] // -1) == $target;
 		},
 		"leadership to be handed over to node $target");
-	is($answer->[0][0], $target, "node $target is elected");
+	pass("node $target is elected");
 	$cluster->wait_for_log($target,
 		qr/LOG:  node $target became leader in term \d+/,
 		$from[$target]);

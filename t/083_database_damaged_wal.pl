@@ -49,8 +49,17 @@ foreach my $kind (sort keys %damage)
 {
 	my $primary = $database->wait_until_whole;
 	my $victim  = ($primary + 1) % 3;
+	my $other   = ($primary + 2) % 3;
 	my $from    = $database->log_size($victim);
-	my $term    = $database->status($primary)->{term};
+
+	# A priority would only make the victim likely to win.  But it votes for no node
+	# that lacks some of its WAL, so the other standby receives no more.
+	my $receiver =
+	  $database->value($other, 'SELECT pid FROM pg_stat_wal_receiver');
+	kill 'STOP', $receiver;
+	$database->ask($primary,
+		'SELECT pg_terminate_backend(pid, 180000) FROM pg_stat_replication'
+		  . " WHERE application_name = 'pg_leader_$other'");
 
 	$database->ask($victim, 'SELECT pg_wal_replay_pause()');
 	wait_until($victim, "pg_get_wal_replay_pause_state() = 'paused'");
@@ -75,13 +84,11 @@ foreach my $kind (sort keys %damage)
 		$offset + $place, $bytes);
 
 	# A switchover would have it replay first.
-	$database->reload($victim, priority => 1000);
-	wait_until($victim, '(SELECT rank = 0 FROM pg_leader_status)');
 	$database->stop('fast', $primary);
+	$database->wait_for_log($victim, qr/is not promoted because/, $from);
+	kill 'CONT', $receiver;
 	$database->start($primary);
-	$database->wait_for_leader(above => $term);
 	$database->wait_until_whole;
-	$database->reload($victim, priority => 100);
 
 	is($database->value($_, 'SELECT count(*) FROM written'),
 		$row, "$kind: node $_ has every acknowledged row")

@@ -262,7 +262,10 @@ await_cluster();
 	# It ranks first until the primary misses its acknowledgements.
 	$database->reload($other, priority => 1000);
 	$database->wait_for(
-		sub { ($database->status($other)->{rank} // -1) == 0 },
+		sub {
+			my $peer = $database->peers($primary)->[$other];
+			return $peer->{priority} == 1000 && ($peer->{rank} // -1) == 0;
+		},
 		"node $other to rank first");
 	$database->stop('fast', $other);
 	is($database->value($primary, 'SELECT pg_leader_prepare_switchover()'),

@@ -101,11 +101,16 @@ foreach my $case ('many dirty buffers', 'a checkpoint that hangs')
 		},
 		"node $slow to receive all WAL");
 	$database->wait_for_standbys($former, $quick);
-	$database->wait_for_heartbeats($former, 3);
-	is( $database->value(
-			$former, 'SELECT node_id FROM pg_leader_peers WHERE rank = 0'),
-		$quick,
-		'the standby with the least WAL to replay ranks first');
+
+	# Ranks follow from acknowledgements, of which the latest may be old.
+	$database->wait_for(
+		sub {
+			my $peers = $database->peers($former);
+			return ($peers->[$quick]{rank} // -1) == 0
+			  && ($peers->[$slow]{rank} // -1) == 1;
+		},
+		"node $quick to rank before node $slow");
+	pass('the standby with the least WAL to replay ranks first');
 	$database->ask($slow, 'SELECT pg_wal_replay_resume()');
 }
 
