@@ -33,11 +33,12 @@ note 'no namespaces for an ordinary user: neither networks nor disks fail'
 
 my $class = $layout eq 'fixed' ? 'PgLeaderNemesis' : 'PgLeaderMemberNemesis';
 my $nemesis = $class->new(
-	layout => $layout,
-	nodes  => $nodes,
-	seed   => $seed,
-	harsh  => $is_long,
-	faults => \@faults);
+	layout    => $layout,
+	nodes     => $nodes,
+	seed      => $seed,
+	harsh     => $is_long,
+	consumers => $ENV{HISTORY_CONSUMERS},
+	faults    => \@faults);
 my $has_recovered = $nemesis->run($seconds);
 my ($history, $events) = $nemesis->records;
 
@@ -67,6 +68,16 @@ my ($commits) = $verdict =~ /^commits: (\d+) acknowledged/m;
 my ($reads)   = $verdict =~ /^reads: (\d+) /m;
 cmp_ok($commits, '>=', 10 * $seconds, '... among many acknowledged commits');
 cmp_ok($reads,   '>=', $seconds,      '... and reads');
+
+if ($ENV{HISTORY_CONSUMERS})
+{
+	my $folder    = $nemesis->finish_consumers;
+	my $consumers = `$^X '$judges/check_consumers.pl' '$folder' 2>&1`;
+
+	is($?, 0, 'each consumer has the rows of the cluster, and no others')
+	  or diag $consumers;
+	$verdict .= $consumers;
+}
 note $_
   foreach "seed $seed, layout $layout, $nodes nodes, $seconds s",
   $nemesis->summary,

@@ -260,6 +260,10 @@ The output of pg_recvlogical: its path, and its text.
 
 The directory of pg_receivewal.
 
+=item $consumers->recovery_settings
+
+For a restore from the files that pg_receivewal has completed; see L<PgLeaderBackups>.
+
 =back
 
 =cut
@@ -290,6 +294,19 @@ sub wal_folder
 {
 	my ($self) = @_;
 	return "$self->{folder}/wal";
+}
+
+# "latest" would end before the first term that has no timeline.
+sub recovery_settings
+{
+	my ($self)   = @_;
+	my $folder   = $self->wal_folder;
+	my ($newest) = reverse sort grep { /\.history$/ } slurp_dir($folder);
+
+	return (
+		restore_command          => "cp '$folder/%f' '%p' 2>/dev/null",
+		recovery_target_timeline => hex substr $newest,
+		0, 8);
 }
 
 1;

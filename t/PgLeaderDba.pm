@@ -246,6 +246,10 @@ sub resolve_clash
 Restores the first backup through the archive, as the manual says.  Returns the rows
 of the query, or undef; and whether the primary had archived all its WAL.
 
+=item $dba->restore_first_backup_with($sql, name => 'value', ...)
+
+Restores it with these settings, and returns the rows, or undef.
+
 =cut
 
 sub restore_first_backup
@@ -258,11 +262,19 @@ sub restore_first_backup
 	  $backups->wait_until_archived(
 		$PostgreSQL::Test::Utils::timeout_default);
 	$backups->list_archive;
-	my ($rows) = $backups->restore(
-		$self->{first}, $sql,
-		@{ $self->{ordinary} },
+	my $rows =
+	  $self->restore_first_backup_with($sql,
 		recovery_target_timeline => 'latest');
 	return ($rows, $is_archived);
+}
+
+sub restore_first_backup_with
+{
+	my ($self, $sql, %settings) = @_;
+	my ($rows) = $self->{backups}
+	  ->restore($self->{first}, $sql, @{ $self->{ordinary} }, %settings);
+
+	return $rows;
 }
 
 =item $dba->summary

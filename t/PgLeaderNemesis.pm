@@ -48,6 +48,7 @@ use IPC::Run;
 use PgLeaderBackups;
 use PgLeaderBuild;
 use PgLeaderChronicle;
+use PgLeaderConsumerTrial;
 use PgLeaderDba;
 use PgLeaderHosts ();
 use PgLeaderOutages;
@@ -121,7 +122,7 @@ END
 Starts the servers.  Makes only these faults, if some are named.  The name
 C<dba> stands for those of L<PgLeaderDba>, C<outages> for those of L<PgLeaderOutages>,
 and C<failures> for the rest.  With C<harsh> the nodes keep little WAL, and summarize it
-if they can.
+if they can.  With C<consumers>, those of L<PgLeaderConsumerTrial> run meanwhile.
 
 =cut
 
@@ -152,8 +153,9 @@ sub new
 			$has_hosts ? (cluster => PgLeaderHosts::list($params{nodes})) : ()
 		},
 		conf => $conf
-		  . ($params{harsh} ? $little_wal                : $ample_wal)
-		  . ($has_hosts     ? "listen_addresses = '*'\n" : ''),
+		  . ($params{consumers} ? PgLeaderConsumerTrial::CONF : '')
+		  . ($params{harsh}     ? $little_wal                 : $ample_wal)
+		  . ($has_hosts         ? "listen_addresses = '*'\n"  : ''),
 
 		# Each round adds some segments to the archive.
 		wal_segment_mb => 1);
@@ -173,6 +175,9 @@ sub new
 	$self->{database}->start_database;
 	$self->{database}->ask_primary(
 		'CREATE TABLE lists (id bigint PRIMARY KEY, content text NOT NULL)');
+	$self->{consumers} =
+	  PgLeaderConsumerTrial->new($self->{database}, $self->_connection(0))
+	  if $params{consumers};
 	$self->{dba}->take_first_backup;
 	return $self;
 }
@@ -280,6 +285,7 @@ sub run
 				$self->{history}
 			]);
 	}
+	$self->{consumers}->start_load if $self->{consumers};
 	$self->{began} = clock_gettime(CLOCK_MONOTONIC);
 	$self->{chronicle}->record('start ' . $database->ids, $self->{began});
 	$self->announce('clients: ' . join ' ', @ways);
@@ -295,6 +301,7 @@ sub run
 	$self->{chronicle}->record('end');
 	$_->signal('TERM') foreach @{ $self->{clients} };
 	$_->finish foreach @{ $self->{clients} };
+	$self->{consumers}->stop_load if $self->{consumers};
 	return $is_whole;
 }
 
@@ -381,6 +388,18 @@ sub _add_lists
 	return;
 }
 
+=item $nemesis->finish_consumers
+
+After finish(), ends the consumers.  Returns the folder with what they have.
+
+=cut
+
+sub finish_consumers
+{
+	my ($self) = @_;
+	return $self->{consumers}->finish($self->{dba});
+}
+
 =item $nemesis->is_archived
 
 Whether the primary has archived all its WAL, after finish().
@@ -452,6 +471,7 @@ sub summary
 			map { "$self->{made}{$_} $_" } sort keys %{ $self->{made} }),
 		map({ "not possible here: $_" } $self->{outages}->impossible_faults),
 		$self->{dba}->summary,
+		$self->{consumers} ? $self->{consumers}->errors : (),
 		sprintf 'data that nodes mended by themselves: %d by pg_rewind,'
 		  . ' %d by a base backup',
 		$self->_count_in_logs(qr/Rewinding its data took/),
@@ -928,7 +948,9 @@ sub _hold_back_wal
 	my ($self, $primary) = @_;
 	my %processes = $self->{database}->processes($primary);
 
-	kill 'STOP', grep { $processes{$_} =~ /walsender/ } keys %processes;
+	# Those of consumers go on, and must not send what the standbys lack.
+	kill 'STOP',
+	  grep { $processes{$_} =~ /walsender (?!consumer )/ } keys %processes;
 
 	# It leads on until stall_timeout, and nobody can commit meanwhile.
 	$self->set_away($primary, 'silent');
@@ -958,6 +980,8 @@ sub _play_round
 	my $number   = ++$self->{rounds};
 
 	$self->{round} = { number => $number, faults => [] };
+	$self->{consumers}->rewrite_catalogs($self->{primary})
+	  if $self->{consumers} && defined $self->{primary};
 	$self->_try('_break');
 	my $is_whole = $self->_try('_heal') || $self->_try('_heal');
 

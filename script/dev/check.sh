@@ -121,6 +121,7 @@ tier_long()
 	stage "clients under random faults" make check-data "SEED=$seed"
 	stage "the same while the membership changes" make check-data "SEED=$seed" LAYOUT=changing
 	stage "the same with a witness" make check-data "SEED=$seed" LAYOUT=witness
+	stage "the same with consumers of slots" make check-data "SEED=$seed" CONSUMERS=1
 	stage "test stand under random faults" make check-stand "SEED=$seed" PROVE_TESTS=t/074_stand_nemesis.pl
 	stage "memory checkers" make check-memory
 	stage "all versions of PostgreSQL" env -u SEED -u SEEDS $dev/check_versions.sh

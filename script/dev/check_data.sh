@@ -1,10 +1,11 @@
 #!/bin/bash
-# check_data.sh SECONDS NODES [SEED [WAYS [FAULTS [LAYOUT]]]]
+# check_data.sh SECONDS NODES [SEED [WAYS [FAULTS [LAYOUT [CONSUMERS]]]]]
 #
 # Runs t/077_database_history.pl for that long, and prints what it does as it does it.
 # WAYS are those of t/appender.c, one for each client; FAULTS are names with commas
 # between them, as the output has them, or "failures", "dba" or "outages" for all of a
-# kind.  LAYOUT is "fixed", "changing", which adds the kind "changes", or "witness".  If
+# kind.  LAYOUT is "fixed", "changing", which adds the kind "changes", or "witness".
+# With CONSUMERS 1, a subscription, pg_recvlogical and pg_receivewal run meanwhile.  If
 # something is wrong, tmp_check/log has the history, the events and the servers' logs.
 set -euo pipefail
 . "$(dirname "$0")/environment.sh"
@@ -20,6 +21,8 @@ case $HISTORY_LAYOUT in
 	witness) [ "$2" -eq 3 ] || die "the layout \"witness\" has 3 nodes" ;;
 	*) die "the layouts are \"fixed\", \"changing\" and \"witness\"" ;;
 esac
+export HISTORY_CONSUMERS=${7:-0}
+[[ $HISTORY_CONSUMERS == [01] ]] || die "CONSUMERS is 0 or 1"
 export HISTORY_SECONDS=$1 HISTORY_NODES=$2 HISTORY_SEED=${3:-$(random_seed)} HISTORY_WAYS=${4-} HISTORY_FAULTS=${5-}
 
 use_temporary_installation
