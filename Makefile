@@ -5,7 +5,8 @@
 #:
 #: Build  (PG_CONFIG=/path/to/pg_config chooses the PostgreSQL)
 #:   make                 build the extension; WERROR=1 turns warnings into errors,
-#:                        with_llvm=yes adds bitcode for JIT
+#:                        with_llvm=yes adds bitcode for JIT; with_http=yes demands
+#:                        libmicrohttpd, and with_http=no does without the HTTP endpoint
 #:   make install         install it into that PostgreSQL, with pg_leaderctl, scripts and
 #:                        documents; "make uninstall" removes them
 #:   make clean           remove all that was built
@@ -159,6 +160,25 @@ the version of your server), or say PG_CONFIG=...; "make demo" and "make check" 
 endif
 include $(PGXS)
 
+# The HTTP endpoint is built if the compiler finds libmicrohttpd's header.
+ifeq ($(with_http),)
+override with_http := $(shell $(CC) $(CPPFLAGS) -E -include microhttpd.h -x c /dev/null >/dev/null 2>&1 && echo yes)
+ifeq ($(with_http),)
+override with_http := no
+src/http/server.o: | without-http
+.PHONY: without-http
+without-http:
+	@echo "libmicrohttpd was not found, so pg_leader is built without its HTTP endpoint"
+endif
+endif
+ifeq ($(with_http),yes)
+SHLIB_LINK += -lmicrohttpd
+else ifeq ($(with_http),no)
+src/http/server.o: override CPPFLAGS += -DWITHOUT_HTTP
+else
+$(error with_http must be "yes" or "no")
+endif
+
 # Warnings that PostgreSQL's own headers draw; the core includes none of them.
 ifneq ($(filter-out 0,$(WERROR)),)
 $(SERVER_OBJS): override CFLAGS += -Wno-unused-parameter -Wno-sign-compare \
@@ -169,7 +189,7 @@ endif
 # suit.  Instead, a change to any header or to the flags rebuilds all.
 $(OBJS): $(wildcard src/*.h src/*/*.h src/failover/*/*.h) build/flags
 build/flags: FORCE
-	@mkdir -p build; echo "$(CC) $(CFLAGS) $(CPPFLAGS)" > $@.new; \
+	@mkdir -p build; echo "$(CC) $(CFLAGS) $(CPPFLAGS) $(with_http)" > $@.new; \
 	cmp -s $@.new $@ && rm $@.new || mv $@.new $@
 .PHONY: FORCE
 FORCE:

@@ -40,8 +40,10 @@ int			config_max_saved_wal_mb = 1024;
 int			config_member_wal_keep_mb = 16384;
 int			config_stall_timeout_ms = 10000;
 int			config_drain_timeout_ms = 1000;
+char	   *config_http_address = NULL;
 
 PeerList	config_peers;
+PeerName	config_http_name;
 uint64		config_fingerprint;
 RaftTimings config_start_timings;
 

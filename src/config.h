@@ -46,9 +46,13 @@ extern int	config_max_saved_wal_mb;	/* of what rejoins have discarded */
 extern int	config_member_wal_keep_mb;	/* 0: no WAL is kept for members */
 extern int	config_stall_timeout_ms;	/* 0: a stalled primary stays */
 extern int	config_drain_timeout_ms;
+extern char *config_http_address;	/* empty: no HTTP endpoint */
 
 /* The parsed pg_leader.cluster; valid once settings_check_at_start() is done. */
 extern PeerList config_peers;
+
+/* The parsed pg_leader.http_address, with port 0 if it is empty; likewise. */
+extern PeerName config_http_name;
 
 /* Identity of the cluster on the wire and on disk; likewise. */
 extern uint64 config_fingerprint;

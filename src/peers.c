@@ -308,6 +308,23 @@ peers_parse_one(const char *value, PeerName *name, char **detail)
 }
 
 bool
+peers_parse_listener(const char *value, PeerName *name, char **detail)
+{
+	char	   *named;
+	bool		ok;
+
+	while (is_blank(*value))
+		value++;
+	if (value[0] != ':' && strncmp(value, PEER_HOST_ANY ":", 2) != 0)
+		return peers_parse_one(value, name, detail);
+	named = psprintf("any%s", strchr(value, ':'));
+	ok = peers_parse_one(named, name, detail);
+	strlcpy(name->host, PEER_HOST_ANY, sizeof(name->host));
+	pfree(named);
+	return ok;
+}
+
+bool
 peers_parse_host(const char *value, char *host, char **detail)
 {
 	const char *fault;

@@ -24,7 +24,7 @@
 typedef struct PeerName
 {
 	char		host[PEER_HOST_MAX + 1];	/* as written, without brackets */
-	uint16		port;			/* UDP, 1 ... 65535 */
+	uint16		port;			/* 1 ... 65535 */
 } PeerName;
 
 typedef struct PeerList
@@ -48,6 +48,9 @@ extern bool peers_parse(const char *value, PeerList *list, char **detail);
 
 /* The same for a single "host:port". */
 extern bool peers_parse_one(const char *value, PeerName *name, char **detail);
+
+/* The same for where to listen: the host may also be PEER_HOST_ANY, or empty for that. */
+extern bool peers_parse_listener(const char *value, PeerName *name, char **detail);
 
 /*
  * Parse a host without a port: a name, an address literal (IPv6 with or

@@ -20,6 +20,7 @@
 #include "failover/origin.h"
 #include "failover/postmaster/startup.h"
 #include "fmgr.h"
+#include "http/node_status.h"
 #include "miscadmin.h"
 #include "pipeline/connection_probe.h"
 #include "process/worker.h"
@@ -97,6 +98,7 @@ _PG_init(void)
 	}
 	if (config_witness)
 		witness_install();
+	node_status_set_version(PG_LEADER_VERSION);
 	worker_register_static();
 }
 

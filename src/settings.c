@@ -17,6 +17,7 @@
 #include "config.h"
 #include "failover/postmaster/server_settings.h"
 #include "hook/hook_command.h"
+#include "http/server.h"
 #include "log/event_fields.h"
 #include "settings.h"
 #include "shared/members.h"
@@ -90,6 +91,7 @@ static GivenValue given_values[] = {
 	{"pg_leader.cluster_name", NULL},
 	{"pg_leader.listen_addresses", NULL},
 	{"pg_leader.port", NULL},
+	{"pg_leader.http_address", NULL},
 	{"pg_leader.heartbeat_interval", NULL},
 	{"pg_leader.election_timeout_min", NULL},
 	{"pg_leader.election_timeout_max", NULL},
@@ -199,6 +201,28 @@ check_listen_addresses(char **newval, void **extra, GucSource source)
 }
 
 static bool
+check_http_address(char **newval, void **extra, GucSource source)
+{
+	PeerName	name;
+	char	   *detail;
+
+	if ((*newval)[0] == '\0')
+		return true;
+	if (!server_is_built())
+	{
+		GUC_check_errdetail("This build of pg_leader has no HTTP endpoint, because it was made without libmicrohttpd.");
+		GUC_check_errhint("Install libmicrohttpd with its headers, and build pg_leader again.");
+		return false;
+	}
+	if (peers_parse_listener(*newval, &name, &detail))
+		return true;
+	GUC_check_errdetail("%s", detail);
+	GUC_check_errhint("Write one address with a port, such as \"192.0.2.1:8008\", \"[::1]:8008\" or \"*:8008\" for every address of this host.");
+	pfree(detail);
+	return false;
+}
+
+static bool
 check_state_directory(char **newval, void **extra, GucSource source)
 {
 	size_t		length = strlen(*newval);
@@ -291,6 +315,13 @@ define_identity(void)
 							&config_port,
 							0, 0, PG_UINT16_MAX,
 							PGC_POSTMASTER, 0, NULL, NULL, NULL);
+	DefineCustomStringVariable("pg_leader.http_address",
+							   "Sets the address and TCP port of the read-only HTTP endpoint, as 'host:port'.",
+							   "The host \"*\" means all addresses of this host.  If empty, there is no endpoint.",
+							   &config_http_address,
+							   "",
+							   PGC_POSTMASTER, 0,
+							   check_http_address, NULL, NULL);
 	DefineCustomStringVariable("pg_leader.secret_file",
 							   "Sets the file with the secret that signs datagrams.",
 							   "If empty, datagrams are not signed.  Only the server's user may have access to the file.",
@@ -741,6 +772,8 @@ settings_check_at_start(void)
 		refuse_invalid_value(&given_values[i]);
 
 	read_cluster();
+	if (config_http_address[0] != '\0')
+		(void) peers_parse_listener(config_http_address, &config_http_name, &detail);
 	check_witness();
 	check_address_families();
 	if (!config_read_timings(&config_start_timings, &detail, &hint))

@@ -33,6 +33,8 @@ transition_make(ServerSet events)
 		return false;
 	if (is_shared)
 		(void) lifecycle_lock();
+	if (from == SERVER_STREAMING)
+		life->streamed_ns = life->progress_ns;
 	life->state = transition->to;
 	life->cause = transition->event;
 	life->since = GetCurrentTimestamp();

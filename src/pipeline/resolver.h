@@ -3,8 +3,8 @@
  * resolver.h
  *		Resolves host names in a child process, so that nobody waits for DNS.
  *
- * The launcher alone uses this.  The system's resolver may block for tens of
- * seconds and cannot be interrupted; a launcher that waited for it could
+ * The launcher and the HTTP worker use this.  The system's resolver may block for
+ * tens of seconds and cannot be interrupted; a launcher that waited for it could
  * neither restart the pipeline nor let the server stop.
  *
  *-------------------------------------------------------------------------

@@ -33,19 +33,21 @@
 /* By WorkerKind. */
 static const char *const worker_names[WORKER_KINDS] = {
 	"launcher", "receiver", "ticker", "sender", "hook runner",
-	"failover worker"
+	"failover worker", "HTTP worker"
 };
 
 /* Likewise; the server finds them by name. */
 static const char *const entry_points[WORKER_KINDS] = {
 	"pg_leader_launcher_main", "pg_leader_receiver_main",
 	"pg_leader_ticker_main", "pg_leader_sender_main",
-	"pg_leader_hook_runner_main", "pg_leader_failover_main"
+	"pg_leader_hook_runner_main", "pg_leader_failover_main",
+	"pg_leader_http_main"
 };
 
 static const char *const resource_owner_names[WORKER_KINDS] = {
 	"pg_leader launcher", "pg_leader receiver", "pg_leader ticker",
-	"pg_leader sender", "pg_leader hook runner", "pg_leader failover worker"
+	"pg_leader sender", "pg_leader hook runner", "pg_leader failover worker",
+	"pg_leader HTTP worker"
 };
 
 /*
@@ -135,7 +137,7 @@ worker_timeout_ms(uint64 now_ns, uint64 deadline_ns)
 int
 worker_count(void)
 {
-	return config_failover ? WORKER_KINDS : WORKER_KINDS - 1;
+	return WORKER_KINDS - !config_failover - (config_http_name.port == 0);
 }
 
 const char *
@@ -182,6 +184,8 @@ worker_register_static(void)
 	register_static(WORKER_LAUNCHER);
 	if (config_failover)
 		register_static(WORKER_FAILOVER);
+	if (config_http_name.port != 0)
+		register_static(WORKER_HTTP);
 }
 
 bool

@@ -37,7 +37,7 @@ extern long worker_timeout_ms(uint64 now_ns, uint64 deadline_ns);
 /* How many workers this server has. */
 extern int	worker_count(void);
 
-/* "launcher", "receiver", "ticker", "sender", "hook runner", "failover worker". */
+/* "launcher", "ticker", "hook runner", and so on. */
 extern const char *worker_name(WorkerKind kind);
 
 /*
@@ -46,7 +46,7 @@ extern const char *worker_name(WorkerKind kind);
  */
 extern void worker_describe(WorkerKind kind, BackgroundWorker *worker);
 
-/* Postmaster, in _PG_init(): register the launcher and the failover worker. */
+/* Postmaster, in _PG_init(): register those that the launcher does not start. */
 extern void worker_register_static(void);
 
 /*
@@ -68,5 +68,6 @@ pg_noreturn extern PGDLLEXPORT void pg_leader_ticker_main(Datum main_arg);
 pg_noreturn extern PGDLLEXPORT void pg_leader_sender_main(Datum main_arg);
 pg_noreturn extern PGDLLEXPORT void pg_leader_hook_runner_main(Datum main_arg);
 pg_noreturn extern PGDLLEXPORT void pg_leader_failover_main(Datum main_arg);
+pg_noreturn extern PGDLLEXPORT void pg_leader_http_main(Datum main_arg);
 
 #endif							/* PG_LEADER_WORKER_H */

@@ -94,6 +94,8 @@ typedef struct Lifecycle
 	TimestampTz since;
 	uint64		since_ns;
 	uint64		progress_ns;	/* when the state last made progress */
+	uint64		streamed_ns;	/* the same when it last was SERVER_STREAMING;
+								 * 0: it never was */
 
 	/* Set by the postmaster, and then by the failover worker. */
 	int			origin;			/* an Origin of failover/origin_rules.h */
@@ -133,6 +135,8 @@ typedef enum NoteTopic
 	NOTE_SWITCHOVER,			/* what a switchover waits for */
 	NOTE_KEPT_WAL,				/* for whom no WAL is kept */
 	NOTE_REJOIN,				/* what would make a rejoin fail */
+	NOTE_HTTP,					/* why it does not listen; also without
+								 * failover */
 	NOTE_ARCHIVE
 } NoteTopic;
 

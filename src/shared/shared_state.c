@@ -130,8 +130,9 @@ shared_state_is_live(const PublishedState *state)
 void
 shared_state_lock_shared(void)
 {
-	/* Processes without a database are few, and a failover depends on them. */
-	if (OidIsValid(MyDatabaseId))
+	/* Those that serve no clients are few, and a failover depends on them. */
+	if (OidIsValid(MyDatabaseId) ||
+		(MyProcPid != 0 && (uint32) MyProcPid == shared_state_worker_pid(WORKER_HTTP)))
 	{
 		for (int ms = 0; ms < YIELD_MS &&
 			 pg_atomic_read_u32(&shared_state->waiting_writers) != 0; ms++)

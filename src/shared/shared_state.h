@@ -29,7 +29,7 @@
  * An LWLock admits new shared holders while a writer waits, so sessions that ask
  * for the leader in a loop, as any role may, could starve the ticker.  A writer
  * that finds the lock busy therefore sets its bit in "waiting_writers", and
- * backends hold back for a limited time.
+ * backends and the HTTP worker hold back for a limited time.
  *
  *-------------------------------------------------------------------------
  */
@@ -55,10 +55,11 @@ typedef enum WorkerKind
 	WORKER_TICKER,
 	WORKER_SENDER,
 	WORKER_HOOK_RUNNER,
-	WORKER_FAILOVER				/* with pg_leader.failover */
+	WORKER_FAILOVER,			/* with pg_leader.failover */
+	WORKER_HTTP					/* with pg_leader.http_address */
 } WorkerKind;
 
-#define WORKER_KINDS			6
+#define WORKER_KINDS			7
 
 /* Receiver, ticker and sender: the kinds from the first to before the end. */
 #define PIPELINE_FIRST			WORKER_RECEIVER

@@ -17,6 +17,7 @@
 #include "miscadmin.h"
 #include "optimizer/cost.h"
 #include "postmaster/bgworker.h"
+#include "process/worker.h"
 #include "replication/logicallauncher.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
@@ -114,7 +115,7 @@ count_other_workers(void)
 static void
 check_worker_slots(SqlRow *row)
 {
-	int			own = config_failover ? WORKER_FAILOVER + 1 : WORKER_FAILOVER;
+	int			own = worker_count();
 	int			used = own + count_other_workers();
 	int			left = Max(max_worker_processes - used, 0);
 	int			wanted = Min(max_parallel_workers, max_parallel_workers_per_gather);

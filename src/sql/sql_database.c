@@ -21,6 +21,7 @@
 #include "report/availability.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
+#include "sql/sql_database.h"
 #include "sql/sql_functions.h"
 #include "sql/sql_row.h"
 #include "utils/timestamp.h"
@@ -52,29 +53,15 @@ role_of(RaftDataState state, bool leads)
 	return NULL;
 }
 
-/* How old the last transaction is that was replayed, if there is more to replay. */
-static void
-add_delay(SqlRow *row, bool has_all)
+StandbyFacts
+sql_database_standby(const PublishedState *state)
 {
-	TimestampTz replayed_at = GetLatestXTime();
-
-	if (has_all)
-		sql_row_add_interval_ns(row, 0);
-	else if (replayed_at == 0)
-		sql_row_add_null(row);
-	else
-		sql_row_add_interval_ns(row, (uint64) Max(GetCurrentTimestamp() - replayed_at, 0) *
-								CLOCK_NS_PER_US);
-}
-
-/* This server as a standby: from whom it streams, and what it lacks. */
-static void
-add_standby(SqlRow *row, const PublishedState *state)
-{
+	StandbyFacts facts = {0};
 	ReceiverReport receiver = lifecycle_read().receiver;
 	TimeLineID	timeline;
 	RaftPosition replayed = {.lsn = GetXLogReplayRecPtr(&timeline)};
 	int32		leader_id = state->raft.leader_id;
+	TimestampTz replayed_at = GetLatestXTime();
 	XLogRecPtr	sender_end;
 	bool		is_streaming;
 	bool		is_following;
@@ -85,7 +72,7 @@ add_standby(SqlRow *row, const PublishedState *state)
 	is_streaming = WalRcv->pid != 0 && WalRcv->pid == receiver.pid &&
 		WalRcv->ready_to_display && receiver.idle_pid != WalRcv->pid;
 	SpinLockRelease(&WalRcv->mutex);
-	sql_row_add_id(row, is_streaming ? receiver.source : RAFT_NO_NODE);
+	facts.source = is_streaming ? receiver.source : RAFT_NO_NODE;
 
 	/* An elected standby lags behind what it has received itself. */
 	is_following = leader_id == config_node_id || (is_streaming && receiver.source == leader_id);
@@ -96,17 +83,32 @@ add_standby(SqlRow *row, const PublishedState *state)
 		receiver.rejoin_need == REJOIN_DIVERGED ||
 		!availability_lag(&state->raft, state->peers, config_node_id, clock_now_ns(),
 						  replayed, is_following, &lag))
-	{
-		sql_row_add_nulls(row);
-		return;
-	}
+		return facts;
 
 	/* The stream has later news than the last heartbeat. */
 	if (is_streaming && receiver.source == leader_id && timeline == state->raft.leader_term &&
 		sender_end > replayed.lsn)
 		lag = Max(lag, sender_end - replayed.lsn);
-	sql_row_add_count(row, lag);
-	add_delay(row, lag == 0);
+	facts.has_lag = true;
+	facts.lag = lag;
+	facts.has_delay = lag == 0 || replayed_at != 0;
+	if (lag != 0 && replayed_at != 0)
+		facts.delay_ns = (uint64) Max(GetCurrentTimestamp() - replayed_at, 0) * CLOCK_NS_PER_US;
+	return facts;
+}
+
+static void
+add_standby(SqlRow *row, const PublishedState *state)
+{
+	StandbyFacts facts = sql_database_standby(state);
+
+	sql_row_add_id(row, facts.source);
+	if (facts.has_lag)
+		sql_row_add_count(row, facts.lag);
+	if (facts.has_delay)
+		sql_row_add_interval_ns(row, facts.delay_ns);
+	else
+		sql_row_add_nulls(row);
 }
 
 /* Of this node as it is; of another one as it was when it was heard last. */

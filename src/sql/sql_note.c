@@ -4,8 +4,8 @@
  *		The column "note" of pg_leader_status: gathers the facts, and joins what
  *		report/ and the processes of failover say.
  *
- * Runs in any backend.  It waits for nothing but SharedState.lock, so that it is
- * answered whatever the trouble is.
+ * Runs in any backend, and in the HTTP worker.  It waits for nothing but
+ * SharedState.lock, so that it is answered whatever the trouble is.
  *
  *-------------------------------------------------------------------------
  */
@@ -36,6 +36,8 @@ append_missing_workers(StringInfo note)
 		diagnosis_append(note, "the failover worker is not running, so this server is neither promoted nor demoted");
 	if (config_on_leader_change[0] != '\0' && shared_state_worker_pid(WORKER_HOOK_RUNNER) == 0)
 		diagnosis_append(note, "the hook runner is not running, so pg_leader.on_leader_change is not run; check max_worker_processes");
+	if (config_http_name.port != 0 && shared_state_worker_pid(WORKER_HTTP) == 0)
+		diagnosis_append(note, "the HTTP worker is not running");
 }
 
 AvailabilityFacts
@@ -79,8 +81,21 @@ sql_note_member_facts(const PublishedState *state, const RaftRoster *roster, uin
 	return facts;
 }
 
-char *
-sql_note_describe(const PublishedState *state, bool live, uint64 now_ns)
+/*
+ * The sentences of these two topics may quote an error after a colon, and an error about a
+ * connection string may quote a password.
+ */
+static void
+drop_quotation(NoteTopic topic, char *sentence)
+{
+	char	   *colon = strstr(sentence, ": ");
+
+	if (colon != NULL && (topic == NOTE_STANDBY || topic == NOTE_LOGIN))
+		*colon = '\0';
+}
+
+static char *
+describe(const PublishedState *state, bool live, uint64 now_ns, bool is_public)
 {
 	StringInfoData note;
 	KnownAddresses addresses;
@@ -110,7 +125,7 @@ sql_note_describe(const PublishedState *state, bool live, uint64 now_ns)
 	member_notes_cluster(&note, &facts);
 	append_sentence(&note, state->conflict_note);
 
-	for (NoteTopic topic = 0; config_failover && topic < NOTE_TOPICS; topic++)
+	for (NoteTopic topic = 0; topic < NOTE_TOPICS; topic++)
 	{
 		char		sentence[SHARED_NOTE_SIZE];
 
@@ -118,6 +133,8 @@ sql_note_describe(const PublishedState *state, bool live, uint64 now_ns)
 		if (topic == NOTE_STANDBY && state->raft.data.state == RAFT_DATA_PRIMARY)
 			continue;
 		failover_note_get(topic, sentence);
+		if (is_public)
+			drop_quotation(topic, sentence);
 		append_sentence(&note, sentence);
 	}
 	append_missing_workers(&note);
@@ -138,4 +155,16 @@ sql_note_describe(const PublishedState *state, bool live, uint64 now_ns)
 		append_sentence(&note, state->settings_detail);
 	}
 	return note.data;
+}
+
+char *
+sql_note_describe(const PublishedState *state, bool live, uint64 now_ns)
+{
+	return describe(state, live, now_ns, false);
+}
+
+char *
+sql_note_describe_public(const PublishedState *state, bool live, uint64 now_ns)
+{
+	return describe(state, live, now_ns, true);
 }

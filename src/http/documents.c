@@ -1,0 +1,312 @@
+/*-------------------------------------------------------------------------
+ *
+ * documents.c
+ *		The JSON of /patroni and /cluster.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/xlog.h"
+#include "config.h"
+#include "failover/walsenders.h"
+#include "http/documents.h"
+#include "http/json.h"
+#include "postmaster/postmaster.h"
+#include "report/availability.h"
+#include "report/diagnosis.h"
+#include "shared/shared_state.h"
+#include "sql/sql_address.h"
+#include "sql/sql_note.h"
+#include "utils/guc.h"
+#include "utils/timestamp.h"
+
+/* ----------
+ * /patroni
+ * ----------
+ */
+
+static const char *
+own_state(const NodeStatus *status)
+{
+	if (status->published == NULL)
+		return lifecycle_states[status->state].name;
+	return status->is_stopping ? "stopping" : status->is_running ? "running" : "starting";
+}
+
+/* Only one node at a time is called "primary". */
+static const char *
+own_role(const NodeStatus *status)
+{
+	if (config_witness)
+		return "witness";
+	if (!config_failover)
+		return status->is_leader ? "leader" : "follower";
+	if (status->published == NULL || status->in_recovery)
+		return "replica";
+	if (status->is_primary)
+		return "primary";
+	return status->state == SERVER_PROMOTING || status->state == SERVER_AWAITING_QUORUM ? "promoted" : "demoted";
+}
+
+static void
+add_xlog(StringInfo out, const NodeStatus *status)
+{
+	json_open(out, "xlog", '{');
+	if (status->in_recovery)
+	{
+		json_add_number(out, "received_location", status->lsn);
+		json_add_number(out, "replayed_location", status->replayed_lsn);
+		json_add_time(out, "replayed_timestamp", status->replayed_at);
+		json_add_bool(out, "paused", status->is_replay_paused);
+	}
+	else
+		json_add_number(out, "location", status->lsn);
+	appendStringInfoChar(out, '}');
+}
+
+/* The members that stream from this primary. */
+static void
+add_replication(StringInfo out)
+{
+	int			count = 0;
+
+	for (int id = 0; id < members_count(); id++)
+	{
+		if (walsenders_sent_to(id) == InvalidXLogRecPtr)
+			continue;
+		if (count++ == 0)
+			json_open(out, "replication", '[');
+		json_open(out, NULL, '{');
+		json_add_text(out, "application_name", node_status_name(id));
+		json_add_text(out, "client_addr", members_address(id)->host);
+		json_add_text(out, "state", walsenders_is_catching_up(id) ? "catchup" : "streaming");
+		json_add_text(out, "sync_state", node_status_is_sync(id) ? "sync" :
+					  node_status_is_quorum(id) ? "quorum" : "async");
+		json_add_number(out, "sync_priority", node_status_is_quorum(id));
+		appendStringInfoChar(out, '}');
+	}
+	if (count > 0)
+		appendStringInfoChar(out, ']');
+}
+
+/* Patroni leaves out what is false. */
+static void
+add_flag(StringInfo out, const char *key, bool value)
+{
+	if (value)
+		json_add_bool(out, key, true);
+}
+
+static void
+add_server(StringInfo out, const NodeStatus *status)
+{
+	json_add_time(out, "postmaster_start_time", PgStartTime);
+	json_add_number(out, "server_version", strtol(GetConfigOption("server_version_num", false, false), NULL, 10));
+	json_add_text(out, "database_system_identifier", psprintf(UINT64_FORMAT, GetSystemIdentifier()));
+	if (status->timeline != 0)
+		json_add_number(out, "timeline", status->timeline);
+	add_xlog(out, status);
+	if (config_failover && !status->in_recovery)
+		add_replication(out);
+	if (status->is_streaming)
+		json_add_text(out, "replication_state", "streaming");
+	add_flag(out, "sync_standby", status->is_sync);
+	add_flag(out, "quorum_standby", status->is_quorum && !status->is_sync);
+	add_flag(out, "pending_restart", status->pending_restart);
+	add_flag(out, "pause", status->is_paused);
+	add_flag(out, "cluster_unlocked", status->leader_id == RAFT_NO_NODE);
+	json_add_number(out, "dcs_last_seen",
+					status->leader_seen_at == 0 ? 0 : timestamptz_to_time_t(status->leader_seen_at));
+}
+
+static void
+add_own_keys(StringInfo out, const NodeStatus *status)
+{
+	json_open(out, "pg_leader", '{');
+	json_add_text(out, "version", status->version);
+	json_add_number(out, "node_id", config_node_id);
+	if (config_failover)
+		json_add_text(out, "server_state", lifecycle_states[status->state].name);
+	if (status->leader_id != RAFT_NO_NODE)
+		json_add_number(out, "leader_id", status->leader_id);
+	if (status->published != NULL)
+	{
+		json_add_number(out, "term", status->published->raft.term);
+		json_add_text(out, "note", sql_note_describe_public(status->published, status->is_live, status->now_ns));
+	}
+	appendStringInfoChar(out, '}');
+}
+
+void
+documents_node(StringInfo out, const NodeStatus *status)
+{
+	json_open(out, NULL, '{');
+	json_add_text(out, "state", own_state(status));
+	json_add_text(out, "role", own_role(status));
+	if (status->published != NULL)
+		add_server(out, status);
+	json_open(out, "patroni", '{');
+	json_add_text(out, "version", PATRONI_VERSION);
+	json_add_text(out, "scope", status->scope);
+	json_add_text(out, "name", status->name);
+	appendStringInfoChar(out, '}');
+	add_own_keys(out, status);
+	appendStringInfoString(out, "}\n");
+}
+
+/* ----------
+ * /cluster
+ * ----------
+ */
+
+/* What this node knows of a member; zero stands for unknown. */
+typedef struct MemberStatus
+{
+	const char *state;
+	int			port;			/* PostgreSQL's */
+	RaftPosition received;
+	XLogRecPtr	replayed;
+	bool		has_lag;
+	uint64		receive_lag;
+} MemberStatus;
+
+static MemberStatus
+describe_self(const NodeStatus *status)
+{
+	MemberStatus member = {
+		.state = status->is_streaming ? "streaming" : own_state(status),
+		.port = PostPortNumber,
+		.received = {.timeline = status->timeline,.lsn = status->lsn},
+		.replayed = status->replayed_lsn,
+		.has_lag = status->standby.has_lag
+	};
+
+	member.receive_lag = status->standby.lag - Min(status->standby.lag, status->lsn - status->replayed_lsn);
+	return member;
+}
+
+/* Only the leader sees the streams; others go by what that node reports. */
+static bool
+is_peer_streaming(const NodeStatus *status, int id)
+{
+	const RaftPeerView *peer = &status->published->peers[id];
+
+	if (status->leader_id == RAFT_NO_NODE || status->leader_id == id || peer->data_state != RAFT_DATA_STANDBY ||
+		peer->known_leader != status->leader_id || peer->position.timeline != status->published->raft.leader_term)
+		return false;
+	if (status->is_leader)
+		return walsenders_flushed_by(id) != InvalidXLogRecPtr;
+	return (peer_status_read(&shared_state->failover.board, id).conditions & CONDITION_NO_STREAM) == 0;
+}
+
+static MemberStatus
+describe_peer(const NodeStatus *status, int id)
+{
+	const PublishedState *published = status->published;
+	const RaftPeerView *peer = &published->peers[id];
+	uint8		conditions = peer_status_read(&shared_state->failover.board, id).conditions;
+	MemberStatus member = {.state = "unreachable",.port = peer->advertised_port};
+
+	if (!status->is_live || !diagnosis_reachable(&published->raft, peer, status->now_ns))
+		return member;
+	if ((conditions & CONDITION_STOPPING) != 0)
+		member.state = "stopping";
+	else if ((conditions & (CONDITION_REPORTED | CONDITION_ACCEPTING)) == CONDITION_REPORTED)
+		member.state = "starting";
+	else
+		member.state = is_peer_streaming(status, id) ? "streaming" : "running";
+	if (peer->is_witness || peer->data_state == RAFT_DATA_UNKNOWN)
+		return member;
+	member.received = peer->position;
+	member.has_lag = peer->data_state == RAFT_DATA_STANDBY &&
+		availability_lag(&published->raft, published->peers, config_node_id, status->now_ns,
+						 peer->position, false, &member.receive_lag);
+
+	/* Acknowledgements go to the leader alone. */
+	if (status->is_leader)
+		member.replayed = peer->position.lsn - Min(peer->replay_backlog, peer->position.lsn);
+	return member;
+}
+
+static const char *
+member_role(const NodeStatus *status, int id)
+{
+	if (id == status->leader_id)
+		return "leader";
+	if (members_current()->roster.members[id].wanted == RAFT_NODE_WITNESS)
+		return "witness";
+	if (!config_failover && !config_witness)
+		return "follower";
+	return node_status_is_sync(id) ? "sync_standby" : node_status_is_quorum(id) ? "quorum_standby" : "replica";
+}
+
+/*
+ * Nodes do not tell each other their HTTP ports.  One that uses the same other ports on
+ * its own host most likely has this one too.
+ */
+static void
+add_api_url(StringInfo out, int id, const MemberStatus *member)
+{
+	PeerName	name = *members_address(id);
+
+	if (id != config_node_id &&
+		(member->port != PostPortNumber || name.port != members_address(config_node_id)->port))
+		return;
+	name.port = config_http_name.port;
+	json_add_text(out, "api_url", psprintf("http://%s/patroni", sql_address_format(&name)));
+}
+
+static void
+add_progress(StringInfo out, const char *prefix, XLogRecPtr lsn, bool has_lag, uint64 lag)
+{
+	json_add_text(out, psprintf("%slsn", prefix), lsn == 0 ? "unknown" : psprintf("%X/%X", LSN_FORMAT_ARGS(lsn)));
+	if (lsn != 0 && has_lag)
+		json_add_number(out, psprintf("%slag", prefix), lag);
+	else
+		json_add_text(out, psprintf("%slag", prefix), "unknown");
+}
+
+static void
+add_member(StringInfo out, const NodeStatus *status, int id)
+{
+	MemberStatus member = id == config_node_id ? describe_self(status) : describe_peer(status, id);
+	bool		has_data = (config_failover || config_witness) &&
+	members_current()->roster.members[id].wanted != RAFT_NODE_WITNESS;
+
+	json_open(out, NULL, '{');
+	json_add_text(out, "name", node_status_name(id));
+	json_add_text(out, "role", member_role(status, id));
+	json_add_text(out, "state", member.state);
+	add_api_url(out, id, &member);
+	json_add_text(out, "host", members_address(id)->host);
+	if (member.port != 0)
+		json_add_number(out, "port", member.port);
+	if (has_data && member.received.timeline != 0)
+		json_add_number(out, "timeline", member.received.timeline);
+	add_flag(out, "pending_restart", id == config_node_id && status->pending_restart);
+	if (has_data && id != status->leader_id)
+	{
+		add_progress(out, "", member.received.lsn, member.has_lag, member.receive_lag);
+		add_progress(out, "receive_", member.received.lsn, member.has_lag, member.receive_lag);
+		add_progress(out, "replay_", member.replayed, member.has_lag,
+					 member.receive_lag + member.received.lsn - member.replayed);
+	}
+	appendStringInfoChar(out, '}');
+}
+
+void
+documents_cluster(StringInfo out, const NodeStatus *status)
+{
+	json_open(out, NULL, '{');
+	json_open(out, "members", '[');
+	for (int id = 0; status->published != NULL && id < members_count(); id++)
+	{
+		if (members_role(id) != RAFT_NODE_NONE)
+			add_member(out, status, id);
+	}
+	appendStringInfoChar(out, ']');
+	json_add_text(out, "scope", status->scope);
+	add_flag(out, "pause", status->is_paused);
+	appendStringInfoString(out, "}\n");
+}

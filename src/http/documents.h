@@ -1,0 +1,21 @@
+/*-------------------------------------------------------------------------
+ *
+ * documents.h
+ *		The JSON of /patroni and /cluster.  Keys and values are Patroni's, except
+ *		for those under "pg_leader".
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_DOCUMENTS_H
+#define PG_LEADER_DOCUMENTS_H
+
+#include "http/node_status.h"
+#include "lib/stringinfo.h"
+
+/* The release of Patroni whose interface this is; its consumers compare it. */
+#define PATRONI_VERSION		"4.1.0"
+
+extern void documents_node(StringInfo out, const NodeStatus *status);
+extern void documents_cluster(StringInfo out, const NodeStatus *status);
+
+#endif							/* PG_LEADER_DOCUMENTS_H */

@@ -1,0 +1,142 @@
+/*-------------------------------------------------------------------------
+ *
+ * http_worker.c
+ *		The background worker that serves the HTTP endpoint.
+ *
+ * It only reads what other processes publish, and none of them waits for it.  The
+ * postmaster starts it again after an error.  The launcher knows nothing of it, so its
+ * end restarts no other worker.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "clock.h"
+#include "config.h"
+#include "http/node_status.h"
+#include "http/server.h"
+#include "miscadmin.h"
+#include "pipeline/resolver.h"
+#include "postmaster/interrupt.h"
+#include "process/worker.h"
+#include "storage/ipc.h"
+#include "utils/guc.h"
+#include "utils/wait_event.h"
+
+#define RETRY_NS		CLOCK_NS_PER_S
+
+static uint64 attempt_due_ns = 0;
+
+static void
+report_failure(const char *problem)
+{
+	static LogLimit limit;
+	uint64		suppressed;
+
+	failover_note_set(NOTE_HTTP, psprintf("It does not listen for HTTP on %s: %s.", config_http_address, problem));
+	if (worker_may_log(&limit, clock_now_ns(), &suppressed))
+		ereport(WARNING,
+				(errmsg("could not listen for HTTP on \"%s\": %s", config_http_address, problem),
+				 errdetail("The attempt is repeated every second."),
+				 errhint("Check pg_leader.http_address, and whether another program uses that port.")));
+}
+
+static void
+listen_at(const PeerAddress *address)
+{
+	char		text[PEER_HOST_MAX + 16];
+
+	if (!server_start(address))
+	{
+		report_failure(psprintf("%m"));
+		return;
+	}
+	failover_note_set(NOTE_HTTP, "");
+	ereport(LOG,
+			(errmsg("node %d listens for HTTP on \"%s\"", config_node_id,
+					peers_format_address(address, text, sizeof(text)))));
+}
+
+/* A name is resolved by a child, or a slow name server would delay a shutdown. */
+static void
+begin_attempt(void)
+{
+	ResolverQuestion question = {.name = config_http_name};
+	PeerAddress address = {0};
+	const char *problem;
+
+	if (resolver_needed(&question.name))
+	{
+		if (!resolver_start(&question, 1, AF_UNSPEC))
+			report_failure(psprintf("%m"));
+	}
+	else if (peers_resolve(&question.name, AF_UNSPEC, &address, &problem))
+		listen_at(&address);
+	else
+		report_failure(problem);
+}
+
+static void
+try_to_listen(void)
+{
+	ResolverAnswer answer;
+
+	if (resolver_next(&answer))
+	{
+		resolver_stop();
+		if (answer.address.length != 0)
+			listen_at(&answer.address);
+		else
+			report_failure(answer.problem);
+	}
+	else if (resolver_socket() == PGINVALID_SOCKET && clock_now_ns() >= attempt_due_ns)
+	{
+		attempt_due_ns = clock_now_ns() + RETRY_NS;
+		begin_attempt();
+	}
+}
+
+static void
+wait_for_work(void)
+{
+	bool		is_listening = server_socket() != PGINVALID_SOCKET;
+	pgsocket	source = is_listening ? server_socket() : resolver_socket();
+	long		wait_ms = -1;
+
+	if (is_listening)
+		wait_ms = server_timeout_ms();
+	else if (source == PGINVALID_SOCKET)
+		wait_ms = worker_timeout_ms(clock_now_ns(), attempt_due_ns);
+	(void) WaitLatchOrSocket(MyLatch, WL_LATCH_SET | WL_EXIT_ON_PM_DEATH | (wait_ms >= 0 ? WL_TIMEOUT : 0) |
+							 (source != PGINVALID_SOCKET ? WL_SOCKET_READABLE : 0),
+							 source, wait_ms, PG_WAIT_EXTENSION);
+	ResetLatch(MyLatch);
+}
+
+void
+pg_leader_http_main(Datum main_arg)
+{
+	worker_begin(WORKER_HTTP);
+	MemoryContextSwitchTo(AllocSetContextCreate(TopMemoryContext, "pg_leader HTTP request",
+												ALLOCSET_DEFAULT_SIZES));
+	node_status_note_settings();
+	while (!ShutdownRequestPending)
+	{
+		if (ConfigReloadPending)
+		{
+			ConfigReloadPending = false;
+			ProcessConfigFile(PGC_SIGHUP);
+			node_status_note_settings();
+		}
+		if (server_socket() == PGINVALID_SOCKET)
+			try_to_listen();
+		else
+			server_run();
+		MemoryContextReset(CurrentMemoryContext);
+		wait_for_work();
+	}
+	resolver_stop();
+
+	/* After status 0 the postmaster would not start another. */
+	proc_exit(1);
+}

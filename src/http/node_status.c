@@ -1,0 +1,159 @@
+/*-------------------------------------------------------------------------
+ *
+ * node_status.c
+ *		What this node is at one moment, for all answers of the HTTP endpoint.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/xlog.h"
+#include "access/xlogrecovery.h"
+#include "clock.h"
+#include "compat.h"
+#include "config.h"
+#include "failover/member_name.h"
+#include "failover/position.h"
+#include "http/node_status.h"
+#include "report/diagnosis.h"
+#include "shared/shared_state.h"
+#include "utils/guc_tables.h"
+#include "utils/timestamp.h"
+
+static const char *own_version;
+static bool pending_restart = false;
+static ServerState postmaster_state = SERVER_STARTING;
+
+void
+node_status_set_version(const char *version)
+{
+	own_version = version;
+}
+
+void
+node_status_note_settings(void)
+{
+	int			count;
+	struct config_generic **settings = compat_get_guc_variables(&count);
+
+	pending_restart = false;
+	for (int i = 0; i < count; i++)
+		pending_restart |= (settings[i]->status & GUC_PENDING_RESTART) != 0;
+}
+
+void
+node_status_set_state(ServerState state)
+{
+	postmaster_state = state;
+}
+
+char *
+node_status_name(int32 node_id)
+{
+	return psprintf(MEMBER_NAME_PREFIX "%d", node_id);
+}
+
+bool
+node_status_is_quorum(int32 node_id)
+{
+	return config_commit_quorum && members_role(node_id) == RAFT_NODE_VOTER;
+}
+
+bool
+node_status_is_sync(int32 node_id)
+{
+	const RaftRoster *roster = &members_current()->roster;
+
+	return node_status_is_quorum(node_id) &&
+		roster_copies(roster).needed >= roster_count_role(roster, RAFT_NODE_VOTER);
+}
+
+static void
+read_wal(NodeStatus *status)
+{
+	if (!status->in_recovery)
+	{
+		status->lsn = GetFlushRecPtr(&status->timeline);
+		return;
+	}
+	status->lsn = position_received(&status->replayed_lsn, &status->timeline);
+	status->replayed_at = GetLatestXTime();
+	status->is_replay_paused = GetRecoveryPauseState() != RECOVERY_NOT_PAUSED;
+}
+
+/*
+ * A standby cannot tell an election from a partition while it lasts.  A read port
+ * that lost all its servers at each failover would end their sessions for nothing, so a
+ * standby stays fit for a moment after its stream has last kept up.
+ */
+static bool
+has_kept_up(const NodeStatus *status, const Lifecycle *life)
+{
+	uint64		then_ns = life->state == SERVER_STREAMING ? life->progress_ns : life->streamed_ns;
+
+	return status->is_running && status->is_live && then_ns != 0 &&
+		life->receiver.rejoin_need == REJOIN_NOT_NEEDED &&
+		members_role(config_node_id) != RAFT_NODE_NONE &&
+		clock_elapsed_ns(then_ns, status->now_ns) <= diagnosis_patience_ns(&status->published->raft);
+}
+
+static void
+read_role(NodeStatus *status)
+{
+	Lifecycle	life = lifecycle_read();
+	bool		is_following = life.state == SERVER_STREAMING || life.state == SERVER_CATCHING_UP ||
+	life.state == SERVER_AWAITING_LEADER;
+	bool		is_elected = life.state == SERVER_DRAINING || life.state == SERVER_PROMOTING ||
+	life.state == SERVER_AWAITING_QUORUM;
+
+	status->state = life.state;
+	status->is_replica = is_following && status->in_recovery && has_kept_up(status, &life);
+	status->is_promoting = is_elected && has_kept_up(status, &life);
+	if (!status->in_recovery || !status->is_live)
+		return;
+	status->standby = sql_database_standby(status->published);
+	status->is_streaming = status->is_replica && life.state == SERVER_STREAMING &&
+		status->standby.source != RAFT_NO_NODE;
+	status->is_quorum = status->is_replica && node_status_is_quorum(config_node_id);
+	status->is_sync = status->is_replica && node_status_is_sync(config_node_id);
+}
+
+void
+node_status_read(NodeStatus *status)
+{
+	PublishedState *published;
+
+	memset(status, 0, sizeof(*status));
+	status->version = own_version;
+	status->scope = config_cluster_name;
+	status->name = node_status_name(config_node_id);
+	status->state = postmaster_state;
+	status->leader_id = status->standby.source = RAFT_NO_NODE;
+	status->now_ns = clock_now_ns();
+	if (shared_state == NULL)
+		return;
+
+	status->published = published = palloc(sizeof(*published));
+	(void) shared_state_read(published);
+	status->is_live = shared_state_is_live(published);
+	status->is_paused = members_current()->roster.is_paused;
+	status->pending_restart = pending_restart;
+	status->in_recovery = RecoveryInProgress();
+	status->is_stopping = (peer_status_read(&shared_state->failover.board, config_node_id).conditions &
+						   CONDITION_STOPPING) != 0;
+
+	/* Recovery may end between the two questions. */
+	status->is_running = !status->is_stopping && (HotStandbyActive() || !RecoveryInProgress());
+	read_wal(status);
+	if (config_failover)
+		read_role(status);
+
+	/* Last, as a lease may run out while this process waits for a lock. */
+	status->is_leader = lease_cell_valid_term(&shared_state->lease, NULL) != 0;
+	status->is_primary = config_failover && lifecycle_write_status() == WRITES_TAKEN;
+	if (status->is_leader)
+		status->leader_id = config_node_id;
+	else if (status->is_live && published->raft.acting_leader != config_node_id)
+		status->leader_id = published->raft.acting_leader;
+	status->leader_seen_at = status->leader_id != RAFT_NO_NODE ? GetCurrentTimestamp() : published->since;
+}

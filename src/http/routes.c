@@ -1,0 +1,280 @@
+/*-------------------------------------------------------------------------
+ *
+ * routes.c
+ *		What each path of the HTTP endpoint answers.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <math.h>
+
+#include "config.h"
+#include "http/documents.h"
+#include "http/metrics.h"
+#include "http/routes.h"
+#include "shared/shared_state.h"
+
+#define CODE_YES			200
+#define CODE_NO				503
+
+#define TYPE_JSON			"application/json"
+#define TYPE_METRICS		"text/plain; version=0.0.4; charset=utf-8"
+
+/* Of /readiness: the default of Patroni's maximum_lag_on_failover. */
+#define READY_LAG_BYTES		(1024 * 1024)
+
+typedef struct Route
+{
+	const char *path;			/* without slashes around it */
+	bool		(*holds) (const NodeStatus *status, const HttpRequest *request);
+	void		(*write) (StringInfo out, const NodeStatus *status);
+} Route;
+
+/* ----------
+ * The query
+ * ----------
+ */
+
+/* As in Patroni, an empty value is none, and the first of several counts. */
+void
+routes_add_parameter(HttpRequest *request, const char *name, const char *value)
+{
+	if (value == NULL || value[0] == '\0')
+		return;
+	if (strcmp(name, "lag") == 0 && request->lag == NULL)
+		request->lag = value;
+	else if (strcmp(name, "mode") == 0 && request->mode == NULL)
+		request->mode = value;
+	else if (strcmp(name, "replication_state") == 0 && request->replication_state == NULL)
+		request->replication_state = value;
+	else if (strncmp(name, "tag_", strlen("tag_")) == 0)
+		request->wants_tag = true;
+}
+
+static bool
+is_given_as(const char *value, const char *word)
+{
+	return value != NULL && strcmp(value, word) == 0;
+}
+
+/*
+ * In bytes.  As in Patroni, a value that cannot be read counts as none.  PostgreSQL's
+ * parse_int() would end at 2 GB.
+ */
+static double
+read_lag(const char *value, double otherwise)
+{
+	static const char *const units[] = {"B", "kB", "MB", "GB", "TB"};
+	char	   *unit;
+	size_t		length;
+	double		number;
+
+	if (value == NULL)
+		return otherwise;
+	number = strtod(value, &unit);
+	if (unit == value || isnan(number))
+		return otherwise;
+	unit += strspn(unit, " ");
+	length = strcspn(unit, " ");
+	if (length == 0)
+		return number;
+	for (int i = 0; i < lengthof(units); i++, number *= 1024)
+	{
+		if (length == strlen(units[i]) && pg_strncasecmp(unit, units[i], length) == 0)
+			return number;
+	}
+	return otherwise;
+}
+
+/* During an election, what a standby has received is all that it can lack. */
+static uint64
+replay_lag(const NodeStatus *status)
+{
+	return Max(status->standby.lag, status->lsn - status->replayed_lsn);
+}
+
+/* ----------
+ * The conditions
+ * ----------
+ */
+
+static bool
+always(const NodeStatus *status, const HttpRequest *request)
+{
+	return true;
+}
+
+static bool
+never(const NodeStatus *status, const HttpRequest *request)
+{
+	return false;
+}
+
+static bool
+is_primary(const NodeStatus *status, const HttpRequest *request)
+{
+	return status->is_primary;
+}
+
+static bool
+is_leader(const NodeStatus *status, const HttpRequest *request)
+{
+	return status->is_leader;
+}
+
+/* Nodes have no tags, so none matches. */
+static bool
+is_replica(const NodeStatus *status, const HttpRequest *request)
+{
+	return status->is_replica && !request->wants_tag &&
+		(double) replay_lag(status) <= read_lag(request->lag, INFINITY) &&
+		(request->replication_state == NULL ||
+		 (status->is_streaming && is_given_as(request->replication_state, "streaming")));
+}
+
+static bool
+is_sync(const NodeStatus *status, const HttpRequest *request)
+{
+	return status->is_sync && is_replica(status, request);
+}
+
+static bool
+is_quorum(const NodeStatus *status, const HttpRequest *request)
+{
+	return status->is_quorum && is_replica(status, request);
+}
+
+static bool
+is_async(const NodeStatus *status, const HttpRequest *request)
+{
+	return !status->is_quorum && is_replica(status, request);
+}
+
+/* A standby's sessions go on through its promotion. */
+static bool
+is_readable_primary(const NodeStatus *status, const HttpRequest *request)
+{
+	return (status->is_primary || status->is_promoting) && !request->wants_tag;
+}
+
+static bool
+is_read_only(const NodeStatus *status, const HttpRequest *request)
+{
+	return is_readable_primary(status, request) || is_replica(status, request);
+}
+
+static bool
+is_read_only_sync(const NodeStatus *status, const HttpRequest *request)
+{
+	return is_readable_primary(status, request) || is_sync(status, request);
+}
+
+static bool
+is_read_only_quorum(const NodeStatus *status, const HttpRequest *request)
+{
+	return is_readable_primary(status, request) || is_quorum(status, request);
+}
+
+static bool
+is_healthy(const NodeStatus *status, const HttpRequest *request)
+{
+	return status->is_running && !request->wants_tag;
+}
+
+/* A restart cures a ticker that hangs, but nothing that a ticker has to wait for. */
+static bool
+is_alive(const NodeStatus *status, const HttpRequest *request)
+{
+	return status->published == NULL || status->is_live || !status->published->valid ||
+		(uint32) status->published->ticker_pid != shared_state_worker_pid(WORKER_TICKER);
+}
+
+static bool
+is_ready(const NodeStatus *status, const HttpRequest *request)
+{
+	uint64		lag = replay_lag(status);
+
+	if (!config_failover)
+		return status->is_running && status->leader_id != RAFT_NO_NODE;
+
+	/* A new primary may need to be reached by its standbys to take writes. */
+	if (status->is_leader)
+		return true;
+	if (is_given_as(request->mode, "write"))
+		lag -= status->lsn - status->replayed_lsn;
+	return status->is_replica && (double) lag <= read_lag(request->lag, READY_LAG_BYTES);
+}
+
+static bool
+knows_cluster(const NodeStatus *status, const HttpRequest *request)
+{
+	return status->published != NULL;
+}
+
+/* ----------
+ * The paths
+ * ----------
+ */
+
+static const Route routes[] = {
+	{"", is_primary, documents_node},
+	{"primary", is_primary, documents_node},
+	{"master", is_primary, documents_node},
+	{"read-write", is_primary, documents_node},
+	{"leader", is_leader, documents_node},
+	{"replica", is_replica, documents_node},
+	{"sync", is_sync, documents_node},
+	{"synchronous", is_sync, documents_node},
+	{"quorum", is_quorum, documents_node},
+	{"async", is_async, documents_node},
+	{"asynchronous", is_async, documents_node},
+	{"read-only", is_read_only, documents_node},
+	{"read-only-sync", is_read_only_sync, documents_node},
+	{"read-only-synchronous", is_read_only_sync, documents_node},
+	{"read-only-quorum", is_read_only_quorum, documents_node},
+	{"health", is_healthy, documents_node},
+	{"liveness", is_alive, NULL},
+	{"readiness", is_ready, NULL},
+	{"patroni", always, documents_node},
+	{"cluster", knows_cluster, documents_cluster},
+	{"metrics", always, metrics_write}
+};
+
+/* Patroni says no to any other path.  That is also right for /standby-leader. */
+static const Route other_route = {NULL, never, documents_node};
+
+static const Route *
+find_route(const char *path)
+{
+	size_t		length;
+
+	path += strspn(path, "/");
+	for (length = strlen(path); length > 0 && path[length - 1] == '/'; length--)
+		;
+	for (int i = 0; i < lengthof(routes); i++)
+	{
+		if (strlen(routes[i].path) == length && strncmp(routes[i].path, path, length) == 0)
+			return &routes[i];
+	}
+	return &other_route;
+}
+
+void
+routes_answer(const HttpRequest *request, HttpAnswer *answer)
+{
+	const Route *route = find_route(request->path);
+	NodeStatus	status;
+
+	node_status_read(&status);
+	initStringInfo(&answer->body);
+	answer->content_type = route->write == NULL ? NULL :
+		route->write == metrics_write ? TYPE_METRICS : TYPE_JSON;
+	if (request->wants_body && route->write != NULL)
+		route->write(&answer->body, &status);
+
+	/* Writing takes locks, and no answer may outlive the lease. */
+	status.is_primary = status.is_primary && lifecycle_write_status() == WRITES_TAKEN;
+	status.is_leader = status.is_leader && lease_cell_valid_term(&shared_state->lease, NULL) != 0;
+	answer->code = route->holds(&status, request) ? CODE_YES : CODE_NO;
+}
