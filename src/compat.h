@@ -134,6 +134,15 @@ compat_summarized_lsn(void)
 #define compat_wake_summarizer()	((void) 0)
 #endif
 
+/* 17 has names for the wait events of extensions, and synchronizes slots itself. */
+#if PG_VERSION_NUM >= 170000
+#define compat_wait_event(name)		WaitEventExtensionNew(name)
+#define compat_is_syncing_slots()	IsSyncingReplicationSlots()
+#else
+#define compat_wait_event(name)		PG_WAIT_EXTENSION
+#define compat_is_syncing_slots()	false
+#endif
+
 /* All settings of this process, and their number (utils/guc_tables.h). */
 #if PG_VERSION_NUM >= 160000
 #define compat_get_guc_variables(count)	get_guc_variables(count)

@@ -78,13 +78,15 @@ void
 commit_queue_release(void)
 {
 	XLogRecPtr	committed = walsenders_committed();
-	XLogRecPtr	applied;
 
-	if (!commit_queue_is_managed())
-		return;
-	applied = walsenders_applied(committed);
-	LWLockAcquire(SyncRepLock, LW_EXCLUSIVE);
-	release_and_unlock(committed, applied);
+	if (commit_queue_is_managed())
+	{
+		XLogRecPtr	applied = walsenders_applied(committed);
+
+		LWLockAcquire(SyncRepLock, LW_EXCLUSIVE);
+		release_and_unlock(committed, applied);
+	}
+	ConditionVariableBroadcast(&shared_state->failover.committed_changed);
 }
 
 void
@@ -134,5 +136,6 @@ commit_queue_set_rule(const RaftCommitRule *rule)
 
 	/* For those who wait outside of the queue, and for walsender_turn.c. */
 	ConditionVariableBroadcast(&shared_state->changed);
+	ConditionVariableBroadcast(&shared_state->failover.committed_changed);
 	compat_wake_walsenders();
 }

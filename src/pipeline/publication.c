@@ -88,10 +88,12 @@ publication_publish(Publication *publication, const RaftView *view, bool force)
 	PublishedState *shared = &shared_state->published;
 	bool		must_wait;
 	bool		changed;
+	bool		has_committed_more;
 	int			id;
 
+	has_committed_more = raft_compare_positions(&next->committed, &shared->committed) > 0;
 	must_wait = force || next->published_ns == 0 || is_visible_change(&next->raft, view);
-	if (!must_wait && !publication->is_postponed &&
+	if (!must_wait && !has_committed_more && !publication->is_postponed &&
 		now_ns - next->published_ns < view->timings.heartbeat_interval_ns / 2)
 		return;
 
@@ -132,6 +134,8 @@ publication_publish(Publication *publication, const RaftView *view, bool force)
 
 	if (changed)
 		ConditionVariableBroadcast(&shared_state->changed);
+	if (has_committed_more)
+		ConditionVariableBroadcast(&shared_state->failover.committed_changed);
 }
 
 void

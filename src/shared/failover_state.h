@@ -32,6 +32,7 @@
 #include "raft/raft.h"
 #include "shared/peer_status.h"
 #include "shared/wal_probe.h"
+#include "storage/condition_variable.h"
 
 typedef struct FailoverState
 {
@@ -102,6 +103,12 @@ typedef struct FailoverState
 	/* For walsenders_committed(): where it starts counting, and its result. */
 	pg_atomic_uint64 own_lsn;
 	pg_atomic_uint64 committed;
+
+	/*
+	 * For consumers: broadcast when that, or the published one, may have
+	 * grown.
+	 */
+	ConditionVariable committed_changed;
 
 	/* How many processes hold a commit whose client was disconnected. */
 	pg_atomic_uint32 abandoned;

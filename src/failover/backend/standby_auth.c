@@ -18,6 +18,7 @@
 #include <signal.h>
 
 #include "config.h"
+#include "failover/backend/consumer_stream.h"
 #include "failover/backend/name_guard.h"
 #include "failover/backend/standby_auth.h"
 #include "failover/backend/walsender_turn.h"
@@ -175,5 +176,7 @@ standby_auth_admit(Port *port)
 		admit_probe(port->application_name);
 		cut_name(port);
 	}
+	if (member_name_node(port->application_name) == RAFT_NO_NODE)
+		consumer_stream_install();
 	name_guard_begin(member_name_node(port->application_name));
 }

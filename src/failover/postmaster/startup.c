@@ -17,6 +17,7 @@
 
 #include "access/xlog.h"
 #include "common/file_utils.h"
+#include "failover/backend/consumer_decoding.h"
 #include "failover/backend/rewind_guard.h"
 #include "failover/backend/write_gate.h"
 #include "failover/configuration.h"
@@ -169,6 +170,7 @@ prepare_start(void)
 	on_shmem_exit(stay_standby, (Datum) 0);
 	shutdown_notice_prepare();
 	standby_limits_prepare();
+	consumer_decoding_install();
 	timelines_clean();
 	timelines_complete();
 	archive_fetch_prepare();

@@ -1,0 +1,51 @@
+/*-------------------------------------------------------------------------
+ *
+ * consumer_gate.h
+ *		Consumers get no WAL that a majority lacks.
+ *
+ * A consumer is whatever reads WAL and is no member: logical decoding, pg_receivewal, a
+ * standby outside the cluster.  PostgreSQL serves it all that is flushed, though a failover
+ * may lose that.  This file says how far WAL is committed, and waits for more:
+ *
+ *	consumer_decoding.h		holds each record before it is decoded
+ *	consumer_stream.h		holds physical streams, and the history of a new timeline
+ *	consumer_shutdown.h		ends the walsenders that would delay a shutdown
+ *
+ * A primary counts its standbys' reports.  A standby has the position from the last heartbeat.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_CONSUMER_GATE_H
+#define PG_LEADER_CONSUMER_GATE_H
+
+#include "access/xlogdefs.h"
+#include "compat.h"
+
+/* One wait for the commit position.  It begins all zero, and needs no cleanup. */
+typedef struct ConsumerWait
+{
+	uint64		since_ns;
+} ConsumerWait;
+
+/* The timeline that this server writes or replays. */
+extern TimeLineID consumer_gate_timeline(void);
+
+/*
+ * Up to where consumers may have the WAL of that timeline and its ancestors; 0 until a
+ * record of it is known to be committed.  *is_final: the cluster has left the timeline
+ * there, so the result will never grow.
+ */
+extern XLogRecPtr consumer_gate_limit(TimeLineID timeline, bool *is_final);
+
+/*
+ * Sleep until the limit may no longer be the one that the caller has seen, or for a second.
+ * Handles interrupts and reloads.  With "watches_client", also returns when the client has
+ * sent something, and then true.  Raises an error if the wait delays a shutdown.
+ */
+extern bool consumer_gate_sleep(ConsumerWait *wait, TimeLineID timeline, XLogRecPtr seen_limit,
+								bool watches_client);
+
+/* The error for WAL beyond a final limit. */
+pg_noreturn extern void consumer_gate_refuse(TimeLineID timeline);
+
+#endif							/* PG_LEADER_CONSUMER_GATE_H */
