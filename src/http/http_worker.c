@@ -117,6 +117,7 @@ void
 pg_leader_http_main(Datum main_arg)
 {
 	worker_begin(WORKER_HTTP);
+	shared_state_serve_clients();
 	MemoryContextSwitchTo(AllocSetContextCreate(TopMemoryContext, "pg_leader HTTP request",
 												ALLOCSET_DEFAULT_SIZES));
 	node_status_note_settings();

@@ -41,6 +41,8 @@
 
 SharedState *shared_state = NULL;
 
+static bool serves_clients = false;
+
 static shmem_request_hook_type previous_shmem_request_hook = NULL;
 static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
 
@@ -128,11 +130,16 @@ shared_state_is_live(const PublishedState *state)
 }
 
 void
+shared_state_serve_clients(void)
+{
+	serves_clients = true;
+}
+
+void
 shared_state_lock_shared(void)
 {
 	/* Those that serve no clients are few, and a failover depends on them. */
-	if (OidIsValid(MyDatabaseId) ||
-		(MyProcPid != 0 && (uint32) MyProcPid == shared_state_worker_pid(WORKER_HTTP)))
+	if (OidIsValid(MyDatabaseId) || serves_clients)
 	{
 		for (int ms = 0; ms < YIELD_MS &&
 			 pg_atomic_read_u32(&shared_state->waiting_writers) != 0; ms++)

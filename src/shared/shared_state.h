@@ -115,6 +115,9 @@ extern SharedState *shared_state;
 /* Postmaster, in _PG_init(): install the shared memory hooks. */
 extern void shared_state_install_hooks(void);
 
+/* A worker whose load depends on clients: from now on, hold back as backends do. */
+extern void shared_state_serve_clients(void);
+
 /* Acquire the lock to read.  Not in the postmaster, or in a worker's child. */
 extern void shared_state_lock_shared(void);
 
