@@ -39,13 +39,19 @@ archive_files_timeline(List *history, XLogSegNo segment)
 }
 
 bool
-archive_files_is_segment(const char *path, XLogSegNo segment)
+archive_files_is_segment_of(const char *path, XLogSegNo segment, uint64 system_identifier)
 {
 	XLogLongPageHeaderData header;
 
 	return read_beginning(path, &header, sizeof(header)) == wal_segment_size &&
 		header.std.xlp_pageaddr == segment * wal_segment_size &&
-		header.xlp_sysid == GetSystemIdentifier();
+		header.xlp_sysid == system_identifier;
+}
+
+bool
+archive_files_is_segment(const char *path, XLogSegNo segment)
+{
+	return archive_files_is_segment_of(path, segment, GetSystemIdentifier());
 }
 
 bool

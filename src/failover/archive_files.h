@@ -22,6 +22,9 @@ extern TimeLineID archive_files_timeline(List *history, XLogSegNo segment);
 /* Has the file the size and the header of that segment of this database system? */
 extern bool archive_files_is_segment(const char *path, XLogSegNo segment);
 
+/* The same for a process without shared memory. */
+extern bool archive_files_is_segment_of(const char *path, XLogSegNo segment, uint64 system_identifier);
+
 /* Is that file of pg_wal a history file written by timelines_reserve()? */
 extern bool archive_files_is_comment(const char *name);
 

@@ -200,6 +200,11 @@ database_complete_message(const RaftView *view, RaftMessage *message)
 	if (message->data_state == RAFT_DATA_UNKNOWN &&
 		(view->data_mark.is_set || lifecycle_read().state == SERVER_FOREIGN))
 		message->flags |= RAFT_FLAG_RANKS_LAST;
+
+	/* As the primary, it could not serve every consumer. */
+	if (message->data_state == RAFT_DATA_STANDBY &&
+		peer_status_lacks(&shared_state->failover.board, config_node_id) != 0)
+		message->flags |= RAFT_FLAG_RANKS_LAST;
 	return message->type != RAFT_MESSAGE_TERM_REPORT || bootstrap_complete(view, message);
 }
 

@@ -264,7 +264,7 @@ typedef struct RaftMessage
 								 * cannot log in; 0: none */
 	uint8_t		login_round;	/* HEARTBEAT, ACK: of a login check; 0: none */
 	uint8_t		login_detail;	/* HEARTBEAT: the node to log in at; ACK: the
-								 * result */
+								 * result, and what the sender lacks */
 } RaftMessage;
 
 /* What must survive every crash; written as one atomic record. */

@@ -16,6 +16,8 @@
 #define CHECK_TARGET(check)				((uint8) ((check) >> 8))
 #define ANSWER_MASK						UINT64CONST(0xff)
 
+#define LACKS_MASK						(LACKS_SLOT_COPY | LACKS_SLOT_WAL)
+
 /* Tells a status of an older version from none. */
 #define STATUS_HEARD					0x10000
 
@@ -26,6 +28,7 @@ peer_status_init(PeerStatusBoard *board)
 	{
 		pg_atomic_init_u32(&board->statuses[i], 0);
 		pg_atomic_init_u64(&board->answers[i], 0);
+		pg_atomic_init_u32(&board->lacks[i], 0);
 	}
 	pg_atomic_init_u32(&board->rounds, 0);
 	pg_atomic_init_u64(&board->asked, 0);
@@ -57,6 +60,21 @@ peer_status_write(PeerStatusBoard *board, int32 node_id, PeerStatus status)
 	pg_atomic_write_u32(&board->statuses[node_id], pack(status));
 }
 
+uint8
+peer_status_lacks(PeerStatusBoard *board, int32 node_id)
+{
+	return (uint8) pg_atomic_read_u32(&board->lacks[node_id]);
+}
+
+void
+peer_status_set_lack(PeerStatusBoard *board, int32 node_id, uint8 lack, bool is_lacking)
+{
+	if (is_lacking)
+		(void) pg_atomic_fetch_or_u32(&board->lacks[node_id], lack);
+	else
+		(void) pg_atomic_fetch_and_u32(&board->lacks[node_id], ~(uint32) lack);
+}
+
 static LoginAnswer
 answer_to(PeerStatusBoard *board, int32 node_id, LoginCheck check)
 {
@@ -77,11 +95,13 @@ peer_status_tell(PeerStatusBoard *board, RaftMessage *message)
 	if (message->known_leader_term != 0 &&
 		message->known_leader_term == pg_atomic_read_u64(&board->refused_term))
 		message->conditions |= CONDITION_NO_STREAM;
+	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+		message->login_detail = peer_status_lacks(board, message->from);
 
 	if ((!asks && message->type != RAFT_MESSAGE_HEARTBEAT_ACK) || CHECK_TERM(check) != message->subject_term)
 		return;
 	message->login_round = CHECK_ROUND(check);
-	message->login_detail = asks ? CHECK_TARGET(check) : (uint8) answer_to(board, message->from, check);
+	message->login_detail |= asks ? CHECK_TARGET(check) : (uint8) answer_to(board, message->from, check);
 }
 
 static bool
@@ -98,10 +118,12 @@ static bool
 learn_answer(PeerStatusBoard *board, const RaftMessage *ack)
 {
 	LoginCheck	check = pg_atomic_read_u64(&board->asked);
-	uint64		word = check | ack->login_detail;
+	uint8		answer = ack->login_detail & ~LACKS_MASK;
+	uint64		word = check | answer;
 
+	pg_atomic_write_u32(&board->lacks[ack->from], ack->login_detail & LACKS_MASK);
 	if (CHECK_TERM(check) != ack->subject_term || CHECK_ROUND(check) != ack->login_round ||
-		(ack->login_detail != ANSWER_WORKS && ack->login_detail != ANSWER_FAILS))
+		(answer != ANSWER_WORKS && answer != ANSWER_FAILS))
 		return false;
 	return pg_atomic_exchange_u64(&board->answers[ack->from], word) != word;
 }

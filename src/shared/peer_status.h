@@ -8,6 +8,8 @@
  * Also, a leader can ask all nodes to try their login at one node now.  Such a *check*
  * is repeated in each heartbeat, and its result in each acknowledgement.
  *
+ * An acknowledgement also tells what a standby lacks to serve the replication slots.
+ *
  * None of this matters to safety.  All fields are atomic.
  *
  *-------------------------------------------------------------------------
@@ -48,11 +50,18 @@ typedef enum LoginAnswer
 	ANSWER_NEVER				/* not sent: that version knows no checks */
 } LoginAnswer;
 
+/* Bits of an acknowledgement's login_detail, above the answer; part of the wire format. */
+#define LACKS_SLOT_COPY			0x40	/* a copy of one of the primary's
+										 * slots */
+#define LACKS_SLOT_WAL			0x80	/* WAL or mapping files that a copy
+										 * needs */
+
 /* In the arrays, the failover worker writes the own node, and the ticker all others. */
 typedef struct PeerStatusBoard
 {
 	pg_atomic_uint32 statuses[RAFT_MAX_NODES];
 	pg_atomic_uint64 answers[RAFT_MAX_NODES];	/* with their checks */
+	pg_atomic_uint32 lacks[RAFT_MAX_NODES];
 
 	/* The failover worker's, on a leader. */
 	pg_atomic_uint32 rounds;
@@ -75,6 +84,12 @@ extern void peer_status_init(PeerStatusBoard *board);
 /* What that node said last, however long ago; all zero: nothing. */
 extern PeerStatus peer_status_read(PeerStatusBoard *board, int32 node_id);
 extern void peer_status_write(PeerStatusBoard *board, int32 node_id, PeerStatus status);
+
+/* The LACKS_ bits: this node's own, or those that a standby last sent to this leader. */
+extern uint8 peer_status_lacks(PeerStatusBoard *board, int32 node_id);
+
+/* Any process: set or clear one of them for this node. */
+extern void peer_status_set_lack(PeerStatusBoard *board, int32 node_id, uint8 lack, bool is_lacking);
 
 /* Ticker: fill in an outgoing message. */
 extern void peer_status_tell(PeerStatusBoard *board, RaftMessage *message);

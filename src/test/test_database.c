@@ -224,6 +224,18 @@ test_commit_position_is_never_too_high(void **state)
 }
 
 static void
+test_standby_that_lacks_slots_ranks_last(void **state)
+{
+	RaftMessage ack = {.type = RAFT_MESSAGE_HEARTBEAT_ACK,.data_state = RAFT_DATA_STANDBY};
+
+	assert_true(database_complete_message(&drive.view, &ack));
+	assert_false(ack.flags & RAFT_FLAG_RANKS_LAST);
+	peer_status_set_lack(&shared_state->failover.board, config_node_id, LACKS_SLOT_WAL, true);
+	assert_true(database_complete_message(&drive.view, &ack));
+	assert_true(ack.flags & RAFT_FLAG_RANKS_LAST);
+}
+
+static void
 test_commit_position_only_grows(void **state)
 {
 	const RaftMessage heartbeats[] = {
@@ -269,6 +281,8 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_commits_without_quorum_keep_the_primary,
 										set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_commit_position_is_never_too_high,
+										set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_standby_that_lacks_slots_ranks_last,
 										set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_commit_position_only_grows,
 										set_up, tear_down),

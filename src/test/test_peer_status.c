@@ -152,10 +152,24 @@ test_refusal_belongs_to_one_leader(void **state)
 	assert_false(message_from(FOLLOWER, TERM + 1).conditions & CONDITION_NO_STREAM);
 }
 
+static void
+test_lacks_travel_with_and_without_a_check(void **state)
+{
+	peer_status_set_lack(follower, FOLLOWER, LACKS_SLOT_COPY, true);
+	peer_status_set_lack(follower, FOLLOWER, LACKS_SLOT_WAL, true);
+	(void) exchange(TERM);
+	assert_int_equal(peer_status_lacks(leader, FOLLOWER), LACKS_SLOT_COPY | LACKS_SLOT_WAL);
+
+	peer_status_set_lack(follower, FOLLOWER, LACKS_SLOT_COPY, false);
+	ask_and_answer(ANSWER_WORKS);
+	assert_int_equal(peer_status_lacks(leader, FOLLOWER), LACKS_SLOT_WAL);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(test_lacks_travel_with_and_without_a_check, set_up),
 		cmocka_unit_test_setup(test_each_round_is_answered_anew, set_up),
 		cmocka_unit_test_setup(test_late_answers_do_not_count, set_up),
 		cmocka_unit_test_setup(test_answer_of_a_node_that_is_down_expires, set_up),

@@ -51,6 +51,7 @@ static int	login_rounds;
 static int	transactions;
 static int	elapsed_ms;
 static bool is_idle;
+static uint64 call_number;
 
 XLogRecPtr
 GetFlushRecPtr(TimeLineID *insertTLI)
@@ -173,6 +174,7 @@ set_up(void **state)
 	flushed = 100000000;
 	checkpoints = login_rounds = transactions = 0;
 	checkpoint_hangs = is_idle = false;
+	call_number = 1;
 	return 0;
 }
 
@@ -221,7 +223,7 @@ attempt(SwitchoverGoal goal)
 
 	*switchover = (Switchover)
 	{
-		.number = ++number,.goal = goal,.successor = SUCCESSOR
+		.number = ++number,.call_number = call_number,.goal = goal,.successor = SUCCESSOR
 	};
 	for (elapsed_ms = 0; switchover->verdict == SWITCHOVER_PENDING; elapsed_ms += STEP_MS)
 	{
@@ -266,6 +268,25 @@ test_successor_has_to_replay(void **state)
 	nodes[SUCCESSOR].replay_lag = nodes[SUCCESSOR].receive_lag = 1;
 	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
 	assert_true(elapsed_ms < 1000);
+}
+
+static void
+test_successor_has_to_serve_the_slots(void **state)
+{
+	PeerStatusBoard *board = &shared_state->failover.board;
+
+	peer_status_set_lack(board, SUCCESSOR, LACKS_SLOT_WAL, true);
+	assert_refused("Node 1 lacks WAL that a replication slot needs");
+	assert_in_range(elapsed_ms, 10000, 11000);
+	assert_int_equal(checkpoints, 0);
+
+	peer_status_set_lack(board, SELF, LACKS_SLOT_WAL, true);
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	peer_status_set_lack(board, SUCCESSOR, LACKS_SLOT_COPY, true);
+	assert_refused("Node 1 lacks a copy of a replication slot");
+
+	call_number = 0;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
 }
 
 static void
@@ -389,6 +410,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_lagging_successor_is_refused_before_anything_changes),
 		TEST(test_successor_has_to_replay),
+		TEST(test_successor_has_to_serve_the_slots),
 		TEST(test_half_a_record_is_not_waited_for),
 		TEST(test_enough_nodes_have_to_log_in),
 		TEST(test_other_standbys_may_lag_if_enough_do_not),

@@ -331,6 +331,24 @@ check_lag(const Turn *turn)
 	return obstacle;
 }
 
+/*
+ * A primary that hands over by itself has no better successor.  And what the primary
+ * lacks as well is no reason to keep it.
+ */
+static const char *
+check_slots(const Switchover *switchover)
+{
+	PeerStatusBoard *board = &shared_state->failover.board;
+	uint8		lacks = peer_status_lacks(board, switchover->successor);
+
+	if (peer_status_lacks(board, config_node_id) & LACKS_SLOT_WAL)
+		lacks &= ~LACKS_SLOT_WAL;
+	if (lacks == 0 || switchover->call_number == 0)
+		return NULL;
+	return psprintf("Node %d lacks %s: see its note.", switchover->successor,
+					(lacks & LACKS_SLOT_COPY) ? "a copy of a replication slot" : "WAL that a replication slot needs");
+}
+
 static StageObstacle
 check_stage(const Turn *turn)
 {
@@ -349,6 +367,11 @@ check_stage(const Turn *turn)
 
 		/* A node that has just restarted can vote again in a moment. */
 		obstacle.is_final = count_missing_standbys(turn, false) > 0;
+		return obstacle;
+	}
+	if (stage == STAGE_RECEIVE && (obstacle.text = check_slots(&turn->life.switchover)) != NULL)
+	{
+		obstacle.is_tolerable = false;
 		return obstacle;
 	}
 	if (stage == STAGE_RECEIVE || stage == STAGE_REPLAY)
