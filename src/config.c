@@ -34,6 +34,7 @@ bool		config_witness = false;
 int			config_port = 0;
 bool		config_commit_quorum = true;
 bool		config_stale_reads = true;
+bool		config_failover_slots = false;
 bool		config_rejoin = true;
 char	   *config_allow_discard = NULL;
 int			config_max_saved_wal_mb = 1024;

@@ -40,6 +40,7 @@ extern bool config_witness;		/* of a cluster with failover; config_failover
 extern int	config_port;		/* UDP; 0: that of the node's own address */
 extern bool config_commit_quorum;	/* its commits wait for others */
 extern bool config_stale_reads; /* its primary is read without a lease */
+extern bool config_failover_slots;	/* replication slots follow its primary */
 extern bool config_rejoin;		/* data that cannot follow is replaced */
 extern char *config_allow_discard;	/* fork beyond which commits may be lost */
 extern int	config_max_saved_wal_mb;	/* of what rejoins have discarded */

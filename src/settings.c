@@ -111,6 +111,7 @@ static GivenValue given_values[] = {
 	{"pg_leader.witness", NULL},
 	{"pg_leader.commit_quorum", NULL},
 	{"pg_leader.stale_reads", NULL},
+	{"pg_leader.failover_slots", NULL},
 	{"pg_leader.rejoin", NULL},
 	{"pg_leader.allow_discard", NULL},
 	{"pg_leader.max_saved_wal_size", NULL},
@@ -460,6 +461,12 @@ define_failover(void)
 							 "This has no effect without pg_leader.failover.",
 							 &config_stale_reads,
 							 true,
+							 PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomBoolVariable("pg_leader.failover_slots",
+							 "Sets whether the primary's replication slots are copied to the standbys, so that they survive a failover.",
+							 "This has no effect without pg_leader.failover.",
+							 &config_failover_slots,
+							 false,
 							 PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("pg_leader.rejoin",
 							 "Sets whether a standby that cannot follow the primary is rewound or cloned automatically.",

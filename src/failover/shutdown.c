@@ -16,6 +16,7 @@
 #include "config.h"
 #include "failover/origin.h"
 #include "failover/shutdown.h"
+#include "failover/slots/slots.h"
 #include "failover/transition.h"
 #include "failover/worker/archive.h"
 #include "failover/worker/checkpoint.h"
@@ -158,6 +159,7 @@ shutdown_close_primary(void)
 			return;
 		wait_a_moment();
 	}
+	slots_settle();
 	(void) transition_make(SET_OF(ON_SHUTDOWN));
 	if (!make_short_checkpoint())
 	{

@@ -134,6 +134,8 @@ typedef enum NoteTopic
 	NOTE_DIFFERENCE,			/* a setting that differs between nodes */
 	NOTE_SWITCHOVER,			/* what a switchover waits for */
 	NOTE_KEPT_WAL,				/* for whom no WAL is kept */
+	NOTE_SLOT_COPIES,			/* why a replication slot does not fail over */
+	NOTE_UNUSED_SLOTS,			/* one that was left here, or forgotten */
 	NOTE_REJOIN,				/* what would make a rejoin fail */
 	NOTE_HTTP,					/* why it does not listen; also without
 								 * failover */

@@ -20,6 +20,7 @@
 #include "failover/backend/consumer_decoding.h"
 #include "failover/backend/consumer_gate.h"
 #include "failover/backend/consumer_stream.h"
+#include "failover/slots/slot_sessions.h"
 #include "libpq/libpq.h"
 #include "replication/decode.h"
 #include "replication/walsender.h"
@@ -102,6 +103,8 @@ static void
 decode_record(LogicalDecodingContext *context, XLogRecordBuffer *buffer)
 {
 	DecodeFunction decode = server_decode[XLogRecGetRmid(buffer->record)];
+
+	slot_sessions_check_use();
 
 	/*
 	 * PostgreSQL's synchronization of slots delivers nothing, and a promotion

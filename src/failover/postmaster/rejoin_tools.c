@@ -38,7 +38,7 @@
  * another directory it does not find what ALTER SYSTEM or the command line have set.
  */
 static const char *const recovery_settings[] = {
-	"track_commit_timestamp", "wal_level", "wal_log_hints"
+	"max_replication_slots", "track_commit_timestamp", "wal_level", "wal_log_hints"
 };
 
 typedef struct Output

@@ -28,6 +28,7 @@
 #include "failover/postmaster/server_settings.h"
 #include "failover/postmaster/shutdown_notice.h"
 #include "failover/postmaster/startup.h"
+#include "failover/slots/slots.h"
 #include "failover/standby_limits.h"
 #include "failover/timelines.h"
 #include "failover/walreceiver/archive_fetch.h"
@@ -79,6 +80,7 @@ request_memory(void)
 		previous_shmem_request_hook();
 	RequestAddinShmemSpace(shutdown_notice_size());
 	RequestAddinShmemSpace(standby_limits_size());
+	slots_request();
 }
 
 /* Most errors can be found beforehand, without filling the log with failed starts. */
@@ -163,6 +165,7 @@ prepare_start(void)
 	if (previous_shmem_startup_hook != NULL)
 		previous_shmem_startup_hook();
 	has_started = true;
+	slots_prepare();
 	if (origin_begin())
 		restart_server();
 
@@ -188,6 +191,7 @@ startup_install(MemberReader read_members)
 	archive_install();
 	write_gate_install();
 	rewind_guard_install();
+	slots_install();
 	previous_shmem_request_hook = shmem_request_hook;
 	shmem_request_hook = request_memory;
 	previous_shmem_startup_hook = shmem_startup_hook;

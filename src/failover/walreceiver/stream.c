@@ -28,6 +28,7 @@
 #include "config.h"
 #include "failover/conninfo.h"
 #include "failover/progress.h"
+#include "failover/slots/slot_copies.h"
 #include "failover/spare_segment.h"
 #include "failover/timelines.h"
 #include "failover/walreceiver/divergence.h"
@@ -51,6 +52,10 @@
 #define REPORT_FLUSHED		9
 #define REPORT_APPLIED		17
 #define REPORT_MIN_SIZE		25
+
+/* Likewise for hot_standby_feedback. */
+#define FEEDBACK_TYPE			'h'
+#define FEEDBACK_CATALOG_XMIN	17
 
 #define DEFAULT_STATUS_INTERVAL_S	10
 
@@ -537,6 +542,27 @@ confirmed_lsn(uint64 flushed)
 	return confirmed.lsn;
 }
 
+/*
+ * The primary keeps the catalog rows for the copies of its slots.  It would apply their
+ * catalog_xmin to all tables, as members stream without a slot.
+ */
+static void
+omit_copies(char *feedback)
+{
+	TransactionId own;
+	FullTransactionId next;
+	uint32		epoch;
+
+	if (read_position(feedback, FEEDBACK_CATALOG_XMIN) == 0)
+		return;
+	own = slot_copies_own_catalog_xmin();
+	next = ReadNextFullTransactionId();
+	epoch = EpochFromFullTransactionId(next) - (XidFromFullTransactionId(next) < own ? 1 : 0);
+
+	/* The transaction ID and its epoch follow each other, in network byte order. */
+	write_position(feedback, FEEDBACK_CATALOG_XMIN, (uint64) own << 32 | epoch);
+}
+
 static void
 send_report(WalReceiverConn *connection, const char *report, int size)
 {
@@ -546,6 +572,13 @@ send_report(WalReceiverConn *connection, const char *report, int size)
 	if (AmWalReceiverProcess() && stream_end != STREAM_GOES_ON)
 		return;
 	(void) obeys_sender();
+	if (AmWalReceiverProcess() && report[0] == FEEDBACK_TYPE &&
+		size >= FEEDBACK_CATALOG_XMIN + (int) sizeof(uint64) && size <= (int) sizeof(changed))
+	{
+		memcpy(changed, report, size);
+		omit_copies(changed);
+		report = changed;
+	}
 	if (!AmWalReceiverProcess() || report[0] != REPORT_TYPE ||
 		size < REPORT_MIN_SIZE || size > (int) sizeof(changed) ||
 		confirmed_lsn(read_position(report, REPORT_FLUSHED)) != 0)

@@ -16,6 +16,7 @@
 #include "config.h"
 #include "failover/origin.h"
 #include "failover/position.h"
+#include "failover/slots/slots.h"
 #include "failover/spare_segment.h"
 #include "failover/standby_limits.h"
 #include "failover/timelines.h"
@@ -98,6 +99,7 @@ promote_drain(const Turn *turn)
 		decline_promotion(damage);
 	if (!has_stopped || tail != WAL_TAIL_EMPTY)
 		return TURN_URGENT_MS;
+	slots_settle();
 	(void) GetXLogReplayRecPtr(&present);
 	(void) timelines_reserve(present, (TimeLineID) timeline);
 	LIFECYCLE_SET(asked_timeline, timeline);

@@ -14,6 +14,7 @@
 #include "clock.h"
 #include "config.h"
 #include "failover/shutdown.h"
+#include "failover/slots/slots.h"
 #include "failover/transition.h"
 #include "failover/walsenders.h"
 #include "failover/worker/archive.h"
@@ -85,6 +86,7 @@ hand_over(int32 successor, const Switchover *switchover, PublishedState *publish
 	bool		is_ready = false;
 
 	archive_report();
+	slots_settle();
 	while (clock_now_ns() < deadline_ns)
 	{
 		if (end == InvalidXLogRecPtr)

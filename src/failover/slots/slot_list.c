@@ -1,0 +1,141 @@
+/*-------------------------------------------------------------------------
+ *
+ * slot_list.c
+ *		The primary's replication slots, as they are written to WAL and to a file.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/transam.h"
+#include "failover/slots/slot_list.h"
+#include "port/pg_crc32c.h"
+
+#define LIST_VERSION		1
+
+#define NAME_CHARACTERS		"abcdefghijklmnopqrstuvwxyz0123456789_"
+
+typedef struct ListHeader
+{
+	uint32		version;
+	uint32		kind;
+	XLogRecPtr	lsn;
+	TimeLineID	timeline;
+	uint32		count;
+} ListHeader;
+
+static pg_crc32c
+checksum(const char *bytes, size_t size)
+{
+	pg_crc32c	crc;
+
+	INIT_CRC32C(crc);
+	COMP_CRC32C(crc, bytes, size);
+	FIN_CRC32C(crc);
+	return crc;
+}
+
+void
+slot_list_encode(const SlotList *list, StringInfo bytes)
+{
+	ListHeader	header = {LIST_VERSION, list->kind, list->lsn, list->timeline, list->count};
+	int			start = bytes->len;
+	pg_crc32c	crc;
+
+	appendBinaryStringInfo(bytes, (const char *) &header, sizeof(header));
+	for (int i = 0; i < list->count; i++)
+	{
+		const ListedSlot *slot = &list->slots[i];
+
+		appendBinaryStringInfo(bytes, (const char *) &slot->entry, sizeof(slot->entry));
+		if (slot->entry.snapshot_size > 0)
+			appendBinaryStringInfo(bytes, slot->snapshot, (int) slot->entry.snapshot_size);
+	}
+	crc = checksum(bytes->data + start, bytes->len - start);
+	appendBinaryStringInfo(bytes, (const char *) &crc, sizeof(crc));
+}
+
+/* The name becomes part of a path. */
+static bool
+has_valid_names(const SlotEntry *entry)
+{
+	const char *name = NameStr(entry->name);
+
+	return memchr(name, '\0', NAMEDATALEN) != NULL &&
+		memchr(NameStr(entry->plugin), '\0', NAMEDATALEN) != NULL &&
+		name[0] != '\0' && name[strspn(name, NAME_CHARACTERS)] == '\0';
+}
+
+static bool
+decode_slots(const char *bytes, size_t size, ListedSlot *slots, uint32 count)
+{
+	for (uint32 i = 0; i < count; i++)
+	{
+		SlotEntry  *entry = &slots[i].entry;
+
+		if (size < sizeof(*entry))
+			return false;
+		memcpy(entry, bytes, sizeof(*entry));
+		size -= sizeof(*entry);
+		if (size < entry->snapshot_size || !has_valid_names(entry))
+			return false;
+		slots[i].snapshot = bytes + sizeof(*entry);
+		bytes = slots[i].snapshot + entry->snapshot_size;
+		size -= entry->snapshot_size;
+	}
+	return size == 0;
+}
+
+const char *
+slot_list_decode(const char *bytes, size_t size, SlotList *list)
+{
+	ListHeader	header;
+	pg_crc32c	crc;
+
+	memset(list, 0, sizeof(*list));
+	if (size < sizeof(header) + sizeof(crc))
+		return "it is too short";
+	memcpy(&header, bytes, sizeof(header));
+	if (header.version != LIST_VERSION)
+		return "its version is not supported";
+	size -= sizeof(crc);
+	memcpy(&crc, bytes + size, sizeof(crc));
+	if (!EQ_CRC32C(crc, checksum(bytes, size)))
+		return "its checksum is incorrect";
+	size -= sizeof(header);
+	if ((header.kind != SLOT_LIST_COMPLETE && header.kind != SLOT_LIST_POSITIONS) ||
+		header.count > size / sizeof(SlotEntry))
+		return "its header is invalid";
+	list->slots = palloc(sizeof(ListedSlot) * header.count);
+	if (!decode_slots(bytes + sizeof(header), size, list->slots, header.count))
+		return "it has an invalid entry";
+	list->kind = header.kind;
+	list->lsn = header.lsn;
+	list->timeline = header.timeline;
+	list->count = (int) header.count;
+	return NULL;
+}
+
+ListedSlot *
+slot_list_find(const SlotList *list, const char *name)
+{
+	for (int i = 0; i < list->count; i++)
+	{
+		if (strcmp(NameStr(list->slots[i].entry.name), name) == 0)
+			return &list->slots[i];
+	}
+	return NULL;
+}
+
+TransactionId
+slot_list_catalog_xmin(const SlotList *list)
+{
+	TransactionId oldest = InvalidTransactionId;
+
+	for (int i = 0; i < list->count; i++)
+	{
+		if (list->slots[i].entry.invalidated == 0)
+			oldest = TransactionIdOlder(oldest, list->slots[i].entry.catalog_xmin);
+	}
+	return oldest;
+}

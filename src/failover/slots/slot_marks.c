@@ -1,0 +1,130 @@
+/*-------------------------------------------------------------------------
+ *
+ * slot_marks.c
+ *		Where a replication slot of this server comes from.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <unistd.h>
+
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "access/xlogrecovery.h"
+#include "catalog/pg_control.h"
+#include "common/controldata_utils.h"
+#include "failover/rejoin_history.h"
+#include "failover/slots/slot_marks.h"
+#include "failover/timelines.h"
+#include "failover/whole_file.h"
+#include "miscadmin.h"
+#include "storage/fd.h"
+
+#define SLOT_DIRECTORY		"pg_replslot"
+#define COPY_MARK			"copy\n"
+
+static char *
+mark_path(const char *name)
+{
+	return psprintf(SLOT_DIRECTORY "/%s/pg_leader", name);
+}
+
+/* 0: it has none, or that is not known. */
+static TimeLineID
+parent_of(TimeLineID timeline)
+{
+	RejoinHistory history;
+
+	if (!rejoin_history_read(XLOGDIR, timeline, &history) || history.count < 2)
+		return 0;
+	return history.entries[history.count - 2].tli;
+}
+
+static SlotMark
+read_mark(const char *name, TimeLineID present, bool is_primary)
+{
+	size_t		size;
+	const char *bytes = whole_file_read(mark_path(name), &size);
+	const char *text;
+	TimeLineID	timeline;
+
+	if (bytes == NULL)
+		return SLOT_OWN;
+	text = pnstrdup(bytes, size);
+	if (strcmp(text, COPY_MARK) == 0)
+		return SLOT_COPY;
+	timeline = (TimeLineID) strtoul(text, NULL, 10);
+	return timeline >= present || (is_primary && timeline == parent_of(present)) ? SLOT_FORMER : SLOT_LEFT;
+}
+
+SlotMark
+slot_marks_get(const char *name)
+{
+	TimeLineID	timeline;
+
+	if (!RecoveryInProgress())
+		return read_mark(name, GetWALInsertionTimeLine(), true);
+	(void) GetXLogReplayRecPtr(&timeline);
+	return read_mark(name, timeline, false);
+}
+
+static void
+write_mark(const char *name, const char *text)
+{
+	whole_file_write(mark_path(name), text, strlen(text));
+}
+
+void
+slot_marks_set_copy(const char *name)
+{
+	write_mark(name, COPY_MARK);
+}
+
+void
+slot_marks_set_own(const char *name)
+{
+	const char *path = mark_path(name);
+
+	if (access(path, F_OK) == 0)
+		(void) durable_unlink(path, ERROR);
+}
+
+static List *
+list_slots(void)
+{
+	DIR		   *directory = AllocateDir(SLOT_DIRECTORY);
+	const struct dirent *entry;
+	List	   *names = NIL;
+
+	while ((entry = ReadDirExtended(directory, SLOT_DIRECTORY, DEBUG1)) != NULL)
+	{
+		if (strchr(entry->d_name, '.') == NULL &&
+			access(psprintf(SLOT_DIRECTORY "/%s/state", entry->d_name), F_OK) == 0)
+			names = lappend(names, pstrdup(entry->d_name));
+	}
+	FreeDir(directory);
+	return names;
+}
+
+void
+slot_marks_note_primary(void)
+{
+	bool		is_sound;
+	DBState		state = get_controlfile(DataDir, &is_sound)->state;
+	TimeLineID	timeline;
+	ListCell   *cell;
+
+	if (state != DB_IN_PRODUCTION && state != DB_SHUTDOWNING && state != DB_SHUTDOWNED &&
+		state != DB_IN_CRASH_RECOVERY)
+		return;
+	timeline = timelines_of_data();
+	foreach(cell, list_slots())
+	{
+		const char *name = lfirst(cell);
+		SlotMark	mark = read_mark(name, timeline, true);
+
+		if (mark == SLOT_OWN || mark == SLOT_FORMER)
+			write_mark(name, psprintf("%u\n", timeline));
+	}
+}

@@ -1,0 +1,389 @@
+/*-------------------------------------------------------------------------
+ *
+ * slot_table.c
+ *		Reads and changes PostgreSQL's replication slots, in any of its versions.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <unistd.h>
+
+#include "access/transam.h"
+#include "failover/slots/slot_table.h"
+#include "failover/whole_file.h"
+#include "miscadmin.h"
+#include "replication/slot.h"
+#include "utils/timestamp.h"
+
+ErrorData *
+slot_table_attempt(void (*action) (void *argument), void *argument)
+{
+	MemoryContext context = CurrentMemoryContext;
+	bool		exits_on_error = ExitOnAnyError;
+	uint32		holdoffs = InterruptHoldoffCount;
+	ErrorData  *volatile error = NULL;
+
+	ExitOnAnyError = false;
+	PG_TRY();
+	{
+		action(argument);
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(context);
+		error = CopyErrorData();
+		FlushErrorState();
+		LWLockReleaseAll();
+		if (MyReplicationSlot != NULL)
+			ReplicationSlotRelease();
+		InterruptHoldoffCount = holdoffs;
+	}
+	PG_END_TRY();
+	ExitOnAnyError = exits_on_error;
+	return error;
+}
+
+/* ----------
+ * Between a slot and an entry
+ * ----------
+ */
+
+static SlotEntry
+entry_of(const ReplicationSlotPersistentData *data)
+{
+	SlotEntry	entry = {
+		.name = data->name,
+		.plugin = data->plugin,
+		.restart_lsn = data->restart_lsn,
+		.confirmed_flush = data->confirmed_flush,
+		.two_phase_at = data->two_phase_at,
+		.database = data->database,
+		.xmin = data->xmin,
+		.catalog_xmin = data->catalog_xmin,
+		.flags = data->two_phase ? SLOT_TWO_PHASE : 0
+	};
+
+#if PG_VERSION_NUM >= 160000
+	entry.invalidated = data->invalidated;
+#else
+	if (XLogRecPtrIsInvalid(data->restart_lsn) && !XLogRecPtrIsInvalid(data->invalidated_at))
+		entry.invalidated = SLOT_WAL_REMOVED;
+#endif
+#if PG_VERSION_NUM >= 170000
+	entry.flags |= data->failover ? SLOT_FAILOVER : 0;
+#endif
+	return entry;
+}
+
+static ReplicationSlotPersistentData
+read_data(ReplicationSlot *slot)
+{
+	ReplicationSlotPersistentData data;
+
+	SpinLockAcquire(&slot->mutex);
+	data = slot->data;
+	SpinLockRelease(&slot->mutex);
+	return data;
+}
+
+static void
+write_data(ReplicationSlot *slot, const SlotEntry *entry)
+{
+	SpinLockAcquire(&slot->mutex);
+	slot->data.plugin = entry->plugin;
+	slot->data.restart_lsn = entry->restart_lsn;
+	slot->data.confirmed_flush = entry->confirmed_flush;
+	slot->data.two_phase_at = entry->two_phase_at;
+	slot->data.database = entry->database;
+	slot->data.xmin = slot->effective_xmin = entry->xmin;
+	slot->data.catalog_xmin = slot->effective_catalog_xmin = entry->catalog_xmin;
+	slot->data.two_phase = (entry->flags & SLOT_TWO_PHASE) != 0;
+#if PG_VERSION_NUM >= 160000
+	slot->data.invalidated = entry->invalidated;
+#else
+	slot->data.invalidated_at = entry->invalidated != 0 ? Max(entry->confirmed_flush, 1) : InvalidXLogRecPtr;
+#endif
+#if PG_VERSION_NUM >= 170000
+	slot->data.failover = (entry->flags & SLOT_FAILOVER) != 0;
+#endif
+	slot->dirty = slot->just_dirtied = true;
+	SpinLockRelease(&slot->mutex);
+}
+
+static void
+compute_requirements(void)
+{
+	ReplicationSlotsComputeRequiredXmin(false);
+	ReplicationSlotsComputeRequiredLSN();
+}
+
+/* ----------
+ * Reading
+ * ----------
+ */
+
+int
+slot_table_count_free(void)
+{
+	int			count = 0;
+
+	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
+	for (int i = 0; i < max_replication_slots; i++)
+		count += !ReplicationSlotCtl->replication_slots[i].in_use;
+	LWLockRelease(ReplicationSlotControlLock);
+	return count;
+}
+
+/* Under ReplicationSlotControlLock. */
+static SlotList
+read_slots(bool wants_all)
+{
+	SlotList	list = {.kind = SLOT_LIST_COMPLETE};
+
+	list.slots = palloc0(sizeof(ListedSlot) * max_replication_slots);
+	for (int i = 0; i < max_replication_slots; i++)
+	{
+		ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
+		ReplicationSlotPersistentData data;
+
+		if (!slot->in_use)
+			continue;
+		data = read_data(slot);
+		if (wants_all || data.persistency == RS_PERSISTENT)
+			list.slots[list.count++].entry = entry_of(&data);
+	}
+	return list;
+}
+
+static SlotList
+lock_and_read_slots(bool wants_all)
+{
+	SlotList	list;
+
+	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
+	list = read_slots(wants_all);
+	LWLockRelease(ReplicationSlotControlLock);
+	return list;
+}
+
+SlotList
+slot_table_read(void)
+{
+	return lock_and_read_slots(false);
+}
+
+SlotList
+slot_table_read_all(void)
+{
+	return lock_and_read_slots(true);
+}
+
+/* The caller releases ReplicationSlotControlLock, also after NULL. */
+static ReplicationSlot *
+lock_slot(const char *name)
+{
+	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
+	return SearchNamedReplicationSlot(name, false);
+}
+
+bool
+slot_table_find(const char *name, SlotEntry *entry)
+{
+	ReplicationSlot *slot = lock_slot(name);
+
+	if (slot != NULL)
+	{
+		ReplicationSlotPersistentData data = read_data(slot);
+
+		*entry = entry_of(&data);
+	}
+	LWLockRelease(ReplicationSlotControlLock);
+	return slot != NULL;
+}
+
+bool
+slot_table_is_active(const char *name)
+{
+	const ReplicationSlot *slot = lock_slot(name);
+	bool		is_active = slot != NULL && slot->active_pid != 0;
+
+	LWLockRelease(ReplicationSlotControlLock);
+	return is_active;
+}
+
+/* ----------
+ * Changing
+ * ----------
+ */
+
+static void
+create_slot(const char *name, ReplicationSlotPersistency persistency)
+{
+#if PG_VERSION_NUM >= 170000
+	ReplicationSlotCreate(name, false, persistency, false, false, false);
+#else
+	ReplicationSlotCreate(name, false, persistency, false);
+#endif
+}
+
+void
+slot_table_create_unowned(const char *name)
+{
+	ReplicationSlot *slot;
+
+	create_slot(name, RS_TEMPORARY);
+	slot = MyReplicationSlot;
+	ReplicationSlotRelease();
+	SpinLockAcquire(&slot->mutex);
+	slot->active_pid = 0;
+	SpinLockRelease(&slot->mutex);
+}
+
+void
+slot_table_create(const SlotEntry *entry, void (*prepare) (const char *name))
+{
+	create_slot(NameStr(entry->name), RS_EPHEMERAL);
+	prepare(NameStr(entry->name));
+	write_data(MyReplicationSlot, entry);
+	compute_requirements();
+	ReplicationSlotPersist();
+	ReplicationSlotRelease();
+}
+
+void
+slot_table_update(const SlotEntry *entry)
+{
+	ReplicationSlot *slot = lock_slot(NameStr(entry->name));
+
+	if (slot != NULL)
+		write_data(slot, entry);
+	LWLockRelease(ReplicationSlotControlLock);
+	if (slot != NULL)
+		compute_requirements();
+}
+
+void
+slot_table_invalidate(const char *name)
+{
+	SlotEntry	entry;
+
+	if (!slot_table_find(name, &entry))
+		return;
+	entry.invalidated = SLOT_WAL_REMOVED;
+	entry.restart_lsn = InvalidXLogRecPtr;
+	slot_table_update(&entry);
+}
+
+void
+slot_table_touch(const char *name)
+{
+#if PG_VERSION_NUM >= 170000
+	TimestampTz now = GetCurrentTimestamp();
+	ReplicationSlot *slot = lock_slot(name);
+
+	if (slot != NULL)
+	{
+		SpinLockAcquire(&slot->mutex);
+		if (slot->active_pid == 0)
+			slot->inactive_since = now;
+		SpinLockRelease(&slot->mutex);
+	}
+	LWLockRelease(ReplicationSlotControlLock);
+#endif
+}
+
+/* ----------
+ * Keeping catalog rows
+ * ----------
+ */
+
+/*
+ * Returns with ReplicationSlotControlLock in exclusive mode, so that nobody computes a
+ * horizon meanwhile.  The slot reserves no WAL, so nothing invalidates it.
+ */
+static ReplicationSlot *
+lock_hold(void)
+{
+	ReplicationSlot *slot;
+
+	if (SearchNamedReplicationSlot(SLOT_HOLD_NAME, true) == NULL)
+		slot_table_create_unowned(SLOT_HOLD_NAME);
+	LWLockAcquire(ReplicationSlotControlLock, LW_EXCLUSIVE);
+	slot = SearchNamedReplicationSlot(SLOT_HOLD_NAME, false);
+	if (slot == NULL || slot->data.persistency != RS_TEMPORARY || SlotIsLogical(slot))
+		ereport(ERROR,
+				(errcode(ERRCODE_DUPLICATE_OBJECT),
+				 errmsg("replication slot name \"%s\" is reserved", SLOT_HOLD_NAME)));
+	return slot;
+}
+
+static void
+set_hold_and_unlock(ReplicationSlot *slot, TransactionId catalog_xmin)
+{
+	bool		is_changed = slot->effective_catalog_xmin != catalog_xmin;
+
+	SpinLockAcquire(&slot->mutex);
+	slot->data.catalog_xmin = slot->effective_catalog_xmin = catalog_xmin;
+	SpinLockRelease(&slot->mutex);
+	LWLockRelease(ReplicationSlotControlLock);
+	if (is_changed)
+		ReplicationSlotsComputeRequiredXmin(false);
+}
+
+void
+slot_table_hold(TransactionId catalog_xmin)
+{
+	set_hold_and_unlock(lock_hold(), catalog_xmin);
+}
+
+SlotList
+slot_table_read_and_hold(void)
+{
+	ReplicationSlot *slot = lock_hold();
+	SlotList	list = read_slots(false);
+
+	set_hold_and_unlock(slot, TransactionIdOlder(slot->effective_catalog_xmin, slot_list_catalog_xmin(&list)));
+	return list;
+}
+
+void
+slot_table_drop_hold(void)
+{
+	const ReplicationSlot *slot = lock_slot(SLOT_HOLD_NAME);
+	bool		is_ours = slot != NULL && slot->data.persistency == RS_TEMPORARY && slot->active_pid == 0;
+
+	LWLockRelease(ReplicationSlotControlLock);
+	if (is_ours)
+		ReplicationSlotDrop(SLOT_HOLD_NAME, true);
+}
+
+/* ----------
+ * Snapshots
+ * ----------
+ */
+
+static char *
+snapshot_path(const SlotEntry *entry)
+{
+	return psprintf("pg_logical/snapshots/%X-%X.snap", LSN_FORMAT_ARGS(entry->restart_lsn));
+}
+
+bool
+slot_table_read_snapshot(ListedSlot *slot)
+{
+	size_t		size = 0;
+
+	slot->snapshot = whole_file_read(snapshot_path(&slot->entry), &size);
+	slot->entry.snapshot_size = (uint32) size;
+	return slot->snapshot != NULL;
+}
+
+void
+slot_table_write_snapshot(const ListedSlot *slot)
+{
+	const char *path = snapshot_path(&slot->entry);
+
+	if (slot->entry.snapshot_size > 0 && access(path, F_OK) != 0)
+		whole_file_write(path, slot->snapshot, slot->entry.snapshot_size);
+}

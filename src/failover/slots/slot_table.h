@@ -1,0 +1,70 @@
+/*-------------------------------------------------------------------------
+ *
+ * slot_table.h
+ *		Reads and changes PostgreSQL's replication slots, in any of its versions.
+ *
+ * The functions that change a slot raise errors; see slot_table_attempt().
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_SLOT_TABLE_H
+#define PG_LEADER_SLOT_TABLE_H
+
+#include "failover/slots/slot_list.h"
+
+/* The temporary slot that keeps the catalog rows which the copies need. */
+#define SLOT_HOLD_NAME		"pg_leader_catalog"
+
+/*
+ * Run the action, and return its error, or NULL.  An error releases all LWLocks of
+ * this process, and its slot.
+ */
+extern ErrorData *slot_table_attempt(void (*action) (void *argument), void *argument);
+
+extern int	slot_table_count_free(void);
+
+/* The persistent slots, without snapshots. */
+extern SlotList slot_table_read(void);
+
+/* Temporary ones too. */
+extern SlotList slot_table_read_all(void);
+
+/* False: there is no such slot. */
+extern bool slot_table_find(const char *name, SlotEntry *entry);
+
+/* Does a consumer use it? */
+extern bool slot_table_is_active(const char *name);
+
+/*
+ * Create a temporary slot without an owner.  One with an owner would be dropped when
+ * that exits, which is before the last checkpoint of a shutdown.
+ */
+extern void slot_table_create_unowned(const char *name);
+
+/* Create a persistent slot; "prepare" runs when its directory exists, before it persists. */
+extern void slot_table_create(const SlotEntry *entry, void (*prepare) (const char *name));
+
+/* In memory; the next checkpoint or restartpoint saves it.  No errors. */
+extern void slot_table_update(const SlotEntry *entry);
+extern void slot_table_invalidate(const char *name);
+
+/* Restart the clock of idle_replication_slot_timeout. */
+extern void slot_table_touch(const char *name);
+
+/*
+ * Keep the catalog rows from this transaction on; invalid: none.  The slot for that
+ * is created if it is missing.
+ */
+extern void slot_table_hold(TransactionId catalog_xmin);
+extern void slot_table_drop_hold(void);
+
+/* As slot_table_read(), and keep what the result needs, besides what is kept. */
+extern SlotList slot_table_read_and_hold(void);
+
+/* False: pg_logical/snapshots has no file for the slot's restart_lsn. */
+extern bool slot_table_read_snapshot(ListedSlot *slot);
+
+/* Durably, unless that file exists. */
+extern void slot_table_write_snapshot(const ListedSlot *slot);
+
+#endif							/* PG_LEADER_SLOT_TABLE_H */

@@ -1,0 +1,138 @@
+/*-------------------------------------------------------------------------
+ *
+ * slots.c
+ *		Replication slots that follow the primary: what the rest of failover calls.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/xlog.h"
+#include "access/xlogrecovery.h"
+#include "clock.h"
+#include "config.h"
+#include "failover/slots/slot_copies.h"
+#include "failover/slots/slot_log.h"
+#include "failover/slots/slot_marks.h"
+#include "failover/slots/slot_sessions.h"
+#include "failover/slots/slot_store.h"
+#include "failover/slots/slot_table.h"
+#include "failover/slots/slots.h"
+#include "shared/lifecycle.h"
+
+/* So much of a consumer's progress can be repeated after a crash. */
+#define LOOK_INTERVAL_MS	500
+
+void
+slots_install(void)
+{
+	slot_copies_install();
+	slot_sessions_install();
+}
+
+void
+slots_request(void)
+{
+	slot_store_request();
+}
+
+static void
+note_primary(void *argument)
+{
+	slot_marks_note_primary();
+}
+
+/* A full disk must not keep the server from starting. */
+void
+slots_prepare(void)
+{
+	const ErrorData *error = slot_table_attempt(note_primary, NULL);
+
+	if (error != NULL)
+		ereport(WARNING,
+				(errmsg("could not mark the replication slots of this former primary: %s", error->message)));
+	slot_store_prepare();
+	slot_copies_prepare();
+}
+
+/* Its copies hold as much, so all disks fill together. */
+static bool
+is_forgotten(const SlotEntry *entry)
+{
+	return config_failover_slots && !RecoveryInProgress() && max_slot_wal_keep_size_mb < 0 &&
+		entry->invalidated == 0 && !XLogRecPtrIsInvalid(entry->restart_lsn) &&
+		entry->restart_lsn + (uint64) max_wal_size_mb * 1024 * 1024 < GetFlushRecPtr(NULL);
+}
+
+/* "argument" receives a sentence about one of them. */
+static void
+find_unused_slots(void *argument)
+{
+	const char **sentence = argument;
+	SlotList	list = slot_table_read();
+
+	for (int i = 0; i < list.count; i++)
+	{
+		const char *name = NameStr(list.slots[i].entry.name);
+
+		if (slot_table_is_active(name))
+			continue;
+		if (slot_marks_is_left(name))
+		{
+			*sentence = psprintf("Replication slot \"%s\" was left here when another node became the primary, and may hold WAL: drop it.",
+								 name);
+			return;
+		}
+		if (is_forgotten(&list.slots[i].entry))
+			*sentence = psprintf("Inactive replication slot \"%s\" holds more WAL than max_wal_size on every node: drop it, or set max_slot_wal_keep_size.",
+								 name);
+	}
+}
+
+/* The log has each sentence once. */
+static void
+report(NoteTopic topic, const char *sentence)
+{
+	char		former[SHARED_NOTE_SIZE];
+
+	failover_note_get(topic, former);
+	if (strncmp(former, sentence, sizeof(former) - 1) == 0)
+		return;
+	failover_note_set(topic, sentence);
+	if (sentence[0] != '\0')
+		ereport(WARNING,
+				(errmsg("replication slots of this server need attention"),
+				 errdetail_internal("%s", sentence)));
+}
+
+void
+slots_settle(void)
+{
+	const char *unused = "";
+
+	report(NOTE_SLOT_COPIES, RecoveryInProgress() ? slot_copies_check() : slot_log_changes());
+	(void) slot_table_attempt(find_unused_slots, &unused);
+	report(NOTE_UNUSED_SLOTS, unused);
+}
+
+long
+slots_watch(void)
+{
+	static uint64 due_ns = 0;
+	uint64		now_ns = clock_now_ns();
+
+	/*
+	 * The startup process has yet to load the slots; or a promotion is under
+	 * way; or this primary's WAL is not to grow.
+	 */
+	if (RecoveryInProgress() ?
+		XLogRecPtrIsInvalid(GetXLogReplayRecPtr(NULL)) || !lifecycle_has(GATE_RECEIVE) :
+		lifecycle_write_status() != WRITES_TAKEN)
+		return LOOK_INTERVAL_MS;
+	if (now_ns >= due_ns)
+	{
+		slots_settle();
+		due_ns = now_ns + LOOK_INTERVAL_MS * CLOCK_NS_PER_MS;
+	}
+	return (long) ((due_ns - now_ns) / CLOCK_NS_PER_MS) + 1;
+}
