@@ -143,6 +143,13 @@ compat_summarized_lsn(void)
 #define compat_is_syncing_slots()	false
 #endif
 
+/* What is broadcast when WAL is flushed.  15 sets the latches of walsenders instead. */
+#if PG_VERSION_NUM >= 160000
+#define compat_wal_flush_event(otherwise)	(&WalSndCtl->wal_flush_cv)
+#else
+#define compat_wal_flush_event(otherwise)	(otherwise)
+#endif
+
 /* All settings of this process, and their number (utils/guc_tables.h). */
 #if PG_VERSION_NUM >= 160000
 #define compat_get_guc_variables(count)	get_guc_variables(count)

@@ -128,6 +128,38 @@ sub start_commit
 	return $client;
 }
 
+=item $database->start_stream($id, $program, @options)
+
+Runs pg_receivewal or pg_recvlogical until its connection ends, and returns when it
+streams.  The hash also has C<folder>, into which it writes.
+
+=cut
+
+sub start_stream
+{
+	my ($self, $id, $program, @options) = @_;
+	my $folder = PostgreSQL::Test::Utils::tempdir();
+	my $client = { output => '', folder => $folder };
+
+	unshift @options,
+	  $program eq 'pg_receivewal'
+	  ? ('--synchronous', "--directory=$folder")
+	  : ('--start', "--file=$folder/decoded");
+	$client->{run} = IPC::Run::start(
+		[
+			$program,                                            '--no-loop',
+			'--dbname=' . $self->node($id)->connstr('postgres'), @options
+		],
+		'<',
+		'/dev/null',
+		'>&',
+		\$client->{output});
+	$self->wait_for_sql($id,
+		"SELECT count(*) > 0 FROM pg_stat_replication WHERE application_name = '$program' AND state <> 'startup'"
+	);
+	return $client;
+}
+
 =item $database->wait_until_held($id, @names)
 
 Waits until the processes with these application names wait for a quorum.

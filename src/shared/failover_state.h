@@ -21,6 +21,7 @@
  *	board				see peer_status.h
  *	startup_failed_ns	backends			ticker
  *	own_lsn, committed	any					any
+ *	consumer_held_ns	consumers			any
  *	doubt, abandoned	any					any
  *
  *-------------------------------------------------------------------------
@@ -109,6 +110,9 @@ typedef struct FailoverState
 	 * grown.
 	 */
 	ConditionVariable committed_changed;
+
+	/* When a consumer last found that it had waited for long; 0: none has. */
+	pg_atomic_uint64 consumer_held_ns;
 
 	/* How many processes hold a commit whose client was disconnected. */
 	pg_atomic_uint32 abandoned;

@@ -12,6 +12,7 @@
 #include "postgres.h"
 
 #include "config.h"
+#include "failover/backend/consumer_gate.h"
 #include "failover/walsenders.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
@@ -137,6 +138,8 @@ describe(const PublishedState *state, bool live, uint64 now_ns, bool is_public)
 			drop_quotation(topic, sentence);
 		append_sentence(&note, sentence);
 	}
+	if (config_failover && consumer_gate_is_holding())
+		append_sentence(&note, "Replication clients wait for WAL that is not known to be on a majority of the nodes.");
 	append_missing_workers(&note);
 	if (config_failover)
 	{

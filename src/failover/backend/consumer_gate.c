@@ -19,18 +19,24 @@
 #include "config.h"
 #include "failover/backend/consumer_gate.h"
 #include "failover/backend/consumer_shutdown.h"
+#include "failover/progress.h"
 #include "failover/shutdown.h"
 #include "failover/walsenders.h"
 #include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "postmaster/interrupt.h"
 #include "replication/walsender.h"
+#include "replication/walsender_private.h"
 #include "shared/shared_state.h"
 #include "utils/guc.h"
 #include "utils/wait_event.h"
 
 /* Nothing wakes a waiter for a smart shutdown, or for a history file that arrives. */
 #define LOOK_INTERVAL_MS		1000
+
+/* A wait shows in "note" after so long, and until its process has missed two looks. */
+#define LONG_WAIT_NS			(3 * CLOCK_NS_PER_S)
+#define NOTE_LASTS_NS			(2 * LOOK_INTERVAL_MS * CLOCK_NS_PER_MS)
 
 TimeLineID
 consumer_gate_timeline(void)
@@ -56,6 +62,15 @@ read_committed(void)
 	shared_state_lock_shared();
 	committed = shared_state->published.committed;
 	shared_state_unlock();
+
+	/* A standby that has heard of no leader since its start. */
+	if (committed.timeline == 0 && RecoveryInProgress())
+	{
+		RaftPosition recorded = progress_read_committed();
+
+		if (recorded.timeline == consumer_gate_timeline())
+			return recorded;
+	}
 	return committed;
 }
 
@@ -130,15 +145,40 @@ sleep_time_ms(void)
 }
 
 bool
+consumer_gate_is_holding(void)
+{
+	uint64		held_ns = pg_atomic_read_u64(&shared_state->failover.consumer_held_ns);
+
+	return held_ns != 0 && clock_elapsed_ns(held_ns, clock_now_ns()) < NOTE_LASTS_NS;
+}
+
+/*
+ * If all is committed, what is missing is the rest of a record that is not flushed yet.  Where
+ * the primary's copy is enough, no standby's report will tell of that.
+ */
+static ConditionVariable *
+choose_event(XLogRecPtr limit)
+{
+	ConditionVariable *committed_changed = &shared_state->failover.committed_changed;
+
+	if (!RecoveryInProgress() && GetFlushRecPtr(NULL) == limit)
+		return compat_wal_flush_event(committed_changed);
+	return committed_changed;
+}
+
+bool
 consumer_gate_sleep(ConsumerWait *wait, TimeLineID timeline, XLogRecPtr seen_limit, bool watches_client)
 {
 	uint32		wait_event = compat_wait_event("PgLeaderQuorum");
 	uint64		now_ns = clock_now_ns();
+	ConditionVariable *event = choose_event(seen_limit);
 	int			events = 0;
 	bool		is_final;
 
 	if (wait->since_ns == 0)
 		wait->since_ns = now_ns;
+	if (now_ns - wait->since_ns >= LONG_WAIT_NS)
+		pg_atomic_write_u64(&shared_state->failover.consumer_held_ns, now_ns);
 	ResetLatch(MyLatch);
 	CHECK_FOR_INTERRUPTS();
 	consumer_shutdown_check();
@@ -151,8 +191,8 @@ consumer_gate_sleep(ConsumerWait *wait, TimeLineID timeline, XLogRecPtr seen_lim
 		ProcessConfigFile(PGC_SIGHUP);
 	}
 
-	ConditionVariablePrepareToSleep(&shared_state->failover.committed_changed);
-	if (consumer_gate_limit(timeline, &is_final) == seen_limit && !is_final)
+	ConditionVariablePrepareToSleep(event);
+	if (consumer_gate_limit(timeline, &is_final) == seen_limit && !is_final && choose_event(seen_limit) == event)
 		events = WaitLatchOrSocket(MyLatch,
 								   WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH |
 								   (watches_client ? WL_SOCKET_READABLE : 0),

@@ -45,6 +45,9 @@ extern XLogRecPtr consumer_gate_limit(TimeLineID timeline, bool *is_final);
 extern bool consumer_gate_sleep(ConsumerWait *wait, TimeLineID timeline, XLogRecPtr seen_limit,
 								bool watches_client);
 
+/* Any process: has a consumer been waiting for seconds? */
+extern bool consumer_gate_is_holding(void);
+
 /* The error for WAL beyond a final limit. */
 pg_noreturn extern void consumer_gate_refuse(TimeLineID timeline);
 

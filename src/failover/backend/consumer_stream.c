@@ -221,6 +221,10 @@ flush_if_writable(void)
 	{
 		if (is_final)
 			consumer_gate_refuse(stream.timeline);
+
+		/* The rest of a record may be long in coming, with no quorum missing. */
+		if (limit >= stream.held_end)
+			memset(&stream.wait, 0, sizeof(stream.wait));
 		(void) consumer_gate_sleep(&stream.wait, stream.timeline, limit, true);
 	}
 	return 0;
