@@ -28,6 +28,9 @@
 #define BOUND_NS			(10 * SIM_S)
 #define BOUND_TIMEOUTS		150
 
+/* A restart begins that time anew, but only within so many times its length. */
+#define BOUNDS_IN_ALL		5
+
 /* For so long the operator waits for a cluster of which nothing is promised. */
 #define HOPE_NS				(3 * SIM_S)
 #define HOPE_TIMEOUTS		5
@@ -206,6 +209,7 @@ await_service(World *world)
 	uint64_t	hope_ns = HOPE_NS + HOPE_TIMEOUTS * world_timeout_ns(world);
 	uint64_t	promised_ns = world->now_ns;
 	uint64_t	end_ns = bound_ns(world);
+	uint64_t	last_end_ns = world->now_ns + BOUNDS_IN_ALL * (end_ns - world->now_ns);
 	uint32_t	committed = world->committed;
 
 	while (goes_on(world) && world->now_ns < promised_ns + hope_ns)
@@ -215,7 +219,7 @@ await_service(World *world)
 		Host	   *leader = find_leader(world);
 
 		if (winner == NULL || anybody_abstains(world))
-			end_ns = bound_ns(world);
+			end_ns = Min(bound_ns(world), last_end_ns);
 		if (winner != NULL)
 		{
 			promised_ns = world->now_ns;
