@@ -168,6 +168,14 @@ describe_leaderless(StringInfo note, const MemberFacts *facts)
 		if (roster->members[id].role == RAFT_NODE_VOTER)
 			voters[count++] = id;
 	}
+
+	/*
+	 * The others send nothing to a node's former address, so it is never
+	 * told.
+	 */
+	if (count_heard(facts, RAFT_NODE_NONE) == 1 && count_heard(facts, RAFT_NODE_WITNESS) < roster_majority(roster).needed &&
+		!roster_is_only(roster, facts->node_id))
+		diagnosis_append(note, "this node hears no other: if they have a leader, it is cut off or was replaced, and force would make a second cluster");
 	if (count == 1 && count_heard(facts, RAFT_NODE_VOTER) == 0)
 		diagnosis_append(note, psprintf("no leader can be elected because the only voter, node %d, %s, %s", voters[0],
 										is_heard(facts, voters[0]) ? "has lost its state: to go on" :

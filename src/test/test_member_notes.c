@@ -136,6 +136,17 @@ test_primary_without_majority(void **state)
 	ASSERT_SAYS("no majority is available");
 }
 
+/* The cluster may be healthy, with another server in this node's place. */
+static void
+test_node_that_hears_nobody(void **state)
+{
+	view.leader_id = RAFT_NO_NODE;
+	peers[0].last_heard_ns = peers[2].last_heard_ns = peers[3].last_heard_ns = 0;
+	assert_null(strstr(describe(), "was replaced"));
+	peers[4].last_heard_ns = 0;
+	ASSERT_SAYS("it is cut off or was replaced, and force would make a second cluster; no majority is available");
+}
+
 static void
 test_only_witnesses_are_left(void **state)
 {
@@ -159,6 +170,7 @@ main(void)
 		cmocka_unit_test_setup(test_fewer_copies, set_up),
 		cmocka_unit_test_setup(test_majority_has_lost_its_state, set_up),
 		cmocka_unit_test_setup(test_primary_without_majority, set_up),
+		cmocka_unit_test_setup(test_node_that_hears_nobody, set_up),
 		cmocka_unit_test_setup(test_only_witnesses_are_left, set_up),
 	};
 
