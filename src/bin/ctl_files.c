@@ -158,3 +158,13 @@ ctl_is_listed(const char *word, const char *const *list)
 	}
 	return false;
 }
+
+void
+ctl_directory_remove_listed(const char *directory, const char *const *names)
+{
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		if (ctl_is_listed(*name, names))
+			ctl_file_remove(ctl_path(directory, *name));
+	}
+}

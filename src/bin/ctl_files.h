@@ -36,4 +36,7 @@ extern char **ctl_directory_list(const char *path);
 /* Is the word in the list, which ends with NULL?  A final "*" there stands for any text. */
 extern bool ctl_is_listed(const char *word, const char *const *list);
 
+/* Removes what is in the directory and in such a list. */
+extern void ctl_directory_remove_listed(const char *directory, const char *const *names);
+
 #endif							/* CTL_FILES_H */

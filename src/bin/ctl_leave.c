@@ -235,28 +235,18 @@ switch_off(const Leave *leave)
  * ----------
  */
 
-static void
-remove_listed(const char *directory, const char *const *names)
-{
-	for (char **name = ctl_directory_list(directory); *name; name++)
-	{
-		if (ctl_is_listed(*name, names))
-			ctl_file_remove(ctl_path(directory, *name));
-	}
-}
-
 /* The directory may hold other files too, or, after a copy, belong to another server. */
 static void
 remove_state(const char *directory)
 {
-	static const char *const names[] = {"state", "state.new", "members.*", "progress", "rejoins*", "lock", "pg_leader.probe", NULL};
+	static const char *const names[] = {"state", "state.new", "members.*", "progress", "database", "database.tmp", "rejoins*", "lock", "pg_leader.probe", NULL};
 	int			fd = open(ctl_path(directory, "lock"), O_RDONLY | O_CLOEXEC);
 
 	if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0)
 		pg_log_warning("state directory \"%s\" is in use, and is not removed", directory);
 	else
 	{
-		remove_listed(directory, names);
+		ctl_directory_remove_listed(directory, names);
 		(void) rmdir(directory);
 	}
 	if (fd >= 0)
@@ -269,7 +259,7 @@ remove_files(CtlLocal *local)
 {
 	static const char *const of_data[] = {
 		"pg_leader.timeline*", "pg_leader.rejoin", "pg_leader.reinit*", "pg_leader.join", "pg_leader.archived*",
-		"pg_leader.probe", NULL
+		"pg_leader.owner*", "pg_leader.probe", NULL
 	};
 	static const char *const of_node[] = {NODE_SECRET_FILE, NODE_JOIN_FILE, NULL};
 	CtlEditor  *editor = ctl_local_editor(local);
@@ -278,8 +268,8 @@ remove_files(CtlLocal *local)
 		return;
 	ctl_server_stop(local);
 	remove_state(ctl_local_data_file(local, ctl_editor_get(editor, "pg_leader.state_directory", "pg_leader")));
-	remove_listed(local->data_directory, of_data);
-	remove_listed(local->node_directory, of_node);
+	ctl_directory_remove_listed(local->data_directory, of_data);
+	ctl_directory_remove_listed(local->node_directory, of_node);
 	ctl_editor_unset(editor, "pg_leader.*");
 	(void) ctl_editor_save(editor);
 }

@@ -156,16 +156,6 @@ begin(const CtlLocal *local)
 }
 
 static void
-remove_listed(const char *directory, const char *const *names)
-{
-	for (char **name = ctl_directory_list(directory); *name; name++)
-	{
-		if (ctl_is_listed(*name, names))
-			ctl_file_remove(ctl_path(directory, *name));
-	}
-}
-
-static void
 finish(const CtlLocal *local)
 {
 	ctl_file_rename(ctl_local_data_file(local, UNFINISHED), ctl_local_data_file(local, COMPLETE));
@@ -205,7 +195,7 @@ ctl_new_data_initdb(const CtlLocal *local, const char *const *statements)
 	if (statements)
 		run_statements(local, directory, statements);
 	if (strcmp(local->config_directory, local->data_directory) != 0)
-		remove_listed(directory, configuration);
+		ctl_directory_remove_listed(directory, configuration);
 	finish(local);
 }
 
@@ -248,8 +238,8 @@ ctl_new_data_clone(const CtlLocal *local, const char *conninfo, const SimpleStri
 	if (!ctl_program_run(arguments, 0, NULL))
 		ctl_fail(NULL, NULL, "could not clone the primary");
 
-	remove_listed(directory, of_source);
-	remove_listed(directory, configuration);
+	ctl_directory_remove_listed(directory, of_source);
+	ctl_directory_remove_listed(directory, configuration);
 	ctl_file_write(ctl_path(directory, "postgresql.auto.conf"), "");
 	ctl_file_write(ctl_path(directory, "standby.signal"), "");
 	finish(local);

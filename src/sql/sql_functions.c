@@ -111,6 +111,17 @@ sql_functions_check_running(void)
 			 errmsg("pg_leader does not run in a single-user server or during an upgrade")));
 }
 
+PublishedState *
+sql_functions_read_state(bool *live)
+{
+	PublishedState *state = palloc(sizeof(PublishedState));
+
+	sql_functions_check_running();
+	(void) shared_state_read(state);
+	*live = shared_state_is_live(state);
+	return state;
+}
+
 /*
  * The leader that this node knows, RAFT_NO_NODE: none; and in "port", unless
  * that is NULL, the leader's PostgreSQL port, 0: not known.

@@ -12,6 +12,7 @@
 
 #include "datatype/timestamp.h"
 #include "shared/control_slot.h"
+#include "shared/published_state.h"
 
 /* The ticker's answer to a request; see ControlSlot. */
 typedef struct Answer
@@ -31,6 +32,9 @@ typedef struct Answer
  * library was preloaded and is switched on.
  */
 extern void sql_functions_check_running(void);
+
+/* After that check, a palloc'd copy; *live: whether a ticker keeps it up to date. */
+extern PublishedState *sql_functions_read_state(bool *live);
 
 /* palloc'd; exact to the microsecond, rounded down. */
 extern Interval *sql_functions_make_interval(uint64 duration_ns);

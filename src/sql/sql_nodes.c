@@ -25,16 +25,13 @@ PG_FUNCTION_INFO_V1(pg_leader_get_membership);
 Datum
 pg_leader_get_nodes(PG_FUNCTION_ARGS)
 {
-	PublishedState *state = palloc(sizeof(PublishedState));
+	bool		live;
+	PublishedState *state = sql_functions_read_state(&live);
 	MemberList *list = palloc(sizeof(MemberList));
 	MemberFacts facts;
-	bool		live;
 	SqlRow		row;
 
-	sql_functions_check_running();
 	sql_row_begin_set(fcinfo, &row);
-	(void) shared_state_read(state);
-	live = shared_state_is_live(state);
 	*list = *members_current();
 	facts = sql_note_member_facts(state, &list->roster, clock_now_ns());
 

@@ -368,19 +368,15 @@ add_peer(SqlRow *row, const PublishedState *state, const Totals *totals,
 Datum
 pg_leader_get_peers(PG_FUNCTION_ARGS)
 {
-	PublishedState *state = palloc(sizeof(PublishedState));
+	bool		live;
+	PublishedState *state = sql_functions_read_state(&live);
 	KnownAddresses *addresses = palloc0(sizeof(KnownAddresses));
 	Statistics *statistics = palloc(sizeof(Statistics));
 	uint64		changes = 0;
 	uint64		now_ns;
-	bool		live;
 	SqlRow		row;
 
-	sql_functions_check_running();
 	sql_row_begin_set(fcinfo, &row);
-
-	(void) shared_state_read(state);
-	live = shared_state_is_live(state);
 	(void) shared_state_read_addresses(&changes, addresses);
 	statistics_read(statistics);
 	now_ns = clock_now_ns();

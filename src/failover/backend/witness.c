@@ -17,13 +17,11 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/pg_database.h"
-#include "executor/executor.h"
+#include "failover/backend/session_hooks.h"
 #include "failover/backend/witness.h"
 #include "failover/setting_table.h"
-#include "libpq/auth.h"
 #include "postmaster/postmaster.h"
 #include "replication/walsender.h"
-#include "tcop/utility.h"
 #include "utils/acl.h"
 
 /* How libpq tells a primary from a standby if in_hot_standby is not reported. */
@@ -31,10 +29,7 @@
 
 #define WITNESS_DETAIL		"This server is a witness, and holds none of the cluster's data."
 
-static ExecutorStart_hook_type previous_executor_start = NULL;
-static ProcessUtility_hook_type previous_process_utility = NULL;
-static ClientAuthentication_hook_type previous_client_authentication = NULL;
-static emit_log_hook_type previous_emit_log = NULL;
+static SessionHooks next_hooks;
 
 static bool is_first_statement = true;
 static bool is_administering = false;
@@ -89,8 +84,6 @@ process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
 				QueryEnvironment *environment, DestReceiver *receiver,
 				QueryCompletion *completion)
 {
-	ProcessUtility_hook_type next = previous_process_utility != NULL ?
-	previous_process_utility : standard_ProcessUtility;
 	bool		was_administering = is_administering;
 
 	if (is_administration(statement->utilityStmt))
@@ -101,7 +94,7 @@ process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
 	refuse_writes();
 	PG_TRY();
 	{
-		next(statement, query, read_only_tree, context, parameters, environment, receiver, completion);
+		next_hooks.process_utility(statement, query, read_only_tree, context, parameters, environment, receiver, completion);
 	}
 	PG_FINALLY();
 	{
@@ -128,10 +121,7 @@ start_executor(QueryDesc *query, int flags)
 				 errhint("Remove it from the client's list of hosts.")));
 	}
 	refuse_writes();
-	if (previous_executor_start != NULL)
-		previous_executor_start(query, flags);
-	else
-		standard_ExecutorStart(query, flags);
+	next_hooks.start_executor(query, flags);
 }
 
 /* Without an index, which the first session after a start cannot open this early. */
@@ -158,8 +148,7 @@ has_database(const char *name)
 static void
 check_login(Port *port, int status)
 {
-	if (previous_client_authentication != NULL)
-		previous_client_authentication(port, status);
+	next_hooks.authenticate(port, status);
 	if (status != STATUS_OK || am_walsender)
 		return;
 	if (!OidIsValid(get_role_oid(port->user_name, true)))
@@ -181,22 +170,16 @@ soften_refusal(ErrorData *error)
 	if (error->elevel == FATAL && ClientAuthInProgress &&
 		ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION)
 		error->sqlerrcode = ERRCODE_CANNOT_CONNECT_NOW;
-	if (previous_emit_log != NULL)
-		previous_emit_log(error);
+	next_hooks.emit_log(error);
 }
 
 void
 witness_install(void)
 {
+	const SessionHooks hooks = {start_executor, process_utility, check_login, soften_refusal};
+
 	SetConfigOption("default_transaction_read_only", "on", PGC_POSTMASTER, PGC_S_OVERRIDE);
 	setting_table_find("in_hot_standby")->flags &= ~GUC_REPORT;
 
-	previous_executor_start = ExecutorStart_hook;
-	ExecutorStart_hook = start_executor;
-	previous_process_utility = ProcessUtility_hook;
-	ProcessUtility_hook = process_utility;
-	previous_client_authentication = ClientAuthentication_hook;
-	ClientAuthentication_hook = check_login;
-	previous_emit_log = emit_log_hook;
-	emit_log_hook = soften_refusal;
+	next_hooks = session_hooks_install(hooks);
 }

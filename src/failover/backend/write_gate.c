@@ -28,17 +28,15 @@
 #include "catalog/pg_tablespace.h"
 #include "clock.h"
 #include "config.h"
-#include "executor/executor.h"
 #include "failover/backend/commits.h"
+#include "failover/backend/session_hooks.h"
 #include "failover/backend/standby_auth.h"
 #include "failover/backend/write_gate.h"
-#include "libpq/auth.h"
 #include "miscadmin.h"
 #include "optimizer/planner.h"
 #include "replication/walsender.h"
 #include "shared/shared_state.h"
 #include "storage/proc.h"
-#include "tcop/utility.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
 
@@ -53,10 +51,7 @@ typedef enum Reach
 
 static planner_hook_type previous_planner = NULL;
 static object_access_hook_type previous_object_access = NULL;
-static ExecutorStart_hook_type previous_executor_start = NULL;
-static ProcessUtility_hook_type previous_process_utility = NULL;
-static ClientAuthentication_hook_type previous_client_authentication = NULL;
-static emit_log_hook_type previous_emit_log = NULL;
+static SessionHooks next_hooks;
 
 /* Authentication has ended, well or not. */
 static bool is_authenticated = false;
@@ -233,10 +228,7 @@ static void
 start_executor(QueryDesc *query, int flags)
 {
 	pass_gate(reach_of_plan(query->plannedstmt));
-	if (previous_executor_start != NULL)
-		previous_executor_start(query, flags);
-	else
-		standard_ExecutorStart(query, flags);
+	next_hooks.start_executor(query, flags);
 }
 
 /* COMMIT PREPARED, ROLLBACK PREPARED */
@@ -257,8 +249,6 @@ process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
 				QueryEnvironment *environment, DestReceiver *receiver,
 				QueryCompletion *completion)
 {
-	ProcessUtility_hook_type next = previous_process_utility != NULL ?
-	previous_process_utility : standard_ProcessUtility;
 	bool		ends_prepared = is_second_phase(statement->utilityStmt) && !RecoveryInProgress();
 
 	/* Transactions must always be able to end. */
@@ -266,8 +256,8 @@ process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
 		pass_gate(reach_of_utility(statement->utilityStmt));
 	if (ends_prepared)
 		commits_begin_second_phase();
-	next(statement, query, read_only_tree, context, parameters, environment,
-		 receiver, completion);
+	next_hooks.process_utility(statement, query, read_only_tree, context, parameters, environment,
+							   receiver, completion);
 	if (ends_prepared)
 		commits_end_second_phase();
 }
@@ -317,16 +307,14 @@ note_startup_failure(ErrorData *error)
 		(error->sqlerrcode == ERRCODE_DATA_CORRUPTED || error->sqlerrcode == ERRCODE_INDEX_CORRUPTED ||
 		 (error->message_id != NULL && strstr(error->message_id, "file \"%s\"") != NULL)))
 		pg_atomic_write_u64(&shared_state->failover.startup_failed_ns, clock_now_ns());
-	if (previous_emit_log != NULL)
-		previous_emit_log(error);
+	next_hooks.emit_log(error);
 }
 
 /* After authentication; nothing has been told to the client yet. */
 static void
 admit(Port *port, int status)
 {
-	if (previous_client_authentication != NULL)
-		previous_client_authentication(port, status);
+	next_hooks.authenticate(port, status);
 	is_authenticated = true;
 	if (pg_atomic_read_u64(&shared_state->failover.startup_failed_ns) != 0)
 		pg_atomic_write_u64(&shared_state->failover.startup_failed_ns, 0);
@@ -340,18 +328,13 @@ admit(Port *port, int status)
 void
 write_gate_install(void)
 {
+	const SessionHooks hooks = {start_executor, process_utility, admit, note_startup_failure};
+
 	previous_planner = planner_hook;
 	planner_hook = plan;
 	previous_object_access = object_access_hook;
 	object_access_hook = access_object;
-	previous_executor_start = ExecutorStart_hook;
-	ExecutorStart_hook = start_executor;
-	previous_process_utility = ProcessUtility_hook;
-	ProcessUtility_hook = process_utility;
-	previous_client_authentication = ClientAuthentication_hook;
-	ClientAuthentication_hook = admit;
-	previous_emit_log = emit_log_hook;
-	emit_log_hook = note_startup_failure;
+	next_hooks = session_hooks_install(hooks);
 	RegisterXactCallback(finish_startup, NULL);
 	commits_install();
 }
