@@ -21,11 +21,19 @@ $database->wait_for_roles;
 $database->ask_primary('INSERT INTO written VALUES (1)');
 $database->stop('immediate', $witness, 0, 1);
 
-my $other = PostgreSQL::Test::Cluster->new('other');
-$database->initdb($other, allows_streaming => 1);
-$other->start;
-$other->safe_psql('postgres', 'CREATE EXTENSION pg_leader');
-$other->stop;
+sub new_database
+{
+	my ($name) = @_;
+	my $node = PostgreSQL::Test::Cluster->new($name);
+
+	$database->initdb($node, allows_streaming => 1);
+	$node->start;
+	$node->safe_psql('postgres', 'CREATE EXTENSION pg_leader');
+	$node->stop;
+	return $node;
+}
+
+my $other = new_database('other');
 
 # As if the state directory and the configuration were on another volume.
 sub replace_data
@@ -85,8 +93,80 @@ unlike(
 	qr/logger process.*terminated by signal/,
 	'the logging collector survives a reload');
 
-# A server runs without pg_leader on a node that has lost its state.
+sub force
+{
+	my ($id) = @_;
+
+	$database->ask($id,
+			"SELECT pg_leader_init('"
+		  . $database->address($id)
+		  . "', force => true)");
+	return;
+}
+
+# Node 1 becomes the only member of a cluster of its own.
 my $data = $database->node(1)->data_dir;
+$database->start(1);
+$database->wait_for_state(1, 'awaiting leader');
+force(1);
+$database->wait_for_primary;
+$database->stop_all;
+
+# Returns the note, which is empty if the node is elected.
+sub verdict_on
+{
+	my ($id) = @_;
+
+	return $database->wait_for(
+		sub {
+			my $now = $database->try_status($id) // return;
+			return $now->{role} eq 'leader'
+			  || ($now->{note} // '') =~ /data directory/ ? $now : undef;
+		},
+		"node $id to judge its data")->{note};
+}
+
+# Each volume keeps its files, but not the state and the configuration.
+sub swap_data
+{
+	my ($one, $two) = @_;
+
+	foreach my $name ('', '/pg_leader', '/postgresql.conf')
+	{
+		system_or_bail('mv', "$one$name",    "$one.swapped");
+		system_or_bail('mv', "$two$name",    "$one$name");
+		system_or_bail('mv', "$one.swapped", "$two$name");
+	}
+	return;
+}
+
+# Both clusters have the same system identifier.
+my @volumes = map { $database->node($_)->data_dir } 0, 1;
+swap_data(@volumes);
+$database->start(0, $witness);
+like(
+	verdict_on(0),
+	qr/data directory belongs to another cluster/,
+	"a witness does not elect a voter with another cluster's volume");
+$database->stop_all;
+swap_data(@volumes);
+$database->start(1);
+is($database->wait_for_primary, 1, '... which its own cluster can still use');
+$database->stop('fast', 1);
+
+$other = new_database('third');
+system_or_bail('rm', '-r', "$data.old");
+replace_data(1);
+$database->start(1);
+like(
+	verdict_on(1),
+	qr/has another database than before.*force/,
+	'the only member does not go on with a new database');
+force(1);
+is($database->wait_for_primary, 1, '... unless it is forced to');
+$database->stop_all;
+
+# A server runs without pg_leader on a node that has lost its state.
 system_or_bail('rm', '-rf', "$data/pg_leader", "$data/standby.signal");
 $database->set(1, node_id => -1);
 $database->start(1);
@@ -94,8 +174,7 @@ $database->stop('fast', 1);
 $database->set(1, node_id => 1);
 $database->start(1);
 $database->wait_for_note(1, qr/replaced by a base backup/);
-$database->ask(1,
-	"SELECT pg_leader_init('" . $database->address(1) . "', force => true)");
+force(1);
 $database->wait_for(
 	sub { $database->status(1)->{server_state} !~ /foreign|recovering/ },
 	'the data to be accepted');

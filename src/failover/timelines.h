@@ -30,6 +30,9 @@
  */
 #define TIMELINE_FILE		"pg_leader.timeline"
 
+/* Goes with the data as well; see worker/data_owner.h. */
+#define OWNER_FILE			"pg_leader.owner"
+
 /* The greatest timeline that was joined; 0: none was noted yet. */
 extern TimeLineID timelines_joined(void);
 

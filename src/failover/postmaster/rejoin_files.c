@@ -32,7 +32,7 @@
 static const char *const database[] = {
 	"base", "pg_commit_ts", "pg_logical", "pg_multixact", "pg_replslot", "pg_serial", "pg_snapshots", "pg_stat",
 	"pg_subtrans", TABLESPACES, "pg_twophase", "pg_xact",
-	"backup_label", "tablespace_map", TIMELINE_FILE
+	"backup_label", "tablespace_map", TIMELINE_FILE, OWNER_FILE
 };
 
 /* Nothing in these outlasts a restart, so they stay, and can be mount points. */

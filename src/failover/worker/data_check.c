@@ -18,6 +18,7 @@
 #include "failover/rejoin_plan.h"
 #include "failover/walsenders.h"
 #include "failover/worker/data_check.h"
+#include "failover/worker/data_owner.h"
 #include "failover/worker/wal_tail.h"
 #include "replication/walreceiver.h"
 #include "shared/shared_state.h"
@@ -82,6 +83,23 @@ is_cluster_new(const PublishedState *published)
 	return count >= published->raft.quorum;
 }
 
+/* How many other nodes that are wanted in that role are known to have this database. */
+static int
+count_same_database(const PublishedState *published, RaftNodeRole role)
+{
+	const RaftRoster *roster = &members_current()->roster;
+	int			count = 0;
+
+	for (int i = 0; i < roster->count; i++)
+	{
+		const RaftPeerView *peer = &published->peers[i];
+
+		count += i != config_node_id && roster->members[i].wanted == role &&
+			peer->last_heard_ns != 0 && !peer->differs && !peer->is_witness && !peer->is_other_database;
+	}
+	return count;
+}
+
 /*
  * Nodes of different databases do not elect each other, but a witness votes for any.
  * So it could elect a voter whose data directory was made anew by initdb.  Left-behind
@@ -91,30 +109,50 @@ static bool
 is_database_of_cluster(const PublishedState *published)
 {
 	const RaftRoster *roster = &members_current()->roster;
-	int			count = 0;
+	int			own = roster->members[config_node_id].wanted == RAFT_NODE_VOTER ? 1 : 0;
 
-	if (published->raft.leader_id != RAFT_NO_NODE)
-		return true;
-	for (int i = 0; i < roster->count; i++)
-	{
-		const RaftPeerView *peer = &published->peers[i];
+	return published->raft.leader_id != RAFT_NO_NODE ||
+		own + count_same_database(published, RAFT_NODE_VOTER) >= quorum_size(roster_count_wanted(roster, RAFT_NODE_VOTER));
+}
 
-		if (roster->members[i].wanted == RAFT_NODE_VOTER &&
-			(i == config_node_id ||
-			 (peer->last_heard_ns != 0 && !peer->differs && !peer->is_witness && !peer->is_other_database)))
-			count++;
-	}
-	return count >= quorum_size(roster_count_wanted(roster, RAFT_NODE_VOTER));
+/* Shows what the node waits for; "" if it does not. */
+static DataVerdict
+await_unless_empty(const char *obstacle)
+{
+	failover_note_set(NOTE_STANDBY, obstacle);
+	return obstacle[0] == '\0' ? DATA_SOUND : DATA_UNCHECKED;
 }
 
 static DataVerdict
 await_same_database(const PublishedState *published)
 {
-	bool		is_accepted = is_database_of_cluster(published);
+	return await_unless_empty(is_database_of_cluster(published) ? "" :
+							  "Its data is new to the cluster, and is used only when most voters have the same database.  Start them, or replace this data by a base backup of the primary.");
+}
 
-	failover_note_set(NOTE_STANDBY, is_accepted ? "" :
-					  "Its data is new to the cluster, and is used only when most voters have the same database.  Start them, or replace this data by a base backup of the primary.");
-	return is_accepted ? DATA_SOUND : DATA_UNCHECKED;
+/*
+ * The wrong volume may be mounted, so the data is neither used nor replaced.  Another
+ * database is also what pg_upgrade leaves, but then the other nodes get it, too.
+ */
+static DataVerdict
+check_owner(const PublishedState *published)
+{
+	static bool has_waited = false;
+	const RaftRoster *roster = &members_current()->roster;
+	DataOwner	owner = data_owner_judge(&published->raft);
+	bool		is_only_voter = roster->members[config_node_id].wanted == RAFT_NODE_VOTER &&
+	roster_count_wanted(roster, RAFT_NODE_VOTER) == 1;
+
+	if (owner == OWNER_UNDISPUTED)
+		return has_waited ? await_unless_empty("") : DATA_SOUND;
+	has_waited = true;
+	if (owner == OWNER_OTHER_CLUSTER)
+		return await_unless_empty(is_only_voter ?
+								  "Its data directory belongs to another cluster.  Put its own back, or call pg_leader_init() with force to go on with this data." :
+								  "Its data directory belongs to another cluster.  Put its own back, or replace this data by a base backup of the primary.");
+	if (is_only_voter && count_same_database(published, RAFT_NODE_LEARNER) == 0)
+		return await_unless_empty("Its data directory has another database than before.  Put its own back, or call pg_leader_init() with force to go on with this data.");
+	return await_same_database(published);
 }
 
 /*
@@ -192,7 +230,7 @@ check_at_start(const PublishedState *published)
 	bool		is_alone = other_nodes_are_none(view);
 
 	/* The view may show a mark that is not durable. */
-	if (view->storage_failed || !other_nodes_are_known(view))
+	if (view->storage_failed || !other_nodes_are_known(view) || check_owner(published) != DATA_SOUND)
 		return DATA_UNCHECKED;
 	if (origin == ORIGIN_UNCLAIMED)
 		verdict = check_unclaimed(published);
@@ -339,6 +377,8 @@ data_check_record_progress(const PublishedState *published)
 	const RaftView *view = &published->raft;
 	RaftPosition position = replayed_position();
 
+	if (lifecycle_has(GATE_POSITION))
+		data_owner_record(view);
 	if (view->stamp.version != 0 && view->leader_term != 0 && lifecycle_has(GATE_POSITION))
 		progress_limit_committed(Max(view->term, position.timeline));
 	if (lifecycle_has(GATE_OPEN))
