@@ -189,8 +189,11 @@ endif
 # suit.  Instead, a change to any header or to the flags rebuilds all.
 $(OBJS): $(wildcard src/*.h src/*/*.h src/failover/*/*.h) build/flags
 build/flags: FORCE
-	@mkdir -p build; echo "$(CC) $(CFLAGS) $(CPPFLAGS) $(with_http)" > $@.new; \
+	@mkdir -p build; echo "$(CC) $(CFLAGS) $(CPPFLAGS)" > $@.new; \
 	cmp -s $@.new $@ && rm $@.new || mv $@.new $@
+src/http/server.o: build/with_http
+build/with_http: FORCE
+	@mkdir -p build; grep -qsx $(with_http) $@ || echo $(with_http) > $@
 .PHONY: FORCE
 FORCE:
 
@@ -201,10 +204,10 @@ uninstall: uninstall-pg_leaderctl
 clean distclean maintainer-clean: clean-pg_leaderctl
 
 .PHONY: pg_leaderctl install-pg_leaderctl uninstall-pg_leaderctl clean-pg_leaderctl
-pg_leaderctl: build/flags
-	@$(MAKE) --no-print-directory -C src/bin all
+pg_leaderctl: build/flags build/with_http
+	@$(MAKE) --no-print-directory -C src/bin all with_http=$(with_http)
 install-pg_leaderctl: pg_leaderctl
-	@$(MAKE) --no-print-directory -C src/bin install
+	@$(MAKE) --no-print-directory -C src/bin install with_http=$(with_http)
 uninstall-pg_leaderctl clean-pg_leaderctl:
 	@$(MAKE) --no-print-directory -C src/bin $(@:-pg_leaderctl=)
 

@@ -21,6 +21,7 @@
 #include "failover/postmaster/startup.h"
 #include "fmgr.h"
 #include "http/node_status.h"
+#include "http/stand_in.h"
 #include "miscadmin.h"
 #include "pipeline/connection_probe.h"
 #include "process/worker.h"
@@ -82,6 +83,8 @@ _PG_init(void)
 	if (IsBinaryUpgrade || !IsPostmasterEnvironment)
 		return;
 
+	node_status_set_version(PG_LEADER_VERSION);
+	stand_in_install();
 	startup_begin();
 	settings_check_at_start();
 	if (!config_enabled())
@@ -98,7 +101,6 @@ _PG_init(void)
 	}
 	if (config_witness)
 		witness_install();
-	node_status_set_version(PG_LEADER_VERSION);
 	worker_register_static();
 }
 

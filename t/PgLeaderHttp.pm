@@ -18,6 +18,7 @@ use strict;
 use warnings;
 
 use HTTP::Tiny;
+use IO::Socket::INET;
 use JSON::PP;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
@@ -135,6 +136,38 @@ sub wait_for_code
 			return $response->{status} == $code ? $response : undef;
 		},
 		"node $id to answer $path with $code");
+}
+
+=item $http->connection($id)
+
+A socket that is connected to the node's endpoint.
+
+=cut
+
+sub connection
+{
+	my ($self, $id) = @_;
+
+	return IO::Socket::INET->new($self->address($id))
+	  // die "could not connect to node $id: $!";
+}
+
+=item $http->worker($id)
+
+Waits for the node's HTTP worker, and returns its process ID.
+
+=cut
+
+sub worker
+{
+	my ($self, $id) = @_;
+
+	return $self->{cluster}->wait_for(
+		sub {
+			my %titles = $self->{cluster}->processes($id);
+			return (grep { $titles{$_} =~ /HTTP worker/ } keys %titles)[0];
+		},
+		"the HTTP worker of node $id");
 }
 
 =back

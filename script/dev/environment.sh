@@ -71,7 +71,7 @@ copy_tree()
 	shift
 	tar --format=posix --mode=u+w --exclude=./.git --exclude=./build --exclude='./tmp_*' -cf - . |
 		tar -C "$folder" --no-same-owner -xf -
-	for path in build/flags "$@"; do
+	for path in build/flags build/with_http "$@"; do
 		[ ! -e "$path" ] || cp -R --parents --preserve=timestamps "$path" "$folder"
 	done
 	[ ! -d "$folder/build" ] || chmod -R u+w "$folder/build"

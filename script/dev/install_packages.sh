@@ -115,6 +115,7 @@ need_set()
 		check)
 			need_set core
 			need_set demo
+			need libmicrohttpd-dev "serves HTTP" has_header microhttpd.h
 			need libipc-run-perl "PostgreSQL's TAP test modules" has_perl IPC::Run
 			need libio-pty-perl "emulates a terminal, in tests" has_perl IO::Pty
 			need iproute2 "makes network namespaces, in tests" has_command ip
@@ -153,6 +154,7 @@ need_set()
 		lint)
 			need_set core
 			need_set build
+			need libmicrohttpd-dev "serves HTTP" has_header microhttpd.h
 			need pg-bsd-indent "lays out C" has_command pg_bsd_indent
 			need perltidy "lays out Perl" has_command perltidy
 			need shellcheck "checks shell scripts" has_command shellcheck
@@ -167,6 +169,7 @@ need_set()
 			;;
 		deb)
 			need_set build
+			need libmicrohttpd-dev "serves HTTP" has_header microhttpd.h
 			need dpkg-dev "builds Debian packages" has_command dpkg-buildpackage
 			need debhelper "builds Debian packages" has_command dh
 			need postgresql-common "builds for each version of PostgreSQL" has_command pg_buildext

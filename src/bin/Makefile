@@ -27,5 +27,10 @@ override LIBS := -lm
 # As in the Makefile of the source tree: PGXS may know no dependencies.
 $(OBJS): Makefile $(wildcard *.h) ../secret_format.h ../../pg_leader.control ../../build/flags
 
+ctl_http.o: ../../build/with_http
+ifeq ($(with_http),no)
+ctl_http.o: override CPPFLAGS += -DWITHOUT_HTTP
+endif
+
 # Made by the Makefile of the source tree, but not by its dry run.
-../../build/flags:
+../../build/flags ../../build/with_http:

@@ -188,16 +188,47 @@ ctl_address_is_covered(const char *listen_addresses, const char *host)
 	return false;
 }
 
+/* As the server does, which prefers IPv4. */
+static const struct addrinfo *
+look_up_own(const char *host, int port)
+{
+	const struct addrinfo *address = look_up(host, port, AF_INET, 0);
+
+	return address ? address : look_up(host, port, AF_INET6, 0);
+}
+
+bool
+ctl_address_is_reached(const char *host)
+{
+	const struct addrinfo *address = look_up_own(host, 0);
+
+	return address && ctl_address_is_local(host) &&
+		(!is_loopback_number(to_text(address->ai_addr)) || ctl_address_is_loopback(host));
+}
+
+bool
+ctl_address_can_listen(const char *host, int port)
+{
+	bool		is_any = strcmp(host, "*") == 0;
+	const struct addrinfo *address = look_up_own(is_any ? "0.0.0.0" : host, port);
+	int			fd;
+
+	errno = EADDRNOTAVAIL;
+	if (!address || (fd = try_to_bind(address, SOCK_STREAM)) < 0)
+		return false;
+	close(fd);
+
+	/* The host may have no IPv6. */
+	return !is_any || ctl_address_can_listen("::", port) || errno != EADDRINUSE;
+}
+
 int
 ctl_address_bind(const char *host, int port, bool is_udp)
 {
-	const struct addrinfo *address = look_up(host, port, AF_INET, 0);
+	const struct addrinfo *address = look_up_own(host, port);
 	int			fd;
 
-	if (!address)
-		address = look_up(host, port, AF_INET6, 0);
-	if (address && (!ctl_address_is_local(host) ||
-					(is_loopback_number(to_text(address->ai_addr)) && !ctl_address_is_loopback(host))))
+	if (address && !ctl_address_is_reached(host))
 		address = look_up(NULL, port, address->ai_family, AI_PASSIVE);
 	if (!address)
 		pg_fatal("could not resolve host name \"%s\"", host);

@@ -28,6 +28,12 @@ extern bool ctl_address_is_local(const char *host);
 /* A host's own name does not count, although it often resolves to loopback there. */
 extern bool ctl_address_is_loopback(const char *host);
 
+/* Would other hosts reach a socket that is bound to it?  A host's own name may be loopback here. */
+extern bool ctl_address_is_reached(const char *host);
+
+/* Could a server listen at that TCP port?  The host may be "*".  If not, errno says why. */
+extern bool ctl_address_can_listen(const char *host, int port);
+
 /* Does a server with these listen_addresses accept connections at that host? */
 extern bool ctl_address_is_covered(const char *listen_addresses, const char *host);
 

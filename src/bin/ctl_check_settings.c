@@ -31,18 +31,22 @@
 /* Any other string may contain a password, so only its hash leaves the server. */
 #define PUBLIC_STRINGS \
 "(shared|session|local)_preload_libraries|archive_library|server_version|TimeZone|" \
-"pg_leader[.]cluster(_name)?"
+"pg_leader[.](cluster(_name)?|http_address)"
 
 #define IS_ONE_OF(names)	"name ~ '^(" names ")$'"
 
-/* What this session has set is not the server's value. */
+/*
+ * What this session has set is not the server's value.  Each node has its own HTTP address,
+ * but a load balancer misses a node that has none.
+ */
 static const char *const settings_query =
 "SELECT name, " IS_ONE_OF(IMPORTANT) ", is_public,"
 " CASE WHEN is_public THEN replace(value, ', ', ',')"
 " ELSE sha256(convert_to(value, getdatabaseencoding()))::text END"
 " FROM pg_settings,"
 " LATERAL (SELECT vartype <> 'string' OR " IS_ONE_OF(PUBLIC_STRINGS) " AS is_public,"
-"  coalesce(CASE WHEN source = 'session' OR vartype = 'string' THEN reset_val"
+"  coalesce(CASE WHEN name = 'pg_leader.http_address' THEN CASE reset_val WHEN '' THEN 'off' ELSE 'on' END"
+"  WHEN source = 'session' OR vartype = 'string' THEN reset_val"
 "  ELSE current_setting(name) END, '') AS value) AS s"
 " WHERE NOT " IS_ONE_OF(PER_NODE)
 " AND (context <> 'internal' OR name IN ('data_checksums', 'server_version'))";

@@ -19,7 +19,7 @@ static const char *const per_node[] = {
 	"synchronous_standby_names", "pg_leader.node_id", "pg_leader.port", "pg_leader.cluster",
 	"pg_leader.listen_addresses", "pg_leader.secret_file", "pg_leader.state_directory", "pg_leader.initial_state",
 	"pg_leader.allow_discard", "pg_leader.priority", "pg_leader.failover", "pg_leader.witness", "pg_leader.log_file",
-	NULL
+	"pg_leader.http_address", NULL
 };
 
 /* These belong in pg_leader.conf, as they are changed for pg_leader's sake. */

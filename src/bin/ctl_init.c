@@ -16,6 +16,7 @@
 #include "ctl_await.h"
 #include "ctl_files.h"
 #include "ctl_force.h"
+#include "ctl_http.h"
 #include "ctl_new_data.h"
 #include "ctl_node_role.h"
 #include "ctl_patroni.h"
@@ -199,6 +200,7 @@ prepare_server(CtlSetup *setup, bool has_data, bool is_configured)
 	ctl_setup_choose_address(setup, former_address ? former_address : ctl_address_of_host());
 	if (!is_configured || !ctl_server_is_running(local))
 		close(ctl_address_bind(setup->host, setup->udp_port, true));
+	ctl_http_choose(setup, NULL);
 	if (setup->options->force)
 		ctl_force_confirm(setup);
 	if (has_data && !is_configured && !ctl_new_data_is_fresh(local))
@@ -356,6 +358,7 @@ check_node(CtlSetup *setup, PGconn **connection)
 		pg_log_warning("the ports of a node that is set up already are not changed");
 	setup->pg_port = ctl_server_port(setup->local);
 	setup->udp_port = ctl_setup_configured_port(setup->local);
+	ctl_http_choose(setup, NULL);
 	if (setup->options->networks.head)
 		setup->file->networks = setup->options->networks;
 

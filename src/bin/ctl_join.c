@@ -17,6 +17,7 @@
 #include "ctl_await.h"
 #include "ctl_files.h"
 #include "ctl_found_data.h"
+#include "ctl_http.h"
 #include "ctl_inherit.h"
 #include "ctl_new_data.h"
 #include "ctl_node_role.h"
@@ -426,6 +427,7 @@ ctl_commands_join(Ctl *ctl)
 		setup->node_id = ctl_sql_integer(self, "node_id");
 		setup->is_witness = ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.witness", false);
 		setup->pg_port = ctl_editor_get_integer(ctl_local_editor(local), "port", ctl_server_port(local));
+		ctl_http_choose(setup, NULL);
 		join.role = ctl_sql_text(self, "wanted_role");
 		if (setup->options->role && strcmp(setup->options->role, join.role) != 0)
 			ctl_fail(NULL, "Use \"pg_leaderctl alter\" to change its role.", "this server is node %d already, as a %s", setup->node_id, join.role);
@@ -442,6 +444,7 @@ ctl_commands_join(Ctl *ctl)
 	else
 	{
 		choose_node(&join, self);
+		ctl_http_choose(setup, join.source);
 		check_data(&join, self != NULL);
 		set_up(&join);
 	}

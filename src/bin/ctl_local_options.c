@@ -10,6 +10,7 @@
 #include "common/logging.h"
 #include "common/string.h"
 #include "ctl_address.h"
+#include "ctl_http.h"
 #include "ctl_local_options.h"
 #include "getopt_long.h"
 
@@ -19,7 +20,7 @@ enum
 {
 	OPTION_ADDRESS = 2000, OPTION_ALLOW, OPTION_CLUSTER, OPTION_DISCARD_UNLOGGED, OPTION_FORCE,
 	OPTION_NODE_DIRECTORY, OPTION_PG_PORT, OPTION_REPLACE, OPTION_REPLACE_DATA, OPTION_ROLE,
-	OPTION_SET, OPTION_TABLESPACE_MAPPING, OPTION_UDP_PORT, OPTION_UNIT
+	OPTION_HTTP_ADDRESS, OPTION_SET, OPTION_TABLESPACE_MAPPING, OPTION_UDP_PORT, OPTION_UNIT
 };
 
 static const struct
@@ -31,6 +32,7 @@ static const struct
 	{{"cluster", required_argument, NULL, OPTION_CLUSTER}, TAKES_SERVER},
 	{{"unit", required_argument, NULL, OPTION_UNIT}, TAKES_SERVER},
 	{{"address", required_argument, NULL, OPTION_ADDRESS}, TAKES_SETUP | TAKES_ADDRESS},
+	{{"http-address", required_argument, NULL, OPTION_HTTP_ADDRESS}, TAKES_SETUP},
 	{{"node-directory", required_argument, NULL, OPTION_NODE_DIRECTORY}, TAKES_SETUP},
 	{{"pg-port", required_argument, NULL, OPTION_PG_PORT}, TAKES_SETUP},
 	{{"set", required_argument, NULL, OPTION_SET}, TAKES_SETUP},
@@ -66,6 +68,9 @@ ctl_local_options_help(void)
 		   "                             this host (default: its IP address)\n");
 	printf("      --pg-port=PORT         PostgreSQL's port (default: unchanged)\n");
 	printf("      --udp-port=PORT        pg_leader's port (default: PostgreSQL's plus 1)\n");
+	printf("      --http-address=[HOST:]PORT\n"
+		   "                             answer health checks and metrics there, or \"off\"\n"
+		   "                             (default: off; for join, like the primary)\n");
 	printf("      --node-directory=DIR   directory for secrets and state (default: the data\n"
 		   "                             directory's name plus \".pg_leader\")\n");
 	printf("      --set=NAME=VALUE       also write this setting; can be repeated\n");
@@ -125,6 +130,9 @@ store(CtlLocalOptions *options, int code, const char *value)
 		case OPTION_ADDRESS:
 			options->address = value;
 			break;
+		case OPTION_HTTP_ADDRESS:
+			options->http_address = value;
+			return ctl_http_is_valid(value) ? NULL : "a port from 1 to 65535, HOST:PORT, or off";
 		case OPTION_NODE_DIRECTORY:
 			options->node_directory = make_absolute_path(value);
 			break;

@@ -31,6 +31,7 @@ typedef struct CtlLocalOptions
 	const char *address;
 	int			pg_port;
 	int			udp_port;
+	const char *http_address;
 	const char *node_directory;
 	SimpleStringList settings;	/* NAME=VALUE */
 

@@ -11,11 +11,12 @@
 
 #include "ctl_address.h"
 #include "ctl_files.h"
+#include "ctl_http.h"
 #include "ctl_node_setup.h"
 #include "ctl_steps.h"
 #include "fe_utils/string_utils.h"
 
-/* pg_leader's, and the launcher of logical replication. */
+/* pg_leader's without that for HTTP, and the launcher of logical replication. */
 #define OWN_WORKERS			6
 #define OTHER_WORKERS		1
 
@@ -73,8 +74,8 @@ ctl_setup_configured_port(const CtlLocal *local)
 	return port;
 }
 
-static const char *
-given_setting(const CtlSetup *setup, const char *name)
+const char *
+ctl_setup_given(const CtlSetup *setup, const char *name)
 {
 	const char *value = NULL;
 
@@ -90,7 +91,7 @@ void
 ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 {
 	const CtlLocalOptions *options = setup->options;
-	const char *given_port = given_setting(setup, "port");
+	const char *given_port = ctl_setup_given(setup, "port");
 	int			present_port = ctl_server_port(setup->local);
 
 	setup->host = ctl_address_split(options->address ? options->address : default_host, &setup->udp_port);
@@ -103,7 +104,7 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 		setup->udp_port = setup->pg_port % PG_UINT16_MAX + 1;
 
 	/* Behind address translation, a node listens at another address. */
-	if (!ctl_address_is_local(setup->host) && !given_setting(setup, "pg_leader.listen_addresses") &&
+	if (!ctl_address_is_local(setup->host) && !ctl_setup_given(setup, "pg_leader.listen_addresses") &&
 		!ctl_editor_get(ctl_local_editor(setup->local), "pg_leader.listen_addresses", NULL))
 		ctl_fail(NULL, "Name an address of this host with --address.", "\"%s\" is not an address of this host", setup->host);
 	if (setup->pg_port != present_port || !ctl_server_is_running(setup->local))
@@ -218,18 +219,31 @@ configure_replication(const CtlSetup *setup, CtlEditor *editor)
 	ctl_editor_set(editor, "primary_conninfo", make_conninfo(setup, ctl_editor_get(editor, "primary_conninfo", "")));
 }
 
+/* Returns whether it changes. */
+static bool
+configure_http(const CtlSetup *setup, CtlEditor *editor)
+{
+	if (strcmp(ctl_editor_get(editor, HTTP_SETTING, ""), setup->http_address) == 0)
+		return false;
+	ctl_editor_set(editor, HTTP_SETTING, setup->http_address);
+	return true;
+}
+
 void
 ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 {
 	bool		was_preloaded = ctl_editor_is_preloaded(editor);
 	int			workers = ctl_editor_get_integer(editor, "max_worker_processes", DEFAULT_WORKERS);
 
+	/* A node that joins has to agree with the primary. */
+	int			own_workers = OWN_WORKERS + (setup->http_address[0] != '\0' && !setup->options->join_file);
+
 	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
 		ctl_editor_set(editor, pnstrdup(cell->val, strcspn(cell->val, "=")), strchr(cell->val, '=') + 1);
 	configure_network(setup, editor);
-	if (!was_preloaded && !given_setting(setup, "max_worker_processes"))
+	if (!was_preloaded && !ctl_setup_given(setup, "max_worker_processes"))
 		set_number(editor, "max_worker_processes",
-				   OWN_WORKERS + Max(workers, OTHER_WORKERS + ctl_editor_get_integer(editor, "max_parallel_workers", DEFAULT_WORKERS)));
+				   own_workers + Max(workers, OTHER_WORKERS + ctl_editor_get_integer(editor, "max_parallel_workers", DEFAULT_WORKERS)));
 	ctl_editor_set(editor, "shared_preload_libraries", ctl_editor_libraries(editor, true));
 	if (!setup->is_witness)
 		configure_replication(setup, editor);
@@ -240,6 +254,7 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 	ctl_editor_set(editor, setup->is_witness ? "pg_leader.witness" : "pg_leader.failover", "on");
 	ctl_editor_set(editor, "pg_leader.node_id", setup->node_id < 0 ? "(a free one)" : psprintf("%d", setup->node_id));
 	set_number(editor, "pg_leader.port", setup->udp_port);
+	(void) configure_http(setup, editor);
 	ctl_editor_set(editor, "pg_leader.secret_file", ctl_local_node_file(setup->local, NODE_SECRET_FILE));
 	if (!setup->keeps_state_directory)
 		ctl_editor_set(editor, "pg_leader.state_directory", ctl_local_node_file(setup->local, NODE_STATE));
@@ -255,11 +270,13 @@ ctl_setup_update_settings(const CtlSetup *setup)
 		const char *name = pnstrdup(cell->val, strcspn(cell->val, "="));
 		const char *value = strchr(cell->val, '=') + 1;
 
-		/* These two were completed when the node was set up. */
-		if (strcmp(ctl_editor_get(editor, name, ""), value) != 0 &&
+		/* These are not written as they were given. */
+		if (strcmp(ctl_editor_get(editor, name, ""), value) != 0 && pg_strcasecmp(name, HTTP_SETTING) != 0 &&
 			pg_strcasecmp(name, "primary_conninfo") != 0 && pg_strcasecmp(name, "shared_preload_libraries") != 0)
 			ctl_editor_set(editor, name, value);
 	}
+	if (configure_http(setup, editor) && ctl_server_is_running(setup->local))
+		pg_log_warning("the new value of %s takes effect when the server is restarted", HTTP_SETTING);
 	ctl_editor_show(editor);
 	if (ctl_editor_save(editor))
 		ctl_server_reload(setup->local);

@@ -27,6 +27,7 @@ typedef struct CtlSetup
 	const char *host;
 	int			pg_port;
 	int			udp_port;
+	const char *http_address;	/* empty: none */
 	int			node_id;
 	bool		is_witness;
 	bool		keeps_state_directory;	/* the configured one is its own */
@@ -41,6 +42,9 @@ extern int	ctl_setup_configured_id(const CtlLocal *local);
 /* Its UDP port by the configuration; 0: none. */
 extern int	ctl_setup_configured_port(const CtlLocal *local);
 
+/* The value that --set gives it, or NULL. */
+extern const char *ctl_setup_given(const CtlSetup *setup, const char *name);
+
 /* Chooses host and ports by the options.  The TCP port is checked, the UDP port is not. */
 extern void ctl_setup_choose_address(CtlSetup *setup, const char *default_host);
 
@@ -50,7 +54,7 @@ extern void ctl_setup_keep_command_line(CtlEditor *editor, PGconn *connection);
 /* Edits the configuration so that the server can run as this node. */
 extern void ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor);
 
-/* For a node that is set up already: writes what --set changes, and reloads. */
+/* For a node that is set up already: writes what --set and --http-address change, and reloads. */
 extern void ctl_setup_update_settings(const CtlSetup *setup);
 
 /* Writes the secret file, the password file, and the node's copy of the join file. */

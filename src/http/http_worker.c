@@ -35,10 +35,7 @@ report_failure(const char *problem)
 
 	failover_note_set(NOTE_HTTP, psprintf("It does not listen for HTTP on %s: %s.", config_http_address, problem));
 	if (worker_may_log(&limit, clock_now_ns(), &suppressed))
-		ereport(WARNING,
-				(errmsg("could not listen for HTTP on \"%s\": %s", config_http_address, problem),
-				 errdetail("The attempt is repeated every second."),
-				 errhint("Check pg_leader.http_address, and whether another program uses that port.")));
+		server_log_failure(problem);
 }
 
 static void

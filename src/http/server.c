@@ -10,6 +10,7 @@
  */
 #include "postgres.h"
 
+#include "config.h"
 #include "http/server.h"
 
 #ifndef WITHOUT_HTTP
@@ -327,3 +328,11 @@ server_run(void)
 }
 
 #endif							/* WITHOUT_HTTP */
+
+void
+server_log_failure(const char *problem)
+{
+	ereport(WARNING,
+			(errmsg("could not listen for HTTP on \"%s\": %s", config_http_address, problem),
+			 errhint("Check pg_leader.http_address, and whether another program uses that port.  The server keeps trying.")));
+}

@@ -19,6 +19,8 @@ extern bool server_is_built(void);
 /* Listen at that address; false, with errno: could not. */
 extern bool server_start(const PeerAddress *address);
 
+extern void server_log_failure(const char *problem);
+
 /* PGINVALID_SOCKET before the start. */
 extern pgsocket server_socket(void);
 

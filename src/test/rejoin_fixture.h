@@ -218,6 +218,11 @@ restart_suspend_service(void)
 {
 }
 
+void
+restart_tell_state(ServerState state)
+{
+}
+
 bool
 restart_is_reload_pending(void)
 {

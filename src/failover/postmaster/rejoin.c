@@ -441,6 +441,9 @@ clone_data(RejoinPlan *plan)
 static void
 carry_out_step(RejoinPlan *plan)
 {
+	bool		is_rewind = plan->step < STEP_COPY || plan->step == STEP_RETURN_FORMER;
+
+	restart_tell_state(is_rewind ? SERVER_REWINDING : SERVER_CLONING);
 	if (plan->step <= STEP_COPY)
 		(void) transition_make(SET_OF(plan->step == STEP_COPY ? ON_CLONE : ON_REWIND));
 	switch (plan->step)

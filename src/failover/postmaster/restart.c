@@ -40,6 +40,8 @@ static void (*server_handlers[lengthof(stop_signals)]) (int);
 static volatile sig_atomic_t stop_signal = 0;
 static volatile sig_atomic_t is_reload_pending = false;
 
+static const RestartObserver *restart_observer = NULL;
+
 /*
  * From PostgreSQL 16 on, the postmaster's handlers only set a private flag for its main
  * loop, to which it does not return before the restart.
@@ -184,6 +186,19 @@ restart_suspend_service(void)
 		exit_at_once(stop_signal);
 }
 
+void
+restart_set_observer(const RestartObserver *observer)
+{
+	restart_observer = observer;
+}
+
+void
+restart_tell_state(ServerState state)
+{
+	if (restart_observer != NULL)
+		restart_observer->waits(state);
+}
+
 bool
 restart_is_reload_pending(void)
 {
@@ -208,6 +223,8 @@ restart_server(void)
 		count = add_option(arguments, count, "-c", psprintf("config_file=%s", ConfigFileName));
 	arguments[count] = NULL;
 
+	if (restart_observer != NULL)
+		restart_observer->restarts();
 	visit_descriptors(close_on_exec);
 	if (first_output >= 0)
 		(void) dup2(first_output, STDOUT_FILENO);

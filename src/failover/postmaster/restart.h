@@ -15,6 +15,16 @@
 #define PG_LEADER_RESTART_H
 
 #include "compat.h"
+#include "shared/lifecycle_rules.h"
+
+/* For whoever answers in the server's place while the postmaster works alone. */
+typedef struct RestartObserver
+{
+	void		(*waits) (ServerState state);
+	void		(*restarts) (void);
+} RestartObserver;
+
+extern void restart_set_observer(const RestartObserver *observer);
 
 /* Postmaster, in _PG_init(): keep what the next life begins with. */
 extern void restart_prepare(void);
@@ -25,6 +35,9 @@ extern void restart_prepare(void);
  * process at once, as does one that it has received already.
  */
 extern void restart_suspend_service(void);
+
+/* After that, before each step that may take long: what the server is doing. */
+extern void restart_tell_state(ServerState state);
 
 /* After that: has the server been asked to reload its configuration? */
 extern bool restart_is_reload_pending(void);

@@ -1,0 +1,148 @@
+# If this broke, nodes that "pg_leaderctl init" and "join" set up would lack their HTTP
+# endpoint, or a witness would be taken for a database.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib $FindBin::RealBin;
+use IO::Socket::INET;
+use JSON::PP;
+use PgLeaderCtl;
+use PgLeaderHttp;
+use PgLeaderProcess;
+use PgLeaderSetup;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my ($first, $second, $witness) = map { server($_) } qw(first second witness);
+my $witness_port = PostgreSQL::Test::Cluster::get_free_port();
+
+# The port that the second node will choose must not be another test's.
+my $distance = $second->port - $first->port;
+$distance = 1 if $distance < 1 || $distance >= 100;
+my ($port, %is_reserved);
+until (defined $port && $is_reserved{$port})
+{
+	$port = PostgreSQL::Test::Cluster::get_free_port();
+	$is_reserved{$port} = 1;
+	$port -= $distance;
+}
+
+sub address_of
+{
+	my ($server) = @_;
+	return $server->safe_psql('postgres', 'SHOW pg_leader.http_address');
+}
+
+# The first response with that code.
+sub await
+{
+	my ($server, $path, $code) = @_;
+	my $address = address_of($server);
+
+	return PgLeaderProcess::poll(
+		sub {
+			my $response = PgLeaderHttp::request($address, $path);
+			return $response->{status} == $code ? $response : undef;
+		});
+}
+
+sub take_port
+{
+	my ($number) = @_;
+
+	return IO::Socket::INET->new(
+		LocalAddr => "127.0.0.1:$number",
+		ReuseAddr => 1,
+		Listen    => 1) // die "could not take port $number: $!";
+}
+
+#
+# init
+#
+
+is((set_up($first, 'init', "--http-address=$_"))[0], 3, "wrong usage: $_")
+  foreach qw(0 65536 localhost *:port ::1);
+
+my $intruder = take_port($port);
+like(
+	join(' ', set_up($first, 'init', "--http-address=$port")),
+	qr/^1 .*cannot use TCP port $port of 127.0.0.1 for HTTP: Address already in use/s,
+	'a taken port is named');
+ok(!-e $first->data_dir, 'before anything changes');
+close $intruder;
+like(
+	join(' ', set_up($first, 'init', '--http-address=' . $first->port)),
+	qr/^1 .*cannot use TCP port/s,
+	"so is PostgreSQL's own");
+
+set_up_ok($first, 'init', "--http-address=$port");
+is(address_of($first), "127.0.0.1:$port", 'a node on loopback listens there');
+ok(await($first, '/primary', 200), 'and is the primary');
+is($first->safe_psql('postgres', 'SHOW max_worker_processes'),
+	16, 'its worker has a slot');
+unlike(join(' ', set_up($first, 'init', "--http-address=$port")),
+	qr/^[^0]|restarted/, 'the command can be repeated');
+
+#
+# join
+#
+
+set_up_ok($second, 'join', join_file($first));
+is( address_of($second),
+	'127.0.0.1:' . ($port + $distance),
+	'a second node on the host finds another port');
+ok(await($second, '/replica', 200), 'and is a replica');
+ok(await($second, '/async',   200), 'for which no commit waits');
+
+my @join = ('join', join_file($first), '--role=witness');
+like(
+	join(' ', set_up($witness, @join, "--http-address=127.0.0.1:$port")),
+	qr/^1 .*cannot use TCP port $port/s,
+	'a port that is asked for is not replaced');
+is($first->safe_psql('postgres', 'SELECT count(*) FROM pg_leader_nodes'),
+	2, 'and the node is not added');
+
+set_up_ok($witness, @join, '--http-address=off');
+is(address_of($witness), '', 'a node can do without');
+like(
+	join(' ', set_up($witness, @join, "--http-address=$witness_port")),
+	qr/^0 .*takes effect when the server is restarted/s,
+	'and get its endpoint later');
+system_or_bail(qw(pg_ctl stop -s -D), $witness->data_dir);
+set_up_ok($witness, @join);
+
+#
+# A cluster with a witness
+#
+
+ok(await($witness, '/readiness', 200), 'a witness is ready');
+is( join(
+		' ',
+		map { PgLeaderHttp::request("127.0.0.1:$witness_port", $_)->{status} }
+		  qw(/liveness /metrics /primary /replica /read-only)),
+	'200 200 503 503 503',
+	'and alive, but no database');
+ok(await($second, '/sync', 200), 'every commit waits for the other standby');
+ok( PgLeaderProcess::poll(
+		sub {
+			my $cluster =
+			  decode_json(await($witness, '/cluster', 200)->{content});
+			return
+			  join(' ', map { @$_{qw(role state)} } @{ $cluster->{members} })
+			  eq 'leader running sync_standby streaming witness running';
+		}),
+	'the witness lists the members');
+
+my (undef, $report) = ctl(
+	'check',
+	-h => $first->host,
+	-p => join ',',
+	map { $_->port } $first, $second, $witness);
+unlike(
+	$report,
+	qr/http_address|max_worker_processes/,
+	'check accepts an address for each node');
+
+done_testing();
