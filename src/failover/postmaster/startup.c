@@ -28,6 +28,7 @@
 #include "failover/postmaster/server_settings.h"
 #include "failover/postmaster/shutdown_notice.h"
 #include "failover/postmaster/startup.h"
+#include "failover/prepared_replay.h"
 #include "failover/slots/slots.h"
 #include "failover/standby_limits.h"
 #include "failover/timelines.h"
@@ -192,6 +193,7 @@ startup_install(MemberReader read_members)
 	write_gate_install();
 	rewind_guard_install();
 	slots_install();
+	prepared_replay_install();
 	previous_shmem_request_hook = shmem_request_hook;
 	shmem_request_hook = request_memory;
 	previous_shmem_startup_hook = shmem_startup_hook;
