@@ -31,7 +31,8 @@
 #:   make check-data      clients write to a replicated database, and note what they are told,
 #:                        while its servers fail in every way; SECONDS=120, NODES=3, SEED=n
 #:                        chooses the faults; LAYOUT=changing also adds, removes and replaces
-#:                        nodes, and LAYOUT=witness has two nodes and a witness
+#:                        nodes, and LAYOUT=witness has two nodes and a witness; CONSUMERS=1 adds
+#:                        a subscription, pg_recvlogical and pg_receivewal
 #:   make check-memory    a failover and a rewind while AddressSanitizer, and then valgrind,
 #:                        watch the servers; TOOL=asan or TOOL=valgrind for one of them
 #:   make check-stand     test stand of five nodes in network namespaces: every scenario
@@ -278,7 +279,7 @@ check-core:
 check-data:
 	@$(DEV)/install_packages.sh check $$([ "$$(id -u)" -ne 0 ] || echo stand)
 	@$(DEV)/as_test_user.sh $(DEV)/check_data.sh $(or $(SECONDS),120) $(or $(NODES),3) \
-		"$(SEED)" "$(WAYS)" "$(FAULTS)" "$(LAYOUT)"
+		"$(SEED)" "$(WAYS)" "$(FAULTS)" "$(LAYOUT)" "$(CONSUMERS)"
 
 check-deb: deb
 	@$(DEV)/install_packages.sh check-deb
