@@ -18,8 +18,9 @@ my ($liveness, $readiness) =
   map { $manual =~ /^${_}Probe:\n\s+httpGet: \{path: (\S+),/m }
   qw(liveness readiness);
 
-my $database = PgLeaderSickHost->new(steady => 1);
-my $http     = PgLeaderHttp->new($database);
+my $database =
+  PgLeaderSickHost->new(steady => 1, conf => "wal_keep_size = 1MB\n");
+my $http = PgLeaderHttp->new($database);
 $database->start_database;
 
 sub is_busy_with

@@ -258,8 +258,9 @@ like(
 	qr/FATAL.*http_address.*\n.*without libmicrohttpd/,
 	'and says why');
 $node->append_conf('postgresql.auto.conf', "pg_leader.http_address = ''");
-$cluster->start(0);
-ok(defined $cluster->wait_for_leader, 'but works without it');
+$node->start;
+ok($cluster->wait_for_log(0, qr/node 0 .*leader.* term \d/, $from),
+	'but works without it');
 command_fails_like(
 	[
 		"$tree/src/bin/pg_leaderctl",

@@ -135,14 +135,27 @@ ok( PgLeaderProcess::poll(
 		}),
 	'the witness lists the members');
 
-my (undef, $report) = ctl(
-	'check',
-	-h => $first->host,
-	-p => join ',',
-	map { $_->port } $first, $second, $witness);
+sub findings
+{
+	my ($status, $report) = ctl(
+		'check',
+		-h => join(',', map { $_->host } $first, $second, $witness),
+		-p => join(',', map { $_->port } $first, $second, $witness));
+
+	die 'check has not run' if $status > 2;
+	return $report;
+}
+
 unlike(
-	$report,
+	findings(),
 	qr/http_address|max_worker_processes/,
 	'check accepts an address for each node');
+set_up_ok($second, 'join', join_file($first), '--http-address=off');
+system_or_bail(qw(pg_ctl restart -s -l),
+	$second->logfile, '-D', $second->data_dir);
+like(
+	findings(),
+	qr/http_address differs: "on" on node 0, "off" on node 1/,
+	'but not a node without one');
 
 done_testing();
