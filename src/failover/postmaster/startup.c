@@ -92,6 +92,7 @@ await_valid_configuration(void)
 	restart_suspend_service();
 	for (int seconds = 0; !configuration_is_valid(); seconds++)
 	{
+		restart_tell_state(SERVER_STARTING);
 		if (seconds % SECS_PER_MINUTE == 0)
 			ereport(WARNING,
 					(errcode(ERRCODE_CONFIG_FILE_ERROR),
@@ -116,6 +117,7 @@ retry_restart(int code, Datum argument)
 			(errcode(ERRCODE_CONFIG_FILE_ERROR),
 			 errmsg("could not restart the server, will retry in %d seconds", RETRY_INTERVAL_S),
 			 errhint("Correct the error that is reported above.")));
+	restart_tell_state(SERVER_STARTING);
 	for (int seconds = 0; seconds < RETRY_INTERVAL_S && !restart_is_reload_pending(); seconds++)
 		pg_usleep(USECS_PER_SEC);
 
