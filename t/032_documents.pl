@@ -187,6 +187,11 @@ my %exists =
 	  SELECT name FROM pg_settings WHERE name LIKE 'pg\_leader.%'}),
   @views;
 
+# t/163_metrics.pl compares these with what a server answers.
+$exists{$_} = 1
+  foreach map { $_->[0] =~ /(pg_leader_\w+)/g }
+  table_rows('docs/monitoring.md', 'Metrics');
+
 my @texts =
   map { s{^\Q$top\E/}{}r } "$top/README.md", "$top/CHANGELOG.md",
   sort glob "$top/docs/*.md";

@@ -40,8 +40,7 @@ is_deeply(
 	{ map { $_ => scalar @{ $blocks{$_} } } grep { $_ ne '' } keys %blocks },
 	{ sql => 1, crontab => 1, bash => 1 },
 	'what the document shows is tested here');
-my ($configuration) =
-  slurp_file("$top/docs/clients.md") =~ /^```haproxy\n(.*?)^```$/ms;
+my $configuration  = slurp_file("$top/config/haproxy_external_check.cfg");
 my ($create_fence) = @{ $blocks{sql} };
 my ($crontab)      = @{ $blocks{crontab} };
 my ($application)  = @{ $blocks{bash} };

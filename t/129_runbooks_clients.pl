@@ -13,9 +13,9 @@ use Test::More;
 use Time::HiRes qw(time);
 
 my $top = "$FindBin::RealBin/..";
-my ($conninfo, $url, $sysctl, $haproxy) =
-  map { PgLeaderRunbook::example('clients.md', $_) }
-  qw(conninfo jdbc sh haproxy);
+my ($conninfo, $url, $sysctl) =
+  map { PgLeaderRunbook::example('clients.md', $_) } qw(conninfo jdbc sh);
+my $haproxy = slurp_file("$top/config/haproxy_external_check.cfg");
 
 #
 # The primary is db0, the first in each list.  Clients run on db3 and db4.

@@ -3,15 +3,236 @@
  * metrics.c
  *		The answer to /metrics, in the text format of Prometheus.
  *
+ * What is unknown, or does not apply to this node, has no series: a zero would look
+ * healthy.  docs/monitoring.md lists the metrics, and a test compares.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
 
+#include <time.h>
+
+#include "access/xlog.h"
+#include "clock.h"
+#include "config.h"
+#include "failover/rejoin_counts.h"
+#include "failover/worker/wal_slot.h"
 #include "http/metrics.h"
+#include "http/patroni_metrics.h"
+#include "http/series.h"
+#include "replication/slot.h"
+#include "report/diagnosis.h"
+#include "shared/shared_state.h"
+#include "sql/sql_note.h"
+
+static double
+seconds(uint64 ns)
+{
+	return (double) ns / CLOCK_NS_PER_S;
+}
+
+/* ----------
+ * What is known without shared memory too
+ * ----------
+ */
+
+static void
+write_role(SeriesWriter *out, const NodeStatus *status)
+{
+	series_begin(out, "pg_leader_build_info", "Always 1; the label has the version of pg_leader.");
+	series_add_labeled(out, "version", status->version, 1);
+	series_write(out, "pg_leader_is_leader", "Whether this node holds the leader lease.", status->is_leader);
+	if (!config_failover)
+		return;
+	series_write(out, "pg_leader_takes_writes", "Whether this server accepts writes.", status->is_primary);
+	series_begin(out, "pg_leader_server_state", "Whether this server is in that state.");
+	for (ServerState state = 0; state < SERVER_STATES; state++)
+		series_add_labeled(out, "state", lifecycle_states[state].name, state == status->state);
+}
+
+static void
+write_rejoins(SeriesWriter *out, const NodeStatus *status)
+{
+	/* The postmaster is at work on one, and may have counted since the fork. */
+	if (status->published == NULL)
+		rejoin_counts_load();
+	series_begin(out, "pg_leader_rejoins_total", "Completed rewinds and clones of this node.");
+	series_add_labeled(out, "method", "rewind", rejoin_counts_get(OUTCOME_REWOUND));
+	series_add_labeled(out, "method", "clone", rejoin_counts_get(OUTCOME_CLONED));
+	series_write(out, "pg_leader_rejoin_failures_total", "Attempts to rejoin that left this node unable to follow.",
+				 rejoin_counts_get(OUTCOME_FAILED));
+}
+
+/* ----------
+ * Elections
+ * ----------
+ */
+
+static void
+write_cluster(SeriesWriter *out, const NodeStatus *status)
+{
+	const PublishedState *published = status->published;
+
+	if (published->valid)
+		series_write(out, "pg_leader_term", "This node's term.", published->raft.term);
+	series_write(out, "pg_leader_has_leader", "Whether this node knows an acting leader.",
+				 status->leader_id != RAFT_NO_NODE);
+	series_write(out, "pg_leader_has_note", "Whether pg_leader_status.note reports a problem.",
+				 sql_note_describe(published, status->is_live, status->now_ns)[0] != '\0');
+	series_write(out, "pg_leader_paused", "Whether automatic failover is paused.", status->is_paused);
+	series_begin(out, "pg_leader_peer_reachable", "Whether this node hears that one.");
+	for (int id = 0; status->is_live && id < members_count(); id++)
+	{
+		if (id != config_node_id && members_role(id) != RAFT_NODE_NONE)
+			series_add_labeled(out, "peer", node_status_name(id),
+							   diagnosis_reachable(&published->raft, &published->peers[id], status->now_ns));
+	}
+}
+
+static void
+write_statistics(SeriesWriter *out)
+{
+	Statistics *statistics = palloc(sizeof(*statistics));
+	const Totals *totals = &statistics->totals;
+
+	statistics_read(statistics);
+	series_write(out, "pg_leader_elections_total", "Elections that this node has begun.",
+				 totals->core.elections_begun);
+	series_write(out, "pg_leader_elections_won_total", "Elections that this node has won.",
+				 totals->core.elections_won);
+	series_write(out, "pg_leader_leader_changes_total", "Changes of the known leader, including losses.",
+				 totals->core.leader_changes);
+	series_write(out, "pg_leader_datagrams_sent_total", "Datagrams handed to the network.",
+				 totals->datagrams_sent);
+	series_write(out, "pg_leader_datagrams_received_total", "Datagrams received, including dropped ones.",
+				 totals->datagrams_received);
+	series_begin(out, "pg_leader_datagrams_dropped_total", "Datagrams dropped for that reason.");
+	for (int drop = WIRE_OK + 1; drop < WIRE_DROP_REASONS; drop++)
+		series_add_labeled(out, "reason", wire_drop_name(drop), totals->dropped[drop]);
+	series_write(out, "pg_leader_hook_failures_total", "Failed runs of pg_leader.on_leader_change.",
+				 totals->hook_failures);
+	series_write(out, "pg_leader_ticker_late_max_seconds", "Longest delay with which the ticker woke up.",
+				 seconds(statistics->late_max_ns));
+	series_write(out, "pg_leader_state_write_max_seconds", "Longest write of the state file.",
+				 seconds(statistics->state_write_max_ns));
+}
+
+/* ----------
+ * The replicated database
+ * ----------
+ */
+
+static void
+write_redundancy(SeriesWriter *out, const NodeStatus *status)
+{
+	RaftRoster	roster = members_current()->roster;
+	AvailabilityFacts facts;
+	int			ready;
+	int			needed;
+
+	if (roster.count == 0)
+		return;
+	series_write(out, "pg_leader_copies", "Nodes that have each new commit when it is acknowledged, at least.",
+				 config_commit_quorum ? roster_copies(&roster).needed : 1);
+	series_write(out, "pg_leader_wanted_copies", "Copies if each node had its wanted role.",
+				 config_commit_quorum ? member_notes_wanted_copies(&roster) : 1);
+
+	/* No other node sees which standbys stream. */
+	if (!status->is_leader || !status->is_live)
+		return;
+	facts = sql_note_availability_facts(status->published, &roster, status->now_ns);
+	availability_count_standbys(&facts, &ready, &needed);
+	series_write(out, "pg_leader_ready_standbys", "Standbys that could take part in a failover now.", ready);
+	series_write(out, "pg_leader_needed_standbys", "Standbys that a failover needs.", needed);
+}
+
+static void
+write_lag(SeriesWriter *out, const StandbyFacts *standby)
+{
+	if (standby->has_lag)
+		series_write(out, "pg_leader_replay_lag_bytes", "WAL of the leader that this standby has not replayed.",
+					 standby->lag);
+	if (standby->has_delay)
+		series_write(out, "pg_leader_replay_lag_seconds", "Age of the last replayed transaction, if there is more to replay.",
+					 seconds(standby->delay_ns));
+}
+
+static void
+write_archive(SeriesWriter *out)
+{
+	ArchiveQueue queue = lifecycle_read().archive_queue;
+
+	series_write(out, "pg_leader_archive_backlog_bytes", "Complete WAL segments from the oldest that is not archived.",
+				 queue.segments * wal_segment_size);
+	series_write(out, "pg_leader_archive_backlog_age_seconds", "Time since that segment was written.",
+				 queue.oldest_s == 0 ? 0 : Max((int64) time(NULL) - queue.oldest_s, 0));
+}
+
+/* A slot that has been invalidated may still have its position, but keeps nothing. */
+static uint64
+bytes_kept_by(const ReplicationSlotPersistentData *slot, XLogRecPtr end)
+{
+#if PG_VERSION_NUM >= 160000
+	if (slot->invalidated != RS_INVAL_NONE)
+		return 0;
+#endif
+	return XLogRecPtrIsInvalid(slot->restart_lsn) ? 0 : end - Min(slot->restart_lsn, end);
+}
+
+static void
+write_slots(SeriesWriter *out, XLogRecPtr end)
+{
+	ReplicationSlotPersistentData *slots = palloc(max_replication_slots * sizeof(*slots));
+	int			count = 0;
+	uint64		own = 0;
+
+	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
+	for (int i = 0; i < max_replication_slots; i++)
+	{
+		ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
+
+		if (!slot->in_use)
+			continue;
+		SpinLockAcquire(&slot->mutex);
+		slots[count++] = slot->data;
+		SpinLockRelease(&slot->mutex);
+	}
+	LWLockRelease(ReplicationSlotControlLock);
+
+	series_begin(out, "pg_leader_slot_wal_kept_bytes", "WAL that this replication slot keeps.");
+	for (int i = 0; i < count; i++)
+	{
+		if (strcmp(NameStr(slots[i].name), WAL_SLOT_NAME) == 0 && slots[i].persistency == RS_TEMPORARY)
+			own = bytes_kept_by(&slots[i], end);
+		else
+			series_add_labeled(out, "slot", NameStr(slots[i].name), bytes_kept_by(&slots[i], end));
+	}
+	series_write(out, "pg_leader_wal_kept_bytes", "WAL that pg_leader keeps on this node.", own);
+}
 
 void
-metrics_write(StringInfo out, const NodeStatus *status)
+metrics_write(StringInfo text, const NodeStatus *status)
 {
-	appendStringInfo(out, "patroni_primary{scope=\"%s\",name=\"%s\"} %d\n",
-					 status->scope, status->name, status->is_primary);
+	SeriesWriter out;
+
+	series_init(&out, text, status->scope, status->name);
+	write_role(&out, status);
+	if (config_failover)
+		write_rejoins(&out, status);
+	if (status->published != NULL)
+	{
+		write_cluster(&out, status);
+		write_statistics(&out);
+	}
+	if (status->published != NULL && config_failover)
+	{
+		write_redundancy(&out, status);
+		write_lag(&out, &status->standby);
+		if (XLogArchivingActive() && lifecycle_has(GATE_OPEN))
+			write_archive(&out);
+		if (max_replication_slots > 0)
+			write_slots(&out, status->lsn);
+	}
+	if (config_failover || config_witness)
+		patroni_metrics_write(&out, status);
 }

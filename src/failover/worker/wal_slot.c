@@ -13,8 +13,6 @@
 #include "failover/worker/wal_slot.h"
 #include "replication/slot.h"
 
-#define SLOT_NAME			"pg_leader"
-
 static int
 count_free_slots(void)
 {
@@ -43,9 +41,9 @@ create_slot(void)
 				 errmsg("fewer than two replication slots are free"),
 				 errhint("Increase max_replication_slots.")));
 #if PG_VERSION_NUM >= 170000
-	ReplicationSlotCreate(SLOT_NAME, false, RS_TEMPORARY, false, false, false);
+	ReplicationSlotCreate(WAL_SLOT_NAME, false, RS_TEMPORARY, false, false, false);
 #else
-	ReplicationSlotCreate(SLOT_NAME, false, RS_TEMPORARY, false);
+	ReplicationSlotCreate(WAL_SLOT_NAME, false, RS_TEMPORARY, false);
 #endif
 	slot = MyReplicationSlot;
 	ReplicationSlotRelease();
@@ -64,7 +62,7 @@ move_slot(XLogRecPtr position)
 	ReplicationSlot *slot;
 
 	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
-	slot = SearchNamedReplicationSlot(SLOT_NAME, false);
+	slot = SearchNamedReplicationSlot(WAL_SLOT_NAME, false);
 
 	/* A user's slot of that name is left alone. */
 	if (slot != NULL && (slot->data.persistency != RS_TEMPORARY || SlotIsLogical(slot)))
@@ -97,7 +95,7 @@ static void
 drop_slot(void)
 {
 	if (move_slot(InvalidXLogRecPtr))
-		ReplicationSlotDrop(SLOT_NAME, true);
+		ReplicationSlotDrop(WAL_SLOT_NAME, true);
 }
 
 /* Neither a full disk nor a lack of slots may end the worker, which failovers need. */
@@ -124,7 +122,7 @@ attempt(void (*action) (void), const char *verb)
 		FlushErrorState();
 		if (!has_failed_before)
 			ereport(WARNING,
-					(errmsg("could not %s replication slot \"%s\": %s", verb, SLOT_NAME, error->message),
+					(errmsg("could not %s replication slot \"%s\": %s", verb, WAL_SLOT_NAME, error->message),
 					 errdetail("The slot keeps WAL for the other nodes and for the archive."),
 					 error->hint != NULL ? errhint("%s", error->hint) : 0));
 		has_worked = false;

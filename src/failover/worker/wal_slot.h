@@ -13,6 +13,8 @@
 
 #include "access/xlogdefs.h"
 
+#define WAL_SLOT_NAME		"pg_leader"
+
 /*
  * Failover worker, once replay has begun: keep the WAL from this position on, which
  * may be below the last one.  InvalidXLogRecPtr drops the slot.  Returns false if the

@@ -1,0 +1,81 @@
+# Alert rules for pg_leader.  They need the job name and the label "cluster" of prometheus.yml.
+groups:
+  - name: pg_leader
+    rules:
+      # "up" is there even if no node answers.  Only nodes with failover have the first series.
+      - alert: PgLeaderNoPrimary
+        expr: |
+          count by (cluster) (up{job="pg_leader"})
+          unless sum by (cluster) (pg_leader_takes_writes or pg_leader_is_leader) > 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Cluster {{ $labels.cluster }} has no primary'
+
+      - alert: PgLeaderNodeDown
+        expr: up{job="pg_leader"} == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} does not answer'
+
+      # By cluster, so that a change of the primary does not begin the wait anew.
+      - alert: PgLeaderRedundancyLost
+        expr: |
+          count by (cluster) (
+            pg_leader_ready_standbys < pg_leader_needed_standbys
+            or pg_leader_copies < pg_leader_wanted_copies and pg_leader_is_leader == 1)
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Cluster {{ $labels.cluster }} might not survive the loss of its primary'
+
+      - alert: PgLeaderReplayLag
+        expr: pg_leader_replay_lag_bytes > 256 * 1024 * 1024
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} has yet to replay {{ $value | humanize1024 }}B of WAL'
+
+      # A node restarts between attempts, and misses scrapes.  It stays "diverged" or "foreign data"
+      # if it refuses to discard commits, or may not rejoin.
+      - alert: PgLeaderRejoinFailing
+        expr: |
+          count by (cluster, instance) (
+            increase(pg_leader_rejoin_failures_total[10m]) > 0
+            or pg_leader_server_state{state=~"diverged|foreign data"} == 1)
+          unless on (cluster, instance) pg_leader_server_state{state=~"streaming|primary"} == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} cannot rejoin the cluster'
+
+      - alert: PgLeaderArchiveStuck
+        expr: max by (cluster) (pg_leader_archive_backlog_age_seconds) > 300
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'WAL of cluster {{ $labels.cluster }} has waited {{ $value | humanizeDuration }} to be archived'
+
+      - alert: PgLeaderSlotKeepsWal
+        expr: max by (cluster, slot) (pg_leader_slot_wal_kept_bytes) > 8 * 1024 * 1024 * 1024
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Slot {{ $labels.slot }} of cluster {{ $labels.cluster }} keeps {{ $value | humanize1024 }}B of WAL'
+
+      # Whatever else is wrong, such as a pause that was forgotten.
+      - alert: PgLeaderNote
+        expr: count by (cluster) (pg_leader_has_note == 1)
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Cluster {{ $labels.cluster }} reports a problem: see pg_leaderctl status'
