@@ -9,7 +9,6 @@ use lib $FindBin::RealBin;
 use PgLeaderHttp;
 use PgLeaderProcess;
 use PgLeaderSickHost;
-use POSIX qw(mkfifo);
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -146,17 +145,5 @@ my $note = $database->wait_for(
 	},
 	'the note');
 unlike($note, qr/swordfish/, 'a note does not quote the connection string');
-
-$primary = $database->wait_for_primary;
-my $odd = $database->node($primary)->data_dir . qq{/a"b\\c\x01\xc3\xa9\xff};
-mkfifo($odd, 0600) or die "could not create a pipe: $!";
-$database->reload($primary);
-$note = $database->wait_for(
-	sub {
-		my $note = $http->json($primary, '/patroni')->{pg_leader}{note};
-		return $note =~ /not a regular file/ ? $note : undef;
-	},
-	'the note');
-like($note, qr/a"b\\c\x01\x{e9}\?/, 'any bytes in a note make valid JSON');
 
 done_testing();

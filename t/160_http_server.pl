@@ -275,6 +275,23 @@ command_fails_like(
 	qr/no HTTP endpoint.*without libmicrohttpd/s,
 	'init refuses the option');
 
+#
+# A note that quotes a path
+#
+
+$cluster->stop('fast', 1);
+$cluster->set(1, state_directory => qq{a"b\x01\xc3\xa9\xff});
+$cluster->node(1)->start;
+like(
+	$cluster->wait_for(
+		sub {
+			my $document = $http->json(1, '/patroni') // return undef;
+			return ($document->{pg_leader}{note} =~ /(file ".*)/)[0];
+		},
+		'the note'),
+	qr{a"b\x01\x{e9}\?/state},
+	'any bytes make valid JSON');
+
 is(rest_of($idle), '', 'an idle connection is closed in the end');
 
 done_testing();
