@@ -94,6 +94,9 @@ is_deeply(
 	[ map { $_->{role} } @{ $http->json($leader, '/cluster')->{members} } ],
 	[ map { $_ == $leader ? 'leader' : 'follower' } $cluster->ids ],
 	'the roles are those of the election');
+is( $http->json(0, '/cluster')->{members}[0]{api_url},
+	'http://localhost:' . $http->port(0) . '/patroni',
+	'a node names the address at which it listens');
 
 #
 # Clients

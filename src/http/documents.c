@@ -248,11 +248,16 @@ member_role(const NodeStatus *status, int id)
 static void
 add_api_url(StringInfo out, int id, const MemberStatus *member)
 {
+	const char *listening = config_http_name.host;
+	PeerName	own = *members_address(config_node_id);
 	PeerName	name = *members_address(id);
+	bool		is_at_own_host = strcmp(listening, PEER_HOST_ANY) == 0 || strcmp(listening, "0.0.0.0") == 0 ||
+	strcmp(listening, "::") == 0 || pg_strcasecmp(listening, own.host) == 0;
 
-	if (id != config_node_id &&
-		(member->port != PostPortNumber || name.port != members_address(config_node_id)->port))
+	if (id != config_node_id && (!is_at_own_host || member->port != PostPortNumber || name.port != own.port))
 		return;
+	if (!is_at_own_host)
+		name = config_http_name;
 	name.port = config_http_name.port;
 	json_add_text(out, "api_url", psprintf("http://%s/patroni", sql_address_format(&name)));
 }
