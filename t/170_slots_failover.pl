@@ -6,6 +6,7 @@ use warnings;
 use FindBin;
 use lib $FindBin::RealBin;
 use IPC::Run;
+use PgLeaderCheck;
 use PgLeaderConsumers;
 use PgLeaderSlots;
 use PostgreSQL::Test::Utils;
@@ -90,6 +91,12 @@ like(
 	)[0],
 	qr/cannot use replication slot "logical" on a standby|cannot be used while in recovery/,
 	'nor can a logical one');
+
+my @findings = expect_check(
+	'check reports an inactive slot',
+	[ map { $database->node($_)->connstr('postgres') } $database->ids ],
+	1, qr/^warning slot $primary -: inactive replication slot "logical"/);
+is(scalar(grep { /slot "logical"/ } @findings), 1, '... but not its copies');
 
 my $xid = $database->ask_primary('SELECT pg_current_xact_id()')->[0][0];
 ok( $database->wait_for(

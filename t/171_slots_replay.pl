@@ -64,14 +64,18 @@ sub restart_with
 
 # A standby that has no use for a copy
 
-restart_with('wal_level = replica');
+restart_with("wal_level = replica\npg_leader.priority = 1000");
 create_slot('logical', 'test_decoding');
 replay_goes_on('wal_level is too low');
 $database->note_is($standby,
 	qr/slot "logical" would not survive a failover to this node: wal_level/,
 	'... which shows');
+ok( $database->wait_for(
+		sub { $database->status($standby)->{rank} // 0 },
+		'the standby to rank last'),
+	'... and makes it the last choice as a successor');
 
-restart_with("wal_level = logical\nmax_replication_slots = 4");
+restart_with("wal_level = logical\npg_leader.priority = 100\nmax_replication_slots = 4");
 create_slot($_) foreach qw(a b c d);
 replay_goes_on('max_replication_slots is too low');
 $database->note_is($standby, qr/max_replication_slots is too low/,

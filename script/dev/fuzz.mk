@@ -63,6 +63,7 @@ $(BUILD)/fuzz/print: $(call objects,ctl_json ctl_table) \
 	$(wildcard $(dir $(firstword $(PG_LIBS)))libpgfeutils.a)
 $(BUILD)/fuzz/secret: $(call objects,auth ctl_secret)
 $(BUILD)/fuzz/servers: $(call objects,ctl_config ctl_config_file ctl_servers)
+$(BUILD)/fuzz/slots: $(call objects,slot_list)
 $(BUILD)/fuzz/state: $(call objects,member_file member_list state_file state_record)
 $(SERVER_FUZZERS): $(RAFT_OBJS) $(WIRE_OBJS) $(PG_LIBS)
 endif

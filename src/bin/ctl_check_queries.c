@@ -100,7 +100,7 @@ static const QueryCheck query_checks[] = {
 		" WHERE NOT pg_is_in_recovery() AND current_setting('archive_mode') <> 'off'"
 	" AND files > 0 AND (fails OR files >= 10 OR age > '1 min')"},
 
-	/* Nobody streams through pg_leader's own slot. */
+	/* Nobody streams through pg_leader's own slot, or through a standby's copy. */
 	{"slot", true,
 		"SELECT 'slot', CASE WHEN holds THEN 'warning' ELSE 'notice' END, NULL,"
 		" CASE WHEN holds THEN format('%sreplication slot \"%s\" holds %s of WAL',"
@@ -108,13 +108,15 @@ static const QueryCheck query_checks[] = {
 		"  ELSE format('replication slot \"%s\" does not fail over', slot_name) END,"
 		" CASE WHEN own THEN 'It keeps WAL for nodes that do not stream, and for the archive: bring these up to date.'"
 		"  WHEN holds THEN 'Let its consumer catch up, or drop it with pg_drop_replication_slot().'"
-		"  ELSE 'Set up its consumer again after a failover.' END"
+		"  ELSE 'Turn on pg_leader.failover_slots on all nodes.' END"
 		" FROM pg_replication_slots,"
 		" LATERAL (SELECT temporary AND slot_name = 'pg_leader' AS own,"
+		"  coalesce(current_setting('pg_leader.failover_slots', true)::bool, false) AS is_copied,"
 		"  greatest(CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()"
 		"  ELSE pg_current_wal_lsn() END - restart_lsn, 0) AS held) AS s,"
-		" LATERAL (SELECT restart_lsn IS NOT NULL AND (held > " MAX_WAL_SIZE " OR NOT (active OR temporary)) AS holds) AS h"
-	" WHERE holds OR NOT (temporary OR pg_is_in_recovery()) ORDER BY slot_name"}
+		" LATERAL (SELECT restart_lsn IS NOT NULL AND (held > " MAX_WAL_SIZE " OR"
+		"  NOT (active OR temporary OR (is_copied AND pg_is_in_recovery()))) AS holds) AS h"
+	" WHERE holds OR NOT (temporary OR is_copied OR pg_is_in_recovery()) ORDER BY slot_name"}
 };
 
 static void

@@ -24,6 +24,7 @@
 
 #include "compat.h"
 #include "error_fixture.h"
+#include "failover/slots/slot_copies.h"
 #include "failover/walreceiver/archive_fetch.h"
 #include "failover/progress.h"
 #include "failover/consistency.h"
@@ -183,6 +184,18 @@ char *
 pchomp(const char *in)
 {
 	return pnstrdup(in, strcspn(in, "\n"));
+}
+
+TransactionId
+slot_copies_own_catalog_xmin(void)
+{
+	return 700;
+}
+
+FullTransactionId
+ReadNextFullTransactionId(void)
+{
+	return FullTransactionIdFromEpochAndXid(3, 600);
 }
 
 void

@@ -153,7 +153,7 @@ test_stream_ends_with_a_vote(void **state)
 	assert_true(ends_with(take(FORK, 10)));
 }
 
-/* Queries of a standby are no business of these rules. */
+/* Feedback needs no leader.  Its catalog_xmin is that of the standby's own slots. */
 static void
 test_other_messages_pass(void **state)
 {
@@ -163,7 +163,7 @@ test_other_messages_pass(void **state)
 	obey(RAFT_NO_NODE, 0);
 	walrcv_send(NULL, feedback, sizeof(feedback));
 	assert_int_equal(sent_size, sizeof(feedback));
-	assert_memory_equal(sent, feedback, sizeof(feedback));
+	assert_memory_equal(sent, "h2345678901234567\0\0\x02\xbc\0\0\0\x02", sizeof(feedback));
 }
 
 /* This node has recovered past the fork: bytes of a timeline that is dead. */

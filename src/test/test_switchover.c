@@ -26,6 +26,7 @@
 #include "error_fixture.h"
 #include "failover/origin.h"
 #include "failover/shutdown.h"
+#include "failover/slots/slots.h"
 #include "failover/worker/archive.h"
 #include "failover/worker/checkpoint.h"
 #include "failover/worker/switchover.h"
@@ -193,6 +194,11 @@ switchover_check_refuse(const Switchover *switchover, const char *reason)
 
 void
 origin_note_shutdown(void)
+{
+}
+
+void
+slots_settle(void)
 {
 }
 

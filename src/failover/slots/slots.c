@@ -18,7 +18,7 @@
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
 #include "failover/slots/slots.h"
-#include "shared/lifecycle.h"
+#include "shared/shared_state.h"
 
 /* So much of a consumer's progress can be repeated after a crash. */
 #define LOOK_INTERVAL_MS	500
@@ -108,9 +108,13 @@ report(NoteTopic topic, const char *sentence)
 void
 slots_settle(void)
 {
+	bool		is_standby = RecoveryInProgress();
+	const char *problem = is_standby ? slot_copies_check() : slot_log_changes();
 	const char *unused = "";
 
-	report(NOTE_SLOT_COPIES, RecoveryInProgress() ? slot_copies_check() : slot_log_changes());
+	report(NOTE_SLOT_COPIES, problem);
+	peer_status_set_lack(&shared_state->failover.board, config_node_id, LACKS_SLOT_COPY,
+						 is_standby && problem[0] != '\0');
 	(void) slot_table_attempt(find_unused_slots, &unused);
 	report(NOTE_UNUSED_SLOTS, unused);
 }
