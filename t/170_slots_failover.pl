@@ -53,7 +53,8 @@ foreach my $case (
 
 	$connection =~ s/ replication=''//;
 	$database->hold_wal($primary);
-	my $client = IPC::Run::start([ 'psql', '-d', $connection, '-c', $command ],
+	my $client =
+	  IPC::Run::start([ 'psql', '-d', $connection, '-c', $command ],
 		'<', \undef, '>', \my $output);
 	ok( $database->wait_for(
 			sub {
@@ -71,8 +72,9 @@ foreach my $case (
 $database->ask($primary,
 	q{SELECT pg_create_logical_replication_slot('logical', 'test_decoding')});
 $database->wait_for_copies($primary);
-is($database->slots($_), 'logical physical', "node $_ has both kinds of slots")
-  foreach $database->ids;
+is( $database->slots($_),
+	'logical physical',
+	"node $_ has both kinds of slots") foreach $database->ids;
 
 # Standbys
 
@@ -80,22 +82,27 @@ my $node = $database->node($standby);
 command_fails_like(
 	[
 		'pg_receivewal', '-d', $node->connstr, '--no-loop', '-S', 'physical',
-		'-D', PostgreSQL::Test::Utils::tempdir()
+		'-D',            PostgreSQL::Test::Utils::tempdir()
 	],
 	qr/cannot use replication slot "physical" on a standby/,
 	'a physical copy cannot be used');
 like(
 	(   $database->error(
 			$standby,
-			q{SELECT pg_logical_slot_get_changes('logical', NULL, NULL)})
-	)[0],
+			q{SELECT pg_logical_slot_get_changes('logical', NULL, NULL)}))[0],
 	qr/cannot use replication slot "logical" on a standby|cannot be used while in recovery/,
 	'nor can a logical one');
 
 my @findings = expect_check(
 	'check reports an inactive slot',
-	[ map { $database->node($_)->connstr('postgres') } $database->ids ],
-	1, qr/^warning slot $primary -: inactive replication slot "logical"/);
+	[
+		'-t', $PostgreSQL::Test::Utils::timeout_default,
+		'-d', 'postgres',
+		'-h', join(',', map { $database->node($_)->host } $database->ids),
+		'-p', join(',', map { $database->node($_)->port } $database->ids)
+	],
+	1,
+	qr/^warning slot $primary -: inactive replication slot "logical"/);
 is(scalar(grep { /slot "logical"/ } @findings), 1, '... but not its copies');
 
 my $xid = $database->ask_primary('SELECT pg_current_xact_id()')->[0][0];
@@ -131,13 +138,11 @@ $database->ask_primary('INSERT INTO written VALUES (6)');
 checkpoint_all() foreach 1, 2;
 
 my $former = fail_over();
-like(
-	$database->consume($primary, 'logical'),
-	qr/\b4 5 6$/,
-	'after a failover, no commit is missing');
+like($database->consume($primary, 'logical'),
+	qr/\b4 5 6$/, 'after a failover, no commit is missing');
 
 $primary = $database->rejoin($former);
-ok($database->wait_for_copies($primary),
+ok( $database->wait_for_copies($primary),
 	'the former primary follows the slots again');
 
 # The slot advances, and vacuum runs, before that is logged.
@@ -195,8 +200,7 @@ ok( $database->wait_for(
 		'the WAL to stop growing'),
 	'an idle cluster writes no records about slots');
 $consumers->stop_all;
-$database->wait_for(
-	sub { $database->slots($primary, 'active') !~ /t/ },
+$database->wait_for(sub { $database->slots($primary, 'active') !~ /t/ },
 	'the consumer to disconnect');
 
 # A forgotten slot
@@ -216,7 +220,8 @@ $database->node($primary)
 $database->reload($primary);
 $database->wait_for(
 	sub {
-		$database->ask($primary, $_) foreach 'SELECT pg_switch_wal()', 'CHECKPOINT';
+		$database->ask($primary, $_)
+		  foreach 'SELECT pg_switch_wal()', 'CHECKPOINT';
 		$database->slots($primary, 'wal_status') eq 'lost lost lost';
 	},
 	'the slots to be invalidated');

@@ -67,7 +67,8 @@ sub restart_with
 restart_with("wal_level = replica\npg_leader.priority = 1000");
 create_slot('logical', 'test_decoding');
 replay_goes_on('wal_level is too low');
-$database->note_is($standby,
+$database->note_is(
+	$standby,
 	qr/slot "logical" would not survive a failover to this node: wal_level/,
 	'... which shows');
 ok( $database->wait_for(
@@ -75,10 +76,14 @@ ok( $database->wait_for(
 		'the standby to rank last'),
 	'... and makes it the last choice as a successor');
 
-restart_with("wal_level = logical\npg_leader.priority = 100\nmax_replication_slots = 4");
+restart_with(
+	"wal_level = logical\npg_leader.priority = 100\nmax_replication_slots = 4"
+);
 create_slot($_) foreach qw(a b c d);
 replay_goes_on('max_replication_slots is too low');
-$database->note_is($standby, qr/max_replication_slots is too low/,
+$database->note_is(
+	$standby,
+	qr/max_replication_slots is too low/,
 	'... which shows');
 drop_slot($primary, $_) foreach qw(a b c d);
 restart_with('max_replication_slots = 10');
@@ -90,7 +95,8 @@ $database->ask($standby, "SELECT pg_create_physical_replication_slot('$_')")
   foreach qw(own both);
 create_slot('both');
 replay_goes_on('the name is taken');
-$database->note_is($standby,
+$database->note_is(
+	$standby,
 	qr/slot "both" would not .*: a slot of that name was created on this server/,
 	'... which shows');
 is( $database->slots($standby, 'slot_name, restart_lsn IS NULL'),
@@ -126,7 +132,8 @@ ok($database->wait_for_copies($primary),
 # A database is dropped with its slot.
 
 $database->ask($primary, 'CREATE DATABASE brief');
-$database->node($primary)->safe_psql('brief',
+$database->node($primary)
+  ->safe_psql('brief',
 	q{SELECT pg_create_logical_replication_slot('brief', 'test_decoding')});
 $database->ask($primary, 'DROP DATABASE brief');
 replay_goes_on('a database with a slot is dropped');
@@ -139,7 +146,10 @@ my $obstacle = $node->data_dir . '/pg_logical/pg_leader_slots.tmp';
 $database->wait_for(sub { mkdir $obstacle }, 'the directory');
 create_slot('late');
 replay_goes_on('the list cannot be stored');
-$database->note_is($standby, qr/could not apply their list/, '... which shows');
+$database->note_is(
+	$standby,
+	qr/could not apply their list/,
+	'... which shows');
 rmdir $obstacle or die "could not remove $obstacle: $!";
 drop_slot($primary, 'late');
 $database->note_is($standby, qr/^$/, '... until the next list');
@@ -190,7 +200,8 @@ $source->wait_for_catchup($restored);
 $restored->promote;
 is( $restored->safe_psql(
 		'postgres',
-		'SELECT max(id), (SELECT count(*) FROM pg_replication_slots) FROM written'),
+		'SELECT max(id), (SELECT count(*) FROM pg_replication_slots) FROM written'
+	),
 	"$row|0",
 	'a backup restores without pg_leader, through such records');
 $restored->stop;
@@ -203,7 +214,8 @@ ok( $database->wait_for(
 		'the copies to go'),
 	'without the setting, standbys drop their copies');
 $database->crash_primary_in_place($primary);
-is($database->slots($primary), 'after both logical',
+is( $database->slots($primary),
+	'after both logical',
 	'... and the primary does not, when it replays that');
 
 done_testing();

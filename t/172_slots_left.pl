@@ -22,7 +22,8 @@ sub switch_over
 	$database->wait_for(
 		sub {
 			return 1 if $database->takes_writes($to);
-			$database->session($from)->query("SELECT pg_leader_transfer($to)");
+			$database->session($from)
+			  ->query("SELECT pg_leader_transfer($to)");
 			return 0;
 		},
 		"node $to to be the primary");
@@ -31,7 +32,7 @@ sub switch_over
 }
 
 $database->ask($first,
-		q{SELECT pg_create_logical_replication_slot('logical', 'test_decoding'),}
+	q{SELECT pg_create_logical_replication_slot('logical', 'test_decoding'),}
 	  . q{ pg_create_physical_replication_slot('physical', true)});
 $database->ask_primary('INSERT INTO written VALUES (1)');
 $database->wait_for_standbys($first);

@@ -62,7 +62,7 @@ sub slots
 
 	$columns //= 'slot_name';
 	return $self->value($id,
-			"SELECT coalesce(string_agg(concat_ws(':', $columns), ' ' ORDER BY slot_name), '')"
+		"SELECT coalesce(string_agg(concat_ws(':', $columns), ' ' ORDER BY slot_name), '')"
 		  . ' FROM pg_replication_slots WHERE NOT temporary');
 }
 
@@ -103,8 +103,10 @@ sub consume
 
 	return join ' ',
 	  map { $_->[0] =~ /INSERT: id\[\w+\]:(\d+)/ } @{
-		$self->ask($id,
-			"SELECT data FROM pg_logical_slot_get_changes('$slot', NULL, NULL)")
+		$self->ask(
+			$id,
+			"SELECT data FROM pg_logical_slot_get_changes('$slot', NULL, NULL)"
+		)
 	  };
 }
 

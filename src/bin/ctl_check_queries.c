@@ -100,7 +100,10 @@ static const QueryCheck query_checks[] = {
 		" WHERE NOT pg_is_in_recovery() AND current_setting('archive_mode') <> 'off'"
 	" AND files > 0 AND (fails OR files >= 10 OR age > '1 min')"},
 
-	/* Nobody streams through pg_leader's own slot, or through a standby's copy. */
+	/*
+	 * Nobody streams through pg_leader's own slot, or through a standby's
+	 * copy.
+	 */
 	{"slot", true,
 		"SELECT 'slot', CASE WHEN holds THEN 'warning' ELSE 'notice' END, NULL,"
 		" CASE WHEN holds THEN format('%sreplication slot \"%s\" holds %s of WAL',"

@@ -559,7 +559,10 @@ omit_copies(char *feedback)
 	next = ReadNextFullTransactionId();
 	epoch = EpochFromFullTransactionId(next) - (XidFromFullTransactionId(next) < own ? 1 : 0);
 
-	/* The transaction ID and its epoch follow each other, in network byte order. */
+	/*
+	 * The transaction ID and its epoch follow each other, in network byte
+	 * order.
+	 */
 	write_position(feedback, FEEDBACK_CATALOG_XMIN, (uint64) own << 32 | epoch);
 }
 
