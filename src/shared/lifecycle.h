@@ -135,6 +135,7 @@ typedef enum NoteTopic
 	NOTE_SWITCHOVER,			/* what a switchover waits for */
 	NOTE_KEPT_WAL,				/* for whom no WAL is kept */
 	NOTE_SLOT_COPIES,			/* why a replication slot does not fail over */
+	NOTE_SLOT_WAL,				/* what a copy of one lacks */
 	NOTE_UNUSED_SLOTS,			/* one that was left here, or forgotten */
 	NOTE_REJOIN,				/* what would make a rejoin fail */
 	NOTE_HTTP,					/* why it does not listen; also without

@@ -18,6 +18,7 @@
 #include "failover/consistency.h"
 #include "failover/rejoin_plan.h"
 #include "failover/shutdown.h"
+#include "failover/slots/slot_wal.h"
 #include "failover/slots/slots.h"
 #include "failover/standby_limits.h"
 #include "failover/transition.h"
@@ -300,10 +301,12 @@ pg_leader_failover_main(Datum main_arg)
 		{
 			long		archive_wait_ms = archive_watch();
 			long		slots_wait_ms = slots_watch();
+			long		slot_wal_wait_ms = slot_wal_watch(turn);
 			long		retention_wait_ms = wal_retention_watch();
 			long		login_wait_ms = peer_login_watch();
 
 			wait_ms = Min(wait_ms, Min(login_wait_ms, slots_wait_ms));
+			wait_ms = Min(wait_ms, slot_wal_wait_ms);
 			wait_ms = Min(wait_ms, Min(archive_wait_ms, retention_wait_ms));
 			if (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING)
 				rejoin_watch();
