@@ -16,6 +16,7 @@
 #include "clock.h"
 #include "config.h"
 #include "failover/rejoin_counts.h"
+#include "failover/slots/slot_table.h"
 #include "failover/worker/wal_slot.h"
 #include "http/metrics.h"
 #include "http/patroni_metrics.h"
@@ -204,7 +205,7 @@ write_slots(SeriesWriter *out, XLogRecPtr end)
 	{
 		if (strcmp(NameStr(slots[i].name), WAL_SLOT_NAME) == 0 && slots[i].persistency == RS_TEMPORARY)
 			own = bytes_kept_by(&slots[i], end);
-		else
+		else if (strcmp(NameStr(slots[i].name), SLOT_HOLD_NAME) != 0)
 			series_add_labeled(out, "slot", NameStr(slots[i].name), bytes_kept_by(&slots[i], end));
 	}
 	series_write(out, "pg_leader_wal_kept_bytes", "WAL that pg_leader keeps on this node.", own);
