@@ -100,7 +100,10 @@ $database->wait_for_restart($standby, $starts);
 $primary = $database->wait_for_standbys($primary);
 my $resumed = $database->start_stream($standby, 'pg_receivewal',
 	"--directory=$clients[0]{folder}");
-$database->ask($primary, message('next message'));
+$database->ask($primary, $_)
+  foreach 'SELECT pg_switch_wal()', message('next message');
+my $next =
+  $database->value($primary, q{SELECT pg_current_wal_flush_lsn() - '0/0'});
 wait_for_message('next message', $clients[0]);
 pass('after the rewind, pg_receivewal goes on with the next timeline');
 
@@ -120,7 +123,19 @@ $database->wait_for_sql($standby,
 is($reader->{output}, '',
 	'nobody is told of a timeline that has committed nothing');
 
-# A clean stop.  The timeout is also the time that consumers have.
+# For the last step.  The file's last line is what the standby knows to be committed.
+my $progress = $database->state_directory($standby) . '/progress';
+$database->wait_for(
+	sub {
+		slurp_file($progress) =~ /(\w{8})(\w{8}) \w+\n\z/
+		  && hex($1) * 2**32 + hex($2) >= $next;
+	},
+	'the standby to record the commit');
+$database->stop('immediate', $standby);
+$resumed->{run}->finish;
+
+# A clean stop, whose checkpoint takes the reports of both standbys.  The timeout is also
+# the time that consumers have.
 $database->reload(
 	$primary,
 	election_timeout_min => '20s',
@@ -142,7 +157,6 @@ unlike(
 
 # No leader tells this standby what is committed.
 $database->stop_all('immediate');
-$resumed->{run}->finish;
 $database->start($standby);
 wait_for_message('next message',
 	my $alone = $database->start_stream($standby, 'pg_receivewal'));

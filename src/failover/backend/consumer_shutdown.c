@@ -9,16 +9,20 @@
 
 #include <signal.h>
 
+#include "access/xlog.h"
 #include "config.h"
 #include "failover/backend/consumer_shutdown.h"
 #include "failover/shutdown.h"
+#include "failover/walsenders.h"
 #include "miscadmin.h"
+#include "replication/walsender.h"
 #include "replication/walsender_private.h"
 #include "shared/shared_state.h"
 #include "tcop/tcopprot.h"
 #include "utils/timeout.h"
 
 #define LEAST_LIMIT_MS		1000
+#define LOOK_INTERVAL_MS	5
 
 static bool is_installed = false;
 static struct sigaction server_action;
@@ -84,6 +88,43 @@ consumer_shutdown_check(void)
 				(errcode(ERRCODE_ADMIN_SHUTDOWN),
 				 errmsg("terminating replication connection because it delays the shutdown"),
 				 errdetail("The client has not confirmed the last WAL, or that WAL is not known to be on a majority of the nodes.")));
+	}
+}
+
+static bool
+serves_member(pid_t pid)
+{
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		if ((pid_t) pg_atomic_read_u32(&shared_state->failover.followers[id]) == pid)
+			return true;
+	}
+	return false;
+}
+
+static bool
+has_consumer(void)
+{
+	for (int i = 0; i < max_wal_senders; i++)
+	{
+		pid_t		pid = WalSndCtl->walsnds[i].pid;
+
+		if (pid != 0 && !serves_member(pid))
+			return true;
+	}
+	return false;
+}
+
+void
+consumer_shutdown_keep_report(void)
+{
+	if (MyWalSnd == NULL || MyWalSnd->state != WALSNDSTATE_STOPPING || RecoveryInProgress() || !config_commit_quorum)
+		return;
+	for (int waited_ms = 0; waited_ms < consumer_shutdown_limit_ms(); waited_ms += LOOK_INTERVAL_MS)
+	{
+		if (walsenders_have_committed(MyWalSnd->flush) || !has_consumer())
+			return;
+		pg_usleep(LOOK_INTERVAL_MS * 1000L);
 	}
 }
 

@@ -21,6 +21,13 @@ extern void consumer_shutdown_install(void);
  */
 extern void consumer_shutdown_check(void);
 
+/*
+ * A member's walsender, at its exit.  A report counts only while its walsender lives, and in
+ * a shutdown each one leaves when it has the last.  So if a commit takes several reports, this
+ * waits for the others, or consumers would never get the shutdown checkpoint.
+ */
+extern void consumer_shutdown_keep_report(void);
+
 /* For how long a shutdown waits for a consumer. */
 extern int	consumer_shutdown_limit_ms(void);
 

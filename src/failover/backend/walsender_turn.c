@@ -16,6 +16,7 @@
 #undef USE_SSL
 
 #include "config.h"
+#include "failover/backend/consumer_shutdown.h"
 #include "failover/backend/walsender_turn.h"
 #include "failover/commit_queue.h"
 #include "failover/postmaster/server_settings.h"
@@ -84,6 +85,7 @@ static void
 act_on_last_report(int code, Datum argument)
 {
 	act_on_report();
+	consumer_shutdown_keep_report();
 }
 
 void
