@@ -21,6 +21,11 @@
 
 static FailoverState failover;
 
+void
+ConditionVariableInit(ConditionVariable *cv)
+{
+}
+
 static int
 set_up(void **state)
 {
