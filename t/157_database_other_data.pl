@@ -147,7 +147,7 @@ $database->start(0, $witness);
 like(
 	verdict_on(0),
 	qr/data directory belongs to another cluster/,
-	"a witness does not elect a voter with another cluster's volume");
+	"a node does not accept another cluster's volume");
 $database->stop_all;
 swap_data(@volumes);
 $database->start(1);
