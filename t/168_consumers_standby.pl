@@ -29,9 +29,11 @@ sub message
 sub has_received
 {
 	my ($client, $text) = @_;
-	return
-	  scalar grep { index(slurp_file($_), $text) >= 0 }
-	  glob "$client->{folder}/*";
+
+	# A segment is renamed when it is complete.
+	return scalar grep {
+		index(eval { slurp_file($_) } // '', $text) >= 0
+	} glob "$client->{folder}/*";
 }
 
 sub wait_for_message
