@@ -41,6 +41,13 @@ wait_until($_,
 	'SELECT bool_and(role = wanted_role) AND bool_or(is_leader) FROM pg_leader_nodes'
 ) foreach $first, $second, $witness;
 
+my $slots = 'SELECT count(*) FROM pg_replication_slots WHERE NOT temporary';
+$first->safe_psql('postgres', $_)
+  foreach 'ALTER SYSTEM SET pg_leader.failover_slots = on',
+  'SELECT pg_reload_conf()',
+  q{SELECT pg_create_physical_replication_slot('backup', true)};
+wait_until($second, "SELECT ($slots) = 1");
+
 answers(
 	$witness, [qw(leave --yes)], 1,
 	qr/may still need this witness/,
@@ -63,6 +70,8 @@ pass('the primary commits without them');
 
 answers($first, ['leave'], 0, qr/is a plain primary/, 'then the primary');
 replicates(3);
+is(join(' ', map { $_->safe_psql('postgres', $slots) } $first, $second),
+	'1 0', 'the primary keeps its slot, and the standby no copy');
 
 foreach my $server ($first, $second)
 {

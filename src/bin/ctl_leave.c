@@ -253,21 +253,50 @@ remove_state(const char *directory)
 		close(fd);
 }
 
+/* Nothing would advance a standby's copies of the primary's slots any more. */
+static void
+remove_slot_copies(const Leave *leave)
+{
+	const char *slots = ctl_local_data_file(leave->local, "pg_replslot");
+
+	for (char **name = ctl_directory_list(slots); *name; name++)
+	{
+		const char *slot = ctl_path(slots, *name);
+		const char *mark = ctl_file_read(ctl_path(slot, "pg_leader"), NULL);
+
+		if (!mark)
+			continue;
+		if (is_role(leave, AS_STANDBY) && strcmp(mark, "copy\n") == 0)
+		{
+			/* The server would not start with half of a slot, but removes this. */
+			const char *dropped = psprintf("%s.tmp", slot);
+
+			ctl_file_rename(slot, dropped);
+			ctl_file_remove(dropped);
+		}
+		else
+			ctl_file_remove(ctl_path(slot, "pg_leader"));
+	}
+	ctl_file_remove(ctl_local_data_file(leave->local, "pg_logical/pg_leader_slots"));
+}
+
 /* Replication still needs the password file.  WAL that a rejoin has saved stays too. */
 static void
-remove_files(CtlLocal *local)
+remove_files(const Leave *leave)
 {
 	static const char *const of_data[] = {
 		"pg_leader.timeline*", "pg_leader.rejoin", "pg_leader.reinit*", "pg_leader.join", "pg_leader.archived*",
 		"pg_leader.owner*", "pg_leader.probe", NULL
 	};
 	static const char *const of_node[] = {NODE_SECRET_FILE, NODE_JOIN_FILE, NULL};
+	CtlLocal   *local = leave->local;
 	CtlEditor  *editor = ctl_local_editor(local);
 
 	if (!ctl_editor_get(editor, "pg_leader.*", NULL))
 		return;
 	ctl_server_stop(local);
 	remove_state(ctl_local_data_file(local, ctl_editor_get(editor, "pg_leader.state_directory", "pg_leader")));
+	remove_slot_copies(leave);
 	ctl_directory_remove_listed(local->data_directory, of_data);
 	ctl_directory_remove_listed(local->node_directory, of_node);
 	ctl_editor_unset(editor, "pg_leader.*");
@@ -315,7 +344,7 @@ finish(const Leave *leave)
 	CtlLocal   *local = leave->local;
 	PGconn	   *own = NULL;
 
-	remove_files(local);
+	remove_files(leave);
 	if (!is_role(leave, AS_WITNESS))
 	{
 		ctl_server_start(local);

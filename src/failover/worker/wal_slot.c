@@ -10,46 +10,20 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
+#include "failover/slots/slot_table.h"
 #include "failover/worker/wal_slot.h"
 #include "replication/slot.h"
 
-static int
-count_free_slots(void)
-{
-	int			count = 0;
-
-	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
-	for (int i = 0; i < max_replication_slots; i++)
-		count += !ReplicationSlotCtl->replication_slots[i].in_use;
-	LWLockRelease(ReplicationSlotControlLock);
-	return count;
-}
-
-/*
- * The slot has no owner.  It would be dropped when its owner exits, which is before
- * the restartpoint of a shutdown.
- */
 static void
-create_slot(void)
+create_slot(void *argument)
 {
-	ReplicationSlot *slot;
-
 	/* pg_basebackup needs one, also for a clone. */
-	if (count_free_slots() < 2)
+	if (slot_table_count_free() < 2)
 		ereport(ERROR,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
 				 errmsg("fewer than two replication slots are free"),
 				 errhint("Increase max_replication_slots.")));
-#if PG_VERSION_NUM >= 170000
-	ReplicationSlotCreate(WAL_SLOT_NAME, false, RS_TEMPORARY, false, false, false);
-#else
-	ReplicationSlotCreate(WAL_SLOT_NAME, false, RS_TEMPORARY, false);
-#endif
-	slot = MyReplicationSlot;
-	ReplicationSlotRelease();
-	SpinLockAcquire(&slot->mutex);
-	slot->active_pid = 0;
-	SpinLockRelease(&slot->mutex);
+	slot_table_create_unowned(WAL_SLOT_NAME);
 }
 
 /*
@@ -92,7 +66,7 @@ move_slot(XLogRecPtr position)
 }
 
 static void
-drop_slot(void)
+drop_slot(void *argument)
 {
 	if (move_slot(InvalidXLogRecPtr))
 		ReplicationSlotDrop(WAL_SLOT_NAME, true);
@@ -100,36 +74,18 @@ drop_slot(void)
 
 /* Neither a full disk nor a lack of slots may end the worker, which failovers need. */
 static bool
-attempt(void (*action) (void), const char *verb)
+attempt(void (*action) (void *argument), const char *verb)
 {
 	static bool has_failed_before = false;
-	MemoryContext context = CurrentMemoryContext;
-	volatile bool has_worked = true;
+	const ErrorData *error = slot_table_attempt(action, NULL);
 
-	PG_TRY();
-	{
-		action();
-	}
-	PG_CATCH();
-	{
-		ErrorData  *error;
-
-		LWLockReleaseAll();
-		if (MyReplicationSlot != NULL)
-			ReplicationSlotRelease();
-		MemoryContextSwitchTo(context);
-		error = CopyErrorData();
-		FlushErrorState();
-		if (!has_failed_before)
-			ereport(WARNING,
-					(errmsg("could not %s replication slot \"%s\": %s", verb, WAL_SLOT_NAME, error->message),
-					 errdetail("The slot keeps WAL for the other nodes and for the archive."),
-					 error->hint != NULL ? errhint("%s", error->hint) : 0));
-		has_worked = false;
-	}
-	PG_END_TRY();
-	has_failed_before = !has_worked;
-	return has_worked;
+	if (error != NULL && !has_failed_before)
+		ereport(WARNING,
+				(errmsg("could not %s replication slot \"%s\": %s", verb, WAL_SLOT_NAME, error->message),
+				 errdetail("The slot keeps WAL for the other nodes and for the archive."),
+				 error->hint != NULL ? errhint("%s", error->hint) : 0));
+	has_failed_before = error != NULL;
+	return error == NULL;
 }
 
 bool
