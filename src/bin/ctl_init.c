@@ -85,7 +85,7 @@ warn_of_standbys(PGconn *connection)
 	if (slots[0] != '\0')
 	{
 		pg_log_warning("these replication slots retain WAL, and do not fail over: %s", slots);
-		pg_log_warning_hint("A standby that joins drops its own.  Drop any other that is not needed.");
+		pg_log_warning_hint("A standby that joins drops its own.  Drop any other that is not needed, and turn on pg_leader.failover_slots for the rest.");
 	}
 }
 
