@@ -70,6 +70,12 @@ like(
 	judge(decoded => $lists . $good{decoded}),
 	qr/\A0\n.*^pg_recvlogical: 0 of 3 rows missing, 0 foreign, 2 repeated$/ms,
 	'pg_recvlogical may repeat rows, and they are counted');
+like(
+	judge(
+		decoded => $good{decoded} . transaction('other: TRUNCATE: (no-flags)')
+	),
+	qr/\A0\n/,
+	'it also gets tables that are not compared');
 
 foreach
   my $case ([qw(subscription subscription)], [qw(restored pg_receivewal)])

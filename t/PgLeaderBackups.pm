@@ -179,6 +179,7 @@ sub run_alone
 		unix_socket_directories  => $host,
 		port                     => $self->{port},
 		archive_mode             => 'off',
+		restart_after_crash      => 'off',
 		recovery_target_timeline => 'current',
 		%settings);
 	append_to_file($self->{log}, "--- $data\n");

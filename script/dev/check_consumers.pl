@@ -62,10 +62,13 @@ sub names_in
 # the count 0: it is not delivered, but must not be foreign either.
 sub decoded_rows
 {
+	my ($cluster) = @_;
+	my %is_compared = map { s/ .*//r => 1 } keys %$cluster;
 	my (%rows, @open);
 
 	foreach my $line (split /\n/, text_of('decoded'))
 	{
+		next if $line =~ /^table public\.(\w+):/ && !$is_compared{$1};
 		if ($line =~ /^BEGIN \d+$/)
 		{
 			@open = ();
@@ -168,7 +171,7 @@ my $cluster = listed_rows('cluster');
 die "the cluster has no rows\n" unless %$cluster;
 my @summary = (
 	compare('subscription',   listed_rows('subscription'), $cluster),
-	compare('pg_recvlogical', decoded_rows(),              $cluster),
+	compare('pg_recvlogical', decoded_rows($cluster),      $cluster),
 	compare('pg_receivewal',  listed_rows('restored'),     $cluster),
 	check_forks());
 print @summary, $problems == 0
