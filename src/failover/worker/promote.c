@@ -23,6 +23,7 @@
 #include "failover/transition.h"
 #include "failover/walsenders.h"
 #include "failover/worker/follow.h"
+#include "failover/worker/fork_segments.h"
 #include "failover/worker/promote.h"
 #include "failover/worker/replay.h"
 #include "failover/worker/wal_tail.h"
@@ -187,6 +188,7 @@ promote_open(const Turn *turn)
 		own_lsn = GetFlushRecPtr(NULL);
 		timelines_join(timeline);
 		timelines_complete();
+		fork_segments_complete(timeline);
 	}
 	if (config_commit_quorum && walsenders_committed() < own_lsn)
 	{
