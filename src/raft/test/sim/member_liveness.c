@@ -219,7 +219,7 @@ await_service(World *world)
 		Host	   *leader = find_leader(world);
 
 		if (winner == NULL || anybody_abstains(world))
-			end_ns = Min(bound_ns(world), last_end_ns);
+			end_ns = bound_ns(world);
 		if (winner != NULL)
 		{
 			promised_ns = world->now_ns;
@@ -228,6 +228,8 @@ await_service(World *world)
 			if (world->now_ns > end_ns)
 				fail(world, leader, leader == NULL ? "nobody leads, though a voter could win" :
 					 "the leader does not commit, though enough voters run");
+			else if (world->now_ns > last_end_ns)
+				fail(world, leader, "nodes keep restarting, or losing their chance to win");
 			if (leader == NULL && roster->is_paused && winner->id != roster->stamp.author)
 				(void) operator_ask(world, winner, RAFT_REQUEST_RESUME);
 		}
