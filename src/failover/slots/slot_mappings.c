@@ -80,12 +80,13 @@ void
 slot_mappings_rebuild(XLogRecPtr begin, XLogRecPtr end, SegmentLocator locate)
 {
 	MappingScan scan = {.end = end,.locate = locate,.fd = -1};
+	XLogReaderRoutine routine = {.page_read = read_page};
 	XLogReaderState *reader;
 	char	   *error = NULL;
 
 	if (begin >= end)
 		return;
-	reader = XLogReaderAllocate(wal_segment_size, NULL, XL_ROUTINE(.page_read = read_page), &scan);
+	reader = XLogReaderAllocate(wal_segment_size, NULL, &routine, &scan);
 	if (reader == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OUT_OF_MEMORY),

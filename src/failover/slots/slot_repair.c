@@ -41,6 +41,7 @@
 static const RepairJob *job;
 static int	worker_socket;
 static RepairReport report;
+static int	present_source;
 
 /* The segment that waits in FIRST_FILE; 0: none. */
 static XLogSegNo withheld = 0;
@@ -197,16 +198,17 @@ ask_source(int index, XLogSegNo segment, const char *path)
 static void
 fetch_segment(XLogSegNo segment, const char *path)
 {
-	static int	last = 0;
 	int			count = job->source_count + archive_restore_is_configured();
 	char		name[MAXFNAMELEN];
 	const char *errors[RAFT_MAX_NODES + 1];
 	StringInfoData text;
 
-	for (int i = 0; i < count; i++, last = (last + 1) % count)
+	for (int i = 0; i < count; i++)
 	{
-		if ((errors[last] = ask_source(last, segment, path)) == NULL)
+		errors[present_source] = ask_source(present_source, segment, path);
+		if (errors[present_source] == NULL)
 			return;
+		present_source = (present_source + 1) % count;
 	}
 	XLogFileName(name, archive_files_timeline(job->history, segment), segment, wal_segment_size);
 	initStringInfo(&text);
@@ -328,6 +330,7 @@ slot_repair_run(int socket, const void *argument)
 
 	job = argument;
 	worker_socket = socket;
+	present_source = job->first_source;
 	report.source = RAFT_NO_NODE;
 	report.present_from = job->end / wal_segment_size;
 	report.complete_from = PG_UINT64_MAX;

@@ -28,8 +28,9 @@ typedef struct RepairJob
 	XLogRecPtr	end;			/* of its replayed or flushed WAL */
 	SlotNeed   *needs;
 	int			need_count;
-	WalSource  *sources;		/* in the order in which to ask them */
+	WalSource  *sources;
 	int			source_count;
+	int			first_source;	/* the one to ask first */
 } RepairJob;
 
 /* Sent whenever there is progress. */

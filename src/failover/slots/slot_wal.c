@@ -180,15 +180,13 @@ list_sources(const Turn *turn, RepairJob *job)
 {
 	static uint32 attempts = 0;
 
-	attempts++;
 	job->sources = palloc(members_count() * sizeof(WalSource));
-	for (int i = 0; i < members_count(); i++)
+	for (int32 id = 0; id < members_count(); id++)
 	{
-		int32		id = (int32) ((attempts + i) % members_count());
-
 		if (can_be_source(turn, id))
 			slot_download_prepare(&job->sources[job->source_count++], &turn->published, id);
 	}
+	job->first_source = (int) (attempts++ % Max(job->source_count, 1));
 }
 
 static void
