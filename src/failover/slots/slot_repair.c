@@ -29,6 +29,10 @@
 #include "storage/copydir.h"
 #include "storage/fd.h"
 
+#if PG_VERSION_NUM >= 180000
+#include "storage/aio_internal.h"
+#endif
+
 /* pg_rewind does not copy what has such a name, and removes it from its target. */
 #define DIRECTORY			XLOGDIR "/pgsql_tmp.slots"
 #define FIRST_FILE			DIRECTORY "/first"
@@ -328,6 +332,10 @@ slot_repair_run(int socket, const void *argument)
 {
 	MemoryContext context = CurrentMemoryContext;
 
+#if PG_VERSION_NUM >= 180000
+	/* Or closing a file would look for the worker's I/O in shared memory. */
+	pgaio_my_backend = NULL;
+#endif
 	job = argument;
 	worker_socket = socket;
 	present_source = job->first_source;
