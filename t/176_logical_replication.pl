@@ -9,14 +9,17 @@ use lib $FindBin::RealBin;
 use IPC::Run;
 use PgLeaderConsumers;
 use PgLeaderDatabase;
+use PgLeaderProcess;
 use PgLeaderRunbook;
+use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $page     = 'logical_replication.md';
 my $database = PgLeaderDatabase->new(
-	steady => 1,
-	conf   => PgLeaderRunbook::example($page, 'ini')
+	steady   => 1,
+	settings => { stall_timeout => 0 },
+	conf     => PgLeaderRunbook::example($page, 'ini')
 	  . "\nmax_prepared_transactions = 10\nmax_wal_senders = 20");
 my $primary    = $database->start_database;
 my $consumers  = PgLeaderConsumers->new($database);
@@ -145,10 +148,17 @@ $database->ask($primary, $_)
   foreach visit('b'), prepare('c'), prepare('undone'), prepare('e');
 wait_for_subscriber('SELECT FROM pg_prepared_xacts HAVING count(*) = 3',
 	'three prepared transactions');
+$database->wait_for(
+	sub {
+		$database->value($primary,
+				q{SELECT count(*) FROM pg_stat_replication}
+			  . q{ WHERE state = 'streaming' AND usename = 'consumer'}) == 5;
+	},
+	'all consumers to stream');
 $database->wait_for_standbys($primary);
 
-kill 'STOP',
-  map { $_->[0] } @{
+PgLeaderProcess::suspend($_->[0])
+  foreach @{
 	$database->ask($primary,
 		q{SELECT pid FROM pg_stat_replication WHERE usename <> 'consumer'})
   };
@@ -184,9 +194,15 @@ wait_for_subscriber(
 
 # Back to the node whose slots the rewind has removed.  It has also given it the state
 # file of "e", which is younger than the checkpoint where its recovery began.
-$primary = $database->wait_until_whole;
-$database->session($primary)->query("SELECT pg_leader_transfer($former)");
-$primary = $database->wait_for_primary(not => $primary);
+$database->wait_for(
+	sub {
+		$primary = $database->wait_until_whole;
+		return 1 if $primary == $former;
+		$database->session($primary)
+		  ->query("SELECT pg_leader_transfer($former)");
+		return 0;
+	},
+	'the switchover');
 $database->ask($primary, $_) foreach "COMMIT PREPARED 'e'", visit('f');
 
 my $all = 'a b c d e f';
