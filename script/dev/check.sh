@@ -12,10 +12,10 @@ set -euo pipefail
 dev=script/dev
 
 # Each main feature once.  All other TAP tests belong to "rest".
-quick_tests=(t/{066,078,013,020,076,040,010,053,054,017,064,005,011,031,001,032}_*.pl)
+quick_tests=(t/{066,078,170,158,013,020,076,040,010,053,054,017,064,005,011,031,001,032}_*.pl)
 
 # These wait for most of a minute or more, so they start first.
-slow_tests=(t/{077,127,038,082,024,022,070,060,046,052,061,126,065,067}_*.pl)
+slow_tests=(t/{077,127,038,082,024,022,070,060,046,052,061,126,065,067,162,164,166}_*.pl)
 
 # without 'EXCLUDED...' FILE...
 without()
