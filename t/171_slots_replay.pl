@@ -121,6 +121,17 @@ $database->wait_for(
 $database->wait_for_copies($primary);
 my $meddler = $database->another_session($primary);
 $meddler->query('SELECT stop_logging_slots()');
+
+# A restartpoint can remove the snapshot of a copy that is being created.
+$database->wait_for_standbys($primary);
+my $snapshot = $node->data_dir
+  . $database->value($primary,
+	q{SELECT '/pg_logical/snapshots/' || replace(restart_lsn::text, '/', '-') || '.snap'}
+	  . q{ FROM pg_replication_slots WHERE slot_name = 'logical'});
+unlink $snapshot or die "could not remove $snapshot: $!";
+ok( $database->wait_for(sub { -f $snapshot }, 'the snapshot'),
+	'a copy gets its snapshot back without any record');
+
 $database->ask($primary,
 		q{BEGIN; SELECT pg_drop_replication_slot('logical');}
 	  . q{ SELECT pg_copy_logical_replication_slot('early', 'logical');}
@@ -129,9 +140,30 @@ $meddler->query('SELECT 1 / 0');
 ok($database->wait_for_copies($primary),
 	'a slot that was replaced between two records goes back');
 
-# A database is dropped with its slot.
+# A database is moved, which replay takes for a drop.  The primary logs no list while it
+# cannot read a mark; the move would wait for stop_logging_slots().
 
-$database->ask($primary, 'CREATE DATABASE brief');
+$database->ask($primary, $_)
+  foreach 'CREATE DATABASE brief', 'SET allow_in_place_tablespaces = on',
+  q{CREATE TABLESPACE other LOCATION ''};
+$database->node($primary)
+  ->safe_psql('brief',
+	q{SELECT pg_create_logical_replication_slot('moved', 'test_decoding')});
+my $mark =
+  $database->node($primary)->data_dir . '/pg_replslot/moved/pg_leader';
+chmod 0, $mark or die "could not change $mark: $!";
+$database->ask($primary, 'ALTER DATABASE brief SET TABLESPACE other');
+replay_goes_on('a database with a slot is moved');
+is($database->slots($standby), 'both logical moved',
+	'... and the copy stays');
+chmod 0600, $mark or die "could not change $mark: $!";
+
+# A database is dropped with its slot.  An idle session still refers to the statistics
+# of the copy that had this place before.
+
+my $watcher = $database->another_session($standby);
+$watcher->query(q{SELECT pg_replication_slot_advance('moved', 'FFFF/0')});
+drop_slot($primary, 'moved');
 $database->node($primary)
   ->safe_psql('brief',
 	q{SELECT pg_create_logical_replication_slot('brief', 'test_decoding')});
@@ -139,6 +171,7 @@ $database->ask($primary, 'DROP DATABASE brief');
 replay_goes_on('a database with a slot is dropped');
 $database->wait_for_copies($primary);
 is($database->slots($standby), 'both logical', '... and the copy goes too');
+$database->ask($primary, 'DROP TABLESPACE other');
 
 # Files that cannot be written
 

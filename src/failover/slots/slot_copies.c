@@ -109,15 +109,19 @@ move_copy(CopyTask *task, const SlotEntry *present)
 	else if (entry.invalidated == 0 && (slot_is_logical(&entry) || task->source != FROM_RECORD))
 		keep_progress(&entry, present);
 
-	/* The file does not have the changes of positions. */
-	if (task->source != FROM_RECORD && entry.invalidated == present->invalidated &&
-		entry.restart_lsn == present->restart_lsn && entry.catalog_xmin == present->catalog_xmin &&
-		entry.confirmed_flush == present->confirmed_flush)
-		return;
+	/*
+	 * Also if the copy stays where it is: a restartpoint that ran while it
+	 * was being created has not seen it, and may have removed the snapshot.
+	 */
 	task->is_stale = true;
 	if (entry.restart_lsn == slot->entry.restart_lsn)
 		slot_table_write_snapshot(slot);
-	slot_table_update(&entry);
+
+	/* The file does not have the changes of positions. */
+	if (task->source == FROM_RECORD || entry.invalidated != present->invalidated ||
+		entry.restart_lsn != present->restart_lsn || entry.catalog_xmin != present->catalog_xmin ||
+		entry.confirmed_flush != present->confirmed_flush)
+		slot_table_update(&entry);
 }
 
 static void
@@ -346,20 +350,36 @@ redo_message(XLogReaderState *record)
 		attempt_in_replay(replay_list, &task);
 }
 
+/* Returns the former value. */
+static bool
+set_current(bool is_current)
+{
+	bool		was_current;
+
+	LWLockAcquire(slot_store->lock, LW_EXCLUSIVE);
+	was_current = slot_store->is_current;
+	slot_store->is_current = is_current;
+	LWLockRelease(slot_store->lock);
+	return was_current;
+}
+
 /*
- * From PostgreSQL 16 on, replay drops the slots of a database, and fails if one is
- * active, as it is while the failover worker creates it.
+ * Replay drops the slots of a database, and fails if one is active, as it is while the
+ * failover worker creates it.  ALTER DATABASE SET TABLESPACE writes the same record, but
+ * without a transaction ID, and the primary keeps its slots.
  */
 static void
 redo_database(XLogReaderState *record)
 {
-	if ((XLogRecGetInfo(record) & ~XLR_INFO_MASK) == XLOG_DBASE_DROP)
-	{
-		LWLockAcquire(slot_store->lock, LW_EXCLUSIVE);
-		slot_store->is_current = false;
-		LWLockRelease(slot_store->lock);
-	}
+	bool		is_drop = (XLogRecGetInfo(record) & ~XLR_INFO_MASK) == XLOG_DBASE_DROP;
+	bool		was_current = is_drop && set_current(false);
+	const char *failure = NULL;
+
 	server_databases.rm_redo(record);
+	if (!was_current || TransactionIdIsValid(XLogRecGetXid(record)))
+		return;
+	(void) set_current(true);
+	attempt_in_replay(apply_file, &failure);
 }
 
 /* Before a restartpoint can remove what the slots need, or replay invalidate them. */

@@ -13,6 +13,7 @@
 #include "failover/slots/slot_table.h"
 #include "failover/whole_file.h"
 #include "miscadmin.h"
+#include "pgstat.h"
 #include "replication/slot.h"
 #include "utils/timestamp.h"
 
@@ -245,6 +246,13 @@ slot_table_create(const SlotEntry *entry, void (*prepare) (const char *name))
 {
 	create_slot(NameStr(entry->name), RS_EPHEMERAL);
 	prepare(NameStr(entry->name));
+
+	/*
+	 * A session may still refer to the dropped statistics of the last slot in
+	 * this place.  Replay of DROP DATABASE would fail to drop them again.
+	 */
+	if (slot_is_logical(entry))
+		pgstat_acquire_replslot(MyReplicationSlot);
 	write_data(MyReplicationSlot, entry);
 	compute_requirements();
 	ReplicationSlotPersist();
