@@ -7,6 +7,7 @@ use warnings;
 
 use File::Copy qw(copy);
 use PgLeaderDatabase;
+use PgLeaderHttp;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -15,6 +16,7 @@ my $database = PgLeaderDatabase->new(
 	wal_segment_mb => 1,
 	settings       => { member_wal_keep_size => 0 },
 	conf           => "wal_keep_size = 0\n");
+my $http    = PgLeaderHttp->new($database);
 my $primary = $database->start_database;
 my ($one, $other) = grep { $_ != $primary } $database->ids;
 my $archive = PostgreSQL::Test::Utils::tempdir();
@@ -71,6 +73,16 @@ wait_for_note(
 	$one,
 	qr/lacks WAL for replication slot "late": no other node supplies segment $oldest \(.*node $primary: removed/,
 	'a standby says that nobody has the WAL');
+my $public_note = $database->wait_for(
+	sub {
+		my $note = $http->json($one, '/patroni')->{pg_leader}{note};
+		return $note =~ /lacks WAL for replication slot "late"/
+		  ? $note
+		  : undef;
+	},
+	'the note by HTTP');
+unlike($public_note, qr/removed/,
+	'HTTP does not quote the errors of its connections');
 
 configure($one, 'max_slot_wal_keep_size = 0');
 wait_for_note(

@@ -83,7 +83,7 @@ sql_note_member_facts(const PublishedState *state, const RaftRoster *roster, uin
 }
 
 /*
- * The sentences of these two topics may quote an error after a colon, and an error about a
+ * The sentences of these topics may quote an error after a colon, and an error about a
  * connection string may quote a password.
  */
 static void
@@ -91,7 +91,7 @@ drop_quotation(NoteTopic topic, char *sentence)
 {
 	char	   *colon = strstr(sentence, ": ");
 
-	if (colon != NULL && (topic == NOTE_STANDBY || topic == NOTE_LOGIN))
+	if (colon != NULL && (topic == NOTE_STANDBY || topic == NOTE_LOGIN || topic == NOTE_SLOT_WAL))
 		*colon = '\0';
 }
 
