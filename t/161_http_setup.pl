@@ -65,6 +65,12 @@ sub take_port
 is((set_up($first, 'init', "--http-address=$_"))[0], 3, "wrong usage: $_")
   foreach qw(0 65536 localhost *:port ::1);
 
+# Patroni allows any scope.
+like(
+	join(' ', set_up($first, 'init', "--set=pg_leader.cluster_name=$_")),
+	qr/^1 .*invalid value "\Q$_\E" for pg_leader.cluster_name/s,
+	"an invalid cluster name is refused: $_") foreach "my'db", 'x' x 64, '';
+
 my $intruder = take_port($port);
 like(
 	join(' ', set_up($first, 'init', "--http-address=$port")),
@@ -84,6 +90,16 @@ is($first->safe_psql('postgres', 'SHOW max_worker_processes'),
 	16, 'its worker has a slot');
 unlike(join(' ', set_up($first, 'init', "--http-address=$port")),
 	qr/^[^0]|restarted/, 'the command can be repeated');
+
+foreach
+  my $command ([ $first, 'init' ], [ $second, 'join', join_file($first) ])
+{
+	like(
+		join(' ', set_up(@$command, '--set=pg_leader.cluster_name=scope')),
+		qr/^1 .*cannot change pg_leader.cluster_name from "pg_leader" to "scope"/s,
+		"$command->[1] does not give a node another cluster name");
+}
+set_up_ok($first, 'init', '--set=pg_leader.cluster_name=pg_leader');
 
 #
 # join

@@ -398,6 +398,7 @@ ctl_commands_init(Ctl *ctl)
 	/* A restored backup has a node's configuration, but not its secrets. */
 	is_prepared = is_configured && !ctl_file_exists(ctl_local_node_file(local, FOUNDING_FILE)) &&
 		(setup->file->secret || !setup->options->force);
+	ctl_setup_check_cluster_name(setup, is_prepared ? setup->file->cluster_name : NULL);
 	if (is_prepared)
 		founds = check_node(setup, &connection);
 	else

@@ -408,6 +408,7 @@ ctl_commands_join(Ctl *ctl)
 	PGconn	   *connection;
 
 	setup->file = file;
+	ctl_setup_check_cluster_name(setup, file->cluster_name);
 	join.source = ctl_source_find(setup);
 	ctl_say("the primary is %s", join.source->server);
 	simple_string_list_append(&file->servers, join.source->server);

@@ -25,6 +25,10 @@
 #define DEFAULT_SENDERS		10
 #define DEFAULT_SLOTS		10
 
+/* As in the server's settings.c. */
+#define CLUSTER_NAME_MAX	63
+#define CLUSTER_NAME_CHARACTERS	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-."
+
 #define PASSWORD_LINE_START	"*:*:*:" NODE_ROLE ":"
 
 CtlSetup *
@@ -85,6 +89,23 @@ ctl_setup_given(const CtlSetup *setup, const char *name)
 			value = cell->val + strlen(name) + 1;
 	}
 	return value;
+}
+
+/* Either mistake would show only when the server is restarted. */
+void
+ctl_setup_check_cluster_name(const CtlSetup *setup, const char *settled)
+{
+	const char *name = ctl_setup_given(setup, "pg_leader.cluster_name");
+
+	if (!name)
+		return;
+	if (name[0] == '\0' || strlen(name) > CLUSTER_NAME_MAX || name[strspn(name, CLUSTER_NAME_CHARACTERS)] != '\0')
+		ctl_fail(psprintf("It must have 1 to %d characters, each an ASCII letter, a digit, \"_\", \"-\" or \".\".", CLUSTER_NAME_MAX),
+				 NULL, "invalid value \"%s\" for pg_leader.cluster_name", name);
+	if (settled && strcmp(name, settled) != 0)
+		ctl_fail("Nodes with different names do not hear each other.",
+				 "For another name, run \"pg_leaderctl leave\" on all nodes, and set the cluster up again.",
+				 "cannot change pg_leader.cluster_name from \"%s\" to \"%s\"", settled, name);
 }
 
 void

@@ -45,6 +45,12 @@ extern int	ctl_setup_configured_port(const CtlLocal *local);
 /* The value that --set gives it, or NULL. */
 extern const char *ctl_setup_given(const CtlSetup *setup, const char *name);
 
+/*
+ * Fails if --set gives pg_leader.cluster_name a value that the server would refuse, or
+ * another than "settled", the name of the node's cluster.  NULL: there is none yet.
+ */
+extern void ctl_setup_check_cluster_name(const CtlSetup *setup, const char *settled);
+
 /* Chooses host and ports by the options.  The TCP port is checked, the UDP port is not. */
 extern void ctl_setup_choose_address(CtlSetup *setup, const char *default_host);
 
