@@ -62,6 +62,28 @@ sub restart_with
 	return;
 }
 
+# A restartpoint terminates the process that has a slot beyond max_slot_wal_keep_size.
+
+create_slot('old');
+$database->ask($primary, $_)
+  foreach ('INSERT INTO written VALUES (0)', 'SELECT pg_switch_wal()') x 4,
+  'CHECKPOINT';
+$database->wait_for_standbys($primary);
+$node->append_conf('postgresql.conf',
+	"wal_keep_size = 0\nmax_slot_wal_keep_size = 1MB");
+$database->reload($standby);
+my $delayer = $database->another_session($standby);
+$delayer->query('SELECT stop_dropping_slots()');
+drop_slot($primary, 'old');
+$database->wait_for_sql($standby,
+	q{SELECT wait_event = 'ReplicationSlotAllocation' FROM pg_stat_activity WHERE backend_type = 'startup'}
+);
+$database->ask($standby, 'CHECKPOINT');
+$delayer->query('SELECT 1 / 0');
+replay_goes_on('a restartpoint meets a copy that is being dropped');
+$node->append_conf('postgresql.conf',
+	"wal_keep_size = 64MB\nmax_slot_wal_keep_size = -1");
+
 # A standby that has no use for a copy
 
 restart_with("wal_level = replica\npg_leader.priority = 1000");

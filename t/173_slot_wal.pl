@@ -6,6 +6,7 @@ use strict;
 use warnings;
 
 use Digest::SHA qw(sha256_hex);
+use File::Copy  qw(copy);
 use IPC::Run;
 use PgLeaderConsumers;
 use PgLeaderDatabase;
@@ -216,6 +217,22 @@ like(
 	note_of($clone),
 	qr/lacks WAL for replication slot/,
 	'a primary says what it lacks');
+
+# With the slot's first segment, only pg_leader can keep a consumer from decoding.
+my $first = substr first_segment('recvlogical'), 8;
+my @lent  = grep { /^[0-9A-F]{8}$first$/ } slurp_dir(wal_file($other, ''));
+copy(wal_file($other, $_), wal_file($clone, $_))
+  or die "could not copy $_: $!"
+  foreach @lent;
+like(
+	(   $database->error(
+			$clone,
+			q{SET LOCAL statement_timeout = '1s';}
+			  . q{ SELECT pg_logical_slot_peek_changes('recvlogical', NULL, NULL)}
+		))[0],
+	qr/statement timeout/,
+	'decoding waits for the mapping files');
+unlink wal_file($clone, $_) foreach @lent;
 
 $consumers->{has_slot} = { recvlogical => 1, receivewal => 1 };
 $consumers->start('recvlogical');

@@ -28,6 +28,7 @@ sub start_database
 	$self->SUPER::start_database;
 	$self->ask_primary(<<"END");
 CREATE FUNCTION stop_logging_slots() RETURNS void LANGUAGE c AS '$module';
+CREATE FUNCTION stop_dropping_slots() RETURNS void LANGUAGE c AS '$module';
 CREATE FUNCTION log_slot_list(bytea) RETURNS void LANGUAGE c AS '$module'
 END
 	return $self->wait_until_whole;

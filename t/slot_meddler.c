@@ -2,7 +2,8 @@
  *
  * slot_meddler.c
  *		A server module for tests, which keeps a primary from logging its
- *		replication slots, or logs a list that it would never write.
+ *		replication slots, logs a list that it would never write, or delays
+ *		the dropping of slots.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,6 +17,7 @@
 PG_MODULE_MAGIC;
 
 PG_FUNCTION_INFO_V1(stop_logging_slots);
+PG_FUNCTION_INFO_V1(stop_dropping_slots);
 PG_FUNCTION_INFO_V1(log_slot_list);
 
 /* The lock outlasts the statement: only an abort releases LWLocks. */
@@ -23,6 +25,14 @@ Datum
 stop_logging_slots(PG_FUNCTION_ARGS)
 {
 	LWLockAcquire(&GetNamedLWLockTranche("pg_leader slots")[0].lock, LW_EXCLUSIVE);
+	PG_RETURN_VOID();
+}
+
+/* Likewise.  A checkpoint can still save the slots. */
+Datum
+stop_dropping_slots(PG_FUNCTION_ARGS)
+{
+	LWLockAcquire(ReplicationSlotAllocationLock, LW_SHARED);
 	PG_RETURN_VOID();
 }
 

@@ -18,7 +18,6 @@
 #include "failover/slots/slot_marks.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
-#include "replication/slot.h"
 #include "utils/memutils.h"
 
 /* Where a list comes from, which says how far it can be trusted. */
@@ -147,8 +146,7 @@ make_copy(CopyTask *task)
 			ereport(ERROR,
 					(errcode(ERRCODE_DUPLICATE_OBJECT),
 					 errmsg("a slot of that name was created on this server")));
-		task->is_stale = true;
-		ReplicationSlotDrop(name, true);
+		slot_table_drop(name);
 	}
 	if (task->source == FROM_OLD_FILE)
 		return;
@@ -161,8 +159,7 @@ drop_copy(CopyTask *task)
 {
 	if (task->source == FROM_OLD_FILE || slot_marks_get(task->name) != SLOT_COPY)
 		return;
-	task->is_stale = true;
-	ReplicationSlotDrop(task->name, true);
+	slot_table_drop(task->name);
 }
 
 /* An error releases the lock, so it cannot be held for a whole list. */

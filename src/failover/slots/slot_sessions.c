@@ -12,13 +12,18 @@
 #undef USE_OPENSSL
 #undef USE_SSL
 
+#include "access/timeline.h"
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "access/xlog_internal.h"
 #include "catalog/objectaccess.h"
+#include "clock.h"
 #include "config.h"
+#include "failover/archive_files.h"
 #include "failover/slots/slot_log.h"
 #include "failover/slots/slot_marks.h"
 #include "failover/slots/slot_sessions.h"
+#include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
 #include "failover/walsenders.h"
 #include "libpq/auth.h"
@@ -32,6 +37,9 @@
 #include "utils/wait_event.h"
 
 #define LOOK_INTERVAL_MS		2
+
+/* A consumer waits so long for the check of its slot, and may then try again. */
+#define CHECK_WAIT_NS			(30 * CLOCK_NS_PER_S)
 
 /* Types of the server's messages. */
 #define ROW_DESCRIPTION			'T'
@@ -75,6 +83,50 @@ check_left_slot(const char *name)
 	slot_marks_set_own(name);
 }
 
+static void
+look_later(uint32 wait_event)
+{
+	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_INTERVAL_MS, wait_event);
+	ResetLatch(MyLatch);
+	CHECK_FOR_INTERRUPTS();
+}
+
+static bool
+has_segment_at(XLogRecPtr position)
+{
+	XLogSegNo	segment = position / wal_segment_size;
+	TimeLineID	timeline = archive_files_timeline(readTimeLineHistory(GetWALInsertionTimeLine()), segment);
+	char		path[MAXPGPATH];
+
+	XLogFilePath(path, timeline, segment, wal_segment_size);
+	return archive_files_is_segment(path, segment);
+}
+
+/*
+ * Until slot_wal.c has checked a copy, it may lack mapping files, and decoding would read
+ * the wrong catalog rows without an error.  Without its first segment, which is installed
+ * after them, decoding fails by itself.
+ */
+static void
+await_mappings(const char *name)
+{
+	XLogRecPtr	begin = MyReplicationSlot->data.restart_lsn;
+	uint64		deadline_ns = clock_now_ns() + CHECK_WAIT_NS;
+
+	if (begin >= pg_atomic_read_u64(&slot_store->mapped_from) || !has_segment_at(begin))
+		return;
+	while (begin < pg_atomic_read_u64(&slot_store->mapped_from))
+	{
+		if (clock_now_ns() > deadline_ns)
+			ereport(ERROR,
+					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					 errmsg("replication slot \"%s\" is not ready yet", name),
+					 errdetail("This server has not finished checking the files that the slot needs."),
+					 errhint("See the note in pg_leader_status, and try again.")));
+		look_later(PG_WAIT_EXTENSION);
+	}
+}
+
 void
 slot_sessions_check_use(void)
 {
@@ -94,6 +146,8 @@ slot_sessions_check_use(void)
 				 errmsg("cannot use replication slot \"%s\" on a standby", name),
 				 errdetail("It is a copy of the primary's slot."),
 				 errhint("Connect with target_session_attrs=read-write.")));
+	if (mark == SLOT_COPY && SlotIsLogical(MyReplicationSlot))
+		await_mappings(name);
 	if (mark == SLOT_LEFT)
 		check_left_slot(name);
 	checked_slot = MyReplicationSlot;
@@ -113,10 +167,7 @@ await_majority(XLogRecPtr end)
 	{
 		if (lifecycle_write_status() == WRITES_REFUSED)
 			return false;
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_INTERVAL_MS,
-						 WAIT_EVENT_SYNC_REP);
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		look_later(WAIT_EVENT_SYNC_REP);
 	}
 	return true;
 }

@@ -17,7 +17,8 @@ extern void slot_sessions_install(void);
 
 /*
  * Before anything is sent through this process's slot: refuse a standby's copy, and
- * refuse or warn of a slot that was left here.  Checks once for each statement.
+ * refuse or warn of a slot that was left here; wait for the check of a logical copy's
+ * files.  Checks once for each statement.
  */
 extern void slot_sessions_check_use(void);
 

@@ -32,6 +32,7 @@ slot_store_prepare(void)
 	slot_store = ShmemInitStruct(STORE_NAME, sizeof(SlotStore), &found);
 	memset(slot_store, 0, sizeof(SlotStore));
 	slot_store->lock = &GetNamedLWLockTranche(STORE_NAME)->lock;
+	pg_atomic_init_u64(&slot_store->mapped_from, PG_UINT64_MAX);
 }
 
 /* A base backup can catch the file as it is replaced.  Replay then brings the next list. */

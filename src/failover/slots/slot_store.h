@@ -32,6 +32,12 @@ typedef struct SlotStore
 
 	/* Replay has met a list that it could not read or store. */
 	bool		is_broken;
+
+	/*
+	 * Not under the lock.  This primary has the mapping files of the logical
+	 * slots that begin here or later.  Only slot_wal.c lowers it.
+	 */
+	pg_atomic_uint64 mapped_from;
 } SlotStore;
 
 extern SlotStore *slot_store;

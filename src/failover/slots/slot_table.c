@@ -241,9 +241,16 @@ slot_table_create_unowned(const char *name)
 	SpinLockRelease(&slot->mutex);
 }
 
+/*
+ * A restartpoint terminates the process that has acquired a slot whose WAL it removes, and
+ * the end of the startup process stops the server.  So an acquired slot reserves no WAL.
+ */
 void
 slot_table_create(const SlotEntry *entry, void (*prepare) (const char *name))
 {
+	SlotEntry	unreserved = *entry;
+
+	unreserved.restart_lsn = InvalidXLogRecPtr;
 	create_slot(NameStr(entry->name), RS_EPHEMERAL);
 	prepare(NameStr(entry->name));
 
@@ -253,10 +260,18 @@ slot_table_create(const SlotEntry *entry, void (*prepare) (const char *name))
 	 */
 	if (slot_is_logical(entry))
 		pgstat_acquire_replslot(MyReplicationSlot);
-	write_data(MyReplicationSlot, entry);
-	compute_requirements();
+	write_data(MyReplicationSlot, &unreserved);
 	ReplicationSlotPersist();
 	ReplicationSlotRelease();
+	slot_table_update(entry);
+}
+
+/* Likewise. */
+void
+slot_table_drop(const char *name)
+{
+	slot_table_invalidate(name);
+	ReplicationSlotDrop(name, true);
 }
 
 void

@@ -41,8 +41,14 @@ extern bool slot_table_is_active(const char *name);
  */
 extern void slot_table_create_unowned(const char *name);
 
-/* Create a persistent slot; "prepare" runs when its directory exists, before it persists. */
+/*
+ * Create a persistent slot; "prepare" runs when its directory exists, before it persists.
+ * Its restart_lsn is saved as after slot_table_update().
+ */
 extern void slot_table_create(const SlotEntry *entry, void (*prepare) (const char *name));
+
+/* After an error, the slot is invalid. */
+extern void slot_table_drop(const char *name);
 
 /* In memory; the next checkpoint or restartpoint saves it.  No errors. */
 extern void slot_table_update(const SlotEntry *entry);

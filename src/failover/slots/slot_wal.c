@@ -22,6 +22,7 @@
 #include "failover/other_nodes.h"
 #include "failover/slots/slot_marks.h"
 #include "failover/slots/slot_repair.h"
+#include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
 #include "failover/slots/slot_wal.h"
 #include "process/child_process.h"
@@ -239,6 +240,7 @@ begin_attempt(const Turn *turn)
 	list_sources(turn, &job);
 	memset(&report, 0, sizeof(report));
 	report.source = RAFT_NO_NODE;
+	report.complete_from = PG_UINT64_MAX;
 	heard_ns = turn->now_ns;
 	child = child_process_start(&plan, &child_socket);
 	if (child > 0)
@@ -312,6 +314,34 @@ is_lacking(const WatchedSlot *slot, uint64 now_ns)
 	return is_pending(slot) &&
 		(clock_elapsed_ns(slot->since_ns, now_ns) >= PATIENCE_NS ||
 		 (!XLogRecPtrIsInvalid(slot->checked_from) && (report.is_fetching || failure[0] != '\0')));
+}
+
+/*
+ * For slot_sessions.c.  A complete logical slot has kept the files of all later ones, too.
+ * Only a primary gets no more copies, and has written the rest itself.
+ */
+static void
+publish_mappings(void)
+{
+	XLogRecPtr	from = pg_atomic_read_u64(&slot_store->mapped_from);
+
+	if (RecoveryInProgress())
+		return;
+	if (from == PG_UINT64_MAX)
+	{
+		if (slot_table_attempt(read_slots, NULL) != NULL)
+			return;
+		from = GetFlushRecPtr(NULL);
+	}
+	for (int i = 0; i < slot_count; i++)
+	{
+		const WatchedSlot *slot = &slots[i];
+
+		if (slot->need.is_logical &&
+			(!is_pending(slot) || (slot->state == SLOT_CHECKING && slot->checked_from >= report.complete_from)))
+			from = Min(from, slot->need.restart_lsn);
+	}
+	pg_atomic_write_u64(&slot_store->mapped_from, from);
 }
 
 /* Names the slot that is furthest behind. */
@@ -401,6 +431,7 @@ slot_wal_watch(const Turn *turn)
 		child = 0;
 		is_cleaned = false;
 	}
+	publish_mappings();
 	if (turn->life.state != SERVER_STREAMING && turn->life.state != SERVER_PRIMARY)
 		return TURN_IDLE_MS;
 	if (child == 0 && !is_cleaned)
