@@ -16,7 +16,8 @@ use constant REPLICA => 3;
 my $database = PgLeaderMembers->found(
 	failover => 1,
 	steady   => 1,
-	settings => { stall_timeout => 0 });
+	settings => { stall_timeout => 0, failover_slots => 'on' },
+	conf     => "wal_level = logical\n");
 my $rewound = qr/can follow its leader again\n.*Rewinding its data/;
 
 sub rows_of
@@ -122,6 +123,8 @@ unlike($database->log_of($survivor, $from),
 # Two of three voters are lost, with a commit that the third lacks.
 #
 
+$database->ask_primary(
+	q{SELECT pg_create_logical_replication_slot('changes', 'test_decoding')});
 $database->wait_for_standbys($database->wait_for_primary);
 $database->stop('fast', $survivor, REPLICA);
 $database->ask_primary('INSERT INTO written VALUES (3)');
@@ -153,6 +156,12 @@ is( $database->value(
 		$survivor, 'SELECT array_agg(id ORDER BY id) FROM written'),
 	'{2,4}',
 	'force makes the survivor a primary, with what it had');
+is( $database->value(
+		$survivor,
+		q{SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'changes'}
+	),
+	'lost',
+	'... and invalidates a logical slot, whose consumer may be ahead');
 
 foreach my $id (@lost)
 {

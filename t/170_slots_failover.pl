@@ -203,6 +203,19 @@ $consumers->stop_all;
 $database->wait_for(sub { $database->slots($primary, 'active') !~ /t/ },
 	'the consumer to disconnect');
 
+# A consumer that got lost commits would skip new ones after the failover.
+
+$database->reload($primary, commit_quorum => 'off');
+$database->hold_wal($primary);
+$database->ask($primary, 'INSERT INTO written VALUES (11)');
+my $reader = $database->start_client($primary, 'reader',
+	q{SELECT data FROM pg_logical_slot_get_changes('logical', NULL, NULL)});
+$database->wait_until_held($primary, 'reader');
+$database->release_wal;
+$reader->{run}->finish;
+like($reader->{output}, qr/id\[\w+\]:11$/m,
+	'consumers wait for a majority also without commit_quorum');
+
 # A forgotten slot
 
 $database->node($primary)

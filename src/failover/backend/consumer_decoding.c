@@ -16,7 +16,6 @@
 
 #include "access/xlog_internal.h"
 #include "compat.h"
-#include "config.h"
 #include "failover/backend/consumer_decoding.h"
 #include "failover/backend/consumer_gate.h"
 #include "failover/backend/consumer_stream.h"
@@ -87,7 +86,7 @@ await_commit(LogicalDecodingContext *context, XLogRecPtr end)
 
 		if (limit >= end)
 		{
-			if (config_commit_quorum)
+			if (consumer_gate_is_on())
 				known_committed = limit;
 			return;
 		}

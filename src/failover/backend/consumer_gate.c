@@ -38,6 +38,12 @@
 #define LONG_WAIT_NS			(3 * CLOCK_NS_PER_S)
 #define NOTE_LASTS_NS			(2 * LOOK_INTERVAL_MS * CLOCK_NS_PER_MS)
 
+bool
+consumer_gate_is_on(void)
+{
+	return config_commit_quorum || config_failover_slots;
+}
+
 TimeLineID
 consumer_gate_timeline(void)
 {
@@ -104,7 +110,7 @@ consumer_gate_limit(TimeLineID timeline, bool *is_final)
 	XLogRecPtr	fork;
 
 	*is_final = false;
-	if (!config_commit_quorum)
+	if (!consumer_gate_is_on())
 		return PG_UINT64_MAX;
 	committed = read_committed();
 	if (committed.timeline == timeline)

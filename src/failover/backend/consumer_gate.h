@@ -27,6 +27,9 @@ typedef struct ConsumerWait
 	uint64		since_ns;
 } ConsumerWait;
 
+/* A slot that fails over would let its consumer resume beyond WAL that was lost. */
+extern bool consumer_gate_is_on(void);
+
 /* The timeline that this server writes or replays. */
 extern TimeLineID consumer_gate_timeline(void);
 

@@ -11,6 +11,7 @@
 
 #include "access/xlog.h"
 #include "config.h"
+#include "failover/backend/consumer_gate.h"
 #include "failover/backend/consumer_shutdown.h"
 #include "failover/shutdown.h"
 #include "failover/walsenders.h"
@@ -118,7 +119,7 @@ has_consumer(void)
 void
 consumer_shutdown_keep_report(void)
 {
-	if (MyWalSnd == NULL || MyWalSnd->state != WALSNDSTATE_STOPPING || RecoveryInProgress() || !config_commit_quorum)
+	if (MyWalSnd == NULL || MyWalSnd->state != WALSNDSTATE_STOPPING || RecoveryInProgress() || !consumer_gate_is_on())
 		return;
 	for (int waited_ms = 0; waited_ms < consumer_shutdown_limit_ms(); waited_ms += LOOK_INTERVAL_MS)
 	{

@@ -18,6 +18,7 @@
 #include "failover/slots/slot_marks.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
+#include "shared/members.h"
 #include "utils/memutils.h"
 
 /* Where a list comes from, which says how far it can be trusted. */
@@ -427,12 +428,39 @@ hold_catalog_rows(void *argument)
 	LWLockRelease(slot_store->lock);
 }
 
+/*
+ * A forced cluster may lack WAL that a consumer has received.  A logical one would resume
+ * beyond the fork, and skip new commits without an error.  The list stays until the new
+ * primary has logged its slots as invalid, so this is repeated after a crash.
+ */
+static void
+invalidate_after_force(void *argument)
+{
+	uint64		cluster_id = members_current()->roster.cluster_id;
+	const SlotList *list;
+
+	LWLockAcquire(slot_store->lock, LW_EXCLUSIVE);
+	list = slot_store_read();
+	if (cluster_id != 0 && list->cluster_id != 0 && list->cluster_id != cluster_id && !slot_store->is_replaying)
+	{
+		for (int i = 0; i < list->count; i++)
+		{
+			const SlotEntry *entry = &list->slots[i].entry;
+
+			if (slot_is_logical(entry) && slot_marks_get(NameStr(entry->name)) == SLOT_COPY)
+				slot_table_invalidate(NameStr(entry->name));
+		}
+	}
+	LWLockRelease(slot_store->lock);
+}
+
 const char *
 slot_copies_check(void)
 {
 	const char *failure = NULL;
 	const ErrorData *error = slot_table_attempt(apply_file, &failure);
 
+	(void) slot_table_attempt(invalidate_after_force, NULL);
 	if (error == NULL)
 		error = slot_table_attempt(hold_catalog_rows, NULL);
 	if (slot_store->is_broken)

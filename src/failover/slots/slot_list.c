@@ -22,6 +22,7 @@ typedef struct ListHeader
 	XLogRecPtr	lsn;
 	TimeLineID	timeline;
 	uint32		count;
+	uint64		cluster_id;
 } ListHeader;
 
 static pg_crc32c
@@ -38,7 +39,7 @@ checksum(const char *bytes, size_t size)
 void
 slot_list_encode(const SlotList *list, StringInfo bytes)
 {
-	ListHeader	header = {LIST_VERSION, list->kind, list->lsn, list->timeline, list->count};
+	ListHeader	header = {LIST_VERSION, list->kind, list->lsn, list->timeline, list->count, list->cluster_id};
 	int			start = bytes->len;
 	pg_crc32c	crc;
 
@@ -112,6 +113,7 @@ slot_list_decode(const char *bytes, size_t size, SlotList *list)
 	list->kind = header.kind;
 	list->lsn = header.lsn;
 	list->timeline = header.timeline;
+	list->cluster_id = header.cluster_id;
 	list->count = (int) header.count;
 	return NULL;
 }

@@ -61,6 +61,8 @@ typedef struct SlotList
 	XLogRecPtr	lsn;
 	TimeLineID	timeline;
 
+	uint64		cluster_id;		/* 0: the membership is not stored */
+
 	int			count;
 	ListedSlot *slots;
 } SlotList;

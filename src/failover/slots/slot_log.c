@@ -15,6 +15,7 @@
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
 #include "replication/message.h"
+#include "shared/members.h"
 
 #define MESSAGE_PREFIX		"pg_leader slots"
 
@@ -107,6 +108,7 @@ static void
 log_and_store(SlotList *list)
 {
 	list->timeline = GetWALInsertionTimeLine();
+	list->cluster_id = members_current()->roster.cluster_id;
 	list->lsn = insert_record(list);
 	XLogFlush(list->lsn);
 	slot_store_write(list);
@@ -262,7 +264,7 @@ log_what_is_due(void *argument)
 	present = read_slots();
 	logged = slot_store_read();
 	if (logged->timeline != GetWALInsertionTimeLine() || logged->lsn <= GetRedoRecPtr() ||
-		!differs_in_positions_only(&present, logged))
+		logged->cluster_id != members_current()->roster.cluster_id || !differs_in_positions_only(&present, logged))
 		(void) log_complete();
 	else
 		log_positions(&present, logged);
