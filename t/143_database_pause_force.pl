@@ -32,6 +32,10 @@ sub rows_of
 $database->add foreach 1 .. 2;
 $database->add(role => 'replica');
 $database->wait_until_whole;
+$database->ask_primary(
+	q{SELECT pg_create_logical_replication_slot('changes', 'test_decoding')});
+my $slot_status =
+  q{SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'changes'};
 my $former = $database->wait_for_standbys($database->wait_for_primary);
 
 #
@@ -86,6 +90,7 @@ is($database->wait_for_primary, $primary, '... also after a crash');
 unlike($database->log_of($primary, $primary_from),
 	qr/diverged|"rewinding"/, '... without a rewind');
 
+$database->wait_for_state($primary, 'primary');
 like(
 	($database->error($primary, 'SELECT pg_leader_step_down()'))[0],
 	qr/the successor must be named/,
@@ -123,8 +128,8 @@ unlike($database->log_of($survivor, $from),
 # Two of three voters are lost, with a commit that the third lacks.
 #
 
-$database->ask_primary(
-	q{SELECT pg_create_logical_replication_slot('changes', 'test_decoding')});
+is($database->ask_primary($slot_status)->[0][0],
+	'reserved', 'a logical slot has survived all that');
 $database->wait_for_standbys($database->wait_for_primary);
 $database->stop('fast', $survivor, REPLICA);
 $database->ask_primary('INSERT INTO written VALUES (3)');
@@ -156,10 +161,7 @@ is( $database->value(
 		$survivor, 'SELECT array_agg(id ORDER BY id) FROM written'),
 	'{2,4}',
 	'force makes the survivor a primary, with what it had');
-is( $database->value(
-		$survivor,
-		q{SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'changes'}
-	),
+is($database->value($survivor, $slot_status),
 	'lost',
 	'... and invalidates a logical slot, whose consumer may be ahead');
 
