@@ -61,6 +61,10 @@ $database->note_is($first, $left, '... also when it is the primary again');
 $database->ask($first, q{SELECT pg_create_physical_replication_slot('new')});
 $database->wait_for_standbys($first);
 is($database->slots($second), 'new', '... and they are not copied');
+$database->note_is(
+	$second,
+	qr/turn on pg_leader.failover_slots here/,
+	'a standby with copies tells that it lacks the setting');
 
 my $warning = qr/replication slot "\w+" was left on this server/;
 my ($status, undef, $message) = $node->psql('postgres',

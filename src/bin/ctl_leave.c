@@ -268,7 +268,10 @@ remove_slot_copies(const Leave *leave)
 			continue;
 		if (is_role(leave, AS_STANDBY) && strcmp(mark, "copy\n") == 0)
 		{
-			/* The server would not start with half of a slot, but removes this. */
+			/*
+			 * The server would not start with half of a slot, but removes
+			 * this.
+			 */
 			const char *dropped = psprintf("%s.tmp", slot);
 
 			ctl_file_rename(slot, dropped);

@@ -83,6 +83,8 @@ find_unused_slots(void *argument)
 								 name);
 			return;
 		}
+		if (!config_failover_slots && RecoveryInProgress() && slot_marks_get(name) == SLOT_COPY)
+			*sentence = "After a failover to this node, replication slots would no longer be copied: turn on pg_leader.failover_slots here, too.";
 		if (is_forgotten(&list.slots[i].entry))
 			*sentence = psprintf("Inactive replication slot \"%s\" holds more WAL than max_wal_size on every node: drop it, or set max_slot_wal_keep_size.",
 								 name);
