@@ -90,4 +90,25 @@ command_checks_all(
 $database->ask($first, q{SELECT pg_drop_replication_slot('logical')});
 $database->note_is($first, qr/^$/, 'the note ends when none is left');
 
+# A standby's own logical slot has the name of one of the primary's.  Only from
+# PostgreSQL 16 on could it be created there.
+
+$database->stop('fast', $second);
+$database->ask($first,
+	q{SELECT pg_create_logical_replication_slot('twice', 'test_decoding')});
+my $own = $database->node($second)->data_dir . '/pg_replslot/twice';
+mkdir $own or die "could not create $own: $!";
+system_or_bail('cp', $node->data_dir . '/pg_replslot/twice/state', $own);
+$database->rejoin($second);
+$database->note_is($second, qr/a slot of that name/, 'a namesake shows');
+
+my $third = 3 - $first - $second;
+$database->stop('fast', $third);
+$database->ask_primary('INSERT INTO written VALUES (3)');
+$database->power_off($first);
+$database->start($third);
+$database->wait_for_primary(not => $first);
+like($database->slots($second, 'slot_name, wal_status'),
+	qr/twice:lost/, '... and is invalid after a promotion');
+
 done_testing();

@@ -472,6 +472,34 @@ slot_copies_check(void)
 	return "";
 }
 
+static void
+invalidate_namesakes(void *argument)
+{
+	const SlotList *list;
+
+	LWLockAcquire(slot_store->lock, LW_EXCLUSIVE);
+	list = slot_store_read();
+	for (int i = 0; slot_store->is_current && i < list->count; i++)
+	{
+		const char *name = NameStr(list->slots[i].entry.name);
+		SlotEntry	own;
+
+		if (!slot_table_find(name, &own) || !slot_is_logical(&own) || slot_marks_get(name) != SLOT_OWN)
+			continue;
+		ereport(WARNING,
+				(errmsg("invalidating replication slot \"%s\" because the former primary had another slot of that name", name),
+				 errdetail("The consumer of that slot could miss changes.")));
+		slot_table_invalidate(name);
+	}
+	LWLockRelease(slot_store->lock);
+}
+
+void
+slot_copies_invalidate_namesakes(void)
+{
+	(void) slot_table_attempt(invalidate_namesakes, NULL);
+}
+
 TransactionId
 slot_copies_own_catalog_xmin(void)
 {

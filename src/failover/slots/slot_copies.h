@@ -24,6 +24,12 @@ extern void slot_copies_prepare(void);
  */
 extern const char *slot_copies_check(void);
 
+/*
+ * Failover worker, when a promotion is granted: a logical slot of this standby's own must
+ * not pass for the primary's of the same name.  It may be ahead of that one's consumer.
+ */
+extern void slot_copies_invalidate_namesakes(void);
+
 /* Walreceiver: the oldest catalog_xmin of the slots that are no copies. */
 extern TransactionId slot_copies_own_catalog_xmin(void);
 

@@ -16,6 +16,7 @@
 #include "config.h"
 #include "failover/origin.h"
 #include "failover/position.h"
+#include "failover/slots/slot_copies.h"
 #include "failover/slots/slots.h"
 #include "failover/spare_segment.h"
 #include "failover/standby_limits.h"
@@ -141,6 +142,7 @@ promote_request(const Turn *turn)
 	{
 		origin_grant((TimeLineID) turn->granted_timeline);
 		provide_next_segment((TimeLineID) turn->granted_timeline);
+		slot_copies_invalidate_namesakes();
 	}
 	if (requested_ns == 0 || turn->now_ns - requested_ns > REQUEST_INTERVAL_NS)
 	{
