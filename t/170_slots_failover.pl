@@ -228,13 +228,16 @@ $database->note_is(
 	qr/inactive replication slot "\w+" holds more WAL .* on every node: .*max_slot_wal_keep_size/i,
 	'a forgotten slot shows');
 
+# The limit applies to the members too, so they must not fall behind.
+$database->wait_for_standbys($primary);
 $database->node($primary)
-  ->append_conf('postgresql.conf', 'max_slot_wal_keep_size = 1MB');
+  ->append_conf('postgresql.conf', 'max_slot_wal_keep_size = 4MB');
 $database->reload($primary);
 $database->wait_for(
 	sub {
 		$database->ask($primary, $_)
 		  foreach 'SELECT pg_switch_wal()', 'CHECKPOINT';
+		$database->wait_for_standbys($primary);
 		$database->slots($primary, 'wal_status') eq 'lost lost lost';
 	},
 	'the slots to be invalidated');

@@ -30,8 +30,9 @@ rejoin_counts_load(void)
 	snprintf(path, sizeof(path), "%s/" COUNTS_FILE, config_state_directory);
 	if ((fd = open(path, O_RDONLY | O_CLOEXEC)) >= 0)
 	{
-		if (read(fd, text, sizeof(text) - 1) < 0)
-			text[0] = '\0';
+		ssize_t		length = read(fd, text, sizeof(text) - 1);
+
+		rest[Max(length, 0)] = '\0';
 		close(fd);
 	}
 	for (int i = 0; i < REJOIN_OUTCOMES; i++)
