@@ -422,7 +422,7 @@ hold_catalog_rows(void *argument)
 	for (int i = 0; i < list->count; i++)
 		slot_table_touch(NameStr(list->slots[i].entry.name));
 	if (list->count > 0)
-		slot_table_hold(slot_list_catalog_xmin(list));
+		slot_table_hold(slot_table_oldest_xmin(list));
 	else
 		slot_table_drop_hold();
 	LWLockRelease(slot_store->lock);

@@ -7,7 +7,6 @@
  */
 #include "postgres.h"
 
-#include "access/transam.h"
 #include "failover/slots/slot_list.h"
 #include "port/pg_crc32c.h"
 
@@ -127,17 +126,4 @@ slot_list_find(const SlotList *list, const char *name)
 			return &list->slots[i];
 	}
 	return NULL;
-}
-
-TransactionId
-slot_list_catalog_xmin(const SlotList *list)
-{
-	TransactionId oldest = InvalidTransactionId;
-
-	for (int i = 0; i < list->count; i++)
-	{
-		if (list->slots[i].entry.invalidated == 0)
-			oldest = TransactionIdOlder(oldest, list->slots[i].entry.catalog_xmin);
-	}
-	return oldest;
 }

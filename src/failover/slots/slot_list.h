@@ -78,9 +78,6 @@ extern const char *slot_list_decode(const char *bytes, size_t size, SlotList *li
 /* NULL: it is not listed. */
 extern ListedSlot *slot_list_find(const SlotList *list, const char *name);
 
-/* Of the slots that are valid; invalid: none has one. */
-extern TransactionId slot_list_catalog_xmin(const SlotList *list);
-
 static inline bool
 slot_is_logical(const SlotEntry *entry)
 {

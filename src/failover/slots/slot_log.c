@@ -132,7 +132,7 @@ log_complete(void)
 		if ((list.slots[i].entry.flags & SLOT_NEW) != 0 && slot_table_find(name, &present))
 			slot_marks_set_copy(name);
 	}
-	slot_table_hold(slot_list_catalog_xmin(&list));
+	slot_table_hold(slot_table_oldest_xmin(&list));
 	return list.lsn;
 }
 

@@ -321,6 +321,19 @@ slot_table_touch(const char *name)
  * ----------
  */
 
+TransactionId
+slot_table_oldest_xmin(const SlotList *list)
+{
+	TransactionId oldest = InvalidTransactionId;
+
+	for (int i = 0; i < list->count; i++)
+	{
+		if (list->slots[i].entry.invalidated == 0)
+			oldest = TransactionIdOlder(oldest, list->slots[i].entry.catalog_xmin);
+	}
+	return oldest;
+}
+
 /*
  * Returns with ReplicationSlotControlLock in exclusive mode, so that nobody computes a
  * horizon meanwhile.  The slot reserves no WAL, so nothing invalidates it.
@@ -366,7 +379,7 @@ slot_table_read_and_hold(void)
 	ReplicationSlot *slot = lock_hold();
 	SlotList	list = read_slots(false);
 
-	set_hold_and_unlock(slot, TransactionIdOlder(slot->effective_catalog_xmin, slot_list_catalog_xmin(&list)));
+	set_hold_and_unlock(slot, TransactionIdOlder(slot->effective_catalog_xmin, slot_table_oldest_xmin(&list)));
 	return list;
 }
 

@@ -57,6 +57,9 @@ extern void slot_table_invalidate(const char *name);
 /* Restart the clock of idle_replication_slot_timeout. */
 extern void slot_table_touch(const char *name);
 
+/* Of the slots that are valid; invalid: none has one. */
+extern TransactionId slot_table_oldest_xmin(const SlotList *list);
+
 /*
  * Keep the catalog rows from this transaction on; invalid: none.  The slot for that
  * is created if it is missing.
