@@ -90,7 +90,7 @@ EXTENSION = pg_leader
 DATA = $(sort $(wildcard sql/pg_leader--*.sql))
 
 CORE_OBJS = $(patsubst %.c,%.o,$(sort $(wildcard src/raft/*.c src/wire/*.c)))
-SERVER_OBJS = $(filter-out $(CORE_OBJS) src/bin/% src/test/%,$(patsubst %.c,%.o,$(sort $(wildcard src/*.c src/*/*.c src/failover/*/*.c))))
+SERVER_OBJS = $(filter-out $(CORE_OBJS) src/bin/% src/preload/% src/test/%,$(patsubst %.c,%.o,$(sort $(wildcard src/*.c src/*/*.c src/failover/*/*.c))))
 OBJS = $(CORE_OBJS) $(SERVER_OBJS)
 
 SHLIB_EXPORTS = src/exports.txt
@@ -105,7 +105,7 @@ REGRESS = $(filter-out pg_leader--%,$(sort $(basename $(notdir $(wildcard sql/*.
 REGRESS_OPTS = --temp-instance=tmp_regress --temp-config=regress.conf
 TAP_TESTS = 1
 
-EXTRA_CLEAN = build tmp_regress
+EXTRA_CLEAN = build tmp_regress pg_leader_lock_file.so
 
 # Beside the extension: what users run, and what they read.  Both lie in the
 # order of this tree, so that the scripts find each other, and the links and the
@@ -197,6 +197,19 @@ build/with_http: FORCE
 	@mkdir -p build; grep -qsx $(with_http) $@ || echo $(with_http) > $@
 .PHONY: FORCE
 FORCE:
+
+# A library of its own, which the postmaster loads before any extension.
+all: pg_leader_lock_file.so
+install: install-lock_file
+uninstall: uninstall-lock_file
+
+.PHONY: install-lock_file uninstall-lock_file
+pg_leader_lock_file.so: src/preload/lock_file.c src/preload/lock_file.h build/flags
+	$(CC) $(CFLAGS) $(CPPFLAGS) -fPIC -fvisibility=default -shared -o $@ $< $(LDFLAGS)
+install-lock_file: pg_leader_lock_file.so
+	@$(INSTALL) -D -m 755 $< '$(DESTDIR)$(pkglibdir)/$<'
+uninstall-lock_file:
+	@rm -f '$(DESTDIR)$(pkglibdir)/pg_leader_lock_file.so'
 
 # pg_leaderctl is a program of its own, with a Makefile of its own.
 all: pg_leaderctl
