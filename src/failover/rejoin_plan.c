@@ -21,6 +21,7 @@
 #include "failover/rejoin_plan.h"
 #include "failover/timelines.h"
 #include "shared/shared_state.h"
+#include "storage/fd.h"
 
 #define PLAN_FILE			"pg_leader.rejoin"
 #define PLAN_FORMAT			1
@@ -270,10 +271,9 @@ rejoin_report(void)
 	is_reported = true;
 	if (!rejoin_plan_read(&plan) || plan.step != STEP_DONE)
 		return;
-	if (unlink(PLAN_FILE) != 0)
-		ereport(ERROR,
-				(errcode_for_file_access(),
-				 errmsg("could not remove file \"%s\": %m", PLAN_FILE)));
+
+	/* If it came back, data that is being recovered would be taken for lost. */
+	(void) durable_unlink(PLAN_FILE, ERROR);
 	ereport(LOG,
 			(errmsg("node %d can follow its leader again", config_node_id),
 			 errdetail("%s took " INT64_FORMAT " s.",

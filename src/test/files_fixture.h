@@ -127,6 +127,87 @@ files_write_control(TimeLineID checkpoint, TimeLineID min_recovery_point)
 	update_controlfile(DataDir, &control, false);
 }
 
+/* ----------
+ * What a power failure would keep: the names that each directory had at its last sync
+ * ----------
+ */
+
+static struct
+{
+	ino_t		directory;
+	uint64		names;
+}			synced[256];
+static int	synced_count;
+
+static uint64
+digest_names(const char *path)
+{
+	DIR		   *directory = opendir(path);
+	const struct dirent *entry;
+	uint64		sum = 0;
+
+	assert_non_null(directory);
+	while ((entry = readdir(directory)) != NULL)
+	{
+		uint64		digest = entry->d_ino;
+
+		for (const char *letter = entry->d_name; *letter != '\0'; letter++)
+			digest = digest * 1000003 + *letter;
+		if (entry->d_name[0] != '.')
+			sum += digest;
+	}
+	closedir(directory);
+	return sum;
+}
+
+static uint64 *
+synced_names(const char *path)
+{
+	struct stat found;
+	int			i = 0;
+
+	assert_int_equal(stat(path, &found), 0);
+	while (i < synced_count && synced[i].directory != found.st_ino)
+		i++;
+	if (i == synced_count)
+	{
+		assert_true(synced_count++ < lengthof(synced));
+		synced[i].directory = found.st_ino;
+		synced[i].names = 0;
+	}
+	return &synced[i].names;
+}
+
+static int
+note_sync(const char *path, const struct stat *found, int type, struct FTW *place)
+{
+	if (type == FTW_D)
+		*synced_names(path) = digest_names(path);
+	return 0;
+}
+
+static int
+check_sync(const char *path, const struct stat *found, int type, struct FTW *place)
+{
+	if (type == FTW_D && *synced_names(path) != digest_names(path))
+		fail_msg("directory \"%s\" was not synced after its last change", path);
+	return 0;
+}
+
+static pg_attribute_unused()
+void
+files_sync_tree(const char *path)
+{
+	assert_int_equal(nftw(path, note_sync, 16, FTW_PHYS), 0);
+}
+
+static pg_attribute_unused()
+void
+files_assert_synced(void)
+{
+	assert_int_equal(nftw(".", check_sync, 16, FTW_PHYS), 0);
+}
+
 static void
 files_begin(void)
 {
@@ -138,6 +219,7 @@ files_begin(void)
 	assert_int_equal(mkdir("global", 0700), 0);
 	XLogArchiveMode = ARCHIVE_MODE_ON;
 	steps_left = -1;
+	synced_count = 0;
 }
 
 static int
@@ -190,11 +272,21 @@ durable_rename(const char *oldfile, const char *newfile, int elevel)
 	return 0;
 }
 
+int
+durable_unlink(const char *fname, int elevel)
+{
+	assert_int_equal(unlink(fname), 0);
+	take_step();
+	return 0;
+}
+
 void
 fsync_fname(const char *fname, bool isdir)
 {
 	take_step();
 	assert_true(files_exist(fname));
+	if (isdir)
+		*synced_names(fname) = digest_names(fname);
 }
 
 int

@@ -51,7 +51,12 @@ int
 MakePGDirectory(const char *directoryName)
 {
 	take_step();
-	return mkdir(directoryName, 0700);
+	if (mkdir(directoryName, 0700) != 0)
+		return -1;
+
+	/* Its inode may have been another directory's. */
+	files_sync_tree(directoryName);
+	return 0;
 }
 
 #if PG_VERSION_NUM >= 160000
@@ -148,16 +153,21 @@ assert_can_start(void)
 	assert_true(files_exist("pg_notify"));
 }
 
-/* One life after the other does the same, until one is not interrupted. */
+/*
+ * One life after the other does the same, until one is not interrupted.  Then the plan
+ * records the step, so all has to be on disk.
+ */
 static void
 do_with_crashes(void (*action) (void), int steps)
 {
+	files_sync_tree(".");
 	while (crashes_after(steps, action))
 	{
 		assert_can_start();
 		steps = steps * 2 + 1;
 	}
 	assert_can_start();
+	files_assert_synced();
 }
 
 static void
@@ -261,6 +271,28 @@ test_a_copy(void **state)
 }
 
 static void
+test_names_of_a_copy_are_synced(void **state)
+{
+	static const char *const written[] = {
+		REJOIN_COPY, XLOGDIR "/" REJOIN_COPY, "volume/new/place/" REJOIN_COPY
+	};
+
+	make_server();
+	assert_int_equal(mkdir("volume", 0700), 0);
+	files_sync_tree(".");
+	make_database(REJOIN_COPY "/", "new");
+	link_tablespace(REJOIN_COPY "/", written[2]);
+	for (int i = 0; i < lengthof(written); i++)
+	{
+		make(psprintf("%s/file", written[i]), "new");
+		files_sync_tree(written[i]);
+	}
+	rejoin_files_sync_copy();
+	files_assert_synced();
+	files_end();
+}
+
+static void
 test_places_of_tablespaces(void **state)
 {
 	List	   *mappings;
@@ -319,6 +351,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_rewinding),
 		cmocka_unit_test(test_a_copy),
+		cmocka_unit_test(test_names_of_a_copy_are_synced),
 		cmocka_unit_test(test_foreign_files_rule_out_a_rewind),
 		cmocka_unit_test(test_places_of_tablespaces),
 		cmocka_unit_test(test_tablespaces_that_were_missed),

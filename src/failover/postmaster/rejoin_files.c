@@ -75,6 +75,17 @@ is_directory(const char *path)
 	return lstat(path, &found) == 0 && S_ISDIR(found.st_mode);
 }
 
+/*
+ * Until then, a power failure may undo any change of its names, and keep a later one
+ * elsewhere.  A former life may have made the change, so this is never skipped.
+ */
+static void
+sync_directory(const char *path)
+{
+	if (exists(psprintf("%s/.", path)))
+		fsync_fname(path, true);
+}
+
 /* What holds another user's files gets out of the way by another name. */
 static void
 remove_path(const char *path)
@@ -141,6 +152,8 @@ move_content(const char *from, const char *to, const char *spared)
 		if (strcmp(name, spared) != 0 && !has_prefix(name, LEFT_PREFIX))
 			move(psprintf("%s/%s", from, name), psprintf("%s/%s", to, name));
 	}
+	sync_directory(to);
+	sync_directory(from);
 }
 
 static void
@@ -156,6 +169,14 @@ remove_content(const char *directory, bool (*is_wanted) (const char *name), cons
 			(is_wanted == NULL || is_wanted(name)))
 			remove_path(psprintf("%s/%s", directory, name));
 	}
+	sync_directory(directory);
+}
+
+static void
+remove_from(const char *directory, const char *name)
+{
+	remove_path(psprintf("%s/%s", directory, name));
+	sync_directory(directory);
 }
 
 /* Does PostgreSQL or pg_leader make that in pg_wal? */
@@ -306,16 +327,15 @@ settle_tablespaces(const char *tablespaces)
 		place = pnstrdup(copy, length);
 		if (exists(copy))
 			move_content(copy, place, "");
-		remove_path(copy);
 
 		/* It is on another disk than the link, which must not be ahead. */
-		fsync_fname(place, true);
+		remove_from(place, REJOIN_COPY);
 		remove_path(new_link);
 		if (symlink(place, new_link) != 0)
 			fail("create symbolic link", new_link);
 		move(new_link, path);
 	}
-	fsync_fname(tablespaces, true);
+	sync_directory(tablespaces);
 }
 
 /* ----------
@@ -411,6 +431,7 @@ rejoin_files_set_aside(void)
 	static const char link_to_wal[] = REJOIN_FORMER "/" XLOGDIR;
 
 	make_directory(REJOIN_FORMER);
+	sync_directory(".");
 	make_directory(REJOIN_FORMER "/global");
 	for (int i = 0; i < lengthof(emptied); i++)
 		make_directory(psprintf(REJOIN_FORMER "/%s", emptied[i]));
@@ -424,6 +445,7 @@ rejoin_files_set_aside(void)
 		else if (exists(database[i]))
 			move(database[i], aside);
 	}
+	sync_directory(REJOIN_FORMER);
 	move_content("global", REJOIN_FORMER "/global", file_name(CONTROL_FILE));
 	copy_aside(CONTROL_FILE);
 	copy_aside("PG_VERSION");
@@ -432,7 +454,9 @@ rejoin_files_set_aside(void)
 	if (!exists(link_to_wal) &&
 		symlink(psprintf("%s/" XLOGDIR, DataDir), link_to_wal) != 0)
 		fail("create symbolic link", link_to_wal);
-	fsync_fname(".", true);
+	sync_directory(REJOIN_FORMER "/global");
+	sync_directory(REJOIN_FORMER);
+	sync_directory(".");
 }
 
 char *
@@ -446,12 +470,34 @@ rejoin_files_prepare_copy(List *leaders_places)
 {
 	ListCell   *cell;
 
-	remove_path(REJOIN_COPY);
-	remove_path(rejoin_files_copy_of_wal());
+	remove_from(".", REJOIN_COPY);
+	remove_from(XLOGDIR, REJOIN_COPY);
 	foreach(cell, list_places_of_copy(leaders_places))
 	{
-		remove_path(psprintf("%s/" REJOIN_COPY, (char *) lfirst(cell)));
+		remove_from(lfirst(cell), REJOIN_COPY);
 	}
+}
+
+/* pg_basebackup makes each directory on the way to a tablespace that is missing. */
+void
+rejoin_files_sync_copy(void)
+{
+	ListCell   *cell;
+
+	foreach(cell, list_places(REJOIN_COPY "/" TABLESPACES))
+	{
+		char	   *path = lfirst(cell);
+		char	   *slash;
+
+		while ((slash = strrchr(path, '/')) != NULL)
+		{
+			*slash = '\0';
+			if (access(psprintf("%s/.", path), W_OK) == 0)
+				sync_directory(psprintf("%s/.", path));
+		}
+	}
+	sync_directory(XLOGDIR);
+	sync_directory(".");
 }
 
 void
@@ -461,11 +507,12 @@ rejoin_files_clear(void)
 
 	foreach(cell, list_places(old_tablespaces()))
 	{
-		remove_path(psprintf("%s/%s", (char *) lfirst(cell), TABLESPACE_VERSION_DIRECTORY));
+		remove_from(lfirst(cell), TABLESPACE_VERSION_DIRECTORY);
 	}
 	remove_path(REJOIN_FORMER);
 	for (int i = 0; i < lengthof(database); i++)
 		remove_path(database[i]);
+	sync_directory(".");
 	remove_content("global", NULL, file_name(CONTROL_FILE));
 	remove_content(XLOGDIR, belongs_to_wal, REJOIN_COPY);
 }
@@ -485,21 +532,19 @@ rejoin_files_return(const char *directory)
 		remove_path(database[i]);
 		move(path, database[i]);
 	}
+	sync_directory(".");
+	sync_directory(directory);
 	if (exists(control))
 	{
 		move_content(psprintf("%s/global", directory), "global", file_name(CONTROL_FILE));
 		move(control, CONTROL_FILE);
 	}
+	sync_directory("global");
 	if (exists(XLOGDIR "/" REJOIN_COPY))
-	{
 		move_content(XLOGDIR "/" REJOIN_COPY, XLOGDIR, "");
-		remove_path(XLOGDIR "/" REJOIN_COPY);
-	}
-	remove_path(directory);
+	remove_from(XLOGDIR, REJOIN_COPY);
 
 	/* An older version may have set it aside. */
 	make_directory("pg_stat_tmp");
-	fsync_fname("global", true);
-	fsync_fname(XLOGDIR, true);
-	fsync_fname(".", true);
+	remove_from(".", directory);
 }

@@ -10,7 +10,8 @@
  * global/pg_control, its PID file.
  *
  * Postmaster only, in the data directory.  Each function can be called again after
- * it was interrupted, and ereport(FATAL)s if a file cannot be moved.
+ * it was interrupted, and ereport(FATAL)s if a file cannot be moved.  When it returns,
+ * what it has done is on disk, so that the plan can record it.
  *
  *-------------------------------------------------------------------------
  */
@@ -44,6 +45,9 @@ extern void rejoin_files_prepare_copy(List *leaders_places);
  */
 extern List *rejoin_files_tablespaces(List *leaders_places);
 extern char *rejoin_files_copy_of_wal(void);
+
+/* pg_basebackup syncs what is in its directories, but not their own names. */
+extern void rejoin_files_sync_copy(void);
 
 /*
  * Remove the old database; a copy is there, whole.  Other files in pg_wal and in the

@@ -16,6 +16,8 @@
 #include "catalog/pg_control.h"
 #include "clock.h"
 #include "common/controldata_utils.h"
+#include "failover/postmaster/leftovers.h"
+#include "failover/postmaster/rejoin_files.h"
 #include "failover/postmaster/rejoin_tools.h"
 #include "failover/postmaster/rejoin_wal.h"
 #include "failover/program.h"
@@ -207,6 +209,7 @@ rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork
 		return NULL;
 	ereport(LOG,
 			(errmsg("replaying WAL in single-user mode to prepare for pg_rewind")));
+	leftovers_remove(directory);
 	program_begin(&postgres, "postgres");
 	program_add(&postgres, "--single");
 	program_add(&postgres, "-D");
@@ -301,6 +304,7 @@ rejoin_tools_copy(const char *directory, const char *wal_directory, List *tables
 		return error;
 	if (!is_same_database(directory))
 		return pstrdup("the base backup is not of this database system");
+	rejoin_files_sync_copy();
 
 	/* A standby's last restartpoint can be on an earlier timeline. */
 	control = get_controlfile(directory, &is_sound);

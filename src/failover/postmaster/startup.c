@@ -22,6 +22,7 @@
 #include "failover/backend/write_gate.h"
 #include "failover/configuration.h"
 #include "failover/origin.h"
+#include "failover/postmaster/leftovers.h"
 #include "failover/postmaster/rejoin.h"
 #include "failover/postmaster/rejoin_request.h"
 #include "failover/postmaster/restart.h"
@@ -168,6 +169,7 @@ prepare_start(void)
 	if (previous_shmem_startup_hook != NULL)
 		previous_shmem_startup_hook();
 	has_started = true;
+	leftovers_remove(".");
 	slots_prepare();
 	if (origin_begin())
 		restart_server();

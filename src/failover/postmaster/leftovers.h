@@ -1,0 +1,14 @@
+/*-------------------------------------------------------------------------
+ *
+ * leftovers.h
+ *		Removes what a power failure can leave, and PostgreSQL cannot start with.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_LEFTOVERS_H
+#define PG_LEADER_LEFTOVERS_H
+
+/* In the postmaster, before recovery begins in that data directory. */
+extern void leftovers_remove(const char *directory);
+
+#endif							/* PG_LEADER_LEFTOVERS_H */
