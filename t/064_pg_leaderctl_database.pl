@@ -181,11 +181,14 @@ foreach my $who ([$all], [$former], [$previous], [ '-U', 'nobody', $all ])
 $database->node($primary)->safe_psql(
 	'previous',
 	q{CREATE FUNCTION pg_leader_get_server_state(OUT takes_writes boolean)
-	LANGUAGE sql AS 'SELECT false'});
+	LANGUAGE sql AS 'SELECT false';
+	ALTER EXTENSION pg_leader ADD FUNCTION pg_leader_get_server_state});
 is((ctl('wait', '--for=writable', '--timeout=0', $previous))[0],
 	1, 'wait: a primary that says that it takes no writes');
-$database->node($primary)
-  ->safe_psql('previous', 'DROP FUNCTION pg_leader_get_server_state');
+$database->node($primary)->safe_psql(
+	'previous',
+	q{ALTER EXTENSION pg_leader DROP FUNCTION pg_leader_get_server_state;
+	DROP FUNCTION pg_leader_get_server_state});
 
 my @standbys = grep { $_ != $primary } $database->ids;
 my ($status, $told, $err) =

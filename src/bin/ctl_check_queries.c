@@ -12,6 +12,7 @@
 #include "postgres_fe.h"
 
 #include "ctl_check.h"
+#include "ctl_extension.h"
 
 typedef enum FindingColumn
 {
@@ -40,7 +41,7 @@ static const char *const obstacle_query =
 " ELSE 'permission denied for function pg_leader_check' END,"
 " CASE WHEN f IS NULL THEN 'Upgrade pg_leader on all nodes, then run ALTER EXTENSION pg_leader UPDATE.'"
 " ELSE 'Connect as a member of pg_monitor.' END"
-" FROM to_regprocedure('pg_leader_check(interval)') AS f"
+" FROM to_regprocedure(" CTL_NAMES("pg_leader_check(interval)") ") AS f"
 " WHERE has_function_privilege(f::oid, 'EXECUTE') IS NOT TRUE";
 
 static const QueryCheck query_checks[] = {

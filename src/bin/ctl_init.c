@@ -14,6 +14,7 @@
 
 #include "ctl_address.h"
 #include "ctl_await.h"
+#include "ctl_extension.h"
 #include "ctl_files.h"
 #include "ctl_force.h"
 #include "ctl_http.h"
@@ -327,7 +328,7 @@ check_extension(const CtlLocal *local)
 {
 	PGconn	   *connection = ctl_server_connect(local);
 
-	if (!ctl_sql_is(ctl_sql(connection, "SELECT to_regclass('pg_leader_nodes') IS NOT NULL AS is_there", NULL), "is_there"))
+	if (!ctl_sql_is(ctl_sql(connection, "SELECT to_regclass(" CTL_NAMES("pg_leader_nodes") ") IS NOT NULL AS is_there", NULL), "is_there"))
 		ctl_fail(NULL, "Use CREATE EXTENSION or ALTER EXTENSION pg_leader UPDATE on the primary.",
 				 "database \"postgres\" lacks version %s of extension pg_leader", PG_LEADER_VERSION);
 	PQfinish(connection);

@@ -20,7 +20,7 @@
 
 #define LOOK_INTERVAL_US	100000
 
-#define RESUME				"SELECT pg_leader_alter_cluster(paused => false)"
+#define RESUME				"SELECT pg_leader_alter_cluster(false, NULL::integer)"
 
 typedef struct Change
 {
@@ -175,7 +175,7 @@ ctl_commands_add(Ctl *ctl)
 	Change		change = {.ctl = ctl,.node_id = -1};
 	const CtlNode *leader;
 
-	change.statement = psprintf("SELECT pg_leader_add_node(%s, %s)", quote(ctl->address),
+	change.statement = psprintf("SELECT pg_leader_add_node(%s::text, %s::text)", quote(ctl->address),
 								quote(ctl->local->role ? ctl->local->role : "voter"));
 	if ((leader = ask_leader(&change)) != NULL)
 		change.node_id = (int) ctl_view_number(leader, 0, -1);
@@ -194,7 +194,7 @@ ctl_commands_alter(Ctl *ctl)
 		return CTL_USAGE;
 	}
 	return make_change(ctl,
-					   psprintf("SELECT pg_leader_alter_node(%d, %s, %s)", ctl->node_id,
+					   psprintf("SELECT pg_leader_alter_node(%d, %s::text, %s::text)", ctl->node_id,
 								quote(options->address), quote(options->role)),
 					   psprintf("node %d was changed%s", ctl->node_id,
 								options->role && strcmp(options->role, "replica") != 0 ?
@@ -211,14 +211,14 @@ ctl_commands_remove(Ctl *ctl)
 CtlExit
 ctl_commands_min_copies(Ctl *ctl)
 {
-	return make_change(ctl, psprintf("SELECT pg_leader_alter_cluster(min_copies => %d)", ctl->min_copies),
+	return make_change(ctl, psprintf("SELECT pg_leader_alter_cluster(NULL::boolean, %d)", ctl->min_copies),
 					   psprintf("min_copies is %d", ctl->min_copies));
 }
 
 CtlExit
 ctl_commands_pause(Ctl *ctl)
 {
-	return make_change(ctl, "SELECT pg_leader_alter_cluster(paused => true)",
+	return make_change(ctl, "SELECT pg_leader_alter_cluster(true, NULL::integer)",
 					   "the cluster is paused: no other node takes over until \"resume\"");
 }
 

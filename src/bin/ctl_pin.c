@@ -11,6 +11,7 @@
  */
 #include "postgres_fe.h"
 
+#include "ctl_extension.h"
 #include "ctl_pin.h"
 #include "ctl_steps.h"
 
@@ -31,9 +32,9 @@ bool
 ctl_pin_is_permitted(PGconn *leader)
 {
 	return PQntuples(ctl_sql_try(leader, "SELECT FROM pg_leader_status AS s, pg_leader_nodes, pg_leader_peers"
-								 " WHERE has_function_privilege('pg_leader_alter_node(integer, text, text)', 'EXECUTE')"
-								 " AND (s.membership_version > 0 OR has_function_privilege('pg_leader_store_membership()', 'EXECUTE'))"
-								 " AND (min_copies = 1 OR has_function_privilege('pg_leader_alter_cluster(boolean, integer)', 'EXECUTE'))",
+								 " WHERE has_function_privilege(" CTL_NAMES("pg_leader_alter_node(integer, text, text)") ", 'EXECUTE')"
+								 " AND (s.membership_version > 0 OR has_function_privilege(" CTL_NAMES("pg_leader_store_membership()") ", 'EXECUTE'))"
+								 " AND (min_copies = 1 OR has_function_privilege(" CTL_NAMES("pg_leader_alter_cluster(boolean, integer)") ", 'EXECUTE'))",
 								 NULL)) > 0;
 }
 
@@ -62,9 +63,9 @@ ctl_pin(const Ctl *ctl, PGconn *leader)
 	if (ctl_sql_integer(status, "membership_version") == 0)
 		ctl_sql(leader, "SELECT pg_leader_store_membership()", NULL);
 	if (ctl_sql_integer(status, "min_copies") > 1)
-		ctl_sql(leader, "SELECT pg_leader_alter_cluster(min_copies => 1)", NULL);
+		ctl_sql(leader, "SELECT pg_leader_alter_cluster(NULL::boolean, 1)", NULL);
 	for (int row = 0; row < PQntuples(others); row++)
-		ctl_sql(leader, "SELECT pg_leader_alter_node($1::integer, role => 'replica')", PQgetvalue(others, row, 0), NULL);
+		ctl_sql(leader, "SELECT pg_leader_alter_node($1::integer, NULL::text, 'replica'::text)", PQgetvalue(others, row, 0), NULL);
 	if (!ctl_pin_is_done(leader))
 		ctl_fail(NULL, "Run the command again.", "somebody else has changed the membership meanwhile");
 }

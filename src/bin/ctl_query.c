@@ -21,6 +21,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "ctl_extension.h"
 #include "ctl_query.h"
 #include "pqexpbuffer.h"
 
@@ -31,16 +32,25 @@
  *
  * The time limits are this program's own, as those of a role or a database may
  * be shorter than what the server is to wait for.  Not each version has the
- * second.  The extension may be in any schema.
+ * second.  The last statement gives the first result with rows.
  */
 static const char *const preamble =
 "SET TRANSACTION ISOLATION LEVEL READ COMMITTED;"	/* a standby has no other */
-"SET LOCAL search_path = pg_catalog, pg_temp;"
+"SET LOCAL search_path = " CTL_SEARCH_PATH ";"
 "SET LOCAL statement_timeout = 0;"
 "SET LOCAL client_min_messages = warning;"
 "SET LOCAL IntervalStyle = postgres;"
 "SET LOCAL DateStyle = ISO;"
-"SET LOCAL TimeZone = 'UTC';";
+"SET LOCAL TimeZone = 'UTC';"
+"SELECT CASE WHEN current_setting('transaction_timeout', true) IS NOT NULL"
+" THEN set_config('transaction_timeout', '0', true) END;";
+
+/*
+ * A connection's first message asks for the extension, whose schema the questions need.
+ * Each later one asserts that the answer still holds, and then has the question.
+ */
+#define EXTENSION_RESULT	2
+#define QUESTION_RESULT		3
 
 /*
  * At the start of a session, the name would stay in it: PgBouncer does not
@@ -48,24 +58,6 @@ static const char *const preamble =
  */
 static const char *const own_name =
 "SET LOCAL application_name = pg_leaderctl;";
-
-/* The first result with rows is that of this; the question's is the second. */
-static const char *const extension_query =
-"SELECT quote_ident(nspname), quote_ident(current_user),"
-" has_schema_privilege(n.oid, 'USAGE'),"
-" set_config('search_path', quote_ident(nspname) || ', pg_temp', true),"
-" CASE WHEN current_setting('transaction_timeout', true) IS NOT NULL"
-" THEN set_config('transaction_timeout', '0', true) END"
-" FROM pg_extension JOIN pg_namespace AS n ON n.oid = extnamespace"
-" WHERE extname = 'pg_leader';";
-
-/* Its columns; there is no row if the extension is not installed. */
-typedef enum ExtensionColumn
-{
-	EXTENSION_SCHEMA,			/* quoted where it has to be, as the next */
-	EXTENSION_USER,
-	EXTENSION_IS_USABLE			/* t or f */
-} ExtensionColumn;
 
 /*
  * When enough is known, those that are about to answer are given so long: if
@@ -129,6 +121,8 @@ disconnect(CtlNode *node)
 	ctl_resolve_end(&node->resolver);
 	PQfinish(node->connection);
 	node->connection = NULL;
+	PQclear(node->extension);
+	node->extension = NULL;
 	node->reused = false;
 }
 
@@ -136,8 +130,7 @@ static void
 forget_answer(CtlNode *node)
 {
 	PQclear(node->result);
-	PQclear(node->extension);
-	node->result = node->extension = NULL;
+	node->result = NULL;
 	pg_free(node->message);
 	pg_free(node->detail);
 	pg_free(node->hint);
@@ -222,12 +215,23 @@ send_query(const CtlServers *servers, CtlNode *node)
 
 	node->state = CTL_ASKING;
 	node->lost = false;
-	appendPQExpBuffer(text, "%s%s%s%s", preamble,
-					  servers->has_application_name ? "" : own_name,
-					  extension_query, node->query);
+	node->results = 0;
+	node->looks_up = node->extension == NULL;
+	appendPQExpBuffer(text, "%s%s", preamble, servers->has_application_name ? "" : own_name);
+	if (node->looks_up)
+		appendPQExpBufferStr(text, ctl_extension_query);
+	else
+	{
+		char	   *assertion = ctl_extension_assertion(node->connection, node->extension);
+		char	   *question = ctl_extension_qualify(node->connection, node->extension, node->query);
+
+		appendPQExpBuffer(text, "%s;%s", assertion, question);
+		pg_free(assertion);
+		pg_free(question);
+	}
 	sent = PQsendQuery(node->connection, text->data) == 1;
 	destroyPQExpBuffer(text);
-	node->sent = node->sent || sent;
+	node->sent = node->sent || (sent && !node->looks_up);
 	if (!sent)
 		handle_disconnect(servers, node, PQerrorMessage(node->connection));
 }
@@ -294,14 +298,22 @@ static void
 take_result(CtlNode *node, PGresult *result)
 {
 	bool		rows = PQresultStatus(result) == PGRES_TUPLES_OK;
+	const char *sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
 
-	if (!node->message && rows && !node->extension)
+	node->results += rows;
+	if (!node->message && rows && node->looks_up && node->results == EXTENSION_RESULT)
 		node->extension = result;
-	else if (!node->message && rows && !node->result)
+	else if (!node->message && rows && node->results == QUESTION_RESULT)
 		node->result = result;
 	else
 	{
-		if (!node->message && PQresultStatus(result) != PGRES_COMMAND_OK)
+		if (!node->looks_up && node->results < EXTENSION_RESULT &&
+			sqlstate && strcmp(sqlstate, CTL_EXTENSION_CHANGED) == 0)
+		{
+			PQclear(node->extension);
+			node->extension = NULL;
+		}
+		else if (!node->message && !rows && PQresultStatus(result) != PGRES_COMMAND_OK)
 			take_error(node, result);
 		PQclear(result);
 	}
@@ -315,10 +327,10 @@ static void
 explain_error(CtlNode *node)
 {
 	const PGresult *extension = node->extension;
-	bool		installed = extension && PQntuples(extension) > 0;
+	bool		installed = extension && !PQgetisnull(extension, 0, CTL_EXTENSION_SCHEMA);
 
-	if (!extension ||
-		(installed && PQgetvalue(extension, 0, EXTENSION_IS_USABLE)[0] == 't'))
+	if (!extension || node->results < EXTENSION_RESULT ||
+		(installed && PQgetvalue(extension, 0, CTL_EXTENSION_IS_USABLE)[0] == 't'))
 		return;
 
 	pg_free(node->message);
@@ -326,12 +338,12 @@ explain_error(CtlNode *node)
 	pg_free(node->hint);
 	if (installed)
 	{
-		const char *schema = PQgetvalue(extension, 0, EXTENSION_SCHEMA);
+		const char *schema = PQgetvalue(extension, 0, CTL_EXTENSION_SCHEMA);
 
 		node->message = psprintf("permission denied for schema %s", schema);
 		node->detail = pg_strdup("Extension \"pg_leader\" is installed there.");
 		node->hint = psprintf("GRANT USAGE ON SCHEMA %s TO %s.", schema,
-							  PQgetvalue(extension, 0, EXTENSION_USER));
+							  PQgetvalue(extension, 0, CTL_EXTENSION_USER));
 	}
 	else
 	{
@@ -344,18 +356,18 @@ explain_error(CtlNode *node)
 
 /* All results have come. */
 static void
-conclude(CtlNode *node)
+conclude(const CtlServers *servers, CtlNode *node)
 {
 	stop_canceler(node);
-	if (!node->message)
+	if (!node->message && (node->looks_up || !node->extension))
+		send_query(servers, node);
+	else if (!node->message)
 		node->state = CTL_ANSWERED;
 	else
 	{
 		explain_error(node);
 		node->state = CTL_REFUSED;
 	}
-	PQclear(node->extension);
-	node->extension = NULL;
 }
 
 static void
@@ -370,7 +382,7 @@ continue_to_ask(const CtlServers *servers, CtlNode *node)
 			result = PQgetResult(node->connection);
 			if (!result)
 			{
-				conclude(node);
+				conclude(servers, node);
 				return;
 			}
 			take_result(node, result);
@@ -645,7 +657,7 @@ withdraw(CtlNode *asked, const CtlRepetition *repetition)
 {
 	if (asked->query != repetition->first_query)
 		return;
-	if (asked->state == CTL_ASKING)
+	if (asked->state == CTL_ASKING && !asked->looks_up)
 		start_canceler(asked);
 	else
 		asked->query = repetition->query;

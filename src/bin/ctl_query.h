@@ -40,7 +40,9 @@ typedef struct CtlNode
 	CtlResolver resolver;
 	short		awaited;		/* POLLIN or POLLOUT, while connecting */
 	bool		reused;			/* of an earlier question: may be replaced */
-	PGresult   *extension;		/* where the extension is; NULL: not told yet */
+	PGresult   *extension;		/* of this connection; NULL: not told yet */
+	bool		looks_up;		/* the last message asks for that alone */
+	int			results;		/* with rows, to the last message */
 	bool		lost;			/* the server has ended the connection */
 	int64		deadline_us;	/* if it is asked repeatedly: for the answer */
 	int64		turn_us;		/* ... not asked again before; 0: first time */
@@ -55,8 +57,8 @@ extern int64 ctl_query_now_us(void);
 
 /*
  * Asks each of the nodes a query of one statement, in which the extension's
- * functions and views need no schema.  Returns when each has answered, or has
- * failed, or at the deadline, or when settled says so (if it is not NULL);
+ * functions and views need no schema (ctl_extension.h).  Returns when each has
+ * answered, or has failed, or at the deadline, or when settled says so (if it is not NULL);
  * those that have said nothing until the deadline are unreachable then.
  */
 extern void ctl_query_ask(const CtlServers *servers, CtlNode *nodes, int count,

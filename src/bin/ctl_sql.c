@@ -8,6 +8,7 @@
 #include "postgres_fe.h"
 
 #include "common/string.h"
+#include "ctl_extension.h"
 #include "ctl_sql.h"
 #include "ctl_steps.h"
 
@@ -15,7 +16,7 @@
 
 /* Whatever the role or the database sets. */
 #define SESSION_OPTIONS \
-"-c search_path=pg_catalog -c statement_timeout=2min -c idle_session_timeout=0 " \
+"-c search_path=" CTL_SEARCH_PATH " -c statement_timeout=2min -c idle_session_timeout=0 " \
 "-c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed " \
 "-c client_min_messages=warning"
 
@@ -23,14 +24,6 @@
 static void
 ignore_notice(void *argument, const char *message)
 {
-}
-
-void
-ctl_sql_find_extension(PGconn *connection)
-{
-	PQclear(ctl_sql_try(connection,
-						"SELECT set_config('search_path', 'pg_catalog,' || extnamespace::regnamespace::text, false)"
-						" FROM pg_extension WHERE extname = 'pg_leader'", NULL));
 }
 
 PGconn *
@@ -58,8 +51,6 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 		return NULL;
 	}
 	PQsetNoticeProcessor(connection, ignore_notice, NULL);
-	if (database)
-		ctl_sql_find_extension(connection);
 	return connection;
 }
 
@@ -68,10 +59,27 @@ execute(PGconn *connection, const char *statement, va_list arguments)
 {
 	const char *parameters[PARAMETERS_MAX];
 	int			count = 0;
+	char	   *qualified = NULL;
+	PGresult   *result;
 
 	while (count < PARAMETERS_MAX && (parameters[count] = va_arg(arguments, const char *)) != NULL)
 		count++;
-	return PQexecParams(connection, statement, count, NULL, parameters, NULL, NULL, 0);
+
+	/*
+	 * The extension may have been created, updated or moved since the last
+	 * statement.
+	 */
+	if (ctl_extension_may_be_named(statement))
+	{
+		result = PQexec(connection, ctl_extension_query);
+		if (PQresultStatus(result) != PGRES_TUPLES_OK)
+			return result;
+		statement = qualified = ctl_extension_qualify(connection, result, statement);
+		PQclear(result);
+	}
+	result = PQexecParams(connection, statement, count, NULL, parameters, NULL, NULL, 0);
+	pg_free(qualified);
+	return result;
 }
 
 static bool

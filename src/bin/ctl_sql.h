@@ -11,17 +11,16 @@
 #include "libpq-fe.h"
 
 /*
- * In the session, the extension's objects need no schema.  "user" and "password" may be
- * NULL.  Without a database, it is a replication connection.  Returns NULL, and libpq's
- * message in *error, if there is no connection.
+ * "user" and "password" may be NULL.  Without a database, it is a replication connection.
+ * Returns NULL, and libpq's message in *error, if there is no connection.
  */
 extern PGconn *ctl_sql_connect(const char *host, int port, const char *database, const char *user,
 							   const char *password, char **error);
 
-/* After CREATE EXTENSION. */
-extern void ctl_sql_find_extension(PGconn *connection);
-
-/* The parameters are strings, and end with NULL.  Any error ends the program. */
+/*
+ * The extension's objects need no schema (ctl_extension.h).  The parameters are strings, and
+ * end with NULL.  Any error ends the program.
+ */
 extern PGresult *ctl_sql(PGconn *connection, const char *statement,...);
 
 /* The same, but returns NULL after an error, whose message the connection has. */

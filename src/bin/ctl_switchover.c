@@ -16,6 +16,7 @@
 
 #include "common/logging.h"
 #include "ctl_commands.h"
+#include "ctl_extension.h"
 #include "ctl_guard.h"
 #include "ctl_json.h"
 #include "ctl_print.h"
@@ -127,7 +128,7 @@ static char *
 make_look_query(const Ctl *ctl)
 {
 	return psprintf("SELECT w.*%s,"
-					" to_regproc('pg_leader_prepare_switchover') IS NOT NULL AS can_prepare,"
+					" to_regproc(" CTL_NAMES("pg_leader_prepare_switchover") ") IS NOT NULL AS can_prepare,"
 					" EXISTS (SELECT FROM pg_stat_activity WHERE state = 'active' AND"
 					" strpos(query, 'pg_leader_' || 'transfer(') > 0) AS has_request"
 					" FROM (%s) AS w%s",
@@ -278,7 +279,7 @@ static char *
 make_prepare_query(const Ctl *ctl, bool can_prepare)
 {
 	if (can_prepare)
-		return psprintf("SELECT pg_leader_prepare_switchover(nullif(%d, -1), check_only => %s)",
+		return psprintf("SELECT pg_leader_prepare_switchover(nullif(%d, -1), %s)",
 						ctl->node_id, ctl->dry_run ? "true" : "false");
 	return ctl->node_id < 0 ?
 		pg_strdup("SELECT node_id FROM pg_leader_peers WHERE rank IS NOT NULL ORDER BY rank LIMIT 1") :

@@ -12,6 +12,7 @@
 
 #include "common/string.h"
 #include "ctl_address.h"
+#include "ctl_extension.h"
 #include "ctl_files.h"
 #include "ctl_join_file.h"
 #include "ctl_steps.h"
@@ -71,11 +72,8 @@ ctl_upstream_connect(const CtlLocal *local, const CtlUpstream *upstream)
 {
 	PGconn	   *connection = connect_with(local, upstream, "dbname=postgres");
 
-	if (ctl_sql_try(connection, "SET search_path = pg_catalog", NULL))
-	{
-		ctl_sql_find_extension(connection);
+	if (ctl_sql_try(connection, "SET search_path = " CTL_SEARCH_PATH, NULL))
 		return connection;
-	}
 	PQfinish(connection);
 	return NULL;
 }

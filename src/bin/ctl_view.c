@@ -11,6 +11,7 @@
  */
 #include "postgres_fe.h"
 
+#include "ctl_extension.h"
 #include "ctl_view.h"
 
 #define SECONDS(column) "'" column "', extract(epoch FROM " column ")"
@@ -56,8 +57,8 @@
 
 /* As above, the call is in a text.  NULL if the function is missing, or forbidden. */
 #define WORD_OF(column, function, signature, arguments) \
-"CASE WHEN has_function_privilege(to_regprocedure('" function signature "'), 'EXECUTE') THEN" \
-" substring(query_to_xml('SELECT " column " FROM " function arguments "'," \
+"CASE WHEN has_function_privilege(to_regprocedure(" CTL_NAMES(function signature) "), 'EXECUTE') THEN" \
+" substring(query_to_xml(" CTL_NAMES("SELECT " column " FROM " function arguments) "," \
 " false, true, '')::text FROM '>([a-z]+)<') END"
 
 #define TAKES_WRITES WORD_OF("takes_writes", "pg_leader_get_server_state", "()", "()")
