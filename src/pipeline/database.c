@@ -35,10 +35,19 @@ void
 database_tell_state(Drive *drive, DatabaseCarryOut carry_out)
 {
 	RaftInput	input = {RAFT_INPUT_DATA};
+	const RaftView *view = &drive->view;
+	bool		is_outdated;
 
 	commit_queue_follow_rule();
 	position_read(&input.of.data);
-	if (input.of.data.state == drive->view.data.state)
+
+	/*
+	 * WAL may have come after the last heartbeat.  A node that does not vote
+	 * would never read its position again, but a force compares it.
+	 */
+	is_outdated = view->leader_id == RAFT_NO_NODE && input.of.data.state == RAFT_DATA_STANDBY &&
+		raft_compare_positions(&input.of.data.position, &view->data.position) != 0;
+	if (input.of.data.state == view->data.state && !is_outdated)
 		return;
 	(void) drive_feed(drive, &input);
 	carry_out();
