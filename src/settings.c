@@ -15,6 +15,7 @@
 #include "auth.h"
 #include "clock.h"
 #include "config.h"
+#include "failover/position.h"
 #include "failover/postmaster/server_settings.h"
 #include "hook/hook_command.h"
 #include "http/server.h"
@@ -438,6 +439,15 @@ define_log(void)
 static void
 define_failover(void)
 {
+	static char *position;
+
+	DefineCustomStringVariable(POSITION_SETTING,
+							   "Shows where the WAL of this node ends, for other nodes.",
+							   NULL,
+							   &position,
+							   "",
+							   PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE,
+							   NULL, NULL, position_show);
 	DefineCustomBoolVariable("pg_leader.failover",
 							 "Enables automatic failover: the leader is the primary, and all other nodes are its standbys.",
 							 "It must be the same on every node.",

@@ -19,6 +19,37 @@
 #define SETTLE_ATTEMPTS			100
 #define SETTLE_INTERVAL_US		500
 
+void
+position_note_incomplete(XLogRecPtr replayed, XLogRecPtr end)
+{
+	FailoverState *failover = &shared_state->failover;
+
+	if (end <= position_caught_up(replayed))
+		return;
+
+	/* No reader may take the end of one record for that of another. */
+	if (pg_atomic_read_u64(&failover->incomplete_begin) != replayed)
+	{
+		(void) pg_atomic_exchange_u64(&failover->incomplete_end, 0);
+		(void) pg_atomic_exchange_u64(&failover->incomplete_begin, replayed);
+	}
+	pg_atomic_write_u64(&failover->incomplete_end, end);
+}
+
+XLogRecPtr
+position_caught_up(XLogRecPtr replayed)
+{
+	FailoverState *failover = &shared_state->failover;
+	XLogRecPtr	end;
+
+	if (pg_atomic_read_u64(&failover->incomplete_begin) != replayed)
+		return replayed;
+	pg_read_barrier();
+	end = pg_atomic_read_u64(&failover->incomplete_end);
+	pg_read_barrier();
+	return pg_atomic_read_u64(&failover->incomplete_begin) == replayed ? Max(end, replayed) : replayed;
+}
+
 /*
  * Until something arrives, PostgreSQL reports the point at which it has asked the
  * stream to begin.  After a record torn at the end of a segment, that is beyond the
@@ -31,12 +62,20 @@ position_received(XLogRecPtr *replayed, TimeLineID *timeline)
 	TimeLineID	received_timeline;
 	XLogRecPtr	last_chunk;
 	XLogRecPtr	received = GetWalRcvFlushRecPtr(&last_chunk, &received_timeline);
+	RaftWalEnds ends = {0};
+	RaftPosition end;
 
-	*replayed = GetXLogReplayRecPtr(timeline);
-	if (received <= *replayed || received == last_chunk || received_timeline < *timeline)
-		return *replayed;
-	*timeline = received_timeline;
-	return received;
+	if (received != last_chunk)
+	{
+		ends.received.timeline = received_timeline;
+		ends.received.lsn = received;
+	}
+	ends.replayed.lsn = *replayed = GetXLogReplayRecPtr(timeline);
+	ends.replayed.timeline = ends.incomplete.timeline = *timeline;
+	ends.incomplete.lsn = position_caught_up(*replayed);
+	end = raft_standby_position(&ends);
+	*timeline = (TimeLineID) end.timeline;
+	return end.lsn;
 }
 
 /*
@@ -103,6 +142,19 @@ position_read(RaftData *data)
 	read_standby(data);
 	if (granted != 0)
 		data->state = RAFT_DATA_PROMOTING;
+}
+
+const char *
+position_show(void)
+{
+	static char text[32];
+	RaftData	data = {0};
+
+	if (shared_state != NULL)
+		position_read(&data);
+	snprintf(text, sizeof(text), "%X %llX", (TimeLineID) data.position.timeline,
+			 (unsigned long long) data.position.lsn);
+	return text;
 }
 
 pid_t

@@ -182,7 +182,7 @@ describe_self(const NodeStatus *status)
 		.has_lag = status->standby.has_lag
 	};
 
-	member.receive_lag = status->standby.lag - Min(status->standby.lag, status->lsn - status->replayed_lsn);
+	member.receive_lag = status->standby.lag - Min(status->standby.lag, status->replay_backlog);
 	return member;
 }
 

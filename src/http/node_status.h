@@ -50,6 +50,7 @@ typedef struct NodeStatus
 
 	/* In recovery. */
 	XLogRecPtr	replayed_lsn;
+	uint64		replay_backlog; /* bytes, without an incomplete record */
 	TimestampTz replayed_at;	/* of the last transaction; 0: none */
 	bool		is_replay_paused;
 	StandbyFacts standby;		/* with pg_leader.failover */

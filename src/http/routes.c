@@ -91,7 +91,7 @@ read_lag(const char *value, double otherwise)
 static uint64
 replay_lag(const NodeStatus *status)
 {
-	return Max(status->standby.lag, status->lsn - status->replayed_lsn);
+	return Max(status->standby.lag, status->replay_backlog);
 }
 
 /* ----------
@@ -202,7 +202,7 @@ is_ready(const NodeStatus *status, const HttpRequest *request)
 	if (status->is_leader)
 		return true;
 	if (is_given_as(request->mode, "write"))
-		lag -= status->lsn - status->replayed_lsn;
+		lag -= status->replay_backlog;
 	return status->is_replica && (double) lag <= read_lag(request->lag, READY_LAG_BYTES);
 }
 

@@ -26,6 +26,19 @@ raft_compare_positions(const RaftPosition *one, const RaftPosition *other)
 	return 0;
 }
 
+RaftPosition
+raft_standby_position(const RaftWalEnds * ends)
+{
+	RaftPosition end = ends->replayed;
+
+	/* A stream begins at the start of a segment, also on a later timeline. */
+	if (ends->received.lsn > end.lsn && ends->received.timeline >= end.timeline)
+		end = ends->received;
+	if (raft_compare_positions(&ends->incomplete, &end) > 0)
+		end = ends->incomplete;
+	return end;
+}
+
 bool
 raft_is_primary(const RaftData *data)
 {

@@ -25,6 +25,9 @@
  * Where a node's WAL ends.  The timeline is that of its last record, by the
  * history file, and never that of the stream through which it came: after a
  * change of timelines a stream is ahead of the records.  All zero: not known.
+ *
+ * The LSN counts bytes, as all that PostgreSQL flushes, sends and confirms does,
+ * so it can lie within a record.  The node has every record that ends up to there.
  */
 typedef struct RaftPosition
 {
@@ -74,6 +77,20 @@ extern bool raft_is_known(const RaftPosition *position);
  */
 extern int	raft_compare_positions(const RaftPosition *one,
 								   const RaftPosition *other);
+
+/* What a standby knows of the end of its WAL; all zero: nothing of that kind. */
+typedef struct RaftWalEnds
+{
+	RaftPosition replayed;		/* the end of a whole record */
+	RaftPosition received;		/* in this life of the server */
+	RaftPosition incomplete;	/* how much of the next record is on disk */
+}			RaftWalEnds;
+
+/*
+ * A standby's position.  A restart must not set it back to the last whole record:
+ * other nodes, and bounds, go on counting the part of the next one.
+ */
+extern RaftPosition raft_standby_position(const RaftWalEnds * ends);
 
 /* Has promotion been asked for, in this life of the server? */
 extern bool raft_is_primary(const RaftData *data);

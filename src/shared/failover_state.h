@@ -61,6 +61,13 @@ typedef struct FailoverState
 	 */
 	pg_atomic_uint64 taken;
 
+	/*
+	 * The WAL from one to the other is the beginning of a single record; see
+	 * position_note_incomplete().
+	 */
+	pg_atomic_uint64 incomplete_begin;
+	pg_atomic_uint64 incomplete_end;
+
 	/* The first timeline that was streamed but not joined yet; 0: none. */
 	pg_atomic_uint32 unjoined_timeline;
 

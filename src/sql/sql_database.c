@@ -15,6 +15,7 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "config.h"
+#include "failover/position.h"
 #include "fmgr.h"
 #include "funcapi.h"
 #include "replication/walreceiver.h"
@@ -59,7 +60,7 @@ sql_database_standby(const PublishedState *state)
 	StandbyFacts facts = {0};
 	ReceiverReport receiver = lifecycle_read().receiver;
 	TimeLineID	timeline;
-	RaftPosition replayed = {.lsn = GetXLogReplayRecPtr(&timeline)};
+	RaftPosition replayed = {.lsn = position_caught_up(GetXLogReplayRecPtr(&timeline))};
 	int32		leader_id = state->raft.leader_id;
 	TimestampTz replayed_at = GetLatestXTime();
 	XLogRecPtr	sender_end;

@@ -204,6 +204,25 @@ test_standby_that_lags_behind_in_replay(void **state)
 	assert_position(RAFT_DATA_STANDBY, 5, WITHIN);
 }
 
+/* Neither a restart nor a new stream takes part of a record away. */
+static void
+test_incomplete_record(void **state)
+{
+	replayed = place(WITHIN - 40, 5);
+	position_note_incomplete(replayed.lsn, WITHIN);
+	position_note_incomplete(replayed.lsn, WITHIN - 8);
+	assert_position(RAFT_DATA_STANDBY, 5, WITHIN);
+	assert_string_equal(position_show(), "5 3500000");
+	received = place(SEGMENT + 8, 7);
+	assert_position(RAFT_DATA_STANDBY, 5, WITHIN);
+	assert_int_equal(position_caught_up(replayed.lsn), WITHIN);
+
+	/* A later timeline forks before it, and has other records there. */
+	replayed = received = place(WITHIN - 16, 7);
+	assert_position(RAFT_DATA_STANDBY, 7, WITHIN - 16);
+	assert_int_equal(position_caught_up(replayed.lsn), WITHIN - 16);
+}
+
 /* A stream begins with its segment: of timeline 7 nothing new has come yet. */
 static void
 test_stream_of_a_new_timeline(void **state)
@@ -293,6 +312,7 @@ main(void)
 		TEST(test_standby_that_is_not_checked),
 		TEST(test_timeline_that_was_not_granted),
 		TEST(test_standby_that_lags_behind_in_replay),
+		TEST(test_incomplete_record),
 		TEST(test_stream_of_a_new_timeline),
 		TEST(test_timeline_that_is_not_joined),
 		TEST(test_promotion),

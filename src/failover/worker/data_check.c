@@ -221,6 +221,14 @@ has_all_confirmed(bool is_alone)
 	return is_alone;
 }
 
+/* Then it has every commit of that timeline, whoever has written it. */
+static bool
+was_elected_since(const RaftView *view, uint64 timeline)
+{
+	return view->stamp.version != 0 && view->stamp.author == config_node_id && view->stamp.term >= timeline &&
+		!view->data_mark.is_set;
+}
+
 static DataVerdict
 check_at_start(const PublishedState *published)
 {
@@ -252,6 +260,10 @@ check_at_start(const PublishedState *published)
 		progress_reset_confirmed();
 	else if (view->stamp.version != 0)
 		progress_limit_confirmed(Max(view->term, first_position.timeline));
+
+	/* The digests of a new cluster must not cover bytes without a checksum. */
+	if (view->standing >= RAFT_MEMBER)
+		wal_tail_recover(was_elected_since(view, first_position.timeline));
 	if (origin == ORIGIN_SHORT)
 		failover_note_set(NOTE_STANDBY, origin_describe(origin));
 	else if (origin_is_foreign(origin))

@@ -20,12 +20,16 @@
 #include "failover/worker/wal_tail.h"
 #include "storage/fd.h"
 
+/* A power failure does not tear a write of this size, as PostgreSQL assumes, too. */
+#define SECTOR_SIZE		512
+
 typedef struct ReceivedWal
 {
 	TimeLineID	timeline;
 	XLogRecPtr	end;
 	bool		is_exhausted;	/* it ends within the record */
 	char	   *read_error;
+	XLogRecPtr	last_page;		/* that the reader has asked for */
 } ReceivedWal;
 
 /* The server's own callbacks do not read beyond what has been replayed. */
@@ -38,6 +42,7 @@ read_page(XLogReaderState *reader, XLogRecPtr page, int needed, XLogRecPtr recor
 	ssize_t		length = -1;
 	int			fd;
 
+	wal->last_page = Max(wal->last_page, page);
 	if (page + needed > wal->end)
 	{
 		/* The replication protocol splits a record only between pages. */
@@ -74,10 +79,22 @@ skip_page_header(XLogRecPtr position)
 	return position % XLOG_BLCKSZ == 0 ? position + SizeOfXLogShortPHD : position;
 }
 
+static XLogReaderState *
+make_reader(ReceivedWal *wal)
+{
+	XLogReaderRoutine routine = {.page_read = read_page};
+	XLogReaderState *reader = XLogReaderAllocate(wal_segment_size, NULL, &routine, wal);
+
+	if (reader == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OUT_OF_MEMORY),
+				 errmsg("out of memory")));
+	return reader;
+}
+
 static WalTail
 examine(XLogRecPtr replayed, ReceivedWal wal, char **damage)
 {
-	XLogReaderRoutine routine = {.page_read = read_page};
 	XLogReaderState *reader;
 	char	   *error;
 	WalTail		tail;
@@ -85,11 +102,7 @@ examine(XLogRecPtr replayed, ReceivedWal wal, char **damage)
 	if (wal.end <= replayed)
 		return WAL_TAIL_EMPTY;
 
-	reader = XLogReaderAllocate(wal_segment_size, NULL, &routine, &wal);
-	if (reader == NULL)
-		ereport(ERROR,
-				(errcode(ERRCODE_OUT_OF_MEMORY),
-				 errmsg("out of memory")));
+	reader = make_reader(&wal);
 	XLogBeginRead(reader, skip_page_header(replayed));
 
 	/* If replay has moved on meanwhile, the files may have changed. */
@@ -114,12 +127,20 @@ WalTail
 wal_tail_examine(char **damage)
 {
 	XLogRecPtr	replayed;
+	TimeLineID	replayed_timeline;
 	ReceivedWal wal = {0};
+	WalTail		tail;
 
 	wal.end = position_received(&replayed, &wal.timeline);
 
 	/* A restored backup replays nothing before its checkpoint has arrived. */
-	return XLogRecPtrIsInvalid(replayed) ? WAL_TAIL_EMPTY : examine(replayed, wal, damage);
+	if (XLogRecPtrIsInvalid(replayed))
+		return WAL_TAIL_EMPTY;
+	tail = examine(replayed, wal, damage);
+	if (tail == WAL_TAIL_EMPTY && GetXLogReplayRecPtr(&replayed_timeline) == replayed &&
+		replayed_timeline == wal.timeline)
+		position_note_incomplete(replayed, wal.end);
+	return tail;
 }
 
 WalTail
@@ -128,4 +149,56 @@ wal_tail_examine_to(const RaftPosition *end, char **damage)
 	ReceivedWal wal = {.timeline = (TimeLineID) end->timeline,.end = end->lsn};
 
 	return examine(GetXLogReplayRecPtr(NULL), wal, damage);
+}
+
+/*
+ * Is there the header of the record that follows the replayed one?  A standby writes into
+ * recycled files, so it may as well be that of an old record.
+ */
+static bool
+has_next_header(XLogReaderState *reader, XLogRecPtr replayed)
+{
+	XLogRecPtr	begin = skip_page_header(replayed);
+	uint32		offset = begin % XLOG_BLCKSZ;
+	PGAlignedXLogBlock page;
+	XLogRecPtr	previous;
+	char	   *error;
+
+	/* The link vouches for the length only if both were written at once. */
+	if (offset % SECTOR_SIZE + offsetof(XLogRecord, xl_prev) + sizeof(previous) > SECTOR_SIZE ||
+		read_page(reader, begin - offset, XLOG_BLCKSZ, begin, page.data) < 0)
+		return false;
+	memcpy(&previous, page.data + offset + offsetof(XLogRecord, xl_prev), sizeof(previous));
+	if (previous >= replayed || !XRecOffIsValid(previous))
+		return false;
+	XLogBeginRead(reader, previous);
+	return XLogReadRecord(reader, &error) != NULL && reader->EndRecPtr == replayed;
+}
+
+/*
+ * The reader asks for a page only if the record goes on there, and has checked the headers
+ * of those before.  So no record ends before the last page that it asks for, provided that
+ * the length is real; otherwise this node would claim commits that it lacks.  The header
+ * of a page that continues the record shows that.
+ */
+void
+wal_tail_recover(bool has_all_commits)
+{
+	ReceivedWal wal = {.end = PG_UINT64_MAX};
+	XLogRecPtr	replayed = GetXLogReplayRecPtr(&wal.timeline);
+	XLogRecPtr	begin = skip_page_header(replayed);
+	XLogRecPtr	first_page = begin - begin % XLOG_BLCKSZ;
+	XLogRecPtr	end;
+	XLogReaderState *reader;
+	char	   *error;
+
+	if (XLogRecPtrIsInvalid(replayed))
+		return;
+	reader = make_reader(&wal);
+	XLogBeginRead(reader, begin);
+	end = XLogReadRecord(reader, &error) == NULL ? wal.last_page : first_page;
+	if (end > first_page + XLOG_BLCKSZ ||
+		(end > first_page && (has_all_commits || has_next_header(reader, replayed))))
+		position_note_incomplete(replayed, end);
+	XLogReaderFree(reader);
 }

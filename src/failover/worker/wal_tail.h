@@ -21,10 +21,20 @@ typedef enum WalTail
 	WAL_TAIL_DAMAGED
 } WalTail;
 
-/* Failover worker.  For a damaged tail, *damage says where and what. */
+/*
+ * Failover worker.  For a damaged tail, *damage says where and what.  An incomplete
+ * record is noted for position.h.
+ */
 extern WalTail wal_tail_examine(char **damage);
 
 /* Likewise, if the WAL was once known to end there. */
 extern WalTail wal_tail_examine_to(const RaftPosition *end, char **damage);
+
+/*
+ * When recovery has replayed all WAL after a start: finds how much of an incomplete
+ * record follows on disk, and notes that for position.h.  "has_all_commits": no record
+ * of the present timeline is committed that this server lacks.
+ */
+extern void wal_tail_recover(bool has_all_commits);
 
 #endif							/* PG_LEADER_WAL_TAIL_H */

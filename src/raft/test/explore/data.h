@@ -26,7 +26,10 @@
 #define DATA_MAX_TERM		5	/* 1 is that of the data which all begin with */
 #define DATA_MAX_RECORDS	5
 
-/* A record: its timeline and, hidden from the rules, who wrote it. */
+/*
+ * A record, or a part of one that goes on in the next: its timeline and, hidden from
+ * the rules, who wrote it.
+ */
 typedef uint8_t DataRecord;
 
 typedef enum DataMode
@@ -51,6 +54,9 @@ typedef struct DataNode
 	uint8_t		bound_lsn;
 	uint8_t		length;			/* of the log */
 	uint8_t		unjoined;		/* records at its end that a restart removes */
+	uint8_t		is_part_old;	/* the log has ended with a part since the
+								 * start */
+	uint8_t		is_writer;		/* of its last timeline, and has lost nothing */
 	DataRecord	log[DATA_MAX_RECORDS];
 	uint8_t		reported[DATA_MAX_NODES];	/* leaders: the most, by standby */
 } DataNode;

@@ -13,6 +13,10 @@
 /* A vote that nobody may have. */
 #define SPOILED			(DATA_MAX_NODES + 1)
 
+/* The bits of a DataRecord below its writer. */
+#define TIMELINE_BITS	0x07
+#define PART_BIT		0x08
+
 typedef enum DataAction
 {
 	CAMPAIGN = 0,
@@ -22,6 +26,7 @@ typedef enum DataAction
 	ASK_PROMOTION,
 	END_PROMOTION,
 	WRITE,
+	WRITE_PART,					/* of a record */
 	STREAM,						/* a record of the other's */
 	JOIN,						/* the timeline of its last record */
 	REPORT,						/* to the other */
@@ -41,7 +46,13 @@ typedef enum DataAction
 static uint8_t
 timeline_of(DataRecord record)
 {
-	return record & 0x0f;
+	return record & TIMELINE_BITS;
+}
+
+static uint8_t
+without_writer(DataRecord record)
+{
+	return record & (TIMELINE_BITS | PART_BIT);
 }
 
 static DataRecord
@@ -52,13 +63,52 @@ make_record(uint8_t timeline, int32_t writer)
 
 /* All begin with one record of timeline 1. */
 static RaftPosition
-end_of(const DataNode *node)
+position_at(const DataNode *node, uint8_t length)
 {
 	RaftPosition position;
 
-	position.timeline = node->length == 0 ? 1 : timeline_of(node->log[node->length - 1]);
-	position.lsn = 1 + (uint64_t) node->length;
+	position.timeline = length == 0 ? 1 : timeline_of(node->log[length - 1]);
+	position.lsn = 1 + (uint64_t) length;
 	return position;
+}
+
+/* How much of that length can be replayed. */
+static uint8_t
+whole_length(const DataNode *node, uint8_t length)
+{
+	while (length > 0 && (node->log[length - 1] & PART_BIT) != 0)
+		length--;
+	return length;
+}
+
+/* As its server tells it, which forgets at a restart what it has received. */
+static RaftPosition
+end_of(const DataNode *node)
+{
+	RaftPosition end = position_at(node, node->length);
+	RaftWalEnds ends = {.replayed = position_at(node, whole_length(node, node->length))};
+
+	if (node->mode == DATA_PRIMARY)
+		return end;
+	if (node->is_part_old != 0)
+		ends.incomplete = end;
+	else
+		ends.received = end;
+	return raft_standby_position(&ends);
+}
+
+/* A later timeline forks before an incomplete record. */
+static void
+drop_parts(DataNode *node)
+{
+	uint8_t		whole = whole_length(node, node->length);
+
+	while (node->length > whole)
+	{
+		node->log[--node->length] = 0;
+		node->unjoined -= node->unjoined != 0;
+	}
+	node->is_part_old = 0;
 }
 
 static RaftData
@@ -158,6 +208,34 @@ check_leaders(const DataCluster *cluster, const ExploreBounds *bounds)
 	return broken;
 }
 
+/*
+ * Nobody has more of a timeline than its writer, so nobody may refuse that one for its
+ * position.  During a pause no other node could be elected instead.
+ */
+static const char *
+check_writers(const DataCluster *cluster, const ExploreBounds *bounds)
+{
+	for (int32_t i = 0; i < bounds->node_count; i++)
+	{
+		const DataNode *writer = &cluster->node[i];
+		RaftPosition end;
+
+		if (writer->is_writer == 0 || writer->mode != DATA_STANDBY)
+			continue;
+		end = end_of(writer);
+		for (int32_t j = 0; j < bounds->node_count; j++)
+		{
+			RaftData	data = data_of(&cluster->node[j]);
+			RaftDataMark mark = mark_of(&cluster->node[j]);
+			RaftPosition voter = raft_voting_position(&data, &mark);
+
+			if (voter.timeline == end.timeline && raft_compare_positions(&end, &voter) < 0)
+				return "a restarted primary is behind a node that has only its WAL";
+		}
+	}
+	return NULL;
+}
+
 /* ----------
  * What can happen
  * ----------
@@ -222,9 +300,23 @@ win(DataCluster *cluster, int32_t id, const ExploreBounds *bounds)
 	return true;
 }
 
+/* The first record of a timeline is flushed as a whole. */
+static bool
+write_record(DataNode *node, int32_t id, bool is_part, const ExploreBounds *bounds)
+{
+	if (node->mode != DATA_PRIMARY || node->length >= bounds->records ||
+		(is_part && (!bounds->has_parts || end_of(node).timeline != node->term)))
+		return false;
+	node->log[node->length++] = make_record(node->term | (is_part ? PART_BIT : 0), id);
+	node->is_writer = bounds->has_parts;
+	return true;
+}
+
 static bool
 stream(DataNode *node, const DataNode *from, const ExploreBounds *bounds)
 {
+	if (!is_prefix(node->log, node->length, from) && end_of(from).timeline > end_of(node).timeline)
+		drop_parts(node);
 	if (node->mode != DATA_STANDBY || from->mode == DATA_RECOVERING ||
 		node->length >= from->length || !is_prefix(node->log, node->length, from))
 		return false;
@@ -234,6 +326,7 @@ stream(DataNode *node, const DataNode *from, const ExploreBounds *bounds)
 		node->unjoined++;
 	node->log[node->length] = from->log[node->length];
 	node->length++;
+	node->is_part_old = node->is_writer = 0;
 	return true;
 }
 
@@ -315,7 +408,9 @@ commit(DataCluster *cluster, int32_t id, const ExploreBounds *bounds, const char
 								   end_of(node).lsn);
 	if (committed < 2 || committed > 1 + DATA_MAX_RECORDS)
 		return false;
-	committed--;				/* a length, without the first record of all */
+
+	/* A length, without the first record of all. */
+	committed = whole_length(node, (uint8_t) (committed - 1));
 	for (i = 0; i < (int32_t) committed && i < cluster->length; i++)
 	{
 		if (cluster->log[i] != node->log[i])
@@ -344,6 +439,7 @@ restart(DataNode *node)
 		return false;
 	for (; node->unjoined > 0; node->unjoined--)
 		node->log[--node->length] = 0;
+	node->is_part_old = whole_length(node, node->length) != node->length;
 	node->mode = DATA_RECOVERING;
 	node->campaigns = node->leads = 0;
 	return true;
@@ -354,13 +450,13 @@ static bool
 rewind_to_fork(DataNode *node, const DataNode *leader)
 {
 	if (node->mode != DATA_STANDBY || leader->mode != DATA_PRIMARY ||
-		leader->term != node->term || is_prefix(node->log, node->length, leader))
+		leader->term != node->term || is_prefix(node->log, whole_length(node, node->length), leader))
 		return false;
 	if (node->is_marked == 0)
 		set_mark(node, end_of(node));
 	while (!is_prefix(node->log, node->length, leader))
 		node->log[--node->length] = 0;
-	node->unjoined = 0;
+	node->unjoined = node->is_writer = 0;
 	return restart(node);
 }
 
@@ -389,6 +485,8 @@ lose_data(DataCluster *cluster, DataNode *node, const DataNode *other,
 	memset(node->log, 0, sizeof(node->log));
 	if (other != NULL)
 		memcpy(node->log, other->log, other->length);
+	node->is_part_old = whole_length(node, node->length) != node->length;
+	node->is_writer = 0;
 	set_mark(node, unknown);
 	node->mode = DATA_RECOVERING;
 	node->campaigns = node->leads = 0;
@@ -474,14 +572,14 @@ act(DataCluster *cluster, const DataMove *move, const ExploreBounds *bounds,
 		case END_PROMOTION:
 			if (node->mode != DATA_PROMOTING)
 				return false;
+			drop_parts(node);
+			node->is_writer = 0;
 			node->mode = DATA_PRIMARY;
 			node->unjoined = 0;
 			return true;
 		case WRITE:
-			if (node->mode != DATA_PRIMARY || node->length >= bounds->records)
-				return false;
-			node->log[node->length++] = make_record(node->term, move->node);
-			return true;
+		case WRITE_PART:
+			return write_record(node, move->node, move->action == WRITE_PART, bounds);
 		case STREAM:
 			return stream(node, other, bounds);
 		case JOIN:
@@ -596,6 +694,8 @@ data_for_each_move(const DataCluster *cluster, const ExploreBounds *bounds,
 				next = *cluster;
 				if (!act(&next, &move, bounds, &broken))
 					continue;
+				if (broken == NULL && bounds->has_parts)
+					broken = check_writers(&next, bounds);
 				normalise(&next, bounds);
 				if (!visit(&move, &next, broken, argument))
 					return false;
@@ -611,7 +711,8 @@ data_describe(const DataMove *move, const DataCluster *next, const ExploreBounds
 	static const char *const names[] = {
 		[CAMPAIGN] = "campaigns",[VOTE] = "votes for",[HEAR_TERM] = "hears the term of",
 		[WIN] = "is elected",[ASK_PROMOTION] = "asks for promotion",
-		[END_PROMOTION] = "is promoted",[WRITE] = "writes",[STREAM] = "streams from",
+		[END_PROMOTION] = "is promoted",[WRITE] = "writes",
+		[WRITE_PART] = "writes part of a record",[STREAM] = "streams from",
 		[REPORT] = "reports to",[REPORT_ASTRAY] = "reports, past the fork, to",
 		[COMMIT] = "tells its clients",[RESTART] = "restarts",[RECOVER] = "has recovered",
 		[REWIND] = "is rewound to its fork with",[LEARN_BOUND] = "learns what it had from",
@@ -632,7 +733,7 @@ data_describe(const DataMove *move, const DataCluster *next, const ExploreBounds
 
 		printf("  %d: term %d", i, node->term);
 		for (j = 0; j < node->length; j++)
-			printf("%s%d", j == 0 ? ", " : " ", timeline_of(node->log[j]));
+			printf("%s%d%s", j == 0 ? ", " : " ", timeline_of(node->log[j]), (node->log[j] & PART_BIT) != 0 ? "-" : "");
 	}
 	printf("\n");
 }
@@ -680,7 +781,7 @@ look_alike(const DataNode *node, int32_t id)
 			copy.votes[i] = copy.votes[i] == 1 + id ? 1 : 2;
 	}
 	for (i = 0; i < copy.length; i++)
-		copy.log[i] = timeline_of(copy.log[i]);
+		copy.log[i] = without_writer(copy.log[i]);
 	for (i = 0; i < DATA_MAX_NODES; i++)
 	{
 		reports += mix(copy.reported[i]);
@@ -714,13 +815,13 @@ hash_in_order(const DataCluster *cluster, const int32_t *order, int32_t count)
 				to->votes[j] = 1 + place[from->votes[j] - 1];
 		}
 		for (j = 0; j < from->length; j++)
-			to->log[j] = make_record(timeline_of(from->log[j]), place[from->log[j] >> 4]);
+			to->log[j] = make_record(without_writer(from->log[j]), place[from->log[j] >> 4]);
 		for (j = 0; j < count; j++)
 			to->reported[place[j]] = from->reported[j];
 	}
 	renamed.length = cluster->length;
 	for (j = 0; j < cluster->length; j++)
-		renamed.log[j] = make_record(timeline_of(cluster->log[j]), place[cluster->log[j] >> 4]);
+		renamed.log[j] = make_record(without_writer(cluster->log[j]), place[cluster->log[j] >> 4]);
 	memcpy(renamed.known_since, cluster->known_since, sizeof(renamed.known_since));
 	renamed.losses = cluster->losses;
 	renamed.amnesias = cluster->amnesias;

@@ -101,6 +101,7 @@ typedef struct ExploreBounds
 	int			data_losses;	/* of all data, or copies of another node's */
 	bool		all_join_late;	/* to join a timeline is a step of its own for
 								 * every node, not for marked ones alone */
+	bool		has_parts;		/* WAL may end within a record */
 
 	/* A change of membership that is interrupted so often; 0: none. */
 	int			faults;

@@ -103,6 +103,14 @@ static const ExploreBounds default_runs[] = {
 		.data_losses = 1,.budget = {[EXPLORE_LOSSES] = 1},
 	},
 	{
+		DATA_RUN("data-parts", "2 terms, 3 records or parts of one", 3, 2, 3),
+		.has_parts = true,
+	},
+	{
+		DATA_RUN("data-bound", "1 term, 3 records or parts of one, 1 loses its data", 3, 1, 3),
+		.has_parts = true,.data_losses = 1,
+	},
+	{
 		DATA_RUN("data-five", "2 terms, 1 record, any restarts", 5, 2, 1),
 	},
 	{
@@ -208,6 +216,10 @@ static const ExploreBounds check_runs[] = {
 	{
 		DATA_RUN("tiny-data", "2 terms, 1 record, 1 loses its data", 3, 2, 1),
 		.data_losses = 1,.all_join_late = true,
+	},
+	{
+		DATA_RUN("tiny-parts", "1 term, 3 records or parts of one", 3, 1, 3),
+		.has_parts = true,
 	},
 	{
 		CHANGE_RUN("tiny-change", "2+1 gets a third voter; 1 fault", 4, 1, "vvw",

@@ -84,6 +84,19 @@ database_change(Host *host, DatabaseState state)
 	ticker_reschedule(host->world, host);
 }
 
+/* As position_received() of the server, which forgets at a restart what it has received. */
+static RaftPosition
+standby_position(const World *world, const Database *database)
+{
+	RaftWalEnds ends = {.replayed = wal_position(world, wal_whole(world, database->published))};
+
+	if (database->published == database->recovered)
+		ends.incomplete = wal_position(world, database->recovered);
+	else
+		ends.received = wal_position(world, database->published);
+	return raft_standby_position(&ends);
+}
+
 void
 database_read(World *world, Host *host, RaftData *data)
 {
@@ -95,7 +108,7 @@ database_read(World *world, Host *host, RaftData *data)
 	{
 		case DATABASE_STANDBY:
 			data->state = RAFT_DATA_STANDBY;
-			data->position = wal_position(world, database->published);
+			data->position = standby_position(world, database);
 			break;
 		case DATABASE_PROMOTING:
 			data->state = RAFT_DATA_PROMOTING;
@@ -382,8 +395,8 @@ database_note_view(World *world, Host *host, const RaftView *former)
 			raft_is_known(&former->data_mark.bound) && former->cluster_id == view->cluster_id &&
 			world->records[host->database.kept].timeline < former->data_mark.bound.timeline)
 			invariants_fail(world, 15, host, "its mark ends by WAL that a restart would remove");
-		host->database.told = host->database.is_provisional ?
-			host->database.kept : host->database.published;
+		host->database.told = wal_whole(world, host->database.is_provisional ?
+										host->database.kept : host->database.published);
 	}
 	if (mark->is_set && former->vote != view->vote && view->vote >= 0)
 		world_cover(world, COVER_DATA_VOTED_BY_BOUND);
@@ -500,6 +513,9 @@ promote(World *world, Host *host)
 	{
 		trace_event(world, host, "asks for promotion to %llu",
 					(unsigned long long) host->view.promote_to);
+		if (rosters_of(world, host)->is_paused && world->records[database->recovered].is_part &&
+			database->flushed == database->recovered)
+			world_cover(world, COVER_DATA_PAUSED_PART);
 		database->state = DATABASE_PROMOTING;
 		database->timeline = (uint32_t) host->view.promote_to;
 	}
@@ -519,7 +535,9 @@ end_promotion(World *world, Host *host)
 		world_cover(world, COVER_DATA_PROMOTED_LATE);
 	if (database->timeline > former + 1)
 		world_cover(world, COVER_DATA_SKIPPED_TIMELINE);
-	database->received = database->flushed;
+	if (world->records[database->flushed].is_part)
+		world_cover(world, COVER_DATA_FORKED_BEFORE_PART);
+	database->received = database->published = database->flushed = wal_whole(world, database->flushed);
 	database->is_provisional = false;
 	database->upstream = RAFT_NO_NODE;
 	database->writer = commits_new_writer(world, host, database->timeline);
@@ -528,17 +546,42 @@ end_promotion(World *world, Host *host)
 		world_cover(world, COVER_DATA_PROGRESS);
 }
 
+static bool
+has_another_part(World *world, int32_t parts)
+{
+	return world->options.part_percent != 0 && parts < 3 &&
+		sim_below(&world->data_random, 100) < (uint64_t) world->options.part_percent;
+}
+
 static void
 write_record(World *world, Host *host)
 {
 	Database   *database = &host->database;
 
+	for (int32_t parts = 0; database->own != 0 && has_another_part(world, parts); parts++)
+	{
+		database->received = wal_append(world, database->received, database->timeline, database->writer);
+		world->records[database->received].is_part = true;
+	}
 	if (host->view.role != RAFT_LEADER || host->view.term != database->timeline)
 		world_cover(world, COVER_DATA_WROTE_DEPOSED);
 	database->received = wal_append(world, database->received, database->timeline,
 									database->writer);
 	if (database->own == 0)
 		database->own = database->received;
+}
+
+/* The WAL writer leaves out the last page, until a commit asks for it. */
+static void
+flush_records(World *world, Database *database)
+{
+	uint32_t	before = world->records[database->received].parent;
+
+	if (database->flushed != database->received && world->records[before].is_part && !one_in(world, 8))
+		database->flushed = before;
+	else
+		database->flushed = database->received;
+	database->published = database->flushed;
 }
 
 /* Clients are told of what has enough copies, whoever leads by now. */
@@ -548,6 +591,8 @@ answer_clients(World *world, Host *host)
 	Database   *database = &host->database;
 	uint32_t	committed = (uint32_t) streams_committed_lsn(world, host);
 
+	if (committed != 0)
+		committed = world->records[wal_whole(world, wal_at(world, database->flushed, committed))].lsn;
 	if (committed <= database->acknowledged)
 		return;
 
@@ -637,7 +682,7 @@ step_primary(World *world, Host *host)
 			fault_aims_promoted(world, host);
 	}
 	else if (one_in(world, 2))
-		database->flushed = database->published = database->received;
+		flush_records(world, database);
 	else
 		answer_clients(world, host);
 }
@@ -673,6 +718,15 @@ step_standby(World *world, Host *host)
 	}
 }
 
+static void
+end_recovery(World *world, Host *host)
+{
+	host->database.recovered = host->database.flushed;
+	if (world->records[host->database.recovered].is_part)
+		world_cover(world, COVER_DATA_RECOVERED_PART);
+	database_change(host, DATABASE_STANDBY);
+}
+
 void
 database_step(World *world, Host *host)
 {
@@ -686,7 +740,7 @@ database_step(World *world, Host *host)
 			break;
 		case DATABASE_RECOVERING:
 			if (one_in(world, 4))
-				database_change(host, DATABASE_STANDBY);
+				end_recovery(world, host);
 			break;
 		case DATABASE_STANDBY:
 			step_standby(world, host);

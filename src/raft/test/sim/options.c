@@ -42,7 +42,8 @@ static const OptionName option_names[] = {
 	OPTION(read_pause_ppm), OPTION(early_ticks), OPTION(roll_back_ppm), OPTION(clone_ppm),
 	OPTION(liveness), OPTION(uneven_for_good), OPTION(failover), OPTION(database_us),
 	OPTION(promotion_percent), OPTION(promotion_limit_percent),
-	OPTION(write_percent), OPTION(break_ppm), OPTION(stall_ppm), OPTION(streams_apart), OPTION(commit_aim_ppm),
+	OPTION(write_percent), OPTION(part_percent),
+	OPTION(break_ppm), OPTION(stall_ppm), OPTION(streams_apart), OPTION(commit_aim_ppm),
 	OPTION(promotion_aim_ppm), OPTION(copy_aim_ppm), OPTION(attack_ppm),
 	OPTION(attack_count), OPTION(attack_reach_ppm), OPTION(overtake_ppm),
 	OPTION(overtake_rate), OPTION(membership), OPTION(founders), OPTION(witnesses),
@@ -348,6 +349,7 @@ options_draw(SimOptions *options, uint64_t seed)
 	draw_database(options, random);
 	draw_attacker(options, random);
 	draw_membership(options, random);
+	options->part_percent = perhaps(random, 20, 100);
 }
 
 /* "name=value name=value ..."; false: there is no such option. */

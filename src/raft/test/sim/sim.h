@@ -249,6 +249,7 @@ typedef struct SimOptions
 									 * is one */
 	int64_t		promotion_limit_percent;	/* the core's, of a timeout */
 	int64_t		write_percent;	/* of what a primary does, writing */
+	int64_t		part_percent;	/* of records, those that have several parts */
 	int64_t		break_ppm;		/* of what a standby does, losing its stream */
 	int64_t		stall_ppm;		/* likewise, receiving nothing for long */
 	int64_t		streams_apart;	/* streams outlive cuts between nodes, and
@@ -517,6 +518,9 @@ typedef enum Coverage
 	COVER_DATA_PROGRESS,
 	COVER_DATA_COLD_START,
 	COVER_DATA_STALLED,
+	COVER_DATA_RECOVERED_PART,
+	COVER_DATA_FORKED_BEFORE_PART,
+	COVER_DATA_PAUSED_PART,
 	COVER_DATA_WALLED_OFF,
 	COVER_DATA_LAPSED,
 	COVER_DATA_LEASE_AGAIN,
@@ -764,6 +768,7 @@ typedef struct Record
 	uint32_t	lsn;
 	uint32_t	timeline;
 	uint32_t	writer;			/* which promotion; no rule may ask for it */
+	bool		is_part;		/* the record goes on in the next one */
 } Record;
 
 typedef enum DatabaseState
@@ -819,6 +824,7 @@ typedef struct Database
 	DatabaseState state;
 	uint32_t	life;			/* counts starts and ends of the server */
 	bool		is_news;		/* the core has not been told of the state */
+	uint32_t	recovered;		/* where the WAL ended at the start */
 	uint64_t	paused_ns;		/* real, until */
 
 	/* WAL: places in World.records.  Only what is flushed survives an end. */
@@ -1459,6 +1465,7 @@ extern uint32_t wal_append(World *world, uint32_t parent, uint32_t timeline,
 extern uint32_t wal_at(const World *world, uint32_t end, uint32_t lsn);
 extern bool wal_has(const World *world, uint32_t end, uint32_t record);
 extern uint32_t wal_fork(const World *world, uint32_t one, uint32_t other);
+extern uint32_t wal_whole(const World *world, uint32_t end);
 extern RaftPosition wal_position(const World *world, uint32_t end);
 
 /* database.c */

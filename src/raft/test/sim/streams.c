@@ -275,13 +275,25 @@ streams_has_diverged(const World *world, const Host *host)
 {
 	const Database *database = &host->database;
 	const Database *upstream;
+	uint32_t	replayed = wal_whole(world, database->received);
 
 	if (database->upstream == RAFT_NO_NODE)
 		return false;
 	upstream = &world->hosts[database->upstream].database;
-	return !wal_has(world, upstream->flushed, database->received) &&
-		(!wal_has(world, database->received, upstream->flushed) ||
+	return !wal_has(world, upstream->flushed, replayed) &&
+		(!wal_has(world, replayed, wal_whole(world, upstream->flushed)) ||
 		 (upstream->state == DATABASE_PRIMARY && upstream->own == 0));
+}
+
+/* After what a stream goes on: a later timeline may fork before an incomplete record. */
+static uint32_t
+stream_start(const World *world, const Database *database, uint32_t end)
+{
+	uint32_t	replayed = wal_whole(world, database->received);
+
+	return !wal_has(world, end, database->received) &&
+		world->records[end].timeline > world->records[database->received].timeline &&
+		wal_has(world, end, replayed) ? replayed : database->received;
 }
 
 /*
@@ -294,12 +306,13 @@ stream_timeline(const World *world, const Host *host, const Host *upstream)
 {
 	const Database *database = &host->database;
 	uint32_t	end = upstream->database.flushed;
-	uint32_t	lsn = world->records[database->received].lsn;
+	uint32_t	start = stream_start(world, database, end);
+	uint32_t	lsn = world->records[start].lsn;
 
-	if (!wal_has(world, end, database->received))
+	if (!wal_has(world, end, start))
 		return database->is_astray ? current_timeline(world, upstream) :
 			world->records[database->received].timeline;
-	if (database->received == end)
+	if (start == end)
 		return current_timeline(world, upstream);
 	return world->records[wal_at(world, end, lsn + 1)].timeline;
 }
@@ -330,13 +343,14 @@ receive(World *world, Host *host)
 {
 	Database   *database = &host->database;
 	uint32_t	end = world->hosts[database->upstream].database.flushed;
-	uint32_t	lsn = world->records[database->received].lsn;
+	uint32_t	start = stream_start(world, database, end);
+	uint32_t	lsn = world->records[start].lsn;
 
 	if (sim_chance(&world->data_random, world->options.stall_ppm))
 		streams_stall(world, host);
 	if (database->stalled_ns > world->now_ns)
 		return;
-	if (!wal_has(world, end, database->received))
+	if (!wal_has(world, end, start))
 	{
 		if (!streams_has_diverged(world, host))
 			world_cover(world, COVER_DATA_AHEAD_OF_LEADER);
@@ -347,7 +361,8 @@ receive(World *world, Host *host)
 		(uint32_t) sim_below(&world->data_random, 4);
 	if (lsn > world->records[end].lsn)
 		lsn = world->records[end].lsn;
-	database->received = wal_at(world, end, lsn);
+	if (lsn > world->records[start].lsn)
+		database->received = wal_at(world, end, lsn);
 }
 
 /* WAL of a new timeline is on disk, and published, before that is joined. */
@@ -436,7 +451,7 @@ report(World *world, Host *host)
 	if (way->report.lsn != 0)
 	{
 		check_bound(world, host, database->published);
-		database->told = database->published;
+		database->told = wal_whole(world, database->published);
 	}
 	else
 		world_cover(world, stream.is_on_history ? COVER_DATA_REPORT_WITHHELD :

@@ -10,6 +10,9 @@
  * back, so that a walk takes few steps (Myers 1983, "An applicative random-access
  * stack").
  *
+ * PostgreSQL flushes and sends WAL by pages, so it can end within a record.  Such a
+ * record is several here, of which all but the last are parts.
+ *
  *-------------------------------------------------------------------------
  */
 #include "sim.h"
@@ -40,6 +43,7 @@ wal_begin(World *world)
 	record->lsn = 1;
 	record->timeline = 1;
 	record->writer = 0;
+	record->is_part = false;
 }
 
 uint32_t
@@ -55,6 +59,7 @@ wal_append(World *world, uint32_t parent, uint32_t timeline, uint32_t writer)
 	records[added].lsn = records[parent].lsn + 1;
 	records[added].timeline = timeline;
 	records[added].writer = writer;
+	records[added].is_part = false;
 	return added;
 }
 
@@ -96,6 +101,15 @@ wal_fork(const World *world, uint32_t one, uint32_t other)
 		other = far ? records[other].jump : records[other].parent;
 	}
 	return one;
+}
+
+/* Up to where WAL that ends there can be replayed. */
+uint32_t
+wal_whole(const World *world, uint32_t end)
+{
+	while (world->records[end].is_part)
+		end = world->records[end].parent;
+	return end;
 }
 
 RaftPosition
