@@ -76,6 +76,12 @@ bootstrap_complete(const RaftView *view, RaftMessage *report)
 	return true;
 }
 
+XLogRecPtr
+position_caught_up(XLogRecPtr replayed)
+{
+	return replayed;
+}
+
 void
 position_read(RaftData *data)
 {
