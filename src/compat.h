@@ -12,6 +12,11 @@
 #ifndef PG_LEADER_COMPAT_H
 #define PG_LEADER_COMPAT_H
 
+/* Another version may compile, yet differ in the internals of failover/README.md. */
+#if PG_VERSION_NUM < 150000 || PG_VERSION_NUM >= 190000
+#error "pg_leader needs PostgreSQL 15, 16, 17 or 18"
+#endif
+
 #include "fmgr.h"
 #include "funcapi.h"
 #include "postmaster/startup.h"
@@ -23,10 +28,6 @@
 #include "utils/guc_hooks.h"
 #else
 #include "replication/syncrep.h"
-#endif
-
-#if PG_VERSION_NUM < 150000
-#error "pg_leader needs PostgreSQL 15 or later"
 #endif
 
 /*

@@ -51,9 +51,13 @@ sub _compile
 
 Compiles $name.c, a client of libpq, and returns its path.
 
-=item PgLeaderBuild::module($name)
+=item PgLeaderBuild::module($name, @options)
 
 Likewise for a module that the server loads.
+
+=item PgLeaderBuild::server_headers()
+
+The directory of the server's headers.
 
 =back
 
@@ -70,10 +74,15 @@ sub program
 
 sub module
 {
-	my ($name) = @_;
+	my ($name, @options) = @_;
 
-	return $built{$name} //= _compile($name, '-shared', '-fPIC',
-		'-D_GNU_SOURCE', '-I' . _directory('includedir-server'));
+	return $built{"$name @options"} //= _compile($name, '-shared', '-fPIC',
+		'-D_GNU_SOURCE', @options, '-I' . server_headers());
+}
+
+sub server_headers
+{
+	return _directory('includedir-server');
 }
 
 1;

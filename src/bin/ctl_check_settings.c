@@ -26,11 +26,11 @@
 "max_(connections|worker_processes|wal_senders|prepared_transactions|locks_per_transaction)|" \
 "max_(replication_slots|logical_replication_workers|slot_wal_keep_size)|" \
 "wal_(level|log_hints)|archive_(mode|command|library)|restore_command|data_checksums|" \
-"shared_preload_libraries|track_commit_timestamp|ssl|pg_leader[.](?!on_leader_change).*"
+"(shared_preload|output_plugin)_libraries|track_commit_timestamp|ssl|pg_leader[.](?!on_leader_change).*"
 
 /* Any other string may contain a password, so only its hash leaves the server. */
 #define PUBLIC_STRINGS \
-"(shared|session|local)_preload_libraries|archive_library|server_version|TimeZone|" \
+"(shared|session|local)_preload_libraries|output_plugin_libraries|archive_library|server_version|TimeZone|" \
 "pg_leader[.](cluster(_name)?|http_address)"
 
 #define IS_ONE_OF(names)	"name ~ '^(" names ")$'"
