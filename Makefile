@@ -32,7 +32,8 @@
 #:                        while its servers fail in every way; SECONDS=120, NODES=3, SEED=n
 #:                        chooses the faults; LAYOUT=changing also adds, removes and replaces
 #:                        nodes, and LAYOUT=witness has two nodes and a witness; CONSUMERS=1 adds
-#:                        a subscription, pg_recvlogical and pg_receivewal
+#:                        a subscription, pg_recvlogical and pg_receivewal; POWER=1 has pauses, and
+#:                        power cuts that lose what was not synced (root)
 #:   make check-memory    a failover and a rewind while AddressSanitizer, and then valgrind,
 #:                        watch the servers; TOOL=asan or TOOL=valgrind for one of them
 #:   make check-stand     test stand of five nodes in network namespaces: every scenario
@@ -290,9 +291,10 @@ check-core:
 	@$(DEV)/check_core.sh
 
 check-data:
-	@$(DEV)/install_packages.sh check $$([ "$$(id -u)" -ne 0 ] || echo stand)
-	@$(DEV)/as_test_user.sh $(DEV)/check_data.sh $(or $(SECONDS),120) $(or $(NODES),3) \
-		"$(SEED)" "$(WAYS)" "$(FAULTS)" "$(LAYOUT)" "$(CONSUMERS)"
+	@$(DEV)/install_packages.sh check $$([ "$$(id -u)" -ne 0 ] || echo stand $(if $(filter-out 0,$(POWER)),power))
+	@$(if $(filter-out 0,$(POWER)),$(DEV)/with_disks.sh) \
+		$(DEV)/as_test_user.sh $(DEV)/check_data.sh $(or $(SECONDS),120) $(or $(NODES),3) \
+		"$(SEED)" "$(WAYS)" "$(FAULTS)" "$(LAYOUT)" "$(CONSUMERS)" "$(POWER)"
 
 check-deb: deb
 	@$(DEV)/install_packages.sh check-deb

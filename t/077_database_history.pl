@@ -12,6 +12,7 @@ use lib $FindBin::RealBin;
 use PgLeaderHosts 'if possible';
 use PgLeaderMemberNemesis;
 use PgLeaderNemesis;
+use PgLeaderPowerNemesis;
 use Test::More;
 
 my $seconds = $ENV{HISTORY_SECONDS} || 20;
@@ -31,13 +32,17 @@ note "seed $seed";
 note 'no namespaces for an ordinary user: neither networks nor disks fail'
   unless PgLeaderHosts::is_possible();
 
-my $class = $layout eq 'fixed' ? 'PgLeaderNemesis' : 'PgLeaderMemberNemesis';
+my $class =
+	$ENV{HISTORY_POWER} ? 'PgLeaderPowerNemesis'
+  : $layout eq 'fixed'  ? 'PgLeaderNemesis'
+  :                       'PgLeaderMemberNemesis';
 my $nemesis = $class->new(
 	layout    => $layout,
 	nodes     => $nodes,
 	seed      => $seed,
 	harsh     => $is_long,
 	consumers => $ENV{HISTORY_CONSUMERS},
+	unsynced  => ($ENV{HISTORY_POWER} // '') eq 'unsynced',
 	faults    => \@faults);
 my $has_recovered = $nemesis->run($seconds);
 my ($history, $events) = $nemesis->records;

@@ -94,9 +94,12 @@ sub take
 	my $backup = "$self->{folder}/backup" . $self->{taken}++;
 
 	return system_log(
-		'pg_basebackup', '--no-sync', '--no-manifest', '-c',
-		'fast',          '-D',        $backup,         '-h',
-		$node->host,     '-p',        $node->port) == 0 ? $backup : undef;
+		PgLeaderProcess::limited('pg_basebackup'), '--no-sync',
+		'--no-manifest',                           '-c',
+		'fast',                                    '-D',
+		$backup,                                   '-h',
+		$node->host,                               '-p',
+		$node->port) == 0 ? $backup : undef;
 }
 
 =item $backups->wait_until_archived($seconds)
@@ -194,16 +197,24 @@ sub run_alone
 		POSIX::_exit(1);
 	}
 
-	# A recovery may take any time, as long as it logs progress.
-	my ($has_ended, $is_open, $logged) = (0, 0, -1);
-	until ($has_ended || $is_open || $logged == -s $self->{log})
+	# A recovery may take any time, as long as it gets further WAL.  A log that grows
+	# is no progress: each connection that is refused adds to it.
+	my ($has_ended, $is_open, $is_broken, $restored) = (0, 0, 0, -1);
+	until ($has_ended || $is_open || $is_broken)
 	{
-		$logged = -s $self->{log};
+		my %files = map { $_ => 1 }
+		  slurp_file($self->{log}, $from) =~ /restored log file "(\S+)"/g;
+
+		last if keys %files == $restored;
+		$restored = keys %files;
 		PgLeaderProcess::poll(
 			sub {
 				return 1 if $has_ended = waitpid $pid, WNOHANG;
-				my $rows = $session->query('SELECT pg_is_in_recovery()')
-				  // return 0;
+				my $rows = $session->query('SELECT pg_is_in_recovery()');
+
+				# After pg_resetwal, the catalogs may be too corrupt for any session.
+				return $is_broken = ($session->sqlstate // '57') !~ /^(57|40)/
+				  if !defined $rows;
 				return 1 if $is_open = $rows->[0][0] eq 'f';
 				$session->query('SELECT pg_promote()') if $is_standby;
 				return 0;
@@ -216,9 +227,19 @@ sub run_alone
 	if (!$has_ended)
 	{
 		kill $is_open ? 'INT' : 'QUIT', $pid;
-		waitpid $pid, 0;
+		_await_end($pid, $data);
 	}
 	return ($rows, slurp_file($self->{log}, $from));
+}
+
+sub _await_end
+{
+	my ($pid, $data) = @_;
+
+	return if PgLeaderProcess::poll(sub { waitpid $pid, WNOHANG });
+	kill 'KILL', $pid, keys %{ { PgLeaderProcess::children($pid) } };
+	waitpid $pid, 0;
+	die "the server without pg_leader in \"$data\" did not stop\n";
 }
 
 =item $backups->restore($backup, $sql, name => 'value', ...)

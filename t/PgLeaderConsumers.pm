@@ -31,6 +31,7 @@ use strict;
 use warnings;
 
 use IPC::Run;
+use PgLeaderProcess;
 use PgLeaderSession;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
@@ -232,8 +233,13 @@ sub stop
 {
 	my ($self, $name) = @_;
 	my $service = delete $self->{services}{$name};
+	my $group   = $service->{KIDS}[0]{PID};
 
+	# A program may wait for the last word of a server that is gone.
 	$service->signal('TERM');
+	kill 'KILL', -$group
+	  unless PgLeaderProcess::poll(
+		sub { PgLeaderProcess::title($group) eq '' });
 	$service->finish;
 	return;
 }

@@ -27,6 +27,7 @@ use parent qw(PgLeaderCluster);
 
 use IPC::Run;
 use PgLeaderBuild;
+use PgLeaderProcess;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -469,10 +470,10 @@ sub make_anew
 			my $primary = $self->wait_for_primary;
 			system_log('rm', '-rf', $backup);
 			return system_log(
-				'pg_basebackup',             '-D',
-				$backup,                     '-c',
-				'fast',                      '-h',
-				$self->node($primary)->host, '-p',
+				PgLeaderProcess::limited('pg_basebackup'), '-D',
+				$backup,                                   '-c',
+				'fast',                                    '-h',
+				$self->node($primary)->host,               '-p',
 				$self->node($primary)->port) == 0;
 		},
 		'a base backup of the primary');

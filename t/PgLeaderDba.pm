@@ -31,6 +31,7 @@ use warnings;
 
 use IPC::Run;
 use PgLeaderBackups;
+use PgLeaderProcess;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -89,9 +90,13 @@ sub new
 	}, $class;
 
 	# If the state is set back with the data, only the peers can notice it.
-	$database->set($_,
-		state_directory => $database->node($_)->basedir . '/state')
-	  foreach $database->ids;
+	foreach my $id ($database->ids)
+	{
+		my $place = $database->node($id)->basedir . '/node';
+
+		mkdir $place or die "could not create \"$place\": $!";
+		$database->set($id, state_directory => "$place/state");
+	}
 
 	# The WAL summarizer would only delay the promotions of ordinary servers.
 	$self->{ordinary} = [
@@ -382,6 +387,7 @@ sub _overwrite_data
 		$case,
 		sub {
 			my $paths;
+			unlink "$data/pg_wal" if -l "$data/pg_wal";
 			IPC::Run::run([ 'find', $data, '-depth', '-printf', '%P\n' ],
 				'>', \$paths)
 			  or die "could not list \"$data\"";
@@ -506,6 +512,9 @@ sub _take_snapshot
 
 	# A system call that was under way may still remove a file.
 	my $status = system_log('cp', '-a', $self->_data($case), $snapshot);
+	$status ||= system_log('cp', '-a', $self->_data($case) . '/pg_wal/.',
+		"$snapshot/pg_wal")
+	  if -l "$snapshot/pg_wal" && unlink "$snapshot/pg_wal";
 	$self->{database}->thaw($case->{id});
 	unlink "$snapshot/postmaster.pid";
 	return $status == 0;
@@ -528,7 +537,7 @@ sub _pgbackrest
 	my $folder = $self->{backups}->folder;
 	my $is_ok  = IPC::Run::run(
 		[
-			'pgbackrest',
+			PgLeaderProcess::limited('pgbackrest'),
 			'--no-config',
 			'--stanza=main',
 			"--repo1-path=$folder/repository",

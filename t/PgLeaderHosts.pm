@@ -45,6 +45,9 @@ sub import
 	my @unshare =
 	  qw(unshare --user --map-current-user --keep-caps --net --mount);
 
+	# The disks of PgLeaderPower are mounted from outside.
+	push @unshare, '--propagation=slave' if $ENV{PG_LEADER_DISKS};
+
 	if (!$ENV{PG_LEADER_HOSTS})
 	{
 		my $problem =
@@ -116,9 +119,7 @@ sub new
 		_run(   "ip netns add host$id"
 			  . " && ip link add link$id type veth peer name eth0 netns host$id"
 			  . " && ip link set link$id master bridge0 up");
-		$self->ip($id, 'link set lo up');
-		$self->ip($id, 'link set eth0 up');
-		$self->ip($id, "address add 10.9.0.1$id/24 dev eth0");
+		$self->_bring_up($id);
 		$self->mount($id, "$self->{folder}/host$id", '/etc/hosts');
 
 		# Beside the data, which may be replaced.
@@ -140,6 +141,55 @@ END
 	chmod 0755, "$self->{folder}/pg_ctl";
 	$ENV{PATH} = "$self->{folder}:$ENV{PATH}";
 	return $self;
+}
+
+sub _bring_up
+{
+	my ($self, $id) = @_;
+
+	$self->ip($id, 'link set lo up');
+	$self->ip($id, 'link set eth0 up');
+	$self->ip($id, "address add 10.9.0.1$id/24 dev eth0");
+	return;
+}
+
+=item $hosts->unplug($id), $hosts->plug_in_anew($id)
+
+The host falls silent; and returns without its connections, as after a reboot.
+
+=item $hosts->processes(@ids)
+
+The processes that run on these hosts.
+
+=cut
+
+sub unplug
+{
+	my ($self, $id) = @_;
+
+	$self->ip($id, 'link set eth0 down');
+	return;
+}
+
+sub plug_in_anew
+{
+	my ($self, $id) = @_;
+
+	$self->ip($id, "link set eth0 netns $$");
+	_run(   "ip netns delete host$id && ip netns add host$id"
+		  . " && ip link set eth0 netns host$id");
+	$self->_bring_up($id);
+	return;
+}
+
+sub processes
+{
+	my ($self, @ids) = @_;
+	my %is_wanted =
+	  map { ('net:[' . (stat "/run/netns/host$_")[1] . ']' => 1) } @ids;
+
+	return grep { $is_wanted{ readlink("/proc/$_/ns/net") // '' } }
+	  map { m{(\d+)} } glob '/proc/[0-9]*';
 }
 
 =item $hosts->mount($id, $source, $target)

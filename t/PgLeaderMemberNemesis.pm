@@ -10,9 +10,13 @@ PgLeaderMemberNemesis - a nemesis for clusters with a stored membership
 
 =head1 DESCRIPTION
 
-A L<PgLeaderNemesis> on a L<PgLeaderPool>, in one of two layouts:
+A L<PgLeaderNemesis> on a L<PgLeaderPool>, in one of three layouts:
 
 =over
+
+=item stored
+
+So many voters.
 
 =item changing
 
@@ -45,6 +49,10 @@ sub _make_database
 {
 	my ($self, $layout, %params) = @_;
 	my %layouts = (
+		stored => [
+			nodes => $params{nodes},
+			roles => [ ('voter') x $params{nodes} ]
+		],
 		changing => [
 			nodes => PgLeaderChanges::MOST_MEMBERS + 1,
 			roles => [ ('voter') x $params{nodes} ]

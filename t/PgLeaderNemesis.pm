@@ -67,6 +67,9 @@ use constant MOST_MISSES => 5;
 # ... and ends early with so many findings.
 use constant MOST_FINDINGS => 20;
 
+# Seconds beyond its time after which a run gives up on the faults that it has not made.
+use constant MOST_OVERTIME => 1800;
+
 # Seconds.  A round that takes longer has its part of the servers' logs saved.
 use constant LONG_ROUND => 30;
 
@@ -166,7 +169,7 @@ sub new
 		  if $params{harsh} && $node->pg_version >= 17;
 	}
 	$self->{dba} = PgLeaderDba->new($self->{database});
-	$self->_make_hosts if $has_hosts;
+	$self->_make_hosts(%params) if $has_hosts;
 	$self->{chronicle} = PgLeaderChronicle->new(@$self{qw(database history)});
 	$self->{outages} =
 	  PgLeaderOutages->new($self, @$self{qw(database hosts chronicle)});
@@ -235,6 +238,26 @@ sub _drop_capabilities_of_servers
 # A network and a disk for each node.
 sub _make_hosts
 {
+	my ($self, %params) = @_;
+	my $database = $self->{database};
+
+	$self->_make_disks(%params);
+	append_to_file(
+		$database->node($_)->data_dir . '/pg_hba.conf',
+		"host all,replication all 10.9.0.0/24 trust\n"
+	) foreach $database->ids;
+	_drop_capabilities_of_servers();
+	$self->{hosts} = PgLeaderHosts->new($database);
+	$self->{hosts}->enter;
+	$self->{hosts}->name(
+		$_,
+		'127.0.0.1 localhost',
+		map { "10.9.0.1$_ db$_" } $database->ids) foreach $database->ids;
+	return;
+}
+
+sub _make_disks
+{
 	my ($self) = @_;
 	my $database = $self->{database};
 
@@ -249,17 +272,7 @@ sub _make_hosts
 			'none', $place);
 		system_or_bail('sh', '-c',
 			"mv '$place.before'/* '$place/' && rmdir '$place.before'");
-		append_to_file(
-			$database->node($id)->data_dir . '/pg_hba.conf',
-			"host all,replication all 10.9.0.0/24 trust\n");
 	}
-	_drop_capabilities_of_servers();
-	$self->{hosts} = PgLeaderHosts->new($database);
-	$self->{hosts}->enter;
-	$self->{hosts}->name(
-		$_,
-		'127.0.0.1 localhost',
-		map { "10.9.0.1$_ db$_" } $database->ids) foreach $database->ids;
 	return;
 }
 
@@ -294,15 +307,24 @@ sub run
 	my $is_whole = 1;
 	$is_whole = $self->_play_round
 	  while $is_whole
-	  && @{ $self->{findings} } < MOST_FINDINGS
+	  && !$self->_has_seen_enough
 	  && grep { $self->_wanted($_) } keys %{ $self->{decks} };
 
 	$self->{chronicle}->state_of($_) foreach $database->ids;
 	$self->{chronicle}->record('end');
 	$_->signal('TERM') foreach @{ $self->{clients} };
-	$_->finish foreach @{ $self->{clients} };
+	$_->kill_kill(grace => $PostgreSQL::Test::Utils::timeout_default)
+	  foreach @{ $self->{clients} };
 	$self->{consumers}->stop_load if $self->{consumers};
 	return $is_whole;
+}
+
+sub _has_seen_enough
+{
+	my ($self) = @_;
+
+	return @{ $self->{findings} } >= MOST_FINDINGS
+	  || clock_gettime(CLOCK_MONOTONIC) > $self->{end} + MOST_OVERTIME;
 }
 
 # The faults of a kind that are still to be made.
@@ -541,6 +563,10 @@ Signals the postmaster, which has to exit in this round.
 
 Cuts the power of these nodes.
 
+=item $nemesis->sync(@ids)
+
+What the test has done to the files of these nodes will survive that.
+
 =cut
 
 sub set_away
@@ -576,6 +602,11 @@ sub switch_off
 	my ($self, @ids) = @_;
 
 	$self->announce($self->_cut_power($_)) foreach @ids;
+	return;
+}
+
+sub sync
+{
 	return;
 }
 
@@ -1037,7 +1068,7 @@ sub _break
 {
 	my ($self) = @_;
 
-	return $self->_play_outage
+	return $self->_play_outage('outages')
 	  if $self->_wanted('outages')
 	  && ($self->_draw('outages') < 0.25
 		|| !$self->_wanted('dba') && !$self->_wanted('failures'));
@@ -1051,20 +1082,20 @@ sub _break
 
 sub _play_outage
 {
-	my ($self) = @_;
-	my $name = $self->_next_fault('outages');
+	my ($self, $kind) = @_;
+	my $name = $self->_next_fault($kind);
 	my ($place, $part) = map { $self->_draw('outages') } 1 .. 2;
 
 	# In overtime, only what is still missing is worth its time.
-	return unless grep { $_ eq $name } $self->_wanted('outages');
+	return unless grep { $_ eq $name } $self->_wanted($kind);
 
 	my $primary  = $self->_wait_until_all_can_lead;
 	my @standbys = grep { $_ != $primary } $self->{database}->voters;
 
 	push @standbys, splice @standbys, 0, $place * @standbys;
 	$self->_begin_fault($name);
-	return $self->_miss('outages', $name)
-	  unless $self->{outages}->make($name,
+	return $self->_miss($kind, $name)
+	  unless $self->{$kind}->make($name,
 		{ primary => $primary, standbys => \@standbys, part => $part });
 	$self->{made}{$name}++;
 	return;
@@ -1108,6 +1139,7 @@ sub _play_dba
 		$self->allow_end($id);
 		$self->_record_groups;
 		$done = $dba->harm($case);
+		$self->sync($id);
 	}
 	if (!defined $done)
 	{
@@ -1370,9 +1402,17 @@ sub _replace_data
 	$self->_cut_power($id);
 	$self->set_away($id, 'lost');
 	$self->{database}->node($id)->{_pid} = undef;
-	$self->{database}->make_anew($id);
+	$self->_make_anew($id);
 	delete $self->{$_}{$id} foreach qw(is_away may_end must_end);
 	$self->announce("node $id has a new copy of the data");
+	return;
+}
+
+sub _make_anew
+{
+	my ($self, $id) = @_;
+
+	$self->{database}->make_anew($id);
 	return;
 }
 

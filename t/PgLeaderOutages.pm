@@ -210,7 +210,12 @@ sub _sicken
 	my ($self, $id, $fault) = @_;
 
 	$self->{database}->begin_fault($id, $fault);
-	$self->_at_undo(sub { $self->{database}->end_fault($id, $fault) });
+	$self->{nemesis}->sync($id);
+	$self->_at_undo(
+		sub {
+			$self->{database}->end_fault($id, $fault);
+			$self->{nemesis}->sync($id);
+		});
 	return;
 }
 
@@ -541,6 +546,7 @@ sub _put_file
 			  or unlink
 			  foreach map { $database->node($_)->data_dir . "/$name" }
 			  $database->ids;
+			$self->{nemesis}->sync($database->ids);
 		});
 	return mkdir $path, 0 if $name =~ /lost\+found$/;
 	return mkfifo($path, 0600) if $name =~ /\.fifo$/;

@@ -348,7 +348,7 @@ sub server_of
 sub state_directory
 {
 	my ($self, $id) = @_;
-	return $self->node($id)->basedir . '/state';
+	return $self->node($id)->basedir . '/node/state';
 }
 
 1;

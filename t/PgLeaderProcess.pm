@@ -47,6 +47,18 @@ sub poll
 	return undef;
 }
 
+=item PgLeaderProcess::limited(@command)
+
+That command, such that it ends after the same timeout.
+
+=cut
+
+sub limited
+{
+	return ('timeout', '--kill-after=5',
+		$PostgreSQL::Test::Utils::timeout_default, @_);
+}
+
 # A file below /proc; empty if the process has exited.
 sub _read
 {

@@ -13,34 +13,165 @@
  *	port_closes		its next TCP connection closes the listening socket for good
  *	recovery_waits	the startup process does not get to read WAL
  *	copy_waits		a base backup does not get to send files
+ *	wal_is_unsynced	segments of WAL are synced only when pg_control is
+ *
+ * A host that can lose its power has a link "fuse" there.  Each fdatasync() then takes up
+ * to 10 ms more, in which nobody may rely on it yet.  While the link leads to a file with
+ * the line "COUNT PATTERN", calls that match the pattern are counted down.  The last one
+ * replaces the pattern, and from then on all calls hang.  A call is described as
+ *
+ *	postmaster|backend|PROGRAM sync|rename|remove PATH
  *
  *-------------------------------------------------------------------------
  */
 #include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
+#include <time.h>
 #include <unistd.h>
 
 /* Every process of a server works in its data directory. */
 #define HAS(fault)	(access("../" fault, F_OK) == 0)
 
-static int
-has_in_path(int fd, const char *part)
+#define FUSE		"../fuse"
+#define PATH_SIZE	4096
+
+/* The process that has loaded the program, and its name before any title replaces it. */
+static pid_t first_pid;
+static char program[32];
+
+__attribute__((constructor))
+static void
+note_program(void)
+{
+	first_pid = getpid();
+	snprintf(program, sizeof(program), "%s", program_invocation_short_name);
+}
+
+static void
+find_path(int fd, char *path)
 {
 	char		link[64];
-	char		path[4096];
 	ssize_t		length;
 
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
-	length = readlink(link, path, sizeof(path) - 1);
-	if (length < 0)
-		return 0;
-	path[length] = '\0';
+	length = readlink(link, path, PATH_SIZE - 1);
+	path[length < 0 ? 0 : length] = '\0';
+}
+
+static int
+has_in_path(int fd, const char *part)
+{
+	char		path[PATH_SIZE];
+
+	find_path(fd, path);
 	return strstr(path, part) != NULL;
+}
+
+/* Counts the call if it matches.  Returns whether the fuse has tripped. */
+static int
+count_call(int fuse, const char *call)
+{
+	char		line[2 * PATH_SIZE] = "";
+	char		pattern[PATH_SIZE];
+	int			count;
+
+	if (flock(fuse, LOCK_EX) != 0 || read(fuse, line, sizeof(line) - 1) < 0 ||
+		sscanf(line, "%d %4095[^\n]", &count, pattern) != 2)
+		return 0;
+	if (count > 0 && fnmatch(pattern, call, 0) == 0 && lseek(fuse, 0, SEEK_SET) == 0)
+	{
+		count--;
+		dprintf(fuse, "%d %s\n", count, count > 0 ? pattern : call);
+	}
+	return count == 0;
+}
+
+/* The file is that descriptor's, if it has no name. */
+static void
+pass_fuse(const char *verb, int fd, const char *name)
+{
+	int			saved_errno = errno;
+	int			fuse = open(FUSE, O_RDWR | O_CLOEXEC);
+
+	if (fuse >= 0)
+	{
+		char		path[PATH_SIZE] = ".";
+		char		call[2 * PATH_SIZE];
+		sigset_t	all;
+		sigset_t	usual;
+		int			has_tripped;
+
+		if (fd != AT_FDCWD)
+			find_path(fd, path);
+		snprintf(call, sizeof(call), "%s %s %s%s%s",
+				 strcmp(program, "postgres") != 0 ? program :
+				 getpid() == first_pid ? "postmaster" : "backend",
+				 verb, path, name ? "/" : "", name ? name : "");
+
+		sigfillset(&all);
+		sigprocmask(SIG_SETMASK, &all, &usual);
+		has_tripped = count_call(fuse, call);
+		close(fuse);
+		while (has_tripped && access(FUSE, F_OK) == 0)
+			usleep(10000);
+		sigprocmask(SIG_SETMASK, &usual, NULL);
+	}
+	errno = saved_errno;
+}
+
+int
+rename(const char *from, const char *to)
+{
+	return renameat(AT_FDCWD, from, AT_FDCWD, to);
+}
+
+int
+renameat(int from_fd, const char *from, int to_fd, const char *to)
+{
+	pass_fuse("rename", to_fd, to);
+	return (int) syscall(SYS_renameat2, from_fd, from, to_fd, to, 0);
+}
+
+int
+unlink(const char *path)
+{
+	pass_fuse("remove", AT_FDCWD, path);
+	return unlinkat(AT_FDCWD, path, 0);
+}
+
+int
+rmdir(const char *path)
+{
+	pass_fuse("remove", AT_FDCWD, path);
+	return unlinkat(AT_FDCWD, path, AT_REMOVEDIR);
+}
+
+int
+fsync(int fd)
+{
+	pass_fuse("sync", fd, NULL);
+
+	/*
+	 * Without its checkpoint, a server would not start and show what it has
+	 * lost.
+	 */
+	if (HAS("wal_is_unsynced") && has_in_path(fd, "/pg_control"))
+	{
+		int			wal = open("pg_wal", O_RDONLY | O_CLOEXEC);
+
+		syncfs(wal);
+		close(wal);
+	}
+	return (int) syscall(SYS_fsync, fd);
 }
 
 int
@@ -48,6 +179,10 @@ fdatasync(int fd)
 {
 	sigset_t	all;
 	sigset_t	usual;
+	struct stat link;
+	struct timespec now;
+
+	pass_fuse("sync", fd, NULL);
 
 	/* As in the kernel's uninterruptible sleep, signals wait. */
 	sigfillset(&all);
@@ -56,7 +191,11 @@ fdatasync(int fd)
 		usleep(10000);
 	if (HAS("disk_is_slow") && has_in_path(fd, "/pg_wal/"))
 		usleep(400000);
+	if (lstat(FUSE, &link) == 0 && clock_gettime(CLOCK_MONOTONIC, &now) == 0)
+		usleep(now.tv_nsec / 100 % 10000);
 	sigprocmask(SIG_SETMASK, &usual, NULL);
+	if (HAS("wal_is_unsynced") && has_in_path(fd, "/pg_wal/0"))
+		return 0;
 	return (int) syscall(SYS_fdatasync, fd);
 }
 

@@ -105,6 +105,15 @@ tier_rest()
 	SCENARIOS=all server_tests '' "${slow_tests[@]}" "${others[@]}"
 }
 
+# loses_commits VARIABLE=VALUE...: whether make check-data fails, and for that reason.
+loses_commits()
+{
+	local output
+	! output=$(make check-data "$@" 2>&1) && grep 'acknowledged commits are lost' <<<"$output" && return
+	echo "$output"
+	return 1
+}
+
 tier_long()
 {
 	local seed=${SEED:-$(random_seed)}
@@ -122,6 +131,8 @@ tier_long()
 	stage "the same while the membership changes" make check-data "SEED=$seed" LAYOUT=changing
 	stage "the same with a witness" make check-data "SEED=$seed" LAYOUT=witness
 	stage "the same with consumers of slots" make check-data "SEED=$seed" CONSUMERS=1
+	stage "the same with power loss and pauses" make check-data "SEED=$seed" POWER=1
+	stage "the same without syncs of WAL, which has to fail" loses_commits "SEED=$seed" POWER=unsynced
 	stage "test stand under random faults" make check-stand "SEED=$seed" PROVE_TESTS=t/074_stand_nemesis.pl
 	stage "memory checkers" make check-memory
 	stage "all versions of PostgreSQL" env -u SEED -u SEEDS $dev/check_versions.sh

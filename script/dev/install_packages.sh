@@ -10,6 +10,7 @@
 #	check	make check, make soak
 #	memory	make check-memory
 #	stand	make check-stand, and the test stand
+#	power	make check-data POWER=1
 #	systemd	make check-systemd
 #	peers	what make failover WHAT=database and make bench BENCH='idle size' compare with
 #	lint	make lint, make format
@@ -134,6 +135,12 @@ need_set()
 			need iptables "drops packets (ebtables), rejects them" has_command ebtables
 			need iptables "drops packets (ebtables), rejects them" has_command iptables
 			need nftables "loses packets by chance" has_command nft
+			;;
+		power)
+			need_set stand
+			need e2fsprogs "makes disks that lose power" has_command mkfs.ext4
+			need xfsprogs "makes disks that lose power" has_command mkfs.xfs
+			need btrfs-progs "makes disks that lose power" has_command mkfs.btrfs
 			;;
 		systemd)
 			need_set stand
@@ -268,7 +275,7 @@ install_missing()
 	echo "Installed."
 }
 
-[ $# -gt 0 ] || die "say which set of packages: build, core, fuzz, demo, check, memory, stand, systemd, peers, lint, clients, deb, check-deb, dist, versions, upgrade"
+[ $# -gt 0 ] || die "say which set of packages: build, core, fuzz, demo, check, memory, stand, power, systemd, peers, lint, clients, deb, check-deb, dist, versions, upgrade"
 [ "$PG_CONFIG" = pg_config ] || "$PG_CONFIG" --version >/dev/null ||
 	die "PG_CONFIG=$PG_CONFIG cannot be run"
 
