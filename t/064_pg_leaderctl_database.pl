@@ -180,15 +180,14 @@ foreach my $who ([$all], [$former], [$previous], [ '-U', 'nobody', $all ])
 # The server's word counts, not what lease and role suggest.
 $database->node($primary)->safe_psql(
 	'previous',
-	q{CREATE FUNCTION pg_leader_get_server_state(OUT takes_writes boolean)
-	LANGUAGE sql AS 'SELECT false';
-	ALTER EXTENSION pg_leader ADD FUNCTION pg_leader_get_server_state});
+	q{ALTER EXTENSION pg_leader UPDATE;
+	CREATE OR REPLACE FUNCTION pg_leader_get_server_state(OUT server_state text,
+		OUT server_state_since timestamptz, OUT takes_writes boolean)
+	LANGUAGE sql AS 'SELECT text $$primary$$, now(), false'});
 is((ctl('wait', '--for=writable', '--timeout=0', $previous))[0],
 	1, 'wait: a primary that says that it takes no writes');
-$database->node($primary)->safe_psql(
-	'previous',
-	q{ALTER EXTENSION pg_leader DROP FUNCTION pg_leader_get_server_state;
-	DROP FUNCTION pg_leader_get_server_state});
+$database->node($primary)
+  ->safe_psql('previous', q{ALTER EXTENSION pg_leader UPDATE TO '0.2'});
 
 my @standbys = grep { $_ != $primary } $database->ids;
 my ($status, $told, $err) =

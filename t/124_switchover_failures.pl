@@ -60,8 +60,7 @@ ALTER FUNCTION pg_leader_transfer(integer) RENAME TO real_transfer;
 CREATE FUNCTION pg_leader_transfer(node integer) RETURNS integer LANGUAGE sql AS $$
 	SELECT pg_advisory_xact_lock(1);
 	SELECT public.real_transfer(coalesce(current_setting('test.node', true)::integer, node))
-$$;
-ALTER EXTENSION pg_leader ADD FUNCTION pg_leader_transfer
+$$
 END
 
 sub servers
@@ -350,8 +349,7 @@ foreach my $case ([ 'INT', 'alone' ], [ 'TERM', 'with poolers', @patient ])
 $database->ask_primary(<<'END');
 ALTER FUNCTION pg_leader_prepare_switchover RENAME TO real_prepare;
 CREATE FUNCTION pg_leader_prepare_switchover(node integer, check_only boolean)
-RETURNS integer LANGUAGE sql AS 'SELECT pg_advisory_xact_lock(1); SELECT node';
-ALTER EXTENSION pg_leader ADD FUNCTION pg_leader_prepare_switchover
+RETURNS integer LANGUAGE sql AS 'SELECT pg_advisory_xact_lock(1); SELECT node'
 END
 $database->ask($primary, 'SELECT pg_advisory_lock(1)');
 is_withdrawn(
@@ -359,7 +357,6 @@ is_withdrawn(
 	start_ctl($next, $all, '--timeout=0.2'),
 	qr/\A1 .*timed out before the switchover began/);
 $database->ask_primary(<<'END');
-ALTER EXTENSION pg_leader DROP FUNCTION pg_leader_prepare_switchover;
 DROP FUNCTION pg_leader_prepare_switchover;
 ALTER FUNCTION real_prepare RENAME TO pg_leader_prepare_switchover
 END

@@ -27,6 +27,14 @@ override LIBS := -lm
 # As in the Makefile of the source tree: PGXS may know no dependencies.
 $(OBJS): Makefile $(wildcard *.h) ../secret_format.h ../../pg_leader.control ../../build/flags
 
+# {"name", major, minor} for each function and view, from the scripts of the versions.
+# A script that leads back creates only what its version has had.
+SCRIPTS := $(wildcard ../../sql/pg_leader--*.sql)
+MEMBERS := $(shell grep -HoE '^CREATE (FUNCTION|VIEW) [a-z0-9_]+' $(SCRIPTS) | \
+	sed -E 's/.*--([0-9]+)\.([0-9]+)\.sql:.* (.*)/{"\3", \1, \2},/')
+ctl_extension.o: $(SCRIPTS)
+ctl_extension.o: override CPPFLAGS += -DPG_LEADER_MEMBERS='$(MEMBERS)'
+
 ctl_http.o: ../../build/with_http
 ifeq ($(with_http),no)
 ctl_http.o: override CPPFLAGS += -DWITHOUT_HTTP

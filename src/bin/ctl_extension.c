@@ -13,21 +13,24 @@
 
 #define WORD_CHARACTERS	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_."
 
-#define MEMBERS_IN(catalog, prefix) \
-"SELECT " prefix "name FROM pg_depend JOIN " catalog " AS o ON o.oid = objid" \
-" WHERE refclassid = 'pg_extension'::regclass AND refobjid = x.oid AND deptype = 'e'" \
-" AND classid = '" catalog "'::regclass AND " prefix "namespace = n.oid"
+/* The functions and views, as the Makefile finds them in the scripts. */
+static const struct
+{
+	const char *name;
+	int			major;			/* of the version that has brought it */
+	int			minor;
+}			members[] = {PG_LEADER_MEMBERS};
 
 /* Short, so that pg_stat_activity still shows the statement that follows an assertion. */
 #define IDENTITY \
 "concat((SELECT (oid, extversion, extnamespace::regnamespace, has_schema_privilege(extnamespace, 'USAGE'))" \
 " FROM pg_extension WHERE extname = 'pg_leader'))"
 
+/* A primary without a quorum lets these two catalogs be read, but not pg_depend. */
 const char *const ctl_extension_query =
 "SELECT quote_ident(nspname), quote_ident(current_user), has_schema_privilege(n.oid, 'USAGE'),"
-" (SELECT ' ' || string_agg(proname::text, ' ') || ' '"
-"  FROM (" MEMBERS_IN("pg_proc", "pro") " UNION ALL " MEMBERS_IN("pg_class", "rel") ") AS m), " IDENTITY
-" FROM (SELECT) AS one LEFT JOIN pg_extension AS x ON extname = 'pg_leader'"
+" extversion, " IDENTITY
+" FROM (SELECT) AS one LEFT JOIN pg_extension ON extname = 'pg_leader'"
 " LEFT JOIN pg_namespace AS n ON n.oid = extnamespace";
 
 bool
@@ -39,11 +42,18 @@ ctl_extension_may_be_named(const char *statement)
 static bool
 is_member(const PGresult *extension, const char *word, size_t length)
 {
-	char	   *wanted = psprintf(" %.*s ", (int) length, word);
-	bool		found = strstr(PQgetvalue(extension, 0, CTL_EXTENSION_NAMES), wanted) != NULL;
+	const char *version = PQgetvalue(extension, 0, CTL_EXTENSION_VERSION);
+	char	   *end;
+	long		major = strtol(version, &end, 10);
+	long		minor = *end == '.' ? strtol(end + 1, NULL, 10) : 0;
 
-	pg_free(wanted);
-	return found;
+	for (int i = 0; i < lengthof(members); i++)
+	{
+		if (strlen(members[i].name) == length && strncmp(members[i].name, word, length) == 0 &&
+			(major != members[i].major ? major > members[i].major : minor >= members[i].minor))
+			return true;
+	}
+	return false;
 }
 
 /* libpq knows the session's encoding, and needs no standard_conforming_strings. */

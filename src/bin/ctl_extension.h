@@ -33,7 +33,7 @@ typedef enum CtlExtensionColumn
 								 * installed */
 	CTL_EXTENSION_USER,			/* the session's, quoted likewise */
 	CTL_EXTENSION_IS_USABLE,	/* t or f */
-	CTL_EXTENSION_NAMES,		/* each between blanks */
+	CTL_EXTENSION_VERSION,
 	CTL_EXTENSION_IDENTITY		/* changes with schema and version */
 }			CtlExtensionColumn;
 
