@@ -19,6 +19,7 @@
 #include "failover/backend/witness.h"
 #include "failover/origin.h"
 #include "failover/postmaster/startup.h"
+#include "failover/tablespace_replay.h"
 #include "fmgr.h"
 #include "http/node_status.h"
 #include "http/stand_in.h"
@@ -97,6 +98,7 @@ _PG_init(void)
 	if (config_failover)
 	{
 		startup_install(state_preload_read);
+		tablespace_replay_install();
 		connection_probe_install();
 	}
 	if (config_witness)

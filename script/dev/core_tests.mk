@@ -136,6 +136,7 @@ $(addprefix $(BUILD)/test/test_,rejoin stream stream_source timelines): $(call o
 $(addprefix $(BUILD)/test/test_,rejoin rejoin_loss rejoin_save stream stream_source timelines): $(call object_of,rejoin_history)
 $(addprefix $(BUILD)/test/test_,rejoin rejoin_files): $(call object_of,rejoin_checks)
 $(BUILD)/test/test_rejoin: $(call object_of,rejoin_plan) $(call object_of,timelines)
+$(BUILD)/test/test_rejoin_files: $(call object_of,tablespace_place)
 $(BUILD)/test/test_rejoin_save: $(call object_of,config)
 $(BUILD)/test/test_hook_process: $(foreach file,clock config process_tree,$(call object_of,$(file)))
 $(filter-out %_load,$(SERVER_TESTS)): $(BUILD)/test/test_%: $(BUILD)/test/test_%.o \

@@ -205,8 +205,8 @@ ctl_new_data_clone(const CtlLocal *local, const char *conninfo, const SimpleStri
 {
 	/* What describes the source as a node, or as a server of Patroni's. */
 	static const char *const of_source[] = {
-		OWN_CONFIG_FILE, INNER_NODE_DIRECTORY, WORK, "pg_leader", "postgresql.auto.conf", "postgresql.base.conf*",
-		"patroni.dynamic.json", "lost+found", NULL
+		OWN_CONFIG_FILE, INNER_NODE_DIRECTORY, WORK, "pg_leader", "pg_leader.tablespaces", "postgresql.auto.conf",
+		"postgresql.base.conf*", "patroni.dynamic.json", "lost+found", NULL
 	};
 	const char *directory = begin(local);
 	PQExpBuffer list = createPQExpBuffer();

@@ -129,7 +129,7 @@ typedef struct Lifecycle
 typedef enum NoteTopic
 {
 	NOTE_STANDBY = 0,			/* why this standby does not follow */
-	NOTE_SERVICE,				/* why this primary cannot serve */
+	NOTE_SERVICE,				/* why this server cannot serve */
 	NOTE_LOGIN,					/* why it cannot log in at another node */
 	NOTE_DIFFERENCE,			/* a setting that differs between nodes */
 	NOTE_SWITCHOVER,			/* what a switchover waits for */
@@ -137,6 +137,7 @@ typedef enum NoteTopic
 	NOTE_SLOT_COPIES,			/* why a replication slot does not fail over */
 	NOTE_SLOT_WAL,				/* what a copy of one lacks */
 	NOTE_UNUSED_SLOTS,			/* one that was left here, or forgotten */
+	NOTE_TABLESPACES,			/* those that are not at their locations */
 	NOTE_REJOIN,				/* what would make a rejoin fail */
 	NOTE_HTTP,					/* why it does not listen; also without
 								 * failover */

@@ -98,6 +98,11 @@ rejoin_files_set_aside(void)
 }
 
 void
+rejoin_files_add_tablespaces(List *leaders_places)
+{
+}
+
+void
 rejoin_files_prepare_copy(List *leaders_places)
 {
 }

@@ -21,6 +21,7 @@
 #include "common/relpath.h"
 #include "error_fixture.h"
 #include "failover/postmaster/rejoin_files.h"
+#include "failover/tablespace_place.h"
 #include "failover/timelines.h"
 #include "files_fixture.h"
 #include "storage/copydir.h"
@@ -306,10 +307,26 @@ test_places_of_tablespaces(void **state)
 	files_end();
 }
 
+static List *
+add_place(List *places, Oid oid, const char *path)
+{
+	TablespacePlace *place = palloc(sizeof(*place));
+
+	place->oid = oid;
+	place->path = pstrdup(path);
+	return lappend(places, place);
+}
+
+static void
+assert_mapping(List *mappings, int index, const char *from, const char *to)
+{
+	assert_string_equal(list_nth(mappings, index), psprintf("%s=%s/" REJOIN_COPY, from, to));
+}
+
 static void
 test_tablespaces_that_were_missed(void **state)
 {
-	List	   *places = lappend(lappend(NIL, pstrdup("missed")), pstrdup("taken"));
+	List	   *places = add_place(add_place(add_place(NIL, 1, "missed"), 2, "taken"), 3, "absent");
 	List	   *mappings;
 
 	make_server();
@@ -318,8 +335,41 @@ test_tablespaces_that_were_missed(void **state)
 	rejoin_files_prepare_copy(places);
 	assert_false(files_exist("missed/" REJOIN_COPY));
 	mappings = rejoin_files_tablespaces(places);
-	assert_int_equal(list_length(mappings), 2);
-	assert_string_equal(lsecond(mappings), "missed=missed/" REJOIN_COPY);
+	assert_mapping(mappings, 0, "missed", "missed");
+	assert_mapping(mappings, 1, "taken", tablespace_place_stand_in(2));
+	assert_mapping(mappings, 2, "absent", tablespace_place_stand_in(3));
+	files_end();
+}
+
+static void
+test_tablespaces_are_paired_by_oid(void **state)
+{
+	char	   *own;
+	List	   *mappings;
+
+	make_server();
+	own = psprintf("%s/" SPACE, DataDir);
+	mappings = rejoin_files_tablespaces(add_place(add_place(NIL, 16385, "elsewhere"), 2, own));
+	assert_mapping(mappings, 0, "elsewhere", own);
+	assert_mapping(mappings, 1, own, tablespace_place_stand_in(2));
+
+	/* The leader has dropped the one that is there. */
+	assert_mapping(rejoin_files_tablespaces(add_place(NIL, 2, own)), 0, own, own);
+	files_end();
+}
+
+static void
+test_new_tablespaces_are_synced(void **state)
+{
+	make_server();
+	assert_int_equal(mkdir("free", 0700), 0);
+	files_sync_tree(".");
+	tablespace_place_create(TABLESPACE_LINKS, 1, psprintf("%s/free", DataDir));
+	tablespace_place_create(TABLESPACE_LINKS, 2, psprintf("%s/free", DataDir));
+	files_assert_synced();
+	assert_true(files_exist("free/" TABLESPACE_VERSION_DIRECTORY));
+	assert_false(files_exist(TABLESPACE_STAND_INS "/1"));
+	assert_true(files_exist(TABLESPACE_STAND_INS "/2/" TABLESPACE_VERSION_DIRECTORY));
 	files_end();
 }
 
@@ -355,6 +405,8 @@ main(void)
 		cmocka_unit_test(test_foreign_files_rule_out_a_rewind),
 		cmocka_unit_test(test_places_of_tablespaces),
 		cmocka_unit_test(test_tablespaces_that_were_missed),
+		cmocka_unit_test(test_tablespaces_are_paired_by_oid),
+		cmocka_unit_test(test_new_tablespaces_are_synced),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

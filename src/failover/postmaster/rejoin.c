@@ -339,6 +339,7 @@ rewind_data(RejoinPlan *plan)
 		if (!is_rewind_ruled_out(plan, rejoin_source_check_rewind(&source, plan->fork)) &&
 			is_still_there(&source))
 		{
+			rejoin_files_add_tablespaces(rejoin_source_places(&source));
 			plan->is_overwritten = true;
 			go_on_with(plan, STEP_COPY);
 			if (!has_failed(plan, rejoin_tools_rewind(REJOIN_FORMER, &source, &is_untouched)))

@@ -20,13 +20,14 @@
 #include "common/relpath.h"
 #include "failover/postmaster/rejoin_files.h"
 #include "failover/rejoin_checks.h"
+#include "failover/tablespace_place.h"
 #include "failover/timelines.h"
 #include "miscadmin.h"
 #include "storage/copydir.h"
 #include "storage/fd.h"
 
 #define CONTROL_FILE		XLOG_CONTROL_FILE	/* global/pg_control */
-#define TABLESPACES			"pg_tblspc"
+#define TABLESPACES			TABLESPACE_LINKS
 
 /* All else in the data directory is the node's own. */
 static const char *const database[] = {
@@ -251,26 +252,54 @@ list_places(const char *tablespaces)
 	return places;
 }
 
-/*
- * Those, and the places of tablespaces that this server has missed: pg_basebackup would
- * write there directly, and refuse them after an interruption.  A place with data that
- * is not this server's is left for it to refuse.
- */
-static List *
-list_places_of_copy(List *leaders_places)
+/* Where this server has that tablespace, unless in a stand-in or out of reach; or NULL. */
+static char *
+own_place(Oid oid)
 {
-	List	   *places = list_places(old_tablespaces());
+	char	   *place = link_target(psprintf("%s/%u", old_tablespaces(), oid));
+
+	if (place == NULL || tablespace_place_is_stand_in(place) || access(place, R_OK | W_OK | X_OK) != 0)
+		return NULL;
+	return place;
+}
+
+static bool
+is_in_list(List *places, const char *place)
+{
 	ListCell   *cell;
 
+	foreach(cell, places)
+	{
+		if (strcmp(lfirst(cell), place) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A tablespace stays where this server has it, whatever the leader's path is.  Otherwise it
+ * takes that path if it can, so a clone is also a way out of a stand-in.
+ */
+static char *
+place_of_copy(const TablespacePlace * wanted, List *leaders_places)
+{
+	char	   *own = own_place(wanted->oid);
+	ListCell   *cell;
+
+	if (own != NULL)
+		return own;
 	foreach(cell, leaders_places)
 	{
-		char	   *place = lfirst(cell);
-
-		if (access(psprintf("%s/%s", place, TABLESPACE_VERSION_DIRECTORY), F_OK) != 0 &&
-			errno == ENOENT)
-			places = lappend(places, place);
+		own = own_place(((TablespacePlace *) lfirst(cell))->oid);
+		if (own != NULL && strcmp(own, wanted->path) == 0)
+			return tablespace_place_stand_in(wanted->oid);
 	}
-	return places;
+
+	/* A tablespace that the leader no longer has may still occupy it. */
+	if (tablespace_place_obstacle(wanted->path) == NULL ||
+		(is_in_list(list_places(old_tablespaces()), wanted->path) && access(wanted->path, R_OK | W_OK | X_OK) == 0))
+		return wanted->path;
+	return tablespace_place_stand_in(wanted->oid);
 }
 
 /* As pg_basebackup wants it: the first bare equals sign parts the two. */
@@ -290,19 +319,44 @@ escape_place(const char *place)
 	return escaped;
 }
 
+static char *
+make_mapping(const char *leaders_place, const char *place)
+{
+	return psprintf("%s=%s/" REJOIN_COPY, escape_place(leaders_place), escape_place(place));
+}
+
+/* The own places follow for a leader that could not be asked; the first match counts. */
 List *
 rejoin_files_tablespaces(List *leaders_places)
 {
 	List	   *mappings = NIL;
 	ListCell   *cell;
 
-	foreach(cell, list_places_of_copy(leaders_places))
+	foreach(cell, leaders_places)
 	{
-		char	   *place = escape_place(lfirst(cell));
+		const		TablespacePlace *wanted = lfirst(cell);
 
-		mappings = lappend(mappings, psprintf("%s=%s/" REJOIN_COPY, place, place));
+		mappings = lappend(mappings, make_mapping(wanted->path, place_of_copy(wanted, leaders_places)));
+	}
+	foreach(cell, list_places(old_tablespaces()))
+	{
+		mappings = lappend(mappings, make_mapping(lfirst(cell), lfirst(cell)));
 	}
 	return mappings;
+}
+
+void
+rejoin_files_add_tablespaces(List *leaders_places)
+{
+	ListCell   *cell;
+
+	foreach(cell, leaders_places)
+	{
+		const		TablespacePlace *wanted = lfirst(cell);
+
+		if (!exists(psprintf(REJOIN_FORMER "/" TABLESPACES "/%u", wanted->oid)))
+			tablespace_place_create(REJOIN_FORMER "/" TABLESPACES, wanted->oid, wanted->path);
+	}
 }
 
 /* The copies that lie in the tablespaces' places take these. */
@@ -472,9 +526,13 @@ rejoin_files_prepare_copy(List *leaders_places)
 
 	remove_from(".", REJOIN_COPY);
 	remove_from(XLOGDIR, REJOIN_COPY);
-	foreach(cell, list_places_of_copy(leaders_places))
+	foreach(cell, list_places(old_tablespaces()))
 	{
 		remove_from(lfirst(cell), REJOIN_COPY);
+	}
+	foreach(cell, leaders_places)
+	{
+		remove_from(place_of_copy(lfirst(cell), leaders_places), REJOIN_COPY);
 	}
 }
 

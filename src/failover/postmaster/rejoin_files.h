@@ -34,13 +34,19 @@ extern char *rejoin_files_check_rewind(void);
 extern void rejoin_files_set_aside(void);
 
 /*
+ * Give it the leader's tablespaces that it lacks.  pg_rewind would insist on the leader's
+ * paths, and fail halfway.
+ */
+extern void rejoin_files_add_tablespaces(List *leaders_places);
+
+/*
  * Make room for a base backup: remove what an interrupted one has left.  The list has
- * the paths of the leader's tablespaces, as far as they are known.
+ * a TablespacePlace for each of the leader's tablespaces, as far as they are known.
  */
 extern void rejoin_files_prepare_copy(List *leaders_places);
 
 /*
- * Where the tablespaces are, as "place=place/pg_leader.copy" for pg_basebackup, and
+ * Where the tablespaces are, as "leader's=own/pg_leader.copy" for pg_basebackup, and
  * where it is to write WAL.
  */
 extern List *rejoin_files_tablespaces(List *leaders_places);

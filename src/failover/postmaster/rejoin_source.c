@@ -21,8 +21,10 @@
 #include "failover/postmaster/rejoin_source.h"
 #include "failover/postmaster/rejoin_tools.h"
 #include "failover/postmaster/rejoin_wal.h"
+#include "failover/tablespace_place.h"
 #include "libpq-fe.h"
 #include "miscadmin.h"
+#include "utils/builtins.h"
 
 /* A replication command reads no more than one small file. */
 #define COMMAND_TIMEOUT_S	10
@@ -43,11 +45,48 @@
 	"^[.]/pg_(dynshmem|notify|replslot|serial|snapshots|stat_tmp|subtrans)/'"
 
 #define PLACES_QUERY \
-	"SELECT pg_tablespace_location(oid) FROM pg_tablespace"
+	"SELECT pg_tablespace_location(oid), oid FROM pg_tablespace"
+
+#define CONTROL_QUERY \
+	"SELECT encode(pg_read_binary_file('" XLOG_CONTROL_FILE "'), 'hex')"
 
 /* The settings of the role must neither end a query nor change its meaning. */
 #define SESSION_SETUP \
 	"SET statement_timeout = 0; SELECT pg_catalog.set_config('search_path', '', false)"
+
+typedef struct ControlField
+{
+	const char *name;
+	size_t		offset;
+	size_t		size;
+}			ControlField;
+
+#define CONTROL_FIELD(field, name) \
+	{name, offsetof(ControlFileData, field), sizeof(((ControlFileData *) NULL)->field)}
+
+/*
+ * All that says how the data files are to be read.  pg_rewind keeps most of this server's
+ * pages, but takes these from the source.  The versions come first, as they fix the layout.
+ */
+static const ControlField data_format[] = {
+	CONTROL_FIELD(pg_control_version, "the version of pg_control"),
+	CONTROL_FIELD(catalog_version_no, "the catalog version"),
+	CONTROL_FIELD(data_checksum_version, "the use of data checksums"),
+#if PG_VERSION_NUM >= 180000
+	CONTROL_FIELD(default_char_signedness, "the signedness of characters"),
+#endif
+	CONTROL_FIELD(maxAlign, "the alignment of data"),
+	CONTROL_FIELD(floatFormat, "the format of floating-point numbers"),
+	CONTROL_FIELD(float8ByVal, "the passing of float8 values"),
+	CONTROL_FIELD(blcksz, "the block size"),
+	CONTROL_FIELD(relseg_size, "the segment size of relations"),
+	CONTROL_FIELD(xlog_blcksz, "the block size of WAL"),
+	CONTROL_FIELD(xlog_seg_size, "the segment size of WAL"),
+	CONTROL_FIELD(nameDataLen, "the length of identifiers"),
+	CONTROL_FIELD(indexMaxKeys, "the number of columns in an index"),
+	CONTROL_FIELD(toast_max_chunk_size, "the size of TOAST chunks"),
+	CONTROL_FIELD(loblksize, "the size of chunks of large objects")
+};
 
 typedef struct Session
 {
@@ -179,12 +218,38 @@ await_checkpoint(Session *session, const RejoinSource *source)
 	session->error = psprintf("its first checkpoint has not ended in %d s", CHECKPOINT_WAIT_S);
 }
 
+/* A running server never changes these fields, so a torn read does no harm. */
+static void
+compare_data_format(Session *session)
+{
+	bool		is_sound;
+	const char *own = (const char *) get_controlfile(DataDir, &is_sound);
+	char		other[sizeof(ControlFileData)];
+
+	if (!ask(session, CONTROL_QUERY, rejoin_tools_timeout_s()))
+		return;
+	if (strspn(value(session, 0), "0123456789abcdef") < 2 * sizeof(other))
+	{
+		session->error = pstrdup("its control file is too short");
+		return;
+	}
+	(void) hex_decode(value(session, 0), 2 * sizeof(other), other);
+	for (int i = 0; i < lengthof(data_format) && session->error == NULL; i++)
+	{
+		const		ControlField *field = &data_format[i];
+
+		if (memcmp(own + field->offset, other + field->offset, field->size) != 0)
+			session->error = psprintf("the source differs from this server in %s", field->name);
+	}
+}
+
 char *
 rejoin_source_check_rewind(const RejoinSource *source, XLogRecPtr fork)
 {
 	Session		session = open_session(source, false);
 	char	   *segment = rejoin_wal_file_name(&source->history, fork / wal_segment_size);
 
+	compare_data_format(&session);
 	(void) ask(&session, FILES_QUERY, rejoin_tools_timeout_s());
 	await_checkpoint(&session, source);
 
@@ -206,10 +271,12 @@ rejoin_source_places(const RejoinSource *source)
 	{
 		for (int row = 0; row < PQntuples(session.result); row++)
 		{
-			const char *place = PQgetvalue(session.result, row, 0);
+			TablespacePlace *place = palloc(sizeof(*place));
 
-			if (is_absolute_path(place))
-				places = lappend(places, pstrdup(place));
+			place->path = pstrdup(PQgetvalue(session.result, row, 0));
+			place->oid = atooid(PQgetvalue(session.result, row, 1));
+			if (is_absolute_path(place->path))
+				places = lappend(places, place);
 		}
 	}
 	(void) close_session(&session);

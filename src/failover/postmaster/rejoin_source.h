@@ -34,12 +34,12 @@ typedef struct RejoinSource
 extern char *rejoin_source_identify(RejoinSource *source);
 
 /*
- * Returns NULL, or why pg_rewind would fail with that source or would not help.  Waits
- * for the checkpoint that follows a promotion.
+ * Returns NULL, or why pg_rewind would fail with that source, would not help, or would
+ * leave unreadable data.  Waits for the checkpoint that follows a promotion.
  */
 extern char *rejoin_source_check_rewind(const RejoinSource *source, XLogRecPtr fork);
 
-/* The paths of its tablespaces; NIL also if it cannot be asked. */
+/* A TablespacePlace for each of its tablespaces; NIL also if it cannot be asked. */
 extern List *rejoin_source_places(const RejoinSource *source);
 
 #endif							/* PG_LEADER_REJOIN_SOURCE_H */

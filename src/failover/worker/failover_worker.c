@@ -21,6 +21,7 @@
 #include "failover/slots/slot_wal.h"
 #include "failover/slots/slots.h"
 #include "failover/standby_limits.h"
+#include "failover/tablespace_replay.h"
 #include "failover/transition.h"
 #include "failover/worker/archive.h"
 #include "failover/worker/data_check.h"
@@ -308,6 +309,7 @@ pg_leader_failover_main(Datum main_arg)
 			wait_ms = Min(wait_ms, Min(login_wait_ms, slots_wait_ms));
 			wait_ms = Min(wait_ms, slot_wal_wait_ms);
 			wait_ms = Min(wait_ms, Min(archive_wait_ms, retention_wait_ms));
+			tablespace_replay_watch();
 			if (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING)
 				rejoin_watch();
 			if (turn->life.state == SERVER_PRIMARY)
