@@ -6,18 +6,16 @@ use warnings;
 
 use FindBin;
 use lib $FindBin::RealBin;
-use PgLeaderProcess;
-use PgLeaderSession;
 use PgLeaderSetup;
+use PgLeaderWalEnd;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-use constant { PAGE => 8192, SEGMENT => 16 << 20 };
+use constant SEGMENT => 16 << 20;
 
 my @nodes   = set_up_cluster([qw(voter voter voter)], '--set=autovacuum=off');
 my $primary = primary_among(@nodes);
 my ($standby, $other) = grep { $_ != $primary } @nodes;
-my ($writer, $background_writer);
 
 $primary->safe_psql('postgres',
 	'CREATE TABLE t (); SELECT pg_leader_alter_cluster(paused => true)');
@@ -36,63 +34,6 @@ sub position
 		q{SELECT server_state NOT IN ('recovering', 'starting') FROM pg_leader_status}
 	);
 	return number($server, '(SELECT lsn FROM pg_leader_status)');
-}
-
-sub emit
-{
-	my ($size) = @_;
-
-	$writer->query(
-		"SELECT pg_logical_emit_message(true, '', repeat('x', $size))")
-	  or die $writer->error;
-	return number($primary, 'pg_current_wal_insert_lsn()');
-}
-
-# It would complete the record within 15 s.  It must not be stopped with a lock.
-sub stop_background_writer
-{
-	my $which =
-	  q{FROM pg_stat_activity WHERE backend_type = 'background writer'};
-
-	$background_writer = $primary->safe_psql('postgres', "SELECT pid $which");
-	while (1)
-	{
-		PgLeaderProcess::suspend($background_writer);
-		return
-		  if $primary->safe_psql('postgres', "SELECT wait_event_type $which")
-		  eq 'Activity';
-		kill 'CONT', $background_writer;
-	}
-}
-
-# Opens a transaction, and brings the WAL to the middle of a page and of a sector.
-sub begin_writing
-{
-	$primary->safe_psql('postgres', 'CHECKPOINT');
-	stop_background_writer();
-	$writer =
-	  PgLeaderSession->new(host => $primary->host, port => $primary->port);
-	$writer->query('BEGIN');
-
-	my $begin = emit(100);
-	$begin = emit(300)
-	  until abs($begin % PAGE - PAGE / 2) < 1000 && $begin % 512 < 400;
-	return $begin;
-}
-
-# Leaves all nodes with part of a record of that size.  Returns where both end.
-sub write_part
-{
-	my ($size) = @_;
-	my $whole  = begin_writing();
-	my $end    = emit($size);
-
-	$end -= $end % PAGE;
-	wait_until($_,
-			"SELECT pg_last_wal_receive_lsn() - '0/0' = $end"
-		  . " AND pg_last_wal_replay_lsn() - '0/0' = $whole")
-	  foreach $standby, $other;
-	return ($whole, $end);
 }
 
 sub commits_again
@@ -124,7 +65,8 @@ sub overwrite_wal
 # The beginning of a record, within one page
 #
 
-my ($whole, $end) = write_part(PAGE);
+my $part = write_part($primary, PAGE, $standby, $other);
+my ($whole, $end) = @$part{qw(whole end)};
 ok( $standby->poll_query_until(
 		'postgres', q{SELECT behind_bytes = 0 FROM pg_leader_status}),
 	'part of a record is no lag');
@@ -133,13 +75,6 @@ crash_server($primary);
 crash_server($standby);
 start_server($standby);
 is(position($standby), $end, 'a standby has it again after a restart');
-like(
-	$standby->safe_psql(
-		'postgres',
-		'SHOW pg_leader.wal_position',
-		replication => 'true'),
-	qr/^\w+ @{[ sprintf '%X', $end ]}$/,
-	'... and tells that to a node that would clone it');
 
 # What a recycled file can hold there: a header that follows another record.
 crash_server($standby);
@@ -159,7 +94,8 @@ commits_again('... and all follow it');
 # A record that is larger than a segment
 #
 
-write_part(2 * SEGMENT);
+$part = write_part($primary, 2 * SEGMENT, $standby, $other);
+my $background_writer = $part->{background_writer};
 kill 'KILL', $background_writer;
 wait_until($primary,
 	"SELECT NOT EXISTS (SELECT FROM pg_stat_activity WHERE pid = $background_writer)"

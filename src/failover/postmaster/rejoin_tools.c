@@ -22,6 +22,7 @@
 #include "failover/postmaster/rejoin_wal.h"
 #include "failover/program.h"
 #include "failover/standby_limits.h"
+#include "failover/wal_end.h"
 #include "failover/worker/archive_gap.h"
 #include "miscadmin.h"
 #include "replication/walreceiver.h"
@@ -228,6 +229,23 @@ rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork
 	return run(&postgres, &output);
 }
 
+/*
+ * pg_rewind has recovery wait for the source's insert position.  Behind a page header,
+ * replay reaches that only with a further record, which an idle primary never writes.
+ */
+static void
+await_last_record_only(const char *directory)
+{
+	bool		is_sound;
+	ControlFileData *control = get_controlfile(directory, &is_sound);
+	XLogRecPtr	end = wal_end_before(control->minRecoveryPoint);
+
+	if (!is_sound || end == control->minRecoveryPoint)
+		return;
+	control->minRecoveryPoint = end;
+	update_controlfile(directory, control, true);
+}
+
 char *
 rejoin_tools_rewind(const char *directory, const RejoinSource *source, bool *is_untouched)
 {
@@ -251,6 +269,8 @@ rejoin_tools_rewind(const char *directory, const RejoinSource *source, bool *is_
 	 */
 	if (error == NULL && access(psprintf("%s/" BACKUP_LABEL_FILE, directory), F_OK) != 0)
 		return pstrdup("pg_rewind has found nothing to do");
+	if (error == NULL)
+		await_last_record_only(directory);
 	return error;
 }
 

@@ -12,12 +12,12 @@
 #include "config.h"
 #include "failover/configuration.h"
 #include "failover/other_nodes.h"
+#include "failover/wal_end.h"
 #include "failover/walsenders.h"
 #include "failover/worker/checkpoint.h"
 #include "failover/worker/peer_login.h"
 #include "failover/worker/sessions.h"
 #include "failover/worker/switchover_check.h"
-#include "failover/worker/wal_end.h"
 #include "report/diagnosis.h"
 
 /* For a stage that should take no time, and for one that may have much to do. */

@@ -12,19 +12,24 @@
 #include "access/xlog_internal.h"
 
 /*
- * Where the last record ends.  If that is the end of a page, PostgreSQL says where
- * the next one would begin, behind a page header that nobody has written.
+ * Where the last record ends, by an insert position.  If that is the end of a page,
+ * PostgreSQL says where the next one would begin, behind a page header that nobody
+ * has written.
  */
 static inline XLogRecPtr
-wal_end(void)
+wal_end_before(XLogRecPtr next)
 {
-	XLogRecPtr	next = GetXLogInsertRecPtr();
-
 	if (XLogSegmentOffset(next, wal_segment_size) == SizeOfXLogLongPHD)
 		return next - SizeOfXLogLongPHD;
 	if (next % XLOG_BLCKSZ == SizeOfXLogShortPHD)
 		return next - SizeOfXLogShortPHD;
 	return next;
+}
+
+static inline XLogRecPtr
+wal_end(void)
+{
+	return wal_end_before(GetXLogInsertRecPtr());
 }
 
 #endif							/* PG_LEADER_WAL_END_H */

@@ -1,0 +1,105 @@
+
+=head1 NAME
+
+PgLeaderWalEnd - lets the WAL of a primary end at a chosen place, and stay there
+
+=head1 SYNOPSIS
+
+  use PgLeaderWalEnd;
+
+  my $part = write_part($primary, 8192, @standbys);
+  kill 'KILL', $part->{background_writer};
+
+=head1 DESCRIPTION
+
+Servers are PostgreSQL::Test::Cluster objects, without autovacuum.  Positions are
+numbers.
+
+=cut
+
+package PgLeaderWalEnd;
+
+use strict;
+use warnings;
+
+use Exporter 'import';
+use PgLeaderProcess;
+use PgLeaderSession;
+
+our @EXPORT = qw(PAGE suspend_background_writer write_part);
+
+use constant PAGE => 8192;
+
+=over
+
+=item suspend_background_writer($primary)
+
+Stops it while it holds no lock, as it would write and flush a record within 15 s.
+Returns its process ID.
+
+=cut
+
+sub suspend_background_writer
+{
+	my ($primary) = @_;
+	my $which =
+	  q{FROM pg_stat_activity WHERE backend_type = 'background writer'};
+	my $pid = $primary->safe_psql('postgres', "SELECT pid $which");
+
+	while (1)
+	{
+		PgLeaderProcess::suspend($pid);
+		return $pid
+		  if $primary->safe_psql('postgres', "SELECT wait_event_type $which")
+		  eq 'Activity';
+		kill 'CONT', $pid;
+	}
+}
+
+=item write_part($primary, $size, @standbys)
+
+Leaves these servers with part of a record of that size.  Returns a hash: C<whole>, where
+the record begins; C<end>, where the part ends; the suspended C<background_writer>; and
+the C<session>, whose transaction stays open as long as the hash is kept.
+
+=back
+
+=cut
+
+sub write_part
+{
+	my ($primary, $size, @standbys) = @_;
+	my $session =
+	  PgLeaderSession->new(host => $primary->host, port => $primary->port);
+	my $ask = sub { ($session->query(shift) or die $session->error)->[0][0] };
+	my $emit = sub {
+		$ask->(
+			"SELECT pg_logical_emit_message(true, '', repeat('x', $_[0]))");
+		return $ask->(q{SELECT pg_current_wal_insert_lsn() - '0/0'});
+	};
+
+	# Queries of the catalogs shall set no hint bits later, which would be logged.
+	$ask->($_) foreach qw(VACUUM CHECKPOINT BEGIN);
+	my $background_writer = suspend_background_writer($primary);
+
+	# The record begins in the middle of a page, and not at the end of a sector.
+	my $whole = $emit->(100);
+	$whole = $emit->(300)
+	  until abs($whole % PAGE - PAGE / 2) < 1000 && $whole % 512 < 400;
+	my $end = $emit->($size);
+
+	$end -= $end % PAGE;
+	$_->poll_query_until('postgres',
+			"SELECT pg_last_wal_receive_lsn() - '0/0' = $end"
+		  . " AND pg_last_wal_replay_lsn() - '0/0' = $whole")
+	  or die 'waited in vain for part of a record'
+	  foreach @standbys;
+	return {
+		whole             => $whole,
+		end               => $end,
+		background_writer => $background_writer,
+		session           => $session
+	};
+}
+
+1;
