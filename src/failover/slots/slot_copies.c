@@ -16,15 +16,16 @@
 #include "failover/slots/slot_copies.h"
 #include "failover/slots/slot_log.h"
 #include "failover/slots/slot_marks.h"
+#include "failover/slots/slot_plugins.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
-#include "shared/members.h"
+#include "shared/shared_state.h"
 #include "utils/memutils.h"
 
 /* Where a list comes from, which says how far it can be trusted. */
 typedef enum ListSource
 {
-	FROM_OLD_FILE,				/* existing copies may move forward */
+	FROM_OLD_FILE,				/* copies move forward, and a lack shows */
 	FROM_CURRENT_FILE,			/* copies are also created and dropped */
 	FROM_RECORD					/* and replaced, and made valid again */
 } ListSource;
@@ -37,6 +38,13 @@ typedef struct CopyTask
 	uint64		writes;			/* of the file, when the list was read */
 	bool		is_stale;		/* if the task fails, the copy is invalid */
 } CopyTask;
+
+typedef struct FileOutcome
+{
+	const char *failure;		/* a sentence for "note", or NULL */
+	bool		is_complete;	/* false: slots were skipped, to let replay
+								 * work */
+}			FileOutcome;
 
 typedef struct ReplayTask
 {
@@ -141,16 +149,23 @@ make_copy(CopyTask *task)
 			move_copy(task, &present);
 			return;
 		}
-		if (task->source == FROM_OLD_FILE)
-			return;
 		if (mark == SLOT_OWN)
 			ereport(ERROR,
 					(errcode(ERRCODE_DUPLICATE_OBJECT),
 					 errmsg("a slot of that name was created on this server")));
-		slot_table_drop(name);
+
+		/* It is the listed slot itself, which the primary had yet to mark. */
+		if (task->source == FROM_OLD_FILE && mark == SLOT_FORMER)
+			return;
+		if (task->source != FROM_OLD_FILE)
+			slot_table_drop(name);
 	}
+
+	/* The catalog rows that an old list needs may be gone. */
 	if (task->source == FROM_OLD_FILE)
-		return;
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("there is no copy until a primary lists its slots again")));
 	slot_table_write_snapshot(task->slot);
 	create_copy(task->slot);
 }
@@ -163,6 +178,13 @@ drop_copy(CopyTask *task)
 	slot_table_drop(task->name);
 }
 
+/* Under the lock.  Is the file as it was at that count, and may the copies follow it? */
+static bool
+is_file_in_force(uint64 writes)
+{
+	return !slot_store->is_replaying && !slot_store->is_broken && slot_store->writes == writes;
+}
+
 /* An error releases the lock, so it cannot be held for a whole list. */
 static void
 run_task(void *argument)
@@ -170,7 +192,7 @@ run_task(void *argument)
 	CopyTask   *task = argument;
 
 	LWLockAcquire(slot_store->lock, LW_EXCLUSIVE);
-	if (task->source == FROM_RECORD || (!slot_store->is_replaying && slot_store->writes == task->writes))
+	if (task->source == FROM_RECORD || is_file_in_force(task->writes))
 	{
 		if (task->source == FROM_CURRENT_FILE && !slot_store->is_current)
 			task->source = FROM_OLD_FILE;
@@ -187,6 +209,12 @@ run_task(void *argument)
  * ----------
  */
 
+static const char *
+describe_lack(const char *name, const char *reason)
+{
+	return psprintf("Replication slot \"%s\" would not survive a failover to this node: %s.", name, reason);
+}
+
 /* Returns a sentence for "note" if it has failed, or NULL. */
 static const char *
 attempt_task(CopyTask task)
@@ -199,8 +227,7 @@ attempt_task(CopyTask task)
 		slot_table_invalidate(task.name);
 	if (task.slot == NULL)
 		return psprintf("It cannot drop its copy of replication slot \"%s\": %s.", task.name, error->message);
-	return psprintf("Replication slot \"%s\" would not survive a failover to this node: %s.",
-					task.name, error->message);
+	return describe_lack(task.name, error->message);
 }
 
 /* Dropping comes first, as it makes room.  Returns the last failure, or NULL. */
@@ -224,10 +251,24 @@ apply_list(const SlotList *list, ListSource source, uint64 writes)
 	return failure;
 }
 
-/* "argument" receives the result of apply_list(). */
+/* Such a copy is kept up all the same, and works as soon as the plugin does. */
+static const char *
+check_plugins(const SlotList *list)
+{
+	for (int i = 0; i < list->count; i++)
+	{
+		const char *reason = slot_plugins_compare(&list->slots[i].entry);
+
+		if (reason != NULL)
+			return describe_lack(NameStr(list->slots[i].entry.name), reason);
+	}
+	return NULL;
+}
+
 static void
 apply_file(void *argument)
 {
+	FileOutcome *outcome = argument;
 	const SlotList *list;
 	uint64		writes;
 
@@ -235,8 +276,13 @@ apply_file(void *argument)
 	list = slot_store_read();
 	writes = slot_store->writes;
 	LWLockRelease(slot_store->lock);
-	if (list->lsn != InvalidXLogRecPtr && !slot_store->is_broken)
-		*(const char **) argument = apply_list(list, FROM_CURRENT_FILE, writes);
+	if (list->lsn != InvalidXLogRecPtr)
+		outcome->failure = apply_list(list, FROM_CURRENT_FILE, writes);
+	if (outcome->failure == NULL)
+		outcome->failure = check_plugins(list);
+	LWLockAcquire(slot_store->lock, LW_EXCLUSIVE);
+	outcome->is_complete = is_file_in_force(writes);
+	LWLockRelease(slot_store->lock);
 }
 
 static void
@@ -348,17 +394,38 @@ redo_message(XLogReaderState *record)
 		attempt_in_replay(replay_list, &task);
 }
 
-/* Returns the former value. */
-static bool
-set_current(bool is_current)
+/* Whoever has read the file before has to start over. */
+static void
+set_replaying(bool is_replaying)
 {
-	bool		was_current;
+	LWLockAcquire(slot_store->lock, LW_EXCLUSIVE);
+	slot_store->is_replaying = is_replaying;
+	slot_store->writes++;
+	LWLockRelease(slot_store->lock);
+}
+
+/* The primary has dropped them, but its next list may be long in coming. */
+static void
+unlist_slots_of_database(void *argument)
+{
+	XLogReaderState *record = argument;
+	Oid			database = ((const xl_dbase_drop_rec *) XLogRecGetData(record))->db_id;
+	SlotList   *list;
+	int			count = 0;
 
 	LWLockAcquire(slot_store->lock, LW_EXCLUSIVE);
-	was_current = slot_store->is_current;
-	slot_store->is_current = is_current;
+	list = slot_store_read();
+	for (int i = 0; i < list->count; i++)
+	{
+		if (list->slots[i].entry.database != database || list->lsn > record->EndRecPtr)
+			list->slots[count++] = list->slots[i];
+	}
+	if (count < list->count)
+	{
+		list->count = count;
+		slot_store_write(list);
+	}
 	LWLockRelease(slot_store->lock);
-	return was_current;
 }
 
 /*
@@ -369,26 +436,30 @@ set_current(bool is_current)
 static void
 redo_database(XLogReaderState *record)
 {
-	bool		is_drop = (XLogRecGetInfo(record) & ~XLR_INFO_MASK) == XLOG_DBASE_DROP;
-	bool		was_current = is_drop && set_current(false);
-	const char *failure = NULL;
+	FileOutcome outcome = {0};
 
-	server_databases.rm_redo(record);
-	if (!was_current || TransactionIdIsValid(XLogRecGetXid(record)))
+	if ((XLogRecGetInfo(record) & ~XLR_INFO_MASK) != XLOG_DBASE_DROP)
+	{
+		server_databases.rm_redo(record);
 		return;
-	(void) set_current(true);
-	attempt_in_replay(apply_file, &failure);
+	}
+	set_replaying(true);
+	if (TransactionIdIsValid(XLogRecGetXid(record)))
+		attempt_in_replay(unlist_slots_of_database, record);
+	server_databases.rm_redo(record);
+	set_replaying(false);
+	attempt_in_replay(apply_file, &outcome);
 }
 
 /* Before a restartpoint can remove what the slots need, or replay invalidate them. */
 static void
 begin_replay(void)
 {
-	const char *failure = NULL;
+	FileOutcome outcome = {0};
 
 	if (starts_from_backup)
 		slot_store->is_current = true;
-	attempt_in_replay(apply_file, &failure);
+	attempt_in_replay(apply_file, &outcome);
 }
 
 void
@@ -432,11 +503,15 @@ hold_catalog_rows(void *argument)
  * A forced cluster may lack WAL that a consumer has received.  A logical one would resume
  * beyond the fork, and skip new commits without an error.  The list stays until the new
  * primary has logged its slots as invalid, so this is repeated after a crash.
+ *
+ * A forced cluster has a stored membership.  A node without one, such as one that is
+ * joining, does not know its cluster's ID.
  */
 static void
 invalidate_after_force(void *argument)
 {
-	uint64		cluster_id = members_current()->roster.cluster_id;
+	const RaftRoster *roster = &members_current()->roster;
+	uint64		cluster_id = roster_is_stored(roster) ? roster->cluster_id : 0;
 	const SlotList *list;
 
 	LWLockAcquire(slot_store->lock, LW_EXCLUSIVE);
@@ -457,21 +532,27 @@ invalidate_after_force(void *argument)
 const char *
 slot_copies_check(void)
 {
-	const char *failure = NULL;
-	const ErrorData *error = slot_table_attempt(apply_file, &failure);
+	static char failure[SHARED_NOTE_SIZE] = "";
+	FileOutcome outcome = {0};
+	const ErrorData *error = slot_table_attempt(apply_file, &outcome);
+
+	/* Only a look at all slots can tell that a lack is over. */
+	if (outcome.failure != NULL || outcome.is_complete)
+		strlcpy(failure, outcome.failure != NULL ? outcome.failure : "", sizeof(failure));
 
 	(void) slot_table_attempt(invalidate_after_force, NULL);
 	if (error == NULL)
 		error = slot_table_attempt(hold_catalog_rows, NULL);
 	if (slot_store->is_broken)
 		return "Replication slots may not survive a failover to this node, because it could not apply their list: the server log says why.";
-	if (failure != NULL)
+	if (failure[0] != '\0')
 		return failure;
 	if (error != NULL)
 		return psprintf("Replication slots would not survive a second failover after one to this node: %s.", error->message);
 	return "";
 }
 
+/* Also by a list that is not known to be current: no other will come before the promotion. */
 static void
 invalidate_namesakes(void *argument)
 {
@@ -479,7 +560,7 @@ invalidate_namesakes(void *argument)
 
 	LWLockAcquire(slot_store->lock, LW_EXCLUSIVE);
 	list = slot_store_read();
-	for (int i = 0; slot_store->is_current && i < list->count; i++)
+	for (int i = 0; i < list->count; i++)
 	{
 		const char *name = NameStr(list->slots[i].entry.name);
 		SlotEntry	own;

@@ -20,7 +20,7 @@ extern void slot_copies_prepare(void);
 /*
  * Failover worker, on a standby: make the copies agree with the stored list, and keep
  * its catalog rows, for a promotion.  Returns a sentence for "note" if a copy is
- * missing or invalid.
+ * missing or invalid, or its plugin cannot be used here.
  */
 extern const char *slot_copies_check(void);
 

@@ -19,6 +19,8 @@
 #define SLOT_TWO_PHASE		0x01
 #define SLOT_FAILOVER		0x02	/* PostgreSQL's own option, from 17 on */
 #define SLOT_NEW			0x04	/* replaces any earlier slot of this name */
+#define SLOT_PLUGIN_BARRED	0x08	/* on the primary; see slot_plugins.h */
+#define SLOT_PLUGIN_MISSING 0x10	/* likewise */
 
 /* SlotEntry.invalidated; other causes are those of ReplicationSlotInvalidationCause. */
 #define SLOT_WAL_REMOVED	1
@@ -61,7 +63,7 @@ typedef struct SlotList
 	XLogRecPtr	lsn;
 	TimeLineID	timeline;
 
-	uint64		cluster_id;		/* 0: the membership is not stored */
+	uint64		cluster_id;		/* of the primary's membership */
 
 	int			count;
 	ListedSlot *slots;

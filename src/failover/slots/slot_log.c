@@ -12,6 +12,7 @@
 #include "config.h"
 #include "failover/slots/slot_log.h"
 #include "failover/slots/slot_marks.h"
+#include "failover/slots/slot_plugins.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
 #include "replication/message.h"
@@ -76,6 +77,7 @@ read_slots(void)
 
 		if (mark != SLOT_COPY)
 			list.slots[i].entry.flags |= SLOT_NEW;
+		list.slots[i].entry.flags |= slot_plugins_faults(&list.slots[i].entry);
 		if (mark != SLOT_LEFT)
 			list.slots[count++] = list.slots[i];
 	}
@@ -102,6 +104,13 @@ add_snapshots(SlotList *list)
 			return false;
 	}
 	return true;
+}
+
+/* A complete list follows each redo point, but that of a shutdown, so recovery meets one. */
+static bool
+precedes_checkpoint(const SlotList *logged)
+{
+	return logged->timeline != GetWALInsertionTimeLine() || logged->lsn <= GetRedoRecPtr();
 }
 
 static void
@@ -150,12 +159,18 @@ slot_log_now(void)
 /*
  * The standbys drop their copies.  This server's slots lose their marks first, or it
  * would drop them too, when it replays the record after a crash.
+ *
+ * The empty list is repeated like any other.  A standby that has replayed it without
+ * pg_leader would otherwise believe its old file for ever.
  */
 static void
 withdraw(void *argument)
 {
+	const SlotList *logged;
+
 	LWLockAcquire(slot_store->lock, LW_EXCLUSIVE);
-	if (slot_store_read()->count > 0)
+	logged = slot_store_read();
+	if (logged->count > 0 || (logged->lsn != InvalidXLogRecPtr && precedes_checkpoint(logged)))
 	{
 		SlotList	list = slot_table_read();
 
@@ -249,10 +264,7 @@ log_positions(SlotList *present, SlotList *logged)
 	}
 }
 
-/*
- * A complete list follows each checkpoint's redo point, so that any recovery meets one.
- * A session that holds the lock is logging one, and may wait for the disk.
- */
+/* A session that holds the lock is logging a complete list, and may wait for the disk. */
 static void
 log_what_is_due(void *argument)
 {
@@ -263,8 +275,8 @@ log_what_is_due(void *argument)
 		return;
 	present = read_slots();
 	logged = slot_store_read();
-	if (logged->timeline != GetWALInsertionTimeLine() || logged->lsn <= GetRedoRecPtr() ||
-		logged->cluster_id != members_current()->roster.cluster_id || !differs_in_positions_only(&present, logged))
+	if (precedes_checkpoint(logged) || logged->cluster_id != members_current()->roster.cluster_id ||
+		!differs_in_positions_only(&present, logged))
 		(void) log_complete();
 	else
 		log_positions(&present, logged);

@@ -19,11 +19,13 @@ typedef struct SlotStore
 	/* Exclusive: guards these fields and the file, and orders the records. */
 	LWLock	   *lock;
 
-	uint64		writes;			/* of the file, in this life of the server */
+	uint64		writes;			/* changes with the file, and when replay
+								 * drops slots */
 
 	/*
 	 * Replay has shown that the file belongs to this WAL.  Until then it may
-	 * be left from before the server ran without pg_leader.
+	 * be left from before the server ran without pg_leader, so no copy is
+	 * created or dropped by it.  It still tells what this node may lack.
 	 */
 	bool		is_current;
 
