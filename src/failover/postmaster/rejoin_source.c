@@ -18,6 +18,7 @@
 #include "config.h"
 #include "failover/archive_restore.h"
 #include "failover/conninfo.h"
+#include "failover/position.h"
 #include "failover/postmaster/rejoin_source.h"
 #include "failover/postmaster/rejoin_tools.h"
 #include "failover/postmaster/rejoin_wal.h"
@@ -170,6 +171,21 @@ close_session(Session *session)
 	return session->error;
 }
 
+/*
+ * After a restart PostgreSQL tells the last whole record, but a bound can lie within the
+ * next one.  A node of an older version does not know the setting.
+ */
+static void
+ask_position(Session *session, RaftPosition *position)
+{
+	char	   *rest;
+
+	if (ask(session, "SHOW " POSITION_SETTING, COMMAND_TIMEOUT_S) &&
+		strtou64(value(session, 0), &rest, 16) == position->timeline)
+		position->lsn = Max(position->lsn, strtou64(rest, NULL, 16));
+	session->error = NULL;
+}
+
 /* Replication commands need no privilege that a standby does not need anyway. */
 char *
 rejoin_source_identify(RejoinSource *source)
@@ -197,6 +213,8 @@ rejoin_source_identify(RejoinSource *source)
 	if ((timeline == 1 || ask(&session, psprintf("TIMELINE_HISTORY %u", timeline), COMMAND_TIMEOUT_S)) &&
 		!rejoin_history_parse(timeline, timeline == 1 ? "" : value(&session, 1), &source->history))
 		session.error = psprintf("invalid data in its history file of timeline %u", timeline);
+	if (session.error == NULL && !source->is_primary)
+		ask_position(&session, &source->position);
 	return close_session(&session);
 }
 
