@@ -102,6 +102,7 @@ ctl_file_rename(const char *from, const char *to)
 	if (rename(from, to) != 0)
 		pg_fatal("could not rename \"%s\" to \"%s\": %m", from, to);
 	(void) fsync_parent_path(to);
+	(void) fsync_parent_path(from);
 }
 
 void
@@ -123,7 +124,15 @@ ctl_directory_make(const char *path)
 
 	if (pg_mkdir_p(copy, S_IRWXU) != 0)
 		pg_fatal("could not create directory \"%s\": %m", path);
-	(void) fsync_parent_path(path);
+
+	/* Any directory on the way may be new, also from an interrupted run. */
+	for (char *slash; (slash = strrchr(copy, '/')) != NULL;)
+	{
+		slash[1] = '\0';
+		if (access(copy, W_OK) == 0)
+			(void) fsync_fname(copy, true);
+		slash[0] = '\0';
+	}
 	free(copy);
 }
 

@@ -238,6 +238,12 @@ ctl_new_data_clone(const CtlLocal *local, const char *conninfo, const SimpleStri
 	if (!ctl_program_run(arguments, 0, NULL))
 		ctl_fail(NULL, NULL, "could not clone the primary");
 
+	/*
+	 * pg_basebackup syncs what is in the directories that it makes, but not
+	 * their own names.
+	 */
+	for (const SimpleStringListCell *cell = tablespaces->head; cell; cell = cell->next)
+		ctl_directory_make(cell->val);
 	ctl_directory_remove_listed(directory, of_source);
 	ctl_directory_remove_listed(directory, configuration);
 	ctl_file_write(ctl_path(directory, "postgresql.auto.conf"), "");

@@ -19,6 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/file_utils.h"
 #include "common/string.h"
 #include "ctl_query.h"
 #include "ctl_target.h"
@@ -232,6 +233,8 @@ ctl_target_write(const CtlTargetFile *file, const char *text)
 			error = psprintf("could not replace file \"%s\": %m", file->path);
 		if (error)
 			(void) unlink(temporary);
+		else
+			(void) fsync_parent_path(file->path);
 		close(fd);
 	}
 	pg_free(temporary);
