@@ -12,8 +12,8 @@ use PgLeaderArchive;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-# The archive refuses each file that it has, and there is no restore_command.  No WAL
-# is kept for members, as that would hide what is kept for the archive.
+# The archive refuses each file that it has, and at first there is no restore_command.
+# No WAL is kept for members, as that would hide what is kept for the archive.
 my $database = PgLeaderArchive->new(
 	nodes    => 3,
 	steady   => 1,
@@ -82,17 +82,21 @@ $database->power_off($first);
 my $second = $database->wait_for_primary(not => $first);
 $database->add_rows($second);
 $database->end_outage;
-expect(
-	sub {
-		$database->archive_rows($second);
-		return -e in_wal($second, "archive_status/$waiting[0].done");
-	},
-	'the next primary to pass over the file that the archive has');
+$database->archive_rows($second);
 $database->wait_for_archive(map { $database->archived($_) } @waiting);
-is_deeply(
-	[ $database->log_of($second) =~ /already has file "(\w+)"/g ],
-	[ $waiting[0] ],
-	'only the file that the archive has is taken for archived');
+$database->wait_for_note($second,
+	qr/refuses file "$waiting[0]", .* set restore_command/);
+ok( !-e in_wal($second, "archive_status/$waiting[0].done"),
+	'later files pass one that the archive has, which is not taken for archived'
+);
+$database->node($_)
+  ->append_conf('postgresql.conf',
+	"restore_command = '" . $database->restore_command . "'")
+  foreach $database->ids;
+$database->reload($_) foreach $database->running;
+expect(
+	sub { -e in_wal($second, "archive_status/$waiting[0].done") },
+	'restore_command to show that the archive has it');
 
 # A switchover does not wait for the archive, and leaves no gap.
 $database->rejoin($first);

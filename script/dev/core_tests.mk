@@ -123,7 +123,7 @@ $(BUILD)/test/test_member_file: $(call object_of,state_file) $(call object_of,st
 $(BUILD)/test/test_state_recovery: $(call object_of,state_past)
 $(addprefix $(BUILD)/test/test_,archive_retry hook_process state_process): $(call object_of,child_process)
 $(BUILD)/test/test_archive: $(foreach file,archive_backlog archive_files archive_gap conninfo,$(call object_of,$(file)))
-$(BUILD)/test/test_archive_retry: $(call object_of,archive_files) $(call object_of,archive_restore)
+$(BUILD)/test/test_archive_retry: $(call object_of,archive_restore)
 $(BUILD)/test/test_switchover: $(call object_of,shutdown) $(call object_of,walsenders)
 $(BUILD)/test/test_switchover: $(call object_of,transition) $(call object_of,sessions)
 $(addprefix $(BUILD)/test/test_,rejoin switchover_check): $(call object_of,other_nodes)

@@ -16,6 +16,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <sys/wait.h>
 #include <sys/socket.h>
 
 #include <cmocka.h>
@@ -26,6 +27,7 @@
 #include "failover/archive_progress.h"
 #include "failover/archive_restore.h"
 #include "failover/worker/archive.h"
+#include "failover/worker/archive_gap.h"
 #include "failover/worker/archive_retry.h"
 #include "failover/worker/wal_retention.h"
 #include "files_fixture.h"
@@ -43,6 +45,7 @@
 
 static bool is_in_recovery;
 static int	fetches;
+static XLogSegNo reported;
 
 /* ----------
  * The server
@@ -152,7 +155,7 @@ archive_progress_read(List *history)
 {
 	return (ArchiveProgress)
 	{
-		.segment = UNARCHIVED,.timeline = 1,.history_files = 1
+		.segment = reported,.timeline = 1,.history_files = 1
 	};
 }
 
@@ -176,7 +179,7 @@ archive_retry_is_deferred(const char *name)
 }
 
 const char *
-archive_retry_step(TimeLineID timeline, TimeLineID history_files)
+archive_retry_step(TimeLineID timeline)
 {
 	return "";
 }
@@ -270,6 +273,7 @@ set_up(void **state)
 	shared_fixture_enter(SERVER_STREAMING);
 	is_in_recovery = true;
 	fetches = 0;
+	reported = UNARCHIVED;
 	return 0;
 }
 
@@ -289,6 +293,27 @@ test_clone_fetches_unarchived_wal(void **state)
 	assert_int_equal(fetches, 1);
 	for (XLogSegNo segment = UNARCHIVED; segment < CURRENT; segment++)
 		assert_true(files_exist(psprintf(XLOGDIR "/%s", name_of(segment))));
+}
+
+/* In a process of its own, as a worker takes over only once. */
+static void
+test_gap_is_noticed_without_a_report(void **state)
+{
+	int			status;
+
+	reported = 0;
+	receive_from(UNARCHIVED);
+	files_write(psprintf(XLOGDIR "/%s", name_of(UNARCHIVED + 1)), "damaged");
+	files_write_history(2, "1\t0/600100\tpromoted\n");
+	if (fork() == 0)
+	{
+		is_in_recovery = false;
+		shared_fixture_enter(SERVER_PRIMARY);
+		watch_for_a_minute();
+		_exit(strstr(archive_gap_describe(), "from 0/400000 to 0/500000") == NULL);
+	}
+	assert_true(wait(&status) > 0);
+	assert_int_equal(status, 0);
 }
 
 static void
@@ -315,6 +340,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_clone_fetches_unarchived_wal, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_gap_is_noticed_without_a_report, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_new_primary_archives_inherited_wal, set_up, tear_down),
 	};
 

@@ -39,7 +39,6 @@
 #define TIMELINE	7
 #define INHERITED	"000000050000000000000003"
 #define OWN			"000000070000000000000009"
-#define ARCHIVED	"00000005.history"
 #define UNUSED		"00000006.history"
 #define COMMENT		"# pg_leader: no database followed a leader of term 6\n"
 #define HISTORY		"5\t0/3000000\treal\n"
@@ -50,7 +49,6 @@ static PgStat_ArchiverStats archiver;
 static struct config_string setting = {.gen.name = "restore_command"};
 static struct config_generic *settings[] = {&setting.gen};
 static const char *problem;
-static TimeLineID history_files;
 
 /* What archive_retry.c and its child need of the server. */
 char	   *recoveryRestoreCommand;
@@ -86,18 +84,6 @@ void *
 MemoryContextAllocZero(MemoryContext context, Size size)
 {
 	return palloc0(size);
-}
-
-uint64
-GetSystemIdentifier(void)
-{
-	return 1;
-}
-
-TimeLineID
-tliOfPointInHistory(XLogRecPtr position, List *history)
-{
-	return TIMELINE;
 }
 
 static bool
@@ -166,7 +152,7 @@ watch(void)
 	siginfo_t	ended;
 
 	do
-		problem = archive_retry_step(TIMELINE, history_files);
+		problem = archive_retry_step(TIMELINE);
 	while (waitid(P_ALL, 0, &ended, WEXITED | WNOWAIT) == 0);
 }
 
@@ -179,7 +165,6 @@ set_up(void **state)
 	recoveryRestoreCommand = restore_command;
 	archive_restore_install();
 	memset(&archiver, 0, sizeof(archiver));
-	history_files = 5;
 	PgReloadTime++;
 	watch();
 	return 0;
@@ -260,66 +245,107 @@ test_comment_waits_until_foreign_file_is_gone(void **state)
 	assert_true(XLogArchiveIsReady(UNUSED));
 }
 
+/* A nearly full archive does this, too. */
 static void
-refuse_three_times(const char *name)
+test_nothing_is_assumed(void **state)
 {
-	for (int i = 0; i < 3; i++)
+	static const char *const names[] = {INHERITED, INHERITED ".partial", UNUSED};
+
+	*setting.variable = none;
+	for (int n = 0; n < lengthof(names); n++)
 	{
-		refuse(name);
-		accept_file(OWN);
+		add_file(names[n], HISTORY);
+		for (int i = 0; i < 10; i++)
+		{
+			refuse(names[n]);
+			assert_false(XLogArchiveIsReadyOrDone(names[n]));
+			accept_file(OWN);
+			let_minute_pass();
+			assert_non_null(strstr(problem, names[n]));
+			assert_non_null(strstr(problem, "set restore_command"));
+			assert_true(strlen(problem) < SHARED_NOTE_SIZE - strlen(".00000028.backup"));
+		}
+		XLogArchiveForceDone(names[n]);
+		watch();
+		assert_string_equal(problem, "");
 	}
 }
 
-/* Returns when the archiver has been given a file that the archive has. */
 static void
-clash_without_restore_command(const char *text)
+test_restore_command_settles_it_later(void **state)
 {
 	*setting.variable = none;
-	files_write(XLOGDIR "/" ARCHIVED, HISTORY);
-	XLogArchiveForceDone(ARCHIVED);
-	add_file(UNUSED, text);
-	refuse_three_times(UNUSED);
-	assert_false(is_done(UNUSED));
-	assert_true(XLogArchiveIsReady(ARCHIVED));
-	assert_string_equal(problem, "");
-}
-
-static void
-test_clash_shows_if_archive_accepts_duplicates(void **state)
-{
-	clash_without_restore_command(HISTORY);
-	XLogArchiveForceDone(ARCHIVED);
-	let_minute_pass();
-	refuse(UNUSED);
-	accept_file(OWN);
-	assert_false(XLogArchiveIsReadyOrDone(UNUSED));
-	assert_non_null(strstr(problem, "refuses file \"" UNUSED "\": if it has another server's"));
+	files_write("archive/" INHERITED, "records");
+	add_file(INHERITED, "records");
+	refuse(INHERITED);
+	assert_false(is_done(INHERITED));
+	*setting.variable = restore_command;
 	PgReloadTime++;
 	watch();
-	assert_true(XLogArchiveIsReady(UNUSED));
+	assert_true(is_done(INHERITED));
 }
 
-static void
-test_history_is_assumed_if_archive_refuses_duplicates(void **state)
+#define MANY		20
+
+static const char *
+one_of_many(int i)
 {
-	clash_without_restore_command(COMMENT);
-	let_minute_pass();
-	refuse(UNUSED);
-	refuse_three_times(ARCHIVED);
-	assert_true(is_done(ARCHIVED));
-	assert_true(is_done(UNUSED));
-	assert_string_equal(problem, "");
+	static char name[MAXFNAMELEN];
+
+	XLogFileName(name, 5, i + 1, wal_segment_size);
+	return name;
 }
 
 static void
-test_first_comment_is_not_assumed(void **state)
+defer_many(void)
 {
 	*setting.variable = none;
-	history_files = 1;
-	add_file(UNUSED, COMMENT);
-	refuse_three_times(UNUSED);
-	assert_false(is_done(UNUSED));
-	assert_non_null(strstr(problem, "refuses file \"" UNUSED));
+	for (int i = 0; i < MANY; i++)
+	{
+		add_file(one_of_many(i), "records");
+		refuse(one_of_many(i));
+	}
+}
+
+static int
+count_offered(void)
+{
+	int			count = 0;
+
+	for (int i = 0; i < MANY; i++)
+		count += XLogArchiveIsReady(one_of_many(i));
+	return count;
+}
+
+/* The archiver takes the oldest file first, and would never get to a new one. */
+static void
+test_deferred_files_take_turns(void **state)
+{
+	defer_many();
+	accept_file(OWN);
+	for (int i = 0; i < MANY; i++)
+		refuse(one_of_many(i));
+	for (int i = 0; i < 2 * MANY; i++)
+	{
+		accept_file(OWN);
+		let_minute_pass();
+		watch();
+		assert_int_equal(count_offered(), 1);
+		refuse(one_of_many(i % MANY));
+	}
+
+	/* A checkpoint. */
+	for (int i = 0; i < MANY; i++)
+		XLogArchiveNotify(one_of_many(i));
+	refuse(one_of_many(0));
+	assert_int_equal(count_offered(), 0);
+
+	/* When there is room again, one follows the other. */
+	let_minute_pass();
+	assert_true(XLogArchiveIsReady(one_of_many(1)));
+	XLogArchiveForceDone(one_of_many(1));
+	watch();
+	assert_true(XLogArchiveIsReady(one_of_many(2)));
 }
 
 /* A primary has died while it copied the file. */
@@ -348,36 +374,12 @@ test_missing_file_is_never_given_up(void **state)
 }
 
 static void
-test_refusals_between_successes(void **state)
+test_end_of_an_outage(void **state)
 {
-	*setting.variable = none;
-	add_file(INHERITED, "records");
-	for (int i = 0; i < 3; i++)
-	{
-		refuse(INHERITED);
-		assert_false(XLogArchiveIsReadyOrDone(INHERITED));
-		accept_file(OWN);
-	}
-	assert_true(is_done(INHERITED));
-}
-
-/* Not even if small files get through, or the statistics are reset. */
-static void
-test_outage_is_not_taken_for_a_duplicate(void **state)
-{
-	*setting.variable = none;
-	add_file(INHERITED, "records");
-	for (int i = 0; i < 10; i++)
-	{
-		refuse(INHERITED);
-		accept_file("00000007.history");
-		refuse(INHERITED);
-		memset(&archiver, 0, sizeof(archiver));
-		let_minute_pass();
-	}
-	refuse(INHERITED);
+	defer_many();
+	assert_int_equal(count_offered(), 0);
 	accept_file(OWN);
-	assert_true(XLogArchiveIsReady(INHERITED));
+	assert_int_equal(count_offered(), MANY);
 }
 
 static void
@@ -433,13 +435,12 @@ main(void)
 		TEST(test_recovery_sees_no_command),
 		TEST(test_equal_file_is_archived),
 		TEST(test_comment_waits_until_foreign_file_is_gone),
-		TEST(test_clash_shows_if_archive_accepts_duplicates),
-		TEST(test_history_is_assumed_if_archive_refuses_duplicates),
-		TEST(test_first_comment_is_not_assumed),
+		TEST(test_nothing_is_assumed),
+		TEST(test_restore_command_settles_it_later),
+		TEST(test_deferred_files_take_turns),
 		TEST(test_shorter_file_is_reported),
 		TEST(test_missing_file_is_never_given_up),
-		TEST(test_refusals_between_successes),
-		TEST(test_outage_is_not_taken_for_a_duplicate),
+		TEST(test_end_of_an_outage),
 		TEST(test_own_segment_is_not_deferred),
 		TEST(test_own_segment_is_reported),
 		TEST(test_foreign_history_is_reported),

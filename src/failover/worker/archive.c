@@ -164,7 +164,7 @@ watch_standby(void)
 		kept.begin = kept.end = 0;
 	backlog = archive_backlog_step(history, kept);
 	if (XLogArchivingAlways())
-		problem = archive_retry_step(timeline, known.history_files);
+		problem = archive_retry_step(timeline);
 	failover_note_set(NOTE_ARCHIVE, backlog[0] != '\0' ? backlog : problem);
 	return LOOK_INTERVAL_MS;
 }
@@ -182,8 +182,10 @@ take_over(TimeLineID timeline, List *history)
 
 	progress = archive_progress_read(history);
 	first = survey(timeline, history, &progress, true);
-	if (progress.segment != 0)
-		archive_gap_check(history, progress.segment, own);
+
+	/* Without a report, no segment behind the first is known to be archived. */
+	if (progress.segment != 0 || first != 0)
+		archive_gap_check(history, progress.segment != 0 ? progress.segment : first, own);
 	progress.segment = Max(progress.segment, first != 0 ? first : own);
 	progress.timeline = timeline;
 
@@ -288,7 +290,7 @@ watch_primary(void)
 		take_over(timeline, history);
 		primary_since_ns = clock_now_ns();
 	}
-	problem = archive_retry_step(timeline, progress.history_files);
+	problem = archive_retry_step(timeline);
 	gap = archive_gap_describe();
 	failover_note_set(NOTE_ARCHIVE, problem[0] != '\0' ? problem : gap);
 	offer_comments(timeline);

@@ -15,7 +15,6 @@
 #include "access/xlog_internal.h"
 #include "access/xlogarchive.h"
 #include "clock.h"
-#include "failover/archive_files.h"
 #include "failover/archive_restore.h"
 #include "failover/worker/archive_retry.h"
 #include "pgstat.h"
@@ -27,20 +26,18 @@
 #define FOUND_FILE			XLOGDIR "/pg_leader.found"
 #define RESTORE_TIMEOUT_NS	(60 * CLOCK_NS_PER_S)
 
-/* So often the archive has to accept a segment after it has refused the file. */
-#define ROUNDS				3
-
-/* While nothing else is archived, the pause between attempts doubles. */
+/* The pause between the attempts at one file doubles. */
 #define FIRST_PAUSE_NS		(5 * CLOCK_NS_PER_S)
 #define LONGEST_PAUSE_NS	(60 * CLOCK_NS_PER_S)
 
-/* The archiver's three attempts take two seconds. */
+/*
+ * The archiver's three attempts take two seconds, in which later files wait.  So deferred
+ * files take turns, however many they are.
+ */
 #define STUCK_NS			(5 * CLOCK_NS_PER_S)
+#define TURN_NS				(10 * CLOCK_NS_PER_S)
 
 #define TIMELINE_DIGITS		8
-
-/* Timeline 1 has no history file. */
-#define FIRST_HISTORY		2
 
 /* A file that the archiver has failed on. */
 typedef struct Refused
@@ -51,23 +48,19 @@ typedef struct Refused
 	bool		is_waiting;		/* for its next attempt */
 	bool		is_to_compare;	/* with the archive's */
 	bool		is_different;	/* from the archive's */
-	int			rounds;
+	bool		is_missing;		/* restore_command has not found it */
+	bool		was_passed;		/* another file was accepted since */
+	uint64		since_ns;
 	uint64		pause_ns;
 	uint64		retry_at_ns;
 } Refused;
 
 static Refused *refused_files = NULL;
+static uint64 next_turn_ns = 0;
 
 /* Any other file of this timeline that has failed, and when first; empty: none. */
 static char stuck[MAXFNAMELEN];
 static uint64 stuck_since_ns;
-
-/* The history files up to this one are known to be archived. */
-static TimeLineID archived_history;
-
-/* One of these, offered again to see what the archive does; empty: none was. */
-static char duplicate[MAXFNAMELEN];
-static bool refuses_duplicates;
 
 /* The file that restore_command is asked for; empty: none. */
 static char compared[MAXFNAMELEN];
@@ -118,73 +111,30 @@ try_again(Refused *file)
 }
 
 /* ----------
- * Without restore_command
- * ----------
- */
-
-/*
- * Is this a history file in whose place the archive may have another server's?  Once
- * that was removed, a restore would end there.
- */
-static bool
-may_clash(const Refused *file)
-{
-	return IsTLHistoryFileName(file->name) && timeline_of(file->name) > archived_history;
-}
-
-/* A refusal means a different file if the archive accepts one that it has. */
-static void
-offer_duplicate(void)
-{
-	if (duplicate[0] != '\0' || archived_history < FIRST_HISTORY)
-		return;
-	TLHistoryFileName(duplicate, archived_history);
-	XLogArchiveCleanup(duplicate);
-	notify(duplicate);
-}
-
-static bool
-accepts_duplicates(void)
-{
-	return duplicate[0] != '\0' && !refuses_duplicates && !XLogArchiveIsBusy(duplicate);
-}
-
-static bool
-may_assume_archived(const Refused *file)
-{
-	if (file->rounds < ROUNDS || file->is_own || file->is_different)
-		return false;
-	if (!may_clash(file) || refuses_duplicates)
-		return true;
-
-	/* There is no duplicate to offer.  A real file is most likely our own. */
-	return archived_history < FIRST_HISTORY && !archive_files_is_comment(file->name);
-}
-
-static void
-assume_archived(Refused *file)
-{
-	if (strcmp(file->name, duplicate) == 0)
-		refuses_duplicates = true;
-	else
-		ereport(WARNING,
-				(errmsg("assuming that the archive already has file \"%s\"", file->name),
-				 errdetail("A former primary may have archived it, and the archive keeps refusing it while it accepts other files."),
-				 errhint("Set restore_command to have such files compared.")));
-	mark_done(file);
-}
-
-/* ----------
  * What the archiver does
  * ----------
  */
+
+/* Not only the file that has just failed: a checkpoint hands all of them to the archiver. */
+static void
+withdraw_waiting(void)
+{
+	for (const Refused *file = refused_files; file != NULL; file = file->next)
+	{
+		char		path[MAXPGPATH];
+
+		StatusFilePath(path, file->name, ".ready");
+		if (file->is_waiting && !file->is_own)
+			(void) unlink(path);
+	}
+	PgArchWakeup();
+}
 
 static void
 note_failure(const char *name, TimeLineID timeline)
 {
 	Refused    *file = find(name);
 	bool		is_own = timeline_of(name) >= timeline;
-	char		path[MAXPGPATH];
 
 	if (!XLogArchiveIsReady(name))
 		return;
@@ -199,6 +149,7 @@ note_failure(const char *name, TimeLineID timeline)
 	{
 		file = MemoryContextAllocZero(TopMemoryContext, sizeof(*file));
 		strlcpy(file->name, name, sizeof(file->name));
+		file->since_ns = clock_now_ns();
 		file->pause_ns = FIRST_PAUSE_NS;
 		file->next = refused_files;
 		refused_files = file;
@@ -207,49 +158,13 @@ note_failure(const char *name, TimeLineID timeline)
 	file->is_waiting = true;
 	file->is_to_compare = true;
 	file->retry_at_ns = clock_now_ns() + file->pause_ns;
-	if (is_own)
-		return;
-	StatusFilePath(path, name, ".ready");
-	(void) unlink(path);
-	PgArchWakeup();
+	if (!is_own)
+		withdraw_waiting();
 }
 
-/* "accepted" is the file that was archived last, if that is news; else NULL. */
 static void
-retry(Refused *file, const char *accepted)
+retry(Refused *file)
 {
-	bool		is_due = clock_now_ns() >= file->retry_at_ns;
-
-	/* The archiver goes on for two more attempts after a file is deferred. */
-	if (accepted != NULL && strcmp(accepted, file->name) == 0)
-	{
-		mark_done(file);
-		return;
-	}
-
-	/* Each failure costs the archiver two seconds, so the rounds are limited. */
-	if (accepted != NULL && file->rounds < ROUNDS)
-	{
-		is_due = true;
-
-		/* A full archive may still have room for small files. */
-		if (IsXLogFileName(accepted))
-			file->rounds++;
-	}
-	if (!archive_restore_is_configured())
-	{
-		/* Not in an outage.  A comment is offered only after a success. */
-		if (may_clash(file) && !file->is_own &&
-			(file->rounds > 0 || archive_files_is_comment(file->name)))
-			offer_duplicate();
-		if (may_assume_archived(file))
-		{
-			assume_archived(file);
-			return;
-		}
-	}
-	if (!is_due)
-		return;
 	file->pause_ns = Min(2 * file->pause_ns, LONGEST_PAUSE_NS);
 	file->retry_at_ns = clock_now_ns() + file->pause_ns;
 
@@ -258,6 +173,43 @@ retry(Refused *file, const char *accepted)
 		file->is_to_compare = true;
 	else
 		try_again(file);
+}
+
+/* An outage may be over, so each file gets one attempt out of turn. */
+static void
+note_success(const char *name)
+{
+	for (Refused *file = refused_files; file != NULL; file = file->next)
+	{
+		if (!file->is_waiting)
+			continue;
+
+		/*
+		 * The archiver goes on for two more attempts after a file is
+		 * deferred.
+		 */
+		if (strcmp(name, file->name) == 0)
+			mark_done(file);
+		else if (!file->was_passed)
+			retry(file);
+		file->was_passed = true;
+	}
+}
+
+static void
+give_turn(void)
+{
+	Refused    *first = NULL;
+
+	for (Refused *file = refused_files; file != NULL; file = file->next)
+	{
+		if (file->is_waiting && (first == NULL || file->retry_at_ns <= first->retry_at_ns))
+			first = file;
+	}
+	if (first == NULL || clock_now_ns() < Max(first->retry_at_ns, next_turn_ns))
+		return;
+	next_turn_ns = clock_now_ns() + TURN_NS;
+	retry(first);
 }
 
 /* The operator may have removed a file, or changed the commands. */
@@ -273,12 +225,9 @@ notice_reload(void)
 	{
 		file->retry_at_ns = 0;
 		file->pause_ns = FIRST_PAUSE_NS;
+		file->is_to_compare = true;
 	}
-	if (duplicate[0] != '\0' && !XLogArchiveIsBusy(duplicate))
-	{
-		duplicate[0] = '\0';
-		refuses_duplicates = false;
-	}
+	next_turn_ns = 0;
 }
 
 static void
@@ -300,13 +249,11 @@ watch_archiver(TimeLineID timeline)
 	seen = now;
 
 	/* A success counts only for files that had failed by the previous look. */
-	for (Refused *file = refused_files; file != NULL; file = file->next)
-	{
-		if (file->is_waiting)
-			retry(file, accepted);
-	}
+	if (accepted != NULL)
+		note_success(accepted);
 	if (failed[0] != '\0')
 		note_failure(failed, timeline);
+	give_turn();
 }
 
 /* ----------
@@ -351,6 +298,11 @@ ask_archive(void)
 			compare(file);
 		else if (file != NULL && file->is_different)
 			try_again(file);
+		if (file != NULL && result != RESTORE_FOUND)
+		{
+			file->is_missing = true;
+			file->is_different &= result == RESTORE_RUNNING;
+		}
 		(void) unlink(FOUND_FILE);
 		compared[0] = '\0';
 	}
@@ -388,6 +340,7 @@ forget_archived(void)
 		{
 			*link = file->next;
 			pfree(file);
+			next_turn_ns = 0;
 		}
 	}
 }
@@ -404,22 +357,24 @@ describe(const Refused *file)
 	if (file->is_own)
 		return psprintf("The archive refuses file \"%s\", and WAL waits behind it: if it has another server's file of that name, move the files whose names begin with %08X out of the archive.",
 						file->name, timeline_of(file->name));
+	if (clock_now_ns() - file->since_ns < STUCK_NS)
+		return NULL;
 	if (archive_restore_is_configured())
-		return file->rounds < ROUNDS ? NULL :
+		return !file->is_missing ? NULL :
 			psprintf("The archive refuses file \"%s\", and restore_command does not find it: the server log says why.",
 					 file->name);
-	if (may_clash(file) && (accepts_duplicates() || (duplicate[0] == '\0' && file->rounds == ROUNDS)))
-		return psprintf("The archive refuses file \"%s\": if it has another server's file of that name, move the files whose names begin with %08X out of the archive.",
+	if (IsTLHistoryFileName(file->name))
+		return psprintf("The archive refuses file \"%s\": if it has another server's file of that name, move the files whose names begin with %08X out of the archive; set restore_command to have it compared.",
 						file->name, timeline_of(file->name));
-	return NULL;
+	return psprintf("The archive refuses file \"%s\", and all nodes keep WAL for it: see whether the archive is full or down, or set restore_command, which shows whether it has that file already.",
+					file->name);
 }
 
 const char *
-archive_retry_step(TimeLineID timeline, TimeLineID history_files)
+archive_retry_step(TimeLineID timeline)
 {
 	const char *problem = "";
 
-	archived_history = history_files;
 	notice_reload();
 	forget_archived();
 	watch_archiver(timeline);

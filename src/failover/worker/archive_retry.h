@@ -6,12 +6,8 @@
  * A file of an earlier timeline may have been archived by its own primary, and an
  * archive_command that overwrites nothing then fails for ever.  An outage looks the
  * same.  So such a file is deferred, which lets later files pass, and is tried again.
- * It counts as archived only on evidence:
- *
- *	- restore_command returns an equal file; or,
- *	- without a restore_command, the archive has three times refused this file and
- *	  then accepted another segment.  For a history file, it must also have
- *	  refused one that it is known to have.
+ * It counts as archived only when the archiver succeeds, or when restore_command returns
+ * an equal file.  What the archive does with other files says nothing about this one.
  *
  * Another server's file is no substitute, not even for a comment: the operator may
  * remove it.
@@ -27,11 +23,10 @@
 #include "access/xlogdefs.h"
 
 /*
- * Failover worker, while the archiver runs; "timeline" is this server's, and the
- * history files up to "history_files" are archived.  Does not wait for
- * restore_command.  Returns a sentence for the operator, or "".
+ * Failover worker, while the archiver runs; "timeline" is this server's.  Does not wait
+ * for restore_command.  Returns a sentence for the operator, or "".
  */
-extern const char *archive_retry_step(TimeLineID timeline, TimeLineID history_files);
+extern const char *archive_retry_step(TimeLineID timeline);
 
 /* Hand a file to the archiver, unless it has it, or the file is deferred. */
 extern void archive_retry_offer(const char *name);
