@@ -360,16 +360,16 @@ auth_prove(const char *statement, char proof[AUTH_PROOF_LENGTH + 1])
 }
 
 bool
-auth_is_proof(const char *statement, const char *proof)
+auth_is_proof(const char *statement, const char *proof, size_t length)
 {
 	char		expected[AUTH_PROOF_LENGTH + 1];
 
-	if (strlen(proof) != AUTH_PROOF_LENGTH)
+	if (strlen(proof) != length || length > AUTH_PROOF_LENGTH)
 		return false;
 	for (int i = 0; i < secrets.count; i++)
 	{
 		if (prove_by(&secrets.list[i], statement, expected) &&
-			is_same((const uint8_t *) expected, (const uint8_t *) proof, AUTH_PROOF_LENGTH))
+			is_same((const uint8_t *) expected, (const uint8_t *) proof, length))
 			return true;
 	}
 	return false;

@@ -45,10 +45,10 @@ extern bool auth_enabled(void);
 /*
  * That whoever says this knows a secret: the first one makes the proof, and any
  * accepts it.  Both need a resource owner.  False: out of memory; or no proof, or
- * that of another statement.
+ * that of another statement.  "proof" has to be its first "length" characters.
  */
 extern bool auth_prove(const char *statement, char proof[AUTH_PROOF_LENGTH + 1]);
-extern bool auth_is_proof(const char *statement, const char *proof);
+extern bool auth_is_proof(const char *statement, const char *proof, size_t length);
 
 /*
  * Fill in the functions that sign by the first secret and verify by any, or none

@@ -11,10 +11,16 @@
 #include "config.h"
 #include "failover/member_name.h"
 #include "shared/members.h"
+#include "shared/shared_state.h"
 
 #define SEPARATOR			' '
 #define INCARNATION_MARK	':'
 #define INCARNATION_DIGITS	16
+#define HEX_DIGITS			"0123456789abcdef"
+
+/* The name has no room to spare, so the serial number displaces the end of the tag. */
+#define SERIAL_DIGITS		8
+#define SHORT_TAG_LENGTH	(AUTH_PROOF_LENGTH - SERIAL_DIGITS)
 
 StaticAssertDecl(sizeof(MEMBER_NAME_PREFIX "999: ") + INCARNATION_DIGITS + AUTH_PROOF_LENGTH <= NAMEDATALEN,
 				 "application_name must hold the longest name");
@@ -34,6 +40,42 @@ make_statement(int32 follower, uint64 incarnation, int32 leader, uint64 term)
 	return incarnation == 0 ? statement : psprintf("%s as incarnation " UINT64_FORMAT, statement, incarnation);
 }
 
+static char *
+for_one_use(const char *statement, uint64 session, uint32 serial)
+{
+	return psprintf("%s by proof %u of session " UINT64_FORMAT, statement, serial, session);
+}
+
+static uint32
+next_serial(void)
+{
+	uint32		serial;
+
+	LWLockAcquire(shared_state->lock, LW_EXCLUSIVE);
+	serial = ++shared_state->failover.proofs_made;
+	LWLockRelease(shared_state->lock);
+	return serial;
+}
+
+/* The caller's copy of the session may be old, and must not displace a later one. */
+static bool
+take_serial(int32 node_id, uint64 session, uint32 serial)
+{
+	TakenProof *last = &shared_state->failover.proofs_taken[node_id];
+	bool		is_new;
+
+	LWLockAcquire(shared_state->lock, LW_EXCLUSIVE);
+	is_new = session == shared_state->published.peers[node_id].session &&
+		(session != last->session || serial > last->serial);
+	if (is_new)
+		*last = (TakenProof)
+	{
+		session, serial
+	};
+	LWLockRelease(shared_state->lock);
+	return is_new;
+}
+
 /* The workers have read the secrets again, but this process is no child of theirs. */
 static bool
 has_secret(void)
@@ -47,13 +89,20 @@ make_name(const char *prefix, uint64 incarnation, const PublishedState *publishe
 {
 	char		proof[AUTH_PROOF_LENGTH + 1];
 	char	   *name = psprintf("%s%d", prefix, config_node_id);
+	char	   *statement = make_statement(config_node_id, incarnation, leader, term);
+	uint8		kind = published->peers[leader].proves_streams;
+	uint32		serial;
 
 	if (incarnation != 0)
 		name = psprintf("%s%c%0*llx", name, INCARNATION_MARK, INCARNATION_DIGITS, (unsigned long long) incarnation);
-	if (!published->peers[leader].proves_streams || !has_secret() ||
-		!auth_prove(make_statement(config_node_id, incarnation, leader, term), proof))
+	if (kind == PROOFS_NONE || !has_secret())
 		return name;
-	return psprintf("%s%c%s", name, SEPARATOR, proof);
+	if (kind == PROOFS_FOR_TERM || term == PROBE_TERM)
+		return auth_prove(statement, proof) ? psprintf("%s%c%s", name, SEPARATOR, proof) : name;
+	serial = next_serial();
+	if (!auth_prove(for_one_use(statement, published->peers[config_node_id].session, serial), proof))
+		return name;
+	return psprintf("%s%c%0*x%.*s", name, SEPARATOR, SERIAL_DIGITS, serial, SHORT_TAG_LENGTH, proof);
 }
 
 char *
@@ -90,7 +139,7 @@ parse_name(const char *prefix, const char *name)
 		return RAFT_NO_NODE;
 	digits = name + strlen(prefix);
 	node_id = strtol(digits, &end, 10);
-	if (*end == INCARNATION_MARK && strspn(end + 1, "0123456789abcdef") == INCARNATION_DIGITS)
+	if (*end == INCARNATION_MARK && strspn(end + 1, HEX_DIGITS) == INCARNATION_DIGITS)
 		end += 1 + INCARNATION_DIGITS;
 	if (!isdigit((unsigned char) digits[0]) || (*end != '\0' && *end != SEPARATOR) || node_id < 0 ||
 		node_id >= id_limit())
@@ -127,9 +176,21 @@ member_name_probing_node(const char *name)
 	return parse_name(PROBE_PREFIX, name);
 }
 
+static bool
+take_proof(int32 node_id, uint64 session, const char *statement, const char *proof)
+{
+	uint32		serial;
+
+	if (strspn(proof, HEX_DIGITS) != AUTH_PROOF_LENGTH)
+		return false;
+	serial = (uint32) strtoul(psprintf("%.*s", SERIAL_DIGITS, proof), NULL, 16);
+	return auth_is_proof(for_one_use(statement, session, serial), proof + SERIAL_DIGITS, SHORT_TAG_LENGTH) &&
+		take_serial(node_id, session, serial);
+}
+
 /*
- * A member that was never heard may be down, and its name free to take: so it has
- * to prove itself.  One of an earlier version is heard soon, and tries again.
+ * A member that was never heard may be down, and its name free to take: so it counts
+ * as one of this version.  One of an earlier version is heard soon, and tries again.
  */
 bool
 member_name_is_genuine(const PublishedState *published, const char *name)
@@ -138,13 +199,18 @@ member_name_is_genuine(const PublishedState *published, const char *name)
 	int32		node_id = is_probe ? member_name_probing_node(name) : member_name_node(name);
 	const RaftPeerView *peer = &published->peers[node_id];
 	const char *separator = strchr(name, SEPARATOR);
+	uint8		kind = peer->priority >= 0 ? peer->proves_streams : PROOFS_FOR_ONE_USE;
+	const char *statement;
 
-	if (!has_secret() || (peer->priority >= 0 && !peer->proves_streams))
+	if (!has_secret() || kind == PROOFS_NONE)
 		return true;
-	return separator != NULL &&
-		auth_is_proof(make_statement(node_id, member_name_incarnation(name), config_node_id,
-									 is_probe ? PROBE_TERM : published->raft.leader_term),
-					  separator + 1);
+	if (separator == NULL)
+		return false;
+	statement = make_statement(node_id, member_name_incarnation(name), config_node_id,
+							   is_probe ? PROBE_TERM : published->raft.leader_term);
+	if (is_probe || kind == PROOFS_FOR_TERM)
+		return auth_is_proof(statement, separator + 1, AUTH_PROOF_LENGTH);
+	return take_proof(node_id, peer->session, statement, separator + 1);
 }
 
 void

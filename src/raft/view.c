@@ -86,7 +86,7 @@ raft_peer_view(const RaftNode *node, int32_t peer_id, RaftPeerView *view)
 		return false;
 	peer = &node->peers[peer_id];
 	memset(view, 0, sizeof(RaftPeerView));
-	view->session = peer->session;
+	view->session = peer_id == node->config.node_id ? node->config.session : peer->session;
 	view->last_heard_ns = peer->last_heard_ns;
 	view->round_trip_ns = peer->round_trip_ns;
 	view->last_round_trip_ns = peer->last_round_trip_ns;

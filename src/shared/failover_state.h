@@ -17,6 +17,8 @@
  *	without_quorum		ticker				any
  *	wal_probes			ticker and failover worker, in turns
  *	followers, incarnations	walsenders		any
+ *	proofs_made			walreceiver			walreceiver
+ *	proofs_taken		walsenders			walsenders
  *	rules				ticker				any
  *	board				see peer_status.h
  *	startup_failed_ns	backends			ticker
@@ -34,6 +36,12 @@
 #include "shared/peer_status.h"
 #include "shared/wal_probe.h"
 #include "storage/condition_variable.h"
+
+typedef struct TakenProof
+{
+	uint64		session;		/* of the node that has made it */
+	uint32		serial;
+}			TakenProof;
 
 typedef struct FailoverState
 {
@@ -88,6 +96,13 @@ typedef struct FailoverState
 	 * together under the lock, before the stream begins.
 	 */
 	pg_atomic_uint64 incarnations[RAFT_MAX_NODES];
+
+	/*
+	 * Both under the lock.  The serial number of this node's last proof; by
+	 * node id, the last one that was taken.  See failover/member_name.h.
+	 */
+	uint32		proofs_made;
+	TakenProof	proofs_taken[RAFT_MAX_NODES];
 
 	/*
 	 * rules[rule_changes % 2] is in force.  The ticker writes the other one,

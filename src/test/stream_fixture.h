@@ -289,7 +289,7 @@ disconnect_server(WalReceiverConn *connection)
 static char *
 tell_conninfo(WalReceiverConn *connection)
 {
-	return connected_with;
+	return pstrdup(connected_with);
 }
 
 static void

@@ -39,27 +39,35 @@ auth_enabled(void)
 	return secret != NULL;
 }
 
-/* The statement's length and letters, and those of the secret. */
+/* A sum of the letters of statement and secret. */
 bool
 auth_prove(const char *statement, char proof[AUTH_PROOF_LENGTH + 1])
 {
-	uint64		sum = 0;
+	unsigned long long sum = 0;
 
-	for (const char *letter = statement; *letter != '\0'; letter++)
+	for (const char *letter = psprintf("%s%s", statement, secret); *letter != '\0'; letter++)
 		sum = sum * 31 + *letter;
-	snprintf(proof, AUTH_PROOF_LENGTH + 1, "%016llx%s", (unsigned long long) sum, secret);
+	snprintf(proof, AUTH_PROOF_LENGTH + 1, "%016llx%016llx", sum, ~sum);
 	return true;
 }
 
 bool
-auth_is_proof(const char *statement, const char *proof)
+auth_is_proof(const char *statement, const char *proof, size_t length)
 {
 	char		expected[AUTH_PROOF_LENGTH + 1];
 
-	return auth_prove(statement, expected) && strcmp(proof, expected) == 0;
+	return auth_prove(statement, expected) && strlen(proof) == length && strncmp(proof, expected, length) == 0;
 }
 
 static PublishedState published;
+
+/* Of the follower's workers; the leader has accepted it. */
+static void
+begin_session(uint64 session)
+{
+	published.peers[FOLLOWER].session = session;
+	shared_state->published.peers[FOLLOWER].session = session;
+}
 
 static int
 set_up(void **state)
@@ -70,7 +78,8 @@ set_up(void **state)
 	published.raft.leader_id = LEADER;
 	published.raft.leader_term = TERM;
 	for (int i = 0; i < config_peers.count; i++)
-		published.peers[i].proves_streams = 1;
+		published.peers[i].proves_streams = PROOFS_FOR_ONE_USE;
+	begin_session(1);
 	return 0;
 }
 
@@ -112,10 +121,52 @@ test_proof_of_something_else(void **state)
 	assert_int_equal(member_name_node(name), 2);
 	assert_false(is_genuine(name));
 	name[strlen(MEMBER_NAME_PREFIX)] = '0';
-	assert_true(is_genuine(name));
 	config_node_id = 2;
 	assert_false(member_name_is_genuine(&published, name));
 	secret = "another";
+	assert_false(is_genuine(name));
+	secret = "a secret";
+	assert_true(is_genuine(name));
+}
+
+static void
+test_one_use(void **state)
+{
+	char	   *unused = member_name_make(&published);
+	char	   *used = member_name_make(&published);
+	char	   *next = member_name_make(&published);
+
+	assert_true(is_genuine(used));
+	assert_false(is_genuine(used));
+	assert_false(is_genuine(unused));
+
+	/* Another serial number needs another tag. */
+	strchr(used, ' ')[1] = 'f';
+	assert_false(is_genuine(used));
+
+	/* The follower restarts, and counts anew.  A walsender may not know yet. */
+	shared_state->published.peers[FOLLOWER].session = 2;
+	assert_false(is_genuine(next));
+	begin_session(2);
+	shared_state->failover.proofs_made = 0;
+	assert_false(is_genuine(next));
+	assert_true(is_genuine(member_name_make(&published)));
+}
+
+/* They count only while the follower is known to have no better ones. */
+static void
+test_proofs_for_a_term(void **state)
+{
+	char	   *name;
+
+	published.peers[LEADER].proves_streams = PROOFS_FOR_TERM;
+	name = member_name_make(&published);
+	assert_string_equal(name, member_name_make(&published));
+	assert_false(is_genuine(name));
+	published.peers[FOLLOWER].proves_streams = PROOFS_FOR_TERM;
+	assert_true(is_genuine(name));
+	assert_true(is_genuine(name));
+	published.peers[FOLLOWER].priority = -1;
 	assert_false(is_genuine(name));
 }
 
@@ -129,12 +180,12 @@ test_incarnation(void **state)
 	name = member_name_make(&published);
 	assert_int_equal(member_name_node(name), FOLLOWER);
 	assert_int_equal(member_name_incarnation(name), published.raft.incarnation);
-	assert_true(is_genuine(name));
 	assert_true(is_genuine(member_name_make_probe(&published, LEADER)));
 
 	/* The proof does not hold for the successor, nor for incarnation 0. */
 	assert_false(is_genuine(psprintf("pg_leader_0:f00000000000002b%s", strchr(name, ' '))));
 	assert_false(is_genuine(psprintf("pg_leader_0%s", strchr(name, ' '))));
+	assert_true(is_genuine(name));
 	member_name_cut(name);
 	assert_string_equal(name, "pg_leader_0");
 
@@ -213,6 +264,8 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_proof, set_up),
 		cmocka_unit_test_setup(test_proof_of_something_else, set_up),
+		cmocka_unit_test_setup(test_one_use, set_up),
+		cmocka_unit_test_setup(test_proofs_for_a_term, set_up),
 		cmocka_unit_test_setup(test_incarnation, set_up),
 		cmocka_unit_test_setup(test_proof_of_a_probe, set_up),
 		cmocka_unit_test_setup(test_versions_without_proofs, set_up),

@@ -440,7 +440,7 @@ wire_decode_body(const WireConfig *config,
 	decoded.position.timeline = get_number(d + OFFSET_POSITION, 8);
 	decoded.position.lsn = get_number(d + OFFSET_POSITION + 8, 8);
 	decoded.data_state = (RaftDataState) d[OFFSET_DATA_STATE];
-	decoded.proves_streams = d[OFFSET_PROVES_STREAMS] != 0;
+	decoded.proves_streams = d[OFFSET_PROVES_STREAMS];
 	if (decoded.type != RAFT_MESSAGE_TERM_REPORT)
 	{
 		decoded.conditions = d[OFFSET_CONDITIONS];

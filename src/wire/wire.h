@@ -51,7 +51,8 @@
  *	160		8		position: LSN
  *	168		1		data state, RaftDataState; versions without failover write
  *					zero, and ignore it
- *	169		1		proves streams: not zero; versions that do not write zero
+ *	169		1		proves streams: PROOFS_... of failover/member_name.h; versions
+ *					that know only one kind take any but zero for it
  *	170		1		TERM_REPORT: wal_origin; HEARTBEAT, ACK: login_detail
  *	171		1		HEARTBEAT, ACK: login_round
  *	172		4		TERM_REPORT: wal_digest; HEARTBEAT: commit_distance;

@@ -197,11 +197,22 @@ leave_sender(const char *reason)
 	return -1;
 }
 
-/* What pg_stat_wal_receiver shows. */
+/* For pg_stat_wal_receiver, which roles read that do not have the secret. */
+static char *
+describe_connection(WalReceiverConn *connection)
+{
+	char	   *conninfo = (server_functions.walrcv_get_conninfo) (present_sender(connection));
+
+	if (conninfo != NULL && AmWalReceiverProcess())
+		stream_source_hide_proof(conninfo);
+	return conninfo;
+}
+
+/* PostgreSQL does this for the first connection only. */
 static void
 show_sender(void)
 {
-	char	   *conninfo = (server_functions.walrcv_get_conninfo) (sender);
+	char	   *conninfo = describe_connection(sender);
 	char	   *host = NULL;
 	int			port = 0;
 
@@ -611,6 +622,7 @@ stream_install(void)
 	own_functions = server_functions;
 	own_functions.walrcv_connect = connect_to;
 	own_functions.walrcv_disconnect = disconnect;
+	own_functions.walrcv_get_conninfo = describe_connection;
 	own_functions.walrcv_identify_system = identify;
 	own_functions.walrcv_readtimelinehistoryfile = read_history;
 	own_functions.walrcv_startstreaming = start;

@@ -32,6 +32,9 @@
 /* What the node knew at the last look for a leader. */
 static PublishedState published;
 
+/* As which it has connected last, with the proof. */
+static char last_name[NAMEDATALEN];
+
 /* The leader that this node follows; false: there is none, or it is this one. */
 static bool
 find_source(StreamSource *source)
@@ -162,6 +165,19 @@ stream_source_await_other(int32 node_id, uint64 last_term)
 char *
 stream_source_conninfo(const char *conninfo, const StreamSource *source)
 {
+	strlcpy(last_name, member_name_make(&published), sizeof(last_name));
 	return conninfo_for_stream(conninfo, members_address(source->node_id)->host, source->host,
-							   source->port, member_name_make(&published));
+							   source->port, last_name);
+}
+
+void
+stream_source_hide_proof(char *text)
+{
+	char	   *name = strstr(text, last_name);
+	char	   *rest;
+
+	if (name == NULL)
+		return;
+	rest = name + strlen(last_name);
+	memmove(name + strcspn(last_name, " "), rest, strlen(rest) + 1);
 }

@@ -43,4 +43,7 @@ extern void stream_source_await_other(int32 node_id, uint64 last_term);
  */
 extern char *stream_source_conninfo(const char *conninfo, const StreamSource *source);
 
+/* Takes the proof out of a text that has the last such string's parameters, in place. */
+extern void stream_source_hide_proof(char *text);
+
 #endif							/* PG_LEADER_STREAM_SOURCE_H */

@@ -44,7 +44,7 @@ set_up(void)
 	published.raft.leader_id = LEADER;
 	published.raft.leader_term = 7;
 	for (int i = 0; i < config_peers.count; i++)
-		published.peers[i].proves_streams = 1;
+		published.peers[i].proves_streams = PROOFS_FOR_ONE_USE;
 	config_node_id = FOLLOWER;
 	strlcpy(genuine, member_name_make(&published), sizeof(genuine));
 }
@@ -90,6 +90,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (genuine[0] == '\0')
 		set_up();
 	config_node_id = LEADER;
+	memset(shared_state->failover.proofs_taken, 0, sizeof(shared_state->failover.proofs_taken));
 	proof = strchr(genuine, ' ') + 1;
 	if (length > 0 && name[length - 1] == '@')
 		check_name(psprintf("%.*s%s", length - 1, name, proof), proof);
