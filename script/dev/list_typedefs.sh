@@ -16,7 +16,8 @@ find src -name '*.c' -printf '%P\n' |
 	xargs -0 -P "$(nproc)" -I{} gcc -g -O0 -w -fno-eliminate-unused-debug-types \
 		-D_GNU_SOURCE -Isrc -isystem "$("$PG_CONFIG" --includedir-server)" \
 		-isystem "$("$PG_CONFIG" --includedir)" \
-		-isystem "$("$PG_CONFIG" --pkgincludedir)/internal" -DPG_LEADER_VERSION='""' -c -o "$scratch/{}.o" src/{}
+		-isystem "$("$PG_CONFIG" --pkgincludedir)/internal" -DPG_LEADER_VERSION='""' -DPG_LEADER_MEMBERS='{0}' \
+		-c -o "$scratch/{}.o" src/{}
 
 find "$scratch" -name '*.o' -exec readelf --debug-dump=info {} + |
 	awk '/DW_TAG_/ { in_typedef = /DW_TAG_typedef/ }
