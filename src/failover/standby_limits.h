@@ -12,7 +12,12 @@
  * is lost.  So a member skips the check and runs with its own values.  If a table does
  * overflow, the server restarts in place with a larger one, and replays the WAL again.
  *
- * Nothing about this is stored.  A server that is killed or stopped starts with its
+ * A promotion writes the settings to WAL, and standbys without pg_leader pause unless they
+ * have as much.  So a limit is raised to the value that the WAL has announced, which those
+ * have already, and which is enough for that WAL.  Only if all five have that value, and a
+ * table still overflows, does one go beyond it.
+ *
+ * A raised value is not stored.  A server that is killed or stopped starts with its
  * configured values, and meets the overflow again if it still has to replay that WAL.
  *
  *-------------------------------------------------------------------------

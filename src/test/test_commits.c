@@ -31,6 +31,8 @@
 #include "compat.h"
 #include "error_fixture.h"
 #include "failover/backend/commits.h"
+#include "failover/log_level.h"
+#include "failover/shutdown.h"
 #include "failover/walsenders.h"
 #include "libpq/libpq.h"
 #include "postmaster/interrupt.h"
@@ -63,7 +65,6 @@ XLogRecPtr	XactLastRecEnd;
 XLogRecPtr	XactLastCommitEnd;
 int			synchronous_commit;
 int			client_min_messages;
-int			log_min_messages;
 emit_log_hook_type emit_log_hook;
 PGPROC	   *MyProc = &process;
 Port	   *MyProcPort = &port;
@@ -106,6 +107,17 @@ bool
 RecoveryInProgress(void)
 {
 	return is_in_recovery;
+}
+
+void
+log_level_install(void)
+{
+}
+
+bool
+shutdown_has_begun(void)
+{
+	return false;
 }
 
 bool
@@ -223,7 +235,6 @@ set_up(void **state)
 	XactLastRecEnd = XactLastCommitEnd = confirmed = InvalidXLogRecPtr;
 	synchronous_commit = wait_level = SYNCHRONOUS_COMMIT_ON;
 	client_min_messages = NOTICE;
-	log_min_messages = LOG;
 	QueryCancelPending = is_disconnected = false;
 	whereToSendOutput = DestRemote;
 	InterruptPending = ProcDiePending = ConfigReloadPending = false;
@@ -284,7 +295,6 @@ cancel(void)
 {
 	ErrorData	warning = {.elevel = WARNING,.output_to_server = true};
 
-	assert_int_equal(log_min_messages, WARNING);
 	process.waitLSN = COMMITTED;
 	emit_log_hook(&warning);
 	process.waitLSN = InvalidXLogRecPtr;
@@ -403,7 +413,6 @@ test_no_answer_unless_confirmed(void **state)
 	commit(cancel_in_silence);
 	assert_not_answered();
 	assert_int_equal(doubt(), 0);
-	assert_int_equal(log_min_messages, LOG);
 	assert_int_equal(client_min_messages, NOTICE);
 }
 

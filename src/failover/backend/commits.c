@@ -6,7 +6,8 @@
  *
  * Runs in every process that has transactions, at their ends:
  *
- *	before the commit	no lease: refuse.  Have PostgreSQL wait for the standbys
+ *	before the commit	no lease: refuse, or in a background worker wait for it.
+ *						Have PostgreSQL wait for the standbys
  *	its wait is			disconnect the client, and go on waiting: the commit is
  *	interrupted			"abandoned", and still invisible
  *	after its wait		count the copies.  If they are too few, note in shared
@@ -37,6 +38,8 @@
 #include "compat.h"
 #include "config.h"
 #include "failover/backend/commits.h"
+#include "failover/log_level.h"
+#include "failover/shutdown.h"
 #include "failover/walsenders.h"
 #include "libpq/libpq.h"
 #include "miscadmin.h"
@@ -62,7 +65,6 @@ typedef struct OwnSettings
 {
 	int			synchronous_commit;
 	int			client_min_messages;
-	int			log_min_messages;
 } OwnSettings;
 
 static emit_log_hook_type previous_emit_log = NULL;
@@ -156,14 +158,36 @@ commits_await_abandoned(void)
  * ----------
  */
 
+/* A primary whose gates have closed does not write again in this life of the server. */
+static bool
+is_primary_ending(void)
+{
+	return !(lifecycle_has(GATE_OPENING) || lifecycle_has(GATE_WRITE)) || shutdown_has_begun();
+}
+
+static bool
+is_lease_decided(void)
+{
+	return lifecycle_write_status() != WRITES_REFUSED || is_primary_ending();
+}
+
+/*
+ * A client can retry.  A background worker expects at most a wait for the standbys, and
+ * after an error many are never started again.  Its handler of SIGTERM may be its own,
+ * which is why the wait looks for a shutdown itself.
+ */
 static void
 demand_lease(void)
 {
-	if (lifecycle_write_status() == WRITES_REFUSED)
-		ereport(ERROR,
-				(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
-				 errmsg("cannot commit because this server does not hold the lease"),
-				 errhint("Connect to the primary and retry the transaction.")));
+	while (lifecycle_write_status() == WRITES_REFUSED)
+	{
+		if (MyBackendType != B_BG_WORKER || is_primary_ending())
+			ereport(ERROR,
+					(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
+					 errmsg("cannot commit because this server does not hold the lease"),
+					 errhint("Connect to the primary and retry the transaction.")));
+		await(is_lease_decided);
+	}
 }
 
 static void
@@ -176,8 +200,8 @@ set_synchronous_commit(int value)
 /*
  * For one commit, and behind the back of SET and SHOW.  If the wait is ended,
  * PostgreSQL warns the client, and with the warning it would send what it has
- * buffered: results that look as if they were committed.  That warning has to reach
- * the log instead, for the sake of handle_message().
+ * buffered: results that look as if they were committed.  handle_message() gets that
+ * warning all the same.
  */
 static void
 begin_guard(void)
@@ -186,15 +210,10 @@ begin_guard(void)
 		return;
 	own_settings.synchronous_commit = synchronous_commit;
 	own_settings.client_min_messages = client_min_messages;
-	own_settings.log_min_messages = log_min_messages;
 	is_guarded = true;
 	if (synchronous_commit < SYNCHRONOUS_COMMIT_REMOTE_FLUSH)
 		set_synchronous_commit(SYNCHRONOUS_COMMIT_REMOTE_FLUSH);
 	client_min_messages = Max(client_min_messages, ERROR);
-
-	/* For the log, LOG ranks above ERROR. */
-	if (log_min_messages > WARNING || log_min_messages == LOG)
-		log_min_messages = WARNING;
 }
 
 static void
@@ -204,7 +223,6 @@ end_guard(void)
 		return;
 	is_guarded = false;
 	client_min_messages = own_settings.client_min_messages;
-	log_min_messages = own_settings.log_min_messages;
 	if (synchronous_commit != own_settings.synchronous_commit)
 		set_synchronous_commit(own_settings.synchronous_commit);
 }
@@ -451,6 +469,7 @@ void
 commits_install(void)
 {
 	RegisterXactCallback(handle_event, NULL);
+	log_level_install();
 	previous_emit_log = emit_log_hook;
 	emit_log_hook = handle_message;
 }

@@ -19,6 +19,7 @@
 #include "catalog/pg_database.h"
 #include "failover/backend/session_hooks.h"
 #include "failover/backend/witness.h"
+#include "failover/log_level.h"
 #include "failover/setting_table.h"
 #include "postmaster/postmaster.h"
 #include "replication/walsender.h"
@@ -181,5 +182,6 @@ witness_install(void)
 	SetConfigOption("default_transaction_read_only", "on", PGC_POSTMASTER, PGC_S_OVERRIDE);
 	setting_table_find("in_hot_standby")->flags &= ~GUC_REPORT;
 
+	log_level_install();
 	next_hooks = session_hooks_install(hooks);
 }
