@@ -362,8 +362,12 @@ sub _crash_within_record
 	my ($self, $case) = @_;
 	my $primary = $case->{primary};
 	my $sql     = 'SELECT WHERE pg_last_wal_receive_lsn()'
-	  . ' > pg_last_wal_replay_lsn() + 500000';
+	  . ' - pg_last_wal_replay_lsn() BETWEEN 500000 AND 6000000';
+	my %processes = $self->{database}->processes($primary);
 	my $have_beginning = sub {
+
+		# Nobody wakes them while that record holds up all others.
+		kill 'USR1', grep { $processes{$_} =~ /walsender/ } keys %processes;
 		!grep { !@{ $self->{database}->session($_)->query($sql) // [] } }
 		  @{ $case->{standbys} };
 	};

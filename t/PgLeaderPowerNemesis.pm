@@ -43,14 +43,8 @@ sub new
 	  PgLeaderPowerCuts->new($self, @$self{qw(database chronicle power)});
 	$self->{decks}{cuts} = [];
 	$self->{checked} = 0;
-	if ($params{unsynced})
-	{
-		$database->begin_fault($_, 'wal_is_unsynced') foreach $database->ids;
-
-		# The first cut hits all nodes, and this one comes amid commits.
-		$self->{decks}{cuts} =
-		  [ grep { $_ eq 'cut at a sync' } @{ $self->{faults}{cuts} } ];
-	}
+	$database->begin_fault($_, 'wal_is_unsynced')
+	  foreach $params{unsynced} ? $database->ids : ();
 	$self->sync($database->ids);
 	return $self;
 }
@@ -198,10 +192,23 @@ sub _break
 	my ($self) = @_;
 	my $has_others = grep { $self->_wanted($_) } qw(failures dba outages);
 
+	return $self->_cut_all_amid_commits if $self->{rounds} == 1;
 	return $self->_play_outage('cuts')
-	  if $self->_wanted('cuts')
-	  && ($self->{rounds} == 1 || $self->_draw < 0.55 || !$has_others);
+	  if $self->_wanted('cuts') && ($self->_draw < 0.55 || !$has_others);
 	return $self->SUPER::_break;
+}
+
+# The plainest case first: it takes nothing but synced WAL.
+sub _cut_all_amid_commits
+{
+	my ($self) = @_;
+
+	$self->{chronicle}->wait_for_commit(PgLeaderOutages::WRITE_PATIENCE)
+	  // die "no client commits\n"
+	  foreach 1 .. 50;
+	$self->_begin_fault('power cut of all');
+	$self->switch_off($self->{database}->ids);
+	return;
 }
 
 sub _end_faults
