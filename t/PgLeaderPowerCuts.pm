@@ -363,7 +363,7 @@ sub _crash_within_record
 	my $primary = $case->{primary};
 	my $sql     = 'SELECT WHERE pg_last_wal_receive_lsn()'
 	  . ' - pg_last_wal_replay_lsn() BETWEEN 500000 AND 6000000';
-	my %processes = $self->{database}->processes($primary);
+	my %processes      = $self->{database}->processes($primary);
 	my $have_beginning = sub {
 
 		# Nobody wakes them while that record holds up all others.

@@ -42,7 +42,8 @@ sub new
 	$self->{cuts} =
 	  PgLeaderPowerCuts->new($self, @$self{qw(database chronicle power)});
 	$self->{decks}{cuts} = [];
-	$self->{checked} = 0;
+	$self->{looks}       = [ 0, 0 ];
+	$self->{is_unsynced} = $params{unsynced};
 	$database->begin_fault($_, 'wal_is_unsynced')
 	  foreach $params{unsynced} ? $database->ids : ();
 	$self->sync($database->ids);
@@ -192,7 +193,9 @@ sub _break
 	my ($self) = @_;
 	my $has_others = grep { $self->_wanted($_) } qw(failures dba outages);
 
-	return $self->_cut_all_amid_commits if $self->{rounds} == 1;
+	# Without syncs, other cuts may break a node before they lose a commit.
+	return $self->_cut_all_amid_commits
+	  if $self->{rounds} <= ($self->{is_unsynced} ? 10 : 1);
 	return $self->_play_outage('cuts')
 	  if $self->_wanted('cuts') && ($self->_draw < 0.55 || !$has_others);
 	return $self->SUPER::_break;
@@ -254,11 +257,12 @@ sub _heal
 	return;
 }
 
-# Among the commits that were acknowledged since the last look.
+# Among the commits that were acknowledged since the last look but one.  The judge of
+# the history sees the others in the end.
 sub _look_for_losses
 {
 	my ($self) = @_;
-	my $offset = $self->{checked};
+	my $offset = $self->{looks}[0];
 	my $text   = PgLeaderChronicle::_new_lines($self->{history}, \$offset);
 	my %numbers;
 
@@ -279,7 +283,7 @@ sub _look_for_losses
 		return if $is_leader ne 't';
 		$lost += grep { !$is_there{$_} } @{ $numbers{$list} };
 	}
-	$self->{checked} = $offset;
+	$self->{looks} = [ $self->{looks}[1], $offset ];
 	$self->report("$lost acknowledged commits are lost")
 	  if $self->{has_lost} = $lost;
 	return;
