@@ -6,6 +6,7 @@ use warnings;
 
 use FindBin;
 use lib $FindBin::RealBin;
+use PgLeaderCtl;
 use PgLeaderSetup;
 use PgLeaderWalEnd;
 use PostgreSQL::Test::Utils;
@@ -108,5 +109,23 @@ unlike(
 	join('', map { server_log($_) } @nodes),
 	qr/less WAL than|is damaged|has diverged/,
 	'no node has taken a part for damage');
+
+#
+# A node is removed with a part before which the next timeline forks.
+#
+
+$part = write_part($primary, PAGE, $standby, $other);
+crash_server($_) foreach $other, $primary;
+start_server($primary);
+primary_among($primary);
+$primary->safe_psql('postgres',
+		'SELECT pg_leader_remove_node(node_id) FROM pg_leader_nodes'
+	  . " WHERE address LIKE '%:@{[ $other->port ]}'");
+start_server($other);
+wait_until($other,
+	"SELECT node_role = 'removed' AND lsn - '0/0' = $part->{end} FROM pg_leader_status"
+);
+is((ctl('-D', $other->data_dir, 'leave'))[0],
+	0, 'it can become a plain standby');
 
 done_testing();

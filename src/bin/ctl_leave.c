@@ -30,7 +30,9 @@
 #define AS_STANDBY		"standby"
 #define AS_WITNESS		"witness"
 
-#define STATUS_QUERY	"SELECT server_state, node_role, leader_id, timeline, lsn, note FROM pg_leader_status"
+/* What is not replayed may be part of a record, before which the primary's timeline forks. */
+#define STATUS_QUERY	"SELECT server_state, node_role, leader_id, timeline," \
+	" least(lsn, pg_last_wal_replay_lsn()) AS lsn, note FROM pg_leader_status"
 
 #define EXTENSION_HINT	"Run CREATE EXTENSION pg_leader, or ALTER EXTENSION pg_leader UPDATE, in database \"postgres\" of the primary."
 
