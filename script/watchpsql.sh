@@ -17,8 +17,12 @@ interval=0.25
 export PGCONNECT_TIMEOUT=3
 patience=4
 
-query="SELECT concat_ws(' ', 'answer', pg_leader_node_id(), coalesce(pg_leader_term()::text, '-'),
-	coalesce(pg_leader_leader_id()::text, '-'));"
+# Users may have overloads in the extension's schema, so that is not in search_path.
+query="SET search_path = pg_catalog, pg_temp;
+SELECT coalesce(min(extnamespace::regnamespace::text), 'pg_catalog') AS schema
+	FROM pg_extension WHERE extname = 'pg_leader' \\gset
+SELECT concat_ws(' ', 'answer', :schema.pg_leader_node_id(), coalesce(:schema.pg_leader_term()::text, '-'),
+	coalesce(:schema.pg_leader_leader_id()::text, '-'));"
 
 psql_to_node()
 {

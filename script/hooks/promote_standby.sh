@@ -21,9 +21,10 @@ term=$PG_LEADER_TERM
 # A standby that has just started takes no connections for a while.
 patience_s=30
 
+# Nothing that a user has created or set in the database may run as the superuser.
 ask()
 {
-	psql -XAtq -v ON_ERROR_STOP=1 -d "$database" -c "$1"
+	psql -XAtq -v ON_ERROR_STOP=1 -d "$database" -c 'SET search_path = pg_catalog, pg_temp' -c "$1"
 }
 
 refuse()
@@ -52,7 +53,9 @@ if [ "$in_recovery" = f ]; then
 	exit 0
 fi
 
-promoted=$(ask "SELECT CASE WHEN pg_leader_fencing_token() = $term THEN pg_promote(true, 60) END") ||
+schema=$(ask "SELECT extnamespace::regnamespace FROM pg_extension WHERE extname = 'pg_leader'") ||
+	refuse "this server does not answer"
+promoted=$(ask "SELECT CASE WHEN ${schema:-pg_catalog}.pg_leader_fencing_token() = $term THEN pg_promote(true, 60) END") ||
 	refuse "the server has refused"
 case $promoted in
 	t) echo "promoted, as leader in term $term" ;;

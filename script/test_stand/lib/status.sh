@@ -17,9 +17,10 @@ patience=5
 # "-" is for what is not known or not there.  leads: yes, if it has the lease.
 condition=() role=() term=() leader=() lease=() leads=()
 
-answer_query="SELECT role, coalesce(term::text, '-'), coalesce(leader_id::text, '-'),
+answer_query="SET search_path = pg_catalog, pg_temp;
+	SELECT role, coalesce(term::text, '-'), coalesce(leader_id::text, '-'),
 	coalesce(round(1000 * extract(epoch FROM lease_remaining))::text, '-'),
-	CASE WHEN is_leader THEN 'yes' ELSE 'no' END FROM pg_leader_status"
+	CASE WHEN is_leader THEN 'yes' ELSE 'no' END FROM public.pg_leader_status"
 
 ask_one()
 {
