@@ -25,6 +25,7 @@
 #include "http/stand_in.h"
 #include "miscadmin.h"
 #include "pipeline/connection_probe.h"
+#include "pipeline/session_probe.h"
 #include "process/worker.h"
 #include "replication/logicallauncher.h"
 #include "settings.h"
@@ -100,6 +101,7 @@ _PG_init(void)
 		startup_install(state_preload_read);
 		tablespace_replay_install();
 		connection_probe_install();
+		session_probe_install();
 	}
 	if (config_witness)
 		witness_install();

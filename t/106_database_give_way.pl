@@ -90,7 +90,7 @@ gives_way(
 			PgLeaderSession->new(host => $node->host, port => $node->port)
 			  ->query('SELECT 1');
 			return $database->log_of($former, $from) =~
-			  /resigns because it cannot serve clients\n.*new sessions cannot read/;
+			  /resigns because it cannot serve clients\n.*new sessions fail/;
 		},
 		'a primary on which every session fails to resign');
 	chmod 0600, $file;

@@ -31,6 +31,9 @@
 
 #define TABLESPACES			"pg_tblspc"
 
+#define REQUEST_ROUND		"p"
+#define REQUEST_REST		"r"
+
 /*
  * The child keeps its files open.  Overwriting one takes no commit of the file
  * system's journal, which would wait for other processes' data.
@@ -48,6 +51,7 @@ static DiskProbe probe;
 static int	child_socket = -1;
 static pid_t child_pid = 0;
 static uint64 asked_ns;
+static bool has_open_files = false;
 
 /*
  * The child
@@ -158,11 +162,18 @@ is_on_wal_disk(const char *directory)
 	return stat(directory, &own) == 0 && stat(XLOGDIR, &wal) == 0 && own.st_dev == wal.st_dev;
 }
 
+static bool
+is_tablespace(const ProbeFile *file)
+{
+	return strncmp(file->directory, TABLESPACES "/", strlen(TABLESPACES "/")) == 0;
+}
+
 static void
 probe_disks(int socket)
 {
 	const ProbeFile *failed = NULL;
 	int			first_error = 0;
+	int			failures = 0;
 	ListCell   *cell;
 
 	probe.is_under_way = true;
@@ -178,6 +189,7 @@ probe_disks(int socket)
 
 		strlcpy(probe.directory, file->directory, sizeof(probe.directory));
 		probe.is_wal_disk = false;
+		probe.is_tablespace = is_tablespace(file);
 		report(socket);
 		if (!file->is_wanted)
 		{
@@ -192,13 +204,18 @@ probe_disks(int socket)
 		error = write_file(file);
 		if (error != 0)
 			close_file(file);
+		failures += is_fault(error);
 		if (is_fault(error) && failed == NULL)
 		{
 			failed = file;
 			first_error = error;
 		}
 	}
+	probe.rounds++;
 	probe.error = first_error;
+
+	/* Tablespaces come last. */
+	probe.failed_tablespaces = failed != NULL && is_tablespace(failed) ? failures : 0;
 	if (failed != NULL)
 		strlcpy(probe.failed_directory, failed->directory, sizeof(probe.failed_directory));
 	probe.is_under_way = false;
@@ -212,7 +229,17 @@ run_child(int socket, const void *argument)
 
 	MemoryContextSwitchTo(TopMemoryContext);
 	while (child_process_receive(socket, &request, sizeof(request)))
-		probe_disks(socket);
+	{
+		ListCell   *cell;
+
+		if (request == REQUEST_ROUND[0])
+			probe_disks(socket);
+		else
+		{
+			foreach(cell, files)
+				close_file(lfirst(cell));
+		}
+	}
 }
 
 /*
@@ -280,9 +307,18 @@ disk_probe_poll(bool begin)
 	if (begin && !probe.is_under_way && (child_socket >= 0 || start_child()))
 	{
 		asked_ns = clock_now_ns();
-		probe.is_under_way = child_process_send(child_socket, "", 1);
-		probe.is_wal_disk = false;
+		probe.is_under_way = child_process_send(child_socket, REQUEST_ROUND, 1);
+		has_open_files = true;
+		probe.is_wal_disk = probe.is_tablespace = false;
 		strlcpy(probe.directory, DataDir, sizeof(probe.directory));
 	}
 	return &probe;
+}
+
+void
+disk_probe_rest(void)
+{
+	if (has_open_files && child_socket >= 0)
+		(void) child_process_send(child_socket, REQUEST_REST, 1);
+	has_open_files = false;
 }

@@ -21,13 +21,19 @@ typedef struct DiskProbe
 	bool		is_under_way;	/* a round is, and has come to: */
 	char		directory[MAXPGPATH];
 	bool		is_wal_disk;	/* on the file system of pg_wal */
+	bool		is_tablespace;
 
+	uint64		rounds;			/* that are complete */
 	int			error;			/* errno of the last whole round, or 0 */
 	char		failed_directory[MAXPGPATH];
+	int			failed_tablespaces; /* 0 if another directory has failed */
 	bool		is_stopping;	/* the postmaster has begun a shutdown */
 } DiskProbe;
 
 /* Take the child's reports; with "begin", start a round unless one is under way. */
 extern const DiskProbe *disk_probe_poll(bool begin);
+
+/* Have the child close its files, which would keep a volume from being unmounted. */
+extern void disk_probe_rest(void);
 
 #endif							/* PG_LEADER_DISK_PROBE_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * health.c
- *		Decides from observations whether a leader's server can serve clients.
+ *		Decides from observations whether a server can serve clients.
  *
  *-------------------------------------------------------------------------
  */
@@ -91,13 +91,28 @@ health_observe(Health *health, const HealthSample *sample)
 	health->last = *sample;
 }
 
+int
+health_severity(const Health *health, HealthFault fault)
+{
+	if (fault == HEALTH_OK)
+		return 0;
+	if (fault == HEALTH_DISK_FAILS && health->last.failed_tablespaces > 0)
+		return Min(health->last.failed_tablespaces, HEALTH_SEVERITY_TABLESPACE_HANGS - 1);
+	if (fault == HEALTH_DISK_HANGS && health->last.is_tablespace)
+		return HEALTH_SEVERITY_TABLESPACE_HANGS;
+	return HEALTH_SEVERITY_SERVER;
+}
+
 HealthFault
 health_fault(const Health *health, uint64 limit_ns)
 {
+	HealthFault worst = HEALTH_OK;
+
 	for (int fault = HEALTH_OK + 1; fault < HEALTH_FAULTS; fault++)
 	{
-		if (health->lasted_ns[fault] >= (fault == HEALTH_SMART_SHUTDOWN ? SMART_SHUTDOWN_NS : limit_ns))
-			return (HealthFault) fault;
+		if (health->lasted_ns[fault] >= (fault == HEALTH_SMART_SHUTDOWN ? SMART_SHUTDOWN_NS : limit_ns) &&
+			health_severity(health, (HealthFault) fault) > health_severity(health, worst))
+			worst = (HealthFault) fault;
 	}
-	return HEALTH_OK;
+	return worst;
 }

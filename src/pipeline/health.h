@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * health.h
- *		Decides from observations whether a leader's server can serve clients.
+ *		Decides from observations whether a server can serve clients.
  *
  * Elections need neither the disk nor the postmaster, so a leader keeps its
  * lease when these fail.  A failover is expensive, though, and does not help
@@ -14,7 +14,7 @@
 #ifndef PG_LEADER_HEALTH_H
 #define PG_LEADER_HEALTH_H
 
-/* Of several faults the first is reported, as it may cause the later ones. */
+/* Of equally severe faults the first is reported, as it may cause the later ones. */
 typedef enum HealthFault
 {
 	HEALTH_OK = 0,
@@ -28,6 +28,13 @@ typedef enum HealthFault
 } HealthFault;
 
 #define HEALTH_FAULTS	(HEALTH_SMART_SHUTDOWN + 1)
+
+/*
+ * Severities, by which nodes compare their faults; part of the wire format.  0 is no fault,
+ * and the numbers below these count the tablespaces that take no writes.
+ */
+#define HEALTH_SEVERITY_TABLESPACE_HANGS	1000
+#define HEALTH_SEVERITY_SERVER				1001
 
 /* What became of the latest attempts to connect to the own server. */
 typedef enum HealthConnection
@@ -51,11 +58,13 @@ typedef struct HealthSample
 	uint64		disk_steps;		/* completed by the disk probe */
 	bool		awaits_disk;	/* one is under way, */
 	bool		is_wal_disk;	/* on the file system of pg_wal */
-	bool		disk_fails;		/* the last round met an error */
+	bool		is_tablespace;	/* in a tablespace */
+	bool		disk_fails;		/* the last round met an error, */
+	int			failed_tablespaces; /* in so many; 0: also elsewhere */
 
 	HealthConnection connection;
 	bool		has_new_session;	/* since the last sample */
-	bool		sessions_fail;	/* the latest one did, not long ago */
+	bool		sessions_fail;	/* by no fault of their clients */
 
 	bool		is_stopping;	/* the postmaster says so */
 	bool		ends_sessions;	/* and has told its processes to end */
@@ -78,5 +87,8 @@ extern void health_observe(Health *health, const HealthSample *sample);
  * so it counts after a second.
  */
 extern HealthFault health_fault(const Health *health, uint64 limit_ns);
+
+/* The severity of that fault. */
+extern int	health_severity(const Health *health, HealthFault fault);
 
 #endif							/* PG_LEADER_HEALTH_H */

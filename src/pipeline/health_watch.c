@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * health_watch.c
- *		A leader whose server cannot serve clients gives way, if another node
- *		can take over.
+ *		A leader whose server cannot serve clients gives way, if a node in a
+ *		better state can take over.
  *
  * Runs in the ticker.  Collects observations for health.c, and acts on its
  * verdict.
@@ -20,7 +20,9 @@
 #include "pipeline/connection_probe.h"
 #include "pipeline/disk_probe.h"
 #include "pipeline/health_watch.h"
+#include "pipeline/session_probe.h"
 #include "postmaster/interrupt.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/proc.h"
 #include "utils/memutils.h"
@@ -38,9 +40,22 @@
 /* With pg_leader.stall_timeout off, a fault is still reported after this time. */
 #define REPORT_LIMIT_NS			(10 * CLOCK_NS_PER_S)
 
+#define BOARD	(&shared_state->failover.board)
+
+typedef enum Watch
+{
+	WATCH_NONE,
+	WATCH_AS_LEADER,
+	WATCH_FOR_LEADER
+}			Watch;
+
+static Watch watch = WATCH_NONE;
+static uint64 began_ns;
+static uint64 rounds_before;	/* of the disk probe */
+static bool has_all_results;	/* each probe has had one in this watch */
 static Health health;
 static uint64 probed_ns;
-static char logged[SHARED_NOTE_SIZE];	/* the problem that lasts, or empty */
+static char logged[SHARED_NOTE_SIZE];	/* of the problem that lasts, or empty */
 static bool has_hastened_shutdown;
 
 /*
@@ -83,17 +98,19 @@ observe(uint64 now_ns, uint64 limit_ns)
 {
 	bool		is_due = now_ns - probed_ns >= Min(PROBE_INTERVAL_NS, limit_ns / PROBES_PER_LIMIT);
 	const DiskProbe *disk = disk_probe_poll(is_due);
-	uint64		failed_ns = pg_atomic_read_u64(&shared_state->failover.startup_failed_ns);
+
+	/* So one failure alone never lasts for the limit. */
+	SessionProbe session = session_probe_poll(is_due, limit_ns / 2);
 	HealthSample sample = {
 		.now_ns = now_ns,
 		.disk_steps = disk->steps,
 		.awaits_disk = disk->is_under_way,
 		.is_wal_disk = disk->is_wal_disk,
+		.is_tablespace = disk->is_tablespace,
 		.disk_fails = disk->error != 0,
+		.failed_tablespaces = disk->failed_tablespaces,
 		.connection = connection_probe_poll(is_due),
-
-		/* So one failure alone never lasts for the limit. */
-		.sessions_fail = failed_ns != 0 && clock_elapsed_ns(failed_ns, now_ns) < limit_ns / 2,
+		.sessions_fail = session.fails,
 		.is_stopping = disk->is_stopping,
 		.ends_sessions = ShutdownRequestPending
 	};
@@ -106,6 +123,9 @@ observe(uint64 now_ns, uint64 limit_ns)
 	else
 		sample.flushed = GetFlushRecPtr(NULL);
 	health_observe(&health, &sample);
+	if (disk->rounds != rounds_before && !session.is_under_way &&
+		sample.connection != HEALTH_CONNECTION_IGNORED && sample.connection != HEALTH_CONNECTION_UNREACHED)
+		has_all_results = true;
 	return disk;
 }
 
@@ -131,7 +151,7 @@ describe(HealthFault fault, const DiskProbe *disk)
 				return "It accepts no connections: the postmaster cannot start a process.";
 			return "It accepts no connections: the postmaster does not respond.";
 		case HEALTH_SESSIONS_FAIL:
-			return "It accepts no connections: new sessions cannot read its files.";
+			return "It accepts no connections: new sessions fail to start.";
 		case HEALTH_SHUTDOWN_HANGS:
 			return "It accepts no connections: its shutdown makes no progress.";
 		case HEALTH_SMART_SHUTDOWN:
@@ -167,6 +187,33 @@ resign(Drive *drive, DatabaseCarryOut carry_out, const char *problem)
 				 errdetail("%s", problem)));
 }
 
+/* A server that stops is of no use, whatever its successor's state. */
+static bool
+needs_comparison(HealthFault fault)
+{
+	return fault != HEALTH_OK && fault != HEALTH_SHUTDOWN_HANGS && fault != HEALTH_SMART_SHUTDOWN;
+}
+
+/* Why none of the possible successors would help, a sentence; NULL: one would. */
+static const char *
+compare_successors(const Drive *drive)
+{
+	const char *obstacle = "It stays the leader because its successors have such a fault too.";
+
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		RaftPeerView peer;
+
+		if (id == config_node_id || !raft_peer_view(drive->node, id, &peer) || !peer.is_eligible)
+			continue;
+		if (peer_status_is_healthier(BOARD, id))
+			return NULL;
+		if (pg_atomic_read_u32(&BOARD->verdicts[id]) == VERDICT_PENDING)
+			obstacle = "It stays the leader until a successor has checked its own server.";
+	}
+	return obstacle;
+}
+
 /* Why this leader cannot give way, a sentence; NULL: it can. */
 static const char *
 find_obstacle(const Drive *drive, HealthFault fault)
@@ -180,50 +227,64 @@ find_obstacle(const Drive *drive, HealthFault fault)
 		return "It stays the leader because the cluster is paused.";
 	if (!raft_is_replaceable(drive->node, fault == HEALTH_SMART_SHUTDOWN ? &nothing : &needed))
 		return "It stays the leader because no other node can take over.";
-	return NULL;
+	return needs_comparison(fault) ? compare_successors(drive) : NULL;
 }
 
 /* The note of a primary that has resigned stays until it restarts. */
 static void
-stop_watching(const RaftView *view)
+change_watch(Watch next, const RaftView *view, uint64 now_ns)
 {
-	if (health.last.now_ns == 0)
-		return;
+	watch = next;
+	began_ns = now_ns;
+	probed_ns = 0;
+	rounds_before = disk_probe_poll(false)->rounds;
+	has_all_results = false;
 	memset(&health, 0, sizeof(health));
 	logged[0] = '\0';
+	disk_probe_rest();
 	connection_probe_end();
+	session_probe_reset(next == WATCH_FOR_LEADER);
+	pg_atomic_write_u32(&BOARD->own_severity, 0);
+	pg_atomic_write_u32(&BOARD->verdicts[config_node_id], VERDICT_PENDING);
 	if (!view->must_stop)
 		failover_note_set(NOTE_SERVICE, "");
 }
 
-void
-health_watch(Drive *drive, DatabaseCarryOut carry_out)
+/*
+ * A fault counts at once here, as one that passes only makes the leader wait.  It takes two
+ * samples to show, so the verdict comes one after the results.
+ */
+static void
+watch_for_leader(uint64 now_ns, uint64 limit_ns)
 {
-	uint64		now_ns = clock_now_ns();
-	uint64		limit_ns = config_stall_timeout_ms == 0 ? REPORT_LIMIT_NS :
-	database_stall_timeout_ns(&drive->view);
-	const DiskProbe *disk;
+	bool		is_checked = has_all_results || now_ns - began_ns >= limit_ns;
+	const DiskProbe *disk = observe(now_ns, limit_ns);
+
+	if (is_checked)
+		pg_atomic_write_u32(&BOARD->verdicts[config_node_id], 1 + health_severity(&health, health_fault(&health, 1)));
+	failover_note_set(NOTE_SERVICE, describe(health_fault(&health, limit_ns / 2), disk));
+}
+
+static void
+watch_as_leader(Drive *drive, DatabaseCarryOut carry_out, uint64 now_ns, uint64 limit_ns)
+{
+	const DiskProbe *disk = observe(now_ns, limit_ns);
+	HealthFault fault = health_fault(&health, limit_ns);
+
+	/* The others are asked early, so that their answers are there in time. */
+	HealthFault compared = fault != HEALTH_OK ? fault : health_fault(&health, limit_ns / 4);
 	const char *obstacle = NULL;
 	const char *problem;
-	HealthFault fault;
+	const char *note;
 
-	if (drive->view.role != RAFT_LEADER)
-	{
-		stop_watching(&drive->view);
-		return;
-	}
-
-	if (now_ns - drive->view.since_ns < FIRST_SAMPLE_NS ||
-		now_ns - health.last.now_ns < SAMPLE_INTERVAL_NS)
-		return;
-	disk = observe(now_ns, limit_ns);
-	fault = health_fault(&health, limit_ns);
+	pg_atomic_write_u32(&BOARD->own_severity, needs_comparison(compared) ? health_severity(&health, compared) : 0);
 	if (fault != HEALTH_OK)
 		obstacle = find_obstacle(drive, fault);
 
 	/* The note tells of it earlier. */
 	problem = describe(fault != HEALTH_OK ? fault : health_fault(&health, limit_ns / 2), disk);
-	failover_note_set(NOTE_SERVICE, obstacle == NULL ? problem : psprintf("%s  %s", problem, obstacle));
+	note = obstacle == NULL ? problem : psprintf("%s  %s", problem, obstacle);
+	failover_note_set(NOTE_SERVICE, note);
 
 	if (fault == HEALTH_OK)
 	{
@@ -233,14 +294,37 @@ health_watch(Drive *drive, DatabaseCarryOut carry_out)
 	}
 	else if (obstacle != NULL)
 	{
-		if (strcmp(problem, logged) != 0)
+		if (strncmp(note, logged, sizeof(logged) - 1) != 0)
 			ereport(LOG,
 					(errmsg("node %d cannot serve clients", config_node_id),
-					 errdetail("%s  %s", problem, obstacle)));
+					 errdetail("%s", note)));
 	}
 	else if (fault != HEALTH_SMART_SHUTDOWN)
 		resign(drive, carry_out, problem);
 	else if (!has_hastened_shutdown)
 		hasten_shutdown();
-	strlcpy(logged, fault == HEALTH_OK ? "" : problem, sizeof(logged));
+	strlcpy(logged, fault == HEALTH_OK ? "" : note, sizeof(logged));
+}
+
+void
+health_watch(Drive *drive, DatabaseCarryOut carry_out)
+{
+	const RaftView *view = &drive->view;
+	uint64		now_ns = clock_now_ns();
+	uint64		limit_ns = config_stall_timeout_ms == 0 ? REPORT_LIMIT_NS : database_stall_timeout_ns(view);
+	Watch		wanted = WATCH_NONE;
+
+	if (view->role == RAFT_LEADER)
+		wanted = WATCH_AS_LEADER;
+	else if (view->leader_id != RAFT_NO_NODE && pg_atomic_read_u32(&BOARD->is_asked) != 0)
+		wanted = WATCH_FOR_LEADER;
+	if (wanted != watch)
+		change_watch(wanted, view, now_ns);
+
+	if (watch == WATCH_NONE || now_ns - health.last.now_ns < SAMPLE_INTERVAL_NS)
+		return;
+	if (watch == WATCH_FOR_LEADER)
+		watch_for_leader(now_ns, limit_ns);
+	else if (now_ns - view->since_ns >= FIRST_SAMPLE_NS)
+		watch_as_leader(drive, carry_out, now_ns, limit_ns);
 }

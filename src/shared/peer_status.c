@@ -29,7 +29,10 @@ peer_status_init(PeerStatusBoard *board)
 		pg_atomic_init_u32(&board->statuses[i], 0);
 		pg_atomic_init_u64(&board->answers[i], 0);
 		pg_atomic_init_u32(&board->lacks[i], 0);
+		pg_atomic_init_u32(&board->verdicts[i], VERDICT_PENDING);
 	}
+	pg_atomic_init_u32(&board->own_severity, 0);
+	pg_atomic_init_u32(&board->is_asked, 0);
 	pg_atomic_init_u32(&board->rounds, 0);
 	pg_atomic_init_u64(&board->asked, 0);
 	pg_atomic_init_u64(&board->received, 0);
@@ -96,7 +99,12 @@ peer_status_tell(PeerStatusBoard *board, RaftMessage *message)
 		message->known_leader_term == pg_atomic_read_u64(&board->refused_term))
 		message->conditions |= CONDITION_NO_STREAM;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+	{
 		message->login_detail = peer_status_lacks(board, message->from);
+		message->nonce = pg_atomic_read_u32(&board->verdicts[message->from]);
+	}
+	if (asks && pg_atomic_read_u32(&board->own_severity) != 0)
+		message->nonce = CHECK_YOUR_SERVER;
 
 	if ((!asks && message->type != RAFT_MESSAGE_HEARTBEAT_ACK) || CHECK_TERM(check) != message->subject_term)
 		return;
@@ -109,6 +117,7 @@ learn_check(PeerStatusBoard *board, const RaftMessage *heartbeat)
 {
 	LoginCheck	check = 0;
 
+	pg_atomic_write_u32(&board->is_asked, heartbeat->nonce == CHECK_YOUR_SERVER);
 	if (heartbeat->login_round != 0)
 		check = MAKE_CHECK(heartbeat->subject_term, heartbeat->login_round, heartbeat->login_detail);
 	return pg_atomic_exchange_u64(&board->received, check) != check;
@@ -121,6 +130,7 @@ learn_answer(PeerStatusBoard *board, const RaftMessage *ack)
 	uint8		answer = ack->login_detail & ~LACKS_MASK;
 	uint64		word = check | answer;
 
+	pg_atomic_write_u32(&board->verdicts[ack->from], (uint32) ack->nonce);
 	pg_atomic_write_u32(&board->lacks[ack->from], ack->login_detail & LACKS_MASK);
 	if (CHECK_TERM(check) != ack->subject_term || CHECK_ROUND(check) != ack->login_round ||
 		(answer != ANSWER_WORKS && answer != ANSWER_FAILS))
@@ -143,6 +153,46 @@ peer_status_learn(PeerStatusBoard *board, const RaftMessage *message)
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 		return learn_answer(board, message) || has_news;
 	return has_news;
+}
+
+static bool
+is_better(PeerStatusBoard *board, uint32 verdict)
+{
+	return verdict == VERDICT_NEVER || verdict - 1 < pg_atomic_read_u32(&board->own_severity);
+}
+
+bool
+peer_status_is_healthier(PeerStatusBoard *board, int32 node_id)
+{
+	return is_better(board, pg_atomic_read_u32(&board->verdicts[node_id]));
+}
+
+static bool
+has_ill_peer(PeerStatusBoard *board, int32 own_id)
+{
+	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		if (id != own_id && pg_atomic_read_u32(&board->verdicts[id]) != VERDICT_PENDING &&
+			!peer_status_is_healthier(board, id))
+			return true;
+	}
+	return false;
+}
+
+/* A fault weighs more than any other reason to rank last. */
+void
+peer_status_rank(PeerStatusBoard *board, RaftMessage *message)
+{
+	uint32		verdict;
+
+	if (pg_atomic_read_u32(&board->own_severity) == 0 || message->from < 0 || message->from >= RAFT_MAX_NODES)
+		return;
+	verdict = message->type == RAFT_MESSAGE_HEARTBEAT_ACK ? (uint32) message->nonce :
+		pg_atomic_read_u32(&board->verdicts[message->from]);
+	if (!is_better(board, verdict))
+		message->flags |= RAFT_FLAG_RANKS_LAST;
+	else if (has_ill_peer(board, message->to))
+		message->flags &= ~RAFT_FLAG_RANKS_LAST;
 }
 
 void

@@ -10,6 +10,9 @@
  *
  * An acknowledgement also tells what a standby lacks to serve the replication slots.
  *
+ * A leader that cannot serve asks the others to check their own servers.  The question and
+ * the answers travel as the nonces of heartbeats and acknowledgements.
+ *
  * None of this matters to safety.  All fields are atomic.
  *
  *-------------------------------------------------------------------------
@@ -56,12 +59,24 @@ typedef enum LoginAnswer
 #define LACKS_SLOT_WAL			0x80	/* WAL or mapping files that a copy
 										 * needs */
 
+/* A heartbeat's nonce, in preference to RAFT_REPLAY_NOW; part of the wire format. */
+#define CHECK_YOUR_SERVER		2
+
+/* An acknowledgement's nonce is 1 + the severity of the sender's fault, or one of these. */
+#define VERDICT_NEVER			0	/* that version does not check */
+#define VERDICT_PENDING			PG_UINT32_MAX
+
 /* In the arrays, the failover worker writes the own node, and the ticker all others. */
 typedef struct PeerStatusBoard
 {
 	pg_atomic_uint32 statuses[RAFT_MAX_NODES];
 	pg_atomic_uint64 answers[RAFT_MAX_NODES];	/* with their checks */
 	pg_atomic_uint32 lacks[RAFT_MAX_NODES];
+
+	/* The ticker's, also for the own node. */
+	pg_atomic_uint32 verdicts[RAFT_MAX_NODES];
+	pg_atomic_uint32 own_severity;	/* of a leader that asks; otherwise 0 */
+	pg_atomic_uint32 is_asked;	/* by the last heartbeat */
 
 	/* The failover worker's, on a leader. */
 	pg_atomic_uint32 rounds;
@@ -96,6 +111,12 @@ extern void peer_status_tell(PeerStatusBoard *board, RaftMessage *message);
 
 /* Ticker: read a message that the core has accepted.  Returns whether it had news. */
 extern bool peer_status_learn(PeerStatusBoard *board, const RaftMessage *message);
+
+/* Leader that asks: is that node's server in a better state, or unable to tell? */
+extern bool peer_status_is_healthier(PeerStatusBoard *board, int32 node_id);
+
+/* Ticker, before the core sees a message: a leader that asks is succeeded by such a node. */
+extern void peer_status_rank(PeerStatusBoard *board, RaftMessage *message);
 
 /* Leader of that term: begin a check, or with RAFT_NO_NODE end it. */
 extern void peer_status_ask(PeerStatusBoard *board, uint64 term, int32 target);

@@ -85,6 +85,9 @@ init_state(SharedState *state)
 	state->lifecycle.since = GetCurrentTimestamp();
 	state->lifecycle.since_ns = state->lifecycle.progress_ns = clock_now_ns();
 	failover_state_init(&state->failover);
+	pg_atomic_init_u32(&state->session_starts.succeeded, 0);
+	pg_atomic_init_u32(&state->session_starts.failed, 0);
+	pg_atomic_init_u32(&state->session_starts.trial_database, 0);
 }
 
 static void

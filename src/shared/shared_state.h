@@ -71,6 +71,15 @@ typedef struct WorkerSlot
 	pg_atomic_uint64 starts;	/* since the server's start */
 } WorkerSlot;
 
+/* Written by sessions, read by the ticker; see pipeline/session_probe.h.  They wrap around. */
+typedef struct SessionStarts
+{
+	pg_atomic_uint32 succeeded;
+	pg_atomic_uint32 failed;	/* of clients, for any reason */
+	pg_atomic_uint32 trial_database;	/* counts trials that have reached
+										 * none */
+}			SessionStarts;
+
 typedef struct SharedState
 {
 	LeaseCell	lease;
@@ -107,6 +116,7 @@ typedef struct SharedState
 	Lifecycle	lifecycle;
 	char		failover_notes[NOTE_TOPICS][SHARED_NOTE_SIZE];
 	FailoverState failover;
+	SessionStarts session_starts;
 } SharedState;
 
 /* The one instance; NULL if the library was not preloaded or is off. */

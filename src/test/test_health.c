@@ -52,6 +52,24 @@ assert_comes_in_time(HealthFault fault, uint64 *moving)
 	assert_int_equal(pass(2, moving), fault);
 }
 
+/* Or a broken tablespace that all nodes share would hide a dead postmaster. */
+static void
+test_the_worst_fault_counts(void **state)
+{
+	sample.disk_fails = true;
+	sample.failed_tablespaces = 2;
+	assert_comes_in_time(HEALTH_DISK_FAILS, NULL);
+	assert_int_equal(health_severity(&health, HEALTH_DISK_FAILS), 2);
+
+	sample.awaits_disk = sample.is_tablespace = true;
+	assert_int_equal(pass(LIMIT_S + 1, NULL), HEALTH_DISK_HANGS);
+	assert_int_equal(health_severity(&health, HEALTH_DISK_HANGS), HEALTH_SEVERITY_TABLESPACE_HANGS);
+
+	sample.connection = HEALTH_CONNECTION_IGNORED;
+	assert_int_equal(pass(LIMIT_S + 1, NULL), HEALTH_NO_CONNECTIONS);
+	assert_int_equal(health_severity(&health, HEALTH_NO_CONNECTIONS), HEALTH_SEVERITY_SERVER);
+}
+
 static void
 test_idle_server_is_healthy(void **state)
 {
@@ -162,6 +180,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_idle_server_is_healthy, set_up),
+		cmocka_unit_test_setup(test_the_worst_fault_counts, set_up),
 		cmocka_unit_test_setup(test_wal_hangs_only_if_nothing_moves, set_up),
 		cmocka_unit_test_setup(test_disk_that_takes_wal_does_not_hang, set_up),
 		cmocka_unit_test_setup(test_disk_error_has_to_last, set_up),

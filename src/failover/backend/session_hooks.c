@@ -37,6 +37,7 @@ session_hooks_install(SessionHooks hooks)
 	ExecutorStart_hook = hooks.start_executor;
 	ProcessUtility_hook = hooks.process_utility;
 	ClientAuthentication_hook = hooks.authenticate;
-	emit_log_hook = hooks.emit_log;
+	if (hooks.emit_log != NULL)
+		emit_log_hook = hooks.emit_log;
 	return next;
 }

@@ -17,7 +17,7 @@ typedef struct SessionHooks
 	ExecutorStart_hook_type start_executor;
 	ProcessUtility_hook_type process_utility;
 	ClientAuthentication_hook_type authenticate;
-	emit_log_hook_type emit_log;
+	emit_log_hook_type emit_log;	/* may be NULL */
 } SessionHooks;
 
 /* Installs all four, and returns what each has to call in turn, which is never NULL. */

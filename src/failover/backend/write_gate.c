@@ -26,7 +26,6 @@
 #include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_tablespace.h"
-#include "clock.h"
 #include "config.h"
 #include "failover/backend/commits.h"
 #include "failover/backend/session_hooks.h"
@@ -52,9 +51,6 @@ typedef enum Reach
 static planner_hook_type previous_planner = NULL;
 static object_access_hook_type previous_object_access = NULL;
 static SessionHooks next_hooks;
-
-/* Authentication has ended, well or not. */
-static bool is_authenticated = false;
 
 /* Authenticated, but the settings of role and database are still to be applied. */
 static bool is_starting = false;
@@ -296,28 +292,11 @@ finish_startup(XactEvent event, void *arg)
 		make_read_only(PGC_S_OVERRIDE);
 }
 
-/*
- * Up to authentication all sessions read the same files, so no client can cause such an
- * error, and it hits them all.  The ticker's probe does not get that far.
- */
-static void
-note_startup_failure(ErrorData *error)
-{
-	if (error->elevel == FATAL && !is_authenticated && MyBackendType == B_BACKEND && MyProc != NULL &&
-		(error->sqlerrcode == ERRCODE_DATA_CORRUPTED || error->sqlerrcode == ERRCODE_INDEX_CORRUPTED ||
-		 (error->message_id != NULL && strstr(error->message_id, "file \"%s\"") != NULL)))
-		pg_atomic_write_u64(&shared_state->failover.startup_failed_ns, clock_now_ns());
-	next_hooks.emit_log(error);
-}
-
 /* After authentication; nothing has been told to the client yet. */
 static void
 admit(Port *port, int status)
 {
 	next_hooks.authenticate(port, status);
-	is_authenticated = true;
-	if (pg_atomic_read_u64(&shared_state->failover.startup_failed_ns) != 0)
-		pg_atomic_write_u64(&shared_state->failover.startup_failed_ns, 0);
 	if (status != STATUS_OK)
 		return;
 	is_starting = !am_walsender;
@@ -328,7 +307,7 @@ admit(Port *port, int status)
 void
 write_gate_install(void)
 {
-	const SessionHooks hooks = {start_executor, process_utility, admit, note_startup_failure};
+	const SessionHooks hooks = {start_executor, process_utility, admit, NULL};
 
 	previous_planner = planner_hook;
 	planner_hook = plan;
