@@ -224,7 +224,7 @@ database_read_message(const RaftMessage *message, RaftPosition *committed)
 {
 	RaftPosition position = message->position;
 
-	if (message->type == RAFT_MESSAGE_HEARTBEAT && message->nonce == RAFT_REPLAY_NOW &&
+	if (message->type == RAFT_MESSAGE_HEARTBEAT && (message->nonce & RAFT_REPLAY_NOW) != 0 &&
 		message->database == GetSystemIdentifier())
 	{
 		LIFECYCLE_SET(replay_now_ns, clock_now_ns());

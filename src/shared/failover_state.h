@@ -118,8 +118,8 @@ typedef struct FailoverState
 	PeerStatusBoard board;
 
 	/*
-	 * When a backend last failed on the server's own files before
-	 * authentication; 0: another one has got that far since.
+	 * When a backend last failed before its client had a say; 0: a session
+	 * has started since.
 	 */
 	pg_atomic_uint64 startup_failed_ns;
 

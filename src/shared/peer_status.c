@@ -104,7 +104,7 @@ peer_status_tell(PeerStatusBoard *board, RaftMessage *message)
 		message->nonce = pg_atomic_read_u32(&board->verdicts[message->from]);
 	}
 	if (asks && pg_atomic_read_u32(&board->own_severity) != 0)
-		message->nonce = CHECK_YOUR_SERVER;
+		message->nonce |= CHECK_YOUR_SERVER;
 
 	if ((!asks && message->type != RAFT_MESSAGE_HEARTBEAT_ACK) || CHECK_TERM(check) != message->subject_term)
 		return;
@@ -117,7 +117,7 @@ learn_check(PeerStatusBoard *board, const RaftMessage *heartbeat)
 {
 	LoginCheck	check = 0;
 
-	pg_atomic_write_u32(&board->is_asked, heartbeat->nonce == CHECK_YOUR_SERVER);
+	pg_atomic_write_u32(&board->is_asked, (heartbeat->nonce & CHECK_YOUR_SERVER) != 0);
 	if (heartbeat->login_round != 0)
 		check = MAKE_CHECK(heartbeat->subject_term, heartbeat->login_round, heartbeat->login_detail);
 	return pg_atomic_exchange_u64(&board->received, check) != check;

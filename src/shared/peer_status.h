@@ -59,7 +59,7 @@ typedef enum LoginAnswer
 #define LACKS_SLOT_WAL			0x80	/* WAL or mapping files that a copy
 										 * needs */
 
-/* A heartbeat's nonce, in preference to RAFT_REPLAY_NOW; part of the wire format. */
+/* A bit of a heartbeat's nonce, beside RAFT_REPLAY_NOW; part of the wire format. */
 #define CHECK_YOUR_SERVER		2
 
 /* An acknowledgement's nonce is 1 + the severity of the sender's fault, or one of these. */

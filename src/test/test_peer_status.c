@@ -176,6 +176,7 @@ static void
 test_only_a_lesser_fault_is_healthier(void **state)
 {
 	RaftMessage older;
+	RaftMessage heartbeat;
 
 	(void) exchange(TERM);
 	assert_false(pg_atomic_read_u32(&follower->is_asked));
@@ -192,6 +193,12 @@ test_only_a_lesser_fault_is_healthier(void **state)
 		(void) exchange(TERM);
 		assert_int_equal(peer_status_is_healthier(leader, FOLLOWER), severity < 2);
 	}
+
+	/* A fault that lasts must not slow down switchovers. */
+	heartbeat = message_from(LEADER, TERM);
+	heartbeat.nonce = RAFT_REPLAY_NOW;
+	peer_status_tell(leader, &heartbeat);
+	assert_int_equal(heartbeat.nonce, RAFT_REPLAY_NOW | CHECK_YOUR_SERVER);
 
 	/* During an upgrade, the leader gives way as it used to. */
 	older = message_from(FOLLOWER, TERM);
