@@ -674,7 +674,6 @@ test_garbled_datagrams(void **state)
 			continue;
 		taken++;
 		assert_true(wire_encode(&sender, &received, header.sequence, again));
-		d[AT_DATA_STATE + 1] = d[AT_DATA_STATE + 1] != 0;
 		if (received.type == RAFT_MESSAGE_TERM_REPORT)
 			d[AT_WAL_ORIGIN + 1] = 0;
 		else if (received.type != RAFT_MESSAGE_HEARTBEAT && received.type != RAFT_MESSAGE_HEARTBEAT_ACK)
