@@ -325,6 +325,8 @@ sub _stop
 	my ($database, $id)   = ($self->{database}, $case->{id});
 	my $is_clean = _chooses($case, 2, 5);
 
+	# A primary waits wal_sender_timeout for a standby whose host is silent.
+	local $ENV{PGCTLTIMEOUT} = 60 + $PostgreSQL::Test::Utils::timeout_default;
 	$is_clean ? $database->stop('fast', $id) : $database->power_off($id);
 	die ONLY_COPY if $database->is_only_voter($id);
 	return "node $id " . ($is_clean ? 'stopped' : 'without power');
