@@ -733,6 +733,7 @@ pg_leader_ticker_main(Datum main_arg)
 		carry_out();
 		if (!state_writes_file_is_in_place(now_ns))
 			abandon_lost_file();
+		ticker.publication.next.room_errno = state_process_room_errno();
 		check_contact(now_ns);
 		server_log_note(&ticker.lines, ticker.node, now_ns);
 		report_oversleeping(now_ns);

@@ -39,6 +39,8 @@ typedef struct PublishedState
 	bool		settings_in_force;	/* false: the settings contradict each
 									 * other, raft.timings are older */
 	char		settings_detail[SHARED_NOTE_SIZE];	/* why not */
+	int			room_errno;		/* why no room is reserved for the next member
+								 * list; 0: it is */
 	char		state_note[SHARED_NOTE_SIZE];	/* what was wrong with the
 												 * state file, or empty */
 	char		conflict_note[CONFLICT_NOTE_SIZE];	/* why a new cluster does

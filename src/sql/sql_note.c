@@ -124,6 +124,9 @@ describe(const PublishedState *state, bool live, uint64 now_ns, bool is_public)
 
 	(void) diagnosis_self(&note, &state->raft, state->peers, config_node_id, &roster, now_ns);
 	member_notes_cluster(&note, &facts);
+	if (state->room_errno != 0)
+		diagnosis_append(&note, psprintf("the cluster might not survive the loss of a node because this one could not reserve room in its state directory: %s",
+										 strerror(state->room_errno)));
 	append_sentence(&note, state->conflict_note);
 
 	for (NoteTopic topic = 0; topic < NOTE_TOPICS; topic++)

@@ -73,21 +73,64 @@ member_file_read(int directory_fd, const StateRecord *record, MemberList *list)
 	return roster_is_valid(roster) ? MEMBER_FILE_OK : MEMBER_FILE_DAMAGED;
 }
 
+/* The file keeps its blocks, as a full disk might not give them back. */
+static int
+open_for_writing(int directory_fd, const char *name)
+{
+	struct stat found;
+
+	if (fstatat(directory_fd, name, &found, AT_SYMLINK_NOFOLLOW) == 0 &&
+		(!S_ISREG(found.st_mode) || faccessat(directory_fd, name, R_OK | W_OK, 0) != 0) &&
+		unlinkat(directory_fd, name, 0) != 0)
+		return -1;
+	return openat(directory_fd, name, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, pg_file_create_mode);
+}
+
+bool
+member_file_reserve(int directory_fd, int number)
+{
+	struct stat used;
+	struct stat spare;
+	bool		is_written;
+	int			fd;
+
+	if (fstatat(directory_fd, member_file_name(1 - number), &used, AT_SYMLINK_NOFOLLOW) != 0)
+		return false;
+	if (fstatat(directory_fd, member_file_name(number), &spare, AT_SYMLINK_NOFOLLOW) == 0 &&
+		S_ISREG(spare.st_mode) && spare.st_size >= used.st_size)
+		return true;
+
+	fd = open_for_writing(directory_fd, member_file_name(number));
+	if (fd < 0)
+		return false;
+	memset(image, 0, sizeof(image));
+	is_written = write_bytes(fd, image, Min(used.st_size, sizeof(image)), 0) && sync_fd(fd, fsync) &&
+		sync_directory(directory_fd);
+
+	/* Some file systems report a lack of room only when they sync. */
+	if (!is_written)
+	{
+		int			save_errno = errno;
+
+		(void) unlinkat(directory_fd, member_file_name(number), 0);
+		errno = save_errno;
+	}
+	close_fd(&fd);
+	return is_written;
+}
+
 bool
 member_file_write(int directory_fd, const MemberList *list, StateListPlace *place)
 {
-	const char *name = member_file_name(place->number);
 	size_t		length = member_list_encode(list, image);
 	bool		is_written;
 	int			fd;
 
 	place->checksum = checksum_of_image(length);
-	if (unlinkat(directory_fd, name, 0) != 0 && errno != ENOENT)
-		return false;
-	fd = openat(directory_fd, name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, pg_file_create_mode);
+	fd = open_for_writing(directory_fd, member_file_name(place->number));
 	if (fd < 0)
 		return false;
-	is_written = write_bytes(fd, image, length, 0) && sync_fd(fd, fsync);
+	is_written = write_bytes(fd, image, length, 0) && ftruncate(fd, length) == 0 && sync_fd(fd, fsync);
 	close_fd(&fd);
 	return is_written && sync_directory(directory_fd);
 }

@@ -32,6 +32,12 @@ extern MemberFileStatus member_file_read(int directory_fd, const StateRecord *re
 										 MemberList *list);
 
 /*
+ * Make that file, which no record names, as long as the other one.  A failover changes
+ * only roles, so its list then needs no new block.  False and errno if that failed.
+ */
+extern bool member_file_reserve(int directory_fd, int number);
+
+/*
  * Make the file with place->number durable, with its name, and fill in place->checksum.
  * False and errno if that failed; the former contents are lost either way.
  */

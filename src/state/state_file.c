@@ -861,6 +861,15 @@ state_file_mirror(StateFile *file)
 		file->mirror_pending = false;
 }
 
+int
+state_file_reserve(StateFile *file)
+{
+	/* Until the mirror is written, the other slot may name the spare file. */
+	if (file->replace || file->mirror_pending || !roster_is_stored(&file->list.roster))
+		return 0;
+	return member_file_reserve(file->directory_fd, 1 - file->place.number) ? 0 : errno;
+}
+
 const char *
 state_file_path(const StateFile *file)
 {

@@ -97,6 +97,12 @@ extern bool state_file_write(StateFile *file, const RaftDurable *durable,
 /* Write the newest record to the other slot too; failure is harmless. */
 extern void state_file_mirror(StateFile *file);
 
+/*
+ * Reserve room for the next member list; returns 0, or errno if there is none.  No I/O
+ * but stat() once that is done.
+ */
+extern int	state_file_reserve(StateFile *file);
+
 /* Does the directory still hold this very file?  Cheap; no I/O but stat(). */
 extern bool state_file_in_place(const StateFile *file);
 

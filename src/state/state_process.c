@@ -74,7 +74,7 @@ typedef struct DiskAnswer
 {
 	bool		failed;			/* a DiskError follows, and the child ends */
 	bool		ok;				/* OPEN: locked; WRITE; RENEW; IN_PLACE */
-	int			write_errno;	/* WRITE, RENEW */
+	int			write_errno;	/* WRITE, RENEW; IN_PLACE: of reserving room */
 	StateFileStatus status;		/* LOAD: this and the next two */
 	RaftDurable durable;
 	char		note[SHARED_NOTE_SIZE];
@@ -95,6 +95,7 @@ static uint64 asked_ns = 0;		/* when the request under way was made; 0:
 								 * there is none */
 static StateRenewal renewal = STATE_RENEWAL_NONE;
 static int	renewal_errno;
+static int	room_errno;
 static char state_path[MAXPGPATH];
 static volatile sig_atomic_t waiting = false;
 static bool (*may_end) (void);	/* what state_process_start() was given */
@@ -157,6 +158,8 @@ carry_out_request(int fd, StateFile **file, const DiskRequest *request,
 			break;
 		case DISK_IN_PLACE:
 			answer->ok = state_file_in_place(*file);
+			if (answer->ok)
+				answer->write_errno = state_file_reserve(*file);
 			break;
 	}
 }
@@ -488,5 +491,12 @@ state_process_in_place(void)
 	if (renewal == STATE_RENEWAL_UNDER_WAY)
 		return true;
 	ask(&request, &answer);
+	room_errno = answer.write_errno;
 	return answer.ok;
+}
+
+int
+state_process_room_errno(void)
+{
+	return room_errno;
 }

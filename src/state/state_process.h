@@ -49,6 +49,9 @@ extern bool state_process_write(const RaftDurable *durable, const PeerName *addr
 extern void state_process_mirror(void);
 extern bool state_process_in_place(void);
 
+/* state_process_in_place() also calls state_file_reserve(); its last result. */
+extern int	state_process_room_errno(void);
+
 typedef enum StateRenewal
 {
 	STATE_RENEWAL_NONE = 0,

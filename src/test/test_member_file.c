@@ -100,6 +100,42 @@ test_list_is_durable_before_its_record(void **state)
 	assert_int_equal(load_version(), 2);
 }
 
+/* A failover must not need a new file or block. */
+static void
+test_room_is_reserved_and_kept(void **state)
+{
+	StateFile  *file = make_stored();
+	struct stat reserved;
+	struct stat used;
+
+	state_file_mirror(file);
+	plan_fault(FAULT_FAIL, 0, ENOSPC, 0);
+	assert_int_equal(state_file_reserve(file), ENOSPC);
+	assert_int_equal(state_file_reserve(file), 0);
+	assert_int_equal(link(DIRECTORY "/members.1", "reserved"), 0);
+	assert_int_equal(stat("reserved", &reserved), 0);
+	reset_disk();
+	assert_int_equal(state_file_reserve(file), 0);
+	assert_string_equal(disk.trace, "");
+
+	assert_true(store(file, 2, 7));
+	assert_int_equal(stat(DIRECTORY "/members.1", &used), 0);
+	assert_int_equal(used.st_ino, reserved.st_ino);
+	assert_int_equal(used.st_size, reserved.st_size);
+	assert_int_equal(unlink("reserved"), 0);
+
+	/* The older slot still names the other file. */
+	assert_int_equal(truncate(DIRECTORY "/members.0", 10), 0);
+	reset_disk();
+	assert_int_equal(state_file_reserve(file), 0);
+	assert_string_equal(disk.trace, "");
+
+	/* A list that is shorter than its file was. */
+	assert_int_equal(truncate(DIRECTORY "/members.0", 500), 0);
+	assert_true(store(file, 3, 7));
+	assert_int_equal(load_version(), 3);
+}
+
 static void
 test_new_leader_costs_one_write(void **state)
 {
@@ -239,6 +275,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_list_is_durable_before_its_record),
+		TEST(test_room_is_reserved_and_kept),
 		TEST(test_new_leader_costs_one_write),
 		TEST(test_faults_never_lose_the_state),
 		TEST(test_failed_store_is_taken_back),

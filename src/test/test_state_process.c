@@ -207,6 +207,12 @@ state_file_mirror(StateFile *file)
 	note_call("mirror");
 }
 
+int
+state_file_reserve(StateFile *file)
+{
+	return ENOSPC;
+}
+
 bool
 state_file_in_place(const StateFile *file)
 {
@@ -278,6 +284,7 @@ test_calls(void **state)
 	assert_true(state_process_in_place());
 	state_process_mirror();
 	assert_string_equal(seen->calls, "open load in_place mirror ");
+	assert_int_equal(state_process_room_errno(), ENOSPC);
 }
 
 /* "It is on disk" is said only when it is. */
