@@ -118,6 +118,26 @@ check_recovery_settings(void)
 			   "Remove the setting, as pg_leader keeps WAL for its members.");
 }
 
+/* Without a stored membership, it is that of pg_leader.cluster, with voters only. */
+static void
+check_for_members(const RaftRoster *roster)
+{
+	int			with_data = roster_count_wanted(roster, RAFT_NODE_VOTER) + roster_count_wanted(roster, RAFT_NODE_LEARNER);
+
+	if (max_wal_senders < with_data)
+		reject("max_wal_senders", psprintf("%d", with_data),
+			   psprintf("max_wal_senders is %d", max_wal_senders),
+			   psprintf("The primary serves %d standbys, and base backups.", with_data - 1),
+			   psprintf("Set max_wal_senders to at least %d.", with_data));
+
+	/* A stored membership begins with one node, and its note says the same. */
+	if (!roster_is_stored(roster) && roster->count > 0 && roster->count < LEAST_NODES)
+		ereport(WARNING,
+				(errmsg("pg_leader.failover is on, but the cluster has fewer than %d nodes",
+						LEAST_NODES),
+				 errdetail("No majority is left when one of them is down, so nothing can take over.")));
+}
+
 static void
 check_server(void)
 {
@@ -133,22 +153,15 @@ check_server(void)
 		reject("full_page_writes", "on", "full_page_writes is off",
 			   "A former primary could not be rewound.",
 			   "Set full_page_writes to on.");
+	if (wal_level == WAL_LEVEL_MINIMAL)
+		reject("wal_level", "replica", "wal_level is minimal",
+			   "No standby could replay the WAL of this server.",
+			   "Set wal_level to replica or logical.");
 	if (!EnableHotStandby)
 		reject("hot_standby", "on", "hot_standby is off",
 			   "Standbys could not report their status.",
 			   "Set hot_standby to on.");
-	if (max_wal_senders < config_peers.count)
-		reject("max_wal_senders", psprintf("%d", config_peers.count),
-			   psprintf("max_wal_senders is %d", max_wal_senders),
-			   psprintf("The primary serves %d standbys, and base backups.",
-						config_peers.count - 1),
-			   psprintf("Set max_wal_senders to at least %d.", config_peers.count));
 	check_recovery_settings();
-	if (config_peers.count > 0 && config_peers.count < LEAST_NODES)
-		ereport(WARNING,
-				(errmsg("pg_leader.failover is on, but the cluster has fewer than %d nodes",
-						LEAST_NODES),
-				 errdetail("No majority is left when one of them is down, so nothing can take over.")));
 }
 
 /* ----------
@@ -237,9 +250,10 @@ set_up_server(void)
 }
 
 void
-server_settings_install(void)
+server_settings_install(const RaftRoster *roster)
 {
 	check_server();
+	check_for_members(roster);
 	standby_limits_install(server_settings_is_restart());
 	(void) setenv(CHECKED_VARIABLE, psprintf("%d", (int) getpid()), 1);
 	is_installed = true;

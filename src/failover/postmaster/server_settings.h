@@ -8,6 +8,8 @@
 #ifndef PG_LEADER_SERVER_SETTINGS_H
 #define PG_LEADER_SERVER_SETTINGS_H
 
+#include "raft/roster.h"
+
 /* Postmaster, before server_settings_install(): is this start a restart in place? */
 extern bool server_settings_is_restart(void);
 
@@ -15,7 +17,7 @@ extern bool server_settings_is_restart(void);
  * Postmaster, in _PG_init(): check them, and keep reloads from changing them.
  * ereport(FATAL)s if something could not work.
  */
-extern void server_settings_install(void);
+extern void server_settings_install(const RaftRoster *roster);
 
 /*
  * Any process, when pg_leader.commit_quorum has changed, and a member's walsender when

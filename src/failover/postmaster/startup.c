@@ -191,7 +191,7 @@ startup_install(MemberReader read_members)
 	member_reader = read_members;
 	if (!server_settings_is_restart())
 		restart_prepare();
-	server_settings_install();
+	server_settings_install(&read_members()->roster);
 	stream_install();
 	archive_install();
 	write_gate_install();
