@@ -7,11 +7,13 @@
  */
 #include "postgres.h"
 
+#include "access/xlog.h"
 #include "clock.h"
 #include "compat.h"
 #include "config.h"
 #include "pipeline/member_book.h"
 #include "pipeline/member_request.h"
+#include "replication/walreceiver.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 #include "utils/guc_tables.h"
@@ -33,6 +35,9 @@ static uint64 listening_since_ns = 0;
 
 /* Whose outcome the core has still to tell; 0: none. */
 static uint64 pending_ticket = 0;
+
+/* The request of that ticket is a force. */
+static bool is_force_pending = false;
 
 /* Before the last request. */
 static uint64 former_cluster_id;
@@ -169,6 +174,63 @@ check_remaining(const Drive *drive, const RaftRequest *request)
 				  "First start or remove the nodes that are down.");
 }
 
+/* The core decides, once it has had the time to learn of the others, and of its own data. */
+static RaftResult
+check_force(const Drive *drive, const RaftRequest *request)
+{
+	const RaftView *view = &drive->view;
+	const char *objection = raft_objection(drive->node, request);
+	const char *hint = "";
+	int32		id;
+
+	if (clock_elapsed_ns(listening_since_ns, clock_now_ns()) <
+		Max(diagnosis_patience_ns(view), view->timings.election_timeout_max_ns))
+		return answer(RAFT_BUSY, "This node has not been running for long enough to hear a leader.", "");
+	if (view->data.state == RAFT_DATA_UNKNOWN && view->node_count > 1 && !config_witness &&
+		RecoveryInProgress() && XLogRecPtrIsInvalid(GetWalRcvFlushRecPtr(NULL, NULL)))
+		return answer(RAFT_BUSY, "This node is still replaying its WAL.", "");
+	if (objection == NULL)
+		return RAFT_OK;
+
+	switch (raft_force_obstacle(drive->node, &id))
+	{
+		case RAFT_FORCE_FREE:
+			break;
+		case RAFT_FORCE_LEADER:
+			hint = psprintf("Remove the nodes that are gone with pg_leader_remove_node() on node %d.", id);
+			break;
+		case RAFT_FORCE_MAJORITY:
+			hint = view->is_paused ? "The cluster is paused.  Resume it instead." :
+				"If no leader is elected, the column \"note\" of pg_leader_status says why.";
+			break;
+		case RAFT_FORCE_UNKNOWN_DATA:
+			hint = psprintf("Wait until node %d has replayed its WAL.  To go on without its data, stop it.", id);
+			break;
+		case RAFT_FORCE_OTHER_DATABASE:
+			hint = psprintf("Force node %d instead.  To go on without its data, stop it.", id);
+			break;
+		case RAFT_FORCE_NEWER_DATA:
+			hint = psprintf("Force node %d instead.", id);
+			break;
+	}
+	return answer(RAFT_REFUSED, objection, hint);
+}
+
+/* If a write has failed, the record may be on disk all the same. */
+static RaftOutcome
+birth_outcome(const Drive *drive)
+{
+	const RaftView *view = &drive->view;
+
+	if (view->cluster_id != former_cluster_id)
+		return RAFT_OUTCOME_DONE;
+	if (!roster_is_forced_by(raft_roster(drive->node), config_node_id, view->incarnation))
+		return RAFT_OUTCOME_UNKNOWN;
+
+	/* A primary goes on after its restart, which no session outlasts. */
+	return view->must_stop ? RAFT_OUTCOME_DONE : RAFT_OUTCOME_PENDING;
+}
+
 /* What the core does not check. */
 static RaftResult
 check_change(const Drive *drive, const ControlChange *change)
@@ -177,10 +239,8 @@ check_change(const Drive *drive, const ControlChange *change)
 
 	if (change->cluster_id != view->cluster_id || !roster_same_contents(&change->stamp, &view->stamp))
 		return answer(RAFT_BUSY, "Another change of the membership was in progress.", "");
-	if (change->request.kind == RAFT_REQUEST_FORCE &&
-		clock_elapsed_ns(listening_since_ns, clock_now_ns()) <
-		Max(diagnosis_patience_ns(view), view->timings.election_timeout_max_ns))
-		return answer(RAFT_BUSY, "This node has not been running for long enough to hear a leader.", "");
+	if (change->request.kind == RAFT_REQUEST_FORCE)
+		return check_force(drive, &change->request);
 	if (change->request.kind == RAFT_REQUEST_STORE && view->role == RAFT_LEADER && view->stamp.version == 0)
 		return check_readiness(drive);
 	if (change->request.kind == RAFT_REQUEST_ALTER && view->role == RAFT_LEADER)
@@ -207,7 +267,7 @@ member_request_feed(Drive *drive, ControlCall *call)
 
 	former_cluster_id = drive->view.cluster_id;
 	call->result = check_change(drive, &call->change);
-	if (call->result != RAFT_OK)
+	if (call->result != RAFT_OK || call->change.only_checks)
 		return;
 
 	input.of.request = call->change.request;
@@ -229,18 +289,23 @@ member_request_issue_ticket(const Drive *drive, const ControlCall *call)
 	RaftRequestKind kind = call->change.request.kind;
 	RaftOutcome outcome = drive->view.outcome;
 
-	/* If the write has failed, the record may be on disk all the same. */
-	if (kind == RAFT_REQUEST_FOUND || kind == RAFT_REQUEST_FORCE)
-		outcome = drive->view.cluster_id != former_cluster_id ? RAFT_OUTCOME_DONE : RAFT_OUTCOME_UNKNOWN;
+	if (call->change.only_checks)
+		outcome = RAFT_OUTCOME_DONE;
+	else if (kind == RAFT_REQUEST_FOUND || kind == RAFT_REQUEST_FORCE)
+		outcome = birth_outcome(drive);
 	control_slot_set_outcome(control, ++control->ticket, outcome);
 	if (outcome == RAFT_OUTCOME_PENDING)
+	{
 		pending_ticket = control->ticket;
+		is_force_pending = kind == RAFT_REQUEST_FORCE;
+	}
 }
 
 void
 member_request_watch(const Drive *drive)
 {
 	ControlSlot *control = &shared_state->control;
+	RaftOutcome outcome;
 
 	if (listening_since_ns == 0)
 	{
@@ -249,9 +314,12 @@ member_request_watch(const Drive *drive)
 		if (control_slot_outcome(control, control->ticket) == RAFT_OUTCOME_PENDING)
 			control_slot_set_outcome(control, control->ticket, RAFT_OUTCOME_UNKNOWN);
 	}
-	if (pending_ticket != 0 && drive->view.outcome != RAFT_OUTCOME_PENDING)
+	if (pending_ticket == 0)
+		return;
+	outcome = is_force_pending ? birth_outcome(drive) : drive->view.outcome;
+	if (outcome != RAFT_OUTCOME_PENDING)
 	{
-		control_slot_set_outcome(control, pending_ticket, drive->view.outcome);
+		control_slot_set_outcome(control, pending_ticket, outcome);
 		pending_ticket = 0;
 	}
 }

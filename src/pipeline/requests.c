@@ -109,7 +109,8 @@ requests_serve(Drive *drive, DatabaseCarryOut carry_out, ServerLog *lines, Histo
 		}
 
 		/* A request that has to wait is repeated, and logged only once. */
-		if (call.request != CONTROL_NONE && call.result != RAFT_BUSY)
+		if (call.request != CONTROL_NONE && call.result != RAFT_BUSY &&
+			!(call.request == CONTROL_CHANGE && call.change.only_checks))
 		{
 			current = &call;
 			event_log_control(&call);

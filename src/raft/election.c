@@ -85,6 +85,8 @@ is_free_to_campaign(const RaftNode *node)
 {
 	const RaftRoster *roster = &node->wanted.roster;
 
+	if (roster_is_given_up(roster))
+		return false;
 	return exchange_role(node, node->config.node_id) == RAFT_NODE_VOTER &&
 		(!roster->is_paused || roster->stamp.author == node->config.node_id ||
 		 node->is_named_successor || node->is_resuming);

@@ -678,7 +678,8 @@ typedef enum RaftInputType
 
 	/*
 	 * An operator asks for another roster.  After RAFT_OK a birth is written
-	 * at once; of all else, RaftView.outcome tells.
+	 * at once, unless a forced one waits for the survivors; of all else,
+	 * RaftView.outcome tells.
 	 */
 	RAFT_INPUT_REQUEST
 } RaftInputType;
@@ -709,6 +710,20 @@ typedef struct RaftRequest
 	RaftNodeRole role;
 	int32_t		min_copies;
 } RaftRequest;
+
+/* For a force, a node runs if it was heard within this time: three probes. */
+#define RAFT_LISTENING_NS	(3000 * RAFT_NS_PER_MS)
+
+/* Why RAFT_REQUEST_FORCE is needless, or would lose more than it has to. */
+typedef enum RaftForceObstacle
+{
+	RAFT_FORCE_FREE = 0,
+	RAFT_FORCE_LEADER,
+	RAFT_FORCE_MAJORITY,		/* the running nodes can elect one */
+	RAFT_FORCE_UNKNOWN_DATA,	/* of a running node; likewise the next two */
+	RAFT_FORCE_OTHER_DATABASE,
+	RAFT_FORCE_NEWER_DATA
+}			RaftForceObstacle;
 
 typedef struct RaftSwitchover
 {
@@ -827,6 +842,9 @@ extern void raft_commit_rule(const RaftNode *node, RaftCommitRule *rule);
 
 /* Why a valid request is RAFT_REFUSED, as a constant sentence; NULL: it is not. */
 extern const char *raft_objection(const RaftNode *node, const RaftRequest *request);
+
+/* The first one, and the node that it concerns, or RAFT_NO_NODE. */
+extern RaftForceObstacle raft_force_obstacle(const RaftNode *node, int32_t *node_id);
 
 /* peer_id may be the node's own; false if it is out of range. */
 extern bool raft_peer_view(const RaftNode *node, int32_t peer_id,

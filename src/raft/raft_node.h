@@ -488,7 +488,18 @@ extern bool exchange_note_stamp(RaftNode *node, const RaftMessage *message);
 extern RaftResult exchange_take_roster(RaftNode *node, const RaftRoster *roster);
 extern void exchange_reincarnate(RaftNode *node);
 extern const char *exchange_birth_objection(const RaftNode *node, const RaftRequest *request);
-extern void exchange_found(RaftNode *node, const RaftRequest *request);
+
+/* Neither lead nor campaign in the present cluster any longer. */
+extern void exchange_leave_cluster(RaftNode *node);
+extern void exchange_found(RaftNode *node, uint64_t address, uint64_t term, bool is_forced);
+
+/* force.c */
+
+extern const char *force_objection(const RaftNode *node);
+extern void force_begin(RaftNode *node, uint64_t address);
+
+/* Found the new cluster once the survivors have given up the former one. */
+extern void force_tick(RaftNode *node);
 
 /* roster_change.c */
 

@@ -33,6 +33,18 @@ roster_is_stored(const RaftRoster *roster)
 	return roster->stamp.version != 0;
 }
 
+bool
+roster_is_given_up(const RaftRoster *roster)
+{
+	return roster->members[roster->stamp.author].incarnation == ROSTER_FORCING_INCARNATION;
+}
+
+bool
+roster_is_forced_by(const RaftRoster *roster, int32_t node_id, uint64_t incarnation)
+{
+	return roster_is_given_up(roster) && roster->stamp.author == node_id && incarnation == ROSTER_FORCING_INCARNATION;
+}
+
 static bool
 member_is_valid(const RaftRoster *roster, int32_t node_id)
 {

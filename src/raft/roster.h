@@ -59,10 +59,22 @@ typedef struct RaftRoster
 	RaftMember	members[RAFT_MAX_NODES];
 } RaftRoster;
 
+/*
+ * The incarnation of a node that forces a new cluster, in the last roster of the former
+ * one.  It is the only voter there, and does not campaign.
+ */
+#define ROSTER_FORCING_INCARNATION	UINT64_MAX
+
 /* Give it the roles of a setting with so many nodes; ID and addresses stay. */
 extern void roster_from_setting(RaftRoster *roster, int32_t node_count);
 
 extern bool roster_is_stored(const RaftRoster *roster);
+
+/* Is it the last of its cluster, as its author has forced a new one? */
+extern bool roster_is_given_up(const RaftRoster *roster);
+
+/* And is the node with that ID and incarnation the author, which has still to found that? */
+extern bool roster_is_forced_by(const RaftRoster *roster, int32_t node_id, uint64_t incarnation);
 
 /* Could a leader have made it? */
 extern bool roster_is_valid(const RaftRoster *roster);

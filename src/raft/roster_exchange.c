@@ -205,6 +205,17 @@ exchange_note_stamp(RaftNode *node, const RaftMessage *message)
 	return true;
 }
 
+static uint64_t
+draw_nonzero(RaftNode *node)
+{
+	uint64_t	number;
+
+	do
+		number = raft_random(node);
+	while (number == 0);
+	return number;
+}
+
 static bool
 is_acceptable(const RaftNode *node, const RaftRoster *roster)
 {
@@ -239,6 +250,13 @@ exchange_take_roster(RaftNode *node, const RaftRoster *roster)
 	 */
 	if (node->role == RAFT_LEADER && !leads_on)
 		handover_resign(node, RAFT_NO_NODE, RAFT_REASON_MEMBERSHIP);
+
+	/*
+	 * Its force is overtaken, and no later roster must look like its last
+	 * one.
+	 */
+	if (node->wanted.incarnation == ROSTER_FORCING_INCARNATION)
+		node->wanted.incarnation = draw_nonzero(node);
 	exchange_set_roster(node, roster);
 	if (node->role == RAFT_LEADER)
 		change_stamp(node);
@@ -254,17 +272,6 @@ exchange_take_roster(RaftNode *node, const RaftRoster *roster)
  * Beginning anew
  * ----------
  */
-
-static uint64_t
-draw_nonzero(RaftNode *node)
-{
-	uint64_t	number;
-
-	do
-		number = raft_random(node);
-	while (number == 0);
-	return number;
-}
 
 /* The former incarnation's promises do not bind this one. */
 static void
@@ -291,28 +298,6 @@ exchange_reincarnate(RaftNode *node)
 	node->probe_ns = node->now_ns;
 }
 
-/* Why a forced birth would lose more than it has to. */
-static const char *
-force_objection(const RaftNode *node)
-{
-	int32_t		leader_id;
-	uint64_t	term;
-
-	acquaintance_reported_leader(node, &leader_id, &term);
-	if (leader_id != RAFT_NO_NODE || lease_acting_leader(node) != RAFT_NO_NODE)
-		return "The cluster has a leader.";
-	for (int32_t i = 0; i < node->config.node_count; i++)
-	{
-		const RaftPeer *peer = &node->peers[i];
-
-		if (acquaintance_is_in_touch(node, peer) && peer->database == node->config.database &&
-			peer->data_state >= RAFT_DATA_STANDBY &&
-			raft_compare_positions(&peer->position, &node->data.position) > 0)
-			return "Another node that is running has newer data.";
-	}
-	return NULL;
-}
-
 const char *
 exchange_birth_objection(const RaftNode *node, const RaftRequest *request)
 {
@@ -327,29 +312,31 @@ exchange_birth_objection(const RaftNode *node, const RaftRequest *request)
 	return node->config.node_count == 0 ? NULL : "This node belongs to a cluster already.";
 }
 
-/*
- * The new cluster ID keeps the rosters and the nodes of a former cluster out.  A forced
- * birth still waits for the promises that the node may have made there.
- */
 void
-exchange_found(RaftNode *node, const RaftRequest *request)
+exchange_leave_cluster(RaftNode *node)
 {
-	static const RaftDataMark whole = {false, {0, 0}};
-	int32_t		self = node->config.node_id;
-	uint64_t	term = node->wanted.term;
-	RaftRoster *roster = &node->change.other;
-
 	if (node->role == RAFT_LEADER)
 		handover_resign(node, RAFT_NO_NODE, RAFT_REASON_MEMBERSHIP);
 	election_become_follower(node, RAFT_REASON_MEMBERSHIP);
 	node->resigns_left = 0;
 	node->term_leader = RAFT_NO_NODE;
 	cold_start_end(node);
-	if (request->kind == RAFT_REQUEST_FORCE)
-	{
-		term = membership_term_past_all(node);
+}
+
+/*
+ * The new cluster ID keeps the rosters and the nodes of a former cluster out.  A forced
+ * birth still waits for the promises that the node may have made there.
+ */
+void
+exchange_found(RaftNode *node, uint64_t address, uint64_t term, bool is_forced)
+{
+	static const RaftDataMark whole = {false, {0, 0}};
+	int32_t		self = node->config.node_id;
+	RaftRoster *roster = &node->change.other;
+
+	exchange_leave_cluster(node);
+	if (is_forced)
 		node->generation_used += FORCE_GENERATION_JUMP;
-	}
 	else
 		end_abstention(node);
 
@@ -361,7 +348,7 @@ exchange_found(RaftNode *node, const RaftRequest *request)
 	roster->count = self + 1;
 	roster->min_copies = 1;
 	roster->members[self].incarnation = node->wanted.incarnation = draw_nonzero(node);
-	roster->members[self].address = request->address;
+	roster->members[self].address = address;
 	roster->members[self].role = roster->members[self].wanted = RAFT_NODE_VOTER;
 	exchange_set_roster(node, roster);
 	node->wanted.data_mark = whole;

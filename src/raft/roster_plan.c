@@ -361,7 +361,10 @@ plan_request(RaftNode *node, const RaftRequest *request)
 		return RAFT_REFUSED;
 	if (is_birth)
 	{
-		exchange_found(node, request);
+		if (request->kind == RAFT_REQUEST_FORCE)
+			force_begin(node, request->address);
+		else
+			exchange_found(node, request->address, node->wanted.term, false);
 		return RAFT_OK;
 	}
 	if (!change_may_begin(node))

@@ -40,6 +40,8 @@ tick(RaftNode *node)
 	if (!raft_waits(node))
 		membership_tick(node);
 	if (!raft_waits(node))
+		force_tick(node);
+	if (!raft_waits(node))
 		acquaintance_tick(node);
 
 	/* A change has no deadline of its own; it moves with the rounds. */

@@ -198,6 +198,24 @@ describe_pause(StringInfo note, const MemberFacts *facts, bool has_leader)
 										facts->roster->stamp.author));
 }
 
+static void
+describe_given_up(StringInfo note, const MemberFacts *facts)
+{
+	if (!roster_is_forced_by(facts->roster, facts->node_id, facts->view->incarnation))
+	{
+		diagnosis_append(note, psprintf("this cluster was given up when node %d forced a new one: join that one with \"pg_leaderctl join\"",
+										facts->roster->stamp.author));
+		return;
+	}
+	diagnosis_append(note, "a new cluster begins when all running nodes have given up the former one");
+	for (int id = 0; id < facts->roster->count; id++)
+	{
+		if (id != facts->node_id && is_heard(facts, id) &&
+			roster_compare_stamps(&facts->peers[id].stamp, &facts->roster->stamp) != 0)
+			diagnosis_append(note, psprintf("node %d has not done so yet: if it cannot write its state, stop it", id));
+	}
+}
+
 void
 member_notes_cluster(StringInfo note, const MemberFacts *facts)
 {
@@ -207,6 +225,11 @@ member_notes_cluster(StringInfo note, const MemberFacts *facts)
 	/* diagnosis_self() says all there is to say of a removed node. */
 	if (!roster_is_stored(facts->roster) || roster_role(facts->roster, facts->node_id) == RAFT_NODE_NONE)
 		return;
+	if (roster_is_given_up(facts->roster))
+	{
+		describe_given_up(note, facts);
+		return;
+	}
 	if (facts->roster->is_paused)
 		describe_pause(note, facts, has_leader);
 

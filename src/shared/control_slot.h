@@ -54,6 +54,7 @@ typedef struct ControlChange
 {
 	RaftRequest request;
 	PeerName	address;		/* of which request.address is the digest */
+	bool		only_checks;	/* a force: answer, but change nothing */
 
 	/* The membership from which the backend has made the request. */
 	uint64		cluster_id;

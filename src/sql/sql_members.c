@@ -57,6 +57,7 @@ typedef struct Change
 	PublishedState state;
 	Answer		answer;			/* was_sent is cleared if nothing comes of it */
 	bool		is_campaigning; /* to resume, until there is a leader */
+	uint64		began_ns;
 	uint64		deadline_ns;
 } Change;
 
@@ -103,6 +104,8 @@ describe_purpose(const Change *change)
 		case RAFT_REQUEST_FOUND:
 			return psprintf("create a cluster at \"%s\"", address);
 		case RAFT_REQUEST_FORCE:
+			if (change->control.only_checks)
+				return "force a new cluster";
 			return psprintf("force a new cluster at \"%s\"", address);
 		case RAFT_REQUEST_STORE:
 			return "store the membership";
@@ -140,7 +143,8 @@ prepare_birth(const Change *change)
 	if (!is_forced && config_failover && timelines_joined() != 0)
 		refuse(change, "The data of this node has been part of a cluster.",
 			   "If that cluster still runs, its leader takes this node back, or can add it.  If it is gone for good, use force.");
-	sql_address_check(&change->control.address, config_node_id, NULL);
+	if (!change->control.only_checks)
+		sql_address_check(&change->control.address, config_node_id, NULL);
 }
 
 /* The same rule as at a server's start, which would otherwise fail. */
@@ -226,12 +230,9 @@ remedy(const Change *change)
 {
 	const RaftRequest *request = &change->control.request;
 	const RaftRoster *roster = &change->members.roster;
-	const RaftView *view = &change->state.raft;
 
 	if (request->kind == RAFT_REQUEST_MIN_COPIES)
 		return "Add voters first.";
-	if (request->kind == RAFT_REQUEST_FORCE && view->leader_id != RAFT_NO_NODE)
-		return psprintf("Remove the nodes that are gone with pg_leader_remove_node() on node %d.", view->leader_id);
 	if (request->kind != RAFT_REQUEST_ALTER)
 		return "";
 	if (request->node_id == config_node_id)
@@ -321,6 +322,7 @@ static bool
 attempt(Change *change)
 {
 	Answer	   *answer = &change->answer;
+	uint64		asked_ns = clock_now_ns();
 	RaftOutcome outcome;
 
 	prepare(change);
@@ -335,6 +337,17 @@ attempt(Change *change)
 			report_unknown(change, "Another node was elected.");
 		if (answer->result == RAFT_NOT_LEADER)
 			report_not_leader(change);
+
+		/*
+		 * A node that was stopped just before the call still counts as
+		 * running.
+		 */
+		if (answer->result == RAFT_REFUSED && change->control.request.kind == RAFT_REQUEST_FORCE &&
+			asked_ns <= change->began_ns + RAFT_LISTENING_NS)
+		{
+			pause_before_retry(change, RETRY_AFTER_FAILURE_MS, answer->detail);
+			return false;
+		}
 		if (answer->result == RAFT_REFUSED)
 			refuse(change, answer->detail, answer->hint[0] != '\0' ? answer->hint : remedy(change));
 		if (answer->result != RAFT_BUSY)
@@ -346,8 +359,10 @@ attempt(Change *change)
 	outcome = await_outcome(change, answer->ticket);
 	if (outcome == RAFT_OUTCOME_DONE)
 		return true;
+	if (outcome == RAFT_OUTCOME_PENDING && is_birth(change))
+		report_unknown(change, "A running node has not given up the former cluster yet.  The new one begins when it has, or is stopped.");
 	if (outcome != RAFT_OUTCOME_FAILED)
-		report_unknown(change, is_birth(change) ? "This node could not write its state." :
+		report_unknown(change, is_birth(change) ? "This node could not write its state, or another node was forced." :
 					   outcome == RAFT_OUTCOME_PENDING ? "A majority of the nodes has not confirmed the change yet." :
 					   "This node ceased to lead before a majority of the nodes had confirmed the change.");
 	answer->was_sent = false;
@@ -363,7 +378,8 @@ make_change(Change *change)
 
 	strlcpy(change->control.purpose, describe_purpose(change), sizeof(change->control.purpose));
 	(void) shared_state_read(&change->state);
-	change->deadline_ns = clock_now_ns() +
+	change->began_ns = clock_now_ns();
+	change->deadline_ns = change->began_ns +
 		Max(CHANGE_TIMEOUT_MIN_NS, CHANGE_TIMEOUTS * change->state.raft.timings.election_timeout_max_ns);
 
 	error_context_stack = &context;
@@ -428,6 +444,19 @@ pg_leader_init(PG_FUNCTION_ARGS)
 	Change	   *change = begin_change(!PG_ARGISNULL(1) && PG_GETARG_BOOL(1) ? RAFT_REQUEST_FORCE : RAFT_REQUEST_FOUND);
 	bool		restarts = config_failover && !RecoveryInProgress();
 	PublishedState *now = palloc(sizeof(PublishedState));
+
+	/*
+	 * This is no function of its own, because a cluster without a primary
+	 * could not update the extension to get one.
+	 */
+	if (change->control.request.kind == RAFT_REQUEST_FORCE && PG_ARGISNULL(0))
+	{
+		change->control.only_checks = true;
+		make_change(change);
+		ereport(NOTICE,
+				(errmsg("a new cluster could be forced, but none was, because the address is null")));
+		PG_RETURN_VOID();
+	}
 
 	read_address(fcinfo, 0, change);
 	make_change(change);

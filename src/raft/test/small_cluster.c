@@ -35,6 +35,8 @@ data_of(const SmallNode *node)
 {
 	RaftData	data = {node->state, {node->wal.records[node->wal.length - 1], node->wal.length}, false};
 
+	if (node->state == RAFT_DATA_UNKNOWN)
+		memset(&data.position, 0, sizeof(data.position));
 	return data;
 }
 

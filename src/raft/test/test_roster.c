@@ -568,8 +568,10 @@ test_force_keeps_the_former_cluster_out(void **state)
 
 	term = VIEW(A).term;
 	ask(A, RAFT_REQUEST_FORCE, A, RAFT_NODE_VOTER, RAFT_OK);
+	RUN_WHILE(small_primary(cluster) != A);
 	assert_true(small_commits(cluster, 3000));
 	assert_true(VIEW(A).term > term + RAFT_FORGET_TIMELINE_JUMP);
+	term = VIEW(C).term;
 	small_heal(cluster);
 	change(RAFT_REQUEST_ADD, C, RAFT_NODE_LEARNER);
 	small_run(cluster, 3000);
@@ -593,6 +595,136 @@ test_force_needs_the_newest_data(void **state)
 	ask(C, RAFT_REQUEST_FORCE, C, RAFT_NODE_VOTER, RAFT_REFUSED);
 	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
 	assert_true(small_commits(cluster, 3000));
+}
+
+static void
+assert_obstacle(int32_t id, RaftForceObstacle expected, int32_t concerned)
+{
+	int32_t		node_id;
+
+	assert_int_equal(raft_force_obstacle(cluster->nodes[id].raft, &node_id), expected);
+	assert_int_equal(node_id, concerned);
+	if (expected != RAFT_FORCE_FREE)
+		ask(id, RAFT_REQUEST_FORCE, id, RAFT_NODE_VOTER, RAFT_REFUSED);
+}
+
+/* As while its server replays WAL after a start, or if its data is rejected. */
+static void
+lose_position(int32_t id)
+{
+	RaftInput	input = {.type = RAFT_INPUT_DATA,.of.data.state = RAFT_DATA_UNKNOWN};
+
+	cluster->nodes[id].state = RAFT_DATA_UNKNOWN;
+	assert_int_equal(small_feed(cluster, id, &input), RAFT_OK);
+}
+
+static void
+test_force_needs_final_positions(void **state)
+{
+	cluster = small_create_stored("vvvll");
+	small_crash(cluster, A);
+	small_crash(cluster, B);
+	small_crash(cluster, C);
+	lose_position(E);
+	small_run(cluster, 5000);
+	assert_obstacle(D, RAFT_FORCE_UNKNOWN_DATA, E);
+
+	small_crash(cluster, E);
+	cluster->nodes[E].config.database++;
+	small_start(cluster, E);
+	small_run(cluster, 5000);
+	assert_obstacle(D, RAFT_FORCE_OTHER_DATABASE, E);
+
+	small_crash(cluster, E);
+	small_run(cluster, 5000);
+	assert_obstacle(D, RAFT_FORCE_FREE, RAFT_NO_NODE);
+}
+
+static void
+test_force_is_refused_while_a_majority_could_elect(void **state)
+{
+	cluster = small_create_stored("vvwl");
+	change(RAFT_REQUEST_PAUSE, A, RAFT_NODE_NONE);
+	small_run(cluster, 200);
+	small_crash(cluster, A);
+	small_run(cluster, 5000);
+	assert_obstacle(B, RAFT_FORCE_MAJORITY, RAFT_NO_NODE);
+	assert_obstacle(D, RAFT_FORCE_MAJORITY, RAFT_NO_NODE);
+
+	/* The same nodes run, but their only voter has no usable data. */
+	small_crash(cluster, D);
+	lose_position(B);
+	small_run(cluster, 5000);
+	assert_obstacle(B, RAFT_FORCE_FREE, RAFT_NO_NODE);
+}
+
+/* A is the only voter, and is lost.  With the witness C, it would be a majority. */
+static void
+lose_only_voter(void)
+{
+	cluster = small_create_stored("vvw");
+	small_crash(cluster, B);
+	RUN_WHILE(strcmp(small_roles(cluster, C), "vww") != 0);
+	small_crash(cluster, A);
+	small_start(cluster, B);
+	small_run(cluster, 5000);
+}
+
+static void
+test_survivors_never_elect_the_lost_server(void **state)
+{
+	lose_only_voter();
+	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
+	RUN_WHILE(small_primary(cluster) != B);
+	assert_true(roster_is_given_up(&cluster->nodes[C].disk.roster));
+
+	small_start(cluster, A);
+	small_run(cluster, 5000);
+	assert_int_equal(VIEW(A).role, RAFT_FOLLOWER);
+	assert_int_equal(VIEW(A).node_role, RAFT_NODE_LEARNER);
+}
+
+static void
+test_force_waits_for_survivors_across_a_restart(void **state)
+{
+	uint64_t	former;
+
+	lose_only_voter();
+	former = VIEW(B).cluster_id;
+	cluster->loses_rosters = SMALL_BIT(C);
+	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
+	assert_no_commits(5000);
+	small_crash(cluster, B);
+	small_start(cluster, B);
+	assert_no_commits(5000);
+	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
+	assert_int_equal(VIEW(B).cluster_id, former);
+	assert_int_equal(VIEW(B).role, RAFT_FOLLOWER);
+
+	cluster->loses_rosters = 0;
+	RUN_WHILE(small_primary(cluster) != B);
+	assert_int_not_equal(VIEW(B).cluster_id, former);
+}
+
+static void
+test_only_one_of_two_forces_succeeds(void **state)
+{
+	cluster = small_create_stored("vll");
+	cluster->is_not_promoted = SMALL_BIT(C);
+	small_crash(cluster, A);
+	small_run(cluster, 5000);
+	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
+	ask(C, RAFT_REQUEST_FORCE, C, RAFT_NODE_VOTER, RAFT_OK);
+	small_run(cluster, 8000);
+	assert_int_equal(VIEW(B).role, RAFT_FOLLOWER);
+	assert_int_not_equal(VIEW(B).incarnation, ROSTER_FORCING_INCARNATION);
+	assert_int_equal(VIEW(B).cluster_id, VIEW(A).cluster_id);
+	assert_int_not_equal(VIEW(C).cluster_id, VIEW(A).cluster_id);
+
+	/* If that one is lost too, the other can still be forced. */
+	small_crash(cluster, C);
+	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
+	RUN_WHILE(small_primary(cluster) != B);
 }
 
 static void
@@ -671,6 +803,11 @@ main(void)
 		cmocka_unit_test_teardown(test_birth_is_an_act, check_and_free),
 		cmocka_unit_test_teardown(test_force_keeps_the_former_cluster_out, check_and_free),
 		cmocka_unit_test_teardown(test_force_needs_the_newest_data, check_and_free),
+		cmocka_unit_test_teardown(test_force_needs_final_positions, check_and_free),
+		cmocka_unit_test_teardown(test_force_is_refused_while_a_majority_could_elect, check_and_free),
+		cmocka_unit_test_teardown(test_survivors_never_elect_the_lost_server, check_and_free),
+		cmocka_unit_test_teardown(test_force_waits_for_survivors_across_a_restart, check_and_free),
+		cmocka_unit_test_teardown(test_only_one_of_two_forces_succeeds, check_and_free),
 		cmocka_unit_test_teardown(test_only_the_last_leader_returns_during_a_pause, check_and_free),
 		cmocka_unit_test_teardown(test_resume_without_a_leader, check_and_free),
 	};

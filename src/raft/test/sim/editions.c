@@ -301,9 +301,10 @@ editions_check_record(World *world, Host *host, const RaftDurable *record)
 	}
 
 	trace_roster(world, host, new);
-	if (host->entry_type == RAFT_INPUT_REQUEST && host->asked.request.kind <= RAFT_REQUEST_FORCE)
+	if ((host->entry_type == RAFT_INPUT_REQUEST && host->asked.request.kind <= RAFT_REQUEST_FORCE) ||
+		roster_is_forced_by(old, host->id, host->disk.confirmed.incarnation))
 	{
-		(void) add_edition(membership, new, NO_EDITION);
+		(void) add_edition(membership, new, roster_is_given_up(new) ? edition_of(world, host) : NO_EDITION);
 		return;
 	}
 	if (!is_settled(world, host))

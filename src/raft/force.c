@@ -1,0 +1,232 @@
+/*-------------------------------------------------------------------------
+ *
+ * force.c
+ *		When an operator may force a new cluster, and how the former one ends.
+ *
+ * Survivors that kept the former roster could elect a lost server that returns.  So the
+ * node first stores a last roster of that cluster, by which nobody can be elected, and
+ * which travels like any other.  It founds the new cluster when every node that it hears
+ * has stored that, too.  The last roster is the durable record of the decision: a node
+ * that restarts in between goes on by itself.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "raft_node.h"
+
+/* It need not hear this node: that it runs is enough. */
+static bool
+is_running_peer(const RaftNode *node, int32_t node_id)
+{
+	const RaftPeer *peer = &node->peers[node_id];
+
+	return exchange_is_peer(node, node_id) && peer->last_heard_ns != 0 &&
+		node->now_ns - peer->last_heard_ns < RAFT_LISTENING_NS;
+}
+
+static bool
+is_under_way(const RaftNode *node)
+{
+	return roster_is_forced_by(&node->wanted.roster, node->config.node_id, node->wanted.incarnation);
+}
+
+/* ----------
+ * Obstacles
+ * ----------
+ */
+
+/* In which role that node would take part in an election now. */
+static RaftNodeRole
+running_role(const RaftNode *node, int32_t node_id)
+{
+	bool		takes_part = node_id == node->config.node_id ? node->wanted.standing == RAFT_MEMBER :
+	is_running_peer(node, node_id) && node->peers[node_id].standing == RAFT_MEMBER;
+
+	return takes_part ? exchange_role(node, node_id) : RAFT_NODE_NONE;
+}
+
+/* As that node tells the others. */
+static RaftData
+told_data(const RaftNode *node, int32_t node_id)
+{
+	RaftMessage own = {0};
+
+	if (node_id != node->config.node_id)
+		return (RaftData)
+	{
+		node->peers[node_id].data_state, node->peers[node_id].position, false
+	};
+	primary_tell(node, &own);
+	return (RaftData)
+	{
+		own.data_state, own.position, false
+	};
+}
+
+/*
+ * Could the nodes that run elect one of themselves, were there no pause?  Their number
+ * alone does not show that: if no voter has usable data, force is the only way out.
+ */
+static bool
+could_elect(const RaftNode *node)
+{
+	QuorumSet	granting = {{0}};
+	RaftPosition best = {0, 0};
+	bool		has_candidate = false;
+
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		RaftData	data = told_data(node, i);
+
+		if (running_role(node, i) != RAFT_NODE_VOTER || (node->config.failover && data.state < RAFT_DATA_STANDBY))
+			continue;
+		has_candidate = true;
+		if (raft_compare_positions(&data.position, &best) > 0)
+			best = data.position;
+	}
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		RaftNodeRole role = running_role(node, i);
+		RaftData	data = told_data(node, i);
+		bool		is_content = raft_is_known(&data.position) && raft_compare_positions(&data.position, &best) <= 0;
+
+		if (role == RAFT_NODE_WITNESS || (role == RAFT_NODE_VOTER && (!node->config.failover || is_content)))
+			quorum_set_add(&granting, i);
+	}
+	return has_candidate && exchange_is_majority(node, &granting);
+}
+
+/* Any role counts: a replica may be the last one that has a commit. */
+static RaftForceObstacle
+data_obstacle(const RaftNode *node, int32_t peer_id)
+{
+	const RaftPeer *peer = &node->peers[peer_id];
+
+	if (!node->config.failover || !is_running_peer(node, peer_id) || peer->is_witness)
+		return RAFT_FORCE_FREE;
+	if (peer->data_state < RAFT_DATA_STANDBY)
+		return RAFT_FORCE_UNKNOWN_DATA;
+	if (peer->database != node->config.database)
+		return RAFT_FORCE_OTHER_DATABASE;
+	return raft_compare_positions(&peer->position, &node->data.position) > 0 ? RAFT_FORCE_NEWER_DATA : RAFT_FORCE_FREE;
+}
+
+RaftForceObstacle
+raft_force_obstacle(const RaftNode *node, int32_t *node_id)
+{
+	uint64_t	term;
+
+	*node_id = RAFT_NO_NODE;
+	if (is_under_way(node))
+		return RAFT_FORCE_FREE;
+	acquaintance_reported_leader(node, node_id, &term);
+	if (*node_id == RAFT_NO_NODE)
+		*node_id = lease_acting_leader(node);
+	if (*node_id != RAFT_NO_NODE)
+		return RAFT_FORCE_LEADER;
+	if (could_elect(node))
+		return RAFT_FORCE_MAJORITY;
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		RaftForceObstacle obstacle = data_obstacle(node, i);
+
+		if (obstacle == RAFT_FORCE_FREE)
+			continue;
+		*node_id = i;
+		return obstacle;
+	}
+	return RAFT_FORCE_FREE;
+}
+
+const char *
+force_objection(const RaftNode *node)
+{
+	static const char *const sentences[] = {
+		[RAFT_FORCE_FREE] = NULL,
+		[RAFT_FORCE_LEADER] = "The cluster has a leader.",
+		[RAFT_FORCE_MAJORITY] = "A majority of the nodes is running, and can elect a leader.",
+		[RAFT_FORCE_UNKNOWN_DATA] = "Another node that is running has no final WAL position, so it may have newer data.",
+		[RAFT_FORCE_OTHER_DATABASE] = "Another node that is running has a different database.",
+		[RAFT_FORCE_NEWER_DATA] = "Another node that is running has newer data.",
+	};
+	int32_t		node_id;
+
+	return sentences[raft_force_obstacle(node, &node_id)];
+}
+
+/* ----------
+ * Giving up the former cluster
+ * ----------
+ */
+
+/* Does a running node still lack the last roster? */
+static bool
+awaits_survivor(const RaftNode *node)
+{
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		if (is_running_peer(node, i) &&
+			!(roster_is_given_up(&node->wanted.roster) && exchange_has_own_stamp(node, &node->peers[i].stamp)))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * The others become replicas, and are not removed: so they go on offering the roster to
+ * nodes that return, and their data can be compared if another force is needed.
+ */
+static void
+give_up_cluster(RaftNode *node, uint64_t address, uint64_t term)
+{
+	int32_t		self = node->config.node_id;
+	RaftRoster *last = &node->change.other;
+
+	exchange_leave_cluster(node);
+	*last = node->wanted.roster;
+	for (int32_t i = 0; i < last->count; i++)
+	{
+		RaftMember *member = &last->members[i];
+
+		if (member->address == address)
+			member->role = member->wanted = RAFT_NODE_NONE;
+		else if (member->role != RAFT_NODE_NONE)
+			member->role = RAFT_NODE_LEARNER;
+	}
+	last->members[self] = (RaftMember)
+	{
+		ROSTER_FORCING_INCARNATION, address, RAFT_NODE_VOTER, RAFT_NODE_VOTER
+	};
+	last->min_copies = 1;
+	last->is_paused = false;
+	last->stamp.term = last->stamp.changed_term = term;
+	last->stamp.author = self;
+
+	/* If two nodes are forced at once, one of them gives way. */
+	last->stamp.version += 1 + (uint32_t) self;
+
+	node->wanted.incarnation = ROSTER_FORCING_INCARNATION;
+	exchange_set_roster(node, last);
+	membership_become_member(node, term);
+}
+
+void
+force_begin(RaftNode *node, uint64_t address)
+{
+	uint64_t	term = membership_term_past_all(node);
+
+	if (is_under_way(node))
+		return;
+	if (roster_is_given_up(&node->wanted.roster) || !awaits_survivor(node))
+		exchange_found(node, address, term, true);
+	else
+		give_up_cluster(node, address, term);
+}
+
+void
+force_tick(RaftNode *node)
+{
+	if (!is_under_way(node) || node->storage_failed || node->is_data_leaving ||
+		node->now_ns < node->start_ns + RAFT_LISTENING_NS || awaits_survivor(node))
+		return;
+	exchange_found(node, node->wanted.roster.members[node->config.node_id].address, node->wanted.term, true);
+}
