@@ -18,8 +18,22 @@ static const char *const per_node[] = {
 	"listen_addresses", "primary_slot_name", "recovery_target*", "recovery_min_apply_delay",
 	"synchronous_standby_names", "pg_leader.node_id", "pg_leader.port", "pg_leader.cluster",
 	"pg_leader.listen_addresses", "pg_leader.secret_file", "pg_leader.state_directory", "pg_leader.initial_state",
-	"pg_leader.allow_discard", "pg_leader.priority", "pg_leader.failover", "pg_leader.witness", "pg_leader.log_file",
+	"pg_leader.priority", "pg_leader.failover", "pg_leader.witness", "pg_leader.log_file",
 	"pg_leader.http_address", NULL
+};
+
+/*
+ * These are changed for the time of a repair, on one node.  A copy would outlast that, out
+ * of the reach of ALTER SYSTEM RESET.
+ */
+static const struct
+{
+	const char *name;
+	const char *usual;
+}			passing[] = {
+	{"pg_leader.commit_quorum", "on"}, {"pg_leader.allow_discard", ""}, {"default_transaction_read_only", "off"},
+	{"allow_system_table_mods", "off"}, {"ignore_checksum_failure", "off"}, {"ignore_invalid_pages", "off"},
+	{"ignore_system_indexes", "off"}, {"zero_damaged_pages", "off"}
 };
 
 /* These belong in pg_leader.conf, as they are changed for pg_leader's sake. */
@@ -51,6 +65,17 @@ ctl_inherit_get(const CtlSource *source, const char *name)
 	return find(source, "setting", name);
 }
 
+static bool
+is_passing(const char *name)
+{
+	for (int i = 0; i < lengthof(passing); i++)
+	{
+		if (strcmp(name, passing[i].name) == 0)
+			return true;
+	}
+	return false;
+}
+
 /* NULL if the row is not to be taken. */
 static const char *
 differing_name(const CtlSource *source, int row, const CtlEditor *editor)
@@ -58,7 +83,7 @@ differing_name(const CtlSource *source, int row, const CtlEditor *editor)
 	const char *name = PQgetvalue(source->configuration, row, 1);
 	const char *present = ctl_editor_get(editor, name, NULL);
 
-	if (strcmp(PQgetvalue(source->configuration, row, 0), "setting") != 0 || ctl_is_listed(name, per_node))
+	if (strcmp(PQgetvalue(source->configuration, row, 0), "setting") != 0 || ctl_is_listed(name, per_node) || is_passing(name))
 		return NULL;
 	return present && strcmp(present, PQgetvalue(source->configuration, row, 2)) == 0 ? NULL : name;
 }
@@ -72,6 +97,15 @@ ctl_inherit_cluster_settings(const CtlSource *source, CtlEditor *editor)
 
 		if (name && ctl_is_listed(name, of_cluster))
 			ctl_editor_set(editor, name, PQgetvalue(source->configuration, row, 2));
+	}
+	for (int i = 0; i < lengthof(passing); i++)
+	{
+		const char *value = ctl_inherit_get(source, passing[i].name);
+
+		if (!value || pg_strcasecmp(value, passing[i].usual) == 0)
+			continue;
+		pg_log_warning("the primary's setting %s = '%s' is not copied, as it may be temporary", passing[i].name, value);
+		pg_log_warning_hint("If it is meant to last, give it with --set, or set it on this node later.");
 	}
 }
 
@@ -96,6 +130,12 @@ ctl_inherit_server_settings(const CtlSource *source, const CtlLocal *local, CtlE
 	static const char *const of_certificate[] = {"ssl", "ssl_cert_file", "ssl_key_file", NULL};
 	bool		uses_tls = ctl_inherit_get(source, "ssl") && pg_strcasecmp(ctl_inherit_get(source, "ssl"), "off") != 0;
 
+	/* The base backup may have brought them along. */
+	for (int i = 0; i < lengthof(passing); i++)
+	{
+		if (ctl_inherit_get(source, passing[i].name))
+			ctl_editor_unset(editor, passing[i].name);
+	}
 	for (int row = 0; row < PQntuples(source->configuration); row++)
 	{
 		const char *name = differing_name(source, row, editor);

@@ -26,9 +26,6 @@
 
 #define RANDOM_BYTES		32
 
-/* Nodes that run are heard within this time. */
-#define LISTENING_US		3000000
-
 #define FORCE_HINT \
 "If that cluster still runs, use \"pg_leaderctl join\".  If it is gone for good, use \"pg_leaderctl init --force\"."
 
@@ -46,6 +43,36 @@ random_text(void)
  * A server that does not run pg_leader yet
  * ----------
  */
+
+static bool
+has_member_list(const char *directory)
+{
+	return ctl_file_exists(ctl_path(directory, "members.0")) || ctl_file_exists(ctl_path(directory, "members.1"));
+}
+
+/*
+ * Missing data does not make a host new: its volume may not be mounted.  The state directory
+ * may be on that volume too, but the join file outlasts it.
+ */
+static void
+check_host(const CtlSetup *setup, bool has_data)
+{
+	const CtlLocal *local = setup->local;
+	const char *configured = ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", "");
+
+	if (!has_member_list(ctl_local_node_file(local, NODE_STATE)) &&
+		!(is_absolute_path(configured) && has_member_list(configured)) &&
+		(!ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)) || ctl_file_exists(ctl_local_node_file(local, FOUNDING_FILE))))
+		return;
+	if (has_data && setup->options->force)
+		ctl_force_check_alone(setup);
+	else
+		ctl_fail(psprintf("Node directory \"%s\" belongs to a member, but \"%s\" %s.", local->node_directory, local->data_directory,
+						  has_data ? "is not set up as one" : "holds no database"),
+				 has_data ? FORCE_HINT :
+				 "Mount the volume with its data, or use \"pg_leaderctl join\".  If that cluster is gone for good, remove the node directory and the state directory.",
+				 "this host has been part of a cluster");
+}
 
 static void
 check_unlogged(const CtlSetup *setup, PGconn *connection)
@@ -202,6 +229,8 @@ prepare_server(CtlSetup *setup, bool has_data, bool is_configured)
 	if (!is_configured || !ctl_server_is_running(local))
 		close(ctl_address_bind(setup->host, setup->udp_port, true));
 	ctl_http_choose(setup, NULL);
+	if (!is_configured)
+		check_host(setup, has_data && !ctl_new_data_is_fresh(local));
 	if (setup->options->force)
 		ctl_force_confirm(setup);
 	if (has_data && !is_configured && !ctl_new_data_is_fresh(local))
@@ -249,13 +278,6 @@ static bool
 is_up(const PGresult *status, void *about)
 {
 	return strcmp(ctl_sql_text(status, "role"), "down") != 0;
-}
-
-/* A node that has just started knows nothing of the others, nor where its WAL ends. */
-static bool
-has_listened(const PGresult *status, void *about)
-{
-	return is_up(status, NULL) && (ctl_sql_integer(status, "node_count") <= 1 || ctl_query_now_us() >= *(int64 *) about);
 }
 
 static bool
@@ -338,7 +360,6 @@ check_extension(const CtlLocal *local)
 static bool
 check_node(CtlSetup *setup, PGconn **connection)
 {
-	int64		listened_us = ctl_query_now_us() + LISTENING_US;
 	const CtlEditor *editor = ctl_local_editor(setup->local);
 	const PGresult *self;
 
@@ -349,7 +370,7 @@ check_node(CtlSetup *setup, PGconn **connection)
 		ctl_fail(NULL, "Start it, or leave out --dry-run.", "the server does not run, so its cluster cannot be checked");
 	ctl_server_start(setup->local);
 	check_extension(setup->local);
-	*connection = ctl_await(setup, false, "run", setup->options->force ? has_listened : is_up, &listened_us);
+	*connection = ctl_await(setup, false, "run", is_up, NULL);
 	self = ctl_sql(*connection, "SELECT n.address, s.node_count, s.membership_version"
 				   " FROM pg_leader_status s LEFT JOIN pg_leader_nodes n ON n.is_self", NULL);
 	if (ctl_sql_text(self, "address")[0] == '\0' && !setup->options->force)
