@@ -59,21 +59,16 @@ serve_client(LogicalDecodingContext *context, bool has_reply)
 			wal_sender_timeout = timeout;
 	}
 	PG_END_TRY();
-
-	/* The record cannot be left out, as it would count as sent. */
-	if (consumer_stream_is_ending())
-		ereport(ERROR,
-				(errcode(ERRCODE_QUERY_CANCELED),
-				 errmsg("canceling the wait for a quorum because the client has ended the stream")));
 }
 
+/* Or until the client has ended the stream. */
 static void
 await_commit(LogicalDecodingContext *context, XLogRecPtr end)
 {
 	bool		has_client = am_walsender && context->update_progress != NULL;
 	ConsumerWait wait = {0};
 
-	for (;;)
+	while (!consumer_stream_is_ending())
 	{
 		/*
 		 * The record has been replayed, so it is in the history of later
@@ -111,6 +106,14 @@ decode_record(LogicalDecodingContext *context, XLogRecordBuffer *buffer)
 	 */
 	if (buffer->endptr > known_committed && !compat_is_syncing_slots())
 		await_commit(context, buffer->endptr);
+
+	/*
+	 * The record may not be committed, and is left out.  The client cannot
+	 * confirm it, as nothing more is sent or read in this stream.  The next
+	 * one starts from the slot's position.
+	 */
+	if (consumer_stream_is_ending())
+		return;
 
 	/* As LogicalDecodingProcessRecord() does. */
 	if (decode != NULL)

@@ -105,6 +105,13 @@ hold_wal(const char *message, size_t length)
 {
 	uint64		start;
 
+	/* The stream would have a gap. */
+	if (is_holding())
+		ereport(ERROR,
+				(errcode(ERRCODE_INTERNAL_ERROR),
+				 errmsg("walsender has read further WAL while WAL at %X/%X waits for a quorum",
+						LSN_FORMAT_ARGS(stream.held_start)),
+				 errdetail("This release of PostgreSQL does not behave as pg_leader expects.")));
 	memcpy(&start, message + 1, sizeof(start));
 	resetStringInfo(&held);
 	appendBinaryStringInfo(&held, message + WAL_DATA_HEADER, length - WAL_DATA_HEADER);
@@ -190,6 +197,9 @@ put_message(char type, const char *message, size_t length)
 static void
 put_message_noblock(char type, const char *message, size_t length)
 {
+	/* A keepalive would tell of WAL that was left out. */
+	if (type == COPY_DATA && stream.is_ending)
+		return;
 	if (type == COPY_DONE)
 	{
 		stream.is_ending = true;
