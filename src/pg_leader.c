@@ -29,6 +29,7 @@
 #include "process/worker.h"
 #include "replication/logicallauncher.h"
 #include "settings.h"
+#include "shared/server_layout.h"
 #include "shared/shared_state.h"
 #include "state/state_preload.h"
 #include "utils/builtins.h"
@@ -105,6 +106,7 @@ _PG_init(void)
 	}
 	if (config_witness)
 		witness_install();
+	server_layout_install();
 	worker_register_static();
 }
 

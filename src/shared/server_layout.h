@@ -1,0 +1,18 @@
+/*-------------------------------------------------------------------------
+ *
+ * server_layout.h
+ *		Refuses a server whose arrays are laid out otherwise than this build assumes.
+ *
+ * A minor release or a vendor's build may add a field to a structure.  PG_MODULE_MAGIC does
+ * not notice that, but every element after the first of an array is then somewhere else.
+ * Whoever indexes another array of the server's adds it to server_layout.c.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_SERVER_LAYOUT_H
+#define PG_LEADER_SERVER_LAYOUT_H
+
+/* Postmaster, last in _PG_init(), so that the check precedes pg_leader's other hooks. */
+extern void server_layout_install(void);
+
+#endif							/* PG_LEADER_SERVER_LAYOUT_H */
