@@ -712,7 +712,7 @@ typedef struct RaftRequest
 } RaftRequest;
 
 /* For a force, a node runs if it was heard within this time: three probes. */
-#define RAFT_LISTENING_NS	(3000 * RAFT_NS_PER_MS)
+#define RAFT_LISTENING_NS	UINT64_C(3000000000)
 
 /* Why RAFT_REQUEST_FORCE is needless, or would lose more than it has to. */
 typedef enum RaftForceObstacle
