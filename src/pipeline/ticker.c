@@ -22,6 +22,7 @@
 #include "clock.h"
 #include "common/pg_prng.h"
 #include "config.h"
+#include "failover/member_name.h"
 #include "failover/position.h"
 #include "failover/shutdown.h"
 #include "failover/walreceiver/stream.h"
@@ -544,8 +545,8 @@ start_node(uint64 session)
 	config.failover = config_failover || config_witness;
 	config.is_witness = config_witness;
 
-	/* Also on a witness, or anybody could stream under its name. */
-	config.proves_streams = config.failover && auth_enabled();
+	/* Also without data or failover, or anybody could stream under its name. */
+	config.proves_streams = auth_enabled() ? PROOFS_FOR_ONE_USE : PROOFS_NONE;
 	config.promotion_timeout_ns = promotion_timeout_ns();
 	if (config_failover)
 	{
