@@ -259,6 +259,8 @@ put_back(World *world, Host *host, uint32_t place)
 		return false;
 	ghost_state_lost(world, host);
 	ghost_note_rollback(world, host, former);
+	if (roster_is_forced_by(&former->roster, host->id, former->incarnation) && disk->confirmed.incarnation != former->incarnation)
+		ghost_end_claims(world, "a snapshot from the middle of a force came up, and repeats it");
 	disk->confirmed = *former;
 	disk->has_stray = false;
 	bodies_forgets(world, host, disk->history_known[place]);
