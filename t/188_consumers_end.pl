@@ -54,8 +54,22 @@ sub read_until
 	return @messages;
 }
 
+# PostgreSQL serves only one logical stream in a connection.
 sub start_stream
 {
+	$socket =
+	  IO::Socket::UNIX->new(
+		Peer => $primary->host . '/.s.PGSQL.' . $primary->port)
+	  or die "could not connect: $!";
+	send_message(
+		'',
+		pack 'N(Z*)*', 3 << 16,
+		user             => sql('SELECT current_user'),
+		database         => 'postgres',
+		replication      => 'database',
+		application_name => 'consumer',
+		'');
+	read_until(qr/\AZ/);
 	send_message('Q', "START_REPLICATION SLOT changes LOGICAL 0/0\0");
 	read_until(qr/\AW/);
 	return;
@@ -64,22 +78,9 @@ sub start_stream
 sql(    q{CREATE TABLE written (word text);}
 	  . q{ SELECT pg_create_logical_replication_slot('changes', 'test_decoding')}
 );
-$socket =
-  IO::Socket::UNIX->new(
-	Peer => $primary->host . '/.s.PGSQL.' . $primary->port)
-  or die "could not connect: $!";
-send_message(
-	'',
-	pack 'N(Z*)*', 3 << 16,
-	user             => sql('SELECT current_user'),
-	database         => 'postgres',
-	replication      => 'database',
-	application_name => 'consumer',
-	'');
-read_until(qr/\AZ/);
 start_stream();
 sql(q{INSERT INTO written VALUES ('early')});
-read_until(qr/'early'/);
+ok(read_until(qr/'early'/), 'a commit is sent');
 
 # The next commit is flushed, but the standbys do not get it.
 
@@ -104,6 +105,7 @@ wait_until($primary,
 	  . PgLeaderHeldWal::IS_HELD
 	  . q{ FROM pg_stat_activity WHERE application_name = 'consumer'});
 
+note 'the walsender waits';
 send_message('c', '');
 my @messages = read_until(qr/\AZ/);
 like(join('', map { substr $_, 0, 1 } @messages),
@@ -113,6 +115,7 @@ is(scalar(grep { /'late'/ } @messages), 0, '... and without that commit');
 
 kill 'CONT', @walsenders;
 $commit->finish;
+close $socket;
 start_stream();
 ok(read_until(qr/'late'/), 'the next stream has it');
 close $socket;
