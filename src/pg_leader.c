@@ -17,8 +17,10 @@
 #include "compat.h"
 #include "config.h"
 #include "failover/backend/witness.h"
+#include "failover/configuration_guard.h"
 #include "failover/origin.h"
 #include "failover/postmaster/startup.h"
+#include "failover/standby_signal.h"
 #include "failover/tablespace_replay.h"
 #include "fmgr.h"
 #include "http/node_status.h"
@@ -84,7 +86,10 @@ _PG_init(void)
 	if (!IsPostmasterEnvironment)
 		origin_enter_single_user_mode();
 	if (IsBinaryUpgrade || !IsPostmasterEnvironment)
+	{
+		standby_signal_lift();
 		return;
+	}
 
 	node_status_set_version(PG_LEADER_VERSION);
 	stand_in_install();
@@ -105,7 +110,12 @@ _PG_init(void)
 		session_probe_install();
 	}
 	if (config_witness)
+	{
+		standby_signal_lift();
 		witness_install();
+	}
+	if (config_failover || config_witness)
+		configuration_guard_install();
 	server_layout_install();
 	worker_register_static();
 }

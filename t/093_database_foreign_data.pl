@@ -247,8 +247,8 @@ foreach my $case ([ 'ahead of the leader', 0 ], [ 'behind the leader', 1 ])
 	my $first = $database->wait_until_whole;
 
 	$database->stop('fast', $first);
-	ok(-e data_of($first) . '/standby.signal',
-		'a primary that has handed over leaves standby.signal');
+	ok(-z data_of($first) . '/standby.signal',
+		'a primary that has handed over is a standby');
 
 	my $last = $database->wait_for_standbys($database->wait_for_primary);
 	$database->stop('fast', grep { $_ != $last } $database->running);
@@ -257,8 +257,8 @@ foreach my $case ([ 'ahead of the leader', 0 ], [ 'behind the leader', 1 ])
 		,
 		'the standby to be gone');
 	$database->stop('fast', $last);
-	ok(!-e data_of($last) . '/standby.signal',
-		'... and one that is stopped after its standbys does not');
+	ok(-s data_of($last) . '/standby.signal',
+		'... and one that is stopped after its standbys keeps its guard');
 }
 
 done_testing();

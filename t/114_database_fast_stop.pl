@@ -47,7 +47,8 @@ sub is_standby
 {
 	my ($id) = @_;
 
-	return -e $database->node($id)->data_dir . '/standby.signal';
+	# That of a primary has a text.
+	return -z $database->node($id)->data_dir . '/standby.signal';
 }
 
 $database->ask_primary('CREATE TABLE sparse (x text) WITH (fillfactor = 10)');

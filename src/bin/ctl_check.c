@@ -193,11 +193,6 @@ check_leader(CtlCheck *check, const CtlSummary *summary)
 			 !takes_writes(check, (int) (summary->leader - ctl->nodes)))
 		ctl_check_add(check, CTL_CRITICAL, "leader", (int) (summary->leader - ctl->nodes), CTL_NONE,
 					  "it leads, but takes no writes", remedy);
-
-	if (ctl_view_find_primaries(ctl->nodes, ctl->count) == CTL_PRIMARIES_RIVAL)
-		ctl_check_add(check, CTL_CRITICAL, "leader", CTL_NONE, CTL_NONE,
-					  "more than one server of one database takes writes",
-					  "\"pg_leaderctl status\" names them.  Stop all but one, and rebuild the others from it.");
 }
 
 static void
@@ -206,8 +201,7 @@ check_status(CtlCheck *check)
 	Ctl		   *ctl = check->ctl;
 	CtlSummary	summary;
 
-	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_view_status_query,
-				  ctl_query_now_us() + ctl->limit_us, NULL, NULL);
+	ctl_view_ask_status(ctl->servers, ctl->nodes, ctl->count, ctl->limit_us);
 	summary = ctl_view_judge(ctl->nodes, ctl->count);
 	check->leader_id = summary.leader_id;
 	if (summary.told_by)
@@ -233,6 +227,10 @@ check_status(CtlCheck *check)
 	}
 	if (check->node_count > 0)
 		check_leader(check, &summary);
+	if (ctl_view_find_primaries(ctl->nodes, ctl->count) == CTL_PRIMARIES_RIVAL)
+		ctl_check_add(check, CTL_CRITICAL, "leader", CTL_NONE, CTL_NONE,
+					  "more than one server of one database takes writes",
+					  "\"pg_leaderctl status\" names them.  Stop all but one, and rebuild the others from it.");
 }
 
 /* --- what the nodes know of each other ------------------------------------ */

@@ -46,8 +46,10 @@ complain_of_all(const Ctl *ctl)
 static CtlExit
 look_at_status(Ctl *ctl, FILE *file, int width)
 {
-	CtlSummary	summary = ask(ctl, ctl_view_status_query, ctl->limit_us, NULL);
+	CtlSummary	summary;
 
+	ctl_view_ask_status(ctl->servers, ctl->nodes, ctl->count, ctl->limit_us);
+	summary = ctl_view_judge(ctl->nodes, ctl->count);
 	if (ctl->json)
 	{
 		PQExpBuffer json = createPQExpBuffer();

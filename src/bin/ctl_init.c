@@ -143,7 +143,7 @@ check_server(const CtlSetup *setup)
 
 	if (!setup->options->force && ctl_file_exists(ctl_local_data_file(local, "pg_leader.timeline")))
 		ctl_fail(NULL, FORCE_HINT, "this data has been part of a cluster");
-	if (!setup->options->force && ctl_file_exists(ctl_local_data_file(local, "standby.signal")))
+	if (!setup->options->force && ctl_local_is_standby(local))
 		ctl_fail(NULL, "Run \"pg_leaderctl init\" on the primary, and then \"pg_leaderctl join\" here.", "this server is a standby");
 	if (ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
 		ctl_fail(NULL, "Let the recovery finish first.", "this server is in archive recovery");
@@ -410,7 +410,7 @@ ctl_commands_init(Ctl *ctl)
 	has_data = ctl_file_exists(ctl_local_data_file(local, "PG_VERSION"));
 	if (!has_data && !ctl_new_data_has_room(local))
 		pg_fatal("directory \"%s\" is neither empty nor a data directory", local->data_directory);
-	if (ctl_new_data_is_fresh(local) && ctl_file_exists(ctl_local_data_file(local, "standby.signal")))
+	if (ctl_new_data_is_fresh(local) && ctl_local_is_standby(local))
 		ctl_fail(NULL, "Run \"pg_leaderctl join\" again.", "this server is an unfinished clone");
 	ctl_local_find_programs(local, local->version);
 	is_configured = has_data && ctl_setup_configured_id(local) >= 0;

@@ -123,7 +123,7 @@ try_to_prepare(Leave *leave, PGconn *own, char **problems)
 		ctl_pin(leave->ctl, own);
 		return true;
 	}
-	if (!ctl_file_exists(ctl_local_data_file(leave->local, "standby.signal")))
+	if (!ctl_local_is_standby(leave->local))
 	{
 		if (!status)
 			ctl_fail(NULL, EXTENSION_HINT, "the command needs version 0.3 of the extension");
@@ -208,18 +208,17 @@ plan_libraries(const Leave *leave, CtlEditor *editor)
 	return editor;
 }
 
-/* A primary that has handed over, was demoted or has restarted leaves standby.signal. */
+/* A primary that has handed over, was demoted or has restarted stops as a standby. */
 static void
 switch_off(const Leave *leave)
 {
 	CtlEditor  *editor = plan_settings(leave);
-	const char *standby_signal = ctl_local_data_file(leave->local, "standby.signal");
 
 	ctl_server_stop(leave->local);
-	if (is_role(leave, AS_STANDBY))
-		ctl_file_write(standby_signal, "");
+	if (is_role(leave, AS_STANDBY) && !ctl_file_exists(ctl_local_data_file(leave->local, "standby.signal")))
+		ctl_file_write(ctl_local_data_file(leave->local, "standby.signal"), "");
 	else if (is_role(leave, AS_PRIMARY) &&
-			 (ctl_file_exists(standby_signal) ||
+			 (ctl_local_is_standby(leave->local) ||
 			  strcmp(ctl_local_control(leave->local, "Database cluster state"), "shut down") != 0))
 	{
 		ctl_server_start(leave->local);
@@ -302,6 +301,8 @@ remove_files(const Leave *leave)
 	ctl_server_stop(local);
 	remove_state(ctl_local_data_file(local, ctl_editor_get(editor, "pg_leader.state_directory", "pg_leader")));
 	remove_slot_copies(leave);
+	if (!is_role(leave, AS_STANDBY))
+		ctl_local_remove_guard(local);
 	ctl_directory_remove_listed(local->data_directory, of_data);
 	ctl_directory_remove_listed(local->node_directory, of_node);
 	ctl_editor_unset(editor, "pg_leader.*");

@@ -255,6 +255,39 @@ ctl_local_lock(const CtlLocal *local)
  */
 
 static bool
+is_guard(const char *path)
+{
+	static const char mark[] = "# pg_leader\n";
+	struct stat found;
+	const char *text;
+
+	if (lstat(path, &found) != 0)
+		return false;
+	return S_ISLNK(found.st_mode) ||
+		((text = ctl_file_read(path, NULL)) != NULL && strncmp(text, mark, strlen(mark)) == 0);
+}
+
+bool
+ctl_local_is_standby(const CtlLocal *local)
+{
+	const char *path = ctl_local_data_file(local, "standby.signal");
+
+	return ctl_file_exists(path) && !is_guard(path);
+}
+
+void
+ctl_local_remove_guard(const CtlLocal *local)
+{
+	static const char *const names[] = {"standby.signal", "recovery.conf"};
+
+	for (size_t i = 0; i < lengthof(names); i++)
+	{
+		if (is_guard(ctl_local_data_file(local, names[i])))
+			ctl_file_remove(ctl_local_data_file(local, names[i]));
+	}
+}
+
+static bool
 has_programs(const char *directory, int version)
 {
 	const char *const arguments[] = {ctl_path(directory, "postgres"), "-V", NULL};

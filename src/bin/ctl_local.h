@@ -57,6 +57,13 @@ extern void ctl_local_lock(const CtlLocal *local);
 extern char *ctl_local_data_file(const CtlLocal *local, const char *name);
 extern char *ctl_local_node_file(const CtlLocal *local, const char *name);
 
+/*
+ * A primary or witness has a standby.signal too, which only counts without pg_leader (see
+ * failover/standby_signal.h).  The first ignores such a guard, and the second removes it.
+ */
+extern bool ctl_local_is_standby(const CtlLocal *local);
+extern void ctl_local_remove_guard(const CtlLocal *local);
+
 extern CtlEditor *ctl_local_editor(const CtlLocal *local);
 
 /* The file that a setting such as hba_file names, or else that one beside postgresql.conf. */

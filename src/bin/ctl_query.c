@@ -130,7 +130,8 @@ static void
 forget_answer(CtlNode *node)
 {
 	PQclear(node->result);
-	node->result = NULL;
+	PQclear(node->plain);
+	node->result = node->plain = NULL;
 	pg_free(node->message);
 	pg_free(node->detail);
 	pg_free(node->hint);

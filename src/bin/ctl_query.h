@@ -33,6 +33,7 @@ typedef struct CtlNode
 	char	   *hint;			/* the server's, or NULL */
 	char	   *warning;		/* what the server said besides, or NULL */
 	bool		sent;			/* the server may have been told the question */
+	PGresult   *plain;			/* if CTL_REFUSED: see ctl_view_ask_status() */
 
 	/* For ctl_query.c alone. */
 	const char *query;			/* the question */

@@ -35,11 +35,11 @@
 " FROM pg_stat_progress_basebackup JOIN pg_stat_activity USING (pid)" \
 " WHERE application_name = 'pg_leader rejoin' AND client_addr = inet_client_addr()"
 
-/* Promotion removes that file, and each start makes it. */
+/* Each start of a member is that of a standby. */
 static void
 refuse_primary(const CtlLocal *local)
 {
-	if (ctl_server_is_running(local) && !ctl_file_exists(ctl_local_data_file(local, "standby.signal")))
+	if (ctl_server_is_running(local) && !ctl_local_is_standby(local))
 		ctl_fail(NULL, "Run \"pg_leaderctl switchover\" first.", "this server is the primary");
 }
 

@@ -36,6 +36,8 @@
 " substring(query_to_xml('SELECT system_identifier FROM pg_catalog.pg_control_system()'," \
 " false, true, '')::text FROM '>([0-9]+)<') END"
 
+#define STARTED_AT "(1000000 * extract(epoch FROM pg_postmaster_start_time()))::bigint"
+
 /*
  * What pg_leader_transfer() waits for at most.  The setting in force may be an
  * older one; then the limit is a little wrong.
@@ -90,7 +92,7 @@ const char *const ctl_view_status_query =
 " date_trunc('second', greatest(clock_timestamp() - since, interval '0')) || ' ago',"
 " concat_ws(': ', nullif(standing, 'member'), note),"
 " leader_host, leader_port, cluster_name, node_count, " SYSTEM_IDENTIFIER ","
-" (1000000 * extract(epoch FROM pg_postmaster_start_time()))::bigint,"
+" " STARTED_AT ","
 " " LATER("database_role") ", " LATER("streams_from") ", " LATER("behind_bytes") ","
 " trim_scale(round(" LATER_INTERVAL("behind_time") ", 3)) || ' s',"
 " " LATER("server_state") ", " LATER("takes_writes") ", " IS_WITNESS ","
@@ -101,6 +103,18 @@ SECONDS("lease_remaining") ", " SECONDS("recovers_in") ", "
 SECONDS("heartbeat_interval") ", " SECONDS("election_timeout_min") ", "
 SECONDS("election_timeout_max") ")"
 " FROM pg_leader_status AS s, to_jsonb(s) AS data";
+
+/* Has a row only if the server does not run pg_leader, whose settings are then unknown to it. */
+static const char *const plain_query =
+"SELECT NOT in_recovery, " SYSTEM_IDENTIFIER ", " STARTED_AT " FROM pg_is_in_recovery() AS in_recovery"
+" WHERE NOT EXISTS (SELECT FROM pg_settings WHERE name = 'pg_leader.node_id' AND setting <> '-1')";
+
+typedef enum PlainColumn
+{
+	PLAIN_TAKES_WRITES,			/* t or f */
+	PLAIN_SYSTEM_IDENTIFIER,
+	PLAIN_STARTED_AT
+}			PlainColumn;
 
 const char *const ctl_view_peers_query =
 "SELECT pg_leader_node_id(), node_id, is_self, address, " YES_OR_NO("reachable") ","
@@ -120,6 +134,31 @@ ctl_view_wait_query(int64 limit_us)
 					" FROM pg_leader_wait(" INT64_FORMAT " * interval '1 us') AS waited,"
 					" LATERAL (SELECT pg_leader_fencing_token() AS token, waited"
 					" OFFSET 0) AS t", limit_us);
+}
+
+void
+ctl_view_ask_status(const CtlServers *servers, CtlNode *nodes, int count, int64 limit_us)
+{
+	CtlNode    *again = pg_malloc0(count * sizeof(CtlNode));
+	bool	   *has_refused = pg_malloc(count * sizeof(bool));
+
+	ctl_query_ask(servers, nodes, count, ctl_view_status_query, ctl_query_now_us() + limit_us, NULL, NULL);
+	for (int i = 0; i < count; i++)
+	{
+		again[i].server = nodes[i].server;
+		has_refused[i] = nodes[i].state == CTL_REFUSED;
+	}
+	ctl_query_ask_some(servers, again, count, has_refused, plain_query, ctl_query_now_us() + limit_us);
+	for (int i = 0; i < count; i++)
+	{
+		if (again[i].state != CTL_ANSWERED || PQntuples(again[i].result) == 0)
+			continue;
+		nodes[i].plain = again[i].result;
+		again[i].result = NULL;
+	}
+	ctl_query_end(again, count);
+	pg_free(again);
+	pg_free(has_refused);
 }
 
 const char *
@@ -299,22 +338,33 @@ takes_writes(const CtlNode *node)
 	const char *in_recovery = ctl_view_field(node, CTL_STATUS_IN_RECOVERY);
 	const char *told = ctl_view_field(node, CTL_STATUS_TAKES_WRITES);
 
+	if (node->plain)
+		return PQgetvalue(node->plain, 0, PLAIN_TAKES_WRITES)[0] == 't';
 	if (told)
 		return told[0] == 't';
 	return in_recovery && strcmp(in_recovery, "no") == 0 &&
 		(!ctl_view_has_failover(node) || ctl_view_is_leader(node));
 }
 
+/* From whichever question the server has answered. */
+static const char *
+either_field(const CtlNode *node, CtlStatusColumn column, PlainColumn plain_column)
+{
+	if (!node->plain)
+		return ctl_view_field(node, column);
+	return PQgetisnull(node->plain, 0, plain_column) ? NULL : PQgetvalue(node->plain, 0, plain_column);
+}
+
 CtlPrimaries
 ctl_view_compare_primaries(const CtlNode *one, const CtlNode *other)
 {
-	const char *identifier = ctl_view_field(one, CTL_STATUS_SYSTEM_IDENTIFIER);
-	const char *compared = ctl_view_field(other, CTL_STATUS_SYSTEM_IDENTIFIER);
+	const char *identifier = either_field(one, CTL_STATUS_SYSTEM_IDENTIFIER, PLAIN_SYSTEM_IDENTIFIER);
+	const char *compared = either_field(other, CTL_STATUS_SYSTEM_IDENTIFIER, PLAIN_SYSTEM_IDENTIFIER);
 
 	/* To the microsecond: then it is one server with two names. */
 	if (!takes_writes(one) || !takes_writes(other) ||
-		ctl_view_number(one, CTL_STATUS_STARTED_AT, 0) ==
-		ctl_view_number(other, CTL_STATUS_STARTED_AT, 0))
+		strcmp(either_field(one, CTL_STATUS_STARTED_AT, PLAIN_STARTED_AT),
+			   either_field(other, CTL_STATUS_STARTED_AT, PLAIN_STARTED_AT)) == 0)
 		return CTL_PRIMARIES_SINGLE;
 	if (!identifier || !compared)
 		return CTL_PRIMARIES_UNKNOWN;

@@ -65,6 +65,12 @@ typedef enum CtlStatusColumn
 	CTL_STATUS_JSON				/* the view's row as it is, times in seconds */
 } CtlStatusColumn;
 
+/*
+ * Asks all nodes the long question.  A server that refuses it because it does not run
+ * pg_leader may still be a second primary, so it is asked what it takes to tell that.
+ */
+extern void ctl_view_ask_status(const CtlServers *servers, CtlNode *nodes, int count, int64 limit_us);
+
 /* Asks what a node knows of each node, a row each. */
 extern const char *const ctl_view_peers_query;
 

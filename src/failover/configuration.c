@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * configuration.c
- *		Checks the configuration files before a restart in place.
+ *		Checks what the configuration files would do to the server at its next start.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,9 +13,11 @@
 #include "libpq/hba.h"
 #include "miscadmin.h"
 #include "storage/fd.h"
+#include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/guc_tables.h"
 #include "utils/memutils.h"
+#include "utils/varlena.h"
 
 #define CHECK_TIMEOUT_S		60
 
@@ -52,14 +54,21 @@ is_overridden(const ConfigVariable *item)
 	return false;
 }
 
+/* "automatic", unless it is NULL, gets the part of the list that ALTER SYSTEM has written. */
 static bool
-read_files(ConfigVariable **first)
+read_files(ConfigVariable **first, ConfigVariable **automatic)
 {
 	ConfigVariable *last = NULL;
+	ConfigVariable *last_by_hand;
+	bool		is_valid;
 
 	*first = NULL;
-	return ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG1, first, &last) &&
-		ParseConfigFile(PG_AUTOCONF_FILENAME, false, NULL, 0, 0, DEBUG1, first, &last);
+	is_valid = ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG1, first, &last);
+	last_by_hand = last;
+	is_valid &= ParseConfigFile(PG_AUTOCONF_FILENAME, false, NULL, 0, 0, DEBUG1, first, &last);
+	if (automatic != NULL)
+		*automatic = last_by_hand != NULL ? last_by_hand->next : *first;
+	return is_valid;
 }
 
 /* "postgres -C" loads no libraries, so it accepts any value for their settings. */
@@ -69,7 +78,7 @@ own_settings_are_valid(void)
 	static const char prefix[] = "pg_leader.";
 	ConfigVariable *first;
 
-	if (!read_files(&first))
+	if (!read_files(&first, NULL))
 		return false;
 	for (const ConfigVariable *item = first; item != NULL; item = item->next)
 	{
@@ -163,8 +172,10 @@ configuration_find_risk(void)
 {
 	ConfigVariable *first;
 
-	if (!read_files(&first))
+	if (!read_files(&first, NULL))
 		return "its configuration contains errors";
+	if (configuration_find_loss() != NULL)
+		return "its configuration would disable pg_leader";
 	if (!hba_file_is_valid())
 		return "its pg_hba.conf contains errors";
 	for (const ConfigVariable *item = first; item != NULL; item = item->next)
@@ -173,6 +184,138 @@ configuration_find_risk(void)
 			set_config_option(item->name, item->value, PGC_SIGHUP, PGC_S_FILE, GUC_ACTION_SET,
 							  false, DEBUG1, false) == 0)
 			return psprintf("parameter \"%s\" is invalid, or would change", item->name);
+	}
+	return NULL;
+}
+
+/* ----------
+ * Settings without which the server is no member
+ * ----------
+ */
+
+/* A library may be named with a directory, and with its suffix. */
+static bool
+has_library(const char *value)
+{
+	List	   *paths;
+	ListCell   *cell;
+
+	if (!SplitDirectoriesString(pstrdup(value), ',', &paths))
+		return false;
+	foreach(cell, paths)
+	{
+		const char *slash = last_dir_separator(lfirst(cell));
+		const char *name = slash != NULL ? slash + 1 : lfirst(cell);
+
+		if (strcmp(name, "pg_leader") == 0 || strcmp(name, "pg_leader" DLSUFFIX) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* A value that cannot be parsed is an error of another kind, which stops a start. */
+static bool
+is_node_id(const char *value)
+{
+	int			id;
+
+	return !parse_int(value, &id, 0, NULL) || id >= 0;
+}
+
+static bool
+is_not_off(const char *value)
+{
+	bool		is_on;
+
+	return !parse_bool(value, &is_on) || is_on;
+}
+
+static bool
+is_not_empty(const char *value)
+{
+	return value[0] != '\0';
+}
+
+/* In the default one, the node would look for its vote in vain. */
+static bool
+is_own_directory(const char *value)
+{
+	return strcmp(value, "pg_leader") != 0;
+}
+
+/* Each is needed if it is in order in the running server.  Its default is not. */
+static const struct
+{
+	const char *name;
+	bool		(*is_in_order) (const char *value);
+}			essentials[] = {
+	{CONFIGURATION_LIBRARIES, has_library},
+	{"pg_leader.node_id", is_node_id},
+	{"pg_leader.failover", is_not_off},
+	{"pg_leader.witness", is_not_off},
+	{"pg_leader.secret_file", is_not_empty},
+	{"pg_leader.state_directory", is_own_directory}
+};
+
+/* The last one before "end"; NULL: there is none. */
+static const char *
+find_value(const ConfigVariable *first, const ConfigVariable *end, const char *name)
+{
+	const char *value = NULL;
+
+	for (const ConfigVariable *item = first; item != end; item = item->next)
+	{
+		if (item->name != NULL && pg_strcasecmp(item->name, name) == 0)
+			value = item->value;
+	}
+	return value;
+}
+
+static bool
+is_lost(int essential, const char *value)
+{
+	const char *name = essentials[essential].name;
+
+	return essentials[essential].is_in_order(GetConfigOption(name, false, false)) && !outranks_files(name) &&
+		(value == NULL || !essentials[essential].is_in_order(value));
+}
+
+const char *
+configuration_find_loss(void)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "pg_leader configuration check",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext previous = MemoryContextSwitchTo(context);
+	ConfigVariable *first;
+	const char *lost = NULL;
+	bool		is_read = read_files(&first, NULL);
+
+	for (int i = 0; is_read && lost == NULL && i < lengthof(essentials); i++)
+	{
+		if (is_lost(i, find_value(first, NULL, essentials[i].name)))
+			lost = essentials[i].name;
+	}
+	MemoryContextSwitchTo(previous);
+	MemoryContextDelete(context);
+	return lost;
+}
+
+const char *
+configuration_find_loss_by(const char *name, const char *value)
+{
+	ConfigVariable *first;
+	ConfigVariable *automatic;
+
+	(void) read_files(&first, &automatic);
+	for (int i = 0; i < lengthof(essentials); i++)
+	{
+		const char *essential = essentials[i].name;
+
+		if ((name != NULL && pg_strcasecmp(name, essential) != 0) ||
+			(value == NULL && find_value(automatic, NULL, essential) == NULL))
+			continue;
+		if (is_lost(i, value != NULL ? value : find_value(first, automatic, essential)))
+			return essential;
 	}
 	return NULL;
 }

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * configuration.h
- *		Checks the configuration files before a restart in place.
+ *		Checks what the configuration files would do to the server at its next start.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,5 +19,17 @@ extern bool configuration_is_valid(void);
  * Any change that needs a restart counts.  Only reads the files, so a worker may call it.
  */
 extern const char *configuration_find_risk(void);
+
+#define CONFIGURATION_LIBRARIES	"shared_preload_libraries"
+
+/*
+ * The name of a setting that makes this server a member, and that the files no longer
+ * have, or turn off.  NULL: there is none, or the files have errors, with which
+ * PostgreSQL neither reloads nor starts.
+ */
+extern const char *configuration_find_loss(void);
+
+/* The same for what ALTER SYSTEM would change.  No value: RESET; no name: RESET ALL. */
+extern const char *configuration_find_loss_by(const char *name, const char *value);
 
 #endif							/* PG_LEADER_CONFIGURATION_H */

@@ -18,6 +18,7 @@
 #include "common/controldata_utils.h"
 #include "failover/note_file.h"
 #include "failover/origin.h"
+#include "failover/standby_signal.h"
 #include "failover/timelines.h"
 #include "miscadmin.h"
 #include "shared/shared_state.h"
@@ -88,7 +89,7 @@ examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
 		.state = control->state,
 		.is_wal_minimal = control->wal_level == WAL_LEVEL_MINIMAL,
 		.has_backup_label = access(BACKUP_LABEL_FILE, F_OK) == 0,
-		.has_standby_signal = access(STANDBY_SIGNAL_FILE, F_OK) == 0,
+		.has_standby_signal = standby_signal_is_set(),
 		.has_join_file = access(JOIN_FILE, F_OK) == 0,
 		.is_copy = read_record(record),
 		.options_written = options_written()
@@ -179,7 +180,7 @@ origin_enter_single_user_mode(void)
 	OriginRecord record;
 
 	/* With that file, the server is about to refuse to start. */
-	if (access(STANDBY_SIGNAL_FILE, F_OK) == 0)
+	if (standby_signal_is_set())
 		return;
 	(void) read_record(&record);
 	if (record.joined == 0 || origin_is_foreign(record.origin))

@@ -6,7 +6,8 @@
  *
  * Runs in the launcher, a static worker, which also keeps the nodes'
  * addresses (addresses.c).  Waits for nothing but its latch and
- * SharedState.lock.
+ * SharedState.lock; on a member of a replicated database, it also looks at the
+ * configuration files and at standby.signal.
  *
  * The three workers are one Raft node.  When one of them ends, the others are
  * ended, the death of every one is awaited, and all start again, with a new
@@ -41,6 +42,8 @@
 
 #include "clock.h"
 #include "config.h"
+#include "failover/configuration_guard.h"
+#include "failover/standby_signal.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "pipeline/addresses.h"
@@ -495,6 +498,14 @@ wait_for_something(uint64 now_ns)
 	pgsocket	socket = addresses_socket();
 	long		timeout_ms = worker_timeout_ms(now_ns, next_deadline(now_ns));
 
+	if (config_failover || config_witness)
+	{
+		long		files_ms = configuration_guard_watch();
+		long		signal_ms = standby_signal_watch();
+
+		files_ms = Min(files_ms, signal_ms);
+		timeout_ms = timeout_ms < 0 ? files_ms : Min(timeout_ms, files_ms);
+	}
 	if (socket != PGINVALID_SOCKET)
 		events |= WL_SOCKET_READABLE;
 	if (timeout_ms >= 0)

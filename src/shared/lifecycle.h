@@ -129,6 +129,7 @@ typedef struct Lifecycle
 typedef enum NoteTopic
 {
 	NOTE_STANDBY = 0,			/* why this standby does not follow */
+	NOTE_CONFIGURATION,			/* what its configuration files have lost */
 	NOTE_SERVICE,				/* why this server cannot serve */
 	NOTE_LOGIN,					/* why it cannot log in at another node */
 	NOTE_DIFFERENCE,			/* a setting that differs between nodes */

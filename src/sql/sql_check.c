@@ -12,6 +12,7 @@
 #include "clock.h"
 #include "config.h"
 #include "executor/spi.h"
+#include "failover/configuration.h"
 #include "failover/peer_probe.h"
 #include "failover/rejoin_checks.h"
 #include "miscadmin.h"
@@ -77,8 +78,13 @@ select_text(const char *query)
 static void
 check_configuration(SqlRow *row, const PublishedState *state)
 {
+	const char *lost = config_failover || config_witness ? configuration_find_loss() : NULL;
 	char	   *place;
 
+	if (lost != NULL)
+		add_finding(row, "configuration", "critical", RAFT_NO_NODE,
+					psprintf("it would start without pg_leader, as parameter \"%s\" is missing from its configuration files, or has an unsuitable value", lost),
+					"Restore that parameter, or the line that includes \"pg_leader.conf\", and reload.");
 	SPI_connect();
 	place = select_text(INITIAL_STATE_QUERY);
 	if (place != NULL && state->valid && state->raft.standing == RAFT_MEMBER)

@@ -22,10 +22,12 @@
 #include "failover/backend/consumer_stream.h"
 #include "failover/backend/whole_records.h"
 #include "failover/conninfo.h"
+#include "failover/standby_signal.h"
 #include "libpq/libpq.h"
 #include "libpq/pqformat.h"
 #include "miscadmin.h"
 #include "replication/slot.h"
+#include "replication/walsender_private.h"
 #include "tcop/tcopprot.h"
 #include "utils/guc.h"
 #include "utils/timestamp.h"
@@ -174,6 +176,9 @@ begin_result(void)
 {
 	const char *command = debug_query_string;
 
+	/* A base backup tells its start before it sends a file. */
+	if (MyWalSnd != NULL && MyWalSnd->state == WALSNDSTATE_BACKUP)
+		standby_signal_hide();
 	if (command == NULL || is_exempt())
 		return;
 	while (isspace((unsigned char) *command))

@@ -32,6 +32,7 @@
 #include "failover/prepared_replay.h"
 #include "failover/slots/slots.h"
 #include "failover/standby_limits.h"
+#include "failover/standby_signal.h"
 #include "failover/timelines.h"
 #include "failover/walreceiver/archive_fetch.h"
 #include "failover/walreceiver/stream.h"
@@ -49,30 +50,17 @@ static shmem_request_hook_type previous_shmem_request_hook = NULL;
 static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
 static MemberReader member_reader;
 
-/* As pg_basebackup -R does. */
-static void
-become_standby(void)
-{
-	int			fd = OpenTransientFile(STANDBY_SIGNAL_FILE, O_WRONLY | O_CREAT | PG_BINARY);
-
-	if (fd < 0 || pg_fsync(fd) != 0 || CloseTransientFile(fd) != 0)
-		ereport(FATAL,
-				(errcode_for_file_access(),
-				 errmsg("could not create file \"%s\": %m", STANDBY_SIGNAL_FILE)));
-	fsync_fname(".", true);
-}
-
 /*
- * At the postmaster's exit.  A primary that has handed over must not come back as a
- * second one if it is started without pg_leader.  One that is stopped after its
- * standbys remains a primary, as pg_upgrade requires.
+ * At the postmaster's exit.  A primary that has handed over is a standby from now on.
+ * One that is stopped after its standbys keeps its guard, which pg_upgrade and
+ * "pg_leaderctl leave" can lift.
  */
 static void
 stay_standby(int code, Datum argument)
 {
 	/* Without the lock, which a process may have held when it was ended. */
 	if (MyProcPid == PostmasterPid && code == 0 && shared_state->lifecycle.has_successor)
-		become_standby();
+		standby_signal_set();
 }
 
 static void
@@ -91,7 +79,7 @@ await_valid_configuration(void)
 {
 	/* First, or clients that look for the new primary would wait here. */
 	restart_suspend_service();
-	for (int seconds = 0; !configuration_is_valid(); seconds++)
+	for (int seconds = 0; !configuration_is_valid() || configuration_find_loss() != NULL; seconds++)
 	{
 		restart_tell_state(SERVER_STARTING);
 		if (seconds % SECS_PER_MINUTE == 0)
@@ -99,7 +87,7 @@ await_valid_configuration(void)
 					(errcode(ERRCODE_CONFIG_FILE_ERROR),
 					 errmsg("cannot restart the server because its configuration contains errors"),
 					 errdetail("The server restarts as soon as they are corrected."),
-					 errhint("Check the pg_leader settings.  \"postgres -D %s -C port\" shows other errors.", DataDir)));
+					 errhint("Check shared_preload_libraries and the pg_leader settings.  \"postgres -D %s -C port\" shows other errors.", DataDir)));
 		pg_usleep(USECS_PER_SEC);
 	}
 }
@@ -154,7 +142,7 @@ prepare_start(void)
 	if (has_started)
 	{
 		/* A request to stop may end the postmaster from here on. */
-		become_standby();
+		standby_signal_set();
 		await_valid_configuration();
 	}
 	rejoin_request_take();
@@ -182,7 +170,7 @@ prepare_start(void)
 	timelines_clean();
 	timelines_complete();
 	archive_fetch_prepare();
-	become_standby();
+	standby_signal_set();
 }
 
 void
@@ -192,6 +180,7 @@ startup_install(MemberReader read_members)
 	if (!server_settings_is_restart())
 		restart_prepare();
 	server_settings_install(&read_members()->roster);
+	standby_signal_install();
 	stream_install();
 	archive_install();
 	write_gate_install();

@@ -20,6 +20,7 @@
 #include "failover/slots/slots.h"
 #include "failover/spare_segment.h"
 #include "failover/standby_limits.h"
+#include "failover/standby_signal.h"
 #include "failover/timelines.h"
 #include "failover/transition.h"
 #include "failover/walsenders.h"
@@ -140,6 +141,7 @@ promote_request(const Turn *turn)
 {
 	if (requested_ns == 0)
 	{
+		standby_signal_begin_promotion();
 		origin_grant((TimeLineID) turn->granted_timeline);
 		provide_next_segment((TimeLineID) turn->granted_timeline);
 		slot_copies_invalidate_namesakes();
@@ -188,6 +190,7 @@ promote_open(const Turn *turn)
 	if (own_lsn == InvalidXLogRecPtr)
 	{
 		own_lsn = GetFlushRecPtr(NULL);
+		standby_signal_end_promotion();
 		timelines_join(timeline);
 		timelines_complete();
 		fork_segments_complete(timeline);
