@@ -101,7 +101,7 @@ peer_status_tell(PeerStatusBoard *board, RaftMessage *message)
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 	{
 		message->login_detail = peer_status_lacks(board, message->from);
-		message->nonce = pg_atomic_read_u32(&board->verdicts[message->from]);
+		message->nonce |= (uint64) pg_atomic_read_u32(&board->verdicts[message->from]) << VERDICT_SHIFT;
 	}
 	if (asks && pg_atomic_read_u32(&board->own_severity) != 0)
 		message->nonce |= CHECK_YOUR_SERVER;
@@ -130,7 +130,7 @@ learn_answer(PeerStatusBoard *board, const RaftMessage *ack)
 	uint8		answer = ack->login_detail & ~LACKS_MASK;
 	uint64		word = check | answer;
 
-	pg_atomic_write_u32(&board->verdicts[ack->from], (uint32) ack->nonce);
+	pg_atomic_write_u32(&board->verdicts[ack->from], (uint32) (ack->nonce >> VERDICT_SHIFT));
 	pg_atomic_write_u32(&board->lacks[ack->from], ack->login_detail & LACKS_MASK);
 	if (CHECK_TERM(check) != ack->subject_term || CHECK_ROUND(check) != ack->login_round ||
 		(answer != ANSWER_WORKS && answer != ANSWER_FAILS))
@@ -187,7 +187,7 @@ peer_status_rank(PeerStatusBoard *board, RaftMessage *message)
 
 	if (pg_atomic_read_u32(&board->own_severity) == 0 || message->from < 0 || message->from >= RAFT_MAX_NODES)
 		return;
-	verdict = message->type == RAFT_MESSAGE_HEARTBEAT_ACK ? (uint32) message->nonce :
+	verdict = message->type == RAFT_MESSAGE_HEARTBEAT_ACK ? (uint32) (message->nonce >> VERDICT_SHIFT) :
 		pg_atomic_read_u32(&board->verdicts[message->from]);
 	if (!is_better(board, verdict))
 		message->flags |= RAFT_FLAG_RANKS_LAST;

@@ -62,7 +62,11 @@ typedef enum LoginAnswer
 /* A bit of a heartbeat's nonce, beside RAFT_REPLAY_NOW; part of the wire format. */
 #define CHECK_YOUR_SERVER		2
 
-/* An acknowledgement's nonce is 1 + the severity of the sender's fault, or one of these. */
+/*
+ * The upper half of an acknowledgement's nonce is 1 + the severity of the sender's fault, or
+ * one of these.  The lower half belongs to pipeline/member_request.c.
+ */
+#define VERDICT_SHIFT			32
 #define VERDICT_NEVER			0	/* that version does not check */
 #define VERDICT_PENDING			PG_UINT32_MAX
 

@@ -202,9 +202,13 @@ test_only_a_lesser_fault_is_healthier(void **state)
 
 	/* During an upgrade, the leader gives way as it used to. */
 	older = message_from(FOLLOWER, TERM);
-	older.nonce = 0;
+	older.nonce = 3;
 	(void) deliver(older);
 	assert_true(peer_status_is_healthier(leader, FOLLOWER));
+
+	/* Those bits tell whether the membership can be stored. */
+	peer_status_tell(follower, &older);
+	assert_int_equal((uint32) older.nonce, 3);
 }
 
 int
