@@ -243,7 +243,10 @@ ctl_new_data_clone(const CtlLocal *local, const char *conninfo, const SimpleStri
 	 * their own names.
 	 */
 	for (const SimpleStringListCell *cell = tablespaces->head; cell; cell = cell->next)
-		ctl_directory_make(cell->val);
+	{
+		if (ctl_file_exists(cell->val))
+			ctl_directory_make(cell->val);
+	}
 	ctl_directory_remove_listed(directory, of_source);
 	ctl_directory_remove_listed(directory, configuration);
 	ctl_file_write(ctl_path(directory, "postgresql.auto.conf"), "");
