@@ -66,7 +66,7 @@ sub overwrite_wal
 # The beginning of a record, within one page
 #
 
-my $part = write_part($primary, PAGE, $standby, $other);
+my $part = write_part($primary, PAGE, 4000, $standby, $other);
 my ($whole, $end) = @$part{qw(whole end)};
 ok( $standby->poll_query_until(
 		'postgres', q{SELECT behind_bytes = 0 FROM pg_leader_status}),
@@ -92,18 +92,24 @@ start_server($standby);
 commits_again('... and all follow it');
 
 #
-# A record that is larger than a segment
+# One process dies.
 #
 
-$part = write_part($primary, 2 * SEGMENT, $standby, $other);
-my $background_writer = $part->{background_writer};
-kill 'KILL', $background_writer;
-wait_until($primary,
-	"SELECT NOT EXISTS (SELECT FROM pg_stat_activity WHERE pid = $background_writer)"
-);
-commits_again('likewise if a process dies, and the part fills a segment');
+foreach my $case (
+	[ 'the part fills a segment',     2 * SEGMENT, 4000 ],
+	[ 'its header spans two sectors', PAGE,        4096 - 8 ])
+{
+	my ($about, $size, $offset) = @$case;
 
-is($_->safe_psql('postgres', 'SELECT count(*) FROM t'), 2, 'no row is lost')
+	$part = write_part($primary, $size, $offset, $standby, $other);
+	kill 'KILL', $part->{background_writer};
+	wait_until($primary,
+		"SELECT count(*) = 0 FROM pg_stat_activity WHERE pid = $part->{background_writer}"
+	);
+	commits_again("likewise if $about");
+}
+
+is($_->safe_psql('postgres', 'SELECT count(*) FROM t'), 3, 'no row is lost')
   foreach @nodes;
 unlike(
 	join('', map { server_log($_) } @nodes),
@@ -114,7 +120,7 @@ unlike(
 # A node is removed with a part before which the next timeline forks.
 #
 
-$part = write_part($primary, PAGE, $standby, $other);
+$part = write_part($primary, PAGE, 4000, $standby, $other);
 crash_server($_) foreach $other, $primary;
 start_server($primary);
 primary_among($primary);

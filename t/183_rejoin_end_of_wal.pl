@@ -46,9 +46,8 @@ kill 'CONT', $background_writer;
 
 $primary = $database->wait_until_whole;
 my ($lost, $source) = grep { $_ != $primary } $database->ids;
-my $part = write_part(
-	$database->node($primary),         PAGE,
-	map { $database->node($_) } $lost, $source);
+my $part = write_part($database->node($primary),
+	PAGE, 4000, map { $database->node($_) } $lost, $source);
 my $timeline =
   $database->value($source, 'SELECT timeline FROM pg_leader_status');
 

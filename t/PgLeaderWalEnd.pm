@@ -56,9 +56,10 @@ sub suspend_background_writer
 	}
 }
 
-=item write_part($primary, $size, @standbys)
+=item write_part($primary, $size, $offset, @standbys)
 
-Leaves these servers with part of a record of that size.  Returns a hash: C<whole>, where
+Leaves these servers with part of a record of that size, which begins at that offset of a
+page, from 2000 on.  Returns a hash: C<whole>, where
 the record begins; C<end>, where the part ends; the suspended C<background_writer>; and
 the C<session>, whose transaction stays open as long as the hash is kept.
 
@@ -68,7 +69,7 @@ the C<session>, whose transaction stays open as long as the hash is kept.
 
 sub write_part
 {
-	my ($primary, $size, @standbys) = @_;
+	my ($primary, $size, $offset, @standbys) = @_;
 	my $session =
 	  PgLeaderSession->new(host => $primary->host, port => $primary->port);
 	my $ask = sub { ($session->query(shift) or die $session->error)->[0][0] };
@@ -82,10 +83,12 @@ sub write_part
 	$ask->($_) foreach qw(VACUUM CHECKPOINT BEGIN);
 	my $background_writer = suspend_background_writer($primary);
 
-	# The record begins in the middle of a page, and not at the end of a sector.
+	# A message within the page shows what a record adds to its text.
 	my $whole = $emit->(100);
-	$whole = $emit->(300)
-	  until abs($whole % PAGE - PAGE / 2) < 1000 && $whole % 512 < 400;
+	$whole = $emit->(304) until abs($offset - $whole % PAGE - 1000) < 200;
+	my $overhead = $emit->(304) - $whole - 304;
+	$whole = $emit->($offset - $whole % PAGE - 2 * $overhead - 304);
+	die "the record would begin at $whole" if $whole % PAGE != $offset;
 	my $end = $emit->($size);
 
 	$end -= $end % PAGE;

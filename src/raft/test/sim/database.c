@@ -718,10 +718,28 @@ step_standby(World *world, Host *host)
 	}
 }
 
+/* I13: such a standby would refuse it, and during a pause may not campaign instead. */
+static void
+check_not_behind(World *world, Host *host)
+{
+	RaftPosition own = standby_position(world, &host->database);
+
+	for (int32_t i = 0; i < world->count; i++)
+	{
+		const Database *other = &world->hosts[i].database;
+		RaftPosition position = standby_position(world, other);
+
+		if (other->state == DATABASE_STANDBY && wal_has(world, host->database.flushed, other->published) &&
+			raft_compare_positions(&own, &position) < 0)
+			invariants_fail(world, 13, host, "after a restart it is behind a standby that has only its WAL");
+	}
+}
+
 static void
 end_recovery(World *world, Host *host)
 {
 	host->database.recovered = host->database.flushed;
+	check_not_behind(world, host);
 	if (world->records[host->database.recovered].is_part)
 		world_cover(world, COVER_DATA_RECOVERED_PART);
 	database_change(host, DATABASE_STANDBY);
