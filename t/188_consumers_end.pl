@@ -68,6 +68,9 @@ sub start_stream
 		database         => 'postgres',
 		replication      => 'database',
 		application_name => 'consumer',
+
+		# The end must not have to wait for the next regular look at replies.
+		options => '-c wal_sender_timeout=1h',
 		'');
 	read_until(qr/\AZ/);
 	send_message('Q', "START_REPLICATION SLOT changes LOGICAL 0/0\0");
@@ -105,7 +108,6 @@ wait_until($primary,
 	  . PgLeaderHeldWal::IS_HELD
 	  . q{ FROM pg_stat_activity WHERE application_name = 'consumer'});
 
-note 'the walsender waits';
 send_message('c', '');
 my @messages = read_until(qr/\AZ/);
 like(join('', map { substr $_, 0, 1 } @messages),

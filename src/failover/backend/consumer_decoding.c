@@ -45,6 +45,12 @@ serve_client(LogicalDecodingContext *context, bool has_reply)
 {
 	int			timeout = wal_sender_timeout;
 
+	/*
+	 * A keepalive may have been queued just before this record was read.  If
+	 * the connection is lost, the next check for interrupts ends the process.
+	 */
+	(void) pq_flush_if_writable();
+
 	context->end_xact = false;
 	if (has_reply && !pq_is_send_pending())
 		wal_sender_timeout = 0;
