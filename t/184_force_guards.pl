@@ -3,6 +3,7 @@
 use strict;
 use warnings;
 
+use PgLeaderBuild;
 use PgLeaderSetup;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -68,11 +69,12 @@ wait_until($replica, 'SELECT count(*) = 2 FROM kept');
 # --- The only voter is lost, and a survivor does not finish its recovery
 
 halt($second);
-my $gate = $first->basedir . '/gate';
+my $gate = $first->basedir . '/recovery_waits';
 append_to_file($gate, '');
-$first->append_conf('postgresql.auto.conf',
-	"restore_command = 'while test -e $gate; do sleep 0.1; done; false'");
-start_server($first, '-W') or die 'could not start the first node';
+{
+	local $ENV{LD_PRELOAD} = PgLeaderBuild::module('sick_host');
+	start_server($first, '-W') or die 'could not start the first node';
+}
 wait_until($replica,
 	'SELECT reachable FROM pg_leader_peers WHERE node_id = 0');
 await_no_leader($witness, $replica);

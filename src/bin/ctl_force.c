@@ -73,6 +73,8 @@ ask_server(PGconn *connection)
 	ctl_sql(connection, "SET client_min_messages = warning", NULL);
 	if (ctl_sql_try(connection, "SELECT pg_leader_init(NULL::text, true)", NULL))
 		ctl_sql(connection, "RESET client_min_messages", NULL);
+	else if (strstr(PQerrorMessage(connection), "The cluster has a leader"))
+		ctl_fail(NULL, "A cluster with a leader needs no force.  If this node is cut off, fix the network.", "the cluster has a leader");
 	else if (strstr(PQerrorMessage(connection), "address must not be null"))
 		ctl_fail(NULL, "Restart it.", "the server still runs an older version of pg_leader");
 	else
