@@ -2,8 +2,9 @@
 # check_upgrade.sh
 #
 # Upgrades running clusters of three to this tree's version, node by node: one of
-# version 0.1 that only elects (check_upgrade.pl), and a replicated database of
-# version 0.2 (check_upgrade_failover.pl).
+# version 0.1 that only elects (check_upgrade.pl), a replicated database of
+# version 0.2 (check_upgrade_failover.pl), and one that "init" and "join" of version
+# 0.3 have made (check_upgrade_setup.pl).  RELEASES='0.2 0.3' chooses among them.
 #
 # Their source comes from the repository's history, which the copy of the tree
 # that as_test_user.sh works in does not have: it is taken out first.
@@ -13,6 +14,12 @@ set -euo pipefail
 declare -A released=(
 	[0.1]=554ca0d4fb1c4ef15b6a3581b9e5dcd48ffdaa6c
 	[0.2]=23b6934c01e7d4e0c39e03bc814068971764c880
+	[0.3]=41a25f117fe22eba1c2c95e69f51c53e8cf73e4c
+)
+declare -A tests=(
+	[0.1]=check_upgrade.pl
+	[0.2]=check_upgrade_failover.pl
+	[0.3]=check_upgrade_setup.pl
 )
 
 # take_released_source VERSION FOLDER
@@ -30,7 +37,8 @@ if [ $# -eq 0 ]; then
 	source=$(mktemp -d "${TMPDIR:-/tmp}/pg_leader-released.XXXXXX")
 	trap 'rm -rf "$source"' EXIT
 	chmod 755 "$source"
-	for version in "${!released[@]}"; do
+	for version in ${RELEASES:-${!released[*]}}; do
+		[ -n "${released[$version]-}" ] || die "version $version is not a released one"
 		take_released_source "$version" "$source"
 	done
 	script/dev/as_test_user.sh script/dev/check_upgrade.sh "$source"
@@ -55,7 +63,7 @@ mkdir "$data/tmp_check"
 ln -s "$top/tmp_check/log" "$data/tmp_check/log"
 set_test_folders "$data"
 
-# upgrade_from VERSION TEST: each node gets a PostgreSQL of its own, as on a host.
+# upgrade_from VERSION: each node gets a PostgreSQL of its own, as on a host.
 upgrade_from()
 {
 	local old=$top/build/released hosts=$top/build/hosts
@@ -73,8 +81,9 @@ upgrade_from()
 
 	heading "upgrade from $1"
 	# shellcheck disable=SC2086 # options are words
-	prove -I "$PG_TEST_PERL" -I t -I script/dev ${PROVE_FLAGS-} "script/dev/$2" :: "$top" "$old" "$hosts"
+	prove -I "$PG_TEST_PERL" -I t -I script/dev ${PROVE_FLAGS-} "script/dev/${tests[$1]}" :: "$top" "$old" "$hosts"
 }
 
-upgrade_from 0.2 check_upgrade_failover.pl
-upgrade_from 0.1 check_upgrade.pl
+for folder in "$source"/*; do
+	upgrade_from "${folder##*/}"
+done
