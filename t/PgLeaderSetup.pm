@@ -160,8 +160,10 @@ sub wait_until
 {
 	my ($server, $query) = @_;
 
-	$server->poll_query_until('postgres', $query)
-	  or die "waited in vain for: $query";
+	# poll_query_until() dies of a broken pipe if psql is refused before it reads.
+	my @psql = (qw(psql -XAt -d), $server->connstr('postgres'), '-c', $query);
+
+	_wait_for($query, sub { (run_command(\@psql))[0] eq 't' });
 	return;
 }
 
