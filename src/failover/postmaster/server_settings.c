@@ -156,7 +156,7 @@ check_server(void)
 	if (wal_level == WAL_LEVEL_MINIMAL)
 		reject("wal_level", "replica", "wal_level is minimal",
 			   "No standby could replay the WAL of this server.",
-			   "Set wal_level to replica or logical.");
+			   "Set wal_level to replica or logical, and max_wal_senders to at least the number of nodes with data.");
 	if (!EnableHotStandby)
 		reject("hot_standby", "on", "hot_standby is off",
 			   "Standbys could not report their status.",
