@@ -69,8 +69,8 @@ sub gives_way
 	my ($what, $repair) = @_;
 	my $former = $primary;
 
-	try_until_logged(
-		qr/resigns because it cannot serve clients\n.*new sessions fail/);
+	# The restart can end the ticker before it has logged its reason.
+	try_until_logged(qr/restarting this server as a standby/);
 	$repair->($former);
 	$primary = primary_among(others($former));
 	pass("$what: another node takes writes");
