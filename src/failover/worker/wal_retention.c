@@ -325,6 +325,10 @@ keep_wal(bool is_primary)
 
 		first = Min(first, Min(for_members, for_streams));
 	}
+
+	/* Until a membership comes, any of this WAL may be needed. */
+	if (members_count() == 0 && config_member_wal_keep_mb > 0)
+		first = Min(first, wal.by_member_limit);
 	first_allowed = Max(wal.by_space, wal.by_slot_limit);
 	if (first == NO_SEGMENT)
 		(void) wal_slot_set(InvalidXLogRecPtr);
