@@ -86,6 +86,12 @@ init_fails(
 	[qw(--force --yes)],
 	'runs, but this node does not hear it',
 	'nor with force, while a server of its cluster runs');
+$first->safe_psql('postgres', 'ALTER ROLE pgleader NOLOGIN');
+init_fails(
+	[qw(--force --yes)],
+	'runs, but this node does not hear it',
+	'... even if that refuses the login');
+$first->safe_psql('postgres', 'ALTER ROLE pgleader LOGIN');
 is(slurp_file("$data.pg_leader/secret"), $secret, 'the secret is kept');
 
 system_or_bail('rm', '-r', $data);
@@ -97,5 +103,15 @@ unlike(
 	server_log($second),
 	qr/has lost its state/,
 	'with its data, the member goes on');
+
+# --- A node that has lost its membership cannot tell who needs WAL
+
+halt($_) foreach $second, $first;
+system_or_bail('rm', '-r', "$data.pg_leader/state");
+start_server($second) or die 'could not start the second node';
+wait_until($second,
+	'SELECT count(*) = 1 FROM pg_replication_slots WHERE temporary');
+is($second->safe_psql('postgres', 'SELECT count(*) FROM pg_leader_nodes'),
+	0, 'a node keeps WAL while it has no membership');
 
 done_testing();

@@ -42,7 +42,14 @@ runs_unheard(const CtlSetup *setup, const char *server, const PGresult *heard)
 	if (ping != PQPING_OK)
 		return ping == PQPING_REJECT && !is_among(heard, 1, host);
 	connection = ctl_sql_connect(host, port, "postgres", NODE_ROLE, setup->file->password, &error);
-	status = connection ? ctl_sql_try(connection, "SELECT node_id FROM pg_leader_status WHERE node_id >= 0", NULL) : NULL;
+
+	/*
+	 * It may be a primary without a free connection, or with a newer
+	 * password.
+	 */
+	if (connection == NULL)
+		return !is_among(heard, 1, host) && !(port == setup->pg_port && ctl_address_is_local(host));
+	status = ctl_sql_try(connection, "SELECT node_id FROM pg_leader_status WHERE node_id >= 0", NULL);
 	PQfinish(connection);
 	return PQntuples(status) > 0 && !is_among(heard, 0, ctl_sql_text(status, "node_id"));
 }
