@@ -221,12 +221,15 @@ has_all_confirmed(bool is_alone)
 	return is_alone;
 }
 
-/* Then it has every commit of that timeline, whoever has written it. */
+/*
+ * Then it has every commit of that timeline, whoever has written it.  A node that has
+ * lost its state may have the stamp from another, and is marked only later.
+ */
 static bool
 was_elected_since(const RaftView *view, uint64 timeline)
 {
 	return view->stamp.version != 0 && view->stamp.author == config_node_id && view->stamp.term >= timeline &&
-		!view->data_mark.is_set;
+		view->standing == RAFT_MEMBER && !view->data_mark.is_set;
 }
 
 static DataVerdict
