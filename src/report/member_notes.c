@@ -191,11 +191,13 @@ describe_leaderless(StringInfo note, const MemberFacts *facts)
 static void
 describe_pause(StringInfo note, const MemberFacts *facts, bool has_leader)
 {
+	int			last = facts->roster->stamp.author;
+
 	if (has_leader)
 		diagnosis_append(note, "the cluster is paused, so no other node takes over if the leader fails");
 	else
-		diagnosis_append(note, psprintf("the cluster is paused, so only node %d can be elected: start it, or call pg_leader_alter_cluster(paused => false) on a voter",
-										facts->roster->stamp.author));
+		diagnosis_append(note, psprintf("the cluster is paused, so only node %d can be elected: %s call pg_leader_alter_cluster(paused => false) on a voter",
+										last, is_heard(facts, last) ? "it runs, and if it is not elected soon," : "start it, or"));
 }
 
 static void

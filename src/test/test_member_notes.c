@@ -162,6 +162,16 @@ test_only_witnesses_are_left(void **state)
 	ASSERT_SAYS("the only voter, node 0, has lost its state");
 }
 
+static void
+test_pause_without_a_leader(void **state)
+{
+	view.leader_id = RAFT_NO_NODE;
+	roster.is_paused = true;
+	ASSERT_SAYS("only node 0 can be elected: it runs");
+	peers[0].last_heard_ns = 0;
+	ASSERT_SAYS("only node 0 can be elected: start it");
+}
+
 int
 main(void)
 {
@@ -172,6 +182,7 @@ main(void)
 		cmocka_unit_test_setup(test_primary_without_majority, set_up),
 		cmocka_unit_test_setup(test_node_that_hears_nobody, set_up),
 		cmocka_unit_test_setup(test_only_witnesses_are_left, set_up),
+		cmocka_unit_test_setup(test_pause_without_a_leader, set_up),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
