@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "common/file_utils.h"
 #include "common/relpath.h"
@@ -72,7 +73,10 @@ check_entry(const char *directory, const char *name, Reader reader, bool is_copi
 		return describe_error(path, reader);
 	if (S_ISDIR(found.st_mode))
 		return check_directory(path, reader, is_copied);
-	if (!is_copied)
+
+	/* The link of standby_signal.h leads to a device that reads as empty. */
+	if (!is_copied || (S_ISCHR(found.st_mode) &&
+					   (strcmp(path, "./" STANDBY_SIGNAL_FILE) == 0 || strcmp(path, "./recovery.conf") == 0)))
 		return NULL;
 	if (!S_ISREG(found.st_mode))
 		return reader == REWIND_SOURCE ? psprintf("\"%s\" is not a regular file", path + 2) : NULL;
