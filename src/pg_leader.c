@@ -88,6 +88,10 @@ _PG_init(void)
 	if (IsBinaryUpgrade || !IsPostmasterEnvironment)
 	{
 		standby_signal_lift();
+
+		/* Before a rewind, such a server replays WAL. */
+		if (config_failover)
+			tablespace_replay_install();
 		return;
 	}
 

@@ -40,6 +40,7 @@ typedef struct Join
 	const char *role;			/* the wanted one */
 	CtlFoundData data;
 	SimpleStringList tablespaces;
+	SimpleStringList mappings;	/* the user's, then those of stand-ins */
 	PGconn	   *superuser;		/* at the local server; may be NULL */
 	bool		awaits_third;
 } Join;
@@ -149,15 +150,34 @@ check_local_server(Join *join, bool is_member)
 				 "this server is a node of another cluster");
 }
 
+/* For pg_basebackup, the first bare equals sign parts a mapping. */
+static char *
+escape_place(const char *place)
+{
+	char	   *escaped = pg_malloc0(2 * strlen(place) + 1);
+
+	for (char *end = escaped; *place != '\0'; place++)
+	{
+		if (*place == '=')
+			*end++ = '\\';
+		*end++ = *place;
+	}
+	return escaped;
+}
+
 static void
 check_tablespaces(Join *join)
 {
 	const PGresult *rows = ctl_sql(join->source->connection,
 								   "SELECT path FROM pg_tablespace, pg_tablespace_location(oid) AS path WHERE path LIKE '/%'", NULL);
 
+	for (const SimpleStringListCell *cell = join->setup->options->tablespace_mappings.head; cell; cell = cell->next)
+		simple_string_list_append(&join->mappings, cell->val);
 	for (int row = 0; row < PQntuples(rows); row++)
 	{
-		const char *directory = PQgetvalue(rows, row, 0);
+		const char *path = PQgetvalue(rows, row, 0);
+		const char *directory = path;
+		const char *stand_in = strstr(path, "/" CTL_STAND_INS "/");
 		const char *prefix = psprintf("%s=", directory);
 
 		for (const SimpleStringListCell *cell = join->setup->options->tablespace_mappings.head; cell; cell = cell->next)
@@ -165,7 +185,18 @@ check_tablespaces(Join *join)
 			if (strncmp(cell->val, prefix, strlen(prefix)) == 0)
 				directory = cell->val + strlen(prefix);
 		}
-		ctl_new_data_check_tablespace(join->setup->local, directory);
+
+		/*
+		 * The source's stand-in is part of its data directory, so this node
+		 * gets its own.
+		 */
+		if (stand_in && directory == path)
+		{
+			directory = ctl_local_data_file(join->setup->local, stand_in + 1);
+			simple_string_list_append(&join->mappings, psprintf("%s=%s", escape_place(path), escape_place(directory)));
+		}
+		else
+			ctl_new_data_check_tablespace(join->setup->local, directory);
 		simple_string_list_append(&join->tablespaces, directory);
 	}
 }
@@ -277,7 +308,7 @@ make_data(const Join *join)
 	{
 		ctl_say("cloning server %s into \"%s\"", join->source->server, setup->local->data_directory);
 		ctl_new_data_clone(setup->local, ctl_source_conninfo(join->source, setup->local),
-						   &setup->options->tablespace_mappings, &join->tablespaces);
+						   &join->mappings, &join->tablespaces);
 		return;
 	}
 

@@ -32,10 +32,11 @@ bool
 ctl_new_data_has_room(const CtlLocal *local)
 {
 	static const char *const harmless[] = {WORK, INNER_NODE_DIRECTORY, "lost+found", NULL};
+	bool		has_cloned = ctl_file_exists(ctl_local_data_file(local, TABLESPACES));
 
 	for (char **name = ctl_directory_list(local->data_directory); *name; name++)
 	{
-		if (!ctl_is_listed(*name, harmless))
+		if (!ctl_is_listed(*name, harmless) && !(has_cloned && strcmp(*name, CTL_STAND_INS) == 0))
 			return false;
 	}
 	return true;
@@ -108,6 +109,8 @@ ctl_new_data_clean(const CtlLocal *local)
 				ctl_file_remove(ctl_path(cell->val, *name));
 		}
 	}
+	if (own.head)
+		ctl_file_remove(ctl_local_data_file(local, CTL_STAND_INS));
 	ctl_new_data_end(local);
 }
 
@@ -205,7 +208,7 @@ ctl_new_data_clone(const CtlLocal *local, const char *conninfo, const SimpleStri
 {
 	/* What describes the source as a node, or as a server of Patroni's. */
 	static const char *const of_source[] = {
-		OWN_CONFIG_FILE, INNER_NODE_DIRECTORY, WORK, "pg_leader", "pg_leader.tablespaces", "postgresql.auto.conf",
+		OWN_CONFIG_FILE, INNER_NODE_DIRECTORY, WORK, "pg_leader", CTL_STAND_INS, "postgresql.auto.conf",
 		"postgresql.base.conf*", "patroni.dynamic.json", "lost+found", NULL
 	};
 	const char *directory = begin(local);

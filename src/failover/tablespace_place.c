@@ -3,7 +3,7 @@
  * tablespace_place.c
  *		Where on this host a tablespace can be.
  *
- * Runs in the startup process, and in the postmaster during a rejoin.
+ * Runs in recovery, and in the postmaster during a rejoin.
  *
  *-------------------------------------------------------------------------
  */
@@ -18,6 +18,18 @@
 #include "miscadmin.h"
 #include "storage/fd.h"
 
+/* Ends the path of data that is replayed for a rewind: see postmaster/rejoin_files.h. */
+#define SET_ASIDE	"/pg_leader.former"
+
+/* Data that is set aside returns, and its folder is removed; but its links stay as they are. */
+static char *
+home_directory(void)
+{
+	const char *name = strrchr(DataDir, '/');
+
+	return name != NULL && strcmp(name, SET_ASIDE) == 0 ? pnstrdup(DataDir, name - DataDir) : DataDir;
+}
+
 static char *
 version_directory(const char *place)
 {
@@ -27,7 +39,7 @@ version_directory(const char *place)
 char *
 tablespace_place_stand_in(Oid oid)
 {
-	return psprintf("%s/" TABLESPACE_STAND_INS "/%u", DataDir, oid);
+	return psprintf("%s/" TABLESPACE_STAND_INS "/%u", home_directory(), oid);
 }
 
 bool
@@ -95,13 +107,15 @@ tablespace_place_create(const char *links, Oid oid, const char *location)
 		return;
 	if ((obstacle = take_location(location)) != NULL)
 	{
+		char	   *stand_ins = psprintf("%s/" TABLESPACE_STAND_INS, home_directory());
+
 		place = tablespace_place_stand_in(oid);
 		ereport(WARNING,
 				(errmsg("could not use directory \"%s\" for tablespace %u: %s", location, oid, obstacle),
 				 errdetail("This server keeps the tablespace in \"%s\".", place),
 				 errhint("Provide the directory, then move the tablespace there or clone this node again.")));
-		make_directory(TABLESPACE_STAND_INS, ".");
-		make_directory(place, TABLESPACE_STAND_INS);
+		make_directory(stand_ins, home_directory());
+		make_directory(place, stand_ins);
 		make_directory(version_directory(place), place);
 	}
 	if ((remove(link) != 0 && errno != ENOENT) || symlink(place, link) != 0)

@@ -9,7 +9,7 @@
 #ifndef PG_LEADER_TABLESPACE_REPLAY_H
 #define PG_LEADER_TABLESPACE_REPLAY_H
 
-/* Postmaster, in _PG_init(). */
+/* Postmaster or single-user server, in _PG_init(). */
 extern void tablespace_replay_install(void);
 
 /* Failover worker, in each turn: keep "note" up to date. */
