@@ -247,7 +247,7 @@ foreach my $case ([ 'ahead of the leader', 0 ], [ 'behind the leader', 1 ])
 	my $first = $database->wait_until_whole;
 
 	$database->stop('fast', $first);
-	ok(-z data_of($first) . '/standby.signal',
+	ok( -z data_of($first) . '/standby.signal',
 		'a primary that has handed over is a standby');
 
 	my $last = $database->wait_for_standbys($database->wait_for_primary);

@@ -35,7 +35,7 @@ typedef enum CtlExtensionColumn
 	CTL_EXTENSION_IS_USABLE,	/* t or f */
 	CTL_EXTENSION_VERSION,
 	CTL_EXTENSION_IDENTITY		/* changes with schema and version */
-}			CtlExtensionColumn;
+} CtlExtensionColumn;
 
 /* If not, the statement can be sent as it is. */
 extern bool ctl_extension_may_be_named(const char *statement);

@@ -114,7 +114,7 @@ typedef enum PlainColumn
 	PLAIN_TAKES_WRITES,			/* t or f */
 	PLAIN_SYSTEM_IDENTIFIER,
 	PLAIN_STARTED_AT
-}			PlainColumn;
+} PlainColumn;
 
 const char *const ctl_view_peers_query =
 "SELECT pg_leader_node_id(), node_id, is_self, address, " YES_OR_NO("reachable") ","

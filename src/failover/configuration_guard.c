@@ -37,10 +37,10 @@ typedef struct ReloadCheck
 	pg_atomic_uint32 asked;
 	pg_atomic_uint32 answered;
 	pg_atomic_uint32 refused;
-}			ReloadCheck;
+} ReloadCheck;
 
 /* NULL while the postmaster has no shared memory. */
-static ReloadCheck * volatile reload_check = NULL;
+static ReloadCheck *volatile reload_check = NULL;
 
 static void (*server_reload_handler) (int);
 static ProcessUtility_hook_type next_process_utility;
@@ -53,7 +53,7 @@ static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
  */
 
 static void
-check_alter_system(VariableSetStmt * change)
+check_alter_system(VariableSetStmt *change)
 {
 	const char *lost;
 

@@ -75,7 +75,7 @@ typedef struct SharedLimits
 	StandbyLimit exhausted;
 	int			announced[STANDBY_LIMIT_COUNT]; /* by the WAL, as far as it is
 												 * replayed */
-}			SharedLimits;
+} SharedLimits;
 
 /* Once recovery runs, only the startup process writes it. */
 static volatile SharedLimits *limits;

@@ -46,7 +46,7 @@ typedef enum SignalForm
 	SIGNAL_ORDINARY,
 	SIGNAL_GUARD_FILE,
 	SIGNAL_GUARD_LINK
-}			SignalForm;
+} SignalForm;
 
 static emit_log_hook_type previous_emit_log_hook = NULL;
 static shmem_startup_hook_type previous_shmem_startup_hook = NULL;

@@ -24,7 +24,7 @@ typedef struct TablespacePlace
 {
 	Oid			oid;
 	char	   *path;
-}			TablespacePlace;
+} TablespacePlace;
 
 /* The path of that tablespace's stand-in, which need not exist. */
 extern char *tablespace_place_stand_in(Oid oid);

@@ -27,7 +27,7 @@ static void (*server_redo) (XLogReaderState *record);
 static void
 redo_tablespace(XLogReaderState *record)
 {
-	const		xl_tblspc_create_rec *creation = (const xl_tblspc_create_rec *) XLogRecGetData(record);
+	const xl_tblspc_create_rec *creation = (const xl_tblspc_create_rec *) XLogRecGetData(record);
 
 	if ((XLogRecGetInfo(record) & ~XLR_INFO_MASK) == XLOG_TBLSPC_CREATE && creation->ts_path[0] != '\0')
 		tablespace_place_create(TABLESPACE_LINKS, creation->ts_id, creation->ts_path);

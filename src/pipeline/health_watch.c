@@ -47,7 +47,7 @@ typedef enum Watch
 	WATCH_NONE,
 	WATCH_AS_LEADER,
 	WATCH_FOR_LEADER
-}			Watch;
+} Watch;
 
 static Watch watch = WATCH_NONE;
 static uint64 began_ns;

@@ -20,7 +20,7 @@ typedef struct SessionProbe
 	bool		is_under_way;	/* a trial is */
 	bool		fails;			/* the last one did, and no session has
 								 * started since */
-}			SessionProbe;
+} SessionProbe;
 
 /* Postmaster, in _PG_init(): have each session report whether it has started. */
 extern void session_probe_install(void);

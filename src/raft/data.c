@@ -27,7 +27,7 @@ raft_compare_positions(const RaftPosition *one, const RaftPosition *other)
 }
 
 RaftPosition
-raft_standby_position(const RaftWalEnds * ends)
+raft_standby_position(const RaftWalEnds *ends)
 {
 	RaftPosition end = ends->replayed;
 

@@ -84,13 +84,13 @@ typedef struct RaftWalEnds
 	RaftPosition replayed;		/* the end of a whole record */
 	RaftPosition received;		/* in this life of the server */
 	RaftPosition incomplete;	/* how much of the next record is on disk */
-}			RaftWalEnds;
+} RaftWalEnds;
 
 /*
  * A standby's position.  A restart must not set it back to the last whole record:
  * other nodes, and bounds, go on counting the part of the next one.
  */
-extern RaftPosition raft_standby_position(const RaftWalEnds * ends);
+extern RaftPosition raft_standby_position(const RaftWalEnds *ends);
 
 /* Has promotion been asked for, in this life of the server? */
 extern bool raft_is_primary(const RaftData *data);

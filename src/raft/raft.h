@@ -723,7 +723,7 @@ typedef enum RaftForceObstacle
 	RAFT_FORCE_UNKNOWN_DATA,	/* of a running node; likewise the next two */
 	RAFT_FORCE_OTHER_DATABASE,
 	RAFT_FORCE_NEWER_DATA
-}			RaftForceObstacle;
+} RaftForceObstacle;
 
 typedef struct RaftSwitchover
 {

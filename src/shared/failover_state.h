@@ -41,7 +41,7 @@ typedef struct TakenProof
 {
 	uint64		session;		/* of the node that has made it */
 	uint32		serial;
-}			TakenProof;
+} TakenProof;
 
 typedef struct FailoverState
 {

@@ -78,7 +78,7 @@ typedef struct SessionStarts
 	pg_atomic_uint32 failed;	/* of clients, for any reason */
 	pg_atomic_uint32 trial_database;	/* counts trials that have reached
 										 * none */
-}			SessionStarts;
+} SessionStarts;
 
 typedef struct SharedState
 {

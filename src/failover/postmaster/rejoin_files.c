@@ -281,7 +281,7 @@ is_in_list(List *places, const char *place)
  * takes that path if it can, so a clone is also a way out of a stand-in.
  */
 static char *
-place_of_copy(const TablespacePlace * wanted, List *leaders_places)
+place_of_copy(const TablespacePlace *wanted, List *leaders_places)
 {
 	char	   *own = own_place(wanted->oid);
 	ListCell   *cell;
@@ -334,7 +334,7 @@ rejoin_files_tablespaces(List *leaders_places)
 
 	foreach(cell, leaders_places)
 	{
-		const		TablespacePlace *wanted = lfirst(cell);
+		const TablespacePlace *wanted = lfirst(cell);
 
 		mappings = lappend(mappings, make_mapping(wanted->path, place_of_copy(wanted, leaders_places)));
 	}
@@ -352,7 +352,7 @@ rejoin_files_add_tablespaces(List *leaders_places)
 
 	foreach(cell, leaders_places)
 	{
-		const		TablespacePlace *wanted = lfirst(cell);
+		const TablespacePlace *wanted = lfirst(cell);
 
 		if (!exists(psprintf(REJOIN_FORMER "/" TABLESPACES "/%u", wanted->oid)))
 			tablespace_place_create(REJOIN_FORMER "/" TABLESPACES, wanted->oid, wanted->path);

@@ -60,7 +60,7 @@ typedef struct ControlField
 	const char *name;
 	size_t		offset;
 	size_t		size;
-}			ControlField;
+} ControlField;
 
 #define CONTROL_FIELD(field, name) \
 	{name, offsetof(ControlFileData, field), sizeof(((ControlFileData *) NULL)->field)}
@@ -254,7 +254,7 @@ compare_data_format(Session *session)
 	(void) hex_decode(value(session, 0), 2 * sizeof(other), other);
 	for (int i = 0; i < lengthof(data_format) && session->error == NULL; i++)
 	{
-		const		ControlField *field = &data_format[i];
+		const ControlField *field = &data_format[i];
 
 		if (memcmp(own + field->offset, other + field->offset, field->size) != 0)
 			session->error = psprintf("the source differs from this server in %s", field->name);

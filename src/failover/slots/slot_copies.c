@@ -44,7 +44,7 @@ typedef struct FileOutcome
 	const char *failure;		/* a sentence for "note", or NULL */
 	bool		is_complete;	/* false: slots were skipped, to let replay
 								 * work */
-}			FileOutcome;
+} FileOutcome;
 
 typedef struct ReplayTask
 {
