@@ -34,6 +34,10 @@
 #define END_INTERVAL_US			1000
 #define END_ATTEMPTS			2000
 
+/* And the ticker so long to learn the session of a standby that has just started. */
+#define SESSION_INTERVAL_US		10000
+#define SESSION_ATTEMPTS		50
+
 static void
 end_walsender(pid_t pid, int32 node_id)
 {
@@ -104,6 +108,21 @@ refuse_former_member(int32 node_id, uint64 incarnation)
 				 errdetail("The connecting server was replaced, or the leader has not added it yet.")));
 }
 
+/* A proof names its node's session, of which the leader may hear only after the connection. */
+static bool
+await_proof(PublishedState *published, const char *name)
+{
+	for (int i = 0; i < SESSION_ATTEMPTS; i++)
+	{
+		if (member_name_is_genuine(published, name))
+			return true;
+		pg_usleep(SESSION_INTERVAL_US);
+		if (!shared_state_read(published) || published->raft.leader_id != config_node_id)
+			break;
+	}
+	return false;
+}
+
 /*
  * What a member takes WAL from has to be the leader, elected at least; and who takes
  * it as a member has to be one, as commits count by that.
@@ -120,7 +139,7 @@ admit_member(const char *name)
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
 				 errmsg("node %d is not the leader, so node %d cannot follow it",
 						config_node_id, node_id)));
-	if (!member_name_is_genuine(published, name))
+	if (!await_proof(published, name))
 		ereport(FATAL,
 				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
 				 errmsg(MEMBER_NAME_REFUSAL, node_id),
