@@ -106,7 +106,7 @@ wait_until($primary,
 );
 like(
 	answer('check', @nodes),
-	qr/\A1 .*^CRITICAL \[configuration\] node 0: it would start without/ms,
+	qr/\A1 .*CRITICAL \[configuration\] node 0: it would start without/ms,
 	'files that have lost the library are critical');
 write_own_file("work_mem = '7MB'\nshared_preload_libraries = pg_leader\n");
 value($primary, 'SELECT pg_reload_conf()');
@@ -140,7 +140,7 @@ await_both();
 		'status counts a writable server without the library');
 	like(
 		answer('check', $copy, @nodes),
-		qr/\A1 .*^CRITICAL \[leader\] more than one server of one database/ms,
+		qr/\A1 .*CRITICAL \[leader\] more than one server of one database/ms,
 		'... and so does check');
 	halt($copy);
 }

@@ -229,9 +229,18 @@ drop_warning(ErrorData *message)
 		previous_emit_log_hook(message);
 }
 
+/* At the postmaster's exit.  People copy and chown a stopped server, and may follow a link. */
+static void
+leave_no_link(int code, Datum postmaster)
+{
+	if (MyProcPid == DatumGetInt32(postmaster) && form_of(STANDBY_SIGNAL_FILE) == SIGNAL_GUARD_LINK)
+		(void) put(STANDBY_SIGNAL_FILE, SIGNAL_GUARD_FILE);
+}
+
 void
 standby_signal_install(void)
 {
+	on_proc_exit(leave_no_link, Int32GetDatum(MyProcPid));
 	previous_emit_log_hook = emit_log_hook;
 	emit_log_hook = drop_warning;
 }
