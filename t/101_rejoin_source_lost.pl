@@ -8,6 +8,7 @@ use FindBin;
 use lib $FindBin::RealBin;
 use PgLeaderHosts;
 use PgLeaderDatabase;
+use PgLeaderProcess;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -50,14 +51,28 @@ sub prepare
 	return;
 }
 
-# Returns its port.
-sub await_rewind
+sub await_waiter
 {
 	my $sql = q{SELECT client_port FROM pg_stat_activity
 		WHERE application_name = 'pg_leader rejoin' AND wait_event_type = 'Lock'};
 
 	return $database->wait_for(sub { $database->ask($primary, $sql)->[0] },
-		'pg_rewind to wait')->[0];
+		'the rejoin to wait')->[0];
+}
+
+# Returns its port.  The postmaster reads that catalog first, and has to be let through.
+sub await_rewind
+{
+	await_waiter();
+	my ($postmaster) =
+	  slurp_file($database->node($id)->data_dir . '/postmaster.pid') =~
+	  /\A(\d+)/;
+
+	PgLeaderProcess::suspend($postmaster);
+	$locker->query($_) // die $locker->error
+	  foreach 'ROLLBACK', 'BEGIN', 'LOCK TABLE pg_tablespace';
+	kill 'CONT', $postmaster;
+	return await_waiter();
 }
 
 #
