@@ -86,6 +86,20 @@ foreach my $kind (sort keys %damage)
 	# A switchover would have it replay first.
 	$database->stop('fast', $primary);
 	$database->wait_for_log($victim, qr/is not promoted because/, $from);
+
+	# A damaged length must not pass for part of a record, and so clear the mark.
+	$database->wait_for_log($victim,
+		qr/is not promoted because.*Its data has passed the check/s, $from);
+	my (undef, $position) = split ' ', $database->wait_for(
+		sub {
+			eval { $database->value($victim, 'SHOW pg_leader.wal_position') }
+		},
+		'the restarted node to answer');
+	cmp_ok(
+		hex $position,
+		'<',
+		hex($end =~ s{.*/}{}r),
+		"$kind: the restarted node does not claim the damaged WAL");
 	kill 'CONT', $receiver;
 	$database->start($primary);
 	$database->wait_until_whole;

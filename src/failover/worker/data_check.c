@@ -266,7 +266,7 @@ check_at_start(const PublishedState *published)
 
 	/* The digests of a new cluster must not cover bytes without a checksum. */
 	if (view->standing >= RAFT_MEMBER)
-		wal_tail_recover(was_elected_since(view, first_position.timeline));
+		wal_tail_recover(&view->data_mark, was_elected_since(view, first_position.timeline));
 	if (origin == ORIGIN_SHORT)
 		failover_note_set(NOTE_STANDBY, origin_describe(origin));
 	else if (origin_is_foreign(origin))

@@ -180,9 +180,12 @@ has_next_header(XLogReaderState *reader, XLogRecPtr replayed)
  * of those before.  So no record ends before the last page that it asks for, provided that
  * the length is real; otherwise this node would claim commits that it lacks.  The header
  * of a page that continues the record shows that.
+ *
+ * Data may be marked because that very length is damaged, and reaching the bound would
+ * clear the mark.  So nothing less will do then, unless the bound is the first page's end.
  */
 void
-wal_tail_recover(bool has_all_commits)
+wal_tail_recover(const RaftDataMark *mark, bool has_all_commits)
 {
 	ReceivedWal wal = {.end = PG_UINT64_MAX};
 	XLogRecPtr	replayed = GetXLogReplayRecPtr(&wal.timeline);
@@ -197,6 +200,8 @@ wal_tail_recover(bool has_all_commits)
 	reader = make_reader(&wal);
 	XLogBeginRead(reader, begin);
 	end = XLogReadRecord(reader, &error) == NULL ? wal.last_page : first_page;
+	if (mark->is_set && end == first_page + XLOG_BLCKSZ && end != mark->bound.lsn)
+		end = first_page;
 	if (end > first_page + XLOG_BLCKSZ ||
 		(end > first_page && (has_all_commits || has_next_header(reader, replayed))))
 		position_note_incomplete(replayed, end);

@@ -35,6 +35,6 @@ extern WalTail wal_tail_examine_to(const RaftPosition *end, char **damage);
  * record follows on disk, and notes that for position.h.  "has_all_commits": no record
  * of the present timeline is committed that this server lacks.
  */
-extern void wal_tail_recover(bool has_all_commits);
+extern void wal_tail_recover(const RaftDataMark *mark, bool has_all_commits);
 
 #endif							/* PG_LEADER_WAL_TAIL_H */
