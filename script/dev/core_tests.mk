@@ -112,7 +112,7 @@ $(BUILD)/test/test_addresses $(BUILD)/test/test_sql_functions: $(call object_of,
 $(addprefix $(BUILD)/test/test_,drive history last_words lease_cell): $(call object_of,clock)
 $(addprefix $(BUILD)/test/test_,drive last_words): $(call object_of,lease_cell)
 # What lies in shared memory, for shared_fixture.h.
-SHARED_OBJS := $(filter-out %/statistics.o,$(call objects_of,src/shared)) $(call object_of,config) $(call object_of,member_list)
+SHARED_OBJS := $(filter-out %/server_layout.o %/statistics.o,$(call objects_of,src/shared)) $(call object_of,config) $(call object_of,member_list)
 $(BUILD)/test/test_lifecycle: $(filter-out %/lifecycle.o,$(SHARED_OBJS))
 $(BUILD)/test/test_leader_news: $(filter-out %/leader_news.o,$(SHARED_OBJS))
 $(addprefix $(BUILD)/test/test_,addresses archive_retry commits database hook_command hook_runner logger member_name position receiver rejoin sql_functions state_process state_recovery stream stream_source switchover switchover_check): $(SHARED_OBJS)

@@ -26,8 +26,10 @@
 #include "failover/backend/consumer_shutdown.h"
 #include "failover/backend/consumer_stream.h"
 #include "failover/backend/whole_records.h"
+#include "failover/standby_signal.h"
 #include "libpq/libpq.h"
 #include "replication/slot.h"
+#include "replication/walsender_private.h"
 #include "utils/timestamp.h"
 
 #define WAL_LENGTH		16
@@ -44,6 +46,13 @@ MemoryContext TopMemoryContext;
 char	   *application_name = "pg_receivewal";
 const char *debug_query_string;
 int			wal_segment_size;
+WalSnd	   *MyWalSnd;
+
+void
+standby_signal_hide(void)
+{
+	fail_msg("a stream is no base backup");
+}
 
 void
 initStringInfo(StringInfo str)
