@@ -863,6 +863,9 @@ sub _reload
 	my $interval = 40 + int(20 * $part) . 'ms';
 
 	$self->{database}->set($id, heartbeat_interval => $interval);
+
+	# A power cut would leave zeros in place of the new line.
+	$self->sync($id);
 	$self->{database}->session($id)->query('SELECT pg_reload_conf()');
 	return "node $id: heartbeats each $interval";
 }
