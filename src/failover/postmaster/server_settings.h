@@ -8,7 +8,7 @@
 #ifndef PG_LEADER_SERVER_SETTINGS_H
 #define PG_LEADER_SERVER_SETTINGS_H
 
-#include "raft/roster.h"
+#include "raft/raft.h"
 
 /* Postmaster, before server_settings_install(): is this start a restart in place? */
 extern bool server_settings_is_restart(void);
