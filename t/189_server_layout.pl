@@ -1,5 +1,6 @@
 # If this broke, pg_leader would read and write at wrong places in the shared memory of a
 # server that it was not built for.
+# layout_probe.c makes the check with other sizes.
 
 use strict;
 use warnings;

@@ -14,8 +14,9 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my ($primary, $standby) = set_up_cluster([qw(voter replica)]);
-my $data    = $standby->data_dir;
-my $folder  = PostgreSQL::Test::Utils::tempdir();
+my $data   = $standby->data_dir;
+my $folder = PostgreSQL::Test::Utils::tempdir();
+# file_trace.c records what a server does to files.
 my $library = PgLeaderBuild::module('file_trace');
 my $tables  = 0;
 

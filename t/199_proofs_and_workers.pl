@@ -11,6 +11,7 @@ use PgLeaderSetup;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
+# bystander.c stands for another extension.
 my $module = PgLeaderBuild::module('bystander');
 my @nodes  = set_up_cluster(
 	[qw(voter voter witness)],

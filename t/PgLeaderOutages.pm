@@ -89,8 +89,11 @@ sub new
 		undo      => [],
 	}, $class;
 
+
+	# Longer than a failover may take.  Without a limit, replay can wait for good for the
+	# snapshot of a session that waits for one of replay's locks.
 	$database->node($_)->append_conf('postgresql.conf',
-		"max_standby_streaming_delay = -1\n" . "include '$self->{settings}'")
+		"max_standby_streaming_delay = 60s\n" . "include '$self->{settings}'")
 	  foreach $database->ids;
 	append_to_file($self->{settings}, '');
 	$self->{has}{witness}        = $database->witnesses;
