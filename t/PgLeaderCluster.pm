@@ -610,6 +610,9 @@ sub power_off
 	_note_segments($node);
 	kill 'KILL', grep { $_ != $node->{_pid} } @processes;
 	$node->kill9;
+
+	# A fork() may have been under way, and that child would wait for a lock for good.
+	kill 'KILL', PgLeaderProcess::in_directory($node->data_dir);
 	$self->_await_end($id);
 	return;
 }
