@@ -165,6 +165,39 @@ foreach my $node ($witness, $primary)
 is(value($witness, 'SELECT pg_is_in_recovery()'),
 	'f', 'with pg_leader, the witness runs as before');
 
+# All nodes crash, and come back without the library.
+$primary = primary_among(@nodes[ 0, 1 ]);
+value($primary, 'INSERT INTO visit VALUES (now())');
+crash_server($_) foreach reverse @nodes;
+start_server($_, @without) foreach @nodes;
+stop(@nodes);
+start_server($_) foreach @nodes;
+await_both();
+$primary = primary_among(@nodes[ 0, 1 ]);
+is(value($primary, 'SELECT count(*) FROM visit'),
+	1, 'a cluster that has run without pg_leader recovers by itself');
+
+# The guard is put aside for a while, so that only the WAL shows what has happened.
+{
+	my $from = length server_log($primary);
+
+	await_guard($primary);
+	crash_server($primary);
+	rename guard($primary), "$folder/guard" or die "could not rename: $!";
+	start_server($primary, @without);
+	value($primary, 'INSERT INTO visit VALUES (now()); CHECKPOINT');
+	crash_server($primary);
+	rename "$folder/guard", guard($primary) or die "could not rename: $!";
+	start_server($primary, @without);
+	stop($primary);
+	start_server($primary);
+	await_both();
+	like(
+		substr(server_log($primary), $from),
+		qr/A server has run on its data without pg_leader/,
+		'... but not with data that has taken writes');
+}
+
 # A crash in the moment when a promotion has removed standby.signal
 $primary = primary_among(@nodes[ 0, 1 ]);
 ($standby) = grep { $_ != $primary } @nodes[ 0, 1 ];
@@ -224,5 +257,17 @@ stop($primary);
 start_server($primary, @without);
 is(value($primary, 'SELECT pg_is_in_recovery()'),
 	't', 'but without pg_leader it is a standby');
+
+# Servers that have lifted the guard are killed.
+stop($primary);
+start_server($primary, '-o', '-b');
+is(value($primary, 'SELECT pg_is_in_recovery()'),
+	'f', 'a server of pg_upgrade is no standby');
+crash_server($primary);
+ok(-s guard($primary), '... but has its guard when it is killed');
+run_log([ qw(postgres --single -D), $primary->data_dir, 'postgres' ],
+	'<', \"COPY (SELECT) TO PROGRAM 'kill -KILL \$PPID'\n");
+unlink $primary->data_dir . '/postmaster.pid' or die "not killed: $!";
+ok(-s guard($primary), '... and so has a single-user server');
 
 done_testing();

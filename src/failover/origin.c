@@ -18,6 +18,8 @@
 #include "common/controldata_utils.h"
 #include "failover/note_file.h"
 #include "failover/origin.h"
+#include "failover/postmaster/rejoin_wal.h"
+#include "failover/progress.h"
 #include "failover/standby_signal.h"
 #include "failover/timelines.h"
 #include "miscadmin.h"
@@ -27,6 +29,10 @@
 
 #define OPTIONS_FILE	"postmaster.opts"
 #define JOIN_FILE		"pg_leader.join"
+
+/* The most WAL that a checkpoint record takes. */
+#define CHECKPOINT_SPAN	\
+	(SizeOfXLogLongPHD + MAXALIGN(SizeOfXLogRecord + SizeOfXLogRecordDataHeaderShort + sizeof(CheckPoint)))
 
 /* Returns whether the file is a copy. */
 static bool
@@ -55,14 +61,14 @@ write_record(const OriginRecord *record)
 }
 
 static struct timespec
-options_written(void)
+time_written(const char *path)
 {
 	struct stat found = {0};
 
-	if (stat(OPTIONS_FILE, &found) != 0 && errno != ENOENT)
+	if (stat(path, &found) != 0 && errno != ENOENT)
 		ereport(ERROR,
 				(errcode_for_file_access(),
-				 errmsg("could not stat file \"%s\": %m", OPTIONS_FILE)));
+				 errmsg("could not stat file \"%s\": %m", path)));
 	return found.st_mtim;
 }
 
@@ -79,6 +85,28 @@ read_control(void)
 	return control;
 }
 
+/* It begins early enough to see whether the last known record is a shutdown checkpoint. */
+static OriginWal
+examine_wal(const ControlFileData *control, TimeLineID joined)
+{
+	OriginWal	wal = {0};
+	RaftPosition confirmed;
+	RejoinHistory history;
+	RejoinScan	scan;
+	XLogRecPtr	from;
+
+	if (!rejoin_history_read(XLOGDIR, joined, &history))
+		return wal;
+	(void) progress_read_confirmed(&confirmed);
+	wal.own_end = confirmed.timeline == joined ? confirmed.lsn : rejoin_history_find(&history, joined)->begin;
+	from = wal.own_end - Min(wal.own_end, CHECKPOINT_SPAN);
+	scan = rejoin_wal_scan(&history, Min(from - from % wal_segment_size, control->checkPoint), PG_UINT64_MAX);
+	wal.shutdown_end = scan.shutdown_end;
+	if (scan.end > control->checkPoint && scan.end >= control->minRecoveryPoint)
+		wal.end = scan.end;
+	return wal;
+}
+
 /* Brings the record up to date with the data directory, but does not write it. */
 static void
 examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
@@ -92,8 +120,13 @@ examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
 		.has_standby_signal = standby_signal_is_set(),
 		.has_join_file = access(JOIN_FILE, F_OK) == 0,
 		.is_copy = read_record(record),
-		.options_written = options_written()
+		.options_written = time_written(OPTIONS_FILE),
+		.has_guard = standby_signal_is_guard(),
+		.signal_written = time_written(STANDBY_SIGNAL_FILE)
 	};
+
+	if (origin_depends_on_wal(record, &found))
+		found.wal = examine_wal(control, record->joined);
 
 	/* The failover worker may have been down when the shutdown began. */
 	if (phase == PHASE_STOPPED && record->phase == PHASE_RUNNING)
@@ -200,7 +233,7 @@ origin_accept(TimeLineID timeline)
 	record.joined = Max(record.joined, timeline);
 	record.phase = PHASE_RUNNING;
 	record.origin = ORIGIN_OWN;
-	record.options_written = options_written();
+	record.options_written = time_written(OPTIONS_FILE);
 	write_record(&record);
 	publish(ORIGIN_OWN);
 }

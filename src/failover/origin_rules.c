@@ -28,8 +28,50 @@ has_other_postmaster_run(const OriginRecord *record, const OriginEvidence *found
 		 found->options_written.tv_nsec != 0);
 }
 
+static bool
+was_interrupted(const OriginRecord *record, const OriginEvidence *found)
+{
+	return (record->phase == PHASE_RUNNING || record->phase == PHASE_STOPPING) && !found->has_backup_label;
+}
+
 /*
- * No other postmaster has run, so only a manual promotion can have begun a timeline.
+ * No server takes writes while it has standby.signal.  One that somebody has put back is
+ * younger than the start that was recorded; a guard has a text instead, as it is renewed.
+ */
+static bool
+has_kept_signal(const OriginRecord *record, const OriginEvidence *found)
+{
+	const struct timespec *made = &found->signal_written;
+	const struct timespec *started = &record->options_written;
+
+	if (!found->has_standby_signal)
+		return found->has_guard;
+	return made->tv_sec < started->tv_sec || (made->tv_sec == started->tv_sec && made->tv_nsec <= started->tv_nsec);
+}
+
+/* A copy has its source's signal, and what this node has confirmed says nothing of it. */
+bool
+origin_depends_on_wal(const OriginRecord *record, const OriginEvidence *found)
+{
+	return was_interrupted(record, found) && has_other_postmaster_run(record, found) &&
+		!found->is_copy && found->timeline <= record->joined && has_kept_signal(record, found);
+}
+
+/*
+ * The signal may have been put aside for a while, and a standby may have received another
+ * server's WAL.  But a server that takes writes without a new timeline does so after a
+ * shutdown checkpoint: one that it has found, or that which ends its crash recovery.  A
+ * leader writes one only as the last record of its timeline.
+ */
+static bool
+is_wal_of_leader(const OriginWal * wal)
+{
+	return wal->end != InvalidXLogRecPtr &&
+		(wal->shutdown_end == InvalidXLogRecPtr || (wal->shutdown_end == wal->end && wal->end <= wal->own_end));
+}
+
+/*
+ * No other postmaster has written, so only a manual promotion can have begun a timeline.
  * A standby can replay a little of its leader's timeline before it has recorded it.
  * A promotion removes standby.signal before pg_control shows anything.
  */
@@ -81,8 +123,8 @@ judge_writer(const OriginRecord *record, const OriginEvidence *found)
 {
 	if (found->is_wal_minimal)
 		return ORIGIN_RESET;
-	if ((record->phase == PHASE_RUNNING || record->phase == PHASE_STOPPING) &&
-		!found->has_backup_label && !has_other_postmaster_run(record, found))
+	if ((was_interrupted(record, found) && !has_other_postmaster_run(record, found)) ||
+		(origin_depends_on_wal(record, found) && is_wal_of_leader(&found->wal)))
 		return judge_interrupted_run(record, found);
 	if (found->timeline > Max(record->joined, record->granted))
 		return ORIGIN_TIMELINE;

@@ -68,6 +68,14 @@ typedef struct OriginRecord
 	XLogRecPtr	damaged_at;
 } OriginRecord;
 
+/* The WAL of the joined timeline, from before "own_end" to its end. */
+typedef struct OriginWal
+{
+	XLogRecPtr	own_end;		/* pg_leader has had it up to here */
+	XLogRecPtr	shutdown_end;	/* of the first shutdown checkpoint; 0: none */
+	XLogRecPtr	end;			/* 0: not all of it could be read */
+}			OriginWal;
+
 /* What the data directory shows before recovery. */
 typedef struct OriginEvidence
 {
@@ -80,7 +88,16 @@ typedef struct OriginEvidence
 	bool		has_join_file;	/* "pg_leaderctl join" vouches for it */
 	bool		is_copy;		/* the record is not the file that was written */
 	struct timespec options_written;
+
+	/* Is standby.signal a guard?  If not, when was it written? */
+	bool		has_guard;
+	struct timespec signal_written;
+
+	OriginWal	wal;			/* only if origin_depends_on_wal() */
 } OriginEvidence;
+
+/* Has another server run after a crash, and only the WAL can tell what it has done? */
+extern bool origin_depends_on_wal(const OriginRecord *record, const OriginEvidence *found);
 
 extern Origin origin_judge(const OriginRecord *record, const OriginEvidence *found);
 

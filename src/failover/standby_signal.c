@@ -12,7 +12,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "access/xact.h"
 #include "access/xlog.h"
+#include "access/xlog_internal.h"
 #include "clock.h"
 #include "common/file_perm.h"
 #include "failover/standby_signal.h"
@@ -158,6 +160,12 @@ standby_signal_is_set(void)
 	return form_of(STANDBY_SIGNAL_FILE) == SIGNAL_ORDINARY;
 }
 
+bool
+standby_signal_is_guard(void)
+{
+	return is_guard(STANDBY_SIGNAL_FILE);
+}
+
 void
 standby_signal_set(void)
 {
@@ -274,12 +282,38 @@ standby_signal_watch(void)
  * ----------
  */
 
+/* Such a server is often run because the disk is full, and then a link has to do. */
 static void
-restore_guard(int code, Datum argument)
+restore_guard(void)
 {
-	if (MyProcPid == DatumGetInt32(argument) && form_of(STANDBY_SIGNAL_FILE) == SIGNAL_MISSING &&
-		!put(STANDBY_SIGNAL_FILE, SIGNAL_GUARD_FILE))
+	int			lock;
+
+	if (!is_lifted)
+		return;
+	lock = lock_guard();
+	if (form_of(STANDBY_SIGNAL_FILE) == SIGNAL_MISSING && !put(STANDBY_SIGNAL_FILE, SIGNAL_GUARD_FILE) &&
+		!put(STANDBY_SIGNAL_FILE, SIGNAL_GUARD_LINK))
 		report_failure(WARNING, STANDBY_SIGNAL_FILE);
+	unlock_guard(lock);
+}
+
+static void
+restore_in_session(XactEvent event, void *argument)
+{
+	static bool is_done = false;
+
+	if (event != XACT_EVENT_PRE_COMMIT || is_done)
+		return;
+	is_done = true;
+	restore_guard();
+}
+
+/* For a start that has failed. */
+static void
+restore_at_exit(int code, Datum argument)
+{
+	if (MyProcPid == DatumGetInt32(argument))
+		restore_guard();
 }
 
 /* Right before recovery, and again after a crash of one of the server's processes. */
@@ -290,7 +324,7 @@ lift_guard(void)
 		previous_shmem_startup_hook();
 	if (!is_lifted && (is_guard(STANDBY_SIGNAL_FILE) || is_guard(PROMOTION_FILE)))
 	{
-		on_proc_exit(restore_guard, Int32GetDatum(MyProcPid));
+		on_proc_exit(restore_at_exit, Int32GetDatum(MyProcPid));
 		is_lifted = true;
 	}
 	remove_guard(STANDBY_SIGNAL_FILE);
@@ -302,4 +336,12 @@ standby_signal_lift(void)
 {
 	previous_shmem_startup_hook = shmem_startup_hook;
 	shmem_startup_hook = lift_guard;
+	RmgrTable[RM_XLOG_ID].rm_startup = restore_guard;
+
+	/*
+	 * A witness has its launcher, and its sessions must not wait for the
+	 * disk.
+	 */
+	if (IsBinaryUpgrade || !IsPostmasterEnvironment)
+		RegisterXactCallback(restore_in_session, NULL);
 }

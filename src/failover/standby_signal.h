@@ -25,6 +25,9 @@
 /* Is there a standby.signal that is not a guard? */
 extern bool standby_signal_is_set(void);
 
+/* Is there one that is? */
+extern bool standby_signal_is_guard(void);
+
 /* Postmaster: makes the ordinary file, in place of any guard.  Or ereport(FATAL)s. */
 extern void standby_signal_set(void);
 
@@ -40,7 +43,8 @@ extern void standby_signal_hide(void);
 
 /*
  * In _PG_init(), for a server that has the library and must not start as a standby: a
- * witness, and one that pg_upgrade or a single user runs.
+ * witness, and one that pg_upgrade or a single user runs.  The guard is back as soon as
+ * replay or a transaction begins, as PostgreSQL has looked for it then.
  */
 extern void standby_signal_lift(void);
 

@@ -20,6 +20,7 @@
 
 #define JOINED		5
 #define CHECKPOINT	UINT64CONST(0x3000028)
+#define WAL_END		UINT64CONST(0x3008000)
 
 static OriginRecord record;
 static OriginEvidence found;
@@ -141,6 +142,87 @@ test_start_without_pg_leader(void **state)
 		run_other_server(DB_SHUTDOWNED, 1);
 		assert_verdict(ORIGIN_UNMANAGED);
 	}
+}
+
+/* A crash, and then a start as a standby without pg_leader, which has changed nothing. */
+static void
+run_idle_standby(bool was_primary)
+{
+	leave(PHASE_RUNNING, DB_IN_ARCHIVE_RECOVERY);
+	record.granted = was_primary ? JOINED : 0;
+	found.has_guard = was_primary;
+	found.has_standby_signal = !was_primary;
+	found.signal_written = record.options_written;
+	found.wal.own_end = found.wal.end = WAL_END;
+	run_other_server(DB_SHUTDOWNED_IN_RECOVERY, 1);
+}
+
+static void
+test_crashed_node_may_run_as_a_plain_standby(void **state)
+{
+	for (int was_primary = 0; was_primary <= 1; was_primary++)
+	{
+		run_idle_standby(was_primary);
+		assert_true(origin_depends_on_wal(&record, &found));
+		assert_verdict(ORIGIN_OWN);
+
+		/* The leader's last record. */
+		found.wal.shutdown_end = WAL_END;
+		assert_verdict(ORIGIN_OWN);
+
+		/* A power failure has set back what it has confirmed. */
+		found.wal.shutdown_end = InvalidXLogRecPtr;
+		found.wal.own_end -= XLOG_BLCKSZ;
+		assert_verdict(ORIGIN_OWN);
+	}
+
+	/* The start has failed before recovery. */
+	found.state = DB_IN_PRODUCTION;
+	assert_verdict(ORIGIN_OWN);
+}
+
+static void
+test_wal_betrays_another_writer(void **state)
+{
+	static const OriginWal cases[] = {
+		{WAL_END, WAL_END + 120, WAL_END + 120},	/* a crash recovery */
+		{WAL_END, WAL_END + 120, WAL_END + 999},	/* and writes */
+		{WAL_END, WAL_END, WAL_END + 40},	/* writes after a clean stop */
+		{WAL_END, WAL_END - 999, WAL_END},	/* on a snapshot */
+		{WAL_END, InvalidXLogRecPtr, InvalidXLogRecPtr} /* WAL was removed */
+	};
+
+	for (int i = 0; i < lengthof(cases) * 2; i++)
+	{
+		run_idle_standby(i % 2);
+		found.wal = cases[i / 2];
+		assert_verdict(ORIGIN_UNMANAGED);
+	}
+}
+
+/* On a snapshot that was rolled back, the other writer may have begun before what is read. */
+static void
+test_wal_alone_vouches_for_nothing(void **state)
+{
+	run_idle_standby(false);
+	found.signal_written.tv_nsec++;
+	assert_verdict(ORIGIN_UNMANAGED);
+
+	run_idle_standby(true);
+	found.has_guard = false;
+	assert_verdict(ORIGIN_UNMANAGED);
+
+	/* Snapshots and plain copies of a primary contain its guard. */
+	run_idle_standby(true);
+	found.is_copy = true;
+	assert_verdict(ORIGIN_UNMANAGED);
+	found.has_backup_label = true;
+	assert_verdict(ORIGIN_COPY);
+
+	/* Anybody may have begun the timeline that it was about to begin. */
+	run_idle_standby(false);
+	record.granted = ++found.timeline;
+	assert_verdict(ORIGIN_UNMANAGED);
 }
 
 /* It does not touch postmaster.opts. */
@@ -273,6 +355,9 @@ main(void)
 		cmocka_unit_test(test_manual_promotion),
 		cmocka_unit_test(test_later_timeline_from_another_server),
 		cmocka_unit_test(test_start_without_pg_leader),
+		cmocka_unit_test(test_crashed_node_may_run_as_a_plain_standby),
+		cmocka_unit_test(test_wal_betrays_another_writer),
+		cmocka_unit_test(test_wal_alone_vouches_for_nothing),
 		cmocka_unit_test(test_single_user_mode),
 		cmocka_unit_test(test_stopped_node_may_run_as_a_plain_standby),
 		cmocka_unit_test(test_pg_resetwal),

@@ -75,6 +75,18 @@ is_checkpoint(XLogReaderState *reader)
 		(operation == XLOG_CHECKPOINT_ONLINE || operation == XLOG_CHECKPOINT_SHUTDOWN);
 }
 
+static bool
+is_shutdown_on(XLogReaderState *reader, TimeLineID timeline)
+{
+	CheckPoint	checkpoint;
+
+	if (XLogRecGetRmid(reader) != RM_XLOG_ID ||
+		(XLogRecGetInfo(reader) & ~XLR_INFO_MASK) != XLOG_CHECKPOINT_SHUTDOWN)
+		return false;
+	memcpy(&checkpoint, XLogRecGetData(reader), sizeof(checkpoint));
+	return checkpoint.ThisTimeLineID == timeline;
+}
+
 RejoinScan
 rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to)
 {
@@ -98,6 +110,8 @@ rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to)
 				scan.commits++;
 			if (is_checkpoint(reader))
 				scan.checkpoints++;
+			if (scan.shutdown_end == InvalidXLogRecPtr && is_shutdown_on(reader, rejoin_history_timeline(history)))
+				scan.shutdown_end = scan.end;
 		}
 	}
 	XLogReaderFree(reader);

@@ -20,6 +20,9 @@ typedef struct RejoinScan
 	/* Checkpoint records, online or of a shutdown. */
 	uint64		checkpoints;
 
+	/* End of the first shutdown checkpoint of the last timeline; 0: none. */
+	XLogRecPtr	shutdown_end;
+
 	/* End of the last record that was read; where it began, if none was. */
 	XLogRecPtr	end;
 } RejoinScan;
