@@ -12,8 +12,6 @@ use PgLeaderWalEnd;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-use constant SEGMENT => 16 << 20;
-
 my @nodes   = set_up_cluster([qw(voter voter voter)], '--set=autovacuum=off');
 my $primary = primary_among(@nodes);
 my ($standby, $other) = grep { $_ != $primary } @nodes;
@@ -49,11 +47,18 @@ sub commits_again
 	return;
 }
 
+sub files_of
+{
+	my ($server, $lsn) = @_;
+	my $segment = sprintf '%08X%08X', $lsn >> 32, ($lsn % 2**32) / SEGMENT;
+
+	return glob $server->data_dir . "/pg_wal/????????$segment";
+}
+
 sub overwrite_wal
 {
 	my ($server, $lsn, $bytes) = @_;
-	my $segment = sprintf '%08X%08X', $lsn >> 32, ($lsn % 2**32) / SEGMENT;
-	my $path = (sort glob $server->data_dir . "/pg_wal/????????$segment")[-1];
+	my $path = (files_of($server, $lsn))[-1];
 
 	open my $file, '+<:raw', $path or die "could not open $path: $!";
 	seek $file, $lsn % SEGMENT, 0;
@@ -63,10 +68,10 @@ sub overwrite_wal
 }
 
 #
-# The beginning of a record, within one page
+# The beginning of a record, within one page, after which no file follows
 #
 
-my $part = write_part($primary, PAGE, 4000, $standby, $other);
+my $part = write_part($primary, PAGE, SEGMENT - 4000, $standby, $other);
 my ($whole, $end) = @$part{qw(whole end)};
 ok( $standby->poll_query_until(
 		'postgres', q{SELECT behind_bytes = 0 FROM pg_leader_status}),
@@ -74,6 +79,7 @@ ok( $standby->poll_query_until(
 
 crash_server($primary);
 crash_server($standby);
+unlink files_of($standby, $end);
 start_server($standby);
 is(position($standby), $end, 'a standby has it again after a restart');
 

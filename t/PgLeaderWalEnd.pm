@@ -26,9 +26,10 @@ use Exporter 'import';
 use PgLeaderProcess;
 use PgLeaderSession;
 
-our @EXPORT = qw(PAGE suspend_background_writer write_part);
+our @EXPORT = qw(PAGE SEGMENT suspend_background_writer write_part);
 
-use constant PAGE => 8192;
+use constant PAGE    => 8192;
+use constant SEGMENT => 16 << 20;
 
 =over
 
@@ -59,7 +60,7 @@ sub suspend_background_writer
 =item write_part($primary, $size, $offset, @standbys)
 
 Leaves these servers with part of a record of that size, which begins at that offset of a
-page, from 2000 on.  Returns a hash: C<whole>, where
+page, from 2000 on, or with a greater offset, of a segment.  Returns a hash: C<whole>, where
 the record begins; C<end>, where the part ends; the suspended C<background_writer>; and
 the C<session>, whose transaction stays open as long as the hash is kept.
 
@@ -85,10 +86,15 @@ sub write_part
 
 	# A message within the page shows what a record adds to its text.
 	my $whole = $emit->(100);
-	$whole = $emit->(304) until abs($offset - $whole % PAGE - 1000) < 200;
+	my $span  = $offset < PAGE ? PAGE : SEGMENT;
+	until (abs($offset - $whole % $span - 1000) < 200)
+	{
+		my $distance = ($offset - $whole) % $span;
+		$whole = $emit->($distance > PAGE ? $distance >> 1 : 304);
+	}
 	my $overhead = $emit->(304) - $whole - 304;
-	$whole = $emit->($offset - $whole % PAGE - 2 * $overhead - 304);
-	die "the record would begin at $whole" if $whole % PAGE != $offset;
+	$whole = $emit->($offset - $whole % $span - 2 * $overhead - 304);
+	die "the record would begin at $whole" if $whole % $span != $offset;
 	my $end = $emit->($size);
 
 	$end -= $end % PAGE;

@@ -42,6 +42,7 @@ read_page(XLogReaderState *reader, XLogRecPtr page, int needed, XLogRecPtr recor
 	ssize_t		length = -1;
 	int			fd;
 
+	wal->read_error = NULL;
 	wal->last_page = Max(wal->last_page, page);
 	if (page + needed > wal->end)
 	{
