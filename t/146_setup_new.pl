@@ -99,8 +99,14 @@ refuses(
 	qr/^1 .*the cluster has a leader/s,
 	'a cluster with a leader is not forced');
 
-# The first host is lost, and the file names no other.
 roles_are($second, 'voter voter witness');
+halt($witness);
+like(set_up_ok($spare, 'join', $file, qw(--replace=2 --dry-run)),
+	qr/would join/, 'a node that has just stopped can be replaced');
+start_server($witness);
+wait_until($witness, 'SELECT leader_id = 0 FROM pg_leader_status');
+
+# The first host is lost, and the file names no other.
 halt($first);
 wait_until($second, 'SELECT takes_writes FROM pg_leader_status');
 wait_until($second,

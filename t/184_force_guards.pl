@@ -80,7 +80,7 @@ wait_until($replica,
 await_no_leader($witness, $replica);
 like(
 	force($replica),
-	qr/^1 .*may have newer data.*node 0 has replayed/s,
+	qr/^1 .*may have newer data.*node 0 is replaying.*foreign/s,
 	'not while a survivor has no final position');
 
 unlink $gate or die "could not remove $gate: $!";

@@ -33,6 +33,8 @@
 #define NODES_QUERY \
 "SELECT n.*, p.reachable FROM pg_leader_nodes n JOIN pg_leader_peers p USING (node_id)"
 
+#define LISTEN_INTERVAL_US	100000
+
 typedef struct Join
 {
 	CtlSetup   *setup;
@@ -68,6 +70,31 @@ find_node(const Join *join, int node_id)
  * ----------
  */
 
+/*
+ * A node counts as reachable for some seconds after its last message, so only a further
+ * one shows that it runs.  Without one, those seconds end the wait.
+ */
+static bool
+is_running(const Join *join, const PGresult *node)
+{
+	const PGresult *peer = node;
+	const char *first = NULL;
+
+	while (ctl_sql_is(peer, "reachable"))
+	{
+		if (first != NULL)
+			pg_usleep(LISTEN_INTERVAL_US);
+		peer = ctl_sql(join->source->connection,
+					   "SELECT reachable, is_self, messages_received FROM pg_leader_peers WHERE node_id = $1::integer",
+					   ctl_sql_text(node, "node_id"), NULL);
+		if (first == NULL)
+			first = ctl_sql_text(peer, "messages_received");
+		if (ctl_sql_is(peer, "is_self") || strcmp(first, ctl_sql_text(peer, "messages_received")) != 0)
+			return true;
+	}
+	return false;
+}
+
 /* The row of the node that the local server is configured as, if the cluster has it. */
 static PGresult *
 find_self(const Join *join)
@@ -84,9 +111,8 @@ find_self(const Join *join)
 		return NULL;
 
 	/* On one host, an ordinary clone of a node has all that. */
-	if (ctl_sql_is(node, "reachable") && !ctl_server_is_running(local) &&
-		ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
-		!ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)))
+	if (!ctl_server_is_running(local) && ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
+		!ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) && is_running(join, node))
 		return NULL;
 	return ctl_address_is_local(host) || ctl_editor_get(ctl_local_editor(local), "pg_leader.listen_addresses", NULL) ? node : NULL;
 }
@@ -124,7 +150,7 @@ choose_node(Join *join, const PGresult *self)
 	setup->node_id = PQntuples(node) > 0 ? ctl_sql_integer(node, "node_id") : -1;
 	if (ctl_sql_is(node, "is_leader"))
 		pg_fatal("node %d at %s is the primary", setup->node_id, ctl_sql_text(node, "address"));
-	if (ctl_sql_is(node, "reachable") && !is_self)
+	if (!is_self && is_running(join, node))
 		ctl_fail(NULL, "Stop its server for good, and run the command again.", "node %d at %s is still running",
 				 setup->node_id, ctl_sql_text(node, "address"));
 	if (is_self)
