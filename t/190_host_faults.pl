@@ -66,11 +66,11 @@ sub configure
 
 sub gives_way
 {
-	my ($what, $repair) = @_;
+	my ($what, $repair, @options) = @_;
 	my $former = $primary;
 
 	# The restart can end the ticker before it has logged its reason.
-	try_until_logged(qr/restarting this server as a standby/);
+	try_until_logged(qr/restarting this server as a standby/, @options);
 	$repair->($former);
 	$primary = primary_among(others($former));
 	pass("$what: another node takes writes");
@@ -79,13 +79,14 @@ sub gives_way
 }
 
 #
-# All sessions fail by their clients' fault.  Eight trials take longer than stall_timeout.
+# All sessions fail by their clients' fault.  Eight rounds of two trials take longer than
+# stall_timeout.
 #
 await_successors();
 my $term = term();
 configure($primary, 'log_min_messages = debug1');
 try_until_logged(
-	qr/(?:trial session[^\n]*exit code 0.*?){8}|resigns/s,
+	qr/(?:trial session[^\n]*exit code 0.*?){16}|resigns/s,
 	'dbname=missing',
 	'user=missing',
 	'options=-cmissing=1',
@@ -124,6 +125,48 @@ $session->close;
 	$primary = primary_among($last);
 	pass('... until a node has it, which then takes over');
 	configure($_, q{session_preload_libraries = ''}) foreach $first, $former;
+	await_successors();
+}
+
+#
+# Faults of one database or role.  Other sessions start all the time.
+#
+$primary->safe_psql('postgres',
+	'CREATE DATABASE shop; CREATE ROLE clerk LOGIN');
+wait_until($_, "SELECT to_regrole('clerk') IS NOT NULL") foreach @nodes;
+{
+	my $file =
+		$primary->data_dir
+	  . '/base/'
+	  . $primary->safe_psql('shop',
+		'SELECT oid FROM pg_database WHERE datname = current_database()')
+	  . '/PG_VERSION';
+
+	rename $file, "$file.away" or die "could not rename \"$file\": $!";
+	gives_way(
+		'a file of one database is missing',
+		sub { rename "$file.away", $file },
+		'dbname=shop', '');
+}
+
+# The library is looked for in each node's data directory.
+$term = term();
+$primary->safe_psql('postgres',
+	q{ALTER ROLE clerk SET session_preload_libraries = './own.so'});
+try_until_logged(
+	qr/in the database with OID.*successors have such a fault too/,
+	'user=clerk', '');
+is(term(), $term, "all nodes lack a role's library: the primary stays");
+{
+	my ($first, $last) = others($primary);
+	my ($libraries) = run_command([qw(pg_config --pkglibdir)]);
+
+	symlink "$libraries/plpgsql.so", $last->data_dir . '/own.so'
+	  or die "could not create a link: $!";
+	$primary = primary_among($last);
+	pass('... until a node has it');
+	$primary->safe_psql('postgres', 'DROP ROLE clerk');
+	unlink $last->data_dir . '/own.so';
 	await_successors();
 }
 

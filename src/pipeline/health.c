@@ -65,6 +65,8 @@ persists(const Health *health, const HealthSample *sample, HealthFault fault)
 			return takes_no_connections(health, sample) && takes_no_connections(health, last);
 		case HEALTH_SESSIONS_FAIL:
 			return sample->sessions_fail && last->sessions_fail;
+		case HEALTH_TARGET_FAILS:
+			return sample->target_fails && last->target_fails;
 		case HEALTH_SHUTDOWN_HANGS:
 			return last->is_stopping && sample->ends_sessions && sample->checkpointer_is_idle;
 		case HEALTH_SMART_SHUTDOWN:
@@ -96,6 +98,13 @@ health_severity(const Health *health, HealthFault fault)
 {
 	if (fault == HEALTH_OK)
 		return 0;
+
+	/*
+	 * The least, or a database that fails on all nodes would hide other
+	 * faults.
+	 */
+	if (fault == HEALTH_TARGET_FAILS)
+		return HEALTH_SEVERITY_TARGET;
 	if (fault == HEALTH_DISK_FAILS && health->last.failed_tablespaces > 0)
 		return Min(health->last.failed_tablespaces, HEALTH_SEVERITY_TABLESPACE_HANGS - 1);
 	if (fault == HEALTH_DISK_HANGS && health->last.is_tablespace)

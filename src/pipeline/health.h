@@ -23,6 +23,7 @@ typedef enum HealthFault
 	HEALTH_WAL_HANGS,
 	HEALTH_NO_CONNECTIONS,
 	HEALTH_SESSIONS_FAIL,
+	HEALTH_TARGET_FAILS,
 	HEALTH_SHUTDOWN_HANGS,
 	HEALTH_SMART_SHUTDOWN
 } HealthFault;
@@ -31,8 +32,9 @@ typedef enum HealthFault
 
 /*
  * Severities, by which nodes compare their faults; part of the wire format.  0 is no fault,
- * and the numbers below these count the tablespaces that take no writes.
+ * and the numbers below 1000 count the tablespaces that take no writes.
  */
+#define HEALTH_SEVERITY_TARGET				1
 #define HEALTH_SEVERITY_TABLESPACE_HANGS	1000
 #define HEALTH_SEVERITY_SERVER				1001
 
@@ -65,6 +67,7 @@ typedef struct HealthSample
 	HealthConnection connection;
 	bool		has_new_session;	/* since the last sample */
 	bool		sessions_fail;	/* by no fault of their clients */
+	bool		target_fails;	/* so do those of one database or role */
 
 	bool		is_stopping;	/* the postmaster says so */
 	bool		ends_sessions;	/* and has told its processes to end */

@@ -54,6 +54,9 @@ static uint64 began_ns;
 static uint64 rounds_before;	/* of the disk probe */
 static bool has_all_results;	/* each probe has had one in this watch */
 static Health health;
+static SessionProbe session;
+static SessionTarget asked_target;	/* by the leader */
+static uint64 bettered_ns;		/* see awaits_last_trial() */
 static uint64 probed_ns;
 static char logged[SHARED_NOTE_SIZE];	/* of the problem that lasts, or empty */
 static bool has_hastened_shutdown;
@@ -100,7 +103,7 @@ observe(uint64 now_ns, uint64 limit_ns)
 	const DiskProbe *disk = disk_probe_poll(is_due);
 
 	/* So one failure alone never lasts for the limit. */
-	SessionProbe session = session_probe_poll(is_due, limit_ns / 2);
+	SessionProbe trials = session_probe_poll(is_due, limit_ns / 2);
 	HealthSample sample = {
 		.now_ns = now_ns,
 		.disk_steps = disk->steps,
@@ -110,11 +113,13 @@ observe(uint64 now_ns, uint64 limit_ns)
 		.disk_fails = disk->error != 0,
 		.failed_tablespaces = disk->failed_tablespaces,
 		.connection = connection_probe_poll(is_due),
-		.sessions_fail = session.fails,
+		.sessions_fail = trials.fails,
+		.target_fails = trials.failing_target != 0,
 		.is_stopping = disk->is_stopping,
 		.ends_sessions = ShutdownRequestPending
 	};
 
+	session = trials;
 	if (is_due)
 		probed_ns = now_ns;
 	observe_processes(&sample);
@@ -152,6 +157,9 @@ describe(HealthFault fault, const DiskProbe *disk)
 			return "It accepts no connections: the postmaster does not respond.";
 		case HEALTH_SESSIONS_FAIL:
 			return "It accepts no connections: new sessions fail to start.";
+		case HEALTH_TARGET_FAILS:
+			return psprintf("Some or all new sessions fail to start in the database with OID %u.",
+							TARGET_DATABASE(session.failing_target));
 		case HEALTH_SHUTDOWN_HANGS:
 			return "It accepts no connections: its shutdown makes no progress.";
 		case HEALTH_SMART_SHUTDOWN:
@@ -230,6 +238,20 @@ find_obstacle(const Drive *drive, HealthFault fault)
 	return needs_comparison(fault) ? compare_successors(drive) : NULL;
 }
 
+/*
+ * A target may fail by a setting in the catalogs, whose correction a standby can notice
+ * first.  So it has to fail once more after a successor was found to be better.
+ */
+static bool
+awaits_last_trial(bool would_give_way, uint64 now_ns)
+{
+	if (!would_give_way)
+		bettered_ns = 0;
+	else if (bettered_ns == 0)
+		bettered_ns = now_ns;
+	return would_give_way && session.target_tried_ns <= bettered_ns;
+}
+
 /* The note of a primary that has resigned stays until it restarts. */
 static void
 change_watch(Watch next, const RaftView *view, uint64 now_ns)
@@ -243,7 +265,7 @@ change_watch(Watch next, const RaftView *view, uint64 now_ns)
 	logged[0] = '\0';
 	disk_probe_rest();
 	connection_probe_end();
-	session_probe_reset(next == WATCH_FOR_LEADER);
+	session_probe_reset(next == WATCH_FOR_LEADER, asked_target);
 	pg_atomic_write_u32(&BOARD->own_severity, 0);
 	pg_atomic_write_u32(&BOARD->verdicts[config_node_id], VERDICT_PENDING);
 	if (!view->must_stop)
@@ -278,8 +300,11 @@ watch_as_leader(Drive *drive, DatabaseCarryOut carry_out, uint64 now_ns, uint64 
 	const char *note;
 
 	pg_atomic_write_u32(&BOARD->own_severity, needs_comparison(compared) ? health_severity(&health, compared) : 0);
+	pg_atomic_write_u64(&BOARD->own_target, compared == HEALTH_TARGET_FAILS ? session.failing_target : 0);
 	if (fault != HEALTH_OK)
 		obstacle = find_obstacle(drive, fault);
+	if (awaits_last_trial(fault == HEALTH_TARGET_FAILS && obstacle == NULL, now_ns))
+		obstacle = "It stays the leader until it has tried once more.";
 
 	/* The note tells of it earlier. */
 	problem = describe(fault != HEALTH_OK ? fault : health_fault(&health, limit_ns / 2), disk);
@@ -313,12 +338,14 @@ health_watch(Drive *drive, DatabaseCarryOut carry_out)
 	uint64		now_ns = clock_now_ns();
 	uint64		limit_ns = config_stall_timeout_ms == 0 ? REPORT_LIMIT_NS : database_stall_timeout_ns(view);
 	Watch		wanted = WATCH_NONE;
+	SessionTarget former_target = asked_target;
 
 	if (view->role == RAFT_LEADER)
 		wanted = WATCH_AS_LEADER;
 	else if (view->leader_id != RAFT_NO_NODE && pg_atomic_read_u32(&BOARD->is_asked) != 0)
 		wanted = WATCH_FOR_LEADER;
-	if (wanted != watch)
+	asked_target = wanted == WATCH_FOR_LEADER ? pg_atomic_read_u64(&BOARD->asked_target) : 0;
+	if (wanted != watch || asked_target != former_target)
 		change_watch(wanted, view, now_ns);
 
 	if (watch == WATCH_NONE || now_ns - health.last.now_ns < SAMPLE_INTERVAL_NS)

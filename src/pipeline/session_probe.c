@@ -12,7 +12,9 @@
 #undef USE_OPENSSL
 #undef USE_SSL
 
+#include "access/table.h"
 #include "access/xact.h"
+#include "catalog/pg_db_role_setting.h"
 #include "clock.h"
 #include "config.h"
 #include "libpq/libpq-be.h"
@@ -24,9 +26,17 @@
 #include "storage/proc.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
+#include "utils/snapmgr.h"
 
 #define FAILOVER	(&shared_state->failover)
 #define STARTS		(&shared_state->session_starts)
+
+typedef enum TargetOutcome
+{
+	TARGET_UNREACHED = 0,
+	TARGET_FAILS,
+	TARGET_WORKS
+}			TargetOutcome;
 
 /* ----------
  * Clients' sessions
@@ -63,8 +73,11 @@ watch_transaction(XactEvent event, void *arg)
 static void
 watch_exit(void)
 {
-	if (is_starting_for_client())
-		(void) pg_atomic_fetch_add_u32(&STARTS->failed, 1);
+	if (!is_starting_for_client())
+		return;
+	(void) pg_atomic_fetch_add_u32(&STARTS->failed, 1);
+	if (OidIsValid(MyDatabaseId))
+		pg_atomic_write_u64(&STARTS->failed_target, MAKE_TARGET(MyDatabaseId, GetSessionUserId()));
 }
 
 /*
@@ -105,24 +118,74 @@ choose_next_database(int code, Datum argument)
 		(void) pg_atomic_fetch_add_u32(&STARTS->trial_database, 1);
 }
 
-void
-pg_leader_trial_main(Datum main_arg)
+static void
+try_any_database(void)
 {
 	static const char *const databases[] = {"postgres", "template1"};
 	uint32		choice = pg_atomic_read_u32(&STARTS->trial_database) % lengthof(databases);
+
+	on_shmem_exit(choose_next_database, (Datum) 0);
+	BackgroundWorkerInitializeConnection(databases[choice], NULL, BGWORKER_BYPASS_ALLOWCONN);
+	StartTransactionCommand();
+	process_session_preload_libraries();
+	CommitTransactionCommand();
+	report_start();
+}
+
+static void
+report_outcome(int code, Datum argument)
+{
+	if (OidIsValid(MyDatabaseId))
+		pg_atomic_write_u32(&STARTS->target_outcome, has_started ? TARGET_WORKS : TARGET_FAILS);
+}
+
+/*
+ * It does not log in as the role, whose privileges and limits are no faults.  And it leaves
+ * out what any user can set, who could otherwise make it fail at will.
+ */
+static void
+try_target(SessionTarget target)
+{
+	Relation	settings;
+	Snapshot	snapshot;
+
+	SetConfigOption("local_preload_libraries", "", PGC_USERSET, PGC_S_OVERRIDE);
+	on_shmem_exit(report_outcome, (Datum) 0);
+	BackgroundWorkerInitializeConnectionByOid(TARGET_DATABASE(target), InvalidOid, BGWORKER_BYPASS_ALLOWCONN);
+	StartTransactionCommand();
+	settings = table_open(DbRoleSettingRelationId, AccessShareLock);
+	snapshot = RegisterSnapshot(GetCatalogSnapshot(DbRoleSettingRelationId));
+
+	/* Each OID that the target can stand for. */
+	for (uint64 role = TARGET_ROLE(target); role <= OID_MAX; role += 1 << TARGET_ROLE_BITS)
+	{
+		ApplySetting(snapshot, MyDatabaseId, (Oid) role, settings, PGC_S_DATABASE_USER);
+		ApplySetting(snapshot, InvalidOid, (Oid) role, settings, PGC_S_USER);
+	}
+	UnregisterSnapshot(snapshot);
+	table_close(settings, AccessShareLock);
+	process_session_preload_libraries();
+	CommitTransactionCommand();
+	has_started = true;
+}
+
+void
+pg_leader_trial_main(Datum main_arg)
+{
+	SessionTarget target;
+
+	memcpy(&target, MyBgworkerEntry->bgw_extra, sizeof(target));
 
 	/* A client may hold a lock. */
 	SetConfigOption("lock_timeout", "0", PGC_USERSET, PGC_S_OVERRIDE);
 #if PG_VERSION_NUM >= 170000
 	SetConfigOption("transaction_timeout", "0", PGC_USERSET, PGC_S_OVERRIDE);
 #endif
-	on_shmem_exit(choose_next_database, (Datum) 0);
 	BackgroundWorkerUnblockSignals();
-	BackgroundWorkerInitializeConnection(databases[choice], NULL, BGWORKER_BYPASS_ALLOWCONN);
-	StartTransactionCommand();
-	process_session_preload_libraries();
-	CommitTransactionCommand();
-	report_start();
+	if (target == 0)
+		try_any_database();
+	else
+		try_target(target);
 	proc_exit(0);
 }
 
@@ -138,8 +201,21 @@ static uint32 seen_failed;
 static bool has_doubt;
 static bool trial_has_failed;
 
-static void
-begin_trial(void)
+static struct
+{
+	BackgroundWorkerHandle *trial;
+	uint64		began_ns;		/* 0: before the last reset */
+	uint64		tried_ns;
+	SessionTarget id;
+	bool		is_given;		/* by the leader */
+	bool		is_due;
+	bool		awaits_worker;
+	bool		fails;
+}			suspect;
+
+/* NULL: no worker is free. */
+static BackgroundWorkerHandle *
+begin_trial(SessionTarget target)
 {
 	BackgroundWorker worker = {
 		.bgw_type = "pg_leader trial session",
@@ -150,16 +226,31 @@ begin_trial(void)
 		.bgw_function_name = "pg_leader_trial_main"
 	};
 	MemoryContext former = MemoryContextSwitchTo(TopMemoryContext);
+	BackgroundWorkerHandle *handle;
 
 	snprintf(worker.bgw_name, sizeof(worker.bgw_name), "pg_leader trial session, node %d", config_node_id);
-	started_before_trial = seen_started;
-	if (!RegisterDynamicBackgroundWorker(&worker, &trial))
-		trial = NULL;
+	memcpy(worker.bgw_extra, &target, sizeof(target));
+	if (!RegisterDynamicBackgroundWorker(&worker, &handle))
+		handle = NULL;
 	MemoryContextSwitchTo(former);
+	return handle;
 }
 
-void
-session_probe_reset(bool is_doubted)
+/* True once for each trial. */
+static bool
+reap_trial(BackgroundWorkerHandle **handle)
+{
+	pid_t		pid;
+
+	if (*handle == NULL || GetBackgroundWorkerPid(*handle, &pid) != BGWH_STOPPED)
+		return false;
+	pfree(*handle);
+	*handle = NULL;
+	return true;
+}
+
+static void
+reset_doubt(bool is_doubted)
 {
 	seen_started = pg_atomic_read_u32(&STARTS->succeeded);
 	seen_failed = pg_atomic_read_u32(&STARTS->failed);
@@ -167,29 +258,70 @@ session_probe_reset(bool is_doubted)
 	trial_has_failed = false;
 }
 
+void
+session_probe_reset(bool is_doubted, SessionTarget asked)
+{
+	reset_doubt(is_doubted);
+	pg_atomic_write_u64(&STARTS->failed_target, 0);
+	suspect.began_ns = 0;
+	suspect.id = asked;
+	suspect.is_given = is_doubted;
+	suspect.fails = asked != 0;
+}
+
+/*
+ * If a trial does not find its database, that was dropped, or the fault is a general one.
+ * But a standby may not have replayed its creation.
+ */
+static void
+poll_suspect(bool begin)
+{
+	if (reap_trial(&suspect.trial) && suspect.began_ns != 0)
+	{
+		uint32		outcome = pg_atomic_read_u32(&STARTS->target_outcome);
+
+		suspect.fails = suspect.is_given ? outcome != TARGET_WORKS : outcome == TARGET_FAILS;
+		suspect.tried_ns = suspect.began_ns;
+	}
+	suspect.is_due |= begin;
+	if (!suspect.is_due || suspect.trial != NULL)
+		return;
+	if (!suspect.is_given && !suspect.fails && !suspect.awaits_worker)
+		suspect.id = pg_atomic_exchange_u64(&STARTS->failed_target, 0);
+	if (suspect.id != 0)
+	{
+		pg_atomic_write_u32(&STARTS->target_outcome, TARGET_UNREACHED);
+		suspect.began_ns = clock_now_ns();
+		suspect.trial = begin_trial(suspect.id);
+	}
+
+	/* The other trial may have taken the last worker. */
+	suspect.is_due = suspect.awaits_worker = suspect.id != 0 && suspect.trial == NULL;
+}
+
 SessionProbe
 session_probe_poll(bool begin, uint64 recent_ns)
 {
-	pid_t		pid;
-
 	/* First, as a trial counts its start before it ends. */
-	bool		has_ended = trial != NULL && GetBackgroundWorkerPid(trial, &pid) == BGWH_STOPPED;
+	bool		has_ended = reap_trial(&trial);
 	uint64		failed_ns = pg_atomic_read_u64(&FAILOVER->startup_failed_ns);
 	SessionProbe probe;
 
 	if (pg_atomic_read_u32(&STARTS->succeeded) != seen_started)
-		session_probe_reset(false);
+		reset_doubt(false);
 	else if (pg_atomic_read_u32(&STARTS->failed) != seen_failed)
 		has_doubt = true;
 	if (has_ended)
-	{
-		pfree(trial);
-		trial = NULL;
 		trial_has_failed = has_doubt && seen_started == started_before_trial;
-	}
 	if (begin && has_doubt && trial == NULL && !has_ended)
-		begin_trial();
-	probe.is_under_way = trial != NULL;
+	{
+		started_before_trial = seen_started;
+		trial = begin_trial(0);
+	}
+	poll_suspect(begin);
+	probe.is_under_way = trial != NULL || suspect.trial != NULL;
 	probe.fails = trial_has_failed || (failed_ns != 0 && clock_elapsed_ns(failed_ns, clock_now_ns()) < recent_ns);
+	probe.failing_target = suspect.fails ? suspect.id : 0;
+	probe.target_tried_ns = suspect.tried_ns;
 	return probe;
 }

@@ -32,7 +32,9 @@ peer_status_init(PeerStatusBoard *board)
 		pg_atomic_init_u32(&board->verdicts[i], VERDICT_PENDING);
 	}
 	pg_atomic_init_u32(&board->own_severity, 0);
+	pg_atomic_init_u64(&board->own_target, 0);
 	pg_atomic_init_u32(&board->is_asked, 0);
+	pg_atomic_init_u64(&board->asked_target, 0);
 	pg_atomic_init_u32(&board->rounds, 0);
 	pg_atomic_init_u64(&board->asked, 0);
 	pg_atomic_init_u64(&board->received, 0);
@@ -104,7 +106,7 @@ peer_status_tell(PeerStatusBoard *board, RaftMessage *message)
 		message->nonce |= (uint64) pg_atomic_read_u32(&board->verdicts[message->from]) << VERDICT_SHIFT;
 	}
 	if (asks && pg_atomic_read_u32(&board->own_severity) != 0)
-		message->nonce |= CHECK_YOUR_SERVER;
+		message->nonce |= CHECK_YOUR_SERVER | pg_atomic_read_u64(&board->own_target);
 
 	if ((!asks && message->type != RAFT_MESSAGE_HEARTBEAT_ACK) || CHECK_TERM(check) != message->subject_term)
 		return;
@@ -118,6 +120,7 @@ learn_check(PeerStatusBoard *board, const RaftMessage *heartbeat)
 	LoginCheck	check = 0;
 
 	pg_atomic_write_u32(&board->is_asked, (heartbeat->nonce & CHECK_YOUR_SERVER) != 0);
+	pg_atomic_write_u64(&board->asked_target, heartbeat->nonce & ~(uint64) (CHECK_YOUR_SERVER | RAFT_REPLAY_NOW));
 	if (heartbeat->login_round != 0)
 		check = MAKE_CHECK(heartbeat->subject_term, heartbeat->login_round, heartbeat->login_detail);
 	return pg_atomic_exchange_u64(&board->received, check) != check;

@@ -63,6 +63,17 @@ typedef enum LoginAnswer
 #define CHECK_YOUR_SERVER		2
 
 /*
+ * The other bits of that nonce: the database and the role whose sessions fail on the leader;
+ * 0: none in particular.  There is no room for the two highest bits of the role's OID.
+ */
+typedef uint64 SessionTarget;
+
+#define TARGET_ROLE_BITS		30
+#define MAKE_TARGET(database, role) ((uint64) (database) << 32 | (uint32) ((role) << 2))
+#define TARGET_DATABASE(target) ((Oid) ((target) >> 32))
+#define TARGET_ROLE(target)		((Oid) (target) >> 2)
+
+/*
  * The upper half of an acknowledgement's nonce is 1 + the severity of the sender's fault, or
  * one of these.  The lower half belongs to pipeline/member_request.c.
  */
@@ -80,7 +91,9 @@ typedef struct PeerStatusBoard
 	/* The ticker's, also for the own node. */
 	pg_atomic_uint32 verdicts[RAFT_MAX_NODES];
 	pg_atomic_uint32 own_severity;	/* of a leader that asks; otherwise 0 */
+	pg_atomic_uint64 own_target;
 	pg_atomic_uint32 is_asked;	/* by the last heartbeat */
+	pg_atomic_uint64 asked_target;
 
 	/* The failover worker's, on a leader. */
 	pg_atomic_uint32 rounds;

@@ -88,6 +88,8 @@ init_state(SharedState *state)
 	pg_atomic_init_u32(&state->session_starts.succeeded, 0);
 	pg_atomic_init_u32(&state->session_starts.failed, 0);
 	pg_atomic_init_u32(&state->session_starts.trial_database, 0);
+	pg_atomic_init_u64(&state->session_starts.failed_target, 0);
+	pg_atomic_init_u32(&state->session_starts.target_outcome, 0);
 }
 
 static void

@@ -78,6 +78,8 @@ typedef struct SessionStarts
 	pg_atomic_uint32 failed;	/* of clients, for any reason */
 	pg_atomic_uint32 trial_database;	/* counts trials that have reached
 										 * none */
+	pg_atomic_uint64 failed_target; /* of the last client that has failed */
+	pg_atomic_uint32 target_outcome;	/* of the trial of a target */
 } SessionStarts;
 
 typedef struct SharedState

@@ -153,6 +153,17 @@ test_storm_of_connections_does_not_count(void **state)
 	}
 }
 
+/* The others are asked about a target only if it is the fault that is reported. */
+static void
+test_target_hides_no_other_fault(void **state)
+{
+	sample.target_fails = true;
+	assert_comes_in_time(HEALTH_TARGET_FAILS, NULL);
+	sample.disk_fails = true;
+	sample.failed_tablespaces = 1;
+	assert_int_equal(pass(LIMIT_S + 1, NULL), HEALTH_DISK_FAILS);
+}
+
 static void
 test_shutdowns(void **state)
 {
@@ -187,6 +198,7 @@ main(void)
 		cmocka_unit_test_setup(test_pause_of_the_host_does_not_count, set_up),
 		cmocka_unit_test_setup(test_port_must_have_been_open, set_up),
 		cmocka_unit_test_setup(test_storm_of_connections_does_not_count, set_up),
+		cmocka_unit_test_setup(test_target_hides_no_other_fault, set_up),
 		cmocka_unit_test_setup(test_shutdowns, set_up),
 		cmocka_unit_test_setup(test_other_faults_come_before_a_smart_shutdown, set_up),
 	};

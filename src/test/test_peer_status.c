@@ -200,6 +200,11 @@ test_only_a_lesser_fault_is_healthier(void **state)
 	peer_status_tell(leader, &heartbeat);
 	assert_int_equal(heartbeat.nonce, RAFT_REPLAY_NOW | CHECK_YOUR_SERVER);
 
+	pg_atomic_write_u64(&leader->own_target, MAKE_TARGET(0xF0000001, 0xF0000003));
+	peer_status_tell(leader, &heartbeat);
+	(void) deliver(heartbeat);
+	assert_int_equal(pg_atomic_read_u64(&follower->asked_target), UINT64CONST(0xF0000001C000000C));
+
 	/* During an upgrade, the leader gives way as it used to. */
 	older = message_from(FOLLOWER, TERM);
 	older.nonce = 3;
