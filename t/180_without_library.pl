@@ -179,15 +179,16 @@ is(value($primary, 'SELECT count(*) FROM visit'),
 
 # The guard is put aside for a while, so that only the WAL shows what has happened.
 {
-	my $from = length server_log($primary);
+	my $from  = length server_log($primary);
+	my $aside = guard($primary) . '.aside';
 
 	await_guard($primary);
 	crash_server($primary);
-	rename guard($primary), "$folder/guard" or die "could not rename: $!";
+	rename guard($primary), $aside or die "could not rename: $!";
 	start_server($primary, @without);
 	value($primary, 'INSERT INTO visit VALUES (now()); CHECKPOINT');
 	crash_server($primary);
-	rename "$folder/guard", guard($primary) or die "could not rename: $!";
+	rename $aside, guard($primary) or die "could not rename: $!";
 	start_server($primary, @without);
 	stop($primary);
 	start_server($primary);

@@ -151,6 +151,14 @@ wait_until($_, "SELECT to_regrole('clerk') IS NOT NULL") foreach @nodes;
 
 # The library is looked for in each node's data directory.
 $term = term();
+{
+	my $path  = $primary->data_dir . '/pg_hba.conf';
+	my $rules = slurp_file($path);
+
+	truncate $path, 0 or die "could not truncate \"$path\": $!";
+	append_to_file($path, "local all clerk trust\n$rules");
+	$primary->safe_psql('postgres', 'SELECT pg_reload_conf()');
+}
 $primary->safe_psql('postgres',
 	q{ALTER ROLE clerk SET session_preload_libraries = './own.so'});
 try_until_logged(
