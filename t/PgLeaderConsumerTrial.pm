@@ -72,10 +72,24 @@ VACUUM FULL altered, pg_publication;
 VACUUM pg_class, pg_attribute;
 END
 
+# A client leaves its prepared transaction behind if COMMIT PREPARED is refused.  As long
+# as that stays, no logical slot gives up any WAL, and PostgreSQL's standbys keep the locks
+# of younger transactions that have died with a primary.  One on a catalog keeps new
+# sessions out.  So this does the job of a transaction manager.
+my $resolve = <<'END';
+SELECT coalesce(min(gid), '0') AS gid FROM pg_prepared_xacts
+	WHERE prepared < now() - interval '5 s' \gset
+\if :gid > 0
+ROLLBACK PREPARED ':gid';
+\endif
+\sleep 500 ms
+END
+
 my %loads = (
-	short => "\\set longest 200\n$overlap",
-	long  => "\\set longest 2000\n$overlap",
-	alter => $alter);
+	short   => "\\set longest 200\n$overlap",
+	long    => "\\set longest 2000\n$overlap",
+	alter   => $alter,
+	resolve => $resolve);
 
 my $all_rows = <<'END';
 SELECT 'overlapping ' || id FROM overlapping
