@@ -1314,7 +1314,8 @@ sub _help
 		'the nodes are not back in step after '
 		  . $PostgreSQL::Test::Utils::timeout_default . ' s'
 		  . join '',
-		map { ", node $_ has not stopped" } keys %{ $self->{must_end} });
+		map({ ", node $_ has not stopped" } keys %{ $self->{must_end} }),
+		map { ", $_" } $self->{lag} // ());
 	$database->dump_all('before the nemesis helps');
 	foreach my $harm (qw(_cut_power _lose_data))
 	{
@@ -1371,6 +1372,7 @@ sub _is_whole
 	my @lost = grep { ($self->{is_away}{$_} // '') eq 'lost' } $database->ids;
 	my %is_lost = map { $_ => 1 } @lost;
 
+	delete $self->{lag};
 	$self->_start_ended_servers;
 	return 0 if grep { !$is_lost{$_} } $self->_out_of_step;
 
@@ -1382,14 +1384,19 @@ sub _is_whole
 	foreach
 	  my $id (grep { $_ != $primary && !$is_lost{$_} } $database->data_nodes)
 	{
-		PgLeaderBackups::within(
+		my $session      = $database->session($id);
+		my $has_replayed = PgLeaderBackups::within(
 			1,
 			sub {
-				my $rows = $database->session($id)->query($sql) // return 0;
+				my $rows = $session->query($sql) // return 0;
 				return ($rows->[0][0] // 'f') eq 't';
-			})
-		  && $self->{chronicle}->state_of($id) eq 'streaming'
-		  || return 0;
+			});
+
+		$self->{lag} = "node $id: " . ($session->error // 'replay is behind')
+		  unless $has_replayed;
+		return 0
+		  unless $has_replayed
+		  && $self->{chronicle}->state_of($id) eq 'streaming';
 	}
 
 	# Now there is somebody to copy from, and to go on meanwhile.
