@@ -86,7 +86,7 @@ await_successors();
 my $term = term();
 configure($primary, 'log_min_messages = debug1');
 try_until_logged(
-	qr/(?:trial session[^\n]*exit code 0.*?){16}|resigns/s,
+	qr/\A(?>.*?trial session[^\n]*exit code 0){16}|resigns/s,
 	'dbname=missing',
 	'user=missing',
 	'options=-cmissing=1',
@@ -160,7 +160,7 @@ $term = term();
 	$primary->safe_psql('postgres', 'SELECT pg_reload_conf()');
 }
 $primary->safe_psql('postgres',
-	q{ALTER ROLE clerk SET session_preload_libraries = './own.so'});
+	q{ALTER ROLE clerk SET session_preload_libraries = 'lib/own.so'});
 try_until_logged(
 	qr/in the database with OID.*successors have such a fault too/,
 	'user=clerk', '');
@@ -169,12 +169,13 @@ is(term(), $term, "all nodes lack a role's library: the primary stays");
 	my ($first, $last) = others($primary);
 	my ($libraries) = run_command([qw(pg_config --pkglibdir)]);
 
-	symlink "$libraries/plpgsql.so", $last->data_dir . '/own.so'
+	mkdir $last->data_dir . '/lib';
+	symlink "$libraries/plpgsql.so", $last->data_dir . '/lib/own.so'
 	  or die "could not create a link: $!";
 	$primary = primary_among($last);
 	pass('... until a node has it');
 	$primary->safe_psql('postgres', 'DROP ROLE clerk');
-	unlink $last->data_dir . '/own.so';
+	unlink $last->data_dir . '/lib/own.so';
 	await_successors();
 }
 
