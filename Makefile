@@ -110,11 +110,9 @@ EXTRA_CLEAN = build tmp_regress pg_leader_lock_file.so
 
 # Beside the extension: what users run, and what they read.  Both lie in the
 # order of this tree, so that the scripts find each other, and the links and the
-# commands of the documents hold.  Two modules of the tests watch a cluster for
-# nemesis.sh.
+# commands of the documents hold.
 SCRIPT_TREE = $(sort $(patsubst $(srcdir)/%,%,$(shell find $(srcdir)/script $(srcdir)/config \
-	-path $(srcdir)/script/dev -prune -o -type f ! -name '*~' ! -name '.*' -print))) \
-	t/PgLeaderSampler.pm t/PgLeaderSession.pm
+	-path $(srcdir)/script/dev -prune -o -type f ! -name '*~' ! -name '.*' -print)))
 DOCUMENT_TREE = README.md CHANGELOG.md CONTRIBUTING.md LICENSE src/README.md src/failover/README.md $(sort $(patsubst $(srcdir)/%,%,$(wildcard \
 	$(srcdir)/docs/*.md $(srcdir)/docs/*.svg)))
 script_folder = $(datadir)/pg_leader
@@ -161,6 +159,9 @@ $(error no server headers found by "$(PG_CONFIG)": install postgresql-server-dev
 the version of your server), or say PG_CONFIG=...; "make demo" and "make check" install what they need)
 endif
 include $(PGXS)
+
+# The tests share two modules with the test stand.
+PG_PROVE_FLAGS += -I $(abspath $(srcdir))/script/test_stand/lib
 
 # The HTTP endpoint is built if the compiler finds libmicrohttpd's header.
 ifeq ($(with_http),)
@@ -264,7 +265,7 @@ else
 
 check:
 	@$(DEV)/install_packages.sh check $$([ "$$(id -u)" -ne 0 ] || echo stand)
-	@$(DEV)/check.sh quick
+	@$(DEV)/test/check.sh quick
 
 endif
 
@@ -273,115 +274,115 @@ bench:
 	@$(DEV)/install_packages.sh $(if $(filter idle peers size,$(BENCH)),peers,check)
 ifeq ($(BENCH),peers)
 	@CASES=empty FAULTS='kill host' SYSTEMS='pg_leader pg_leader_fastest floor patroni patroni_default=3 pg_auto_failover pg_auto_failover_default=3' \
-		$(DEV)/bench.sh $(or $(ROUNDS),7) size
+		$(DEV)/test/bench.sh $(or $(ROUNDS),7) size
 else
-	@$(DEV)/bench.sh $(or $(ROUNDS),$(if $(filter size rejoin,$(BENCH)),7,20)) $(BENCH)
+	@$(DEV)/test/bench.sh $(or $(ROUNDS),$(if $(filter size rejoin,$(BENCH)),7,20)) $(BENCH)
 endif
 
 check-all:
 	@$(DEV)/install_packages.sh check stand systemd clients upgrade
-	@$(DEV)/check.sh quick rest
+	@$(DEV)/test/check.sh quick rest
 
 check-long:
 	@$(DEV)/install_packages.sh check stand versions
-	@$(DEV)/check.sh long
+	@$(DEV)/test/check.sh long
 
 check-core:
 	@$(DEV)/install_packages.sh core
-	@$(DEV)/check_core.sh
+	@$(DEV)/test/check_core.sh
 
 check-data:
 	@$(DEV)/install_packages.sh check $$([ "$$(id -u)" -ne 0 ] || echo stand $(if $(filter-out 0,$(POWER)),power))
-	@$(if $(filter-out 0,$(POWER)),$(DEV)/with_disks.sh) \
-		$(DEV)/as_test_user.sh $(DEV)/check_data.sh $(or $(SECONDS),120) $(or $(NODES),3) \
+	@$(if $(filter-out 0,$(POWER)),$(DEV)/test/with_disks.sh) \
+		$(DEV)/test/as_test_user.sh $(DEV)/test/check_data.sh $(or $(SECONDS),120) $(or $(NODES),3) \
 		"$(SEED)" "$(WAYS)" "$(FAULTS)" "$(LAYOUT)" "$(CONSUMERS)" "$(POWER)"
 
 check-deb: deb
 	@$(DEV)/install_packages.sh check-deb
-	@$(DEV)/check_deb.sh
+	@$(DEV)/package/check_deb.sh
 
 check-memory:
 	@$(DEV)/install_packages.sh memory
-	@$(DEV)/as_test_user.sh $(DEV)/check_memory.sh $(TOOL)
+	@$(DEV)/test/as_test_user.sh $(DEV)/test/check_memory.sh $(TOOL)
 
 check-stand:
 	@$(DEV)/install_packages.sh stand
-	@SCENARIOS=all $(DEV)/check_stand.sh $(PROVE_TESTS)
+	@SCENARIOS=all $(DEV)/test/check_stand.sh $(PROVE_TESTS)
 
 check-systemd:
 	@$(DEV)/install_packages.sh systemd
-	@$(DEV)/check_stand.sh t/075_systemd.pl
+	@$(DEV)/test/check_stand.sh t/710_systemd.pl
 
 check-upgrade:
 	@$(DEV)/install_packages.sh upgrade
-	@$(DEV)/check_upgrade.sh
+	@$(DEV)/upgrade/check_upgrade.sh
 
 check-versions:
 	@$(DEV)/install_packages.sh versions
-	@$(DEV)/check_versions.sh $(VERSIONS)
+	@$(DEV)/test/check_versions.sh $(VERSIONS)
 
 coverage:
 	@$(DEV)/install_packages.sh core
-	@$(DEV)/coverage.sh
+	@$(DEV)/test/coverage.sh
 
 deb:
 	@$(DEV)/install_packages.sh deb
-	@$(DEV)/build_deb.sh
+	@$(DEV)/package/build_deb.sh
 
 dist:
 	@$(DEV)/install_packages.sh dist
-	@$(DEV)/dist.sh
+	@$(DEV)/package/dist.sh
 
 explore:
 	@$(DEV)/install_packages.sh core
-	@$(DEV)/explore.sh $(BOUNDS)
+	@$(DEV)/test/explore.sh $(BOUNDS)
 
 fuzz:
 	@$(DEV)/install_packages.sh fuzz
-	@$(DEV)/fuzz.sh $(or $(SECONDS),600) $(TARGETS)
+	@$(DEV)/test/fuzz.sh $(or $(SECONDS),600) $(TARGETS)
 
 mutants:
 	@$(DEV)/install_packages.sh check
-	@$(DEV)/mutants.sh
+	@$(DEV)/test/mutants.sh
 
 replay:
 	@$(DEV)/install_packages.sh core
-	@$(DEV)/replay.sh $(LOG)
+	@$(DEV)/test/replay.sh $(LOG)
 
 sim:
 	@$(DEV)/install_packages.sh core
-	@$(DEV)/sim.sh
+	@$(DEV)/test/sim.sh
 
 demo:
 	@$(DEV)/install_packages.sh demo
-	@KEEP="$(KEEP)" $(DEV)/as_test_user.sh $(DEV)/demo.sh
+	@KEEP="$(KEEP)" $(DEV)/test/as_test_user.sh $(DEV)/demo.sh
 
 failover:
 	@$(DEV)/install_packages.sh $(if $(BASE),check,$(if $(filter database,$(WHAT)),peers,check))
 ifeq ($(WHAT),database)
 	@CASES=empty FAULTS="$(or $(FAULTS),kill stop switchover backend immediate host)" \
-		SYSTEMS="$(or $(SYSTEMS),pg_leader $(if $(BASE),base floor,floor patroni))" $(DEV)/bench.sh $(or $(KILLS),50) size
+		SYSTEMS="$(or $(SYSTEMS),pg_leader $(if $(BASE),base floor,floor patroni))" $(DEV)/test/bench.sh $(or $(KILLS),50) size
 else
-	@$(DEV)/bench.sh $(or $(KILLS),50) election
+	@$(DEV)/test/bench.sh $(or $(KILLS),50) election
 endif
 
 idle:
 	@$(DEV)/install_packages.sh check
-	@$(DEV)/bench.sh $$((($(or $(SECONDS),60) + 2) / 3)) idle
+	@$(DEV)/test/bench.sh $$((($(or $(SECONDS),60) + 2) / 3)) idle
 
 soak:
 	@$(DEV)/install_packages.sh check
-	@$(DEV)/as_test_user.sh $(DEV)/soak.sh
+	@$(DEV)/test/as_test_user.sh $(DEV)/test/soak.sh
 
 format:
 	@$(DEV)/install_packages.sh lint
-	@$(DEV)/list_typedefs.sh > typedefs.list.new && mv typedefs.list.new typedefs.list
-	@$(DEV)/format.sh
-	@$(DEV)/lifecycle_page.sh > lifecycle.md.new && mv lifecycle.md.new docs/lifecycle.md
+	@$(DEV)/lint/list_typedefs.sh > typedefs.list.new && mv typedefs.list.new typedefs.list
+	@$(DEV)/lint/format.sh
+	@$(DEV)/lint/lifecycle_page.sh > lifecycle.md.new && mv lifecycle.md.new docs/lifecycle.md
 
 lint:
 	@$(DEV)/install_packages.sh lint
-	@$(DEV)/lint.sh
+	@$(DEV)/lint/lint.sh
 
 help:
 	@sed -n 's/^#: \{0,1\}//p' Makefile

@@ -20,7 +20,7 @@ use warnings;
 
 use Exporter 'import';
 use List::Util qw(max min);
-use PgLeaderCluster;
+use PgLeader::Cluster;
 use POSIX ();
 use PostgreSQL::Test::Utils;
 use Test::More;

@@ -11,7 +11,7 @@ A system is a hash:
 
 =item C<make>
 
-takes settings of PostgreSQL, and returns a running L<PgLeaderDatabase>, or one that
+takes settings of PostgreSQL, and returns a running L<PgLeader::Database>, or one that
 something else manages
 
 =item C<faults>
@@ -42,7 +42,7 @@ use warnings;
 
 use PgLeaderAutoFailover;
 use PgLeaderBench;
-use PgLeaderDatabase;
+use PgLeader::Database;
 use PgLeaderPatroni;
 use PostgreSQL::Test::Utils;
 
@@ -146,7 +146,7 @@ sub _pg_leader
 
 	return {
 		make => sub {
-			my $database = PgLeaderDatabase->new(
+			my $database = PgLeader::Database->new(
 				%params,
 				settings => $timings,
 				conf     => _conf(@_, log_timezone => 'UTC'));
@@ -173,7 +173,7 @@ sub _pg_leader
 sub _make_floor
 {
 	# Recovery can sleep for that interval although it was asked for promotion.
-	my $database = PgLeaderDatabase->new(
+	my $database = PgLeader::Database->new(
 		nodes => 2,
 		conf  => _conf(
 			@_,

@@ -12,7 +12,7 @@ use warnings;
 
 use List::Util    qw(min max);
 use PgLeaderBench qw(report percentile);
-use PgLeaderCluster;
+use PgLeader::Cluster;
 
 my ($kills) = @ARGV;
 my $what = $ENV{WHAT} || 'postmaster';
@@ -23,7 +23,7 @@ if ($what !~ /^(postmaster|power)$/)
 	exit 1;
 }
 
-my $cluster = PgLeaderCluster->new(
+my $cluster = PgLeader::Cluster->new(
 	nodes    => 3,
 	settings => { PgLeaderBench::default_timings() });
 $PgLeaderSampler::pause = 0.001;

@@ -12,9 +12,9 @@ use IO::Socket::INET;
 use IPC::Run;
 use List::Util    qw(max sum);
 use PgLeaderBench qw(report);
-use PgLeaderBuild;
-use PgLeaderDatabase;
-use PgLeaderDatagram;
+use PgLeader::Build;
+use PgLeader::Database;
+use PgLeader::Datagram;
 use PostgreSQL::Test::Utils;
 use Time::HiRes qw(sleep time);
 
@@ -24,7 +24,7 @@ use constant RECORDED => 60;
 
 my ($rounds) = @ARGV;
 
-my $database = PgLeaderDatabase->new(
+my $database = PgLeader::Database->new(
 	nodes    => 3,
 	secret   => 1,
 	settings => { PgLeaderBench::default_timings() });
@@ -57,14 +57,14 @@ sub mix
 {
 	return join '', map {
 		my $garbage = pack 'C*',
-		  map { int rand 256 } 1 .. PgLeaderDatagram::SIZE;
+		  map { int rand 256 } 1 .. PgLeader::Datagram::SIZE;
 		my $unsigned =
-		  substr($_, 0, PgLeaderDatagram::SIGNED_SIZE) . "\0" x 32;
+		  substr($_, 0, PgLeader::Datagram::SIGNED_SIZE) . "\0" x 32;
 		($garbage, $unsigned, $_)
 	} @_;
 }
 
-# By t/flooder.c
+# By t/programs/flooder.c
 sub start_flood
 {
 	my ($id, $datagrams) = @_;
@@ -75,8 +75,8 @@ sub start_flood
 
 	$flood->{run} = IPC::Run::start(
 		[
-			PgLeaderBuild::program('flooder'), $database->udp_port($id),
-			RATE,                              PgLeaderDatagram::SIZE
+			PgLeader::Build::program('flooder'), $database->udp_port($id),
+			RATE,                              PgLeader::Datagram::SIZE
 		],
 		'<', $file, '>',
 		\$flood->{sent});

@@ -7,18 +7,18 @@ use strict;
 use warnings;
 
 use PgLeaderBench;
-use PgLeaderCluster;
+use PgLeader::Cluster;
 
 my ($rounds) = @ARGV;
 
-my $asleep = PgLeaderCluster->new(
+my $asleep = PgLeader::Cluster->new(
 	settings => {
 		PgLeaderBench::default_timings(),
 		on_leader_change => 'exec sleep infinity',
 		hook_timeout     => 0
 	});
 my $without =
-  PgLeaderCluster->new(settings => { PgLeaderBench::default_timings() });
+  PgLeader::Cluster->new(settings => { PgLeaderBench::default_timings() });
 $_->start_all foreach $asleep, $without;
 
 # Does the hook of every node sleep?

@@ -8,18 +8,18 @@ use strict;
 use warnings;
 
 use PgLeaderBench qw(report);
-use PgLeaderDatabase;
-use PgLeaderHttp;
-use PgLeaderHttpLoad;
+use PgLeader::Database;
+use PgLeader::Http;
+use PgLeader::HttpLoad;
 
 my ($rounds) = @ARGV;
 
 my $database =
-  PgLeaderDatabase->new(settings => { PgLeaderBench::default_timings() });
-my $http = PgLeaderHttp->new($database);
+  PgLeader::Database->new(settings => { PgLeaderBench::default_timings() });
+my $http = PgLeader::Http->new($database);
 $database->start_database;
 
-my $result  = PgLeaderHttpLoad::run($database, $http, 3 * $rounds);
+my $result  = PgLeader::HttpLoad::run($database, $http, 3 * $rounds);
 my ($busy)  = PgLeaderBench::usage($result->{pid});
 my @checks  = @{ $result->{checks} };
 my @times   = sort { $a <=> $b } map { $_->{ended} - $_->{began} } @checks;

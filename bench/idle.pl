@@ -13,8 +13,8 @@ use strict;
 use warnings;
 
 use PgLeaderBench qw(report);
-use PgLeaderCluster;
-use PgLeaderDatabase;
+use PgLeader::Cluster;
+use PgLeader::Database;
 use PgLeaderEtcd;
 use Time::HiRes qw(sleep time);
 
@@ -23,11 +23,11 @@ use constant NODES         => 3;
 
 my ($rounds) = @ARGV;
 
-my $database = PgLeaderDatabase->new(
+my $database = PgLeader::Database->new(
 	nodes    => NODES,
 	settings => { PgLeaderBench::default_timings() });
 $database->start_database;
-my $electors = PgLeaderCluster->new(
+my $electors = PgLeader::Cluster->new(
 	nodes    => NODES,
 	settings => { PgLeaderBench::default_timings() });
 $electors->start_all;

@@ -7,17 +7,17 @@ use strict;
 use warnings;
 
 use PgLeaderBench;
-use PgLeaderCluster;
-use PgLeaderEventLog;
+use PgLeader::Cluster;
+use PgLeader::EventLog;
 
 my ($rounds) = @ARGV;
 
 my $logging =
-  PgLeaderCluster->new(settings => { PgLeaderBench::default_timings() });
-my $log = PgLeaderEventLog->new($logging);
+  PgLeader::Cluster->new(settings => { PgLeaderBench::default_timings() });
+my $log = PgLeader::EventLog->new($logging);
 $log->enable($_, 'replay') foreach $logging->ids;
 my $without =
-  PgLeaderCluster->new(settings => { PgLeaderBench::default_timings() });
+  PgLeader::Cluster->new(settings => { PgLeaderBench::default_timings() });
 $_->start_all foreach $logging, $without;
 
 my (@logging, @without);

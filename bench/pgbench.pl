@@ -9,7 +9,7 @@ use strict;
 use warnings;
 
 use PgLeaderBench;
-use PgLeaderDatabase;
+use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 
 use constant SCALE           => 10;
@@ -20,9 +20,9 @@ use constant TURNS_PER_ROUND => 4;
 my ($rounds) = @ARGV;
 
 my $with =
-  PgLeaderDatabase->new(settings => { PgLeaderBench::default_timings() });
+  PgLeader::Database->new(settings => { PgLeaderBench::default_timings() });
 my $without =
-  PgLeaderDatabase->new(conf => "shared_preload_libraries = ''\n"
+  PgLeader::Database->new(conf => "shared_preload_libraries = ''\n"
 	  . "wal_keep_size = '1GB'\n"
 	  . "synchronous_standby_names = 'ANY 1 (node1, node2)'\n");
 

@@ -11,7 +11,7 @@ use strict;
 use warnings;
 
 use PgLeaderBench qw(report);
-use PgLeaderDatabase;
+use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 use Time::HiRes qw(time);
@@ -55,7 +55,7 @@ sub describe_steps
 sub measure
 {
 	my ($name, %params) = @_;
-	my $database = PgLeaderDatabase->new(
+	my $database = PgLeader::Database->new(
 		%params,
 		settings => { PgLeaderBench::default_timings() },
 		conf     => $conf);

@@ -18,7 +18,7 @@
 #ifndef PG_LEADER_AUTH_H
 #define PG_LEADER_AUTH_H
 
-#include "secret_format.h"
+#include "common/secret_format.h"
 #include "wire/wire.h"
 
 /*

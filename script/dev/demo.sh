@@ -10,7 +10,7 @@ set -euo pipefail
 . "$(dirname "$0")/environment.sh"
 
 if [ "$(id -u)" -eq 0 ] || [ ! -w . ]; then
-	exec script/dev/as_test_user.sh script/dev/demo.sh
+	exec script/dev/test/as_test_user.sh script/dev/demo.sh
 fi
 
 nodes=(0 1 2)
@@ -190,7 +190,7 @@ write_stop_script()
 
 heading "Build, and a temporary installation"
 script/dev/stage.sh "$folder/stage"
-"${CC:-cc}" -o "$folder/writer" -I"$("$PG_CONFIG" --includedir)" t/writer.c \
+"${CC:-cc}" -o "$folder/writer" -I"$("$PG_CONFIG" --includedir)" t/programs/writer.c \
 	-L"$("$PG_CONFIG" --libdir)" -lpq
 # shellcheck source=/dev/null
 . "$folder/stage/env"

@@ -1,4 +1,4 @@
-# environment.sh: what every script in this directory starts with (to source).
+# environment.sh: what every script below this directory starts with (to source).
 #
 # Goes to the top of the source tree and remembers it as "top".  Gives
 # PG_CONFIG a value.  Takes the job server out of MAKEFLAGS, which a make that
@@ -80,7 +80,7 @@ copy_tree()
 # The TAP tests among these that need root.
 root_tests()
 {
-	grep -lE '^use PgLeader(Stand|Systemd)\b' /dev/null "$@" || true
+	grep -lE '^use PgLeader::(Stand|Systemd)\b' /dev/null "$@" || true
 }
 
 # Where servers under test keep their data: in memory if there is room, because

@@ -52,5 +52,5 @@ sockets=()
 for ((id = 0; id < N_NODES; id++)); do
 	sockets+=("$(socket_directory "$id"):${server_port[id]}")
 done
-perl -I "$source_top/t" "$source_top/script/test_stand/nemesis.pl" "$folder" "$seed" "$seconds" \
+perl -I "$source_top/script/test_stand/lib" "$source_top/script/test_stand/nemesis.pl" "$folder" "$seed" "$seconds" \
 	"$PGLD_ELECTION_TIMEOUT_MAX" "${sockets[@]}"

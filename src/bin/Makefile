@@ -1,11 +1,11 @@
 # Builds and installs pg_leaderctl; the Makefile of the source tree calls it.
-# A program of libpq's: of the extension's sources it includes secret_format.h only.
+# A program of libpq's: of the extension's sources it includes ../common only.
 
 PROGRAM = pg_leaderctl
-OBJS = $(patsubst %.c,%.o,$(sort $(wildcard *.c)))
+OBJS = $(patsubst %.c,%.o,$(sort $(wildcard *.c */*.c)))
 
 EXTENSION_VERSION := $(shell sed -n "s/^default_version = '\(.*\)'/\1/p" ../../pg_leader.control)
-PG_CPPFLAGS = -I$(libpq_srcdir) -DPG_LEADER_VERSION='"$(EXTENSION_VERSION)"'
+PG_CPPFLAGS = -I.. -I$(libpq_srcdir) -DPG_LEADER_VERSION='"$(EXTENSION_VERSION)"'
 ifneq ($(filter-out 0,$(WERROR)),)
 PG_CFLAGS = -Wall -Wextra -Werror -Wno-unused-parameter -Wno-sign-compare \
 	-Wno-missing-field-initializers
@@ -25,19 +25,19 @@ include $(PGXS)
 override LIBS := -lm
 
 # As in the Makefile of the source tree: PGXS may know no dependencies.
-$(OBJS): Makefile $(wildcard *.h) ../secret_format.h ../../pg_leader.control ../../build/flags
+$(OBJS): Makefile $(wildcard */*.h ../common/*.h) ../../pg_leader.control ../../build/flags
 
 # {"name", major, minor} for each function and view, from the scripts of the versions.
 # A script that leads back creates only what its version has had.
 SCRIPTS := $(wildcard ../../sql/pg_leader--*.sql)
 MEMBERS := $(shell grep -HoE '^CREATE (FUNCTION|VIEW) [a-z0-9_]+' $(SCRIPTS) | \
 	sed -E 's/.*--([0-9]+)\.([0-9]+)\.sql:.* (.*)/{"\3", \1, \2},/')
-ctl_extension.o: $(SCRIPTS)
-ctl_extension.o: override CPPFLAGS += -DPG_LEADER_MEMBERS='$(MEMBERS)'
+cluster/extension.o: $(SCRIPTS)
+cluster/extension.o: override CPPFLAGS += -DPG_LEADER_MEMBERS='$(MEMBERS)'
 
-ctl_http.o: ../../build/with_http
+node/http.o: ../../build/with_http
 ifeq ($(with_http),no)
-ctl_http.o: override CPPFLAGS += -DWITHOUT_HTTP
+node/http.o: override CPPFLAGS += -DWITHOUT_HTTP
 endif
 
 # Made by the Makefile of the source tree, but not by its dry run.

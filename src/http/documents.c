@@ -9,7 +9,7 @@
 
 #include "access/xlog.h"
 #include "config.h"
-#include "failover/walsenders.h"
+#include "failover/commit/walsenders.h"
 #include "http/documents.h"
 #include "http/json.h"
 #include "postmaster/postmaster.h"

@@ -10,7 +10,7 @@
 #include "postgres.h"
 
 #include "config.h"
-#include "failover/archive_restore.h"
+#include "failover/archive/archive_restore.h"
 #include "http/documents.h"
 #include "http/patroni_metrics.h"
 #include "shared/members.h"

@@ -13,11 +13,11 @@
 
 #include "clock.h"
 #include "config.h"
-#include "failover/postmaster/restart.h"
+#include "failover/lifecycle/restart.h"
 #include "http/node_status.h"
 #include "http/server.h"
 #include "http/stand_in.h"
-#include "pipeline/resolver.h"
+#include "net/resolver.h"
 #include "process/child_process.h"
 
 #define RETRY_MS		1000

@@ -8,7 +8,7 @@
  * a field that is in no table is in no line, and a test compares the tables
  * with the core's structures.
  *
- * Nothing of PostgreSQL's: replay (src/raft/test/replay) is built without it.
+ * Nothing of PostgreSQL's: replay (src/test/replay) is built without it.
  *
  *-------------------------------------------------------------------------
  */

@@ -10,7 +10,7 @@
  * event_fields.c.  Values that may hold blanks are quoted, with \" and \\ for
  * these two, and "?" for what is no printable ASCII character.
  *
- * Nothing of PostgreSQL's: the logger and replay (src/raft/test/replay) use
+ * Nothing of PostgreSQL's: the logger and replay (src/test/replay) use
  * the same.
  *
  *-------------------------------------------------------------------------

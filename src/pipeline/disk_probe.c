@@ -17,7 +17,7 @@
 #include "clock.h"
 #include "common/file_perm.h"
 #include "config.h"
-#include "failover/shutdown.h"
+#include "failover/lifecycle/shutdown.h"
 #include "miscadmin.h"
 #include "nodes/pg_list.h"
 #include "pipeline/disk_probe.h"

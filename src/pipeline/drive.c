@@ -3,7 +3,7 @@
  * drive.c
  *		Feeds the core and drains it, in the order on which the proofs rest.
  *
- * Runs in the ticker, and in the simulator (src/raft/test/sim).  Takes from
+ * Runs in the ticker, and in the simulator (src/test/sim).  Takes from
  * outside nothing but the clock and the lease cell, and what its caller gives.
  *
  *-------------------------------------------------------------------------

@@ -3,7 +3,7 @@
  * last_words.c
  *		The resignation that a leader's sender speaks as its last act.
  *
- * Runs in the sender, and in the simulator (src/raft/test/sim).  No locks.
+ * Runs in the sender, and in the simulator (src/test/sim).  No locks.
  *
  *-------------------------------------------------------------------------
  */

@@ -9,7 +9,7 @@
 
 #include "clock.h"
 #include "config.h"
-#include "failover/position.h"
+#include "failover/data/position.h"
 #include "pipeline/switchover_request.h"
 #include "report/diagnosis.h"
 #include "shared/members.h"

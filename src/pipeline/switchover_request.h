@@ -3,7 +3,7 @@
  * switchover_request.h
  *		The ticker's part in a planned change of primary.
  *
- * It names the successor and asks the failover worker (failover/worker/switchover.h) to
+ * It names the successor and asks the failover worker (failover/lifecycle/switchover.h) to
  * check and to close the primary.  Only then does the node resign.  What is under way is in
  * Lifecycle.switchover, so the next ticker continues it.
  *

@@ -4,7 +4,7 @@
  *		The state of this server's life cycle, and what its processes tell each other
  *		about it.
  *
- * Guarded by SharedState.lock.  Only failover/transition.h changes the state.  All of
+ * Guarded by SharedState.lock.  Only failover/lifecycle/transition.h changes the state.  All of
  * it belongs to one life of the server, as shared memory is new after each start.
  *
  *-------------------------------------------------------------------------
@@ -98,7 +98,7 @@ typedef struct Lifecycle
 								 * 0: it never was */
 
 	/* Set by the postmaster, and then by the failover worker. */
-	int			origin;			/* an Origin of failover/origin_rules.h */
+	int			origin;			/* an Origin of failover/data/origin_rules.h */
 	bool		is_copy;		/* so the ticker has to mark the data */
 	bool		has_successor;	/* another node has taken over, or could */
 

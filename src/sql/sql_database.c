@@ -15,7 +15,7 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "config.h"
-#include "failover/position.h"
+#include "failover/data/position.h"
 #include "fmgr.h"
 #include "funcapi.h"
 #include "replication/walreceiver.h"

@@ -16,7 +16,7 @@
 #include "access/xlog.h"
 #include "clock.h"
 #include "config.h"
-#include "failover/timelines.h"
+#include "failover/data/timelines.h"
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "pgstat.h"

@@ -12,8 +12,8 @@
 #include "postgres.h"
 
 #include "config.h"
-#include "failover/backend/consumer_gate.h"
-#include "failover/walsenders.h"
+#include "failover/consumers/consumer_gate.h"
+#include "failover/commit/walsenders.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 #include "sql/sql_note.h"

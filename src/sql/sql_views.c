@@ -14,7 +14,7 @@
 #include "catalog/pg_type.h"
 #include "clock.h"
 #include "config.h"
-#include "failover/position.h"
+#include "failover/data/position.h"
 #include "funcapi.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"

@@ -12,7 +12,7 @@
 
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
-#include "failover/conninfo.h"
+#include "failover/stream/conninfo.h"
 #include "failover/slots/slot_download.h"
 #include "libpq-fe.h"
 #include "shared/members.h"

@@ -14,7 +14,7 @@
 #define PG_LEADER_SLOT_DOWNLOAD_H
 
 #include "access/xlogdefs.h"
-#include "failover/peer_probe.h"
+#include "failover/stream/peer_probe.h"
 
 typedef struct WalSource
 {

@@ -14,10 +14,10 @@
 #include "access/xlogrecovery.h"
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
-#include "failover/rejoin_history.h"
+#include "failover/wal/rejoin_history.h"
 #include "failover/slots/slot_marks.h"
-#include "failover/timelines.h"
-#include "failover/whole_file.h"
+#include "failover/data/timelines.h"
+#include "process/whole_file.h"
 #include "miscadmin.h"
 #include "storage/fd.h"
 

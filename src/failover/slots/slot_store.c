@@ -8,7 +8,7 @@
 #include "postgres.h"
 
 #include "failover/slots/slot_store.h"
-#include "failover/whole_file.h"
+#include "process/whole_file.h"
 #include "storage/shmem.h"
 #include "utils/memutils.h"
 

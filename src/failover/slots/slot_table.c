@@ -11,7 +11,7 @@
 
 #include "access/transam.h"
 #include "failover/slots/slot_table.h"
-#include "failover/whole_file.h"
+#include "process/whole_file.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "replication/slot.h"

@@ -19,7 +19,7 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "config.h"
-#include "failover/other_nodes.h"
+#include "failover/data/other_nodes.h"
 #include "failover/slots/slot_marks.h"
 #include "failover/slots/slot_repair.h"
 #include "failover/slots/slot_store.h"

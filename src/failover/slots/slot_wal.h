@@ -15,7 +15,7 @@
 #ifndef PG_LEADER_SLOT_WAL_H
 #define PG_LEADER_SLOT_WAL_H
 
-#include "failover/worker/turn.h"
+#include "failover/lifecycle/turn.h"
 
 /* In each turn.  Returns when to call it again, in ms. */
 extern long slot_wal_watch(const Turn *turn);

@@ -12,7 +12,7 @@
  *-------------------------------------------------------------------------
  */
 #include "fuzz.h"
-#include "raft/test/scenarios/stage.h"
+#include "test/stories/stage.h"
 
 /* So many events at most, lest the stage runs out of room. */
 #define EVENTS_MAX			400

@@ -14,7 +14,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "bin/ctl_config.h"
+#include "bin/cluster/config.h"
 #include "fuzz.h"
 
 /* The items of a list with commas. */

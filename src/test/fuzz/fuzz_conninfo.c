@@ -10,7 +10,7 @@
  */
 #include "postgres.h"
 
-#include "failover/conninfo.h"
+#include "failover/stream/conninfo.h"
 #include "fuzz.h"
 #include "libpq-fe.h"
 

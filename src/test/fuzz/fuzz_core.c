@@ -13,7 +13,7 @@
  *-------------------------------------------------------------------------
  */
 #include "fuzz.h"
-#include "raft/test/core_fixture.h"
+#include "test/core/core_fixture.h"
 #include "wire/wire.h"
 
 #define NODES_MAX		5

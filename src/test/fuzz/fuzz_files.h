@@ -8,7 +8,7 @@
 #ifndef FUZZ_FILES_H
 #define FUZZ_FILES_H
 
-#include "../files_fixture.h"
+#include "test/server/files_fixture.h"
 #include "fuzz.h"
 
 static int	fuzz_home;

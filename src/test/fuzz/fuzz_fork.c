@@ -16,8 +16,8 @@
 
 #include <cmocka.h>
 
-#include "../error_fixture.h"
-#include "failover/rejoin_history.h"
+#include "test/server/error_fixture.h"
+#include "failover/wal/rejoin_history.h"
 #include "fuzz_files.h"
 
 static bool

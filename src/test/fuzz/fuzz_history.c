@@ -18,8 +18,8 @@
 
 #include <cmocka.h>
 
-#include "../error_fixture.h"
-#include "failover/timelines.h"
+#include "test/server/error_fixture.h"
+#include "failover/data/timelines.h"
 #include "fuzz_files.h"
 
 #define LAST_TIMELINE	12

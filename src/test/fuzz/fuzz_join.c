@@ -10,9 +10,9 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/ctl_join_file.h"
+#include "bin/node/join_file.h"
 #include "fuzz.h"
-#include "secret_format.h"
+#include "common/secret_format.h"
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

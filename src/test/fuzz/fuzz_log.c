@@ -10,7 +10,7 @@
  *-------------------------------------------------------------------------
  */
 #include "fuzz.h"
-#include "raft/test/replay/replay.h"
+#include "test/replay/replay.h"
 
 /* How session.c begins to tell what raft_check() has found. */
 static const char inconsistent[] = "the core's state is inconsistent";

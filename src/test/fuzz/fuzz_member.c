@@ -17,10 +17,10 @@
 
 #include <cmocka.h>
 
-#include "../error_fixture.h"
-#include "../shared_fixture.h"
-#include "../signer_fixture.h"
-#include "failover/member_name.h"
+#include "test/server/error_fixture.h"
+#include "test/server/shared_fixture.h"
+#include "test/server/signer_fixture.h"
+#include "failover/commit/member_name.h"
 #include "fuzz.h"
 
 #define LEADER		0

@@ -17,14 +17,14 @@
 
 #include <cmocka.h>
 
-#include "../error_fixture.h"
-#include "../shared_fixture.h"
-#include "failover/timelines.h"
+#include "test/server/error_fixture.h"
+#include "test/server/shared_fixture.h"
+#include "failover/data/timelines.h"
 #include "file_identity.h"
 #include "fuzz_files.h"
 
 /* After the others. */
-#include "../rejoin_fixture.h"
+#include "test/server/rejoin_fixture.h"
 #include "shared/members.h"
 
 #define PLAN_FILE		"pg_leader.rejoin"

@@ -12,8 +12,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "bin/ctl_json.h"
-#include "bin/ctl_table.h"
+#include "bin/output/json.h"
+#include "bin/output/table.h"
 #include "fuzz.h"
 #include "mb/pg_wchar.h"
 

@@ -19,10 +19,10 @@
 
 #include <cmocka.h>
 
-#include "../error_fixture.h"
-#include "../signer_fixture.h"
+#include "test/server/error_fixture.h"
+#include "test/server/signer_fixture.h"
 #include "auth.h"
-#include "bin/ctl_secret.h"
+#include "bin/node/secret.h"
 #include "common/logging.h"
 #include "fuzz.h"
 

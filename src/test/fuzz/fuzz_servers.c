@@ -10,7 +10,7 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/ctl_servers.h"
+#include "bin/cluster/servers.h"
 #include "fuzz.h"
 
 static const char *

@@ -9,7 +9,7 @@
  *
  *-------------------------------------------------------------------------
  */
-#include "../state_file_fixture.h"
+#include "test/server/state_file_fixture.h"
 #include "fuzz.h"
 #include "port/pg_crc32c.h"
 

@@ -1,0 +1,335 @@
+#!/bin/bash
+# lint.sh: what a reviewer should not have to look for.  A line for each check,
+# findings below it; the last line is "lint ok" if there are none.
+#
+# A check is a function that prints what it finds: no output, no finding.
+set -euo pipefail
+. "$(dirname "$0")/../environment.sh"
+
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+failures=0
+
+run()
+{
+	local title=$1 findings
+	shift
+	findings=$("$@" 2>&1) || findings=${findings:-"exit status $?"}
+	if [ -z "$findings" ]; then
+		echo "ok      $title"
+	else
+		echo "FAILED  $title"
+		printf '%s\n' "$findings" | sed 's/^/        /'
+		failures=$((failures + 1))
+	fi
+}
+
+# What fuzz targets are given is no source: any bytes at all.
+mapfile -t files < <(tree_files | grep -v '^src/test/fuzz/corpus/')
+mapfile -t c_files < <(printf '%s\n' "${files[@]}" | grep -E '^src/.*\.[ch]$')
+mapfile -t product_files < <(printf '%s\n' "${c_files[@]}" | grep -v /test/)
+mapfile -t shell_files < <(printf '%s\n' "${files[@]}" | grep -E '\.sh$|^\.ci/run$')
+
+# What a file includes as "...".
+includes_of()
+{
+	sed -nE 's/^[[:blank:]]*#[[:blank:]]*include[[:blank:]]+"([^"]+)".*/\1/p' "$1"
+}
+
+# --- layout -----------------------------------------------------------------
+
+check_format()
+{
+	script/dev/lint/format.sh --check
+}
+
+check_typedefs()
+{
+	script/dev/lint/list_typedefs.sh | diff -u typedefs.list - || echo "make format renews typedefs.list"
+}
+
+check_lifecycle_page()
+{
+	script/dev/lint/lifecycle_page.sh | diff -u docs/lifecycle.md - || echo "make format renews docs/lifecycle.md"
+}
+
+check_text()
+{
+	local file
+	for file in "${files[@]}"; do
+		case $file in
+			expected/*) continue ;;
+		esac
+		grep -HnE '[[:blank:]]+$' "$file" | sed 's/$/  <- blanks at the end/'
+		[ -z "$(tail -c 1 "$file")" ] || echo "$file: no newline at the end"
+	done
+}
+
+# --- layers -----------------------------------------------------------------
+
+# The order of src/ is what src/README.md says: a layer a line, of folders and of
+# files beside them.  A file includes headers of its own folder and of the
+# layers above.
+mapfile -t layers < <(awk '/^```/ { inside = /layers/; next } inside' src/README.md)
+core_headers='stdbool\.h|stddef\.h|stdint\.h|string\.h|limits\.h|inttypes\.h'
+
+# The folder of a file below src/, or its own name if it lies beside them.
+room_of()
+{
+	case $1 in
+		*/*) echo "${1%%/*}" ;;
+		*) echo "${1%.*}" ;;
+	esac
+}
+
+layer_of()
+{
+	local i
+	for i in "${!layers[@]}"; do
+		case " ${layers[i]} " in
+			*" $1 "*) echo "$i"; return ;;
+		esac
+	done
+}
+
+check_extension_includes()
+{
+	local file room layer header other
+	for file in $(cd src && ls -- *.[ch] */*.[ch] failover/*/*.[ch]); do
+		room=$(room_of "$file")
+		case $room in
+			raft | wire | bin | test) continue ;;
+		esac
+		layer=$(layer_of "$room")
+		[ -n "$layer" ] || echo "src/$file: belongs to no layer; src/README.md lists them"
+		for header in $(includes_of "src/$file"); do
+			other=$(room_of "$header")
+			case $header in
+				raft/raft.h | wire/wire.h | wire/session.h | wire/pieces.h) ;;
+				raft/* | wire/*) echo "src/$file includes $header, which is private to core or wire" ;;
+			esac
+			if [ ! -f "src/$header" ] || [ "$other" = "$room" ]; then
+				continue
+			fi
+			[ "$(layer_of "$other")" -lt "${layer:-99}" ] || echo "src/$file includes $header, which is no layer above"
+		done
+	done
+
+	# Within a folder, headers have an order.
+	for file in src/*.h src/*/*.h src/failover/*/*.h; do
+		for header in $(includes_of "$file"); do
+			[ ! -f "src/$header" ] || echo "src/$header $file"
+		done
+	done | { tsort >/dev/null; } 2>&1
+}
+
+check_core_includes()
+{
+	local file header
+	for file in src/raft/*.[ch] src/wire/*.[ch]; do
+		sed -nE "/<($core_headers)>/d; s!^[[:blank:]]*#[[:blank:]]*include[[:blank:]]+<(.*)>!$file includes <\1>!p" "$file"
+		for header in $(includes_of "$file"); do
+			case $file:$header in
+				src/raft/quorum.*:raft_node.h) ;;
+				src/raft/*:*/*) ;;
+				src/raft/*:*) [ ! -f "src/raft/$header" ] || continue ;;
+				src/wire/*:raft/raft.h | src/wire/*:wire/*.h) continue ;;
+			esac
+			echo "$file includes $header"
+		done
+	done
+}
+
+# A program of libpq's, to be built on a machine without the extension.
+check_program_includes()
+{
+	local file header
+	for file in src/bin/*.c src/bin/*/*.[ch]; do
+		for header in $(includes_of "$file"); do
+			[[ $header == bin/* || $header == common/* || ! -f src/$header ]] || echo "$file includes $header, of the extension"
+			[[ $header != ../* ]] || echo "$file includes $header"
+		done
+	done
+}
+
+# Compiled without the server's headers, core and wire need nothing from
+# outside but four functions on memory.
+check_core_symbols()
+{
+	local file object
+	for file in src/raft/*.c src/wire/*.c; do
+		object=$scratch/$(basename "$file" .c).o
+		gcc -std=gnu99 -O2 -Wall -Wextra -Werror -Wdeclaration-after-statement \
+			-fno-pic -fno-stack-protector -U_FORTIFY_SOURCE -Isrc -c -o "$object" "$file"
+		nm -u "$object" | awk '{ print $NF }' >>"$scratch/wanted"
+		nm --defined-only -g "$object" | awk '{ print $NF }' >>"$scratch/defined"
+	done
+	sort -u "$scratch/wanted" |
+		{ grep -vxE -f "$scratch/defined" -e 'mem(cpy|move|set|cmp)' || true; } |
+		sed 's/^/core or wire need the symbol /'
+}
+
+# What the library exports is what the sources mean to: the functions that the
+# SQL script names, the workers' entry points, and what every library has.
+check_exports()
+{
+	make -s -j"$(nproc)" all || return
+	{
+		printf '%s\n' _PG_init Pg_magic_func
+		cat "${c_files[@]}" | sed -nE 's/^PG_FUNCTION_INFO_V1\((\w+)\).*/\1\npg_finfo_\1/p'
+		cat "${c_files[@]}" | grep -oE 'PGDLLEXPORT[^;()]*\(' | sed -E 's/.*\W(\w+)\($/\1/'
+	} | sort -u >"$scratch/meant"
+	nm -D --defined-only pg_leader.so | awk '{ print $NF }' | sort >"$scratch/exported"
+	comm -13 "$scratch/meant" "$scratch/exported" | sed 's/$/ is exported, but no entry point/'
+	comm -23 "$scratch/meant" "$scratch/exported" | sed 's/$/ is an entry point, but not exported/'
+
+	sed -nE "s/.*'MODULE_PATHNAME', *'(\w+)'.*/pg_finfo_\1/p" sql/pg_leader--*.sql | sort -u >"$scratch/in_sql"
+	grep '^pg_finfo_' "$scratch/meant" | comm -3 - "$scratch/in_sql" |
+		sed -E 's/^\t(.*)/\1 is in the SQL script only/; t; s/$/ is in no SQL script/'
+}
+
+# A server refuses to start with a library that wants a function which it does
+# not have, and minor releases do bring functions.  So what the library takes
+# from the server is a list that somebody has looked at.  Another major version
+# has other names behind its macros: the list is that of the oldest one, 15.
+check_imports()
+{
+	"$PG_CONFIG" --version | grep -q ' 15\.' || return 0
+	make -s -j"$(nproc)" all || return
+	grep -v '^#' src/imports.txt | LC_ALL=C sort >"$scratch/reviewed"
+	nm -D --undefined-only pg_leader.so | awk '$NF !~ /@|^_/ { print $NF }' |
+		LC_ALL=C sort >"$scratch/imported"
+	LC_ALL=C comm -13 "$scratch/reviewed" "$scratch/imported" |
+		sed 's/$/ is not in src\/imports.txt: does PostgreSQL 15.0 have it?/'
+	LC_ALL=C comm -23 "$scratch/reviewed" "$scratch/imported" |
+		sed 's/$/ is in src\/imports.txt, but not imported/'
+}
+
+# --- static analysis; of C, only what runs in the server --------------------
+
+check_shell()
+{
+	shellcheck -x -P SCRIPTDIR "${shell_files[@]}"
+}
+
+check_cppcheck()
+{
+	# Declarations stand at the start of a function or block.  In quorum.c, it
+	# does not see that a value is kept before it is compared.  pg_leaderctl has
+	# one thread, and in POSIX the NULL that ends its lists of arguments is a pointer.
+	cppcheck --quiet -j "$(nproc)" --std=c99 --inline-suppr \
+		--library=posix --library=script/dev/lint/cppcheck.cfg \
+		--enable=warning,performance,portability,style \
+		--suppress=variableScope --suppress=uninitvar:src/raft/quorum.c \
+		--suppress={varFuncNullUB,getpwnamCalled,getpwuidCalled}:'src/bin/*' \
+		--template='{file}:{line}: {id}: {message}' -Isrc "${product_files[@]}"
+}
+
+# Overflow, locale, hidden state, or a shell: each has a better relative.
+check_banned()
+{
+	grep -nHE '\b(strcpy|strcat|strncpy|strncat|sprintf|vsprintf|gets|scanf|sscanf|atoi|atol|atof|strtok|rand|srand|random|srandom|drand48|system|popen|alloca|gethostbyname|tmpnam|mktemp|sleep|usleep|asctime|ctime|localtime|gmtime)[[:blank:]]*\(' \
+		"${product_files[@]}" || true
+}
+
+# --- the repository ---------------------------------------------------------
+
+check_versions()
+{
+	local control script changelog library
+	control=$(sed -n "s/^default_version = '\(.*\)'/\1/p" pg_leader.control)
+	script=$(find sql -name 'pg_leader--*.sql' | sed 's/.*--//; s/\.sql$//' | sort -V | tail -1)
+	changelog=$(sed -nE 's/^## \[?v?([0-9][0-9.]*).*/\1/p' CHANGELOG.md | head -1)
+	library=$(sed -nE 's/^#define PG_LEADER_VERSION[[:blank:]]+"(.*)"/\1/p' src/pg_leader.c)
+	if [ "$control" != "$script" ] || [ "$control" != "$changelog" ] || [ "$control" != "$library" ]; then
+		echo "control file: $control, newest script: $script, CHANGELOG.md: $changelog, src/pg_leader.c: $library"
+	fi
+
+	# PGXN wants three numbers, Debian one of its own.
+	perl -MJSON::PP -0777 -ne '
+		my $meta = decode_json($_);
+		my $provided = $meta->{provides}{pg_leader};
+		print "META.json: $_ is missing, which PGXN wants\n"
+		  for grep { !$meta->{$_} } qw(name version abstract maintainer license provides meta-spec);
+		print "META.json: $_\n"
+		  for grep { $_ ne "'"$control"'.0" } $meta->{version}, $provided->{version};
+		print "META.json: $provided->{file} is missing\n" unless -f $provided->{file};' META.json
+	sed -n "1 { /^pg-leader ($control-[0-9]*) /! s/^/debian\/changelog: /p }" debian/changelog
+}
+
+check_paths()
+{
+	grep -nHE '(^|[^[:alnum:]_.$}-])/(home|root|work|farm|Users)(/|\b)' "${files[@]}" || true
+}
+
+check_marks()
+{
+	grep -nHwE 'TO[D]O|FIX[M]E|X[X]X|HA[C]K' "${files[@]}" || true
+}
+
+# Everything is either found by a pattern of build or tests, or named by
+# another file.
+check_dead()
+{
+	local file name
+	for file in "${files[@]}"; do
+		name=${file##*/}
+		case $file in
+			Makefile | LICENSE | META.json | *.md | .[a-z]* | debian/* | pg_leader.control | t/*.pl | bench/*.pl | src/*.c) continue ;;
+			sql/pg_leader--*.sql | src/test/mutants/*.mutant | src/test/stories/refused/*.txt | script/test_stand/scenarios/*.txt) continue ;;
+			sql/*.sql)
+				[ -f "expected/${name%.sql}.out" ] || echo "$file has no expected output"
+				continue
+				;;
+			expected/*.out)
+				name=$(sed -E 's/(_[0-9])?\.out$//' <<<"$name")
+				[ -f "sql/$name.sql" ] || echo "$file has no input"
+				continue
+				;;
+			t/lib/*.pm | bench/*.pm | script/*/*.pm) name=${name%.pm} ;;
+		esac
+		printf '%s\t%s\n' "$name" "$file"
+	done >"$scratch/to_be_named"
+	grep -v "	" "$scratch/to_be_named" || true
+
+	# Who names whom, in one reading of all files.
+	grep "	" "$scratch/to_be_named" | cut -f 1 | sort -u >"$scratch/names"
+	grep -HowF -f "$scratch/names" -- "${files[@]}" | sort -u |
+		awk -F '\t' '
+			NR == FNR { if (NF == 2) wanted[$2] = $1; next }
+			{ colon = index($0, ":"); names[substr($0, colon + 1)] = names[substr($0, colon + 1)] "\t" substr($0, 1, colon - 1) }
+			END {
+				for (file in wanted) {
+					others = names[wanted[file]] "\t"
+					at = index(others, "\t" file "\t")
+					if (at)
+						others = substr(others, 1, at) substr(others, at + length(file) + 2)
+					if (others !~ /[^\t]/)
+						print file " is mentioned nowhere"
+				}
+			}' "$scratch/to_be_named" -
+}
+
+run "layout of C and Perl" check_format
+run "typedefs.list" check_typedefs
+run "diagram of states" check_lifecycle_page
+run "ends of lines and files" check_text
+run "layers: includes of the extension" check_extension_includes
+run "layers: includes of core and wire" check_core_includes
+run "layers: includes of pg_leaderctl" check_program_includes
+run "layers: symbols of core and wire" check_core_symbols
+run "exports of the library" check_exports
+run "imports of the library" check_imports
+run "shellcheck" check_shell
+run "cppcheck" check_cppcheck
+run "banned functions" check_banned
+run "one version" check_versions
+run "no path of one machine" check_paths
+run "no marks of unfinished work" check_marks
+run "no dead files" check_dead
+
+if [ "$failures" -gt 0 ]; then
+	echo "lint: $failures failed"
+	exit 1
+fi
+echo "lint ok"

@@ -1,0 +1,32 @@
+# Builds the simulator below build/sim: build/sim/fast/sim optimised,
+# build/sim/safe/sim with sanitizers; for sim.sh.  KIND says which.
+
+KIND ?= fast
+BUILD := build/sim/$(KIND)
+
+CC := gcc
+ifeq ($(KIND),safe)
+OPTIMISE := -O1 -fno-omit-frame-pointer -fsanitize=address,undefined \
+	-fno-sanitize-recover=all
+else
+OPTIMISE := -O3 -flto=auto
+endif
+CFLAGS := -std=gnu99 -g $(OPTIMISE) -Isrc -Wall -Wextra \
+	-Wdeclaration-after-statement $(if $(filter-out 0,$(WERROR)),-Werror)
+
+# Of the extension, what hosts run as servers do; server/ has the few words of
+# the server's headers that it takes.
+SERVER_SOURCES := src/pipeline/drive.c src/pipeline/last_words.c src/shared/lease_cell.c \
+	src/state/state_past.c
+SOURCES := $(wildcard src/raft/*.c src/wire/*.c src/test/sim/*.c) $(SERVER_SOURCES)
+OBJS := $(patsubst src/%.c,$(BUILD)/%.o,$(sort $(SOURCES)))
+
+$(BUILD)/sim: $(OBJS)
+	$(CC) $(CFLAGS) -o $@ $^
+
+$(filter-out $(BUILD)/raft/%.o $(BUILD)/wire/%.o,$(OBJS)): CFLAGS += \
+	-Isrc/test/sim/server
+
+$(BUILD)/%.o: src/%.c $(wildcard src/*.h src/*/*.h src/test/core/*.h src/test/sim/*.h src/test/sim/server/*.h)
+	@mkdir -p $(@D)
+	$(CC) $(CFLAGS) -c -o $@ $<

@@ -1,0 +1,111 @@
+#!/bin/bash
+# check_deb.sh: the life of the package that "make deb" has left in build/deb, in
+# a Debian that has neither compiler nor source tree.
+#
+# apt installs the package there, with what it depends on.  Then that Debian is
+# booted by systemd, and package_life.sh does in it what the documents tell a user
+# to do, upgrades the package and removes it.  Then check_hosts.pl boots it three
+# times, and sets up a cluster with failover on those hosts.
+#
+#	PARTS='...'		only some of: life empty primary patroni
+#	CHROOT=dir		the Debian (default: build/chroot); later runs use it again,
+#					and it may be deleted at any time
+#	MIRROR=url		where it comes from (default: whence this machine's apt takes it)
+#
+# Needs root.  What is booted has namespaces of its own, no network but a private one,
+# and an overlay that is gone afterwards.
+set -euo pipefail
+. "$(dirname "$0")/../environment.sh"
+umask 022
+
+[ "$(id -u)" -eq 0 ] || die "needs root: it installs a Debian into a directory, and boots it"
+package=$(find build/deb -name 'postgresql-*-pg-leader_*.deb')
+[ -f "$package" ] || die "there is no package in build/deb: make deb"
+
+root=${CHROOT:-build/chroot}
+mkdir -p "$(dirname "$root")"
+root=$(cd "$(dirname "$root")" && pwd)/$(basename "$root")
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+
+# What apt of this machine calls Debian: lines for sources.list.
+debian_sources()
+{
+	# shellcheck disable=SC2016 # fields of apt's
+	apt-get indextargets --format 'deb $(REPO_URI) $(RELEASE) $(COMPONENT)' \
+		'Created-By: Packages' 'Origin: Debian' | sort -u
+}
+
+# in_root COMMAND...: with this machine's network, but no process that stays.
+in_root()
+{
+	unshare --mount --pid --fork --kill-child --mount-proc="$root/proc" \
+		env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/ DEBIAN_FRONTEND=noninteractive \
+		${http_proxy:+"http_proxy=$http_proxy"} chroot "$root" "$@"
+}
+
+quietly()
+{
+	"$@" >"$scratch/output" 2>&1 || {
+		tail -n 30 "$scratch/output" >&2
+		die "failed: $*"
+	}
+}
+
+make_root()
+{
+	local codename
+	codename=$(. /etc/os-release && echo "${VERSION_CODENAME-}")
+	# shellcheck disable=SC2016 # a field of apt's
+	mirror=${MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' \
+		'Origin: Debian' "Codename: $codename" | sed -n 1p)}
+	[ -n "$mirror" ] || die "apt on this machine knows no mirror of Debian; say MIRROR=..."
+	heading "Debian $codename, in $root"
+	rm -rf "$root.new"
+	quietly debootstrap --variant=minbase "$codename" "$root.new" "$mirror"
+	mv "$root.new" "$root"
+}
+
+# Nothing is started there, and no cluster made, before it is booted.
+prepare_root()
+{
+	printf '#!/bin/sh\nexit 101\n' >"$root/usr/sbin/policy-rc.d"
+	chmod 755 "$root/usr/sbin/policy-rc.d"
+	echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/unsafe-io"
+	[ -n "${MIRROR-}" ] || debian_sources >"$root/etc/apt/sources.list"
+	cp -L /etc/resolv.conf "$root/etc/resolv.conf"
+	mkdir -p "$root/etc/postgresql-common/createcluster.d"
+	echo 'create_main_cluster = false' >"$root/etc/postgresql-common/createcluster.d/none.conf"
+}
+
+eval "$(apt-config shell http_proxy Acquire::http::Proxy)"
+[ -d "$root" ] || make_root
+prepare_root
+
+heading "apt installs $(basename "$package")"
+rm -rf "$root/packages"
+mkdir "$root/packages"
+cp "$package" "$root/packages/new.deb"
+quietly in_root apt-get -q update
+quietly in_root apt-get -q -y --no-install-recommends install systemd-sysv /packages/new.deb
+grep -E '^(Setting up|[0-9]+ upgraded)' "$scratch/output" | tail -n 5
+quietly in_root apt-get -q -y purge "$(dpkg-deb --field "$package" Package)"
+quietly in_root apt-get -q -y --no-install-recommends install patroni python3-etcd etcd-server
+quietly in_root systemctl disable etcd patroni
+rm "$root/usr/sbin/policy-rc.d"
+
+# Its predecessor is the same but for the version.
+dpkg-deb --raw-extract "$package" "$scratch/old"
+sed -i 's/^Version: .*/Version: 0.0-1/' "$scratch/old/DEBIAN/control"
+quietly dpkg-deb --build "$scratch/old" "$root/packages/old.deb"
+
+cp script/dev/package/package_life.sh "$root/packages/"
+for part in ${PARTS:-life empty primary patroni}; do
+	heading "$part"
+	if [ "$part" = life ]; then
+		script/dev/package/boot.sh "$root" /packages/package_life.sh
+	else
+		unshare --net --mount --pid --fork --kill-child --mount-proc \
+			perl -I script/dev/package script/dev/package/check_hosts.pl "$root" "$part"
+	fi
+done

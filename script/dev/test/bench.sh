@@ -1,0 +1,52 @@
+#!/bin/bash
+# bench.sh [ROUNDS [NAME...]]
+#
+# The benchmarks bench/NAME.pl, with ROUNDS (20) rounds each; without a name, all but
+# the long ones, "size" and "rejoin".  If BASE names a commit, these two compare with it.
+# The head of each file says which other variables it reads.
+set -euo pipefail
+. "$(dirname "$0")/../environment.sh"
+
+rounds=${1:-20}
+check_count "$rounds" rounds
+[ -z "${SIZE-}" ] || check_count "$SIZE" percent
+shift || true
+
+names=("$@")
+if [ ${#names[@]} -eq 0 ]; then
+	for file in bench/*.pl; do
+		case $file in
+			bench/size.pl | bench/rejoin.pl) ;;
+			*) names+=("$(basename "$file" .pl)") ;;
+		esac
+	done
+fi
+for name in "${names[@]}"; do
+	[ -f "bench/$name.pl" ] || die "there is no benchmark \"$name\""
+done
+
+# The copy of the tree that as_test_user.sh works in has no history.
+if [ -z "${BASE_SOURCE-}" ]; then
+	source=$(mktemp -d "${TMPDIR:-/tmp}/pg_leader-base.XXXXXX")
+	trap 'rm -rf "$source"' EXIT
+	chmod 755 "$source"
+	[ -z "${BASE-}" ] || git archive --format=tar "$BASE" | tar -C "$source" -xf -
+	script/dev/test/as_test_user.sh env "BASE_SOURCE=$source" "CASES=${CASES-}" "FAULTS=${FAULTS-}" \
+		"SYSTEMS=${SYSTEMS-}" "SIZE=${SIZE-}" "WHAT=${WHAT-}" script/dev/test/bench.sh "$rounds" "${names[@]}"
+	exit
+fi
+
+if [ -f "$BASE_SOURCE/Makefile" ]; then
+	rm -rf build/base
+	mkdir -p build/base
+	cp -a "$BASE_SOURCE" build/base/source
+	build/base/source/script/dev/stage.sh "$top/build/base/stage"
+	BASE_BINDIR=$top/build/base/stage$("$PG_CONFIG" --bindir)
+	export BASE_BINDIR
+fi
+use_temporary_installation
+
+for name in "${names[@]}"; do
+	heading "$name, $rounds rounds"
+	perl -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" -I bench "bench/$name.pl" "$rounds"
+done

@@ -1,0 +1,159 @@
+#!/bin/bash
+# check.sh TIER...: runs tiers of tests, and prints the time of each stage.
+#
+#	quick	make check; with PROVE_TESTS or REGRESS, only the tests that these name
+#	rest	what make check-all adds to that
+#	long	make check-long
+#
+# The first stage that fails ends the run.  docs/testing.md describes the tiers.
+set -euo pipefail
+. "$(dirname "$0")/../environment.sh"
+
+dev=script/dev
+
+# Each main feature once.  All other TAP tests belong to "rest".
+quick_tests=(t/{802,400,500,634,110,202,310,140,100,300,302,108,608,014,102,122,006,800}_*.pl)
+
+# These wait for most of a minute or more, so they start first.
+slow_tests=(t/{312,806,116,402,210,206,700,600,156,160,602,804,816,372,822,824,512}_*.pl)
+
+# without 'EXCLUDED...' FILE...
+without()
+{
+	local excluded=" ${1//$'\n'/ } " file
+	shift
+	for file; do
+		[[ $excluded == *" $file "* ]] || echo "$file"
+	done
+}
+
+times=()
+
+# stage TITLE COMMAND...
+stage()
+{
+	local title=$1 began=$SECONDS status=0 line
+	shift
+	heading "$title"
+	"$@" || status=$?
+	printf -v line '%5d s  %s' $((SECONDS - began)) "$title"
+	[ "$status" -eq 0 ] || line+=': FAILED'
+	times+=("$line")
+	[ "$status" -eq 0 ] || exit "$status"
+}
+
+finish()
+{
+	# After sudo, the tree's owner must be able to build again.
+	[ "$(id -u)" -ne 0 ] || [ -O . ] || [ ! -d build ] || chown -R --from=0 --reference=. build
+	[ ${#times[@]} -gt 0 ] || return 0
+	heading "time of each stage"
+	printf '%s\n' "${times[@]}"
+	printf '%5d s  in all\n' "$SECONDS"
+}
+
+# In the tree, so that all stages share it.  Those of a read-only tree build in
+# their copies.
+build()
+{
+	[ ! -w . ] || stage "$@"
+}
+
+# server_tests 'REGRESSION TESTS' TAP_TEST...
+server_tests()
+{
+	local regress=$1 as_root as_user
+	shift
+	mapfile -t as_root < <(root_tests "$@")
+	mapfile -t as_user < <(without "${as_root[*]}" "$@")
+	[ -z "$regress" ] ||
+		stage "regression tests" $dev/test/as_test_user.sh $dev/test/run_tests.sh regress "$regress"
+	[ ${#as_user[@]} -eq 0 ] ||
+		stage "TAP tests (${#as_user[@]})" $dev/test/as_test_user.sh $dev/test/run_tests.sh tap "${as_user[@]}"
+
+	# A pattern may take these in by the way; if they are all there is, they must run.
+	[ ${#as_user[@]} -eq 0 ] || local -x STAND=optional
+	[ ${#as_root[@]} -eq 0 ] ||
+		stage "TAP tests as root (${#as_root[@]})" $dev/test/check_stand.sh "${as_root[@]}"
+}
+
+tier_quick()
+{
+	local file
+	for file in ${PROVE_TESTS-}; do
+		[ -f "$file" ] || die "there is no test file \"$file\""
+	done
+	build "build of the extension" make -s -j"$(nproc)" all
+	if [ -n "${PROVE_TESTS-}${REGRESS-}" ]; then
+		# shellcheck disable=SC2086 # patterns are words
+		server_tests "${REGRESS-}" ${PROVE_TESTS-}
+		return
+	fi
+	build "build of the unit tests" $dev/test/check_core.sh build
+	stage "unit tests, stories, recorded seeds" \
+		env ALSO_COPY='build/core build/sim/safe' $dev/test/as_test_user.sh $dev/test/check_core.sh quick
+	server_tests "$(find sql -name '*.sql' ! -name 'pg_leader--*' -printf '%f\n' | sed 's/\.sql$//' | sort)" \
+		"${quick_tests[@]}"
+}
+
+tier_rest()
+{
+	local others
+	mapfile -t others < <(without "${quick_tests[*]} ${slow_tests[*]}" t/*.pl)
+	stage "simulator, explorer, fuzz corpus" $dev/test/check_core.sh rest
+	stage "upgrade" $dev/upgrade/check_upgrade.sh
+	SCENARIOS=all server_tests '' "${slow_tests[@]}" "${others[@]}"
+}
+
+# loses_commits VARIABLE=VALUE...: whether make check-data fails, and for that reason.
+loses_commits()
+{
+	local output
+	! output=$(make check-data "$@" 2>&1) && grep 'acknowledged commits are lost' <<<"$output" && return
+	echo "$output"
+	return 1
+}
+
+tier_long()
+{
+	local seed=${SEED:-$(random_seed)}
+	check_count "$seed" "a seed"
+	command -v micromamba >/dev/null || die "the other versions of PostgreSQL need micromamba"
+	echo "To repeat this run: make check-long SEED=$seed"
+
+	# SEED would make the simulator run that seed alone.
+	stage "simulator, fresh seeds" env -u SEED "FIRST=$seed" "SEEDS=${SEEDS:-20000}" $dev/test/sim.sh
+	stage "explorer" make explore
+	stage "fuzzers" make fuzz
+	stage "mutants" env -u SEED -u SEEDS $dev/test/mutants.sh
+	stage "explorer, planted bugs" make explore BOUNDS=planted
+	stage "clients under random faults" make check-data "SEED=$seed"
+	stage "the same while the membership changes" make check-data "SEED=$seed" LAYOUT=changing
+	stage "the same with a witness" make check-data "SEED=$seed" LAYOUT=witness
+	stage "the same with consumers of slots" make check-data "SEED=$seed" CONSUMERS=1
+	stage "the same with power loss and pauses" make check-data "SEED=$seed" POWER=1
+	stage "the same without syncs of WAL, which has to fail" loses_commits "SEED=$seed" POWER=unsynced
+	stage "test stand under random faults" make check-stand "SEED=$seed" PROVE_TESTS=t/708_stand_nemesis.pl
+	stage "memory checkers" make check-memory
+	stage "all versions of PostgreSQL" env -u SEED -u SEEDS $dev/test/check_versions.sh
+	stage "Debian package" make check-deb
+}
+
+[ $# -gt 0 ] || die "usage: check.sh quick|rest|long..."
+for tier; do
+	[ "$(type -t "tier_$tier")" = function ] || die "there is no tier \"$tier\""
+	[ "$tier" != quick ] || continue
+	[ "$(id -u)" -eq 0 ] || die "some of these tests need root; \"make check\" does not"
+	[ -z "${PROVE_TESTS-}${REGRESS-}" ] || die "PROVE_TESTS and REGRESS are for \"make check\""
+	export NO_SKIP=1
+done
+
+if [ -n "${TEST_DATA-}" ]; then
+	[ -d "$TEST_DATA" ] || die "TEST_DATA=$TEST_DATA is not a directory"
+	TEST_DATA=$(realpath "$TEST_DATA")
+fi
+
+trap finish EXIT
+for tier; do
+	"tier_$tier"
+done

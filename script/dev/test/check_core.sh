@@ -1,0 +1,38 @@
+#!/bin/bash
+# check_core.sh PART...: the tests that need no server, under AddressSanitizer and UBSan.
+#
+#	build	compiles what "quick" runs
+#	quick	unit tests, stories, and the simulator's recorded seeds
+#	rest	fixed seeds of the simulator, the explorer with tiny bounds, the fuzz corpus
+#
+# Needs no PostgreSQL, except for src/test: that is built against the server's
+# headers, and left out with a word where there are none.
+set -euo pipefail
+. "$(dirname "$0")/../environment.sh"
+
+export CMOCKA_MESSAGE_OUTPUT=TAP
+export UBSAN_OPTIONS=print_stacktrace=1
+
+build()
+{
+	make -s -j"$(nproc)" -f script/dev/mk/core_tests.mk all
+	make -s -j"$(nproc)" -f script/dev/mk/sim.mk KIND=safe
+}
+
+[ $# -gt 0 ] || set -- quick rest
+for part; do
+	case $part in
+		build) build ;;
+		quick)
+			build
+			make -s -f script/dev/mk/core_tests.mk run
+			KIND=safe SEEDFILE=src/test/sim/seeds.txt script/dev/test/sim.sh
+			;;
+		rest)
+			env -u SEED KIND=safe SEEDS="${SEEDS:-1000}" COVERAGE=0 script/dev/test/sim.sh
+			script/dev/test/explore.sh check
+			script/dev/test/fuzz.sh check
+			;;
+		*) die "there is no part \"$part\"" ;;
+	esac
+done

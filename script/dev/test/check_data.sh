@@ -1,0 +1,41 @@
+#!/bin/bash
+# check_data.sh SECONDS NODES [SEED [WAYS [FAULTS [LAYOUT [CONSUMERS [POWER]]]]]]
+#
+# Runs t/312_nemesis.pl for that long, and prints what it does as it does it.
+# WAYS are those of t/programs/appender.c, one for each client; FAULTS are names with commas
+# between them, as the output has them, or "failures", "dba" or "outages" for all of a
+# kind.  LAYOUT is "fixed", "stored", "changing", which adds the kind "changes", or
+# "witness".  With CONSUMERS 1, a subscription, pg_recvlogical and pg_receivewal run
+# meanwhile.  POWER 1, under with_disks.sh, makes power cuts real and adds the kind
+# "cuts"; "unsynced" also skips the syncs of WAL, so the run has to fail.  If something
+# is wrong, tmp_check/log has the history, the events and the servers' logs.
+set -euo pipefail
+. "$(dirname "$0")/../environment.sh"
+
+check_count "$1" seconds
+check_count "$2" nodes
+[[ $2 =~ ^[3-9]$ ]] || die "this is made for 3 to 9 nodes"
+[ -z "${3-}" ] || check_count "$3" "a seed"
+export HISTORY_POWER=${8:-0}
+case $HISTORY_POWER in
+	0) export HISTORY_LAYOUT=${6:-fixed} ;;
+	1 | unsynced)
+		export HISTORY_LAYOUT=${6:-stored}
+		[[ $HISTORY_LAYOUT =~ ^(stored|witness)$ ]] || die "POWER is for the layouts \"stored\" and \"witness\""
+		;;
+	*) die "POWER is 0, 1 or \"unsynced\"" ;;
+esac
+case $HISTORY_LAYOUT in
+	fixed | stored) ;;
+	changing) [ "$2" -le 5 ] || die "the layout \"changing\" has 3 to 5 nodes" ;;
+	witness) [ "$2" -eq 3 ] || die "the layout \"witness\" has 3 nodes" ;;
+	*) die "the layouts are \"fixed\", \"stored\", \"changing\" and \"witness\"" ;;
+esac
+export HISTORY_CONSUMERS=${7:-0}
+[[ $HISTORY_CONSUMERS == [01] ]] || die "CONSUMERS is 0 or 1"
+export HISTORY_SECONDS=$1 HISTORY_NODES=$2 HISTORY_SEED=${3:-$(random_seed)} HISTORY_WAYS=${4-} HISTORY_FAULTS=${5-}
+
+use_temporary_installation
+
+heading "$2 nodes ($HISTORY_LAYOUT) for $1 s"
+perl -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" t/312_nemesis.pl

@@ -1,0 +1,229 @@
+# check_upgrade_setup.pl TREE OLD-TREE HOSTS: run by check_upgrade.sh.
+#
+# Two voters and a witness, which "init" and "join" of version 0.3 have set up, are
+# upgraded node by node under a writing client.  If this broke, the new version would
+# lose rows, slots or the stored membership, or could not work beside the old one.
+
+use strict;
+use warnings;
+
+use PgLeader::Build;
+use PgLeader::Ctl;
+use PgLeaderPromises;
+use PgLeaderSession;
+use PgLeader::Setup;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my ($new_tree, $old_tree, $hosts) = @ARGV;
+my ($new_version) =
+  slurp_file("$new_tree/pg_leader.control") =~ /^default_version = '(.*)'/m;
+my $bindir = $ENV{STAGE_BINDIR} =~ s{^.*/build/stage/}{}r;
+my @nodes  = map { server("from_0_3_node$_") } 0 .. 2;
+my $voters =
+	'dbname=postgres host='
+  . join(',', map { $_->host } @nodes[ 0, 1 ])
+  . ' port='
+  . join(',', map { $_->port } @nodes[ 0, 1 ]);
+
+sub on_host
+{
+	my ($id, $action) = @_;
+	local $ENV{PATH} = "$hosts/$id/$bindir:$ENV{PATH}";
+
+	return $action->($nodes[$id]);
+}
+
+sub value
+{
+	my ($id, $query) = @_;
+	return $nodes[$id]->safe_psql('postgres', $query);
+}
+
+# As PgLeaderPromises asks a cluster.
+sub ask
+{
+	my (undef, $id, $query) = @_;
+	my $session = PgLeaderSession->new(
+		host => $nodes[$id]->host,
+		port => $nodes[$id]->port);
+
+	return $session->query($query) // die $session->error;
+}
+
+sub promises
+{
+	my ($id, $tree) = @_;
+
+	return [
+		PgLeaderPromises::objects('main', $id),
+		PgLeaderPromises::settings('main', $id),
+		PgLeaderPromises::program("$tree/src/bin/pg_leaderctl")
+	];
+}
+
+#
+# Version 0.3
+#
+on_host(
+	0,
+	sub {
+		set_up_ok(shift, 'init', '--set=wal_level=logical',
+			'--set=pg_leader.failover_slots=on');
+	});
+on_host(1, sub { set_up_ok(shift, 'join', join_file($nodes[0])) });
+on_host(2,
+	sub { set_up_ok(shift, 'join', join_file($nodes[0]), '--role=witness') });
+
+my $membership =
+  "SELECT string_agg(node_id || ' ' || role, ', ' ORDER BY node_id) FROM pg_leader_nodes";
+wait_until($_, "SELECT ($membership) = '0 voter, 1 voter, 2 witness'")
+  foreach @nodes;
+is(value($_, 'SELECT pg_leader_version()'), '0.3', "node $_ runs version 0.3")
+  foreach 0 .. 2;
+my $released = promises(0, $old_tree);
+
+value(0, 'CREATE TABLE written (id bigint)');
+value(0, "SELECT pg_create_physical_replication_slot('receiver', true)");
+value(0,
+	"SELECT pg_create_logical_replication_slot('consumer', 'test_decoding')");
+
+# A pipe would fill up, and hold the client, while this test waits.
+my $acknowledged = PostgreSQL::Test::Utils::tempdir() . '/acknowledged';
+my $writer       = IPC::Run::start(
+	[
+		PgLeader::Build::program('writer'),
+		"$voters target_session_attrs=read-write",
+		1, 50
+	],
+	'<',
+	\undef,
+	'>',
+	$acknowledged,
+	'2>',
+	"$acknowledged.errors");
+
+my $primary = 0;
+
+# The standby has what was written since this call, and could take over with the slots.
+sub wait_until_whole
+{
+	my $standby = $nodes[ 1 - $primary ];
+
+	primary_among($nodes[$primary]);
+	my $last = value($primary, 'SELECT coalesce(max(id), 0) FROM written');
+	wait_until($standby, "SELECT max(id) > $last + 20 FROM written");
+	wait_until($standby,
+		"SELECT count(*) = 2 FROM pg_replication_slots WHERE slot_name IN ('receiver', 'consumer')"
+	);
+	wait_until($nodes[2],
+		"SELECT leader_id = $primary FROM pg_leader_status");
+	wait_until($nodes[$primary],
+		'SELECT pg_leader_prepare_switchover(check_only => true) IS NOT NULL'
+	);
+	return;
+}
+
+sub install
+{
+	my ($id, $tree, $version) = @_;
+
+	system_or_bail("$tree/script/dev/stage.sh",   "$hosts/$id");
+	system_or_bail(qw(pg_ctl stop -s -m fast -D), $nodes[$id]->data_dir);
+	on_host($id, \&start_server) or die "node $id does not start";
+	wait_until_whole();
+	is(value($id, 'SELECT pg_leader_version()'),
+		$version, "node $id runs version $version, and takes part");
+	return;
+}
+
+sub switch_over
+{
+	my ($tree, $about) = @_;
+
+	$primary = 1 - $primary;
+	command_ok(
+		[ "$tree/src/bin/pg_leaderctl", 'switchover', $primary, $voters ],
+		$about);
+	wait_until_whole();
+	return;
+}
+
+#
+# Node by node, the primary last.  Each version follows the other.
+#
+wait_until_whole();
+install(1, $new_tree, $new_version);
+switch_over($new_tree, 'a primary of 0.3 hands over to the new version');
+install(2, $new_tree, $new_version);
+
+# Version 0.3 shows its proof, which holds for the term.
+my $term = value($primary, 'SELECT pg_leader_term()');
+my ($name) = value(0, 'SELECT conninfo FROM pg_stat_wal_receiver') =~
+  / application_name='?(pg_leader_0\S* [0-9a-f]{32})/;
+
+sub refusal
+{
+	my $connection = $nodes[$primary]->connstr . ' replication=true';
+
+	return (
+		run_command(
+			[
+				qw(psql -Xc IDENTIFY_SYSTEM),
+				"$connection application_name='$name'"
+			]))[1];
+}
+
+is(refusal(), '', 'the proof of a node of 0.3 counts');
+install(0, $new_tree, $new_version);
+is(value($primary, 'SELECT pg_leader_term()'), $term, 'in the same term ...');
+like(refusal(), qr/does not prove/, '... it is void once that is upgraded');
+
+value($_, 'ALTER EXTENSION pg_leader UPDATE') foreach $primary, 2;
+wait_until($_,
+	"SELECT extversion = '$new_version' FROM pg_extension WHERE extname = 'pg_leader'"
+) foreach @nodes;
+is_deeply(
+	[ PgLeaderPromises::broken($released, promises($primary, $new_tree)) ],
+	[], 'all ' . @$released . ' names of 0.3 are kept');
+is( value($_, $membership),
+	'0 voter, 1 voter, 2 witness',
+	"node $_ has the membership") foreach 0 .. 2;
+switch_over($old_tree, 'pg_leaderctl of 0.3 works with the new version');
+
+#
+# The way back, and a failover to it
+#
+value($primary, "ALTER EXTENSION pg_leader UPDATE TO '0.3'");
+install(1, $old_tree, '0.3');
+crash_server($nodes[0]);
+$primary = 1;
+primary_among($nodes[$primary]);
+my $last = value($primary, 'SELECT max(id) FROM written');
+wait_until($nodes[$primary], "SELECT max(id) > $last + 20 FROM written");
+$writer->signal('TERM');
+$writer->finish;
+
+my @told   = slurp_file($acknowledged) =~ /^(\d+)/mg;
+my %stored = map { $_ => 1 } split ' ', value($primary, 'TABLE written');
+my %decoded =
+  map { $_ => 1 }
+  value($primary,
+	"SELECT data FROM pg_logical_slot_get_changes('consumer', NULL, NULL)")
+  =~ /INSERT: id\[bigint\]:(\d+)/g;
+cmp_ok(scalar @told, '>', 100, 'the client has written all the time');
+is_deeply([ grep { !$stored{$_} } @told ], [], 'no acknowledged row is lost');
+is_deeply([ grep { !$decoded{$_} } @told ],
+	[], 'the logical slot has them all');
+is( value(
+		$primary,
+		"SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'receiver'"
+	),
+	'reserved',
+	'the physical slot has its WAL');
+unlike(
+	join('', map { server_log($_) } @nodes),
+	qr/pg_rewind|pg_basebackup -|cannot be used|has less WAL/,
+	'each node has kept its data');
+
+done_testing();

@@ -1,0 +1,354 @@
+/*-------------------------------------------------------------------------
+ *
+ * check.c
+ *		The command "check": would the cluster survive a failover now?
+ *
+ * This file finds out which nodes are there, and whether they hear each other.  The
+ * program ends after one check, so texts are not freed.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/check/check.h"
+#include "bin/cluster/view.h"
+#include "pqexpbuffer.h"
+
+static const char *const peers_query =
+"SELECT node_id, host, port, reachable, priority, standing,"
+" substring(note FROM 'datagrams from it are dropped: (.*)')"
+" FROM pg_leader_peers";
+
+typedef enum PeerColumn
+{
+	PEER_NODE_ID,
+	PEER_HOST,
+	PEER_PORT,
+	PEER_REACHABLE,				/* empty while the ticker does not run */
+	PEER_PRIORITY,
+	PEER_STANDING,
+	PEER_DROP_REASON
+} PeerColumn;
+
+/* --- each server's own status --------------------------------------------- */
+
+static const char *
+status_of(const CtlCheck *check, int server, CtlStatusColumn column)
+{
+	const char *text = ctl_view_field(&check->ctl->nodes[server], column);
+
+	return text ? text : "";
+}
+
+/* Decides whether a server that has answered stands for a node of the cluster. */
+static void
+identify_server(CtlCheck *check, int server, const CtlSummary *summary)
+{
+	const CtlNode *node = &check->ctl->nodes[server];
+	int			id = (int) ctl_view_number(node, CTL_STATUS_NODE_ID, CTL_NONE);
+	int			other;
+
+	if (ctl_view_same_cluster(node, summary) && (check->is_stored || check->node_count == 0) &&
+		(id < 0 || id >= check->node_count || check->nodes[id].role == CTL_ROLE_NONE ||
+		 strcmp(status_of(check, server, CTL_STATUS_NODE_ROLE), "removed") == 0))
+	{
+		ctl_check_add(check, CTL_WARNING, "node", server, CTL_NONE,
+					  "it was removed from the cluster, or was never added",
+					  "Stop it and take it out of the clients' lists of hosts, or let it join.");
+		return;
+	}
+	if (!ctl_view_same_cluster(node, summary) || id < 0 || id >= check->node_count)
+	{
+		ctl_check_add(check, CTL_WARNING, "node", server, CTL_NONE,
+					  "it belongs to another cluster",
+					  "Name the servers of one cluster.  If it is a member, correct pg_leader.cluster and pg_leader.cluster_name.");
+		return;
+	}
+	check->servers[server].node_id = id;
+	check->servers[server].is_witness = status_of(check, server, CTL_STATUS_IS_WITNESS)[0] == 't';
+	other = check->nodes[id].server;
+	if (other == CTL_NONE)
+	{
+		check->nodes[id].server = server;
+		check->servers[server].is_member = true;
+	}
+	else if (strcmp(status_of(check, server, CTL_STATUS_STARTED_AT),
+					status_of(check, other, CTL_STATUS_STARTED_AT)) != 0)
+		ctl_check_add(check, CTL_CRITICAL, "node", server, CTL_NONE,
+					  psprintf("the servers %s and %s both have this node ID",
+							   check->ctl->nodes[other].server->name, node->server->name),
+					  "Stop one of them, or correct its pg_leader.node_id.");
+}
+
+/* Why that member would be no help in a failover; NULL: it would. */
+static const char *
+find_unfitness(const CtlCheck *check, int server)
+{
+	const char *state = status_of(check, server, CTL_STATUS_SERVER_STATE);
+	const char *role = status_of(check, server, CTL_STATUS_DATABASE_ROLE);
+
+	if (strcmp(status_of(check, server, CTL_STATUS_ROLE), "down") == 0)
+		return "its ticker process does not run";
+	if (check->servers[server].node_id == check->leader_id || role[0] == '\0' ||
+		check->nodes[check->servers[server].node_id].wanted_role == CTL_ROLE_WITNESS)
+		return NULL;
+	if (state[0] != '\0' && strcmp(state, "streaming") != 0)
+		return psprintf("its server is in state \"%s\"", state);
+	if (strcmp(role, "standby") != 0 || status_of(check, server, CTL_STATUS_STREAMS_FROM)[0] == '\0')
+		return "it does not stream from the primary";
+	return NULL;
+}
+
+static void
+add_unfit(CtlCheck *check, int id, const char *reason)
+{
+	check->nodes[id].is_unfit = true;
+	ctl_check_add(check, CTL_WARNING, "node", CTL_NONE, id,
+				  psprintf(ctl_check_is_replica(check, id) ? "node %d, a replica, does not follow the leader: %s" :
+						   "node %d is not ready for a failover: %s", id, reason),
+				  "Its note and its server log say what it waits for.");
+}
+
+/* A phrase of a note ends at a semicolon outside of parentheses. */
+static size_t
+phrase_length(const char *note)
+{
+	size_t		length = 0;
+
+	for (int depth = 0; note[length] != '\0' && (depth > 0 || strncmp(note + length, "; ", 2) != 0); length++)
+		depth += (note[length] == '(') - (note[length] == ')');
+	return length;
+}
+
+/*
+ * The note without what other checks find.  If all nodes answer, the check of settings
+ * reports the limits that differ.
+ */
+static const char *
+note_of(const CtlCheck *check, int server)
+{
+	const char *note = status_of(check, server, CTL_STATUS_NOTE);
+	PQExpBuffer rest = createPQExpBuffer();
+	bool		all_answer = true;
+
+	for (int id = 0; id < check->node_count; id++)
+		all_answer &= check->nodes[id].role == CTL_ROLE_NONE || check->nodes[id].server != CTL_NONE;
+	while (note[0] != '\0')
+	{
+		char	   *phrase = pnstrdup(note, phrase_length(note));
+
+		if (!(all_answer && strncmp(phrase, "max_", strlen("max_")) == 0 && strstr(phrase, " but ")) &&
+			!ctl_check_is_covered(check, phrase))
+			appendPQExpBuffer(rest, "%s%s", rest->len > 0 ? "; " : "", phrase);
+		note += strlen(phrase);
+		note += strspn(note, "; ");
+		pg_free(phrase);
+	}
+	return rest->data;
+}
+
+static void
+check_member(CtlCheck *check, int server)
+{
+	const char *reason = find_unfitness(check, server);
+	const char *note = note_of(check, server);
+
+	if (reason)
+		add_unfit(check, check->servers[server].node_id, reason);
+
+	/* Only the primary knows some of the reasons for these. */
+	if (note[0] != '\0')
+		ctl_check_add(check, strstr(note, "not survive") || strstr(note, "commits wait") ?
+					  CTL_CRITICAL : CTL_WARNING, "note", server, CTL_NONE, note,
+					  "See the server logs of this node and of those that are named, and the manual's page \"Troubleshooting\" (troubleshooting.md).");
+}
+
+/* Before version 0.3, it is inferred from the role. */
+static bool
+takes_writes(const CtlCheck *check, int server)
+{
+	const char *told = status_of(check, server, CTL_STATUS_TAKES_WRITES);
+	const char *role = status_of(check, server, CTL_STATUS_DATABASE_ROLE);
+
+	if (told[0] != '\0')
+		return told[0] == 't';
+	return strcmp(status_of(check, server, CTL_STATUS_IN_RECOVERY), "no") == 0 &&
+		(role[0] == '\0' || strcmp(role, "primary") == 0);
+}
+
+static void
+check_leader(CtlCheck *check, const CtlSummary *summary)
+{
+	const Ctl  *ctl = check->ctl;
+	const char *remedy = "If this lasts more than a few seconds, start the nodes that are down, and see the notes.";
+
+	if (summary->leadership == CTL_LEADERSHIP_NONE)
+		ctl_check_add(check, CTL_CRITICAL, "leader", CTL_NONE, CTL_NONE,
+					  check->has_failover ? "there is no leader, so no server takes writes" :
+					  "there is no leader", remedy);
+	else if (summary->leadership == CTL_LEADERSHIP_WITHOUT_LEASE)
+		ctl_check_add(check, CTL_CRITICAL, "leader", (int) (summary->leader - ctl->nodes), CTL_NONE,
+					  "it is reported as the leader, but does not hold the lease", remedy);
+	else if (summary->leader && check->has_failover &&
+			 !takes_writes(check, (int) (summary->leader - ctl->nodes)))
+		ctl_check_add(check, CTL_CRITICAL, "leader", (int) (summary->leader - ctl->nodes), CTL_NONE,
+					  "it leads, but takes no writes", remedy);
+}
+
+static void
+check_status(CtlCheck *check)
+{
+	Ctl		   *ctl = check->ctl;
+	CtlSummary	summary;
+
+	ctl_view_ask_status(ctl->servers, ctl->nodes, ctl->count, ctl->limit_us);
+	summary = ctl_view_judge(ctl->nodes, ctl->count);
+	check->leader_id = summary.leader_id;
+	if (summary.told_by)
+		ctl_check_members(check, summary.told_by);
+
+	for (int server = 0; server < ctl->count; server++)
+	{
+		check->servers[server].node_id = CTL_NONE;
+		if (ctl->nodes[server].state == CTL_ANSWERED)
+			identify_server(check, server, &summary);
+		else
+		{
+			ctl_check_add_failure(check, "node", server);
+			check->silent_count++;
+		}
+	}
+	for (int server = 0; server < ctl->count; server++)
+	{
+		if (!check->servers[server].is_member)
+			continue;
+		check->has_failover |= ctl_view_has_failover(&ctl->nodes[server]);
+		check_member(check, server);
+	}
+	if (check->node_count > 0)
+		check_leader(check, &summary);
+	if (ctl_view_find_primaries(ctl->nodes, ctl->count) == CTL_PRIMARIES_RIVAL)
+		ctl_check_add(check, CTL_CRITICAL, "leader", CTL_NONE, CTL_NONE,
+					  "more than one server of one database takes writes",
+					  "\"pg_leaderctl status\" names them.  Stop all but one, and rebuild the others from it.");
+}
+
+/* --- what the nodes know of each other ------------------------------------ */
+
+/* Of the answer to peers_query; empty if there is none. */
+static const char *
+peer_field(const CtlCheck *check, int server, int id, PeerColumn column)
+{
+	const CtlNode *node = &check->ctl->nodes[server];
+
+	for (int row = 0; node->state == CTL_ANSWERED && row < PQntuples(node->result); row++)
+	{
+		if (strtol(PQgetvalue(node->result, row, PEER_NODE_ID), NULL, 10) == id)
+			return PQgetvalue(node->result, row, column);
+	}
+	return "";
+}
+
+/* The first server that says so of that node, or CTL_NONE. */
+static int
+find_witness(const CtlCheck *check, int id, const char *reachable)
+{
+	for (int server = 0; server < check->ctl->count; server++)
+	{
+		if (strcmp(peer_field(check, server, id, PEER_REACHABLE), reachable) == 0)
+			return server;
+	}
+	return CTL_NONE;
+}
+
+/* Each node sends to each other one about once a second, also between standbys. */
+static void
+check_udp(CtlCheck *check, int server, int peer)
+{
+	int			id = check->servers[server].node_id;
+	const char *reason = peer_field(check, server, peer, PEER_DROP_REASON);
+
+	if (strcmp(peer_field(check, server, peer, PEER_REACHABLE), "f") != 0)
+		return;
+	if (reason[0] != '\0')
+		ctl_check_add(check, CTL_CRITICAL, "udp", server, peer,
+					  psprintf("it drops the UDP datagrams of node %d: %s", peer, reason),
+					  "Give both nodes the same secret, pg_leader.cluster and pg_leader.cluster_name.");
+	else if (!check->nodes[peer].is_down)
+		ctl_check_add(check, CTL_CRITICAL, "udp", server, peer,
+					  psprintf("it receives no UDP datagrams from node %d", peer),
+					  psprintf("Open UDP port %s on %s for %s in the firewall, and port %s in the other direction.",
+							   peer_field(check, server, id, PEER_PORT),
+							   peer_field(check, server, id, PEER_HOST),
+							   peer_field(check, server, peer, PEER_HOST),
+							   peer_field(check, server, peer, PEER_PORT)));
+}
+
+/* A node for which no given server answers. */
+static void
+check_absent(CtlCheck *check, int id)
+{
+	int			witness = find_witness(check, id, "f");
+	bool		is_replica = ctl_check_is_replica(check, id);
+
+	if (witness == CTL_NONE || find_witness(check, id, "t") != CTL_NONE)
+	{
+		ctl_check_add(check, is_replica ? CTL_NOTICE : CTL_UNKNOWN, "node", CTL_NONE, id,
+					  psprintf("could not check node %d: none of the given servers answers for it", id),
+					  check->silent_count == 0 ? "Name the servers of all nodes." :
+					  check->ctl->count < check->member_count ?
+					  "Name the servers of all nodes, and check those that give no answer." :
+					  "Check the servers that give no answer.");
+		return;
+	}
+	check->nodes[id].is_down = check->nodes[id].is_unfit = true;
+	ctl_check_add(check, is_replica ? CTL_NOTICE : CTL_WARNING, "node", CTL_NONE, id,
+				  psprintf("node %d%s is down or cut off: no node hears it", id, is_replica ? ", a replica," : ""),
+				  psprintf("Start its server.  If that runs, open UDP port %s on %s in the firewall.",
+						   peer_field(check, witness, id, PEER_PORT),
+						   peer_field(check, witness, id, PEER_HOST)));
+}
+
+static void
+check_node(CtlCheck *check, int id)
+{
+	CtlCheckedNode *node = &check->nodes[id];
+	int			witness = node->server != CTL_NONE ? node->server : find_witness(check, id, "t");
+
+	if (node->server == CTL_NONE)
+		check_absent(check, id);
+	for (int server = 0; server < check->ctl->count; server++)
+		check_udp(check, server, id);
+	if (witness == CTL_NONE || peer_field(check, witness, id, PEER_STANDING)[0] == '\0')
+		return;
+
+	if (strcmp(peer_field(check, witness, id, PEER_STANDING), "member") != 0 && !node->is_unfit)
+		add_unfit(check, id, psprintf("it has no vote, as its standing is \"%s\"",
+									  peer_field(check, witness, id, PEER_STANDING)));
+	node->never_leads = strcmp(peer_field(check, witness, id, PEER_PRIORITY), "0") == 0;
+	if (node->never_leads && node->wanted_role == CTL_ROLE_VOTER)
+		ctl_check_add(check, CTL_NOTICE, "node", CTL_NONE, id,
+					  psprintf("node %d has priority 0, so it does not become the leader", id),
+					  "If that is not intended, raise its pg_leader.priority.");
+}
+
+CtlExit
+ctl_commands_check(Ctl *ctl)
+{
+	CtlCheck	check = {.ctl = ctl,.servers = pg_malloc0(ctl->count * sizeof(CtlCheckedServer))};
+
+	check_status(&check);
+	ctl_check_ask(&check, "udp", peers_query);
+	for (int id = 0; id < check.node_count; id++)
+	{
+		if (check.nodes[id].role != CTL_ROLE_NONE)
+			check_node(&check, id);
+	}
+	if (check.is_stored && check.has_failover)
+		ctl_check_copies(&check);
+	if (check.leader_id != CTL_NONE)
+		ctl_check_quorum(&check);
+	ctl_check_servers(&check);
+	ctl_check_settings(&check);
+	return ctl_check_report(&check);
+}

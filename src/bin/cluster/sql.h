@@ -1,0 +1,34 @@
+/*-------------------------------------------------------------------------
+ *
+ * sql.h
+ *		Runs statements on one server, and waits for each.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_SQL_H
+#define CTL_SQL_H
+
+#include "libpq-fe.h"
+
+/*
+ * "user" and "password" may be NULL.  Without a database, it is a replication connection.
+ * Returns NULL, and libpq's message in *error, if there is no connection.
+ */
+extern PGconn *ctl_sql_connect(const char *host, int port, const char *database, const char *user,
+							   const char *password, char **error);
+
+/*
+ * The extension's objects need no schema (cluster/extension.h).  The parameters are strings, and
+ * end with NULL.  Any error ends the program.
+ */
+extern PGresult *ctl_sql(PGconn *connection, const char *statement,...);
+
+/* The same, but returns NULL after an error, whose message the connection has. */
+extern PGresult *ctl_sql_try(PGconn *connection, const char *statement,...);
+
+/* A column of the first row; empty for NULL, or if there is no row. */
+extern const char *ctl_sql_text(const PGresult *rows, const char *column);
+extern int	ctl_sql_integer(const PGresult *rows, const char *column);
+extern bool ctl_sql_is(const PGresult *rows, const char *column);
+
+#endif							/* CTL_SQL_H */

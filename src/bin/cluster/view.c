@@ -1,0 +1,388 @@
+/*-------------------------------------------------------------------------
+ *
+ * view.c
+ *		What the nodes answer about the cluster, and what follows from it.
+ *
+ * The answers are not of the same moment.  Two nodes may say that they lead,
+ * one after the other, while leadership changes hands: then that of the
+ * greater term is the later one.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/cluster/extension.h"
+#include "bin/cluster/view.h"
+
+#define SECONDS(column) "'" column "', extract(epoch FROM " column ")"
+#define MILLISECONDS(column) "trim_scale(round(1000 * extract(epoch FROM " column "), 1)) || ' ms'"
+
+/*
+ * Columns that a database lacks whose extension was not updated: a query cannot
+ * name them, but what "data" has of the row can be looked up.
+ */
+#define LATER(column) "data ->> '" column "'"
+#define LATER_INTERVAL(column) "extract(epoch FROM (" LATER(column) ")::interval)"
+
+#define YES_OR_NO(column) "CASE WHEN " column " THEN 'yes' WHEN NOT " column " THEN 'no' END"
+
+/*
+ * Whether a function may be called is found out when a query begins, even if
+ * it never gets there: so the call is in a text, which is run only if it may be.
+ */
+#define SYSTEM_IDENTIFIER \
+"CASE WHEN NOT in_recovery AND" \
+" has_function_privilege('pg_catalog.pg_control_system()', 'EXECUTE') THEN" \
+" substring(query_to_xml('SELECT system_identifier FROM pg_catalog.pg_control_system()'," \
+" false, true, '')::text FROM '>([0-9]+)<') END"
+
+#define STARTED_AT "(1000000 * extract(epoch FROM pg_postmaster_start_time()))::bigint"
+
+/*
+ * What pg_leader_transfer() waits for at most.  The setting in force may be an
+ * older one; then the limit is a little wrong.
+ */
+#define TRANSFER_LIMIT \
+"(SELECT ceil(greatest(3 * setting::numeric / 1000, 10)) FROM pg_settings" \
+" WHERE name = 'pg_leader.election_timeout_max')"
+
+/* Older libraries do not have these. */
+#define IS_ON(setting) "(current_setting('" setting "', true) IS NOT DISTINCT FROM 'on')"
+#define IS_WITNESS		IS_ON("pg_leader.witness")
+#define HAS_FAILOVER	"(" IS_ON("pg_leader.failover") " OR " IS_WITNESS ")"
+
+/* Whether it leads, and in which term, is one answer to one call. */
+#define LEADER_COLUMNS \
+"pg_leader_node_id(), coalesce(token, pg_leader_term())," \
+" CASE WHEN token IS NULL THEN pg_leader_leader_id() ELSE pg_leader_node_id() END," \
+" token IS NOT NULL, " TRANSFER_LIMIT ", " OWN_ROLE ", " HAS_FAILOVER
+
+/* As above, the call is in a text.  NULL if the function is missing, or forbidden. */
+#define WORD_OF(column, function, signature, arguments) \
+"CASE WHEN has_function_privilege(to_regprocedure(" CTL_NAMES(function signature) "), 'EXECUTE') THEN" \
+" substring(query_to_xml(" CTL_NAMES("SELECT " column " FROM " function arguments) "," \
+" false, true, '')::text FROM '>([a-z]+)<') END"
+
+#define TAKES_WRITES WORD_OF("takes_writes", "pg_leader_get_server_state", "()", "()")
+#define OWN_ROLE WORD_OF("node_role", "pg_leader_get_membership", "()", "()")
+#define DATABASE_ROLE \
+WORD_OF("database_role", "pg_leader_get_database", "(integer)", "(pg_leader_node_id())")
+
+/* Of the answer to ctl_view_writable_query: the first after the short one's. */
+#define TAKES_WRITES_COLUMN (CTL_STATUS_HAS_FAILOVER + 1)
+
+const char *const ctl_view_leader_query =
+"SELECT " LEADER_COLUMNS " FROM pg_leader_fencing_token() AS token";
+
+/*
+ * Before version 0.3 it is inferred: from lease and role, or in 0.1 from the lease
+ * alone, which a new primary has some moments before it lets anybody write.
+ */
+const char *const ctl_view_writable_query =
+"SELECT " LEADER_COLUMNS ", CASE WHEN pg_is_in_recovery() THEN false"
+" WHEN " HAS_FAILOVER " THEN coalesce((" TAKES_WRITES ")::boolean, token IS NOT NULL AND"
+" coalesce(" DATABASE_ROLE ", 'primary') = 'primary') ELSE true END"
+" FROM pg_leader_fencing_token() AS token";
+
+const char *const ctl_view_status_query =
+"SELECT node_id, term, leader_id, is_leader, " TRANSFER_LIMIT ", " LATER("node_role") ","
+" " HAS_FAILOVER ", role,"
+" CASE WHEN is_leader THEN round(1000 * extract(epoch FROM lease_remaining)) || ' ms' END,"
+" " YES_OR_NO("in_recovery") ","
+" date_trunc('second', greatest(clock_timestamp() - since, interval '0')) || ' ago',"
+" concat_ws(': ', nullif(standing, 'member'), note),"
+" leader_host, leader_port, cluster_name, node_count, " SYSTEM_IDENTIFIER ","
+" " STARTED_AT ","
+" " LATER("database_role") ", " LATER("streams_from") ", " LATER("behind_bytes") ","
+" trim_scale(round(" LATER_INTERVAL("behind_time") ", 3)) || ' s',"
+" " LATER("server_state") ", " LATER("takes_writes") ", " IS_WITNESS ","
+" " LATER("membership_version") ", " LATER("paused") ", " LATER("min_copies") ","
+" jsonb_set_lax(data, '{behind_time}', to_jsonb(" LATER_INTERVAL("behind_time") "), false)"
+" || jsonb_build_object("
+SECONDS("lease_remaining") ", " SECONDS("recovers_in") ", "
+SECONDS("heartbeat_interval") ", " SECONDS("election_timeout_min") ", "
+SECONDS("election_timeout_max") ")"
+" FROM pg_leader_status AS s, to_jsonb(s) AS data";
+
+/* Has a row only if the server does not run pg_leader, whose settings are then unknown to it. */
+static const char *const plain_query =
+"SELECT NOT in_recovery, " SYSTEM_IDENTIFIER ", " STARTED_AT " FROM pg_is_in_recovery() AS in_recovery"
+" WHERE NOT EXISTS (SELECT FROM pg_settings WHERE name = 'pg_leader.node_id' AND setting <> '-1')";
+
+typedef enum PlainColumn
+{
+	PLAIN_TAKES_WRITES,			/* t or f */
+	PLAIN_SYSTEM_IDENTIFIER,
+	PLAIN_STARTED_AT
+} PlainColumn;
+
+const char *const ctl_view_peers_query =
+"SELECT pg_leader_node_id(), node_id, is_self, address, " YES_OR_NO("reachable") ","
+" " MILLISECONDS("last_heard") ", " MILLISECONDS("round_trip") ","
+" term, role, known_leader_id, priority, " YES_OR_NO("acknowledges") ", rank, note,"
+" " LATER("database_role") ", " LATER("behind_bytes") ","
+" data || jsonb_build_object("
+SECONDS("last_heard") ", " SECONDS("round_trip") ", "
+SECONDS("last_round_trip") ", " SECONDS("last_measured") ")"
+" FROM pg_leader_peers AS p, to_jsonb(p) AS data ORDER BY node_id";
+
+/* The token refers to what is waited for, so it is asked for afterwards. */
+char *
+ctl_view_wait_query(int64 limit_us)
+{
+	return psprintf("SELECT " LEADER_COLUMNS
+					" FROM pg_leader_wait(" INT64_FORMAT " * interval '1 us') AS waited,"
+					" LATERAL (SELECT pg_leader_fencing_token() AS token, waited"
+					" OFFSET 0) AS t", limit_us);
+}
+
+void
+ctl_view_ask_status(const CtlServers *servers, CtlNode *nodes, int count, int64 limit_us)
+{
+	CtlNode    *again = pg_malloc0(count * sizeof(CtlNode));
+	bool	   *has_refused = pg_malloc(count * sizeof(bool));
+
+	ctl_query_ask(servers, nodes, count, ctl_view_status_query, ctl_query_now_us() + limit_us, NULL, NULL);
+	for (int i = 0; i < count; i++)
+	{
+		again[i].server = nodes[i].server;
+		has_refused[i] = nodes[i].state == CTL_REFUSED;
+	}
+	ctl_query_ask_some(servers, again, count, has_refused, plain_query, ctl_query_now_us() + limit_us);
+	for (int i = 0; i < count; i++)
+	{
+		if (again[i].state != CTL_ANSWERED || PQntuples(again[i].result) == 0)
+			continue;
+		nodes[i].plain = again[i].result;
+		again[i].result = NULL;
+	}
+	ctl_query_end(again, count);
+	pg_free(again);
+	pg_free(has_refused);
+}
+
+const char *
+ctl_view_field(const CtlNode *node, int column)
+{
+	if (node->state != CTL_ANSWERED || PQntuples(node->result) == 0 ||
+		column >= PQnfields(node->result) ||
+		PQgetisnull(node->result, 0, column))
+		return NULL;
+	return PQgetvalue(node->result, 0, column);
+}
+
+int64
+ctl_view_number(const CtlNode *node, int column, int64 otherwise)
+{
+	const char *text = ctl_view_field(node, column);
+
+	return text ? strtoll(text, NULL, 10) : otherwise;
+}
+
+bool
+ctl_view_is_leader(const CtlNode *node)
+{
+	const char *text = ctl_view_field(node, CTL_STATUS_IS_LEADER);
+
+	return text && text[0] == 't';
+}
+
+bool
+ctl_view_is_stored(const CtlNode *node)
+{
+	return ctl_view_number(node, CTL_STATUS_MEMBERSHIP_VERSION, 0) > 0;
+}
+
+bool
+ctl_view_has_no_vote(const CtlNode *node)
+{
+	const char *role = ctl_view_field(node, CTL_STATUS_NODE_ROLE);
+
+	return role && (strcmp(role, "replica") == 0 || strcmp(role, "removed") == 0);
+}
+
+bool
+ctl_view_some_leads(const CtlNode *nodes, int count, const void *about)
+{
+	int			i;
+
+	for (i = 0; i < count; i++)
+	{
+		if (ctl_view_is_leader(&nodes[i]))
+			return true;
+	}
+	return false;
+}
+
+const CtlNode *
+ctl_view_find_writable(const CtlNode *nodes, int count)
+{
+	const char *text;
+	int			i;
+
+	for (i = 0; i < count; i++)
+	{
+		text = ctl_view_field(&nodes[i], TAKES_WRITES_COLUMN);
+		if (text && text[0] == 't')
+			return &nodes[i];
+	}
+	return NULL;
+}
+
+static int64
+term_of(const CtlNode *node)
+{
+	return ctl_view_number(node, CTL_STATUS_TERM, 0);
+}
+
+static int
+leader_of(const CtlNode *node)
+{
+	return (int) ctl_view_number(node, CTL_STATUS_LEADER_ID, -1);
+}
+
+bool
+ctl_view_same_cluster(const CtlNode *node, const CtlSummary *summary)
+{
+	const char *name = ctl_view_field(node, CTL_STATUS_CLUSTER_NAME);
+	const char *told;
+
+	if (!summary->told_by || node->state != CTL_ANSWERED)
+		return true;
+	told = ctl_view_field(summary->told_by, CTL_STATUS_CLUSTER_NAME);
+
+	/* A node may not have heard of a change of the membership yet. */
+	return strcmp(name ? name : "", told ? told : "") == 0 &&
+		(ctl_view_number(node, CTL_STATUS_NODE_COUNT, 0) == summary->cluster_size ||
+		 ctl_view_number(node, CTL_STATUS_MEMBERSHIP_VERSION, 0) !=
+		 ctl_view_number(summary->told_by, CTL_STATUS_MEMBERSHIP_VERSION, 0));
+}
+
+bool
+ctl_view_agrees(const CtlNode *node, const CtlSummary *summary)
+{
+	if (node->state != CTL_ANSWERED || !ctl_view_same_cluster(node, summary))
+		return false;
+	return leader_of(node) == summary->leader_id &&
+		(summary->leader_id < 0 || term_of(node) == summary->term);
+}
+
+/* Whose word counts for more? */
+static bool
+is_better_witness(const CtlNode *node, const CtlNode *than)
+{
+	if (!than)
+		return true;
+	if (ctl_view_is_leader(node) != ctl_view_is_leader(than))
+		return ctl_view_is_leader(node);
+	if ((leader_of(node) >= 0) != (leader_of(than) >= 0))
+		return leader_of(node) >= 0;
+	if (term_of(node) != term_of(than))
+		return term_of(node) > term_of(than);
+	return ctl_view_number(node, CTL_STATUS_MEMBERSHIP_VERSION, 0) >
+		ctl_view_number(than, CTL_STATUS_MEMBERSHIP_VERSION, 0);
+}
+
+CtlSummary
+ctl_view_judge(CtlNode *nodes, int count)
+{
+	CtlSummary	summary = {.leader_id = -1};
+	int			i;
+
+	for (i = 0; i < count; i++)
+	{
+		summary.answered_count += nodes[i].state == CTL_ANSWERED;
+		summary.refused_count += nodes[i].state == CTL_REFUSED;
+		summary.unreachable_count += nodes[i].state == CTL_UNREACHABLE;
+		if (nodes[i].state == CTL_ANSWERED &&
+			is_better_witness(&nodes[i], summary.told_by))
+			summary.told_by = &nodes[i];
+	}
+	if (!summary.told_by)
+		return summary;
+
+	summary.cluster_size = (int) ctl_view_number(summary.told_by, CTL_STATUS_NODE_COUNT, 0);
+	summary.leader_id = leader_of(summary.told_by);
+	if (summary.leader_id >= 0)
+	{
+		summary.term = term_of(summary.told_by);
+		summary.leadership = CTL_LEADERSHIP_NAMED;
+	}
+	for (i = 0; i < count; i++)
+	{
+		if (summary.leader_id >= 0 && nodes[i].state == CTL_ANSWERED &&
+			ctl_view_same_cluster(&nodes[i], &summary) &&
+			ctl_view_number(&nodes[i], CTL_STATUS_NODE_ID, -1) == summary.leader_id)
+		{
+			summary.leader = &nodes[i];
+			summary.leadership = ctl_view_is_leader(&nodes[i]) ?
+				CTL_LEADERSHIP_HELD : CTL_LEADERSHIP_WITHOUT_LEASE;
+		}
+		summary.agreeing_count += ctl_view_agrees(&nodes[i], &summary);
+	}
+	return summary;
+}
+
+bool
+ctl_view_has_failover(const CtlNode *node)
+{
+	const char *text = ctl_view_field(node, CTL_STATUS_HAS_FAILOVER);
+
+	return text && text[0] == 't';
+}
+
+/* With failover, a former primary refuses writes until it is a standby. */
+static bool
+takes_writes(const CtlNode *node)
+{
+	const char *in_recovery = ctl_view_field(node, CTL_STATUS_IN_RECOVERY);
+	const char *told = ctl_view_field(node, CTL_STATUS_TAKES_WRITES);
+
+	if (node->plain)
+		return PQgetvalue(node->plain, 0, PLAIN_TAKES_WRITES)[0] == 't';
+	if (told)
+		return told[0] == 't';
+	return in_recovery && strcmp(in_recovery, "no") == 0 &&
+		(!ctl_view_has_failover(node) || ctl_view_is_leader(node));
+}
+
+/* From whichever question the server has answered. */
+static const char *
+either_field(const CtlNode *node, CtlStatusColumn column, PlainColumn plain_column)
+{
+	if (!node->plain)
+		return ctl_view_field(node, column);
+	return PQgetisnull(node->plain, 0, plain_column) ? NULL : PQgetvalue(node->plain, 0, plain_column);
+}
+
+CtlPrimaries
+ctl_view_compare_primaries(const CtlNode *one, const CtlNode *other)
+{
+	const char *identifier = either_field(one, CTL_STATUS_SYSTEM_IDENTIFIER, PLAIN_SYSTEM_IDENTIFIER);
+	const char *compared = either_field(other, CTL_STATUS_SYSTEM_IDENTIFIER, PLAIN_SYSTEM_IDENTIFIER);
+
+	/* To the microsecond: then it is one server with two names. */
+	if (!takes_writes(one) || !takes_writes(other) ||
+		strcmp(either_field(one, CTL_STATUS_STARTED_AT, PLAIN_STARTED_AT),
+			   either_field(other, CTL_STATUS_STARTED_AT, PLAIN_STARTED_AT)) == 0)
+		return CTL_PRIMARIES_SINGLE;
+	if (!identifier || !compared)
+		return CTL_PRIMARIES_UNKNOWN;
+	return strcmp(identifier, compared) == 0 ? CTL_PRIMARIES_RIVAL :
+		CTL_PRIMARIES_SINGLE;
+}
+
+CtlPrimaries
+ctl_view_find_primaries(const CtlNode *nodes, int count)
+{
+	CtlPrimaries worst = CTL_PRIMARIES_SINGLE;
+	int			i,
+				j;
+
+	for (i = 0; i < count; i++)
+	{
+		for (j = 0; j < i; j++)
+			worst = Max(worst, ctl_view_compare_primaries(&nodes[i], &nodes[j]));
+	}
+	return worst;
+}

@@ -1,0 +1,178 @@
+/*-------------------------------------------------------------------------
+ *
+ * view.h
+ *		What the nodes answer about the cluster, and what follows from it.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_VIEW_H
+#define CTL_VIEW_H
+
+#include "bin/cluster/query.h"
+
+/*
+ * Two questions for a node's own view, each answered with one row.  The short
+ * one is open to everybody, and has the first columns only; the long one is
+ * for members of pg_monitor.
+ */
+extern const char *const ctl_view_leader_query;
+extern const char *const ctl_view_status_query;
+
+/*
+ * The short one, answered when the node knows a leader, or when the time (in
+ * microseconds) is over.  The caller frees it.
+ */
+extern char *ctl_view_wait_query(int64 limit_us);
+
+/* The short one, and whether the node's server takes writes. */
+extern const char *const ctl_view_writable_query;
+
+/* Columns of the answer. */
+typedef enum CtlStatusColumn
+{
+	CTL_STATUS_NODE_ID,
+	CTL_STATUS_TERM,
+	CTL_STATUS_LEADER_ID,
+	CTL_STATUS_IS_LEADER,		/* t or f */
+	CTL_STATUS_TRANSFER_LIMIT,	/* seconds that a transfer may take */
+	CTL_STATUS_NODE_ROLE,		/* NULL before version 0.3 */
+	CTL_STATUS_HAS_FAILOVER,	/* t or f; t on a witness, too */
+
+	CTL_STATUS_ROLE,
+	CTL_STATUS_LEASE,			/* as text, with its unit */
+	CTL_STATUS_IN_RECOVERY,		/* yes or no */
+	CTL_STATUS_CHANGED,			/* how long ago */
+	CTL_STATUS_NOTE,			/* begins with the standing if it is no member */
+	CTL_STATUS_LEADER_HOST,
+	CTL_STATUS_LEADER_PORT,
+	CTL_STATUS_CLUSTER_NAME,
+	CTL_STATUS_NODE_COUNT,
+	CTL_STATUS_SYSTEM_IDENTIFIER,	/* of a server that takes writes, if it
+									 * may be asked */
+	CTL_STATUS_STARTED_AT,		/* microseconds of Unix time: tells two
+								 * servers of one database from one asked
+								 * twice */
+	CTL_STATUS_DATABASE_ROLE,	/* NULL without failover, as the next */
+	CTL_STATUS_STREAMS_FROM,
+	CTL_STATUS_BEHIND_BYTES,
+	CTL_STATUS_BEHIND_TIME,		/* as text, with its unit */
+	CTL_STATUS_SERVER_STATE,	/* NULL before version 0.3, as the next */
+	CTL_STATUS_TAKES_WRITES,	/* true or false */
+	CTL_STATUS_IS_WITNESS,		/* t or f: it has no data */
+	CTL_STATUS_MEMBERSHIP_VERSION,	/* 0 or NULL: not stored */
+	CTL_STATUS_PAUSED,			/* true or false */
+	CTL_STATUS_MIN_COPIES,
+	CTL_STATUS_JSON				/* the view's row as it is, times in seconds */
+} CtlStatusColumn;
+
+/*
+ * Asks all nodes the long question.  A server that refuses it because it does not run
+ * pg_leader may still be a second primary, so it is asked what it takes to tell that.
+ */
+extern void ctl_view_ask_status(const CtlServers *servers, CtlNode *nodes, int count, int64 limit_us);
+
+/* Asks what a node knows of each node, a row each. */
+extern const char *const ctl_view_peers_query;
+
+typedef enum CtlPeersColumn
+{
+	CTL_PEERS_SEEN_BY,			/* who is asked; the others are of the peer */
+	CTL_PEERS_NODE_ID,
+	CTL_PEERS_IS_SELF,			/* t or f */
+	CTL_PEERS_ADDRESS,
+	CTL_PEERS_REACHABLE,		/* yes or no */
+	CTL_PEERS_LAST_HEARD,		/* as text, with its unit, as the next */
+	CTL_PEERS_ROUND_TRIP,
+	CTL_PEERS_TERM,
+	CTL_PEERS_ROLE,
+	CTL_PEERS_KNOWN_LEADER_ID,
+	CTL_PEERS_PRIORITY,
+	CTL_PEERS_ACKNOWLEDGES,		/* yes, no or nothing */
+	CTL_PEERS_RANK,
+	CTL_PEERS_NOTE,
+	CTL_PEERS_DATABASE_ROLE,	/* NULL without failover, as the next */
+	CTL_PEERS_BEHIND_BYTES,
+	CTL_PEERS_JSON
+} CtlPeersColumn;
+
+/* How sure it is who leads. */
+typedef enum CtlLeadership
+{
+	CTL_LEADERSHIP_NONE,		/* nobody names a leader */
+	CTL_LEADERSHIP_NAMED,		/* others name it, it has not answered itself */
+	CTL_LEADERSHIP_WITHOUT_LEASE,	/* it is named, and denies */
+	CTL_LEADERSHIP_HELD			/* it says that it holds the lease */
+} CtlLeadership;
+
+/* Do several servers of one database take writes? */
+typedef enum CtlPrimaries
+{
+	CTL_PRIMARIES_SINGLE,		/* no */
+	CTL_PRIMARIES_UNKNOWN,		/* several do, but may not be asked of which
+								 * database they are */
+	CTL_PRIMARIES_RIVAL			/* yes */
+} CtlPrimaries;
+
+/* All answers taken together. */
+typedef struct CtlSummary
+{
+	CtlLeadership leadership;
+	int			leader_id;		/* -1: none */
+	int64		term;			/* of that leadership; 0: none */
+	CtlNode    *leader;			/* NULL: it has not answered */
+	const CtlNode *told_by;		/* who says so; NULL: nobody */
+	int			answered_count;
+	int			agreeing_count;
+	int			unreachable_count;
+	int			refused_count;
+	int			cluster_size;	/* nodes in the cluster; 0: nobody has told */
+} CtlSummary;
+
+/* A field of the first row; NULL if it is NULL, or there is none. */
+extern const char *ctl_view_field(const CtlNode *node, int column);
+
+/* A number of the first row, or what it is if there is none. */
+extern int64 ctl_view_number(const CtlNode *node, int column, int64 otherwise);
+
+/* Does the node say that it holds the leader's lease? */
+extern bool ctl_view_is_leader(const CtlNode *node);
+
+/* Is the leader the primary of a replicated database? */
+extern bool ctl_view_has_failover(const CtlNode *node);
+
+/* Has it stored its membership?  Needs the answer to the long question. */
+extern bool ctl_view_is_stored(const CtlNode *node);
+
+/* Does it say that it is a replica, or was removed? */
+extern bool ctl_view_has_no_vote(const CtlNode *node);
+
+/* Is it settled who leads?  (A CtlSettled that needs nothing to be about.) */
+extern bool ctl_view_some_leads(const CtlNode *nodes, int count,
+								const void *about);
+
+/*
+ * A node whose server takes writes, or NULL.  Answers have to be those to the
+ * question for that.
+ */
+extern const CtlNode *ctl_view_find_writable(const CtlNode *nodes, int count);
+
+/* Answers have to be those to one of the questions for a node's view. */
+extern CtlSummary ctl_view_judge(CtlNode *nodes, int count);
+
+/* Has the node answered as the summary says? */
+extern bool ctl_view_agrees(const CtlNode *node, const CtlSummary *summary);
+
+/*
+ * How two nodes go together, whatever clusters they belong to.  Answers have to
+ * be those to the long question, as in the next.
+ */
+extern CtlPrimaries ctl_view_compare_primaries(const CtlNode *one,
+											   const CtlNode *other);
+
+/* The worst that is true of two of the nodes. */
+extern CtlPrimaries ctl_view_find_primaries(const CtlNode *nodes, int count);
+
+/* Does the node belong to the same cluster as who tells the leader? */
+extern bool ctl_view_same_cluster(const CtlNode *node, const CtlSummary *summary);
+
+#endif							/* CTL_VIEW_H */

@@ -1,0 +1,250 @@
+/*-------------------------------------------------------------------------
+ *
+ * address.c
+ *		The addresses and ports of this host.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "bin/node/address.h"
+#include "bin/node/files.h"
+#include "bin/output/steps.h"
+
+#define NETWORK_CHARACTERS	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.:/-"
+#define PROBE				"pg_leaderctl join"
+
+char *
+ctl_address_join(const char *host, int port)
+{
+	return psprintf(strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, port);
+}
+
+char *
+ctl_address_split(const char *address, int *port)
+{
+	bool		has_brackets = address[0] == '[';
+	const char *host = address + has_brackets;
+	size_t		length = has_brackets ? strcspn(host, "]") : strchr(host, ':') == strrchr(host, ':') ?
+	strcspn(host, ":") : strlen(host);
+	const char *colon = strchr(host + length, ':');
+	char	   *end = NULL;
+	long		number = colon ? strtol(colon + 1, &end, 10) : 0;
+
+	*port = end && *end == '\0' && number > 0 && number <= PG_UINT16_MAX ? (int) number : 0;
+	return pnstrdup(host, length);
+}
+
+/* A bare IP address would need a mask in the next column. */
+bool
+ctl_address_is_network(const char *text)
+{
+	return text[strspn(text, NETWORK_CHARACTERS)] == '\0' &&
+		(strchr(text, '/') || (!strchr(text, ':') && text[strspn(text, "0123456789.")] != '\0'));
+}
+
+static struct addrinfo *
+look_up(const char *host, int port, int family, int flags)
+{
+	const struct addrinfo hints = {.ai_family = family,.ai_socktype = SOCK_DGRAM,.ai_flags = flags};
+	struct addrinfo *found;
+
+	return getaddrinfo(host, psprintf("%d", port), &hints, &found) == 0 ? found : NULL;
+}
+
+static char *
+to_text(const struct sockaddr *address)
+{
+	char		text[NI_MAXHOST] = "";
+
+	(void) getnameinfo(address, address->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6),
+					   text, sizeof(text), NULL, 0, NI_NUMERICHOST);
+	return pg_strdup(text);
+}
+
+static bool
+resolves_to(const char *host, const char *number)
+{
+	for (const struct addrinfo *each = look_up(host, 0, AF_UNSPEC, 0); each; each = each->ai_next)
+	{
+		if (strcmp(to_text(each->ai_addr), number) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool
+is_loopback_number(const char *number)
+{
+	return strncmp(number, "127.", strlen("127.")) == 0 || strcmp(number, "::1") == 0;
+}
+
+bool
+ctl_address_is_loopback(const char *host)
+{
+	return pg_strcasecmp(host, "localhost") == 0 ||
+		(is_loopback_number(host) && look_up(host, 0, AF_UNSPEC, AI_NUMERICHOST));
+}
+
+/* A name is not the default, as other hosts may not know it. */
+char *
+ctl_address_of_host(void)
+{
+	const char *routes = ctl_file_read("/proc/net/route", NULL);
+	char		name[NI_MAXHOST] = "";
+	struct ifaddrs *interfaces = NULL;
+	char	   *best = "127.0.0.1";
+	int			best_score = 0;
+
+	(void) gethostname(name, sizeof(name) - 1);
+	(void) getifaddrs(&interfaces);
+	for (const struct ifaddrs *each = interfaces; each; each = each->ifa_next)
+	{
+		char	   *number;
+		int			score = 1;
+
+		if (!each->ifa_addr || (each->ifa_flags & (IFF_UP | IFF_LOOPBACK)) != IFF_UP ||
+			(each->ifa_addr->sa_family != AF_INET && each->ifa_addr->sa_family != AF_INET6))
+			continue;
+		number = to_text(each->ifa_addr);
+		score += resolves_to(name, number) ? 4 : 0;
+		score += each->ifa_addr->sa_family == AF_INET ? 2 : 0;
+		score += routes && strstr(routes, psprintf("\n%s\t00000000\t", each->ifa_name)) ? 1 : 0;
+
+		/* An address with a scope means nothing to other hosts. */
+		if (score > best_score && !strchr(number, '%'))
+		{
+			best = number;
+			best_score = score;
+		}
+	}
+	return best;
+}
+
+char *
+ctl_address_of_socket(int fd)
+{
+	struct sockaddr_storage address = {0};
+	socklen_t	length = sizeof(address);
+
+	if (getsockname(fd, (struct sockaddr *) &address, &length) != 0)
+		pg_fatal("could not get the address of a connection: %m");
+	return to_text((struct sockaddr *) &address);
+}
+
+static int
+try_to_bind(const struct addrinfo *address, int type)
+{
+	const int	on = 1;
+	int			fd = socket(address->ai_family, type | SOCK_CLOEXEC, 0);
+	int			error;
+
+	if (fd >= 0 && type == SOCK_STREAM)
+		(void) setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+	if (fd < 0 || bind(fd, address->ai_addr, address->ai_addrlen) == 0)
+		return fd;
+	error = errno;
+	close(fd);
+	errno = error;
+	return -1;
+}
+
+bool
+ctl_address_is_local(const char *host)
+{
+	for (const struct addrinfo *each = look_up(host, 0, AF_UNSPEC, 0); each; each = each->ai_next)
+	{
+		int			fd = try_to_bind(each, SOCK_DGRAM);
+
+		if (fd >= 0)
+			return close(fd) == 0;
+	}
+	return false;
+}
+
+bool
+ctl_address_is_covered(const char *listen_addresses, const char *host)
+{
+	const struct addrinfo *wanted = look_up(host, 0, AF_UNSPEC, 0);
+	const char *number = wanted ? to_text(wanted->ai_addr) : "";
+	bool		is_own_name = is_loopback_number(number) && !ctl_address_is_loopback(host);
+	char	   *rest = pg_strdup(listen_addresses);
+
+	while (rest)
+	{
+		const char *entry = strsep(&rest, ", \t\"");
+
+		if (strcmp(entry, "*") == 0 || strcmp(entry, strchr(number, ':') ? "::" : "0.0.0.0") == 0 ||
+			(entry[0] != '\0' && !is_own_name && resolves_to(entry, number)))
+			return true;
+	}
+	return false;
+}
+
+/* As the server does, which prefers IPv4. */
+static const struct addrinfo *
+look_up_own(const char *host, int port)
+{
+	const struct addrinfo *address = look_up(host, port, AF_INET, 0);
+
+	return address ? address : look_up(host, port, AF_INET6, 0);
+}
+
+bool
+ctl_address_is_reached(const char *host)
+{
+	const struct addrinfo *address = look_up_own(host, 0);
+
+	return address && ctl_address_is_local(host) &&
+		(!is_loopback_number(to_text(address->ai_addr)) || ctl_address_is_loopback(host));
+}
+
+bool
+ctl_address_can_listen(const char *host, int port)
+{
+	bool		is_any = strcmp(host, "*") == 0;
+	const struct addrinfo *address = look_up_own(is_any ? "0.0.0.0" : host, port);
+	int			fd;
+
+	errno = EADDRNOTAVAIL;
+	if (!address || (fd = try_to_bind(address, SOCK_STREAM)) < 0)
+		return false;
+	close(fd);
+
+	/* The host may have no IPv6. */
+	return !is_any || ctl_address_can_listen("::", port) || errno != EADDRINUSE;
+}
+
+int
+ctl_address_bind(const char *host, int port, bool is_udp)
+{
+	const struct addrinfo *address = look_up_own(host, port);
+	int			fd;
+
+	if (address && !ctl_address_is_reached(host))
+		address = look_up(NULL, port, address->ai_family, AI_PASSIVE);
+	if (!address)
+		pg_fatal("could not resolve host name \"%s\"", host);
+	fd = try_to_bind(address, is_udp ? SOCK_DGRAM : SOCK_STREAM);
+	if (fd < 0)
+		ctl_fail(NULL, is_udp ? "Choose another one with --udp-port." : "Choose another one with --pg-port.",
+				 "cannot use %s port %d of %s: %m", is_udp ? "UDP" : "TCP", port, host);
+	return fd;
+}
+
+void
+ctl_address_send_probe(int fd, const char *address)
+{
+	int			port;
+	const char *host = ctl_address_split(address, &port);
+
+	for (const struct addrinfo *each = look_up(host, port, AF_UNSPEC, 0); each; each = each->ai_next)
+		(void) sendto(fd, PROBE, strlen(PROBE), 0, each->ai_addr, each->ai_addrlen);
+}

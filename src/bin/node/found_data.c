@@ -1,0 +1,239 @@
+/*-------------------------------------------------------------------------
+ *
+ * found_data.c
+ *		Decides what "join" does with the data that it finds.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "access/transam.h"
+#include "bin/node/files.h"
+#include "bin/node/found_data.h"
+#include "bin/node/new_data.h"
+#include "bin/output/steps.h"
+
+#define REPLACE_HINT	"With --replace-data, the directory is renamed, and the node begins with new data."
+
+/* A forced cluster begins so many timelines later, at least: RAFT_FORGET_TIMELINE_JUMP. */
+#define FORCE_JUMP		100
+
+#define IS_NEW_OID		" >= " CppAsString2(FirstNormalObjectId)
+
+#define USER_OBJECTS_QUERY \
+"SELECT FROM pg_database WHERE oid" IS_NEW_OID " UNION SELECT FROM pg_authid WHERE oid" IS_NEW_OID \
+" UNION SELECT FROM pg_tablespace WHERE oid" IS_NEW_OID " UNION SELECT FROM pg_namespace WHERE oid" IS_NEW_OID \
+" UNION SELECT FROM pg_depend WHERE objid" IS_NEW_OID " UNION SELECT FROM pg_largeobject_metadata"
+
+static bool
+has_no_objects(const CtlLocal *local, const char *database)
+{
+	char	   *error;
+	PGconn	   *connection = ctl_server_try_connect(local, database, &error);
+	const PGresult *rows = connection ? ctl_sql_try(connection, USER_OBJECTS_QUERY, NULL) : NULL;
+
+	PQfinish(connection);
+	return rows && PQntuples(rows) == 0;
+}
+
+/* As initdb has left it.  Anything that a user creates takes an OID. */
+static bool
+is_unused(const CtlLocal *local)
+{
+	if (ctl_server_is_running(local))
+		return has_no_objects(local, "postgres") && has_no_objects(local, "template1");
+	return strcmp(ctl_local_control(local, "Database cluster state"), "shut down") == 0 &&
+		strtoul(ctl_local_control(local, "Latest checkpoint's NextOID"), NULL, 10) <= FirstNormalObjectId;
+}
+
+static uint64
+parse_lsn(const char *text)
+{
+	char	   *end;
+	uint64		high = strtoul(text, &end, 16);
+
+	return *end == '/' ? high << 32 | strtoul(end + 1, NULL, 16) : 0;
+}
+
+/* Where a timeline ends by a history file; 0 if it is no ancestor there. */
+static uint64
+switch_point(const char *history, uint32 timeline)
+{
+	char	   *rest = pg_strdup(history);
+
+	while (rest)
+	{
+		char	   *end;
+
+		if (strtoul(strsep(&rest, "\n"), &end, 10) == timeline)
+			return parse_lsn(end);
+	}
+	return 0;
+}
+
+static char *
+read_history(const CtlLocal *local, uint32 timeline)
+{
+	return ctl_file_read(ctl_local_data_file(local, psprintf("pg_wal/%08X.history", timeline)), NULL);
+}
+
+/* The same ID may have been given to another timeline, which then began elsewhere. */
+static bool
+has_same_ancestors(const CtlLocal *local, const CtlSource *source, uint32 timeline)
+{
+	char	   *rest = read_history(local, timeline);
+
+	while (rest)
+	{
+		char	   *end;
+		uint32		ancestor = (uint32) strtoul(strsep(&rest, "\n"), &end, 10);
+
+		if (ancestor != 0 && parse_lsn(end) != switch_point(source->history, ancestor))
+			return false;
+	}
+	return true;
+}
+
+/* The control file lags behind replay.  If only the rest has diverged, the server is rewound. */
+static bool
+is_ancestor(const CtlLocal *local, const CtlSource *source)
+{
+	uint32		checkpoint_timeline = (uint32) strtoul(ctl_local_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
+	uint32		timeline = (uint32) strtoul(ctl_local_control(local, "Min recovery ending loc's timeline"), NULL, 10);
+	uint64		checkpoint = parse_lsn(ctl_local_control(local, "Latest checkpoint location"));
+	uint64		end = parse_lsn(ctl_local_control(local, "Minimum recovery ending location"));
+
+	timeline = Max(timeline, checkpoint_timeline);
+	return has_same_ancestors(local, source, timeline) &&
+		(timeline == source->timeline || Max(end, checkpoint + 1) <= switch_point(source->history, timeline));
+}
+
+static void
+check_standby(const CtlLocal *local, const CtlSource *source)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+
+	if (!ctl_file_exists(ctl_local_data_file(local, "standby.signal")) ||
+		(!ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
+		 !strstr(ctl_local_control(local, "Database cluster state"), "recovery")))
+		ctl_fail("It may have commits that the cluster lacks.", REPLACE_HINT,
+				 "\"%s\" holds a copy of this database that is not a standby", local->data_directory);
+	if (!is_ancestor(local, source))
+		ctl_fail("It has replayed WAL that is not in the primary's history.", REPLACE_HINT,
+				 "the standby in \"%s\" has diverged from the cluster", local->data_directory);
+	if (ctl_editor_get_integer(editor, "recovery_min_apply_delay", 0) != 0)
+		ctl_fail("A node replays all WAL at once.", "Remove recovery_min_apply_delay first.", "this standby is delayed");
+}
+
+/* The first timeline of the last forced cluster on the way to that one; 0 if there is none. */
+static uint32
+last_forced(const char *history, uint32 timeline)
+{
+	char	   *rest = psprintf("%s\n%u", history ? history : "", timeline);
+	uint32		previous = 0;
+	uint32		forced = 0;
+
+	while (rest)
+	{
+		uint32		next = (uint32) strtoul(strsep(&rest, "\n"), NULL, 10);
+
+		if (previous != 0 && next >= previous + FORCE_JUMP)
+			forced = next;
+		previous = Max(previous, next);
+	}
+	return forced;
+}
+
+/*
+ * Two survivors that were each forced can get the same timeline, from the same position
+ * on.  Neither the server nor pg_rewind could tell their WAL apart.
+ */
+static void
+check_former_node(const CtlLocal *local, const CtlSource *source)
+{
+	const char *record = ctl_file_read(ctl_local_data_file(local, "pg_leader.timeline"), NULL);
+	uint32		recorded = (uint32) strtoul(record ? record : "", NULL, 10);
+	uint32		timeline = (uint32) strtoul(ctl_local_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
+	uint32		of_cluster = last_forced(source->history, source->timeline);
+	uint32		own;
+
+	/* A promotion shows in neither at once, but has written its history file. */
+	timeline = Max(timeline, recorded);
+	for (char **name = ctl_directory_list(ctl_local_data_file(local, "pg_wal")); *name; name++)
+	{
+		char	   *end;
+		uint32		known = (uint32) strtoul(*name, &end, 16);
+
+		if (strcmp(end, ".history") == 0)
+			timeline = Max(timeline, known);
+	}
+	own = last_forced(read_history(local, timeline), timeline);
+	if ((of_cluster != 0 && timeline >= of_cluster) ||
+		(own != 0 && (switch_point(source->history, own) == 0 || !has_same_ancestors(local, source, own))))
+		ctl_fail(psprintf("It has reached timeline %u, whose WAL need not be the primary's.", timeline), REPLACE_HINT,
+				 "the data in \"%s\" may be from another forced cluster", local->data_directory);
+}
+
+/*
+ * Clusters that were made from copies of one database can have the same timelines.  Without
+ * its secret, only a place in the membership shows that a former primary belongs here.
+ */
+static void
+check_same_cluster(const CtlSetup *setup, const CtlSource *source)
+{
+	const CtlLocal *local = setup->local;
+	const CtlJoinFile *file = setup->file;
+	const char *path = ctl_editor_get(ctl_local_editor(local), "pg_leader.secret_file", "");
+	size_t		length = 0;
+	const char *secret = path[0] != '\0' ? ctl_file_read(ctl_local_data_file(local, path), &length) : NULL;
+
+	if (!secret && setup->node_id < 0)
+		check_standby(local, source);
+	if (secret && (length != file->secret_length || memcmp(secret, file->secret, length) != 0))
+		ctl_fail("Its secret is not that of the join file, and it may have commits that this cluster lacks.", REPLACE_HINT,
+				 "the data in \"%s\" may be from another cluster", local->data_directory);
+}
+
+CtlFoundData
+ctl_found_data_judge(const CtlSetup *setup, const CtlSource *source, bool is_member)
+{
+	const CtlLocal *local = setup->local;
+	const CtlEditor *editor = ctl_local_editor(local);
+	bool		is_same;
+
+	if (ctl_new_data_has_room(local) && !ctl_new_data_is_fresh(local))
+		return CTL_DATA_NONE;
+	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
+	{
+		if (ctl_new_data_is_fresh(local))
+			return CTL_DATA_FRESH;
+		ctl_fail(NULL, NULL, "directory \"%s\" is neither empty nor a data directory", local->data_directory);
+	}
+	is_same = strcmp(ctl_local_control(local, "Database system identifier"), source->system_identifier) == 0;
+	if (ctl_new_data_is_fresh(local) && is_same != setup->is_witness)
+		return CTL_DATA_FRESH;
+	if (setup->options->replace_data || (!is_same && is_unused(local)))
+		return CTL_DATA_EXPENDABLE;
+	if (setup->is_witness && ctl_editor_get_boolean(editor, "pg_leader.witness", false))
+		return CTL_DATA_NODE;
+	if (setup->is_witness || !is_same)
+		ctl_fail(NULL, REPLACE_HINT, is_same ? "\"%s\" holds the cluster's data, which a witness does not have" :
+				 "\"%s\" holds another database", local->data_directory);
+
+	/*
+	 * An ordinary clone of a node has its configuration too, but has never
+	 * run as one.
+	 */
+	if (ctl_setup_configured_id(local) >= 0 && !ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
+		ctl_file_exists(ctl_local_data_file(local, "pg_leader.timeline")))
+	{
+		if (!is_member)
+		{
+			check_former_node(local, source);
+			check_same_cluster(setup, source);
+		}
+		return CTL_DATA_NODE;
+	}
+	check_standby(local, source);
+	return CTL_DATA_STANDBY;
+}

@@ -1,0 +1,27 @@
+/*-------------------------------------------------------------------------
+ *
+ * inherit.h
+ *		Gives a joining server the configuration with which it can serve as the primary.
+ *
+ * A base backup is not enough: it may lack the files, and they name the source's paths.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_INHERIT_H
+#define CTL_INHERIT_H
+
+#include "bin/node/source.h"
+
+/* pg_leader's settings, which every node takes. */
+extern void ctl_inherit_cluster_settings(const CtlSource *source, CtlEditor *editor);
+
+/* For a clone: all others that do not describe the source's host. */
+extern void ctl_inherit_server_settings(const CtlSource *source, const CtlLocal *local, CtlEditor *editor);
+
+/* For a clone: pg_hba.conf and pg_ident.conf. */
+extern void ctl_inherit_files(const CtlSource *source, const CtlLocal *local, bool dry_run);
+
+/* The primary's value by its files, or NULL. */
+extern const char *ctl_inherit_get(const CtlSource *source, const char *name);
+
+#endif							/* CTL_INHERIT_H */

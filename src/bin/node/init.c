@@ -1,0 +1,453 @@
+/*-------------------------------------------------------------------------
+ *
+ * init.c
+ *		"pg_leaderctl init": makes a server the first node of a cluster.
+ *
+ * The server is configured and restarted, and then told to found the cluster.  On a node
+ * that has a cluster, the command only renews the join file.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <unistd.h>
+
+#include "bin/node/address.h"
+#include "bin/node/await.h"
+#include "bin/cluster/extension.h"
+#include "bin/node/files.h"
+#include "bin/node/force.h"
+#include "bin/node/http.h"
+#include "bin/node/new_data.h"
+#include "bin/node/node_role.h"
+#include "bin/node/patroni.h"
+#include "bin/output/steps.h"
+#include "fe_utils/string_utils.h"
+
+#define RANDOM_BYTES		32
+
+#define FORCE_HINT \
+"If that cluster still runs, use \"pg_leaderctl join\".  If it is gone for good, use \"pg_leaderctl init --force\"."
+
+static char *
+random_text(void)
+{
+	char		bytes[RANDOM_BYTES];
+
+	if (getentropy(bytes, sizeof(bytes)) != 0)
+		pg_fatal("could not generate a random secret: %m");
+	return ctl_hex_encode(bytes, sizeof(bytes));
+}
+
+/* ----------
+ * A server that does not run pg_leader yet
+ * ----------
+ */
+
+static bool
+has_member_list(const char *directory)
+{
+	return ctl_file_exists(ctl_path(directory, "members.0")) || ctl_file_exists(ctl_path(directory, "members.1"));
+}
+
+/*
+ * Missing data does not make a host new: its volume may not be mounted.  The state directory
+ * may be on that volume too, but the join file outlasts it.
+ */
+static void
+check_host(const CtlSetup *setup, bool has_data)
+{
+	const CtlLocal *local = setup->local;
+	const char *configured = ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", "");
+
+	if (!has_member_list(ctl_local_node_file(local, NODE_STATE)) &&
+		!(is_absolute_path(configured) && has_member_list(configured)) &&
+		(!ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)) || ctl_file_exists(ctl_local_node_file(local, FOUNDING_FILE))))
+		return;
+	if (has_data && setup->options->force)
+		ctl_force_check_alone(setup);
+	else
+		ctl_fail(psprintf("Node directory \"%s\" belongs to a member, but \"%s\" %s.", local->node_directory, local->data_directory,
+						  has_data ? "is not set up as one" : "holds no database"),
+				 has_data ? FORCE_HINT :
+				 "Mount the volume with its data, or use \"pg_leaderctl join\".  If that cluster is gone for good, remove the node directory and the state directory.",
+				 "this host has been part of a cluster");
+}
+
+static void
+check_unlogged(const CtlSetup *setup, PGconn *connection)
+{
+	PGresult   *databases = ctl_sql(connection, "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2", NULL);
+
+	for (int row = 0; row < PQntuples(databases) && !setup->options->discard_unlogged; row++)
+	{
+		const char *name = PQgetvalue(databases, row, 0);
+		char	   *error;
+		PGconn	   *database = ctl_server_try_connect(setup->local, name, &error);
+		const char *first;
+
+		if (!database)
+			ctl_fail(error, "With --discard-unlogged, the check is left out.",
+					 "could not check database \"%s\" for unlogged tables", name);
+		first = ctl_sql_text(ctl_sql(database, "SELECT oid::regclass AS name FROM pg_class"
+									 " WHERE relpersistence = 'u' AND relkind IN ('r', 'S') ORDER BY relkind DESC LIMIT 1", NULL), "name");
+		if (first[0] != '\0')
+			ctl_fail("Unlogged tables and sequences are emptied now, and whenever the primary restarts or changes.",
+					 "Use ALTER TABLE ... SET LOGGED for what must be kept, or add --discard-unlogged.",
+					 "database \"%s\" has unlogged relations, such as %s", name, first);
+		PQfinish(database);
+	}
+}
+
+static void
+warn_of_standbys(PGconn *connection)
+{
+	const char *slots = ctl_sql_text(ctl_sql(connection, "SELECT string_agg(slot_name, ', ') AS names"
+											 " FROM pg_replication_slots WHERE NOT temporary", NULL), "names");
+
+	if (PQntuples(ctl_sql(connection, "SELECT FROM pg_stat_replication", NULL)) > 0)
+	{
+		pg_log_warning("commits do not wait for the standbys of this server until they have joined");
+		pg_log_warning_detail("Until then, a standby with a lower max_worker_processes also pauses its replay.");
+	}
+	if (slots[0] != '\0')
+	{
+		pg_log_warning("these replication slots retain WAL, and do not fail over: %s", slots);
+		pg_log_warning_hint("A standby that joins drops its own.  Drop any other that is not needed, and turn on pg_leader.failover_slots for the rest.");
+	}
+}
+
+/* The port and the socket directory of its files may not be available. */
+static void
+start_for_checks(const CtlSetup *setup)
+{
+	CtlLocal   *local = setup->local;
+	CtlEditor  *planned = ctl_local_editor(local);
+	PQExpBuffer options = createPQExpBuffer();
+
+	ctl_setup_configure(setup, planned);
+	appendPQExpBuffer(options, "-p %d -k ", setup->pg_port);
+	appendShellString(options, ctl_editor_get(planned, "unix_socket_directories", DEFAULT_PGSOCKET_DIR));
+	local->start_options = options->data;
+	ctl_directory_make(local->node_directory);
+	ctl_server_start(local);
+	local->start_options = NULL;
+}
+
+/* Returns a connection, or NULL in a dry run on a server that does not run. */
+static PGconn *
+check_server(const CtlSetup *setup)
+{
+	const CtlLocal *local = setup->local;
+	PGconn	   *connection;
+
+	if (!setup->options->force && ctl_file_exists(ctl_local_data_file(local, "pg_leader.timeline")))
+		ctl_fail(NULL, FORCE_HINT, "this data has been part of a cluster");
+	if (!setup->options->force && ctl_local_is_standby(local))
+		ctl_fail(NULL, "Run \"pg_leaderctl init\" on the primary, and then \"pg_leaderctl join\" here.", "this server is a standby");
+	if (ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
+		ctl_fail(NULL, "Let the recovery finish first.", "this server is in archive recovery");
+	ctl_server_check_files(local);
+	ctl_patroni_check_gone(local, NULL);
+	if (!ctl_server_is_running(local))
+	{
+		if (setup->ctl->dry_run)
+		{
+			ctl_say("the server does not run, so its databases are not checked for unlogged tables");
+			return NULL;
+		}
+		start_for_checks(setup);
+	}
+	connection = ctl_server_connect(local);
+	ctl_patroni_check_gone(local, connection);
+	check_unlogged(setup, connection);
+	return connection;
+}
+
+/* A synchronous standby may be down. */
+static void
+create_extension(PGconn *connection)
+{
+	if (ctl_sql_is(ctl_sql(connection, "SELECT pg_is_in_recovery() AS is_standby", NULL), "is_standby"))
+		return;
+	ctl_sql(connection, "SET synchronous_commit = local", NULL);
+	if (PQntuples(ctl_sql(connection, "SELECT FROM pg_extension WHERE extname = 'pg_leader'", NULL)) > 0)
+		ctl_sql(connection, "ALTER EXTENSION pg_leader UPDATE", NULL);
+	else
+	{
+		ctl_sql(connection, "CREATE SCHEMA IF NOT EXISTS public", NULL);
+		ctl_sql(connection, "CREATE EXTENSION pg_leader SCHEMA public", NULL);
+	}
+}
+
+static CtlEditor *
+plan_settings(const CtlSetup *setup, PGconn *connection)
+{
+	CtlEditor  *editor = ctl_local_editor(setup->local);
+
+	if (connection)
+		ctl_setup_keep_command_line(editor, connection);
+	ctl_patroni_configure(setup->local, editor);
+	ctl_setup_configure(setup, editor);
+	ctl_editor_show(editor);
+	return editor;
+}
+
+static void
+choose_secrets(CtlSetup *setup, const CtlEditor *editor, bool is_resumed)
+{
+	CtlJoinFile *file = setup->file;
+
+	/* Standbys of a former cluster may still use the password. */
+	if (!file->password)
+		file->password = random_text();
+	if (!is_resumed || !file->secret)
+	{
+		file->servers.head = file->servers.tail = NULL;
+		file->secret = psprintf("%s\n", random_text());
+		file->secret_length = strlen(file->secret);
+	}
+	if (setup->options->networks.head)
+		file->networks = setup->options->networks;
+	file->cluster_name = ctl_editor_get(editor, "pg_leader.cluster_name", "pg_leader");
+}
+
+/* Leaves the server running as a node without a cluster, unless it has founded one already. */
+static void
+prepare_server(CtlSetup *setup, bool has_data, bool is_configured)
+{
+	CtlLocal   *local = setup->local;
+	const char *founding = ctl_local_node_file(local, FOUNDING_FILE);
+	bool		dry_run = setup->ctl->dry_run;
+	bool		is_resumed = is_configured && ctl_file_exists(founding);
+	const char *former_address = is_resumed ? ctl_file_read(founding, NULL) : NULL;
+	const char *const statements[] = {"CREATE EXTENSION pg_leader", NULL};
+	PGconn	   *connection = NULL;
+	CtlEditor  *editor;
+
+	ctl_setup_choose_address(setup, former_address ? former_address : ctl_address_of_host());
+	if (!is_configured || !ctl_server_is_running(local))
+		close(ctl_address_bind(setup->host, setup->udp_port, true));
+	ctl_http_choose(setup, NULL);
+	if (!is_configured)
+		check_host(setup, has_data && !ctl_new_data_is_fresh(local));
+	if (setup->options->force)
+		ctl_force_confirm(setup);
+	if (has_data && !is_configured && !ctl_new_data_is_fresh(local))
+		connection = check_server(setup);
+	if (!dry_run)
+		ctl_local_lock(local);
+	if (!has_data && dry_run)
+		ctl_say("would create a database in \"%s\"", local->data_directory);
+	else if (!has_data)
+		ctl_new_data_initdb(local, statements);
+
+	editor = plan_settings(setup, connection);
+	choose_secrets(setup, editor, is_resumed);
+	if (connection)
+	{
+		if (!dry_run)
+			create_extension(connection);
+		ctl_patroni_drop_slots(local, connection, dry_run);
+		warn_of_standbys(connection);
+		PQfinish(connection);
+	}
+	(void) ctl_node_role_admit(local, setup->file, dry_run);
+	ctl_patroni_start_at_boot(local, dry_run);
+	if (dry_run)
+		return;
+
+	if (!is_configured)
+		ctl_setup_forget_cluster(setup);
+	ctl_file_write(founding, ctl_address_join(setup->host, setup->udp_port));
+	ctl_setup_write_secrets(setup);
+	(void) ctl_editor_save(editor);
+	ctl_new_data_end(local);
+	ctl_server_check_files(local);
+	ctl_steps_set_unfinished("The server may refuse writes until \"pg_leaderctl init\" has been run again.\n");
+	ctl_server_stop(local);
+	ctl_server_start(local);
+}
+
+/* ----------
+ * Founding the cluster
+ * ----------
+ */
+
+static bool
+is_up(const PGresult *status, void *about)
+{
+	return strcmp(ctl_sql_text(status, "role"), "down") != 0;
+}
+
+static bool
+takes_writes(const PGresult *status, void *about)
+{
+	return ctl_sql_is(status, "takes_writes");
+}
+
+/* A primary restarts for it, which may end the session first. */
+static void
+found_cluster(const CtlSetup *setup, PGconn *connection)
+{
+	const char *address = ctl_address_join(setup->host, setup->udp_port);
+
+	ctl_say("founding the cluster, with node %d at %s", setup->node_id, address);
+	if (!ctl_sql_try(connection, "SELECT pg_leader_init($1::text, $2::boolean)", address, setup->options->force ? "t" : "f", NULL) &&
+		PQstatus(connection) == CONNECTION_OK)
+		pg_fatal("could not found the cluster: %s", PQerrorMessage(connection));
+	PQfinish(connection);
+}
+
+/* On the primary.  A password that other nodes may use is not replaced. */
+static void
+prepare_for_joins(const CtlSetup *setup, PGconn *connection)
+{
+	const PGresult *status = ctl_sql(connection, "SELECT node_count, membership_version,"
+									 " to_regrole('" NODE_ROLE "') IS NULL AS lacks_role FROM pg_leader_status", NULL);
+	bool		sets_password = !setup->file->password || ctl_sql_is(status, "lacks_role") ||
+	ctl_sql_integer(status, "node_count") == 1;
+
+	if (ctl_sql_integer(status, "membership_version") == 0)
+	{
+		ctl_say("storing the membership, which replaces pg_leader.cluster");
+		ctl_sql(connection, "SELECT pg_leader_store_membership()", NULL);
+	}
+	if (!setup->file->password)
+		setup->file->password = random_text();
+	for (const char **statement = ctl_node_role_statements(connection, sets_password ? setup->file->password : NULL);
+		 *statement; statement++)
+		ctl_sql(connection, *statement, NULL);
+}
+
+static void
+finish(const CtlSetup *setup, PGconn *connection)
+{
+	const CtlLocal *local = setup->local;
+	const PGresult *status = ctl_sql(connection, "SELECT * FROM pg_leader_status", NULL);
+
+	if (ctl_sql_is(status, "takes_writes"))
+		prepare_for_joins(setup, connection);
+	else if (!setup->file->password)
+		ctl_fail(NULL, "Run the command on the primary, and then \"pg_leaderctl join\" on each other node.",
+				 "this node has no join file, and is not the primary");
+	if (ctl_node_role_admit(local, setup->file, false))
+		ctl_server_reload(local);
+	ctl_setup_write_secrets(setup);
+	ctl_steps_set_unfinished(NULL);
+
+	ctl_say("node %d at %s %s", setup->node_id, ctl_address_join(setup->host, setup->udp_port),
+			ctl_sql_is(status, "takes_writes") ? "is the primary" : "belongs to a cluster");
+	if (path_is_prefix_of_path(local->data_directory, local->node_directory))
+		pg_log_warning("base backups will contain the secrets in \"%s\"", local->node_directory);
+	ctl_say("\nTo add a node, copy this secret file to its host, and run \"pg_leaderctl join FILE\" there:\n    %s",
+			ctl_local_node_file(local, NODE_JOIN_FILE));
+}
+
+/* A cluster of pg_leader.cluster may not have it, or not in this version. */
+static void
+check_extension(const CtlLocal *local)
+{
+	PGconn	   *connection = ctl_server_connect(local);
+
+	if (!ctl_sql_is(ctl_sql(connection, "SELECT to_regclass(" CTL_NAMES("pg_leader_nodes") ") IS NOT NULL AS is_there", NULL), "is_there"))
+		ctl_fail(NULL, "Use CREATE EXTENSION or ALTER EXTENSION pg_leader UPDATE on the primary.",
+				 "database \"postgres\" lacks version %s of extension pg_leader", PG_LEADER_VERSION);
+	PQfinish(connection);
+}
+
+/* For a node that was set up before.  Returns whether it is to found a cluster. */
+static bool
+check_node(CtlSetup *setup, PGconn **connection)
+{
+	const CtlEditor *editor = ctl_local_editor(setup->local);
+	const PGresult *self;
+
+	if (!ctl_editor_get_boolean(editor, "pg_leader.failover", false) || !setup->file->secret)
+		ctl_fail("The command needs a node with data, pg_leader.failover and pg_leader.secret_file.", NULL,
+				 "this server is a witness, or runs pg_leader in another way");
+	if (setup->ctl->dry_run && !ctl_server_is_running(setup->local))
+		ctl_fail(NULL, "Start it, or leave out --dry-run.", "the server does not run, so its cluster cannot be checked");
+	ctl_server_start(setup->local);
+	check_extension(setup->local);
+	*connection = ctl_await(setup, false, "run", is_up, NULL);
+	self = ctl_sql(*connection, "SELECT n.address, s.node_count, s.membership_version"
+				   " FROM pg_leader_status s LEFT JOIN pg_leader_nodes n ON n.is_self", NULL);
+	if (ctl_sql_text(self, "address")[0] == '\0' && !setup->options->force)
+		ctl_fail(NULL, FORCE_HINT, "this node has lost its state, or was removed from its cluster");
+	ctl_setup_choose_address(setup, ctl_sql_text(self, "address")[0] != '\0' ? ctl_sql_text(self, "address") : ctl_address_of_host());
+	if (setup->pg_port != ctl_server_port(setup->local) || setup->udp_port != ctl_setup_configured_port(setup->local))
+		pg_log_warning("the ports of a node that is set up already are not changed");
+	setup->pg_port = ctl_server_port(setup->local);
+	setup->udp_port = ctl_setup_configured_port(setup->local);
+	ctl_http_choose(setup, NULL);
+	if (setup->options->networks.head)
+		setup->file->networks = setup->options->networks;
+
+	/* It is alone in its cluster if an earlier run has come that far. */
+	if (!setup->options->force ||
+		(ctl_sql_integer(self, "node_count") == 1 && ctl_sql_text(self, "address")[0] != '\0' &&
+		 ctl_sql_integer(self, "membership_version") > 0))
+		return false;
+	ctl_force_check(setup, *connection);
+	ctl_force_confirm(setup);
+	return true;
+}
+
+CtlExit
+ctl_commands_init(Ctl *ctl)
+{
+	CtlSetup   *setup = ctl_setup_begin(ctl);
+	CtlLocal   *local = setup->local;
+	PGconn	   *connection = NULL;
+	bool		has_data;
+	bool		is_configured;
+	bool		is_prepared;
+	bool		founds;
+
+	if (!ctl->dry_run)
+		ctl_new_data_resume(local);
+	has_data = ctl_file_exists(ctl_local_data_file(local, "PG_VERSION"));
+	if (!has_data && !ctl_new_data_has_room(local))
+		pg_fatal("directory \"%s\" is neither empty nor a data directory", local->data_directory);
+	if (ctl_new_data_is_fresh(local) && ctl_local_is_standby(local))
+		ctl_fail(NULL, "Run \"pg_leaderctl join\" again.", "this server is an unfinished clone");
+	ctl_local_find_programs(local, local->version);
+	is_configured = has_data && ctl_setup_configured_id(local) >= 0;
+	setup->node_id = is_configured ? ctl_setup_configured_id(local) : 0;
+	setup->file = ctl_setup_read_secrets(local);
+
+	/* A restored backup has a node's configuration, but not its secrets. */
+	is_prepared = is_configured && !ctl_file_exists(ctl_local_node_file(local, FOUNDING_FILE)) &&
+		(setup->file->secret || !setup->options->force);
+	ctl_setup_check_cluster_name(setup, is_prepared ? setup->file->cluster_name : NULL);
+	if (is_prepared)
+		founds = check_node(setup, &connection);
+	else
+		prepare_server(setup, has_data, is_configured);
+	if (ctl->dry_run)
+	{
+		ctl_say("nothing was changed; without --dry-run, the command would %s",
+				!is_prepared ? "restart the server as the first node of a cluster" :
+				founds ? "make a new cluster from this node" : "only renew the join file");
+		return CTL_YES;
+	}
+
+	if (is_prepared)
+	{
+		ctl_local_lock(local);
+		ctl_setup_update_settings(setup);
+	}
+	else
+	{
+		connection = ctl_await(setup, false, "run", is_up, NULL);
+		founds = PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) == 0 || setup->options->force;
+	}
+	if (founds)
+		found_cluster(setup, connection);
+	ctl_file_remove(ctl_local_node_file(local, FOUNDING_FILE));
+	if (founds || PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) == 1)
+		connection = ctl_await(setup, false, "take writes", takes_writes, NULL);
+	finish(setup, connection);
+	return CTL_YES;
+}

@@ -1,0 +1,142 @@
+/*-------------------------------------------------------------------------
+ *
+ * join_file.c
+ *		The file that is carried from one node to a host that is to join.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "common/secret_format.h"
+#include "common/hashfn.h"
+#include "common/string.h"
+#include "bin/node/address.h"
+#include "bin/node/files.h"
+#include "bin/node/join_file.h"
+#include "bin/output/steps.h"
+#include "pqexpbuffer.h"
+
+#define HEX_DIGITS	"0123456789abcdef"
+
+char *
+ctl_hex_encode(const char *bytes, size_t length)
+{
+	char	   *text = pg_malloc0(2 * length + 1);
+
+	for (size_t i = 0; i < length; i++)
+		snprintf(text + 2 * i, 3, "%02x", (unsigned char) bytes[i]);
+	return text;
+}
+
+char *
+ctl_hex_decode(const char *text, size_t *length)
+{
+	char	   *bytes;
+
+	*length = strlen(text) / 2;
+	if (text[2 * *length] != '\0' || text[strspn(text, HEX_DIGITS)] != '\0')
+		return NULL;
+	bytes = pg_malloc0(*length + 1);
+	for (size_t i = 0; i < *length; i++)
+	{
+		const char	pair[] = {text[2 * i], text[2 * i + 1], '\0'};
+
+		bytes[i] = (char) strtol(pair, NULL, 16);
+	}
+	return bytes;
+}
+
+char *
+ctl_join_file_checksum(const CtlJoinFile *file)
+{
+	size_t		length = file->secret_length;
+	const char *text;
+
+	while (length > 0 && (file->secret[length - 1] == '\n' || file->secret[length - 1] == '\r'))
+		length--;
+	text = ctl_hex_encode(file->secret, length);
+	return psprintf("%d", (int32) hash_bytes((const unsigned char *) text, (int) strlen(text)));
+}
+
+/* Returns whether the value is valid. */
+static bool
+take_value(CtlJoinFile *file, const char *key, const char *value)
+{
+	int			port;
+
+	if (strcmp(key, "cluster_name") == 0)
+		file->cluster_name = value;
+	else if (strcmp(key, "password") == 0)
+		file->password = value;
+	else if (strcmp(key, "secret") == 0)
+	{
+		pg_free(unconstify(char *, file->secret));
+		file->secret = ctl_hex_decode(value, &file->secret_length);
+	}
+	else if (strcmp(key, "allow") == 0)
+	{
+		simple_string_list_append(&file->networks, value);
+		return ctl_address_is_network(value);
+	}
+	else if (strcmp(key, "server") == 0)
+	{
+		char	   *host = ctl_address_split(value, &port);
+		bool		has_host = host[0] != '\0';
+
+		pfree(host);
+		simple_string_list_append(&file->servers, value);
+		return has_host && port != 0;
+	}
+	return true;
+}
+
+bool
+ctl_join_file_parse(char *text, CtlJoinFile *file)
+{
+	char	   *rest = text;
+	bool		has_format = false;
+	bool		is_valid = true;
+
+	while (rest)
+	{
+		char	   *value = strsep(&rest, "\n");
+		const char *key;
+
+		pg_strip_crlf(value);
+		key = strsep(&value, "=");
+		has_format |= value && strcmp(key, "format") == 0 && strcmp(value, "1") == 0;
+		is_valid &= !value || take_value(file, key, value);
+	}
+	return has_format && is_valid && file->cluster_name && file->password && file->servers.head &&
+		file->secret && file->secret_length >= AUTH_SECRET_MIN_BYTES;
+}
+
+CtlJoinFile *
+ctl_join_file_read(const char *path)
+{
+	CtlJoinFile *file = pg_malloc0(sizeof(CtlJoinFile));
+	char	   *text = ctl_file_read(strcmp(path, "-") == 0 ? NULL : path, NULL);
+
+	if (!text)
+		pg_fatal("join file \"%s\" does not exist", path);
+	if (!ctl_join_file_parse(text, file))
+		ctl_fail(NULL, "Copy the file that \"pg_leaderctl init\" names.",
+				 "\"%s\" is not a join file, or is damaged", path);
+	return file;
+}
+
+void
+ctl_join_file_write(const CtlJoinFile *file, const char *path)
+{
+	PQExpBuffer text = createPQExpBuffer();
+
+	appendPQExpBuffer(text,
+					  "# For \"pg_leaderctl join\".  Anyone who has this file can read the whole database.\n"
+					  "format=1\ncluster_name=%s\nsecret=%s\npassword=%s\n",
+					  file->cluster_name, ctl_hex_encode(file->secret, file->secret_length), file->password);
+	for (const SimpleStringListCell *cell = file->networks.head; cell; cell = cell->next)
+		appendPQExpBuffer(text, "allow=%s\n", cell->val);
+	for (const SimpleStringListCell *cell = file->servers.head; cell; cell = cell->next)
+		appendPQExpBuffer(text, "server=%s\n", cell->val);
+	ctl_file_write(path, text->data);
+}

@@ -1,0 +1,435 @@
+/*-------------------------------------------------------------------------
+ *
+ * leave.c
+ *		"pg_leaderctl leave": returns a node to plain streaming replication.
+ *
+ * The first run, on any host, makes the primary the only voter (node/pin.h).  After that the
+ * order does not matter.  A server leaves as the primary only if it holds the lease as the
+ * only voter, and then shuts down as the primary.  Any other gets standby.signal first.
+ *
+ * The point of no return is the write that takes pg_leader out of the configuration.  Before
+ * it, another run starts from the beginning, and trusts nothing that this one has found.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "bin/node/files.h"
+#include "bin/node/node_setup.h"
+#include "bin/node/pin.h"
+#include "bin/output/steps.h"
+#include "bin/node/upstream.h"
+
+/* A setting, so that it is written together with the libraries.  Its value is one of these. */
+#define LEAVING			"pg_leaderctl.leaving"
+#define AS_PRIMARY		"primary"
+#define AS_STANDBY		"standby"
+#define AS_WITNESS		"witness"
+
+/* What is not replayed may be part of a record, before which the primary's timeline forks. */
+#define STATUS_QUERY	"SELECT server_state, node_role, leader_id, timeline," \
+	" least(lsn, pg_last_wal_replay_lsn()) AS lsn, note FROM pg_leader_status"
+
+#define EXTENSION_HINT	"Run CREATE EXTENSION pg_leader, or ALTER EXTENSION pg_leader UPDATE, in database \"postgres\" of the primary."
+
+typedef struct Leave
+{
+	const Ctl  *ctl;
+	CtlLocal   *local;
+	const char *role;
+	bool		is_set_up_by_hand;
+	CtlUpstream *upstream;		/* of a standby */
+} Leave;
+
+static bool
+is_role(const Leave *leave, const char *role)
+{
+	return strcmp(leave->role, role) == 0;
+}
+
+static bool
+has_text(const PGresult *status, const char *column, const char *text)
+{
+	return strcmp(ctl_sql_text(status, column), text) == 0;
+}
+
+/* ----------
+ * What this server is to be
+ * ----------
+ */
+
+/* A witness has no login at the primary. */
+static void
+prepare_witness(Leave *leave, const PGresult *status)
+{
+	leave->role = AS_WITNESS;
+	if (has_text(status, "node_role", "replica") || has_text(status, "node_role", "removed"))
+		return;
+	if (!has_text(status, "leader_id", "") || !leave->ctl->is_confirmed)
+		ctl_fail(NULL, has_text(status, "leader_id", "") ? "If the primary has left already, add --yes." :
+				 "Run \"pg_leaderctl leave\" on a node with data first, or \"pg_leaderctl remove\" for this one.",
+				 "the cluster may still need this witness");
+}
+
+/* While it counts, the primary needs it, and a failover would leave it behind. */
+static void
+prepare_standby(Leave *leave, PGconn *own, const PGresult *status)
+{
+	CtlUpstream *upstream = leave->upstream;
+	const char *error = NULL;
+	PGconn	   *primary;
+
+	leave->role = AS_STANDBY;
+	if (!has_text(status, "lsn", "") && !has_text(status, "server_state", "streaming"))
+		error = ctl_upstream_check_stream(upstream, ctl_sql_integer(status, "timeline"), ctl_sql_text(status, "lsn"));
+	if (error)
+		ctl_fail(error, "Run \"pg_leaderctl reinit\" first.", "this server could not stream from the primary, %s", upstream->name);
+	PQfinish(upstream->connection);
+	if (upstream->node_id < 0 || has_text(status, "node_role", "removed") || ctl_pin_is_done(own))
+		return;
+
+	if (!status)
+		ctl_fail(NULL, EXTENSION_HINT, "the command needs version 0.3 of the extension");
+	primary = ctl_upstream_connect(leave->local, upstream);
+	if (!primary || !ctl_pin_is_permitted(primary))
+		ctl_fail("The role of primary_conninfo may not change the membership.",
+				 psprintf("Run \"pg_leaderctl leave\" on the host of the primary, %s, first.", upstream->name),
+				 "this standby cannot leave before the primary");
+	ctl_pin(leave->ctl, primary);
+	PQfinish(primary);
+}
+
+/* Returns whether it is decided; if not, "problems" says why. */
+static bool
+try_to_prepare(Leave *leave, PGconn *own, char **problems)
+{
+	const PGresult *status = ctl_sql_try(own, STATUS_QUERY, NULL);
+
+	*problems = psprintf("Its state is \"%s\".  %s", ctl_sql_text(status, "server_state"), ctl_sql_text(status, "note"));
+	if (PQstatus(own) != CONNECTION_OK)
+		return false;
+	if (ctl_editor_get_boolean(ctl_local_editor(leave->local), "pg_leader.witness", false))
+	{
+		prepare_witness(leave, status);
+		return true;
+	}
+	if (has_text(status, "server_state", "primary"))
+	{
+		leave->role = AS_PRIMARY;
+		ctl_pin(leave->ctl, own);
+		return true;
+	}
+	if (!ctl_local_is_standby(leave->local))
+	{
+		if (!status)
+			ctl_fail(NULL, EXTENSION_HINT, "the command needs version 0.3 of the extension");
+		return false;
+	}
+
+	/* Until then it does not know where its WAL ends. */
+	if (has_text(status, "server_state", "starting") ||
+		(has_text(status, "server_state", "recovering") && has_text(status, "lsn", "")))
+		return false;
+	leave->upstream = ctl_upstream_find(leave->ctl, leave->local, own, problems);
+	if (leave->upstream)
+		prepare_standby(leave, own, status);
+	return leave->upstream != NULL;
+}
+
+/* A stopped server does not show what it is: it may have been replaced as the primary. */
+static void
+prepare(Leave *leave)
+{
+	int64		end_us = 0;
+	char	   *problems;
+
+	if (leave->ctl->dry_run && !ctl_server_is_running(leave->local))
+		ctl_fail(NULL, "Start it, or leave out --dry-run.", "the server does not run, so its cluster cannot be checked");
+	ctl_server_start(leave->local);
+	for (;;)
+	{
+		PGconn	   *own = ctl_server_connect(leave->local);
+		bool		is_decided;
+
+		if (end_us == 0)
+			end_us = ctl_upstream_deadline(leave->ctl);
+		is_decided = try_to_prepare(leave, own, &problems);
+		PQfinish(own);
+		if (is_decided)
+			return;
+		if (ctl_query_now_us() >= end_us)
+			ctl_fail(problems, "Start enough nodes to elect one.  If the primary has left already, name it with -h and -p.",
+					 "this server takes no writes, and no other primary was found");
+		ctl_steps_pause();
+	}
+}
+
+/* ----------
+ * Switching pg_leader off
+ * ----------
+ */
+
+/* Without pg_leader, the settings that it has overridden or suggested count again. */
+static CtlEditor *
+plan_settings(const Leave *leave)
+{
+	static const char *const unwanted[] = {
+		"synchronous_standby_names", "primary_slot_name", "recovery_target*", "recovery_min_apply_delay"
+	};
+	CtlEditor  *editor = ctl_local_editor(leave->local);
+
+	if (is_role(leave, AS_WITNESS))
+	{
+		ctl_editor_set(editor, "default_transaction_read_only", "on");
+		return editor;
+	}
+	for (size_t i = 0; i < lengthof(unwanted); i++)
+		ctl_editor_unset(editor, unwanted[i]);
+	if (!ctl_editor_get(editor, "wal_keep_size", NULL))
+		ctl_editor_set(editor, "wal_keep_size", "1GB");
+	if (leave->upstream)
+		ctl_editor_set(editor, "primary_conninfo", ctl_upstream_conninfo(leave->local, leave->upstream));
+	return editor;
+}
+
+/* The line that "init" has overridden is the user's, and stays. */
+static CtlEditor *
+plan_libraries(const Leave *leave, CtlEditor *editor)
+{
+	const char *libraries = ctl_editor_libraries(editor, false);
+
+	if (leave->is_set_up_by_hand)
+		ctl_editor_unset(editor, "shared_preload_libraries");
+	ctl_editor_set(editor, "shared_preload_libraries", libraries);
+	return editor;
+}
+
+/* A primary that has handed over, was demoted or has restarted stops as a standby. */
+static void
+switch_off(const Leave *leave)
+{
+	CtlEditor  *editor = plan_settings(leave);
+
+	ctl_server_stop(leave->local);
+	if (is_role(leave, AS_STANDBY) && !ctl_file_exists(ctl_local_data_file(leave->local, "standby.signal")))
+		ctl_file_write(ctl_local_data_file(leave->local, "standby.signal"), "");
+	else if (is_role(leave, AS_PRIMARY) &&
+			 (ctl_local_is_standby(leave->local) ||
+			  strcmp(ctl_local_control(leave->local, "Database cluster state"), "shut down") != 0))
+	{
+		ctl_server_start(leave->local);
+		ctl_fail(NULL, NULL, "the server did not stop as the primary, so it still runs pg_leader");
+	}
+
+	/* These may be in several files, and do no harm while pg_leader runs. */
+	(void) ctl_editor_save(editor);
+	ctl_editor_set(plan_libraries(leave, editor), LEAVING, leave->role);
+	(void) ctl_editor_save(editor);
+}
+
+/* ----------
+ * Cleaning up; each step can be repeated
+ * ----------
+ */
+
+/* The directory may hold other files too, or, after a copy, belong to another server. */
+static void
+remove_state(const char *directory)
+{
+	static const char *const names[] = {"state", "state.new", "members.*", "progress", "database", "database.tmp", "rejoins*", "lock", "pg_leader.probe", NULL};
+	int			fd = open(ctl_path(directory, "lock"), O_RDONLY | O_CLOEXEC);
+
+	if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0)
+		pg_log_warning("state directory \"%s\" is in use, and is not removed", directory);
+	else
+	{
+		ctl_directory_remove_listed(directory, names);
+		(void) rmdir(directory);
+	}
+	if (fd >= 0)
+		close(fd);
+}
+
+/* Nothing would advance a standby's copies of the primary's slots any more. */
+static void
+remove_slot_copies(const Leave *leave)
+{
+	const char *slots = ctl_local_data_file(leave->local, "pg_replslot");
+
+	for (char **name = ctl_directory_list(slots); *name; name++)
+	{
+		const char *slot = ctl_path(slots, *name);
+		const char *mark = ctl_file_read(ctl_path(slot, "pg_leader"), NULL);
+
+		if (!mark)
+			continue;
+		if (is_role(leave, AS_STANDBY) && strcmp(mark, "copy\n") == 0)
+		{
+			/*
+			 * The server would not start with half of a slot, but removes
+			 * this.
+			 */
+			const char *dropped = psprintf("%s.tmp", slot);
+
+			ctl_file_rename(slot, dropped);
+			ctl_file_remove(dropped);
+		}
+		else
+			ctl_file_remove(ctl_path(slot, "pg_leader"));
+	}
+	ctl_file_remove(ctl_local_data_file(leave->local, "pg_logical/pg_leader_slots"));
+}
+
+/* Replication still needs the password file.  WAL that a rejoin has saved stays too. */
+static void
+remove_files(const Leave *leave)
+{
+	static const char *const of_data[] = {
+		"pg_leader.timeline*", "pg_leader.rejoin", "pg_leader.reinit*", "pg_leader.join", "pg_leader.archived*",
+		"pg_leader.owner*", "pg_leader.probe", NULL
+	};
+	static const char *const of_node[] = {NODE_SECRET_FILE, NODE_JOIN_FILE, NULL};
+	CtlLocal   *local = leave->local;
+	CtlEditor  *editor = ctl_local_editor(local);
+
+	if (!ctl_editor_get(editor, "pg_leader.*", NULL))
+		return;
+	ctl_server_stop(local);
+	remove_state(ctl_local_data_file(local, ctl_editor_get(editor, "pg_leader.state_directory", "pg_leader")));
+	remove_slot_copies(leave);
+	if (!is_role(leave, AS_STANDBY))
+		ctl_local_remove_guard(local);
+	ctl_directory_remove_listed(local->data_directory, of_data);
+	ctl_directory_remove_listed(local->node_directory, of_node);
+	ctl_editor_unset(editor, "pg_leader.*");
+	(void) ctl_editor_save(editor);
+}
+
+static void
+drop_extension(PGconn *own)
+{
+	if (ctl_sql_is(ctl_sql(own, "SELECT pg_is_in_recovery() AS is_standby", NULL), "is_standby"))
+		ctl_fail(NULL, "If no other server was made the primary, promote this one.", "this server was to be the primary, but is a standby");
+	if (!ctl_sql_try(own, "DROP EXTENSION IF EXISTS pg_leader", NULL))
+		pg_log_warning("could not drop the extension: %s", PQerrorMessage(own));
+}
+
+/* It first replays the WAL that it has. */
+static void
+await_stream(const Leave *leave, PGconn *own)
+{
+	int64		end_us = ctl_upstream_deadline(leave->ctl);
+	char	   *replayed = "";
+
+	for (;;)
+	{
+		const PGresult *row = ctl_sql(own, "SELECT pg_last_wal_replay_lsn() AS replayed, (SELECT status = 'streaming'"
+									  " FROM pg_stat_wal_receiver) AS is_streaming", NULL);
+
+		if (ctl_sql_is(row, "is_streaming"))
+			return;
+		if (!has_text(row, "replayed", replayed))
+		{
+			replayed = pg_strdup(ctl_sql_text(row, "replayed"));
+			end_us = ctl_upstream_deadline(leave->ctl);
+		}
+		else if (ctl_query_now_us() >= end_us)
+			ctl_fail(NULL, psprintf("See \"%s\".", leave->local->log_file),
+					 "this server has left the cluster, but does not stream from the primary");
+		ctl_steps_pause();
+	}
+}
+
+static void
+finish(const Leave *leave)
+{
+	CtlLocal   *local = leave->local;
+	PGconn	   *own = NULL;
+
+	remove_files(leave);
+	if (!is_role(leave, AS_WITNESS))
+	{
+		ctl_server_start(local);
+		own = ctl_server_connect(local);
+	}
+	if (is_role(leave, AS_PRIMARY))
+		drop_extension(own);
+	ctl_editor_dissolve(ctl_local_editor(local), LEAVING);
+	ctl_server_reload(local);
+	ctl_steps_set_unfinished(NULL);
+
+	if (is_role(leave, AS_STANDBY))
+		await_stream(leave, own);
+	PQfinish(own);
+	ctl_say(is_role(leave, AS_PRIMARY) ?
+			"this server is a plain primary; other nodes receive no WAL until they have left too" :
+			is_role(leave, AS_STANDBY) ? "this server is a plain standby, and streams from the primary" :
+			"this witness is stopped; it has no data, so its directory can be deleted");
+}
+
+/* ----------
+ * The command
+ * ----------
+ */
+
+static void
+check_node(const CtlLocal *local, const CtlEditor *editor)
+{
+	if (!ctl_editor_get_boolean(editor, "pg_leader.failover", false) &&
+		!ctl_editor_get_boolean(editor, "pg_leader.witness", false))
+		ctl_fail("Without it, pg_leader does not manage replication.",
+				 "Run \"pg_leaderctl remove\", and take pg_leader out of shared_preload_libraries.",
+				 "pg_leader.failover is off");
+	if (local->has_copied_configuration)
+		ctl_fail(NULL, NULL, "the configuration of this server is a copy of another node's");
+	ctl_server_check_files(local);
+}
+
+CtlExit
+ctl_commands_leave(Ctl *ctl)
+{
+	CtlLocal   *local = ctl_local_find(ctl->local);
+	CtlEditor  *editor = ctl_local_editor(local);
+	bool		is_node = ctl_setup_configured_id(local) >= 0;
+	Leave		leave = {.ctl = ctl,.local = local,.role = ctl_editor_get(editor, LEAVING, NULL)};
+
+	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
+		pg_fatal("\"%s\" is not a data directory", local->data_directory);
+	if (!is_node && !leave.role)
+	{
+		if (ctl_file_exists(ctl_local_data_file(local, "pg_leader.timeline")))
+			ctl_fail(NULL, "Put its settings back, and run the command again.",
+					 "this data has been part of a cluster, but the configuration does not run pg_leader");
+		ctl_say("this server does not run pg_leader; there is nothing to do");
+		return CTL_YES;
+	}
+	ctl_local_find_programs(local, local->version);
+	if (is_node)
+		check_node(local, editor);
+	if (!ctl->dry_run)
+	{
+		ctl_server_check_rights(local);
+		ctl_local_lock(local);
+	}
+	if (is_node)
+	{
+		prepare(&leave);
+		leave.is_set_up_by_hand = !ctl_editor_has_own_file(editor);
+		ctl_editor_show(plan_libraries(&leave, plan_settings(&leave)));
+	}
+	if (ctl->dry_run)
+	{
+		ctl_say("nothing was changed; without --dry-run, this %s would leave the cluster", leave.role);
+		return CTL_YES;
+	}
+
+	ctl_steps_set_unfinished("Run \"pg_leaderctl leave\" again to finish.\n");
+	if (is_node)
+		switch_off(&leave);
+	finish(&leave);
+	return CTL_YES;
+}

@@ -1,0 +1,75 @@
+/*-------------------------------------------------------------------------
+ *
+ * node_setup.h
+ *		What "init" and "join" write for a node: its settings and its secrets.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_NODE_SETUP_H
+#define CTL_NODE_SETUP_H
+
+#include "bin/cluster/commands.h"
+#include "bin/node/join_file.h"
+#include "bin/node/server_control.h"
+
+/*
+ * In the node directory, from the first change of "init" until the cluster exists.  Without
+ * it, a node that knows no cluster has lost its state, and must not found a second one.
+ */
+#define FOUNDING_FILE	"founding"
+
+typedef struct CtlSetup
+{
+	const Ctl  *ctl;
+	const CtlLocalOptions *options;
+	CtlLocal   *local;
+	CtlJoinFile *file;
+	const char *host;
+	int			pg_port;
+	int			udp_port;
+	const char *http_address;	/* empty: none */
+	int			node_id;
+	bool		is_witness;
+	bool		keeps_state_directory;	/* the configured one is its own */
+} CtlSetup;
+
+/* Finds the server, and checks that the caller can change it. */
+extern CtlSetup *ctl_setup_begin(const Ctl *ctl);
+
+/* The ID that the server is configured with; -1 if it does not run pg_leader. */
+extern int	ctl_setup_configured_id(const CtlLocal *local);
+
+/* Its UDP port by the configuration; 0: none. */
+extern int	ctl_setup_configured_port(const CtlLocal *local);
+
+/* The value that --set gives it, or NULL. */
+extern const char *ctl_setup_given(const CtlSetup *setup, const char *name);
+
+/*
+ * Fails if --set gives pg_leader.cluster_name a value that the server would refuse, or
+ * another than "settled", the name of the node's cluster.  NULL: there is none yet.
+ */
+extern void ctl_setup_check_cluster_name(const CtlSetup *setup, const char *settled);
+
+/* Chooses host and ports by the options.  The TCP port is checked, the UDP port is not. */
+extern void ctl_setup_choose_address(CtlSetup *setup, const char *default_host);
+
+/* Keeps what a running server was given on its command line, which a restart would lose. */
+extern void ctl_setup_keep_command_line(CtlEditor *editor, PGconn *connection);
+
+/* Edits the configuration so that the server can run as this node. */
+extern void ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor);
+
+/* For a node that is set up already: writes what --set and --http-address change, and reloads. */
+extern void ctl_setup_update_settings(const CtlSetup *setup);
+
+/* Writes the secret file, the password file, and the node's copy of the join file. */
+extern void ctl_setup_write_secrets(const CtlSetup *setup);
+
+/* The join file for what the node uses now.  Secret and password are NULL if it has none. */
+extern CtlJoinFile *ctl_setup_read_secrets(const CtlLocal *local);
+
+/* Lets a stopped server forget its cluster.  It still knows which commits it must not discard. */
+extern void ctl_setup_forget_cluster(const CtlSetup *setup);
+
+#endif							/* CTL_NODE_SETUP_H */

@@ -1,0 +1,574 @@
+/*-------------------------------------------------------------------------
+ *
+ * pgbouncer.c
+ *		Pauses, repoints and resumes PgBouncer through its admin console.
+ *
+ * A pause outlasts the connection that asked for it, and has no owner: RESUME
+ * ends anybody's.  PgBouncer's errors all have the same SQLSTATE, so they are told
+ * apart by their texts, which it does not translate.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <poll.h>
+#include <unistd.h>
+
+#include "bin/switchover/supervisor.h"
+#include "bin/switchover/pgbouncer.h"
+#include "bin/cluster/query.h"
+
+#define DEFAULT_PORT			"6432"
+#define POLL_MS					50
+#define COMMAND_LIMIT_US		INT64CONST(10000000)
+#define LOGINS_LIMIT_US			INT64CONST(1000000)
+#define LOGINS_INTERVAL_US		5000
+
+/* A database that no entry names, so that it shows where "*" points. */
+#define FALLBACK_DATABASE		"pg_leaderctl_fallback"
+#define FALLBACK_TRIES			3
+
+/* Takes the message, which may be NULL; true if it is. */
+static bool
+set_error(CtlPooler *pooler, char *message)
+{
+	pg_free(pooler->error);
+	pooler->error = message;
+	pooler->hint = NULL;
+	return !message;
+}
+
+static bool
+fail_with_first_line(CtlPooler *pooler, const char *message)
+{
+	return set_error(pooler, pnstrdup(message, strcspn(message, "\n")));
+}
+
+static bool
+error_has(const CtlPooler *pooler, const char *text)
+{
+	return pooler->error && strstr(pooler->error, text);
+}
+
+/* --- the console ---------------------------------------------------------- */
+
+static const char *
+option_of(const CtlPooler *pooler, const char *keyword)
+{
+	for (const PQconninfoOption *option = pooler->options; option->keyword; option++)
+	{
+		if (strcmp(option->keyword, keyword) == 0 && option->val && option->val[0])
+			return option->val;
+	}
+	return NULL;
+}
+
+static const char *
+port_of(const CtlPooler *pooler)
+{
+	return option_of(pooler, "port") ? option_of(pooler, "port") : DEFAULT_PORT;
+}
+
+const char *
+ctl_pgbouncer_define(CtlPooler *pooler, const char *string)
+{
+	const char *host;
+
+	/* libpq's message may quote a password. */
+	pooler->options = PQconninfoParse(string, NULL);
+	if (!pooler->options)
+		return "It must be a connection string, such as \"host=pool1 port=6432 user=admin\".";
+	if (option_of(pooler, "password") || option_of(pooler, "sslpassword"))
+		return "Other users could read a password on the command line; use a password file.";
+	host = option_of(pooler, "host");
+	if (!host || strchr(host, ','))
+		return "It must name one host; repeat the option for each PgBouncer.";
+	pooler->name = psprintf("%s:%s", host, port_of(pooler));
+	return NULL;
+}
+
+static void
+ignore_notice(void *arg, const PGresult *notice)
+{
+}
+
+static void
+disconnect(PGconn **connection)
+{
+	PQfinish(*connection);
+	*connection = NULL;
+}
+
+static bool
+connect_console(CtlPooler *pooler)
+{
+	const PQconninfoOption *option = pooler->options;
+	const char **keywords;
+	const char **values;
+	char		seconds[32];
+	int			count = 0;
+
+	while (option->keyword)
+		option++;
+	keywords = pg_malloc0((option - pooler->options + 8) * sizeof(char *));
+	values = pg_malloc0((option - pooler->options + 8) * sizeof(char *));
+	snprintf(seconds, sizeof(seconds), INT64_FORMAT, pooler->limit_us / 1000000 + 1);
+
+#define ADD(keyword, value) \
+	(keywords[count] = (keyword), values[count] = (value), count++)
+
+	/* What the environment says of these is meant for the servers. */
+	ADD("dbname", "dbname=pgbouncer hostaddr='' options='' port=" DEFAULT_PORT);
+	for (option = pooler->options; option->keyword; option++)
+		ADD(option->keyword, option->val);
+	ADD("hostaddr", pooler->hostaddr);
+	ADD("target_session_attrs", "any");
+	ADD("connect_timeout", seconds);
+#undef ADD
+
+	pooler->console = PQconnectdbParams(keywords, values, true);
+	pg_free(keywords);
+	pg_free(values);
+	if (PQstatus(pooler->console) != CONNECTION_OK)
+	{
+		(void) fail_with_first_line(pooler, PQerrorMessage(pooler->console));
+		disconnect(&pooler->console);
+		return false;
+	}
+	(void) PQsetNoticeReceiver(pooler->console, ignore_notice, NULL);
+	if (!pooler->hostaddr)
+		pooler->hostaddr = pg_strdup(PQhostaddr(pooler->console));
+	return true;
+}
+
+/* Waits a moment.  True if PQgetResult() would not block. */
+static bool
+has_answered(PGconn *connection, int wait_ms)
+{
+	struct pollfd await = {.fd = PQsocket(connection),.events = POLLIN};
+
+	if (PQisBusy(connection))
+		(void) poll(&await, 1, wait_ms);
+	return !PQconsumeInput(connection) || !PQisBusy(connection);
+}
+
+/* The result that has arrived; NULL if it is an error. */
+static PGresult *
+take_result(CtlPooler *pooler, PGconn *connection)
+{
+	PGresult   *result = PQisBusy(connection) ? NULL : PQgetResult(connection);
+	const char *message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
+
+	if (PQresultStatus(result) == PGRES_COMMAND_OK || PQresultStatus(result) == PGRES_TUPLES_OK)
+		return result;
+	(void) fail_with_first_line(pooler, message ? message : PQerrorMessage(connection));
+	PQclear(result);
+	return NULL;
+}
+
+static bool
+await_console(CtlPooler *pooler, int64 deadline_us)
+{
+	while (!has_answered(pooler->console, POLL_MS))
+	{
+		if (ctl_query_now_us() >= deadline_us)
+			return false;
+	}
+	return true;
+}
+
+/*
+ * Runs a command that may be repeated, as it is if the connection turns out to be
+ * lost.  Returns NULL if it fails.
+ */
+static PGresult *
+ask(CtlPooler *pooler, const char *command)
+{
+	bool		reused = pooler->console != NULL;
+	PGresult   *result = NULL;
+	int64		deadline_us;
+
+	if (!reused && !connect_console(pooler))
+		return NULL;
+	deadline_us = ctl_query_now_us() + pooler->limit_us;
+	(void) PQsendQuery(pooler->console, command);
+	if (!await_console(pooler, deadline_us))
+	{
+		(void) set_error(pooler, psprintf("no answer to %s within %g s", command,
+										  pooler->limit_us / 1e6));
+		disconnect(&pooler->console);
+		return NULL;
+	}
+	result = take_result(pooler, pooler->console);
+
+	if (await_console(pooler, deadline_us) && PQstatus(pooler->console) == CONNECTION_OK)
+		PQclear(PQgetResult(pooler->console));
+	else
+		disconnect(&pooler->console);
+	return !result && reused && !pooler->console ? ask(pooler, command) : result;
+}
+
+static bool
+order(CtlPooler *pooler, const char *command)
+{
+	PGresult   *result = ask(pooler, command);
+
+	PQclear(result);
+	return result != NULL;
+}
+
+static const char *
+field(const PGresult *result, int row, const char *column)
+{
+	int			number = PQfnumber(result, column);
+
+	return number < 0 ? "" : PQgetvalue(result, row, number);
+}
+
+/* --- where it points ------------------------------------------------------ */
+
+static int
+find_database(const PGresult *databases, const char *name)
+{
+	for (int row = 0; row < PQntuples(databases); row++)
+	{
+		if (strcmp(field(databases, row, "name"), name) == 0)
+			return row;
+	}
+	return -1;
+}
+
+static bool
+points_at(const PGresult *databases, int row, const CtlTarget *target)
+{
+	return strcmp(field(databases, row, "host"), target->host) == 0 &&
+		strcmp(field(databases, row, "port"), target->port) == 0;
+}
+
+/*
+ * Reloads, and returns SHOW DATABASES or NULL; older versions do not report that a
+ * reload has failed.  The entry "*" shows only as the databases that are in use.
+ * RECONNECT makes one, which PgBouncer may put aside again at any moment.
+ */
+static PGresult *
+reload(CtlPooler *pooler)
+{
+	PGresult   *databases = NULL;
+
+	if (!order(pooler, "RELOAD"))
+		return NULL;
+	for (int i = 0; i < FALLBACK_TRIES; i++)
+	{
+		bool		has_fallback = order(pooler, "RECONNECT " FALLBACK_DATABASE);
+
+		PQclear(databases);
+		databases = ask(pooler, "SHOW DATABASES");
+		if (!databases || !has_fallback || find_database(databases, FALLBACK_DATABASE) >= 0)
+			break;
+	}
+	return databases;
+}
+
+/* Did this database point at the primary when the pooler was checked? */
+static bool
+has_to_follow(const CtlPooler *pooler, const char *name)
+{
+	int			row = find_database(pooler->databases, name);
+
+	return row >= 0 && points_at(pooler->databases, row, &pooler->former);
+}
+
+static bool
+verify(CtlPooler *pooler, const PGresult *databases, const CtlTarget *target)
+{
+	bool		found = false;
+
+	for (int row = 0; row < PQntuples(databases); row++)
+	{
+		const char *name = field(databases, row, "name");
+
+		if (pooler->databases && !has_to_follow(pooler, name))
+			continue;
+		if (points_at(databases, row, target))
+			found = true;
+		else if (pooler->databases)
+			return set_error(pooler,
+							 psprintf("database \"%s\" points at %s:%s, not at %s:%s",
+									  strcmp(name, FALLBACK_DATABASE) == 0 ? "*" : name,
+									  field(databases, row, "host"), field(databases, row, "port"),
+									  target->host, target->port));
+	}
+	return found ||
+		set_error(pooler, psprintf("no database points at %s:%s", target->host, target->port));
+}
+
+static bool
+run_command(CtlPooler *pooler, const CtlTarget *target)
+{
+	return set_error(pooler,
+					 ctl_target_run(pooler->command, target,
+									ctl_query_now_us() + Max(COMMAND_LIMIT_US, pooler->limit_us)));
+}
+
+static bool
+open_file(CtlPooler *pooler, CtlTargetFile *file)
+{
+	return set_error(pooler, ctl_target_open(file, pooler->file,
+											 ctl_query_now_us() + pooler->limit_us));
+}
+
+bool
+ctl_pgbouncer_repoint(CtlPooler *pooler, const CtlTarget *primary)
+{
+	PGresult   *databases;
+	bool		done;
+
+	if (pooler->file)
+	{
+		CtlTargetFile file;
+
+		done = open_file(pooler, &file) && set_error(pooler, ctl_target_repoint(&file, primary));
+		ctl_target_close(&file);
+	}
+	else
+		done = run_command(pooler, primary);
+	if (!done || (databases = reload(pooler)) == NULL)
+		return false;
+	done = verify(pooler, databases, primary);
+	PQclear(databases);
+	return done;
+}
+
+/* --- the check ------------------------------------------------------------ */
+
+/*
+ * PgBouncer never pauses its console.  But before it says so, it checks that the
+ * user is an administrator, and that nobody has paused it.
+ */
+static bool
+may_pause(CtlPooler *pooler)
+{
+	if (order(pooler, "PAUSE pgbouncer") || error_has(pooler, "cannot pause admin"))
+		return true;
+	if (error_has(pooler, "already suspended/paused"))
+		pooler->hint = "Somebody else has paused it.  Run RESUME on its console when that is over.";
+	else if (error_has(pooler, "admin access needed"))
+		pooler->hint = "The user must be in PgBouncer's admin_users.";
+	return false;
+}
+
+/* A file of another cluster, or of a pool for standbys, must not be changed. */
+static bool
+is_for_primary(CtlPooler *pooler, const CtlTargetFile *file, const CtlTarget *primary,
+			   char *const *addresses)
+{
+	char	   *address = psprintf("%s:%s", file->target.host, file->target.port);
+	bool		known = strcmp(file->target.host, primary->host) == 0 &&
+	strcmp(file->target.port, primary->port) == 0;
+
+	for (; *addresses; addresses++)
+		known = known || strcmp(*addresses, address) == 0;
+	pg_free(address);
+	if (file->other_line > 0)
+		return set_error(pooler, psprintf("line %d of file \"%s\" points at another server than the first entry",
+										  file->other_line, file->path));
+	if (known)
+		return true;
+	(void) set_error(pooler, psprintf("file \"%s\" points at %s:%s, but the primary is at %s:%s",
+									  file->path, file->target.host, file->target.port,
+									  primary->host, primary->port));
+	pooler->hint = "If it points at a former primary, repoint it: give the current primary as NODE.";
+	return false;
+}
+
+/*
+ * Only a change that shows in PgBouncer proves that it includes this file and can
+ * load its configuration.  So the file has one more entry for a moment.
+ */
+static bool
+probe_file(CtlPooler *pooler, const CtlTargetFile *file)
+{
+	char	   *name = psprintf(CTL_TARGET_PROBE "_%d", (int) getpid());
+	char	   *text = psprintf("%s%s%s = host=%s port=%s\n", file->text,
+								file->text[strlen(file->text) - 1] == '\n' ? "" : "\n",
+								name, file->target.host, file->target.port);
+	bool		done = set_error(pooler, ctl_target_write(file, text));
+
+	if (done)
+	{
+		PGresult   *databases = reload(pooler);
+		char	   *error = ctl_target_write(file, file->text);
+
+		if (error || !databases)
+			done = error && set_error(pooler, error);
+		else if (find_database(databases, name) < 0)
+		{
+			done = set_error(pooler, psprintf("a change of file \"%s\" has no effect", file->path));
+			pooler->hint = "Its configuration must have an %include of the file, and no errors: see its log.";
+		}
+		PQclear(databases);
+	}
+	pg_free(name);
+	pg_free(text);
+	return done;
+}
+
+static bool
+file_covers_all(CtlPooler *pooler, const CtlTargetFile *file)
+{
+	for (int row = 0; row < PQntuples(pooler->databases); row++)
+	{
+		const char *name = field(pooler->databases, row, "name");
+
+		if (has_to_follow(pooler, name) && !ctl_target_covers(file, name))
+			return set_error(pooler, psprintf("database \"%s\" points at the primary, but is not in file \"%s\"",
+											  strcmp(name, FALLBACK_DATABASE) == 0 ? "*" : name,
+											  file->path));
+	}
+	return true;
+}
+
+static bool
+note_databases(CtlPooler *pooler, const CtlTarget *former)
+{
+	pooler->former = *former;
+	pooler->databases = reload(pooler);
+	return pooler->databases && verify(pooler, pooler->databases, former);
+}
+
+bool
+ctl_pgbouncer_check(CtlPooler *pooler, const CtlTarget *primary, char *const *addresses)
+{
+	CtlTargetFile file;
+	bool		done;
+
+	if (!may_pause(pooler))
+		return false;
+	if (pooler->command)
+		return run_command(pooler, primary) && note_databases(pooler, primary);
+
+	done = open_file(pooler, &file) && is_for_primary(pooler, &file, primary, addresses) &&
+		probe_file(pooler, &file) && note_databases(pooler, &file.target) &&
+		file_covers_all(pooler, &file);
+	ctl_target_close(&file);
+	return done;
+}
+
+/* --- pause and resume ----------------------------------------------------- */
+
+/*
+ * PAUSE cuts off a login to the server and counts it as failed, after which the pool
+ * stands still for server_login_retry.  This makes that rare; it cannot rule it out.
+ */
+static void
+await_logins(CtlPooler *pooler)
+{
+	int64		deadline_us = ctl_query_now_us() + LOGINS_LIMIT_US;
+
+	for (;;)
+	{
+		PGresult   *pools = ask(pooler, "SHOW POOLS");
+		bool		logs_in = false;
+
+		for (int row = 0; row < PQntuples(pools); row++)
+			logs_in = logs_in || strtol(field(pools, row, "sv_login"), NULL, 10) > 0;
+		PQclear(pools);
+		if (!logs_in || ctl_query_now_us() >= deadline_us)
+			return;
+		pg_usleep(LOGINS_INTERVAL_US);
+	}
+}
+
+/* Both connections are made beforehand, so that RESUME depends on no login. */
+static bool
+connect_pauser(CtlPooler *pooler)
+{
+	if (!may_pause(pooler))
+		return false;
+	pooler->pauser = pooler->console;
+	return connect_console(pooler);
+}
+
+/* Takes the answer to PAUSE if it is there; false if that is an error. */
+static bool
+follow_pause(CtlPooler *pooler, int wait_ms)
+{
+	PGresult   *result;
+
+	if (!pooler->pauser || !has_answered(pooler->pauser, wait_ms))
+		return true;
+	result = take_result(pooler, pooler->pauser);
+	if (!result && error_has(pooler, "already suspended/paused"))
+		*pooler->paused = false;
+	PQclear(result);
+	disconnect(&pooler->pauser);
+	return result != NULL;
+}
+
+CtlPooler *
+ctl_pgbouncer_pause(CtlPooler *poolers, int count, int64 limit_us, int64 *began_us)
+{
+	for (int i = 0; i < count; i++)
+	{
+		if (!connect_pauser(&poolers[i]))
+			return &poolers[i];
+	}
+	for (int i = 0; i < count; i++)
+		await_logins(&poolers[i]);
+
+	*began_us = ctl_query_now_us();
+	for (int i = 0; i < count; i++)
+	{
+		*poolers[i].paused = true;
+		(void) PQsendQuery(poolers[i].pauser, "PAUSE");
+	}
+
+	for (CtlPooler *pooler = poolers; pooler < poolers + count; pooler++)
+	{
+		while (pooler->pauser)
+		{
+			if (!follow_pause(pooler, POLL_MS))
+				return pooler;
+			if (pooler->pauser && ctl_guard_interrupted())
+			{
+				(void) set_error(pooler, pg_strdup("PAUSE was interrupted"));
+				return pooler;
+			}
+			if (pooler->pauser && ctl_query_now_us() >= *began_us + limit_us)
+			{
+				(void) set_error(pooler, psprintf("PAUSE did not complete within %g s", limit_us / 1e6));
+				pooler->hint = "It waits for all transactions to end, and with pool_mode = session for all sessions.";
+				return pooler;
+			}
+		}
+	}
+	return NULL;
+}
+
+bool
+ctl_pgbouncer_resume(CtlPooler *pooler)
+{
+	if (*pooler->paused)
+		(void) follow_pause(pooler, 0);
+
+	/*
+	 * If nothing listens there any more, the pause has ended with the
+	 * process.
+	 */
+	if (*pooler->paused && !order(pooler, "RESUME") && !error_has(pooler, "not paused") &&
+		!error_has(pooler, strerror(ECONNREFUSED)) && !error_has(pooler, strerror(ENOENT)))
+		return false;
+	*pooler->paused = false;
+	disconnect(&pooler->pauser);
+	return true;
+}
+
+void
+ctl_pgbouncer_end(CtlPooler *pooler)
+{
+	disconnect(&pooler->console);
+	disconnect(&pooler->pauser);
+	PQclear(pooler->databases);
+	pg_free(pooler->hostaddr);
+	pg_free(pooler->error);
+}

@@ -1,0 +1,311 @@
+/*-------------------------------------------------------------------------
+ *
+ * pgbouncer_config.c
+ *		Changes the server that a PgBouncer's configuration names.
+ *
+ * script/hooks/proxy_target.sh rewrites the same file after a failover.  The two
+ * agree on the form of an entry, on the first line, and on the lock.  An entry
+ * may hold a password, so no message quotes the file.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <fcntl.h>
+#include <regex.h>
+#include <signal.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/file_utils.h"
+#include "common/string.h"
+#include "bin/cluster/query.h"
+#include "bin/switchover/pgbouncer_config.h"
+#include "pqexpbuffer.h"
+
+#define LOOK_INTERVAL_US		2000
+#define FIRST_LINE				"; leader of term "
+
+#define BLANK					"[[:blank:]]"
+#define WORD					"([^[:space:]]+)"
+#define ENTRY_PATTERN \
+	"^" BLANK "*([^;#=[:space:]]+)" BLANK "*=" BLANK "*host=" WORD BLANK "+port=([0-9]+)([[:space:]]|$)"
+#define NO_ENTRY_PATTERN		"^[[:space:]]*([;#]|(\\[databases\\])?[[:space:]]*$)"
+
+/* The groups of ENTRY_PATTERN. */
+enum
+{
+	ENTRY_NAME = 1, ENTRY_HOST, ENTRY_PORT, ENTRY_GROUPS
+};
+
+static bool
+matches(const char *line, const char *pattern, regmatch_t *groups)
+{
+	regex_t		regex;
+	bool		found;
+
+	if (regcomp(&regex, pattern, REG_EXTENDED) != 0)
+		return false;
+	found = regexec(&regex, line, groups ? ENTRY_GROUPS : 0, groups, 0) == 0;
+	regfree(&regex);
+	return found;
+}
+
+static bool
+begins_with(const char *line, const char *prefix)
+{
+	return strncmp(line, prefix, strlen(prefix)) == 0;
+}
+
+static bool
+group_is(const char *line, regmatch_t group, const char *text)
+{
+	return strlen(text) == group.rm_eo - group.rm_so && begins_with(line + group.rm_so, text);
+}
+
+static void
+copy_group(char *copy, size_t size, const char *line, regmatch_t group)
+{
+	strlcpy(copy, line + group.rm_so, Min(size, group.rm_eo - group.rm_so + 1));
+}
+
+/* A copy of the next line with its newline; NULL at the end. */
+static char *
+next_line(const char **rest)
+{
+	const char *line = *rest;
+
+	*rest += strcspn(line, "\n");
+	*rest += **rest == '\n';
+	return *rest == line ? NULL : pnstrdup(line, *rest - line);
+}
+
+/* The directory is locked, because the file itself is replaced. */
+static char *
+lock_directory(CtlTargetFile *file, int64 deadline_us)
+{
+	char	   *directory = pg_strdup(file->path);
+
+	get_parent_directory(directory);
+	file->lock = open(directory[0] ? directory : ".", O_RDONLY | O_CLOEXEC);
+	pg_free(directory);
+	if (file->lock < 0)
+		return psprintf("could not open the directory of file \"%s\": %m", file->path);
+	while (flock(file->lock, LOCK_EX | LOCK_NB) != 0)
+	{
+		if (errno != EWOULDBLOCK || ctl_query_now_us() >= deadline_us)
+			return psprintf("could not lock the directory of file \"%s\": %m", file->path);
+		pg_usleep(LOOK_INTERVAL_US);
+	}
+	return NULL;
+}
+
+/* False if the line has no place in such a file. */
+static bool
+take_line(CtlTargetFile *file, const char *line, int number)
+{
+	CtlTarget  *target = &file->target;
+	regmatch_t	groups[ENTRY_GROUPS];
+
+	if (!matches(line, ENTRY_PATTERN, groups))
+		return matches(line, NO_ENTRY_PATTERN, NULL);
+	if (!target->host[0])
+	{
+		copy_group(target->host, sizeof(target->host), line, groups[ENTRY_HOST]);
+		copy_group(target->port, sizeof(target->port), line, groups[ENTRY_PORT]);
+	}
+	else if (!group_is(line, groups[ENTRY_HOST], target->host) ||
+			 !group_is(line, groups[ENTRY_PORT], target->port))
+		file->other_line = number;
+	return true;
+}
+
+static char *
+read_entries(CtlTargetFile *file, FILE *stream)
+{
+	PQExpBuffer text = createPQExpBuffer();
+	char	   *error = NULL;
+	char	   *line;
+
+	for (int number = 1; !error && (line = pg_get_line(stream, NULL)) != NULL; number++)
+	{
+		if (!take_line(file, line, number))
+			error = psprintf("line %d of file \"%s\" does not begin with \"NAME = host=HOST port=PORT\"",
+							 number, file->path);
+		else if (!begins_with(line, CTL_TARGET_PROBE))
+			appendPQExpBufferStr(text, line);
+		pg_free(line);
+	}
+	if (!error && (ferror(stream) || PQExpBufferBroken(text)))
+		error = psprintf("could not read file \"%s\": %m", file->path);
+	else if (!error && !file->target.host[0])
+		error = psprintf("file \"%s\" has no database entry", file->path);
+	if (!error)
+		file->text = pg_strdup(text->data);
+	destroyPQExpBuffer(text);
+	return error;
+}
+
+char *
+ctl_target_open(CtlTargetFile *file, const char *path, int64 deadline_us)
+{
+	struct stat status;
+	FILE	   *stream;
+	char	   *error;
+
+	*file = (CtlTargetFile)
+	{
+		.path = path,.lock = -1
+	};
+	if ((error = lock_directory(file, deadline_us)) != NULL)
+		return error;
+	if (lstat(path, &status) == 0 && !S_ISREG(status.st_mode))
+		return psprintf("\"%s\" is not a regular file", path);
+	if ((stream = fopen(path, "r")) == NULL)
+		return psprintf("could not open file \"%s\": %m", path);
+	error = read_entries(file, stream);
+	fclose(stream);
+	return error;
+}
+
+void
+ctl_target_close(CtlTargetFile *file)
+{
+	if (file->lock >= 0)
+		close(file->lock);
+	pg_free(file->text);
+}
+
+bool
+ctl_target_covers(const CtlTargetFile *file, const char *database)
+{
+	const char *rest = file->text;
+	char	   *quoted = psprintf("\"%s\"", database);
+	regmatch_t	groups[ENTRY_GROUPS];
+	bool		found = false;
+	char	   *line;
+
+	while (!found && (line = next_line(&rest)) != NULL)
+	{
+		found = matches(line, ENTRY_PATTERN, groups) &&
+			(group_is(line, groups[ENTRY_NAME], "*") ||
+			 group_is(line, groups[ENTRY_NAME], database) ||
+			 group_is(line, groups[ENTRY_NAME], quoted));
+		pg_free(line);
+	}
+	pg_free(quoted);
+	return found;
+}
+
+/* Whoever could read the old file has to be able to read the new one. */
+static bool
+keep_permissions(int fd, const struct stat *old)
+{
+	if (fchown(fd, old->st_uid, old->st_gid) != 0)
+	{
+		bool		same_group = fchown(fd, (uid_t) -1, old->st_gid) == 0;
+
+		if ((old->st_mode & (same_group ? S_IRGRP : S_IROTH)) == 0)
+			return false;
+	}
+	return fchmod(fd, old->st_mode & ACCESSPERMS) == 0;
+}
+
+char *
+ctl_target_write(const CtlTargetFile *file, const char *text)
+{
+	char	   *temporary = psprintf("%s.XXXXXX", file->path);
+	int			fd = mkstemp(temporary);
+	struct stat old;
+	char	   *error = NULL;
+
+	if (fd < 0)
+		error = psprintf("could not create a file in the directory of \"%s\": %m", file->path);
+	else
+	{
+		errno = ENOSPC;			/* a short write sets none */
+		if (stat(file->path, &old) != 0 || !keep_permissions(fd, &old))
+			error = psprintf("could not keep owner and permissions of file \"%s\": %m", file->path);
+		else if (write(fd, text, strlen(text)) != strlen(text) || fsync(fd) != 0 ||
+				 rename(temporary, file->path) != 0)
+			error = psprintf("could not replace file \"%s\": %m", file->path);
+		if (error)
+			(void) unlink(temporary);
+		else
+			(void) fsync_parent_path(file->path);
+		close(fd);
+	}
+	pg_free(temporary);
+	return error;
+}
+
+char *
+ctl_target_repoint(const CtlTargetFile *file, const CtlTarget *target)
+{
+	PQExpBuffer text = createPQExpBuffer();
+	const char *rest = file->text;
+	regmatch_t	groups[ENTRY_GROUPS];
+	char	   *line;
+	char	   *error;
+
+	appendPQExpBuffer(text, FIRST_LINE INT64_FORMAT ", written by pg_leaderctl\n", target->term);
+	while ((line = next_line(&rest)) != NULL)
+	{
+		if (matches(line, ENTRY_PATTERN, groups))
+			appendPQExpBuffer(text, "%.*s%s port=%s%s", (int) groups[ENTRY_HOST].rm_so, line,
+							  target->host, target->port, line + groups[ENTRY_PORT].rm_eo);
+		else if (!begins_with(line, FIRST_LINE))
+			appendPQExpBufferStr(text, line);
+		pg_free(line);
+	}
+	error = PQExpBufferBroken(text) ? pg_strdup("out of memory") :
+		ctl_target_write(file, text->data);
+	destroyPQExpBuffer(text);
+	return error;
+}
+
+/* In the child.  Standard output is kept for the result, which may be JSON. */
+static void
+execute(const char *command, const CtlTarget *target)
+{
+	int			nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
+
+	(void) setpgid(0, 0);
+	(void) signal(SIGPIPE, SIG_DFL);
+	if (dup2(nothing, STDIN_FILENO) >= 0 && dup2(STDERR_FILENO, STDOUT_FILENO) >= 0 &&
+		setenv("PG_LEADER_LEADER_ID", psprintf("%d", target->node_id), 1) == 0 &&
+		setenv("PG_LEADER_TERM", psprintf(INT64_FORMAT, target->term), 1) == 0 &&
+		setenv("PG_LEADER_LEADER_HOST", target->host, 1) == 0 &&
+		setenv("PG_LEADER_LEADER_PORT", target->port, 1) == 0)
+		execl("/bin/sh", "sh", "-c", command, (char *) NULL);
+	_exit(127);
+}
+
+char *
+ctl_target_run(const char *command, const CtlTarget *target, int64 deadline_us)
+{
+	pid_t		child = fork();
+	int			status = 0;
+
+	if (child < 0)
+		return psprintf("could not start the command: %m");
+	if (child == 0)
+		execute(command, target);
+	(void) setpgid(child, child);
+
+	while (waitpid(child, &status, WNOHANG) == 0)
+	{
+		/* It is not waited for: under sudo it may survive. */
+		if (ctl_query_now_us() >= deadline_us)
+		{
+			(void) kill(-child, SIGKILL);
+			return pg_strdup("the command did not end in time");
+		}
+		pg_usleep(LOOK_INTERVAL_US);
+	}
+	if (WIFSIGNALED(status))
+		return psprintf("the command was terminated by signal %d", WTERMSIG(status));
+	return status == 0 ? NULL : psprintf("the command failed with status %d", WEXITSTATUS(status));
+}

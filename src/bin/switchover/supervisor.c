@@ -1,0 +1,103 @@
+/*-------------------------------------------------------------------------
+ *
+ * supervisor.c
+ *		Lets a job be finished even if one of its processes is killed.
+ *
+ * The job is done by a child in a session of its own, which neither the terminal
+ * nor a signal to the process group reaches.  To this worker, a signal and the
+ * death of its parent are the same: a request to end when that is safe.  It keeps
+ * its connections, so it still learns what came of the commands that it has sent.
+ * If the worker is killed instead, its parent is there to clean up.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "bin/switchover/supervisor.h"
+
+static volatile sig_atomic_t interrupted = false;
+static volatile sig_atomic_t worker = 0;
+
+void *
+ctl_guard_share(size_t size)
+{
+	void	   *memory;
+
+	/* cppcheck-suppress invalidFunctionArg; anonymous memory has no file */
+	memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (memory != MAP_FAILED)
+		return memory;
+	return NULL;
+}
+
+static void
+handle_signal(int signal_number)
+{
+	int			saved_errno = errno;
+
+	interrupted = true;
+	if (worker > 0)
+		(void) kill(worker, SIGTERM);
+	errno = saved_errno;
+}
+
+void
+ctl_guard_catch_signals(void)
+{
+	struct sigaction action = {.sa_handler = handle_signal,.sa_flags = SA_RESTART};
+	struct sigaction hangup;
+
+	(void) sigaction(SIGINT, &action, NULL);
+	(void) sigaction(SIGQUIT, &action, NULL);
+	(void) sigaction(SIGTERM, &action, NULL);
+
+	/* Under nohup it stays ignored. */
+	if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
+		(void) sigaction(SIGHUP, &action, NULL);
+	(void) signal(SIGPIPE, SIG_IGN);
+	(void) signal(SIGCHLD, SIG_DFL);
+}
+
+CtlGuardRole
+ctl_guard_fork(int *wait_status)
+{
+	pid_t		parent = getpid();
+	pid_t		child;
+
+	ctl_guard_catch_signals();
+	fflush(NULL);
+	child = fork();
+	if (child < 0)
+		return CTL_GUARD_FAILED;
+	if (child == 0)
+	{
+		(void) setsid();
+		(void) prctl(PR_SET_PDEATHSIG, SIGTERM);
+		if (getppid() != parent)
+			interrupted = true;
+
+		/* Whoever kills the program by its name is not to hit both. */
+		(void) prctl(PR_SET_NAME, "switchover");
+		return CTL_GUARD_WORKER;
+	}
+
+	worker = child;
+	if (interrupted)
+		(void) kill(child, SIGTERM);
+	while (waitpid(child, wait_status, 0) < 0 && errno == EINTR)
+		;
+	worker = 0;
+	return CTL_GUARD_WORKER_ENDED;
+}
+
+bool
+ctl_guard_interrupted(void)
+{
+	return interrupted;
+}

@@ -1,0 +1,331 @@
+/*-------------------------------------------------------------------------
+ *
+ * archive.c
+ *		Keeps the archive complete across changes of the primary.
+ *
+ * Runs in the failover worker.  A worker that starts anew repeats what its
+ * predecessor did, which at worst archives some files twice.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <sys/stat.h>
+
+#include "access/timeline.h"
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "access/xlogarchive.h"
+#include "access/xlogrecovery.h"
+#include "clock.h"
+#include "failover/archive/archive_files.h"
+#include "failover/archive/archive_progress.h"
+#include "failover/archive/archive_restore.h"
+#include "failover/archive/archive.h"
+#include "failover/archive/archive_backlog.h"
+#include "failover/archive/archive_gap.h"
+#include "failover/archive/archive_retry.h"
+#include "failover/wal/wal_retention.h"
+#include "shared/shared_state.h"
+#include "storage/fd.h"
+
+#define LOOK_INTERVAL_MS	1000
+
+/* Before replay begins, and while a new primary archives history files in turn. */
+#define HURRY_INTERVAL_MS	50
+#define HURRY_NS			(5 * CLOCK_NS_PER_S)
+
+/* What a standby keeps at most, in multiples of max_wal_size. */
+#define WAL_SIZES_KEPT		4
+
+/* What this primary has archived, and since when it is one; 0: it is not. */
+static ArchiveProgress progress;
+static uint64 primary_since_ns = 0;
+
+void
+archive_install(void)
+{
+	archive_restore_install();
+	archive_progress_install();
+}
+
+/* ----------
+ * Files of earlier timelines
+ * ----------
+ */
+
+/*
+ * A standby marks all that it receives as archived, unless it has an archiver of
+ * its own, and pg_basebackup does so even then.  Comments have to wait: see
+ * offer_comments().
+ */
+static void
+inherit(const char *name)
+{
+	XLogArchiveCleanup(name);
+	if (!archive_files_is_comment(name))
+		archive_retry_offer(name);
+}
+
+/*
+ * Corrects the archive status of the files in pg_wal.  A checkpoint would archive
+ * any segment that has none, such as the partial one at the end of a timeline, and a
+ * former primary or a rewind leaves ".ready" for files that were archived since.
+ * Returns the first segment that a primary has inherited, or 0.
+ */
+static XLogSegNo
+survey(TimeLineID timeline, List *history, const ArchiveProgress *known, bool is_primary)
+{
+	DIR		   *directory = AllocateDir(XLOGDIR);
+	struct dirent *entry;
+	XLogSegNo	first = 0;
+
+	while ((entry = ReadDir(directory, XLOGDIR)) != NULL)
+	{
+		const char *name = entry->d_name;
+		TimeLineID	of_file;
+		XLogSegNo	segment = 0;
+		bool		is_archived;
+
+		if (IsXLogFileName(name))
+			XLogFromFileName(name, &of_file, &segment, wal_segment_size);
+		else if (IsTLHistoryFileName(name))
+			of_file = (TimeLineID) strtoul(name, NULL, 16);
+		else
+			continue;
+		if (of_file > timeline || (of_file == timeline && is_primary))
+			continue;
+		is_archived = segment != 0 ? segment < known->segment : of_file <= known->history_files;
+
+		if (segment != 0 && of_file != archive_files_timeline(history, segment))
+			XLogArchiveForceDone(name);
+		else if (is_archived && !XLogArchivingAlways())
+			XLogArchiveForceDone(name);
+		else if (is_archived || !is_primary)
+			continue;
+		else if (segment == 0)
+			inherit(name);
+		else if (archive_files_is_segment(psprintf(XLOGDIR "/%s", name), segment))
+		{
+			inherit(name);
+			first = first == 0 ? segment : Min(first, segment);
+		}
+		else
+			XLogArchiveForceDone(name);
+	}
+	FreeDir(directory);
+	return first;
+}
+
+/* ----------
+ * Standbys
+ * ----------
+ */
+
+/* Restartpoints ignore the archive status unless archive_mode is "always". */
+static SegmentRange
+keep_unarchived(XLogSegNo first, XLogRecPtr replayed)
+{
+	uint64		limit_mb = max_slot_wal_keep_size_mb >= 0 ? (uint64) max_slot_wal_keep_size_mb :
+	(uint64) max_wal_size_mb * WAL_SIZES_KEPT;
+	XLogSegNo	limit = limit_mb * 1024 * 1024 / wal_segment_size;
+	SegmentRange kept = {.end = replayed / wal_segment_size};
+
+	kept.begin = wal_retention_keep_unarchived(Max(first, kept.end > limit ? kept.end - limit : 1));
+	return kept;
+}
+
+static long
+watch_standby(void)
+{
+	static ArchiveProgress surveyed;
+	static TimeLineID surveyed_timeline = 0;
+	TimeLineID	timeline;
+	XLogRecPtr	replayed = GetXLogReplayRecPtr(&timeline);
+	List	   *history;
+	ArchiveProgress known;
+	SegmentRange kept;
+	const char *problem = "";
+	const char *backlog;
+
+	/* Replay has yet to begin. */
+	if (XLogRecPtrIsInvalid(replayed))
+		return HURRY_INTERVAL_MS;
+	history = readTimeLineHistory(timeline);
+	known = archive_progress_read(history);
+	if (timeline != surveyed_timeline || memcmp(&known, &surveyed, sizeof(known)) != 0)
+		(void) survey(timeline, history, &known, false);
+	surveyed = known;
+	surveyed_timeline = timeline;
+	kept = keep_unarchived(known.segment, replayed);
+
+	/* Without a report, nothing is known to be missing. */
+	if (known.segment == 0)
+		kept.begin = kept.end = 0;
+	backlog = archive_backlog_step(history, kept);
+	if (XLogArchivingAlways())
+		problem = archive_retry_step(timeline);
+	failover_note_set(NOTE_ARCHIVE, backlog[0] != '\0' ? backlog : problem);
+	return LOOK_INTERVAL_MS;
+}
+
+/* ----------
+ * Primaries
+ * ----------
+ */
+
+static void
+take_over(TimeLineID timeline, List *history)
+{
+	XLogSegNo	own = ((TimeLineHistoryEntry *) linitial(history))->begin / wal_segment_size;
+	XLogSegNo	first;
+
+	progress = archive_progress_read(history);
+	first = survey(timeline, history, &progress, true);
+
+	/* Without a report, no segment behind the first is known to be archived. */
+	if (progress.segment != 0 || first != 0)
+		archive_gap_check(history, progress.segment != 0 ? progress.segment : first, own);
+	progress.segment = Max(progress.segment, first != 0 ? first : own);
+	progress.timeline = timeline;
+
+	/* Their status protects the files from here on. */
+	(void) wal_retention_keep_unarchived(0);
+}
+
+static bool
+is_history_pending(TimeLineID timeline, bool *is_comment)
+{
+	char		name[MAXFNAMELEN];
+
+	TLHistoryFileName(name, timeline);
+	if (!XLogArchiveIsBusy(name))
+		return false;
+	if (is_comment != NULL)
+		*is_comment = archive_files_is_comment(name);
+	return true;
+}
+
+/*
+ * A restore tries the timelines in ascending order until one is missing, and fails
+ * if the last is a comment.  So a comment is archived only once all later files are,
+ * or while a comment below it is missing.  A later file that was refused does not
+ * count: if the archive lacks it, it follows as soon as the comment is accepted.
+ */
+static void
+offer_comments(TimeLineID timeline)
+{
+	bool		are_later_done = true;
+
+	if (is_history_pending(timeline, NULL))
+		return;
+	for (TimeLineID earlier = timeline - 1; earlier > progress.history_files; earlier--)
+	{
+		char		name[MAXFNAMELEN];
+		bool		is_comment;
+		bool		is_hidden = false;
+
+		if (!is_history_pending(earlier, &is_comment))
+			continue;
+		(void) is_history_pending(earlier - 1, &is_hidden);
+		TLHistoryFileName(name, earlier);
+		if (is_comment && (are_later_done || is_hidden))
+			archive_retry_offer(name);
+		if (!archive_retry_is_deferred(name))
+			are_later_done = false;
+	}
+}
+
+/* The file's time is also right for a segment that a former primary has written. */
+static void
+publish_queue(List *history)
+{
+	XLogSegNo	current = GetFlushRecPtr(NULL) / wal_segment_size;
+	ArchiveQueue queue = {.segments = current - Min(progress.segment, current)};
+	char		path[MAXPGPATH];
+	struct stat oldest;
+
+	XLogFilePath(path, archive_files_timeline(history, progress.segment), progress.segment,
+				 wal_segment_size);
+	if (queue.segments > 0 && stat(path, &oldest) == 0)
+		queue.oldest_s = oldest.st_mtime;
+	LIFECYCLE_SET(archive_queue, queue);
+}
+
+/* It is repeated in each segment, for standbys that were cloned meanwhile. */
+static void
+report_progress(List *history)
+{
+	static ArchiveProgress reported;
+	static XLogSegNo reported_in = 0;
+	XLogSegNo	current = GetFlushRecPtr(NULL) / wal_segment_size;
+
+	while (progress.history_files < progress.timeline &&
+		   !is_history_pending(progress.history_files + 1, NULL))
+		progress.history_files++;
+	for (; progress.segment < current; progress.segment++)
+	{
+		char		name[MAXFNAMELEN];
+
+		XLogFileName(name, archive_files_timeline(history, progress.segment), progress.segment,
+					 wal_segment_size);
+		if (XLogArchiveIsBusy(name))
+			break;
+	}
+	if (current > reported_in || memcmp(&progress, &reported, sizeof(progress)) != 0)
+		reported_in = archive_progress_write(&progress) / wal_segment_size;
+	reported = progress;
+}
+
+static long
+watch_primary(void)
+{
+	TimeLineID	timeline = GetWALInsertionTimeLine();
+	List	   *history = readTimeLineHistory(timeline);
+	const char *problem;
+	const char *gap;
+
+	if (primary_since_ns == 0)
+	{
+		take_over(timeline, history);
+		primary_since_ns = clock_now_ns();
+	}
+	problem = archive_retry_step(timeline);
+	gap = archive_gap_describe();
+	failover_note_set(NOTE_ARCHIVE, problem[0] != '\0' ? problem : gap);
+	offer_comments(timeline);
+	report_progress(history);
+	publish_queue(history);
+	return progress.history_files < timeline && clock_now_ns() - primary_since_ns < HURRY_NS ?
+		HURRY_INTERVAL_MS : LOOK_INTERVAL_MS;
+}
+
+void
+archive_report(void)
+{
+	if (primary_since_ns != 0)
+		report_progress(readTimeLineHistory(progress.timeline));
+}
+
+long
+archive_watch(void)
+{
+	static uint64 due_ns = 0;
+	bool		is_open = lifecycle_has(GATE_OPEN);
+	bool		is_standby = RecoveryInProgress() &&
+	(lifecycle_has(GATE_RECEIVE) || !lifecycle_has(GATE_POSITION));
+	uint64		now_ns = clock_now_ns();
+	long		wait_ms;
+
+	if (!is_standby)
+		archive_backlog_cancel();
+
+	/* A promotion is not to wait for any of this. */
+	if (!XLogArchivingActive() || (!is_open && !is_standby))
+		return LOOK_INTERVAL_MS;
+	if (now_ns < due_ns && (!is_open || primary_since_ns != 0))
+		return (long) ((due_ns - now_ns) / CLOCK_NS_PER_MS) + 1;
+	wait_ms = is_open ? watch_primary() : watch_standby();
+	due_ns = now_ns + wait_ms * CLOCK_NS_PER_MS;
+	return wait_ms;
+}

@@ -1,0 +1,475 @@
+/*-------------------------------------------------------------------------
+ *
+ * commits.c
+ *		What clients are told of their commits: nothing that a later primary may
+ *		not know.
+ *
+ * Runs in every process that has transactions, at their ends:
+ *
+ *	before the commit	no lease: refuse, or in a background worker wait for it.
+ *						Have PostgreSQL wait for the standbys
+ *	its wait is			disconnect the client, and go on waiting: the commit is
+ *	interrupted			"abandoned", and still invisible
+ *	after its wait		count the copies.  If they are too few, note in shared
+ *						memory that a visible commit is in doubt, and go on
+ *						waiting, with all locks
+ *	nothing written		wait until no commit is in doubt
+ *
+ * No clock decides whether a commit is safe: one life of a server is one
+ * leadership, and standbys confirm only to the leader of their term.
+ *
+ * After a commit nothing may fail: PostgreSQL cannot take it back, and would end
+ * the whole server.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+/* As in standby_auth.c. */
+#undef ENABLE_GSS
+#undef USE_OPENSSL
+#undef USE_SSL
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "compat.h"
+#include "config.h"
+#include "failover/commit/commits.h"
+#include "failover/settings/log_level.h"
+#include "failover/lifecycle/shutdown.h"
+#include "failover/commit/walsenders.h"
+#include "libpq/libpq.h"
+#include "miscadmin.h"
+#include "postmaster/interrupt.h"
+#include "replication/logicalworker.h"
+#include "shared/shared_state.h"
+#include "storage/latch.h"
+#include "storage/pmsignal.h"
+#include "storage/proc.h"
+#include "tcop/dest.h"
+#include "tcop/tcopprot.h"
+#include "utils/guc.h"
+#include "utils/wait_event.h"
+
+/* While waiting for certainty, look this often without being woken. */
+#define LOOK_INTERVAL_MS		100
+
+/* While a commit is about to be confirmed. */
+#define CONFIRM_INTERVAL_MS		1
+
+/* The session's own settings while those of a commit are in force. */
+typedef struct OwnSettings
+{
+	int			synchronous_commit;
+	int			client_min_messages;
+} OwnSettings;
+
+static emit_log_hook_type previous_emit_log = NULL;
+static OwnSettings own_settings;
+static bool is_guarded = false; /* this commit waits, by our settings */
+static bool is_abandoned = false;	/* its client was disconnected */
+static bool has_read = false;	/* this transaction has seen stored data */
+
+/*
+ * Need a commit that ends there wait no longer?  A process cannot reload its settings
+ * while it waits, so it learns from the ticker that commit_quorum was turned off.
+ */
+static bool
+is_settled(XLogRecPtr end)
+{
+	return walsenders_have_committed(end) ||
+		(ConfigReloadPending && pg_atomic_read_u64(&shared_state->failover.without_quorum) >= end);
+}
+
+/* ----------
+ * Doubt
+ * ----------
+ */
+
+/* A commit is visible that ends there, and it may be lost. */
+static void
+raise_doubt(XLogRecPtr end)
+{
+	pg_atomic_uint64 *doubt = &shared_state->failover.doubt;
+	uint64		present = pg_atomic_read_u64(doubt);
+
+	while (present < end && !pg_atomic_compare_exchange_u64(doubt, &present, end))
+		;
+}
+
+/* Can nothing be lost that is visible? */
+static bool
+is_certain(void)
+{
+	FailoverState *failover = &shared_state->failover;
+	uint64		doubt = pg_atomic_read_u64(&failover->doubt);
+
+	/* What the server has inherited is certain once it has opened. */
+	if (!lifecycle_has(GATE_OPEN))
+		return false;
+	if (doubt == 0 || !config_commit_quorum)
+		return true;
+	if (!is_settled(doubt))
+		return false;
+
+	/* Unless another commit has come into doubt meanwhile. */
+	(void) pg_atomic_compare_exchange_u64(&failover->doubt, &doubt, 0);
+	return true;
+}
+
+static bool
+none_is_abandoned(void)
+{
+	return pg_atomic_read_u32(&shared_state->failover.abandoned) == 0;
+}
+
+static void
+await(bool (*condition) (void))
+{
+	while (!condition())
+	{
+		ConditionVariablePrepareToSleep(&shared_state->changed);
+		if (!condition())
+			(void) ConditionVariableTimedSleep(&shared_state->changed, LOOK_INTERVAL_MS,
+											   WAIT_EVENT_SYNC_REP);
+		ConditionVariableCancelSleep();
+		CHECK_FOR_INTERRUPTS();
+	}
+}
+
+void
+commits_await_certainty(void)
+{
+	await(is_certain);
+	has_read = true;
+}
+
+void
+commits_await_abandoned(void)
+{
+	await(none_is_abandoned);
+}
+
+/* ----------
+ * Before a commit
+ * ----------
+ */
+
+/* A primary whose gates have closed does not write again in this life of the server. */
+static bool
+is_primary_ending(void)
+{
+	return !(lifecycle_has(GATE_OPENING) || lifecycle_has(GATE_WRITE)) || shutdown_has_begun();
+}
+
+static bool
+is_lease_decided(void)
+{
+	return lifecycle_write_status() != WRITES_REFUSED || is_primary_ending();
+}
+
+/*
+ * A client can retry.  A background worker expects at most a wait for the standbys, and
+ * after an error many are never started again.  Its handler of SIGTERM may be its own,
+ * which is why the wait looks for a shutdown itself.
+ */
+static void
+demand_lease(void)
+{
+	while (lifecycle_write_status() == WRITES_REFUSED)
+	{
+		if (MyBackendType != B_BG_WORKER || is_primary_ending())
+			ereport(ERROR,
+					(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
+					 errmsg("cannot commit because this server does not hold the lease"),
+					 errhint("Connect to the primary and retry the transaction.")));
+		await(is_lease_decided);
+	}
+}
+
+static void
+set_synchronous_commit(int value)
+{
+	synchronous_commit = value;
+	assign_synchronous_commit(value, NULL);
+}
+
+/*
+ * For one commit, and behind the back of SET and SHOW.  If the wait is ended,
+ * PostgreSQL warns the client, and with the warning it would send what it has
+ * buffered: results that look as if they were committed.  handle_message() gets that
+ * warning all the same.
+ */
+static void
+begin_guard(void)
+{
+	if (!config_commit_quorum)
+		return;
+	own_settings.synchronous_commit = synchronous_commit;
+	own_settings.client_min_messages = client_min_messages;
+	is_guarded = true;
+	if (synchronous_commit < SYNCHRONOUS_COMMIT_REMOTE_FLUSH)
+		set_synchronous_commit(SYNCHRONOUS_COMMIT_REMOTE_FLUSH);
+	client_min_messages = Max(client_min_messages, ERROR);
+}
+
+static void
+end_guard(void)
+{
+	if (!is_guarded)
+		return;
+	is_guarded = false;
+	client_min_messages = own_settings.client_min_messages;
+	if (synchronous_commit != own_settings.synchronous_commit)
+		set_synchronous_commit(own_settings.synchronous_commit);
+}
+
+/* Nothing of this transaction has to last, but what it has seen. */
+static void
+end_reading(void)
+{
+	if (MyBackendType != B_BG_WORKER)
+	{
+		if (has_read)
+			commits_await_certainty();
+		return;
+	}
+	if (RecoveryInProgress())
+		return;
+
+	/*
+	 * A subscription applies COMMIT PREPARED without our hook.  Its publisher
+	 * forgets what it is told to be applied.
+	 */
+	if (IsLogicalWorker() && XactLastRecEnd != InvalidXLogRecPtr)
+	{
+		XLogFlush(XactLastRecEnd);
+		raise_doubt(XactLastRecEnd);
+	}
+	commits_await_certainty();
+}
+
+/* ----------
+ * After a commit
+ * ----------
+ */
+
+/* The client notices at once, and gets nothing of what is buffered. */
+static void
+disconnect(void)
+{
+	whereToSendOutput = DestNone;
+	if (MyProcPort != NULL)
+		(void) shutdown(MyProcPort->sock, SHUT_RDWR);
+}
+
+/* At the next check for interrupts. */
+static void
+end_process(void)
+{
+	ProcDiePending = true;
+	InterruptPending = true;
+}
+
+static void
+abandon(void)
+{
+	is_abandoned = true;
+	pg_atomic_fetch_add_u32(&shared_state->failover.abandoned, 1);
+
+	/* Here too, a message would take along what is buffered. */
+	if (pq_is_send_pending())
+		whereToSendOutput = DestNone;
+	client_min_messages = own_settings.client_min_messages;
+	ereport(WARNING,
+			(errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
+			 errmsg("terminating connection because the commit is not confirmed by a quorum"),
+			 errdetail("The wait for the standbys was interrupted.  The transaction takes effect when enough of them confirm it, but a failover may lose it."),
+			 errhint("Reconnect and check whether the transaction was committed.")));
+	disconnect();
+}
+
+/* Once the commit is visible. */
+static void
+end_abandoned(void)
+{
+	if (!is_abandoned)
+		return;
+	is_abandoned = false;
+	pg_atomic_fetch_sub_u32(&shared_state->failover.abandoned, 1);
+	ConditionVariableBroadcast(&shared_state->changed);
+	end_process();
+}
+
+/*
+ * An interrupt ends the client's wait, but not that of its process, which has the
+ * locks.  Only the end of the server does that; in a shutdown the launcher goes first.
+ */
+static void
+await_copies(XLogRecPtr end, bool was_interrupted)
+{
+	while (!is_settled(end))
+	{
+		/* An orderly exit would wake those who wait for the locks. */
+		if (!PostmasterIsAlive())
+			_exit(1);
+		if (!is_abandoned && (was_interrupted || QueryCancelPending || ProcDiePending))
+			abandon();
+		if (is_abandoned && ProcDiePending && shared_state_worker_pid(WORKER_LAUNCHER) == 0)
+		{
+			raise_doubt(end);
+			return;
+		}
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_POSTMASTER_DEATH,
+						 is_abandoned ? LOOK_INTERVAL_MS : CONFIRM_INTERVAL_MS,
+						 WAIT_EVENT_SYNC_REP);
+		ResetLatch(MyLatch);
+	}
+}
+
+/*
+ * SyncRepWaitForLSN() warns before it gives up.  That is the only hook between the
+ * commit record and the end of the transaction in the ProcArray.  While we stay here,
+ * the transaction is in progress for snapshots, indexes, catalogs, locks and listeners.
+ * Interrupts are held, and no LWLock is.
+ *
+ * An error can tell of a visible commit too, as "duplicate key" does.  It cannot wait
+ * here, as it may have been raised under any lock.
+ */
+static void
+handle_message(ErrorData *message)
+{
+	if (is_guarded && !is_abandoned && message->elevel == WARNING &&
+		MyProc->waitLSN != InvalidXLogRecPtr)
+	{
+		message->output_to_server = false;
+		await_copies(MyProc->waitLSN, true);
+		return;
+	}
+	if (has_read && message->elevel == ERROR && message->output_to_client &&
+		message->sqlerrcode != ERRCODE_QUERY_CANCELED && !is_certain())
+	{
+		message->output_to_client = false;
+		disconnect();
+		end_process();
+	}
+	if (previous_emit_log != NULL)
+		previous_emit_log(message);
+}
+
+/*
+ * PostgreSQL's wait may have ended too early: its postmaster has died, it has not
+ * caught up with pg_leader.commit_quorum, or it counts otherwise.
+ */
+static void
+confirm(XLogRecPtr end, bool is_visible)
+{
+	if (is_guarded && !is_settled(end))
+	{
+		if (is_visible)
+			raise_doubt(end);
+		HOLD_INTERRUPTS();
+		await_copies(end, false);
+		RESUME_INTERRUPTS();
+		if (is_visible)
+			ConditionVariableBroadcast(&shared_state->changed);
+	}
+	end_guard();
+	end_abandoned();
+}
+
+void
+commits_begin_second_phase(void)
+{
+	demand_lease();
+
+	/* An earlier attempt may be the reason why the transaction is gone. */
+	commits_await_abandoned();
+	commits_await_certainty();
+	demand_lease();
+	begin_guard();
+}
+
+void
+commits_end_second_phase(void)
+{
+	confirm(XactLastRecEnd, true);
+}
+
+/* ----------
+ * Transactions
+ * ----------
+ */
+
+/* The transaction that is ending has a commit record. */
+static bool has_written = false;
+
+/* To be called at their end: "prepares" is the first of two phases. */
+static void
+begin_end(bool prepares)
+{
+	has_written = false;
+
+	/* It keeps no promise to anybody, and must go on without standbys. */
+	if (MyBackendType == B_AUTOVAC_WORKER)
+		return;
+
+	/* As PostgreSQL decides whether to wait. */
+	if (prepares ||
+		(XactLastRecEnd != InvalidXLogRecPtr && TransactionIdIsValid(GetTopTransactionIdIfAny())))
+	{
+		demand_lease();
+		begin_guard();
+		has_written = !prepares;
+	}
+	else
+		end_reading();
+}
+
+/* Parallel workers have events of their own; their leader commits for them. */
+static void
+handle_event(XactEvent event, void *arg)
+{
+	switch (event)
+	{
+		case XACT_EVENT_PRE_COMMIT:
+			begin_end(false);
+			break;
+		case XACT_EVENT_PRE_PREPARE:
+			begin_end(true);
+			break;
+		case XACT_EVENT_COMMIT:
+			has_read = false;
+
+			/* A switchover hands over only the WAL that is flushed. */
+			if (has_written && (lifecycle_has(GATE_ENDING) || !lifecycle_has(GATE_WRITE)))
+				XLogFlush(XactLastCommitEnd);
+			confirm(XactLastCommitEnd, true);
+			break;
+		case XACT_EVENT_PREPARE:
+			has_read = false;
+
+			/* Where the record ends is not told; it is on disk. */
+			confirm(GetFlushRecPtr(NULL), false);
+			break;
+		case XACT_EVENT_ABORT:
+			has_read = false;
+			end_guard();
+			end_abandoned();
+			break;
+		default:
+			break;
+	}
+}
+
+void
+commits_install(void)
+{
+	RegisterXactCallback(handle_event, NULL);
+	log_level_install();
+	previous_emit_log = emit_log_hook;
+	emit_log_hook = handle_message;
+}

@@ -1,0 +1,201 @@
+/*-------------------------------------------------------------------------
+ *
+ * standby_auth.c
+ *		Which walsenders serve members, and so count as copies of a commit.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+/*
+ * What of struct Port depends on libraries comes behind the fields that are used
+ * here, or has the same size without them; so their headers are not needed.
+ */
+#undef ENABLE_GSS
+#undef USE_OPENSSL
+#undef USE_SSL
+
+#include <signal.h>
+
+#include "config.h"
+#include "failover/consumers/consumer_stream.h"
+#include "failover/commit/name_guard.h"
+#include "failover/commit/standby_auth.h"
+#include "failover/commit/walsender_turn.h"
+#include "failover/commit/member_name.h"
+#include "failover/commit/walsenders.h"
+#include "libpq/libpq-be.h"
+#include "miscadmin.h"
+#include "shared/members.h"
+#include "shared/shared_state.h"
+#include "storage/ipc.h"
+
+/* A member's former walsender has so long to end. */
+#define END_INTERVAL_US			1000
+#define END_ATTEMPTS			2000
+
+/* And the ticker so long to learn the session of a standby that has just started. */
+#define SESSION_INTERVAL_US		10000
+#define SESSION_ATTEMPTS		50
+
+static void
+end_walsender(pid_t pid, int32 node_id)
+{
+	if (!walsenders_include(pid))
+		return;
+	(void) kill(pid, SIGTERM);
+	for (int i = 0; i < END_ATTEMPTS && walsenders_include(pid); i++)
+		pg_usleep(END_INTERVAL_US);
+	if (walsenders_include(pid))
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("process %d still serves node %d", (int) pid, node_id)));
+}
+
+/* Another walsender, which serves no member, may get the same process ID. */
+static void
+forget_walsender(int code, Datum node_id)
+{
+	uint32		pid = MyProcPid;
+
+	(void) pg_atomic_compare_exchange_u32(&shared_state->failover.followers[DatumGetInt32(node_id)],
+										  &pid, 0);
+}
+
+/* If another walsender has come in between, *former becomes that one. */
+static bool
+take_place(int32 node_id, uint64 incarnation, uint32 *former)
+{
+	FailoverState *failover = &shared_state->failover;
+	bool		is_taken;
+
+	LWLockAcquire(shared_state->lock, LW_EXCLUSIVE);
+	is_taken = pg_atomic_compare_exchange_u32(&failover->followers[node_id], former, MyProcPid);
+	if (is_taken)
+		pg_atomic_write_u64(&failover->incarnations[node_id], incarnation);
+	LWLockRelease(shared_state->lock);
+	return is_taken;
+}
+
+/*
+ * A connection that has died unnoticed would count as another node, so that one
+ * node could confirm a commit twice.  Until it has ended it keeps its place, for
+ * whoever tries next.
+ */
+static void
+replace_walsender(int32 node_id, uint64 incarnation)
+{
+	uint32		former = pg_atomic_read_u32(&shared_state->failover.followers[node_id]);
+
+	on_shmem_exit(forget_walsender, Int32GetDatum(node_id));
+	do
+		end_walsender((pid_t) former, node_id);
+	while (!take_place(node_id, incarnation, &former));
+}
+
+/* Before it can displace the stream of the server that now has its node ID. */
+static void
+refuse_former_member(int32 node_id, uint64 incarnation)
+{
+	if (members_role(node_id) == RAFT_NODE_NONE)
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("node %d is not a member of the cluster", node_id)));
+	if (!walsenders_is_member(node_id, incarnation))
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("the membership names another server as node %d", node_id),
+				 errdetail("The connecting server was replaced, or the leader has not added it yet.")));
+}
+
+/* A proof names its node's session, of which the leader may hear only after the connection. */
+static bool
+await_proof(PublishedState *published, const char *name)
+{
+	for (int i = 0; i < SESSION_ATTEMPTS; i++)
+	{
+		if (member_name_is_genuine(published, name))
+			return true;
+		pg_usleep(SESSION_INTERVAL_US);
+		if (!shared_state_read(published) || published->raft.leader_id != config_node_id)
+			break;
+	}
+	return false;
+}
+
+/*
+ * What a member takes WAL from has to be the leader, elected at least; and who takes
+ * it as a member has to be one, as commits count by that.
+ */
+static void
+admit_member(const char *name)
+{
+	int32		node_id = member_name_node(name);
+	uint64		incarnation = member_name_incarnation(name);
+	PublishedState *published = palloc(sizeof(*published));
+
+	if (!shared_state_read(published) || published->raft.leader_id != config_node_id)
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("node %d is not the leader, so node %d cannot follow it",
+						config_node_id, node_id)));
+	if (!await_proof(published, name))
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
+				 errmsg(MEMBER_NAME_REFUSAL, node_id),
+				 errhint(MEMBER_NAME_HINT, node_id)));
+	pfree(published);
+	refuse_former_member(node_id, incarnation);
+	replace_walsender(node_id, incarnation);
+	walsender_turn_install(node_id, incarnation);
+}
+
+/* It is refused if its node's walreceiver would be, but it counts for nothing. */
+static void
+admit_probe(const char *name)
+{
+	PublishedState *published = palloc(sizeof(*published));
+
+	if (shared_state_read(published) && !member_name_is_genuine(published, name))
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
+				 errmsg(MEMBER_NAME_REFUSAL, member_name_probing_node(name)),
+				 errhint("Check that pg_leader.secret_file has the same secret on all nodes.")));
+	pfree(published);
+}
+
+/* What the session will be called is taken from the list later on. */
+static void
+cut_name(Port *port)
+{
+	ListCell   *cell = list_head(port->guc_options);
+
+	member_name_cut(port->application_name);
+	while (cell != NULL)
+	{
+		const char *option = lfirst(cell);
+
+		cell = lnext(port->guc_options, cell);
+		if (strcmp(option, "application_name") == 0)
+			member_name_cut(lfirst(cell));
+		cell = lnext(port->guc_options, cell);
+	}
+}
+
+void
+standby_auth_admit(Port *port)
+{
+	if (member_name_node(port->application_name) != RAFT_NO_NODE)
+	{
+		admit_member(port->application_name);
+		cut_name(port);
+	}
+	else if (member_name_probing_node(port->application_name) != RAFT_NO_NODE)
+	{
+		admit_probe(port->application_name);
+		cut_name(port);
+	}
+	if (member_name_node(port->application_name) == RAFT_NO_NODE)
+		consumer_stream_install();
+	name_guard_begin(member_name_node(port->application_name));
+}

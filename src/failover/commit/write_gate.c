@@ -1,0 +1,319 @@
+/*-------------------------------------------------------------------------
+ *
+ * write_gate.c
+ *		What clients may do: only the leader writes.
+ *
+ * Runs in backends and walsenders.  On a primary that leads, a statement pays for
+ * a look at the lease (lease_cell.h), which takes no lock.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+/* As in standby_auth.c. */
+#undef ENABLE_GSS
+#undef USE_OPENSSL
+#undef USE_SSL
+
+#include "access/transam.h"
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "catalog/objectaccess.h"
+#include "catalog/pg_authid.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_database.h"
+#include "catalog/pg_db_role_setting.h"
+#include "catalog/pg_extension.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_tablespace.h"
+#include "config.h"
+#include "failover/commit/commits.h"
+#include "failover/commit/session_hooks.h"
+#include "failover/commit/standby_auth.h"
+#include "failover/commit/write_gate.h"
+#include "miscadmin.h"
+#include "optimizer/planner.h"
+#include "replication/walsender.h"
+#include "shared/shared_state.h"
+#include "storage/proc.h"
+#include "utils/fmgroids.h"
+#include "utils/guc.h"
+
+/* What a statement can tell its client about. */
+typedef enum Reach
+{
+	REACH_SERVER,				/* the server itself: always answered */
+	REACH_CATALOGS,
+	REACH_COMMAND,				/* a utility command, which may do anything */
+	REACH_DATA					/* what clients have stored */
+} Reach;
+
+static planner_hook_type previous_planner = NULL;
+static object_access_hook_type previous_object_access = NULL;
+static SessionHooks next_hooks;
+
+/* Authenticated, but the settings of role and database are still to be applied. */
+static bool is_starting = false;
+
+/* This session was made read-only because the server took no writes; and how. */
+static bool was_turned_away = false;
+static GucSource read_only_source;
+
+/* ----------
+ * Statements
+ * ----------
+ */
+
+static void
+refuse_stale_read(void)
+{
+	if (!config_stale_reads && lease_cell_valid_term(&shared_state->lease, NULL) == 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot read data because this server does not hold the lease"),
+				 errdetail("Another node may have become the primary, and pg_leader.stale_reads is off."),
+				 errhint("Connect to the primary and retry the transaction.")));
+}
+
+/*
+ * During a switchover.  A session that began as read-only because of it stays, and so
+ * does one that only asks about the server.
+ */
+static void
+refuse_new_transaction(Reach reach)
+{
+	if (GetCurrentTransactionStartTimestamp() < lifecycle_read().since)
+		return;
+	XactReadOnly = true;
+	if (reach > REACH_SERVER && !was_turned_away && MyBackendType == B_BACKEND)
+		ereport(FATAL,
+				(errcode(ERRCODE_ADMIN_SHUTDOWN),
+				 errmsg("terminating connection due to a switchover"),
+				 errhint("Connect to the server that takes writes, and repeat the transaction.")));
+}
+
+/*
+ * Before a statement on a primary.  Subscribers of the database send theirs to
+ * walsenders; a parallel worker's leader has passed for it.
+ */
+static void
+pass_gate(Reach reach)
+{
+	if ((MyBackendType != B_BACKEND && MyBackendType != B_WAL_SENDER) || RecoveryInProgress())
+		return;
+	if (lifecycle_has(GATE_ENDING))
+		refuse_new_transaction(reach);
+	if (reach >= REACH_DATA)
+		refuse_stale_read();
+	if (reach >= REACH_COMMAND)
+		commits_await_abandoned();
+	if (reach >= REACH_CATALOGS)
+		commits_await_certainty();
+	if (lifecycle_write_status() == WRITES_REFUSED)
+		XactReadOnly = true;
+	else if (was_turned_away && !lifecycle_has(GATE_ENDING))
+	{
+		was_turned_away = false;
+		SetConfigOption("default_transaction_read_only", "off", PGC_USERSET, read_only_source);
+	}
+}
+
+static Reach
+reach_of_relation(Oid relation)
+{
+	switch (relation)
+	{
+			/* For pg_stat_activity and its like, pg_leaderctl, and a rejoin. */
+		case AuthIdRelationId:
+		case DatabaseRelationId:
+		case DbRoleSettingRelationId:
+		case ExtensionRelationId:
+		case NamespaceRelationId:
+		case TableSpaceRelationId:
+			return REACH_SERVER;
+		default:
+			return relation < FirstNormalObjectId ? REACH_CATALOGS : REACH_DATA;
+	}
+}
+
+static Reach
+reach_of_plan(const PlannedStmt *statement)
+{
+	Reach		reach = REACH_SERVER;
+	ListCell   *cell;
+
+	foreach(cell, statement->rtable)
+	{
+		const RangeTblEntry *entry = lfirst_node(RangeTblEntry, cell);
+
+		if (entry->rtekind == RTE_RELATION && entry->relkind != RELKIND_VIEW)
+			reach = Max(reach, reach_of_relation(entry->relid));
+	}
+	return reach;
+}
+
+static Reach
+reach_of_utility(const Node *statement)
+{
+	switch (nodeTag(statement))
+	{
+		case T_AlterSystemStmt:
+		case T_VariableSetStmt:
+		case T_VariableShowStmt:
+			return REACH_SERVER;
+		case T_CopyStmt:
+			return REACH_DATA;
+		default:
+			return REACH_COMMAND;
+	}
+}
+
+/* Built-in functions that tell of data or of commits without a table in the plan. */
+static bool
+reads_data(Oid function)
+{
+	switch (function)
+	{
+		case F_LO_CREATE:
+		case F_LO_EXPORT:
+		case F_LO_FROM_BYTEA:
+		case F_LO_GET_OID:
+		case F_LO_GET_OID_INT8_INT4:
+		case F_LO_IMPORT_TEXT_OID:
+		case F_LO_OPEN:
+		case F_LO_PUT:
+		case F_LO_UNLINK:
+		case F_PG_LAST_COMMITTED_XACT:
+		case F_PG_PREPARED_XACT:
+		case F_PG_XACT_COMMIT_TIMESTAMP:
+		case F_PG_XACT_COMMIT_TIMESTAMP_ORIGIN:
+		case F_PG_XACT_STATUS:
+		case F_TXID_STATUS:
+			return true;
+		default:
+			return false;
+	}
+}
+
+/* Also for fast-path calls and PL/pgSQL's expressions, which need no executor. */
+static void
+access_object(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+{
+	if (previous_object_access != NULL)
+		previous_object_access(access, class_id, object_id, sub_id, arg);
+	if (access == OAT_FUNCTION_EXECUTE && reads_data(object_id))
+		pass_gate(REACH_DATA);
+}
+
+/*
+ * The executor is given its snapshot.  A query that waits here instead takes it
+ * afterwards, in READ COMMITTED, and so sees the commits that it has waited for.
+ */
+static PlannedStmt *
+plan(Query *query, const char *text, int options, ParamListInfo parameters)
+{
+	planner_hook_type next = previous_planner != NULL ? previous_planner : standard_planner;
+	PlannedStmt *statement = next(query, text, options, parameters);
+
+	if (reach_of_plan(statement) == REACH_DATA)
+		pass_gate(REACH_DATA);
+	return statement;
+}
+
+static void
+start_executor(QueryDesc *query, int flags)
+{
+	pass_gate(reach_of_plan(query->plannedstmt));
+	next_hooks.start_executor(query, flags);
+}
+
+/* COMMIT PREPARED, ROLLBACK PREPARED */
+static bool
+is_second_phase(const Node *statement)
+{
+	TransactionStmtKind kind;
+
+	if (!IsA(statement, TransactionStmt))
+		return false;
+	kind = ((const TransactionStmt *) statement)->kind;
+	return kind == TRANS_STMT_COMMIT_PREPARED || kind == TRANS_STMT_ROLLBACK_PREPARED;
+}
+
+static void
+process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
+				ProcessUtilityContext context, ParamListInfo parameters,
+				QueryEnvironment *environment, DestReceiver *receiver,
+				QueryCompletion *completion)
+{
+	bool		ends_prepared = is_second_phase(statement->utilityStmt) && !RecoveryInProgress();
+
+	/* Transactions must always be able to end. */
+	if (!IsA(statement->utilityStmt, TransactionStmt))
+		pass_gate(reach_of_utility(statement->utilityStmt));
+	if (ends_prepared)
+		commits_begin_second_phase();
+	next_hooks.process_utility(statement, query, read_only_tree, context, parameters, environment,
+							   receiver, completion);
+	if (ends_prepared)
+		commits_end_second_phase();
+}
+
+/* ----------
+ * Connections
+ * ----------
+ */
+
+static void
+make_read_only(GucSource source)
+{
+	read_only_source = source;
+	SetConfigOption("default_transaction_read_only", "on", PGC_USERSET, source);
+}
+
+/*
+ * libpq's target_session_attrs goes by default_transaction_read_only.  This runs at
+ * the end of the startup transaction, when the session's own value is known and has
+ * not been reported yet: one that is read-only by its own settings must stay so.
+ */
+static void
+finish_startup(XactEvent event, void *arg)
+{
+	if (!is_starting || event != XACT_EVENT_PRE_COMMIT)
+		return;
+	is_starting = false;
+	if (DefaultXactReadOnly || RecoveryInProgress() ||
+		(lifecycle_write_status() != WRITES_REFUSED && !lifecycle_has(GATE_ENDING)))
+		return;
+	was_turned_away = true;
+
+	/* An override would hide later reloads, so it is the last resort. */
+	make_read_only(PGC_S_DYNAMIC_DEFAULT);
+	if (!DefaultXactReadOnly)
+		make_read_only(PGC_S_OVERRIDE);
+}
+
+/* After authentication; nothing has been told to the client yet. */
+static void
+admit(Port *port, int status)
+{
+	next_hooks.authenticate(port, status);
+	if (status != STATUS_OK)
+		return;
+	is_starting = !am_walsender;
+	if (am_walsender)
+		standby_auth_admit(port);
+}
+
+void
+write_gate_install(void)
+{
+	const SessionHooks hooks = {start_executor, process_utility, admit, NULL};
+
+	previous_planner = planner_hook;
+	planner_hook = plan;
+	previous_object_access = object_access_hook;
+	object_access_hook = access_object;
+	next_hooks = session_hooks_install(hooks);
+	RegisterXactCallback(finish_startup, NULL);
+	commits_install();
+}

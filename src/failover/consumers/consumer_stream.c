@@ -1,0 +1,280 @@
+/*-------------------------------------------------------------------------
+ *
+ * consumer_stream.c
+ *		What the walsender of a consumer sends.
+ *
+ * All messages pass through the replaceable table PqCommMethods.  WAL that may not go yet is
+ * kept here, and counts as pending output.  So the walsender reads no further WAL, but its
+ * loop goes on with replies, keepalives and timeouts, and the wait is in its attempt to flush.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+/* As in standby_auth.c. */
+#undef ENABLE_GSS
+#undef USE_OPENSSL
+#undef USE_SSL
+
+#include "access/xlog.h"
+#include "failover/consumers/consumer_gate.h"
+#include "failover/consumers/consumer_shutdown.h"
+#include "failover/consumers/consumer_stream.h"
+#include "failover/consumers/whole_records.h"
+#include "failover/stream/conninfo.h"
+#include "failover/settings/standby_signal.h"
+#include "libpq/libpq.h"
+#include "libpq/pqformat.h"
+#include "miscadmin.h"
+#include "replication/slot.h"
+#include "replication/walsender_private.h"
+#include "tcop/tcopprot.h"
+#include "utils/guc.h"
+#include "utils/timestamp.h"
+
+/* Messages of the protocol. */
+#define COPY_BOTH_RESPONSE	'W'
+#define COPY_DATA			'd'
+#define COPY_DONE			'c'
+#define ROW_DESCRIPTION		'T'
+#define ERROR_RESPONSE		'E'
+#define READY_FOR_QUERY		'Z'
+
+/* Within CopyData.  Each begins with a position; the first also has an end and a time. */
+#define WAL_DATA			'w'
+#define KEEPALIVE			'k'
+#define WAL_DATA_HEADER		(1 + 3 * sizeof(int64))
+
+#define HISTORY_COMMAND		"TIMELINE_HISTORY"
+#define BACKUP_SLOT_PREFIX	"pg_basebackup_"
+
+typedef struct Stream
+{
+	bool		is_active;
+	bool		is_ending;
+	bool		is_gated;		/* physical, and not exempt */
+	TimeLineID	timeline;		/* whose history has all of its WAL */
+
+	/* The WAL that is kept in "held"; none if these are equal. */
+	XLogRecPtr	held_start;
+	XLogRecPtr	held_end;
+	ConsumerWait wait;
+} Stream;
+
+static const PQcommMethods *previous_methods;
+static PQcommMethods methods;
+
+static Stream stream;
+static StringInfoData held;
+static StringInfoData output;
+
+static bool
+is_exempt(void)
+{
+	/*
+	 * pg_basebackup may have been given another name, but then its slot
+	 * tells.
+	 */
+	if (MyReplicationSlot != NULL && MyReplicationSlot->data.persistency == RS_TEMPORARY &&
+		strncmp(NameStr(MyReplicationSlot->data.name), BACKUP_SLOT_PREFIX, strlen(BACKUP_SLOT_PREFIX)) == 0)
+		return true;
+	return strcmp(application_name, "pg_basebackup") == 0 ||
+		strcmp(application_name, "pg_leaderctl") == 0 ||
+		strcmp(application_name, REJOIN_APPLICATION_NAME) == 0;
+}
+
+static bool
+is_holding(void)
+{
+	return stream.held_start < stream.held_end;
+}
+
+/*
+ * The stream is of this timeline or of an ancestor.  The server may turn to a later one,
+ * whose history says nothing of what was read before.
+ */
+static void
+begin_stream(void)
+{
+	memset(&stream, 0, sizeof(stream));
+	stream.is_active = true;
+	stream.is_gated = (MyReplicationSlot == NULL || SlotIsPhysical(MyReplicationSlot)) && !is_exempt();
+	stream.timeline = consumer_gate_timeline();
+}
+
+static void
+hold_wal(const char *message, size_t length)
+{
+	uint64		start;
+
+	/* The stream would have a gap. */
+	if (is_holding())
+		ereport(ERROR,
+				(errcode(ERRCODE_INTERNAL_ERROR),
+				 errmsg("walsender has read further WAL while WAL at %X/%X waits for a quorum",
+						LSN_FORMAT_ARGS(stream.held_start)),
+				 errdetail("This release of PostgreSQL does not behave as pg_leader expects.")));
+	memcpy(&start, message + 1, sizeof(start));
+	resetStringInfo(&held);
+	appendBinaryStringInfo(&held, message + WAL_DATA_HEADER, length - WAL_DATA_HEADER);
+	stream.held_start = pg_ntoh64(start);
+	stream.held_end = stream.held_start + held.len;
+}
+
+/* Pass on as much of the held WAL as the limit allows. */
+static void
+release_wal(XLogRecPtr limit)
+{
+	const char *wal = held.data + held.len - (stream.held_end - stream.held_start);
+	XLogRecPtr	end = whole_records_end(wal, stream.held_start, stream.held_end, limit, wal_segment_size);
+
+	if (end == stream.held_start)
+		return;
+	resetStringInfo(&output);
+	pq_sendbyte(&output, WAL_DATA);
+	pq_sendint64(&output, stream.held_start);
+	pq_sendint64(&output, end);
+	pq_sendint64(&output, GetCurrentTimestamp());
+	appendBinaryStringInfo(&output, wal, end - stream.held_start);
+	stream.held_start = end;
+	memset(&stream.wait, 0, sizeof(stream.wait));
+	previous_methods->putmessage_noblock(COPY_DATA, output.data, output.len);
+}
+
+/* It overtakes the held WAL, so it must not tell of that. */
+static void
+put_keepalive(const char *message, size_t length)
+{
+	size_t		rest = 1 + sizeof(int64);
+
+	resetStringInfo(&output);
+	pq_sendbyte(&output, KEEPALIVE);
+	pq_sendint64(&output, stream.held_start);
+	appendBinaryStringInfo(&output, message + rest, length - rest);
+	previous_methods->putmessage_noblock(COPY_DATA, output.data, output.len);
+}
+
+static void
+await_timeline(TimeLineID timeline)
+{
+	ConsumerWait wait = {0};
+	bool		is_final;
+
+	/* A client that waits for an answer sends nothing, unless it leaves. */
+	while (consumer_gate_limit(timeline, &is_final) == InvalidXLogRecPtr && !is_final)
+	{
+		if (consumer_gate_sleep(&wait, timeline, InvalidXLogRecPtr, true))
+			ereport(FATAL,
+					(errcode(ERRCODE_CONNECTION_FAILURE),
+					 errmsg("client did not wait for the history of timeline %u", timeline)));
+	}
+}
+
+/* Before the result of a command, which has been parsed. */
+static void
+begin_result(void)
+{
+	const char *command = debug_query_string;
+
+	/* A base backup tells its start before it sends a file. */
+	if (MyWalSnd != NULL && MyWalSnd->state == WALSNDSTATE_BACKUP)
+		standby_signal_hide();
+	if (command == NULL || is_exempt())
+		return;
+	while (isspace((unsigned char) *command))
+		command++;
+	if (strncmp(command, HISTORY_COMMAND, strlen(HISTORY_COMMAND)) == 0)
+		await_timeline((TimeLineID) strtoul(command + strlen(HISTORY_COMMAND), NULL, 10));
+}
+
+static int
+put_message(char type, const char *message, size_t length)
+{
+	if (type == COPY_BOTH_RESPONSE)
+		begin_stream();
+	else if (type == ROW_DESCRIPTION)
+		begin_result();
+	else if (type == ERROR_RESPONSE || type == READY_FOR_QUERY)
+		memset(&stream, 0, sizeof(stream));
+	return previous_methods->putmessage(type, message, length);
+}
+
+static void
+put_message_noblock(char type, const char *message, size_t length)
+{
+	/* A keepalive would tell of WAL that was left out. */
+	if (type == COPY_DATA && stream.is_ending)
+		return;
+	if (type == COPY_DONE)
+	{
+		stream.is_ending = true;
+		stream.held_end = stream.held_start;
+	}
+	if (type == COPY_DATA && stream.is_gated && message[0] == WAL_DATA)
+		hold_wal(message, length);
+	else if (type == COPY_DATA && is_holding() && message[0] == KEEPALIVE)
+		put_keepalive(message, length);
+	else
+		previous_methods->putmessage_noblock(type, message, length);
+}
+
+static int
+flush_if_writable(void)
+{
+	XLogRecPtr	limit;
+	bool		is_final;
+
+	if (!is_holding())
+		return previous_methods->flush_if_writable();
+	limit = consumer_gate_limit(stream.timeline, &is_final);
+	release_wal(limit);
+	if (previous_methods->flush_if_writable() != 0)
+		return EOF;
+
+	/* Otherwise the walsender's loop does the waiting. */
+	if (is_holding() && !previous_methods->is_send_pending())
+	{
+		if (is_final)
+			consumer_gate_refuse(stream.timeline);
+
+		/* The rest of a record may be long in coming, with no quorum missing. */
+		if (limit >= stream.held_end)
+			memset(&stream.wait, 0, sizeof(stream.wait));
+		(void) consumer_gate_sleep(&stream.wait, stream.timeline, limit, true);
+	}
+	return 0;
+}
+
+/* Each loop in which a streaming walsender waits calls this. */
+static bool
+is_send_pending(void)
+{
+	if (stream.is_active)
+		consumer_shutdown_check();
+	return is_holding() || previous_methods->is_send_pending();
+}
+
+bool
+consumer_stream_is_ending(void)
+{
+	return stream.is_ending;
+}
+
+void
+consumer_stream_install(void)
+{
+	MemoryContext caller_context = MemoryContextSwitchTo(TopMemoryContext);
+
+	initStringInfo(&held);
+	initStringInfo(&output);
+	MemoryContextSwitchTo(caller_context);
+
+	previous_methods = PqCommMethods;
+	methods = *previous_methods;
+	methods.putmessage = put_message;
+	methods.putmessage_noblock = put_message_noblock;
+	methods.flush_if_writable = flush_if_writable;
+	methods.is_send_pending = is_send_pending;
+	PqCommMethods = &methods;
+	consumer_shutdown_install();
+}

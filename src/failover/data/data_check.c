@@ -1,0 +1,417 @@
+/*-------------------------------------------------------------------------
+ *
+ * data_check.c
+ *		Checks what the election rules assume of this node's data.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/xlog.h"
+#include "access/xlogrecovery.h"
+#include "clock.h"
+#include "config.h"
+#include "failover/data/origin.h"
+#include "failover/data/other_nodes.h"
+#include "failover/data/position.h"
+#include "failover/data/progress.h"
+#include "failover/rejoin/rejoin_plan.h"
+#include "failover/commit/walsenders.h"
+#include "failover/data/data_check.h"
+#include "failover/data/data_owner.h"
+#include "failover/wal/wal_tail.h"
+#include "replication/walreceiver.h"
+#include "shared/shared_state.h"
+
+/* What one look finds can be a moment of transition; what lasts so long is not. */
+#define PERSISTENCE_NS		(2 * CLOCK_NS_PER_S)
+
+/* Where the WAL ended before any had been received. */
+static RaftPosition first_position;
+
+static Origin
+present_origin(void)
+{
+	return (Origin) lifecycle_read().origin;
+}
+
+static RaftPosition
+replayed_position(void)
+{
+	TimeLineID	timeline;
+	RaftPosition position;
+
+	position.lsn = GetXLogReplayRecPtr(&timeline);
+	position.timeline = timeline;
+	return position;
+}
+
+/* The startup process asks for a stream when it has read all WAL that is there. */
+static bool
+has_replayed_all(void)
+{
+	return !XLogRecPtrIsInvalid(GetWalRcvFlushRecPtr(NULL, NULL));
+}
+
+/* ----------
+ * At the start
+ * ----------
+ */
+
+/*
+ * A new cluster takes the data that it is given.  That this node says "new" shows
+ * nothing, as a restored backup can bring the setting along: a majority has to say
+ * so, and nobody otherwise.
+ */
+static bool
+is_cluster_new(const PublishedState *published)
+{
+	int			count = 1;
+
+	if (published->raft.standing >= RAFT_MEMBER)
+		return false;
+	for (int i = 0; i < members_count(); i++)
+	{
+		const RaftPeerView *peer = &published->peers[i];
+
+		if (i == config_node_id || peer->last_heard_ns == 0)
+			continue;
+		if (peer->standing >= RAFT_MEMBER)
+			return false;
+		count++;
+	}
+	return count >= published->raft.quorum;
+}
+
+/* How many other nodes that are wanted in that role are known to have this database. */
+static int
+count_same_database(const PublishedState *published, RaftNodeRole role)
+{
+	const RaftRoster *roster = &members_current()->roster;
+	int			count = 0;
+
+	for (int i = 0; i < roster->count; i++)
+	{
+		const RaftPeerView *peer = &published->peers[i];
+
+		count += i != config_node_id && roster->members[i].wanted == role &&
+			peer->last_heard_ns != 0 && !peer->differs && !peer->is_witness && !peer->is_other_database;
+	}
+	return count;
+}
+
+/*
+ * Nodes of different databases do not elect each other, but a witness votes for any.
+ * So it could elect a voter whose data directory was made anew by initdb.  Left-behind
+ * voters count, too: otherwise the only voter would vouch for itself.
+ */
+static bool
+is_database_of_cluster(const PublishedState *published)
+{
+	const RaftRoster *roster = &members_current()->roster;
+	int			own = roster->members[config_node_id].wanted == RAFT_NODE_VOTER ? 1 : 0;
+
+	return published->raft.leader_id != RAFT_NO_NODE ||
+		own + count_same_database(published, RAFT_NODE_VOTER) >= quorum_size(roster_count_wanted(roster, RAFT_NODE_VOTER));
+}
+
+/* Shows what the node waits for; "" if it does not. */
+static DataVerdict
+await_unless_empty(const char *obstacle)
+{
+	failover_note_set(NOTE_STANDBY, obstacle);
+	return obstacle[0] == '\0' ? DATA_SOUND : DATA_UNCHECKED;
+}
+
+static DataVerdict
+await_same_database(const PublishedState *published)
+{
+	return await_unless_empty(is_database_of_cluster(published) ? "" :
+							  "Its data is new to the cluster, and is used only when most voters have the same database.  Start them, or replace this data by a base backup of the primary.");
+}
+
+/*
+ * The wrong volume may be mounted, so the data is neither used nor replaced.  Another
+ * database is also what pg_upgrade leaves, but then the other nodes get it, too.
+ */
+static DataVerdict
+check_owner(const PublishedState *published)
+{
+	static bool has_waited = false;
+	const RaftRoster *roster = &members_current()->roster;
+	DataOwner	owner = data_owner_judge(&published->raft);
+	bool		is_only_voter = roster->members[config_node_id].wanted == RAFT_NODE_VOTER &&
+	roster_count_wanted(roster, RAFT_NODE_VOTER) == 1;
+
+	if (owner == OWNER_UNDISPUTED)
+		return has_waited ? await_unless_empty("") : DATA_SOUND;
+	has_waited = true;
+	if (owner == OWNER_OTHER_CLUSTER)
+		return await_unless_empty(is_only_voter ?
+								  "Its data directory belongs to another cluster.  Put its own back, or call pg_leader_init() with force to go on with this data." :
+								  "Its data directory belongs to another cluster.  Put its own back, or replace this data by a base backup of the primary.");
+	if (is_only_voter && count_same_database(published, RAFT_NODE_LEARNER) == 0)
+		return await_unless_empty("Its data directory has another database than before.  Put its own back, or call pg_leader_init() with force to go on with this data.");
+	return await_same_database(published);
+}
+
+/*
+ * Data on which pg_leader has never run is also normal for a member that has never
+ * had this database: after pg_upgrade, or when failover has just been enabled.
+ */
+static DataVerdict
+check_unclaimed(const PublishedState *published)
+{
+	const RaftView *view = &published->raft;
+	RaftPosition confirmed;
+
+	if (view->standing < RAFT_MEMBER)
+		return is_cluster_new(published) ? DATA_SOUND : DATA_UNCHECKED;
+
+	/* pg_leader_init() has made the cluster from this data. */
+	if (view->stamp.version != 0 && !view->data_mark.is_set && other_nodes_are_none(view))
+		return DATA_SOUND;
+
+	/* The operator may yet vouch for it, by that or pg_leader_forget_state(). */
+	if (view->standing == RAFT_AMNESIAC && view->leader_id == RAFT_NO_NODE)
+		return DATA_UNCHECKED;
+	if (view->standing == RAFT_MEMBER && !view->data_mark.is_set &&
+		!progress_read_confirmed(&confirmed))
+		return view->stamp.version == 0 ? DATA_SOUND : await_same_database(published);
+	origin_reject(ORIGIN_PREDATES);
+	return DATA_FOREIGN;
+}
+
+/*
+ * A node that is alone has no other data to prefer.  A cluster that changes its size
+ * by pg_leader.cluster is bootstrapped again, but its data has to be its own.  Only a
+ * former member has made a promise.
+ */
+static DataVerdict
+check_foreign(const PublishedState *published)
+{
+	if (other_nodes_are_none(&published->raft))
+		return DATA_SOUND;
+	if (published->raft.standing >= RAFT_MEMBER || published->raft.max_promise_ns != 0)
+		return DATA_FOREIGN;
+	return is_cluster_new(published) ? DATA_SOUND : DATA_UNCHECKED;
+}
+
+/* What was confirmed may have ended within a record, which is lost harmlessly. */
+static bool
+has_all_confirmed(bool is_alone)
+{
+	RaftPosition confirmed;
+	char	   *damage;
+
+	(void) progress_read_confirmed(&confirmed);
+	if (raft_compare_positions(&first_position, &confirmed) >= 0)
+		return true;
+	if (confirmed.lsn > first_position.lsn &&
+		wal_tail_examine_to(&confirmed, &damage) == WAL_TAIL_EMPTY)
+		return true;
+	ereport(WARNING,
+			(errcode(ERRCODE_DATA_CORRUPTED),
+			 errmsg("node %d has less WAL than it has confirmed", config_node_id),
+			 errdetail("Its WAL ends at %X/%X on timeline %u, but had reached %X/%X on timeline %u.",
+					   LSN_FORMAT_ARGS(first_position.lsn), (TimeLineID) first_position.timeline,
+					   LSN_FORMAT_ARGS(confirmed.lsn), (TimeLineID) confirmed.timeline),
+			 is_alone ? 0 :
+			 errhint("The node does not vote until it has heard from a leader, and then catches up.  Unless its data was restored, check its storage.")));
+	return is_alone;
+}
+
+/*
+ * Then it has every commit of that timeline, whoever has written it.  A node that has
+ * lost its state may have the stamp from another, and is marked only later.
+ */
+static bool
+was_elected_since(const RaftView *view, uint64 timeline)
+{
+	return view->stamp.version != 0 && view->stamp.author == config_node_id && view->stamp.term >= timeline &&
+		view->standing == RAFT_MEMBER && !view->data_mark.is_set;
+}
+
+static DataVerdict
+check_at_start(const PublishedState *published)
+{
+	const RaftView *view = &published->raft;
+	Origin		origin = present_origin();
+	DataVerdict verdict = DATA_SOUND;
+	bool		is_alone = other_nodes_are_none(view);
+
+	/* The view may show a mark that is not durable. */
+	if (view->storage_failed || !other_nodes_are_known(view) || check_owner(published) != DATA_SOUND)
+		return DATA_UNCHECKED;
+	if (origin == ORIGIN_UNCLAIMED)
+		verdict = check_unclaimed(published);
+	else if (origin_is_foreign(origin))
+		verdict = check_foreign(published);
+	if (verdict != DATA_SOUND)
+		return verdict;
+	if (!has_replayed_all())
+		return DATA_UNCHECKED;
+
+	/* Who is no member compares its data with all others before it votes. */
+	first_position = replayed_position();
+	if (view->standing == RAFT_MEMBER && !view->data_mark.is_set && !has_all_confirmed(is_alone))
+	{
+		origin_reject(ORIGIN_SHORT);
+		return DATA_INCOMPLETE;
+	}
+	if (view->standing != RAFT_MEMBER)
+		progress_reset_confirmed();
+	else if (view->stamp.version != 0)
+		progress_limit_confirmed(Max(view->term, first_position.timeline));
+
+	/* The digests of a new cluster must not cover bytes without a checksum. */
+	if (view->standing >= RAFT_MEMBER)
+		wal_tail_recover(&view->data_mark, was_elected_since(view, first_position.timeline));
+	if (origin == ORIGIN_SHORT)
+		failover_note_set(NOTE_STANDBY, origin_describe(origin));
+	else if (origin_is_foreign(origin))
+		failover_note_set(NOTE_STANDBY, "");
+	origin_accept((TimeLineID) first_position.timeline);
+	LIFECYCLE_SET(is_copy, false);
+	return DATA_SOUND;
+}
+
+/* ----------
+ * While the node follows
+ * ----------
+ */
+
+static bool
+has_lasted(uint64 *since_ns, bool is_so)
+{
+	uint64		now_ns = clock_now_ns();
+
+	if (!is_so)
+		*since_ns = 0;
+	else if (*since_ns == 0)
+		*since_ns = now_ns;
+	return is_so && now_ns - *since_ns >= PERSISTENCE_NS;
+}
+
+/* The leader sends only WAL that it has, so somebody else has written the rest. */
+static bool
+is_ahead_of_leader(const RaftPeerView *leader)
+{
+	static uint64 since_ns = 0;
+
+	return has_lasted(&since_ns,
+					  leader->position.timeline == first_position.timeline &&
+					  leader->position.lsn < first_position.lsn);
+}
+
+/*
+ * PostgreSQL reads a damaged record again and again, and fetches it anew only after
+ * a restart.  If the leader's copy cannot be replayed either, it does not continue
+ * this node's WAL.
+ */
+static DataVerdict
+check_replay(void)
+{
+	static XLogRecPtr former = InvalidXLogRecPtr;
+	static uint64 since_ns = 0;
+	XLogRecPtr	replayed = GetXLogReplayRecPtr(NULL);
+	bool		is_still = replayed == former;
+	char	   *damage = NULL;
+
+	former = replayed;
+	if (!has_lasted(&since_ns, is_still && wal_tail_examine(&damage) == WAL_TAIL_DAMAGED))
+		return DATA_SOUND;
+	ereport(WARNING,
+			(errcode(ERRCODE_DATA_CORRUPTED),
+			 errmsg("WAL of node %d is damaged", config_node_id),
+			 errdetail("%s", damage),
+			 errhint("Check the storage of this node.")));
+	return origin_note_damage(replayed) ? DATA_INCOMPLETE : DATA_FOREIGN;
+}
+
+static DataVerdict
+check_while_following(const PublishedState *published)
+{
+	int32		leader_id = published->raft.leader_id;
+	DataVerdict verdict;
+
+	if (leader_id == RAFT_NO_NODE || leader_id == config_node_id ||
+		published->peers[leader_id].position.timeline != published->raft.leader_term)
+		return DATA_SOUND;
+	verdict = is_ahead_of_leader(&published->peers[leader_id]) ? DATA_FOREIGN : check_replay();
+	if (verdict == DATA_FOREIGN)
+		origin_reject(ORIGIN_MISMATCH);
+	return verdict;
+}
+
+/* ----------
+ * Each turn
+ * ----------
+ */
+
+static void
+report_foreign(const PublishedState *published)
+{
+	static bool is_logged = false;
+	const char *cause = origin_describe(present_origin());
+	const char *remedy = "It is replaced by a base backup of the next leader.";
+	const char *obstacle = rejoin_obstacle(published->raft.leader_term);
+
+	if (published->raft.standing == RAFT_AMNESIAC && members_count() == 0)
+		remedy = "It is replaced by a base backup if this node joins a cluster.";
+	else if (!config_rejoin || published->raft.standing < RAFT_MEMBER)
+		remedy = "Replace it by a base backup of the primary.";
+	failover_note_set(NOTE_STANDBY, obstacle != NULL ? obstacle : psprintf("%s %s", cause, remedy));
+	if (!is_logged)
+		ereport(WARNING,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("data of node %d cannot be used by the cluster", config_node_id),
+				 errdetail("%s", cause),
+				 errhint("%s  To keep this data instead, stop all nodes and make a new cluster from this server.",
+						 remedy)));
+	is_logged = true;
+}
+
+DataVerdict
+data_check(const PublishedState *published)
+{
+	DataVerdict verdict;
+
+	if (!lifecycle_has(GATE_POSITION))
+		verdict = check_at_start(published);
+	else
+		verdict = check_while_following(published);
+	if (verdict == DATA_FOREIGN)
+		report_foreign(published);
+	return verdict;
+}
+
+void
+data_check_record_progress(const PublishedState *published)
+{
+	const RaftView *view = &published->raft;
+	RaftPosition position = replayed_position();
+
+	if (lifecycle_has(GATE_POSITION))
+		data_owner_record(view);
+	if (view->stamp.version != 0 && view->leader_term != 0 && lifecycle_has(GATE_POSITION))
+		progress_limit_committed(Max(view->term, position.timeline));
+	if (lifecycle_has(GATE_OPEN))
+	{
+		TimeLineID	timeline;
+
+		position.lsn = GetFlushRecPtr(&timeline);
+		position.timeline = timeline;
+		progress_raise_confirmed(&position);
+		position.lsn = Min(position.lsn, walsenders_committed());
+		if (position.lsn != InvalidXLogRecPtr)
+			progress_raise_committed(&position);
+	}
+	else if (!progress_is_committed_at_once(&members_current()->roster) && lifecycle_has(GATE_POSITION) &&
+			 position.timeline == published->committed.timeline)
+	{
+		position.lsn = Min(position.lsn, published->committed.lsn);
+		if (position.lsn != InvalidXLogRecPtr)
+			progress_raise_committed(&position);
+	}
+}

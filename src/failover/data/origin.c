@@ -1,0 +1,286 @@
+/*-------------------------------------------------------------------------
+ *
+ * origin.c
+ *		Keeps the record of who has written the data directory.
+ *
+ * Runs in the postmaster, at its start and its exit, in the failover worker, and in a
+ * single-user server.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "common/controldata_utils.h"
+#include "process/marker_file.h"
+#include "failover/data/origin.h"
+#include "failover/settings/standby_signal.h"
+#include "failover/data/timelines.h"
+#include "failover/data/progress.h"
+#include "failover/rejoin/rejoin_wal.h"
+#include "miscadmin.h"
+#include "shared/shared_state.h"
+#include "storage/fd.h"
+#include "storage/ipc.h"
+
+#define OPTIONS_FILE	"postmaster.opts"
+#define JOIN_FILE		"pg_leader.join"
+
+/* The most WAL that a checkpoint record takes. */
+#define CHECKPOINT_SPAN	\
+	(SizeOfXLogLongPHD + MAXALIGN(SizeOfXLogRecord + SizeOfXLogRecordDataHeaderShort + sizeof(CheckPoint)))
+
+/* Returns whether the file is a copy. */
+static bool
+read_record(OriginRecord *record)
+{
+	Note		note;
+
+	(void) note_file_read(TIMELINE_FILE, &note);
+	record->joined = (TimeLineID) note.number;
+	origin_parse(note.rest, record);
+	return note.is_copy;
+}
+
+/* In place if possible, so that a server with a full disk can still restart. */
+static void
+write_record(const OriginRecord *record)
+{
+	OriginRecord former;
+	char		text[ORIGIN_TEXT_SIZE];
+
+	origin_format(record, text);
+	if (read_record(&former) || former.joined != record->joined)
+		note_file_write(TIMELINE_FILE, record->joined, text);
+	else
+		note_file_update(TIMELINE_FILE, text);
+}
+
+static struct timespec
+time_written(const char *path)
+{
+	struct stat found = {0};
+
+	if (stat(path, &found) != 0 && errno != ENOENT)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not stat file \"%s\": %m", path)));
+	return found.st_mtim;
+}
+
+static ControlFileData *
+read_control(void)
+{
+	bool		is_sound;
+	ControlFileData *control = get_controlfile(DataDir, &is_sound);
+
+	if (!is_sound)
+		ereport(ERROR,
+				(errcode(ERRCODE_DATA_CORRUPTED),
+				 errmsg("incorrect checksum in control file")));
+	return control;
+}
+
+/* It begins early enough to see whether the last known record is a shutdown checkpoint. */
+static OriginWal
+examine_wal(const ControlFileData *control, TimeLineID joined)
+{
+	OriginWal	wal = {0};
+	RaftPosition confirmed;
+	RejoinHistory history;
+	RejoinScan	scan;
+	XLogRecPtr	from;
+
+	if (!rejoin_history_read(XLOGDIR, joined, &history))
+		return wal;
+	(void) progress_read_confirmed(&confirmed);
+	wal.own_end = confirmed.timeline == joined ? confirmed.lsn : rejoin_history_find(&history, joined)->begin;
+	from = wal.own_end - Min(wal.own_end, CHECKPOINT_SPAN);
+	scan = rejoin_wal_scan(&history, Min(from - from % wal_segment_size, control->checkPoint), PG_UINT64_MAX);
+	wal.shutdown_end = scan.shutdown_end;
+	if (scan.end > control->checkPoint && scan.end >= control->minRecoveryPoint)
+		wal.end = scan.end;
+	return wal;
+}
+
+/* Brings the record up to date with the data directory, but does not write it. */
+static void
+examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
+{
+	OriginEvidence found = {
+		.timeline = Max(control->checkPointCopy.ThisTimeLineID, control->minRecoveryPointTLI),
+		.checkpoint = control->checkPoint,
+		.state = control->state,
+		.is_wal_minimal = control->wal_level == WAL_LEVEL_MINIMAL,
+		.has_backup_label = access(BACKUP_LABEL_FILE, F_OK) == 0,
+		.has_standby_signal = standby_signal_is_set(),
+		.has_join_file = access(JOIN_FILE, F_OK) == 0,
+		.is_copy = read_record(record),
+		.options_written = time_written(OPTIONS_FILE),
+		.has_guard = standby_signal_is_guard(),
+		.signal_written = time_written(STANDBY_SIGNAL_FILE)
+	};
+
+	if (origin_depends_on_wal(record, &found))
+		found.wal = examine_wal(control, record->joined);
+
+	/* The failover worker may have been down when the shutdown began. */
+	if (phase == PHASE_STOPPED && record->phase == PHASE_RUNNING)
+		record->phase = PHASE_STOPPING;
+	record->origin = origin_judge(record, &found);
+
+	/*
+	 * A later timeline does not continue what a foreign primary has written,
+	 * and recovery would refuse to start; timelines_clean() removes it.
+	 */
+	if (found.timeline > record->joined ||
+		(origin_is_foreign(record->origin) &&
+		 (found.state == DB_SHUTDOWNED || found.state == DB_IN_PRODUCTION) && !found.has_backup_label))
+		record->joined = found.timeline;
+	record->granted = 0;
+	record->phase = phase;
+	record->checkpoint = found.checkpoint;
+	record->state = found.state;
+}
+
+/* Postmaster: all other processes have ended. */
+static void
+record_stop(int code, Datum argument)
+{
+	ControlFileData *control;
+	OriginRecord record;
+
+	if (MyProcPid != PostmasterPid || code != 0 || access(XLOG_CONTROL_FILE, F_OK) != 0)
+		return;
+	control = read_control();
+	if (control->state != DB_SHUTDOWNED && control->state != DB_SHUTDOWNED_IN_RECOVERY)
+		return;
+	examine(control, PHASE_STOPPED, &record);
+	if (record.origin != ORIGIN_UNCLAIMED)
+		write_record(&record);
+}
+
+/*
+ * pg_resetwal leaves a wal_level in pg_control with which no standby starts, and a
+ * server has to run to find its leader.  After a clean shutdown there is no WAL to
+ * which it could apply.
+ */
+static bool
+allow_standby(ControlFileData *control)
+{
+	if (control->wal_level != WAL_LEVEL_MINIMAL || control->state != DB_SHUTDOWNED)
+		return false;
+	control->wal_level = WAL_LEVEL_REPLICA;
+	update_controlfile(DataDir, control, true);
+	return true;
+}
+
+static void
+publish(Origin origin)
+{
+	LIFECYCLE_SET(origin, origin);
+}
+
+bool
+origin_begin(void)
+{
+	ControlFileData *control = read_control();
+	OriginRecord record;
+
+	examine(control, PHASE_STARTING, &record);
+	if (record.origin != ORIGIN_UNCLAIMED)
+		write_record(&record);
+	publish(record.origin);
+
+	/* It vouches for this start only; the record has the verdict now. */
+	if (access(JOIN_FILE, F_OK) == 0)
+		(void) durable_unlink(JOIN_FILE, ERROR);
+	if (record.origin == ORIGIN_COPY || record.origin == ORIGIN_SHORT)
+		LIFECYCLE_SET(is_copy, true);
+	if (allow_standby(control))
+		return true;
+	on_shmem_exit(record_stop, (Datum) 0);
+	return false;
+}
+
+void
+origin_enter_single_user_mode(void)
+{
+	OriginRecord record;
+
+	/* With that file, the server is about to refuse to start. */
+	if (standby_signal_is_set())
+		return;
+	(void) read_record(&record);
+	if (record.joined == 0 || origin_is_foreign(record.origin))
+		return;
+	record.origin = ORIGIN_UNMANAGED;
+	write_record(&record);
+}
+
+void
+origin_accept(TimeLineID timeline)
+{
+	OriginRecord record;
+
+	/* Its time is evidence, which a power failure must not change. */
+	fsync_fname(OPTIONS_FILE, false);
+	(void) read_record(&record);
+	record.joined = Max(record.joined, timeline);
+	record.phase = PHASE_RUNNING;
+	record.origin = ORIGIN_OWN;
+	record.options_written = time_written(OPTIONS_FILE);
+	write_record(&record);
+	publish(ORIGIN_OWN);
+}
+
+void
+origin_reject(Origin origin)
+{
+	OriginRecord record;
+
+	(void) read_record(&record);
+	record.origin = origin;
+	if (record.joined != 0)
+		write_record(&record);
+	publish(origin);
+}
+
+void
+origin_grant(TimeLineID timeline)
+{
+	OriginRecord record;
+
+	(void) read_record(&record);
+	record.granted = timeline;
+	write_record(&record);
+}
+
+void
+origin_note_shutdown(void)
+{
+	OriginRecord record;
+
+	(void) read_record(&record);
+	if (record.phase != PHASE_RUNNING || record.granted == 0)
+		return;
+	record.phase = PHASE_STOPPING;
+	write_record(&record);
+}
+
+bool
+origin_note_damage(XLogRecPtr position)
+{
+	OriginRecord record;
+
+	(void) read_record(&record);
+	if (record.damaged_at == position)
+		return false;
+	record.damaged_at = position;
+	write_record(&record);
+	return true;
+}

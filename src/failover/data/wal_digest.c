@@ -1,0 +1,162 @@
+/*-------------------------------------------------------------------------
+ *
+ * wal_digest.c
+ *		Digests of this server's WAL, by which the nodes of a new cluster compare
+ *		their data.
+ *
+ * The digest of a position covers the segment that holds the byte before it, up
+ * to the position.  The last record alone would not do: that is usually a shutdown
+ * checkpoint, which two servers can write alike.  Nodes of different versions
+ * compare digests, so the way they are computed must not change.
+ *
+ * Runs in the failover worker.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "access/timeline.h"
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "common/hashfn.h"
+#include "config.h"
+#include "failover/data/position.h"
+#include "failover/data/timelines.h"
+#include "failover/data/wal_digest.h"
+#include "shared/members.h"
+#include "shared/shared_state.h"
+#include "storage/fd.h"
+
+/*
+ * False: the file has no WAL there.  After a WAL switch the position is the end
+ * of the segment.  The primary fills the rest with zeros, but a standby may have
+ * stopped before it received them, and have the pages of a recycled file instead.
+ */
+static bool
+read_page(int fd, const char *path, XLogRecPtr address, PGAlignedXLogBlock *page)
+{
+	const XLogPageHeaderData *header = (const XLogPageHeaderData *) page->data;
+	ssize_t		length = pread(fd, page->data, XLOG_BLCKSZ,
+							   XLogSegmentOffset(address, wal_segment_size));
+
+	if (length < 0)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not read file \"%s\": %m", path)));
+	return length == XLOG_BLCKSZ && header->xlp_magic == XLOG_PAGE_MAGIC &&
+		header->xlp_pageaddr == address;
+}
+
+/* 0: that timeline has no file with this WAL. */
+static uint32
+digest_segment(TimeLineID timeline, XLogSegNo segment, XLogRecPtr end)
+{
+	XLogRecPtr	begin = segment * wal_segment_size;
+	XLogRecPtr	address = begin;
+	PGAlignedXLogBlock page;
+	char		path[MAXPGPATH];
+	uint64		hash = 0;
+	int			fd;
+
+	XLogFilePath(path, timeline, segment, wal_segment_size);
+	fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
+	if (fd < 0 && errno == ENOENT)
+		return 0;
+	if (fd < 0)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not open file \"%s\": %m", path)));
+	for (; address < end && read_page(fd, path, address, &page); address += XLOG_BLCKSZ)
+		hash = hash_bytes_extended((const unsigned char *) page.data,
+								   (int) Min(end - address, XLOG_BLCKSZ), hash);
+	(void) CloseTransientFile(fd);
+	return address == begin ? 0 : Max((uint32) hash, 1);
+}
+
+/*
+ * The first segment of a timeline begins with a copy of its parent's WAL, and the
+ * parent's own file may be gone or renamed.  So try the newest timeline first, as
+ * recovery does.
+ */
+static uint32
+digest_position(TimeLineID own_timeline, const RaftPosition *position)
+{
+	List	   *history = readTimeLineHistory(own_timeline);
+	XLogSegNo	segment;
+	uint32		digest = 0;
+	ListCell   *cell;
+
+	XLByteToPrevSeg(position->lsn, segment, wal_segment_size);
+	foreach(cell, history)
+	{
+		const TimeLineHistoryEntry *entry = lfirst(cell);
+
+		if (entry->tli >= position->timeline && entry->begin / wal_segment_size <= segment)
+			digest = digest_segment(entry->tli, segment, position->lsn);
+		if (digest != 0)
+			break;
+	}
+	list_free_deep(history);
+	return digest;
+}
+
+/*
+ * Is the latest checkpoint still the one at which a base backup began?  A server
+ * that ends recovery makes another one, or at least begins a new timeline.  So does
+ * a restartpoint, and then the answer errs on the safe side.
+ */
+static bool
+is_base_backup(TimeLineID own_timeline)
+{
+	FILE	   *file = AllocateFile(BACKUP_LABEL_OLD, "r");
+	XLogRecPtr	redo;
+	TimeLineID	timeline;
+	uint32		high;
+	uint32		low;
+	bool		has_start;
+
+	if (file == NULL && errno == ENOENT)
+		return false;
+	if (file == NULL)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not open file \"%s\": %m", BACKUP_LABEL_OLD)));
+	has_start = fscanf(file, "START WAL LOCATION: %X/%X", &high, &low) == 2;
+	(void) FreeFile(file);
+	GetOldestRestartPoint(&redo, &timeline);
+	return has_start && redo == ((uint64) high << 32 | low) && timeline == own_timeline;
+}
+
+static void
+answer(WalProbe *probe)
+{
+	const RaftPosition *position = &probe->position;
+	XLogRecPtr	replayed;
+	TimeLineID	own_timeline;
+
+	(void) position_received(&replayed, &own_timeline);
+	probe->is_on_history = timelines_include(own_timeline, (TimeLineID) position->timeline,
+											 position->lsn, NULL);
+	probe->digest = probe->is_on_history ? digest_position(own_timeline, position) : 0;
+	probe->is_base_backup = is_base_backup(own_timeline);
+}
+
+void
+wal_digest_serve(void)
+{
+	for (int id = 0; id < members_count(); id++)
+	{
+		WalProbe   *probe = &shared_state->failover.wal_probes[id];
+
+		if (pg_atomic_read_u32(&probe->state) != WAL_PROBE_ASKED)
+			continue;
+		pg_read_barrier();
+		answer(probe);
+		pg_write_barrier();
+		pg_atomic_write_u32(&probe->state, WAL_PROBE_ANSWERED);
+		shared_state_wake_ticker();
+	}
+}

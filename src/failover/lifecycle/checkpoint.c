@@ -1,0 +1,61 @@
+/*-------------------------------------------------------------------------
+ *
+ * checkpoint.c
+ *		Checkpoints of a primary, for which the failover worker does not block.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "failover/lifecycle/checkpoint.h"
+#include "postmaster/bgwriter.h"
+#include "storage/buf_internals.h"
+
+/* Replayed, or written by a slow disk, in about a tenth of a second. */
+#define LITTLE_BYTES	(16 * 1024 * 1024)
+
+static XLogRecPtr
+last_redo(void)
+{
+	XLogRecPtr	redo;
+	TimeLineID	timeline;
+
+	GetOldestRestartPoint(&redo, &timeline);
+	return redo;
+}
+
+XLogRecPtr
+checkpoint_request(void)
+{
+	XLogRecPtr	request = GetXLogInsertRecPtr();
+
+	RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_FORCE);
+	return request;
+}
+
+bool
+checkpoint_is_done(XLogRecPtr request)
+{
+	return last_redo() >= request;
+}
+
+bool
+checkpoint_is_old(void)
+{
+	return last_redo() + LITTLE_BYTES < GetXLogInsertRecPtr();
+}
+
+bool
+checkpoint_would_be_long(void)
+{
+	int			left = LITTLE_BYTES / BLCKSZ;
+
+	for (int i = 0; i < NBuffers && left > 0; i++)
+	{
+		if ((pg_atomic_read_u32(&GetBufferDescriptor(i)->state) & BM_DIRTY) != 0)
+			left--;
+	}
+	return left == 0;
+}

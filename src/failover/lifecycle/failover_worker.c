@@ -1,0 +1,330 @@
+/*-------------------------------------------------------------------------
+ *
+ * failover_worker.c
+ *		Drives the server through its life cycle (shared/lifecycle_rules.h).
+ *
+ * The core decides who leads, in the ticker.  This process carries that out, as it takes
+ * time, and some of it a restart.  In each turn it observes events.  If the table has a
+ * transition for one of them it makes that, and otherwise it runs the state's action.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/xlog.h"
+#include "access/xlogrecovery.h"
+#include "clock.h"
+#include "config.h"
+#include "failover/data/consistency.h"
+#include "failover/rejoin/rejoin_plan.h"
+#include "failover/lifecycle/shutdown.h"
+#include "failover/slots/slot_wal.h"
+#include "failover/slots/slots.h"
+#include "failover/settings/standby_limits.h"
+#include "failover/data/tablespace_replay.h"
+#include "failover/lifecycle/transition.h"
+#include "failover/archive/archive.h"
+#include "failover/data/data_check.h"
+#include "failover/lifecycle/demote.h"
+#include "failover/lifecycle/follow.h"
+#include "failover/stream/peer_login.h"
+#include "failover/lifecycle/promote.h"
+#include "failover/rejoin/rejoin_watch.h"
+#include "failover/lifecycle/replay.h"
+#include "failover/lifecycle/switchover.h"
+#include "failover/lifecycle/unlogged.h"
+#include "failover/data/wal_digest.h"
+#include "failover/wal/wal_retention.h"
+#include "miscadmin.h"
+#include "pgstat.h"
+#include "postmaster/interrupt.h"
+#include "process/worker.h"
+#include "replication/walreceiver.h"
+#include "storage/ipc.h"
+#include "storage/latch.h"
+#include "utils/guc.h"
+#include "utils/memutils.h"
+
+/* A standby does not restart more often to leave an abandoned timeline. */
+#define LEAST_LIFE_NS			(10 * CLOCK_NS_PER_S)
+
+/* For how long RAFT_REPLAY_NOW holds, and how often replay is looked at meanwhile. */
+#define REPLAY_NOW_NS			CLOCK_NS_PER_S
+#define REPLAY_NOW_MS			10
+
+#define EVENT_IF(condition, event)		((condition) ? SET_OF(event) : 0)
+#define EITHER(condition, event, other)	SET_OF((condition) ? (event) : (other))
+
+static uint64 started_ns;
+
+/* ----------
+ * Progress
+ * ----------
+ */
+
+static void
+watch_progress(Turn *turn)
+{
+	static uint64 former = 0;
+	ServerMeasure measure = lifecycle_states[turn->life.state].measure;
+	uint64		present;
+	bool		lacks_nothing = false;
+
+	if (measure == MEASURE_NONE)
+		return;
+	present = replay_progress();
+	if (measure == MEASURE_STREAM)
+	{
+		XLogRecPtr	received = GetWalRcvFlushRecPtr(NULL, NULL);
+
+		present += received;
+		lacks_nothing = turn->life.state == SERVER_STREAMING && turn->leader_id != RAFT_NO_NODE &&
+			Max(received, GetXLogReplayRecPtr(NULL)) >= turn->published.peers[turn->leader_id].position.lsn;
+	}
+	if (present == former && !lacks_nothing)
+		return;
+	former = present;
+	turn->life.progress_ns = turn->now_ns;
+	LIFECYCLE_SET(progress_ns, turn->now_ns);
+}
+
+/* A rejoin is over when the node confirms WAL and is consistent, or is promoted. */
+static bool
+finish_rejoin(const Turn *turn)
+{
+	TimeLineID	timeline;
+
+	(void) GetXLogReplayRecPtr(&timeline);
+	if (RecoveryInProgress() &&
+		(turn->life.state != SERVER_STREAMING || !HotStandbyActive() ||
+		 timeline != turn->published.raft.leader_term))
+		return false;
+	rejoin_report();
+	return true;
+}
+
+/* ----------
+ * Events
+ * ----------
+ */
+
+static ServerSet
+observe_data(const Turn *turn)
+{
+	switch (data_check(&turn->published))
+	{
+		case DATA_UNCHECKED:
+			break;
+		case DATA_SOUND:
+			consistency_watch();
+			return SET_OF(ON_DATA_SOUND);
+		case DATA_INCOMPLETE:
+			return SET_OF(ON_DATA_INCOMPLETE);
+		case DATA_FOREIGN:
+			return SET_OF(ON_DATA_FOREIGN);
+	}
+	return 0;
+}
+
+static ServerSet
+observe_standby(const Turn *turn)
+{
+	const Lifecycle *life = &turn->life;
+	bool		has_leader = turn->leader_id != RAFT_NO_NODE;
+	bool		needs_rejoin = life->state == SERVER_DIVERGED || life->state == SERVER_FOREIGN;
+
+	return observe_data(turn) |
+		EITHER(turn->published.raft.promote_to != 0, ON_ELECTED, ON_NOT_ELECTED) |
+		EITHER(has_leader, ON_LEADER, ON_NO_LEADER) |
+		EITHER(follow_is_confirming(turn), ON_CONFIRMING, ON_NOT_CONFIRMING) |
+		EITHER(life->receiver.rejoin_need != REJOIN_NOT_NEEDED, ON_DIVERGED, ON_NOT_DIVERGED) |
+		EVENT_IF(needs_rejoin && demote_may_rejoin(turn), ON_MAY_REJOIN) |
+		EVENT_IF(follow_meets_torn_record(turn), ON_TORN_RECORD) |
+		EVENT_IF(has_leader && life->receiver.awaits_abandoned &&
+				 turn->now_ns - started_ns >= LEAST_LIFE_NS, ON_ABANDONED_TIMELINE) |
+		EVENT_IF(lifecycle_is_overdue(life->state, turn->now_ns - life->progress_ns), ON_NO_PROGRESS);
+}
+
+static ServerSet
+observe(const Turn *turn)
+{
+	ServerSet	events = EVENT_IF(turn->granted_timeline != 0, ON_GRANTED) |
+	EVENT_IF(turn->published.raft.must_stop, ON_DEPOSED) |
+	EVENT_IF(standby_limits_need_restart(), ON_LOW_SETTING);
+
+	/* The ticker may be granting the promotion at this moment. */
+	if (turn->life.asked_timeline != 0)
+		return events;
+	if (!RecoveryInProgress())
+		return events |
+			EITHER(GetWALInsertionTimeLine() == turn->granted_timeline, ON_PROMOTED, ON_FOREIGN_PROMOTION) |
+			EITHER(lease_cell_valid_term(&shared_state->lease, NULL) != 0, ON_LEASE, ON_NO_LEASE);
+	if (events != 0 || turn->life.state == SERVER_MARKING || lifecycle_states[turn->life.state].is_final)
+		return events;
+	return observe_standby(turn);
+}
+
+/* ----------
+ * Actions
+ * ----------
+ */
+
+/* The primary that prepares a switchover waits for this standby's replay. */
+static long
+follow(const Turn *turn)
+{
+	long		wait_ms = follow_leader(turn);
+	uint64		asked_ns = turn->life.replay_now_ns;
+
+	if (asked_ns == 0 || clock_elapsed_ns(asked_ns, turn->now_ns) > REPLAY_NOW_NS)
+		return wait_ms;
+	replay_unblock();
+	return Min(wait_ms, REPLAY_NOW_MS);
+}
+
+static long
+act(const Turn *turn)
+{
+	switch (turn->life.state)
+	{
+		case SERVER_RECOVERING:
+			return follow_recovery(turn);
+		case SERVER_AWAITING_LEADER:
+		case SERVER_CATCHING_UP:
+		case SERVER_STREAMING:
+		case SERVER_DIVERGED:
+			return follow(turn);
+		case SERVER_MARKING:
+			return demote_await_mark(turn);
+		case SERVER_RESTARTING:
+		case SERVER_DEMOTING:
+			return demote_restart(turn);
+		case SERVER_DRAINING:
+			return promote_drain(turn);
+		case SERVER_PROMOTING:
+			return promote_request(turn);
+		case SERVER_AWAITING_QUORUM:
+			return promote_open(turn);
+		case SERVER_PRIMARY:
+		case SERVER_READ_ONLY:
+			return switchover_prepare(turn);
+		case SERVER_SWITCHOVER:
+			return switchover_close(turn);
+		case SERVER_FOREIGN:
+			break;
+
+			/* Those of the postmaster, and those within another action. */
+		case SERVER_STARTING:
+		case SERVER_REWINDING:
+		case SERVER_CLONING:
+		case SERVER_HANDED_OVER:
+		case SERVER_STOPPING:
+		case SERVER_STOPPED:
+			elog(ERROR, "unexpected server state \"%s\"", lifecycle_states[turn->life.state].name);
+	}
+	return TURN_WATCH_MS;
+}
+
+/* ----------
+ * The loop
+ * ----------
+ */
+
+/* The order matters: the ticker grants a promotion before it clears the request. */
+static bool
+begin_turn(Turn *turn)
+{
+	turn->life = lifecycle_read();
+	turn->granted_timeline = pg_atomic_read_u64(&shared_state->failover.granted_timeline);
+	turn->now_ns = clock_now_ns();
+	if (!shared_state_read(&turn->published))
+		return false;
+	turn->leader_id = turn->published.raft.leader_id;
+	if (turn->leader_id == config_node_id)
+		turn->leader_id = RAFT_NO_NODE;
+	return true;
+}
+
+/* Returns the milliseconds until the next turn. */
+static long
+take_turn(Turn *turn)
+{
+	ServerSet	events;
+	long		wait_ms;
+
+	if (!begin_turn(turn))
+		return TURN_IDLE_MS;
+	watch_progress(turn);
+	events = observe(turn);
+	if (transition_make(events))
+	{
+		if (lifecycle_read().cause == ON_NO_PROGRESS)
+			follow_end_receiver();
+		return 0;
+	}
+	data_check_record_progress(&turn->published);
+	follow_forget_failure(turn);
+	wait_ms = act(turn);
+	return finish_rejoin(turn) || turn->life.state != SERVER_STREAMING ?
+		wait_ms : Min(wait_ms, TURN_WATCH_MS);
+}
+
+void
+pg_leader_failover_main(Datum main_arg)
+{
+	Turn	   *turn;
+
+	worker_begin(WORKER_FAILOVER);
+	MemoryContextSwitchTo(AllocSetContextCreate(TopMemoryContext,
+												"pg_leader failover worker's turn",
+												ALLOCSET_DEFAULT_SIZES));
+	turn = MemoryContextAllocZero(TopMemoryContext, sizeof(*turn));
+	started_ns = clock_now_ns();
+	(void) transition_make(SET_OF(ON_WORKER_START));
+	while (!ShutdownRequestPending)
+	{
+		long		wait_ms;
+
+		if (ConfigReloadPending)
+		{
+			ConfigReloadPending = false;
+			ProcessConfigFile(PGC_SIGHUP);
+		}
+
+		/* First, or a change between the look and the sleep would be missed. */
+		ConditionVariablePrepareToSleep(&shared_state->changed);
+		wal_digest_serve();
+		wait_ms = take_turn(turn);
+		shutdown_note_successor(&turn->published);
+
+		/* What does not belong to the life cycle never delays a transition. */
+		if (wait_ms > 0)
+		{
+			long		archive_wait_ms = archive_watch();
+			long		slots_wait_ms = slots_watch();
+			long		slot_wal_wait_ms = slot_wal_watch(turn);
+			long		retention_wait_ms = wal_retention_watch();
+			long		login_wait_ms = peer_login_watch();
+
+			wait_ms = Min(wait_ms, Min(login_wait_ms, slots_wait_ms));
+			wait_ms = Min(wait_ms, slot_wal_wait_ms);
+			wait_ms = Min(wait_ms, Min(archive_wait_ms, retention_wait_ms));
+			tablespace_replay_watch();
+			if (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING)
+				rejoin_watch();
+			if (turn->life.state == SERVER_PRIMARY)
+				unlogged_warn();
+		}
+		MemoryContextReset(CurrentMemoryContext);
+		if (WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_POSTMASTER_DEATH,
+					  wait_ms, PG_WAIT_EXTENSION) & WL_POSTMASTER_DEATH)
+			proc_exit(1);
+		ResetLatch(MyLatch);
+	}
+	shutdown_note_successor(&turn->published);
+	shutdown_close_primary();
+	data_check_record_progress(&turn->published);
+
+	/* After status 0 the postmaster would not start another. */
+	proc_exit(1);
+}

@@ -1,0 +1,238 @@
+/*-------------------------------------------------------------------------
+ *
+ * promote.c
+ *		The actions by which an elected standby becomes the primary.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <signal.h>
+
+#include "access/xlog.h"
+#include "access/xlogrecovery.h"
+#include "clock.h"
+#include "compat.h"
+#include "config.h"
+#include "failover/data/origin.h"
+#include "failover/data/position.h"
+#include "failover/slots/slot_copies.h"
+#include "failover/slots/slots.h"
+#include "failover/wal/spare_segment.h"
+#include "failover/settings/standby_limits.h"
+#include "failover/settings/standby_signal.h"
+#include "failover/data/timelines.h"
+#include "failover/lifecycle/transition.h"
+#include "failover/commit/walsenders.h"
+#include "failover/lifecycle/follow.h"
+#include "failover/wal/fork_segments.h"
+#include "failover/lifecycle/promote.h"
+#include "failover/lifecycle/replay.h"
+#include "failover/wal/wal_tail.h"
+#include "miscadmin.h"
+#include "pgstat.h"
+#include "postmaster/bgwriter.h"
+#include "postmaster/interrupt.h"
+#include "replication/walreceiver.h"
+#include "storage/fd.h"
+#include "storage/latch.h"
+#include "storage/proc.h"
+#include "storage/standby.h"
+
+/* Ask PostgreSQL again, if it has not taken notice. */
+#define REQUEST_INTERVAL_NS		(200 * CLOCK_NS_PER_MS)
+
+/* A new primary whose first record nobody has confirmed for so long is alone. */
+#define ALONE_NS				(1 * CLOCK_NS_PER_S)
+
+/* A restart waits so long for a promotion that is under way. */
+#define PROMOTION_WAIT_NS		(10 * CLOCK_NS_PER_S)
+
+/* When PostgreSQL was last asked for promotion; 0: never. */
+static uint64 requested_ns = 0;
+
+/*
+ * No WAL comes any more, and replay has gone as far as it can.  A walreceiver ceases
+ * to be idle under the lock, and only while GATE_RECEIVE is open.
+ */
+static bool
+has_stopped_receiving(const Turn *turn)
+{
+	pid_t		pid = position_receiver_pid();
+
+	if (pid != 0 && turn->life.receiver.idle_pid == pid)
+		return true;
+	follow_end_receiver();
+	replay_unblock();
+	WakeupRecovery();
+	return pid == 0 && GetXLogReplayRecPtr(NULL) >= GetWalRcvFlushRecPtr(NULL, NULL);
+}
+
+/*
+ * The mark makes the node resign, and go on voting by what it had received.  After
+ * a restart it streams the damaged part again, which clears the mark.
+ */
+static void
+decline_promotion(const char *damage)
+{
+	ereport(WARNING,
+			(errcode(ERRCODE_DATA_CORRUPTED),
+			 errmsg("node %d is not promoted because its WAL is damaged", config_node_id),
+			 errdetail("%s", damage),
+			 errhint("The node fetches this WAL again from the next primary.  Check its storage.")));
+	(void) transition_make(SET_OF(ON_DATA_INCOMPLETE));
+}
+
+long
+promote_drain(const Turn *turn)
+{
+	uint64		timeline = turn->published.raft.promote_to;
+	TimeLineID	present;
+	char	   *damage;
+	bool		has_stopped;
+	WalTail		tail;
+
+	if (turn->life.asked_timeline != 0)
+		return TURN_URGENT_MS;
+
+	/* At a damaged record it never stops: recovery replaces the walreceiver. */
+	has_stopped = has_stopped_receiving(turn);
+	tail = wal_tail_examine(&damage);
+	if (tail == WAL_TAIL_DAMAGED)
+		decline_promotion(damage);
+	if (!has_stopped || tail != WAL_TAIL_EMPTY)
+		return TURN_URGENT_MS;
+	slots_settle();
+	(void) GetXLogReplayRecPtr(&present);
+	(void) timelines_reserve(present, (TimeLineID) timeline);
+	LIFECYCLE_SET(asked_timeline, timeline);
+	shared_state_wake_ticker();
+	return TURN_URGENT_MS;
+}
+
+/* As pg_promote() does. */
+static void
+signal_promotion(void)
+{
+	FILE	   *file = AllocateFile(PROMOTE_SIGNAL_FILE, "w");
+
+	if (file == NULL || FreeFile(file) != 0)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not write file \"%s\": %m", PROMOTE_SIGNAL_FILE)));
+	(void) kill(PostmasterPid, SIGUSR1);
+}
+
+/*
+ * Before a promotion ends, PostgreSQL creates the next segment if three quarters of the
+ * last one are used.  If the promotion does not happen, timelines_clean() removes the file.
+ */
+static void
+provide_next_segment(TimeLineID timeline)
+{
+	XLogRecPtr	end = GetXLogReplayRecPtr(NULL);
+
+	if ((end - 1) % wal_segment_size >= wal_segment_size / 4 * 3)
+		spare_segment_install(timeline, (end - 1) / wal_segment_size + 1);
+}
+
+long
+promote_request(const Turn *turn)
+{
+	if (requested_ns == 0)
+	{
+		standby_signal_begin_promotion();
+		origin_grant((TimeLineID) turn->granted_timeline);
+		provide_next_segment((TimeLineID) turn->granted_timeline);
+		slot_copies_invalidate_namesakes();
+	}
+	if (requested_ns == 0 || turn->now_ns - requested_ns > REQUEST_INTERVAL_NS)
+	{
+		requested_ns = turn->now_ns;
+		signal_promotion();
+	}
+	replay_unblock();
+	replay_wake();
+	return TURN_URGENT_MS;
+}
+
+/* pg_rewind takes this server's timeline from its last checkpoint. */
+static void
+request_checkpoint(void)
+{
+	RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_FORCE);
+}
+
+/*
+ * A rewound standby confirms nothing until it has this server's WAL up to where that was
+ * inserted, and without commits nothing would flush it for many seconds.  The WAL writer
+ * flushes this record.
+ */
+static void
+flush_for_rewound(const Turn *turn)
+{
+	static uint64 looked_ns = 0;
+
+	if (turn->now_ns - looked_ns < ALONE_NS)
+		return;
+	looked_ns = turn->now_ns;
+	if (GetXLogInsertRecPtr() > GetFlushRecPtr(NULL))
+		(void) LogStandbySnapshot();
+}
+
+long
+promote_open(const Turn *turn)
+{
+	static XLogRecPtr own_lsn = InvalidXLogRecPtr;
+	static bool has_checkpoint = false;
+	TimeLineID	timeline = (TimeLineID) turn->granted_timeline;
+
+	if (own_lsn == InvalidXLogRecPtr)
+	{
+		own_lsn = GetFlushRecPtr(NULL);
+		standby_signal_end_promotion();
+		timelines_join(timeline);
+		timelines_complete();
+		fork_segments_complete(timeline);
+	}
+	if (config_commit_quorum && walsenders_committed() < own_lsn)
+	{
+		/* The standby that could confirm it may have to be rewound first. */
+		if (!has_checkpoint && turn->now_ns - turn->life.since_ns > ALONE_NS)
+		{
+			has_checkpoint = true;
+			request_checkpoint();
+		}
+		if (has_checkpoint)
+			flush_for_rewound(turn);
+		return TURN_URGENT_MS;
+	}
+	(void) transition_make(SET_OF(ON_QUORUM));
+	ereport(LOG,
+			(errmsg("node %d is the primary of term %u and takes writes",
+					config_node_id, timeline)));
+	request_checkpoint();
+	return 0;
+}
+
+/*
+ * A postmaster that sees the startup process succeed forgets a crash that it is
+ * handling, and goes on with half of its processes gone.  It starts the WAL writer
+ * when it has seen that.
+ */
+void
+promote_await_end(void)
+{
+	uint64		deadline_ns = clock_now_ns() + PROMOTION_WAIT_NS;
+
+	if (RecoveryInProgress() && requested_ns == 0 && !PromoteIsTriggered())
+		return;
+	while (!compat_has_wal_writer() && !standby_limits_need_restart() && !ShutdownRequestPending &&
+		   clock_now_ns() < deadline_ns)
+	{
+		replay_wake();
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
+						 TURN_URGENT_MS, PG_WAIT_EXTENSION);
+		ResetLatch(MyLatch);
+	}
+}

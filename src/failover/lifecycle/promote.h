@@ -1,0 +1,25 @@
+/*-------------------------------------------------------------------------
+ *
+ * promote.h
+ *		The actions by which an elected standby becomes the primary.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_PROMOTE_H
+#define PG_LEADER_PROMOTE_H
+
+#include "failover/lifecycle/turn.h"
+
+/* "draining": receive nothing more, replay all, and ask the ticker. */
+extern long promote_drain(const Turn *turn);
+
+/* "promoting": ask PostgreSQL. */
+extern long promote_request(const Turn *turn);
+
+/* "awaiting quorum": let clients in once the first record is committed. */
+extern long promote_open(const Turn *turn);
+
+/* Before a restart: wait, for a limited time, until no promotion is under way. */
+extern void promote_await_end(void);
+
+#endif							/* PG_LEADER_PROMOTE_H */

@@ -1,0 +1,48 @@
+/*-------------------------------------------------------------------------
+ *
+ * shutdown.h
+ *		A primary whose server shuts down leads until its data is written.
+ *
+ * PostgreSQL sends its last record to the standbys before the postmaster exits, and only
+ * then are they told (lifecycle/shutdown_notice.h).  So nothing has to be rewound.  If the
+ * checkpoint would take long, the primary hands over without one (lifecycle/switchover.h).
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_SHUTDOWN_H
+#define PG_LEADER_SHUTDOWN_H
+
+#include "shared/published_state.h"
+
+/* Has the postmaster begun any kind of shutdown?  Reads a file. */
+extern bool shutdown_has_begun(void);
+
+/*
+ * Failover worker: is the postmaster ending all sessions and workers?  It tells them
+ * one by one, so this waits for the caller's turn, 1 s at most.  False also in a smart
+ * shutdown that still waits for sessions.
+ */
+extern bool shutdown_is_under_way(void);
+
+/* Failover worker, in each turn: see stay_standby() in startup.c. */
+extern void shutdown_note_successor(const PublishedState *published);
+
+/*
+ * Failover worker, at its end: if the server stops as a primary, write what would
+ * delay its end while it still leads, and then let the other workers go.
+ */
+extern void shutdown_close_primary(void);
+
+/* Any process, async-signal-safe: is this a primary that has to close first? */
+extern bool shutdown_is_deferred(void);
+
+/* Likewise: has it closed, so that the postmaster is to tell the others? */
+extern bool shutdown_has_closed(void);
+
+/*
+ * Workers that were told to end: may they?  A primary needs them until its
+ * sessions have ended and its data is written.
+ */
+extern bool shutdown_may_exit(void);
+
+#endif							/* PG_LEADER_SHUTDOWN_H */

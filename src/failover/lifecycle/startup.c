@@ -1,0 +1,194 @@
+/*-------------------------------------------------------------------------
+ *
+ * startup.c
+ *		How a server with a replicated database starts: always as a standby.
+ *
+ * Runs in the postmaster.  What PostgreSQL needs for it is prepared when shared
+ * memory is made, which happens at each start, before recovery.  If the same
+ * postmaster makes it a second time, its processes have crashed or were ended on
+ * purpose, and it begins anew (restart.h).
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "access/xlog.h"
+#include "common/file_utils.h"
+#include "failover/consumers/consumer_decoding.h"
+#include "failover/rejoin/rewind_guard.h"
+#include "failover/commit/write_gate.h"
+#include "failover/settings/configuration.h"
+#include "failover/data/origin.h"
+#include "failover/lifecycle/leftovers.h"
+#include "failover/rejoin/rejoin.h"
+#include "failover/rejoin/rejoin_request.h"
+#include "failover/lifecycle/restart.h"
+#include "failover/settings/server_settings.h"
+#include "failover/lifecycle/shutdown_notice.h"
+#include "failover/lifecycle/startup.h"
+#include "failover/data/prepared_replay.h"
+#include "failover/slots/slots.h"
+#include "failover/settings/standby_limits.h"
+#include "failover/settings/standby_signal.h"
+#include "failover/data/timelines.h"
+#include "failover/archive/archive_fetch.h"
+#include "failover/stream/stream.h"
+#include "failover/archive/archive.h"
+#include "miscadmin.h"
+#include "shared/shared_state.h"
+#include "storage/fd.h"
+#include "storage/ipc.h"
+#include "storage/shmem.h"
+#include "utils/timestamp.h"
+
+#define RETRY_INTERVAL_S	5
+
+static shmem_request_hook_type previous_shmem_request_hook = NULL;
+static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
+static MemberReader member_reader;
+
+/*
+ * At the postmaster's exit.  A primary that has handed over is a standby from now on.
+ * One that is stopped after its standbys keeps its guard, which pg_upgrade and
+ * "pg_leaderctl leave" can lift.
+ */
+static void
+stay_standby(int code, Datum argument)
+{
+	/* Without the lock, which a process may have held when it was ended. */
+	if (MyProcPid == PostmasterPid && code == 0 && shared_state->lifecycle.has_successor)
+		standby_signal_set();
+}
+
+static void
+request_memory(void)
+{
+	if (previous_shmem_request_hook != NULL)
+		previous_shmem_request_hook();
+	RequestAddinShmemSpace(shutdown_notice_size());
+	RequestAddinShmemSpace(standby_limits_size());
+	slots_request();
+}
+
+/* Most errors can be found beforehand, without filling the log with failed starts. */
+static void
+await_valid_configuration(void)
+{
+	/* First, or clients that look for the new primary would wait here. */
+	restart_suspend_service();
+	for (int seconds = 0; !configuration_is_valid() || configuration_find_loss() != NULL; seconds++)
+	{
+		restart_tell_state(SERVER_STARTING);
+		if (seconds % SECS_PER_MINUTE == 0)
+			ereport(WARNING,
+					(errcode(ERRCODE_CONFIG_FILE_ERROR),
+					 errmsg("cannot restart the server because its configuration contains errors"),
+					 errdetail("The server restarts as soon as they are corrected."),
+					 errhint("Check shared_preload_libraries and the pg_leader settings.  \"postgres -D %s -C port\" shows other errors.", DataDir)));
+		pg_usleep(USECS_PER_SEC);
+	}
+}
+
+/*
+ * At the postmaster's exit.  Nobody attends a restart in place, so nobody would start the
+ * server again.  PgStartTime is set when the last file, pg_hba.conf, has been accepted.
+ */
+static void
+retry_restart(int code, Datum argument)
+{
+	if (MyProcPid != PostmasterPid || code == 0 || PgStartTime != 0)
+		return;
+	restart_suspend_service();
+	ereport(WARNING,
+			(errcode(ERRCODE_CONFIG_FILE_ERROR),
+			 errmsg("could not restart the server, will retry in %d seconds", RETRY_INTERVAL_S),
+			 errhint("Correct the error that is reported above.")));
+	restart_tell_state(SERVER_STARTING);
+	for (int seconds = 0; seconds < RETRY_INTERVAL_S && !restart_is_reload_pending(); seconds++)
+		pg_usleep(USECS_PER_SEC);
+
+	/* Each attempt may start a logging collector, which ends with the next. */
+	while (waitpid(-1, NULL, WNOHANG) > 0)
+		;
+	await_valid_configuration();
+	restart_server();
+}
+
+void
+startup_begin(void)
+{
+	if (!server_settings_is_restart())
+		return;
+	restart_prepare();
+	on_proc_exit(retry_restart, (Datum) 0);
+}
+
+static void
+prepare_start(void)
+{
+	static bool has_started = false;
+
+	/* That of the former life is gone. */
+	shared_state = NULL;
+
+	/*
+	 * Nobody else is to look at data that is not whole.  The rejoin comes
+	 * before the restart, as a postmaster that restarts again before it has
+	 * reached its main loop can lose a request to stop.
+	 */
+	if (has_started)
+	{
+		/* A request to stop may end the postmaster from here on. */
+		standby_signal_set();
+		await_valid_configuration();
+	}
+	rejoin_request_take();
+	if (rejoin_carry_out(member_reader()))
+	{
+		rejoin_request_answer();
+		await_valid_configuration();
+		restart_server();
+	}
+	if (has_started)
+		restart_server();
+	if (previous_shmem_startup_hook != NULL)
+		previous_shmem_startup_hook();
+	has_started = true;
+	leftovers_remove(".");
+	slots_prepare();
+	if (origin_begin())
+		restart_server();
+
+	/* Callbacks run in reverse order, and the other nodes wait for the last. */
+	on_shmem_exit(stay_standby, (Datum) 0);
+	shutdown_notice_prepare();
+	standby_limits_prepare();
+	consumer_decoding_install();
+	timelines_clean();
+	timelines_complete();
+	archive_fetch_prepare();
+	standby_signal_set();
+}
+
+void
+startup_install(MemberReader read_members)
+{
+	member_reader = read_members;
+	if (!server_settings_is_restart())
+		restart_prepare();
+	server_settings_install(&read_members()->roster);
+	standby_signal_install();
+	stream_install();
+	archive_install();
+	write_gate_install();
+	rewind_guard_install();
+	slots_install();
+	prepared_replay_install();
+	previous_shmem_request_hook = shmem_request_hook;
+	shmem_request_hook = request_memory;
+	previous_shmem_startup_hook = shmem_startup_hook;
+	shmem_startup_hook = prepare_start;
+}

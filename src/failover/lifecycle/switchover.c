@@ -1,0 +1,255 @@
+/*-------------------------------------------------------------------------
+ *
+ * switchover.c
+ *		A primary hands over to another node on purpose.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <signal.h>
+#include <unistd.h>
+
+#include "access/xlog.h"
+#include "clock.h"
+#include "config.h"
+#include "failover/lifecycle/shutdown.h"
+#include "failover/slots/slots.h"
+#include "failover/lifecycle/transition.h"
+#include "failover/wal/wal_end.h"
+#include "failover/commit/walsenders.h"
+#include "failover/archive/archive.h"
+#include "failover/lifecycle/sessions.h"
+#include "failover/lifecycle/switchover.h"
+#include "failover/lifecycle/switchover_check.h"
+#include "miscadmin.h"
+#include "pgstat.h"
+#include "storage/latch.h"
+#include "storage/lwlock.h"
+
+#define CHECK_INTERVAL_MS		5
+
+/* For the successor to receive the last WAL, and then for the resignation. */
+#define HAND_OVER_NS			(2 * CLOCK_NS_PER_S)
+
+/* For the election, of which the requester is to hear. */
+#define ELECTION_NS				(2 * CLOCK_NS_PER_S)
+
+/* For the promotion of the elected node, before a server makes its checkpoint after all. */
+#define PROMOTION_NS			(30 * CLOCK_NS_PER_S)
+
+static void
+look_later(long wait_ms)
+{
+	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, wait_ms,
+					 PG_WAIT_EXTENSION);
+	ResetLatch(MyLatch);
+}
+
+/*
+ * Keep any further WAL off the disk, and so any page that depends on it, by holding
+ * WALWriteLock.  Returns where the WAL ends; 0, and no lock, if a record came between.
+ * Such a record may be on disk in part or in whole, as PostgreSQL writes whole pages.
+ */
+static XLogRecPtr
+freeze_wal(void)
+{
+	XLogRecPtr	end = wal_end();
+
+	XLogFlush(end);
+	LWLockAcquire(WALWriteLock, LW_EXCLUSIVE);
+	if (wal_end() == end)
+		return end;
+	LWLockRelease(WALWriteLock);
+	return InvalidXLogRecPtr;
+}
+
+static void
+ask_for_resignation(int32 successor, const Switchover *switchover)
+{
+	if (switchover == NULL)
+		LIFECYCLE_SET(stop_successor, successor + 1);
+	else if (transition_make(SET_OF(ON_SUCCESSOR_READY)))
+		switchover_check_conclude(switchover, SWITCHOVER_READY);
+	shared_state_wake_ticker();
+}
+
+/*
+ * True: the node has resigned, and WALWriteLock is held.  "switchover" is NULL if the
+ * server is stopping.
+ */
+static bool
+hand_over(int32 successor, const Switchover *switchover, PublishedState *published)
+{
+	uint64		deadline_ns = clock_now_ns() + HAND_OVER_NS;
+	XLogRecPtr	end = InvalidXLogRecPtr;
+	bool		is_ready = false;
+
+	archive_report();
+	slots_settle();
+	while (clock_now_ns() < deadline_ns)
+	{
+		if (end == InvalidXLogRecPtr)
+		{
+			(void) sessions_signal(SESSIONS_IN_TRANSACTION, SIGTERM);
+			end = freeze_wal();
+		}
+		if (end != InvalidXLogRecPtr && shared_state_read(published) && published->raft.must_stop)
+			return transition_make(SET_OF(ON_DEPOSED));
+		if (switchover != NULL && lifecycle_read().switchover.number != switchover->number)
+			break;
+		if (!is_ready && end != InvalidXLogRecPtr && walsenders_flushed_by(successor) >= end)
+		{
+			is_ready = true;
+			deadline_ns = clock_now_ns() + HAND_OVER_NS;
+			ask_for_resignation(successor, switchover);
+		}
+		look_later(TURN_URGENT_MS);
+	}
+
+	/* First, so that the ticker does not resign after the next record. */
+	LIFECYCLE_SET(stop_successor, 0);
+	(void) transition_make(SET_OF(ON_SWITCHOVER_FAILED));
+	if (end != InvalidXLogRecPtr)
+		LWLockRelease(WALWriteLock);
+	return false;
+}
+
+/* As "pg_ctl stop -m immediate", whose exit status is 0, too.  It ends this process. */
+static void
+stop_at_once(void)
+{
+	ereport(LOG,
+			(errmsg("stopping this server without a checkpoint"),
+			 errdetail("Another node takes over.  The next start replays the WAL since the last checkpoint.")));
+	LIFECYCLE_SET(has_successor, true);
+	if (kill(PostmasterPid, SIGQUIT) != 0)
+		_exit(2);
+	for (;;)
+		look_later(TURN_IDLE_MS);
+}
+
+static bool
+knows_leader(PublishedState *published)
+{
+	return shared_state_read(published) && published->raft.leader_id != RAFT_NO_NODE;
+}
+
+/* PostgreSQL ends what is left and starts anew, as after a crash. */
+static void
+restart(const Switchover *switchover, PublishedState *published)
+{
+	uint64		deadline_ns = clock_now_ns() + ELECTION_NS;
+
+	/*
+	 * Their clients get the error of a shutdown, rather than that of a crash.
+	 * One that drops its temporary tables sends that, and then waits for us.
+	 */
+	(void) sessions_signal(SESSIONS_ALL, SIGTERM);
+	while (clock_now_ns() < deadline_ns && sessions_signal(SESSIONS_UNBLOCKED, SIGTERM) > 0)
+		look_later(TURN_URGENT_MS);
+	while (clock_now_ns() < deadline_ns &&
+		   (!sessions_requester_is_done() ||
+			(!switchover->needs_own_vote && !knows_leader(published))))
+		look_later(TURN_URGENT_MS);
+	if (shutdown_is_under_way())
+		stop_at_once();
+	ereport(LOG,
+			(errmsg("restarting this server as a standby"),
+			 errdetail("Leadership was handed over.")));
+
+	/* Not proc_exit(), which would release the lock. */
+	_exit(2);
+}
+
+/* The attempt for which the state is "switchover". */
+static uint64 closing_attempt = 0;
+
+long
+switchover_prepare(const Turn *turn)
+{
+	const Switchover *switchover = &turn->life.switchover;
+
+	if (!switchover_check_advance(turn))
+		return switchover->goal != SWITCHOVER_NONE && switchover->verdict == SWITCHOVER_PENDING ?
+			CHECK_INTERVAL_MS : TURN_WATCH_MS;
+	closing_attempt = switchover->number;
+	(void) transition_make(SET_OF(ON_SWITCHOVER));
+
+	/*
+	 * The others have had their time, while new transactions could still
+	 * begin.
+	 */
+	sessions_watch_transactions(true);
+	return 0;
+}
+
+long
+switchover_close(const Turn *turn)
+{
+	const Switchover *switchover = &turn->life.switchover;
+	PublishedState *published;
+
+	if (switchover->number != closing_attempt)
+	{
+		(void) transition_make(SET_OF(ON_SWITCHOVER_FAILED));
+		return 0;
+	}
+	if (walsenders_flushed_by(switchover->successor) == InvalidXLogRecPtr)
+	{
+		(void) transition_make(SET_OF(ON_SWITCHOVER_FAILED));
+		switchover_check_refuse(switchover, psprintf("Node %d no longer streams from the primary.",
+													 switchover->successor));
+		return 0;
+	}
+	if (sessions_count_watched() > 0 &&
+		turn->now_ns - turn->life.since_ns < config_drain_timeout_ms * CLOCK_NS_PER_MS)
+		return TURN_URGENT_MS;
+
+	published = palloc(sizeof(*published));
+	if (hand_over(switchover->successor, switchover, published))
+		restart(switchover, published);
+	if (lifecycle_read().switchover.number == switchover->number)
+		switchover_check_refuse(switchover, psprintf("Node %d did not confirm the last WAL within %d s.  Sessions may have been terminated.",
+													 switchover->successor, (int) (HAND_OVER_NS / CLOCK_NS_PER_S)));
+	return 0;
+}
+
+/*
+ * If the whole cluster is being stopped, nobody takes over, and this server has to leave
+ * the directory that pg_upgrade needs.
+ */
+static bool
+await_promotion(PublishedState *published)
+{
+	uint64		start_ns = clock_now_ns();
+
+	for (;;)
+	{
+		uint64		waited_ns = clock_now_ns() - start_ns;
+
+		if (knows_leader(published) &&
+			published->peers[published->raft.leader_id].position.timeline == published->raft.leader_term)
+			return true;
+		if (waited_ns > (published->raft.leader_id == RAFT_NO_NODE ? ELECTION_NS : PROMOTION_NS))
+			return false;
+		look_later(CHECK_INTERVAL_MS);
+	}
+}
+
+void
+switchover_at_shutdown(void)
+{
+	PublishedState *published = palloc(sizeof(*published));
+	int32		successor = shared_state_read(published) ? published->raft.successor : RAFT_NO_NODE;
+
+	if (successor == RAFT_NO_NODE || published->raft.role != RAFT_LEADER ||
+		!switchover_check_others_suffice(published, successor))
+		return;
+	if (!hand_over(successor, NULL, published))
+		return;
+	if (await_promotion(published))
+		stop_at_once();
+	LWLockRelease(WALWriteLock);
+	(void) transition_make(SET_OF(ON_SHUTDOWN));
+}

@@ -1,0 +1,500 @@
+/*-------------------------------------------------------------------------
+ *
+ * switchover_check.c
+ *		What has to hold before a primary ends any session for a switchover.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/xlog.h"
+#include "clock.h"
+#include "config.h"
+#include "failover/settings/configuration.h"
+#include "failover/data/other_nodes.h"
+#include "failover/wal/wal_end.h"
+#include "failover/commit/walsenders.h"
+#include "failover/lifecycle/checkpoint.h"
+#include "failover/stream/peer_login.h"
+#include "failover/lifecycle/sessions.h"
+#include "failover/lifecycle/switchover_check.h"
+#include "report/diagnosis.h"
+
+/* For a stage that should take no time, and for one that may have much to do. */
+#define SHORT_LIMIT_NS		(10 * CLOCK_NS_PER_S)
+#define SHORT_HEARTBEATS	4
+#define LONG_LIMIT_NS		(60 * CLOCK_NS_PER_S)
+
+/* By how much a standby may lag, besides the two heartbeats that tell of it. */
+#define LAG_LIMIT_NS		(250 * CLOCK_NS_PER_MS)
+
+/* For so long, the logins and the checkpoint of a preparation stay valid. */
+#define PREPARED_NS			(30 * CLOCK_NS_PER_S)
+
+typedef enum SwitchoverStage
+{
+	STAGE_LOGIN,
+	STAGE_RECEIVE,
+	STAGE_CHECKPOINT,
+	STAGE_REPLAY,
+	STAGE_TRANSACTIONS,
+	STAGE_DONE
+} SwitchoverStage;
+
+/* Lag is measured in time, as a number of bytes says little on a slow network. */
+typedef struct LagWatch
+{
+	XLogRecPtr	mark;			/* where this server's WAL ended */
+	uint64		mark_ns;		/* at that time */
+	bool		keeps_up;
+} LagWatch;
+
+/* What keeps a stage from ending. */
+typedef struct StageObstacle
+{
+	const char *text;			/* a sentence; NULL: nothing does */
+	bool		is_final;		/* waiting does not help */
+	bool		is_tolerable;	/* at the stage's limit, go on */
+} StageObstacle;
+
+static uint64 attempt = 0;
+static SwitchoverStage stage;
+static uint64 stage_ns;
+static LagWatch lags[RAFT_MAX_NODES];
+static XLogRecPtr checkpoint;
+static char restart_risk[SHARED_NOTE_SIZE];
+
+/* At which node the logins are being tried, and until when it counts as prepared. */
+static int32 login_target = RAFT_NO_NODE;
+static uint64 prepared_until_ns = 0;
+
+void
+switchover_check_conclude(const Switchover *switchover, SwitchoverVerdict verdict)
+{
+	Switchover *shared = &lifecycle_lock()->switchover;
+
+	if (shared->number == switchover->number)
+	{
+		shared->verdict = verdict;
+		shared->hurries_replay &= verdict != SWITCHOVER_REFUSED;
+	}
+	shared_state_unlock();
+	shared_state_wake_ticker();
+}
+
+void
+switchover_check_refuse(const Switchover *switchover, const char *reason)
+{
+	ereport(LOG,
+			(errmsg("refusing a switchover to node %d", switchover->successor),
+			 errdetail_internal("%s", reason)));
+	failover_note_set(NOTE_SWITCHOVER, reason);
+	prepared_until_ns = 0;
+	switchover_check_conclude(switchover, SWITCHOVER_REFUSED);
+}
+
+/* ----------
+ * The other nodes
+ * ----------
+ */
+
+static bool
+answers(const PublishedState *published, int32 id)
+{
+	uint64		fresh_ns = RAFT_FRESH_HEARTBEATS * published->raft.timings.heartbeat_interval_ns;
+	uint64		acknowledged_ns = published->peers[id].acknowledged_ns;
+
+	return id != config_node_id && acknowledged_ns != 0 &&
+		acknowledged_ns + fresh_ns >= published->published_ns;
+}
+
+static bool
+is_connected_voter(const PublishedState *published, int32 id)
+{
+	return published->peers[id].node_role == RAFT_NODE_VOTER && walsenders_flushed_by(id) != InvalidXLogRecPtr;
+}
+
+/* What replicas and witnesses receive counts for no commit. */
+static bool
+streams(const PublishedState *published, int32 id)
+{
+	return answers(published, id) && published->peers[id].data_state == RAFT_DATA_STANDBY &&
+		is_connected_voter(published, id);
+}
+
+bool
+switchover_check_others_remain(const PublishedState *published)
+{
+	int			voters = 0;
+	int			witnesses = 0;
+
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		voters += is_connected_voter(published, id);
+		witnesses += published->peers[id].node_role == RAFT_NODE_WITNESS && answers(published, id);
+	}
+	return !published->raft.is_paused && voters > 0 && voters + witnesses >= published->raft.quorum;
+}
+
+static bool
+others_can_elect(const PublishedState *published)
+{
+	int			voters = 0;
+
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		const RaftPeerView *peer = &published->peers[id];
+
+		if (answers(published, id) && peer->standing == RAFT_MEMBER && !peer->abstains &&
+			(peer->node_role == RAFT_NODE_WITNESS ||
+			 (peer->node_role == RAFT_NODE_VOTER && raft_is_known(&peer->position))))
+			voters++;
+	}
+	return voters >= published->raft.quorum;
+}
+
+/* With witnesses, the successor can leave this node behind, and do with fewer copies. */
+bool
+switchover_check_others_suffice(const PublishedState *published, int32 successor)
+{
+	int			needed = Min(other_nodes_needed(), roster_least_voters(&members_current()->roster) - 1);
+	int			standbys = 0;
+
+	for (int32 id = 0; id < members_count(); id++)
+		standbys += id != successor && streams(published, id);
+	return streams(published, successor) && others_can_elect(published) && standbys >= needed;
+}
+
+static bool
+logs_in(int32 id)
+{
+	LoginResult result = peer_login_result(id);
+
+	return result == LOGIN_WORKS || result == LOGIN_UNKNOWN;
+}
+
+/* Could it be a standby of the successor, without a restart? */
+static bool
+can_follow(const Turn *turn, int32 id)
+{
+	return id != turn->life.switchover.successor && streams(&turn->published, id) && logs_in(id);
+}
+
+/* How many more the successor would need; this node can be one of them. */
+static int
+count_missing_standbys(const Turn *turn, bool must_keep_up)
+{
+	int			missing = other_nodes_needed();
+
+	for (int32 id = 0; id < members_count(); id++)
+		missing -= can_follow(turn, id) && (!must_keep_up || lags[id].keeps_up);
+	return Max(missing, 0);
+}
+
+static bool
+has_standbys(const Turn *turn, bool must_keep_up)
+{
+	return count_missing_standbys(turn, must_keep_up) <= (logs_in(config_node_id) ? 1 : 0);
+}
+
+/* ----------
+ * Stages
+ * ----------
+ */
+
+/* These have to hold in every stage. */
+static StageObstacle
+check_successor(const Turn *turn)
+{
+	int32		successor = turn->life.switchover.successor;
+	const RaftPeerView *peer = &turn->published.peers[successor];
+	StageObstacle obstacle = {NULL};
+
+	if (!peer->is_eligible)
+	{
+		StringInfoData text;
+
+		initStringInfo(&text);
+		diagnosis_ineligible(&text, &turn->published.raft, peer, turn->now_ns);
+		obstacle.text = psprintf("Node %d cannot be elected.  %s", successor, text.data);
+	}
+	else if (!streams(&turn->published, successor))
+		obstacle.text = psprintf("Node %d does not stream from the primary.", successor);
+	return obstacle;
+}
+
+static StageObstacle
+check_logins(const Turn *turn)
+{
+	int32		successor = turn->life.switchover.successor;
+	StageObstacle obstacle = {.is_final = true};
+	int			failed[RAFT_MAX_NODES];
+	int			count = 0;
+	StringInfoData names;
+
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		LoginResult result = peer_login_result(id);
+
+		if (id == successor || (id != config_node_id && !streams(&turn->published, id)))
+			continue;
+		if (result == LOGIN_PENDING)
+			obstacle.is_final = false;
+		if (!logs_in(id))
+			failed[count++] = id;
+	}
+
+	/* This node's restart takes longer than another's answer. */
+	obstacle.is_tolerable = has_standbys(turn, false);
+	if (count_missing_standbys(turn, false) == 0 || (obstacle.is_final && obstacle.is_tolerable))
+		return obstacle;
+	obstacle.is_final &= count > 0;
+	initStringInfo(&names);
+	if (count > 0)
+	{
+		diagnosis_nodes(&names, failed, count);
+		appendStringInfo(&names, " %s there for replication",
+						 obstacle.is_final ? "cannot log in" : "did not yet log in");
+	}
+	obstacle.text = psprintf("Node %d would have too few standbys to commit: %s.", successor,
+							 count > 0 ? names.data : "too few stream from the primary");
+	return obstacle;
+}
+
+/*
+ * The WAL writer flushes whole pages, and so may stop within a record.  No standby can
+ * replay that far before the rest follows, which takes long if the clients are paused.
+ */
+static XLogRecPtr
+flushed_records(void)
+{
+	XLogRecPtr	end = GetFlushRecPtr(NULL);
+
+	if (stage == STAGE_REPLAY && end % XLOG_BLCKSZ == 0)
+	{
+		end = wal_end();
+		XLogFlush(end);
+	}
+	return end;
+}
+
+/* How far it has received, or replayed, by its last acknowledgement. */
+static XLogRecPtr
+reached_by(const Turn *turn, int32 id)
+{
+	const RaftPeerView *peer = &turn->published.peers[id];
+	uint64		backlog = stage == STAGE_REPLAY ? peer->replay_backlog : 0;
+
+	if (peer->position.timeline != turn->published.raft.term || backlog > peer->position.lsn)
+		return InvalidXLogRecPtr;
+	return peer->position.lsn - backlog;
+}
+
+static void
+mark_lag(LagWatch *lag, uint64 now_ns, bool keeps_up)
+{
+	lag->mark = flushed_records();
+	lag->mark_ns = now_ns;
+	lag->keeps_up = keeps_up;
+}
+
+static StageObstacle
+check_lag(const Turn *turn)
+{
+	int32		successor = turn->life.switchover.successor;
+	uint64		limit_ns = LAG_LIMIT_NS + 2 * turn->published.raft.timings.heartbeat_interval_ns;
+	XLogRecPtr	flushed = GetFlushRecPtr(NULL);
+	int32		slow = successor;
+	StageObstacle obstacle = {NULL};
+
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		LagWatch   *lag = &lags[id];
+		bool		is_late = turn->now_ns - lag->mark_ns > limit_ns;
+
+		if (reached_by(turn, id) >= lag->mark)
+			mark_lag(lag, turn->now_ns, !is_late);
+		else if (is_late)
+			lag->keeps_up = false;
+		if (slow == successor && can_follow(turn, id) && !lag->keeps_up)
+			slow = id;
+	}
+	if (!lags[successor].keeps_up)
+		slow = successor;
+	else if (count_missing_standbys(turn, true) == 0 || slow == successor)
+		return obstacle;
+	else
+		obstacle.is_tolerable = has_standbys(turn, true);
+	obstacle.text = psprintf("Node %d has yet to %s %llu kB of WAL.", slow,
+							 stage == STAGE_REPLAY ? "replay" : "receive",
+							 (unsigned long long) (flushed - Min(flushed, reached_by(turn, slow)) + 1023) / 1024);
+	return obstacle;
+}
+
+/*
+ * A primary that hands over by itself has no better successor.  And what the primary
+ * lacks as well is no reason to keep it.
+ */
+static const char *
+check_slots(const Switchover *switchover)
+{
+	PeerStatusBoard *board = &shared_state->failover.board;
+	uint8		lacks = peer_status_lacks(board, switchover->successor);
+
+	if (peer_status_lacks(board, config_node_id) & LACKS_SLOT_WAL)
+		lacks &= ~LACKS_SLOT_WAL;
+	if (lacks == 0 || switchover->call_number == 0)
+		return NULL;
+	return psprintf("Node %d lacks %s: see its note.", switchover->successor,
+					(lacks & LACKS_SLOT_COPY) ? "a copy of a replication slot" : "WAL that a replication slot needs");
+}
+
+static StageObstacle
+check_stage(const Turn *turn)
+{
+	StageObstacle obstacle = check_successor(turn);
+
+	if (obstacle.text == NULL && (stage == STAGE_LOGIN || !has_standbys(turn, false)))
+		obstacle = check_logins(turn);
+	if (obstacle.text != NULL)
+		return obstacle;
+	obstacle.is_final = false;
+	if (restart_risk[0] != '\0' &&
+		(!others_can_elect(&turn->published) || count_missing_standbys(turn, false) > 0))
+	{
+		obstacle.text = psprintf("The primary is needed as a standby, but might not restart because %s.", restart_risk);
+		obstacle.is_tolerable = false;
+
+		/* A node that has just restarted can vote again in a moment. */
+		obstacle.is_final = count_missing_standbys(turn, false) > 0;
+		return obstacle;
+	}
+	if (stage == STAGE_RECEIVE && (obstacle.text = check_slots(&turn->life.switchover)) != NULL)
+	{
+		obstacle.is_tolerable = false;
+		return obstacle;
+	}
+	if (stage == STAGE_RECEIVE || stage == STAGE_REPLAY)
+		return check_lag(turn);
+	if (stage == STAGE_CHECKPOINT && checkpoint != InvalidXLogRecPtr && !checkpoint_is_done(checkpoint))
+	{
+		/* Without it, writes would wait for this server's crash recovery. */
+		obstacle.text = "The primary has not finished its checkpoint, and is needed as a standby.";
+		obstacle.is_tolerable = others_can_elect(&turn->published) && count_missing_standbys(turn, true) == 0;
+		if (obstacle.is_tolerable)
+			obstacle.text = "The primary has not finished its checkpoint.";
+	}
+	if (stage == STAGE_TRANSACTIONS && sessions_count_watched() > 0 &&
+		turn->now_ns - stage_ns < config_drain_timeout_ms * CLOCK_NS_PER_MS)
+	{
+		obstacle.text = "Transactions are still running.";
+		obstacle.is_tolerable = true;
+	}
+	return obstacle;
+}
+
+static void
+enter_stage(const Turn *turn, SwitchoverStage next)
+{
+	const Switchover *switchover = &turn->life.switchover;
+	bool		is_prepared = turn->now_ns < prepared_until_ns && login_target == switchover->successor;
+
+	stage = next;
+	stage_ns = turn->now_ns;
+	if (stage == STAGE_LOGIN)
+	{
+		const char *risk = configuration_find_risk();
+
+		strlcpy(restart_risk, risk != NULL ? risk : "", sizeof(restart_risk));
+	}
+	if (stage == STAGE_LOGIN && !is_prepared)
+	{
+		prepared_until_ns = 0;
+		login_target = switchover->successor;
+		peer_login_ask(login_target);
+	}
+	if (stage == STAGE_RECEIVE || stage == STAGE_REPLAY)
+	{
+		for (int32 id = 0; id < members_count(); id++)
+			mark_lag(&lags[id], turn->now_ns, false);
+	}
+	if (stage == STAGE_CHECKPOINT)
+		checkpoint = !is_prepared && checkpoint_is_old() ? checkpoint_request() : InvalidXLogRecPtr;
+	if (stage == STAGE_TRANSACTIONS)
+		sessions_watch_transactions(false);
+	if (stage == STAGE_REPLAY || stage == STAGE_DONE)
+	{
+		Switchover *shared = &lifecycle_lock()->switchover;
+
+		if (shared->number == switchover->number)
+		{
+			shared->hurries_replay = true;
+			shared->needs_own_vote = !others_can_elect(&turn->published);
+		}
+		shared_state_unlock();
+	}
+}
+
+static bool
+is_last_stage(SwitchoverGoal goal)
+{
+	return (goal == SWITCHOVER_CHECK && stage == STAGE_RECEIVE) ||
+		(goal == SWITCHOVER_PREPARE && stage == STAGE_REPLAY);
+}
+
+static void
+end_attempt(const Turn *turn)
+{
+	failover_note_set(NOTE_SWITCHOVER, "");
+	if (login_target != RAFT_NO_NODE && turn->now_ns >= prepared_until_ns)
+	{
+		login_target = RAFT_NO_NODE;
+		peer_login_ask(RAFT_NO_NODE);
+	}
+}
+
+bool
+switchover_check_advance(const Turn *turn)
+{
+	const Switchover *switchover = &turn->life.switchover;
+	uint64		short_ns = Max(SHORT_LIMIT_NS, SHORT_HEARTBEATS * turn->published.raft.timings.heartbeat_interval_ns);
+
+	if (switchover->goal == SWITCHOVER_NONE)
+		end_attempt(turn);
+	if (switchover->goal == SWITCHOVER_NONE || switchover->verdict == SWITCHOVER_REFUSED ||
+		(switchover->verdict == SWITCHOVER_READY && switchover->goal != SWITCHOVER_RESIGN))
+		return false;
+	if (attempt != switchover->number)
+		enter_stage(turn, STAGE_LOGIN);
+	attempt = switchover->number;
+
+	while (stage != STAGE_DONE)
+	{
+		StageObstacle obstacle = check_stage(turn);
+		bool		is_over = turn->now_ns - stage_ns >= (stage <= STAGE_RECEIVE ? short_ns : LONG_LIMIT_NS);
+
+		if (obstacle.text != NULL && !(is_over && obstacle.is_tolerable))
+		{
+			if (is_over || obstacle.is_final)
+				switchover_check_refuse(switchover, obstacle.text);
+			else
+				failover_note_set(NOTE_SWITCHOVER,
+								  psprintf("A switchover to node %d waits: %c%s", switchover->successor,
+										   pg_tolower((unsigned char) obstacle.text[0]), obstacle.text + 1));
+			return false;
+		}
+		if (is_last_stage(switchover->goal))
+		{
+			if (switchover->goal == SWITCHOVER_PREPARE)
+				prepared_until_ns = turn->now_ns + PREPARED_NS;
+			switchover_check_conclude(switchover, SWITCHOVER_READY);
+			return false;
+		}
+		enter_stage(turn, stage + 1);
+	}
+	failover_note_set(NOTE_SWITCHOVER, "");
+
+	/* If the primary serves on, the next attempt starts from the beginning. */
+	attempt = 0;
+	return true;
+}

@@ -1,0 +1,513 @@
+/*-------------------------------------------------------------------------
+ *
+ * rejoin.c
+ *		A server whose data cannot follow the leader gets data that can.
+ *
+ * Runs in the postmaster, before recovery.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <time.h>
+
+#include "clock.h"
+#include "config.h"
+#include "datatype/timestamp.h"
+#include "failover/archive/archive_restore.h"
+#include "failover/rejoin/rejoin.h"
+#include "failover/rejoin/rejoin_files.h"
+#include "failover/rejoin/rejoin_loss.h"
+#include "failover/rejoin/rejoin_save.h"
+#include "failover/rejoin/rejoin_tools.h"
+#include "failover/rejoin/rejoin_wal.h"
+#include "failover/lifecycle/restart.h"
+#include "process/program.h"
+#include "failover/data/progress.h"
+#include "failover/rejoin/rejoin_checks.h"
+#include "failover/rejoin/rejoin_counts.h"
+#include "failover/data/timelines.h"
+#include "failover/lifecycle/transition.h"
+#include "postmaster/postmaster.h"
+
+/* Each means may fail so often while its source is there; then the next one is taken. */
+#define ATTEMPTS			2
+
+/*
+ * So long a primary is awaited before the node does without one.  It is longer where that
+ * would turn a rewind into a clone.
+ */
+#define PATIENCE_NS			(2 * CLOCK_NS_PER_S)
+#define REWIND_PATIENCE_NS	(10 * CLOCK_NS_PER_S)
+
+/* A wait for a source is logged so often. */
+#define REPORT_INTERVAL_NS	(60 * CLOCK_NS_PER_S)
+
+/* Without data to go back to, failed clones are repeated after 1 s up to this. */
+#define PAUSE_MAX_S			30
+
+/* Where the data can come from. */
+static const MemberList *nodes;
+
+/* Since when no primary has answered; 0: one did at the last attempt. */
+static uint64 no_primary_since_ns;
+
+/* The sum of all pauses. */
+static int	paused_s;
+
+static void
+go_on_with(RejoinPlan *plan, RejoinStep step)
+{
+	plan->step = step;
+	if (step == STEP_FAILED)
+		plan->failed_s = (int64) time(NULL);
+	rejoin_plan_write(plan);
+}
+
+/* Keeps the error for "note".  Returns whether there is one. */
+static bool
+has_failed(RejoinPlan *plan, const char *error)
+{
+	if (error != NULL)
+		rejoin_checks_copy_text(plan->failure, error, sizeof(plan->failure));
+	return error != NULL;
+}
+
+/*
+ * The remedy may be in the configuration, which only a restart reads here.  That also
+ * frees what the attempts have allocated.
+ */
+static void
+pause_for(int seconds)
+{
+	for (int i = 0; i < seconds; i++)
+	{
+		if (restart_is_reload_pending() || ++paused_s > SECS_PER_HOUR)
+			restart_server();
+		rejoin_tools_pause(1);
+	}
+}
+
+/* ----------
+ * The source
+ * ----------
+ */
+
+/*
+ * Has that server all that this node has confirmed, and knows to be committed?  This is
+ * the test by which the node would vote for it.
+ */
+static bool
+is_far_enough(const RejoinPlan *plan, const RejoinSource *source)
+{
+	RaftPosition committed = progress_read_committed();
+
+	return raft_compare_positions(&source->position, &plan->bound) >= 0 &&
+		raft_compare_positions(&source->position, &committed) >= 0;
+}
+
+/* A primary of an earlier term is about to become a standby. */
+static bool
+is_primary(const RejoinPlan *plan, const RejoinSource *source)
+{
+	return source->is_primary && source->position.timeline >= plan->leader_term;
+}
+
+/*
+ * Finds a primary, whether or not it can commit without this node; or else the standby
+ * that is furthest.  False: nobody answers.  A node that has not told its port most
+ * likely has the leader's, or this node's.
+ */
+static bool
+find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best)
+{
+	int			count = nodes->roster.count;
+	int			first = plan->leader_id >= 0 && plan->leader_id < count ? plan->leader_id : 0;
+	bool		is_found = false;
+
+	for (int i = 0; i < count; i++)
+	{
+		RejoinSource source = {.node_id = (first + i) % count};
+		char	   *error;
+
+		source.port = plan->ports[plan->ports[source.node_id] != 0 ? source.node_id : first];
+		if (source.port == 0)
+			source.port = PostPortNumber;
+		if (source.node_id == config_node_id || source.port == REJOIN_NO_SOURCE ||
+			roster_role(&nodes->roster, source.node_id) == RAFT_NODE_NONE)
+			continue;
+		source.name = nodes->addresses[source.node_id];
+		if ((error = rejoin_source_identify(&source)) != NULL)
+		{
+			if (i == 0)
+				(void) has_failed(plan, error);
+			if (is_logged)
+				ereport(LOG,
+						(errmsg("could not ask node %d for its timeline history", source.node_id),
+						 errdetail_internal("%s", error)));
+			continue;
+		}
+		if (!is_found || is_primary(plan, &source) ||
+			raft_compare_positions(&source.position, &best->position) > 0)
+			*best = source;
+		is_found = true;
+		if (is_primary(plan, best))
+			break;
+	}
+	return is_found;
+}
+
+/*
+ * Waits for a primary.  The others may be unable to elect one without this node.  So after
+ * that time it gives up if it can start with its old data, and returns false.  Otherwise a
+ * standby will do.
+ */
+static bool
+await_source(RejoinPlan *plan, uint64 patience_ns, RejoinSource *source)
+{
+	uint64		logged_ns = 0;
+
+	if (plan->is_lost && nodes->roster.count == 0)
+		ereport(FATAL,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("node %d has no usable data, and knows no node to take it from", config_node_id),
+				 errdetail("Its state directory was lost or copied during a rejoin."),
+				 errhint("Run \"pg_leaderctl join --replace=%d --replace-data\".", config_node_id)));
+	for (;;)
+	{
+		uint64		now_ns = clock_now_ns();
+		bool		is_logged = logged_ns == 0 || now_ns - logged_ns >= REPORT_INTERVAL_NS;
+		bool		is_found = find_source(plan, is_logged, source);
+
+		if (is_found && is_primary(plan, source))
+		{
+			no_primary_since_ns = 0;
+			return true;
+		}
+		if (no_primary_since_ns == 0)
+			no_primary_since_ns = now_ns;
+		if (clock_now_ns() - no_primary_since_ns >= patience_ns)
+		{
+			if (!plan->is_lost)
+				return false;
+			if (is_found && is_far_enough(plan, source))
+				return true;
+		}
+		if (is_logged)
+		{
+			logged_ns = now_ns;
+			ereport(LOG,
+					(errmsg("node %d waits for a primary to take its data from", config_node_id),
+					 !plan->is_lost ? 0 :
+					 errdetail("It has no usable data.  A standby can be cloned if it has all WAL that this node has confirmed.")));
+		}
+		pause_for(1);
+	}
+}
+
+/* If not, an error says nothing about what the next source can do. */
+static bool
+is_still_there(const RejoinSource *source)
+{
+	RejoinSource again = *source;
+
+	return rejoin_source_identify(&again) == NULL && again.is_primary == source->is_primary &&
+		again.position.timeline == source->position.timeline;
+}
+
+/*
+ * May data of that history replace the old data?  If not, the plan says why.  With
+ * "is_final" the old data is about to change, so what it loses is saved.
+ */
+static bool
+may_replace(RejoinPlan *plan, const RejoinHistory *history, bool is_final)
+{
+	RejoinLoss	loss;
+
+	plan->obstacle = OBSTACLE_NONE;
+	if (plan->is_overwritten)
+		return true;
+	rejoin_loss_assess(plan->timeline, plan->is_foreign, history, &loss);
+	plan->fork = loss.fork;
+	plan->acknowledged = loss.acknowledged;
+	if (loss.is_acknowledged && !rejoin_plan_may_discard(plan))
+	{
+		plan->obstacle = OBSTACLE_ACKNOWLEDGED;
+		ereport(WARNING,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("node %d refuses to discard %s", config_node_id, rejoin_plan_describe_commits(plan)),
+				 errdetail("The leader's timeline %u forks from this server's timeline %u at %X/%X, but a majority of the nodes had WAL beyond that position.",
+						   rejoin_history_timeline(history), plan->timeline, LSN_FORMAT_ARGS(loss.fork)),
+				 errhint("Make a new cluster from this node's data, or set pg_leader.allow_discard = '%s' on this node to accept the loss.",
+						 rejoin_plan_name_fork(plan))));
+		return false;
+	}
+	if (!is_final)
+		return true;
+	if (!rejoin_save(&loss, plan->since_s))
+	{
+		plan->obstacle = OBSTACLE_NOT_SAVED;
+		return false;
+	}
+	if (loss.is_acknowledged)
+		ereport(WARNING,
+				(errmsg("node %d discards %s, as pg_leader.allow_discard allows",
+						config_node_id, rejoin_plan_describe_commits(plan))));
+	return true;
+}
+
+/* ----------
+ * Rewinding
+ * ----------
+ */
+
+static bool
+is_rewind_ruled_out(RejoinPlan *plan, const char *error)
+{
+	if (error != NULL)
+		ereport(LOG,
+				(errmsg("node %d cannot be rewound", config_node_id),
+				 errdetail_internal("%s", error)));
+	return has_failed(plan, error);
+}
+
+/* Checks all that it can while the server could still start with its old data. */
+static RejoinStep
+prepare_rewind(RejoinPlan *plan)
+{
+	if (is_rewind_ruled_out(plan, program_check("pg_rewind")) ||
+		is_rewind_ruled_out(plan, rejoin_files_check_replace()) ||
+		is_rewind_ruled_out(plan, rejoin_files_check_rewind()))
+		return STEP_COPY;
+	for (int failures = 0; failures < ATTEMPTS;)
+	{
+		RejoinSource source;
+
+		if (!await_source(plan, PATIENCE_NS, &source) || !may_replace(plan, &source.history, false))
+			return STEP_FAILED;
+		if (!is_rewind_ruled_out(plan, rejoin_source_check_rewind(&source, plan->fork)))
+		{
+			if (!may_replace(plan, &source.history, true))
+				return STEP_FAILED;
+			plan->is_lost = true;
+			return STEP_REWINDING;
+		}
+		failures += is_still_there(&source);
+		pause_for(1);
+	}
+	return STEP_COPY;
+}
+
+/*
+ * Without the source's segment of the fork, recovery would replay this server's own
+ * records again, on top of the source's pages.  With an archive it fetches that
+ * segment instead; see archive_fetch_prepare().
+ */
+static RejoinStep
+finish_rewind(RejoinPlan *plan, const RejoinSource *source)
+{
+	if (archive_restore_is_configured() ||
+		rejoin_wal_scan(&source->history, plan->fork, plan->fork + 1).end > plan->fork)
+		return STEP_RETURN_FORMER;
+	(void) is_rewind_ruled_out(plan, "the source has removed the WAL that follows the fork");
+	return STEP_COPY;
+}
+
+/*
+ * pg_rewind changes the data once at most, and the plan says before that a copy comes
+ * next.  What a run leaves that fails or is interrupted may look sound, but is not known
+ * to be on disk; and to recover it for a second run would write records of this server's
+ * own into the leader's timeline, behind which it would confirm WAL that it can never
+ * replay.
+ */
+static RejoinStep
+rewind_data(RejoinPlan *plan)
+{
+	rejoin_files_set_aside();
+	if (is_rewind_ruled_out(plan, rejoin_tools_recover(REJOIN_FORMER, plan->timeline, plan->fork)))
+		return STEP_COPY;
+	for (int failures = 0; failures < ATTEMPTS;)
+	{
+		RejoinSource source;
+		bool		is_untouched;
+
+		if (!await_source(plan, REWIND_PATIENCE_NS, &source) || !is_primary(plan, &source) ||
+			!may_replace(plan, &source.history, true))
+			break;
+
+		/* The check can wait for long, and meanwhile the history can change. */
+		if (!is_rewind_ruled_out(plan, rejoin_source_check_rewind(&source, plan->fork)) &&
+			is_still_there(&source))
+		{
+			rejoin_files_add_tablespaces(rejoin_source_places(&source));
+			plan->is_overwritten = true;
+			go_on_with(plan, STEP_COPY);
+			if (!has_failed(plan, rejoin_tools_rewind(REJOIN_FORMER, &source, &is_untouched)))
+				return finish_rewind(plan, &source);
+			if (!is_untouched)
+				break;
+			plan->is_overwritten = false;
+			go_on_with(plan, STEP_REWINDING);
+		}
+		failures += is_still_there(&source);
+		pause_for(1);
+	}
+	return STEP_COPY;
+}
+
+/* ----------
+ * Cloning
+ * ----------
+ */
+
+static bool
+is_clone_ruled_out(RejoinPlan *plan, const char *error)
+{
+	if (error != NULL)
+		ereport(LOG,
+				(errmsg("node %d cannot take a base backup", config_node_id),
+				 errdetail_internal("%s", error)));
+	return has_failed(plan, error);
+}
+
+/* The copy's own history decides; the first check only spares a copy in vain. */
+static bool
+take_copy(RejoinPlan *plan, const RejoinSource *source)
+{
+	RejoinHistory history;
+	List	   *places;
+
+	if (is_clone_ruled_out(plan, program_check("pg_basebackup")) ||
+		is_clone_ruled_out(plan, rejoin_files_check_replace()) ||
+		!may_replace(plan, &source->history, false))
+		return false;
+	ereport(LOG,
+			(errmsg("node %d takes a base backup of node %d", config_node_id, source->node_id),
+			 is_primary(plan, source) ? 0 :
+			 errdetail("No primary answers, and this standby has all WAL that this node has confirmed.")));
+	places = rejoin_source_places(source);
+	rejoin_files_prepare_copy(places);
+	if (!has_failed(plan, rejoin_tools_copy(REJOIN_COPY, rejoin_files_copy_of_wal(),
+											rejoin_files_tablespaces(places), source, &history)) &&
+		may_replace(plan, &history, true))
+		return true;
+	rejoin_files_prepare_copy(places);
+	return false;
+}
+
+/*
+ * A server that has its old data starts with it, and can tell in "note" what has failed.
+ * One that has not can only go on trying.
+ */
+static RejoinStep
+clone_data(RejoinPlan *plan)
+{
+	int			failures = 0;
+	int			pause_s = 1;
+
+	rejoin_files_prepare_copy(NIL);
+	for (;;)
+	{
+		RejoinSource source;
+
+		plan->obstacle = OBSTACLE_NONE;
+		if (!await_source(plan, PATIENCE_NS, &source))
+			return STEP_FAILED;
+		if (take_copy(plan, &source))
+			return STEP_CLEAR;
+		if (!plan->is_lost && plan->obstacle != OBSTACLE_NONE)
+			return STEP_FAILED;
+		if (!is_still_there(&source))
+			pause_s = 1;
+		else if (!plan->is_lost && ++failures == ATTEMPTS)
+			return STEP_FAILED;
+		if (plan->is_lost)
+		{
+			rejoin_counts_add(OUTCOME_FAILED);
+			ereport(WARNING,
+					(errmsg("node %d has no data with which it could start", config_node_id),
+					 errdetail("The next attempt at a base backup begins in %d s.", pause_s),
+					 errhint("Correct what is reported above, and reload the configuration if that has changed.")));
+		}
+		pause_for(pause_s);
+		pause_s = Min(2 * pause_s, PAUSE_MAX_S);
+	}
+}
+
+/* ----------
+ * The steps
+ * ----------
+ */
+
+static void
+carry_out_step(RejoinPlan *plan)
+{
+	bool		is_rewind = plan->step < STEP_COPY || plan->step == STEP_RETURN_FORMER;
+
+	restart_tell_state(is_rewind ? SERVER_REWINDING : SERVER_CLONING);
+	if (plan->step <= STEP_COPY)
+		(void) transition_make(SET_OF(plan->step == STEP_COPY ? ON_CLONE : ON_REWIND));
+	switch (plan->step)
+	{
+		case STEP_REWIND:
+			go_on_with(plan, prepare_rewind(plan));
+			break;
+		case STEP_REWINDING:
+			go_on_with(plan, rewind_data(plan));
+			break;
+		case STEP_COPY:
+			go_on_with(plan, clone_data(plan));
+			break;
+		case STEP_CLEAR:
+			rejoin_files_clear();
+			plan->is_lost = false;
+			go_on_with(plan, STEP_RETURN_COPY);
+			break;
+		case STEP_RETURN_FORMER:
+			rejoin_files_return(REJOIN_FORMER);
+			go_on_with(plan, STEP_DONE);
+			break;
+		case STEP_RETURN_COPY:
+			rejoin_files_return(REJOIN_COPY);
+			go_on_with(plan, STEP_DONE);
+			break;
+		case STEP_DONE:
+		case STEP_FAILED:
+			break;
+	}
+}
+
+bool
+rejoin_carry_out(const MemberList *members)
+{
+	RejoinPlan	plan;
+
+	rejoin_counts_load();
+	if (!rejoin_plan_read(&plan) || plan.step == STEP_DONE || plan.step == STEP_FAILED)
+		return false;
+	restart_suspend_service();
+	nodes = members;
+	no_primary_since_ns = 0;
+	paused_s = 0;
+	rejoin_tools_count_timeouts(&plan.timeouts);
+	ereport(LOG,
+			(errmsg("node %d makes its data that of its leader, node %d, before it starts",
+					config_node_id, plan.leader_id)));
+	if (plan.timeline == 0)
+		plan.timeline = timelines_of_data();
+	while (plan.step != STEP_DONE && plan.step != STEP_FAILED)
+		carry_out_step(&plan);
+
+	/* A clone brings data that can be used at once; a rewind does not. */
+	rejoin_counts_add(plan.step == STEP_FAILED ? OUTCOME_FAILED :
+					  plan.is_lost ? OUTCOME_REWOUND : OUTCOME_CLONED);
+	(void) transition_make(SET_OF(ON_REJOIN_END));
+	if (plan.step == STEP_FAILED)
+		ereport(LOG,
+				(errmsg("node %d starts with the data that it had", config_node_id),
+				 plan.obstacle != OBSTACLE_NONE ? 0 :
+				 no_primary_since_ns != 0 ?
+				 errdetail("No primary answers, and the other nodes may need its vote to elect one.") :
+				 errdetail("Neither pg_rewind nor pg_basebackup has worked: see above.")));
+	return true;
+}

@@ -1,0 +1,141 @@
+/*-------------------------------------------------------------------------
+ *
+ * rejoin_checks.c
+ *		Finds the files that make pg_rewind or pg_basebackup fail.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <dirent.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "common/file_utils.h"
+#include "common/relpath.h"
+#include "failover/rejoin/rejoin_checks.h"
+#include "storage/fd.h"
+
+typedef enum Reader
+{
+	/* Skips pg_wal, links and special files; see sendDir() in basebackup.c. */
+	CLONE_SOURCE,
+
+	/* Lists all directories, follows links, and reads a socket as a file. */
+	REWIND_SOURCE,
+	REWIND_TARGET
+} Reader;
+
+/* Neither program copies the files in these. */
+static bool
+is_excluded(const char *name)
+{
+	static const char *const names[] = {
+		"pg_dynshmem", "pg_notify", "pg_replslot", "pg_serial", "pg_snapshots", "pg_stat_tmp",
+		"pg_subtrans"
+	};
+
+	for (int i = 0; i < lengthof(names); i++)
+	{
+		if (strcmp(name, names[i]) == 0)
+			return true;
+	}
+	return strncmp(name, PG_TEMP_FILE_PREFIX, strlen(PG_TEMP_FILE_PREFIX)) == 0;
+}
+
+/* A server removes files all the time. */
+static char *
+describe_error(const char *path, Reader reader)
+{
+	if (errno == ENOENT)
+		return NULL;
+	return psprintf("\"%s\" cannot be %s (%s)", strncmp(path, "./", 2) == 0 ? path + 2 : path,
+					reader == REWIND_TARGET ? "written" : "read", strerror(errno));
+}
+
+static char *check_directory(const char *path, Reader reader, bool is_copied);
+
+static char *
+check_entry(const char *directory, const char *name, Reader reader, bool is_copied)
+{
+	char		path[MAXPGPATH];
+	struct stat found;
+
+	snprintf(path, sizeof(path), "%s/%s", directory, name);
+	is_copied = is_copied && (reader == REWIND_TARGET || !is_excluded(name));
+	if (reader == CLONE_SOURCE && (!is_copied || strcmp(path, "./" XLOGDIR) == 0))
+		return NULL;
+	if (reader == CLONE_SOURCE && strcmp(directory, "./pg_tblspc") == 0)
+		strlcat(path, "/" TABLESPACE_VERSION_DIRECTORY, sizeof(path));
+	if ((reader == REWIND_SOURCE ? stat(path, &found) : lstat(path, &found)) != 0)
+		return describe_error(path, reader);
+	if (S_ISDIR(found.st_mode))
+		return check_directory(path, reader, is_copied);
+
+	/* The link of standby_signal.h leads to a device that reads as empty. */
+	if (!is_copied || (S_ISCHR(found.st_mode) &&
+					   (strcmp(path, "./" STANDBY_SIGNAL_FILE) == 0 || strcmp(path, "./recovery.conf") == 0)))
+		return NULL;
+	if (!S_ISREG(found.st_mode))
+		return reader == REWIND_SOURCE ? psprintf("\"%s\" is not a regular file", path + 2) : NULL;
+	return access(path, reader == REWIND_TARGET ? R_OK | W_OK : R_OK) == 0 ? NULL : describe_error(path, reader);
+}
+
+/* A loop of links ends with ELOOP. */
+static char *
+check_directory(const char *path, Reader reader, bool is_copied)
+{
+	DIR		   *directory = NULL;
+	struct dirent *entry;
+	char	   *problem = NULL;
+
+	if (access(path, reader == REWIND_TARGET ? R_OK | W_OK | X_OK : R_OK | X_OK) != 0 ||
+		(directory = opendir(path)) == NULL)
+		return describe_error(path, reader);
+	/* cppcheck-suppress readdirCalled; there is one thread */
+	while (problem == NULL && (entry = readdir(directory)) != NULL)
+	{
+		const char *name = entry->d_name;
+
+		/* A running server can read its relations, and there can be millions. */
+		if (reader != REWIND_TARGET && entry->d_type == DT_REG && name[strspn(name, "0123456789._fsmv")] == '\0')
+			continue;
+		if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0)
+			problem = check_entry(path, name, reader, is_copied);
+	}
+	closedir(directory);
+	return problem;
+}
+
+char *
+rejoin_checks_clone_source(void)
+{
+	return check_directory(".", CLONE_SOURCE, true);
+}
+
+char *
+rejoin_checks_rewind_source(void)
+{
+	return check_directory(".", REWIND_SOURCE, true);
+}
+
+char *
+rejoin_checks_rewind_target(const char *directory)
+{
+	return check_directory(directory, REWIND_TARGET, true);
+}
+
+void
+rejoin_checks_copy_text(char *target, const char *text, size_t size)
+{
+	strlcpy(target, text, size);
+	for (char *place = target; *place != '\0'; place++)
+	{
+		if (IS_HIGHBIT_SET(*place))
+			*place = '?';
+		else if (*place < ' ')
+			*place = ' ';
+	}
+}

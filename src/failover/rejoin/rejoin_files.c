@@ -1,0 +1,608 @@
+/*-------------------------------------------------------------------------
+ *
+ * rejoin_files.c
+ *		Which files of a data directory are the database, and how others take
+ *		their place.
+ *
+ * Runs in the postmaster.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "access/xlog_internal.h"
+#include "common/file_perm.h"
+#include "common/file_utils.h"
+#include "common/relpath.h"
+#include "failover/rejoin/rejoin_files.h"
+#include "failover/rejoin/rejoin_checks.h"
+#include "failover/data/tablespace_place.h"
+#include "failover/data/timelines.h"
+#include "miscadmin.h"
+#include "storage/copydir.h"
+#include "storage/fd.h"
+
+#define CONTROL_FILE		XLOG_CONTROL_FILE	/* global/pg_control */
+#define TABLESPACES			TABLESPACE_LINKS
+
+/* All else in the data directory is the node's own. */
+static const char *const database[] = {
+	"base", "pg_commit_ts", "pg_logical", "pg_multixact", "pg_replslot", "pg_serial", "pg_snapshots", "pg_stat",
+	"pg_subtrans", TABLESPACES, "pg_twophase", "pg_xact",
+	"backup_label", "tablespace_map", TIMELINE_FILE, OWNER_FILE
+};
+
+/* Nothing in these outlasts a restart, so they stay, and can be mount points. */
+static const char *const emptied[] = {"pg_dynshmem", "pg_notify", "pg_stat_tmp"};
+
+/* Of what could not be removed.  Base backups skip such names. */
+#define LEFT_PREFIX			PG_TEMP_FILE_PREFIX ".left."
+
+static void
+fail(const char *action, const char *path)
+{
+	ereport(FATAL,
+			(errcode_for_file_access(),
+			 errmsg("could not %s \"%s\": %m", action, path)));
+}
+
+static bool
+exists(const char *path)
+{
+	struct stat found;
+
+	if (lstat(path, &found) == 0)
+		return true;
+	if (errno != ENOENT && errno != ENOTDIR)
+		fail("stat", path);
+	return false;
+}
+
+static bool
+has_prefix(const char *name, const char *prefix)
+{
+	return strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
+static bool
+is_directory(const char *path)
+{
+	struct stat found;
+
+	return lstat(path, &found) == 0 && S_ISDIR(found.st_mode);
+}
+
+/*
+ * Until then, a power failure may undo any change of its names, and keep a later one
+ * elsewhere.  A former life may have made the change, so this is never skipped.
+ */
+static void
+sync_directory(const char *path)
+{
+	if (exists(psprintf("%s/.", path)))
+		fsync_fname(path, true);
+}
+
+/* What holds another user's files gets out of the way by another name. */
+static void
+remove_path(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	const char *name = slash != NULL ? slash + 1 : path;
+	char	   *left;
+
+	if (is_directory(path) ? rmtree(path, true) : unlink(path) == 0 || errno == ENOENT)
+		return;
+	left = psprintf("%.*s" LEFT_PREFIX "%s." INT64_FORMAT, (int) (name - path), path, name,
+					(int64) time(NULL));
+	while (exists(left))
+		left = psprintf("%s_", left);
+	if (rename(path, left) != 0)
+		fail("remove", path);
+	ereport(WARNING,
+			(errmsg("could not remove \"%s\", and renamed it to \"%s\"", path, left),
+			 errhint("The server does not need it.  Remove it.")));
+}
+
+static void
+make_directory(const char *path)
+{
+	if (MakePGDirectory(path) != 0 && errno != EEXIST)
+		fail("create directory", path);
+}
+
+/* "to" does not exist, or is a file or an empty directory. */
+static void
+move(const char *from, const char *to)
+{
+	if (rename(from, to) != 0)
+		fail("move", from);
+}
+
+/* Names in a directory, as it will change while they are dealt with. */
+static List *
+list_names(const char *directory)
+{
+	DIR		   *open_directory = AllocateDir(directory);
+	struct dirent *entry;
+	List	   *names = NIL;
+
+	while ((entry = ReadDir(open_directory, directory)) != NULL)
+	{
+		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+			names = lappend(names, pstrdup(entry->d_name));
+	}
+	FreeDir(open_directory);
+	return names;
+}
+
+/* All that lies in one directory, but for that name, into another one. */
+static void
+move_content(const char *from, const char *to, const char *spared)
+{
+	ListCell   *cell;
+
+	foreach(cell, list_names(from))
+	{
+		const char *name = lfirst(cell);
+
+		if (strcmp(name, spared) != 0 && !has_prefix(name, LEFT_PREFIX))
+			move(psprintf("%s/%s", from, name), psprintf("%s/%s", to, name));
+	}
+	sync_directory(to);
+	sync_directory(from);
+}
+
+static void
+remove_content(const char *directory, bool (*is_wanted) (const char *name), const char *spared)
+{
+	ListCell   *cell;
+
+	foreach(cell, list_names(directory))
+	{
+		const char *name = lfirst(cell);
+
+		if (strcmp(name, spared) != 0 && !has_prefix(name, LEFT_PREFIX) &&
+			(is_wanted == NULL || is_wanted(name)))
+			remove_path(psprintf("%s/%s", directory, name));
+	}
+	sync_directory(directory);
+}
+
+static void
+remove_from(const char *directory, const char *name)
+{
+	remove_path(psprintf("%s/%s", directory, name));
+	sync_directory(directory);
+}
+
+/* Does PostgreSQL or pg_leader make that in pg_wal? */
+static bool
+belongs_to_wal(const char *name)
+{
+	static const char *const prefixes[] = {
+		"archive_status", "summaries", "xlogtemp.", "RECOVERYXLOG", "RECOVERYHISTORY",
+		"pg_leader.", PG_TEMP_FILE_PREFIX
+	};
+
+	for (int i = 0; i < lengthof(prefixes); i++)
+	{
+		if (has_prefix(name, prefixes[i]))
+			return true;
+	}
+	return IsXLogFileName(name) || IsPartialXLogFileName(name) || IsTLHistoryFileName(name) ||
+		IsBackupHistoryFileName(name);
+}
+
+static bool
+belongs_to_tablespace(const char *name)
+{
+	return strcmp(name, TABLESPACE_VERSION_DIRECTORY) == 0 || strcmp(name, REJOIN_COPY) == 0;
+}
+
+static const char *
+file_name(const char *path)
+{
+	return strrchr(path, '/') + 1;
+}
+
+/* ----------
+ * Tablespaces
+ * ----------
+ */
+
+/* Where a link of pg_tblspc leads; NULL: it is a directory, in its place. */
+static char *
+link_target(const char *path)
+{
+	char		target[MAXPGPATH];
+	ssize_t		length = readlink(path, target, sizeof(target));
+
+	if (length < 0 || length >= (ssize_t) sizeof(target))
+		return NULL;
+	return pnstrdup(target, length);
+}
+
+static const char *
+old_tablespaces(void)
+{
+	return exists(REJOIN_FORMER "/" TABLESPACES) ? REJOIN_FORMER "/" TABLESPACES : TABLESPACES;
+}
+
+/* Paths of all that are outside of the data directory. */
+static List *
+list_places(const char *tablespaces)
+{
+	List	   *places = NIL;
+	ListCell   *cell;
+
+	if (!exists(tablespaces))
+		return NIL;
+	foreach(cell, list_names(tablespaces))
+	{
+		char	   *place = link_target(psprintf("%s/%s", tablespaces, (char *) lfirst(cell)));
+
+		if (place != NULL)
+			places = lappend(places, place);
+	}
+	return places;
+}
+
+/* Where this server has that tablespace, unless in a stand-in or out of reach; or NULL. */
+static char *
+own_place(Oid oid)
+{
+	char	   *place = link_target(psprintf("%s/%u", old_tablespaces(), oid));
+
+	if (place == NULL || tablespace_place_is_stand_in(place) || access(place, R_OK | W_OK | X_OK) != 0)
+		return NULL;
+	return place;
+}
+
+static bool
+is_in_list(List *places, const char *place)
+{
+	ListCell   *cell;
+
+	foreach(cell, places)
+	{
+		if (strcmp(lfirst(cell), place) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A tablespace stays where this server has it, whatever the leader's path is.  Otherwise it
+ * takes that path if it can, so a clone is also a way out of a stand-in.
+ */
+static char *
+place_of_copy(const TablespacePlace *wanted, List *leaders_places)
+{
+	char	   *own = own_place(wanted->oid);
+	ListCell   *cell;
+
+	if (own != NULL)
+		return own;
+	foreach(cell, leaders_places)
+	{
+		own = own_place(((TablespacePlace *) lfirst(cell))->oid);
+		if (own != NULL && strcmp(own, wanted->path) == 0)
+			return tablespace_place_stand_in(wanted->oid);
+	}
+
+	/* A tablespace that the leader no longer has may still occupy it. */
+	if (tablespace_place_obstacle(wanted->path) == NULL ||
+		(is_in_list(list_places(old_tablespaces()), wanted->path) && access(wanted->path, R_OK | W_OK | X_OK) == 0))
+		return wanted->path;
+	return tablespace_place_stand_in(wanted->oid);
+}
+
+/* As pg_basebackup wants it: the first bare equals sign parts the two. */
+static char *
+escape_place(const char *place)
+{
+	char	   *escaped = palloc(2 * strlen(place) + 1);
+	char	   *end = escaped;
+
+	for (; *place != '\0'; place++)
+	{
+		if (*place == '=')
+			*end++ = '\\';
+		*end++ = *place;
+	}
+	*end = '\0';
+	return escaped;
+}
+
+static char *
+make_mapping(const char *leaders_place, const char *place)
+{
+	return psprintf("%s=%s/" REJOIN_COPY, escape_place(leaders_place), escape_place(place));
+}
+
+/* The own places follow for a leader that could not be asked; the first match counts. */
+List *
+rejoin_files_tablespaces(List *leaders_places)
+{
+	List	   *mappings = NIL;
+	ListCell   *cell;
+
+	foreach(cell, leaders_places)
+	{
+		const TablespacePlace *wanted = lfirst(cell);
+
+		mappings = lappend(mappings, make_mapping(wanted->path, place_of_copy(wanted, leaders_places)));
+	}
+	foreach(cell, list_places(old_tablespaces()))
+	{
+		mappings = lappend(mappings, make_mapping(lfirst(cell), lfirst(cell)));
+	}
+	return mappings;
+}
+
+void
+rejoin_files_add_tablespaces(List *leaders_places)
+{
+	ListCell   *cell;
+
+	foreach(cell, leaders_places)
+	{
+		const TablespacePlace *wanted = lfirst(cell);
+
+		if (!exists(psprintf(REJOIN_FORMER "/" TABLESPACES "/%u", wanted->oid)))
+			tablespace_place_create(REJOIN_FORMER "/" TABLESPACES, wanted->oid, wanted->path);
+	}
+}
+
+/* The copies that lie in the tablespaces' places take these. */
+static void
+settle_tablespaces(const char *tablespaces)
+{
+	static const char ending[] = "/" REJOIN_COPY;
+	ListCell   *cell;
+
+	if (!exists(tablespaces))
+		return;
+	foreach(cell, list_names(tablespaces))
+	{
+		char	   *path = psprintf("%s/%s", tablespaces, (char *) lfirst(cell));
+		char	   *copy = link_target(path);
+		int			length = copy == NULL ? 0 : (int) (strlen(copy) - strlen(ending));
+		char	   *place;
+		char	   *new_link = psprintf("%s.new", path);
+
+		if (length <= 0 || strcmp(copy + length, ending) != 0)
+			continue;
+		place = pnstrdup(copy, length);
+		if (exists(copy))
+			move_content(copy, place, "");
+
+		/* It is on another disk than the link, which must not be ahead. */
+		remove_from(place, REJOIN_COPY);
+		remove_path(new_link);
+		if (symlink(place, new_link) != 0)
+			fail("create symbolic link", new_link);
+		move(new_link, path);
+	}
+	sync_directory(tablespaces);
+}
+
+/* ----------
+ * Before anything changes
+ * ----------
+ */
+
+/* The control file is moved into "global" from another directory. */
+static char *
+check_movable(const char *path)
+{
+	struct stat top;
+	struct stat found;
+
+	if (stat(".", &top) != 0 ||
+		(strcmp(path, "global") == 0 ? stat(path, &found) : lstat(path, &found)) != 0)
+		return NULL;
+	if (found.st_dev != top.st_dev)
+		return psprintf("\"%s\" is on another file system than the data directory", path);
+	return NULL;
+}
+
+char *
+rejoin_files_check_replace(void)
+{
+	char	   *problem = check_movable("global");
+
+	for (int i = 0; i < lengthof(database) && problem == NULL; i++)
+		problem = check_movable(database[i]);
+	return problem;
+}
+
+/* pg_rewind works on all that it finds in pg_wal, and in a tablespace's place. */
+static char *
+check_place(const char *place, bool (*belongs) (const char *name))
+{
+	ListCell   *cell;
+
+	if (access(place, R_OK | W_OK | X_OK) != 0)
+		return psprintf("\"%s\" cannot be written (%s)", place, strerror(errno));
+	foreach(cell, list_names(place))
+	{
+		if (!belongs(lfirst(cell)))
+			return psprintf("\"%s/%s\" is not part of the database", place, (char *) lfirst(cell));
+	}
+	return rejoin_checks_rewind_target(place);
+}
+
+char *
+rejoin_files_check_rewind(void)
+{
+	char	   *problem = check_place(XLOGDIR, belongs_to_wal);
+	ListCell   *cell;
+
+	foreach(cell, list_places(TABLESPACES))
+	{
+		if (problem == NULL)
+			problem = check_place(lfirst(cell), belongs_to_tablespace);
+	}
+	for (int i = 0; i < lengthof(database) && problem == NULL; i++)
+	{
+		if (link_target(database[i]) != NULL)
+			problem = psprintf("\"%s\" is a symbolic link", database[i]);
+		else if (is_directory(database[i]))
+			problem = rejoin_checks_rewind_target(database[i]);
+	}
+	return problem != NULL ? problem : rejoin_checks_rewind_target("global");
+}
+
+/* ----------
+ * Out, and in
+ * ----------
+ */
+
+/* Under another name first, as half of a file would be taken for the whole. */
+static void
+copy_aside(const char *path)
+{
+	char	   *aside = psprintf(REJOIN_FORMER "/%s", path);
+	char	   *half = psprintf("%s.new", aside);
+
+	if (exists(aside))
+		return;
+	remove_path(half);
+	copy_file(unconstify(char *, path), half);
+	fsync_fname(half, false);
+	move(half, aside);
+}
+
+void
+rejoin_files_set_aside(void)
+{
+	static const char link_to_wal[] = REJOIN_FORMER "/" XLOGDIR;
+
+	make_directory(REJOIN_FORMER);
+	sync_directory(".");
+	make_directory(REJOIN_FORMER "/global");
+	for (int i = 0; i < lengthof(emptied); i++)
+		make_directory(psprintf(REJOIN_FORMER "/%s", emptied[i]));
+	for (int i = 0; i < lengthof(database); i++)
+	{
+		char	   *aside = psprintf(REJOIN_FORMER "/%s", database[i]);
+
+		/* What has appeared since is no part of it. */
+		if (exists(aside))
+			remove_path(database[i]);
+		else if (exists(database[i]))
+			move(database[i], aside);
+	}
+	sync_directory(REJOIN_FORMER);
+	move_content("global", REJOIN_FORMER "/global", file_name(CONTROL_FILE));
+	copy_aside(CONTROL_FILE);
+	copy_aside("PG_VERSION");
+
+	/* It may be on a file system of its own, and pg_rewind follows this link. */
+	if (!exists(link_to_wal) &&
+		symlink(psprintf("%s/" XLOGDIR, DataDir), link_to_wal) != 0)
+		fail("create symbolic link", link_to_wal);
+	sync_directory(REJOIN_FORMER "/global");
+	sync_directory(REJOIN_FORMER);
+	sync_directory(".");
+}
+
+char *
+rejoin_files_copy_of_wal(void)
+{
+	return psprintf("%s/" XLOGDIR "/" REJOIN_COPY, DataDir);
+}
+
+void
+rejoin_files_prepare_copy(List *leaders_places)
+{
+	ListCell   *cell;
+
+	remove_from(".", REJOIN_COPY);
+	remove_from(XLOGDIR, REJOIN_COPY);
+	foreach(cell, list_places(old_tablespaces()))
+	{
+		remove_from(lfirst(cell), REJOIN_COPY);
+	}
+	foreach(cell, leaders_places)
+	{
+		remove_from(place_of_copy(lfirst(cell), leaders_places), REJOIN_COPY);
+	}
+}
+
+/* pg_basebackup makes each directory on the way to a tablespace that is missing. */
+void
+rejoin_files_sync_copy(void)
+{
+	ListCell   *cell;
+
+	foreach(cell, list_places(REJOIN_COPY "/" TABLESPACES))
+	{
+		char	   *path = lfirst(cell);
+		char	   *slash;
+
+		while ((slash = strrchr(path, '/')) != NULL)
+		{
+			*slash = '\0';
+			if (access(psprintf("%s/.", path), W_OK) == 0)
+				sync_directory(psprintf("%s/.", path));
+		}
+	}
+	sync_directory(XLOGDIR);
+	sync_directory(".");
+}
+
+void
+rejoin_files_clear(void)
+{
+	ListCell   *cell;
+
+	foreach(cell, list_places(old_tablespaces()))
+	{
+		remove_from(lfirst(cell), TABLESPACE_VERSION_DIRECTORY);
+	}
+	remove_path(REJOIN_FORMER);
+	for (int i = 0; i < lengthof(database); i++)
+		remove_path(database[i]);
+	sync_directory(".");
+	remove_content("global", NULL, file_name(CONTROL_FILE));
+	remove_content(XLOGDIR, belongs_to_wal, REJOIN_COPY);
+}
+
+void
+rejoin_files_return(const char *directory)
+{
+	char	   *control = psprintf("%s/" CONTROL_FILE, directory);
+
+	settle_tablespaces(psprintf("%s/" TABLESPACES, directory));
+	for (int i = 0; i < lengthof(database); i++)
+	{
+		char	   *path = psprintf("%s/%s", directory, database[i]);
+
+		if (!exists(path))
+			continue;
+		remove_path(database[i]);
+		move(path, database[i]);
+	}
+	sync_directory(".");
+	sync_directory(directory);
+	if (exists(control))
+	{
+		move_content(psprintf("%s/global", directory), "global", file_name(CONTROL_FILE));
+		move(control, CONTROL_FILE);
+	}
+	sync_directory("global");
+	if (exists(XLOGDIR "/" REJOIN_COPY))
+		move_content(XLOGDIR "/" REJOIN_COPY, XLOGDIR, "");
+	remove_from(XLOGDIR, REJOIN_COPY);
+
+	/* An older version may have set it aside. */
+	make_directory("pg_stat_tmp");
+	remove_from(".", directory);
+}

@@ -1,0 +1,87 @@
+/*-------------------------------------------------------------------------
+ *
+ * rejoin_loss.c
+ *		What this server would lose if it took another server's data.
+ *
+ * Runs in the postmaster.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/xlog_internal.h"
+#include "catalog/pg_control.h"
+#include "common/controldata_utils.h"
+#include "failover/rejoin/rejoin_loss.h"
+#include "failover/rejoin/rejoin_wal.h"
+#include "failover/data/progress.h"
+#include "miscadmin.h"
+
+/* The postmaster has verified its checksum already. */
+static ControlFileData *
+read_control_file(void)
+{
+	bool		is_sound;
+
+	return get_controlfile(DataDir, &is_sound);
+}
+
+/* The control file tells even if the WAL at the fork has been removed. */
+static bool
+has_passed(const RejoinHistory *history, XLogRecPtr fork)
+{
+	ControlFileData *control = read_control_file();
+
+	return fork != HISTORY_NO_END &&
+		(control->checkPoint >= fork || control->minRecoveryPoint > fork ||
+		 rejoin_wal_scan(history, fork, fork + 1).end > fork);
+}
+
+/* Up to where this server's WAL is known to be committed. */
+static XLogRecPtr
+committed_end(const RejoinHistory *own, bool is_foreign, const RejoinHistory *other,
+			  const RejoinFork *fork)
+{
+	RaftPosition committed = progress_read_committed();
+	const TimeLineHistoryEntry *entry = rejoin_history_find(own, (TimeLineID) committed.timeline);
+
+	/* The position can outlive the data, if that is restored from a backup. */
+	if (entry == NULL)
+		return InvalidXLogRecPtr;
+
+	/* Of two timelines with that number, the foreign one is this server's. */
+	if (is_foreign && entry->tli > fork->timeline && rejoin_history_find(other, entry->tli) != NULL)
+		return InvalidXLogRecPtr;
+	return Min(committed.lsn, entry->end);
+}
+
+void
+rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, const RejoinHistory *other,
+				   RejoinLoss *loss)
+{
+	RejoinFork	fork;
+	XLogRecPtr	committed;
+	RejoinScan	scan;
+
+	memset(loss, 0, sizeof(*loss));
+	if (!rejoin_history_read(XLOGDIR, own_timeline, &loss->history))
+		(void) rejoin_history_parse(own_timeline, "", &loss->history);
+	fork = rejoin_history_fork(&loss->history, other);
+	loss->fork = fork.lsn;
+	loss->is_fork_unknown = fork.timeline == 0 || (is_foreign && fork.timeline == own_timeline);
+	loss->has_own_wal = loss->is_fork_unknown;
+	if (!has_passed(&loss->history, fork.lsn))
+		return;
+	loss->has_own_wal = true;
+
+	/*
+	 * The position alone does not decide.  A quorum may have had the first
+	 * part of a record, and the next timeline then begins before that record.
+	 */
+	committed = committed_end(&loss->history, is_foreign, other, &fork);
+	if (committed <= fork.lsn)
+		return;
+	scan = rejoin_wal_scan(&loss->history, fork.lsn, committed);
+	loss->acknowledged = scan.commits;
+	loss->is_acknowledged = scan.commits > 0 || scan.end < committed;
+}

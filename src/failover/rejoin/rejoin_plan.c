@@ -1,0 +1,282 @@
+/*-------------------------------------------------------------------------
+ *
+ * rejoin_plan.c
+ *		The file in which a server records how its data is to be replaced.
+ *
+ * Runs in the failover worker, the walreceiver and the postmaster.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <time.h>
+#include <unistd.h>
+
+#include "access/xlog_internal.h"
+#include "access/xlogrecovery.h"
+#include "config.h"
+#include "process/marker_file.h"
+#include "failover/data/other_nodes.h"
+#include "failover/wal/rejoin_history.h"
+#include "failover/rejoin/rejoin_plan.h"
+#include "failover/data/timelines.h"
+#include "shared/shared_state.h"
+#include "storage/fd.h"
+
+#define PLAN_FILE			"pg_leader.rejoin"
+#define PLAN_FORMAT			1
+#define PLAN_MAX_LENGTH		(NOTE_MAX_LENGTH - 128)
+
+/*
+ * Each round restarts the server, and may cost the primary checkpoints.  So the pause
+ * after a failed one grows by so much with each, up to a limit.
+ */
+#define PAUSE_STEP_S		5
+#define PAUSE_MAX_S			60
+
+/* ----------
+ * The plan's file
+ * ----------
+ */
+
+bool
+rejoin_plan_read(RejoinPlan *plan)
+{
+	Note		note;
+	char	   *rest = note.rest;
+
+	memset(plan, 0, sizeof(*plan));
+	if (!note_file_read(PLAN_FILE, &note))
+		return false;
+	if (note.number != PLAN_FORMAT)
+		ereport(ERROR,
+				(errcode(ERRCODE_DATA_CORRUPTED),
+				 errmsg("file \"%s\" was written by another version of pg_leader", PLAN_FILE)));
+	plan->step = (RejoinStep) strtol(rest, &rest, 10);
+	plan->is_lost = strtol(rest, &rest, 10) != 0;
+	plan->leader_id = (int32) strtol(rest, &rest, 10);
+	plan->leader_term = strtou64(rest, &rest, 10);
+	plan->round = (int) strtol(rest, &rest, 10);
+	plan->since_s = (int64) strtou64(rest, &rest, 10);
+	for (int i = 0; i < RAFT_MAX_NODES; i++)
+		plan->ports[i] = (int) strtol(rest, &rest, 10);
+	plan->is_foreign = strtol(rest, &rest, 10) != 0;
+	plan->is_overwritten = strtol(rest, &rest, 10) != 0;
+	plan->timeline = (TimeLineID) strtou64(rest, &rest, 10);
+	plan->obstacle = (RejoinObstacle) strtol(rest, &rest, 10);
+	plan->fork = strtou64(rest, &rest, 10);
+	plan->acknowledged = strtou64(rest, &rest, 10);
+	plan->bound.timeline = strtou64(rest, &rest, 10);
+	plan->bound.lsn = strtou64(rest, &rest, 10);
+	plan->failed_s = (int64) strtou64(rest, &rest, 10);
+	plan->timeouts = (int) strtol(rest, &rest, 10);
+	strlcpy(plan->failure, rest + strspn(rest, " "), sizeof(plan->failure));
+	if (note.is_copy)
+		return false;
+	if (plan->step < STEP_REWIND || plan->step > STEP_FAILED)
+		ereport(ERROR,
+				(errcode(ERRCODE_DATA_CORRUPTED),
+				 errmsg("file \"%s\" is damaged", PLAN_FILE),
+				 errdetail("The data directory was being replaced, and may be incomplete."),
+				 errhint("Replace the data directory with a new base backup.")));
+	return true;
+}
+
+void
+rejoin_plan_write(const RejoinPlan *plan)
+{
+	char		rest[PLAN_MAX_LENGTH];
+	int			length;
+
+	length = snprintf(rest, sizeof(rest), " %d %d %d " UINT64_FORMAT " %d " INT64_FORMAT,
+					  plan->step, plan->is_lost, plan->leader_id, plan->leader_term,
+					  plan->round, plan->since_s);
+	for (int i = 0; i < RAFT_MAX_NODES; i++)
+		length += snprintf(rest + length, sizeof(rest) - length, " %d", plan->ports[i]);
+	length += snprintf(rest + length, sizeof(rest) - length, " %d %d %u %d " UINT64_FORMAT " " UINT64_FORMAT,
+					   plan->is_foreign, plan->is_overwritten, plan->timeline, plan->obstacle,
+					   plan->fork, plan->acknowledged);
+	snprintf(rest + length, sizeof(rest) - length, " " UINT64_FORMAT " " UINT64_FORMAT " " INT64_FORMAT " %d %s",
+			 plan->bound.timeline, plan->bound.lsn, plan->failed_s, plan->timeouts, plan->failure);
+	note_file_write(PLAN_FILE, PLAN_FORMAT, rest);
+}
+
+/* ----------
+ * The operator's decision
+ * ----------
+ */
+
+/*
+ * The name has the old data's timeline, as the same backup may be restored twice, and
+ * then the fork is the same.
+ */
+char *
+rejoin_plan_name_fork(const RejoinPlan *plan)
+{
+	return psprintf("%u:%X/%X", plan->timeline, LSN_FORMAT_ARGS(plan->fork));
+}
+
+bool
+rejoin_plan_may_discard(const RejoinPlan *plan)
+{
+	return config_allow_discard != NULL && pg_strcasecmp(config_allow_discard, rejoin_plan_name_fork(plan)) == 0;
+}
+
+char *
+rejoin_plan_describe_commits(const RejoinPlan *plan)
+{
+	if (plan->acknowledged == 0)
+		return pstrdup("committed WAL that cannot be read");
+	return psprintf(UINT64_FORMAT " acknowledged commit%s", plan->acknowledged,
+					plan->acknowledged == 1 ? "" : "s");
+}
+
+/*
+ * Does the last rejoin's failure hold for the leader of that term?  Nodes that refuse
+ * may be the majority, and their leader is then elected again and again.  So a refusal
+ * holds until the walreceiver has fetched a history with another fork.  Foreign data
+ * has no walreceiver.
+ */
+static bool
+has_failed(const RejoinPlan *plan, uint64 leader_term)
+{
+	RejoinHistory own;
+	RejoinHistory leaders;
+
+	if (plan->step != STEP_FAILED || plan->leader_term == leader_term)
+		return plan->step == STEP_FAILED;
+	return plan->obstacle == OBSTACLE_ACKNOWLEDGED && !plan->is_foreign &&
+		timelines_of_data() == plan->timeline &&
+		rejoin_history_read(XLOGDIR, plan->timeline, &own) &&
+		rejoin_history_read(XLOGDIR, (TimeLineID) leader_term, &leaders) &&
+		(leaders.count == 1 || rejoin_history_fork(&own, &leaders).lsn == plan->fork);
+}
+
+static bool
+is_paused(void)
+{
+	return members_current()->roster.is_paused;
+}
+
+char *
+rejoin_obstacle(uint64 leader_term)
+{
+	RejoinPlan	plan;
+
+	if (!rejoin_plan_read(&plan) || !has_failed(&plan, leader_term))
+		return config_rejoin && is_paused() ?
+			pstrdup("It cannot follow the leader, and is not rewound or cloned until the paused cluster is resumed.") : NULL;
+	if (plan.obstacle == OBSTACLE_NOT_SAVED)
+		return pstrdup("It cannot save the WAL that a rejoin would discard: free some space in its data directory, or lower pg_leader.max_saved_wal_size.");
+	if (plan.obstacle != OBSTACLE_ACKNOWLEDGED)
+		return psprintf("Its rejoin has failed, and will be retried: %s",
+						plan.failure[0] != '\0' ? plan.failure : "the server log says why.");
+	return psprintf("It keeps its data because the leader lacks %s: make a new cluster from this node, or set pg_leader.allow_discard = '%s' to accept the loss.",
+					rejoin_plan_describe_commits(&plan), rejoin_plan_name_fork(&plan));
+}
+
+/* ----------
+ * The failover worker
+ * ----------
+ */
+
+/* A clock that was set back does not prolong the pause. */
+static bool
+has_paused(const RejoinPlan *plan)
+{
+	int64		now_s = (int64) time(NULL);
+
+	return now_s < plan->failed_s ||
+		now_s - Min((int64) plan->round * PAUSE_STEP_S, PAUSE_MAX_S) >= plan->failed_s;
+}
+
+bool
+rejoin_may_begin(uint64 leader_term)
+{
+	RejoinPlan	plan;
+
+	if (!config_rejoin || is_paused())
+		return false;
+	if (!rejoin_plan_read(&plan) || !has_failed(&plan, leader_term))
+		return true;
+	if (plan.obstacle == OBSTACLE_ACKNOWLEDGED)
+		return rejoin_plan_may_discard(&plan);
+	return has_paused(&plan);
+}
+
+/*
+ * Rewound data may hold pages of any age until recovery has made it consistent on its
+ * source's timeline.  Before that it can neither be rewound again nor be kept.
+ */
+static bool
+is_rewind_unfinished(const RejoinPlan *plan)
+{
+	TimeLineID	replayed;
+
+	if (plan->step != STEP_DONE || !plan->is_lost)
+		return false;
+	(void) GetXLogReplayRecPtr(&replayed);
+	return !HotStandbyActive() || replayed < plan->leader_term;
+}
+
+void
+rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term)
+{
+	PublishedState *published = palloc(sizeof(*published));
+	RejoinPlan	former;
+	bool		has_former = rejoin_plan_read(&former);
+	RejoinPlan	plan = {
+		.is_lost = has_former && is_rewind_unfinished(&former),
+		.leader_id = leader_id,
+		.leader_term = leader_term,
+		.round = 1,
+		.since_s = (int64) time(NULL),
+		.is_foreign = need == REJOIN_FOREIGN
+	};
+
+	if (plan.is_lost)
+		ereport(LOG,
+				(errmsg("node %d still cannot follow its leader after a rewind, and takes a base backup",
+						config_node_id)));
+	plan.step = need == REJOIN_DIVERGED && !plan.is_lost ? STEP_REWIND : STEP_COPY;
+	if (has_former && former.leader_term == leader_term)
+		plan.round = Min(former.round, PG_INT32_MAX - 1) + 1;
+	if (has_former && former.step == STEP_FAILED)
+		plan.timeouts = former.timeouts;
+	if (has_former)
+		memcpy(plan.ports, former.ports, sizeof(plan.ports));
+	if (shared_state_read(published))
+	{
+		plan.bound = published->raft.data_mark.bound;
+		for (int i = 0; i < members_count(); i++)
+		{
+			if (i != config_node_id && !other_node_has_data(published, i))
+				plan.ports[i] = REJOIN_NO_SOURCE;
+			else if (published->peers[i].advertised_port != 0 || plan.ports[i] == REJOIN_NO_SOURCE)
+				plan.ports[i] = published->peers[i].advertised_port;
+		}
+	}
+	pfree(published);
+	rejoin_plan_write(&plan);
+}
+
+void
+rejoin_report(void)
+{
+	static bool is_reported = false;
+	RejoinPlan	plan;
+
+	if (is_reported)
+		return;
+	is_reported = true;
+	if (!rejoin_plan_read(&plan) || plan.step != STEP_DONE)
+		return;
+
+	/* If it came back, data that is being recovered would be taken for lost. */
+	(void) durable_unlink(PLAN_FILE, ERROR);
+	ereport(LOG,
+			(errmsg("node %d can follow its leader again", config_node_id),
+			 errdetail("%s took " INT64_FORMAT " s.",
+					   plan.is_lost ? "Rewinding its data" : "Replacing its data by a base backup",
+					   (int64) time(NULL) - plan.since_s)));
+}

@@ -1,0 +1,45 @@
+/*-------------------------------------------------------------------------
+ *
+ * rejoin_source.h
+ *		Asks another node's server whether data can be taken from it.
+ *
+ * Postmaster only, before recovery.  It can use libpq, as it executes itself anew
+ * afterwards.  Connecting and each query have a time limit.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_REJOIN_SOURCE_H
+#define PG_LEADER_REJOIN_SOURCE_H
+
+#include "failover/wal/rejoin_history.h"
+#include "nodes/pg_list.h"
+#include "peers.h"
+#include "raft/raft.h"
+
+typedef struct RejoinSource
+{
+	int			node_id;
+	PeerName	name;
+	int			port;
+
+	/* The rest is set by rejoin_source_identify(). */
+	bool		is_primary;
+	RaftPosition position;		/* the end of its WAL */
+	RejoinHistory history;
+	char	   *conninfo;		/* of one host, without the password */
+	char	   *password;		/* or NULL */
+} RejoinSource;
+
+/* Returns NULL, or why no server of this database system answers there. */
+extern char *rejoin_source_identify(RejoinSource *source);
+
+/*
+ * Returns NULL, or why pg_rewind would fail with that source, would not help, or would
+ * leave unreadable data.  Waits for the checkpoint that follows a promotion.
+ */
+extern char *rejoin_source_check_rewind(const RejoinSource *source, XLogRecPtr fork);
+
+/* A TablespacePlace for each of its tablespaces; NIL also if it cannot be asked. */
+extern List *rejoin_source_places(const RejoinSource *source);
+
+#endif							/* PG_LEADER_REJOIN_SOURCE_H */

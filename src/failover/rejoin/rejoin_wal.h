@@ -1,0 +1,49 @@
+/*-------------------------------------------------------------------------
+ *
+ * rejoin_wal.h
+ *		Reads the WAL in pg_wal of a server that is down.
+ *
+ * Postmaster only, before recovery.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_REJOIN_WAL_H
+#define PG_LEADER_REJOIN_WAL_H
+
+#include "failover/wal/rejoin_history.h"
+
+typedef struct RejoinScan
+{
+	/* Records of COMMIT, PREPARE TRANSACTION and COMMIT PREPARED. */
+	uint64		commits;
+
+	/* Checkpoint records, online or of a shutdown. */
+	uint64		checkpoints;
+
+	/* End of the first shutdown checkpoint of the last timeline; 0: none. */
+	XLogRecPtr	shutdown_end;
+
+	/* End of the last record that was read; where it began, if none was. */
+	XLogRecPtr	end;
+} RejoinScan;
+
+/*
+ * Read records along that history until one reaches "to", or cannot be read.  Only
+ * commits that end at or before "to" are counted.
+ */
+extern RejoinScan rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to);
+
+/*
+ * The numbers, in ascending order, of the segments of that history which hold WAL from
+ * that position on; returns how many there are.
+ */
+extern int	rejoin_wal_segments(const RejoinHistory *history, XLogRecPtr from,
+								XLogSegNo **segments);
+
+/* Have the kernel begin to write all segments to disk.  Only a hint: it syncs nothing. */
+extern void rejoin_wal_start_writeback(void);
+
+/* The name of such a segment's file. */
+extern char *rejoin_wal_file_name(const RejoinHistory *history, XLogSegNo segment);
+
+#endif							/* PG_LEADER_REJOIN_WAL_H */

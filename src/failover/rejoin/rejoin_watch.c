@@ -1,0 +1,226 @@
+/*-------------------------------------------------------------------------
+ *
+ * rejoin_watch.c
+ *		Warns of what would make a restart in place fail, or, on a primary, another
+ *		node's rewind or clone.
+ *
+ * Runs in the failover worker, and in its child.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "access/xlogrecovery.h"
+#include "clock.h"
+#include "config.h"
+#include "failover/settings/configuration.h"
+#include "failover/stream/conninfo.h"
+#include "process/program.h"
+#include "failover/rejoin/rejoin_checks.h"
+#include "failover/rejoin/rejoin_watch.h"
+#include "libpq-fe.h"
+#include "postmaster/postmaster.h"
+#include "process/child_process.h"
+#include "shared/members.h"
+#include "shared/shared_state.h"
+#include "utils/timestamp.h"
+
+/* A server that has just started or been promoted has more urgent work. */
+#define FIRST_DELAY_NS		(5 * CLOCK_NS_PER_S)
+#define INTERVAL_NS			(30 * CLOCK_NS_PER_S)
+
+/* Asking for privileges takes a connection, which the server may log. */
+#define PRIVILEGES_INTERVAL_NS	(600 * CLOCK_NS_PER_S)
+
+/* Those that are wanted besides the one of the configuration. */
+typedef struct Checks
+{
+	bool		of_source;
+	bool		of_role;
+} Checks;
+
+typedef struct Findings
+{
+	/* The privileges were checked, and none is missing, or nobody can tell. */
+	bool		are_privileges_settled;
+	char		sentence[SHARED_NOTE_SIZE];
+} Findings;
+
+static pid_t child = 0;			/* that is not buried yet; 0: none */
+static int	child_socket = -1;
+static uint64 due_ns = 0;
+static uint64 privileges_due_ns = 0;
+static TimestampTz reload_time;
+
+/* ----------
+ * The child
+ * ----------
+ */
+
+/*
+ * pg_hba.conf need not admit the role from this host, so most errors show nothing.  These
+ * are recognized only in English, as libpq gives no SQLSTATE for a connection.
+ */
+static bool
+is_login_refused(PGconn *connection)
+{
+	const char *error = PQerrorMessage(connection);
+
+	return PQstatus(connection) == CONNECTION_BAD &&
+		(strstr(error, "is not permitted to log in") != NULL ||
+		 strstr(error, "password authentication failed") != NULL ||
+		 strstr(error, psprintf("role \"%s\" does not exist", PQuser(connection))) != NULL);
+}
+
+/* Other nodes are taken to use the same role.  Returns a sentence, or NULL. */
+static char *
+check_role(void)
+{
+	char	   *conninfo = conninfo_for_rejoin(PrimaryConnInfo, members_address(config_node_id)->host,
+											   PostPortNumber, false, NULL);
+	PGconn	   *connection = PQconnectdb(psprintf("%s application_name='pg_leader check'", conninfo));
+	PGresult   *result;
+	char	   *problem = NULL;
+
+	if (is_login_refused(connection))
+		problem = psprintf("No standby could connect after a failover, as role \"%s\" cannot log in: the server log says why.",
+						   PQuser(connection));
+	result = PQexec(connection, MISSING_PRIVILEGE_QUERY);
+	if (PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) > 0)
+		problem = psprintf("A diverged node would need a base backup instead of a rewind, as role \"%s\" may not execute %s.",
+						   PQuser(connection), PQgetvalue(result, 0, 0));
+	PQclear(result);
+	PQfinish(connection);
+	return problem;
+}
+
+/* Tells of the first obstacle, beginning with the worst. */
+static char *
+find_obstacle(const Checks *checks, Findings *findings)
+{
+	char	   *problem;
+
+	if (!configuration_is_valid())
+		return "It could not restart as a standby, as its configuration contains errors: see pg_file_settings.";
+	if (!checks->of_source)
+		return "";
+	if ((problem = rejoin_checks_clone_source()) != NULL)
+		return psprintf("No node could be cloned or rewound from it, as %s.", problem);
+	if ((problem = program_check("pg_basebackup")) != NULL)
+		return psprintf("It could not take a base backup to rejoin, as %s.", problem);
+	if ((problem = program_check("pg_rewind")) != NULL)
+		return psprintf("It would need a base backup after a crash, as %s.", problem);
+	if ((problem = rejoin_checks_rewind_source()) != NULL)
+		return psprintf("A diverged node would need a base backup instead of a rewind, as %s.", problem);
+	if (checks->of_role && (problem = check_role()) != NULL)
+		return problem;
+	findings->are_privileges_settled = checks->of_role;
+	return "";
+}
+
+static void
+run_checks(int socket, const void *argument)
+{
+	Findings	findings = {0};
+
+	rejoin_checks_copy_text(findings.sentence, find_obstacle(argument, &findings),
+							sizeof(findings.sentence));
+	(void) child_process_send(socket, &findings, sizeof(findings));
+}
+
+/* ----------
+ * The worker
+ * ----------
+ */
+
+static void
+report(const char *sentence)
+{
+	char		former[SHARED_NOTE_SIZE];
+
+	failover_note_get(NOTE_REJOIN, former);
+	if (strcmp(former, sentence) == 0)
+		return;
+	failover_note_set(NOTE_REJOIN, sentence);
+	if (sentence[0] == '\0')
+		ereport(LOG,
+				(errmsg("node %d no longer has an obstacle to a rejoin", config_node_id)));
+	else
+		ereport(WARNING,
+				(errmsg("node %d has found an obstacle to a rejoin", config_node_id),
+				 errdetail_internal("%s", sentence)));
+}
+
+/* The child sends its findings in one piece. */
+static void
+take_findings(uint64 now_ns)
+{
+	Findings	findings;
+	ssize_t		length = recv(child_socket, &findings, sizeof(findings), MSG_DONTWAIT);
+
+	if (length < 0 && (errno == EAGAIN || errno == EINTR))
+		return;
+	close(child_socket);
+	child_socket = -1;
+	due_ns = now_ns + INTERVAL_NS;
+	if (length != sizeof(findings))
+		return;
+	if (findings.are_privileges_settled)
+		privileges_due_ns = now_ns + PRIVILEGES_INTERVAL_NS;
+	report(findings.sentence);
+}
+
+static void
+start_checks(uint64 now_ns)
+{
+	Checks		checks = {
+		.of_source = lifecycle_has(GATE_OPEN) && config_rejoin &&
+		!roster_is_only(&members_current()->roster, config_node_id),
+		.of_role = now_ns >= privileges_due_ns
+	};
+	ChildPlan	plan = {
+		.title = "rejoin checks",
+		.end = CHILD_ENDS_AT_ONCE,
+		.run = run_checks,
+		.argument = &checks
+	};
+
+	due_ns = now_ns + INTERVAL_NS;
+	if ((child = child_process_start(&plan, &child_socket)) < 0)
+		child = 0;
+}
+
+void
+rejoin_watch(void)
+{
+	static bool was_open = false;
+	uint64		now_ns = clock_now_ns();
+
+	/* Also after a promotion. */
+	if (due_ns == 0 || was_open != lifecycle_has(GATE_OPEN))
+	{
+		was_open = lifecycle_has(GATE_OPEN);
+		due_ns = now_ns + FIRST_DELAY_NS;
+		reload_time = PgReloadTime;
+	}
+	if (child_socket >= 0)
+		take_findings(now_ns);
+	if (child != 0 && waitpid(child, NULL, WNOHANG) != 0)
+		child = 0;
+	if (child != 0 || child_socket >= 0)
+		return;
+
+	/* So an operator need not wait to see that a fix has worked. */
+	if (reload_time != PgReloadTime)
+	{
+		reload_time = PgReloadTime;
+		due_ns = now_ns;
+		privileges_due_ns = 0;
+	}
+	if (now_ns >= due_ns)
+		start_checks(now_ns);
+}

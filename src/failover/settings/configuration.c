@@ -1,0 +1,321 @@
+/*-------------------------------------------------------------------------
+ *
+ * configuration.c
+ *		Checks what the configuration files would do to the server at its next start.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "compat.h"
+#include "failover/settings/configuration.h"
+#include "process/program.h"
+#include "libpq/hba.h"
+#include "miscadmin.h"
+#include "storage/fd.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/guc_tables.h"
+#include "utils/memutils.h"
+#include "utils/varlena.h"
+
+#define CHECK_TIMEOUT_S		60
+
+static void
+ignore_line(Program *program, const char *line)
+{
+}
+
+/* Only a new process can tell: a reload skips a file with errors, and some settings. */
+static bool
+postgres_accepts_configuration(void)
+{
+	Program		postgres;
+
+	program_begin(&postgres, "postgres");
+	program_add(&postgres, "-C");
+	program_add(&postgres, "port");
+	program_add(&postgres, "-D");
+	program_add(&postgres, DataDir);
+	program_add(&postgres, psprintf("--config_file=%s", ConfigFileName));
+	postgres.timeout_s = CHECK_TIMEOUT_S;
+	postgres.take_line = ignore_line;
+	return program_run(&postgres);
+}
+
+static bool
+is_overridden(const ConfigVariable *item)
+{
+	for (const ConfigVariable *later = item->next; later != NULL; later = later->next)
+	{
+		if (pg_strcasecmp(later->name, item->name) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* "automatic", unless it is NULL, gets the part of the list that ALTER SYSTEM has written. */
+static bool
+read_files(ConfigVariable **first, ConfigVariable **automatic)
+{
+	ConfigVariable *last = NULL;
+	ConfigVariable *last_by_hand;
+	bool		is_valid;
+
+	*first = NULL;
+	is_valid = ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG1, first, &last);
+	last_by_hand = last;
+	is_valid &= ParseConfigFile(PG_AUTOCONF_FILENAME, false, NULL, 0, 0, DEBUG1, first, &last);
+	if (automatic != NULL)
+		*automatic = last_by_hand != NULL ? last_by_hand->next : *first;
+	return is_valid;
+}
+
+/* "postgres -C" loads no libraries, so it accepts any value for their settings. */
+static bool
+own_settings_are_valid(void)
+{
+	static const char prefix[] = "pg_leader.";
+	ConfigVariable *first;
+
+	if (!read_files(&first, NULL))
+		return false;
+	for (const ConfigVariable *item = first; item != NULL; item = item->next)
+	{
+		/* An unknown name only causes a warning. */
+		if (pg_strncasecmp(item->name, prefix, strlen(prefix)) != 0 ||
+			GetConfigOption(item->name, true, false) == NULL || is_overridden(item))
+			continue;
+		if (set_config_option(item->name, item->value, PGC_POSTMASTER, PGC_S_FILE, GUC_ACTION_SET,
+							  false, DEBUG1, false) == 0)
+			return false;
+	}
+	return true;
+}
+
+bool
+configuration_is_valid(void)
+{
+	/* The postmaster may ask every second, for days. */
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "pg_leader configuration check",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext previous = MemoryContextSwitchTo(context);
+	bool		is_valid = postgres_accepts_configuration() && own_settings_are_valid();
+
+	MemoryContextSwitchTo(previous);
+	MemoryContextDelete(context);
+	return is_valid;
+}
+
+/* As by the command line, or by pg_leader itself. */
+static bool
+outranks_files(const char *name)
+{
+	int			count;
+	struct config_generic **settings = compat_get_guc_variables(&count);
+
+	for (int i = 0; i < count; i++)
+	{
+		if (pg_strcasecmp(settings[i]->name, name) == 0)
+			return settings[i]->source > PGC_S_FILE;
+	}
+	return false;
+}
+
+/* By the rules of load_hba(), which only the postmaster can call. */
+static bool
+hba_lines_are_valid(List *lines)
+{
+	ListCell   *cell;
+
+	foreach(cell, lines)
+	{
+		TokenizedAuthLine *line = lfirst(cell);
+
+		if (line->err_msg != NULL || parse_hba_line(line, DEBUG1) == NULL)
+			return false;
+	}
+	return lines != NIL;
+}
+
+/* A running server ignores such a file, but a start fails.  Not so for pg_ident.conf. */
+static bool
+hba_file_is_valid(void)
+{
+	List	   *lines = NIL;
+	bool		is_valid;
+
+#if PG_VERSION_NUM >= 160000
+	FILE	   *file = open_auth_file(HbaFileName, DEBUG1, 0, NULL);
+
+	if (file == NULL)
+		return false;
+	tokenize_auth_file(HbaFileName, file, &lines, DEBUG1, 0);
+	is_valid = hba_lines_are_valid(lines);
+	free_auth_file(file, 0);
+#else
+	FILE	   *file = AllocateFile(HbaFileName, "r");
+	MemoryContext tokens;
+
+	if (file == NULL)
+		return false;
+	tokens = tokenize_auth_file(HbaFileName, file, &lines, DEBUG1);
+	(void) FreeFile(file);
+	is_valid = hba_lines_are_valid(lines);
+	MemoryContextDelete(tokens);
+#endif
+	return is_valid;
+}
+
+const char *
+configuration_find_risk(void)
+{
+	ConfigVariable *first;
+
+	if (!read_files(&first, NULL))
+		return "its configuration contains errors";
+	if (configuration_find_loss() != NULL)
+		return "its configuration would disable pg_leader";
+	if (!hba_file_is_valid())
+		return "its pg_hba.conf contains errors";
+	for (const ConfigVariable *item = first; item != NULL; item = item->next)
+	{
+		if (!is_overridden(item) && !outranks_files(item->name) &&
+			set_config_option(item->name, item->value, PGC_SIGHUP, PGC_S_FILE, GUC_ACTION_SET,
+							  false, DEBUG1, false) == 0)
+			return psprintf("parameter \"%s\" is invalid, or would change", item->name);
+	}
+	return NULL;
+}
+
+/* ----------
+ * Settings without which the server is no member
+ * ----------
+ */
+
+/* A library may be named with a directory, and with its suffix. */
+static bool
+has_library(const char *value)
+{
+	List	   *paths;
+	ListCell   *cell;
+
+	if (!SplitDirectoriesString(pstrdup(value), ',', &paths))
+		return false;
+	foreach(cell, paths)
+	{
+		const char *slash = last_dir_separator(lfirst(cell));
+		const char *name = slash != NULL ? slash + 1 : lfirst(cell);
+
+		if (strcmp(name, "pg_leader") == 0 || strcmp(name, "pg_leader" DLSUFFIX) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* A value that cannot be parsed is an error of another kind, which stops a start. */
+static bool
+is_node_id(const char *value)
+{
+	int			id;
+
+	return !parse_int(value, &id, 0, NULL) || id >= 0;
+}
+
+static bool
+is_not_off(const char *value)
+{
+	bool		is_on;
+
+	return !parse_bool(value, &is_on) || is_on;
+}
+
+static bool
+is_not_empty(const char *value)
+{
+	return value[0] != '\0';
+}
+
+/* In the default one, the node would look for its vote in vain. */
+static bool
+is_own_directory(const char *value)
+{
+	return strcmp(value, "pg_leader") != 0;
+}
+
+/* Each is needed if it is in order in the running server.  Its default is not. */
+static const struct
+{
+	const char *name;
+	bool		(*is_in_order) (const char *value);
+}			essentials[] = {
+	{CONFIGURATION_LIBRARIES, has_library},
+	{"pg_leader.node_id", is_node_id},
+	{"pg_leader.failover", is_not_off},
+	{"pg_leader.witness", is_not_off},
+	{"pg_leader.secret_file", is_not_empty},
+	{"pg_leader.state_directory", is_own_directory}
+};
+
+/* The last one before "end"; NULL: there is none. */
+static const char *
+find_value(const ConfigVariable *first, const ConfigVariable *end, const char *name)
+{
+	const char *value = NULL;
+
+	for (const ConfigVariable *item = first; item != end; item = item->next)
+	{
+		if (item->name != NULL && pg_strcasecmp(item->name, name) == 0)
+			value = item->value;
+	}
+	return value;
+}
+
+static bool
+is_lost(int essential, const char *value)
+{
+	const char *name = essentials[essential].name;
+
+	return essentials[essential].is_in_order(GetConfigOption(name, false, false)) && !outranks_files(name) &&
+		(value == NULL || !essentials[essential].is_in_order(value));
+}
+
+const char *
+configuration_find_loss(void)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "pg_leader configuration check",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext previous = MemoryContextSwitchTo(context);
+	ConfigVariable *first;
+	const char *lost = NULL;
+	bool		is_read = read_files(&first, NULL);
+
+	for (int i = 0; is_read && lost == NULL && i < lengthof(essentials); i++)
+	{
+		if (is_lost(i, find_value(first, NULL, essentials[i].name)))
+			lost = essentials[i].name;
+	}
+	MemoryContextSwitchTo(previous);
+	MemoryContextDelete(context);
+	return lost;
+}
+
+const char *
+configuration_find_loss_by(const char *name, const char *value)
+{
+	ConfigVariable *first;
+	ConfigVariable *automatic;
+
+	(void) read_files(&first, &automatic);
+	for (int i = 0; i < lengthof(essentials); i++)
+	{
+		const char *essential = essentials[i].name;
+
+		if ((name != NULL && pg_strcasecmp(name, essential) != 0) ||
+			(value == NULL && find_value(automatic, NULL, essential) == NULL))
+			continue;
+		if (is_lost(i, value != NULL ? value : find_value(first, automatic, essential)))
+			return essential;
+	}
+	return NULL;
+}

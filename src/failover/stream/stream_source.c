@@ -1,0 +1,183 @@
+/*-------------------------------------------------------------------------
+ *
+ * stream_source.c
+ *		Whom a standby follows, and how its walreceiver connects to that node.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "clock.h"
+#include "common/ip.h"
+#include "config.h"
+#include "failover/stream/conninfo.h"
+#include "failover/commit/member_name.h"
+#include "failover/stream/stream_source.h"
+#include "miscadmin.h"
+#include "pgstat.h"
+#include "postmaster/interrupt.h"
+#include "shared/members.h"
+#include "shared/shared_state.h"
+#include "storage/latch.h"
+
+/* While there is nobody to follow, look this often without being woken. */
+#define LOOK_INTERVAL_MS	1000
+
+/*
+ * A new leader may refuse connections for a moment, so they are retried at once.  If it
+ * goes on for this long, attempts are this far apart: both servers log each one.
+ */
+#define RETRY_NS			CLOCK_NS_PER_S
+
+/* What the node knew at the last look for a leader. */
+static PublishedState published;
+
+/* As which it has connected last, with the proof. */
+static char last_name[NAMEDATALEN];
+
+/* The leader that this node follows; false: there is none, or it is this one. */
+static bool
+find_source(StreamSource *source)
+{
+	static KnownAddresses addresses;
+	static uint64 addresses_changes = 0;
+	const PeerAddress *address;
+
+	if (!shared_state_read(&published))
+		return false;
+	source->node_id = published.raft.leader_id;
+	if (source->node_id == RAFT_NO_NODE || source->node_id == config_node_id ||
+		members_role(config_node_id) == RAFT_NODE_NONE)
+		return false;
+	source->term = published.raft.leader_term;
+	source->incarnation = published.raft.incarnation;
+	(void) shared_state_read_addresses(&addresses_changes, &addresses);
+	source->port = published.peers[source->node_id].advertised_port;
+	address = &addresses.nodes[source->node_id];
+	return source->port != 0 && address->length != 0 &&
+		pg_getnameinfo_all(&address->address, address->length, source->host,
+						   sizeof(source->host), NULL, 0, NI_NUMERICHOST) == 0;
+}
+
+/* For a change that is prepared for; ends the process as the walreceiver's own loop does. */
+static void
+wait_for_change(long timeout_ms)
+{
+	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
+					 timeout_ms, PG_WAIT_EXTENSION);
+	ResetLatch(MyLatch);
+	CHECK_FOR_INTERRUPTS();
+	if (ShutdownRequestPending)
+		ereport(FATAL,
+				(errcode(ERRCODE_ADMIN_SHUTDOWN),
+				 errmsg("terminating walreceiver process due to administrator command")));
+}
+
+/*
+ * When this node is to be promoted, the failover worker closes GATE_RECEIVE, and then
+ * relies on an idle walreceiver to receive nothing.  So the gate is checked under the
+ * same lock that ends the idleness.
+ */
+static bool
+choose(const StreamSource *source)
+{
+	Lifecycle  *life = lifecycle_lock();
+	bool		may_receive = lifecycle_has(GATE_RECEIVE);
+
+	if (may_receive)
+	{
+		life->receiver.idle_pid = 0;
+		life->receiver.pid = MyProcPid;
+		life->receiver.source = source->node_id;
+		life->receiver.confirmed_timeline = 0;
+	}
+	shared_state_unlock();
+	return may_receive;
+}
+
+static void
+become_idle(void)
+{
+	LIFECYCLE_SET(receiver.idle_pid, MyProcPid);
+	shared_state_wake_ticker();
+}
+
+/* In shared memory, as each attempt has a new walreceiver. */
+void
+stream_source_note_attempt(const StreamSource *source, bool has_connected)
+{
+	PeerStatusBoard *board = &shared_state->failover.board;
+	uint64		term = has_connected ? 0 : source->term;
+	uint64		now_ns = clock_now_ns();
+
+	if (pg_atomic_exchange_u64(&board->refused_term, term) != term)
+		pg_atomic_write_u64(&board->first_refused_ns, now_ns);
+	pg_atomic_write_u64(&board->last_refused_ns, now_ns);
+}
+
+/* The milliseconds until the next attempt to connect there. */
+static long
+retry_delay_ms(const StreamSource *source)
+{
+	PeerStatusBoard *board = &shared_state->failover.board;
+	uint64		last_ns = pg_atomic_read_u64(&board->last_refused_ns);
+
+	if (pg_atomic_read_u64(&board->refused_term) != source->term ||
+		last_ns - pg_atomic_read_u64(&board->first_refused_ns) < RETRY_NS)
+		return 0;
+	return (long) (clock_elapsed_ns(clock_now_ns(), last_ns + RETRY_NS) / CLOCK_NS_PER_MS);
+}
+
+void
+stream_source_await(StreamSource *source, bool is_idle)
+{
+	for (;;)
+	{
+		long		delay_ms = 0;
+
+		ConditionVariablePrepareToSleep(&shared_state->changed);
+		if (find_source(source) && (delay_ms = retry_delay_ms(source)) == 0 && choose(source))
+			break;
+		if (is_idle)
+			become_idle();
+		wait_for_change(delay_ms > 0 ? delay_ms : LOOK_INTERVAL_MS);
+	}
+	ConditionVariableCancelSleep();
+}
+
+void
+stream_source_await_other(int32 node_id, uint64 last_term)
+{
+	StreamSource source;
+
+	become_idle();
+	for (;;)
+	{
+		ConditionVariablePrepareToSleep(&shared_state->changed);
+		if (lifecycle_has(GATE_RECEIVE) && find_source(&source) &&
+			(source.node_id != node_id || published.raft.leader_term > last_term))
+			break;
+		wait_for_change(LOOK_INTERVAL_MS);
+	}
+	ConditionVariableCancelSleep();
+}
+
+char *
+stream_source_conninfo(const char *conninfo, const StreamSource *source)
+{
+	strlcpy(last_name, member_name_make(&published), sizeof(last_name));
+	return conninfo_for_stream(conninfo, members_address(source->node_id)->host, source->host,
+							   source->port, last_name);
+}
+
+void
+stream_source_hide_proof(char *text)
+{
+	char	   *name = strstr(text, last_name);
+	char	   *rest;
+
+	if (name == NULL)
+		return;
+	rest = name + strlen(last_name);
+	memmove(name + strcspn(last_name, " "), rest, strlen(rest) + 1);
+}

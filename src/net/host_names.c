@@ -1,0 +1,404 @@
+/*-------------------------------------------------------------------------
+ *
+ * host_names.c
+ *		The nodes' hosts as the operator has written them, and what they resolve to.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <netdb.h>
+
+#include "clock.h"
+#include "config.h"
+#include "net/host_names.h"
+#include "net/resolver.h"
+#include "process/worker.h"
+#include "shared/members.h"
+
+/* Ask again for a name that could not be resolved. */
+#define UNRESOLVED_INTERVAL_NS	(5 * CLOCK_NS_PER_S)
+
+static HostName hosts[ADDRESS_KEYS];
+static uint64 names_changes;	/* members_changes() that they are of */
+static bool is_stored;			/* they are not of pg_leader.cluster */
+static int	name_count;			/* how many need the resolver */
+static int	literal_family = AF_UNSPEC; /* of all that is no name */
+static int	wanted_family = AF_UNSPEC;	/* of all; AF_UNSPEC: not known yet */
+
+static PeerAddress preferred;	/* length 0: the resolver was not asked */
+static bool is_preferred_due;	/* it has not answered yet */
+
+static uint64 resolve_at_ns;
+static bool is_asked_anew;		/* all names are to be resolved once more */
+static LogLimit resolver_limit; /* messages that no resolver starts */
+
+const HostName *
+host_name(int key)
+{
+	return &hosts[key];
+}
+
+bool
+host_names_are_stored(void)
+{
+	return is_stored;
+}
+
+const char *
+host_names_list(void)
+{
+	return is_stored ? "pg_leader_nodes" : "pg_leader.cluster";
+}
+
+bool
+host_names_own_is_unknown(void)
+{
+	return hosts[config_node_id].is_wanted && hosts[config_node_id].found.length == 0;
+}
+
+bool
+host_names_any_unasked(void)
+{
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		if (hosts[id].is_name && !hosts[id].is_answered && !hosts[id].is_removed)
+			return true;
+	}
+	return false;
+}
+
+bool
+host_names_is_silent(int node_id, const PublishedState *published, uint64 now_ns)
+{
+	uint64		heard_ns = published->peers[node_id].last_heard_ns;
+
+	return heard_ns == 0 || now_ns >= heard_ns + SILENT_INTERVAL_NS;
+}
+
+/* ----------
+ * Names
+ * ----------
+ */
+
+/* Give a key that name, or none if the host is empty; returns whether it is a new one. */
+static bool
+set_name(int key, const PeerName *name)
+{
+	const char *problem;
+
+	if (name->port == hosts[key].name.port && strcmp(name->host, hosts[key].name.host) == 0)
+		return false;
+	hosts[key].name = *name;
+	hosts[key].is_wanted = name->host[0] != '\0';
+	hosts[key].is_answered = hosts[key].is_reported = false;
+	memset(&hosts[key].found, 0, sizeof(hosts[key].found));
+	if (key == config_node_id)
+	{
+		preferred.length = 0;
+		is_preferred_due = false;
+	}
+
+	/* The number of an interface changes when it is created again. */
+	hosts[key].is_name = hosts[key].is_wanted && (resolver_needed(name) || strchr(name->host, '%') != NULL);
+	if (hosts[key].is_wanted && !hosts[key].is_name && strcmp(name->host, PEER_HOST_ANY) != 0 &&
+		!peers_resolve(name, AF_UNSPEC, &hosts[key].found, &problem))
+		elog(ERROR, "could not resolve address \"%s\": %s", name->host, problem);
+	return true;
+}
+
+/* Where to listen; an empty host: on the own address. */
+static PeerName
+choose_listen_name(void)
+{
+	PeerName	name = {.port = config_port != 0 ? config_port : hosts[config_node_id].name.port};
+	char	   *detail = NULL;
+
+	if (config_listen_addresses[0] != '\0')
+	{
+		if (!peers_parse_host(config_listen_addresses, name.host, &detail))
+			elog(ERROR, "could not parse pg_leader.listen_addresses: %s", detail);
+	}
+	else if (config_port != 0)
+		strlcpy(name.host, PEER_HOST_ANY, sizeof(name.host));
+	return name;
+}
+
+NamesChange
+host_names_follow_members(uint64 now_ns)
+{
+	const MemberList *list;
+	PeerName	listen;
+	bool		is_changed = false;
+	bool		is_own_changed = false;
+
+	/* In this order: a change in between is noticed at the next call. */
+	names_changes = members_changes();
+	list = members_current();
+	is_stored = roster_is_stored(&list->roster);
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		bool		was_removed = hosts[id].is_removed;
+		bool		is_new = set_name(id, &list->addresses[id]);
+
+		hosts[id].is_removed = id != config_node_id && roster_role(&list->roster, id) == RAFT_NODE_NONE;
+		is_changed |= is_new || hosts[id].is_removed != was_removed;
+		is_own_changed |= is_new && id == config_node_id;
+	}
+	listen = choose_listen_name();
+	if (!set_name(LISTEN_KEY, &listen) && !is_changed)
+		return NAMES_SAME;
+
+	name_count = 0;
+	literal_family = AF_UNSPEC;
+	for (int key = 0; key < ADDRESS_KEYS; key++)
+	{
+		name_count += hosts[key].is_name;
+
+		/* All have one kind (settings.c), but IPv6's wildcard takes IPv4 too. */
+		if (literal_family == AF_UNSPEC && !hosts[key].is_removed && strcmp(hosts[key].name.host, "::") != 0)
+			literal_family = peers_literal_family(&hosts[key].name);
+	}
+	resolve_at_ns = now_ns;
+
+	/* Answers that are on their way may be for former names. */
+	resolver_stop();
+	return is_own_changed ? NAMES_OWN_CHANGED : NAMES_CHANGED;
+}
+
+bool
+host_names_are_outdated(void)
+{
+	return members_changes() != names_changes;
+}
+
+/* ----------
+ * Which addresses are wanted
+ * ----------
+ */
+
+void
+host_names_set_family(int family, uint64 now_ns)
+{
+	wanted_family = literal_family != AF_UNSPEC ? literal_family : family;
+	for (int key = 0; key < ADDRESS_KEYS; key++)
+	{
+		if (wanted_family != AF_UNSPEC && key != config_node_id &&
+			hosts[key].is_name && hosts[key].found.length > 0 &&
+			hosts[key].found.address.ss_family != wanted_family)
+		{
+			hosts[key].found.length = 0;
+			if (hosts[key].is_removed)
+				hosts[key].is_answered = false;
+			resolve_at_ns = now_ns;
+		}
+	}
+}
+
+void
+host_names_resolve_wildcard(int family)
+{
+	HostName   *listen = &hosts[LISTEN_KEY];
+	const char *problem;
+
+	if (strcmp(listen->name.host, PEER_HOST_ANY) == 0 &&
+		!peers_resolve(&listen->name, family, &listen->found, &problem))
+		elog(ERROR, "could not make wildcard address: %s", problem);
+}
+
+bool
+host_names_is_preferred(const PeerAddress *source)
+{
+	return peers_same_host(source, &preferred);
+}
+
+void
+host_names_prefer(const PeerAddress *source, uint64 now_ns)
+{
+	preferred = *source;
+	is_preferred_due = true;
+	resolve_at_ns = now_ns;
+}
+
+bool
+host_names_awaits_preferred(void)
+{
+	return is_preferred_due;
+}
+
+/* ----------
+ * The resolver
+ * ----------
+ */
+
+static void
+report_unresolved(const ResolverAnswer *answer)
+{
+	int			key = answer->key;
+
+	if (hosts[key].is_reported || hosts[key].is_removed)
+		return;
+	hosts[key].is_reported = true;
+
+	if (key == config_node_id || key == LISTEN_KEY)
+		ereport(WARNING,
+				(errcode(ERRCODE_CONNECTION_EXCEPTION),
+				 errmsg("could not resolve this node's host name \"%s\": %s",
+						hosts[key].name.host, answer->problem),
+				 errdetail("This node takes no part in elections until the name can be resolved."),
+				 errhint("Check %s and pg_leader.listen_addresses, and this host's resolver.",
+						 host_names_list())));
+	else
+		ereport(LOG,
+				(errcode(ERRCODE_CONNECTION_EXCEPTION),
+				 errmsg("could not resolve host name \"%s\" of node %d: %s",
+						hosts[key].name.host, key, answer->problem)));
+}
+
+static void
+take_answer(const ResolverAnswer *answer, uint64 now_ns)
+{
+	int			key = answer->key;
+	PeerAddress old = hosts[key].found;
+	char		old_text[NI_MAXHOST];
+	char		new_text[NI_MAXHOST];
+
+	hosts[key].is_answered = true;
+	if (key == config_node_id)
+		is_preferred_due = false;
+
+	/* A name that cannot be resolved now keeps the address that it had. */
+	if (answer->address.length == 0)
+	{
+		if (old.length == 0)
+			report_unresolved(answer);
+		return;
+	}
+	if (old.length == answer->address.length &&
+		memcmp(&old.address, &answer->address.address, old.length) == 0)
+		return;
+
+	hosts[key].found = answer->address;
+	if (hosts[key].is_reported || old.length > 0)
+		ereport(LOG,
+				(errmsg("host name \"%s\" has address \"%s\"",
+						hosts[key].name.host,
+						peers_format_address(&answer->address, new_text,
+											 sizeof(new_text))),
+				 old.length > 0 ?
+				 errdetail("The previous address was \"%s\".",
+						   peers_format_address(&old, old_text,
+												sizeof(old_text))) : 0));
+	hosts[key].is_reported = false;
+
+	/* Once this is known, the others' turn comes at once. */
+	if (key == config_node_id && old.length == 0)
+		resolve_at_ns = now_ns;
+}
+
+bool
+host_names_take_answers(uint64 now_ns)
+{
+	ResolverAnswer answer;
+	bool		is_any = false;
+
+	while (resolver_next(&answer))
+	{
+		take_answer(&answer, now_ns);
+		is_any = true;
+	}
+	return is_any;
+}
+
+/* Is there a reason to ask for this name? */
+static bool
+is_question(int key, bool cannot_bind, const PublishedState *published, uint64 now_ns)
+{
+	if (!hosts[key].is_name)
+		return false;
+
+	/* The own address comes first: its kind may decide on the others'. */
+	if (host_names_own_is_unknown() && key != config_node_id && !(key == LISTEN_KEY && config_port != 0))
+		return false;
+	if (hosts[key].is_removed)
+		return !hosts[key].is_answered || is_asked_anew;
+	if (hosts[key].found.length == 0 || (key == config_node_id && is_preferred_due))
+		return true;
+
+	if (is_asked_anew)
+		return true;
+
+	if (key == config_node_id || key == LISTEN_KEY)
+		return cannot_bind;
+	return published != NULL && host_names_is_silent(key, published, now_ns);
+}
+
+/*
+ * Of several addresses, which one?  The present one, if it serves: resolvers
+ * change the order from answer to answer.
+ */
+static PeerAddress
+choose_preferred(int key, const PublishedState *published, uint64 now_ns)
+{
+	static const PeerAddress any = {.length = 0};
+	bool		is_own = key == config_node_id || key == LISTEN_KEY;
+
+	if (key == config_node_id && is_preferred_due)
+		return preferred;
+	if (hosts[key].found.length == 0 || peers_on_loopback(&hosts[key].found) ||
+		(!is_own && published != NULL && host_names_is_silent(key, published, now_ns)))
+		return any;
+	return hosts[key].found;
+}
+
+/* Ask for all names that are not known, and for those of silent peers. */
+static void
+start_resolver(bool cannot_bind, uint64 now_ns)
+{
+	static ResolverQuestion questions[ADDRESS_KEYS];
+	static PublishedState published;
+	int			count = 0;
+	bool		is_any_unknown = host_names_own_is_unknown();
+	bool		is_published = shared_state_read(&published);
+	uint64		suppressed;
+
+	for (int key = 0; key < ADDRESS_KEYS; key++)
+	{
+		if (!is_question(key, cannot_bind, is_published ? &published : NULL, now_ns))
+			continue;
+		questions[count].key = key;
+		questions[count].name = hosts[key].name;
+		questions[count].preferred =
+			choose_preferred(key, is_published ? &published : NULL, now_ns);
+		count++;
+		is_any_unknown |= hosts[key].found.length == 0;
+	}
+
+	is_asked_anew = false;
+	resolve_at_ns = now_ns + (is_any_unknown ? UNRESOLVED_INTERVAL_NS :
+							  SILENT_INTERVAL_NS);
+	if (count > 0 && !resolver_start(questions, count, wanted_family) &&
+		worker_may_log(&resolver_limit, now_ns, &suppressed))
+		ereport(LOG,
+				(errmsg("could not start a process to resolve host names: %m")));
+}
+
+void
+host_names_ask(bool cannot_bind, uint64 now_ns)
+{
+	if (now_ns >= host_names_next_deadline())
+		start_resolver(cannot_bind, now_ns);
+}
+
+void
+host_names_ask_anew(void)
+{
+	is_asked_anew = true;
+	resolve_at_ns = 0;
+}
+
+uint64
+host_names_next_deadline(void)
+{
+	return name_count > 0 && resolver_socket() == PGINVALID_SOCKET ? resolve_at_ns : PG_UINT64_MAX;
+}

@@ -1,0 +1,153 @@
+/*-------------------------------------------------------------------------
+ *
+ * resolver.c
+ *		Resolves host names in a child process.
+ *
+ * Runs in the launcher and in a short-lived child of it, which sends its
+ * answers and ends with the launcher.  The child uses nothing of the server's:
+ * no shared memory, no locks, no log.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <netdb.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "clock.h"
+#include "compat.h"
+#include "net/resolver.h"
+#include "process/child_process.h"
+
+/* What the child is to find out. */
+typedef struct ResolverWork
+{
+	const ResolverQuestion *questions;
+	int			count;
+	int			family;
+} ResolverWork;
+
+static pid_t child_pid = 0;		/* 0: none */
+static int	answers_fd = -1;
+
+bool
+resolver_needed(const PeerName *name)
+{
+	struct addrinfo hints = {0};
+	struct addrinfo *found = NULL;
+
+	if (strcmp(name->host, PEER_HOST_ANY) == 0)
+		return false;
+
+	hints.ai_flags = AI_NUMERICHOST;
+	if (getaddrinfo(name->host, NULL, &hints, &found) != 0)
+		return true;
+	freeaddrinfo(found);
+	return false;
+}
+
+static void
+answer_question(const ResolverQuestion *question, int family,
+				ResolverAnswer *answer)
+{
+	const char *problem = NULL;
+	bool		found;
+
+	memset(answer, 0, sizeof(*answer));
+	answer->key = question->key;
+	answer->address = question->preferred;
+	found = peers_resolve(&question->name,
+						  family == AF_UNSPEC ? AF_INET : family,
+						  &answer->address, &problem);
+	if (!found && family == AF_UNSPEC)
+	{
+		answer->address = question->preferred;
+		found = peers_resolve(&question->name, AF_INET6, &answer->address,
+							  &problem);
+	}
+	if (!found)
+	{
+		answer->address.length = 0;
+		strlcpy(answer->problem, problem, sizeof(answer->problem));
+	}
+}
+
+/* The child's whole life. */
+static void
+answer_questions(int fd, const void *argument)
+{
+	const ResolverWork *work = argument;
+
+	for (int i = 0; i < work->count; i++)
+	{
+		ResolverAnswer answer;
+
+		answer_question(&work->questions[i], work->family, &answer);
+		if (!child_process_send(fd, &answer, sizeof(answer)))
+			_exit(1);
+	}
+}
+
+bool
+resolver_start(const ResolverQuestion *questions, int count, int family)
+{
+	const ResolverWork work = {questions, count, family};
+	const ChildPlan plan = {
+		.title = "resolver",.end = CHILD_ENDS_AT_ONCE,
+		.run = answer_questions,.argument = &work
+	};
+	pid_t		child;
+
+	Assert(child_pid == 0);
+
+	child = child_process_start(&plan, &answers_fd);
+	if (child < 0)
+		return false;
+	child_pid = child;
+	return true;
+}
+
+pgsocket
+resolver_socket(void)
+{
+	return answers_fd < 0 ? PGINVALID_SOCKET : answers_fd;
+}
+
+static void
+end_child(void)
+{
+	close(answers_fd);
+	answers_fd = -1;
+	child_process_end(child_pid, clock_now_ns());
+	child_pid = 0;
+}
+
+bool
+resolver_next(ResolverAnswer *answer)
+{
+	ssize_t		length;
+
+	if (answers_fd < 0)
+		return false;
+
+	do
+		length = recv(answers_fd, answer, sizeof(*answer), MSG_DONTWAIT);
+	while (length < 0 && errno == EINTR);
+
+	if (length == sizeof(*answer))
+		return true;
+	if (length < 0 && (errno == EAGAIN || errno == EWOULDBLOCK))
+		return false;
+
+	/* End of file: the child has written its last answer, and ended. */
+	end_child();
+	return false;
+}
+
+void
+resolver_stop(void)
+{
+	if (child_pid != 0)
+		end_child();
+}

@@ -1,0 +1,92 @@
+/*-------------------------------------------------------------------------
+ *
+ * marker_file.c
+ *		A small text file that knows whether it is the one that was written.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <unistd.h>
+
+#include "compat.h"
+#include "process/marker_file.h"
+#include "file_identity.h"
+#include "storage/fd.h"
+
+bool
+note_file_read(const char *path, Note *note)
+{
+	char		text[NOTE_MAX_LENGTH] = "";
+	char	   *rest;
+	int			fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
+	FileIdentity noted;
+	FileIdentity found;
+
+	memset(note, 0, sizeof(*note));
+	if (fd < 0 && errno == ENOENT)
+		return false;
+	if (fd < 0 || read(fd, text, sizeof(text) - 1) < 0 || !file_identity_read(fd, &found))
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not read file \"%s\": %m", path)));
+	CloseTransientFile(fd);
+
+	note->number = strtou64(text, &rest, 10);
+	noted.inode = strtou64(rest, &rest, 10);
+	noted.birth_ns = strtou64(rest, &rest, 10);
+	note->rest_offset = (int) (rest - text);
+	rest[strcspn(rest, "\n")] = '\0';
+	strlcpy(note->rest, rest, sizeof(note->rest));
+	note->is_copy = file_identity_differs(&noted, &found);
+	return true;
+}
+
+void
+note_file_write(const char *path, uint64 number, const char *rest)
+{
+	char		temporary[MAXPGPATH];
+	char		text[NOTE_MAX_LENGTH];
+	FileIdentity identity;
+	int			length;
+	int			fd;
+
+	snprintf(temporary, sizeof(temporary), "%s.tmp", path);
+	(void) unlink(temporary);
+	fd = OpenTransientFile(temporary, O_WRONLY | O_CREAT | O_EXCL | PG_BINARY);
+	if (fd < 0 || !file_identity_read(fd, &identity))
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not create file \"%s\": %m", temporary)));
+	length = snprintf(text, sizeof(text), UINT64_FORMAT " " UINT64_FORMAT " " UINT64_FORMAT "%s\n",
+					  number, identity.inode, identity.birth_ns, rest);
+	errno = 0;
+	if (write(fd, text, length) != length || CloseTransientFile(fd) != 0)
+	{
+		if (errno == 0)
+			errno = ENOSPC;
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not write file \"%s\": %m", temporary)));
+	}
+	(void) durable_rename(temporary, path, ERROR);
+}
+
+void
+note_file_update(const char *path, const char *rest)
+{
+	Note		note;
+	char		text[NOTE_MAX_LENGTH];
+	int			length = snprintf(text, sizeof(text), "%s\n", rest);
+	int			fd;
+
+	(void) note_file_read(path, &note);
+	fd = OpenTransientFile(path, O_WRONLY | PG_BINARY);
+	if (fd >= 0)
+		errno = ENOSPC;			/* for a short write */
+	if (fd < 0 || pwrite(fd, text, length, note.rest_offset) != length ||
+		pg_fsync(fd) != 0 || CloseTransientFile(fd) != 0)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not write file \"%s\": %m", path)));
+}

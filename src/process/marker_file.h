@@ -1,0 +1,37 @@
+/*-------------------------------------------------------------------------
+ *
+ * marker_file.h
+ *		A small text file that knows whether it is the one that was written: in a
+ *		copied data directory, what it says is another server's.
+ *
+ * It has a number, the file's own identity, and the rest of the line.  No locks:
+ * one process at a time writes a file.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_NOTE_FILE_H
+#define PG_LEADER_NOTE_FILE_H
+
+#define NOTE_MAX_LENGTH		2048
+
+typedef struct Note
+{
+	uint64		number;
+	bool		is_copy;
+	int			rest_offset;
+	char		rest[NOTE_MAX_LENGTH];
+} Note;
+
+/* False: there is no such file.  ereport(ERROR)s if it cannot be read. */
+extern bool note_file_read(const char *path, Note *note);
+
+/* Durably, and whole: a new file takes the old one's place.  Or ereport(ERROR)s. */
+extern void note_file_write(const char *path, uint64 number, const char *rest);
+
+/*
+ * Durably replace the rest of the line by a text that is no shorter.  The line must
+ * stay within 512 bytes, which a disk writes in one piece.  Or ereport(ERROR)s.
+ */
+extern void note_file_update(const char *path, const char *rest);
+
+#endif							/* PG_LEADER_NOTE_FILE_H */

@@ -1,0 +1,74 @@
+/*-------------------------------------------------------------------------
+ *
+ * whole_file.c
+ *		Reads and writes a small file in one piece.
+ *
+ * The callers catch errors outside of a transaction, so no error leaves a file open.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "process/whole_file.h"
+#include "storage/fd.h"
+#include "utils/memutils.h"
+
+char *
+whole_file_read(const char *path, size_t *size)
+{
+	int			fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
+	char	   *bytes = NULL;
+	struct stat status;
+	int			problem = 0;
+
+	if (fd < 0 && errno == ENOENT)
+		return NULL;
+	if (fd < 0 || fstat(fd, &status) != 0)
+		problem = errno;
+	else
+	{
+		*size = status.st_size;
+		if (AllocSizeIsValid(*size))
+			bytes = palloc_extended(*size, MCXT_ALLOC_NO_OOM);
+		errno = bytes == NULL ? ENOMEM : EIO;	/* for a short read */
+		if (bytes == NULL || read(fd, bytes, *size) != (ssize_t) *size)
+			problem = errno;
+	}
+	if (fd >= 0)
+		(void) CloseTransientFile(fd);
+	errno = problem;
+	if (problem != 0)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not read file \"%s\": %m", path)));
+	return bytes;
+}
+
+void
+whole_file_write(const char *path, const char *bytes, size_t size)
+{
+	char	   *temporary = psprintf("%s.tmp", path);
+	int			fd = OpenTransientFile(temporary, O_WRONLY | O_CREAT | O_TRUNC | PG_BINARY);
+	int			problem = 0;
+
+	if (fd >= 0)
+		errno = ENOSPC;			/* for a short write */
+	if (fd < 0 || write(fd, bytes, size) != (ssize_t) size)
+		problem = errno;
+	if (fd >= 0 && CloseTransientFile(fd) != 0 && problem == 0)
+		problem = errno;
+	if (problem != 0)
+	{
+		(void) unlink(temporary);
+		errno = problem;
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not write file \"%s\": %m", temporary)));
+	}
+	(void) durable_rename(temporary, path, ERROR);
+	pfree(temporary);
+}

@@ -1,0 +1,268 @@
+/*-------------------------------------------------------------------------
+ *
+ * rejoin_fixture.h
+ *		Stand-ins for the other servers, the programs and the files with which a rejoin
+ *		works.
+ *
+ * For one source file of a program only, behind shared_fixture.h.  That file defines
+ * the three functions that are declared here.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef REJOIN_FIXTURE_H
+#define REJOIN_FIXTURE_H
+
+#include "access/xlogrecovery.h"
+#include "failover/archive/archive_restore.h"
+#include "failover/rejoin/rejoin.h"
+#include "failover/rejoin/rejoin_files.h"
+#include "failover/rejoin/rejoin_save.h"
+#include "failover/rejoin/rejoin_tools.h"
+#include "failover/rejoin/rejoin_wal.h"
+#include "failover/lifecycle/restart.h"
+#include "process/program.h"
+#include "failover/data/progress.h"
+#include "failover/rejoin/rejoin_counts.h"
+#include "failover/lifecycle/transition.h"
+
+/* A letter for each thing that a rejoin does; capitals change or remove data. */
+typedef enum Deed
+{
+	CHECK_FILES = 'f',
+	CHECK_SOURCE = '?',
+	CHECK_COMMITS = 'c',
+	CHECK_FORK = 'k',			/* the rewound data has the WAL that follows */
+	SAVE_WAL = 'w',
+	SET_ASIDE = 'A',
+	RECOVER = 'S',
+	START_REWIND = 'r',
+	REWIND = 'R',
+	COPY_PRIMARY = 'b',
+	COPY_STANDBY = 's',
+	CLEAR = 'X',
+	RETURN_FORMER = 'F',
+	RETURN_COPY = 'C',
+	PAUSE = 'p'
+} Deed;
+
+static bool succeeds(Deed deed);
+
+/* Sets is_primary and position; false: that node is down. */
+static bool answers(RejoinSource *source);
+
+static void check_loss(TimeLineID own_timeline, bool is_foreign);
+
+static RaftPosition known_committed;
+static TimeLineID replayed_timeline;
+static int	outcomes[REJOIN_OUTCOMES];
+
+void
+rejoin_counts_load(void)
+{
+}
+
+void
+rejoin_counts_add(RejoinOutcome outcome)
+{
+	outcomes[outcome]++;
+}
+
+static char *
+error_of(Deed deed)
+{
+	return succeeds(deed) ? NULL : psprintf("error\nof %c", deed);
+}
+
+char *
+program_check(const char *name)
+{
+	return NULL;
+}
+
+char *
+rejoin_files_check_replace(void)
+{
+	return NULL;
+}
+
+char *
+rejoin_files_check_rewind(void)
+{
+	return error_of(CHECK_FILES);
+}
+
+void
+rejoin_files_set_aside(void)
+{
+	(void) succeeds(SET_ASIDE);
+}
+
+void
+rejoin_files_add_tablespaces(List *leaders_places)
+{
+}
+
+void
+rejoin_files_prepare_copy(List *leaders_places)
+{
+}
+
+List *
+rejoin_files_tablespaces(List *leaders_places)
+{
+	return NIL;
+}
+
+char *
+rejoin_files_copy_of_wal(void)
+{
+	return NULL;
+}
+
+void
+rejoin_files_clear(void)
+{
+	(void) succeeds(CLEAR);
+}
+
+void
+rejoin_files_return(const char *directory)
+{
+	(void) succeeds(strcmp(directory, REJOIN_COPY) == 0 ? RETURN_COPY : RETURN_FORMER);
+}
+
+char *
+rejoin_source_identify(RejoinSource *source)
+{
+	static TimeLineHistoryEntry entry = {8, 0, HISTORY_NO_END};
+
+	source->history.entries = &entry;
+	source->history.count = 1;
+	return answers(source) ? NULL : pstrdup("no answer");
+}
+
+char *
+rejoin_source_check_rewind(const RejoinSource *source, XLogRecPtr fork)
+{
+	return error_of(CHECK_SOURCE);
+}
+
+List *
+rejoin_source_places(const RejoinSource *source)
+{
+	return NIL;
+}
+
+void
+rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, const RejoinHistory *other,
+				   RejoinLoss *loss)
+{
+	check_loss(own_timeline, is_foreign);
+	loss->fork = 0xA28;
+	loss->is_acknowledged = !succeeds(CHECK_COMMITS);
+	loss->acknowledged = 90;
+}
+
+bool
+rejoin_save(const RejoinLoss *loss, int64 planned_at_s)
+{
+	return succeeds(SAVE_WAL);
+}
+
+RejoinScan
+rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to)
+{
+	RejoinScan	scan = {.end = succeeds(CHECK_FORK) ? to : from};
+
+	return scan;
+}
+
+char *
+rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork)
+{
+	return error_of(RECOVER);
+}
+
+char *
+rejoin_tools_rewind(const char *directory, const RejoinSource *source, bool *is_untouched)
+{
+	char	   *problem = error_of(START_REWIND);
+
+	*is_untouched = problem != NULL;
+	return problem != NULL ? problem : error_of(REWIND);
+}
+
+char *
+rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces,
+				  const RejoinSource *source, RejoinHistory *history)
+{
+	*history = source->history;
+	return error_of(source->is_primary ? COPY_PRIMARY : COPY_STANDBY);
+}
+
+bool
+archive_restore_is_configured(void)
+{
+	return false;
+}
+
+void
+rejoin_tools_count_timeouts(int *counter)
+{
+}
+
+void
+rejoin_tools_pause(int seconds)
+{
+	now_ns += seconds * CLOCK_NS_PER_S;
+	(void) succeeds(PAUSE);
+}
+
+void
+restart_suspend_service(void)
+{
+}
+
+void
+restart_tell_state(ServerState state)
+{
+}
+
+bool
+restart_is_reload_pending(void)
+{
+	return false;
+}
+
+void
+restart_server(void)
+{
+	elog(ERROR, "restart");
+}
+
+bool
+transition_make(ServerSet events)
+{
+	return true;
+}
+
+RaftPosition
+progress_read_committed(void)
+{
+	return known_committed;
+}
+
+XLogRecPtr
+GetXLogReplayRecPtr(TimeLineID *replayTLI)
+{
+	*replayTLI = replayed_timeline;
+	return 1;
+}
+
+bool
+HotStandbyActive(void)
+{
+	return replayed_timeline != 0;
+}
+
+#endif							/* REJOIN_FIXTURE_H */

@@ -1,0 +1,349 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_archive.c
+ *		Unit tests of what becomes of the WAL that a primary has not archived.
+ *
+ * If this broke, the archive would have a gap after a failover or switchover.
+ *
+ * The test is the failover worker, with a real pg_wal and a clock of its own.  So it
+ * sees at once that something does not happen, which a test with servers can only
+ * wait for: t/444_archive_gap.pl shows that the files reach the archive.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <sys/wait.h>
+#include <sys/socket.h>
+
+#include <cmocka.h>
+
+#include "access/xlogrecovery.h"
+#include "common/file_perm.h"
+#include "error_fixture.h"
+#include "failover/archive/archive_progress.h"
+#include "failover/archive/archive_restore.h"
+#include "failover/archive/archive.h"
+#include "failover/archive/archive_gap.h"
+#include "failover/archive/archive_retry.h"
+#include "failover/wal/wal_retention.h"
+#include "files_fixture.h"
+#include "process/child_process.h"
+#include "shared_fixture.h"
+
+#define LEADER			1
+#define SYSTEM			4242
+#define SEGMENT_SIZE	(1024 * 1024)
+#define FETCHED			XLOGDIR "/pgsql_tmp.backlog"
+
+/* Segments of timeline 1: the first that is not archived, and the one being replayed. */
+#define UNARCHIVED		3
+#define CURRENT			6
+
+static bool is_in_recovery;
+static int	fetches;
+static XLogSegNo reported;
+
+/* ----------
+ * The server
+ * ----------
+ */
+
+static char conninfo[] = "user=rep";
+char	   *PrimaryConnInfo = conninfo;
+char		my_exec_path[MAXPGPATH];
+int			wal_segment_size = SEGMENT_SIZE;
+int			max_slot_wal_keep_size_mb = -1;
+int			max_wal_size_mb = 1024;
+
+bool
+RecoveryInProgress(void)
+{
+	return is_in_recovery;
+}
+
+uint64
+GetSystemIdentifier(void)
+{
+	return SYSTEM;
+}
+
+XLogRecPtr
+GetXLogReplayRecPtr(TimeLineID *replayTLI)
+{
+	*replayTLI = 1;
+	return CURRENT * SEGMENT_SIZE + 0x100;
+}
+
+XLogRecPtr
+GetFlushRecPtr(TimeLineID *insertTLI)
+{
+	return CURRENT * SEGMENT_SIZE + 0x200;
+}
+
+TimeLineID
+GetWALInsertionTimeLine(void)
+{
+	return 2;
+}
+
+TimeLineID
+tliOfPointInHistory(XLogRecPtr ptr, List *history)
+{
+	const TimeLineHistoryEntry *newest = linitial(history);
+
+	return ptr >= newest->begin ? newest->tli : 1;
+}
+
+static bool
+is_done(const char *name)
+{
+	return files_exist(status_path(name, ".done"));
+}
+
+bool
+XLogArchiveIsBusy(const char *xlog)
+{
+	return !is_done(xlog) && files_exist(psprintf(XLOGDIR "/%s", xlog));
+}
+
+FILE *
+AllocateFile(const char *name, const char *mode)
+{
+	return fopen(name, mode);
+}
+
+int
+FreeFile(FILE *file)
+{
+	return fclose(file);
+}
+
+/* From 16 on, the one of libpgcommon would clash with files_fixture.h when linked. */
+bool
+rmtree(const char *path, bool rmtopdir)
+{
+	return nftw(path, remove_file, 16, FTW_DEPTH | FTW_PHYS) == 0;
+}
+
+int
+MakePGDirectory(const char *directoryName)
+{
+	return mkdir(directoryName, pg_dir_create_mode);
+}
+
+/* ----------
+ * The rest of the worker
+ * ----------
+ */
+
+void
+archive_restore_install(void)
+{
+}
+
+void
+archive_progress_install(void)
+{
+}
+
+ArchiveProgress
+archive_progress_read(List *history)
+{
+	return (ArchiveProgress)
+	{
+		.segment = reported,.timeline = 1,.history_files = 1
+	};
+}
+
+XLogRecPtr
+archive_progress_write(const ArchiveProgress *progress)
+{
+	return GetFlushRecPtr(NULL);
+}
+
+void
+archive_retry_offer(const char *name)
+{
+	if (!is_done(name))
+		XLogArchiveNotify(name);
+}
+
+bool
+archive_retry_is_deferred(const char *name)
+{
+	return false;
+}
+
+const char *
+archive_retry_step(TimeLineID timeline)
+{
+	return "";
+}
+
+XLogSegNo
+wal_retention_keep_unarchived(XLogSegNo segment)
+{
+	return segment;
+}
+
+/* ----------
+ * Files
+ * ----------
+ */
+
+static char *
+name_of(XLogSegNo segment)
+{
+	char		name[MAXFNAMELEN];
+
+	XLogFileName(name, 1, segment, SEGMENT_SIZE);
+	return pstrdup(name);
+}
+
+static void
+write_segment(const char *directory, XLogSegNo segment)
+{
+	XLogLongPageHeaderData header = {.std.xlp_pageaddr = segment * SEGMENT_SIZE,.xlp_sysid = SYSTEM};
+	FILE	   *file = fopen(psprintf("%s/%s", directory, name_of(segment)), "w");
+
+	assert_non_null(file);
+	assert_int_equal(fwrite(&header, sizeof(header), 1, file), 1);
+	assert_int_equal(ftruncate(fileno(file), SEGMENT_SIZE), 0);
+	assert_int_equal(fclose(file), 0);
+}
+
+/* A walreceiver marks each segment as archived. */
+static void
+receive_from(XLogSegNo first)
+{
+	for (XLogSegNo segment = first; segment <= CURRENT; segment++)
+	{
+		write_segment(XLOGDIR, segment);
+		XLogArchiveForceDone(name_of(segment));
+	}
+}
+
+/* pg_receivewal gets all that is not archived, and exits. */
+pid_t
+child_process_start(const ChildPlan *plan, int *socket)
+{
+	int			ends[2];
+
+	fetches++;
+	assert_int_equal(MakePGDirectory(FETCHED), 0);
+	for (XLogSegNo segment = UNARCHIVED; segment < CURRENT; segment++)
+		write_segment(FETCHED, segment);
+	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+	assert_int_equal(close(ends[1]), 0);
+	*socket = ends[0];
+	return getpid();
+}
+
+/* ----------
+ * Tests
+ * ----------
+ */
+
+static void
+watch_for_a_minute(void)
+{
+	uint64		end_ns = now_ns + 60 * CLOCK_NS_PER_S;
+
+	while (now_ns < end_ns)
+	{
+		shared_fixture_refresh();
+		now_ns += archive_watch() * CLOCK_NS_PER_MS;
+	}
+}
+
+/* The worker remembers when it has looked last, so the clock must not go back. */
+static int
+set_up(void **state)
+{
+	uint64		former_ns = now_ns;
+
+	files_begin();
+	shared_fixture_begin();
+	now_ns = Max(now_ns, former_ns);
+	shared_fixture_publish(LEADER, 1, 0);
+	shared_fixture_enter(SERVER_STREAMING);
+	is_in_recovery = true;
+	fetches = 0;
+	reported = UNARCHIVED;
+	return 0;
+}
+
+static int
+tear_down(void **state)
+{
+	files_end();
+	shared_fixture_end();
+	return 0;
+}
+
+static void
+test_clone_fetches_unarchived_wal(void **state)
+{
+	receive_from(CURRENT);
+	watch_for_a_minute();
+	assert_int_equal(fetches, 1);
+	for (XLogSegNo segment = UNARCHIVED; segment < CURRENT; segment++)
+		assert_true(files_exist(psprintf(XLOGDIR "/%s", name_of(segment))));
+}
+
+/* In a process of its own, as a worker takes over only once. */
+static void
+test_gap_is_noticed_without_a_report(void **state)
+{
+	int			status;
+
+	reported = 0;
+	receive_from(UNARCHIVED);
+	files_write(psprintf(XLOGDIR "/%s", name_of(UNARCHIVED + 1)), "damaged");
+	files_write_history(2, "1\t0/600100\tpromoted\n");
+	if (fork() == 0)
+	{
+		is_in_recovery = false;
+		shared_fixture_enter(SERVER_PRIMARY);
+		watch_for_a_minute();
+		_exit(strstr(archive_gap_describe(), "from 0/400000 to 0/500000") == NULL);
+	}
+	assert_true(wait(&status) > 0);
+	assert_int_equal(status, 0);
+}
+
+static void
+test_new_primary_archives_inherited_wal(void **state)
+{
+	receive_from(UNARCHIVED - 1);
+	files_write_history(2, "1\t0/600100\tpromoted\n");
+	is_in_recovery = false;
+	shared_fixture_enter(SERVER_PRIMARY);
+	watch_for_a_minute();
+	for (XLogSegNo segment = UNARCHIVED; segment < CURRENT; segment++)
+	{
+		assert_true(XLogArchiveIsReady(name_of(segment)));
+		assert_false(is_done(name_of(segment)));
+	}
+
+	/* Neither what the archive has, nor the partial segment of the fork. */
+	assert_true(is_done(name_of(UNARCHIVED - 1)));
+	assert_true(is_done(name_of(CURRENT)));
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(test_clone_fetches_unarchived_wal, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_gap_is_noticed_without_a_report, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_new_primary_archives_inherited_wal, set_up, tear_down),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

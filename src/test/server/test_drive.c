@@ -1,0 +1,133 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_drive.c
+ *		Unit tests of what the ticker does around the core.
+ *
+ * If this broke, a standby whose ticker has restarted could confirm records to a
+ * leader that its cluster has replaced, or a voter could confirm a record that
+ * its vote does not take into account.  The simulator tests all else.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "pipeline/drive.h"
+#include "test/core/core_fixture.h"
+
+static Core core;
+
+static void
+set_allegiance(void *context, const RaftAllegiance *allegiance)
+{
+	*(RaftAllegiance *) context = *allegiance;
+}
+
+static void
+test_beginning_ends_allegiance(void **state)
+{
+	const DriveCalls calls = {.set_allegiance = set_allegiance};
+	RaftAllegiance allegiance = {.term = 7,.leader = 1};
+	LeaseCell	cell;
+	Drive		drive;
+
+	lease_cell_init(&cell);
+	drive_begin(&drive, NULL, &cell, &calls, &allegiance);
+	assert_int_equal(allegiance.leader, RAFT_NO_NODE);
+	assert_int_equal(allegiance.term, 0);
+}
+
+static void
+use_fixture_clock(void *context, RaftInput *input)
+{
+	input->now_ns = core.now_ns;
+	input->draw = core.draw++;
+}
+
+static void
+expect_success(void *context, const RaftInput *input, RaftResult result)
+{
+	assert_int_equal(result, RAFT_OK);
+}
+
+static void
+read_data_without_allegiance(void *context, RaftData *data)
+{
+	function_called();
+	assert_int_equal(((RaftAllegiance *) context)->term, 0);
+	*data = core.data;
+}
+
+static void
+test_confirmations_stop_before_data_is_read(void **state)
+{
+	const DriveCalls calls = {
+		.feed = use_fixture_clock,.answered = expect_success,
+		.set_allegiance = set_allegiance,.read_data = read_data_without_allegiance
+	};
+	RaftInput	input = {RAFT_INPUT_MESSAGE};
+	RaftAllegiance allegiance;
+	LeaseCell	cell;
+	Drive		drive;
+
+	core_start_standby(&core, 3, 5, 5, 100);
+	core_heartbeat(&core, 2, 5, 1);
+	lease_cell_init(&cell);
+	drive_begin(&drive, core.raft, &cell, &calls, &allegiance);
+	assert_int_equal(drive_next(&drive), DRIVE_PUBLISH);
+	assert_int_equal(allegiance.term, 5);
+
+	core.now_ns += PROMISE_NS;
+	input.of.message = core_message(&core, RAFT_MESSAGE_VOTE, 1, 6);
+	input.of.message.subject_term = 6;
+	drive_feed(&drive, &input);
+	expect_function_call(read_data_without_allegiance);
+	assert_int_equal(drive_next(&drive), DRIVE_WRITE);
+	core_free(&core);
+}
+
+static void
+test_lease_is_raised_after_the_write(void **state)
+{
+	const DriveCalls calls = {.feed = use_fixture_clock,.answered = expect_success};
+	RaftInput	input = {RAFT_INPUT_RECONFIGURE};
+	LeaseCell	cell;
+	Drive		drive;
+
+	/* The core has a lease that is not in the cell yet. */
+	core_start_member(&core, 0, 3, 5);
+	core_lead(&core);
+	lease_cell_init(&cell);
+	drive_begin(&drive, core.raft, &cell, &calls, NULL);
+
+	/* A longer promise has to be written. */
+	input.of.timings = core_timings();
+	input.of.timings.election_timeout_min_ns *= 2;
+	input.of.timings.election_timeout_max_ns *= 2;
+	drive_feed(&drive, &input);
+	assert_int_equal(drive_next(&drive), DRIVE_WRITE);
+	assert_int_equal(lease_cell_term(&cell), 0);
+
+	drive_written(&drive, 0);
+	assert_int_equal(drive_next(&drive), DRIVE_PUBLISH);
+	assert_int_equal(lease_cell_term(&cell), 6);
+	core_free(&core);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_beginning_ends_allegiance),
+		cmocka_unit_test(test_confirmations_stop_before_data_is_read),
+		cmocka_unit_test(test_lease_is_raised_after_the_write),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

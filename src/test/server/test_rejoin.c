@@ -1,0 +1,472 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_rejoin.c
+ *		Unit tests of the plan by which a server that cannot follow gets other data.
+ *
+ * If this broke, a server could start with half of a database, throw the old one away
+ * before there is another, or try the same in vain for ever.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "error_fixture.h"
+#include "process/marker_file.h"
+#include "failover/data/timelines.h"
+#include "files_fixture.h"
+#include "shared/members.h"
+#include "shared_fixture.h"
+
+/* After the others. */
+#include "rejoin_fixture.h"
+
+#define LEADER			1
+#define TERM			8
+#define CRASHES_MAX		60
+
+/* The letters of the deeds that matter here. */
+static char trace[4096];
+
+/* By deed: after so many successes, it fails so often. */
+static int	successes[128];
+static int	failures[128];
+
+/* The primary is lost when that is done first, for so many seconds. */
+static Deed fatal_deed;
+static int	absence_s;
+static int	absent_for_s;
+
+static int	primary_id;
+static RaftPosition standby_position;
+static bool was_foreign;
+static int	pauses;
+
+static bool
+succeeds(Deed deed)
+{
+	size_t		length = strlen(trace);
+
+	assert_true(length + 1 < sizeof(trace));
+	if (strchr("fckrp", deed) == NULL)
+	{
+		trace[length] = deed;
+		trace[length + 1] = '\0';
+	}
+	take_step();
+	pauses += deed == PAUSE;
+	absent_for_s -= deed == PAUSE;
+	if (deed == fatal_deed)
+	{
+		fatal_deed = 0;
+		absent_for_s = absence_s;
+	}
+	return successes[deed]-- > 0 || failures[deed]-- <= 0;
+}
+
+static bool
+answers(RejoinSource *source)
+{
+	RaftPosition primary_position = {TERM, 0x2000};
+
+	source->is_primary = source->node_id == primary_id;
+	source->position = source->is_primary ? primary_position : standby_position;
+	return !source->is_primary || absent_for_s <= 0;
+}
+
+static void
+check_loss(TimeLineID own_timeline, bool is_foreign)
+{
+	assert_int_equal(own_timeline, 7);
+	was_foreign = is_foreign;
+}
+
+static void
+lose_primary(Deed at, int seconds)
+{
+	fatal_deed = at;
+	absence_s = seconds;
+}
+
+static int
+set_up(void **state)
+{
+	files_begin();
+	files_write_control(7, 0);
+	shared_fixture_begin();
+	shared_fixture_publish(LEADER, TERM, 0);
+	for (int i = 0; i < config_peers.count; i++)
+		shared_state->published.peers[i].advertised_port = 5432;
+	shared_state->published.raft.data_mark.bound = (RaftPosition)
+	{
+		7, 0x1000
+	};
+	known_committed = (RaftPosition)
+	{
+		7, 0x900
+	};
+	standby_position = (RaftPosition)
+	{
+		TERM, 0xB00
+	};
+	config_rejoin = true;
+	config_allow_discard = NULL;
+	memset(successes, 0, sizeof(successes));
+	memset(failures, 0, sizeof(failures));
+	memset(outcomes, 0, sizeof(outcomes));
+	primary_id = LEADER;
+	fatal_deed = absent_for_s = pauses = replayed_timeline = 0;
+	trace[0] = '\0';
+	return 0;
+}
+
+static int
+tear_down(void **state)
+{
+	shared_fixture_end();
+	files_end();
+	return 0;
+}
+
+/* Plan it, and start the server; returns what was done. */
+static const char *
+rejoin(RejoinNeed need)
+{
+	trace[0] = '\0';
+	shared_fixture_refresh();
+	rejoin_plan(need, LEADER, TERM);
+	assert_true(rejoin_carry_out(members_current()));
+	assert_false(rejoin_carry_out(members_current()));
+	return trace;
+}
+
+static void
+test_rewinding_comes_first(void **state)
+{
+	assert_false(rejoin_carry_out(members_current()));
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
+	rejoin_report();
+	assert_non_null(strstr(error.message, "can follow its leader again"));
+	assert_non_null(strstr(error.detail, "Rewinding"));
+	assert_false(files_exist("pg_leader.rejoin"));
+}
+
+static void
+test_copy_where_rewinding_cannot_work(void **state)
+{
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "bwXC");
+	failures[CHECK_SOURCE] = 2;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "??bwXC");
+	failures[CHECK_FILES] = 1;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "bwXC");
+	failures[CHECK_FORK] = 1;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RbXC");
+}
+
+static void
+test_rewind_that_did_not_help_is_not_repeated(void **state)
+{
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
+
+	/* This one has helped, and the next leader lacks some of what it brought. */
+	replayed_timeline = TERM;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
+
+	/* Nor does the server go back to that data. */
+	replayed_timeline = 7;
+	failures[COPY_PRIMARY] = 3;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "bbbbwXC");
+
+	/* Although it cannot start in between, monitoring learns of each failure. */
+	assert_int_equal(outcomes[OUTCOME_REWOUND], 2);
+	assert_int_equal(outcomes[OUTCOME_FAILED], 3);
+	assert_int_equal(outcomes[OUTCOME_CLONED], 1);
+}
+
+static void
+test_next_leader_is_asked_before_a_copy(void **state)
+{
+	primary_id = 2;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
+}
+
+static void
+test_short_absence_causes_no_copy(void **state)
+{
+	replayed_timeline = TERM;
+	lose_primary(RECOVER, 9);
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
+
+	/* pg_rewind has found nobody there, and has changed nothing. */
+	lose_primary(START_REWIND, 9);
+	failures[START_REWIND] = 1;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?w?RF");
+}
+
+/* The other node needs its vote. */
+static void
+test_server_starts_if_there_is_no_primary(void **state)
+{
+	absent_for_s = 1000;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
+	assert_true(rejoin_may_begin(TERM + 1));
+
+	absent_for_s = 0;
+	lose_primary(COPY_PRIMARY, 1000);
+	failures[COPY_PRIMARY] = 1;
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "b");
+	assert_in_range(pauses, 1, 5);
+}
+
+static void
+test_standby_is_copied_if_the_data_is_lost(void **state)
+{
+	lose_primary(REWIND, 1000);
+	failures[REWIND] = 1;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RsXC");
+}
+
+/* The primary is then used within a second of its return. */
+static void
+test_standby_that_lags_is_not_copied(void **state)
+{
+	standby_position = (RaftPosition)
+	{
+		7, 0xFFF
+	};
+	lose_primary(REWIND, 100);
+	failures[REWIND] = 1;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RbXC");
+	assert_int_equal(pauses, 100);
+
+	/* Also if the mark has no bound. */
+	shared_state->published.raft.data_mark.bound = (RaftPosition)
+	{
+		0, 0
+	};
+	standby_position.lsn = known_committed.lsn - 1;
+	lose_primary(REWIND, 100);
+	failures[REWIND] = 1;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RbXC");
+}
+
+/* Nothing has changed the old data, so the server can go on with it. */
+static void
+test_old_data_stays_until_there_is_a_copy(void **state)
+{
+	RejoinPlan	plan;
+
+	failures[COPY_PRIMARY] = 1000;
+	for (int round = 0; round < 20; round++)
+		assert_string_equal(rejoin(REJOIN_TOO_OLD), "bb");
+	assert_non_null(strstr(rejoin_obstacle(TERM), "retried: error of b"));
+
+	/* A moment later it would fail again; the next leader may be luckier. */
+	assert_false(rejoin_may_begin(TERM));
+	assert_true(rejoin_may_begin(TERM + 1));
+
+	assert_true(rejoin_plan_read(&plan));
+	plan.failed_s -= 60;
+	rejoin_plan_write(&plan);
+	assert_true(rejoin_may_begin(TERM));
+	config_rejoin = false;
+	assert_false(rejoin_may_begin(TERM));
+}
+
+/* There is nothing left to go back to. */
+static void
+test_spoiled_data_needs_a_copy(void **state)
+{
+	failures[REWIND] = 1;
+	failures[COPY_PRIMARY] = 10;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RbbbbbbbbbbbXC");
+	assert_in_range(pauses, 100, 300);
+}
+
+static void
+test_foreign_data_is_cloned(void **state)
+{
+	assert_string_equal(rejoin(REJOIN_FOREIGN), "bwXC");
+	assert_true(was_foreign);
+}
+
+static void
+test_acknowledged_commits_are_kept(void **state)
+{
+	failures[CHECK_COMMITS] = 1000;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "");
+	assert_non_null(strstr(rejoin_obstacle(TERM), "90 acknowledged commits"));
+	assert_non_null(strstr(rejoin_obstacle(TERM), "allow_discard = '7:0/A28'"));
+	assert_false(rejoin_may_begin(TERM));
+
+	/* A new term is no reason to restart, unless its history forks elsewhere. */
+	assert_false(rejoin_may_begin(TERM + 1));
+	files_write_history(TERM + 1, "7\t0/A28\n8\t0/C00\n");
+	assert_false(rejoin_may_begin(TERM + 1));
+	assert_non_null(rejoin_obstacle(TERM + 1));
+	files_write_history(TERM + 2, "7\t0/B00\n");
+	assert_true(rejoin_may_begin(TERM + 2));
+	assert_null(rejoin_obstacle(TERM + 2));
+	failures[CHECK_COMMITS] = 0;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
+}
+
+static void
+test_operator_allows_one_fork(void **state)
+{
+	failures[CHECK_COMMITS] = 1000;
+	config_allow_discard = "6:0/A28";
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
+	assert_false(rejoin_may_begin(TERM));
+	config_allow_discard = "7:0/A2";
+	assert_false(rejoin_may_begin(TERM));
+	config_allow_discard = "7:0/a28";
+	assert_true(rejoin_may_begin(TERM));
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
+}
+
+static void
+test_source_changes_after_the_first_check(void **state)
+{
+	successes[CHECK_COMMITS] = 1;
+	failures[CHECK_COMMITS] = 1;
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "b");
+
+	/* Data that is set aside stays until a leader has the commits. */
+	successes[CHECK_COMMITS] = 2;
+	failures[CHECK_COMMITS] = 5;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASbwXC");
+	assert_true(pauses >= 4);
+}
+
+static void
+test_nothing_changes_before_wal_is_saved(void **state)
+{
+	failures[SAVE_WAL] = 1000;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?w");
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "bw");
+	assert_non_null(strstr(rejoin_obstacle(TERM), "cannot save"));
+}
+
+/* Step, is_lost, leader, term, round, time, ports, and nothing more. */
+static void
+test_plan_of_an_older_version(void **state)
+{
+	note_file_write("pg_leader.rejoin", 1, " 1 0 1 8 1 1700000000 6000 6001 6002");
+	assert_true(rejoin_carry_out(members_current()));
+	assert_string_equal(trace, "?wASw?RF");
+
+	/* Time alone ends a failure, but no refusal. */
+	note_file_write("pg_leader.rejoin", 1, " 8 0 1 8 1 1700000000 6000 6001 6002");
+	assert_true(rejoin_may_begin(TERM));
+	note_file_write("pg_leader.rejoin", 1, " 1 0 1 8 1 1700000000 6000 6001 6002");
+	failures[CHECK_COMMITS] = 1000;
+	assert_true(rejoin_carry_out(members_current()));
+	assert_false(rejoin_may_begin(TERM));
+}
+
+/* The postmaster dies; the next one goes on with the plan. */
+static void
+start_server(void)
+{
+	(void) rejoin_carry_out(members_current());
+}
+
+static void
+test_each_start_goes_on(void **state)
+{
+	for (int round = 0; round < 2 * CRASHES_MAX; round++)
+	{
+		const char *removed;
+		int			steps = round / 2;
+		int			lives = 0;
+
+		trace[0] = '\0';
+		successes[REWIND] = 0;
+		failures[REWIND] = round % 2;
+		(void) unlink("pg_leader.rejoin");
+		shared_fixture_refresh();
+		rejoin_plan(REJOIN_DIVERGED, LEADER, TERM);
+		while (crashes_after(steps + lives, start_server))
+			assert_true(lives++ < CRASHES_MAX);
+		removed = strchr(trace, 'X');
+
+		/* Rewound or copied; nothing is removed before the copy is there. */
+		assert_true(strchr(trace, 'F') != NULL || strchr(trace, 'C') != NULL);
+		if (removed != NULL)
+			assert_non_null(strchr("bw", removed[-1]));
+		assert_true(strchr(trace, 'w') != NULL && strchr(trace, 'w') < strpbrk(trace, "ASRX"));
+
+		/* What pg_rewind has touched is neither recovered nor rewound again. */
+		if (strchr(trace, 'R') != NULL)
+			assert_null(strpbrk(strchr(trace, 'R') + 1, "SR"));
+	}
+}
+
+/* A directory that was copied meanwhile is another server's. */
+static void
+test_copied_plan_does_not_count(void **state)
+{
+	char	   *plan;
+
+	rejoin_plan(REJOIN_DIVERGED, LEADER, TERM);
+	plan = pstrdup(files_read("pg_leader.rejoin"));
+	assert_int_equal(rename("pg_leader.rejoin", "kept"), 0);
+	files_write("pg_leader.rejoin", plan);
+	assert_false(rejoin_carry_out(members_current()));
+}
+
+/* Nobody knows at which step it was, so the data may be half of a database. */
+static void
+test_damaged_plan(void **state)
+{
+	char	   *plan;
+	char	   *step;
+
+	rejoin_plan(REJOIN_DIVERGED, LEADER, TERM);
+	step = plan = pstrdup(files_read("pg_leader.rejoin"));
+	for (int field = 0; field < 3; field++)
+		step = strchr(step, ' ') + 1;
+	*step = '0';
+	files_write("pg_leader.rejoin", plan);
+	ASSERT_ERROR((void) rejoin_may_begin(TERM), "is damaged");
+	ASSERT_ERROR((void) rejoin_carry_out(members_current()), "is damaged");
+}
+
+#define TEST(function) \
+	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_rewinding_comes_first),
+		TEST(test_copy_where_rewinding_cannot_work),
+		TEST(test_rewind_that_did_not_help_is_not_repeated),
+		TEST(test_next_leader_is_asked_before_a_copy),
+		TEST(test_short_absence_causes_no_copy),
+		TEST(test_server_starts_if_there_is_no_primary),
+		TEST(test_standby_is_copied_if_the_data_is_lost),
+		TEST(test_standby_that_lags_is_not_copied),
+		TEST(test_old_data_stays_until_there_is_a_copy),
+		TEST(test_spoiled_data_needs_a_copy),
+		TEST(test_foreign_data_is_cloned),
+		TEST(test_acknowledged_commits_are_kept),
+		TEST(test_operator_allows_one_fork),
+		TEST(test_source_changes_after_the_first_check),
+		TEST(test_nothing_changes_before_wal_is_saved),
+		TEST(test_plan_of_an_older_version),
+		TEST(test_each_start_goes_on),
+		TEST(test_copied_plan_does_not_count),
+		TEST(test_damaged_plan),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

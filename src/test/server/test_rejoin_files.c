@@ -1,0 +1,414 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_rejoin_files.c
+ *		Unit tests of how another database takes the place of a server's own.
+ *
+ * If this broke, a server that died in the middle of that could not start any more,
+ * or would start with parts of two databases, or with another node's vote.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "common/file_perm.h"
+#include "common/file_utils.h"
+#include "common/relpath.h"
+#include "error_fixture.h"
+#include "failover/rejoin/rejoin_files.h"
+#include "failover/data/tablespace_place.h"
+#include "failover/data/timelines.h"
+#include "files_fixture.h"
+#include "storage/copydir.h"
+
+#define SPACE			"space" /* a tablespace's place, which is no part of
+								 * it */
+#define IN_SPACE		SPACE "/" TABLESPACE_VERSION_DIRECTORY
+#define CRASHES_MAX		200
+
+/* The server frees with a memory context what was allocated in it. */
+extern const char *__asan_default_options(void);
+
+const char *
+__asan_default_options(void)
+{
+	return "detect_leaks=0";
+}
+
+/* For the whole program. */
+int
+rename(const char *from, const char *to)
+{
+	take_step();
+	return (int) syscall(SYS_renameat2, AT_FDCWD, from, AT_FDCWD, to, 0);
+}
+
+int
+MakePGDirectory(const char *directoryName)
+{
+	take_step();
+	if (mkdir(directoryName, 0700) != 0)
+		return -1;
+
+	/* Its inode may have been another directory's. */
+	files_sync_tree(directoryName);
+	return 0;
+}
+
+#if PG_VERSION_NUM >= 160000
+void
+copy_file(const char *fromfile, const char *tofile)
+#else
+void
+copy_file(char *fromfile, char *tofile)
+#endif
+{
+	assert_false(files_exist(tofile));
+	files_write(tofile, "half");
+	take_step();
+	files_write(tofile, files_read(fromfile));
+}
+
+/*
+ * rmtree() calls this from PostgreSQL 16 on.  The one in libpgcommon shares an
+ * object file with functions that the fixture replaces.
+ */
+PGFileType
+get_dirent_type(const char *path, const struct dirent *de,
+				bool look_through_symlinks, int elevel)
+{
+	struct stat status;
+
+	if ((look_through_symlinks ? stat(path, &status) : lstat(path, &status)) != 0)
+		return PGFILETYPE_ERROR;
+	if (S_ISDIR(status.st_mode))
+		return PGFILETYPE_DIR;
+	return S_ISLNK(status.st_mode) ? PGFILETYPE_LNK : PGFILETYPE_REG;
+}
+
+static void
+make(const char *path, const char *text)
+{
+	for (char *place = pstrdup(path); (place = strchr(place + 1, '/')) != NULL;)
+		(void) mkdir(pnstrdup(path, strlen(path) - strlen(place)), 0700);
+	files_write(path, text);
+}
+
+static void
+assert_text(const char *path, const char *text)
+{
+	const char *found = files_read(path);
+
+	if (text == NULL ? found != NULL : found == NULL || strcmp(found, text) != 0)
+		fail_msg("\"%s\" holds \"%s\" and not \"%s\"", path, found != NULL ? found : "(nothing)",
+				 text != NULL ? text : "(nothing)");
+}
+
+/* A server's, with a tablespace; "directory" ends with a slash, or is empty. */
+static void
+make_database(const char *directory, const char *whose)
+{
+	static const char *const files[] = {
+		"base/1/1259", "global/1262", XLOG_CONTROL_FILE, "pg_xact/0000", "backup_label",
+		"PG_VERSION", TIMELINE_FILE
+	};
+
+	for (int i = 0; i < lengthof(files); i++)
+		make(psprintf("%s%s", directory, files[i]), whose);
+	(void) mkdir(psprintf("%spg_tblspc", directory), 0700);
+}
+
+static void
+link_tablespace(const char *directory, const char *place)
+{
+	assert_int_equal(symlink(psprintf("%s/%s", DataDir, place),
+							 psprintf("%spg_tblspc/16385", directory)), 0);
+}
+
+static void
+make_server(void)
+{
+	files_begin();
+	make_database("", "old");
+	make(IN_SPACE "/5/2619", "old");
+	link_tablespace("", SPACE);
+	make(XLOGDIR "/000000010000000000000001", "old");
+	make("postgresql.conf", "own");
+	make("pg_leader/state", "own");
+	make("postmaster.pid", "own");
+	assert_int_equal(mkdir("pg_notify", 0700), 0);
+}
+
+/* PostgreSQL can start its postmaster at any time. */
+static void
+assert_can_start(void)
+{
+	assert_non_null(files_read(XLOG_CONTROL_FILE));
+	assert_non_null(files_read("PG_VERSION"));
+	assert_text("postmaster.pid", "own");
+	assert_true(files_exist("pg_notify"));
+}
+
+/*
+ * One life after the other does the same, until one is not interrupted.  Then the plan
+ * records the step, so all has to be on disk.
+ */
+static void
+do_with_crashes(void (*action) (void), int steps)
+{
+	files_sync_tree(".");
+	while (crashes_after(steps, action))
+	{
+		assert_can_start();
+		steps = steps * 2 + 1;
+	}
+	assert_can_start();
+	files_assert_synced();
+}
+
+static void
+assert_database(const char *whose)
+{
+	assert_text("base/1/1259", whose);
+	assert_text("global/1262", whose);
+	assert_text(XLOG_CONTROL_FILE, whose);
+	assert_text("pg_xact/0000", whose);
+	assert_text(TIMELINE_FILE, whose);
+	assert_text("pg_tblspc/16385/" TABLESPACE_VERSION_DIRECTORY "/5/2619", whose);
+	assert_text(IN_SPACE "/5/2619", whose);
+	assert_text("postgresql.conf", "own");
+	assert_text("pg_leader/state", "own");
+	assert_false(files_exist(REJOIN_FORMER));
+	assert_false(files_exist(REJOIN_COPY));
+	assert_false(files_exist(XLOGDIR "/" REJOIN_COPY));
+	assert_false(files_exist(SPACE "/" REJOIN_COPY));
+}
+
+static void
+prepare_copy(void)
+{
+	rejoin_files_prepare_copy(NIL);
+}
+
+static void
+return_former(void)
+{
+	rejoin_files_return(REJOIN_FORMER);
+}
+
+static void
+return_copy(void)
+{
+	rejoin_files_return(REJOIN_COPY);
+}
+
+static void
+test_rewinding(void **state)
+{
+	for (int steps = 0; steps < CRASHES_MAX; steps += 1 + steps / 50)
+	{
+		make_server();
+		do_with_crashes(rejoin_files_set_aside, steps);
+		assert_text(REJOIN_FORMER "/base/1/1259", "old");
+		assert_text(REJOIN_FORMER "/global/1262", "old");
+		assert_text(REJOIN_FORMER "/" XLOG_CONTROL_FILE, "old");
+		assert_text(REJOIN_FORMER "/" XLOGDIR "/000000010000000000000001", "old");
+		assert_false(files_exist(REJOIN_FORMER "/postgresql.conf"));
+
+		/* pg_rewind brings along what is the leader's own. */
+		make_database(REJOIN_FORMER "/", "new");
+		make(IN_SPACE "/5/2619", "new");
+		make(REJOIN_FORMER "/postgresql.conf", "new");
+		make(REJOIN_FORMER "/pg_leader/state", "new");
+		do_with_crashes(return_former, steps);
+		assert_database("new");
+		assert_text(XLOGDIR "/000000010000000000000001", "old");
+		files_end();
+	}
+}
+
+static void
+test_a_copy(void **state)
+{
+	for (int steps = 0; steps < CRASHES_MAX; steps += 1 + steps / 50)
+	{
+		char	   *wal;
+
+		make_server();
+
+		/* Perhaps pg_rewind has been tried before. */
+		if (steps % 2 == 1)
+			rejoin_files_set_aside();
+		make(XLOGDIR "/lost+found/1", "foreign");
+		make(SPACE "/PG_14_202107181/5/2619", "foreign");
+		make(REJOIN_COPY "/base/1/1259", "half of it");
+		make(SPACE "/" REJOIN_COPY "/half", "of it");
+		do_with_crashes(prepare_copy, steps);
+		assert_false(files_exist(REJOIN_COPY));
+		assert_false(files_exist(SPACE "/" REJOIN_COPY));
+
+		make_database(REJOIN_COPY "/", "new");
+		make(SPACE "/" REJOIN_COPY "/" TABLESPACE_VERSION_DIRECTORY "/5/2619", "new");
+		link_tablespace(REJOIN_COPY "/", SPACE "/" REJOIN_COPY);
+		make(REJOIN_COPY "/postgresql.conf", "new");
+		wal = rejoin_files_copy_of_wal();
+		make(psprintf("%s/000000050000000000000009", wal), "new");
+		assert_int_equal(symlink(wal, REJOIN_COPY "/" XLOGDIR), 0);
+
+		do_with_crashes(rejoin_files_clear, steps);
+		do_with_crashes(return_copy, steps);
+		assert_database("new");
+		assert_text(XLOGDIR "/000000050000000000000009", "new");
+		assert_text(XLOGDIR "/000000010000000000000001", NULL);
+		assert_text(XLOGDIR "/lost+found/1", "foreign");
+		assert_text(SPACE "/PG_14_202107181/5/2619", "foreign");
+		files_end();
+	}
+}
+
+static void
+test_names_of_a_copy_are_synced(void **state)
+{
+	static const char *const written[] = {
+		REJOIN_COPY, XLOGDIR "/" REJOIN_COPY, "volume/new/place/" REJOIN_COPY
+	};
+
+	make_server();
+	assert_int_equal(mkdir("volume", 0700), 0);
+	files_sync_tree(".");
+	make_database(REJOIN_COPY "/", "new");
+	link_tablespace(REJOIN_COPY "/", written[2]);
+	for (int i = 0; i < lengthof(written); i++)
+	{
+		make(psprintf("%s/file", written[i]), "new");
+		files_sync_tree(written[i]);
+	}
+	rejoin_files_sync_copy();
+	files_assert_synced();
+	files_end();
+}
+
+static void
+test_places_of_tablespaces(void **state)
+{
+	List	   *mappings;
+
+	make_server();
+	assert_int_equal(unlink("pg_tblspc/16385"), 0);
+	assert_int_equal(symlink("/a=b", "pg_tblspc/16385"), 0);
+	mappings = rejoin_files_tablespaces(NIL);
+	assert_int_equal(list_length(mappings), 1);
+	assert_string_equal(linitial(mappings), "/a\\=b=/a\\=b/" REJOIN_COPY);
+	files_end();
+}
+
+static List *
+add_place(List *places, Oid oid, const char *path)
+{
+	TablespacePlace *place = palloc(sizeof(*place));
+
+	place->oid = oid;
+	place->path = pstrdup(path);
+	return lappend(places, place);
+}
+
+static void
+assert_mapping(List *mappings, int index, const char *from, const char *to)
+{
+	assert_string_equal(list_nth(mappings, index), psprintf("%s=%s/" REJOIN_COPY, from, to));
+}
+
+static void
+test_tablespaces_that_were_missed(void **state)
+{
+	List	   *places = add_place(add_place(add_place(NIL, 1, "missed"), 2, "taken"), 3, "absent");
+	List	   *mappings;
+
+	make_server();
+	make("missed/" REJOIN_COPY "/half", "of it");
+	make("taken/" TABLESPACE_VERSION_DIRECTORY "/5/2619", "another server's");
+	rejoin_files_prepare_copy(places);
+	assert_false(files_exist("missed/" REJOIN_COPY));
+	mappings = rejoin_files_tablespaces(places);
+	assert_mapping(mappings, 0, "missed", "missed");
+	assert_mapping(mappings, 1, "taken", tablespace_place_stand_in(2));
+	assert_mapping(mappings, 2, "absent", tablespace_place_stand_in(3));
+	files_end();
+}
+
+static void
+test_tablespaces_are_paired_by_oid(void **state)
+{
+	char	   *own;
+	List	   *mappings;
+
+	make_server();
+	own = psprintf("%s/" SPACE, DataDir);
+	mappings = rejoin_files_tablespaces(add_place(add_place(NIL, 16385, "elsewhere"), 2, own));
+	assert_mapping(mappings, 0, "elsewhere", own);
+	assert_mapping(mappings, 1, own, tablespace_place_stand_in(2));
+
+	/* The leader has dropped the one that is there. */
+	assert_mapping(rejoin_files_tablespaces(add_place(NIL, 2, own)), 0, own, own);
+	files_end();
+}
+
+static void
+test_new_tablespaces_are_synced(void **state)
+{
+	make_server();
+	assert_int_equal(mkdir("free", 0700), 0);
+	files_sync_tree(".");
+	tablespace_place_create(TABLESPACE_LINKS, 1, psprintf("%s/free", DataDir));
+	tablespace_place_create(TABLESPACE_LINKS, 2, psprintf("%s/free", DataDir));
+	files_assert_synced();
+	assert_true(files_exist("free/" TABLESPACE_VERSION_DIRECTORY));
+	assert_false(files_exist(TABLESPACE_STAND_INS "/1"));
+	assert_true(files_exist(TABLESPACE_STAND_INS "/2/" TABLESPACE_VERSION_DIRECTORY));
+	files_end();
+}
+
+/* pg_rewind would remove them. */
+static void
+test_foreign_files_rule_out_a_rewind(void **state)
+{
+	make_server();
+	make(XLOGDIR "/00000002.history", "");
+	make(XLOGDIR "/000000010000000000000001.00000028.backup", "");
+	make(XLOGDIR "/000000010000000000000002.partial", "");
+	make(XLOGDIR "/xlogtemp.123", "");
+	assert_null(rejoin_files_check_replace());
+	assert_null(rejoin_files_check_rewind());
+
+	assert_int_equal(symlink("/", "pg_replslot"), 0);
+	assert_non_null(strstr(rejoin_files_check_rewind(), "\"pg_replslot\" is a symbolic link"));
+	make(SPACE "/PG_14_202107181/5/2619", "foreign");
+	assert_non_null(strstr(rejoin_files_check_rewind(), "/PG_14_202107181\" is not part"));
+	make(XLOGDIR "/notes", "foreign");
+	assert_non_null(strstr(rejoin_files_check_rewind(), "pg_wal/notes\" is not part"));
+	assert_null(rejoin_files_check_replace());
+	files_end();
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_rewinding),
+		cmocka_unit_test(test_a_copy),
+		cmocka_unit_test(test_names_of_a_copy_are_synced),
+		cmocka_unit_test(test_foreign_files_rule_out_a_rewind),
+		cmocka_unit_test(test_places_of_tablespaces),
+		cmocka_unit_test(test_tablespaces_that_were_missed),
+		cmocka_unit_test(test_tablespaces_are_paired_by_oid),
+		cmocka_unit_test(test_new_tablespaces_are_synced),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

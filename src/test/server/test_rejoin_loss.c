@@ -1,0 +1,247 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_rejoin_loss.c
+ *		Unit tests of what a server would lose with another server's history.
+ *
+ * If this broke, a rejoin would discard acknowledged commits, or a node would refuse to
+ * rejoin after an ordinary failover.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "error_fixture.h"
+#include "failover/data/progress.h"
+#include "failover/rejoin/rejoin_loss.h"
+#include "failover/rejoin/rejoin_wal.h"
+#include "failover/data/timelines.h"
+#include "files_fixture.h"
+
+/* This server's timeline 3 began at 0x100.  Each record has 0x100 bytes. */
+#define OWN_TIMELINE	3
+#define OWN_HISTORY		"1\t0/100\tno recovery target specified\n"
+#define RECORD			0x100
+
+static RaftPosition committed;
+static XLogRecPtr readable_from;
+static XLogRecPtr readable_to;
+static XLogRecPtr commit_end;	/* of the only commit */
+static bool is_foreign;
+
+/* The server frees with a memory context what was allocated in it. */
+extern const char *__asan_default_options(void);
+
+const char *
+__asan_default_options(void)
+{
+	return "detect_leaks=0";
+}
+
+RaftPosition
+progress_read_committed(void)
+{
+	return committed;
+}
+
+RejoinScan
+rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to)
+{
+	RejoinScan	scan = {.end = from};
+
+	while (from >= readable_from && scan.end < to && scan.end + RECORD <= readable_to)
+	{
+		scan.end += RECORD;
+		scan.commits += scan.end == commit_end && scan.end <= to;
+	}
+	return scan;
+}
+
+static int
+set_up(void **state)
+{
+	files_begin();
+	files_write_control(OWN_TIMELINE, 0);
+	files_write_history(OWN_TIMELINE, OWN_HISTORY);
+	committed.timeline = OWN_TIMELINE;
+	committed.lsn = 0x800;
+	readable_from = RECORD;
+	readable_to = 0x900;
+	commit_end = 0x600;
+	is_foreign = false;
+	return 0;
+}
+
+static int
+tear_down(void **state)
+{
+	files_end();
+	return 0;
+}
+
+static RejoinLoss
+assess(TimeLineID timeline, const char *text)
+{
+	RejoinHistory other;
+	RejoinLoss	loss;
+
+	assert_true(rejoin_history_parse(timeline, text, &other));
+	rejoin_loss_assess(OWN_TIMELINE, is_foreign, &other, &loss);
+	return loss;
+}
+
+static void
+test_acknowledged_commit_beyond_the_fork(void **state)
+{
+	RejoinLoss	loss = assess(5, "1\t0/100\tx\n\n# comment\n3\t0/500\tx\n");
+
+	assert_int_equal(loss.fork, 0x500);
+	assert_int_equal(loss.acknowledged, 1);
+	assert_true(loss.is_acknowledged && loss.has_own_wal && !loss.is_fork_unknown);
+	assert_false(assess(5, OWN_HISTORY "3\t0/600\n").is_acknowledged);
+}
+
+static void
+test_unacknowledged_commit_is_only_saved(void **state)
+{
+	RejoinLoss	loss;
+
+	committed.lsn = 0x500;
+	loss = assess(5, OWN_HISTORY "3\t0/500\n");
+	assert_true(loss.has_own_wal && !loss.is_acknowledged);
+	memset(&committed, 0, sizeof(committed));
+	assert_false(assess(5, OWN_HISTORY "3\t0/500\n").is_acknowledged);
+}
+
+static void
+test_torn_record_is_no_loss(void **state)
+{
+	RejoinLoss	loss;
+
+	/* A quorum had half of the commit record, and this node all of it. */
+	committed.lsn = 0x580;
+	assert_false(assess(5, OWN_HISTORY "3\t0/500\n").is_acknowledged);
+
+	/* Or only that half. */
+	readable_to = 0x580;
+	loss = assess(5, OWN_HISTORY "3\t0/500\n");
+	assert_false(loss.is_acknowledged || loss.has_own_wal);
+}
+
+static void
+test_unreadable_wal_may_hold_commits(void **state)
+{
+	ControlFileData control = {.checkPoint = 0x800};
+	RejoinLoss	loss;
+
+	readable_to = 0x500;
+	loss = assess(5, OWN_HISTORY "3\t0/400\n");
+	assert_true(loss.is_acknowledged);
+	assert_int_equal(loss.acknowledged, 0);
+
+	/* The segment of the fork has been removed. */
+	readable_from = 0x700;
+	readable_to = 0x900;
+	update_controlfile(DataDir, &control, false);
+	assert_true(assess(5, OWN_HISTORY "3\t0/400\n").is_acknowledged);
+}
+
+static void
+test_same_number_is_not_same_timeline(void **state)
+{
+	assert_int_equal(assess(3, "1\t0/200\n").fork, 0x100);
+	assert_true(assess(3, "1\t0/200\n").is_acknowledged);
+	assert_true(assess(5, "1\t0/200\n3\t0/900\n").is_acknowledged);
+	assert_true(assess(5, "1\t0/100\n2\t0/100\n3\t0/900\n").is_acknowledged);
+	assert_false(assess(3, OWN_HISTORY).has_own_wal);
+}
+
+static void
+test_foreign_commits_are_only_saved(void **state)
+{
+	RejoinLoss	loss;
+
+	/* The recorded position is on the leader's timeline 3. */
+	is_foreign = true;
+	loss = assess(3, "1\t0/200\n");
+	assert_true(loss.has_own_wal && !loss.is_acknowledged && !loss.is_fork_unknown);
+
+	/* Or on timeline 1, beyond where the restored data has left it. */
+	committed.timeline = 1;
+	assert_false(assess(1, "").is_acknowledged);
+
+	/* Or on one that the data never had. */
+	committed.timeline = 2;
+	assert_false(assess(2, "1\t0/200\n").is_acknowledged);
+}
+
+static void
+test_two_writers_of_one_timeline(void **state)
+{
+	RejoinLoss	loss;
+
+	is_foreign = true;
+	loss = assess(3, OWN_HISTORY);
+	assert_true(loss.has_own_wal && loss.is_fork_unknown && !loss.is_acknowledged);
+
+	/* What it had as a member is still protected. */
+	assert_true(assess(5, "1\t0/100\n").is_acknowledged);
+}
+
+static void
+test_missing_history_is_no_fork(void **state)
+{
+	assert_int_equal(assess(5, "3\t0/800\n").fork, 0x800);
+	assert_int_equal(unlink(XLOGDIR "/00000003.history"), 0);
+	assert_int_equal(assess(5, OWN_HISTORY "3\t0/800\n").fork, 0x800);
+	assert_true(assess(5, "1\t0/100\n").is_fork_unknown);
+}
+
+static void
+test_invalid_history(void **state)
+{
+	RejoinHistory history;
+
+	assert_false(rejoin_history_parse(3, "1\tnowhere\n", &history));
+	assert_false(rejoin_history_parse(3, "2\t0/1\n1\t0/2\n", &history));
+	assert_false(rejoin_history_parse(3, "3\t0/1\n", &history));
+	assert_false(rejoin_history_parse(0, "", &history));
+}
+
+static void
+test_segment_of_a_switch_is_the_new_timelines(void **state)
+{
+	RejoinHistory history;
+
+	assert_true(rejoin_history_parse(3, OWN_HISTORY, &history));
+	assert_int_equal(rejoin_history_segment_timeline(&history, 0x100), 1);
+	assert_int_equal(rejoin_history_segment_timeline(&history, 0x101), 3);
+}
+
+#define TEST(function) \
+	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_acknowledged_commit_beyond_the_fork),
+		TEST(test_unacknowledged_commit_is_only_saved),
+		TEST(test_torn_record_is_no_loss),
+		TEST(test_unreadable_wal_may_hold_commits),
+		TEST(test_same_number_is_not_same_timeline),
+		TEST(test_foreign_commits_are_only_saved),
+		TEST(test_two_writers_of_one_timeline),
+		TEST(test_missing_history_is_no_fork),
+		TEST(test_invalid_history),
+		TEST(test_segment_of_a_switch_is_the_new_timelines),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

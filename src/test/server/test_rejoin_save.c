@@ -1,0 +1,240 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_rejoin_save.c
+ *		Unit tests of the copy of the WAL that a rejoin discards.
+ *
+ * If this broke, discarded commits would be gone for good, or their copies would fill
+ * the disk.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include <glob.h>
+#include <signal.h>
+#include <sys/resource.h>
+
+#include "config.h"
+#include "error_fixture.h"
+#include "failover/rejoin/rejoin_save.h"
+#include "failover/rejoin/rejoin_wal.h"
+#include "files_fixture.h"
+
+#define MB				(1024 * 1024)
+
+/* Segments 1 to 4 exist, and have a commit each. */
+#define LAST_SEGMENT	4
+
+int			wal_segment_size = MB;
+
+static RejoinLoss loss;
+static int64 now_s = 0;
+static int	commits_per_segment;
+
+/* The server frees with a memory context what was allocated in it. */
+extern const char *__asan_default_options(void);
+
+const char *
+__asan_default_options(void)
+{
+	return "detect_leaks=0";
+}
+
+int
+MakePGDirectory(const char *name)
+{
+	take_step();
+	return mkdir(name, 0700);
+}
+
+struct dirent *
+ReadDirExtended(DIR *dir, const char *dirname, int elevel)
+{
+	return ReadDir(dir, dirname);
+}
+
+char *
+rejoin_wal_file_name(const RejoinHistory *history, XLogSegNo segment)
+{
+	return psprintf("%08X%016X", 3, (int) segment);
+}
+
+int
+rejoin_wal_segments(const RejoinHistory *history, XLogRecPtr from, XLogSegNo **segments)
+{
+	static XLogSegNo all[] = {0, 1, 2, 3, LAST_SEGMENT};
+	int			first = Max(from / MB, 1);
+
+	*segments = all + first;
+	return LAST_SEGMENT + 1 - first;
+}
+
+RejoinScan
+rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to)
+{
+	RejoinScan	scan = {.end = to};
+
+	scan.commits = (to / MB - from / MB) * commits_per_segment;
+	return scan;
+}
+
+static int
+set_up(void **state)
+{
+	files_begin();
+	for (int i = 1; i <= LAST_SEGMENT; i++)
+		files_write(psprintf(XLOGDIR "/%s", rejoin_wal_file_name(NULL, i)), psprintf("%d", i));
+	files_write_history(3, "1\t0/100\n");
+	assert_true(rejoin_history_read(XLOGDIR, 3, &loss.history));
+	loss.fork = 3 * MB + 0x28;
+	loss.has_own_wal = true;
+	loss.is_fork_unknown = false;
+	config_max_saved_wal_mb = 1024;
+	commits_per_segment = 1;
+	now_s++;
+	return 0;
+}
+
+static int
+tear_down(void **state)
+{
+	files_end();
+	return 0;
+}
+
+/* The content of the saved files with such names, oldest directory first. */
+static const char *
+saved(const char *pattern)
+{
+	char	   *text = "";
+	glob_t		found = {0};
+
+	(void) glob(psprintf(REJOIN_SAVED "/*/%s", pattern), 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+		text = psprintf("%s%s", text, files_read(found.gl_pathv[i]));
+	globfree(&found);
+	return text;
+}
+
+static const char *
+saved_segments(void)
+{
+	return saved("0000000300*");
+}
+
+static void
+save(void)
+{
+	assert_true(rejoin_save(&loss, now_s));
+}
+
+static void
+test_wal_beyond_the_fork_is_saved_once(void **state)
+{
+	save();
+	save();
+	assert_string_equal(saved_segments(), "34");
+	assert_string_equal(saved("*.history"), "1\t0/100\n");
+	assert_non_null(strstr(error.detail, "saved WAL: 2.  It starts at 0/300028"));
+}
+
+static void
+test_nothing_beyond_the_fork(void **state)
+{
+	loss.has_own_wal = false;
+	save();
+	assert_false(files_exist(REJOIN_SAVED));
+}
+
+static void
+test_oldest_make_room(void **state)
+{
+	config_max_saved_wal_mb = 5;
+	for (int first = 2; first <= 4; first++, now_s++)
+	{
+		loss.fork = first * MB;
+		save();
+	}
+	assert_string_equal(saved_segments(), "34" "4");
+
+	config_max_saved_wal_mb = 0;
+	save();
+	assert_string_equal(saved("*"), "");
+}
+
+static void
+test_more_than_the_limit(void **state)
+{
+	config_max_saved_wal_mb = 3;
+	loss.fork = MB;
+	save();
+	assert_string_equal(saved_segments(), "123");
+	assert_string_equal(error.detail, "Commits that were not saved: 1.");
+
+	now_s++;
+	loss.is_fork_unknown = true;
+	save();
+	assert_string_equal(saved_segments(), "234");
+}
+
+static bool
+saves_on_full_disk(void)
+{
+	struct rlimit usual;
+	struct rlimit none;
+	bool		is_saved;
+
+	assert_int_equal(getrlimit(RLIMIT_FSIZE, &usual), 0);
+	none = usual;
+	none.rlim_cur = 0;
+	(void) signal(SIGXFSZ, SIG_IGN);
+	(void) setrlimit(RLIMIT_FSIZE, &none);
+	is_saved = rejoin_save(&loss, now_s);
+	assert_int_equal(setrlimit(RLIMIT_FSIZE, &usual), 0);
+	return is_saved;
+}
+
+static void
+test_full_disk_matters_only_for_commits(void **state)
+{
+	assert_false(saves_on_full_disk());
+	assert_int_equal(rmdir(REJOIN_SAVED), 0);
+	commits_per_segment = 0;
+	assert_true(saves_on_full_disk());
+}
+
+static void
+test_each_start_goes_on(void **state)
+{
+	config_max_saved_wal_mb = 2;
+	for (int steps = 0; crashes_after(steps, save); steps++, now_s++)
+	{
+		save();
+		assert_string_equal(saved_segments(), "34");
+	}
+}
+
+#define TEST(function) \
+	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_wal_beyond_the_fork_is_saved_once),
+		TEST(test_nothing_beyond_the_fork),
+		TEST(test_oldest_make_room),
+		TEST(test_more_than_the_limit),
+		TEST(test_full_disk_matters_only_for_commits),
+		TEST(test_each_start_goes_on),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,613 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_switchover.c
+ *		Unit tests of a primary that gives up leadership on purpose.
+ *
+ * If this broke, it would go before its successor has all commits, or take no
+ * writes any more though nobody takes over.
+ *
+ * The test is the failover worker of node SELF; whatever others do happens while
+ * it sleeps, in meanwhile().
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "error_fixture.h"
+#include "failover/data/origin.h"
+#include "failover/lifecycle/shutdown.h"
+#include "failover/slots/slots.h"
+#include "failover/archive/archive.h"
+#include "failover/lifecycle/checkpoint.h"
+#include "failover/lifecycle/switchover.h"
+#include "failover/lifecycle/switchover_check.h"
+#include "miscadmin.h"
+#include "postmaster/bgwriter.h"
+#include "postmaster/interrupt.h"
+#include "replication/walsender.h"
+#include "replication/walsender_private.h"
+#include "shared_fixture.h"
+#include "storage/fd.h"
+#include "storage/proc.h"
+#include "storage/procarray.h"
+#include "utils/memutils.h"
+#include "utils/pidfile.h"
+#include "utils/wait_event.h"
+
+#define TERM			7
+#define SUCCESSOR		1
+#define END				UINT64CONST(0x3000100)	/* of what was written */
+
+/* The processes of this server, by their place in its memory. */
+enum
+{
+	REQUESTER,					/* has asked for it */
+	CLIENT,
+	WALSENDER,					/* serves the successor */
+	CHECKPOINTER,				/* connected to no database */
+	PROCESS_COUNT
+};
+
+/* What becomes of the server. */
+enum
+{
+	END_NONE,
+	END_RESTART,
+	END_IMMEDIATE
+};
+
+#define PID(process)	(100 + (process))
+
+static PGPROC processes[PROCESS_COUNT];
+static PROC_HDR proc_header = {.allProcs = processes,.allProcCount = PROCESS_COUNT};
+static WalSndCtlData *wal_sender_memory;
+
+static void (*meanwhile) (void);
+static int	sleeps;
+static int	late_records;		/* each is inserted right after a flush */
+static bool has_dirty_buffers;
+static bool is_refused;
+static int	checkpoints;
+static int	workers_let_go;
+static sigjmp_buf exit_point;
+
+/* What switchover.c and walsenders.c need of the server. */
+struct Latch *MyLatch;
+volatile sig_atomic_t ShutdownRequestPending = false;
+PROC_HDR   *ProcGlobal = &proc_header;
+WalSndCtlData *WalSndCtl;
+int			max_wal_senders = 1;
+pid_t		PostmasterPid = 99;
+MemoryContext TopMemoryContext;
+
+void *
+MemoryContextAllocZero(MemoryContext context, Size size)
+{
+	return calloc(1, size);
+}
+
+int
+s_lock(volatile slock_t *lock, const char *file, int line, const char *func)
+{
+	fail_msg("%s:%d: the lock is taken", file, line);
+	return 0;
+}
+
+bool
+RecoveryInProgress(void)
+{
+	return false;
+}
+
+XLogRecPtr
+GetFlushRecPtr(TimeLineID *insertTLI)
+{
+	fail_msg("a switchover counts no commits");
+	return InvalidXLogRecPtr;
+}
+
+PGPROC *
+BackendPidGetProc(int pid)
+{
+	return pid != 0 && processes[pid - PID(0)].pid == pid ? &processes[pid - PID(0)] : NULL;
+}
+
+/* PostgreSQL says where the next record would begin, and has written up to "end". */
+static XLogRecPtr next_record;
+static XLogRecPtr end;
+int			wal_segment_size = DEFAULT_XLOG_SEG_SIZE;
+
+XLogRecPtr
+GetXLogInsertRecPtr(void)
+{
+	return next_record;
+}
+
+void
+XLogFlush(XLogRecPtr RecPtr)
+{
+	assert_true(RecPtr <= end);
+	if (late_records > 0)
+	{
+		late_records--;
+		next_record = end += 64;
+	}
+}
+
+XLogRecPtr
+checkpoint_request(void)
+{
+	checkpoints++;
+	return END;
+}
+
+bool
+checkpoint_is_done(XLogRecPtr request)
+{
+	return true;
+}
+
+bool
+checkpoint_would_be_long(void)
+{
+	return has_dirty_buffers;
+}
+
+bool
+switchover_check_advance(const Turn *turn)
+{
+	return true;
+}
+
+bool
+switchover_check_others_suffice(const PublishedState *published, int32 successor)
+{
+	return true;
+}
+
+bool
+switchover_check_others_remain(const PublishedState *published)
+{
+	return true;
+}
+
+void
+switchover_check_conclude(const Switchover *switchover, SwitchoverVerdict verdict)
+{
+}
+
+void
+switchover_check_refuse(const Switchover *switchover, const char *reason)
+{
+	is_refused = true;
+}
+
+void
+origin_note_shutdown(void)
+{
+}
+
+void
+slots_settle(void)
+{
+}
+
+void
+archive_report(void)
+{
+}
+
+void
+RequestCheckpoint(int flags)
+{
+	assert_true((flags & CHECKPOINT_WAIT) != 0);
+	checkpoints++;
+}
+
+int
+WaitLatch(Latch *latch, int wakeEvents, long timeout, uint32 wait_event_info)
+{
+	assert_true(sleeps++ < 100000);
+	now_ns += (uint64) timeout * CLOCK_NS_PER_MS;
+	if (meanwhile != NULL)
+		meanwhile();
+	return 0;
+}
+
+void
+ResetLatch(Latch *latch)
+{
+}
+
+/* The last line of postmaster.pid; NULL: somebody has removed the file. */
+static const char *postmaster_status;
+
+FILE *
+AllocateFile(const char *name, const char *mode)
+{
+	static char text[128];
+
+	assert_string_equal(name, "postmaster.pid");
+	if (postmaster_status == NULL)
+		return NULL;
+	snprintf(text, sizeof(text), "99\n/data\n1700000000\n5432\n/tmp\n\n  1  2\n%s\n", postmaster_status);
+	return fmemopen(text, strlen(text), mode);
+}
+
+int
+FreeFile(FILE *file)
+{
+	return fclose(file);
+}
+
+/* For the whole program, as no such process is ours. */
+int
+kill(pid_t pid, int signal_number)
+{
+	if (pid == PostmasterPid)
+	{
+		assert_int_equal(signal_number, SIGQUIT);
+		siglongjmp(exit_point, END_IMMEDIATE);
+	}
+	assert_int_equal(signal_number, SIGTERM);
+	if (pid == TICKER_PID)
+		workers_let_go++;
+	else
+	{
+		assert_int_equal(pid, PID(CLIENT));
+		processes[CLIENT].wait_event_info = sleeps >= 20 ? PG_WAIT_LWLOCK : 0;
+	}
+	return 0;
+}
+
+void
+_exit(int status)
+{
+	assert_int_equal(status, 2);
+	siglongjmp(exit_point, END_RESTART);
+}
+
+/* A primary that takes writes, and has been asked to hand over. */
+static int
+set_up(void **state)
+{
+	shared_fixture_begin();
+	shared_fixture_publish(SELF, TERM, CLOCK_NS_PER_S);
+	config_failover = true;
+	shared_fixture_enter(SERVER_PRIMARY);
+	shared_state->published.raft.successor = SUCCESSOR;
+	shared_state->lifecycle.switchover.number = 1;
+	shared_state->lifecycle.switchover.successor = SUCCESSOR;
+	shared_state->lifecycle.switchover.requester = PID(REQUESTER);
+	pg_atomic_write_u32(&shared_state->failover.followers[SUCCESSOR], PID(WALSENDER));
+	for (int i = 0; i < PROCESS_COUNT; i++)
+	{
+		processes[i].pid = PID(i);
+		processes[i].wait_event_info = 0;
+		processes[i].databaseId = i == CHECKPOINTER ? InvalidOid : 5;
+	}
+	if (wal_sender_memory == NULL)
+		wal_sender_memory = calloc(1, sizeof(WalSndCtlData) + sizeof(WalSnd));
+	WalSndCtl = wal_sender_memory;
+	WalSndCtl->walsnds[0].pid = PID(WALSENDER);
+	WalSndCtl->walsnds[0].flush = END - 1;
+	next_record = end = END;
+	meanwhile = NULL;
+	postmaster_status = PM_STATUS_READY;
+	ShutdownRequestPending = false;
+	has_dirty_buffers = is_refused = false;
+	late_records = sleeps = checkpoints = workers_let_go = 0;
+	return 0;
+}
+
+static int
+tear_down(void **state)
+{
+	shared_fixture_end();
+	return 0;
+}
+
+static bool
+is_ready(void)
+{
+	return shared_state->lifecycle.state == SERVER_HANDED_OVER || shared_state->lifecycle.stop_successor != 0;
+}
+
+/* Nothing may be written until the server has ended, so the lock stays held. */
+static int
+outcome_of(void (*action) (void))
+{
+	switch (sigsetjmp(exit_point, 0))
+	{
+		case END_NONE:
+			action();
+			assert_int_equal(locks_held, 0);
+			return END_NONE;
+		case END_RESTART:
+			assert_int_equal(locks_held--, 1);
+			return END_RESTART;
+		default:
+			assert_int_equal(locks_held--, 1);
+			return END_IMMEDIATE;
+	}
+}
+
+/* ----------
+ * While the server runs on
+ * ----------
+ */
+
+static void
+switch_over(void)
+{
+	static Turn turn;
+
+	turn.life = lifecycle_read();
+	(void) switchover_prepare(&turn);
+	turn.life = lifecycle_read();
+	(void) switchover_close(&turn);
+}
+
+/* The last record arrives, the ticker resigns, and the requester hears of the election. */
+static void
+successor_catches_up(void)
+{
+	if (sleeps <= 12)
+		assert_int_equal(is_ready(), sleeps > 10);
+	if (sleeps == 10)
+		WalSndCtl->walsnds[0].flush = end;
+	if (sleeps == 12)
+	{
+		shared_fixture_publish(RAFT_NO_NODE, TERM, 0);
+		shared_state->published.raft.must_stop = true;
+	}
+	if (sleeps == 14)
+	{
+		shared_state->published.raft.leader_id = SUCCESSOR;
+		shared_state->published.raft.leader_term = TERM + 1;
+	}
+	if (sleeps == 100)
+	{
+		processes[REQUESTER].wait_event_info = WAIT_EVENT_CLIENT_READ;
+		shared_state->published.peers[SUCCESSOR].position.timeline = TERM + 1;
+	}
+}
+
+static void
+test_successor_has_all_before_the_primary_goes(void **state)
+{
+	meanwhile = successor_catches_up;
+	assert_int_equal(outcome_of(switch_over), END_RESTART);
+	assert_int_equal(sleeps, 100);
+}
+
+/* The last record fills a page, or a whole segment. */
+static void
+test_last_record_ends_with_its_page(void **state)
+{
+	const int	headers[] = {SizeOfXLogShortPHD, SizeOfXLogLongPHD};
+
+	for (int i = 0; i < lengthof(headers); i++)
+	{
+		int			size = i == 0 ? XLOG_BLCKSZ : DEFAULT_XLOG_SEG_SIZE;
+
+		end = END - END % size + size;
+		next_record = end + headers[i];
+		test_successor_has_all_before_the_primary_goes(state);
+		(void) tear_down(state);
+		(void) set_up(state);
+	}
+}
+
+/* The successor has all that was flushed, but a page write may have taken more along. */
+static void
+test_record_between_flush_and_lock(void **state)
+{
+	WalSndCtl->walsnds[0].flush = END;
+	late_records = 2;
+	test_successor_has_all_before_the_primary_goes(state);
+}
+
+static void
+test_successor_that_does_not_catch_up(void **state)
+{
+	assert_int_equal(outcome_of(switch_over), END_NONE);
+	assert_int_equal(shared_state->lifecycle.state, SERVER_PRIMARY);
+	assert_true(is_refused);
+}
+
+/* The walsender that counts is that of the successor's present connection. */
+static void
+test_successor_that_has_gone(void **state)
+{
+	WalSndCtl->walsnds[0].flush = END;
+	pg_atomic_write_u32(&shared_state->failover.followers[SUCCESSOR], PID(WALSENDER) + 1);
+	assert_int_equal(outcome_of(switch_over), END_NONE);
+	assert_int_equal(shared_state->lifecycle.cause, ON_SWITCHOVER_FAILED);
+	assert_true(sleeps <= 2000);
+}
+
+static void
+withdraw_request(void)
+{
+	shared_state->lifecycle.switchover.number++;
+}
+
+static void
+test_request_that_is_withdrawn(void **state)
+{
+	meanwhile = withdraw_request;
+	assert_int_equal(outcome_of(switch_over), END_NONE);
+	assert_int_equal(shared_state->lifecycle.state, SERVER_PRIMARY);
+	assert_int_equal(sleeps, 1);
+	assert_false(is_refused);
+}
+
+/* Status 2 would make a failure of the shutdown. */
+static void
+test_shutdown_during_a_switchover(void **state)
+{
+	meanwhile = successor_catches_up;
+	postmaster_status = PM_STATUS_STOPPING;
+	ShutdownRequestPending = true;
+	assert_int_equal(outcome_of(switch_over), END_IMMEDIATE);
+}
+
+/* ----------
+ * When the server stops
+ * ----------
+ */
+
+/* Clients may go on writing until they have ended. */
+static void
+end_clients(void)
+{
+	assert_false(shutdown_may_exit());
+	assert_int_equal(checkpoints, 0);
+	if (sleeps == 5)
+		processes[CLIENT].pid = processes[REQUESTER].pid = 0;
+}
+
+static void
+test_workers_stay_until_all_is_written(void **state)
+{
+	pg_atomic_write_u32(&shared_state->workers[WORKER_FAILOVER].pid, PID(PROCESS_COUNT));
+	postmaster_status = PM_STATUS_STOPPING;
+	meanwhile = end_clients;
+	shutdown_close_primary();
+	assert_int_equal(sleeps, 5);
+	assert_int_equal(checkpoints, 1);
+	assert_int_equal(workers_let_go, 1);
+	assert_true(shutdown_may_exit());
+}
+
+static void
+test_long_checkpoint_is_left_out(void **state)
+{
+	processes[CLIENT].pid = 0;
+	has_dirty_buffers = true;
+	meanwhile = successor_catches_up;
+	assert_int_equal(outcome_of(shutdown_close_primary), END_IMMEDIATE);
+	assert_int_equal(sleeps, 100);
+	assert_int_equal(checkpoints, 0);
+	assert_true(shared_state->lifecycle.has_successor);
+}
+
+static void
+nobody_is_elected(void)
+{
+	if (sleeps < 14)
+		successor_catches_up();
+}
+
+/* As when all servers are stopped at once. */
+static void
+test_checkpoint_if_nobody_takes_over(void **state)
+{
+	processes[CLIENT].pid = 0;
+	has_dirty_buffers = true;
+	meanwhile = nobody_is_elected;
+	assert_int_equal(outcome_of(shutdown_close_primary), END_NONE);
+	assert_int_equal(checkpoints, 1);
+	assert_true(shutdown_has_closed());
+}
+
+static void
+successor_is_not_promoted(void)
+{
+	if (sleeps < 100)
+		successor_catches_up();
+}
+
+static void
+test_checkpoint_if_the_successor_is_not_promoted(void **state)
+{
+	processes[CLIENT].pid = 0;
+	has_dirty_buffers = true;
+	meanwhile = successor_is_not_promoted;
+	assert_int_equal(outcome_of(shutdown_close_primary), END_NONE);
+	assert_int_equal(checkpoints, 1);
+}
+
+/* Somebody has ended this worker alone: the primary goes on. */
+static void
+test_server_that_does_not_stop(void **state)
+{
+	pg_atomic_write_u32(&shared_state->workers[WORKER_LAUNCHER].pid, PID(PROCESS_COUNT));
+	shutdown_close_primary();
+	assert_false(shutdown_has_closed());
+	assert_int_equal(workers_let_go, 0);
+}
+
+static void
+postmaster_tells_this_worker(void)
+{
+	ShutdownRequestPending = sleeps >= 5;
+}
+
+static void
+test_worker_that_is_told_last(void **state)
+{
+	postmaster_status = PM_STATUS_STOPPING;
+	meanwhile = postmaster_tells_this_worker;
+	assert_true(shutdown_is_under_way());
+	assert_int_equal(sleeps, 5);
+}
+
+/* Its sessions may stay for ever, which those of a former primary must not. */
+static void
+test_smart_shutdown_is_not_awaited(void **state)
+{
+	postmaster_status = PM_STATUS_STOPPING;
+	assert_false(shutdown_is_under_way());
+}
+
+static void
+test_no_shutdown_costs_no_time(void **state)
+{
+	ShutdownRequestPending = true;
+	postmaster_status = PM_STATUS_READY;
+	assert_false(shutdown_is_under_way());
+	ShutdownRequestPending = false;
+	postmaster_status = NULL;
+	assert_false(shutdown_is_under_way());
+	assert_int_equal(sleeps, 0);
+}
+
+#define TEST(function) \
+	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_successor_has_all_before_the_primary_goes),
+		TEST(test_last_record_ends_with_its_page),
+		TEST(test_successor_that_does_not_catch_up),
+		TEST(test_successor_that_has_gone),
+		TEST(test_record_between_flush_and_lock),
+		TEST(test_request_that_is_withdrawn),
+		TEST(test_shutdown_during_a_switchover),
+		TEST(test_long_checkpoint_is_left_out),
+		TEST(test_checkpoint_if_nobody_takes_over),
+		TEST(test_checkpoint_if_the_successor_is_not_promoted),
+		TEST(test_workers_stay_until_all_is_written),
+		TEST(test_server_that_does_not_stop),
+		TEST(test_worker_that_is_told_last),
+		TEST(test_smart_shutdown_is_not_awaited),
+		TEST(test_no_shutdown_costs_no_time),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,426 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_switchover_check.c
+ *		Unit tests of what a primary checks before a switchover.
+ *
+ * If this broke, a switchover would end all sessions for a successor that cannot commit,
+ * or would wait without a limit.  The cluster has five nodes.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "access/xlog.h"
+#include "error_fixture.h"
+#include "failover/settings/configuration.h"
+#include "failover/commit/walsenders.h"
+#include "failover/lifecycle/checkpoint.h"
+#include "failover/stream/peer_login.h"
+#include "failover/lifecycle/sessions.h"
+#include "failover/lifecycle/switchover_check.h"
+#include "report/diagnosis.h"
+#include "shared/members.h"
+#include "shared_fixture.h"
+
+#define NODES			5
+#define TERM			7
+#define SUCCESSOR		1
+#define STEP_MS			100
+#define STEP_BYTES		1000
+
+typedef struct Standby
+{
+	bool		is_down;
+	LoginResult login;
+	int			receive_lag;	/* in steps */
+	int			replay_lag;
+} Standby;
+
+static Standby nodes[NODES];
+static Turn turn;
+static XLogRecPtr flushed;
+static int	checkpoints;
+static bool checkpoint_hangs;
+static int	login_rounds;
+static int	transactions;
+static int	elapsed_ms;
+static bool is_idle;
+static uint64 call_number;
+
+XLogRecPtr
+GetFlushRecPtr(TimeLineID *insertTLI)
+{
+	return flushed;
+}
+
+/* The rest of a record that the WAL writer has flushed up to a page boundary. */
+static uint64 unflushed;
+int			wal_segment_size = DEFAULT_XLOG_SEG_SIZE;
+
+XLogRecPtr
+GetXLogInsertRecPtr(void)
+{
+	return flushed + unflushed;
+}
+
+void
+XLogFlush(XLogRecPtr RecPtr)
+{
+	flushed = RecPtr;
+	unflushed = 0;
+}
+
+XLogRecPtr
+walsenders_flushed_by(int32 node_id)
+{
+	return nodes[node_id].is_down || node_id == SELF ? InvalidXLogRecPtr : turn.published.peers[node_id].position.lsn;
+}
+
+void
+peer_login_ask(int32 target)
+{
+	login_rounds += target != RAFT_NO_NODE;
+}
+
+LoginResult
+peer_login_result(int32 node_id)
+{
+	return nodes[node_id].is_down ? LOGIN_PENDING : nodes[node_id].login;
+}
+
+const char *
+configuration_find_risk(void)
+{
+	return NULL;
+}
+
+bool
+checkpoint_is_old(void)
+{
+	return true;
+}
+
+XLogRecPtr
+checkpoint_request(void)
+{
+	checkpoints++;
+	return flushed;
+}
+
+bool
+checkpoint_is_done(XLogRecPtr request)
+{
+	return !checkpoint_hangs;
+}
+
+void
+sessions_watch_transactions(bool only_new)
+{
+}
+
+int
+sessions_count_watched(void)
+{
+	return transactions;
+}
+
+void
+diagnosis_ineligible(StringInfo out, const RaftView *view, const RaftPeerView *peer, uint64 at_ns)
+{
+}
+
+void
+diagnosis_nodes(StringInfo out, const int *ids, int count)
+{
+	for (int i = 0; i < count; i++)
+		appendStringInfo(out, "%d", ids[i]);
+}
+
+/* A letter for each node: voter, witness or replica. */
+static void
+set_roles(const char *roles)
+{
+	static MemberList list;
+	static uint64 changes = 0;
+
+	roster_from_setting(&list.roster, NODES);
+	for (int id = 0; id < NODES; id++)
+		list.roster.members[id].role = list.roster.members[id].wanted =
+			roles[id] == 'v' ? RAFT_NODE_VOTER : roles[id] == 'w' ? RAFT_NODE_WITNESS : RAFT_NODE_LEARNER;
+
+	/* This process keeps its copy when the shared memory is new. */
+	pg_atomic_write_u64(&shared_state->members.changes.value, changes);
+	members_publish(&list);
+	changes = members_changes();
+}
+
+static int
+set_up(void **state)
+{
+	shared_fixture_begin();
+	config_peers.count = NODES;
+	set_roles("vvvvv");
+	for (int id = 0; id < NODES; id++)
+		nodes[id] = (Standby)
+	{
+		.login = LOGIN_WORKS
+	};
+	flushed = 100000000;
+	checkpoints = login_rounds = transactions = 0;
+	checkpoint_hangs = is_idle = false;
+	call_number = 1;
+	return 0;
+}
+
+static int
+tear_down(void **state)
+{
+	shared_fixture_end();
+	return 0;
+}
+
+/* Clients write, and the standbys acknowledge a heartbeat. */
+static void
+pass_time(void)
+{
+	RaftView   *view = &turn.published.raft;
+
+	flushed += is_idle ? 0 : STEP_BYTES;
+	turn.now_ns += STEP_MS * CLOCK_NS_PER_MS;
+	turn.published.published_ns = turn.now_ns;
+	turn.life = lifecycle_read();
+	view->term = TERM;
+	view->quorum = roster_majority(&members_current()->roster).needed;
+	view->timings.heartbeat_interval_ns = STEP_MS * CLOCK_NS_PER_MS;
+	for (int id = 0; id < NODES; id++)
+	{
+		RaftPeerView *peer = &turn.published.peers[id];
+
+		peer->is_eligible = !nodes[id].is_down;
+		peer->acknowledged_ns = nodes[id].is_down ? 0 : turn.now_ns;
+		peer->standing = RAFT_MEMBER;
+		peer->node_role = members_role(id);
+		peer->data_state = RAFT_DATA_STANDBY;
+		peer->position = (RaftPosition)
+		{
+			TERM, flushed - (uint64) nodes[id].receive_lag * STEP_BYTES
+		};
+		peer->replay_backlog = nodes[id].replay_lag * STEP_BYTES + unflushed;
+	}
+}
+
+static SwitchoverVerdict
+attempt(SwitchoverGoal goal)
+{
+	static uint64 number = 0;
+	Switchover *switchover = &shared_state->lifecycle.switchover;
+
+	*switchover = (Switchover)
+	{
+		.number = ++number,.call_number = call_number,.goal = goal,.successor = SUCCESSOR
+	};
+	for (elapsed_ms = 0; switchover->verdict == SWITCHOVER_PENDING; elapsed_ms += STEP_MS)
+	{
+		assert_true(elapsed_ms < 200000);
+		pass_time();
+		if (switchover_check_advance(&turn))
+			return SWITCHOVER_READY;
+	}
+	return switchover->verdict;
+}
+
+static void
+assert_refused(const char *reason)
+{
+	char		note[SHARED_NOTE_SIZE];
+
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_REFUSED);
+	failover_note_get(NOTE_SWITCHOVER, note);
+	if (strstr(note, reason) == NULL)
+		fail_msg("\"%s\" lacks \"%s\"", note, reason);
+}
+
+static void
+test_lagging_successor_is_refused_before_anything_changes(void **state)
+{
+	nodes[SUCCESSOR].receive_lag = 30;
+	assert_refused("Node 1 has yet to receive 30 kB");
+	assert_in_range(elapsed_ms, 10000, 11000);
+	assert_int_equal(checkpoints, 0);
+	assert_false(shared_state->lifecycle.switchover.hurries_replay);
+}
+
+static void
+test_successor_has_to_replay(void **state)
+{
+	nodes[SUCCESSOR].replay_lag = 30;
+	assert_int_equal(attempt(SWITCHOVER_CHECK), SWITCHOVER_READY);
+	assert_int_equal(checkpoints, 0);
+	assert_refused("Node 1 has yet to replay");
+
+	/* Under load it never has everything. */
+	nodes[SUCCESSOR].replay_lag = nodes[SUCCESSOR].receive_lag = 1;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_true(elapsed_ms < 1000);
+}
+
+static void
+test_successor_has_to_serve_the_slots(void **state)
+{
+	PeerStatusBoard *board = &shared_state->failover.board;
+
+	peer_status_set_lack(board, SUCCESSOR, LACKS_SLOT_WAL, true);
+	assert_refused("Node 1 lacks WAL that a replication slot needs");
+	assert_in_range(elapsed_ms, 10000, 11000);
+	assert_int_equal(checkpoints, 0);
+
+	peer_status_set_lack(board, SELF, LACKS_SLOT_WAL, true);
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	peer_status_set_lack(board, SUCCESSOR, LACKS_SLOT_COPY, true);
+	assert_refused("Node 1 lacks a copy of a replication slot");
+
+	call_number = 0;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+}
+
+static void
+test_half_a_record_is_not_waited_for(void **state)
+{
+	is_idle = true;
+	flushed = UINT64CONST(10000) * XLOG_BLCKSZ;
+	unflushed = 200;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+}
+
+/* The successor needs two standbys, and this node can be one. */
+static void
+test_enough_nodes_have_to_log_in(void **state)
+{
+	nodes[2].login = nodes[3].login = LOGIN_FAILS;
+	nodes[4].login = LOGIN_UNKNOWN;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+
+	nodes[SELF].login = LOGIN_FAILS;
+	assert_refused("023 cannot log in");
+	assert_true(elapsed_ms < 1000);
+
+	nodes[SELF].login = LOGIN_PENDING;
+	assert_refused("did not yet log in");
+}
+
+static void
+test_other_standbys_may_lag_if_enough_do_not(void **state)
+{
+	nodes[2].receive_lag = 30;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_true(elapsed_ms < 1000);
+
+	nodes[3].receive_lag = 30;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+
+	nodes[4].receive_lag = 30;
+	assert_refused("Node 2 has yet to receive");
+}
+
+static void
+test_checkpoint_is_required_if_this_node_is(void **state)
+{
+	checkpoint_hangs = true;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_false(shared_state->lifecycle.switchover.needs_own_vote);
+
+	nodes[3].is_down = nodes[4].is_down = true;
+	assert_refused("is needed as a standby");
+
+	checkpoint_hangs = false;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_true(shared_state->lifecycle.switchover.needs_own_vote);
+	assert_false(switchover_check_others_suffice(&turn.published, SUCCESSOR));
+}
+
+static void
+test_transactions_have_the_timeout(void **state)
+{
+	transactions = 1;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_in_range(elapsed_ms, config_drain_timeout_ms, config_drain_timeout_ms + 2 * STEP_MS);
+}
+
+/* A pooler is paused in between. */
+static void
+test_preparation_is_not_repeated_for_a_while(void **state)
+{
+	assert_int_equal(attempt(SWITCHOVER_PREPARE), SWITCHOVER_READY);
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_int_equal(checkpoints, 1);
+	assert_int_equal(login_rounds, 1);
+
+	turn.now_ns += 60 * CLOCK_NS_PER_S;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_int_equal(checkpoints, 2);
+	assert_int_equal(login_rounds, 2);
+}
+
+static void
+test_replicas_count_for_nothing(void **state)
+{
+	set_roles("vvvrr");
+	nodes[2].is_down = true;
+	nodes[SELF].login = LOGIN_FAILS;
+	assert_refused("too few standbys");
+	assert_false(switchover_check_others_suffice(&turn.published, SUCCESSOR));
+	assert_false(switchover_check_others_remain(&turn.published));
+
+	nodes[2].is_down = false;
+	nodes[3].receive_lag = nodes[4].receive_lag = 30;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_true(elapsed_ms < 1000);
+}
+
+static void
+test_two_voters_and_a_witness(void **state)
+{
+	set_roles("vvwrr");
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_false(shared_state->lifecycle.switchover.needs_own_vote);
+	assert_true(switchover_check_others_suffice(&turn.published, SUCCESSOR));
+	assert_true(switchover_check_others_remain(&turn.published));
+
+	turn.published.raft.is_paused = true;
+	assert_false(switchover_check_others_remain(&turn.published));
+	turn.published.raft.is_paused = false;
+
+	nodes[2].is_down = true;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_true(shared_state->lifecycle.switchover.needs_own_vote);
+	assert_false(switchover_check_others_suffice(&turn.published, SUCCESSOR));
+}
+
+#define TEST(name)	cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_lagging_successor_is_refused_before_anything_changes),
+		TEST(test_successor_has_to_replay),
+		TEST(test_successor_has_to_serve_the_slots),
+		TEST(test_half_a_record_is_not_waited_for),
+		TEST(test_enough_nodes_have_to_log_in),
+		TEST(test_other_standbys_may_lag_if_enough_do_not),
+		TEST(test_checkpoint_is_required_if_this_node_is),
+		TEST(test_replicas_count_for_nothing),
+		TEST(test_two_voters_and_a_witness),
+		TEST(test_transactions_have_the_timeout),
+		TEST(test_preparation_is_not_repeated_for_a_while),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

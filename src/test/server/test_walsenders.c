@@ -1,0 +1,241 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_walsenders.c
+ *		Unit tests of how a primary counts the copies of its WAL.
+ *
+ * If this broke, a commit would be acknowledged that too few nodes have.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "access/xlog.h"
+#include "error_fixture.h"
+#include "failover/commit/walsenders.h"
+#include "replication/walsender.h"
+#include "replication/walsender_private.h"
+#include "shared_fixture.h"
+
+#define TERM			7
+#define OWN				1000	/* the end of the first own record */
+#define SENDERS			5
+#define PID(sender)		(100 + (sender))
+
+static bool is_in_recovery;
+static XLogRecPtr flushed;
+static RaftRoster roster;
+static void (*before_flush) (void); /* while the flush position is read */
+
+/* What walsenders.c needs of the server. */
+WalSndCtlData *WalSndCtl;
+int			max_wal_senders = SENDERS;
+
+int
+s_lock(volatile slock_t *lock, const char *file, int line, const char *func)
+{
+	fail_msg("%s:%d: the lock is taken", file, line);
+	return 0;
+}
+
+bool
+RecoveryInProgress(void)
+{
+	return is_in_recovery;
+}
+
+XLogRecPtr
+GetFlushRecPtr(TimeLineID *insertTLI)
+{
+	assert_false(is_in_recovery);
+	*insertTLI = TERM;
+	if (before_flush != NULL)
+		before_flush();
+	return flushed;
+}
+
+/* Commits count by that membership from now on. */
+static void
+count_by(const RaftRoster *next)
+{
+	RaftCommitRule rule;
+
+	raft_commit_rule_of(next, SELF, &rule);
+	failover_state_set_rule(&shared_state->failover, &rule);
+}
+
+static void
+count_by_nodes(int count)
+{
+	roster_from_setting(&roster, count);
+	count_by(&roster);
+}
+
+/* A primary that has just been promoted; walsender i serves node i. */
+static int
+set_up(void **state)
+{
+	shared_fixture_begin();
+	WalSndCtl = calloc(1, sizeof(WalSndCtlData) + SENDERS * sizeof(WalSnd));
+	for (int i = 0; i < SENDERS; i++)
+	{
+		SpinLockInit(&WalSndCtl->walsnds[i].mutex);
+		WalSndCtl->walsnds[i].pid = PID(i);
+		pg_atomic_write_u32(&shared_state->failover.followers[i], PID(i));
+	}
+	pg_atomic_write_u64(&shared_state->failover.granted_timeline, TERM);
+	is_in_recovery = false;
+	before_flush = NULL;
+	flushed = OWN;
+	assert_int_equal(walsenders_committed(), 0);
+	count_by_nodes(NODE_COUNT);
+	flushed = OWN + 100;
+	return 0;
+}
+
+static int
+tear_down(void **state)
+{
+	free(WalSndCtl);
+	shared_fixture_end();
+	return 0;
+}
+
+static void
+report(int sender, XLogRecPtr lsn)
+{
+	WalSndCtl->walsnds[sender].flush = lsn;
+}
+
+static void
+test_nothing_before_the_first_own_record(void **state)
+{
+	report(1, OWN - 1);
+	assert_int_equal(walsenders_committed(), 0);
+	report(1, OWN);
+	assert_int_equal(walsenders_committed(), OWN);
+}
+
+static void
+test_only_other_members_count(void **state)
+{
+	WalSndCtl->lsn[SYNC_REP_WAIT_FLUSH] = flushed;
+	report(SELF, flushed);
+	pg_atomic_write_u32(&shared_state->failover.followers[1], 0);
+	report(1, flushed);
+	assert_false(walsenders_have_committed(OWN));
+}
+
+static void
+test_quorum_follows_the_size_of_the_cluster(void **state)
+{
+	count_by_nodes(5);
+	report(4, OWN + 20);
+	assert_int_equal(walsenders_committed(), 0);
+	report(2, OWN + 10);
+	assert_int_equal(walsenders_committed(), OWN + 10);
+	count_by_nodes(1);
+	assert_int_equal(walsenders_committed(), flushed);
+}
+
+static void
+test_position_never_decreases(void **state)
+{
+	report(1, OWN + 10);
+	assert_true(walsenders_have_committed(OWN + 10));
+	WalSndCtl->walsnds[1].pid = 0;
+	report(2, OWN);
+	assert_int_equal(walsenders_committed(), OWN + 10);
+	assert_false(walsenders_have_committed(OWN + 11));
+}
+
+static void
+test_only_an_elected_primary_commits(void **state)
+{
+	report(1, flushed);
+	is_in_recovery = true;
+	assert_int_equal(walsenders_committed(), 0);
+	is_in_recovery = false;
+	pg_atomic_write_u64(&shared_state->failover.granted_timeline, 0);
+	assert_int_equal(walsenders_committed(), 0);
+}
+
+static void
+test_nothing_before_the_first_rule(void **state)
+{
+	pg_atomic_write_u64(&shared_state->failover.rule_changes, 0);
+	report(1, flushed);
+	report(2, flushed);
+	assert_int_equal(walsenders_committed(), 0);
+}
+
+static void
+test_only_voters_count(void **state)
+{
+	roster_from_setting(&roster, 4);
+	roster.members[2].role = RAFT_NODE_WITNESS;
+	roster.members[3].role = RAFT_NODE_LEARNER;
+	count_by(&roster);
+	report(2, flushed);
+	report(3, flushed);
+	assert_int_equal(walsenders_committed(), 0);
+	report(1, OWN + 10);
+	assert_int_equal(walsenders_committed(), OWN + 10);
+}
+
+static void
+test_stream_of_a_replaced_server(void **state)
+{
+	roster.members[1].incarnation = 42;
+	count_by(&roster);
+	report(1, flushed);
+	assert_int_equal(walsenders_committed(), 0);
+	assert_int_equal(walsenders_confirmed_by(1, 42), 0);
+
+	pg_atomic_write_u64(&shared_state->failover.incarnations[1], 42);
+	assert_int_equal(walsenders_confirmed_by(1, 42), flushed);
+	assert_int_equal(walsenders_confirmed_by(1, 0), 0);
+	assert_int_equal(walsenders_committed(), flushed);
+}
+
+static void
+add_voters(void)
+{
+	count_by_nodes(NODE_COUNT);
+}
+
+/* The change has not carried over what was flushed after it. */
+static void
+test_rule_is_read_after_the_flush(void **state)
+{
+	count_by_nodes(1);
+	before_flush = add_voters;
+	assert_int_equal(walsenders_committed(), 0);
+}
+
+#define TEST(function) \
+	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_nothing_before_the_first_own_record),
+		TEST(test_only_other_members_count),
+		TEST(test_quorum_follows_the_size_of_the_cluster),
+		TEST(test_position_never_decreases),
+		TEST(test_only_an_elected_primary_commits),
+		TEST(test_nothing_before_the_first_rule),
+		TEST(test_only_voters_count),
+		TEST(test_stream_of_a_replaced_server),
+		TEST(test_rule_is_read_after_the_flush),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

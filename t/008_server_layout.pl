@@ -1,0 +1,98 @@
+# If this broke, pg_leader would read and write at wrong places in the shared memory of a
+# server that it was not built for.
+# layout_probe.c makes the check with other sizes.
+
+use strict;
+use warnings;
+
+use File::Basename;
+use File::Path qw(make_path);
+use FindBin;
+use IPC::Run;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Build;
+use PgLeader::Setup;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $sources  = "$FindBin::RealBin/../src";
+my $headers  = PgLeader::Build::server_headers();
+my ($server) = set_up_cluster(['voter']);
+
+sub stop
+{
+	system_or_bail(qw(pg_ctl stop -s -m fast -D), $server->data_dir);
+	return;
+}
+
+# The log of a start with pg_leader and the probe, if that start fails.
+sub refusal
+{
+	my @options = @_;
+	my $probe =
+	  PgLeader::Build::module('layout_probe', "-I$sources", '-Wl,-Bsymbolic',
+		@options);
+	my $from = length server_log($server);
+
+	return substr server_log($server),
+	  $from
+	  unless start_server($server, '-o',
+		"-c shared_preload_libraries=pg_leader,$probe");
+	stop();
+	return 'it has started';
+}
+
+stop();
+like(
+	refusal('-DDISPLACE'),
+	qr/FATAL: +pg_leader was built for another size of structure PGPROC than this server has.*HINT: +Build pg_leader again/s,
+	'pg_leader checks the server at its start');
+
+# The check is built with a header in which one structure has a further field.
+
+foreach my $case (
+	[ ReplicationSlot  => 'replication/slot.h' ],
+	[ WalSnd           => 'replication/walsender_private.h' ],
+	[ PGPROC           => 'storage/proc.h' ],
+	[ RmgrData         => 'access/xlog_internal.h' ],
+	[ BufferDescPadded => 'storage/buf_internals.h' ],
+	[ LWLockPadded     => 'storage/lwlock.h' ])
+{
+	my ($structure, $header) = @$case;
+	my $folder = PostgreSQL::Test::Utils::tempdir();
+	my $text   = slurp_file("$headers/$header");
+
+	$text =~
+	  s/^((?:typedef )?(?:struct|union) $structure\n\{.*?^)\}/$1char added[136];}/ms
+	  or die "$header does not define $structure";
+	make_path(dirname("$folder/$header"));
+	append_to_file("$folder/$header", $text);
+	like(
+		refusal("-I$folder"),
+		qr/FATAL: .* another size of structure $structure than/,
+		"another size of $structure is refused");
+}
+is(refusal(), 'it has started', 'the right headers are accepted');
+
+foreach my $version (140012, 190000)
+{
+	my $program = qq{#include "postgres.h"\n#undef PG_VERSION_NUM\n}
+	  . qq{#define PG_VERSION_NUM $version\n#include "compat.h"\n};
+	my $errors;
+
+	IPC::Run::run(
+		[
+			$ENV{CC} // 'cc', qw(-E -o /dev/null -x c -),
+			"-I$sources",     "-I$headers"
+		],
+		'<',
+		\$program,
+		'2>',
+		\$errors);
+	like(
+		$errors,
+		qr/error: .*pg_leader needs PostgreSQL 15, 16, 17 or 18/,
+		"version $version does not compile");
+}
+
+done_testing();

@@ -1,0 +1,137 @@
+# If this broke, an operator who changes the secret as docs/security.md says
+# would have to stop the whole cluster, or would cause an election.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
+use PgLeader::Database;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+#
+# Line by line, under a writing client: no node notices
+#
+my $database = PgLeader::Database->new(
+	nodes  => 3,
+	steady => 1,
+	secret => 1,
+	conf   => "log_min_messages = debug1\n");
+my $primary = $database->start_database;
+my @files   = map { $database->node($_)->basedir . '/secret' } $database->ids;
+my $before  = $database->status($primary);
+my $writer  = $database->start_writer;
+
+# Both who sign and who verify say so, the former at debug1.
+sub distribute_secret
+{
+	my ($about) = @_;
+	my $acknowledged = $database->written($writer);
+
+	foreach my $id ($database->ids)
+	{
+		my $log = $database->log_size($id);
+
+		system_or_bail('cp', $files[0], $files[$id]) if $id != 0;
+		$database->reload($id);
+		like(
+			$database->log_of($id, $log),
+			qr/(?:has read its secret file again.*){2}/s,
+			"$about: node $id has read the file");
+	}
+	$database->wait_for_heartbeats($_, 20)
+	  foreach grep { $_ != $primary } $database->ids;
+	$database->wait_for_rows($writer, 20);
+	is_deeply(
+		[ map { @{ $database->records($_, dropped()) } } $database->ids ],
+		[], "$about: every datagram is accepted");
+	return;
+}
+
+sub dropped
+{
+	return
+	  q{SELECT * FROM pg_stat_leader_drops WHERE reason = 'tag' AND dropped > 0};
+}
+
+foreach my $step ('add', 'use', 'drop')
+{
+	command_ok([ 'pg_leaderctl', 'secret', $step, $files[0] ],
+		"secret $step");
+	distribute_secret($step);
+}
+is_deeply(
+	[ @{ $database->status($primary) }{qw(term leader_id since)} ],
+	[ @{$before}{qw(term leader_id since)} ],
+	'the leader has led all the time');
+isnt(slurp_file($files[0]),
+	"$PgLeader::Cluster::secret\n", 'the secret is another one');
+
+# Who starts now has read no other, nor have workers that start again.
+$database->stop('fast', ($primary + 1) % 3);
+$database->start(($primary + 1) % 3);
+kill 'TERM', $database->status($primary)->{receiver_pid};
+$database->wait_for_heartbeats($_, 20)
+  foreach grep { $_ != $primary } $database->ids;
+$database->check_writer($writer, 'a new secret');
+
+# What nobody means changes nothing.
+my $log = $database->log_size($primary);
+append_to_file($files[$primary], "one more\n");
+$database->reload($primary);
+$database->wait_for_log(
+	$primary,
+	qr/contains a line that is not a valid secret.*keeps its previous secrets/s,
+	$log);
+$database->wait_for_heartbeats($_, 20)
+  foreach grep { $_ != $primary } $database->ids;
+$database->stop_all;
+
+# One more line would make three secrets of this one, none of which other nodes know.
+my $wrapped = PostgreSQL::Test::Utils::tempdir() . '/wrapped';
+my $lines   = ('Zm9v' x 16 . "\n") x 2;
+append_to_file($wrapped, $lines);
+command_fails_like(
+	[ qw(pg_leaderctl secret add), $wrapped ],
+	qr/a single secret that spans several lines/,
+	'a secret that openssl has wrapped');
+is(slurp_file($wrapped), $lines, '... stays as it is');
+
+#
+# As a whole, by a restart of each node
+#
+my $cluster = PgLeader::Cluster->new(nodes => 3);
+$cluster->start_all;
+my ($leader, $term)   = $cluster->wait_for_leader;
+my ($first,  $second) = grep { $_ != $leader } $cluster->ids;
+
+$cluster->write_secret(
+	$cluster->node($_)->basedir . '/secret',
+	'a new secret, long enough to be one') foreach $cluster->ids;
+
+# The others go on with the old one.
+$cluster->stop('fast', $first);
+$cluster->start($first);
+is_deeply(
+	[ $cluster->wait_for_leader(among => [ $leader, $second ]) ],
+	[ $leader, $term ],
+	'the first node is restarted: the leader stays');
+
+# Now those with the new one are a majority.
+$cluster->stop('fast', $second);
+$cluster->start($second);
+my ($next, $next_term) =
+  $cluster->wait_for_leader(among => [ $first, $second ], above => $term);
+isnt($next, $leader, 'the second node is restarted: one of the two leads');
+
+$cluster->stop('fast', $leader);
+$cluster->start($leader);
+is_deeply(
+	[ $cluster->wait_for_leader ],
+	[ $next, $next_term ],
+	'the former leader is restarted: it follows');
+
+$cluster->stop_all;
+done_testing();

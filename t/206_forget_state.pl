@@ -1,0 +1,143 @@
+# If this broke, an operator could not bring a node back that has lost its
+# state when another one has too, or could do so too easily, and the node would
+# vote a second time.
+#
+# The node has to be silent for 60 seconds, the longest promise that it may
+# have forgotten: this test takes that long, and waits most of the time.
+
+use strict;
+use warnings;
+
+use File::Path qw(rmtree);
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
+use PgLeader::Database;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+# The procedure of docs/troubleshooting.md with failover.  It is checked at the end,
+# so that both clusters wait at the same time.
+my $database = PgLeader::Database->new(nodes => 3, wal_segment_mb => 1);
+$database->start_database;
+$database->ask_primary('INSERT INTO written VALUES (1)');
+my $former   = $database->wait_until_whole;
+my @standbys = grep { $_ != $former } $database->ids;
+$database->stop('fast', @standbys);
+rmtree($database->state_directory($_)) foreach @standbys;
+$database->start(@standbys);
+$database->wait_for(
+	sub { ($database->status($standbys[0])->{standing} // '') eq 'amnesiac' },
+	'a standby to have lost its state');
+$database->ask($standbys[0], 'SELECT pg_leader_forget_state()');
+
+my $cluster = PgLeader::Cluster->new(
+	nodes    => 3,
+	settings => {
+		heartbeat_interval   => '100ms',
+		election_timeout_min => '1000ms',
+		election_timeout_max => '1500ms'
+	});
+$cluster->start_all;
+my (undef, $term) = $cluster->wait_for_leader;
+
+foreach my $id ($cluster->ids)
+{
+	my ($message, $code) =
+	  $cluster->error($id, 'SELECT pg_leader_forget_state()');
+	is($code, '55000', "node $id has nothing to forget");
+}
+
+# Two of three lose their state: nobody is left to ask, and nobody can lead.
+$cluster->stop('fast', 1, 2);
+rmtree($cluster->state_directory($_)) foreach 1, 2;
+$cluster->start(1, 2);
+foreach my $id (1, 2)
+{
+	$cluster->wait_for(
+		sub { $cluster->status($id)->{standing} eq 'amnesiac' },
+		"node $id to be amnesiac");
+}
+$cluster->wait_for_no_leader($cluster->ids);
+foreach my $id (1, 2)
+{
+	my $other = 3 - $id;
+	my $note;
+	$cluster->wait_for(
+		sub {
+			my $status = $cluster->status($id);
+			$note = $status->{note} // '';
+			return ($status->{awaited} // '') eq "{$other}"
+			  && $note =~ /lost its state/;
+		},
+		"node $id to wait for node $other alone");
+	like(
+		$note,
+		qr/waiting for the term of node $other \(has lost its state\).*; nodes that have lost their state wait for each other: call pg_leader_forget_state\(\)/,
+		"node $id says that node $other, which has lost its state, cannot help it"
+	);
+}
+$term = $cluster->value(0, 'SELECT pg_leader_term()');
+
+# The operator knows that node 1 may forget.
+is( $cluster->value(
+		1, q{SELECT pg_leader_forget_state() BETWEEN '0' AND '60 s'}),
+	't',
+	'the node says after how long it takes part again');
+my $status = $cluster->status(1);
+is($status->{standing}, 'amnesiac', 'until then it is amnesiac');
+$cluster->wait_for(
+	sub {
+		return $cluster->status(1)->{note} =~
+		  /will rejoin in .*, as requested/;
+	},
+	'node 1 to say what it waits for');
+my $from = $cluster->log_size(1);
+
+$cluster->wait_for(sub { $cluster->status(1)->{standing} eq 'member' },
+	'node 1 to be a member again');
+cmp_ok(
+	$cluster->state_of(1)->{term},
+	'>=',
+	$term + 1000,
+	'its term is beyond any that it can have forgotten');
+$cluster->wait_for_log(1, qr/rejoined in term .*\n/, $from);
+like(
+	$cluster->log_of(1, $from),
+	qr/LOG:  node 1, which had lost its state, rejoined in term \d+ after \d+\.\d s: forgetting was requested\n/,
+	'the log says how that came about');
+
+# And the history, with who asked
+my $history = $cluster->records(
+	1,
+	q{SELECT reason, requested_by FROM pg_leader_history
+	  WHERE reason LIKE '%forgetting%'});
+like(
+	join('; ', map { $_->{reason} } @$history),
+	qr/^(forgetting of the lost state requested; )+takes part again: forgetting was requested$/,
+	'the history tells of both');
+is(scalar(grep { ($_->{requested_by} // '') !~ /^user "/ } @$history),
+	0, 'and who asked');
+
+# Now the other one, whom nobody told to forget, has two to ask who both know
+# their terms; it may be the first to lead.
+$cluster->wait_for(sub { $cluster->status(2)->{standing} eq 'member' },
+	'node 2 to come back by itself');
+cmp_ok(
+	$cluster->state_of(2)->{term},
+	'>=',
+	$term + 1000,
+	'the other one comes back by itself, with no lower term');
+my (undef, $new_term) = $cluster->wait_for_leader;
+cmp_ok($new_term, '>', $term + 1000, 'and the cluster goes on from there');
+
+$cluster->stop_all;
+
+$database->ask_primary('INSERT INTO written VALUES (2)');
+$database->wait_until_whole;
+is($database->value($_, 'SELECT sum(id) FROM written'),
+	3, "with failover: node $_ has the old commit and a new one")
+  foreach $database->ids;
+$database->stop_all;
+
+done_testing();

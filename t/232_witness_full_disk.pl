@@ -1,0 +1,69 @@
+# A witness whose disk is full takes part in a failover, or says that it might not.
+
+use strict;
+use warnings;
+
+use PgLeader::Setup;
+use PostgreSQL::Test::Utils;
+use Test::More;
+use Time::HiRes ();
+
+# The witness gets a small file system of its own.  So the test begins anew where an
+# ordinary user may mount one, which goes away with that.
+BEGIN
+{
+	my @unshare = qw(unshare --user --map-current-user --keep-caps --mount);
+
+	if (!$ENV{PG_LEADER_DISKS})
+	{
+		my $problem = `@unshare mount -t tmpfs none /run 2>&1`;
+		plan skip_all => "an ordinary user cannot mount here: $problem"
+		  if $? != 0;
+		$ENV{PG_LEADER_DISKS} = 1;
+		exec @unshare, $^X, map({ "-I$_" } @INC), $0
+		  or die "could not run $unshare[0]: $!";
+	}
+}
+
+my ($first, $second, $witness) = map { server($_) } qw(first second witness);
+my $disk = $witness->data_dir . '.pg_leader';
+
+set_up_ok($first, 'init');
+set_up_ok($second, 'join', join_file($first));
+mkdir $disk or die "could not create $disk: $!";
+system_or_bail(qw(mount -t tmpfs -o), 'size=1m,mode=700', 'none', $disk);
+set_up_ok($witness, 'join', join_file($first), '--role=witness');
+wait_until($_, 'SELECT copies = 2 AND note IS NULL FROM pg_leader_status')
+  foreach $first, $second, $witness;
+
+# A second name keeps a deleted list from giving room back, as on a disk that root has
+# filled.
+link $_, "$_.kept"
+  or die "could not link $_: $!"
+  foreach glob "$disk/state/members.?";
+system_log('sh', '-c', "cat /dev/zero > '$disk/filler'");
+
+halt($first);
+is(primary_among($second), $second,
+	'a full witness lets a standby take over');
+
+# The spare file is the one that was written earlier.
+wait_until($witness,
+	q{SELECT role = 'witness' FROM pg_leader_nodes WHERE node_id = 0});
+my ($spare) =
+  sort { (Time::HiRes::stat($a))[9] <=> (Time::HiRes::stat($b))[9] }
+  glob "$disk/state/members.?";
+unlink $spare or die "could not remove $spare: $!";
+my $is_noted =
+  q{SELECT coalesce(note, '') LIKE '%could not reserve room%' FROM pg_leader_status};
+ok( $witness->poll_query_until('postgres', $is_noted),
+	'without reserved room, its note warns');
+
+unlink "$disk/filler" or die "could not remove the filler: $!";
+ok($witness->poll_query_until('postgres', $is_noted, 'f'),
+	'... until there is room again');
+ok(-s $spare, '... which it reserves');
+
+halt($witness);
+system_or_bail('umount', '--lazy', $disk);
+done_testing();

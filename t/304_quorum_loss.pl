@@ -1,0 +1,278 @@
+# If this broke, a database would take writes that it cannot keep, stop for a
+# trifle, or not go on when it could; and nobody would be told why.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Database;
+use PgLeaderSession;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $states   = PostgreSQL::Test::Utils::tempdir();
+my $database = PgLeader::Database->new(
+	nodes         => 3,
+	node_settings =>
+	  { map { $_ => { state_directory => "$states/$_" } } 0 .. 2 });
+my $primary = $database->start_database;
+
+# Waits until the node's note says so.
+sub wait_for_note
+{
+	my ($id, $words) = @_;
+
+	return $database->wait_for(
+		sub {
+			my $status = $database->try_status($id);
+			return
+				 defined $status
+			  && defined $status->{note}
+			  && $status->{note} =~ $words ? $status->{note} : undef;
+		},
+		"node $id to say $words");
+}
+
+sub standbys
+{
+	$primary = $database->wait_for_primary;
+	return grep { $_ != $primary } $database->ids;
+}
+
+#
+# Whether commits wait for a standby
+#
+foreach my $case ([ off => '' ],
+	[ on => 'ANY 1 (pg_leader_0, pg_leader_1, pg_leader_2)' ])
+{
+	my ($value, $names) = @$case;
+
+	$database->reload($primary, commit_quorum => $value);
+	is($database->value($primary, 'SHOW synchronous_standby_names'),
+		$names, "pg_leader.commit_quorum = $value takes effect at reload");
+}
+
+#
+# One standby down: nobody notices.  Two: no writes, and nothing is restarted.
+#
+{
+	my $writer = $database->start_writer;
+	my ($one, $other) = standbys();
+	my $pid = $database->value($primary, 'SELECT pg_backend_pid()');
+
+	$database->ask($primary, <<'END');
+CREATE ROLE plain LOGIN;
+CREATE ROLE reader LOGIN;
+CREATE ROLE writer LOGIN;
+ALTER ROLE reader SET default_transaction_read_only = on;
+ALTER ROLE writer SET default_transaction_read_only = off;
+END
+	$database->stop('immediate', $one);
+	$database->wait_for_rows($writer, 20);
+	$database->stop('immediate', $other);
+	$database->wait_for(sub { !$database->takes_writes($primary) },
+		'the primary to take no writes');
+	my ($error, $sqlstate) =
+	  $database->error($primary, 'INSERT INTO written VALUES (0)');
+	is($sqlstate, '25006',
+		'without a majority, a session that is there cannot write');
+	is($database->value($primary, 'SELECT count(*) > 0 FROM written'),
+		't', '... and reads');
+
+	my @newcomers = map {
+		PgLeaderSession->new(
+			host => $database->node($primary)->host,
+			port => $database->node($primary)->port,
+			user => $_)
+	} qw(plain reader writer);
+	my $read_only = sub {
+		return join ' ',
+		  map { $_->query('SHOW default_transaction_read_only')->[0][0] }
+		  @newcomers;
+	};
+	is($read_only->(), 'on on on', '... and new sessions are read-only');
+
+	$database->start($one);
+	$database->wait_for_primary;
+	$database->wait_for_rows($writer, 20);
+	is($database->value($primary, 'SELECT pg_backend_pid()'),
+		$pid, 'one is back: the same session writes again');
+	is($read_only->(), 'off on off',
+		'... and a read-only role stays read-only');
+	$database->start($other);
+	$database->wait_for_standbys($primary);
+	$database->check_writer($writer, 'one and two standbys down');
+}
+
+#
+# A frozen primary, which wakes up when another one has taken over
+#
+{
+	my $writer = $database->start_writer;
+	my ($one, $other) = standbys();
+	my $former = $primary;
+	my $from   = $database->log_size($former);
+
+	$database->freeze($former);
+	delete $database->{running}{$former};
+	$database->wait_for_primary;
+
+	# The client waits for the frozen server's answer, and gets none.
+	$database->thaw($former);
+	$database->{running}{$former} = 1;
+
+	# A stop that is asked for while the server restarts in place is a clean one.
+	$database->wait_for_log($former, qr/restarts the server in place/, $from);
+	$database->stop('fast', $former);
+	$database->wait_for_rows($writer, 20);
+	$database->check_writer($writer, 'a primary that was frozen');
+
+	$database->rejoin($former);
+
+	# An operator replaces its data, and keeps its state.
+	$database->wait_until_whole;
+	$database->stop('fast', $former);
+	$from = $database->log_size($former);
+	$database->make_anew($former);
+	$primary = $database->wait_for_primary;
+	$database->wait_for_standbys($primary);
+	like(
+		$database->log_of($former, $from),
+		qr/data directory of node $former was replaced/,
+		'a replaced data directory is noticed');
+	$database->wait_for(
+		sub { defined $database->peers($primary)->[$former]{rank} },
+		'the node to be fit again');
+	$database->stop('fast', $former);
+	$database->start($former);
+	$database->wait_for_standbys($primary);
+	is(scalar(() = $database->log_of($former, $from) =~ /was replaced/g),
+		1, '... and adopted');
+}
+
+#
+# What keeps a standby from following is told
+#
+{
+	my ($one) = standbys();
+
+	$database->node($one)
+	  ->append_conf('postgresql.conf',
+		"primary_conninfo = 'user=nobody_of_that_name'");
+	$database->stop('fast', $one);
+	$database->start($one);
+	like(
+		wait_for_note($one, qr/Connecting|connecting/),
+		qr/role "nobody_of_that_name" does not exist/,
+		'why a standby does not follow');
+
+	my $hba = $database->node($primary)->data_dir . '/pg_hba.conf';
+	my $all = slurp_file($hba);
+	unlink $hba;
+	append_to_file($hba,
+		"host replication guarded 127.0.0.1/32 scram-sha-256\n$all");
+	$database->reload($primary);
+	$database->ask($primary,
+		"CREATE ROLE guarded LOGIN REPLICATION PASSWORD 'right'");
+
+	foreach my $password (qw(wrong right))
+	{
+		$database->node($one)
+		  ->append_conf('postgresql.conf',
+			"primary_conninfo = 'user=guarded password=$password'");
+		$database->reload($one);
+		wait_for_note($one, qr/password authentication failed/)
+		  if $password eq 'wrong';
+	}
+	$database->wait_for_standbys($primary);
+	pass('... such as a wrong password');
+	$database->node($one)
+	  ->append_conf('postgresql.conf', "primary_conninfo = ''");
+	$database->reload($one);
+	like(
+		wait_for_note($one, qr/cannot stream while/),
+		qr/primary_conninfo is empty/,
+		'... or that it is not allowed to');
+	$database->node($one)
+	  ->append_conf('postgresql.conf',
+		"primary_conninfo = 'connect_timeout=9'");
+	$database->reload($one);
+	$database->wait_for_standbys($primary);
+	$database->wait_for(sub { !defined $database->status($one)->{note} },
+		'nothing to be left to say');
+}
+
+#
+# Replay that is held up does not hold up a promotion
+#
+foreach my $why ('paused replay', 'a query that conflicts with replay')
+{
+	foreach my $id (standbys())
+	{
+		# The session keeps its transaction, and with it a snapshot.
+		$database->ask($id,
+			$why eq 'paused replay'
+			? 'SELECT pg_wal_replay_pause()'
+			: 'BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM written'
+		);
+	}
+	if ($why ne 'paused replay')
+	{
+		$database->ask($primary, 'DELETE FROM written');
+		$database->ask($primary, 'VACUUM written');
+	}
+	my $writer = $database->start_writer;
+	$database->wait_for_rows($writer, 20);
+	$database->kill9($primary);
+	my $former = $primary;
+	$database->wait_for_primary(not => $former);
+	$database->wait_for_rows($writer, 20);
+	$database->check_writer($writer, $why);
+	$database->start($former);
+	$primary = $database->wait_for_primary;
+	$database->ask($_, 'ROLLBACK; SELECT pg_wal_replay_resume()')
+	  foreach grep { $_ != $primary && $_ != $former } $database->ids;
+	$database->wait_until_whole;
+}
+
+#
+# A primary does not tell what kept it from following when it was a standby
+#
+{
+	my $former  = $primary = $database->wait_until_whole;
+	my $hba     = $database->node($former)->data_dir . '/pg_hba.conf';
+	my $trouble = qr/connecting|receives no WAL/i;
+
+	unlink $hba;
+	append_to_file($hba, "local all all trust\n");
+	$database->reload($former);
+	foreach my $id (standbys())
+	{
+		$database->wait_for(
+			sub {
+				$database->ask($former,
+					'SELECT pg_terminate_backend(pid) FROM pg_stat_replication'
+				);
+				return ($database->status($id)->{note} // '') =~ $trouble;
+			},
+			"node $id to be turned away");
+	}
+
+	# Without a leader, no new attempt to connect replaces the note.
+	my ($stays, $leaves) = standbys();
+	$database->stop('immediate', $leaves);
+	$database->kill9($former);
+	$database->wait_for(
+		sub { ($database->status($stays)->{note} // '') !~ /connecting to/ },
+		"node $stays to forget the former primary's refusal");
+	$database->start($leaves);
+	my $next = $database->wait_for_primary(not => $former);
+	$database->wait_for(
+		sub { $database->status($next)->{database_role} eq 'primary' },
+		"node $next to be the primary");
+	unlike($database->status($next)->{note} // '',
+		$trouble, 'a promotion ends the troubles of a standby');
+}
+
+done_testing();

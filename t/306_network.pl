@@ -1,0 +1,103 @@
+# If this broke, a network that is away for a moment would restart a database, or
+# one half of a network would make two servers take writes, or none.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Database;
+use PgLeader::Hosts;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $database = PgLeader::Database->new(
+	nodes    => 3,
+	settings => { cluster => PgLeader::Hosts::list(3) },
+	conf     => "listen_addresses = '*'\n");
+my $hosts = PgLeader::Hosts->new($database);
+foreach my $id ($database->ids)
+{
+	$hosts->name(
+		$id,
+		'127.0.0.1 localhost',
+		map { "10.9.0.1$_ db$_" } $database->ids);
+	append_to_file(
+		$database->node($id)->data_dir . '/pg_hba.conf',
+		"host all,replication all 10.9.0.0/24 trust\n");
+}
+my $primary = $database->start_database;
+
+# A session that is there before and after, which PgLeader::Database's are
+sub insert
+{
+	my ($id) = @_;
+	return
+	  defined $database->session($id)
+	  ->query('INSERT INTO written VALUES (0)');
+}
+
+#
+# No host hears another one: nobody takes writes, nobody is restarted.
+#
+{
+	my $starts = $database->starts($primary);
+	my $pid    = $database->value($primary, 'SELECT pg_backend_pid()');
+
+	$hosts->ip($_, 'link set eth0 down') foreach $database->ids;
+	$database->wait_for(sub { !$database->takes_writes($primary) },
+		'the primary to take no writes');
+	ok(!insert($primary), 'without a network nobody writes');
+	$database->wait_for(sub { $database->log_of($_) =~ /no longer hears/ },
+		"node $_ to miss the others")
+	  foreach grep { $_ != $primary } $database->ids;
+
+	# The primary's first, or the others could elect one of theirs before they can
+	# hear it, as these commands take their time.
+	$hosts->ip($_, 'link set eth0 up')
+	  foreach $primary, grep { $_ != $primary } $database->ids;
+	$database->wait_for(sub { insert($primary) },
+		'the same primary to write again');
+	is($database->starts($primary),
+		$starts, '... its server was not restarted');
+	is($database->value($primary, 'SELECT pg_backend_pid()'),
+		$pid, '... its sessions are there');
+}
+
+#
+# Only elections, or only WAL, find no way to the primary.
+#
+foreach my $protocol (qw(udp tcp))
+{
+	$primary = $database->wait_for_primary;
+	$database->wait_for_standbys($primary);
+	my $former = $primary;
+	my $starts = $database->starts($former);
+	my $from   = $database->log_size($former);
+	my $what   = $protocol eq 'udp' ? 'datagrams' : 'streams';
+
+	$hosts->drop($former, $protocol);
+	if ($protocol eq 'tcp')
+	{
+		isnt(
+			scalar $database->node($former)->psql(
+				'postgres', 'INSERT INTO written VALUES (0)',
+				stderr  => \my $error,
+				timeout => $PostgreSQL::Test::Utils::timeout_default),
+			0,
+			'a commit that reaches no standby ends without an answer');
+		like(
+			$database->log_of($former, $from),
+			qr/node $former resigns because its standbys receive no WAL/,
+			'... as the primary gives up');
+	}
+	my $next = $database->wait_for_primary(not => $former);
+	ok(insert($next),    "without $what another server takes over");
+	ok(!insert($former), '... and the former one writes nothing');
+	$hosts->drop($former);
+	$database->wait_for_restart($former, $starts);
+	$database->wait_for_standbys($next);
+	pass('... and follows when they are back');
+}
+
+done_testing();

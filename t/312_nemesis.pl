@@ -1,0 +1,91 @@
+# If this broke, some fault that nobody has thought of would cost clients what they
+# were told to be committed, show them what never was, or keep them waiting.
+#
+# "make check-data" runs it for longer, with all faults and little WAL; the environment
+# then says how.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Hosts 'if possible';
+use PgLeader::Nemesis::Members;
+use PgLeader::Nemesis;
+use PgLeader::Nemesis::Power;
+use Test::More;
+
+my $seconds = $ENV{HISTORY_SECONDS} || 20;
+my $nodes   = $ENV{HISTORY_NODES}   || 3;
+my $seed    = $ENV{HISTORY_SEED}    || 1;
+my $layout  = $ENV{HISTORY_LAYOUT}  || 'fixed';
+my @faults  = split /, */,
+  $ENV{HISTORY_FAULTS} // 'failures, archive recovery, snapshot rolled back';
+my $judges  = "$FindBin::RealBin/../script/dev/test";
+my $is_long = !!$ENV{HISTORY_SECONDS};
+
+# Among the other tests, the machine may stand still for a long time.
+my $patience = $is_long ? 1 : 12;
+
+@PgLeader::Nemesis::ways = split ' ', $ENV{HISTORY_WAYS} if $ENV{HISTORY_WAYS};
+note "seed $seed";
+note 'no namespaces for an ordinary user: neither networks nor disks fail'
+  unless PgLeader::Hosts::is_possible();
+
+my $class =
+	$ENV{HISTORY_POWER} ? 'PgLeader::Nemesis::Power'
+  : $layout eq 'fixed'  ? 'PgLeader::Nemesis'
+  :                       'PgLeader::Nemesis::Members';
+my $nemesis = $class->new(
+	layout    => $layout,
+	nodes     => $nodes,
+	seed      => $seed,
+	harsh     => $is_long,
+	consumers => $ENV{HISTORY_CONSUMERS},
+	unsynced  => ($ENV{HISTORY_POWER} // '') eq 'unsynced',
+	faults    => \@faults);
+my $has_recovered = $nemesis->run($seconds);
+my ($history, $events) = $nemesis->records;
+
+is(join("\n", $nemesis->findings),
+	'', 'after each round all nodes are back in step without help');
+is(join(', ', $nemesis->unmet), '', 'each fault was made');
+
+my $gaps =
+  `$^X '$judges/check_liveness.pl' '$history' '$events' $patience 2>&1`;
+ok($? == 0, 'the cluster takes writes when it can, and each gap has a cause')
+  ? note $gaps
+  : diag $gaps;
+
+$nemesis->finish;
+my $verdict = `$^X '$judges/check_history.pl' '$history'`;
+my $status  = $?;
+
+is(join(' ', $nemesis->differences), '', 'all nodes have the same lists')
+  if $has_recovered;
+is($nemesis->refusals, 0, 'no rejoin had committed WAL to discard');
+ok($nemesis->is_archived, 'archiving is not stuck');
+is($status, 0, "seed $seed: the history has no contradiction")
+  or diag $verdict;
+
+# An empty history has no contradiction either.
+my ($commits) = $verdict =~ /^commits: (\d+) acknowledged/m;
+my ($reads)   = $verdict =~ /^reads: (\d+) /m;
+cmp_ok($commits, '>=', 10 * $seconds, '... among many acknowledged commits');
+cmp_ok($reads,   '>=', $seconds,      '... and reads');
+
+if ($ENV{HISTORY_CONSUMERS})
+{
+	my $folder    = $nemesis->finish_consumers;
+	my $consumers = `$^X '$judges/check_consumers.pl' '$folder' 2>&1`;
+
+	is($?, 0, 'each consumer has the rows of the cluster, and no others')
+	  or diag $consumers;
+	$verdict .= $consumers;
+}
+note $_
+  foreach "seed $seed, layout $layout, $nodes nodes, $seconds s",
+  $nemesis->summary,
+  map({ "finding: $_" } $nemesis->findings),
+  grep { !/^(rule|gap of|problem:) / } split /\n/, $gaps . $verdict;
+done_testing();

@@ -1,0 +1,76 @@
+# If this broke, a primary that dies in the middle of a WAL record, as is likely in
+# a bulk load, would leave a cluster that takes no writes, and a standby that wins
+# the next election with WAL that it does not have.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Database;
+use PgLeader::Process;
+use Test::More;
+
+my $segment_size = 1024 * 1024;
+
+# Nothing else is to flush WAL; a standby's report wakes its walsender.
+my $database = PgLeader::Database->new(
+	nodes          => 3,
+	steady         => 1,
+	wal_segment_mb => 1,
+	conf           => "autovacuum = off\nwal_receiver_status_interval = 1s\n"
+);
+$database->start_database;
+
+my $rows = 0;
+foreach my $where ('a segment', 'a page')
+{
+	my $former   = $database->wait_until_whole;
+	my @standbys = grep { $_ != $former } $database->ids;
+	my $writer   = $database->wal_writer($former);
+	my $emit     = "SELECT pg_logical_emit_message(%s, '', repeat('x', %d))";
+
+	$database->ask($former, $_)
+	  foreach sprintf($emit, 'true', 1), 'CHECKPOINT',
+	  'SELECT pg_switch_wal()',
+	  sprintf($emit, 'true', 1);
+
+	# A backend flushes each segment that it completes, the WAL writer whole pages.
+	PgLeader::Process::suspend($writer) if $where eq 'a segment';
+	my $end =
+	  $database->value($former, sprintf $emit, 'false', 1.5 * $segment_size);
+	my $missing = $where eq 'a segment' ? $segment_size : 8192;
+	foreach my $id (@standbys)
+	{
+		$database->wait_for(
+			sub {
+				$database->value($id,
+					"SELECT '$end' - pg_last_wal_receive_lsn()") < $missing;
+			},
+			"node $id to receive part of the record");
+	}
+	$database->power_off($former);
+
+	$database->ask_primary('INSERT INTO written VALUES (' . ++$rows . ')');
+	my $primary = $database->wait_for_standbys($database->wait_for_primary);
+	is($database->value($_, 'SELECT count(*) FROM written'),
+		$rows, "torn at the end of $where: node $_ has the next commit")
+	  foreach @standbys;
+	like(
+		join('', map { $database->log_of($_) } @standbys),
+		qr/waits for the rest of a record/,
+		'... after a restart of the standby') if $where eq 'a segment';
+
+	$database->rejoin($former);
+	$primary = $database->wait_until_whole;
+	$database->power_off($primary);
+	is($database->ask_primary('SELECT count(*) FROM written')->[0][0],
+		$rows, '... and so has the primary after another failover');
+	$database->rejoin($primary);
+}
+unlike(
+	$database->log_of($_),
+	qr/is damaged|PANIC/,
+	"node $_ takes that for no damage") foreach $database->ids;
+
+done_testing();

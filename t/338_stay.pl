@@ -1,0 +1,121 @@
+# If this broke, load would cause a failover; or a primary in trouble would resign
+# although no other node can take over, or would not say what its trouble is.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeaderSession;
+use PgLeader::SickHost;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $database = PgLeader::SickHost->new(
+	steady => 1,
+	conf   => "log_connections = on\n");
+my $primary   = $database->start_database;
+my $node      = $database->node($primary);
+my ($standby) = grep { $_ != $primary } $database->ids;
+
+# Its disk is slow and never idle, and all connection slots are taken.
+{
+	$database->wait_until_whole;
+	my $term = $database->status($primary)->{term};
+	my @sessions;
+
+	# A reload also makes it check the role of a rejoin, by a real connection.
+	my $reloaded = $database->log_size($primary);
+	$database->reload($primary, stall_timeout => '4s');
+	$database->wait_for_log($primary, qr/application_name=pg_leader check/,
+		$reloaded);
+	do
+	{
+		push @sessions,
+		  PgLeaderSession->new(host => $node->host, port => $node->port);
+	} while (defined $sessions[-1]->query('SELECT 1'));
+	like($sessions[-1]->error, qr/too many clients/, 'no slot is left');
+
+	my $from = $database->log_size($primary);
+	$database->begin_fault($primary, 'disk_is_slow');
+
+	# The syncs of these commits alone take longer than stall_timeout.
+	$database->ask($primary, 'INSERT INTO written VALUES (1)')
+	  foreach 1 .. 13;
+	$database->end_fault($primary, 'disk_is_slow');
+	is($database->status($primary)->{term}, $term, 'a busy primary stays');
+
+	# After the reload, the standbys also try their logins.
+	$database->wait_for(
+		sub {
+			my $log = $database->log_of($primary, $from);
+			return (() = $log =~ /connection received: host=127/g) <=
+			  (() = $log =~ /application_name=probe_pg_leader_/g);
+		},
+		'all connections in the log to be those of login checks');
+	unlike(
+		$database->log_of($primary, $from),
+		qr/cannot serve|too many clients/,
+		'... and its probes leave nothing in the log');
+	$_->close foreach @sessions;
+}
+
+# From here on the remaining standby would be alone.
+$database->stop('fast', $standby);
+$database->reload($primary, stall_timeout => '3s');
+
+sub stays
+{
+	my ($what, $reason) = @_;
+
+	$reason = qr/$reason.*no other node can take over/;
+	$database->wait_for_note($primary, $reason);
+	$database->wait_for_log($primary, qr/cannot serve clients\n.*$reason/);
+	ok($database->takes_writes($primary),
+		"$what: without a successor the primary stays, and says so");
+	return;
+}
+
+my $directory = $database->state_directory($primary);
+chmod 0500, $directory or die "could not protect \"$directory\": $!";
+stays('a read-only directory', qr/cannot write to directory/);
+chmod 0700, $directory or die "could not open \"$directory\": $!";
+
+# A real tablespace would be one directory for all servers of this machine.
+my $link       = $node->data_dir . '/pg_tblspc/99999';
+my $tablespace = PostgreSQL::Test::Utils::tempdir();
+chmod 0500, $tablespace or die "could not protect \"$tablespace\": $!";
+symlink $tablespace, $link or die "could not create \"$link\": $!";
+stays('a read-only tablespace', qr{directory "pg_tblspc/99999"});
+unlink $link or die "could not remove \"$link\": $!";
+
+$database->begin_fault($primary, 'fork_fails');
+stays('no process can be started', qr/cannot start a process/);
+my $from = $database->log_size($primary);
+$database->end_fault($primary, 'fork_fails');
+$database->wait_for_log($primary, qr/can serve clients again/, $from);
+$database->wait_for_note($primary, qr/^(?!.*accepts no connections)/s);
+pass('the note ends with the fault');
+
+$database->begin_fault($primary, 'port_closes');
+stays('the listening socket is gone', qr/its port is closed/);
+$database->end_fault($primary, 'port_closes');
+
+$database->reload($primary, stall_timeout => 0);
+$database->start($standby);
+$database->wait_for(
+	sub {
+		$database->value($primary, 'SELECT count(rank) FROM pg_leader_peers')
+		  == 2;
+	},
+	'two successors');
+$database->wait_for_note($primary,
+	qr/its port is closed.*stall_timeout is 0/);
+ok($database->takes_writes($primary), 'with stall_timeout = 0 it stays');
+
+$database->reload($primary, stall_timeout => '3s');
+isnt($database->wait_for_primary(not => $primary),
+	$primary, 'otherwise it gives way once another node can take over');
+$database->wait_until_whole;
+
+done_testing();

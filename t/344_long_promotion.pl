@@ -1,0 +1,95 @@
+# If this broke, a leader that needs a standby's clone would resign, and cut it off,
+# each time that it takes longer than the promotion timeout.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::SickHost;
+use PostgreSQL::Test::Utils;
+use Test::More;
+use Time::HiRes qw(time);
+
+use constant TIMEOUT_S => 3;
+local $ENV{PG_LEADER_TEST_PROMOTION_TIMEOUT} = TIMEOUT_S;
+
+my $database =
+  PgLeader::SickHost->new(steady => 1, conf => "wal_keep_size = 1MB\n");
+my $leader = $database->start_database;
+my ($cloned, $third) = grep { $_ != $leader } $database->ids;
+
+sub lock_out
+{
+	my ($id) = @_;
+
+	$database->node($id)
+	  ->append_conf('postgresql.auto.conf',
+		"primary_conninfo = 'user=nobody'");
+	return;
+}
+
+# A restart of the leader would end the process, and each attempt after it.
+sub wait_for_long_copy
+{
+	my %since;
+
+	return $database->wait_for(
+		sub {
+			my %titles = $database->processes($leader);
+			my ($pid) = grep { $titles{$_} =~ /sending backup/ } keys %titles;
+
+			return
+			  defined $pid && time - ($since{$pid} //= time) > TIMEOUT_S + 1
+			  ? $pid
+			  : undef;
+		},
+		'a base backup to outlast the promotion timeout');
+}
+
+# One standby is too far behind, the other down, and the primary is elected again.
+$database->stop('fast', $cloned);
+$database->remove_wal;
+$database->stop('fast', $third, $leader);
+$database->begin_fault($leader, 'copy_waits');
+$database->start($leader, $cloned);
+my $copy = wait_for_long_copy();
+pass('a leader without a successor waits for a clone');
+
+# This one could be elected, but cannot confirm anything.
+lock_out($third);
+$database->start($third);
+$database->wait_for(
+	sub { defined(($database->try_status($third) // {})->{rank}) },
+	'a successor');
+is(wait_for_long_copy(), $copy, '... and so does one with a successor');
+
+# The clone's own recovery may take longer than this test's timeout.
+$database->stop('fast', $third);
+$database->end_fault($leader, 'copy_waits');
+$database->wait_for_state($cloned, 'streaming');
+$database->ask_primary('INSERT INTO written VALUES (1)');
+pass('it takes writes when the clone is complete');
+$database->start($third);
+
+# Now nobody can confirm the next leader's first record.
+my $primary = $database->wait_for_primary;
+my %from    = map { $_ => $database->log_size($_) } $database->ids;
+foreach my $id ($leader, $cloned)
+{
+	lock_out($id);
+	$database->reload($id);
+}
+$database->stop('immediate', $primary);
+$database->wait_for(
+	sub {
+		grep { $database->log_of($_, $from{$_}) =~ /took no writes in time/ }
+		  $database->ids;
+	},
+	'a leader to resign');
+pass('a promotion without progress is timed out');
+
+# They would go on restarting in turns.
+$database->power_off($_) foreach $database->running;
+
+done_testing();

@@ -1,0 +1,157 @@
+# If this broke, a cluster could be without writes or redundancy while its note is
+# empty and its lag is 0, or a healthy one would raise an alarm.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use IPC::Run;
+use PgLeader::Database;
+use PgLeaderSession;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+# The primary is to stay while its standbys are held up.
+my $database = PgLeader::Database->new(
+	nodes    => 3,
+	steady   => 1,
+	settings => { stall_timeout => 0 });
+$database->start_database;
+my $primary = $database->wait_until_whole;
+my ($one, $other) = grep { $_ != $primary } $database->ids;
+
+my $healthy = qr/\A\z/;
+my $at_risk = qr/might not survive the loss of its primary/;
+
+# Returns the status that has all of these in its note.
+sub expect_note
+{
+	my ($about, $id, @patterns) = @_;
+
+	my $status = $database->wait_for(
+		sub {
+			my $status = $database->try_status($id) // return undef;
+			return (grep { ($status->{note} // '') !~ $_ } @patterns)
+			  ? undef
+			  : $status;
+		},
+		"the note of node $id to match @patterns");
+	pass("$about: " . ($status->{note} // 'no note'));
+	return $status;
+}
+
+sub state_of { return "$_[0]{server_state} $_[0]{takes_writes}" }
+
+is(state_of(expect_note('healthy', $primary, $healthy)),
+	'primary t', '... on the primary');
+is(state_of(expect_note('healthy', $one, $healthy)),
+	'streaming f', '... on a standby');
+
+my $writer = $database->start_writer;
+$database->wait_for_rows($writer, 50);
+expect_note('busy', $_, $healthy) foreach $database->ids;
+$database->check_writer($writer, 'busy');
+
+$database->reload($primary, commit_quorum => 'off');
+expect_note('asynchronous', $primary, qr/commit_quorum is off/);
+$database->reload($primary, commit_quorum => 'on');
+
+foreach my $value ('on', 'off')
+{
+	$database->node($primary)
+	  ->append_conf('postgresql.conf',
+		"default_transaction_read_only = $value");
+	$database->reload($primary);
+	expect_note("read-only by default: $value",
+		$_,
+		$value eq 'on' ? qr/default_transaction_read_only is on/ : $healthy)
+	  foreach $primary, $one;
+}
+
+# One standby is down, and the other has a stream that carries nothing.
+$database->wait_for_standbys($primary);
+$database->stop('fast', $other);
+my $receiver = $database->value($one, 'SELECT pid FROM pg_stat_wal_receiver');
+kill 'STOP', $receiver;
+my $client = IPC::Run::start(
+	[
+		'psql', '-X',
+		'-d',   $database->node($primary)->connstr('postgres'),
+		'-c',   'INSERT INTO written VALUES (0)'
+	],
+	'<',
+	\undef,
+	'>&',
+	\my $answer);
+my $waiting = $database->wait_for(
+	sub {
+		$database->value($primary,
+			q{SELECT min(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'}
+		);
+	},
+	'the commit to wait');
+$database->ask($primary, "SELECT pg_cancel_backend($waiting)");
+$client->finish;
+my $status = expect_note(
+	'no standby confirms',
+	$primary,
+	qr/commits wait because/,
+	qr/confirm 1 canceled commit/,
+	qr/node $one has reported no new WAL/,
+	qr/node $other silent/);
+is(state_of($status), 'primary t', '... the state is answered meanwhile');
+is($database->peers($primary)->[$other]{behind_bytes},
+	undef, '... the lag of the silent node is unknown');
+expect_note('a node is down', $one, $at_risk, qr/node $other silent/);
+
+kill 'CONT', $receiver;
+expect_note(
+	'commits go on',
+	$primary, $at_risk,
+	qr/node $other silent/,
+	qr/\A(?!.*(?:commits wait|queries wait|node $one))/);
+
+# A standby that was in step when it last heard anybody.
+$database->wait_for_standbys($primary, $one);
+$database->freeze($primary);
+$status = expect_note(
+	'no leader', $one,
+	qr/state "awaiting leader"/,
+	qr/1 of 2 needed votes/);
+is_deeply(
+	[ @$status{qw(behind_bytes behind_time)} ],
+	[ undef, undef ],
+	'... its lag is unknown');
+
+# A primary that is alone.
+$database->stop('immediate', $one);
+$database->thaw($primary);
+$status = expect_note(
+	'no majority', $primary,
+	qr/takes no writes because it does not hold the lease/,
+	qr/state "read-only"/);
+is(state_of($status), 'read-only f', '... as the columns say');
+
+# Nothing is written on the way back, which must not keep a note alive.
+$database->start($one, $other);
+expect_note('healthy again', $_, $healthy) foreach $database->ids;
+
+# A session keeps each of these servers in its smart shutdown.
+$primary = $database->wait_until_whole;
+($one, $other) = grep { $_ != $primary } $database->ids;
+my @sessions =
+  map { PgLeaderSession->new(host => $_->host, port => $_->port) }
+  map { $database->node($_) } $primary, $one;
+$_->query('SELECT') // die $_->error foreach @sessions;
+
+kill 'TERM', $database->node($one)->{_pid};
+expect_note('a standby in a smart shutdown',
+	$_, $at_risk, qr/node $one is shutting down/)
+  foreach $primary, $other;
+kill 'TERM', $database->node($primary)->{_pid};
+expect_note('the primary in a smart shutdown',
+	$other, qr/the leader, node $primary, is shutting down/);
+
+$database->stop_all('immediate');
+done_testing();

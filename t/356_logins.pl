@@ -1,0 +1,160 @@
+# If this broke, a wrong pg_hba.conf or password, or a setting that differs, would
+# show first after a failover; and a new primary that admits no standby would keep
+# the cluster without writes for a minute.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Database;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+# No walsender is to spare beyond what a server needs to start.
+my $database = PgLeader::Database->new(
+	nodes    => 3,
+	steady   => 1,
+	settings => { stall_timeout => '3s' },
+	conf     => "max_wal_senders = 3\n");
+my $primary = $database->start_database;
+my ($one, $other) = grep { $_ != $primary } $database->ids;
+
+my $healthy = qr/\A\z/;
+my $at_risk = qr/might not survive the loss of its primary/;
+
+sub expect_note
+{
+	my ($about, $id, @patterns) = @_;
+
+	$database->wait_for(
+		sub {
+			my $status = $database->try_status($id) // return 0;
+			return !grep { ($status->{note} // '') !~ $_ } @patterns;
+		},
+		"the note of node $id to match @patterns");
+	pass("$about, on node $id");
+	return;
+}
+
+sub set_method
+{
+	my ($method, @ids) = @_;
+
+	foreach my $id (@ids)
+	{
+		my $file = $database->node($id)->data_dir . '/pg_hba.conf';
+		my $rest = slurp_file($file) =~ s/^host replication all all .*\n//r;
+
+		unlink $file;
+		append_to_file($file, "host replication all all $method\n$rest");
+		$database->reload($id);
+	}
+	return;
+}
+
+sub streams
+{
+	return $database->ask($primary,
+		q{SELECT pid FROM pg_stat_replication WHERE application_name ~ '^pg_leader_' ORDER BY 1}
+	);
+}
+
+#
+# A standby wants a password, which the other nodes lack
+#
+my $user = $database->value($primary, 'SELECT current_user');
+$database->ask_primary("ALTER ROLE CURRENT_USER PASSWORD 'right'");
+$database->wait_until_whole;
+my $streams = streams();
+
+set_method('scram-sha-256', $one);
+expect_note('a login fails', $other, $at_risk,
+	qr/it cannot log in at node $one for replication: .*no password supplied/
+);
+expect_note('... as the others know',
+	$_, $at_risk, qr/node $other cannot log in at node $one/)
+  foreach $primary, $one;
+expect_note('... and so does that of the primary',
+	$one, qr/node $primary cannot log in at node $one/);
+
+# A walreceiver may insist on a primary, but its login is tried at standbys.
+my $passfile = $database->node($one)->basedir . '/passwords';
+$database->write_secret($passfile, "*:*:replication:$user:right");
+foreach my $id ($primary, $other)
+{
+	$database->node($id)->append_conf('postgresql.conf',
+		"primary_conninfo = 'passfile=$passfile target_session_attrs=primary'"
+	);
+}
+is_deeply(streams(), $streams, 'the attempts leave the streams alone');
+$database->reload($_) foreach $primary, $other;
+expect_note('the password file is used', $_, $healthy) foreach $database->ids;
+like(
+	$database->log_of($other),
+	qr/WARNING:  node $other cannot log in at node $one.*can log in at node $one for replication again/s,
+	'the log has both events');
+set_method('trust', $one);
+
+#
+# Settings that differ
+#
+sub restart_with
+{
+	my ($id, $connections, $locks) = @_;
+
+	$database->stop('fast', $id);
+	$database->node($id)->append_conf('postgresql.conf',
+		"max_connections = $connections\nmax_locks_per_transaction = $locks");
+	$database->start($id);
+	return;
+}
+
+my $rest = join ', ', sort $primary, $one;
+restart_with($other, 120, 70);
+expect_note(
+	'a difference is named',
+	$_,
+	qr/max_connections is (?=[^;]*120 on node $other)(?=[^;]*100 on nodes $rest)/,
+	qr/max_locks_per_transaction is [^;]*70 on node $other/
+) foreach $database->ids;
+restart_with($other, 100, 64);
+expect_note('... and forgotten', $_, $healthy) foreach $database->ids;
+
+#
+# A new primary admits no standby
+#
+$database->wait_until_whole;
+set_method('reject', $database->ids);
+$database->stop('immediate', $primary);
+my $refuser = ${
+	$database->wait_for(
+		sub {
+			my ($id) = grep {
+				(($database->try_status($_) // {})->{server_state} // '') eq
+				  'awaiting quorum'
+			} $one, $other;
+			return defined $id ? \$id : undef;
+		},
+		'a new primary')
+};
+my $term     = $database->status($refuser)->{term};
+my @standbys = grep { $_ != $refuser } $database->ids;
+$database->start($primary);
+expect_note('its standbys cannot log in',
+	$refuser, map { qr/node $_ cannot log in at / } @standbys);
+
+# More than stall_timeout passes.
+$database->wait_for_heartbeats($refuser, 90);
+is($database->status($refuser)->{term},
+	$term, 'it stays while no other node would admit them either');
+
+set_method('trust', @standbys);
+$database->wait_for_log($refuser,
+	qr/node $refuser resigns because its standbys cannot log in/);
+$database->wait_for_primary(not => $refuser);
+$database->ask_primary('INSERT INTO written VALUES (1)');
+pass('... and gives way when another one would');
+
+$database->stop_all('immediate');
+done_testing();

@@ -1,0 +1,139 @@
+# If this broke, a node whose power failed at the wrong moment would not start again
+# until somebody repaired its files.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Build;
+use PgLeader::Ctl;
+use PgLeader::Process;
+use PgLeader::Setup;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my ($primary, $standby) = set_up_cluster([qw(voter replica)]);
+my $data   = $standby->data_dir;
+my $folder = PostgreSQL::Test::Utils::tempdir();
+# file_trace.c records what a server does to files.
+my $library = PgLeader::Build::module('file_trace');
+my $tables  = 0;
+
+sub starts_and_follows
+{
+	my ($about) = @_;
+	{
+		local @ENV{qw(LD_PRELOAD FILE_TRACE)} = ($library, $folder);
+		ok(start_server($standby), "a node starts $about")
+		  or die server_log($standby);
+	}
+	follows();
+	return;
+}
+
+sub follows
+{
+	$tables++;
+	$primary->safe_psql('postgres', "CREATE TABLE t$tables ()");
+	wait_until($standby, "SELECT to_regclass('t$tables') IS NOT NULL");
+	return;
+}
+
+sub postmaster
+{
+	return (slurp_file("$data/postmaster.pid") =~ /\A(\d+)/)[0];
+}
+
+sub restart_in_place
+{
+	my $query = 'SELECT pid FROM pg_stat_wal_receiver';
+
+	wait_until($standby, "SELECT EXISTS ($query)");
+	kill 'KILL', $standby->safe_psql('postgres', $query);
+	return;
+}
+
+#
+# Recovery has removed half of a temporary slot
+#
+PgLeader::Process::poll(sub { -e "$data/pg_replslot/pg_leader/state" })
+  or die "waited in vain for the slot that keeps WAL";
+$standby->safe_psql('postgres',
+	"SELECT pg_create_physical_replication_slot('kept')");
+crash_server($standby);
+unlink "$data/pg_replslot/pg_leader/state" or die "could not unlink: $!";
+starts_and_follows('with half of a slot');
+is( $standby->safe_psql(
+		'postgres',
+		"SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'kept'"),
+	1,
+	'... and keeps a whole one');
+
+#
+# A restart in place has created a lock file, and has yet to write it
+#
+foreach my $file ('postmaster.pid', '.s.PGSQL.' . $standby->port . '.lock')
+{
+	my $postmaster = postmaster();
+
+	symlink "/$file", "$folder/cut" or die "could not create a link: $!";
+	restart_in_place();
+	PgLeader::Process::poll(sub { !kill 0, $postmaster })
+	  or die "waited in vain for the cut";
+	ok(!-l "$folder/cut", "a restart in place ends before it writes $file");
+	starts_and_follows('after that');
+}
+
+my $started =
+  $standby->safe_psql('postgres', 'SELECT pg_postmaster_start_time()');
+restart_in_place();
+wait_until($standby, "SELECT pg_postmaster_start_time() > '$started'");
+$standby->safe_psql('postgres',
+	"COPY (SELECT WHERE false) TO PROGRAM 'printenv LD_PRELOAD >$folder/preload'"
+);
+is(slurp_file("$folder/preload"),
+	"$library\n", 'programs of a restarted server get its first environment');
+
+#
+# A clone, with pg_wal elsewhere.  Whatever the plan records is on disk before.
+#
+halt($standby);
+system_or_bail('mv', "$data/pg_wal", $folder);
+symlink "$folder/pg_wal", "$data/pg_wal" or die "could not create a link: $!";
+starts_and_follows('with pg_wal elsewhere');
+append_to_file("$folder/trace", '');
+my ($status, undef, $errors) = do
+{
+	local @ENV{qw(LD_PRELOAD FILE_TRACE)} = ($library, $folder);
+	ctl('-D', $data, 'reinit');
+};
+is($status, 0, 'it is cloned') or diag $errors;
+follows();
+
+my (%unsynced, @at_risk);
+my $steps = 0;
+foreach (split /\n/, slurp_file("$folder/trace"))
+{
+	my ($event, $directory, $path) = split / /, $_, 3;
+
+	if ($path eq 'pg_leader.rejoin.tmp')
+	{
+		# Before the first step, the server still ran.
+		push @at_risk, sort values %unsynced if $steps++ > 0;
+		%unsynced = ();
+	}
+	elsif ($event ne 'change')
+	{
+		delete $unsynced{$directory};
+	}
+	elsif ($path ne 'pg_leader.rejoin')
+	{
+		$unsynced{$directory} = $path;
+	}
+}
+cmp_ok($steps, '>=', 4, 'the plan has recorded its steps');
+is("@at_risk", '',
+	'... each after the directories that it changed were synced');
+
+done_testing();

@@ -1,0 +1,201 @@
+# If this broke, a new minor version or a changed setting would cost a database
+# its writes, and a power cut of the whole rack, or a replay that takes its time,
+# would cost clients what they were told to be committed.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Database;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $database = PgLeader::Database->new(
+	nodes  => 3,
+	steady => 1);
+my $primary = $database->start_database;
+
+sub standbys
+{
+	return grep { $_ != $primary } $database->ids;
+}
+
+# The one of a node's processes that has such a title
+sub process_of
+{
+	my ($id, $title) = @_;
+
+	return $database->wait_for(
+		sub {
+			my %titles = $database->processes($id);
+			my ($pid) = grep { $titles{$_} =~ $title } keys %titles;
+			return $pid;
+		},
+		"a process of node $id with a title like $title");
+}
+
+# A node that has restarted neither votes nor takes over at first.
+sub wait_until_fit
+{
+	my (@ids) = @_;
+
+	foreach my $id (@ids)
+	{
+		$database->wait_for(
+			sub {
+				my $status = $database->try_status($id);
+				return defined $status && defined $status->{rank};
+			},
+			"node $id to be able to take over");
+	}
+	return;
+}
+
+#
+# Reload of all nodes: nobody notices, and it is in effect.
+#
+{
+	my $writer = $database->start_writer;
+	my $term   = $database->status($primary)->{term};
+
+	foreach my $id ($database->ids)
+	{
+		$database->set(
+			$id,
+			heartbeat_interval   => '150ms',
+			election_timeout_max => '5s');
+		$database->node($id)
+		  ->append_conf('postgresql.conf',
+			"work_mem = '5MB'\nprimary_conninfo = 'connect_timeout=9'");
+	}
+	$database->reload($_) foreach $database->ids;
+	foreach my $id ($database->ids)
+	{
+		$database->wait_for(
+			sub {
+				my $rows =
+				  $database->session($id)
+				  ->query("SELECT settings_in_force"
+					  . " AND heartbeat_interval = '150ms'"
+					  . " AND election_timeout_max = '5s'"
+					  . " AND current_setting('work_mem') = '5MB'"
+					  . ' FROM pg_leader_status');
+				return defined $rows && $rows->[0][0] eq 't';
+			},
+			"the new settings to be in effect on node $id");
+	}
+	$database->wait_for_rows($writer, 20);
+	$database->wait_for_standbys($database->wait_for_primary);
+	$database->wait_for_rows($writer, 20);
+	is($database->status($database->wait_for_primary)->{term},
+		$term, 'reload: the primary stays');
+	$database->check_writer($writer, '...');
+	is($writer->{refused}, '', '... and refused none');
+	$primary = $database->wait_for_primary;
+}
+
+#
+# A new minor version, as docs/upgrade.md says: standbys first
+#
+{
+	my $writer = $database->start_writer;
+	my $former = $primary;
+	my %pids   = map { $_ => $database->node($_)->{_pid} } $database->ids;
+
+	# Another installation; without a temporary one, the same is used again.
+	my $folder = PostgreSQL::Test::Utils::tempdir();
+	my ($stage, $bindir) = ($ENV{STAGE_BINDIR} // '') =~ m{^(.*/stage)(/.*)$};
+	system_or_bail('cp', '-a', "$stage/.", $folder) if defined $stage;
+	foreach my $id (standbys(), $primary)
+	{
+		$database->stop('fast', $id);
+		{
+			local $ENV{PATH} = "$folder$bindir:$ENV{PATH}" if defined $stage;
+			$database->start($id);
+		}
+		wait_until_fit($id);
+		$database->wait_for_rows($writer, 20);
+	}
+	$primary = $database->wait_for_primary;
+	isnt($primary, $former, 'a new version: another node is the primary');
+	$database->wait_for_standbys($primary);
+	$database->check_writer($writer, '...');
+	foreach my $id ($database->ids)
+	{
+		my $pid = $database->node($id)->{_pid};
+
+		isnt($pid, $pids{$id}, "... node $id is a new process");
+		like(
+			readlink "/proc/$pid/exe",
+			qr/^\Q$folder\E/,
+			'... of the new version') if defined $stage;
+		unlike($database->log_of($id), qr/diverged/, '... with its old data');
+	}
+}
+
+#
+# Standbys that have received all, and replayed little of it
+#
+{
+	my $writer = $database->start_writer;
+	my $former = $primary;
+	my @others = standbys();
+	my @replay = map { process_of($_, qr/startup/) } @others;
+
+	kill 'STOP', @replay;
+	$database->ask($former,
+		'INSERT INTO written SELECT -generate_series(1, 100000)');
+	$database->wait_for_rows($writer, 20);
+	$database->kill9($former);
+	my ($elected) = $database->wait_for_leader(among => \@others);
+	cmp_ok($database->status($elected)->{behind_bytes},
+		'>', 0, 'slow replay: the next primary says how much is left');
+	is($database->status($elected)->{database_role},
+		'promoting', '... and that it is to be promoted');
+	kill 'CONT', @replay;
+	$primary = $database->wait_for_primary;
+	$database->wait_for_rows($writer, 20);
+	is( $database->value(
+			$primary, 'SELECT count(*) FROM written WHERE id < 0'),
+		100000,
+		'... then it has all');
+	$database->check_writer($writer, '...');
+	$database->rejoin($former);
+	$primary = $database->wait_until_whole;
+}
+
+#
+# Power cut of all nodes at once
+#
+foreach my $late ('a standby', 'the former primary')
+{
+	my $writer = $database->start_writer;
+	my $former = $primary;
+	my ($one, $other) = standbys();
+
+	$database->wait_for_rows($writer, 20);
+	if ($late eq 'the former primary')
+	{
+		# It has something that nobody else has.
+		kill 'STOP', map { process_of($_, qr/walreceiver/) } $one, $other;
+		$database->ask($former, $_)
+		  foreach
+		  q{SELECT pg_logical_emit_message(false, 'own', repeat(' ', 1000000))},
+		  'CHECKPOINT';
+	}
+	$database->freeze($_)    foreach $former, $one, $other;
+	$database->power_off($_) foreach $former, $one, $other;
+
+	# Two are enough for a primary, and whoever is late follows that.
+	my $last = $late eq 'a standby' ? $other : $former;
+	$database->start(grep { $_ != $last } $database->ids);
+	$primary = $database->wait_for_primary;
+	$database->start($last);
+	$database->wait_for_rows($writer, 20);
+	$database->wait_for_standbys($primary);
+	$database->check_writer($writer,
+		"power cut of all, $late comes back last");
+}
+
+done_testing();

@@ -1,0 +1,224 @@
+# If this broke, a node with the last copy of acknowledged commits would replace it by
+# the data of a leader that lacks them, or the operator could not decide as
+# docs/rejoin.md says.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Database;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $database = PgLeader::Database->new(
+	nodes          => 3,
+	steady         => 1,
+	wal_segment_mb => 1,
+	conf           => <<'END');
+autovacuum = off
+max_prepared_transactions = 1
+log_replication_commands = on
+END
+$database->start_database;
+my $survivor = $database->wait_until_whole;
+my @majority = grep { $_ != $survivor } $database->ids;
+my $node     = $database->node($survivor);
+
+# Runs the last commands below that heading on the survivor; returns their output.
+sub follow_manual
+{
+	my ($heading, %variables) = @_;
+	my ($section) = slurp_file("$FindBin::RealBin/../docs/rejoin.md") =~
+	  /^#+ \Q$heading\E\n(.*?)^#/ms;
+	my $commands = ($section =~ /^```\n(.*?)^```$/msg)[-1];
+	local %ENV = (
+		%ENV, %variables,
+		PGDATA => $node->data_dir,
+		PGHOST => $node->host,
+		PGPORT => $node->port);
+
+	my ($output, $errors) = run_command([ 'sh', '-ec', $commands ]);
+	note $errors;
+	return $output;
+}
+
+sub take_snapshot
+{
+	my ($id) = @_;
+	my $data = $database->node($id)->data_dir;
+	my $base = $database->node($id)->basedir;
+
+	system_or_bail('cp', '-a', $data, "$base/snapshot");
+	system_or_bail('ln', "$data/pg_leader.timeline", $base);
+	return;
+}
+
+# All but term and vote goes back.  As with a snapshot of the file system, the file by
+# which pg_leader recognizes a copy keeps its identity.
+sub restore_snapshot
+{
+	my ($id)  = @_;
+	my $data  = $database->node($id)->data_dir;
+	my $base  = $database->node($id)->basedir;
+	my $state = $database->state_directory($id) . '/state';
+
+	system_or_bail(@$_)
+	  foreach [ 'mv', $state, $base ], [ 'rm', '-rf', $data ],
+	  [ 'cp', '-a',                       "$base/snapshot", $data ],
+	  [ 'mv', "$base/state",              $state ],
+	  [ 'cp', "$data/pg_leader.timeline", $base ],
+	  [ 'ln', '-f',                       "$base/pg_leader.timeline", $data ];
+	return;
+}
+
+# Waits until the survivor has recorded that all commits so far are on a majority.
+sub wait_for_progress
+{
+	my ($timeline, $high, $low) = @{
+		$database->ask_primary(
+			q{SELECT left(pg_walfile_name(lsn), 8), split_part(lsn::text, '/', 1),
+				split_part(lsn::text, '/', 2) FROM pg_current_wal_flush_lsn() AS lsn}
+		)->[0]
+	};
+	my $wanted = sprintf '%s %08X%08X', $timeline, hex $high, hex $low;
+	my $path   = $database->state_directory($survivor) . '/progress';
+
+	$database->wait_for(
+		sub {
+			my ($recorded) =
+			  slurp_file($path) =~ /.\w \w{16} \w+ (\w{8} \w{16}) \w{8}\n\z/s;
+			return ($recorded // '') ge $wanted;
+		},
+		'the committed position to be recorded');
+	return;
+}
+
+# The majority goes back to its snapshots, and elects a leader.  Then the survivor meets
+# that leader.  Returns its note.
+sub restore_majority
+{
+	wait_for_progress();
+	$database->power_off($_) foreach $database->ids;
+	restore_snapshot($_) foreach @majority;
+	$database->start(@majority);
+	$database->ask_primary('INSERT INTO written VALUES (-1)');
+
+	my $from = $database->log_size($survivor);
+	$database->start($survivor);
+	$database->wait_for_log($survivor,
+		qr/starts with the data that it had|can follow its leader again/,
+		$from);
+	unlike(
+		$database->log_of($survivor, $from),
+		qr/can follow its leader again/,
+		'the survivor keeps its data') or die;
+	return $database->wait_for(
+		sub {
+			my $status = $database->try_status($survivor) // return;
+			return ($status->{note} // '') =~ /(keeps its data.*)/ && $1;
+		},
+		'its note to say so');
+}
+
+sub rows_of
+{
+	my ($id) = @_;
+	return $database->value($id,
+		q{SELECT string_agg(id::text, ' ' ORDER BY id) FROM written});
+}
+
+foreach my $id (@majority)
+{
+	$database->stop('fast', $id);
+	take_snapshot($id);
+	$database->rejoin($id);
+}
+
+#
+# Where a rewind would follow.  The operator keeps the leader's data.
+#
+
+$database->ask_primary($_)
+  foreach 'INSERT INTO written VALUES (1)', 'SELECT pg_switch_wal()',
+  q{BEGIN; INSERT INTO written VALUES (2); PREPARE TRANSACTION 'two'},
+  q{COMMIT PREPARED 'two'};
+my $note = restore_majority();
+like(
+	$note,
+	qr/lacks 3 acknowledged commits: .* pg_leader.allow_discard = '/,
+	'... and says what is at stake, and how to decide');
+like(
+	$database->log_of($survivor),
+	qr/refuses to discard 3 acknowledged commits\n.*\n.*HINT: .*allow_discard/,
+	'... in its log too');
+is(rows_of($survivor), '1 2', '... the rows can be read');
+
+my $starts = $database->starts($survivor);
+like(
+	(   $database->error(
+			$survivor, q{ALTER SYSTEM SET pg_leader.allow_discard = 'on'})
+	)[0],
+	qr/invalid value/,
+	'there is no general permission');
+$database->reload($survivor, allow_discard => '1:0/1');
+
+# The same leader is elected again, or the other one that lacks the commits.
+my $leader = $database->wait_for_primary;
+my $term   = $database->status($leader)->{term};
+my $from   = $database->log_size($survivor);
+$database->stop('fast', $leader);
+$database->start($leader);
+$database->wait_for_log($survivor, qr/which timeline (?!$term )\d+ does not/,
+	$from);
+$database->wait_for_heartbeats($survivor, 5);
+is($database->starts($survivor),
+	$starts, 'neither a new term nor the name of another fork restarts it');
+
+my ($fork) = $note =~ /allow_discard = '(.*?)'/;
+$from = $database->log_size($survivor);
+follow_manual("Keep the leader's data", FORK => $fork);
+$database->wait_for_log($survivor, qr/can follow its leader again/, $from);
+$database->wait_until_whole;
+is(rows_of($survivor), '-1', "with permission it takes the leader's data");
+
+my %saved;
+@saved{qw(SAVED COMMITS START SEGMENT)} =
+  $database->log_of($survivor, $from) =~
+  /discards in "(.*)"\n.*WAL: (\d+)\.  It starts at (\S+) in segment (\w+)/;
+is($saved{COMMITS}, 3, '... but has saved the commits');
+is( join(' ',
+		follow_manual('Saved WAL', %saved) =~ /desc: (COMMIT\w*|PREPARE)\b/g),
+	'COMMIT PREPARE COMMIT_PREPARED',
+	'... which pg_waldump shows');
+
+#
+# Again, where a clone would follow, and with the permission still set.  The operator
+# keeps the survivor's data.
+#
+
+append_to_file($node->data_dir . '/pg_wal/foreign', '');
+$database->ask_primary('INSERT INTO written VALUES (3)');
+$note = restore_majority();
+like(
+	$note,
+	qr/lacks 2 acknowledged commits/,
+	'... as the former permission does not apply');
+like(
+	$database->log_of($survivor),
+	qr/cannot be rewound\n.*pg_wal\/foreign/,
+	'... although a clone was due');
+unlike(join('', map { $database->log_of($_) } @majority),
+	qr/BASE_BACKUP/, '... and no copy was made in vain');
+
+($fork) = $note =~ /allow_discard = '(.*?)'/;
+$database->stop('immediate', @majority);
+follow_manual("Keep this node's data", FORK => $fork);
+$node->_update_pid(1);
+is( $node->safe_psql(
+		'postgres',
+		'INSERT INTO written VALUES (4); SELECT id FROM written ORDER BY 1'),
+	"-1\n3\n4",
+	'the survivor becomes an ordinary server with its own data');
+
+done_testing();

@@ -1,0 +1,110 @@
+# If this broke, a standby whose volume is rolled back to a snapshot would vote as
+# if it had never confirmed the later commits; or the writes that prevent this would
+# make a slow disk cost the primary its lease.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use File::Find;
+use PgLeader::Database;
+use PgLeader::EventLog;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $compiler = $ENV{CC} // 'cc';
+plan skip_all => "there is no C compiler \"$compiler\""
+  if system("$compiler --version >/dev/null 2>&1") != 0;
+
+my $folder = PostgreSQL::Test::Utils::tempdir();
+my $flag   = "$folder/hangs";
+system_or_bail("$compiler -shared -fPIC -o '$folder/hung_disk.so'"
+	  . " '$FindBin::RealBin/programs/hung_disk.c'");
+
+my $database = PgLeader::Database->new(nodes => 3, steady => 1);
+my $log      = PgLeader::EventLog->new($database);
+$log->enable($_, 'replay') foreach $database->ids;
+my $primary = do
+{
+	local $ENV{LD_PRELOAD} = "$folder/hung_disk.so";
+	local $ENV{HUNG_DISK}  = $flag;
+	$database->start_database;
+};
+my ($restored, $lagging) = grep { $_ != $primary } $database->ids;
+my $term = $database->status($primary)->{term};
+
+# The state files of all nodes hang, for longer than any lease.
+append_to_file($flag, '');
+$database->wait_for_log($_, qr/renewal of state file .* has not finished/)
+  foreach $database->ids;
+$database->ask($primary, 'INSERT INTO written VALUES (0)');
+is($database->status($primary)->{term}, $term, 'hung disks: no election');
+is($database->counters($primary)->{lease_lapses},
+	0, 'hung disks: the lease never lapsed');
+unlink $flag or die "could not remove \"$flag\": $!";
+
+# A snapshot of a running standby, state directory included.
+my $data     = $database->node($restored)->data_dir;
+my $snapshot = "$folder/snapshot";
+$database->freeze($restored);
+system_or_bail('cp', '-a', $data, $snapshot);
+my $generation = $database->state_of($restored)->{generation};
+$database->thaw($restored);
+
+$database->wait_for(
+	sub {
+		$database->state_of($lagging)->{peer_generations}[$restored] >
+		  $generation;
+	},
+	'a peer to record a later generation');
+$database->stop('immediate', $lagging);
+$database->ask($primary, 'INSERT INTO written SELECT generate_series(1, 99)');
+$database->stop('immediate', $restored, $primary);
+
+# The files keep their inodes, as in the rollback of a volume.
+find(
+	{
+		no_chdir => 1,
+		wanted   => sub {
+			unlink $_ if -f $_ && !-e $snapshot . substr $_, length $data;
+		}
+	},
+	$data);
+unlink "$snapshot/postmaster.pid" or die "could not remove the lock file: $!";
+system_or_bail('cp', '-a', "$snapshot/.", $data);
+
+my $from = $database->log_size($restored);
+$database->start($restored, $lagging);
+my $outcome = $database->wait_for(
+	sub {
+		return 'noticed'
+		  if $database->state_of($restored)->{standing} eq 'amnesiac';
+		return (grep { $database->takes_writes($_) } $database->running)
+		  ? 'elected'
+		  : undef;
+	},
+	'the rollback to be noticed, or an election');
+is($outcome, 'noticed', 'a peer that has restarted tells the restored node');
+unlike($database->log_of($restored, $from),
+	qr/is a copy/, 'nothing else shows the rollback');
+
+$database->start($primary);
+is($database->ask_primary('SELECT count(*) FROM written')->[0][0],
+	100, 'no acknowledged row is lost');
+
+$database->stop_all('immediate');
+
+system_or_bail(
+	'make',          '-s',
+	'-C',            "$FindBin::RealBin/..",
+	'-f',            'script/dev/mk/replay.mk',
+	"BUILD=$folder", "$folder/replay");
+like(slurp_file($log->file($lagging)),
+	qr/event=in_renewed/, 'renewals are logged');
+command_like(
+	[ "$folder/replay", $log->file($lagging) ],
+	qr/^replay ok$/m,
+	'and the log of a node with failover can be replayed');
+
+done_testing();

@@ -1,0 +1,184 @@
+# If this broke, one bulk load would have both standbys cloned, a node that was down
+# for a while would be cloned, or a node that is gone would fill all disks.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use IPC::Run;
+use PgLeader::Database;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $database = PgLeader::Database->new(
+	nodes          => 3,
+	steady         => 1,
+	wal_segment_mb => 1,
+	settings       => { stall_timeout => 0 },
+	conf => "wal_keep_size = 0\nautovacuum = off\nlog_checkpoints = on");
+my $primary = $database->start_database;
+my %from    = map { $_ => $database->log_size($_) } $database->ids;
+
+sub standbys
+{
+	return grep { $_ != $primary } $database->running;
+}
+
+sub has_segment
+{
+	my ($id, $segment) = @_;
+	return -e $database->node($id)->data_dir . "/pg_wal/$segment";
+}
+
+# Without a commit, so it waits for no standby.
+sub write_segments
+{
+	my ($count) = @_;
+
+	$database->ask($primary, $_)
+	  foreach ('CHECKPOINT', 'SELECT pg_switch_wal()') x $count;
+	return;
+}
+
+# The nodes look once a second, and take two looks to pass a checkpoint.
+sub remove_unkept_wal
+{
+	$database->wait_for_heartbeats($primary, 25);
+	$database->ask($primary, 'CHECKPOINT');
+	$database->wait_for_standbys($primary);
+	$database->ask($_, 'CHECKPOINT') foreach standbys();
+	return;
+}
+
+sub stop_walsenders
+{
+	my @pids = map { $_->[0] }
+	  @{ $database->ask($primary, 'SELECT pid FROM pg_stat_replication') };
+
+	kill 'STOP', @pids;
+	return @pids;
+}
+
+sub check_not_cloned
+{
+	my ($id, $about) = @_;
+
+	unlike($database->log_of($id, $from{$id}),
+		qr/already been removed|base backup/, $about);
+	return;
+}
+
+sub note_of_primary
+{
+	return $database->status($primary)->{note} // '';
+}
+
+# A bulk load outruns both standbys.
+$database->wait_until_whole;
+my @stopped = stop_walsenders();
+write_segments(5);
+kill 'CONT', @stopped;
+$database->ask_primary('INSERT INTO written VALUES (1)');
+$database->wait_for_standbys($primary);
+check_not_cloned($_, "node $_ catches up after a bulk load")
+  foreach standbys();
+
+# A standby misses WAL, and the restart of both other nodes.
+my ($away) = standbys();
+my $needed = $database->current_segment;
+$database->stop('fast', $away);
+write_segments(3);
+remove_unkept_wal();
+ok(has_segment($_, $needed), "node $_ keeps WAL for a node that is down")
+  foreach $database->running;
+my @others = $database->running;
+$database->stop('fast', $primary, standbys());
+$database->start(@others);
+$primary = $database->wait_for_standbys($database->wait_for_primary);
+write_segments(2);
+remove_unkept_wal();
+$database->rejoin($away);
+check_not_cloned($away, '... also for one that it has not heard from');
+
+# A rewound node replays from the start of the last checkpoint, which a spread one has
+# some segments before its record.
+$primary = $database->wait_until_whole;
+$database->ask_primary(
+	'INSERT INTO written SELECT generate_series(1, 20000)');
+my $size   = $database->log_size($primary);
+my $backup = IPC::Run::start(
+	[
+		'psql',                                         '-d',
+		$database->node($primary)->connstr('postgres'), '-c',
+		q{SELECT pg_backup_start('spread')}
+	],
+	'<',
+	\undef,
+	'>&',
+	\my $output);
+$database->wait_for_log($primary, qr/checkpoint starting: .*wait/, $size);
+$database->ask_primary($_)
+  foreach ('INSERT INTO written VALUES (2)', 'SELECT pg_switch_wal()') x 3;
+$database->node($primary)
+  ->append_conf('postgresql.conf', 'checkpoint_completion_target = 0');
+$database->reload($primary);
+$backup->finish or die "could not make a checkpoint: $output";
+$database->wait_for_standbys($primary);
+my $former = $primary;
+$primary = $database->let_diverge($former);
+write_segments(3);
+remove_unkept_wal();
+$database->rejoin($former);
+like(
+	$database->log_of($former, $from{$former}),
+	qr/pg_rewind: Done/,
+	'a crashed primary is rewound');
+check_not_cloned($former, '... and not cloned');
+
+# WAL goes when all have it.
+$primary = $database->wait_until_whole;
+$needed  = $database->current_segment;
+write_segments(2);
+ok( $database->wait_for(
+		sub {
+			$database->ask($primary, 'CHECKPOINT');
+			$database->ask($_,       'CHECKPOINT') foreach standbys();
+			return !grep { has_segment($_, $needed) } $database->ids;
+		},
+		'old WAL to be removed'),
+	'no WAL is kept that nobody needs');
+
+# The limit applies to a node that is down, but not to one that streams.
+($away, my $slow) = standbys();
+$database->stop('fast', $away);
+$needed = $database->current_segment;
+write_segments(2);
+$database->ask_primary('INSERT INTO written VALUES (3)');
+$database->wait_for(
+	sub {
+		$database->value($primary, 'SELECT count(*) FROM pg_stat_replication')
+		  == 1;
+	},
+	'one walsender to be left');
+@stopped = stop_walsenders();
+write_segments(5);
+$database->reload($_, member_wal_keep_size => '2MB')
+  foreach $database->running;
+my $given_up =
+  qr/no longer keep(s|ing) WAL for node $away because that node is further behind than pg_leader.member_wal_keep_size/;
+$database->wait_for(sub { note_of_primary() =~ $given_up }, 'the note');
+like($database->log_of($primary),
+	$given_up, 'a node beyond the limit is reported');
+$database->ask($primary, 'CHECKPOINT');
+ok(!has_segment($primary, $needed), '... and its WAL is removed');
+kill 'CONT', @stopped;
+$database->wait_for_standbys($primary);
+check_not_cloned($slow, 'a standby that streams catches up all the same');
+$database->rejoin($away);
+ok( $database->wait_for(
+		sub { note_of_primary() !~ /no longer keeps/ },
+		'the note to end'),
+	'the note ends when the node is back');
+
+done_testing();

@@ -1,0 +1,69 @@
+# If this broke, pg_receivewal would stop for good, and a standby would be cloned, when
+# they have missed two changes of primary within one WAL segment.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Backups;
+use PgLeader::Consumers;
+use PgLeader::Database;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+# With an archive, a promotion renames the last segment of the former timeline.
+my $database =
+  PgLeader::Database->new(steady => 1, settings => { failover_slots => 'on' });
+my $backups   = PgLeader::Backups->new($database);
+my $primary   = $database->start_database;
+my $consumers = PgLeader::Consumers->new($database);
+my $folder    = $consumers->wal_folder;
+
+$consumers->start('receivewal');
+my $backup = $backups->take($primary);
+$database->ask_primary('INSERT INTO written VALUES (0)');
+my $first = $database->current_segment;
+$database->wait_for(
+	sub { -e "$folder/$first.partial" },
+	'pg_receivewal to begin the segment');
+$consumers->stop('receivewal');
+
+my $middle;
+foreach my $row (1, 2)
+{
+	my $former = $database->wait_until_whole;
+
+	$middle = $database->current_segment;
+	$database->stop('immediate', $former);
+	$database->ask_primary("INSERT INTO written VALUES ($row)");
+	$database->rejoin($former) if $row == 1;
+}
+my $last = $database->current_segment;
+is(substr($last, 8), substr($first, 8), 'two failovers in one segment');
+
+$consumers->start('receivewal');
+$database->ask_primary('SELECT pg_switch_wal()');
+$database->wait_for(
+	sub {
+		-e "$folder/$last"
+		  || slurp_file($consumers->log_file('receivewal')) =~ /been removed/;
+	},
+	'pg_receivewal to catch up');
+ok(-e "$folder/$last", 'pg_receivewal follows through both');
+
+my ($rows) = $backups->restore(
+	$backup,
+	'SELECT id FROM written ORDER BY id',
+	$consumers->recovery_settings);
+is_deeply($rows, [ [0], [1], [2] ], '... and its files restore all rows');
+
+$database->ask_primary('CHECKPOINT');
+ok($backups->wait_until_archived($PostgreSQL::Test::Utils::timeout_default),
+	'the primary archives');
+ok(!-e $backups->folder . "/archive/$middle",
+	'... but not the incomplete segment of the timeline in between');
+
+$consumers->stop_all;
+$database->stop_all('immediate');
+done_testing();

@@ -1,0 +1,222 @@
+# If this broke, the segments that a primary had not archived when it crashed or
+# handed over would never reach the archive, and a restore would end there without
+# an error; or one that it had archived would stop all archiving.
+
+use strict;
+use warnings;
+
+use File::Copy;
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Archive;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+# The archive refuses each file that it has, and at first there is no restore_command.
+# No WAL is kept for members, as that would hide what is kept for the archive.
+my $database = PgLeader::Archive->new(
+	nodes    => 3,
+	steady   => 1,
+	refusing => 1,
+	settings => { member_wal_keep_size => 0 },
+	conf     => "wal_keep_size = 2MB\n");
+my $first    = $database->start_database;
+my @standbys = grep { $_ != $first } $database->ids;
+
+sub in_wal
+{
+	my ($id, $name) = @_;
+	return $database->node($id)->data_dir . "/pg_wal/$name";
+}
+
+# A wait whose end is the behaviour under test.
+sub expect
+{
+	my ($condition, $what) = @_;
+
+	ok(eval { $database->wait_for($condition, $what) }, "waited for $what")
+	  or die $@;
+	return;
+}
+
+sub remove_old_wal
+{
+	my ($primary) = @_;
+
+	$database->ask($primary, 'CHECKPOINT');
+	$database->wait_for_standbys($primary);
+	$database->ask($_, 'CHECKPOINT') foreach $database->running;
+	return;
+}
+
+# Standbys keep what is not archived, and nothing else.
+my $archived = $database->archive_rows($first);
+$database->wait_for(
+	sub { -e in_wal($first, "archive_status/$archived.done") },
+	'the archiver to finish');
+$database->begin_outage;
+my @waiting = map { $database->add_rows($first) } 1 .. 5;
+$database->wait_for(
+	sub {
+		remove_old_wal($first);
+		return !grep { -e in_wal($_, $archived) } @standbys;
+	},
+	'the standbys to remove an archived segment');
+ok(-e in_wal($_, $waiting[0]), "node $_ keeps a segment that is not archived")
+  foreach @standbys;
+$database->wait_for_note($first,
+	qr/refuses file "$waiting[0]", and WAL waits behind it/);
+
+# A standby makes a restartpoint when it stops.
+my $restarted = $standbys[0];
+$database->ask($first, 'CHECKPOINT');
+$database->wait_for_standbys($first);
+$database->stop('fast', $restarted);
+ok(-e in_wal($restarted, $waiting[0]), '... also when it stops');
+$database->rejoin($restarted);
+
+# The primary archives one more, and crashes before it has said so.
+copy(in_wal($first, $waiting[0]), $database->archived($waiting[0]))
+  or die "could not copy $waiting[0]: $!";
+$database->power_off($first);
+my $second = $database->wait_for_primary(not => $first);
+$database->add_rows($second);
+$database->end_outage;
+$database->archive_rows($second);
+$database->wait_for_archive(map { $database->archived($_) } @waiting);
+$database->wait_for_note($second,
+	qr/refuses file "$waiting[0]", .* set restore_command/);
+ok( !-e in_wal($second, "archive_status/$waiting[0].done"),
+	'later files pass one that the archive has, which is not taken for archived'
+);
+$database->node($_)
+  ->append_conf('postgresql.conf',
+	"restore_command = '" . $database->restore_command . "'")
+  foreach $database->ids;
+$database->reload($_) foreach $database->running;
+expect(
+	sub { -e in_wal($second, "archive_status/$waiting[0].done") },
+	'restore_command to show that the archive has it');
+
+# A switchover does not wait for the archive, and leaves no gap.
+$database->rejoin($first);
+$database->begin_outage;
+@waiting = map { $database->add_rows($second) } 1 .. 2;
+my $third = $database->hand_over($second);
+$database->end_outage;
+$database->archive_rows($third);
+$database->wait_for_archive(map { $database->archived($_) } @waiting);
+$database->check_restore($third, 'after a crash and a switchover');
+$database->wait_for(
+	sub {
+		my @ready = glob in_wal($second, 'archive_status/*.ready');
+		$database->archive_rows($third);
+		return !@ready;
+	},
+	'the former primary to learn that its files are archived');
+expect(
+	sub {
+		$database->value($third, 'SELECT count(*) FROM pg_replication_slots')
+		  == 0;
+	},
+	'the primary to drop its slot');
+
+# A clone fetches the WAL that is not archived, here of three timelines.  A
+# walsender refuses segments below any that was removed, such as a fork's leftover.
+foreach my $id ($database->ids)
+{
+	$database->node($id)
+	  ->append_conf('postgresql.conf', 'wal_keep_size = 32MB');
+	$database->reload($id);
+}
+$database->begin_outage;
+@waiting = map { $database->add_rows($third) } 1 .. 2;
+$third   = $database->hand_over($third);
+push @waiting, $database->add_rows($third);
+my $between = sprintf '%08X.history', $database->timeline($third);
+my $history = slurp_file(in_wal($third, $between));
+$third = $database->hand_over($third);
+push @waiting, $database->add_rows($third);
+my $clone = ($third + 1) % 3;
+$database->stop('fast', $clone);
+
+# The note warns while it cannot: the primary is made to miss a segment.
+my $hidden = in_wal($third, $waiting[2]);
+rename $hidden, "$hidden.hidden" or die "could not rename $hidden: $!";
+$database->make_anew($clone);
+$database->wait_for_note($clone,
+	qr/has yet to fetch the WAL .* would leave a gap/);
+$database->wait_for_log($clone,
+	qr/pg_receivewal: .* has already been removed/);
+rename "$hidden.hidden", $hidden or die "could not restore $hidden: $!";
+$database->wait_for_note($clone, qr/\A\z/);
+ok(-e in_wal($clone, "archive_status/$_.done"), "a clone has fetched $_")
+  foreach @waiting;
+$database->wait_for(
+	sub { !-e in_wal($clone, 'pgsql_tmp.backlog') },
+	'the temporary directory to be removed');
+$third = $database->hand_over($third, $clone);
+$database->end_outage;
+$database->archive_rows($third);
+$database->wait_for_archive(map { $database->archived($_) } @waiting);
+$database->wait_for(
+	sub {
+		$database->archive_rows($third);
+		my %archived = map { substr($_, -16) => 1 }
+		  grep { /[0-9A-F]{24}$/ } glob $database->archived('*');
+		my @numbers = map { hex substr $_, -8 } sort keys %archived;
+		return @numbers == $numbers[-1] - $numbers[0] + 1;
+	},
+	'the archive to have no gap');
+$database->check_restore($third, 'after a switchover to a clone');
+is(slurp_file($database->archived($between)),
+	$history, '... with a history file that the clone never had');
+unlike(
+	$database->log_of($third),
+	qr/may lack the WAL/,
+	'... without a warning');
+
+# There is a limit to what standbys keep.
+foreach my $id ($database->ids)
+{
+	$database->node($id)
+	  ->append_conf('postgresql.conf',
+		"wal_keep_size = 2MB\nmax_slot_wal_keep_size = 3MB");
+	$database->reload($id);
+}
+$database->begin_outage;
+
+# A restartpoint invalidates the slot if the worker has not moved it in time.
+my $late   = ($third + 1) % 3;
+my $worker = $database->wait_for(
+	sub {
+		my ($pid) = grep {
+			(eval { slurp_file("/proc/$_/cmdline") } // '') =~
+			  /pg_leader failover/
+		} $database->processes($late);
+		return $pid;
+	},
+	'the failover worker');
+my $is_lost = "SELECT wal_status = 'lost' FROM pg_replication_slots";
+kill 'STOP', $worker;
+@waiting = map { $database->add_rows($third) } 1 .. 5;
+remove_old_wal($third);
+is($database->value($late, $is_lost), 't', 'the limit invalidates the slot');
+kill 'CONT', $worker;
+$database->wait_for(sub { $database->value($late, $is_lost) eq 'f' },
+	'the slot to keep WAL again');
+
+my $fourth = $database->hand_over($third);
+ok(!-e in_wal($fourth, $waiting[0]),
+	'a standby keeps no more than the limit');
+$database->wait_for_log($fourth, qr/the archive may lack the WAL from/);
+
+# The note says so until there is a backup that does not need that WAL.
+$database->end_outage;
+$database->archive_rows($fourth);
+$database->wait_for_note($fourth,
+	qr/may lack the WAL from .*: take a new base backup/);
+$database->node($fourth)->backup('after_the_gap');
+$database->wait_for_note($fourth, qr/\A\z/);
+
+done_testing();

@@ -1,0 +1,146 @@
+# If this broke, who backs up by pgBackRest would have no backup after a failover,
+# or one whose restore ends before it.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Database;
+use PostgreSQL::Test::Cluster;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my ($program) = grep { -x } map { "$_/pgbackrest" } split /:/, $ENV{PATH};
+plan skip_all => 'pgbackrest is not installed' unless defined $program;
+
+my $folder   = PostgreSQL::Test::Utils::tempdir();
+my $rows     = 0;
+my $database = PgLeader::Database->new(nodes => 3, steady => 1);
+
+# Each node has a configuration of its own, as on a host of its own, and all have
+# one repository.
+sub configure
+{
+	my ($name, $node) = @_;
+
+	mkdir "$folder/$_" foreach qw(repository log lock), "lock/$name";
+	append_to_file("$folder/$name.conf", <<"END");
+[global]
+repo1-path=$folder/repository
+log-path=$folder/log
+lock-path=$folder/lock/$name
+log-level-console=warn
+log-level-file=off
+start-fast=y
+compress-level=1
+
+[main]
+pg1-path=@{[ $node->data_dir ]}
+pg1-port=@{[ $node->port ]}
+pg1-socket-path=@{[ $node->host ]}
+END
+	return;
+}
+
+sub pgbackrest
+{
+	my ($name, @arguments) = @_;
+
+	return ($program, "--config=$folder/$name.conf", '--stanza=main',
+		@arguments);
+}
+
+sub add_rows
+{
+	my ($primary) = @_;
+
+	$database->ask_primary(
+		"INSERT INTO written SELECT generate_series($rows + 1, $rows + 100)");
+	$rows += 100;
+	$database->wait_for_standbys($primary);
+	return;
+}
+
+foreach my $id ($database->ids)
+{
+	configure("node$id", $database->node($id));
+	my $push = join ' ', pgbackrest("node$id", 'archive-push', '%p');
+	$database->node($id)->append_conf('postgresql.conf',
+		"archive_mode = on\narchive_command = '[ ! -e $folder/away ] && $push'"
+	);
+}
+
+my $first = $database->start_database;
+command_ok([ pgbackrest("node$first", 'stanza-create') ], 'stanza-create');
+command_ok(
+	[ pgbackrest("node$first", 'check') ],
+	'check: WAL gets into the repository');
+add_rows($first);
+command_ok([ pgbackrest("node$first", '--type=full', 'backup') ],
+	'a full backup');
+add_rows($first);
+
+$database->ask($first, 'SELECT pg_leader_step_down()');
+my $second = $database->wait_for_primary(not => $first);
+add_rows($second);
+command_ok([ pgbackrest("node$second", '--type=incr', 'backup') ],
+	'an incremental one of the next primary');
+
+# This segment is left to the next primary.
+append_to_file("$folder/away", '');
+add_rows($second);
+$database->ask($second, 'SELECT pg_switch_wal()');
+$database->ask($second, 'SELECT pg_leader_step_down()');
+my $last = $database->wait_for_primary(not => $second);
+unlink "$folder/away" or die "could not remove \"$folder/away\": $!";
+$database->reload($last);
+add_rows($last);
+command_ok([ pgbackrest("node$last", 'check') ], 'check after a failover');
+my $wal = $database->node($last)->data_dir . '/pg_wal';
+$database->wait_for(
+	sub {
+		my $open = $database->current_segment;
+		return !grep {
+				 /^\w+(\.history)?$/
+			  && $_ lt $open
+			  && !-e "$wal/archive_status/$_.done"
+		} grep { /^[0-9A-F]{8}/ } slurp_dir($wal);
+	},
+	'the files of the former primary to be archived');
+my $timeline =
+  $database->value($last, 'SELECT timeline FROM pg_leader_status');
+
+# A server of its own, without pg_leader, from each of the backups
+my ($full, $incremental) =
+  map { m{/([^/]+)/backup\.manifest$} }
+  sort glob "$folder/repository/backup/main/*/backup.manifest";
+foreach my $set ($full, $incremental)
+{
+	my $restored = PostgreSQL::Test::Cluster->new("restored_$set");
+
+	mkdir $restored->data_dir;
+	configure($set, $restored);
+	command_ok(
+		[
+			pgbackrest(
+				$set,                 "--set=$set",
+				'--type=default',     '--target-timeline=latest',
+				'--archive-mode=off', 'restore')
+		],
+		"restore of $set");
+	$restored->append_conf('postgresql.conf',
+		"shared_preload_libraries = ''\nport = " . $restored->port);
+	$restored->start;
+	$restored->poll_query_until('postgres', 'SELECT NOT pg_is_in_recovery()')
+	  or die 'recovery does not end';
+	is($restored->safe_psql('postgres', 'SELECT count(*) FROM written'),
+		$rows, '... has all rows');
+	like(
+		slurp_file($restored->logfile),
+		qr/selected new timeline ID: ${\($timeline + 1)}$/m,
+		'... and ends on the newest timeline');
+	$restored->stop;
+}
+
+done_testing();

@@ -1,0 +1,169 @@
+# If this broke, the consumers of a standby would get WAL that a failover loses; or
+# consumers would lack the last WAL of a primary that was stopped.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::HeldWal;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+# Programs go by their own names.
+delete $ENV{PGAPPNAME};
+
+# Of three nodes, a standby and the primary would be a majority.
+my $database = PgLeader::HeldWal->new(nodes => 5);
+my $primary  = $database->start_database;
+my ($standby, @others) = grep { $_ != $primary } $database->ids;
+my $can_decode =
+  $database->value($primary, 'SHOW server_version_num') >= 160000;
+
+sub message
+{
+	my ($text) = @_;
+	return "SELECT pg_logical_emit_message(true, 'test', '$text')";
+}
+
+sub has_received
+{
+	my ($client, $text) = @_;
+
+	# A segment is renamed when it is complete.
+	return scalar grep {
+		index(eval { slurp_file($_) } // '', $text) >= 0
+	} glob "$client->{folder}/*";
+}
+
+sub wait_for_message
+{
+	my ($text, @clients) = @_;
+
+	$database->wait_for(
+		sub {
+			!grep { !has_received($_, $text) } @clients;
+		},
+		$text);
+	return;
+}
+
+my @clients = $database->start_stream($standby, 'pg_receivewal');
+my @streams = 'pg_receivewal';
+if ($can_decode)
+{
+	my $creation = $database->start_client($standby, 'creation',
+		q{SELECT pg_create_logical_replication_slot('slot', 'test_decoding')}
+	);
+	$database->wait_for(
+		sub {
+			$database->ask($primary, 'SELECT pg_log_standby_snapshot()');
+			return $database->value($standby,
+				q{SELECT count(confirmed_flush_lsn) FROM pg_replication_slots WHERE slot_name = 'slot'}
+			);
+		},
+		'a slot on the standby');
+	$creation->{run}->finish;
+	push @clients,
+	  $database->start_stream($standby, 'pg_recvlogical', '--slot=slot');
+	push @streams, 'pg_recvlogical';
+}
+$database->ask($primary, message('first message'));
+wait_for_message('first message', @clients);
+pass('a standby passes on what is committed');
+
+# Only this standby gets a commit, and it misses the election.
+$database->hold_wal($primary, @others);
+my $lost = $database->start_commit($primary, message('lost message'));
+my $end  = $database->value($primary, 'SELECT pg_current_wal_flush_lsn()');
+$database->wait_for_sql($standby,
+	"SELECT pg_last_wal_replay_lsn() >= '$end'");
+$database->wait_until_held($standby, @streams);
+$database->freeze($standby);
+$database->power_off($primary);
+$lost->{run}->finish;
+$database->wait_for(
+	sub {
+		grep { $database->takes_writes($_) } @others;
+	},
+	'a primary');
+($primary) = grep { $database->takes_writes($_) } @others;
+
+# The commit position passes that of the lost commit, on another timeline.
+$database->ask($primary,
+	'INSERT INTO written SELECT generate_series(1, 5000)');
+my $starts = $database->starts($standby);
+$database->thaw($standby);
+$_->{run}->finish foreach @clients;
+ok( !has_received($_, 'lost message'),
+	'it keeps back what a failover has lost') foreach @clients;
+
+$database->wait_for_restart($standby, $starts);
+$primary = $database->wait_for_standbys($primary);
+my $resumed = $database->start_stream($standby, 'pg_receivewal',
+	"--directory=$clients[0]{folder}");
+$database->ask($primary, $_)
+  foreach 'SELECT pg_switch_wal()', message('next message');
+my $next =
+  $database->value($primary, q{SELECT pg_current_wal_flush_lsn() - '0/0'});
+wait_for_message('next message', $clients[0]);
+pass('after the rewind, pg_receivewal goes on with the next timeline');
+
+# As left by a promotion whose first record reaches no majority.
+my $history =
+  $database->node($standby)->data_dir . '/pg_wal/00000100.history';
+append_to_file($history, "1\t0/100000\tno recovery target specified\n");
+my $reader =
+  $database->start_client($standby, 'reader', 'TIMELINE_HISTORY 256',
+	'replication=true');
+$database->wait_until_held($standby, 'reader');
+$reader->{run}->kill_kill;
+unlink $history;
+$database->wait_for_sql($standby,
+	q{SELECT count(*) = 0 FROM pg_stat_activity WHERE application_name = 'reader'}
+);
+is($reader->{output}, '',
+	'nobody is told of a timeline that has committed nothing');
+
+# For the last step.  The file's last line is what the standby knows to be committed.
+my $progress = $database->state_directory($standby) . '/progress';
+$database->wait_for(
+	sub {
+		slurp_file($progress) =~ /(\w{8})(\w{8}) \w+\n\z/
+		  && hex($1) * 2**32 + hex($2) >= $next;
+	},
+	'the standby to record the commit');
+$database->stop('immediate', $standby);
+$resumed->{run}->finish;
+
+# A clean stop, whose checkpoint takes the reports of both standbys.  The timeout is also
+# the time that consumers have.
+$database->reload(
+	$primary,
+	election_timeout_min => '20s',
+	election_timeout_max => '25s');
+$database->ask($primary,
+	q{SELECT pg_create_logical_replication_slot('last', 'test_decoding')});
+my @last = (
+	$database->start_stream($primary, 'pg_receivewal'),
+	$database->start_stream($primary, 'pg_recvlogical', '--slot=last'));
+$database->ask($primary, message('last message'));
+wait_for_message('last message', @last);
+my $from = $database->log_size($primary);
+$database->stop('fast', $primary);
+$_->{run}->finish foreach @last;
+unlike(
+	$database->log_of($primary, $from),
+	qr/delays the shutdown|wait for a quorum/,
+	'with healthy standbys, consumers end normally');
+
+# No leader tells this standby what is committed.
+$database->stop_all('immediate');
+$database->start($standby);
+wait_for_message('next message',
+	my $alone = $database->start_stream($standby, 'pg_receivewal'));
+pass('a standby that is alone serves what it has recorded as committed');
+$database->stop('fast', $standby);
+$alone->{run}->finish;
+
+done_testing();

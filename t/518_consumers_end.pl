@@ -1,0 +1,125 @@
+# If this broke, the initial copy of a subscription would fail now and then under load, as
+# it ends its stream while the next record waits for a majority.
+
+use strict;
+use warnings;
+
+use FindBin;
+use IO::Socket::UNIX;
+use IPC::Run;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::HeldWal;
+use PgLeader::Process;
+use PgLeader::Setup;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my ($primary) = set_up_cluster([qw(voter voter voter)],
+	'--set=wal_level=logical', '--set=pg_leader.stall_timeout=0');
+my $socket;
+
+sub sql { return $primary->safe_psql('postgres', shift) }
+
+sub send_message
+{
+	my ($type, $body) = @_;
+
+	print {$socket} $type, pack('N', 4 + length $body), $body;
+	return;
+}
+
+sub read_bytes
+{
+	my ($length) = @_;
+
+	local $SIG{ALRM} = sub { die 'the walsender does not answer' };
+	alarm $PostgreSQL::Test::Utils::timeout_default;
+	read($socket, my $bytes, $length) == $length
+	  or die 'the walsender has ended';
+	alarm 0;
+	return $bytes;
+}
+
+# The messages up to one that matches, each as its type and its body.
+sub read_until
+{
+	my ($pattern) = @_;
+	my @messages;
+
+	do
+	{
+		my ($type, $length) = unpack 'aN', read_bytes(5);
+		push @messages, $type . read_bytes($length - 4);
+	} until $messages[-1] =~ $pattern;
+	return @messages;
+}
+
+# PostgreSQL serves only one logical stream in a connection.
+sub start_stream
+{
+	$socket =
+	  IO::Socket::UNIX->new(
+		Peer => $primary->host . '/.s.PGSQL.' . $primary->port)
+	  or die "could not connect: $!";
+	send_message(
+		'',
+		pack 'N(Z*)*', 3 << 16,
+		user             => sql('SELECT current_user'),
+		database         => 'postgres',
+		replication      => 'database',
+		application_name => 'consumer',
+
+		# The end must not have to wait for the next regular look at replies.
+		options => '-c wal_sender_timeout=1h',
+		'');
+	read_until(qr/\AZ/);
+	send_message('Q', "START_REPLICATION SLOT changes LOGICAL 0/0\0");
+	read_until(qr/\AW/);
+	return;
+}
+
+sql(    q{CREATE TABLE written (word text);}
+	  . q{ SELECT pg_create_logical_replication_slot('changes', 'test_decoding')}
+);
+start_stream();
+sql(q{INSERT INTO written VALUES ('early')});
+ok(read_until(qr/'early'/), 'a commit is sent');
+
+# The next commit is flushed, but the standbys do not get it.
+
+my @walsenders = split /\n/,
+  sql(
+	q{SELECT pid FROM pg_stat_replication WHERE application_name ~ '^pg_leader_'}
+  );
+PgLeader::Process::suspend($_) foreach @walsenders;
+my $commit = IPC::Run::start(
+	[
+		'psql', '-Xq',
+		'-d',   $primary->connstr('postgres'),
+		'-c',   q{INSERT INTO written VALUES ('late')}
+	],
+	'<',
+	'/dev/null');
+wait_until($primary,
+	q{SELECT count(*) = 1 FROM pg_stat_activity WHERE wait_event = 'SyncRep'}
+);
+wait_until($primary,
+		'SELECT '
+	  . PgLeader::HeldWal::IS_HELD
+	  . q{ FROM pg_stat_activity WHERE application_name = 'consumer'});
+
+send_message('c', '');
+my @messages = read_until(qr/\AZ/);
+like(join('', map { substr $_, 0, 1 } @messages),
+	qr/\Ad*cC+Z\z/,
+	'a stream that waits for a majority ends without an error');
+is(scalar(grep { /'late'/ } @messages), 0, '... and without that commit');
+
+kill 'CONT', @walsenders;
+$commit->finish;
+close $socket;
+start_stream();
+ok(read_until(qr/'late'/), 'the next stream has it');
+close $socket;
+
+done_testing();

@@ -1,0 +1,204 @@
+# pg_leaderctl stores and changes the membership of a cluster with failover, and its
+# other commands cope with a replica, a witness, a removed node and a gap in the IDs.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use JSON::PP;
+use PgLeader::Check;
+use PgLeader::Ctl;
+use PgLeader::Members;
+use Test::More;
+
+my $cluster = PgLeader::Members->new(
+	failover => 1,
+	steady   => 1,
+	conf     => 'max_worker_processes = 16');
+my $primary = $cluster->start_database;
+$cluster->reload($_) foreach $cluster->running;
+my ($standby, $spare) = grep { $_ != $primary } $cluster->ids;
+
+sub servers
+{
+	my @ids = @_ ? @_ : $cluster->ids;
+
+	return '-t', 60, '-d', 'postgres', '-h', join(',', ('127.0.0.1') x @ids),
+	  '-p', join(',', map { $cluster->node($_)->port } @ids);
+}
+
+sub answers
+{
+	my ($arguments, $expected, $pattern, $name) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	my ($status, $output, $errors) = ctl(servers(), @$arguments);
+	like(
+		"$status: $output$errors",
+		qr/\A$expected: .*$pattern/s,
+		$name // "@$arguments");
+	return $output;
+}
+
+sub roles
+{
+	my (undef, $output) = ctl(servers(), 'nodes', '--json');
+
+	return { map { $_->{node_id} => $_->{role} }
+		  @{ decode_json($output)->{nodes} } };
+}
+
+# --- Before the membership is stored
+
+my @rows = rows_of(answers(['nodes'], 0, qr/not stored/));
+is_deeply(
+	[ map { "$_->{address} $_->{role} $_->{leader}" } @rows ],
+	[
+		map {
+			$cluster->address($_) . ' voter ' . ($_ == $primary ? 'yes' : '')
+		} 0 .. 2
+	],
+	'nodes lists those of pg_leader.cluster');
+answers($_, 1, qr/store-membership" first.*cannot go back to pg_leader 0\.2/)
+  foreach ['pause'], [ 'remove', $spare ];
+
+$cluster->ask_primary(q{ALTER EXTENSION pg_leader UPDATE TO '0.2'});
+$cluster->wait_for_standbys($primary);
+is(scalar(@rows = rows_of(answers(['nodes'], 0, qr/not stored/))),
+	3, 'also with version 0.2 of the extension');
+answers(['store-membership'], 1, qr/needs version 0\.3.*ALTER EXTENSION/s);
+$cluster->ask_primary('ALTER EXTENSION pg_leader UPDATE');
+$cluster->wait_for_standbys($primary);
+
+# The leader hears of the reload with the next acknowledgement.
+$cluster->wait_for(
+	sub {
+		my ($status, undef, $errors) = ctl(servers(), 'store-membership');
+		die $errors if $status != 0 && $errors !~ /initial_state/;
+		return $status == 0;
+	},
+	'the membership to be stored');
+$cluster->wait_for_roles;
+answers(['nodes'], 0, qr/has version 1, and min_copies is 1/);
+
+# --- Mistakes
+
+answers(['add'],                          3, qr/needs an address/);
+answers([ 'alter', 1 ],                   3, qr/needs --role or --address/);
+answers([ 'min-copies', 0 ],              3, qr/at least 1/);
+answers([ 'alter', 1, '--role=king' ],    3, qr/voter, witness or replica/);
+answers([ 'remove', 1, '--role=voter' ],  3, qr/has no option --role/);
+answers([ 'add', q{a'); SELECT ('\\:1} ], 1, qr/invalid/);
+answers([ 'add', $cluster->address($spare) ], 1, qr/has that address/);
+answers([ 'remove', 7 ],        1, qr/no such node.*pg_leaderctl nodes/s);
+answers([ 'remove', $primary ], 1, qr/Run "pg_leaderctl switchover" first/);
+unlike((ctl(servers(), 'remove', 7))[2],
+	qr/error:.*error:/s, 'a refusal is printed once');
+answers([ 'min-copies', 4, '--json' ], 1, qr/"done":false.*min_copies/);
+is((ctl(servers($standby), 'pause'))[0],
+	2, 'a change needs the server of the leader');
+answers(['nodes'], 0, qr/has version 1,/,
+	'none of that has changed anything');
+
+# --- A replica
+
+answers([ 'alter', $spare, '--role=replica' ], 0, qr/was changed/);
+$cluster->wait_for_roles;
+is(roles()->{$spare}, 'replica', 'alter changes a role');
+expect_check('two voters', [ servers() ],
+	1, qr/^critical quorum .*need each other.* -- Add a third node/);
+
+# --- A witness
+
+my $port = PgLeader::Cluster::_free_udp_port();
+answers([ 'add', '127.0.0.1:9', '--role=witness', '--json' ],
+	0, qr/"done":true,"node_id":3,/);
+expect_check(
+	'a node that has not started',
+	[ servers() ],
+	1,
+	qr/^warning role - 3: node 3 is a replica instead of a witness.*remove 3/
+);
+answers([ 'alter', 3, "--address=127.0.0.1:$port" ], 0, qr/was changed/);
+$cluster->{udp_ports}[3] = $port;
+$cluster->make_server(3, witness => 1);
+$cluster->start(3);
+$cluster->wait_until_whole;
+
+is_deeply([ expect_check('a witness and a replica', [ servers() ], 0) ],
+	[], 'cause no finding');
+@rows = rows_of(answers(['status'], 0, qr/Of 4 servers, 4 agree\.\s*\z/));
+is_deeply(
+	[ map { $_->{node_role} } @rows[ $primary, $spare, 3 ] ],
+	[qw(voter replica witness)],
+	'status shows the roles');
+is((ctl(servers(3), qw(wait --for=writable --timeout=0)))[0],
+	1, 'a witness does not pass for writable');
+
+$cluster->stop('fast', $spare);
+expect_check(
+	'a replica that is down',
+	[ servers($primary, $standby, 3) ],
+	0, qr/^notice node - $spare: node $spare, a replica, is down/);
+
+# --- A removed node leaves a gap
+
+answers([ 'remove', $spare ], 0, qr/was removed/);
+$cluster->start($spare);
+expect_check(
+	'a removed node',
+	[ servers() ],
+	1, qr/^warning node - -: it was removed/);
+$cluster->wait_for_note($spare, qr/was removed/);
+answers(['status'], 1, qr/DIFFERS[^\n]*removed from the cluster/);
+$cluster->stop('fast', $spare);
+$cluster->{removed}{$spare} = 1;
+is_deeply(
+	roles(),
+	{ $primary => 'voter', $standby => 'voter', 3 => 'witness' },
+	'nodes leaves it out');
+is_deeply([ expect_check('a gap in the IDs', [ servers() ], 0) ],
+	[], 'causes no finding');
+
+answers(['switchover'], 0, qr/node $standby is the primary/);
+($primary, $standby) = ($standby, $primary);
+$cluster->wait_until_whole;
+
+# --- Copies
+
+answers([ 'min-copies', 2 ], 0, qr/min_copies is 2/);
+expect_check(
+	'min_copies of all voters',
+	[ servers() ],
+	1, qr/^critical quorum .*1 of 2 needed voters/);
+answers([ 'alter', $standby, '--role=witness' ],
+	1, qr/pg_leaderctl min-copies/);
+answers([ 'min-copies', 1 ], 0, qr/min_copies is 1/);
+answers([ 'alter', $standby, '--role=witness' ], 0, qr/was changed/);
+expect_check('one voter', [ servers() ],
+	1, qr/^critical copies .*on one node only.* -- Add a voter/);
+answers([ 'alter', $standby, '--role=voter' ], 0, qr/was changed/);
+$cluster->wait_until_whole;
+
+# --- A pause, which ends without a leader
+
+answers(['pause'], 0, qr/is paused/);
+answers(['nodes'], 0, qr/PAUSED/);
+my @findings = expect_check('a pause', [ servers() ],
+	1, qr/^critical pause .* -- Run "pg_leaderctl resume"/);
+is(scalar(grep { /paused/ } @findings), 1, 'is reported once');
+
+$cluster->stop('fast', $primary);
+answers(['nodes'], 1, qr/No leader has answered/);
+answers(['resume'], 0, qr/is resumed/, 'resume works without a leader');
+is($cluster->wait_for_primary, $standby, 'and the standby takes over');
+expect_check(
+	'a voter that is down',
+	[ servers($standby, 3) ],
+	1,
+	qr/^critical copies .*on one node only.* -- Bring back/,
+	qr/^warning role - $primary: .* a witness instead of a voter/);
+answers(['resume'], 0, qr/is resumed/, 'resume can be repeated');
+
+done_testing();

@@ -1,0 +1,218 @@
+# "reinit" and "leave" in a cluster that was set up by hand.  The primary leaves first,
+# while the former primary is down with WAL that nobody else has.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use IPC::Run;
+use PgLeader::Ctl;
+use PgLeader::Database;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $database = PgLeader::Database->new(steady => 1);
+my $primary  = $database->start_database;
+$database->reload($_) foreach $database->running;
+my ($standby, $other) = grep { $_ != $primary } $database->ids;
+
+sub data { return $database->node(shift)->data_dir; }
+
+sub at { return '-h', '127.0.0.1', '-p', $database->node(shift)->port; }
+
+# The command stops and starts the server behind the back of the test library.
+sub answers
+{
+	my ($id, $arguments, $expected, $pattern, $name) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	my ($status, $output, $errors) = ctl('-D', data($id), @$arguments);
+	like("$status: $output$errors", qr/\A$expected: .*$pattern/s, $name);
+	notice_server($id);
+	return;
+}
+
+sub notice_server
+{
+	my ($id) = @_;
+	my ($pid) =
+	  (eval { slurp_file(data($id) . '/postmaster.pid') } // '') =~ /\A(\d+)/;
+
+	$database->_forget_session($id);
+	$database->node($id)->{_pid} = $pid;
+	$pid ? $database->{running}{$id} = 1 : delete $database->{running}{$id};
+	return;
+}
+
+sub rows_at
+{
+	return $database->value(shift, 'SELECT count(*) FROM written');
+}
+
+$database->ask_primary('INSERT INTO written SELECT generate_series(1, 100)');
+my $table =
+  $database->value($primary, q{SELECT pg_relation_filepath('written')});
+$database->wait_for_standbys($primary);
+
+# --- reinit refuses
+
+answers(
+	$primary, ['reinit'], 1,
+	qr/is the primary.*switchover/s,
+	'reinit refuses the primary');
+my $starts = $database->starts($standby);
+answers($standby, [qw(reinit --dry-run)], 0,
+	qr/would replace the data by a clone of server 127/,
+	'a dry run');
+is($database->starts($standby), $starts, 'leaves the server alone');
+
+$database->stop('fast', $standby);
+append_to_file(data($standby) . "/$_", '') foreach "$table.9", 'notes';
+answers(
+	$standby, [ 'reinit', '--timeout=0', at($other) ],
+	1,
+	qr/could not find a primary.*only copy.*it is a standby/s,
+	'reinit needs a primary');
+ok(-e data($standby) . "/$table.9", 'and keeps the data without one');
+
+$database->wait_for(
+	sub { $database->peers($other)->[$standby]{reachable} eq 'f' },
+	"node $other to miss node $standby");
+answers(
+	$other, ['reinit'], 1,
+	qr/primary needs this node.*--yes/s,
+	'reinit does not stop writes unasked');
+
+my $unreadable = data($primary) . '/unreadable';
+append_to_file($unreadable, '');
+chmod 0, $unreadable or die;
+answers(
+	$standby, [ 'reinit', at($primary) ],
+	1,
+	qr/could not clone the primary.*unreadable.*keeps its data/s,
+	'a clone that fails says why');
+unlink $unreadable or die;
+ok(-e data($standby) . "/$table.9", 'and the server keeps its data');
+$database->wait_for_standbys($primary);
+$database->stop('fast', $standby);
+
+# --- A standby that cannot start is cloned, across an interruption
+
+unlink glob data($standby) . '/pg_wal/0*';
+my $configuration = slurp_file(data($standby) . '/postgresql.conf');
+my $checkpointer  = $database->value($primary,
+	q{SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'});
+
+kill 'STOP', $checkpointer;
+my $output = '';
+my $run    = IPC::Run::start(
+	[ 'pg_leaderctl', 'reinit', '-D', data($standby), at($primary) ],
+	'<', \undef, '>&', \$output);
+$database->wait_for(
+	sub {
+		$run->pump_nb;
+		$output =~ /^waiting for checkpoint/m;
+	},
+	'the progress of the clone');
+$run->kill_kill;
+notice_server($standby);
+$database->stop('immediate', $standby);
+kill 'CONT', $checkpointer;
+ok(-e data($standby) . "/$table.9", 'an interrupted clone destroys nothing');
+
+answers($standby, ['reinit'], 0, qr/is cloned/, 'another run finishes it');
+ok(!-e data($standby) . "/$table.9", 'the data is replaced');
+ok(-e data($standby) . '/notes',     'other files stay');
+is(slurp_file(data($standby) . '/postgresql.conf'),
+	$configuration, 'and so does the configuration');
+is(rows_at($standby), 100, 'the standby has all rows');
+$primary = $database->wait_until_whole;
+
+# --- The primary leaves first
+
+my $former = $primary;
+$primary = $database->let_diverge($former);
+($standby) = grep { $_ != $primary && $_ != $former } $database->ids;
+$database->wait_for_standbys($primary);
+
+answers(
+	$primary, ['leave'], 1,
+	qr/ends automatic failover.*--yes/s,
+	'leave asks before it ends failover');
+answers($primary, [qw(leave --dry-run)], 0,
+	qr/would end failover.*nothing was changed/s,
+	'a dry run');
+is($database->status($primary)->{membership_version}, 0, 'changes nothing');
+
+# The server does not start with this.
+my $hba = data($primary) . '/pg_hba.conf';
+rename $hba, "$hba.away" or die;
+$database->node($primary)
+  ->append_conf('postgresql.conf', "synchronous_standby_names = 'nobody'");
+answers(
+	$primary, [qw(leave --yes)], 1,
+	qr/could not start the server.*again to finish/s,
+	'leave is interrupted while the primary is down');
+rename "$hba.away", $hba or die;
+
+# These two would be a majority of pg_leader.cluster.
+$database->start($former);
+$database->wait_for(
+	sub {
+		(($database->try_status($_) // {})->{node_role} // '') eq 'replica';
+	},
+	"node $_ to be a replica") foreach $standby, $former;
+pass('no other node can be elected, not even one that was down');
+answers(
+	$standby, [ 'leave', '--timeout=0', at($primary) ],
+	1,
+	qr/no other primary was found/,
+	'a standby does not leave without a primary');
+
+answers(
+	$primary, ['leave'], 0,
+	qr/is a plain primary/,
+	'another run finishes');
+$database->ask($primary, 'INSERT INTO written VALUES (101)');
+answers(
+	$standby, [ 'leave', at($primary) ],
+	0,
+	qr/is a plain standby/,
+	'a standby follows');
+
+# --- The former primary looks like one after its crash
+
+$database->stop('immediate', $former);
+unlink data($former) . '/standby.signal';
+answers(
+	$former, [ 'leave', at($primary) ],
+	1,
+	qr/could not stream.*reinit/s,
+	'a diverged node is told to clone');
+answers($former, [ 'reinit', at($primary) ],
+	0, qr/is cloned/, 'which works with a plain primary');
+answers(
+	$former, [ 'leave', at($primary) ],
+	0,
+	qr/is a plain standby/,
+	'then it follows too');
+
+foreach my $id ($database->ids)
+{
+	$database->wait_for(sub { rows_at($id) == 101 },
+		"the last row on node $id");
+	is( $database->value(
+			$id,
+			q{SELECT concat_ws('|', pg_is_in_recovery(), current_setting('shared_preload_libraries'),}
+			  . q{ (SELECT count(*) FROM pg_file_settings WHERE name ~ 'pg_leader'), to_regclass('pg_leader_status'))}
+		),
+		($id == $primary ? 'f' : 't') . '||0',
+		"node $id is a plain " . ($id == $primary ? 'primary' : 'standby'));
+	is_deeply([ grep { /^pg_leader(?!\.saved)/ } slurp_dir(data($id)) ],
+		[], 'without files of pg_leader');
+}
+answers($primary, ['leave'],  0, qr/nothing to do/, 'leave can be repeated');
+answers($standby, ['reinit'], 1, qr/is not a node/, 'reinit needs a node');
+
+done_testing();

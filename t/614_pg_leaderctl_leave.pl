@@ -1,0 +1,96 @@
+# A cluster of "init" and "join" returns to plain replication, the standby first, and
+# is then set up again.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Ctl;
+use PgLeader::Setup;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my ($first, $second, $witness) = map { server($_) } qw(first second witness);
+
+sub answers
+{
+	my ($server, $arguments, $expected, $pattern, $name) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	my ($status, $output, $errors) =
+	  ctl('-D', $server->data_dir, @$arguments);
+	like("$status: $output$errors", qr/\A$expected: .*$pattern/s, $name);
+	return;
+}
+
+sub replicates
+{
+	my ($row) = @_;
+
+	$first->safe_psql('postgres', "INSERT INTO t VALUES ($row)");
+	wait_until($second, "SELECT pg_is_in_recovery() FROM t WHERE id = $row");
+	return;
+}
+
+set_up_ok($first, 'init');
+$first->safe_psql('postgres', 'CREATE TABLE t (id int)');
+set_up_ok($second, 'join', join_file($first));
+set_up_ok($witness, 'join', '--role=witness', join_file($first));
+wait_until($_,
+	'SELECT bool_and(role = wanted_role) AND bool_or(is_leader) FROM pg_leader_nodes'
+) foreach $first, $second, $witness;
+
+my $slots = 'SELECT count(*) FROM pg_replication_slots WHERE NOT temporary';
+$first->safe_psql('postgres', $_)
+  foreach 'ALTER SYSTEM SET pg_leader.failover_slots = on',
+  'SELECT pg_reload_conf()',
+  q{SELECT pg_create_physical_replication_slot('backup', true)};
+wait_until($second, "SELECT ($slots) = 1");
+
+answers(
+	$witness, [qw(leave --yes)], 1,
+	qr/may still need this witness/,
+	'a witness does not leave first');
+answers(
+	$second, ['leave'], 1,
+	qr/ends automatic failover.*--yes/s,
+	'a standby asks before it ends failover');
+answers(
+	$second, [qw(leave --yes)], 0,
+	qr/is a plain standby/,
+	'a standby leaves first');
+replicates(1);
+
+wait_until($witness, q{SELECT node_role = 'replica' FROM pg_leader_status});
+answers($witness, ['leave'], 0, qr/witness is stopped/, 'then the witness');
+ok(!-e $witness->data_dir . '/postmaster.pid', 'which does not run any more');
+replicates(2);
+pass('the primary commits without them');
+
+answers($first, ['leave'], 0, qr/is a plain primary/, 'then the primary');
+replicates(3);
+is(join(' ', map { $_->safe_psql('postgres', $slots) } $first, $second),
+	'1 0', 'the primary keeps its slot, and the standby no copy');
+
+foreach my $server ($first, $second)
+{
+	is( $server->safe_psql(
+			'postgres',
+			q{SELECT count(*) FROM pg_file_settings WHERE name ~ 'pg_leader' OR}
+			  . q{ setting = 'pg_leader' OR sourcefile ~ 'pg_leader[.]conf$'}
+		),
+		0,
+		$server->name . ' has no setting of pg_leader');
+	is_deeply(
+		[ sort grep { !/^\./ } slurp_dir($server->data_dir . '.pg_leader') ],
+		[qw(data_directory pgpass server.log)],
+		'and neither its secret nor its state');
+}
+
+set_up_ok($first, 'init');
+unlike(set_up_ok($second, 'join', join_file($first)),
+	qr/cloning/, 'init and join work again, without a clone');
+replicates(4);
+
+done_testing();

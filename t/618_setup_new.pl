@@ -1,0 +1,208 @@
+# If this broke, a new cluster could not get a witness or a replica, replace a lost
+# host, or recover from the loss of its majority by "pg_leaderctl init" and "join".
+
+use strict;
+use warnings;
+
+use File::Copy qw(copy);
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Ctl;
+use PgLeader::Setup;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my ($first, $second, $witness, $spare) =
+  map { server($_) } qw(first second witness spare);
+my $folder = PostgreSQL::Test::Utils::tempdir_short();
+my $file   = "$folder/cluster.join";
+
+sub refuses
+{
+	my ($server, $arguments, $message, $about) = @_;
+	my ($status, undef, $errors) = set_up($server, @$arguments);
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	like("$status $errors", $message, $about);
+	return;
+}
+
+sub roles_are
+{
+	my ($server, $roles) = @_;
+
+	wait_until($server,
+		"SELECT string_agg(role, ' ' ORDER BY node_id) = '$roles' FROM pg_leader_nodes"
+	);
+	return;
+}
+
+foreach my $arguments (
+	['join'],                    [qw(init --role=voter)],
+	[qw(join file --role=king)], [qw(init --udp-port=0)],
+	[qw(init --allow=10.0.0.1)], [qw(init -h db0)],
+	[qw(status --force)])
+{
+	is((ctl(@$arguments, '-D', $first->data_dir))[0],
+		3, "wrong usage: @$arguments");
+}
+
+set_up_ok($first, qw(init --allow=127.0.0.0/8));
+copy(join_file($first), $file) or die "could not copy the join file: $!";
+mkdir "$folder/first";
+$first->safe_psql('postgres',
+		"CREATE TABLESPACE space LOCATION '$folder/first';"
+	  . 'CREATE TABLE kept TABLESPACE space AS SELECT 1 AS id');
+
+# Other data
+$second->init;
+$second->start;
+$second->safe_psql('postgres', 'CREATE TABLE precious ()');
+refuses(
+	$second,
+	[ 'join', $file ],
+	qr/^1 .*holds another database/,
+	'another database is not replaced');
+$second->safe_psql('postgres', 'DROP TABLE precious');
+refuses(
+	$second,
+	[ 'join', $file ],
+	qr/^1 .*tablespace directory \S+ is not empty/,
+	'nor is a tablespace');
+like(
+	set_up_ok(
+		$second, 'join',
+		$file,   "--tablespace-mapping=$folder/first=$folder/second"),
+	qr/renamed the former data directory/,
+	'but an empty database is set aside');
+is(scalar(() = glob $second->data_dir . '.old.*/PG_VERSION'),
+	1, 'and still exists');
+
+like(
+	set_up_ok($witness, 'join', $file, '--role=witness'),
+	qr/node 2 has joined as a witness/,
+	'a witness joins');
+is($witness->safe_psql('postgres', "SELECT to_regclass('kept') IS NULL"),
+	't', 'it has no data');
+like(
+	slurp_file($witness->data_dir . '/pg_hba.conf'),
+	qr{pgleader +127\.0\.0\.0/8},
+	'and admits only the network that init was given');
+
+refuses(
+	$spare,
+	[ 'join', $file, '--replace=1' ],
+	qr/^1 .*node 1 at \S+ is still running/,
+	'a node that runs is not replaced');
+refuses(
+	$second, [qw(init --force --yes)],
+	qr/^1 .*the cluster has a leader/s,
+	'a cluster with a leader is not forced');
+
+roles_are($second, 'voter voter witness');
+halt($witness);
+like(set_up_ok($spare, 'join', $file, qw(--replace=2 --dry-run)),
+	qr/would join/, 'a node that has just stopped can be replaced');
+start_server($witness);
+wait_until($witness, 'SELECT leader_id = 0 FROM pg_leader_status');
+
+# The first host is lost, and the file names no other.
+halt($first);
+wait_until($second, 'SELECT takes_writes FROM pg_leader_status');
+wait_until($second,
+	'SELECT NOT reachable FROM pg_leader_peers WHERE node_id = 0');
+refuses(
+	$spare,
+	[ 'join', $file ],
+	qr/^1 .*could not connect.*Option -h/s,
+	'join asks for another host');
+refuses(
+	$witness,
+	[ 'join', $file, qw(--replace-data -h 127.0.0.1 -p), $second->port ],
+	qr/^1 .*the primary needs this node/,
+	'a node that the majority needs does not give up its vote');
+like(
+	set_up_ok(
+		$spare, 'join', $file, '--replace=0',
+		"--tablespace-mapping=$folder/second=$folder/spare",
+		-h => '127.0.0.1',
+		-p => $second->port),
+	qr/node 0 has joined as a voter/,
+	'with which a new host replaces the lost one');
+$second->safe_psql('postgres', 'INSERT INTO kept VALUES (2)');
+wait_until($spare, 'SELECT count(*) = 2 FROM kept');
+
+# The majority is lost.
+halt($_) foreach $witness, $second;
+wait_until($spare,
+	'SELECT coalesce(leader_id, known_leader_id) IS NULL FROM pg_leader_status'
+);
+refuses(
+	$spare, [qw(init --force)],
+	qr/^3 .*even acknowledged ones.*add --yes/s,
+	'force says what may be lost');
+set_up_ok($spare, qw(init --force --yes));
+is( $spare->safe_psql(
+		'postgres', 'INSERT INTO kept VALUES (3); SELECT count(*) FROM kept'),
+	3,
+	'the survivor takes writes alone');
+
+# Only its secret tells it from a copy of the database that had its own "init".
+my $secret = $second->data_dir . '.pg_leader/secret';
+my $length = -s $secret;
+append_to_file($secret, 'x');
+refuses(
+	$second,
+	[ 'join', join_file($spare) ],
+	qr/^1 .*may be from another cluster/,
+	'the data of another cluster is not discarded');
+rename $secret, "$secret.away" or die "could not rename $secret: $!";
+refuses(
+	$second,
+	[ 'join', join_file($spare) ],
+	qr/^1 .*may have commits that the cluster lacks/s,
+	'nor if its secret is gone');
+rename "$secret.away", $secret or die "could not restore $secret: $!";
+truncate $secret, $length or die "could not truncate $secret: $!";
+
+my $table = $second->data_dir . '/'
+  . $spare->safe_psql('postgres', "SELECT pg_relation_filepath('pg_am')");
+link $table, $second->basedir . '/table' or die "could not link $table: $!";
+like(
+	set_up_ok($second, 'join', join_file($spare), '--role=replica'),
+	qr/has joined as a replica/,
+	'a former primary joins anew');
+wait_until($second, 'SELECT count(*) = 3 FROM kept');
+is((stat $table)[3], 2, 'with its own files');
+
+# Its timeline is now one that a second forced survivor could have had.
+halt($second);
+$spare->safe_psql('postgres', 'SELECT pg_leader_remove_node(1)');
+refuses(
+	$second,
+	[ 'join', join_file($spare) ],
+	qr/^1 .*may be from another forced cluster/,
+	'data of the forced timeline is not taken on trust');
+
+# Its join file does not name the new primary, so that it finds no leader.
+set_up_ok($first, qw(init --force --yes));
+refuses(
+	$first,
+	[ 'join', join_file($spare) ],
+	qr/^1 .*a node of another cluster/,
+	'a second forced survivor does not join while it leads');
+halt($first);
+refuses(
+	$first,
+	[ 'join', join_file($spare) ],
+	qr/^1 .*may be from another forced cluster/,
+	'nor with its data');
+
+# A node that has lost its state must not found a second cluster.
+unlink glob $first->data_dir . '.pg_leader/state/*';
+refuses(
+	$first, ['init'],
+	qr/^1 .*has lost its state/,
+	'init needs force there');
+
+done_testing();

@@ -1,0 +1,117 @@
+# What init, join and a server's start refuse to do with a member of a cluster.
+
+use strict;
+use warnings;
+
+use PgLeader::Setup;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my ($first) = set_up_cluster(['voter']);
+
+# --- Settings of a repair are not inherited
+
+# One comes from the primary's list of settings, the other also with the base backup.
+$first->append_conf('postgresql.auto.conf', 'pg_leader.commit_quorum = off');
+$first->append_conf('postgresql.conf',
+	"zero_damaged_pages = on\nwork_mem = 5MB");
+$first->safe_psql('postgres', 'SELECT pg_reload_conf()');
+
+my $second = server('second');
+my ($status, undef, $errors) = set_up($second, 'join', join_file($first));
+like(
+	"$status $errors",
+	qr/^0 .*commit_quorum = 'off' is not copied/s,
+	'join tells what it leaves out');
+is( $second->safe_psql(
+		'postgres',
+		'SHOW pg_leader.commit_quorum; SHOW zero_damaged_pages; SHOW work_mem'
+	),
+	"on\noff\n5MB",
+	'... and copies only the lasting settings');
+
+# --- Settings with which the server could not be a primary
+
+halt($second);
+my $automatic = $second->data_dir . '/postgresql.auto.conf';
+my $length    = -s $automatic;
+
+sub start_fails
+{
+	my ($settings, $message, $name) = @_;
+
+	append_to_file($automatic, "$settings\n");
+	ok(!start_server($second), $name);
+	like(server_log($second), $message, '... with the reason');
+	halt($second);
+	truncate $automatic, $length or die "could not truncate $automatic: $!";
+	return;
+}
+
+start_fails(
+	'max_wal_senders = 1',
+	qr/max_wal_senders is 1.*at least 2/s,
+	'a member does not start with too few WAL senders');
+start_fails(
+	"wal_level = minimal\nmax_wal_senders = 0",
+	qr/pg_leader.failover is on, but wal_level is minimal/,
+	'nor with minimal WAL');
+
+# --- The data directory is not mounted
+
+my $data   = $second->data_dir;
+my $secret = slurp_file("$data.pg_leader/secret");
+rename $data, "$data.away" or die "could not rename $data: $!";
+mkdir $data, 0700 or die "could not create $data: $!";
+
+sub init_fails
+{
+	my ($options, $message, $name)   = @_;
+	my ($status,  undef,    $errors) = set_up($second, 'init', @$options);
+
+	like("$status $errors", qr/^1 .*$message/s, $name);
+	return;
+}
+
+init_fails(
+	[],
+	'this host has been part of a cluster',
+	'init founds no second cluster on a member without data');
+init_fails([qw(--force --yes)], 'holds no database', 'nor with force');
+is_deeply([ glob "$data/*" ], [], '... and creates nothing');
+
+system_or_bail(qw(initdb --no-sync -A trust -D), $data);
+init_fails([], 'is not set up as one', 'nor with other data');
+init_fails(
+	[qw(--force --yes)],
+	'runs, but this node does not hear it',
+	'nor with force, while a server of its cluster runs');
+$first->safe_psql('postgres', 'ALTER ROLE pgleader NOLOGIN');
+init_fails(
+	[qw(--force --yes)],
+	'runs, but this node does not hear it',
+	'... even if that refuses the login');
+$first->safe_psql('postgres', 'ALTER ROLE pgleader LOGIN');
+is(slurp_file("$data.pg_leader/secret"), $secret, 'the secret is kept');
+
+system_or_bail('rm', '-r', $data);
+rename "$data.away", $data or die "could not restore $data: $!";
+start_server($second) or die 'could not start the second node';
+wait_until($second,
+	q{SELECT server_state = 'streaming' FROM pg_leader_status});
+unlike(
+	server_log($second),
+	qr/has lost its state/,
+	'with its data, the member goes on');
+
+# --- A node that has lost its membership cannot tell who needs WAL
+
+halt($_) foreach $second, $first;
+system_or_bail('rm', '-r', "$data.pg_leader/state");
+start_server($second) or die 'could not start the second node';
+wait_until($second,
+	'SELECT count(*) = 1 FROM pg_replication_slots WHERE temporary');
+is($second->safe_psql('postgres', 'SELECT count(*) FROM pg_leader_nodes'),
+	0, 'a node keeps WAL while it has no membership');
+
+done_testing();

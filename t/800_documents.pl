@@ -1,0 +1,298 @@
+# If this broke, the documents would send a user after a setting, a function or
+# a column that does not exist, or would tell a default that is not so; links,
+# and references of the source, would lead nowhere.
+
+use strict;
+use warnings;
+
+use File::Basename qw(dirname);
+use File::Find     qw(find);
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $top = "$FindBin::RealBin/..";
+
+my $cluster = PgLeader::Cluster->new(nodes => 1);
+$cluster->start_all;
+$cluster->wait_for_leader;
+
+# Rows of the tables below a heading, or of the whole document: the texts of
+# the cells, of those rows that begin with a name in backticks.
+sub table_rows
+{
+	my ($document, $heading) = @_;
+
+	my $text = slurp_file("$top/$document");
+	if (defined $heading)
+	{
+		$text =~ s/\A.*^## \Q$heading\E\n//ms
+		  or die "$document has no heading \"$heading\"";
+		$text =~ s/^## .*//ms;
+	}
+
+	my @rows;
+	foreach my $line ($text =~ /^(\|\s*`.*\|)$/mg)
+	{
+		$line =~ s/^\|\s*|\s*\|$//g;
+		push @rows, [ map { s/^`([^`]*)`$/$1/r } split /\s*\|\s*/, $line ];
+	}
+	return @rows;
+}
+
+# Two lists of lines, of which the order counts.
+sub same_lines
+{
+	my ($documented, $real, $name) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	cmp_ok(scalar(@$real), '>', 0, "$name: there are some");
+	return is(join("\n", @$documented), join("\n", @$real), $name);
+}
+
+# The rows of a query, a line each.
+sub lines_of
+{
+	my ($sql) = @_;
+	return map { join ' | ', @$_ } @{ $cluster->ask(0, $sql) };
+}
+
+#
+# Settings
+#
+
+my @documented;
+foreach my $row (table_rows('docs/settings.md'))
+{
+	my ($name, $default, $when) = @$row;
+	$default = '' if $default eq 'empty';
+	push @documented, "pg_leader.$name | $default | $when";
+}
+my @real = lines_of(
+	q{SELECT name, boot_val || coalesce(' ' || unit, ''),
+		CASE context WHEN 'postmaster' THEN 'restart'
+					 WHEN 'sighup' THEN 'reload'
+					 ELSE context END
+	  FROM pg_settings WHERE name LIKE 'pg\_leader.%'});
+same_lines(
+	[ sort @documented ],
+	[ sort @real ],
+	'settings, their defaults, and when they take effect');
+
+#
+# Functions and views
+#
+
+@documented =
+  map { "$_->[0] | $_->[1]" } table_rows('docs/sql.md', 'Functions');
+@real = lines_of(
+	q{SELECT format('%s(%s)', p.proname,
+			 regexp_replace(pg_get_function_identity_arguments(p.oid),
+							'(, )?OUT .*', '')),
+		pg_get_function_result(p.oid)
+	  FROM pg_proc p, pg_depend d, pg_extension e
+	  WHERE d.classid = 'pg_proc'::regclass AND d.objid = p.oid
+		AND d.refclassid = 'pg_extension'::regclass AND d.refobjid = e.oid
+		AND d.deptype = 'e' AND e.extname = 'pg_leader'});
+same_lines([ sort @documented ], [ sort @real ], 'functions and their types');
+
+my @views = lines_of(
+	q{SELECT c.relname
+	  FROM pg_class c, pg_depend d, pg_extension e
+	  WHERE d.classid = 'pg_class'::regclass AND d.objid = c.oid
+		AND d.refclassid = 'pg_extension'::regclass
+		AND d.refobjid = e.oid AND d.deptype = 'e'
+		AND e.extname = 'pg_leader'
+	  ORDER BY 1});
+is( "@views",
+	'pg_leader_history pg_leader_nodes pg_leader_peers pg_leader_status'
+	  . ' pg_stat_leader pg_stat_leader_drops pg_stat_leader_messages'
+	  . ' pg_stat_leader_refusals',
+	'the views');
+
+my %columns;
+foreach my $view (@views)
+{
+	@real = lines_of(
+		qq{SELECT attname, format_type(atttypid, atttypmod)
+		   FROM pg_attribute
+		   WHERE attrelid = '$view'::regclass AND attnum > 0
+		   ORDER BY attnum});
+	@documented =
+	  map { "$_->[0] | $_->[1]" } table_rows('docs/sql.md', "View $view");
+	same_lines(\@documented, \@real, "columns of $view and their types");
+	$columns{$view} = { map { s/ .*//r => 1 } @real };
+}
+
+foreach my $view ([ 'drops', 'the datagram' ], [ 'refusals', 'this node' ])
+{
+	my ($name, $heading) = @$view;
+	my $reasons = slurp_file("$top/docs/sql.md");
+	$reasons =~ s/\A.*^\| reason \| \Q$heading\E \|\n\|---\|---\|\n//ms;
+	$reasons =~ s/^(?!\|).*//ms;
+	same_lines(
+		[ $reasons =~ /^\| ([a-z ]+) \|/mg ],
+		[ lines_of("SELECT reason FROM pg_stat_leader_$name") ],
+		"reasons for $name");
+}
+
+#
+# Who may use them
+#
+
+my @rights =
+  map {
+	join ' | ',
+	  map { $_ // '' }
+	  @{$_}[ 0 .. 3 ]
+  } table_rows('docs/security.md', 'Privileges');
+$cluster->ask(0, 'CREATE ROLE anybody; CREATE ROLE super SUPERUSER');
+my $may = join ', ', map {
+	"CASE WHEN has_%1\$s_privilege('$_', o.oid, '%2\$s') THEN 'yes' ELSE '' END"
+} qw(anybody pg_monitor super);
+@real = lines_of(
+		'SELECT o.proname || $$()$$, '
+	  . sprintf($may, 'function', 'EXECUTE')
+	  . q{ FROM pg_proc o WHERE proname LIKE 'pg\_leader\_%'
+		   UNION ALL SELECT o.relname, }
+	  . sprintf($may, 'table', 'SELECT')
+	  . q{ FROM pg_class o WHERE relkind = 'v' AND relname ~ '^pg_(stat_)?leader'}
+);
+same_lines(
+	[ sort grep { !/^pg_leader\./ } @rights ],
+	[ sort @real ],
+	'who may use functions and views');
+
+my $settings =
+  q{SELECT name FROM pg_settings WHERE name LIKE 'pg\_leader.%' ORDER BY 1};
+my @all = lines_of($settings);
+$cluster->ask(0, 'SET ROLE anybody');
+my %seen = map { $_ => 1 } lines_of($settings);
+$cluster->ask(0, 'RESET ROLE');
+same_lines(
+	[ map { s/ .*//r } sort grep { /^pg_leader\./ } @rights ],
+	[ grep { !$seen{$_} } @all ],
+	'settings that not everybody sees');
+
+#
+# Whatever else names them
+#
+
+my %exists =
+  map { $_ => 1 } lines_of(
+	q{SELECT proname FROM pg_proc WHERE proname LIKE 'pg\_leader\_%'
+	  UNION ALL
+	  SELECT name FROM pg_settings WHERE name LIKE 'pg\_leader.%'}),
+  @views;
+
+# t/642_metrics.pl compares these with what a server answers.
+$exists{$_} = 1
+  foreach map { $_->[0] =~ /(pg_leader_\w+)/g }
+  table_rows('docs/monitoring.md', 'Metrics');
+
+my @texts =
+  map { s{^\Q$top\E/}{}r } "$top/README.md", "$top/CHANGELOG.md",
+  sort glob "$top/docs/*.md";
+foreach my $document (@texts)
+{
+	my @unknown;
+	my $text = slurp_file("$top/$document");
+
+	# A setting has the prefix and a dot; what follows a slash is a path.
+	foreach my $name ($text =~
+		/(?<![\w\/.])(pg_(?:stat_)?leader_\w+(?:\.\w+)?|pg_(?:stat_)?leader\.\w+)/g
+	  )
+	{
+		# The file that "pg_leaderctl init" writes, and a replication slot.
+		next if $name eq 'pg_leader.conf' || $name eq 'pg_leader_catalog';
+		my ($relation, $column) =
+		  $name =~ /^(pg_leader_\w+|pg_stat_leader\w*)\.(\w+)$/;
+		push @unknown, $name
+		  unless defined $column
+		  ? $columns{$relation}{$column}
+		  : $exists{$name};
+	}
+	is("@unknown", '', "$document names only what exists");
+}
+
+#
+# Links between the documents, and what the source refers to
+#
+
+# The headings of a document, as they are written.
+sub headings_of
+{
+	my ($document) = @_;
+
+	my $text = slurp_file("$top/$document");
+	$text =~ s/^```.*?^```//gms;
+	return $text =~ /^#+ (.*)$/mg;
+}
+
+# The name that a link gives to a heading.
+sub anchor_of
+{
+	my ($heading) = @_;
+	return lc($heading) =~ s/[^\w\- ]//gr =~ tr/ /-/r;
+}
+
+foreach my $document (@texts, 'CONTRIBUTING.md', 'src/README.md')
+{
+	my @broken;
+	my $folder = dirname($document);
+	my $text   = slurp_file("$top/$document");
+	$text =~ s/^```.*?^```//gms;
+
+	while ($text =~ /\]\(([^):#]*)(?:#([^)]+))?\)/g)
+	{
+		my ($file, $anchor) = ($1 eq '' ? $document : "$folder/$1", $2);
+		push @broken, $& and next unless -e "$top/$file";
+		push @broken, $&
+		  if defined $anchor
+		  && !grep { anchor_of($_) eq $anchor } headings_of($file);
+	}
+	push @broken, grep { !-e "$top/$_" } $text =~ m{`(src/[\w/.]+)`}g;
+	is("@broken", '', "links of $document lead somewhere");
+}
+
+my @sources;
+find(
+	{
+		no_chdir => 1,
+		wanted   => sub { push @sources, $_ if /\.(?:[ch]|txt|md|mutant)$/ }
+	},
+	"$top/src");
+my @broken;
+my $references = 0;
+foreach my $source (@sources)
+{
+	my $text = slurp_file($source) =~ s/\n[\s#*]+/ /gr;
+
+	while ($text =~ /(docs\/\w+\.md)((?:(?:,| and) "[^"]+")*)/g)
+	{
+		my ($document, $headings) = ($1, $2);
+		my @exist = -e "$top/$document" ? headings_of($document) : ();
+		$references++;
+		push @broken, "$source: $document$headings"
+		  if !@exist
+		  || grep {
+			my $heading = $_;
+			!grep { $_ eq $heading } @exist
+		  } $headings =~ /"([^"]+)"/g;
+	}
+}
+cmp_ok($references, '>', 0, 'the source refers to documents');
+is(join("\n", @broken), '', 'what the source refers to exists');
+
+my $core = join '', map { slurp_file($_) } glob "$top/src/raft/*.c";
+my ($rules) =
+  slurp_file("$top/docs/correctness.md") =~ /^## Rules\n(.*?)^## /ms;
+my @functions = $rules =~ /`(\w+)\(\)`/g;
+cmp_ok(scalar(@functions), '>', 0, 'the rules name functions');
+is(join(' ', grep { $core !~ /^$_\(/m } @functions),
+	'', 'functions of the rules exist');
+
+$cluster->stop_all;
+done_testing();

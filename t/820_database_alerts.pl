@@ -1,0 +1,86 @@
+# If this broke, the alerts of docs/monitoring.md would stay silent about a lost or
+# lagging standby, or never end; or a node whose state directory is moved as
+# docs/backup.md says would lose its vote.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Database;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my ($block) =
+  slurp_file("$FindBin::RealBin/../docs/monitoring.md") =~
+  /^```sql\n(.*?)^```$/ms;
+my @alerts = $block =~ /^(SELECT .*?);/mg;
+is(scalar(@alerts), 4, 'the page has four alerts');
+my ($note, $unreachable, $lag) = @alerts;
+
+my $database = PgLeader::Database->new(nodes => 3, steady => 1);
+$database->start_database;
+$database->ask_primary('CREATE ROLE monitor IN ROLE pg_monitor');
+my $primary = $database->wait_until_whole;
+my ($standby) = grep { $_ != $primary } $database->ids;
+
+sub rows_of
+{
+	my ($id, $alert) = @_;
+
+	$database->ask($id, 'SET ROLE monitor');
+	my $rows = $database->ask($id, $alert);
+	$database->ask($id, 'RESET ROLE');
+	return @$rows;
+}
+
+sub wait_for_alert
+{
+	my ($id, $alert) = @_;
+	return $database->wait_for(
+		sub { (rows_of($id, $alert))[0] },
+		"node $id to return a row for $alert")->[0];
+}
+
+sub wait_for_silence
+{
+	foreach my $id ($database->ids)
+	{
+		$database->wait_for(
+			sub {
+				!map { rows_of($id, $_) } @alerts;
+			},
+			"the alerts of node $id to end");
+	}
+	return;
+}
+
+wait_for_silence();
+
+$database->stop('fast', $standby);
+$database->wait_for(
+	sub { wait_for_alert($primary, $note) =~ /node $standby/ },
+	'the note to name the lost standby');
+is(wait_for_alert($primary, $unreachable),
+	$standby, 'a lost standby is unreachable');
+
+my $moved = $database->node($standby)->basedir . '/moved';
+system_or_bail('mv', $database->state_directory($standby), $moved);
+$database->set($standby, state_directory => $moved);
+$database->start($standby);
+wait_for_silence();
+unlike(
+	$database->log_of($standby),
+	qr/state of node $standby is lost/,
+	'a moved state directory keeps its vote');
+
+# A lower threshold spares the test 256 MB of WAL.
+$lag =~ s/256 \*/1 */ or die "no threshold in $lag";
+$database->ask($standby, 'SELECT pg_wal_replay_pause()');
+$database->ask_primary(
+	q{SELECT pg_logical_emit_message(true, 'lag', repeat('x', 1000000)) FROM generate_series(1, 4)}
+);
+cmp_ok(wait_for_alert($standby, $lag), '>', 2**20, 'replay lag is reported');
+
+$database->stop_all;
+done_testing();

@@ -1,0 +1,221 @@
+# If this broke, HAProxy would not lead writes to the primary and reads to the standbys
+# after a fault, with the shipped configuration or with one that was written for Patroni;
+# or two nodes would answer 200 to /primary at once.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use IPC::Run;
+use PgLeader::Database;
+use PgLeader::Hosts;
+use PgLeader::Poller;
+use PgLeader::Runbook;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+$ENV{PATH} .= ':/usr/sbin:/sbin';
+plan
+  skip_all => 'haproxy is not installed'
+  unless grep { -x "$_/haproxy" } split /:/,
+  $ENV{PATH};
+
+my $database = PgLeader::Database->new(
+	steady   => 1,
+	settings =>
+	  { cluster => PgLeader::Hosts::list(3), http_address => '*:8008' },
+	conf => "listen_addresses = '*'\n");
+my $hosts = PgLeader::Hosts->new($database);
+$hosts->enter;
+foreach my $id ($database->ids)
+{
+	$hosts->name(
+		$id,
+		'127.0.0.1 localhost',
+		map { "10.9.0.1$_ db$_" } $database->ids);
+	append_to_file(
+		$database->node($id)->data_dir . '/pg_hba.conf',
+		"host all,replication all 10.9.0.0/24 trust\n");
+}
+my @endpoints = map { "10.9.0.1$_:8008" } $database->ids;
+my $poller    = PgLeader::Poller->start('/primary', @endpoints);
+$database->start_database;
+
+# Writers need not take all the processor.
+$database->ask_primary(
+	'ALTER TABLE written ADD pause text DEFAULT pg_sleep(0.02)');
+
+#
+# Two proxies.  The manual's command installs the shipped file.
+#
+my $scratch = PostgreSQL::Test::Utils::tempdir();
+append_to_file(
+	"$scratch/hosts", join '',
+	"127.0.0.1 localhost\n",
+	map { "10.9.0.1$_ db$_\n" } $database->ids);
+system_or_bail('mount', '--bind', "$scratch/hosts", '/etc/hosts');
+my ($install) = PgLeader::Runbook::blocks('clients.md', 'HAProxy');
+$install = $install->{text};
+$install =~ s{/usr/share/postgresql/15/pg_leader}{$FindBin::RealBin/..};
+$install =~ s{/etc/haproxy}{$scratch}g;
+ok(run_log([ 'bash', '-ec', $install ]), "the manual's commands work");
+
+my $for_patroni = PgLeader::Runbook::example('patroni.md', 'haproxy');
+my %proxies     = (
+	shipped => {
+		port => 5000,
+		text => slurp_file("$scratch/haproxy.cfg") =~ s/lag=256MB/lag=1MB/r
+	},
+
+	# Its checks are more frequent here, to save a minute.
+	Patroni => {
+		port => 6000,
+		text => $for_patroni =~ s/:500/:600/gr =~
+		  s/inter 3s/inter 1s fastinter 200ms downinter 200ms/gr
+	});
+
+sub conninfo
+{
+	return "host=127.0.0.1 port=$_[0] dbname=postgres connect_timeout=5";
+}
+
+foreach my $name (sort keys %proxies)
+{
+	my $proxy = $proxies{$name};
+
+	append_to_file("$scratch/$name.cfg",
+		"$proxy->{text}\n" =~
+		  s/db(\d):5432/"db$1:" . $database->node($1)->port/ger);
+	$proxy->{run} = IPC::Run::start(
+		[ qw(setpriv --pdeathsig KILL haproxy -db -f), "$scratch/$name.cfg" ],
+		'<',
+		'/dev/null',
+		'>&',
+		($PostgreSQL::Test::Utils::test_logfile =~ s/regress_log_//r)
+		  . "_$name.log");
+	$proxy->{writer} = $database->start_writer(conninfo($proxy->{port}),
+		$proxy->{port} * 10**6, 100);
+}
+
+# The nodes that connections in a row reach.  HAProxy gives its servers turns.
+sub nodes_behind
+{
+	my ($port) = @_;
+	my @ask = ('-c', 'SELECT pg_leader_node_id()');
+
+	IPC::Run::run(
+		[
+			'psql', '-XAtq',
+			'-d',   conninfo($port),
+			@ask, ('-c', '\connect', @ask) x 3
+		],
+		'<',
+		\undef,
+		'>',
+		\my $answers,
+		'2>',
+		\my $errors) or return 'an error';
+	my %nodes = map { $_ => 1 } split /\n/, $answers;
+	return join ' ', sort keys %nodes;
+}
+
+# Of the primary and the standbys among these nodes.  Returns the primary.
+sub check_routes
+{
+	my ($about, @ids) = @_;
+	my $primary;
+
+	foreach my $name (sort keys %proxies)
+	{
+		my $proxy = $proxies{$name};
+
+		$database->wait_for(
+			sub {
+				($primary) = grep { $database->takes_writes($_) } @ids;
+				return
+					 defined $primary
+				  && nodes_behind($proxy->{port}) eq $primary
+				  && nodes_behind($proxy->{port} + 1) eq join ' ',
+				  grep { $_ != $primary } @ids;
+			},
+			"$name routes $about");
+		$database->wait_for_rows($proxy->{writer}, 3);
+		pass("$name configuration: writes and reads are routed $about");
+	}
+	$database->wait_for(
+		sub {
+			grep {
+				$_->{address} eq $endpoints[$primary] && $_->{status} == 200
+			} $poller->answers;
+		},
+		'the poller to see the primary');
+	return $primary;
+}
+
+sub others
+{
+	my ($id) = @_;
+	return grep { $_ != $id } $database->ids;
+}
+
+my $primary = check_routes('at first', $database->ids);
+
+# Every node says 200 to this path, so the check must not pass it.
+my $control = PgLeader::Poller->start('/health', @endpoints);
+$database->wait_for(sub { PgLeader::Poller::find_overlap($control->answers) },
+	'an overlap on /health');
+$control->stop;
+
+#
+# A kill
+#
+$database->kill9($primary);
+check_routes('after a kill', others($primary));
+$database->start_without_waiting($primary);
+$primary = check_routes('after the rejoin', $database->ids);
+
+#
+# A partition.  Proxies and poller still reach the former primary.
+#
+foreach my $other (others($primary))
+{
+	$hosts->cut($primary, $other,   $_) foreach qw(udp tcp);
+	$hosts->cut($other,   $primary, $_) foreach qw(udp tcp);
+}
+check_routes('during a partition', others($primary));
+is(PgLeader::Http::request($endpoints[$primary], '/primary')->{status},
+	503, '... in which the former primary answers');
+$hosts->mend;
+$primary = check_routes('after the partition', $database->ids);
+
+#
+# A switchover.  It is refused until the node that has rejoined can vote.
+#
+$database->wait_for(
+	sub {
+		$database->session($primary)->query('SELECT pg_leader_step_down()');
+		return grep { $database->takes_writes($_) } others($primary);
+	},
+	'a switchover');
+$primary = check_routes('after a switchover', $database->ids);
+
+#
+# All standbys lag.
+#
+$database->ask($_, 'SELECT pg_wal_replay_pause()') foreach others($primary);
+$database->ask_primary(
+	q{SELECT pg_logical_emit_message(true, 'lag', repeat('x', 2000000))});
+$database->wait_for(sub { nodes_behind(5001) eq $primary },
+	'reads to go to the primary');
+pass('shipped configuration: the primary serves reads if no standby is fit');
+
+$database->check_writer($proxies{$_}{writer}, "$_ configuration")
+  foreach sort keys %proxies;
+my @answers = $poller->stop;
+is(PgLeader::Poller::find_overlap(@answers),
+	undef,
+	'no two nodes say 200 to /primary at once, in ' . @answers . ' answers');
+
+$_->{run}->kill_kill foreach values %proxies;
+done_testing();

@@ -1,0 +1,88 @@
+
+=head1 NAME
+
+PgLeader::Build - compiles the C files of this directory that need PostgreSQL's headers
+
+=cut
+
+package PgLeader::Build;
+
+use strict;
+use warnings;
+
+use Cwd qw(abs_path);
+use File::Basename;
+use PostgreSQL::Test::Utils;
+
+my $sources = abs_path(dirname(__FILE__) . '/../../programs');
+my %built;
+
+# The pg_config of a temporary installation, first in PATH, has no headers.
+sub _directory
+{
+	my ($option) = @_;
+
+	foreach my $pg_config (
+		grep { -x } $ENV{PG_CONFIG} // (),
+		map  { "$_/pg_config" } split /:/,
+		$ENV{PATH})
+	{
+		my ($include, $directory) = split /\n/,
+		  `'$pg_config' --includedir --$option`;
+		return $directory if -e "$include/libpq-fe.h";
+	}
+	die 'there is no pg_config with the headers of libpq';
+}
+
+sub _compile
+{
+	my ($name, @options) = @_;
+	my $path = PostgreSQL::Test::Utils::tempdir() . "/$name";
+
+	system_or_bail($ENV{CC} // 'cc',
+		'-o', $path, "$sources/$name.c",
+		'-I' . _directory('includedir'), @options);
+	return $path;
+}
+
+=over
+
+=item PgLeader::Build::program($name)
+
+Compiles $name.c, a client of libpq, and returns its path.
+
+=item PgLeader::Build::module($name, @options)
+
+Likewise for a module that the server loads.
+
+=item PgLeader::Build::server_headers()
+
+The directory of the server's headers.
+
+=back
+
+=cut
+
+sub program
+{
+	my ($name) = @_;
+	my $libdir = _directory('libdir');
+
+	return $built{$name} //=
+	  _compile($name, "-L$libdir", "-Wl,-rpath,$libdir", '-lpq');
+}
+
+sub module
+{
+	my ($name, @options) = @_;
+
+	return $built{"$name @options"} //= _compile($name, '-shared', '-fPIC',
+		'-D_GNU_SOURCE', @options, '-I' . server_headers());
+}
+
+sub server_headers
+{
+	return _directory('includedir-server');
+}
+
+1;

@@ -1,0 +1,623 @@
+
+=head1 NAME
+
+PgLeader::Database - servers of one replicated database, for tests
+
+=head1 SYNOPSIS
+
+  my $database = PgLeader::Database->new;
+  my $primary  = $database->start_database;
+  my $writer   = $database->start_writer;
+  $database->kill9($primary);
+  my $next = $database->wait_for_primary(not => $primary);
+  $database->check_writer($writer, 'after a crash');
+
+=head1 DESCRIPTION
+
+A L<PgLeader::Cluster> with pg_leader.failover, whose leader is the primary.
+
+=cut
+
+package PgLeader::Database;
+
+use strict;
+use warnings;
+
+use parent qw(PgLeader::Cluster);
+
+use IPC::Run;
+use PgLeader::Build;
+use PgLeader::Process;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+# The tests' own servers do without, as no power cut is to be feared; those of a
+# replicated database refuse to.
+my $conf = <<'END';
+fsync = on
+full_page_writes = on
+wal_log_hints = on
+listen_addresses = '127.0.0.1'
+max_connections = 100
+END
+
+# Each writer has a range of its own, or an earlier one's rows would stand in for
+# those that were lost.
+use constant ROWS_PER_WRITER => 10_000_000_000;
+
+=head1 METHODS
+
+=over
+
+=item PgLeader::Database->new(%params)
+
+Takes the parameters of a L<PgLeader::Cluster>.
+
+=cut
+
+sub new
+{
+	my ($class, %params) = @_;
+
+	$params{streaming} = 1;
+	$params{settings} =
+	  { failover => 'on', %{ $params{settings} // {} } };
+	$params{conf} = $conf . ($params{conf} // '');
+	return $class->SUPER::new(%params);
+}
+
+=item $database->start(@ids)
+
+Starts nodes: as standbys, so that nothing can be created in them.
+
+=cut
+
+sub start
+{
+	my ($self, @ids) = @_;
+
+	foreach my $id (@ids)
+	{
+		$self->node($id)->start;
+		$self->{running}{$id} = 1;
+	}
+	return;
+}
+
+=item $database->start_without_waiting($id)
+
+Starts a node that may accept no connections for long, as during a rejoin.
+
+=cut
+
+sub start_without_waiting
+{
+	my ($self, $id) = @_;
+	my $node = $self->node($id);
+	my $file = $node->data_dir . '/postmaster.pid';
+
+	# That of a server that was killed.
+	unlink $file;
+	system_or_bail('pg_ctl', '-W', '-D', $node->data_dir, '-l',
+		$node->logfile, 'start');
+	$node->{_pid} = $self->wait_for(
+		sub {
+			(eval { slurp_file($file) } // '') =~ /\A(\d+)\n/ && $1;
+		},
+		"the process ID of node $id");
+	$self->{running}{$id} = 1;
+	return;
+}
+
+=item $database->start_database
+
+Starts all nodes, makes the extension and the table C<written>, and returns the
+primary when every standby has them.
+
+=cut
+
+sub start_database
+{
+	my ($self) = @_;
+
+	$self->start_all;
+	$self->ask_primary(
+		'CREATE EXTENSION pg_leader; CREATE TABLE written (id bigint)');
+	return $self->wait_for_standbys($self->wait_for_primary);
+}
+
+=item $database->ask_primary($sql)
+
+Runs one transaction on whichever node is the primary, and returns its rows.  A
+server that has just become read-only has done nothing, so the search goes on; any
+other error is fatal.
+
+=cut
+
+sub ask_primary
+{
+	my ($self, $sql) = @_;
+
+	return $self->wait_for(
+		sub {
+			my $id      = $self->wait_for_primary;
+			my $session = $self->session($id);
+			my $rows    = $session->query($sql);
+
+			die "node $id, $sql: " . $session->error
+			  if !defined $rows && ($session->sqlstate // '') ne '25006';
+			return $rows;
+		},
+		"a primary to run $sql");
+}
+
+=item $database->wait_for_primary(not => $id)
+
+Waits until a node takes writes, other than that one, and returns it.
+
+=cut
+
+sub wait_for_primary
+{
+	my ($self, %but) = @_;
+
+	my $primary = ${
+		$self->wait_for(
+			sub {
+				foreach my $id ($self->running)
+				{
+					next        if defined $but{not} && $id == $but{not};
+					return \$id if $self->takes_writes($id);
+				}
+				return;
+			},
+			'a primary')
+	};
+	$self->_end_bootstrap;
+	return $primary;
+}
+
+=item $database->wait_for_state($id, @states)
+
+Waits until the C<server_state> of that node is one of these, and returns its status.
+Only for states that last: for others, read the server log.
+
+=cut
+
+sub wait_for_state
+{
+	my ($self, $id, @states) = @_;
+
+	return $self->wait_for(
+		sub {
+			my $status = $self->try_status($id) // return undef;
+			return (grep { $_ eq $status->{server_state} } @states)
+			  ? $status
+			  : undef;
+		},
+		"node $id to be in state " . join(' or ', @states));
+}
+
+=item $database->takes_writes($id)
+
+Does it open for one now?  Writes nothing.
+
+=cut
+
+sub takes_writes
+{
+	my ($self, $id) = @_;
+
+	my $rows =
+	  $self->session($id)
+	  ->query(
+		"SELECT pg_is_in_recovery(), current_setting('transaction_read_only')"
+	  );
+
+	# Its transaction may have been cancelled, and would answer nothing any more.
+	$self->session($id)->query('ROLLBACK') if !defined $rows;
+	return defined $rows && "@{$rows->[0]}" eq 'f off';
+}
+
+=item $database->wal_writer($id)
+
+The process id of a primary's WAL writer, which starts a moment after the first
+write can.
+
+=cut
+
+sub wal_writer
+{
+	my ($self, $id) = @_;
+
+	return $self->wait_for(
+		sub {
+			my $rows =
+			  $self->session($id)
+			  ->query("SELECT pid FROM pg_stat_activity"
+				  . " WHERE backend_type = 'walwriter'");
+			return defined $rows && @$rows ? $rows->[0] : undef;
+		},
+		"the WAL writer of node $id")->[0];
+}
+
+=item $database->wait_for_standbys($primary, @ids)
+
+Waits until these, or all running ones, have replayed what the primary has
+written by now, and returns the primary.  If that node has been replaced, its
+successor counts.
+
+=cut
+
+sub wait_for_standbys
+{
+	my ($self, $primary, @ids) = @_;
+	my $target;
+
+	@ids = $self->running unless @ids;
+	$self->wait_for(
+		sub {
+			my $end = $self->_end_of_wal($primary);
+			if (!defined $end)
+			{
+				$primary = $self->wait_for_primary;
+				return 0;
+			}
+			$target = $end
+			  if !defined $target || $target->{timeline} != $end->{timeline};
+			return $self->_have_replayed($target,
+				grep { $_ != $primary } @ids);
+		},
+		"nodes @ids to have the WAL of the primary");
+	return $primary;
+}
+
+# Undef if the node is no primary.
+sub _end_of_wal
+{
+	my ($self, $id) = @_;
+	my $rows =
+	  $self->session($id)
+	  ->query(
+		'SELECT lsn, left(pg_walfile_name(lsn), 8) FROM pg_current_wal_flush_lsn() AS lsn'
+	  ) // return undef;
+
+	return { lsn => $rows->[0][0], timeline => hex $rows->[0][1] };
+}
+
+# The position alone would not do: a diverged node is ahead until it is rewound.
+sub _have_replayed
+{
+	my ($self, $end, @ids) = @_;
+	my $sql =
+		"SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'"
+	  . " AND received_tli = $end->{timeline}"
+	  . " AND pg_last_wal_replay_lsn() >= '$end->{lsn}'";
+
+	return !grep { !@{ $self->session($_)->query($sql) // [] } } @ids;
+}
+
+=item $database->rejoin($id)
+
+Starts a node that is down, and waits until it follows: pg_leader rewinds or clones
+it if need be.  Returns the primary.
+
+=cut
+
+sub rejoin
+{
+	my ($self, $id) = @_;
+
+	$self->start($id);
+	return $self->wait_for_standbys($self->wait_for_primary);
+}
+
+=item $database->current_segment
+
+The WAL segment in which the primary's next record begins.  Its file may not exist yet.
+
+=cut
+
+# At a segment's boundary, pg_walfile_name() names the previous one before
+# PostgreSQL 17.  The insert position is never there: it is past the page header.
+sub current_segment
+{
+	my ($self) = @_;
+
+	return $self->ask_primary(
+		'SELECT pg_walfile_name(pg_current_wal_insert_lsn())')->[0][0];
+}
+
+=item $database->remove_wal
+
+Writes WAL until no node that runs has the current segment or an earlier one, so that
+a node that is down cannot catch up.  The standbys that run are not left behind.  From
+then on, no node keeps WAL for members.
+
+=cut
+
+sub remove_wal
+{
+	my ($self) = @_;
+	my $segment = $self->current_segment;
+
+	$self->set($_, member_wal_keep_size => 0) foreach $self->ids;
+	$self->reload($_) foreach $self->running;
+	$self->wait_for(
+		sub {
+			$self->ask_primary($_)
+			  foreach 'SELECT pg_switch_wal()', 'CHECKPOINT';
+			$self->wait_for_standbys($self->wait_for_primary);
+			$self->session($_)->query('CHECKPOINT') foreach $self->running;
+			return !grep {
+				/^[0-9A-F]{24}$/ && substr($_, 8) le substr($segment, 8)
+			} map { slurp_dir($self->node($_)->data_dir . '/pg_wal') }
+			  $self->running;
+		},
+		"$segment to be removed");
+	return;
+}
+
+=item $database->wait_until_whole
+
+Waits until every other node follows the primary, has what it has, and could take
+over, and returns the primary.  Only while no client writes.
+
+=cut
+
+sub wait_until_whole
+{
+	my ($self) = @_;
+
+	return ${
+		$self->wait_for(
+			sub {
+				my $primary = $self->wait_for_primary;
+				return $self->_is_whole($primary) ? \$primary : undef;
+			},
+			'a whole cluster')
+	};
+}
+
+# An archive that is down shows after some seconds, and keeps no node from taking over.
+sub _is_obstacle
+{
+	my ($note) = @_;
+
+	return defined $note
+	  && ( $note !~ /^the archive /
+		|| $note =~ /might not survive|has waited/);
+}
+
+sub _is_whole
+{
+	my ($self, $primary) = @_;
+	my @standbys = grep { $_ != $primary } $self->ids;
+
+	foreach my $id (@standbys)
+	{
+		my $status = $self->try_status($id);
+		return 0
+		  if !defined $status
+		  || !defined $status->{streams_from}
+		  || _is_obstacle($status->{note});
+	}
+	my $end  = $self->_end_of_wal($primary) // return 0;
+	my $rows = $self->session($primary)
+	  ->query('SELECT count(rank) FROM pg_leader_peers');
+	return
+		 defined $rows
+	  && $rows->[0][0] == @standbys
+	  && $self->_have_replayed($end, @standbys);
+}
+
+=item $database->let_diverge($primary)
+
+Ends a primary with rows that nobody else has, and that nobody was told of, and
+returns its successor.
+
+=cut
+
+sub let_diverge
+{
+	my ($self,   $former) = @_;
+	my ($answer, $error)  = ('', '');
+
+	kill 'STOP',
+	  map { $_->[0] }
+	  @{ $self->ask($former, 'SELECT pid FROM pg_stat_replication') };
+	my $client = IPC::Run::start(
+		[
+			'psql',                                    '-d',
+			$self->node($former)->connstr('postgres'), '-c',
+			'INSERT INTO written SELECT generate_series(1, 1000)'
+		],
+		'<',
+		\undef,
+		'>',
+		\$answer,
+		'2>',
+		\$error);
+	$self->wait_for(
+		sub {
+			return $self->value($former,
+					q{SELECT count(*) FROM pg_stat_activity}
+				  . q{ WHERE wait_event = 'SyncRep' AND query LIKE '%generate_series%'}
+			);
+		},
+		'its commit to wait');
+	$self->power_off($former);
+	$client->finish;
+	unlike($answer, qr/INSERT/, 'nobody was told of the last rows');
+	return $self->wait_for_primary(not => $former);
+}
+
+=item $database->make_anew($id)
+
+Replaces the data of a node that is down by a base backup of the primary, and
+starts it, as an operator does after the loss of a disk.  After a crash use rejoin().
+
+=cut
+
+sub make_anew
+{
+	my ($self, $id) = @_;
+
+	my $data   = $self->node($id)->data_dir;
+	my $backup = $self->node($id)->basedir . '/anew';
+	$self->wait_for(
+		sub {
+			my $primary = $self->wait_for_primary;
+			system_log('rm', '-rf', $backup);
+			return system_log(
+				PgLeader::Process::limited('pg_basebackup'), '-D',
+				$backup,                                   '-c',
+				'fast',                                    '-h',
+				$self->node($primary)->host,               '-p',
+				$self->node($primary)->port) == 0;
+		},
+		'a base backup of the primary');
+
+	# What is the node's own; a copy of its state would have no vote.
+	foreach my $own (grep { -e "$data/$_" }
+		qw(postgresql.conf postgresql.auto.conf pg_leader))
+	{
+		system_or_bail('rm', '-rf',        "$backup/$own");
+		system_or_bail('mv', "$data/$own", "$backup/$own");
+	}
+	system_or_bail('rm', '-rf',   $data);
+	system_or_bail('mv', $backup, $data);
+	$self->start($id);
+	return;
+}
+
+=item $database->revive($id)
+
+Starts a node whose server has ended by itself, or was ended.
+
+=cut
+
+sub revive
+{
+	my ($self, $id) = @_;
+
+	return if $self->processes($id) || $self->_has_postmaster($id);
+	$self->node($id)->{_pid} = undef;
+	$self->_forget($id);
+	$self->node($id)->start(fail_ok => 1);
+
+	# pg_ctl may give up on a server that goes on starting.
+	$self->{running}{$id} = 1 if defined $self->node($id)->{_pid};
+	return;
+}
+
+# Processes are known by their directory, which a postmaster that restarts in place
+# leaves for a moment.
+sub _has_postmaster
+{
+	my ($self, $id) = @_;
+	my $pid = $self->node($id)->{_pid} // return 0;
+
+	open my $file, '<', "/proc/$pid/cmdline" or return 0;
+	return index(readline($file) // '', $self->node($id)->data_dir) >= 0;
+}
+
+=item $database->connection(@ids)
+
+A connection string that finds the primary among all nodes, or these.
+
+=cut
+
+sub connection
+{
+	my ($self, @ids) = @_;
+
+	@ids = $self->ids unless @ids;
+	return join ' ', 'dbname=postgres target_session_attrs=read-write',
+	  'connect_timeout=2',
+	  'host=' . join(',', map { '127.0.0.1' } @ids),
+	  'port=' . join(',', map { $self->node($_)->port } @ids);
+}
+
+=item $database->start_writer(@arguments)
+
+A client that inserts rows one after the other, whatever happens (writer.c, whose
+arguments it takes; it finds the primary by itself if there are none).
+
+=cut
+
+sub start_writer
+{
+	my ($self, @arguments) = @_;
+
+	my $program = PgLeader::Build::program('writer');
+	@arguments = ($self->connection, ++$self->{writers} * ROWS_PER_WRITER)
+	  unless @arguments;
+	my $writer = { acknowledged => '', refused => '' };
+	$writer->{run} = IPC::Run::start(
+		[ $program, @arguments ],
+		'<',  \undef, '>', \$writer->{acknowledged},
+		'2>', \$writer->{refused});
+	$self->wait_for(sub { $self->written($writer) > 0 }, 'the first row');
+	return $writer;
+}
+
+=item $database->written($writer)
+
+How many rows it was told to be committed, up to now.
+
+=cut
+
+sub written
+{
+	my ($self, $writer) = @_;
+
+	$writer->{run}->pump_nb;
+	return $writer->{acknowledged} =~ tr/\n//;
+}
+
+=item $database->wait_for_rows($writer, $count)
+
+Waits until so many more rows were acknowledged.
+
+=cut
+
+sub wait_for_rows
+{
+	my ($self, $writer, $count) = @_;
+
+	my $wanted = $self->written($writer) + $count;
+	$self->wait_for(sub { $self->written($writer) >= $wanted },
+		"$count more rows");
+	return;
+}
+
+=item $database->check_writer($writer, $about)
+
+Ends the writer, and tests that the primary has each row that it was told of.
+Returns how many these are.
+
+=cut
+
+sub check_writer
+{
+	my ($self, $writer, $about) = @_;
+
+	$writer->{run}->signal('TERM');
+	$writer->{run}->finish;
+	my %there =
+	  map { $_->[0] => 1 } @{ $self->ask_primary('SELECT id FROM written') };
+	my @acknowledged = map  { [split] } split /\n/, $writer->{acknowledged};
+	my @lost         = grep { !$there{ $_->[0] } } @acknowledged;
+
+	is(scalar @lost, 0,
+		"$about: " . @acknowledged . ' rows acknowledged, none lost')
+	  or diag "row $lost[0][0] of the server at port $lost[0][1]";
+	return scalar @acknowledged;
+}
+
+=back
+
+=cut
+
+1;

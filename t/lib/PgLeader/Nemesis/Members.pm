@@ -1,0 +1,332 @@
+
+=head1 NAME
+
+PgLeader::Nemesis::Members - a nemesis for clusters with a stored membership
+
+=head1 SYNOPSIS
+
+  my $nemesis =
+	PgLeader::Nemesis::Members->new(layout => 'changing', nodes => 3, seed => 7);
+
+=head1 DESCRIPTION
+
+A L<PgLeader::Nemesis> on a L<PgLeader::Pool>, in one of three layouts:
+
+=over
+
+=item stored
+
+So many voters.
+
+=item changing
+
+So many voters at first.  The faults of L<PgLeader::Nemesis::Changes>, whose kind is C<changes>,
+come before, between and after the others.
+
+=item witness
+
+Two voters and a witness without data.
+
+=back
+
+A cluster is whole only when each node has its wanted role, and knows that.  At most
+one node loses its data or state in a round.
+
+=cut
+
+package PgLeader::Nemesis::Members;
+
+use strict;
+use warnings;
+
+use parent qw(PgLeader::Nemesis);
+
+use PgLeader::Backups;
+use PgLeader::Nemesis::Changes;
+use PgLeader::Pool;
+
+sub _make_database
+{
+	my ($self, $layout, %params) = @_;
+	my %layouts = (
+		stored => [
+			nodes => $params{nodes},
+			roles => [ ('voter') x $params{nodes} ]
+		],
+		changing => [
+			nodes => PgLeader::Nemesis::Changes::MOST_MEMBERS + 1,
+			roles => [ ('voter') x $params{nodes} ]
+		],
+		witness => [ nodes => 3, roles => [qw(voter voter witness)] ]);
+	my $pool = PgLeader::Pool->new(%params,
+		@{ $layouts{$layout} // die "there is no layout \"$layout\"\n" });
+
+	if ($layout eq 'changing')
+	{
+		$self->{changes} = PgLeader::Nemesis::Changes->new($self, $pool);
+		$self->{decks}{changes} = [];
+	}
+	return $pool;
+}
+
+sub _kinds
+{
+	my ($self) = @_;
+
+	return ($self->SUPER::_kinds,
+		$self->{changes} ? (changes => [ $self->{changes}->faults ]) : ());
+}
+
+sub run
+{
+	my ($self, $seconds) = @_;
+
+	$self->_wait_until_all_can_lead;
+	my $is_whole = $self->SUPER::run($seconds);
+
+	# Such a node starts again from its state file, which clients may not notice.
+	my $broken = $self->_count_in_logs(qr/state of node \d+ is inconsistent/);
+	$self->report("nodes have broken an invariant $broken times") if $broken;
+	return $is_whole;
+}
+
+sub summary
+{
+	my ($self) = @_;
+
+	return (
+		$self->SUPER::summary,
+		$self->{changes} ? $self->{changes}->summary : (),
+		sprintf 'log lines about a voter that became a witness: %d',
+		$self->_count_in_logs(qr/was a voter, and is now a witness/));
+}
+
+=head1 METHODS FOR CHANGES
+
+=over
+
+=item $nemesis->await_primary
+
+The node that takes writes, or undef if none does within a few seconds.
+
+=item $nemesis->is_there($id)
+
+Whether the server runs, and no fault has taken it away.
+
+=item $nemesis->may_lose_node
+
+Whether all nodes have kept their data and state in this round.
+
+=item $nemesis->set_harmed($id)
+
+The node is no part of a majority until the cluster is whole again.
+
+=item $nemesis->dismiss($id)
+
+The server is no member any more.  Returns whether it still has its data.
+
+=item $nemesis->interrupt($id, $how)
+
+Takes the leader away: its C<power>, or its C<network> but for one node if one is named.
+
+=back
+
+=cut
+
+sub await_primary
+{
+	my ($self) = @_;
+
+	return PgLeader::Backups::within(5, sub { defined $self->_find_primary })
+	  ? $self->{primary}
+	  : undef;
+}
+
+sub is_there
+{
+	my ($self, $id) = @_;
+	return !$self->{is_away}{$id} && $self->_has_postmaster($id);
+}
+
+sub may_lose_node
+{
+	my ($self) = @_;
+
+	return !%{ $self->{is_harmed} }
+	  && !grep { $_ eq 'data lost' } @{ $self->{round}{faults} };
+}
+
+sub set_harmed
+{
+	my ($self, $id) = @_;
+
+	$self->{is_harmed}{$id} = 1;
+	return;
+}
+
+sub dismiss
+{
+	my ($self, $id) = @_;
+	my $has_data = ($self->{is_away}{$id} // '') ne 'lost';
+
+	$self->{database}->leave($id);
+	delete $self->{$_}{$id} foreach qw(is_away may_end must_end);
+	return $has_data;
+}
+
+sub interrupt
+{
+	my ($self, $id, $how, $friend) = @_;
+
+	if ($how eq 'network' && $self->{hosts})
+	{
+		$self->cut($id, $_, 'udp')
+		  foreach grep { $_ != $id && $_ != ($friend // -1) }
+		  $self->{database}->ids;
+		$self->announce("no udp from node $id"
+			  . (defined $friend ? " but to node $friend" : ''));
+	}
+	else
+	{
+		$self->switch_off($id);
+	}
+	$self->_begin_fault('leader lost in a change');
+	return;
+}
+
+#
+# Rounds
+#
+
+sub _may_lose_data
+{
+	my ($self) = @_;
+	return $self->may_lose_node;
+}
+
+sub _break
+{
+	my ($self) = @_;
+
+	return $self->SUPER::_break
+	  unless $self->{changes} && $self->_wanted('changes');
+
+	my ($choice, $before, $again) = map { $self->_draw } 1 .. 3;
+	my $has_others = grep { $self->_wanted($_) } qw(failures dba outages);
+
+	return $self->SUPER::_break if $has_others && $choice < 0.4;
+	$self->{changes}->begin_round;
+	if ($before < 0.15 && $self->_wanted('dba'))
+	{
+		$self->_play_dba;
+	}
+	elsif ($before < 0.45)
+	{
+		$self->_fail_if_asked;
+	}
+	foreach (1 .. ($again < 0.4 ? 2 : 1))
+	{
+		$self->_change;
+		$self->_fail_if_asked if $self->_draw < 0.7;
+	}
+	return;
+}
+
+sub _fail_if_asked
+{
+	my ($self) = @_;
+
+	$self->_fail if @{ $self->{faults}{failures} };
+	return;
+}
+
+sub _change
+{
+	my ($self) = @_;
+	my $drawn  = $self->_next_fault('changes');
+	my %case   = map { $_ => $self->_draw } qw(place part luck);
+	my $name   = $self->{changes}->choose($drawn);
+
+	$case{primary} = $self->await_primary if defined $name;
+	push @{ $self->{decks}{changes} }, $drawn    # in another round
+	  if !defined $case{primary} || $name ne $drawn;
+	return unless defined $case{primary};
+
+	$self->_begin_fault($name);
+	return $self->_miss('changes', $name)
+	  unless $self->{changes}->make($name, \%case);
+	$self->{made}{$name}++ if exists $self->{made}{$name};
+	return;
+}
+
+sub _end_faults
+{
+	my ($self) = @_;
+
+	$self->SUPER::_end_faults;
+	$self->{changes}->end_faults if $self->{changes};
+	return;
+}
+
+# The roles are those that the nodes which are there would agree on.
+sub _record_groups
+{
+	my ($self) = @_;
+	my $database = $self->{database};
+	my $stored =
+	  $database->stored_roles(grep { !$self->{is_away}{$_} } $database->ids);
+	my $roles = join ' ', 'roles',
+	  map { "$_=$stored->{$_}" } sort keys %$stored;
+
+	if (%$stored && $roles ne ($self->{roles} // ''))
+	{
+		$self->{chronicle}->record($self->{roles} = $roles);
+		$self->announce($roles);
+	}
+	return $self->SUPER::_record_groups;
+}
+
+sub _is_whole
+{
+	my ($self) = @_;
+
+	$self->_start_ended_servers;
+	$self->_record_groups;
+	return 0
+	  if $self->{changes}
+	  && !$self->{changes}->complete(scalar $self->_find_primary);
+	return $self->SUPER::_is_whole && $self->_have_roles;
+}
+
+# Dies if the membership is not what the calls that have returned say.
+sub _have_roles
+{
+	my ($self) = @_;
+	my $database = $self->{database};
+	my $rows =
+	  $database->session($self->{primary})
+	  ->query(q{SELECT concat_ws(' ', node_id, address, wanted_role)}
+		  . ' FROM pg_leader_nodes WHERE pg_leader_is_leader()') // return 0;
+	my $found    = join ', ', sort map { $_->[0] } @$rows;
+	my $expected = join ', ', sort map {
+		join ' ', $database->node_id($_), $database->address($_),
+		  $database->wanted_role($_)
+	} $database->ids;
+	my %versions;
+
+	return 0 unless @$rows;
+	die "the members are $found, but should be $expected\n"
+	  if $found ne $expected;
+	foreach my $id ($database->ids)
+	{
+		my $status = $database->try_status($id) // return 0;
+
+		return 0
+		  if ($status->{node_role} // '') ne $database->wanted_role($id)
+		  || $status->{paused} eq 't';
+		$versions{ $status->{membership_version} } = 1;
+	}
+	return keys %versions == 1;
+}
+
+1;

@@ -1,0 +1,668 @@
+
+=head1 NAME
+
+PgLeader::Runbook - runs the commands of the manual's pages, as they stand there
+
+=head1 SYNOPSIS
+
+  use PgLeader::Hosts;
+  use PgLeader::Runbook;
+
+  my $site = PgLeader::Runbook->new('Debian');
+  $site->create_database;
+  $site->follow('setup.md', 'Create the cluster');
+  $site->check_rows('a new cluster');
+
+=head1 DESCRIPTION
+
+Five hosts, C<db0> to C<db4>, in the namespaces that PgLeader::Hosts has entered.  Each
+has its own home directory, F</run/postgresql> and, with Debian's layout,
+F</etc/postgresql>.  The test's user is C<postgres> there.  Debian's tools are the real
+ones; only C<scp> and C<ssh HOST cat FILE> are stand-ins.
+
+A page says where a block of commands runs in the sentence before it, such as "On
+`db1` and `db2`:" or "On each standby:".
+
+=cut
+
+package PgLeader::Runbook;
+
+use strict;
+use warnings;
+
+use Cwd            qw(abs_path);
+use File::Basename qw(dirname);
+use File::Path     qw(make_path);
+use IPC::Run;
+use PgLeader::Build;
+use PostgreSQL::Test::Utils;
+use Test::More;
+use Time::HiRes qw(time usleep);
+
+my $docs = dirname(abs_path(__FILE__)) . '/../../../docs';
+my @all  = (0 .. 4);
+
+my ($bindir)  = grep { -x "$_/postgres" } split /:/, $ENV{PATH};
+my ($version) = `$bindir/postgres --version` =~ /(\d+)/;
+
+# There is one in a test.
+my $site;
+
+END
+{
+	local $? = $?;
+	if (defined $site)
+	{
+		$site->{writer}->kill_kill if defined $site->{writer};
+		$_->signal('TERM') foreach values %{ $site->{jobs} };
+		$site->_retire($_) foreach @all;
+	}
+}
+
+sub _shell
+{
+	my ($command) = @_;
+	system_or_bail('sh', '-ec', $command);
+	return;
+}
+
+=head1 FUNCTIONS AND METHODS
+
+=over
+
+=item PgLeader::Runbook::blocks($page, $heading)
+
+The code blocks of a page, or of one section: each with C<language>, C<text>, and
+C<where>, the sentence before it.
+
+=item PgLeader::Runbook::example($page, $language)
+
+The text of a page's first block in that language.
+
+=item PgLeader::Runbook::quoted($page, $pattern)
+
+A command that stands within a sentence, and begins with that pattern.
+
+=cut
+
+sub blocks
+{
+	my ($page, $heading) = @_;
+	my $text = slurp_file("$docs/$page");
+	my @blocks;
+
+	if (defined $heading)
+	{
+		($text) = $text =~ /^## \Q$heading\E\n(.*?)(?:^## |\z)/ms
+		  or die "$page has no heading \"$heading\"";
+	}
+	while ($text =~ /([^.\n]*)\n\n```(\w*)\n(.*?)^```$/msg)
+	{
+		push @blocks, { where => $1, language => $2, text => $3 };
+	}
+	return @blocks;
+}
+
+sub example
+{
+	my ($page, $language) = @_;
+	my ($block) = grep { $_->{language} eq $language } blocks($page)
+	  or die "$page has no block of $language";
+
+	return $block->{text} =~ s/\n\z//r;
+}
+
+sub quoted
+{
+	my ($page, $pattern) = @_;
+	my ($command) = slurp_file("$docs/$page") =~ /`($pattern[^`]*)`/
+	  or die "$page has no command like $pattern";
+
+	return $command;
+}
+
+=item PgLeader::Runbook->new($layout)
+
+C<plain> or C<Debian>.
+
+=cut
+
+sub new
+{
+	my ($class, $layout) = @_;
+	my $folder = PostgreSQL::Test::Utils::tempdir();
+	my ($plain, $debian, $common) =
+	  map { $_->{text} } blocks('setup.md', 'Prepare the shell');
+	my $is_debian = $layout eq 'Debian';
+	my $home      = $is_debian ? '/var/lib/postgresql' : '/run/home';
+
+	$site = bless {
+		folder    => $folder,
+		is_debian => $is_debian,
+		home      => $home,
+		data      => $is_debian ? "$home/$version/main" : "$home/data",
+		mounts    => [
+			$home, '/run/postgresql',
+			$is_debian ? ('/etc/postgresql', '/var/log/postgresql') : ()
+		],
+		profile => ($is_debian ? $debian =~ s/\b15\b/$version/gr : $plain)
+		  . $common,
+		program => PgLeader::Build::program('writer'),
+		members => [ 0 .. 2 ],
+		runs    => 0,
+	}, $class;
+
+	make_path("$folder/bin", "$folder/lib/$version", '/run/postgresql',
+		$home);
+	symlink $bindir, "$folder/lib/$version/bin"
+	  or die "could not link $bindir: $!";
+	append_to_file("$folder/passwd",
+			"root:x:0:0::/:/bin/sh\n"
+		  . "postgres:x:$>:@{[ $) + 0 ]}::$home:/bin/bash\n");
+	append_to_file(
+		"$folder/hosts", join '',
+		"127.0.0.1 localhost\n",
+		map { "10.9.0.1$_ db$_\n" } @all, 5);
+	append_to_file("$folder/bin/scp", <<"END");
+#!/bin/bash
+set -e
+for source in "\${\@:2:\$#-2}"; do
+	path=\${source#*:}
+	[[ \$path == /* ]] || path=$home/\$path
+	cp "\$1" "$folder/\${source%%:*}"\$path "\${!#}"
+done
+END
+	append_to_file("$folder/bin/ssh",
+		qq{#!/bin/sh\nexec "\$2" "$folder/\$1\$3"\n});
+	chmod 0755, "$folder/bin/scp", "$folder/bin/ssh";
+	_shell( "mount --bind $folder/passwd /etc/passwd;"
+		  . " mount --bind $folder/hosts /etc/hosts;"
+		  . ' ip address add 10.9.0.1/24 dev bridge0');
+	_shell("mount --bind $folder/lib /usr/lib/postgresql") if $is_debian;
+
+	foreach my $id (@all)
+	{
+		_shell( "ip netns add host$id;"
+			  . " ip link add link$id type veth peer name eth0 netns host$id;"
+			  . " ip link set link$id master bridge0 up;"
+			  . " ip -n host$id link set lo up; ip -n host$id link set eth0 up;"
+			  . " ip -n host$id address add 10.9.0.1$id/24 dev eth0");
+		make_path(map { $site->path($id, $_) } @{ $site->{mounts} });
+	}
+	return $site;
+}
+
+=item $site->path($id, $path)
+
+Where the test finds a file of that host.  The path may begin with C<~> or C<$PGDATA>.
+
+=item $site->log_of($id)
+
+=item $site->members(@ids)
+
+Says what "every node" means from now on.
+
+=cut
+
+sub path
+{
+	my ($self, $id, $path) = @_;
+
+	$path =~ s/^~/$self->{home}/;
+	$path =~ s/^\$PGDATA/$self->{data}/;
+	return "$self->{folder}/db$id$path";
+}
+
+sub log_of
+{
+	my ($self, $id) = @_;
+	my $log = $self->path($id,
+		$self->{is_debian}
+		? "/var/log/postgresql/postgresql-$version-main.log"
+		: '$PGDATA.pg_leader/server.log');
+
+	return -e $log ? slurp_file($log) : '';
+}
+
+sub members
+{
+	my ($self, @ids) = @_;
+
+	$self->{members} = \@ids;
+	return;
+}
+
+=item $site->start($id, $commands)
+
+Starts commands on a host.  Any that fails ends them.
+
+=item $site->finish($job)
+
+Waits for their end, and returns exit status and output.
+
+=item $site->run($ids, $commands)
+
+Both, on several hosts at once.  Returns their output, and dies if one fails.
+
+=cut
+
+sub start
+{
+	my ($self, $id, $commands) = @_;
+	my $script = "$self->{folder}/commands" . ++$self->{runs};
+	my $job    = { output => "$script.out" };
+
+	# "set -e" overlooks a failure within "a && b", unless that ends a subshell.
+	my @statements = split /(?<!&&)(?<!\\)\n(?! )/, $commands;
+	$commands = join '',
+	  map { /&&\s/ && !/=\$\(|\(\)/ ? "($_\n)\n" : "$_\n" } @statements;
+	append_to_file(
+		$script,
+		join '',
+		"set -e\n",
+		map({ "mount --bind '@{[ $self->path($id, $_) ]}' $_\n" }
+			@{ $self->{mounts} }),
+		"cd\n$self->{profile}$commands");
+	$job->{run} = $self->{jobs}{$job} = IPC::Run::start(
+		[
+			'timeout',
+			$PostgreSQL::Test::Utils::timeout_default,
+			qw(ip netns exec),
+			"host$id",
+			qw(env -i),
+			"HOME=$self->{home}",
+			"PATH=$self->{folder}/bin:$ENV{PATH}",
+			"PGDATA=$self->{data}",
+			'PGHOST=/run/postgresql',
+			'NODE=' .      ($self->{node}    // $id),
+			'PRIMARY=db' . ($self->{primary} // ''),
+			'bash',
+			$script
+		],
+		'<',
+		'/dev/null',
+		'>&',
+		$job->{output});
+	return $job;
+}
+
+sub finish
+{
+	my ($self, $job) = @_;
+
+	delete $self->{jobs}{$job};
+	$job->{run}->finish;
+	return ($job->{run}->full_result(0),
+		slurp_file($job->{output}) =~ s/\n\z//r);
+}
+
+sub run
+{
+	my ($self, $ids, $commands) = @_;
+	my @jobs    = map { $self->start($_, $commands) } @$ids;
+	my @results = map { [ $self->finish($_) ] } @jobs;
+
+	foreach my $i (grep { $results[$_][0] != 0 } 0 .. $#jobs)
+	{
+		die "db$ids->[$i] failed: $commands\n"
+		  . substr($results[$i][1], -2000);
+	}
+	return join "\n", map { $_->[1] } @results;
+}
+
+=item $site->value($id, $sql)
+
+The answer of that host's server, or the error.
+
+=item $site->wait_for($condition, $what)
+
+Returns the condition's first true value.
+
+=item $site->primary
+
+Waits until a member takes writes, and returns the number of its host.
+
+=item $site->node_of($id)
+
+The host's node ID.  Hosts that join at once get theirs in any order.
+
+=item $site->await_silence($node)
+
+Waits until the primary counts that node as down.
+
+=cut
+
+sub value
+{
+	my ($self, $id, $sql) = @_;
+	my $answer;
+
+	# The path of the socket may be too long for anything but a relative one.
+	IPC::Run::run(
+		[
+			qw(psql -XAtq -h /proc/self/cwd -p 5432 -U postgres -d postgres -c),
+			$sql
+		],
+		'<',
+		'/dev/null',
+		'>&',
+		\$answer,
+		init => sub { chdir $self->path($id, '/run/postgresql') },
+		IPC::Run::timeout($PostgreSQL::Test::Utils::timeout_default));
+	return $answer =~ s/\n\z//r;
+}
+
+sub wait_for
+{
+	my ($self, $condition, $what) = @_;
+	my $end = time + $PostgreSQL::Test::Utils::timeout_default;
+
+	while (time < $end)
+	{
+		my $value = $condition->();
+		return $value if $value;
+		usleep(100_000);
+	}
+	die "waited in vain for $what";
+}
+
+sub primary
+{
+	my ($self) = @_;
+
+	$self->wait_for(
+		sub {
+			($self->{primary}) =
+			  grep { $self->value($_, 'SHOW transaction_read_only') eq 'off' }
+			  @{ $self->{members} };
+			return defined $self->{primary};
+		},
+		'a primary');
+	return $self->{primary};
+}
+
+sub node_of
+{
+	my ($self, $id) = @_;
+
+	return $self->wait_for(
+		sub {
+			$self->value($id, 'SHOW pg_leader.node_id') =~ /^(\d+)$/ && [$1];
+		},
+		"the node ID of db$id")->[0];
+}
+
+sub await_silence
+{
+	my ($self, $node) = @_;
+
+	$self->wait_for(
+		sub {
+			$self->value($self->primary,
+				"SELECT reachable FROM pg_leader_peers WHERE node_id = $node")
+			  eq 'f';
+		},
+		"node $node to be missed");
+	return;
+}
+
+=item $site->follow($page, $heading, %options)
+
+Runs a section's commands.  "The primary" is the one that primary() has found last.
+C<host> is the host of which the page says "that" or "the new", or a list of them; C<node>
+is C<$NODE>; C<blocks> chooses among the blocks, by position; the host C<first> goes ahead
+until its server answers.
+
+=cut
+
+sub _hosts_of
+{
+	my ($self, $where, $host) = @_;
+	my @members = @{ $self->{members} };
+
+	return @members         if $where =~ /on every node/i;
+	return $self->{primary} if $where =~ /On the primary/;
+	return grep { $_ != $self->{primary} } @members
+	  if $where =~ /On each standby/;
+	return ref $host ? @$host : $host if $where =~ /On (?:that|the new) /;
+	my @named = $where =~ /`db(\d)`/g or die "no host is named: $where";
+	return @named;
+}
+
+sub follow
+{
+	my ($self, $page, $heading, %options) = @_;
+	my @blocks = blocks($page, $heading)
+	  or die "\"$heading\" has no commands";
+
+	local $self->{node} = $options{node};
+	@blocks = @blocks[ @{ $options{blocks} } ] if $options{blocks};
+	foreach my $block (@blocks)
+	{
+		note "$heading:$block->{where}";
+		my @ids   = $self->_hosts_of($block->{where}, $options{host});
+		my $first = $options{first} // -1;
+		my @early =
+		  map { $self->start($_, $block->{text}) } grep { $_ == $first } @ids;
+
+		$self->wait_for(sub { $self->value($first, 'SELECT 1') eq '1' },
+			"db$first to start")
+		  if @early;
+		$self->run([ grep { $_ != $first } @ids ], $block->{text});
+		foreach my $job (@early)
+		{
+			my ($status, $output) = $self->finish($job);
+			die "db$first failed: $output" if $status != 0;
+		}
+		$self->{followed}{$page}{ $block->{where} . $block->{text} } = 1;
+	}
+	return;
+}
+
+=item $site->left_out($page)
+
+The blocks of a page that follow() has not run.
+
+=cut
+
+sub left_out
+{
+	my ($self, $page) = @_;
+
+	return map { $_->{text} }
+	  grep     { !$self->{followed}{$page}{ $_->{where} . $_->{text} } }
+	  blocks($page);
+}
+
+=item $site->replace_hosts(@ids)
+
+Their servers lose power, and new hosts take their names.
+
+=cut
+
+# Ends the host's server, and keeps its log.
+sub _retire
+{
+	my ($self, $id) = @_;
+	my $lock = $self->path($id, '$PGDATA/postmaster.pid');
+	my ($pid) = -e $lock ? slurp_file($lock) =~ /^(\d+)/ : ();
+
+	if (defined $pid && kill 'QUIT', $pid)
+	{
+		$self->wait_for(
+			sub { !-e $lock || !kill 0, $pid },
+			"the server of db$id to end");
+	}
+	append_to_file(
+		($PostgreSQL::Test::Utils::test_logfile =~ s/regress_log_//r)
+		. "_db$id.log",
+		$self->log_of($id));
+	return;
+}
+
+sub replace_hosts
+{
+	my ($self, @ids) = @_;
+
+	foreach my $id (@ids)
+	{
+		$self->_retire($id);
+		_shell( "rm -rf $self->{folder}/db$id; "
+			  . "cp -a $self->{folder}/new $self->{folder}/db$id");
+	}
+	return;
+}
+
+=item $site->create_database
+
+Gives C<db0> a database that is in use, by a client that keeps inserting rows with the
+connection string of F<clients.md>, for all five hosts.  The other hosts are new.
+
+=cut
+
+sub create_database
+{
+	my ($self)  = @_;
+	my $options = '--no-sync --no-locale --wal-segsize=1';
+	my $image   = "cp -a $self->{folder}/db0 $self->{folder}/new";
+
+	if ($self->{is_debian})
+	{
+		$self->run([0], "pg_createcluster $version main -- $options");
+		_shell("$image; rm -r $self->{folder}/new$self->{data}");
+
+		# These values are too low for a witness's segments.
+		_shell( "sed -i /_wal_size/d $self->{folder}/new"
+			  . "/etc/postgresql/$version/main/postgresql.conf");
+	}
+	else
+	{
+		_shell($image);
+		$self->run([0], "initdb $options -A peer --auth-host=reject");
+	}
+	$self->replace_hosts(1 .. 4);
+
+	# With these timeouts a busy machine causes no election between two steps.
+	$self->run([0], <<'END');
+configure listen_addresses '*'
+configure unix_socket_directories /run/postgresql
+configure shared_buffers 16MB
+configure pg_leader.election_timeout_min 3s
+configure pg_leader.election_timeout_max 4s
+echo "shared_preload_libraries = 'pg_stat_statements'" >> "$PGDATA/postgresql.auto.conf"
+echo 'host all app,leader_check samenet trust' >> "$CONF/pg_hba.conf"
+pg_ctl -D "$CONF" -l /dev/null start
+psql -c 'CREATE ROLE app LOGIN' -c 'CREATE TABLE written (id bigint, pause text DEFAULT pg_sleep(0.02))' -c 'GRANT ALL ON written TO app'
+END
+
+	delete local @ENV{qw(PGHOST PGPORT)};
+	$self->{writer} = IPC::Run::start(
+		[
+			$self->{program},
+			example('clients.md', 'conninfo') =~
+			  s/db2/db2,db3,db4/r . ' user=app dbname=postgres',
+			1,
+			100
+		],
+		'<',
+		'/dev/null',
+		'>',
+		"$self->{folder}/acknowledged",
+		'2>',
+		"$self->{folder}/refused");
+	$self->wait_for_rows;
+	return;
+}
+
+=item $site->create_standbys(@ids)
+
+Ordinary standbys of C<db0>, with slots, one of them synchronous, as other tools leave them.
+
+=cut
+
+sub create_standbys
+{
+	my ($self, @ids) = @_;
+
+	$self->run([0], <<'END');
+configure wal_keep_size 128MB
+echo 'host replication postgres samenet trust' >> "$CONF/pg_hba.conf"
+server reload
+END
+	$self->run(\@ids, <<'END');
+until psql -h db0 -d replication=true -c IDENTIFY_SYSTEM; do sleep 0.1; done
+pg_basebackup -h db0 -c fast --no-sync -R -C -S "db$NODE" -D "$PGDATA"
+scp -p "db0:$CONF/*.conf" "$CONF/"
+configure primary_conninfo 'host=db0'
+configure primary_slot_name "db$NODE"
+pg_ctl -D "$CONF" -l /dev/null start
+END
+	$self->run([0],
+		q{psql -c "ALTER SYSTEM SET synchronous_standby_names = '*'" -c 'SELECT pg_reload_conf()'}
+	);
+	return;
+}
+
+=item $site->wait_for_rows
+
+Waits until more rows are acknowledged, and returns all of them.
+
+=item $site->missing($id, @rows)
+
+Those of the rows that a host lacks.
+
+=item $site->check_rows($about, @ids)
+
+Tests that writes go on, that the primary has every acknowledged row, and that the other
+members, or the given hosts, receive them.
+
+=cut
+
+sub _acknowledged
+{
+	my ($self) = @_;
+	my @rows = slurp_file("$self->{folder}/acknowledged") =~ /^(\d+) .*\n/mg;
+
+	return @rows;
+}
+
+sub wait_for_rows
+{
+	my ($self) = @_;
+	my $wanted = $self->_acknowledged + 3;
+
+	$self->wait_for(sub { $self->_acknowledged >= $wanted }, 'more rows');
+	return $self->_acknowledged;
+}
+
+sub missing
+{
+	my ($self, $id, @rows) = @_;
+	my %there =
+	  map { $_ => 1 } split /\n/,
+	  $self->value($id, 'SELECT id FROM written');
+
+	return grep { !$there{$_} } @rows;
+}
+
+sub check_rows
+{
+	my ($self, $about, @ids) = @_;
+	my @rows = $self->wait_for_rows;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	is(join(' ', $self->missing($self->primary, @rows)),
+		'', "$about: all " . @rows . ' acknowledged rows are there');
+	foreach my $id (@ids ? @ids : @{ $self->{members} })
+	{
+		$self->wait_for(sub { !$self->missing($id, @rows) },
+			"db$id to have all rows");
+	}
+	return;
+}
+
+=back
+
+=cut
+
+1;

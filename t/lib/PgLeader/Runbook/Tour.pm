@@ -1,0 +1,260 @@
+
+=head1 NAME
+
+PgLeader::Runbook::Tour - the life of a cluster, by the manual
+
+=head1 DESCRIPTION
+
+PgLeader::Runbook::Tour::run($site) takes one database through F<setup.md>, F<nodes.md>,
+F<witnesses.md> and F<disaster.md> under a writing client.  It is the same for both layouts.
+
+=cut
+
+package PgLeader::Runbook::Tour;
+
+use strict;
+use warnings;
+
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+# Of the hosts that join, db2 is empty, and db1 is a standby that has not received the
+# role which init creates.
+sub _set_up
+{
+	my ($site) = @_;
+	my $control = $site->path(1, '$PGDATA/global/pg_control');
+
+	$site->create_database;
+	$site->create_standbys(1);
+	$site->run([1], 'pg_ctl -D "$CONF" stop');
+	my $inode = (stat $control)[1];
+	$site->follow('setup.md', 'Create the cluster');
+	$site->check_rows('setup');
+	is((stat $control)[1], $inode, '... a standby keeps its data');
+	is( $site->value($_, 'SHOW shared_preload_libraries'),
+		'pg_stat_statements,pg_leader',
+		"... db$_ keeps its libraries") foreach 0 .. 2;
+	_await_roles($site, 'voter voter voter');
+	return;
+}
+
+# As the primary knows them, in alphabetical order.
+sub _await_roles
+{
+	my ($site, $roles) = @_;
+
+	$site->wait_for(
+		sub {
+			$site->value($site->primary,
+				q{SELECT string_agg(role, ' ' ORDER BY role) FROM pg_leader_nodes}
+			) eq $roles;
+		},
+		"the roles \"$roles\"");
+	pass("... the roles are $roles");
+	return;
+}
+
+sub _maintain
+{
+	my ($site) = @_;
+	my $primary = $site->primary;
+
+	$site->follow(
+		'nodes.md',
+		'Stop and start the cluster',
+		blocks => [ 0, 1 ]);
+	$site->follow(
+		'nodes.md', 'Stop and start the cluster',
+		blocks => [2],
+		first  => $primary);
+	$site->check_rows('stop and start');
+
+	$primary = $site->primary;
+	$site->follow('switchover.md', $_) foreach 'Create a role', 'Switch over';
+	$site->check_rows('a switchover');
+	isnt($site->primary, $primary, '... has changed the primary');
+
+	$primary = $site->primary;
+	$site->follow('nodes.md', 'Restart without a failover');
+	$site->check_rows('a restart during a pause');
+	is($site->primary, $primary, '... has kept the primary');
+
+	my $standby = ($site->primary + 1) % 3;
+	$site->follow('nodes.md', 'Clone a standby again', host => $standby);
+	$site->check_rows('a new clone');
+	is($site->value($standby, 'SELECT standing FROM pg_leader_status'),
+		'member', '... has kept its vote');
+	return;
+}
+
+sub _resize
+{
+	my ($site) = @_;
+
+	$site->primary;
+	$site->follow('nodes.md', 'Add a node', host => 3);
+	$site->check_rows('a fourth node', 3);
+	_await_roles($site, 'voter voter voter voter');
+
+	my $node = $site->node_of(3);
+	$site->follow('nodes.md', 'Replicas', node => $node);
+	_await_roles($site, 'replica voter voter voter');
+
+	$site->follow('nodes.md', 'Move a node', node => $node);
+	$site->run([3], <<'END');
+pg_ctl -D "$CONF" stop
+ip address del 10.9.0.13/24 dev eth0
+ip address add 10.9.0.15/24 dev eth0
+pg_ctl -D "$CONF" -l /dev/null start
+END
+	$site->check_rows('a new address', 3);
+
+	$site->follow('nodes.md', 'Remove a node', node => $node);
+	_await_roles($site, 'voter voter voter');
+	$site->replace_hosts(3);
+
+	# The client would wait for a silent address.
+	$site->run([3], 'ip address add 10.9.0.13/24 dev eth0');
+	return;
+}
+
+sub _replace
+{
+	my ($site) = @_;
+	my $host   = ($site->primary + 1) % 3;
+	my $node   = $site->node_of($host);
+
+	$site->replace_hosts($host);
+	$site->await_silence($node);
+	$site->follow('nodes.md', 'Replace a host', host => $host, node => $node);
+	$site->check_rows('a new host');
+	_await_roles($site, 'voter voter voter');
+	return;
+}
+
+sub _recover
+{
+	my ($site, $archive) = @_;
+
+	# From its next start on; the clones take it along.
+	$site->run([2], <<"END");
+configure archive_mode on
+configure archive_command 'cp %p $archive/%f.\$\$ && mv $archive/%f.\$\$ $archive/%f'
+END
+
+	# Without db1, a commit needs db2: so that has all of them.
+	$site->replace_hosts(1);
+	$site->wait_for_rows;
+	$site->replace_hosts(0);
+	$site->run([2], 'server restart');
+	$site->follow('disaster.md', 'A new cluster from one server');
+	$site->check_rows('one survivor', 2);
+
+	# The client tries the witness first.
+	$site->follow('nodes.md', 'Add a node', host => 1);
+	$site->follow(
+		'witnesses.md', 'Two servers and a witness',
+		blocks => [0],
+		host   => 0);
+	_await_roles($site, 'voter voter witness');
+	$site->follow('witnesses.md', 'Two servers and a witness', blocks => [1]);
+	$site->run([0], 'ready');
+	$site->check_rows('two servers and a witness', 1, 2);
+	$site->members(1, 2);
+	return;
+}
+
+# The last rows are only in the archive.  Returns all that were acknowledged.
+sub _back_up
+{
+	my ($site, $archive, $saved) = @_;
+	my $primary = $site->primary;
+
+	$site->run([$primary], <<"END");
+pg_basebackup -c fast --no-sync -D $saved/backup
+[ "\$CONF" = "\$PGDATA" ] || cp -a "\$CONF" $saved/etc
+END
+	my @rows = $site->wait_for_rows;
+	my $segment =
+	  $site->value($primary, 'SELECT pg_walfile_name(pg_switch_wal() - 1)');
+	$site->wait_for(sub { -e "$archive/$segment" },
+		"$segment to be archived");
+	system_or_bail(
+		'cp', '-a',
+		glob("$archive/" . '[0-9A-F]' x 24),
+		glob("$archive/*.history"), $saved);
+	return @rows;
+}
+
+sub _restore
+{
+	my ($site, $saved, @rows) = @_;
+
+	$site->replace_hosts(0 .. 2);
+	$site->run([2], <<"END");
+mv $saved/backup ~
+ln -s $saved ~/archive
+[ ! -d $saved/etc ] || cp -a $saved/etc/. "\$CONF"
+END
+	$site->follow('disaster.md', 'Restore a backup');
+	is(join(' ', $site->missing(2, @rows)),
+		'', 'the restore reaches the end of the archive');
+
+	# The test does not sit out the minute.
+	my ($force) =
+	  PgLeader::Runbook::blocks('disaster.md', 'A new cluster from one server');
+	$site->start(2, "exec $force->{text}");
+	$site->wait_for(
+		sub {
+			$site->value(2,
+				'SELECT node_role, server_state FROM pg_leader_status') =~
+			  /^voter\|(?:awaiting leader|primary)$/;
+		},
+		'the restored server to need nothing but time');
+	pass('... and a new cluster accepts the data');
+	return;
+}
+
+sub _remove
+{
+	my ($site) = @_;
+	my $primary = $site->primary;
+
+	$site->follow('nodes.md', 'Remove pg_leader');
+	$site->check_rows('without pg_leader');
+	is( $site->value(
+			$_,
+			q{SELECT pg_is_in_recovery(), current_setting('shared_preload_libraries')}
+		),
+		($_ == $primary ? 'f' : 't') . '|pg_stat_statements',
+		"... db$_ has its role and its other library") foreach 1, 2;
+	$site->wait_for(
+		sub {
+			$site->value($primary,
+				q{SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'}
+			) eq '1';
+		},
+		'the standby to stream');
+	return;
+}
+
+sub run
+{
+	my ($site) = @_;
+	my ($archive, $saved) = map { PostgreSQL::Test::Utils::tempdir() } 1, 2;
+
+	_set_up($site);
+	_maintain($site);
+	_resize($site);
+	_replace($site);
+	_recover($site, $archive);
+	my @rows = _back_up($site, $archive, $saved);
+	_remove($site);
+	_restore($site, $saved, @rows);
+	is(join('', $site->left_out($_)), '', "all commands of $_ were run")
+	  foreach 'switchover.md', 'nodes.md', 'witnesses.md', 'disaster.md';
+	return;
+}
+
+1;

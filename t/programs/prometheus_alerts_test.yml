@@ -1,0 +1,198 @@
+# Cases for config/prometheus_alerts.yml, run by "promtool test rules" in t/822.
+# Each cluster is one story; those that are not expected below must stay silent.
+rule_files:
+  - ../config/prometheus_alerts.yml
+evaluation_interval: 30s
+
+tests:
+  - name: no primary
+    interval: 30s
+    input_series:
+      - series: up{cluster="healthy",instance="a",job="pg_leader"}
+        values: 1x10
+      - series: pg_leader_takes_writes{cluster="healthy",instance="a"}
+        values: 1x10
+      - series: pg_leader_takes_writes{cluster="healthy",instance="b"}
+        values: 0x10
+      - series: up{cluster="failover",instance="a",job="pg_leader"}
+        values: 1x10
+      - series: pg_leader_takes_writes{cluster="failover",instance="a"}
+        values: 1 1 1 1 0 1x5
+      - series: up{cluster="election_only",instance="a",job="pg_leader"}
+        values: 1x10
+      - series: pg_leader_is_leader{cluster="election_only",instance="a"}
+        values: 1x10
+      - series: up{cluster="never_promoted",instance="a",job="pg_leader"}
+        values: 1x10
+      - series: pg_leader_is_leader{cluster="never_promoted",instance="a"}
+        values: 1x10
+      - series: pg_leader_takes_writes{cluster="never_promoted",instance="a"}
+        values: 0x10
+      - series: up{cluster="no_answer",instance="a",job="pg_leader"}
+        values: 1 1 0x8
+      - series: pg_leader_takes_writes{cluster="no_answer",instance="a"}
+        values: 1 1 stale
+      - series: up{cluster="foreign_job",instance="a",job="other"}
+        values: 0x10
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: PgLeaderNoPrimary
+        exp_alerts:
+          - exp_labels: {cluster: never_promoted, severity: critical}
+            exp_annotations: {summary: 'Cluster never_promoted has no primary'}
+          - exp_labels: {cluster: no_answer, severity: critical}
+            exp_annotations: {summary: 'Cluster no_answer has no primary'}
+
+  - name: node down
+    interval: 30s
+    input_series:
+      - series: up{cluster="main",instance="restarts",job="pg_leader"}
+        values: 1 1 1 1 0 0 0 1
+      - series: up{cluster="main",instance="dead",job="pg_leader"}
+        values: 1 0x10
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: PgLeaderNodeDown
+        exp_alerts:
+          - exp_labels: {cluster: main, instance: dead, job: pg_leader, severity: warning}
+            exp_annotations: {summary: 'dead does not answer'}
+
+  - name: redundancy lost
+    interval: 30s
+    input_series:
+      - series: pg_leader_ready_standbys{cluster="healthy",instance="a"}
+        values: 2x10
+      - series: pg_leader_needed_standbys{cluster="healthy",instance="a"}
+        values: 2x10
+      - series: pg_leader_ready_standbys{cluster="restart",instance="a"}
+        values: 2 2 2 2 1 1 1 2
+      - series: pg_leader_needed_standbys{cluster="restart",instance="a"}
+        values: 2x10
+      - series: pg_leader_ready_standbys{cluster="new_primary",instance="a"}
+        values: 1 1 1 1 stale
+      - series: pg_leader_needed_standbys{cluster="new_primary",instance="a"}
+        values: 2 2 2 2 stale
+      - series: pg_leader_ready_standbys{cluster="new_primary",instance="b"}
+        values: _x4 1x6
+      - series: pg_leader_needed_standbys{cluster="new_primary",instance="b"}
+        values: _x4 2x6
+      - series: pg_leader_copies{cluster="one_copy",instance="a"}
+        values: 1x10
+      - series: pg_leader_wanted_copies{cluster="one_copy",instance="a"}
+        values: 2x10
+      - series: pg_leader_is_leader{cluster="one_copy",instance="a"}
+        values: 1x10
+      # A node that is cut off may have an old membership.
+      - series: pg_leader_copies{cluster="healthy",instance="b"}
+        values: 1x10
+      - series: pg_leader_wanted_copies{cluster="healthy",instance="b"}
+        values: 2x10
+      - series: pg_leader_is_leader{cluster="healthy",instance="b"}
+        values: 0x10
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: PgLeaderRedundancyLost
+        exp_alerts:
+          - exp_labels: {cluster: new_primary, severity: warning}
+            exp_annotations: {summary: 'Cluster new_primary might not survive the loss of its primary'}
+          - exp_labels: {cluster: one_copy, severity: warning}
+            exp_annotations: {summary: 'Cluster one_copy might not survive the loss of its primary'}
+
+  - name: lag
+    interval: 30s
+    input_series:
+      - series: pg_leader_replay_lag_bytes{cluster="main",instance="busy"}
+        values: 100000000x20
+      - series: pg_leader_replay_lag_bytes{cluster="main",instance="burst"}
+        values: 0x8 536870912x10
+      - series: pg_leader_replay_lag_bytes{cluster="main",instance="behind"}
+        values: 536870912x20
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: PgLeaderReplayLag
+        exp_alerts:
+          - exp_labels: {cluster: main, instance: behind, severity: warning}
+            exp_annotations: {summary: 'behind has yet to replay 512MiB of WAL'}
+
+  - name: rejoin failing
+    interval: 30s
+    input_series:
+      - series: pg_leader_rejoin_failures_total{cluster="main",instance="long_clone"}
+        values: 3x20
+      - series: pg_leader_server_state{cluster="main",instance="long_clone",state="cloning"}
+        values: 1x20
+      - series: pg_leader_server_state{cluster="main",instance="long_clone",state="diverged"}
+        values: 0x20
+      - series: pg_leader_rejoin_failures_total{cluster="main",instance="second_attempt"}
+        values: 0 1x20
+      - series: pg_leader_server_state{cluster="main",instance="second_attempt",state="streaming"}
+        values: 0 0 0 1x20
+      - series: pg_leader_rejoin_failures_total{cluster="main",instance="retries"}
+        values: 0 1 2 stale 3 4 stale 5 6
+      - series: pg_leader_server_state{cluster="main",instance="retries",state="streaming"}
+        values: 0 0 0 stale 0 0 stale 0 0
+      - series: pg_leader_server_state{cluster="main",instance="refuses",state="diverged"}
+        values: 1x20
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: PgLeaderRejoinFailing
+        exp_alerts:
+          - exp_labels: {cluster: main, instance: retries, severity: warning}
+            exp_annotations: {summary: 'retries cannot rejoin the cluster'}
+          - exp_labels: {cluster: main, instance: refuses, severity: warning}
+            exp_annotations: {summary: 'refuses cannot rejoin the cluster'}
+
+  - name: archive stuck
+    interval: 30s
+    input_series:
+      - series: pg_leader_archive_backlog_age_seconds{cluster="idle",instance="a"}
+        values: 0x20
+      - series: pg_leader_archive_backlog_age_seconds{cluster="busy",instance="a"}
+        values: 20x20
+      - series: pg_leader_archive_backlog_age_seconds{cluster="stuck",instance="a"}
+        values: 0+30x20
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: PgLeaderArchiveStuck
+        exp_alerts: []
+      - eval_time: 7m
+        alertname: PgLeaderArchiveStuck
+        exp_alerts:
+          - exp_labels: {cluster: stuck, severity: warning}
+            exp_annotations: {summary: 'WAL of cluster stuck has waited 7m 0s to be archived'}
+
+  - name: slot keeps WAL
+    interval: 30s
+    input_series:
+      - series: pg_leader_slot_wal_kept_bytes{cluster="main",instance="a",slot="used"}
+        values: 1073741824x20
+      - series: pg_leader_slot_wal_kept_bytes{cluster="main",instance="a",slot="forgotten"}
+        values: 10737418240x20
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: PgLeaderSlotKeepsWal
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: PgLeaderSlotKeepsWal
+        exp_alerts:
+          - exp_labels: {cluster: main, slot: forgotten, severity: warning}
+            exp_annotations: {summary: 'Slot forgotten of cluster main keeps 10GiB of WAL'}
+
+  - name: note
+    interval: 30s
+    input_series:
+      - series: pg_leader_has_note{cluster="healthy",instance="a"}
+        values: 0x40
+      - series: pg_leader_has_note{cluster="paused",instance="a"}
+        values: 1x40
+      - series: pg_leader_has_note{cluster="paused",instance="b"}
+        values: 1x40
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: PgLeaderNote
+        exp_alerts: []
+      - eval_time: 16m
+        alertname: PgLeaderNote
+        exp_alerts:
+          - exp_labels: {cluster: paused, severity: warning}
+            exp_annotations: {summary: 'Cluster paused reports a problem: see pg_leaderctl status'}
