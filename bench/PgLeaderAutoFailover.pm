@@ -173,7 +173,7 @@ sub _count_standbys
 }
 
 # The monitor has heard from all that they are what it wants them to be.
-sub wait_until_whole
+sub wait_until_healthy
 {
 	my ($self) = @_;
 	my $primary;

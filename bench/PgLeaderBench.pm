@@ -221,13 +221,13 @@ sub make_plain_standby
 	return;
 }
 
-=item wait_until_whole($cluster)
+=item wait_until_healthy($cluster)
 
 Waits until every node votes and hears the others, and returns leader and term.
 
 =cut
 
-sub wait_until_whole
+sub wait_until_healthy
 {
 	my ($cluster) = @_;
 
@@ -257,7 +257,7 @@ Dies if two nodes led at a time.
 sub measure_failover
 {
 	my ($cluster) = @_;
-	my ($leader, $term) = wait_until_whole($cluster);
+	my ($leader, $term) = wait_until_healthy($cluster);
 
 	local $PgLeaderSampler::pause = 0.001;
 	my $sampler =

@@ -9,7 +9,7 @@ PgLeaderManaged - a replicated database that another program manages
   my $primary = $peer->start_database;
   $peer->power_off($primary);
   $peer->start($primary);
-  $peer->wait_until_whole;
+  $peer->wait_until_healthy;
   $peer->end;
 
 =head1 DESCRIPTION
@@ -17,7 +17,7 @@ PgLeaderManaged - a replicated database that another program manages
 Three servers on loopback, each started and watched by an agent of its own, which
 the clients, questions and faults of a L<PgLeader::Database> work with.  A peer is a
 class that inherits from this one.  It has C<start_agent($id)>,
-C<wait_until_whole>, and C<missing>: what it lacks on this machine, undef if
+C<wait_until_healthy>, and C<missing>: what it lacks on this machine, undef if
 nothing.
 
 =cut
@@ -130,7 +130,7 @@ sub start_database
 	my ($self) = @_;
 
 	$self->start($self->ids);
-	my $primary = $self->wait_until_whole;
+	my $primary = $self->wait_until_healthy;
 	$self->ask($primary, 'CREATE TABLE written (id bigint)');
 	return $primary;
 }

@@ -55,8 +55,16 @@ sub _start_client
 	my $client = { path => "$folder/client$clients" };
 	append_to_file($client->{path}, '');
 	$client->{run} = IPC::Run::start(
-		[ PgLeader::Build::program('writer'), $connection, $first, $pause_ms ],
-		'<', '/dev/null', '>>', $client->{path}, '2>', '/dev/null');
+		[
+			PgLeader::Build::program('writer'), $connection, $first,
+			$pause_ms
+		],
+		'<',
+		'/dev/null',
+		'>>',
+		$client->{path},
+		'2>',
+		'/dev/null');
 	return $running{$client} = $client;
 }
 

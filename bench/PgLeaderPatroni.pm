@@ -182,7 +182,7 @@ sub start_database
 }
 
 # One primary, both others follow, and Patroni has noted which of them has all commits.
-sub wait_until_whole
+sub wait_until_healthy
 {
 	my ($self) = @_;
 	my $primary;

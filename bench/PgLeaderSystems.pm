@@ -161,7 +161,7 @@ sub _pg_leader
 			immediate  => [ _signal('QUIT'), \&_start_when_stopped ],
 			host       => [ \&_power_off,    \&_start ]
 		},
-		settle => sub { $_[0]->wait_until_whole },
+		settle => sub { $_[0]->wait_until_healthy },
 		end    => sub { $_[0]->stop_all('immediate') }
 	};
 }
@@ -234,8 +234,8 @@ sub _peer
 			host      => [ \&_power_off, \&_start ],
 			%faults
 		},
-		settle  => sub { $_[0]->wait_for_standbys($_[0]->wait_until_whole) },
-		end     => sub { $_[0]->end },
+		settle => sub { $_[0]->wait_for_standbys($_[0]->wait_until_healthy) },
+		end    => sub { $_[0]->end },
 		missing => sub { $class->missing }
 	};
 }

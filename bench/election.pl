@@ -34,7 +34,7 @@ my @losses;
 foreach my $kill (1 .. $kills)
 {
 	# Every node votes, those too that have restarted.
-	my ($leader, $term) = PgLeaderBench::wait_until_whole($cluster);
+	my ($leader, $term) = PgLeaderBench::wait_until_healthy($cluster);
 
 	my $loss = { node => $leader, term => $term };
 	$loss->{at} = PgLeaderSampler::now();

@@ -48,7 +48,7 @@ sub record
 	}
 	close $socket;
 	$database->start($id);
-	$database->wait_until_whole;
+	$database->wait_until_healthy;
 	return @recorded;
 }
 
@@ -76,7 +76,7 @@ sub start_flood
 	$flood->{run} = IPC::Run::start(
 		[
 			PgLeader::Build::program('flooder'), $database->udp_port($id),
-			RATE,                              PgLeader::Datagram::SIZE
+			RATE,                                PgLeader::Datagram::SIZE
 		],
 		'<', $file, '>',
 		\$flood->{sent});
@@ -118,7 +118,7 @@ sub received
 
 $database->start_database;
 my @datagrams = map { mix(record($_)) } $database->ids;
-my $primary   = $database->wait_until_whole;
+my $primary   = $database->wait_until_healthy;
 my ($leader, $term) = $database->wait_for_leader;
 my $writer = $database->start_writer;
 

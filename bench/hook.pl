@@ -39,7 +39,7 @@ sub check_hooks
 my (@asleep, @without);
 foreach my $round (1 .. $rounds)
 {
-	PgLeaderBench::wait_until_whole($asleep);
+	PgLeaderBench::wait_until_healthy($asleep);
 	check_hooks();
 	push @asleep,  PgLeaderBench::measure_failover($asleep);
 	push @without, PgLeaderBench::measure_failover($without);

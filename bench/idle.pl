@@ -33,7 +33,7 @@ my $electors = PgLeader::Cluster->new(
 $electors->start_all;
 $electors->wait_for_leader;
 my $etcd = defined PgLeaderEtcd->missing ? undef : PgLeaderEtcd->new(NODES);
-$database->wait_until_whole;
+$database->wait_until_healthy;
 
 # Standbys look around more often for two seconds after an election.
 $database->wait_for_heartbeats($_, 20) foreach $database->ids;

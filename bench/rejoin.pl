@@ -73,7 +73,7 @@ sub measure
 	my $began = time;
 	$database->start($former);
 	$database->wait_for_log($former, qr/can follow its leader again/, $from);
-	my $primary = $database->wait_until_whole;
+	my $primary = $database->wait_until_healthy;
 	my $seconds = time - $began;
 
 	my $log = $database->log_of($former, $from);

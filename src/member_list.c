@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * member_list.c
- *		A roster with the addresses of its nodes, and its layout as bytes.
+ *		A membership with the addresses of its nodes, and its layout as bytes.
  *
  *-------------------------------------------------------------------------
  */
@@ -34,12 +34,12 @@ void
 member_list_from_setting(MemberList *list, const PeerList *peers, uint64 fingerprint)
 {
 	memset(list, 0, sizeof(*list));
-	roster_from_setting(&list->roster, peers->count);
-	list->roster.cluster_id = fingerprint;
+	membership_from_setting(&list->membership, peers->count);
+	list->membership.cluster_id = fingerprint;
 	for (int i = 0; i < peers->count; i++)
 	{
 		list->addresses[i] = peers->peers[i];
-		list->roster.members[i].address = member_list_digest(&peers->peers[i]);
+		list->membership.members[i].address = member_list_digest(&peers->peers[i]);
 	}
 }
 
@@ -74,27 +74,27 @@ checksum(const uint8 *bytes, size_t length)
 size_t
 member_list_encode(const MemberList *list, uint8 *bytes)
 {
-	const RaftRoster *roster = &list->roster;
+	const RaftMembership *membership = &list->membership;
 	uint8	   *at = bytes;
 
 	for (int i = 0; i < MAGIC_SIZE; i++)
 		put(&at, MAGIC[i], 1);
 	put(&at, MEMBER_LIST_VERSION, 1);
-	put(&at, roster->count, 1);
-	put(&at, roster->min_copies, 1);
-	put(&at, roster->is_paused, 1);
-	put(&at, roster->stamp.version, 4);
-	put(&at, roster->stamp.term, 8);
-	put(&at, roster->stamp.changed_term, 8);
-	put(&at, roster->cluster_id, 8);
-	put(&at, roster->stamp.author, 1);
-	for (int i = 0; i < roster->count; i++)
+	put(&at, membership->count, 1);
+	put(&at, membership->min_copies, 1);
+	put(&at, membership->is_paused, 1);
+	put(&at, membership->stamp.version, 4);
+	put(&at, membership->stamp.term, 8);
+	put(&at, membership->stamp.changed_term, 8);
+	put(&at, membership->cluster_id, 8);
+	put(&at, membership->stamp.author, 1);
+	for (int i = 0; i < membership->count; i++)
 	{
 		const PeerName *address = &list->addresses[i];
 
-		put(&at, roster->members[i].incarnation, 8);
-		put(&at, roster->members[i].role, 1);
-		put(&at, roster->members[i].wanted, 1);
+		put(&at, membership->members[i].incarnation, 8);
+		put(&at, membership->members[i].role, 1);
+		put(&at, membership->members[i].wanted, 1);
 		put(&at, address->port, 2);
 		put(&at, strlen(address->host), 1);
 		for (const char *c = address->host; *c != '\0'; c++)
@@ -139,7 +139,7 @@ decode_member(const uint8 **at, const uint8 *end, RaftMember *member, PeerName *
 bool
 member_list_decode(const uint8 *bytes, size_t length, MemberList *list)
 {
-	RaftRoster *roster = &list->roster;
+	RaftMembership *membership = &list->membership;
 	const uint8 *at;
 	const uint8 *end;
 	uint64		paused;
@@ -154,21 +154,21 @@ member_list_decode(const uint8 *bytes, size_t length, MemberList *list)
 		return false;
 
 	memset(list, 0, sizeof(*list));
-	roster->count = (int32) get(&at, 1);
-	roster->min_copies = (int32) get(&at, 1);
+	membership->count = (int32) get(&at, 1);
+	membership->min_copies = (int32) get(&at, 1);
 	paused = get(&at, 1);
-	roster->is_paused = paused != 0;
-	roster->stamp.version = (uint32) get(&at, 4);
-	roster->stamp.term = get(&at, 8);
-	roster->stamp.changed_term = get(&at, 8);
-	roster->cluster_id = get(&at, 8);
-	roster->stamp.author = (int32) get(&at, 1);
-	if (roster->count > RAFT_MAX_NODES || paused > 1)
+	membership->is_paused = paused != 0;
+	membership->stamp.version = (uint32) get(&at, 4);
+	membership->stamp.term = get(&at, 8);
+	membership->stamp.changed_term = get(&at, 8);
+	membership->cluster_id = get(&at, 8);
+	membership->stamp.author = (int32) get(&at, 1);
+	if (membership->count > RAFT_MAX_NODES || paused > 1)
 		return false;
-	for (int i = 0; i < roster->count; i++)
+	for (int i = 0; i < membership->count; i++)
 	{
-		if (!decode_member(&at, end, &roster->members[i], &list->addresses[i]))
+		if (!decode_member(&at, end, &membership->members[i], &list->addresses[i]))
 			return false;
 	}
-	return at == end && roster_is_valid(roster);
+	return at == end && membership_is_valid(membership);
 }

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * member_list.h
- *		A roster with the addresses of its nodes, and its layout as bytes.
+ *		A membership with the addresses of its nodes, and its layout as bytes.
  *
  * The core knows an address only by its digest.  The same bytes are kept in the state
  * directory and sent to other nodes.  Pure functions: no I/O, no allocation, no ereport.
@@ -40,7 +40,7 @@
 
 typedef struct MemberList
 {
-	RaftRoster	roster;
+	RaftMembership membership;
 	PeerName	addresses[RAFT_MAX_NODES];	/* by node ID; all zero: none */
 } MemberList;
 

@@ -24,7 +24,7 @@
 #include "failover/data/tablespace_replay.h"
 #include "fmgr.h"
 #include "http/node_status.h"
-#include "http/stand_in.h"
+#include "http/rejoin_responder.h"
 #include "miscadmin.h"
 #include "pipeline/connection_probe.h"
 #include "pipeline/session_probe.h"
@@ -96,7 +96,7 @@ _PG_init(void)
 	}
 
 	node_status_set_version(PG_LEADER_VERSION);
-	stand_in_install();
+	rejoin_responder_install();
 	startup_begin();
 	settings_check_at_start();
 	if (!config_enabled())

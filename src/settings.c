@@ -754,15 +754,15 @@ check_membership(void)
 	is_checked = true;
 
 	list = members_current();
-	if (!roster_is_stored(&list->roster))
+	if (!membership_is_stored(&list->membership))
 	{
 		check_own_entry();
 		return;
 	}
 	members = palloc0(sizeof(*members));
-	for (int i = 0; i < list->roster.count; i++)
+	for (int i = 0; i < list->membership.count; i++)
 	{
-		if (roster_role(&list->roster, i) != RAFT_NODE_NONE)
+		if (membership_role(&list->membership, i) != RAFT_NODE_NONE)
 			members->peers[i] = list->addresses[i];
 	}
 	check_unsigned_peers(members->peers, "the stored membership");

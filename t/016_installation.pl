@@ -100,8 +100,9 @@ foreach my $program (
 }
 command_like(
 	[
-		$^X,  '-I', "$root$share/pg_leader/script/test_stand/lib",
-		'-e', 'require PgLeaderSampler; print $INC{"PgLeaderSession.pm"}'
+		$^X,                                           '-I',
+		"$root$share/pg_leader/script/test_stand/lib", '-e',
+		'require PgLeaderSampler; print $INC{"PgLeaderSession.pm"}'
 	],
 	qr/^\Q$root\E/,
 	'the modules of nemesis.sh are found');

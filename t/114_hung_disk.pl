@@ -197,7 +197,8 @@ $cluster->wait_for_leader;
 #
 
 $cluster->stop('fast', $absent);
-my $peer = PgLeader::Peer->new(cluster => $cluster, id => $absent, to => $node);
+my $peer =
+  PgLeader::Peer->new(cluster => $cluster, id => $absent, to => $node);
 my $session = 42;
 
 # Makes the node accept another session of the node that is stopped.

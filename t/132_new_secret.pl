@@ -66,8 +66,10 @@ is_deeply(
 	[ @{ $database->status($primary) }{qw(term leader_id since)} ],
 	[ @{$before}{qw(term leader_id since)} ],
 	'the leader has led all the time');
-isnt(slurp_file($files[0]),
-	"$PgLeader::Cluster::secret\n", 'the secret is another one');
+isnt(
+	slurp_file($files[0]),
+	"$PgLeader::Cluster::secret\n",
+	'the secret is another one');
 
 # Who starts now has read no other, nor have workers that start again.
 $database->stop('fast', ($primary + 1) % 3);

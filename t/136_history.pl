@@ -10,8 +10,9 @@ use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $cluster =
-  PgLeader::Cluster->new(nodes => 3, conf => "listen_addresses = '127.0.0.1'");
+my $cluster = PgLeader::Cluster->new(
+	nodes => 3,
+	conf  => "listen_addresses = '127.0.0.1'");
 $cluster->start_all;
 
 # The history of a node, as a list of hashes.

@@ -262,7 +262,8 @@ foreach my $case (
 {
 	my ($what, $pattern, $fields, $socket) = @$case;
 	my $bytes =
-	  PgLeader::Datagram::encode($PgLeader::Cluster::secret, %datagram, %$fields);
+	  PgLeader::Datagram::encode($PgLeader::Cluster::secret, %datagram,
+		%$fields);
 	wait_for_note(qr/datagrams from it are dropped: $pattern$/,
 		$what, sub { $peer->send($bytes, $socket) });
 }

@@ -83,7 +83,7 @@ sub wait_for_pids
 my ($follower) = grep { $_ != $leader } $cluster->ids;
 
 #
-# The hook's guardian, the child of the hook runner, is killed
+# The hook's supervisor, the child of the hook runner, is killed
 #
 
 my @before   = begun($follower);
@@ -94,10 +94,11 @@ my %children = $hook->children($runner);
 is(scalar(keys %children), 1, 'the hook runner has one child');
 my $from = $cluster->log_size($follower);
 kill 'KILL', keys %children;
-wait_for_end_of('guardian killed', @hook);
+wait_for_end_of('supervisor killed', @hook);
 $cluster->wait_for_log($follower,
 	qr/pg_leader hook \d+ \(.*\) failed with status 137 /, $from);
-is($hook->runner($follower), $runner, 'guardian killed: the runner goes on');
+is($hook->runner($follower), $runner,
+	'supervisor killed: the runner goes on');
 
 # Should the leader have changed meanwhile, another run goes on already.
 $cluster->wait_for(
@@ -105,10 +106,10 @@ $cluster->wait_for(
 		my %now = $hook->children($runner);
 		return !grep { exists $now{$_} } keys %children;
 	},
-	'the guardian to be waited for');
-pass('guardian killed: no zombie is left');
+	'the supervisor to be waited for');
+pass('supervisor killed: no zombie is left');
 is(wait_for_pids($follower),
-	$pids, 'guardian killed: nor do the others notice');
+	$pids, 'supervisor killed: nor do the others notice');
 
 #
 # The next change finds the hooks of the other nodes hanging: nobody minds
@@ -117,7 +118,7 @@ is(wait_for_pids($follower),
 $cluster->session($leader)->query('SELECT pg_leader_step_down()');
 ($leader, $term) = $cluster->wait_for_leader(above => $term);
 wait_for_hook($follower, @before);
-pass('guardian killed: the hook runs again with the next change');
+pass('supervisor killed: the hook runs again with the next change');
 
 #
 # The hook runner ends: it alone is started again, and begins with the news
@@ -256,7 +257,7 @@ SKIP:
 		$alone->wait_for(sub { $count_begun->() > $before },
 			'a hook to begin');
 	};
-	my $guardian = sub {
+	my $supervisor = sub {
 		my %children = $its_hook->children($its_hook->runner(0));
 		return keys %children;
 	};
@@ -286,14 +287,15 @@ SKIP:
 	$start->();
 	$alone->ask(0, 'CREATE EXTENSION pg_leader');
 	$signal->('hook runner ended', 'TERM', [ $its_hook->runner(0) ]);
-	$signal->('guardian killed',   'KILL', [ $guardian->() ], 1);
-	$signal->('both ended', 'TERM', [ $guardian->(), $its_hook->runner(0) ]);
+	$signal->('supervisor killed', 'KILL', [ $supervisor->() ], 1);
+	$signal->('both ended', 'TERM',
+		[ $supervisor->(), $its_hook->runner(0) ]);
 	$signal->(
 		'launcher ended',
 		'TERM', [ $container->outside($alone->status(0)->{launcher_pid}) ]);
-	kill 'KILL', $guardian->();
+	kill 'KILL', $supervisor->();
 	is($container->stop, 'shut down',
-		'container, guardian killed before the stop: a clean shutdown');
+		'container, supervisor killed before the stop: a clean shutdown');
 }
 
 #

@@ -158,7 +158,7 @@ like(
 has_no_zombies('a time-out');
 
 #
-# The shell has ended, and the guardian is killed: the hook runner takes its
+# The shell has ended, and the supervisor is killed: the hook runner takes its
 # place
 #
 
@@ -171,8 +171,8 @@ kill 'KILL', keys %children;
 $cluster->wait_for(sub { exists { $hook->children($runner) }->{$pid} },
 	'the hook runner to adopt the process');
 change_leader();
-is_waited_for('the guardian is killed', $pid);
-has_no_zombies('the guardian is killed');
+is_waited_for('the supervisor is killed', $pid);
+has_no_zombies('the supervisor is killed');
 
 #
 # The hook runner ends, then the server: the next ones wait, too
@@ -205,7 +205,7 @@ $from = $cluster->log_size(0);
 $cluster->stop_all;
 
 #
-# The postmaster is the first process of a container: it adopts the guardian of
+# The postmaster is the first process of a container: it adopts the supervisor of
 # a hook runner that has ended, and must not mind that one's end
 #
 

@@ -72,7 +72,9 @@ sub serve
 		}
 		elsif ($type == PgLeader::Datagram::VOTE)
 		{
-			answer($request, PgLeader::Datagram::VOTE_REPLY,
+			answer(
+				$request,
+				PgLeader::Datagram::VOTE_REPLY,
 				flags => PgLeader::Datagram::GRANTED);
 		}
 		elsif ($type == PgLeader::Datagram::HEARTBEAT)

@@ -248,8 +248,7 @@ foreach my $id ($cluster->ids)
 note "$inputs inputs";
 
 # Whoever keeps logs reads them with later versions, too.
-($status, $output) =
-  replay($replay, "$top/src/test/replay/format_1.log");
+($status, $output) = replay($replay, "$top/src/test/replay/format_1.log");
 is($status, 0, 'a log of the first release with this format: no difference')
   or diag $output;
 
@@ -337,8 +336,8 @@ foreach my $mutant (qw(lease_from_the_receipt promise_is_not_made))
 	my $source = "$folder/$mutant/src";
 	system_or_bail('mkdir', '-p', "$folder/$mutant");
 	system_or_bail('cp', '-a', "$top/src", $source);
-	system_or_bail($^X, "$top/script/dev/test/mutate.pl", 'apply', $mutant,
-		"$folder/$mutant");
+	system_or_bail($^X, "$top/script/dev/test/mutate.pl",
+		'apply', $mutant, "$folder/$mutant");
 	my $broken = build($source, "$mutant/build");
 	($status, $output) = replay($broken, @logs);
 	is($status, 1, "core with the bug $mutant: the difference is found");

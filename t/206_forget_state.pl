@@ -21,7 +21,7 @@ use Test::More;
 my $database = PgLeader::Database->new(nodes => 3, wal_segment_mb => 1);
 $database->start_database;
 $database->ask_primary('INSERT INTO written VALUES (1)');
-my $former   = $database->wait_until_whole;
+my $former   = $database->wait_until_healthy;
 my @standbys = grep { $_ != $former } $database->ids;
 $database->stop('fast', @standbys);
 rmtree($database->state_directory($_)) foreach @standbys;
@@ -134,7 +134,7 @@ cmp_ok($new_term, '>', $term + 1000, 'and the cluster goes on from there');
 $cluster->stop_all;
 
 $database->ask_primary('INSERT INTO written VALUES (2)');
-$database->wait_until_whole;
+$database->wait_until_healthy;
 is($database->value($_, 'SELECT sum(id) FROM written'),
 	3, "with failover: node $_ has the old commit and a new one")
   foreach $database->ids;

@@ -26,7 +26,7 @@ noted(0, qr/on one node only/, 'a single node has the only copy');
 
 $cluster->add;
 my $witness = $cluster->add(role => 'witness');
-my $primary = $cluster->wait_until_whole;
+my $primary = $cluster->wait_until_healthy;
 noted($_, qr/^$/, "node $_ of a whole cluster has no note") foreach 0 .. 2;
 is($cluster->status($primary)->{copies}, 2, 'commits are on both voters');
 is($cluster->peers($primary)->[$witness]{database_role},
@@ -50,7 +50,7 @@ $cluster->remove($_) foreach @replicas;
 # --- The standby fails
 
 $cluster->change('SELECT pg_leader_alter_cluster(min_copies => 2)');
-$primary = $cluster->wait_until_whole;
+$primary = $cluster->wait_until_healthy;
 my $standby = 1 - $primary;
 $cluster->stop('immediate', $standby);
 noted(

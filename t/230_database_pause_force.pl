@@ -31,7 +31,7 @@ sub rows_of
 
 $database->add foreach 1 .. 2;
 $database->add(role => 'replica');
-$database->wait_until_whole;
+$database->wait_until_healthy;
 $database->ask_primary(
 	q{SELECT pg_create_logical_replication_slot('changes', 'test_decoding')});
 my $slot_status =
@@ -108,7 +108,7 @@ unlike($database->log_of($former, $from),
 
 $database->change('SELECT pg_leader_alter_cluster(paused => false)');
 $database->wait_for_log($former, $rewound, $from);
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 
 #
 # A standby loses its state, but not its data.
@@ -120,7 +120,7 @@ system_or_bail('rm', '-r', $database->state_directory($survivor));
 $from = $database->log_size($survivor);
 $database->start($survivor);
 $database->wait_for_state($survivor, 'streaming');
-$database->wait_until_whole;
+$database->wait_until_healthy;
 unlike($database->log_of($survivor, $from),
 	qr/"marking"/, 'a node without state is a voter again with its own data');
 
@@ -183,7 +183,7 @@ foreach my $id (@lost)
 	is(rows_of($id, 3), 1, 'a former member keeps the lost commit');
 	$database->reload($id, allow_discard => $fork);
 }
-$database->wait_until_whole;
+$database->wait_until_healthy;
 is(join(' ', map { rows_of($_, 3) . rows_of($_, 4) } @lost),
 	'01 01', '... until that may be discarded, and is a voter again');
 

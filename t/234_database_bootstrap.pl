@@ -109,7 +109,7 @@ sub check_rows
 {
 	my ($count, $about) = @_;
 
-	$database->wait_until_whole;
+	$database->wait_until_healthy;
 	is_deeply(
 		[
 			map { $database->value($_, 'SELECT count(*) FROM written') }

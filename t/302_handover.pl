@@ -35,7 +35,7 @@ sub check_return
 
 foreach my $way ('fast stop', 'restart', 'transfer', 'step down')
 {
-	my $former = $database->wait_until_whole;
+	my $former = $database->wait_until_healthy;
 	my $writer = $database->start_writer;
 	my $pid    = $database->node($former)->{_pid};
 	my $starts = $database->starts($former);

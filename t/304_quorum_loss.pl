@@ -131,10 +131,10 @@ END
 	$database->rejoin($former);
 
 	# An operator replaces its data, and keeps its state.
-	$database->wait_until_whole;
+	$database->wait_until_healthy;
 	$database->stop('fast', $former);
 	$from = $database->log_size($former);
-	$database->make_anew($former);
+	$database->reclone($former);
 	$primary = $database->wait_for_primary;
 	$database->wait_for_standbys($primary);
 	like(
@@ -233,14 +233,14 @@ foreach my $why ('paused replay', 'a query that conflicts with replay')
 	$primary = $database->wait_for_primary;
 	$database->ask($_, 'ROLLBACK; SELECT pg_wal_replay_resume()')
 	  foreach grep { $_ != $primary && $_ != $former } $database->ids;
-	$database->wait_until_whole;
+	$database->wait_until_healthy;
 }
 
 #
 # A primary does not tell what kept it from following when it was a standby
 #
 {
-	my $former  = $primary = $database->wait_until_whole;
+	my $former  = $primary = $database->wait_until_healthy;
 	my $hba     = $database->node($former)->data_dir . '/pg_hba.conf';
 	my $trouble = qr/connecting|receives no WAL/i;
 

@@ -27,7 +27,8 @@ my $is_long = !!$ENV{HISTORY_SECONDS};
 # Among the other tests, the machine may stand still for a long time.
 my $patience = $is_long ? 1 : 12;
 
-@PgLeader::Nemesis::ways = split ' ', $ENV{HISTORY_WAYS} if $ENV{HISTORY_WAYS};
+@PgLeader::Nemesis::ways = split ' ', $ENV{HISTORY_WAYS}
+  if $ENV{HISTORY_WAYS};
 note "seed $seed";
 note 'no namespaces for an ordinary user: neither networks nor disks fail'
   unless PgLeader::Hosts::is_possible();

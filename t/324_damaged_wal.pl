@@ -9,8 +9,10 @@ use lib "$FindBin::RealBin/lib";
 use PgLeader::Database;
 use Test::More;
 
-my $database =
-  PgLeader::Database->new(nodes => 3, steady => 1, conf => 'autovacuum = off');
+my $database = PgLeader::Database->new(
+	nodes  => 3,
+	steady => 1,
+	conf   => 'autovacuum = off');
 $database->start_database;
 
 # Hint bits would add page images to the end of WAL.
@@ -47,7 +49,7 @@ my %damage = (
 my $row = 0;
 foreach my $kind (sort keys %damage)
 {
-	my $primary = $database->wait_until_whole;
+	my $primary = $database->wait_until_healthy;
 	my $victim  = ($primary + 1) % 3;
 	my $other   = ($primary + 2) % 3;
 	my $from    = $database->log_size($victim);
@@ -102,7 +104,7 @@ foreach my $kind (sort keys %damage)
 		"$kind: the restarted node does not claim the damaged WAL");
 	kill 'CONT', $receiver;
 	$database->start($primary);
-	$database->wait_until_whole;
+	$database->wait_until_healthy;
 
 	is($database->value($_, 'SELECT count(*) FROM written'),
 		$row, "$kind: node $_ has every acknowledged row")

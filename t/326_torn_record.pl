@@ -25,7 +25,7 @@ $database->start_database;
 my $rows = 0;
 foreach my $where ('a segment', 'a page')
 {
-	my $former   = $database->wait_until_whole;
+	my $former   = $database->wait_until_healthy;
 	my @standbys = grep { $_ != $former } $database->ids;
 	my $writer   = $database->wal_writer($former);
 	my $emit     = "SELECT pg_logical_emit_message(%s, '', repeat('x', %d))";
@@ -62,7 +62,7 @@ foreach my $where ('a segment', 'a page')
 		'... after a restart of the standby') if $where eq 'a segment';
 
 	$database->rejoin($former);
-	$primary = $database->wait_until_whole;
+	$primary = $database->wait_until_healthy;
 	$database->power_off($primary);
 	is($database->ask_primary('SELECT count(*) FROM written')->[0][0],
 		$rows, '... and so has the primary after another failover');

@@ -57,13 +57,13 @@ $database->wait_for(
 	'another failover worker');
 
 my ($next) = standbys();
-$database->wait_until_whole;
+$database->wait_until_healthy;
 $database->session($primary)->query("SELECT pg_leader_transfer($next)");
 like(
 	states_until($primary, 'streaming', $from),
 	qr/^(switchover, (handed over, )?primary, )*switchover, handed over, demoting, recovering, /,
 	'the way through a switchover');
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 
 # While the state file cannot be written, diverged data stays as it is.
 my $former = $primary;
@@ -93,13 +93,13 @@ like(
 	'the way through a rewind');
 
 # Without a majority, a primary stays one, but takes no writes.
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 $database->freeze($_) foreach standbys();
 $database->wait_for_state($primary, 'read-only');
 is($database->status($primary)->{takes_writes},
 	'f', 'a primary without a lease takes no writes');
 $database->thaw($_) foreach standbys();
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 $database->wait_for_state($primary, 'primary');
 
 $from = $database->log_size($primary);

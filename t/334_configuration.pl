@@ -12,7 +12,7 @@ use Test::More;
 
 my $database = PgLeader::Database->new(nodes => 3, steady => 1);
 $database->start_database;
-my $primary = $database->wait_until_whole;
+my $primary = $database->wait_until_healthy;
 my ($id)    = grep { $_ != $primary } $database->ids;
 my $node    = $database->node($id);
 my $pid     = $node->{_pid};

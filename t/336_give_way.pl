@@ -19,7 +19,7 @@ $database->start_database;
 sub gives_way
 {
 	my ($what, $reason, $begin, $end) = @_;
-	my $former = $database->wait_until_whole;
+	my $former = $database->wait_until_healthy;
 	my $starts = $database->starts($former);
 	my $from   = $database->log_size($former);
 
@@ -76,7 +76,7 @@ gives_way(
 
 # Clients go on trying.  The test's own session stays open.
 {
-	my $former = $database->wait_until_whole;
+	my $former = $database->wait_until_healthy;
 	my $node   = $database->node($former);
 	my $starts = $database->starts($former);
 	my $from   = $database->log_size($former);
@@ -101,7 +101,7 @@ gives_way(
 
 # The test's own session stays open, as that of a connection pool would.
 {
-	my $former = $database->wait_until_whole;
+	my $former = $database->wait_until_healthy;
 	my $node   = $database->node($former);
 	my $from   = $database->log_size($former);
 
@@ -117,7 +117,7 @@ gives_way(
 		'the postmaster to end');
 	$node->_update_pid(0);
 	$database->start($former);
-	$database->wait_until_whole;
+	$database->wait_until_healthy;
 	unlike($database->log_of($former, $from),
 		qr/pg_rewind|pg_basebackup/,
 		'... and the former primary follows without a rewind');

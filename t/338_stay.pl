@@ -20,7 +20,7 @@ my ($standby) = grep { $_ != $primary } $database->ids;
 
 # Its disk is slow and never idle, and all connection slots are taken.
 {
-	$database->wait_until_whole;
+	$database->wait_until_healthy;
 	my $term = $database->status($primary)->{term};
 	my @sessions;
 
@@ -116,6 +116,6 @@ ok($database->takes_writes($primary), 'with stall_timeout = 0 it stays');
 $database->reload($primary, stall_timeout => '3s');
 isnt($database->wait_for_primary(not => $primary),
 	$primary, 'otherwise it gives way once another node can take over');
-$database->wait_until_whole;
+$database->wait_until_healthy;
 
 done_testing();

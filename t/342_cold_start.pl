@@ -34,7 +34,7 @@ pass('the standbys wait for the former primary, and say so');
 $database->end_fault($newest, 'recovery_waits');
 is($database->wait_for_primary, $newest,
 	'the node with the newest data wins');
-$database->wait_until_whole;
+$database->wait_until_healthy;
 unlike(
 	$database->log_of($_, $from{$_}),
 	qr/pg_rewind|pg_basebackup/,

@@ -18,7 +18,7 @@ my $database = PgLeader::Database->new(
 	steady   => 1,
 	settings => { stall_timeout => 0 });
 $database->start_database;
-my $primary = $database->wait_until_whole;
+my $primary = $database->wait_until_healthy;
 my ($one, $other) = grep { $_ != $primary } $database->ids;
 
 my $healthy = qr/\A\z/;
@@ -138,7 +138,7 @@ $database->start($one, $other);
 expect_note('healthy again', $_, $healthy) foreach $database->ids;
 
 # A session keeps each of these servers in its smart shutdown.
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 ($one, $other) = grep { $_ != $primary } $database->ids;
 my @sessions =
   map { PgLeaderSession->new(host => $_->host, port => $_->port) }

@@ -33,7 +33,7 @@ system_or_bail('cp', '-a', "$original/global", "$original/pg_wal", $_)
   foreach @copies;
 
 $database->start_database;
-my $primary  = $database->wait_until_whole;
+my $primary  = $database->wait_until_healthy;
 my @standbys = grep { $_ != $primary } $database->ids;
 my $standby  = $standbys[0];
 

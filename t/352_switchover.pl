@@ -22,7 +22,7 @@ my ($primary, $successor, $other);
 
 sub await_cluster
 {
-	$primary = $database->wait_until_whole;
+	$primary = $database->wait_until_healthy;
 	($successor, $other) = grep { $_ != $primary } $database->ids;
 	return;
 }

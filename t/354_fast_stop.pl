@@ -30,7 +30,7 @@ sub dirty_buffers
 	$database->ask_primary(
 		'INSERT INTO sparse SELECT repeat(\'x\', 500) FROM generate_series(1, 3000)'
 	);
-	return $database->wait_until_whole;
+	return $database->wait_until_healthy;
 }
 
 sub control_state
@@ -56,7 +56,7 @@ $database->ask_primary('CREATE TABLE sparse (x text) WITH (fillfactor = 10)');
 # In the first case a checkpoint would end in time, so only the buffers decide.
 foreach my $case ('many dirty buffers', 'a checkpoint that hangs')
 {
-	my $former = $database->wait_until_whole;
+	my $former = $database->wait_until_healthy;
 
 	if ($case =~ /dirty/) { $former = dirty_buffers(); }
 	else                  { $database->ask($former, 'CHECKPOINT'); }
@@ -80,7 +80,7 @@ foreach my $case ('many dirty buffers', 'a checkpoint that hangs')
 	$database->node($former)->_update_pid(0);
 	ok(is_standby($former), '... the former primary stays a standby');
 	$database->start($former);
-	$database->wait_until_whole;
+	$database->wait_until_healthy;
 	unlike($database->log_of($former),
 		qr/diverged|foreign/, '... and follows with the data that it has');
 	truncate $database->node($former)->logfile, 0;
@@ -88,7 +88,7 @@ foreach my $case ('many dirty buffers', 'a checkpoint that hangs')
 
 # After a crash, the standby that would rank first has more to replay.
 {
-	my $former = $database->wait_until_whole;
+	my $former = $database->wait_until_healthy;
 	my ($slow, $quick) = grep { $_ != $former } $database->ids;
 
 	$database->ask($slow, 'SELECT pg_wal_replay_pause()');

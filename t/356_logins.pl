@@ -65,7 +65,7 @@ sub streams
 #
 my $user = $database->value($primary, 'SELECT current_user');
 $database->ask_primary("ALTER ROLE CURRENT_USER PASSWORD 'right'");
-$database->wait_until_whole;
+$database->wait_until_healthy;
 my $streams = streams();
 
 set_method('scram-sha-256', $one);
@@ -124,7 +124,7 @@ expect_note('... and forgotten', $_, $healthy) foreach $database->ids;
 #
 # A new primary admits no standby
 #
-$database->wait_until_whole;
+$database->wait_until_healthy;
 set_method('reject', $database->ids);
 $database->stop('immediate', $primary);
 my $refuser = ${

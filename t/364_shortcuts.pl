@@ -73,7 +73,7 @@ sub rewind
 # A failover late in a segment, when promotion creates the next one too
 #
 
-my $former   = $database->wait_until_whole;
+my $former   = $database->wait_until_healthy;
 my @standbys = grep { $_ != $former } $database->ids;
 
 # The link keeps the inode's number from being used again.
@@ -116,7 +116,7 @@ unlike(rewind($former, 1, 'a former primary'),
 # Data files that are older than the last checkpoint, as a standby's are
 #
 
-$former = $database->wait_until_whole;
+$former = $database->wait_until_healthy;
 my $node  = $database->node($former);
 my @files = (
 	'global/pg_control',

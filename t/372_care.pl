@@ -162,7 +162,7 @@ sub wait_until_fit
 		'... then it has all');
 	$database->check_writer($writer, '...');
 	$database->rejoin($former);
-	$primary = $database->wait_until_whole;
+	$primary = $database->wait_until_healthy;
 }
 
 #

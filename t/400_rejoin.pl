@@ -88,7 +88,7 @@ sub check_whole
 # A former primary
 #
 
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 $database->ask($primary, q{ALTER SYSTEM SET work_mem = '7MB'});
 my $data = $database->node($primary)->data_dir;
 append_to_file("$data/of_its_own", 'kept');

@@ -14,7 +14,8 @@ use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my ($tls, $conninfo) = PgLeader::Certificates::make(map { "DNS:db$_" } 0 .. 2);
+my ($tls, $conninfo) =
+  PgLeader::Certificates::make(map { "DNS:db$_" } 0 .. 2);
 my $database = PgLeader::Database->new(
 	nodes    => 3,
 	settings => {
@@ -131,7 +132,7 @@ sub start_and_check
 	like(($database->log_of($id, $from) =~ /($end)/)[0],
 		qr/$how/, "$about: $how");
 	$database->ask_primary('INSERT INTO written VALUES (1)');
-	$primary = $database->wait_until_whole;
+	$primary = $database->wait_until_healthy;
 	is( $database->value($id,      $content),
 		$database->value($primary, $content),
 		'... it has the rows of the primary');

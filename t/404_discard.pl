@@ -21,7 +21,7 @@ max_prepared_transactions = 1
 log_replication_commands = on
 END
 $database->start_database;
-my $survivor = $database->wait_until_whole;
+my $survivor = $database->wait_until_healthy;
 my @majority = grep { $_ != $survivor } $database->ids;
 my $node     = $database->node($survivor);
 
@@ -179,7 +179,7 @@ my ($fork) = $note =~ /allow_discard = '(.*?)'/;
 $from = $database->log_size($survivor);
 follow_manual("Keep the leader's data", FORK => $fork);
 $database->wait_for_log($survivor, qr/can follow its leader again/, $from);
-$database->wait_until_whole;
+$database->wait_until_healthy;
 is(rows_of($survivor), '-1', "with permission it takes the leader's data");
 
 my %saved;

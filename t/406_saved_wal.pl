@@ -24,7 +24,7 @@ wal_keep_size = 1GB
 wal_receiver_status_interval = 1s
 END
 $database->start_database;
-my $id   = $database->wait_until_whole;
+my $id   = $database->wait_until_healthy;
 my $node = $database->node($id);
 
 # Starts the node, and returns its log up to the end of the rejoin.
@@ -77,7 +77,7 @@ is(scalar saved_segments(), 2, '... in the two segments since the fork');
 # It writes outside of the cluster, on the leader's timeline, and more than the limit.
 #
 
-$database->wait_until_whole;
+$database->wait_until_healthy;
 $database->stop('fast', $id);
 unlink $node->data_dir . '/standby.signal';
 $database->set($id, node_id => -1);

@@ -90,7 +90,7 @@ sub lose_primary
 # pg_rewind has overwritten the old data.
 #
 
-my $id = $database->wait_until_whole;
+my $id = $database->wait_until_healthy;
 $database->let_diverge($id);
 commit_row();
 like(
@@ -103,7 +103,7 @@ like(
 # primary has not even flushed.
 #
 
-$id = $database->wait_until_whole;
+$id = $database->wait_until_healthy;
 my $primary = $database->let_diverge($id);
 commit_row();
 $database->ask($primary, 'CHECKPOINT');
@@ -118,7 +118,7 @@ unlike(
 # The old data of a clone is still there.
 #
 
-$id = ($database->wait_until_whole + 1) % 3;
+$id = ($database->wait_until_healthy + 1) % 3;
 $database->stop('fast', $id);
 commit_row();
 $database->remove_wal;

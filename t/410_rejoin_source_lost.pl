@@ -39,7 +39,7 @@ my ($id, $primary, $locker, $from);
 # it reads before it changes anything.
 sub prepare
 {
-	$id      = $database->wait_until_whole;
+	$id      = $database->wait_until_healthy;
 	$primary = $database->let_diverge($id);
 	$database->ask($primary, 'CHECKPOINT');
 	$locker = PgLeaderSession->new(

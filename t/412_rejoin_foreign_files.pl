@@ -57,7 +57,7 @@ sub check_note
 # Warnings
 #
 
-my $id   = $database->wait_until_whole;
+my $id   = $database->wait_until_healthy;
 my $data = $database->node($id)->data_dir;
 
 $database->ask_primary('CREATE ROLE rep REPLICATION LOGIN');
@@ -124,7 +124,7 @@ remove_foreign(glob "$data/pgsql_tmp.left.pg_snapshots.*" . '/other');
 # Only the source has a directory that pg_rewind cannot read.
 #
 
-$id      = $database->wait_until_whole;
+$id      = $database->wait_until_healthy;
 $primary = $database->let_diverge($id);
 $blocker = $database->node($primary)->data_dir . '/pg_wal/lost+found';
 make_foreign($blocker);

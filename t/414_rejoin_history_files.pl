@@ -13,7 +13,7 @@ use Test::More;
 my $database =
   PgLeader::Database->new(nodes => 3, steady => 1, wal_segment_mb => 1);
 $database->start_database;
-my $first = $database->wait_until_whole;
+my $first = $database->wait_until_healthy;
 my ($cloned, $absent) = grep { $_ != $first } $database->ids;
 
 $database->stop('fast', $absent);

@@ -19,7 +19,7 @@ $database->start_database;
 # The source has a named pipe, which pg_rewind would open.
 #
 
-my $id      = $database->wait_until_whole;
+my $id      = $database->wait_until_healthy;
 my $primary = $database->let_diverge($id);
 my $pipe    = $database->node($primary)->data_dir . '/pipe';
 mkfifo($pipe, 0600) or die "could not create a pipe: $!";
@@ -36,7 +36,7 @@ unlink $pipe;
 # The source's checkpoint takes longer than one round of attempts allows.
 #
 
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 ($id) = grep { $_ != $primary } $database->ids;
 $database->stop('fast', $id);
 $database->remove_wal;

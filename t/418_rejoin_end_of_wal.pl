@@ -23,7 +23,7 @@ $database->add foreach 1 .. 2;
 # pg_rewind it ends where the next record would begin, after a page header.
 #
 
-my $former  = $database->wait_until_whole;
+my $former  = $database->wait_until_healthy;
 my $primary = $database->let_diverge($former);
 
 # The queries of pg_rewind shall set no hint bits, which would be logged.
@@ -44,7 +44,7 @@ kill 'CONT', $background_writer;
 # standby that has restarted, of which PostgreSQL tells the last whole record.
 #
 
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 my ($lost, $source) = grep { $_ != $primary } $database->ids;
 my $part = write_part($database->node($primary),
 	PAGE, 4000, map { $database->node($_) } $lost, $source);
@@ -67,6 +67,6 @@ $database->start_without_waiting($lost);
 $database->wait_for_log($lost, qr/takes a base backup of node $source/,
 	$from);
 $database->start($primary);
-$database->wait_until_whole;
+$database->wait_until_healthy;
 
 done_testing();

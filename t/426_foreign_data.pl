@@ -66,7 +66,7 @@ sub check_replaced
 
 	$database->wait_for_log($id, qr/Replacing its data by a base backup took/,
 		$from);
-	$database->wait_until_whole;
+	$database->wait_until_healthy;
 	like(
 		$database->log_of($id, $from),
 		qr/data of node $id cannot be used by the cluster\n.*DETAIL:  $cause/,
@@ -107,7 +107,7 @@ my @faults = (
 foreach my $fault (@faults)
 {
 	my ($about, $cause, $provoke) = @$fault;
-	my $primary = $database->wait_until_whole;
+	my $primary = $database->wait_until_healthy;
 	my $victim  = ($primary + 1) % 3;
 	my $backup  = $database->node($victim)->basedir . '/old';
 
@@ -125,7 +125,7 @@ foreach my $fault (@faults)
 
 # The only other node that is up lacks a commit, so nobody may be elected.
 {
-	my $primary = $database->wait_until_whole;
+	my $primary = $database->wait_until_healthy;
 	my ($victim, $lagging) = map { ($primary + $_) % 3 } 1, 2;
 
 	$database->stop('fast', $lagging);
@@ -156,7 +156,7 @@ foreach my $fault (@faults)
 }
 
 {
-	my $primary = $database->wait_until_whole;
+	my $primary = $database->wait_until_healthy;
 	my $from    = $database->log_size($primary);
 
 	$database->power_off($primary);
@@ -171,7 +171,7 @@ foreach my $fault (@faults)
 
 # It erases the traces of pg_resetwal, and a crash leaves none of its own.
 {
-	my $primary = $database->wait_until_whole;
+	my $primary = $database->wait_until_healthy;
 	my $from    = $database->log_size($primary);
 
 	$database->power_off($primary);
@@ -190,7 +190,7 @@ foreach my $fault (@faults)
 
 # pg_resetwal goes on from the last restartpoint, which is on an earlier timeline.
 {
-	my $former = $database->wait_until_whole;
+	my $former = $database->wait_until_healthy;
 
 	$database->power_off($former);
 	commit_row();
@@ -209,7 +209,7 @@ foreach my $fault (@faults)
 }
 
 {
-	my $victim = ($database->wait_until_whole + 1) % 3;
+	my $victim = ($database->wait_until_healthy + 1) % 3;
 	my $from   = $database->log_size($victim);
 
 	$database->ask($victim, 'SELECT pg_promote(false)');
@@ -222,7 +222,7 @@ foreach my $fault (@faults)
 foreach my $case ([ 'ahead of the leader', 0 ], [ 'behind the leader', 1 ])
 {
 	my ($about, $is_behind) = @$case;
-	my $victim = ($database->wait_until_whole + 1) % 3;
+	my $victim = ($database->wait_until_healthy + 1) % 3;
 	my $record = data_of($victim) . '/pg_leader.timeline';
 
 	$database->stop('fast', $victim);
@@ -244,7 +244,7 @@ foreach my $case ([ 'ahead of the leader', 0 ], [ 'behind the leader', 1 ])
 
 # Started without pg_leader, a primary that has handed over would be a second one.
 {
-	my $first = $database->wait_until_whole;
+	my $first = $database->wait_until_healthy;
 
 	$database->stop('fast', $first);
 	ok( -z data_of($first) . '/standby.signal',

@@ -10,8 +10,9 @@ use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(nodes => 3, conf => 'autovacuum = off');
-my $states   = PostgreSQL::Test::Utils::tempdir();
+my $database =
+  PgLeader::Database->new(nodes => 3, conf => 'autovacuum = off');
+my $states = PostgreSQL::Test::Utils::tempdir();
 $database->set($_, state_directory => "$states/$_") foreach $database->ids;
 $database->start_database;
 
@@ -80,7 +81,7 @@ sub send_unreplayed_record
 
 sub check_rows
 {
-	$database->wait_until_whole;
+	$database->wait_until_healthy;
 	is($database->value($_, 'SELECT count(*) FROM written'),
 		$rows, "... node $_ has every acknowledged row")
 	  foreach $database->ids;
@@ -98,7 +99,7 @@ my @faults = (
 			$database->stop('fast', $id);
 			system_or_bail('cp', '-a', $database->node($id)->data_dir, $copy);
 			$database->start($id);
-			$database->wait_until_whole;
+			$database->wait_until_healthy;
 			return sub { restore_in_place($id, $copy) };
 		}
 	],
@@ -123,7 +124,7 @@ my @faults = (
 foreach my $fault (@faults)
 {
 	my ($about, $message, $prepare) = @$fault;
-	my $victim = ($database->wait_until_whole + 1) % 3;
+	my $victim = ($database->wait_until_healthy + 1) % 3;
 	my $lose =
 	  $prepare->($victim, $database->node($victim)->basedir . '/old');
 	my $primary = $database->wait_for_primary;
@@ -155,7 +156,7 @@ foreach my $fault (@faults)
 }
 
 {
-	my $victim = ($database->wait_until_whole + 1) % 3;
+	my $victim = ($database->wait_until_healthy + 1) % 3;
 	my $from   = $database->log_size($victim);
 
 	send_unreplayed_record($victim)->();

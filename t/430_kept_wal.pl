@@ -75,7 +75,7 @@ sub note_of_primary
 }
 
 # A bulk load outruns both standbys.
-$database->wait_until_whole;
+$database->wait_until_healthy;
 my @stopped = stop_walsenders();
 write_segments(5);
 kill 'CONT', @stopped;
@@ -103,7 +103,7 @@ check_not_cloned($away, '... also for one that it has not heard from');
 
 # A rewound node replays from the start of the last checkpoint, which a spread one has
 # some segments before its record.
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 $database->ask_primary(
 	'INSERT INTO written SELECT generate_series(1, 20000)');
 my $size   = $database->log_size($primary);
@@ -137,7 +137,7 @@ like(
 check_not_cloned($former, '... and not cloned');
 
 # WAL goes when all have it.
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 $needed  = $database->current_segment;
 write_segments(2);
 ok( $database->wait_for(

@@ -56,7 +56,7 @@ sub set_max_wal_size
 	return;
 }
 
-$database->wait_until_whole;
+$database->wait_until_healthy;
 my $needed =
 	$database->node($primary)->data_dir
   . '/pg_wal/'

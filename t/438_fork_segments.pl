@@ -13,8 +13,9 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 # With an archive, a promotion renames the last segment of the former timeline.
-my $database =
-  PgLeader::Database->new(steady => 1, settings => { failover_slots => 'on' });
+my $database = PgLeader::Database->new(
+	steady   => 1,
+	settings => { failover_slots => 'on' });
 my $backups   = PgLeader::Backups->new($database);
 my $primary   = $database->start_database;
 my $consumers = PgLeader::Consumers->new($database);
@@ -32,7 +33,7 @@ $consumers->stop('receivewal');
 my $middle;
 foreach my $row (1, 2)
 {
-	my $former = $database->wait_until_whole;
+	my $former = $database->wait_until_healthy;
 
 	$middle = $database->current_segment;
 	$database->stop('immediate', $former);

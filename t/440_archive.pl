@@ -146,8 +146,8 @@ $database->check_restore($heir, 'after a crash while the archive was away');
 # pg_basebackup marks the segments that it has streamed to their end as archived.  Only
 # a longer backup is sure to get that far, so the test does it.
 $database->begin_outage;
-$database->make_anew($second);
-$database->wait_until_whole;
+$database->reclone($second);
+$database->wait_until_healthy;
 my $data     = $database->node($second)->data_dir;
 my ($marked) = slurp_file("$data/backup_label.old") =~ /\(file (\w+)\)/;
 my $mark     = "$data/pg_wal/archive_status/$marked.done";

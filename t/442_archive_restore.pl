@@ -31,7 +31,7 @@ sub log_of_rejoin
 	my $size = $database->log_size($id);
 
 	$database->rejoin($id);
-	$database->wait_until_whole;
+	$database->wait_until_healthy;
 	return $database->log_of($id, $size);
 }
 

@@ -143,7 +143,7 @@ $database->stop('fast', $clone);
 # The note warns while it cannot: the primary is made to miss a segment.
 my $hidden = in_wal($third, $waiting[2]);
 rename $hidden, "$hidden.hidden" or die "could not rename $hidden: $!";
-$database->make_anew($clone);
+$database->reclone($clone);
 $database->wait_for_note($clone,
 	qr/has yet to fetch the WAL .* would leave a gap/);
 $database->wait_for_log($clone,

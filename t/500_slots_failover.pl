@@ -171,7 +171,7 @@ $primary = $database->rejoin($former);
 
 # A rewind empties pg_replslot.
 
-$database->wait_until_whole;
+$database->wait_until_healthy;
 $former  = $primary;
 $primary = $database->let_diverge($former);
 $primary = $database->rejoin($former);

@@ -239,7 +239,7 @@ ok($database->wait_for_copies($primary), 'the next list makes them valid');
 my $source = $database->node($primary);
 $meddler->query('SELECT stop_logging_slots()');
 $database->stop('fast', $standby);
-$database->make_anew($standby);
+$database->reclone($standby);
 ok($database->wait_for_copies($primary),
 	'a base backup brings the slots without any record');
 $meddler->query('SELECT 1 / 0');

@@ -96,7 +96,7 @@ sub clone
 
 	forbid_fetching($id);
 	$database->stop('fast', $id);
-	$database->make_anew($id);
+	$database->reclone($id);
 	wait_for_note($id, qr/lacks WAL for replication slot/);
 	return;
 }
@@ -149,12 +149,12 @@ my $oldest = first_segment('receivewal');
 write_rows();
 foreach (1 .. 2)
 {
-	$primary = $database->wait_until_whole;
+	$primary = $database->wait_until_healthy;
 	my ($next) = standbys();
 	$database->session($primary)->query("SELECT pg_leader_transfer($next)");
 	$database->wait_for_primary(not => $primary);
 }
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 write_rows();
 checkpoint_all();
 
@@ -201,7 +201,7 @@ is( sha256_hex(slurp_file(wal_file($clone, $oldest))),
 	'it fetches the WAL');
 ok(-e wal_file($clone, "archive_status/$oldest.done"),
 	'which is not archived again');
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 
 # A clone without the mapping files is promoted before its repair.
 ($clone, $other) = standbys();

@@ -327,7 +327,8 @@ foreach my $end ('die', 'INT', 'TERM')
 	cmp_ok($count, '>', 5, "$end: there was one");
 
 	# The children of workers may outlive the postmaster for a moment.
-	ok( PgLeader::Process::poll(sub { !PgLeader::Process::in_directory($data) }),
+	ok( PgLeader::Process::poll(
+			sub { !PgLeader::Process::in_directory($data) }),
 		"$end: no process is left");
 }
 done_testing();

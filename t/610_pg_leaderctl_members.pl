@@ -124,7 +124,7 @@ answers([ 'alter', 3, "--address=127.0.0.1:$port" ], 0, qr/was changed/);
 $cluster->{udp_ports}[3] = $port;
 $cluster->make_server(3, witness => 1);
 $cluster->start(3);
-$cluster->wait_until_whole;
+$cluster->wait_until_healthy;
 
 is_deeply([ expect_check('a witness and a replica', [ servers() ], 0) ],
 	[], 'cause no finding');
@@ -163,7 +163,7 @@ is_deeply([ expect_check('a gap in the IDs', [ servers() ], 0) ],
 
 answers(['switchover'], 0, qr/node $standby is the primary/);
 ($primary, $standby) = ($standby, $primary);
-$cluster->wait_until_whole;
+$cluster->wait_until_healthy;
 
 # --- Copies
 
@@ -179,7 +179,7 @@ answers([ 'alter', $standby, '--role=witness' ], 0, qr/was changed/);
 expect_check('one voter', [ servers() ],
 	1, qr/^critical copies .*on one node only.* -- Add a voter/);
 answers([ 'alter', $standby, '--role=voter' ], 0, qr/was changed/);
-$cluster->wait_until_whole;
+$cluster->wait_until_healthy;
 
 # --- A pause, which ends without a leader
 

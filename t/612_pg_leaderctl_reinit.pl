@@ -127,7 +127,7 @@ ok(-e data($standby) . '/notes',     'other files stay');
 is(slurp_file(data($standby) . '/postgresql.conf'),
 	$configuration, 'and so does the configuration');
 is(rows_at($standby), 100, 'the standby has all rows');
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 
 # --- The primary leaves first
 

@@ -35,7 +35,7 @@ CREATE ROLE replicator REPLICATION LOGIN PASSWORD 'hush';
 GRANT EXECUTE ON $read_file, pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean),
 	pg_read_binary_file(text, bigint, bigint, boolean) TO replicator
 END
-$database->wait_until_whole;
+$database->wait_until_healthy;
 
 sub file_of { return $database->node($_[0])->data_dir . "/$_[1]" }
 
@@ -79,7 +79,7 @@ foreach my $id ($database->ids)
 		  . "'");
 	admit($id, 'all,replication');
 }
-my $primary = $database->wait_until_whole;
+my $primary = $database->wait_until_healthy;
 my ($one, $other) = grep { $_ != $primary } $database->ids;
 
 sub servers
@@ -235,7 +235,7 @@ $database->ask_primary(
 );
 configure($one);
 
-$database->wait_until_whole;
+$database->wait_until_healthy;
 my $receiver = $database->value($one, 'SELECT pid FROM pg_stat_wal_receiver');
 kill 'STOP', $receiver;
 $database->ask_primary(

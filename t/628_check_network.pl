@@ -30,7 +30,7 @@ foreach my $id ($database->ids)
 }
 $hosts->enter;
 $database->start_database;
-my $primary = $database->wait_until_whole;
+my $primary = $database->wait_until_healthy;
 my ($one, $other) = grep { $_ != $primary } $database->ids;
 my $all = [ $database->connection =~
 	  s/host=\S+/host=10.9.0.10,10.9.0.11,10.9.0.12/r ];

@@ -135,7 +135,7 @@ app = host=127.0.0.1 port=PORT dbname=postgres pool_size=10
 END
 	'the script changes only the target of each entry');
 
-$database->wait_until_whole;
+$database->wait_until_healthy;
 unlike(
 	$database->log_of($_),
 	qr/to "(?:diverged|rewinding|cloning)"/,

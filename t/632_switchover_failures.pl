@@ -80,7 +80,7 @@ my @patient    = ('--pause-timeout=180', @both);
 
 sub standbys
 {
-	$primary = $database->wait_until_whole;
+	$primary = $database->wait_until_healthy;
 	return grep { $_ != $primary } $database->ids;
 }
 
@@ -448,7 +448,7 @@ is( join(' ', map { ($_->is_paused, $_->target) } @poolers),
 	"0 $third 0 $former",
 	'... the other one has, and both run');
 
-$database->wait_until_whole;
+$database->wait_until_healthy;
 ($status, $out) = ctl(@switchover, $third, $database->connection, @both);
 is( "$status $out",
 	"0 node $third is already the primary; PgBouncer was pointed at it\n",

@@ -16,7 +16,7 @@ my $manual   = slurp_file("$FindBin::RealBin/../docs/http.md");
 my $database = PgLeader::Database->new(steady => 1);
 my $http     = PgLeader::Http->new($database);
 $database->start_database;
-my $primary = $database->wait_until_whole;
+my $primary = $database->wait_until_healthy;
 my ($standby, $other) = grep { $_ != $primary } $database->ids;
 
 # Waits for each, as a standby that a busy machine has stalled says no for a moment.
@@ -254,7 +254,7 @@ answers($standby, 200, ['/replica'], 'with WAL again');
 # A primary that loses its majority, while nobody but the lease says so
 #
 
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 ($standby, $other) = grep { $_ != $primary } $database->ids;
 my %titles = $database->processes($primary);
 my @stopped =

@@ -57,7 +57,7 @@ sub stand_ins
 # A diverged standby
 #
 
-my $id      = $database->wait_until_whole;
+my $id      = $database->wait_until_healthy;
 my $node    = $database->node($id);
 my $primary = $database->let_diverge($id);
 $database->set($id, rejoin => 'off');
@@ -91,7 +91,7 @@ is(scalar stand_ins($id), 0, 'from a process that has ended');
 # A clone, during which the server is stopped and started
 #
 
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 ($id) = grep { $_ != $primary } $database->ids;
 $node = $database->node($id);
 $database->stop('fast', $id);

@@ -136,8 +136,9 @@ set_up_ok($witness, @join);
 ok(await($witness, '/readiness', 200), 'a witness is ready');
 is( join(
 		' ',
-		map { PgLeader::Http::request("127.0.0.1:$witness_port", $_)->{status} }
-		  qw(/liveness /metrics /primary /replica /read-only)),
+		map {
+			PgLeader::Http::request("127.0.0.1:$witness_port", $_)->{status}
+		} qw(/liveness /metrics /primary /replica /read-only)),
 	'200 200 503 503 503',
 	'and alive, but no database');
 ok(await($second, '/sync', 200), 'every commit waits for the other standby');

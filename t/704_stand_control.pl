@@ -66,7 +66,8 @@ sub sit_down
 {
 	local $ENV{PGLD_CONFIG} = $stand->{config};
 	($keys, $screen) = ('', '');
-	$terminal = IPC::Run::start(["$PgLeader::Stand::scripts/test_stand/ctl.sh"],
+	$terminal =
+	  IPC::Run::start(["$PgLeader::Stand::scripts/test_stand/ctl.sh"],
 		'<pty<', \$keys, '>pty>', \$screen);
 	return;
 }

@@ -196,7 +196,7 @@ wait_for_subscriber(
 # file of "e", which is younger than the checkpoint where its recovery began.
 $database->wait_for(
 	sub {
-		$primary = $database->wait_until_whole;
+		$primary = $database->wait_until_healthy;
 		return 1 if $primary == $former;
 		$database->session($primary)
 		  ->query("SELECT pg_leader_transfer($former)");

@@ -21,7 +21,7 @@ my ($note, $unreachable, $lag) = @alerts;
 my $database = PgLeader::Database->new(nodes => 3, steady => 1);
 $database->start_database;
 $database->ask_primary('CREATE ROLE monitor IN ROLE pg_monitor');
-my $primary = $database->wait_until_whole;
+my $primary = $database->wait_until_healthy;
 my ($standby) = grep { $_ != $primary } $database->ids;
 
 sub rows_of

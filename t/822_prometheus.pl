@@ -147,14 +147,15 @@ sub check_silence
 sub wait_for_metrics
 {
 	my ($id, %wanted) = @_;
-	return PgLeader::Metrics::wait_for($database, $http->address($id), %wanted);
+	return PgLeader::Metrics::wait_for($database, $http->address($id),
+		%wanted);
 }
 
 #
 # A healthy cluster
 #
 $database->start_database;
-my $primary = $database->wait_until_whole;
+my $primary = $database->wait_until_healthy;
 my ($standby) = grep { $_ != $primary } $database->ids;
 
 check_silence('in a healthy cluster');
@@ -242,7 +243,8 @@ $series = wait_for_metrics(
 	patroni_postgres_running                  => 0);
 cmp_ok($series->{pg_leader_rejoin_failures_total},
 	'>=', 1, 'a node answers during a clone, and remembers the failure');
-PgLeader::Metrics::check_format($http->address($standby), 'a node that clones');
+PgLeader::Metrics::check_format($http->address($standby),
+	'a node that clones');
 unlink $unreadable;
 kill 'CONT', $checkpointer;
 

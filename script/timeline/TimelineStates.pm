@@ -83,7 +83,7 @@ sub _end_between
 	my ($last, $next, $losses, $is_up, $nodes) = @_;
 
 	my $restarts = $next && $next->{event} eq 'start';
-	my ($end, $latest, $last_words, $found_last, %by);
+	my ($end, $latest, $exit_resignation, $found_last, %by);
 	foreach my $loss (@$losses)
 	{
 		my ($found, $heard, $by, $is_vague) = @$loss;
@@ -92,7 +92,7 @@ sub _end_between
 		next if $is_vague && !$restarts;
 		if ($found == $heard)
 		{
-			$last_words //= $heard;
+			$exit_resignation //= $heard;
 			next;
 		}
 
@@ -116,8 +116,8 @@ sub _end_between
 	$end //= $latest;
 
 	# One that lives on may have resigned too.
-	$last_words = undef       if $next     && !$restarts;
-	$end        = $last_words if $restarts && defined $last_words;
+	$exit_resignation = undef if $next     && !$restarts;
+	$end = $exit_resignation  if $restarts && defined $exit_resignation;
 	return unless defined $end;
 
 	# Without a restart it may be that only some do not hear it.
@@ -126,9 +126,10 @@ sub _end_between
 		my @others =
 		  grep { $_ != $last->{node} && $is_up->($_, $found_last) } @$nodes;
 		return unless 2 * keys(%by) > @others;
-		$end = $last_words if defined $last_words;
+		$end = $exit_resignation if defined $exit_resignation;
 	}
-	return ($end < $last->{at} ? $last->{at} : $end, defined $last_words);
+	return ($end < $last->{at} ? $last->{at} : $end,
+		defined $exit_resignation);
 }
 
 =head1 FUNCTIONS

@@ -51,7 +51,7 @@ hook_command_fault(const char *command)
 }
 
 static const char *
-leader_host(const LeaderNews *news)
+leader_host(const LeaderChange *news)
 {
 	return news->leader_id == RAFT_NO_NODE ? "" :
 		members_address(news->leader_id)->host;
@@ -68,7 +68,7 @@ append_safe(StringInfo out, const char *value)
 }
 
 static void
-append_placeholder(StringInfo out, char placeholder, const LeaderNews *news)
+append_placeholder(StringInfo out, char placeholder, const LeaderChange *news)
 {
 	switch (placeholder)
 	{
@@ -103,7 +103,7 @@ append_placeholder(StringInfo out, char placeholder, const LeaderNews *news)
 }
 
 char *
-hook_command_expand(const char *command, const LeaderNews *news)
+hook_command_expand(const char *command, const LeaderChange *news)
 {
 	StringInfoData out;
 
@@ -152,7 +152,7 @@ unix_microseconds(TimestampTz time)
 }
 
 char	  **
-hook_command_environment(const LeaderNews *news, int attempt)
+hook_command_environment(const LeaderChange *news, int attempt)
 {
 	char	  **variables = palloc0(VARIABLES_MAX * sizeof(char *));
 

@@ -1,16 +1,16 @@
 /*-------------------------------------------------------------------------
  *
  * hook_process.c
- *		Runs a shell command below a guardian, so that nothing of it outlives
+ *		Runs a shell command below a supervisor, so that nothing of it outlives
  *		the hook runner.
  *
- * The public functions run in the hook runner, run_guardian() in its child,
+ * The public functions run in the hook runner, run_supervisor() in its child,
  * run_command() in the child of that.  No locks.
  *
  * What must stay true:
- *	1. signals stay blocked in the guardian: it fetches them one by one, and but
+ *	1. signals stay blocked in the supervisor: it fetches them one by one, and but
  *	   for SIGKILL none ends it;
- *	2. the guardian ends with status 0, and after all of its descendants;
+ *	2. the supervisor ends with status 0, and after all of its descendants;
  *	3. the hook runner has no other children, and waits for every one.
  *
  *-------------------------------------------------------------------------
@@ -34,7 +34,7 @@
 #include "process/child_process.h"
 #include "storage/latch.h"
 
-/* What the guardian is told by signals. */
+/* What the supervisor is told by signals. */
 #define SIGNAL_END_POLITELY		SIGTERM
 #define SIGNAL_END_NOW			SIGUSR1 /* also by the runner's death */
 
@@ -45,12 +45,12 @@
 #define KILL_AGAIN_MIN_NS		(50 * CLOCK_NS_PER_MS)
 #define KILL_AGAIN_MAX_NS		(1 * CLOCK_NS_PER_S)
 
-/* By this name the next hook runner finds a guardian. */
-#define GUARDIAN_TITLE			"hook"
-#define GUARDIAN_NAME			CHILD_PROCESS_NAME(GUARDIAN_TITLE)
+/* By this name the next hook runner finds a supervisor. */
+#define SUPERVISOR_TITLE			"hook"
+#define SUPERVISOR_NAME			CHILD_PROCESS_NAME(SUPERVISOR_TITLE)
 
-StaticAssertDecl(sizeof(GUARDIAN_NAME) <= PROCESS_NAME_SIZE,
-				 "the kernel must not cut off the guardian's name");
+StaticAssertDecl(sizeof(SUPERVISOR_NAME) <= PROCESS_NAME_SIZE,
+				 "the kernel must not cut off the supervisor's name");
 
 #define NEVER					UINT64_MAX
 
@@ -62,22 +62,22 @@ StaticAssertDecl(sizeof(GUARDIAN_NAME) <= PROCESS_NAME_SIZE,
 
 #define STATUS_UNKNOWN			(-1)
 
-/* What the guardian is to do. */
+/* What the supervisor is to do. */
 typedef struct HookWork
 {
 	const char *command;
 	char	   *const *environment;
 } HookWork;
 
-pg_noreturn static void run_command(const HookWork *work, pid_t guardian);
+pg_noreturn static void run_command(const HookWork *work, pid_t supervisor);
 
 /* The hook runner's command. */
-static pid_t guardian_pid;		/* 0: none, or it has ended */
-static int	status_read_fd = -1;	/* where the guardian tells the status */
+static pid_t supervisor_pid;	/* 0: none, or it has ended */
+static int	status_read_fd = -1;	/* where the supervisor tells the status */
 static int	command_status;
 
 /*
- * The guardian and its child
+ * The supervisor and its child
  */
 
 /* The hook runner may have gone: then nobody wants to know. */
@@ -99,17 +99,17 @@ fail_in_command(const char *what)
 }
 
 /*
- * The shell's life before it is one.  Its process group is not the guardian's,
+ * The shell's life before it is one.  Its process group is not the supervisor's,
  * so that "kill 0" in a script does not mean that one.
  */
 static void
-run_command(const HookWork *work, pid_t guardian)
+run_command(const HookWork *work, pid_t supervisor)
 {
 	char	   *arguments[] = {"sh", "-c", unconstify(char *, work->command), NULL};
 	sigset_t	none;
 
-	/* Without the guardian this may be the postmaster's child. */
-	if (!child_process_ends_with(guardian, SIGKILL))
+	/* Without the supervisor this may be the postmaster's child. */
+	if (!child_process_ends_with(supervisor, SIGKILL))
 		_exit(0);
 	if (setpgid(0, 0) < 0)
 		fail_in_command("make a process group");
@@ -224,9 +224,9 @@ guard(pid_t shell, int status_fd)
 	}
 }
 
-/* The guardian's whole life. */
+/* The supervisor's whole life. */
 static void
-run_guardian(int status_fd, const void *work)
+run_supervisor(int status_fd, const void *work)
 {
 	pid_t		shell;
 
@@ -275,20 +275,20 @@ hook_process_start(const char *command, char *const *environment,
 {
 	const HookWork work = {command, environment};
 	ChildPlan	plan = {
-		.title = GUARDIAN_TITLE,.end = CHILD_FETCHES_SIGNALS,
-		.run = run_guardian,.argument = &work
+		.title = SUPERVISOR_TITLE,.end = CHILD_FETCHES_SIGNALS,
+		.run = run_supervisor,.argument = &work
 	};
-	pid_t		guardian;
+	pid_t		supervisor;
 	int			output[2];
 	int			start_errno;
 
 	if (pipe2(output, O_CLOEXEC) < 0)
 		return false;
 	plan.output_fd = output[1];
-	guardian = child_process_start(&plan, &status_read_fd);
+	supervisor = child_process_start(&plan, &status_read_fd);
 	start_errno = errno;
 	close(output[1]);
-	if (guardian < 0)
+	if (supervisor < 0)
 	{
 		close(output[0]);
 		errno = start_errno;
@@ -296,28 +296,28 @@ hook_process_start(const char *command, char *const *environment,
 	}
 	(void) fcntl(output[0], F_SETFL, O_NONBLOCK);
 	*output_fd = output[0];
-	guardian_pid = guardian;
+	supervisor_pid = supervisor;
 	command_status = STATUS_UNKNOWN;
 	return true;
 }
 
 static void
-tell_guardian(pid_t guardian, HookEnd how)
+tell_supervisor(pid_t supervisor, HookEnd how)
 {
-	(void) kill(guardian, how == HOOK_END_POLITELY ? SIGNAL_END_POLITELY :
+	(void) kill(supervisor, how == HOOK_END_POLITELY ? SIGNAL_END_POLITELY :
 				SIGNAL_END_NOW);
-	(void) kill(guardian, SIGCONT);
+	(void) kill(supervisor, SIGCONT);
 }
 
-/* What a killed guardian has left behind, hook_process_look() kills. */
+/* What a killed supervisor has left behind, hook_process_look() kills. */
 void
 hook_process_end(HookEnd how)
 {
-	if (guardian_pid != 0)
-		tell_guardian(guardian_pid, how);
+	if (supervisor_pid != 0)
+		tell_supervisor(supervisor_pid, how);
 }
 
-/* Has the guardian told the status? */
+/* Has the supervisor told the status? */
 static void
 read_status(void)
 {
@@ -340,11 +340,11 @@ hook_process_look(int *status)
 
 	while ((ended = waitpid(-1, NULL, WNOHANG)) > 0)
 	{
-		if (ended == guardian_pid)
-			guardian_pid = 0;
+		if (ended == supervisor_pid)
+			supervisor_pid = 0;
 	}
 
-	/* After that, as the guardian tells it before it ends. */
+	/* After that, as the supervisor tells it before it ends. */
 	read_status();
 	if (ended < 0)
 	{
@@ -354,7 +354,7 @@ hook_process_look(int *status)
 			STATUS_KILLED;
 		return HOOK_OVER;
 	}
-	if (guardian_pid != 0)
+	if (supervisor_pid != 0)
 		return command_status == STATUS_UNKNOWN ? HOOK_AT_WORK : HOOK_ENDING;
 
 	/* It was killed, and this process has adopted its descendants. */
@@ -365,22 +365,22 @@ hook_process_look(int *status)
 bool
 hook_process_survivor(ProcessSurvivor *survivor)
 {
-	return process_tree_survivor(guardian_pid != 0 ? guardian_pid : getpid(),
+	return process_tree_survivor(supervisor_pid != 0 ? supervisor_pid : getpid(),
 								 survivor);
 }
 
 bool
 hook_process_former(ProcessSurvivor *survivor)
 {
-	pid_t		guardian = process_tree_find(GUARDIAN_NAME, DataDir);
+	pid_t		supervisor = process_tree_find(SUPERVISOR_NAME, DataDir);
 
-	if (guardian == 0)
+	if (supervisor == 0)
 		return false;
-	tell_guardian(guardian, HOOK_END_NOW);
-	if (!process_tree_survivor(guardian, survivor))
+	tell_supervisor(supervisor, HOOK_END_NOW);
+	if (!process_tree_survivor(supervisor, survivor))
 	{
-		survivor->pid = guardian;
-		strlcpy(survivor->name, GUARDIAN_NAME, PROCESS_NAME_SIZE);
+		survivor->pid = supervisor;
+		strlcpy(survivor->name, SUPERVISOR_NAME, PROCESS_NAME_SIZE);
 		survivor->hold = PROCESS_FREE;
 	}
 	return true;

@@ -1,29 +1,29 @@
 /*-------------------------------------------------------------------------
  *
  * hook_process.h
- *		Runs a shell command below a guardian, so that nothing of it outlives
+ *		Runs a shell command below a supervisor, so that nothing of it outlives
  *		the hook runner.
  *
- *		hook runner ── guardian ── sh -c command ── whatever it starts
+ *		hook runner ── supervisor ── sh -c command ── whatever it starts
  *
- * The guardian leads a session of its own, adopts every orphan among its
+ * The supervisor leads a session of its own, adopts every orphan among its
  * descendants, and ends when none is left: when the command has ended by
  * itself, what it has left behind is ended, too.  It is no process of the
  * server's: it has none of its memory, sockets or files.  When the hook runner
- * dies, by whatever, the kernel tells the guardian, which then kills all at
- * once; when the guardian is killed, the kernel kills the shell, and the hook
+ * dies, by whatever, the kernel tells the supervisor, which then kills all at
+ * once; when the supervisor is killed, the kernel kills the shell, and the hook
  * runner the rest.
  *
  * A postmaster that is process 1, as in a container, adopts what has lost its
  * parents, and takes an exit status other than 0 and 1 for a crash of its own.
- * So the guardian always ends with status 0, however the command did, which it
+ * So the supervisor always ends with status 0, however the command did, which it
  * tells by its socket; and it waits for all the others, so that none of them
  * becomes the postmaster's child.
  *
  * Where that ends: a process that waits for a device, or that runs as another
  * user (by sudo, say), cannot be killed from here.  The command is not over
- * while such a process lives, and the guardian stays with it; the next hook
- * runner finds that guardian, and waits too.  But if the guardian was killed,
+ * while such a process lives, and the supervisor stays with it; the next hook
+ * runner finds that supervisor, and waits too.  But if the supervisor was killed,
  * and then the hook runner ends, nobody knows any more whose the process is.  A
  * process that the command had another one start, a service manager for
  * example, is none of its descendants.

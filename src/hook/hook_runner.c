@@ -5,7 +5,7 @@
  *
  * Runs in the hook runner only, a worker of its own that nobody waits for:
  * whatever a command does, elections do not notice.  It learns of changes by
- * the condition variable that the ticker broadcasts; leader_news.h says what is
+ * the condition variable that the ticker broadcasts; leader_change.h says what is
  * news, and what is told again.
  *
  * What must stay true:
@@ -90,7 +90,7 @@ typedef struct Run
 	bool		is_active;		/* some of its processes live */
 	int			output_fd;		/* -1: at its end, or none */
 	HookOutput	output;
-	LeaderNews	news;			/* what it tells of */
+	LeaderChange news;			/* what it tells of */
 	int			attempt;		/* from 1; more: repetitions of failed ones */
 	RunCause	cause;
 	char	   *command;		/* as configured when it began; NULL: a former
@@ -174,8 +174,8 @@ take_over(uint64 now_ns)
 {
 	const LeaderListener *listener = &shared_state->hook.listener;
 
-	leader_news_listen(&watch, &shared_state->hook.listener);
-	if (listener->news.sequence == 0 || leader_news_is_untold(&watch))
+	leader_change_listen(&watch, &shared_state->hook.listener);
+	if (listener->news.sequence == 0 || leader_change_is_untold(&watch))
 		return;
 	run.news = listener->news;
 	run.attempt = 1;
@@ -197,7 +197,7 @@ report_not_started(uint64 now_ns, int start_errno)
 	ereport(WARNING,
 			(errcode(ERRCODE_INSUFFICIENT_RESOURCES),
 			 errmsg("could not start pg_leader hook " UINT64_FORMAT " (%s): %m",
-					run.news.sequence, leader_news_describe(&run.news)),
+					run.news.sequence, leader_change_describe(&run.news)),
 			 errdetail("It is retried every second.")));
 }
 
@@ -255,7 +255,7 @@ start_run(uint64 now_ns)
 	ereport(DEBUG1,
 			(errmsg_internal("pg_leader hook " UINT64_FORMAT " (%s) begins",
 							 run.news.sequence,
-							 leader_news_describe(&run.news))));
+							 leader_change_describe(&run.news))));
 }
 
 static bool
@@ -273,8 +273,8 @@ finish_news(uint64 now_ns, bool has_failed)
 	run.has_failed = has_failed;
 
 	/* Unless it is to be repeated: then, a next one begins it again. */
-	leader_news_finish(&watch,
-					   !has_failed || config_hook_retry_interval_ms == 0);
+	leader_change_finish(&watch,
+						 !has_failed || config_hook_retry_interval_ms == 0);
 }
 
 /*
@@ -299,9 +299,9 @@ again_at_ns(void)
 static uint64
 next_start_ns(void)
 {
-	if (!leader_news_is_true(&watch))
+	if (!leader_change_is_true(&watch))
 		return NEVER;
-	if (leader_news_is_untold(&watch))
+	if (leader_change_is_untold(&watch))
 		return start_at_ns;
 	return Max(start_at_ns, again_at_ns());
 }
@@ -330,7 +330,7 @@ await_former(uint64 now_ns)
 static void
 begin_untold_news(uint64 now_ns)
 {
-	bool		is_first = leader_news_begin(&watch, &run.news);
+	bool		is_first = leader_change_begin(&watch, &run.news);
 
 	run.attempt = 0;
 	run.cause = RUN_FOR_NEWS;
@@ -352,7 +352,7 @@ start_if_due(uint64 now_ns)
 {
 	if (now_ns < next_start_ns() || !await_former(now_ns))
 		return;
-	if (leader_news_is_untold(&watch))
+	if (leader_change_is_untold(&watch))
 	{
 		begin_untold_news(now_ns);
 		return;
@@ -403,7 +403,7 @@ describe_failure(void)
 static void
 log_end(uint64 now_ns, int status)
 {
-	const char *what = leader_news_describe(&run.news);
+	const char *what = leader_change_describe(&run.news);
 	const char *took = diagnosis_duration(run.started_ns, now_ns);
 	uint64		again_ns = again_at_ns();
 
@@ -419,7 +419,7 @@ log_end(uint64 now_ns, int status)
 			(errmsg("pg_leader hook " UINT64_FORMAT " (%s) %s with status %d after %s",
 					run.news.sequence, what, describe_failure(), status, took),
 			 again_ns != NEVER &&
-			 !leader_news_is_untold(&watch) ?
+			 !leader_change_is_untold(&watch) ?
 			 errdetail("It will be retried in %d ms unless the leader changes first.",
 					   (int) ((again_ns - run.ended_ns) / CLOCK_NS_PER_MS)) : 0));
 }
@@ -466,7 +466,7 @@ timeout_at_ns(void)
 		run.started_ns + config_hook_timeout_ms * CLOCK_NS_PER_MS;
 }
 
-/* The command takes longer than it may: its guardian ends it. */
+/* The command takes longer than it may: its supervisor ends it. */
 static void
 time_out(uint64 now_ns)
 {
@@ -482,10 +482,10 @@ note_stuck_run(uint64 now_ns)
 {
 	const char *whose = psprintf("pg_leader hook " UINT64_FORMAT " (%s)",
 								 run.news.sequence,
-								 leader_news_describe(&run.news));
+								 leader_change_describe(&run.news));
 	ProcessSurvivor survivor;
 
-	/* Perhaps somebody has stopped the guardian. */
+	/* Perhaps somebody has stopped the supervisor. */
 	hook_process_end(HOOK_END_NOW);
 	if (hook_process_survivor(&survivor))
 		note_survivor(&run.ending, now_ns, &survivor, whose);
@@ -570,7 +570,7 @@ end_run_at_exit(int code, Datum argument)
 		}
 	}
 
-	/* If that takes longer, the guardian sees to it. */
+	/* If that takes longer, the supervisor sees to it. */
 	hook_process_end(HOOK_END_NOW);
 	if (!await_end() && hook_process_survivor(&survivor))
 		ereport(LOG,
@@ -581,7 +581,7 @@ end_run_at_exit(int code, Datum argument)
 static uint64
 next_deadline(uint64 now_ns)
 {
-	uint64		deadline_ns = leader_news_next_look_ns(&watch, now_ns);
+	uint64		deadline_ns = leader_change_next_look_ns(&watch, now_ns);
 
 	if (!run.is_active)
 		return Min(deadline_ns, next_start_ns());
@@ -641,7 +641,7 @@ pg_leader_hook_runner_main(Datum main_arg)
 		 */
 		ConditionVariablePrepareToSleep(&shared_state->changed);
 		now_ns = clock_now_ns();
-		if (leader_news_look(&watch, now_ns))
+		if (leader_change_look(&watch, now_ns))
 			start_at_ns = 0;
 		if (run.is_active)
 			watch_run(now_ns);

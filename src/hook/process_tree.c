@@ -4,7 +4,7 @@
  *		Finds the descendants of a process in /proc, signals them, and tells
  *		why one does not end.
  *
- * Runs in the hook runner and in its child, the hook's guardian, which has
+ * Runs in the hook runner and in its child, the hook's supervisor, which has
  * nothing of the server's: so this uses the C library alone.  No locks.
  *
  * A process may end, and its id be given to another one, between the look and

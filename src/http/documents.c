@@ -197,7 +197,7 @@ is_peer_streaming(const NodeStatus *status, int id)
 		return false;
 	if (status->is_leader)
 		return walsenders_flushed_by(id) != InvalidXLogRecPtr;
-	return (peer_status_read(&shared_state->failover.board, id).conditions & CONDITION_NO_STREAM) == 0;
+	return (peer_status_read(&shared_state->failover.status_table, id).conditions & CONDITION_NO_STREAM) == 0;
 }
 
 static MemberStatus
@@ -205,7 +205,7 @@ describe_peer(const NodeStatus *status, int id)
 {
 	const PublishedState *published = status->published;
 	const RaftPeerView *peer = &published->peers[id];
-	uint8		conditions = peer_status_read(&shared_state->failover.board, id).conditions;
+	uint8		conditions = peer_status_read(&shared_state->failover.status_table, id).conditions;
 	MemberStatus member = {.state = "unreachable",.port = peer->advertised_port};
 
 	if (!status->is_live || !diagnosis_reachable(&published->raft, peer, status->now_ns))
@@ -234,7 +234,7 @@ member_role(const NodeStatus *status, int id)
 {
 	if (id == status->leader_id)
 		return "leader";
-	if (members_current()->roster.members[id].wanted == RAFT_NODE_WITNESS)
+	if (members_current()->membership.members[id].wanted == RAFT_NODE_WITNESS)
 		return "witness";
 	if (!config_failover && !config_witness)
 		return "follower";
@@ -277,7 +277,7 @@ add_member(StringInfo out, const NodeStatus *status, int id)
 {
 	MemberStatus member = id == config_node_id ? describe_self(status) : describe_peer(status, id);
 	bool		has_data = (config_failover || config_witness) &&
-	members_current()->roster.members[id].wanted != RAFT_NODE_WITNESS;
+	members_current()->membership.members[id].wanted != RAFT_NODE_WITNESS;
 
 	json_open(out, NULL, '{');
 	json_add_text(out, "name", node_status_name(id));

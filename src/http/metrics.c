@@ -126,22 +126,22 @@ write_statistics(SeriesWriter *out)
 static void
 write_redundancy(SeriesWriter *out, const NodeStatus *status)
 {
-	RaftRoster	roster = members_current()->roster;
+	RaftMembership membership = members_current()->membership;
 	AvailabilityFacts facts;
 	int			ready;
 	int			needed;
 
-	if (roster.count == 0)
+	if (membership.count == 0)
 		return;
 	series_write(out, "pg_leader_copies", "Nodes that have each new commit when it is acknowledged, at least.",
-				 config_commit_quorum ? roster_copies(&roster).needed : 1);
+				 config_commit_quorum ? membership_copies(&membership).needed : 1);
 	series_write(out, "pg_leader_wanted_copies", "Copies if each node had its wanted role.",
-				 config_commit_quorum ? member_notes_wanted_copies(&roster) : 1);
+				 config_commit_quorum ? member_notes_wanted_copies(&membership) : 1);
 
 	/* No other node sees which standbys stream. */
 	if (!status->is_leader || !status->is_live)
 		return;
-	facts = sql_note_availability_facts(status->published, &roster, status->now_ns);
+	facts = sql_note_availability_facts(status->published, &membership, status->now_ns);
 	availability_count_standbys(&facts, &ready, &needed);
 	series_write(out, "pg_leader_ready_standbys", "Standbys that could take part in a failover now.", ready);
 	series_write(out, "pg_leader_needed_standbys", "Standbys that a failover needs.", needed);

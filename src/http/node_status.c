@@ -62,10 +62,10 @@ node_status_is_quorum(int32 node_id)
 bool
 node_status_is_sync(int32 node_id)
 {
-	const RaftRoster *roster = &members_current()->roster;
+	const RaftMembership *membership = &members_current()->membership;
 
 	return node_status_is_quorum(node_id) &&
-		roster_copies(roster).needed >= roster_count_role(roster, RAFT_NODE_VOTER);
+		membership_copies(membership).needed >= membership_count_role(membership, RAFT_NODE_VOTER);
 }
 
 static void
@@ -137,10 +137,10 @@ node_status_read(NodeStatus *status)
 	status->published = published = palloc(sizeof(*published));
 	(void) shared_state_read(published);
 	status->is_live = shared_state_is_live(published);
-	status->is_paused = members_current()->roster.is_paused;
+	status->is_paused = members_current()->membership.is_paused;
 	status->pending_restart = pending_restart;
 	status->in_recovery = RecoveryInProgress();
-	status->is_stopping = (peer_status_read(&shared_state->failover.board, config_node_id).conditions &
+	status->is_stopping = (peer_status_read(&shared_state->failover.status_table, config_node_id).conditions &
 						   CONDITION_STOPPING) != 0;
 
 	/* Recovery may end between the two questions. */

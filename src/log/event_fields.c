@@ -131,7 +131,7 @@ data_word(int value)
 static const char *
 node_role_word(int value)
 {
-	return roster_role_name((RaftNodeRole) value);
+	return membership_role_name((RaftNodeRole) value);
 }
 
 static const char *
@@ -412,7 +412,7 @@ static const EventField member_message_fields[] = {
 	FIELD(RaftMessage, incarnation, FIELD_SESSION, NULL),
 	FIELD(RaftMessage, to_incarnation, FIELD_SESSION, NULL),
 	NAMED("witness", RaftMessage, is_witness, FIELD_BOOL, NULL),
-	FIELD(RaftMessage, offers_roster, FIELD_BOOL, NULL),
+	FIELD(RaftMessage, offers_membership, FIELD_BOOL, NULL),
 	FIELD(RaftMessage, confirmed_lsn, FIELD_UINT64, NULL)
 };
 
@@ -425,13 +425,13 @@ static const EventField incarnation_fields[] = {
 	FIELD(RaftDurable, incarnation, FIELD_SESSION, NULL)
 };
 
-static const EventField roster_fields[] = {
-	FIELD(RaftRoster, cluster_id, FIELD_SESSION, NULL),
-	FIELD(RaftRoster, stamp, FIELD_STAMP, NULL),
-	NAMED("ids", RaftRoster, count, FIELD_UINT32, NULL),
-	FIELD(RaftRoster, min_copies, FIELD_UINT32, NULL),
-	NAMED("paused", RaftRoster, is_paused, FIELD_BOOL, NULL),
-	FIELD(RaftRoster, members, FIELD_MEMBERS, NULL)
+static const EventField membership_fields[] = {
+	FIELD(RaftMembership, cluster_id, FIELD_SESSION, NULL),
+	FIELD(RaftMembership, stamp, FIELD_STAMP, NULL),
+	NAMED("ids", RaftMembership, count, FIELD_UINT32, NULL),
+	FIELD(RaftMembership, min_copies, FIELD_UINT32, NULL),
+	NAMED("paused", RaftMembership, is_paused, FIELD_BOOL, NULL),
+	FIELD(RaftMembership, members, FIELD_MEMBERS, NULL)
 };
 
 static const EventField request_fields[] = {
@@ -526,7 +526,7 @@ static const EventField data_view_fields[] = {
 	NAMED("defers_until", RaftView, defers_until_ns, FIELD_UINT64, NULL)
 };
 
-/* Of nodes with a stored roster alone. */
+/* Of nodes with a stored membership alone. */
 static const EventField member_view_fields[] = {
 	FIELD(RaftView, cluster_id, FIELD_SESSION, NULL),
 	FIELD(RaftView, stamp, FIELD_STAMP, NULL),
@@ -587,12 +587,12 @@ const EventShape event_shapes[LOG_EVENT_TYPES] = {
 	[LOG_EVENT_PEER] = {"peer", {PART(peer_fields, AT(of.state))}, END_OF(of.state)},
 	[LOG_EVENT_CONTROL] = {"control", {PART(control_fields, AT(of.control))}, END_OF(of.control)},
 	[LOG_EVENT_LOST] = {"lost", {PART(lost_fields, 0)}, END_OF(of.lost_count)},
-	[LOG_EVENT_MEMBERSHIP] = {"membership", {PART(roster_fields, AT(of.roster))}, END_OF(of.roster)},
+	[LOG_EVENT_MEMBERSHIP] = {"membership", {PART(membership_fields, AT(of.membership))}, END_OF(of.membership)},
 
 	[LOG_EVENT_IN_INIT] = {"in_init",
 		{PART(init_fields, AT(of.init)), PART(config_fields, AT(of.init.config)),
 			PART(durable_fields, AT(of.init.durable)), SPARSE(promotion_fields, AT(of.init)),
-		SPARSE(member_init_fields, AT(of.init)), SPARSE(roster_fields, AT(of.init.durable.roster))},
+		SPARSE(member_init_fields, AT(of.init)), SPARSE(membership_fields, AT(of.init.durable.membership))},
 	END_OF(of.init)},
 	[LOG_EVENT_IN_RECEIVE] = {"in_receive",
 		{INPUT, SPARSE(message_fields, AT(of.input.of.message)),
@@ -626,7 +626,7 @@ const EventShape event_shapes[LOG_EVENT_TYPES] = {
 	[LOG_EVENT_IN_SWITCHOVER] = {"in_switchover",
 		{INPUT, PART(switchover_fields, AT(of.input))},
 	END_OF(of.input.of.switchover)},
-	[LOG_EVENT_IN_ROSTER] = {"in_roster", {INPUT, PART(roster_fields, AT(of.offer.roster))}, END_OF(of.offer)},
+	[LOG_EVENT_IN_MEMBERSHIP] = {"in_roster", {INPUT, PART(membership_fields, AT(of.offer.membership))}, END_OF(of.offer)},
 	[LOG_EVENT_IN_REQUEST] = {"in_request",
 		{INPUT, PART(request_fields, AT(of.input.of.request))},
 	END_OF(of.input.of.request)},
@@ -639,7 +639,7 @@ const EventShape event_shapes[LOG_EVENT_TYPES] = {
 	[LOG_EVENT_OUT_READY] = {"out_ready",
 		{PART(durable_fields, AT(of.durable)), SPARSE(mark_fields, AT(of.durable)),
 			SPARSE(incarnation_fields, AT(of.durable)),
-		STORED(roster_fields, AT(of.durable.roster), AT(of.durable.roster.stamp))},
+		STORED(membership_fields, AT(of.durable.membership), AT(of.durable.membership.stamp))},
 	END_OF(of.durable)},
 	[LOG_EVENT_OUT_EVENT] = {"out_event", {PART(event_fields, AT(of.event))}, END_OF(of.event)},
 	[LOG_EVENT_OUT_MESSAGE] = {"out_message",

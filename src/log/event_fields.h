@@ -63,7 +63,7 @@ typedef enum LogEventType
 	LOG_EVENT_IN_RENEWED,
 	LOG_EVENT_IN_PROGRESS,
 	LOG_EVENT_IN_SWITCHOVER,
-	LOG_EVENT_IN_ROSTER,
+	LOG_EVENT_IN_MEMBERSHIP,
 	LOG_EVENT_IN_REQUEST,
 
 	/* ... and what it answered. */
@@ -145,11 +145,11 @@ typedef struct LogInit
 	RaftDurable durable;
 } LogInit;
 
-/* IN_ROSTER: the input holds only a pointer. */
+/* IN_MEMBERSHIP: the input holds only a pointer. */
 typedef struct LogOffer
 {
 	RaftInput	input;
-	RaftRoster	roster;
+	RaftMembership membership;
 } LogOffer;
 
 /* OUT_VIEW: what has changed since the one before. */
@@ -188,7 +188,7 @@ typedef struct LogEvent
 		LogControl	control;
 		uint64_t	lost_count; /* LOST */
 		LogInit		init;
-		RaftRoster	roster;		/* MEMBERSHIP */
+		RaftMembership membership;	/* MEMBERSHIP */
 		LogOffer	offer;
 		RaftInput	input;		/* the other IN_... */
 		RaftResult	result;		/* OUT_RESULT */
@@ -236,7 +236,7 @@ typedef enum EventPartForm
 {
 	PART_WHOLE = 0,				/* all */
 	PART_SPARSE,				/* those that are not 0; INT32: not -1 */
-	PART_STORED,				/* likewise, but none unless a roster is
+	PART_STORED,				/* likewise, but none unless a membership is
 								 * stored: older logs lack them */
 	PART_SHOWN					/* those of LogView.shown */
 } EventPartForm;
@@ -248,7 +248,8 @@ typedef struct EventPart
 	size_t		count;
 	size_t		offset;
 	EventPartForm form;
-	size_t		stamp_offset;	/* STORED: of the roster's stamp, in LogEvent */
+	size_t		stamp_offset;	/* STORED: of the membership's stamp, in
+								 * LogEvent */
 } EventPart;
 
 /* Parts of one event, at most. */

@@ -117,7 +117,7 @@ append_members(Line *line, const RaftMember *members)
 		if (member->role == RAFT_NODE_NONE && member->address == 0 && member->incarnation == 0)
 			continue;
 		append(line, "%s%d:%s:%s:%016" PRIx64 ":%016" PRIx64, separator, i,
-			   roster_role_name(member->role), roster_role_name(member->wanted),
+			   membership_role_name(member->role), membership_role_name(member->wanted),
 			   member->incarnation, member->address);
 		separator = ",";
 	}

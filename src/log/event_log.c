@@ -70,7 +70,7 @@ put_start(const RaftConfig *config, const RaftDurable *durable)
 	LogStart   *start = &event.of.start;
 
 	begin_event(LOG_EVENT_START);
-	start->node_count = roster_is_stored(&durable->roster) ? durable->roster.count : config->node_count;
+	start->node_count = membership_is_stored(&durable->membership) ? durable->membership.count : config->node_count;
 	start->session = config->session;
 	start->standing = durable->standing;
 	start->vote = durable->vote;
@@ -151,10 +151,10 @@ event_log_put_peer(int32 peer_id, bool lost, uint64 silent_ns)
 }
 
 void
-event_log_put_membership(const RaftRoster *roster)
+event_log_put_membership(const RaftMembership *membership)
 {
 	begin_event(LOG_EVENT_MEMBERSHIP);
-	event.of.roster = *roster;
+	event.of.membership = *membership;
 	logger_put(&event);
 }
 
@@ -180,7 +180,7 @@ event_log_init(RaftNode *node, const RaftConfig *config,
 		put_start(config, durable);
 		put_settings(&config->timings);
 	}
-	event_log_membership(&durable->roster);
+	event_log_membership(&durable->membership);
 	if (EVENT_LOG_IS_REPLAY())
 	{
 		begin_event(LOG_EVENT_IN_INIT);
@@ -246,8 +246,8 @@ event_log_put_input(const RaftNode *node, const RaftInput *input)
 	{
 		begin_event(type);
 		event.of.input = *input;
-		if (input->type == RAFT_INPUT_ROSTER)
-			event.of.offer.roster = *input->of.roster;
+		if (input->type == RAFT_INPUT_MEMBERSHIP)
+			event.of.offer.membership = *input->of.membership;
 		logger_put(&event);
 	}
 }

@@ -36,7 +36,7 @@ extern void event_log_put_event(const RaftEvent *event);
 extern void event_log_put_message(const RaftMessage *message);
 extern void event_log_put_control(const ControlCall *call);
 extern void event_log_put_peer(int32 peer_id, bool lost, uint64 silent_ns);
-extern void event_log_put_membership(const RaftRoster *roster);
+extern void event_log_put_membership(const RaftMembership *membership);
 
 /* Not the core's: tell what else there is. */
 
@@ -65,10 +65,10 @@ event_log_peer(int32 peer_id, bool lost, uint64 silent_ns)
 
 /* The stored membership, at the start and when it has changed. */
 static inline void
-event_log_membership(const RaftRoster *roster)
+event_log_membership(const RaftMembership *membership)
 {
-	if (EVENT_LOG_IS_ON() && roster_is_stored(roster))
-		event_log_put_membership(roster);
+	if (EVENT_LOG_IS_ON() && membership_is_stored(membership))
+		event_log_put_membership(membership);
 }
 
 /* The ticker ends.  Async-signal-safe, but within another function of these. */

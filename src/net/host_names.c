@@ -135,13 +135,13 @@ host_names_follow_members(uint64 now_ns)
 	/* In this order: a change in between is noticed at the next call. */
 	names_changes = members_changes();
 	list = members_current();
-	is_stored = roster_is_stored(&list->roster);
+	is_stored = membership_is_stored(&list->membership);
 	for (int id = 0; id < RAFT_MAX_NODES; id++)
 	{
 		bool		was_removed = hosts[id].is_removed;
 		bool		is_new = set_name(id, &list->addresses[id]);
 
-		hosts[id].is_removed = id != config_node_id && roster_role(&list->roster, id) == RAFT_NODE_NONE;
+		hosts[id].is_removed = id != config_node_id && membership_role(&list->membership, id) == RAFT_NODE_NONE;
 		is_changed |= is_new || hosts[id].is_removed != was_removed;
 		is_own_changed |= is_new && id == config_node_id;
 	}

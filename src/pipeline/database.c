@@ -29,7 +29,7 @@ database_add_confirmation(RaftMessage *message)
 {
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK && message->from >= 0 && message->from < RAFT_MAX_NODES)
 		message->confirmed_lsn = walsenders_confirmed_by(message->from, message->incarnation);
-	peer_status_rank(&shared_state->failover.board, message);
+	peer_status_rank(&shared_state->failover.status_table, message);
 }
 
 void
@@ -157,7 +157,7 @@ bool
 database_is_replaced(const RaftDurable *durable)
 {
 	/* A node that is alone would have nobody to catch up with. */
-	if (roster_is_stored(&durable->roster) ? roster_is_only(&durable->roster, config_node_id) : config_peers.count == 1)
+	if (membership_is_stored(&durable->membership) ? membership_is_only(&durable->membership, config_node_id) : config_peers.count == 1)
 		return false;
 	return durable->standing == RAFT_MEMBER && !durable->data_mark.is_set &&
 		lifecycle_read().is_copy;
@@ -213,7 +213,7 @@ database_complete_message(const RaftView *view, RaftMessage *message)
 
 	/* As the primary, it could not serve every consumer. */
 	if (message->data_state == RAFT_DATA_STANDBY &&
-		peer_status_lacks(&shared_state->failover.board, config_node_id) != 0)
+		peer_status_lacks(&shared_state->failover.status_table, config_node_id) != 0)
 		message->flags |= RAFT_FLAG_RANKS_LAST;
 	return message->type != RAFT_MESSAGE_TERM_REPORT || bootstrap_complete(view, message);
 }

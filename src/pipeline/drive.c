@@ -33,8 +33,8 @@ drive_begin(Drive *drive, RaftNode *node, LeaseCell *lease,
 	drive->context = context;
 	drive->phase = PHASE_FED;
 	drive->confirms.leader = RAFT_NO_NODE;
-	if (calls->set_allegiance != NULL)
-		calls->set_allegiance(context, &drive->confirms);
+	if (calls->set_ack_target != NULL)
+		calls->set_ack_target(context, &drive->confirms);
 }
 
 void
@@ -96,13 +96,13 @@ raise_lease(Drive *drive)
 }
 
 /*
- * What the core does not claim any more ends first.  The term of an allegiance is
+ * What the core does not claim any more ends first.  The term of an acknowledgement target is
  * durable when the view has it, so that a new one may begin here, too.
  */
 static void
 show_less(Drive *drive)
 {
-	const RaftAllegiance *confirms = &drive->view.confirms;
+	const RaftAckTarget *confirms = &drive->view.confirms;
 
 	raft_view(drive->node, &drive->view);
 	lower_lease(drive);
@@ -110,7 +110,7 @@ show_less(Drive *drive)
 		confirms->leader == drive->confirms.leader)
 		return;
 	drive->confirms = *confirms;
-	drive->calls->set_allegiance(drive->context, confirms);
+	drive->calls->set_ack_target(drive->context, confirms);
 }
 
 static void

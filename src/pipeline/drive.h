@@ -65,7 +65,7 @@ typedef struct DriveCalls
 	 * nobody else's records from now on; all of its processes see that before
 	 * it returns. And read how far the data has come.
 	 */
-	void		(*set_allegiance) (void *context, const RaftAllegiance *allegiance);
+	void		(*set_ack_target) (void *context, const RaftAckTarget *ack_target);
 	void		(*read_data) (void *context, RaftData *data);
 
 	/*
@@ -91,7 +91,7 @@ typedef struct Drive
 	void	   *context;
 	uint64		raised_term;	/* of the lease in the cell; 0: none */
 	uint64		raised_end_ns;
-	RaftAllegiance confirms;	/* as the standby was told */
+	RaftAckTarget confirms;		/* as the standby was told */
 	uint32		commit_epoch;	/* of the rule in force */
 	int			phase;
 	int			messages_left;	/* that this turn may still take */

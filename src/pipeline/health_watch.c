@@ -40,7 +40,7 @@
 /* With pg_leader.stall_timeout off, a fault is still reported after this time. */
 #define REPORT_LIMIT_NS			(10 * CLOCK_NS_PER_S)
 
-#define BOARD	(&shared_state->failover.board)
+#define STATUS_TABLE	(&shared_state->failover.status_table)
 
 typedef enum Watch
 {
@@ -214,9 +214,9 @@ compare_successors(const Drive *drive)
 
 		if (id == config_node_id || !raft_peer_view(drive->node, id, &peer) || !peer.is_eligible)
 			continue;
-		if (peer_status_is_healthier(BOARD, id))
+		if (peer_status_is_healthier(STATUS_TABLE, id))
 			return NULL;
-		if (pg_atomic_read_u32(&BOARD->verdicts[id]) == VERDICT_PENDING)
+		if (pg_atomic_read_u32(&STATUS_TABLE->verdicts[id]) == VERDICT_PENDING)
 			obstacle = "It stays the leader until a successor has checked its own server.";
 	}
 	return obstacle;
@@ -266,8 +266,8 @@ change_watch(Watch next, const RaftView *view, uint64 now_ns)
 	disk_probe_rest();
 	connection_probe_end();
 	session_probe_reset(next == WATCH_FOR_LEADER, asked_target);
-	pg_atomic_write_u32(&BOARD->own_severity, 0);
-	pg_atomic_write_u32(&BOARD->verdicts[config_node_id], VERDICT_PENDING);
+	pg_atomic_write_u32(&STATUS_TABLE->own_severity, 0);
+	pg_atomic_write_u32(&STATUS_TABLE->verdicts[config_node_id], VERDICT_PENDING);
 	if (!view->must_stop)
 		failover_note_set(NOTE_SERVICE, "");
 }
@@ -283,7 +283,7 @@ watch_for_leader(uint64 now_ns, uint64 limit_ns)
 	const DiskProbe *disk = observe(now_ns, limit_ns);
 
 	if (is_checked)
-		pg_atomic_write_u32(&BOARD->verdicts[config_node_id], 1 + health_severity(&health, health_fault(&health, 1)));
+		pg_atomic_write_u32(&STATUS_TABLE->verdicts[config_node_id], 1 + health_severity(&health, health_fault(&health, 1)));
 	failover_note_set(NOTE_SERVICE, describe(health_fault(&health, limit_ns / 2), disk));
 }
 
@@ -299,8 +299,8 @@ watch_as_leader(Drive *drive, DatabaseCarryOut carry_out, uint64 now_ns, uint64 
 	const char *problem;
 	const char *note;
 
-	pg_atomic_write_u32(&BOARD->own_severity, needs_comparison(compared) ? health_severity(&health, compared) : 0);
-	pg_atomic_write_u64(&BOARD->own_target, compared == HEALTH_TARGET_FAILS ? session.failing_target : 0);
+	pg_atomic_write_u32(&STATUS_TABLE->own_severity, needs_comparison(compared) ? health_severity(&health, compared) : 0);
+	pg_atomic_write_u64(&STATUS_TABLE->own_target, compared == HEALTH_TARGET_FAILS ? session.failing_target : 0);
 	if (fault != HEALTH_OK)
 		obstacle = find_obstacle(drive, fault);
 	if (awaits_last_trial(fault == HEALTH_TARGET_FAILS && obstacle == NULL, now_ns))
@@ -342,9 +342,9 @@ health_watch(Drive *drive, DatabaseCarryOut carry_out)
 
 	if (view->role == RAFT_LEADER)
 		wanted = WATCH_AS_LEADER;
-	else if (view->leader_id != RAFT_NO_NODE && pg_atomic_read_u32(&BOARD->is_asked) != 0)
+	else if (view->leader_id != RAFT_NO_NODE && pg_atomic_read_u32(&STATUS_TABLE->is_asked) != 0)
 		wanted = WATCH_FOR_LEADER;
-	asked_target = wanted == WATCH_FOR_LEADER ? pg_atomic_read_u64(&BOARD->asked_target) : 0;
+	asked_target = wanted == WATCH_FOR_LEADER ? pg_atomic_read_u64(&STATUS_TABLE->asked_target) : 0;
 	if (wanted != watch || asked_target != former_target)
 		change_watch(wanted, view, now_ns);
 

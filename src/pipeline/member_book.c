@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * member_book.c
- *		Keeps the addresses that the core's rosters name by their digests.
+ *		Keeps the addresses that the core's memberships name by their digests.
  *
  *-------------------------------------------------------------------------
  */
@@ -33,29 +33,29 @@ member_book_propose(const PeerName *address)
 RaftResult
 member_book_offer(Drive *drive, const MemberList *list)
 {
-	RaftInput	input = {RAFT_INPUT_ROSTER};
+	RaftInput	input = {RAFT_INPUT_MEMBERSHIP};
 
 	offered = *list;
-	input.of.roster = &offered.roster;
+	input.of.membership = &offered.membership;
 	return drive_feed(drive, &input);
 }
 
 const MemberList *
-member_book_complete(const RaftRoster *roster)
+member_book_complete(const RaftMembership *membership)
 {
 	static MemberList list;
 
 	memset(&list, 0, sizeof(list));
-	list.roster = *roster;
-	for (int i = 0; i < roster->count; i++)
+	list.membership = *membership;
+	for (int i = 0; i < membership->count; i++)
 	{
-		uint64		digest = roster->members[i].address;
+		uint64		digest = membership->members[i].address;
 
 		if (digest == 0)
 			continue;
-		if (digest == durable.roster.members[i].address)
+		if (digest == durable.membership.members[i].address)
 			list.addresses[i] = durable.addresses[i];
-		else if (digest == offered.roster.members[i].address)
+		else if (digest == offered.membership.members[i].address)
 			list.addresses[i] = offered.addresses[i];
 		else if (digest == member_list_digest(&proposed))
 			list.addresses[i] = proposed;
@@ -69,12 +69,12 @@ const MemberList *
 member_book_publish(const RaftNode *node)
 {
 	static MemberList former;
-	const RaftRoster *roster = raft_roster(node);
+	const RaftMembership *membership = raft_membership(node);
 
-	if (roster->cluster_id == durable.roster.cluster_id &&
-		roster_compare_stamps(&roster->stamp, &durable.roster.stamp) == 0)
+	if (membership->cluster_id == durable.membership.cluster_id &&
+		membership_compare_stamps(&membership->stamp, &durable.membership.stamp) == 0)
 		return NULL;
 	former = durable;
-	member_book_begin(member_book_complete(roster));
+	member_book_begin(member_book_complete(membership));
 	return &former;
 }

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * member_book.h
- *		Keeps the addresses that the core's rosters name by their digests.
+ *		Keeps the addresses that the core's memberships name by their digests.
  *
- * A roster that the core writes has its addresses from the last one, from one that was
+ * A membership that the core writes has its addresses from the last one, from one that was
  * received, or from an operator's request.  For the ticker alone.
  *
  *-------------------------------------------------------------------------
@@ -26,11 +26,11 @@ extern uint64 member_book_propose(const PeerName *address);
 /* Feed a list that another node has sent; the caller then carries out what follows. */
 extern RaftResult member_book_offer(Drive *drive, const MemberList *list);
 
-/* That roster with its addresses; valid until the next call. */
-extern const MemberList *member_book_complete(const RaftRoster *roster);
+/* That membership with its addresses; valid until the next call. */
+extern const MemberList *member_book_complete(const RaftMembership *membership);
 
 /*
- * If the core's durable roster has changed, show it to all processes.  Returns the former
+ * If the core's durable membership has changed, show it to all processes.  Returns the former
  * list, valid until the next call, or NULL if nothing has changed.
  */
 extern const MemberList *member_book_publish(const RaftNode *node);

@@ -135,10 +135,10 @@ check_readiness(const Drive *drive)
 
 /* Could that membership work with these nodes alone? */
 static bool
-are_enough(const RaftRoster *roster, const QuorumSet *nodes)
+are_enough(const RaftMembership *membership, const QuorumSet *nodes)
 {
-	Quorum		majority = roster_majority(roster);
-	Quorum		copies = roster_safe_copies(roster);
+	Quorum		majority = membership_majority(membership);
+	Quorum		copies = membership_safe_copies(membership);
 
 	return quorum_is_met(&majority, nodes) && (!config_failover || quorum_is_met(&copies, nodes));
 }
@@ -150,14 +150,14 @@ are_enough(const RaftRoster *roster, const QuorumSet *nodes)
 static RaftResult
 check_remaining(const Drive *drive, const RaftRequest *request)
 {
-	RaftRoster	next = *raft_roster(drive->node);
+	RaftMembership next = *raft_membership(drive->node);
 	uint64		now_ns = clock_now_ns();
 	uint64		fresh_ns = RAFT_FRESH_HEARTBEATS * drive->view.timings.heartbeat_interval_ns;
 	QuorumSet	running = {{0}};
 	QuorumSet	fresh = {{0}};
 	RaftPeerView peer;
 
-	if (request->role >= roster_role(&next, request->node_id) || raft_objection(drive->node, request) != NULL)
+	if (request->role >= membership_role(&next, request->node_id) || raft_objection(drive->node, request) != NULL)
 		return RAFT_OK;
 	next.members[request->node_id].role = request->role;
 	for (int id = 0; raft_peer_view(drive->node, id, &peer); id++)
@@ -224,7 +224,7 @@ birth_outcome(const Drive *drive)
 
 	if (view->cluster_id != former_cluster_id)
 		return RAFT_OUTCOME_DONE;
-	if (!roster_is_forced_by(raft_roster(drive->node), config_node_id, view->incarnation))
+	if (!membership_is_forced_by(raft_membership(drive->node), config_node_id, view->incarnation))
 		return RAFT_OUTCOME_UNKNOWN;
 
 	/* A primary goes on after its restart, which no session outlasts. */
@@ -237,7 +237,7 @@ check_change(const Drive *drive, const ControlChange *change)
 {
 	const RaftView *view = &drive->view;
 
-	if (change->cluster_id != view->cluster_id || !roster_same_contents(&change->stamp, &view->stamp))
+	if (change->cluster_id != view->cluster_id || !membership_same_contents(&change->stamp, &view->stamp))
 		return answer(RAFT_BUSY, "Another change of the membership was in progress.", "");
 	if (change->request.kind == RAFT_REQUEST_FORCE)
 		return check_force(drive, &change->request);

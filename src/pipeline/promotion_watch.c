@@ -79,7 +79,7 @@ standbys_advance(const Drive *drive)
 		RaftPeerView peer;
 
 		/* No commit will ever rest on the others. */
-		if (id == config_node_id || members_current()->roster.members[id].wanted != RAFT_NODE_VOTER ||
+		if (id == config_node_id || members_current()->membership.members[id].wanted != RAFT_NODE_VOTER ||
 			!raft_peer_view(drive->node, id, &peer))
 			continue;
 		if (advances(&promotion.sent[id], Min(walsenders_sent_to(id), promotion.goal)))
@@ -135,7 +135,7 @@ alone_refuses_standbys(const Drive *drive, uint64 now_ns)
 
 	for (int32 id = 0; id < members_count(); id++)
 	{
-		PeerStatus	status = peer_status_read(&shared_state->failover.board, id);
+		PeerStatus	status = peer_status_read(&shared_state->failover.status_table, id);
 		RaftPeerView peer;
 
 		if (id == config_node_id || !raft_peer_view(drive->node, id, &peer) ||

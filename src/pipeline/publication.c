@@ -50,7 +50,7 @@ is_change(const RaftView *old, const RaftView *new)
 		old->hand_over_to != new->hand_over_to ||
 		old->data.state != new->data.state ||
 		old->cluster_id != new->cluster_id ||
-		roster_compare_stamps(&old->stamp, &new->stamp) != 0 ||
+		membership_compare_stamps(&old->stamp, &new->stamp) != 0 ||
 		old->incarnation != new->incarnation ||
 		old->node_role != new->node_role ||
 		old->is_paused != new->is_paused ||

@@ -83,7 +83,7 @@ static Queue *inbox;
 static Queue *lists;
 static PieceTable pieces;
 static uint64 quiet_until_ns;	/* see LIST_GRACE_NS */
-static RaftRoster roster;		/* as published */
+static RaftMembership membership;	/* as published */
 static WireConfig wire_config;
 static SessionTable sessions;
 static KnownAddresses addresses;
@@ -126,7 +126,7 @@ find_suspect(const Datagram *datagram, const WireHeader *header)
 		return peers_same_host(&datagram->source, &addresses.nodes[header->from]) ?
 			header->from : RAFT_NO_NODE;
 
-	for (int i = 0; i < roster.count; i++)
+	for (int i = 0; i < membership.count; i++)
 	{
 		if (i == config_node_id ||
 			!peers_same_host(&datagram->source, &addresses.nodes[i]))
@@ -162,16 +162,16 @@ explain_drop(WireDrop drop, const Datagram *datagram,
 			return psprintf("It has format version %d, but this node uses version %d.",
 							header->version,
 							is_piece ? PIECE_VERSION :
-							roster_is_stored(&roster) ? WIRE_VERSION_STORED : WIRE_VERSION);
+							membership_is_stored(&membership) ? WIRE_VERSION_STORED : WIRE_VERSION);
 		case WIRE_DROP_FINGERPRINT:
 			if (is_stored && header->fingerprint != wire_config.name_fingerprint)
 			{
 				*hint = "Check that pg_leader.cluster_name is the same on all nodes.";
 				return pstrdup("Its sender has another cluster name.");
 			}
-			if (roster.count == 0)
+			if (membership.count == 0)
 				return pstrdup("This node does not belong to a cluster yet.");
-			if (is_stored || roster_is_stored(&roster))
+			if (is_stored || membership_is_stored(&membership))
 			{
 				*hint = "If the cluster was created anew, the nodes of the former one must join it again.";
 				return pstrdup("Its sender belongs to another cluster.");
@@ -358,7 +358,7 @@ check_datagram(const Datagram *datagram, WireHeader *header,
 	drop = wire_decode_body(&wire_config, datagram->bytes, header, message);
 	if (drop != WIRE_OK)
 		return drop;
-	if (message->cluster_id != roster.cluster_id)
+	if (message->cluster_id != membership.cluster_id)
 		return WIRE_DROP_FINGERPRINT;
 
 	message->stranger = false;
@@ -402,15 +402,15 @@ hand_over_list(const uint8 *bytes, size_t length)
 
 	if (!member_list_decode(bytes, length, &list))
 		return WIRE_DROP_MALFORMED;
-	for (int i = 0; i < list.roster.count && needs_loopback(); i++)
+	for (int i = 0; i < list.membership.count && needs_loopback(); i++)
 	{
-		if (list.roster.members[i].role != RAFT_NODE_NONE && !peers_is_loopback(&list.addresses[i]))
+		if (list.membership.members[i].role != RAFT_NODE_NONE && !peers_is_loopback(&list.addresses[i]))
 			return WIRE_DROP_TAG;
 	}
 
 	/* Several nodes may have offered it.  The core judges all others. */
-	if (list.roster.cluster_id == roster.cluster_id &&
-		roster_compare_stamps(&list.roster.stamp, &roster.stamp) <= 0)
+	if (list.membership.cluster_id == membership.cluster_id &&
+		membership_compare_stamps(&list.membership.stamp, &membership.stamp) <= 0)
 		return WIRE_OK;
 
 	result = queue_send_list(lists, bytes, length);
@@ -421,7 +421,7 @@ hand_over_list(const uint8 *bytes, size_t length)
 	 * Another cluster's list is refused for good if this node has one of its
 	 * own.
 	 */
-	if (list.roster.cluster_id == roster.cluster_id || roster.count == 0)
+	if (list.membership.cluster_id == membership.cluster_id || membership.count == 0)
 		quiet_until_ns = clock_now_ns() + LIST_GRACE_NS;
 	return result == QUEUE_FULL ? WIRE_DROP_QUEUE_FULL : WIRE_OK;
 }
@@ -513,20 +513,20 @@ receive_datagram(Datagram *datagram)
 static void
 follow_members(void)
 {
-	const RaftRoster *current = &members_current()->roster;
+	const RaftMembership *current = &members_current()->membership;
 
-	if (current->cluster_id == roster.cluster_id && current->count == roster.count &&
-		roster_compare_stamps(&current->stamp, &roster.stamp) == 0)
+	if (current->cluster_id == membership.cluster_id && current->count == membership.count &&
+		membership_compare_stamps(&current->stamp, &membership.stamp) == 0)
 		return;
 	for (int i = 0; i < RAFT_MAX_NODES; i++)
 	{
-		if (current->members[i].address == roster.members[i].address)
+		if (current->members[i].address == membership.members[i].address)
 			continue;
 		session_forget_former(&sessions, i);
 		pg_atomic_write_u32(&shared_state->receiver.peer_drop[i], WIRE_OK);
 	}
-	roster = *current;
-	wire_config.cluster_id = roster_is_stored(&roster) ? roster.cluster_id : 0;
+	membership = *current;
+	wire_config.cluster_id = membership_is_stored(&membership) ? membership.cluster_id : 0;
 }
 
 static void
@@ -569,8 +569,8 @@ set_up(dsm_segment *segment)
 
 	inbox = queue_attach_writer(segment, QUEUE_INBOX);
 	lists = queue_attach_writer(segment, QUEUE_LISTS);
-	roster = members_current()->roster;
-	wire_config.cluster_id = roster_is_stored(&roster) ? roster.cluster_id : 0;
+	membership = members_current()->membership;
+	wire_config.cluster_id = membership_is_stored(&membership) ? membership.cluster_id : 0;
 	(void) shared_state_read_addresses(&addresses_changes, &addresses);
 	udp_socket = udp_open(&addresses.listen, peers_port(&addresses.listen));
 	queues_begin_hearing(segment);

@@ -6,7 +6,7 @@
  *
  * Runs in the sender worker only.  Takes SharedState.lock to copy new addresses.
  *
- * Its last act, however it ends, is last_words.h's; nothing is sent after it.
+ * Its last act, however it ends, is exit_resignation.h's; nothing is sent after it.
  *
  * Failures that pass are not fatal: to the rules of the election, a message was
  * lost.  But if the socket itself does not work any more this process ends, and
@@ -35,7 +35,7 @@
 #include "failover/lifecycle/shutdown.h"
 #include "miscadmin.h"
 #include "pgstat.h"
-#include "pipeline/last_words.h"
+#include "pipeline/exit_resignation.h"
 #include "pipeline/queues.h"
 #include "net/udp.h"
 #include "postmaster/interrupt.h"
@@ -76,7 +76,7 @@ static uint64 sequences[RAFT_MAX_NODES];	/* last one used or left free */
 static LogLimit send_limit;
 static LogLimit encode_limit;
 
-static LastWords last_words;
+static ExitResignation exit_resignation;
 
 /* Async-signal-safe.  If it fails, errno says why. */
 static bool
@@ -95,11 +95,11 @@ send_datagram(void *context, const PeerAddress *to, const uint8_t *datagram)
 
 /* Async-signal-safe. */
 static void
-speak_last_words(void)
+send_exit_resignation(void)
 {
-	int			count = last_words_speak(&last_words, send_datagram, NULL);
+	int			count = exit_resignation_send(&exit_resignation, send_datagram, NULL);
 
-	pg_atomic_fetch_add_u64(&shared_state->sender.last_words, count);
+	pg_atomic_fetch_add_u64(&shared_state->sender.exit_resignation, count);
 }
 
 /* Leave them to the postmaster, which speaks when the standbys have all. */
@@ -111,20 +111,20 @@ leave_datagram(void *context, const PeerAddress *to, const uint8_t *datagram)
 }
 
 static void
-leave_last_words(void)
+leave_exit_resignation(void)
 {
 	shutdown_notice_begin(&source);
-	(void) last_words_speak(&last_words, leave_datagram, NULL);
+	(void) exit_resignation_send(&exit_resignation, leave_datagram, NULL);
 }
 
 /* Whatever ends this process: its neighbours may have ended before it. */
 static void
-speak_at_exit(int code, Datum argument)
+send_at_exit(int code, Datum argument)
 {
 	if (shutdown_has_closed())
-		leave_last_words();
+		leave_exit_resignation();
 	else
-		speak_last_words();
+		send_exit_resignation();
 }
 
 /*
@@ -137,7 +137,7 @@ handle_sigterm(SIGNAL_ARGS)
 	int			saved_errno = errno;
 
 	if (!shutdown_is_deferred())
-		speak_last_words();
+		send_exit_resignation();
 	errno = saved_errno;
 	SignalHandlerForShutdownRequest(postgres_signal_arg);
 }
@@ -146,7 +146,7 @@ handle_sigterm(SIGNAL_ARGS)
 static void
 handle_sigquit(SIGNAL_ARGS)
 {
-	speak_last_words();
+	send_exit_resignation();
 	_exit(2);
 }
 
@@ -161,7 +161,7 @@ handle_postmaster_death(SIGNAL_ARGS)
 
 	postmaster_possibly_dead = true;
 	if (getppid() != PostmasterPid)
-		speak_last_words();
+		send_exit_resignation();
 	errno = saved_errno;
 }
 
@@ -237,7 +237,7 @@ check_socket(const PeerAddress *to, const uint8_t *datagram)
 	if (checked_ns != 0 && now_ns - checked_ns < SOCKET_CHECK_NS)
 		return;
 	checked_ns = now_ns;
-	if (udp_has_way(&source, to) && !last_words.has_spoken &&
+	if (udp_has_way(&source, to) && !exit_resignation.has_spoken &&
 		!send_datagram(NULL, to, datagram) && !is_passing(errno))
 		ereport(ERROR,
 				(errcode_for_socket_access(),
@@ -275,10 +275,10 @@ send_member_list(int32 to)
 	const MemberList *list = members_current();
 	size_t		length;
 
-	if (!roster_is_stored(&list->roster))
+	if (!membership_is_stored(&list->membership))
 		return;
 	length = member_list_encode(list, bytes);
-	for (int i = 0; i < pieces_count(length) && !last_words.has_spoken; i++)
+	for (int i = 0; i < pieces_count(length) && !exit_resignation.has_spoken; i++)
 	{
 		uint8_t		datagram[PIECE_MAX_SIZE];
 		size_t		size = pieces_encode(&wire_config, to, bytes, length, i, datagram);
@@ -305,11 +305,11 @@ postpone(const RaftMessage *message)
 
 	if (!keeps_probe || place->probe_ns != 0)
 		pg_atomic_fetch_add_u64(&shared_state->sender.errors, 1);
-	place->has_list |= message->offers_roster;
+	place->has_list |= message->offers_membership;
 	if (keeps_probe)
 	{
 		place->probe = *message;
-		place->probe.offers_roster = false;
+		place->probe.offers_membership = false;
 		place->probe_ns = clock_now_ns();
 	}
 }
@@ -333,9 +333,9 @@ send_message(const RaftMessage *message)
 		return;
 	}
 
-	if (message->offers_roster)
+	if (message->offers_membership)
 		send_member_list(to);
-	if (last_words.has_spoken)
+	if (exit_resignation.has_spoken)
 		return;
 	if (send_datagram(NULL, &addresses.nodes[to], datagram))
 		count_sent(message);
@@ -349,8 +349,8 @@ send_message(const RaftMessage *message)
 	}
 
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
-		last_words_prepare(&last_words, &wire_config, message, ++sequences[to],
-						   &addresses.nodes[to]);
+		exit_resignation_prepare(&exit_resignation, &wire_config, message, ++sequences[to],
+								 &addresses.nodes[to]);
 }
 
 /*
@@ -408,7 +408,7 @@ static bool
 drain_outbox(void)
 {
 	follow_addresses();
-	for (int i = 0; i < BATCH_SIZE && !last_words.has_spoken; i++)
+	for (int i = 0; i < BATCH_SIZE && !exit_resignation.has_spoken; i++)
 	{
 		RaftMessage message;
 
@@ -441,8 +441,8 @@ pg_leader_sender_main(Datum main_arg)
 	bool		is_hearing = false;
 
 	worker_begin(WORKER_SENDER);
-	last_words_begin(&last_words, &shared_state->lease);
-	before_shmem_exit(speak_at_exit, (Datum) 0);
+	exit_resignation_begin(&exit_resignation, &shared_state->lease);
+	before_shmem_exit(send_at_exit, (Datum) 0);
 	pqsignal(SIGTERM, handle_sigterm);
 	pqsignal(SIGQUIT, handle_sigquit);
 	hear_of_postmaster_death();

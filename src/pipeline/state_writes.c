@@ -61,7 +61,7 @@ state_writes_persist(Drive *drive)
 	int			write_errno;
 	uint64		suppressed;
 
-	written = state_process_write(&drive->durable, member_book_complete(&drive->durable.roster)->addresses);
+	written = state_process_write(&drive->durable, member_book_complete(&drive->durable.membership)->addresses);
 	write_errno = errno;
 	end_ns = clock_now_ns();
 

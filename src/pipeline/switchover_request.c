@@ -131,7 +131,7 @@ may_become_eligible(const Drive *drive, const ControlCall *call)
 		RaftPeerView peer;
 
 		if (id != config_node_id && means(call, id) && raft_peer_view(drive->node, id, &peer) &&
-			members_current()->roster.members[id].wanted == RAFT_NODE_VOTER &&
+			members_current()->membership.members[id].wanted == RAFT_NODE_VOTER &&
 			peer.priority > 0 && clock_elapsed_ns(peer.last_heard_ns, now_ns) < limit_ns)
 			return true;
 	}

@@ -219,18 +219,18 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 	if (!config_failover)
 		return;
 	database_read_message(&input->of.message, &ticker.publication.next.committed);
-	if (peer_status_learn(&shared_state->failover.board, &input->of.message))
+	if (peer_status_learn(&shared_state->failover.status_table, &input->of.message))
 		ConditionVariableBroadcast(&shared_state->changed);
 }
 
 static void
-set_allegiance(void *context, const RaftAllegiance *allegiance)
+set_ack_target(void *context, const RaftAckTarget *ack_target)
 {
 	pg_atomic_write_u64(&shared_state->failover.incarnation, ticker.drive.view.incarnation);
-	failover_state_set_allegiance(&shared_state->failover, allegiance);
+	failover_state_set_ack_target(&shared_state->failover, ack_target);
 
 	/* What was told last is nothing, and the next report may be far off. */
-	if (allegiance->term != 0)
+	if (ack_target->term != 0)
 		stream_report_again();
 	else
 		position_settle();
@@ -246,7 +246,7 @@ read_data(void *context, RaftData *data)
 static const DriveCalls drive_calls[] = {
 	{.take = take_message,.feed = begin_input,.answered = end_input},
 	{.take = take_message,.feed = begin_input,.answered = end_input,
-	.set_allegiance = set_allegiance,.read_data = read_data,.set_commit_rule = database_set_commit_rule}
+	.set_ack_target = set_ack_target,.read_data = read_data,.set_commit_rule = database_set_commit_rule}
 };
 
 /* Hand a message to the sender. */
@@ -261,7 +261,7 @@ send_message(const RaftMessage *message)
 	if (config_failover && !database_complete_message(&ticker.drive.view, &completed))
 		return;
 	if (config_failover)
-		peer_status_tell(&shared_state->failover.board, &completed);
+		peer_status_tell(&shared_state->failover.status_table, &completed);
 	switch (queue_send(ticker.outbox, &completed))
 	{
 		case QUEUE_FULL:
@@ -287,10 +287,10 @@ publish_members(void)
 
 	if (former == NULL)
 		return;
-	event_log_membership(raft_roster(ticker.node));
+	event_log_membership(raft_membership(ticker.node));
 
 	/* What was wrong with the state at the start is over. */
-	if (!roster_is_stored(&former->roster))
+	if (!membership_is_stored(&former->membership))
 		ticker.publication.next.state_note[0] = '\0';
 	ticker.member_changes = member_changes(former, members_current(), config_node_id);
 	foreach(cell, ticker.member_changes)
@@ -518,7 +518,7 @@ start_node(uint64 session)
 	 */
 	choose_first_timings(&config.timings);
 	status = state_recovery_load(&durable, &list, note, sizeof(note));
-	if (roster_is_stored(&list.roster))
+	if (membership_is_stored(&list.membership))
 		state_recovery_compare_setting(&list, ticker.publication.next.state_note, SHARED_NOTE_SIZE);
 	else if (status != STATE_VALID && status != STATE_BORN)
 		strlcpy(ticker.publication.next.state_note, note, SHARED_NOTE_SIZE);
@@ -526,7 +526,7 @@ start_node(uint64 session)
 	member_book_begin(&list);
 
 	/* A node that knows no cluster has nothing to write. */
-	is_confirmed = status == STATE_VALID || list.roster.count == 0;
+	is_confirmed = status == STATE_VALID || list.membership.count == 0;
 	if (config_failover && database_is_replaced(&durable))
 	{
 		durable.data_mark.is_set = true;
@@ -605,7 +605,7 @@ check_contact(uint64 now_ns)
 
 /*
  * The server stops.  The sender gets the same signal at the same time and has
- * last words of its own, so nothing is waited for, a disk least of all.
+ * an exit resignation of its own, so nothing is waited for, a disk least of all.
  */
 static void
 leave_orderly(void)

@@ -15,7 +15,7 @@
 #include "storage/fd.h"
 
 bool
-note_file_read(const char *path, Note *note)
+marker_file_read(const char *path, Note *note)
 {
 	char		text[NOTE_MAX_LENGTH] = "";
 	char	   *rest;
@@ -43,7 +43,7 @@ note_file_read(const char *path, Note *note)
 }
 
 void
-note_file_write(const char *path, uint64 number, const char *rest)
+marker_file_write(const char *path, uint64 number, const char *rest)
 {
 	char		temporary[MAXPGPATH];
 	char		text[NOTE_MAX_LENGTH];
@@ -73,14 +73,14 @@ note_file_write(const char *path, uint64 number, const char *rest)
 }
 
 void
-note_file_update(const char *path, const char *rest)
+marker_file_update(const char *path, const char *rest)
 {
 	Note		note;
 	char		text[NOTE_MAX_LENGTH];
 	int			length = snprintf(text, sizeof(text), "%s\n", rest);
 	int			fd;
 
-	(void) note_file_read(path, &note);
+	(void) marker_file_read(path, &note);
 	fd = OpenTransientFile(path, O_WRONLY | PG_BINARY);
 	if (fd >= 0)
 		errno = ENOSPC;			/* for a short write */

@@ -9,8 +9,8 @@
  *
  *-------------------------------------------------------------------------
  */
-#ifndef PG_LEADER_NOTE_FILE_H
-#define PG_LEADER_NOTE_FILE_H
+#ifndef PG_LEADER_MARKER_FILE_H
+#define PG_LEADER_MARKER_FILE_H
 
 #define NOTE_MAX_LENGTH		2048
 
@@ -23,15 +23,15 @@ typedef struct Note
 } Note;
 
 /* False: there is no such file.  ereport(ERROR)s if it cannot be read. */
-extern bool note_file_read(const char *path, Note *note);
+extern bool marker_file_read(const char *path, Note *note);
 
 /* Durably, and whole: a new file takes the old one's place.  Or ereport(ERROR)s. */
-extern void note_file_write(const char *path, uint64 number, const char *rest);
+extern void marker_file_write(const char *path, uint64 number, const char *rest);
 
 /*
  * Durably replace the rest of the line by a text that is no shorter.  The line must
  * stay within 512 bytes, which a disk writes in one piece.  Or ereport(ERROR)s.
  */
-extern void note_file_update(const char *path, const char *rest);
+extern void marker_file_update(const char *path, const char *rest);
 
-#endif							/* PG_LEADER_NOTE_FILE_H */
+#endif							/* PG_LEADER_MARKER_FILE_H */

@@ -22,7 +22,7 @@
 static bool
 may_be_newer(const RaftNode *node, const RaftPeer *peer)
 {
-	if (!acquaintance_is_in_touch(node, peer) || peer->standing != RAFT_MEMBER ||
+	if (!probe_is_in_touch(node, peer) || peer->standing != RAFT_MEMBER ||
 		peer->database != node->config.database)
 		return false;
 	if (peer->data_state == RAFT_DATA_UNKNOWN)
@@ -38,7 +38,7 @@ cold_start_awaited(const RaftNode *node)
 	int32_t		awaited = RAFT_NO_NODE;
 
 	if (node->role != RAFT_FOLLOWER || node->now_ns >= node->cold_until_ns ||
-		node->wanted.roster.is_paused)
+		node->wanted.membership.is_paused)
 		return RAFT_NO_NODE;
 	for (int32_t i = 0; i < node->config.node_count; i++)
 	{
@@ -64,7 +64,7 @@ cold_start_defers(RaftNode *node)
 	}
 
 	/* Nothing else would tell soon that the peer has finished its recovery. */
-	acquaintance_probe_again(node);
+	probe_again(node);
 	node->election_deadline_ns = node->now_ns + node->config.timings.heartbeat_interval_ns +
 		raft_random_below(node, timings_delta_ns(node));
 	return true;

@@ -49,8 +49,8 @@ control_is_valid(const RaftNode *node, const RaftInput *input)
 		case RAFT_INPUT_PROMOTE:
 			return node->config.failover && !node->config.is_witness && is_data_valid(&input->of.data) &&
 				input->of.data.state == RAFT_DATA_STANDBY;
-		case RAFT_INPUT_ROSTER:
-			return roster_is_valid(input->of.roster);
+		case RAFT_INPUT_MEMBERSHIP:
+			return membership_is_valid(input->of.membership);
 		case RAFT_INPUT_REQUEST:
 			return plan_is_valid(&input->of.request);
 		case RAFT_INPUT_MARK_DATA:

@@ -76,11 +76,11 @@ raft_may_confirm(const RaftDataMark *mark)
 }
 
 uint64_t
-raft_reported_lsn(const RaftAllegiance *allegiance, const RaftStream *stream,
+raft_reported_lsn(const RaftAckTarget *ack_target, const RaftStream *stream,
 				  uint64_t flushed_lsn)
 {
-	if (allegiance->term == 0 || stream->timeline != allegiance->term ||
-		stream->sender != allegiance->leader || !stream->is_on_history)
+	if (ack_target->term == 0 || stream->timeline != ack_target->term ||
+		stream->sender != ack_target->leader || !stream->is_on_history)
 		return 0;
 	return flushed_lsn;
 }
@@ -101,13 +101,13 @@ is_newest(const RaftReport *reports, int32_t count, int32_t place)
 }
 
 void
-raft_commit_rule_of(const RaftRoster *roster, int32_t primary, RaftCommitRule *rule)
+raft_commit_rule_of(const RaftMembership *membership, int32_t primary, RaftCommitRule *rule)
 {
 	memset(rule, 0, sizeof(*rule));
 	rule->primary = primary;
-	rule->quorums[rule->quorum_count++] = roster_copies(roster);
-	for (int32_t i = 0; i < roster->count; i++)
-		rule->incarnations[i] = roster->members[i].incarnation;
+	rule->quorums[rule->quorum_count++] = membership_copies(membership);
+	for (int32_t i = 0; i < membership->count; i++)
+		rule->incarnations[i] = membership->members[i].incarnation;
 }
 
 uint64_t

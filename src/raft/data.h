@@ -19,7 +19,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "roster.h"
+#include "membership.h"
 
 /*
  * Where a node's WAL ends.  The timeline is that of its last record, by the
@@ -119,11 +119,11 @@ extern bool raft_is_whole_again(const RaftData *data, const RaftDataMark *mark);
 extern bool raft_may_confirm(const RaftDataMark *mark);
 
 /* Whose records a standby may confirm; RaftView.confirms. */
-typedef struct RaftAllegiance
+typedef struct RaftAckTarget
 {
 	uint64_t	term;			/* 0: nobody's */
 	int32_t		leader;			/* of that term */
-} RaftAllegiance;
+} RaftAckTarget;
 
 /* What a standby receives. */
 typedef struct RaftStream
@@ -136,11 +136,11 @@ typedef struct RaftStream
 
 /*
  * What a standby tells its stream's sender to have on disk; 0: nothing.  Not
- * silence, as the value told before would go on counting.  "allegiance" is read
+ * silence, as the value told before would go on counting.  "ack_target" is read
  * after the flush.  Another than the leader would count the report for its own
  * records, should it be promoted later on.
  */
-extern uint64_t raft_reported_lsn(const RaftAllegiance *allegiance,
+extern uint64_t raft_reported_lsn(const RaftAckTarget *ack_target,
 								  const RaftStream *stream, uint64_t flushed_lsn);
 
 /* What came last through one connection of a standby. */
@@ -163,8 +163,8 @@ typedef struct RaftCommitRule
 												 * count */
 } RaftCommitRule;
 
-/* The rule of a roster that is settled, and is not being changed. */
-extern void raft_commit_rule_of(const RaftRoster *roster, int32_t primary, RaftCommitRule *rule);
+/* The rule of a membership that is settled, and is not being changed. */
+extern void raft_commit_rule_of(const RaftMembership *membership, int32_t primary, RaftCommitRule *rule);
 
 /*
  * Up to where a primary's records are committed; 0: none is.  Nothing is before

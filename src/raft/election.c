@@ -83,12 +83,12 @@ election_arm_first(RaftNode *node)
 static bool
 is_free_to_campaign(const RaftNode *node)
 {
-	const RaftRoster *roster = &node->wanted.roster;
+	const RaftMembership *membership = &node->wanted.membership;
 
-	if (roster_is_given_up(roster))
+	if (membership_is_given_up(membership))
 		return false;
 	return exchange_role(node, node->config.node_id) == RAFT_NODE_VOTER &&
-		(!roster->is_paused || roster->stamp.author == node->config.node_id ||
+		(!membership->is_paused || membership->stamp.author == node->config.node_id ||
 		 node->is_named_successor || node->is_resuming);
 }
 
@@ -99,7 +99,7 @@ is_free_to_campaign(const RaftNode *node)
 bool
 election_may_campaign(const RaftNode *node)
 {
-	return membership_takes_part(node) && !node->abstains &&
+	return standing_takes_part(node) && !node->abstains &&
 		(node->config.failover ? primary_may_campaign(node) :
 		 node->config.timings.priority > 0) &&
 		(node->promise_leader == RAFT_NO_NODE ||
@@ -350,7 +350,7 @@ send_request(RaftNode *node, int32_t to)
 
 /*
  * For the sake of a promise, of a silence that stands for one, of a server that
- * restarts or recovers, or of a roster that is on its way: it ends.
+ * restarts or recovers, or of a membership that is on its way: it ends.
  */
 static bool
 is_refused_for_a_time(const RaftPeer *peer)
@@ -376,7 +376,7 @@ send_requests(RaftNode *node)
 		RaftPeer   *peer = &node->peers[i];
 
 		if (i == node->config.node_id || quorum_set_has(&node->granted_by, i) ||
-			roster_role(&node->wanted.roster, i) < RAFT_NODE_WITNESS)
+			membership_role(&node->wanted.membership, i) < RAFT_NODE_WITNESS)
 			continue;
 		if (is_refused_for_a_time(peer) &&
 			node->now_ns >= peer->ask_again_ns)
@@ -408,7 +408,7 @@ begin_round(RaftNode *node, RaftRole role, RaftReason reason)
 static bool
 has_majority(const RaftNode *node)
 {
-	Quorum		majority = roster_majority(&node->wanted.roster);
+	Quorum		majority = membership_majority(&node->wanted.membership);
 
 	return quorum_is_met(&majority, &node->granted_by);
 }
@@ -516,7 +516,7 @@ election_own_vote_durable(RaftNode *node)
 static bool
 is_refused_by_too_many(const RaftNode *node)
 {
-	Quorum		majority = roster_majority(&node->wanted.roster);
+	Quorum		majority = membership_majority(&node->wanted.membership);
 	int32_t		i;
 
 	for (i = 0; i < node->config.node_count; i++)
@@ -648,7 +648,7 @@ election_tick(RaftNode *node)
 	{
 		raft_set_leader(node, RAFT_NO_NODE, 0, RAFT_REASON_ELECTION_TIMEOUT);
 		election_arm(node);
-		if (membership_takes_part(node) && !node->abstains &&
+		if (standing_takes_part(node) && !node->abstains &&
 			node->promise_leader != RAFT_NO_NODE &&
 			node->promise_until_ns > node->now_ns)
 			node->election_deadline_ns = node->promise_until_ns +

@@ -3,10 +3,10 @@
  * force.c
  *		When an operator may force a new cluster, and how the former one ends.
  *
- * Survivors that kept the former roster could elect a lost server that returns.  So the
- * node first stores a last roster of that cluster, by which nobody can be elected, and
+ * Survivors that kept the former membership could elect a lost server that returns.  So the
+ * node first stores a last membership of that cluster, by which nobody can be elected, and
  * which travels like any other.  It founds the new cluster when every node that it hears
- * has stored that, too.  The last roster is the durable record of the decision: a node
+ * has stored that, too.  The last membership is the durable record of the decision: a node
  * that restarts in between goes on by itself.
  *
  *-------------------------------------------------------------------------
@@ -26,7 +26,7 @@ is_running_peer(const RaftNode *node, int32_t node_id)
 static bool
 is_under_way(const RaftNode *node)
 {
-	return roster_is_forced_by(&node->wanted.roster, node->config.node_id, node->wanted.incarnation);
+	return membership_is_forced_by(&node->wanted.membership, node->config.node_id, node->wanted.incarnation);
 }
 
 /* ----------
@@ -118,7 +118,7 @@ raft_force_obstacle(const RaftNode *node, int32_t *node_id)
 	*node_id = RAFT_NO_NODE;
 	if (is_under_way(node))
 		return RAFT_FORCE_FREE;
-	acquaintance_reported_leader(node, node_id, &term);
+	probe_reported_leader(node, node_id, &term);
 	if (*node_id == RAFT_NO_NODE)
 		*node_id = lease_acting_leader(node);
 	if (*node_id != RAFT_NO_NODE)
@@ -158,31 +158,31 @@ force_objection(const RaftNode *node)
  * ----------
  */
 
-/* Does a running node still lack the last roster? */
+/* Does a running node still lack the last membership? */
 static bool
 awaits_survivor(const RaftNode *node)
 {
 	for (int32_t i = 0; i < node->config.node_count; i++)
 	{
 		if (is_running_peer(node, i) &&
-			!(roster_is_given_up(&node->wanted.roster) && exchange_has_own_stamp(node, &node->peers[i].stamp)))
+			!(membership_is_given_up(&node->wanted.membership) && exchange_has_own_stamp(node, &node->peers[i].stamp)))
 			return true;
 	}
 	return false;
 }
 
 /*
- * The others become replicas, and are not removed: so they go on offering the roster to
+ * The others become replicas, and are not removed: so they go on offering the membership to
  * nodes that return, and their data can be compared if another force is needed.
  */
 static void
 give_up_cluster(RaftNode *node, uint64_t address, uint64_t term)
 {
 	int32_t		self = node->config.node_id;
-	RaftRoster *last = &node->change.other;
+	RaftMembership *last = &node->change.other;
 
 	exchange_leave_cluster(node);
-	*last = node->wanted.roster;
+	*last = node->wanted.membership;
 	for (int32_t i = 0; i < last->count; i++)
 	{
 		RaftMember *member = &last->members[i];
@@ -190,11 +190,11 @@ give_up_cluster(RaftNode *node, uint64_t address, uint64_t term)
 		if (member->address == address)
 			member->role = member->wanted = RAFT_NODE_NONE;
 		else if (member->role != RAFT_NODE_NONE)
-			member->role = RAFT_NODE_LEARNER;
+			member->role = RAFT_NODE_REPLICA;
 	}
 	last->members[self] = (RaftMember)
 	{
-		ROSTER_FORCING_INCARNATION, address, RAFT_NODE_VOTER, RAFT_NODE_VOTER
+		MEMBERSHIP_FORCING_INCARNATION, address, RAFT_NODE_VOTER, RAFT_NODE_VOTER
 	};
 	last->min_copies = 1;
 	last->is_paused = false;
@@ -204,19 +204,19 @@ give_up_cluster(RaftNode *node, uint64_t address, uint64_t term)
 	/* If two nodes are forced at once, one of them gives way. */
 	last->stamp.version += 1 + (uint32_t) self;
 
-	node->wanted.incarnation = ROSTER_FORCING_INCARNATION;
-	exchange_set_roster(node, last);
-	membership_become_member(node, term);
+	node->wanted.incarnation = MEMBERSHIP_FORCING_INCARNATION;
+	exchange_set_membership(node, last);
+	standing_become_member(node, term);
 }
 
 void
 force_begin(RaftNode *node, uint64_t address)
 {
-	uint64_t	term = membership_term_past_all(node);
+	uint64_t	term = standing_term_past_all(node);
 
 	if (is_under_way(node))
 		return;
-	if (roster_is_given_up(&node->wanted.roster) || !awaits_survivor(node))
+	if (membership_is_given_up(&node->wanted.membership) || !awaits_survivor(node))
 		exchange_found(node, address, term, true);
 	else
 		give_up_cluster(node, address, term);
@@ -228,5 +228,5 @@ force_tick(RaftNode *node)
 	if (!is_under_way(node) || node->storage_failed || node->is_data_leaving ||
 		node->now_ns < node->start_ns + RAFT_LISTENING_NS || awaits_survivor(node))
 		return;
-	exchange_found(node, node->wanted.roster.members[node->config.node_id].address, node->wanted.term, true);
+	exchange_found(node, node->wanted.membership.members[node->config.node_id].address, node->wanted.term, true);
 }

@@ -33,7 +33,7 @@ tell_resignation(RaftNode *node)
 }
 
 void
-raft_last_words(const RaftMessage *heartbeat, RaftMessage *resign)
+raft_exit_resignation(const RaftMessage *heartbeat, RaftMessage *resign)
 {
 	*resign = *heartbeat;
 	resign->type = RAFT_MESSAGE_RESIGN;
@@ -41,7 +41,7 @@ raft_last_words(const RaftMessage *heartbeat, RaftMessage *resign)
 	resign->known_leader = RAFT_NO_NODE;
 	resign->known_leader_term = 0;
 	resign->flags = 0;
-	resign->offers_roster = false;
+	resign->offers_membership = false;
 
 	/* What only a heartbeat tells. */
 	resign->round = 0;

@@ -16,7 +16,7 @@ raft_check(const RaftNode *node)
 	const RaftDurable *wanted = &node->wanted;
 	int32_t		self = node->config.node_id;
 	bool		active = node->role != RAFT_FOLLOWER;
-	Quorum		majority = roster_majority(&wanted->roster);
+	Quorum		majority = membership_majority(&wanted->membership);
 
 	/* Durable state moves one way. */
 	if (wanted->term < durable->term)
@@ -67,7 +67,7 @@ raft_check(const RaftNode *node)
 		wanted->max_promise_ns < raft_promise_ns(&node->config.timings))
 		return "15: the longest promise is not recorded";
 
-	if (membership_takes_part(node) && node->leader_id != RAFT_NO_NODE &&
+	if (standing_takes_part(node) && node->leader_id != RAFT_NO_NODE &&
 		node->leader_id != self &&
 		(node->promise_leader != node->leader_id ||
 		 node->promise_term != node->leader_term))
@@ -85,18 +85,18 @@ raft_check(const RaftNode *node)
 		node->role == RAFT_LEADER && node->data.position.timeline != wanted->term)
 		return "20: a leader writes another timeline than its term";
 
-	/* The roster. */
+	/* The membership. */
 	if (active && exchange_role(node, self) != RAFT_NODE_VOTER)
 		return "21: a node campaigns or leads that is no voter";
-	if (wanted->roster.stamp.term > wanted->term)
-		return "22: the roster is of a later term";
-	if (wanted->roster.cluster_id == durable->roster.cluster_id &&
-		roster_compare_stamps(&wanted->roster.stamp, &durable->roster.stamp) < 0)
-		return "23: the roster goes back";
-	if (node->role == RAFT_LEADER && roster_is_stored(&wanted->roster) && wanted->roster.stamp.term != wanted->term)
-		return "24: a leader has not stamped its roster";
+	if (wanted->membership.stamp.term > wanted->term)
+		return "22: the membership is of a later term";
+	if (wanted->membership.cluster_id == durable->membership.cluster_id &&
+		membership_compare_stamps(&wanted->membership.stamp, &durable->membership.stamp) < 0)
+		return "23: the membership goes back";
+	if (node->role == RAFT_LEADER && membership_is_stored(&wanted->membership) && wanted->membership.stamp.term != wanted->term)
+		return "24: a leader has not stamped its membership";
 	if (node->role != RAFT_LEADER && node->change.phase != RAFT_CHANGE_NONE)
-		return "25: a node changes the roster without leading";
+		return "25: a node changes the membership without leading";
 
 	/* The rings. */
 	if (node->outbox_count < 0 || node->outbox_count > RAFT_OUTBOX_SIZE ||

@@ -67,7 +67,7 @@ extend_lease(RaftNode *node)
 
 		/*
 		 * Only now is there a successor to be named: tell it at once, so that
-		 * a leader which dies young has last words that help.
+		 * a leader which dies young has an exit resignation that helps.
 		 */
 		node->heartbeat_ns = node->now_ns;
 	}
@@ -146,7 +146,7 @@ beat_ns(const RaftNode *node)
 }
 
 /*
- * Until the lease begins, and while the roster changes, rounds are repeated as
+ * Until the lease begins, and while the membership changes, rounds are repeated as
  * requests are: a lost one must not cost a whole heartbeat.  Not faster than the ring of rounds allows,
  * lest an acknowledgement that took long is no longer known.
  */
@@ -225,7 +225,7 @@ step_down(RaftNode *node, RaftReason reason)
 		raft_random_below(node, timings->election_timeout_max_ns + 1);
 
 	/* Alone there is nobody to stay back for. */
-	if (roster_majority(&node->wanted.roster).needed == 1)
+	if (membership_majority(&node->wanted.membership).needed == 1)
 		node->election_deadline_ns = node->now_ns;
 }
 
@@ -280,8 +280,8 @@ lease_tick(RaftNode *node)
 	 * Heartbeats keep others from being elected.  Whoever has no lease sends
 	 * them only while it could get one.
 	 */
-	if (node->has_lapsed && !acquaintance_has_majority(node))
-		acquaintance_probe_again(node);
+	if (node->has_lapsed && !probe_has_majority(node))
+		probe_again(node);
 	else if (primary_has_data(node, NULL))
 		send_round(node);
 	else
@@ -298,7 +298,7 @@ void
 lease_note_answer(RaftNode *node)
 {
 	if (node->role == RAFT_LEADER && node->has_lapsed &&
-		node->heartbeat_ns > node->now_ns && acquaintance_has_majority(node))
+		node->heartbeat_ns > node->now_ns && probe_has_majority(node))
 		node->heartbeat_ns = node->now_ns;
 }
 
@@ -384,7 +384,7 @@ lease_receive_heartbeat(RaftNode *node, const RaftMessage *message)
 {
 	uint64_t	term = message->subject_term;
 
-	if (!membership_takes_part(node))
+	if (!standing_takes_part(node))
 	{
 		learn_leader(node, message);
 		return;
@@ -405,7 +405,7 @@ lease_receive_heartbeat(RaftNode *node, const RaftMessage *message)
 	 * by one, would keep others from being elected.  A leader that lives, and
 	 * does not hear us, has no use for our promise.
 	 */
-	if (!acquaintance_vouches(node, message->from))
+	if (!probe_is_alive(node, message->from))
 		return;
 
 	/* Late word of a leader that has resigned in the meantime. */
@@ -466,7 +466,7 @@ lease_receive_heartbeat_ack(RaftNode *node, const RaftMessage *message)
 	{
 		peer->acknowledged_ns = sent;
 		peer->promise_ns = message->promise_ns;
-		acquaintance_note_round_trip(node, message->from, node->now_ns - sent);
+		probe_note_round_trip(node, message->from, node->now_ns - sent);
 	}
 	extend_lease(node);
 	lease_cap_heartbeat(node);

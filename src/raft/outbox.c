@@ -30,7 +30,7 @@ outbox_prepare(const RaftNode *node, RaftMessage *message,
 	message->known_leader = node->leader_id;
 	message->known_leader_term = node->leader_term;
 	message->generation = node->wanted.generation;
-	membership_tell_generation(node, message);
+	standing_tell_generation(node, message);
 	message->standing = node->wanted.standing;
 	message->role = node->role;
 	message->storage_ns = node->storage_ns;
@@ -39,10 +39,10 @@ outbox_prepare(const RaftNode *node, RaftMessage *message,
 	message->advertised_port = node->config.advertised_port;
 	message->proves_streams = node->config.proves_streams;
 	message->database = node->config.database;
-	message->cluster_id = node->wanted.roster.cluster_id;
-	message->stamp = node->wanted.roster.stamp;
+	message->cluster_id = node->wanted.membership.cluster_id;
+	message->stamp = node->wanted.membership.stamp;
 	message->incarnation = node->wanted.incarnation;
-	message->to_incarnation = node->wanted.roster.members[to].incarnation;
+	message->to_incarnation = node->wanted.membership.members[to].incarnation;
 	message->is_witness = node->config.is_witness;
 	if (node->abstains)
 		message->flags |= RAFT_FLAG_ABSTAINS;
@@ -69,8 +69,8 @@ outbox_send(RaftNode *node, const RaftMessage *message)
 	place = &node->outbox[(node->outbox_first + node->outbox_count) % RAFT_OUTBOX_SIZE];
 	node->outbox_count++;
 	*place = *message;
-	place->offers_roster = exchange_offer_is_due(node, message->to);
-	if (place->offers_roster)
+	place->offers_membership = exchange_offer_is_due(node, message->to);
+	if (place->offers_membership)
 		node->peers[message->to].offered_ns = node->now_ns;
 }
 

@@ -95,7 +95,7 @@ persistence_done(RaftNode *node, uint64_t storage_ns)
 	 */
 	election_own_vote_durable(node);
 	raft_expire(node);
-	membership_advance(node);
+	standing_advance(node);
 	change_advance(node);
 }
 
@@ -109,12 +109,12 @@ persistence_failed(RaftNode *node)
 	/* What was to be told rests on what is not on disk: forget both. */
 	node->persist_pending = false;
 	node->wanted = node->durable;
-	node->config.node_count = node->wanted.roster.count;
+	node->config.node_count = node->wanted.membership.count;
 	node->outbox_count = 0;
 
 	/* But a lost state is lost, and told so, also while that is unwritten. */
 	if (node->amnesia != RAFT_AMNESIA_NONE)
-		membership_mark_lost(node);
+		standing_mark_lost(node);
 	node->storage_retry_ns = node->now_ns +
 		node->config.timings.election_timeout_min_ns;
 	if (!node->storage_failed)
@@ -138,7 +138,7 @@ persistence_failed(RaftNode *node)
 static uint64_t
 lower_promise_deadline(const RaftNode *node)
 {
-	if (!membership_takes_part(node) ||
+	if (!standing_takes_part(node) ||
 		node->wanted.max_promise_ns <= raft_promise_ns(&node->config.timings))
 		return UINT64_MAX;
 	return node->promise_lower_ns;

@@ -126,7 +126,7 @@ primary_take_data(RaftNode *node, const RaftData *data)
 	if (!primary_runs(node) &&
 		!raft_may_lead(&node->data, &node->wanted.data_mark))
 		give_up(node, RAFT_REASON_DATA);
-	membership_advance(node);
+	standing_advance(node);
 	return RAFT_OK;
 }
 
@@ -191,23 +191,23 @@ static bool
 may_confirm(const RaftNode *node)
 {
 	return node->config.failover && !primary_runs(node) && !node->is_data_leaving &&
-		membership_takes_part(node) && node->wanted.term == node->durable.term &&
+		standing_takes_part(node) && node->wanted.term == node->durable.term &&
 		raft_may_confirm(&node->wanted.data_mark) &&
 		raft_may_confirm(&node->durable.data_mark) &&
 		!(node->has_waiting && node->waiting.type == RAFT_MESSAGE_VOTE);
 }
 
-RaftAllegiance
-primary_allegiance(const RaftNode *node)
+RaftAckTarget
+primary_ack_target(const RaftNode *node)
 {
-	RaftAllegiance allegiance = {0, RAFT_NO_NODE};
+	RaftAckTarget ack_target = {0, RAFT_NO_NODE};
 
 	if (node->term_leader != RAFT_NO_NODE && may_confirm(node) && !node->config.is_witness)
 	{
-		allegiance.term = node->durable.term;
-		allegiance.leader = node->term_leader;
+		ack_target.term = node->durable.term;
+		ack_target.leader = node->term_leader;
 	}
-	return allegiance;
+	return ack_target;
 }
 
 /* ----------
@@ -225,7 +225,7 @@ is_dispensable(const RaftNode *node)
 	{
 		const RaftPeer *peer = &node->peers[i];
 
-		if (acquaintance_is_in_touch(node, peer) && peer->priority > 0 &&
+		if (probe_is_in_touch(node, peer) && peer->priority > 0 &&
 			exchange_role(node, i) == RAFT_NODE_VOTER &&
 			peer->standing == RAFT_MEMBER && peer->data_state == RAFT_DATA_STANDBY &&
 			raft_compare_positions(&peer->position, &node->data.position) >= 0)
@@ -243,7 +243,7 @@ primary_may_campaign(const RaftNode *node)
 {
 	return raft_may_lead(&node->data, &node->wanted.data_mark) &&
 		node->data.position.timeline <= node->wanted.term &&
-		(node->config.timings.priority > 0 || !is_dispensable(node) || node->wanted.roster.is_paused);
+		(node->config.timings.priority > 0 || !is_dispensable(node) || node->wanted.membership.is_paused);
 }
 
 /* Who refuses for that is the one to ask, and does not wait any longer. */
@@ -372,7 +372,7 @@ can_only_wait(const RaftNode *node)
 			peer->position.timeline == node->wanted.term && exchange_role(node, i) == RAFT_NODE_VOTER)
 			copies++;
 	}
-	return copies + 1 < roster_copies(&node->wanted.roster).needed;
+	return copies + 1 < membership_copies(&node->wanted.membership).needed;
 }
 
 /* A leader that cannot be written to keeps others from being so: it goes last. */

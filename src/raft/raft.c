@@ -139,12 +139,12 @@ durable_is_valid(const RaftDurable *durable, const RaftConfig *config)
 {
 	int32_t		node_count = config->node_count;
 
-	if (roster_is_stored(&durable->roster))
+	if (membership_is_stored(&durable->membership))
 	{
-		if (!roster_is_valid(&durable->roster) || durable->roster.stamp.term > durable->term ||
+		if (!membership_is_valid(&durable->membership) || durable->membership.stamp.term > durable->term ||
 			durable->standing < RAFT_MEMBER)
 			return false;
-		node_count = durable->roster.count;
+		node_count = durable->membership.count;
 	}
 	else if (durable->incarnation != 0 ||
 			 (node_count == 0 ? durable->standing != RAFT_AMNESIAC : config->node_id >= node_count))
@@ -171,10 +171,10 @@ raft_init(RaftNode *node, const RaftConfig *config, const RaftDurable *durable,
 	raft_begin_entry(node, now_ns, draw);
 	node->start_ns = node->since_ns = node->now_ns;
 	node->durable = *durable;
-	if (!roster_is_stored(&durable->roster))
-		roster_from_setting(&node->durable.roster, config->node_count);
+	if (!membership_is_stored(&durable->membership))
+		membership_from_setting(&node->durable.membership, config->node_count);
 	node->wanted = node->durable;
-	node->config.node_count = node->wanted.roster.count;
+	node->config.node_count = node->wanted.membership.count;
 	node->generation_loaded = node->generation_used = durable->generation;
 	node->persist_pending = !confirmed;
 	node->role = RAFT_FOLLOWER;
@@ -216,7 +216,7 @@ raft_init(RaftNode *node, const RaftConfig *config, const RaftDurable *durable,
 	if (node->wanted.standing == RAFT_MEMBER &&
 		node->wanted.max_promise_ns < raft_promise_ns(&config->timings))
 		persistence_want(node);
-	membership_advance(node);
+	standing_advance(node);
 	return RAFT_OK;
 }
 
@@ -232,7 +232,7 @@ raft_next_deadline(const RaftNode *node)
 		election_deadline(node),
 		lease_deadline(node),
 		handover_deadline(node),
-		membership_deadline(node),
+		standing_deadline(node),
 		node->config.node_count > 1 ? node->probe_ns : UINT64_MAX,
 		persistence_deadline(node),
 		primary_deadline(node),

@@ -141,8 +141,8 @@ typedef enum RaftRefusal
 	RAFT_REFUSAL_POSITION,		/* is further with the data */
 	RAFT_REFUSAL_DATA,			/* does not know how far its data has come */
 	RAFT_REFUSAL_PRIMARY,		/* runs as a primary */
-	RAFT_REFUSAL_MEMBERSHIP,	/* has another roster, or the candidate is no
-								 * voter */
+	RAFT_REFUSAL_MEMBERSHIP,	/* has another membership, or the candidate is
+								 * no voter */
 	RAFT_REFUSAL_LAST = RAFT_REFUSAL_MEMBERSHIP
 } RaftRefusal;
 
@@ -234,17 +234,17 @@ typedef struct RaftMessage
 								 * UINT32_MAX; 0 from older versions */
 
 	/*
-	 * Of the sender's roster.  Zero, but for the cluster, unless it is
+	 * Of the sender's membership.  Zero, but for the cluster, unless it is
 	 * stored.
 	 */
 	uint64_t	cluster_id;
 	RaftStamp	stamp;
-	uint64_t	incarnation;	/* sender's own, whatever the roster says */
-	uint64_t	to_incarnation; /* addressee's by the roster; the generations
-								 * seen are of that one */
+	uint64_t	incarnation;	/* sender's own, whatever the membership says */
+	uint64_t	to_incarnation; /* addressee's by the membership; the
+								 * generations seen are of that one */
 	bool		is_witness;		/* sender's RaftConfig.is_witness */
-	bool		offers_roster;	/* not on the wire: the caller sends
-								 * raft_roster() ahead of this message */
+	bool		offers_membership;	/* not on the wire: the caller sends
+									 * raft_membership() ahead of this message */
 	uint64_t	confirmed_lsn;	/* not on the wire: set by the caller on an
 								 * ACK that it feeds, to what the stream of
 								 * that incarnation has reported; 0: nothing */
@@ -281,9 +281,9 @@ typedef struct RaftDurable
 													 * records, as of this
 													 * write; 0: none */
 	RaftDataMark data_mark;
-	uint64_t	incarnation;	/* 0 until a node with a stored roster begins
-								 * anew */
-	RaftRoster	roster;			/* unless it is stored, raft_init() takes only
+	uint64_t	incarnation;	/* 0 until a node with a stored membership
+								 * begins anew */
+	RaftMembership membership;	/* unless it is stored, raft_init() takes only
 								 * cluster ID and addresses from it */
 } RaftDurable;
 
@@ -304,8 +304,8 @@ typedef struct RaftConfig
 {
 	int32_t		node_id;		/* below node_count, if that counts */
 	int32_t		node_count;		/* of the setting, up to RAFT_MAX_NODES; 0:
-								 * the node waits for a roster, and is
-								 * amnesiac.  A stored roster overrides it */
+								 * the node waits for a membership, and is
+								 * amnesiac.  A stored membership overrides it */
 	uint64_t	session;		/* of this incarnation: random, not 0 */
 	uint16_t	advertised_port;	/* sent with each message */
 	RaftTimings timings;
@@ -374,7 +374,7 @@ typedef enum RaftReason
 	RAFT_REASON_DATA,			/* its data is not fit to lead any more */
 	RAFT_REASON_STALLED,		/* see raft_is_stalled() */
 	RAFT_REASON_UNHEALTHY,		/* its server cannot serve clients */
-	RAFT_REASON_MEMBERSHIP,		/* it has got another roster */
+	RAFT_REASON_MEMBERSHIP,		/* it has got another membership */
 	RAFT_REASON_LAST = RAFT_REASON_MEMBERSHIP
 } RaftReason;
 
@@ -450,7 +450,7 @@ typedef struct RaftCounters
 	uint64_t	persist_failures;
 } RaftCounters;
 
-/* How far a leader has come with a roster; see roster_change.c. */
+/* How far a leader has come with a membership; see membership_change.c. */
 typedef enum RaftChangePhase
 {
 	RAFT_CHANGE_NONE = 0,
@@ -513,14 +513,14 @@ typedef struct RaftView
 	uint64_t	promised_until_ns;	/* 0: no promise in force */
 	int32_t		promised_to;	/* or RAFT_NO_NODE */
 
-	/* Of the durable roster, raft_roster(). */
+	/* Of the durable membership, raft_membership(). */
 	uint64_t	cluster_id;
 	RaftStamp	stamp;
 	int32_t		node_count;
 	bool		is_paused;
 	uint64_t	incarnation;	/* this node's own */
-	RaftNodeRole node_role;		/* NONE also while the roster names another
-								 * incarnation */
+	RaftNodeRole node_role;		/* NONE also while the membership names
+								 * another incarnation */
 	RaftChangePhase change;		/* leaders */
 	RaftOutcome outcome;
 	uint32_t	commit_epoch;	/* changes with raft_commit_rule() */
@@ -528,7 +528,7 @@ typedef struct RaftView
 	/* With RaftConfig.failover; else all zero. */
 	RaftData	data;			/* as the node was told last */
 	RaftDataMark data_mark;		/* durable */
-	RaftAllegiance confirms;	/* a standby: the records of that leader */
+	RaftAckTarget confirms;		/* a standby: the records of that leader */
 	uint64_t	promote_to;		/* the timeline to which this leader is to be
 								 * promoted, PROMOTE first; 0: not now */
 	bool		must_stop;		/* it runs as a primary, and does not lead */
@@ -582,7 +582,7 @@ typedef struct RaftPeerView
 								 * same */
 	bool		is_other_database;	/* heard, and RaftConfig.database is not */
 	RaftNodeRole node_role;		/* NONE also if it was last heard of with
-								 * another incarnation than the roster's */
+								 * another incarnation than the membership's */
 	RaftStamp	stamp;			/* last heard of; likewise the next two */
 	uint64_t	incarnation;
 	bool		is_witness;
@@ -671,15 +671,16 @@ typedef enum RaftInputType
 	RAFT_INPUT_SWITCHOVER,
 
 	/*
-	 * A stored roster that some node has sent, whole and authenticated.  It
-	 * needs no session.  RAFT_DROPPED: it is not newer, or not for this node.
+	 * A stored membership that some node has sent, whole and authenticated.
+	 * It needs no session.  RAFT_DROPPED: it is not newer, or not for this
+	 * node.
 	 */
-	RAFT_INPUT_ROSTER,
+	RAFT_INPUT_MEMBERSHIP,
 
 	/*
-	 * An operator asks for another roster.  After RAFT_OK a birth is written
-	 * at once, unless a forced one waits for the survivors; of all else,
-	 * RaftView.outcome tells.
+	 * An operator asks for another membership.  After RAFT_OK a birth is
+	 * written at once, unless a forced one waits for the survivors; of all
+	 * else, RaftView.outcome tells.
 	 */
 	RAFT_INPUT_REQUEST
 } RaftInputType;
@@ -690,8 +691,8 @@ typedef enum RaftRequestKind
 	RAFT_REQUEST_FORCE,			/* likewise, leaving its present cluster */
 
 	/* To the leader. */
-	RAFT_REQUEST_STORE,			/* the setting's roster, for good */
-	RAFT_REQUEST_ADD,			/* "node_id", from roster_free_id(), at
+	RAFT_REQUEST_STORE,			/* the setting's membership, for good */
+	RAFT_REQUEST_ADD,			/* "node_id", from membership_free_id(), at
 								 * "address", to have "role" */
 	RAFT_REQUEST_ALTER,			/* likewise; address 0 keeps it, and role NONE
 								 * removes the node */
@@ -746,7 +747,7 @@ typedef struct RaftInput
 		RaftSwitchover switchover;	/* SWITCHOVER */
 		RaftTimings timings;	/* RECONFIGURE */
 		RaftData	data;		/* DATA; PROMOTE: a standby's */
-		const RaftRoster *roster;	/* ROSTER */
+		const RaftMembership *membership;	/* MEMBERSHIP */
 		RaftRequest request;	/* REQUEST */
 	}			of;
 } RaftInput;
@@ -824,15 +825,15 @@ extern bool raft_next_message(RaftNode *node, RaftMessage *message);
  * ready, and sends it when the server ends, without asking the node, after the
  * lease was voided for good.
  */
-extern void raft_last_words(const RaftMessage *heartbeat, RaftMessage *resign);
+extern void raft_exit_resignation(const RaftMessage *heartbeat, RaftMessage *resign);
 
 /* Fetch the oldest event; false: none. */
 extern bool raft_next_event(RaftNode *node, RaftEvent *event);
 
 extern void raft_view(const RaftNode *node, RaftView *view);
 
-/* The durable roster; the pointer stays valid as long as the node does. */
-extern const RaftRoster *raft_roster(const RaftNode *node);
+/* The durable membership; the pointer stays valid as long as the node does. */
+extern const RaftMembership *raft_membership(const RaftNode *node);
 
 /*
  * By which a leader's commits count.  When the leadership ends, the caller keeps the

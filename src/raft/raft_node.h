@@ -12,9 +12,9 @@
  *	role				election.c, handover.c, through election_become_follower
  *	round, expiry, lease_end_ns		lease.c
  *	data				primary.c
- *	wanted.roster		exchange_set_roster(), which keeps config.node_count equal to its
- *						count; the stamp alone also elsewhere in roster_*.c
- *	change				roster_change.c, roster_plan.c
+ *	wanted.membership		exchange_set_membership(), which keeps config.node_count equal to its
+ *						count; the stamp alone also elsewhere in membership_*.c
+ *	change				membership_change.c, membership_plan.c
  *	ranks				succession.c; cleared with the leader by raft_set_leader()
  *
  * "The term" within an entry is wanted.term: until the caller has made it
@@ -97,7 +97,10 @@ typedef struct RaftPeer
 	uint64_t	former_generation;	/* greatest seen of it before its present
 									 * session; 0: not known */
 
-	/* Last heard of; and when this node's roster was last offered, 0: never. */
+	/*
+	 * Last heard of; and when this node's membership was last offered, 0:
+	 * never.
+	 */
 	RaftStamp	stamp;
 	uint64_t	incarnation;
 	bool		is_witness;
@@ -132,21 +135,21 @@ typedef struct RaftPeer
 	uint64_t	confirming_until_ns;	/* then it counts as silent */
 } RaftPeer;
 
-/* A leader's change of the roster. */
+/* A leader's change of the membership. */
 typedef struct RaftChange
 {
 	RaftChangePhase phase;
 	bool		is_joint;		/* "other" counts too */
-	bool		may_commit;		/* a roster was settled in this leadership */
+	bool		may_commit;		/* a membership was settled in this leadership */
 	uint32_t	commit_epoch;
-	uint64_t	lsn;			/* that the new roster has to have */
+	uint64_t	lsn;			/* that the new membership has to have */
 	uint64_t	give_up_ns;
 	QuorumSet	acknowledged_by;	/* with the present stamp */
 	RaftOutcome outcome;
 	uint32_t	failures;		/* of its own changes, in a row */
 	uint64_t	retry_ns;
 	bool		enters_first;	/* alternates with each such failure */
-	RaftRoster	other;			/* the new one; once that is stored, the old */
+	RaftMembership other;		/* the new one; once that is stored, the old */
 } RaftChange;
 
 struct RaftNode
@@ -402,7 +405,7 @@ extern void primary_begin_leadership(RaftNode *node);
 extern RaftResult primary_note_progress(RaftNode *node);
 extern void primary_expire(RaftNode *node);
 extern uint64_t primary_deadline(const RaftNode *node);
-extern RaftAllegiance primary_allegiance(const RaftNode *node);
+extern RaftAckTarget primary_ack_target(const RaftNode *node);
 extern uint64_t primary_promote_to(const RaftNode *node);
 extern int32_t primary_hand_over_to(const RaftNode *node);
 extern void primary_learn_term(RaftNode *node);
@@ -448,30 +451,30 @@ extern uint64_t handover_deadline(const RaftNode *node);
 extern void handover_receive_timeout_now(RaftNode *node, const RaftMessage *message);
 extern void handover_receive_resign(RaftNode *node, const RaftMessage *message);
 
-/* membership.c */
+/* standing.c */
 
 /* A member whose state can be written: the only kind that takes part. */
-extern bool membership_takes_part(const RaftNode *node);
+extern bool standing_takes_part(const RaftNode *node);
 
-extern void membership_mark_lost(RaftNode *node);
-extern void membership_become_amnesiac(RaftNode *node, RaftAmnesia amnesia);
-extern void membership_become_member(RaftNode *node, uint64_t term);
+extern void standing_mark_lost(RaftNode *node);
+extern void standing_become_amnesiac(RaftNode *node, RaftAmnesia amnesia);
+extern void standing_become_member(RaftNode *node, uint64_t term);
 
 /* A term past any that this node can have forgotten, or not heard of. */
-extern uint64_t membership_term_past_all(const RaftNode *node);
-extern void membership_tell_generation(const RaftNode *node, RaftMessage *message);
-extern void membership_note_peer(RaftNode *node, const RaftMessage *message);
-extern void membership_advance(RaftNode *node);
-extern uint64_t membership_recover_at_ns(const RaftNode *node);
-extern bool membership_awaits(const RaftNode *node, int32_t peer_id);
-extern void membership_tick(RaftNode *node);
-extern uint64_t membership_deadline(const RaftNode *node);
-extern void membership_receive_term_query(RaftNode *node, const RaftMessage *message);
-extern void membership_receive_term_report(RaftNode *node, const RaftMessage *message);
+extern uint64_t standing_term_past_all(const RaftNode *node);
+extern void standing_tell_generation(const RaftNode *node, RaftMessage *message);
+extern void standing_note_peer(RaftNode *node, const RaftMessage *message);
+extern void standing_advance(RaftNode *node);
+extern uint64_t standing_recover_at_ns(const RaftNode *node);
+extern bool standing_awaits(const RaftNode *node, int32_t peer_id);
+extern void standing_tick(RaftNode *node);
+extern uint64_t standing_deadline(const RaftNode *node);
+extern void standing_receive_term_query(RaftNode *node, const RaftMessage *message);
+extern void standing_receive_term_report(RaftNode *node, const RaftMessage *message);
 
-/* roster_exchange.c */
+/* membership_exchange.c */
 
-/* The role of that node, or NONE if it is not the incarnation that the roster names. */
+/* The role of that node, or NONE if it is not the incarnation that the membership names. */
 extern RaftNodeRole exchange_role(const RaftNode *node, int32_t node_id);
 
 /* Does this node speak to that one unasked?  Not if either has been removed. */
@@ -481,11 +484,11 @@ extern bool exchange_is_peer(const RaftNode *node, int32_t node_id);
 extern bool exchange_is_majority(const RaftNode *node, const QuorumSet *nodes);
 extern bool exchange_has_own_stamp(const RaftNode *node, const RaftStamp *stamp);
 extern bool exchange_offer_is_due(const RaftNode *node, int32_t peer_id);
-extern void exchange_set_roster(RaftNode *node, const RaftRoster *roster);
+extern void exchange_set_membership(RaftNode *node, const RaftMembership *membership);
 
 /* Take a newer stamp for the same contents.  False: the message waits for the data. */
 extern bool exchange_note_stamp(RaftNode *node, const RaftMessage *message);
-extern RaftResult exchange_take_roster(RaftNode *node, const RaftRoster *roster);
+extern RaftResult exchange_take_membership(RaftNode *node, const RaftMembership *membership);
 extern void exchange_reincarnate(RaftNode *node);
 extern const char *exchange_birth_objection(const RaftNode *node, const RaftRequest *request);
 
@@ -501,9 +504,9 @@ extern void force_begin(RaftNode *node, uint64_t address);
 /* Found the new cluster once the survivors have given up the former one. */
 extern void force_tick(RaftNode *node);
 
-/* roster_change.c */
+/* membership_change.c */
 
-/* Until when a majority's promises reach, of each roster that counts. */
+/* Until when a majority's promises reach, of each membership that counts. */
 extern uint64_t change_promised_until(const RaftNode *node);
 extern void change_stamp(RaftNode *node);
 extern void change_begin_leadership(RaftNode *node);
@@ -518,33 +521,33 @@ extern void change_note_ack(RaftNode *node, const RaftMessage *ack);
 extern void change_advance(RaftNode *node);
 extern bool change_is_urgent(const RaftNode *node);
 
-/* roster_plan.c */
+/* membership_plan.c */
 extern void plan_begin_leadership(RaftNode *node);
 extern void plan_note_ack(RaftNode *node, const RaftMessage *ack);
 
-/* Fill in the roster that the leader wants next; false: none. */
-extern bool plan_next(const RaftNode *node, RaftRoster *next);
+/* Fill in the membership that the leader wants next; false: none. */
+extern bool plan_next(const RaftNode *node, RaftMembership *next);
 extern bool plan_is_valid(const RaftRequest *request);
 extern RaftResult plan_request(RaftNode *node, const RaftRequest *request);
 
-/* acquaintance.c */
-extern void acquaintance_note_peer(RaftNode *node, const RaftMessage *message);
-extern void acquaintance_note_round_trip(RaftNode *node, int32_t peer_id,
-										 uint64_t round_trip_ns);
-extern void acquaintance_tick(RaftNode *node);
-extern void acquaintance_probe(RaftNode *node, int32_t peer_id);
+/* probe.c */
+extern void probe_note_peer(RaftNode *node, const RaftMessage *message);
+extern void probe_note_round_trip(RaftNode *node, int32_t peer_id,
+								  uint64_t round_trip_ns);
+extern void probe_tick(RaftNode *node);
+extern void probe_peer(RaftNode *node, int32_t peer_id);
 
 /* Has the peer said something of late, and heard what this node says? */
-extern bool acquaintance_is_in_touch(const RaftNode *node, const RaftPeer *peer);
+extern bool probe_is_in_touch(const RaftNode *node, const RaftPeer *peer);
 
 /* Does this node hear a majority, that hears it?  If not, ask. */
-extern bool acquaintance_vouches(RaftNode *node, int32_t peer_id);
-extern bool acquaintance_has_majority(const RaftNode *node);
-extern void acquaintance_probe_again(RaftNode *node);
-extern void acquaintance_receive_probe(RaftNode *node, const RaftMessage *message);
-extern void acquaintance_receive_probe_reply(RaftNode *node, const RaftMessage *message);
-extern void acquaintance_reported_leader(const RaftNode *node, int32_t *leader_id,
-										 uint64_t *term);
+extern bool probe_is_alive(RaftNode *node, int32_t peer_id);
+extern bool probe_has_majority(const RaftNode *node);
+extern void probe_again(RaftNode *node);
+extern void probe_receive(RaftNode *node, const RaftMessage *message);
+extern void probe_receive_reply(RaftNode *node, const RaftMessage *message);
+extern void probe_reported_leader(const RaftNode *node, int32_t *leader_id,
+								  uint64_t *term);
 
 /* outbox.c */
 

@@ -70,7 +70,7 @@ message_is_plausible(const RaftNode *node, const RaftMessage *message)
 		message->known_leader < RAFT_NO_NODE ||
 		message->known_leader >= (message->stamp.version == 0 ? node->config.node_count : RAFT_MAX_NODES))
 		return false;
-	if (message->cluster_id != node->wanted.roster.cluster_id || message->stamp.term > message->term)
+	if (message->cluster_id != node->wanted.membership.cluster_id || message->stamp.term > message->term)
 		return false;
 
 	limit = greatest_plausible_term(node, message);
@@ -161,27 +161,27 @@ dispatch(RaftNode *node, const RaftMessage *message)
 	switch (message->type)
 	{
 		case RAFT_MESSAGE_PROBE:
-			acquaintance_receive_probe(node, message);
+			probe_receive(node, message);
 			break;
 		case RAFT_MESSAGE_PROBE_REPLY:
-			acquaintance_receive_probe_reply(node, message);
+			probe_receive_reply(node, message);
 			break;
 		case RAFT_MESSAGE_TERM_QUERY:
-			membership_receive_term_query(node, message);
+			standing_receive_term_query(node, message);
 			break;
 		case RAFT_MESSAGE_TERM_REPORT:
-			membership_receive_term_report(node, message);
+			standing_receive_term_report(node, message);
 			break;
 		case RAFT_MESSAGE_HEARTBEAT:
 			lease_receive_heartbeat(node, message);
 			break;
 		default:
-			if (membership_takes_part(node) || must_refuse(node, message))
+			if (standing_takes_part(node) || must_refuse(node, message))
 				dispatch_to_member(node, message);
 			break;
 	}
 	if (exchange_offer_is_due(node, message->from))
-		acquaintance_probe(node, message->from);
+		probe_peer(node, message->from);
 }
 
 void
@@ -204,12 +204,12 @@ receive_message(RaftNode *node, const RaftMessage *message)
 
 	if (message->type == RAFT_MESSAGE_PROBE && message->stranger)
 	{
-		acquaintance_receive_probe(node, message);
+		probe_receive(node, message);
 		return RAFT_OK;
 	}
 
-	acquaintance_note_peer(node, message);
-	membership_note_peer(node, message);
+	probe_note_peer(node, message);
+	standing_note_peer(node, message);
 	if (node->persist_pending)
 		return RAFT_OK;			/* it became amnesiac: nothing else counts */
 	if (is_about_a_term(message->type) && differs(node, message))
@@ -219,10 +219,10 @@ receive_message(RaftNode *node, const RaftMessage *message)
 	}
 
 	/* A removed node disturbs nobody, and is told of its removal. */
-	if (is_about_a_term(message->type) && roster_role(&node->wanted.roster, message->from) == RAFT_NODE_NONE)
+	if (is_about_a_term(message->type) && membership_role(&node->wanted.membership, message->from) == RAFT_NODE_NONE)
 	{
 		if (exchange_offer_is_due(node, message->from))
-			acquaintance_probe(node, message->from);
+			probe_peer(node, message->from);
 		return RAFT_OK;
 	}
 	dispatch(node, message);

@@ -7,7 +7,7 @@
  * all the time.  A snapshot from the same term would bring back a valid record
  * beside data that lacks these commits.  So with failover a node writes its
  * record again every second, with the next generation and with the generations
- * that it has seen of its peers.  membership_note_peer() does the rest.
+ * that it has seen of its peers.  standing_note_peer() does the rest.
  *
  * An idle cluster goes on writing: a peer that stops before the next commit has
  * to know already that a snapshot taken during the idle time is out of date.
@@ -49,7 +49,7 @@ raft_wants_renewal(const RaftNode *node)
 {
 	return node->config.failover && node->config.node_count > 1 &&
 		node->now_ns >= node->renew_at_ns && !raft_waits(node) &&
-		membership_takes_part(node) && hears_majority(node);
+		standing_takes_part(node) && hears_majority(node);
 }
 
 RaftResult

@@ -38,11 +38,11 @@ tick(RaftNode *node)
 {
 	persistence_tick(node);
 	if (!raft_waits(node))
-		membership_tick(node);
+		standing_tick(node);
 	if (!raft_waits(node))
 		force_tick(node);
 	if (!raft_waits(node))
-		acquaintance_tick(node);
+		probe_tick(node);
 
 	/* A change has no deadline of its own; it moves with the rounds. */
 	if (node->now_ns >= node->heartbeat_ns)
@@ -118,8 +118,8 @@ raft_step(RaftNode *node, const RaftInput *input)
 			break;
 		case RAFT_INPUT_PROGRESS:
 			return primary_note_progress(node);
-		case RAFT_INPUT_ROSTER:
-			return exchange_take_roster(node, input->of.roster);
+		case RAFT_INPUT_MEMBERSHIP:
+			return exchange_take_membership(node, input->of.membership);
 		case RAFT_INPUT_REQUEST:
 			return plan_request(node, &input->of.request);
 		case RAFT_INPUT_PERSISTED:

@@ -99,7 +99,7 @@ succession_first(const RaftNode *node)
 	int32_t		first = RAFT_NO_NODE;
 	int32_t		i;
 
-	if (node->wanted.roster.is_paused)
+	if (node->wanted.membership.is_paused)
 		return RAFT_NO_NODE;
 	for (i = 0; i < node->config.node_count; i++)
 	{

@@ -12,8 +12,8 @@
 void
 raft_view(const RaftNode *node, RaftView *view)
 {
-	const RaftRoster *roster = &node->durable.roster;
-	const RaftMember *self = &roster->members[node->config.node_id];
+	const RaftMembership *membership = &node->durable.membership;
+	const RaftMember *self = &membership->members[node->config.node_id];
 
 	memset(view, 0, sizeof(RaftView));
 	view->role = node->role;
@@ -28,8 +28,8 @@ raft_view(const RaftNode *node, RaftView *view)
 	view->leader_id = node->leader_id;
 	view->leader_term = node->leader_term;
 	view->acting_leader = lease_acting_leader(node);
-	acquaintance_reported_leader(node, &view->reported_leader_id,
-								 &view->reported_leader_term);
+	probe_reported_leader(node, &view->reported_leader_id,
+						  &view->reported_leader_term);
 	if (lease_is_valid(node) || node->has_lapsed)
 	{
 		view->lease_term = node->durable.term;
@@ -40,9 +40,9 @@ raft_view(const RaftNode *node, RaftView *view)
 	view->awaits_successor = node->awaits_successor;
 	view->storage_failed = node->storage_failed;
 	view->forget_at_ns = node->forget_at_ns;
-	view->quorum = roster_majority(roster).needed;
+	view->quorum = membership_majority(membership).needed;
 	view->granted_count = quorum_set_count(&node->granted_by);
-	view->recover_at_ns = membership_recover_at_ns(node);
+	view->recover_at_ns = standing_recover_at_ns(node);
 	view->rank = node->rank;
 	view->rank_delay_ns = node->role == RAFT_FOLLOWER && node->rank != RAFT_NO_RANK ?
 		node->rank_delay_ns : timings_delta_ns(node);
@@ -57,10 +57,10 @@ raft_view(const RaftNode *node, RaftView *view)
 		view->promised_to = node->promise_leader;
 		view->promised_until_ns = node->promise_until_ns;
 	}
-	view->cluster_id = roster->cluster_id;
-	view->stamp = roster->stamp;
-	view->node_count = roster->count;
-	view->is_paused = roster->is_paused;
+	view->cluster_id = membership->cluster_id;
+	view->stamp = membership->stamp;
+	view->node_count = membership->count;
+	view->is_paused = membership->is_paused;
 	view->incarnation = node->durable.incarnation;
 	view->node_role = self->incarnation == view->incarnation ? self->role : RAFT_NODE_NONE;
 	view->change = node->change.phase;
@@ -68,7 +68,7 @@ raft_view(const RaftNode *node, RaftView *view)
 	view->commit_epoch = node->change.commit_epoch;
 	view->data = node->data;
 	view->data_mark = node->durable.data_mark;
-	view->confirms = primary_allegiance(node);
+	view->confirms = primary_ack_target(node);
 	view->promote_to = primary_promote_to(node);
 	view->must_stop = primary_must_stop(node);
 	view->hand_over_to = primary_hand_over_to(node);
@@ -112,7 +112,7 @@ raft_peer_view(const RaftNode *node, int32_t peer_id, RaftPeerView *view)
 	view->generation = peer->generation;
 	view->advertised_port = peer->advertised_port;
 	view->proves_streams = peer->proves_streams;
-	view->awaited = membership_awaits(node, peer_id);
+	view->awaited = standing_awaits(node, peer_id);
 	view->data_state = peer->data_state;
 	view->position = peer->position;
 	view->replay_backlog = peer->replay_backlog;
@@ -122,17 +122,17 @@ raft_peer_view(const RaftNode *node, int32_t peer_id, RaftPeerView *view)
 		!view->differs && !node->config.is_witness && !peer->is_witness &&
 		peer->database != node->config.database;
 	view->node_role = peer_id != node->config.node_id && peer->last_heard_ns == 0 ?
-		roster_role(&node->wanted.roster, peer_id) : exchange_role(node, peer_id);
+		membership_role(&node->wanted.membership, peer_id) : exchange_role(node, peer_id);
 	view->stamp = peer->stamp;
 	view->incarnation = peer->incarnation;
 	view->is_witness = peer->is_witness;
 	return true;
 }
 
-const RaftRoster *
-raft_roster(const RaftNode *node)
+const RaftMembership *
+raft_membership(const RaftNode *node)
 {
-	return &node->durable.roster;
+	return &node->durable.membership;
 }
 
 const RaftCounters *

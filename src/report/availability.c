@@ -64,7 +64,7 @@ refusing_node(const AvailabilityFacts *facts, int id)
 {
 	int			refusing = facts->statuses[id].refused_by - 1;
 
-	return roster_role(facts->roster, refusing) != RAFT_NODE_NONE ? refusing : RAFT_NO_NODE;
+	return membership_role(facts->membership, refusing) != RAFT_NODE_NONE ? refusing : RAFT_NO_NODE;
 }
 
 /* Could that standby follow whichever other standby is elected? */
@@ -194,9 +194,9 @@ survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 {
 	memset(standbys, 0, sizeof(*standbys));
 	initStringInfo(&standbys->problems);
-	for (int id = 0; id < facts->roster->count; id++)
+	for (int id = 0; id < facts->membership->count; id++)
 	{
-		const RaftMember *member = &facts->roster->members[id];
+		const RaftMember *member = &facts->membership->members[id];
 		bool		is_self = id == facts->node_id;
 		bool		is_voter = member->role == RAFT_NODE_VOTER;
 		const char *problem;
@@ -259,7 +259,7 @@ static void
 describe_writes(StringInfo note, const AvailabilityFacts *facts, const Standbys *standbys)
 {
 	const RaftView *view = facts->view;
-	int			needed = roster_copies(facts->roster).needed - 1;
+	int			needed = membership_copies(facts->membership).needed - 1;
 	bool		is_open = view->data.state == RAFT_DATA_PRIMARY;
 
 	if (is_open && !facts->has_lease)
@@ -274,11 +274,11 @@ describe_writes(StringInfo note, const AvailabilityFacts *facts, const Standbys 
 		if (!facts->commit_quorum)
 			diagnosis_append(note, "a failover may lose commits because pg_leader.commit_quorum is off");
 		else if (standbys->confirming < needed &&
-				 roster_count_role(facts->roster, RAFT_NODE_VOTER) >= facts->roster->min_copies)
+				 membership_count_role(facts->membership, RAFT_NODE_VOTER) >= facts->membership->min_copies)
 			diagnosis_append(note, psprintf("commits wait because only %d of %d needed standbys confirm WAL%s",
 											standbys->confirming, needed,
-											standbys->confirming + 1 < facts->roster->min_copies ?
-											psprintf(", and min_copies is %d", facts->roster->min_copies) : ""));
+											standbys->confirming + 1 < facts->membership->min_copies ?
+											psprintf(", and min_copies is %d", facts->membership->min_copies) : ""));
 	}
 	if (facts->abandoned_commits > 0)
 		diagnosis_append(note, psprintf("queries wait until standbys confirm %u canceled commit%s",
@@ -309,20 +309,20 @@ describe_conditions(StringInfo note, const AvailabilityFacts *facts)
 static int
 needed_standbys(const AvailabilityFacts *facts, const Standbys *standbys)
 {
-	return Max(facts->view->quorum - standbys->witnesses, roster_least_voters(facts->roster));
+	return Max(facts->view->quorum - standbys->witnesses, membership_least_voters(facts->membership));
 }
 
 static void
 describe_redundancy(StringInfo note, const AvailabilityFacts *facts, const Standbys *standbys)
 {
-	const RaftRoster *roster = facts->roster;
+	const RaftMembership *membership = facts->membership;
 	int			quorum = facts->view->quorum;
-	int			voters = roster_count_role(roster, RAFT_NODE_VOTER);
+	int			voters = membership_count_role(membership, RAFT_NODE_VOTER);
 	int			needed = needed_standbys(facts, standbys);
 
-	if (voters + roster_count_role(roster, RAFT_NODE_WITNESS) - 1 < quorum)
+	if (voters + membership_count_role(membership, RAFT_NODE_WITNESS) - 1 < quorum)
 		diagnosis_append(note, psprintf("a cluster of fewer than three %s does not survive the loss of its primary",
-										roster_is_stored(roster) ? "voting nodes" : "nodes"));
+										membership_is_stored(membership) ? "voting nodes" : "nodes"));
 	else if (voters == 1)
 		diagnosis_append(note, "no other node can take over, as the primary is the only voter");
 	else if (standbys->fit < needed)
@@ -341,7 +341,7 @@ availability_describe(StringInfo note, const AvailabilityFacts *facts)
 	 * Such a server waits for nothing but an operator; diagnosis_self() says
 	 * so.
 	 */
-	if (roster_role(facts->roster, facts->node_id) == RAFT_NODE_NONE)
+	if (membership_role(facts->membership, facts->node_id) == RAFT_NODE_NONE)
 		return;
 	survey_standbys(facts, &standbys);
 	describe_writes(note, facts, &standbys);

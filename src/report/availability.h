@@ -28,7 +28,7 @@ typedef struct AvailabilityFacts
 {
 	uint64		now_ns;
 	int			node_id;
-	const RaftRoster *roster;
+	const RaftMembership *membership;
 	const RaftView *view;
 	const RaftPeerView *peers;
 	Lifecycle	life;

@@ -112,7 +112,7 @@ bool
 contact_next_change(Contact *contact, const RaftNode *node, uint64 now_ns,
 					ContactChange *change)
 {
-	const RaftRoster *roster = raft_roster(node);
+	const RaftMembership *membership = raft_membership(node);
 	RaftView	view;
 
 	if (contact->next_peer == 0 && now_ns < contact->next_look_ns)
@@ -126,8 +126,8 @@ contact_next_change(Contact *contact, const RaftNode *node, uint64 now_ns,
 		change->peer_id = contact->next_peer++;
 
 		/* A removed node calls nobody, and nobody calls it. */
-		if (roster_role(roster, change->peer_id) == RAFT_NODE_NONE ||
-			roster_role(roster, contact->node_id) == RAFT_NODE_NONE)
+		if (membership_role(membership, change->peer_id) == RAFT_NODE_NONE ||
+			membership_role(membership, contact->node_id) == RAFT_NODE_NONE)
 		{
 			memset(peer, 0, sizeof(*peer));
 			continue;

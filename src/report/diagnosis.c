@@ -104,7 +104,7 @@ diagnosis_ineligible(StringInfo out, const RaftView *view, const RaftPeerView *p
 {
 	if (view->stamp.version != 0 && peer->node_role != RAFT_NODE_VOTER)
 		appendStringInfo(out, "It is a %s, and only a voter can lead.",
-						 roster_role_name(Max(peer->node_role, RAFT_NODE_LEARNER)));
+						 membership_role_name(Max(peer->node_role, RAFT_NODE_REPLICA)));
 	else if (peer->last_heard_ns == 0)
 		appendStringInfoString(out, "No message has arrived from it.");
 	else if (!diagnosis_reachable(view, peer, now_ns))
@@ -123,7 +123,7 @@ diagnosis_ineligible(StringInfo out, const RaftView *view, const RaftPeerView *p
 		appendStringInfoString(out, "Its priority is 0.");
 	else if (peer->abstains)
 		appendStringInfoString(out, "It restarted and does not vote yet.");
-	else if (roster_compare_stamps(&peer->stamp, &view->stamp) != 0)
+	else if (membership_compare_stamps(&peer->stamp, &view->stamp) != 0)
 		appendStringInfoString(out, "It does not have the current membership yet.");
 	else if (peer->acknowledged_ns == 0)
 		appendStringInfoString(out, "It has not acknowledged a heartbeat of this leader yet.");
@@ -276,14 +276,14 @@ hears_only_witnesses(const RaftView *view, const RaftPeerView *peers,
 
 /* Also while somebody leads, as there are fewer nodes for it than it seems. */
 static void
-append_differing(StringInfo out, int start, const RaftPeerView *peers, const RaftRoster *roster)
+append_differing(StringInfo out, int start, const RaftPeerView *peers, const RaftMembership *membership)
 {
 	int			ids[RAFT_MAX_NODES];
 	int			count = 0;
 
-	for (int id = 0; id < roster->count; id++)
+	for (int id = 0; id < membership->count; id++)
 	{
-		if (peers[id].differs && roster_role(roster, id) != RAFT_NODE_NONE)
+		if (peers[id].differs && membership_role(membership, id) != RAFT_NODE_NONE)
 			ids[count++] = id;
 	}
 	if (count == 0)
@@ -296,25 +296,25 @@ append_differing(StringInfo out, int start, const RaftPeerView *peers, const Raf
 
 bool
 diagnosis_self(StringInfo out, const RaftView *view, const RaftPeerView *peers,
-			   int node_id, const RaftRoster *roster, uint64 now_ns)
+			   int node_id, const RaftMembership *membership, uint64 now_ns)
 {
 	int			start = out->len;
-	int			node_count = roster->count;
+	int			node_count = membership->count;
 
 	if (node_count == 0)
 	{
 		appendStringInfoString(out, "this node belongs to no cluster: call pg_leader_add_node() on a leader, or pg_leader_init() here to create one");
 		return true;
 	}
-	if (roster_role(roster, node_id) == RAFT_NODE_NONE)
+	if (membership_role(membership, node_id) == RAFT_NODE_NONE)
 	{
 		appendStringInfoString(out, "this node was removed from the cluster: stop it, or call pg_leader_add_node() on the leader to add it again");
 		return true;
 	}
 
-	if (roster_is_stored(roster) && view->node_role == RAFT_NODE_NONE)
+	if (membership_is_stored(membership) && view->node_role == RAFT_NODE_NONE)
 		appendStringInfoString(out, "this node has a new state, and neither votes nor leads until a leader has admitted it");
-	else if (roster_is_stored(roster) && view->standing != RAFT_MEMBER)
+	else if (membership_is_stored(membership) && view->standing != RAFT_MEMBER)
 		appendStringInfoString(out, "this node has lost its state, and rejoins as a replica");
 	else if (view->standing == RAFT_AMNESIAC)
 	{
@@ -365,7 +365,7 @@ diagnosis_self(StringInfo out, const RaftView *view, const RaftPeerView *peers,
 		appendStringInfo(out, "other nodes follow leader %d, which this node does not hear",
 						 view->reported_leader_id);
 	}
-	append_differing(out, start, peers, roster);
+	append_differing(out, start, peers, membership);
 	if (view->data_mark.is_set)
 	{
 		diagnosis_separate(out, start);
@@ -392,26 +392,26 @@ can_be_elected(const RaftView *view)
 
 void
 diagnosis_votes(StringInfo out, const RaftView *view,
-				const RaftPeerView *peers, int node_id, const RaftRoster *roster,
+				const RaftPeerView *peers, int node_id, const RaftMembership *membership,
 				uint64 now_ns)
 {
 	StringInfoData problems;
-	bool		is_stored = roster_is_stored(roster);
+	bool		is_stored = membership_is_stored(membership);
 	int			votes = can_vote_for_itself(view) ? 1 : 0;
 	int			told = 0;
 	int			left_out = 0;
 	int			id;
 
-	if (roster_role(roster, node_id) == RAFT_NODE_NONE)
+	if (membership_role(membership, node_id) == RAFT_NODE_NONE)
 		return;
 	if (is_stored && view->node_role != RAFT_NODE_VOTER)
 		votes = view->node_role == RAFT_NODE_WITNESS && !view->abstains && !view->storage_failed;
 	initStringInfo(&problems);
-	for (id = 0; id < roster->count; id++)
+	for (id = 0; id < membership->count; id++)
 	{
 		StringInfoData problem;
 
-		if (id == node_id || roster_role(roster, id) < RAFT_NODE_WITNESS)
+		if (id == node_id || membership_role(membership, id) < RAFT_NODE_WITNESS)
 			continue;
 		initStringInfo(&problem);
 		if (!diagnosis_peer(&problem, view, &peers[id], now_ns))

@@ -52,21 +52,21 @@ extern bool diagnosis_blocks_bootstrap(const RaftView *view, const RaftPeerView 
 
 /*
  * Append what keeps this node from voting or from leading; returns whether
- * there was anything to say.  peers has roster->count entries.
+ * there was anything to say.  peers has membership->count entries.
  */
 extern bool diagnosis_self(StringInfo out, const RaftView *view,
 						   const RaftPeerView *peers, int node_id,
-						   const RaftRoster *roster, uint64 now_ns);
+						   const RaftMembership *membership, uint64 now_ns);
 
 /*
  * Append what is missing for a majority, "1 of 2 needed votes; node 2 silent
  * for 12.3 s" for example, for a MEMBER that knows of no leader.  A candidate
  * counts the votes that it has, another node those that nothing stands in the
- * way of.  If these are enough, no count is given.  peers has roster->count entries.
+ * way of.  If these are enough, no count is given.  peers has membership->count entries.
  */
 extern void diagnosis_votes(StringInfo out, const RaftView *view,
 							const RaftPeerView *peers, int node_id,
-							const RaftRoster *roster, uint64 now_ns);
+							const RaftMembership *membership, uint64 now_ns);
 
 /* Append "; " if something was appended since "start". */
 extern void diagnosis_separate(StringInfo out, int start);

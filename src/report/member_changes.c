@@ -38,33 +38,33 @@ describe_members(const MemberList *list)
 	StringInfoData text;
 
 	initStringInfo(&text);
-	for (int32 id = 0; id < list->roster.count; id++)
+	for (int32 id = 0; id < list->membership.count; id++)
 	{
-		RaftNodeRole role = roster_role(&list->roster, id);
+		RaftNodeRole role = membership_role(&list->membership, id);
 
 		if (role != RAFT_NODE_NONE)
 			appendStringInfo(&text, "%s %d at %s is a %s", text.len == 0 ? "Node" : ", node",
-							 id, address_of(list, id), roster_role_name(role));
+							 id, address_of(list, id), membership_role_name(role));
 	}
-	appendStringInfoString(&text, list->roster.is_paused ? ".  Automatic failover is paused." : ".");
+	appendStringInfoString(&text, list->membership.is_paused ? ".  Automatic failover is paused." : ".");
 	return text.data;
 }
 
 /* What follows from a node's new role. */
 static const char *
-describe_role(const RaftRoster *roster, int32 id)
+describe_role(const RaftMembership *membership, int32 id)
 {
-	const RaftMember *member = &roster->members[id];
-	int32		voters = roster_count_role(roster, RAFT_NODE_VOTER);
+	const RaftMember *member = &membership->members[id];
+	int32		voters = membership_count_role(membership, RAFT_NODE_VOTER);
 	const char *meaning = "It counts for elections and commits, and can become the leader.";
 
 	if (member->role == RAFT_NODE_WITNESS)
 		meaning = "It counts for elections, but not for commits, and cannot become the leader.";
-	else if (member->role == RAFT_NODE_LEARNER)
+	else if (member->role == RAFT_NODE_REPLICA)
 		meaning = "It counts for neither elections nor commits, and cannot become the leader.";
 	return psprintf("%s%s  %s", meaning,
 					member->wanted == member->role ? "" :
-					psprintf("  It becomes a %s when it is ready.", roster_role_name(member->wanted)),
+					psprintf("  It becomes a %s when it is ready.", membership_role_name(member->wanted)),
 					voters == 1 ? "The cluster has only one voter, so no other node can take over." :
 					psprintf("The cluster has %d voters.", voters));
 }
@@ -72,8 +72,8 @@ describe_role(const RaftRoster *roster, int32 id)
 static void
 compare_member(List **changes, const MemberList *before, const MemberList *after, int32 id, int32 self)
 {
-	const RaftMember *was = &before->roster.members[id];
-	const RaftMember *is = &after->roster.members[id];
+	const RaftMember *was = &before->membership.members[id];
+	const RaftMember *is = &after->membership.members[id];
 
 	if (is->role == RAFT_NODE_NONE)
 	{
@@ -84,8 +84,8 @@ compare_member(List **changes, const MemberList *before, const MemberList *after
 	}
 	if (was->role == RAFT_NODE_NONE)
 	{
-		add(changes, psprintf("node %d at %s was added as a %s", id, address_of(after, id), roster_role_name(is->role)),
-			describe_role(&after->roster, id));
+		add(changes, psprintf("node %d at %s was added as a %s", id, address_of(after, id), membership_role_name(is->role)),
+			describe_role(&after->membership, id));
 		return;
 	}
 
@@ -93,25 +93,25 @@ compare_member(List **changes, const MemberList *before, const MemberList *after
 		add(changes, psprintf("node %d was moved from %s to %s", id, address_of(before, id), address_of(after, id)), NULL);
 
 	/* A node is added before its incarnation is known. */
-	if (was->incarnation != is->incarnation && was->incarnation == 0 && was->role == RAFT_NODE_LEARNER)
+	if (was->incarnation != is->incarnation && was->incarnation == 0 && was->role == RAFT_NODE_REPLICA)
 		add(changes, psprintf("node %d has joined the cluster", id), NULL);
 	else if (was->incarnation != is->incarnation)
 		add(changes, psprintf("state of node %d was replaced", id),
 			"The node has lost its state, was restored from a snapshot, or is a new server.");
 
 	if (was->role != is->role)
-		add(changes, psprintf("node %d was a %s, and is now a %s", id, roster_role_name(was->role), roster_role_name(is->role)),
-			describe_role(&after->roster, id));
+		add(changes, psprintf("node %d was a %s, and is now a %s", id, membership_role_name(was->role), membership_role_name(is->role)),
+			describe_role(&after->membership, id));
 	else if (was->wanted != is->wanted)
 		add(changes, psprintf("node %d is to %s a %s", id, is->wanted == is->role ? "remain" : "become",
-							  roster_role_name(is->wanted)), NULL);
+							  membership_role_name(is->wanted)), NULL);
 }
 
 List *
 member_changes(const MemberList *before, const MemberList *after, int32 self)
 {
-	const RaftRoster *was = &before->roster;
-	const RaftRoster *is = &after->roster;
+	const RaftMembership *was = &before->membership;
+	const RaftMembership *is = &after->membership;
 	List	   *changes = NIL;
 
 	if (was->cluster_id != is->cluster_id && is->stamp.version == 1 && is->stamp.author == self)
@@ -120,7 +120,7 @@ member_changes(const MemberList *before, const MemberList *after, int32 self)
 			was->count == 0 ? NULL : "It has left its former cluster, whose other nodes must join anew.");
 		return changes;
 	}
-	if (was->cluster_id != is->cluster_id || !roster_is_stored(was))
+	if (was->cluster_id != is->cluster_id || !membership_is_stored(was))
 	{
 		add(&changes, psprintf("node %d stored the membership of its cluster, version %u", self, is->stamp.version),
 			describe_members(after));

@@ -33,7 +33,7 @@ count_heard(const MemberFacts *facts, RaftNodeRole least)
 {
 	int			count = 0;
 
-	for (int id = 0; id < facts->roster->count; id++)
+	for (int id = 0; id < facts->membership->count; id++)
 		count += is_heard(facts, id) && counted_role(facts, id) >= least;
 	return count;
 }
@@ -49,7 +49,7 @@ obstacle(const MemberFacts *facts, int id)
 {
 	const RaftPeerView *peer = &facts->peers[id];
 	bool		is_self = id == facts->node_id;
-	bool		needs_data = facts->has_database && facts->roster->members[id].wanted == RAFT_NODE_VOTER;
+	bool		needs_data = facts->has_database && facts->membership->members[id].wanted == RAFT_NODE_VOTER;
 	StringInfoData problem;
 
 	initStringInfo(&problem);
@@ -64,16 +64,16 @@ obstacle(const MemberFacts *facts, int id)
 	return NULL;
 }
 
-/* See raise_roles() in raft/roster_plan.c. */
+/* See raise_roles() in raft/membership_plan.c. */
 static bool
 waits_for_third(const MemberFacts *facts)
 {
-	const RaftRoster *roster = facts->roster;
+	const RaftMembership *membership = facts->membership;
 	int			ready = 0;
 
-	for (int id = 0; id < roster->count; id++)
-		ready += roster->members[id].role < roster->members[id].wanted && obstacle(facts, id) == NULL;
-	return roster_majority(roster).needed == 1 && roster->min_copies == 1 && ready < 2;
+	for (int id = 0; id < membership->count; id++)
+		ready += membership->members[id].role < membership->members[id].wanted && obstacle(facts, id) == NULL;
+	return membership_majority(membership).needed == 1 && membership->min_copies == 1 && ready < 2;
 }
 
 static const char *
@@ -85,14 +85,14 @@ why_not_raised(const MemberFacts *facts, int id)
 		return "there is no leader";
 	if (waits_for_third(facts))
 		return "waiting for a third node, as two nodes would each depend on the other";
-	return facts->has_database && facts->roster->members[id].wanted == RAFT_NODE_VOTER ?
+	return facts->has_database && facts->membership->members[id].wanted == RAFT_NODE_VOTER ?
 		"catching up" : "waiting for the leader";
 }
 
 void
 member_notes_node(StringInfo note, const MemberFacts *facts, int id)
 {
-	const RaftMember *member = &facts->roster->members[id];
+	const RaftMember *member = &facts->membership->members[id];
 
 	if (member->role != member->wanted)
 		diagnosis_append(note, why_not_raised(facts, id));
@@ -107,13 +107,13 @@ describe_roles(StringInfo note, const MemberFacts *facts)
 {
 	int			count = 0;
 
-	for (int id = 0; id < facts->roster->count; id++)
+	for (int id = 0; id < facts->membership->count; id++)
 	{
-		const RaftMember *member = &facts->roster->members[id];
+		const RaftMember *member = &facts->membership->members[id];
 
 		if (member->role != member->wanted && count++ < ROLES_MAX)
 			diagnosis_append(note, psprintf("node %d is a %s instead of a %s (%s)", id,
-											roster_role_name(member->role), roster_role_name(member->wanted),
+											membership_role_name(member->role), membership_role_name(member->wanted),
 											why_not_raised(facts, id)));
 	}
 	if (count > ROLES_MAX)
@@ -126,46 +126,46 @@ describe_roles(StringInfo note, const MemberFacts *facts)
  */
 
 int
-member_notes_wanted_copies(const RaftRoster *roster)
+member_notes_wanted_copies(const RaftMembership *membership)
 {
-	RaftRoster	wanted = *roster;
+	RaftMembership wanted = *membership;
 
-	for (int id = 0; id < roster->count; id++)
+	for (int id = 0; id < membership->count; id++)
 		wanted.members[id].role = wanted.members[id].wanted;
-	return roster_copies(&wanted).needed;
+	return membership_copies(&wanted).needed;
 }
 
 static void
-describe_copies(StringInfo note, const RaftRoster *roster)
+describe_copies(StringInfo note, const RaftMembership *membership)
 {
-	int			copies = roster_copies(roster).needed;
-	int			voters = roster_count_role(roster, RAFT_NODE_VOTER);
+	int			copies = membership_copies(membership).needed;
+	int			voters = membership_count_role(membership, RAFT_NODE_VOTER);
 
-	if (voters < roster->min_copies)
+	if (voters < membership->min_copies)
 		diagnosis_append(note, psprintf("commits wait because min_copies is %d, but only %d %s; pg_leader_alter_cluster() can lower it",
-										roster->min_copies, voters,
+										membership->min_copies, voters,
 										voters == 1 ? "node is a voter" : "nodes are voters"));
 	else if (copies == 1)
 		diagnosis_append(note, "new commits are guaranteed to be on one node only");
-	else if (copies < member_notes_wanted_copies(roster))
+	else if (copies < member_notes_wanted_copies(membership))
 		diagnosis_append(note, psprintf("new commits are guaranteed to be on %d nodes instead of %d",
-										copies, member_notes_wanted_copies(roster)));
+										copies, member_notes_wanted_copies(membership)));
 }
 
 /* Only a leader can take a node back, so what is lost here needs an operator. */
 static void
 describe_leaderless(StringInfo note, const MemberFacts *facts)
 {
-	const RaftRoster *roster = facts->roster;
+	const RaftMembership *membership = facts->membership;
 	const char *force = facts->has_database ?
 	"call pg_leader_init() with force on the node that has the newest data, which may lose commits" :
 	"call pg_leader_init() with force on one node";
 	int			voters[RAFT_MAX_NODES];
 	int			count = 0;
 
-	for (int id = 0; id < roster->count; id++)
+	for (int id = 0; id < membership->count; id++)
 	{
-		if (roster->members[id].role == RAFT_NODE_VOTER)
+		if (membership->members[id].role == RAFT_NODE_VOTER)
 			voters[count++] = id;
 	}
 
@@ -173,14 +173,14 @@ describe_leaderless(StringInfo note, const MemberFacts *facts)
 	 * The others send nothing to a node's former address, so it is never
 	 * told.
 	 */
-	if (count_heard(facts, RAFT_NODE_NONE) == 1 && count_heard(facts, RAFT_NODE_WITNESS) < roster_majority(roster).needed &&
-		!roster_is_only(roster, facts->node_id))
+	if (count_heard(facts, RAFT_NODE_NONE) == 1 && count_heard(facts, RAFT_NODE_WITNESS) < membership_majority(membership).needed &&
+		!membership_is_only(membership, facts->node_id))
 		diagnosis_append(note, "this node hears no other: if they have a leader, it is cut off or was replaced, and force would make a second cluster");
 	if (count == 1 && count_heard(facts, RAFT_NODE_VOTER) == 0)
 		diagnosis_append(note, psprintf("no leader can be elected because the only voter, node %d, %s, %s", voters[0],
 										is_heard(facts, voters[0]) ? "has lost its state: to go on" :
 										"is down: start it, or if it is gone for good", force));
-	else if (count_heard(facts, RAFT_NODE_WITNESS) < roster_majority(roster).needed)
+	else if (count_heard(facts, RAFT_NODE_WITNESS) < membership_majority(membership).needed)
 		diagnosis_append(note, psprintf("no majority is available: start the other nodes, or if they or their state are gone for good, %s",
 										force));
 	else if (count_heard(facts, RAFT_NODE_VOTER) == 0)
@@ -191,7 +191,7 @@ describe_leaderless(StringInfo note, const MemberFacts *facts)
 static void
 describe_pause(StringInfo note, const MemberFacts *facts, bool has_leader)
 {
-	int			last = facts->roster->stamp.author;
+	int			last = facts->membership->stamp.author;
 
 	if (has_leader)
 		diagnosis_append(note, "the cluster is paused, so no other node takes over if the leader fails");
@@ -203,17 +203,17 @@ describe_pause(StringInfo note, const MemberFacts *facts, bool has_leader)
 static void
 describe_given_up(StringInfo note, const MemberFacts *facts)
 {
-	if (!roster_is_forced_by(facts->roster, facts->node_id, facts->view->incarnation))
+	if (!membership_is_forced_by(facts->membership, facts->node_id, facts->view->incarnation))
 	{
 		diagnosis_append(note, psprintf("this cluster was given up when node %d forced a new one: join that one with \"pg_leaderctl join\"",
-										facts->roster->stamp.author));
+										facts->membership->stamp.author));
 		return;
 	}
 	diagnosis_append(note, "a new cluster begins when all running nodes have given up the former one");
-	for (int id = 0; id < facts->roster->count; id++)
+	for (int id = 0; id < facts->membership->count; id++)
 	{
 		if (id != facts->node_id && is_heard(facts, id) &&
-			roster_compare_stamps(&facts->peers[id].stamp, &facts->roster->stamp) != 0)
+			membership_compare_stamps(&facts->peers[id].stamp, &facts->membership->stamp) != 0)
 			diagnosis_append(note, psprintf("node %d has not done so yet: if it cannot write its state, stop it", id));
 	}
 }
@@ -225,20 +225,20 @@ member_notes_cluster(StringInfo note, const MemberFacts *facts)
 	bool		has_leader = view->leader_id != RAFT_NO_NODE || view->reported_leader_id != RAFT_NO_NODE;
 
 	/* diagnosis_self() says all there is to say of a removed node. */
-	if (!roster_is_stored(facts->roster) || roster_role(facts->roster, facts->node_id) == RAFT_NODE_NONE)
+	if (!membership_is_stored(facts->membership) || membership_role(facts->membership, facts->node_id) == RAFT_NODE_NONE)
 		return;
-	if (roster_is_given_up(facts->roster))
+	if (membership_is_given_up(facts->membership))
 	{
 		describe_given_up(note, facts);
 		return;
 	}
-	if (facts->roster->is_paused)
+	if (facts->membership->is_paused)
 		describe_pause(note, facts, has_leader);
 
 	/* A primary without a majority leads on, but has no lease. */
 	if (!has_leader || (view->role == RAFT_LEADER && view->acting_leader == RAFT_NO_NODE))
 		describe_leaderless(note, facts);
 	if (facts->has_database && facts->commit_quorum)
-		describe_copies(note, facts->roster);
+		describe_copies(note, facts->membership);
 	describe_roles(note, facts);
 }

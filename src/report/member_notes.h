@@ -19,7 +19,7 @@ typedef struct MemberFacts
 	int			node_id;
 	bool		has_database;	/* the cluster has, even if this node has none */
 	bool		commit_quorum;
-	const RaftRoster *roster;
+	const RaftMembership *membership;
 	const RaftView *view;
 	const RaftPeerView *peers;
 } MemberFacts;
@@ -31,6 +31,6 @@ extern void member_notes_cluster(StringInfo note, const MemberFacts *facts);
 extern void member_notes_node(StringInfo note, const MemberFacts *facts, int id);
 
 /* On how many nodes a commit would be if each node had its wanted role. */
-extern int	member_notes_wanted_copies(const RaftRoster *roster);
+extern int	member_notes_wanted_copies(const RaftMembership *membership);
 
 #endif							/* PG_LEADER_MEMBER_NOTES_H */

@@ -114,15 +114,15 @@ server_log_call(const ServerLog *lines, const ControlCall *call)
 }
 
 int
-server_log_recovery_hint(const char *first, int node_id, const RaftRoster *roster)
+server_log_recovery_hint(const char *first, int node_id, const RaftMembership *membership)
 {
-	int			node_count = roster->count;
+	int			node_count = membership->count;
 	StringInfoData others;
 	int			ids[RAFT_MAX_NODES];
 	int			count = 0;
 	int			id;
 
-	if (roster_is_stored(roster))
+	if (membership_is_stored(membership))
 		return errhint("%sThe leader takes the node back automatically, first as a replica.  If no leader can be elected without its vote, call pg_leader_init() with force on the node that has the newest data.",
 					   first);
 	if (node_count == 1)
@@ -179,7 +179,7 @@ detail_of_lost_quorum(const ServerLog *lines, const RaftNode *node,
 	{
 		RaftPeerView peer;
 
-		if (id == lines->node_id || roster_role(raft_roster(node), id) == RAFT_NODE_NONE ||
+		if (id == lines->node_id || membership_role(raft_membership(node), id) == RAFT_NODE_NONE ||
 			!raft_peer_view(node, id, &peer))
 			continue;
 		diagnosis_separate(&heard, 0);
@@ -328,14 +328,14 @@ log_membership(const ServerLog *lines, const RaftEvent *event)
 						"all other nodes have reported their terms")));
 }
 
-/* The node has begun anew with a stored roster.  A founder waits for nobody. */
+/* The node has begun anew with a stored membership.  A founder waits for nobody. */
 static void
 log_incarnation(const ServerLog *lines, const RaftNode *node)
 {
 	RaftView	view;
 
 	raft_view(node, &view);
-	if (view.node_role == RAFT_NODE_NONE && roster_role(raft_roster(node), lines->node_id) != RAFT_NODE_NONE)
+	if (view.node_role == RAFT_NODE_NONE && membership_role(raft_membership(node), lines->node_id) != RAFT_NODE_NONE)
 		ereport(LOG,
 				(errmsg("node %d has created a new state, and waits for the leader to admit it", lines->node_id)));
 }
@@ -345,7 +345,7 @@ log_standing(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 {
 	if (event->standing == RAFT_MEMBER)
 	{
-		if (roster_is_stored(raft_roster(node)))
+		if (membership_is_stored(raft_membership(node)))
 			log_incarnation(lines, node);
 		else
 			log_membership(lines, event);
@@ -373,9 +373,9 @@ log_standing(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 					(errmsg("state of node %d is lost: %s", lines->node_id,
 							raft_amnesia_name(event->amnesia)),
 					 errdetail("The node neither votes nor leads, because it does not know its former votes and promises.%s",
-							   roster_is_stored(raft_roster(node)) ? "" :
+							   membership_is_stored(raft_membership(node)) ? "" :
 							   "  This also happens after a node has run with another pg_leader.cluster or pg_leader.cluster_name."),
-					 server_log_recovery_hint("", lines->node_id, raft_roster(node))));
+					 server_log_recovery_hint("", lines->node_id, raft_membership(node))));
 	}
 }
 
@@ -487,7 +487,7 @@ server_log_note(ServerLog *lines, const RaftNode *node, uint64 now_ns)
 		return;
 
 	/* It was said once that the node is outside any cluster. */
-	if (roster_role(raft_roster(node), lines->node_id) == RAFT_NODE_NONE)
+	if (membership_role(raft_membership(node), lines->node_id) == RAFT_NODE_NONE)
 		return;
 
 	peers = palloc0(sizeof(RaftPeerView) * view.node_count);
@@ -495,7 +495,7 @@ server_log_note(ServerLog *lines, const RaftNode *node, uint64 now_ns)
 		(void) raft_peer_view(node, id, &peers[id]);
 
 	initStringInfo(&missing);
-	(void) diagnosis_self(&missing, &view, peers, lines->node_id, raft_roster(node), now_ns);
+	(void) diagnosis_self(&missing, &view, peers, lines->node_id, raft_membership(node), now_ns);
 
 	if (view.standing == RAFT_AMNESIAC)
 	{
@@ -509,7 +509,7 @@ server_log_note(ServerLog *lines, const RaftNode *node, uint64 now_ns)
 
 	if (view.standing == RAFT_MEMBER)
 		diagnosis_votes(&missing, &view, peers, lines->node_id,
-						raft_roster(node), now_ns);
+						raft_membership(node), now_ns);
 
 	ereport(LOG,
 			(errmsg("no leader for %s: %s",

@@ -71,7 +71,7 @@ extern void server_log_forget_requested(ServerLog *lines);
  * each, or nothing.
  */
 extern int	server_log_recovery_hint(const char *first, int node_id,
-									 const RaftRoster *roster);
+									 const RaftMembership *membership);
 
 /*
  * Say what is missing, if something is and it is time to.  Allocates in the

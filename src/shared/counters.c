@@ -49,14 +49,14 @@ init_sender_counters(SenderCounters *sender)
 	init_counters(sender->by_type, lengthof(sender->by_type));
 	init_counters(sender->by_peer, RAFT_MAX_NODES);
 	init_counters(&sender->errors, 1);
-	init_counters(&sender->last_words, 1);
+	init_counters(&sender->exit_resignation, 1);
 }
 
 static void
 init_hook_state(HookState *hook)
 {
 	hook->start = GetCurrentTimestamp();
-	leader_news_init(&hook->listener);
+	leader_change_init(&hook->listener);
 	init_counters(&hook->runs, 1);
 	init_counters(&hook->failures, 1);
 	init_counters(&hook->timeouts, 1);

@@ -14,7 +14,7 @@
 #include "datatype/timestamp.h"
 #include "port/atomics.h"
 #include "raft/raft.h"
-#include "shared/leader_news.h"
+#include "shared/leader_change.h"
 #include "wire/wire.h"
 
 /* Counted by the receiver. */
@@ -55,7 +55,7 @@ typedef struct SenderCounters
 	pg_atomic_uint64 by_type[RAFT_MESSAGE_TYPE_LAST + 1];	/* by RaftMessageType */
 	pg_atomic_uint64 by_peer[RAFT_MAX_NODES];	/* by addressee */
 	pg_atomic_uint64 errors;	/* refused by it */
-	pg_atomic_uint64 last_words;	/* resignations sent at the end */
+	pg_atomic_uint64 exit_resignation;	/* resignations sent at the end */
 } SenderCounters;
 
 /* What the hook runner has been told, and its counters. */

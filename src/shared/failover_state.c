@@ -19,7 +19,7 @@ failover_state_init(FailoverState *state)
 {
 	pg_atomic_init_u32(&state->gates, 0);
 	pg_atomic_init_u64(&state->granted_timeline, 0);
-	pg_atomic_init_u64(&state->allegiance, 0);
+	pg_atomic_init_u64(&state->ack_target, 0);
 	pg_atomic_init_u64(&state->incarnation, 0);
 	pg_atomic_init_u64(&state->leaving, 0);
 	pg_atomic_init_u64(&state->taken, 0);
@@ -37,7 +37,7 @@ failover_state_init(FailoverState *state)
 	}
 	pg_atomic_init_u64(&state->rule_changes, 0);
 	memset(state->rules, 0, sizeof(state->rules));
-	peer_status_init(&state->board);
+	peer_status_init(&state->status_table);
 	pg_atomic_init_u64(&state->startup_failed_ns, 0);
 	pg_atomic_init_u64(&state->own_lsn, 0);
 	pg_atomic_init_u64(&state->committed, 0);
@@ -53,26 +53,26 @@ failover_state_init(FailoverState *state)
  * the position after this.
  */
 void
-failover_state_set_allegiance(FailoverState *state, const RaftAllegiance *allegiance)
+failover_state_set_ack_target(FailoverState *state, const RaftAckTarget *ack_target)
 {
 	uint64		word = 0;
 
-	if (allegiance->term != 0 && allegiance->leader != RAFT_NO_NODE)
-		word = allegiance->term << LEADER_BITS | (uint64) (allegiance->leader + 1);
-	(void) pg_atomic_exchange_u64(&state->allegiance, word);
+	if (ack_target->term != 0 && ack_target->leader != RAFT_NO_NODE)
+		word = ack_target->term << LEADER_BITS | (uint64) (ack_target->leader + 1);
+	(void) pg_atomic_exchange_u64(&state->ack_target, word);
 }
 
-RaftAllegiance
-failover_state_allegiance(FailoverState *state)
+RaftAckTarget
+failover_state_ack_target(FailoverState *state)
 {
-	RaftAllegiance allegiance;
+	RaftAckTarget ack_target;
 	uint64		word;
 
 	pg_memory_barrier();
-	word = pg_atomic_read_u64(&state->allegiance);
-	allegiance.term = word >> LEADER_BITS;
-	allegiance.leader = (int32) (word & ((1 << LEADER_BITS) - 1)) - 1;
-	return allegiance;
+	word = pg_atomic_read_u64(&state->ack_target);
+	ack_target.term = word >> LEADER_BITS;
+	ack_target.leader = (int32) (word & ((1 << LEADER_BITS) - 1)) - 1;
+	return ack_target;
 }
 
 void

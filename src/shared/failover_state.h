@@ -9,7 +9,7 @@
  *	field				written by			read by
  *	gates				transition_make()	any
  *	granted_timeline	ticker				any
- *	allegiance, incarnation	ticker			walreceiver
+ *	acknowledgement target, incarnation	ticker			walreceiver
  *	leaving				failover worker, and the walreceiver when it has left
  *	taken				walreceiver			ticker
  *	unjoined_timeline	walreceiver			ticker
@@ -20,7 +20,7 @@
  *	proofs_made			walreceiver			walreceiver
  *	proofs_taken		walsenders			walsenders
  *	rules				ticker				any
- *	board				see peer_status.h
+ *	table				see peer_status.h
  *	startup_failed_ns	backends			ticker
  *	own_lsn, committed	any					any
  *	consumer_held_ns	consumers			any
@@ -54,10 +54,13 @@ typedef struct FailoverState
 	 */
 	pg_atomic_uint64 granted_timeline;
 
-	/* Whose records this standby may confirm: a packed RaftAllegiance. */
-	pg_atomic_uint64 allegiance;
+	/* Whose records this standby may confirm: a packed RaftAckTarget. */
+	pg_atomic_uint64 ack_target;
 
-	/* This node's own, as of the last allegiance; written before that. */
+	/*
+	 * This node's own, as of the last acknowledgement target; written before
+	 * that.
+	 */
 	pg_atomic_uint64 incarnation;
 
 	/* The STREAM_ID() of a stream that is to end, as another node leads. */
@@ -99,7 +102,8 @@ typedef struct FailoverState
 
 	/*
 	 * Both under the lock.  The serial number of this node's last proof; by
-	 * node id, the last one that was taken.  See failover/commit/member_name.h.
+	 * node id, the last one that was taken.  See
+	 * failover/commit/member_name.h.
 	 */
 	uint32		proofs_made;
 	TakenProof	proofs_taken[RAFT_MAX_NODES];
@@ -115,7 +119,7 @@ typedef struct FailoverState
 	WalProbe	wal_probes[RAFT_MAX_NODES];
 
 	/* What the nodes tell each other about their servers. */
-	PeerStatusBoard board;
+	PeerStatusTable status_table;
 
 	/*
 	 * When a backend last failed before its client had a say; 0: a session
@@ -155,11 +159,11 @@ extern void failover_state_init(FailoverState *state);
  * Ticker: from now on this standby confirms only these records.  Every flush
  * that is confirmed all the same has been published before this returns.
  */
-extern void failover_state_set_allegiance(FailoverState *state,
-										  const RaftAllegiance *allegiance);
+extern void failover_state_set_ack_target(FailoverState *state,
+										  const RaftAckTarget *ack_target);
 
 /* Walreceiver, after a flush was published. */
-extern RaftAllegiance failover_state_allegiance(FailoverState *state);
+extern RaftAckTarget failover_state_ack_target(FailoverState *state);
 
 /* Ticker: commits count by this rule from now on.  A full barrier. */
 extern void failover_state_set_rule(FailoverState *state, const RaftCommitRule *rule);

@@ -229,7 +229,7 @@ history_begin(HistoryWriter *writer, History *history, const RaftView *view)
 	writer->history = history;
 	writer->leader_id = RAFT_NO_NODE;
 	writer->is_amnesiac = (view->standing == RAFT_AMNESIAC);
-	writer->has_roster = (view->stamp.version != 0);
+	writer->has_membership = (view->stamp.version != 0);
 	if (number > 0)
 	{
 		/* Written by tickers alone, of which this is the only one. */
@@ -265,7 +265,7 @@ tell_standing(HistoryWriter *writer, const RaftEvent *event)
 	}
 	else if (event->standing == RAFT_MEMBER)
 	{
-		if (!writer->is_amnesiac || writer->has_roster)
+		if (!writer->is_amnesiac || writer->has_membership)
 			strlcpy(reason, "member of its cluster", sizeof(reason));
 		else
 			snprintf(reason, sizeof(reason), "takes part again: %s",
@@ -347,7 +347,7 @@ history_forget_requested(HistoryWriter *writer, uint64 term,
 void
 history_membership(HistoryWriter *writer, uint64 term, const char *change)
 {
-	writer->has_roster = true;
+	writer->has_membership = true;
 	begin_pending(writer, clock_now_ns(), term, change, NULL);
 	history_flush(writer);
 }

@@ -87,7 +87,7 @@ typedef struct HistoryWriter
 								 * told only if the round does not fail */
 	uint64		failed_candidacies; /* that the last entry tells of */
 	bool		is_amnesiac;
-	bool		has_roster;		/* a stored one */
+	bool		has_membership; /* a stored one */
 	char		forget_requested_by[HISTORY_REQUESTER_SIZE];	/* empty: forgetting was
 																 * not asked for */
 } HistoryWriter;

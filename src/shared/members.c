@@ -35,7 +35,7 @@ members_current(void)
 		copy = fresh;
 		copy_changes = changes;
 	}
-	if (copy_changes == 0 && copy.roster.count != config_peers.count)
+	if (copy_changes == 0 && copy.membership.count != config_peers.count)
 		member_list_from_setting(&copy, &config_peers, config_fingerprint);
 	return &copy;
 }

@@ -4,7 +4,7 @@
  *		The membership of the cluster, for every process of the server.
  *
  * It is the node's stored membership, or else what pg_leader.cluster stands for.  Node IDs
- * may have gaps, and there may be no nodes at all: see raft/roster.h.
+ * may have gaps, and there may be no nodes at all: see raft/membership.h.
  *
  * The postmaster writes it when it creates shared memory, then only the ticker does.
  * Readers take no lock, so the postmaster may be one.
@@ -38,14 +38,14 @@ extern void members_publish(const MemberList *list);
 static inline int
 members_count(void)
 {
-	return members_current()->roster.count;
+	return members_current()->membership.count;
 }
 
 /* RAFT_NODE_NONE for an ID that is no member's. */
 static inline RaftNodeRole
 members_role(int32 node_id)
 {
-	return roster_role(&members_current()->roster, node_id);
+	return membership_role(&members_current()->membership, node_id);
 }
 
 /* For any ID below RAFT_MAX_NODES; the host is empty if there is none. */

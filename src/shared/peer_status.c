@@ -22,25 +22,25 @@
 #define STATUS_HEARD					0x10000
 
 void
-peer_status_init(PeerStatusBoard *board)
+peer_status_init(PeerStatusTable *status_table)
 {
 	for (int i = 0; i < RAFT_MAX_NODES; i++)
 	{
-		pg_atomic_init_u32(&board->statuses[i], 0);
-		pg_atomic_init_u64(&board->answers[i], 0);
-		pg_atomic_init_u32(&board->lacks[i], 0);
-		pg_atomic_init_u32(&board->verdicts[i], VERDICT_PENDING);
+		pg_atomic_init_u32(&status_table->statuses[i], 0);
+		pg_atomic_init_u64(&status_table->answers[i], 0);
+		pg_atomic_init_u32(&status_table->lacks[i], 0);
+		pg_atomic_init_u32(&status_table->verdicts[i], VERDICT_PENDING);
 	}
-	pg_atomic_init_u32(&board->own_severity, 0);
-	pg_atomic_init_u64(&board->own_target, 0);
-	pg_atomic_init_u32(&board->is_asked, 0);
-	pg_atomic_init_u64(&board->asked_target, 0);
-	pg_atomic_init_u32(&board->rounds, 0);
-	pg_atomic_init_u64(&board->asked, 0);
-	pg_atomic_init_u64(&board->received, 0);
-	pg_atomic_init_u64(&board->refused_term, 0);
-	pg_atomic_init_u64(&board->first_refused_ns, 0);
-	pg_atomic_init_u64(&board->last_refused_ns, 0);
+	pg_atomic_init_u32(&status_table->own_severity, 0);
+	pg_atomic_init_u64(&status_table->own_target, 0);
+	pg_atomic_init_u32(&status_table->is_asked, 0);
+	pg_atomic_init_u64(&status_table->asked_target, 0);
+	pg_atomic_init_u32(&status_table->rounds, 0);
+	pg_atomic_init_u64(&status_table->asked, 0);
+	pg_atomic_init_u64(&status_table->received, 0);
+	pg_atomic_init_u64(&status_table->refused_term, 0);
+	pg_atomic_init_u64(&status_table->first_refused_ns, 0);
+	pg_atomic_init_u64(&status_table->last_refused_ns, 0);
 }
 
 static uint32
@@ -50,99 +50,99 @@ pack(PeerStatus status)
 }
 
 PeerStatus
-peer_status_read(PeerStatusBoard *board, int32 node_id)
+peer_status_read(PeerStatusTable *status_table, int32 node_id)
 {
-	uint32		word = pg_atomic_read_u32(&board->statuses[node_id]);
+	uint32		word = pg_atomic_read_u32(&status_table->statuses[node_id]);
 	PeerStatus	status = {.conditions = (uint8) word,.refused_by = (uint8) (word >> 8)};
 
 	return status;
 }
 
 void
-peer_status_write(PeerStatusBoard *board, int32 node_id, PeerStatus status)
+peer_status_write(PeerStatusTable *status_table, int32 node_id, PeerStatus status)
 {
 	status.conditions |= CONDITION_REPORTED;
-	pg_atomic_write_u32(&board->statuses[node_id], pack(status));
+	pg_atomic_write_u32(&status_table->statuses[node_id], pack(status));
 }
 
 uint8
-peer_status_lacks(PeerStatusBoard *board, int32 node_id)
+peer_status_lacks(PeerStatusTable *status_table, int32 node_id)
 {
-	return (uint8) pg_atomic_read_u32(&board->lacks[node_id]);
+	return (uint8) pg_atomic_read_u32(&status_table->lacks[node_id]);
 }
 
 void
-peer_status_set_lack(PeerStatusBoard *board, int32 node_id, uint8 lack, bool is_lacking)
+peer_status_set_lack(PeerStatusTable *status_table, int32 node_id, uint8 lack, bool is_lacking)
 {
 	if (is_lacking)
-		(void) pg_atomic_fetch_or_u32(&board->lacks[node_id], lack);
+		(void) pg_atomic_fetch_or_u32(&status_table->lacks[node_id], lack);
 	else
-		(void) pg_atomic_fetch_and_u32(&board->lacks[node_id], ~(uint32) lack);
+		(void) pg_atomic_fetch_and_u32(&status_table->lacks[node_id], ~(uint32) lack);
 }
 
 static LoginAnswer
-answer_to(PeerStatusBoard *board, int32 node_id, LoginCheck check)
+answer_to(PeerStatusTable *status_table, int32 node_id, LoginCheck check)
 {
-	uint64		word = pg_atomic_read_u64(&board->answers[node_id]);
+	uint64		word = pg_atomic_read_u64(&status_table->answers[node_id]);
 
 	return (word & ~ANSWER_MASK) == check ? (LoginAnswer) (word & ANSWER_MASK) : ANSWER_NONE;
 }
 
 void
-peer_status_tell(PeerStatusBoard *board, RaftMessage *message)
+peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 {
-	PeerStatus	own = peer_status_read(board, message->from);
+	PeerStatus	own = peer_status_read(status_table, message->from);
 	bool		asks = message->type == RAFT_MESSAGE_HEARTBEAT;
-	LoginCheck	check = pg_atomic_read_u64(asks ? &board->asked : &board->received);
+	LoginCheck	check = pg_atomic_read_u64(asks ? &status_table->asked : &status_table->received);
 
 	message->conditions = own.conditions | CONDITION_REPORTED;
 	message->refused_by = own.refused_by;
 	if (message->known_leader_term != 0 &&
-		message->known_leader_term == pg_atomic_read_u64(&board->refused_term))
+		message->known_leader_term == pg_atomic_read_u64(&status_table->refused_term))
 		message->conditions |= CONDITION_NO_STREAM;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 	{
-		message->login_detail = peer_status_lacks(board, message->from);
-		message->nonce |= (uint64) pg_atomic_read_u32(&board->verdicts[message->from]) << VERDICT_SHIFT;
+		message->login_detail = peer_status_lacks(status_table, message->from);
+		message->nonce |= (uint64) pg_atomic_read_u32(&status_table->verdicts[message->from]) << VERDICT_SHIFT;
 	}
-	if (asks && pg_atomic_read_u32(&board->own_severity) != 0)
-		message->nonce |= CHECK_YOUR_SERVER | pg_atomic_read_u64(&board->own_target);
+	if (asks && pg_atomic_read_u32(&status_table->own_severity) != 0)
+		message->nonce |= CHECK_YOUR_SERVER | pg_atomic_read_u64(&status_table->own_target);
 
 	if ((!asks && message->type != RAFT_MESSAGE_HEARTBEAT_ACK) || CHECK_TERM(check) != message->subject_term)
 		return;
 	message->login_round = CHECK_ROUND(check);
-	message->login_detail |= asks ? CHECK_TARGET(check) : (uint8) answer_to(board, message->from, check);
+	message->login_detail |= asks ? CHECK_TARGET(check) : (uint8) answer_to(status_table, message->from, check);
 }
 
 static bool
-learn_check(PeerStatusBoard *board, const RaftMessage *heartbeat)
+learn_check(PeerStatusTable *status_table, const RaftMessage *heartbeat)
 {
 	LoginCheck	check = 0;
 
-	pg_atomic_write_u32(&board->is_asked, (heartbeat->nonce & CHECK_YOUR_SERVER) != 0);
-	pg_atomic_write_u64(&board->asked_target, heartbeat->nonce & ~(uint64) (CHECK_YOUR_SERVER | RAFT_REPLAY_NOW));
+	pg_atomic_write_u32(&status_table->is_asked, (heartbeat->nonce & CHECK_YOUR_SERVER) != 0);
+	pg_atomic_write_u64(&status_table->asked_target, heartbeat->nonce & ~(uint64) (CHECK_YOUR_SERVER | RAFT_REPLAY_NOW));
 	if (heartbeat->login_round != 0)
 		check = MAKE_CHECK(heartbeat->subject_term, heartbeat->login_round, heartbeat->login_detail);
-	return pg_atomic_exchange_u64(&board->received, check) != check;
+	return pg_atomic_exchange_u64(&status_table->received, check) != check;
 }
 
 static bool
-learn_answer(PeerStatusBoard *board, const RaftMessage *ack)
+learn_answer(PeerStatusTable *status_table, const RaftMessage *ack)
 {
-	LoginCheck	check = pg_atomic_read_u64(&board->asked);
+	LoginCheck	check = pg_atomic_read_u64(&status_table->asked);
 	uint8		answer = ack->login_detail & ~LACKS_MASK;
 	uint64		word = check | answer;
 
-	pg_atomic_write_u32(&board->verdicts[ack->from], (uint32) (ack->nonce >> VERDICT_SHIFT));
-	pg_atomic_write_u32(&board->lacks[ack->from], ack->login_detail & LACKS_MASK);
+	pg_atomic_write_u32(&status_table->verdicts[ack->from], (uint32) (ack->nonce >> VERDICT_SHIFT));
+	pg_atomic_write_u32(&status_table->lacks[ack->from], ack->login_detail & LACKS_MASK);
 	if (CHECK_TERM(check) != ack->subject_term || CHECK_ROUND(check) != ack->login_round ||
 		(answer != ANSWER_WORKS && answer != ANSWER_FAILS))
 		return false;
-	return pg_atomic_exchange_u64(&board->answers[ack->from], word) != word;
+	return pg_atomic_exchange_u64(&status_table->answers[ack->from], word) != word;
 }
 
 bool
-peer_status_learn(PeerStatusBoard *board, const RaftMessage *message)
+peer_status_learn(PeerStatusTable *status_table, const RaftMessage *message)
 {
 	PeerStatus	status = {.conditions = message->conditions,.refused_by = message->refused_by};
 	bool		has_news;
@@ -150,33 +150,33 @@ peer_status_learn(PeerStatusBoard *board, const RaftMessage *message)
 	/* A stranger's datagram may be a recorded one. */
 	if (message->stranger || message->type == RAFT_MESSAGE_TERM_REPORT)
 		return false;
-	has_news = pg_atomic_exchange_u32(&board->statuses[message->from], pack(status)) != pack(status);
+	has_news = pg_atomic_exchange_u32(&status_table->statuses[message->from], pack(status)) != pack(status);
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
-		return learn_check(board, message) || has_news;
+		return learn_check(status_table, message) || has_news;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
-		return learn_answer(board, message) || has_news;
+		return learn_answer(status_table, message) || has_news;
 	return has_news;
 }
 
 static bool
-is_better(PeerStatusBoard *board, uint32 verdict)
+is_better(PeerStatusTable *status_table, uint32 verdict)
 {
-	return verdict == VERDICT_NEVER || verdict - 1 < pg_atomic_read_u32(&board->own_severity);
+	return verdict == VERDICT_NEVER || verdict - 1 < pg_atomic_read_u32(&status_table->own_severity);
 }
 
 bool
-peer_status_is_healthier(PeerStatusBoard *board, int32 node_id)
+peer_status_is_healthier(PeerStatusTable *status_table, int32 node_id)
 {
-	return is_better(board, pg_atomic_read_u32(&board->verdicts[node_id]));
+	return is_better(status_table, pg_atomic_read_u32(&status_table->verdicts[node_id]));
 }
 
 static bool
-has_ill_peer(PeerStatusBoard *board, int32 own_id)
+has_ill_peer(PeerStatusTable *status_table, int32 own_id)
 {
 	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
 	{
-		if (id != own_id && pg_atomic_read_u32(&board->verdicts[id]) != VERDICT_PENDING &&
-			!peer_status_is_healthier(board, id))
+		if (id != own_id && pg_atomic_read_u32(&status_table->verdicts[id]) != VERDICT_PENDING &&
+			!peer_status_is_healthier(status_table, id))
 			return true;
 	}
 	return false;
@@ -184,54 +184,54 @@ has_ill_peer(PeerStatusBoard *board, int32 own_id)
 
 /* A fault weighs more than any other reason to rank last. */
 void
-peer_status_rank(PeerStatusBoard *board, RaftMessage *message)
+peer_status_rank(PeerStatusTable *status_table, RaftMessage *message)
 {
 	uint32		verdict;
 
-	if (pg_atomic_read_u32(&board->own_severity) == 0 || message->from < 0 || message->from >= RAFT_MAX_NODES)
+	if (pg_atomic_read_u32(&status_table->own_severity) == 0 || message->from < 0 || message->from >= RAFT_MAX_NODES)
 		return;
 	verdict = message->type == RAFT_MESSAGE_HEARTBEAT_ACK ? (uint32) (message->nonce >> VERDICT_SHIFT) :
-		pg_atomic_read_u32(&board->verdicts[message->from]);
-	if (!is_better(board, verdict))
+		pg_atomic_read_u32(&status_table->verdicts[message->from]);
+	if (!is_better(status_table, verdict))
 		message->flags |= RAFT_FLAG_RANKS_LAST;
-	else if (has_ill_peer(board, message->to))
+	else if (has_ill_peer(status_table, message->to))
 		message->flags &= ~RAFT_FLAG_RANKS_LAST;
 }
 
 void
-peer_status_ask(PeerStatusBoard *board, uint64 term, int32 target)
+peer_status_ask(PeerStatusTable *status_table, uint64 term, int32 target)
 {
 	uint32		round;
 
-	pg_atomic_write_u64(&board->asked, 0);
+	pg_atomic_write_u64(&status_table->asked, 0);
 	if (target == RAFT_NO_NODE)
 		return;
-	round = pg_atomic_fetch_add_u32(&board->rounds, 1) % PG_UINT8_MAX + 1;
+	round = pg_atomic_fetch_add_u32(&status_table->rounds, 1) % PG_UINT8_MAX + 1;
 	for (int i = 0; i < RAFT_MAX_NODES; i++)
-		pg_atomic_write_u64(&board->answers[i], 0);
-	(void) pg_atomic_exchange_u64(&board->asked, MAKE_CHECK(term, round, target));
+		pg_atomic_write_u64(&status_table->answers[i], 0);
+	(void) pg_atomic_exchange_u64(&status_table->asked, MAKE_CHECK(term, round, target));
 }
 
 LoginAnswer
-peer_status_answer_of(PeerStatusBoard *board, int32 node_id)
+peer_status_answer_of(PeerStatusTable *status_table, int32 node_id)
 {
-	LoginCheck	check = pg_atomic_read_u64(&board->asked);
+	LoginCheck	check = pg_atomic_read_u64(&status_table->asked);
 
 	if (check == 0)
 		return ANSWER_NONE;
 	if (node_id == CHECK_TARGET(check))
 		return ANSWER_WORKS;
-	if ((pg_atomic_read_u32(&board->statuses[node_id]) & (STATUS_HEARD | CONDITION_REPORTED)) == STATUS_HEARD)
+	if ((pg_atomic_read_u32(&status_table->statuses[node_id]) & (STATUS_HEARD | CONDITION_REPORTED)) == STATUS_HEARD)
 		return ANSWER_NEVER;
-	return answer_to(board, node_id, check);
+	return answer_to(status_table, node_id, check);
 }
 
 /* A leader remembers the last check of its predecessor, and the other way round. */
 LoginCheck
-peer_status_check(PeerStatusBoard *board)
+peer_status_check(PeerStatusTable *status_table)
 {
-	LoginCheck	asked = pg_atomic_read_u64(&board->asked);
-	LoginCheck	received = pg_atomic_read_u64(&board->received);
+	LoginCheck	asked = pg_atomic_read_u64(&status_table->asked);
+	LoginCheck	received = pg_atomic_read_u64(&status_table->received);
 
 	return Max(asked, received);
 }
@@ -243,7 +243,7 @@ peer_status_target(LoginCheck check)
 }
 
 void
-peer_status_answer(PeerStatusBoard *board, int32 node_id, LoginCheck check, LoginAnswer answer)
+peer_status_answer(PeerStatusTable *status_table, int32 node_id, LoginCheck check, LoginAnswer answer)
 {
-	pg_atomic_write_u64(&board->answers[node_id], check | answer);
+	pg_atomic_write_u64(&status_table->answers[node_id], check | answer);
 }

@@ -82,7 +82,7 @@ typedef uint64 SessionTarget;
 #define VERDICT_PENDING			PG_UINT32_MAX
 
 /* In the arrays, the failover worker writes the own node, and the ticker all others. */
-typedef struct PeerStatusBoard
+typedef struct PeerStatusTable
 {
 	pg_atomic_uint32 statuses[RAFT_MAX_NODES];
 	pg_atomic_uint64 answers[RAFT_MAX_NODES];	/* with their checks */
@@ -109,45 +109,45 @@ typedef struct PeerStatusBoard
 	pg_atomic_uint64 refused_term;
 	pg_atomic_uint64 first_refused_ns;
 	pg_atomic_uint64 last_refused_ns;
-} PeerStatusBoard;
+} PeerStatusTable;
 
-extern void peer_status_init(PeerStatusBoard *board);
+extern void peer_status_init(PeerStatusTable *status_table);
 
 /* What that node said last, however long ago; all zero: nothing. */
-extern PeerStatus peer_status_read(PeerStatusBoard *board, int32 node_id);
-extern void peer_status_write(PeerStatusBoard *board, int32 node_id, PeerStatus status);
+extern PeerStatus peer_status_read(PeerStatusTable *status_table, int32 node_id);
+extern void peer_status_write(PeerStatusTable *status_table, int32 node_id, PeerStatus status);
 
 /* The LACKS_ bits: this node's own, or those that a standby last sent to this leader. */
-extern uint8 peer_status_lacks(PeerStatusBoard *board, int32 node_id);
+extern uint8 peer_status_lacks(PeerStatusTable *status_table, int32 node_id);
 
 /* Any process: set or clear one of them for this node. */
-extern void peer_status_set_lack(PeerStatusBoard *board, int32 node_id, uint8 lack, bool is_lacking);
+extern void peer_status_set_lack(PeerStatusTable *status_table, int32 node_id, uint8 lack, bool is_lacking);
 
 /* Ticker: fill in an outgoing message. */
-extern void peer_status_tell(PeerStatusBoard *board, RaftMessage *message);
+extern void peer_status_tell(PeerStatusTable *status_table, RaftMessage *message);
 
 /* Ticker: read a message that the core has accepted.  Returns whether it had news. */
-extern bool peer_status_learn(PeerStatusBoard *board, const RaftMessage *message);
+extern bool peer_status_learn(PeerStatusTable *status_table, const RaftMessage *message);
 
 /* Leader that asks: is that node's server in a better state, or unable to tell? */
-extern bool peer_status_is_healthier(PeerStatusBoard *board, int32 node_id);
+extern bool peer_status_is_healthier(PeerStatusTable *status_table, int32 node_id);
 
 /* Ticker, before the core sees a message: a leader that asks is succeeded by such a node. */
-extern void peer_status_rank(PeerStatusBoard *board, RaftMessage *message);
+extern void peer_status_rank(PeerStatusTable *status_table, RaftMessage *message);
 
 /* Leader of that term: begin a check, or with RAFT_NO_NODE end it. */
-extern void peer_status_ask(PeerStatusBoard *board, uint64 term, int32 target);
+extern void peer_status_ask(PeerStatusTable *status_table, uint64 term, int32 target);
 
 /* Leader: that node's answer to the present check. */
-extern LoginAnswer peer_status_answer_of(PeerStatusBoard *board, int32 node_id);
+extern LoginAnswer peer_status_answer_of(PeerStatusTable *status_table, int32 node_id);
 
 /* The check that this node is to answer, its own or its leader's. */
-extern LoginCheck peer_status_check(PeerStatusBoard *board);
+extern LoginCheck peer_status_check(PeerStatusTable *status_table);
 
 /* As received, so it may be out of range. */
 extern int32 peer_status_target(LoginCheck check);
 
-extern void peer_status_answer(PeerStatusBoard *board, int32 node_id, LoginCheck check,
+extern void peer_status_answer(PeerStatusTable *status_table, int32 node_id, LoginCheck check,
 							   LoginAnswer answer);
 
 #endif							/* PG_LEADER_PEER_STATUS_H */

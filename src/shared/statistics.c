@@ -52,7 +52,7 @@ read_totals(Totals *totals)
 				  lengthof(sender->by_type));
 	copy_counters(totals->sent_by_peer, sender->by_peer, RAFT_MAX_NODES);
 	copy_counters(&totals->send_errors, &sender->errors, 1);
-	copy_counters(&totals->last_words, &sender->last_words, 1);
+	copy_counters(&totals->exit_resignation, &sender->exit_resignation, 1);
 
 	copy_counters(&totals->outbox_full, &ticker->outbox_full, 1);
 	copy_counters(&totals->state_writes, &ticker->state_writes, 1);

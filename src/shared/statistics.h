@@ -37,7 +37,7 @@ typedef struct Totals
 	uint64		sent_by_type[RAFT_MESSAGE_TYPE_LAST + 1];
 	uint64		sent_by_peer[RAFT_MAX_NODES];
 	uint64		send_errors;
-	uint64		last_words;
+	uint64		exit_resignation;
 	uint64		outbox_full;
 	uint64		state_writes;
 	uint64		state_write_ns;

@@ -135,9 +135,9 @@ sql_address_check(const PeerName *address, int32 node_id, const MemberList *list
 {
 	if (node_id == config_node_id)
 		check_own(address);
-	for (int id = 0; list != NULL && id < list->roster.count; id++)
+	for (int id = 0; list != NULL && id < list->membership.count; id++)
 	{
-		if (id != node_id && roster_role(&list->roster, id) != RAFT_NODE_NONE)
+		if (id != node_id && membership_role(&list->membership, id) != RAFT_NODE_NONE)
 			check_beside(address, id, &list->addresses[id]);
 	}
 }

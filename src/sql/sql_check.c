@@ -204,7 +204,7 @@ check_login(SqlRow *row, const PublishedState *state, int peer, int timeout_ms)
 static bool
 may_become_primary(int peer)
 {
-	return peer != config_node_id && members_current()->roster.members[peer].wanted == RAFT_NODE_VOTER &&
+	return peer != config_node_id && members_current()->membership.members[peer].wanted == RAFT_NODE_VOTER &&
 		members_role(config_node_id) != RAFT_NODE_NONE;
 }
 
@@ -260,7 +260,7 @@ pg_leader_check(PG_FUNCTION_ARGS)
 
 	if (config_failover)
 		check_logins(&row, state, timeout_ms);
-	if (config_failover && config_rejoin && !roster_is_only(&members_current()->roster, config_node_id))
+	if (config_failover && config_rejoin && !membership_is_only(&members_current()->membership, config_node_id))
 		check_files(&row);
 	check_configuration(&row, state);
 	check_worker_slots(&row);

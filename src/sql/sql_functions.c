@@ -543,7 +543,7 @@ read_successor(FunctionCallInfo fcinfo)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("there is no node %d in the cluster", successor),
-				 roster_is_stored(&members_current()->roster) || members_count() == 0 ?
+				 membership_is_stored(&members_current()->membership) || members_count() == 0 ?
 				 errhint("The view pg_leader_nodes lists the nodes.") :
 				 errdetail("Node IDs range from 0 to %d.", members_count() - 1)));
 	if (successor == config_node_id)
@@ -650,7 +650,7 @@ pg_leader_forget_state(PG_FUNCTION_ARGS)
 	sql_functions_check_running();
 	if (shared_state_worker_pid(WORKER_TICKER) == 0)
 		report_no_ticker();
-	if (roster_is_stored(&members_current()->roster) || members_count() == 0)
+	if (membership_is_stored(&members_current()->membership) || members_count() == 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("pg_leader_forget_state() applies only to a cluster that is defined by pg_leader.cluster"),

@@ -97,7 +97,7 @@ describe_purpose(const Change *change)
 {
 	const RaftRequest *request = &change->control.request;
 	const char *address = sql_address_format(&change->control.address);
-	const char *role = roster_role_name(request->role);
+	const char *role = membership_role_name(request->role);
 
 	switch (request->kind)
 	{
@@ -135,9 +135,9 @@ prepare_birth(const Change *change)
 {
 	bool		is_forced = change->control.request.kind == RAFT_REQUEST_FORCE;
 
-	if (!is_forced && !config_witness && change->members.roster.count != 0)
+	if (!is_forced && !config_witness && change->members.membership.count != 0)
 		refuse(change, "This node belongs to a cluster already.",
-			   roster_is_stored(&change->members.roster) ?
+			   membership_is_stored(&change->members.membership) ?
 			   "Use force only if a majority of its nodes is gone for good, or if this node was removed." :
 			   "To change the nodes of a cluster that is defined by pg_leader.cluster, call pg_leader_store_membership().");
 	if (!is_forced && config_failover && timelines_joined() != 0)
@@ -151,11 +151,11 @@ prepare_birth(const Change *change)
 static void
 check_wal_senders(const Change *change)
 {
-	const RaftRoster *roster = &change->members.roster;
+	const RaftMembership *membership = &change->members.membership;
 	int			needed = 1;
 
-	for (int id = 0; id < roster->count; id++)
-		needed += id != change->control.request.node_id && roster_role(roster, id) != RAFT_NODE_NONE &&
+	for (int id = 0; id < membership->count; id++)
+		needed += id != change->control.request.node_id && membership_role(membership, id) != RAFT_NODE_NONE &&
 			!change->state.peers[id].is_witness;
 	if (max_wal_senders < needed)
 		refuse(change,
@@ -167,19 +167,19 @@ check_wal_senders(const Change *change)
 static void
 prepare_node(Change *change)
 {
-	const RaftRoster *roster = &change->members.roster;
+	const RaftMembership *membership = &change->members.membership;
 	RaftRequest *request = &change->control.request;
 
 	if (request->kind == RAFT_REQUEST_ADD)
 	{
-		request->node_id = roster_free_id(roster, request->address);
+		request->node_id = membership_free_id(membership, request->address);
 		if (request->node_id == RAFT_NO_NODE)
 			refuse(change, psprintf("A cluster has at most %d nodes.", RAFT_MAX_NODES), "");
 	}
-	else if (roster_role(roster, request->node_id) == RAFT_NODE_NONE)
+	else if (membership_role(membership, request->node_id) == RAFT_NODE_NONE)
 		refuse(change, "There is no such node.", "The view pg_leader_nodes lists the nodes.");
 	if (change->keeps_role)
-		request->role = roster->members[request->node_id].wanted;
+		request->role = membership->members[request->node_id].wanted;
 	if (request->address != 0)
 		sql_address_check(&change->control.address, request->node_id, &change->members);
 	if (config_failover && request->kind == RAFT_REQUEST_ADD && request->role != RAFT_NODE_WITNESS)
@@ -191,7 +191,7 @@ report_not_leader(const Change *change)
 {
 	const RaftView *view = &change->state.raft;
 
-	if (change->members.roster.count == 0)
+	if (change->members.membership.count == 0)
 		refuse(change, "This node does not belong to a cluster.",
 			   "Call the function on the leader, or create a cluster with pg_leader_init().");
 	ereport(ERROR,
@@ -209,16 +209,16 @@ prepare(Change *change)
 
 	(void) shared_state_read(&change->state);
 	change->members = *members_current();
-	change->control.cluster_id = change->members.roster.cluster_id;
-	change->control.stamp = change->members.roster.stamp;
+	change->control.cluster_id = change->members.membership.cluster_id;
+	change->control.stamp = change->members.membership.stamp;
 
 	if (is_birth(change))
 		prepare_birth(change);
 	else if (kind != RAFT_REQUEST_RESUME && shared_state_is_live(&change->state) &&
 			 change->state.raft.role != RAFT_LEADER)
 		report_not_leader(change);
-	else if (kind != RAFT_REQUEST_STORE && change->members.roster.count != 0 &&
-			 !roster_is_stored(&change->members.roster))
+	else if (kind != RAFT_REQUEST_STORE && change->members.membership.count != 0 &&
+			 !membership_is_stored(&change->members.membership))
 		refuse(change, "The cluster is defined by pg_leader.cluster.", "Call pg_leader_store_membership() first.");
 	else if (kind == RAFT_REQUEST_ADD || kind == RAFT_REQUEST_ALTER)
 		prepare_node(change);
@@ -229,7 +229,7 @@ static const char *
 remedy(const Change *change)
 {
 	const RaftRequest *request = &change->control.request;
-	const RaftRoster *roster = &change->members.roster;
+	const RaftMembership *membership = &change->members.membership;
 
 	if (request->kind == RAFT_REQUEST_MIN_COPIES)
 		return "Add voters first.";
@@ -237,8 +237,8 @@ remedy(const Change *change)
 		return "";
 	if (request->node_id == config_node_id)
 		return "Switch over to another node first, with pg_leader_transfer().";
-	if (request->role != RAFT_NODE_VOTER && roster->members[request->node_id].wanted == RAFT_NODE_VOTER &&
-		roster_count_wanted(roster, RAFT_NODE_VOTER) <= roster->min_copies)
+	if (request->role != RAFT_NODE_VOTER && membership->members[request->node_id].wanted == RAFT_NODE_VOTER &&
+		membership_count_wanted(membership, RAFT_NODE_VOTER) <= membership->min_copies)
 		return "Add a voter, or lower min_copies with pg_leader_alter_cluster(), first.";
 	return "";
 }
@@ -417,9 +417,9 @@ read_role(FunctionCallInfo fcinfo, int number)
 
 	require_argument(fcinfo, number, "role");
 	name = text_to_cstring(PG_GETARG_TEXT_PP(number));
-	for (RaftNodeRole role = RAFT_NODE_LEARNER; role <= RAFT_NODE_VOTER; role++)
+	for (RaftNodeRole role = RAFT_NODE_REPLICA; role <= RAFT_NODE_VOTER; role++)
 	{
-		if (pg_strcasecmp(name, roster_role_name(role)) == 0)
+		if (pg_strcasecmp(name, membership_role_name(role)) == 0)
 			return role;
 	}
 	ereport(ERROR,

@@ -42,12 +42,12 @@ append_missing_workers(StringInfo note)
 }
 
 AvailabilityFacts
-sql_note_availability_facts(const PublishedState *state, const RaftRoster *roster, uint64 now_ns)
+sql_note_availability_facts(const PublishedState *state, const RaftMembership *membership, uint64 now_ns)
 {
 	AvailabilityFacts facts = {
 		.now_ns = now_ns,
 		.node_id = config_node_id,
-		.roster = roster,
+		.membership = membership,
 		.view = &state->raft,
 		.peers = state->peers,
 		.life = lifecycle_read(),
@@ -57,9 +57,9 @@ sql_note_availability_facts(const PublishedState *state, const RaftRoster *roste
 		.abandoned_commits = pg_atomic_read_u32(&shared_state->failover.abandoned)
 	};
 
-	for (int id = 0; id < roster->count; id++)
+	for (int id = 0; id < membership->count; id++)
 	{
-		facts.statuses[id] = peer_status_read(&shared_state->failover.board, id);
+		facts.statuses[id] = peer_status_read(&shared_state->failover.status_table, id);
 		if (walsenders_flushed_by(id) != InvalidXLogRecPtr)
 			facts.followers[id] = walsenders_is_catching_up(id) ? FOLLOWER_CATCHING_UP : FOLLOWER_STREAMING;
 	}
@@ -67,14 +67,14 @@ sql_note_availability_facts(const PublishedState *state, const RaftRoster *roste
 }
 
 MemberFacts
-sql_note_member_facts(const PublishedState *state, const RaftRoster *roster, uint64 now_ns)
+sql_note_member_facts(const PublishedState *state, const RaftMembership *membership, uint64 now_ns)
 {
 	MemberFacts facts = {
 		.now_ns = now_ns,
 		.node_id = config_node_id,
 		.has_database = config_failover || config_witness,
 		.commit_quorum = config_commit_quorum,
-		.roster = roster,
+		.membership = membership,
 		.view = &state->raft,
 		.peers = state->peers
 	};
@@ -100,8 +100,8 @@ describe(const PublishedState *state, bool live, uint64 now_ns, bool is_public)
 {
 	StringInfoData note;
 	KnownAddresses addresses;
-	RaftRoster	roster = members_current()->roster;
-	MemberFacts facts = sql_note_member_facts(state, &roster, now_ns);
+	RaftMembership membership = members_current()->membership;
+	MemberFacts facts = sql_note_member_facts(state, &membership, now_ns);
 	uint64		changes = 0;
 
 	initStringInfo(&note);
@@ -122,7 +122,7 @@ describe(const PublishedState *state, bool live, uint64 now_ns, bool is_public)
 		return note.data;
 	}
 
-	(void) diagnosis_self(&note, &state->raft, state->peers, config_node_id, &roster, now_ns);
+	(void) diagnosis_self(&note, &state->raft, state->peers, config_node_id, &membership, now_ns);
 	member_notes_cluster(&note, &facts);
 	if (state->room_errno != 0)
 		diagnosis_append(&note, psprintf("the cluster might not survive the loss of a node because this one could not reserve room in its state directory: %s",
@@ -146,15 +146,15 @@ describe(const PublishedState *state, bool live, uint64 now_ns, bool is_public)
 	append_missing_workers(&note);
 	if (config_failover)
 	{
-		AvailabilityFacts availability = sql_note_availability_facts(state, &roster, now_ns);
+		AvailabilityFacts availability = sql_note_availability_facts(state, &membership, now_ns);
 
 		availability_describe(&note, &availability);
 	}
-	if (state->raft.standing != RAFT_MEMBER || roster_is_stored(&roster))
+	if (state->raft.standing != RAFT_MEMBER || membership_is_stored(&membership))
 		append_sentence(&note, state->state_note);
 	if (state->raft.standing == RAFT_MEMBER && state->raft.leader_id == RAFT_NO_NODE)
 		diagnosis_votes(&note, &state->raft, state->peers, config_node_id,
-						&roster, now_ns);
+						&membership, now_ns);
 	if (!state->settings_in_force)
 	{
 		diagnosis_append(&note, "conflicting settings; older values are in effect");

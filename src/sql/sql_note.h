@@ -18,9 +18,9 @@ extern char *sql_note_describe(const PublishedState *state, bool live, uint64 no
 /* For readers who have not logged in: without what libpq or a program has said. */
 extern char *sql_note_describe_public(const PublishedState *state, bool live, uint64 now_ns);
 
-extern MemberFacts sql_note_member_facts(const PublishedState *state, const RaftRoster *roster,
+extern MemberFacts sql_note_member_facts(const PublishedState *state, const RaftMembership *membership,
 										 uint64 now_ns);
 extern AvailabilityFacts sql_note_availability_facts(const PublishedState *state,
-													 const RaftRoster *roster, uint64 now_ns);
+													 const RaftMembership *membership, uint64 now_ns);
 
 #endif							/* PG_LEADER_SQL_NOTE_H */

@@ -55,7 +55,7 @@ add_datagrams(SqlRow *row, const Statistics *statistics)
 
 	sql_row_add_count(row, totals->datagrams_sent);
 	sql_row_add_count(row, totals->send_errors);
-	sql_row_add_count(row, totals->last_words);
+	sql_row_add_count(row, totals->exit_resignation);
 	sql_row_add_count(row, totals->datagrams_received);
 	sql_row_add_count(row, dropped);
 	sql_row_add_count(row, totals->core.dropped);

@@ -121,10 +121,10 @@ add_prospects(SqlRow *row, const PublishedState *state, uint64 now_ns)
 static void
 add_sizes(SqlRow *row)
 {
-	const RaftRoster *roster = &members_current()->roster;
+	const RaftMembership *membership = &members_current()->membership;
 
-	sql_row_add_number(row, roster->count == 0 ? 0 : roster_majority(roster).needed);
-	sql_row_add_int(row, roster->count - roster_count_role(roster, RAFT_NODE_NONE));
+	sql_row_add_number(row, membership->count == 0 ? 0 : membership_majority(membership).needed);
+	sql_row_add_int(row, membership->count - membership_count_role(membership, RAFT_NODE_NONE));
 }
 
 Datum

@@ -45,8 +45,8 @@ MemberFileStatus
 member_file_read(int directory_fd, const StateRecord *record, MemberList *list)
 {
 	const char *name = member_file_name(record->list.number);
-	const RaftRoster *named = &record->durable.roster;
-	RaftRoster *roster = &list->roster;
+	const RaftMembership *named = &record->durable.membership;
+	RaftMembership *membership = &list->membership;
 	struct stat found;
 	ssize_t		length;
 	int			fd;
@@ -65,12 +65,12 @@ member_file_read(int directory_fd, const StateRecord *record, MemberList *list)
 
 	if (!member_list_decode(image, length, list) ||
 		checksum_of_image(length) != record->list.checksum ||
-		roster->cluster_id != record->fingerprint || roster->count != record->node_count ||
-		roster->stamp.version != named->stamp.version)
+		membership->cluster_id != record->fingerprint || membership->count != record->node_count ||
+		membership->stamp.version != named->stamp.version)
 		return MEMBER_FILE_DAMAGED;
-	roster->stamp.term = named->stamp.term;
-	roster->stamp.author = named->stamp.author;
-	return roster_is_valid(roster) ? MEMBER_FILE_OK : MEMBER_FILE_DAMAGED;
+	membership->stamp.term = named->stamp.term;
+	membership->stamp.author = named->stamp.author;
+	return membership_is_valid(membership) ? MEMBER_FILE_OK : MEMBER_FILE_DAMAGED;
 }
 
 /* The file keeps its blocks, as a full disk might not give them back. */

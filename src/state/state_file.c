@@ -18,7 +18,7 @@
  *	   by a former ticker whose fdatasync() failed or was never reached.
  *	   state_file_load() therefore writes it again before it vouches for it.
  *	3. Both slots of a file name the same node and file, and without a stored
- *	   roster the same cluster.  Whatever changes one of these makes a new file,
+ *	   membership the same cluster.  Whatever changes one of these makes a new file,
  *	   which takes the old one's place in one rename().
  *	4. A member list is durable before a record names it, and is overwritten only
  *	   when the disk has the confirmed record, which names the other list, in both
@@ -335,7 +335,7 @@ keep_peer_generations(const StateFile *file, const StateRecord *record,
 {
 	int			id;
 
-	if (roster_is_stored(&record->durable.roster) ||
+	if (membership_is_stored(&record->durable.membership) ||
 		record->node_id != file->node_id ||
 		record->node_count != file->node_count ||
 		record->fingerprint != file->fingerprint)
@@ -446,8 +446,8 @@ judge(const StateFile *file, const StateSlot *slots, size_t length,
 		return STATE_COPIED;
 	}
 
-	/* A stored roster wins over the setting. */
-	if (roster_is_stored(&record->durable.roster))
+	/* A stored membership wins over the setting. */
+	if (membership_is_stored(&record->durable.membership))
 		return STATE_VALID;
 	if (file->node_count == 0)
 	{
@@ -498,7 +498,7 @@ load_list(StateFile *file, StateRecord *record, char *note, size_t note_size)
 		return STATE_DAMAGED;
 	}
 	file->place = record->list;
-	record->durable.roster = file->list.roster;
+	record->durable.membership = file->list.membership;
 	return STATE_VALID;
 }
 
@@ -569,7 +569,7 @@ state_file_load(StateFile *file, int node_id, int node_count,
 
 	status = judge(file, slots, length, &file->newest_slot, note, note_size);
 	newest = &slots[file->newest_slot].record;
-	if (status == STATE_VALID && roster_is_stored(&newest->durable.roster))
+	if (status == STATE_VALID && membership_is_stored(&newest->durable.membership))
 		status = load_list(file, newest, note, note_size);
 
 	/*
@@ -577,7 +577,7 @@ state_file_load(StateFile *file, int node_id, int node_count,
 	 * of this node, and none in a cluster of this size.
 	 */
 	if (status == STATE_FOREIGN && declared_new && node_count > 0 &&
-		!roster_is_stored(&newest->durable.roster) && newest->node_count <= node_id)
+		!membership_is_stored(&newest->durable.membership) && newest->node_count <= node_id)
 	{
 		make_new(durable);
 		return STATE_BORN;
@@ -648,7 +648,7 @@ state_file_peek(const char *directory, int node_id, MemberList *list)
 	{
 		ssize_t		length = read_slots(&file, image, slots);
 
-		/* With a node count of 0, only a record with a roster is valid. */
+		/* With a node count of 0, only a record with a membership is valid. */
 		is_found = length >= 0 &&
 			judge(&file, slots, length, &slot, note, sizeof(note)) == STATE_VALID &&
 			member_file_read(file.directory_fd, &slots[slot].record, list) == MEMBER_FILE_OK;
@@ -686,12 +686,12 @@ static void
 fill_record(const StateFile *file, const RaftDurable *durable,
 			StateRecord *record)
 {
-	bool		is_stored = roster_is_stored(&durable->roster);
+	bool		is_stored = membership_is_stored(&durable->membership);
 
 	memset(record, 0, sizeof(*record));
 	record->node_id = file->node_id;
-	record->node_count = is_stored ? durable->roster.count : file->node_count;
-	record->fingerprint = is_stored ? durable->roster.cluster_id : file->fingerprint;
+	record->node_count = is_stored ? durable->membership.count : file->node_count;
+	record->fingerprint = is_stored ? durable->membership.cluster_id : file->fingerprint;
 	if (is_stored)
 		record->list = file->place;
 	record->inode = file->identity.inode;
@@ -796,8 +796,8 @@ write_list_and_record(StateFile *file, StateRecord *record, const PeerName *addr
 	if (addresses == NULL)
 		elog(ERROR, "changed membership has no addresses");
 	memset(&list, 0, sizeof(list));
-	list.roster = record->durable.roster;
-	memcpy(list.addresses, addresses, list.roster.count * sizeof(PeerName));
+	list.membership = record->durable.membership;
+	memcpy(list.addresses, addresses, list.membership.count * sizeof(PeerName));
 
 	/*
 	 * The other slot may name that file.  After a failed write it may even
@@ -807,7 +807,7 @@ write_list_and_record(StateFile *file, StateRecord *record, const PeerName *addr
 	if (!file->replace && file->mirror_pending)
 		return false;
 
-	record->list.number = roster_is_stored(&file->list.roster) ? 1 - file->place.number : 0;
+	record->list.number = membership_is_stored(&file->list.membership) ? 1 - file->place.number : 0;
 	if (!member_file_write(file->directory_fd, &list, &record->list) || !write_record(file, record))
 		return false;
 	file->place = record->list;
@@ -818,12 +818,12 @@ write_list_and_record(StateFile *file, StateRecord *record, const PeerName *addr
 bool
 state_file_write(StateFile *file, const RaftDurable *durable, const PeerName *addresses)
 {
-	const RaftRoster *roster = &durable->roster;
-	const RaftRoster *on_disk = &file->list.roster;
+	const RaftMembership *membership = &durable->membership;
+	const RaftMembership *on_disk = &file->list.membership;
 	StateRecord record;
 
 	/* Nothing rests on the state of a node that knows no cluster. */
-	if (file->node_count == 0 && !roster_is_stored(roster))
+	if (file->node_count == 0 && !membership_is_stored(membership))
 		return true;
 
 	/* A record that the next start would not choose is not durable. */
@@ -839,9 +839,9 @@ state_file_write(StateFile *file, const RaftDurable *durable, const PeerName *ad
 		errno = ESTALE;
 		return false;
 	}
-	if (roster_is_stored(roster) &&
-		(roster->cluster_id != on_disk->cluster_id ||
-		 !roster_same_contents(&roster->stamp, &on_disk->stamp)))
+	if (membership_is_stored(membership) &&
+		(membership->cluster_id != on_disk->cluster_id ||
+		 !membership_same_contents(&membership->stamp, &on_disk->stamp)))
 		return write_list_and_record(file, &record, addresses);
 	return write_record(file, &record);
 }
@@ -865,7 +865,7 @@ int
 state_file_reserve(StateFile *file)
 {
 	/* Until the mirror is written, the other slot may name the spare file. */
-	if (file->replace || file->mirror_pending || !roster_is_stored(&file->list.roster))
+	if (file->replace || file->mirror_pending || !membership_is_stored(&file->list.membership))
 		return 0;
 	return member_file_reserve(file->directory_fd, 1 - file->place.number) ? 0 : errno;
 }

@@ -64,8 +64,8 @@ extern StateFile *state_file_open(const char *directory);
  * written first (all others).  MISSING, DAMAGED, FOREIGN and COPIED give an
  * amnesiac's record.  note (of note_size bytes) gets one English sentence
  * about what was found unless STATE_VALID.  node_count, which may be 0, and
- * fingerprint are the setting's; they do not matter if a roster is stored.
- * Otherwise durable->roster is all zero.
+ * fingerprint are the setting's; they do not matter if a membership is stored.
+ * Otherwise durable->membership is all zero.
  * ereport(ERROR)s if the file exists but cannot be read.
  */
 extern StateFileStatus state_file_load(StateFile *file, int node_id,
@@ -73,7 +73,7 @@ extern StateFileStatus state_file_load(StateFile *file, int node_id,
 									   bool declared_new, RaftDurable *durable,
 									   char *note, size_t note_size);
 
-/* By node ID, of the stored roster that was loaded or written last. */
+/* By node ID, of the stored membership that was loaded or written last. */
 extern const PeerName *state_file_addresses(const StateFile *file);
 
 /*
@@ -88,7 +88,7 @@ extern bool state_file_peek(const char *directory, int node_id, MemberList *list
  * one that was just refused.  Checks first that the file is still the one in
  * the directory (it may have been deleted or replaced): errno is ESTALE then.
  *
- * "addresses", by node ID, is needed if a stored roster has other contents than
+ * "addresses", by node ID, is needed if a stored membership has other contents than
  * before.  Nothing is written while the node knows no cluster.
  */
 extern bool state_file_write(StateFile *file, const RaftDurable *durable,

@@ -24,13 +24,13 @@ loss_is_unwritten(const RaftView *past, const RaftDurable *durable)
 		durable->generation <= past->generation;
 }
 
-/* Generations are those of the incarnations that a roster names. */
+/* Generations are those of the incarnations that a membership names. */
 static bool
-has_same_members(const RaftView *past, const RaftRoster *roster)
+has_same_members(const RaftView *past, const RaftMembership *membership)
 {
-	return past->stamp.version == roster->stamp.version &&
-		(!roster_is_stored(roster) ||
-		 (past->cluster_id == roster->cluster_id && roster_same_contents(&past->stamp, &roster->stamp)));
+	return past->stamp.version == membership->stamp.version &&
+		(!membership_is_stored(membership) ||
+		 (past->cluster_id == membership->cluster_id && membership_same_contents(&past->stamp, &membership->stamp)));
 }
 
 StateObjection
@@ -52,14 +52,14 @@ state_past_merge(const StatePast *past, bool is_valid, RaftDurable *durable)
 			objection = STATE_LOSS_IS_UNWRITTEN;
 
 		/* On disk these are only as new as the last record. */
-		if (has_same_members(past->published, &durable->roster))
+		if (has_same_members(past->published, &durable->membership))
 		{
 			for (int id = 0; id < RAFT_MAX_NODES; id++)
 				durable->peer_generation[id] = Max(durable->peer_generation[id],
 												   past->peer_generation[id]);
 		}
 
-		/* No setting makes a node new that has had a stored roster. */
+		/* No setting makes a node new that has had a stored membership. */
 		if (!is_valid && past->published->stamp.version != 0)
 		{
 			durable->standing = RAFT_AMNESIAC;

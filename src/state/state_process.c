@@ -57,7 +57,7 @@ typedef enum DiskCall
 
 /*
  * Both ends are the same program: structs travel as they are.  The addresses of a
- * stored roster follow a request to WRITE, and the answer to LOAD.
+ * stored membership follow a request to WRITE, and the answer to LOAD.
  */
 typedef struct DiskRequest
 {
@@ -113,7 +113,7 @@ is_readable(int fd)
 static size_t
 size_of_addresses(const RaftDurable *durable)
 {
-	return roster_is_stored(&durable->roster) ? durable->roster.count * sizeof(PeerName) : 0;
+	return membership_is_stored(&durable->membership) ? durable->membership.count * sizeof(PeerName) : 0;
 }
 
 /*

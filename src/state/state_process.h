@@ -40,7 +40,7 @@ extern bool state_process_open(const char *directory);
 
 /*
  * As their counterparts of state_file.h.  "addresses" is filled in, or read, if the
- * roster is a stored one.
+ * membership is a stored one.
  */
 extern StateFileStatus state_process_load(int node_id, int node_count, uint64 fingerprint,
 										  bool declared_new, RaftDurable *durable,

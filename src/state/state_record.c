@@ -142,9 +142,9 @@ is_mark_valid(const RaftDataMark *mark)
 }
 
 static bool
-has_roster(const StateRecord *record)
+has_membership(const StateRecord *record)
 {
-	return record->durable.roster.stamp.version != 0;
+	return record->durable.membership.stamp.version != 0;
 }
 
 static bool
@@ -161,9 +161,9 @@ fits_setting(const StateRecord *record)
 }
 
 static bool
-fits_roster(const StateRecord *record)
+fits_membership(const StateRecord *record)
 {
-	const RaftStamp *stamp = &record->durable.roster.stamp;
+	const RaftStamp *stamp = &record->durable.membership.stamp;
 
 	return stamp->term <= record->durable.term &&
 		stamp->author >= 0 && stamp->author < record->node_count &&
@@ -186,7 +186,7 @@ state_record_is_valid(const StateRecord *record)
 	if (durable->generation < 1 || durable->term >= RAFT_TERM_LIMIT ||
 		durable->max_promise_ns > RAFT_MAX_PROMISE_NS)
 		return false;
-	if (!(has_roster(record) ? fits_roster(record) : fits_setting(record)))
+	if (!(has_membership(record) ? fits_membership(record) : fits_setting(record)))
 		return false;
 	if (!is_mark_valid(&durable->data_mark))
 		return false;
@@ -204,7 +204,7 @@ state_record_encode(const StateRecord *record, uint8 *bytes)
 	memset(bytes, 0, STATE_RECORD_SIZE);
 	memcpy(bytes + OFFSET_MAGIC, magic, sizeof(magic));
 	put_uint32(bytes + OFFSET_VERSION,
-			   has_roster(record) ? STATE_RECORD_VERSION : STATE_RECORD_VERSION_SETTING);
+			   has_membership(record) ? STATE_RECORD_VERSION : STATE_RECORD_VERSION_SETTING);
 	put_uint32(bytes + OFFSET_NODE_ID, (uint32) record->node_id);
 	put_uint32(bytes + OFFSET_NODE_COUNT, (uint32) record->node_count);
 	put_uint32(bytes + OFFSET_VOTE, (uint32) durable->vote);
@@ -221,13 +221,13 @@ state_record_encode(const StateRecord *record, uint8 *bytes)
 	for (id = 0; id < RAFT_MAX_NODES; id++)
 		put_uint64(bytes + OFFSET_PEER_GENERATIONS + 8 * id,
 				   durable->peer_generation[id]);
-	if (has_roster(record))
+	if (has_membership(record))
 	{
 		put_uint64(bytes + OFFSET_INCARNATION, durable->incarnation);
-		put_uint64(bytes + OFFSET_STAMP_TERM, durable->roster.stamp.term);
-		put_uint32(bytes + OFFSET_STAMP_VERSION, durable->roster.stamp.version);
+		put_uint64(bytes + OFFSET_STAMP_TERM, durable->membership.stamp.term);
+		put_uint32(bytes + OFFSET_STAMP_VERSION, durable->membership.stamp.version);
 		put_uint32(bytes + OFFSET_LIST_CHECKSUM, record->list.checksum);
-		bytes[OFFSET_STAMP_AUTHOR] = (uint8) durable->roster.stamp.author;
+		bytes[OFFSET_STAMP_AUTHOR] = (uint8) durable->membership.stamp.author;
 		bytes[OFFSET_LIST_NUMBER] = (uint8) record->list.number;
 	}
 	put_uint32(bytes + OFFSET_CHECKSUM, compute_checksum(bytes));
@@ -273,15 +273,15 @@ read_record(const uint8 *bytes, size_t length, StateRecord *record)
 		durable->peer_generation[id] =
 			get_uint64(bytes + OFFSET_PEER_GENERATIONS + 8 * id);
 	durable->incarnation = get_uint64(bytes + OFFSET_INCARNATION);
-	durable->roster.stamp.term = get_uint64(bytes + OFFSET_STAMP_TERM);
-	durable->roster.stamp.version = get_uint32(bytes + OFFSET_STAMP_VERSION);
-	durable->roster.stamp.author = bytes[OFFSET_STAMP_AUTHOR];
+	durable->membership.stamp.term = get_uint64(bytes + OFFSET_STAMP_TERM);
+	durable->membership.stamp.version = get_uint32(bytes + OFFSET_STAMP_VERSION);
+	durable->membership.stamp.author = bytes[OFFSET_STAMP_AUTHOR];
 	record->list.checksum = get_uint32(bytes + OFFSET_LIST_CHECKSUM);
 	record->list.number = bytes[OFFSET_LIST_NUMBER];
 
-	unused_from = has_roster(record) ? OFFSET_RESERVED : OFFSET_INCARNATION;
+	unused_from = has_membership(record) ? OFFSET_RESERVED : OFFSET_INCARNATION;
 	if (get_uint32(bytes + OFFSET_DATA_MARK) > 1 ||
-		has_roster(record) != (version == STATE_RECORD_VERSION) ||
+		has_membership(record) != (version == STATE_RECORD_VERSION) ||
 		!are_zero(bytes + unused_from, OFFSET_CHECKSUM - unused_from) ||
 		!state_record_is_valid(record))
 		return STATE_RECORD_RANGE;
@@ -301,7 +301,7 @@ state_record_decode(const uint8 *bytes, size_t length, StateSlot *slot)
 static bool
 are_of_one_file(const StateRecord *first, const StateRecord *second)
 {
-	if (!has_roster(first) && !has_roster(second) &&
+	if (!has_membership(first) && !has_membership(second) &&
 		(first->node_count != second->node_count || first->fingerprint != second->fingerprint))
 		return false;
 	return first->node_id == second->node_id &&

@@ -35,9 +35,9 @@
  *	1148	4		CRC-32C over the bytes 0 ... 1147
  *	1152			end
  *
- * Version 2 is written exactly when the node has a stored roster.  It differs in:
+ * Version 2 is written exactly when the node has a stored membership.  It differs in:
  *
- *	16		4		number of node IDs in the roster
+ *	16		4		number of node IDs in the membership
  *	24		8		cluster ID
  *	1120	8		the node's incarnation
  *	1128	8		stamp: term
@@ -67,7 +67,7 @@
 
 #include "raft/raft.h"
 
-/* Versions of the layout: without a stored roster, and with one. */
+/* Versions of the layout: without a stored membership, and with one. */
 #define STATE_RECORD_VERSION_SETTING	1
 #define STATE_RECORD_VERSION	2
 
@@ -85,16 +85,16 @@ typedef struct StateListPlace
 	uint32		checksum;
 } StateListPlace;
 
-/* Of durable.roster, a record holds only the stamp's term, version and author. */
+/* Of durable.membership, a record holds only the stamp's term, version and author. */
 typedef struct StateRecord
 {
-	int32		node_id;		/* below node_count, unless the roster is
+	int32		node_id;		/* below node_count, unless the membership is
 								 * stored */
 	int32		node_count;		/* 1 ... RAFT_MAX_NODES */
 	uint64		fingerprint;	/* of the setting, or the cluster ID */
 	uint64		inode;			/* of the file */
 	uint64		birth_ns;		/* of the file; 0: not known */
-	StateListPlace list;		/* all zero unless the roster is stored */
+	StateListPlace list;		/* all zero unless the membership is stored */
 	RaftDurable durable;
 } StateRecord;
 

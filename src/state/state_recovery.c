@@ -84,7 +84,7 @@ log_status(StateFileStatus on_disk, StateFileStatus status, const RaftDurable *d
 {
 	RaftStanding standing = durable->standing;
 
-	if (durable->roster.count == 0)
+	if (durable->membership.count == 0)
 		log_unattached(on_disk, note);
 	else if (standing == RAFT_AMNESIAC)
 		ereport(WARNING,
@@ -94,7 +94,7 @@ log_status(StateFileStatus on_disk, StateFileStatus status, const RaftDurable *d
 						   status == STATE_VALID ?
 						   "This was detected at an earlier start." : note),
 				 server_log_recovery_hint(way_to_original(on_disk),
-										  config_node_id, &durable->roster)));
+										  config_node_id, &durable->membership)));
 	else if (status == STATE_REBORN)
 		ereport(LOG,
 				(errmsg("node %d joins a cluster of another name or size, and keeps its term",
@@ -120,12 +120,12 @@ state_recovery_load(RaftDurable *durable, MemberList *list, char *note, size_t n
 	memset(list, 0, sizeof(*list));
 	on_disk = state_process_load(config_node_id, config_peers.count, config_fingerprint,
 								 config_initial_state_new, durable, list->addresses, note, note_size);
-	if (roster_is_stored(&durable->roster))
-		list->roster = durable->roster;
+	if (membership_is_stored(&durable->membership))
+		list->membership = durable->membership;
 	else
 	{
 		member_list_from_setting(list, &config_peers, config_fingerprint);
-		durable->roster = list->roster;
+		durable->membership = list->membership;
 	}
 
 	/* A commit is on floor(N / 2) + 1 nodes, and these may all be gone. */
@@ -149,9 +149,9 @@ state_recovery_compare_setting(const MemberList *stored, char *note, size_t note
 	for (int id = 0; config_peers.count > 0 && id < RAFT_MAX_NODES; id++)
 	{
 		uint64		listed = id < config_peers.count ? member_list_digest(&config_peers.peers[id]) : 0;
-		bool		is_member = roster_role(&stored->roster, id) != RAFT_NODE_NONE;
+		bool		is_member = membership_role(&stored->membership, id) != RAFT_NODE_NONE;
 
-		if (listed == (is_member ? stored->roster.members[id].address : 0))
+		if (listed == (is_member ? stored->membership.members[id].address : 0))
 			continue;
 		ereport(WARNING,
 				(errmsg("ignoring pg_leader.cluster because it differs from the stored membership"),

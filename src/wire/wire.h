@@ -7,7 +7,7 @@
  * that authenticates a datagram is computed by callbacks of the caller.  In
  * the extension the sender encodes and the receiver decodes; no locks.
  *
- * Each version has one fixed size.  A node writes version 2 if its roster is
+ * Each version has one fixed size.  A node writes version 2 if its membership is
  * stored, and else version 1, which older libraries read.  Numbers are unsigned and little-endian,
  * those marked "signed" are two's complement.  Eight-byte fields lie at
  * multiples of eight; structs are never copied as they are.
@@ -172,8 +172,8 @@ typedef struct WireConfig
 	WireVerifyFunction verify;	/* verifies what was received */
 	void	   *tag_context;	/* handed to both */
 	uint64_t	name_fingerprint;	/* wire_fingerprint() with no nodes */
-	uint64_t	cluster_id;		/* of the stored roster; 0: none.  Version 1
-								 * is read with this fingerprint, too */
+	uint64_t	cluster_id;		/* of the stored membership; 0: none.  Version
+								 * 1 is read with this fingerprint, too */
 } WireConfig;
 
 /*

@@ -107,12 +107,12 @@ $(BUILD)/test/server/test_availability: $(call object_of,diagnosis) $(call objec
 $(addprefix $(BUILD)/test/server/test_,addresses receiver udp): $(call object_of,peers)
 $(BUILD)/test/server/test_addresses: $(call object_of,address_notes) $(call object_of,host_names)
 $(BUILD)/test/server/test_addresses $(BUILD)/test/server/test_sql_functions: $(call object_of,diagnosis)
-$(addprefix $(BUILD)/test/server/test_,drive history last_words lease_cell): $(call object_of,clock)
-$(addprefix $(BUILD)/test/server/test_,drive last_words): $(call object_of,lease_cell)
+$(addprefix $(BUILD)/test/server/test_,drive history exit_resignation lease_cell): $(call object_of,clock)
+$(addprefix $(BUILD)/test/server/test_,drive exit_resignation): $(call object_of,lease_cell)
 # What lies in shared memory, for shared_fixture.h.
 SHARED_OBJS := $(filter-out %/server_layout.o %/statistics.o,$(call objects_of,src/shared)) $(call object_of,config) $(call object_of,member_list)
 $(BUILD)/test/server/test_lifecycle: $(filter-out %/lifecycle.o,$(SHARED_OBJS))
-$(BUILD)/test/server/test_leader_news: $(filter-out %/leader_news.o,$(SHARED_OBJS))
+$(BUILD)/test/server/test_leader_change: $(filter-out %/leader_change.o,$(SHARED_OBJS))
 $(addprefix $(BUILD)/test/server/test_,addresses archive_retry commits database hook_command hook_runner logger member_name position receiver rejoin sql_functions state_process state_recovery stream stream_source switchover switchover_check): $(SHARED_OBJS)
 $(addprefix $(BUILD)/test/server/test_,archive bootstrap wal_digest walsenders): $(SHARED_OBJS)
 $(BUILD)/test/server/test_hook_runner: $(call object_of,hook_command)
@@ -147,7 +147,7 @@ $(BUILD)/test/server/test_logger: $(foreach file,log_writer event_format event_f
 
 # Connection strings are read by libpq itself.
 ifneq ($(SERVER_INCLUDE),)
-$(addprefix $(BUILD)/test/server/test_,conninfo.o stream.o stream_source.o) $(BUILD)/failover/conninfo.o: CFLAGS += -isystem $(shell $(PG_CONFIG) --includedir)
+$(addprefix $(BUILD)/test/server/test_,conninfo.o stream.o stream_source.o) $(BUILD)/failover/stream/conninfo.o: CFLAGS += -isystem $(shell $(PG_CONFIG) --includedir)
 $(addprefix $(BUILD)/test/server/test_,archive conninfo stream stream_source): LIBRARIES := -L$(shell $(PG_CONFIG) --libdir) -lpq
 endif
 

@@ -16,7 +16,7 @@ CFLAGS := -std=gnu99 -g $(OPTIMISE) -Isrc -Wall -Wextra \
 
 # Of the extension, what hosts run as servers do; server/ has the few words of
 # the server's headers that it takes.
-SERVER_SOURCES := src/pipeline/drive.c src/pipeline/last_words.c src/shared/lease_cell.c \
+SERVER_SOURCES := src/pipeline/drive.c src/pipeline/exit_resignation.c src/shared/lease_cell.c \
 	src/state/state_past.c
 SOURCES := $(wildcard src/raft/*.c src/wire/*.c src/test/sim/*.c) $(SERVER_SOURCES)
 OBJS := $(patsubst src/%.c,$(BUILD)/%.o,$(sort $(SOURCES)))

@@ -45,7 +45,7 @@ $database->wait_for_standbys($database->wait_for_primary(not => $first));
 upgrade($first, 'fast');
 upgrade($third, 'fast');
 $database->check_writer($writer, 'an upgrade from 0.2');
-$database->wait_until_whole;
+$database->wait_until_healthy;
 
 foreach my $id ($database->ids)
 {
@@ -80,7 +80,7 @@ my $primary = $database->wait_for_primary;
 my $before  = $columns->($primary);
 is_writable('not updated');
 $database->ask_primary('ALTER EXTENSION pg_leader UPDATE');
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 is($database->wait_for_state($primary, 'primary')->{takes_writes},
 	't', 'updated: the primary shows its state');
 is_writable('updated');
@@ -98,7 +98,7 @@ is( $database->value(
 	'the library of 0.2 follows again, and serves the view');
 
 # A node of 0.2 could not read a stored membership.
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 $database->ask($primary, 'ALTER EXTENSION pg_leader UPDATE');
 my $session = $database->session($primary);
 $database->reload($_) foreach grep { $_ != $back } $database->running;
@@ -117,7 +117,7 @@ upgrade($back, 'fast');
 bless $database, 'PgLeader::Members';    # which needs the views of 0.3
 $database->store;
 $database->add foreach 1, 2;
-$primary = $database->wait_until_whole;
+$primary = $database->wait_until_healthy;
 is($database->status($primary)->{copies},
 	3, 'grown to five nodes: each commit is on three');
 

@@ -106,7 +106,7 @@ my $writer       = IPC::Run::start(
 my $primary = 0;
 
 # The standby has what was written since this call, and could take over with the slots.
-sub wait_until_whole
+sub wait_until_healthy
 {
 	my $standby = $nodes[ 1 - $primary ];
 
@@ -131,7 +131,7 @@ sub install
 	system_or_bail("$tree/script/dev/stage.sh",   "$hosts/$id");
 	system_or_bail(qw(pg_ctl stop -s -m fast -D), $nodes[$id]->data_dir);
 	on_host($id, \&start_server) or die "node $id does not start";
-	wait_until_whole();
+	wait_until_healthy();
 	is(value($id, 'SELECT pg_leader_version()'),
 		$version, "node $id runs version $version, and takes part");
 	return;
@@ -145,14 +145,14 @@ sub switch_over
 	command_ok(
 		[ "$tree/src/bin/pg_leaderctl", 'switchover', $primary, $voters ],
 		$about);
-	wait_until_whole();
+	wait_until_healthy();
 	return;
 }
 
 #
 # Node by node, the primary last.  Each version follows the other.
 #
-wait_until_whole();
+wait_until_healthy();
 install(1, $new_tree, $new_version);
 switch_over($new_tree, 'a primary of 0.3 hands over to the new version');
 install(2, $new_tree, $new_version);

@@ -251,7 +251,7 @@ peer_field(const CtlCheck *check, int server, int id, PeerColumn column)
 
 /* The first server that says so of that node, or CTL_NONE. */
 static int
-find_witness(const CtlCheck *check, int id, const char *reachable)
+find_reporter(const CtlCheck *check, int id, const char *reachable)
 {
 	for (int server = 0; server < check->ctl->count; server++)
 	{
@@ -288,10 +288,10 @@ check_udp(CtlCheck *check, int server, int peer)
 static void
 check_absent(CtlCheck *check, int id)
 {
-	int			witness = find_witness(check, id, "f");
+	int			witness = find_reporter(check, id, "f");
 	bool		is_replica = ctl_check_is_replica(check, id);
 
-	if (witness == CTL_NONE || find_witness(check, id, "t") != CTL_NONE)
+	if (witness == CTL_NONE || find_reporter(check, id, "t") != CTL_NONE)
 	{
 		ctl_check_add(check, is_replica ? CTL_NOTICE : CTL_UNKNOWN, "node", CTL_NONE, id,
 					  psprintf("could not check node %d: none of the given servers answers for it", id),
@@ -313,7 +313,7 @@ static void
 check_node(CtlCheck *check, int id)
 {
 	CtlCheckedNode *node = &check->nodes[id];
-	int			witness = node->server != CTL_NONE ? node->server : find_witness(check, id, "t");
+	int			witness = node->server != CTL_NONE ? node->server : find_reporter(check, id, "t");
 
 	if (node->server == CTL_NONE)
 		check_absent(check, id);

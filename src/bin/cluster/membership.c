@@ -1,6 +1,6 @@
 /*-------------------------------------------------------------------------
  *
- * membership.c
+ * standing.c
  *		The commands that change the membership.
  *
  * The leader makes each change, and checks it.  The program ends after one, so texts are

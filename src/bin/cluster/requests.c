@@ -92,7 +92,7 @@ handover_limit(const Ctl *ctl, const CtlNode *leader)
  * Others may name it before it can be asked itself.
  */
 static const CtlNode *
-find_witness(const CtlNode *nodes, int count, int64 former_term)
+find_reporter(const CtlNode *nodes, int count, int64 former_term)
 {
 	const CtlNode *witness = NULL;
 	int64		term;
@@ -115,7 +115,7 @@ find_witness(const CtlNode *nodes, int count, int64 former_term)
 static bool
 is_followed(const CtlNode *nodes, int count, const void *about)
 {
-	return find_witness(nodes, count, *(const int64 *) about) != NULL;
+	return find_reporter(nodes, count, *(const int64 *) about) != NULL;
 }
 
 /*
@@ -142,7 +142,7 @@ ask_for_next_leader(const Ctl *ctl, int64 former_term, int64 end_us, bool *still
 		nodes[i].server = ctl->nodes[i].server;
 	if (ctl_query_repeat(ctl->servers, nodes, ctl->count, &repetition,
 						 is_followed, &former_term))
-		leader_id = (int) ctl_view_number(find_witness(nodes, ctl->count, former_term),
+		leader_id = (int) ctl_view_number(find_reporter(nodes, ctl->count, former_term),
 										  CTL_STATUS_LEADER_ID, -1);
 	*still_leads = leader_id < 0 && ctl_view_some_leads(nodes, ctl->count, NULL);
 	ctl_query_end(nodes, ctl->count);

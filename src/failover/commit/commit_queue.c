@@ -30,9 +30,9 @@ static bool is_release_due = true;
 bool
 commit_queue_is_managed(void)
 {
-	const RaftRoster *roster = &members_current()->roster;
+	const RaftMembership *membership = &members_current()->membership;
 
-	return roster_is_stored(roster) || roster->count < 2;
+	return membership_is_stored(membership) || membership->count < 2;
 }
 
 static bool

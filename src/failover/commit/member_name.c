@@ -35,7 +35,7 @@ make_statement(int32 follower, uint64 incarnation, int32 leader, uint64 term)
 {
 	char	   *statement = psprintf("pg_leader: node %d follows node %d in term " UINT64_FORMAT
 									 " of cluster " UINT64_FORMAT,
-									 follower, leader, term, members_current()->roster.cluster_id);
+									 follower, leader, term, members_current()->membership.cluster_id);
 
 	return incarnation == 0 ? statement : psprintf("%s as incarnation " UINT64_FORMAT, statement, incarnation);
 }
@@ -123,9 +123,9 @@ member_name_make_probe(const PublishedState *published, int32 target)
 static int32
 id_limit(void)
 {
-	const RaftRoster *roster = &members_current()->roster;
+	const RaftMembership *membership = &members_current()->membership;
 
-	return roster_is_stored(roster) ? RAFT_MAX_NODES : roster->count;
+	return membership_is_stored(membership) ? RAFT_MAX_NODES : membership->count;
 }
 
 static int32

@@ -81,10 +81,10 @@ read_member_stream(int32 node_id)
 bool
 walsenders_is_member(int32 node_id, uint64 incarnation)
 {
-	const RaftRoster *roster = &members_current()->roster;
+	const RaftMembership *membership = &members_current()->membership;
 
-	return roster_role(roster, node_id) != RAFT_NODE_NONE &&
-		roster->members[node_id].incarnation == incarnation;
+	return membership_role(membership, node_id) != RAFT_NODE_NONE &&
+		membership->members[node_id].incarnation == incarnation;
 }
 
 XLogRecPtr

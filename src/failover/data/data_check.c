@@ -87,14 +87,14 @@ is_cluster_new(const PublishedState *published)
 static int
 count_same_database(const PublishedState *published, RaftNodeRole role)
 {
-	const RaftRoster *roster = &members_current()->roster;
+	const RaftMembership *membership = &members_current()->membership;
 	int			count = 0;
 
-	for (int i = 0; i < roster->count; i++)
+	for (int i = 0; i < membership->count; i++)
 	{
 		const RaftPeerView *peer = &published->peers[i];
 
-		count += i != config_node_id && roster->members[i].wanted == role &&
+		count += i != config_node_id && membership->members[i].wanted == role &&
 			peer->last_heard_ns != 0 && !peer->differs && !peer->is_witness && !peer->is_other_database;
 	}
 	return count;
@@ -108,11 +108,11 @@ count_same_database(const PublishedState *published, RaftNodeRole role)
 static bool
 is_database_of_cluster(const PublishedState *published)
 {
-	const RaftRoster *roster = &members_current()->roster;
-	int			own = roster->members[config_node_id].wanted == RAFT_NODE_VOTER ? 1 : 0;
+	const RaftMembership *membership = &members_current()->membership;
+	int			own = membership->members[config_node_id].wanted == RAFT_NODE_VOTER ? 1 : 0;
 
 	return published->raft.leader_id != RAFT_NO_NODE ||
-		own + count_same_database(published, RAFT_NODE_VOTER) >= quorum_size(roster_count_wanted(roster, RAFT_NODE_VOTER));
+		own + count_same_database(published, RAFT_NODE_VOTER) >= quorum_size(membership_count_wanted(membership, RAFT_NODE_VOTER));
 }
 
 /* Shows what the node waits for; "" if it does not. */
@@ -138,10 +138,10 @@ static DataVerdict
 check_owner(const PublishedState *published)
 {
 	static bool has_waited = false;
-	const RaftRoster *roster = &members_current()->roster;
+	const RaftMembership *membership = &members_current()->membership;
 	DataOwner	owner = data_owner_judge(&published->raft);
-	bool		is_only_voter = roster->members[config_node_id].wanted == RAFT_NODE_VOTER &&
-	roster_count_wanted(roster, RAFT_NODE_VOTER) == 1;
+	bool		is_only_voter = membership->members[config_node_id].wanted == RAFT_NODE_VOTER &&
+	membership_count_wanted(membership, RAFT_NODE_VOTER) == 1;
 
 	if (owner == OWNER_UNDISPUTED)
 		return has_waited ? await_unless_empty("") : DATA_SOUND;
@@ -150,7 +150,7 @@ check_owner(const PublishedState *published)
 		return await_unless_empty(is_only_voter ?
 								  "Its data directory belongs to another cluster.  Put its own back, or call pg_leader_init() with force to go on with this data." :
 								  "Its data directory belongs to another cluster.  Put its own back, or replace this data by a base backup of the primary.");
-	if (is_only_voter && count_same_database(published, RAFT_NODE_LEARNER) == 0)
+	if (is_only_voter && count_same_database(published, RAFT_NODE_REPLICA) == 0)
 		return await_unless_empty("Its data directory has another database than before.  Put its own back, or call pg_leader_init() with force to go on with this data.");
 	return await_same_database(published);
 }
@@ -407,7 +407,7 @@ data_check_record_progress(const PublishedState *published)
 		if (position.lsn != InvalidXLogRecPtr)
 			progress_raise_committed(&position);
 	}
-	else if (!progress_is_committed_at_once(&members_current()->roster) && lifecycle_has(GATE_POSITION) &&
+	else if (!progress_is_committed_at_once(&members_current()->membership) && lifecycle_has(GATE_POSITION) &&
 			 position.timeline == published->committed.timeline)
 	{
 		position.lsn = Min(position.lsn, published->committed.lsn);

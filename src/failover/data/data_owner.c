@@ -37,12 +37,12 @@ data_owner_judge(const RaftView *view)
 	Note		of_state;
 	Note		of_data;
 
-	if (!is_stored_member(view) || !note_file_read(state_note_path(), &of_state) ||
+	if (!is_stored_member(view) || !marker_file_read(state_note_path(), &of_state) ||
 		of_state.number != view->cluster_id)
 		return OWNER_UNDISPUTED;
 
 	/* A backup may be older than the cluster; origin.h deals with copies. */
-	if (note_file_read(OWNER_FILE, &of_data) && !of_data.is_copy && of_data.number != view->cluster_id)
+	if (marker_file_read(OWNER_FILE, &of_data) && !of_data.is_copy && of_data.number != view->cluster_id)
 		return OWNER_OTHER_CLUSTER;
 	return strcmp(of_state.rest, present_database()) == 0 ? OWNER_UNDISPUTED : OWNER_OTHER_DATABASE;
 }
@@ -52,8 +52,8 @@ renew_note(const char *path, uint64 cluster_id, const char *rest)
 {
 	Note		note;
 
-	if (!note_file_read(path, &note) || note.is_copy || note.number != cluster_id || strcmp(note.rest, rest) != 0)
-		note_file_write(path, cluster_id, rest);
+	if (!marker_file_read(path, &note) || note.is_copy || note.number != cluster_id || strcmp(note.rest, rest) != 0)
+		marker_file_write(path, cluster_id, rest);
 }
 
 void

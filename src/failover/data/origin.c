@@ -40,7 +40,7 @@ read_record(OriginRecord *record)
 {
 	Note		note;
 
-	(void) note_file_read(TIMELINE_FILE, &note);
+	(void) marker_file_read(TIMELINE_FILE, &note);
 	record->joined = (TimeLineID) note.number;
 	origin_parse(note.rest, record);
 	return note.is_copy;
@@ -55,9 +55,9 @@ write_record(const OriginRecord *record)
 
 	origin_format(record, text);
 	if (read_record(&former) || former.joined != record->joined)
-		note_file_write(TIMELINE_FILE, record->joined, text);
+		marker_file_write(TIMELINE_FILE, record->joined, text);
 	else
-		note_file_update(TIMELINE_FILE, text);
+		marker_file_update(TIMELINE_FILE, text);
 }
 
 static struct timespec

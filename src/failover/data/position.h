@@ -42,7 +42,7 @@ extern const char *position_show(void);
 extern pid_t position_receiver_pid(void);
 
 /*
- * Ticker, when its allegiance has ended and before a vote: wait until the
+ * Ticker, when its acknowledgement target has ended and before a vote: wait until the
  * walreceiver has flushed what it has taken from the former leader, or the next one
  * might lack that.  Not for a sick disk, which could take for ever.
  */

@@ -59,9 +59,9 @@ extern void progress_limit_committed(uint64 timeline);
  * stored membership, as the primary may count by one that the standby has yet to learn.
  */
 static inline bool
-progress_is_committed_at_once(const RaftRoster *roster)
+progress_is_committed_at_once(const RaftMembership *membership)
 {
-	return !roster_is_stored(roster) && roster_copies(roster).needed == 2;
+	return !membership_is_stored(membership) && membership_copies(membership).needed == 2;
 }
 
 #endif							/* PG_LEADER_PROGRESS_H */

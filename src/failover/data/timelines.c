@@ -37,7 +37,7 @@ timelines_joined(void)
 {
 	Note		note;
 
-	return note_file_read(TIMELINE_FILE, &note) ? (TimeLineID) note.number : 0;
+	return marker_file_read(TIMELINE_FILE, &note) ? (TimeLineID) note.number : 0;
 }
 
 /* The rest of the line is origin.c's. */
@@ -46,9 +46,9 @@ timelines_join(TimeLineID timeline)
 {
 	Note		note;
 
-	(void) note_file_read(TIMELINE_FILE, &note);
+	(void) marker_file_read(TIMELINE_FILE, &note);
 	if (timeline > note.number)
-		note_file_write(TIMELINE_FILE, timeline, note.rest);
+		marker_file_write(TIMELINE_FILE, timeline, note.rest);
 }
 
 /* The timeline to which a file of pg_wal belongs; 0: to none. */

@@ -42,7 +42,7 @@ demote_may_rejoin(const Turn *turn)
 		return false;
 
 	/* The cluster may have been paused while this node was away. */
-	if (!roster_same_contents(&turn->published.peers[turn->leader_id].stamp, &members_current()->roster.stamp))
+	if (!membership_same_contents(&turn->published.peers[turn->leader_id].stamp, &members_current()->membership.stamp))
 		return false;
 	return rejoin_may_begin(term);
 }

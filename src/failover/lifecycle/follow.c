@@ -115,7 +115,7 @@ end_orphaned_stream(const Turn *turn, pid_t pid)
 	static uint64 since_ns = 0;
 
 	if (pid == 0 || turn->life.receiver.pid != pid || since_ns < turn->life.since_ns ||
-		failover_state_allegiance(&shared_state->failover).term != 0)
+		failover_state_ack_target(&shared_state->failover).term != 0)
 		since_ns = turn->now_ns;
 	else if (turn->now_ns - since_ns > ORPHANED_NS)
 		follow_end_receiver();

@@ -6,7 +6,7 @@
  * A primary that stops sends its standbys all of its WAL, the last record after
  * its workers have ended.  Had these resigned, a standby would have been elected
  * before it has that record, and the former primary would have to be rewound.  So
- * the sender leaves its resignation (last_words.h) here, and the postmaster sends
+ * the sender leaves its resignation (exit_resignation.h) here, and the postmaster sends
  * it when it exits.
  *
  * Shared memory; the sender writes, once, and the postmaster reads when the sender

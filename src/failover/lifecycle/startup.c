@@ -179,7 +179,7 @@ startup_install(MemberReader read_members)
 	member_reader = read_members;
 	if (!server_settings_is_restart())
 		restart_prepare();
-	server_settings_install(&read_members()->roster);
+	server_settings_install(&read_members()->membership);
 	standby_signal_install();
 	stream_install();
 	archive_install();

@@ -157,7 +157,7 @@ others_can_elect(const PublishedState *published)
 bool
 switchover_check_others_suffice(const PublishedState *published, int32 successor)
 {
-	int			needed = Min(other_nodes_needed(), roster_least_voters(&members_current()->roster) - 1);
+	int			needed = Min(other_nodes_needed(), membership_least_voters(&members_current()->membership) - 1);
 	int			standbys = 0;
 
 	for (int32 id = 0; id < members_count(); id++)
@@ -338,10 +338,10 @@ check_lag(const Turn *turn)
 static const char *
 check_slots(const Switchover *switchover)
 {
-	PeerStatusBoard *board = &shared_state->failover.board;
-	uint8		lacks = peer_status_lacks(board, switchover->successor);
+	PeerStatusTable *status_table = &shared_state->failover.status_table;
+	uint8		lacks = peer_status_lacks(status_table, switchover->successor);
 
-	if (peer_status_lacks(board, config_node_id) & LACKS_SLOT_WAL)
+	if (peer_status_lacks(status_table, config_node_id) & LACKS_SLOT_WAL)
 		lacks &= ~LACKS_SLOT_WAL;
 	if (lacks == 0 || switchover->call_number == 0)
 		return NULL;

@@ -121,7 +121,7 @@ is_primary(const RejoinPlan *plan, const RejoinSource *source)
 static bool
 find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best)
 {
-	int			count = nodes->roster.count;
+	int			count = nodes->membership.count;
 	int			first = plan->leader_id >= 0 && plan->leader_id < count ? plan->leader_id : 0;
 	bool		is_found = false;
 
@@ -134,7 +134,7 @@ find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best)
 		if (source.port == 0)
 			source.port = PostPortNumber;
 		if (source.node_id == config_node_id || source.port == REJOIN_NO_SOURCE ||
-			roster_role(&nodes->roster, source.node_id) == RAFT_NODE_NONE)
+			membership_role(&nodes->membership, source.node_id) == RAFT_NODE_NONE)
 			continue;
 		source.name = nodes->addresses[source.node_id];
 		if ((error = rejoin_source_identify(&source)) != NULL)
@@ -167,7 +167,7 @@ await_source(RejoinPlan *plan, uint64 patience_ns, RejoinSource *source)
 {
 	uint64		logged_ns = 0;
 
-	if (plan->is_lost && nodes->roster.count == 0)
+	if (plan->is_lost && nodes->membership.count == 0)
 		ereport(FATAL,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("node %d has no usable data, and knows no node to take it from", config_node_id),

@@ -46,7 +46,7 @@ rejoin_plan_read(RejoinPlan *plan)
 	char	   *rest = note.rest;
 
 	memset(plan, 0, sizeof(*plan));
-	if (!note_file_read(PLAN_FILE, &note))
+	if (!marker_file_read(PLAN_FILE, &note))
 		return false;
 	if (note.number != PLAN_FORMAT)
 		ereport(ERROR,
@@ -98,7 +98,7 @@ rejoin_plan_write(const RejoinPlan *plan)
 					   plan->fork, plan->acknowledged);
 	snprintf(rest + length, sizeof(rest) - length, " " UINT64_FORMAT " " UINT64_FORMAT " " INT64_FORMAT " %d %s",
 			 plan->bound.timeline, plan->bound.lsn, plan->failed_s, plan->timeouts, plan->failure);
-	note_file_write(PLAN_FILE, PLAN_FORMAT, rest);
+	marker_file_write(PLAN_FILE, PLAN_FORMAT, rest);
 }
 
 /* ----------
@@ -155,7 +155,7 @@ has_failed(const RejoinPlan *plan, uint64 leader_term)
 static bool
 is_paused(void)
 {
-	return members_current()->roster.is_paused;
+	return members_current()->membership.is_paused;
 }
 
 char *

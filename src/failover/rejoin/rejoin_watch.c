@@ -179,7 +179,7 @@ start_checks(uint64 now_ns)
 {
 	Checks		checks = {
 		.of_source = lifecycle_has(GATE_OPEN) && config_rejoin &&
-		!roster_is_only(&members_current()->roster, config_node_id),
+		!membership_is_only(&members_current()->membership, config_node_id),
 		.of_role = now_ns >= privileges_due_ns
 	};
 	ChildPlan	plan = {

@@ -120,9 +120,9 @@ check_recovery_settings(void)
 
 /* Without a stored membership, it is that of pg_leader.cluster, with voters only. */
 static void
-check_for_members(const RaftRoster *roster)
+check_for_members(const RaftMembership *membership)
 {
-	int			with_data = roster_count_wanted(roster, RAFT_NODE_VOTER) + roster_count_wanted(roster, RAFT_NODE_LEARNER);
+	int			with_data = membership_count_wanted(membership, RAFT_NODE_VOTER) + membership_count_wanted(membership, RAFT_NODE_REPLICA);
 
 	if (max_wal_senders < with_data)
 		reject("max_wal_senders", psprintf("%d", with_data),
@@ -131,7 +131,7 @@ check_for_members(const RaftRoster *roster)
 			   psprintf("Set max_wal_senders to at least %d.", with_data));
 
 	/* A stored membership begins with one node, and its note says the same. */
-	if (!roster_is_stored(roster) && roster->count > 0 && roster->count < LEAST_NODES)
+	if (!membership_is_stored(membership) && membership->count > 0 && membership->count < LEAST_NODES)
 		ereport(WARNING,
 				(errmsg("pg_leader.failover is on, but the cluster has fewer than %d nodes",
 						LEAST_NODES),
@@ -181,13 +181,13 @@ static const char *
 make_standby_names(int standbys)
 {
 	static char names[RAFT_MAX_NODES * 24];
-	const RaftRoster *roster = &members_current()->roster;
+	const RaftMembership *membership = &members_current()->membership;
 	const char *separator = "";
 	int			length = snprintf(names, sizeof(names), "ANY %d (", standbys);
 
 	for (int i = 0; i < RAFT_MAX_NODES; i++)
 	{
-		if (roster_role(roster, i) == RAFT_NODE_VOTER || (roster->count == 0 && i == config_node_id))
+		if (membership_role(membership, i) == RAFT_NODE_VOTER || (membership->count == 0 && i == config_node_id))
 		{
 			length += snprintf(names + length, sizeof(names) - length, "%s" MEMBER_NAME_PREFIX "%d", separator, i);
 			separator = ", ";
@@ -200,7 +200,7 @@ make_standby_names(int standbys)
 static int
 standbys_needed(void)
 {
-	return members_count() == 0 ? 0 : roster_copies(&members_current()->roster).needed - 1;
+	return members_count() == 0 ? 0 : membership_copies(&members_current()->membership).needed - 1;
 }
 
 /* What commits wait for, also where the real value is that of commit_queue.h. */
@@ -250,10 +250,10 @@ set_up_server(void)
 }
 
 void
-server_settings_install(const RaftRoster *roster)
+server_settings_install(const RaftMembership *membership)
 {
 	check_server();
-	check_for_members(roster);
+	check_for_members(membership);
 	standby_limits_install(server_settings_is_restart());
 	(void) setenv(CHECKED_VARIABLE, psprintf("%d", (int) getpid()), 1);
 	is_installed = true;

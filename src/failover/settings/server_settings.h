@@ -17,7 +17,7 @@ extern bool server_settings_is_restart(void);
  * Postmaster, in _PG_init(): check them, and keep reloads from changing them.
  * ereport(FATAL)s if something could not work.
  */
-extern void server_settings_install(const RaftRoster *roster);
+extern void server_settings_install(const RaftMembership *membership);
 
 /*
  * Any process, when pg_leader.commit_quorum has changed, and a member's walsender when

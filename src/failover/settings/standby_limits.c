@@ -124,7 +124,7 @@ recall_announced(const ControlFileData *control)
 	char	   *text = "";
 
 	if (control->state == DB_SHUTDOWNED || control->state == DB_SHUTDOWNING || control->state == DB_IN_PRODUCTION ||
-		!note_file_read(LIMITS_FILE, &note) || note.is_copy || note.number != LIMITS_FORMAT)
+		!marker_file_read(LIMITS_FILE, &note) || note.is_copy || note.number != LIMITS_FORMAT)
 		note.rest[0] = '\0';
 	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
 	{
@@ -137,7 +137,7 @@ recall_announced(const ControlFileData *control)
 	if (!needs_file)
 		forget_announced();
 	else if (strcmp(text, note.rest) != 0)
-		note_file_write(LIMITS_FILE, LIMITS_FORMAT, text);
+		marker_file_write(LIMITS_FILE, LIMITS_FORMAT, text);
 }
 
 /* A full disk is no reason not to start. */

@@ -510,8 +510,8 @@ hold_catalog_rows(void *argument)
 static void
 invalidate_after_force(void *argument)
 {
-	const RaftRoster *roster = &members_current()->roster;
-	uint64		cluster_id = roster_is_stored(roster) ? roster->cluster_id : 0;
+	const RaftMembership *membership = &members_current()->membership;
+	uint64		cluster_id = membership_is_stored(membership) ? membership->cluster_id : 0;
 	const SlotList *list;
 
 	LWLockAcquire(slot_store->lock, LW_EXCLUSIVE);

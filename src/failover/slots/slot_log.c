@@ -117,7 +117,7 @@ static void
 log_and_store(SlotList *list)
 {
 	list->timeline = GetWALInsertionTimeLine();
-	list->cluster_id = members_current()->roster.cluster_id;
+	list->cluster_id = members_current()->membership.cluster_id;
 	list->lsn = insert_record(list);
 	XLogFlush(list->lsn);
 	slot_store_write(list);
@@ -275,7 +275,7 @@ log_what_is_due(void *argument)
 		return;
 	present = read_slots();
 	logged = slot_store_read();
-	if (precedes_checkpoint(logged) || logged->cluster_id != members_current()->roster.cluster_id ||
+	if (precedes_checkpoint(logged) || logged->cluster_id != members_current()->membership.cluster_id ||
 		!differs_in_positions_only(&present, logged))
 		(void) log_complete();
 	else

@@ -44,7 +44,7 @@
 #define FIRST_PAUSE_NS		CLOCK_NS_PER_S
 #define LONGEST_PAUSE_NS	(60 * CLOCK_NS_PER_S)
 
-#define BOARD	(&shared_state->failover.board)
+#define STATUS_TABLE	(&shared_state->failover.status_table)
 
 typedef enum SlotState
 {
@@ -172,7 +172,7 @@ can_be_source(const Turn *turn, int32 id)
 	return other_node_has_data(&turn->published, id) && !peer->is_other_database &&
 		(peer->data_state == RAFT_DATA_STANDBY || peer->data_state == RAFT_DATA_PRIMARY) &&
 		diagnosis_reachable(&turn->published.raft, peer, turn->now_ns) &&
-		(peer_status_read(BOARD, id).conditions & CONDITION_STOPPING) == 0;
+		(peer_status_read(STATUS_TABLE, id).conditions & CONDITION_STOPPING) == 0;
 }
 
 /* Each attempt begins with another one, or a node that hangs would hide the rest. */
@@ -368,7 +368,7 @@ publish(uint64 now_ns)
 		note = psprintf("It is %s the WAL for replication slot \"%s\".",
 						report.is_fetching ? "fetching" : "checking", NameStr(worst->name));
 	failover_note_set(NOTE_SLOT_WAL, note);
-	peer_status_set_lack(BOARD, config_node_id, LACKS_SLOT_WAL, worst != NULL);
+	peer_status_set_lack(STATUS_TABLE, config_node_id, LACKS_SLOT_WAL, worst != NULL);
 }
 
 /* ----------

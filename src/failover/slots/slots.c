@@ -115,7 +115,7 @@ slots_settle(void)
 	const char *unused = "";
 
 	report(NOTE_SLOT_COPIES, problem);
-	peer_status_set_lack(&shared_state->failover.board, config_node_id, LACKS_SLOT_COPY,
+	peer_status_set_lack(&shared_state->failover.status_table, config_node_id, LACKS_SLOT_COPY,
 						 is_standby && problem[0] != '\0');
 	(void) slot_table_attempt(find_unused_slots, &unused);
 	report(NOTE_UNUSED_SLOTS, unused);

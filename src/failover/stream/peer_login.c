@@ -80,7 +80,7 @@ static uint64 looked_ns = 0;
 /* The check for which a probe has been started, or none is needed. */
 static LoginCheck served_check = 0;
 
-#define BOARD	(&shared_state->failover.board)
+#define STATUS_TABLE	(&shared_state->failover.status_table)
 
 /* ----------
  * One probe
@@ -187,7 +187,7 @@ take_result(uint64 now_ns)
 	}
 	record_result(attempt.probe.node_id, &result, now_ns);
 	if (attempt.check != 0)
-		peer_status_answer(BOARD, config_node_id, attempt.check, result.works ? ANSWER_WORKS : ANSWER_FAILS);
+		peer_status_answer(STATUS_TABLE, config_node_id, attempt.check, result.works ? ANSWER_WORKS : ANSWER_FAILS);
 	looked_ns = 0;
 }
 
@@ -215,7 +215,7 @@ static void
 report_status(bool has_reloaded)
 {
 	int32		refusing = find_refusing_node();
-	PeerStatus	status = peer_status_read(BOARD, config_node_id);
+	PeerStatus	status = peer_status_read(STATUS_TABLE, config_node_id);
 
 	status.conditions = (status.conditions + (has_reloaded ? CONDITION_ONE_RELOAD : 0)) & CONDITION_RELOADS;
 	if (!RecoveryInProgress() || HotStandbyActive())
@@ -230,7 +230,7 @@ report_status(bool has_reloaded)
 			status.conditions |= CONDITION_LOGS_IN;
 	}
 	status.refused_by = (uint8) (refusing + 1);
-	peer_status_write(BOARD, config_node_id, status);
+	peer_status_write(STATUS_TABLE, config_node_id, status);
 	failover_note_set(NOTE_LOGIN, refusing == RAFT_NO_NODE ? "" :
 					  psprintf("It cannot log in at node %d for replication: %s", refusing, peers[refusing].error));
 }
@@ -297,7 +297,7 @@ static bool
 accepts_connections(int32 node_id, uint64 now_ns)
 {
 	const RaftPeerView *view = &published.peers[node_id];
-	uint8		conditions = peer_status_read(BOARD, node_id).conditions;
+	uint8		conditions = peer_status_read(STATUS_TABLE, node_id).conditions;
 
 	if (!other_node_has_data(&published, node_id) ||
 		!diagnosis_reachable(&published.raft, view, now_ns) || view->differs || view->is_other_database)
@@ -312,7 +312,7 @@ static bool
 observe_peer(int32 node_id, bool is_doubtful, uint64 now_ns)
 {
 	Peer	   *peer = &peers[node_id];
-	uint8		reloads = peer_status_read(BOARD, node_id).conditions & CONDITION_RELOADS;
+	uint8		reloads = peer_status_read(STATUS_TABLE, node_id).conditions & CONDITION_RELOADS;
 	bool		is_up = accepts_connections(node_id, now_ns);
 	bool		is_new = !is_up || peer->session != published.peers[node_id].session;
 
@@ -345,7 +345,7 @@ look_around(uint64 now_ns)
 {
 	static TimestampTz reload_time = 0;
 	static uint64 known_refused_term = 0;
-	uint64		refused_term = pg_atomic_read_u64(&BOARD->refused_term);
+	uint64		refused_term = pg_atomic_read_u64(&STATUS_TABLE->refused_term);
 	bool		has_reloaded = reload_time != PgReloadTime;
 
 	/* What keeps the walreceiver from logging in may do so everywhere. */
@@ -373,7 +373,7 @@ look_around(uint64 now_ns)
 	report_status(has_reloaded);
 	report_differences();
 	if (next != RAFT_NO_NODE && attempt.child == 0 && attempt.socket < 0 &&
-		served_check == peer_status_check(BOARD) && is_settled(&life, now_ns))
+		served_check == peer_status_check(STATUS_TABLE) && is_settled(&life, now_ns))
 		(void) start_probe(next, 0, now_ns);
 }
 
@@ -385,7 +385,7 @@ serve_check(LoginCheck check, uint64 now_ns)
 	bool		needs_probe = check != 0 && target != config_node_id && members_role(target) != RAFT_NODE_NONE;
 
 	/* Round numbers are used again. */
-	peer_status_answer(BOARD, config_node_id, check, ANSWER_NONE);
+	peer_status_answer(STATUS_TABLE, config_node_id, check, ANSWER_NONE);
 	if (needs_probe || attempt.check != 0)
 		cancel_probe();
 	if (needs_probe && attempt.child != 0)
@@ -394,7 +394,7 @@ serve_check(LoginCheck check, uint64 now_ns)
 	if (needs_probe && !start_probe(target, check, now_ns))
 	{
 		ereport(LOG, (errmsg("could not start a process to check the login at node %d: %m", target)));
-		peer_status_answer(BOARD, config_node_id, check, ANSWER_FAILS);
+		peer_status_answer(STATUS_TABLE, config_node_id, check, ANSWER_FAILS);
 	}
 }
 
@@ -402,7 +402,7 @@ long
 peer_login_watch(void)
 {
 	uint64		now_ns = clock_now_ns();
-	LoginCheck	check = peer_status_check(BOARD);
+	LoginCheck	check = peer_status_check(STATUS_TABLE);
 
 	if (attempt.socket >= 0)
 		take_result(now_ns);
@@ -423,7 +423,7 @@ peer_login_watch(void)
 void
 peer_login_ask(int32 target)
 {
-	peer_status_ask(BOARD, pg_atomic_read_u64(&shared_state->failover.granted_timeline), target);
+	peer_status_ask(STATUS_TABLE, pg_atomic_read_u64(&shared_state->failover.granted_timeline), target);
 }
 
 LoginResult
@@ -436,5 +436,5 @@ peer_login_result(int32 node_id)
 		[ANSWER_NEVER] = LOGIN_UNKNOWN
 	};
 
-	return results[peer_status_answer_of(BOARD, node_id)];
+	return results[peer_status_answer_of(STATUS_TABLE, node_id)];
 }

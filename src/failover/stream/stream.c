@@ -428,22 +428,22 @@ write_position(char *report, int offset, uint64 value)
 /*
  * The sender would count reports for the incarnation that has connected.  That one may
  * have voted in a later term, which its successor has forgotten.  To be asked after the
- * allegiance was read.
+ * acknowledgement target was read.
  */
 static bool
-is_reincarnated(const RaftAllegiance *allegiance)
+is_reincarnated(const RaftAckTarget *ack_target)
 {
 	pg_read_barrier();
-	return allegiance->term != 0 &&
+	return ack_target->term != 0 &&
 		pg_atomic_read_u64(&shared_state->failover.incarnation) != own_incarnation;
 }
 
 static bool
 obeys_sender(void)
 {
-	RaftAllegiance allegiance = failover_state_allegiance(&shared_state->failover);
+	RaftAckTarget ack_target = failover_state_ack_target(&shared_state->failover);
 
-	if (allegiance.term == 0 || allegiance.leader != stream.sender)
+	if (ack_target.term == 0 || ack_target.leader != stream.sender)
 		return false;
 	is_obeyed = true;
 	return true;
@@ -480,14 +480,14 @@ receive_or_leave(char **buffer, pgsocket *wait_fd)
 /*
  * What this node takes once it votes for another leader, that one may not have:
  * then the data would have diverged.  So the stream ends with the vote.  The ticker
- * ends the allegiance and then looks at what was taken; here it is the other way
+ * ends the acknowledgement target and then looks at what was taken; here it is the other way
  * round, and one of the two notices.
  */
 static int
 receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
 {
 	FailoverState *failover = &shared_state->failover;
-	RaftAllegiance allegiance;
+	RaftAckTarget ack_target;
 	int			length;
 	XLogRecPtr	begin;
 	bool		is_first;
@@ -502,8 +502,8 @@ receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
 		wal_receiver_status_interval = DEFAULT_STATUS_INTERVAL_S;
 	if (pg_atomic_read_u64(&failover->leaving) == STREAM_ID(MyProcPid, stream.sender))
 		return leave_sender(psprintf("node %d is no longer the leader", stream.sender));
-	allegiance = failover_state_allegiance(failover);
-	if (is_reincarnated(&allegiance))
+	ack_target = failover_state_ack_target(failover);
+	if (is_reincarnated(&ack_target))
 		return leave_sender("this node has lost its state, and connects again");
 	length = receive_or_leave(buffer, wait_fd);
 	if (length < WAL_HEADER_SIZE || (*buffer)[0] != WAL_TYPE)
@@ -531,7 +531,7 @@ static uint64
 confirmed_lsn(uint64 flushed)
 {
 	RaftPosition confirmed = {.timeline = stream.timeline};
-	RaftAllegiance allegiance;
+	RaftAckTarget ack_target;
 
 	if (!is_joined)
 	{
@@ -541,12 +541,12 @@ confirmed_lsn(uint64 flushed)
 		pg_atomic_write_u32(&shared_state->failover.unjoined_timeline, 0);
 		is_joined = true;
 	}
-	allegiance = failover_state_allegiance(&shared_state->failover);
-	confirmed.lsn = is_reincarnated(&allegiance) ? 0 : raft_reported_lsn(&allegiance, &stream, flushed);
+	ack_target = failover_state_ack_target(&shared_state->failover);
+	confirmed.lsn = is_reincarnated(&ack_target) ? 0 : raft_reported_lsn(&ack_target, &stream, flushed);
 	if (confirmed.lsn > stream_begin)
 	{
 		progress_raise_confirmed(&confirmed);
-		if (progress_is_committed_at_once(&members_current()->roster))
+		if (progress_is_committed_at_once(&members_current()->membership))
 			progress_raise_committed(&confirmed);
 	}
 	report_confirming(confirmed.lsn > stream_begin ? (uint32) stream.timeline : 0);

@@ -106,24 +106,24 @@ become_idle(void)
 void
 stream_source_note_attempt(const StreamSource *source, bool has_connected)
 {
-	PeerStatusBoard *board = &shared_state->failover.board;
+	PeerStatusTable *status_table = &shared_state->failover.status_table;
 	uint64		term = has_connected ? 0 : source->term;
 	uint64		now_ns = clock_now_ns();
 
-	if (pg_atomic_exchange_u64(&board->refused_term, term) != term)
-		pg_atomic_write_u64(&board->first_refused_ns, now_ns);
-	pg_atomic_write_u64(&board->last_refused_ns, now_ns);
+	if (pg_atomic_exchange_u64(&status_table->refused_term, term) != term)
+		pg_atomic_write_u64(&status_table->first_refused_ns, now_ns);
+	pg_atomic_write_u64(&status_table->last_refused_ns, now_ns);
 }
 
 /* The milliseconds until the next attempt to connect there. */
 static long
 retry_delay_ms(const StreamSource *source)
 {
-	PeerStatusBoard *board = &shared_state->failover.board;
-	uint64		last_ns = pg_atomic_read_u64(&board->last_refused_ns);
+	PeerStatusTable *status_table = &shared_state->failover.status_table;
+	uint64		last_ns = pg_atomic_read_u64(&status_table->last_refused_ns);
 
-	if (pg_atomic_read_u64(&board->refused_term) != source->term ||
-		last_ns - pg_atomic_read_u64(&board->first_refused_ns) < RETRY_NS)
+	if (pg_atomic_read_u64(&status_table->refused_term) != source->term ||
+		last_ns - pg_atomic_read_u64(&status_table->first_refused_ns) < RETRY_NS)
 		return 0;
 	return (long) (clock_elapsed_ns(clock_now_ns(), last_ns + RETRY_NS) / CLOCK_NS_PER_MS);
 }

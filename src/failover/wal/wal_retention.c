@@ -236,7 +236,7 @@ first_for_streams(void)
 		XLogRecPtr	flushed = walsenders_flushed_by(id);
 
 		/* No commit waits for a node that is to stay a replica or a witness. */
-		if (!XLogRecPtrIsInvalid(flushed) && members_current()->roster.members[id].wanted == RAFT_NODE_VOTER)
+		if (!XLogRecPtrIsInvalid(flushed) && members_current()->membership.members[id].wanted == RAFT_NODE_VOTER)
 			first = Min(first, segment_of(flushed));
 	}
 	return first;

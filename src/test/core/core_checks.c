@@ -54,8 +54,8 @@ core_check_record(const Core *core, const RaftDurable *record)
 	/* What was seen of a peer is never forgotten; nothing is seen of oneself. */
 	for (i = 0; i < core->config.node_count; i++)
 	{
-		if (i != core->config.node_id && record->roster.cluster_id == old->roster.cluster_id &&
-			record->roster.members[i].incarnation == old->roster.members[i].incarnation)
+		if (i != core->config.node_id && record->membership.cluster_id == old->membership.cluster_id &&
+			record->membership.members[i].incarnation == old->membership.members[i].incarnation)
 			assert_true(record->peer_generation[i] >= old->peer_generation[i]);
 	}
 	assert_int_equal(record->peer_generation[core->config.node_id], 0);

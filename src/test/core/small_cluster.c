@@ -199,7 +199,7 @@ small_lose_state(SmallCluster *cluster, int32_t id)
 	node->disk.standing = RAFT_AMNESIAC;
 	node->disk.vote = RAFT_VOTE_SPOILED;
 	node->disk.max_promise_ns = RAFT_MAX_PROMISE_NS;
-	node->disk.roster.cluster_id = node->config.node_count > 0 ? CLUSTER_ID : 0;
+	node->disk.membership.cluster_id = node->config.node_count > 0 ? CLUSTER_ID : 0;
 }
 
 void
@@ -219,7 +219,7 @@ small_heal(SmallCluster *cluster)
 {
 	memset(cluster->deaf_to, 0, sizeof(cluster->deaf_to));
 	memset(cluster->cut_from, 0, sizeof(cluster->cut_from));
-	cluster->loses_rosters = cluster->is_not_promoted = 0;
+	cluster->loses_memberships = cluster->is_not_promoted = 0;
 }
 
 /* ----------
@@ -239,9 +239,9 @@ deliver(SmallCluster *cluster)
 	node = &cluster->nodes[message->to];
 	if (!node->is_up || (cluster->deaf_to[message->to] & SMALL_BIT(message->from)) != 0)
 		return;
-	if (message->offers_roster && (cluster->loses_rosters & SMALL_BIT(message->to)) == 0)
+	if (message->offers_membership && (cluster->loses_memberships & SMALL_BIT(message->to)) == 0)
 	{
-		RaftInput	offer = {.type = RAFT_INPUT_ROSTER,.of.roster = &cluster->nodes[message->from].disk.roster};
+		RaftInput	offer = {.type = RAFT_INPUT_MEMBERSHIP,.of.membership = &cluster->nodes[message->from].disk.membership};
 
 		(void) small_feed(cluster, message->to, &offer);
 	}
@@ -480,7 +480,7 @@ small_create(int32_t members, unsigned witnesses)
 		node->disk.term = 1;
 		node->disk.max_promise_ns = 0;
 		for (int32_t j = 0; j < members; j++)
-			node->disk.roster.members[j].address = (uint64_t) j + 1;
+			node->disk.membership.members[j].address = (uint64_t) j + 1;
 	}
 
 	/* Node 0 has the newest data, so it wins. */
@@ -513,7 +513,7 @@ small_create_stored(const char *roles)
 		RaftNodeRole role = roles[i] == 'w' ? RAFT_NODE_WITNESS : RAFT_NODE_VOTER;
 
 		small_start(cluster, i);
-		(void) small_change(cluster, RAFT_REQUEST_ADD, i, roles[i] == 'l' ? RAFT_NODE_LEARNER : role);
+		(void) small_change(cluster, RAFT_REQUEST_ADD, i, roles[i] == 'l' ? RAFT_NODE_REPLICA : role);
 	}
 	small_run(cluster, 2000);
 	for (int32_t i = 0; roles[i] != '\0'; i++)
@@ -546,10 +546,10 @@ const char *
 small_roles(const SmallCluster *cluster, int32_t id)
 {
 	static char letters[SMALL_NODES + 1];
-	const RaftRoster *roster = &cluster->nodes[id].disk.roster;
+	const RaftMembership *membership = &cluster->nodes[id].disk.membership;
 
 	memset(letters, 0, sizeof(letters));
-	for (int32_t i = 0; i < roster->count; i++)
-		letters[i] = "-lwv"[roster->members[i].role];
+	for (int32_t i = 0; i < membership->count; i++)
+		letters[i] = "-lwv"[membership->members[i].role];
 	return letters;
 }

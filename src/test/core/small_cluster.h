@@ -63,7 +63,7 @@ typedef struct SmallCluster
 	/* Faults: sets of node IDs, which a test may change at any time. */
 	unsigned	deaf_to[SMALL_NODES];	/* whose datagrams that node loses */
 	unsigned	cut_from[SMALL_NODES];	/* whose WAL it does not get */
-	unsigned	loses_rosters;
+	unsigned	loses_memberships;
 	unsigned	is_not_promoted;
 
 	uint32_t	decisions;		/* counts writes, and changes of commit rules */
@@ -111,8 +111,8 @@ extern bool small_commits(SmallCluster *cluster, uint64_t ms);
 extern RaftOutcome small_change(SmallCluster *cluster, RaftRequestKind kind, int32_t subject, RaftNodeRole role);
 
 /*
- * A cluster with a stored roster and node 0 as its primary, from a letter for each
- * node: v for a voter, w for a witness without data, l for a learner, c for a second
+ * A cluster with a stored membership and node 0 as its primary, from a letter for each
+ * node: v for a voter, w for a witness without data, l for a replica, c for a second
  * node that is to be a voter and waits for a third.
  */
 extern SmallCluster *small_create_stored(const char *roles);

@@ -83,10 +83,10 @@ test_by_what_a_node_votes(void **state)
 static uint64_t
 report(uint64_t term, int32_t leader, uint64_t timeline, bool is_on_history)
 {
-	RaftAllegiance allegiance = {term, leader};
+	RaftAckTarget ack_target = {term, leader};
 	RaftStream	stream = {2, timeline, is_on_history};
 
-	return raft_reported_lsn(&allegiance, &stream, 70);
+	return raft_reported_lsn(&ack_target, &stream, 70);
 }
 
 static void
@@ -111,11 +111,11 @@ test_what_a_standby_reports(void **state)
 static uint64_t
 committed_lsn(const RaftReport *reports, int32_t count, int32_t node_count, uint64_t own_lsn, uint64_t flushed_lsn)
 {
-	RaftRoster	roster = {0};
+	RaftMembership membership = {0};
 	RaftCommitRule rule;
 
-	roster_from_setting(&roster, node_count);
-	raft_commit_rule_of(&roster, 0, &rule);
+	membership_from_setting(&membership, node_count);
+	raft_commit_rule_of(&membership, 0, &rule);
 	return raft_committed_lsn(reports, count, &rule, own_lsn, flushed_lsn);
 }
 

@@ -49,7 +49,7 @@ test_resignation(void **state)
  * have said, to the letter; but for the flags, which are of the moment.
  */
 static void
-test_last_words(void **state)
+test_exit_resignation(void **state)
 {
 	Core		core;
 	RaftMessage resign;
@@ -59,7 +59,7 @@ test_last_words(void **state)
 	core_start_member(&core, 0, 4, 5);
 	core_lead(&core);
 	core_run_until(&core, core.now_ns + MS(100));
-	raft_last_words(core_sent(&core, RAFT_MESSAGE_HEARTBEAT, 2), &resign);
+	raft_exit_resignation(core_sent(&core, RAFT_MESSAGE_HEARTBEAT, 2), &resign);
 
 	assert_int_equal(core_step_down(&core, RAFT_REASON_SHUTDOWN), RAFT_OK);
 	own = *core_sent(&core, RAFT_MESSAGE_RESIGN, 2);
@@ -387,7 +387,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_resignation),
-		cmocka_unit_test(test_last_words),
+		cmocka_unit_test(test_exit_resignation),
 		cmocka_unit_test(test_only_a_leader_steps_down),
 		cmocka_unit_test(test_ended_lease_never_starts_again),
 		cmocka_unit_test(test_choice_of_the_successor),

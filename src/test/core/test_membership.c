@@ -1,714 +1,815 @@
 /*-------------------------------------------------------------------------
  *
  * test_membership.c
- *		Birth of a cluster, and lost state.
+ *		Membership changes, witnesses and pause, on small clusters of whole cores.
  *
  *-------------------------------------------------------------------------
  */
-#include "core_fixture.h"
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
 
-/* ----------
- * Birth
- * ----------
- */
+#include <cmocka.h>
 
-static void
-test_nodes_climb_in_lockstep(void **state)
-{
-	Core		core;
-	RaftStanding step;
+#include "small_cluster.h"
 
-	(void) state;
-	core_start_standing(&core, 3, RAFT_NEW, 0);
-	for (step = RAFT_NEW; step < RAFT_MEMBER; step++)
-	{
-		/* One is not enough, whatever it says again. */
-		core_report(&core, 1, step, 0);
-		core_report(&core, 1, step, 0);
-		assert_int_equal(core.disk.standing, step);
-		assert_false(core_peer(&core, 1).awaited);
-		assert_true(core_peer(&core, 2).awaited);
-		assert_false(core_peer(&core, 0).awaited);
-		core_report(&core, 2, step, 0);
-		assert_int_equal(core.disk.standing, step + 1);
-		assert_int_equal(core_event(&core, RAFT_EVENT_STANDING)->standing, step + 1);
-	}
-	assert_int_equal(core.write_count, 3);
-	assert_int_equal(core.disk.term, 0);
-	assert_int_equal(core.disk.vote, RAFT_VOTE_NONE);
-	assert_int_equal(core.disk.max_promise_ns, PROMISE_NS);
-	assert_false(core_peer(&core, 1).awaited);
-
-	/* Nobody led before, so nobody has to be waited for. */
-	core_run_until_role(&core, RAFT_PRE_CANDIDATE);
-	assert_true(core.now_ns < CORE_START_NS + TIMEOUT_MIN_NS);
-	core_free(&core);
-}
-
-/* A report of a step ago does not serve for the next step. */
-static void
-test_lower_standing_is_waited_for(void **state)
-{
-	Core		core;
-
-	(void) state;
-	core_start_standing(&core, 3, RAFT_NEW, 0);
-	core_report(&core, 1, RAFT_NEW, 0);
-	core_report(&core, 2, RAFT_MET, 0);
-	assert_int_equal(core.disk.standing, RAFT_MET);
-	assert_true(core_peer(&core, 1).awaited);
-	assert_false(core_peer(&core, 2).awaited);
-	core_run_until(&core, core.now_ns + SECONDS(5));
-	assert_int_equal(core.disk.standing, RAFT_MET);
-	core_free(&core);
-}
-
-static void
-test_queries_go_to_all_until_answered(void **state)
-{
-	Core		core;
-
-	(void) state;
-	core_start_standing(&core, 3, RAFT_NEW, 0);
-	core_run_until(&core, core.now_ns + HEARTBEAT_NS);
-	assert_true(core_count_sent(&core, RAFT_MESSAGE_TERM_QUERY, 1) >= 1);
-	assert_true(core_count_sent(&core, RAFT_MESSAGE_TERM_QUERY, 2) >= 1);
-	assert_int_equal(core_sent(&core, RAFT_MESSAGE_TERM_QUERY, 1)->nonce,
-					 core.config.session);
-	core_run_until(&core, core.now_ns + HEARTBEAT_NS);
-	assert_int_equal(core_count_sent(&core, RAFT_MESSAGE_TERM_QUERY, 1), 1);
-	core_free(&core);
-}
-
-/* Reports must have been asked for in this session. */
-static void
-test_unasked_reports_do_not_count(void **state)
-{
-	Core		core;
-	RaftMessage message;
-
-	(void) state;
-	core_start_standing(&core, 2, RAFT_NEW, 0);
-	message = core_message(&core, RAFT_MESSAGE_TERM_REPORT, 1, 0);
-	message.standing = RAFT_NEW;
-	message.nonce = core.config.session - 1;
-	core_receive(&core, &message);
-	assert_int_equal(core.disk.standing, RAFT_NEW);
-
-	/* Nor does the mere mention of a standing in another message. */
-	message = core_message(&core, RAFT_MESSAGE_PROBE, 1, 0);
-	message.standing = RAFT_MET;
-	core_receive(&core, &message);
-	assert_int_equal(core.disk.standing, RAFT_NEW);
-	core_free(&core);
-}
-
-/* What a peer's former incarnation reported was said by somebody else. */
-static void
-test_report_of_a_former_session_is_forgotten(void **state)
-{
-	Core		core;
-	RaftMessage probe;
-
-	(void) state;
-	core_start_standing(&core, 3, RAFT_NEW, 0);
-	core_report(&core, 1, RAFT_NEW, 0);
-	probe = core_message(&core, RAFT_MESSAGE_PROBE, 1, 0);
-	probe.standing = RAFT_NEW;
-	probe.from_session = 555;
-	core_receive(&core, &probe);
-	assert_int_equal(core_peer(&core, 1).session, 555);
-	core_report(&core, 2, RAFT_NEW, 0);
-	assert_int_equal(core.disk.standing, RAFT_NEW);
-	assert_true(core_peer(&core, 1).awaited);
-	core_free(&core);
-}
-
-static void
-test_amnesiacs_report_does_not_count(void **state)
-{
-	Core		core;
-
-	(void) state;
-	core_start_standing(&core, 2, RAFT_NEW, 0);
-	core_report(&core, 1, RAFT_AMNESIAC, 7);
-	assert_int_equal(core.disk.standing, RAFT_NEW);
-	assert_true(core_peer(&core, 1).awaited);
-	core_free(&core);
-}
-
-static void
-test_one_member_is_enough_for_the_last_step(void **state)
-{
-	Core		core;
-
-	(void) state;
-	core_start_standing(&core, 3, RAFT_READY, 0);
-	core_report(&core, 1, RAFT_MEMBER, 4);
-	assert_int_equal(core.disk.standing, RAFT_MEMBER);
-	assert_int_equal(core.disk.term, 4);
-	assert_int_equal(core.disk.vote, RAFT_VOTE_SPOILED);
-	core_free(&core);
-
-	/* For an earlier step it is not even allowed. */
-	core_start_standing(&core, 3, RAFT_READY, 0);
-	core_report(&core, 1, RAFT_READY, 0);
-	assert_int_equal(core.disk.standing, RAFT_READY);
-	core_free(&core);
-}
-
-static void
-test_member_begins_with_the_greatest_term(void **state)
-{
-	Core		core;
-
-	(void) state;
-	core_start_standing(&core, 4, RAFT_READY, 3);
-	core_report(&core, 1, RAFT_READY, 0);
-	core_report(&core, 2, RAFT_READY, 9);
-	core_report(&core, 3, RAFT_READY, 7);
-	assert_int_equal(core.disk.standing, RAFT_MEMBER);
-	assert_int_equal(core.disk.term, 9);
-	assert_int_equal(core.disk.vote, RAFT_VOTE_SPOILED);
-	core_ask_vote(&core, 1, 9);
-	assert_true(core_refused(&core, RAFT_MESSAGE_VOTE_REPLY, 1,
-							 RAFT_REFUSAL_SPOILED));
-	core_free(&core);
-}
-
-/* Its own term alone spoils the vote as well: an old cluster of another size. */
-static void
-test_resized_cluster_keeps_term_and_silence(void **state)
-{
-	Core		core;
-	RaftDurable record = core_record(RAFT_NEW, 7, SECONDS(30));
-	RaftStanding step;
-
-	(void) state;
-	record.vote = RAFT_VOTE_SPOILED;
-	core_init(&core, 0, 2, record);
-	core_boot(&core, true);
-	for (step = RAFT_NEW; step < RAFT_MEMBER; step++)
-		core_report(&core, 1, step, 0);
-	assert_int_equal(core.disk.standing, RAFT_MEMBER);
-	assert_int_equal(core.disk.term, 7);
-	assert_int_equal(core.disk.vote, RAFT_VOTE_SPOILED);
-	assert_int_equal(core.disk.max_promise_ns, SECONDS(30));
-	assert_true(core_view(&core).abstains);
-	core_ask_vote(&core, 1, 8);
-	assert_true(core_refused(&core, RAFT_MESSAGE_VOTE_REPLY, 1,
-							 RAFT_REFUSAL_SILENT));
-	core_run_until(&core, CORE_START_NS + SECONDS(30));
-	core_ask_vote(&core, 1, 8);
-	assert_true(core_granted(&core, RAFT_MESSAGE_VOTE_REPLY, 1));
-	core_free(&core);
-}
-
-/* Its silence may end while the record is written that makes it a member. */
-static void
-test_silence_that_ends_with_the_last_write(void **state)
-{
-	Core		core;
-	RaftDurable record = core_record(RAFT_READY, 7, SECONDS(30));
-
-	(void) state;
-	record.vote = RAFT_VOTE_SPOILED;
-	core_init(&core, 0, 2, record);
-	core_boot(&core, true);
-	core_run_until(&core, CORE_START_NS + SECONDS(30) - MS(1));
-	core.write_ns = MS(5);
-	core_report(&core, 1, RAFT_READY, 0);
-	assert_int_equal(core.disk.standing, RAFT_MEMBER);
-	assert_false(core_view(&core).abstains);
-
-	/* Nobody leads, so nobody is waited for. */
-	core_run_until_role(&core, RAFT_PRE_CANDIDATE);
-	assert_true(core.now_ns < CORE_START_NS + SECONDS(30) + TIMEOUT_MIN_NS);
-	core_free(&core);
-}
-
-static void
-test_single_node_is_a_member_at_once(void **state)
-{
-	Core		core;
-
-	(void) state;
-	core_init(&core, 0, 1, core_record(RAFT_NEW, 0, 0));
-	core_boot(&core, false);
-	assert_int_equal(core.disk.standing, RAFT_MEMBER);
-	core_run_until_role(&core, RAFT_LEADER);
-	assert_int_equal(core.disk.term, 1);
-	core_free(&core);
-}
-
-/* Below MEMBER there are queries and reports, and nothing else. */
-static void
-test_unborn_node_takes_no_part(void **state)
-{
-	Core		core;
-	RaftMessage message;
-
-	(void) state;
-	core_start_standing(&core, 3, RAFT_READY, 0);
-	core_ask_vote(&core, 1, 1);
-	assert_int_equal(core.sent_count, 0);
-	core_ask_pre_vote(&core, 1, 1);
-	assert_int_equal(core.sent_count, 0);
-	core_heartbeat(&core, 1, 1, 1);
-	assert_int_equal(core.sent_count, 0);
-	assert_int_equal(core.disk.term, 0);
-	core_run_until(&core, core.now_ns + SECONDS(20));
-	assert_int_equal(core.disk.standing, RAFT_READY);
-	assert_int_equal(raft_counters(core.raft)->pre_votes_begun, 0);
-
-	message = core_message(&core, RAFT_MESSAGE_TERM_QUERY, 1, 0);
-	message.nonce = 99;
-	message.generation = 17;
-	message.standing = RAFT_READY;
-	core_receive(&core, &message);
-	assert_int_equal(core_sent(&core, RAFT_MESSAGE_TERM_REPORT, 1)->standing,
-					 RAFT_READY);
-	core_free(&core);
-}
-
-static void
-test_report_tells_term_standing_and_generation_seen(void **state)
-{
-	Core		core;
-	RaftMessage query;
-	const RaftMessage *answer;
-
-	(void) state;
-	core_start_member(&core, 0, 3, 5);
-	query = core_message(&core, RAFT_MESSAGE_TERM_QUERY, 1, 0);
-	query.nonce = 99;
-	query.generation = 17;
-	query.standing = RAFT_NEW;
-	core_receive(&core, &query);
-	answer = core_sent(&core, RAFT_MESSAGE_TERM_REPORT, 1);
-	assert_non_null(answer);
-	assert_int_equal(answer->nonce, 99);
-	assert_int_equal(answer->term, 5);
-	assert_int_equal(answer->standing, RAFT_MEMBER);
-	assert_int_equal(answer->generation, core.disk.generation);
-	assert_int_equal(answer->generation_seen, 17);
-
-	/* The greatest ever seen, not the latest: datagrams change places. */
-	query.generation = 12;
-	core_receive(&core, &query);
-	assert_int_equal(core_sent(&core, RAFT_MESSAGE_TERM_REPORT, 1)->generation_seen, 17);
-	core_free(&core);
-}
-
-/* ----------
- * Lost state
- * ----------
- */
-
-/* Nobody gets two steps ahead of a node that keeps its state. */
-static void
-test_two_steps_behind_is_amnesia(void **state)
-{
-	RaftStanding own;
-	RaftStanding other;
-
-	(void) state;
-	for (own = RAFT_NEW; own <= RAFT_MEMBER; own++)
-	{
-		for (other = RAFT_NEW; other <= RAFT_AMNESIAC; other++)
-		{
-			Core		core;
-			RaftMessage probe;
-			bool		behind = other <= RAFT_MEMBER && other >= own + 2;
-
-			core_start_standing(&core, 3, own, 0);
-
-			/* Told as what it is, also where the generation says it too. */
-			probe = core_message(&core, RAFT_MESSAGE_PROBE, 1, 0);
-			if (behind)
-			{
-				probe.type = RAFT_MESSAGE_PROBE_REPLY;
-				probe.generation_seen = core.disk.generation + 7;
-			}
-			probe.standing = other;
-			core_receive(&core, &probe);
-			assert_int_equal(core.disk.standing, behind ? RAFT_AMNESIAC : own);
-			if (behind)
-			{
-				assert_int_equal(core_view(&core).amnesia, RAFT_AMNESIA_LEFT_BEHIND);
-				assert_int_equal(core_event(&core, RAFT_EVENT_STANDING)->amnesia,
-								 RAFT_AMNESIA_LEFT_BEHIND);
-				assert_int_equal(core.disk.vote, RAFT_VOTE_SPOILED);
-				assert_int_equal(core.disk.max_promise_ns, RAFT_MAX_PROMISE_NS);
-			}
-			core_free(&core);
-		}
-	}
-}
-
-/* An amnesiac counts as a dead node for every quorum. */
-static void
-test_amnesiac_takes_no_part(void **state)
-{
-	Core		core;
-	RaftMessage message;
-	uint64_t	first_leader_ns;
-
-	(void) state;
-	core_start_standing(&core, 3, RAFT_AMNESIAC, 5);
-	assert_int_equal(core_view(&core).amnesia, RAFT_AMNESIA_RECORD);
-	core_run_until(&core, core.now_ns + SECONDS(70));
-
-	core_ask_vote(&core, 1, 6);
-	assert_null(core_sent(&core, RAFT_MESSAGE_VOTE_REPLY, 1));
-	core_ask_pre_vote(&core, 1, 6);
-	assert_null(core_sent(&core, RAFT_MESSAGE_PRE_VOTE_REPLY, 1));
-	core_heartbeat(&core, 2, 6, 1);
-	assert_null(core_sent(&core, RAFT_MESSAGE_HEARTBEAT_ACK, 2));
-	assert_int_equal(core_view(&core).promised_to, RAFT_NO_NODE);
-	assert_int_equal(core.disk.term, 5);
-
-	/* It learns who leads, for display. */
-	assert_int_equal(core_view(&core).leader_id, 2);
-	assert_int_equal(core_view(&core).leader_term, 6);
-	first_leader_ns = core.now_ns;
-	core_heartbeat(&core, 1, 4, 1);
-	assert_int_equal(core_view(&core).leader_id, 2);
-	assert_null(core_sent(&core, RAFT_MESSAGE_HEARTBEAT_REJECT, 1));
-	core_resignation(&core, RAFT_MESSAGE_TIMEOUT_NOW, 2, 6, 0);
-	assert_int_equal(core_view(&core).role, RAFT_FOLLOWER);
-	core_run_until(&core, first_leader_ns + TIMEOUT_MAX_NS + 1);
-	assert_int_equal(core_view(&core).leader_id, RAFT_NO_NODE);
-
-	message = core_message(&core, RAFT_MESSAGE_HEARTBEAT_REJECT, 1, 9);
-	core_receive(&core, &message);
-	assert_int_equal(core.disk.term, 5);
-	core_run_until(&core, core.now_ns + SECONDS(70));
-	assert_int_equal(raft_counters(core.raft)->pre_votes_begun, 0);
-	assert_int_equal(core.disk.standing, RAFT_AMNESIAC);
-
-	/* It says what it is when asked. */
-	message = core_message(&core, RAFT_MESSAGE_TERM_QUERY, 1, 5);
-	core_receive(&core, &message);
-	assert_int_equal(core_sent(&core, RAFT_MESSAGE_TERM_REPORT, 1)->standing,
-					 RAFT_AMNESIAC);
-
-	/* The mark survives a restart. */
-	core_restart(&core, SECONDS(100));
-	assert_int_equal(core_view(&core).standing, RAFT_AMNESIAC);
-	core_free(&core);
-}
-
-/* For display it follows a leader from term to term, without an own one. */
-static void
-test_amnesiac_learns_of_leaders(void **state)
-{
-	Core		core;
-	RaftMessage message;
-
-	(void) state;
-	core_start_standing(&core, 3, RAFT_AMNESIAC, 5);
-	core_heartbeat(&core, 2, 6, 1);
-	core_heartbeat(&core, 2, 8, 1);
-	assert_int_equal(core_view(&core).leader_id, 2);
-	assert_int_equal(core_view(&core).leader_term, 8);
-	assert_int_equal(core_view(&core).rank, RAFT_NO_RANK);
-	core_heartbeat(&core, 1, 9, 1);
-	assert_int_equal(core_view(&core).leader_id, 1);
-	assert_int_equal(core.disk.term, 5);
-
-	/* It has no term to compare with, but there are limits to everything. */
-	message = core_message(&core, RAFT_MESSAGE_HEARTBEAT, 1, 9);
-	message.subject_term = RAFT_TERM_LIMIT;
-	assert_int_equal(core_receive(&core, &message), RAFT_DROPPED);
-	message.subject_term = 9;
-	message.known_leader_term = RAFT_TERM_LIMIT;
-	assert_int_equal(core_receive(&core, &message), RAFT_DROPPED);
-
-	/* New settings are nothing to be written. */
-	assert_int_equal(core_reconfigure(&core, &core.config.timings), RAFT_OK);
-	assert_int_equal(core.write_count, 0);
-	core_free(&core);
-}
-
-static void
-test_greater_generation_seen_is_amnesia(void **state)
-{
-	Core		core;
-	RaftMessage reply;
-
-	(void) state;
-	core_start_member(&core, 0, 3, 5);
-	core_lead(&core);
-	reply = core_message(&core, RAFT_MESSAGE_PROBE_REPLY, 1, 6);
-	reply.generation_seen = core.disk.generation;
-	core_receive(&core, &reply);
-	assert_int_equal(core.disk.standing, RAFT_MEMBER);
-	assert_true(core_lease_is_valid(&core));
-
-	/* A leader hands over first, in good order. */
-	reply.generation_seen = core.disk.generation + 5;
-	core_receive(&core, &reply);
-	assert_int_equal(core.disk.standing, RAFT_AMNESIAC);
-	assert_int_equal(core.cell_end_ns, 0);
-	assert_int_equal(core_view(&core).amnesia, RAFT_AMNESIA_ROLLED_BACK);
-	assert_non_null(core_sent(&core, RAFT_MESSAGE_TIMEOUT_NOW, 1));
-	assert_non_null(core_sent(&core, RAFT_MESSAGE_RESIGN, 2));
-
-	/* The next record is above the one that was seen. */
-	assert_true(core.disk.generation > reply.generation_seen);
-	core_receive(&core, &reply);
-	assert_int_equal(core_view(&core).amnesia, RAFT_AMNESIA_ROLLED_BACK);
-	core_free(&core);
-}
-
-/*
- * Trap 37: compared is the present generation, so that a peer that saw our
- * datagrams in the wrong order does not frighten us.
- */
-static void
-test_own_datagrams_out_of_order_are_no_rollback(void **state)
-{
-	Core		core;
-	RaftMessage reply;
-	uint64_t	old_generation;
-
-	(void) state;
-	core_start_member(&core, 0, 3, 5);
-	old_generation = core.disk.generation;
-	core_ask_vote(&core, 1, 6);
-	reply = core_message(&core, RAFT_MESSAGE_PROBE_REPLY, 2, 5);
-	reply.generation_seen = old_generation + 1;
-	core_receive(&core, &reply);
-	reply.generation_seen = old_generation;
-	core_receive(&core, &reply);
-	assert_int_equal(core.disk.standing, RAFT_MEMBER);
-
-	/* Beyond all sense it is not believed at all. */
-	reply.generation_seen = core.disk.generation + RAFT_TERM_JUMP_LIMIT + 1;
-	assert_int_equal(core_receive(&core, &reply), RAFT_DROPPED);
-	assert_int_equal(core.disk.standing, RAFT_MEMBER);
-	core_free(&core);
-}
-
-/* The mark of a lost state gets lost no more, even if it cannot be written. */
-static void
-test_amnesia_that_cannot_be_written(void **state)
-{
-	Core		core;
-	RaftMessage message;
-
-	(void) state;
-	core_start_member(&core, 0, 3, 5);
-	message = core_message(&core, RAFT_MESSAGE_PROBE_REPLY, 1, 5);
-	message.generation_seen = 100;
-	core.failing_writes = 3;
-	core_receive(&core, &message);
-	assert_int_equal(core.disk.standing, RAFT_MEMBER);
-	assert_true(core_view(&core).storage_failed);
-
-	/* Until then it must not pass for one that knows what it did. */
-	message = core_message(&core, RAFT_MESSAGE_TERM_QUERY, 1, 5);
-	core_receive(&core, &message);
-	assert_int_equal(core_sent(&core, RAFT_MESSAGE_TERM_REPORT, 1)->standing,
-					 RAFT_AMNESIAC);
-	core_run_until(&core, core.now_ns + SECONDS(10));
-	assert_int_equal(core.disk.standing, RAFT_AMNESIAC);
-	assert_int_equal(core.disk.vote, RAFT_VOTE_SPOILED);
-	assert_int_equal(core.disk.max_promise_ns, RAFT_MAX_PROMISE_NS);
-	assert_int_equal(core_view(&core).amnesia, RAFT_AMNESIA_ROLLED_BACK);
-	core_free(&core);
-}
-
-/* The nodes of the trace below, each a core of its own. */
 enum
 {
-	A, B, C, D, E, TRACE_NODES
+	A, B, C, D, E
 };
 
-/* Bring the newest message of that type from one node to another. */
-static void
-carry(Core *cores, int32_t from, RaftMessageType type, int32_t to)
+#define VIEW(id)			(cluster->nodes[id].view)
+#define assert_roles(id, letters)	assert_string_equal(small_roles(cluster, id), letters)
+
+/* One step after the other, as long as that holds, but for ten seconds at most. */
+#define RUN_WHILE(condition) \
+	do \
+	{ \
+		uint64_t	end_ns = cluster->now_ns + 10000 * SMALL_MS; \
+		while ((condition) && cluster->now_ns < end_ns) \
+			small_step(cluster); \
+		assert_false(condition); \
+	} while (0)
+
+static SmallCluster *cluster;
+
+static int
+check_and_free(void **state)
 {
-	const RaftMessage *sent = core_sent(&cores[from], type, to);
-	RaftMessage message;
+	const char *broken = cluster->broken;
 
-	assert_non_null(sent);
-	message = *sent;
-	assert_int_equal(core_receive(&cores[to], &message), RAFT_OK);
-}
-
-/* The same of an answer that the addressee may be right not to give. */
-static void
-carry_if_any(Core *cores, int32_t from, RaftMessageType type, int32_t to)
-{
-	if (core_sent(&cores[from], type, to) != NULL)
-		carry(cores, from, type, to);
-}
-
-/* Time passes for all; only the leader A has timers that matter. */
-static void
-advance(Core *cores, uint64_t now_ns)
-{
-	int32_t		i;
-
-	core_run_until(&cores[A], now_ns);
-	for (i = B; i < TRACE_NODES; i++)
-		cores[i].now_ns = now_ns;
+	small_free(cluster);
+	if (broken != NULL)
+		print_error("broken: %s\n", broken);
+	return broken != NULL;
 }
 
 static void
-hear_leader(Core *cores, int32_t voter)
+change(RaftRequestKind kind, int32_t subject, RaftNodeRole role)
 {
-	carry(cores, A, RAFT_MESSAGE_HEARTBEAT, voter);
-	carry_if_any(cores, voter, RAFT_MESSAGE_HEARTBEAT_ACK, A);
+	assert_int_equal(small_change(cluster, kind, subject, role), RAFT_OUTCOME_DONE);
 }
 
-/*
- * Why an amnesiac must not even acknowledge heartbeats.  A leads in term 5,
- * with five nodes, and its lease needs two others at every moment.  C votes
- * for E in term 7, loses its file, and hears A again.  If C acknowledged that
- * heartbeat, and later one of E, both A and E would hold a lease; as it does
- * not, A steps down before E leads.
+static void
+ask(int32_t id, RaftRequestKind kind, int32_t subject, RaftNodeRole role, RaftResult expected)
+{
+	assert_int_equal(small_request(cluster, id, kind, subject, role), expected);
+}
+
+/* What was written before is committed first, if it can be. */
+static void
+assert_no_commits(uint64_t ms)
+{
+	small_run(cluster, 1);
+	assert_false(small_commits(cluster, ms));
+}
+
+/* A message that the sender has made up; returns the last one that it brings about. */
+static const RaftMessage *
+hand_over(RaftMessageType type, int32_t from, int32_t to, uint64_t term, const RaftStamp *stamp)
+{
+	RaftInput	input = {.type = RAFT_INPUT_MESSAGE};
+	RaftMessage *message = &input.of.message;
+
+	message->type = type;
+	message->from = from;
+	message->to = to;
+	message->from_session = cluster->nodes[from].config.session;
+	message->to_session = cluster->nodes[to].config.session;
+	message->term = message->subject_term = term;
+	message->known_leader = RAFT_NO_NODE;
+	message->standing = RAFT_MEMBER;
+	message->data_state = RAFT_DATA_STANDBY;
+	message->position.timeline = term;
+	message->database = 1;
+	message->cluster_id = VIEW(from).cluster_id;
+	message->stamp = *stamp;
+	message->incarnation = VIEW(from).incarnation;
+	message->round = 1;
+	cluster->delivered = cluster->sent;
+	assert_int_equal(small_feed(cluster, to, &input), RAFT_OK);
+	return &cluster->queue[(cluster->sent - 1) % SMALL_QUEUE];
+}
+
+static void
+transfer(int32_t from, int32_t to)
+{
+	RaftInput	input = {.type = RAFT_INPUT_TRANSFER,.of.successor = to};
+
+	RUN_WHILE(VIEW(from).role == RAFT_LEADER && small_feed(cluster, from, &input) != RAFT_OK);
+	RUN_WHILE(small_primary(cluster) != to);
+}
+
+/* ----------
+ * How memberships travel
+ * ----------
  */
+
+/* Otherwise the witness would refuse the only voter that is left for ever. */
 static void
-test_amnesiac_keeps_no_lease_alive(void **state)
+test_membership_is_taken_from_anybody(void **state)
 {
-	Core		cores[TRACE_NODES];
-	RaftDurable record;
-	RaftMessage probe;
-	uint64_t	t0;
-	int32_t		i;
+	cluster = small_create_stored("vvw");
+	cluster->loses_memberships = SMALL_BIT(B);
+	change(RAFT_REQUEST_ADD, D, RAFT_NODE_REPLICA);
+	small_crash(cluster, A);
+	cluster->loses_memberships = 0;
+	RUN_WHILE(small_primary(cluster) != B);
+	assert_roles(B, "wvwl");
+}
 
-	(void) state;
-	for (i = A; i < TRACE_NODES; i++)
-	{
-		core_init(&cores[i], i, TRACE_NODES,
-				  core_record(RAFT_MEMBER, i == E ? 6 : 4, 0));
-		cores[i].config.session = PEER_SESSION(i);
-		cores[i].write_ns = 0;
-		cores[i].config.timings.max_clock_drift_ppm = 0;
-		if (i == A)
-			cores[i].config.timings.heartbeat_interval_ns = MS(1);
-		core_boot(&cores[i], true);
-		core_meet_peers(&cores[i]);
-	}
-	core_elect(&cores[A]);
-	t0 = cores[A].now_ns;
-	advance(cores, t0 + MS(1));
+static void
+test_membership_brings_its_term_and_ends_a_candidacy(void **state)
+{
+	RaftMembership membership;
+	RaftInput	input = {.type = RAFT_INPUT_MEMBERSHIP,.of.membership = &membership};
 
-	/* Promises until 851, 858 and 895 ms; a lease until the second of them. */
-	hear_leader(cores, B);
-	advance(cores, t0 + MS(8));
-	hear_leader(cores, C);
-	assert_true(core_lease_is_valid(&cores[A]));
-	advance(cores, t0 + MS(45));
-	hear_leader(cores, D);
+	cluster = small_create_stored("vvv");
+	small_partition(cluster, SMALL_BIT(B));
+	RUN_WHILE(VIEW(B).role != RAFT_PRE_CANDIDATE);
+	membership = cluster->nodes[A].disk.membership;
+	membership.stamp.version++;
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_OK);
+	assert_int_equal(VIEW(B).role, RAFT_FOLLOWER);
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_DROPPED);
 
-	/* B's promise runs out, and B would vote for E; then it hears A again. */
-	advance(cores, t0 + MS(851));
-	core_tick(&cores[E], cores[E].now_ns);
-	assert_int_equal(core_view(&cores[E]).role, RAFT_PRE_CANDIDATE);
-	probe = *core_sent(&cores[E], RAFT_MESSAGE_PRE_VOTE, C);
-	carry(cores, E, RAFT_MESSAGE_PRE_VOTE, B);
-	carry(cores, B, RAFT_MESSAGE_PRE_VOTE_REPLY, E);
-	assert_int_equal(core_view(&cores[E]).granted_count, 2);
-	advance(cores, t0 + MS(855));
-	hear_leader(cores, B);
+	membership.stamp.term += 3;
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_OK);
+	assert_int_equal(cluster->nodes[B].disk.term, membership.stamp.term);
 
-	/* C's runs out: it would vote for E, and so E campaigns, and C votes. */
-	advance(cores, t0 + MS(859));
-	assert_true(core_lease_is_valid(&cores[A]));
-	core_receive(&cores[C], &probe);
-	carry(cores, C, RAFT_MESSAGE_PRE_VOTE_REPLY, E);
-	assert_int_equal(core_view(&cores[E]).role, RAFT_CANDIDATE);
-	assert_int_equal(cores[E].disk.term, 7);
-	probe = *core_sent(&cores[E], RAFT_MESSAGE_VOTE, D);
-	advance(cores, t0 + MS(865));
-	carry(cores, E, RAFT_MESSAGE_VOTE, C);
-	carry(cores, C, RAFT_MESSAGE_VOTE_REPLY, E);
-	assert_int_equal(core_view(&cores[E]).granted_count, 2);
+	/* A primary cannot enter it. */
+	assert_int_equal(small_feed(cluster, A, &input), RAFT_DROPPED);
+	assert_true(VIEW(A).must_stop);
 
-	/* C loses its file. */
-	record = core_record(RAFT_AMNESIAC, 0, RAFT_MAX_PROMISE_NS);
-	record.vote = RAFT_VOTE_SPOILED;
-	cores[C].disk = record;
-	cores[C].config.session = 555;
-	core_boot(&cores[C], false);
-	core_meet_peers(&cores[C]);
-	for (i = A; i < TRACE_NODES; i++)
-	{
-		if (i != C)
-		{
-			RaftMessage word = core_message(&cores[i], RAFT_MESSAGE_PROBE, C, 0);
+	membership.stamp.term++;
+	membership.cluster_id++;
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_DROPPED);
+	membership.members[A].role = RAFT_NODE_WITNESS;
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_INVALID);
+}
 
-			word.from_session = 555;
-			word.standing = RAFT_AMNESIAC;
-			core_receive(&cores[i], &word);
-		}
-	}
+static void
+test_votes_need_the_same_stamp(void **state)
+{
+	RaftStamp	stamp;
 
-	/* It hears A, whose lease rests on B and D. */
-	advance(cores, t0 + MS(890));
-	hear_leader(cores, C);
-	assert_int_equal(core_view(&cores[C]).leader_id, A);
-	assert_true(core_lease_is_valid(&cores[A]));
+	cluster = small_create_stored("vvvl");
+	small_partition(cluster, SMALL_BIT(B));
+	small_run(cluster, 1000);
+	stamp = VIEW(B).stamp;
+	assert_int_equal(hand_over(RAFT_MESSAGE_VOTE, D, B, 9, &stamp)->refusal, RAFT_REFUSAL_MEMBERSHIP);
+	stamp.version++;
+	assert_int_equal(hand_over(RAFT_MESSAGE_VOTE, C, B, 9, &stamp)->refusal, RAFT_REFUSAL_MEMBERSHIP);
+	stamp.version -= 2;
+	assert_int_equal(hand_over(RAFT_MESSAGE_VOTE, C, B, 9, &stamp)->refusal, RAFT_REFUSAL_MEMBERSHIP);
+	assert_int_not_equal(VIEW(B).term, 9);
+	(void) hand_over(RAFT_MESSAGE_VOTE, C, B, 9, &VIEW(B).stamp);
+	assert_int_equal(VIEW(B).vote, C);
+}
 
-	/* D's promise ends, and with it A's lease: before D votes for E. */
-	advance(cores, t0 + MS(895));
-	assert_int_equal(core_view(&cores[A]).role, RAFT_FOLLOWER);
-	advance(cores, t0 + MS(900));
-	core_receive(&cores[D], &probe);
-	carry(cores, D, RAFT_MESSAGE_VOTE_REPLY, E);
-	assert_int_equal(core_view(&cores[E]).role, RAFT_LEADER);
-	for (i = C; i <= D; i++)
-	{
-		const RaftMessage *ack;
+static void
+test_stale_data_node_is_never_elected(void **state)
+{
+	cluster = small_create_stored("vvw");
+	small_crash(cluster, B);
+	assert_no_commits(800);
+	assert_true(small_commits(cluster, 500));
+	assert_roles(A, "vww");
 
-		probe = core_message(&cores[i], RAFT_MESSAGE_HEARTBEAT, E, 7);
-		probe.round = 1;
-		core_receive(&cores[i], &probe);
-		ack = core_sent(&cores[i], RAFT_MESSAGE_HEARTBEAT_ACK, E);
-		if (ack != NULL)
-			carry(cores, i, RAFT_MESSAGE_HEARTBEAT_ACK, E);
-	}
+	small_crash(cluster, A);
+	small_start(cluster, B);
+	assert_no_commits(8000);
+	assert_roles(B, "vww");
+	assert_int_equal(VIEW(B).term, VIEW(A).term);
 
-	/* An amnesiac's acknowledgement would be needed for this one as well. */
-	assert_false(core_lease_is_valid(&cores[A]));
-	assert_false(core_lease_is_valid(&cores[E]));
-	probe = core_message(&cores[B], RAFT_MESSAGE_HEARTBEAT, E, 7);
-	probe.round = 1;
-	core_receive(&cores[B], &probe);
-	carry(cores, B, RAFT_MESSAGE_HEARTBEAT_ACK, E);
-	assert_true(core_lease_is_valid(&cores[E]));
-	for (i = A; i < TRACE_NODES; i++)
-		core_free(&cores[i]);
+	small_start(cluster, A);
+	RUN_WHILE(strcmp(small_roles(cluster, A), "vvw") != 0);
+	assert_true(small_commits(cluster, 500));
+}
+
+/* What it has beyond the only voter was never committed. */
+static void
+test_witness_does_not_compare_positions(void **state)
+{
+	cluster = small_create_stored("vvw");
+	cluster->cut_from[B] = SMALL_ALL;
+	RUN_WHILE(VIEW(B).node_role != RAFT_NODE_WITNESS);
+	small_crash(cluster, C);
+	small_crash(cluster, A);
+	cluster->nodes[B].wal.length = 0;
+	while (cluster->nodes[B].wal.length <= cluster->nodes[A].wal.length)
+		cluster->nodes[B].wal.records[cluster->nodes[B].wal.length++] = (uint8_t) VIEW(A).term;
+	small_start(cluster, A);
+	RUN_WHILE(small_primary(cluster) != A);
+}
+
+static void
+test_removed_node_is_told_and_stays_out(void **state)
+{
+	uint64_t	term;
+
+	cluster = small_create_stored("vvvv");
+	small_crash(cluster, D);
+	change(RAFT_REQUEST_ALTER, D, RAFT_NODE_NONE);
+	term = VIEW(A).term;
+	small_run(cluster, 3000);
+	small_start(cluster, D);
+	small_run(cluster, 5000);
+	assert_roles(D, "vvv-");
+	assert_int_equal(VIEW(D).leader_id, RAFT_NO_NODE);
+	assert_int_equal(VIEW(A).term, term);
+
+	change(RAFT_REQUEST_ADD, D, RAFT_NODE_VOTER);
+	RUN_WHILE(VIEW(D).node_role != RAFT_NODE_VOTER);
+}
+
+static void
+test_setting_is_stored_without_a_gap(void **state)
+{
+	cluster = small_create(3, 0);
+	ask(A, RAFT_REQUEST_ADD, D, RAFT_NODE_VOTER, RAFT_REFUSED);
+	small_crash(cluster, C);
+	change(RAFT_REQUEST_STORE, A, RAFT_NODE_VOTER);
+	assert_true(small_commits(cluster, 110));
+	small_start(cluster, C);
+	RUN_WHILE(VIEW(C).stamp.version != 1);
+	assert_int_equal(VIEW(C).node_role, RAFT_NODE_VOTER);
+	small_crash(cluster, A);
+	assert_true(small_commits(cluster, 3000));
+}
+
+/* ----------
+ * Who counts
+ * ----------
+ */
+
+static void
+test_only_voters_count_for_commits(void **state)
+{
+	cluster = small_create_stored("vvvl");
+	change(RAFT_REQUEST_ALTER, C, RAFT_NODE_WITNESS);
+	cluster->cut_from[B] = SMALL_ALL;
+	assert_no_commits(800);
+}
+
+static void
+test_replicas_give_neither_lease_nor_vote(void **state)
+{
+	cluster = small_create_stored("vvvll");
+	small_partition(cluster, SMALL_BIT(B) | SMALL_BIT(C));
+	small_crash(cluster, C);
+	small_run(cluster, 1000);
+	assert_int_equal(small_primary(cluster), RAFT_NO_NODE);
+	small_start(cluster, A);
+	assert_no_commits(5000);
+	assert_int_not_equal(VIEW(A).role, RAFT_LEADER);
+}
+
+static void
+test_new_leader_settles_its_stamp_before_it_commits(void **state)
+{
+	cluster = small_create_stored("vvv");
+	small_crash(cluster, A);
+	RUN_WHILE(VIEW(B).role != RAFT_LEADER);
+	assert_int_equal(cluster->nodes[B].disk.membership.stamp.term, VIEW(B).term);
+	assert_int_equal(cluster->nodes[B].rule.quorum_count, 0);
+
+	/* Nor does it count that C has the stamp, unless C says so in this term. */
+	(void) hand_over(RAFT_MESSAGE_HEARTBEAT_ACK, C, B, VIEW(B).term, &VIEW(C).stamp);
+	(void) hand_over(RAFT_MESSAGE_PROBE, C, B, VIEW(B).term + 1, &VIEW(B).stamp);
+	assert_int_equal(VIEW(B).change, RAFT_CHANGE_SETTLES);
+	assert_true(small_commits(cluster, 200));
+	assert_int_equal(VIEW(C).stamp.term, VIEW(B).term);
+}
+
+static void
+test_new_incarnation_begins_as_a_replica(void **state)
+{
+	uint64_t	former;
+
+	cluster = small_create_stored("vvv");
+	former = VIEW(C).incarnation;
+	small_crash(cluster, C);
+	small_lose_state(cluster, C);
+	small_start(cluster, C);
+	cluster->cut_from[C] = SMALL_ALL;
+	RUN_WHILE(VIEW(C).node_role != RAFT_NODE_REPLICA);
+	assert_int_not_equal(VIEW(C).incarnation, former);
+	small_run(cluster, 3000);
+	assert_roles(A, "vvl");
+	small_heal(cluster);
+	RUN_WHILE(VIEW(C).node_role != RAFT_NODE_VOTER);
+}
+
+static void
+test_new_incarnation_does_not_count_for_the_former(void **state)
+{
+	RaftReport	report = {C, 1, 1000, 0};
+
+	cluster = small_create_stored("vvv");
+	small_crash(cluster, B);
+	small_crash(cluster, C);
+	small_lose_state(cluster, C);
+	small_start(cluster, C);
+	small_run(cluster, 4000);
+	assert_int_equal(VIEW(C).standing, RAFT_MEMBER);
+	assert_int_equal(small_primary(cluster), RAFT_NO_NODE);
+	report.incarnation = VIEW(C).incarnation;
+	assert_int_equal(raft_committed_lsn(&report, 1, &cluster->nodes[A].rule, 1, 1000), 0);
+
+	small_start(cluster, A);
+	small_run(cluster, 5000);
+	assert_int_equal(VIEW(A).term, VIEW(B).term);
+}
+
+/* It has a setting, but must not recover by asking the others. */
+static void
+test_only_voter_that_lost_its_state_does_not_lead(void **state)
+{
+	cluster = small_create(3, 0);
+	change(RAFT_REQUEST_STORE, A, RAFT_NODE_VOTER);
+	change(RAFT_REQUEST_ALTER, B, RAFT_NODE_WITNESS);
+	change(RAFT_REQUEST_ALTER, C, RAFT_NODE_WITNESS);
+	small_crash(cluster, A);
+	small_lose_state(cluster, A);
+	cluster->nodes[A].wal.length = 1;
+	cluster->loses_memberships = SMALL_BIT(A);
+	small_start(cluster, A);
+	small_run(cluster, 65000);
+	assert_int_equal(VIEW(A).standing, RAFT_AMNESIAC);
+	small_heal(cluster);
+	assert_no_commits(5000);
+	assert_int_equal(VIEW(A).standing, RAFT_MEMBER);
+	assert_int_equal(VIEW(A).node_role, RAFT_NODE_NONE);
+}
+
+static void
+test_restored_snapshot_is_a_new_incarnation(void **state)
+{
+	RaftDurable snapshot;
+
+	cluster = small_create_stored("vvv");
+	snapshot = cluster->nodes[C].disk;
+	change(RAFT_REQUEST_ADD, D, RAFT_NODE_REPLICA);
+	change(RAFT_REQUEST_ALTER, D, RAFT_NODE_NONE);
+	small_run(cluster, 500);
+	cluster->nodes[C].disk = snapshot;
+	small_start(cluster, C);
+	RUN_WHILE(VIEW(C).incarnation == snapshot.incarnation || VIEW(C).node_role != RAFT_NODE_VOTER);
+}
+
+/* ----------
+ * The steps of a change
+ * ----------
+ */
+
+static void
+test_change_counts_by_both_memberships_until_it_is_settled(void **state)
+{
+	cluster = small_create_stored("vvw");
+	ask(A, RAFT_REQUEST_ALTER, B, RAFT_NODE_WITNESS, RAFT_OK);
+	assert_int_equal(VIEW(A).change, RAFT_CHANGE_READS_WAL);
+	assert_int_equal(cluster->nodes[A].rule.quorum_count, 2);
+	ask(A, RAFT_REQUEST_ADD, D, RAFT_NODE_VOTER, RAFT_BUSY);
+
+	cluster->loses_memberships = SMALL_ALL;
+	cluster->cut_from[B] = SMALL_ALL;
+	RUN_WHILE(VIEW(A).change != RAFT_CHANGE_SETTLES);
+	assert_no_commits(2000);
+	ask(A, RAFT_REQUEST_ALTER, C, RAFT_NODE_NONE, RAFT_BUSY);
+	assert_int_equal(VIEW(A).outcome, RAFT_OUTCOME_PENDING);
+
+	cluster->loses_memberships = SMALL_BIT(B);
+	assert_true(small_commits(cluster, 200));
+	assert_int_equal(VIEW(A).outcome, RAFT_OUTCOME_DONE);
+}
+
+/* Only C has the last commits beside the primary. */
+static void
+test_change_waits_for_the_wal(void **state)
+{
+	cluster = small_create_stored("vvv");
+	cluster->cut_from[B] = SMALL_ALL;
+	assert_true(small_commits(cluster, 200));
+	assert_true(small_commits(cluster, 200));
+	assert_int_equal(small_change(cluster, RAFT_REQUEST_ALTER, C, RAFT_NODE_NONE), RAFT_OUTCOME_FAILED);
+	assert_true(small_commits(cluster, 110));
+	small_heal(cluster);
+	small_run(cluster, 3000);
+	assert_roles(A, "vvv");
+	change(RAFT_REQUEST_ALTER, C, RAFT_NODE_NONE);
+}
+
+/* The lease rests on C. */
+static void
+test_change_waits_for_the_promises(void **state)
+{
+	cluster = small_create_stored("vvw");
+	change(RAFT_REQUEST_ALTER, B, RAFT_NODE_WITNESS);
+	small_crash(cluster, B);
+	small_run(cluster, 200);
+	assert_int_equal(small_change(cluster, RAFT_REQUEST_ALTER, C, RAFT_NODE_NONE), RAFT_OUTCOME_FAILED);
+	assert_roles(A, "vww");
+	assert_true(small_commits(cluster, 500));
+	assert_int_equal(raft_counters(cluster->nodes[A].raft)->lease_lapses, 0);
+}
+
+static void
+test_change_waits_for_the_promotion(void **state)
+{
+	cluster = small_create_stored("vvw");
+	cluster->is_not_promoted = SMALL_BIT(B);
+	small_crash(cluster, A);
+	RUN_WHILE(VIEW(B).role != RAFT_LEADER);
+	small_run(cluster, 2000);
+	assert_roles(B, "vvw");
+	ask(B, RAFT_REQUEST_ALTER, A, RAFT_NODE_NONE, RAFT_BUSY);
+
+	/* It does not wait for its predecessor again. */
+	cluster->is_not_promoted = 0;
+	assert_true(small_commits(cluster, 100));
+	assert_roles(B, "wvw");
+}
+
+/* And the second waits for a third. */
+static void
+test_one_node_begins_to_count_at_a_time(void **state)
+{
+	cluster = small_create_stored("v");
+	change(RAFT_REQUEST_ADD, B, RAFT_NODE_VOTER);
+	change(RAFT_REQUEST_ADD, C, RAFT_NODE_VOTER);
+	small_start(cluster, B);
+	small_run(cluster, 3000);
+	assert_roles(A, "vll");
+	small_start(cluster, C);
+	RUN_WHILE(VIEW(A).quorum == 1);
+	assert_roles(A, "vvl");
+	RUN_WHILE(VIEW(C).node_role != RAFT_NODE_VOTER);
+}
+
+static void
+test_every_original_node_is_replaced(void **state)
+{
+	cluster = small_create_stored("vvvvv");
+	change(RAFT_REQUEST_ALTER, B, RAFT_NODE_NONE);
+	ask(A, RAFT_REQUEST_ALTER, A, RAFT_NODE_NONE, RAFT_REFUSED);
+	transfer(A, E);
+	change(RAFT_REQUEST_ALTER, A, RAFT_NODE_NONE);
+	assert_roles(E, "--vvv");
+	small_crash(cluster, E);
+	assert_true(small_commits(cluster, 3000));
+}
+
+/* ----------
+ * Roles
+ * ----------
+ */
+
+static void
+test_two_sites_and_a_witness_lose_the_site_of_the_primary(void **state)
+{
+	cluster = small_create_stored("vvvvw");
+	small_partition(cluster, SMALL_BIT(A) | SMALL_BIT(B));
+	assert_no_commits(900);
+	assert_true(small_commits(cluster, 2000));
+	assert_roles(E, "wwvvw");
+
+	/* Two copies are the least. */
+	cluster->cut_from[C] = cluster->cut_from[D] = SMALL_ALL;
+	assert_no_commits(4000);
+	small_heal(cluster);
+	RUN_WHILE(strcmp(small_roles(cluster, E), "vvvvw") != 0);
+}
+
+static void
+test_cluster_without_witnesses_never_keeps_fewer_copies(void **state)
+{
+	cluster = small_create_stored("vvv");
+	cluster->cut_from[B] = cluster->cut_from[C] = SMALL_ALL;
+	assert_no_commits(5000);
+	assert_roles(A, "vvv");
+}
+
+static void
+test_predecessor_is_not_waited_for_again(void **state)
+{
+	cluster = small_create_stored("vvw");
+	small_crash(cluster, A);
+	RUN_WHILE(VIEW(B).role != RAFT_LEADER);
+	assert_true(small_commits(cluster, 200));
+}
+
+static void
+test_min_copies_makes_commits_wait(void **state)
+{
+	cluster = small_create_stored("vvw");
+	ask(A, RAFT_REQUEST_MIN_COPIES, 3, RAFT_NODE_NONE, RAFT_REFUSED);
+	change(RAFT_REQUEST_MIN_COPIES, 2, RAFT_NODE_NONE);
+	ask(A, RAFT_REQUEST_ALTER, B, RAFT_NODE_NONE, RAFT_REFUSED);
+	small_crash(cluster, B);
+	assert_no_commits(3000);
+	assert_roles(A, "vvw");
+
+	/* Also while the other voter is a replica again. */
+	small_lose_state(cluster, B);
+	small_start(cluster, B);
+	cluster->cut_from[B] = SMALL_ALL;
+	assert_no_commits(3000);
+	assert_roles(A, "vlw");
+	change(RAFT_REQUEST_MIN_COPIES, 1, RAFT_NODE_NONE);
+	assert_true(small_commits(cluster, 200));
+}
+
+static void
+test_min_copies_makes_a_pair(void **state)
+{
+	cluster = small_create_stored("vl");
+	change(RAFT_REQUEST_ALTER, B, RAFT_NODE_VOTER);
+	change(RAFT_REQUEST_MIN_COPIES, 2, RAFT_NODE_NONE);
+	RUN_WHILE(VIEW(B).node_role != RAFT_NODE_VOTER);
+	assert_true(small_commits(cluster, 200));
+}
+
+/* ----------
+ * Birth, force and pause
+ * ----------
+ */
+
+static void
+test_birth_is_an_act(void **state)
+{
+	cluster = small_create(0, SMALL_BIT(B));
+	small_start(cluster, A);
+	small_start(cluster, B);
+	assert_no_commits(65000);
+	ask(B, RAFT_REQUEST_FOUND, B, RAFT_NODE_VOTER, RAFT_REFUSED);
+	ask(A, RAFT_REQUEST_FOUND, A, RAFT_NODE_VOTER, RAFT_OK);
+	assert_true(small_commits(cluster, 1000));
+	ask(A, RAFT_REQUEST_FOUND, A, RAFT_NODE_VOTER, RAFT_REFUSED);
+}
+
+static void
+test_force_keeps_the_former_cluster_out(void **state)
+{
+	uint64_t	term;
+
+	cluster = small_create_stored("vvvvv");
+	ask(A, RAFT_REQUEST_FORCE, A, RAFT_NODE_VOTER, RAFT_REFUSED);
+	ask(C, RAFT_REQUEST_FORCE, C, RAFT_NODE_VOTER, RAFT_REFUSED);
+	cluster->cut_from[C] = SMALL_ALL;
+	small_run(cluster, 300);
+	small_crash(cluster, B);
+	small_crash(cluster, D);
+	small_crash(cluster, E);
+	small_run(cluster, 5000);
+	ask(C, RAFT_REQUEST_FORCE, C, RAFT_NODE_VOTER, RAFT_REFUSED);
+
+	term = VIEW(A).term;
+	ask(A, RAFT_REQUEST_FORCE, A, RAFT_NODE_VOTER, RAFT_OK);
+	RUN_WHILE(small_primary(cluster) != A);
+	assert_true(small_commits(cluster, 3000));
+	assert_true(VIEW(A).term > term + RAFT_FORGET_TIMELINE_JUMP);
+	term = VIEW(C).term;
+	small_heal(cluster);
+	change(RAFT_REQUEST_ADD, C, RAFT_NODE_REPLICA);
+	small_run(cluster, 3000);
+	assert_int_equal(VIEW(C).term, term);
+
+	small_lose_state(cluster, C);
+	small_start(cluster, C);
+	RUN_WHILE(VIEW(C).node_role != RAFT_NODE_REPLICA);
+}
+
+static void
+test_force_needs_the_newest_data(void **state)
+{
+	cluster = small_create_stored("vvvvv");
+	cluster->cut_from[C] = SMALL_ALL;
+	small_run(cluster, 300);
+	small_crash(cluster, A);
+	small_crash(cluster, D);
+	small_crash(cluster, E);
+	small_run(cluster, 5000);
+	ask(C, RAFT_REQUEST_FORCE, C, RAFT_NODE_VOTER, RAFT_REFUSED);
+	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
+	assert_true(small_commits(cluster, 3000));
+}
+
+static void
+assert_obstacle(int32_t id, RaftForceObstacle expected, int32_t concerned)
+{
+	int32_t		node_id;
+
+	assert_int_equal(raft_force_obstacle(cluster->nodes[id].raft, &node_id), expected);
+	assert_int_equal(node_id, concerned);
+	if (expected != RAFT_FORCE_FREE)
+		ask(id, RAFT_REQUEST_FORCE, id, RAFT_NODE_VOTER, RAFT_REFUSED);
+}
+
+/* As while its server replays WAL after a start, or if its data is rejected. */
+static void
+lose_position(int32_t id)
+{
+	RaftInput	input = {.type = RAFT_INPUT_DATA,.of.data.state = RAFT_DATA_UNKNOWN};
+
+	cluster->nodes[id].state = RAFT_DATA_UNKNOWN;
+	assert_int_equal(small_feed(cluster, id, &input), RAFT_OK);
+}
+
+static void
+test_force_needs_final_positions(void **state)
+{
+	cluster = small_create_stored("vvvll");
+	small_crash(cluster, A);
+	small_crash(cluster, B);
+	small_crash(cluster, C);
+	lose_position(E);
+	small_run(cluster, 5000);
+	assert_obstacle(D, RAFT_FORCE_UNKNOWN_DATA, E);
+
+	small_crash(cluster, E);
+	cluster->nodes[E].config.database++;
+	small_start(cluster, E);
+	small_run(cluster, 5000);
+	assert_obstacle(D, RAFT_FORCE_OTHER_DATABASE, E);
+
+	small_crash(cluster, E);
+	small_run(cluster, 5000);
+	assert_obstacle(D, RAFT_FORCE_FREE, RAFT_NO_NODE);
+}
+
+static void
+test_force_is_refused_while_a_majority_could_elect(void **state)
+{
+	cluster = small_create_stored("vvwl");
+	change(RAFT_REQUEST_PAUSE, A, RAFT_NODE_NONE);
+	small_run(cluster, 200);
+	small_crash(cluster, A);
+	small_run(cluster, 5000);
+	assert_obstacle(B, RAFT_FORCE_MAJORITY, RAFT_NO_NODE);
+	assert_obstacle(D, RAFT_FORCE_MAJORITY, RAFT_NO_NODE);
+
+	/* The same nodes run, but their only voter has no usable data. */
+	small_crash(cluster, D);
+	lose_position(B);
+	small_run(cluster, 5000);
+	assert_obstacle(B, RAFT_FORCE_FREE, RAFT_NO_NODE);
+}
+
+/* A is the only voter, and is lost.  With the witness C, it would be a majority. */
+static void
+lose_only_voter(void)
+{
+	cluster = small_create_stored("vvw");
+	small_crash(cluster, B);
+	RUN_WHILE(strcmp(small_roles(cluster, C), "vww") != 0);
+	small_crash(cluster, A);
+	small_start(cluster, B);
+	small_run(cluster, 5000);
+}
+
+static void
+test_survivors_never_elect_the_lost_server(void **state)
+{
+	lose_only_voter();
+	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
+	RUN_WHILE(small_primary(cluster) != B);
+	assert_true(membership_is_given_up(&cluster->nodes[C].disk.membership));
+
+	small_start(cluster, A);
+	small_run(cluster, 5000);
+	assert_int_equal(VIEW(A).role, RAFT_FOLLOWER);
+	assert_int_equal(VIEW(A).node_role, RAFT_NODE_REPLICA);
+}
+
+static void
+test_force_waits_for_survivors_across_a_restart(void **state)
+{
+	uint64_t	former;
+
+	lose_only_voter();
+	former = VIEW(B).cluster_id;
+	cluster->loses_memberships = SMALL_BIT(C);
+	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
+	assert_no_commits(5000);
+	small_crash(cluster, B);
+	small_start(cluster, B);
+	assert_no_commits(5000);
+	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
+	assert_int_equal(VIEW(B).cluster_id, former);
+	assert_int_equal(VIEW(B).role, RAFT_FOLLOWER);
+
+	cluster->loses_memberships = 0;
+	RUN_WHILE(small_primary(cluster) != B);
+	assert_int_not_equal(VIEW(B).cluster_id, former);
+}
+
+static void
+test_only_one_of_two_forces_succeeds(void **state)
+{
+	cluster = small_create_stored("vll");
+	cluster->is_not_promoted = SMALL_BIT(C);
+	small_crash(cluster, A);
+	small_run(cluster, 5000);
+	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
+	ask(C, RAFT_REQUEST_FORCE, C, RAFT_NODE_VOTER, RAFT_OK);
+	small_run(cluster, 8000);
+	assert_int_equal(VIEW(B).role, RAFT_FOLLOWER);
+	assert_int_not_equal(VIEW(B).incarnation, MEMBERSHIP_FORCING_INCARNATION);
+	assert_int_equal(VIEW(B).cluster_id, VIEW(A).cluster_id);
+	assert_int_not_equal(VIEW(C).cluster_id, VIEW(A).cluster_id);
+
+	/* If that one is lost too, the other can still be forced. */
+	small_crash(cluster, C);
+	ask(B, RAFT_REQUEST_FORCE, B, RAFT_NODE_VOTER, RAFT_OK);
+	RUN_WHILE(small_primary(cluster) != B);
+}
+
+static void
+test_only_the_last_leader_returns_during_a_pause(void **state)
+{
+	cluster = small_create_stored("vvv");
+	change(RAFT_REQUEST_PAUSE, A, RAFT_NODE_NONE);
+	assert_int_equal(VIEW(A).successor, RAFT_NO_NODE);
+	small_run(cluster, 200);
+	small_crash(cluster, A);
+	assert_no_commits(5000);
+	small_start(cluster, A);
+	RUN_WHILE(small_primary(cluster) != A);
+
+	small_run(cluster, 200);
+	transfer(A, C);
+	small_run(cluster, 200);
+	small_crash(cluster, C);
+	assert_no_commits(5000);
+}
+
+static void
+test_resume_without_a_leader(void **state)
+{
+	cluster = small_create_stored("vvv");
+	change(RAFT_REQUEST_PAUSE, A, RAFT_NODE_NONE);
+	ask(B, RAFT_REQUEST_RESUME, B, RAFT_NODE_NONE, RAFT_NOT_LEADER);
+	small_crash(cluster, A);
+	small_run(cluster, 2000);
+
+	/* A request that finds no majority does not wait for one for ever. */
+	small_partition(cluster, SMALL_BIT(B));
+	ask(B, RAFT_REQUEST_RESUME, B, RAFT_NODE_NONE, RAFT_BUSY);
+	small_run(cluster, 10000);
+	small_heal(cluster);
+	assert_no_commits(5000);
+
+	ask(B, RAFT_REQUEST_RESUME, B, RAFT_NODE_NONE, RAFT_BUSY);
+	RUN_WHILE(small_primary(cluster) != B || VIEW(C).is_paused);
+
+	/* The next pause stays. */
+	change(RAFT_REQUEST_PAUSE, A, RAFT_NODE_NONE);
+	small_run(cluster, 1000);
+	assert_true(VIEW(B).is_paused);
 }
 
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_nodes_climb_in_lockstep),
-		cmocka_unit_test(test_lower_standing_is_waited_for),
-		cmocka_unit_test(test_queries_go_to_all_until_answered),
-		cmocka_unit_test(test_unasked_reports_do_not_count),
-		cmocka_unit_test(test_report_of_a_former_session_is_forgotten),
-		cmocka_unit_test(test_amnesiacs_report_does_not_count),
-		cmocka_unit_test(test_one_member_is_enough_for_the_last_step),
-		cmocka_unit_test(test_member_begins_with_the_greatest_term),
-		cmocka_unit_test(test_resized_cluster_keeps_term_and_silence),
-		cmocka_unit_test(test_silence_that_ends_with_the_last_write),
-		cmocka_unit_test(test_single_node_is_a_member_at_once),
-		cmocka_unit_test(test_unborn_node_takes_no_part),
-		cmocka_unit_test(test_report_tells_term_standing_and_generation_seen),
-		cmocka_unit_test(test_two_steps_behind_is_amnesia),
-		cmocka_unit_test(test_amnesiac_takes_no_part),
-		cmocka_unit_test(test_amnesiac_learns_of_leaders),
-		cmocka_unit_test(test_greater_generation_seen_is_amnesia),
-		cmocka_unit_test(test_own_datagrams_out_of_order_are_no_rollback),
-		cmocka_unit_test(test_amnesia_that_cannot_be_written),
-		cmocka_unit_test(test_amnesiac_keeps_no_lease_alive),
+		cmocka_unit_test_teardown(test_membership_is_taken_from_anybody, check_and_free),
+		cmocka_unit_test_teardown(test_membership_brings_its_term_and_ends_a_candidacy, check_and_free),
+		cmocka_unit_test_teardown(test_votes_need_the_same_stamp, check_and_free),
+		cmocka_unit_test_teardown(test_stale_data_node_is_never_elected, check_and_free),
+		cmocka_unit_test_teardown(test_witness_does_not_compare_positions, check_and_free),
+		cmocka_unit_test_teardown(test_removed_node_is_told_and_stays_out, check_and_free),
+		cmocka_unit_test_teardown(test_setting_is_stored_without_a_gap, check_and_free),
+		cmocka_unit_test_teardown(test_only_voters_count_for_commits, check_and_free),
+		cmocka_unit_test_teardown(test_replicas_give_neither_lease_nor_vote, check_and_free),
+		cmocka_unit_test_teardown(test_new_leader_settles_its_stamp_before_it_commits, check_and_free),
+		cmocka_unit_test_teardown(test_new_incarnation_begins_as_a_replica, check_and_free),
+		cmocka_unit_test_teardown(test_new_incarnation_does_not_count_for_the_former, check_and_free),
+		cmocka_unit_test_teardown(test_only_voter_that_lost_its_state_does_not_lead, check_and_free),
+		cmocka_unit_test_teardown(test_restored_snapshot_is_a_new_incarnation, check_and_free),
+		cmocka_unit_test_teardown(test_change_counts_by_both_memberships_until_it_is_settled, check_and_free),
+		cmocka_unit_test_teardown(test_change_waits_for_the_wal, check_and_free),
+		cmocka_unit_test_teardown(test_change_waits_for_the_promises, check_and_free),
+		cmocka_unit_test_teardown(test_change_waits_for_the_promotion, check_and_free),
+		cmocka_unit_test_teardown(test_one_node_begins_to_count_at_a_time, check_and_free),
+		cmocka_unit_test_teardown(test_every_original_node_is_replaced, check_and_free),
+		cmocka_unit_test_teardown(test_two_sites_and_a_witness_lose_the_site_of_the_primary, check_and_free),
+		cmocka_unit_test_teardown(test_cluster_without_witnesses_never_keeps_fewer_copies, check_and_free),
+		cmocka_unit_test_teardown(test_predecessor_is_not_waited_for_again, check_and_free),
+		cmocka_unit_test_teardown(test_min_copies_makes_commits_wait, check_and_free),
+		cmocka_unit_test_teardown(test_min_copies_makes_a_pair, check_and_free),
+		cmocka_unit_test_teardown(test_birth_is_an_act, check_and_free),
+		cmocka_unit_test_teardown(test_force_keeps_the_former_cluster_out, check_and_free),
+		cmocka_unit_test_teardown(test_force_needs_the_newest_data, check_and_free),
+		cmocka_unit_test_teardown(test_force_needs_final_positions, check_and_free),
+		cmocka_unit_test_teardown(test_force_is_refused_while_a_majority_could_elect, check_and_free),
+		cmocka_unit_test_teardown(test_survivors_never_elect_the_lost_server, check_and_free),
+		cmocka_unit_test_teardown(test_force_waits_for_survivors_across_a_restart, check_and_free),
+		cmocka_unit_test_teardown(test_only_one_of_two_forces_succeeds, check_and_free),
+		cmocka_unit_test_teardown(test_only_the_last_leader_returns_during_a_pause, check_and_free),
+		cmocka_unit_test_teardown(test_resume_without_a_leader, check_and_free),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

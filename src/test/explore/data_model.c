@@ -341,7 +341,7 @@ report(const DataNode *node, int32_t id, DataNode *leader, int32_t leader_id,
 	RaftPosition end = end_of(node);
 	uint8_t		timeline = current_timeline(leader);
 	RaftStream	stream = {leader_id, timeline, true};
-	RaftAllegiance allegiance = {0, leader_id};
+	RaftAckTarget ack_target = {0, leader_id};
 	RaftDataMark mark = mark_of(node);
 	uint64_t	lsn;
 
@@ -364,10 +364,10 @@ report(const DataNode *node, int32_t id, DataNode *leader, int32_t leader_id,
 
 	/* It has heard who leads in its term, or it has not. */
 	if (node->is_amnesiac == 0 && raft_may_confirm(&mark))
-		allegiance.term = node->term;
+		ack_target.term = node->term;
 	if (leader->term != node->term)
-		allegiance.leader = RAFT_NO_NODE;
-	lsn = raft_reported_lsn(&allegiance, &stream, end.lsn);
+		ack_target.leader = RAFT_NO_NODE;
+	lsn = raft_reported_lsn(&ack_target, &stream, end.lsn);
 	if (lsn <= leader->reported[id])
 		return false;
 	leader->reported[id] = (uint8_t) lsn;
@@ -379,7 +379,7 @@ static bool
 commit(DataCluster *cluster, int32_t id, const ExploreBounds *bounds, const char **broken)
 {
 	DataNode   *node = &cluster->node[id];
-	static RaftRoster roster;
+	static RaftMembership membership;
 	static RaftCommitRule rule;
 	RaftReport	reports[DATA_MAX_NODES] = {{0}};
 	uint64_t	own_lsn = 0;
@@ -398,10 +398,10 @@ commit(DataCluster *cluster, int32_t id, const ExploreBounds *bounds, const char
 	}
 	for (i = node->length; i > 0 && timeline_of(node->log[i - 1]) == node->term; i--)
 		own_lsn = (uint64_t) i + 1;
-	if (roster.count != bounds->node_count)
+	if (membership.count != bounds->node_count)
 	{
-		roster_from_setting(&roster, bounds->node_count);
-		raft_commit_rule_of(&roster, id, &rule);
+		membership_from_setting(&membership, bounds->node_count);
+		raft_commit_rule_of(&membership, id, &rule);
 	}
 	rule.primary = id;
 	committed = raft_committed_lsn(reports, count, &rule, own_lsn,

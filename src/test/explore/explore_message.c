@@ -82,7 +82,7 @@ normalise(RaftMessage *message)
 		message->promise_ns = raft_promise_ns(&config.timings);
 	}
 	if (type == RAFT_MESSAGE_HEARTBEAT)
-		message->successor = RAFT_NO_NODE;	/* for last words */
+		message->successor = RAFT_NO_NODE;	/* for exit resignation */
 	if (type == RAFT_MESSAGE_PRE_VOTE || type == RAFT_MESSAGE_VOTE)
 		message->nonce = state_nonce(type == RAFT_MESSAGE_PRE_VOTE,
 									 message->from_session, message->subject_term);

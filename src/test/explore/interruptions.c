@@ -76,15 +76,15 @@ static bool
 has_wanted_roles(const SmallCluster *cluster)
 {
 	int32_t		primary = small_primary(cluster);
-	const RaftRoster *roster;
+	const RaftMembership *membership;
 	int32_t		waiting = 0;
 
 	if (primary == RAFT_NO_NODE || cluster->nodes[primary].view.change != RAFT_CHANGE_NONE)
 		return false;
-	roster = &cluster->nodes[primary].disk.roster;
-	for (int32_t i = 0; i < roster->count; i++)
-		waiting += roster->members[i].role != roster->members[i].wanted;
-	return waiting == 0 || (waiting == 1 && roster_majority(roster).needed == 1);
+	membership = &cluster->nodes[primary].disk.membership;
+	for (int32_t i = 0; i < membership->count; i++)
+		waiting += membership->members[i].role != membership->members[i].wanted;
+	return waiting == 0 || (waiting == 1 && membership_majority(membership).needed == 1);
 }
 
 static bool

@@ -102,7 +102,7 @@ strike(FuzzInput *input, int32_t id)
 			(void) stage_transfer(&stage, id, fuzz_below(input, stage.count));
 			break;
 		case 5:
-			(void) stage_last_words(&stage, id);
+			(void) stage_exit_resignation(&stage, id);
 			break;
 		case 6:
 			node->paused = !node->paused;

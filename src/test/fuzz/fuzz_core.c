@@ -8,7 +8,7 @@
  * sent: a term never goes back, a vote is given once, nothing is told before it is
  * durable, and nothing is granted inside a promise.
  *
- * An input that begins with WITH_ROSTERS or more also has any rosters and requests.
+ * An input that begins with WITH_MEMBERSHIPS or more also has any memberships and requests.
  *
  *-------------------------------------------------------------------------
  */
@@ -18,10 +18,10 @@
 
 #define NODES_MAX		5
 #define EVENTS_MAX		200
-#define WITH_ROSTERS	240
+#define WITH_MEMBERSHIPS	240
 
 static Core core;
-static bool has_rosters;
+static bool has_memberships;
 
 /* A later start of each peer has a later session. */
 static uint64_t sessions[NODES_MAX];
@@ -133,16 +133,16 @@ change_stamp(FuzzInput *input, RaftStamp *stamp)
 	stamp->version += (uint32_t) fuzz_below(input, 4) - 1;
 }
 
-/* Mostly the sender has the node's roster, and is the node that this names. */
+/* Mostly the sender has the node's membership, and is the node that this names. */
 static void
-tell_roster(FuzzInput *input, RaftMessage *message)
+tell_membership(FuzzInput *input, RaftMessage *message)
 {
-	const RaftRoster *roster = raft_roster(core.raft);
+	const RaftMembership *membership = raft_membership(core.raft);
 	int			oddity = fuzz_below(input, 8);
 
-	message->cluster_id = roster->cluster_id;
-	message->stamp = roster->stamp;
-	message->incarnation = roster->members[message->from].incarnation;
+	message->cluster_id = membership->cluster_id;
+	message->stamp = membership->stamp;
+	message->incarnation = membership->members[message->from].incarnation;
 	message->to_incarnation = core.disk.incarnation;
 	if (oddity == 1)
 		change_stamp(input, &message->stamp);
@@ -152,21 +152,21 @@ tell_roster(FuzzInput *input, RaftMessage *message)
 		message->is_witness = true;
 }
 
-/* The node's own roster, with some changes. */
+/* The node's own membership, with some changes. */
 static void
-offer_roster(FuzzInput *input)
+offer_membership(FuzzInput *input)
 {
-	RaftRoster	roster = *raft_roster(core.raft);
-	RaftInput	offer = {.type = RAFT_INPUT_ROSTER,.of.roster = &roster};
+	RaftMembership membership = *raft_membership(core.raft);
+	RaftInput	offer = {.type = RAFT_INPUT_MEMBERSHIP,.of.membership = &membership};
 
-	change_stamp(input, &roster.stamp);
+	change_stamp(input, &membership.stamp);
 	if (fuzz_below(input, 8) == 7)
-		roster.cluster_id++;
-	roster.is_paused = fuzz_below(input, 4) == 3;
+		membership.cluster_id++;
+	membership.is_paused = fuzz_below(input, 4) == 3;
 	for (int left = fuzz_below(input, 4); left > 0; left--)
 	{
 		int32_t		id = fuzz_below(input, NODES_MAX);
-		RaftMember *member = &roster.members[id];
+		RaftMember *member = &membership.members[id];
 
 		member->role = (RaftNodeRole) fuzz_below(input, RAFT_NODE_VOTER + 1);
 		member->wanted = member->role != RAFT_NODE_NONE && fuzz_below(input, 2) == 0 ?
@@ -174,8 +174,8 @@ offer_roster(FuzzInput *input)
 		member->address = (uint64_t) id + 1;
 		if (fuzz_below(input, 2) == 1)
 			member->incarnation = id == 0 ? core.disk.incarnation : (uint64_t) fuzz_below(input, 3);
-		if (roster.count <= id)
-			roster.count = id + 1;
+		if (membership.count <= id)
+			membership.count = id + 1;
 	}
 	(void) core_feed(&core, &offer);
 }
@@ -213,7 +213,7 @@ static void
 hear(FuzzInput *input)
 {
 	RaftMessageType type = (RaftMessageType) (1 + fuzz_below(input, RAFT_MESSAGE_TYPE_LAST));
-	int32_t		from = 1 + fuzz_below(input, (has_rosters ? NODES_MAX : core.config.node_count) - 1);
+	int32_t		from = 1 + fuzz_below(input, (has_memberships ? NODES_MAX : core.config.node_count) - 1);
 	bool		is_answer = fuzz_below(input, 2) == 1;
 	RaftMessage message = core_message(&core, type, from, core.disk.term);
 
@@ -228,8 +228,8 @@ hear(FuzzInput *input)
 	else if (type == RAFT_MESSAGE_HEARTBEAT_ACK)
 		message = core_ack_message(&core, from, 1 + fuzz_byte(input), PROMISE_NS);
 	change_fields(input, &message);
-	if (has_rosters)
-		tell_roster(input, &message);
+	if (has_memberships)
+		tell_membership(input, &message);
 
 	if (fuzz_byte(input) == 255)
 		sessions[from]++;
@@ -241,7 +241,7 @@ hear(FuzzInput *input)
 		message.stranger = true;
 		message.challenge = 1 + fuzz_byte(input);
 	}
-	if (has_rosters && message.type == RAFT_MESSAGE_HEARTBEAT_ACK)
+	if (has_memberships && message.type == RAFT_MESSAGE_HEARTBEAT_ACK)
 		message.confirmed_lsn = core.data.position.lsn - (uint64_t) fuzz_below(input, 2);
 	(void) core_receive(&core, &message);
 }
@@ -298,15 +298,15 @@ run(uint64_t duration_ns)
 static void
 do_something(FuzzInput *input)
 {
-	int			what = fuzz_below(input, has_rosters ? 20 : 16);
+	int			what = fuzz_below(input, has_memberships ? 20 : 16);
 
 	if (core.crashed)
 		restart(MS(fuzz_byte(input) * 20));
 	else if (what >= 18)
 		make_request(input);
 	else if (what >= 16)
-		offer_roster(input);
-	else if (what < 9 && (has_rosters || core.config.node_count > 1))
+		offer_membership(input);
+	else if (what < 9 && (has_memberships || core.config.node_count > 1))
 		hear(input);
 	else if (what < 11)
 		core_tick(&core, core.now_ns + MS(fuzz_byte(input)));
@@ -359,11 +359,11 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 
 	/* A setting can be stored only with its addresses. */
-	has_rosters = size > 0 && data[0] >= WITH_ROSTERS;
-	if (has_rosters)
+	has_memberships = size > 0 && data[0] >= WITH_MEMBERSHIPS;
+	if (has_memberships)
 	{
 		for (int i = 0; i < count; i++)
-			core.disk.roster.members[i].address = (uint64_t) i + 1;
+			core.disk.membership.members[i].address = (uint64_t) i + 1;
 		restart(0);
 	}
 	for (int i = 0; i < EVENTS_MAX && input.size > 0; i++)

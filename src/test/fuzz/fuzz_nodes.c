@@ -26,7 +26,7 @@ decode(const uint8 *bytes, size_t length)
 	for (int i = 0; i < RAFT_MAX_NODES; i++)
 	{
 		FUZZ_CHECK(strpbrk(list.addresses[i].host, " \t\n'\"\\$`;&|<>*=,/") == NULL);
-		FUZZ_CHECK(roster_role(&list.roster, i) == RAFT_NODE_NONE || list.addresses[i].port != 0);
+		FUZZ_CHECK(membership_role(&list.membership, i) == RAFT_NODE_NONE || list.addresses[i].port != 0);
 	}
 }
 

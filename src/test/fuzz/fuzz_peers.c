@@ -118,7 +118,7 @@ parse_address(const char *text)
 static void
 expand(const char *command)
 {
-	LeaderNews	news = {.leader_id = config_peers.count - 1,.role = "follower"};
+	LeaderChange news = {.leader_id = config_peers.count - 1,.role = "follower"};
 	char	   *expanded;
 	const char *rest;
 

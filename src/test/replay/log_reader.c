@@ -190,7 +190,7 @@ read_node_role(const char **place, RaftNodeRole *role)
 {
 	for (int i = RAFT_NODE_NONE; i <= RAFT_NODE_VOTER; i++)
 	{
-		const char *name = roster_role_name((RaftNodeRole) i);
+		const char *name = membership_role_name((RaftNodeRole) i);
 		size_t		length = strlen(name);
 
 		if (strncmp(*place, name, length) != 0 || (*place)[length] != ':')

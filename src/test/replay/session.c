@@ -210,8 +210,8 @@ session_feed(Session *session, const LogEvent *event, char *reason)
 		return false;
 	session->inputs++;
 	input.type = LOG_INPUT_OF_EVENT(event->type);
-	if (input.type == RAFT_INPUT_ROSTER)
-		input.of.roster = &event->of.offer.roster;
+	if (input.type == RAFT_INPUT_MEMBERSHIP)
+		input.of.membership = &event->of.offer.membership;
 	session->result = raft_step(session->node, &input);
 	if (is_answer)
 		session->ready_told = false;

@@ -642,16 +642,16 @@ make_stored_state(uint64 generation, uint64 term, uint64 cluster_id, uint32 vers
 	RaftStamp	stamp = {.term = term,.changed_term = 1,.version = version,.author = (int32) (term % 3)};
 
 	memset(list, 0, sizeof(*list));
-	roster_from_setting(&list->roster, 3);
-	list->roster.cluster_id = cluster_id;
-	list->roster.stamp = stamp;
+	membership_from_setting(&list->membership, 3);
+	list->membership.cluster_id = cluster_id;
+	list->membership.stamp = stamp;
 	for (int id = 0; id < 3; id++)
 	{
 		strlcpy(list->addresses[id].host, "host", sizeof(list->addresses[id].host));
 		list->addresses[id].port = (uint16) (MEMBER_PORT + 10 * version + id);
-		list->roster.members[id].address = member_list_digest(&list->addresses[id]);
+		list->membership.members[id].address = member_list_digest(&list->addresses[id]);
 	}
-	durable.roster = list->roster;
+	durable.membership = list->membership;
 	return durable;
 }
 

@@ -392,9 +392,9 @@ report(XLogRecPtr flushed)
 static void
 obey(int32 leader, uint64 term)
 {
-	const RaftAllegiance allegiance = {.term = term,.leader = leader};
+	const RaftAckTarget ack_target = {.term = term,.leader = leader};
 
-	failover_state_set_allegiance(&shared_state->failover, &allegiance);
+	failover_state_set_ack_target(&shared_state->failover, &ack_target);
 }
 
 static void

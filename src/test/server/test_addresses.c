@@ -236,9 +236,9 @@ name_node(int id, const char *host, RaftNodeRole role)
 {
 	strlcpy(list.addresses[id].host, host, PEER_HOST_MAX);
 	list.addresses[id].port = UDP_PORT;
-	list.roster.members[id].role = role;
-	list.roster.count = Max(list.roster.count, id + 1);
-	list.roster.stamp.version++;
+	list.membership.members[id].role = role;
+	list.membership.count = Max(list.membership.count, id + 1);
+	list.membership.stamp.version++;
 	members_publish(&list);
 }
 
@@ -247,7 +247,7 @@ static void
 test_added_node(void **state)
 {
 	leads_to[3] = HOST(3);
-	name_node(3, "node3", RAFT_NODE_LEARNER);
+	name_node(3, "node3", RAFT_NODE_REPLICA);
 	assert_false(addresses_advance(now_ns, true));
 	assert_false(addresses_advance(now_ns, true));
 	assert_published(3, HOST(3));
@@ -260,7 +260,7 @@ test_renamed_node(void **state)
 {
 	addresses_look_again();
 	(void) addresses_advance(now_ns, true);
-	name_node(3, "other", RAFT_NODE_LEARNER);
+	name_node(3, "other", RAFT_NODE_REPLICA);
 	(void) addresses_advance(now_ns, true);
 	assert_int_equal(shared_state->addresses.nodes[3].length, 0);
 	leads_to[3] = HOST(13);

@@ -156,7 +156,7 @@ static const Case cases[] = {
 };
 
 static RaftView view;
-static RaftRoster roster;
+static RaftMembership membership;
 static RaftPeerView peers[RAFT_MAX_NODES];
 static AvailabilityFacts facts;
 
@@ -188,7 +188,7 @@ make_healthy(int node_count, int node_id)
 	};
 	facts = (AvailabilityFacts)
 	{
-		.now_ns = NOW_NS,.node_id = node_id,.roster = &roster,.view = &view,.peers = peers,
+		.now_ns = NOW_NS,.node_id = node_id,.membership = &membership,.view = &view,.peers = peers,
 			.has_failover_worker = true,.has_lease = node_id == ON_PRIMARY,.commit_quorum = true,
 			.life =
 		{
@@ -197,7 +197,7 @@ make_healthy(int node_count, int node_id)
 		}
 	};
 	memset(peers, 0, sizeof(peers));
-	roster_from_setting(&roster, node_count);
+	membership_from_setting(&membership, node_count);
 	for (int id = 0; id < node_count; id++)
 	{
 		if (id == node_id)
@@ -234,7 +234,7 @@ set_leader(RaftDataState data_state, uint64 timeline, ServerState state)
 static void
 inflict(Fault fault)
 {
-	int			id = roster.count - 1;
+	int			id = membership.count - 1;
 	RaftPeerView *last = &peers[id];
 
 	switch (fault)
@@ -339,7 +339,7 @@ inflict(Fault fault)
 			facts.statuses[id].refused_by = 1 + 0;
 			break;
 		case REFUSED_BY_NO_MEMBER:
-			facts.statuses[id].refused_by = 1 + roster.count;
+			facts.statuses[id].refused_by = 1 + membership.count;
 			break;
 		case FIRST_REFUSED:
 			facts.statuses[1].refused_by = 1 + id;
@@ -404,8 +404,8 @@ test_many_problems(void **state)
 static void
 set_role(int id, RaftNodeRole role)
 {
-	roster.members[id].role = roster.members[id].wanted = role;
-	view.quorum = roster_majority(&roster).needed;
+	membership.members[id].role = membership.members[id].wanted = role;
+	view.quorum = membership_majority(&membership).needed;
 }
 
 /* Two voters, a witness without data, a replica and a gap. */
@@ -413,9 +413,9 @@ static void
 test_roles(void **state)
 {
 	make_healthy(5, ON_PRIMARY);
-	roster.stamp.version = 1;
+	membership.stamp.version = 1;
 	set_role(2, RAFT_NODE_WITNESS);
-	set_role(3, RAFT_NODE_LEARNER);
+	set_role(3, RAFT_NODE_REPLICA);
 	set_role(4, RAFT_NODE_NONE);
 	peers[2].is_witness = true;
 	peers[2].data_state = RAFT_DATA_UNKNOWN;

@@ -236,7 +236,7 @@ test_standby_that_lacks_slots_ranks_last(void **state)
 
 	assert_true(database_complete_message(&drive.view, &ack));
 	assert_false(ack.flags & RAFT_FLAG_RANKS_LAST);
-	peer_status_set_lack(&shared_state->failover.board, config_node_id, LACKS_SLOT_WAL, true);
+	peer_status_set_lack(&shared_state->failover.status_table, config_node_id, LACKS_SLOT_WAL, true);
 	assert_true(database_complete_message(&drive.view, &ack));
 	assert_true(ack.flags & RAFT_FLAG_RANKS_LAST);
 }

@@ -24,7 +24,7 @@
 #define NODES		3
 
 static RaftView view;
-static RaftRoster roster;
+static RaftMembership membership;
 static RaftPeerView peers[NODES];
 
 /* The server frees what diagnosis.c allocates, with the memory's context. */
@@ -45,7 +45,7 @@ set_up(void **state)
 	view.leader_id = RAFT_NO_NODE;
 	view.reported_leader_id = RAFT_NO_NODE;
 	view.quorum = 2;
-	roster_from_setting(&roster, NODES);
+	membership_from_setting(&membership, NODES);
 	view.timings.heartbeat_interval_ns = 100 * CLOCK_NS_PER_MS;
 	view.timings.priority = 100;
 	memset(peers, 0, sizeof(peers));
@@ -66,7 +66,7 @@ diagnose(void)
 	static StringInfoData text;
 
 	initStringInfo(&text);
-	(void) diagnosis_self(&text, &view, peers, SELF, &roster, NOW_NS);
+	(void) diagnosis_self(&text, &view, peers, SELF, &membership, NOW_NS);
 	return text.data;
 }
 
@@ -175,7 +175,7 @@ count_votes(void)
 	StringInfoData text;
 
 	initStringInfo(&text);
-	diagnosis_votes(&text, &view, peers, SELF, &roster, NOW_NS);
+	diagnosis_votes(&text, &view, peers, SELF, &membership, NOW_NS);
 	return text.data;
 }
 
@@ -195,9 +195,9 @@ test_votes_are_counted_only_if_too_few(void **state)
 static void
 test_votes_follow_the_membership(void **state)
 {
-	view.stamp.version = roster.stamp.version = 1;
+	view.stamp.version = membership.stamp.version = 1;
 	view.node_role = RAFT_NODE_WITNESS;
-	roster.members[1].role = peers[1].node_role = RAFT_NODE_LEARNER;
+	membership.members[1].role = peers[1].node_role = RAFT_NODE_REPLICA;
 	assert_string_equal(count_votes(),
 						"1 of 2 needed votes; node 2 has a new state, and is not yet admitted by a leader");
 	peers[2].node_role = RAFT_NODE_VOTER;

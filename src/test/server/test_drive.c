@@ -23,23 +23,23 @@
 static Core core;
 
 static void
-set_allegiance(void *context, const RaftAllegiance *allegiance)
+set_ack_target(void *context, const RaftAckTarget *ack_target)
 {
-	*(RaftAllegiance *) context = *allegiance;
+	*(RaftAckTarget *) context = *ack_target;
 }
 
 static void
-test_beginning_ends_allegiance(void **state)
+test_beginning_ends_ack_target(void **state)
 {
-	const DriveCalls calls = {.set_allegiance = set_allegiance};
-	RaftAllegiance allegiance = {.term = 7,.leader = 1};
+	const DriveCalls calls = {.set_ack_target = set_ack_target};
+	RaftAckTarget ack_target = {.term = 7,.leader = 1};
 	LeaseCell	cell;
 	Drive		drive;
 
 	lease_cell_init(&cell);
-	drive_begin(&drive, NULL, &cell, &calls, &allegiance);
-	assert_int_equal(allegiance.leader, RAFT_NO_NODE);
-	assert_int_equal(allegiance.term, 0);
+	drive_begin(&drive, NULL, &cell, &calls, &ack_target);
+	assert_int_equal(ack_target.leader, RAFT_NO_NODE);
+	assert_int_equal(ack_target.term, 0);
 }
 
 static void
@@ -56,10 +56,10 @@ expect_success(void *context, const RaftInput *input, RaftResult result)
 }
 
 static void
-read_data_without_allegiance(void *context, RaftData *data)
+read_data_without_ack_target(void *context, RaftData *data)
 {
 	function_called();
-	assert_int_equal(((RaftAllegiance *) context)->term, 0);
+	assert_int_equal(((RaftAckTarget *) context)->term, 0);
 	*data = core.data;
 }
 
@@ -68,25 +68,25 @@ test_confirmations_stop_before_data_is_read(void **state)
 {
 	const DriveCalls calls = {
 		.feed = use_fixture_clock,.answered = expect_success,
-		.set_allegiance = set_allegiance,.read_data = read_data_without_allegiance
+		.set_ack_target = set_ack_target,.read_data = read_data_without_ack_target
 	};
 	RaftInput	input = {RAFT_INPUT_MESSAGE};
-	RaftAllegiance allegiance;
+	RaftAckTarget ack_target;
 	LeaseCell	cell;
 	Drive		drive;
 
 	core_start_standby(&core, 3, 5, 5, 100);
 	core_heartbeat(&core, 2, 5, 1);
 	lease_cell_init(&cell);
-	drive_begin(&drive, core.raft, &cell, &calls, &allegiance);
+	drive_begin(&drive, core.raft, &cell, &calls, &ack_target);
 	assert_int_equal(drive_next(&drive), DRIVE_PUBLISH);
-	assert_int_equal(allegiance.term, 5);
+	assert_int_equal(ack_target.term, 5);
 
 	core.now_ns += PROMISE_NS;
 	input.of.message = core_message(&core, RAFT_MESSAGE_VOTE, 1, 6);
 	input.of.message.subject_term = 6;
 	drive_feed(&drive, &input);
-	expect_function_call(read_data_without_allegiance);
+	expect_function_call(read_data_without_ack_target);
 	assert_int_equal(drive_next(&drive), DRIVE_WRITE);
 	core_free(&core);
 }
@@ -123,7 +123,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_beginning_ends_allegiance),
+		cmocka_unit_test(test_beginning_ends_ack_target),
 		cmocka_unit_test(test_confirmations_stop_before_data_is_read),
 		cmocka_unit_test(test_lease_is_raised_after_the_write),
 	};

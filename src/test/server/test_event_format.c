@@ -213,7 +213,7 @@ test_the_longest_lines_fit(void **state)
 		if (type == LOG_EVENT_IN_INIT)
 			event.of.init.confirmed = event.of.init.config.failover =
 				event.of.init.config.waits_for_standbys =
-				event.of.init.config.is_witness = event.of.init.durable.roster.is_paused =
+				event.of.init.config.is_witness = event.of.init.durable.membership.is_paused =
 				event.of.init.durable.data_mark.is_set = true;
 		else if (type == LOG_EVENT_OUT_VIEW)
 			event.of.view.view.abstains = event.of.view.view.awaits_successor =
@@ -221,19 +221,19 @@ test_the_longest_lines_fit(void **state)
 				event.of.view.view.data.is_provisional = event.of.view.view.is_paused =
 				event.of.view.view.data_mark.is_set = true;
 		else if (type == LOG_EVENT_OUT_READY)
-			event.of.durable.data_mark.is_set = event.of.durable.roster.is_paused = true;
+			event.of.durable.data_mark.is_set = event.of.durable.membership.is_paused = true;
 		else if (type == LOG_EVENT_MEMBERSHIP)
-			event.of.roster.is_paused = true;
-		else if (type == LOG_EVENT_IN_ROSTER)
-			event.of.offer.roster.is_paused = true;
+			event.of.membership.is_paused = true;
+		else if (type == LOG_EVENT_IN_MEMBERSHIP)
+			event.of.offer.membership.is_paused = true;
 		else if (type == LOG_EVENT_IN_RECEIVE)
 			event.of.input.of.message.stranger = event.of.input.of.message.is_witness =
-				event.of.input.of.message.offers_roster = true;
+				event.of.input.of.message.offers_membership = true;
 		else if (type == LOG_EVENT_IN_POSITION || type == LOG_EVENT_IN_PROMOTE)
 			event.of.input.of.data.is_provisional = true;
 		else if (type == LOG_EVENT_OUT_MESSAGE)
 			event.of.message.stranger = event.of.message.is_witness =
-				event.of.message.offers_roster = true;
+				event.of.message.offers_membership = true;
 		else if (type == LOG_EVENT_LEASE || type == LOG_EVENT_SILENCE ||
 				 type == LOG_EVENT_STORAGE || type == LOG_EVENT_PEER)
 			event.of.state.begun = true;
@@ -304,7 +304,7 @@ test_replay_has_every_field(void **state)
 	ASSERT_COMPLETE(LOG_EVENT_OUT_VIEW, view.view);
 	ASSERT_COMPLETE(LOG_EVENT_OUT_EVENT, event);
 	ASSERT_COMPLETE(LOG_EVENT_IN_RECONFIGURE, input.of.timings);
-	ASSERT_COMPLETE(LOG_EVENT_IN_ROSTER, offer.roster);
+	ASSERT_COMPLETE(LOG_EVENT_IN_MEMBERSHIP, offer.membership);
 	ASSERT_COMPLETE(LOG_EVENT_IN_REQUEST, input.of.request);
 }
 

@@ -37,11 +37,11 @@ set_up(void **state)
 static void
 assert_kept(uint64 term, int32 leader, uint64 kept_term, int32 kept_leader)
 {
-	const RaftAllegiance given = {.term = term,.leader = leader};
-	RaftAllegiance kept;
+	const RaftAckTarget given = {.term = term,.leader = leader};
+	RaftAckTarget kept;
 
-	failover_state_set_allegiance(&failover, &given);
-	kept = failover_state_allegiance(&failover);
+	failover_state_set_ack_target(&failover, &given);
+	kept = failover_state_ack_target(&failover);
 	assert_int_equal(kept.term, kept_term);
 	assert_int_equal(kept.leader, kept_leader);
 }
@@ -49,12 +49,12 @@ assert_kept(uint64 term, int32 leader, uint64 kept_term, int32 kept_leader)
 static void
 test_nobody_at_first(void **state)
 {
-	assert_int_equal(failover_state_allegiance(&failover).term, 0);
-	assert_int_equal(failover_state_allegiance(&failover).leader, RAFT_NO_NODE);
+	assert_int_equal(failover_state_ack_target(&failover).term, 0);
+	assert_int_equal(failover_state_ack_target(&failover).leader, RAFT_NO_NODE);
 }
 
 static void
-test_allegiance(void **state)
+test_ack_target(void **state)
 {
 	assert_kept(7, 0, 7, 0);
 	assert_kept(PG_UINT32_MAX, RAFT_MAX_NODES - 1, PG_UINT32_MAX, RAFT_MAX_NODES - 1);
@@ -71,7 +71,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_nobody_at_first),
-		TEST(test_allegiance),
+		TEST(test_ack_target),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -29,7 +29,7 @@ char	   *DataDir = data_directory;
 char	   *Unix_socket_directories = socket_directories;
 char		my_exec_path[MAXPGPATH] = "/programs/postgres";
 
-static LeaderNews news = {
+static LeaderChange news = {
 	.sequence = 7,.leader_id = 1,.leader_port = 5433,.term = 12,
 	.role = "follower",.reason = "heard the leader",.old_leader = 2,
 	.skipped = 3
@@ -63,7 +63,7 @@ tear_down(void **state)
 static void
 test_placeholders(void **state)
 {
-	LeaderNews	none = news;
+	LeaderChange none = news;
 
 	assert_string_equal(hook_command_expand("x %n %l %o %t %r %h %p %%", &news),
 						"x 0 1 2 12 follower db1.example.net 5433 %");
@@ -101,7 +101,7 @@ static void
 test_environment(void **state)
 {
 	char	  **environment = hook_command_environment(&news, 4);
-	LeaderNews	own = news;
+	LeaderChange own = news;
 
 	assert_variable(environment, "PGDATA=/data");
 	assert_variable(environment, "PGHOST=/run/one");

@@ -1,13 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * test_hook_process.c
- *		Unit tests of the guardian, which sees to it that nothing of a command
+ *		Unit tests of the supervisor, which sees to it that nothing of a command
  *		outlives its run.
  *
  * If this broke, what a former leader's command has started would go on beside
  * the next one's.
  *
- * The test is the hook runner; guardian, shell and all that the command starts
+ * The test is the hook runner; supervisor, shell and all that the command starts
  * are real processes, in a data directory of the test's own.  A command writes
  * down the ids of what it leaves behind.
  *

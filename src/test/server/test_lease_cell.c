@@ -106,7 +106,7 @@ test_revoked_lease_is_void(void **state)
 	assert_int_equal(lease_cell_valid_term(&cell, NULL), 0);
 }
 
-/* The ticker takes one more acknowledgement after the last words. */
+/* The ticker takes one more acknowledgement after the exit resignation. */
 static void
 test_revoked_term_stays_void_when_raised_again(void **state)
 {

@@ -22,8 +22,8 @@ static uint64 generation;
 static void
 assert_list(const MemberList *list, uint32 version)
 {
-	assert_int_equal(list->roster.stamp.version, version);
-	assert_int_equal(list->roster.cluster_id, CLUSTER_ID);
+	assert_int_equal(list->membership.stamp.version, version);
+	assert_int_equal(list->membership.cluster_id, CLUSTER_ID);
 	assert_int_equal(list->addresses[2].port, MEMBER_PORT + 10 * version + 2);
 	assert_string_equal(list->addresses[2].host, "host");
 }
@@ -68,10 +68,10 @@ load_version(void)
 	file = open_file();
 	assert_int_equal(load(file), STATE_VALID);
 	assert_int_equal(found.incarnation, INCARNATION);
-	assert_list(&list, found.roster.stamp.version);
-	assert_memory_equal(&list.roster, &found.roster, sizeof(list.roster));
+	assert_list(&list, found.membership.stamp.version);
+	assert_memory_equal(&list.membership, &found.membership, sizeof(list.membership));
 	assert_memory_equal(list.addresses, state_file_addresses(file), sizeof(list.addresses));
-	return found.roster.stamp.version;
+	return found.membership.stamp.version;
 }
 
 static void
@@ -84,7 +84,7 @@ assert_lost(StateFileStatus status, int node_id)
 	assert_int_equal(load_as(open_file(), node_id, NODE_COUNT, FINGERPRINT, true), status);
 	assert_int_equal(found.standing, RAFT_AMNESIAC);
 	assert_int_equal(found.incarnation, 0);
-	assert_false(roster_is_stored(&found.roster));
+	assert_false(membership_is_stored(&found.membership));
 }
 
 static void
@@ -142,9 +142,9 @@ test_new_leader_costs_one_write(void **state)
 	assert_true(store(make_stored(), 1, 9));
 	assert_string_equal(disk.trace, "pwrite state 1152@0, fdatasync state");
 	assert_int_equal(load_version(), 1);
-	assert_int_equal(found.roster.stamp.term, 9);
-	assert_int_equal(found.roster.stamp.author, 9 % 3);
-	assert_int_equal(found.roster.stamp.changed_term, 1);
+	assert_int_equal(found.membership.stamp.term, 9);
+	assert_int_equal(found.membership.stamp.author, 9 % 3);
+	assert_int_equal(found.membership.stamp.changed_term, 1);
 }
 
 /* False if the process was killed. */
@@ -200,7 +200,7 @@ test_failed_store_is_taken_back(void **state)
 	assert_true(state_file_write(file, &durable, NULL));
 	assert_int_equal(load_afresh(), STATE_VALID);
 	assert_state(&found, &durable);
-	assert_false(roster_is_stored(&found.roster));
+	assert_false(membership_is_stored(&found.membership));
 }
 
 static void
@@ -214,7 +214,7 @@ test_setting_does_not_matter(void **state)
 		crash();
 		assert_int_equal(load_as(open_file(), NODE_ID, counts[i], FINGERPRINT + i, true), STATE_VALID);
 		assert_int_equal(found.standing, RAFT_MEMBER);
-		assert_int_equal(found.roster.count, 3);
+		assert_int_equal(found.membership.count, 3);
 	}
 }
 

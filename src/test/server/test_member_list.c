@@ -28,11 +28,11 @@ add(int id, const char *host, RaftNodeRole role, RaftNodeRole wanted)
 {
 	strlcpy(list.addresses[id].host, host, sizeof(list.addresses[id].host));
 	list.addresses[id].port = 0x1500 + id;
-	list.roster.members[id].address = member_list_digest(&list.addresses[id]);
-	list.roster.members[id].incarnation = 0x70 + id;
-	list.roster.members[id].role = role;
-	list.roster.members[id].wanted = wanted;
-	list.roster.count = id + 1;
+	list.membership.members[id].address = member_list_digest(&list.addresses[id]);
+	list.membership.members[id].incarnation = 0x70 + id;
+	list.membership.members[id].role = role;
+	list.membership.members[id].wanted = wanted;
+	list.membership.count = id + 1;
 }
 
 /* Node 1 is unused. */
@@ -40,14 +40,14 @@ static int
 set_up(void **state)
 {
 	memset(&list, 0, sizeof(list));
-	list.roster.cluster_id = 0xc1;
-	list.roster.stamp.term = 9;
-	list.roster.stamp.changed_term = 8;
-	list.roster.stamp.version = 7;
-	list.roster.stamp.author = 2;
-	list.roster.min_copies = 1;
-	list.roster.is_paused = true;
-	add(0, "a", RAFT_NODE_LEARNER, RAFT_NODE_WITNESS);
+	list.membership.cluster_id = 0xc1;
+	list.membership.stamp.term = 9;
+	list.membership.stamp.changed_term = 8;
+	list.membership.stamp.version = 7;
+	list.membership.stamp.author = 2;
+	list.membership.min_copies = 1;
+	list.membership.is_paused = true;
+	add(0, "a", RAFT_NODE_REPLICA, RAFT_NODE_WITNESS);
 	add(2, "::1", RAFT_NODE_VOTER, RAFT_NODE_VOTER);
 	return 0;
 }

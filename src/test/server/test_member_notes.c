@@ -21,7 +21,7 @@
 #define NOW_NS		(1000 * CLOCK_NS_PER_S)
 #define NODES		5
 
-static RaftRoster roster;
+static RaftMembership membership;
 static RaftView view;
 static RaftPeerView peers[NODES];
 static MemberFacts facts;
@@ -38,8 +38,8 @@ __asan_default_options(void)
 static void
 set_role(int id, RaftNodeRole role, RaftNodeRole wanted)
 {
-	roster.members[id].role = peers[id].node_role = role;
-	roster.members[id].wanted = wanted;
+	membership.members[id].role = peers[id].node_role = role;
+	membership.members[id].wanted = wanted;
 	if (id == facts.node_id)
 		view.node_role = role;
 }
@@ -48,13 +48,13 @@ set_role(int id, RaftNodeRole role, RaftNodeRole wanted)
 static int
 set_up(void **state)
 {
-	MemberFacts first = {NOW_NS, 1, true, true, &roster, &view, peers};
+	MemberFacts first = {NOW_NS, 1, true, true, &membership, &view, peers};
 
 	facts = first;
 	memset(&view, 0, sizeof(view));
 	memset(peers, 0, sizeof(peers));
-	roster_from_setting(&roster, NODES);
-	view.stamp.version = roster.stamp.version = 1;
+	membership_from_setting(&membership, NODES);
+	view.stamp.version = membership.stamp.version = 1;
 	view.reported_leader_id = RAFT_NO_NODE;
 	view.data.state = RAFT_DATA_STANDBY;
 	for (int id = 0; id < NODES; id++)
@@ -88,7 +88,7 @@ test_whole_cluster_says_nothing(void **state)
 {
 	set_role(2, RAFT_NODE_NONE, RAFT_NODE_NONE);
 	set_role(3, RAFT_NODE_WITNESS, RAFT_NODE_WITNESS);
-	set_role(4, RAFT_NODE_LEARNER, RAFT_NODE_LEARNER);
+	set_role(4, RAFT_NODE_REPLICA, RAFT_NODE_REPLICA);
 	assert_string_equal(describe(), "");
 }
 
@@ -105,7 +105,7 @@ test_fewer_copies(void **state)
 	peers[3].is_witness = true;
 	ASSERT_SAYS("(has no data, as pg_leader.witness is on)");
 
-	roster.min_copies = 3;
+	membership.min_copies = 3;
 	ASSERT_SAYS("commits wait because min_copies is 3, but only 2 nodes are voters");
 	facts.commit_quorum = false;
 	assert_null(strstr(describe(), "commits"));
@@ -166,7 +166,7 @@ static void
 test_pause_without_a_leader(void **state)
 {
 	view.leader_id = RAFT_NO_NODE;
-	roster.is_paused = true;
+	membership.is_paused = true;
 	ASSERT_SAYS("only node 0 can be elected: it runs");
 	peers[0].last_heard_ns = 0;
 	ASSERT_SAYS("only node 0 can be elected: start it");

@@ -23,9 +23,9 @@
 #define TARGET		2
 #define TERM		7
 
-static PeerStatusBoard boards[2];
-static PeerStatusBoard *const leader = &boards[LEADER];
-static PeerStatusBoard *const follower = &boards[FOLLOWER];
+static PeerStatusTable boards[2];
+static PeerStatusTable *const leader = &boards[LEADER];
+static PeerStatusTable *const follower = &boards[FOLLOWER];
 
 static int
 set_up(void **state)

@@ -65,7 +65,8 @@ static int	inbox_flushes;
 static int	list_count;
 
 static MemberList own_list;
-static RaftRoster peer_roster;	/* of which node 1 tells in its messages */
+static RaftMembership peer_membership;	/* of which node 1 tells in its
+										 * messages */
 
 static uint64 contested_since_ns;
 static uint64 last_challenge;
@@ -267,7 +268,7 @@ say_from(int host_number, Server *server, RaftMessageType type, uint64 nonce)
 		.nonce = nonce,.standing = RAFT_MEMBER,
 		.rank = RAFT_NO_RANK,.token_leader = RAFT_NO_NODE,
 		.successor = RAFT_NO_NODE,.known_leader = RAFT_NO_NODE,
-		.cluster_id = peer_roster.cluster_id,.stamp = peer_roster.stamp
+		.cluster_id = peer_membership.cluster_id,.stamp = peer_membership.stamp
 	};
 
 	assert_true(network_count <= MAX_MESSAGES);
@@ -340,7 +341,7 @@ set_up(void **state)
 	member_list_from_setting(&own_list, &config_peers, wire.fingerprint);
 	pg_atomic_write_u64(&shared_state->members.changes.value, generation);
 	members_publish(&own_list);
-	peer_roster = own_list.roster;
+	peer_membership = own_list.membership;
 	list_count = 0;
 	former.sequence = newer.sequence = 0;
 	network_first = network_count = 0;
@@ -655,9 +656,9 @@ test_two_servers_with_one_id(void **state)
 static void
 store_version(uint32 version)
 {
-	own_list.roster.stamp.version = version;
+	own_list.membership.stamp.version = version;
 	members_publish(&own_list);
-	peer_roster = own_list.roster;
+	peer_membership = own_list.membership;
 }
 
 /* Such a message must not open a session, which would keep the right node out. */
@@ -665,9 +666,9 @@ static void
 speak_from_two_clusters(void)
 {
 	store_version(1);
-	peer_roster.cluster_id++;
+	peer_membership.cluster_id++;
 	say(&newer, RAFT_MESSAGE_HEARTBEAT, 0);
-	peer_roster.cluster_id--;
+	peer_membership.cluster_id--;
 	say(&former, RAFT_MESSAGE_HEARTBEAT, 0);
 }
 
@@ -690,7 +691,7 @@ test_other_cluster(void **state)
 static void
 give_id_back(void)
 {
-	own_list.roster.members[1].address++;
+	own_list.membership.members[1].address++;
 	store_version(1);
 	probe_as_former();
 }
@@ -722,7 +723,7 @@ offer(uint32 source, uint32 version, const char *host_name)
 	Incoming   *incoming = &network[network_count++];
 
 	list = own_list;
-	list.roster.stamp.version = version;
+	list.membership.stamp.version = version;
 	strlcpy(list.addresses[2].host, host_name, PEER_HOST_MAX);
 	config.node_id = 1;
 	incoming->length = pieces_encode(&config, SELF, bytes, member_list_encode(&list, bytes), 0, incoming->bytes);

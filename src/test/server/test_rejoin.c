@@ -358,14 +358,14 @@ test_nothing_changes_before_wal_is_saved(void **state)
 static void
 test_plan_of_an_older_version(void **state)
 {
-	note_file_write("pg_leader.rejoin", 1, " 1 0 1 8 1 1700000000 6000 6001 6002");
+	marker_file_write("pg_leader.rejoin", 1, " 1 0 1 8 1 1700000000 6000 6001 6002");
 	assert_true(rejoin_carry_out(members_current()));
 	assert_string_equal(trace, "?wASw?RF");
 
 	/* Time alone ends a failure, but no refusal. */
-	note_file_write("pg_leader.rejoin", 1, " 8 0 1 8 1 1700000000 6000 6001 6002");
+	marker_file_write("pg_leader.rejoin", 1, " 8 0 1 8 1 1700000000 6000 6001 6002");
 	assert_true(rejoin_may_begin(TERM));
-	note_file_write("pg_leader.rejoin", 1, " 1 0 1 8 1 1700000000 6000 6001 6002");
+	marker_file_write("pg_leader.rejoin", 1, " 1 0 1 8 1 1700000000 6000 6001 6002");
 	failures[CHECK_COMMITS] = 1000;
 	assert_true(rejoin_carry_out(members_current()));
 	assert_false(rejoin_may_begin(TERM));

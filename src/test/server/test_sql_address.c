@@ -58,8 +58,8 @@ give(int node_id, const char *text, const char *other, RaftNodeRole role)
 	static MemberList list;
 	PeerName	address;
 
-	list.roster.count = 3;
-	list.roster.members[2].role = role;
+	list.membership.count = 3;
+	list.membership.members[2].role = role;
 	sql_address_parse(other, &list.addresses[2]);
 	sql_address_parse(text, &address);
 	sql_address_check(&address, node_id, &list);
@@ -88,7 +88,7 @@ test_forms(void **state)
 static void
 test_taken(void **state)
 {
-	ASSERT_REFUSED(give(NEW, "DB2:5", "db2:5", RAFT_NODE_LEARNER), "Node 2 has that address");
+	ASSERT_REFUSED(give(NEW, "DB2:5", "db2:5", RAFT_NODE_REPLICA), "Node 2 has that address");
 	ASSERT_REFUSED(give(NEW, "[2001:db8:0::1]:5", "[2001:db8::1]:5", RAFT_NODE_VOTER), "Node 2 has that address");
 	give(NEW, "db2:6", "db2:5", RAFT_NODE_VOTER);
 	give(NEW, "db2:5", "db2:5", RAFT_NODE_NONE);

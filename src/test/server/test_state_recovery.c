@@ -54,7 +54,7 @@ state_process_path(void)
 }
 
 int
-server_log_recovery_hint(const char *first, int node_id, const RaftRoster *roster)
+server_log_recovery_hint(const char *first, int node_id, const RaftMembership *membership)
 {
 	return errhint("%s", first);
 }
@@ -118,8 +118,8 @@ static void
 test_after_the_servers_start(void **state)
 {
 	assert_int_equal(load(), STATE_VALID);
-	assert_memory_equal(&found, &disk, offsetof(RaftDurable, roster));
-	assert_int_equal(found.roster.count, NODE_COUNT);
+	assert_memory_equal(&found, &disk, offsetof(RaftDurable, membership));
+	assert_int_equal(found.membership.count, NODE_COUNT);
 }
 
 /* A new ticker of the same server; others may have been seen since. */
@@ -191,17 +191,17 @@ test_generations_of_a_former_incarnation(void **state)
 {
 	RaftView   *past = remember();
 
-	past->stamp.version = disk.roster.stamp.version = 4;
-	disk.roster.count = NODE_COUNT;
+	past->stamp.version = disk.membership.stamp.version = 4;
+	disk.membership.count = NODE_COUNT;
 	assert_int_equal(load(), STATE_VALID);
 	assert_int_equal(found.peer_generation[1], 30);
 
-	disk.roster.stamp.version++;
+	disk.membership.stamp.version++;
 	assert_int_equal(load(), STATE_VALID);
 	assert_int_equal(found.peer_generation[1], 10);
 
-	disk.roster.stamp.version--;
-	disk.roster.cluster_id++;
+	disk.membership.stamp.version--;
+	disk.membership.cluster_id++;
 	assert_int_equal(load(), STATE_VALID);
 	assert_int_equal(found.peer_generation[1], 10);
 }

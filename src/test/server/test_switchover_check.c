@@ -149,10 +149,10 @@ set_roles(const char *roles)
 	static MemberList list;
 	static uint64 changes = 0;
 
-	roster_from_setting(&list.roster, NODES);
+	membership_from_setting(&list.membership, NODES);
 	for (int id = 0; id < NODES; id++)
-		list.roster.members[id].role = list.roster.members[id].wanted =
-			roles[id] == 'v' ? RAFT_NODE_VOTER : roles[id] == 'w' ? RAFT_NODE_WITNESS : RAFT_NODE_LEARNER;
+		list.membership.members[id].role = list.membership.members[id].wanted =
+			roles[id] == 'v' ? RAFT_NODE_VOTER : roles[id] == 'w' ? RAFT_NODE_WITNESS : RAFT_NODE_REPLICA;
 
 	/* This process keeps its copy when the shared memory is new. */
 	pg_atomic_write_u64(&shared_state->members.changes.value, changes);
@@ -196,7 +196,7 @@ pass_time(void)
 	turn.published.published_ns = turn.now_ns;
 	turn.life = lifecycle_read();
 	view->term = TERM;
-	view->quorum = roster_majority(&members_current()->roster).needed;
+	view->quorum = membership_majority(&members_current()->membership).needed;
 	view->timings.heartbeat_interval_ns = STEP_MS * CLOCK_NS_PER_MS;
 	for (int id = 0; id < NODES; id++)
 	{
@@ -273,16 +273,16 @@ test_successor_has_to_replay(void **state)
 static void
 test_successor_has_to_serve_the_slots(void **state)
 {
-	PeerStatusBoard *board = &shared_state->failover.board;
+	PeerStatusTable *status_table = &shared_state->failover.status_table;
 
-	peer_status_set_lack(board, SUCCESSOR, LACKS_SLOT_WAL, true);
+	peer_status_set_lack(status_table, SUCCESSOR, LACKS_SLOT_WAL, true);
 	assert_refused("Node 1 lacks WAL that a replication slot needs");
 	assert_in_range(elapsed_ms, 10000, 11000);
 	assert_int_equal(checkpoints, 0);
 
-	peer_status_set_lack(board, SELF, LACKS_SLOT_WAL, true);
+	peer_status_set_lack(status_table, SELF, LACKS_SLOT_WAL, true);
 	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
-	peer_status_set_lack(board, SUCCESSOR, LACKS_SLOT_COPY, true);
+	peer_status_set_lack(status_table, SUCCESSOR, LACKS_SLOT_COPY, true);
 	assert_refused("Node 1 lacks a copy of a replication slot");
 
 	call_number = 0;

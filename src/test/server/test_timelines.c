@@ -177,7 +177,7 @@ is_copy(void)
 {
 	Note		note;
 
-	return note_file_read(TIMELINE_FILE, &note) && note.is_copy;
+	return marker_file_read(TIMELINE_FILE, &note) && note.is_copy;
 }
 
 static void
@@ -241,10 +241,10 @@ test_rest_of_the_line_is_kept(void **state)
 	Note		note;
 
 	timelines_join(5);
-	note_file_update(TIMELINE_FILE, " 1 2");
+	marker_file_update(TIMELINE_FILE, " 1 2");
 	assert_false(is_copy());
 	timelines_join(6);
-	assert_true(note_file_read(TIMELINE_FILE, &note));
+	assert_true(marker_file_read(TIMELINE_FILE, &note));
 	assert_int_equal(note.number, 6);
 	assert_string_equal(note.rest, " 1 2");
 }

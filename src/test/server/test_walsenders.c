@@ -29,7 +29,7 @@
 
 static bool is_in_recovery;
 static XLogRecPtr flushed;
-static RaftRoster roster;
+static RaftMembership membership;
 static void (*before_flush) (void); /* while the flush position is read */
 
 /* What walsenders.c needs of the server. */
@@ -61,7 +61,7 @@ GetFlushRecPtr(TimeLineID *insertTLI)
 
 /* Commits count by that membership from now on. */
 static void
-count_by(const RaftRoster *next)
+count_by(const RaftMembership *next)
 {
 	RaftCommitRule rule;
 
@@ -72,8 +72,8 @@ count_by(const RaftRoster *next)
 static void
 count_by_nodes(int count)
 {
-	roster_from_setting(&roster, count);
-	count_by(&roster);
+	membership_from_setting(&membership, count);
+	count_by(&membership);
 }
 
 /* A primary that has just been promoted; walsender i serves node i. */
@@ -177,10 +177,10 @@ test_nothing_before_the_first_rule(void **state)
 static void
 test_only_voters_count(void **state)
 {
-	roster_from_setting(&roster, 4);
-	roster.members[2].role = RAFT_NODE_WITNESS;
-	roster.members[3].role = RAFT_NODE_LEARNER;
-	count_by(&roster);
+	membership_from_setting(&membership, 4);
+	membership.members[2].role = RAFT_NODE_WITNESS;
+	membership.members[3].role = RAFT_NODE_REPLICA;
+	count_by(&membership);
 	report(2, flushed);
 	report(3, flushed);
 	assert_int_equal(walsenders_committed(), 0);
@@ -191,8 +191,8 @@ test_only_voters_count(void **state)
 static void
 test_stream_of_a_replaced_server(void **state)
 {
-	roster.members[1].incarnation = 42;
-	count_by(&roster);
+	membership.members[1].incarnation = 42;
+	count_by(&membership);
 	report(1, flushed);
 	assert_int_equal(walsenders_committed(), 0);
 	assert_int_equal(walsenders_confirmed_by(1, 42), 0);

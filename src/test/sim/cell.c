@@ -3,7 +3,7 @@
  * cell.c
  *		The lease as readers see it.
  *
- * A host has the extension's own lease cell, which drive.c and last_words.c
+ * A host has the extension's own lease cell, which drive.c and exit_resignation.c
  * write.  Here is what the world knows of it: the pair, and until when, in
  * real time, it is valid.
  *
@@ -49,13 +49,13 @@ cell_look_after_step(World *world, Host *host, uint64_t raised_term)
 	const RaftView *view = &host->view;
 
 	if (raised_term != 0 && view->lease_term != raised_term)
-		host->ghost.ended_term = raised_term;
+		host->oracle.ended_term = raised_term;
 	if (former.lease_term == host->lease.lease_term.value &&
 		former.lease_end_ns == host->lease.lease_end_ns.value &&
 		former.revoked_term == host->lease.revoked_term.value)
 		return;
 	cell_look(host);
-	if (host->ghost.ended_term > cell->revoked_term)
+	if (host->oracle.ended_term > cell->revoked_term)
 		invariants_fail(world, 7, host, "a lease has ended and is not revoked");
 	if (cell->lease_term == 0 ||
 		(cell->lease_term == former.lease_term && cell->lease_end_ns == former.lease_end_ns))

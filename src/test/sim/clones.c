@@ -43,7 +43,7 @@ clones_build(World *world)
 	world->speakers = calloc((size_t) world->places, sizeof(int16_t));
 	if (world->speakers == NULL)
 		abort();
-	bodies_build(world);
+	twins_build(world);
 }
 
 /* NULL: there is none now. */
@@ -102,7 +102,7 @@ suspend(World *world, Host *host)
 static void
 renew_host(World *world, Host *clone, const Host *original)
 {
-	clone->body = world->count + world->clone_number;
+	clone->twin = world->count + world->clone_number;
 	clone->timings = original->timings;
 	clone->misconfigured = false;
 	clone->id = original->id;
@@ -120,7 +120,7 @@ clones_start(World *world, bool is_snapshot)
 	uint64_t	known;
 
 	if (world->clone_of == RAFT_NO_NODE || clones_clone(world) != NULL ||
-		world->is_quiet || world->clone_number + 1 >= SIM_BODIES)
+		world->is_quiet || world->clone_number + 1 >= SIM_TWINS)
 		return false;
 	original = &world->hosts[world->clone_of];
 	clone = &world->hosts[world->count];
@@ -136,8 +136,8 @@ clones_start(World *world, bool is_snapshot)
 	renew_host(world, clone, original);
 	world->clone_number++;
 	world->present++;
-	ghost_clone(world, original, clone, is_snapshot);
-	bodies_copied(world, clone, known);
+	oracle_clone(world, original, clone, is_snapshot);
+	twins_copied(world, clone, known);
 	share_address(world, original, clone);
 	host_boot(world, clone);
 	world_cover(world, COVER_CLONE_STARTED);

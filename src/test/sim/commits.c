@@ -46,7 +46,7 @@ commits_check_elected(World *world, Host *host)
 
 	if (!world->options.failover || world->claims_over)
 		return;
-	for (i = world->membership.first_writer; i < world->writer_count; i++)
+	for (i = world->membership_oracle.first_writer; i < world->writer_count; i++)
 	{
 		if (world->timelines[i] < host->view.term &&
 			!wal_has(world, host->database.flushed, world->told[i]))
@@ -62,9 +62,9 @@ commits_acknowledge(World *world, Host *host, uint32_t record)
 	int32_t		i;
 
 	/* A forced birth has given up what the former cluster commits. */
-	if (world->claims_over || host->database.writer <= world->membership.first_writer)
+	if (world->claims_over || host->database.writer <= world->membership_oracle.first_writer)
 		return;
-	editions_check_commit(world, host, world->records[record].lsn);
+	membership_oracle_check_commit(world, host, world->records[record].lsn);
 	trace_event(world, host, "acknowledges up to %llu/%u",
 				(unsigned long long) timeline, world->records[record].lsn);
 	world_cover(world, host->view.role == RAFT_LEADER ?

@@ -277,7 +277,7 @@ database_goes_with_state(World *world, Host *host)
 }
 
 /*
- * Ghost: does it lack a record that it has reported, or that the server had of
+ * Oracle: does it lack a record that it has reported, or that the server had of
  * which it is an older copy?
  */
 bool
@@ -293,7 +293,7 @@ database_lacks(const World *world, const Host *host)
 		 !wal_has(world, database->flushed, database->told));
 }
 
-/* Ghost: by what it will vote once its server runs; not known: it will not. */
+/* Oracle: by what it will vote once its server runs; not known: it will not. */
 RaftPosition
 database_voting_position(const World *world, const Host *host, bool *is_whole)
 {
@@ -346,7 +346,7 @@ database_patience_ns(const World *world)
 }
 
 /*
- * Ghost: can one of the healed nodes be elected by them?  Where a server is down
+ * Oracle: can one of the healed nodes be elected by them?  Where a server is down
  * for good and another has lost its data, nobody may know what there was.
  */
 bool
@@ -377,7 +377,7 @@ database_is_there(const World *world)
 	return false;
 }
 
-/* Ghost: what has become of a mark, and who votes by one. */
+/* Oracle: what has become of a mark, and who votes by one. */
 void
 database_note_view(World *world, Host *host, const RaftView *former)
 {
@@ -391,7 +391,7 @@ database_note_view(World *world, Host *host, const RaftView *former)
 	if (former->data_mark.is_set && !mark->is_set)
 	{
 		world_cover(world, COVER_DATA_WHOLE_AGAIN);
-		if (host->database.is_provisional && !world->claims_over && !host->ghost.has_lost &&
+		if (host->database.is_provisional && !world->claims_over && !host->oracle.has_lost &&
 			raft_is_known(&former->data_mark.bound) && former->cluster_id == view->cluster_id &&
 			world->records[host->database.kept].timeline < former->data_mark.bound.timeline)
 			invariants_fail(world, 15, host, "its mark ends by WAL that a restart would remove");
@@ -470,7 +470,7 @@ copy(World *world, Host *host)
 		return;
 	if (!database->is_half_copied)
 	{
-		if (!host->disk.confirmed.data_mark.is_set && !host->ghost.has_lost)
+		if (!host->disk.confirmed.data_mark.is_set && !host->oracle.has_lost)
 			invariants_fail(world, 15, host, "its data changes, and is not marked");
 		database->is_half_copied = true;
 		database->is_provisional = false;
@@ -513,7 +513,7 @@ promote(World *world, Host *host)
 	{
 		trace_event(world, host, "asks for promotion to %llu",
 					(unsigned long long) host->view.promote_to);
-		if (rosters_of(world, host)->is_paused && world->records[database->recovered].is_part &&
+		if (memberships_of(world, host)->is_paused && world->records[database->recovered].is_part &&
 			database->flushed == database->recovered)
 			world_cover(world, COVER_DATA_PAUSED_PART);
 		database->state = DATABASE_PROMOTING;

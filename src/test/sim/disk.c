@@ -65,7 +65,7 @@ disk_confirm(World *world, Host *host, const RaftDurable *record)
 	if ((world->options.faults >> FAULT_ROLL_BACK & 1) != 0 ||
 		world->options.roll_back_ppm > 0 || host->id == world->clone_of)
 		keep_history(world, host);
-	editions_note_durable(world, host, record);
+	membership_oracle_note_durable(world, host, record);
 	disk->content = DISK_RECORD;
 	disk->confirmed = *record;
 	disk->has_stray = false;
@@ -79,7 +79,7 @@ leave_stray(const World *world, Disk *disk, const Host *writer,
 {
 	disk->stray = *record;
 	disk->has_stray = true;
-	disk->stray_way = ghost_way_back(world, writer, record);
+	disk->stray_way = oracle_way_back(world, writer, record);
 }
 
 /* The write was refused; that the record is there all the same is possible. */
@@ -135,9 +135,9 @@ disk_load(World *world, Host *host, RaftDurable *durable, bool *confirmed)
 	{
 		world_cover(world, COVER_WRITE_FAILED_BUT_LANDED);
 		keep_history(world, host);
-		editions_note_durable(world, host, &disk->stray);
+		membership_oracle_note_durable(world, host, &disk->stray);
 		disk->confirmed = disk->stray;
-		ghost_note_way_back(world, disk->stray_way, disk->stray.term);
+		oracle_note_way_back(world, disk->stray_way, disk->stray.term);
 	}
 	disk->has_stray = false;
 
@@ -171,7 +171,7 @@ disk_load(World *world, Host *host, RaftDurable *durable, bool *confirmed)
 	if (is_valid && disk->misconfigured != host->misconfigured)
 	{
 		world_cover(world, COVER_REBORN);
-		host->ghost.has_lost = true;
+		host->oracle.has_lost = true;
 		memset(durable->peer_generation, 0, sizeof(durable->peer_generation));
 		durable->vote = RAFT_VOTE_SPOILED;
 		durable->generation++;
@@ -216,11 +216,11 @@ disk_has_keeper(const World *world, const Host *but)
 void
 disk_lose(World *world, Host *host, bool declared_new)
 {
-	ghost_state_lost(world, host);
+	oracle_state_lost(world, host);
 	host->disk.content = DISK_EMPTY;
 	host->disk.has_stray = false;
 	host->disk.declared_new = declared_new && host->has_setting;
-	bodies_forgets(world, host, 0);
+	twins_forgets(world, host, 0);
 	memset(&host->disk.confirmed, 0, sizeof(RaftDurable));
 }
 
@@ -229,9 +229,9 @@ disk_copy(World *world, Host *host)
 {
 	if (host->disk.content != DISK_RECORD)
 		return;
-	ghost_state_lost(world, host);
+	oracle_state_lost(world, host);
 	host->disk.content = DISK_COPY;
-	bodies_forgets(world, host, 0);
+	twins_forgets(world, host, 0);
 }
 
 static uint32_t
@@ -257,16 +257,16 @@ put_back(World *world, Host *host, uint32_t place)
 		former->standing != RAFT_MEMBER ||
 		disk->confirmed.standing != RAFT_MEMBER)
 		return false;
-	ghost_state_lost(world, host);
-	ghost_note_rollback(world, host, former);
-	if (roster_is_forced_by(&former->roster, host->id, former->incarnation) && disk->confirmed.incarnation != former->incarnation)
-		ghost_end_claims(world, "a snapshot from the middle of a force came up, and repeats it");
+	oracle_state_lost(world, host);
+	oracle_note_rollback(world, host, former);
+	if (membership_is_forced_by(&former->membership, host->id, former->incarnation) && disk->confirmed.incarnation != former->incarnation)
+		oracle_end_claims(world, "a snapshot from the middle of a force came up, and repeats it");
 	disk->confirmed = *former;
 	disk->has_stray = false;
-	bodies_forgets(world, host, disk->history_known[place]);
-	host->ghost.rolled_back = true;
-	host->ghost.excused = former->generation;
-	memset(host->ghost.has_heard, 0, sizeof(host->ghost.has_heard));
+	twins_forgets(world, host, disk->history_known[place]);
+	host->oracle.rolled_back = true;
+	host->oracle.excused = former->generation;
+	memset(host->oracle.has_heard, 0, sizeof(host->oracle.has_heard));
 	if (disk->history_wal[place] != SIM_NO_WAL)
 		database_roll_back(world, host, disk->history_wal[place]);
 	return true;

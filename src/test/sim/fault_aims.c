@@ -234,16 +234,16 @@ fault_aims_lease_raised(World *world, Host *host, bool is_new)
 				 sim_below(&world->fault_random, span));
 }
 
-/* A leader's new roster, or stamp, is to reach some nodes at most. */
+/* A leader's new membership, or stamp, is to reach some nodes at most. */
 void
-fault_aims_roster_durable(World *world, Host *host)
+fault_aims_membership_durable(World *world, Host *host)
 {
-	uint64_t   *random = &world->membership.random;
+	uint64_t   *random = &world->membership_oracle.random;
 	uint64_t	length_ns = sim_exponential(random, 3 * world_timeout_ns(world));
 
 	if (!sim_chance(random, world->options.change_aim_ppm))
 		return;
-	world_cover(world, COVER_ROSTER_AIMED);
+	world_cover(world, COVER_MEMBERSHIP_AIMED);
 	if (sim_chance(random, 300000))
 	{
 		host->crash_step = (CrashStep) (CRASH_WRITTEN + sim_below(random, 4));

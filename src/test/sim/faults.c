@@ -85,7 +85,7 @@ shut_down(World *world, Host *host)
 		if (!host->up)
 			return;
 	}
-	sender_speak_last_words(world, host);
+	sender_send_exit_resignation(world, host);
 	host_restart_server(world, host, faults_draw_down(world));
 }
 
@@ -96,7 +96,7 @@ end_sender(World *world, Host *host)
 		return;
 	if (sim_chance(&world->fault_random, 500000))
 		faults_mend_way_out(world, host);
-	sender_speak_last_words(world, host);
+	sender_send_exit_resignation(world, host);
 	world_schedule(world, world->now_ns + faults_draw_length(world) / 4,
 				   EVENT_EXIT_TICKER, host->place, (uint32_t) host->start_number);
 }
@@ -469,8 +469,8 @@ faults_end(World *world)
 	options->commit_aim_ppm = 0;
 	options->promotion_aim_ppm = 0;
 	options->copy_aim_ppm = 0;
-	options->roster_loss_ppm = 0;
-	options->roster_replay_ppm = 0;
+	options->membership_loss_ppm = 0;
+	options->membership_replay_ppm = 0;
 	options->change_aim_ppm = 0;
 	options->ticker_late_us = 0;
 }

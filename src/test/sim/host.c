@@ -51,7 +51,7 @@ host_start(World *world, Host *host)
 	if (cell_is_valid(world, host))
 		world_cover(world, COVER_CELL_OUTLIVED_TICKER);
 	drive_begin(&host->drive, host->raft, &host->lease, &ticker_calls, host);
-	last_words_begin(host->last_words, &host->lease);
+	exit_resignation_begin(host->exit_resignation, &host->lease);
 	cell_look(host);
 
 	/* One node more than there is: it never meets a quorum, or a birth. */
@@ -65,7 +65,7 @@ host_start(World *world, Host *host)
 	host->receiver_paused_ns = 0;
 	host->lose_ack = false;
 	memset(&host->asked, 0, sizeof(host->asked));
-	ghost_note_start(world, host);
+	oracle_note_start(world, host);
 	memset(host->heard, 0, sizeof(host->heard));
 	host->heard_count = 0;
 	host->believed_session = 0;
@@ -77,7 +77,7 @@ host_start(World *world, Host *host)
 	host->config.node_id = host->id;
 	host->config.node_count = count;
 	host->config.session = sim_random(&world->session_random) | 1;
-	bodies_note_start(world, host);
+	twins_note_start(world, host);
 	clones_note_start(world, host);
 	host->config.advertised_port = (uint16_t) (5432 + host->id);
 	host->config.timings = host->timings;
@@ -101,10 +101,10 @@ host_start(World *world, Host *host)
 	if (host->database.is_news)
 		database_start(world, host);
 	disk_load(world, host, &durable, &confirmed);
-	if (!roster_is_stored(&durable.roster))
+	if (!membership_is_stored(&durable.membership))
 	{
-		durable.roster = world->membership.editions[0].roster;
-		durable.roster.cluster_id = host->wire.fingerprint;
+		durable.membership = world->membership_oracle.editions[0].membership;
+		durable.membership.cluster_id = host->wire.fingerprint;
 	}
 	host->start_record = durable;
 	host->unwritten = !confirmed;

@@ -29,12 +29,12 @@
  *	14	of two servers with one id, whom it has heard both, no node believes
  *		either before the other one has kept silent for long; a node that
  *		restarts is never taken for two; and a copy keeps to what it knows of
- *		the original (bodies.c)
+ *		the original (twin_oracle.c)
  *
  *	17	a datagram is believed as it was sent, by whom it was sent to, and once
- *	18 to 21 are of membership changes: editions.c
+ *	18 to 21 are of membership changes: membership_oracle.c
  *
- * When the claims of a seed are over (ghost.c), 1, 2, 5, 8, 10 and what 7 says
+ * When the claims of a seed are over (vote_oracle.c), 1, 2, 5, 8, 10 and what 7 says
  * of releases are not checked any more.
  *
  *-------------------------------------------------------------------------
@@ -117,18 +117,18 @@ invariants_check_view(World *world, Host *host)
 	if (view->role != RAFT_FOLLOWER && view->standing != RAFT_MEMBER)
 		invariants_fail(world, 8, host, "it campaigns or leads without being a member");
 	if (view->role == RAFT_LEADER &&
-		(host->ghost.lead_term != view->term ||
-		 host->ghost.lead_session != host->config.session))
+		(host->oracle.lead_term != view->term ||
+		 host->oracle.lead_session != host->config.session))
 	{
-		Quorum		majority = roster_majority(rosters_of(world, host));
+		Quorum		majority = membership_majority(memberships_of(world, host));
 		QuorumSet	granted_by = {{0}};
 		const Election *own;
 
-		ghost_leader_elected(world, host);
+		oracle_leader_elected(world, host);
 		commits_check_elected(world, host);
-		editions_check_elected(world, host);
-		own = ghost_find_election(world, view->term, host->config.session);
-		term = ghost_find_election(world, view->term, 0);
+		membership_oracle_check_elected(world, host);
+		own = oracle_find_election(world, view->term, host->config.session);
+		term = oracle_find_election(world, view->term, 0);
 		if (!world->claims_over &&
 			(term->winner != host->id || term->winner_session != host->config.session))
 			invariants_fail(world, 1, host, "another one was elected in this term");
@@ -143,7 +143,7 @@ invariants_check_view(World *world, Host *host)
 	}
 	if (view->leader_id == RAFT_NO_NODE || world->claims_over)
 		return;
-	term = ghost_find_election(world, view->leader_term, 0);
+	term = oracle_find_election(world, view->leader_term, 0);
 	if (term == NULL || term->winner != view->leader_id)
 		invariants_fail(world, 10, host, "it follows a leader that was not elected");
 }
@@ -152,19 +152,19 @@ invariants_check_view(World *world, Host *host)
 static void
 check_promise(World *world, Host *host, int32_t candidate, bool is_vote)
 {
-	const Ghost *ghost = &host->ghost;
+	const Oracle *oracle = &host->oracle;
 
 	if (is_vote && cell_is_valid(world, host))
 		invariants_fail(world, 5, host, "it votes while its own lease is valid");
-	if (ghost->promised_to == RAFT_NO_NODE || ghost->promised_to == candidate ||
-		ghost_is_over(world, ghost->promised_to, ghost->promised_term))
+	if (oracle->promised_to == RAFT_NO_NODE || oracle->promised_to == candidate ||
+		oracle_is_over(world, oracle->promised_to, oracle->promised_term))
 		return;
-	if (host->entry_ns < ghost->promise_until_ns ||
-		(ghost->promise_boot == host->boot &&
-		 host->entry_local_ns < ghost->promise_local_ns))
+	if (host->entry_ns < oracle->promise_until_ns ||
+		(oracle->promise_boot == host->boot &&
+		 host->entry_local_ns < oracle->promise_local_ns))
 	{
-		if (ghost->rolled_back)
-			ghost_end_claims(world, "an old state came up and broke a promise");
+		if (oracle->rolled_back)
+			oracle_end_claims(world, "an old state came up and broke a promise");
 		else
 			invariants_fail(world, 5, host, is_vote ?
 							"it votes inside its promise to another" :
@@ -178,7 +178,7 @@ invariants_check_record(World *world, Host *host, const RaftDurable *record)
 {
 	const Disk *disk = &host->disk;
 	const RaftDurable *former = &disk->confirmed;
-	const Ghost *ghost = &host->ghost;
+	const Oracle *oracle = &host->oracle;
 	bool		continues = disk->content == DISK_RECORD &&
 	disk->misconfigured == host->misconfigured;
 	bool		is_new_vote = record->vote >= 0 &&
@@ -197,28 +197,28 @@ invariants_check_record(World *world, Host *host, const RaftDurable *record)
 			invariants_fail(world, 3, host, "a member becomes less than one");
 		if (record->max_promise_ns < former->max_promise_ns &&
 			record->incarnation == former->incarnation &&
-			ghost->promise_until_ns > host->entry_ns + record->max_promise_ns &&
-			!ghost->rolled_back && !world->claims_over)
+			oracle->promise_until_ns > host->entry_ns + record->max_promise_ns &&
+			!oracle->rolled_back && !world->claims_over)
 			invariants_fail(world, 5, host, "a restart would not outlast its promise");
 	}
 	if (!is_new_vote || host->misconfigured || world->claims_over)
 		return;
 	if (record->standing != RAFT_MEMBER)
 		invariants_fail(world, 8, host, "it votes without being a member");
-	if (ghost->rolled_back &&
-		(record->term <= ghost->lost_term || ghost->is_revived ||
-		 roster_compare_stamps(&record->roster.stamp, &ghost->lost_stamp) < 0))
+	if (oracle->rolled_back &&
+		(record->term <= oracle->lost_term || oracle->is_revived ||
+		 membership_compare_stamps(&record->membership.stamp, &oracle->lost_stamp) < 0))
 	{
 		world_cover(world, COVER_ROLLBACK_STRUCK);
-		ghost_end_claims(world, "an old state came up and voted");
+		oracle_end_claims(world, "an old state came up and voted");
 		return;
 	}
-	if (ghost->rolled_back && database_lacks(world, host))
+	if (oracle->rolled_back && database_lacks(world, host))
 	{
-		ghost_end_claims(world, "old data came up, and its node voted");
+		oracle_end_claims(world, "old data came up, and its node voted");
 		return;
 	}
-	if (record->term <= ghost->lost_voted_term && !ghost->rolled_back)
+	if (record->term <= oracle->lost_voted_term && !oracle->rolled_back)
 		invariants_fail(world, 8, host, "it votes where it had voted before it lost its state");
 	check_promise(world, host, record->vote, true);
 }
@@ -248,8 +248,8 @@ invariants_check_message(World *world, Host *host, const RaftMessage *message)
 		(message->standing != disk->standing &&
 		 message->standing != RAFT_AMNESIAC && !is_farewell && !was_younger) ||
 		message->generation > disk->generation ||
-		(message->cluster_id == disk->roster.cluster_id &&
-		 roster_compare_stamps(&message->stamp, &disk->roster.stamp) > 0) ||
+		(message->cluster_id == disk->membership.cluster_id &&
+		 membership_compare_stamps(&message->stamp, &disk->membership.stamp) > 0) ||
 		message->from_session != host->config.session)
 		invariants_fail(world, 4, host, "a message tells more than the disk holds");
 	switch (message->type)
@@ -276,7 +276,7 @@ invariants_check_message(World *world, Host *host, const RaftMessage *message)
 		case RAFT_MESSAGE_HEARTBEAT:
 			is_of_member = true;
 			if (disk->term != message->subject_term || disk->vote != host->id ||
-				host->ghost.lead_term != message->subject_term)
+				host->oracle.lead_term != message->subject_term)
 				invariants_fail(world, 4, host, "it leads in a term that it was not elected in");
 			break;
 		case RAFT_MESSAGE_HEARTBEAT_ACK:
@@ -284,12 +284,12 @@ invariants_check_message(World *world, Host *host, const RaftMessage *message)
 			if (disk->max_promise_ns < message->promise_ns ||
 				disk->term < message->subject_term)
 				invariants_fail(world, 4, host, "it promises longer than a restart would keep");
-			if (world->claims_over || message->subject_term >= host->ghost.lost_voted_term)
+			if (world->claims_over || message->subject_term >= host->oracle.lost_voted_term)
 				break;
-			if (host->ghost.rolled_back)
+			if (host->oracle.rolled_back)
 			{
 				world_cover(world, COVER_ROLLBACK_STRUCK);
-				ghost_end_claims(world, "an old state came up and acknowledged");
+				oracle_end_claims(world, "an old state came up and acknowledged");
 			}
 			else
 				invariants_fail(world, 8, host, "it acknowledges below a term in which it had voted");
@@ -299,8 +299,8 @@ invariants_check_message(World *world, Host *host, const RaftMessage *message)
 			if (host->cell.lease_term == message->subject_term &&
 				cell_is_valid(world, host))
 				invariants_fail(world, 7, host, "it resigns while readers still see the lease");
-			if (host->ghost.lead_term != message->subject_term &&
-				host->ghost.former_lead_term != message->subject_term)
+			if (host->oracle.lead_term != message->subject_term &&
+				host->oracle.former_lead_term != message->subject_term)
 				invariants_fail(world, 10, host, "it resigns what it did not lead");
 			break;
 		default:
@@ -312,7 +312,7 @@ invariants_check_message(World *world, Host *host, const RaftMessage *message)
 		invariants_fail(world, 8, host, "it takes part without being a member");
 	if (message->token_leader == RAFT_NO_NODE || world->claims_over)
 		return;
-	token = ghost_find_election(world, message->token_term, 0);
+	token = oracle_find_election(world, message->token_term, 0);
 	if (token == NULL || token->winner != message->token_leader || !token->released)
 		invariants_fail(world, 10, host, "a token tells of a release that was none");
 }
@@ -332,8 +332,8 @@ invariants_check_told(World *world, Host *host, const RaftMessage *message,
 	if (message->to_incarnation != before->incarnation || host->view.incarnation != before->incarnation ||
 		message->cluster_id != before->cluster_id || message->from >= before->node_count)
 		return;
-	if (host->ghost.rolled_back && host->ghost.excused < generation)
-		generation = host->ghost.excused;
+	if (host->oracle.rolled_back && host->oracle.excused < generation)
+		generation = host->oracle.excused;
 	if (host->up && !host->misconfigured && !message->stranger &&
 		message->generation_seen > generation &&
 		message->term <= before->term + RAFT_TERM_JUMP_LIMIT &&
@@ -359,29 +359,29 @@ invariants_check_lease(World *world, Host *host, const Cell *former)
 {
 	uint64_t	term = host->cell.lease_term;
 	uint64_t	end_ns = latest_end_ns(world, host);
-	uint64_t   *promised_ns = host->ghost.promised_ns;
-	uint64_t	own_ns = world->now_ns + ghost_surely_lasts_ns(world, host->view.promise_ns);
-	const RaftRoster *roster = rosters_of(world, host);
+	uint64_t   *promised_ns = host->oracle.promised_ns;
+	uint64_t	own_ns = world->now_ns + oracle_surely_lasts_ns(world, host->view.promise_ns);
+	const RaftMembership *membership = memberships_of(world, host);
 	int32_t		promises = 0;
 	int32_t		members = 0;
 	int32_t		i;
 
 	if (host->misconfigured)
 		return;
-	if (term <= host->ghost.ended_term)
+	if (term <= host->oracle.ended_term)
 		invariants_fail(world, 7, host, "the core raises a lease that it had given up");
 	if (former->lease_term == term && former->valid_until_ns <= world->now_ns &&
 		!raft_is_primary(&host->view.data))
 		invariants_fail(world, 7, host, "a lease that has run out is raised in its term");
 
-	bodies_note_lease(world, host, end_ns);
+	twins_note_lease(world, host, end_ns);
 
 	/* It may have renewed its own promise just now. */
 	if (promised_ns[host->id] < own_ns)
 		promised_ns[host->id] = own_ns;
 	for (i = 0; i < world->count; i++)
 	{
-		if (roster_role(roster, i) < RAFT_NODE_WITNESS)
+		if (membership_role(membership, i) < RAFT_NODE_WITNESS)
 			continue;
 		members++;
 		promises += promised_ns[i] + ROUNDING_NS >= end_ns;
@@ -398,7 +398,7 @@ invariants_check_lease(World *world, Host *host, const Cell *former)
 		return;
 	if (term < world->max_valid_term && !world->claims_over)
 		invariants_fail(world, 2, host, "a lease begins again after a later one");
-	if (ghost_is_released(world, host->id, term) && !world->claims_over)
+	if (oracle_is_released(world, host->id, term) && !world->claims_over)
 		invariants_fail(world, 7, host, "the lease is valid after its release was told");
 	if (former->lease_term != term)
 	{
@@ -462,7 +462,7 @@ invariants_check_codec(World *world, Host *host, const RaftMessage *message,
 	}
 	decoded.stranger = message->stranger;
 	decoded.challenge = message->challenge;
-	decoded.offers_roster = message->offers_roster;
+	decoded.offers_membership = message->offers_membership;
 	if (memcmp(&decoded, message, sizeof(RaftMessage)) != 0)
 		invariants_fail(world, 12, host, "a message changes on the wire");
 }

@@ -79,7 +79,7 @@ links_new_packet(World *world)
 	world->packet_free = world->packets[packet].next;
 	world->packets[packet].damaged = false;
 	world->packets[packet].trick = TRICK_NONE;
-	world->packets[packet].roster = 0;
+	world->packets[packet].membership = 0;
 	world->packets[packet].length = WIRE_DATAGRAM_SIZE;
 	return packet;
 }
@@ -231,14 +231,14 @@ links_send(World *world, uint32_t index)
 {
 	Packet	   *packet = &world->packets[index];
 
-	if (!rosters_knows_address(world, &world->hosts[packet->from], packet->to))
+	if (!memberships_knows_address(world, &world->hosts[packet->from], packet->to))
 	{
-		world_cover(world, COVER_ROSTER_WRONG_ADDRESS);
+		world_cover(world, COVER_MEMBERSHIP_WRONG_ADDRESS);
 		links_free_packet(world, index);
 		return;
 	}
 	packet->datagram = world->datagrams++;
-	if (packet->roster == 0)
+	if (packet->membership == 0)
 		attacker_hear(world, index);
 	if (world->present > world->count &&
 		world->packets[index].to == world->clone_of)

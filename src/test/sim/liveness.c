@@ -80,7 +80,7 @@ is_sound(const Host *host)
 	return disk->content == DISK_RECORD && !disk->has_stray &&
 		!host->misconfigured && !disk->misconfigured &&
 		disk->confirmed.standing == RAFT_MEMBER &&
-		!host->ghost.rolled_back && host->view.amnesia == RAFT_AMNESIA_NONE &&
+		!host->oracle.rolled_back && host->view.amnesia == RAFT_AMNESIA_NONE &&
 		!(host->writing && host->record.standing != RAFT_MEMBER);
 }
 

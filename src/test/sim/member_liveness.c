@@ -4,14 +4,14 @@
  *		What must happen when faults end, if the membership changes.
  *
  *	1.	Some hosts are healed and the others are down; then all are healed.  Each time,
- *		if the newest roster among them has a majority with a voter that the others
+ *		if the newest membership among them has a majority with a voter that the others
  *		would vote for, there is a leader.  It commits if enough wanted voters run.
  *		During a pause the operator resumes, unless the last leader can be elected.
  *	2.	If all hosts together are not enough, force on one of them is.
  *	3.	The operator adds some hosts and repairs the others.  Then every node gets its
- *		wanted role and the leader's roster, a removed one learns of its removal, and
+ *		wanted role and the leader's membership, a removed one learns of its removal, and
  *		the leader commits.
- *	4.	Thereafter neither the leader nor the roster changes.
+ *	4.	Thereafter neither the leader nor the membership changes.
  *
  *-------------------------------------------------------------------------
  */
@@ -69,9 +69,9 @@ fail(World *world, const Host *host, const char *detail)
 		const Host *each = &world->hosts[i];
 		const RaftView *view = &each->view;
 
-		trace_event(world, each, "%s, %s, %s, %s, roster %llu/%u of cluster %04x, change %d, data %d at %llu/%llu%s",
+		trace_event(world, each, "%s, %s, %s, %s, membership %llu/%u of cluster %04x, change %d, data %d at %llu/%llu%s",
 					each->up ? "up" : "down", raft_standing_name(view->standing), raft_role_name(view->role),
-					roster_role_name(view->node_role), (unsigned long long) view->stamp.term, view->stamp.version,
+					membership_role_name(view->node_role), (unsigned long long) view->stamp.term, view->stamp.version,
 					(uint16_t) view->cluster_id, (int) view->change, (int) view->data.state,
 					(unsigned long long) view->data.position.timeline, (unsigned long long) view->data.position.lsn,
 					view->data_mark.is_set ? ", marked" : "");
@@ -98,32 +98,32 @@ find_leader(World *world)
  */
 
 /* Of those that can travel: a node does not offer one that does not name it. */
-static const RaftRoster *
-newest_roster(const World *world)
+static const RaftMembership *
+newest_membership(const World *world)
 {
-	const RaftRoster *newest = NULL;
+	const RaftMembership *newest = NULL;
 
 	for (int32_t i = 0; i < world->count; i++)
 	{
-		const RaftRoster *roster = rosters_of(world, &world->hosts[i]);
+		const RaftMembership *membership = memberships_of(world, &world->hosts[i]);
 
-		if (world->in_core[i] && roster->cluster_id == world->membership.cluster_id &&
-			roster->members[i].incarnation == world->hosts[i].disk.confirmed.incarnation &&
-			(newest == NULL || roster_compare_stamps(&roster->stamp, &newest->stamp) > 0))
-			newest = roster;
+		if (world->in_core[i] && membership->cluster_id == world->membership_oracle.cluster_id &&
+			membership->members[i].incarnation == world->hosts[i].disk.confirmed.incarnation &&
+			(newest == NULL || membership_compare_stamps(&membership->stamp, &newest->stamp) > 0))
+			newest = membership;
 	}
 	return newest;
 }
 
 static bool
-is_named(const RaftRoster *roster, const Host *host)
+is_named(const RaftMembership *membership, const Host *host)
 {
-	return host->up && host->view.standing == RAFT_MEMBER && host->view.cluster_id == roster->cluster_id &&
-		host->view.incarnation == roster->members[host->id].incarnation;
+	return host->up && host->view.standing == RAFT_MEMBER && host->view.cluster_id == membership->cluster_id &&
+		host->view.incarnation == membership->members[host->id].incarnation;
 }
 
 static bool
-can_win(const World *world, const RaftRoster *roster, const Host *candidate)
+can_win(const World *world, const RaftMembership *membership, const Host *candidate)
 {
 	bool		is_whole = true;
 	RaftPosition position = {0, 0};
@@ -131,15 +131,15 @@ can_win(const World *world, const RaftRoster *roster, const Host *candidate)
 
 	if (world->options.failover)
 		position = database_voting_position(world, candidate, &is_whole);
-	if (roster_role(roster, candidate->id) != RAFT_NODE_VOTER || !is_named(roster, candidate) || !is_whole)
+	if (membership_role(membership, candidate->id) != RAFT_NODE_VOTER || !is_named(membership, candidate) || !is_whole)
 		return false;
-	for (int32_t i = 0; i < roster->count; i++)
+	for (int32_t i = 0; i < membership->count; i++)
 	{
 		RaftPosition own;
 
-		if (roster->members[i].role < RAFT_NODE_WITNESS || !is_named(roster, &world->hosts[i]))
+		if (membership->members[i].role < RAFT_NODE_WITNESS || !is_named(membership, &world->hosts[i]))
 			continue;
-		if (roster->members[i].role == RAFT_NODE_VOTER && world->options.failover)
+		if (membership->members[i].role == RAFT_NODE_VOTER && world->options.failover)
 		{
 			own = database_voting_position(world, &world->hosts[i], &is_whole);
 			if (!raft_is_known(&own) || raft_compare_positions(&position, &own) < 0)
@@ -147,34 +147,34 @@ can_win(const World *world, const RaftRoster *roster, const Host *candidate)
 		}
 		votes++;
 	}
-	return votes >= roster_majority(roster).needed;
+	return votes >= membership_majority(membership).needed;
 }
 
 static Host *
-find_winner(World *world, const RaftRoster *roster)
+find_winner(World *world, const RaftMembership *membership)
 {
-	if (roster == NULL)
+	if (membership == NULL)
 		return NULL;
-	if (can_win(world, roster, &world->hosts[roster->stamp.author]))
-		return &world->hosts[roster->stamp.author];
-	for (int32_t i = 0; i < roster->count; i++)
+	if (can_win(world, membership, &world->hosts[membership->stamp.author]))
+		return &world->hosts[membership->stamp.author];
+	for (int32_t i = 0; i < membership->count; i++)
 	{
-		if (can_win(world, roster, &world->hosts[i]))
+		if (can_win(world, membership, &world->hosts[i]))
 			return &world->hosts[i];
 	}
 	return NULL;
 }
 
-/* Without a stored roster, a node that has lost its state waits for all others. */
+/* Without a stored membership, a node that has lost its state waits for all others. */
 static bool
-owes_commits(const World *world, const RaftRoster *roster)
+owes_commits(const World *world, const RaftMembership *membership)
 {
 	int32_t		voters = 0;
 
-	for (int32_t i = 0; i < roster->count; i++)
-		voters += world->in_core[i] && roster->members[i].wanted == RAFT_NODE_VOTER &&
-			(roster_is_stored(roster) || is_named(roster, &world->hosts[i]));
-	return world->options.failover && voters >= editions_least_copies(roster);
+	for (int32_t i = 0; i < membership->count; i++)
+		voters += world->in_core[i] && membership->members[i].wanted == RAFT_NODE_VOTER &&
+			(membership_is_stored(membership) || is_named(membership, &world->hosts[i]));
+	return world->options.failover && voters >= membership_oracle_least_copies(membership);
 }
 
 static bool
@@ -191,9 +191,9 @@ anybody_abstains(const World *world)
 }
 
 static void
-repair_all(World *world, const RaftRoster *roster)
+repair_all(World *world, const RaftMembership *membership)
 {
-	RaftRoster	copy = *roster;
+	RaftMembership copy = *membership;
 
 	for (int32_t i = 0; i < world->count; i++)
 	{
@@ -214,8 +214,8 @@ await_service(World *world)
 
 	while (goes_on(world) && world->now_ns < promised_ns + hope_ns)
 	{
-		const RaftRoster *roster = newest_roster(world);
-		Host	   *winner = find_winner(world, roster);
+		const RaftMembership *membership = newest_membership(world);
+		Host	   *winner = find_winner(world, membership);
 		Host	   *leader = find_leader(world);
 
 		if (winner == NULL || anybody_abstains(world))
@@ -223,18 +223,18 @@ await_service(World *world)
 		if (winner != NULL)
 		{
 			promised_ns = world->now_ns;
-			if (leader != NULL && (world->committed != committed || !owes_commits(world, roster)))
+			if (leader != NULL && (world->committed != committed || !owes_commits(world, membership)))
 				return true;
 			if (world->now_ns > end_ns)
 				fail(world, leader, leader == NULL ? "nobody leads, though a voter could win" :
 					 "the leader does not commit, though enough voters run");
 			else if (world->now_ns > last_end_ns)
 				fail(world, leader, "nodes keep restarting, or losing their chance to win");
-			if (leader == NULL && roster->is_paused && winner->id != roster->stamp.author)
+			if (leader == NULL && membership->is_paused && winner->id != membership->stamp.author)
 				(void) operator_ask(world, winner, RAFT_REQUEST_RESUME);
 		}
-		if (newest_roster(world) != NULL)
-			repair_all(world, newest_roster(world));
+		if (newest_membership(world) != NULL)
+			repair_all(world, newest_membership(world));
 		look_later(world);
 	}
 	return false;
@@ -244,23 +244,23 @@ await_service(World *world)
 static bool
 force(World *world)
 {
-	uint64_t	cluster_id = world->membership.cluster_id;
+	uint64_t	cluster_id = world->membership_oracle.cluster_id;
 	uint64_t	end_ns = world->now_ns + 2 * SIM_S + 40 * world_timeout_ns(world);
-	int32_t		survivor = (int32_t) sim_below(&world->membership.random, (uint64_t) world->count);
+	int32_t		survivor = (int32_t) sim_below(&world->membership_oracle.random, (uint64_t) world->count);
 
 	/* What is left of the former cluster goes on. */
 	for (int32_t i = 1; i < world->count && operator_sees_chance(world); i++)
 		operator_replace(world, &world->hosts[(survivor + i) % world->count]);
-	while (goes_on(world) && world->membership.cluster_id == cluster_id && world->now_ns < end_ns)
+	while (goes_on(world) && world->membership_oracle.cluster_id == cluster_id && world->now_ns < end_ns)
 	{
 		operator_force(world);
 		look_later(world);
 	}
-	if (world->membership.cluster_id == cluster_id)
+	if (world->membership_oracle.cluster_id == cluster_id)
 		return false;
 	if (!await_service(world) && goes_on(world))
 		fail(world, NULL, "a forced birth does not lead to a leader");
-	world_cover(world, COVER_ROSTER_LIVE_FORCED);
+	world_cover(world, COVER_MEMBERSHIP_LIVE_FORCED);
 	return true;
 }
 
@@ -273,49 +273,49 @@ force(World *world)
 static const char *
 what_lacks(const World *world, const Host *leader)
 {
-	const RaftRoster *roster = rosters_of(world, leader);
+	const RaftMembership *membership = memberships_of(world, leader);
 	int32_t		waiting = 0;
 
-	for (int32_t i = 0; i < roster->count; i++)
+	for (int32_t i = 0; i < membership->count; i++)
 	{
 		const Host *host = &world->hosts[i];
-		const RaftMember *member = &roster->members[i];
+		const RaftMember *member = &membership->members[i];
 
 		if (member->role == RAFT_NODE_NONE)
 		{
-			if (is_named(roster, host) && host->view.node_role != RAFT_NODE_NONE &&
-				member->address == host->address && rosters_knows_address(world, host, leader->id) &&
-				roster_role(rosters_of(world, host), leader->id) != RAFT_NODE_NONE)
+			if (is_named(membership, host) && host->view.node_role != RAFT_NODE_NONE &&
+				member->address == host->address && memberships_knows_address(world, host, leader->id) &&
+				membership_role(memberships_of(world, host), leader->id) != RAFT_NODE_NONE)
 				return "a removed node is not told so";
 			continue;
 		}
-		if (!is_named(roster, host) || host->address != member->address)
-			return "a node that runs is not entered in the roster";
-		if (roster_compare_stamps(&host->view.stamp, &roster->stamp) != 0)
-			return "a node does not get the leader's roster";
+		if (!is_named(membership, host) || host->address != member->address)
+			return "a node that runs is not entered in the membership";
+		if (membership_compare_stamps(&host->view.stamp, &membership->stamp) != 0)
+			return "a node does not get the leader's membership";
 		waiting += member->role != member->wanted;
 	}
 
 	/* The second node waits for a third. */
-	if (waiting > (roster_majority(roster).needed == 1 && roster->min_copies == 1))
+	if (waiting > (membership_majority(membership).needed == 1 && membership->min_copies == 1))
 		return "a node does not get its wanted role";
 	return leader->view.change == RAFT_CHANGE_NONE ? NULL : "a change does not end";
 }
 
 /* Have the operator's requests all been made? */
 static bool
-complete_roster(World *world, Host *leader, uint64_t to_add)
+complete_membership(World *world, Host *leader, uint64_t to_add)
 {
-	const RaftRoster *roster = rosters_of(world, leader);
+	const RaftMembership *membership = memberships_of(world, leader);
 
-	if (!roster_is_stored(roster))
+	if (!membership_is_stored(membership))
 	{
 		(void) operator_ask(world, leader, RAFT_REQUEST_STORE);
 		return false;
 	}
 	for (int32_t i = 0; i < world->count; i++)
 	{
-		if (roster->members[i].address == 0 && (to_add >> (i % 64) & 1) != 0)
+		if (membership->members[i].address == 0 && (to_add >> (i % 64) & 1) != 0)
 		{
 			operator_add(world, leader, &world->hosts[i]);
 			return false;
@@ -327,14 +327,14 @@ complete_roster(World *world, Host *leader, uint64_t to_add)
 static bool
 is_unchanged(World *world, const Host *leader, const RaftStamp *stamp)
 {
-	return leader != NULL && find_leader(world) == leader && roster_compare_stamps(&leader->view.stamp, stamp) == 0;
+	return leader != NULL && find_leader(world) == leader && membership_compare_stamps(&leader->view.stamp, stamp) == 0;
 }
 
 /* Demands 3 and 4. */
 static void
 await_roles(World *world)
 {
-	uint64_t	to_add = sim_random(&world->membership.random) | sim_random(&world->membership.random);
+	uint64_t	to_add = sim_random(&world->membership_oracle.random) | sim_random(&world->membership_oracle.random);
 	uint64_t	end_ns = bound_ns(world);
 	uint64_t	calm_ns = 0;
 	const Host *former = NULL;
@@ -344,22 +344,22 @@ await_roles(World *world)
 	while (goes_on(world))
 	{
 		Host	   *leader = find_leader(world);
-		const RaftRoster *roster = newest_roster(world);
+		const RaftMembership *membership = newest_membership(world);
 		const char *lack = "nobody leads, though all hosts run";
 
 		/* A rollback may be found out only now, and take the majority away. */
-		if (leader == NULL && find_winner(world, roster) == NULL)
+		if (leader == NULL && find_winner(world, membership) == NULL)
 		{
 			if (!await_service(world))
 				return;
 			continue;
 		}
 		if (leader != NULL)
-			lack = complete_roster(world, leader, to_add) ? what_lacks(world, leader) : "a request is not done";
-		else if (roster->is_paused && find_winner(world, roster)->id != roster->stamp.author)
-			(void) operator_ask(world, find_winner(world, roster), RAFT_REQUEST_RESUME);
+			lack = complete_membership(world, leader, to_add) ? what_lacks(world, leader) : "a request is not done";
+		else if (membership->is_paused && find_winner(world, membership)->id != membership->stamp.author)
+			(void) operator_ask(world, find_winner(world, membership), RAFT_REQUEST_RESUME);
 		if (lack == NULL && !is_unchanged(world, former, &stamp))
-			lack = "the leader or the roster keeps changing";
+			lack = "the leader or the membership keeps changing";
 		if (lack != NULL)
 		{
 			calm_ns = world->now_ns + 10 * world_timeout_ns(world);
@@ -369,7 +369,7 @@ await_roles(World *world)
 			lack = "the leader does not commit, though all hosts run";
 		else if (world->now_ns >= calm_ns)
 		{
-			world_cover(world, COVER_ROSTER_LIVE_ROLES);
+			world_cover(world, COVER_MEMBERSHIP_LIVE_ROLES);
 			return;
 		}
 		if (anybody_abstains(world))
@@ -379,8 +379,8 @@ await_roles(World *world)
 		former = leader;
 		if (leader != NULL)
 			stamp = leader->view.stamp;
-		if (newest_roster(world) != NULL)
-			repair_all(world, newest_roster(world));
+		if (newest_membership(world) != NULL)
+			repair_all(world, newest_membership(world));
 		look_later(world);
 	}
 }
@@ -409,7 +409,7 @@ heal_core(World *world)
 static int32_t
 choose_down(World *world)
 {
-	uint64_t   *random = &world->membership.random;
+	uint64_t   *random = &world->membership_oracle.random;
 	int32_t		down = (world->count - 1) / 2;
 
 	if (sim_chance(random, 400000))
@@ -434,7 +434,7 @@ member_liveness_run(World *world)
 	{
 		heal_core(world);
 		if (await_service(world))
-			world_cover(world, COVER_ROSTER_LIVE_PART);
+			world_cover(world, COVER_MEMBERSHIP_LIVE_PART);
 	}
 
 	trace_event(world, NULL, "all hosts are healed");

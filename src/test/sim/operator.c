@@ -19,7 +19,7 @@
 static uint64_t
 below(World *world, uint64_t limit)
 {
-	return sim_below(&world->membership.random, limit);
+	return sim_below(&world->membership_oracle.random, limit);
 }
 
 static Host *
@@ -39,13 +39,13 @@ schedule_step(World *world)
 {
 	uint64_t	mean = world_timeout_ns(world) / 100 * (uint64_t) world->options.operator_percent;
 
-	world_schedule(world, world->now_ns + sim_exponential(&world->membership.random, mean), EVENT_OPERATOR, 0, 0);
+	world_schedule(world, world->now_ns + sim_exponential(&world->membership_oracle.random, mean), EVENT_OPERATOR, 0, 0);
 }
 
 void
 operator_begin(World *world)
 {
-	world->membership.last_address = RAFT_MAX_NODES;
+	world->membership_oracle.last_address = RAFT_MAX_NODES;
 	if (world->options.membership)
 		schedule_step(world);
 }
@@ -64,7 +64,7 @@ ask(World *world, Host *host, const RaftRequest *request)
 	if (!ticker_is_free(world, host))
 		return RAFT_BUSY;
 	trace_event(world, host, "gets request %d: node %d, %s, address %llu, min_copies %d", (int) request->kind,
-				request->node_id, roster_role_name(request->role), (unsigned long long) request->address,
+				request->node_id, membership_role_name(request->role), (unsigned long long) request->address,
 				request->min_copies);
 	result = ticker_feed(world, host, &input);
 	if (result == RAFT_INVALID)
@@ -96,7 +96,7 @@ draw_role(World *world, const Host *host, bool is_any)
 
 	if (!is_any)
 		return most;
-	return (RaftNodeRole) (RAFT_NODE_LEARNER + below(world, most));
+	return (RaftNodeRole) (RAFT_NODE_REPLICA + below(world, most));
 }
 
 void
@@ -126,7 +126,7 @@ void
 operator_replace(World *world, Host *host)
 {
 	trace_event(world, host, "is replaced");
-	world_cover(world, COVER_ROSTER_REPLACED);
+	world_cover(world, COVER_MEMBERSHIP_REPLACED);
 	host_crash(world, host, true, false, world->is_quiet ? 0 : faults_draw_down(world));
 	host->has_setting = false;
 	disk_lose(world, host, false);
@@ -135,20 +135,20 @@ operator_replace(World *world, Host *host)
 		database_lose(world, host);
 }
 
-/* Let the host be the node that this roster means. */
+/* Let the host be the node that this membership means. */
 void
-operator_repair(World *world, const RaftRoster *roster, Host *host)
+operator_repair(World *world, const RaftMembership *membership, Host *host)
 {
-	const RaftRoster *own = rosters_of(world, host);
+	const RaftMembership *own = memberships_of(world, host);
 	const RaftDurable *record = &host->disk.confirmed;
 
-	if (roster_role(roster, host->id) == RAFT_NODE_NONE || roster->cluster_id != world->membership.cluster_id)
+	if (membership_role(membership, host->id) == RAFT_NODE_NONE || membership->cluster_id != world->membership_oracle.cluster_id)
 		return;
-	if (own->cluster_id != roster->cluster_id && record->standing == RAFT_MEMBER &&
+	if (own->cluster_id != membership->cluster_id && record->standing == RAFT_MEMBER &&
 		own->members[host->id].incarnation == record->incarnation)
 		operator_replace(world, host);
-	if (host->address != roster->members[host->id].address)
-		move(world, host, roster->members[host->id].address);
+	if (host->address != membership->members[host->id].address)
+		move(world, host, membership->members[host->id].address);
 }
 
 /* ----------
@@ -160,14 +160,14 @@ static bool
 is_member(const World *world, const Host *host)
 {
 	return host->disk.content == DISK_RECORD && host->disk.confirmed.standing == RAFT_MEMBER &&
-		rosters_of(world, host)->cluster_id == world->membership.cluster_id;
+		memberships_of(world, host)->cluster_id == world->membership_oracle.cluster_id;
 }
 
-/* Is it, or may it yet become, the node that this roster names? */
+/* Is it, or may it yet become, the node that this membership names? */
 static bool
-survives(const World *world, const RaftRoster *roster, const Host *host)
+survives(const World *world, const RaftMembership *membership, const Host *host)
 {
-	uint64_t	incarnation = roster->members[host->id].incarnation;
+	uint64_t	incarnation = membership->members[host->id].incarnation;
 
 	if ((host->disk.has_stray && host->disk.stray.incarnation == incarnation) ||
 		(host->writing && host->record.incarnation == incarnation))
@@ -175,11 +175,11 @@ survives(const World *world, const RaftRoster *roster, const Host *host)
 	return is_member(world, host) && host->disk.confirmed.incarnation == incarnation;
 }
 
-/* Could any roster that a member has, or may get, elect a leader? */
+/* Could any membership that a member has, or may get, elect a leader? */
 bool
 operator_sees_chance(const World *world)
 {
-	const Membership *membership = &world->membership;
+	const MembershipOracle *oracle = &world->membership_oracle;
 	uint32_t	oldest = UINT32_MAX;
 	int32_t		unstored = 0;
 
@@ -189,30 +189,30 @@ operator_sees_chance(const World *world)
 
 		if (cell_is_valid(world, host))
 			return true;
-		if (is_member(world, host) && rosters_of(world, host)->stamp.version < oldest)
-			oldest = rosters_of(world, host)->stamp.version;
-		unstored += host->has_setting && !roster_is_stored(rosters_of(world, host));
+		if (is_member(world, host) && memberships_of(world, host)->stamp.version < oldest)
+			oldest = memberships_of(world, host)->stamp.version;
+		unstored += host->has_setting && !membership_is_stored(memberships_of(world, host));
 	}
 
 	/* These may be born, or recover by asking. */
 	if (unstored > 0 && unstored == world->founders)
 		return true;
-	for (uint32_t e = 0; e < membership->edition_count; e++)
+	for (uint32_t e = 0; e < oracle->edition_count; e++)
 	{
-		const RaftRoster *roster = &membership->editions[e].roster;
+		const RaftMembership *membership = &oracle->editions[e].membership;
 		int32_t		voters = 0;
 		int32_t		count = 0;
 
-		if (roster->cluster_id != membership->cluster_id || roster->stamp.version < oldest)
+		if (membership->cluster_id != oracle->cluster_id || membership->stamp.version < oldest)
 			continue;
-		for (int32_t i = 0; i < roster->count; i++)
+		for (int32_t i = 0; i < membership->count; i++)
 		{
-			if (roster->members[i].role < RAFT_NODE_WITNESS || !survives(world, roster, &world->hosts[i]))
+			if (membership->members[i].role < RAFT_NODE_WITNESS || !survives(world, membership, &world->hosts[i]))
 				continue;
 			count++;
-			voters += roster->members[i].role == RAFT_NODE_VOTER;
+			voters += membership->members[i].role == RAFT_NODE_VOTER;
 		}
-		if (voters > 0 && count >= roster_majority(roster).needed)
+		if (voters > 0 && count >= membership_majority(membership).needed)
 			return true;
 	}
 	return false;
@@ -233,21 +233,21 @@ can_found(const World *world, const Host *host)
 void
 operator_force(World *world)
 {
-	Membership *membership = &world->membership;
-	Host	   *host = membership->founder;
+	MembershipOracle *oracle = &world->membership_oracle;
+	Host	   *host = oracle->founder;
 
 	if (operator_sees_chance(world))
-		membership->alive_ns = world->now_ns;
-	if (membership->cluster_id != 0 &&
-		world->now_ns < membership->alive_ns + PATIENCE_TIMEOUTS * world_timeout_ns(world))
+		oracle->alive_ns = world->now_ns;
+	if (oracle->cluster_id != 0 &&
+		world->now_ns < oracle->alive_ns + PATIENCE_TIMEOUTS * world_timeout_ns(world))
 		return;
 	if (host != NULL && (host->writing || host->disk.has_stray))
 		return;
-	membership->founder = NULL;
+	oracle->founder = NULL;
 	host = any_host(world);
 	if (can_found(world, host) &&
-		operator_ask(world, host, membership->cluster_id == 0 ? RAFT_REQUEST_FOUND : RAFT_REQUEST_FORCE) == RAFT_OK)
-		membership->founder = host;
+		operator_ask(world, host, oracle->cluster_id == 0 ? RAFT_REQUEST_FOUND : RAFT_REQUEST_FORCE) == RAFT_OK)
+		oracle->founder = host;
 }
 
 static void
@@ -287,11 +287,11 @@ find_leader(World *world)
 static void
 ask_to_move(World *world, Host *leader, Host *host)
 {
-	uint64_t	address = ++world->membership.last_address;
+	uint64_t	address = ++world->membership_oracle.last_address;
 
 	if (host != leader && below(world, 2) == 0)
 		move(world, host, address);
-	alter(world, leader, host, rosters_of(world, leader)->members[host->id].wanted, address);
+	alter(world, leader, host, memberships_of(world, leader)->members[host->id].wanted, address);
 }
 
 static void
@@ -355,18 +355,18 @@ operator_step(World *world)
 		if (may(world, DEED_PAUSE) && below(world, 8) == 0)
 			(void) operator_ask(world, host, RAFT_REQUEST_RESUME);
 		else if (below(world, 4) == 0)
-			operator_repair(world, rosters_of(world, any_host(world)), host);
+			operator_repair(world, memberships_of(world, any_host(world)), host);
 	}
 	else if (leader->view.stamp.version == 0)
 		(void) operator_ask(world, leader, RAFT_REQUEST_STORE);
-	else if (roster_role(rosters_of(world, leader), host->id) == RAFT_NODE_NONE)
+	else if (membership_role(memberships_of(world, leader), host->id) == RAFT_NODE_NONE)
 	{
 		/* A removed node stays away for longer. */
-		if (rosters_of(world, leader)->members[host->id].address == 0 || below(world, 4) == 0)
+		if (memberships_of(world, leader)->members[host->id].address == 0 || below(world, 4) == 0)
 			operator_add(world, leader, host);
 	}
 	else if (may(world, deed))
 		do_deed(world, leader, host, deed);
 	else if (leader->view.change == RAFT_CHANGE_NONE)
-		operator_repair(world, rosters_of(world, leader), host);
+		operator_repair(world, memberships_of(world, leader), host);
 }

@@ -47,8 +47,8 @@ static const OptionName option_names[] = {
 	OPTION(promotion_aim_ppm), OPTION(copy_aim_ppm), OPTION(attack_ppm),
 	OPTION(attack_count), OPTION(attack_reach_ppm), OPTION(overtake_ppm),
 	OPTION(overtake_rate), OPTION(membership), OPTION(founders), OPTION(witnesses),
-	OPTION(operator_percent), OPTION(deeds), OPTION(roster_loss_ppm),
-	OPTION(roster_replay_ppm), OPTION(change_aim_ppm), OPTION(ignored),
+	OPTION(operator_percent), OPTION(deeds), OPTION(membership_loss_ppm),
+	OPTION(membership_replay_ppm), OPTION(change_aim_ppm), OPTION(ignored),
 };
 
 #define OPTION_COUNT (sizeof(option_names) / sizeof(option_names[0]))
@@ -246,8 +246,8 @@ draw_membership(SimOptions *options, uint64_t *random)
 	options->witnesses = one_in(random, 3) ? 0 : 1 + one_in(random, 5);
 	options->operator_percent = between(random, 10, 300);
 	options->deeds = one_in(random, 3) ? 0 : (int64_t) sim_below(random, 1 << DEEDS);
-	options->roster_loss_ppm = perhaps(random, 50000, 900000);
-	options->roster_replay_ppm = perhaps(random, 10000, 900000);
+	options->membership_loss_ppm = perhaps(random, 50000, 900000);
+	options->membership_replay_ppm = perhaps(random, 10000, 900000);
 	options->change_aim_ppm = perhaps(random, 30000, 700000);
 }
 

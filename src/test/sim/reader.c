@@ -27,7 +27,7 @@ schedule_next(World *world, const Host *host)
 	(uint64_t) world->options.read_percent;
 
 	world_schedule(world, world->now_ns + sim_exponential(&world->read_random, mean),
-				   EVENT_READ, host->place, (uint32_t) host->body);
+				   EVENT_READ, host->place, (uint32_t) host->twin);
 }
 
 /* Of a host that comes later. */

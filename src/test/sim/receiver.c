@@ -68,7 +68,7 @@ check_session(World *world, Host *host, const Packet *packet,
 	result = session_check(&host->sessions, message, sequence,
 						   sim_random(&world->session_random));
 	if (message->from == world->clone_of)
-		bodies_note_result(world, host, message, sequence, result, was_contested);
+		twins_note_result(world, host, message, sequence, result, was_contested);
 	if (result == SESSION_STRANGER)
 		is_admitted = session_admit_stranger(&host->sessions, message, world->now_ns);
 	if (packet->trick != TRICK_NONE)
@@ -107,7 +107,7 @@ check_packet(World *world, Host *host, uint32_t index, RaftMessage *message)
 	WireHeader	header;
 	WireDrop	drop;
 
-	if (!rosters_knows_address(world, host, packet->from))
+	if (!memberships_knows_address(world, host, packet->from))
 		return false;
 	host->wire.cluster_id = host->view.stamp.version == 0 ? 0 : host->view.cluster_id;
 	drop = wire_decode_header(&host->wire, packet->bytes, packet->length, &header);
@@ -136,9 +136,9 @@ receive_packet(World *world, Host *host, uint32_t index)
 	RaftMessage *message;
 	bool		is_believed;
 
-	if (world->packets[index].roster != 0)
+	if (world->packets[index].membership != 0)
 	{
-		rosters_receive(world, host, &world->packets[index]);
+		memberships_receive(world, host, &world->packets[index]);
 		links_free_packet(world, index);
 		return;
 	}

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * sender.c
- *		What a host sends, and that it ends as the extension's last_words.c says.
+ *		What a host sends, and that it ends as the extension's exit_resignation.c says.
  *
  *-------------------------------------------------------------------------
  */
@@ -59,15 +59,15 @@ transmit(World *world, Host *host, const RaftMessage *message)
 	/* A node that believes in one node more may speak to it: nobody is there. */
 	if (message->to >= world->count)
 		return;
-	if (message->offers_roster)
-		rosters_send(world, host, message->to);
+	if (message->offers_membership)
+		memberships_send(world, host, message->to);
 	transmit_as(world, host, message, ++host->sequences[message->to]);
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 	{
 		PeerAddress address = address_of(message->to);
 
-		last_words_prepare(host->last_words, &host->wire, message,
-						   ++host->sequences[message->to], &address);
+		exit_resignation_prepare(host->exit_resignation, &host->wire, message,
+								 ++host->sequences[message->to], &address);
 	}
 	if (sim_chance(&world->network_random, world->options.forge_ppm) &&
 		message->term + SIM_FAR_TERM < RAFT_TERM_LIMIT)
@@ -123,7 +123,7 @@ send_last_word(void *context, const PeerAddress *address, const uint8_t *datagra
 	cell_look(host);
 	if (cell_is_valid(world, host))
 		invariants_fail(world, 7, host, "it says that it has resigned, and holds a lease");
-	world_cover(world, COVER_LAST_WORDS);
+	world_cover(world, COVER_EXIT_RESIGNATION);
 	packet->length = (uint16_t) wire_length(datagram);
 	memcpy(packet->bytes, datagram, packet->length);
 	packet->from = (int16_t) host->place;
@@ -135,14 +135,14 @@ send_last_word(void *context, const PeerAddress *address, const uint8_t *datagra
 }
 
 void
-sender_speak_last_words(World *world, Host *host)
+sender_send_exit_resignation(World *world, Host *host)
 {
 	if (!host->up || host->dying)
 		return;
-	ghost_note_last_words(world, host);
-	(void) last_words_speak(host->last_words, send_last_word, host);
+	oracle_note_exit_resignation(world, host);
+	(void) exit_resignation_send(host->exit_resignation, send_last_word, host);
 	cell_look(host);
-	trace_event(world, host, "sender has revoked terms up to %llu and spoken last words",
+	trace_event(world, host, "sender has revoked terms up to %llu and sent its exit resignation",
 				(unsigned long long) host->cell.revoked_term);
 	host->dying = true;
 	host->outbox_count = 0;

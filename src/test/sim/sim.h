@@ -16,7 +16,7 @@
  *	ticker.c		carries out what the core decides
  *	server.c		the clock and the shared memory of a host's server
  *	cell.c			the lease as readers see it
- *	sender.c		what leaves, and the last words
+ *	sender.c		what leaves, and the exit resignation
  *	tag.c			what stands in for the HMAC
  *	disk.c			durable state: slow, failing, torn, lost, rolled back
  *	links.c			the network
@@ -30,11 +30,11 @@
  *	database.c		a host's database: standby, primary, being copied
  *	streams.c		replication from one to another
  *	commits.c		what clients were told, which no later leader may lack
- *	rosters.c		how rosters travel, and which addresses they let a node reach
+ *	memberships.c		how memberships travel, and which addresses they let a node reach
  *	operator.c		who changes the membership
- *	editions.c		all rosters that were made, and what must hold of them
- *	ghost.c			what is really true, which no node may know
- *	bodies.c		likewise, of a node that runs twice
+ *	membership_oracle.c		all memberships that were made, and what must hold of them
+ *	vote_oracle.c			what is really true, which no node may know
+ *	twin_oracle.c		likewise, of a node that runs twice
  *	invariants.c	what must hold, by number
  *	liveness.c		what must happen when faults end
  *	member_liveness.c	likewise, if the membership changes
@@ -44,9 +44,9 @@
  *	batch.c			many seeds, in several processes
  *	main.c			the command line
  *
- * Some seeds go beyond what is claimed; ghost.c says when, and what is checked
+ * Some seeds go beyond what is claimed; vote_oracle.c says when, and what is checked
  * then.  What is claimed of a node that runs twice, and how it is told from
- * what is not, is at the top of bodies.c.
+ * what is not, is at the top of twin_oracle.c.
  *
  * Times are in nanoseconds.  "Real" time is the world's; a "local" time is what
  * a host's clock shows.
@@ -67,7 +67,7 @@
 #include "postgres.h"
 
 #include "pipeline/drive.h"
-#include "pipeline/last_words.h"
+#include "pipeline/exit_resignation.h"
 #include "test/core/raft_inputs.h"
 #include "wire/session.h"
 #include "wire/wire.h"
@@ -132,8 +132,8 @@ typedef enum FaultClass
 	FAULT_CRASH_HOST,
 	FAULT_CRASH_PIPELINE,
 	FAULT_CRASH_ALL,			/* a power cut */
-	FAULT_SHUTDOWN,				/* orderly, with last words */
-	FAULT_SENDER_ENDS,			/* last words while the ticker lives on */
+	FAULT_SHUTDOWN,				/* orderly, with exit resignation */
+	FAULT_SENDER_ENDS,			/* exit resignation while the ticker lives on */
 	FAULT_DISK_SLOW,
 	FAULT_DISK_FAILS,
 	FAULT_LOSE_STATE,			/* comes up amnesiac */
@@ -277,10 +277,11 @@ typedef struct SimOptions
 	int64_t		witnesses;		/* the last so many hosts have no data */
 	int64_t		operator_percent;	/* mean time between deeds, of a timeout */
 	int64_t		deeds;			/* bit for each Deed */
-	int64_t		roster_loss_ppm;
-	int64_t		roster_replay_ppm;	/* of rosters sent bring an old one along */
+	int64_t		membership_loss_ppm;
+	int64_t		membership_replay_ppm;	/* of memberships sent bring an old
+										 * one along */
 	int64_t		change_aim_ppm; /* cut off, or crash, a leader that has just
-								 * written a roster */
+								 * written a membership */
 
 	int64_t		ignored;		/* bit for each invariant not to be checked */
 } SimOptions;
@@ -369,7 +370,7 @@ typedef enum Coverage
 	COVER_EX_LEADER_CAMPAIGNED,
 	COVER_RESIGNED_FOR_STORAGE,
 	COVER_RESIGNED_FOR_PRIORITY,
-	COVER_LAST_WORDS,
+	COVER_EXIT_RESIGNATION,
 	COVER_RAISED_AFTER_REVOKED,
 
 	/* Lost state. */
@@ -550,51 +551,51 @@ typedef enum Coverage
 	COVER_DATA_LIVE,
 
 	/* Membership changes. */
-	COVER_ROSTER_FOUNDED,
-	COVER_ROSTER_STORED,
-	COVER_ROSTER_FORCED,
-	COVER_ROSTER_FORCE_REFUSED,
-	COVER_ROSTER_OLD_CLUSTER_REFUSED,
-	COVER_ROSTER_TAKEN,
-	COVER_ROSTER_TAKEN_TERM,
-	COVER_ROSTER_TAKEN_BY_CANDIDATE,
-	COVER_ROSTER_TAKEN_WITHOUT_LEADER,
-	COVER_ROSTER_OLDER_REFUSED,
-	COVER_ROSTER_REPLAYED,
-	COVER_ROSTER_VOTE_REFUSED,
-	COVER_ROSTER_WITNESS_VOTED,
-	COVER_ROSTER_STAMPED,
-	COVER_ROSTER_SUPERSEDED,
-	COVER_ROSTER_ADDED,
-	COVER_ROSTER_REMOVED,
-	COVER_ROSTER_MOVED,
-	COVER_ROSTER_REPLACED,
-	COVER_ROSTER_LOWERED,
-	COVER_ROSTER_RAISED,
-	COVER_ROSTER_LEFT_BEHIND,
-	COVER_ROSTER_LEFT_BEHIND_SEVERAL,
-	COVER_ROSTER_VOTER_AGAIN,
-	COVER_ROSTER_REINCARNATED,
-	COVER_ROSTER_ENTERED,
-	COVER_ROSTER_REVIVED,
-	COVER_ROSTER_OLD_STREAM,
-	COVER_ROSTER_TOLD_OF_REMOVAL,
-	COVER_ROSTER_WRONG_ADDRESS,
-	COVER_ROSTER_DONE,
-	COVER_ROSTER_FAILED,
-	COVER_ROSTER_UNKNOWN,
-	COVER_ROSTER_REFUSED,
-	COVER_ROSTER_COMMIT_JOINT,
-	COVER_ROSTER_COMMIT_OLD_RULE,
-	COVER_ROSTER_COMMIT_ALONE,
-	COVER_ROSTER_COMMIT_MIN_COPIES,
-	COVER_ROSTER_COMMIT_TWO_SITES,
-	COVER_ROSTER_PAUSED_ELECTED,
-	COVER_ROSTER_RESUMED_ALONE,
-	COVER_ROSTER_AIMED,
-	COVER_ROSTER_LIVE_PART,
-	COVER_ROSTER_LIVE_FORCED,
-	COVER_ROSTER_LIVE_ROLES,
+	COVER_MEMBERSHIP_FOUNDED,
+	COVER_MEMBERSHIP_STORED,
+	COVER_MEMBERSHIP_FORCED,
+	COVER_MEMBERSHIP_FORCE_REFUSED,
+	COVER_MEMBERSHIP_OLD_CLUSTER_REFUSED,
+	COVER_MEMBERSHIP_TAKEN,
+	COVER_MEMBERSHIP_TAKEN_TERM,
+	COVER_MEMBERSHIP_TAKEN_BY_CANDIDATE,
+	COVER_MEMBERSHIP_TAKEN_WITHOUT_LEADER,
+	COVER_MEMBERSHIP_OLDER_REFUSED,
+	COVER_MEMBERSHIP_REPLAYED,
+	COVER_MEMBERSHIP_VOTE_REFUSED,
+	COVER_MEMBERSHIP_WITNESS_VOTED,
+	COVER_MEMBERSHIP_STAMPED,
+	COVER_MEMBERSHIP_SUPERSEDED,
+	COVER_MEMBERSHIP_ADDED,
+	COVER_MEMBERSHIP_REMOVED,
+	COVER_MEMBERSHIP_MOVED,
+	COVER_MEMBERSHIP_REPLACED,
+	COVER_MEMBERSHIP_LOWERED,
+	COVER_MEMBERSHIP_RAISED,
+	COVER_MEMBERSHIP_LEFT_BEHIND,
+	COVER_MEMBERSHIP_LEFT_BEHIND_SEVERAL,
+	COVER_MEMBERSHIP_VOTER_AGAIN,
+	COVER_MEMBERSHIP_REINCARNATED,
+	COVER_MEMBERSHIP_ENTERED,
+	COVER_MEMBERSHIP_REVIVED,
+	COVER_MEMBERSHIP_OLD_STREAM,
+	COVER_MEMBERSHIP_TOLD_OF_REMOVAL,
+	COVER_MEMBERSHIP_WRONG_ADDRESS,
+	COVER_MEMBERSHIP_DONE,
+	COVER_MEMBERSHIP_FAILED,
+	COVER_MEMBERSHIP_UNKNOWN,
+	COVER_MEMBERSHIP_REFUSED,
+	COVER_MEMBERSHIP_COMMIT_JOINT,
+	COVER_MEMBERSHIP_COMMIT_OLD_RULE,
+	COVER_MEMBERSHIP_COMMIT_ALONE,
+	COVER_MEMBERSHIP_COMMIT_MIN_COPIES,
+	COVER_MEMBERSHIP_COMMIT_TWO_SITES,
+	COVER_MEMBERSHIP_PAUSED_ELECTED,
+	COVER_MEMBERSHIP_RESUMED_ALONE,
+	COVER_MEMBERSHIP_AIMED,
+	COVER_MEMBERSHIP_LIVE_PART,
+	COVER_MEMBERSHIP_LIVE_FORCED,
+	COVER_MEMBERSHIP_LIVE_ROLES,
 
 	/* One for each fault class follows. */
 	COVER_FAULTS,
@@ -620,10 +621,10 @@ typedef enum EventKind
 	EVENT_START,				/* a host's pipeline starts; index: its number */
 	EVENT_RESUME_SENDER,
 	EVENT_RESUME_RECEIVER,
-	EVENT_EXIT_TICKER,			/* after the sender's last words */
+	EVENT_EXIT_TICKER,			/* after the sender's exit resignation */
 	EVENT_FAULT,				/* something goes wrong */
 	EVENT_MEND,					/* links are cut or mended; index: which */
-	EVENT_READ,					/* a reader loads the cell; index: body */
+	EVENT_READ,					/* a reader loads the cell; index: twin */
 	EVENT_ANSWER,				/* and looks at the clock; index: the read */
 	EVENT_CLONE,				/* something befalls the clone; index: its
 								 * number */
@@ -660,8 +661,9 @@ typedef struct Packet
 	uint64_t	number;			/* of its sending on the link */
 	uint32_t	datagram;		/* counts what nodes have sent; copies and
 								 * replays have the original's */
-	uint32_t	roster;			/* 0: a datagram; else 1 + the place in
-								 * Membership.sent of the roster that it is */
+	uint32_t	membership;		/* 0: a datagram; else 1 + the place in
+								 * Membership.sent of the membership that it
+								 * is */
 	uint16_t	length;			/* that the receiver is told */
 	uint32_t	next;			/* in the list of free ones or in a buffer */
 	int16_t		from;			/* places */
@@ -793,7 +795,7 @@ typedef enum DatabaseState
 /* Likewise, RaftConfig.cold_start_wait_ns. */
 #define SIM_COLD_START_TIMEOUTS	5
 
-/* A commit rule, and what the ghost knows of the time when it was published. */
+/* A commit rule, and what the oracle knows of the time when it was published. */
 typedef struct Rule
 {
 	RaftCommitRule rule;
@@ -835,7 +837,7 @@ typedef struct Database
 	uint32_t	kept;			/* a start removes what follows this record */
 
 	/* Shared memory of the server. */
-	RaftAllegiance confirms;
+	RaftAckTarget confirms;
 	Rule		rule;
 
 	/* Standby. */
@@ -849,7 +851,8 @@ typedef struct Database
 	uint64_t	arrival_ns;		/* of its latest report: they keep their order */
 	uint64_t	stalled_ns;		/* real: until then it receives nothing */
 	bool		is_walled_off;	/* no stream or copy to it, or from it */
-	uint32_t	told;			/* ghost: the last record that it has reported */
+	uint32_t	told;			/* oracle: the last record that it has
+								 * reported */
 
 	/* Data that is not whole. */
 	bool		wants_copy;		/* from another server, once that is marked */
@@ -869,7 +872,7 @@ typedef struct Database
 								 * all */
 	RaftReport	reports[SIM_CONNECTIONS];
 	int32_t		report_count;
-	uint64_t	had[SIM_MAX_STANDBYS];	/* ghost: the most that each has
+	uint64_t	had[SIM_MAX_STANDBYS];	/* oracle: the most that each has
 										 * reported */
 	Backend		backend;
 } Database;
@@ -883,8 +886,8 @@ typedef struct ReportOnWay
 	uint32_t	next_free;
 } ReportOnWay;
 
-/* What is true of a node, over all its lives; see ghost.c. */
-typedef struct Ghost
+/* What is true of a node, over all its lives; see vote_oracle.c. */
+typedef struct Oracle
 {
 	int32_t		promised_to;	/* RAFT_NO_NODE: nobody yet */
 	uint64_t	promised_term;
@@ -924,7 +927,7 @@ typedef struct Ghost
 	RaftStamp	stamp;			/* the last that it has made as a leader, ... */
 	QuorumSet	stored_by;		/* and who has stored that in its term */
 	uint64_t	settled_term;	/* the last in which that was a majority */
-} Ghost;
+} Oracle;
 
 /* A session of the node that is cloned, as one life of a peer hears of it. */
 typedef struct Heard
@@ -936,7 +939,7 @@ typedef struct Heard
 	bool		was_believed;
 } Heard;
 
-/* Rosters that wait for a ticker, at most. */
+/* Memberships that wait for a ticker, at most. */
 #define SIM_OFFERS			4
 
 /* What the operator has asked of the present life of a node. */
@@ -953,9 +956,9 @@ typedef struct Host
 	struct World *world;
 	int32_t		id;
 	int32_t		place;
-	int32_t		body;			/* the place, but each clone has a new one */
+	int32_t		twin;			/* the place, but each clone has a new one */
 	bool		has_address;	/* the one that its peers know */
-	uint64_t	address;		/* as rosters name it */
+	uint64_t	address;		/* as memberships name it */
 	bool		has_setting;	/* pg_leader.cluster is not empty */
 	bool		is_dataless;
 	Asked		asked;
@@ -965,7 +968,7 @@ typedef struct Host
 	uint64_t	boot;			/* counts boots of the machine */
 	bool		up;				/* the pipeline runs */
 	bool		misconfigured;	/* believes in another number of nodes */
-	bool		dying;			/* its sender has spoken the last words */
+	bool		dying;			/* its sender has sent the exit resignation */
 	uint64_t	start_number;	/* counts starts; void events carry older ones */
 	uint64_t	draws;			/* state of the core's random draws */
 	uint64_t	early_draws;	/* and of those that must not matter */
@@ -1030,10 +1033,10 @@ typedef struct Host
 	int32_t		outbox_first;
 	int32_t		outbox_count;
 	uint64_t	sequences[RAFT_MAX_NODES];
-	LastWords  *last_words;
+	ExitResignation *exit_resignation;
 
 	Disk		disk;
-	Ghost		ghost;
+	Oracle		oracle;
 	RaftTimings timings;		/* that the next start or reload brings */
 	Database	database;
 	bool		lose_ack;		/* aimed: the next one */
@@ -1075,7 +1078,7 @@ typedef struct Read
 	uint32_t	next_free;
 } Read;
 
-/* A vote of a body of the node that is cloned. */
+/* A vote of a twin of the node that is cloned. */
 typedef struct Cast
 {
 	uint64_t	number;			/* among all deeds */
@@ -1085,7 +1088,7 @@ typedef struct Cast
 	int32_t		candidate;
 } Cast;
 
-/* What a body has promised to one leader of one term; itself, perhaps. */
+/* What a twin has promised to one leader of one term; itself, perhaps. */
 typedef struct Pledge
 {
 	uint64_t	term;
@@ -1100,7 +1103,7 @@ typedef struct Pledge
 } Pledge;
 
 /* What one of the several servers with one id has done, in all its lives. */
-typedef struct Body
+typedef struct Twin
 {
 	bool		exists;
 	uint64_t	copied;			/* the original's deeds up to that it knows */
@@ -1118,25 +1121,25 @@ typedef struct Body
 	uint64_t   *sessions;
 	size_t		session_count;
 	size_t		session_room;
-} Body;
+} Twin;
 
 /* A node is cloned so often at most. */
-#define SIM_BODIES			16
+#define SIM_TWINS			16
 
-/* The contents of a roster, whatever its stamp's term.  The first is the setting. */
+/* The contents of a membership, whatever its stamp's term.  The first is the setting. */
 typedef struct Edition
 {
-	RaftRoster	roster;
+	RaftMembership membership;
 	uint32_t	parent;			/* from which it was made; a birth: itself */
 	bool		is_unborn;		/* a birth that is not surely on disk yet */
 } Edition;
 
-typedef struct Membership
+typedef struct MembershipOracle
 {
 	uint64_t	random;
 	Edition    *editions;
 	uint32_t	edition_count;
-	RaftRoster *sent;			/* all that have ever travelled */
+	RaftMembership *sent;		/* all that have ever travelled */
 	uint32_t	sent_count;
 	uint64_t	cluster_id;		/* of the latest birth; 0: there was none */
 	uint32_t	first_writer;	/* those before it wrote for former clusters */
@@ -1152,7 +1155,7 @@ typedef struct Membership
 	uint64_t	alive_ns;		/* real: when the cluster last had a chance */
 	Host	   *founder;		/* that was asked to found one, and may have */
 	uint64_t	last_address;
-} Membership;
+} MembershipOracle;
 
 typedef struct World
 {
@@ -1232,7 +1235,7 @@ typedef struct World
 	uint32_t	committed;		/* the last record that a client knows of */
 	bool		data_was_lost;	/* or rewound, somewhere, once */
 
-	Membership	membership;
+	MembershipOracle membership_oracle;
 
 	/* Clones. */
 	int32_t		clone_of;		/* whose they are, or RAFT_NO_NODE */
@@ -1242,7 +1245,7 @@ typedef struct World
 	int16_t    *speakers;		/* by place of a peer: the place of the one of
 								 * two that it heard last */
 	bool		clones_stay;	/* liveness: both go on */
-	Body	   *bodies;			/* of that node: the original is the first */
+	Twin	   *twins;			/* of that node: the original is the first */
 	uint64_t	deeds;			/* how many they have done */
 
 	/* Findings. */
@@ -1339,7 +1342,7 @@ extern void ticker_pause(World *world, Host *host, uint64_t until_ns);
 /* sender.c */
 extern void sender_send(World *world, Host *host, const RaftMessage *message);
 extern void sender_resume(World *world, Host *host);
-extern void sender_speak_last_words(World *world, Host *host);
+extern void sender_send_exit_resignation(World *world, Host *host);
 
 /* host.c */
 extern void host_boot(World *world, Host *host);
@@ -1420,7 +1423,7 @@ extern void fault_aims_message_left(World *world, Host *host,
 extern void fault_aims_lease_raised(World *world, Host *host, bool is_new);
 extern void fault_aims_committed(World *world, Host *host, uint32_t record);
 extern void fault_aims_promoted(World *world, Host *host);
-extern void fault_aims_roster_durable(World *world, Host *host);
+extern void fault_aims_membership_durable(World *world, Host *host);
 extern void fault_aims_marked(World *world, Host *host);
 extern void fault_aims_bound_learned(World *world, Host *leader);
 
@@ -1437,26 +1440,26 @@ extern void clones_note_resumed(World *world, const Host *host);
 extern Host *clones_clone(World *world);
 extern bool clones_hears(const World *world, int32_t from, int32_t place);
 
-/* bodies.c */
-extern void bodies_build(World *world);
-extern void bodies_clear(World *world);
-extern void bodies_copied(World *world, Host *clone, uint64_t known);
-extern void bodies_forgets(World *world, Host *host, uint64_t known);
-extern void bodies_note_start(World *world, Host *host);
-extern void bodies_note_record(World *world, Host *host);
-extern void bodies_note_sent(World *world, Host *host,
-							 const RaftMessage *message);
-extern void bodies_note_believed(World *world, Host *host,
-								 const RaftMessage *message);
-extern void bodies_note_elected(World *world, Host *host);
-extern void bodies_note_lease(World *world, Host *host, uint64_t end_ns);
-extern void bodies_note_result(World *world, Host *host,
-							   const RaftMessage *message, uint64_t sequence,
-							   SessionResult result, bool was_contested);
-extern uint64_t bodies_foreign_term(const World *world, const Host *host);
-extern Host *bodies_host_of_session(const World *world, int32_t id,
-									uint64_t session);
-extern Host *bodies_host(const World *world, int32_t body);
+/* twin_oracle.c */
+extern void twins_build(World *world);
+extern void twins_clear(World *world);
+extern void twins_copied(World *world, Host *clone, uint64_t known);
+extern void twins_forgets(World *world, Host *host, uint64_t known);
+extern void twins_note_start(World *world, Host *host);
+extern void twins_note_record(World *world, Host *host);
+extern void twins_note_sent(World *world, Host *host,
+							const RaftMessage *message);
+extern void twins_note_believed(World *world, Host *host,
+								const RaftMessage *message);
+extern void twins_note_elected(World *world, Host *host);
+extern void twins_note_lease(World *world, Host *host, uint64_t end_ns);
+extern void twins_note_result(World *world, Host *host,
+							  const RaftMessage *message, uint64_t sequence,
+							  SessionResult result, bool was_contested);
+extern uint64_t twins_foreign_term(const World *world, const Host *host);
+extern Host *twins_host_of_session(const World *world, int32_t id,
+								   uint64_t session);
+extern Host *twins_host(const World *world, int32_t twin);
 
 /* wal.c */
 extern void wal_begin(World *world);
@@ -1502,33 +1505,33 @@ extern uint32_t commits_new_writer(World *world, Host *host, uint32_t timeline);
 extern void commits_acknowledge(World *world, Host *host, uint32_t record);
 extern void commits_check_elected(World *world, Host *host);
 
-/* rosters.c */
-extern const RaftRoster *rosters_of(const World *world, const Host *host);
-extern bool rosters_knows_address(const World *world, const Host *host, int32_t other);
-extern void rosters_send(World *world, const Host *host, int32_t to);
-extern void rosters_receive(World *world, Host *host, const Packet *packet);
-extern void rosters_feed(World *world, Host *host);
+/* memberships.c */
+extern const RaftMembership *memberships_of(const World *world, const Host *host);
+extern bool memberships_knows_address(const World *world, const Host *host, int32_t other);
+extern void memberships_send(World *world, const Host *host, int32_t to);
+extern void memberships_receive(World *world, Host *host, const Packet *packet);
+extern void memberships_feed(World *world, Host *host);
 
 /* operator.c */
 extern void operator_begin(World *world);
 extern void operator_step(World *world);
 extern RaftResult operator_ask(World *world, Host *host, RaftRequestKind kind);
 extern void operator_add(World *world, Host *leader, const Host *host);
-extern void operator_repair(World *world, const RaftRoster *roster, Host *host);
+extern void operator_repair(World *world, const RaftMembership *membership, Host *host);
 extern void operator_replace(World *world, Host *host);
 extern bool operator_sees_chance(const World *world);
 extern void operator_force(World *world);
 
-/* editions.c */
-extern void editions_begin(World *world);
-extern void editions_check_record(World *world, Host *host, const RaftDurable *record);
-extern void editions_note_durable(World *world, Host *host, const RaftDurable *record);
-extern void editions_note_answer(World *world, Host *host, const RaftInput *input, RaftResult result);
-extern void editions_check_outcome(World *world, Host *host);
-extern void editions_check_elected(World *world, Host *host);
-extern void editions_note_rule(World *world, Host *host, const RaftCommitRule *rule);
-extern void editions_check_commit(World *world, Host *host, uint64_t lsn);
-extern int32_t editions_least_copies(const RaftRoster *roster);
+/* membership_oracle.c */
+extern void membership_oracle_begin(World *world);
+extern void membership_oracle_check_record(World *world, Host *host, const RaftDurable *record);
+extern void membership_oracle_note_durable(World *world, Host *host, const RaftDurable *record);
+extern void membership_oracle_note_answer(World *world, Host *host, const RaftInput *input, RaftResult result);
+extern void membership_oracle_check_outcome(World *world, Host *host);
+extern void membership_oracle_check_elected(World *world, Host *host);
+extern void membership_oracle_note_rule(World *world, Host *host, const RaftCommitRule *rule);
+extern void membership_oracle_check_commit(World *world, Host *host, uint64_t lsn);
+extern int32_t membership_oracle_least_copies(const RaftMembership *membership);
 
 /* reader.c */
 extern void reader_begin(World *world);
@@ -1536,36 +1539,36 @@ extern void reader_start(World *world, const Host *host);
 extern void reader_load(World *world, Host *host);
 extern void reader_answer(World *world, uint32_t index);
 
-/* ghost.c */
-extern Election *ghost_election(World *world, uint64_t term, uint64_t session);
-extern Election *ghost_find_election(const World *world, uint64_t term,
-									 uint64_t session);
-extern void ghost_note_incarnation(World *world, Host *host, const RaftDurable *record);
-extern void ghost_note_rollback(World *world, Host *host, const RaftDurable *former);
-extern void ghost_state_lost(World *world, Host *host);
-extern WayBack ghost_way_back(const World *world, const Host *host,
-							  const RaftDurable *record);
-extern void ghost_note_way_back(World *world, WayBack way, uint64_t term);
-extern void ghost_note_renewal(const World *world, Host *host);
-extern void ghost_record_durable(World *world, Host *host);
-extern void ghost_note_message(World *world, Host *host,
-							   const RaftMessage *message);
-extern void ghost_clone(World *world, const Host *original, Host *clone,
-						bool is_snapshot);
-extern void ghost_note_last_words(World *world, Host *host);
-extern void ghost_note_start(World *world, Host *host);
-extern void ghost_note_received(World *world, Host *host,
+/* vote_oracle.c */
+extern Election *oracle_election(World *world, uint64_t term, uint64_t session);
+extern Election *oracle_find_election(const World *world, uint64_t term,
+									  uint64_t session);
+extern void oracle_note_incarnation(World *world, Host *host, const RaftDurable *record);
+extern void oracle_note_rollback(World *world, Host *host, const RaftDurable *former);
+extern void oracle_state_lost(World *world, Host *host);
+extern WayBack oracle_way_back(const World *world, const Host *host,
+							   const RaftDurable *record);
+extern void oracle_note_way_back(World *world, WayBack way, uint64_t term);
+extern void oracle_note_renewal(const World *world, Host *host);
+extern void oracle_record_durable(World *world, Host *host);
+extern void oracle_note_message(World *world, Host *host,
 								const RaftMessage *message);
-extern void ghost_end_claims(World *world, const char *why);
-extern void ghost_cover_entry(World *world, Host *host,
-							  const RaftMessage *message,
-							  const RaftView *before);
-extern void ghost_cover_event(World *world, Host *host,
-							  const RaftEvent *event);
-extern bool ghost_is_released(const World *world, int32_t leader, uint64_t term);
-extern bool ghost_is_over(const World *world, int32_t leader, uint64_t term);
-extern void ghost_leader_elected(World *world, Host *host);
-extern uint64_t ghost_surely_lasts_ns(const World *world, uint64_t promise_ns);
+extern void oracle_clone(World *world, const Host *original, Host *clone,
+						 bool is_snapshot);
+extern void oracle_note_exit_resignation(World *world, Host *host);
+extern void oracle_note_start(World *world, Host *host);
+extern void oracle_note_received(World *world, Host *host,
+								 const RaftMessage *message);
+extern void oracle_end_claims(World *world, const char *why);
+extern void oracle_cover_entry(World *world, Host *host,
+							   const RaftMessage *message,
+							   const RaftView *before);
+extern void oracle_cover_event(World *world, Host *host,
+							   const RaftEvent *event);
+extern bool oracle_is_released(const World *world, int32_t leader, uint64_t term);
+extern bool oracle_is_over(const World *world, int32_t leader, uint64_t term);
+extern void oracle_leader_elected(World *world, Host *host);
+extern uint64_t oracle_surely_lasts_ns(const World *world, uint64_t promise_ns);
 
 /* invariants.c */
 extern void invariants_fail(World *world, int number, const Host *host,

@@ -189,7 +189,7 @@ streams_step_old(World *world, Host *host)
 	report = find_report(upstream, stream->connection);
 	if (report == NULL)
 		return;
-	world_cover(world, COVER_ROSTER_OLD_STREAM);
+	world_cover(world, COVER_MEMBERSHIP_OLD_STREAM);
 	take_report(&upstream->database, report, world->records[upstream->database.flushed].lsn);
 }
 
@@ -444,10 +444,10 @@ report(World *world, Host *host)
 	/* It would count for an incarnation whose votes this one has forgotten. */
 	if (database->incarnation != host->disk.confirmed.incarnation && host->disk.content == DISK_RECORD)
 		way->report.lsn = 0;
-	if (way->report.lsn != 0 && host->ghost.rolled_back &&
-		(host->view.term < host->ghost.lost_term ||
+	if (way->report.lsn != 0 && host->oracle.rolled_back &&
+		(host->view.term < host->oracle.lost_term ||
 		 !wal_has(world, database->published, database->told)))
-		ghost_end_claims(world, "an old state came up, and its node reported");
+		oracle_end_claims(world, "an old state came up, and its node reported");
 	if (way->report.lsn != 0)
 	{
 		check_bound(world, host, database->published);

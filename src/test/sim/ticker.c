@@ -54,13 +54,13 @@ end_write(World *world, Host *host)
 				(unsigned long long) host->record.generation);
 	trace_note(world, 2, host->place, host->record.term ^ host->record.generation << 32 ^
 			   (uint64_t) host->record.standing << 60 ^ (uint64_t) (host->record.vote + 2) << 24);
-	ghost_record_durable(world, host);
+	oracle_record_durable(world, host);
 	if (host->record.vote >= 0 && host->record.vote != host->id &&
 		(host->view.term != host->record.term || host->view.vote != host->record.vote))
 		fault_aims_vote_durable(world, host);
 	if (host->view.role == RAFT_LEADER &&
-		roster_compare_stamps(&host->record.roster.stamp, &host->view.stamp) != 0)
-		fault_aims_roster_durable(world, host);
+		membership_compare_stamps(&host->record.membership.stamp, &host->view.stamp) != 0)
+		fault_aims_membership_durable(world, host);
 	if (crash_here(world, host, CRASH_WRITTEN, COVER_CRASH_WRITTEN))
 		return false;
 	server_enter(world, host);
@@ -100,7 +100,7 @@ take_view(World *world, Host *host)
 		former.standing != view->standing)
 		invariants_check_view(world, host);
 	if (host->asked.is_pending)
-		editions_check_outcome(world, host);
+		membership_oracle_check_outcome(world, host);
 }
 
 /* True: go on; false: the write takes time, or the host has crashed. */
@@ -116,9 +116,9 @@ make_durable(World *world, Host *host)
 		ticker_renewal_ended(world, host);
 	}
 	host->record = host->drive.durable;
-	host->ghost.excused = host->record.generation;
+	host->oracle.excused = host->record.generation;
 	invariants_check_record(world, host, &host->record);
-	editions_check_record(world, host, &host->record);
+	membership_oracle_check_record(world, host, &host->record);
 	if (sim_chance(&world->fault_random, 20 * world->options.crash_step_ppm))
 		host->crash_step = CRASH_BEFORE_WRITE;
 	if (host->crash_step == CRASH_BEFORE_WRITE)
@@ -145,7 +145,7 @@ send_message(World *world, Host *host, const RaftMessage *message)
 		return !crash_here(world, host, CRASH_WHILE_SENDING,
 						   COVER_CRASH_WHILE_SENDING);
 	invariants_check_message(world, host, message);
-	ghost_note_message(world, host, message);
+	oracle_note_message(world, host, message);
 	trace_note(world, 3, host->place, message->subject_term ^
 			   (uint64_t) message->type << 56 ^ (uint64_t) message->to << 48 ^ message->round << 20);
 	sender_send(world, host, message);
@@ -173,13 +173,13 @@ end_entry(World *world, Host *host)
 	if (crash_here(world, host, CRASH_AFTER_SENDING, COVER_CRASH_AFTER_SENDING))
 		return false;
 	while (raft_next_event(host->raft, &event))
-		ghost_cover_event(world, host, &event);
+		oracle_cover_event(world, host, &event);
 	if (host->entry_type == RAFT_INPUT_TICK)
 		invariants_check_tick(world, host);
 	else if (host->entry_type == RAFT_INPUT_MESSAGE)
 	{
 		invariants_check_told(world, host, &host->entry_message, &host->entry_view);
-		ghost_cover_entry(world, host, &host->entry_message, &host->entry_view);
+		oracle_cover_entry(world, host, &host->entry_message, &host->entry_view);
 	}
 	return true;
 }
@@ -366,9 +366,9 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 {
 	Host	   *host = context;
 
-	editions_note_answer(host->world, host, input, result);
+	membership_oracle_note_answer(host->world, host, input, result);
 	if (input->type == RAFT_INPUT_MESSAGE && result == RAFT_OK)
-		ghost_note_received(host->world, host, &input->of.message);
+		oracle_note_received(host->world, host, &input->of.message);
 }
 
 /*
@@ -385,14 +385,14 @@ let_standby_go_on(World *world, Host *host)
 }
 
 static void
-set_allegiance(void *context, const RaftAllegiance *allegiance)
+set_ack_target(void *context, const RaftAckTarget *ack_target)
 {
 	Host	   *host = context;
 
 	let_standby_go_on(host->world, host);
-	host->database.confirms = *allegiance;
+	host->database.confirms = *ack_target;
 	trace_event(host->world, host, "confirms records of term %llu",
-				(unsigned long long) allegiance->term);
+				(unsigned long long) ack_target->term);
 }
 
 static void
@@ -413,11 +413,11 @@ set_commit_rule(void *context, const RaftCommitRule *rule)
 {
 	Host	   *host = context;
 
-	editions_note_rule(host->world, host, rule);
+	membership_oracle_note_rule(host->world, host, rule);
 }
 
 const DriveCalls ticker_calls = {
-	take_message, begin_input, end_input, set_allegiance, read_data, set_commit_rule
+	take_message, begin_input, end_input, set_ack_target, read_data, set_commit_rule
 };
 
 /* What an operator asks for; the host must be free. */
@@ -445,7 +445,7 @@ renew(World *world, Host *host)
 	else if (!host->renewing && drive_renew(&host->drive, &host->renewal))
 	{
 		invariants_check_record(world, host, &host->renewal);
-		ghost_note_renewal(world, host);
+		oracle_note_renewal(world, host);
 		host->renewing = true;
 		world_schedule(world, world->now_ns + disk_write_time(world, host), EVENT_RENEWAL,
 					   host->place, ++host->renewal_number);
@@ -466,7 +466,7 @@ ticker_turn(World *world, Host *host)
 			clock_local_ns(&host->clock, world->now_ns) > host->deadline_ns)
 			world_cover(world, COVER_INBOX_BEFORE_TIMER);
 		database_tell(world, host);
-		rosters_feed(world, host);
+		memberships_feed(world, host);
 	}
 	if (ticker_is_free(world, host))
 	{

@@ -291,19 +291,19 @@ build_host(World *world, Host *host, int32_t place)
 	size_t		room = (size_t) world->options.queue_room;
 
 	host->world = world;
-	host->id = host->place = host->body = place;
+	host->id = host->place = host->twin = place;
 	host->has_address = true;
 	host->address = (uint64_t) place + 1;
 	host->has_setting = !world->options.membership || place < world->founders;
 	host->is_dataless = world->options.membership && place >= world->count - world->options.witnesses;
-	host->ghost.has_lost = !host->has_setting;
+	host->oracle.has_lost = !host->has_setting;
 	host->raft = allocate(1, raft_node_size());
 	host->inbox = allocate(room, sizeof(RaftMessage));
 	host->outbox = allocate(room, sizeof(RaftMessage));
-	host->last_words = allocate(1, sizeof(LastWords));
-	host->ghost.promised_ns = allocate((size_t) world->count, sizeof(uint64_t));
-	host->ghost.counted = allocate((size_t) world->count, sizeof(LowReport));
-	host->ghost.promised_to = RAFT_NO_NODE;
+	host->exit_resignation = allocate(1, sizeof(ExitResignation));
+	host->oracle.promised_ns = allocate((size_t) world->count, sizeof(uint64_t));
+	host->oracle.counted = allocate((size_t) world->count, sizeof(LowReport));
+	host->oracle.promised_to = RAFT_NO_NODE;
 	host->buffer_first = host->buffer_last = SIM_NO_PACKET;
 	host->draws = sim_random(&world->session_random);
 	host->early_draws = sim_random(&world->session_random);
@@ -339,7 +339,7 @@ world_build(World *world, const SimOptions *options, uint64_t seed)
 	world->session_random = sim_random(&streams);
 	world->data_random = sim_random(&streams);
 	world->attack_random = sim_random(&streams);
-	world->membership.random = sim_random(&streams);
+	world->membership_oracle.random = sim_random(&streams);
 	world->hash = UINT64_C(0xcbf29ce484222325);
 	world->packet_free = SIM_NO_PACKET;
 	world->read_free = SIM_NO_PACKET;
@@ -356,7 +356,7 @@ world_build(World *world, const SimOptions *options, uint64_t seed)
 	world->election_room = 256;
 	world->elections = allocate(world->election_room, sizeof(Election));
 	links_build(world);
-	editions_begin(world);
+	membership_oracle_begin(world);
 
 	for (i = 0; i < world->count; i++)
 	{
@@ -391,9 +391,9 @@ world_clear(World *world)
 		free(host->raft);
 		free(host->inbox);
 		free(host->outbox);
-		free(host->last_words);
-		free(host->ghost.promised_ns);
-		free(host->ghost.counted);
+		free(host->exit_resignation);
+		free(host->oracle.promised_ns);
+		free(host->oracle.counted);
 	}
 	for (m = 0; m < world->mend_count; m++)
 		free(world->mends[m].pairs);
@@ -413,9 +413,9 @@ world_clear(World *world)
 	free(world->reports);
 	free(world->timelines);
 	free(world->told);
-	free(world->membership.editions);
-	free(world->membership.sent);
-	bodies_clear(world);
+	free(world->membership_oracle.editions);
+	free(world->membership_oracle.sent);
+	twins_clear(world);
 	memset(world, 0, sizeof(World));
 }
 
@@ -477,7 +477,7 @@ handle_event(World *world, const Event *event)
 			fault_links_mend(world, event->index);
 			break;
 		case EVENT_READ:
-			if (host->place < world->present && event->index == (uint32_t) host->body)
+			if (host->place < world->present && event->index == (uint32_t) host->twin)
 				reader_load(world, host);
 			break;
 		case EVENT_ANSWER:

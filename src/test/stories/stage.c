@@ -692,7 +692,7 @@ stage_tell_data(Stage *stage, int32_t id, RaftDataState state,
  * has resigned, and is gone.  The ticker goes on for a while.
  */
 bool
-stage_last_words(Stage *stage, int32_t id)
+stage_exit_resignation(Stage *stage, int32_t id)
 {
 	StageNode  *node = &stage->nodes[id];
 	uint64_t	term = 0;
@@ -714,7 +714,7 @@ stage_last_words(Stage *stage, int32_t id)
 
 		if (node->heartbeats[i].subject_term != term)
 			continue;
-		raft_last_words(&node->heartbeats[i], &resign);
+		raft_exit_resignation(&node->heartbeats[i], &resign);
 		stage_check_message(stage, &resign);
 		send_message(stage, &resign, stage->now_ns);
 	}

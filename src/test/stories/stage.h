@@ -48,7 +48,8 @@ typedef struct StageNode
 	uint64_t	accepted[STAGE_MAX_NODES];	/* session believed, 0: none */
 	uint64_t	challenge[STAGE_MAX_NODES];
 	RaftMessage heartbeats[STAGE_MAX_NODES];	/* latest to each; for the
-												 * last words; type 0: none */
+												 * exit resignation; type 0:
+												 * none */
 	RaftDurable known;			/* its disk at the latest check */
 	RaftDurable saved;			/* a copy of its disk that somebody made */
 	bool		has_saved;
@@ -170,8 +171,8 @@ extern void stage_restart(Stage *stage, int32_t id);
 extern void stage_restart_with(Stage *stage, int32_t id, RaftDurable record,
 							   bool confirmed);
 
-/* The sender's last words: false, if it has sent no heartbeat yet. */
-extern bool stage_last_words(Stage *stage, int32_t id);
+/* The sender's exit resignation: false, if it has sent no heartbeat yet. */
+extern bool stage_exit_resignation(Stage *stage, int32_t id);
 extern RaftResult stage_step_down(Stage *stage, int32_t id, RaftReason reason);
 extern RaftResult stage_transfer(Stage *stage, int32_t id, int32_t successor);
 

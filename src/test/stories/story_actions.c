@@ -591,11 +591,11 @@ transfer_not_fit(Story *story, const StoryArgument *arguments)
 }
 
 static bool
-last_words(Story *story, const StoryArgument *arguments)
+exit_resignation(Story *story, const StoryArgument *arguments)
 {
 	if (!get_node(story, &arguments[0])->up)
 		return story_fail(story, "%d is down", node_of(&arguments[0]));
-	if (!stage_last_words(&story->stage, node_of(&arguments[0])))
+	if (!stage_exit_resignation(&story->stage, node_of(&arguments[0])))
 		return story_fail(story, "%d has sent no heartbeat", node_of(&arguments[0]));
 	return true;
 }
@@ -784,7 +784,7 @@ const StoryAction story_actions[] = {
 	{"transfer <node> to <node>", NULL, transfer},
 	{"transfer <node> to <node>, refused: not leader", NULL, transfer_no_leader},
 	{"transfer <node> to <node>, refused: not fit", NULL, transfer_not_fit},
-	{"last words of <node>", NULL, last_words},
+	{"exit resignation of <node>", NULL, exit_resignation},
 	{"forget state of <node>", NULL, forget},
 	{"forget state of <node>, refused: not amnesiac", NULL, forget_refused},
 	{"reload <node>: heartbeats every <time>, timeouts <time> to <time>", NULL, reload_timings},

@@ -364,7 +364,7 @@ lose_pending(void)
 
 /* Both nodes believe each other's present session. */
 static void
-check_acquainted(void)
+check_probed(void)
 {
 	assert_true(network.nodes[0].peer_session == network.nodes[1].session);
 	assert_true(network.nodes[1].peer_session == network.nodes[0].session);
@@ -416,13 +416,13 @@ test_from_scratch(void **state)
 	assert_int_equal(receive_datagram(2), SESSION_ACCEPTED);
 	assert_int_equal(receive_datagram(3), SESSION_ACCEPTED);
 	assert_int_equal(settle_network(), 0);
-	check_acquainted();
+	check_probed();
 	check_no_replay();
 
 	/* probes among acquaintances are answered once and end there */
 	send_probe(1);
 	assert_int_equal(settle_network(), 2);
-	check_acquainted();
+	check_probed();
 }
 
 /* Both probe at once; the network ends in silence all the same. */
@@ -434,7 +434,7 @@ test_both_from_scratch(void **state)
 	send_probe(0);
 	send_probe(1);
 	assert_in_range(settle_network(), 4, 10);
-	check_acquainted();
+	check_probed();
 	check_no_replay();
 }
 
@@ -452,7 +452,7 @@ test_one_restarts(void **state)
 		start_network();
 		send_probe(0);
 		settle_network();
-		check_acquainted();
+		check_probed();
 		late = send_heartbeat(1);
 
 		restart_node(1);
@@ -460,7 +460,7 @@ test_one_restarts(void **state)
 						 SESSION_DROP_SESSION);
 		send_probe(prober);
 		assert_in_range(settle_network(), 2, 10);
-		check_acquainted();
+		check_probed();
 		assert_int_equal(receive_datagram(late), SESSION_DROP_SESSION);
 		check_no_replay();
 	}
@@ -489,14 +489,14 @@ test_both_restart(void **state)
 	start_network();
 	send_probe(0);
 	settle_network();
-	check_acquainted();
+	check_probed();
 
 	restart_node(0);
 	restart_node(1);
 	send_probe(0);
 	send_probe(1);
 	assert_in_range(settle_network(), 4, 10);
-	check_acquainted();
+	check_probed();
 	check_no_replay();
 }
 
@@ -516,7 +516,7 @@ test_short_lived_session(void **state)
 	start_network();
 	send_probe(0);
 	settle_network();
-	check_acquainted();
+	check_probed();
 
 	restart_node(1);
 	first = network.captured_count;
@@ -534,7 +534,7 @@ test_short_lived_session(void **state)
 	restart_node(1);
 	send_probe(1);
 	settle_network();
-	check_acquainted();
+	check_probed();
 	for (i = first; i < last; i++)
 	{
 		if (network.captured[i].message.from != 1)
@@ -544,7 +544,7 @@ test_short_lived_session(void **state)
 						 ? SESSION_STRANGER : SESSION_DROP_SESSION);
 		settle_network();
 	}
-	check_acquainted();
+	check_probed();
 	check_no_replay();
 }
 
@@ -569,7 +569,7 @@ test_dead_session_comes_first(void **state)
 	assert_int_equal(receive_datagram(captured), SESSION_ACCEPTED);
 	send_probe(1);
 	settle_network();
-	check_acquainted();
+	check_probed();
 	assert_int_equal(receive_datagram(captured), SESSION_DROP_SESSION);
 	check_no_replay();
 }
@@ -610,7 +610,7 @@ test_lost_exchange(void **state)
 				lose_pending();
 				send_probe(next_prober);
 				assert_in_range(settle_network(), 2, 10);
-				check_acquainted();
+				check_probed();
 				check_no_replay();
 			}
 		}
@@ -649,7 +649,7 @@ test_lost_challenge_replies(void **state)
 	}
 	send_probe(1);
 	settle_network();
-	check_acquainted();
+	check_probed();
 	check_no_replay();
 }
 
@@ -703,7 +703,7 @@ test_chaos(void **state)
 		lose_pending();
 		send_probe((int) draw_below(2));
 		assert_in_range(settle_network(), 2, 10);
-		check_acquainted();
+		check_probed();
 		check_no_replay();
 	}
 }

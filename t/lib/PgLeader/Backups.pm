@@ -95,10 +95,10 @@ sub take
 
 	return system_log(
 		PgLeader::Process::limited('pg_basebackup'), '--no-sync',
-		'--no-manifest',                           '-c',
-		'fast',                                    '-D',
-		$backup,                                   '-h',
-		$node->host,                               '-p',
+		'--no-manifest',                             '-c',
+		'fast',                                      '-D',
+		$backup,                                     '-h',
+		$node->host,                                 '-p',
 		$node->port) == 0 ? $backup : undef;
 }
 

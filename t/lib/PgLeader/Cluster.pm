@@ -639,7 +639,8 @@ sub thaw
 {
 	my ($self, $id) = @_;
 
-	kill 'CONT', PgLeader::Process::in_directory($self->{nodes}[$id]->data_dir);
+	kill 'CONT',
+	  PgLeader::Process::in_directory($self->{nodes}[$id]->data_dir);
 	return;
 }
 
@@ -660,7 +661,9 @@ sub _await_end
 
 	delete $self->{running}{$id};
 	$self->wait_for(
-		sub { !PgLeader::Process::in_directory($self->{nodes}[$id]->data_dir) },
+		sub {
+			!PgLeader::Process::in_directory($self->{nodes}[$id]->data_dir);
+		},
 		"the end of every process of node $id");
 	$self->_forget($id);
 	return;
@@ -772,7 +775,8 @@ sub disk_pid
 	my $ticker   = $self->status($id)->{ticker_pid};
 	my %children = PgLeader::Process::children($ticker);
 	my ($pid) =
-	  grep { PgLeader::Process::title($_) =~ /pg_leader disk/ } keys %children;
+	  grep { PgLeader::Process::title($_) =~ /pg_leader disk/ }
+	  keys %children;
 
 	return $pid;
 }
@@ -1147,7 +1151,8 @@ record that counts, or all slots; see PgLeader::StateFile.
 sub state_of
 {
 	my ($self, $id) = @_;
-	return PgLeader::StateFile::newest($self->state_directory($id) . '/state');
+	return PgLeader::StateFile::newest(
+		$self->state_directory($id) . '/state');
 }
 
 sub state_slots

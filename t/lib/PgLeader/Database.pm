@@ -358,14 +358,14 @@ sub remove_wal
 	return;
 }
 
-=item $database->wait_until_whole
+=item $database->wait_until_healthy
 
 Waits until every other node follows the primary, has what it has, and could take
 over, and returns the primary.  Only while no client writes.
 
 =cut
 
-sub wait_until_whole
+sub wait_until_healthy
 {
 	my ($self) = @_;
 
@@ -373,7 +373,7 @@ sub wait_until_whole
 		$self->wait_for(
 			sub {
 				my $primary = $self->wait_for_primary;
-				return $self->_is_whole($primary) ? \$primary : undef;
+				return $self->_is_healthy($primary) ? \$primary : undef;
 			},
 			'a whole cluster')
 	};
@@ -389,7 +389,7 @@ sub _is_obstacle
 		|| $note =~ /might not survive|has waited/);
 }
 
-sub _is_whole
+sub _is_healthy
 {
 	my ($self, $primary) = @_;
 	my @standbys = grep { $_ != $primary } $self->ids;
@@ -452,14 +452,14 @@ sub let_diverge
 	return $self->wait_for_primary(not => $former);
 }
 
-=item $database->make_anew($id)
+=item $database->reclone($id)
 
 Replaces the data of a node that is down by a base backup of the primary, and
 starts it, as an operator does after the loss of a disk.  After a crash use rejoin().
 
 =cut
 
-sub make_anew
+sub reclone
 {
 	my ($self, $id) = @_;
 
@@ -471,9 +471,9 @@ sub make_anew
 			system_log('rm', '-rf', $backup);
 			return system_log(
 				PgLeader::Process::limited('pg_basebackup'), '-D',
-				$backup,                                   '-c',
-				'fast',                                    '-h',
-				$self->node($primary)->host,               '-p',
+				$backup,                                     '-c',
+				'fast',                                      '-h',
+				$self->node($primary)->host,                 '-p',
 				$self->node($primary)->port) == 0;
 		},
 		'a base backup of the primary');

@@ -489,7 +489,7 @@ sub wait_for_standbys
 	return $self->SUPER::wait_for_standbys($primary, @ids);
 }
 
-sub wait_until_whole
+sub wait_until_healthy
 {
 	my ($self) = @_;
 

@@ -153,12 +153,14 @@ sub new
 		$params{layout},
 		nodes    => $params{nodes},
 		settings => {
-			$has_hosts ? (cluster => PgLeader::Hosts::list($params{nodes})) : ()
+			$has_hosts
+			? (cluster => PgLeader::Hosts::list($params{nodes}))
+			: ()
 		},
 		conf => $conf
 		  . ($params{consumers} ? PgLeader::Nemesis::Consumers::CONF : '')
-		  . ($params{harsh}     ? $little_wal                 : $ample_wal)
-		  . ($has_hosts         ? "listen_addresses = '*'\n"  : ''),
+		  . ($params{harsh}     ? $little_wal                : $ample_wal)
+		  . ($has_hosts         ? "listen_addresses = '*'\n" : ''),
 
 		# Each round adds some segments to the archive.
 		wal_segment_mb => 1);
@@ -170,16 +172,19 @@ sub new
 	}
 	$self->{dba} = PgLeader::Nemesis::Dba->new($self->{database});
 	$self->_make_hosts(%params) if $has_hosts;
-	$self->{chronicle} = PgLeader::Chronicle->new(@$self{qw(database history)});
+	$self->{chronicle} =
+	  PgLeader::Chronicle->new(@$self{qw(database history)});
 	$self->{outages} =
-	  PgLeader::Nemesis::Outages->new($self, @$self{qw(database hosts chronicle)});
+	  PgLeader::Nemesis::Outages->new($self,
+		@$self{qw(database hosts chronicle)});
 	$self->_choose_faults(@{ $params{faults} // [] });
 	$self->{began} = clock_gettime(CLOCK_MONOTONIC);
 	$self->{database}->start_database;
 	$self->{database}->ask_primary(
 		'CREATE TABLE lists (id bigint PRIMARY KEY, content text NOT NULL)');
 	$self->{consumers} =
-	  PgLeader::Nemesis::Consumers->new($self->{database}, $self->_connection(0))
+	  PgLeader::Nemesis::Consumers->new($self->{database},
+		$self->_connection(0))
 	  if $params{consumers};
 	$self->{dba}->take_first_backup;
 	return $self;
@@ -1224,7 +1229,7 @@ sub _heal
 	my $was_harmed = %{ $self->{is_harmed} };
 
 	$self->_end_faults;
-	$self->_help unless PgLeader::Process::poll(sub { $self->_is_whole });
+	$self->_help unless PgLeader::Process::poll(sub { $self->_is_healthy });
 	$self->announce($_)
 	  foreach $self->{dba}->resolve_clash($self->{primary}) // ();
 	%$_ = () foreach @$self{qw(is_harmed may_end)};
@@ -1328,7 +1333,7 @@ sub _help
 			next if $harm eq '_lose_data' && $id == $self->{primary};
 			$self->announce('to help: ' . $self->$harm($id));
 		}
-		return if PgLeader::Backups::within(60, sub { $self->_is_whole });
+		return if PgLeader::Backups::within(60, sub { $self->_is_healthy });
 	}
 	die "no help makes the cluster whole\n";
 }
@@ -1342,7 +1347,7 @@ sub _wait_until_all_can_lead
 
 	$database->wait_for(
 		sub {
-			$self->_is_whole or return 0;
+			$self->_is_healthy or return 0;
 			my @notes;
 			foreach my $id (grep { $_ != $self->{primary} } $database->voters)
 			{
@@ -1365,7 +1370,7 @@ sub _wait_until_all_can_lead
 }
 
 # Does everybody stream, and have what the primary has had?
-sub _is_whole
+sub _is_healthy
 {
 	my ($self)   = @_;
 	my $database = $self->{database};
@@ -1412,17 +1417,17 @@ sub _replace_data
 	$self->_cut_power($id);
 	$self->set_away($id, 'lost');
 	$self->{database}->node($id)->{_pid} = undef;
-	$self->_make_anew($id);
+	$self->_reclone($id);
 	delete $self->{$_}{$id} foreach qw(is_away may_end must_end);
 	$self->announce("node $id has a new copy of the data");
 	return;
 }
 
-sub _make_anew
+sub _reclone
 {
 	my ($self, $id) = @_;
 
-	$self->{database}->make_anew($id);
+	$self->{database}->reclone($id);
 	return;
 }
 

@@ -42,7 +42,8 @@ sub new
 		LocalAddr => '127.0.0.1',
 		LocalPort => $cluster->udp_port($self->{id})
 	) or die "could not take the port of node $self->{id}: $!";
-	$self->{fingerprint} = PgLeader::Datagram::fingerprint(scalar $cluster->ids,
+	$self->{fingerprint} =
+	  PgLeader::Datagram::fingerprint(scalar $cluster->ids,
 		$cluster->value($self->{to}, 'SHOW pg_leader.cluster_name'));
 	return $self;
 }

@@ -136,7 +136,7 @@ Returns false if that failed.
 
 =item $pool->remove_state($id)
 
-=item $pool->make_anew($id)
+=item $pool->reclone($id)
 
 A witness has nothing to keep, so it is replaced as a whole.
 
@@ -164,12 +164,12 @@ sub remove_state
 	return;
 }
 
-sub make_anew
+sub reclone
 {
 	my ($self, $id) = @_;
 	my $copy = $self->node($id)->basedir . '/anew';
 
-	return $self->SUPER::make_anew($id) unless $self->is_witness($id);
+	return $self->SUPER::reclone($id) unless $self->is_witness($id);
 	system_or_bail('cp', '-a', $self->_template, $copy);
 	$self->_replace_server($id, $copy);
 	$self->_start_new($id);

@@ -31,7 +31,7 @@ CREATE FUNCTION stop_logging_slots() RETURNS void LANGUAGE c AS '$module';
 CREATE FUNCTION stop_dropping_slots() RETURNS void LANGUAGE c AS '$module';
 CREATE FUNCTION log_slot_list(bytea) RETURNS void LANGUAGE c AS '$module'
 END
-	return $self->wait_until_whole;
+	return $self->wait_until_healthy;
 }
 
 =head1 METHODS

@@ -71,7 +71,8 @@ sub _boot
 	my $test  = basename($0);
 
 	system('cp', '-r', $tests, $stage) == 0 or die 'could not copy the tests';
-	system('cp', glob("'$tests/../script/test_stand/lib/*.pm'"), "$stage/t/lib") == 0
+	system('cp', glob("'$tests/../script/test_stand/lib/*.pm'"),
+		"$stage/t/lib") == 0
 	  or die 'could not copy the modules of the test stand';
 	my $pid = open(my $output, '-|') // die "could not fork: $!";
 	if ($pid == 0)

@@ -286,7 +286,7 @@ sub _record_groups
 	return $self->SUPER::_record_groups;
 }
 
-sub _is_whole
+sub _is_healthy
 {
 	my ($self) = @_;
 
@@ -295,7 +295,7 @@ sub _is_whole
 	return 0
 	  if $self->{changes}
 	  && !$self->{changes}->complete(scalar $self->_find_primary);
-	return $self->SUPER::_is_whole && $self->_have_roles;
+	return $self->SUPER::_is_healthy && $self->_have_roles;
 }
 
 # Dies if the membership is not what the calls that have returned say.

@@ -40,7 +40,8 @@ sub new
 	my $database = $self->{database};
 
 	$self->{cuts} =
-	  PgLeader::Nemesis::PowerCuts->new($self, @$self{qw(database chronicle power)});
+	  PgLeader::Nemesis::PowerCuts->new($self,
+		@$self{qw(database chronicle power)});
 	$self->{decks}{cuts} = [];
 	$self->{looks}       = [ 0, 0 ];
 	$self->{is_unsynced} = $params{unsynced};
@@ -174,12 +175,12 @@ sub _check_lock_file
 	return;
 }
 
-sub _make_anew
+sub _reclone
 {
 	my ($self, $id) = @_;
 
 	$self->{power}->boot($self->{hosts}, $id);
-	$self->SUPER::_make_anew($id);
+	$self->SUPER::_reclone($id);
 	$self->sync($id);
 	return;
 }
@@ -206,7 +207,8 @@ sub _cut_all_amid_commits
 {
 	my ($self) = @_;
 
-	$self->{chronicle}->wait_for_commit(PgLeader::Nemesis::Outages::WRITE_PATIENCE)
+	$self->{chronicle}
+	  ->wait_for_commit(PgLeader::Nemesis::Outages::WRITE_PATIENCE)
 	  // die "no client commits\n"
 	  foreach 1 .. 50;
 	$self->_begin_fault('power cut of all');
@@ -222,12 +224,12 @@ sub _end_faults
 	return $self->SUPER::_end_faults;
 }
 
-sub _is_whole
+sub _is_healthy
 {
 	my ($self) = @_;
 
 	$self->_resume if $self->{may_be_paused};
-	return $self->SUPER::_is_whole;
+	return $self->SUPER::_is_healthy;
 }
 
 # Without a leader, any voter takes the call.

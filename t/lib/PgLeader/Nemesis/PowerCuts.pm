@@ -192,7 +192,8 @@ sub _bring_back
 	foreach my $id (@victims)
 	{
 		$self->{nemesis}->start($id);
-		PgLeader::Nemesis::Outages::_pause(3 * $case->{part}**2) if $id != $victims[-1];
+		PgLeader::Nemesis::Outages::_pause(3 * $case->{part}**2)
+		  if $id != $victims[-1];
 	}
 	return;
 }

@@ -62,7 +62,8 @@ sub _rotate_secret
 		local $site->{profile} = "$site->{profile}STEP=$step\n";
 
 		$site->follow('security.md', 'The secret');
-		$site->run([ 1, 2 ], PgLeader::Runbook::quoted('security.md', 'scp '));
+		$site->run([ 1, 2 ],
+			PgLeader::Runbook::quoted('security.md', 'scp '));
 		foreach my $id (0 .. 2)
 		{
 			$site->wait_for(
@@ -172,7 +173,8 @@ pg_upgrade --link --no-sync -b "\$bin" -B "\$bin" -d ~/old -D "\$CONF"
 END
 	$site->replace_hosts(@standbys);
 	$site->run([$primary],
-		(PgLeader::Runbook::blocks('setup.md', 'Create the cluster'))[0]{text});
+		(PgLeader::Runbook::blocks('setup.md', 'Create the cluster'))[0]{text}
+	);
 	$site->follow('nodes.md', 'Add a node', host => \@standbys);
 	$site->check_rows('a major upgrade');
 	return;

@@ -203,7 +203,8 @@ END
 
 	# The test does not sit out the minute.
 	my ($force) =
-	  PgLeader::Runbook::blocks('disaster.md', 'A new cluster from one server');
+	  PgLeader::Runbook::blocks('disaster.md',
+		'A new cluster from one server');
 	$site->start(2, "exec $force->{text}");
 	$site->wait_for(
 		sub {

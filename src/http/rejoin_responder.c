@@ -1,0 +1,129 @@
+/*-------------------------------------------------------------------------
+ *
+ * rejoin_responder.c
+ *		Answers HTTP while the postmaster works alone.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <poll.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "clock.h"
+#include "config.h"
+#include "failover/lifecycle/restart.h"
+#include "http/node_status.h"
+#include "http/server.h"
+#include "http/rejoin_responder.h"
+#include "net/resolver.h"
+#include "process/child_process.h"
+
+#define RETRY_MS		1000
+
+static PeerName name;
+static pid_t child = 0;			/* 0: none */
+static int	child_socket;
+static ServerState told_state;
+
+/* ----------
+ * The child
+ * ----------
+ */
+
+/* As the worker does.  This process may wait for a name server, as SIGTERM ends it. */
+static void
+try_to_listen(void)
+{
+	static bool is_logged = false;
+	PeerAddress address = {0};
+	const char *problem;
+
+	if (peers_resolve(&name, resolver_needed(&name) ? AF_INET : AF_UNSPEC, &address, &problem) ||
+		peers_resolve(&name, AF_INET6, &address, &problem))
+	{
+		if (server_start(&address))
+			return;
+		problem = psprintf("%m");
+	}
+	if (!is_logged)
+		server_log_failure(problem);
+	is_logged = true;
+}
+
+static void
+serve(int socket, const void *argument)
+{
+	MemoryContextSwitchTo(AllocSetContextCreate(TopMemoryContext, "pg_leader HTTP request",
+												ALLOCSET_DEFAULT_SIZES));
+	for (;;)
+	{
+		struct pollfd sources[] = {{.fd = socket,.events = POLLIN}, {.events = POLLIN}};
+
+		node_status_set_state(told_state);
+		if (server_socket() == PGINVALID_SOCKET)
+			try_to_listen();
+		else
+			server_run();
+		MemoryContextReset(CurrentMemoryContext);
+		sources[1].fd = server_socket();
+		(void) poll(sources, lengthof(sources), sources[1].fd != PGINVALID_SOCKET ? server_timeout_ms() : RETRY_MS);
+		if (sources[0].revents != 0 && !child_process_receive(socket, &told_state, sizeof(told_state)))
+			return;
+	}
+}
+
+/* ----------
+ * The postmaster
+ * ----------
+ */
+
+/* The port has to be free for the worker. */
+static void
+end_child(void)
+{
+	if (child == 0)
+		return;
+	close(child_socket);
+	child_process_end(child, clock_now_ns());
+	child = 0;
+}
+
+static void
+tell_state(ServerState state)
+{
+	const ChildPlan plan = {.title = "HTTP",.end = CHILD_ENDS_AT_ONCE,.output_fd = STDERR_FILENO,.run = serve};
+	bool		is_news = state != told_state;
+	char	   *detail;
+
+	told_state = state;
+	if (child != 0 && waitpid(child, NULL, WNOHANG) == 0)
+	{
+		if (is_news)
+			(void) child_process_send(child_socket, &state, sizeof(state));
+		return;
+	}
+	if (child != 0)
+		close(child_socket);
+	child = 0;
+
+	/* The start may have failed before config_http_name was filled in. */
+	if (!peers_parse_listener(config_http_address, &name, &detail))
+		return;
+	child = child_process_start(&plan, &child_socket);
+	if (child < 0)
+	{
+		child = 0;
+		server_log_failure(psprintf("%m"));
+	}
+}
+
+void
+rejoin_responder_install(void)
+{
+	static const RestartObserver observer = {.waits = tell_state,.restarts = end_child};
+
+	if (config_http_address[0] != '\0')
+		restart_set_observer(&observer);
+}

@@ -1,0 +1,294 @@
+/*-------------------------------------------------------------------------
+ *
+ * probe.c
+ *		Who is there: sessions, probes, round trips, and hearsay about the
+ *		leader.
+ *
+ * Messages count only from a session that has echoed ours, so somebody has to
+ * speak first, also a node that otherwise keeps silent: every node probes the
+ * peers from which it heard nothing for a while.  A PROBE is answered also to
+ * a session that is not accepted yet; nothing else of it is believed.
+ *
+ * Receiving from a peer does not show that it receives from us.  So every node
+ * also measures the round trip to each peer now and then, even to one that it
+ * hears all the time.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "raft_node.h"
+
+static void
+send_probe(RaftNode *node, int32_t to, uint64_t to_session, uint64_t nonce)
+{
+	RaftMessage probe;
+
+	outbox_prepare(node, &probe, RAFT_MESSAGE_PROBE, to);
+	probe.to_session = to_session;
+	standing_tell_generation(node, &probe);
+	probe.nonce = nonce;
+	outbox_send(node, &probe);
+	node->peers[to].probe_sent_ns = node->now_ns;
+	node->peers[to].probe_nonce = nonce;
+}
+
+void
+probe_peer(RaftNode *node, int32_t peer_id)
+{
+	send_probe(node, peer_id, node->peers[peer_id].session, raft_random(node));
+}
+
+/* Note what every message of an accepted session tells of its sender. */
+void
+probe_note_peer(RaftNode *node, const RaftMessage *message)
+{
+	RaftPeer   *peer = &node->peers[message->from];
+
+	if (peer->session != message->from_session)
+	{
+		/*
+		 * What its former self said was said by somebody else.  But what that
+		 * one had written must not be forgotten: only if we heard it
+		 * ourselves, as a generation from our own record may be of the
+		 * session that begins here.
+		 */
+		if (peer->session != 0)
+			peer->former_generation = peer->generation;
+		peer->session = message->from_session;
+		peer->reported = false;
+		peer->lost_generation = 0;
+	}
+	peer->last_heard_ns = node->now_ns;
+	peer->term = message->term;
+	peer->role = message->role;
+	peer->standing = message->standing;
+	peer->priority = message->priority;
+	peer->known_leader = message->known_leader < node->config.node_count ? message->known_leader : RAFT_NO_NODE;
+	peer->known_leader_term = message->known_leader_term;
+	peer->abstains = (message->flags & RAFT_FLAG_ABSTAINS) != 0;
+	peer->ranks_last = (message->flags & RAFT_FLAG_RANKS_LAST) != 0;
+	peer->storage_ns = message->storage_ns;
+	peer->data_state = message->data_state;
+	peer->position = message->position;
+	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+		peer->replay_backlog = message->replay_backlog;
+	peer->database = message->database;
+	peer->advertised_port = message->advertised_port;
+	peer->proves_streams = message->proves_streams;
+	peer->stamp = message->stamp;
+	peer->incarnation = message->incarnation;
+	peer->is_witness = message->is_witness;
+	if (message->incarnation == node->wanted.membership.members[message->from].incarnation &&
+		peer->generation < message->generation)
+		peer->generation = message->generation;
+	if (node->max_known_term < message->term)
+		node->max_known_term = message->term;
+	if (node->max_known_term < message->known_leader_term)
+		node->max_known_term = message->known_leader_term;
+}
+
+/* Mean and mean deviation, as in RFC 6298. */
+void
+probe_note_round_trip(RaftNode *node, int32_t peer_id,
+					  uint64_t round_trip_ns)
+{
+	RaftPeer   *peer = &node->peers[peer_id];
+	uint64_t	deviation;
+
+	peer->last_round_trip_ns = round_trip_ns;
+	peer->measured_ns = node->now_ns;
+	if (peer->round_trip_ns == 0)
+	{
+		peer->round_trip_ns = round_trip_ns;
+		peer->round_trip_deviation_ns = round_trip_ns / 2;
+		return;
+	}
+	deviation = round_trip_ns > peer->round_trip_ns ?
+		round_trip_ns - peer->round_trip_ns :
+		peer->round_trip_ns - round_trip_ns;
+	peer->round_trip_deviation_ns = (peer->round_trip_deviation_ns * 3 + deviation) / 4;
+	peer->round_trip_ns = (peer->round_trip_ns * 7 + round_trip_ns) / 8;
+}
+
+void
+probe_receive(RaftNode *node, const RaftMessage *message)
+{
+	RaftMessage reply;
+
+	outbox_prepare(node, &reply, RAFT_MESSAGE_PROBE_REPLY, message->from);
+	reply.to_session = message->from_session;
+	reply.nonce = message->nonce;
+	standing_tell_generation(node, &reply);
+	outbox_send(node, &reply);
+
+	/*
+	 * Its answer to the challenge shows that this session is alive now.  A
+	 * stranger's datagram may be a replay, and two strangers could answer
+	 * each other's probes with probes, so this is limited.
+	 */
+	if (message->stranger)
+	{
+		RaftPeer   *peer = &node->peers[message->from];
+
+		if (peer->challenged_ns != 0 &&
+			node->now_ns - peer->challenged_ns < RAFT_CHALLENGE_INTERVAL_NS)
+			return;
+		peer->challenged_ns = node->now_ns;
+		send_probe(node, message->from, message->from_session,
+				   message->challenge);
+	}
+}
+
+void
+probe_receive_reply(RaftNode *node, const RaftMessage *message)
+{
+	RaftPeer   *peer = &node->peers[message->from];
+
+	/* An answer to an earlier probe says nothing about the present way. */
+	if (peer->probe_sent_ns == 0 || message->nonce != peer->probe_nonce)
+		return;
+	if (node->config.failover)
+		peer->vouched_term = message->term;
+	probe_note_round_trip(node, message->from,
+						  node->now_ns - peer->probe_sent_ns);
+	peer->probe_sent_ns = 0;
+	lease_note_answer(node);
+}
+
+/*
+ * Half an interval of silence is enough to be probed, so that of two nodes
+ * which hear nothing else of each other only one needs to speak.
+ */
+static bool
+is_quiet(const RaftNode *node, const RaftPeer *peer)
+{
+	return peer->last_heard_ns == 0 ||
+		node->now_ns - peer->last_heard_ns >= RAFT_PROBE_INTERVAL_NS / 2;
+}
+
+/*
+ * Acknowledgements measure the leader's ways all the time; the others are due
+ * at an age that is drawn each time, or all would keep meeting at one tick.
+ */
+static bool
+is_measure_due(RaftNode *node, const RaftPeer *peer)
+{
+	uint64_t	age = node->now_ns - peer->measured_ns;
+
+	return peer->measured_ns == 0 ||
+		age >= RAFT_MEASURE_INTERVAL_NS - RAFT_PROBE_INTERVAL_NS +
+		raft_random_below(node, 2 * RAFT_PROBE_INTERVAL_NS);
+}
+
+/* Is an answer still to be expected? */
+static bool
+is_asked(const RaftNode *node, const RaftPeer *peer)
+{
+	return peer->probe_sent_ns != 0 && node->now_ns - peer->probe_sent_ns <
+		node->config.timings.election_timeout_min_ns / 4;
+}
+
+void
+probe_tick(RaftNode *node)
+{
+	int32_t		i;
+
+	if (node->now_ns < node->probe_ns)
+		return;
+	node->probe_ns = node->now_ns + RAFT_PROBE_INTERVAL_NS;
+	for (i = 0; i < node->config.node_count; i++)
+	{
+		RaftPeer   *peer = &node->peers[i];
+
+		if (!exchange_is_peer(node, i))
+			continue;
+		if (is_quiet(node, peer) ||
+			(is_measure_due(node, peer) && !is_asked(node, peer)))
+			send_probe(node, i, peer->session, raft_random(node));
+	}
+}
+
+bool
+probe_is_in_touch(const RaftNode *node, const RaftPeer *peer)
+{
+	return peer->last_heard_ns != 0 && peer->measured_ns != 0 &&
+		node->now_ns - peer->last_heard_ns < 3 * RAFT_PROBE_INTERVAL_NS &&
+		node->now_ns - peer->measured_ns < 2 * RAFT_MEASURE_INTERVAL_NS;
+}
+
+bool
+probe_has_majority(const RaftNode *node)
+{
+	QuorumSet	answering = {{0}};
+	int32_t		i;
+
+	quorum_set_add(&answering, node->config.node_id);
+	for (i = 0; i < node->config.node_count; i++)
+	{
+		const RaftPeer *peer = &node->peers[i];
+
+		if (peer->measured_ns != 0 && node->now_ns - peer->measured_ns <
+			node->config.timings.election_timeout_min_ns)
+			quorum_set_add(&answering, i);
+	}
+	return exchange_is_majority(node, &answering);
+}
+
+/* Those that have not answered the last one for longer than they should take. */
+void
+probe_again(RaftNode *node)
+{
+	int32_t		i;
+
+	for (i = 0; i < node->config.node_count; i++)
+	{
+		RaftPeer   *peer = &node->peers[i];
+
+		if (exchange_is_peer(node, i) && !is_asked(node, peer))
+			send_probe(node, i, peer->session, raft_random(node));
+	}
+}
+
+/*
+ * Is it alive, as far as is known?  What is heard of a peer can have been recorded
+ * while the network lost it; its answer to a probe cannot.  If it has given none
+ * for long, it is asked at once.
+ */
+bool
+probe_is_alive(RaftNode *node, int32_t peer_id)
+{
+	const RaftPeer *peer = &node->peers[peer_id];
+	uint64_t	limit_ns = 3 * (RAFT_MEASURE_INTERVAL_NS +
+								node->config.timings.election_timeout_min_ns);
+
+	if (peer->measured_ns == 0 || node->now_ns - peer->measured_ns < limit_ns)
+		return true;
+	if (!is_asked(node, peer))
+		send_probe(node, peer_id, peer->session, raft_random(node));
+	return false;
+}
+
+/* The leader that peers tell of, while we hear none: known, not reachable. */
+void
+probe_reported_leader(const RaftNode *node, int32_t *leader_id, uint64_t *term)
+{
+	int32_t		i;
+
+	*leader_id = RAFT_NO_NODE;
+	*term = 0;
+	if (node->leader_id != RAFT_NO_NODE)
+		return;
+	for (i = 0; i < node->config.node_count; i++)
+	{
+		const RaftPeer *peer = &node->peers[i];
+
+		if (peer->last_heard_ns == 0 ||
+			node->now_ns - peer->last_heard_ns > 3 * RAFT_PROBE_INTERVAL_NS ||
+			peer->known_leader == RAFT_NO_NODE ||
+			peer->known_leader == node->config.node_id ||
+			peer->known_leader_term < node->durable.term ||
+			peer->known_leader_term <= *term)
+			continue;
+		*leader_id = peer->known_leader;
+		*term = peer->known_leader_term;
+	}
+}

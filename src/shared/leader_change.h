@@ -1,0 +1,114 @@
+/*-------------------------------------------------------------------------
+ *
+ * leader_change.h
+ *		Tells a worker who leads: each change at least once, the newest only,
+ *		and never backwards.
+ *
+ * For workers that act on the acting leader (raft.h), each with a LeaderListener
+ * of its own in shared memory.  What a listener may rely on:
+ *
+ *	1. It is told of the newest state of things.  What came and went before it
+ *	   could be told is left out, and counted.
+ *	2. The term that it is told never goes back, nor does the sequence number.
+ *	3. News that it has begun to act on and has not finished, it is told again;
+ *	   after its own end, its successor is.
+ *	4. While there is reason to doubt the newest news, leader_change_is_true() says
+ *	   so: then it should begin nothing.
+ *
+ * The first news is of a leader.  That the server stops is none.
+ *
+ * A worker calls leader_change_look() whenever shared_state->changed is
+ * broadcast, and at leader_change_next_look_ns(); and while there is untold news,
+ * leader_change_begin(), acts, leader_change_finish().
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_LEADER_CHANGE_H
+#define PG_LEADER_LEADER_CHANGE_H
+
+#include "raft/raft.h"
+
+/* Room for a RaftRole's or RaftReason's words. */
+#define LEADER_CHANGE_WORD_SIZE	64
+
+typedef struct LeaderChange
+{
+	uint64		sequence;		/* 0: there are none yet; grows with each
+								 * change, by more if some were too brief to
+								 * be seen */
+	int32		leader_id;		/* RAFT_NO_NODE: none is known */
+	int32		leader_port;	/* its PostgreSQL port; 0: not known */
+	uint64		term;			/* the leader's; without one, this node's or
+								 * the last leader's, whichever is greater */
+	char		role[LEADER_CHANGE_WORD_SIZE];	/* this node's */
+	char		reason[LEADER_CHANGE_WORD_SIZE];	/* why it changed */
+
+	int32		old_leader;		/* last leader that the listener was told of
+								 * before; RAFT_NO_NODE: none */
+	uint64		skipped;		/* changes since then of which it was not */
+} LeaderChange;
+
+/*
+ * What a listener has to know of its predecessor.  It alone writes this;
+ * another one begins only when it has ended.
+ */
+typedef struct LeaderListener
+{
+	LeaderChange news;			/* the newest */
+	uint64		seen_changes;	/* published.leader_changes up to which news
+								 * has it all */
+	uint64		begun_sequence; /* of the news that it has begun last */
+	uint64		finished_sequence;	/* and finished */
+} LeaderListener;
+
+/* What it keeps in its own memory; fields are for leader_change.c. */
+typedef struct LeaderWatch
+{
+	LeaderListener *listener;
+	uint64		told_sequence;	/* up to this, nothing is untold */
+	bool		is_ticker_silent;	/* what was published last is history, or
+									 * cannot be read */
+	uint64		suspect_since_ns;	/* 0: what is known can be believed */
+	bool		is_true;		/* the newest news, at the last look */
+} LeaderWatch;
+
+/* The creation of shared memory, once. */
+extern void leader_change_init(LeaderListener *listener);
+
+/* A worker begins to listen. */
+extern void leader_change_listen(LeaderWatch *watch, LeaderListener *listener);
+
+/*
+ * Look at what is published; if it tells of another leader, that becomes the
+ * newest news.  Returns whether it has.
+ */
+extern bool leader_change_look(LeaderWatch *watch, uint64 now_ns);
+
+/*
+ * Was the newest news true at that look?  It is not while there is reason to
+ * doubt it that is too fresh to be news itself.
+ */
+extern bool leader_change_is_true(const LeaderWatch *watch);
+
+/* When to look again, if nobody tells of a change; UINT64_MAX: never. */
+extern uint64 leader_change_next_look_ns(const LeaderWatch *watch, uint64 now_ns);
+
+/* Is there news that was not finished? */
+extern bool leader_change_is_untold(const LeaderWatch *watch);
+
+/*
+ * The listener acts on the newest news now, which is copied.  Returns whether
+ * nobody has begun that before.
+ */
+extern bool leader_change_begin(LeaderWatch *watch, LeaderChange *news);
+
+/*
+ * It has done so, and this process need not be told again.  Nor need the next
+ * one, if that was for good.
+ */
+extern void leader_change_finish(LeaderWatch *watch, bool for_good);
+
+/* For the log: the leader that the news names; palloc'd. */
+extern const char *leader_change_describe(const LeaderChange *news);
+
+#endif							/* PG_LEADER_LEADER_CHANGE_H */
