@@ -18,7 +18,7 @@
 #include "clock.h"
 #include "compat.h"
 #include "net/resolver.h"
-#include "process/child_process.h"
+#include "process/job.h"
 
 /* What the child is to find out. */
 typedef struct ResolverWork
@@ -28,8 +28,7 @@ typedef struct ResolverWork
 	int			family;
 } ResolverWork;
 
-static pid_t child_pid = 0;		/* 0: none */
-static int	answers_fd = -1;
+static Job job;
 
 bool
 resolver_needed(const PeerName *name)
@@ -97,57 +96,31 @@ resolver_start(const ResolverQuestion *questions, int count, int family)
 		.title = "resolver",.end = CHILD_ENDS_AT_ONCE,
 		.run = answer_questions,.argument = &work
 	};
-	pid_t		child;
 
-	Assert(child_pid == 0);
+	Assert(!job.is_running);
 
-	child = child_process_start(&plan, &answers_fd);
-	if (child < 0)
-		return false;
-	child_pid = child;
-	return true;
+	return job_start(&job, &plan);
 }
 
 pgsocket
 resolver_socket(void)
 {
-	return answers_fd < 0 ? PGINVALID_SOCKET : answers_fd;
-}
-
-static void
-end_child(void)
-{
-	close(answers_fd);
-	answers_fd = -1;
-	child_process_end(child_pid, clock_now_ns());
-	child_pid = 0;
+	return job.is_running ? job.socket : PGINVALID_SOCKET;
 }
 
 bool
 resolver_next(ResolverAnswer *answer)
 {
-	ssize_t		length;
+	JobNews		news = job.is_running ? job_receive(&job, answer, sizeof(*answer)) : JOB_IS_SILENT;
 
-	if (answers_fd < 0)
-		return false;
-
-	do
-		length = recv(answers_fd, answer, sizeof(*answer), MSG_DONTWAIT);
-	while (length < 0 && errno == EINTR);
-
-	if (length == sizeof(*answer))
-		return true;
-	if (length < 0 && (errno == EAGAIN || errno == EWOULDBLOCK))
-		return false;
-
-	/* End of file: the child has written its last answer, and ended. */
-	end_child();
-	return false;
+	/* The child has written its last answer. */
+	if (news == JOB_HAS_ENDED)
+		resolver_stop();
+	return news == JOB_HAS_REPORTED;
 }
 
 void
 resolver_stop(void)
 {
-	if (child_pid != 0)
-		end_child();
+	job_end(&job, clock_now_ns());
 }

@@ -10,21 +10,17 @@
  */
 #include "postgres.h"
 
-#include <sys/socket.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "config.h"
-#include "failover/settings/configuration.h"
-#include "failover/stream/conninfo.h"
-#include "process/program.h"
 #include "failover/rejoin/rejoin_checks.h"
 #include "failover/rejoin/rejoin_watch.h"
+#include "failover/settings/configuration.h"
+#include "failover/stream/conninfo.h"
 #include "libpq-fe.h"
 #include "postmaster/postmaster.h"
-#include "process/child_process.h"
+#include "process/job.h"
+#include "process/program.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
 #include "utils/timestamp.h"
@@ -50,8 +46,7 @@ typedef struct Findings
 	char		sentence[SHARED_NOTE_SIZE];
 } Findings;
 
-static pid_t child = 0;			/* that is not buried yet; 0: none */
-static int	child_socket = -1;
+static Job job;
 static uint64 due_ns = 0;
 static uint64 privileges_due_ns = 0;
 static TimestampTz reload_time;
@@ -155,19 +150,17 @@ report(const char *sentence)
 				 errdetail_internal("%s", sentence)));
 }
 
-/* The child sends its findings in one piece. */
 static void
 take_findings(uint64 now_ns)
 {
 	Findings	findings;
-	ssize_t		length = recv(child_socket, &findings, sizeof(findings), MSG_DONTWAIT);
+	JobNews		news = job_receive(&job, &findings, sizeof(findings));
 
-	if (length < 0 && (errno == EAGAIN || errno == EINTR))
+	if (news == JOB_IS_SILENT)
 		return;
-	close(child_socket);
-	child_socket = -1;
+	job_stop(&job);
 	due_ns = now_ns + INTERVAL_NS;
-	if (length != sizeof(findings))
+	if (news == JOB_HAS_ENDED)
 		return;
 	if (findings.are_privileges_settled)
 		privileges_due_ns = now_ns + PRIVILEGES_INTERVAL_NS;
@@ -190,8 +183,7 @@ start_checks(uint64 now_ns)
 	};
 
 	due_ns = now_ns + INTERVAL_NS;
-	if ((child = child_process_start(&plan, &child_socket)) < 0)
-		child = 0;
+	(void) job_start(&job, &plan);
 }
 
 void
@@ -207,11 +199,9 @@ rejoin_watch(void)
 		due_ns = now_ns + FIRST_DELAY_NS;
 		reload_time = PgReloadTime;
 	}
-	if (child_socket >= 0)
+	if (job.is_running)
 		take_findings(now_ns);
-	if (child != 0 && waitpid(child, NULL, WNOHANG) != 0)
-		child = 0;
-	if (child != 0 || child_socket >= 0)
+	if (!job_is_idle(&job))
 		return;
 
 	/* So an operator need not wait to see that a fix has worked. */

@@ -9,9 +9,6 @@
  */
 #include "postgres.h"
 
-#include <signal.h>
-#include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "access/timeline.h"
@@ -25,7 +22,7 @@
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
 #include "failover/slots/slot_wal.h"
-#include "process/child_process.h"
+#include "process/job.h"
 #include "replication/slot.h"
 #include "report/diagnosis.h"
 #include "utils/memutils.h"
@@ -68,13 +65,10 @@ typedef struct WatchedSlot
 static WatchedSlot *slots = NULL;
 static int	slot_count = 0;
 
-static pid_t child = 0;			/* 0: none, or it is reaped */
-static int	child_socket = -1;	/* -1: no attempt is under way */
+static Job attempt;
 static uint64 heard_ns;
 static RepairReport report;		/* the last one, of any attempt */
 static char failure[SHARED_NOTE_SIZE];	/* of the last attempt that ended */
-static uint64 retry_at_ns = 0;
-static uint64 pause_ns = FIRST_PAUSE_NS;
 
 static XLogSegNo
 first_segment(const WatchedSlot *slot)
@@ -86,13 +80,6 @@ static bool
 is_pending(const WatchedSlot *slot)
 {
 	return slot->state == SLOT_UNCHECKED || slot->state == SLOT_CHECKING;
-}
-
-static void
-retry_now(void)
-{
-	retry_at_ns = 0;
-	pause_ns = FIRST_PAUSE_NS;
 }
 
 /* ----------
@@ -134,7 +121,7 @@ read_slots(void *argument)
 		else if (slot_marks_get(NameStr(entry->name)) == SLOT_COPY)
 		{
 			slot->since_ns = clock_now_ns();
-			retry_now();
+			job_retry_now(&attempt);
 		}
 		else
 			slot->state = SLOT_COMPLETE;
@@ -193,11 +180,7 @@ list_sources(const Turn *turn, RepairJob *job)
 static void
 end_attempt(const char *reason)
 {
-	if (child_socket >= 0)
-		close(child_socket);
-	child_socket = -1;
-	if (child != 0)
-		(void) kill(child, SIGTERM);
+	job_stop(&attempt);
 	for (int i = 0; i < slot_count; i++)
 	{
 		if (slots[i].state == SLOT_CHECKING)
@@ -207,10 +190,8 @@ end_attempt(const char *reason)
 		ereport(WARNING,
 				(errmsg("could not get the WAL that a replication slot needs: %s", reason)));
 	strlcpy(failure, reason, sizeof(failure));
-	if (reason[0] == '\0')
-		return;
-	retry_at_ns = clock_now_ns() + pause_ns;
-	pause_ns = Min(2 * pause_ns, LONGEST_PAUSE_NS);
+	if (reason[0] != '\0')
+		job_back_off(&attempt, FIRST_PAUSE_NS, LONGEST_PAUSE_NS);
 }
 
 static void
@@ -242,11 +223,8 @@ begin_attempt(const Turn *turn)
 	report.source = RAFT_NO_NODE;
 	report.complete_from = PG_UINT64_MAX;
 	heard_ns = turn->now_ns;
-	child = child_process_start(&plan, &child_socket);
-	if (child > 0)
-		return;
-	child = 0;
-	end_attempt(psprintf("could not start a process: %m"));
+	if (!job_start(&attempt, &plan))
+		end_attempt(psprintf("could not start a process: %m"));
 }
 
 static void
@@ -274,14 +252,13 @@ is_attempt_useless(void)
 	return true;
 }
 
-/* The child sends each report in one piece. */
 static void
 watch_attempt(const Turn *turn)
 {
 	RepairReport next;
-	ssize_t		length;
+	JobNews		news;
 
-	while ((length = recv(child_socket, &next, sizeof(next), MSG_DONTWAIT)) == sizeof(next))
+	while ((news = job_receive(&attempt, &next, sizeof(next))) == JOB_HAS_REPORTED)
 	{
 		report = next;
 		heard_ns = turn->now_ns;
@@ -291,7 +268,7 @@ watch_attempt(const Turn *turn)
 			return;
 		}
 	}
-	if (length >= 0 || (errno != EAGAIN && errno != EINTR))
+	if (news == JOB_HAS_ENDED)
 		end_attempt("the process that fetches it has failed");
 	else if (turn->now_ns - heard_ns >= STALL_S * CLOCK_NS_PER_S)
 		end_attempt(psprintf("nothing has arrived for %d s", STALL_S));
@@ -402,17 +379,17 @@ look(const Turn *turn)
 
 	/* A mark that cannot be read is reported where the copies are kept. */
 	(void) slot_table_attempt(read_slots, NULL);
-	if (child != 0 || child_socket >= 0)
+	if (!job_is_idle(&attempt))
 		return;
 	for (int i = 0; i < slot_count; i++)
 	{
 		is_wanted |= slots[i].state == SLOT_UNCHECKED;
 		if (has_passed_gap(&slots[i]))
-			retry_now();
+			job_retry_now(&attempt);
 	}
 	if (is_wanted && has_news(turn))
-		retry_now();
-	if (is_wanted && turn->now_ns >= retry_at_ns)
+		job_retry_now(&attempt);
+	if (is_wanted && turn->now_ns >= attempt.retry_at_ns)
 		begin_attempt(turn);
 }
 
@@ -421,20 +398,20 @@ slot_wal_watch(const Turn *turn)
 {
 	static uint64 due_ns = 0;
 	static bool is_cleaned = false;
-	bool		has_changed = child_socket >= 0;
+	bool		has_changed = attempt.is_running;
+	bool		is_idle;
 
 	/* An attempt outlasts an election: it only adds WAL that was replayed. */
-	if (child_socket >= 0)
-		watch_attempt(turn);
-	if (child != 0 && child_socket < 0 && waitpid(child, NULL, WNOHANG) != 0)
+	if (attempt.is_running)
 	{
-		child = 0;
+		watch_attempt(turn);
 		is_cleaned = false;
 	}
+	is_idle = job_is_idle(&attempt);
 	publish_mappings();
 	if (turn->life.state != SERVER_STREAMING && turn->life.state != SERVER_PRIMARY)
 		return TURN_IDLE_MS;
-	if (child == 0 && !is_cleaned)
+	if (is_idle && !is_cleaned)
 	{
 		slot_repair_clean();
 		is_cleaned = true;
@@ -447,7 +424,7 @@ slot_wal_watch(const Turn *turn)
 	}
 	if (has_changed)
 		publish(turn->now_ns);
-	if (child != 0)
+	if (!job_is_idle(&attempt))
 		return CHILD_POLL_MS;
 	return slot_count > 0 ? (long) (LOOK_INTERVAL_NS / CLOCK_NS_PER_MS) : TURN_IDLE_MS;
 }

@@ -14,22 +14,17 @@
  */
 #include "postgres.h"
 
-#include <signal.h>
-#include <sys/socket.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "config.h"
 #include "failover/data/other_nodes.h"
-#include "failover/stream/peer_probe.h"
 #include "failover/lifecycle/shutdown.h"
-#include "failover/stream/peer_login.h"
 #include "failover/lifecycle/turn.h"
-#include "process/child_process.h"
+#include "failover/stream/peer_login.h"
+#include "failover/stream/peer_probe.h"
+#include "process/job.h"
 #include "report/diagnosis.h"
 #include "utils/guc.h"
 #include "utils/timestamp.h"
@@ -66,14 +61,13 @@ typedef struct Peer
 /* The probe that is under way. */
 typedef struct Attempt
 {
-	pid_t		child;			/* that is not buried yet; 0: none */
-	int			socket;			/* -1: no result is awaited */
+	Job			job;
 	PeerProbe	probe;
 	LoginCheck	check;			/* that it answers; 0: it is routine */
 } Attempt;
 
 static Peer peers[RAFT_MAX_NODES];
-static Attempt attempt = {.socket = -1};
+static Attempt attempt;
 static PublishedState published;
 static uint64 looked_ns = 0;
 
@@ -110,27 +104,7 @@ start_probe(int32 node_id, LoginCheck check, uint64 now_ns)
 	attempt.probe.wants_limits = !peers[node_id].has_limits;
 	attempt.check = check;
 	peers[node_id].due_ns = now_ns + FIRST_RETRY_NS;
-	attempt.child = child_process_start(&plan, &attempt.socket);
-	if (attempt.child < 0)
-		attempt.child = 0;
-	return attempt.child != 0;
-}
-
-static void
-close_socket(void)
-{
-	close(attempt.socket);
-	attempt.socket = -1;
-}
-
-static void
-cancel_probe(void)
-{
-	if (attempt.socket < 0)
-		return;
-	close_socket();
-	if (attempt.child != 0)
-		(void) kill(attempt.child, SIGTERM);
+	return job_start(&attempt.job, &plan);
 }
 
 static void
@@ -170,17 +144,16 @@ record_result(int32 node_id, const PeerProbeResult *result, uint64 now_ns)
 						 node_id, config_node_id)));
 }
 
-/* The child sends its result in one piece. */
 static void
 take_result(uint64 now_ns)
 {
 	PeerProbeResult result;
-	ssize_t		length = recv(attempt.socket, &result, sizeof(result), MSG_DONTWAIT);
+	JobNews		news = job_receive(&attempt.job, &result, sizeof(result));
 
-	if (length < 0 && (errno == EAGAIN || errno == EINTR))
+	if (news == JOB_IS_SILENT)
 		return;
-	close_socket();
-	if (length != sizeof(result))
+	job_stop(&attempt.job);
+	if (news == JOB_HAS_ENDED)
 	{
 		memset(&result, 0, sizeof(result));
 		strlcpy(result.error, "the process that tried it has failed", sizeof(result.error));
@@ -325,7 +298,7 @@ observe_peer(int32 node_id, bool is_doubtful, uint64 now_ns)
 
 		/* Its result would be out of date. */
 		if (attempt.check == 0 && attempt.probe.node_id == node_id)
-			cancel_probe();
+			job_stop(&attempt.job);
 	}
 	peer->session = published.peers[node_id].session;
 	peer->reloads = reloads;
@@ -372,7 +345,7 @@ look_around(uint64 now_ns)
 	}
 	report_status(has_reloaded);
 	report_differences();
-	if (next != RAFT_NO_NODE && attempt.child == 0 && attempt.socket < 0 &&
+	if (next != RAFT_NO_NODE && job_is_idle(&attempt.job) &&
 		served_check == peer_status_check(STATUS_TABLE) && is_settled(&life, now_ns))
 		(void) start_probe(next, 0, now_ns);
 }
@@ -387,8 +360,8 @@ serve_check(LoginCheck check, uint64 now_ns)
 	/* Round numbers are used again. */
 	peer_status_answer(STATUS_TABLE, config_node_id, check, ANSWER_NONE);
 	if (needs_probe || attempt.check != 0)
-		cancel_probe();
-	if (needs_probe && attempt.child != 0)
+		job_stop(&attempt.job);
+	if (needs_probe && !job_is_idle(&attempt.job))
 		return;
 	served_check = check;
 	if (needs_probe && !start_probe(target, check, now_ns))
@@ -404,10 +377,8 @@ peer_login_watch(void)
 	uint64		now_ns = clock_now_ns();
 	LoginCheck	check = peer_status_check(STATUS_TABLE);
 
-	if (attempt.socket >= 0)
+	if (attempt.job.is_running)
 		take_result(now_ns);
-	if (attempt.child != 0 && waitpid(attempt.child, NULL, WNOHANG) != 0)
-		attempt.child = 0;
 	if ((check != served_check || now_ns - looked_ns >= LOOK_INTERVAL_NS) && shared_state_read(&published))
 	{
 		if (check != served_check)
@@ -415,9 +386,9 @@ peer_login_watch(void)
 		if (now_ns - looked_ns >= LOOK_INTERVAL_NS)
 			look_around(now_ns);
 	}
-	if (check != served_check || (attempt.socket >= 0 && attempt.check != 0))
+	if (check != served_check || (attempt.job.is_running && attempt.check != 0))
 		return CHECK_POLL_MS;
-	return attempt.child != 0 || attempt.socket >= 0 ? TURN_WATCH_MS : TURN_IDLE_MS;
+	return job_is_idle(&attempt.job) ? TURN_IDLE_MS : TURN_WATCH_MS;
 }
 
 void
