@@ -14,6 +14,7 @@
 
 #include "auth.h"
 #include "clock.h"
+#include "common/cluster_name.h"
 #include "config.h"
 #include "failover/data/position.h"
 #include "failover/settings/server_settings.h"
@@ -26,9 +27,6 @@
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "wire/wire.h"
-
-/* Longest pg_leader.cluster_name. */
-#define CLUSTER_NAME_MAX	63
 
 /*
  * Longest pg_leader.state_directory: it may stand behind the data directory,
@@ -174,15 +172,9 @@ check_allow_discard(char **newval, void **extra, GucSource source)
 static bool
 check_cluster_name(char **newval, void **extra, GucSource source)
 {
-	static const char allowed[] =
-	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.";
-	size_t		length = strlen(*newval);
-
-	if (length < 1 || length > CLUSTER_NAME_MAX ||
-		strspn(*newval, allowed) != length)
+	if (!cluster_name_is_valid(*newval))
 	{
-		GUC_check_errdetail("The name of a cluster has 1 to %d characters, each an ASCII letter, a digit, \"_\", \"-\" or \".\".",
-							CLUSTER_NAME_MAX);
+		GUC_check_errdetail("The name of a cluster has " CLUSTER_NAME_RULE ".");
 		return false;
 	}
 	return true;

@@ -16,6 +16,7 @@
 #include "access/xlog_internal.h"
 #include "clock.h"
 #include "common/file_perm.h"
+#include "common/server_files.h"
 #include "config.h"
 #include "failover/lifecycle/shutdown.h"
 #include "miscadmin.h"
@@ -25,9 +26,6 @@
 #include "process/worker.h"
 #include "storage/ipc.h"
 #include "utils/memutils.h"
-
-/* Removed as soon as it is open. */
-#define PROBE_FILE_NAME		"pg_leader.probe"
 
 #define TABLESPACES			"pg_tblspc"
 

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 
 #include "common/file_perm.h"
+#include "common/server_files.h"
 #include "state/member_file.h"
 #include "state/state_io.h"
 
@@ -20,7 +21,7 @@ static uint8 image[MEMBER_LIST_MAX_SIZE + 1];
 const char *
 member_file_name(int number)
 {
-	return number == 0 ? "members.0" : "members.1";
+	return number == 0 ? STATE_MEMBERS_PREFIX "0" : STATE_MEMBERS_PREFIX "1";
 }
 
 bool

@@ -51,6 +51,7 @@
 #include <unistd.h>
 
 #include "common/file_perm.h"
+#include "common/server_files.h"
 #include "file_identity.h"
 #include "state/member_file.h"
 #include "state/state_file.h"
@@ -60,7 +61,6 @@
 
 /* Names within the state directory. */
 #define STATE_TEMPORARY_NAME	"state.new"
-#define STATE_LOCK_NAME			"lock"
 
 struct StateFile
 {

@@ -23,11 +23,9 @@
 #ifndef PG_LEADER_STATE_FILE_H
 #define PG_LEADER_STATE_FILE_H
 
+#include "common/server_files.h"
 #include "member_list.h"
 #include "raft/raft.h"
-
-/* Name of the file in the state directory. */
-#define STATE_FILE_NAME		"state"
 
 /* What state_file_load() found. */
 typedef enum StateFileStatus

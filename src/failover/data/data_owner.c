@@ -8,6 +8,7 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
+#include "common/server_files.h"
 #include "config.h"
 #include "process/marker_file.h"
 #include "failover/data/timelines.h"
@@ -16,7 +17,7 @@
 static char *
 state_note_path(void)
 {
-	return psprintf("%s/database", config_state_directory);
+	return psprintf("%s/" STATE_DATABASE_NAME, config_state_directory);
 }
 
 static char *

@@ -16,6 +16,7 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "common/controldata_utils.h"
+#include "common/server_files.h"
 #include "process/marker_file.h"
 #include "failover/data/origin.h"
 #include "failover/settings/standby_signal.h"
@@ -28,7 +29,6 @@
 #include "storage/ipc.h"
 
 #define OPTIONS_FILE	"postmaster.opts"
-#define JOIN_FILE		"pg_leader.join"
 
 /* The most WAL that a checkpoint record takes. */
 #define CHECKPOINT_SPAN	\
@@ -118,7 +118,7 @@ examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
 		.is_wal_minimal = control->wal_level == WAL_LEVEL_MINIMAL,
 		.has_backup_label = access(BACKUP_LABEL_FILE, F_OK) == 0,
 		.has_standby_signal = standby_signal_is_set(),
-		.has_join_file = access(JOIN_FILE, F_OK) == 0,
+		.has_join_file = access(JOIN_VERIFIED_FILE, F_OK) == 0,
 		.is_copy = read_record(record),
 		.options_written = time_written(OPTIONS_FILE),
 		.has_guard = standby_signal_is_guard(),
@@ -197,8 +197,8 @@ origin_begin(void)
 	publish(record.origin);
 
 	/* It vouches for this start only; the record has the verdict now. */
-	if (access(JOIN_FILE, F_OK) == 0)
-		(void) durable_unlink(JOIN_FILE, ERROR);
+	if (access(JOIN_VERIFIED_FILE, F_OK) == 0)
+		(void) durable_unlink(JOIN_VERIFIED_FILE, ERROR);
 	if (record.origin == ORIGIN_COPY || record.origin == ORIGIN_SHORT)
 		LIFECYCLE_SET(is_copy, true);
 	if (allow_standby(control))

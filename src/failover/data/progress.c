@@ -14,11 +14,11 @@
 
 #include "access/xlog.h"
 #include "common/file_perm.h"
+#include "common/server_files.h"
 #include "config.h"
 #include "failover/data/progress.h"
 #include "port/pg_crc32c.h"
 
-#define PROGRESS_FILE		"progress"
 #define PROGRESS_FORMAT		1
 
 /* Where the fields of a line begin; see format_line(). */
@@ -42,7 +42,7 @@ static bool is_loaded[LINE_COUNT];
 static void
 make_path(char *path)
 {
-	snprintf(path, MAXPGPATH, "%s/" PROGRESS_FILE, config_state_directory);
+	snprintf(path, MAXPGPATH, "%s/" STATE_PROGRESS_NAME, config_state_directory);
 }
 
 static void
@@ -120,7 +120,7 @@ write_line(ProgressLine line, const RaftPosition *position)
 	if (!has_failed)
 		ereport(LOG,
 				(errcode_for_file_access(),
-				 errmsg("could not write file \"%s/%s\": %m", config_state_directory, PROGRESS_FILE),
+				 errmsg("could not write file \"%s/%s\": %m", config_state_directory, STATE_PROGRESS_NAME),
 				 errdetail("Until a write succeeds, this node would not notice the loss of recent WAL.")));
 	has_failed = true;
 }

@@ -17,8 +17,9 @@
 #ifndef PG_LEADER_TABLESPACE_PLACE_H
 #define PG_LEADER_TABLESPACE_PLACE_H
 
+#include "common/server_files.h"
+
 #define TABLESPACE_LINKS		"pg_tblspc"
-#define TABLESPACE_STAND_INS	"pg_leader.tablespaces"
 
 typedef struct TablespacePlace
 {

@@ -23,15 +23,7 @@
 #define PG_LEADER_TIMELINES_H
 
 #include "access/xlogdefs.h"
-
-/*
- * The file in the data directory that names the timeline which the data has
- * joined.  It belongs to the data, and goes where a copy of them goes.
- */
-#define TIMELINE_FILE		"pg_leader.timeline"
-
-/* Goes with the data as well; see data/data_owner.h. */
-#define OWNER_FILE			"pg_leader.owner"
+#include "common/server_files.h"
 
 /* The greatest timeline that was joined; 0: none was noted yet. */
 extern TimeLineID timelines_joined(void);

@@ -11,10 +11,10 @@
 #include <unistd.h>
 
 #include "common/file_perm.h"
+#include "common/server_files.h"
 #include "config.h"
 #include "failover/rejoin/rejoin_counts.h"
 
-#define COUNTS_FILE			"rejoins"
 #define COUNTS_MAX_LENGTH	128
 
 static uint64 counts[REJOIN_OUTCOMES];
@@ -27,7 +27,7 @@ rejoin_counts_load(void)
 	char	   *rest = text;
 	int			fd;
 
-	snprintf(path, sizeof(path), "%s/" COUNTS_FILE, config_state_directory);
+	snprintf(path, sizeof(path), "%s/" STATE_REJOINS_NAME, config_state_directory);
 	if ((fd = open(path, O_RDONLY | O_CLOEXEC)) >= 0)
 	{
 		ssize_t		length = read(fd, text, sizeof(text) - 1);
@@ -57,8 +57,8 @@ rejoin_counts_add(RejoinOutcome outcome)
 	counts[outcome]++;
 	length = snprintf(text, sizeof(text), UINT64_FORMAT " " UINT64_FORMAT " " UINT64_FORMAT "\n",
 					  counts[OUTCOME_REWOUND], counts[OUTCOME_CLONED], counts[OUTCOME_FAILED]);
-	snprintf(path, sizeof(path), "%s/" COUNTS_FILE, config_state_directory);
-	snprintf(temporary, sizeof(temporary), "%s/" COUNTS_FILE ".new", config_state_directory);
+	snprintf(path, sizeof(path), "%s/" STATE_REJOINS_NAME, config_state_directory);
+	snprintf(temporary, sizeof(temporary), "%s/" STATE_REJOINS_NAME ".new", config_state_directory);
 	errno = ENOSPC;				/* for a short write */
 	fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, pg_file_create_mode);
 	if (fd < 0 || write(fd, text, length) != length || rename(temporary, path) != 0)

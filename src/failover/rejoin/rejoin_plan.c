@@ -14,6 +14,7 @@
 
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
+#include "common/server_files.h"
 #include "config.h"
 #include "process/marker_file.h"
 #include "failover/data/other_nodes.h"
@@ -23,7 +24,6 @@
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 
-#define PLAN_FILE			"pg_leader.rejoin"
 #define PLAN_FORMAT			1
 #define PLAN_MAX_LENGTH		(NOTE_MAX_LENGTH - 128)
 
@@ -46,12 +46,12 @@ rejoin_plan_read(RejoinPlan *plan)
 	char	   *rest = note.rest;
 
 	memset(plan, 0, sizeof(*plan));
-	if (!marker_file_read(PLAN_FILE, &note))
+	if (!marker_file_read(REJOIN_PLAN_FILE, &note))
 		return false;
 	if (note.number != PLAN_FORMAT)
 		ereport(ERROR,
 				(errcode(ERRCODE_DATA_CORRUPTED),
-				 errmsg("file \"%s\" was written by another version of pg_leader", PLAN_FILE)));
+				 errmsg("file \"%s\" was written by another version of pg_leader", REJOIN_PLAN_FILE)));
 	plan->step = (RejoinStep) strtol(rest, &rest, 10);
 	plan->is_lost = strtol(rest, &rest, 10) != 0;
 	plan->leader_id = (int32) strtol(rest, &rest, 10);
@@ -76,7 +76,7 @@ rejoin_plan_read(RejoinPlan *plan)
 	if (plan->step < STEP_REWIND || plan->step > STEP_FAILED)
 		ereport(ERROR,
 				(errcode(ERRCODE_DATA_CORRUPTED),
-				 errmsg("file \"%s\" is damaged", PLAN_FILE),
+				 errmsg("file \"%s\" is damaged", REJOIN_PLAN_FILE),
 				 errdetail("The data directory was being replaced, and may be incomplete."),
 				 errhint("Replace the data directory with a new base backup.")));
 	return true;
@@ -98,7 +98,7 @@ rejoin_plan_write(const RejoinPlan *plan)
 					   plan->fork, plan->acknowledged);
 	snprintf(rest + length, sizeof(rest) - length, " " UINT64_FORMAT " " UINT64_FORMAT " " INT64_FORMAT " %d %s",
 			 plan->bound.timeline, plan->bound.lsn, plan->failed_s, plan->timeouts, plan->failure);
-	marker_file_write(PLAN_FILE, PLAN_FORMAT, rest);
+	marker_file_write(REJOIN_PLAN_FILE, PLAN_FORMAT, rest);
 }
 
 /* ----------
@@ -273,7 +273,7 @@ rejoin_report(void)
 		return;
 
 	/* If it came back, data that is being recovered would be taken for lost. */
-	(void) durable_unlink(PLAN_FILE, ERROR);
+	(void) durable_unlink(REJOIN_PLAN_FILE, ERROR);
 	ereport(LOG,
 			(errmsg("node %d can follow its leader again", config_node_id),
 			 errdetail("%s took " INT64_FORMAT " s.",

@@ -12,19 +12,17 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/server_files.h"
 #include "config.h"
 #include "failover/rejoin/rejoin_request.h"
 #include "failover/rejoin/rejoin_plan.h"
 #include "storage/fd.h"
 
-#define REQUEST_FILE	"pg_leader.reinit"
-#define FAILURE_FILE	"pg_leader.reinit_failed"
-
 /* False if there is none.  A wrong number only makes the search for a source fail. */
 static bool
 read_request(RejoinPlan *plan)
 {
-	FILE	   *file = AllocateFile(REQUEST_FILE, "r");
+	FILE	   *file = AllocateFile(REINIT_REQUEST_FILE, "r");
 	char		line[64];
 	char	   *rest;
 
@@ -80,14 +78,14 @@ describe_failure(const RejoinPlan *plan)
 static void
 write_failure(const RejoinPlan *plan)
 {
-	FILE	   *file = AllocateFile(FAILURE_FILE, "w");
+	FILE	   *file = AllocateFile(REINIT_FAILURE_FILE, "w");
 
 	if (file == NULL ||
 		fputs(describe_failure(plan), file) < 0 ||
 		FreeFile(file) != 0)
 		ereport(LOG,
 				(errcode_for_file_access(),
-				 errmsg("could not write file \"%s\": %m", FAILURE_FILE)));
+				 errmsg("could not write file \"%s\": %m", REINIT_FAILURE_FILE)));
 }
 
 /* After a rewind that was under way, the request stays for the next start. */
@@ -96,9 +94,9 @@ rejoin_request_answer(void)
 {
 	RejoinPlan	plan;
 
-	if (access(REQUEST_FILE, F_OK) != 0 || !rejoin_plan_read(&plan) || plan.is_lost)
+	if (access(REINIT_REQUEST_FILE, F_OK) != 0 || !rejoin_plan_read(&plan) || plan.is_lost)
 		return;
 	if (plan.step == STEP_FAILED)
 		write_failure(&plan);
-	(void) durable_unlink(REQUEST_FILE, FATAL);
+	(void) durable_unlink(REINIT_REQUEST_FILE, FATAL);
 }

@@ -17,6 +17,7 @@
 #include "access/xlog_internal.h"
 #include "clock.h"
 #include "common/file_perm.h"
+#include "common/server_files.h"
 #include "failover/settings/standby_signal.h"
 #include "miscadmin.h"
 #include "process/worker.h"
@@ -25,16 +26,12 @@
 #include "storage/fd.h"
 #include "storage/ipc.h"
 
-#define PROMOTION_FILE		"recovery.conf"
-
 /* Base backups and pg_rewind skip such names. */
 #define NEW_FILE			"pgsql_tmp.pg_leader.signal"
 
 /* PostgreSQL follows the link, so it must lead somewhere whichever volumes are mounted. */
 #define LINK_TARGET			"/dev/null"
 
-/* Stored.  The first line is also in bin/node/local.c. */
-#define GUARD_MARK			"# pg_leader\n"
 #define GUARD_TEXT			GUARD_MARK \
 	"# This file keeps the server from taking writes if it is started without pg_leader.\n" \
 	"# It does not mean that the server is a standby.  Remove it only from a copy.\n"

@@ -14,6 +14,7 @@
 #include "access/xlogrecovery.h"
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
+#include "common/server_files.h"
 #include "failover/wal/rejoin_history.h"
 #include "failover/slots/slot_marks.h"
 #include "failover/data/timelines.h"
@@ -22,12 +23,11 @@
 #include "storage/fd.h"
 
 #define SLOT_DIRECTORY		"pg_replslot"
-#define COPY_MARK			"copy\n"
 
 static char *
 mark_path(const char *name)
 {
-	return psprintf(SLOT_DIRECTORY "/%s/pg_leader", name);
+	return psprintf(SLOT_DIRECTORY "/%s/" SLOT_MARK_FILE, name);
 }
 
 /* 0: it has none, or that is not known. */
@@ -52,7 +52,7 @@ read_mark(const char *name, TimeLineID present, bool is_primary)
 	if (bytes == NULL)
 		return SLOT_OWN;
 	text = pnstrdup(bytes, size);
-	if (strcmp(text, COPY_MARK) == 0)
+	if (strcmp(text, SLOT_COPY_MARK) == 0)
 		return SLOT_COPY;
 	timeline = (TimeLineID) strtoul(text, NULL, 10);
 	return timeline >= present || (is_primary && timeline == parent_of(present)) ? SLOT_FORMER : SLOT_LEFT;
@@ -78,7 +78,7 @@ write_mark(const char *name, const char *text)
 void
 slot_marks_set_copy(const char *name)
 {
-	write_mark(name, COPY_MARK);
+	write_mark(name, SLOT_COPY_MARK);
 }
 
 void

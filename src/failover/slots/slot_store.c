@@ -7,12 +7,12 @@
  */
 #include "postgres.h"
 
+#include "common/server_files.h"
 #include "failover/slots/slot_store.h"
 #include "process/whole_file.h"
 #include "storage/shmem.h"
 #include "utils/memutils.h"
 
-#define STORE_FILE			"pg_logical/pg_leader_slots"
 #define STORE_NAME			"pg_leader slots"
 
 SlotStore  *slot_store = NULL;
@@ -40,12 +40,12 @@ static void
 load_list(SlotList *list)
 {
 	size_t		size;
-	const char *bytes = whole_file_read(STORE_FILE, &size);
+	const char *bytes = whole_file_read(SLOT_LIST_FILE, &size);
 	const char *problem;
 
 	memset(list, 0, sizeof(*list));
 	if (bytes != NULL && (problem = slot_list_decode(bytes, size, list)) != NULL)
-		ereport(LOG, (errmsg("ignoring file \"%s\" because %s", STORE_FILE, problem)));
+		ereport(LOG, (errmsg("ignoring file \"%s\" because %s", SLOT_LIST_FILE, problem)));
 }
 
 SlotList *
@@ -76,5 +76,5 @@ slot_store_write(const SlotList *list)
 	initStringInfo(&bytes);
 	slot_list_encode(list, &bytes);
 	slot_store->writes++;
-	whole_file_write(STORE_FILE, bytes.data, bytes.len);
+	whole_file_write(SLOT_LIST_FILE, bytes.data, bytes.len);
 }

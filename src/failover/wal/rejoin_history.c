@@ -3,9 +3,6 @@
  * rejoin_history.c
  *		Compares the timeline histories of two servers.
  *
- * The server's own parser reads only files in pg_wal, and ends the process at a
- * syntax error.
- *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
@@ -15,8 +12,12 @@
 #include <unistd.h>
 
 #include "access/xlog_internal.h"
+#include "common/timeline_history.h"
 #include "failover/wal/rejoin_history.h"
+#include "raft/raft.h"
 #include "storage/fd.h"
+
+StaticAssertDecl(FORCED_TIMELINE_JUMP == RAFT_FORGET_TIMELINE_JUMP, "pg_leaderctl must recognize a forced cluster");
 
 static bool
 append_timeline(RejoinHistory *history, TimeLineID timeline, XLogRecPtr end)
@@ -30,45 +31,20 @@ append_timeline(RejoinHistory *history, TimeLineID timeline, XLogRecPtr end)
 	return timeline > (is_first ? 0 : entry[-1].tli);
 }
 
-static bool
-take_number(const char **text, int base, uint32 *number)
-{
-	char	   *rest;
-	uint64		value = strtou64(*text, &rest, base);
-	bool		is_valid = rest != *text && value <= PG_UINT32_MAX;
-
-	*text = rest;
-	*number = (uint32) value;
-	return is_valid;
-}
-
-/* An ancestor, and where it ends. */
-static bool
-parse_line(const char *text, RejoinHistory *history)
-{
-	TimeLineID	ancestor;
-	uint32		high;
-	uint32		low;
-
-	return take_number(&text, 10, &ancestor) && take_number(&text, 16, &high) &&
-		*text++ == '/' && take_number(&text, 16, &low) &&
-		append_timeline(history, ancestor, (uint64) high << 32 | low);
-}
-
 bool
 rejoin_history_parse(TimeLineID timeline, const char *text, RejoinHistory *history)
 {
 	size_t		lines = 1;
+	HistoryLine line;
 
 	for (const char *place = text; *place != '\0'; place++)
 		lines += *place == '\n';
 	history->entries = palloc((lines + 1) * sizeof(TimeLineHistoryEntry));
 	history->count = 0;
-	for (text += strspn(text, " \t\r\n"); *text != '\0'; text += strspn(text, " \t\r\n"))
+	while (history_next_line(&text, &line))
 	{
-		if (*text != '#' && !parse_line(text, history))
+		if (!line.is_valid || !append_timeline(history, line.timeline, line.end))
 			return false;
-		text += strcspn(text, "\n");
 	}
 	return append_timeline(history, timeline, HISTORY_NO_END);
 }

@@ -1,0 +1,53 @@
+/*-------------------------------------------------------------------------
+ *
+ * server_files.h
+ *		The files that the server keeps, and that pg_leaderctl reads, writes or removes.
+ *
+ * All of these names and marks are stored, so none may change.  The module that writes
+ * a file describes its contents.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_SERVER_FILES_H
+#define PG_LEADER_SERVER_FILES_H
+
+/* In the data directory.  They belong to the data, and go where a copy of it goes. */
+#define TIMELINE_FILE			"pg_leader.timeline"	/* the timeline that it has joined */
+#define OWNER_FILE				"pg_leader.owner"
+#define REJOIN_PLAN_FILE		"pg_leader.rejoin"
+#define ARCHIVED_FILE			"pg_leader.archived"
+#define SLOT_LIST_FILE			"pg_logical/pg_leader_slots"
+
+/* The tablespaces whose locations this host lacks. */
+#define TABLESPACE_STAND_INS	"pg_leader.tablespaces"
+
+/* "pg_leaderctl join" has verified the data.  The server removes the file when it starts. */
+#define JOIN_VERIFIED_FILE		"pg_leader.join"
+
+/* The request of "pg_leaderctl reinit", and why the server has not carried it out. */
+#define REINIT_REQUEST_FILE		"pg_leader.reinit"
+#define REINIT_FAILURE_FILE		"pg_leader.reinit_failed"
+
+/* In any directory whose disk is probed.  Removed as soon as it is open. */
+#define PROBE_FILE_NAME			"pg_leader.probe"
+
+/* In the directory of a replication slot, and its text if the slot is a standby's copy. */
+#define SLOT_MARK_FILE			"pg_leader"
+#define SLOT_COPY_MARK			"copy\n"
+
+/*
+ * The first line of a standby.signal that only guards against a start without pg_leader,
+ * and the name of such a file during a promotion.
+ */
+#define GUARD_MARK				"# pg_leader\n"
+#define PROMOTION_FILE			"recovery.conf"
+
+/* In the state directory. */
+#define STATE_FILE_NAME			"state"
+#define STATE_LOCK_NAME			"lock"
+#define STATE_MEMBERS_PREFIX	"members."	/* followed by 0 or 1 */
+#define STATE_PROGRESS_NAME		"progress"
+#define STATE_DATABASE_NAME		"database"
+#define STATE_REJOINS_NAME		"rejoins"
+
+#endif							/* PG_LEADER_SERVER_FILES_H */
