@@ -11,14 +11,17 @@
 #include "postgres.h"
 
 #include <limits.h>
+#include <sched.h>
 #include <signal.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include "auth.h"
 #include "clock.h"
 #include "config.h"
 #include "miscadmin.h"
 #include "postmaster/interrupt.h"
-#include "process/time_slice.h"
 #include "process/worker.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
@@ -29,6 +32,22 @@
 
 /* A LogLimit lets one message through in this time. */
 #define LOG_INTERVAL_NS		(60 * CLOCK_NS_PER_S)
+
+/* The shortest time slice that Linux grants. */
+#define SLICE_NS	100000
+
+/* struct sched_attr of sched_setattr(2), which older C libraries lack. */
+typedef struct SchedulingAttributes
+{
+	uint32		size;
+	uint32		policy;
+	uint64		flags;
+	int32		nice;
+	uint32		priority;
+	uint64		runtime_ns;		/* with the normal policy: the slice */
+	uint64		deadline_ns;
+	uint64		period_ns;
+} SchedulingAttributes;
 
 /* By WorkerKind. */
 static const char *const worker_names[WORKER_KINDS] = {
@@ -73,6 +92,30 @@ clear_slot(int code, Datum argument)
 	(void) pg_atomic_compare_exchange_u32(&slot->pid, &own_pid, 0);
 }
 
+/*
+ * When a postmaster dies, all of its processes wake up together, and each needs
+ * milliseconds to end.  The sender needs microseconds to tell the other nodes, and
+ * would wait for its turn.  From Linux 6.12 on, a process with a shorter time slice
+ * runs earlier; it gets no more processor time, and needs no privilege.
+ *
+ * The nice value stays.  This does nothing where the kernel cannot, or where an operator
+ * has chosen another policy than the normal one.
+ */
+static void
+shorten_time_slice(void)
+{
+	SchedulingAttributes attributes = {0};
+
+	/* A filter, as by systemd's SystemCallFilter, may kill who calls this. */
+	if (prctl(PR_GET_SECCOMP) != 0)
+		return;
+	if (syscall(SYS_sched_getattr, 0, &attributes, sizeof(attributes), 0) != 0 ||
+		attributes.policy != SCHED_OTHER)
+		return;
+	attributes.runtime_ns = SLICE_NS;
+	(void) syscall(SYS_sched_setattr, 0, &attributes, 0);
+}
+
 void
 worker_begin(WorkerKind kind)
 {
@@ -83,7 +126,7 @@ worker_begin(WorkerKind kind)
 	pqsignal(SIGUSR1, handle_sigusr1);
 	BackgroundWorkerUnblockSignals();
 	if (kind == WORKER_RECEIVER || kind == WORKER_TICKER || kind == WORKER_SENDER)
-		time_slice_shorten();
+		shorten_time_slice();
 
 	/* For what the server counts by owner: segments, wait sets, HMACs. */
 	CurrentResourceOwner = ResourceOwnerCreate(NULL,
