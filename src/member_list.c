@@ -7,8 +7,8 @@
  */
 #include "postgres.h"
 
+#include "checksum.h"
 #include "member_list.h"
-#include "port/pg_crc32c.h"
 
 #define MAGIC			"PGLNODES"
 #define MAGIC_SIZE		8
@@ -60,17 +60,6 @@ get(const uint8 **at, int size)
 	return value;
 }
 
-static uint32
-checksum(const uint8 *bytes, size_t length)
-{
-	pg_crc32c	crc;
-
-	INIT_CRC32C(crc);
-	COMP_CRC32C(crc, bytes, length);
-	FIN_CRC32C(crc);
-	return crc;
-}
-
 size_t
 member_list_encode(const MemberList *list, uint8 *bytes)
 {
@@ -100,7 +89,7 @@ member_list_encode(const MemberList *list, uint8 *bytes)
 		for (const char *c = address->host; *c != '\0'; c++)
 			put(&at, *c, 1);
 	}
-	put(&at, checksum(bytes, at - bytes), CRC_SIZE);
+	put(&at, checksum_of(bytes, at - bytes), CRC_SIZE);
 	return at - bytes;
 }
 
@@ -147,7 +136,7 @@ member_list_decode(const uint8 *bytes, size_t length, MemberList *list)
 	if (length < HEADER_SIZE + CRC_SIZE || memcmp(bytes, MAGIC, MAGIC_SIZE) != 0)
 		return false;
 	at = end = bytes + length - CRC_SIZE;
-	if (get(&at, CRC_SIZE) != checksum(bytes, length - CRC_SIZE))
+	if (get(&at, CRC_SIZE) != checksum_of(bytes, length - CRC_SIZE))
 		return false;
 	at = bytes + MAGIC_SIZE;
 	if (get(&at, 1) != MEMBER_LIST_VERSION)

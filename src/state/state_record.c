@@ -11,7 +11,7 @@
  */
 #include "c.h"
 
-#include "port/pg_crc32c.h"
+#include "checksum.h"
 #include "state/state_record.h"
 
 /* Where each field begins; the same numbers as in the header's table. */
@@ -106,17 +106,6 @@ static uint64
 get_uint64(const uint8 *bytes)
 {
 	return (uint64) get_uint32(bytes) | (uint64) get_uint32(bytes + 4) << 32;
-}
-
-static uint32
-compute_checksum(const uint8 *bytes)
-{
-	pg_crc32c	crc;
-
-	INIT_CRC32C(crc);
-	COMP_CRC32C(crc, bytes, OFFSET_CHECKSUM);
-	FIN_CRC32C(crc);
-	return crc;
 }
 
 static bool
@@ -230,7 +219,7 @@ state_record_encode(const StateRecord *record, uint8 *bytes)
 		bytes[OFFSET_STAMP_AUTHOR] = (uint8) durable->membership.stamp.author;
 		bytes[OFFSET_LIST_NUMBER] = (uint8) record->list.number;
 	}
-	put_uint32(bytes + OFFSET_CHECKSUM, compute_checksum(bytes));
+	put_uint32(bytes + OFFSET_CHECKSUM, checksum_of(bytes, OFFSET_CHECKSUM));
 }
 
 static StateRecordStatus
@@ -247,7 +236,7 @@ read_record(const uint8 *bytes, size_t length, StateRecord *record)
 		return STATE_RECORD_EMPTY;
 	if (memcmp(bytes + OFFSET_MAGIC, magic, sizeof(magic)) != 0)
 		return STATE_RECORD_MAGIC;
-	if (get_uint32(bytes + OFFSET_CHECKSUM) != compute_checksum(bytes))
+	if (get_uint32(bytes + OFFSET_CHECKSUM) != checksum_of(bytes, OFFSET_CHECKSUM))
 		return STATE_RECORD_CHECKSUM;
 
 	version = get_uint32(bytes + OFFSET_VERSION);

@@ -13,11 +13,11 @@
 #include <unistd.h>
 
 #include "access/xlog.h"
+#include "checksum.h"
 #include "common/file_perm.h"
 #include "common/server_files.h"
 #include "config.h"
 #include "failover/data/progress.h"
-#include "port/pg_crc32c.h"
 
 #define PROGRESS_FORMAT		1
 
@@ -49,16 +49,12 @@ static void
 format_line(char *text, int node_id, const RaftPosition *position)
 {
 	uint64		database = GetSystemIdentifier();
-	pg_crc32c	crc;
 	int			length;
 
 	length = snprintf(text, LINE_LENGTH + 1, "%X %016llX %02X %08X %016llX ",
 					  PROGRESS_FORMAT, (unsigned long long) database, node_id,
 					  (uint32) position->timeline, (unsigned long long) position->lsn);
-	INIT_CRC32C(crc);
-	COMP_CRC32C(crc, text, length);
-	FIN_CRC32C(crc);
-	snprintf(text + length, LINE_LENGTH + 1 - length, "%08X\n", crc);
+	snprintf(text + length, LINE_LENGTH + 1 - length, "%08X\n", checksum_of(text, length));
 }
 
 static bool

@@ -7,8 +7,8 @@
  */
 #include "postgres.h"
 
+#include "checksum.h"
 #include "failover/slots/slot_list.h"
-#include "port/pg_crc32c.h"
 
 #define LIST_VERSION		1
 
@@ -23,17 +23,6 @@ typedef struct ListHeader
 	uint32		count;
 	uint64		cluster_id;
 } ListHeader;
-
-static pg_crc32c
-checksum(const char *bytes, size_t size)
-{
-	pg_crc32c	crc;
-
-	INIT_CRC32C(crc);
-	COMP_CRC32C(crc, bytes, size);
-	FIN_CRC32C(crc);
-	return crc;
-}
 
 void
 slot_list_encode(const SlotList *list, StringInfo bytes)
@@ -51,7 +40,7 @@ slot_list_encode(const SlotList *list, StringInfo bytes)
 		if (slot->entry.snapshot_size > 0)
 			appendBinaryStringInfo(bytes, slot->snapshot, (int) slot->entry.snapshot_size);
 	}
-	crc = checksum(bytes->data + start, bytes->len - start);
+	crc = checksum_of(bytes->data + start, bytes->len - start);
 	appendBinaryStringInfo(bytes, (const char *) &crc, sizeof(crc));
 }
 
@@ -100,7 +89,7 @@ slot_list_decode(const char *bytes, size_t size, SlotList *list)
 		return "its version is not supported";
 	size -= sizeof(crc);
 	memcpy(&crc, bytes + size, sizeof(crc));
-	if (!EQ_CRC32C(crc, checksum(bytes, size)))
+	if (!EQ_CRC32C(crc, checksum_of(bytes, size)))
 		return "its checksum is incorrect";
 	size -= sizeof(header);
 	if ((header.kind != SLOT_LIST_COMPLETE && header.kind != SLOT_LIST_POSITIONS) ||
