@@ -9,22 +9,21 @@
  */
 #include "postgres.h"
 
-#include <poll.h>
-
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
+#include "clock.h"
 #include "common/controldata_utils.h"
 #include "config.h"
 #include "failover/archive/archive_restore.h"
-#include "failover/stream/conninfo.h"
 #include "failover/data/position.h"
+#include "failover/data/tablespace_place.h"
 #include "failover/rejoin/rejoin_source.h"
 #include "failover/rejoin/rejoin_tools.h"
 #include "failover/rejoin/rejoin_wal.h"
-#include "failover/data/tablespace_place.h"
-#include "libpq-fe.h"
+#include "failover/stream/conninfo.h"
 #include "miscadmin.h"
+#include "process/client.h"
 #include "utils/builtins.h"
 
 /* A replication command reads no more than one small file. */
@@ -89,57 +88,18 @@ static const ControlField data_format[] = {
 	CONTROL_FIELD(loblksize, "the size of chunks of large objects")
 };
 
-typedef struct Session
-{
-	PGconn	   *connection;
-	PGresult   *result;			/* of the last query */
-	char	   *error;			/* the first; later queries do nothing */
-} Session;
-
 static void
 ignore_notice(void *argument, const char *message)
 {
 }
 
-/* False: there is an error, now or from before. */
+/* As client_ask(); a timeout of 0 is none. */
 static bool
-ask(Session *session, const char *query, int timeout_s)
+ask(Client *session, const char *query, int timeout_s)
 {
-	PGconn	   *connection = session->connection;
-	int			waited_s = 0;
-
-	if (session->error == NULL && !PQsendQuery(connection, query))
-		session->error = pchomp(PQerrorMessage(connection));
-	while (session->error == NULL)
-	{
-		struct pollfd input = {.fd = PQsocket(connection),.events = POLLIN};
-		PGresult   *result;
-
-		if (PQisBusy(connection))
-		{
-			if (poll(&input, 1, 1000) == 0 && ++waited_s == timeout_s)
-				session->error = psprintf("the server has not answered for %d s", timeout_s);
-			else if (!PQconsumeInput(connection))
-				session->error = pchomp(PQerrorMessage(connection));
-			continue;
-		}
-		if ((result = PQgetResult(connection)) == NULL)
-			break;
-		PQclear(session->result);
-		session->result = result;
-		if (PQresultStatus(result) == PGRES_FATAL_ERROR)
-			session->error = pchomp(PQresultErrorMessage(result));
-	}
-	return session->error == NULL;
-}
-
-/* A column of the first row, or "". */
-static const char *
-value(const Session *session, int column)
-{
-	const PGresult *result = session->result;
-
-	return PQntuples(result) > 0 && column < PQnfields(result) ? PQgetvalue(result, 0, column) : "";
+	session->deadline_ns = timeout_s > 0 ? clock_now_ns() + timeout_s * CLOCK_NS_PER_S : PG_UINT64_MAX;
+	session->timeout_error = psprintf("the server has not answered for %d s", timeout_s);
+	return client_ask(session, query);
 }
 
 static char *
@@ -149,10 +109,10 @@ make_conninfo(const RejoinSource *source, bool is_replication, char **password)
 							   source->port, is_replication, password);
 }
 
-static Session
+static Client
 open_session(const RejoinSource *source, bool is_replication)
 {
-	Session		session = {PQconnectdb(make_conninfo(source, is_replication, NULL))};
+	Client		session = {.connection = PQconnectdb(make_conninfo(source, is_replication, NULL))};
 
 	(void) PQsetNoticeProcessor(session.connection, ignore_notice, NULL);
 	if (PQstatus(session.connection) != CONNECTION_OK)
@@ -162,26 +122,17 @@ open_session(const RejoinSource *source, bool is_replication)
 	return session;
 }
 
-/* Returns its error. */
-static char *
-close_session(Session *session)
-{
-	PQclear(session->result);
-	PQfinish(session->connection);
-	return session->error;
-}
-
 /*
  * After a restart PostgreSQL tells the last whole record, but a bound can lie within the
  * next one.  A node of an older version does not know the setting.
  */
 static void
-ask_position(Session *session, RaftPosition *position)
+ask_position(Client *session, RaftPosition *position)
 {
 	char	   *rest;
 
 	if (ask(session, "SHOW " POSITION_SETTING, COMMAND_TIMEOUT_S) &&
-		strtou64(value(session, 0), &rest, 16) == position->timeline)
+		strtou64(client_value(session, 0), &rest, 16) == position->timeline)
 		position->lsn = Max(position->lsn, strtou64(rest, NULL, 16));
 	session->error = NULL;
 }
@@ -193,7 +144,7 @@ rejoin_source_identify(RejoinSource *source)
 	bool		is_sound;
 	ControlFileData *control = get_controlfile(DataDir, &is_sound);
 	uint64		identifier = control->system_identifier;
-	Session		session = open_session(source, true);
+	Client		session = open_session(source, true);
 	const char *in_hot_standby = PQparameterStatus(session.connection, "in_hot_standby");
 	TimeLineID	timeline;
 	char	   *rest;
@@ -201,31 +152,31 @@ rejoin_source_identify(RejoinSource *source)
 	pfree(control);
 	source->is_primary = in_hot_standby != NULL && strcmp(in_hot_standby, "off") == 0;
 	if (ask(&session, "IDENTIFY_SYSTEM", COMMAND_TIMEOUT_S) &&
-		strtou64(value(&session, 0), NULL, 10) != identifier)
+		strtou64(client_value(&session, 0), NULL, 10) != identifier)
 		session.error = pstrdup("the server at its address is not of this database system");
 	if (session.error != NULL)
-		return close_session(&session);
+		return client_close(&session);
 
-	source->position.timeline = timeline = (TimeLineID) strtoul(value(&session, 1), NULL, 10);
-	source->position.lsn = strtou64(value(&session, 2), &rest, 16) << 32;
+	source->position.timeline = timeline = (TimeLineID) strtoul(client_value(&session, 1), NULL, 10);
+	source->position.lsn = strtou64(client_value(&session, 2), &rest, 16) << 32;
 	source->position.lsn |= strtou64(rest + (*rest == '/'), NULL, 16);
 	source->conninfo = make_conninfo(source, false, &source->password);
 	if ((timeline == 1 || ask(&session, psprintf("TIMELINE_HISTORY %u", timeline), COMMAND_TIMEOUT_S)) &&
-		!rejoin_history_parse(timeline, timeline == 1 ? "" : value(&session, 1), &source->history))
+		!rejoin_history_parse(timeline, timeline == 1 ? "" : client_value(&session, 1), &source->history))
 		session.error = psprintf("invalid data in its history file of timeline %u", timeline);
 	if (session.error == NULL && !source->is_primary)
 		ask_position(&session, &source->position);
-	return close_session(&session);
+	return client_close(&session);
 }
 
 /* pg_rewind of PostgreSQL 15 takes the source's timeline from its last checkpoint. */
 static void
-await_checkpoint(Session *session, const RejoinSource *source)
+await_checkpoint(Client *session, const RejoinSource *source)
 {
 	for (int waited_s = 0; waited_s < CHECKPOINT_WAIT_S; waited_s++)
 	{
 		if (!ask(session, "SELECT timeline_id FROM pg_control_checkpoint()", rejoin_tools_timeout_s()) ||
-			strtou64(value(session, 0), NULL, 10) == source->position.timeline)
+			strtou64(client_value(session, 0), NULL, 10) == source->position.timeline)
 			return;
 		if (waited_s % 60 == 1)
 			ereport(LOG,
@@ -238,7 +189,7 @@ await_checkpoint(Session *session, const RejoinSource *source)
 
 /* A running server never changes these fields, so a torn read does no harm. */
 static void
-compare_data_format(Session *session)
+compare_data_format(Client *session)
 {
 	bool		is_sound;
 	const char *own = (const char *) get_controlfile(DataDir, &is_sound);
@@ -246,12 +197,12 @@ compare_data_format(Session *session)
 
 	if (!ask(session, CONTROL_QUERY, rejoin_tools_timeout_s()))
 		return;
-	if (strspn(value(session, 0), "0123456789abcdef") < 2 * sizeof(other))
+	if (strspn(client_value(session, 0), "0123456789abcdef") < 2 * sizeof(other))
 	{
 		session->error = pstrdup("its control file is too short");
 		return;
 	}
-	(void) hex_decode(value(session, 0), 2 * sizeof(other), other);
+	(void) hex_decode(client_value(session, 0), 2 * sizeof(other), other);
 	for (int i = 0; i < lengthof(data_format) && session->error == NULL; i++)
 	{
 		const ControlField *field = &data_format[i];
@@ -264,7 +215,7 @@ compare_data_format(Session *session)
 char *
 rejoin_source_check_rewind(const RejoinSource *source, XLogRecPtr fork)
 {
-	Session		session = open_session(source, false);
+	Client		session = open_session(source, false);
 	char	   *segment = rejoin_wal_file_name(&source->history, fork / wal_segment_size);
 
 	compare_data_format(&session);
@@ -274,15 +225,15 @@ rejoin_source_check_rewind(const RejoinSource *source, XLogRecPtr fork)
 	/* pg_rewind succeeds without the WAL that follows the fork. */
 	if (!archive_restore_is_configured() &&
 		ask(&session, psprintf("SELECT size FROM pg_stat_file('" XLOGDIR "/%s', true)", segment),
-			rejoin_tools_timeout_s()) && value(&session, 0)[0] == '\0')
+			rejoin_tools_timeout_s()) && client_value(&session, 0)[0] == '\0')
 		session.error = psprintf("it has removed WAL segment %s, which follows the fork", segment);
-	return close_session(&session);
+	return client_close(&session);
 }
 
 List *
 rejoin_source_places(const RejoinSource *source)
 {
-	Session		session = open_session(source, false);
+	Client		session = open_session(source, false);
 	List	   *places = NIL;
 
 	if (ask(&session, PLACES_QUERY, COMMAND_TIMEOUT_S))
@@ -297,6 +248,6 @@ rejoin_source_places(const RejoinSource *source)
 				places = lappend(places, place);
 		}
 	}
-	(void) close_session(&session);
+	(void) client_close(&session);
 	return places;
 }

@@ -3,8 +3,6 @@
  * peer_probe.c
  *		Tries this node's replication login at another node.
  *
- * A worker's child has no latch, so all waiting is done with poll().
- *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
@@ -15,18 +13,16 @@
 #include "clock.h"
 #include "common/ip.h"
 #include "config.h"
-#include "failover/stream/conninfo.h"
 #include "failover/commit/member_name.h"
-#include "failover/stream/peer_probe.h"
 #include "failover/rejoin/rejoin_checks.h"
-#include "libpq-fe.h"
-#include "miscadmin.h"
+#include "failover/stream/conninfo.h"
+#include "failover/stream/peer_probe.h"
+#include "process/client.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
-#include "storage/proc.h"
 
 #define DEFAULT_TIMEOUT_MS		5000
-#define INTERRUPT_INTERVAL_MS	100
+#define TIMEOUT_ERROR			"the server did not answer in time"
 
 /* The probes of other nodes may hold the last walsenders for a moment. */
 #define ATTEMPTS_IF_FULL		3
@@ -52,73 +48,24 @@ peer_probe_prepare(PeerProbe *probe, const PublishedState *published, int32 node
 	pfree(addresses);
 }
 
-/* Returns false at the deadline. */
 static bool
-await_socket(PGconn *connection, short events, uint64 deadline_ns)
+show_setting(Client *client, const char *name, int *value)
 {
-	struct pollfd socket = {.fd = PQsocket(connection),.events = events};
-
-	while (poll(&socket, 1, INTERRUPT_INTERVAL_MS) <= 0)
-	{
-		if (MyProc != NULL)
-			CHECK_FOR_INTERRUPTS();
-		if (clock_now_ns() >= deadline_ns)
-			return false;
-	}
+	if (!client_ask(client, psprintf("SHOW %s", name)))
+		return false;
+	*value = (int) strtol(client_value(client, 0), NULL, 10);
 	return true;
 }
 
-/* Returns what went wrong, or NULL. */
-static const char *
-log_in(PGconn *connection, uint64 deadline_ns)
-{
-	PostgresPollingStatusType status = PGRES_POLLING_WRITING;
-
-	while (PQstatus(connection) != CONNECTION_BAD && status != PGRES_POLLING_FAILED)
-	{
-		if (status == PGRES_POLLING_OK)
-			return NULL;
-		if (!await_socket(connection, status == PGRES_POLLING_READING ? POLLIN : POLLOUT, deadline_ns))
-			return "the server did not answer in time";
-		status = PQconnectPoll(connection);
-	}
-	return pchomp(PQerrorMessage(connection));
-}
-
-/* The first column of the last result, as a list with commas; NULL: the query has failed. */
+/* The first column, as a list with commas. */
 static char *
-ask(PGconn *connection, const char *query, uint64 deadline_ns)
+list_values(const PGresult *result)
 {
-	char	   *values = NULL;
+	char	   *values = pstrdup("");
 
-	if (!PQsendQuery(connection, query))
-		return NULL;
-	for (;;)
-	{
-		PGresult   *result;
-
-		while (PQisBusy(connection))
-		{
-			if (!await_socket(connection, POLLIN, deadline_ns) || !PQconsumeInput(connection))
-				return NULL;
-		}
-		if ((result = PQgetResult(connection)) == NULL)
-			return values;
-		values = PQresultStatus(result) == PGRES_TUPLES_OK && PQnfields(result) > 0 ? pstrdup("") : NULL;
-		for (int row = 0; values != NULL && row < PQntuples(result); row++)
-			values = psprintf("%s%s%s", values, row > 0 ? ", " : "", PQgetvalue(result, row, 0));
-		PQclear(result);
-	}
-}
-
-static bool
-show_setting(PGconn *connection, const char *name, uint64 deadline_ns, int *value)
-{
-	const char *shown = ask(connection, psprintf("SHOW %s", name), deadline_ns);
-
-	if (shown != NULL)
-		*value = (int) strtol(shown, NULL, 10);
-	return shown != NULL;
+	for (int row = 0; PQnfields(result) > 0 && row < PQntuples(result); row++)
+		values = psprintf("%s%s%s", values, row > 0 ? ", " : "", PQgetvalue(result, row, 0));
+	return values;
 }
 
 /* The reader's encoding is not known. */
@@ -142,24 +89,25 @@ attempt(const char *conninfo, bool wants_limits, uint64 deadline_ns, PeerProbeRe
 {
 	const char *keywords[] = {"dbname", "replication", "dbname", "target_session_attrs", NULL};
 	const char *values[] = {conninfo, "true", "replication", "any", NULL};
-	PGconn	   *connection = PQconnectStartParams(keywords, values, true);
+	Client		client = {
+		.connection = PQconnectStartParams(keywords, values, true),
+		.deadline_ns = deadline_ns,
+		.timeout_error = TIMEOUT_ERROR
+	};
 
 	memset(result, 0, sizeof(*result));
 	PG_TRY();
 	{
-		const char *error = log_in(connection, deadline_ns);
-
-		result->works = error == NULL;
-		if (error != NULL)
-			set_error(result, error);
+		result->works = client_log_in(&client);
+		if (!result->works)
+			set_error(result, client.error);
 		result->has_limits = result->works && wants_limits;
 		for (int i = 0; i < STANDBY_LIMIT_COUNT && result->has_limits; i++)
-			result->has_limits = show_setting(connection, standby_limit_names[i], deadline_ns,
-											  &result->limits[i]);
+			result->has_limits = show_setting(&client, standby_limit_names[i], &result->limits[i]);
 	}
 	PG_FINALLY();
 	{
-		PQfinish(connection);
+		(void) client_close(&client);
 	}
 	PG_END_TRY();
 }
@@ -201,21 +149,27 @@ peer_probe_rewind(const PeerProbe *probe, PeerRewindResult *result)
 	const ConninfoItem items[] = {{"hostaddr", probe->address}, {"application_name", "pg_leader check"}, {NULL}};
 	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, members_address(probe->node_id)->host,
 											   probe->port, false, NULL);
-	PGconn	   *connection = PQconnectStart(conninfo_change(conninfo, items, NULL));
+	Client		client = {
+		.connection = PQconnectStart(conninfo_change(conninfo, items, NULL)),
+		.deadline_ns = deadline_ns,
+		.timeout_error = TIMEOUT_ERROR
+	};
 
 	memset(result, 0, sizeof(*result));
 	PG_TRY();
 	{
-		result->error = log_in(connection, deadline_ns);
-		if (result->error == NULL)
+		if (client_log_in(&client))
 		{
-			result->role = pstrdup(PQuser(connection));
-			result->missing = ask(connection, MISSING_PRIVILEGE_QUERY, deadline_ns);
+			result->role = pstrdup(PQuser(client.connection));
+			if (client_ask(&client, MISSING_PRIVILEGE_QUERY))
+				result->missing = list_values(client.result);
 		}
+		else
+			result->error = client.error;
 	}
 	PG_FINALLY();
 	{
-		PQfinish(connection);
+		(void) client_close(&client);
 	}
 	PG_END_TRY();
 }

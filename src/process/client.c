@@ -1,0 +1,101 @@
+/*-------------------------------------------------------------------------
+ *
+ * client.c
+ *		Asks another server through libpq, and waits no longer than a deadline.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <poll.h>
+
+#include "clock.h"
+#include "miscadmin.h"
+#include "process/client.h"
+#include "storage/proc.h"
+
+#define INTERRUPT_INTERVAL_MS	100
+
+/* False at the deadline. */
+static bool
+await_socket(Client *client, short events)
+{
+	struct pollfd socket = {.fd = PQsocket(client->connection),.events = events};
+
+	while (poll(&socket, 1, INTERRUPT_INTERVAL_MS) <= 0)
+	{
+		if (MyProc != NULL)
+			CHECK_FOR_INTERRUPTS();
+		if (clock_now_ns() >= client->deadline_ns)
+		{
+			client->error = pstrdup(client->timeout_error);
+			return false;
+		}
+	}
+	return true;
+}
+
+static bool
+fail(Client *client)
+{
+	client->error = pchomp(PQerrorMessage(client->connection));
+	return false;
+}
+
+bool
+client_log_in(Client *client)
+{
+	PostgresPollingStatusType status = PGRES_POLLING_WRITING;
+
+	while (PQstatus(client->connection) != CONNECTION_BAD && status != PGRES_POLLING_FAILED)
+	{
+		if (status == PGRES_POLLING_OK)
+			return true;
+		if (!await_socket(client, status == PGRES_POLLING_READING ? POLLIN : POLLOUT))
+			return false;
+		status = PQconnectPoll(client->connection);
+	}
+	return fail(client);
+}
+
+bool
+client_ask(Client *client, const char *query)
+{
+	if (client->error == NULL && !PQsendQuery(client->connection, query))
+		return fail(client);
+	while (client->error == NULL)
+	{
+		PGresult   *result;
+
+		while (PQisBusy(client->connection))
+		{
+			if (!await_socket(client, POLLIN))
+				return false;
+			if (!PQconsumeInput(client->connection))
+				return fail(client);
+		}
+		if ((result = PQgetResult(client->connection)) == NULL)
+			return true;
+		PQclear(client->result);
+		client->result = result;
+		if (PQresultStatus(result) == PGRES_FATAL_ERROR)
+			client->error = pchomp(PQresultErrorMessage(result));
+	}
+	return false;
+}
+
+const char *
+client_value(const Client *client, int column)
+{
+	const PGresult *result = client->result;
+
+	return PQntuples(result) > 0 && column < PQnfields(result) ? PQgetvalue(result, 0, column) : "";
+}
+
+char *
+client_close(Client *client)
+{
+	PQclear(client->result);
+	PQfinish(client->connection);
+	return client->error;
+}
