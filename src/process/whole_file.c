@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/atomic_file.h"
 #include "process/whole_file.h"
 #include "storage/fd.h"
 #include "utils/memutils.h"
@@ -51,24 +52,10 @@ whole_file_read(const char *path, size_t *size)
 void
 whole_file_write(const char *path, const char *bytes, size_t size)
 {
-	char	   *temporary = psprintf("%s.tmp", path);
-	int			fd = OpenTransientFile(temporary, O_WRONLY | O_CREAT | O_TRUNC | PG_BINARY);
-	int			problem = 0;
+	const char *failed = atomic_file_write(path, bytes, size, 0);
 
-	if (fd >= 0)
-		errno = ENOSPC;			/* for a short write */
-	if (fd < 0 || write(fd, bytes, size) != (ssize_t) size)
-		problem = errno;
-	if (fd >= 0 && CloseTransientFile(fd) != 0 && problem == 0)
-		problem = errno;
-	if (problem != 0)
-	{
-		(void) unlink(temporary);
-		errno = problem;
+	if (failed != NULL)
 		ereport(ERROR,
 				(errcode_for_file_access(),
-				 errmsg("could not write file \"%s\": %m", temporary)));
-	}
-	(void) durable_rename(temporary, path, ERROR);
-	pfree(temporary);
+				 errmsg("could not %s file \"%s\": %m", failed, path)));
 }

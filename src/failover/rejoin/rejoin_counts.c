@@ -10,7 +10,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "common/file_perm.h"
+#include "common/atomic_file.h"
 #include "common/server_files.h"
 #include "config.h"
 #include "failover/rejoin/rejoin_counts.h"
@@ -49,22 +49,15 @@ void
 rejoin_counts_add(RejoinOutcome outcome)
 {
 	char		path[MAXPGPATH];
-	char		temporary[MAXPGPATH];
 	char		text[COUNTS_MAX_LENGTH];
 	int			length;
-	int			fd;
 
 	counts[outcome]++;
 	length = snprintf(text, sizeof(text), UINT64_FORMAT " " UINT64_FORMAT " " UINT64_FORMAT "\n",
 					  counts[OUTCOME_REWOUND], counts[OUTCOME_CLONED], counts[OUTCOME_FAILED]);
 	snprintf(path, sizeof(path), "%s/" STATE_REJOINS_NAME, config_state_directory);
-	snprintf(temporary, sizeof(temporary), "%s/" STATE_REJOINS_NAME ".new", config_state_directory);
-	errno = ENOSPC;				/* for a short write */
-	fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, pg_file_create_mode);
-	if (fd < 0 || write(fd, text, length) != length || rename(temporary, path) != 0)
+	if (atomic_file_write(path, text, length, ATOMIC_FILE_NO_SYNC) != NULL)
 		ereport(LOG,
 				(errcode_for_file_access(),
 				 errmsg("could not write file \"%s\": %m", path)));
-	if (fd >= 0)
-		close(fd);
 }

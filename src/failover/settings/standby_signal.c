@@ -16,7 +16,7 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "clock.h"
-#include "common/file_perm.h"
+#include "common/atomic_file.h"
 #include "common/server_files.h"
 #include "failover/settings/standby_signal.h"
 #include "miscadmin.h"
@@ -79,31 +79,26 @@ is_guard(const char *path)
 }
 
 static bool
-write_synced(const char *path, const char *text)
-{
-	int			fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, pg_file_create_mode);
-	int			problem;
-
-	if (fd < 0)
-		return false;
-	errno = ENOSPC;				/* for a short write */
-	problem = write(fd, text, strlen(text)) == (ssize_t) strlen(text) && pg_fsync(fd) == 0 ? 0 : errno;
-	close(fd);
-	errno = problem;
-	return problem == 0;
-}
-
-/* Replaces what is there, durably.  False, with errno: it stays. */
-static bool
-put(const char *path, SignalForm form)
+put_link(const char *path)
 {
 	(void) unlink(NEW_FILE);
-	if (!(form == SIGNAL_GUARD_LINK ? symlink(LINK_TARGET, NEW_FILE) == 0 :
-		  write_synced(NEW_FILE, form == SIGNAL_GUARD_FILE ? GUARD_TEXT : "")) ||
-		rename(NEW_FILE, path) != 0)
+	if (symlink(LINK_TARGET, NEW_FILE) != 0 || rename(NEW_FILE, path) != 0)
 		return false;
 	fsync_fname(".", true);
 	return true;
+}
+
+/* Replaces what is there, durably.  False, with errno: could not. */
+static bool
+put(const char *path, SignalForm form)
+{
+	const char *text = form == SIGNAL_GUARD_FILE ? GUARD_TEXT : "";
+	AtomicFile	file;
+
+	if (form == SIGNAL_GUARD_LINK)
+		return put_link(path);
+	return atomic_file_begin(&file, path, NEW_FILE, 0) == NULL &&
+		atomic_file_finish(&file, text, strlen(text)) == NULL;
 }
 
 /* A link needs no room on the disk, and one sync less; but not every file system has links. */
