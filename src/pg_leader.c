@@ -16,12 +16,12 @@
 
 #include "compat.h"
 #include "config.h"
-#include "failover/commit/witness.h"
-#include "failover/settings/configuration_guard.h"
+#include "failover/commit/write_gate.h"
+#include "failover/data/tablespace_place.h"
 #include "failover/data/origin.h"
 #include "failover/lifecycle/startup.h"
+#include "failover/settings/configuration.h"
 #include "failover/settings/standby_signal.h"
-#include "failover/data/tablespace_replay.h"
 #include "fmgr.h"
 #include "http/node_status.h"
 #include "http/rejoin_responder.h"
@@ -33,7 +33,7 @@
 #include "settings.h"
 #include "shared/server_layout.h"
 #include "shared/shared_state.h"
-#include "state/state_preload.h"
+#include "state/state_recovery.h"
 #include "utils/builtins.h"
 
 /* The version of the sources, as in pg_leader.control. */

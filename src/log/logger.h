@@ -44,4 +44,19 @@ extern void logger_turn(bool more);
 /* After a reload: what was not handed over yet goes into the newly opened file. */
 extern void logger_reopen(void);
 
+/* What the logger tells the ticker, as often as there is something new. */
+typedef struct LogWriterAnswer
+{
+	uint32		written;		/* bytes of events whose lines are written */
+	int			error_number;	/* errno; else 0.  It goes on trying */
+	bool		is_open;		/* the error came in writing, not in opening */
+} LogWriterAnswer;
+
+/*
+ * Write events, as they come in from the socket, into pg_leader.log_file or,
+ * without one, into the server log, until the socket is at its end.  Each event
+ * is its size (uint32) and as many bytes of a LogEvent.
+ */
+extern void log_writer_run(int socket, const void *argument);
+
 #endif							/* PG_LEADER_LOGGER_H */

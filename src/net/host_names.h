@@ -3,7 +3,7 @@
  * host_names.h
  *		The nodes' hosts as the operator has written them, and what they resolve to.
  *
- * For addresses.c, which decides what to use of that, and address_notes.c.  The names
+ * For addresses.c, which decides what to use of that.  The names
  * follow the membership, and are resolved in a child process (resolver.c).
  *
  *-------------------------------------------------------------------------

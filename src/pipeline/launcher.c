@@ -42,7 +42,7 @@
 
 #include "clock.h"
 #include "config.h"
-#include "failover/settings/configuration_guard.h"
+#include "failover/settings/configuration.h"
 #include "failover/settings/standby_signal.h"
 #include "miscadmin.h"
 #include "pgstat.h"

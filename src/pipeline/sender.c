@@ -31,7 +31,6 @@
 #include "auth.h"
 #include "clock.h"
 #include "config.h"
-#include "failover/lifecycle/shutdown_notice.h"
 #include "failover/lifecycle/shutdown.h"
 #include "miscadmin.h"
 #include "pgstat.h"

@@ -82,7 +82,7 @@ typedef struct FailoverState
 	/* The first timeline that was streamed but not joined yet; 0: none. */
 	pg_atomic_uint32 unjoined_timeline;
 
-	/* 1: recovery has made the data consistent; see consistency.h. */
+	/* 1: recovery has made the data consistent; see position.h. */
 	pg_atomic_uint32 is_consistent;
 
 	/* Up to where this primary has written with commit_quorum off; 0: never. */

@@ -65,7 +65,7 @@ typedef enum SwitchoverVerdict
 	SWITCHOVER_REFUSED			/* NOTE_SWITCHOVER says why */
 } SwitchoverVerdict;
 
-/* The ticker asks (pipeline/switchover_request.h), the failover worker answers. */
+/* The ticker asks (pipeline/requests.h), the failover worker answers. */
 typedef struct Switchover
 {
 	uint64		number;			/* grows with each attempt */

@@ -10,10 +10,18 @@
 #include "config.h"
 #include "miscadmin.h"
 #include "report/server_log.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
+#include "state/state_file.h"
 #include "state/state_past.h"
 #include "state/state_process.h"
 #include "state/state_recovery.h"
+#include "storage/ipc.h"
+
+/* ----------
+ * In the ticker
+ * ----------
+ */
 
 /* What this server's memory still knows goes into the record, too. */
 static void
@@ -160,4 +168,39 @@ state_recovery_compare_setting(const MemberList *stored, char *note, size_t note
 		strlcpy(note, "pg_leader.cluster is ignored because it differs from the stored membership.", note_size);
 		return;
 	}
+}
+
+/* ----------
+ * In the postmaster: the stored membership
+ *
+ * The postmaster checks settings, rewinds and clones before any ticker runs.
+ * ----------
+ */
+
+static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
+
+/* If anything is wrong with the files, the ticker reports it. */
+const MemberList *
+state_preload_read(void)
+{
+	static MemberList list;
+
+	if (!state_file_peek(config_state_directory, config_node_id, &list))
+		member_list_from_setting(&list, &config_peers, config_fingerprint);
+	return &list;
+}
+
+static void
+preload_at_startup(void)
+{
+	if (previous_shmem_startup_hook != NULL)
+		previous_shmem_startup_hook();
+	members_publish(state_preload_read());
+}
+
+void
+state_preload_install_hook(void)
+{
+	previous_shmem_startup_hook = shmem_startup_hook;
+	shmem_startup_hook = preload_at_startup;
 }

@@ -134,7 +134,7 @@ commit_queue_set_rule(const RaftCommitRule *rule)
 	is_release_due = true;
 	commit_queue_follow_rule();
 
-	/* For those who wait outside of the queue, and for walsender_turn.c. */
+	/* For those who wait outside of the queue, and for standby_auth.c. */
 	ConditionVariableBroadcast(&shared_state->changed);
 	ConditionVariableBroadcast(&shared_state->failover.committed_changed);
 	compat_wake_walsenders();

@@ -18,14 +18,19 @@
 #include <signal.h>
 
 #include "config.h"
-#include "failover/consumers/consumer_stream.h"
-#include "failover/commit/name_guard.h"
-#include "failover/commit/standby_auth.h"
-#include "failover/commit/walsender_turn.h"
+#include "failover/commit/commit_queue.h"
 #include "failover/commit/member_name.h"
+#include "failover/commit/standby_auth.h"
 #include "failover/commit/walsenders.h"
+#include "failover/consumers/consumer_gate.h"
+#include "failover/consumers/consumer_stream.h"
+#include "failover/settings/server_settings.h"
+#include "failover/settings/setting_table.h"
 #include "libpq/libpq-be.h"
+#include "libpq/libpq.h"
 #include "miscadmin.h"
+#include "replication/syncrep.h"
+#include "replication/walsender_private.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
@@ -37,6 +42,141 @@
 /* And the ticker so long to learn the session of a standby that has just started. */
 #define SESSION_INTERVAL_US		10000
 #define SESSION_ATTEMPTS		50
+
+/* ----------
+ * Each turn of a member's walsender
+ *
+ * It releases the commits that its standby's report has made safe (commit_queue.h), and
+ * ends when the membership no longer names its standby.
+ *
+ * PostgreSQL has no hook there.  But right after it has read the standby's reports, the
+ * loop asks whether output is pending, through the replaceable table PqCommMethods.
+ * ----------
+ */
+
+static const PQcommMethods *previous_methods;
+static PQcommMethods methods;
+
+static int32 served_node;
+static uint64 served_incarnation;
+static uint64 seen_changes = 0;
+
+/* The last report that was acted on. */
+static XLogRecPtr seen_flush = InvalidXLogRecPtr;
+static XLogRecPtr seen_apply = InvalidXLogRecPtr;
+
+static void
+follow_membership(void)
+{
+	if (seen_changes == members_changes())
+		return;
+	seen_changes = members_changes();
+	if (!walsenders_is_member(served_node, served_incarnation))
+		ereport(FATAL,
+				(errcode(ERRCODE_ADMIN_SHUTDOWN),
+				 errmsg("terminating replication connection because node %d was removed or replaced",
+						served_node)));
+
+	/* For sync_state in pg_stat_replication. */
+	server_settings_set_quorum(config_commit_quorum);
+	SyncRepInitConfig();
+}
+
+/* Only this process writes these fields, so it reads them without the spinlock. */
+static void
+act_on_report(void)
+{
+	if (MyWalSnd == NULL || (MyWalSnd->flush == seen_flush && MyWalSnd->apply == seen_apply))
+		return;
+	seen_flush = MyWalSnd->flush;
+	seen_apply = MyWalSnd->apply;
+	commit_queue_release();
+}
+
+static bool
+is_send_pending(void)
+{
+	if (MyWalSnd != NULL && MyWalSnd->state != WALSNDSTATE_STARTUP && !proc_exit_inprogress)
+	{
+		act_on_report();
+		follow_membership();
+	}
+	return previous_methods->is_send_pending();
+}
+
+/*
+ * The last report may have come together with the end of the connection.  Unless it
+ * is counted now, its commits wait, or are in doubt, until a standby returns.
+ */
+static void
+act_on_last_report(int code, Datum argument)
+{
+	act_on_report();
+	consumer_shutdown_keep_report();
+}
+
+/* Once, when the walsender has been admitted for that node. */
+static void
+walsender_turn_install(int32 node_id, uint64 incarnation)
+{
+	served_node = node_id;
+	served_incarnation = incarnation;
+
+	/* The postmaster's value may be from before the membership was stored. */
+	server_settings_set_quorum(config_commit_quorum);
+
+	previous_methods = PqCommMethods;
+	methods = *previous_methods;
+	methods.is_send_pending = is_send_pending;
+	PqCommMethods = &methods;
+	before_shmem_exit(act_on_last_report, (Datum) 0);
+}
+
+/* ----------
+ * A walsender takes no member's name after it was admitted
+ *
+ * A connection proves the name that it brings (member_name.h).  But commits count by
+ * the setting application_name, which can also come from the connection's options,
+ * from its role, or from SQL.  All these ways lead through the setting's check hook.
+ * ----------
+ */
+
+static GucStringCheckHook previous_check;
+static int32 own_node;
+
+static bool
+check_name(char **name, void **extra, GucSource source)
+{
+	int32		node_id;
+
+	if (previous_check != NULL && !previous_check(name, extra, source))
+		return false;
+	node_id = member_name_node(*name);
+	if (node_id == RAFT_NO_NODE || node_id == own_node)
+		return true;
+	GUC_check_errmsg(MEMBER_NAME_REFUSAL, node_id);
+	GUC_check_errhint(MEMBER_NAME_HINT, node_id);
+	return false;
+}
+
+/*
+ * Walsender, once, before the session's settings are applied: from now on refuse the
+ * name of each member but this one, which may be RAFT_NO_NODE.
+ */
+static void
+name_guard_begin(int32 proved_node)
+{
+	struct config_string *setting = (struct config_string *) setting_table_find("application_name");
+
+	own_node = proved_node;
+	previous_check = setting->check_hook;
+	setting->check_hook = check_name;
+}
+
+/* ----------
+ * Admission
+ * ----------
+ */
 
 static void
 end_walsender(pid_t pid, int32 node_id)

@@ -15,6 +15,9 @@
 #undef USE_OPENSSL
 #undef USE_SSL
 
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
 #include "access/transam.h"
 #include "access/xact.h"
 #include "access/xlog.h"
@@ -27,15 +30,20 @@
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_tablespace.h"
 #include "config.h"
+#include "executor/executor.h"
 #include "failover/commit/commits.h"
-#include "failover/commit/session_hooks.h"
 #include "failover/commit/standby_auth.h"
 #include "failover/commit/write_gate.h"
+#include "failover/settings/setting_table.h"
+#include "libpq/auth.h"
 #include "miscadmin.h"
 #include "optimizer/planner.h"
+#include "postmaster/postmaster.h"
 #include "replication/walsender.h"
 #include "shared/shared_state.h"
 #include "storage/proc.h"
+#include "tcop/utility.h"
+#include "utils/acl.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
 
@@ -50,7 +58,6 @@ typedef enum Reach
 
 static planner_hook_type previous_planner = NULL;
 static object_access_hook_type previous_object_access = NULL;
-static SessionHooks next_hooks;
 
 /* Authenticated, but the settings of role and database are still to be applied. */
 static bool is_starting = false;
@@ -58,6 +65,50 @@ static bool is_starting = false;
 /* This session was made read-only because the server took no writes; and how. */
 static bool was_turned_away = false;
 static GucSource read_only_source;
+
+/* ----------
+ * The hooks by which a session is watched
+ * ----------
+ */
+
+typedef struct SessionHooks
+{
+	ExecutorStart_hook_type start_executor;
+	ProcessUtility_hook_type process_utility;
+	ClientAuthentication_hook_type authenticate;
+	emit_log_hook_type emit_log;	/* may be NULL */
+} SessionHooks;
+
+static SessionHooks next_hooks;
+
+static void
+ignore_authentication(Port *port, int status)
+{
+}
+
+static void
+ignore_message(ErrorData *error)
+{
+}
+
+/* Installs all four, and returns what each has to call in turn, which is never NULL. */
+static SessionHooks
+session_hooks_install(SessionHooks hooks)
+{
+	SessionHooks next = {
+		ExecutorStart_hook != NULL ? ExecutorStart_hook : standard_ExecutorStart,
+		ProcessUtility_hook != NULL ? ProcessUtility_hook : standard_ProcessUtility,
+		ClientAuthentication_hook != NULL ? ClientAuthentication_hook : ignore_authentication,
+		emit_log_hook != NULL ? emit_log_hook : ignore_message
+	};
+
+	ExecutorStart_hook = hooks.start_executor;
+	ProcessUtility_hook = hooks.process_utility;
+	ClientAuthentication_hook = hooks.authenticate;
+	if (hooks.emit_log != NULL)
+		emit_log_hook = hooks.emit_log;
+	return next;
+}
 
 /* ----------
  * Statements
@@ -316,4 +367,164 @@ write_gate_install(void)
 	next_hooks = session_hooks_install(hooks);
 	RegisterXactCallback(finish_startup, NULL);
 	commits_install();
+}
+
+/* ----------
+ * A witness (pg_leader.witness), which clients must not take for the database
+ *
+ * A witness is a server of its own, without the cluster's data.  PostgreSQL sees a
+ * primary in it, and a client that has it among its hosts could write what no other
+ * node will ever have.  So it refuses writes, and makes libpq try the next host.
+ *
+ * It has these hooks instead of those above.
+ * ----------
+ */
+
+/* How libpq tells a primary from a standby if in_hot_standby is not reported. */
+#define LIBPQ_QUESTION		"SELECT pg_catalog.pg_is_in_recovery()"
+
+#define WITNESS_DETAIL		"This server is a witness, and holds none of the cluster's data."
+
+static bool is_first_statement = true;
+static bool is_administering = false;
+
+/* The default alone would give way to BEGIN READ WRITE, which drivers send. */
+static void
+refuse_writes(void)
+{
+	is_first_statement = false;
+	if (!is_administering)
+		XactReadOnly = true;
+}
+
+static bool
+is_own_extension(const char *name)
+{
+	return strcmp(name, "pg_leader") == 0;
+}
+
+/* What it takes to log in at a witness and to monitor it. */
+static bool
+is_administration(Node *statement)
+{
+	switch (nodeTag(statement))
+	{
+		case T_CreateExtensionStmt:
+			return is_own_extension(castNode(CreateExtensionStmt, statement)->extname);
+		case T_AlterExtensionStmt:
+			return is_own_extension(castNode(AlterExtensionStmt, statement)->extname);
+		case T_DropStmt:
+			return castNode(DropStmt, statement)->removeType == OBJECT_EXTENSION;
+		case T_CreateRoleStmt:
+		case T_AlterRoleStmt:
+		case T_AlterRoleSetStmt:
+		case T_DropRoleStmt:
+		case T_GrantRoleStmt:
+		case T_GrantStmt:
+			return true;
+		default:
+			return false;
+	}
+}
+
+static void
+witness_process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
+				ProcessUtilityContext context, ParamListInfo parameters,
+				QueryEnvironment *environment, DestReceiver *receiver,
+				QueryCompletion *completion)
+{
+	bool		was_administering = is_administering;
+
+	if (is_administration(statement->utilityStmt))
+	{
+		is_administering = true;
+		XactReadOnly = false;
+	}
+	refuse_writes();
+	PG_TRY();
+	{
+		next_hooks.process_utility(statement, query, read_only_tree, context, parameters, environment, receiver, completion);
+	}
+	PG_FINALLY();
+	{
+		is_administering = was_administering;
+	}
+	PG_END_TRY();
+}
+
+/* Either answer would attract some clients; after an error, libpq tries the next host. */
+static void
+witness_start_executor(QueryDesc *query, int flags)
+{
+	if (is_first_statement && query->sourceText != NULL && strcmp(query->sourceText, LIBPQ_QUESTION) == 0)
+	{
+		is_first_statement = false;
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("this server is a witness, and neither a primary nor a standby"),
+				 errhint("Remove it from the client's list of hosts.")));
+	}
+	refuse_writes();
+	next_hooks.start_executor(query, flags);
+}
+
+/* Without an index, which the first session after a start cannot open this early. */
+static bool
+has_database(const char *name)
+{
+	Relation	databases = table_open(DatabaseRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(databases, InvalidOid, false, NULL, 0, NULL);
+	HeapTuple	row;
+	bool		is_found = false;
+
+	while (!is_found && (row = systable_getnext(scan)) != NULL)
+		is_found = strcmp(NameStr(((Form_pg_database) GETSTRUCT(row))->datname), name) == 0;
+	systable_endscan(scan);
+	table_close(databases, AccessShareLock);
+	return is_found;
+}
+
+/*
+ * An application's role and database do not exist here.  After such an error libpq
+ * would give up.  It tries the next host only after ERRCODE_CANNOT_CONNECT_NOW, and
+ * only if that comes before authentication has succeeded.
+ */
+static void
+check_login(Port *port, int status)
+{
+	next_hooks.authenticate(port, status);
+	if (status != STATUS_OK || am_walsender)
+		return;
+	if (!OidIsValid(get_role_oid(port->user_name, true)))
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("role \"%s\" does not exist", port->user_name),
+				 errdetail(WITNESS_DETAIL)));
+	if (!has_database(port->database_name))
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("database \"%s\" does not exist", port->database_name),
+				 errdetail(WITNESS_DETAIL)));
+}
+
+/* The same for a password that is not known here, and for pg_hba.conf. */
+static void
+soften_refusal(ErrorData *error)
+{
+	if (error->elevel == FATAL && ClientAuthInProgress &&
+		ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION)
+		error->sqlerrcode = ERRCODE_CANNOT_CONNECT_NOW;
+	next_hooks.emit_log(error);
+}
+
+void
+witness_install(void)
+{
+	const SessionHooks hooks = {witness_start_executor, witness_process_utility, check_login, soften_refusal};
+
+	SetConfigOption("default_transaction_read_only", "on", PGC_POSTMASTER, PGC_S_OVERRIDE);
+	setting_table_find("in_hot_standby")->flags &= ~GUC_REPORT;
+
+	log_level_install();
+	next_hooks = session_hooks_install(hooks);
 }

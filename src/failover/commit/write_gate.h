@@ -17,4 +17,7 @@
 /* Postmaster, in _PG_init(): install the hooks. */
 extern void write_gate_install(void);
 
+/* Postmaster, in _PG_init(): install the hooks. */
+extern void witness_install(void);
+
 #endif							/* PG_LEADER_WRITE_GATE_H */

@@ -9,7 +9,7 @@
  *
  *	consumer_decoding.h		holds each record before it is decoded
  *	consumer_stream.h		holds physical streams, and the history of a new timeline
- *	consumer_shutdown.h		ends the walsenders that would delay a shutdown
+ *	consumer_gate.h		ends the walsenders that would delay a shutdown
  *
  * A primary counts its standbys' reports.  A standby has the position from the last heartbeat.
  *
@@ -53,5 +53,21 @@ extern bool consumer_gate_is_holding(void);
 
 /* The error for WAL beyond a final limit. */
 pg_noreturn extern void consumer_gate_refuse(TimeLineID timeline);
+
+/* Once, in a walsender that serves no member. */
+extern void consumer_shutdown_install(void);
+
+/*
+ * Before each wait: ends such a walsender if its time is over, or else has its latch set
+ * when it is.  Does nothing in other processes.
+ */
+extern void consumer_shutdown_check(void);
+
+/*
+ * A member's walsender, at its exit.  A report counts only while its walsender lives, and in
+ * a shutdown each one leaves when it has the last.  So if a commit takes several reports, this
+ * waits for the others, or consumers would never get the shutdown checkpoint.
+ */
+extern void consumer_shutdown_keep_report(void);
 
 #endif							/* PG_LEADER_CONSUMER_GATE_H */

@@ -18,7 +18,6 @@
 
 #include "access/xlog.h"
 #include "failover/consumers/consumer_gate.h"
-#include "failover/consumers/consumer_shutdown.h"
 #include "failover/consumers/consumer_stream.h"
 #include "failover/consumers/whole_records.h"
 #include "failover/stream/conninfo.h"

@@ -10,16 +10,19 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "clock.h"
+#include "common/server_files.h"
 #include "config.h"
+#include "failover/commit/walsenders.h"
+#include "failover/data/data_check.h"
 #include "failover/data/origin.h"
 #include "failover/data/other_nodes.h"
 #include "failover/data/position.h"
 #include "failover/data/progress.h"
+#include "failover/data/timelines.h"
 #include "failover/rejoin/rejoin_plan.h"
-#include "failover/commit/walsenders.h"
-#include "failover/data/data_check.h"
-#include "failover/data/data_owner.h"
 #include "failover/wal/wal_tail.h"
+#include "process/marker_file.h"
+#include "raft/raft.h"
 #include "replication/walreceiver.h"
 #include "shared/shared_state.h"
 
@@ -28,6 +31,105 @@
 
 /* Where the WAL ended before any had been received. */
 static RaftPosition first_position;
+
+/* ----------
+ * Do the data directory and the state directory belong together?
+ *
+ * They can be on different volumes.  With a stored membership, each gets a note
+ * (marker_file.h) whose number is the cluster ID.  The one in the state directory also
+ * has the system identifier.  It is written last, and both count only if it names the
+ * present cluster: so neither force nor a crash between the two looks like other data.
+ *
+ * Runs in the failover worker.
+ * ----------
+ */
+
+typedef enum DataOwner
+{
+	OWNER_UNDISPUTED,
+	OWNER_OTHER_DATABASE,		/* than this node has had in this cluster */
+	OWNER_OTHER_CLUSTER			/* a member of another one has run on it */
+} DataOwner;
+
+static char *
+state_note_path(void)
+{
+	return psprintf("%s/" STATE_DATABASE_NAME, config_state_directory);
+}
+
+static char *
+present_database(void)
+{
+	return psprintf(" " UINT64_FORMAT, GetSystemIdentifier());
+}
+
+static bool
+is_stored_member(const RaftView *view)
+{
+	return view->standing == RAFT_MEMBER && view->stamp.version != 0;
+}
+
+static DataOwner
+data_owner_judge(const RaftView *view)
+{
+	Note		of_state;
+	Note		of_data;
+
+	if (!is_stored_member(view) || !marker_file_read(state_note_path(), &of_state) ||
+		of_state.number != view->cluster_id)
+		return OWNER_UNDISPUTED;
+
+	/* A backup may be older than the cluster; origin.h deals with copies. */
+	if (marker_file_read(OWNER_FILE, &of_data) && !of_data.is_copy && of_data.number != view->cluster_id)
+		return OWNER_OTHER_CLUSTER;
+	return strcmp(of_state.rest, present_database()) == 0 ? OWNER_UNDISPUTED : OWNER_OTHER_DATABASE;
+}
+
+static void
+renew_note(const char *path, uint64 cluster_id, const char *rest)
+{
+	Note		note;
+
+	if (!marker_file_read(path, &note) || note.is_copy || note.number != cluster_id || strcmp(note.rest, rest) != 0)
+		marker_file_write(path, cluster_id, rest);
+}
+
+/* In each turn once the data is accepted.  A failure is only logged. */
+static void
+data_owner_record(const RaftView *view)
+{
+	static uint64 recorded_id = 0;
+	MemoryContext context = CurrentMemoryContext;
+
+	/* If a write has failed, the view may show a cluster that is not durable. */
+	if (!is_stored_member(view) || view->data_mark.is_set || view->storage_failed || view->cluster_id == recorded_id)
+		return;
+	recorded_id = view->cluster_id;
+
+	/* A full disk must not end the worker, which failovers need. */
+	PG_TRY();
+	{
+		renew_note(OWNER_FILE, view->cluster_id, "");
+		renew_note(state_note_path(), view->cluster_id, present_database());
+	}
+	PG_CATCH();
+	{
+		ErrorData  *error;
+
+		MemoryContextSwitchTo(context);
+		error = CopyErrorData();
+		FlushErrorState();
+		ereport(LOG,
+				(errmsg_internal("%s", error->message),
+				 errdetail("At its next start, this node might not notice another data directory in place of its own.")));
+	}
+	PG_END_TRY();
+}
+
+/* ----------
+ * Positions
+ * ----------
+ */
 
 static Origin
 present_origin(void)

@@ -28,4 +28,13 @@ extern long follow_leader(const Turn *turn);
 /* The action of "recovering". */
 extern long follow_recovery(const Turn *turn);
 
+/* Cancel what replay is waiting for, and resume it if it is paused. */
+extern void replay_unblock(void);
+
+/* A number that grows while recovery advances. */
+extern uint64 replay_progress(void);
+
+/* Wake recovery, and the processes that its end waits for. */
+extern void replay_wake(void);
+
 #endif							/* PG_LEADER_FOLLOW_H */

@@ -12,22 +12,23 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "clock.h"
+#include "common/relpath.h"
+#include "common/string.h"
 #include "compat.h"
 #include "config.h"
+#include "failover/commit/walsenders.h"
 #include "failover/data/origin.h"
 #include "failover/data/position.h"
-#include "failover/slots/slot_copies.h"
-#include "failover/slots/slots.h"
-#include "failover/wal/spare_segment.h"
+#include "failover/data/timelines.h"
+#include "failover/lifecycle/follow.h"
+#include "failover/lifecycle/promote.h"
+#include "failover/lifecycle/transition.h"
 #include "failover/settings/standby_limits.h"
 #include "failover/settings/standby_signal.h"
-#include "failover/data/timelines.h"
-#include "failover/lifecycle/transition.h"
-#include "failover/commit/walsenders.h"
-#include "failover/lifecycle/follow.h"
+#include "failover/slots/slot_copies.h"
+#include "failover/slots/slots.h"
 #include "failover/wal/fork_segments.h"
-#include "failover/lifecycle/promote.h"
-#include "failover/lifecycle/replay.h"
+#include "failover/wal/spare_segment.h"
 #include "failover/wal/wal_tail.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -50,6 +51,11 @@
 
 /* When PostgreSQL was last asked for promotion; 0: never. */
 static uint64 requested_ns = 0;
+
+/* ----------
+ * The promotion
+ * ----------
+ */
 
 /*
  * No WAL comes any more, and replay has gone as far as it can.  A walreceiver ceases
@@ -235,4 +241,67 @@ promote_await_end(void)
 						 TURN_URGENT_MS, PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);
 	}
+}
+
+/* ----------
+ * The unlogged tables that a promotion has emptied
+ *
+ * Every member starts as a standby, so even a clean restart has that effect.
+ *
+ * The worker cannot read the catalogs, so it looks for initialization forks.  The
+ * promotion has just read the same directories, which are therefore cached.
+ * ----------
+ */
+
+/* Is the test true for any entry that is named after an OID? */
+static bool
+any_entry(const char *path, bool (*test) (const char *path))
+{
+	DIR		   *directory = AllocateDir(path);
+	const struct dirent *entry;
+	bool		found = false;
+
+	/* A database or tablespace can be dropped at any time. */
+	while (!found && (entry = ReadDirExtended(directory, path, DEBUG1)) != NULL)
+	{
+		char		child[MAXPGPATH * 2];
+
+		snprintf(child, sizeof(child), "%s/%s", path, entry->d_name);
+		found = entry->d_name[0] >= '1' && entry->d_name[0] <= '9' && test(child);
+	}
+	FreeDir(directory);
+	return found;
+}
+
+static bool
+is_init_fork(const char *path)
+{
+	return pg_str_endswith(path, "_init");
+}
+
+static bool
+database_has_unlogged(const char *path)
+{
+	return any_entry(path, is_init_fork);
+}
+
+static bool
+tablespace_has_unlogged(const char *path)
+{
+	return any_entry(psprintf("%s/%s", path, TABLESPACE_VERSION_DIRECTORY), database_has_unlogged);
+}
+
+void
+unlogged_warn(void)
+{
+	static bool has_looked = false;
+
+	if (has_looked)
+		return;
+	has_looked = true;
+	if (any_entry("base", database_has_unlogged) || any_entry("pg_tblspc", tablespace_has_unlogged))
+		ereport(WARNING,
+				(errmsg("unlogged tables and sequences have been reset"),
+				 errdetail("With pg_leader.failover, every failover, switchover or restart of the primary resets them."),
+				 errhint("Use ALTER TABLE ... SET LOGGED for tables whose rows must be kept.")));
 }

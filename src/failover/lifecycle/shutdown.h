@@ -4,7 +4,7 @@
  *		A primary whose server shuts down leads until its data is written.
  *
  * PostgreSQL sends its last record to the standbys before the postmaster exits, and only
- * then are they told (lifecycle/shutdown_notice.h).  So nothing has to be rewound.  If the
+ * then are they told (lifecycle/shutdown.h).  So nothing has to be rewound.  If the
  * checkpoint would take long, the primary hands over without one (lifecycle/switchover.h).
  *
  *-------------------------------------------------------------------------
@@ -12,7 +12,9 @@
 #ifndef PG_LEADER_SHUTDOWN_H
 #define PG_LEADER_SHUTDOWN_H
 
+#include "peers.h"
 #include "shared/published_state.h"
+#include "wire/wire.h"
 
 /* Has the postmaster begun any kind of shutdown?  Reads a file. */
 extern bool shutdown_has_begun(void);
@@ -44,5 +46,13 @@ extern bool shutdown_has_closed(void);
  * sessions have ended and its data is written.
  */
 extern bool shutdown_may_exit(void);
+
+/* Postmaster: how much shared memory this takes; and when that is made. */
+extern Size shutdown_notice_size(void);
+extern void shutdown_notice_prepare(void);
+
+/* Sender: where the datagrams are to come from, and each of them. */
+extern void shutdown_notice_begin(const PeerAddress *source);
+extern void shutdown_notice_add(const PeerAddress *address, const uint8_t *datagram);
 
 #endif							/* PG_LEADER_SHUTDOWN_H */

@@ -7,12 +7,23 @@
  */
 #include "postgres.h"
 
+#include <signal.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "clock.h"
 #include "compat.h"
 #include "failover/settings/configuration.h"
-#include "process/program.h"
 #include "libpq/hba.h"
 #include "miscadmin.h"
+#include "process/program.h"
+#include "process/worker.h"
+#include "shared/shared_state.h"
 #include "storage/fd.h"
+#include "storage/ipc.h"
+#include "storage/shmem.h"
+#include "tcop/utility.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/guc_tables.h"
@@ -20,6 +31,11 @@
 #include "utils/varlena.h"
 
 #define CHECK_TIMEOUT_S		60
+
+/* ----------
+ * Errors in the files
+ * ----------
+ */
 
 static void
 ignore_line(Program *program, const char *line)
@@ -318,4 +334,204 @@ configuration_find_loss_by(const char *name, const char *value)
 			return essential;
 	}
 	return NULL;
+}
+
+/* ----------
+ * Keeping the configuration from losing pg_leader
+ *
+ * ALTER SYSTEM refuses such a change.  One that is made in the files, as when a tool
+ * overwrites postgresql.conf, shows in "note".  A reload would then reset the login for
+ * replication and all of pg_leader's settings, so the server ignores reloads until the
+ * files are corrected.
+ *
+ * PostgreSQL has no hook for that, but only the postmaster passes SIGHUP on.  Its signal
+ * handler cannot read files, so it asks the launcher, and waits for the answer: a client
+ * that connects after a reload expects the new configuration.
+ * ----------
+ */
+
+/* Between two readings of the files that no reload asks for. */
+#define LOOK_INTERVAL_NS	(3 * CLOCK_NS_PER_S)
+
+/* The postmaster accepts no connections while it waits. */
+#define ANSWER_WAIT_MS		2000
+
+#define LEAVE_HINT			"To take the server out of its cluster, run \"pg_leaderctl leave\"."
+
+/* Reloads are numbered.  The launcher writes "refused" before "answered". */
+typedef struct ReloadCheck
+{
+	pg_atomic_uint32 asked;
+	pg_atomic_uint32 answered;
+	pg_atomic_uint32 refused;
+} ReloadCheck;
+
+/* NULL while the postmaster has no shared memory. */
+static ReloadCheck *volatile reload_check = NULL;
+
+static void (*server_reload_handler) (int);
+static ProcessUtility_hook_type next_process_utility;
+static shmem_request_hook_type previous_shmem_request_hook = NULL;
+static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
+
+/* ----------
+ * ALTER SYSTEM
+ * ----------
+ */
+
+static void
+check_alter_system(VariableSetStmt *change)
+{
+	const char *lost;
+
+	/*
+	 * PostgreSQL refuses these itself, and they must learn nothing of the
+	 * files.
+	 */
+	if (!superuser() &&
+		(change->name == NULL || pg_parameter_aclcheck(change->name, GetUserId(), ACL_ALTER_SYSTEM) != ACLCHECK_OK))
+		return;
+	lost = configuration_find_loss_by(change->name, change->kind == VAR_SET_VALUE ? ExtractSetVariableArgs(change) : NULL);
+	if (lost == NULL)
+		return;
+	if (strcmp(lost, CONFIGURATION_LIBRARIES) == 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot remove pg_leader from %s", lost),
+				 errdetail("This server is a member of a cluster with failover."),
+				 errhint("Keep it in the list, as in \"SET %s = 'pg_stat_statements', 'pg_leader'\".  " LEAVE_HINT, lost)));
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("cannot turn off or remove parameter \"%s\"", lost),
+			 errdetail("This server is a member of a cluster with failover."),
+			 errhint(LEAVE_HINT)));
+}
+
+static void
+process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
+				ProcessUtilityContext context, ParamListInfo parameters,
+				QueryEnvironment *environment, DestReceiver *receiver,
+				QueryCompletion *completion)
+{
+	if (IsA(statement->utilityStmt, AlterSystemStmt))
+		check_alter_system(((AlterSystemStmt *) statement->utilityStmt)->setstmt);
+	next_process_utility(statement, query, read_only_tree, context, parameters, environment, receiver, completion);
+}
+
+/* ----------
+ * Reloads
+ * ----------
+ */
+
+/* Async-signal-safe.  Reloads must remain possible without a launcher. */
+static bool
+is_reload_refused(void)
+{
+	const struct timespec millisecond = {.tv_nsec = CLOCK_NS_PER_MS};
+	ReloadCheck *check = reload_check;
+	uint32		number;
+
+	if (check == NULL || getpid() != PostmasterPid)
+		return false;
+	number = pg_atomic_add_fetch_u32(&check->asked, 1);
+	worker_wake(WORKER_LAUNCHER);
+	for (int waited = 0; waited < ANSWER_WAIT_MS && shared_state_worker_pid(WORKER_LAUNCHER) != 0 &&
+		 pg_atomic_read_u32(&check->answered) != number; waited++)
+		(void) nanosleep(&millisecond, NULL);
+	pg_read_barrier();
+
+	/* Without an answer, the launcher's last finding counts. */
+	return pg_atomic_read_u32(&check->refused) != 0;
+}
+
+static void
+handle_reload(int signal_number)
+{
+	int			saved_errno = errno;
+
+	if (!is_reload_refused())
+		server_reload_handler(signal_number);
+	errno = saved_errno;
+}
+
+long
+configuration_guard_watch(void)
+{
+	static uint64 look_at_ns = 0;
+	uint64		now_ns = clock_now_ns();
+	uint32		number = pg_atomic_read_u32(&reload_check->asked);
+	bool		is_asked = number != pg_atomic_read_u32(&reload_check->answered);
+	const char *lost;
+	char		note[SHARED_NOTE_SIZE] = "";
+
+	if (!is_asked && now_ns < look_at_ns)
+		return worker_timeout_ms(now_ns, look_at_ns);
+	look_at_ns = now_ns + LOOK_INTERVAL_NS;
+	lost = configuration_find_loss();
+	pg_atomic_write_u32(&reload_check->refused, lost != NULL);
+	pg_write_barrier();
+	pg_atomic_write_u32(&reload_check->answered, number);
+
+	if (lost != NULL)
+		snprintf(note, sizeof(note),
+				 "This node would not survive a restart, and ignores reloads, as its configuration files have lost %s%s.",
+				 strcmp(lost, CONFIGURATION_LIBRARIES) == 0 ? "pg_leader from " : "", lost);
+	failover_note_set(NOTE_CONFIGURATION, note);
+	if (lost != NULL && is_asked)
+		ereport(WARNING,
+				(errcode(ERRCODE_CONFIG_FILE_ERROR),
+				 errmsg("configuration files would disable pg_leader; no changes were applied"),
+				 errdetail("Parameter \"%s\" is missing, or has a value with which this server cannot be a member.", lost),
+				 errhint("Restore it, or the line that includes \"pg_leader.conf\", and reload again.  " LEAVE_HINT)));
+	return worker_timeout_ms(now_ns, look_at_ns);
+}
+
+static void
+request_memory(void)
+{
+	if (previous_shmem_request_hook != NULL)
+		previous_shmem_request_hook();
+	RequestAddinShmemSpace(sizeof(ReloadCheck));
+}
+
+static void
+forget_memory(int code, Datum argument)
+{
+	reload_check = NULL;
+}
+
+static void
+prepare_memory(void)
+{
+	ReloadCheck *check;
+	bool		is_found;
+
+	if (previous_shmem_startup_hook != NULL)
+		previous_shmem_startup_hook();
+	check = ShmemInitStruct("pg_leader reload check", sizeof(ReloadCheck), &is_found);
+	pg_atomic_init_u32(&check->asked, 0);
+	pg_atomic_init_u32(&check->answered, 0);
+	pg_atomic_init_u32(&check->refused, 0);
+	on_shmem_exit(forget_memory, (Datum) 0);
+	reload_check = check;
+}
+
+void
+configuration_guard_install(void)
+{
+	struct sigaction action;
+
+	next_process_utility = ProcessUtility_hook != NULL ? ProcessUtility_hook : standard_ProcessUtility;
+	ProcessUtility_hook = process_utility;
+	previous_shmem_request_hook = shmem_request_hook;
+	shmem_request_hook = request_memory;
+	previous_shmem_startup_hook = shmem_startup_hook;
+	shmem_startup_hook = prepare_memory;
+
+	if (sigaction(SIGHUP, NULL, &action) != 0 || (action.sa_flags & SA_SIGINFO) != 0 ||
+		action.sa_handler == SIG_DFL || action.sa_handler == SIG_IGN)
+		return;
+	server_reload_handler = action.sa_handler;
+	action.sa_handler = handle_reload;
+	(void) sigaction(SIGHUP, &action, NULL);
 }

@@ -17,7 +17,7 @@
 #include "catalog/pg_control.h"
 #include "clock.h"
 #include "compat.h"
-#include "failover/settings/log_level.h"
+#include "failover/settings/setting_table.h"
 #include "process/marker_file.h"
 #include "failover/settings/standby_limits.h"
 #include "miscadmin.h"

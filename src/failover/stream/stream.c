@@ -31,7 +31,6 @@
 #include "failover/slots/slot_copies.h"
 #include "failover/wal/spare_segment.h"
 #include "failover/data/timelines.h"
-#include "failover/stream/divergence.h"
 #include "failover/stream/stream.h"
 #include "failover/stream/stream_source.h"
 #include "miscadmin.h"

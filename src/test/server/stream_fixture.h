@@ -24,10 +24,10 @@
 
 #include "compat.h"
 #include "error_fixture.h"
+#include "failover/data/position.h"
 #include "failover/slots/slot_copies.h"
 #include "failover/archive/archive_fetch.h"
 #include "failover/data/progress.h"
-#include "failover/data/consistency.h"
 #include "failover/rejoin/rejoin_plan.h"
 #include "failover/stream/stream.h"
 #include "failover/data/timelines.h"

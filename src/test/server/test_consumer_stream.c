@@ -23,7 +23,6 @@
 
 #include "error_fixture.h"
 #include "failover/consumers/consumer_gate.h"
-#include "failover/consumers/consumer_shutdown.h"
 #include "failover/consumers/consumer_stream.h"
 #include "failover/consumers/whole_records.h"
 #include "failover/settings/standby_signal.h"

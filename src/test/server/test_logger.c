@@ -28,7 +28,6 @@
 #include <cmocka.h>
 
 #include "error_fixture.h"
-#include "log/log_writer.h"
 #include "log/logger.h"
 #include "postmaster/bgworker.h"
 #include "postmaster/syslogger.h"
@@ -56,7 +55,7 @@ static uint64 event_count;		/* events that tell of no loss */
 static uint64 last_number;		/* the last of them */
 static uint64 lost_count;		/* what the others tell */
 
-/* What logger.c and log_writer.c need of the server, and of other files. */
+/* What logger.c needs of the server, and of other files. */
 static BackgroundWorker background_worker;
 BackgroundWorker *MyBgworkerEntry = &background_worker;
 int			Log_file_mode = 0600;

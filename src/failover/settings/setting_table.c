@@ -1,14 +1,42 @@
 /*-------------------------------------------------------------------------
  *
- * log_level.c
- *		Lets emit_log_hook see every warning and error, whatever log_min_messages says.
+ * setting_table.c
+ *		Changes to PostgreSQL's records of its own settings: a hook, a flag, a variable.
+ *
+ * Runs in the postmaster and in walsenders; the hooks, in every process.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
 
-#include "failover/settings/log_level.h"
+#include "compat.h"
 #include "failover/settings/setting_table.h"
+#include "utils/guc_tables.h"
+
+struct config_generic *
+setting_table_find(const char *name)
+{
+	int			count;
+	struct config_generic **settings = compat_get_guc_variables(&count);
+
+	for (int i = 0; i < count; i++)
+	{
+		if (strcmp(settings[i]->name, name) == 0)
+			return settings[i];
+	}
+	elog(FATAL, "could not find setting %s", name);
+	return NULL;
+}
+
+/* ----------
+ * emit_log_hook sees every warning and error, whatever log_min_messages says
+ *
+ * PostgreSQL calls that hook only for what it is about to log, and pg_leader acts on some
+ * messages.  So the server runs with a level of WARNING at most, while the setting keeps
+ * the user's value in a variable of its own.  The last of pg_leader's hooks drops what the
+ * user has not asked for.
+ * ----------
+ */
 
 static int	wanted_level;
 static emit_log_hook_type previous_emit_log = NULL;
