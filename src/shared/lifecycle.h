@@ -142,6 +142,7 @@ typedef enum NoteTopic
 	NOTE_REJOIN,				/* what would make a rejoin fail */
 	NOTE_HTTP,					/* why it does not listen; also without
 								 * failover */
+	NOTE_HELD_WAL,
 	NOTE_ARCHIVE
 } NoteTopic;
 

@@ -18,6 +18,10 @@
 
 #define LACKS_MASK						(LACKS_SLOT_COPY | LACKS_SLOT_WAL)
 
+/* A segment's number has 44 bits at most; the rest is a count.  Part of the wire format. */
+#define ARCHIVED_SHIFT					20
+#define ARCHIVED_MAX					((UINT64CONST(1) << ARCHIVED_SHIFT) - 1)
+
 /* Tells a status of an older version from none. */
 #define STATUS_HEARD					0x10000
 
@@ -29,6 +33,7 @@ peer_status_init(PeerStatusTable *status_table)
 		pg_atomic_init_u32(&status_table->statuses[i], 0);
 		pg_atomic_init_u64(&status_table->answers[i], 0);
 		pg_atomic_init_u32(&status_table->lacks[i], 0);
+		pg_atomic_init_u64(&status_table->archived[i], 0);
 		pg_atomic_init_u32(&status_table->verdicts[i], VERDICT_PENDING);
 	}
 	pg_atomic_init_u32(&status_table->own_severity, 0);
@@ -80,6 +85,21 @@ peer_status_set_lack(PeerStatusTable *status_table, int32 node_id, uint8 lack, b
 		(void) pg_atomic_fetch_and_u32(&status_table->lacks[node_id], ~(uint32) lack);
 }
 
+uint64
+peer_status_archived(PeerStatusTable *status_table, int32 node_id, uint64 *count)
+{
+	uint64		word = pg_atomic_read_u64(&status_table->archived[node_id]);
+
+	*count = word & ARCHIVED_MAX;
+	return word >> ARCHIVED_SHIFT;
+}
+
+void
+peer_status_set_archived(PeerStatusTable *status_table, int32 node_id, uint64 first, uint64 count)
+{
+	pg_atomic_write_u64(&status_table->archived[node_id], count == 0 ? 0 : first << ARCHIVED_SHIFT | Min(count, ARCHIVED_MAX));
+}
+
 static LoginAnswer
 answer_to(PeerStatusTable *status_table, int32 node_id, LoginCheck check)
 {
@@ -103,6 +123,7 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 	{
 		message->login_detail = peer_status_lacks(status_table, message->from);
+		message->rank_delay_ns = pg_atomic_read_u64(&status_table->archived[message->from]);
 		message->nonce |= (uint64) pg_atomic_read_u32(&status_table->verdicts[message->from]) << VERDICT_SHIFT;
 	}
 	if (asks && pg_atomic_read_u32(&status_table->own_severity) != 0)
@@ -135,6 +156,7 @@ learn_answer(PeerStatusTable *status_table, const RaftMessage *ack)
 
 	pg_atomic_write_u32(&status_table->verdicts[ack->from], (uint32) (ack->nonce >> VERDICT_SHIFT));
 	pg_atomic_write_u32(&status_table->lacks[ack->from], ack->login_detail & LACKS_MASK);
+	pg_atomic_write_u64(&status_table->archived[ack->from], ack->rank_delay_ns);
 	if (CHECK_TERM(check) != ack->subject_term || CHECK_ROUND(check) != ack->login_round ||
 		(answer != ANSWER_WORKS && answer != ANSWER_FAILS))
 		return false;

@@ -8,7 +8,8 @@
  * Also, a leader can ask all nodes to try their login at one node now.  Such a *check*
  * is repeated in each heartbeat, and its result in each acknowledgement.
  *
- * An acknowledgement also tells what a standby lacks to serve the replication slots.
+ * An acknowledgement also tells what a standby lacks to serve the replication slots, and, in
+ * place of a rank delay, which WAL segments it has archived for the leader.
  *
  * A leader that cannot serve asks the others to check their own servers.  The question and
  * the answers travel as the nonces of heartbeats and acknowledgements.
@@ -87,6 +88,7 @@ typedef struct PeerStatusTable
 	pg_atomic_uint32 statuses[RAFT_MAX_NODES];
 	pg_atomic_uint64 answers[RAFT_MAX_NODES];	/* with their checks */
 	pg_atomic_uint32 lacks[RAFT_MAX_NODES];
+	pg_atomic_uint64 archived[RAFT_MAX_NODES];
 
 	/* The ticker's, also for the own node. */
 	pg_atomic_uint32 verdicts[RAFT_MAX_NODES];
@@ -122,6 +124,10 @@ extern uint8 peer_status_lacks(PeerStatusTable *status_table, int32 node_id);
 
 /* Any process: set or clear one of them for this node. */
 extern void peer_status_set_lack(PeerStatusTable *status_table, int32 node_id, uint8 lack, bool is_lacking);
+
+/* The first of the segments which that node has archived by itself, and their number. */
+extern uint64 peer_status_archived(PeerStatusTable *status_table, int32 node_id, uint64 *count);
+extern void peer_status_set_archived(PeerStatusTable *status_table, int32 node_id, uint64 first, uint64 count);
 
 /* Ticker: fill in an outgoing message. */
 extern void peer_status_tell(PeerStatusTable *status_table, RaftMessage *message);

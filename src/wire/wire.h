@@ -33,7 +33,7 @@
  *	64		8		nonce
  *	72		8		round
  *	80		8		promise_ns
- *	88		8		rank_delay_ns
+ *	88		8		rank_delay_ns; ACK: archived segments, see peer_status.h
  *	96		8		token_term
  *	104		8		known_leader_term
  *	112		8		generation
