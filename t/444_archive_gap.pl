@@ -211,12 +211,18 @@ ok(!-e in_wal($fourth, $waiting[0]),
 	'a standby keeps no more than the limit');
 $database->wait_for_log($fourth, qr/the archive may lack the WAL from/);
 
-# The note says so until there is a backup that does not need that WAL.
+# If its holder is gone, the note says so until there is a backup that does not need it.
+$database->stop('fast', $third);
 $database->end_outage;
 $database->archive_rows($fourth);
 $database->wait_for_note($fourth,
 	qr/may lack the WAL from .*: take a new base backup/);
 $database->node($fourth)->backup('after_the_gap');
-$database->wait_for_note($fourth, qr/\A\z/);
+$database->wait_for_note($fourth, qr/\A(?!.*may lack the WAL)/);
+
+# To give up the gap is not to call it archived.
+$database->rejoin($third);
+$database->wait_for_archive(map { $database->archived($_) } @waiting);
+$database->wait_for_note($third, qr/\A\z/);
 
 done_testing();

@@ -17,17 +17,23 @@
 #include "access/xlog_internal.h"
 #include "access/xlogarchive.h"
 #include "access/xlogrecovery.h"
+#include "catalog/pg_control.h"
 #include "clock.h"
-#include "failover/archive/archive_files.h"
-#include "failover/archive/archive_progress.h"
-#include "failover/archive/archive_restore.h"
+#include "config.h"
 #include "failover/archive/archive.h"
 #include "failover/archive/archive_backlog.h"
 #include "failover/archive/archive_gap.h"
+#include "failover/archive/archive_held.h"
+#include "failover/archive/archive_progress.h"
+#include "failover/archive/archive_restore.h"
 #include "failover/archive/archive_retry.h"
+#include "failover/archive/archive_send.h"
+#include "failover/data/timelines.h"
+#include "failover/wal/wal_files.h"
 #include "failover/wal/wal_retention.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
+#include "utils/memutils.h"
 
 #define LOOK_INTERVAL_MS	1000
 
@@ -42,11 +48,97 @@
 static ArchiveProgress progress;
 static uint64 primary_since_ns = 0;
 
+static void (*server_message_redo) (XLogReaderState *record);
+static void (*server_xlog_redo) (XLogReaderState *record);
+
+/* ----------
+ * Replay
+ * ----------
+ */
+
+/* An earlier primary may have let go of its files because this server had them. */
+static bool
+is_successor(const ArchiveProgress *report)
+{
+	return report->author != RAFT_NO_NODE && report->author != config_node_id &&
+		report->timeline >= timelines_joined();
+}
+
+static ArchiveProgress
+read_replayed(void)
+{
+	TimeLineID	timeline;
+
+	(void) GetCurrentReplayRecPtr(&timeline);
+	return archive_progress_read(readTimeLineHistory(timeline));
+}
+
+/* If it is interrupted, the record is replayed again. */
+static void
+replay_report(XLogReaderState *record)
+{
+	ArchiveProgress former = read_replayed();
+	ArchiveProgress report = archive_progress_decode(record, &former);
+
+	archive_held_adopt(&former, &report);
+	archive_held_settle(&report, is_successor(&report), false);
+	archive_progress_store(&report);
+}
+
+/* No restartpoint is made at the checkpoint from which recovery has begun. */
+static void
+replay_checkpoint(XLogReaderState *record)
+{
+	const		CheckPoint *checkpoint = (const CheckPoint *) XLogRecGetData(record);
+	ArchiveProgress known;
+	XLogRecPtr	redo;
+	TimeLineID	timeline;
+
+	if (archive_held_list() == NIL)
+		return;
+	GetOldestRestartPoint(&redo, &timeline);
+	known = read_replayed();
+	archive_held_settle(&known, is_successor(&known), checkpoint->redo > redo);
+}
+
+/* The startup process never frees its memory. */
+static void
+replay_with(void (*action) (XLogReaderState *record), XLogReaderState *record)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "pg_leader archive", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext former = MemoryContextSwitchTo(context);
+
+	action(record);
+	MemoryContextSwitchTo(former);
+	MemoryContextDelete(context);
+}
+
+static void
+redo_message(XLogReaderState *record)
+{
+	server_message_redo(record);
+	if (archive_progress_is_report(record))
+		replay_with(replay_report, record);
+}
+
+static void
+redo_xlog(XLogReaderState *record)
+{
+	uint8		operation = XLogRecGetInfo(record) & ~XLR_INFO_MASK;
+
+	if (operation == XLOG_CHECKPOINT_ONLINE || operation == XLOG_CHECKPOINT_SHUTDOWN)
+		replay_with(replay_checkpoint, record);
+	server_xlog_redo(record);
+}
+
 void
 archive_install(void)
 {
 	archive_restore_install();
-	archive_progress_install();
+	server_message_redo = RmgrTable[RM_LOGICALMSG_ID].rm_redo;
+	RmgrTable[RM_LOGICALMSG_ID].rm_redo = redo_message;
+	server_xlog_redo = RmgrTable[RM_XLOG_ID].rm_redo;
+	RmgrTable[RM_XLOG_ID].rm_redo = redo_xlog;
 }
 
 /* ----------
@@ -63,7 +155,7 @@ static void
 inherit(const char *name)
 {
 	XLogArchiveCleanup(name);
-	if (!archive_files_is_comment(name))
+	if (!wal_files_is_comment(name))
 		archive_retry_offer(name);
 }
 
@@ -95,17 +187,17 @@ survey(TimeLineID timeline, List *history, const ArchiveProgress *known, bool is
 			continue;
 		if (of_file > timeline || (of_file == timeline && is_primary))
 			continue;
-		is_archived = segment != 0 ? segment < known->segment : of_file <= known->history_files;
+		is_archived = segment != 0 ? archive_progress_confirms(known, segment) : of_file <= known->history_files;
 
-		if (segment != 0 && of_file != archive_files_timeline(history, segment))
+		if (segment != 0 && of_file != wal_files_timeline(history, segment))
 			XLogArchiveForceDone(name);
 		else if (is_archived && !XLogArchivingAlways())
 			XLogArchiveForceDone(name);
-		else if (is_archived || !is_primary)
+		else if (is_archived || !is_primary || (segment != 0 && segment < known->segment))
 			continue;
 		else if (segment == 0)
 			inherit(name);
-		else if (archive_files_is_segment(psprintf(XLOGDIR "/%s", name), segment))
+		else if (wal_files_is_segment(psprintf(XLOGDIR "/%s", name), segment))
 		{
 			inherit(name);
 			first = first == 0 ? segment : Min(first, segment);
@@ -157,6 +249,7 @@ watch_standby(void)
 		(void) survey(timeline, history, &known, false);
 	surveyed = known;
 	surveyed_timeline = timeline;
+	archive_send_step(&known);
 	kept = keep_unarchived(known.segment, replayed);
 
 	/* Without a report, nothing is known to be missing. */
@@ -181,13 +274,15 @@ take_over(TimeLineID timeline, List *history)
 	XLogSegNo	first;
 
 	progress = archive_progress_read(history);
+	archive_held_settle(&progress, true, true);
 	first = survey(timeline, history, &progress, true);
 
 	/* Without a report, no segment behind the first is known to be archived. */
-	if (progress.segment != 0 || first != 0)
-		archive_gap_check(history, progress.segment != 0 ? progress.segment : first, own);
-	progress.segment = Max(progress.segment, first != 0 ? first : own);
+	if (progress.segment == 0)
+		progress.first = progress.segment = first != 0 ? first : own;
+	archive_gap_check(history, &progress, own);
 	progress.timeline = timeline;
+	progress.author = config_node_id;
 
 	/* Their status protects the files from here on. */
 	(void) wal_retention_keep_unarchived(0);
@@ -202,7 +297,7 @@ is_history_pending(TimeLineID timeline, bool *is_comment)
 	if (!XLogArchiveIsBusy(name))
 		return false;
 	if (is_comment != NULL)
-		*is_comment = archive_files_is_comment(name);
+		*is_comment = wal_files_is_comment(name);
 	return true;
 }
 
@@ -245,14 +340,17 @@ publish_queue(List *history)
 	char		path[MAXPGPATH];
 	struct stat oldest;
 
-	XLogFilePath(path, archive_files_timeline(history, progress.segment), progress.segment,
+	XLogFilePath(path, wal_files_timeline(history, progress.segment), progress.segment,
 				 wal_segment_size);
 	if (queue.segments > 0 && stat(path, &oldest) == 0)
 		queue.oldest_s = oldest.st_mtime;
 	LIFECYCLE_SET(archive_queue, queue);
 }
 
-/* It is repeated in each segment, for standbys that were cloned meanwhile. */
+/*
+ * It is repeated in each segment, for standbys that were cloned meanwhile.  A segment that
+ * is not in pg_wal was removed after it was archived, or is part of the gap.
+ */
 static void
 report_progress(List *history)
 {
@@ -267,7 +365,7 @@ report_progress(List *history)
 	{
 		char		name[MAXFNAMELEN];
 
-		XLogFileName(name, archive_files_timeline(history, progress.segment), progress.segment,
+		XLogFileName(name, wal_files_timeline(history, progress.segment), progress.segment,
 					 wal_segment_size);
 		if (XLogArchiveIsBusy(name))
 			break;
@@ -291,13 +389,25 @@ watch_primary(void)
 		primary_since_ns = clock_now_ns();
 	}
 	problem = archive_retry_step(timeline);
-	gap = archive_gap_describe();
+	archive_held_settle(&progress, false, true);
+	archive_send_step(&progress);
+	gap = archive_gap_step(&progress);
 	failover_note_set(NOTE_ARCHIVE, problem[0] != '\0' ? problem : gap);
 	offer_comments(timeline);
 	report_progress(history);
 	publish_queue(history);
 	return progress.history_files < timeline && clock_now_ns() - primary_since_ns < HURRY_NS ?
 		HURRY_INTERVAL_MS : LOOK_INTERVAL_MS;
+}
+
+/* Without an archive, only files from before are left to tell of. */
+static long
+watch_held(void)
+{
+	const ArchiveProgress unknown = {0};
+
+	archive_send_step(&unknown);
+	return LOOK_INTERVAL_MS;
 }
 
 void
@@ -321,11 +431,11 @@ archive_watch(void)
 		archive_backlog_cancel();
 
 	/* A promotion is not to wait for any of this. */
-	if (!XLogArchivingActive() || (!is_open && !is_standby))
+	if (!is_open && !is_standby)
 		return LOOK_INTERVAL_MS;
-	if (now_ns < due_ns && (!is_open || primary_since_ns != 0))
+	if (now_ns < due_ns && (!is_open || primary_since_ns != 0 || !XLogArchivingActive()))
 		return (long) ((due_ns - now_ns) / CLOCK_NS_PER_MS) + 1;
-	wait_ms = is_open ? watch_primary() : watch_standby();
+	wait_ms = !XLogArchivingActive() ? watch_held() : is_open ? watch_primary() : watch_standby();
 	due_ns = now_ns + wait_ms * CLOCK_NS_PER_MS;
 	return wait_ms;
 }

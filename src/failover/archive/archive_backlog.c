@@ -25,9 +25,9 @@
 #include "clock.h"
 #include "common/file_perm.h"
 #include "config.h"
-#include "failover/archive/archive_files.h"
-#include "failover/stream/conninfo.h"
 #include "failover/archive/archive_backlog.h"
+#include "failover/stream/conninfo.h"
+#include "failover/wal/wal_files.h"
 #include "miscadmin.h"
 #include "process/child_process.h"
 #include "shared/members.h"
@@ -160,7 +160,7 @@ begin_attempt(List *history, SegmentRange missing, int port)
 	retry_at_ns = clock_now_ns() + pause_ns;
 	pause_ns = Min(2 * pause_ns, LONGEST_PAUSE_NS);
 	stalled_at_ns = clock_now_ns() + STALL_NS;
-	XLogFileName(fetch.first, archive_files_timeline(history, missing.begin), missing.begin,
+	XLogFileName(fetch.first, wal_files_timeline(history, missing.begin), missing.begin,
 				 wal_segment_size);
 	fetch.conninfo = conninfo_change(PrimaryConnInfo, items, &fetch.password);
 	ereport(LOG,
@@ -189,10 +189,10 @@ take_segments(List *history, SegmentRange missing)
 		char		fetched[MAXPGPATH];
 		char		path[MAXPGPATH];
 
-		XLogFileName(name, archive_files_timeline(history, segment), segment, wal_segment_size);
+		XLogFileName(name, wal_files_timeline(history, segment), segment, wal_segment_size);
 		snprintf(fetched, sizeof(fetched), DIRECTORY "/%s", name);
 		snprintf(path, sizeof(path), XLOGDIR "/%s", name);
-		if (!archive_files_is_segment(fetched, segment))
+		if (!wal_files_is_segment(fetched, segment))
 			continue;
 		stalled_at_ns = clock_now_ns() + STALL_NS;
 		if (link(fetched, path) == 0)
@@ -257,12 +257,12 @@ archive_backlog_step(List *history, SegmentRange wanted)
 		remove_directory();
 	if (wanted.begin >= present.begin)
 		missing.begin = Max(wanted.begin, present.end);
-	if (archive_gap_find(history, &missing) && missing_since_ns == 0)
+	if (wal_files_find_missing(history, &missing) && missing_since_ns == 0)
 		missing_since_ns = clock_now_ns();
 	if (missing.begin < missing.end && clock_now_ns() - missing_since_ns >= FETCH_AFTER_NS)
 	{
 		fetch_missing(history, missing);
-		(void) archive_gap_find(history, &missing);
+		(void) wal_files_find_missing(history, &missing);
 	}
 	present.begin = wanted.begin;
 	present.end = missing.begin;

@@ -13,7 +13,7 @@
 #ifndef PG_LEADER_ARCHIVE_BACKLOG_H
 #define PG_LEADER_ARCHIVE_BACKLOG_H
 
-#include "failover/archive/archive_gap.h"
+#include "failover/wal/wal_files.h"
 
 /*
  * Standby: see to it that pg_wal has these segments, which precede the position of

@@ -18,10 +18,10 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "common/controldata_utils.h"
-#include "failover/archive/archive_files.h"
+#include "failover/archive/archive_fetch.h"
 #include "failover/archive/archive_restore.h"
 #include "failover/data/timelines.h"
-#include "failover/archive/archive_fetch.h"
+#include "failover/wal/wal_files.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "postmaster/interrupt.h"
@@ -87,7 +87,7 @@ is_own_timeline(TimeLineID timeline)
 	TLHistoryFilePath(path, timeline);
 	if (timeline == 1 || restore(name, &has_timed_out) == RESTORE_FAILED)
 		return !has_timed_out;
-	if (archive_restore_matches(FETCHED_FILE, path, -1))
+	if (wal_files_match(FETCHED_FILE, path, -1))
 		return true;
 	ereport(WARNING,
 			(errmsg("timeline %u in the archive is not that of this cluster", timeline),
@@ -113,8 +113,8 @@ has_replayed_part(TimeLineID timeline, XLogSegNo segment)
 		return true;
 	XLogFilePath(path, timeline, segment, wal_segment_size);
 	XLogFilePath(replayed_path, replayed_timeline, segment, wal_segment_size);
-	return archive_restore_matches(FETCHED_FILE, replayed_path, length) ||
-		archive_restore_matches(FETCHED_FILE, path, length);
+	return wal_files_match(FETCHED_FILE, replayed_path, length) ||
+		wal_files_match(FETCHED_FILE, path, length);
 }
 
 static bool
@@ -128,7 +128,7 @@ fetch_segment(TimeLineID timeline, XLogSegNo segment)
 	XLogFilePath(path, timeline, segment, wal_segment_size);
 	if (restore(name, &has_timed_out) == RESTORE_FAILED)
 		return false;
-	if (!archive_files_is_segment(FETCHED_FILE, segment) || !has_replayed_part(timeline, segment))
+	if (!wal_files_is_segment(FETCHED_FILE, segment) || !has_replayed_part(timeline, segment))
 	{
 		ereport(WARNING,
 				(errcode(ERRCODE_DATA_CORRUPTED),
@@ -174,7 +174,7 @@ archive_fetch_wal(TimeLineID timeline)
 	for (XLogSegNo segment = (XLogRecPtrIsInvalid(replayed) ? wanted : replayed) / wal_segment_size;
 		 segment <= end / wal_segment_size; segment++)
 	{
-		TimeLineID	of_segment = archive_files_timeline(history, segment);
+		TimeLineID	of_segment = wal_files_timeline(history, segment);
 
 		if ((of_segment != checked && !is_own_timeline(of_segment)) ||
 			!fetch_segment(of_segment, segment))
@@ -221,7 +221,7 @@ archive_fetch_prepare(void)
 
 		if (XLogRecPtrIsInvalid(entry->end))
 			continue;
-		XLogFilePath(path, archive_files_timeline(history, fork), fork, wal_segment_size);
+		XLogFilePath(path, wal_files_timeline(history, fork), fork, wal_segment_size);
 		if (access(path, F_OK) == 0)
 			continue;
 		XLogFilePath(path, entry->tli, fork, wal_segment_size);

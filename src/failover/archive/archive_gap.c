@@ -7,52 +7,37 @@
  */
 #include "postgres.h"
 
+#include <time.h>
+
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
-#include "clock.h"
-#include "failover/archive/archive_files.h"
+#include "datatype/timestamp.h"
 #include "failover/archive/archive_gap.h"
+#include "failover/wal/wal_files.h"
+#include "shared/shared_state.h"
 #include "storage/fd.h"
 
-#define NOTE_NS				(24 * 3600 * CLOCK_NS_PER_S)
-
-/* What this primary has found, and until when the note says so; 0: it does not. */
-static SegmentRange gap;
-static uint64 note_until_ns = 0;
-
-static bool
-has_segment(List *history, XLogSegNo segment)
-{
-	char		path[MAXPGPATH];
-
-	XLogFilePath(path, archive_files_timeline(history, segment), segment, wal_segment_size);
-	return archive_files_is_segment(path, segment);
-}
-
-bool
-archive_gap_find(List *history, SegmentRange *range)
-{
-	while (range->begin < range->end && has_segment(history, range->begin))
-		range->begin++;
-	while (range->begin < range->end && has_segment(history, range->end - 1))
-		range->end--;
-	return range->begin < range->end;
-}
-
+/* There is only one gap, so that of an earlier primary is widened. */
 void
-archive_gap_check(List *history, XLogSegNo begin, XLogSegNo end)
+archive_gap_check(List *history, ArchiveProgress *progress, XLogSegNo end)
 {
-	gap.begin = begin;
-	gap.end = end;
-	if (!archive_gap_find(history, &gap))
+	SegmentRange found = {progress->segment, end};
+
+	if (!wal_files_find_missing(history, &found))
 		return;
-	note_until_ns = clock_now_ns() + NOTE_NS;
 	ereport(WARNING,
 			(errmsg("the archive may lack the WAL from %X/%X to %X/%X",
-					LSN_FORMAT_ARGS((XLogRecPtr) gap.begin * wal_segment_size),
-					LSN_FORMAT_ARGS((XLogRecPtr) gap.end * wal_segment_size)),
+					LSN_FORMAT_ARGS((XLogRecPtr) found.begin * wal_segment_size),
+					LSN_FORMAT_ARGS((XLogRecPtr) found.end * wal_segment_size)),
 			 errdetail("The former primary is not known to have archived it, and this server does not have it."),
-			 errhint("Take a new base backup.")));
+			 errhint("A node that has it will archive it.  If there is none, take a new base backup.")));
+	if (progress->gap.begin < progress->gap.end)
+	{
+		found.begin = Min(found.begin, progress->gap.begin);
+		found.end = Max(found.end, progress->gap.end);
+	}
+	progress->gap = found;
+	progress->gap_since_s = (int64) time(NULL);
 }
 
 /* A backup history file is empty at first, and has its label once it is written. */
@@ -96,15 +81,36 @@ is_backed_up(void)
 	return is_found;
 }
 
-const char *
-archive_gap_describe(void)
+static void
+narrow(SegmentRange *gap)
 {
-	if (clock_now_ns() >= note_until_ns || is_backed_up())
+	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
 	{
-		note_until_ns = 0;
-		return "";
+		uint64		count;
+		XLogSegNo	begin = peer_status_archived(&shared_state->failover.status_table, id, &count);
+
+		if (begin <= gap->begin && gap->begin < begin + count)
+			gap->begin = begin + count;
 	}
-	return psprintf("The archive may lack the WAL from %X/%X to %X/%X: take a new base backup.",
-					LSN_FORMAT_ARGS((XLogRecPtr) gap.begin * wal_segment_size),
-					LSN_FORMAT_ARGS((XLogRecPtr) gap.end * wal_segment_size));
+}
+
+const char *
+archive_gap_step(ArchiveProgress *progress)
+{
+	SegmentRange *gap = &progress->gap;
+
+	if (gap->begin >= gap->end)
+		return "";
+	narrow(gap);
+	if (gap->begin >= gap->end)
+		ereport(LOG,
+				(errmsg("the gap in the archive is closed")));
+	else if ((int64) time(NULL) - progress->gap_since_s >= SECS_PER_DAY || is_backed_up())
+		progress->first = Max(progress->first, gap->end);
+	else
+		return psprintf("The archive may lack the WAL from %X/%X to %X/%X: take a new base backup, unless a node that has this WAL is going to archive it.",
+						LSN_FORMAT_ARGS((XLogRecPtr) gap->begin * wal_segment_size),
+						LSN_FORMAT_ARGS((XLogRecPtr) gap->end * wal_segment_size));
+	gap->begin = gap->end = 0;
+	return "";
 }

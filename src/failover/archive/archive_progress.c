@@ -16,59 +16,97 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xloginsert.h"
+#include "common/server_files.h"
 #include "failover/archive/archive_progress.h"
+#include "raft/raft.h"
 #include "replication/message.h"
 #include "storage/fd.h"
 
-#define PROGRESS_FILE		"pg_leader.archived"
 #define MESSAGE_PREFIX		"pg_leader.archived"
 
-static void (*server_redo) (XLogReaderState *record);
+#define OLD_SIZE			offsetof(ArchiveProgress, first)
+
+static XLogSegNo
+end_without_gap(const ArchiveProgress *progress)
+{
+	return progress->gap.begin < progress->gap.end ? Min(progress->gap.begin, progress->segment) :
+		progress->segment;
+}
+
+/*
+ * Version 0.3 goes past the segments that a new primary lacks, and does not say so.  Its
+ * word alone therefore confirms nothing.  It also overwrites only the beginning of the file.
+ */
+static ArchiveProgress
+parse(const void *bytes, size_t length)
+{
+	ArchiveProgress progress = {0};
+
+	memcpy(&progress, bytes, Min(length, sizeof(progress)));
+	if (length < sizeof(progress) || progress.without_gap != end_without_gap(&progress))
+	{
+		memset((char *) &progress + OLD_SIZE, 0, sizeof(progress) - OLD_SIZE);
+		progress.first = progress.segment = progress.without_gap;
+		progress.author = RAFT_NO_NODE;
+	}
+	return progress;
+}
 
 /* Neither synced nor checked: an older value, or none, is safe. */
-static void
-store(const void *progress)
+void
+archive_progress_store(const ArchiveProgress *progress)
 {
-	int			fd = OpenTransientFile(PROGRESS_FILE, O_WRONLY | O_CREAT | PG_BINARY);
+	int			fd = OpenTransientFile(ARCHIVED_FILE, O_WRONLY | O_CREAT | PG_BINARY);
+	ArchiveProgress stored = *progress;
 
 	if (fd < 0)
 		return;
-	if (write(fd, progress, sizeof(ArchiveProgress)) < 0)
-		elog(DEBUG1, "could not write file \"%s\": %m", PROGRESS_FILE);
+	stored.without_gap = end_without_gap(progress);
+	if (write(fd, &stored, sizeof(stored)) < 0)
+		elog(DEBUG1, "could not write file \"%s\": %m", ARCHIVED_FILE);
 	CloseTransientFile(fd);
 }
 
-static void
-redo_message(XLogReaderState *record)
+bool
+archive_progress_is_report(XLogReaderState *record)
 {
 	const xl_logical_message *message = (xl_logical_message *) XLogRecGetData(record);
 
-	server_redo(record);
-	if (message->dbId == InvalidOid && strcmp(message->message, MESSAGE_PREFIX) == 0 &&
-		message->message_size >= sizeof(ArchiveProgress))
-		store(message->message + message->prefix_size);
+	return message->dbId == InvalidOid && strcmp(message->message, MESSAGE_PREFIX) == 0 &&
+		message->message_size >= OLD_SIZE;
 }
 
-void
-archive_progress_install(void)
+ArchiveProgress
+archive_progress_decode(XLogReaderState *record, const ArchiveProgress *former)
 {
-	server_redo = RmgrTable[RM_LOGICALMSG_ID].rm_redo;
-	RmgrTable[RM_LOGICALMSG_ID].rm_redo = redo_message;
+	const xl_logical_message *message = (xl_logical_message *) XLogRecGetData(record);
+	ArchiveProgress report = parse(message->message + message->prefix_size, message->message_size);
+
+	/* Only a new primary's first report can go past a gap. */
+	if (report.author == RAFT_NO_NODE && former->segment != 0 &&
+		(report.timeline == former->timeline || report.segment <= former->segment))
+	{
+		report.first = former->first;
+		report.gap = former->gap;
+		report.gap_since_s = former->gap_since_s;
+	}
+	return report;
 }
 
 ArchiveProgress
 archive_progress_read(List *history)
 {
-	const ArchiveProgress unknown = {.history_files = 1};
+	const ArchiveProgress unknown = {.history_files = 1,.author = RAFT_NO_NODE};
 	ArchiveProgress progress;
-	int			fd = OpenTransientFile(PROGRESS_FILE, O_RDONLY | PG_BINARY);
-	bool		is_read = fd >= 0 && read(fd, &progress, sizeof(progress)) == sizeof(progress);
+	int			fd = OpenTransientFile(ARCHIVED_FILE, O_RDONLY | PG_BINARY);
+	ssize_t		length = fd >= 0 ? read(fd, &progress, sizeof(progress)) : 0;
 	XLogRecPtr	fork;
 
 	if (fd >= 0)
 		CloseTransientFile(fd);
-	if (!is_read || !tliInHistory(progress.timeline, history))
+	if (length < (ssize_t) OLD_SIZE || !tliInHistory(progress.timeline, history))
 		return unknown;
+	progress = parse(&progress, length);
 
 	/* What a former primary has archived beyond the fork is of no use. */
 	fork = tliSwitchPoint(progress.timeline, history, NULL);
@@ -86,17 +124,19 @@ archive_progress_write(const ArchiveProgress *progress)
 		.prefix_size = sizeof(prefix),
 		.message_size = sizeof(*progress)
 	};
+	ArchiveProgress written = *progress;
 	XLogRecPtr	end;
 
+	written.without_gap = end_without_gap(progress);
 	XLogBeginInsert();
 	XLogRegisterData((char *) &message, SizeOfLogicalMessage);
 	XLogRegisterData(prefix, sizeof(prefix));
-	XLogRegisterData((char *) unconstify(ArchiveProgress *, progress), sizeof(*progress));
+	XLogRegisterData((char *) &written, sizeof(written));
 
 	/* Or archive_timeout would switch segments for ever on an idle server. */
 	XLogSetRecordFlags(XLOG_MARK_UNIMPORTANT);
 	end = XLogInsert(RM_LOGICALMSG_ID, XLOG_LOGICAL_MESSAGE);
 	XLogSetAsyncXactLSN(end);
-	store(progress);
+	archive_progress_store(progress);
 	return end;
 }

@@ -10,7 +10,6 @@
  */
 #include "postgres.h"
 
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -24,7 +23,6 @@
 #include "compat.h"
 #include "failover/archive/archive_restore.h"
 #include "process/child_process.h"
-#include "storage/fd.h"
 #include "utils/guc_tables.h"
 
 /* For %r: no file may be removed from the archive. */
@@ -34,6 +32,7 @@
 
 typedef struct Request
 {
+	const char *command;
 	const char *name;
 	const char *path;
 } Request;
@@ -94,7 +93,7 @@ static void
 run_command(int socket, const void *argument)
 {
 	const Request *request = argument;
-	const char *command = BuildRestoreCommand(user_command, request->path, request->name,
+	const char *command = BuildRestoreCommand(request->command, request->path, request->name,
 											  NO_RESTART_POINT);
 	struct pollfd caller = {.fd = socket,.events = POLLIN};
 	pid_t		shell;
@@ -116,10 +115,10 @@ run_command(int socket, const void *argument)
 	(void) child_process_send(socket, &is_found, sizeof(is_found));
 }
 
-bool
-archive_restore_begin(RestoreCall *call, const char *name, const char *path)
+static bool
+begin_command(RestoreCall *call, const char *command, const char *name, const char *path)
 {
-	const Request request = {name, path};
+	const Request request = {command, name, path};
 	const ChildPlan plan = {
 		.title = "restore",
 		.end = CHILD_ENDS_WHEN_DONE,
@@ -128,12 +127,18 @@ archive_restore_begin(RestoreCall *call, const char *name, const char *path)
 		.argument = &request
 	};
 
-	(void) unlink(path);
 	call->child = child_process_start(&plan, &call->socket);
 	if (call->child < 0)
 		ereport(LOG,
-				(errmsg("could not start a process for restore_command: %m")));
+				(errmsg("could not start a process for a shell command: %m")));
 	return call->child > 0;
+}
+
+bool
+archive_restore_begin(RestoreCall *call, const char *name, const char *path)
+{
+	(void) unlink(path);
+	return begin_command(call, user_command, name, path);
 }
 
 RestoreResult
@@ -159,29 +164,25 @@ archive_restore_cancel(RestoreCall *call)
 }
 
 bool
-archive_restore_matches(const char *path, const char *other_path, off_t length)
+archive_restore_run_other(const char *command, const char *name, const char *path)
 {
-	int			fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
-	int			other_fd = OpenTransientFile(other_path, O_RDONLY | PG_BINARY);
-	bool		matches = fd >= 0 && other_fd >= 0;
-	off_t		offset = 0;
+	RestoreCall call;
+	RestoreResult result;
 
-	while (matches && offset != length)
+	if (!begin_command(&call, command, name, path))
+		return false;
+	while ((result = archive_restore_poll(&call)) == RESTORE_RUNNING)
 	{
-		char		bytes[XLOG_BLCKSZ];
-		char		other_bytes[XLOG_BLCKSZ];
-		size_t		wanted = length < 0 ? XLOG_BLCKSZ : Min(XLOG_BLCKSZ, length - offset);
-		ssize_t		count = read(fd, bytes, wanted);
+		struct pollfd child = {.fd = call.socket,.events = POLLIN};
 
-		matches = count >= 0 && read(other_fd, other_bytes, wanted) == count &&
-			memcmp(bytes, other_bytes, count) == 0 && (count > 0 || length < 0);
-		if (count == 0)
-			break;
-		offset += count;
+		(void) poll(&child, 1, -1);
 	}
-	if (fd >= 0)
-		CloseTransientFile(fd);
-	if (other_fd >= 0)
-		CloseTransientFile(other_fd);
-	return matches;
+	return result == RESTORE_FOUND;
+}
+
+bool
+archive_restore_run(const char *name, const char *path)
+{
+	(void) unlink(path);
+	return archive_restore_run_other(user_command, name, path);
 }

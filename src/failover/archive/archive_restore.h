@@ -44,7 +44,10 @@ extern RestoreResult archive_restore_poll(RestoreCall *call);
 /* End a call that is still running. */
 extern void archive_restore_cancel(RestoreCall *call);
 
-/* Do two files begin with the same "length" bytes?  With -1: are they equal? */
-extern bool archive_restore_matches(const char *path, const char *other_path, off_t length);
+/* A worker's child: run the command to its end.  The worker limits this wait. */
+extern bool archive_restore_run(const char *name, const char *path);
+
+/* Likewise another command with %f and %p. */
+extern bool archive_restore_run_other(const char *command, const char *name, const char *path);
 
 #endif							/* PG_LEADER_ARCHIVE_RESTORE_H */

@@ -17,6 +17,7 @@
 #include "clock.h"
 #include "failover/archive/archive_restore.h"
 #include "failover/archive/archive_retry.h"
+#include "failover/wal/wal_files.h"
 #include "pgstat.h"
 #include "postmaster/pgarch.h"
 #include "utils/memutils.h"
@@ -264,7 +265,7 @@ watch_archiver(TimeLineID timeline)
 static void
 compare(Refused *file)
 {
-	bool		is_equal = archive_restore_matches(FOUND_FILE, psprintf(XLOGDIR "/%s", file->name), -1);
+	bool		is_equal = wal_files_match(FOUND_FILE, psprintf(XLOGDIR "/%s", file->name), -1);
 
 	/* Recovery needs no ".partial". */
 	if (is_equal || IsPartialXLogFileName(file->name))

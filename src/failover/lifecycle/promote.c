@@ -27,8 +27,8 @@
 #include "failover/settings/standby_signal.h"
 #include "failover/slots/slot_copies.h"
 #include "failover/slots/slots.h"
-#include "failover/wal/fork_segments.h"
 #include "failover/wal/spare_segment.h"
+#include "failover/wal/wal_files.h"
 #include "failover/wal/wal_tail.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -199,7 +199,7 @@ promote_open(const Turn *turn)
 		standby_signal_end_promotion();
 		timelines_join(timeline);
 		timelines_complete();
-		fork_segments_complete(timeline);
+		wal_files_complete_forks(timeline);
 	}
 	if (config_commit_quorum && walsenders_committed() < own_lsn)
 	{

@@ -14,21 +14,22 @@
 #include "clock.h"
 #include "config.h"
 #include "datatype/timestamp.h"
+#include "failover/archive/archive_held.h"
 #include "failover/archive/archive_restore.h"
+#include "failover/data/progress.h"
+#include "failover/data/timelines.h"
+#include "failover/lifecycle/restart.h"
+#include "failover/lifecycle/transition.h"
 #include "failover/rejoin/rejoin.h"
+#include "failover/rejoin/rejoin_checks.h"
+#include "failover/rejoin/rejoin_counts.h"
 #include "failover/rejoin/rejoin_files.h"
 #include "failover/rejoin/rejoin_loss.h"
 #include "failover/rejoin/rejoin_save.h"
 #include "failover/rejoin/rejoin_tools.h"
 #include "failover/rejoin/rejoin_wal.h"
-#include "failover/lifecycle/restart.h"
-#include "process/program.h"
-#include "failover/data/progress.h"
-#include "failover/rejoin/rejoin_checks.h"
-#include "failover/rejoin/rejoin_counts.h"
-#include "failover/data/timelines.h"
-#include "failover/lifecycle/transition.h"
 #include "postmaster/postmaster.h"
+#include "process/program.h"
 
 /* Each means may fail so often while its source is there; then the next one is taken. */
 #define ATTEMPTS			2
@@ -277,7 +278,8 @@ prepare_rewind(RejoinPlan *plan)
 {
 	if (is_rewind_ruled_out(plan, program_check("pg_rewind")) ||
 		is_rewind_ruled_out(plan, rejoin_files_check_replace()) ||
-		is_rewind_ruled_out(plan, rejoin_files_check_rewind()))
+		is_rewind_ruled_out(plan, rejoin_files_check_rewind()) ||
+		is_rewind_ruled_out(plan, archive_held_evacuate()))
 		return STEP_COPY;
 	for (int failures = 0; failures < ATTEMPTS;)
 	{
@@ -484,7 +486,10 @@ rejoin_carry_out(const MemberList *members)
 
 	rejoin_counts_load();
 	if (!rejoin_plan_read(&plan) || plan.step == STEP_DONE || plan.step == STEP_FAILED)
+	{
+		archive_held_collect(HELD_AT_START);
 		return false;
+	}
 	restart_suspend_service();
 	nodes = members;
 	no_primary_since_ns = 0;
@@ -495,6 +500,8 @@ rejoin_carry_out(const MemberList *members)
 					config_node_id, plan.leader_id)));
 	if (plan.timeline == 0)
 		plan.timeline = timelines_of_data();
+	if (!plan.is_lost && plan.step <= STEP_COPY)
+		archive_held_collect(plan.is_foreign ? HELD_OF_FOREIGN_DATA : HELD_AT_REJOIN);
 	while (plan.step != STEP_DONE && plan.step != STEP_FAILED)
 		carry_out_step(&plan);
 

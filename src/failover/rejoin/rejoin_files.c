@@ -18,10 +18,11 @@
 #include "common/file_perm.h"
 #include "common/file_utils.h"
 #include "common/relpath.h"
-#include "failover/rejoin/rejoin_files.h"
-#include "failover/rejoin/rejoin_checks.h"
+#include "failover/archive/archive_held.h"
 #include "failover/data/tablespace_place.h"
 #include "failover/data/timelines.h"
+#include "failover/rejoin/rejoin_checks.h"
+#include "failover/rejoin/rejoin_files.h"
 #include "miscadmin.h"
 #include "storage/copydir.h"
 #include "storage/fd.h"
@@ -196,6 +197,13 @@ belongs_to_wal(const char *name)
 	}
 	return IsXLogFileName(name) || IsPartialXLogFileName(name) || IsTLHistoryFileName(name) ||
 		IsBackupHistoryFileName(name);
+}
+
+/* Held segments are the node's own. */
+static bool
+goes_with_wal(const char *name)
+{
+	return belongs_to_wal(name) && strcmp(name, HELD_DIRECTORY_NAME) != 0;
 }
 
 static bool
@@ -572,7 +580,7 @@ rejoin_files_clear(void)
 		remove_path(database[i]);
 	sync_directory(".");
 	remove_content("global", NULL, file_name(CONTROL_FILE));
-	remove_content(XLOGDIR, belongs_to_wal, REJOIN_COPY);
+	remove_content(XLOGDIR, goes_with_wal, REJOIN_COPY);
 }
 
 void

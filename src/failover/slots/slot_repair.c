@@ -11,8 +11,6 @@
  */
 #include "postgres.h"
 
-#include <poll.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "access/timeline.h"
@@ -20,18 +18,14 @@
 #include "access/xlog_internal.h"
 #include "access/xlogarchive.h"
 #include "clock.h"
-#include "failover/archive/archive_files.h"
 #include "failover/archive/archive_restore.h"
 #include "failover/rejoin/rejoin_checks.h"
 #include "failover/slots/slot_mappings.h"
 #include "failover/slots/slot_repair.h"
+#include "failover/wal/wal_files.h"
 #include "process/child_process.h"
 #include "storage/copydir.h"
 #include "storage/fd.h"
-
-#if PG_VERSION_NUM >= 180000
-#include "storage/aio_internal.h"
-#endif
 
 /* pg_rewind does not copy what has such a name, and removes it from its target. */
 #define DIRECTORY			XLOGDIR "/pgsql_tmp.slots"
@@ -79,7 +73,7 @@ segment_path(char path[MAXPGPATH], XLogSegNo segment)
 	if (segment == withheld)
 		strlcpy(path, FIRST_FILE, MAXPGPATH);
 	else
-		XLogFilePath(path, archive_files_timeline(job->history, segment), segment, wal_segment_size);
+		XLogFilePath(path, wal_files_timeline(job->history, segment), segment, wal_segment_size);
 	report_progress();
 }
 
@@ -89,7 +83,7 @@ has_segment(XLogSegNo segment)
 	char		path[MAXPGPATH];
 
 	segment_path(path, segment);
-	return archive_files_is_segment_of(path, segment, job->system_identifier);
+	return wal_files_is_segment_of(path, segment, job->system_identifier);
 }
 
 /* The status comes first, or a checkpoint would have the file archived again. */
@@ -112,7 +106,7 @@ install_file(const char *fetched, TimeLineID timeline, XLogSegNo segment)
 static void
 install_segment(char *fetched, XLogSegNo segment)
 {
-	TimeLineID	last = archive_files_timeline(job->history, segment);
+	TimeLineID	last = wal_files_timeline(job->history, segment);
 	ListCell   *cell;
 
 	foreach(cell, job->history)
@@ -141,24 +135,6 @@ slot_repair_clean(void)
  * ----------
  */
 
-/* The worker limits this wait. */
-static bool
-restore(const char *name, const char *path)
-{
-	RestoreCall call;
-	RestoreResult result;
-
-	if (!archive_restore_begin(&call, name, path))
-		return false;
-	while ((result = archive_restore_poll(&call)) == RESTORE_RUNNING)
-	{
-		struct pollfd command = {.fd = call.socket,.events = POLLIN};
-
-		(void) poll(&command, 1, -1);
-	}
-	return result == RESTORE_FOUND;
-}
-
 /* Another server may have archived a timeline of the same number, and its history first. */
 static bool
 restore_segment(TimeLineID timeline, XLogSegNo segment, const char *path)
@@ -169,18 +145,18 @@ restore_segment(TimeLineID timeline, XLogSegNo segment, const char *path)
 
 	TLHistoryFileName(name, timeline);
 	TLHistoryFilePath(own_history, timeline);
-	if (timeline != checked && restore(name, path) && !archive_restore_matches(path, own_history, -1))
+	if (timeline != checked && archive_restore_run(name, path) && !wal_files_match(path, own_history, -1))
 		return false;
 	checked = timeline;
 	XLogFileName(name, timeline, segment, wal_segment_size);
-	return restore(name, path);
+	return archive_restore_run(name, path);
 }
 
 /* Returns why that source does not supply it, or NULL.  After the members comes the archive. */
 static const char *
 ask_source(int index, XLogSegNo segment, const char *path)
 {
-	TimeLineID	timeline = archive_files_timeline(job->history, segment);
+	TimeLineID	timeline = wal_files_timeline(job->history, segment);
 	const char *error = NULL;
 
 	report.source = index < job->source_count ? job->sources[index].probe.node_id : RAFT_NO_NODE;
@@ -189,7 +165,7 @@ ask_source(int index, XLogSegNo segment, const char *path)
 		error = slot_download_segment(&job->sources[index], timeline, segment, path, report_progress);
 	else if (!restore_segment(timeline, segment, path))
 		error = "restore_command has failed";
-	if (error == NULL && !archive_files_is_segment_of(path, segment, job->system_identifier))
+	if (error == NULL && !wal_files_is_segment_of(path, segment, job->system_identifier))
 		error = "the file is not that segment";
 	if (error == NULL)
 		return NULL;
@@ -214,7 +190,7 @@ fetch_segment(XLogSegNo segment, const char *path)
 			return;
 		present_source = (present_source + 1) % count;
 	}
-	XLogFileName(name, archive_files_timeline(job->history, segment), segment, wal_segment_size);
+	XLogFileName(name, wal_files_timeline(job->history, segment), segment, wal_segment_size);
 	initStringInfo(&text);
 	for (int i = 0; i < count; i++)
 		appendStringInfo(&text, "%s%s", i > 0 ? "; " : "", errors[i]);
@@ -227,19 +203,14 @@ fetch_segment(XLogSegNo segment, const char *path)
  * ----------
  */
 
-/* As in wal_retention.c, half of what checkpoints do not need is left for the tables. */
 static void
 check_room(XLogSegNo first, uint64 missing)
 {
-	struct statvfs disk;
-	uint64		room = statvfs(XLOGDIR, &disk) == 0 ? (uint64) disk.f_bavail * disk.f_frsize : 0;
-
 	if (max_slot_wal_keep_size_mb >= 0 &&
 		job->end / wal_segment_size - first > max_slot_wal_keep_size_mb * BYTES_PER_MB / wal_segment_size)
 		ereport(ERROR,
 				(errmsg("the slot is further behind than max_slot_wal_keep_size")));
-	room -= Min(room, max_wal_size_mb * BYTES_PER_MB);
-	if (missing * wal_segment_size > room / 2)
+	if (missing * wal_segment_size > wal_files_room(XLOGDIR, 0))
 		ereport(ERROR,
 				(errmsg("the disk of pg_wal is short of space")));
 }
@@ -332,10 +303,7 @@ slot_repair_run(int socket, const void *argument)
 {
 	MemoryContext context = CurrentMemoryContext;
 
-#if PG_VERSION_NUM >= 180000
-	/* Or closing a file would look for the worker's I/O in shared memory. */
-	pgaio_my_backend = NULL;
-#endif
+	wal_files_begin_child();
 	job = argument;
 	worker_socket = socket;
 	present_source = job->first_source;

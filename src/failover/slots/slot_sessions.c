@@ -19,13 +19,13 @@
 #include "catalog/objectaccess.h"
 #include "clock.h"
 #include "config.h"
-#include "failover/archive/archive_files.h"
+#include "failover/commit/walsenders.h"
 #include "failover/slots/slot_log.h"
 #include "failover/slots/slot_marks.h"
 #include "failover/slots/slot_sessions.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
-#include "failover/commit/walsenders.h"
+#include "failover/wal/wal_files.h"
 #include "libpq/auth.h"
 #include "libpq/libpq.h"
 #include "miscadmin.h"
@@ -95,11 +95,11 @@ static bool
 has_segment_at(XLogRecPtr position)
 {
 	XLogSegNo	segment = position / wal_segment_size;
-	TimeLineID	timeline = archive_files_timeline(readTimeLineHistory(GetWALInsertionTimeLine()), segment);
+	TimeLineID	timeline = wal_files_timeline(readTimeLineHistory(GetWALInsertionTimeLine()), segment);
 	char		path[MAXPGPATH];
 
 	XLogFilePath(path, timeline, segment, wal_segment_size);
-	return archive_files_is_segment(path, segment);
+	return wal_files_is_segment(path, segment);
 }
 
 /*

@@ -11,16 +11,15 @@
  */
 #include "postgres.h"
 
-#include <sys/statvfs.h>
-
 #include "access/timeline.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "config.h"
-#include "failover/data/other_nodes.h"
 #include "failover/commit/walsenders.h"
+#include "failover/data/other_nodes.h"
+#include "failover/wal/wal_files.h"
 #include "failover/wal/wal_retention.h"
 #include "failover/wal/wal_slot.h"
 #include "shared/lifecycle.h"
@@ -108,17 +107,12 @@ read_redo_point(void)
 	return redo;
 }
 
-/*
- * Only a checkpoint frees WAL, and max_wal_size more is written until then.  Of the
- * remaining room, half is left for the tables, which grow along with the WAL.
- */
 static void
 measure_disk(Wal *wal)
 {
 	DIR		   *directory = AllocateDir(XLOGDIR);
 	struct dirent *entry;
-	struct statvfs disk;
-	uint64		room = statvfs(XLOGDIR, &disk) == 0 ? (uint64) disk.f_bavail * disk.f_frsize : 0;
+	uint64		used = 0;
 
 	wal->oldest = wal->last;
 	while ((entry = ReadDir(directory, XLOGDIR)) != NULL)
@@ -130,11 +124,10 @@ measure_disk(Wal *wal)
 			continue;
 		XLogFromFileName(entry->d_name, &timeline, &segment, wal_segment_size);
 		wal->oldest = Min(wal->oldest, segment);
-		room += wal_segment_size;
+		used += wal_segment_size;
 	}
 	FreeDir(directory);
-	room -= Min(room, max_wal_size_mb * BYTES_PER_MB);
-	wal->by_space = first_within(wal, room / 2);
+	wal->by_space = first_within(wal, wal_files_room(XLOGDIR, used));
 }
 
 static Wal

@@ -13,6 +13,7 @@
 #define REJOIN_FIXTURE_H
 
 #include "access/xlogrecovery.h"
+#include "failover/archive/archive_held.h"
 #include "failover/archive/archive_restore.h"
 #include "failover/rejoin/rejoin.h"
 #include "failover/rejoin/rejoin_files.h"
@@ -198,6 +199,17 @@ rejoin_tools_copy(const char *directory, const char *wal_directory, List *tables
 {
 	*history = source->history;
 	return error_of(source->is_primary ? COPY_PRIMARY : COPY_STANDBY);
+}
+
+void
+archive_held_collect(HeldOccasion occasion)
+{
+}
+
+char *
+archive_held_evacuate(void)
+{
+	return NULL;
 }
 
 bool

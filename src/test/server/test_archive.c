@@ -23,9 +23,10 @@
 
 #include "access/xlogrecovery.h"
 #include "common/file_perm.h"
+#include "common/server_files.h"
 #include "error_fixture.h"
-#include "failover/archive/archive_progress.h"
-#include "failover/archive/archive_restore.h"
+#include "failover/archive/archive_held.h"
+#include "failover/archive/archive_send.h"
 #include "failover/archive/archive.h"
 #include "failover/archive/archive_gap.h"
 #include "failover/archive/archive_retry.h"
@@ -45,7 +46,6 @@
 
 static bool is_in_recovery;
 static int	fetches;
-static XLogSegNo reported;
 
 /* ----------
  * The server
@@ -98,6 +98,20 @@ tliOfPointInHistory(XLogRecPtr ptr, List *history)
 	return ptr >= newest->begin ? newest->tli : 1;
 }
 
+bool
+tliInHistory(TimeLineID tli, List *expectedTLEs)
+{
+	return tli <= ((TimeLineHistoryEntry *) linitial(expectedTLEs))->tli;
+}
+
+XLogRecPtr
+tliSwitchPoint(TimeLineID tli, List *history, TimeLineID *nextTLI)
+{
+	const TimeLineHistoryEntry *newest = linitial(history);
+
+	return tli < newest->tli ? newest->begin : InvalidXLogRecPtr;
+}
+
 static bool
 is_done(const char *name)
 {
@@ -140,29 +154,21 @@ MakePGDirectory(const char *directoryName)
  * ----------
  */
 
-void
-archive_restore_install(void)
-{
-}
-
-void
-archive_progress_install(void)
-{
-}
-
-ArchiveProgress
-archive_progress_read(List *history)
-{
-	return (ArchiveProgress)
-	{
-		.segment = reported,.timeline = 1,.history_files = 1
-	};
-}
-
 XLogRecPtr
 archive_progress_write(const ArchiveProgress *progress)
 {
+	archive_progress_store(progress);
 	return GetFlushRecPtr(NULL);
+}
+
+void
+archive_held_settle(const ArchiveProgress *report, bool is_succeeded, bool is_checkpoint)
+{
+}
+
+void
+archive_send_step(const ArchiveProgress *known)
+{
 }
 
 void
@@ -214,6 +220,17 @@ write_segment(const char *directory, XLogSegNo segment)
 	assert_int_equal(fwrite(&header, sizeof(header), 1, file), 1);
 	assert_int_equal(ftruncate(fileno(file), SEGMENT_SIZE), 0);
 	assert_int_equal(fclose(file), 0);
+}
+
+/* In the format of version 0.3, which overwrites only so much. */
+static void
+report_as_old_version(XLogSegNo segment)
+{
+	const ArchiveProgress report = {.without_gap = segment,.timeline = 1,.history_files = 1};
+	int			fd = open(ARCHIVED_FILE, O_WRONLY | O_CREAT, 0600);
+
+	assert_int_equal(write(fd, &report, 16), 16);
+	assert_int_equal(close(fd), 0);
 }
 
 /* A walreceiver marks each segment as archived. */
@@ -273,7 +290,7 @@ set_up(void **state)
 	shared_fixture_enter(SERVER_STREAMING);
 	is_in_recovery = true;
 	fetches = 0;
-	reported = UNARCHIVED;
+	report_as_old_version(UNARCHIVED);
 	return 0;
 }
 
@@ -299,9 +316,11 @@ test_clone_fetches_unarchived_wal(void **state)
 static void
 test_gap_is_noticed_without_a_report(void **state)
 {
+	ArchiveProgress report;
+	char		note[SHARED_NOTE_SIZE];
 	int			status;
 
-	reported = 0;
+	assert_int_equal(unlink(ARCHIVED_FILE), 0);
 	receive_from(UNARCHIVED);
 	files_write(psprintf(XLOGDIR "/%s", name_of(UNARCHIVED + 1)), "damaged");
 	files_write_history(2, "1\t0/600100\tpromoted\n");
@@ -310,10 +329,31 @@ test_gap_is_noticed_without_a_report(void **state)
 		is_in_recovery = false;
 		shared_fixture_enter(SERVER_PRIMARY);
 		watch_for_a_minute();
-		_exit(strstr(archive_gap_describe(), "from 0/400000 to 0/500000") == NULL);
+		failover_note_get(NOTE_ARCHIVE, note);
+		_exit(strstr(note, "from 0/400000 to 0/500000") == NULL);
 	}
 	assert_true(wait(&status) > 0);
 	assert_int_equal(status, 0);
+
+	/* Nobody is told that the gap is archived, not even version 0.3. */
+	report = archive_progress_read(readTimeLineHistory(2));
+	assert_true(archive_progress_lacks(&report, UNARCHIVED + 1));
+	assert_true(report.without_gap <= UNARCHIVED + 1);
+}
+
+static void
+test_old_version_confirms_nothing_by_itself(void **state)
+{
+	const ArchiveProgress own = {.timeline = 1,.first = 1,.segment = 2};
+	ArchiveProgress known;
+
+	archive_progress_store(&own);
+	known = archive_progress_read(readTimeLineHistory(1));
+	assert_true(archive_progress_confirms(&known, 1));
+	report_as_old_version(CURRENT);
+	known = archive_progress_read(readTimeLineHistory(1));
+	assert_int_equal(known.segment, CURRENT);
+	assert_false(archive_progress_confirms(&known, UNARCHIVED));
 }
 
 static void
@@ -341,6 +381,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_clone_fetches_unarchived_wal, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_gap_is_noticed_without_a_report, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_old_version_confirms_nothing_by_itself, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_new_primary_archives_inherited_wal, set_up, tear_down),
 	};
 

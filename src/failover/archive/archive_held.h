@@ -1,0 +1,78 @@
+/*-------------------------------------------------------------------------
+ *
+ * archive_held.h
+ *		Unarchived segments of which this server may have the only copy.
+ *
+ * A standby's restartpoints ignore the archive status, and a rewind or clone replaces
+ * pg_wal.  So such a segment is *held*: it gets a second name in a directory of its own.
+ * It is released when it is confirmed to be archived, or when a later primary reports that
+ * it has the segment.  If that one lacks it, it is an *orphan*, which this server has to
+ * archive itself (archive_send.h).
+ *
+ * A link takes neither time nor room, and is usually gone with the successor's first
+ * report.  But PostgreSQL would recycle the file.  So before a restartpoint can do that, the
+ * held file is parted from pg_wal: the name there is removed if nothing needs it, and
+ * otherwise the file is copied.
+ *
+ * The directory is in pg_wal, as links cannot leave a file system.  pg_rewind would remove
+ * it, so before a rewind the files move to the data directory, and stay there.  Neither
+ * base backups nor pg_rewind copy the two directories to other nodes.
+ *
+ * Failures are logged, and tried again by the next call.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_ARCHIVE_HELD_H
+#define PG_LEADER_ARCHIVE_HELD_H
+
+#include "failover/archive/archive_progress.h"
+
+/* Of the directory in pg_wal. */
+#define HELD_DIRECTORY_NAME		"pgsql_tmp.unarchived"
+
+/* Within it, as in pg_wal: tools that archive ahead look there for ".ready" files. */
+#define HELD_STATUS_NAME		"archive_status"
+
+typedef struct HeldSegment
+{
+	const char *directory;
+	char	   *name;
+	char	   *path;
+	TimeLineID	timeline;
+	XLogSegNo	number;
+	bool		is_linked;		/* the file has another name */
+}			HeldSegment;
+
+typedef enum HeldOccasion
+{
+	HELD_AT_START,
+	HELD_AT_REJOIN,
+	HELD_OF_FOREIGN_DATA		/* at a rejoin, too */
+} HeldOccasion;
+
+/* Any process: all of them, the oldest first. */
+extern List *archive_held_list(void);
+
+/* Any process: those that this server is to archive now. */
+extern List *archive_held_orphans(const ArchiveProgress *known);
+
+/*
+ * Postmaster, while the data is whole: hold the complete segments that this server has not
+ * archived.  Of foreign data, only what is known to be committed is held.
+ */
+extern void archive_held_collect(HeldOccasion occasion);
+
+/* Postmaster, before pg_rewind.  Returns why that would cost held files, or NULL. */
+extern char *archive_held_evacuate(void);
+
+/* Startup process: hold the segments of pg_wal that this report makes orphans. */
+extern void archive_held_adopt(const ArchiveProgress *former, const ArchiveProgress *report);
+
+/*
+ * Startup process on a standby, failover worker on a primary: release what can be, and part
+ * the orphans from pg_wal.  "is_succeeded": the report's author has been promoted after this
+ * server last was.  "is_checkpoint": a restartpoint may follow.
+ */
+extern void archive_held_settle(const ArchiveProgress *report, bool is_succeeded, bool is_checkpoint);
+
+#endif							/* PG_LEADER_ARCHIVE_HELD_H */

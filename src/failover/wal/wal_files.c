@@ -1,0 +1,234 @@
+/*-------------------------------------------------------------------------
+ *
+ * wal_files.c
+ *		The segments in pg_wal: their names, their checks, and the room for them.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <fcntl.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "access/timeline.h"
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "access/xlogarchive.h"
+#include "common/file_utils.h"
+#include "failover/wal/wal_files.h"
+#include "storage/fd.h"
+
+#if PG_VERSION_NUM >= 180000
+#include "storage/aio_internal.h"
+#endif
+
+#define COMMENT_BEGIN		"# pg_leader: "
+
+/* pg_rewind does not copy names with this prefix. */
+#define NEW_FORK_FILE		XLOGDIR "/" PG_TEMP_FILE_PREFIX ".pg_leader_fork"
+
+/* No segment is smaller than this. */
+#define PIECE_SIZE			(1024 * 1024)
+
+void
+wal_files_begin_child(void)
+{
+#if PG_VERSION_NUM >= 180000
+	/* Or closing a file would look for the worker's I/O in shared memory. */
+	pgaio_my_backend = NULL;
+#endif
+}
+
+/* Returns the size of the file, or -1 if it does not have "length" bytes. */
+static off_t
+read_beginning(const char *path, void *bytes, int length)
+{
+	int			fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
+	off_t		size;
+
+	if (fd < 0)
+		return -1;
+	size = read(fd, bytes, length) == length ? lseek(fd, 0, SEEK_END) : -1;
+	CloseTransientFile(fd);
+	return size;
+}
+
+TimeLineID
+wal_files_timeline(List *history, XLogSegNo segment)
+{
+	return tliOfPointInHistory((segment + 1) * wal_segment_size - 1, history);
+}
+
+bool
+wal_files_is_segment_of(const char *path, XLogSegNo segment, uint64 system_identifier)
+{
+	XLogLongPageHeaderData header;
+
+	return read_beginning(path, &header, sizeof(header)) == wal_segment_size &&
+		header.std.xlp_pageaddr == segment * wal_segment_size &&
+		header.xlp_sysid == system_identifier;
+}
+
+bool
+wal_files_is_segment(const char *path, XLogSegNo segment)
+{
+	return wal_files_is_segment_of(path, segment, GetSystemIdentifier());
+}
+
+static bool
+has_segment(List *history, XLogSegNo segment)
+{
+	char		path[MAXPGPATH];
+
+	XLogFilePath(path, wal_files_timeline(history, segment), segment, wal_segment_size);
+	return wal_files_is_segment(path, segment);
+}
+
+bool
+wal_files_find_missing(List *history, SegmentRange *range)
+{
+	while (range->begin < range->end && has_segment(history, range->begin))
+		range->begin++;
+	while (range->begin < range->end && has_segment(history, range->end - 1))
+		range->end--;
+	return range->begin < range->end;
+}
+
+bool
+wal_files_is_comment(const char *name)
+{
+	char		path[MAXPGPATH];
+	char		text[sizeof(COMMENT_BEGIN)] = "";
+
+	snprintf(path, sizeof(path), XLOGDIR "/%s", name);
+	return IsTLHistoryFileName(name) && read_beginning(path, text, sizeof(text) - 1) >= 0 &&
+		strcmp(text, COMMENT_BEGIN) == 0;
+}
+
+bool
+wal_files_match(const char *path, const char *other_path, off_t length)
+{
+	int			fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
+	int			other_fd = OpenTransientFile(other_path, O_RDONLY | PG_BINARY);
+	bool		matches = fd >= 0 && other_fd >= 0;
+	off_t		offset = 0;
+
+	while (matches && offset != length)
+	{
+		char		bytes[XLOG_BLCKSZ];
+		char		other_bytes[XLOG_BLCKSZ];
+		size_t		wanted = length < 0 ? XLOG_BLCKSZ : Min(XLOG_BLCKSZ, length - offset);
+		ssize_t		count = read(fd, bytes, wanted);
+
+		matches = count >= 0 && read(other_fd, other_bytes, wanted) == count &&
+			memcmp(bytes, other_bytes, count) == 0 && (count > 0 || length < 0);
+		if (count == 0)
+			break;
+		offset += count;
+	}
+	if (fd >= 0)
+		CloseTransientFile(fd);
+	if (other_fd >= 0)
+		CloseTransientFile(other_fd);
+	return matches;
+}
+
+/*
+ * Only a checkpoint frees WAL, and max_wal_size more is written until then.  Of the
+ * remaining room, half is left for the tables, which grow along with the WAL.
+ */
+uint64
+wal_files_room(const char *path, uint64 reusable)
+{
+	struct statvfs disk;
+	uint64		room = reusable + (statvfs(path, &disk) == 0 ? (uint64) disk.f_bavail * disk.f_frsize : 0);
+
+	return (room - Min(room, (uint64) max_wal_size_mb * 1024 * 1024)) / 2;
+}
+
+/* False: errno says why. */
+static bool
+copy_beginning(int source, int target, int length)
+{
+	char	   *piece = palloc(PIECE_SIZE);
+	bool		is_copied = true;
+
+	for (int offset = 0; is_copied && offset < wal_segment_size; offset += PIECE_SIZE)
+	{
+		int			valid = Max(0, Min(length - offset, PIECE_SIZE));
+
+		memset(piece, 0, PIECE_SIZE);
+		errno = EIO;			/* for a short read */
+		if (pread(source, piece, valid, offset) != valid)
+			is_copied = false;
+		else
+		{
+			errno = ENOSPC;		/* for a short write */
+			is_copied = pwrite(target, piece, PIECE_SIZE, offset) == PIECE_SIZE;
+		}
+	}
+	if (is_copied)
+		pfree(piece);
+	return is_copied;
+}
+
+bool
+wal_files_copy(const char *source_path, const char *path, int length)
+{
+	int			source = OpenTransientFile(source_path, O_RDONLY | PG_BINARY);
+	int			target = source < 0 ? -1 : OpenTransientFile(path, O_WRONLY | O_CREAT | O_TRUNC | PG_BINARY);
+	bool		is_copied = target >= 0 && copy_beginning(source, target, length);
+
+	if (!is_copied)
+		ereport(LOG,
+				(errcode_for_file_access(),
+				 errmsg("could not copy file \"%s\" to \"%s\": %m", source_path, path)));
+	if (source >= 0)
+		(void) CloseTransientFile(source);
+	if (target >= 0)
+		(void) CloseTransientFile(target);
+	return is_copied;
+}
+
+/* A link would not do: files are recycled. */
+static void
+write_fork(const char *name, const char *source_path, int length)
+{
+	bool		is_copied = wal_files_copy(source_path, NEW_FORK_FILE, length);
+
+	/* The status comes first, or a checkpoint would have the file archived. */
+	if (is_copied)
+		XLogArchiveForceDone(name);
+	if (!is_copied || durable_rename(NEW_FORK_FILE, psprintf(XLOGDIR "/%s", name), LOG) != 0)
+		(void) unlink(NEW_FORK_FILE);
+}
+
+/*
+ * A walsender reads the end of a timeline from the next timeline's file, even if that
+ * timeline ends in the same segment.  A primary may lack this file: a server that
+ * archives renames it to ".partial" when it is promoted, and a base backup has only the
+ * last timeline's.  A standby or pg_receivewal that has missed two changes of primary
+ * would be told that the segment was removed, although a later file has the same WAL.
+ */
+void
+wal_files_complete_forks(TimeLineID timeline)
+{
+	List	   *history = readTimeLineHistory(timeline);
+	ListCell   *cell;
+
+	foreach(cell, history)
+	{
+		const TimeLineHistoryEntry *entry = lfirst(cell);
+		XLogSegNo	segment = entry->begin / wal_segment_size;
+		char		name[MAXFNAMELEN];
+		char		source[MAXPGPATH];
+
+		if (entry->tli == timeline || entry->end / wal_segment_size != segment)
+			continue;
+		XLogFileName(name, entry->tli, segment, wal_segment_size);
+		XLogFilePath(source, wal_files_timeline(history, segment), segment, wal_segment_size);
+		if (access(psprintf(XLOGDIR "/%s", name), F_OK) != 0 && wal_files_is_segment(source, segment))
+			write_fork(name, source, (int) (entry->end % wal_segment_size));
+	}
+}
