@@ -9,7 +9,7 @@
 #ifndef PG_LEADER_HOOK_COMMAND_H
 #define PG_LEADER_HOOK_COMMAND_H
 
-#include "shared/leader_change.h"
+#include "hook/leader_change.h"
 
 /*
  * Where in the command a "%" begins that is no placeholder; NULL: nowhere.

@@ -119,7 +119,7 @@ leave_server(const char *title)
 	pgstat_reset_wait_event_storage();
 	MyProc = NULL;
 	PGSharedMemoryDetach();
-	shared_state = NULL;
+	shared_state_forget();
 	init_ps_display(psprintf("pg_leader %s, node %d", title, config_node_id));
 }
 

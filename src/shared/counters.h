@@ -14,7 +14,7 @@
 #include "datatype/timestamp.h"
 #include "port/atomics.h"
 #include "raft/raft.h"
-#include "shared/leader_change.h"
+#include "storage/lwlock.h"
 #include "wire/wire.h"
 
 /* Counted by the receiver. */
@@ -58,6 +58,39 @@ typedef struct SenderCounters
 	pg_atomic_uint64 exit_resignation;	/* resignations sent at the end */
 } SenderCounters;
 
+/* Room for a RaftRole's or RaftReason's words. */
+#define LEADER_CHANGE_WORD_SIZE	64
+
+typedef struct LeaderChange
+{
+	uint64		sequence;		/* 0: there are none yet; grows with each
+								 * change, by more if some were too brief to
+								 * be seen */
+	int32		leader_id;		/* RAFT_NO_NODE: none is known */
+	int32		leader_port;	/* its PostgreSQL port; 0: not known */
+	uint64		term;			/* the leader's; without one, this node's or
+								 * the last leader's, whichever is greater */
+	char		role[LEADER_CHANGE_WORD_SIZE];	/* this node's */
+	char		reason[LEADER_CHANGE_WORD_SIZE];	/* why it changed */
+
+	int32		old_leader;		/* last leader that the listener was told of
+								 * before; RAFT_NO_NODE: none */
+	uint64		skipped;		/* changes since then of which it was not */
+} LeaderChange;
+
+/*
+ * What a listener has to know of its predecessor.  It alone writes this;
+ * another one begins only when it has ended.
+ */
+typedef struct LeaderListener
+{
+	LeaderChange news;			/* the newest */
+	uint64		seen_changes;	/* published.leader_changes up to which news
+								 * has it all */
+	uint64		begun_sequence; /* of the news that it has begun last */
+	uint64		finished_sequence;	/* and finished */
+} LeaderListener;
+
 /* What the hook runner has been told, and its counters. */
 typedef struct HookState
 {
@@ -87,6 +120,43 @@ typedef struct LoggerState
 } LoggerState;
 
 /*
+ * Whatever is counted and only grows while the server runs: nothing but
+ * uint64s, so that one can be subtracted from another.  Times in nanoseconds.
+ */
+typedef struct Totals
+{
+	RaftCounters core;
+	uint64		pipeline_starts;
+	uint64		datagrams_received;
+	uint64		received_by_type[RAFT_MESSAGE_TYPE_LAST + 1];
+	uint64		received_by_peer[RAFT_MAX_NODES];
+	uint64		dropped[WIRE_DROP_REASONS];
+	uint64		datagrams_sent;
+	uint64		sent_by_type[RAFT_MESSAGE_TYPE_LAST + 1];
+	uint64		sent_by_peer[RAFT_MAX_NODES];
+	uint64		send_errors;
+	uint64		exit_resignation;
+	uint64		outbox_full;
+	uint64		state_writes;
+	uint64		state_write_ns;
+	uint64		hook_runs;
+	uint64		hook_failures;
+	uint64		hook_timeouts;
+	uint64		hook_retries;
+	uint64		hook_skipped;
+	uint64		hook_run_ns;
+	uint64		log_events_lost;
+} Totals;
+
+/* Where the statistics that users see begin. */
+typedef struct Baseline
+{
+	LWLock	   *lock;			/* guards the rest */
+	TimestampTz reset_at;
+	Totals		totals;			/* as they were then */
+} Baseline;
+
+/*
  * Raise a maximum, whose only other writer is whoever resets it to 0: a value
  * that was compared before the reset may be left out or stay, as if it had
  * come just before or after.
@@ -97,10 +167,5 @@ counters_raise(pg_atomic_uint64 *maximum, uint64 value)
 	if (value > pg_atomic_read_u64(maximum))
 		pg_atomic_write_u64(maximum, value);
 }
-
-/* The creation of shared memory, once; all bytes are 0. */
-extern void counters_init(ReceiverCounters *receiver, TickerCounters *ticker,
-						  SenderCounters *sender, HookState *hook,
-						  LoggerState *logger);
 
 #endif							/* PG_LEADER_COUNTERS_H */

@@ -4,7 +4,8 @@
  *		The state of this server's life cycle, and what its processes tell each other
  *		about it.
  *
- * Guarded by SharedState.lock.  Only failover/lifecycle/transition.h changes the state.  All of
+ * Guarded by SharedState.lock, and reached through the functions of shared_state.h.
+ * Only failover/lifecycle/transition.h changes the state.  All of
  * it belongs to one life of the server, as shared memory is new after each start.
  *
  *-------------------------------------------------------------------------
@@ -155,27 +156,5 @@ typedef enum WriteStatus
 	WRITES_ENDING,				/* only of transactions that are running */
 	WRITES_TAKEN
 } WriteStatus;
-
-/* Returns a copy. */
-extern Lifecycle lifecycle_read(void);
-
-/* Acquire the lock to change fields; shared_state_unlock() releases it. */
-extern Lifecycle *lifecycle_lock(void);
-
-#define LIFECYCLE_SET(field, value) \
-	do { \
-		lifecycle_lock()->field = (value); \
-		shared_state_unlock(); \
-	} while (0)
-
-/* Is that gate open in the present state?  Lock-free, and async-signal-safe. */
-extern bool lifecycle_has(uint32 gate);
-
-/* The definition of "takes writes", for commits, SQL and pg_leaderctl.  Lock-free. */
-extern WriteStatus lifecycle_write_status(void);
-
-/* An empty sentence ends the note. */
-extern void failover_note_set(NoteTopic topic, const char *sentence);
-extern void failover_note_get(NoteTopic topic, char sentence[SHARED_NOTE_SIZE]);
 
 #endif							/* PG_LEADER_LIFECYCLE_H */

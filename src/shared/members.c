@@ -10,16 +10,22 @@
 #include "config.h"
 #include "miscadmin.h"
 #include "shared/members.h"
-#include "shared/shared_state.h"
 
+static SharedMembers *attached = NULL;
 static MemberList copy;
 static uint64 copy_changes = 0;
+
+void
+members_attach(SharedMembers *shared)
+{
+	attached = shared;
+}
 
 /* The logging collector has detached from shared memory, but reloads the settings. */
 static SharedMembers *
 find_shared(void)
 {
-	return shared_state != NULL && MyBackendType != B_LOGGER ? &shared_state->members : NULL;
+	return MyBackendType != B_LOGGER ? attached : NULL;
 }
 
 const MemberList *
@@ -50,7 +56,7 @@ members_changes(void)
 void
 members_publish(const MemberList *list)
 {
-	SharedMembers *shared = &shared_state->members;
+	SharedMembers *shared = attached;
 
 	/* After a crash, the count goes on from the postmaster's copy. */
 	if (pg_atomic_read_u64(&shared->changes.value) == 0)

@@ -23,6 +23,9 @@ typedef struct SharedMembers
 	MemberList	list;
 } SharedMembers;
 
+/* For shared_state.c: where it is in shared memory; NULL: this process has none. */
+extern void members_attach(SharedMembers *shared);
+
 /*
  * This process's copy, brought up to date; each call may change it.  If the writer is
  * at work, the copy stays as it is for now.

@@ -46,6 +46,11 @@ static bool serves_clients = false;
 static shmem_request_hook_type previous_shmem_request_hook = NULL;
 static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
 
+/* ----------
+ * Creation
+ * ----------
+ */
+
 static void
 request_memory(void)
 {
@@ -54,6 +59,66 @@ request_memory(void)
 
 	RequestAddinShmemSpace(MAXALIGN(sizeof(SharedState)));
 	RequestNamedLWLockTranche(SHARED_STATE_NAME, SHARED_STATE_LOCKS);
+}
+
+/* Set "count" counters to 0. */
+static void
+init_counters(pg_atomic_uint64 *counters, int count)
+{
+	for (int i = 0; i < count; i++)
+		pg_atomic_init_u64(&counters[i], 0);
+}
+
+static void
+init_receiver_counters(ReceiverCounters *receiver)
+{
+	init_counters(&receiver->datagrams, 1);
+	init_counters(receiver->by_type, lengthof(receiver->by_type));
+	init_counters(receiver->by_peer, RAFT_MAX_NODES);
+	init_counters(&receiver->inbox_max, 1);
+	init_counters(receiver->dropped, WIRE_DROP_REASONS);
+	init_counters(receiver->peer_drop_ns, RAFT_MAX_NODES);
+	for (int i = 0; i < RAFT_MAX_NODES; i++)
+		pg_atomic_init_u32(&receiver->peer_drop[i], WIRE_OK);
+}
+
+static void
+init_ticker_counters(TickerCounters *ticker)
+{
+	init_counters(&ticker->outbox_full, 1);
+	init_counters(&ticker->outbox_max, 1);
+	init_counters(&ticker->state_writes, 1);
+	init_counters(&ticker->state_write_ns, 1);
+	init_counters(&ticker->state_write_max_ns, 1);
+	init_counters(&ticker->late_max_ns, 1);
+}
+
+static void
+init_sender_counters(SenderCounters *sender)
+{
+	init_counters(&sender->datagrams, 1);
+	init_counters(sender->by_type, lengthof(sender->by_type));
+	init_counters(sender->by_peer, RAFT_MAX_NODES);
+	init_counters(&sender->errors, 1);
+	init_counters(&sender->exit_resignation, 1);
+}
+
+static void
+init_hook_state(HookState *hook)
+{
+	hook->start = GetCurrentTimestamp();
+	hook->listener.news.leader_id = RAFT_NO_NODE;
+	hook->listener.news.old_leader = RAFT_NO_NODE;
+	init_counters(&hook->runs, 1);
+	init_counters(&hook->failures, 1);
+	init_counters(&hook->timeouts, 1);
+	init_counters(&hook->retries, 1);
+	init_counters(&hook->skipped, 1);
+	init_counters(&hook->run_ns, 1);
+	init_counters(&hook->run_max_ns, 1);
+	init_counters(&hook->last_run_ns, 1);
+	pg_atomic_init_u32(&hook->last_status, 0);
+	init_counters(&hook->last_sequence, 1);
 }
 
 static void
@@ -77,8 +142,12 @@ init_state(SharedState *state)
 	change_init(&state->members.changes);
 
 	control_slot_init(&state->control, &locks[1].lock);
-	counters_init(&state->receiver, &state->ticker, &state->sender,
-				  &state->hook, &state->logger);
+	init_receiver_counters(&state->receiver);
+	init_ticker_counters(&state->ticker);
+	init_sender_counters(&state->sender);
+	init_hook_state(&state->hook);
+	pg_atomic_init_u32(&state->logger.pid, 0);
+	init_counters(&state->logger.lost, 1);
 	state->baseline.lock = &locks[2].lock;
 	state->baseline.reset_at = GetCurrentTimestamp();
 	history_init(&state->history);
@@ -105,6 +174,7 @@ create_state(void)
 								   &found);
 	if (!found)
 		init_state(shared_state);
+	members_attach(&shared_state->members);
 	LWLockRelease(AddinShmemInitLock);
 }
 
@@ -116,6 +186,18 @@ shared_state_install_hooks(void)
 	previous_shmem_startup_hook = shmem_startup_hook;
 	shmem_startup_hook = create_state;
 }
+
+void
+shared_state_forget(void)
+{
+	shared_state = NULL;
+	members_attach(NULL);
+}
+
+/* ----------
+ * What ticker and launcher publish
+ * ----------
+ */
 
 uint32
 shared_state_worker_pid(WorkerKind kind)
@@ -227,4 +309,84 @@ shared_state_read_addresses(uint64 *changes, KnownAddresses *copy)
 	*changes = pg_atomic_read_u64(&shared_state->addresses_changes);
 	shared_state_unlock();
 	return true;
+}
+
+/* ----------
+ * The life cycle
+ * ----------
+ */
+
+Lifecycle
+lifecycle_read(void)
+{
+	Lifecycle	copy;
+
+	shared_state_lock_shared();
+	copy = shared_state->lifecycle;
+	shared_state_unlock();
+	return copy;
+}
+
+/* Changes are rare, so all writers share one bit of waiting_writers. */
+Lifecycle *
+lifecycle_lock(void)
+{
+	(void) shared_state_lock_exclusive(WORKER_FAILOVER, true);
+	return &shared_state->lifecycle;
+}
+
+bool
+lifecycle_has(uint32 gate)
+{
+	return (pg_atomic_read_u32(&shared_state->failover.gates) & gate) != 0;
+}
+
+WriteStatus
+lifecycle_write_status(void)
+{
+	uint32		gates = pg_atomic_read_u32(&shared_state->failover.gates);
+
+	if ((gates & (GATE_OPENING | GATE_WRITE)) == 0 ||
+		lease_cell_valid_term(&shared_state->lease, NULL) == 0)
+		return WRITES_REFUSED;
+	if ((gates & GATE_ENDING) != 0)
+		return WRITES_ENDING;
+	return (gates & GATE_WRITE) != 0 ? WRITES_TAKEN : WRITES_DEFERRED;
+}
+
+/* Messages of libpq's have several lines, and monitoring may read only one. */
+static void
+copy_as_line(char line[SHARED_NOTE_SIZE], const char *text)
+{
+	int			length = 0;
+
+	for (; *text != '\0' && length < SHARED_NOTE_SIZE - 1; text++)
+	{
+		if (*text != '\t')
+			line[length++] = *text == '\n' ? ' ' : *text;
+	}
+	line[length] = '\0';
+}
+
+void
+failover_note_set(NoteTopic topic, const char *sentence)
+{
+	char		present[SHARED_NOTE_SIZE];
+	char		line[SHARED_NOTE_SIZE];
+
+	copy_as_line(line, sentence);
+	failover_note_get(topic, present);
+	if (strcmp(present, line) == 0)
+		return;
+	(void) lifecycle_lock();
+	strlcpy(shared_state->failover_notes[topic], line, SHARED_NOTE_SIZE);
+	shared_state_unlock();
+}
+
+void
+failover_note_get(NoteTopic topic, char sentence[SHARED_NOTE_SIZE])
+{
+	shared_state_lock_shared();
+	memcpy(sentence, shared_state->failover_notes[topic], SHARED_NOTE_SIZE);
+	shared_state_unlock();
 }

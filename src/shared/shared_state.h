@@ -127,6 +127,9 @@ extern SharedState *shared_state;
 /* Postmaster, in _PG_init(): install the shared memory hooks. */
 extern void shared_state_install_hooks(void);
 
+/* This process no longer has the server's shared memory. */
+extern void shared_state_forget(void);
+
 /* A worker whose load depends on clients: from now on, hold back as backends do. */
 extern void shared_state_serve_clients(void);
 
@@ -174,5 +177,32 @@ extern void shared_state_wake_ticker(void);
  * returns whether they have.
  */
 extern bool shared_state_read_addresses(uint64 *changes, KnownAddresses *copy);
+
+/* ----------
+ * The life cycle (lifecycle.h)
+ * ----------
+ */
+
+/* Returns a copy. */
+extern Lifecycle lifecycle_read(void);
+
+/* Acquire the lock to change fields; shared_state_unlock() releases it. */
+extern Lifecycle *lifecycle_lock(void);
+
+#define LIFECYCLE_SET(field, value) \
+	do { \
+		lifecycle_lock()->field = (value); \
+		shared_state_unlock(); \
+	} while (0)
+
+/* Is that gate open in the present state?  Lock-free, and async-signal-safe. */
+extern bool lifecycle_has(uint32 gate);
+
+/* The definition of "takes writes", for commits, SQL and pg_leaderctl.  Lock-free. */
+extern WriteStatus lifecycle_write_status(void);
+
+/* An empty sentence ends the note. */
+extern void failover_note_set(NoteTopic topic, const char *sentence);
+extern void failover_note_get(NoteTopic topic, char sentence[SHARED_NOTE_SIZE]);
 
 #endif							/* PG_LEADER_SHARED_STATE_H */

@@ -10,6 +10,7 @@
 #include "postgres.h"
 
 #include "shared/shared_state.h"
+#include "shared/statistics.h"
 #include "utils/timestamp.h"
 
 #define TOTALS_WORDS	(sizeof(Totals) / sizeof(uint64))

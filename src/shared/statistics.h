@@ -16,47 +16,7 @@
 #ifndef PG_LEADER_STATISTICS_H
 #define PG_LEADER_STATISTICS_H
 
-#include "datatype/timestamp.h"
-#include "raft/raft.h"
-#include "storage/lwlock.h"
-#include "wire/wire.h"
-
-/*
- * Whatever is counted and only grows while the server runs: nothing but
- * uint64s, so that one can be subtracted from another.  Times in nanoseconds.
- */
-typedef struct Totals
-{
-	RaftCounters core;
-	uint64		pipeline_starts;
-	uint64		datagrams_received;
-	uint64		received_by_type[RAFT_MESSAGE_TYPE_LAST + 1];
-	uint64		received_by_peer[RAFT_MAX_NODES];
-	uint64		dropped[WIRE_DROP_REASONS];
-	uint64		datagrams_sent;
-	uint64		sent_by_type[RAFT_MESSAGE_TYPE_LAST + 1];
-	uint64		sent_by_peer[RAFT_MAX_NODES];
-	uint64		send_errors;
-	uint64		exit_resignation;
-	uint64		outbox_full;
-	uint64		state_writes;
-	uint64		state_write_ns;
-	uint64		hook_runs;
-	uint64		hook_failures;
-	uint64		hook_timeouts;
-	uint64		hook_retries;
-	uint64		hook_skipped;
-	uint64		hook_run_ns;
-	uint64		log_events_lost;
-} Totals;
-
-/* Where the statistics that users see begin. */
-typedef struct Baseline
-{
-	LWLock	   *lock;			/* guards the rest */
-	TimestampTz reset_at;
-	Totals		totals;			/* as they were then */
-} Baseline;
+#include "shared/counters.h"
 
 typedef struct Statistics
 {

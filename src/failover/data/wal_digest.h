@@ -10,7 +10,7 @@
 #define PG_LEADER_WAL_DIGEST_H
 
 /*
- * Failover worker: answer the ticker's open questions (shared/wal_probe.h).  Each
+ * Failover worker: answer the ticker's open questions (WalProbe).  Each
  * reads one WAL segment at most.  ereport(ERROR)s if a file cannot be read.
  */
 extern void wal_digest_serve(void);

@@ -10,6 +10,7 @@
  */
 #include "postgres.h"
 
+#include "failover/lifecycle/switchover.h"
 #include "failover/rejoin/rejoin_plan.h"
 #include "failover/lifecycle/shutdown.h"
 #include "failover/lifecycle/transition.h"
@@ -70,7 +71,7 @@ demote_restart(const Turn *turn)
 	if (shutdown_is_under_way())
 	{
 		LIFECYCLE_SET(has_successor, true);
-		shutdown_close_primary();
+		switchover_at_shutdown();
 		proc_exit(1);
 	}
 	ereport(LOG,

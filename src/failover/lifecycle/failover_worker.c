@@ -293,7 +293,7 @@ pg_leader_failover_main(Datum main_arg)
 		ConditionVariablePrepareToSleep(&shared_state->changed);
 		wal_digest_serve();
 		wait_ms = take_turn(turn);
-		shutdown_note_successor(&turn->published);
+		switchover_note_successor(&turn->published);
 
 		/* What does not belong to the life cycle never delays a transition. */
 		if (wait_ms > 0)
@@ -319,8 +319,8 @@ pg_leader_failover_main(Datum main_arg)
 			proc_exit(1);
 		ResetLatch(MyLatch);
 	}
-	shutdown_note_successor(&turn->published);
-	shutdown_close_primary();
+	switchover_note_successor(&turn->published);
+	switchover_at_shutdown();
 	data_check_record_progress(&turn->published);
 
 	/* After status 0 the postmaster would not start another. */

@@ -1,34 +1,23 @@
 /*-------------------------------------------------------------------------
  *
  * shutdown.c
- *		A primary whose server shuts down leads until its data is written.
+ *		How far a shutdown has come, and a stopped primary's resignation.
  *
- * Runs in the failover worker; the three predicates, in all workers.
+ * The first part runs in any process; the second, in the sender and the postmaster.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
 
-#include <signal.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "access/xlog.h"
 #include "clock.h"
 #include "config.h"
-#include "failover/archive/archive.h"
-#include "failover/data/origin.h"
-#include "failover/lifecycle/checkpoint.h"
-#include "failover/lifecycle/sessions.h"
 #include "failover/lifecycle/shutdown.h"
-#include "failover/lifecycle/switchover.h"
-#include "failover/lifecycle/switchover_check.h"
-#include "failover/lifecycle/transition.h"
-#include "failover/slots/slots.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "port/atomics.h"
-#include "postmaster/bgwriter.h"
 #include "postmaster/interrupt.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
@@ -37,11 +26,6 @@
 #include "storage/shmem.h"
 #include "utils/pidfile.h"
 
-#define LAUNCHER_ENDS_NS		CLOCK_NS_PER_S
-
-/* With few dirty buffers, it may still have to sync what the kernel holds. */
-#define SHORT_CHECKPOINT_NS		CLOCK_NS_PER_S
-
 /* A postmaster that stops has told all of its processes by then. */
 #define ALL_ARE_TOLD_NS			CLOCK_NS_PER_S
 
@@ -49,14 +33,6 @@
  * How far the shutdown has come
  * ----------
  */
-
-static void
-wait_a_moment(void)
-{
-	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 1,
-					 PG_WAIT_EXTENSION);
-	ResetLatch(MyLatch);
-}
 
 bool
 shutdown_is_deferred(void)
@@ -102,91 +78,12 @@ shutdown_is_under_way(void)
 	if (!shutdown_has_begun())
 		return false;
 	while (!ShutdownRequestPending && clock_now_ns() < deadline_ns)
-		wait_a_moment();
+	{
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 1,
+						 PG_WAIT_EXTENSION);
+		ResetLatch(MyLatch);
+	}
 	return ShutdownRequestPending;
-}
-
-/*
- * Does the server stop?  The launcher ends at once then, and no other one comes;
- * otherwise only this process was told to end.
- */
-static bool
-is_stopping(void)
-{
-	uint64		deadline_ns = clock_now_ns() + LAUNCHER_ENDS_NS;
-
-	while (shared_state_worker_pid(WORKER_LAUNCHER) != 0)
-	{
-		if (clock_now_ns() > deadline_ns)
-			return false;
-		wait_a_moment();
-	}
-	return true;
-}
-
-void
-shutdown_note_successor(const PublishedState *published)
-{
-	bool		has_successor;
-
-	if (RecoveryInProgress())
-		return;
-	has_successor = switchover_check_others_remain(published);
-	if (lifecycle_read().has_successor != has_successor)
-		LIFECYCLE_SET(has_successor, has_successor);
-}
-
-/* False: it would take long, or does. */
-static bool
-make_short_checkpoint(void)
-{
-	uint64		deadline_ns = clock_now_ns() + SHORT_CHECKPOINT_NS;
-	XLogRecPtr	request;
-
-	if (checkpoint_would_be_long())
-		return false;
-	request = checkpoint_request();
-	while (!checkpoint_is_done(request))
-	{
-		if (clock_now_ns() > deadline_ns)
-			return false;
-		wait_a_moment();
-	}
-	return true;
-}
-
-void
-shutdown_close_primary(void)
-{
-	static const WorkerKind others[] = {WORKER_RECEIVER, WORKER_TICKER, WORKER_SENDER};
-
-	origin_note_shutdown();
-	if (!lifecycle_has(GATE_OPEN) || !is_stopping())
-		return;
-	while (sessions_signal(SESSIONS_ALL, 0) > 0)
-	{
-		if (shared_state_worker_pid(WORKER_LAUNCHER) != 0)
-			return;
-		wait_a_moment();
-	}
-	slots_settle();
-	(void) transition_make(SET_OF(ON_SHUTDOWN));
-	if (!make_short_checkpoint())
-	{
-		switchover_at_shutdown();
-		RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_FORCE | CHECKPOINT_WAIT);
-	}
-	archive_report();
-	(void) transition_make(SET_OF(ON_DATA_WRITTEN));
-
-	/* They know that they are to end, and look again. */
-	for (int i = 0; i < lengthof(others); i++)
-	{
-		pid_t		pid = (pid_t) shared_state_worker_pid(others[i]);
-
-		if (pid != 0)
-			(void) kill(pid, SIGTERM);
-	}
 }
 
 /* ----------

@@ -1,11 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * shutdown.h
- *		A primary whose server shuts down leads until its data is written.
+ *		How far a shutdown has come, and a stopped primary's resignation.
  *
- * PostgreSQL sends its last record to the standbys before the postmaster exits, and only
- * then are they told (lifecycle/shutdown.h).  So nothing has to be rewound.  If the
- * checkpoint would take long, the primary hands over without one (lifecycle/switchover.h).
+ * A primary whose server shuts down leads until its data is written (switchover.h), so its
+ * workers have to stay for that long.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,7 +12,6 @@
 #define PG_LEADER_SHUTDOWN_H
 
 #include "peers.h"
-#include "shared/published_state.h"
 #include "wire/wire.h"
 
 /* Has the postmaster begun any kind of shutdown?  Reads a file. */
@@ -25,15 +23,6 @@ extern bool shutdown_has_begun(void);
  * shutdown that still waits for sessions.
  */
 extern bool shutdown_is_under_way(void);
-
-/* Failover worker, in each turn: see stay_standby() in startup.c. */
-extern void shutdown_note_successor(const PublishedState *published);
-
-/*
- * Failover worker, at its end: if the server stops as a primary, write what would
- * delay its end while it still leads, and then let the other workers go.
- */
-extern void shutdown_close_primary(void);
 
 /* Any process, async-signal-safe: is this a primary that has to close first? */
 extern bool shutdown_is_deferred(void);

@@ -131,7 +131,7 @@ prepare_start(void)
 	static bool has_started = false;
 
 	/* That of the former life is gone. */
-	shared_state = NULL;
+	shared_state_forget();
 
 	/*
 	 * Nobody else is to look at data that is not whole.  The rejoin comes

@@ -1,7 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * switchover.c
- *		A primary hands over to another node on purpose.
+ *		A primary hands over to another node on purpose: on request, or as it stops.
+ *
+ * Runs in the failover worker.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,6 +15,8 @@
 #include "access/xlog.h"
 #include "clock.h"
 #include "config.h"
+#include "failover/data/origin.h"
+#include "failover/lifecycle/checkpoint.h"
 #include "failover/lifecycle/shutdown.h"
 #include "failover/slots/slots.h"
 #include "failover/lifecycle/transition.h"
@@ -24,6 +28,7 @@
 #include "failover/lifecycle/switchover_check.h"
 #include "miscadmin.h"
 #include "pgstat.h"
+#include "postmaster/bgwriter.h"
 #include "storage/latch.h"
 #include "storage/lwlock.h"
 
@@ -37,6 +42,11 @@
 
 /* For the promotion of the elected node, before a server makes its checkpoint after all. */
 #define PROMOTION_NS			(30 * CLOCK_NS_PER_S)
+
+#define LAUNCHER_ENDS_NS		CLOCK_NS_PER_S
+
+/* With few dirty buffers, it may still have to sync what the kernel holds. */
+#define SHORT_CHECKPOINT_NS		CLOCK_NS_PER_S
 
 static void
 look_later(long wait_ms)
@@ -162,6 +172,11 @@ restart(const Switchover *switchover, PublishedState *published)
 	_exit(2);
 }
 
+/* ----------
+ * While the server runs on
+ * ----------
+ */
+
 /* The attempt for which the state is "switchover". */
 static uint64 closing_attempt = 0;
 
@@ -215,6 +230,11 @@ switchover_close(const Turn *turn)
 	return 0;
 }
 
+/* ----------
+ * When the server stops
+ * ----------
+ */
+
 /*
  * If the whole cluster is being stopped, nobody takes over, and this server has to leave
  * the directory that pg_upgrade needs.
@@ -237,8 +257,12 @@ await_promotion(PublishedState *published)
 	}
 }
 
-void
-switchover_at_shutdown(void)
+/*
+ * "stopping", without sessions: if the other nodes can go on by themselves, hand over
+ * now and make the shutdown an immediate one.  Returns if no other node has taken over.
+ */
+static void
+hand_over_at_shutdown(void)
 {
 	PublishedState *published = palloc(sizeof(*published));
 	int32		successor = shared_state_read(published) ? published->raft.successor : RAFT_NO_NODE;
@@ -252,4 +276,87 @@ switchover_at_shutdown(void)
 		stop_at_once();
 	LWLockRelease(WALWriteLock);
 	(void) transition_make(SET_OF(ON_SHUTDOWN));
+}
+
+/*
+ * Does the server stop?  The launcher ends at once then, and no other one comes;
+ * otherwise only this process was told to end.
+ */
+static bool
+is_stopping(void)
+{
+	uint64		deadline_ns = clock_now_ns() + LAUNCHER_ENDS_NS;
+
+	while (shared_state_worker_pid(WORKER_LAUNCHER) != 0)
+	{
+		if (clock_now_ns() > deadline_ns)
+			return false;
+		look_later(TURN_URGENT_MS);
+	}
+	return true;
+}
+
+void
+switchover_note_successor(const PublishedState *published)
+{
+	bool		has_successor;
+
+	if (RecoveryInProgress())
+		return;
+	has_successor = switchover_check_others_remain(published);
+	if (lifecycle_read().has_successor != has_successor)
+		LIFECYCLE_SET(has_successor, has_successor);
+}
+
+/* False: it would take long, or does. */
+static bool
+make_short_checkpoint(void)
+{
+	uint64		deadline_ns = clock_now_ns() + SHORT_CHECKPOINT_NS;
+	XLogRecPtr	request;
+
+	if (checkpoint_would_be_long())
+		return false;
+	request = checkpoint_request();
+	while (!checkpoint_is_done(request))
+	{
+		if (clock_now_ns() > deadline_ns)
+			return false;
+		look_later(TURN_URGENT_MS);
+	}
+	return true;
+}
+
+void
+switchover_at_shutdown(void)
+{
+	static const WorkerKind others[] = {WORKER_RECEIVER, WORKER_TICKER, WORKER_SENDER};
+
+	origin_note_shutdown();
+	if (!lifecycle_has(GATE_OPEN) || !is_stopping())
+		return;
+	while (sessions_signal(SESSIONS_ALL, 0) > 0)
+	{
+		if (shared_state_worker_pid(WORKER_LAUNCHER) != 0)
+			return;
+		look_later(TURN_URGENT_MS);
+	}
+	slots_settle();
+	(void) transition_make(SET_OF(ON_SHUTDOWN));
+	if (!make_short_checkpoint())
+	{
+		hand_over_at_shutdown();
+		RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_FORCE | CHECKPOINT_WAIT);
+	}
+	archive_report();
+	(void) transition_make(SET_OF(ON_DATA_WRITTEN));
+
+	/* They know that they are to end, and look again. */
+	for (int i = 0; i < lengthof(others); i++)
+	{
+		pid_t		pid = (pid_t) shared_state_worker_pid(others[i]);
+
+		if (pid != 0)
+			(void) kill(pid, SIGTERM);
+	}
 }

@@ -174,7 +174,7 @@ shared_fixture_end(void)
 	/* First what the next test needs, as a check that fails does not return. */
 	locks_held = 0;
 	free(shared_state);
-	shared_state = NULL;
+	shared_state_forget();
 	shmem_startup_hook = NULL;
 	assert_int_equal(held, 0);
 }

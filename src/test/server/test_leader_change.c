@@ -40,7 +40,7 @@ static int
 set_up(void **state)
 {
 	shared_fixture_begin();
-	leader_change_init(&listener);
+	listener = shared_state->hook.listener;
 	leader_change_listen(&watch, &listener);
 	return 0;
 }

@@ -484,7 +484,7 @@ test_workers_stay_until_all_is_written(void **state)
 	pg_atomic_write_u32(&shared_state->workers[WORKER_FAILOVER].pid, PID(PROCESS_COUNT));
 	postmaster_status = PM_STATUS_STOPPING;
 	meanwhile = end_clients;
-	shutdown_close_primary();
+	switchover_at_shutdown();
 	assert_int_equal(sleeps, 5);
 	assert_int_equal(checkpoints, 1);
 	assert_int_equal(workers_let_go, 1);
@@ -497,7 +497,7 @@ test_long_checkpoint_is_left_out(void **state)
 	processes[CLIENT].pid = 0;
 	has_dirty_buffers = true;
 	meanwhile = successor_catches_up;
-	assert_int_equal(outcome_of(shutdown_close_primary), END_IMMEDIATE);
+	assert_int_equal(outcome_of(switchover_at_shutdown), END_IMMEDIATE);
 	assert_int_equal(sleeps, 100);
 	assert_int_equal(checkpoints, 0);
 	assert_true(shared_state->lifecycle.has_successor);
@@ -517,7 +517,7 @@ test_checkpoint_if_nobody_takes_over(void **state)
 	processes[CLIENT].pid = 0;
 	has_dirty_buffers = true;
 	meanwhile = nobody_is_elected;
-	assert_int_equal(outcome_of(shutdown_close_primary), END_NONE);
+	assert_int_equal(outcome_of(switchover_at_shutdown), END_NONE);
 	assert_int_equal(checkpoints, 1);
 	assert_true(shutdown_has_closed());
 }
@@ -535,7 +535,7 @@ test_checkpoint_if_the_successor_is_not_promoted(void **state)
 	processes[CLIENT].pid = 0;
 	has_dirty_buffers = true;
 	meanwhile = successor_is_not_promoted;
-	assert_int_equal(outcome_of(shutdown_close_primary), END_NONE);
+	assert_int_equal(outcome_of(switchover_at_shutdown), END_NONE);
 	assert_int_equal(checkpoints, 1);
 }
 
@@ -544,7 +544,7 @@ static void
 test_server_that_does_not_stop(void **state)
 {
 	pg_atomic_write_u32(&shared_state->workers[WORKER_LAUNCHER].pid, PID(PROCESS_COUNT));
-	shutdown_close_primary();
+	switchover_at_shutdown();
 	assert_false(shutdown_has_closed());
 	assert_int_equal(workers_let_go, 0);
 }

@@ -26,40 +26,7 @@
 #ifndef PG_LEADER_LEADER_CHANGE_H
 #define PG_LEADER_LEADER_CHANGE_H
 
-#include "raft/raft.h"
-
-/* Room for a RaftRole's or RaftReason's words. */
-#define LEADER_CHANGE_WORD_SIZE	64
-
-typedef struct LeaderChange
-{
-	uint64		sequence;		/* 0: there are none yet; grows with each
-								 * change, by more if some were too brief to
-								 * be seen */
-	int32		leader_id;		/* RAFT_NO_NODE: none is known */
-	int32		leader_port;	/* its PostgreSQL port; 0: not known */
-	uint64		term;			/* the leader's; without one, this node's or
-								 * the last leader's, whichever is greater */
-	char		role[LEADER_CHANGE_WORD_SIZE];	/* this node's */
-	char		reason[LEADER_CHANGE_WORD_SIZE];	/* why it changed */
-
-	int32		old_leader;		/* last leader that the listener was told of
-								 * before; RAFT_NO_NODE: none */
-	uint64		skipped;		/* changes since then of which it was not */
-} LeaderChange;
-
-/*
- * What a listener has to know of its predecessor.  It alone writes this;
- * another one begins only when it has ended.
- */
-typedef struct LeaderListener
-{
-	LeaderChange news;			/* the newest */
-	uint64		seen_changes;	/* published.leader_changes up to which news
-								 * has it all */
-	uint64		begun_sequence; /* of the news that it has begun last */
-	uint64		finished_sequence;	/* and finished */
-} LeaderListener;
+#include "shared/counters.h"
 
 /* What it keeps in its own memory; fields are for leader_change.c. */
 typedef struct LeaderWatch
@@ -71,9 +38,6 @@ typedef struct LeaderWatch
 	uint64		suspect_since_ns;	/* 0: what is known can be believed */
 	bool		is_true;		/* the newest news, at the last look */
 } LeaderWatch;
-
-/* The creation of shared memory, once. */
-extern void leader_change_init(LeaderListener *listener);
 
 /* A worker begins to listen. */
 extern void leader_change_listen(LeaderWatch *watch, LeaderListener *listener);

@@ -13,8 +13,8 @@
 
 #include "clock.h"
 #include "config.h"
+#include "hook/leader_change.h"
 #include "postmaster/postmaster.h"
-#include "shared/leader_change.h"
 #include "shared/shared_state.h"
 
 /*
@@ -47,14 +47,6 @@ typedef struct Known
 	bool		is_shutdown;	/* the leadership ended as the server, or its
 								 * ticker, stops */
 } Known;
-
-void
-leader_change_init(LeaderListener *listener)
-{
-	memset(listener, 0, sizeof(*listener));
-	listener->news.leader_id = RAFT_NO_NODE;
-	listener->news.old_leader = RAFT_NO_NODE;
-}
 
 void
 leader_change_listen(LeaderWatch *watch, LeaderListener *listener)
