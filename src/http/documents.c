@@ -17,7 +17,7 @@
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 #include "sql/sql_address.h"
-#include "sql/sql_note.h"
+#include "sql/sql_findings.h"
 #include "utils/guc.h"
 #include "utils/timestamp.h"
 
@@ -133,7 +133,7 @@ add_own_keys(StringInfo out, const NodeStatus *status)
 	if (status->published != NULL)
 	{
 		json_add_number(out, "term", status->published->raft.term);
-		json_add_text(out, "note", sql_note_describe_public(status->published, status->is_live, status->now_ns));
+		json_add_text(out, "note", sql_findings_describe_public(status->published, status->is_live, status->now_ns));
 	}
 	appendStringInfoChar(out, '}');
 }

@@ -24,7 +24,7 @@
 #include "replication/slot.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
-#include "sql/sql_note.h"
+#include "sql/sql_findings.h"
 
 static double
 seconds(uint64 ns)
@@ -79,7 +79,7 @@ write_cluster(SeriesWriter *out, const NodeStatus *status)
 	series_write(out, "pg_leader_has_leader", "Whether this node knows an acting leader.",
 				 status->leader_id != RAFT_NO_NODE);
 	series_write(out, "pg_leader_has_note", "Whether pg_leader_status.note reports a problem.",
-				 sql_note_describe(published, status->is_live, status->now_ns)[0] != '\0');
+				 sql_findings_describe(published, status->is_live, status->now_ns)[0] != '\0');
 	series_write(out, "pg_leader_paused", "Whether automatic failover is paused.", status->is_paused);
 	series_begin(out, "pg_leader_peer_reachable", "Whether this node hears that one.");
 	for (int id = 0; status->is_live && id < members_count(); id++)
@@ -141,7 +141,7 @@ write_redundancy(SeriesWriter *out, const NodeStatus *status)
 	/* No other node sees which standbys stream. */
 	if (!status->is_leader || !status->is_live)
 		return;
-	facts = sql_note_availability_facts(status->published, &membership, status->now_ns);
+	facts = sql_findings_availability_facts(status->published, &membership, status->now_ns);
 	availability_count_standbys(&facts, &ready, &needed);
 	series_write(out, "pg_leader_ready_standbys", "Standbys that could take part in a failover now.", ready);
 	series_write(out, "pg_leader_needed_standbys", "Standbys that a failover needs.", needed);

@@ -16,7 +16,7 @@
 #include "shared/shared_state.h"
 #include "sql/sql_address.h"
 #include "sql/sql_functions.h"
-#include "sql/sql_note.h"
+#include "sql/sql_findings.h"
 #include "sql/sql_row.h"
 
 PG_FUNCTION_INFO_V1(pg_leader_get_nodes);
@@ -33,7 +33,7 @@ pg_leader_get_nodes(PG_FUNCTION_ARGS)
 
 	sql_row_begin_set(fcinfo, &row);
 	*list = *members_current();
-	facts = sql_note_member_facts(state, &list->membership, clock_now_ns());
+	facts = sql_findings_member_facts(state, &list->membership, clock_now_ns());
 
 	for (int id = 0; id < list->membership.count; id++)
 	{

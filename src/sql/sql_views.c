@@ -23,7 +23,7 @@
 #include "shared/shared_state.h"
 #include "shared/statistics.h"
 #include "sql/sql_functions.h"
-#include "sql/sql_note.h"
+#include "sql/sql_findings.h"
 #include "sql/sql_row.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
@@ -189,7 +189,7 @@ pg_leader_get_status(PG_FUNCTION_ARGS)
 		sql_row_add_null(&row);
 	}
 	sql_row_add_text(&row, known ? raft_standing_name(view->standing) : NULL);
-	add_foreign_text(&row, sql_note_describe(state, live, now_ns));
+	add_foreign_text(&row, sql_findings_describe(state, live, now_ns));
 	sql_row_add_id(&row, live && leader_id == RAFT_NO_NODE ?
 				   view->reported_leader_id : RAFT_NO_NODE);
 	if (live)
@@ -303,7 +303,7 @@ add_self(SqlRow *row, const PublishedState *state, uint64 now_ns)
 	else
 		sql_row_add_null(row);
 	sql_row_add_id(row, view->rank);
-	add_foreign_text(row, sql_note_describe(state, true, now_ns));
+	add_foreign_text(row, sql_findings_describe(state, true, now_ns));
 }
 
 /*

@@ -1,6 +1,6 @@
 /*-------------------------------------------------------------------------
  *
- * sql_note.c
+ * sql_findings.c
  *		The column "note" of pg_leader_status: gathers the facts, and joins what
  *		report/ and the processes of failover say.
  *
@@ -16,7 +16,7 @@
 #include "failover/commit/walsenders.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
-#include "sql/sql_note.h"
+#include "sql/sql_findings.h"
 
 /* A sentence loses its full stop; an empty one adds nothing. */
 static void
@@ -42,7 +42,7 @@ append_missing_workers(StringInfo note)
 }
 
 AvailabilityFacts
-sql_note_availability_facts(const PublishedState *state, const RaftMembership *membership, uint64 now_ns)
+sql_findings_availability_facts(const PublishedState *state, const RaftMembership *membership, uint64 now_ns)
 {
 	AvailabilityFacts facts = {
 		.now_ns = now_ns,
@@ -67,7 +67,7 @@ sql_note_availability_facts(const PublishedState *state, const RaftMembership *m
 }
 
 MemberFacts
-sql_note_member_facts(const PublishedState *state, const RaftMembership *membership, uint64 now_ns)
+sql_findings_member_facts(const PublishedState *state, const RaftMembership *membership, uint64 now_ns)
 {
 	MemberFacts facts = {
 		.now_ns = now_ns,
@@ -101,7 +101,7 @@ describe(const PublishedState *state, bool live, uint64 now_ns, bool is_public)
 	StringInfoData note;
 	KnownAddresses addresses;
 	RaftMembership membership = members_current()->membership;
-	MemberFacts facts = sql_note_member_facts(state, &membership, now_ns);
+	MemberFacts facts = sql_findings_member_facts(state, &membership, now_ns);
 	uint64		changes = 0;
 
 	initStringInfo(&note);
@@ -146,7 +146,7 @@ describe(const PublishedState *state, bool live, uint64 now_ns, bool is_public)
 	append_missing_workers(&note);
 	if (config_failover)
 	{
-		AvailabilityFacts availability = sql_note_availability_facts(state, &membership, now_ns);
+		AvailabilityFacts availability = sql_findings_availability_facts(state, &membership, now_ns);
 
 		availability_describe(&note, &availability);
 	}
@@ -164,13 +164,13 @@ describe(const PublishedState *state, bool live, uint64 now_ns, bool is_public)
 }
 
 char *
-sql_note_describe(const PublishedState *state, bool live, uint64 now_ns)
+sql_findings_describe(const PublishedState *state, bool live, uint64 now_ns)
 {
 	return describe(state, live, now_ns, false);
 }
 
 char *
-sql_note_describe_public(const PublishedState *state, bool live, uint64 now_ns)
+sql_findings_describe_public(const PublishedState *state, bool live, uint64 now_ns)
 {
 	return describe(state, live, now_ns, true);
 }
