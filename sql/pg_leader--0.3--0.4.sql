@@ -2,3 +2,22 @@
 
 -- complain if script is sourced in psql, rather than via ALTER EXTENSION
 \echo Use "ALTER EXTENSION pg_leader UPDATE TO '0.4'" to load this file. \quit
+
+CREATE FUNCTION pg_leader_get_findings(
+	OUT code text,
+	OUT severity text,
+	OUT node_id integer,
+	OUT finding text,
+	OUT detail text,
+	OUT remedy text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME', 'pg_leader_get_findings'
+LANGUAGE C STRICT VOLATILE PARALLEL SAFE ROWS 4;
+REVOKE ALL ON FUNCTION pg_leader_get_findings() FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION pg_leader_get_findings() TO pg_monitor;
+
+CREATE VIEW pg_leader_findings AS
+	SELECT * FROM pg_leader_get_findings();
+COMMENT ON VIEW pg_leader_findings IS
+'what this node finds wrong with itself or its cluster, a row for each finding';
+GRANT SELECT ON pg_leader_findings TO pg_monitor;

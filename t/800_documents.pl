@@ -107,8 +107,8 @@ my @views = lines_of(
 		AND e.extname = 'pg_leader'
 	  ORDER BY 1});
 is( "@views",
-	'pg_leader_history pg_leader_nodes pg_leader_peers pg_leader_status'
-	  . ' pg_stat_leader pg_stat_leader_drops pg_stat_leader_messages'
+	'pg_leader_findings pg_leader_history pg_leader_nodes pg_leader_peers'
+	  . ' pg_leader_status pg_stat_leader pg_stat_leader_drops pg_stat_leader_messages'
 	  . ' pg_stat_leader_refusals',
 	'the views');
 
@@ -137,6 +137,25 @@ foreach my $view ([ 'drops', 'the datagram' ], [ 'refusals', 'this node' ])
 		[ lines_of("SELECT reason FROM pg_stat_leader_$name") ],
 		"reasons for $name");
 }
+
+#
+# Findings
+#
+
+@documented = map {
+	"$_->[0] | $_->[1] | " . $_->[3] =~ s/\[(.*?)\]\(.*?\)/$1/gr =~ tr/`//dr
+} table_rows('docs/monitoring.md', 'Findings');
+@real = ();
+my $kinds = slurp_file("$top/src/common/finding_list.h");
+while ($kinds =~ /^FINDING\(\w+, "(\w+)", SEVERITY_(\w+),\s+"(.*)"\)$/mg)
+{
+	my ($code, $severity, $remedy) = ($1, lc $2, $3);
+	push @real, "$code | $severity | " . $remedy =~ s/  / /gr =~ s/\\"/"/gr;
+}
+is( scalar @real,
+	scalar(() = $kinds =~ /^FINDING\(/mg),
+	'all findings are read');
+same_lines(\@documented, \@real, 'findings, their severities and remedies');
 
 #
 # Who may use them

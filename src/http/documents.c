@@ -132,8 +132,10 @@ add_own_keys(StringInfo out, const NodeStatus *status)
 		json_add_number(out, "leader_id", status->leader_id);
 	if (status->published != NULL)
 	{
+		Findings	findings = sql_findings_gather(status->published, status->is_live, status->now_ns);
+
 		json_add_number(out, "term", status->published->raft.term);
-		json_add_text(out, "note", sql_findings_describe_public(status->published, status->is_live, status->now_ns));
+		json_add_text(out, "note", findings_public_note(&findings));
 	}
 	appendStringInfoChar(out, '}');
 }

@@ -73,13 +73,14 @@ static void
 write_cluster(SeriesWriter *out, const NodeStatus *status)
 {
 	const PublishedState *published = status->published;
+	Findings	findings = sql_findings_gather(published, status->is_live, status->now_ns);
 
 	if (published->valid)
 		series_write(out, "pg_leader_term", "This node's term.", published->raft.term);
 	series_write(out, "pg_leader_has_leader", "Whether this node knows an acting leader.",
 				 status->leader_id != RAFT_NO_NODE);
 	series_write(out, "pg_leader_has_note", "Whether pg_leader_status.note reports a problem.",
-				 sql_findings_describe(published, status->is_live, status->now_ns)[0] != '\0');
+				 findings_note(&findings)[0] != '\0');
 	series_write(out, "pg_leader_paused", "Whether automatic failover is paused.", status->is_paused);
 	series_begin(out, "pg_leader_peer_reachable", "Whether this node hears that one.");
 	for (int id = 0; status->is_live && id < members_count(); id++)
@@ -128,23 +129,23 @@ write_redundancy(SeriesWriter *out, const NodeStatus *status)
 {
 	RaftMembership membership = members_current()->membership;
 	AvailabilityFacts facts;
-	int			ready;
-	int			needed;
+	Readiness	readiness;
 
 	if (membership.count == 0)
 		return;
 	series_write(out, "pg_leader_copies", "Nodes that have each new commit when it is acknowledged, at least.",
 				 config_commit_quorum ? membership_copies(&membership).needed : 1);
 	series_write(out, "pg_leader_wanted_copies", "Copies if each node had its wanted role.",
-				 config_commit_quorum ? member_notes_wanted_copies(&membership) : 1);
+				 config_commit_quorum ? readiness_wanted_copies(&membership) : 1);
 
 	/* No other node sees which standbys stream. */
 	if (!status->is_leader || !status->is_live)
 		return;
 	facts = sql_findings_availability_facts(status->published, &membership, status->now_ns);
-	availability_count_standbys(&facts, &ready, &needed);
-	series_write(out, "pg_leader_ready_standbys", "Standbys that could take part in a failover now.", ready);
-	series_write(out, "pg_leader_needed_standbys", "Standbys that a failover needs.", needed);
+	readiness = availability_readiness(&facts);
+	series_write(out, "pg_leader_ready_standbys", "Standbys that could take part in a failover now.",
+				 readiness.ready_voters);
+	series_write(out, "pg_leader_needed_standbys", "Standbys that a failover needs.", readiness.needed_voters);
 }
 
 static void

@@ -22,12 +22,9 @@
 typedef struct Standbys
 {
 	int			confirming;		/* voters, as the leader knows */
-	int			fit;			/* voters that could elect, and follow, a new
-								 * primary */
-	int			witnesses;		/* that could vote */
-	int			preferred;		/* fit, with a priority above 0 */
+	Readiness	readiness;
 	int			problem_count;
-	StringInfoData problems;
+	Findings	problems;
 } Standbys;
 
 static bool
@@ -155,7 +152,7 @@ peer_problem(const AvailabilityFacts *facts, int id)
 	return NULL;
 }
 
-/* If it is not, other parts of the note say why. */
+/* If it is not, other findings say why. */
 static bool
 is_self_fit(const AvailabilityFacts *facts)
 {
@@ -168,12 +165,10 @@ is_self_fit(const AvailabilityFacts *facts)
 }
 
 static void
-add_problem(Standbys *standbys, int id, const char *problem)
+add_problem(Standbys *standbys, FindingCode code, int id, const char *problem)
 {
-	if (problem == NULL || standbys->problem_count++ >= PROBLEMS_MAX)
-		return;
-	diagnosis_separate(&standbys->problems, 0);
-	appendStringInfo(&standbys->problems, "node %d %s", id, problem);
+	if (problem != NULL && standbys->problem_count++ < PROBLEMS_MAX)
+		findings_add(&standbys->problems, code, id, psprintf("node %d %s", id, problem));
 }
 
 /* A witness needs no data for that. */
@@ -192,8 +187,9 @@ can_vote(const AvailabilityFacts *facts, int id)
 static void
 survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 {
+	Fitness		fitness[RAFT_MAX_NODES] = {0};
+
 	memset(standbys, 0, sizeof(*standbys));
-	initStringInfo(&standbys->problems);
 	for (int id = 0; id < facts->membership->count; id++)
 	{
 		const RaftMember *member = &facts->membership->members[id];
@@ -206,20 +202,17 @@ survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 		if (id == facts->view->leader_id)
 		{
 			/* It could not rejoin after a failover. */
-			add_problem(standbys, id, is_self ? NULL : login_problem(facts, id));
+			add_problem(standbys, FINDING_NODE_NOT_READY, id, is_self ? NULL : login_problem(facts, id));
 			continue;
 		}
 		if (is_voter && leads(facts) && stream_problem(facts, id) == NULL)
 			standbys->confirming++;
 		problem = is_self ? NULL : peer_problem(facts, id);
 		if (member->role == RAFT_NODE_WITNESS && can_vote(facts, id))
-			standbys->witnesses++;
+			fitness[id] = FITNESS_READY;
 		if (is_voter && (is_self ? is_self_fit(facts) : problem == NULL))
-		{
-			standbys->fit++;
-			if ((is_self ? facts->view->timings.priority : facts->peers[id].priority) > 0)
-				standbys->preferred++;
-		}
+			fitness[id] = (is_self ? facts->view->timings.priority : facts->peers[id].priority) > 0 ?
+				FITNESS_WILLING : FITNESS_READY;
 
 		/* member_notes.c has named it, with its role. */
 		if (member->role != member->wanted && !is_self && !can_vote(facts, id))
@@ -228,112 +221,115 @@ survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 		/* A login that fails at the leader alone does not hinder a failover. */
 		if (problem == NULL && !is_self && facts->view->leader_id != RAFT_NO_NODE)
 			problem = login_problem(facts, id);
-		add_problem(standbys, id, problem);
+		add_problem(standbys, diagnosis_peer_code(facts->view, &facts->peers[id], facts->now_ns), id, problem);
 	}
 	if (standbys->problem_count > PROBLEMS_MAX)
-		appendStringInfo(&standbys->problems, "; and %d more nodes", standbys->problem_count - PROBLEMS_MAX);
+		findings_add(&standbys->problems, FINDING_NODE_NOT_READY, FINDING_NO_NODE,
+					 psprintf("and %d more nodes", standbys->problem_count - PROBLEMS_MAX));
+	standbys->readiness = readiness_judge(facts->membership, facts->view->leader_id, fitness, true);
 }
 
 /* ----------
- * The note
+ * The findings
  * ----------
  */
 
 /* From the life cycle's table, so that no state can be silent. */
 static void
-describe_state(StringInfo note, const AvailabilityFacts *facts)
+describe_state(Findings *findings, const AvailabilityFacts *facts)
 {
 	const Lifecycle *life = &facts->life;
 	const ServerStateRules *rules = &lifecycle_states[life->state];
+	const char *text;
 
 	if (life->state == SERVER_PRIMARY || life->state == SERVER_STREAMING)
 		return;
-	diagnosis_append(note, psprintf("this server (state \"%s\") has waited %s for %s", rules->name,
-									diagnosis_duration(life->since_ns, facts->now_ns), rules->waits_for));
+	text = psprintf("this server (state \"%s\") has waited %s for %s", rules->name,
+					diagnosis_duration(life->since_ns, facts->now_ns), rules->waits_for);
 	if (rules->progress != NULL && is_long_ago(facts, life->progress_ns))
-		appendStringInfo(note, ", without progress for %s",
-						 diagnosis_duration(life->progress_ns, facts->now_ns));
+		text = psprintf("%s, without progress for %s", text, diagnosis_duration(life->progress_ns, facts->now_ns));
+	findings_add(findings, FINDING_SERVER_WAITING, facts->node_id, text);
 }
 
 static void
-describe_writes(StringInfo note, const AvailabilityFacts *facts, const Standbys *standbys)
+describe_writes(Findings *findings, const AvailabilityFacts *facts, const Standbys *standbys)
 {
 	const RaftView *view = facts->view;
 	int			needed = membership_copies(facts->membership).needed - 1;
 	bool		is_open = view->data.state == RAFT_DATA_PRIMARY;
 
 	if (is_open && !facts->has_lease)
-		diagnosis_append(note, "this server takes no writes because it does not hold the lease");
+		findings_add(findings, FINDING_NO_LEASE, facts->node_id,
+					 "this server takes no writes because it does not hold the lease");
 	else if (view->leader_id != RAFT_NO_NODE &&
 			 (leads(facts) ? !is_open : facts->peers[view->leader_id].data_state != RAFT_DATA_PRIMARY))
-		diagnosis_append(note, psprintf("the cluster takes no writes until node %d has become the primary",
-										view->leader_id));
+		findings_add(findings, FINDING_NO_PRIMARY_YET, view->leader_id,
+					 psprintf("the cluster takes no writes until node %d has become the primary",
+							  view->leader_id));
 
 	if (leads(facts) && is_leader_promoted(view, facts->peers, facts->node_id))
 	{
 		if (!facts->commit_quorum)
-			diagnosis_append(note, "a failover may lose commits because pg_leader.commit_quorum is off");
+			findings_add(findings, FINDING_COMMIT_QUORUM_OFF, facts->node_id,
+						 "a failover may lose commits because pg_leader.commit_quorum is off");
 		else if (standbys->confirming < needed &&
 				 membership_count_role(facts->membership, RAFT_NODE_VOTER) >= facts->membership->min_copies)
-			diagnosis_append(note, psprintf("commits wait because only %d of %d needed standbys confirm WAL%s",
-											standbys->confirming, needed,
-											standbys->confirming + 1 < facts->membership->min_copies ?
-											psprintf(", and min_copies is %d", facts->membership->min_copies) : ""));
+			findings_add(findings, FINDING_COMMITS_WAITING, FINDING_NO_NODE,
+						 psprintf("commits wait because only %d of %d needed standbys confirm WAL%s",
+								  standbys->confirming, needed,
+								  standbys->confirming + 1 < facts->membership->min_copies ?
+								  psprintf(", and min_copies is %d", facts->membership->min_copies) : ""));
 	}
 	if (facts->abandoned_commits > 0)
-		diagnosis_append(note, psprintf("queries wait until standbys confirm %u canceled commit%s",
-										facts->abandoned_commits, facts->abandoned_commits == 1 ? "" : "s"));
+		findings_add(findings, FINDING_CANCELED_COMMITS, facts->node_id,
+					 psprintf("queries wait until standbys confirm %u canceled commit%s",
+							  facts->abandoned_commits, facts->abandoned_commits == 1 ? "" : "s"));
 }
 
 /* A leader's own shutdown is told by health_watch.c. */
 static void
-describe_conditions(StringInfo note, const AvailabilityFacts *facts)
+describe_conditions(Findings *findings, const AvailabilityFacts *facts)
 {
 	int			leader = facts->view->leader_id;
 
 	if (!leads(facts) && has_condition(facts, facts->node_id, CONDITION_STOPPING))
-		diagnosis_append(note, "this server " SHUTTING_DOWN);
+		findings_add(findings, FINDING_SHUTTING_DOWN, facts->node_id,
+					 "this server " SHUTTING_DOWN);
 	if (leader == RAFT_NO_NODE)
 		return;
 	if (!leads(facts) && has_condition(facts, leader, CONDITION_STOPPING))
-		diagnosis_append(note, psprintf("the leader, node %d, " SHUTTING_DOWN, leader));
+		findings_add(findings, FINDING_SHUTTING_DOWN, leader,
+					 psprintf("the leader, node %d, " SHUTTING_DOWN, leader));
 	if (has_condition(facts, leader, CONDITION_READ_ONLY))
-		diagnosis_append(note, psprintf("transactions are read-only because default_transaction_read_only is on at the leader, node %d",
-										leader));
-}
-
-/*
- * The next primary needs a majority for its election, and enough voters for its commits
- * once it has left the silent ones behind.
- */
-static int
-needed_standbys(const AvailabilityFacts *facts, const Standbys *standbys)
-{
-	return Max(facts->view->quorum - standbys->witnesses, membership_least_voters(facts->membership));
+		findings_add(findings, FINDING_READ_ONLY, leader,
+					 psprintf("transactions are read-only because default_transaction_read_only is on at the leader, node %d",
+							  leader));
 }
 
 static void
-describe_redundancy(StringInfo note, const AvailabilityFacts *facts, const Standbys *standbys)
+describe_redundancy(Findings *findings, const AvailabilityFacts *facts, const Readiness *readiness)
 {
 	const RaftMembership *membership = facts->membership;
-	int			quorum = facts->view->quorum;
 	int			voters = membership_count_role(membership, RAFT_NODE_VOTER);
-	int			needed = needed_standbys(facts, standbys);
 
-	if (voters + membership_count_role(membership, RAFT_NODE_WITNESS) - 1 < quorum)
-		diagnosis_append(note, psprintf("a cluster of fewer than three %s does not survive the loss of its primary",
-										membership_is_stored(membership) ? "voting nodes" : "nodes"));
+	if (voters + membership_count_role(membership, RAFT_NODE_WITNESS) - 1 < readiness->majority)
+		findings_add(findings, FINDING_TOO_FEW_NODES, FINDING_NO_NODE,
+					 psprintf("a cluster of fewer than three %s does not survive the loss of its primary",
+							  membership_is_stored(membership) ? "voting nodes" : "nodes"));
 	else if (voters == 1)
-		diagnosis_append(note, "no other node can take over, as the primary is the only voter");
-	else if (standbys->fit < needed)
-		diagnosis_append(note, psprintf("the cluster might not survive the loss of its primary: only %d of %d needed standbys are ready",
-										standbys->fit, needed));
-	else if (standbys->preferred == 0)
-		diagnosis_append(note, "all standbys that could take over have priority 0");
+		findings_add(findings, FINDING_ONLY_VOTER, FINDING_NO_NODE,
+					 "no other node can take over, as the primary is the only voter");
+	else if (readiness->lack == READINESS_LACKS_PRIORITY)
+		findings_add(findings, FINDING_STANDBYS_PRIORITY_0, FINDING_NO_NODE,
+					 "all standbys that could take over have priority 0");
+	else if (readiness->lack != READINESS_COMPLETE)
+		findings_add(findings, FINDING_TOO_FEW_STANDBYS, FINDING_NO_NODE,
+					 psprintf("the cluster might not survive the loss of its primary: only %d of %d needed standbys are ready",
+							  readiness->ready_voters, readiness->needed_voters));
 }
 
 void
-availability_describe(StringInfo note, const AvailabilityFacts *facts)
+availability_describe(Findings *findings, const AvailabilityFacts *facts)
 {
 	Standbys	standbys;
 
@@ -344,23 +340,22 @@ availability_describe(StringInfo note, const AvailabilityFacts *facts)
 	if (membership_role(facts->membership, facts->node_id) == RAFT_NODE_NONE)
 		return;
 	survey_standbys(facts, &standbys);
-	describe_writes(note, facts, &standbys);
-	describe_conditions(note, facts);
-	describe_state(note, facts);
+	describe_writes(findings, facts, &standbys);
+	describe_conditions(findings, facts);
+	describe_state(findings, facts);
 	if (facts->view->leader_id != RAFT_NO_NODE)
-		describe_redundancy(note, facts, &standbys);
-	if (standbys.problem_count > 0)
-		diagnosis_append(note, standbys.problems.data);
+		describe_redundancy(findings, facts, &standbys.readiness);
+	for (int i = 0; i < standbys.problems.count; i++)
+		findings_append(findings, standbys.problems.items[i]);
 }
 
-void
-availability_count_standbys(const AvailabilityFacts *facts, int *ready, int *needed)
+Readiness
+availability_readiness(const AvailabilityFacts *facts)
 {
 	Standbys	standbys;
 
 	survey_standbys(facts, &standbys);
-	*ready = standbys.fit;
-	*needed = needed_standbys(facts, &standbys);
+	return standbys.readiness;
 }
 
 bool

@@ -11,7 +11,8 @@
 #ifndef PG_LEADER_AVAILABILITY_H
 #define PG_LEADER_AVAILABILITY_H
 
-#include "lib/stringinfo.h"
+#include "common/finding.h"
+#include "common/readiness.h"
 #include "raft/raft.h"
 #include "shared/lifecycle.h"
 #include "shared/peer_status.h"
@@ -42,11 +43,11 @@ typedef struct AvailabilityFacts
 	FollowerStatus followers[RAFT_MAX_NODES];
 } AvailabilityFacts;
 
-/* Append to a note, which may be empty.  A healthy cluster adds nothing. */
-extern void availability_describe(StringInfo note, const AvailabilityFacts *facts);
+/* A healthy cluster adds no finding. */
+extern void availability_describe(Findings *findings, const AvailabilityFacts *facts);
 
 /* How many standbys could take part in a failover now, and how many it needs. */
-extern void availability_count_standbys(const AvailabilityFacts *facts, int *ready, int *needed);
+extern Readiness availability_readiness(const AvailabilityFacts *facts);
 
 /*
  * How much of the leader's WAL a standby at that position lacks, if that is known:

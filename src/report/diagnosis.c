@@ -98,6 +98,12 @@ diagnosis_peer(StringInfo out, const RaftView *view, const RaftPeerView *peer,
 	return out->len > start;
 }
 
+FindingCode
+diagnosis_peer_code(const RaftView *view, const RaftPeerView *peer, uint64 now_ns)
+{
+	return diagnosis_reachable(view, peer, now_ns) ? FINDING_NODE_NOT_READY : FINDING_NODE_SILENT;
+}
+
 void
 diagnosis_ineligible(StringInfo out, const RaftView *view, const RaftPeerView *peer,
 					 uint64 now_ns)
@@ -276,8 +282,9 @@ hears_only_witnesses(const RaftView *view, const RaftPeerView *peers,
 
 /* Also while somebody leads, as there are fewer nodes for it than it seems. */
 static void
-append_differing(StringInfo out, int start, const RaftPeerView *peers, const RaftMembership *membership)
+describe_differing(Findings *findings, const RaftPeerView *peers, const RaftMembership *membership)
 {
+	StringInfoData nodes;
 	int			ids[RAFT_MAX_NODES];
 	int			count = 0;
 
@@ -288,91 +295,76 @@ append_differing(StringInfo out, int start, const RaftPeerView *peers, const Raf
 	}
 	if (count == 0)
 		return;
-	diagnosis_separate(out, start);
-	appendStringInfoString(out, "this node does not take part in elections with ");
-	diagnosis_nodes(out, ids, count);
-	appendStringInfoString(out, ": pg_leader.failover is not the same");
+	initStringInfo(&nodes);
+	diagnosis_nodes(&nodes, ids, count);
+	findings_add(findings, FINDING_FAILOVER_DIFFERS, count == 1 ? ids[0] : FINDING_NO_NODE,
+				 psprintf("this node does not take part in elections with %s: pg_leader.failover is not the same", nodes.data));
 }
 
-bool
-diagnosis_self(StringInfo out, const RaftView *view, const RaftPeerView *peers,
-			   int node_id, const RaftMembership *membership, uint64 now_ns)
+static void
+describe_standing(Findings *findings, const RaftView *view, const RaftPeerView *peers,
+				  int node_id, const RaftMembership *membership, uint64 now_ns)
 {
-	int			start = out->len;
-	int			node_count = membership->count;
+	StringInfoData text;
 
-	if (node_count == 0)
-	{
-		appendStringInfoString(out, "this node belongs to no cluster: call pg_leader_add_node() on a leader, or pg_leader_init() here to create one");
-		return true;
-	}
-	if (membership_role(membership, node_id) == RAFT_NODE_NONE)
-	{
-		appendStringInfoString(out, "this node was removed from the cluster: stop it, or call pg_leader_add_node() on the leader to add it again");
-		return true;
-	}
-
+	initStringInfo(&text);
 	if (membership_is_stored(membership) && view->node_role == RAFT_NODE_NONE)
-		appendStringInfoString(out, "this node has a new state, and neither votes nor leads until a leader has admitted it");
+		findings_add(findings, FINDING_NOT_ADMITTED, node_id,
+					 "this node has a new state, and neither votes nor leads until a leader has admitted it");
 	else if (membership_is_stored(membership) && view->standing != RAFT_MEMBER)
-		appendStringInfoString(out, "this node has lost its state, and rejoins as a replica");
+		findings_add(findings, FINDING_STATE_LOST, node_id, "this node has lost its state, and rejoins as a replica");
 	else if (view->standing == RAFT_AMNESIAC)
 	{
-		appendStringInfoString(out, "this node neither votes nor leads: ");
-		appendStringInfoString(out, raft_amnesia_name(view->amnesia));
-		diagnosis_separate(out, start);
-		append_recovery(out, view, peers, node_count, now_ns);
+		appendStringInfo(&text, "this node neither votes nor leads: %s; ", raft_amnesia_name(view->amnesia));
+		append_recovery(&text, view, peers, membership->count, now_ns);
+		findings_add(findings, FINDING_STATE_LOST, node_id, text.data);
 	}
 	else if (view->standing != RAFT_MEMBER)
-		append_birth(out, peers, node_count);
+	{
+		append_birth(&text, peers, membership->count);
+		findings_add(findings, FINDING_BOOTSTRAP_WAITING, FINDING_NO_NODE, text.data);
+	}
+}
 
+void
+diagnosis_self(Findings *findings, const RaftView *view, const RaftPeerView *peers,
+			   int node_id, const RaftMembership *membership, uint64 now_ns)
+{
+	if (membership_role(membership, node_id) == RAFT_NODE_NONE)
+	{
+		findings_add(findings, FINDING_NOT_A_MEMBER, node_id, membership->count == 0 ?
+					 "this node belongs to no cluster: call pg_leader_add_node() on a leader, or pg_leader_init() here to create one" :
+					 "this node was removed from the cluster: stop it, or call pg_leader_add_node() on the leader to add it again");
+		return;
+	}
+
+	describe_standing(findings, view, peers, node_id, membership, now_ns);
 	if (view->storage_failed)
-	{
-		diagnosis_separate(out, start);
-		appendStringInfoString(out, "this node cannot write its state");
-	}
+		findings_add(findings, FINDING_STATE_NOT_WRITABLE, node_id, "this node cannot write its state");
 	if (view->abstains && view->standing == RAFT_MEMBER)
-	{
-		diagnosis_separate(out, start);
-		appendStringInfo(out, "this node restarted and will start voting in %s",
-						 diagnosis_duration(now_ns, view->abstains_until_ns));
-	}
+		findings_add(findings, FINDING_NOT_VOTING_YET, node_id,
+					 psprintf("this node restarted and will start voting in %s",
+							  diagnosis_duration(now_ns, view->abstains_until_ns)));
 	if (view->awaits_successor && view->standing == RAFT_MEMBER)
-	{
-		diagnosis_separate(out, start);
-		appendStringInfoString(out, "this node resigned and is waiting for a new leader");
-	}
+		findings_add(findings, FINDING_AWAITING_LEADER, node_id, "this node resigned and is waiting for a new leader");
 	if (view->defers_until_ns > now_ns)
-	{
-		diagnosis_separate(out, start);
-		appendStringInfo(out, "this node is waiting for node %d, which %s, and will campaign in %s at the latest",
-						 view->defers_to,
-						 peers[view->defers_to].data_state == RAFT_DATA_STANDBY ?
-						 "has newer data" : "is still recovering",
-						 diagnosis_duration(now_ns, view->defers_until_ns));
-	}
+		findings_add(findings, FINDING_AWAITING_LEADER, node_id,
+					 psprintf("this node is waiting for node %d, which %s, and will campaign in %s at the latest",
+							  view->defers_to,
+							  peers[view->defers_to].data_state == RAFT_DATA_STANDBY ?
+							  "has newer data" : "is still recovering",
+							  diagnosis_duration(now_ns, view->defers_until_ns)));
 	if (view->leader_id == RAFT_NO_NODE && view->timings.priority == 0)
-	{
-		diagnosis_separate(out, start);
-		appendStringInfo(out, "this node cannot lead: its priority is 0%s",
-						 hears_only_witnesses(view, peers, node_count, now_ns) ?
-						 ", like that of every reachable node" : "");
-	}
-	if (view->leader_id == RAFT_NO_NODE &&
-		view->reported_leader_id != RAFT_NO_NODE)
-	{
-		diagnosis_separate(out, start);
-		appendStringInfo(out, "other nodes follow leader %d, which this node does not hear",
-						 view->reported_leader_id);
-	}
-	append_differing(out, start, peers, membership);
+		findings_add(findings, FINDING_CANNOT_LEAD, node_id,
+					 psprintf("this node cannot lead: its priority is 0%s",
+							  hears_only_witnesses(view, peers, membership->count, now_ns) ?
+							  ", like that of every reachable node" : ""));
+	if (view->leader_id == RAFT_NO_NODE && view->reported_leader_id != RAFT_NO_NODE)
+		findings_add(findings, FINDING_LEADER_NOT_HEARD, node_id,
+					 psprintf("other nodes follow leader %d, which this node does not hear", view->reported_leader_id));
+	describe_differing(findings, peers, membership);
 	if (view->data_mark.is_set)
-	{
-		diagnosis_separate(out, start);
-		appendStringInfoString(out, "this node cannot be promoted before its data has caught up");
-	}
-
-	return out->len > start;
+		findings_add(findings, FINDING_DATA_BEHIND, node_id, "this node cannot be promoted before its data has caught up");
 }
 
 /* Could this node vote for itself, were it to campaign now? */
@@ -391,14 +383,14 @@ can_be_elected(const RaftView *view)
 }
 
 void
-diagnosis_votes(StringInfo out, const RaftView *view,
+diagnosis_votes(Findings *findings, const RaftView *view,
 				const RaftPeerView *peers, int node_id, const RaftMembership *membership,
 				uint64 now_ns)
 {
-	StringInfoData problems;
+	Findings	problems = {0};
+	const char *text;
 	bool		is_stored = membership_is_stored(membership);
 	int			votes = can_vote_for_itself(view) ? 1 : 0;
-	int			told = 0;
 	int			left_out = 0;
 	int			id;
 
@@ -406,7 +398,6 @@ diagnosis_votes(StringInfo out, const RaftView *view,
 		return;
 	if (is_stored && view->node_role != RAFT_NODE_VOTER)
 		votes = view->node_role == RAFT_NODE_WITNESS && !view->abstains && !view->storage_failed;
-	initStringInfo(&problems);
 	for (id = 0; id < membership->count; id++)
 	{
 		StringInfoData problem;
@@ -416,27 +407,24 @@ diagnosis_votes(StringInfo out, const RaftView *view,
 		initStringInfo(&problem);
 		if (!diagnosis_peer(&problem, view, &peers[id], now_ns))
 			votes++;
-		else if (told == PEERS_PER_LINE_MAX)
+		else if (problems.count == PEERS_PER_LINE_MAX)
 			left_out++;
 		else
-		{
-			told++;
-			diagnosis_separate(&problems, 0);
-			appendStringInfo(&problems, "node %d %s", id, problem.data);
-		}
+			findings_add(&problems, diagnosis_peer_code(view, &peers[id], now_ns), id,
+						 psprintf("node %d %s", id, problem.data));
 	}
 	if (left_out > 0)
-		appendStringInfo(&problems, "; and %d more nodes", left_out);
+		findings_add(&problems, FINDING_NODE_NOT_READY, FINDING_NO_NODE, psprintf("and %d more nodes", left_out));
 
 	if (view->role == RAFT_PRE_CANDIDATE || view->role == RAFT_CANDIDATE)
 		votes = view->granted_count;
-	diagnosis_separate(out, 0);
 	if (votes < view->quorum)
-		appendStringInfo(out, "%d of %d needed votes", votes, view->quorum);
+		text = psprintf("%d of %d needed votes", votes, view->quorum);
 	else if (can_be_elected(view) && (!is_stored || view->node_role == RAFT_NODE_VOTER))
-		appendStringInfoString(out, "enough nodes can vote");
+		text = "enough nodes can vote";
 	else
-		appendStringInfoString(out, "another node has to be elected");
-	if (problems.len > 0)
-		appendStringInfo(out, "; %s", problems.data);
+		text = "another node has to be elected";
+	findings_add(findings, FINDING_NO_LEADER, FINDING_NO_NODE, text);
+	for (int i = 0; i < problems.count; i++)
+		findings_append(findings, problems.items[i]);
 }

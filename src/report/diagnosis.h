@@ -12,6 +12,7 @@
 #ifndef PG_LEADER_DIAGNOSIS_H
 #define PG_LEADER_DIAGNOSIS_H
 
+#include "common/finding.h"
 #include "lib/stringinfo.h"
 #include "raft/raft.h"
 
@@ -33,6 +34,9 @@ extern bool diagnosis_reachable(const RaftView *view,
 extern bool diagnosis_peer(StringInfo out, const RaftView *view,
 						   const RaftPeerView *peer, uint64 now_ns);
 
+/* For a finding about that peer. */
+extern FindingCode diagnosis_peer_code(const RaftView *view, const RaftPeerView *peer, uint64 now_ns);
+
 /*
  * Append why the leader, which has this view, cannot hand leadership over to
  * the peer: a whole sentence, "It has been silent for 12.3 s." for example.
@@ -51,20 +55,20 @@ extern bool diagnosis_blocks_bootstrap(const RaftView *view, const RaftPeerView 
 									   int node_count);
 
 /*
- * Append what keeps this node from voting or from leading; returns whether
- * there was anything to say.  peers has membership->count entries.
+ * Add what keeps this node from voting or from leading.  peers has
+ * membership->count entries.
  */
-extern bool diagnosis_self(StringInfo out, const RaftView *view,
+extern void diagnosis_self(Findings *findings, const RaftView *view,
 						   const RaftPeerView *peers, int node_id,
 						   const RaftMembership *membership, uint64 now_ns);
 
 /*
- * Append what is missing for a majority, "1 of 2 needed votes; node 2 silent
+ * Add what is missing for a majority, "1 of 2 needed votes; node 2 silent
  * for 12.3 s" for example, for a MEMBER that knows of no leader.  A candidate
  * counts the votes that it has, another node those that nothing stands in the
  * way of.  If these are enough, no count is given.  peers has membership->count entries.
  */
-extern void diagnosis_votes(StringInfo out, const RaftView *view,
+extern void diagnosis_votes(Findings *findings, const RaftView *view,
 							const RaftPeerView *peers, int node_id,
 							const RaftMembership *membership, uint64 now_ns);
 

@@ -7,6 +7,7 @@
  */
 #include "postgres.h"
 
+#include "common/readiness.h"
 #include "report/diagnosis.h"
 #include "report/member_notes.h"
 
@@ -76,48 +77,54 @@ waits_for_third(const MemberFacts *facts)
 	return membership_majority(membership).needed == 1 && membership->min_copies == 1 && ready < 2;
 }
 
-static const char *
+static Finding
 why_not_raised(const MemberFacts *facts, int id)
 {
 	if (obstacle(facts, id) != NULL)
-		return obstacle(facts, id);
+		return finding_make(FINDING_ROLE_NOT_WANTED, id, obstacle(facts, id));
 	if (facts->view->leader_id == RAFT_NO_NODE)
-		return "there is no leader";
+		return finding_make(FINDING_ROLE_NOT_WANTED, id, "there is no leader");
 	if (waits_for_third(facts))
-		return "waiting for a third node, as two nodes would each depend on the other";
-	return facts->has_database && facts->membership->members[id].wanted == RAFT_NODE_VOTER ?
-		"catching up" : "waiting for the leader";
+		return finding_make(FINDING_THIRD_NODE_NEEDED, id,
+							"waiting for a third node, as two nodes would each depend on the other");
+	return finding_make(FINDING_ROLE_NOT_WANTED, id,
+						facts->has_database && facts->membership->members[id].wanted == RAFT_NODE_VOTER ?
+						"catching up" : "waiting for the leader");
 }
 
 void
-member_notes_node(StringInfo note, const MemberFacts *facts, int id)
+member_notes_node(StringInfo text, const MemberFacts *facts, int id)
 {
 	const RaftMember *member = &facts->membership->members[id];
 
 	if (member->role != member->wanted)
-		diagnosis_append(note, why_not_raised(facts, id));
+		appendStringInfoString(text, why_not_raised(facts, id).text);
 	else if (id != facts->node_id)
-		(void) diagnosis_peer(note, facts->view, &facts->peers[id], facts->now_ns);
+		(void) diagnosis_peer(text, facts->view, &facts->peers[id], facts->now_ns);
 	else if (facts->view->node_role == RAFT_NODE_NONE)
-		diagnosis_append(note, NOT_ADMITTED);
+		appendStringInfoString(text, NOT_ADMITTED);
 }
 
 static void
-describe_roles(StringInfo note, const MemberFacts *facts)
+describe_roles(Findings *findings, const MemberFacts *facts)
 {
 	int			count = 0;
 
 	for (int id = 0; id < facts->membership->count; id++)
 	{
 		const RaftMember *member = &facts->membership->members[id];
+		Finding		reason;
 
-		if (member->role != member->wanted && count++ < ROLES_MAX)
-			diagnosis_append(note, psprintf("node %d is a %s instead of a %s (%s)", id,
-											membership_role_name(member->role), membership_role_name(member->wanted),
-											why_not_raised(facts, id)));
+		if (member->role == member->wanted || count++ >= ROLES_MAX)
+			continue;
+		reason = why_not_raised(facts, id);
+		findings_add(findings, reason.code, id,
+					 psprintf("node %d is a %s instead of a %s (%s)", id,
+							  membership_role_name(member->role), membership_role_name(member->wanted), reason.text));
 	}
 	if (count > ROLES_MAX)
-		diagnosis_append(note, psprintf("%d more nodes do not have their wanted roles", count - ROLES_MAX));
+		findings_add(findings, FINDING_ROLE_NOT_WANTED, FINDING_NO_NODE,
+					 psprintf("%d more nodes do not have their wanted roles", count - ROLES_MAX));
 }
 
 /* ----------
@@ -125,36 +132,29 @@ describe_roles(StringInfo note, const MemberFacts *facts)
  * ----------
  */
 
-int
-member_notes_wanted_copies(const RaftMembership *membership)
-{
-	RaftMembership wanted = *membership;
-
-	for (int id = 0; id < membership->count; id++)
-		wanted.members[id].role = wanted.members[id].wanted;
-	return membership_copies(&wanted).needed;
-}
-
 static void
-describe_copies(StringInfo note, const RaftMembership *membership)
+describe_copies(Findings *findings, const RaftMembership *membership)
 {
 	int			copies = membership_copies(membership).needed;
 	int			voters = membership_count_role(membership, RAFT_NODE_VOTER);
 
 	if (voters < membership->min_copies)
-		diagnosis_append(note, psprintf("commits wait because min_copies is %d, but only %d %s; pg_leader_alter_cluster() can lower it",
-										membership->min_copies, voters,
-										voters == 1 ? "node is a voter" : "nodes are voters"));
+		findings_add(findings, FINDING_TOO_FEW_VOTERS, FINDING_NO_NODE,
+					 psprintf("commits wait because min_copies is %d, but only %d %s; pg_leader_alter_cluster() can lower it",
+							  membership->min_copies, voters,
+							  voters == 1 ? "node is a voter" : "nodes are voters"));
 	else if (copies == 1)
-		diagnosis_append(note, "new commits are guaranteed to be on one node only");
-	else if (copies < member_notes_wanted_copies(membership))
-		diagnosis_append(note, psprintf("new commits are guaranteed to be on %d nodes instead of %d",
-										copies, member_notes_wanted_copies(membership)));
+		findings_add(findings, FINDING_ONE_COPY, FINDING_NO_NODE,
+					 "new commits are guaranteed to be on one node only");
+	else if (copies < readiness_wanted_copies(membership))
+		findings_add(findings, FINDING_FEWER_COPIES, FINDING_NO_NODE,
+					 psprintf("new commits are guaranteed to be on %d nodes instead of %d",
+							  copies, readiness_wanted_copies(membership)));
 }
 
 /* Only a leader can take a node back, so what is lost here needs an operator. */
 static void
-describe_leaderless(StringInfo note, const MemberFacts *facts)
+describe_leaderless(Findings *findings, const MemberFacts *facts)
 {
 	const RaftMembership *membership = facts->membership;
 	const char *force = facts->has_database ?
@@ -175,51 +175,60 @@ describe_leaderless(StringInfo note, const MemberFacts *facts)
 	 */
 	if (count_heard(facts, RAFT_NODE_NONE) == 1 && count_heard(facts, RAFT_NODE_WITNESS) < membership_majority(membership).needed &&
 		!membership_is_only(membership, facts->node_id))
-		diagnosis_append(note, "this node hears no other: if they have a leader, it is cut off or was replaced, and force would make a second cluster");
+		findings_add(findings, FINDING_ISOLATED, facts->node_id,
+					 "this node hears no other: if they have a leader, it is cut off or was replaced, and force would make a second cluster");
 	if (count == 1 && count_heard(facts, RAFT_NODE_VOTER) == 0)
-		diagnosis_append(note, psprintf("no leader can be elected because the only voter, node %d, %s, %s", voters[0],
-										is_heard(facts, voters[0]) ? "has lost its state: to go on" :
-										"is down: start it, or if it is gone for good", force));
+		findings_add(findings, FINDING_NO_MAJORITY, voters[0],
+					 psprintf("no leader can be elected because the only voter, node %d, %s, %s", voters[0],
+							  is_heard(facts, voters[0]) ? "has lost its state: to go on" :
+							  "is down: start it, or if it is gone for good", force));
 	else if (count_heard(facts, RAFT_NODE_WITNESS) < membership_majority(membership).needed)
-		diagnosis_append(note, psprintf("no majority is available: start the other nodes, or if they or their state are gone for good, %s",
-										force));
+		findings_add(findings, FINDING_NO_MAJORITY, FINDING_NO_NODE,
+					 psprintf("no majority is available: start the other nodes, or if they or their state are gone for good, %s",
+							  force));
 	else if (count_heard(facts, RAFT_NODE_VOTER) == 0)
-		diagnosis_append(note, psprintf("no leader can be elected because all voters are down: start one, or if they are gone for good, %s",
-										force));
+		findings_add(findings, FINDING_NO_MAJORITY, FINDING_NO_NODE,
+					 psprintf("no leader can be elected because all voters are down: start one, or if they are gone for good, %s",
+							  force));
 }
 
 static void
-describe_pause(StringInfo note, const MemberFacts *facts, bool has_leader)
+describe_pause(Findings *findings, const MemberFacts *facts, bool has_leader)
 {
 	int			last = facts->membership->stamp.author;
 
 	if (has_leader)
-		diagnosis_append(note, "the cluster is paused, so no other node takes over if the leader fails");
+		findings_add(findings, FINDING_PAUSED, FINDING_NO_NODE,
+					 "the cluster is paused, so no other node takes over if the leader fails");
 	else
-		diagnosis_append(note, psprintf("the cluster is paused, so only node %d can be elected: %s call pg_leader_alter_cluster(paused => false) on a voter",
-										last, is_heard(facts, last) ? "it runs, and if it is not elected soon," : "start it, or"));
+		findings_add(findings, FINDING_PAUSED, FINDING_NO_NODE,
+					 psprintf("the cluster is paused, so only node %d can be elected: %s call pg_leader_alter_cluster(paused => false) on a voter",
+							  last, is_heard(facts, last) ? "it runs, and if it is not elected soon," : "start it, or"));
 }
 
 static void
-describe_given_up(StringInfo note, const MemberFacts *facts)
+describe_given_up(Findings *findings, const MemberFacts *facts)
 {
 	if (!membership_is_forced_by(facts->membership, facts->node_id, facts->view->incarnation))
 	{
-		diagnosis_append(note, psprintf("this cluster was given up when node %d forced a new one: join that one with \"pg_leaderctl join\"",
-										facts->membership->stamp.author));
+		findings_add(findings, FINDING_CLUSTER_GIVEN_UP, FINDING_NO_NODE,
+					 psprintf("this cluster was given up when node %d forced a new one: join that one with \"pg_leaderctl join\"",
+							  facts->membership->stamp.author));
 		return;
 	}
-	diagnosis_append(note, "a new cluster begins when all running nodes have given up the former one");
+	findings_add(findings, FINDING_FORCE_WAITING, FINDING_NO_NODE,
+				 "a new cluster begins when all running nodes have given up the former one");
 	for (int id = 0; id < facts->membership->count; id++)
 	{
 		if (id != facts->node_id && is_heard(facts, id) &&
 			membership_compare_stamps(&facts->peers[id].stamp, &facts->membership->stamp) != 0)
-			diagnosis_append(note, psprintf("node %d has not done so yet: if it cannot write its state, stop it", id));
+			findings_add(findings, FINDING_FORCE_WAITING, id,
+						 psprintf("node %d has not done so yet: if it cannot write its state, stop it", id));
 	}
 }
 
 void
-member_notes_cluster(StringInfo note, const MemberFacts *facts)
+member_notes_cluster(Findings *findings, const MemberFacts *facts)
 {
 	const RaftView *view = facts->view;
 	bool		has_leader = view->leader_id != RAFT_NO_NODE || view->reported_leader_id != RAFT_NO_NODE;
@@ -229,16 +238,16 @@ member_notes_cluster(StringInfo note, const MemberFacts *facts)
 		return;
 	if (membership_is_given_up(facts->membership))
 	{
-		describe_given_up(note, facts);
+		describe_given_up(findings, facts);
 		return;
 	}
 	if (facts->membership->is_paused)
-		describe_pause(note, facts, has_leader);
+		describe_pause(findings, facts, has_leader);
 
 	/* A primary without a majority leads on, but has no lease. */
 	if (!has_leader || (view->role == RAFT_LEADER && view->acting_leader == RAFT_NO_NODE))
-		describe_leaderless(note, facts);
+		describe_leaderless(findings, facts);
 	if (facts->has_database && facts->commit_quorum)
-		describe_copies(note, facts->membership);
-	describe_roles(note, facts);
+		describe_copies(findings, facts->membership);
+	describe_roles(findings, facts);
 }

@@ -10,6 +10,7 @@
 #ifndef PG_LEADER_MEMBER_NOTES_H
 #define PG_LEADER_MEMBER_NOTES_H
 
+#include "common/finding.h"
 #include "lib/stringinfo.h"
 #include "raft/raft.h"
 
@@ -24,13 +25,10 @@ typedef struct MemberFacts
 	const RaftPeerView *peers;
 } MemberFacts;
 
-/* Append to the note of pg_leader_status.  Only a stored membership adds anything. */
-extern void member_notes_cluster(StringInfo note, const MemberFacts *facts);
+/* Only a stored membership adds any finding. */
+extern void member_notes_cluster(Findings *findings, const MemberFacts *facts);
 
 /* Append to a member's note in pg_leader_nodes. */
-extern void member_notes_node(StringInfo note, const MemberFacts *facts, int id);
-
-/* On how many nodes a commit would be if each node had its wanted role. */
-extern int	member_notes_wanted_copies(const RaftMembership *membership);
+extern void member_notes_node(StringInfo text, const MemberFacts *facts, int id);
 
 #endif							/* PG_LEADER_MEMBER_NOTES_H */

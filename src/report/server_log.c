@@ -475,7 +475,7 @@ server_log_note(ServerLog *lines, const RaftNode *node, uint64 now_ns)
 {
 	RaftView	view;
 	RaftPeerView *peers;
-	StringInfoData missing;
+	Findings	missing = {0};
 	int			id;
 
 	if (now_ns < lines->next_note_ns)
@@ -494,8 +494,7 @@ server_log_note(ServerLog *lines, const RaftNode *node, uint64 now_ns)
 	for (id = 0; id < view.node_count; id++)
 		(void) raft_peer_view(node, id, &peers[id]);
 
-	initStringInfo(&missing);
-	(void) diagnosis_self(&missing, &view, peers, lines->node_id, raft_membership(node), now_ns);
+	diagnosis_self(&missing, &view, peers, lines->node_id, raft_membership(node), now_ns);
 
 	if (view.standing == RAFT_AMNESIAC)
 	{
@@ -503,7 +502,7 @@ server_log_note(ServerLog *lines, const RaftNode *node, uint64 now_ns)
 				(errmsg("node %d has taken no part in elections for %s: %s",
 						lines->node_id,
 						diagnosis_duration(lines->outside_since_ns, now_ns),
-						missing.data)));
+						findings_note(&missing))));
 		return;
 	}
 
@@ -514,5 +513,5 @@ server_log_note(ServerLog *lines, const RaftNode *node, uint64 now_ns)
 	ereport(LOG,
 			(errmsg("no leader for %s: %s",
 					diagnosis_duration(lines->leaderless_since_ns, now_ns),
-					missing.data)));
+					findings_note(&missing))));
 }

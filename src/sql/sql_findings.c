@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * sql_findings.c
- *		The column "note" of pg_leader_status: gathers the facts, and joins what
- *		report/ and the processes of failover say.
+ *		The view pg_leader_findings: gathers the facts, and lists what report/ derives from
+ *		them and what other processes have posted.  See common/finding.h.
  *
  * Runs in any backend, and in the HTTP worker.  It waits for nothing but
  * SharedState.lock, so that it is answered whatever the trouble is.
@@ -11,35 +11,26 @@
  */
 #include "postgres.h"
 
+#include "clock.h"
 #include "config.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/commit/walsenders.h"
+#include "funcapi.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 #include "sql/sql_findings.h"
+#include "sql/sql_functions.h"
+#include "sql/sql_row.h"
 
-/* A sentence loses its full stop; an empty one adds nothing. */
-static void
-append_sentence(StringInfo note, const char *sentence)
-{
-	if (sentence[0] == '\0')
-		return;
-	diagnosis_append(note, sentence);
-	note->data[note->len - strlen(sentence)] = pg_tolower((unsigned char) sentence[0]);
-	if (note->data[note->len - 1] == '.')
-		note->data[--note->len] = '\0';
-}
+/* A refused datagram of a peer is news for this long. */
+#define DROP_RECENT_NS			(3 * CLOCK_NS_PER_S)
 
-static void
-append_missing_workers(StringInfo note)
-{
-	if (config_failover && shared_state_worker_pid(WORKER_FAILOVER) == 0)
-		diagnosis_append(note, "the failover worker is not running, so this server is neither promoted nor demoted");
-	if (config_on_leader_change[0] != '\0' && shared_state_worker_pid(WORKER_HOOK_RUNNER) == 0)
-		diagnosis_append(note, "the hook runner is not running, so pg_leader.on_leader_change is not run; check max_worker_processes");
-	if (config_http_name.port != 0 && shared_state_worker_pid(WORKER_HTTP) == 0)
-		diagnosis_append(note, "the HTTP worker is not running");
-}
+PG_FUNCTION_INFO_V1(pg_leader_get_findings);
+
+/* ----------
+ * Facts
+ * ----------
+ */
 
 AvailabilityFacts
 sql_findings_availability_facts(const PublishedState *state, const RaftMembership *membership, uint64 now_ns)
@@ -82,95 +73,223 @@ sql_findings_member_facts(const PublishedState *state, const RaftMembership *mem
 	return facts;
 }
 
-/*
- * The sentences of these topics may quote an error after a colon, and an error about a
- * connection string may quote a password.
- */
-static void
-drop_quotation(NoteTopic topic, char *sentence)
+const char *
+sql_findings_drop_reason(int peer_id, uint64 now_ns)
 {
-	char	   *colon = strstr(sentence, ": ");
+	ReceiverCounters *receiver = &shared_state->receiver;
+	uint64		dropped_ns = pg_atomic_read_u64(&receiver->peer_drop_ns[peer_id]);
+	WireDrop	drop = pg_atomic_read_u32(&receiver->peer_drop[peer_id]);
 
-	if (colon != NULL && (topic == NOTE_STANDBY || topic == NOTE_LOGIN || topic == NOTE_SLOT_WAL))
-		*colon = '\0';
+	if (dropped_ns == 0 || clock_elapsed_ns(dropped_ns, now_ns) > DROP_RECENT_NS)
+		return NULL;
+
+	switch (drop)
+	{
+		case WIRE_DROP_VERSION:
+			return "another version of pg_leader";
+		case WIRE_DROP_FINGERPRINT:
+			return "another cluster name or number of nodes";
+		case WIRE_DROP_ADDRESSEE:
+			return "addressed to another node";
+		case WIRE_DROP_ADDRESS:
+			return "not from its address";
+		case WIRE_DROP_TAG:
+			return "not signed with this node's secret";
+		case WIRE_DROP_MALFORMED:
+			return "malformed";
+		case WIRE_DROP_CLONE:
+			return "two servers use its node ID";
+		default:
+
+			/*
+			 * Old sessions, repeated datagrams and full queues are everyday
+			 * life; the rest cannot be ascribed to a peer.
+			 */
+			return NULL;
+	}
 }
 
+/* ----------
+ * Findings
+ * ----------
+ */
+
+/* Other processes leave sentences, which they also write to the server log. */
 static char *
-describe(const PublishedState *state, bool live, uint64 now_ns, bool is_public)
+as_phrase(const char *sentence)
 {
-	StringInfoData note;
+	char	   *phrase = pstrdup(sentence);
+	size_t		length = strlen(phrase);
+
+	phrase[0] = pg_tolower((unsigned char) phrase[0]);
+	if (length > 0 && phrase[length - 1] == '.')
+		phrase[length - 1] = '\0';
+	return phrase;
+}
+
+/* An empty one adds nothing. */
+static void
+add_sentence(Findings *findings, FindingCode code, int node_id, const char *sentence)
+{
+	if (sentence[0] != '\0')
+		findings_add(findings, code, node_id, as_phrase(sentence));
+}
+
+static void
+add_posted(Findings *findings, NoteTopic topic)
+{
+	static const FindingCode codes[NOTE_TOPICS] = {
+		[NOTE_STANDBY] = FINDING_NOT_FOLLOWING,
+		[NOTE_CONFIGURATION] = FINDING_CONFIGURATION_LOST,
+		[NOTE_SERVICE] = FINDING_CANNOT_SERVE,
+		[NOTE_LOGIN] = FINDING_LOGIN_FAILED,
+		[NOTE_DIFFERENCE] = FINDING_LIMITS_DIFFER,
+		[NOTE_SWITCHOVER] = FINDING_SWITCHOVER_WAITING,
+		[NOTE_KEPT_WAL] = FINDING_WAL_NOT_KEPT,
+		[NOTE_SLOT_COPIES] = FINDING_SLOT_NOT_COPIED,
+		[NOTE_SLOT_WAL] = FINDING_SLOT_LACKS_WAL,
+		[NOTE_UNUSED_SLOTS] = FINDING_SLOT_UNUSED,
+		[NOTE_TABLESPACES] = FINDING_TABLESPACE_MOVED,
+		[NOTE_REJOIN] = FINDING_REJOIN_AT_RISK,
+		[NOTE_HTTP] = FINDING_HTTP_NOT_LISTENING,
+		[NOTE_ARCHIVE] = FINDING_ARCHIVE_PROBLEM
+	};
+	char		sentence[SHARED_NOTE_SIZE];
+	char	   *phrase;
+	char	   *colon;
+	Finding		finding;
+
+	failover_note_get(topic, sentence);
+	if (sentence[0] == '\0')
+		return;
+	phrase = as_phrase(sentence);
+	finding = finding_make(codes[topic], config_node_id, phrase);
+
+	/* The sentences of these topics may quote an error after a colon. */
+	colon = strstr(phrase, ": ");
+	if (colon != NULL && (topic == NOTE_STANDBY || topic == NOTE_LOGIN || topic == NOTE_SLOT_WAL))
+	{
+		*colon = '\0';
+		finding.detail = colon + strlen(": ");
+	}
+	findings_append(findings, finding);
+}
+
+static const char *
+describe_ticker(const PublishedState *state, uint64 now_ns)
+{
+	uint32		ticker_pid = shared_state_worker_pid(WORKER_TICKER);
+
+	if (ticker_pid == 0)
+		return "the ticker process is not running";
+	if (!state->valid || (uint32) state->ticker_pid != ticker_pid)
+		return "the ticker process has not read the state file yet; the server log says whether another process holds the state directory";
+	return psprintf("the ticker process has not responded for %s", diagnosis_duration(state->published_ns, now_ns));
+}
+
+static void
+add_missing_workers(Findings *findings)
+{
+	if (config_failover && shared_state_worker_pid(WORKER_FAILOVER) == 0)
+		findings_add(findings, FINDING_WORKER_DOWN, config_node_id,
+					 "the failover worker is not running, so this server is neither promoted nor demoted");
+	if (config_on_leader_change[0] != '\0' && shared_state_worker_pid(WORKER_HOOK_RUNNER) == 0)
+		findings_add(findings, FINDING_WORKER_DOWN, config_node_id,
+					 "the hook runner is not running, so pg_leader.on_leader_change is not run; check max_worker_processes");
+	if (config_http_name.port != 0 && shared_state_worker_pid(WORKER_HTTP) == 0)
+		findings_add(findings, FINDING_WORKER_DOWN, config_node_id, "the HTTP worker is not running");
+}
+
+/* Notices, as anybody can send a datagram in a peer's name. */
+static void
+add_drops(Findings *findings, const RaftMembership *membership, uint64 now_ns)
+{
+	for (int id = 0; id < membership->count; id++)
+	{
+		const char *reason = sql_findings_drop_reason(id, now_ns);
+		Finding		finding;
+
+		if (reason == NULL || id == config_node_id || membership_role(membership, id) == RAFT_NODE_NONE)
+			continue;
+		finding = finding_make(FINDING_DATAGRAMS_DROPPED, id, psprintf("datagrams from node %d are dropped", id));
+		finding.detail = reason;
+		findings_append(findings, finding);
+	}
+}
+
+Findings
+sql_findings_gather(const PublishedState *state, bool live, uint64 now_ns)
+{
+	Findings	findings = {0};
 	KnownAddresses addresses;
 	RaftMembership membership = members_current()->membership;
 	MemberFacts facts = sql_findings_member_facts(state, &membership, now_ns);
 	uint64		changes = 0;
 
-	initStringInfo(&note);
-	if (shared_state_read_addresses(&changes, &addresses) &&
-		addresses.note[0] != '\0')
-		diagnosis_append(&note, addresses.note);
+	if (shared_state_read_addresses(&changes, &addresses) && addresses.note[0] != '\0')
+		findings_add(&findings, FINDING_ADDRESS_UNUSABLE, config_node_id, pstrdup(addresses.note));
 	if (!live)
 	{
-		uint32		ticker_pid = shared_state_worker_pid(WORKER_TICKER);
-
-		if (ticker_pid == 0)
-			diagnosis_append(&note, "the ticker process is not running");
-		else if (!state->valid || (uint32) state->ticker_pid != ticker_pid)
-			diagnosis_append(&note, "the ticker process has not read the state file yet; the server log says whether another process holds the state directory");
-		else
-			diagnosis_append(&note, psprintf("the ticker process has not responded for %s",
-											 diagnosis_duration(state->published_ns, now_ns)));
-		return note.data;
+		findings_add(&findings, FINDING_TICKER_DOWN, config_node_id, describe_ticker(state, now_ns));
+		return findings;
 	}
 
-	(void) diagnosis_self(&note, &state->raft, state->peers, config_node_id, &membership, now_ns);
-	member_notes_cluster(&note, &facts);
+	diagnosis_self(&findings, &state->raft, state->peers, config_node_id, &membership, now_ns);
+	member_notes_cluster(&findings, &facts);
 	if (state->room_errno != 0)
-		diagnosis_append(&note, psprintf("the cluster might not survive the loss of a node because this one could not reserve room in its state directory: %s",
-										 strerror(state->room_errno)));
-	append_sentence(&note, state->conflict_note);
+		findings_add(&findings, FINDING_STATE_DISK_FULL, config_node_id,
+					 psprintf("the cluster might not survive the loss of a node because this one could not reserve room in its state directory: %s",
+							  strerror(state->room_errno)));
+	add_sentence(&findings, FINDING_BOOTSTRAP_CONFLICT, FINDING_NO_NODE, state->conflict_note);
 
 	for (NoteTopic topic = 0; topic < NOTE_TOPICS; topic++)
 	{
-		char		sentence[SHARED_NOTE_SIZE];
-
 		/* What kept a standby from following is over with its promotion. */
-		if (topic == NOTE_STANDBY && state->raft.data.state == RAFT_DATA_PRIMARY)
-			continue;
-		failover_note_get(topic, sentence);
-		if (is_public)
-			drop_quotation(topic, sentence);
-		append_sentence(&note, sentence);
+		if (topic != NOTE_STANDBY || state->raft.data.state != RAFT_DATA_PRIMARY)
+			add_posted(&findings, topic);
 	}
 	if (config_failover && consumer_gate_is_holding())
-		append_sentence(&note, "Replication clients wait for WAL that is not known to be on a majority of the nodes.");
-	append_missing_workers(&note);
+		findings_add(&findings, FINDING_CONSUMERS_WAITING, config_node_id,
+					 "replication clients wait for WAL that is not known to be on a majority of the nodes");
+	add_missing_workers(&findings);
 	if (config_failover)
 	{
 		AvailabilityFacts availability = sql_findings_availability_facts(state, &membership, now_ns);
 
-		availability_describe(&note, &availability);
+		availability_describe(&findings, &availability);
 	}
 	if (state->raft.standing != RAFT_MEMBER || membership_is_stored(&membership))
-		append_sentence(&note, state->state_note);
+		add_sentence(&findings, FINDING_STATE_PROBLEM, config_node_id, state->state_note);
 	if (state->raft.standing == RAFT_MEMBER && state->raft.leader_id == RAFT_NO_NODE)
-		diagnosis_votes(&note, &state->raft, state->peers, config_node_id,
-						&membership, now_ns);
+		diagnosis_votes(&findings, &state->raft, state->peers, config_node_id, &membership, now_ns);
 	if (!state->settings_in_force)
+		findings_add(&findings, FINDING_SETTINGS_CONFLICT, config_node_id,
+					 psprintf("conflicting settings; older values are in effect%s%s",
+							  state->settings_detail[0] != '\0' ? "; " : "", as_phrase(state->settings_detail)));
+	add_drops(&findings, &membership, now_ns);
+	return findings;
+}
+
+Datum
+pg_leader_get_findings(PG_FUNCTION_ARGS)
+{
+	bool		live;
+	PublishedState *state = sql_functions_read_state(&live);
+	Findings	findings = sql_findings_gather(state, live, clock_now_ns());
+	SqlRow		row;
+
+	sql_row_begin_set(fcinfo, &row);
+	for (int i = 0; i < findings.count; i++)
 	{
-		diagnosis_append(&note, "conflicting settings; older values are in effect");
-		append_sentence(&note, state->settings_detail);
+		const Finding *finding = &findings.items[i];
+
+		sql_row_add_text(&row, finding_kinds[finding->code].name);
+		sql_row_add_text(&row, severity_names[finding->severity]);
+		sql_row_add_id(&row, finding->node_id);
+		sql_row_add_foreign_text(&row, finding->text);
+		sql_row_add_foreign_text(&row, finding->detail);
+		sql_row_add_text(&row, finding_kinds[finding->code].remedy);
+		sql_row_put(&row);
 	}
-	return note.data;
-}
-
-char *
-sql_findings_describe(const PublishedState *state, bool live, uint64 now_ns)
-{
-	return describe(state, live, now_ns, false);
-}
-
-char *
-sql_findings_describe_public(const PublishedState *state, bool live, uint64 now_ns)
-{
-	return describe(state, live, now_ns, true);
+	return (Datum) 0;
 }

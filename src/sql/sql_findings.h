@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * sql_findings.h
- *		The column "note" of pg_leader_status.
+ *		This node's findings, and the facts from which report/ derives them.
  *
  *-------------------------------------------------------------------------
  */
@@ -12,15 +12,15 @@
 #include "report/member_notes.h"
 #include "shared/published_state.h"
 
-/* Empty if all is well.  "live": by shared_state_is_live(). */
-extern char *sql_findings_describe(const PublishedState *state, bool live, uint64 now_ns);
+/* In the order of the note.  "live": by shared_state_is_live(). */
+extern Findings sql_findings_gather(const PublishedState *state, bool live, uint64 now_ns);
 
-/* For readers who have not logged in: without what libpq or a program has said. */
-extern char *sql_findings_describe_public(const PublishedState *state, bool live, uint64 now_ns);
+/* Why the receiver refuses what comes in that peer's name; NULL: it has not lately. */
+extern const char *sql_findings_drop_reason(int peer_id, uint64 now_ns);
 
 extern MemberFacts sql_findings_member_facts(const PublishedState *state, const RaftMembership *membership,
-										 uint64 now_ns);
+											 uint64 now_ns);
 extern AvailabilityFacts sql_findings_availability_facts(const PublishedState *state,
-													 const RaftMembership *membership, uint64 now_ns);
+														 const RaftMembership *membership, uint64 now_ns);
 
 #endif							/* PG_LEADER_SQL_FINDINGS_H */

@@ -13,6 +13,7 @@
 #include "clock.h"
 #include "compat.h"
 #include "funcapi.h"
+#include "mb/pg_wchar.h"
 #include "sql/sql_functions.h"
 #include "sql/sql_row.h"
 #include "utils/builtins.h"
@@ -83,6 +84,22 @@ sql_row_add_text(SqlRow *row, const char *text)
 		sql_row_add_datum(row, CStringGetTextDatum(text));
 	else
 		sql_row_add_null(row);
+}
+
+void
+sql_row_add_foreign_text(SqlRow *row, const char *text)
+{
+	char	   *copy = pstrdup(text != NULL ? text : "");
+
+	if (!pg_verifymbstr(copy, strlen(copy), true))
+	{
+		for (char *character = copy; *character != '\0'; character++)
+		{
+			if (IS_HIGHBIT_SET(*character))
+				*character = '?';
+		}
+	}
+	sql_row_add_text(row, copy);
 }
 
 void

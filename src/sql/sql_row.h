@@ -3,7 +3,7 @@
  * sql_row.h
  *		Result rows of the functions behind the views, column by column.
  *
- * For sql_views.c and sql_statistics.c.  Any backend; allocates in the
+ * For the files of this folder.  Any backend; allocates in the
  * current memory context.
  *
  *-------------------------------------------------------------------------
@@ -57,6 +57,12 @@ extern void sql_row_add_number(SqlRow *row, uint32 number);
 
 /* NULL or an empty string: NULL. */
 extern void sql_row_add_text(SqlRow *row, const char *text);
+
+/*
+ * The same for text that another process has written: perhaps in the encoding of another
+ * database, or of a path, and cut off within a character.
+ */
+extern void sql_row_add_foreign_text(SqlRow *row, const char *text);
 
 /* NULL for all columns that are left. */
 extern void sql_row_add_nulls(SqlRow *row);

@@ -16,7 +16,6 @@
 #include "config.h"
 #include "failover/data/position.h"
 #include "funcapi.h"
-#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "postmaster/postmaster.h"
 #include "report/diagnosis.h"
@@ -30,9 +29,6 @@
 #include "utils/pg_lsn.h"
 #include "utils/timestamp.h"
 
-/* A refused datagram of a peer is news for this long. */
-#define DROP_RECENT_NS			(3 * CLOCK_NS_PER_S)
-
 PG_FUNCTION_INFO_V1(pg_leader_get_status);
 PG_FUNCTION_INFO_V1(pg_leader_get_peers);
 PG_FUNCTION_INFO_V1(pg_leader_get_history);
@@ -43,22 +39,12 @@ role_word(RaftRole role)
 	return history_role_word(history_role(role));
 }
 
-/*
- * Text that another process has written: perhaps in the encoding of another
- * database, or of a path, and cut off within a character.
- */
 static void
-add_foreign_text(SqlRow *row, char *text)
+add_note(SqlRow *row, const PublishedState *state, bool live, uint64 now_ns)
 {
-	if (!pg_verifymbstr(text, strlen(text), true))
-	{
-		for (char *character = text; *character != '\0'; character++)
-		{
-			if (IS_HIGHBIT_SET(*character))
-				*character = '?';
-		}
-	}
-	sql_row_add_text(row, text);
+	Findings	findings = sql_findings_gather(state, live, now_ns);
+
+	sql_row_add_foreign_text(row, findings_note(&findings));
 }
 
 /*-------------------------------------------------------------------------
@@ -189,7 +175,7 @@ pg_leader_get_status(PG_FUNCTION_ARGS)
 		sql_row_add_null(&row);
 	}
 	sql_row_add_text(&row, known ? raft_standing_name(view->standing) : NULL);
-	add_foreign_text(&row, sql_findings_describe(state, live, now_ns));
+	add_note(&row, state, live, now_ns);
 	sql_row_add_id(&row, live && leader_id == RAFT_NO_NODE ?
 				   view->reported_leader_id : RAFT_NO_NODE);
 	if (live)
@@ -228,57 +214,6 @@ pg_leader_get_status(PG_FUNCTION_ARGS)
  *-------------------------------------------------------------------------
  */
 
-/* Append why the receiver refuses what comes in a peer's name. */
-static void
-append_refused_datagrams(StringInfo note, int peer_id, uint64 now_ns)
-{
-	ReceiverCounters *receiver = &shared_state->receiver;
-	uint64		dropped_ns = pg_atomic_read_u64(&receiver->peer_drop_ns[peer_id]);
-	WireDrop	drop = pg_atomic_read_u32(&receiver->peer_drop[peer_id]);
-	const char *reason = NULL;
-
-	if (dropped_ns == 0 ||
-		clock_elapsed_ns(dropped_ns, now_ns) > DROP_RECENT_NS)
-		return;
-
-	switch (drop)
-	{
-		case WIRE_DROP_VERSION:
-			reason = "another version of pg_leader";
-			break;
-		case WIRE_DROP_FINGERPRINT:
-			reason = "another cluster name or number of nodes";
-			break;
-		case WIRE_DROP_ADDRESSEE:
-			reason = "addressed to another node";
-			break;
-		case WIRE_DROP_ADDRESS:
-			reason = "not from its address";
-			break;
-		case WIRE_DROP_TAG:
-			reason = "not signed with this node's secret";
-			break;
-		case WIRE_DROP_MALFORMED:
-			reason = "malformed";
-			break;
-		case WIRE_DROP_CLONE:
-			reason = "two servers use its node ID";
-			break;
-		default:
-
-			/*
-			 * Old sessions, repeated datagrams and full queues are everyday
-			 * life; the rest cannot be ascribed to a peer.
-			 */
-			break;
-	}
-	if (reason != NULL)
-	{
-		diagnosis_separate(note, 0);
-		appendStringInfo(note, "datagrams from it are dropped: %s", reason);
-	}
-}
-
 /* The columns from "reachable" on, for this node itself. */
 static void
 add_self(SqlRow *row, const PublishedState *state, uint64 now_ns)
@@ -303,7 +238,7 @@ add_self(SqlRow *row, const PublishedState *state, uint64 now_ns)
 	else
 		sql_row_add_null(row);
 	sql_row_add_id(row, view->rank);
-	add_foreign_text(row, sql_findings_describe(state, true, now_ns));
+	add_note(row, state, true, now_ns);
 }
 
 /*
@@ -317,6 +252,7 @@ add_peer(SqlRow *row, const PublishedState *state, const Totals *totals,
 	const RaftPeerView *peer = &state->peers[peer_id];
 	bool		heard = peer->last_heard_ns != 0;
 	bool		reachable = diagnosis_reachable(&state->raft, peer, now_ns);
+	const char *drop_reason = sql_findings_drop_reason(peer_id, now_ns);
 	StringInfoData note;
 
 	sql_row_add_datum(row, BoolGetDatum(reachable));
@@ -361,7 +297,8 @@ add_peer(SqlRow *row, const PublishedState *state, const Totals *totals,
 
 	initStringInfo(&note);
 	(void) diagnosis_peer(&note, &state->raft, peer, now_ns);
-	append_refused_datagrams(&note, peer_id, now_ns);
+	if (drop_reason != NULL)
+		diagnosis_append(&note, psprintf("datagrams from it are dropped: %s", drop_reason));
 	sql_row_add_text(row, note.data);
 }
 
@@ -434,7 +371,7 @@ pg_leader_get_history(PG_FUNCTION_ARGS)
 		sql_row_add_id(&row, entry->old_leader_id);
 		sql_row_add_id(&row, entry->leader_id);
 		sql_row_add_text(&row, entry->reason);
-		add_foreign_text(&row, entry->requested_by);
+		sql_row_add_foreign_text(&row, entry->requested_by);
 		sql_row_put(&row);
 	}
 	return (Datum) 0;

@@ -362,11 +362,10 @@ inflict(Fault fault)
 static const char *
 describe(void)
 {
-	StringInfoData note;
+	Findings	findings = {0};
 
-	initStringInfo(&note);
-	availability_describe(&note, &facts);
-	return note.data;
+	availability_describe(&findings, &facts);
+	return findings_note(&findings);
 }
 
 static void
@@ -378,6 +377,37 @@ test_cases(void **state)
 		for (int f = 0; f < lengthof(cases[i].faults); f++)
 			inflict(cases[i].faults[f]);
 		assert_string_equal(describe(), cases[i].note);
+	}
+}
+
+/* Programs decide by these, not by the words. */
+static void
+test_codes(void **state)
+{
+	static const struct
+	{
+		FindingCode code;
+		Severity	severity;
+		int			node_id;
+	}			expected[] = {
+		{FINDING_COMMITS_WAITING, SEVERITY_CRITICAL, FINDING_NO_NODE},
+		{FINDING_TOO_FEW_STANDBYS, SEVERITY_CRITICAL, FINDING_NO_NODE},
+		{FINDING_NODE_NOT_READY, SEVERITY_WARNING, 1},
+		{FINDING_NODE_SILENT, SEVERITY_WARNING, 2}
+	};
+	Findings	findings = {0};
+
+	make_healthy(3, ON_PRIMARY);
+	inflict(SILENT);
+	inflict(NO_STREAM);
+	inflict(FIRST_NO_STREAM);
+	availability_describe(&findings, &facts);
+	assert_int_equal(findings.count, lengthof(expected));
+	for (int i = 0; i < lengthof(expected); i++)
+	{
+		assert_int_equal(findings.items[i].code, expected[i].code);
+		assert_int_equal(findings.items[i].severity, expected[i].severity);
+		assert_int_equal(findings.items[i].node_id, expected[i].node_id);
 	}
 }
 
@@ -474,6 +504,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_cases),
+		cmocka_unit_test(test_codes),
 		cmocka_unit_test(test_no_state_is_silent),
 		cmocka_unit_test(test_many_problems),
 		cmocka_unit_test(test_roles),

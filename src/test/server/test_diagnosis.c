@@ -63,11 +63,10 @@ set_up(void **state)
 static const char *
 diagnose(void)
 {
-	static StringInfoData text;
+	Findings	findings = {0};
 
-	initStringInfo(&text);
-	(void) diagnosis_self(&text, &view, peers, SELF, &membership, NOW_NS);
-	return text.data;
+	diagnosis_self(&findings, &view, peers, SELF, &membership, NOW_NS);
+	return findings_note(&findings);
 }
 
 static void
@@ -172,11 +171,10 @@ test_failover_on_some_nodes_only(void **state)
 static const char *
 count_votes(void)
 {
-	StringInfoData text;
+	Findings	findings = {0};
 
-	initStringInfo(&text);
-	diagnosis_votes(&text, &view, peers, SELF, &membership, NOW_NS);
-	return text.data;
+	diagnosis_votes(&findings, &view, peers, SELF, &membership, NOW_NS);
+	return findings_note(&findings);
 }
 
 /* "2 of 2 needed votes" would read as if nothing were missing. */

@@ -70,11 +70,10 @@ set_up(void **state)
 static const char *
 describe(void)
 {
-	StringInfoData note;
+	Findings	findings = {0};
 
-	initStringInfo(&note);
-	member_notes_cluster(&note, &facts);
-	return note.data;
+	member_notes_cluster(&findings, &facts);
+	return findings_note(&findings);
 }
 
 #define ASSERT_SAYS(text) \

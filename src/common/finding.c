@@ -1,0 +1,82 @@
+/*-------------------------------------------------------------------------
+ *
+ * finding.c
+ *		Lists of findings, and the note that is made of one.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef FRONTEND
+#include "postgres.h"
+#else
+#include "postgres_fe.h"
+#endif
+
+#include "common/finding.h"
+#include "lib/stringinfo.h"
+
+const char *const severity_names[SEVERITIES] = {
+	[SEVERITY_CRITICAL] = "critical",
+	[SEVERITY_WARNING] = "warning",
+	[SEVERITY_UNKNOWN] = "unknown",
+	[SEVERITY_NOTICE] = "notice"
+};
+
+const FindingKind finding_kinds[FINDING_CODES] = {
+#define FINDING(symbol, name, severity, remedy) [symbol] = {name, severity, remedy},
+#include "common/finding_list.h"
+#undef FINDING
+};
+
+Finding
+finding_make(FindingCode code, int node_id, const char *text)
+{
+	Finding		finding = {code, finding_kinds[code].severity, node_id, text, NULL};
+
+	return finding;
+}
+
+void
+findings_append(Findings *findings, Finding finding)
+{
+	size_t		size = (findings->count + 1) * sizeof(Finding);
+
+	findings->items = findings->items == NULL ? palloc(size) : repalloc(findings->items, size);
+	findings->items[findings->count++] = finding;
+}
+
+void
+findings_add(Findings *findings, FindingCode code, int node_id, const char *text)
+{
+	findings_append(findings, finding_make(code, node_id, text));
+}
+
+static char *
+render(const Findings *findings, bool with_details)
+{
+	StringInfoData note;
+
+	initStringInfo(&note);
+	for (int i = 0; i < findings->count; i++)
+	{
+		const Finding *finding = &findings->items[i];
+
+		if (finding->severity == SEVERITY_NOTICE)
+			continue;
+		appendStringInfo(&note, "%s%s", note.len > 0 ? "; " : "", finding->text);
+		if (with_details && finding->detail != NULL)
+			appendStringInfo(&note, ": %s", finding->detail);
+	}
+	return note.data;
+}
+
+char *
+findings_note(const Findings *findings)
+{
+	return render(findings, true);
+}
+
+char *
+findings_public_note(const Findings *findings)
+{
+	return render(findings, false);
+}
