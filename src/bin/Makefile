@@ -1,8 +1,10 @@
 # Builds and installs pg_leaderctl; the Makefile of the source tree calls it.
-# A program of libpq's: of the extension's sources it includes ../common only.
+# A program of libpq's: of the extension's sources it has ../common, and the arithmetic of
+# the membership from the core.  Their objects lie here, apart from those of the server.
 
 PROGRAM = pg_leaderctl
-OBJS = $(patsubst %.c,%.o,$(sort $(wildcard *.c */*.c)))
+OBJS = $(patsubst %.c,%.o,$(sort $(wildcard *.c */*.c))) \
+	$(patsubst ../common/%.c,common_%.o,$(sort $(wildcard ../common/*.c))) raft_membership.o raft_quorum.o
 
 EXTENSION_VERSION := $(shell sed -n "s/^default_version = '\(.*\)'/\1/p" ../../pg_leader.control)
 PG_CPPFLAGS = -I.. -I$(libpq_srcdir) -DPG_LEADER_VERSION='"$(EXTENSION_VERSION)"'
@@ -25,7 +27,14 @@ include $(PGXS)
 override LIBS := -lm
 
 # As in the Makefile of the source tree: PGXS may know no dependencies.
-$(OBJS): Makefile $(wildcard */*.h ../common/*.h) ../../pg_leader.control ../../build/flags
+$(OBJS): Makefile $(wildcard */*.h ../common/*.h ../raft/*.h) ../../pg_leader.control ../../build/flags
+
+common_%.o: ../common/%.c
+	$(CC) $(CFLAGS) $(CPPFLAGS) -DFRONTEND -c -o $@ $<
+
+# The core is C99, and declares variables after statements.
+raft_%.o: ../raft/%.c
+	$(CC) $(CFLAGS) $(CPPFLAGS) -Wno-declaration-after-statement -c -o $@ $<
 
 # {"name", major, minor} for each function and view, from the scripts of the versions.
 # A script that leads back creates only what its version has had.

@@ -12,7 +12,6 @@
 
 #include "bin/check/check.h"
 #include "bin/cluster/view.h"
-#include "pqexpbuffer.h"
 
 static const char *const peers_query =
 "SELECT node_id, host, port, reachable, priority, standing,"
@@ -27,7 +26,7 @@ typedef enum PeerColumn
 	PEER_REACHABLE,				/* empty while the ticker does not run */
 	PEER_PRIORITY,
 	PEER_STANDING,
-	PEER_DROP_REASON
+	PEER_DROP_REASON			/* for servers without records */
 } PeerColumn;
 
 /* --- each server's own status --------------------------------------------- */
@@ -48,18 +47,18 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 	int			id = (int) ctl_view_number(node, CTL_STATUS_NODE_ID, CTL_NONE);
 	int			other;
 
-	if (ctl_view_same_cluster(node, summary) && (check->is_stored || check->node_count == 0) &&
-		(id < 0 || id >= check->node_count || check->nodes[id].role == CTL_ROLE_NONE ||
+	if (ctl_view_same_cluster(node, summary) && (check->is_stored || check->membership.count == 0) &&
+		(id < 0 || id >= check->membership.count || check->membership.members[id].role == RAFT_NODE_NONE ||
 		 strcmp(status_of(check, server, CTL_STATUS_NODE_ROLE), "removed") == 0))
 	{
-		ctl_check_add(check, CTL_WARNING, "node", server, CTL_NONE,
+		ctl_check_add(check, SEVERITY_WARNING, "node", server, CTL_NONE,
 					  "it was removed from the cluster, or was never added",
 					  "Stop it and take it out of the clients' lists of hosts, or let it join.");
 		return;
 	}
-	if (!ctl_view_same_cluster(node, summary) || id < 0 || id >= check->node_count)
+	if (!ctl_view_same_cluster(node, summary) || id < 0 || id >= check->membership.count)
 	{
-		ctl_check_add(check, CTL_WARNING, "node", server, CTL_NONE,
+		ctl_check_add(check, SEVERITY_WARNING, "node", server, CTL_NONE,
 					  "it belongs to another cluster",
 					  "Name the servers of one cluster.  If it is a member, correct pg_leader.cluster and pg_leader.cluster_name.");
 		return;
@@ -74,7 +73,7 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 	}
 	else if (strcmp(status_of(check, server, CTL_STATUS_STARTED_AT),
 					status_of(check, other, CTL_STATUS_STARTED_AT)) != 0)
-		ctl_check_add(check, CTL_CRITICAL, "node", server, CTL_NONE,
+		ctl_check_add(check, SEVERITY_CRITICAL, "node", server, CTL_NONE,
 					  psprintf("the servers %s and %s both have this node ID",
 							   check->ctl->nodes[other].server->name, node->server->name),
 					  "Stop one of them, or correct its pg_leader.node_id.");
@@ -90,7 +89,7 @@ find_unfitness(const CtlCheck *check, int server)
 	if (strcmp(status_of(check, server, CTL_STATUS_ROLE), "down") == 0)
 		return "its ticker process does not run";
 	if (check->servers[server].node_id == check->leader_id || role[0] == '\0' ||
-		check->nodes[check->servers[server].node_id].wanted_role == CTL_ROLE_WITNESS)
+		check->membership.members[check->servers[server].node_id].wanted == RAFT_NODE_WITNESS)
 		return NULL;
 	if (state[0] != '\0' && strcmp(state, "streaming") != 0)
 		return psprintf("its server is in state \"%s\"", state);
@@ -103,64 +102,22 @@ static void
 add_unfit(CtlCheck *check, int id, const char *reason)
 {
 	check->nodes[id].is_unfit = true;
-	ctl_check_add(check, CTL_WARNING, "node", CTL_NONE, id,
+	ctl_check_add(check, SEVERITY_WARNING, "node", CTL_NONE, id,
 				  psprintf(ctl_check_is_replica(check, id) ? "node %d, a replica, does not follow the leader: %s" :
 						   "node %d is not ready for a failover: %s", id, reason),
 				  "Its note and its server log say what it waits for.");
-}
-
-/* A phrase of a note ends at a semicolon outside of parentheses. */
-static size_t
-phrase_length(const char *note)
-{
-	size_t		length = 0;
-
-	for (int depth = 0; note[length] != '\0' && (depth > 0 || strncmp(note + length, "; ", 2) != 0); length++)
-		depth += (note[length] == '(') - (note[length] == ')');
-	return length;
-}
-
-/*
- * The note without what other checks find.  If all nodes answer, the check of settings
- * reports the limits that differ.
- */
-static const char *
-note_of(const CtlCheck *check, int server)
-{
-	const char *note = status_of(check, server, CTL_STATUS_NOTE);
-	PQExpBuffer rest = createPQExpBuffer();
-	bool		all_answer = true;
-
-	for (int id = 0; id < check->node_count; id++)
-		all_answer &= check->nodes[id].role == CTL_ROLE_NONE || check->nodes[id].server != CTL_NONE;
-	while (note[0] != '\0')
-	{
-		char	   *phrase = pnstrdup(note, phrase_length(note));
-
-		if (!(all_answer && strncmp(phrase, "max_", strlen("max_")) == 0 && strstr(phrase, " but ")) &&
-			!ctl_check_is_covered(check, phrase))
-			appendPQExpBuffer(rest, "%s%s", rest->len > 0 ? "; " : "", phrase);
-		note += strlen(phrase);
-		note += strspn(note, "; ");
-		pg_free(phrase);
-	}
-	return rest->data;
 }
 
 static void
 check_member(CtlCheck *check, int server)
 {
 	const char *reason = find_unfitness(check, server);
-	const char *note = note_of(check, server);
 
 	if (reason)
 		add_unfit(check, check->servers[server].node_id, reason);
 
-	/* Only the primary knows some of the reasons for these. */
-	if (note[0] != '\0')
-		ctl_check_add(check, strstr(note, "not survive") || strstr(note, "commits wait") ?
-					  CTL_CRITICAL : CTL_WARNING, "note", server, CTL_NONE, note,
-					  "See the server logs of this node and of those that are named, and the manual's page \"Troubleshooting\" (troubleshooting.md).");
+	/* Some things only that server knows, above all the primary. */
+	ctl_check_note(check, server);
 }
 
 /* Before version 0.3, it is inferred from the role. */
@@ -183,15 +140,15 @@ check_leader(CtlCheck *check, const CtlSummary *summary)
 	const char *remedy = "If this lasts more than a few seconds, start the nodes that are down, and see the notes.";
 
 	if (summary->leadership == CTL_LEADERSHIP_NONE)
-		ctl_check_add(check, CTL_CRITICAL, "leader", CTL_NONE, CTL_NONE,
+		ctl_check_add(check, SEVERITY_CRITICAL, "leader", CTL_NONE, CTL_NONE,
 					  check->has_failover ? "there is no leader, so no server takes writes" :
 					  "there is no leader", remedy);
 	else if (summary->leadership == CTL_LEADERSHIP_WITHOUT_LEASE)
-		ctl_check_add(check, CTL_CRITICAL, "leader", (int) (summary->leader - ctl->nodes), CTL_NONE,
+		ctl_check_add(check, SEVERITY_CRITICAL, "leader", (int) (summary->leader - ctl->nodes), CTL_NONE,
 					  "it is reported as the leader, but does not hold the lease", remedy);
 	else if (summary->leader && check->has_failover &&
 			 !takes_writes(check, (int) (summary->leader - ctl->nodes)))
-		ctl_check_add(check, CTL_CRITICAL, "leader", (int) (summary->leader - ctl->nodes), CTL_NONE,
+		ctl_check_add(check, SEVERITY_CRITICAL, "leader", (int) (summary->leader - ctl->nodes), CTL_NONE,
 					  "it leads, but takes no writes", remedy);
 }
 
@@ -204,6 +161,7 @@ check_status(CtlCheck *check)
 	ctl_view_ask_status(ctl->servers, ctl->nodes, ctl->count, ctl->limit_us);
 	summary = ctl_view_judge(ctl->nodes, ctl->count);
 	check->leader_id = summary.leader_id;
+	ctl_check_read_findings(check);
 	if (summary.told_by)
 		ctl_check_members(check, summary.told_by);
 
@@ -225,10 +183,10 @@ check_status(CtlCheck *check)
 		check->has_failover |= ctl_view_has_failover(&ctl->nodes[server]);
 		check_member(check, server);
 	}
-	if (check->node_count > 0)
+	if (check->membership.count > 0)
 		check_leader(check, &summary);
 	if (ctl_view_find_primaries(ctl->nodes, ctl->count) == CTL_PRIMARIES_RIVAL)
-		ctl_check_add(check, CTL_CRITICAL, "leader", CTL_NONE, CTL_NONE,
+		ctl_check_add(check, SEVERITY_CRITICAL, "leader", CTL_NONE, CTL_NONE,
 					  "more than one server of one database takes writes",
 					  "\"pg_leaderctl status\" names them.  Stop all but one, and rebuild the others from it.");
 }
@@ -261,21 +219,32 @@ find_reporter(const CtlCheck *check, int id, const char *reachable)
 	return CTL_NONE;
 }
 
+/* Empty if that server does not drop the peer's datagrams. */
+static const char *
+drop_reason(const CtlCheck *check, int server, int peer)
+{
+	const Finding *drop = ctl_check_find(check, server, FINDING_DATAGRAMS_DROPPED, peer);
+
+	if (!check->servers[server].has_records)
+		return peer_field(check, server, peer, PEER_DROP_REASON);
+	return drop && drop->detail ? drop->detail : "";
+}
+
 /* Each node sends to each other one about once a second, also between standbys. */
 static void
 check_udp(CtlCheck *check, int server, int peer)
 {
 	int			id = check->servers[server].node_id;
-	const char *reason = peer_field(check, server, peer, PEER_DROP_REASON);
+	const char *reason = drop_reason(check, server, peer);
 
 	if (strcmp(peer_field(check, server, peer, PEER_REACHABLE), "f") != 0)
 		return;
 	if (reason[0] != '\0')
-		ctl_check_add(check, CTL_CRITICAL, "udp", server, peer,
+		ctl_check_add(check, SEVERITY_CRITICAL, "udp", server, peer,
 					  psprintf("it drops the UDP datagrams of node %d: %s", peer, reason),
 					  "Give both nodes the same secret, pg_leader.cluster and pg_leader.cluster_name.");
 	else if (!check->nodes[peer].is_down)
-		ctl_check_add(check, CTL_CRITICAL, "udp", server, peer,
+		ctl_check_add(check, SEVERITY_CRITICAL, "udp", server, peer,
 					  psprintf("it receives no UDP datagrams from node %d", peer),
 					  psprintf("Open UDP port %s on %s for %s in the firewall, and port %s in the other direction.",
 							   peer_field(check, server, id, PEER_PORT),
@@ -293,7 +262,7 @@ check_absent(CtlCheck *check, int id)
 
 	if (witness == CTL_NONE || find_reporter(check, id, "t") != CTL_NONE)
 	{
-		ctl_check_add(check, is_replica ? CTL_NOTICE : CTL_UNKNOWN, "node", CTL_NONE, id,
+		ctl_check_add(check, is_replica ? SEVERITY_NOTICE : SEVERITY_UNKNOWN, "node", CTL_NONE, id,
 					  psprintf("could not check node %d: none of the given servers answers for it", id),
 					  check->silent_count == 0 ? "Name the servers of all nodes." :
 					  check->ctl->count < check->member_count ?
@@ -302,7 +271,7 @@ check_absent(CtlCheck *check, int id)
 		return;
 	}
 	check->nodes[id].is_down = check->nodes[id].is_unfit = true;
-	ctl_check_add(check, is_replica ? CTL_NOTICE : CTL_WARNING, "node", CTL_NONE, id,
+	ctl_check_add(check, is_replica ? SEVERITY_NOTICE : SEVERITY_WARNING, "node", CTL_NONE, id,
 				  psprintf("node %d%s is down or cut off: no node hears it", id, is_replica ? ", a replica," : ""),
 				  psprintf("Start its server.  If that runs, open UDP port %s on %s in the firewall.",
 						   peer_field(check, witness, id, PEER_PORT),
@@ -326,8 +295,8 @@ check_node(CtlCheck *check, int id)
 		add_unfit(check, id, psprintf("it has no vote, as its standing is \"%s\"",
 									  peer_field(check, witness, id, PEER_STANDING)));
 	node->never_leads = strcmp(peer_field(check, witness, id, PEER_PRIORITY), "0") == 0;
-	if (node->never_leads && node->wanted_role == CTL_ROLE_VOTER)
-		ctl_check_add(check, CTL_NOTICE, "node", CTL_NONE, id,
+	if (node->never_leads && check->membership.members[id].wanted == RAFT_NODE_VOTER)
+		ctl_check_add(check, SEVERITY_NOTICE, "node", CTL_NONE, id,
 					  psprintf("node %d has priority 0, so it does not become the leader", id),
 					  "If that is not intended, raise its pg_leader.priority.");
 }
@@ -339,9 +308,9 @@ ctl_commands_check(Ctl *ctl)
 
 	check_status(&check);
 	ctl_check_ask(&check, "udp", peers_query);
-	for (int id = 0; id < check.node_count; id++)
+	for (int id = 0; id < check.membership.count; id++)
 	{
-		if (check.nodes[id].role != CTL_ROLE_NONE)
+		if (check.membership.members[id].role != RAFT_NODE_NONE)
 			check_node(&check, id);
 	}
 	if (check.is_stored && check.has_failover)

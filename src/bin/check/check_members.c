@@ -18,45 +18,53 @@
  * ----------
  */
 
-static CtlRole
+static RaftNodeRole
 read_role(const char *name)
 {
-	return strcmp(name, "voter") == 0 ? CTL_ROLE_VOTER :
-		strcmp(name, "witness") == 0 ? CTL_ROLE_WITNESS : CTL_ROLE_REPLICA;
+	return strcmp(name, "voter") == 0 ? RAFT_NODE_VOTER :
+		strcmp(name, "witness") == 0 ? RAFT_NODE_WITNESS : RAFT_NODE_REPLICA;
 }
 
 static void
-make_nodes(CtlCheck *check, int count, CtlRole role)
+make_nodes(CtlCheck *check, int count, RaftNodeRole role)
 {
-	check->node_count = count;
+	check->membership.count = count;
 	check->nodes = pg_malloc0(count * sizeof(CtlCheckedNode));
 	for (int id = 0; id < count; id++)
 	{
 		check->nodes[id].server = CTL_NONE;
-		check->nodes[id].role = check->nodes[id].wanted_role = role;
+		check->membership.members[id].role = check->membership.members[id].wanted = role;
 	}
+}
+
+/* What a server says must not lead outside the membership. */
+static int
+within(int64 number, int most)
+{
+	return (int) Min(Max(number, 0), most);
 }
 
 static int
 id_in(const PGresult *rows, int row)
 {
-	return Max((int) strtol(PQgetvalue(rows, row, CTL_NODES_NODE_ID), NULL, 10), 0);
+	return within(strtol(PQgetvalue(rows, row, CTL_NODES_NODE_ID), NULL, 10), RAFT_MAX_NODES - 1);
 }
 
 static void
-take_node(CtlCheck *check, const PGresult *rows, int row)
+take_node(CtlCheck *check, int told_by, const PGresult *rows, int row)
 {
 	const char *role = PQgetvalue(rows, row, CTL_NODES_ROLE);
 	const char *wanted = PQgetvalue(rows, row, CTL_NODES_WANTED_ROLE);
 	const char *note = PQgetvalue(rows, row, CTL_NODES_NOTE);
 	int			id = id_in(rows, row);
 
-	check->nodes[id].role = read_role(role);
-	check->nodes[id].wanted_role = read_role(wanted);
+	check->membership.members[id].role = read_role(role);
+	check->membership.members[id].wanted = read_role(wanted);
 	if (strcmp(role, wanted) != 0)
-		ctl_check_add(check, CTL_WARNING, "role", CTL_NONE, id,
+		ctl_check_add(check, SEVERITY_WARNING, "role", CTL_NONE, id,
 					  psprintf("node %d is a %s instead of a %s: %s", id, role, wanted, note),
-					  strstr(note, "third node") ? "Add a third node, which may be a witness." :
+					  ctl_check_find(check, told_by, FINDING_THIRD_NODE_NEEDED, id) ?
+					  "Add a third node, which may be a witness." :
 					  psprintf("It gets the role once it runs and has caught up.  If it is gone for good, run \"pg_leaderctl remove %d\".", id));
 }
 
@@ -67,14 +75,14 @@ ctl_check_members(CtlCheck *check, const CtlNode *told_by)
 	CtlNode		answer;
 	int			count = 0;
 
-	check->member_count = (int) ctl_view_number(told_by, CTL_STATUS_NODE_COUNT, 0);
-	check->min_copies = (int) ctl_view_number(told_by, CTL_STATUS_MIN_COPIES, 1);
+	check->member_count = within(ctl_view_number(told_by, CTL_STATUS_NODE_COUNT, 0), RAFT_MAX_NODES);
+	check->membership.min_copies = (int) ctl_view_number(told_by, CTL_STATUS_MIN_COPIES, 1);
 	if (paused && paused[0] == 't')
-		ctl_check_add(check, CTL_CRITICAL, "pause", CTL_NONE, CTL_NONE,
+		ctl_check_add(check, SEVERITY_CRITICAL, "pause", CTL_NONE, CTL_NONE,
 					  "the cluster is paused, so no other node takes over", "Run \"pg_leaderctl resume\".");
 	if (!ctl_view_is_stored(told_by))
 	{
-		make_nodes(check, check->member_count, CTL_ROLE_VOTER);
+		make_nodes(check, check->member_count, RAFT_NODE_VOTER);
 		return;
 	}
 
@@ -82,7 +90,7 @@ ctl_check_members(CtlCheck *check, const CtlNode *told_by)
 	ctl_nodes_ask(check->ctl, told_by, &answer);
 	if (answer.state != CTL_ANSWERED)
 	{
-		ctl_check_add(check, CTL_UNKNOWN, "node", CTL_NONE, CTL_NONE,
+		ctl_check_add(check, SEVERITY_UNKNOWN, "node", CTL_NONE, CTL_NONE,
 					  psprintf("could not read the membership at %s: %s", told_by->server->name, answer.message),
 					  "Connect as a member of pg_monitor, or allow more time with --node-timeout.");
 		exit(ctl_check_report(check));
@@ -90,36 +98,16 @@ ctl_check_members(CtlCheck *check, const CtlNode *told_by)
 	check->is_stored = true;
 	for (int row = 0; row < PQntuples(answer.result); row++)
 		count = Max(count, id_in(answer.result, row) + 1);
-	make_nodes(check, count, CTL_ROLE_NONE);
+	make_nodes(check, count, RAFT_NODE_NONE);
 	for (int row = 0; row < PQntuples(answer.result); row++)
-		take_node(check, answer.result, row);
+		take_node(check, (int) (told_by - check->ctl->nodes), answer.result, row);
 	ctl_query_end(&answer, 1);
 }
 
 bool
 ctl_check_is_replica(const CtlCheck *check, int id)
 {
-	return id >= 0 && id < check->node_count && check->nodes[id].wanted_role == CTL_ROLE_REPLICA;
-}
-
-/* Every node's note repeats these, and tells of each replica that is silent. */
-bool
-ctl_check_is_covered(const CtlCheck *check, const char *phrase)
-{
-	static const char *const signs[] = {
-		"the cluster is paused, so", "new commits are guaranteed", " instead of a ", "do not have their wanted roles",
-		"because min_copies is", "can lower it", "fewer than three voting nodes", "the primary is the only voter"
-	};
-
-	if (strncmp(phrase, "node ", strlen("node ")) == 0 && (strstr(phrase, " silent for ") || strstr(phrase, " never heard")) &&
-		ctl_check_is_replica(check, (int) strtol(phrase + strlen("node "), NULL, 10)))
-		return true;
-	for (size_t i = 0; check->is_stored && i < lengthof(signs); i++)
-	{
-		if (strstr(phrase, signs[i]))
-			return true;
-	}
-	return false;
+	return id >= 0 && id < check->membership.count && check->membership.members[id].wanted == RAFT_NODE_REPLICA;
 }
 
 /* ----------
@@ -127,88 +115,73 @@ ctl_check_is_covered(const CtlCheck *check, const char *phrase)
  * ----------
  */
 
-/* Nodes that have at least that role, or are to have it. */
 static int
-count_nodes(const CtlCheck *check, CtlRole least, bool as_wanted)
+count_wanted_voting(const RaftMembership *membership)
 {
-	int			count = 0;
-
-	for (int id = 0; id < check->node_count; id++)
-		count += (as_wanted ? check->nodes[id].wanted_role : check->nodes[id].role) >= least;
-	return count;
-}
-
-static int
-majority(const CtlCheck *check, bool as_wanted)
-{
-	return count_nodes(check, CTL_ROLE_WITNESS, as_wanted) / 2 + 1;
-}
-
-/* A commit is on as many voters as make a majority, or on all voters if they are fewer. */
-static int
-count_copies(const CtlCheck *check, bool as_wanted)
-{
-	return Max(Min(majority(check, as_wanted), count_nodes(check, CTL_ROLE_VOTER, as_wanted)), check->min_copies);
+	return membership_count_wanted(membership, RAFT_NODE_VOTER) + membership_count_wanted(membership, RAFT_NODE_WITNESS);
 }
 
 void
 ctl_check_copies(CtlCheck *check)
 {
 	const char *remedy = "Bring back the nodes that do not have their wanted roles.";
-	int			voters = count_nodes(check, CTL_ROLE_VOTER, false);
-	int			copies = count_copies(check, false);
-	int			wanted = count_copies(check, true);
+	int			voters = membership_count_role(&check->membership, RAFT_NODE_VOTER);
+	int			copies = membership_copies(&check->membership).needed;
+	int			wanted = readiness_wanted_copies(&check->membership);
 
-	if (voters < check->min_copies)
-		ctl_check_add(check, CTL_CRITICAL, "copies", CTL_NONE, CTL_NONE,
-					  psprintf("commits wait for %d voters, but the cluster has %d", check->min_copies, voters),
+	if (voters < check->membership.min_copies)
+		ctl_check_add(check, SEVERITY_CRITICAL, "copies", CTL_NONE, CTL_NONE,
+					  psprintf("commits wait for %d voters, but the cluster has %d", check->membership.min_copies, voters),
 					  psprintf("%s  Or run \"pg_leaderctl min-copies %d\".", remedy, voters));
 	else if (copies == 1)
-		ctl_check_add(check, CTL_CRITICAL, "copies", CTL_NONE, CTL_NONE,
+		ctl_check_add(check, SEVERITY_CRITICAL, "copies", CTL_NONE, CTL_NONE,
 					  "new commits are guaranteed to be on one node only, so no other node can take over",
 					  wanted == 1 ? "Add a voter with \"pg_leaderctl join\", or make one with \"pg_leaderctl alter\"." :
-					  count_nodes(check, CTL_ROLE_WITNESS, true) < 3 ? "Add a third node, which may be a witness." : remedy);
+					  count_wanted_voting(&check->membership) < 3 ? "Add a third node, which may be a witness." : remedy);
 	else if (copies < wanted)
-		ctl_check_add(check, CTL_WARNING, "copies", CTL_NONE, CTL_NONE,
+		ctl_check_add(check, SEVERITY_WARNING, "copies", CTL_NONE, CTL_NONE,
 					  psprintf("new commits are guaranteed to be on %d nodes instead of %d", copies, wanted), remedy);
+}
+
+static Readiness
+judge(const CtlCheck *check)
+{
+	Fitness		fitness[RAFT_MAX_NODES] = {0};
+
+	for (int id = 0; id < check->membership.count; id++)
+	{
+		if (!check->nodes[id].is_unfit)
+			fitness[id] = check->nodes[id].never_leads ? FITNESS_READY : FITNESS_WILLING;
+	}
+	return readiness_judge(&check->membership, check->leader_id, fitness, check->has_failover);
 }
 
 /* With failover, a node of priority 0 takes over if no other can. */
 void
 ctl_check_quorum(CtlCheck *check)
 {
+	const RaftMembership *membership = &check->membership;
 	const char *remedy = "Bring back the nodes that are down or not ready.";
-	int			voting = count_nodes(check, CTL_ROLE_WITNESS, false);
-	int			needed_voters = check->has_failover ? check->min_copies : 1;
-	int			fit = 0;
-	int			fit_voters = 0;
-	int			willing = 0;
+	int			voting = membership_count_role(membership, RAFT_NODE_VOTER) + membership_count_role(membership, RAFT_NODE_WITNESS);
+	Readiness	readiness = judge(check);
 
-	for (int id = 0; id < check->node_count; id++)
-	{
-		const CtlCheckedNode *node = &check->nodes[id];
-
-		if (id == check->leader_id || node->is_unfit)
-			continue;
-		fit += node->role >= CTL_ROLE_WITNESS;
-		fit_voters += node->role == CTL_ROLE_VOTER;
-		willing += node->role == CTL_ROLE_VOTER && !node->never_leads;
-	}
 	if (voting == 2 && check->is_stored)
-		ctl_check_add(check, CTL_CRITICAL, "quorum", CTL_NONE, CTL_NONE,
+		ctl_check_add(check, SEVERITY_CRITICAL, "quorum", CTL_NONE, CTL_NONE,
 					  "the two voting nodes need each other: if either fails, there is no leader",
 					  "Add a third node, which may be a witness.");
-	else if (fit < majority(check, false))
-		ctl_check_add(check, CTL_CRITICAL, "quorum", CTL_NONE, CTL_NONE,
-					  psprintf("without the leader, %d of %d needed nodes would be ready", fit, majority(check, false)),
-					  count_nodes(check, CTL_ROLE_WITNESS, true) < 3 ? "Use at least three nodes." : remedy);
-	else if (fit_voters < needed_voters)
-		ctl_check_add(check, CTL_CRITICAL, "quorum", CTL_NONE, CTL_NONE,
-					  psprintf("without the leader, %d of %d needed voters would be ready", fit_voters, needed_voters),
-					  count_nodes(check, CTL_ROLE_VOTER, true) > needed_voters ? remedy :
-					  needed_voters > 1 ? "Add a voter, or lower min_copies." : "Add a voter.");
-	else if (willing == 0 && !check->has_failover)
-		ctl_check_add(check, CTL_CRITICAL, "quorum", CTL_NONE, CTL_NONE,
+	else if (readiness.lack == READINESS_LACKS_MAJORITY)
+		ctl_check_add(check, SEVERITY_CRITICAL, "quorum", CTL_NONE, CTL_NONE,
+					  psprintf("without the leader, %d of %d needed nodes would be ready",
+							   readiness.ready_nodes, readiness.majority),
+					  count_wanted_voting(membership) < 3 ? "Use at least three nodes." : remedy);
+	else if (readiness.lack == READINESS_LACKS_VOTERS)
+		ctl_check_add(check, SEVERITY_CRITICAL, "quorum", CTL_NONE, CTL_NONE,
+					  psprintf("without the leader, %d of %d needed voters would be ready",
+							   readiness.ready_voters, readiness.least_voters),
+					  membership_count_wanted(membership, RAFT_NODE_VOTER) > readiness.least_voters ? remedy :
+					  readiness.least_voters > 1 ? "Add a voter, or lower min_copies." : "Add a voter.");
+	else if (readiness.lack == READINESS_LACKS_PRIORITY && !check->has_failover)
+		ctl_check_add(check, SEVERITY_CRITICAL, "quorum", CTL_NONE, CTL_NONE,
 					  "all nodes that could take over have priority 0",
 					  "Raise pg_leader.priority on one of them.");
 }

@@ -164,7 +164,7 @@ static void
 add_refusal(CtlCheck *check, int server, int peer, const char *text)
 {
 	if (!check->nodes[peer].is_refusing)
-		ctl_check_add(check, CTL_CRITICAL, "login", server, peer, text,
+		ctl_check_add(check, SEVERITY_CRITICAL, "login", server, peer, text,
 					  psprintf("The server of node %d is not running, or not listening on that address and TCP port.  Start it, or check its listen_addresses.",
 							   peer));
 	check->nodes[peer].is_refusing = true;
@@ -195,7 +195,7 @@ take_findings(CtlCheck *check)
 		{
 			int			peer = PQgetisnull(rows, row, FINDING_PEER) ? CTL_NONE :
 			(int) strtol(PQgetvalue(rows, row, FINDING_PEER), NULL, 10);
-			bool		has_peer = peer >= 0 && peer < check->node_count;
+			bool		has_peer = peer >= 0 && peer < check->membership.count;
 			const char *name = PQgetvalue(rows, row, FINDING_CHECK);
 			const char *text = PQgetvalue(rows, row, FINDING_TEXT);
 			const char *remedy = PQgetvalue(rows, row, FINDING_REMEDY);

@@ -12,35 +12,28 @@
 #include "bin/cluster/print.h"
 #include "mb/pg_wchar.h"
 
-static const char *const severity_names[CTL_SEVERITIES] = {
-	[CTL_CRITICAL] = "critical",
-	[CTL_WARNING] = "warning",
-	[CTL_UNKNOWN] = "unknown",
-	[CTL_NOTICE] = "notice"
-};
-
-CtlSeverity
+Severity
 ctl_check_severity(const char *name)
 {
-	for (CtlSeverity severity = 0; severity < CTL_SEVERITIES; severity++)
+	for (Severity severity = 0; severity < SEVERITIES; severity++)
 	{
 		if (strcmp(name, severity_names[severity]) == 0)
 			return severity;
 	}
-	return CTL_WARNING;
+	return SEVERITY_WARNING;
 }
 
 /* The list is kept in the order of severity. */
 void
-ctl_check_add(CtlCheck *check, CtlSeverity severity, const char *name, int server,
+ctl_check_add(CtlCheck *check, Severity severity, const char *name, int server,
 			  int peer, const char *text, const char *remedy)
 {
 	int			place = check->finding_count++;
 
-	if (severity == CTL_CRITICAL &&
+	if (severity == SEVERITY_CRITICAL &&
 		(ctl_check_is_replica(check, peer) ||
 		 (server != CTL_NONE && ctl_check_is_replica(check, check->servers[server].node_id))))
-		severity = CTL_WARNING;
+		severity = SEVERITY_WARNING;
 	check->findings = pg_realloc(check->findings, check->finding_count * sizeof(CtlFinding));
 	for (; place > 0 && check->findings[place - 1].severity > severity; place--)
 		check->findings[place] = check->findings[place - 1];
@@ -73,7 +66,7 @@ ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 		remedy = remedy_for_connection(node->message);
 	else if (!remedy)
 		remedy = "Connect as a member of pg_monitor.  If an upgrade is under way, finish it on all nodes, and run ALTER EXTENSION pg_leader UPDATE.";
-	ctl_check_add(check, CTL_UNKNOWN, name, server, CTL_NONE,
+	ctl_check_add(check, SEVERITY_UNKNOWN, name, server, CTL_NONE,
 				  psprintf("could not check: %s", node->message), remedy);
 }
 
@@ -83,11 +76,11 @@ node_of(const CtlCheck *check, const CtlFinding *finding)
 	return finding->server == CTL_NONE ? CTL_NONE : check->servers[finding->server].node_id;
 }
 
-/* The worst severity that counts; CTL_NOTICE: all is well. */
-static CtlSeverity
+/* The worst severity that counts; SEVERITY_NOTICE: all is well. */
+static Severity
 result_of(const CtlCheck *check)
 {
-	return check->finding_count > 0 ? check->findings[0].severity : CTL_NOTICE;
+	return check->finding_count > 0 ? check->findings[0].severity : SEVERITY_NOTICE;
 }
 
 /* --- text ----------------------------------------------------------------- */
@@ -136,17 +129,17 @@ print_finding(const CtlCheck *check, const CtlFinding *finding)
 static void
 print_findings(const CtlCheck *check)
 {
-	static const char *const verdicts[CTL_SEVERITIES] = {
-		[CTL_CRITICAL] = "The cluster might not survive a failover now.",
-		[CTL_WARNING] = "The cluster needs attention.",
-		[CTL_UNKNOWN] = "Not everything could be checked.",
-		[CTL_NOTICE] = "The cluster is ready for a failover."
+	static const char *const verdicts[SEVERITIES] = {
+		[SEVERITY_CRITICAL] = "The cluster might not survive a failover now.",
+		[SEVERITY_WARNING] = "The cluster needs attention.",
+		[SEVERITY_UNKNOWN] = "Not everything could be checked.",
+		[SEVERITY_NOTICE] = "The cluster is ready for a failover."
 	};
 
 	for (int i = 0; i < check->finding_count; i++)
 		print_finding(check, &check->findings[i]);
 	printf("%s\n", verdicts[result_of(check)]);
-	if (check->node_count > 0 && !check->has_failover)
+	if (check->membership.count > 0 && !check->has_failover)
 		printf("Only the election of a leader was checked, as pg_leader.failover is off.\n");
 }
 
@@ -175,9 +168,9 @@ print_json(const CtlCheck *check)
 	PQExpBuffer json = createPQExpBuffer();
 
 	ctl_json_open(json, '{');
-	add_text(json, "result", result_of(check) == CTL_NOTICE ? "ok" : severity_names[result_of(check)]);
+	add_text(json, "result", result_of(check) == SEVERITY_NOTICE ? "ok" : severity_names[result_of(check)]);
 	ctl_json_key(json, "failover");
-	if (check->node_count == 0)
+	if (check->membership.count == 0)
 		ctl_json_null(json);
 	else
 		ctl_json_bool(json, check->has_failover);
@@ -210,7 +203,7 @@ ctl_check_report(const CtlCheck *check)
 	else if (!check->ctl->quiet)
 		print_findings(check);
 
-	if (result_of(check) == CTL_NOTICE)
+	if (result_of(check) == SEVERITY_NOTICE)
 		return CTL_YES;
-	return result_of(check) == CTL_UNKNOWN ? CTL_CANNOT_TELL : CTL_NO;
+	return result_of(check) == SEVERITY_UNKNOWN ? CTL_CANNOT_TELL : CTL_NO;
 }

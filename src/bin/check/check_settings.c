@@ -126,7 +126,7 @@ compare_setting(CtlCheck *check, int first, int row)
 		appendPQExpBuffer(text, " on node %d", check->servers[server].node_id);
 	}
 	if (differs)
-		ctl_check_add(check, PQgetvalue(rows, row, SETTING_IS_IMPORTANT)[0] == 't' ? CTL_WARNING : CTL_NOTICE,
+		ctl_check_add(check, PQgetvalue(rows, row, SETTING_IS_IMPORTANT)[0] == 't' ? SEVERITY_WARNING : SEVERITY_NOTICE,
 					  "settings", CTL_NONE, CTL_NONE, text->data,
 					  "Set the same value on all nodes, then reload or restart them.  ALTER SYSTEM changes only one node.");
 	destroyPQExpBuffer(text);
@@ -156,7 +156,7 @@ ctl_check_settings(CtlCheck *check)
 
 		/* pg_settings silently leaves out what the user may not see. */
 		if (!find_value(node, "shared_preload_libraries"))
-			ctl_check_add(check, CTL_UNKNOWN, "settings", server, CTL_NONE,
+			ctl_check_add(check, SEVERITY_UNKNOWN, "settings", server, CTL_NONE,
 						  "could not check all settings: permission denied",
 						  "Connect as a member of pg_monitor.");
 		for (int row = 0; row < PQntuples(node->result); row++)
