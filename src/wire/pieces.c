@@ -5,6 +5,8 @@
  *
  *-------------------------------------------------------------------------
  */
+#include <string.h>
+
 #include "wire/pieces.h"
 
 #include "wire/wire_bytes.h"
@@ -58,7 +60,7 @@ pieces_encode(const WireConfig *config, int32_t to, const uint8_t *list,
 	put_number(datagram + OFFSET_FINGERPRINT, 8, config->name_fingerprint);
 	put_number(datagram + OFFSET_HASH, 8, add_to_hash(HASH_BASIS, list, length));
 	memcpy(datagram + PIECE_HEADER_SIZE, list + (size_t) index * PIECE_CAPACITY, share);
-	return put_tag(config, datagram, share + OVERHEAD) ? share + OVERHEAD : 0;
+	return wire_put_tag(config, datagram, share + OVERHEAD) ? share + OVERHEAD : 0;
 }
 
 bool
@@ -93,7 +95,7 @@ pieces_decode(const WireConfig *config, const uint8_t *datagram, size_t length,
 		return WIRE_DROP_ADDRESSEE;
 	if (header->from == RAFT_NO_NODE)
 		return WIRE_DROP_SENDER;
-	if (!check_tag(config, datagram, length))
+	if (!wire_check_tag(config, datagram, length))
 		return WIRE_DROP_TAG;
 
 	piece->hash = get_number(datagram + OFFSET_HASH, 8);

@@ -338,7 +338,7 @@ wire_encode(const WireConfig *config, const RaftMessage *message,
 
 	if (is_stored)
 		put_membership(d, message);
-	return put_tag(config, d, length) ? length : 0;
+	return wire_put_tag(config, d, length) ? length : 0;
 }
 
 static bool
@@ -404,7 +404,7 @@ wire_decode_body(const WireConfig *config,
 	const uint8_t *d = datagram;
 	RaftMessage decoded;
 
-	if (!check_tag(config, d, wire_length(d)))
+	if (!wire_check_tag(config, d, wire_length(d)))
 		return WIRE_DROP_TAG;
 
 	memset(&decoded, 0, sizeof(decoded));
@@ -484,4 +484,30 @@ wire_drop_name(WireDrop drop)
 	if ((unsigned int) drop >= WIRE_DROP_REASONS)
 		return NULL;
 	return drop_names[drop];
+}
+
+bool
+wire_put_tag(const WireConfig *config, uint8_t *datagram, size_t length)
+{
+	uint8_t    *tag = datagram + length - WIRE_TAG_SIZE;
+
+	if (config->tag != NULL)
+		return config->tag(config->tag_context, datagram, length - WIRE_TAG_SIZE, tag);
+	memset(tag, 0, WIRE_TAG_SIZE);
+	return config->verify == NULL;
+}
+
+/*
+ * With no secret a tag is refused, not ignored: that a peer signs while this
+ * node does not is a mistake in the configuration, and must show.
+ */
+bool
+wire_check_tag(const WireConfig *config, const uint8_t *datagram, size_t length)
+{
+	static const uint8_t no_tag[WIRE_TAG_SIZE] = {0};
+	const uint8_t *tag = datagram + length - WIRE_TAG_SIZE;
+
+	if (config->verify != NULL)
+		return config->verify(config->tag_context, datagram, length - WIRE_TAG_SIZE, tag);
+	return config->tag == NULL && memcmp(tag, no_tag, WIRE_TAG_SIZE) == 0;
 }

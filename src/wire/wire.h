@@ -230,6 +230,10 @@ extern WireDrop wire_decode_body(const WireConfig *config,
 								 const WireHeader *header,
 								 RaftMessage *message);
 
+/* Fill in, and verify, the tag at the end of any datagram of that length. */
+extern bool wire_put_tag(const WireConfig *config, uint8_t *datagram, size_t length);
+extern bool wire_check_tag(const WireConfig *config, const uint8_t *datagram, size_t length);
+
 /*
  * Words for logs and views: "length", "queue full", ...; constant.  "none"
  * for WIRE_OK, NULL for what is no WireDrop.
