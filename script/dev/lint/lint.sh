@@ -114,13 +114,18 @@ check_extension_includes()
 			[ "$(layer_of "$other")" -lt "${layer:-99}" ] || echo "src/$file includes $header, which is no layer above"
 		done
 	done
+}
 
-	# Within a folder, headers have an order.
-	for file in src/*.h src/*/*.h src/failover/*/*.h; do
-		for header in $(includes_of "$file"); do
-			[ ! -f "src/$header" ] || echo "src/$header $file"
-		done
-	done | { tsort >/dev/null; } 2>&1
+# A file and its header are one module.  The files of the core call each other,
+# as parts of one algorithm.
+check_circles()
+{
+	local module header
+	grep -HoE '^#include "[^"]+"' "${product_files[@]}" | grep -v '^src/raft/' |
+		sed -E 's!^src/(.*)\.[ch]:#include "(.*)\.h"!\1 \2!' |
+		while read -r module header; do
+			[ ! -f "src/$header.h" ] || echo "$header $module"
+		done | { tsort >/dev/null; } 2>&1
 }
 
 check_core_includes()
@@ -257,6 +262,11 @@ check_versions()
 	sed -n "1 { /^pg-leader ($control-[0-9]*) /! s/^/debian\/changelog: /p }" debian/changelog
 }
 
+check_mutants()
+{
+	script/dev/test/mutate.pl check
+}
+
 check_paths()
 {
 	grep -nHE '(^|[^[:alnum:]_.$}-])/(home|root|work|farm|Users)(/|\b)' "${files[@]}" || true
@@ -317,12 +327,14 @@ run "ends of lines and files" check_text
 run "layers: includes of the extension" check_extension_includes
 run "layers: includes of core and wire" check_core_includes
 run "layers: includes of pg_leaderctl" check_program_includes
+run "layers: no circle of includes" check_circles
 run "layers: symbols of core and wire" check_core_symbols
 run "exports of the library" check_exports
 run "imports of the library" check_imports
 run "shellcheck" check_shell
 run "cppcheck" check_cppcheck
 run "banned functions" check_banned
+run "a mutant for each rule, and all apply" check_mutants
 run "one version" check_versions
 run "no path of one machine" check_paths
 run "no marks of unfinished work" check_marks

@@ -3,9 +3,11 @@
 #
 #	quick	make check; with PROVE_TESTS or REGRESS, only the tests that these name
 #	rest	what make check-all adds to that
+#	ci		most of "rest", for .ci/run
 #	long	make check-long
 #
-# The first stage that fails ends the run.  docs/testing.md describes the tiers.
+# A stage that fails does not end the run, unless it is a build that the others
+# need.  docs/testing.md describes the tiers.
 set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
 
@@ -14,8 +16,8 @@ dev=script/dev
 # Each main feature once.  All other TAP tests belong to "rest".
 quick_tests=(t/{802,400,500,634,110,202,310,140,100,300,302,108,608,014,102,122,006,800}_*.pl)
 
-# These wait for most of a minute or more, so they start first.
-slow_tests=(t/{312,806,116,402,210,206,700,600,156,160,602,804,816,372,822,824,512}_*.pl)
+# Each tour of the manual exists for two layouts; "ci" runs it in one.
+second_layouts=(t/{804,810}_*.pl)
 
 # without 'EXCLUDED...' FILE...
 without()
@@ -27,7 +29,17 @@ without()
 	done
 }
 
+# longest_first FILE...: by the times of record_times.sh, so that no long test
+# runs alone at the end.  A new file may be long, too.
+longest_first()
+{
+	printf '%s\n' "$@" |
+		awk 'NR == FNR { seconds[$2] = $1; next } NF { print ($1 in seconds ? seconds[$1] : 9999), $1 }' $dev/test/times.txt - |
+		sort -s -k 1,1nr | cut -d ' ' -f 2
+}
+
 times=()
+failures=0
 
 # stage TITLE COMMAND...
 stage()
@@ -37,9 +49,14 @@ stage()
 	heading "$title"
 	"$@" || status=$?
 	printf -v line '%5d s  %s' $((SECONDS - began)) "$title"
-	[ "$status" -eq 0 ] || line+=': FAILED'
+	if [ "$status" -ne 0 ]; then
+		line+=': FAILED'
+		failures=$((failures + 1))
+	fi
 	times+=("$line")
-	[ "$status" -eq 0 ] || exit "$status"
+
+	# An interrupt is meant for the whole run.
+	[ "$status" -lt 128 ] || exit "$status"
 }
 
 finish()
@@ -56,7 +73,9 @@ finish()
 # their copies.
 build()
 {
+	local before=$failures
 	[ ! -w . ] || stage "$@"
+	[ "$failures" -eq "$before" ] || exit 1
 }
 
 # server_tests 'REGRESSION TESTS' TAP_TEST...
@@ -66,6 +85,7 @@ server_tests()
 	shift
 	mapfile -t as_root < <(root_tests "$@")
 	mapfile -t as_user < <(without "${as_root[*]}" "$@")
+	mapfile -t as_user < <(longest_first "${as_user[@]}")
 	[ -z "$regress" ] ||
 		stage "regression tests" $dev/test/as_test_user.sh $dev/test/run_tests.sh regress "$regress"
 	[ ${#as_user[@]} -eq 0 ] ||
@@ -96,13 +116,24 @@ tier_quick()
 		"${quick_tests[@]}"
 }
 
-tier_rest()
+# all_but_quick [EXCLUDED_TEST...]
+all_but_quick()
 {
 	local others
-	mapfile -t others < <(without "${quick_tests[*]} ${slow_tests[*]}" t/*.pl)
+	mapfile -t others < <(without "${quick_tests[*]} $*" t/*.pl)
 	stage "simulator, explorer, fuzz corpus" $dev/test/check_core.sh rest
 	stage "upgrade" $dev/upgrade/check_upgrade.sh
-	SCENARIOS=all server_tests '' "${slow_tests[@]}" "${others[@]}"
+	server_tests '' "${others[@]}"
+}
+
+tier_rest()
+{
+	SCENARIOS=all all_but_quick
+}
+
+tier_ci()
+{
+	SEEDS=300 all_but_quick "${second_layouts[@]}"
 }
 
 # loses_commits VARIABLE=VALUE...: whether make check-data fails, and for that reason.
@@ -139,7 +170,7 @@ tier_long()
 	stage "Debian package" make check-deb
 }
 
-[ $# -gt 0 ] || die "usage: check.sh quick|rest|long..."
+[ $# -gt 0 ] || die "usage: check.sh quick|rest|ci|long..."
 for tier; do
 	[ "$(type -t "tier_$tier")" = function ] || die "there is no tier \"$tier\""
 	[ "$tier" != quick ] || continue
@@ -157,3 +188,4 @@ trap finish EXIT
 for tier; do
 	"tier_$tier"
 done
+[ "$failures" -eq 0 ]
