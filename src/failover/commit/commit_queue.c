@@ -3,6 +3,8 @@
  * commit_queue.c
  *		Wakes the backends that sleep in PostgreSQL's wait for synchronous replication.
  *
+ * Runs in the members' walsenders, and in the ticker.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

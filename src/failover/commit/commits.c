@@ -4,22 +4,48 @@
  *		What clients are told of their commits: nothing that a later primary may
  *		not know.
  *
- * Runs in every process that has transactions, at their ends:
+ * A commit is acknowledged when confirm(), in this file, returns: only then does PostgreSQL
+ * go on to tell the client.  It returns when walsenders_committed() (walsenders.c) has reached
+ * the commit record, that is, when a quorum has it on disk.
+ *
+ * PostgreSQL alone lets a client go if it does not want to wait for standbys, or if its wait
+ * is ended: then the commit stands, and the next failover may lose it.  Here every commit
+ * waits, whatever synchronous_commit says.  handle_event() sees each transaction's end:
  *
  *	before the commit	no lease: refuse, or in a background worker wait for it.
  *						Have PostgreSQL wait for the standbys
- *	its wait is			disconnect the client, and go on waiting: the commit is
- *	interrupted			"abandoned", and still invisible
- *	after its wait		count the copies.  If they are too few, note in shared
- *						memory that a visible commit is in doubt, and go on
- *						waiting, with all locks
+ *	its wait is			disconnect the client instead of telling it "COMMIT", and
+ *	interrupted			go on waiting: the commit is "abandoned", and still invisible
+ *	after its wait		confirm() counts the copies.  If they are too few, it notes
+ *						in shared memory that a visible commit is in doubt, and goes
+ *						on waiting, with all locks
  *	nothing written		wait until no commit is in doubt
  *
- * No clock decides whether a commit is safe: one life of a server is one
- * leadership, and standbys confirm only to the leader of their term.
+ * What a server inherits when it becomes the primary is visible before it is safe, and so is
+ * a commit that PostgreSQL lets go too early.  Whoever has seen that gets no answer either,
+ * until it cannot be lost any more: otherwise a client that tries again would be told that
+ * its row is there.
  *
- * After a commit nothing may fail: PostgreSQL cannot take it back, and would end
- * the whole server.
+ * A copy counts only if a member has it.  A standby proves by its name which member it is,
+ * and each member has one walsender at most.  That walsender counts the copies after each
+ * report, and wakes the backends whose commits have become safe.
+ *
+ * No clock decides whether a commit is safe: one life of a server is one leadership, and
+ * standbys confirm only to the leader of their term (stream/stream.c).  The lease only makes
+ * a former primary refuse its clients early.
+ *
+ * After a commit nothing may fail: PostgreSQL cannot take it back, and would end the whole
+ * server.  With pg_leader.commit_quorum off, nobody waits.
+ *
+ *	all processes with	this file		the end of a transaction
+ *	transactions
+ *	backends			write_gate.c	before a statement: who may write, and read; also
+ *										on a witness
+ *	walsenders			standby_auth.c	admits a member, and acts on its reports
+ *						member_name.c	the name and its proof, which the walreceiver makes
+ *						commit_queue.c	wakes the waiting commits; also in the ticker, when
+ *										the quorum changes
+ *	any process			walsenders.c	counts the copies, by the core's rule
  *
  *-------------------------------------------------------------------------
  */

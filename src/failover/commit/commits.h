@@ -4,19 +4,7 @@
  *		What clients are told of their commits: nothing that a later primary may
  *		not know.
  *
- * PostgreSQL lets a client go if it does not want to wait for standbys, or if its
- * wait is ended: then the commit stands, and the next failover may lose it.  Here
- * every commit waits, whatever synchronous_commit says, and a client whose wait
- * was ended loses its connection instead of being told "COMMIT".
- *
- * Its process goes on waiting, so that the commit stays invisible.
- *
- * What a server inherits when it becomes the primary is visible before it is safe,
- * and so is a commit that PostgreSQL lets go too early.  Whoever has seen that gets no
- * answer either, until it cannot be lost any more: otherwise a client that tries again
- * would be told that its row is there.
- *
- * With pg_leader.commit_quorum off, nobody waits.
+ * commits.c explains the design.
  *
  *-------------------------------------------------------------------------
  */

@@ -3,6 +3,9 @@
  * member_name.c
  *		What a member's walreceiver is called, and how it proves to be that member's.
  *
+ * The walreceiver makes a name, and the walsender checks it.  Whoever tests a login
+ * (stream/peer_probe.h) makes one, too.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

@@ -3,6 +3,8 @@
  * standby_auth.c
  *		Which walsenders serve members, and so count as copies of a commit.
  *
+ * Runs in walsenders.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

@@ -3,6 +3,8 @@
  * walsenders.c
  *		The processes that send this server's WAL, and what they know.
  *
+ * Runs in any process that has shared memory.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

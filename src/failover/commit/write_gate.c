@@ -3,8 +3,8 @@
  * write_gate.c
  *		What clients may do: only the leader writes.
  *
- * Runs in backends and walsenders.  On a primary that leads, a statement pays for
- * a look at the lease (lease_cell.h), which takes no lock.
+ * Runs in backends and walsenders, also those of a witness.  On a primary that leads, a
+ * statement pays for a look at the lease (lease_cell.h), which takes no lock.
  *
  *-------------------------------------------------------------------------
  */
@@ -429,9 +429,9 @@ is_administration(Node *statement)
 
 static void
 witness_process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
-				ProcessUtilityContext context, ParamListInfo parameters,
-				QueryEnvironment *environment, DestReceiver *receiver,
-				QueryCompletion *completion)
+						ProcessUtilityContext context, ParamListInfo parameters,
+						QueryEnvironment *environment, DestReceiver *receiver,
+						QueryCompletion *completion)
 {
 	bool		was_administering = is_administering;
 

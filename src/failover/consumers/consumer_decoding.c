@@ -5,6 +5,8 @@
  *
  * PostgreSQL has no hook there, but it decodes through the table RmgrTable.
  *
+ * Runs in walsenders and backends that decode.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

@@ -1,7 +1,34 @@
 /*-------------------------------------------------------------------------
  *
  * consumer_gate.c
- *		How far consumers may read WAL, and their wait for more.
+ *		Consumers get no WAL that a majority lacks.
+ *
+ * A consumer is whatever reads WAL and is no member: logical decoding, pg_receivewal, a
+ * standby outside the cluster.  PostgreSQL serves it all that is flushed, though a failover
+ * may lose that.  The consumer would then have changes that the database never had, and could
+ * not follow the next primary.
+ *
+ * So each consumer is held at the commit position, consumer_gate_limit().  A primary counts
+ * its standbys' reports; a standby has the position from the last heartbeat.  Once the cluster
+ * has left a timeline, its limit is the fork, for ever, and who wants more gets an error.
+ *
+ * PostgreSQL has no hook for this.  Logical decoding is held before each record, through
+ * RmgrTable, so that no plugin or SQL function can get around it.  A physical stream is held
+ * in the walsender's output, through PqCommMethods, and passed on in whole records.  Base
+ * backups and pg_leader's own tools are exempt, as a primary may need them to get its quorum
+ * back.
+ *
+ * Without a quorum a consumer waits without a limit, and "note" says so.  Only a shutdown
+ * ends that wait: the cluster has no primary meanwhile, so no consumer may delay it for long.
+ *
+ *	all of the following	this file				the limit, the wait, and the shutdown
+ *	walsenders and			consumer_decoding.c		holds logical decoding
+ *	backends that decode
+ *	walsenders that			consumer_stream.c		holds physical streams, and the history
+ *	serve no member									of a new timeline
+ *							whole_records.c			where a stream can be cut
+ *
+ * That a consumer's slot survives a failover is the matter of slots/.
  *
  *-------------------------------------------------------------------------
  */

@@ -1,17 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * consumer_gate.h
- *		Consumers get no WAL that a majority lacks.
+ *		How far consumers may read WAL, and their wait for more.
  *
- * A consumer is whatever reads WAL and is no member: logical decoding, pg_receivewal, a
- * standby outside the cluster.  PostgreSQL serves it all that is flushed, though a failover
- * may lose that.  This file says how far WAL is committed, and waits for more:
- *
- *	consumer_decoding.h		holds each record before it is decoded
- *	consumer_stream.h		holds physical streams, and the history of a new timeline
- *	consumer_gate.h		ends the walsenders that would delay a shutdown
- *
- * A primary counts its standbys' reports.  A standby has the position from the last heartbeat.
+ * consumer_gate.c explains the design.
  *
  *-------------------------------------------------------------------------
  */

@@ -7,6 +7,8 @@
  * kept here, and counts as pending output.  So the walsender reads no further WAL, but its
  * loop goes on with replies, keepalives and timeouts, and the wait is in its attempt to flush.
  *
+ * Runs in the walsenders that serve no member.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

@@ -3,6 +3,8 @@
  * whole_records.c
  *		Where a piece of a WAL stream can be cut.
  *
+ * Pure; for the walsenders that serve no member.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

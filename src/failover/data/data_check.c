@@ -3,6 +3,36 @@
  * data_check.c
  *		Checks what the election rules assume of this node's data.
  *
+ * An election compares positions: a timeline, which is a term, and where the WAL ends.  That
+ * keeps commits only if three things hold, and an operator or a disk can break each:
+ *
+ * 1. Only the leader of term T has written timeline T.  But a server can be promoted by hand,
+ *    run without pg_leader, or get another cluster's data directory.  So pg_leader records in
+ *    the data directory how it has left it, and the postmaster compares that with PostgreSQL's
+ *    own files before recovery destroys the evidence.  Data that fails is "foreign".
+ * 2. A node has all WAL that it has confirmed.  But data can be restored from a backup, and
+ *    WAL can be damaged.  So the confirmed position is recorded apart from the data, in the
+ *    state directory.  A node that has less is "marked" in the core, and catches up before
+ *    its vote counts again.
+ * 3. A lower position is an older copy of the same WAL.  The nodes of a new cluster have no
+ *    record of that, so they compare digests of their WAL first.
+ *
+ * After a start, the node has no position, and receives no WAL, until check_at_start() knows
+ * its data to be the cluster's, and to be either complete or marked.  Foreign data never gets
+ * a position, so it is not elected, and its timeline is not taken for a term; it is replaced
+ * by a clone.  While the node follows, check_while_following() looks for WAL that is damaged,
+ * or that the leader cannot have sent.
+ *
+ *	failover worker		this file			the verdict
+ *						wal_digest.c		digests, for pipeline/bootstrap.c
+ *	postmaster and		origin.c			keeps the record of point 1, by which
+ *	failover worker							origin_rules.c judges
+ *	those two, and		progress.c			the record of point 2
+ *	the walreceiver		timelines.c			makes a timeline's number that of its term
+ *	ticker, and others	position.c			the position that the core is told
+ *						other_nodes.c		which other nodes have data
+ *	startup process		tablespace_place.c	a tablespace whose location this host lacks
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
@@ -39,8 +69,6 @@ static RaftPosition first_position;
  * (marker_file.h) whose number is the cluster ID.  The one in the state directory also
  * has the system identifier.  It is written last, and both count only if it names the
  * present cluster: so neither force nor a crash between the two looks like other data.
- *
- * Runs in the failover worker.
  * ----------
  */
 

@@ -3,12 +3,7 @@
  * data_check.h
  *		Checks what the election rules assume of this node's data.
  *
- * After a start, the node has no position, and receives no WAL, until its data is
- * known to be the cluster's (origin.h) and to be either complete (progress.h) or
- * marked.  Foreign data never gets a position, so it is not elected, and its
- * timeline is not taken for a term.
- *
- * Runs in the failover worker, on a standby.
+ * For the failover worker.  data_check.c explains the design.
  *
  *-------------------------------------------------------------------------
  */

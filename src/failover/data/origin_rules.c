@@ -3,6 +3,8 @@
  * origin_rules.c
  *		Decides whether anything but pg_leader has written a data directory.
  *
+ * Pure; for the postmaster, the failover worker and a single-user server.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

@@ -3,6 +3,8 @@
  * other_nodes.c
  *		What the membership means for this node's data.
  *
+ * Runs in the failover worker and in the ticker.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

@@ -3,7 +3,8 @@
  * position.c
  *		How far this server's data has come, as the core wants to know it.
  *
- * Runs in the ticker, before each decision that rests on it.
+ * Runs in the ticker, before each decision that rests on it; position.h names the functions
+ * that are for other processes.
  *
  *-------------------------------------------------------------------------
  */

@@ -3,7 +3,8 @@
  * tablespace_place.c
  *		Where on this host a tablespace can be.
  *
- * Runs in recovery, and in the postmaster during a rejoin.
+ * Runs in the startup process, and in the postmaster during a rejoin;
+ * tablespace_replay_watch(), in the failover worker.
  *
  *-------------------------------------------------------------------------
  */
@@ -136,8 +137,6 @@ tablespace_place_create(const char *links, Oid oid, const char *location)
 
 /* ----------
  * Replay of CREATE TABLESPACE, also on a host that lacks the location
- *
- * Runs in the startup process; tablespace_replay_watch(), in the failover worker.
  * ----------
  */
 

@@ -3,6 +3,8 @@
  * checkpoint.c
  *		Checkpoints of a primary, for which the failover worker does not block.
  *
+ * Runs in the failover worker.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

@@ -6,6 +6,8 @@
  * PostgreSQL cannot turn a primary into a standby, or replace its data, while it runs.  So
  * this process exits with status 2.  The postmaster then ends all others, and starts anew.
  *
+ * Runs in the failover worker.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

@@ -1,11 +1,50 @@
 /*-------------------------------------------------------------------------
  *
  * failover_worker.c
- *		Drives the server through its life cycle (shared/lifecycle_rules.h).
+ *		The life cycle of a server: from standby to primary, and to its next start.
  *
- * The core decides who leads, in the ticker.  This process carries that out, as it takes
- * time, and some of it a restart.  In each turn it observes events.  If the table has a
- * transition for one of them it makes that, and otherwise it runs the state's action.
+ * The core decides who leads, in the ticker, which must never wait.  The failover worker
+ * carries that out, as it takes time, and some of it a restart.  In each turn it observes
+ * events.  If the table in shared/lifecycle_rules.c has a transition for one of them it makes
+ * that, and otherwise it runs the state's action; see take_turn().  Other processes never
+ * change the state.  They report facts in Lifecycle, and test the state's gates, such as "may
+ * write" or "may receive".  docs/lifecycle.md shows all states.
+ *
+ * PostgreSQL can promote a standby, but cannot turn a primary back.  So a server's life runs
+ * one way, and has one leadership at most:
+ *
+ * 1. Every start is a standby's.  The postmaster rewinds or clones first, if that is due.
+ * 2. Once its data is checked (data/data_check.c), the node has a position, and follows the
+ *    leader.  Queries and pauses on the standby are not allowed to hold that up.
+ * 3. An elected node stops receiving, replays all that it has, and asks the ticker whether it
+ *    still leads.  It is promoted to the timeline whose number is its term, and takes writes
+ *    when a quorum has the first record of that timeline.
+ * 4. A primary that hands over on purpose checks its successor first.  Then it writes no more
+ *    WAL, and resigns when the successor has all of it, so nothing has to be rewound.  A
+ *    primary that is shut down goes on leading until its data is written, or hands over.
+ * 5. A primary that has handed over or was deposed, and a standby that needs other data,
+ *    begin their next life.  This worker exits with status 2, which PostgreSQL takes for a
+ *    crash.  The postmaster ends all processes, and executes itself anew with the same process
+ *    ID, so that no service manager notices.
+ *
+ * Any process may be killed between two steps.  So the state is in shared memory, and the next
+ * worker goes on from there.
+ *
+ *	postmaster		startup.c			installs all hooks of failover, and prepares each start
+ *					restart.c			executes the postmaster anew
+ *					leftovers.c			removes files that would mislead recovery; also in
+ *										the startup process
+ *	failover worker	this file			the loop, and the events; turn.h: what an action gets
+ *					transition.c		the one place where the state changes
+ *					follow.c			step 2
+ *					promote.c			step 3
+ *					switchover_check.c	step 4: what has to hold first
+ *					switchover.c		step 4, with sessions.c and checkpoint.c
+ *					demote.c			step 5
+ *	any process		shutdown.c			how far a shutdown has come; the resignation that
+ *										the postmaster sends last
+ *
+ * The ticker's side is in pipeline/database.c and pipeline/requests.c.
  *
  *-------------------------------------------------------------------------
  */

@@ -3,6 +3,8 @@
  * follow.c
  *		The actions of a standby: it keeps its walreceiver on the leader.
  *
+ * Runs in the failover worker.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

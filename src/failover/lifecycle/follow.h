@@ -19,7 +19,7 @@ extern bool follow_is_confirming(const Turn *turn);
 /* Does recovery wait for the rest of a record that will never come? */
 extern bool follow_meets_torn_record(const Turn *turn);
 
-/* In each turn: a failure to connect to a former leader is no news. */
+/* In each turn: a failure to connect to a former leader no longer matters. */
 extern void follow_forget_failure(const Turn *turn);
 
 /* The action of the states in which the walreceiver may connect. */

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * leftovers.c
- *		Removes what a power failure can leave, and PostgreSQL cannot start with.
+ *		Removes leftover files that would stop or mislead recovery.
  *
- * Runs in the postmaster.  Nothing is synced, as each start does this again.
+ * The first part runs in the postmaster, the second in the startup process.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,7 +22,9 @@
 #include "storage/lwlock.h"
 
 /* ----------
- * What PostgreSQL cannot start with
+ * What a power failure can leave, and PostgreSQL cannot start with
+ *
+ * Nothing is synced, as each start does this again.
  * ----------
  */
 
@@ -78,8 +80,6 @@ leftovers_remove(const char *directory)
  * 17 on the name has an epoch, which it guesses wrong for a future transaction ID (as of
  * 18.6).  The file stays, and the record is then skipped because there is a file.  As the
  * primary, the server would not have the transaction.
- *
- * Runs in the startup process.
  * ----------
  */
 

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * leftovers.h
- *		Removes what a power failure can leave, and PostgreSQL cannot start with.
+ *		Removes leftover files that would stop or mislead recovery.
  *
  *-------------------------------------------------------------------------
  */

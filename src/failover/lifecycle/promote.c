@@ -3,6 +3,8 @@
  * promote.c
  *		The actions by which an elected standby becomes the primary.
  *
+ * Runs in the failover worker.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

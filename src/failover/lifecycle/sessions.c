@@ -6,6 +6,8 @@
  * PGPROC is read without a lock.  A value that is a moment old costs a transaction its
  * time to finish, or the caller one more look.
  *
+ * Runs in the failover worker.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

@@ -3,6 +3,8 @@
  * switchover_check.c
  *		What has to hold before a primary ends any session for a switchover.
  *
+ * Runs in the failover worker.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

@@ -3,6 +3,8 @@
  * transition.c
  *		The one place where the state of the life cycle changes.
  *
+ * Runs in the failover worker, and during a rejoin in the postmaster.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

@@ -1,7 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * configuration.c
- *		Checks what the configuration files would do to the server at its next start.
+ *		Checks what the configuration files would do to the server at its next start,
+ *		and keeps them from losing pg_leader.
+ *
+ * The checks run in the postmaster, the launcher, the failover worker and its children, and
+ * backends; the guard, in the postmaster, the launcher, and the backend of ALTER SYSTEM.
  *
  *-------------------------------------------------------------------------
  */

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * configuration.h
- *		Checks what the configuration files would do to the server at its next start.
+ *		Checks what the configuration files would do to the server at its next start,
+ *		and keeps them from losing pg_leader.
  *
  *-------------------------------------------------------------------------
  */

@@ -3,9 +3,35 @@
  * server_settings.c
  *		The settings of PostgreSQL's that failover depends on.
  *
- * An operator who starts a server with a wrong one is told so, and it does not start.
- * A restart in place reads the configuration again too, but nobody attends it and the
- * cluster may need the node.  So there the setting is overridden, with a warning.
+ * A member restarts in place after each leadership, with nobody attending, and always starts
+ * as a standby.  Its configuration must allow for that, whatever is done to it meanwhile:
+ *
+ * 1. Some settings cannot work, such as fsync = off or a recovery target.  An operator who
+ *    starts a server with one is told so, and it does not start.  In a restart in place the
+ *    cluster may need the node, so there the setting is overridden, with a warning.  Others,
+ *    such as synchronous_standby_names, are pg_leader's own, and are always overridden.
+ * 2. The files may have errors, or have lost pg_leader.  A restart in place then waits until
+ *    they are corrected, and a switchover that needs this node is refused.  ALTER SYSTEM cannot
+ *    remove pg_leader, and a reload that would is ignored.
+ * 3. A member may be started without pg_leader all the same.  Then only PostgreSQL can keep it
+ *    from taking writes, so its data directory always has a standby.signal, also on a primary.
+ * 4. PostgreSQL stops a standby whose max_connections, or a related limit, is below the
+ *    primary's.  A member skips that check, and restarts with a higher value if a table in
+ *    shared memory does overflow.
+ *
+ *	postmaster				this file			point 1; any process renews
+ *												synchronous_standby_names
+ *	postmaster, launcher,	configuration.c		point 2
+ *	failover worker,
+ *	backends
+ *	postmaster, launcher,	standby_signal.c	point 3
+ *	failover worker,
+ *	walsenders
+ *	postmaster,				standby_limits.c	point 4
+ *	startup process
+ *	postmaster, walsenders	setting_table.c		replaces a setting's hook or variable
+ *
+ * pg_leader's own settings are defined in src/settings.c.
  *
  *-------------------------------------------------------------------------
  */

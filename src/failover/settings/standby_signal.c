@@ -3,6 +3,9 @@
  * standby_signal.c
  *		Keeps a member from taking writes if it is started without pg_leader.
  *
+ * Runs in the postmaster, the failover worker, the launcher and walsenders, and in the
+ * processes of a server that starts without recovery; standby_signal.h says which does what.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

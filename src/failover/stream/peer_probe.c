@@ -3,6 +3,8 @@
  * peer_probe.c
  *		Tries this node's replication login at another node.
  *
+ * Runs in backends, and in children of the failover worker.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"

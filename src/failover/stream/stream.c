@@ -1,18 +1,43 @@
 /*-------------------------------------------------------------------------
  *
  * stream.c
- *		A standby's stream of WAL: where it ends, and what is confirmed.
+ *		A standby's stream of WAL: from whom it comes, and what is confirmed.
  *
- * Runs in the walreceiver; stream_install(), in the postmaster, from which the
- * walreceiver inherits the table.  Subscriptions use the same table, and are left
- * alone.
+ * PostgreSQL's walreceiver goes on doing all the work.  It talks to the other server through
+ * a table of functions, and some of them are ours:
  *
- * When another node leads, the walreceiver's stream seems to end, and the next one
- * comes from there: without a new process, which takes longer than an election.
+ *	connect		adds the address of the leader to the user's primary_conninfo,
+ *				and waits while there is nobody to follow
+ *	identify	notes on which timeline the leader is
+ *	start		finds out whether this server's WAL is part of the stream's
+ *				history, and waits if the two have diverged
+ *	receive		ends the stream when this node votes for another leader
+ *	send		tells the other server only what raft_reported_lsn() allows
  *
- * What must stay true: a flush is published in shared memory before it is sent,
- * and whose records may be confirmed is read after that.  PostgreSQL sees to the
- * first (XLogWalRcvFlush()), failover_state.h to the second.
+ * Subscriptions use the same table, and are left alone.
+ *
+ * The last two keep commits safe.  A node that has voted in a later term confirms nothing
+ * more to the former leader, so that one cannot commit what the next may lack.  For this, a
+ * flush must be published in shared memory before it is sent, and whose records may be
+ * confirmed must be read after that.  PostgreSQL sees to the first (XLogWalRcvFlush()),
+ * failover_state.h to the second.  confirmed_lsn() decides.
+ *
+ * When another node leads, the walreceiver's stream seems to end, and the next one comes from
+ * there: without a new process, which takes longer than an election.
+ *
+ * A standby may be unable to follow: it has WAL that the leader lacks, or the leader has
+ * removed WAL that it needs.  The walreceiver only reports that in Lifecycle, and the failover
+ * worker plans the rewind or the clone (rejoin/).
+ *
+ * Standbys do not stream from each other, so a login that fails would show only after a
+ * failover.  Each node therefore tries its login at all others from time to time, and before
+ * a switchover at the successor.
+ *
+ *	walreceiver			this file		the functions; the postmaster installs them
+ *						stream_source.c	whom to follow, and whether that is possible
+ *	failover worker		peer_login.c	when to try a login, and what to report
+ *	its child, backends	peer_probe.c	tries one
+ *	any process			conninfo.c		makes connection strings of primary_conninfo
  *
  *-------------------------------------------------------------------------
  */

@@ -1,7 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * stream_source.c
- *		Whom a standby follows, and how its walreceiver connects to that node.
+ *		Whom a standby follows, how its walreceiver connects to that node, and
+ *		whether it can follow.
+ *
+ * Runs in the walreceiver.
  *
  *-------------------------------------------------------------------------
  */

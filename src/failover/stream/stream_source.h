@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * stream_source.h
- *		Whom a standby follows, and how its walreceiver connects to that node.
+ *		Whom a standby follows, how its walreceiver connects to that node, and
+ *		whether it can follow.
  *
  * Walreceiver only.
  *
