@@ -66,6 +66,22 @@ enum
 	END_IMMEDIATE
 };
 
+/* How far the others have come in a hand-over. */
+enum
+{
+	STAGE_LAGS,
+	STAGE_HAS_ALL,
+	STAGE_RESIGNED,
+	STAGE_ELECTED,
+	STAGE_PROMOTED
+};
+
+/* What others take for each step: long enough to notice a worker that does not wait. */
+#define STEP_NS			(50 * CLOCK_NS_PER_MS)
+
+/* A worker that still waits then would do so for ever. */
+#define LIMIT_NS		(600 * CLOCK_NS_PER_S)
+
 #define PID(process)	(100 + (process))
 
 static PGPROC processes[PROCESS_COUNT];
@@ -73,7 +89,11 @@ static PROC_HDR proc_header = {.allProcs = processes,.allProcCount = PROCESS_COU
 static WalSndCtlData *wal_sender_memory;
 
 static void (*meanwhile) (void);
-static int	sleeps;
+static int	stage;
+static int	last_stage;			/* where the others stop */
+static uint64 started_ns;
+static uint64 stepped_ns;
+static bool is_client_told;
 static int	late_records;		/* each is inserted right after a flush */
 static bool has_dirty_buffers;
 static bool is_refused;
@@ -217,7 +237,7 @@ RequestCheckpoint(int flags)
 int
 WaitLatch(Latch *latch, int wakeEvents, long timeout, uint32 wait_event_info)
 {
-	assert_true(sleeps++ < 100000);
+	assert_true(timeout > 0 && now_ns - started_ns < LIMIT_NS);
 	now_ns += (uint64) timeout * CLOCK_NS_PER_MS;
 	if (meanwhile != NULL)
 		meanwhile();
@@ -265,7 +285,7 @@ kill(pid_t pid, int signal_number)
 	else
 	{
 		assert_int_equal(pid, PID(CLIENT));
-		processes[CLIENT].wait_event_info = sleeps >= 20 ? PG_WAIT_LWLOCK : 0;
+		is_client_told = true;
 	}
 	return 0;
 }
@@ -305,8 +325,11 @@ set_up(void **state)
 	meanwhile = NULL;
 	postmaster_status = PM_STATUS_READY;
 	ShutdownRequestPending = false;
-	has_dirty_buffers = is_refused = false;
-	late_records = sleeps = checkpoints = workers_let_go = 0;
+	has_dirty_buffers = is_refused = is_client_told = false;
+	stage = STAGE_LAGS;
+	last_stage = STAGE_PROMOTED;
+	started_ns = stepped_ns = now_ns;
+	late_records = checkpoints = workers_let_go = 0;
 	return 0;
 }
 
@@ -315,6 +338,15 @@ tear_down(void **state)
 {
 	shared_fixture_end();
 	return 0;
+}
+
+static bool
+is_time_for_next_step(void)
+{
+	if (now_ns - stepped_ns < STEP_NS)
+		return false;
+	stepped_ns = now_ns;
+	return true;
 }
 
 static bool
@@ -362,24 +394,28 @@ switch_over(void)
 static void
 successor_catches_up(void)
 {
-	if (sleeps <= 12)
-		assert_int_equal(is_ready(), sleeps > 10);
-	if (sleeps == 10)
-		WalSndCtl->walsnds[0].flush = end;
-	if (sleeps == 12)
+	if (stage == STAGE_LAGS)
+		assert_false(is_ready());
+	if (stage == last_stage || !is_time_for_next_step() || (stage == STAGE_HAS_ALL && !is_ready()))
+		return;
+	switch (++stage)
 	{
-		shared_fixture_publish(RAFT_NO_NODE, TERM, 0);
-		shared_state->published.raft.must_stop = true;
-	}
-	if (sleeps == 14)
-	{
-		shared_state->published.raft.leader_id = SUCCESSOR;
-		shared_state->published.raft.leader_term = TERM + 1;
-	}
-	if (sleeps == 100)
-	{
-		processes[REQUESTER].wait_event_info = WAIT_EVENT_CLIENT_READ;
-		shared_state->published.peers[SUCCESSOR].position.timeline = TERM + 1;
+		case STAGE_HAS_ALL:
+			WalSndCtl->walsnds[0].flush = end;
+			break;
+		case STAGE_RESIGNED:
+			shared_fixture_publish(RAFT_NO_NODE, TERM, 0);
+			shared_state->published.raft.must_stop = true;
+			break;
+		case STAGE_ELECTED:
+			shared_state->published.raft.leader_id = SUCCESSOR;
+			shared_state->published.raft.leader_term = TERM + 1;
+			processes[CLIENT].wait_event_info = PG_WAIT_LWLOCK;
+			break;
+		case STAGE_PROMOTED:
+			processes[REQUESTER].wait_event_info = WAIT_EVENT_CLIENT_READ;
+			shared_state->published.peers[SUCCESSOR].position.timeline = TERM + 1;
+			break;
 	}
 }
 
@@ -388,7 +424,8 @@ test_successor_has_all_before_the_primary_goes(void **state)
 {
 	meanwhile = successor_catches_up;
 	assert_int_equal(outcome_of(switch_over), END_RESTART);
-	assert_int_equal(sleeps, 100);
+	assert_int_equal(stage, STAGE_PROMOTED);
+	assert_true(is_client_told);
 }
 
 /* The last record fills a page, or a whole segment. */
@@ -434,13 +471,16 @@ test_successor_that_has_gone(void **state)
 	pg_atomic_write_u32(&shared_state->failover.followers[SUCCESSOR], PID(WALSENDER) + 1);
 	assert_int_equal(outcome_of(switch_over), END_NONE);
 	assert_int_equal(shared_state->lifecycle.cause, ON_SWITCHOVER_FAILED);
-	assert_true(sleeps <= 2000);
+	assert_true(is_refused);
+	assert_false(is_client_told);
 }
 
+/* The successor would be ready in a moment. */
 static void
 withdraw_request(void)
 {
 	shared_state->lifecycle.switchover.number++;
+	successor_catches_up();
 }
 
 static void
@@ -449,7 +489,6 @@ test_request_that_is_withdrawn(void **state)
 	meanwhile = withdraw_request;
 	assert_int_equal(outcome_of(switch_over), END_NONE);
 	assert_int_equal(shared_state->lifecycle.state, SERVER_PRIMARY);
-	assert_int_equal(sleeps, 1);
 	assert_false(is_refused);
 }
 
@@ -474,7 +513,7 @@ end_clients(void)
 {
 	assert_false(shutdown_may_exit());
 	assert_int_equal(checkpoints, 0);
-	if (sleeps == 5)
+	if (is_time_for_next_step())
 		processes[CLIENT].pid = processes[REQUESTER].pid = 0;
 }
 
@@ -485,7 +524,7 @@ test_workers_stay_until_all_is_written(void **state)
 	postmaster_status = PM_STATUS_STOPPING;
 	meanwhile = end_clients;
 	switchover_at_shutdown();
-	assert_int_equal(sleeps, 5);
+	assert_int_equal(processes[CLIENT].pid, 0);
 	assert_int_equal(checkpoints, 1);
 	assert_int_equal(workers_let_go, 1);
 	assert_true(shutdown_may_exit());
@@ -498,16 +537,9 @@ test_long_checkpoint_is_left_out(void **state)
 	has_dirty_buffers = true;
 	meanwhile = successor_catches_up;
 	assert_int_equal(outcome_of(switchover_at_shutdown), END_IMMEDIATE);
-	assert_int_equal(sleeps, 100);
+	assert_int_equal(stage, STAGE_PROMOTED);
 	assert_int_equal(checkpoints, 0);
 	assert_true(shared_state->lifecycle.has_successor);
-}
-
-static void
-nobody_is_elected(void)
-{
-	if (sleeps < 14)
-		successor_catches_up();
 }
 
 /* As when all servers are stopped at once. */
@@ -516,17 +548,12 @@ test_checkpoint_if_nobody_takes_over(void **state)
 {
 	processes[CLIENT].pid = 0;
 	has_dirty_buffers = true;
-	meanwhile = nobody_is_elected;
+	meanwhile = successor_catches_up;
+	last_stage = STAGE_RESIGNED;
 	assert_int_equal(outcome_of(switchover_at_shutdown), END_NONE);
+	assert_int_equal(stage, last_stage);
 	assert_int_equal(checkpoints, 1);
 	assert_true(shutdown_has_closed());
-}
-
-static void
-successor_is_not_promoted(void)
-{
-	if (sleeps < 100)
-		successor_catches_up();
 }
 
 static void
@@ -534,8 +561,10 @@ test_checkpoint_if_the_successor_is_not_promoted(void **state)
 {
 	processes[CLIENT].pid = 0;
 	has_dirty_buffers = true;
-	meanwhile = successor_is_not_promoted;
+	meanwhile = successor_catches_up;
+	last_stage = STAGE_ELECTED;
 	assert_int_equal(outcome_of(switchover_at_shutdown), END_NONE);
+	assert_int_equal(stage, last_stage);
 	assert_int_equal(checkpoints, 1);
 }
 
@@ -552,7 +581,8 @@ test_server_that_does_not_stop(void **state)
 static void
 postmaster_tells_this_worker(void)
 {
-	ShutdownRequestPending = sleeps >= 5;
+	if (is_time_for_next_step())
+		ShutdownRequestPending = true;
 }
 
 static void
@@ -561,7 +591,6 @@ test_worker_that_is_told_last(void **state)
 	postmaster_status = PM_STATUS_STOPPING;
 	meanwhile = postmaster_tells_this_worker;
 	assert_true(shutdown_is_under_way());
-	assert_int_equal(sleeps, 5);
 }
 
 /* Its sessions may stay for ever, which those of a former primary must not. */
@@ -581,7 +610,7 @@ test_no_shutdown_costs_no_time(void **state)
 	ShutdownRequestPending = false;
 	postmaster_status = NULL;
 	assert_false(shutdown_is_under_way());
-	assert_int_equal(sleeps, 0);
+	assert_int_equal(now_ns, started_ns);
 }
 
 #define TEST(function) \
