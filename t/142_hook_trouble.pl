@@ -1,6 +1,6 @@
 # If this broke, a hook that fails, hangs or talks too much would go unnoticed,
 # would keep those after it from ever running, or would fill the disk with its
-# words; and the last one to run might not be of the last news.
+# words; and the last one to run might not be of the last change.
 
 use strict;
 use warnings;
@@ -125,7 +125,7 @@ my @attempts = map { [ split / / ] } lines_in('attempts');
 my @last     = @attempts[ -3 .. -1 ];
 is(join(' ', map { $_->[1] } @last),
 	'1 2 3', 'repeated: until it succeeds, attempts are counted');
-is($last[0][0],                $last[2][0], 'repeated: the news is the same');
+is($last[0][0],                $last[2][0], 'repeated: the change is the same');
 is(counters()->{hook_retries}, 2,           'repeated: this is counted');
 like(
 	$cluster->log_of(0, $from),
@@ -147,16 +147,16 @@ $cluster->wait_for(
 	sub {
 		grep { /^$term 5 0$/ } lines_in('stubborn');
 	},
-	'attempts for newer news');
+	'attempts for a newer change');
 my @stubborn = map { [ split / / ] } lines_in('stubborn');
 my ($begin) =
   grep { $stubborn[$_][0] == $term && $stubborn[$_][2] == 0 } 0 .. $#stubborn;
-is($stubborn[$begin][1], 1, 'newer news begins with its first attempt');
+is($stubborn[$begin][1], 1, 'a newer change begins with its first attempt');
 is( scalar(
 		grep { $_->[0] == $first_term && $_->[2] == 0 }
 		  @stubborn[ $begin .. $#stubborn ]),
 	0,
-	'and nothing is repeated for the news before');
+	'and nothing is repeated for the change before');
 
 # Another command ends the repetitions, and waits for the next change.  While a
 # thousand questions are asked, there would be many.
@@ -439,7 +439,7 @@ is( join(' ', lines_in('first')),
 	"begin $first_term end $first_term",
 	'changed while it runs: it goes on to its end, and is the last');
 is(join(' ', lines_in('second')),
-	$term, 'while it runs, newer news coalesces into the newest');
+	$term, 'while it runs, a newer change coalesces into the newest');
 $after = counters();
 is($after->{hook_runs} - $before->{hook_runs}, 1, 'one run');
 my ($first_sequence) = lines_in('sequence');

@@ -121,7 +121,7 @@ wait_for_hook($follower, @before);
 pass('supervisor killed: the hook runs again with the next change');
 
 #
-# The hook runner ends: it alone is started again, and begins with the news
+# The hook runner ends: it alone is started again, and begins with the change
 # that it has not finished
 #
 
@@ -146,7 +146,7 @@ foreach my $id ($cluster->ids)
 	wait_for_hook($id, @before);
 	my @begun = begun($id);
 	is($begun[-1], $before[-1],
-		"runner of node $id ended: the next one begins anew with its news");
+		"runner of node $id ended: the next one begins anew with its change");
 	isnt($hook->runner($id), $runner,
 		"runner of node $id ended: there is another");
 	is(wait_for_pids($id), $pids,

@@ -51,10 +51,10 @@ hook_command_fault(const char *command)
 }
 
 static const char *
-leader_host(const LeaderChange *news)
+leader_host(const LeaderChange *change)
 {
-	return news->leader_id == RAFT_NO_NODE ? "" :
-		members_address(news->leader_id)->host;
+	return change->leader_id == RAFT_NO_NODE ? "" :
+		members_address(change->leader_id)->host;
 }
 
 static void
@@ -68,7 +68,7 @@ append_safe(StringInfo out, const char *value)
 }
 
 static void
-append_placeholder(StringInfo out, char placeholder, const LeaderChange *news)
+append_placeholder(StringInfo out, char placeholder, const LeaderChange *change)
 {
 	switch (placeholder)
 	{
@@ -76,23 +76,23 @@ append_placeholder(StringInfo out, char placeholder, const LeaderChange *news)
 			appendStringInfo(out, "%d", config_node_id);
 			break;
 		case 'l':
-			appendStringInfo(out, "%d", news->leader_id);
+			appendStringInfo(out, "%d", change->leader_id);
 			break;
 		case 'o':
-			appendStringInfo(out, "%d", news->old_leader);
+			appendStringInfo(out, "%d", change->old_leader);
 			break;
 		case 't':
-			appendStringInfo(out, UINT64_FORMAT, news->term);
+			appendStringInfo(out, UINT64_FORMAT, change->term);
 			break;
 		case 'r':
-			append_safe(out, news->role);
+			append_safe(out, change->role);
 			break;
 		case 'h':
-			append_safe(out, news->leader_id == RAFT_NO_NODE ? NO_HOST :
-						leader_host(news));
+			append_safe(out, change->leader_id == RAFT_NO_NODE ? NO_HOST :
+						leader_host(change));
 			break;
 		case 'p':
-			appendStringInfo(out, "%d", news->leader_port);
+			appendStringInfo(out, "%d", change->leader_port);
 			break;
 		case '%':
 			appendStringInfoChar(out, '%');
@@ -103,7 +103,7 @@ append_placeholder(StringInfo out, char placeholder, const LeaderChange *news)
 }
 
 char *
-hook_command_expand(const char *command, const LeaderChange *news)
+hook_command_expand(const char *command, const LeaderChange *change)
 {
 	StringInfoData out;
 
@@ -113,7 +113,7 @@ hook_command_expand(const char *command, const LeaderChange *news)
 		if (*c != '%')
 			appendStringInfoChar(&out, *c);
 		else
-			append_placeholder(&out, *++c, news);
+			append_placeholder(&out, *++c, change);
 	}
 	return out.data;
 }
@@ -152,13 +152,13 @@ unix_microseconds(TimestampTz time)
 }
 
 char	  **
-hook_command_environment(const LeaderChange *news, int attempt)
+hook_command_environment(const LeaderChange *change, int attempt)
 {
 	char	  **variables = palloc0(VARIABLES_MAX * sizeof(char *));
 
 	/* cppcheck-suppress getpwuidCalled; there is one thread */
 	struct passwd *user = getpwuid(geteuid());
-	bool		is_leader = (news->leader_id == config_node_id);
+	bool		is_leader = (change->leader_id == config_node_id);
 	int			count = 0;
 
 	variables[count++] =
@@ -179,25 +179,25 @@ hook_command_environment(const LeaderChange *news, int attempt)
 	variables[count++] = psprintf("PG_LEADER_NODE_ID=%d", config_node_id);
 	variables[count++] = psprintf("PG_LEADER_CLUSTER_NAME=%s",
 								  config_cluster_name);
-	variables[count++] = psprintf("PG_LEADER_LEADER_ID=%d", news->leader_id);
+	variables[count++] = psprintf("PG_LEADER_LEADER_ID=%d", change->leader_id);
 	variables[count++] = psprintf("PG_LEADER_OLD_LEADER_ID=%d",
-								  news->old_leader);
-	variables[count++] = psprintf("PG_LEADER_TERM=" UINT64_FORMAT, news->term);
-	variables[count++] = psprintf("PG_LEADER_ROLE=%s", news->role);
+								  change->old_leader);
+	variables[count++] = psprintf("PG_LEADER_TERM=" UINT64_FORMAT, change->term);
+	variables[count++] = psprintf("PG_LEADER_ROLE=%s", change->role);
 	variables[count++] = psprintf("PG_LEADER_IS_LEADER=%s",
 								  is_leader ? "true" : "false");
 	variables[count++] = psprintf("PG_LEADER_LEADER_HOST=%s",
-								  leader_host(news));
+								  leader_host(change));
 	variables[count++] = psprintf("PG_LEADER_LEADER_PORT=%d",
-								  news->leader_port);
-	variables[count++] = psprintf("PG_LEADER_REASON=%s", news->reason);
+								  change->leader_port);
+	variables[count++] = psprintf("PG_LEADER_REASON=%s", change->reason);
 	variables[count++] = psprintf("PG_LEADER_SEQUENCE=" UINT64_FORMAT,
-								  news->sequence);
+								  change->sequence);
 	variables[count++] = psprintf("PG_LEADER_START=" INT64_FORMAT,
 								  unix_microseconds(shared_state->hook.start));
 	variables[count++] = psprintf("PG_LEADER_ATTEMPT=%d", attempt);
 	variables[count++] = psprintf("PG_LEADER_SKIPPED=" UINT64_FORMAT,
-								  news->skipped);
+								  change->skipped);
 	Assert(count < VARIABLES_MAX);
 	return variables;
 }

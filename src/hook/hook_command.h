@@ -21,13 +21,13 @@ extern const char *hook_command_fault(const char *command);
  * of them consists of letters, digits, ".", ":", "-", "_" and, in the scope of
  * an IPv6 address, "%".
  */
-extern char *hook_command_expand(const char *command, const LeaderChange *news);
+extern char *hook_command_expand(const char *command, const LeaderChange *change);
 
 /*
  * The whole environment of the command, nothing of the server's own: strings
  * "NAME=value", then NULL; palloc'd.  The attempt, from 1, counts the runs for
- * one news.
+ * one change.
  */
-extern char **hook_command_environment(const LeaderChange *news, int attempt);
+extern char **hook_command_environment(const LeaderChange *change, int attempt);
 
 #endif							/* PG_LEADER_HOOK_COMMAND_H */

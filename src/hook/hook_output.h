@@ -19,7 +19,7 @@
 
 typedef struct HookOutput
 {
-	uint64		sequence;		/* of the news that the run tells of */
+	uint64		sequence;		/* of the change that the run tells of */
 	char		line[HOOK_LINE_MAX + 1];	/* what was not logged yet */
 	int			length;
 	uint64		logged_lines;

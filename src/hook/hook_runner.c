@@ -6,12 +6,12 @@
  * Runs in the hook runner only, a worker of its own that nobody waits for:
  * whatever a command does, elections do not notice.  It learns of changes by
  * the condition variable that the ticker broadcasts; leader_change.h says what is
- * news, and what is told again.
+ * a change, and what is told again.
  *
  * What must stay true:
- *	1. One command at a time, and in the order of the news.  A command is over
+ *	1. One command at a time, and in the order of the changes.  A command is over
  *	   when none of its processes lives.
- *	2. The newest news has a run that was begun after it became known, and was
+ *	2. The newest change has a run that was begun after it became known, and was
  *	   not broken off by this process's end.
  *	3. No run begins that tells what is doubtful by then.
  *	4. However this process ends, nothing of the command outlives it, as far as
@@ -77,7 +77,7 @@ typedef struct Ending
 
 typedef enum RunCause
 {
-	RUN_FOR_NEWS,				/* or for a new command */
+	RUN_FOR_CHANGE,				/* or for a new command */
 	RUN_AFTER_FAILURE,
 	RUN_AFTER_SUCCESS			/* to put right what others have changed.
 								 * While that succeeds, it is not counted, and
@@ -90,7 +90,7 @@ typedef struct Run
 	bool		is_active;		/* some of its processes live */
 	int			output_fd;		/* -1: at its end, or none */
 	HookOutput	output;
-	LeaderChange news;			/* what it tells of */
+	LeaderChange change;		/* what it tells of */
 	int			attempt;		/* from 1; more: repetitions of failed ones */
 	RunCause	cause;
 	char	   *command;		/* as configured when it began; NULL: a former
@@ -175,9 +175,9 @@ take_over(uint64 now_ns)
 	const LeaderListener *listener = &shared_state->hook.listener;
 
 	leader_change_listen(&watch, &shared_state->hook.listener);
-	if (listener->news.sequence == 0 || leader_change_is_untold(&watch))
+	if (listener->newest.sequence == 0 || leader_change_is_untold(&watch))
 		return;
-	run.news = listener->news;
+	run.change = listener->newest;
 	run.attempt = 1;
 	run.ended_ns = now_ns;
 }
@@ -197,7 +197,7 @@ report_not_started(uint64 now_ns, int start_errno)
 	ereport(WARNING,
 			(errcode(ERRCODE_INSUFFICIENT_RESOURCES),
 			 errmsg("could not start pg_leader hook " UINT64_FORMAT " (%s): %m",
-					run.news.sequence, leader_change_describe(&run.news)),
+					run.change.sequence, leader_change_describe(&run.change)),
 			 errdetail("It is retried every second.")));
 }
 
@@ -220,7 +220,7 @@ remember_command(void)
 									  config_on_leader_change);
 }
 
-/* Start the configured command for run.news. */
+/* Start the configured command for run.change. */
 static void
 start_run(uint64 now_ns)
 {
@@ -231,8 +231,8 @@ start_run(uint64 now_ns)
 	int			start_errno;
 
 	run.attempt++;
-	expanded = hook_command_expand(config_on_leader_change, &run.news);
-	environment = hook_command_environment(&run.news, run.attempt);
+	expanded = hook_command_expand(config_on_leader_change, &run.change);
+	environment = hook_command_environment(&run.change, run.attempt);
 	is_started = hook_process_start(expanded, environment, &run.output_fd);
 	start_errno = errno;
 	MemoryContextSwitchTo(old_context);
@@ -248,14 +248,14 @@ start_run(uint64 now_ns)
 	run.started_ns = now_ns;
 	run.has_timed_out = false;
 	run.ending.since_ns = 0;
-	hook_output_begin(&run.output, run.news.sequence,
+	hook_output_begin(&run.output, run.change.sequence,
 					  run.cause == RUN_AFTER_SUCCESS);
 	if (run.cause != RUN_AFTER_SUCCESS)
 		count_start();
 	ereport(DEBUG1,
 			(errmsg_internal("pg_leader hook " UINT64_FORMAT " (%s) begins",
-							 run.news.sequence,
-							 leader_change_describe(&run.news))));
+							 run.change.sequence,
+							 leader_change_describe(&run.change))));
 }
 
 static bool
@@ -265,9 +265,9 @@ is_command_known(void)
 		strcmp(run.command, config_on_leader_change) == 0;
 }
 
-/* The news has no need of a run any more, nor has a next hook runner. */
+/* The change has no need of a run any more, nor has a next hook runner. */
 static void
-finish_news(uint64 now_ns, bool has_failed)
+finish_change(uint64 now_ns, bool has_failed)
 {
 	run.ended_ns = now_ns;
 	run.has_failed = has_failed;
@@ -278,7 +278,7 @@ finish_news(uint64 now_ns, bool has_failed)
 }
 
 /*
- * When to run the command again for the same news.  By the settings as they
+ * When to run the command again for the same change.  By the settings as they
  * are: so these take effect at once.
  */
 static uint64
@@ -295,7 +295,7 @@ again_at_ns(void)
 		run.ended_ns + interval_ms * CLOCK_NS_PER_MS;
 }
 
-/* No command runs: when to start one.  A doubt ends by a look at the news. */
+/* No command runs: when to start one.  A doubt ends by a look at the leader. */
 static uint64
 next_start_ns(void)
 {
@@ -328,21 +328,21 @@ await_former(uint64 now_ns)
 }
 
 static void
-begin_untold_news(uint64 now_ns)
+begin_untold_change(uint64 now_ns)
 {
-	bool		is_first = leader_change_begin(&watch, &run.news);
+	bool		is_first = leader_change_begin(&watch, &run.change);
 
 	run.attempt = 0;
-	run.cause = RUN_FOR_NEWS;
+	run.cause = RUN_FOR_CHANGE;
 	if (config_on_leader_change[0] == '\0')
 	{
 		/* Nobody wants to know. */
 		remember_command();
-		finish_news(now_ns, false);
+		finish_change(now_ns, false);
 		return;
 	}
 	if (is_first)
-		pg_atomic_fetch_add_u64(&shared_state->hook.skipped, run.news.skipped);
+		pg_atomic_fetch_add_u64(&shared_state->hook.skipped, run.change.skipped);
 	start_run(now_ns);
 }
 
@@ -354,11 +354,11 @@ start_if_due(uint64 now_ns)
 		return;
 	if (leader_change_is_untold(&watch))
 	{
-		begin_untold_news(now_ns);
+		begin_untold_change(now_ns);
 		return;
 	}
 	if (!is_command_known())
-		run.cause = RUN_FOR_NEWS;
+		run.cause = RUN_FOR_CHANGE;
 	else
 		run.cause = run.has_failed ? RUN_AFTER_FAILURE : RUN_AFTER_SUCCESS;
 	start_run(now_ns);
@@ -386,7 +386,7 @@ count_end(uint64 took_ns, int status)
 
 	/* Last: a reader that sees it sees the others. */
 	pg_write_barrier();
-	pg_atomic_write_u64(&hook->last_sequence, run.news.sequence);
+	pg_atomic_write_u64(&hook->last_sequence, run.change.sequence);
 }
 
 static const char *
@@ -403,7 +403,7 @@ describe_failure(void)
 static void
 log_end(uint64 now_ns, int status)
 {
-	const char *what = leader_change_describe(&run.news);
+	const char *what = leader_change_describe(&run.change);
 	const char *took = diagnosis_duration(run.started_ns, now_ns);
 	uint64		again_ns = again_at_ns();
 
@@ -412,12 +412,12 @@ log_end(uint64 now_ns, int status)
 		if (run.cause != RUN_AFTER_SUCCESS || run.ending.note_again_ns != 0)
 			ereport(LOG,
 					(errmsg("pg_leader hook " UINT64_FORMAT " (%s) succeeded after %s",
-							run.news.sequence, what, took)));
+							run.change.sequence, what, took)));
 		return;
 	}
 	ereport(WARNING,
 			(errmsg("pg_leader hook " UINT64_FORMAT " (%s) %s with status %d after %s",
-					run.news.sequence, what, describe_failure(), status, took),
+					run.change.sequence, what, describe_failure(), status, took),
 			 again_ns != NEVER &&
 			 !leader_change_is_untold(&watch) ?
 			 errdetail("It will be retried in %d ms unless the leader changes first.",
@@ -444,7 +444,7 @@ static void
 finish_run(uint64 now_ns, int status)
 {
 	run.is_active = false;
-	finish_news(now_ns, status != 0 || run.has_timed_out);
+	finish_change(now_ns, status != 0 || run.has_timed_out);
 
 	/* No process is left that could write: until the pipe is empty. */
 	while (run.output_fd >= 0 &&
@@ -481,8 +481,8 @@ static void
 note_stuck_run(uint64 now_ns)
 {
 	const char *whose = psprintf("pg_leader hook " UINT64_FORMAT " (%s)",
-								 run.news.sequence,
-								 leader_change_describe(&run.news));
+								 run.change.sequence,
+								 leader_change_describe(&run.change));
 	ProcessSurvivor survivor;
 
 	/* Perhaps somebody has stopped the supervisor. */
@@ -549,7 +549,7 @@ await_end(void)
 static void
 end_run_at_exit(int code, Datum argument)
 {
-	uint64		sequence = run.news.sequence;
+	uint64		sequence = run.change.sequence;
 	ProcessSurvivor survivor;
 
 	/* An error may have come in the middle of anything. */

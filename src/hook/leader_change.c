@@ -4,7 +4,7 @@
  *		Tells a worker who leads: each change at least once, the newest only,
  *		and never backwards.
  *
- * It looks at the state that was published; so news are of states, not of
+ * It looks at the state that was published; so it tells of states, not of
  * events, and what came and went between two looks is counted but not told.
  *
  *-------------------------------------------------------------------------
@@ -118,30 +118,30 @@ look(Known *known)
  * it (a node that has lost its state may): the term never goes back.
  */
 static void
-keep_term(Known *known, const LeaderChange *news)
+keep_term(Known *known, const LeaderChange *change)
 {
-	if (known->term >= news->term)
+	if (known->term >= change->term)
 		return;
-	known->term = news->term;
+	known->term = change->term;
 	known->leader_id = RAFT_NO_NODE;
 	known->leader_port = 0;
 }
 
 static void
-set_news(LeaderListener *listener, const Known *known, uint64 changes)
+set_change(LeaderListener *listener, const Known *known, uint64 changes)
 {
-	LeaderChange *news = &listener->news;
+	LeaderChange *change = &listener->newest;
 
-	if (news->sequence == listener->begun_sequence &&
-		news->leader_id != RAFT_NO_NODE)
-		news->old_leader = news->leader_id;
-	news->leader_id = known->leader_id;
-	news->leader_port = known->leader_port;
-	news->term = known->term;
-	strlcpy(news->role, known->role, sizeof(news->role));
-	strlcpy(news->reason, known->reason, sizeof(news->reason));
-	news->sequence += Max(changes, 1);
-	news->skipped = news->sequence - listener->begun_sequence - 1;
+	if (change->sequence == listener->begun_sequence &&
+		change->leader_id != RAFT_NO_NODE)
+		change->old_leader = change->leader_id;
+	change->leader_id = known->leader_id;
+	change->leader_port = known->leader_port;
+	change->term = known->term;
+	strlcpy(change->role, known->role, sizeof(change->role));
+	strlcpy(change->reason, known->reason, sizeof(change->reason));
+	change->sequence += Max(changes, 1);
+	change->skipped = change->sequence - listener->begun_sequence - 1;
 	listener->seen_changes = known->leader_changes;
 }
 
@@ -149,7 +149,7 @@ bool
 leader_change_look(LeaderWatch *watch, uint64 now_ns)
 {
 	LeaderListener *listener = watch->listener;
-	const LeaderChange *news = &listener->news;
+	const LeaderChange *change = &listener->newest;
 	Known		known;
 	uint64		changes;
 	bool		differs;
@@ -161,10 +161,10 @@ leader_change_look(LeaderWatch *watch, uint64 now_ns)
 		return false;
 	}
 	watch->is_ticker_silent = (known.believe_after_ns > 0);
-	keep_term(&known, news);
+	keep_term(&known, change);
 	changes = known.leader_changes - listener->seen_changes;
-	differs = known.leader_id != news->leader_id ||
-		(known.leader_id != RAFT_NO_NODE && known.term != news->term);
+	differs = known.leader_id != change->leader_id ||
+		(known.leader_id != RAFT_NO_NODE && known.term != change->term);
 	if (!differs && changes == 0)
 	{
 		watch->suspect_since_ns = 0;
@@ -174,12 +174,12 @@ leader_change_look(LeaderWatch *watch, uint64 now_ns)
 
 	if (known.leader_id == RAFT_NO_NODE)
 	{
-		/* The server's own end is no news; if it goes on, more will come. */
+		/* The server's own end is not told; if it goes on, more will come. */
 		if (known.is_shutdown && known.believe_after_ns == 0)
 			return false;
 
-		/* The first news is of a leader. */
-		if (news->sequence == 0)
+		/* The first change names a leader. */
+		if (change->sequence == 0)
 			return false;
 	}
 	if (known.believe_after_ns > 0)
@@ -190,7 +190,7 @@ leader_change_look(LeaderWatch *watch, uint64 now_ns)
 			return false;
 	}
 	watch->suspect_since_ns = 0;
-	set_news(listener, &known, changes);
+	set_change(listener, &known, changes);
 	watch->is_true = true;
 	return true;
 }
@@ -204,14 +204,14 @@ leader_change_is_true(const LeaderWatch *watch)
 uint64
 leader_change_next_look_ns(const LeaderWatch *watch, uint64 now_ns)
 {
-	const LeaderChange *news = &watch->listener->news;
+	const LeaderChange *change = &watch->listener->newest;
 	uint64		remaining_ns;
 
 	if (watch->suspect_since_ns != 0)
 		return now_ns + LEASE_GRACE_NS / 2;
-	if (news->leader_id == RAFT_NO_NODE && !watch->is_ticker_silent)
+	if (change->leader_id == RAFT_NO_NODE && !watch->is_ticker_silent)
 		return NEVER;
-	if (news->leader_id == config_node_id &&
+	if (change->leader_id == config_node_id &&
 		lease_cell_valid_term(&shared_state->lease, &remaining_ns) != 0)
 		return now_ns + Min(remaining_ns, CHECK_INTERVAL_NS);
 	return now_ns + CHECK_INTERVAL_NS;
@@ -220,33 +220,33 @@ leader_change_next_look_ns(const LeaderWatch *watch, uint64 now_ns)
 bool
 leader_change_is_untold(const LeaderWatch *watch)
 {
-	return watch->listener->news.sequence > watch->told_sequence;
+	return watch->listener->newest.sequence > watch->told_sequence;
 }
 
 bool
-leader_change_begin(LeaderWatch *watch, LeaderChange *news)
+leader_change_begin(LeaderWatch *watch, LeaderChange *change)
 {
 	LeaderListener *listener = watch->listener;
-	bool		is_first = listener->begun_sequence != listener->news.sequence;
+	bool		is_first = listener->begun_sequence != listener->newest.sequence;
 
-	*news = listener->news;
-	listener->begun_sequence = news->sequence;
+	*change = listener->newest;
+	listener->begun_sequence = change->sequence;
 	return is_first;
 }
 
 void
-leader_change_finish(LeaderWatch *watch, bool for_good)
+leader_change_finish(LeaderWatch *watch, bool is_final)
 {
 	watch->told_sequence = watch->listener->begun_sequence;
-	if (for_good)
+	if (is_final)
 		watch->listener->finished_sequence = watch->told_sequence;
 }
 
 const char *
-leader_change_describe(const LeaderChange *news)
+leader_change_describe(const LeaderChange *change)
 {
-	if (news->leader_id == RAFT_NO_NODE)
-		return psprintf("no leader, term " UINT64_FORMAT, news->term);
-	return psprintf("leader %d, term " UINT64_FORMAT, news->leader_id,
-					news->term);
+	if (change->leader_id == RAFT_NO_NODE)
+		return psprintf("no leader, term " UINT64_FORMAT, change->term);
+	return psprintf("leader %d, term " UINT64_FORMAT, change->leader_id,
+					change->term);
 }

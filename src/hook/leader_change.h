@@ -10,15 +10,15 @@
  *	1. It is told of the newest state of things.  What came and went before it
  *	   could be told is left out, and counted.
  *	2. The term that it is told never goes back, nor does the sequence number.
- *	3. News that it has begun to act on and has not finished, it is told again;
+ *	3. A change that it has begun to act on and has not finished, it is told again;
  *	   after its own end, its successor is.
- *	4. While there is reason to doubt the newest news, leader_change_is_true() says
+ *	4. While there is reason to doubt the newest change, leader_change_is_true() says
  *	   so: then it should begin nothing.
  *
- * The first news is of a leader.  That the server stops is none.
+ * The first change names a leader.  That the server stops is not told.
  *
  * A worker calls leader_change_look() whenever shared_state->changed is
- * broadcast, and at leader_change_next_look_ns(); and while there is untold news,
+ * broadcast, and at leader_change_next_look_ns(); and while a change is untold,
  * leader_change_begin(), acts, leader_change_finish().
  *
  *-------------------------------------------------------------------------
@@ -36,7 +36,7 @@ typedef struct LeaderWatch
 	bool		is_ticker_silent;	/* what was published last is history, or
 									 * cannot be read */
 	uint64		suspect_since_ns;	/* 0: what is known can be believed */
-	bool		is_true;		/* the newest news, at the last look */
+	bool		is_true;		/* the newest change, at the last look */
 } LeaderWatch;
 
 /* A worker begins to listen. */
@@ -44,35 +44,35 @@ extern void leader_change_listen(LeaderWatch *watch, LeaderListener *listener);
 
 /*
  * Look at what is published; if it tells of another leader, that becomes the
- * newest news.  Returns whether it has.
+ * newest change.  Returns whether it has.
  */
 extern bool leader_change_look(LeaderWatch *watch, uint64 now_ns);
 
 /*
- * Was the newest news true at that look?  It is not while there is reason to
- * doubt it that is too fresh to be news itself.
+ * Was the newest change true at that look?  It is not while there is reason to
+ * doubt it that is too fresh to be a change itself.
  */
 extern bool leader_change_is_true(const LeaderWatch *watch);
 
 /* When to look again, if nobody tells of a change; UINT64_MAX: never. */
 extern uint64 leader_change_next_look_ns(const LeaderWatch *watch, uint64 now_ns);
 
-/* Is there news that was not finished? */
+/* Is there a change that was not finished? */
 extern bool leader_change_is_untold(const LeaderWatch *watch);
 
 /*
- * The listener acts on the newest news now, which is copied.  Returns whether
+ * The listener acts on the newest change now, which is copied.  Returns whether
  * nobody has begun that before.
  */
-extern bool leader_change_begin(LeaderWatch *watch, LeaderChange *news);
+extern bool leader_change_begin(LeaderWatch *watch, LeaderChange *change);
 
 /*
  * It has done so, and this process need not be told again.  Nor need the next
- * one, if that was for good.
+ * one, if "is_final".
  */
-extern void leader_change_finish(LeaderWatch *watch, bool for_good);
+extern void leader_change_finish(LeaderWatch *watch, bool is_final);
 
-/* For the log: the leader that the news names; palloc'd. */
-extern const char *leader_change_describe(const LeaderChange *news);
+/* For the log: the leader that the change names; palloc'd. */
+extern const char *leader_change_describe(const LeaderChange *change);
 
 #endif							/* PG_LEADER_LEADER_CHANGE_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * exit_resignation.c
- *		The resignation that a leader's sender speaks as its last act.
+ *		The resignation that a leader's sender sends as its last act.
  *
  * Runs in the sender, and in the simulator (src/test/sim).  No locks.
  *
@@ -14,36 +14,36 @@
 #define NOT_PREPARED	(-1)
 
 static void
-forget_all(ExitResignation *words)
+forget_all(ExitResignation *resignation)
 {
 	for (int i = 0; i < RAFT_MAX_NODES; i++)
-		words->current[i] = NOT_PREPARED;
+		resignation->current[i] = NOT_PREPARED;
 }
 
 void
-exit_resignation_begin(ExitResignation *words, LeaseCell *lease)
+exit_resignation_begin(ExitResignation *resignation, LeaseCell *lease)
 {
-	words->lease = lease;
-	words->term = 0;
-	words->has_spoken = false;
-	forget_all(words);
+	resignation->lease = lease;
+	resignation->term = 0;
+	resignation->is_sent = false;
+	forget_all(resignation);
 }
 
 void
-exit_resignation_prepare(ExitResignation *words, const WireConfig *wire,
+exit_resignation_prepare(ExitResignation *resignation, const WireConfig *wire,
 						 const RaftMessage *heartbeat, uint64 sequence,
 						 const PeerAddress *address)
 {
 	int32		to = heartbeat->to;
-	int			next = (words->current[to] == 0) ? 1 : 0;
-	Resignation *copy = &words->copies[to][next];
+	int			next = (resignation->current[to] == 0) ? 1 : 0;
+	Resignation *copy = &resignation->copies[to][next];
 	RaftMessage resign;
 
 	/* Resignations from an earlier term have nothing to say any more. */
-	if (heartbeat->subject_term != words->term)
+	if (heartbeat->subject_term != resignation->term)
 	{
-		forget_all(words);
-		words->term = heartbeat->subject_term;
+		forget_all(resignation);
+		resignation->term = heartbeat->subject_term;
 	}
 
 	raft_exit_resignation(heartbeat, &resign);
@@ -54,33 +54,33 @@ exit_resignation_prepare(ExitResignation *words, const WireConfig *wire,
 
 	/* The signal handler runs in this process. */
 	pg_compiler_barrier();
-	words->current[to] = next;
+	resignation->current[to] = next;
 }
 
 int
-exit_resignation_send(ExitResignation *words, ExitResignationSend send, void *context)
+exit_resignation_send(ExitResignation *resignation, ExitResignationSend send, void *context)
 {
-	uint64		term = lease_cell_term(words->lease);
+	uint64		term = lease_cell_term(resignation->lease);
 	int			count = 0;
 
-	if (words->has_spoken)
+	if (resignation->is_sent)
 		return 0;
-	words->has_spoken = true;
+	resignation->is_sent = true;
 
 	for (int i = 0; i < RAFT_MAX_NODES; i++)
 	{
-		if (words->current[i] != NOT_PREPARED)
-			term = Max(term, words->copies[i][words->current[i]].term);
+		if (resignation->current[i] != NOT_PREPARED)
+			term = Max(term, resignation->copies[i][resignation->current[i]].term);
 	}
-	lease_cell_revoke(words->lease, term);
+	lease_cell_revoke(resignation->lease, term);
 
 	for (int i = 0; i < RAFT_MAX_NODES; i++)
 	{
 		const Resignation *copy;
 
-		if (words->current[i] == NOT_PREPARED)
+		if (resignation->current[i] == NOT_PREPARED)
 			continue;
-		copy = &words->copies[i][words->current[i]];
+		copy = &resignation->copies[i][resignation->current[i]];
 		if (send(context, &copy->address, copy->datagram))
 			count++;
 	}

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * exit_resignation.h
- *		The resignation that a leader's sender speaks as its last act.
+ *		The resignation that a leader's sender sends as its last act.
  *
  * However the server ends, its processes get their signal together, so that
  * the ticker cannot be relied on to resign: its message would find no sender.
@@ -9,7 +9,7 @@
  * datagram and keeps it, signed and ready: "I have resigned".  Its last act, in
  * a signal handler if need be, is
  *
- *	1. to revoke the lease in shared memory, for good,
+ *	1. to revoke the lease in shared memory, permanently,
  *	2. to send each peer its datagram,
  *	3. to exit,
  *
@@ -56,7 +56,7 @@ typedef struct ExitResignation
 {
 	LeaseCell  *lease;
 	uint64		term;			/* of the latest heartbeat */
-	volatile sig_atomic_t has_spoken;
+	volatile sig_atomic_t is_sent;
 	volatile sig_atomic_t current[RAFT_MAX_NODES];	/* 0, 1, or -1: none */
 	Resignation copies[RAFT_MAX_NODES][2];
 } ExitResignation;
@@ -65,19 +65,19 @@ typedef struct ExitResignation
 typedef bool (*ExitResignationSend) (void *context, const PeerAddress *address,
 									 const uint8_t *datagram);
 
-extern void exit_resignation_begin(ExitResignation *words, LeaseCell *lease);
+extern void exit_resignation_begin(ExitResignation *resignation, LeaseCell *lease);
 
 /*
  * Keep the resignation that would follow this heartbeat, which has been sent to
  * that address.  It takes a sequence number of its own, so that it will be new to
  * the peer even then.
  */
-extern void exit_resignation_prepare(ExitResignation *words, const WireConfig *wire,
+extern void exit_resignation_prepare(ExitResignation *resignation, const WireConfig *wire,
 									 const RaftMessage *heartbeat, uint64 sequence,
 									 const PeerAddress *address);
 
-/* Speak them, once; returns how many datagrams have left. */
-extern int	exit_resignation_send(ExitResignation *words, ExitResignationSend send,
+/* Send the datagrams, once; returns how many have left. */
+extern int	exit_resignation_send(ExitResignation *resignation, ExitResignationSend send,
 								  void *context);
 
 #endif							/* PG_LEADER_EXIT_RESIGNATION_H */

@@ -11,8 +11,8 @@
 #include "clock.h"
 #include "compat.h"
 #include "config.h"
-#include "pipeline/member_book.h"
 #include "pipeline/member_request.h"
+#include "pipeline/membership_addresses.h"
 #include "replication/walreceiver.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
@@ -279,7 +279,7 @@ member_request_feed(Drive *drive, ControlCall *call)
 
 	/* Not earlier, as a change in progress may need the former address. */
 	if (call->result == RAFT_OK && input.of.request.address != 0)
-		(void) member_book_propose(&call->change.address);
+		(void) membership_addresses_propose(&call->change.address);
 }
 
 void

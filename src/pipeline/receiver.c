@@ -418,8 +418,8 @@ hand_over_list(const uint8 *bytes, size_t length)
 		proc_exit(0);
 
 	/*
-	 * Another cluster's list is refused for good if this node has one of its
-	 * own.
+	 * Another cluster's list is refused permanently if this node has one of
+	 * its own.
 	 */
 	if (list.membership.cluster_id == membership.cluster_id || membership.count == 0)
 		quiet_until_ns = clock_now_ns() + LIST_GRACE_NS;

@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * sender.c
- *		Puts the ticker's messages on the network, and speaks the node's last
- *		words.
+ *		Puts the ticker's messages on the network, and sends the node's exit
+ *		resignation.
  *
  * Runs in the sender worker only.  Takes SharedState.lock to copy new addresses.
  *
@@ -15,7 +15,7 @@
  *
  * What the first messages of a new session ask for would find no hearing while
  * the receiver has no socket, and be asked for again a second later.  So until
- * then nothing is sent.  Likewise the first words between a new node and its
+ * then nothing is sent.  Likewise the first messages between a new node and its
  * peers come before the launcher has their addresses, and wait for these.
  *
  *-------------------------------------------------------------------------
@@ -101,7 +101,7 @@ send_exit_resignation(void)
 	pg_atomic_fetch_add_u64(&shared_state->sender.exit_resignation, count);
 }
 
-/* Leave them to the postmaster, which speaks when the standbys have all. */
+/* Leave them to the postmaster, which sends them when the standbys have all. */
 static bool
 leave_datagram(void *context, const PeerAddress *to, const uint8_t *datagram)
 {
@@ -127,7 +127,7 @@ send_at_exit(int code, Datum argument)
 }
 
 /*
- * An orderly end: speak here, as the loop may be busy for a while.  But a primary
+ * An orderly end: resign here, as the loop may be busy for a while.  But a primary
  * goes on leading until it has closed.
  */
 static void
@@ -151,7 +151,7 @@ handle_sigquit(SIGNAL_ARGS)
 
 /*
  * All processes of the server wake up together when the postmaster has died, and
- * between two steps of this one others may run.  So it speaks before it looks.
+ * between two steps of this one others may run.  So it resigns before it looks.
  */
 static void
 handle_postmaster_death(SIGNAL_ARGS)
@@ -236,7 +236,7 @@ check_socket(const PeerAddress *to, const uint8_t *datagram)
 	if (checked_ns != 0 && now_ns - checked_ns < SOCKET_CHECK_NS)
 		return;
 	checked_ns = now_ns;
-	if (udp_has_way(&source, to) && !exit_resignation.has_spoken &&
+	if (udp_has_way(&source, to) && !exit_resignation.is_sent &&
 		!send_datagram(NULL, to, datagram) && !is_passing(errno))
 		ereport(ERROR,
 				(errcode_for_socket_access(),
@@ -277,7 +277,7 @@ send_member_list(int32 to)
 	if (!membership_is_stored(&list->membership))
 		return;
 	length = member_list_encode(list, bytes);
-	for (int i = 0; i < pieces_count(length) && !exit_resignation.has_spoken; i++)
+	for (int i = 0; i < pieces_count(length) && !exit_resignation.is_sent; i++)
 	{
 		uint8_t		datagram[PIECE_MAX_SIZE];
 		size_t		size = pieces_encode(&wire_config, to, bytes, length, i, datagram);
@@ -334,7 +334,7 @@ send_message(const RaftMessage *message)
 
 	if (message->offers_membership)
 		send_member_list(to);
-	if (exit_resignation.has_spoken)
+	if (exit_resignation.is_sent)
 		return;
 	if (send_datagram(NULL, &addresses.nodes[to], datagram))
 		count_sent(message);
@@ -407,7 +407,7 @@ static bool
 drain_outbox(void)
 {
 	follow_addresses();
-	for (int i = 0; i < BATCH_SIZE && !exit_resignation.has_spoken; i++)
+	for (int i = 0; i < BATCH_SIZE && !exit_resignation.is_sent; i++)
 	{
 		RaftMessage message;
 

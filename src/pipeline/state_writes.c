@@ -9,7 +9,7 @@
 
 #include "clock.h"
 #include "config.h"
-#include "pipeline/member_book.h"
+#include "pipeline/membership_addresses.h"
 #include "pipeline/state_writes.h"
 #include "process/worker.h"
 #include "report/diagnosis.h"
@@ -61,7 +61,7 @@ state_writes_persist(Drive *drive)
 	int			write_errno;
 	uint64		suppressed;
 
-	written = state_process_write(&drive->durable, member_book_complete(&drive->durable.membership)->addresses);
+	written = state_process_write(&drive->durable, membership_addresses_complete(&drive->durable.membership)->addresses);
 	write_errno = errno;
 	end_ns = clock_now_ns();
 

@@ -33,8 +33,8 @@
 #include "pipeline/database.h"
 #include "pipeline/drive.h"
 #include "pipeline/health_watch.h"
-#include "pipeline/member_book.h"
 #include "pipeline/member_request.h"
+#include "pipeline/membership_addresses.h"
 #include "pipeline/promotion_watch.h"
 #include "pipeline/publication.h"
 #include "pipeline/queues.h"
@@ -282,7 +282,7 @@ send_message(const RaftMessage *message)
 static void
 publish_members(void)
 {
-	const MemberList *former = member_book_publish(ticker.node);
+	const MemberList *former = membership_addresses_publish(ticker.node);
 	ListCell   *cell;
 
 	if (former == NULL)
@@ -390,7 +390,7 @@ take_member_lists(void)
 
 	for (int i = 0; i < QUEUE_MAX_LISTS && queue_receive_list(ticker.lists, &list) == QUEUE_OK; i++)
 	{
-		(void) member_book_offer(&ticker.drive, &list);
+		(void) membership_addresses_offer(&ticker.drive, &list);
 		carry_out();
 	}
 }
@@ -523,7 +523,7 @@ start_node(uint64 session)
 	else if (status != STATE_VALID && status != STATE_BORN)
 		strlcpy(ticker.publication.next.state_note, note, SHARED_NOTE_SIZE);
 
-	member_book_begin(&list);
+	membership_addresses_begin(&list);
 
 	/* A node that knows no cluster has nothing to write. */
 	is_confirmed = status == STATE_VALID || list.membership.count == 0;

@@ -84,10 +84,10 @@ typedef struct LeaderChange
  */
 typedef struct LeaderListener
 {
-	LeaderChange news;			/* the newest */
-	uint64		seen_changes;	/* published.leader_changes up to which news
-								 * has it all */
-	uint64		begun_sequence; /* of the news that it has begun last */
+	LeaderChange newest;
+	uint64		seen_changes;	/* published.leader_changes up to which
+								 * "newest" has it all */
+	uint64		begun_sequence; /* of the change that it has begun last */
 	uint64		finished_sequence;	/* and finished */
 } LeaderListener;
 

@@ -7,7 +7,7 @@
  * It has two parts.  The pair (lease_term, lease_end) is written by the
  * ticker alone and read consistently by means of a sequence counter.
  * revoked_term may be raised by any process, also in a signal handler, and is
- * never lowered: so a sender that resigns at its end can end a lease for good,
+ * never lowered: so a sender that resigns at its end can end a lease permanently,
  * and a ticker that still runs cannot raise it again.
  *
  *		valid  <=>  lease_term > revoked_term  and  lease_end > clock

@@ -107,8 +107,8 @@ static void
 init_hook_state(HookState *hook)
 {
 	hook->start = GetCurrentTimestamp();
-	hook->listener.news.leader_id = RAFT_NO_NODE;
-	hook->listener.news.old_leader = RAFT_NO_NODE;
+	hook->listener.newest.leader_id = RAFT_NO_NODE;
+	hook->listener.newest.old_leader = RAFT_NO_NODE;
 	init_counters(&hook->runs, 1);
 	init_counters(&hook->failures, 1);
 	init_counters(&hook->timeouts, 1);

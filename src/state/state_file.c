@@ -16,7 +16,7 @@
  *	2. What a caller is told to be on disk is on disk.  That goes for a record
  *	   that was read, too: it may be known to the page cache alone, left there
  *	   by a former ticker whose fdatasync() failed or was never reached.
- *	   state_file_load() therefore writes it again before it vouches for it.
+ *	   state_file_load() therefore writes it again before it returns it.
  *	3. Both slots of a file name the same node and file, and without a stored
  *	   membership the same cluster.  Whatever changes one of these makes a new file,
  *	   which takes the old one's place in one rename().
@@ -302,7 +302,7 @@ read_slots(const StateFile *file, uint8 *image, StateSlot *slots)
 }
 
 /*
- * Vouch for the newest record: make sure that the disk has it, and then that
+ * Secure the newest record: make sure that the disk has it, and then that
  * it has it twice.  It goes to its own slot first: if only the page cache knew
  * of it, the other slot holds the last confirmed one.
  */

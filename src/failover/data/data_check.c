@@ -233,7 +233,7 @@ count_same_database(const PublishedState *published, RaftNodeRole role)
 /*
  * Nodes of different databases do not elect each other, but a witness votes for any.
  * So it could elect a voter whose data directory was made anew by initdb.  Left-behind
- * voters count, too: otherwise the only voter would vouch for itself.
+ * voters count, too: otherwise the only voter would confirm itself.
  */
 static bool
 is_database_of_cluster(const PublishedState *published)
@@ -302,7 +302,7 @@ check_unclaimed(const PublishedState *published)
 	if (view->stamp.version != 0 && !view->data_mark.is_set && other_nodes_are_none(view))
 		return DATA_SOUND;
 
-	/* The operator may yet vouch for it, by that or pg_leader_forget_state(). */
+	/* The operator may yet accept it, by that or pg_leader_forget_state(). */
 	if (view->standing == RAFT_AMNESIAC && view->leader_id == RAFT_NO_NODE)
 		return DATA_UNCHECKED;
 	if (view->standing == RAFT_MEMBER && !view->data_mark.is_set &&

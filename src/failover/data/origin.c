@@ -196,7 +196,7 @@ origin_begin(void)
 		write_record(&record);
 	publish(record.origin);
 
-	/* It vouches for this start only; the record has the verdict now. */
+	/* It holds for this start only; the record has the verdict now. */
 	if (access(JOIN_VERIFIED_FILE, F_OK) == 0)
 		(void) durable_unlink(JOIN_VERIFIED_FILE, ERROR);
 	if (record.origin == ORIGIN_COPY || record.origin == ORIGIN_SHORT)

@@ -85,7 +85,7 @@ typedef struct OriginEvidence
 	bool		is_wal_minimal; /* as pg_resetwal leaves it */
 	bool		has_backup_label;
 	bool		has_standby_signal;
-	bool		has_join_file;	/* "pg_leaderctl join" vouches for it */
+	bool		has_join_file;	/* "pg_leaderctl join" has verified it */
 	bool		is_copy;		/* the record is not the file that was written */
 	struct timespec options_written;
 

@@ -118,13 +118,13 @@ parse_address(const char *text)
 static void
 expand(const char *command)
 {
-	LeaderChange news = {.leader_id = config_peers.count - 1,.role = "follower"};
+	LeaderChange change = {.leader_id = config_peers.count - 1,.role = "follower"};
 	char	   *expanded;
 	const char *rest;
 
 	if (hook_command_fault(command) != NULL)
 		return;
-	expanded = hook_command_expand(command, &news);
+	expanded = hook_command_expand(command, &change);
 	rest = expanded;
 	for (const char *c = command; *c != '\0'; c++)
 	{

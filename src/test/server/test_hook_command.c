@@ -29,7 +29,7 @@ char	   *DataDir = data_directory;
 char	   *Unix_socket_directories = socket_directories;
 char		my_exec_path[MAXPGPATH] = "/programs/postgres";
 
-static LeaderChange news = {
+static LeaderChange change = {
 	.sequence = 7,.leader_id = 1,.leader_port = 5433,.term = 12,
 	.role = "follower",.reason = "heard the leader",.old_leader = 2,
 	.skipped = 3
@@ -63,9 +63,9 @@ tear_down(void **state)
 static void
 test_placeholders(void **state)
 {
-	LeaderChange none = news;
+	LeaderChange none = change;
 
-	assert_string_equal(hook_command_expand("x %n %l %o %t %r %h %p %%", &news),
+	assert_string_equal(hook_command_expand("x %n %l %o %t %r %h %p %%", &change),
 						"x 0 1 2 12 follower db1.example.net 5433 %");
 
 	/* Each is an argument still. */
@@ -83,7 +83,7 @@ static void
 test_nothing_for_the_shell_to_read(void **state)
 {
 	set_leader_host("a;b `c` $(d) 'e' \"f\"\n&|<>*");
-	assert_string_equal(hook_command_expand("x %h", &news), "x abcdef");
+	assert_string_equal(hook_command_expand("x %h", &change), "x abcdef");
 }
 
 static void
@@ -100,8 +100,8 @@ assert_variable(char **environment, const char *expected)
 static void
 test_environment(void **state)
 {
-	char	  **environment = hook_command_environment(&news, 4);
-	LeaderChange own = news;
+	char	  **environment = hook_command_environment(&change, 4);
+	LeaderChange own = change;
 
 	assert_variable(environment, "PGDATA=/data");
 	assert_variable(environment, "PGHOST=/run/one");

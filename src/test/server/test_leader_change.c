@@ -58,9 +58,9 @@ look(void)
 	return leader_change_look(&watch, now_ns);
 }
 
-/* There is news, which names that leader; it is acted on. */
+/* There is a change, which names that leader; it is acted on. */
 static void
-expect_news(int32 leader_id, uint64 term)
+expect_change(int32 leader_id, uint64 term)
 {
 	assert_true(look());
 	assert_true(leader_change_is_true(&watch));
@@ -82,23 +82,23 @@ expect_none(void)
 }
 
 static void
-test_first_news_is_of_a_leader(void **state)
+test_first_change_names_a_leader(void **state)
 {
 	expect_none();
 	shared_fixture_publish(NOBODY, 4, 0);
 	expect_none();
 	shared_fixture_publish(1, 5, 0);
-	expect_news(1, 5);
+	expect_change(1, 5);
 	assert_int_equal(told.sequence, 1);
 	assert_int_equal(told.old_leader, NOBODY);
 	expect_none();
 	shared_fixture_publish(NOBODY, 5, 0);
-	expect_news(NOBODY, 5);
+	expect_change(NOBODY, 5);
 	assert_int_equal(told.old_leader, 1);
 
 	/* Nobody has led in between: still the last one that was told. */
 	shared_fixture_publish(2, 6, 0);
-	expect_news(2, 6);
+	expect_change(2, 6);
 	assert_int_equal(told.old_leader, 1);
 	assert_int_equal(told.sequence, 3);
 }
@@ -107,9 +107,9 @@ static void
 test_same_leader_in_another_term(void **state)
 {
 	shared_fixture_publish(1, 5, 0);
-	expect_news(1, 5);
+	expect_change(1, 5);
 	shared_fixture_publish(1, 6, 0);
-	expect_news(1, 6);
+	expect_change(1, 6);
 	assert_int_equal(told.old_leader, 1);
 }
 
@@ -120,7 +120,7 @@ test_own_lease(void **state)
 	shared_fixture_publish(SELF, 5, 0);
 	expect_none();
 	shared_fixture_publish(SELF, 5, LEASE_NS);
-	expect_news(SELF, 5);
+	expect_change(SELF, 5);
 	assert_string_equal(told.role, "leader");
 	assert_true(leader_change_next_look_ns(&watch, now_ns) <= now_ns + LEASE_NS);
 
@@ -139,7 +139,7 @@ test_own_lease(void **state)
 	now_ns += LEASE_NS;
 	expect_none();
 	now_ns += LEASE_NS;
-	expect_news(NOBODY, 5);
+	expect_change(NOBODY, 5);
 	assert_string_equal(told.reason, "lease ran out");
 }
 
@@ -148,7 +148,7 @@ static void
 test_lease_of_a_later_term(void **state)
 {
 	shared_fixture_publish(SELF, 5, LEASE_NS);
-	expect_news(SELF, 5);
+	expect_change(SELF, 5);
 	lease_cell_raise(&shared_state->lease, 6, now_ns + LEASE_NS);
 	expect_none();
 	assert_false(leader_change_is_true(&watch));
@@ -158,7 +158,7 @@ static void
 test_dead_ticker(void **state)
 {
 	shared_fixture_publish(1, 5, 0);
-	expect_news(1, 5);
+	expect_change(1, 5);
 	pg_atomic_write_u32(&shared_state->workers[WORKER_TICKER].pid, 0);
 	expect_none();
 	assert_false(leader_change_is_true(&watch));
@@ -167,7 +167,7 @@ test_dead_ticker(void **state)
 	now_ns += 9 * CLOCK_NS_PER_S / 10;
 	expect_none();
 	now_ns += LONG_NS;
-	expect_news(NOBODY, 5);
+	expect_change(NOBODY, 5);
 	assert_string_equal(told.role, "down");
 
 	/* That it is back is no change that it would tell of: one has to look. */
@@ -175,7 +175,7 @@ test_dead_ticker(void **state)
 	assert_true(leader_change_next_look_ns(&watch, now_ns) < now_ns + LONG_NS);
 	pg_atomic_write_u32(&shared_state->workers[WORKER_TICKER].pid, TICKER_PID);
 	shared_fixture_refresh();
-	expect_news(1, 5);
+	expect_change(1, 5);
 	assert_true(leader_change_next_look_ns(&watch, now_ns) < now_ns + LONG_NS);
 }
 
@@ -184,55 +184,55 @@ static void
 test_term_never_goes_back(void **state)
 {
 	shared_fixture_publish(1, 7, 0);
-	expect_news(1, 7);
+	expect_change(1, 7);
 	shared_fixture_publish(2, 6, 0);
-	expect_news(NOBODY, 7);
+	expect_change(NOBODY, 7);
 	shared_fixture_publish(2, 7, 0);
-	expect_news(2, 7);
+	expect_change(2, 7);
 }
 
 static void
 test_what_was_too_brief_is_counted(void **state)
 {
 	shared_fixture_publish(1, 5, 0);
-	expect_news(1, 5);
+	expect_change(1, 5);
 	assert_int_equal(told.skipped, 0);
 
 	/* Even if all is as it was: the leader did lose its lease. */
 	shared_fixture_publish(NOBODY, 5, 0);
 	shared_fixture_publish(1, 5, 0);
-	expect_news(1, 5);
+	expect_change(1, 5);
 	assert_int_equal(told.sequence, 3);
 	assert_int_equal(told.skipped, 1);
 
-	/* News that nobody has acted on is skipped, too. */
+	/* A change that nobody has acted on is skipped, too. */
 	shared_fixture_publish(2, 6, 0);
 	assert_true(look());
 	shared_fixture_publish(1, 7, 0);
-	expect_news(1, 7);
+	expect_change(1, 7);
 	assert_int_equal(told.sequence, 5);
 	assert_int_equal(told.skipped, 1);
 	assert_int_equal(told.old_leader, 1);
 }
 
-/* The server's stop is no news, but what comes after it is. */
+/* The server's stop is not told, but what comes after it is. */
 static void
 test_shutdown(void **state)
 {
 	shared_fixture_publish(SELF, 5, LEASE_NS);
-	expect_news(SELF, 5);
+	expect_change(SELF, 5);
 	shared_fixture_publish(NOBODY, 5, 0);
 	shared_state->published.raft.role_reason = RAFT_REASON_SHUTDOWN;
 	expect_none();
 	assert_false(leader_change_is_true(&watch));
 	shared_fixture_publish(1, 6, 0);
-	expect_news(1, 6);
+	expect_change(1, 6);
 	assert_int_equal(told.skipped, 1);
 }
 
-/* Newer news comes while the listener acts. */
+/* A newer change comes while the listener acts. */
 static void
-test_newer_news_is_told_next(void **state)
+test_newer_change_is_told_next(void **state)
 {
 	shared_fixture_publish(1, 5, 0);
 	assert_true(look());
@@ -247,9 +247,9 @@ test_newer_news_is_told_next(void **state)
 	assert_int_equal(told.skipped, 0);
 }
 
-/* A listener ends in the middle, or before what it did was for good. */
+/* A listener ends in the middle, or before what it did was final. */
 static void
-test_unfinished_news_is_told_again(void **state)
+test_unfinished_change_is_told_again(void **state)
 {
 	LeaderChange again;
 
@@ -338,7 +338,7 @@ test_any_order_of_things(void **state)
 	}
 	leader_change_finish(&watch, true);
 	shared_fixture_publish(2, term + 1, 0);
-	expect_news(2, term + 1);
+	expect_change(2, term + 1);
 }
 
 #define TEST(function) \
@@ -348,7 +348,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(test_first_news_is_of_a_leader),
+		TEST(test_first_change_names_a_leader),
 		TEST(test_same_leader_in_another_term),
 		TEST(test_own_lease),
 		TEST(test_lease_of_a_later_term),
@@ -356,8 +356,8 @@ main(void)
 		TEST(test_term_never_goes_back),
 		TEST(test_what_was_too_brief_is_counted),
 		TEST(test_shutdown),
-		TEST(test_newer_news_is_told_next),
-		TEST(test_unfinished_news_is_told_again),
+		TEST(test_newer_change_is_told_next),
+		TEST(test_unfinished_change_is_told_again),
 		TEST(test_any_order_of_things),
 	};
 

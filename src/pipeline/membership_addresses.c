@@ -1,13 +1,13 @@
 /*-------------------------------------------------------------------------
  *
- * member_book.c
+ * membership_addresses.c
  *		Keeps the addresses that the core's memberships name by their digests.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
 
-#include "pipeline/member_book.h"
+#include "pipeline/membership_addresses.h"
 #include "process/worker.h"
 #include "shared/members.h"
 
@@ -16,7 +16,7 @@ static MemberList offered;
 static PeerName proposed;
 
 void
-member_book_begin(const MemberList *list)
+membership_addresses_begin(const MemberList *list)
 {
 	durable = *list;
 	members_publish(&durable);
@@ -24,14 +24,14 @@ member_book_begin(const MemberList *list)
 }
 
 uint64
-member_book_propose(const PeerName *address)
+membership_addresses_propose(const PeerName *address)
 {
 	proposed = *address;
 	return member_list_digest(address);
 }
 
 RaftResult
-member_book_offer(Drive *drive, const MemberList *list)
+membership_addresses_offer(Drive *drive, const MemberList *list)
 {
 	RaftInput	input = {RAFT_INPUT_MEMBERSHIP};
 
@@ -41,7 +41,7 @@ member_book_offer(Drive *drive, const MemberList *list)
 }
 
 const MemberList *
-member_book_complete(const RaftMembership *membership)
+membership_addresses_complete(const RaftMembership *membership)
 {
 	static MemberList list;
 
@@ -66,7 +66,7 @@ member_book_complete(const RaftMembership *membership)
 }
 
 const MemberList *
-member_book_publish(const RaftNode *node)
+membership_addresses_publish(const RaftNode *node)
 {
 	static MemberList former;
 	const RaftMembership *membership = raft_membership(node);
@@ -75,6 +75,6 @@ member_book_publish(const RaftNode *node)
 		membership_compare_stamps(&membership->stamp, &durable.membership.stamp) == 0)
 		return NULL;
 	former = durable;
-	member_book_begin(member_book_complete(membership));
+	membership_addresses_begin(membership_addresses_complete(membership));
 	return &former;
 }
