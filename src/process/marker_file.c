@@ -9,9 +9,10 @@
 
 #include <unistd.h>
 
+#include "common/atomic_file.h"
 #include "compat.h"
-#include "process/marker_file.h"
 #include "file_identity.h"
+#include "process/marker_file.h"
 #include "storage/fd.h"
 
 bool
@@ -45,31 +46,27 @@ marker_file_read(const char *path, Note *note)
 void
 marker_file_write(const char *path, uint64 number, const char *rest)
 {
-	char		temporary[MAXPGPATH];
-	char		text[NOTE_MAX_LENGTH];
+	AtomicFile	file;
 	FileIdentity identity;
-	int			length;
-	int			fd;
+	const char *failed = atomic_file_begin(&file, path, NULL, 0);
 
-	snprintf(temporary, sizeof(temporary), "%s.tmp", path);
-	(void) unlink(temporary);
-	fd = OpenTransientFile(temporary, O_WRONLY | O_CREAT | O_EXCL | PG_BINARY);
-	if (fd < 0 || !file_identity_read(fd, &identity))
-		ereport(ERROR,
-				(errcode_for_file_access(),
-				 errmsg("could not create file \"%s\": %m", temporary)));
-	length = snprintf(text, sizeof(text), UINT64_FORMAT " " UINT64_FORMAT " " UINT64_FORMAT "%s\n",
-					  number, identity.inode, identity.birth_ns, rest);
-	errno = 0;
-	if (write(fd, text, length) != length || CloseTransientFile(fd) != 0)
+	if (failed == NULL && !file_identity_read(file.fd, &identity))
 	{
-		if (errno == 0)
-			errno = ENOSPC;
+		atomic_file_cancel(&file);
+		failed = "stat";
+	}
+	if (failed == NULL)
+	{
+		char		text[NOTE_MAX_LENGTH];
+
+		snprintf(text, sizeof(text), UINT64_FORMAT " " UINT64_FORMAT " " UINT64_FORMAT "%s\n",
+				 number, identity.inode, identity.birth_ns, rest);
+		failed = atomic_file_finish(&file, text, strlen(text));
+	}
+	if (failed != NULL)
 		ereport(ERROR,
 				(errcode_for_file_access(),
-				 errmsg("could not write file \"%s\": %m", temporary)));
-	}
-	(void) durable_rename(temporary, path, ERROR);
+				 errmsg("could not %s file \"%s\": %m", failed, path)));
 }
 
 void
