@@ -10,19 +10,17 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "process/program.h"
 #include "miscadmin.h"
+#include "process/command.h"
+#include "process/program.h"
 
 #define LINE_MAX_LENGTH		1024
 #define LOOK_INTERVAL_MS	1000
 #define VERSION_TIMEOUT_S	60
-
-/* Tells the guard to end the program. */
-#define END_SIGNAL			SIGUSR2
 
 void
 program_begin(Program *program, const char *name)
@@ -43,74 +41,38 @@ program_add(Program *program, const char *argument)
 }
 
 /* ----------
- * The children
+ * The supervisor
  * ----------
  */
 
 static void
-become_program(const Program *program, int output, pid_t parent)
+send_process_id(void)
 {
-	char	  **arguments = palloc0((list_length(program->arguments) + 1) * sizeof(char *));
-	sigset_t	none;
-	int			input = open("/dev/null", O_RDONLY);
 	pid_t		self = getpid();
 
-	/* It must not go on with the data when nobody keeps others out. */
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent ||
-		write(output, &self, sizeof(self)) != sizeof(self))
+	if (write(STDOUT_FILENO, &self, sizeof(self)) != sizeof(self))
 		_exit(1);
-	(void) dup2(input, STDIN_FILENO);
-	(void) dup2(output, STDOUT_FILENO);
-	(void) dup2(output, STDERR_FILENO);
+}
+
+/* All signals stay blocked.  The socket also carries the program's output. */
+static void
+supervise(const Program *program, int socket)
+{
+	const char **arguments = palloc0((list_length(program->arguments) + 1) * sizeof(char *));
+	const Command command = {.arguments = arguments,.prepare = send_process_id};
+
+	for (int i = 0; i < list_length(program->arguments); i++)
+		arguments[i] = list_nth(program->arguments, i);
+	(void) dup2(open("/dev/null", O_RDONLY), STDIN_FILENO);
+	(void) dup2(socket, STDOUT_FILENO);
+	(void) dup2(socket, STDERR_FILENO);
 
 	/* Its output is parsed. */
 	(void) setenv("LC_ALL", "C", 1);
 	(void) unsetenv("PG_COLOR");
 	if (program->password != NULL)
 		(void) setenv("PGPASSWORD", program->password, 1);
-	for (int i = 0; i < list_length(program->arguments); i++)
-		arguments[i] = list_nth(program->arguments, i);
-	for (int i = 1; i < NSIG; i++)
-		(void) signal(i, SIG_DFL);
-	sigemptyset(&none);
-	(void) sigprocmask(SIG_SETMASK, &none, NULL);
-	(void) execv(arguments[0], arguments);
-	fprintf(stderr, "could not execute \"%s\": %s\n", arguments[0], strerror(errno));
-	_exit(1);
-}
-
-/*
- * pg_basebackup forks a process that would stream WAL for ever if only its parent were
- * killed.  So this process stands between the caller and the program, and kills the
- * program's process group when either has ended.  It reaps these processes, as a
- * postmaster with process ID 1 would take their end for a crash.
- *
- * All signals are blocked as it begins.
- */
-static void
-guard_program(const Program *program, int output, pid_t parent)
-{
-	pid_t		self = getpid();
-	pid_t		child;
-	sigset_t	signals;
-	int			status = -1;
-
-	sigfillset(&signals);
-	(void) prctl(PR_SET_CHILD_SUBREAPER, 1);
-	if (prctl(PR_SET_PDEATHSIG, SIGHUP) != 0 || (child = fork()) < 0)
-		_exit(1);
-
-	/* Both set the group, as either may run first. */
-	(void) setpgid(child, child);
-	if (child == 0)
-		become_program(program, output, self);
-	while (getppid() == parent && waitpid(child, &status, WNOHANG) == 0 &&
-		   sigwaitinfo(&signals, NULL) != END_SIGNAL)
-		;
-	(void) kill(-child, SIGKILL);
-	while (waitpid(-child, NULL, 0) > 0)
-		;
-	_exit(status == 0 ? 0 : 1);
+	_exit(command_supervise(&command, socket) ? 0 : 1);
 }
 
 /* ----------
@@ -146,9 +108,9 @@ has_exited(pid_t child)
 	return waitid(P_PID, child, &info, WEXITED | WNOHANG | WNOWAIT) == 0 && info.si_pid != 0;
 }
 
-/* Until the guard has ended.  The program's process ID comes first. */
+/* Until the supervisor has ended.  The program's process ID comes first. */
 static void
-read_output(Program *program, int fd, pid_t guard)
+read_output(Program *program, int fd, pid_t supervisor)
 {
 	char		line[LINE_MAX_LENGTH];
 	int			length = 0;
@@ -170,11 +132,14 @@ read_output(Program *program, int fd, pid_t guard)
 		if (idle_s > 0 && idle_s == program->timeout_s)
 		{
 			program->has_timed_out = true;
-			(void) kill(guard, END_SIGNAL);
+			(void) shutdown(fd, SHUT_WR);
 		}
 
-		/* A guard that was killed leaves processes that hold the pipe open. */
-		if (ready == 0 && pid > 0 && has_exited(guard))
+		/*
+		 * A supervisor that was killed leaves processes that hold the socket
+		 * open.
+		 */
+		if (ready == 0 && pid > 0 && has_exited(supervisor))
 			(void) kill(-pid, SIGKILL);
 		if (ready == 0)
 			continue;
@@ -196,9 +161,8 @@ read_output(Program *program, int fd, pid_t guard)
 bool
 program_run(Program *program)
 {
-	pid_t		self = getpid();
 	int			fds[2];
-	pid_t		guard = -1;
+	pid_t		supervisor = -1;
 	int			status = -1;
 	sigset_t	all;
 	sigset_t	usual;
@@ -206,16 +170,19 @@ program_run(Program *program)
 	/* The children must not run the caller's handlers. */
 	sigfillset(&all);
 	(void) sigprocmask(SIG_SETMASK, &all, &usual);
-	if (pipe2(fds, O_CLOEXEC) != 0 || (guard = fork()) < 0)
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0 || (supervisor = fork()) < 0)
 		ereport(FATAL,
 				(errmsg("could not start \"%s\": %m", program->name)));
-	if (guard == 0)
-		guard_program(program, fds[1], self);
+	if (supervisor == 0)
+	{
+		close(fds[0]);
+		supervise(program, fds[1]);
+	}
 	(void) sigprocmask(SIG_SETMASK, &usual, NULL);
 	close(fds[1]);
-	read_output(program, fds[0], guard);
+	read_output(program, fds[0], supervisor);
 	close(fds[0]);
-	while (waitpid(guard, &status, 0) < 0 && errno == EINTR)
+	while (waitpid(supervisor, &status, 0) < 0 && errno == EINTR)
 		;
 	return status == 0;
 }
