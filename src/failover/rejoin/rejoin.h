@@ -3,24 +3,59 @@
  * rejoin.h
  *		A server whose data cannot follow the leader gets data that can.
  *
- * A standby finds out while it runs, writes a plan (failover/rejoin/rejoin_plan.h), and ends its
- * processes.  The postmaster carries the plan out before it restarts in place: pg_rewind,
- * or, where that cannot work, a base backup beside the old data, which takes its place
+ * A former primary may have WAL that the new one lacks, and a standby may need WAL that
+ * the leader has removed.  The first is rewound by pg_rewind.  The second is cloned by
+ * pg_basebackup, and so is any server whose rewind cannot work.  Both need the server to
+ * be down.  So a running server only writes a plan and ends its processes, and its
+ * postmaster carries the plan out and restarts in place.
+ *
+ * Where it is decided
+ *
+ * 1. Whether anything is needed.  The walreceiver finds that its data has diverged or is
+ *	  too old (stream/divergence.c), or the failover worker that something other than
+ *	  pg_leader has written it (data/data_check.c).
+ *
+ * 2. Rewind, clone, or nothing yet: the failover worker, in rejoin_plan.c.
+ *	  rejoin_may_begin() says whether a rejoin may begin, and rejoin_plan() chooses: a
+ *	  rewind for diverged data, unless an earlier rewind has left it inconsistent, and a
+ *	  clone for all else.  "pg_leaderctl reinit" asks for a clone in the same file.
+ *
+ * 3. Whether the rewind really takes place: the postmaster, in prepare_rewind() of
+ *	  rejoin.c.  It goes on to pg_rewind, falls back to a clone if the files or the source
+ *	  rule that out, or keeps the old data.
+ *
+ * What the postmaster does
+ *
+ * carry_out_step() in rejoin.c runs the steps.  It finds a source among the other nodes
+ * (rejoin_source.h), and runs the programs (rejoin_tools.h) on directories of their own
+ * within the data directory (rejoin_files.h).  A clone takes the old data's place only
  * when it is whole.  What is the node's own stays where it is: configuration, logs,
- * identity and vote.  So does the PID file, which keeps other servers out.
+ * identity and vote.  So does the PID file, which keeps other servers out.  Meanwhile a
+ * child answers HTTP (http/rejoin_responder.h).  The outcome is counted for monitoring
+ * (rejoin_counts.h).
  *
  * The plan is a file, written anew before each step, and each step can begin again,
  * but for pg_rewind, in whose place a base backup comes.  So whatever ends the process,
- * the next start of the server goes on.
+ * the next start of the server goes on.  The failover worker removes the plan when the
+ * node streams and confirms again.
  *
- * Nothing changes before it is known that the source has all commits which this node
- * knows to be acknowledged (rejoin_loss.h), and before the WAL that it lacks is saved
- * (rejoin_save.h).  Otherwise the server starts with its old data.
+ * Nothing changes before may_replace() in rejoin.c knows that the source has all commits
+ * which this node knows to be acknowledged, and has saved the WAL that the source lacks
+ * (rejoin_loss.h, which reads it by rejoin_wal.h).  Otherwise the server starts with its
+ * old data, and "note" says why.
  *
- * Why the vote is safe: the node has noted durably (RAFT_INPUT_MARK_DATA) how far its
- * data had come before the first byte of it changes.  It has no vote during a rejoin, so
- * it does not wait for a primary that may need this vote: it starts with its old data, or
- * else with a copy of a standby.
+ * Why the vote is safe
+ *
+ * The node has noted durably (RAFT_INPUT_MARK_DATA) how far its data had come before the
+ * first byte of it changes.  It has no vote during a rejoin, so it does not wait for a
+ * primary that may need this vote: it starts with its old data, or else with a copy of a
+ * standby.
+ *
+ * What the other nodes do
+ *
+ * A child of each failover worker looks ahead for what would make a rejoin fail, and warns
+ * of it (rejoin_watch.h).  A backend of the source refuses a pg_rewind that would hang on
+ * one of its files (rejoin_checks.h).
  *
  *-------------------------------------------------------------------------
  */
