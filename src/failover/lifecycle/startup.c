@@ -17,25 +17,25 @@
 
 #include "access/xlog.h"
 #include "common/file_utils.h"
-#include "failover/consumers/consumer_decoding.h"
-#include "failover/lifecycle/shutdown.h"
-#include "failover/rejoin/rewind_guard.h"
+#include "failover/archive/archive.h"
+#include "failover/archive/archive_fetch.h"
 #include "failover/commit/write_gate.h"
-#include "failover/settings/configuration.h"
+#include "failover/consumers/consumer_decoding.h"
 #include "failover/data/origin.h"
+#include "failover/data/timelines.h"
 #include "failover/lifecycle/leftovers.h"
-#include "failover/rejoin/rejoin.h"
-#include "failover/rejoin/rejoin_request.h"
 #include "failover/lifecycle/restart.h"
-#include "failover/settings/server_settings.h"
+#include "failover/lifecycle/shutdown.h"
 #include "failover/lifecycle/startup.h"
-#include "failover/slots/slots.h"
+#include "failover/rejoin/rejoin.h"
+#include "failover/rejoin/rejoin_checks.h"
+#include "failover/rejoin/rejoin_request.h"
+#include "failover/settings/configuration.h"
+#include "failover/settings/server_settings.h"
 #include "failover/settings/standby_limits.h"
 #include "failover/settings/standby_signal.h"
-#include "failover/data/timelines.h"
-#include "failover/archive/archive_fetch.h"
+#include "failover/slots/slots.h"
 #include "failover/stream/stream.h"
-#include "failover/archive/archive.h"
 #include "miscadmin.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
@@ -183,7 +183,7 @@ startup_install(MemberReader read_members)
 	stream_install();
 	archive_install();
 	write_gate_install();
-	rewind_guard_install();
+	rejoin_checks_install();
 	slots_install();
 	prepared_replay_install();
 	previous_shmem_request_hook = shmem_request_hook;

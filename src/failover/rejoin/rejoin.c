@@ -25,7 +25,6 @@
 #include "failover/rejoin/rejoin_counts.h"
 #include "failover/rejoin/rejoin_files.h"
 #include "failover/rejoin/rejoin_loss.h"
-#include "failover/rejoin/rejoin_save.h"
 #include "failover/rejoin/rejoin_tools.h"
 #include "failover/rejoin/rejoin_wal.h"
 #include "postmaster/postmaster.h"
@@ -245,7 +244,7 @@ may_replace(RejoinPlan *plan, const RejoinHistory *history, bool is_final)
 	}
 	if (!is_final)
 		return true;
-	if (!rejoin_save(&loss, plan->since_s))
+	if (!rejoin_loss_save(&loss, plan->since_s))
 	{
 		plan->obstacle = OBSTACLE_NOT_SAVED;
 		return false;

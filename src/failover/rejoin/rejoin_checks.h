@@ -25,6 +25,9 @@ extern char *rejoin_checks_rewind_source(void);
 /* What pg_rewind could not read, write or remove in that directory. */
 extern char *rejoin_checks_rewind_target(const char *directory);
 
+/* Postmaster, in _PG_init(): have backends refuse a pg_rewind that would meet such a file. */
+extern void rejoin_checks_install(void);
+
 /* Makes a text fit for a line of the plan, and for "note" in any encoding. */
 extern void rejoin_checks_copy_text(char *target, const char *text, size_t size);
 

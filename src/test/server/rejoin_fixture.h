@@ -17,7 +17,7 @@
 #include "failover/archive/archive_restore.h"
 #include "failover/rejoin/rejoin.h"
 #include "failover/rejoin/rejoin_files.h"
-#include "failover/rejoin/rejoin_save.h"
+#include "failover/rejoin/rejoin_loss.h"
 #include "failover/rejoin/rejoin_tools.h"
 #include "failover/rejoin/rejoin_wal.h"
 #include "failover/lifecycle/restart.h"
@@ -165,7 +165,7 @@ rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, const RejoinHistory
 }
 
 bool
-rejoin_save(const RejoinLoss *loss, int64 planned_at_s)
+rejoin_loss_save(const RejoinLoss *loss, int64 planned_at_s)
 {
 	return succeeds(SAVE_WAL);
 }

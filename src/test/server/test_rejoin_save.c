@@ -22,7 +22,7 @@
 
 #include "config.h"
 #include "error_fixture.h"
-#include "failover/rejoin/rejoin_save.h"
+#include "failover/rejoin/rejoin_loss.h"
 #include "failover/rejoin/rejoin_wal.h"
 #include "files_fixture.h"
 
@@ -131,7 +131,7 @@ saved_segments(void)
 static void
 save(void)
 {
-	assert_true(rejoin_save(&loss, now_s));
+	assert_true(rejoin_loss_save(&loss, now_s));
 }
 
 static void
@@ -195,7 +195,7 @@ saves_on_full_disk(void)
 	none.rlim_cur = 0;
 	(void) signal(SIGXFSZ, SIG_IGN);
 	(void) setrlimit(RLIMIT_FSIZE, &none);
-	is_saved = rejoin_save(&loss, now_s);
+	is_saved = rejoin_loss_save(&loss, now_s);
 	assert_int_equal(setrlimit(RLIMIT_FSIZE, &usual), 0);
 	return is_saved;
 }
