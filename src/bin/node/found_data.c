@@ -12,11 +12,9 @@
 #include "bin/node/found_data.h"
 #include "bin/node/new_data.h"
 #include "bin/output/steps.h"
+#include "common/timeline_history.h"
 
 #define REPLACE_HINT	"With --replace-data, the directory is renamed, and the node begins with new data."
-
-/* A forced cluster begins so many timelines later, at least: RAFT_FORGET_TIMELINE_JUMP. */
-#define FORCE_JUMP		100
 
 #define IS_NEW_OID		" >= " CppAsString2(FirstNormalObjectId)
 
@@ -49,46 +47,44 @@ is_unused(const CtlLocal *local)
 static uint64
 parse_lsn(const char *text)
 {
-	char	   *end;
-	uint64		high = strtoul(text, &end, 16);
+	uint64		lsn;
 
-	return *end == '/' ? high << 32 | strtoul(end + 1, NULL, 16) : 0;
+	return history_take_lsn(&text, &lsn) ? lsn : 0;
 }
 
 /* Where a timeline ends by a history file; 0 if it is no ancestor there. */
 static uint64
 switch_point(const char *history, uint32 timeline)
 {
-	char	   *rest = pg_strdup(history);
+	HistoryLine line;
 
-	while (rest)
+	while (history_next_line(&history, &line))
 	{
-		char	   *end;
-
-		if (strtoul(strsep(&rest, "\n"), &end, 10) == timeline)
-			return parse_lsn(end);
+		if (line.is_valid && line.timeline == timeline)
+			return line.end;
 	}
 	return 0;
 }
 
-static char *
+/* Empty if there is no such file. */
+static const char *
 read_history(const CtlLocal *local, uint32 timeline)
 {
-	return ctl_file_read(ctl_local_data_file(local, psprintf("pg_wal/%08X.history", timeline)), NULL);
+	const char *text = ctl_file_read(ctl_local_data_file(local, psprintf("pg_wal/%08X.history", timeline)), NULL);
+
+	return text ? text : "";
 }
 
 /* The same ID may have been given to another timeline, which then began elsewhere. */
 static bool
-has_same_ancestors(const CtlLocal *local, const CtlSource *source, uint32 timeline)
+has_same_ancestors(const CtlLocal *local, const CtlPrimary *primary, uint32 timeline)
 {
-	char	   *rest = read_history(local, timeline);
+	const char *history = read_history(local, timeline);
+	HistoryLine line;
 
-	while (rest)
+	while (history_next_line(&history, &line))
 	{
-		char	   *end;
-		uint32		ancestor = (uint32) strtoul(strsep(&rest, "\n"), &end, 10);
-
-		if (ancestor != 0 && parse_lsn(end) != switch_point(source->history, ancestor))
+		if (!line.is_valid || line.end != switch_point(primary->history, line.timeline))
 			return false;
 	}
 	return true;
@@ -96,7 +92,7 @@ has_same_ancestors(const CtlLocal *local, const CtlSource *source, uint32 timeli
 
 /* The control file lags behind replay.  If only the rest has diverged, the server is rewound. */
 static bool
-is_ancestor(const CtlLocal *local, const CtlSource *source)
+is_ancestor(const CtlLocal *local, const CtlPrimary *primary)
 {
 	uint32		checkpoint_timeline = (uint32) strtoul(ctl_local_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
 	uint32		timeline = (uint32) strtoul(ctl_local_control(local, "Min recovery ending loc's timeline"), NULL, 10);
@@ -104,12 +100,12 @@ is_ancestor(const CtlLocal *local, const CtlSource *source)
 	uint64		end = parse_lsn(ctl_local_control(local, "Minimum recovery ending location"));
 
 	timeline = Max(timeline, checkpoint_timeline);
-	return has_same_ancestors(local, source, timeline) &&
-		(timeline == source->timeline || Max(end, checkpoint + 1) <= switch_point(source->history, timeline));
+	return has_same_ancestors(local, primary, timeline) &&
+		(timeline == primary->timeline || Max(end, checkpoint + 1) <= switch_point(primary->history, timeline));
 }
 
 static void
-check_standby(const CtlLocal *local, const CtlSource *source)
+check_standby(const CtlLocal *local, const CtlPrimary *primary)
 {
 	const CtlEditor *editor = ctl_local_editor(local);
 
@@ -118,7 +114,7 @@ check_standby(const CtlLocal *local, const CtlSource *source)
 		 !strstr(ctl_local_control(local, "Database cluster state"), "recovery")))
 		ctl_fail("It may have commits that the cluster lacks.", REPLACE_HINT,
 				 "\"%s\" holds a copy of this database that is not a standby", local->data_directory);
-	if (!is_ancestor(local, source))
+	if (!is_ancestor(local, primary))
 		ctl_fail("It has replayed WAL that is not in the primary's history.", REPLACE_HINT,
 				 "the standby in \"%s\" has diverged from the cluster", local->data_directory);
 	if (ctl_editor_get_integer(editor, "recovery_min_apply_delay", 0) != 0)
@@ -129,18 +125,21 @@ check_standby(const CtlLocal *local, const CtlSource *source)
 static uint32
 last_forced(const char *history, uint32 timeline)
 {
-	char	   *rest = psprintf("%s\n%u", history ? history : "", timeline);
+	HistoryLine line;
 	uint32		previous = 0;
 	uint32		forced = 0;
+	bool		has_line;
 
-	while (rest)
+	do
 	{
-		uint32		next = (uint32) strtoul(strsep(&rest, "\n"), NULL, 10);
+		uint32		next;
 
-		if (previous != 0 && next >= previous + FORCE_JUMP)
+		has_line = history_next_line(&history, &line);
+		next = has_line ? line.timeline : timeline;
+		if (previous != 0 && next >= previous + FORCED_TIMELINE_JUMP)
 			forced = next;
 		previous = Max(previous, next);
-	}
+	} while (has_line);
 	return forced;
 }
 
@@ -149,12 +148,12 @@ last_forced(const char *history, uint32 timeline)
  * on.  Neither the server nor pg_rewind could tell their WAL apart.
  */
 static void
-check_former_node(const CtlLocal *local, const CtlSource *source)
+check_former_node(const CtlLocal *local, const CtlPrimary *primary)
 {
-	const char *record = ctl_file_read(ctl_local_data_file(local, "pg_leader.timeline"), NULL);
+	const char *record = ctl_file_read(ctl_local_data_file(local, TIMELINE_FILE), NULL);
 	uint32		recorded = (uint32) strtoul(record ? record : "", NULL, 10);
 	uint32		timeline = (uint32) strtoul(ctl_local_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
-	uint32		of_cluster = last_forced(source->history, source->timeline);
+	uint32		of_cluster = last_forced(primary->history, primary->timeline);
 	uint32		own;
 
 	/* A promotion shows in neither at once, but has written its history file. */
@@ -169,7 +168,7 @@ check_former_node(const CtlLocal *local, const CtlSource *source)
 	}
 	own = last_forced(read_history(local, timeline), timeline);
 	if ((of_cluster != 0 && timeline >= of_cluster) ||
-		(own != 0 && (switch_point(source->history, own) == 0 || !has_same_ancestors(local, source, own))))
+		(own != 0 && (switch_point(primary->history, own) == 0 || !has_same_ancestors(local, primary, own))))
 		ctl_fail(psprintf("It has reached timeline %u, whose WAL need not be the primary's.", timeline), REPLACE_HINT,
 				 "the data in \"%s\" may be from another forced cluster", local->data_directory);
 }
@@ -179,7 +178,7 @@ check_former_node(const CtlLocal *local, const CtlSource *source)
  * its secret, only a place in the membership shows that a former primary belongs here.
  */
 static void
-check_same_cluster(const CtlSetup *setup, const CtlSource *source)
+check_same_cluster(const CtlSetup *setup, const CtlPrimary *primary)
 {
 	const CtlLocal *local = setup->local;
 	const CtlJoinFile *file = setup->file;
@@ -188,14 +187,14 @@ check_same_cluster(const CtlSetup *setup, const CtlSource *source)
 	const char *secret = path[0] != '\0' ? ctl_file_read(ctl_local_data_file(local, path), &length) : NULL;
 
 	if (!secret && setup->node_id < 0)
-		check_standby(local, source);
+		check_standby(local, primary);
 	if (secret && (length != file->secret_length || memcmp(secret, file->secret, length) != 0))
 		ctl_fail("Its secret is not that of the join file, and it may have commits that this cluster lacks.", REPLACE_HINT,
 				 "the data in \"%s\" may be from another cluster", local->data_directory);
 }
 
 CtlFoundData
-ctl_found_data_judge(const CtlSetup *setup, const CtlSource *source, bool is_member)
+ctl_found_data_judge(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 {
 	const CtlLocal *local = setup->local;
 	const CtlEditor *editor = ctl_local_editor(local);
@@ -209,7 +208,7 @@ ctl_found_data_judge(const CtlSetup *setup, const CtlSource *source, bool is_mem
 			return CTL_DATA_FRESH;
 		ctl_fail(NULL, NULL, "directory \"%s\" is neither empty nor a data directory", local->data_directory);
 	}
-	is_same = strcmp(ctl_local_control(local, "Database system identifier"), source->system_identifier) == 0;
+	is_same = strcmp(ctl_local_control(local, "Database system identifier"), primary->system_identifier) == 0;
 	if (ctl_new_data_is_fresh(local) && is_same != setup->is_witness)
 		return CTL_DATA_FRESH;
 	if (setup->options->replace_data || (!is_same && is_unused(local)))
@@ -225,15 +224,15 @@ ctl_found_data_judge(const CtlSetup *setup, const CtlSource *source, bool is_mem
 	 * run as one.
 	 */
 	if (ctl_setup_configured_id(local) >= 0 && !ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
-		ctl_file_exists(ctl_local_data_file(local, "pg_leader.timeline")))
+		ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
 	{
 		if (!is_member)
 		{
-			check_former_node(local, source);
-			check_same_cluster(setup, source);
+			check_former_node(local, primary);
+			check_same_cluster(setup, primary);
 		}
 		return CTL_DATA_NODE;
 	}
-	check_standby(local, source);
+	check_standby(local, primary);
 	return CTL_DATA_STANDBY;
 }

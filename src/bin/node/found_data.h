@@ -8,7 +8,8 @@
 #ifndef CTL_FOUND_DATA_H
 #define CTL_FOUND_DATA_H
 
-#include "bin/node/source.h"
+#include "bin/node/node_setup.h"
+#include "bin/node/primary.h"
 
 typedef enum CtlFoundData
 {
@@ -21,6 +22,6 @@ typedef enum CtlFoundData
 } CtlFoundData;
 
 /* Fails for any other data.  "is_member": the membership has this very server. */
-extern CtlFoundData ctl_found_data_judge(const CtlSetup *setup, const CtlSource *source, bool is_member);
+extern CtlFoundData ctl_found_data_judge(const CtlSetup *setup, const CtlPrimary *primary, bool is_member);
 
 #endif							/* CTL_FOUND_DATA_H */

@@ -9,7 +9,6 @@
 
 #include "bin/node/address.h"
 #include "bin/node/http.h"
-#include "bin/node/inherit.h"
 #include "bin/output/steps.h"
 
 #define ANY_HOST		"*"
@@ -78,11 +77,11 @@ inherit_host(const CtlSetup *setup, const char *host)
 
 /* Nodes on one host keep the distance of their PostgreSQL ports, if that is small. */
 static int
-inherit_port(const CtlSetup *setup, const CtlSource *source, const char *host, int port)
+inherit_port(const CtlSetup *setup, const CtlPrimary *primary, const char *host, int port)
 {
-	int			distance = setup->pg_port - source->port;
+	int			distance = setup->pg_port - primary->port;
 
-	if (is_usable(setup, host, port) || !ctl_address_is_local(source->host))
+	if (is_usable(setup, host, port) || !ctl_address_is_local(primary->host))
 		return port;
 	for (int step = distance > 0 && distance < NEARBY_PORTS ? distance : 1; step <= NEARBY_PORTS; step++)
 	{
@@ -93,7 +92,7 @@ inherit_port(const CtlSetup *setup, const CtlSource *source, const char *host, i
 }
 
 void
-ctl_http_choose(CtlSetup *setup, const CtlSource *source)
+ctl_http_choose(CtlSetup *setup, const CtlPrimary *primary)
 {
 	const char *given = setup->options->http_address ? setup->options->http_address : ctl_setup_given(setup, HTTP_SETTING);
 	const char *value = given;
@@ -102,11 +101,11 @@ ctl_http_choose(CtlSetup *setup, const CtlSource *source)
 	int			port;
 
 	/* A copy of the primary's files has the primary's address. */
-	if (!value && (!source || ctl_setup_configured_id(setup->local) >= 0))
+	if (!value && (!primary || ctl_setup_configured_id(setup->local) >= 0))
 		value = ctl_editor_get(ctl_local_editor(setup->local), HTTP_SETTING, NULL);
-	is_inherited = !value && source;
+	is_inherited = !value && primary;
 	if (is_inherited)
-		value = ctl_inherit_get(source, HTTP_SETTING);
+		value = ctl_primary_get(primary, "setting", HTTP_SETTING);
 	setup->http_address = value && strcmp(value, "off") != 0 ? value : "";
 	if (setup->http_address[0] == '\0' || (!given && !is_inherited))
 		return;
@@ -120,7 +119,7 @@ ctl_http_choose(CtlSetup *setup, const CtlSource *source)
 	if (is_inherited && host)
 	{
 		host = inherit_host(setup, host);
-		port = inherit_port(setup, source, host, port);
+		port = inherit_port(setup, primary, host, port);
 	}
 
 	/* As for PostgreSQL's own listen_addresses. */

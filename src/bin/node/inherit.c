@@ -47,24 +47,6 @@ static const char *const paths[] = {
 
 static const char *const of_cluster[] = {"pg_leader.*", NULL};
 
-static const char *
-find(const CtlSource *source, const char *kind, const char *name)
-{
-	for (int row = 0; row < PQntuples(source->configuration); row++)
-	{
-		if (strcmp(PQgetvalue(source->configuration, row, 0), kind) == 0 &&
-			strcmp(PQgetvalue(source->configuration, row, 1), name) == 0)
-			return PQgetvalue(source->configuration, row, 2);
-	}
-	return NULL;
-}
-
-const char *
-ctl_inherit_get(const CtlSource *source, const char *name)
-{
-	return find(source, "setting", name);
-}
-
 static bool
 is_passing(const char *name)
 {
@@ -78,29 +60,29 @@ is_passing(const char *name)
 
 /* NULL if the row is not to be taken. */
 static const char *
-differing_name(const CtlSource *source, int row, const CtlEditor *editor)
+differing_name(const CtlPrimary *primary, int row, const CtlEditor *editor)
 {
-	const char *name = PQgetvalue(source->configuration, row, 1);
+	const char *name = PQgetvalue(primary->configuration, row, 1);
 	const char *present = ctl_editor_get(editor, name, NULL);
 
-	if (strcmp(PQgetvalue(source->configuration, row, 0), "setting") != 0 || ctl_is_listed(name, per_node) || is_passing(name))
+	if (strcmp(PQgetvalue(primary->configuration, row, 0), "setting") != 0 || ctl_is_listed(name, per_node) || is_passing(name))
 		return NULL;
-	return present && strcmp(present, PQgetvalue(source->configuration, row, 2)) == 0 ? NULL : name;
+	return present && strcmp(present, PQgetvalue(primary->configuration, row, 2)) == 0 ? NULL : name;
 }
 
 void
-ctl_inherit_cluster_settings(const CtlSource *source, CtlEditor *editor)
+ctl_inherit_cluster_settings(const CtlPrimary *primary, CtlEditor *editor)
 {
-	for (int row = 0; row < PQntuples(source->configuration); row++)
+	for (int row = 0; row < PQntuples(primary->configuration); row++)
 	{
-		const char *name = differing_name(source, row, editor);
+		const char *name = differing_name(primary, row, editor);
 
 		if (name && ctl_is_listed(name, of_cluster))
-			ctl_editor_set(editor, name, PQgetvalue(source->configuration, row, 2));
+			ctl_editor_set(editor, name, PQgetvalue(primary->configuration, row, 2));
 	}
 	for (int i = 0; i < lengthof(passing); i++)
 	{
-		const char *value = ctl_inherit_get(source, passing[i].name);
+		const char *value = ctl_primary_get(primary, "setting", passing[i].name);
 
 		if (!value || pg_strcasecmp(value, passing[i].usual) == 0)
 			continue;
@@ -118,32 +100,32 @@ is_usable(const char *name, const char *value)
 }
 
 static bool
-has_certificate(const CtlSource *source)
+has_certificate(const CtlPrimary *primary)
 {
-	return is_usable("ssl_cert_file", ctl_inherit_get(source, "ssl_cert_file")) &&
-		is_usable("ssl_key_file", ctl_inherit_get(source, "ssl_key_file"));
+	return is_usable("ssl_cert_file", ctl_primary_get(primary, "setting", "ssl_cert_file")) &&
+		is_usable("ssl_key_file", ctl_primary_get(primary, "setting", "ssl_key_file"));
 }
 
 void
-ctl_inherit_server_settings(const CtlSource *source, const CtlLocal *local, CtlEditor *editor)
+ctl_inherit_server_settings(const CtlPrimary *primary, const CtlLocal *local, CtlEditor *editor)
 {
 	static const char *const of_certificate[] = {"ssl", "ssl_cert_file", "ssl_key_file", NULL};
-	bool		uses_tls = ctl_inherit_get(source, "ssl") && pg_strcasecmp(ctl_inherit_get(source, "ssl"), "off") != 0;
+	bool		uses_tls = ctl_primary_get(primary, "setting", "ssl") && pg_strcasecmp(ctl_primary_get(primary, "setting", "ssl"), "off") != 0;
 
 	/* The base backup may have brought them along. */
 	for (int i = 0; i < lengthof(passing); i++)
 	{
-		if (ctl_inherit_get(source, passing[i].name))
+		if (ctl_primary_get(primary, "setting", passing[i].name))
 			ctl_editor_unset(editor, passing[i].name);
 	}
-	for (int row = 0; row < PQntuples(source->configuration); row++)
+	for (int row = 0; row < PQntuples(primary->configuration); row++)
 	{
-		const char *name = differing_name(source, row, editor);
-		const char *value = PQgetvalue(source->configuration, row, 2);
+		const char *name = differing_name(primary, row, editor);
+		const char *value = PQgetvalue(primary->configuration, row, 2);
 
 		if (!name || ctl_is_listed(name, of_cluster))
 			continue;
-		if (!is_usable(name, value) || (ctl_is_listed(name, of_certificate) && !has_certificate(source)))
+		if (!is_usable(name, value) || (ctl_is_listed(name, of_certificate) && !has_certificate(primary)))
 		{
 			if (strncmp(name, "ssl", strlen("ssl")) != 0 || uses_tls)
 				pg_log_warning("the primary's setting %s = '%s' is not copied, as it needs files that this host lacks", name, value);
@@ -157,11 +139,11 @@ ctl_inherit_server_settings(const CtlSource *source, const CtlLocal *local, CtlE
 }
 
 static void
-copy_file(const CtlSource *source, const CtlLocal *local, const char *setting, const char *name, bool dry_run)
+copy_file(const CtlPrimary *primary, const CtlLocal *local, const char *setting, const char *name, bool dry_run)
 {
 	const char *path = ctl_local_config_file(local, setting, name);
 	const char *original = psprintf("%s.orig", path);
-	const char *encoded = find(source, "file", name);
+	const char *encoded = ctl_primary_get(primary, "file", name);
 	size_t		length;
 	const char *text = ctl_hex_decode(encoded ? encoded : "", &length);
 	const char *former = ctl_file_read(path, NULL);
@@ -177,8 +159,8 @@ copy_file(const CtlSource *source, const CtlLocal *local, const char *setting, c
 }
 
 void
-ctl_inherit_files(const CtlSource *source, const CtlLocal *local, bool dry_run)
+ctl_inherit_files(const CtlPrimary *primary, const CtlLocal *local, bool dry_run)
 {
-	copy_file(source, local, "hba_file", "pg_hba.conf", dry_run);
-	copy_file(source, local, "ident_file", "pg_ident.conf", dry_run);
+	copy_file(primary, local, "hba_file", "pg_hba.conf", dry_run);
+	copy_file(primary, local, "ident_file", "pg_ident.conf", dry_run);
 }

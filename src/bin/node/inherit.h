@@ -10,18 +10,15 @@
 #ifndef CTL_INHERIT_H
 #define CTL_INHERIT_H
 
-#include "bin/node/source.h"
+#include "bin/node/primary.h"
 
 /* pg_leader's settings, which every node takes. */
-extern void ctl_inherit_cluster_settings(const CtlSource *source, CtlEditor *editor);
+extern void ctl_inherit_cluster_settings(const CtlPrimary *primary, CtlEditor *editor);
 
 /* For a clone: all others that do not describe the source's host. */
-extern void ctl_inherit_server_settings(const CtlSource *source, const CtlLocal *local, CtlEditor *editor);
+extern void ctl_inherit_server_settings(const CtlPrimary *primary, const CtlLocal *local, CtlEditor *editor);
 
 /* For a clone: pg_hba.conf and pg_ident.conf. */
-extern void ctl_inherit_files(const CtlSource *source, const CtlLocal *local, bool dry_run);
-
-/* The primary's value by its files, or NULL. */
-extern const char *ctl_inherit_get(const CtlSource *source, const char *name);
+extern void ctl_inherit_files(const CtlPrimary *primary, const CtlLocal *local, bool dry_run);
 
 #endif							/* CTL_INHERIT_H */

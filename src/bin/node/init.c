@@ -47,7 +47,7 @@ random_text(void)
 static bool
 has_member_list(const char *directory)
 {
-	return ctl_file_exists(ctl_path(directory, "members.0")) || ctl_file_exists(ctl_path(directory, "members.1"));
+	return ctl_file_exists(ctl_path(directory, STATE_MEMBERS_PREFIX "0")) || ctl_file_exists(ctl_path(directory, STATE_MEMBERS_PREFIX "1"));
 }
 
 /*
@@ -141,7 +141,7 @@ check_server(const CtlSetup *setup)
 	const CtlLocal *local = setup->local;
 	PGconn	   *connection;
 
-	if (!setup->options->force && ctl_file_exists(ctl_local_data_file(local, "pg_leader.timeline")))
+	if (!setup->options->force && ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
 		ctl_fail(NULL, FORCE_HINT, "this data has been part of a cluster");
 	if (!setup->options->force && ctl_local_is_standby(local))
 		ctl_fail(NULL, "Run \"pg_leaderctl init\" on the primary, and then \"pg_leaderctl join\" here.", "this server is a standby");

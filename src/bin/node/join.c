@@ -11,6 +11,7 @@
  */
 #include "postgres_fe.h"
 
+#include <poll.h>
 #include <unistd.h>
 
 #include "bin/node/address.h"
@@ -23,9 +24,7 @@
 #include "bin/node/node_role.h"
 #include "bin/node/patroni.h"
 #include "bin/output/steps.h"
-
-/* In the data directory: the server accepts the data, and removes the file when it starts. */
-#define VERIFIED_FILE		"pg_leader.join"
+#include "fe_utils/string_utils.h"
 
 /* In the node directory, while an adopted standby may have slots left: its primary_slot_name. */
 #define FORMER_SLOT_FILE	"former_slot"
@@ -33,12 +32,16 @@
 #define NODES_QUERY \
 "SELECT n.*, p.reachable FROM pg_leader_nodes n JOIN pg_leader_peers p USING (node_id)"
 
+#define DROPS_QUERY \
+"SELECT sum(dropped) AS dropped FROM pg_stat_leader_drops WHERE reason IN ('length', 'magic')"
+
 #define LISTEN_INTERVAL_US	100000
+#define DATAGRAM_LIMIT_US	INT64CONST(15000000)
 
 typedef struct Join
 {
 	CtlSetup   *setup;
-	CtlSource  *source;
+	CtlPrimary  *primary;
 	const char *role;			/* the wanted one */
 	CtlFoundData data;
 	SimpleStringList tablespaces;
@@ -62,7 +65,7 @@ is_clone(const Join *join)
 static PGresult *
 find_node(const Join *join, int node_id)
 {
-	return ctl_sql(join->source->connection, NODES_QUERY " WHERE node_id = $1::integer", psprintf("%d", node_id), NULL);
+	return ctl_sql(join->primary->connection, NODES_QUERY " WHERE node_id = $1::integer", psprintf("%d", node_id), NULL);
 }
 
 /* ----------
@@ -84,7 +87,7 @@ is_running(const Join *join, const PGresult *node)
 	{
 		if (first != NULL)
 			pg_usleep(LISTEN_INTERVAL_US);
-		peer = ctl_sql(join->source->connection,
+		peer = ctl_sql(join->primary->connection,
 					   "SELECT reachable, is_self, messages_received FROM pg_leader_peers WHERE node_id = $1::integer",
 					   ctl_sql_text(node, "node_id"), NULL);
 		if (first == NULL)
@@ -121,7 +124,7 @@ find_self(const Join *join)
 static void
 check_majority_without(const Join *join, int node_id)
 {
-	const PGresult *others = ctl_sql(join->source->connection,
+	const PGresult *others = ctl_sql(join->primary->connection,
 									 "SELECT count(*) < (SELECT quorum FROM pg_leader_status) AS are_too_few"
 									 " FROM (" NODES_QUERY ") AS nodes"
 									 " WHERE role <> 'replica' AND (reachable OR is_self) AND node_id <> $1::integer",
@@ -140,7 +143,7 @@ choose_node(Join *join, const PGresult *self)
 	int			replaced_id = setup->options->replaced_id;
 	const char *address = ctl_address_join(setup->host, setup->udp_port);
 	const PGresult *node = replaced_id >= 0 ? find_node(join, replaced_id) : self ? self :
-	ctl_sql(join->source->connection, NODES_QUERY " WHERE lower(n.address) = lower($1)", address, NULL);
+	ctl_sql(join->primary->connection, NODES_QUERY " WHERE lower(n.address) = lower($1)", address, NULL);
 	bool		is_self = self && ctl_sql_integer(self, "node_id") == ctl_sql_integer(node, "node_id");
 
 	if (replaced_id >= 0 && PQntuples(node) == 0)
@@ -194,7 +197,7 @@ escape_place(const char *place)
 static void
 check_tablespaces(Join *join)
 {
-	const PGresult *rows = ctl_sql(join->source->connection,
+	const PGresult *rows = ctl_sql(join->primary->connection,
 								   "SELECT path FROM pg_tablespace, pg_tablespace_location(oid) AS path WHERE path LIKE '/%'", NULL);
 
 	for (const SimpleStringListCell *cell = join->setup->options->tablespace_mappings.head; cell; cell = cell->next)
@@ -203,7 +206,7 @@ check_tablespaces(Join *join)
 	{
 		const char *path = PQgetvalue(rows, row, 0);
 		const char *directory = path;
-		const char *stand_in = strstr(path, "/" CTL_STAND_INS "/");
+		const char *stand_in = strstr(path, "/" TABLESPACE_STAND_INS "/");
 		const char *prefix = psprintf("%s=", directory);
 
 		for (const SimpleStringListCell *cell = join->setup->options->tablespace_mappings.head; cell; cell = cell->next)
@@ -231,11 +234,11 @@ static void
 check_data(Join *join, bool is_member)
 {
 	CtlLocal   *local = join->setup->local;
-	int			version = PQserverVersion(join->source->connection) / 10000;
+	int			version = PQserverVersion(join->primary->connection) / 10000;
 
 	if (ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
 		ctl_local_find_programs(local, local->version);
-	join->data = ctl_found_data_judge(join->setup, join->source, is_member);
+	join->data = ctl_found_data_judge(join->setup, join->primary, is_member);
 	join->setup->keeps_state_directory = join->data == CTL_DATA_NODE;
 	if (local->cluster && local->version != version)
 		pg_fatal("cluster %s is of another major version than the primary, which runs PostgreSQL %d", local->cluster, version);
@@ -245,6 +248,42 @@ check_data(Join *join, bool is_member)
 		ctl_new_data_set_aside(local, true);
 	if (needs_new_data(join) && is_clone(join))
 		check_tablespaces(join);
+}
+
+static int64
+datagram_deadline(const CtlSetup *setup)
+{
+	return ctl_query_now_us() + (setup->ctl->timeout_us >= 0 ? Min(setup->ctl->timeout_us, DATAGRAM_LIMIT_US) : DATAGRAM_LIMIT_US);
+}
+
+/* Fails unless datagrams of that socket reach the primary. */
+static void
+check_sending(const CtlPrimary *primary, const CtlSetup *setup, int fd)
+{
+	const char *address = ctl_sql_text(ctl_sql(primary->connection, "SELECT address FROM pg_leader_nodes WHERE is_self", NULL), "address");
+	const char *before = ctl_sql_text(ctl_sql(primary->connection, DROPS_QUERY, NULL), "dropped");
+	int64		end_us = datagram_deadline(setup);
+
+	do
+	{
+		if (ctl_query_now_us() >= end_us)
+			ctl_fail("Datagrams from this host do not arrive there.", "Open the UDP ports of all nodes in the firewalls between them.",
+					 "UDP port %s of the primary is closed", address);
+		ctl_address_send_probe(fd, address);
+		ctl_steps_pause();
+	} while (strcmp(before, ctl_sql_text(ctl_sql(primary->connection, DROPS_QUERY, NULL), "dropped")) == 0);
+}
+
+/* The other way round.  The leader calls each of its nodes. */
+static void
+check_receiving(const CtlPrimary *primary, const CtlSetup *setup, int fd)
+{
+	struct pollfd awaited = {.fd = fd,.events = POLLIN};
+
+	if (poll(&awaited, 1, (int) ((datagram_deadline(setup) - ctl_query_now_us()) / 1000) + 1) == 0)
+		ctl_fail(psprintf("No datagram of server %s arrives here.", primary->name),
+				 "Open the UDP ports of all nodes in the firewalls between them, or name another address with --address.",
+				 "UDP port %s of this host is closed", ctl_address_join(setup->host, setup->udp_port));
 }
 
 /* ----------
@@ -257,13 +296,13 @@ plan_settings(const Join *join)
 {
 	const CtlSetup *setup = join->setup;
 	CtlEditor  *editor = ctl_local_editor(setup->local);
-	const char *workers = ctl_inherit_get(join->source, "max_worker_processes");
+	const char *workers = ctl_primary_get(join->primary, "setting", "max_worker_processes");
 
 	if (join->superuser && join->data == CTL_DATA_STANDBY)
 		ctl_setup_keep_command_line(editor, join->superuser);
 	if (is_clone(join))
-		ctl_inherit_server_settings(join->source, setup->local, editor);
-	ctl_inherit_cluster_settings(join->source, editor);
+		ctl_inherit_server_settings(join->primary, setup->local, editor);
+	ctl_inherit_cluster_settings(join->primary, editor);
 	ctl_patroni_configure(setup->local, editor);
 	ctl_setup_configure(setup, editor);
 	if (workers && !setup->is_witness && ctl_editor_get_integer(editor, "max_worker_processes", 0) < strtol(workers, NULL, 10))
@@ -284,7 +323,7 @@ tell_plan(const Join *join)
 			"create an empty database in" : "clone the primary into", local->data_directory);
 	(void) plan_settings(join);
 	if (is_clone(join))
-		ctl_inherit_files(join->source, local, true);
+		ctl_inherit_files(join->primary, local, true);
 	else
 		(void) ctl_node_role_admit(local, setup->file, true);
 	ctl_patroni_start_at_boot(local, true);
@@ -306,7 +345,7 @@ static void
 enter_membership(Join *join)
 {
 	CtlSetup   *setup = join->setup;
-	PGconn	   *primary = join->source->connection;
+	PGconn	   *primary = join->primary->connection;
 	const char *address = ctl_address_join(setup->host, setup->udp_port);
 
 	if (setup->node_id >= 0)
@@ -322,6 +361,20 @@ enter_membership(Join *join)
 	ctl_say("this server is node %d, at %s", setup->node_id, address);
 }
 
+/* For pg_basebackup; without the password. */
+static char *
+make_conninfo(const CtlPrimary *primary, const CtlLocal *local)
+{
+	PQExpBuffer text = createPQExpBuffer();
+
+	appendPQExpBuffer(text, "user=" NODE_ROLE " port=%d connect_timeout=10 keepalives_idle=5 keepalives_interval=2"
+					  " tcp_user_timeout=20000 host=", primary->port);
+	appendConnStrVal(text, primary->host);
+	appendPQExpBufferStr(text, " passfile=");
+	appendConnStrVal(text, ctl_local_node_file(local, NODE_PASSWORD_FILE));
+	return text->data;
+}
+
 static void
 make_data(const Join *join)
 {
@@ -332,14 +385,14 @@ make_data(const Join *join)
 
 	if (!setup->is_witness)
 	{
-		ctl_say("cloning server %s into \"%s\"", join->source->server, setup->local->data_directory);
-		ctl_new_data_clone(setup->local, ctl_source_conninfo(join->source, setup->local),
+		ctl_say("cloning server %s into \"%s\"", join->primary->name, setup->local->data_directory);
+		ctl_new_data_clone(setup->local, make_conninfo(join->primary, setup->local),
 						   &join->mappings, &join->tablespaces);
 		return;
 	}
 
 	/* Once it runs, a witness refuses writes. */
-	of_role = ctl_node_role_statements(join->source->connection, setup->file->password);
+	of_role = ctl_node_role_statements(join->primary->connection, setup->file->password);
 	while (of_role[count])
 		count++;
 	statements = pg_malloc0((count + 2) * sizeof(char *));
@@ -359,7 +412,7 @@ set_up(Join *join)
 	CtlEditor  *editor;
 
 	if (!holds_port)
-		ctl_source_check_sending(join->source, setup, fd);
+		check_sending(join->primary, setup, fd);
 	if (setup->ctl->dry_run)
 	{
 		tell_plan(join);
@@ -374,11 +427,11 @@ set_up(Join *join)
 	if (holds_port)
 	{
 		fd = ctl_address_bind(setup->host, setup->udp_port, true);
-		ctl_source_check_sending(join->source, setup, fd);
+		check_sending(join->primary, setup, fd);
 	}
 	ctl_setup_forget_cluster(setup);
 	enter_membership(join);
-	ctl_source_check_receiving(join->source, setup, fd);
+	check_receiving(join->primary, setup, fd);
 	close(fd);
 
 	ctl_patroni_start_at_boot(local, false);
@@ -393,9 +446,9 @@ set_up(Join *join)
 	if (join->data == CTL_DATA_STANDBY && !ctl_file_exists(ctl_local_node_file(local, FORMER_SLOT_FILE)))
 		ctl_file_write(ctl_local_node_file(local, FORMER_SLOT_FILE), ctl_editor_get(ctl_local_editor(local), "primary_slot_name", ""));
 	if (join->data == CTL_DATA_STANDBY || is_clone(join))
-		ctl_file_write(ctl_local_data_file(local, VERIFIED_FILE), "");
+		ctl_file_write(ctl_local_data_file(local, JOIN_VERIFIED_FILE), "");
 	if (is_clone(join))
-		ctl_inherit_files(join->source, local, false);
+		ctl_inherit_files(join->primary, local, false);
 	editor = plan_settings(join);
 	(void) ctl_editor_save(editor);
 	ctl_new_data_end(local);
@@ -424,7 +477,7 @@ has_role(const PGresult *status, void *about)
 	if (ctl_sql_text(status, "leader_id")[0] == '\0' ||
 		(!join->setup->is_witness && strcmp(state, "streaming") != 0 && strcmp(state, "primary") != 0))
 		return false;
-	others = ctl_sql_try(join->source->connection, RISING_QUERY, psprintf("%d", join->setup->node_id), NULL);
+	others = ctl_sql_try(join->primary->connection, RISING_QUERY, psprintf("%d", join->setup->node_id), NULL);
 	if (strcmp(role, join->role) == 0)
 		return !others || ctl_sql_integer(others, "counting") != 2 || ctl_sql_integer(others, "rising") == 0;
 	join->awaits_third = strcmp(role, "replica") == 0 && ctl_sql_integer(status, "min_copies") == 1 && others &&
@@ -443,7 +496,7 @@ drop_former_slots(const Join *join, PGconn *connection)
 	if (!name)
 		return;
 	ctl_patroni_drop_slots(local, connection, false);
-	dropped = ctl_sql_try(join->source->connection, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
+	dropped = ctl_sql_try(join->primary->connection, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
 						  " WHERE slot_name = $1 AND slot_type = 'physical' AND NOT temporary", name, NULL);
 	if (dropped && PQntuples(dropped) > 0)
 		ctl_say("dropped replication slot \"%s\" on the primary", name);
@@ -466,16 +519,16 @@ ctl_commands_join(Ctl *ctl)
 
 	setup->file = file;
 	ctl_setup_check_cluster_name(setup, file->cluster_name);
-	join.source = ctl_source_find(setup);
-	ctl_say("the primary is %s", join.source->server);
-	simple_string_list_append(&file->servers, join.source->server);
+	join.primary = ctl_primary_find_for_join(ctl, file);
+	ctl_say("the primary is %s", join.primary->name);
+	simple_string_list_append(&file->servers, join.primary->name);
 	if (!ctl->dry_run)
 		ctl_new_data_resume(local);
 	if (local->version == 0)
-		local->version = PQserverVersion(join.source->connection) / 10000;
+		local->version = PQserverVersion(join.primary->connection) / 10000;
 
 	self = find_self(&join);
-	ctl_setup_choose_address(setup, self ? ctl_sql_text(self, "address") : ctl_address_of_socket(PQsocket(join.source->connection)));
+	ctl_setup_choose_address(setup, self ? ctl_sql_text(self, "address") : ctl_address_of_socket(PQsocket(join.primary->connection)));
 	is_set_up = self && !ctl_new_data_is_fresh(local) && !setup->options->replace_data &&
 		strcmp(ctl_sql_text(self, "address"), ctl_address_join(setup->host, setup->udp_port)) == 0 &&
 		(setup->options->replaced_id < 0 || setup->options->replaced_id == ctl_sql_integer(self, "node_id"));
@@ -502,7 +555,7 @@ ctl_commands_join(Ctl *ctl)
 	else
 	{
 		choose_node(&join, self);
-		ctl_http_choose(setup, join.source);
+		ctl_http_choose(setup, join.primary);
 		check_data(&join, self != NULL);
 		set_up(&join);
 	}
@@ -510,7 +563,7 @@ ctl_commands_join(Ctl *ctl)
 
 	(void) ctl_node_role_admit(local, file, false);
 	ctl_server_check_files(local);
-	if (ctl_file_exists(ctl_local_data_file(local, VERIFIED_FILE)))
+	if (ctl_file_exists(ctl_local_data_file(local, JOIN_VERIFIED_FILE)))
 		ctl_server_stop(local);
 	if (ctl_server_is_running(local))
 		ctl_server_reload(local);

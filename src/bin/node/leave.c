@@ -21,8 +21,9 @@
 #include "bin/node/files.h"
 #include "bin/node/node_setup.h"
 #include "bin/node/pin.h"
+#include "bin/node/primary.h"
 #include "bin/output/steps.h"
-#include "bin/node/upstream.h"
+#include "common/timeline_history.h"
 
 /* A setting, so that it is written together with the libraries.  Its value is one of these. */
 #define LEAVING			"pg_leaderctl.leaving"
@@ -42,7 +43,7 @@ typedef struct Leave
 	CtlLocal   *local;
 	const char *role;
 	bool		is_set_up_by_hand;
-	CtlUpstream *upstream;		/* of a standby */
+	CtlPrimary *primary;		/* of a standby */
 } Leave;
 
 static bool
@@ -75,32 +76,55 @@ prepare_witness(Leave *leave, const PGresult *status)
 				 "the cluster may still need this witness");
 }
 
+/*
+ * NULL if the primary can stream from that position on, or else its error.  A byte before
+ * the position is there if the rest is, and arrives at once.
+ */
+static char *
+check_stream(PGconn *replication, int timeline, const char *lsn)
+{
+	uint64		position = 0;
+	char	   *bytes = NULL;
+	PGresult   *result;
+
+	(void) history_take_lsn(&lsn, &position);
+	position--;
+	result = PQexec(replication, psprintf("START_REPLICATION %X/%X TIMELINE %d",
+										  (uint32) (position >> 32), (uint32) position, timeline));
+	if (PQresultStatus(result) == PGRES_COPY_BOTH && PQgetCopyData(replication, &bytes, false) < 0)
+		result = PQgetResult(replication);
+	PQfreemem(bytes);
+	if (PQresultStatus(result) != PGRES_FATAL_ERROR)
+		return NULL;
+	return pnstrdup(PQerrorMessage(replication), strcspn(PQerrorMessage(replication), "\n"));
+}
+
 /* While it counts, the primary needs it, and a failover would leave it behind. */
 static void
 prepare_standby(Leave *leave, PGconn *own, const PGresult *status)
 {
-	CtlUpstream *upstream = leave->upstream;
+	CtlPrimary *primary = leave->primary;
 	const char *error = NULL;
-	PGconn	   *primary;
+	PGconn	   *connection;
 
 	leave->role = AS_STANDBY;
 	if (!has_text(status, "lsn", "") && !has_text(status, "server_state", "streaming"))
-		error = ctl_upstream_check_stream(upstream, ctl_sql_integer(status, "timeline"), ctl_sql_text(status, "lsn"));
+		error = check_stream(primary->connection, ctl_sql_integer(status, "timeline"), ctl_sql_text(status, "lsn"));
+	PQfinish(primary->connection);
 	if (error)
-		ctl_fail(error, "Run \"pg_leaderctl reinit\" first.", "this server could not stream from the primary, %s", upstream->name);
-	PQfinish(upstream->connection);
-	if (upstream->node_id < 0 || has_text(status, "node_role", "removed") || ctl_pin_is_done(own))
+		ctl_fail(error, "Run \"pg_leaderctl reinit\" first.", "this server could not stream from the primary, %s", primary->name);
+	if (primary->node_id < 0 || has_text(status, "node_role", "removed") || ctl_pin_is_done(own))
 		return;
 
 	if (!status)
 		ctl_fail(NULL, EXTENSION_HINT, "the command needs version 0.3 of the extension");
-	primary = ctl_upstream_connect(leave->local, upstream);
-	if (!primary || !ctl_pin_is_permitted(primary))
+	connection = ctl_primary_connect(leave->local, primary);
+	if (!connection || !ctl_pin_is_permitted(connection))
 		ctl_fail("The role of primary_conninfo may not change the membership.",
-				 psprintf("Run \"pg_leaderctl leave\" on the host of the primary, %s, first.", upstream->name),
+				 psprintf("Run \"pg_leaderctl leave\" on the host of the primary, %s, first.", primary->name),
 				 "this standby cannot leave before the primary");
-	ctl_pin(leave->ctl, primary);
-	PQfinish(primary);
+	ctl_pin(leave->ctl, connection);
+	PQfinish(connection);
 }
 
 /* Returns whether it is decided; if not, "problems" says why. */
@@ -134,10 +158,10 @@ try_to_prepare(Leave *leave, PGconn *own, char **problems)
 	if (has_text(status, "server_state", "starting") ||
 		(has_text(status, "server_state", "recovering") && has_text(status, "lsn", "")))
 		return false;
-	leave->upstream = ctl_upstream_find(leave->ctl, leave->local, own, problems);
-	if (leave->upstream)
+	leave->primary = ctl_primary_find_for_standby(leave->ctl, leave->local, own, problems);
+	if (leave->primary)
 		prepare_standby(leave, own, status);
-	return leave->upstream != NULL;
+	return leave->primary != NULL;
 }
 
 /* A stopped server does not show what it is: it may have been replaced as the primary. */
@@ -156,7 +180,7 @@ prepare(Leave *leave)
 		bool		is_decided;
 
 		if (end_us == 0)
-			end_us = ctl_upstream_deadline(leave->ctl);
+			end_us = ctl_primary_deadline(leave->ctl);
 		is_decided = try_to_prepare(leave, own, &problems);
 		PQfinish(own);
 		if (is_decided)
@@ -191,8 +215,8 @@ plan_settings(const Leave *leave)
 		ctl_editor_unset(editor, unwanted[i]);
 	if (!ctl_editor_get(editor, "wal_keep_size", NULL))
 		ctl_editor_set(editor, "wal_keep_size", "1GB");
-	if (leave->upstream)
-		ctl_editor_set(editor, "primary_conninfo", ctl_upstream_conninfo(leave->local, leave->upstream));
+	if (leave->primary)
+		ctl_editor_set(editor, "primary_conninfo", ctl_primary_conninfo(leave->local, leave->primary));
 	return editor;
 }
 
@@ -240,8 +264,11 @@ switch_off(const Leave *leave)
 static void
 remove_state(const char *directory)
 {
-	static const char *const names[] = {"state", "state.new", "members.*", "progress", "database", "database.tmp", "rejoins*", "lock", "pg_leader.probe", NULL};
-	int			fd = open(ctl_path(directory, "lock"), O_RDONLY | O_CLOEXEC);
+	static const char *const names[] = {
+		STATE_FILE_NAME, STATE_FILE_NAME ".new", STATE_FILE_NAME ".tmp", STATE_MEMBERS_PREFIX "*", STATE_PROGRESS_NAME,
+		STATE_DATABASE_NAME, STATE_DATABASE_NAME ".tmp", STATE_REJOINS_NAME "*", STATE_LOCK_NAME, PROBE_FILE_NAME, NULL
+	};
+	int			fd = open(ctl_path(directory, STATE_LOCK_NAME), O_RDONLY | O_CLOEXEC);
 
 	if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0)
 		pg_log_warning("state directory \"%s\" is in use, and is not removed", directory);
@@ -263,11 +290,11 @@ remove_slot_copies(const Leave *leave)
 	for (char **name = ctl_directory_list(slots); *name; name++)
 	{
 		const char *slot = ctl_path(slots, *name);
-		const char *mark = ctl_file_read(ctl_path(slot, "pg_leader"), NULL);
+		const char *mark = ctl_file_read(ctl_path(slot, SLOT_MARK_FILE), NULL);
 
 		if (!mark)
 			continue;
-		if (is_role(leave, AS_STANDBY) && strcmp(mark, "copy\n") == 0)
+		if (is_role(leave, AS_STANDBY) && strcmp(mark, SLOT_COPY_MARK) == 0)
 		{
 			/*
 			 * The server would not start with half of a slot, but removes
@@ -279,9 +306,9 @@ remove_slot_copies(const Leave *leave)
 			ctl_file_remove(dropped);
 		}
 		else
-			ctl_file_remove(ctl_path(slot, "pg_leader"));
+			ctl_file_remove(ctl_path(slot, SLOT_MARK_FILE));
 	}
-	ctl_file_remove(ctl_local_data_file(leave->local, "pg_logical/pg_leader_slots"));
+	ctl_file_remove(ctl_local_data_file(leave->local, SLOT_LIST_FILE));
 }
 
 /* Replication still needs the password file.  WAL that a rejoin has saved stays too. */
@@ -289,8 +316,8 @@ static void
 remove_files(const Leave *leave)
 {
 	static const char *const of_data[] = {
-		"pg_leader.timeline*", "pg_leader.rejoin", "pg_leader.reinit*", "pg_leader.join", "pg_leader.archived*",
-		"pg_leader.owner*", "pg_leader.probe", NULL
+		TIMELINE_FILE "*", REJOIN_PLAN_FILE, REINIT_REQUEST_FILE "*", REINIT_FAILURE_FILE, JOIN_VERIFIED_FILE,
+		ARCHIVED_FILE "*", OWNER_FILE "*", PROBE_FILE_NAME, NULL
 	};
 	static const char *const of_node[] = {NODE_SECRET_FILE, NODE_JOIN_FILE, NULL};
 	CtlLocal   *local = leave->local;
@@ -322,7 +349,7 @@ drop_extension(PGconn *own)
 static void
 await_stream(const Leave *leave, PGconn *own)
 {
-	int64		end_us = ctl_upstream_deadline(leave->ctl);
+	int64		end_us = ctl_primary_deadline(leave->ctl);
 	char	   *replayed = "";
 
 	for (;;)
@@ -335,7 +362,7 @@ await_stream(const Leave *leave, PGconn *own)
 		if (!has_text(row, "replayed", replayed))
 		{
 			replayed = pg_strdup(ctl_sql_text(row, "replayed"));
-			end_us = ctl_upstream_deadline(leave->ctl);
+			end_us = ctl_primary_deadline(leave->ctl);
 		}
 		else if (ctl_query_now_us() >= end_us)
 			ctl_fail(NULL, psprintf("See \"%s\".", leave->local->log_file),
@@ -401,7 +428,7 @@ ctl_commands_leave(Ctl *ctl)
 		pg_fatal("\"%s\" is not a data directory", local->data_directory);
 	if (!is_node && !leave.role)
 	{
-		if (ctl_file_exists(ctl_local_data_file(local, "pg_leader.timeline")))
+		if (ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
 			ctl_fail(NULL, "Put its settings back, and run the command again.",
 					 "this data has been part of a cluster, but the configuration does not run pg_leader");
 		ctl_say("this server does not run pg_leader; there is nothing to do");

@@ -257,14 +257,13 @@ ctl_local_lock(const CtlLocal *local)
 static bool
 is_guard(const char *path)
 {
-	static const char mark[] = "# pg_leader\n";
 	struct stat found;
 	const char *text;
 
 	if (lstat(path, &found) != 0)
 		return false;
 	return S_ISLNK(found.st_mode) ||
-		((text = ctl_file_read(path, NULL)) != NULL && strncmp(text, mark, strlen(mark)) == 0);
+		((text = ctl_file_read(path, NULL)) != NULL && strncmp(text, GUARD_MARK, strlen(GUARD_MARK)) == 0);
 }
 
 bool
@@ -278,7 +277,7 @@ ctl_local_is_standby(const CtlLocal *local)
 void
 ctl_local_remove_guard(const CtlLocal *local)
 {
-	static const char *const names[] = {"standby.signal", "recovery.conf"};
+	static const char *const names[] = {"standby.signal", PROMOTION_FILE};
 
 	for (size_t i = 0; i < lengthof(names); i++)
 	{

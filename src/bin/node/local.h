@@ -12,6 +12,7 @@
 
 #include "bin/node/config_editor.h"
 #include "bin/node/local_options.h"
+#include "common/server_files.h"
 
 /* In the node directory. */
 #define NODE_OWNER_FILE		"data_directory"

@@ -36,7 +36,7 @@ ctl_new_data_has_room(const CtlLocal *local)
 
 	for (char **name = ctl_directory_list(local->data_directory); *name; name++)
 	{
-		if (!ctl_is_listed(*name, harmless) && !(has_cloned && strcmp(*name, CTL_STAND_INS) == 0))
+		if (!ctl_is_listed(*name, harmless) && !(has_cloned && strcmp(*name, TABLESPACE_STAND_INS) == 0))
 			return false;
 	}
 	return true;
@@ -110,7 +110,7 @@ ctl_new_data_clean(const CtlLocal *local)
 		}
 	}
 	if (own.head)
-		ctl_file_remove(ctl_local_data_file(local, CTL_STAND_INS));
+		ctl_file_remove(ctl_local_data_file(local, TABLESPACE_STAND_INS));
 	ctl_new_data_end(local);
 }
 
@@ -208,7 +208,7 @@ ctl_new_data_clone(const CtlLocal *local, const char *conninfo, const SimpleStri
 {
 	/* What describes the source as a node, or as a server of Patroni's. */
 	static const char *const of_source[] = {
-		OWN_CONFIG_FILE, INNER_NODE_DIRECTORY, WORK, "pg_leader", CTL_STAND_INS, "postgresql.auto.conf",
+		OWN_CONFIG_FILE, INNER_NODE_DIRECTORY, WORK, "pg_leader", TABLESPACE_STAND_INS, "postgresql.auto.conf",
 		"postgresql.base.conf*", "patroni.dynamic.json", "lost+found", NULL
 	};
 	const char *directory = begin(local);

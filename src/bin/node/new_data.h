@@ -13,9 +13,6 @@
 
 #include "bin/node/local.h"
 
-/* In a data directory: the tablespaces whose locations its host lacks (failover/data/tablespace_place.h). */
-#define CTL_STAND_INS	"pg_leader.tablespaces"
-
 /* Does the directory hold nothing but what an interrupted run may have left? */
 extern bool ctl_new_data_has_room(const CtlLocal *local);
 

@@ -14,6 +14,7 @@
 #include "bin/node/http.h"
 #include "bin/node/node_setup.h"
 #include "bin/output/steps.h"
+#include "common/cluster_name.h"
 #include "fe_utils/string_utils.h"
 
 /* pg_leader's without that for HTTP, and the launcher of logical replication. */
@@ -24,10 +25,6 @@
 #define DEFAULT_WORKERS		8
 #define DEFAULT_SENDERS		10
 #define DEFAULT_SLOTS		10
-
-/* As in the server's settings.c. */
-#define CLUSTER_NAME_MAX	63
-#define CLUSTER_NAME_CHARACTERS	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-."
 
 #define PASSWORD_LINE_START	"*:*:*:" NODE_ROLE ":"
 
@@ -99,9 +96,8 @@ ctl_setup_check_cluster_name(const CtlSetup *setup, const char *settled)
 
 	if (!name)
 		return;
-	if (name[0] == '\0' || strlen(name) > CLUSTER_NAME_MAX || name[strspn(name, CLUSTER_NAME_CHARACTERS)] != '\0')
-		ctl_fail(psprintf("It must have 1 to %d characters, each an ASCII letter, a digit, \"_\", \"-\" or \".\".", CLUSTER_NAME_MAX),
-				 NULL, "invalid value \"%s\" for pg_leader.cluster_name", name);
+	if (!cluster_name_is_valid(name))
+		ctl_fail("It must have " CLUSTER_NAME_RULE ".", NULL, "invalid value \"%s\" for pg_leader.cluster_name", name);
 	if (settled && strcmp(name, settled) != 0)
 		ctl_fail("Nodes with different names do not hear each other.",
 				 "For another name, run \"pg_leaderctl leave\" on all nodes, and set the cluster up again.",
@@ -371,7 +367,7 @@ ctl_setup_read_secrets(const CtlLocal *local)
 static void
 remove_state(const char *directory)
 {
-	static const char *const forgotten[] = {"state*", "member*", NULL};
+	static const char *const forgotten[] = {STATE_FILE_NAME "*", "member*", NULL};
 
 	for (char **name = ctl_directory_list(directory); *name; name++)
 	{

@@ -13,12 +13,8 @@
 
 #include "bin/node/await.h"
 #include "bin/node/files.h"
+#include "bin/node/primary.h"
 #include "bin/output/steps.h"
-#include "bin/node/upstream.h"
-
-/* In the data directory. */
-#define REQUEST_FILE		"pg_leader.reinit"
-#define FAILURE_FILE		"pg_leader.reinit_failed"
 
 #define REPORT_INTERVAL_US	INT64CONST(2000000)
 
@@ -43,18 +39,18 @@ refuse_primary(const CtlLocal *local)
 		ctl_fail(NULL, "Run \"pg_leaderctl switchover\" first.", "this server is the primary");
 }
 
-static CtlUpstream *
-find_source(const Ctl *ctl, const CtlLocal *local, PGconn *own)
+static CtlPrimary *
+find_primary(const Ctl *ctl, const CtlLocal *local, PGconn *own)
 {
-	int64		end_us = ctl_upstream_deadline(ctl);
-	CtlUpstream *source;
+	int64		end_us = ctl_primary_deadline(ctl);
+	CtlPrimary *primary;
 	char	   *problems;
 
 	for (;;)
 	{
 		refuse_primary(local);
-		if ((source = ctl_upstream_find(ctl, local, own, &problems)) != NULL)
-			return source;
+		if ((primary = ctl_primary_find_for_standby(ctl, local, own, &problems)) != NULL)
+			return primary;
 		if (ctl_query_now_us() >= end_us)
 			ctl_fail(psprintf("This node may have the only copy of acknowledged commits.\n%s", problems),
 					 "If there is one, name it with -h and -p.",
@@ -63,36 +59,36 @@ find_source(const Ctl *ctl, const CtlLocal *local, PGconn *own)
 	}
 }
 
-static CtlUpstream *
-check_source(const Ctl *ctl, const CtlLocal *local)
+static CtlPrimary *
+check_primary(const Ctl *ctl, const CtlLocal *local)
 {
 	char	   *error;
 	PGconn	   *own = ctl_server_is_running(local) ? ctl_server_try_connect(local, "postgres", &error) : NULL;
-	CtlUpstream *source = find_source(ctl, local, own);
+	CtlPrimary *primary = find_primary(ctl, local, own);
 	const PGresult *rows = own ? ctl_sql_try(own, DISPENSABLE_QUERY, NULL) : NULL;
 
 	if (rows && ctl_sql_text(rows, "is_dispensable")[0] == 'f' && !ctl->is_confirmed)
 		ctl_fail("Too few other nodes run, so writes would stop until the clone is complete.",
 				 "Start the other nodes, or add --yes.", "the primary needs this node");
 	PQfinish(own);
-	PQfinish(source->connection);
-	return source;
+	PQfinish(primary->connection);
+	return primary;
 }
 
-/* "source" is NULL if an earlier run has chosen it. */
+/* "primary" is NULL if an earlier run has chosen it. */
 static void
-await_clone(const CtlLocal *local, const CtlUpstream *source)
+await_clone(const CtlLocal *local, const CtlPrimary *primary)
 {
-	PGconn	   *primary = source ? ctl_upstream_connect(local, source) : NULL;
+	PGconn	   *connection = primary ? ctl_primary_connect(local, primary) : NULL;
 	int64		reported_us = ctl_query_now_us();
 	const char *failure;
 
-	while (ctl_file_exists(ctl_local_data_file(local, REQUEST_FILE)))
+	while (ctl_file_exists(ctl_local_data_file(local, REINIT_REQUEST_FILE)))
 	{
 		ctl_server_check_running(local);
 		if (ctl_query_now_us() - reported_us >= REPORT_INTERVAL_US)
 		{
-			PGresult   *rows = primary ? ctl_sql_try(primary, PROGRESS_QUERY, NULL) : NULL;
+			PGresult   *rows = connection ? ctl_sql_try(connection, PROGRESS_QUERY, NULL) : NULL;
 
 			if (PQntuples(rows) > 0)
 				ctl_say("%s", ctl_sql_text(rows, "progress"));
@@ -101,11 +97,11 @@ await_clone(const CtlLocal *local, const CtlUpstream *source)
 		}
 		ctl_steps_pause();
 	}
-	PQfinish(primary);
+	PQfinish(connection);
 	ctl_steps_set_unfinished(NULL);
-	if ((failure = ctl_file_read(ctl_local_data_file(local, FAILURE_FILE), NULL)) == NULL)
+	if ((failure = ctl_file_read(ctl_local_data_file(local, REINIT_FAILURE_FILE), NULL)) == NULL)
 		return;
-	ctl_file_remove(ctl_local_data_file(local, FAILURE_FILE));
+	ctl_file_remove(ctl_local_data_file(local, REINIT_FAILURE_FILE));
 	ctl_fail(failure, psprintf("The server keeps its data.  See \"%s\".", local->log_file), "could not clone the primary");
 }
 
@@ -118,14 +114,14 @@ is_streaming(const PGresult *status, void *about)
 
 /* The clone is complete, so a missing view is no failure. */
 static void
-await_stream(const Ctl *ctl, CtlLocal *local, const CtlUpstream *source)
+await_stream(const Ctl *ctl, CtlLocal *local, const CtlPrimary *primary)
 {
 	CtlSetup	setup = {.ctl = ctl,.options = ctl->local,.local = local,.host = "localhost"};
 	PGconn	   *own;
 
 	ctl_say("the data is replaced; waiting for the server");
 	own = ctl_server_connect(local);
-	if (source && source->node_id < 0)
+	if (primary && primary->node_id < 0)
 		ctl_say("the primary does not run pg_leader: run \"pg_leaderctl leave\" here to follow it");
 	else if (ctl_sql_try(own, "SELECT server_state FROM pg_leader_status", NULL))
 		PQfinish(ctl_await(&setup, false, "stream from the primary", is_streaming, NULL));
@@ -137,8 +133,8 @@ CtlExit
 ctl_commands_reinit(Ctl *ctl)
 {
 	CtlLocal   *local = ctl_local_find(ctl->local);
-	const char *request = ctl_local_data_file(local, REQUEST_FILE);
-	const CtlUpstream *source = NULL;
+	const char *request = ctl_local_data_file(local, REINIT_REQUEST_FILE);
+	const CtlPrimary *primary = NULL;
 
 	if (ctl_setup_configured_id(local) < 0 || !ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false))
 		ctl_fail(NULL, "To make a new node, use \"pg_leaderctl join\".",
@@ -146,32 +142,32 @@ ctl_commands_reinit(Ctl *ctl)
 	ctl_local_find_programs(local, local->version);
 	ctl_server_check_files(local);
 	if (!ctl_file_exists(request))
-		source = check_source(ctl, local);
+		primary = check_primary(ctl, local);
 	if (ctl->dry_run)
 	{
 		ctl_say("nothing was changed; without --dry-run, the command would %s",
-				source ? psprintf("replace the data by a clone of server %s", source->name) : "finish an interrupted clone");
+				primary ? psprintf("replace the data by a clone of server %s", primary->name) : "finish an interrupted clone");
 		return CTL_YES;
 	}
 
 	ctl_server_check_rights(local);
 	ctl_local_lock(local);
 	ctl_steps_set_unfinished("Run \"pg_leaderctl reinit\" again to finish.\n");
-	ctl_say("cloning %s; the old data stays until the clone is complete", source ? source->name : "again");
+	ctl_say("cloning %s; the old data stays until the clone is complete", primary ? primary->name : "again");
 
 	/*
 	 * A server that runs would carry the request out at any restart,
 	 * unattended.
 	 */
-	if (source)
+	if (primary)
 	{
 		refuse_primary(local);
 		ctl_server_stop(local);
-		ctl_file_remove(ctl_local_data_file(local, FAILURE_FILE));
-		ctl_file_write(request, psprintf("%d %u %d\n", Max(source->node_id, 0), source->timeline, source->port));
+		ctl_file_remove(ctl_local_data_file(local, REINIT_FAILURE_FILE));
+		ctl_file_write(request, psprintf("%d %u %d\n", Max(primary->node_id, 0), primary->timeline, primary->port));
 	}
 	ctl_server_start(local);
-	await_clone(local, source);
-	await_stream(ctl, local, source);
+	await_clone(local, primary);
+	await_stream(ctl, local, primary);
 	return CTL_YES;
 }

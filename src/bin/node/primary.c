@@ -1,0 +1,425 @@
+/*-------------------------------------------------------------------------
+ *
+ * primary.c
+ *		Finds the primary for a server of this host.
+ *
+ * The search lists candidates, first those of -h and -p, and asks each.  How it asks depends
+ * on the login that this host has:
+ *
+ * A server that is to join has the role of the join file.  Any node tells it who leads, and
+ * the leader has to accept writes.  As that takes the lease, there can be no second one.
+ *
+ * A standby has only its primary_conninfo, which may allow nothing but replication.  It may
+ * be down or damaged, and the primary may have left the cluster.  So any server is a
+ * candidate that some file or view names, and all are asked what they are.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/cluster/extension.h"
+#include "bin/node/address.h"
+#include "bin/node/files.h"
+#include "bin/node/node_role.h"
+#include "bin/node/primary.h"
+#include "bin/output/steps.h"
+#include "fe_utils/string_utils.h"
+
+/* For an election. */
+#define JOIN_PATIENCE_US	INT64CONST(15000000)
+#define STANDBY_PATIENCE_US	INT64CONST(20000000)
+
+/* Unless primary_conninfo has its own. */
+#define TIME_LIMITS		"connect_timeout=5 keepalives_idle=5 keepalives_interval=2 tcp_user_timeout=20000"
+
+typedef struct Search
+{
+	SimpleStringList servers;	/* HOST:PORT */
+
+	/* Of a server that is to join.  Of all failures, it keeps the one that says most. */
+	const CtlJoinFile *file;
+	const char *failed_server;
+	const char *error;
+	const char *note;			/* of a node that answers, but is no help */
+
+	/* Of a standby. */
+	const CtlLocal *local;
+	const char *system_identifier;
+	PQExpBuffer problems;		/* a line for each server */
+} Search;
+
+/* ----------
+ * Where to look
+ * ----------
+ */
+
+static void
+add_server(Search *search, const char *host, int port)
+{
+	const char *server = ctl_address_join(host, port);
+
+	if (host[0] != '\0' && port > 0 && !simple_string_list_member(&search->servers, server))
+		simple_string_list_append(&search->servers, server);
+}
+
+/* Lists as in -h and -p.  A host may have its own port; the last port counts for the rest. */
+static void
+add_given(Search *search, const char *host_list, const char *port_list, int port)
+{
+	char	   *hosts = pg_strdup(host_list);
+	char	   *ports = port_list ? pg_strdup(port_list) : NULL;
+
+	while (hosts)
+	{
+		int			own_port;
+		const char *host = ctl_address_split(strsep(&hosts, ","), &own_port);
+
+		if (ports)
+			(void) ctl_address_split(psprintf(":%s", strsep(&ports, ",")), &port);
+		if (port == 0 || (host[0] == '\0' && search->file))
+			pg_fatal("invalid host or port in options -h and -p");
+		add_server(search, host, own_port ? own_port : port);
+	}
+}
+
+static void
+add_from_file(Search *search, const CtlJoinFile *file)
+{
+	for (const SimpleStringListCell *cell = file->servers.head; cell; cell = cell->next)
+		simple_string_list_append(&search->servers, cell->val);
+}
+
+/* A node's TCP port is known only while it leads.  Most have this server's, or the default of "init". */
+static void
+add_node(Search *search, const char *address, int own_port)
+{
+	int			udp_port;
+	const char *host = ctl_address_split(address + strspn(address, " \t"), &udp_port);
+
+	add_server(search, host, own_port);
+	add_server(search, host, udp_port - 1);
+}
+
+static void
+add_for_standby(Search *search, const CtlLocalOptions *options, PGconn *own)
+{
+	const char *join_file = ctl_local_node_file(search->local, NODE_JOIN_FILE);
+	char	   *setting = pg_strdup(ctl_editor_get(ctl_local_editor(search->local), "pg_leader.cluster", ""));
+	int			port = ctl_server_port(search->local);
+	PGresult   *rows;
+
+	if (options->ports && !options->hosts)
+		pg_fatal("option -p needs option -h");
+	rows = own ? ctl_sql_try(own, "SELECT leader_host, leader_port FROM pg_leader_status", NULL) : NULL;
+	if (rows)
+		add_server(search, ctl_sql_text(rows, "leader_host"), ctl_sql_integer(rows, "leader_port"));
+
+	/* A given server that is not the known leader shows as a second primary. */
+	if (options->hosts)
+		add_given(search, options->hosts, options->ports, port);
+	if (search->servers.head)
+		return;
+
+	if (ctl_file_exists(join_file))
+		add_from_file(search, ctl_join_file_read(join_file));
+	rows = own ? ctl_sql_try(own, "SELECT address FROM pg_leader_nodes WHERE NOT is_self", NULL) : NULL;
+	for (int row = 0; row < PQntuples(rows); row++)
+		add_node(search, PQgetvalue(rows, row, 0), port);
+	while (!rows && setting)
+		add_node(search, strsep(&setting, ","), port);
+}
+
+static void
+set_server(CtlPrimary *candidate, const char *server)
+{
+	candidate->name = server;
+	candidate->host = ctl_address_split(server, &candidate->port);
+}
+
+/* On a replication connection.  If that fails, the connection has the message. */
+static bool
+identify_system(PGconn *connection, CtlPrimary *candidate)
+{
+	PGresult   *system = PQstatus(connection) == CONNECTION_OK ? PQexec(connection, "IDENTIFY_SYSTEM") : NULL;
+
+	candidate->system_identifier = ctl_sql_text(system, "systemid");
+	candidate->timeline = (uint32) strtoul(ctl_sql_text(system, "timeline"), NULL, 10);
+	return PQntuples(system) == 1;
+}
+
+/* ----------
+ * Asking with the login of the join file
+ * ----------
+ */
+
+/* Returns its status, or NULL. */
+static PGresult *
+ask_status(Search *search, CtlPrimary *candidate)
+{
+	PGresult   *status = NULL;
+	char	   *error = NULL;
+
+	PQfinish(candidate->connection);
+	candidate->connection = ctl_sql_connect(candidate->host, candidate->port, "postgres", NODE_ROLE, search->file->password, &error);
+	if (candidate->connection && !(status = ctl_sql_try(candidate->connection, "SELECT * FROM pg_leader_status", NULL)))
+		error = pg_strdup(PQerrorMessage(candidate->connection));
+	if (!status && (!search->error || (ctl_node_role_is_refusal(error) && !ctl_node_role_is_refusal(search->error))))
+	{
+		search->failed_server = candidate->name;
+		search->error = error;
+	}
+	return status;
+}
+
+/* The candidate becomes the leader that it names.  Returns whether that is the primary. */
+static bool
+ask_for_join(Search *search, CtlPrimary *candidate)
+{
+	PGresult   *status = ask_status(search, candidate);
+
+	if (!status)
+		return false;
+	search->note = psprintf("Server %s reports: %s", candidate->name, ctl_sql_text(status, "note"));
+	if (ctl_sql_integer(status, "leader_port") == 0)
+		return false;
+
+	/* Also if it is that server: the node will use this address. */
+	set_server(candidate, ctl_address_join(ctl_sql_text(status, "leader_host"), ctl_sql_integer(status, "leader_port")));
+	status = ask_status(search, candidate);
+	if (!status || !ctl_sql_is(status, "takes_writes"))
+		return false;
+	if (strcmp(ctl_sql_text(status, "cluster_name"), search->file->cluster_name) != 0)
+		pg_fatal("server %s belongs to cluster \"%s\", not \"%s\"", candidate->name,
+				 ctl_sql_text(status, "cluster_name"), search->file->cluster_name);
+	return true;
+}
+
+static void
+read_history(const CtlJoinFile *file, CtlPrimary *primary)
+{
+	char	   *error;
+	PGconn	   *connection = ctl_sql_connect(primary->host, primary->port, NULL, NODE_ROLE, file->password, &error);
+
+	if (!connection)
+		ctl_node_role_fail(primary->name, error);
+	if (!identify_system(connection, primary))
+		pg_fatal("could not send replication command \"%s\": %s", "IDENTIFY_SYSTEM", PQerrorMessage(connection));
+	primary->history = "";
+	if (primary->timeline != 1)
+	{
+		const char *command = psprintf("TIMELINE_HISTORY %u", primary->timeline);
+		const PGresult *rows = PQexec(connection, command);
+
+		if (PQresultStatus(rows) != PGRES_TUPLES_OK)
+			pg_fatal("could not send replication command \"%s\": %s", command, PQerrorMessage(connection));
+		primary->history = ctl_sql_text(rows, "content");
+	}
+	PQfinish(connection);
+}
+
+/* Only checksums are exchanged, as the connection may not be encrypted. */
+static void
+check_secret(const CtlJoinFile *file, const CtlPrimary *primary)
+{
+	const char *checksum = ctl_join_file_checksum(file);
+
+	for (int row = 0; row < PQntuples(primary->configuration); row++)
+	{
+		if (strcmp(PQgetvalue(primary->configuration, row, 0), "checksum") == 0 &&
+			strcmp(PQgetvalue(primary->configuration, row, 2), checksum) == 0)
+			return;
+	}
+	ctl_fail("It may have been rotated since the file was written.",
+			 "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.",
+			 "the secret in the join file is not that of server %s", primary->name);
+}
+
+const char *
+ctl_primary_get(const CtlPrimary *primary, const char *kind, const char *name)
+{
+	for (int row = 0; row < PQntuples(primary->configuration); row++)
+	{
+		if (strcmp(PQgetvalue(primary->configuration, row, 0), kind) == 0 &&
+			strcmp(PQgetvalue(primary->configuration, row, 1), name) == 0)
+			return PQgetvalue(primary->configuration, row, 2);
+	}
+	return NULL;
+}
+
+/* ----------
+ * Asking with the standby's own login
+ * ----------
+ */
+
+/* The name of a member is for pg_leader to give. */
+char *
+ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *primary)
+{
+	static const char *const replaced[] = {"host*", "port", "dbname", "replication", "target_session_attrs", NULL};
+	PQconninfoOption *options = PQconninfoParse(ctl_editor_get(ctl_local_editor(local), "primary_conninfo", ""), NULL);
+	PQExpBuffer text = createPQExpBuffer();
+
+	if (!options)
+		pg_fatal("primary_conninfo is not a valid connection string");
+	appendPQExpBufferStr(text, "host=");
+	appendConnStrVal(text, primary->host);
+	appendPQExpBuffer(text, " port=%d", primary->port);
+	for (const PQconninfoOption *option = options; option->keyword; option++)
+	{
+		if (!option->val || ctl_is_listed(option->keyword, replaced) ||
+			(strcmp(option->keyword, "application_name") == 0 && strstr(option->val, "pg_leader_") == option->val))
+			continue;
+		appendPQExpBuffer(text, " %s=", option->keyword);
+		appendConnStrVal(text, option->val);
+	}
+	PQconninfoFree(options);
+	return text->data;
+}
+
+static PGconn *
+connect_with(const CtlLocal *local, const CtlPrimary *primary, const char *parameters)
+{
+	return PQconnectdb(psprintf(TIME_LIMITS " %s application_name=pg_leaderctl %s",
+								ctl_primary_conninfo(local, primary), parameters));
+}
+
+PGconn *
+ctl_primary_connect(const CtlLocal *local, const CtlPrimary *primary)
+{
+	PGconn	   *connection = connect_with(local, primary, "dbname=postgres");
+
+	if (ctl_sql_try(connection, "SET search_path = " CTL_SEARCH_PATH, NULL))
+		return connection;
+	PQfinish(connection);
+	return NULL;
+}
+
+/* Empty if the server has no such setting. */
+static const char *
+show(PGconn *connection, const char *name)
+{
+	PGresult   *rows = PQexec(connection, psprintf("SHOW %s", name));
+
+	return PQntuples(rows) == 1 ? PQgetvalue(rows, 0, 0) : "";
+}
+
+/* Returns NULL, or why that server is not the primary. */
+static const char *
+find_problem(const Search *search, CtlPrimary *candidate)
+{
+	PGconn	   *connection = candidate->connection = connect_with(search->local, candidate, "replication=true");
+	const char *node_id;
+
+	if (!identify_system(connection, candidate))
+		return PQerrorMessage(connection);
+	if (strcmp(candidate->system_identifier, search->system_identifier) != 0)
+		return "it has another database";
+	if (strcmp(show(connection, "in_hot_standby"), "off") != 0)
+		return "it is a standby";
+	node_id = show(connection, "pg_leader.node_id");
+	candidate->node_id = strcmp(show(connection, "pg_leader.failover"), "on") == 0 ? (int) strtol(node_id, NULL, 10) : -1;
+	if (candidate->node_id == ctl_editor_get_integer(ctl_local_editor(search->local), "pg_leader.node_id", -1))
+		return "it has the ID of this node";
+	return NULL;
+}
+
+static bool
+ask_for_standby(Search *search, CtlPrimary *candidate)
+{
+	const char *problem = find_problem(search, candidate);
+
+	if (problem)
+		appendPQExpBuffer(search->problems, "%s%s: %.*s", search->problems->len > 0 ? "\n" : "",
+						  candidate->name, (int) strcspn(problem, "\n"), problem);
+	return !problem;
+}
+
+/* Under pg_leader, a former primary is about to become a standby. */
+static CtlPrimary *
+choose(CtlPrimary *one, CtlPrimary *other)
+{
+	CtlPrimary *later = other->timeline > one->timeline ? other : one;
+
+	if ((one->node_id < 0 || other->node_id < 0) &&
+		(one->port != other->port || strcmp(PQhostaddr(one->connection), PQhostaddr(other->connection)) != 0))
+		ctl_fail(NULL, "Stop all but one.  If both names mean one server, give one of them with -h and -p.",
+				 "servers %s and %s are both primaries of this database", one->name, other->name);
+	PQfinish(later == one ? other->connection : one->connection);
+	return later;
+}
+
+/* ----------
+ * The search
+ * ----------
+ */
+
+static CtlPrimary *
+search_once(Search *search)
+{
+	CtlPrimary *found = NULL;
+
+	for (const SimpleStringListCell *cell = search->servers.head; cell; cell = cell->next)
+	{
+		CtlPrimary *candidate = pg_malloc0(sizeof(CtlPrimary));
+
+		set_server(candidate, cell->val);
+		if (!(search->file ? ask_for_join(search, candidate) : ask_for_standby(search, candidate)))
+			PQfinish(candidate->connection);
+		else if (search->file)
+			return candidate;
+		else
+			found = found ? choose(found, candidate) : candidate;
+	}
+	return found;
+}
+
+CtlPrimary *
+ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file)
+{
+	const CtlLocalOptions *options = ctl->local;
+	Search		search = {.file = file};
+	int64		end_us = ctl_query_now_us() + JOIN_PATIENCE_US;
+	int			port;
+	const char *first_host = ctl_address_split(file->servers.head->val, &port);
+	CtlPrimary *primary;
+
+	if (options->hosts || options->ports)
+		add_given(&search, options->hosts ? options->hosts : first_host, options->ports, port);
+	add_from_file(&search, file);
+	while ((primary = search_once(&search)) == NULL)
+	{
+		if (search.error && (!search.note || ctl_node_role_is_refusal(search.error)))
+			ctl_node_role_fail(search.failed_server, search.error);
+		if (ctl_query_now_us() >= end_us)
+			ctl_fail(search.error ? psprintf("%s\n%s", search.note, search.error) : search.note,
+					 "Option -h names another node.", "could not find a primary");
+		search.error = search.note = NULL;
+		ctl_steps_pause();
+	}
+	read_history(file, primary);
+	primary->configuration = ctl_sql(primary->connection, "SELECT kind, name, value FROM pg_leader_get_configuration()", NULL);
+	check_secret(file, primary);
+	return primary;
+}
+
+CtlPrimary *
+ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *local, PGconn *own, char **problems)
+{
+	Search		search = {
+		.local = local,
+		.system_identifier = ctl_local_control(local, "Database system identifier"),
+		.problems = createPQExpBuffer(),
+	};
+	CtlPrimary *primary;
+
+	add_for_standby(&search, ctl->local, own);
+	primary = search_once(&search);
+	*problems = search.problems->data;
+	return primary;
+}
+
+int64
+ctl_primary_deadline(const Ctl *ctl)
+{
+	return ctl_query_now_us() + (ctl->timeout_us >= 0 ? ctl->timeout_us : STANDBY_PATIENCE_US);
+}
