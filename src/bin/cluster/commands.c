@@ -276,11 +276,7 @@ ctl_commands_is_leader(Ctl *ctl)
 		PQExpBuffer json = createPQExpBuffer();
 
 		ctl_json_open(json, '{');
-		ctl_json_key(json, "is_leader");
-		if (status == CTL_CANNOT_TELL)
-			ctl_json_null(json);
-		else
-			ctl_json_bool(json, status == CTL_YES);
+		ctl_print_verdict_json(json, "is_leader", status);
 		ctl_json_key(json, "leader");
 		ctl_print_leader_json(json, &summary);
 		appendPQExpBufferChar(json, '}');
@@ -395,11 +391,7 @@ ctl_commands_wait(Ctl *ctl)
 		PQExpBuffer json = createPQExpBuffer();
 
 		ctl_json_open(json, '{');
-		ctl_json_key(json, "reached");
-		if (status == CTL_CANNOT_TELL)
-			ctl_json_null(json);
-		else
-			ctl_json_bool(json, reached);
+		ctl_print_verdict_json(json, "reached", status);
 		ctl_json_key(json, "leader");
 		ctl_print_leader_json(json, &summary);
 		if (ctl->goal == CTL_GOAL_WRITABLE)

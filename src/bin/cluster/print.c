@@ -409,6 +409,16 @@ ctl_print_message_json(PQExpBuffer json, const CtlNode *node)
 }
 
 void
+ctl_print_verdict_json(PQExpBuffer json, const char *key, CtlExit status)
+{
+	ctl_json_key(json, key);
+	if (status == CTL_CANNOT_TELL)
+		ctl_json_null(json);
+	else
+		ctl_json_bool(json, status == CTL_YES);
+}
+
+void
 ctl_print_leader_json(PQExpBuffer json, const CtlSummary *summary)
 {
 	if (summary->leadership == CTL_LEADERSHIP_NONE)

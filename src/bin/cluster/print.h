@@ -8,6 +8,7 @@
 #ifndef CTL_PRINT_H
 #define CTL_PRINT_H
 
+#include "bin/cluster/commands.h"
 #include "bin/cluster/view.h"
 #include "pqexpbuffer.h"
 
@@ -25,6 +26,9 @@ extern void ctl_print_status_json(PQExpBuffer json, const CtlNode *nodes,
 								  int count, const CtlSummary *summary);
 extern void ctl_print_peers_json(PQExpBuffer json, const CtlNode *nodes,
 								 int count);
+
+/* A key whose value is true, false or null, by the exit status. */
+extern void ctl_print_verdict_json(PQExpBuffer json, const char *key, CtlExit status);
 
 /* The value of a key "leader": an object, or null. */
 extern void ctl_print_leader_json(PQExpBuffer json, const CtlSummary *summary);

@@ -137,6 +137,7 @@ forget_answer(CtlNode *node)
 	pg_free(node->hint);
 	pg_free(node->warning);
 	node->message = node->detail = node->hint = node->warning = NULL;
+	node->sqlstate[0] = '\0';
 	node->state = CTL_IDLE;
 }
 
@@ -285,7 +286,9 @@ static void
 take_error(CtlNode *node, const PGresult *result)
 {
 	const char *severity = PQresultErrorField(result, PG_DIAG_SEVERITY_NONLOCALIZED);
+	const char *sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
 
+	strlcpy(node->sqlstate, sqlstate ? sqlstate : "", sizeof(node->sqlstate));
 	node->lost = severity && strcmp(severity, "ERROR") != 0;
 	node->message = error_field(result, PG_DIAG_MESSAGE_PRIMARY);
 	node->detail = error_field(result, PG_DIAG_MESSAGE_DETAIL);
@@ -619,6 +622,7 @@ take_answer(CtlNode *known, CtlNode *asked)
 	known->hint = asked->hint;
 	known->warning = asked->warning;
 	known->sent = asked->sent;
+	strlcpy(known->sqlstate, asked->sqlstate, sizeof(known->sqlstate));
 
 	asked->result = NULL;
 	asked->message = asked->detail = asked->hint = asked->warning = NULL;

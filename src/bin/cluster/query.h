@@ -31,6 +31,7 @@ typedef struct CtlNode
 	char	   *message;		/* why there are none: one line */
 	char	   *detail;			/* the server's, or NULL */
 	char	   *hint;			/* the server's, or NULL */
+	char		sqlstate[6];	/* of the server's error; empty: none */
 	char	   *warning;		/* what the server said besides, or NULL */
 	bool		sent;			/* the server may have been told the question */
 	PGresult   *plain;			/* if CTL_REFUSED: see ctl_view_ask_status() */

@@ -269,7 +269,7 @@ ctl_view_agrees(const CtlNode *node, const CtlSummary *summary)
 
 /* Whose word counts for more? */
 static bool
-is_better_witness(const CtlNode *node, const CtlNode *than)
+is_better_reporter(const CtlNode *node, const CtlNode *than)
 {
 	if (!than)
 		return true;
@@ -295,7 +295,7 @@ ctl_view_judge(CtlNode *nodes, int count)
 		summary.refused_count += nodes[i].state == CTL_REFUSED;
 		summary.unreachable_count += nodes[i].state == CTL_UNREACHABLE;
 		if (nodes[i].state == CTL_ANSWERED &&
-			is_better_witness(&nodes[i], summary.told_by))
+			is_better_reporter(&nodes[i], summary.told_by))
 			summary.told_by = &nodes[i];
 	}
 	if (!summary.told_by)

@@ -611,11 +611,7 @@ tell(const Switchover *run)
 		PQExpBuffer json = createPQExpBuffer();
 
 		ctl_json_open(json, '{');
-		ctl_json_key(json, "done");
-		if (run->status == CTL_CANNOT_TELL)
-			ctl_json_null(json);
-		else
-			ctl_json_bool(json, run->status == CTL_YES);
+		ctl_print_verdict_json(json, "done", run->status);
 		add_node_json(json, "former_primary", run->former.node_id);
 		add_node_json(json, "successor", run->successor_id);
 		add_node_json(json, "primary", run->primary.node_id);

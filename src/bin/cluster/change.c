@@ -1,0 +1,585 @@
+/*-------------------------------------------------------------------------
+ *
+ * change.c
+ *		The commands that change the leader or the membership.
+ *
+ * Each asks one node to do something, which that one checks and may refuse.  If it does
+ * not answer in time, nobody knows whether it has done it.  The program ends after one
+ * change, so not every text is freed.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "common/logging.h"
+#include "bin/output/json.h"
+#include "bin/cluster/print.h"
+
+/* Between two questions to a node for the next leader. */
+#define LOOK_INTERVAL_US		INT64CONST(100000)
+
+/* The server gives up a change of the membership within so many times the limit of a transfer. */
+#define TRANSFER_LIMITS			3
+
+#define COMPLETION_UNKNOWN		"40003"
+
+#define RESUME					"SELECT pg_leader_alter_cluster(false, NULL::integer)"
+
+/* What came of it, to be told. */
+typedef struct Outcome
+{
+	CtlExit		status;
+	const char *key;			/* of the value, in JSON */
+	char	   *value;			/* JSON, or NULL */
+	char	   *sentence;		/* for people, if it went well */
+	const char *message;		/* in JSON, instead of what the node has said */
+} Outcome;
+
+/*
+ * The node that leads, or takes itself for the leader; NULL, with a message
+ * and a status, if there is none at hand.
+ */
+static CtlNode *
+find_leader(Ctl *ctl, CtlSummary *summary, CtlExit *status)
+{
+	char	   *sentence;
+	int			i;
+
+	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_view_leader_query,
+				  ctl_query_now_us() + ctl->limit_us, ctl_view_some_leads, NULL);
+	*summary = ctl_view_judge(ctl->nodes, ctl->count);
+	if (summary->leader)
+		return summary->leader;
+
+	*status = summary->leadership == CTL_LEADERSHIP_NONE &&
+		summary->answered_count == ctl->count ? CTL_NO : CTL_CANNOT_TELL;
+	for (i = 0; i < ctl->count && !ctl->quiet; i++)
+		ctl_print_failure(&ctl->nodes[i]);
+	if (summary->answered_count > 0 && !ctl->quiet)
+	{
+		sentence = ctl_print_leader_text(summary);
+		pg_log_error("%s", sentence);
+		if (summary->leadership == CTL_LEADERSHIP_NAMED &&
+			summary->answered_count == ctl->count)
+			pg_log_error_hint("Include the leader's server in the connection string.");
+		pg_free(sentence);
+	}
+	return NULL;
+}
+
+/* The first field of the answer; NULL: NULL, or no answer. */
+static const char *
+act(Ctl *ctl, CtlNode *node, const char *statement, int64 limit_us)
+{
+	ctl_query_act(ctl->servers, node, statement, ctl_query_now_us() + limit_us);
+	if (node->warning && !ctl->quiet)
+		pg_log_warning("%s: %s", node->server->name, node->warning);
+	return ctl_view_field(node, 0);
+}
+
+/* Prints why the node has not acted, and returns the exit status. */
+static CtlExit
+explain_failure(const Ctl *ctl, const CtlNode *node)
+{
+	if (!ctl->quiet)
+		ctl_print_failure(node);
+	if (node->state == CTL_REFUSED)
+		return CTL_NO;
+	if (!ctl->quiet && node->sent)
+		pg_log_error_detail("It may have been carried out nevertheless.");
+	return CTL_CANNOT_TELL;
+}
+
+/* That a connection was lost matters only if the nodes could not help out. */
+static const char *
+message_of(const CtlNode *node, const Outcome *outcome)
+{
+	if (outcome->message)
+		return outcome->message;
+	if (!node || (node->state == CTL_UNREACHABLE && outcome->value))
+		return NULL;
+	return node->message ? node->message : node->warning;
+}
+
+/* Every command ends here.  "node" may be NULL. */
+static CtlExit
+tell(const Ctl *ctl, const CtlNode *node, Outcome *outcome)
+{
+	if (ctl->json)
+	{
+		PQExpBuffer json = createPQExpBuffer();
+
+		ctl_json_open(json, '{');
+		ctl_print_verdict_json(json, "done", outcome->status);
+		ctl_json_key(json, outcome->key);
+		ctl_json_made(json, outcome->value ? outcome->value : "null");
+		ctl_json_key(json, "message");
+		ctl_json_text(json, message_of(node, outcome));
+		appendPQExpBufferChar(json, '}');
+		ctl_print_json(stdout, json);
+	}
+	else if (outcome->sentence && !ctl->quiet)
+		printf("%s\n", outcome->sentence);
+	pg_free(outcome->value);
+	pg_free(outcome->sentence);
+	return outcome->status;
+}
+
+/* ----------
+ * Changing the leader
+ * ----------
+ */
+
+/* How long a leader may take to hand over, with some time to answer. */
+static int64
+handover_limit(const Ctl *ctl, const CtlNode *leader)
+{
+	if (ctl->timeout_us >= 0)
+		return ctl->timeout_us;
+	return ctl->limit_us +
+		1000000 * ctl_view_number(leader, CTL_STATUS_TRANSFER_LIMIT, 10);
+}
+
+/*
+ * The node that tells of the latest leader after that term; NULL: none does.
+ * Others may name it before it can be asked itself.
+ */
+static const CtlNode *
+find_reporter(const CtlNode *nodes, int count, int64 former_term)
+{
+	const CtlNode *reporter = NULL;
+	int64		term;
+	int			i;
+
+	for (i = 0; i < count; i++)
+	{
+		term = ctl_view_number(&nodes[i], CTL_STATUS_TERM, 0);
+		if (term > former_term &&
+			ctl_view_number(&nodes[i], CTL_STATUS_LEADER_ID, -1) >= 0)
+		{
+			reporter = &nodes[i];
+			former_term = term;
+		}
+	}
+	return reporter;
+}
+
+/* A CtlSettled about a term: does another leader follow that of the term? */
+static bool
+is_followed(const CtlNode *nodes, int count, const void *about)
+{
+	return find_reporter(nodes, count, *(const int64 *) about) != NULL;
+}
+
+/*
+ * A primary that hands over restarts right after, and its answer may be lost
+ * with the connection.  Then the nodes know who leads next; -1: they name nobody
+ * until that time, perhaps because the former one still leads.
+ */
+static int
+ask_for_next_leader(const Ctl *ctl, int64 former_term, int64 end_us, bool *still_leads)
+{
+	CtlNode    *nodes = pg_malloc0(ctl->count * sizeof(CtlNode));
+	CtlRepetition repetition = {
+		.first_query = ctl_view_leader_query,
+		.query = ctl_view_leader_query,
+		.limit_us = ctl->limit_us,
+		.interval_us = LOOK_INTERVAL_US,
+		.end_us = end_us,
+	};
+	int			leader_id = -1;
+	int			i;
+
+	/* What the leader said last is still to be told if they do not know. */
+	for (i = 0; i < ctl->count; i++)
+		nodes[i].server = ctl->nodes[i].server;
+	if (ctl_query_repeat(ctl->servers, nodes, ctl->count, &repetition,
+						 is_followed, &former_term))
+		leader_id = (int) ctl_view_number(find_reporter(nodes, ctl->count, former_term),
+										  CTL_STATUS_LEADER_ID, -1);
+	*still_leads = leader_id < 0 && ctl_view_some_leads(nodes, ctl->count, NULL);
+	ctl_query_end(nodes, ctl->count);
+	pg_free(nodes);
+	return leader_id;
+}
+
+/*
+ * Has the leader hand over.  Returns the node that it answers with, or that the
+ * others name if its answer is lost; -1: none.  The status changes if it has not
+ * done it, or nobody knows.
+ */
+static int
+hand_over(Ctl *ctl, const CtlSummary *summary, const char *statement,
+		  int64 limit_us, CtlExit *status)
+{
+	CtlNode    *leader = summary->leader;
+	bool		restarts = ctl_view_has_failover(leader);
+	int64		end_us = ctl_query_now_us() + limit_us;
+	const char *next = act(ctl, leader, statement, limit_us);
+	int64		now_us = ctl_query_now_us();
+	bool		still_leads = false;
+	int			next_id = next ? (int) strtol(next, NULL, 10) : -1;
+
+	if (leader->state == CTL_ANSWERED)
+		return next_id;
+	if (restarts && leader->state == CTL_UNREACHABLE && leader->sent)
+		next_id = ask_for_next_leader(ctl, summary->term,
+									  Max(end_us, now_us + ctl->limit_us), &still_leads);
+	if (next_id >= 0)
+		return next_id;
+
+	/* A server withdraws the request of a connection that breaks. */
+	if (still_leads && now_us < end_us)
+	{
+		*status = CTL_NO;
+		if (!ctl->quiet)
+		{
+			ctl_print_failure(leader);
+			pg_log_error_detail("Node %d still leads.", summary->leader_id);
+		}
+	}
+	else
+		*status = explain_failure(ctl, leader);
+	return -1;
+}
+
+CtlExit
+ctl_commands_transfer(Ctl *ctl)
+{
+	Outcome		outcome = {.status = CTL_YES,.key = "leader_id"};
+	CtlSummary	summary;
+	CtlNode    *leader = find_leader(ctl, &summary, &outcome.status);
+	char	   *statement;
+	int			next_id;
+
+	if (!leader)
+		return tell(ctl, NULL, &outcome);
+	if (summary.leadership == CTL_LEADERSHIP_HELD &&
+		summary.leader_id == ctl->node_id)
+	{
+		outcome.value = psprintf("%d", ctl->node_id);
+		outcome.sentence = psprintf("node %d already leads", ctl->node_id);
+		return tell(ctl, leader, &outcome);
+	}
+
+	statement = psprintf("SELECT pg_leader_transfer(%d)", ctl->node_id);
+	next_id = hand_over(ctl, &summary, statement, handover_limit(ctl, leader),
+						&outcome.status);
+	pg_free(statement);
+
+	if (next_id >= 0)
+	{
+		outcome.status = next_id == ctl->node_id ? CTL_YES : CTL_NO;
+		outcome.value = psprintf("%d", next_id);
+		outcome.sentence = psprintf("node %d leads", next_id);
+	}
+	else if (leader->state == CTL_ANSWERED)
+		outcome.status = CTL_NO;
+	return tell(ctl, leader, &outcome);
+}
+
+CtlExit
+ctl_commands_step_down(Ctl *ctl)
+{
+	Outcome		outcome = {.status = CTL_YES,.key = "successor"};
+	CtlSummary	summary;
+	CtlNode    *leader = find_leader(ctl, &summary, &outcome.status);
+	int64		limit_us = ctl->timeout_us < 0 ? ctl->limit_us : ctl->timeout_us;
+	int			next_id;
+
+	if (!leader)
+		return tell(ctl, NULL, &outcome);
+
+	/* A primary first checks its successor and drains its sessions. */
+	if (ctl_view_has_failover(leader))
+		limit_us = handover_limit(ctl, leader);
+	next_id = hand_over(ctl, &summary, "SELECT pg_leader_step_down()", limit_us,
+						&outcome.status);
+
+	if (next_id >= 0)
+		outcome.value = psprintf("%d", next_id);
+	if (outcome.status != CTL_YES)
+		return tell(ctl, leader, &outcome);
+
+	if (leader->state != CTL_ANSWERED)
+		outcome.sentence = psprintf("node %d has stepped down, and node %d was elected",
+									summary.leader_id, next_id);
+	else if (next_id >= 0)
+		outcome.sentence = psprintf("node %d has stepped down, and named node %d as its successor",
+									summary.leader_id, next_id);
+	else
+		outcome.sentence = psprintf("node %d has stepped down, and could name no successor",
+									summary.leader_id);
+	return tell(ctl, leader, &outcome);
+}
+
+CtlExit
+ctl_commands_forget_state(Ctl *ctl)
+{
+	Outcome		outcome = {.status = CTL_YES,.key = "takes_part_in"};
+	CtlNode    *node = &ctl->nodes[0];
+	const char *seconds;
+
+	seconds = act(ctl, node,
+				  "SELECT ceil(extract(epoch FROM pg_leader_forget_state()))",
+				  ctl->timeout_us < 0 ? ctl->limit_us : ctl->timeout_us);
+	if (node->state != CTL_ANSWERED)
+		outcome.status = explain_failure(ctl, node);
+	else
+	{
+		outcome.value = pg_strdup(seconds ? seconds : "null");
+		outcome.sentence = psprintf("%s: the node will rejoin in at most %s s",
+									node->server->name, seconds ? seconds : "?");
+	}
+	return tell(ctl, node, &outcome);
+}
+
+/* ----------
+ * Changing the membership
+ * ----------
+ */
+
+/* The server's hints name SQL functions. */
+static const struct
+{
+	const char *sign;
+	const char *hint;
+}			hints[] = {
+
+	{"pg_leader_store_membership()",
+	"Run \"pg_leaderctl store-membership\" first.  After that, the cluster cannot go back to pg_leader 0.2."},
+	{"lower min_copies", "Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first."},
+	{"paused => false", "The cluster is paused and has no leader.  Run \"pg_leaderctl resume\"."},
+	{"pg_leader_nodes", "\"pg_leaderctl nodes\" shows the membership."},
+};
+
+static char *
+quote(const char *text)
+{
+	PQExpBuffer literal;
+
+	if (!text)
+		return "NULL";
+	literal = createPQExpBuffer();
+	appendPQExpBufferStr(literal, "E'");
+	for (; *text != '\0'; text++)
+	{
+		if (*text == '\'' || *text == '\\')
+			appendPQExpBufferChar(literal, *text);
+		appendPQExpBufferChar(literal, *text);
+	}
+	appendPQExpBufferChar(literal, '\'');
+	return literal->data;
+}
+
+static int64
+limit_of(const Ctl *ctl, const CtlNode *node)
+{
+	if (ctl->timeout_us >= 0)
+		return ctl->timeout_us;
+	return ctl->limit_us + TRANSFER_LIMITS * INT64CONST(1000000) * ctl_view_number(node, CTL_STATUS_TRANSFER_LIMIT, 10);
+}
+
+static void
+fail(const Ctl *ctl, Outcome *outcome, CtlNode *node, bool has_failover)
+{
+	CtlExit		status;
+
+	if (node->hint && strstr(node->hint, "pg_leader_transfer()"))
+		node->hint = psprintf("Run \"pg_leaderctl %s\" first.", has_failover ? "switchover" : "step-down");
+	for (size_t i = 0; i < lengthof(hints); i++)
+	{
+		if (node->hint && strstr(node->hint, hints[i].sign))
+			node->hint = pg_strdup(hints[i].hint);
+	}
+	status = explain_failure(ctl, node);
+	outcome->status = Max(outcome->status, status);
+	outcome->message = node->message;
+
+	/* The one error after which the change may still take effect. */
+	if (strcmp(node->sqlstate, COMPLETION_UNKNOWN) == 0)
+		outcome->status = CTL_CANNOT_TELL;
+}
+
+/* Returns the leader with its answer, or NULL if the change has failed. */
+static const CtlNode *
+ask_leader(Ctl *ctl, const char *statement, Outcome *outcome)
+{
+	CtlSummary	summary;
+	CtlNode    *leader = find_leader(ctl, &summary, &outcome->status);
+	bool		has_failover;
+
+	if (!leader)
+	{
+		outcome->message = "no leader has answered";
+		return NULL;
+	}
+	if (!ctl_view_field(leader, CTL_STATUS_NODE_ROLE))
+	{
+		outcome->status = CTL_NO;
+		outcome->message = "this command needs version 0.3 of the extension";
+		if (!ctl->quiet)
+		{
+			pg_log_error("%s: %s", leader->server->name, outcome->message);
+			pg_log_error_hint("Upgrade pg_leader on all nodes, then run ALTER EXTENSION pg_leader UPDATE.");
+		}
+		return NULL;
+	}
+	has_failover = ctl_view_has_failover(leader);
+	(void) act(ctl, leader, statement, limit_of(ctl, leader));
+	if (leader->state == CTL_ANSWERED)
+		return leader;
+	fail(ctl, outcome, leader, has_failover);
+	return NULL;
+}
+
+static CtlExit
+make_change(Ctl *ctl, const char *statement, const char *sentence)
+{
+	Outcome		outcome = {.status = CTL_YES,.key = "node_id"};
+
+	if (ctl->node_id >= 0)
+		outcome.value = psprintf("%d", ctl->node_id);
+	if (ask_leader(ctl, statement, &outcome))
+		outcome.sentence = pg_strdup(sentence);
+	return tell(ctl, NULL, &outcome);
+}
+
+CtlExit
+ctl_commands_store_membership(Ctl *ctl)
+{
+	return make_change(ctl, "SELECT pg_leader_store_membership()",
+					   "the membership is stored; the cluster cannot go back to pg_leader 0.2");
+}
+
+CtlExit
+ctl_commands_add(Ctl *ctl)
+{
+	Outcome		outcome = {.status = CTL_YES,.key = "node_id"};
+	const char *statement = psprintf("SELECT pg_leader_add_node(%s::text, %s::text)", quote(ctl->address),
+									 quote(ctl->local->role ? ctl->local->role : "voter"));
+	const CtlNode *leader = ask_leader(ctl, statement, &outcome);
+
+	if (leader)
+	{
+		int			node_id = (int) ctl_view_number(leader, 0, -1);
+
+		outcome.value = psprintf("%d", node_id);
+		outcome.sentence = psprintf("node %d was added; start its server with pg_leader.node_id = %d", node_id, node_id);
+	}
+	return tell(ctl, NULL, &outcome);
+}
+
+CtlExit
+ctl_commands_alter(Ctl *ctl)
+{
+	const CtlLocalOptions *options = ctl->local;
+
+	if (!options->address && !options->role)
+	{
+		pg_log_error("command \"alter\" needs --role or --address");
+		return CTL_USAGE;
+	}
+	return make_change(ctl,
+					   psprintf("SELECT pg_leader_alter_node(%d, %s::text, %s::text)", ctl->node_id,
+								quote(options->address), quote(options->role)),
+					   psprintf("node %d was changed%s", ctl->node_id,
+								options->role && strcmp(options->role, "replica") != 0 ?
+								"; \"nodes\" shows when it has its role" : ""));
+}
+
+CtlExit
+ctl_commands_remove(Ctl *ctl)
+{
+	return make_change(ctl, psprintf("SELECT pg_leader_remove_node(%d)", ctl->node_id),
+					   psprintf("node %d was removed; its server can be stopped", ctl->node_id));
+}
+
+CtlExit
+ctl_commands_min_copies(Ctl *ctl)
+{
+	return make_change(ctl, psprintf("SELECT pg_leader_alter_cluster(NULL::boolean, %d)", ctl->min_copies),
+					   psprintf("min_copies is %d", ctl->min_copies));
+}
+
+CtlExit
+ctl_commands_pause(Ctl *ctl)
+{
+	return make_change(ctl, "SELECT pg_leader_alter_cluster(true, NULL::integer)",
+					   "the cluster is paused: no other node takes over until \"resume\"");
+}
+
+/* ----------
+ * Resuming
+ * ----------
+ */
+
+/* Others name a leader for up to an election timeout after it has failed. */
+static CtlSummary
+await_verdict(Ctl *ctl)
+{
+	int64		start_us = ctl_query_now_us();
+
+	for (;;)
+	{
+		CtlSummary	summary;
+
+		ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_view_leader_query,
+					  ctl_query_now_us() + ctl->limit_us, ctl_view_some_leads, NULL);
+		summary = ctl_view_judge(ctl->nodes, ctl->count);
+		if (summary.leadership != CTL_LEADERSHIP_NAMED ||
+			ctl_query_now_us() - start_us >= limit_of(ctl, summary.told_by) / TRANSFER_LIMITS)
+			return summary;
+		pg_usleep(LOOK_INTERVAL_US);
+	}
+}
+
+/* A CtlSettled. */
+static bool
+has_voter_resumed(const CtlNode *nodes, int count, const void *about)
+{
+	for (int i = 0; i < count; i++)
+	{
+		if (ctl_view_field(&nodes[i], 0))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Only a voter that is asked campaigns, and only one with the newest data can win.  So
+ * all are asked at once.  Returns false if the leader is to be asked instead.
+ */
+static bool
+ask_voters(Ctl *ctl, const CtlNode *told_by, Outcome *outcome)
+{
+	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count,
+				  RESUME " FROM pg_leader_get_membership() WHERE paused AND node_role = 'voter'",
+				  ctl_query_now_us() + limit_of(ctl, told_by), has_voter_resumed, NULL);
+	if (has_voter_resumed(ctl->nodes, ctl->count, NULL))
+		return true;
+	for (int i = 0; i < ctl->count; i++)
+	{
+		if (ctl->nodes[i].state == CTL_REFUSED && strstr(ctl->nodes[i].message, "is not the leader"))
+			return false;
+	}
+	for (int i = 0; i < ctl->count; i++)
+	{
+		if (ctl->nodes[i].state != CTL_ANSWERED && ctl->nodes[i].sent)
+			fail(ctl, outcome, &ctl->nodes[i], false);
+	}
+	return outcome->status != CTL_YES;
+}
+
+CtlExit
+ctl_commands_resume(Ctl *ctl)
+{
+	Outcome		outcome = {.status = CTL_YES,.key = "node_id"};
+	CtlSummary	summary = await_verdict(ctl);
+
+	if (!summary.told_by || summary.leadership != CTL_LEADERSHIP_NONE || !ask_voters(ctl, summary.told_by, &outcome))
+		(void) ask_leader(ctl, RESUME, &outcome);
+	if (outcome.status == CTL_YES)
+		outcome.sentence = pg_strdup("the cluster is resumed");
+	return tell(ctl, NULL, &outcome);
+}
