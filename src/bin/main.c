@@ -18,6 +18,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "bin/node/address.h"
+#include "bin/node/http.h"
+#include "bin/switchover/pgbouncer.h"
 #include "common/logging.h"
 #include "common/string.h"
 #include "bin/cluster/commands.h"
@@ -30,20 +33,30 @@
 #define PAUSE_DEFAULT_S			5
 #define SECONDS_MAX				86400
 
-/* Options that not every command has. */
-#define TAKES_WATCH				0x01
-#define TAKES_QUIET				0x02
-#define TAKES_TIMEOUT			0x04
-#define TAKES_FOR				0x08
-#define TAKES_YES				0x10
-#define TAKES_NODE				0x20
-#define TAKES_LIMIT				0x40
-#define TAKES_DRY_RUN			0x80
-#define TAKES_PGBOUNCER			0x100
-#define TAKES_PAUSE_TIMEOUT		0x200
+#define SETTING_CHARACTERS		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_."
+
+/* A command has the options with which it shares one of these. */
+#define TAKES_WATCH				0x000001
+#define TAKES_QUIET				0x000002
+#define TAKES_TIMEOUT			0x000004
+#define TAKES_FOR				0x000008
+#define TAKES_YES				0x000010
+#define TAKES_NODE				0x000020
+#define TAKES_LIMIT				0x000040
+#define TAKES_DRY_RUN			0x000080
+#define TAKES_PGBOUNCER			0x000100
+#define TAKES_ROLE				0x000200
+#define TAKES_ADDRESS			0x000400
+#define TAKES_SERVER			0x000800	/* it works on a local server */
+#define TAKES_CLUSTER			0x001000	/* implied for all that do not */
+#define TAKES_SETUP				0x002000	/* init and join */
+#define TAKES_INIT				0x004000
+#define TAKES_JOIN				0x008000
+#define TAKES_PRIMARY			0x010000	/* -h and -p name the primary */
+#define TAKEN_BY_ALL			(TAKES_SERVER | TAKES_CLUSTER)
 
 /* No option: a node ID may follow the command, and need not. */
-#define MAY_NAME_NODE			0x400
+#define MAY_NAME_NODE			0x020000
 
 /* Asks no server. */
 #define SECRET_COMMAND			"secret"
@@ -65,7 +78,7 @@ static const Command commands[] = {
 	{"is-leader", ctl_commands_is_leader, false, TAKES_QUIET | TAKES_NODE},
 	{"wait", ctl_commands_wait, false, TAKES_QUIET | TAKES_TIMEOUT | TAKES_FOR},
 	{"switchover", ctl_commands_switchover, false,
-	MAY_NAME_NODE | TAKES_QUIET | TAKES_TIMEOUT | TAKES_DRY_RUN | TAKES_PGBOUNCER | TAKES_PAUSE_TIMEOUT},
+	MAY_NAME_NODE | TAKES_QUIET | TAKES_TIMEOUT | TAKES_DRY_RUN | TAKES_PGBOUNCER},
 	{"transfer", ctl_commands_transfer, true, TAKES_QUIET | TAKES_TIMEOUT},
 	{"step-down", ctl_commands_step_down, false, TAKES_QUIET | TAKES_TIMEOUT},
 	{"forget-state", ctl_commands_forget_state, false,
@@ -88,29 +101,76 @@ static const Command commands[] = {
 	TAKES_SERVER | TAKES_SETUP | TAKES_JOIN | TAKES_QUIET | TAKES_TIMEOUT | TAKES_DRY_RUN},
 };
 
+/* Of the options that have no letter. */
+enum
+{
+	OPTION_ADDRESS = 1000, OPTION_ALLOW, OPTION_CLUSTER, OPTION_CONFIG, OPTION_DISCARD_UNLOGGED,
+	OPTION_DRY_RUN, OPTION_FOR, OPTION_FORCE, OPTION_HELP, OPTION_HTTP_ADDRESS, OPTION_JSON,
+	OPTION_LIMIT, OPTION_NODE, OPTION_NODE_DIRECTORY, OPTION_PAUSE_TIMEOUT, OPTION_PG_PORT,
+	OPTION_PGBOUNCER, OPTION_PGBOUNCER_COMMAND, OPTION_PGBOUNCER_FILE, OPTION_REPLACE,
+	OPTION_REPLACE_DATA, OPTION_ROLE, OPTION_SET, OPTION_TABLESPACE_MAPPING, OPTION_TIMEOUT,
+	OPTION_UDP_PORT, OPTION_UNIT, OPTION_WATCH, OPTION_YES
+};
+
+/* Any unique abbreviation is accepted, so a new name must not make one ambiguous. */
+static const struct
+{
+	struct option option;
+	int			taken_by;
+}			options[] = {
+	{{"address", required_argument, NULL, OPTION_ADDRESS}, TAKES_SETUP | TAKES_ADDRESS},
+	{{"allow", required_argument, NULL, OPTION_ALLOW}, TAKES_INIT},
+	{{"cluster", required_argument, NULL, OPTION_CLUSTER}, TAKES_SERVER},
+	{{"config", required_argument, NULL, OPTION_CONFIG}, TAKES_CLUSTER},
+	{{"dbname", required_argument, NULL, 'd'}, TAKEN_BY_ALL},
+	{{"discard-unlogged", no_argument, NULL, OPTION_DISCARD_UNLOGGED}, TAKES_INIT},
+	{{"dry-run", no_argument, NULL, OPTION_DRY_RUN}, TAKES_DRY_RUN},
+	{{"for", required_argument, NULL, OPTION_FOR}, TAKES_FOR},
+	{{"force", no_argument, NULL, OPTION_FORCE}, TAKES_INIT},
+	{{"help", no_argument, NULL, OPTION_HELP}, TAKEN_BY_ALL},
+	{{"host", required_argument, NULL, 'h'}, TAKEN_BY_ALL},
+	{{"http-address", required_argument, NULL, OPTION_HTTP_ADDRESS}, TAKES_SETUP},
+	{{"json", no_argument, NULL, OPTION_JSON}, TAKES_CLUSTER},
+	{{"limit", required_argument, NULL, OPTION_LIMIT}, TAKES_LIMIT},
+	{{"node", required_argument, NULL, OPTION_NODE}, TAKES_NODE},
+	{{"node-directory", required_argument, NULL, OPTION_NODE_DIRECTORY}, TAKES_SETUP},
+	{{"node-timeout", required_argument, NULL, 't'}, TAKES_CLUSTER},
+	{{"pause-timeout", required_argument, NULL, OPTION_PAUSE_TIMEOUT}, TAKES_PGBOUNCER},
+	{{"pg-port", required_argument, NULL, OPTION_PG_PORT}, TAKES_SETUP},
+	{{"pgbouncer", required_argument, NULL, OPTION_PGBOUNCER}, TAKES_PGBOUNCER},
+	{{"pgbouncer-command", required_argument, NULL, OPTION_PGBOUNCER_COMMAND}, TAKES_PGBOUNCER},
+	{{"pgbouncer-file", required_argument, NULL, OPTION_PGBOUNCER_FILE}, TAKES_PGBOUNCER},
+	{{"pgdata", required_argument, NULL, 'D'}, TAKES_SERVER},
+	{{"port", required_argument, NULL, 'p'}, TAKEN_BY_ALL},
+	{{"quiet", no_argument, NULL, 'q'}, TAKES_QUIET},
+	{{"replace", required_argument, NULL, OPTION_REPLACE}, TAKES_JOIN},
+	{{"replace-data", no_argument, NULL, OPTION_REPLACE_DATA}, TAKES_JOIN},
+	{{"role", required_argument, NULL, OPTION_ROLE}, TAKES_JOIN | TAKES_ROLE},
+	{{"set", required_argument, NULL, OPTION_SET}, TAKES_SETUP},
+	{{"tablespace-mapping", required_argument, NULL, OPTION_TABLESPACE_MAPPING}, TAKES_JOIN},
+	{{"timeout", required_argument, NULL, OPTION_TIMEOUT}, TAKES_TIMEOUT},
+	{{"udp-port", required_argument, NULL, OPTION_UDP_PORT}, TAKES_SETUP},
+	{{"unit", required_argument, NULL, OPTION_UNIT}, TAKES_SERVER},
+	{{"username", required_argument, NULL, 'U'}, TAKEN_BY_ALL},
+	{{"version", no_argument, NULL, 'V'}, TAKEN_BY_ALL},
+	{{"watch", optional_argument, NULL, OPTION_WATCH}, TAKES_WATCH},
+	{{"yes", no_argument, NULL, OPTION_YES}, TAKES_YES},
+};
+
 /* The command line, taken apart. */
 typedef struct Arguments
 {
 	const Command *command;
+	bool		is_given[lengthof(options)];
 	CtlConnectionArguments connection;
-	int			given;			/* TAKES_... of the options that were given */
-	double		limit_s;		/* 0: not given */
-	double		timeout_s;
-	double		watch_s;
-	bool		json;
-	CtlGoal		goal;
-	int			node_id;		/* -1: not given */
-	const char *address;
-	int			min_copies;
-	int			row_limit;		/* 0: not given */
-	double		pause_timeout_s;
-	CtlPooler  *poolers;
-	int			pooler_count;
 	CtlLocalOptions local;
+	Ctl			ctl;			/* limit_us and pause_timeout_us are 0 unless given */
 } Arguments;
 
+static const char *program;
+
 static void
-print_help(const char *program)
+print_help(void)
 {
 	printf("%s shows the status of a pg_leader cluster and changes its leader.\n\n",
 		   program);
@@ -175,7 +235,40 @@ print_help(const char *program)
 	printf("      --pgbouncer-command=COMMAND\n"
 		   "                             shell command that rewrites such a file\n");
 	printf("      --pause-timeout=SECS   time limit for PAUSE (default: %d)\n", PAUSE_DEFAULT_S);
-	ctl_local_options_help();
+	printf("\nOptions of add and alter:\n");
+	printf("      --role=ROLE            voter (default of add), witness or replica\n");
+	printf("      --address=HOST:PORT    alter: the node's new UDP address\n");
+	printf("\nOptions of commands for a server of this host:\n");
+	printf("  -D, --pgdata=DIR           its data directory (default: PGDATA)\n");
+	printf("      --cluster=VERSION/NAME its Debian cluster (default: the only one)\n");
+	printf("      --unit=UNIT            systemd unit that runs it (default: that of the\n"
+		   "                             Debian cluster)\n");
+	printf("      --dry-run              only check, and show what would change\n");
+	printf("\nOptions of reinit and leave:\n");
+	printf("  -h HOSTS, -p PORTS         where the primary is, if it is not found\n");
+	printf("      --yes                  reinit: even if writes stop; leave: end failover\n");
+	printf("\nOptions of init and join:\n");
+	printf("      --address=HOST         address or name at which the other nodes reach\n"
+		   "                             this host (default: its IP address)\n");
+	printf("      --pg-port=PORT         PostgreSQL's port (default: unchanged)\n");
+	printf("      --udp-port=PORT        pg_leader's port (default: PostgreSQL's plus 1)\n");
+	printf("      --http-address=[HOST:]PORT\n"
+		   "                             answer health checks and metrics there, or \"off\"\n"
+		   "                             (default: off; for join, like the primary)\n");
+	printf("      --node-directory=DIR   directory for secrets and state (default: the data\n"
+		   "                             directory's name plus \".pg_leader\")\n");
+	printf("      --set=NAME=VALUE       also write this setting; can be repeated\n");
+	printf("\nOptions of init:\n");
+	printf("      --allow=NETWORK        let nodes log in only from there; can be repeated\n");
+	printf("      --discard-unlogged     accept that unlogged tables are emptied\n");
+	printf("      --force                make a new cluster from this node, after the loss\n"
+		   "                             of a majority; needs --yes\n");
+	printf("\nOptions of join:\n");
+	printf("      --role=ROLE            voter (default), witness or replica\n");
+	printf("      --replace=NODE         take the place of a lost node\n");
+	printf("      --replace-data         rename the data directory, and clone the primary\n");
+	printf("      --tablespace-mapping=OLDDIR=NEWDIR\n"
+		   "                             clone a tablespace to another directory\n");
 	printf("\nConnection options:\n");
 	printf("      --config=FILE          read the servers from a file like\n"
 		   "                             config/pg_leader.config\n");
@@ -203,7 +296,7 @@ print_version(void)
 }
 
 static void
-wrong_usage(const char *program)
+wrong_usage(void)
 {
 	pg_log_error_hint("Try \"%s --help\" for more information.", program);
 	exit(CTL_USAGE);
@@ -221,57 +314,73 @@ read_seconds(const char *text, double minimum, double *seconds)
 		*seconds >= minimum && *seconds <= SECONDS_MAX;
 }
 
-static double
-require_seconds(const char *program, const char *option, const char *text,
-				double minimum)
+static void
+refuse_value(const char *option, const char *value, const char *expected)
+{
+	pg_log_error("invalid value \"%s\" for option %s", value, option);
+	pg_log_error_detail("It must be %s.", expected);
+	wrong_usage();
+}
+
+static int64
+to_us(double seconds)
+{
+	return (int64) ceil(seconds * 1000000);
+}
+
+/* Returns microseconds. */
+static int64
+require_seconds(const char *option, const char *text, double minimum)
 {
 	double		seconds;
 
 	if (!read_seconds(text, minimum, &seconds))
-	{
-		pg_log_error("invalid value \"%s\" for option %s", text, option);
-		pg_log_error_detail("It must be a number of seconds from %g to %d.",
-							minimum, SECONDS_MAX);
-		wrong_usage(program);
-	}
-	return seconds;
+		refuse_value(option, text, psprintf("a number of seconds from %g to %d", minimum, SECONDS_MAX));
+	return to_us(seconds);
 }
 
 static bool
-read_number(const char *text, int *number)
+read_in_range(const char *text, int minimum, int maximum, int *number)
 {
 	char	   *end;
 
 	errno = 0;
 	*number = strtoint(text, &end, 10);
-	return isdigit((unsigned char) text[0]) && *end == '\0' && errno == 0;
+	return *end == '\0' && errno == 0 && *number >= minimum && *number <= maximum;
+}
+
+/* Nothing but digits. */
+static bool
+read_number(const char *text, int *number)
+{
+	return isdigit((unsigned char) text[0]) && read_in_range(text, 0, PG_INT32_MAX, number);
 }
 
 static int
-require_node(const char *program, const char *text)
+require_node(const char *text)
 {
 	int			node_id;
 
 	if (!read_number(text, &node_id))
 	{
 		pg_log_error("invalid node ID \"%s\"", text);
-		wrong_usage(program);
+		wrong_usage();
 	}
 	return node_id;
 }
 
 static void
-read_goal(const char *program, const char *text, Arguments *arguments)
+read_goal(const char *text, Ctl *ctl)
 {
 	if (strcmp(text, "leader") == 0)
-		arguments->goal = CTL_GOAL_LEADER;
+		ctl->goal = CTL_GOAL_LEADER;
 	else if (strcmp(text, "no-leader") == 0)
-		arguments->goal = CTL_GOAL_NO_LEADER;
+		ctl->goal = CTL_GOAL_NO_LEADER;
 	else if (strcmp(text, "writable") == 0)
-		arguments->goal = CTL_GOAL_WRITABLE;
+		ctl->goal = CTL_GOAL_WRITABLE;
 	else if (strncmp(text, "node=", strlen("node=")) == 0 &&
-			 read_number(text + strlen("node="), &arguments->node_id))
-		arguments->goal = CTL_GOAL_NODE;
+			 read_number(text + strlen("node="), &ctl->node_id))
+		ctl->goal = CTL_GOAL_NODE;
 	else
 	{
 		pg_log_error("invalid value \"%s\" for option --for", text);
@@ -282,7 +391,7 @@ read_goal(const char *program, const char *text, Arguments *arguments)
 }
 
 static void
-add_pooler(const char *program, const char *string, Arguments *arguments)
+add_pooler(const char *string, Ctl *ctl)
 {
 	CtlPooler	pooler = {0};
 	const char *problem = ctl_pgbouncer_define(&pooler, string);
@@ -291,20 +400,20 @@ add_pooler(const char *program, const char *string, Arguments *arguments)
 	{
 		pg_log_error("invalid value for option --pgbouncer");
 		pg_log_error_detail("%s", problem);
-		wrong_usage(program);
+		wrong_usage();
 	}
-	arguments->poolers = pg_realloc(arguments->poolers,
-									(arguments->pooler_count + 1) * sizeof(CtlPooler));
-	arguments->poolers[arguments->pooler_count++] = pooler;
+	ctl->poolers = pg_realloc(ctl->poolers,
+									(ctl->pooler_count + 1) * sizeof(CtlPooler));
+	ctl->poolers[ctl->pooler_count++] = pooler;
 }
 
 /* The pooler that an option with this value says how to repoint. */
 static CtlPooler *
-require_pooler(const char *program, const char *option, const char *value,
-			   const Arguments *arguments)
+require_pooler(const char *option, const char *value,
+			   const Ctl *ctl)
 {
-	CtlPooler  *pooler = arguments->pooler_count > 0 ?
-	&arguments->poolers[arguments->pooler_count - 1] : NULL;
+	CtlPooler  *pooler = ctl->pooler_count > 0 ?
+	&ctl->poolers[ctl->pooler_count - 1] : NULL;
 
 	if (!pooler || pooler->file || pooler->command)
 		pg_log_error("option %s must follow a --pgbouncer of its own", option);
@@ -312,181 +421,200 @@ require_pooler(const char *program, const char *option, const char *value,
 		pg_log_error("option %s must not be empty", option);
 	else
 		return pooler;
-	wrong_usage(program);
+	wrong_usage();
+	return NULL;
+}
+
+/* For the options that go into CtlLocalOptions.  Returns what the value must be, if it is not. */
+static const char *
+take_local_option(int code, const char *value, CtlLocalOptions *local)
+{
+	if (value[0] == '\0')
+		return "given";
+	switch (code)
+	{
+		case 'D':
+			local->directory = value;
+			break;
+		case OPTION_CLUSTER:
+			local->cluster = value;
+			break;
+		case OPTION_UNIT:
+			local->unit = value;
+			break;
+		case OPTION_ADDRESS:
+			local->address = value;
+			break;
+		case OPTION_NODE_DIRECTORY:
+			local->node_directory = make_absolute_path(value);
+			break;
+		case OPTION_HTTP_ADDRESS:
+			local->http_address = value;
+			return ctl_http_is_valid(value) ? NULL : "a port from 1 to 65535, HOST:PORT, or off";
+		case OPTION_PG_PORT:
+		case OPTION_UDP_PORT:
+			return read_in_range(value, 1, PG_UINT16_MAX, code == OPTION_PG_PORT ? &local->pg_port : &local->udp_port) ?
+				NULL : "a number from 1 to 65535";
+		case OPTION_SET:
+			simple_string_list_append(&local->settings, value);
+			return value[0] != '=' && value[strspn(value, SETTING_CHARACTERS)] == '=' ? NULL : "NAME=VALUE";
+		case OPTION_ALLOW:
+			simple_string_list_append(&local->networks, value);
+			return ctl_address_is_network(value) ? NULL :
+				"an address as in pg_hba.conf, such as 10.0.0.0/24 or samenet";
+		case OPTION_REPLACE:
+			return read_in_range(value, 0, PG_INT32_MAX, &local->replaced_id) ? NULL : "a node ID";
+		case OPTION_ROLE:
+			local->role = value;
+			return strcmp(value, "voter") == 0 || strcmp(value, "witness") == 0 || strcmp(value, "replica") == 0 ?
+				NULL : "voter, witness or replica";
+		case OPTION_TABLESPACE_MAPPING:
+			simple_string_list_append(&local->tablespace_mappings, value);
+			return value[0] == '/' && strstr(value, "=/") ? NULL : "two absolute paths with \"=\" between them";
+	}
+	return NULL;
+}
+
+/* Its value may also be the next word, as no command is a number. */
+static int64
+read_watch(const char *value, const char *next_word)
+{
+	double		seconds;
+
+	if (value)
+		return require_seconds("--watch", value, 0.1);
+	if (!next_word || !read_seconds(next_word, 0.1, &seconds))
+		return to_us(WATCH_DEFAULT_S);
+	optind++;
+	return to_us(seconds);
+}
+
+/* Returns what the value must be, if it is not. */
+static const char *
+take_option(int code, const char *value, const char *next_word, Arguments *arguments)
+{
+	Ctl		   *ctl = &arguments->ctl;
+
+	switch (code)
+	{
+		case 'd':
+			arguments->connection.dbname = value;
+			break;
+		case 'h':
+			arguments->connection.host = arguments->local.hosts = value;
+			break;
+		case 'p':
+			arguments->connection.port = arguments->local.ports = value;
+			break;
+		case 'U':
+			arguments->connection.user = arguments->local.superuser = value;
+			break;
+		case OPTION_CONFIG:
+			arguments->connection.config = value;
+			break;
+		case 'q':
+			ctl->quiet = true;
+			break;
+		case 't':
+			ctl->limit_us = require_seconds("-t/--node-timeout", value, 0.01);
+			break;
+		case OPTION_JSON:
+			ctl->json = true;
+			break;
+		case OPTION_TIMEOUT:
+			ctl->timeout_us = require_seconds("--timeout", value, 0);
+			break;
+		case OPTION_WATCH:
+			ctl->watch_us = read_watch(value, next_word);
+			break;
+		case OPTION_FOR:
+			read_goal(value, ctl);
+			break;
+		case OPTION_NODE:
+			ctl->node_id = require_node(value);
+			break;
+		case OPTION_LIMIT:
+			return read_number(value, &ctl->row_limit) && ctl->row_limit > 0 ? NULL : "a number of rows";
+		case OPTION_YES:
+			ctl->is_confirmed = true;
+			break;
+		case OPTION_DRY_RUN:
+			ctl->dry_run = true;
+			break;
+		case OPTION_FORCE:
+			arguments->local.force = true;
+			break;
+		case OPTION_DISCARD_UNLOGGED:
+			arguments->local.discard_unlogged = true;
+			break;
+		case OPTION_REPLACE_DATA:
+			arguments->local.replace_data = true;
+			break;
+		case OPTION_PAUSE_TIMEOUT:
+			ctl->pause_timeout_us = require_seconds("--pause-timeout", value, 0.01);
+			break;
+		case OPTION_PGBOUNCER:
+			add_pooler(value, ctl);
+			break;
+		case OPTION_PGBOUNCER_COMMAND:
+			require_pooler("--pgbouncer-command", value, ctl)->command = value;
+			break;
+		case OPTION_PGBOUNCER_FILE:
+			require_pooler("--pgbouncer-file", value, ctl)->file = value;
+			break;
+		case OPTION_HELP:
+			print_help();
+			exit(CTL_YES);
+		case 'V':
+			print_version();
+			exit(CTL_YES);
+		default:
+			return take_local_option(code, value, &arguments->local);
+	}
 	return NULL;
 }
 
 static void
-read_options(int argc, char **argv, const char *program, Arguments *arguments)
+read_options(int argc, char **argv, Arguments *arguments)
 {
-	enum
-	{
-		OPTION_JSON = 1000, OPTION_TIMEOUT, OPTION_WATCH, OPTION_FOR, OPTION_YES,
-		OPTION_NODE, OPTION_LIMIT, OPTION_CONFIG, OPTION_HELP,
-		OPTION_DRY_RUN, OPTION_PAUSE_TIMEOUT, OPTION_PGBOUNCER,
-		OPTION_PGBOUNCER_COMMAND, OPTION_PGBOUNCER_FILE
-	};
-	static const struct option options[] = {
-		{"config", required_argument, NULL, OPTION_CONFIG},
-		{"dbname", required_argument, NULL, 'd'},
-		{"dry-run", no_argument, NULL, OPTION_DRY_RUN},
-		{"for", required_argument, NULL, OPTION_FOR},
-		{"help", no_argument, NULL, OPTION_HELP},
-		{"host", required_argument, NULL, 'h'},
-		{"json", no_argument, NULL, OPTION_JSON},
-		{"limit", required_argument, NULL, OPTION_LIMIT},
-		{"node", required_argument, NULL, OPTION_NODE},
-		{"node-timeout", required_argument, NULL, 't'},
-		{"pause-timeout", required_argument, NULL, OPTION_PAUSE_TIMEOUT},
-		{"pgbouncer", required_argument, NULL, OPTION_PGBOUNCER},
-		{"pgbouncer-command", required_argument, NULL, OPTION_PGBOUNCER_COMMAND},
-		{"pgbouncer-file", required_argument, NULL, OPTION_PGBOUNCER_FILE},
-		{"port", required_argument, NULL, 'p'},
-		{"quiet", no_argument, NULL, 'q'},
-		{"timeout", required_argument, NULL, OPTION_TIMEOUT},
-		{"username", required_argument, NULL, 'U'},
-		{"version", no_argument, NULL, 'V'},
-		{"watch", optional_argument, NULL, OPTION_WATCH},
-		{"yes", no_argument, NULL, OPTION_YES},
-		{NULL, 0, NULL, 0}
-	};
-	const struct option *all = ctl_local_options_append(options);
-	int			option;
+	struct option long_options[lengthof(options) + 1] = {0};
+	int			code;
 
-	while ((option = getopt_long(argc, argv, "D:d:h:p:qt:U:V", all, NULL)) != -1)
+	for (size_t i = 0; i < lengthof(options); i++)
+		long_options[i] = options[i].option;
+	while ((code = getopt_long(argc, argv, "D:d:h:p:qt:U:V", long_options, NULL)) != -1)
 	{
-		switch (option)
-		{
-			case 'd':
-				arguments->connection.dbname = optarg;
-				break;
-			case 'h':
-				arguments->connection.host = optarg;
-				break;
-			case 'p':
-				arguments->connection.port = optarg;
-				break;
-			case 'U':
-				arguments->connection.user = optarg;
-				break;
-			case 'q':
-				arguments->given |= TAKES_QUIET;
-				break;
-			case 't':
-				arguments->limit_s = require_seconds(program, "-t/--node-timeout",
-													 optarg, 0.01);
-				break;
-			case OPTION_CONFIG:
-				arguments->connection.config = optarg;
-				break;
-			case OPTION_JSON:
-				arguments->json = true;
-				break;
-			case OPTION_TIMEOUT:
-				arguments->given |= TAKES_TIMEOUT;
-				arguments->timeout_s = require_seconds(program, "--timeout", optarg, 0);
-				break;
-			case OPTION_WATCH:
-				arguments->given |= TAKES_WATCH;
-				arguments->watch_s = WATCH_DEFAULT_S;
-				if (optarg)
-					arguments->watch_s = require_seconds(program, "--watch", optarg, 0.1);
-				else if (optind < argc &&
-						 read_seconds(argv[optind], 0.1, &arguments->watch_s))
-					optind++;	/* no command is a number */
-				break;
-			case OPTION_FOR:
-				arguments->given |= TAKES_FOR;
-				read_goal(program, optarg, arguments);
-				break;
-			case OPTION_NODE:
-				arguments->given |= TAKES_NODE;
-				arguments->node_id = require_node(program, optarg);
-				break;
-			case OPTION_LIMIT:
-				arguments->given |= TAKES_LIMIT;
-				if (!read_number(optarg, &arguments->row_limit) ||
-					arguments->row_limit == 0)
-				{
-					pg_log_error("invalid value \"%s\" for option --limit", optarg);
-					pg_log_error_detail("It must be a number of rows.");
-					wrong_usage(program);
-				}
-				break;
-			case OPTION_YES:
-				arguments->given |= TAKES_YES;
-				break;
-			case OPTION_DRY_RUN:
-				arguments->given |= TAKES_DRY_RUN;
-				break;
-			case OPTION_PAUSE_TIMEOUT:
-				arguments->given |= TAKES_PAUSE_TIMEOUT;
-				arguments->pause_timeout_s = require_seconds(program, "--pause-timeout",
-															 optarg, 0.01);
-				break;
-			case OPTION_PGBOUNCER:
-				arguments->given |= TAKES_PGBOUNCER;
-				add_pooler(program, optarg, arguments);
-				break;
-			case OPTION_PGBOUNCER_COMMAND:
-				require_pooler(program, "--pgbouncer-command", optarg, arguments)->command = optarg;
-				break;
-			case OPTION_PGBOUNCER_FILE:
-				require_pooler(program, "--pgbouncer-file", optarg, arguments)->file = optarg;
-				break;
-			case OPTION_HELP:
-				print_help(program);
-				exit(CTL_YES);
-			case 'V':
-				print_version();
-				exit(CTL_YES);
-			default:
-				/* that function or getopt_long has said what is wrong */
-				if (!ctl_local_options_read(&arguments->local, option, optarg))
-					wrong_usage(program);
-		}
+		size_t		i = 0;
+		const char *expected;
+
+		while (i < lengthof(options) && options[i].option.val != code)
+			i++;
+		if (i == lengthof(options))
+			wrong_usage();		/* getopt_long() has said why */
+		arguments->is_given[i] = true;
+		expected = take_option(code, optarg, argv[optind], arguments);
+		if (expected)
+			refuse_value(psprintf("--%s", options[i].option.name), optarg, expected);
 	}
 }
 
 static void
-check_options(const char *program, const Arguments *arguments)
+check_options(const Arguments *arguments)
 {
-	static const struct
-	{
-		int			option;
-		const char *name;
-	}			names[] = {
-		{TAKES_WATCH, "--watch"},
-		{TAKES_QUIET, "-q/--quiet"},
-		{TAKES_TIMEOUT, "--timeout"},
-		{TAKES_FOR, "--for"},
-		{TAKES_YES, "--yes"},
-		{TAKES_NODE, "--node"},
-		{TAKES_LIMIT, "--limit"},
-		{TAKES_DRY_RUN, "--dry-run"},
-		{TAKES_PGBOUNCER, "--pgbouncer"},
-		{TAKES_PAUSE_TIMEOUT, "--pause-timeout"},
-	};
-	const char *surplus = ctl_local_options_surplus(arguments->command->options);
-	size_t		i;
+	int			taken = arguments->command->options;
 
-	if (surplus)
+	if ((taken & TAKES_SERVER) == 0)
+		taken |= TAKES_CLUSTER;
+	for (size_t i = 0; i < lengthof(options); i++)
 	{
-		pg_log_error("command \"%s\" has no option --%s", arguments->command->name, surplus);
-		wrong_usage(program);
-	}
-	for (i = 0; i < lengthof(names); i++)
-	{
-		if ((arguments->given & names[i].option) != 0 &&
-			(arguments->command->options & names[i].option) == 0)
+		if (arguments->is_given[i] && (options[i].taken_by & taken) == 0)
 		{
-			pg_log_error("command \"%s\" has no option %s",
-						 arguments->command->name, names[i].name);
-			wrong_usage(program);
+			pg_log_error("command \"%s\" has no option %s--%s", arguments->command->name,
+						 options[i].option.val == 'q' ? "-q/" : "", options[i].option.name);
+			wrong_usage();
 		}
 	}
-	if (arguments->command->run == ctl_commands_forget_state &&
-		(arguments->given & TAKES_YES) == 0)
+	if (arguments->command->run == ctl_commands_forget_state && !arguments->ctl.is_confirmed)
 	{
 		pg_log_error("a node that forgets its state may vote a second time in a term");
 		pg_log_error_detail("Usually the node rejoins by itself: \"status\" shows what it is waiting for.");
@@ -496,59 +624,59 @@ check_options(const char *program, const Arguments *arguments)
 }
 
 static void
-check_poolers(const char *program, const Arguments *arguments)
+check_poolers(const Ctl *ctl)
 {
-	if ((arguments->given & TAKES_PAUSE_TIMEOUT) != 0 && arguments->pooler_count == 0)
+	if (ctl->pause_timeout_us > 0 && ctl->pooler_count == 0)
 	{
 		pg_log_error("option --pause-timeout needs --pgbouncer");
-		wrong_usage(program);
+		wrong_usage();
 	}
-	for (int i = 0; i < arguments->pooler_count; i++)
+	for (int i = 0; i < ctl->pooler_count; i++)
 	{
-		if (!arguments->poolers[i].file && !arguments->poolers[i].command)
+		if (!ctl->poolers[i].file && !ctl->poolers[i].command)
 		{
 			pg_log_error("PgBouncer %s needs --pgbouncer-file or --pgbouncer-command",
-						 arguments->poolers[i].name);
-			wrong_usage(program);
+						 ctl->poolers[i].name);
+			wrong_usage();
 		}
 	}
 }
 
 /* Its words are others, and it runs here. */
 static void
-run_secret(int argc, char **argv, const char *program)
+run_secret(int argc, char **argv)
 {
 	if (argc != optind + 3)
 	{
 		pg_log_error("command \"%s\" needs a step and a file", SECRET_COMMAND);
-		wrong_usage(program);
+		wrong_usage();
 	}
 	exit(ctl_secret_change(argv[optind + 1], argv[optind + 2]));
 }
 
 /* The word after "add" or "min-copies"; NULL if there is none. */
 static void
-read_operand(const char *program, const char *word, Arguments *arguments)
+read_operand(const char *word, Arguments *arguments)
 {
 	if (arguments->command->run == ctl_commands_add)
 	{
-		arguments->address = word;
+		arguments->ctl.address = word;
 		if (word && !ctl_servers_is_connection_string(word))
 			return;
 		pg_log_error("command \"add\" needs an address, as HOST:PORT");
 	}
 	else
 	{
-		if (word && read_number(word, &arguments->min_copies) && arguments->min_copies > 0)
+		if (word && read_number(word, &arguments->ctl.min_copies) && arguments->ctl.min_copies > 0)
 			return;
 		pg_log_error("command \"min-copies\" needs a number of at least 1");
 	}
-	wrong_usage(program);
+	wrong_usage();
 }
 
 /* The words that are no options: command, perhaps a node, a connection string. */
 static void
-read_words(int argc, char **argv, const char *program, Arguments *arguments)
+read_words(int argc, char **argv, Arguments *arguments)
 {
 	int			next = optind;
 	size_t		i;
@@ -556,7 +684,7 @@ read_words(int argc, char **argv, const char *program, Arguments *arguments)
 	if (next >= argc)
 	{
 		pg_log_error("no command given");
-		wrong_usage(program);
+		wrong_usage();
 	}
 	for (i = 0; i < lengthof(commands); i++)
 	{
@@ -566,7 +694,7 @@ read_words(int argc, char **argv, const char *program, Arguments *arguments)
 	if (!arguments->command)
 	{
 		pg_log_error("there is no command \"%s\"", argv[next]);
-		wrong_usage(program);
+		wrong_usage();
 	}
 	next++;
 
@@ -575,21 +703,21 @@ read_words(int argc, char **argv, const char *program, Arguments *arguments)
 		if (next >= argc)
 		{
 			pg_log_error("command \"%s\" needs a node ID", arguments->command->name);
-			wrong_usage(program);
+			wrong_usage();
 		}
-		arguments->node_id = require_node(program, argv[next++]);
+		arguments->ctl.node_id = require_node(argv[next++]);
 	}
 	else if ((arguments->command->options & MAY_NAME_NODE) != 0 && next < argc &&
 			 !ctl_servers_is_connection_string(argv[next]))
-		arguments->node_id = require_node(program, argv[next++]);
+		arguments->ctl.node_id = require_node(argv[next++]);
 	if (arguments->command->run == ctl_commands_add || arguments->command->run == ctl_commands_min_copies)
-		read_operand(program, argv[next++], arguments);
+		read_operand(argv[next++], arguments);
 	if ((arguments->command->options & TAKES_JOIN) != 0)
 	{
 		if (next >= argc)
 		{
 			pg_log_error("command \"%s\" needs the file that \"init\" has written", arguments->command->name);
-			wrong_usage(program);
+			wrong_usage();
 		}
 		arguments->local.join_file = argv[next++];
 	}
@@ -599,14 +727,8 @@ read_words(int argc, char **argv, const char *program, Arguments *arguments)
 	if (next < argc)
 	{
 		pg_log_error("too many command-line arguments (first is \"%s\")", argv[next]);
-		wrong_usage(program);
+		wrong_usage();
 	}
-}
-
-static int64
-to_us(double seconds)
-{
-	return (int64) ceil(seconds * 1000000);
 }
 
 /* A full disk must not look like an answer. */
@@ -621,51 +743,40 @@ end_output(CtlExit status)
 
 /* The server is found by its directory. */
 static CtlExit
-run_local(const char *program, Arguments *arguments)
+run_local(Arguments *arguments)
 {
 	const CtlConnectionArguments *connection = &arguments->connection;
-	bool		names_host = connection->host || connection->port;
-	const char *surplus = connection->dbname ? "connection string" : connection->config ? "option --config" :
-	arguments->json ? "option --json" : arguments->limit_s > 0 ? "option --node-timeout" :
-	names_host && (arguments->command->options & (TAKES_JOIN | TAKES_PRIMARY)) == 0 ? "option -h or -p" : NULL;
-	Ctl			ctl = {0};
 
-	if (surplus)
+	if (connection->dbname ||
+		((connection->host || connection->port) && (arguments->command->options & (TAKES_JOIN | TAKES_PRIMARY)) == 0))
 	{
-		pg_log_error("command \"%s\" has no %s", arguments->command->name, surplus);
-		wrong_usage(program);
+		pg_log_error("command \"%s\" has no %s", arguments->command->name,
+					 connection->dbname ? "connection string" : "option -h or -p");
+		wrong_usage();
 	}
-	arguments->local.superuser = connection->user;
-	arguments->local.hosts = connection->host;
-	arguments->local.ports = connection->port;
-	ctl.local = &arguments->local;
-	ctl.timeout_us = (arguments->given & TAKES_TIMEOUT) != 0 ? to_us(arguments->timeout_s) : -1;
-	ctl.quiet = (arguments->given & TAKES_QUIET) != 0;
-	ctl.dry_run = (arguments->given & TAKES_DRY_RUN) != 0;
-	ctl.is_confirmed = (arguments->given & TAKES_YES) != 0;
-	ctl_steps_set_quiet(ctl.quiet);
-	return end_output(arguments->command->run(&ctl));
+	ctl_steps_set_quiet(arguments->ctl.quiet);
+	return end_output(arguments->command->run(&arguments->ctl));
 }
 
 static CtlExit
-run(const char *program, const Arguments *arguments)
+run(const Arguments *arguments)
 {
 	char	   *error = NULL;
 	CtlServers *servers = ctl_servers_read(&arguments->connection, &error);
-	Ctl			ctl = {0};
+	Ctl			ctl = arguments->ctl;
 	CtlExit		status;
 	int			i;
 
 	if (!servers)
 	{
 		pg_log_error("%s", error);
-		wrong_usage(program);
+		wrong_usage();
 	}
 	if (arguments->command->run == ctl_commands_forget_state && servers->count != 1)
 	{
 		pg_log_error("\"%s\" acts on one server, not on %d",
 					 arguments->command->name, servers->count);
-		wrong_usage(program);
+		wrong_usage();
 	}
 
 	ctl.servers = servers;
@@ -674,26 +785,10 @@ run(const char *program, const Arguments *arguments)
 	for (i = 0; i < servers->count; i++)
 		ctl.nodes[i].server = &servers->list[i];
 
-	ctl.limit_us = to_us(NODE_LIMIT_DEFAULT_S);
-	if (arguments->limit_s > 0)
-		ctl.limit_us = to_us(arguments->limit_s);
-	else if (servers->connect_timeout_s > 0)
-		ctl.limit_us = to_us(Min(servers->connect_timeout_s, SECONDS_MAX));
-	ctl.timeout_us = (arguments->given & TAKES_TIMEOUT) != 0 ?
-		to_us(arguments->timeout_s) : -1;
-	ctl.watch_us = to_us(arguments->watch_s);
-	ctl.json = arguments->json;
-	ctl.quiet = (arguments->given & TAKES_QUIET) != 0;
-	ctl.goal = arguments->goal;
-	ctl.node_id = arguments->node_id;
-	ctl.address = arguments->address;
-	ctl.min_copies = arguments->min_copies;
-	ctl.row_limit = arguments->row_limit;
-	ctl.dry_run = (arguments->given & TAKES_DRY_RUN) != 0;
-	ctl.pause_timeout_us = to_us(arguments->pause_timeout_s);
-	ctl.poolers = arguments->poolers;
-	ctl.pooler_count = arguments->pooler_count;
-	ctl.local = &arguments->local;
+	if (ctl.limit_us == 0)
+		ctl.limit_us = to_us(servers->connect_timeout_s > 0 ? Min(servers->connect_timeout_s, SECONDS_MAX) : NODE_LIMIT_DEFAULT_S);
+	if (ctl.pause_timeout_us == 0)
+		ctl.pause_timeout_us = to_us(PAUSE_DEFAULT_S);
 
 	status = end_output(arguments->command->run(&ctl));
 	ctl_query_end(ctl.nodes, ctl.count);
@@ -733,10 +828,12 @@ allow_open_files(void)
 int
 main(int argc, char **argv)
 {
-	const char *program = get_progname(argv[0]);
-	Arguments	arguments = {.goal = CTL_GOAL_LEADER,.node_id = -1,.pause_timeout_s = PAUSE_DEFAULT_S};
+	Arguments	arguments = {
+		.local.replaced_id = -1,
+		.ctl = {.local = &arguments.local,.timeout_us = -1,.goal = CTL_GOAL_LEADER,.node_id = -1},
+	};
 
-	arguments.local.replaced_id = -1;
+	program = get_progname(argv[0]);
 	occupy_standard_streams();
 	allow_open_files();
 	pg_logging_init(argv[0]);
@@ -745,7 +842,7 @@ main(int argc, char **argv)
 	{
 		if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-?") == 0)
 		{
-			print_help(program);
+			print_help();
 			exit(CTL_YES);
 		}
 		if (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-V") == 0)
@@ -755,13 +852,13 @@ main(int argc, char **argv)
 		}
 	}
 
-	read_options(argc, argv, program, &arguments);
+	read_options(argc, argv, &arguments);
 	if (optind < argc && strcmp(argv[optind], SECRET_COMMAND) == 0)
-		run_secret(argc, argv, program);
-	read_words(argc, argv, program, &arguments);
-	check_options(program, &arguments);
-	check_poolers(program, &arguments);
+		run_secret(argc, argv);
+	read_words(argc, argv, &arguments);
+	check_options(&arguments);
+	check_poolers(&arguments.ctl);
 	if ((arguments.command->options & TAKES_SERVER) != 0)
-		return run_local(program, &arguments);
-	return run(program, &arguments);
+		return run_local(&arguments);
+	return run(&arguments);
 }

@@ -10,8 +10,8 @@
 #ifndef CTL_LOCAL_H
 #define CTL_LOCAL_H
 
+#include "bin/ctl.h"
 #include "bin/node/config_editor.h"
-#include "bin/node/local_options.h"
 #include "common/server_files.h"
 
 /* In the node directory. */

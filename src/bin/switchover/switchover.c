@@ -14,6 +14,7 @@
 
 #include <sys/wait.h>
 
+#include "bin/switchover/pgbouncer.h"
 #include "common/logging.h"
 #include "bin/cluster/commands.h"
 #include "bin/cluster/extension.h"

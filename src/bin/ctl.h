@@ -1,0 +1,91 @@
+/*-------------------------------------------------------------------------
+ *
+ * ctl.h
+ *		What every command of pg_leaderctl gets, and what it returns.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_H
+#define CTL_H
+
+#include "bin/cluster/query.h"
+#include "fe_utils/simple_list.h"
+
+/* Exit statuses; scripts know them. */
+typedef enum CtlExit
+{
+	CTL_YES = 0,				/* yes, or done */
+	CTL_NO = 1,					/* no, or refused, or not all is well */
+	CTL_CANNOT_TELL = 2,		/* who would have to tell has not */
+	CTL_USAGE = 3				/* nothing was tried */
+} CtlExit;
+
+/* What "wait" waits for. */
+typedef enum CtlGoal
+{
+	CTL_GOAL_LEADER,
+	CTL_GOAL_NO_LEADER,
+	CTL_GOAL_WRITABLE,			/* a server accepts writes */
+	CTL_GOAL_NODE				/* node_id leads */
+} CtlGoal;
+
+/* The options of init, join, reinit and leave; add and alter have --role and --address too. */
+typedef struct CtlLocalOptions
+{
+	/* Which server; NULL: not given */
+	const char *directory;
+	const char *cluster;		/* Debian's, such as 15/main */
+	const char *unit;			/* of systemd */
+	const char *superuser;
+
+	/* Where its primary is: -h and -p */
+	const char *hosts;
+	const char *ports;
+
+	/* Of init and join; NULL or 0: not given */
+	const char *address;
+	int			pg_port;
+	int			udp_port;
+	const char *http_address;
+	const char *node_directory;
+	SimpleStringList settings;	/* NAME=VALUE */
+
+	/* Of init */
+	SimpleStringList networks;
+	bool		force;
+	bool		discard_unlogged;
+
+	/* Of join */
+	const char *join_file;
+	const char *role;
+	int			replaced_id;	/* -1: not given */
+	bool		replace_data;
+	SimpleStringList tablespace_mappings;
+} CtlLocalOptions;
+
+/* What the command line says, and which servers to ask. */
+typedef struct Ctl
+{
+	const CtlServers *servers;	/* NULL for a command of node/ */
+	CtlNode    *nodes;			/* one for each server */
+	int			count;
+	int64		limit_us;		/* for each node */
+	int64		timeout_us;		/* of waiting and acting; -1: not given */
+	int64		watch_us;		/* between two looks; 0: look once */
+	bool		json;
+	bool		quiet;			/* only the exit status matters */
+	CtlGoal		goal;
+	int			node_id;		/* argument of a command, or of the goal; -1:
+								 * none */
+	const char *address;		/* argument of "add" */
+	int			min_copies;		/* argument of "min-copies" */
+	int			row_limit;		/* of the history; 0: none */
+	const CtlLocalOptions *local;
+	bool		is_confirmed;	/* --yes */
+	bool		dry_run;
+	int64		pause_timeout_us;	/* this and the rest: of a switchover */
+	struct CtlPooler *poolers;
+	int			pooler_count;
+} Ctl;
+
+#endif							/* CTL_H */
