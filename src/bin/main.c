@@ -18,14 +18,14 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "bin/cluster/commands.h"
 #include "bin/node/address.h"
-#include "bin/node/http.h"
+#include "bin/node/commands.h"
+#include "bin/node/setup.h"
+#include "bin/node/steps.h"
 #include "bin/switchover/pgbouncer.h"
 #include "common/logging.h"
 #include "common/string.h"
-#include "bin/cluster/commands.h"
-#include "bin/node/secret.h"
-#include "bin/output/steps.h"
 #include "getopt_long.h"
 
 #define NODE_LIMIT_DEFAULT_S	3
@@ -450,7 +450,7 @@ take_local_option(int code, const char *value, CtlLocalOptions *local)
 			break;
 		case OPTION_HTTP_ADDRESS:
 			local->http_address = value;
-			return ctl_http_is_valid(value) ? NULL : "a port from 1 to 65535, HOST:PORT, or off";
+			return ctl_setup_is_http_address(value) ? NULL : "a port from 1 to 65535, HOST:PORT, or off";
 		case OPTION_PG_PORT:
 		case OPTION_UDP_PORT:
 			return read_in_range(value, 1, PG_UINT16_MAX, code == OPTION_PG_PORT ? &local->pg_port : &local->udp_port) ?

@@ -11,9 +11,9 @@
  */
 #include "postgres_fe.h"
 
-#include "common/logging.h"
-#include "bin/output/json.h"
 #include "bin/cluster/print.h"
+#include "bin/output/json.h"
+#include "common/logging.h"
 
 /* Between two questions to a node for the next leader. */
 #define LOOK_INTERVAL_US		INT64CONST(100000)

@@ -29,9 +29,5 @@ extern CtlExit ctl_commands_remove(Ctl *ctl);
 extern CtlExit ctl_commands_min_copies(Ctl *ctl);
 extern CtlExit ctl_commands_pause(Ctl *ctl);
 extern CtlExit ctl_commands_resume(Ctl *ctl);
-extern CtlExit ctl_commands_reinit(Ctl *ctl);
-extern CtlExit ctl_commands_leave(Ctl *ctl);
-extern CtlExit ctl_commands_init(Ctl *ctl);
-extern CtlExit ctl_commands_join(Ctl *ctl);
 
 #endif							/* CTL_COMMANDS_H */

@@ -1,11 +1,12 @@
 /*-------------------------------------------------------------------------
  *
  * config.c
- *		The servers that the scripts' configuration file names.
+ *		The servers that the scripts' configuration file, config/pg_leader.config, names.
  *
- * All settings are checked, those too that say nothing about servers, by the
- * rules of script/lib/config.sh and in its order: a file is right or wrong for
- * the scripts and for this program alike, and for the same reason.
+ * The rules are those of script/lib/config.sh, and so are the words: the file is data, never
+ * run, and what is not understood is an error.  All settings are checked, those too that say
+ * nothing about servers, and in the same order: a file is right or wrong for the scripts and
+ * for this program alike, and for the same reason.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,8 +15,37 @@
 #include <unistd.h>
 
 #include "bin/cluster/config.h"
-#include "bin/cluster/config_file.h"
+#include "mb/pg_wchar.h"
 #include "pqexpbuffer.h"
+
+typedef enum CtlSetting
+{
+	CTL_SETTING_N_NODES,
+	CTL_SETTING_CLUSTER,
+	CTL_SETTING_NETWORK,
+	CTL_SETTING_PORT_START,
+	CTL_SETTING_PATHNAME_PREFIX,
+	CTL_SETTING_SECRET_FILE,
+	CTL_SETTING_USER,
+	CTL_SETTING_FAILOVER,
+	CTL_SETTING_ENABLE_LOG,
+	CTL_SETTING_HEARTBEAT_INTERVAL,
+	CTL_SETTING_ELECTION_TIMEOUT_MIN,
+	CTL_SETTING_ELECTION_TIMEOUT_MAX,
+	CTL_SETTING_ON_LEADER_CHANGE,
+	CTL_SETTING_BRIDGE,
+	CTL_SETTING_INTERFACE_PREFIX
+} CtlSetting;
+
+#define CTL_SETTING_COUNT (CTL_SETTING_INTERFACE_PREFIX + 1)
+
+typedef struct CtlConfigFile
+{
+	const char *path;
+	char	   *error;			/* NULL: none yet */
+	char	   *values[CTL_SETTING_COUNT];	/* NULL: the default */
+	int			lines[CTL_SETTING_COUNT];	/* where they are; 0: nowhere */
+} CtlConfigFile;
 
 #define NODES_MAX		128
 #define PORT_MIN		1024
@@ -24,6 +54,300 @@
 
 /* Of a Unix socket's path, without the zero at its end */
 #define SOCKET_PATH_MAX	107
+
+static const struct
+{
+	const char *name;
+	const char *value;			/* the default */
+}			settings[CTL_SETTING_COUNT] =
+
+{
+	[CTL_SETTING_N_NODES] = {"N_NODES", "5"},
+	[CTL_SETTING_CLUSTER] = {"IPv4_CLUSTER", ""},
+	[CTL_SETTING_NETWORK] = {"NETWORK", "192.168.10"},
+	[CTL_SETTING_PORT_START] = {"PGLD_PORT_START", "5440"},
+	[CTL_SETTING_PATHNAME_PREFIX] = {"PGLD_DB_PATHNAME_PREFIX",
+	"/var/tmp/pg_leader/node"},
+	[CTL_SETTING_SECRET_FILE] = {"PGLD_SECRET_FILE", ""},
+	[CTL_SETTING_USER] = {"PGLD_USER", ""},
+	[CTL_SETTING_FAILOVER] = {"FAILOVER", "off"},
+	[CTL_SETTING_ENABLE_LOG] = {"ENABLE_LOG", "off"},
+	[CTL_SETTING_HEARTBEAT_INTERVAL] = {"PGLD_HEARTBEAT_INTERVAL", "100"},
+	[CTL_SETTING_ELECTION_TIMEOUT_MIN] = {"PGLD_ELECTION_TIMEOUT_MIN", "1000"},
+	[CTL_SETTING_ELECTION_TIMEOUT_MAX] = {"PGLD_ELECTION_TIMEOUT_MAX", "1500"},
+	[CTL_SETTING_ON_LEADER_CHANGE] = {"PGLD_ON_LEADER_CHANGE", ""},
+	[CTL_SETTING_BRIDGE] = {"PGLD_BRIDGE", "pgldbr"},
+	[CTL_SETTING_INTERFACE_PREFIX] = {"PGLD_INTERFACE_PREFIX", "pgld"},
+};
+
+static const char *
+setting_name(CtlSetting setting)
+{
+	return settings[setting].name;
+}
+
+/* In the file, or else its default. */
+static const char *
+setting_value(const CtlConfigFile *file, CtlSetting setting)
+{
+	return file->values[setting] ? file->values[setting] :
+		settings[setting].value;
+}
+
+/* --- errors --------------------------------------------------------------- */
+
+static void fail_at(CtlConfigFile *file, CtlSetting setting, const char *format,...) pg_attribute_printf(3, 4);
+
+/* Line 0 is the file as a whole. */
+static void
+fail(CtlConfigFile *file, int line, const char *reason)
+{
+	char		where[32] = "";
+
+	if (file->error)
+		return;
+	if (line > 0)
+		snprintf(where, sizeof(where), ", line %d", line);
+	file->error = psprintf("configuration file \"%s\"%s: %s", file->path, where,
+						   reason);
+}
+
+/* Notes an error about a setting; the first error is kept. */
+static void
+fail_at(CtlConfigFile *file, CtlSetting setting,
+					 const char *format,...)
+{
+	char		reason[1024];
+	va_list		arguments;
+
+	va_start(arguments, format);
+	vsnprintf(reason, sizeof(reason), format, arguments);
+	va_end(arguments);
+	fail(file, file->lines[setting], reason);
+}
+
+/* --- text ----------------------------------------------------------------- */
+
+/* UTF-16 as UTF-8; false: it is none. */
+static bool
+decode_utf16(PQExpBuffer text, bool big_endian)
+{
+	PQExpBuffer decoded = createPQExpBuffer();
+	const unsigned char *bytes = (const unsigned char *) text->data;
+	pg_wchar	first = 0;		/* of a surrogate pair */
+	bool		valid = text->len % 2 == 0;
+	size_t		i;
+
+	for (i = 0; valid && i < text->len; i += 2)
+	{
+		pg_wchar	unit = bytes[i + !big_endian] << 8 | bytes[i + big_endian];
+		unsigned char utf8[MAX_MULTIBYTE_CHAR_LEN];
+
+		if (is_utf16_surrogate_second(unit) != (first != 0))
+			valid = false;
+		else if (is_utf16_surrogate_first(unit))
+			first = unit;
+		else
+		{
+			unicode_to_utf8(first ? surrogate_pair_to_codepoint(first, unit) : unit,
+							utf8);
+			appendBinaryPQExpBuffer(decoded, (const char *) utf8,
+									pg_utf_mblen(utf8));
+			first = 0;
+		}
+	}
+	valid = valid && first == 0;
+
+	resetPQExpBuffer(text);
+	appendBinaryPQExpBuffer(text, decoded->data, decoded->len);
+	destroyPQExpBuffer(decoded);
+	return valid;
+}
+
+/*
+ * What editors make of a file, Windows' Notepad for one: UTF-16, told by its
+ * mark or by the zeros of its first letter.  All that matters is ASCII, so any
+ * other encoding will do as it is.  The text without a mark; NULL: it is none.
+ */
+static const char *
+decode(PQExpBuffer text)
+{
+	const char *start = text->data;
+	bool		valid = true;
+
+	if (text->len >= 2 &&
+		(memcmp(start, "\xFF\xFE", 2) == 0 || (start[0] != '\0' && start[1] == '\0')))
+		valid = decode_utf16(text, false);
+	else if (text->len >= 2 &&
+			 (memcmp(start, "\xFE\xFF", 2) == 0 || (start[0] == '\0' && start[1] != '\0')))
+		valid = decode_utf16(text, true);
+
+	start = text->data;
+	if (!valid || strlen(start) != text->len)
+		return NULL;
+	return strncmp(start, "\xEF\xBB\xBF", 3) == 0 ? start + 3 : start;
+}
+
+/* The whole file; NULL with an error if that cannot be read. */
+static char *
+read_text(CtlConfigFile *file)
+{
+	FILE	   *stream = fopen(file->path, "r");
+	PQExpBuffer text;
+	char		piece[4096];
+	size_t		length;
+	const char *decoded;
+	char	   *result = NULL;
+
+	if (!stream)
+	{
+		file->error = psprintf("could not open configuration file \"%s\": %m",
+							   file->path);
+		return NULL;
+	}
+
+	text = createPQExpBuffer();
+	while ((length = fread(piece, 1, sizeof(piece), stream)) > 0)
+		appendBinaryPQExpBuffer(text, piece, length);
+	if (ferror(stream))
+		file->error = psprintf("could not read configuration file \"%s\": %m",
+							   file->path);
+	else if ((decoded = decode(text)) == NULL)
+		fail(file, 0, "not a text file");
+	else
+		result = pg_strdup(decoded);
+	fclose(stream);
+	destroyPQExpBuffer(text);
+	return result;
+}
+
+/* --- lines ---------------------------------------------------------------- */
+
+static bool
+is_blank(char c)
+{
+	return c == ' ' || c == '\t';
+}
+
+static bool
+is_word(char c)
+{
+	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+		(c >= '0' && c <= '9') || c == '_';
+}
+
+static void
+keep(CtlConfigFile *file, int line, const char *name, const char *value)
+{
+	char	   *reason;
+	int			i;
+
+	for (i = 0; i < CTL_SETTING_COUNT; i++)
+	{
+		if (strcmp(name, settings[i].name) == 0)
+		{
+			pg_free(file->values[i]);
+			file->values[i] = pg_strdup(value);
+			file->lines[i] = line;
+			return;
+		}
+	}
+	reason = psprintf("unrecognized setting \"%s\"", name);
+	fail(file, line, reason);
+	pg_free(reason);
+}
+
+/* Finds name and value in a line; false: there are none, or not only these. */
+static bool
+take_apart(const char *line, char **name, char **value, char *quote)
+{
+	const char *end = line;
+
+	if (*end >= '0' && *end <= '9')
+		return false;
+	while (is_word(*end))
+		end++;
+	if (end == line || *end != '=')
+		return false;
+	*name = pnstrdup(line, end - line);
+
+	line = end + 1;
+	*quote = *line == '"' || *line == '\'' ? *line : '\0';
+	if (*quote)
+	{
+		end = strchr(++line, *quote);
+		*value = end ? pnstrdup(line, end - line) : NULL;
+		if (!end)
+			return false;
+		end++;
+	}
+	else
+	{
+		end = line + strcspn(line, " \t#\"'");
+		*value = pnstrdup(line, end - line);
+	}
+
+	while (is_blank(*end))
+		end++;
+	return *end == '\0' || *end == '#';
+}
+
+static void
+read_line(CtlConfigFile *file, int number, const char *line)
+{
+	char	   *name = NULL;
+	char	   *value = NULL;
+	char		quote;
+
+	while (is_blank(*line))
+		line++;
+	if (*line == '\0' || *line == '#')
+		return;
+
+	if (!take_apart(line, &name, &value, &quote))
+		fail(file, number, "not of the form NAME=value, NAME=\"value\" or NAME='value'");
+	else if (quote != '\'' && value[strcspn(value, "$`\\")] != '\0')
+		fail(file, number, "\"$\", \"`\" and \"\\\" are allowed only within single quotes");
+	else
+		keep(file, number, name, value);
+	pg_free(name);
+	pg_free(value);
+}
+
+/*
+ * Reads the file, whose path is set and all else zero.  False, with an error,
+ * if it cannot be read or understood.
+ */
+static bool
+read_file(CtlConfigFile *file)
+{
+	char	   *text = read_text(file);
+	char	   *line = text;
+	int			number = 0;
+
+	while (line && *line && !file->error)
+	{
+		char	   *end = line + strcspn(line, "\r\n");
+		char	   *next = end + (end[0] == '\r' && end[1] == '\n') + (*end != '\0');
+
+		*end = '\0';
+		read_line(file, ++number, line);
+		line = next;
+	}
+	pg_free(text);
+	return file->error == NULL;
+}
+
+static void
+free_file(CtlConfigFile *file)
+{
+	int			i;
+
+	for (i = 0; i < CTL_SETTING_COUNT; i++)
+		pg_free(file->values[i]);
+}
+
+/* --- values --------------------------------------------------------------- */
 
 /* Where a node is. */
 typedef struct Place
@@ -49,13 +373,13 @@ read_number(const char *text, int minimum, int maximum)
 static int
 number_of(CtlConfigFile *file, CtlSetting setting, int minimum, int maximum)
 {
-	const char *text = ctl_config_file_value(file, setting);
+	const char *text = setting_value(file, setting);
 	int			number = read_number(text, minimum, maximum);
 
 	if (number < 0)
-		ctl_config_file_fail(file, setting,
+		fail_at(file, setting,
 							 "%s is \"%s\", but has to be a number from %d to %d",
-							 ctl_config_file_name(setting), text, minimum, maximum);
+							 setting_name(setting), text, minimum, maximum);
 	return number;
 }
 
@@ -95,14 +419,14 @@ is_unicast(const char *address)
 static void
 check_network(CtlConfigFile *file)
 {
-	const char *network = ctl_config_file_value(file, CTL_SETTING_NETWORK);
+	const char *network = setting_value(file, CTL_SETTING_NETWORK);
 
 	if (!is_ipv4(network, 3))
-		ctl_config_file_fail(file, CTL_SETTING_NETWORK,
+		fail_at(file, CTL_SETTING_NETWORK,
 							 "NETWORK is \"%s\", but has to be the first three numbers of an IPv4 network",
 							 network);
 	else if (!is_unicast(network) || strncmp(network, "127.", 4) == 0)
-		ctl_config_file_fail(file, CTL_SETTING_NETWORK,
+		fail_at(file, CTL_SETTING_NETWORK,
 							 "NETWORK is \"%s\", but no network of hosts begins so",
 							 network);
 }
@@ -118,27 +442,27 @@ read_place(CtlConfigFile *file, Place *places, int id, const char *item)
 	places[id].address = address;
 	if (!address || !is_ipv4(address, 4))
 	{
-		ctl_config_file_fail(file, CTL_SETTING_CLUSTER,
+		fail_at(file, CTL_SETTING_CLUSTER,
 							 "IPv4_CLUSTER has \"%s\" for node %d, but has to have an IPv4 address and a port, such as %s.%d:%d",
-							 item, id, ctl_config_file_value(file, CTL_SETTING_NETWORK),
+							 item, id, setting_value(file, CTL_SETTING_NETWORK),
 							 10 + id, STAND_PORT_MIN);
 		return;
 	}
 	if (!is_unicast(address))
-		ctl_config_file_fail(file, CTL_SETTING_CLUSTER,
+		fail_at(file, CTL_SETTING_CLUSTER,
 							 "IPv4_CLUSTER has \"%s\" for node %d, but that is not the address of one host",
 							 address, id);
 
 	places[id].port = colon[1] == '0' ? -1 : read_number(colon + 1, PORT_MIN, PORT_MAX);
 	if (places[id].port < 0)
-		ctl_config_file_fail(file, CTL_SETTING_CLUSTER,
+		fail_at(file, CTL_SETTING_CLUSTER,
 							 "IPv4_CLUSTER has \"%s\" for node %d as its port, but ports go from %d to %d",
 							 colon + 1, id, PORT_MIN, PORT_MAX);
 	for (i = 0; i < id; i++)
 	{
 		if (places[i].port == places[id].port &&
 			strcmp(places[i].address, address) == 0)
-			ctl_config_file_fail(file, CTL_SETTING_CLUSTER,
+			fail_at(file, CTL_SETTING_CLUSTER,
 								 "IPv4_CLUSTER has %s twice", item);
 	}
 }
@@ -147,14 +471,14 @@ read_place(CtlConfigFile *file, Place *places, int id, const char *item)
 static void
 read_cluster(CtlConfigFile *file, Place *places, int count)
 {
-	const char *item = ctl_config_file_value(file, CTL_SETTING_CLUSTER);
+	const char *item = setting_value(file, CTL_SETTING_CLUSTER);
 	int			listed = 0;
 
 	if (*item == '\0')
 	{
 		for (; listed < count; listed++)
 			places[listed].address = psprintf("%s.%d",
-											  ctl_config_file_value(file, CTL_SETTING_NETWORK),
+											  setting_value(file, CTL_SETTING_NETWORK),
 											  10 + listed);
 		return;
 	}
@@ -179,7 +503,7 @@ read_cluster(CtlConfigFile *file, Place *places, int count)
 			break;
 	}
 	if (listed != count)
-		ctl_config_file_fail(file, CTL_SETTING_CLUSTER,
+		fail_at(file, CTL_SETTING_CLUSTER,
 							 "IPv4_CLUSTER has %d addresses, but N_NODES is %d",
 							 listed, count);
 }
@@ -189,16 +513,16 @@ read_cluster(CtlConfigFile *file, Place *places, int count)
 static void
 check_path(CtlConfigFile *file, CtlSetting setting, const char *path)
 {
-	const char *name = ctl_config_file_name(setting);
+	const char *name = setting_name(setting);
 	const char *c;
 
 	if (path[0] != '/')
-		ctl_config_file_fail(file, setting,
+		fail_at(file, setting,
 							 "%s is \"%s\", but has to be an absolute path", name, path);
 	for (c = path; *c; c++)
 	{
 		if (*c == '\'' || (unsigned char) *c < ' ' || *c == 0x7F)
-			ctl_config_file_fail(file, setting,
+			fail_at(file, setting,
 								 "%s is \"%s\", but may not hold quotes or control characters",
 								 name, path);
 	}
@@ -207,20 +531,20 @@ check_path(CtlConfigFile *file, CtlSetting setting, const char *path)
 static void
 check_paths(CtlConfigFile *file, int count, int first_port)
 {
-	const char *prefix = ctl_config_file_value(file, CTL_SETTING_PATHNAME_PREFIX);
-	const char *secret = ctl_config_file_value(file, CTL_SETTING_SECRET_FILE);
+	const char *prefix = setting_value(file, CTL_SETTING_PATHNAME_PREFIX);
+	const char *secret = setting_value(file, CTL_SETTING_SECRET_FILE);
 	char	   *socket = psprintf("%s%d.socket/.s.PGSQL.%d", prefix, count - 1,
 								  first_port + count - 1);
 
 	check_path(file, CTL_SETTING_PATHNAME_PREFIX, prefix);
 	if (strchr(prefix, ','))
-		ctl_config_file_fail(file, CTL_SETTING_PATHNAME_PREFIX,
+		fail_at(file, CTL_SETTING_PATHNAME_PREFIX,
 							 "PGLD_DB_PATHNAME_PREFIX is \"%s\", but may not hold commas, which separate hosts",
 							 prefix);
 	if (*secret)
 		check_path(file, CTL_SETTING_SECRET_FILE, secret);
 	if (strlen(socket) > SOCKET_PATH_MAX)
-		ctl_config_file_fail(file, CTL_SETTING_PATHNAME_PREFIX,
+		fail_at(file, CTL_SETTING_PATHNAME_PREFIX,
 							 "PGLD_DB_PATHNAME_PREFIX is too long: the path of a Unix socket, \"%s\", may have %d characters",
 							 socket, SOCKET_PATH_MAX);
 	pg_free(socket);
@@ -229,17 +553,17 @@ check_paths(CtlConfigFile *file, int count, int first_port)
 static void
 check_algorithm(CtlConfigFile *file)
 {
-	const char *failover = ctl_config_file_value(file, CTL_SETTING_FAILOVER);
-	const char *log = ctl_config_file_value(file, CTL_SETTING_ENABLE_LOG);
+	const char *failover = setting_value(file, CTL_SETTING_FAILOVER);
+	const char *log = setting_value(file, CTL_SETTING_ENABLE_LOG);
 	int			heartbeat;
 	int			timeout_min;
 
 	if (strcmp(failover, "off") != 0 && strcmp(failover, "on") != 0)
-		ctl_config_file_fail(file, CTL_SETTING_FAILOVER,
+		fail_at(file, CTL_SETTING_FAILOVER,
 							 "FAILOVER is \"%s\", but has to be off or on", failover);
 	if (strcmp(log, "off") != 0 && strcmp(log, "on") != 0 &&
 		strcmp(log, "replay") != 0)
-		ctl_config_file_fail(file, CTL_SETTING_ENABLE_LOG,
+		fail_at(file, CTL_SETTING_ENABLE_LOG,
 							 "ENABLE_LOG is \"%s\", but has to be off, on or replay", log);
 	heartbeat = number_of(file, CTL_SETTING_HEARTBEAT_INTERVAL, 10, 10000);
 	timeout_min = number_of(file, CTL_SETTING_ELECTION_TIMEOUT_MIN, 5 * heartbeat, 599999);
@@ -257,24 +581,24 @@ check_names(CtlConfigFile *file)
 {
 	static const char letters[] =
 	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
-	const char *bridge = ctl_config_file_value(file, CTL_SETTING_BRIDGE);
-	const char *prefix = ctl_config_file_value(file, CTL_SETTING_INTERFACE_PREFIX);
+	const char *bridge = setting_value(file, CTL_SETTING_BRIDGE);
+	const char *prefix = setting_value(file, CTL_SETTING_INTERFACE_PREFIX);
 	size_t		length = strlen(prefix);
 
 	if (!is_letter(bridge[0]) || strlen(bridge) > 15 ||
 		bridge[strspn(bridge, letters)] != '\0')
-		ctl_config_file_fail(file, CTL_SETTING_BRIDGE,
+		fail_at(file, CTL_SETTING_BRIDGE,
 							 "PGLD_BRIDGE is \"%s\", but has to be a letter and up to 14 letters, digits or \"_\"",
 							 bridge);
 	if (!is_letter(prefix[0]) || length > 12 ||
 		prefix[strspn(prefix, letters)] != '\0' ||
 		isdigit((unsigned char) prefix[length - 1]))
-		ctl_config_file_fail(file, CTL_SETTING_INTERFACE_PREFIX,
+		fail_at(file, CTL_SETTING_INTERFACE_PREFIX,
 							 "PGLD_INTERFACE_PREFIX is \"%s\", but has to be a letter and up to 11 letters, digits or \"_\", without a digit at its end",
 							 prefix);
 	if (strncmp(bridge, prefix, length) == 0 && bridge[length] != '\0' &&
 		bridge[length + strspn(bridge + length, "0123456789")] == '\0')
-		ctl_config_file_fail(file, CTL_SETTING_BRIDGE,
+		fail_at(file, CTL_SETTING_BRIDGE,
 							 "PGLD_BRIDGE is \"%s\", but that is a name for the interface of a node",
 							 bridge);
 }
@@ -285,7 +609,7 @@ check_names(CtlConfigFile *file)
 static bool
 is_stand(const CtlConfigFile *file, const Place *places, int count)
 {
-	const char *network = ctl_config_file_value(file, CTL_SETTING_NETWORK);
+	const char *network = setting_value(file, CTL_SETTING_NETWORK);
 	bool		same = true;
 	int			i;
 
@@ -343,7 +667,7 @@ list_servers(CtlConfigFile *file, PQExpBuffer hosts, PQExpBuffer ports)
 	on_stand = !file->error && is_stand(file, places, count);
 	for (i = 0; i < count && !file->error; i++)
 	{
-		append_host(hosts, ctl_config_file_value(file, CTL_SETTING_PATHNAME_PREFIX),
+		append_host(hosts, setting_value(file, CTL_SETTING_PATHNAME_PREFIX),
 					i, places[i].address, on_stand);
 		appendPQExpBuffer(ports, "%s%d", i > 0 ? "," : "", first_port + i);
 	}
@@ -358,7 +682,7 @@ ctl_config_read(const char *path, CtlConfigServers *servers, char **error)
 	PQExpBuffer hosts = createPQExpBuffer();
 	PQExpBuffer ports = createPQExpBuffer();
 
-	if (ctl_config_file_read(&file))
+	if (read_file(&file))
 		list_servers(&file, hosts, ports);
 	if (file.error)
 		*error = file.error;
@@ -368,7 +692,7 @@ ctl_config_read(const char *path, CtlConfigServers *servers, char **error)
 		servers->ports = pg_strdup(ports->data);
 	}
 
-	ctl_config_file_free(&file);
+	free_file(&file);
 	destroyPQExpBuffer(hosts);
 	destroyPQExpBuffer(ports);
 	return file.error == NULL;

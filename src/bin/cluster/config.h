@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * config.h
- *		The servers that the scripts' configuration file names.
+ *		The servers that the scripts' configuration file, config/pg_leader.config, names.
  *
  *-------------------------------------------------------------------------
  */

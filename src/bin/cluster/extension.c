@@ -7,8 +7,8 @@
  */
 #include "postgres_fe.h"
 
-#include "common/logging.h"
 #include "bin/cluster/extension.h"
+#include "common/logging.h"
 #include "pqexpbuffer.h"
 
 #define WORD_CHARACTERS	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_."

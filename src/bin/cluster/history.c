@@ -13,12 +13,11 @@
 
 #include <time.h>
 
-#include "common/logging.h"
 #include "bin/cluster/commands.h"
-#include "bin/output/json.h"
 #include "bin/cluster/print.h"
+#include "bin/output/json.h"
 #include "bin/output/table.h"
-#include "bin/output/watch.h"
+#include "common/logging.h"
 
 /* Rows in the order of their numbers; one of NULLs if there are none. */
 static const char *const history_query =
@@ -163,7 +162,7 @@ print_table(const Ctl *ctl, const Change *changes, int count)
 			ctl_table_add_copy(&table, NULL);
 		ctl_table_add(&table, ctl_print_marked_failure(&ctl->nodes[i]));
 	}
-	ctl_table_end(&table, stdout, ctl_watch_terminal_width(), NULL);
+	ctl_table_end(&table, stdout, ctl_table_terminal_width(), NULL);
 }
 
 static void

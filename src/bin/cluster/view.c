@@ -12,6 +12,7 @@
 #include "postgres_fe.h"
 
 #include "bin/cluster/extension.h"
+#include "bin/cluster/nodes.h"
 #include "bin/cluster/view.h"
 
 #define SECONDS(column) "'" column "', extract(epoch FROM " column ")"
@@ -126,6 +127,16 @@ SECONDS("last_heard") ", " SECONDS("round_trip") ", "
 SECONDS("last_round_trip") ", " SECONDS("last_measured") ")"
 " FROM pg_leader_peers AS p, to_jsonb(p) AS data ORDER BY node_id";
 
+#define NODES_QUERY(source) \
+"SELECT node_id, address, role, wanted_role, CASE WHEN is_leader THEN 'yes' END," \
+" membership_version, note, to_jsonb(n) - 'is_self' FROM " source " AS n ORDER BY node_id"
+
+/* Before version 0.3, the nodes of pg_leader.cluster are all voters. */
+#define FROM_PEERS \
+"(SELECT node_id, concat(CASE WHEN strpos(host, ':') > 0 THEN '[' || host || ']' ELSE host END, ':', port) AS address," \
+" 'voter' AS role, 'voter' AS wanted_role, coalesce(node_id = pg_leader_leader_id(), false) AS is_leader," \
+" 0 AS membership_version, note FROM pg_leader_peers)"
+
 /* The token refers to what is waited for, so it is asked for afterwards. */
 char *
 ctl_view_wait_query(int64 limit_us)
@@ -159,6 +170,17 @@ ctl_view_ask_status(const CtlServers *servers, CtlNode *nodes, int count, int64 
 	ctl_query_end(again, count);
 	pg_free(again);
 	pg_free(has_refused);
+}
+
+void
+ctl_nodes_ask(const Ctl *ctl, const CtlNode *told_by, CtlNode *answer)
+{
+	memset(answer, 0, sizeof(*answer));
+	answer->server = told_by->server;
+	ctl_query_ask(ctl->servers, answer, 1,
+				  ctl_view_field(told_by, CTL_STATUS_MEMBERSHIP_VERSION) ?
+				  NODES_QUERY("pg_leader_nodes") : NODES_QUERY(FROM_PEERS),
+				  ctl_query_now_us() + ctl->limit_us, NULL, NULL);
 }
 
 const char *

@@ -16,7 +16,7 @@
 
 #include "bin/node/address.h"
 #include "bin/node/files.h"
-#include "bin/output/steps.h"
+#include "bin/node/steps.h"
 
 #define NETWORK_CHARACTERS	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.:/-"
 #define PROBE				"pg_leaderctl join"

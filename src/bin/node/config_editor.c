@@ -12,7 +12,7 @@
 
 #include "bin/node/config_editor.h"
 #include "bin/node/files.h"
-#include "bin/output/steps.h"
+#include "bin/node/steps.h"
 #include "pqexpbuffer.h"
 
 /* As in the server. */

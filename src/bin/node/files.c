@@ -12,9 +12,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/file_utils.h"
 #include "bin/node/files.h"
-#include "bin/output/steps.h"
+#include "bin/node/steps.h"
+#include "common/file_utils.h"
 #include "pqexpbuffer.h"
 
 char *

@@ -6,23 +6,26 @@
  * The server is configured and restarted, and then told to found the cluster.  On a node
  * that has a cluster, the command only renews the join file.
  *
+ * commands.h describes the course.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
 
 #include <unistd.h>
 
-#include "bin/node/address.h"
-#include "bin/node/await.h"
 #include "bin/cluster/extension.h"
+#include "bin/node/address.h"
+#include "bin/node/commands.h"
 #include "bin/node/files.h"
-#include "bin/node/force.h"
-#include "bin/node/http.h"
 #include "bin/node/new_data.h"
-#include "bin/node/node_role.h"
 #include "bin/node/patroni.h"
-#include "bin/output/steps.h"
+#include "bin/node/setup.h"
+#include "bin/node/steps.h"
 #include "fe_utils/string_utils.h"
+
+/* In seconds. */
+#define PING_TIMEOUT	"5"
 
 #define RANDOM_BYTES		32
 
@@ -37,6 +40,137 @@ random_text(void)
 	if (getentropy(bytes, sizeof(bytes)) != 0)
 		pg_fatal("could not generate a random secret: %m");
 	return ctl_hex_encode(bytes, sizeof(bytes));
+}
+
+/* ----------
+ * What --force would do; the server decides
+ * ----------
+ */
+
+/* "heard" has the columns node_id and host, and may be NULL. */
+static bool
+is_among(const PGresult *heard, int column, const char *value)
+{
+	for (int row = 0; row < PQntuples(heard); row++)
+	{
+		if (strcmp(PQgetvalue(heard, row, column), value) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* A server that replays its WAL may take no connections yet, and run no workers. */
+static bool
+runs_unheard(const CtlSetup *setup, const char *server, const PGresult *heard)
+{
+	int			port;
+	const char *host = ctl_address_split(server, &port);
+	const char *const keywords[] = {"host", "port", "user", "dbname", "connect_timeout", NULL};
+	const char *const values[] = {host, psprintf("%d", port), NODE_ROLE, "postgres", PING_TIMEOUT, NULL};
+	PGPing		ping = PQpingParams(keywords, values, false);
+	char	   *error;
+	PGconn	   *connection;
+	PGresult   *status;
+
+	if (ping != PQPING_OK)
+		return ping == PQPING_REJECT && !is_among(heard, 1, host);
+	connection = ctl_sql_connect(host, port, "postgres", NODE_ROLE, setup->file->password, &error);
+
+	/*
+	 * It may be a primary without a free connection, or with a newer
+	 * password.
+	 */
+	if (connection == NULL)
+		return !is_among(heard, 1, host) && !(port == setup->pg_port && ctl_address_is_local(host));
+	status = ctl_sql_try(connection, "SELECT node_id FROM pg_leader_status WHERE node_id >= 0", NULL);
+	PQfinish(connection);
+	return PQntuples(status) > 0 && !is_among(heard, 0, ctl_sql_text(status, "node_id"));
+}
+
+/* The server judges only by the nodes that it hears, and a closed UDP port hides them. */
+static void
+check_all_are_heard(const CtlSetup *setup, SimpleStringList *servers, const PGresult *heard)
+{
+	const char *own = ctl_address_join(setup->host, setup->pg_port);
+
+	for (const SimpleStringListCell *cell = setup->file->servers.head; cell; cell = cell->next)
+	{
+		if (!simple_string_list_member(servers, cell->val))
+			simple_string_list_append(servers, cell->val);
+	}
+	for (const SimpleStringListCell *cell = servers->head; cell; cell = cell->next)
+	{
+		if (strcmp(cell->val, own) != 0 && runs_unheard(setup, cell->val, heard))
+			ctl_fail("It may belong to a cluster that has a leader, or have newer data.",
+					 "Wait until it has started, or fix the network.  To go on without it, stop it.",
+					 "server %s runs, but this node does not hear it", cell->val);
+	}
+}
+
+static void
+ask_server(PGconn *connection)
+{
+	ctl_sql(connection, "SET client_min_messages = warning", NULL);
+	if (ctl_sql_try(connection, "SELECT pg_leader_init(NULL::text, true)", NULL))
+		ctl_sql(connection, "RESET client_min_messages", NULL);
+	else if (strstr(PQerrorMessage(connection), "The cluster has a leader"))
+		ctl_fail(NULL, "A cluster with a leader needs no force.  If this node is cut off, fix the network.", "the cluster has a leader");
+	else if (strstr(PQerrorMessage(connection), "address must not be null"))
+		ctl_fail(NULL, "Restart it.", "the server still runs an older version of pg_leader");
+	else
+		pg_fatal("the server refuses: %s", PQerrorMessage(connection));
+}
+
+/* Fails if the server would refuse, or another one runs that it does not hear. */
+static void
+check_force(const CtlSetup *setup, PGconn *connection)
+{
+	SimpleStringList servers = {0};
+	PGresult   *own;
+	PGresult   *peers;
+
+	ask_server(connection);
+	own = ctl_sql(connection, "SELECT timeline, lsn FROM pg_leader_status", NULL);
+	if (ctl_sql_text(own, "lsn")[0] != '\0')
+		ctl_say("the WAL of this node ends at %s on timeline %s", ctl_sql_text(own, "lsn"), ctl_sql_text(own, "timeline"));
+	peers = ctl_sql(connection, "SELECT node_id, host, reachable FROM pg_leader_peers WHERE NOT is_self", NULL);
+	for (int row = 0; row < PQntuples(peers); row++)
+	{
+		bool		is_heard = PQgetvalue(peers, row, 2)[0] == 't';
+
+		ctl_say("node %s at %s %s", PQgetvalue(peers, row, 0), PQgetvalue(peers, row, 1),
+				is_heard ? "runs, has no newer data, and will have to join anew" :
+				"is silent, and may have commits that this node lacks");
+		if (!is_heard)
+			simple_string_list_append(&servers, ctl_address_join(PQgetvalue(peers, row, 1), setup->pg_port));
+	}
+
+	/* This server may be named by another of its addresses. */
+	check_all_are_heard(setup, &servers,
+						ctl_sql(connection, "SELECT node_id, host FROM pg_leader_peers WHERE reachable AND NOT is_self"
+								" UNION ALL SELECT node_id, '' FROM pg_leader_status", NULL));
+}
+
+/* For a server that runs no node, and so hears none: fails if one of the join file runs. */
+static void
+check_force_alone(const CtlSetup *setup)
+{
+	SimpleStringList servers = {0};
+
+	check_all_are_heard(setup, &servers, NULL);
+}
+
+/* Says what may be lost, and ends the program unless --yes or --dry-run was given. */
+static void
+confirm_force(const CtlSetup *setup)
+{
+	pg_log_warning("a new cluster lacks the commits that only other nodes have, even acknowledged ones");
+	pg_log_warning_detail("If a majority of the former nodes ever runs again, there will be two primaries.");
+	if (setup->ctl->is_confirmed || setup->ctl->dry_run)
+		return;
+	pg_log_error("no new cluster was made, as that was not confirmed");
+	pg_log_error_hint("Make sure that the lost nodes cannot start again, then add --yes.");
+	exit(CTL_USAGE);
 }
 
 /* ----------
@@ -65,7 +199,7 @@ check_host(const CtlSetup *setup, bool has_data)
 		(!ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)) || ctl_file_exists(ctl_local_node_file(local, FOUNDING_FILE))))
 		return;
 	if (has_data && setup->options->force)
-		ctl_force_check_alone(setup);
+		check_force_alone(setup);
 	else
 		ctl_fail(psprintf("Node directory \"%s\" belongs to a member, but \"%s\" %s.", local->node_directory, local->data_directory,
 						  has_data ? "is not set up as one" : "holds no database"),
@@ -83,7 +217,7 @@ check_unlogged(const CtlSetup *setup, PGconn *connection)
 	{
 		const char *name = PQgetvalue(databases, row, 0);
 		char	   *error;
-		PGconn	   *database = ctl_server_try_connect(setup->local, name, &error);
+		PGconn	   *database = ctl_local_try_connect(setup->local, name, &error);
 		const char *first;
 
 		if (!database)
@@ -130,7 +264,7 @@ start_for_checks(const CtlSetup *setup)
 	appendShellString(options, ctl_editor_get(planned, "unix_socket_directories", DEFAULT_PGSOCKET_DIR));
 	local->start_options = options->data;
 	ctl_directory_make(local->node_directory);
-	ctl_server_start(local);
+	ctl_local_start(local);
 	local->start_options = NULL;
 }
 
@@ -147,9 +281,9 @@ check_server(const CtlSetup *setup)
 		ctl_fail(NULL, "Run \"pg_leaderctl init\" on the primary, and then \"pg_leaderctl join\" here.", "this server is a standby");
 	if (ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
 		ctl_fail(NULL, "Let the recovery finish first.", "this server is in archive recovery");
-	ctl_server_check_files(local);
+	ctl_local_check_files(local);
 	ctl_patroni_check_gone(local, NULL);
-	if (!ctl_server_is_running(local))
+	if (!ctl_local_is_running(local))
 	{
 		if (setup->ctl->dry_run)
 		{
@@ -158,7 +292,7 @@ check_server(const CtlSetup *setup)
 		}
 		start_for_checks(setup);
 	}
-	connection = ctl_server_connect(local);
+	connection = ctl_local_connect(local);
 	ctl_patroni_check_gone(local, connection);
 	check_unlogged(setup, connection);
 	return connection;
@@ -226,13 +360,13 @@ prepare_server(CtlSetup *setup, bool has_data, bool is_configured)
 	CtlEditor  *editor;
 
 	ctl_setup_choose_address(setup, former_address ? former_address : ctl_address_of_host());
-	if (!is_configured || !ctl_server_is_running(local))
+	if (!is_configured || !ctl_local_is_running(local))
 		close(ctl_address_bind(setup->host, setup->udp_port, true));
-	ctl_http_choose(setup, NULL);
+	ctl_setup_choose_http(setup, NULL);
 	if (!is_configured)
 		check_host(setup, has_data && !ctl_new_data_is_fresh(local));
 	if (setup->options->force)
-		ctl_force_confirm(setup);
+		confirm_force(setup);
 	if (has_data && !is_configured && !ctl_new_data_is_fresh(local))
 		connection = check_server(setup);
 	if (!dry_run)
@@ -252,7 +386,7 @@ prepare_server(CtlSetup *setup, bool has_data, bool is_configured)
 		warn_of_standbys(connection);
 		PQfinish(connection);
 	}
-	(void) ctl_node_role_admit(local, setup->file, dry_run);
+	(void) ctl_setup_admit_role(local, setup->file, dry_run);
 	ctl_patroni_start_at_boot(local, dry_run);
 	if (dry_run)
 		return;
@@ -263,10 +397,10 @@ prepare_server(CtlSetup *setup, bool has_data, bool is_configured)
 	ctl_setup_write_secrets(setup);
 	(void) ctl_editor_save(editor);
 	ctl_new_data_end(local);
-	ctl_server_check_files(local);
+	ctl_local_check_files(local);
 	ctl_steps_set_unfinished("The server may refuse writes until \"pg_leaderctl init\" has been run again.\n");
-	ctl_server_stop(local);
-	ctl_server_start(local);
+	ctl_local_stop(local);
+	ctl_local_start(local);
 }
 
 /* ----------
@@ -315,7 +449,7 @@ prepare_for_joins(const CtlSetup *setup, PGconn *connection)
 	}
 	if (!setup->file->password)
 		setup->file->password = random_text();
-	for (const char **statement = ctl_node_role_statements(connection, sets_password ? setup->file->password : NULL);
+	for (const char **statement = ctl_setup_role_statements(connection, sets_password ? setup->file->password : NULL);
 		 *statement; statement++)
 		ctl_sql(connection, *statement, NULL);
 }
@@ -331,8 +465,8 @@ finish(const CtlSetup *setup, PGconn *connection)
 	else if (!setup->file->password)
 		ctl_fail(NULL, "Run the command on the primary, and then \"pg_leaderctl join\" on each other node.",
 				 "this node has no join file, and is not the primary");
-	if (ctl_node_role_admit(local, setup->file, false))
-		ctl_server_reload(local);
+	if (ctl_setup_admit_role(local, setup->file, false))
+		ctl_local_reload(local);
 	ctl_setup_write_secrets(setup);
 	ctl_steps_set_unfinished(NULL);
 
@@ -348,7 +482,7 @@ finish(const CtlSetup *setup, PGconn *connection)
 static void
 check_extension(const CtlLocal *local)
 {
-	PGconn	   *connection = ctl_server_connect(local);
+	PGconn	   *connection = ctl_local_connect(local);
 
 	if (!ctl_sql_is(ctl_sql(connection, "SELECT to_regclass(" CTL_NAMES("pg_leader_nodes") ") IS NOT NULL AS is_there", NULL), "is_there"))
 		ctl_fail(NULL, "Use CREATE EXTENSION or ALTER EXTENSION pg_leader UPDATE on the primary.",
@@ -366,21 +500,21 @@ check_node(CtlSetup *setup, PGconn **connection)
 	if (!ctl_editor_get_boolean(editor, "pg_leader.failover", false) || !setup->file->secret)
 		ctl_fail("The command needs a node with data, pg_leader.failover and pg_leader.secret_file.", NULL,
 				 "this server is a witness, or runs pg_leader in another way");
-	if (setup->ctl->dry_run && !ctl_server_is_running(setup->local))
+	if (setup->ctl->dry_run && !ctl_local_is_running(setup->local))
 		ctl_fail(NULL, "Start it, or leave out --dry-run.", "the server does not run, so its cluster cannot be checked");
-	ctl_server_start(setup->local);
+	ctl_local_start(setup->local);
 	check_extension(setup->local);
-	*connection = ctl_await(setup, false, "run", is_up, NULL);
+	*connection = ctl_setup_await(setup, false, "run", is_up, NULL);
 	self = ctl_sql(*connection, "SELECT n.address, s.node_count, s.membership_version"
 				   " FROM pg_leader_status s LEFT JOIN pg_leader_nodes n ON n.is_self", NULL);
 	if (ctl_sql_text(self, "address")[0] == '\0' && !setup->options->force)
 		ctl_fail(NULL, FORCE_HINT, "this node has lost its state, or was removed from its cluster");
 	ctl_setup_choose_address(setup, ctl_sql_text(self, "address")[0] != '\0' ? ctl_sql_text(self, "address") : ctl_address_of_host());
-	if (setup->pg_port != ctl_server_port(setup->local) || setup->udp_port != ctl_setup_configured_port(setup->local))
+	if (setup->pg_port != ctl_local_port(setup->local) || setup->udp_port != ctl_setup_configured_port(setup->local))
 		pg_log_warning("the ports of a node that is set up already are not changed");
-	setup->pg_port = ctl_server_port(setup->local);
+	setup->pg_port = ctl_local_port(setup->local);
 	setup->udp_port = ctl_setup_configured_port(setup->local);
-	ctl_http_choose(setup, NULL);
+	ctl_setup_choose_http(setup, NULL);
 	if (setup->options->networks.head)
 		setup->file->networks = setup->options->networks;
 
@@ -389,8 +523,8 @@ check_node(CtlSetup *setup, PGconn **connection)
 		(ctl_sql_integer(self, "node_count") == 1 && ctl_sql_text(self, "address")[0] != '\0' &&
 		 ctl_sql_integer(self, "membership_version") > 0))
 		return false;
-	ctl_force_check(setup, *connection);
-	ctl_force_confirm(setup);
+	check_force(setup, *connection);
+	confirm_force(setup);
 	return true;
 }
 
@@ -440,14 +574,14 @@ ctl_commands_init(Ctl *ctl)
 	}
 	else
 	{
-		connection = ctl_await(setup, false, "run", is_up, NULL);
+		connection = ctl_setup_await(setup, false, "run", is_up, NULL);
 		founds = PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) == 0 || setup->options->force;
 	}
 	if (founds)
 		found_cluster(setup, connection);
 	ctl_file_remove(ctl_local_node_file(local, FOUNDING_FILE));
 	if (founds || PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) == 1)
-		connection = ctl_await(setup, false, "take writes", takes_writes, NULL);
+		connection = ctl_setup_await(setup, false, "take writes", takes_writes, NULL);
 	finish(setup, connection);
 	return CTL_YES;
 }

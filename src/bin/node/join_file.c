@@ -7,13 +7,13 @@
  */
 #include "postgres_fe.h"
 
-#include "common/secret_format.h"
-#include "common/hashfn.h"
-#include "common/string.h"
 #include "bin/node/address.h"
 #include "bin/node/files.h"
 #include "bin/node/join_file.h"
-#include "bin/output/steps.h"
+#include "bin/node/steps.h"
+#include "common/hashfn.h"
+#include "common/secret_format.h"
+#include "common/string.h"
 #include "pqexpbuffer.h"
 
 #define HEX_DIGITS	"0123456789abcdef"
@@ -139,4 +139,23 @@ ctl_join_file_write(const CtlJoinFile *file, const char *path)
 	for (const SimpleStringListCell *cell = file->servers.head; cell; cell = cell->next)
 		appendPQExpBuffer(text, "server=%s\n", cell->val);
 	ctl_file_write(path, text->data);
+}
+
+bool
+ctl_join_file_is_refusal(const char *error)
+{
+	return strstr(error, "pg_hba.conf") || strstr(error, "\"" NODE_ROLE "\"");
+}
+
+void
+ctl_join_file_fail_login(const char *server, const char *error)
+{
+	if (strstr(error, "pg_hba.conf"))
+		ctl_fail(error, "Add a line \"host replication,postgres " NODE_ROLE " ADDRESS scram-sha-256\" on every node, and reload.",
+				 "pg_hba.conf of server %s does not admit this host", server);
+	if (strstr(error, "password"))
+		ctl_fail(error, "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.",
+				 "server %s does not accept the password in the join file", server);
+	ctl_fail(error, "Check that the server runs, and that its TCP port is open.  Option -h names another node.",
+			 "could not connect to server %s", server);
 }

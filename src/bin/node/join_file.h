@@ -37,6 +37,12 @@ extern void ctl_join_file_write(const CtlJoinFile *file, const char *path);
 /* Of the secret, as pg_leader_get_configuration() computes it. */
 extern char *ctl_join_file_checksum(const CtlJoinFile *file);
 
+/* Reports why a login of NODE_ROLE has failed with that message of libpq's. */
+extern void ctl_join_file_fail_login(const char *server, const char *error);
+
+/* Has the server refused the login, rather than not answered? */
+extern bool ctl_join_file_is_refusal(const char *error);
+
 extern char *ctl_hex_encode(const char *bytes, size_t length);
 
 /* With a zero byte after it; NULL if the text is not hexadecimal. */

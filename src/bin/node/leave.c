@@ -3,7 +3,7 @@
  * leave.c
  *		"pg_leaderctl leave": returns a node to plain streaming replication.
  *
- * The first run, on any host, makes the primary the only voter (node/pin.h).  After that the
+ * The first run, on any host, makes the primary the only voter.  After that the
  * order does not matter.  A server leaves as the primary only if it holds the lease as the
  * only voter, and then shuts down as the primary.  Any other gets standby.signal first.
  *
@@ -18,12 +18,20 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "bin/cluster/extension.h"
+#include "bin/ctl.h"
+#include "bin/node/commands.h"
 #include "bin/node/files.h"
-#include "bin/node/node_setup.h"
-#include "bin/node/pin.h"
 #include "bin/node/primary.h"
-#include "bin/output/steps.h"
+#include "bin/node/setup.h"
+#include "bin/node/sql.h"
+#include "bin/node/steps.h"
 #include "common/timeline_history.h"
+
+/* Those that are down come first, as each change needs a majority of the rest. */
+#define OTHERS_QUERY \
+"SELECT node_id, reachable FROM pg_leader_nodes AS n JOIN pg_leader_peers AS p USING (node_id)" \
+" WHERE NOT n.is_self AND wanted_role <> 'replica' ORDER BY reachable, n.role = 'voter', node_id"
 
 /* A setting, so that it is written together with the libraries.  Its value is one of these. */
 #define LEAVING			"pg_leaderctl.leaving"
@@ -56,6 +64,71 @@ static bool
 has_text(const PGresult *status, const char *column, const char *text)
 {
 	return strcmp(ctl_sql_text(status, column), text) == 0;
+}
+
+/* ----------
+ * Ending failover
+ *
+ * Only voters campaign, and a membership that is replaced elects nobody.  So once the
+ * primary is the only voter, no other node takes over, whichever were down meanwhile, and
+ * whatever they believe.  A pause would not do: any voter can be told to resume.
+ * ----------
+ */
+
+/* As that server knows the membership: is there one voter, and are all others to be replicas? */
+static bool
+has_only_one_voter(PGconn *connection)
+{
+	PGresult   *rows = ctl_sql_try(connection, "SELECT FROM pg_leader_nodes WHERE wanted_role <> 'replica'", NULL);
+
+	return PQntuples(rows) == 1;
+}
+
+/* May that session make the changes? */
+static bool
+may_end_failover(PGconn *leader)
+{
+	return PQntuples(ctl_sql_try(leader, "SELECT FROM pg_leader_status AS s, pg_leader_nodes, pg_leader_peers"
+								 " WHERE has_function_privilege(" CTL_NAMES("pg_leader_alter_node(integer, text, text)") ", 'EXECUTE')"
+								 " AND (s.membership_version > 0 OR has_function_privilege(" CTL_NAMES("pg_leader_store_membership()") ", 'EXECUTE'))"
+								 " AND (min_copies = 1 OR has_function_privilege(" CTL_NAMES("pg_leader_alter_cluster(boolean, integer)") ", 'EXECUTE'))",
+								 NULL)) > 0;
+}
+
+/*
+ * Makes all other nodes replicas, or in a dry run tells which.  That ends failover, so it
+ * needs --yes.  Fails unless it is done.
+ */
+static void
+end_failover(const Ctl *ctl, PGconn *leader)
+{
+	const PGresult *status = ctl_sql(leader, "SELECT * FROM pg_leader_status", NULL);
+	const PGresult *others = ctl_sql(leader, OTHERS_QUERY, NULL);
+
+	if (has_only_one_voter(leader))
+		return;
+	for (int row = 0; row < PQntuples(others); row++)
+	{
+		if (PQgetvalue(others, row, 1)[0] != 't')
+			pg_log_warning("node %s is down, and may have to be cloned again", PQgetvalue(others, row, 0));
+	}
+	if (!ctl->is_confirmed && !ctl->dry_run)
+		ctl_fail(psprintf("Node %s stays the primary, and its commits no longer wait for a standby.", ctl_sql_text(status, "node_id")),
+				 "Add --yes.  To take out only one node, run \"pg_leaderctl remove\" first.",
+				 "leaving ends automatic failover for the whole cluster");
+	ctl_say("%s failover: node %s stays the primary, and all other nodes become replicas",
+			ctl->dry_run ? "would end" : "ending", ctl_sql_text(status, "node_id"));
+	if (ctl->dry_run)
+		return;
+
+	if (ctl_sql_integer(status, "membership_version") == 0)
+		ctl_sql(leader, "SELECT pg_leader_store_membership()", NULL);
+	if (ctl_sql_integer(status, "min_copies") > 1)
+		ctl_sql(leader, "SELECT pg_leader_alter_cluster(NULL::boolean, 1)", NULL);
+	for (int row = 0; row < PQntuples(others); row++)
+		ctl_sql(leader, "SELECT pg_leader_alter_node($1::integer, NULL::text, 'replica'::text)", PQgetvalue(others, row, 0), NULL);
+	if (!has_only_one_voter(leader))
+		ctl_fail(NULL, "Run the command again.", "somebody else has changed the membership meanwhile");
 }
 
 /* ----------
@@ -113,17 +186,17 @@ prepare_standby(Leave *leave, PGconn *own, const PGresult *status)
 	PQfinish(primary->connection);
 	if (error)
 		ctl_fail(error, "Run \"pg_leaderctl reinit\" first.", "this server could not stream from the primary, %s", primary->name);
-	if (primary->node_id < 0 || has_text(status, "node_role", "removed") || ctl_pin_is_done(own))
+	if (primary->node_id < 0 || has_text(status, "node_role", "removed") || has_only_one_voter(own))
 		return;
 
 	if (!status)
 		ctl_fail(NULL, EXTENSION_HINT, "the command needs version 0.3 of the extension");
 	connection = ctl_primary_connect(leave->local, primary);
-	if (!connection || !ctl_pin_is_permitted(connection))
+	if (!connection || !may_end_failover(connection))
 		ctl_fail("The role of primary_conninfo may not change the membership.",
 				 psprintf("Run \"pg_leaderctl leave\" on the host of the primary, %s, first.", primary->name),
 				 "this standby cannot leave before the primary");
-	ctl_pin(leave->ctl, connection);
+	end_failover(leave->ctl, connection);
 	PQfinish(connection);
 }
 
@@ -144,7 +217,7 @@ try_to_prepare(Leave *leave, PGconn *own, char **problems)
 	if (has_text(status, "server_state", "primary"))
 	{
 		leave->role = AS_PRIMARY;
-		ctl_pin(leave->ctl, own);
+		end_failover(leave->ctl, own);
 		return true;
 	}
 	if (!ctl_local_is_standby(leave->local))
@@ -171,12 +244,12 @@ prepare(Leave *leave)
 	int64		end_us = 0;
 	char	   *problems;
 
-	if (leave->ctl->dry_run && !ctl_server_is_running(leave->local))
+	if (leave->ctl->dry_run && !ctl_local_is_running(leave->local))
 		ctl_fail(NULL, "Start it, or leave out --dry-run.", "the server does not run, so its cluster cannot be checked");
-	ctl_server_start(leave->local);
+	ctl_local_start(leave->local);
 	for (;;)
 	{
-		PGconn	   *own = ctl_server_connect(leave->local);
+		PGconn	   *own = ctl_local_connect(leave->local);
 		bool		is_decided;
 
 		if (end_us == 0)
@@ -238,14 +311,14 @@ switch_off(const Leave *leave)
 {
 	CtlEditor  *editor = plan_settings(leave);
 
-	ctl_server_stop(leave->local);
+	ctl_local_stop(leave->local);
 	if (is_role(leave, AS_STANDBY) && !ctl_file_exists(ctl_local_data_file(leave->local, "standby.signal")))
 		ctl_file_write(ctl_local_data_file(leave->local, "standby.signal"), "");
 	else if (is_role(leave, AS_PRIMARY) &&
 			 (ctl_local_is_standby(leave->local) ||
 			  strcmp(ctl_local_control(leave->local, "Database cluster state"), "shut down") != 0))
 	{
-		ctl_server_start(leave->local);
+		ctl_local_start(leave->local);
 		ctl_fail(NULL, NULL, "the server did not stop as the primary, so it still runs pg_leader");
 	}
 
@@ -325,7 +398,7 @@ remove_files(const Leave *leave)
 
 	if (!ctl_editor_get(editor, "pg_leader.*", NULL))
 		return;
-	ctl_server_stop(local);
+	ctl_local_stop(local);
 	remove_state(ctl_local_data_file(local, ctl_editor_get(editor, "pg_leader.state_directory", "pg_leader")));
 	remove_slot_copies(leave);
 	if (!is_role(leave, AS_STANDBY))
@@ -380,13 +453,13 @@ finish(const Leave *leave)
 	remove_files(leave);
 	if (!is_role(leave, AS_WITNESS))
 	{
-		ctl_server_start(local);
-		own = ctl_server_connect(local);
+		ctl_local_start(local);
+		own = ctl_local_connect(local);
 	}
 	if (is_role(leave, AS_PRIMARY))
 		drop_extension(own);
 	ctl_editor_dissolve(ctl_local_editor(local), LEAVING);
-	ctl_server_reload(local);
+	ctl_local_reload(local);
 	ctl_steps_set_unfinished(NULL);
 
 	if (is_role(leave, AS_STANDBY))
@@ -413,7 +486,7 @@ check_node(const CtlLocal *local, const CtlEditor *editor)
 				 "pg_leader.failover is off");
 	if (local->has_copied_configuration)
 		ctl_fail(NULL, NULL, "the configuration of this server is a copy of another node's");
-	ctl_server_check_files(local);
+	ctl_local_check_files(local);
 }
 
 CtlExit
@@ -439,7 +512,7 @@ ctl_commands_leave(Ctl *ctl)
 		check_node(local, editor);
 	if (!ctl->dry_run)
 	{
-		ctl_server_check_rights(local);
+		ctl_local_check_rights(local);
 		ctl_local_lock(local);
 	}
 	if (is_node)

@@ -1,26 +1,139 @@
 /*-------------------------------------------------------------------------
  *
  * local.c
- *		Finds a server of this host: its directories, its owner and its programs.
+ *		A server of this host: finds it, runs its programs, starts and stops it.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
 
 #include <fcntl.h>
+#include <grp.h>
 #include <pwd.h>
+#include <signal.h>
 #include <sys/file.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
-#include "bin/cluster/commands.h"
+#include "bin/cluster/query.h"
 #include "bin/node/files.h"
 #include "bin/node/local.h"
-#include "bin/node/program.h"
-#include "bin/output/steps.h"
+#include "bin/node/steps.h"
+#include "common/string.h"
+#include "pqexpbuffer.h"
+#include "utils/pidfile.h"
 
 #define DEBIAN_CONFIG_ROOT	"/etc/postgresql"
 #define DEBIAN_PROGRAMS		"/usr/lib/postgresql/%d/bin"
+
+/* For recovery at a start, and for the checkpoint at a stop. */
+#define PATIENCE_S		3600
+
+#define LOG_TAIL_BYTES	1500
+
+/* ----------
+ * Running programs, without a shell
+ * ----------
+ */
+
+static bool has_root = false;
+
+/* If we are root, continue as that user.  Only PROGRAM_AS_ROOT goes back. */
+static void
+become_user(uid_t user)
+{
+	const struct passwd *entry;
+
+	if (geteuid() != 0)
+		return;
+	entry = getpwuid(user);
+	if (!entry)
+		pg_fatal("there is no user with ID %ld", (long) user);
+	setenv("HOME", entry->pw_dir, 1);
+	setenv("USER", entry->pw_name, 1);
+	setenv("LOGNAME", entry->pw_name, 1);
+
+	/* exec() does not pass the saved user ID on. */
+	if (initgroups(entry->pw_name, entry->pw_gid) != 0 || setgid(entry->pw_gid) != 0 ||
+		setresuid(user, user, 0) != 0)
+		pg_fatal("could not become user \"%s\": %m", getenv("USER"));
+	has_root = true;
+}
+
+static void
+execute(const char *const *arguments, int flags, const char *input, int output_fd)
+{
+	/*
+	 * A server would inherit these, and use them for its replication
+	 * connections.
+	 */
+	static const char *const unwanted[] = {"PGPASSWORD", "PGUSER", "PGDATABASE", "PGAPPNAME"};
+
+	for (size_t i = 0; i < lengthof(unwanted); i++)
+		unsetenv(unwanted[i]);
+	if ((flags & PROGRAM_C_LOCALE) != 0)
+		setenv("LC_ALL", "C", 1);
+	if (!freopen(input, "r", stdin))
+		_exit(127);
+	if (output_fd >= 0)
+	{
+		dup2(output_fd, STDOUT_FILENO);
+		dup2(output_fd, STDERR_FILENO);
+	}
+	if ((flags & PROGRAM_AS_ROOT) == 0 || !has_root || setresuid(0, 0, 0) == 0)
+	{
+		(void) prctl(PR_SET_PDEATHSIG, SIGKILL);
+		execvp(arguments[0], (char *const *) arguments);
+	}
+	fprintf(stderr, "could not execute \"%s\": %m\n", arguments[0]);
+	_exit(127);
+}
+
+static bool
+run(const char *const *arguments, int flags, const char *input, char **output)
+{
+	int			ends[2] = {-1, -1};
+	int			status;
+	pid_t		child;
+
+	fflush(NULL);
+	if (output && pipe2(ends, O_CLOEXEC) != 0)
+		pg_fatal("could not create pipe: %m");
+	child = fork();
+	if (child < 0)
+		pg_fatal("could not fork: %m");
+	if (child == 0)
+		execute(arguments, flags, input, ends[1]);
+	if (output)
+	{
+		PQExpBufferData text;
+		char		block[1024];
+		ssize_t		count;
+
+		close(ends[1]);
+		initPQExpBuffer(&text);
+		while ((count = read(ends[0], block, sizeof(block))) > 0)
+			appendBinaryPQExpBuffer(&text, block, count);
+		close(ends[0]);
+		pg_strip_crlf(text.data);
+		*output = text.data;
+	}
+	return waitpid(child, &status, 0) == child && status == 0;
+}
+
+bool
+ctl_program_run(const char *const *arguments, int flags, char **output)
+{
+	return run(arguments, flags, DEVNULL, output);
+}
+
+bool
+ctl_program_feed(const char *const *arguments, const char *input, char **output)
+{
+	return run(arguments, 0, input, output);
+}
 
 /* ----------
  * Directories
@@ -185,7 +298,7 @@ become_owner(const CtlLocal *local)
 	if (found.st_uid == 0)
 		ctl_fail(NULL, "Create the directory, and give it to the user that is to run the server.",
 				 "a server cannot run as root in directory \"%s\"", directory);
-	ctl_program_become(found.st_uid);
+	become_user(found.st_uid);
 	if (geteuid() != found.st_uid)
 		ctl_fail(NULL, "Run the command as that user, or as root.",
 				 "directory \"%s\" belongs to another user", directory);
@@ -361,4 +474,223 @@ ctl_local_control(const CtlLocal *local, const char *label)
 	value += strlen(wanted);
 	value += strspn(value, " ");
 	return pnstrdup(value, strcspn(value, "\n"));
+}
+
+/* ----------
+ * Starting and stopping, by the means that usually run the server
+ * ----------
+ */
+
+/* A line of postmaster.pid; empty if it is missing. */
+static char *
+read_lock_line(const CtlLocal *local, int number)
+{
+	char	   *rest = ctl_file_read(ctl_local_data_file(local, "postmaster.pid"), NULL);
+	char	   *line = NULL;
+
+	while (number-- > 0)
+		line = strsep(&rest, "\n");
+	return line ? line : "";
+}
+
+/* 0 if there is none.  After a crash, another process may have the ID, or a zombie. */
+static pid_t
+find_postmaster(const CtlLocal *local)
+{
+	pid_t		pid = (pid_t) labs(strtol(read_lock_line(local, LOCK_FILE_LINE_PID), NULL, 10));
+	struct stat of_process;
+	struct stat of_data;
+
+	if (pid == 0 || kill(pid, 0) != 0)
+		return 0;
+	if (stat(psprintf("/proc/%d/cwd", (int) pid), &of_process) != 0)
+		return errno == ENOENT && ctl_file_exists("/proc/self") ? 0 : pid;
+	return stat(local->data_directory, &of_data) == 0 && of_data.st_ino == of_process.st_ino ? pid : 0;
+}
+
+bool
+ctl_local_is_running(const CtlLocal *local)
+{
+	return find_postmaster(local) != 0;
+}
+
+bool
+ctl_local_is_starting(const CtlLocal *local)
+{
+	const char *status = read_lock_line(local, LOCK_FILE_LINE_PM_STATUS);
+
+	return ctl_local_is_running(local) && strcmp(status, PM_STATUS_READY) != 0;
+}
+
+int
+ctl_local_port(const CtlLocal *local)
+{
+	const char *port = ctl_local_is_running(local) ? read_lock_line(local, LOCK_FILE_LINE_PORT) : "";
+
+	if (port[0] == '\0')
+		port = ctl_editor_get(ctl_local_editor(local), "port", local->cluster ? NULL : getenv("PGPORT"));
+	return port && port[0] != '\0' ? (int) strtol(port, NULL, 10) : DEF_PGPORT;
+}
+
+void
+ctl_local_check_rights(const CtlLocal *local)
+{
+	if (local->unit && !has_root)
+		ctl_fail(NULL, "Run the command as root.  It changes files as the server's user.",
+				 "only root can start and stop systemd unit \"%s\"", local->unit);
+}
+
+void
+ctl_local_check_files(const CtlLocal *local)
+{
+	const char *const arguments[] = {
+		ctl_local_program(local, "postgres"), "-D", local->config_directory, "-C", "port", NULL
+	};
+	char	   *output;
+
+	if (!ctl_program_run(arguments, 0, &output))
+		ctl_fail(output, "Correct that, and run the command again.", "the server's configuration contains errors");
+}
+
+static char *
+read_log_tail(const CtlLocal *local)
+{
+	char	   *tail = pg_malloc0(LOG_TAIL_BYTES + 1);
+	int			fd = open(local->log_file, O_RDONLY | O_CLOEXEC);
+	bool		is_cut;
+
+	if (fd < 0)
+		return tail;
+	is_cut = lseek(fd, -LOG_TAIL_BYTES, SEEK_END) > 0;
+	if (read(fd, tail, LOG_TAIL_BYTES) > 0 && is_cut)
+		tail += strcspn(tail, "\n");
+	close(fd);
+	return psprintf("Its log \"%s\" ends with:%s%s", local->log_file, is_cut ? "" : "\n", tail);
+}
+
+void
+ctl_local_check_running(const CtlLocal *local)
+{
+	if (!ctl_local_is_running(local))
+		ctl_fail(read_log_tail(local), "Correct the cause, and run the command again.", "the server has ended");
+}
+
+static bool
+run_systemctl(const CtlLocal *local, const char *action, char **output)
+{
+	const char *const arguments[] = {"systemctl", action, "--", local->unit, NULL};
+
+	return ctl_program_run(arguments, PROGRAM_AS_ROOT, output);
+}
+
+/* The tools also report a failure if recovery takes long, so only the process counts. */
+void
+ctl_local_start(const CtlLocal *local)
+{
+	const char *const debian[] = {"pg_ctlcluster", local->cluster, "start", NULL};
+	const char *const plain[] = {
+		ctl_local_program(local, "pg_ctl"), "start", "-s", "-w", "-t", "10", "-D", local->config_directory,
+		"-l", local->log_file, local->start_options ? "-o" : NULL, local->start_options, NULL
+	};
+	char	   *output;
+
+	if (ctl_local_is_running(local))
+		return;
+	ctl_say("starting the server, with log \"%s\"", local->log_file);
+	if (local->unit)
+		(void) run_systemctl(local, "restart", &output);
+	else
+		(void) ctl_program_run(local->cluster ? debian : plain, 0, &output);
+	if (!ctl_local_is_running(local))
+		ctl_fail(local->cluster && !local->unit ? output : psprintf("%s\n%s", output, read_log_tail(local)),
+				 "Correct the cause, and run the command again.", "could not start the server");
+}
+
+static void
+remember_log_file(CtlLocal *local, pid_t postmaster)
+{
+	char	   *path = realpath(psprintf("/proc/%d/fd/2", (int) postmaster), NULL);
+	struct stat found;
+
+	if (path && stat(path, &found) == 0 && S_ISREG(found.st_mode) && access(path, W_OK) == 0)
+		local->log_file = path;
+	else
+		free(path);
+}
+
+void
+ctl_local_stop(CtlLocal *local)
+{
+	const char *const arguments[] = {
+		ctl_local_program(local, "pg_ctl"), "stop", "-s", "-w", "-t", CppAsString2(PATIENCE_S), "-m", "fast",
+		"-D", local->data_directory, NULL
+	};
+	pid_t		postmaster = find_postmaster(local);
+	char	   *output;
+
+	if (postmaster == 0)
+		return;
+	ctl_say("stopping the server");
+	if (!local->cluster)
+		remember_log_file(local, postmaster);
+
+	/* Something else than the unit may have started it. */
+	if (local->unit)
+		(void) run_systemctl(local, "stop", &output);
+	if (ctl_local_is_running(local) && !ctl_program_run(arguments, 0, &output) && ctl_local_is_running(local))
+		ctl_fail(output, NULL, "could not stop the server");
+}
+
+void
+ctl_local_reload(const CtlLocal *local)
+{
+	pid_t		postmaster = find_postmaster(local);
+
+	if (postmaster != 0)
+		(void) kill(postmaster, SIGHUP);
+}
+
+static const char *
+find_host(const CtlLocal *local)
+{
+	const char *directory = read_lock_line(local, LOCK_FILE_LINE_SOCKET_DIR);
+	const char *address = read_lock_line(local, LOCK_FILE_LINE_LISTEN_ADDR);
+
+	if (directory[0] != '\0')
+		return directory[0] == '@' ? directory : ctl_local_data_file(local, directory);
+	return address[0] == '\0' || strcmp(address, "*") == 0 ? "localhost" : address;
+}
+
+PGconn *
+ctl_local_try_connect(const CtlLocal *local, const char *database, char **error)
+{
+	return ctl_sql_connect(find_host(local), ctl_local_port(local), database, local->superuser, NULL, error);
+}
+
+PGconn *
+ctl_local_connect(const CtlLocal *local)
+{
+	const char *const keywords[] = {"host", "port", "dbname", "user", "connect_timeout", NULL};
+	int64		end_us = ctl_query_now_us() + PATIENCE_S * INT64CONST(1000000);
+	int			refusals = 0;
+	PGconn	   *connection;
+	char	   *error;
+
+	while (!(connection = ctl_local_try_connect(local, "postgres", &error)))
+	{
+		const char *const values[] = {
+			find_host(local), psprintf("%d", ctl_local_port(local)), "postgres", local->superuser, "10", NULL
+		};
+
+		/* It may have become ready just now. */
+		ctl_local_check_running(local);
+		refusals = PQpingParams(keywords, values, false) == PQPING_OK ? refusals + 1 : 0;
+		if (refusals == 2 || ctl_query_now_us() >= end_us)
+			ctl_fail(error, "The command needs a superuser in the database \"postgres\".  Name one with -U, and put any password in a password file.",
+					 "could not connect to the local server");
+		ctl_steps_pause();
+	}
+	if (!PQparameterStatus(connection, "is_superuser") || strcmp(PQparameterStatus(connection, "is_superuser"), "on") != 0)
+		ctl_fail(NULL, "Name one with -U.", "role \"%s\" is not a superuser", PQuser(connection));
+	return connection;
 }

@@ -1,9 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * local.h
- *		Finds a server of this host: its directories, its owner and its programs.
- *
- * node/server_control.h starts and stops it.
+ *		A server of this host: finds it, runs its programs, starts and stops it.
  *
  *-------------------------------------------------------------------------
  */
@@ -12,7 +10,21 @@
 
 #include "bin/ctl.h"
 #include "bin/node/config_editor.h"
+#include "bin/node/sql.h"
 #include "common/server_files.h"
+
+#define PROGRAM_AS_ROOT		0x01	/* if root has started us */
+#define PROGRAM_C_LOCALE	0x02	/* its output is to be parsed */
+
+/*
+ * The arguments end with NULL; the first is looked for in PATH.  Returns whether the
+ * program succeeded.  All that it prints goes to *output, or to our own streams if
+ * "output" is NULL.  It is ended if we are.
+ */
+extern bool ctl_program_run(const char *const *arguments, int flags, char **output);
+
+/* The same with a file as its standard input. */
+extern bool ctl_program_feed(const char *const *arguments, const char *input, char **output);
 
 /* In the node directory. */
 #define NODE_OWNER_FILE		"data_directory"
@@ -72,5 +84,36 @@ extern char *ctl_local_config_file(const CtlLocal *local, const char *setting, c
 
 /* The value in a line of pg_controldata's output, such as "Database cluster state". */
 extern char *ctl_local_control(const CtlLocal *local, const char *label);
+
+/* Fails unless the caller may start and stop the server.  Call it before any change. */
+extern void ctl_local_check_rights(const CtlLocal *local);
+
+/* Fails if the server would not accept its configuration files. */
+extern void ctl_local_check_files(const CtlLocal *local);
+
+extern bool ctl_local_is_running(const CtlLocal *local);
+
+/* Does it run, but not accept connections yet? */
+extern bool ctl_local_is_starting(const CtlLocal *local);
+
+/* Its port: the one in use if it runs, else the one that a start would use. */
+extern int	ctl_local_port(const CtlLocal *local);
+
+/* Unless it runs already.  It may not accept connections yet. */
+extern void ctl_local_start(const CtlLocal *local);
+
+/* In fast mode, if it runs.  The next start continues its log file. */
+extern void ctl_local_stop(CtlLocal *local);
+
+extern void ctl_local_reload(const CtlLocal *local);
+
+/* Fails, with the end of its log, unless the server runs. */
+extern void ctl_local_check_running(const CtlLocal *local);
+
+/* As a superuser, by its socket if it has one.  NULL and *error if that fails. */
+extern PGconn *ctl_local_try_connect(const CtlLocal *local, const char *database, char **error);
+
+/* The same for the database "postgres", but waits while the server starts, or else fails. */
+extern PGconn *ctl_local_connect(const CtlLocal *local);
 
 #endif							/* CTL_LOCAL_H */

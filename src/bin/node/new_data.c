@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "bin/node/files.h"
+#include "bin/node/local.h"
 #include "bin/node/new_data.h"
-#include "bin/node/program.h"
-#include "bin/output/steps.h"
+#include "bin/node/steps.h"
 #include "pqexpbuffer.h"
 
 #define WORK			"pg_leader.copy"

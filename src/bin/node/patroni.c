@@ -11,7 +11,7 @@
 
 #include "bin/node/files.h"
 #include "bin/node/patroni.h"
-#include "bin/output/steps.h"
+#include "bin/node/steps.h"
 
 /* Patroni's copy of the cluster's configuration, in the data directory. */
 #define DYNAMIC_FILE	"patroni.dynamic.json"

@@ -9,7 +9,7 @@
 #define CTL_PATRONI_H
 
 #include "bin/node/local.h"
-#include "bin/cluster/sql.h"
+#include "bin/node/sql.h"
 
 /* Removes a default of Patroni's that does not suit a cluster without its slots. */
 extern void ctl_patroni_configure(const CtlLocal *local, CtlEditor *editor);

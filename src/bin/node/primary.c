@@ -20,9 +20,8 @@
 #include "bin/cluster/extension.h"
 #include "bin/node/address.h"
 #include "bin/node/files.h"
-#include "bin/node/node_role.h"
 #include "bin/node/primary.h"
-#include "bin/output/steps.h"
+#include "bin/node/steps.h"
 #include "fe_utils/string_utils.h"
 
 /* For an election. */
@@ -105,7 +104,7 @@ add_for_standby(Search *search, const CtlLocalOptions *options, PGconn *own)
 {
 	const char *join_file = ctl_local_node_file(search->local, NODE_JOIN_FILE);
 	char	   *setting = pg_strdup(ctl_editor_get(ctl_local_editor(search->local), "pg_leader.cluster", ""));
-	int			port = ctl_server_port(search->local);
+	int			port = ctl_local_port(search->local);
 	PGresult   *rows;
 
 	if (options->ports && !options->hosts)
@@ -163,7 +162,7 @@ ask_status(Search *search, CtlPrimary *candidate)
 	candidate->connection = ctl_sql_connect(candidate->host, candidate->port, "postgres", NODE_ROLE, search->file->password, &error);
 	if (candidate->connection && !(status = ctl_sql_try(candidate->connection, "SELECT * FROM pg_leader_status", NULL)))
 		error = pg_strdup(PQerrorMessage(candidate->connection));
-	if (!status && (!search->error || (ctl_node_role_is_refusal(error) && !ctl_node_role_is_refusal(search->error))))
+	if (!status && (!search->error || (ctl_join_file_is_refusal(error) && !ctl_join_file_is_refusal(search->error))))
 	{
 		search->failed_server = candidate->name;
 		search->error = error;
@@ -201,7 +200,7 @@ read_history(const CtlJoinFile *file, CtlPrimary *primary)
 	PGconn	   *connection = ctl_sql_connect(primary->host, primary->port, NULL, NODE_ROLE, file->password, &error);
 
 	if (!connection)
-		ctl_node_role_fail(primary->name, error);
+		ctl_join_file_fail_login(primary->name, error);
 	if (!identify_system(connection, primary))
 		pg_fatal("could not send replication command \"%s\": %s", "IDENTIFY_SYSTEM", PQerrorMessage(connection));
 	primary->history = "";
@@ -388,8 +387,8 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file)
 	add_from_file(&search, file);
 	while ((primary = search_once(&search)) == NULL)
 	{
-		if (search.error && (!search.note || ctl_node_role_is_refusal(search.error)))
-			ctl_node_role_fail(search.failed_server, search.error);
+		if (search.error && (!search.note || ctl_join_file_is_refusal(search.error)))
+			ctl_join_file_fail_login(search.failed_server, search.error);
 		if (ctl_query_now_us() >= end_us)
 			ctl_fail(search.error ? psprintf("%s\n%s", search.note, search.error) : search.note,
 					 "Option -h names another node.", "could not find a primary");

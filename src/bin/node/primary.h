@@ -8,9 +8,9 @@
 #ifndef CTL_PRIMARY_H
 #define CTL_PRIMARY_H
 
-#include "bin/cluster/commands.h"
+#include "bin/ctl.h"
 #include "bin/node/join_file.h"
-#include "bin/node/server_control.h"
+#include "bin/node/local.h"
 
 typedef struct CtlPrimary
 {

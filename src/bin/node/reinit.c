@@ -11,10 +11,11 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/node/await.h"
+#include "bin/node/commands.h"
 #include "bin/node/files.h"
 #include "bin/node/primary.h"
-#include "bin/output/steps.h"
+#include "bin/node/setup.h"
+#include "bin/node/steps.h"
 
 #define REPORT_INTERVAL_US	INT64CONST(2000000)
 
@@ -35,7 +36,7 @@
 static void
 refuse_primary(const CtlLocal *local)
 {
-	if (ctl_server_is_running(local) && !ctl_local_is_standby(local))
+	if (ctl_local_is_running(local) && !ctl_local_is_standby(local))
 		ctl_fail(NULL, "Run \"pg_leaderctl switchover\" first.", "this server is the primary");
 }
 
@@ -63,7 +64,7 @@ static CtlPrimary *
 check_primary(const Ctl *ctl, const CtlLocal *local)
 {
 	char	   *error;
-	PGconn	   *own = ctl_server_is_running(local) ? ctl_server_try_connect(local, "postgres", &error) : NULL;
+	PGconn	   *own = ctl_local_is_running(local) ? ctl_local_try_connect(local, "postgres", &error) : NULL;
 	CtlPrimary *primary = find_primary(ctl, local, own);
 	const PGresult *rows = own ? ctl_sql_try(own, DISPENSABLE_QUERY, NULL) : NULL;
 
@@ -85,7 +86,7 @@ await_clone(const CtlLocal *local, const CtlPrimary *primary)
 
 	while (ctl_file_exists(ctl_local_data_file(local, REINIT_REQUEST_FILE)))
 	{
-		ctl_server_check_running(local);
+		ctl_local_check_running(local);
 		if (ctl_query_now_us() - reported_us >= REPORT_INTERVAL_US)
 		{
 			PGresult   *rows = connection ? ctl_sql_try(connection, PROGRESS_QUERY, NULL) : NULL;
@@ -120,11 +121,11 @@ await_stream(const Ctl *ctl, CtlLocal *local, const CtlPrimary *primary)
 	PGconn	   *own;
 
 	ctl_say("the data is replaced; waiting for the server");
-	own = ctl_server_connect(local);
+	own = ctl_local_connect(local);
 	if (primary && primary->node_id < 0)
 		ctl_say("the primary does not run pg_leader: run \"pg_leaderctl leave\" here to follow it");
 	else if (ctl_sql_try(own, "SELECT server_state FROM pg_leader_status", NULL))
-		PQfinish(ctl_await(&setup, false, "stream from the primary", is_streaming, NULL));
+		PQfinish(ctl_setup_await(&setup, false, "stream from the primary", is_streaming, NULL));
 	PQfinish(own);
 	ctl_say("this node is cloned");
 }
@@ -140,7 +141,7 @@ ctl_commands_reinit(Ctl *ctl)
 		ctl_fail(NULL, "To make a new node, use \"pg_leaderctl join\".",
 				 "the server in \"%s\" is not a node with pg_leader.failover", local->data_directory);
 	ctl_local_find_programs(local, local->version);
-	ctl_server_check_files(local);
+	ctl_local_check_files(local);
 	if (!ctl_file_exists(request))
 		primary = check_primary(ctl, local);
 	if (ctl->dry_run)
@@ -150,7 +151,7 @@ ctl_commands_reinit(Ctl *ctl)
 		return CTL_YES;
 	}
 
-	ctl_server_check_rights(local);
+	ctl_local_check_rights(local);
 	ctl_local_lock(local);
 	ctl_steps_set_unfinished("Run \"pg_leaderctl reinit\" again to finish.\n");
 	ctl_say("cloning %s; the old data stays until the clone is complete", primary ? primary->name : "again");
@@ -162,11 +163,11 @@ ctl_commands_reinit(Ctl *ctl)
 	if (primary)
 	{
 		refuse_primary(local);
-		ctl_server_stop(local);
+		ctl_local_stop(local);
 		ctl_file_remove(ctl_local_data_file(local, REINIT_FAILURE_FILE));
 		ctl_file_write(request, psprintf("%d %u %d\n", Max(primary->node_id, 0), primary->timeline, primary->port));
 	}
-	ctl_server_start(local);
+	ctl_local_start(local);
 	await_clone(local, primary);
 	await_stream(ctl, local, primary);
 	return CTL_YES;

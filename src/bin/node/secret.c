@@ -3,6 +3,8 @@
  * secret.c
  *		Changes the file of pg_leader.secret_file, for "pg_leaderctl secret".
  *
+ * Asks no server.  The rules are those of src/auth.h.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
@@ -11,11 +13,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/secret_format.h"
+#include "bin/node/commands.h"
 #include "common/file_utils.h"
 #include "common/logging.h"
+#include "common/secret_format.h"
 #include "common/string.h"
-#include "bin/node/secret.h"
 
 /* A new secret, in hexadecimal digits. */
 #define NEW_SECRET_BYTES		32

@@ -7,6 +7,9 @@
  */
 #include "postgres_fe.h"
 
+#include <sys/ioctl.h>
+#include <unistd.h>
+
 #include "bin/output/table.h"
 #include "fe_utils/print.h"
 #include "mb/pg_wchar.h"
@@ -157,4 +160,47 @@ ctl_table_end(CtlTable *table, FILE *file, int width, const char *footer)
 	printTable(&content, file, false, NULL);
 	printTableCleanup(&content);
 	pg_free(table->cells);
+}
+
+/* Size of the terminal; zeros: there is none, or it does not tell. */
+static struct winsize
+terminal_size(void)
+{
+	struct winsize size;
+
+	if (!isatty(STDOUT_FILENO) || ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0)
+		memset(&size, 0, sizeof(size));
+	return size;
+}
+
+int
+ctl_table_terminal_width(void)
+{
+	return terminal_size().ws_col;
+}
+
+/*
+ * Over what is on the terminal, line by line: nothing flickers.  What does not
+ * fit is left out, as the terminal would scroll.
+ */
+void
+ctl_table_redraw(const char *text)
+{
+	struct winsize size = terminal_size();
+	int			rows = 0;
+	const char *end;
+
+	fputs("\033[H", stdout);
+	for (; *text; text = end)
+	{
+		end = text + strcspn(text, "\n");
+		rows++;
+		if (size.ws_col > 0)
+			rows += Max(0, ctl_table_width(text, end - text) - 1) / size.ws_col;
+		if (size.ws_row > 0 && rows >= size.ws_row)
+			break;
+		printf("%.*s\033[K\n", (int) (end - text), text);
+		end += *end == '\n';
+	}
+	fputs("\033[J", stdout);
 }

@@ -64,4 +64,10 @@ extern void ctl_table_add_copy(CtlTable *table, const char *text);
 extern void ctl_table_end(CtlTable *table, FILE *file, int width,
 						  const char *footer);
 
+/* Characters on a line of the terminal; 0: there is none, or it is not told. */
+extern int	ctl_table_terminal_width(void);
+
+/* Prints the text in place of what the terminal shows. */
+extern void ctl_table_redraw(const char *text);
+
 #endif							/* CTL_TABLE_H */

@@ -14,9 +14,8 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "bin/switchover/supervisor.h"
-#include "bin/switchover/pgbouncer.h"
 #include "bin/cluster/query.h"
+#include "bin/switchover/pgbouncer.h"
 
 #define DEFAULT_PORT			"6432"
 #define POLL_MS					50
@@ -506,7 +505,7 @@ follow_pause(CtlPooler *pooler, int wait_ms)
 }
 
 CtlPooler *
-ctl_pgbouncer_pause(CtlPooler *poolers, int count, int64 limit_us, int64 *began_us)
+ctl_pgbouncer_pause(CtlPooler *poolers, int count, int64 limit_us, bool (*is_interrupted) (void), int64 *began_us)
 {
 	for (int i = 0; i < count; i++)
 	{
@@ -529,7 +528,7 @@ ctl_pgbouncer_pause(CtlPooler *poolers, int count, int64 limit_us, int64 *began_
 		{
 			if (!follow_pause(pooler, POLL_MS))
 				return pooler;
-			if (pooler->pauser && ctl_guard_interrupted())
+			if (pooler->pauser && is_interrupted())
 			{
 				(void) set_error(pooler, pg_strdup("PAUSE was interrupted"));
 				return pooler;

@@ -49,7 +49,7 @@ extern bool ctl_pgbouncer_check(CtlPooler *pooler, const CtlTarget *primary,
  * to be resumed.  *began_us is when the first PAUSE was sent, if any was.
  */
 extern CtlPooler *ctl_pgbouncer_pause(CtlPooler *poolers, int count, int64 limit_us,
-									  int64 *began_us);
+									  bool (*is_interrupted) (void), int64 *began_us);
 
 /* Changes its configuration, reloads it, and verifies the result. */
 extern bool ctl_pgbouncer_repoint(CtlPooler *pooler, const CtlTarget *primary);

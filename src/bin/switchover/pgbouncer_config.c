@@ -19,10 +19,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/file_utils.h"
-#include "common/string.h"
 #include "bin/cluster/query.h"
 #include "bin/switchover/pgbouncer_config.h"
+#include "common/file_utils.h"
+#include "common/string.h"
 #include "pqexpbuffer.h"
 
 #define LOOK_INTERVAL_US		2000

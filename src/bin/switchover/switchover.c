@@ -3,24 +3,51 @@
  * switchover.c
  *		The command "switchover": a planned change of primary.
  *
- * Whatever can be refused comes first, while clients go on: the check of the
- * poolers, then the server's.  A signal or the time limit cancels the request, but
- * that may come too late, so the command still follows it.  The result is what
- * the servers show, not what the former primary answers: that answer may be lost.
+ * The primary does the work, in pg_leader_transfer().  This command adds the checks before,
+ * the wait for the new primary after, and the poolers in between.  switch_over() is the course:
+ *
+ * 1. Find the one server that accepts writes.
+ * 2. Check each PgBouncer (pgbouncer.c).  To prove that it includes the given file, the file
+ *    gets one more entry for a moment (pgbouncer_config.c); a given command is run once.
+ * 3. Have the primary choose and check its successor.  --dry-run ends here.
+ * 4. Pause the poolers.  This is the first step that clients notice.
+ * 5. Request the transfer, and ask all servers until one accepts writes.
+ * 6. Point the poolers at that one, and resume them, whatever has failed since step 4.
+ *
+ * So whatever can be refused comes first, while clients go on.  A signal or the time limit
+ * cancels the request, but that may come too late, so the command still follows it.  The
+ * result is what the servers show, not what the former primary answers: that answer may be lost.
+ *
+ * Poolers must not stay paused if a process is killed.  So with poolers, the original process
+ * only supervises.  The job is done by a child in a session of its own, which neither the
+ * terminal nor a signal to the process group reaches.  To this worker, a signal and the
+ * death of its parent are the same: a request to end when that is safe.  It keeps its
+ * connections, so it still learns what came of the commands that it has sent.  If the
+ * worker is killed instead, the supervisor is there to clean up.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
 
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
-#include "bin/switchover/pgbouncer.h"
-#include "common/logging.h"
 #include "bin/cluster/commands.h"
 #include "bin/cluster/extension.h"
-#include "bin/switchover/supervisor.h"
-#include "bin/output/json.h"
 #include "bin/cluster/print.h"
+#include "bin/output/json.h"
+#include "bin/switchover/pgbouncer.h"
+#include "common/logging.h"
+
+typedef enum ForkResult
+{
+	FORK_FAILED,			/* there is no worker; errno says why */
+	FORK_IN_WORKER,			/* this process is to do the job */
+	FORK_WORKER_ENDED		/* in the supervisor, after the worker */
+} ForkResult;
 
 /* Without --timeout.  The preparation includes a checkpoint. */
 #define PREPARE_LIMIT_US		INT64CONST(600000000)
@@ -32,7 +59,7 @@
 /* A request whose connection broke may take so long to show at the server. */
 #define IN_FLIGHT_US			INT64CONST(1000000)
 
-/* What the original process has to know if the worker is killed; see switchover/supervisor.c. */
+/* What the supervisor has to know if the worker is killed. */
 typedef struct Progress
 {
 	bool		finished;
@@ -71,6 +98,98 @@ typedef struct Switchover
 	Failure    *failures;
 	int			failure_count;
 } Switchover;
+
+/* --- supervisor and worker ------------------------------------------------ */
+
+static volatile sig_atomic_t interrupted = false;
+static volatile sig_atomic_t worker = 0;
+
+/* Zeroed memory that both processes see; NULL with errno set. */
+static void *
+share_memory(size_t size)
+{
+	void	   *memory;
+
+	/* cppcheck-suppress invalidFunctionArg; anonymous memory has no file */
+	memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (memory != MAP_FAILED)
+		return memory;
+	return NULL;
+}
+
+static void
+handle_signal(int signal_number)
+{
+	int			saved_errno = errno;
+
+	interrupted = true;
+	if (worker > 0)
+		(void) kill(worker, SIGTERM);
+	errno = saved_errno;
+}
+
+/* For a job without a worker: a signal to end only sets is_interrupted(). */
+static void
+catch_signals(void)
+{
+	struct sigaction action = {.sa_handler = handle_signal,.sa_flags = SA_RESTART};
+	struct sigaction hangup;
+
+	(void) sigaction(SIGINT, &action, NULL);
+	(void) sigaction(SIGQUIT, &action, NULL);
+	(void) sigaction(SIGTERM, &action, NULL);
+
+	/* Under nohup it stays ignored. */
+	if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
+		(void) sigaction(SIGHUP, &action, NULL);
+	(void) signal(SIGPIPE, SIG_IGN);
+	(void) signal(SIGCHLD, SIG_DFL);
+}
+
+/*
+ * Forks a worker, and returns twice: in the worker at once, and in the caller
+ * when the worker has ended, with its status as from waitpid().
+ */
+static ForkResult
+fork_worker(int *wait_status)
+{
+	pid_t		parent = getpid();
+	pid_t		child;
+
+	catch_signals();
+	fflush(NULL);
+	child = fork();
+	if (child < 0)
+		return FORK_FAILED;
+	if (child == 0)
+	{
+		(void) setsid();
+		(void) prctl(PR_SET_PDEATHSIG, SIGTERM);
+		if (getppid() != parent)
+			interrupted = true;
+
+		/* Whoever kills the program by its name is not to hit both. */
+		(void) prctl(PR_SET_NAME, "switchover");
+		return FORK_IN_WORKER;
+	}
+
+	worker = child;
+	if (interrupted)
+		(void) kill(child, SIGTERM);
+	while (waitpid(child, wait_status, 0) < 0 && errno == EINTR)
+		;
+	worker = 0;
+	return FORK_WORKER_ENDED;
+}
+
+/* Has either process got a signal to end, or has the original one died? */
+static bool
+is_interrupted(void)
+{
+	return interrupted;
+}
+
+/* --- failures ------------------------------------------------------------- */
 
 static char *
 copy_or_null(const char *text)
@@ -112,7 +231,7 @@ fail_at_pooler(Switchover *run, const CtlPooler *pooler, const char *action)
 static bool
 may_go_on(Switchover *run)
 {
-	return !ctl_guard_interrupted() ||
+	return !is_interrupted() ||
 		fail(run, CTL_NO, pg_strdup("interrupted before the switchover began"), NULL, NULL);
 }
 
@@ -263,7 +382,7 @@ make_repetition(const Switchover *run, const char *statement, int64 end_us)
 			.limit_us = end_us - ctl_query_now_us() + run->ctl->limit_us,
 			.interval_us = LOOK_INTERVAL_US,
 			.end_us = end_us,
-			.is_interrupted = statement ? ctl_guard_interrupted : NULL,
+			.is_interrupted = statement ? is_interrupted : NULL,
 			.grace_us = run->ctl->limit_us,
 	};
 }
@@ -336,7 +455,7 @@ pause_poolers(Switchover *run)
 {
 	Ctl		   *ctl = run->ctl;
 	CtlPooler  *failed = ctl_pgbouncer_pause(ctl->poolers, ctl->pooler_count,
-											 ctl->pause_timeout_us, &run->stopped_us);
+											 ctl->pause_timeout_us, is_interrupted, &run->stopped_us);
 
 	return failed ? fail_at_pooler(run, failed, "pause") : may_go_on(run);
 }
@@ -420,7 +539,7 @@ request(Switchover *run, int64 end_us)
 	run->progress->requested_term = run->former.term;
 	found = await_primary(run, statement, end_us);
 	pg_free(statement);
-	if (ctl_guard_interrupted())
+	if (is_interrupted())
 		run->canceled = "interrupted";
 	else if (ctl_query_now_us() >= end_us)
 		run->canceled = "timed out";
@@ -638,22 +757,22 @@ tell(const Switchover *run)
 		printf("node %d can take over from node %d\n", run->successor_id, run->former.node_id);
 }
 
-/* False in the original process if the worker has told the result. */
+/* False in the supervisor if the worker has told the result. */
 static bool
-switch_over_guarded(Switchover *run)
+switch_over_supervised(Switchover *run)
 {
 	int			wait_status = 0;
 
-	switch (ctl_guard_fork(&wait_status))
+	switch (fork_worker(&wait_status))
 	{
-		case CTL_GUARD_FAILED:
+		case FORK_FAILED:
 			(void) fail(run, CTL_NO, psprintf("could not fork: %m"), NULL, NULL);
 			break;
-		case CTL_GUARD_WORKER:
+		case FORK_IN_WORKER:
 			switch_over(run);
 			run->progress->finished = true;
 			break;
-		case CTL_GUARD_WORKER_ENDED:
+		case FORK_WORKER_ENDED:
 			if (run->progress->finished)
 			{
 				run->status = WIFEXITED(wait_status) ? WEXITSTATUS(wait_status) : CTL_CANNOT_TELL;
@@ -671,7 +790,7 @@ ctl_commands_switchover(Ctl *ctl)
 	Switchover	run = {
 		.ctl = ctl,
 		.look_query = make_look_query(ctl),
-		.progress = ctl_guard_share(sizeof(Progress) + ctl->pooler_count * sizeof(bool)),
+		.progress = share_memory(sizeof(Progress) + ctl->pooler_count * sizeof(bool)),
 		.former.node_id = -1,
 		.primary.node_id = -1,
 		.successor_id = -1,
@@ -687,10 +806,10 @@ ctl_commands_switchover(Ctl *ctl)
 	if (!run.progress)
 		(void) fail(&run, CTL_NO, psprintf("could not map shared memory: %m"), NULL, NULL);
 	else if (ctl->pooler_count > 0)
-		has_result = switch_over_guarded(&run);
+		has_result = switch_over_supervised(&run);
 	else
 	{
-		ctl_guard_catch_signals();
+		catch_signals();
 		switch_over(&run);
 	}
 	if (has_result)

@@ -22,7 +22,7 @@
 #include "test/server/error_fixture.h"
 #include "test/server/signer_fixture.h"
 #include "auth.h"
-#include "bin/node/secret.h"
+#include "bin/node/commands.h"
 #include "common/logging.h"
 #include "fuzz.h"
 

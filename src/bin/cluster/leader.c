@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
- * commands.c
- *		The commands of pg_leaderctl that ask.
+ * leader.c
+ *		The commands leader, is-leader and wait.
  *
  * A question is over as soon as its answer is known: a node that hangs delays
  * none that another one has settled.
@@ -10,11 +10,10 @@
  */
 #include "postgres_fe.h"
 
-#include "common/logging.h"
 #include "bin/cluster/commands.h"
-#include "bin/output/json.h"
 #include "bin/cluster/print.h"
-#include "bin/output/watch.h"
+#include "bin/output/json.h"
+#include "common/logging.h"
 
 /* Between two questions of "wait" to a node, unless the node itself waits. */
 #define WAIT_INTERVAL_US		INT64CONST(100000)
@@ -39,73 +38,6 @@ complain_of_all(const Ctl *ctl)
 
 	for (i = 0; i < ctl->count && !ctl->quiet; i++)
 		ctl_print_failure(&ctl->nodes[i]);
-}
-
-/* --- status and peers ----------------------------------------------------- */
-
-static CtlExit
-look_at_status(Ctl *ctl, FILE *file, int width)
-{
-	CtlSummary	summary;
-
-	ctl_view_ask_status(ctl->servers, ctl->nodes, ctl->count, ctl->limit_us);
-	summary = ctl_view_judge(ctl->nodes, ctl->count);
-	if (ctl->json)
-	{
-		PQExpBuffer json = createPQExpBuffer();
-
-		ctl_print_status_json(json, ctl->nodes, ctl->count, &summary);
-		ctl_print_json(file, json);
-	}
-	else
-		ctl_print_status(file, width, ctl->nodes, ctl->count, &summary);
-
-	if (summary.answered_count == 0)
-		return CTL_CANNOT_TELL;
-	return summary.agreeing_count == ctl->count &&
-		ctl_view_find_primaries(ctl->nodes, ctl->count) == CTL_PRIMARIES_SINGLE &&
-		(summary.leadership == CTL_LEADERSHIP_HELD ||
-		 summary.leadership == CTL_LEADERSHIP_NAMED) ? CTL_YES : CTL_NO;
-}
-
-static CtlExit
-look_at_peers(Ctl *ctl, FILE *file, int width)
-{
-	int			answered = 0;
-	int			i;
-
-	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_view_peers_query,
-				  ctl_query_now_us() + ctl->limit_us, NULL, NULL);
-	for (i = 0; i < ctl->count; i++)
-		answered += ctl->nodes[i].state == CTL_ANSWERED;
-
-	if (ctl->json)
-	{
-		PQExpBuffer json = createPQExpBuffer();
-
-		ctl_print_peers_json(json, ctl->nodes, ctl->count);
-		ctl_print_json(file, json);
-	}
-	else
-		ctl_print_peers(file, width, ctl->nodes, ctl->count);
-
-	if (answered == 0)
-		return CTL_CANNOT_TELL;
-	return answered == ctl->count ? CTL_YES : CTL_NO;
-}
-
-CtlExit
-ctl_commands_status(Ctl *ctl)
-{
-	return ctl->watch_us > 0 ? ctl_watch(ctl, look_at_status, "status") :
-		look_at_status(ctl, stdout, ctl_watch_terminal_width());
-}
-
-CtlExit
-ctl_commands_peers(Ctl *ctl)
-{
-	return ctl->watch_us > 0 ? ctl_watch(ctl, look_at_peers, "peers") :
-		look_at_peers(ctl, stdout, ctl_watch_terminal_width());
 }
 
 /* --- who leads ------------------------------------------------------------ */

@@ -1,16 +1,19 @@
 /*-------------------------------------------------------------------------
  *
- * node_setup.h
- *		What "init" and "join" write for a node: its settings and its secrets.
+ * setup.h
+ *		What "init" and "join" share: they give a node its addresses, settings, secrets and role,
+ *		and wait until it runs.
  *
  *-------------------------------------------------------------------------
  */
-#ifndef CTL_NODE_SETUP_H
-#define CTL_NODE_SETUP_H
+#ifndef CTL_SETUP_H
+#define CTL_SETUP_H
 
-#include "bin/cluster/commands.h"
+#include "bin/ctl.h"
 #include "bin/node/join_file.h"
-#include "bin/node/server_control.h"
+#include "bin/node/local.h"
+#include "bin/node/primary.h"
+#include "bin/node/sql.h"
 
 /*
  * In the node directory, from the first change of "init" until the cluster exists.  Without
@@ -72,4 +75,32 @@ extern CtlJoinFile *ctl_setup_read_secrets(const CtlLocal *local);
 /* Lets a stopped server forget its cluster.  It still knows which commits it must not discard. */
 extern void ctl_setup_forget_cluster(const CtlSetup *setup);
 
-#endif							/* CTL_NODE_SETUP_H */
+/* Can it be the value of --http-address? */
+extern bool ctl_setup_is_http_address(const char *text);
+
+/*
+ * Sets setup->http_address, once host and ports are chosen.  Fails if the server could not
+ * listen there.  "primary" is NULL unless the node is to follow the primary's example.
+ */
+extern void ctl_setup_choose_http(CtlSetup *setup, const CtlPrimary *primary);
+
+/*
+ * Statements of one line each, with NULL after the last, that create the role if it is
+ * missing, and grant it what it needs.  "password" may be NULL, to leave it as it is.
+ */
+extern const char **ctl_setup_role_statements(PGconn *connection, const char *password);
+
+/* Adds the lines, unless the file has one for the role.  Returns whether it does. */
+extern bool ctl_setup_admit_role(const CtlLocal *local, const CtlJoinFile *file, bool dry_run);
+
+/* "status" is the row of pg_leader_status. */
+typedef bool (*CtlReached) (const PGresult *status, void *about);
+
+/*
+ * Asks as the role of the nodes, or else as a superuser; also across restarts.  Fails if
+ * the server ends, or makes no progress for --timeout.  "goal" completes "the node does not".
+ * Returns the connection.
+ */
+extern PGconn *ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReached reached, void *about);
+
+#endif							/* CTL_SETUP_H */

@@ -10,8 +10,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "bin/cluster/commands.h"
-#include "bin/output/steps.h"
+#include "bin/ctl.h"
+#include "bin/node/steps.h"
 
 #define PAUSE_US	50000
 

@@ -7,10 +7,10 @@
  */
 #include "postgres_fe.h"
 
-#include "common/string.h"
 #include "bin/cluster/extension.h"
-#include "bin/cluster/sql.h"
-#include "bin/output/steps.h"
+#include "bin/node/sql.h"
+#include "bin/node/steps.h"
+#include "common/string.h"
 
 #define PARAMETERS_MAX	8
 
