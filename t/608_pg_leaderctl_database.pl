@@ -195,7 +195,7 @@ my ($status, $told, $err) =
 is("$status$told", '1', 'wait: standbys take no writes');
 like(
 	$err,
-	qr/timed out: no server has reported that it takes writes/,
+	qr/timed out: no server has reported that it accepts writes/,
 	'... as is told');
 
 $database->kill9($primary);

@@ -110,7 +110,7 @@ append_to_file(join_file($second),
 	'server=127.0.0.1:' . $replica->port . "\n");
 like(
 	force($second, '--dry-run'),
-	qr/^1 .*runs, but this node does not hear it/s,
+	qr/^1 .*runs, but this node cannot reach it/s,
 	'no force beside a server that the node cannot judge');
 
 set_up_ok($first, 'join', join_file($replica));

@@ -84,12 +84,12 @@ system_or_bail(qw(initdb --no-sync -A trust -D), $data);
 init_fails([], 'is not set up as one', 'nor with other data');
 init_fails(
 	[qw(--force --yes)],
-	'runs, but this node does not hear it',
+	'runs, but this node cannot reach it',
 	'nor with force, while a server of its cluster runs');
 $first->safe_psql('postgres', 'ALTER ROLE pgleader NOLOGIN');
 init_fails(
 	[qw(--force --yes)],
-	'runs, but this node does not hear it',
+	'runs, but this node cannot reach it',
 	'... even if that refuses the login');
 $first->safe_psql('postgres', 'ALTER ROLE pgleader LOGIN');
 is(slurp_file("$data.pg_leader/secret"), $secret, 'the secret is kept');

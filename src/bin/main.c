@@ -172,7 +172,7 @@ static const char *program;
 static void
 print_help(void)
 {
-	printf("%s shows the status of a pg_leader cluster and changes its leader.\n\n",
+	printf("%s sets up, shows and changes a pg_leader cluster.\n\n",
 		   program);
 	printf("Usage:\n");
 	printf("  %s [OPTION]... COMMAND [CONNECTION-STRING]\n\n", program);
@@ -189,7 +189,7 @@ print_help(void)
 	printf("  is-leader      check by exit status whether one of the servers leads\n");
 	printf("  wait           wait until there is a leader\n");
 	printf("  switchover [NODE]\n"
-		   "                 make a standby the primary, and wait until it takes writes\n");
+		   "                 make a standby the primary, and wait until it accepts writes\n");
 	printf("  transfer NODE  hand leadership over to a node\n");
 	printf("  step-down      make the leader step down\n");
 	printf("  nodes          show the nodes and their roles\n");
@@ -217,7 +217,7 @@ print_help(void)
 	printf("      --watch[=SECS]         status, peers, nodes: repeat the output (default:\n"
 		   "                             every %d seconds)\n", WATCH_DEFAULT_S);
 	printf("      --for=GOAL             wait: for leader (default), no-leader, node=N, or\n"
-		   "                             writable (a server that takes writes)\n");
+		   "                             writable (a server that accepts writes)\n");
 	printf("      --node=N               history: show only what node N has recorded;\n"
 		   "                             is-leader: check node N, by the answers of the\n"
 		   "                             others if it does not respond\n");
@@ -385,7 +385,7 @@ read_goal(const char *text, Ctl *ctl)
 	{
 		pg_log_error("invalid value \"%s\" for option --for", text);
 		pg_log_error_detail("It must be leader, no-leader, writable, or node= followed by a node ID.");
-		pg_log_error_hint("To wait for a leader, omit --for.  To wait for a server that takes writes, use --for=writable.");
+		pg_log_error_hint("To wait for a leader, omit --for.  To wait for a server that accepts writes, use --for=writable.");
 		exit(CTL_USAGE);
 	}
 }

@@ -300,7 +300,7 @@ describe_end(const Ctl *ctl, const CtlSummary *summary, const CtlNode *writable)
 	if (ctl->goal != CTL_GOAL_WRITABLE)
 		return ctl_print_leader_text(summary);
 	if (!writable)
-		return pg_strdup("no server has reported that it takes writes");
+		return pg_strdup("no server has reported that it accepts writes");
 	return psprintf("%s: node %s takes writes", writable->server->name,
 					ctl_view_field(writable, CTL_STATUS_NODE_ID));
 }

@@ -52,7 +52,7 @@ view_mark(const CtlNode *node, const CtlSummary *summary)
 }
 
 /*
- * Names the servers that take writes beside another one, as far as they do in
+ * Names the servers that accept writes beside another one, as far as they do in
  * this way.
  */
 static void
@@ -77,7 +77,7 @@ append_primaries(PQExpBuffer text, const CtlNode *nodes, int count,
 	}
 }
 
-/* A line about servers of one database that take writes, if there are several. */
+/* A line about servers of one database that accept writes, if there are several. */
 static void
 append_rivalry(PQExpBuffer text, const CtlNode *nodes, int count)
 {

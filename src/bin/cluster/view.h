@@ -24,7 +24,7 @@ extern const char *const ctl_view_status_query;
  */
 extern char *ctl_view_wait_query(int64 limit_us);
 
-/* The short one, and whether the node's server takes writes. */
+/* The short one, and whether the node's server accepts writes. */
 extern const char *const ctl_view_writable_query;
 
 /* Columns of the answer. */
@@ -47,7 +47,7 @@ typedef enum CtlStatusColumn
 	CTL_STATUS_LEADER_PORT,
 	CTL_STATUS_CLUSTER_NAME,
 	CTL_STATUS_NODE_COUNT,
-	CTL_STATUS_SYSTEM_IDENTIFIER,	/* of a server that takes writes, if it
+	CTL_STATUS_SYSTEM_IDENTIFIER,	/* of a server that accepts writes, if it
 									 * may be asked */
 	CTL_STATUS_STARTED_AT,		/* microseconds of Unix time: tells two
 								 * servers of one database from one asked
@@ -104,7 +104,7 @@ typedef enum CtlLeadership
 	CTL_LEADERSHIP_HELD			/* it says that it holds the lease */
 } CtlLeadership;
 
-/* Do several servers of one database take writes? */
+/* Do several servers of one database accept writes? */
 typedef enum CtlPrimaries
 {
 	CTL_PRIMARIES_SINGLE,		/* no */
@@ -151,7 +151,7 @@ extern bool ctl_view_some_leads(const CtlNode *nodes, int count,
 								const void *about);
 
 /*
- * A node whose server takes writes, or NULL.  Answers have to be those to the
+ * A node whose server accepts writes, or NULL.  Answers have to be those to the
  * question for that.
  */
 extern const CtlNode *ctl_view_find_writable(const CtlNode *nodes, int count);

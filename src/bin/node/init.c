@@ -3,7 +3,7 @@
  * init.c
  *		"pg_leaderctl init": makes a server the first node of a cluster.
  *
- * The server is configured and restarted, and then told to found the cluster.  On a node
+ * The server is configured and restarted, and then told to create the cluster.  On a node
  * that has a cluster, the command only renews the join file.
  *
  * commands.h describes the course.
@@ -30,7 +30,7 @@
 #define RANDOM_BYTES		32
 
 #define FORCE_HINT \
-"If that cluster still runs, use \"pg_leaderctl join\".  If it is gone for good, use \"pg_leaderctl init --force\"."
+"If that cluster still runs, use \"pg_leaderctl join\".  If it is permanently lost, use \"pg_leaderctl init --force\"."
 
 static char *
 random_text(void)
@@ -47,13 +47,13 @@ random_text(void)
  * ----------
  */
 
-/* "heard" has the columns node_id and host, and may be NULL. */
+/* "reached" has the columns node_id and host, and may be NULL. */
 static bool
-is_among(const PGresult *heard, int column, const char *value)
+is_among(const PGresult *reached, int column, const char *value)
 {
-	for (int row = 0; row < PQntuples(heard); row++)
+	for (int row = 0; row < PQntuples(reached); row++)
 	{
-		if (strcmp(PQgetvalue(heard, row, column), value) == 0)
+		if (strcmp(PQgetvalue(reached, row, column), value) == 0)
 			return true;
 	}
 	return false;
@@ -61,7 +61,7 @@ is_among(const PGresult *heard, int column, const char *value)
 
 /* A server that replays its WAL may take no connections yet, and run no workers. */
 static bool
-runs_unheard(const CtlSetup *setup, const char *server, const PGresult *heard)
+runs_unreached(const CtlSetup *setup, const char *server, const PGresult *reached)
 {
 	int			port;
 	const char *host = ctl_address_split(server, &port);
@@ -73,7 +73,7 @@ runs_unheard(const CtlSetup *setup, const char *server, const PGresult *heard)
 	PGresult   *status;
 
 	if (ping != PQPING_OK)
-		return ping == PQPING_REJECT && !is_among(heard, 1, host);
+		return ping == PQPING_REJECT && !is_among(reached, 1, host);
 	connection = ctl_sql_connect(host, port, "postgres", NODE_ROLE, setup->file->password, &error);
 
 	/*
@@ -81,15 +81,15 @@ runs_unheard(const CtlSetup *setup, const char *server, const PGresult *heard)
 	 * password.
 	 */
 	if (connection == NULL)
-		return !is_among(heard, 1, host) && !(port == setup->pg_port && ctl_address_is_local(host));
+		return !is_among(reached, 1, host) && !(port == setup->pg_port && ctl_address_is_local(host));
 	status = ctl_sql_try(connection, "SELECT node_id FROM pg_leader_status WHERE node_id >= 0", NULL);
 	PQfinish(connection);
-	return PQntuples(status) > 0 && !is_among(heard, 0, ctl_sql_text(status, "node_id"));
+	return PQntuples(status) > 0 && !is_among(reached, 0, ctl_sql_text(status, "node_id"));
 }
 
-/* The server judges only by the nodes that it hears, and a closed UDP port hides them. */
+/* The server judges only by the nodes that it reaches, and a closed UDP port hides them. */
 static void
-check_all_are_heard(const CtlSetup *setup, SimpleStringList *servers, const PGresult *heard)
+check_all_are_reached(const CtlSetup *setup, SimpleStringList *servers, const PGresult *reached)
 {
 	const char *own = ctl_address_join(setup->host, setup->pg_port);
 
@@ -100,10 +100,10 @@ check_all_are_heard(const CtlSetup *setup, SimpleStringList *servers, const PGre
 	}
 	for (const SimpleStringListCell *cell = servers->head; cell; cell = cell->next)
 	{
-		if (strcmp(cell->val, own) != 0 && runs_unheard(setup, cell->val, heard))
+		if (strcmp(cell->val, own) != 0 && runs_unreached(setup, cell->val, reached))
 			ctl_fail("It may belong to a cluster that has a leader, or have newer data.",
 					 "Wait until it has started, or fix the network.  To go on without it, stop it.",
-					 "server %s runs, but this node does not hear it", cell->val);
+					 "server %s runs, but this node cannot reach it", cell->val);
 	}
 }
 
@@ -121,7 +121,7 @@ ask_server(PGconn *connection)
 		pg_fatal("the server refuses: %s", PQerrorMessage(connection));
 }
 
-/* Fails if the server would refuse, or another one runs that it does not hear. */
+/* Fails if the server would refuse, or another one runs that it cannot reach. */
 static void
 check_force(const CtlSetup *setup, PGconn *connection)
 {
@@ -136,28 +136,28 @@ check_force(const CtlSetup *setup, PGconn *connection)
 	peers = ctl_sql(connection, "SELECT node_id, host, reachable FROM pg_leader_peers WHERE NOT is_self", NULL);
 	for (int row = 0; row < PQntuples(peers); row++)
 	{
-		bool		is_heard = PQgetvalue(peers, row, 2)[0] == 't';
+		bool		is_reached = PQgetvalue(peers, row, 2)[0] == 't';
 
 		ctl_say("node %s at %s %s", PQgetvalue(peers, row, 0), PQgetvalue(peers, row, 1),
-				is_heard ? "runs, has no newer data, and will have to join anew" :
+				is_reached ? "runs, has no newer data, and will have to join again" :
 				"is silent, and may have commits that this node lacks");
-		if (!is_heard)
+		if (!is_reached)
 			simple_string_list_append(&servers, ctl_address_join(PQgetvalue(peers, row, 1), setup->pg_port));
 	}
 
 	/* This server may be named by another of its addresses. */
-	check_all_are_heard(setup, &servers,
+	check_all_are_reached(setup, &servers,
 						ctl_sql(connection, "SELECT node_id, host FROM pg_leader_peers WHERE reachable AND NOT is_self"
 								" UNION ALL SELECT node_id, '' FROM pg_leader_status", NULL));
 }
 
-/* For a server that runs no node, and so hears none: fails if one of the join file runs. */
+/* For a server that runs no node, and so reaches none: fails if one of the join file runs. */
 static void
 check_force_alone(const CtlSetup *setup)
 {
 	SimpleStringList servers = {0};
 
-	check_all_are_heard(setup, &servers, NULL);
+	check_all_are_reached(setup, &servers, NULL);
 }
 
 /* Says what may be lost, and ends the program unless --yes or --dry-run was given. */
@@ -196,7 +196,7 @@ check_host(const CtlSetup *setup, bool has_data)
 
 	if (!has_member_list(ctl_local_node_file(local, NODE_STATE)) &&
 		!(is_absolute_path(configured) && has_member_list(configured)) &&
-		(!ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)) || ctl_file_exists(ctl_local_node_file(local, FOUNDING_FILE))))
+		(!ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)) || ctl_file_exists(ctl_local_node_file(local, CREATING_FILE))))
 		return;
 	if (has_data && setup->options->force)
 		check_force_alone(setup);
@@ -204,7 +204,7 @@ check_host(const CtlSetup *setup, bool has_data)
 		ctl_fail(psprintf("Node directory \"%s\" belongs to a member, but \"%s\" %s.", local->node_directory, local->data_directory,
 						  has_data ? "is not set up as one" : "holds no database"),
 				 has_data ? FORCE_HINT :
-				 "Mount the volume with its data, or use \"pg_leaderctl join\".  If that cluster is gone for good, remove the node directory and the state directory.",
+				 "Mount the volume with its data, or use \"pg_leaderctl join\".  If that cluster is permanently lost, remove the node directory and the state directory.",
 				 "this host has been part of a cluster");
 }
 
@@ -346,15 +346,15 @@ choose_secrets(CtlSetup *setup, const CtlEditor *editor, bool is_resumed)
 	file->cluster_name = ctl_editor_get(editor, "pg_leader.cluster_name", "pg_leader");
 }
 
-/* Leaves the server running as a node without a cluster, unless it has founded one already. */
+/* Leaves the server running as a node without a cluster, unless it has created one already. */
 static void
 prepare_server(CtlSetup *setup, bool has_data, bool is_configured)
 {
 	CtlLocal   *local = setup->local;
-	const char *founding = ctl_local_node_file(local, FOUNDING_FILE);
+	const char *marker = ctl_local_node_file(local, CREATING_FILE);
 	bool		dry_run = setup->ctl->dry_run;
-	bool		is_resumed = is_configured && ctl_file_exists(founding);
-	const char *former_address = is_resumed ? ctl_file_read(founding, NULL) : NULL;
+	bool		is_resumed = is_configured && ctl_file_exists(marker);
+	const char *former_address = is_resumed ? ctl_file_read(marker, NULL) : NULL;
 	const char *const statements[] = {"CREATE EXTENSION pg_leader", NULL};
 	PGconn	   *connection = NULL;
 	CtlEditor  *editor;
@@ -393,7 +393,7 @@ prepare_server(CtlSetup *setup, bool has_data, bool is_configured)
 
 	if (!is_configured)
 		ctl_setup_forget_cluster(setup);
-	ctl_file_write(founding, ctl_address_join(setup->host, setup->udp_port));
+	ctl_file_write(marker, ctl_address_join(setup->host, setup->udp_port));
 	ctl_setup_write_secrets(setup);
 	(void) ctl_editor_save(editor);
 	ctl_new_data_end(local);
@@ -404,7 +404,7 @@ prepare_server(CtlSetup *setup, bool has_data, bool is_configured)
 }
 
 /* ----------
- * Founding the cluster
+ * Creating the cluster
  * ----------
  */
 
@@ -422,14 +422,14 @@ takes_writes(const PGresult *status, void *about)
 
 /* A primary restarts for it, which may end the session first. */
 static void
-found_cluster(const CtlSetup *setup, PGconn *connection)
+create_cluster(const CtlSetup *setup, PGconn *connection)
 {
 	const char *address = ctl_address_join(setup->host, setup->udp_port);
 
-	ctl_say("founding the cluster, with node %d at %s", setup->node_id, address);
+	ctl_say("creating the cluster, with node %d at %s", setup->node_id, address);
 	if (!ctl_sql_try(connection, "SELECT pg_leader_init($1::text, $2::boolean)", address, setup->options->force ? "t" : "f", NULL) &&
 		PQstatus(connection) == CONNECTION_OK)
-		pg_fatal("could not found the cluster: %s", PQerrorMessage(connection));
+		pg_fatal("could not create the cluster: %s", PQerrorMessage(connection));
 	PQfinish(connection);
 }
 
@@ -490,7 +490,7 @@ check_extension(const CtlLocal *local)
 	PQfinish(connection);
 }
 
-/* For a node that was set up before.  Returns whether it is to found a cluster. */
+/* For a node that was set up before.  Returns whether it is to create a cluster. */
 static bool
 check_node(CtlSetup *setup, PGconn **connection)
 {
@@ -537,7 +537,7 @@ ctl_commands_init(Ctl *ctl)
 	bool		has_data;
 	bool		is_configured;
 	bool		is_prepared;
-	bool		founds;
+	bool		creates;
 
 	if (!ctl->dry_run)
 		ctl_new_data_resume(local);
@@ -552,18 +552,18 @@ ctl_commands_init(Ctl *ctl)
 	setup->file = ctl_setup_read_secrets(local);
 
 	/* A restored backup has a node's configuration, but not its secrets. */
-	is_prepared = is_configured && !ctl_file_exists(ctl_local_node_file(local, FOUNDING_FILE)) &&
+	is_prepared = is_configured && !ctl_file_exists(ctl_local_node_file(local, CREATING_FILE)) &&
 		(setup->file->secret || !setup->options->force);
 	ctl_setup_check_cluster_name(setup, is_prepared ? setup->file->cluster_name : NULL);
 	if (is_prepared)
-		founds = check_node(setup, &connection);
+		creates = check_node(setup, &connection);
 	else
 		prepare_server(setup, has_data, is_configured);
 	if (ctl->dry_run)
 	{
 		ctl_say("nothing was changed; without --dry-run, the command would %s",
 				!is_prepared ? "restart the server as the first node of a cluster" :
-				founds ? "make a new cluster from this node" : "only renew the join file");
+				creates ? "make a new cluster from this node" : "only renew the join file");
 		return CTL_YES;
 	}
 
@@ -575,13 +575,13 @@ ctl_commands_init(Ctl *ctl)
 	else
 	{
 		connection = ctl_setup_await(setup, false, "run", is_up, NULL);
-		founds = PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) == 0 || setup->options->force;
+		creates = PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) == 0 || setup->options->force;
 	}
-	if (founds)
-		found_cluster(setup, connection);
-	ctl_file_remove(ctl_local_node_file(local, FOUNDING_FILE));
-	if (founds || PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) == 1)
-		connection = ctl_setup_await(setup, false, "take writes", takes_writes, NULL);
+	if (creates)
+		create_cluster(setup, connection);
+	ctl_file_remove(ctl_local_node_file(local, CREATING_FILE));
+	if (creates || PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) == 1)
+		connection = ctl_setup_await(setup, false, "accept writes", takes_writes, NULL);
 	finish(setup, connection);
 	return CTL_YES;
 }

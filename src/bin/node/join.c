@@ -523,7 +523,7 @@ find_self(const Join *join)
 	return ctl_address_is_local(host) || ctl_editor_get(ctl_local_editor(local), "pg_leader.listen_addresses", NULL) ? node : NULL;
 }
 
-/* A node that joins anew loses its vote, and only a leader can give it back. */
+/* A node that joins again loses its vote, and only a leader can give it back. */
 static void
 check_majority_without(const Join *join, int node_id)
 {
@@ -557,7 +557,7 @@ choose_node(Join *join, const PGresult *self)
 	if (ctl_sql_is(node, "is_leader"))
 		pg_fatal("node %d at %s is the primary", setup->node_id, ctl_sql_text(node, "address"));
 	if (!is_self && is_running(join, node))
-		ctl_fail(NULL, "Stop its server for good, and run the command again.", "node %d at %s is still running",
+		ctl_fail(NULL, "Stop its server permanently, and run the command again.", "node %d at %s is still running",
 				 setup->node_id, ctl_sql_text(node, "address"));
 	if (is_self)
 		check_majority_without(join, setup->node_id);
@@ -862,7 +862,7 @@ set_up(Join *join)
  * ----------
  */
 
-/* The other nodes that are heard, and are about to count for majorities. */
+/* The other nodes that are reachable, and are about to count for majorities. */
 #define RISING_QUERY \
 "SELECT count(*) FILTER (WHERE role <> 'replica') AS counting," \
 " count(*) FILTER (WHERE role = 'replica' AND wanted_role <> 'replica' AND reachable AND node_id <> $1::integer) AS rising" \

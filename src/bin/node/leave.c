@@ -260,7 +260,7 @@ prepare(Leave *leave)
 			return;
 		if (ctl_query_now_us() >= end_us)
 			ctl_fail(problems, "Start enough nodes to elect one.  If the primary has left already, name it with -h and -p.",
-					 "this server takes no writes, and no other primary was found");
+					 "this server does not accept writes, and no other primary was found");
 		ctl_steps_pause();
 	}
 }
@@ -502,7 +502,7 @@ ctl_commands_leave(Ctl *ctl)
 	if (!is_node && !leave.role)
 	{
 		if (ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
-			ctl_fail(NULL, "Put its settings back, and run the command again.",
+			ctl_fail(NULL, "Restore its settings, and run the command again.",
 					 "this data has been part of a cluster, but the configuration does not run pg_leader");
 		ctl_say("this server does not run pg_leader; there is nothing to do");
 		return CTL_YES;

@@ -19,7 +19,7 @@
 
 #define REPORT_INTERVAL_US	INT64CONST(2000000)
 
-/* Would the nodes that this one hears go on without it? */
+/* Would the nodes that this one reaches go on without it? */
 #define DISPENSABLE_QUERY \
 "SELECT node_role NOT IN ('voter', 'witness') OR" \
 " (count(*) FILTER (WHERE n.role <> 'replica') >= quorum AND" \

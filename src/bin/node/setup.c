@@ -143,7 +143,7 @@ ctl_setup_check_cluster_name(const CtlSetup *setup, const char *settled)
 	if (!cluster_name_is_valid(name))
 		ctl_fail("It must have " CLUSTER_NAME_RULE ".", NULL, "invalid value \"%s\" for pg_leader.cluster_name", name);
 	if (settled && strcmp(name, settled) != 0)
-		ctl_fail("Nodes with different names do not hear each other.",
+		ctl_fail("Nodes with different names cannot reach each other.",
 				 "For another name, run \"pg_leaderctl leave\" on all nodes, and set the cluster up again.",
 				 "cannot change pg_leader.cluster_name from \"%s\" to \"%s\"", settled, name);
 }
@@ -428,7 +428,7 @@ ctl_setup_forget_cluster(const CtlSetup *setup)
 	if (setup->keeps_state_directory)
 		remove_state(ctl_local_data_file(local, ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", "pg_leader")));
 	remove_state(ctl_local_node_file(local, NODE_STATE));
-	ctl_file_remove(ctl_local_node_file(local, FOUNDING_FILE));
+	ctl_file_remove(ctl_local_node_file(local, CREATING_FILE));
 }
 
 /* ----------

@@ -16,10 +16,10 @@
 #include "bin/node/sql.h"
 
 /*
- * In the node directory, from the first change of "init" until the cluster exists.  Without
- * it, a node that knows no cluster has lost its state, and must not found a second one.
+ * In the node directory, from when "init" configures the server until the cluster exists.
+ * Without it, a node that knows no cluster has lost its state, and must not create a second one.
  */
-#define FOUNDING_FILE	"founding"
+#define CREATING_FILE	"founding"
 
 typedef struct CtlSetup
 {

@@ -238,7 +238,7 @@ find_database(const PGresult *databases, const char *name)
 }
 
 static bool
-points_at(const PGresult *databases, int row, const CtlTarget *target)
+points_at(const PGresult *databases, int row, const CtlPoolerTarget *target)
 {
 	return strcmp(field(databases, row, "host"), target->host) == 0 &&
 		strcmp(field(databases, row, "port"), target->port) == 0;
@@ -278,7 +278,7 @@ has_to_follow(const CtlPooler *pooler, const char *name)
 }
 
 static bool
-verify(CtlPooler *pooler, const PGresult *databases, const CtlTarget *target)
+verify(CtlPooler *pooler, const PGresult *databases, const CtlPoolerTarget *target)
 {
 	bool		found = false;
 
@@ -302,32 +302,32 @@ verify(CtlPooler *pooler, const PGresult *databases, const CtlTarget *target)
 }
 
 static bool
-run_command(CtlPooler *pooler, const CtlTarget *target)
+run_command(CtlPooler *pooler, const CtlPoolerTarget *target)
 {
 	return set_error(pooler,
-					 ctl_target_run(pooler->command, target,
+					 ctl_pgbouncer_run_command(pooler->command, target,
 									ctl_query_now_us() + Max(COMMAND_LIMIT_US, pooler->limit_us)));
 }
 
 static bool
-open_file(CtlPooler *pooler, CtlTargetFile *file)
+open_file(CtlPooler *pooler, CtlPoolerFile *file)
 {
-	return set_error(pooler, ctl_target_open(file, pooler->file,
+	return set_error(pooler, ctl_pgbouncer_file_open(file, pooler->file,
 											 ctl_query_now_us() + pooler->limit_us));
 }
 
 bool
-ctl_pgbouncer_repoint(CtlPooler *pooler, const CtlTarget *primary)
+ctl_pgbouncer_repoint(CtlPooler *pooler, const CtlPoolerTarget *primary)
 {
 	PGresult   *databases;
 	bool		done;
 
 	if (pooler->file)
 	{
-		CtlTargetFile file;
+		CtlPoolerFile file;
 
-		done = open_file(pooler, &file) && set_error(pooler, ctl_target_repoint(&file, primary));
-		ctl_target_close(&file);
+		done = open_file(pooler, &file) && set_error(pooler, ctl_pgbouncer_file_repoint(&file, primary));
+		ctl_pgbouncer_file_close(&file);
 	}
 	else
 		done = run_command(pooler, primary);
@@ -358,7 +358,7 @@ may_pause(CtlPooler *pooler)
 
 /* A file of another cluster, or of a pool for standbys, must not be changed. */
 static bool
-is_for_primary(CtlPooler *pooler, const CtlTargetFile *file, const CtlTarget *primary,
+is_for_primary(CtlPooler *pooler, const CtlPoolerFile *file, const CtlPoolerTarget *primary,
 			   char *const *addresses)
 {
 	char	   *address = psprintf("%s:%s", file->target.host, file->target.port);
@@ -385,18 +385,18 @@ is_for_primary(CtlPooler *pooler, const CtlTargetFile *file, const CtlTarget *pr
  * load its configuration.  So the file has one more entry for a moment.
  */
 static bool
-probe_file(CtlPooler *pooler, const CtlTargetFile *file)
+probe_file(CtlPooler *pooler, const CtlPoolerFile *file)
 {
-	char	   *name = psprintf(CTL_TARGET_PROBE "_%d", (int) getpid());
+	char	   *name = psprintf(CTL_PGBOUNCER_PROBE "_%d", (int) getpid());
 	char	   *text = psprintf("%s%s%s = host=%s port=%s\n", file->text,
 								file->text[strlen(file->text) - 1] == '\n' ? "" : "\n",
 								name, file->target.host, file->target.port);
-	bool		done = set_error(pooler, ctl_target_write(file, text));
+	bool		done = set_error(pooler, ctl_pgbouncer_file_write(file, text));
 
 	if (done)
 	{
 		PGresult   *databases = reload(pooler);
-		char	   *error = ctl_target_write(file, file->text);
+		char	   *error = ctl_pgbouncer_file_write(file, file->text);
 
 		if (error || !databases)
 			done = error && set_error(pooler, error);
@@ -413,13 +413,13 @@ probe_file(CtlPooler *pooler, const CtlTargetFile *file)
 }
 
 static bool
-file_covers_all(CtlPooler *pooler, const CtlTargetFile *file)
+file_covers_all(CtlPooler *pooler, const CtlPoolerFile *file)
 {
 	for (int row = 0; row < PQntuples(pooler->databases); row++)
 	{
 		const char *name = field(pooler->databases, row, "name");
 
-		if (has_to_follow(pooler, name) && !ctl_target_covers(file, name))
+		if (has_to_follow(pooler, name) && !ctl_pgbouncer_file_covers(file, name))
 			return set_error(pooler, psprintf("database \"%s\" points at the primary, but is not in file \"%s\"",
 											  strcmp(name, FALLBACK_DATABASE) == 0 ? "*" : name,
 											  file->path));
@@ -428,7 +428,7 @@ file_covers_all(CtlPooler *pooler, const CtlTargetFile *file)
 }
 
 static bool
-note_databases(CtlPooler *pooler, const CtlTarget *former)
+note_databases(CtlPooler *pooler, const CtlPoolerTarget *former)
 {
 	pooler->former = *former;
 	pooler->databases = reload(pooler);
@@ -436,9 +436,9 @@ note_databases(CtlPooler *pooler, const CtlTarget *former)
 }
 
 bool
-ctl_pgbouncer_check(CtlPooler *pooler, const CtlTarget *primary, char *const *addresses)
+ctl_pgbouncer_check(CtlPooler *pooler, const CtlPoolerTarget *primary, char *const *addresses)
 {
-	CtlTargetFile file;
+	CtlPoolerFile file;
 	bool		done;
 
 	if (!may_pause(pooler))
@@ -449,7 +449,7 @@ ctl_pgbouncer_check(CtlPooler *pooler, const CtlTarget *primary, char *const *ad
 	done = open_file(pooler, &file) && is_for_primary(pooler, &file, primary, addresses) &&
 		probe_file(pooler, &file) && note_databases(pooler, &file.target) &&
 		file_covers_all(pooler, &file);
-	ctl_target_close(&file);
+	ctl_pgbouncer_file_close(&file);
 	return done;
 }
 

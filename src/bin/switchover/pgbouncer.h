@@ -30,7 +30,7 @@ typedef struct CtlPooler
 	PGconn	   *console;
 	PGconn	   *pauser;			/* PAUSE occupies a connection */
 	char	   *hostaddr;		/* so that no name is looked up during a pause */
-	CtlTarget	former;			/* what it pointed at when it was checked */
+	CtlPoolerTarget	former;			/* what it pointed at when it was checked */
 	PGresult   *databases;		/* SHOW DATABASES at that time, or NULL */
 } CtlPooler;
 
@@ -41,7 +41,7 @@ extern const char *ctl_pgbouncer_define(CtlPooler *pooler, const char *string);
  * Tries all that a switchover needs but the pause.  A file has to point at the
  * primary, or at one of the addresses ("host:port", up to a NULL).
  */
-extern bool ctl_pgbouncer_check(CtlPooler *pooler, const CtlTarget *primary,
+extern bool ctl_pgbouncer_check(CtlPooler *pooler, const CtlPoolerTarget *primary,
 								char *const *addresses);
 
 /*
@@ -52,7 +52,7 @@ extern CtlPooler *ctl_pgbouncer_pause(CtlPooler *poolers, int count, int64 limit
 									  bool (*is_interrupted) (void), int64 *began_us);
 
 /* Changes its configuration, reloads it, and verifies the result. */
-extern bool ctl_pgbouncer_repoint(CtlPooler *pooler, const CtlTarget *primary);
+extern bool ctl_pgbouncer_repoint(CtlPooler *pooler, const CtlPoolerTarget *primary);
 
 /* Does nothing unless this program has paused it.  May be tried again. */
 extern bool ctl_pgbouncer_resume(CtlPooler *pooler);

@@ -84,7 +84,7 @@ next_line(const char **rest)
 
 /* The directory is locked, because the file itself is replaced. */
 static char *
-lock_directory(CtlTargetFile *file, int64 deadline_us)
+lock_directory(CtlPoolerFile *file, int64 deadline_us)
 {
 	char	   *directory = pg_strdup(file->path);
 
@@ -104,9 +104,9 @@ lock_directory(CtlTargetFile *file, int64 deadline_us)
 
 /* False if the line has no place in such a file. */
 static bool
-take_line(CtlTargetFile *file, const char *line, int number)
+take_line(CtlPoolerFile *file, const char *line, int number)
 {
-	CtlTarget  *target = &file->target;
+	CtlPoolerTarget  *target = &file->target;
 	regmatch_t	groups[ENTRY_GROUPS];
 
 	if (!matches(line, ENTRY_PATTERN, groups))
@@ -123,7 +123,7 @@ take_line(CtlTargetFile *file, const char *line, int number)
 }
 
 static char *
-read_entries(CtlTargetFile *file, FILE *stream)
+read_entries(CtlPoolerFile *file, FILE *stream)
 {
 	PQExpBuffer text = createPQExpBuffer();
 	char	   *error = NULL;
@@ -134,7 +134,7 @@ read_entries(CtlTargetFile *file, FILE *stream)
 		if (!take_line(file, line, number))
 			error = psprintf("line %d of file \"%s\" does not begin with \"NAME = host=HOST port=PORT\"",
 							 number, file->path);
-		else if (!begins_with(line, CTL_TARGET_PROBE))
+		else if (!begins_with(line, CTL_PGBOUNCER_PROBE))
 			appendPQExpBufferStr(text, line);
 		pg_free(line);
 	}
@@ -149,13 +149,13 @@ read_entries(CtlTargetFile *file, FILE *stream)
 }
 
 char *
-ctl_target_open(CtlTargetFile *file, const char *path, int64 deadline_us)
+ctl_pgbouncer_file_open(CtlPoolerFile *file, const char *path, int64 deadline_us)
 {
 	struct stat status;
 	FILE	   *stream;
 	char	   *error;
 
-	*file = (CtlTargetFile)
+	*file = (CtlPoolerFile)
 	{
 		.path = path,.lock = -1
 	};
@@ -171,7 +171,7 @@ ctl_target_open(CtlTargetFile *file, const char *path, int64 deadline_us)
 }
 
 void
-ctl_target_close(CtlTargetFile *file)
+ctl_pgbouncer_file_close(CtlPoolerFile *file)
 {
 	if (file->lock >= 0)
 		close(file->lock);
@@ -179,7 +179,7 @@ ctl_target_close(CtlTargetFile *file)
 }
 
 bool
-ctl_target_covers(const CtlTargetFile *file, const char *database)
+ctl_pgbouncer_file_covers(const CtlPoolerFile *file, const char *database)
 {
 	const char *rest = file->text;
 	char	   *quoted = psprintf("\"%s\"", database);
@@ -214,7 +214,7 @@ keep_permissions(int fd, const struct stat *old)
 }
 
 char *
-ctl_target_write(const CtlTargetFile *file, const char *text)
+ctl_pgbouncer_file_write(const CtlPoolerFile *file, const char *text)
 {
 	char	   *temporary = psprintf("%s.XXXXXX", file->path);
 	int			fd = mkstemp(temporary);
@@ -242,7 +242,7 @@ ctl_target_write(const CtlTargetFile *file, const char *text)
 }
 
 char *
-ctl_target_repoint(const CtlTargetFile *file, const CtlTarget *target)
+ctl_pgbouncer_file_repoint(const CtlPoolerFile *file, const CtlPoolerTarget *target)
 {
 	PQExpBuffer text = createPQExpBuffer();
 	const char *rest = file->text;
@@ -261,14 +261,14 @@ ctl_target_repoint(const CtlTargetFile *file, const CtlTarget *target)
 		pg_free(line);
 	}
 	error = PQExpBufferBroken(text) ? pg_strdup("out of memory") :
-		ctl_target_write(file, text->data);
+		ctl_pgbouncer_file_write(file, text->data);
 	destroyPQExpBuffer(text);
 	return error;
 }
 
 /* In the child.  Standard output is kept for the result, which may be JSON. */
 static void
-execute(const char *command, const CtlTarget *target)
+execute(const char *command, const CtlPoolerTarget *target)
 {
 	int			nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
 
@@ -284,7 +284,7 @@ execute(const char *command, const CtlTarget *target)
 }
 
 char *
-ctl_target_run(const char *command, const CtlTarget *target, int64 deadline_us)
+ctl_pgbouncer_run_command(const char *command, const CtlPoolerTarget *target, int64 deadline_us)
 {
 	pid_t		child = fork();
 	int			status = 0;

@@ -80,8 +80,8 @@ typedef struct Switchover
 	char	   *look_query;
 	volatile Progress *progress;
 
-	CtlTarget	former;			/* node_id is -1 while unknown, as in the next */
-	CtlTarget	primary;		/* at the end */
+	CtlPoolerTarget	former;			/* node_id is -1 while unknown, as in the next */
+	CtlPoolerTarget	primary;		/* at the end */
 	int			former_index;	/* these two: among ctl->nodes */
 	int			primary_index;
 	int			successor_id;	/* -1: unknown */
@@ -274,10 +274,10 @@ is_primary(const CtlNode *node)
 		ctl_view_is_leader(node);
 }
 
-static CtlTarget
+static CtlPoolerTarget
 target_of(const CtlNode *node)
 {
-	CtlTarget	target = {
+	CtlPoolerTarget	target = {
 		.node_id = (int) ctl_view_number(node, CTL_STATUS_NODE_ID, -1),
 		.term = ctl_view_number(node, CTL_STATUS_TERM, 0),
 	};
@@ -327,7 +327,7 @@ find_primary(Switchover *run)
 			continue;
 		if (run->former.node_id >= 0 &&
 			(run->former.node_id != target_of(node).node_id || run->former.term != target_of(node).term))
-			return fail(run, CTL_NO, pg_strdup("more than one server takes writes"),
+			return fail(run, CTL_NO, pg_strdup("more than one server accepts writes"),
 						NULL, "Name the servers of one cluster only.");
 		run->former = target_of(node);
 		run->former_index = i;
@@ -338,7 +338,7 @@ find_primary(Switchover *run)
 	for (int i = 0; i < ctl->count && !ctl->quiet; i++)
 		ctl_print_failure(&ctl->nodes[i]);
 	return fail(run, answered == ctl->count ? CTL_NO : CTL_CANNOT_TELL,
-				pg_strdup("no server has reported that it takes writes"), NULL,
+				pg_strdup("no server has reported that it accepts writes"), NULL,
 				"Name the servers of all nodes.  \"status\" shows whether there is a primary.");
 }
 
@@ -492,7 +492,7 @@ has_settled(const CtlNode *nodes, int count, const void *about)
 		take_answer(run, &nodes[run->former_index]);
 	for (int i = 0; i < count; i++)
 	{
-		CtlTarget	target = target_of(&nodes[i]);
+		CtlPoolerTarget	target = target_of(&nodes[i]);
 
 		if (!is_primary(&nodes[i]) || target.term < run->primary.term ||
 			(target.term <= run->progress->requested_term && is_request_pending(run, &nodes[i])))
@@ -505,7 +505,7 @@ has_settled(const CtlNode *nodes, int count, const void *about)
 }
 
 /*
- * Asks all servers until one takes writes, beginning with the statement, if any.  So a
+ * Asks all servers until one accepts writes, beginning with the statement, if any.  So a
  * former primary that hangs, or answers late, delays nothing.
  */
 static bool
@@ -633,7 +633,7 @@ judge(Switchover *run)
 
 	if (primary_id < 0)
 		(void) fail(run, CTL_CANNOT_TELL,
-					psprintf("%s: no server has reported that it takes writes",
+					psprintf("%s: no server has reported that it accepts writes",
 							 run->canceled ? run->canceled : "timed out"),
 					"The switchover may be carried out nevertheless.",
 					run->ctl->pooler_count > 0 ? "Check \"status\", and where PgBouncer points." : NULL);
