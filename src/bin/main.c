@@ -1,12 +1,21 @@
 /*-------------------------------------------------------------------------
  *
  * main.c
- *		Shows, from outside, how the nodes of a cluster see it, and tells its
- *		leader to hand over.
+ *		pg_leaderctl: reads the command line, and runs a command.
  *
- * A program of libpq's, which knows nothing of the extension's sources: what
- * it has to go by are the extension's views and functions.  This file reads
- * the command line.
+ * A program of libpq's.  Of the extension's sources it has only src/common; what it goes by
+ * are the extension's views and functions, of whichever version.  Each folder explains its
+ * design in one place:
+ *
+ * 	cluster/commands.h		commands that ask the servers of a cluster, from any host
+ * 	node/commands.h			init, join, reinit, leave and secret, on a server of this host
+ * 	switchover/switchover.c	a planned change of primary, with PgBouncer
+ * 	check/check.h			whether the cluster would survive a failover
+ *
+ * output/ has two independent writers, of JSON and of tables.
+ *
+ * Two tables here define the command line: "commands" and "options".  Wrong usage ends the
+ * program with CTL_USAGE before anything is tried.
  *
  *-------------------------------------------------------------------------
  */

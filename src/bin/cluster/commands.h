@@ -1,7 +1,34 @@
 /*-------------------------------------------------------------------------
  *
  * commands.h
- *		The commands of pg_leaderctl.
+ *		The commands that ask the servers of a cluster, from any host.
+ *
+ * The user names the servers as for libpq (servers.c), or by the scripts' configuration file
+ * (config.c).  They are not alternatives: each is asked, as each has only its own view, and
+ * any may be down, hang, or run another version.  A command has three steps.
+ *
+ * Ask.  query.c sends one statement to all servers at once, from one process and under one
+ * time limit.  Afterwards each CtlNode holds rows, or the server's error, or why there was no
+ * answer.  A command may end the question as soon as it knows enough, so that a server that
+ * hangs delays nothing.  extension.c adds the schema to the extension's names, so that no
+ * object of another role can stand in for one.
+ *
+ * Judge.  view.c has the statements, and makes a CtlSummary of the answers: who leads, how
+ * sure that is, and who agrees.  Silence is never taken for "no".  So there are three results,
+ * which are the exit statuses CTL_YES, CTL_NO and CTL_CANNOT_TELL, and true, false and null
+ * in JSON.
+ *
+ * Tell.  print.c has the phrases that all commands share.
+ *
+ * 	status.c	status, peers, nodes
+ * 	history.c	history
+ * 	leader.c	leader, is-leader, wait
+ * 	change.c	transfer, step-down, forget-state, and the changes of the membership
+ *
+ * Only change.c changes anything, by calling a function of the extension on the leader.  (For
+ * forget-state it is the given server, and for resume without a leader, all voters.)  The
+ * server makes all checks.  ctl_query_act() never sends such a call a second time, as the first
+ * may have been carried out.
  *
  *-------------------------------------------------------------------------
  */

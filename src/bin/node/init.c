@@ -3,9 +3,6 @@
  * init.c
  *		"pg_leaderctl init": makes a server the first node of a cluster.
  *
- * The server is configured and restarted, and then told to create the cluster.  On a node
- * that has a cluster, the command only renews the join file.
- *
  * commands.h describes the course.
  *
  *-------------------------------------------------------------------------

@@ -3,11 +3,8 @@
  * join.c
  *		"pg_leaderctl join": makes a server a node of an existing cluster.
  *
- * After the checks, the node is added to the membership, so that the primary keeps WAL for
- * it.  Then it gets its data and its configuration, and starts.  A second run tells by the
+ * commands.h describes the course; the first change is in set_up().  A second run tells by the
  * membership and the directories how far the first has come.
- *
- * ctl_commands_join(), at the end of the file, has the course.  The first change is in set_up().
  *
  *-------------------------------------------------------------------------
  */
@@ -821,6 +818,8 @@ set_up(Join *join)
 		tell_plan(join);
 		exit(CTL_YES);
 	}
+
+	/* Up to here, nothing was changed. */
 	ctl_local_lock(local);
 	if (holds_port || join->data == DATA_NODE)
 	{

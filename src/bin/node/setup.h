@@ -1,8 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * setup.h
- *		What "init" and "join" share: they give a node its addresses, settings, secrets and role,
- *		and wait until it runs.
+ *		Sets a server up as a node, for "init" and "join", and waits until it runs.
  *
  *-------------------------------------------------------------------------
  */
