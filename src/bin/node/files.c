@@ -14,6 +14,7 @@
 
 #include "bin/node/files.h"
 #include "bin/node/steps.h"
+#include "common/atomic_file.h"
 #include "common/file_utils.h"
 #include "pqexpbuffer.h"
 
@@ -68,26 +69,10 @@ ctl_file_read(const char *path, size_t *length)
 void
 ctl_file_write_bytes(const char *path, const char *bytes, size_t length)
 {
-	char	   *resolved = realpath(path, NULL);
-	const char *target = resolved ? resolved : path;
-	char	   *temporary = psprintf("%s.new", target);
-	struct stat former;
-	int			fd;
+	const char *failed = atomic_file_write(path, bytes, length, ATOMIC_FILE_KEEP_MODE);
 
-	(void) unlink(temporary);
-	fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
-	if (fd < 0)
-		pg_fatal("could not create file \"%s\": %m", temporary);
-
-	/* A short write means that the disk is full. */
-	errno = ENOSPC;
-	if (write(fd, bytes, length) != (ssize_t) length ||
-		(stat(target, &former) == 0 && fchmod(fd, former.st_mode & 0777) != 0) || close(fd) != 0)
-		pg_fatal("could not write file \"%s\": %m", temporary);
-	if (durable_rename(temporary, target) != 0)
-		ctl_steps_fail(NULL, NULL);
-	free(resolved);
-	free(temporary);
+	if (failed)
+		pg_fatal("could not %s file \"%s\": %m", failed, path);
 }
 
 void

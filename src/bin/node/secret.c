@@ -10,11 +10,10 @@
 #include "postgres_fe.h"
 
 #include <limits.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "bin/node/commands.h"
-#include "common/file_utils.h"
+#include "common/atomic_file.h"
 #include "common/logging.h"
 #include "common/secret_format.h"
 #include "common/string.h"
@@ -26,7 +25,6 @@ typedef struct SecretFile
 {
 	char		path[PATH_MAX]; /* not that of a link */
 	bool		is_new;
-	struct stat stat;
 	char		text[SECRET_FILE_MAX_BYTES + 2];
 	char	   *lines[AUTH_SECRETS_MAX];
 	int			count;
@@ -81,7 +79,7 @@ read_secrets(SecretFile *file, const char *path)
 		return false;
 	}
 	length = fread(file->text, 1, SECRET_FILE_MAX_BYTES + 1, stream);
-	if (ferror(stream) || fstat(fileno(stream), &file->stat) != 0)
+	if (ferror(stream))
 	{
 		pg_log_error("could not read secret file \"%s\": %m", file->path);
 		fclose(stream);
@@ -118,36 +116,16 @@ read_secrets(SecretFile *file, const char *path)
 static bool
 write_secrets(const SecretFile *file)
 {
-	char		path[PATH_MAX + 8];
-	int			fd;
-	FILE	   *stream;
-	bool		is_written;
+	char		text[SECRET_FILE_MAX_BYTES + 1];
+	size_t		length = 0;
+	const char *failed;
 
-	snprintf(path, sizeof(path), "%s.XXXXXX", file->path);
-	fd = mkstemp(path);
-	if (fd < 0)
-	{
-		pg_log_error("could not create file \"%s\": %m", path);
-		return false;
-	}
-	stream = fdopen(fd, "w");
-	is_written = stream != NULL;
-	for (int i = 0; i < file->count && is_written; i++)
-		is_written = fprintf(stream, "%s\n", file->lines[i]) > 0;
-	if (is_written && !file->is_new)
-		is_written = fchown(fd, file->stat.st_uid, file->stat.st_gid) == 0 &&
-			fchmod(fd, file->stat.st_mode & 07777) == 0;
-	is_written = is_written && fflush(stream) == 0;
-	if (!is_written)
-		pg_log_error("could not write file \"%s\": %m", path);
-	if (stream != NULL)
-		fclose(stream);
-	else
-		close(fd);
-	is_written = is_written && durable_rename(path, file->path) == 0;
-	if (!is_written)
-		unlink(path);
-	return is_written;
+	for (int i = 0; i < file->count; i++)
+		length += snprintf(text + length, sizeof(text) - length, "%s\n", file->lines[i]);
+	failed = atomic_file_write(file->path, text, length, ATOMIC_FILE_CONCURRENT | ATOMIC_FILE_KEEP_OWNER);
+	if (failed)
+		pg_log_error("could not %s file \"%s\": %m", failed, file->path);
+	return !failed;
 }
 
 static bool

@@ -21,7 +21,7 @@
 
 #include "bin/cluster/query.h"
 #include "bin/switchover/pgbouncer_config.h"
-#include "common/file_utils.h"
+#include "common/atomic_file.h"
 #include "common/string.h"
 #include "pqexpbuffer.h"
 
@@ -199,46 +199,15 @@ ctl_pgbouncer_file_covers(const CtlPoolerFile *file, const char *database)
 	return found;
 }
 
-/* Whoever could read the old file has to be able to read the new one. */
-static bool
-keep_permissions(int fd, const struct stat *old)
-{
-	if (fchown(fd, old->st_uid, old->st_gid) != 0)
-	{
-		bool		same_group = fchown(fd, (uid_t) -1, old->st_gid) == 0;
-
-		if ((old->st_mode & (same_group ? S_IRGRP : S_IROTH)) == 0)
-			return false;
-	}
-	return fchmod(fd, old->st_mode & ACCESSPERMS) == 0;
-}
-
 char *
 ctl_pgbouncer_file_write(const CtlPoolerFile *file, const char *text)
 {
-	char	   *temporary = psprintf("%s.XXXXXX", file->path);
-	int			fd = mkstemp(temporary);
-	struct stat old;
-	char	   *error = NULL;
+	/* Whoever could read the old file has to be able to read the new one. */
+	const char *failed = atomic_file_write(file->path, text, strlen(text), ATOMIC_FILE_CONCURRENT | ATOMIC_FILE_KEEP_READERS);
 
-	if (fd < 0)
-		error = psprintf("could not create a file in the directory of \"%s\": %m", file->path);
-	else
-	{
-		errno = ENOSPC;			/* a short write sets none */
-		if (stat(file->path, &old) != 0 || !keep_permissions(fd, &old))
-			error = psprintf("could not keep owner and permissions of file \"%s\": %m", file->path);
-		else if (write(fd, text, strlen(text)) != strlen(text) || fsync(fd) != 0 ||
-				 rename(temporary, file->path) != 0)
-			error = psprintf("could not replace file \"%s\": %m", file->path);
-		if (error)
-			(void) unlink(temporary);
-		else
-			(void) fsync_parent_path(file->path);
-		close(fd);
-	}
-	pg_free(temporary);
-	return error;
+	if (failed && strcmp(failed, "create") == 0)
+		return psprintf("could not create a file in the directory of \"%s\": %m", file->path);
+	return failed ? psprintf("could not %s file \"%s\": %m", failed, file->path) : NULL;
 }
 
 char *
