@@ -27,7 +27,7 @@ include $(PGXS)
 override LIBS := -lm
 
 # As in the Makefile of the source tree: PGXS may know no dependencies.
-$(OBJS): Makefile $(wildcard */*.h ../common/*.h ../raft/*.h) ../../pg_leader.control ../../build/flags
+$(OBJS): Makefile $(wildcard *.h */*.h ../common/*.h ../raft/*.h) ../../pg_leader.control ../../build/flags
 
 common_%.o: ../common/%.c
 	$(CC) $(CFLAGS) $(CPPFLAGS) -DFRONTEND -c -o $@ $<
@@ -44,9 +44,9 @@ MEMBERS := $(shell grep -HoE '^CREATE (FUNCTION|VIEW) [a-z0-9_]+' $(SCRIPTS) | \
 cluster/extension.o: $(SCRIPTS)
 cluster/extension.o: override CPPFLAGS += -DPG_LEADER_MEMBERS='$(MEMBERS)'
 
-node/http.o: ../../build/with_http
+node/setup.o: ../../build/with_http
 ifeq ($(with_http),no)
-node/http.o: override CPPFLAGS += -DWITHOUT_HTTP
+node/setup.o: override CPPFLAGS += -DWITHOUT_HTTP
 endif
 
 # Made by the Makefile of the source tree, but not by its dry run.
