@@ -173,7 +173,8 @@ typedef struct Arguments
 	bool		is_given[lengthof(options)];
 	CtlConnectionArguments connection;
 	CtlLocalOptions local;
-	Ctl			ctl;			/* limit_us and pause_timeout_us are 0 unless given */
+	Ctl			ctl;			/* limit_us and pause_timeout_us are 0 unless
+								 * given */
 } Arguments;
 
 static const char *program;
@@ -412,7 +413,7 @@ add_pooler(const char *string, Ctl *ctl)
 		wrong_usage();
 	}
 	ctl->poolers = pg_realloc(ctl->poolers,
-									(ctl->pooler_count + 1) * sizeof(CtlPooler));
+							  (ctl->pooler_count + 1) * sizeof(CtlPooler));
 	ctl->poolers[ctl->pooler_count++] = pooler;
 }
 

@@ -115,7 +115,7 @@ fail(CtlConfigFile *file, int line, const char *reason)
 /* Notes an error about a setting; the first error is kept. */
 static void
 fail_at(CtlConfigFile *file, CtlSetting setting,
-					 const char *format,...)
+		const char *format,...)
 {
 	char		reason[1024];
 	va_list		arguments;
@@ -378,8 +378,8 @@ number_of(CtlConfigFile *file, CtlSetting setting, int minimum, int maximum)
 
 	if (number < 0)
 		fail_at(file, setting,
-							 "%s is \"%s\", but has to be a number from %d to %d",
-							 setting_name(setting), text, minimum, maximum);
+				"%s is \"%s\", but has to be a number from %d to %d",
+				setting_name(setting), text, minimum, maximum);
 	return number;
 }
 
@@ -423,12 +423,12 @@ check_network(CtlConfigFile *file)
 
 	if (!is_ipv4(network, 3))
 		fail_at(file, CTL_SETTING_NETWORK,
-							 "NETWORK is \"%s\", but has to be the first three numbers of an IPv4 network",
-							 network);
+				"NETWORK is \"%s\", but has to be the first three numbers of an IPv4 network",
+				network);
 	else if (!is_unicast(network) || strncmp(network, "127.", 4) == 0)
 		fail_at(file, CTL_SETTING_NETWORK,
-							 "NETWORK is \"%s\", but no network of hosts begins so",
-							 network);
+				"NETWORK is \"%s\", but no network of hosts begins so",
+				network);
 }
 
 /* One "address:port" of the list; the address remains to be freed. */
@@ -443,27 +443,27 @@ read_place(CtlConfigFile *file, Place *places, int id, const char *item)
 	if (!address || !is_ipv4(address, 4))
 	{
 		fail_at(file, CTL_SETTING_CLUSTER,
-							 "IPv4_CLUSTER has \"%s\" for node %d, but has to have an IPv4 address and a port, such as %s.%d:%d",
-							 item, id, setting_value(file, CTL_SETTING_NETWORK),
-							 10 + id, STAND_PORT_MIN);
+				"IPv4_CLUSTER has \"%s\" for node %d, but has to have an IPv4 address and a port, such as %s.%d:%d",
+				item, id, setting_value(file, CTL_SETTING_NETWORK),
+				10 + id, STAND_PORT_MIN);
 		return;
 	}
 	if (!is_unicast(address))
 		fail_at(file, CTL_SETTING_CLUSTER,
-							 "IPv4_CLUSTER has \"%s\" for node %d, but that is not the address of one host",
-							 address, id);
+				"IPv4_CLUSTER has \"%s\" for node %d, but that is not the address of one host",
+				address, id);
 
 	places[id].port = colon[1] == '0' ? -1 : read_number(colon + 1, PORT_MIN, PORT_MAX);
 	if (places[id].port < 0)
 		fail_at(file, CTL_SETTING_CLUSTER,
-							 "IPv4_CLUSTER has \"%s\" for node %d as its port, but ports go from %d to %d",
-							 colon + 1, id, PORT_MIN, PORT_MAX);
+				"IPv4_CLUSTER has \"%s\" for node %d as its port, but ports go from %d to %d",
+				colon + 1, id, PORT_MIN, PORT_MAX);
 	for (i = 0; i < id; i++)
 	{
 		if (places[i].port == places[id].port &&
 			strcmp(places[i].address, address) == 0)
 			fail_at(file, CTL_SETTING_CLUSTER,
-								 "IPv4_CLUSTER has %s twice", item);
+					"IPv4_CLUSTER has %s twice", item);
 	}
 }
 
@@ -504,8 +504,8 @@ read_cluster(CtlConfigFile *file, Place *places, int count)
 	}
 	if (listed != count)
 		fail_at(file, CTL_SETTING_CLUSTER,
-							 "IPv4_CLUSTER has %d addresses, but N_NODES is %d",
-							 listed, count);
+				"IPv4_CLUSTER has %d addresses, but N_NODES is %d",
+				listed, count);
 }
 
 /* --- everything else ------------------------------------------------------ */
@@ -518,13 +518,13 @@ check_path(CtlConfigFile *file, CtlSetting setting, const char *path)
 
 	if (path[0] != '/')
 		fail_at(file, setting,
-							 "%s is \"%s\", but has to be an absolute path", name, path);
+				"%s is \"%s\", but has to be an absolute path", name, path);
 	for (c = path; *c; c++)
 	{
 		if (*c == '\'' || (unsigned char) *c < ' ' || *c == 0x7F)
 			fail_at(file, setting,
-								 "%s is \"%s\", but may not hold quotes or control characters",
-								 name, path);
+					"%s is \"%s\", but may not hold quotes or control characters",
+					name, path);
 	}
 }
 
@@ -539,14 +539,14 @@ check_paths(CtlConfigFile *file, int count, int first_port)
 	check_path(file, CTL_SETTING_PATHNAME_PREFIX, prefix);
 	if (strchr(prefix, ','))
 		fail_at(file, CTL_SETTING_PATHNAME_PREFIX,
-							 "PGLD_DB_PATHNAME_PREFIX is \"%s\", but may not hold commas, which separate hosts",
-							 prefix);
+				"PGLD_DB_PATHNAME_PREFIX is \"%s\", but may not hold commas, which separate hosts",
+				prefix);
 	if (*secret)
 		check_path(file, CTL_SETTING_SECRET_FILE, secret);
 	if (strlen(socket) > SOCKET_PATH_MAX)
 		fail_at(file, CTL_SETTING_PATHNAME_PREFIX,
-							 "PGLD_DB_PATHNAME_PREFIX is too long: the path of a Unix socket, \"%s\", may have %d characters",
-							 socket, SOCKET_PATH_MAX);
+				"PGLD_DB_PATHNAME_PREFIX is too long: the path of a Unix socket, \"%s\", may have %d characters",
+				socket, SOCKET_PATH_MAX);
 	pg_free(socket);
 }
 
@@ -560,11 +560,11 @@ check_algorithm(CtlConfigFile *file)
 
 	if (strcmp(failover, "off") != 0 && strcmp(failover, "on") != 0)
 		fail_at(file, CTL_SETTING_FAILOVER,
-							 "FAILOVER is \"%s\", but has to be off or on", failover);
+				"FAILOVER is \"%s\", but has to be off or on", failover);
 	if (strcmp(log, "off") != 0 && strcmp(log, "on") != 0 &&
 		strcmp(log, "replay") != 0)
 		fail_at(file, CTL_SETTING_ENABLE_LOG,
-							 "ENABLE_LOG is \"%s\", but has to be off, on or replay", log);
+				"ENABLE_LOG is \"%s\", but has to be off, on or replay", log);
 	heartbeat = number_of(file, CTL_SETTING_HEARTBEAT_INTERVAL, 10, 10000);
 	timeout_min = number_of(file, CTL_SETTING_ELECTION_TIMEOUT_MIN, 5 * heartbeat, 599999);
 	(void) number_of(file, CTL_SETTING_ELECTION_TIMEOUT_MAX, timeout_min + 1, 600000);
@@ -588,19 +588,19 @@ check_names(CtlConfigFile *file)
 	if (!is_letter(bridge[0]) || strlen(bridge) > 15 ||
 		bridge[strspn(bridge, letters)] != '\0')
 		fail_at(file, CTL_SETTING_BRIDGE,
-							 "PGLD_BRIDGE is \"%s\", but has to be a letter and up to 14 letters, digits or \"_\"",
-							 bridge);
+				"PGLD_BRIDGE is \"%s\", but has to be a letter and up to 14 letters, digits or \"_\"",
+				bridge);
 	if (!is_letter(prefix[0]) || length > 12 ||
 		prefix[strspn(prefix, letters)] != '\0' ||
 		isdigit((unsigned char) prefix[length - 1]))
 		fail_at(file, CTL_SETTING_INTERFACE_PREFIX,
-							 "PGLD_INTERFACE_PREFIX is \"%s\", but has to be a letter and up to 11 letters, digits or \"_\", without a digit at its end",
-							 prefix);
+				"PGLD_INTERFACE_PREFIX is \"%s\", but has to be a letter and up to 11 letters, digits or \"_\", without a digit at its end",
+				prefix);
 	if (strncmp(bridge, prefix, length) == 0 && bridge[length] != '\0' &&
 		bridge[length + strspn(bridge + length, "0123456789")] == '\0')
 		fail_at(file, CTL_SETTING_BRIDGE,
-							 "PGLD_BRIDGE is \"%s\", but that is a name for the interface of a node",
-							 bridge);
+				"PGLD_BRIDGE is \"%s\", but that is a name for the interface of a node",
+				bridge);
 }
 
 /* --- servers -------------------------------------------------------------- */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * nodes.h
- *		Asks a server for the membership.
+ *		Asks a server for the membership.  view.c has the statement.
  *
  *-------------------------------------------------------------------------
  */

@@ -202,7 +202,7 @@ drop_node_role(CtlColumn *columns, int column_count, const CtlNode *nodes, int c
 
 static void
 print_status(FILE *file, int width, const CtlNode *nodes, int count,
-				 const CtlSummary *summary)
+			 const CtlSummary *summary)
 {
 	static const CtlColumn all_columns[] = {
 		{"node_id", 'r', CTL_STATUS_NODE_ID},
@@ -338,7 +338,7 @@ print_peers(FILE *file, int width, const CtlNode *nodes, int count)
 
 static void
 print_status_json(PQExpBuffer json, const CtlNode *nodes, int count,
-					  const CtlSummary *summary)
+				  const CtlSummary *summary)
 {
 	CtlPrimaries primaries = ctl_view_find_primaries(nodes, count);
 	const char *row;

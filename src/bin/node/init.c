@@ -144,8 +144,8 @@ check_force(const CtlSetup *setup, PGconn *connection)
 
 	/* This server may be named by another of its addresses. */
 	check_all_are_reached(setup, &servers,
-						ctl_sql(connection, "SELECT node_id, host FROM pg_leader_peers WHERE reachable AND NOT is_self"
-								" UNION ALL SELECT node_id, '' FROM pg_leader_status", NULL));
+						  ctl_sql(connection, "SELECT node_id, host FROM pg_leader_peers WHERE reachable AND NOT is_self"
+								  " UNION ALL SELECT node_id, '' FROM pg_leader_status", NULL));
 }
 
 /* For a server that runs no node, and so reaches none: fails if one of the join file runs. */

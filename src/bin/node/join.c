@@ -37,11 +37,11 @@
 typedef enum FoundData
 {
 	DATA_NONE,
-	DATA_FRESH,				/* made by an interrupted run */
-	DATA_EXPENDABLE,		/* an unused cluster, or --replace-data was
+	DATA_FRESH,					/* made by an interrupted run */
+	DATA_EXPENDABLE,			/* an unused cluster, or --replace-data was
 								 * given */
-	DATA_STANDBY,			/* of this cluster, and can follow it */
-	DATA_NODE				/* pg_leader has run on it */
+	DATA_STANDBY,				/* of this cluster, and can follow it */
+	DATA_NODE					/* pg_leader has run on it */
 } FoundData;
 
 /* In the node directory, while an adopted standby may have slots left: its primary_slot_name. */
@@ -59,9 +59,9 @@ typedef enum FoundData
 typedef struct Join
 {
 	CtlSetup   *setup;
-	CtlPrimary  *primary;
+	CtlPrimary *primary;
 	const char *role;			/* the wanted one */
-	FoundData data;
+	FoundData	data;
 	SimpleStringList tablespaces;
 	SimpleStringList mappings;	/* the user's, then those of stand-ins */
 	PGconn	   *superuser;		/* at the local server; may be NULL */

@@ -35,7 +35,10 @@ typedef struct Search
 {
 	SimpleStringList servers;	/* HOST:PORT */
 
-	/* Of a server that is to join.  Of all failures, it keeps the one that says most. */
+	/*
+	 * Of a server that is to join.  Of all failures, it keeps the one that
+	 * says most.
+	 */
 	const CtlJoinFile *file;
 	const char *failed_server;
 	const char *error;

@@ -306,14 +306,14 @@ run_command(CtlPooler *pooler, const CtlPoolerTarget *target)
 {
 	return set_error(pooler,
 					 ctl_pgbouncer_run_command(pooler->command, target,
-									ctl_query_now_us() + Max(COMMAND_LIMIT_US, pooler->limit_us)));
+											   ctl_query_now_us() + Max(COMMAND_LIMIT_US, pooler->limit_us)));
 }
 
 static bool
 open_file(CtlPooler *pooler, CtlPoolerFile *file)
 {
 	return set_error(pooler, ctl_pgbouncer_file_open(file, pooler->file,
-											 ctl_query_now_us() + pooler->limit_us));
+													 ctl_query_now_us() + pooler->limit_us));
 }
 
 bool

@@ -30,7 +30,7 @@ typedef struct CtlPooler
 	PGconn	   *console;
 	PGconn	   *pauser;			/* PAUSE occupies a connection */
 	char	   *hostaddr;		/* so that no name is looked up during a pause */
-	CtlPoolerTarget	former;			/* what it pointed at when it was checked */
+	CtlPoolerTarget former;		/* what it pointed at when it was checked */
 	PGresult   *databases;		/* SHOW DATABASES at that time, or NULL */
 } CtlPooler;
 

@@ -106,7 +106,7 @@ lock_directory(CtlPoolerFile *file, int64 deadline_us)
 static bool
 take_line(CtlPoolerFile *file, const char *line, int number)
 {
-	CtlPoolerTarget  *target = &file->target;
+	CtlPoolerTarget *target = &file->target;
 	regmatch_t	groups[ENTRY_GROUPS];
 
 	if (!matches(line, ENTRY_PATTERN, groups))

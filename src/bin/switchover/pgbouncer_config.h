@@ -28,7 +28,7 @@ typedef struct CtlPoolerFile
 	const char *path;
 	int			lock;			/* its directory; -1: not open */
 	char	   *text;			/* as it was read, but for probes */
-	CtlPoolerTarget	target;			/* host and port of its first entry */
+	CtlPoolerTarget target;		/* host and port of its first entry */
 	int			other_line;		/* an entry with another target; 0: none */
 } CtlPoolerFile;
 
@@ -45,6 +45,6 @@ extern char *ctl_pgbouncer_file_repoint(const CtlPoolerFile *file, const CtlPool
 
 /* Has a shell command do it, which is killed at the deadline. */
 extern char *ctl_pgbouncer_run_command(const char *command, const CtlPoolerTarget *target,
-							int64 deadline_us);
+									   int64 deadline_us);
 
 #endif							/* CTL_PGBOUNCER_CONFIG_H */

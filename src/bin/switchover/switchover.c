@@ -44,9 +44,9 @@
 
 typedef enum ForkResult
 {
-	FORK_FAILED,			/* there is no worker; errno says why */
-	FORK_IN_WORKER,			/* this process is to do the job */
-	FORK_WORKER_ENDED		/* in the supervisor, after the worker */
+	FORK_FAILED,				/* there is no worker; errno says why */
+	FORK_IN_WORKER,				/* this process is to do the job */
+	FORK_WORKER_ENDED			/* in the supervisor, after the worker */
 } ForkResult;
 
 /* Without --timeout.  The preparation includes a checkpoint. */
@@ -80,8 +80,8 @@ typedef struct Switchover
 	char	   *look_query;
 	volatile Progress *progress;
 
-	CtlPoolerTarget	former;			/* node_id is -1 while unknown, as in the next */
-	CtlPoolerTarget	primary;		/* at the end */
+	CtlPoolerTarget former;		/* node_id is -1 while unknown, as in the next */
+	CtlPoolerTarget primary;	/* at the end */
 	int			former_index;	/* these two: among ctl->nodes */
 	int			primary_index;
 	int			successor_id;	/* -1: unknown */
@@ -277,7 +277,7 @@ is_primary(const CtlNode *node)
 static CtlPoolerTarget
 target_of(const CtlNode *node)
 {
-	CtlPoolerTarget	target = {
+	CtlPoolerTarget target = {
 		.node_id = (int) ctl_view_number(node, CTL_STATUS_NODE_ID, -1),
 		.term = ctl_view_number(node, CTL_STATUS_TERM, 0),
 	};
@@ -492,7 +492,7 @@ has_settled(const CtlNode *nodes, int count, const void *about)
 		take_answer(run, &nodes[run->former_index]);
 	for (int i = 0; i < count; i++)
 	{
-		CtlPoolerTarget	target = target_of(&nodes[i]);
+		CtlPoolerTarget target = target_of(&nodes[i]);
 
 		if (!is_primary(&nodes[i]) || target.term < run->primary.term ||
 			(target.term <= run->progress->requested_term && is_request_pending(run, &nodes[i])))
