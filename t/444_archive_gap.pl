@@ -147,7 +147,7 @@ $database->reclone($clone);
 $database->wait_for_note($clone,
 	qr/has yet to fetch the WAL .* would leave a gap/);
 $database->wait_for_log($clone,
-	qr/pg_receivewal: .* has already been removed/);
+	qr/could not fetch segment $waiting[2] from node \d: removed/);
 rename "$hidden.hidden", $hidden or die "could not restore $hidden: $!";
 $database->wait_for_note($clone, qr/\A\z/);
 ok(-e in_wal($clone, "archive_status/$_.done"), "a clone has fetched $_")

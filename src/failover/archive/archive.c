@@ -3,14 +3,16 @@
  * archive.c
  *		Keeps the archive complete across changes of the primary.
  *
- * Runs in the failover worker.  A worker that starts anew repeats what its
- * predecessor did, which at worst archives some files twice.
+ * Runs in the failover worker, but for the section on replay.  A worker that starts anew
+ * repeats what its predecessor did, which at worst archives some files twice.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
 
 #include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
 
 #include "access/timeline.h"
 #include "access/xlog.h"
@@ -20,17 +22,17 @@
 #include "catalog/pg_control.h"
 #include "clock.h"
 #include "config.h"
+#include "datatype/timestamp.h"
 #include "failover/archive/archive.h"
-#include "failover/archive/archive_backlog.h"
-#include "failover/archive/archive_gap.h"
 #include "failover/archive/archive_held.h"
 #include "failover/archive/archive_progress.h"
 #include "failover/archive/archive_restore.h"
 #include "failover/archive/archive_retry.h"
-#include "failover/archive/archive_send.h"
 #include "failover/data/timelines.h"
+#include "failover/wal/wal_fetch.h"
 #include "failover/wal/wal_files.h"
 #include "failover/wal/wal_retention.h"
+#include "process/job.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 #include "utils/memutils.h"
@@ -94,8 +96,6 @@ replay_checkpoint(XLogReaderState *record)
 	XLogRecPtr	redo;
 	TimeLineID	timeline;
 
-	if (archive_held_list() == NIL)
-		return;
 	GetOldestRestartPoint(&redo, &timeline);
 	known = read_replayed();
 	archive_held_settle(&known, is_successor(&known), checkpoint->redo > redo);
@@ -210,6 +210,210 @@ survey(TimeLineID timeline, List *history, const ArchiveProgress *known, bool is
 }
 
 /* ----------
+ * The backlog of a clone
+ *
+ * A clone has no WAL from before its base backup.  If the archive is behind, it could not
+ * archive that WAL once it is promoted.  So a child fetches it from the leader, into a directory
+ * of its own.  Only the worker adds files to pg_wal, so none appears during or after a promotion.
+ * ----------
+ */
+
+/* pg_rewind does not copy what has such a name, and removes it from its target. */
+#define DIRECTORY			XLOGDIR "/pgsql_tmp.backlog"
+#define NEW_FILE			DIRECTORY "/new"
+
+/* Any clone lacks segments until it replays the primary's next report. */
+#define FETCH_AFTER_NS		(1 * CLOCK_NS_PER_S)
+#define NOTE_AFTER_NS		(3 * CLOCK_NS_PER_S)
+
+/* An attempt ends when no segment has come for so long. */
+#define STALL_NS			(60 * CLOCK_NS_PER_S)
+
+/* While attempts bring nothing, the pause between them doubles. */
+#define FIRST_PAUSE_NS		(5 * CLOCK_NS_PER_S)
+#define LONGEST_PAUSE_NS	(60 * CLOCK_NS_PER_S)
+
+typedef struct Fetch
+{
+	WalSource	source;
+	List	   *history;
+	SegmentRange missing;
+} Fetch;
+
+static Job attempt;
+static int32 source = RAFT_NO_NODE;
+static uint64 stalled_at_ns;
+
+/* A power failure may have left it. */
+static bool may_have_directory = true;
+
+/* The child.  A segment gets its name once it is complete and synced. */
+static void
+fetch_backlog(int socket, const void *argument)
+{
+	const Fetch *fetch = argument;
+
+	wal_files_begin_child();
+	if (MakePGDirectory(DIRECTORY) != 0)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not create directory \"%s\": %m", DIRECTORY)));
+	for (XLogSegNo segment = fetch->missing.begin; segment < fetch->missing.end; segment++)
+	{
+		TimeLineID	timeline = wal_files_timeline(fetch->history, segment);
+		char		name[MAXFNAMELEN];
+		const char *error;
+
+		XLogFileName(name, timeline, segment, wal_segment_size);
+		if ((error = wal_fetch_from_node(&fetch->source, timeline, segment, NEW_FILE, NULL)) != NULL)
+		{
+			ereport(LOG,
+					(errmsg("could not fetch segment %s from node %d: %s", name, fetch->source.probe.node_id, error)));
+			break;
+		}
+		if (durable_rename(NEW_FILE, psprintf(DIRECTORY "/%s", name), LOG) != 0)
+			break;
+	}
+	wal_fetch_close();
+}
+
+static void
+begin_attempt(List *history, SegmentRange missing, const PublishedState *published)
+{
+	Fetch		fetch = {.history = history,.missing = missing};
+	const ChildPlan plan = {
+		.title = "backlog",
+		.end = CHILD_ENDS_AT_ONCE,
+		.output_fd = STDERR_FILENO,
+		.run = fetch_backlog,
+		.argument = &fetch
+	};
+
+	source = published->raft.leader_id;
+	wal_fetch_prepare(&fetch.source, published, source, "pg_leader backlog");
+	job_back_off(&attempt, FIRST_PAUSE_NS, LONGEST_PAUSE_NS);
+	stalled_at_ns = clock_now_ns() + STALL_NS;
+	may_have_directory = true;
+	ereport(LOG,
+			(errmsg("fetching the WAL from %X/%X to %X/%X from node %d",
+					LSN_FORMAT_ARGS((XLogRecPtr) missing.begin * wal_segment_size),
+					LSN_FORMAT_ARGS((XLogRecPtr) missing.end * wal_segment_size), source),
+			 errdetail("It is not known to be archived, and this standby does not have it.")));
+	if (!job_start(&attempt, &plan))
+		ereport(LOG,
+				(errmsg("could not start a process to fetch WAL: %m")));
+}
+
+/* The exit of the worker does as much.  A child that has not ended yet is left to a later call. */
+static void
+cancel_backlog(void)
+{
+	job_stop(&attempt);
+	if (!job_is_idle(&attempt) || !may_have_directory)
+		return;
+	if (access(DIRECTORY, F_OK) == 0)
+		(void) rmtree(DIRECTORY, true);
+	may_have_directory = false;
+}
+
+/* Unlike rename(), link() overwrites nothing. */
+static void
+take_segments(List *history, SegmentRange missing)
+{
+	for (XLogSegNo segment = missing.begin; segment < missing.end; segment++)
+	{
+		char		name[MAXFNAMELEN];
+		char		fetched[MAXPGPATH];
+		char		path[MAXPGPATH];
+
+		XLogFileName(name, wal_files_timeline(history, segment), segment, wal_segment_size);
+		snprintf(fetched, sizeof(fetched), DIRECTORY "/%s", name);
+		snprintf(path, sizeof(path), XLOGDIR "/%s", name);
+		if (!wal_files_is_segment(fetched, segment))
+			continue;
+		stalled_at_ns = clock_now_ns() + STALL_NS;
+		if (link(fetched, path) == 0)
+		{
+			attempt.pause_ns = 0;
+			if (XLogArchivingAlways())
+				XLogArchiveNotify(name);
+			else
+				XLogArchiveForceDone(name);
+		}
+		else if (errno != EEXIST)
+			ereport(LOG,
+					(errcode_for_file_access(),
+					 errmsg("could not link file \"%s\" to \"%s\": %m", fetched, path)));
+		(void) unlink(fetched);
+	}
+}
+
+static void
+watch_attempt(List *history, SegmentRange missing)
+{
+	char		nothing;
+	bool		has_ended = job_receive(&attempt, &nothing, 1) == JOB_HAS_ENDED;
+
+	take_segments(history, missing);
+	if (has_ended || clock_now_ns() >= stalled_at_ns)
+		cancel_backlog();
+}
+
+static void
+fetch_missing(List *history, SegmentRange missing)
+{
+	PublishedState *published = palloc(sizeof(*published));
+	int32		leader;
+
+	if (!shared_state_read(published))
+		return;
+	leader = published->raft.leader_id;
+	if (attempt.is_running)
+		watch_attempt(history, missing);
+	else if (!may_have_directory && clock_now_ns() >= attempt.retry_at_ns && leader != RAFT_NO_NODE &&
+			 leader != config_node_id && published->peers[leader].advertised_port != 0)
+		begin_attempt(history, missing, published);
+
+	/* A former leader may be gone, or wait for this stream in its shutdown. */
+	if (!attempt.is_running || leader != source)
+		cancel_backlog();
+}
+
+/* These segments precede the position of replay.  Returns a sentence for the operator, or "". */
+static const char *
+watch_backlog(List *history, SegmentRange wanted)
+{
+	static SegmentRange present;	/* these need no second look */
+	static uint64 missing_since_ns = 0;
+	SegmentRange missing = wanted;
+
+	if (!attempt.is_running)
+		cancel_backlog();
+	if (wanted.begin >= present.begin)
+		missing.begin = Max(wanted.begin, present.end);
+	if (wal_files_find_missing(history, &missing) && missing_since_ns == 0)
+		missing_since_ns = clock_now_ns();
+	if (missing.begin < missing.end && clock_now_ns() - missing_since_ns >= FETCH_AFTER_NS)
+	{
+		fetch_missing(history, missing);
+		(void) wal_files_find_missing(history, &missing);
+	}
+	present.begin = wanted.begin;
+	present.end = missing.begin;
+	if (missing.begin >= missing.end)
+	{
+		missing_since_ns = 0;
+		cancel_backlog();
+		return "";
+	}
+	if (clock_now_ns() - missing_since_ns < NOTE_AFTER_NS)
+		return "";
+	return psprintf("It has yet to fetch the WAL from %X/%X to %X/%X, which is not archived: a switchover to it would leave a gap in the archive.",
+					LSN_FORMAT_ARGS((XLogRecPtr) missing.begin * wal_segment_size),
+					LSN_FORMAT_ARGS((XLogRecPtr) missing.end * wal_segment_size));
+}
+
+/* ----------
  * Standbys
  * ----------
  */
@@ -249,17 +453,126 @@ watch_standby(void)
 		(void) survey(timeline, history, &known, false);
 	surveyed = known;
 	surveyed_timeline = timeline;
-	archive_send_step(&known);
+	archive_held_step(&known);
 	kept = keep_unarchived(known.segment, replayed);
 
 	/* Without a report, nothing is known to be missing. */
 	if (known.segment == 0)
 		kept.begin = kept.end = 0;
-	backlog = archive_backlog_step(history, kept);
+	backlog = watch_backlog(history, kept);
 	if (XLogArchivingAlways())
 		problem = archive_retry_step(timeline);
 	failover_note_set(NOTE_ARCHIVE, backlog[0] != '\0' ? backlog : problem);
 	return LOOK_INTERVAL_MS;
+}
+
+/* ----------
+ * The gap: WAL that the archive may lack, and that the primary lacks too
+ *
+ * A gap passes from primary to primary, until the nodes that hold its segments have archived
+ * them.  There may be none, but a later base backup does not need that WAL.  So a gap is given
+ * up when one is taken from this server, and after a day in any case, since a backup of a standby
+ * or a snapshot cannot be seen.  Even then it never counts as archived.
+ * ----------
+ */
+
+/* There is only one gap, so that of an earlier primary is widened. */
+static void
+check_gap(List *history, XLogSegNo end)
+{
+	SegmentRange found = {progress.segment, end};
+
+	if (!wal_files_find_missing(history, &found))
+		return;
+	ereport(WARNING,
+			(errmsg("the archive may lack the WAL from %X/%X to %X/%X",
+					LSN_FORMAT_ARGS((XLogRecPtr) found.begin * wal_segment_size),
+					LSN_FORMAT_ARGS((XLogRecPtr) found.end * wal_segment_size)),
+			 errdetail("The former primary is not known to have archived it, and this server does not have it."),
+			 errhint("A node that has it will archive it.  If there is none, take a new base backup.")));
+	if (progress.gap.begin < progress.gap.end)
+	{
+		found.begin = Min(found.begin, progress.gap.begin);
+		found.end = Max(found.end, progress.gap.end);
+	}
+	progress.gap = found;
+	progress.gap_since_s = (int64) time(NULL);
+}
+
+/* A backup history file is empty at first, and has its label once it is written. */
+static bool
+is_users_backup(const char *name)
+{
+	FILE	   *file = AllocateFile(psprintf(XLOGDIR "/%s", name), "r");
+	char		line[MAXPGPATH];
+	bool		is_users = false;
+
+	if (file == NULL)
+		return false;
+	while (fgets(line, sizeof(line), file) != NULL)
+	{
+		if (strncmp(line, "LABEL: ", strlen("LABEL: ")) == 0)
+			is_users = strcmp(line, "LABEL: " ARCHIVE_CLONE_LABEL "\n") != 0;
+	}
+	FreeFile(file);
+	return is_users;
+}
+
+/* The history file of a backup stays in pg_wal until the next backup ends. */
+static bool
+is_backed_up(void)
+{
+	DIR		   *directory = AllocateDir(XLOGDIR);
+	struct dirent *entry;
+	bool		is_found = false;
+
+	while (!is_found && (entry = ReadDir(directory, XLOGDIR)) != NULL)
+	{
+		TimeLineID	timeline;
+		XLogSegNo	segment;
+
+		if (!IsBackupHistoryFileName(entry->d_name))
+			continue;
+		XLogFromFileName(entry->d_name, &timeline, &segment, wal_segment_size);
+		is_found = timeline == GetWALInsertionTimeLine() && is_users_backup(entry->d_name);
+	}
+	FreeDir(directory);
+	return is_found;
+}
+
+static void
+narrow_gap(SegmentRange *gap)
+{
+	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		uint64		count;
+		XLogSegNo	begin = peer_status_archived(&shared_state->failover.status_table, id, &count);
+
+		if (begin <= gap->begin && gap->begin < begin + count)
+			gap->begin = begin + count;
+	}
+}
+
+/* Narrow the gap, or give it up.  Returns a sentence for the operator, or "". */
+static const char *
+watch_gap(void)
+{
+	SegmentRange *gap = &progress.gap;
+
+	if (gap->begin >= gap->end)
+		return "";
+	narrow_gap(gap);
+	if (gap->begin >= gap->end)
+		ereport(LOG,
+				(errmsg("the gap in the archive is closed")));
+	else if ((int64) time(NULL) - progress.gap_since_s >= SECS_PER_DAY || is_backed_up())
+		progress.first = Max(progress.first, gap->end);
+	else
+		return psprintf("The archive may lack the WAL from %X/%X to %X/%X: take a new base backup, unless a node that has this WAL is going to archive it.",
+						LSN_FORMAT_ARGS((XLogRecPtr) gap->begin * wal_segment_size),
+						LSN_FORMAT_ARGS((XLogRecPtr) gap->end * wal_segment_size));
+	gap->begin = gap->end = 0;
+	return "";
 }
 
 /* ----------
@@ -280,7 +593,7 @@ take_over(TimeLineID timeline, List *history)
 	/* Without a report, no segment behind the first is known to be archived. */
 	if (progress.segment == 0)
 		progress.first = progress.segment = first != 0 ? first : own;
-	archive_gap_check(history, &progress, own);
+	check_gap(history, own);
 	progress.timeline = timeline;
 	progress.author = config_node_id;
 
@@ -390,8 +703,8 @@ watch_primary(void)
 	}
 	problem = archive_retry_step(timeline);
 	archive_held_settle(&progress, false, true);
-	archive_send_step(&progress);
-	gap = archive_gap_step(&progress);
+	archive_held_step(&progress);
+	gap = watch_gap();
 	failover_note_set(NOTE_ARCHIVE, problem[0] != '\0' ? problem : gap);
 	offer_comments(timeline);
 	report_progress(history);
@@ -406,7 +719,7 @@ watch_held(void)
 {
 	const ArchiveProgress unknown = {0};
 
-	archive_send_step(&unknown);
+	archive_held_step(&unknown);
 	return LOOK_INTERVAL_MS;
 }
 
@@ -428,7 +741,7 @@ archive_watch(void)
 	long		wait_ms;
 
 	if (!is_standby)
-		archive_backlog_cancel();
+		cancel_backlog();
 
 	/* A promotion is not to wait for any of this. */
 	if (!is_open && !is_standby)

@@ -21,6 +21,7 @@
 #include "failover/archive/archive_fetch.h"
 #include "failover/archive/archive_restore.h"
 #include "failover/data/timelines.h"
+#include "failover/wal/wal_fetch.h"
 #include "failover/wal/wal_files.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -38,14 +39,13 @@
 #define LOOK_INTERVAL_MS	1000
 
 static RestoreResult
-restore(const char *name, bool *has_timed_out)
+restore(const char *name, const char *path)
 {
 	uint64		deadline_ns = clock_now_ns() + wal_receiver_timeout * CLOCK_NS_PER_MS;
-	RestoreCall call;
+	Job			call = {0};
 	RestoreResult result;
 
-	*has_timed_out = false;
-	if (!archive_restore_begin(&call, name, FETCHED_FILE))
+	if (!archive_restore_begin(&call, name, path))
 		return RESTORE_FAILED;
 	do
 	{
@@ -55,8 +55,7 @@ restore(const char *name, bool *has_timed_out)
 			ereport(LOG,
 					(errmsg("restore_command for file \"%s\" did not finish within wal_receiver_timeout",
 							name)));
-			*has_timed_out = true;
-			return RESTORE_FAILED;
+			return RESTORE_RUNNING;
 		}
 		CHECK_FOR_INTERRUPTS();
 		if (ShutdownRequestPending)
@@ -70,30 +69,6 @@ restore(const char *name, bool *has_timed_out)
 		result = archive_restore_poll(&call);
 	} while (result == RESTORE_RUNNING);
 	return result;
-}
-
-/*
- * Another server may have archived a timeline of the same number.  It would have
- * archived its history file first, so a missing one is no reason for doubt.
- */
-static bool
-is_own_timeline(TimeLineID timeline)
-{
-	char		name[MAXFNAMELEN];
-	char		path[MAXPGPATH];
-	bool		has_timed_out = false;
-
-	TLHistoryFileName(name, timeline);
-	TLHistoryFilePath(path, timeline);
-	if (timeline == 1 || restore(name, &has_timed_out) == RESTORE_FAILED)
-		return !has_timed_out;
-	if (wal_files_match(FETCHED_FILE, path, -1))
-		return true;
-	ereport(WARNING,
-			(errmsg("timeline %u in the archive is not that of this cluster", timeline),
-			 errdetail("The archive's file \"%s\" differs from the leader's.", name),
-			 errhint("Move the other server's files of that timeline out of the archive.")));
-	return false;
 }
 
 /*
@@ -118,15 +93,14 @@ has_replayed_part(TimeLineID timeline, XLogSegNo segment)
 }
 
 static bool
-fetch_segment(TimeLineID timeline, XLogSegNo segment)
+fetch_segment(TimeLineID *checked, TimeLineID timeline, XLogSegNo segment)
 {
 	char		name[MAXFNAMELEN];
 	char		path[MAXPGPATH];
-	bool		has_timed_out;
 
 	XLogFileName(name, timeline, segment, wal_segment_size);
 	XLogFilePath(path, timeline, segment, wal_segment_size);
-	if (restore(name, &has_timed_out) == RESTORE_FAILED)
+	if (!wal_fetch_from_archive(restore, checked, timeline, segment, FETCHED_FILE))
 		return false;
 	if (!wal_files_is_segment(FETCHED_FILE, segment) || !has_replayed_part(timeline, segment))
 	{
@@ -174,12 +148,8 @@ archive_fetch_wal(TimeLineID timeline)
 	for (XLogSegNo segment = (XLogRecPtrIsInvalid(replayed) ? wanted : replayed) / wal_segment_size;
 		 segment <= end / wal_segment_size; segment++)
 	{
-		TimeLineID	of_segment = wal_files_timeline(history, segment);
-
-		if ((of_segment != checked && !is_own_timeline(of_segment)) ||
-			!fetch_segment(of_segment, segment))
+		if (!fetch_segment(&checked, wal_files_timeline(history, segment), segment))
 			break;
-		checked = of_segment;
 	}
 	(void) unlink(FETCHED_FILE);
 }

@@ -7,7 +7,7 @@
  * pg_wal.  So such a segment is *held*: it gets a second name in a directory of its own.
  * It is released when it is confirmed to be archived, or when a later primary reports that
  * it has the segment.  If that one lacks it, it is an *orphan*, which this server has to
- * archive itself (archive_send.h).
+ * archive itself.
  *
  * A link takes neither time nor room, and is usually gone with the successor's first
  * report.  But PostgreSQL would recycle the file.  So before a restartpoint can do that, the
@@ -30,31 +30,12 @@
 /* Of the directory in pg_wal. */
 #define HELD_DIRECTORY_NAME		"pgsql_tmp.unarchived"
 
-/* Within it, as in pg_wal: tools that archive ahead look there for ".ready" files. */
-#define HELD_STATUS_NAME		"archive_status"
-
-typedef struct HeldSegment
-{
-	const char *directory;
-	char	   *name;
-	char	   *path;
-	TimeLineID	timeline;
-	XLogSegNo	number;
-	bool		is_linked;		/* the file has another name */
-}			HeldSegment;
-
 typedef enum HeldOccasion
 {
 	HELD_AT_START,
 	HELD_AT_REJOIN,
 	HELD_OF_FOREIGN_DATA		/* at a rejoin, too */
-} HeldOccasion;
-
-/* Any process: all of them, the oldest first. */
-extern List *archive_held_list(void);
-
-/* Any process: those that this server is to archive now. */
-extern List *archive_held_orphans(const ArchiveProgress *known);
+}			HeldOccasion;
 
 /*
  * Postmaster, while the data is whole: hold the complete segments that this server has not
@@ -74,5 +55,11 @@ extern void archive_held_adopt(const ArchiveProgress *former, const ArchiveProgr
  * server last was.  "is_checkpoint": a restartpoint may follow.
  */
 extern void archive_held_settle(const ArchiveProgress *report, bool is_succeeded, bool is_checkpoint);
+
+/*
+ * Failover worker, about once a second: archive the orphans, and tell the primary how much of
+ * its gap that has closed.  Never waits for the archive.  Sets its own note.
+ */
+extern void archive_held_step(const ArchiveProgress *known);
 
 #endif							/* PG_LEADER_ARCHIVE_HELD_H */

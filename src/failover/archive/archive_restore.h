@@ -13,12 +13,7 @@
 #ifndef PG_LEADER_ARCHIVE_RESTORE_H
 #define PG_LEADER_ARCHIVE_RESTORE_H
 
-/* One run of restore_command. */
-typedef struct RestoreCall
-{
-	pid_t		child;
-	int			socket;			/* readable when the command has ended */
-} RestoreCall;
+#include "process/job.h"
 
 typedef enum RestoreResult
 {
@@ -36,16 +31,16 @@ extern bool archive_restore_is_configured(void);
  * Start to restore the file "name" to "path"; logs and returns false if it cannot.
  * The command is killed when the calling process exits.
  */
-extern bool archive_restore_begin(RestoreCall *call, const char *name, const char *path);
+extern bool archive_restore_begin(Job * call, const char *name, const char *path);
 
 /* Does not wait for the command.  Any result but RESTORE_RUNNING ends the call. */
-extern RestoreResult archive_restore_poll(RestoreCall *call);
+extern RestoreResult archive_restore_poll(Job * call);
 
 /* End a call that is still running. */
-extern void archive_restore_cancel(RestoreCall *call);
+extern void archive_restore_cancel(Job * call);
 
 /* A worker's child: run the command to its end.  The worker limits this wait. */
-extern bool archive_restore_run(const char *name, const char *path);
+extern RestoreResult archive_restore_run(const char *name, const char *path);
 
 /* Likewise another command with %f and %p. */
 extern bool archive_restore_run_other(const char *command, const char *name, const char *path);

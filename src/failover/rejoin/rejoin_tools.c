@@ -23,7 +23,7 @@
 #include "process/program.h"
 #include "failover/settings/standby_limits.h"
 #include "failover/wal/wal_end.h"
-#include "failover/archive/archive_gap.h"
+#include "failover/archive/archive.h"
 #include "miscadmin.h"
 #include "replication/walreceiver.h"
 #include "utils/guc.h"
@@ -314,7 +314,7 @@ rejoin_tools_copy(const char *directory, const char *wal_directory, List *tables
 	program_add(&basebackup, source->conninfo);
 	program_add(&basebackup, "--checkpoint=fast");
 	program_add(&basebackup, "--no-manifest");
-	program_add(&basebackup, "--label=" ARCHIVE_GAP_CLONE_LABEL);
+	program_add(&basebackup, "--label=" ARCHIVE_CLONE_LABEL);
 	foreach(cell, tablespaces)
 	{
 		program_add(&basebackup, "-T");

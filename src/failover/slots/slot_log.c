@@ -11,7 +11,6 @@
 #include "access/xloginsert.h"
 #include "config.h"
 #include "failover/slots/slot_log.h"
-#include "failover/slots/slot_marks.h"
 #include "failover/slots/slot_plugins.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
@@ -73,7 +72,7 @@ read_slots(void)
 
 	for (int i = 0; i < list.count; i++)
 	{
-		SlotMark	mark = slot_marks_get(NameStr(list.slots[i].entry.name));
+		SlotMark	mark = slot_table_get_mark(NameStr(list.slots[i].entry.name));
 
 		if (mark != SLOT_COPY)
 			list.slots[i].entry.flags |= SLOT_NEW;
@@ -139,7 +138,7 @@ log_complete(void)
 		SlotEntry	present;
 
 		if ((list.slots[i].entry.flags & SLOT_NEW) != 0 && slot_table_find(name, &present))
-			slot_marks_set_copy(name);
+			slot_table_mark_copy(name);
 	}
 	slot_table_hold(slot_table_oldest_xmin(&list));
 	return list.lsn;
@@ -176,8 +175,8 @@ withdraw(void *argument)
 
 		for (int i = 0; i < list.count; i++)
 		{
-			if (slot_marks_get(NameStr(list.slots[i].entry.name)) == SLOT_COPY)
-				slot_marks_set_own(NameStr(list.slots[i].entry.name));
+			if (slot_table_get_mark(NameStr(list.slots[i].entry.name)) == SLOT_COPY)
+				slot_table_mark_own(NameStr(list.slots[i].entry.name));
 		}
 		list.count = 0;
 		log_and_store(&list);

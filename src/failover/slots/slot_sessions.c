@@ -21,7 +21,6 @@
 #include "config.h"
 #include "failover/commit/walsenders.h"
 #include "failover/slots/slot_log.h"
-#include "failover/slots/slot_marks.h"
 #include "failover/slots/slot_sessions.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
@@ -80,7 +79,7 @@ check_left_slot(const char *name)
 			 errdetail("It has not followed what its consumer has received from other nodes."),
 			 is_unsafe ? errhint("Drop the slot and initialize its consumer again.  With pg_leader.failover_slots, slots follow the primary.") :
 			 errhint("With pg_leader.failover_slots, slots follow the primary.")));
-	slot_marks_set_own(name);
+	slot_table_mark_own(name);
 }
 
 static void
@@ -139,7 +138,7 @@ slot_sessions_check_use(void)
 		(MyReplicationSlot == checked_slot && GetCurrentStatementStartTimestamp() == checked_statement))
 		return;
 	name = NameStr(MyReplicationSlot->data.name);
-	mark = slot_marks_get(name);
+	mark = slot_table_get_mark(name);
 	if (mark == SLOT_COPY && RecoveryInProgress())
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

@@ -10,11 +10,20 @@
 #include <unistd.h>
 
 #include "access/transam.h"
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "access/xlogrecovery.h"
+#include "catalog/pg_control.h"
+#include "common/controldata_utils.h"
+#include "common/server_files.h"
+#include "failover/data/timelines.h"
 #include "failover/slots/slot_table.h"
-#include "process/whole_file.h"
+#include "failover/wal/rejoin_history.h"
 #include "miscadmin.h"
 #include "pgstat.h"
+#include "process/whole_file.h"
 #include "replication/slot.h"
+#include "storage/fd.h"
 #include "utils/timestamp.h"
 
 ErrorData *
@@ -422,4 +431,119 @@ slot_table_write_snapshot(const ListedSlot *slot)
 
 	if (slot->entry.snapshot_size > 0 && access(path, F_OK) != 0)
 		whole_file_write(path, slot->snapshot, slot->entry.snapshot_size);
+}
+
+/* ----------
+ * Marks
+ *
+ * The mark is a file in the slot's directory, so it goes when the slot does.  It holds
+ * "copy", or the number of the last timeline on which the slot was a primary's.
+ * ----------
+ */
+
+#define SLOT_DIRECTORY		"pg_replslot"
+
+static char *
+mark_path(const char *name)
+{
+	return psprintf(SLOT_DIRECTORY "/%s/" SLOT_MARK_FILE, name);
+}
+
+/* 0: it has none, or that is not known. */
+static TimeLineID
+parent_of(TimeLineID timeline)
+{
+	RejoinHistory history;
+
+	if (!rejoin_history_read(XLOGDIR, timeline, &history) || history.count < 2)
+		return 0;
+	return history.entries[history.count - 2].tli;
+}
+
+static SlotMark
+read_mark(const char *name, TimeLineID present, bool is_primary)
+{
+	size_t		size;
+	const char *bytes = whole_file_read(mark_path(name), &size);
+	const char *text;
+	TimeLineID	timeline;
+
+	if (bytes == NULL)
+		return SLOT_OWN;
+	text = pnstrdup(bytes, size);
+	if (strcmp(text, SLOT_COPY_MARK) == 0)
+		return SLOT_COPY;
+	timeline = (TimeLineID) strtoul(text, NULL, 10);
+	return timeline >= present || (is_primary && timeline == parent_of(present)) ? SLOT_FORMER : SLOT_LEFT;
+}
+
+SlotMark
+slot_table_get_mark(const char *name)
+{
+	TimeLineID	timeline;
+
+	if (!RecoveryInProgress())
+		return read_mark(name, GetWALInsertionTimeLine(), true);
+	(void) GetXLogReplayRecPtr(&timeline);
+	return read_mark(name, timeline, false);
+}
+
+static void
+write_mark(const char *name, const char *text)
+{
+	whole_file_write(mark_path(name), text, strlen(text));
+}
+
+void
+slot_table_mark_copy(const char *name)
+{
+	write_mark(name, SLOT_COPY_MARK);
+}
+
+void
+slot_table_mark_own(const char *name)
+{
+	const char *path = mark_path(name);
+
+	if (access(path, F_OK) == 0)
+		(void) durable_unlink(path, ERROR);
+}
+
+static List *
+list_slots(void)
+{
+	DIR		   *directory = AllocateDir(SLOT_DIRECTORY);
+	const struct dirent *entry;
+	List	   *names = NIL;
+
+	while ((entry = ReadDirExtended(directory, SLOT_DIRECTORY, DEBUG1)) != NULL)
+	{
+		if (strchr(entry->d_name, '.') == NULL &&
+			access(psprintf(SLOT_DIRECTORY "/%s/state", entry->d_name), F_OK) == 0)
+			names = lappend(names, pstrdup(entry->d_name));
+	}
+	FreeDir(directory);
+	return names;
+}
+
+void
+slot_table_mark_former(void)
+{
+	bool		is_sound;
+	DBState		state = get_controlfile(DataDir, &is_sound)->state;
+	TimeLineID	timeline;
+	ListCell   *cell;
+
+	if (state != DB_IN_PRODUCTION && state != DB_SHUTDOWNING && state != DB_SHUTDOWNED &&
+		state != DB_IN_CRASH_RECOVERY)
+		return;
+	timeline = timelines_of_data();
+	foreach(cell, list_slots())
+	{
+		const char *name = lfirst(cell);
+		SlotMark	mark = read_mark(name, timeline, true);
+
+		if (mark == SLOT_OWN || mark == SLOT_FORMER)
+			write_mark(name, psprintf("%u\n", timeline));
+	}
 }

@@ -76,4 +76,30 @@ extern bool slot_table_read_snapshot(ListedSlot *slot);
 /* Durably, unless that file exists. */
 extern void slot_table_write_snapshot(const ListedSlot *slot);
 
+/* Where a slot of this server comes from. */
+typedef enum SlotMark
+{
+	SLOT_OWN,					/* made on this server, in its present role */
+	SLOT_COPY,					/* listed in WAL; on a standby, replay owns it */
+	SLOT_FORMER,				/* of this server as the last primary */
+	SLOT_LEFT					/* likewise, but another primary has followed */
+} SlotMark;
+
+/* The functions for marks raise errors if a file cannot be read or written. */
+
+/* Once recovery has begun. */
+extern SlotMark slot_table_get_mark(const char *name);
+
+static inline bool
+slot_table_is_left(const char *name)
+{
+	return slot_table_get_mark(name) == SLOT_LEFT;
+}
+
+extern void slot_table_mark_copy(const char *name);
+extern void slot_table_mark_own(const char *name);
+
+/* Postmaster, before pg_control changes: if this was a primary, mark its slots so. */
+extern void slot_table_mark_former(void);
+
 #endif							/* PG_LEADER_SLOT_TABLE_H */

@@ -9,22 +9,30 @@
  */
 #include "postgres.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
+#include "access/heapam_xlog.h"
+#include "access/rewriteheap.h"
 #include "access/timeline.h"
 #include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "access/xlogreader.h"
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "config.h"
+#include "failover/archive/archive_restore.h"
 #include "failover/data/other_nodes.h"
-#include "failover/slots/slot_marks.h"
-#include "failover/slots/slot_repair.h"
+#include "failover/rejoin/rejoin_checks.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
 #include "failover/slots/slot_wal.h"
+#include "failover/wal/wal_fetch.h"
+#include "failover/wal/wal_files.h"
 #include "process/job.h"
 #include "replication/slot.h"
 #include "report/diagnosis.h"
+#include "storage/fd.h"
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
 
@@ -42,6 +50,45 @@
 #define LONGEST_PAUSE_NS	(60 * CLOCK_NS_PER_S)
 
 #define STATUS_TABLE	(&shared_state->failover.status_table)
+
+/* pg_rewind does not copy what has such a name, and removes it from its target. */
+#define DIRECTORY			XLOGDIR "/pgsql_tmp.slots"
+#define FIRST_FILE			DIRECTORY "/first"
+#define NEXT_FILE			DIRECTORY "/next"
+#define COPIED_FILE			DIRECTORY "/copied"
+
+#define REPORT_INTERVAL_NS	(100 * CLOCK_NS_PER_MS)
+#define BYTES_PER_MB		((uint64) 1024 * 1024)
+
+typedef struct SlotNeed
+{
+	XLogRecPtr	restart_lsn;
+	bool		is_logical;
+} SlotNeed;
+
+typedef struct RepairJob
+{
+	uint64		system_identifier;
+	List	   *history;		/* of this server's timeline */
+	XLogRecPtr	end;			/* of its replayed or flushed WAL */
+	SlotNeed   *needs;
+	int			need_count;
+	WalSource  *sources;
+	int			source_count;
+	int			first_source;	/* the one to ask first */
+} RepairJob;
+
+/* Sent whenever there is progress. */
+typedef struct RepairReport
+{
+	bool		is_fetching;	/* a segment was missing */
+	int32		source;			/* the node that it reads from, if any */
+	XLogSegNo	present_from;	/* it has found no gap from here on */
+
+	bool		is_final;
+	XLogRecPtr	complete_from;	/* slots that begin here or later have all */
+	char		failure[SHARED_NOTE_SIZE];	/* why others do not; or empty */
+} RepairReport;
 
 typedef enum SlotState
 {
@@ -83,7 +130,354 @@ is_pending(const WatchedSlot *slot)
 }
 
 /* ----------
- * The slots
+ * The child
+ *
+ * The slot that is least behind comes first.  Its segments are fetched from the oldest on,
+ * so no room is wasted if that one is lost.  But the oldest enters pg_wal last: without
+ * the mapping files, a logical consumer would decode with the wrong catalog rows.
+ *
+ * It may be killed at any time, and has no shared memory.  It fills in its own "report".
+ * ----------
+ */
+
+static const RepairJob *job;
+static int	worker_socket;
+static int	present_source;
+
+/* The segment that waits in FIRST_FILE; 0: none. */
+static XLogSegNo withheld = 0;
+
+static void
+send_report(void)
+{
+	if (!child_process_send(worker_socket, &report, sizeof(report)))
+		_exit(0);
+}
+
+static void
+report_progress(void)
+{
+	static uint64 sent_ns = 0;
+
+	if (clock_now_ns() - sent_ns < REPORT_INTERVAL_NS)
+		return;
+	sent_ns = clock_now_ns();
+	send_report();
+}
+
+static void
+segment_path(char path[MAXPGPATH], XLogSegNo segment)
+{
+	if (segment == withheld)
+		strlcpy(path, FIRST_FILE, MAXPGPATH);
+	else
+		XLogFilePath(path, wal_files_timeline(job->history, segment), segment, wal_segment_size);
+	report_progress();
+}
+
+static bool
+has_segment(XLogSegNo segment)
+{
+	char		path[MAXPGPATH];
+
+	segment_path(path, segment);
+	return wal_files_is_segment_of(path, segment, job->system_identifier);
+}
+
+static void
+install_segment(const char *fetched, XLogSegNo segment)
+{
+	if (!wal_files_write_forks(job->history, segment, fetched, COPIED_FILE))
+		ereport(ERROR,
+				(errmsg("could not write the files of the timelines that end in a fetched segment")));
+	(void) wal_files_install(fetched, wal_files_timeline(job->history, segment), segment, ERROR);
+}
+
+static void
+remove_directory(void)
+{
+	if (access(DIRECTORY, F_OK) == 0)
+		(void) rmtree(DIRECTORY, true);
+}
+
+/* ----------
+ * The child: sources
+ * ----------
+ */
+
+/* Returns why that source does not supply it, or NULL.  After the members comes the archive. */
+static const char *
+ask_source(int index, XLogSegNo segment, const char *path)
+{
+	static TimeLineID checked = 0;
+	TimeLineID	timeline = wal_files_timeline(job->history, segment);
+	const char *error = NULL;
+
+	report.source = index < job->source_count ? job->sources[index].probe.node_id : RAFT_NO_NODE;
+	send_report();
+	if (index < job->source_count)
+		error = wal_fetch_from_node(&job->sources[index], timeline, segment, path, report_progress);
+	else if (!wal_fetch_from_archive(archive_restore_run, &checked, timeline, segment, path))
+		error = "restore_command has failed";
+	if (error == NULL && !wal_files_is_segment_of(path, segment, job->system_identifier))
+		error = "the file is not that segment";
+	if (error == NULL)
+		return NULL;
+	wal_fetch_close();
+	return report.source == RAFT_NO_NODE ? psprintf("archive: %s", error) :
+		psprintf("node %d: %s", report.source, error);
+}
+
+/* The source of the last segment probably has the next one, too. */
+static void
+fetch_segment(XLogSegNo segment, const char *path)
+{
+	int			count = job->source_count + archive_restore_is_configured();
+	char		name[MAXFNAMELEN];
+	const char *errors[RAFT_MAX_NODES + 1];
+	StringInfoData text;
+
+	for (int i = 0; i < count; i++)
+	{
+		errors[present_source] = ask_source(present_source, segment, path);
+		if (errors[present_source] == NULL)
+			return;
+		present_source = (present_source + 1) % count;
+	}
+	XLogFileName(name, wal_files_timeline(job->history, segment), segment, wal_segment_size);
+	initStringInfo(&text);
+	for (int i = 0; i < count; i++)
+		appendStringInfo(&text, "%s%s", i > 0 ? "; " : "", errors[i]);
+	ereport(ERROR,
+			(errmsg("no other node supplies segment %s (%s)", name, count > 0 ? text.data : "none is available")));
+}
+
+/* ----------
+ * The child: one slot
+ * ----------
+ */
+
+static void
+check_room(XLogSegNo first, uint64 missing)
+{
+	if (max_slot_wal_keep_size_mb >= 0 &&
+		job->end / wal_segment_size - first > max_slot_wal_keep_size_mb * BYTES_PER_MB / wal_segment_size)
+		ereport(ERROR,
+				(errmsg("the slot is further behind than max_slot_wal_keep_size")));
+	if (missing * wal_segment_size > wal_files_room(XLOGDIR, 0))
+		ereport(ERROR,
+				(errmsg("the disk of pg_wal is short of space")));
+}
+
+/* Fetch what is missing from that segment up to report.present_from. */
+static void
+fetch_segments(XLogSegNo first)
+{
+	uint64		missing = 0;
+
+	while (report.present_from > first && has_segment(report.present_from - 1))
+		report.present_from--;
+	for (XLogSegNo segment = first; segment < report.present_from; segment++)
+		missing += !has_segment(segment);
+	if (missing == 0)
+		return;
+	report.is_fetching = true;
+	check_room(first, missing);
+	if (MakePGDirectory(DIRECTORY) != 0 && errno != EEXIST)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not create directory \"%s\": %m", DIRECTORY)));
+	for (XLogSegNo segment = first; segment < report.present_from; segment++)
+	{
+		if (has_segment(segment))
+			continue;
+		fetch_segment(segment, withheld == 0 ? FIRST_FILE : NEXT_FILE);
+		if (withheld == 0)
+			withheld = segment;
+		else
+			install_segment(NEXT_FILE, segment);
+	}
+	wal_fetch_close();
+	ereport(LOG,
+			(errmsg("fetched the WAL from %X/%X to %X/%X for a replication slot",
+					LSN_FORMAT_ARGS((XLogRecPtr) withheld * wal_segment_size),
+					LSN_FORMAT_ARGS((XLogRecPtr) report.present_from * wal_segment_size))));
+	report.source = RAFT_NO_NODE;
+	report.present_from = first;
+}
+
+/* ----------
+ * The child: the files of pg_logical/mappings
+ *
+ * Logical decoding needs them to read a catalog that VACUUM FULL or CLUSTER has rewritten.
+ * A restartpoint removes them unless a logical slot holds them, so a copy that was made
+ * late may lack some.  But all of their contents are in the WAL that the slot needs anyway.
+ * ----------
+ */
+
+typedef struct MappingScan
+{
+	XLogRecPtr	end;
+	bool		is_at_end;
+	XLogSegNo	segment;
+	int			fd;				/* of that segment; -1: none is open */
+} MappingScan;
+
+/* A primary may have flushed only part of its last record. */
+static int
+read_page(XLogReaderState *reader, XLogRecPtr page, int needed, XLogRecPtr record, char *buffer)
+{
+	MappingScan *scan = reader->private_data;
+	char		path[MAXPGPATH];
+
+	scan->is_at_end = page + needed > scan->end;
+	if (scan->is_at_end)
+		return -1;
+	if (scan->fd < 0 || scan->segment != page / wal_segment_size)
+	{
+		if (scan->fd >= 0)
+			(void) CloseTransientFile(scan->fd);
+		scan->segment = page / wal_segment_size;
+		segment_path(path, scan->segment);
+		scan->fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
+	}
+	if (scan->fd < 0 || pread(scan->fd, buffer, XLOG_BLCKSZ, XLogSegmentOffset(page, wal_segment_size)) != XLOG_BLCKSZ)
+		return -1;
+	return (int) Min(XLOG_BLCKSZ, scan->end - page);
+}
+
+/*
+ * As heap_xlog_logical_rewrite(), but the file is not truncated: replay may have added
+ * to it.  The next checkpoint syncs it, and a start before that repeats this.
+ */
+static void
+write_mappings(XLogReaderState *reader, const xl_heap_rewrite_mapping *record)
+{
+	ssize_t		length = record->num_mappings * sizeof(LogicalRewriteMappingData);
+	char		path[MAXPGPATH];
+	int			fd;
+
+	snprintf(path, sizeof(path), "pg_logical/mappings/" LOGICAL_REWRITE_FORMAT,
+			 record->mapped_db, record->mapped_rel, LSN_FORMAT_ARGS(record->start_lsn),
+			 record->mapped_xid, XLogRecGetXid(reader));
+	fd = OpenTransientFile(path, O_WRONLY | O_CREAT | PG_BINARY);
+
+	/* A short write sets none. */
+	if (fd >= 0)
+		errno = ENOSPC;
+	if (fd < 0 || pwrite(fd, record + 1, length, record->offset) != length)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not write file \"%s\": %m", path)));
+	(void) CloseTransientFile(fd);
+}
+
+/* "begin" is a logical slot's restart_lsn; "end" is replayed or flushed.  Can run beside replay. */
+static void
+rebuild_mappings(XLogRecPtr begin, XLogRecPtr end)
+{
+	MappingScan scan = {.end = end,.fd = -1};
+	XLogReaderRoutine routine = {.page_read = read_page};
+	XLogReaderState *reader;
+	char	   *error = NULL;
+
+	if (begin >= end)
+		return;
+	reader = XLogReaderAllocate(wal_segment_size, NULL, &routine, &scan);
+	if (reader == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OUT_OF_MEMORY),
+				 errmsg("out of memory")));
+	XLogBeginRead(reader, begin);
+	while (XLogReadRecord(reader, &error) != NULL)
+	{
+		if (XLogRecGetRmid(reader) == RM_HEAP2_ID && (XLogRecGetInfo(reader) & XLOG_HEAP_OPMASK) == XLOG_HEAP2_REWRITE)
+			write_mappings(reader, (const xl_heap_rewrite_mapping *) XLogRecGetData(reader));
+	}
+	if (!scan.is_at_end)
+		ereport(ERROR,
+				(errcode(ERRCODE_DATA_CORRUPTED),
+				 errmsg("could not read WAL at %X/%X: %s", LSN_FORMAT_ARGS(reader->EndRecPtr),
+						error != NULL ? error : "its file cannot be read")));
+	if (scan.fd >= 0)
+		(void) CloseTransientFile(scan.fd);
+	XLogReaderFree(reader);
+}
+
+/* ----------
+ * The child: all slots
+ * ----------
+ */
+
+/* The newest first. */
+static int
+compare_needs(const void *one, const void *other)
+{
+	const SlotNeed *a = one;
+	const SlotNeed *b = other;
+	XLogSegNo	a_segment = a->restart_lsn / wal_segment_size;
+	XLogSegNo	b_segment = b->restart_lsn / wal_segment_size;
+
+	return (a_segment < b_segment) - (a_segment > b_segment);
+}
+
+/* Slots that begin in the same segment are completed together. */
+static void
+complete_slots(void)
+{
+	XLogRecPtr	mapped_from = job->end;
+
+	qsort(job->needs, job->need_count, sizeof(SlotNeed), compare_needs);
+	for (int i = 0; i < job->need_count;)
+	{
+		XLogSegNo	first = job->needs[i].restart_lsn / wal_segment_size;
+		XLogRecPtr	logical = mapped_from;
+
+		for (; i < job->need_count && job->needs[i].restart_lsn / wal_segment_size == first; i++)
+		{
+			if (job->needs[i].is_logical)
+				logical = Min(logical, job->needs[i].restart_lsn);
+		}
+		fetch_segments(first);
+		rebuild_mappings(logical, mapped_from);
+		mapped_from = logical;
+		if (withheld != 0)
+			install_segment(FIRST_FILE, withheld);
+		withheld = 0;
+		report.complete_from = first * wal_segment_size;
+	}
+}
+
+static void
+run_child(int socket, const void *argument)
+{
+	MemoryContext context = CurrentMemoryContext;
+
+	wal_files_begin_child();
+	job = argument;
+	worker_socket = socket;
+	present_source = job->first_source;
+	report.source = RAFT_NO_NODE;
+	report.present_from = job->end / wal_segment_size;
+	report.complete_from = PG_UINT64_MAX;
+	PG_TRY();
+	{
+		complete_slots();
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(context);
+		rejoin_checks_copy_text(report.failure, CopyErrorData()->message, sizeof(report.failure));
+		FlushErrorState();
+	}
+	PG_END_TRY();
+	wal_fetch_close();
+	report.is_final = true;
+	send_report();
+}
+
+/* ----------
+ * The worker: the slots
  * ----------
  */
 
@@ -118,7 +512,7 @@ read_slots(void *argument)
 			continue;
 		if (known != NULL)
 			*slot = *known;
-		else if (slot_marks_get(NameStr(entry->name)) == SLOT_COPY)
+		else if (slot_table_get_mark(NameStr(entry->name)) == SLOT_COPY)
 		{
 			slot->since_ns = clock_now_ns();
 			job_retry_now(&attempt);
@@ -147,7 +541,7 @@ has_passed_gap(const WatchedSlot *slot)
 }
 
 /* ----------
- * One attempt
+ * The worker: one attempt
  * ----------
  */
 
@@ -164,17 +558,17 @@ can_be_source(const Turn *turn, int32 id)
 
 /* Each attempt begins with another one, or a node that hangs would hide the rest. */
 static void
-list_sources(const Turn *turn, RepairJob *job)
+list_sources(const Turn *turn, RepairJob *repair)
 {
 	static uint32 attempts = 0;
 
-	job->sources = palloc(members_count() * sizeof(WalSource));
+	repair->sources = palloc(members_count() * sizeof(WalSource));
 	for (int32 id = 0; id < members_count(); id++)
 	{
 		if (can_be_source(turn, id))
-			slot_download_prepare(&job->sources[job->source_count++], &turn->published, id);
+			wal_fetch_prepare(&repair->sources[repair->source_count++], &turn->published, id, "pg_leader slots");
 	}
-	job->first_source = (int) (attempts++ % Max(job->source_count, 1));
+	repair->first_source = (int) (attempts++ % Max(repair->source_count, 1));
 }
 
 static void
@@ -197,28 +591,28 @@ end_attempt(const char *reason)
 static void
 begin_attempt(const Turn *turn)
 {
-	RepairJob	job = {.system_identifier = GetSystemIdentifier()};
+	RepairJob	repair = {.system_identifier = GetSystemIdentifier()};
 	const ChildPlan plan = {
 		.title = "slot repair",
 		.end = CHILD_ENDS_AT_ONCE,
 		.output_fd = STDERR_FILENO,
-		.run = slot_repair_run,
-		.argument = &job
+		.run = run_child,
+		.argument = &repair
 	};
 	TimeLineID	timeline;
 
-	job.end = RecoveryInProgress() ? GetXLogReplayRecPtr(&timeline) : GetFlushRecPtr(&timeline);
-	job.history = readTimeLineHistory(timeline);
-	job.needs = palloc(slot_count * sizeof(SlotNeed));
+	repair.end = RecoveryInProgress() ? GetXLogReplayRecPtr(&timeline) : GetFlushRecPtr(&timeline);
+	repair.history = readTimeLineHistory(timeline);
+	repair.needs = palloc(slot_count * sizeof(SlotNeed));
 	for (int i = 0; i < slot_count; i++)
 	{
 		if (slots[i].state != SLOT_UNCHECKED)
 			continue;
 		slots[i].state = SLOT_CHECKING;
 		slots[i].checked_from = slots[i].need.restart_lsn;
-		job.needs[job.need_count++] = slots[i].need;
+		repair.needs[repair.need_count++] = slots[i].need;
 	}
-	list_sources(turn, &job);
+	list_sources(turn, &repair);
 	memset(&report, 0, sizeof(report));
 	report.source = RAFT_NO_NODE;
 	report.complete_from = PG_UINT64_MAX;
@@ -281,7 +675,7 @@ watch_attempt(const Turn *turn)
 }
 
 /* ----------
- * What is reported
+ * The worker: what is reported
  * ----------
  */
 
@@ -349,7 +743,7 @@ publish(uint64 now_ns)
 }
 
 /* ----------
- * Each turn
+ * The worker: each turn
  * ----------
  */
 
@@ -413,7 +807,7 @@ slot_wal_watch(const Turn *turn)
 		return TURN_IDLE_MS;
 	if (is_idle && !is_cleaned)
 	{
-		slot_repair_clean();
+		remove_directory();
 		is_cleaned = true;
 	}
 	if (turn->now_ns >= due_ns)

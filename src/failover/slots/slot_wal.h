@@ -5,8 +5,9 @@
  *
  * A copy can be older than the server's WAL: after a clone or a restore, or if the copy
  * was made late.  So each copy is checked once per start, and repaired if need be, by a
- * child process (slot_repair.h).  Until then "note" names the slot, and the node is the
- * last choice as a successor.
+ * child process.  That fetches missing segments from other members or from the archive, and
+ * rebuilds the mapping files of logical slots.  Until then "note" names the slot, and the
+ * node is the last choice as a successor.
  *
  * Failover worker only.  It never waits for the child.
  *

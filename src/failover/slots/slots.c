@@ -13,7 +13,6 @@
 #include "config.h"
 #include "failover/slots/slot_copies.h"
 #include "failover/slots/slot_log.h"
-#include "failover/slots/slot_marks.h"
 #include "failover/slots/slot_sessions.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
@@ -39,7 +38,7 @@ slots_request(void)
 static void
 note_primary(void *argument)
 {
-	slot_marks_note_primary();
+	slot_table_mark_former();
 }
 
 /* A full disk must not keep the server from starting. */
@@ -77,13 +76,13 @@ find_unused_slots(void *argument)
 
 		if (slot_table_is_active(name))
 			continue;
-		if (slot_marks_is_left(name))
+		if (slot_table_is_left(name))
 		{
 			*sentence = psprintf("Replication slot \"%s\" was left here when another node became the primary, and may hold WAL: drop it.",
 								 name);
 			return;
 		}
-		if (!config_failover_slots && RecoveryInProgress() && slot_marks_get(name) == SLOT_COPY)
+		if (!config_failover_slots && RecoveryInProgress() && slot_table_get_mark(name) == SLOT_COPY)
 			*sentence = "After a failover to this node, replication slots would no longer be copied: turn on pg_leader.failover_slots here, too.";
 		if (is_forgotten(&list.slots[i].entry))
 			*sentence = psprintf("Inactive replication slot \"%s\" holds more WAL than max_wal_size on every node: drop it, or set max_slot_wal_keep_size.",

@@ -1,10 +1,35 @@
 /*-------------------------------------------------------------------------
  *
  * slots.h
- *		Replication slots that follow the primary: what the rest of failover calls.
+ *		Replication slots that follow the primary.
  *
- * The primary writes its slots to WAL (slot_log.h), and replay copies them (slot_copies.h).
- * Only the primary's pg_leader.failover_slots counts.
+ * PostgreSQL does not replicate slots, and its own synchronization (17 and later) needs a fixed
+ * primary.  Here the slots travel in the WAL, so each standby has them as of the position that
+ * it has replayed, and whichever node is elected can serve their consumers.  Only the primary's
+ * pg_leader.failover_slots counts.
+ *
+ * On the primary, the failover worker logs a list of the slots as a logical message of no
+ * database (slot_log.h; slot_list.h has the format).  A complete list, with each logical slot's
+ * snapshot file, is logged when more than positions have changed, and after each checkpoint.  A
+ * session that creates or drops a slot logs the list itself, and waits for a majority before
+ * it answers (slot_sessions.h).  The primary keeps the catalog rows that the last list needs
+ * until the next one is logged, so any prefix of the WAL has valid slots.
+ *
+ * On a standby, the startup process makes real slots of the list, the *copies* (slot_copies.h).
+ * They keep WAL as any slot does, but walsenders refuse them until the promotion.  Replay never
+ * fails because of a copy: the failover worker tries again what has failed, and checks that the
+ * output plugins would work here (slot_plugins.h).
+ *
+ * Base backups and pg_rewind leave out pg_replslot.  So the last complete list is also in a file
+ * that they copy (slot_store.h).  A copy that is made from it can be older than the server's WAL;
+ * a child of the failover worker then fetches what is missing (slot_wal.h).  While a node lacks a
+ * copy or its WAL, "note" says so, and the node is the last choice as a successor.
+ *
+ * A mark in each slot's directory tells copies from the server's own slots (slot_table.h).
+ * Before recovery, the postmaster marks those of a former primary, so that one that was never
+ * copied does not pass for a slot of the present primary.
+ *
+ * The rest of failover calls the functions below.
  *
  *-------------------------------------------------------------------------
  */

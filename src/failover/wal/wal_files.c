@@ -191,17 +191,15 @@ wal_files_copy(const char *source_path, const char *path, int length)
 	return is_copied;
 }
 
-/* A link would not do: files are recycled. */
-static void
-write_fork(const char *name, const char *source_path, int length)
+bool
+wal_files_install(const char *path, TimeLineID timeline, XLogSegNo segment, int elevel)
 {
-	bool		is_copied = wal_files_copy(source_path, NEW_FORK_FILE, length);
+	char		name[MAXFNAMELEN];
 
 	/* The status comes first, or a checkpoint would have the file archived. */
-	if (is_copied)
-		XLogArchiveForceDone(name);
-	if (!is_copied || durable_rename(NEW_FORK_FILE, psprintf(XLOGDIR "/%s", name), LOG) != 0)
-		(void) unlink(NEW_FORK_FILE);
+	XLogFileName(name, timeline, segment, wal_segment_size);
+	XLogArchiveForceDone(name);
+	return durable_rename(path, psprintf(XLOGDIR "/%s", name), elevel) == 0;
 }
 
 /*
@@ -210,7 +208,33 @@ write_fork(const char *name, const char *source_path, int length)
  * archives renames it to ".partial" when it is promoted, and a base backup has only the
  * last timeline's.  A standby or pg_receivewal that has missed two changes of primary
  * would be told that the segment was removed, although a later file has the same WAL.
+ *
+ * A link would not do: files are recycled.
  */
+bool
+wal_files_write_forks(List *history, XLogSegNo segment, const char *source, const char *new_file)
+{
+	ListCell   *cell;
+
+	foreach(cell, history)
+	{
+		const TimeLineHistoryEntry *entry = lfirst(cell);
+		char		path[MAXPGPATH];
+
+		XLogFilePath(path, entry->tli, segment, wal_segment_size);
+		if (entry->begin / wal_segment_size != segment || entry->tli >= wal_files_timeline(history, segment) ||
+			access(path, F_OK) == 0)
+			continue;
+		if (!wal_files_copy(source, new_file, (int) (entry->end % wal_segment_size)) ||
+			!wal_files_install(new_file, entry->tli, segment, LOG))
+		{
+			(void) unlink(new_file);
+			return false;
+		}
+	}
+	return true;
+}
+
 void
 wal_files_complete_forks(TimeLineID timeline)
 {
@@ -221,14 +245,12 @@ wal_files_complete_forks(TimeLineID timeline)
 	{
 		const TimeLineHistoryEntry *entry = lfirst(cell);
 		XLogSegNo	segment = entry->begin / wal_segment_size;
-		char		name[MAXFNAMELEN];
 		char		source[MAXPGPATH];
 
 		if (entry->tli == timeline || entry->end / wal_segment_size != segment)
 			continue;
-		XLogFileName(name, entry->tli, segment, wal_segment_size);
 		XLogFilePath(source, wal_files_timeline(history, segment), segment, wal_segment_size);
-		if (access(psprintf(XLOGDIR "/%s", name), F_OK) != 0 && wal_files_is_segment(source, segment))
-			write_fork(name, source, (int) (entry->end % wal_segment_size));
+		if (wal_files_is_segment(source, segment))
+			(void) wal_files_write_forks(history, segment, source, NEW_FORK_FILE);
 	}
 }

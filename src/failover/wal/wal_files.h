@@ -1,9 +1,30 @@
 /*-------------------------------------------------------------------------
  *
  * wal_files.h
- *		The segments in pg_wal: their names, their checks, and the room for them.
+ *		The WAL that a member keeps, fetches and examines; here, its files.
  *
- * "history" is a result of readTimeLineHistory().
+ * PostgreSQL keeps the WAL that the server itself needs.  But any member can be the next
+ * primary, and then has to supply the other members, the archive and the replication slots.
+ * The files of this folder see to that:
+ *
+ * wal_retention.h  The failover worker decides once a second from where on WAL is kept, and
+ *                  moves a replication slot there (wal_slot.h).  wal_files_room() limits
+ *                  that, and all else that takes room for WAL.
+ * wal_fetch.h      A segment that is missing all the same is fetched from another member or
+ *                  from the archive: by the walreceiver if replay needs it, and by a child
+ *                  of the failover worker if the archive or a slot does.
+ * wal_tail.h       Before a promotion and after a start, the failover worker reads what was
+ *                  received but not replayed, to tell an incomplete record from damage.
+ * spare_segment.h  The failover worker keeps an empty segment ready, which the walreceiver
+ *                  or a promotion takes for the next timeline.
+ * rejoin_history.h Any process compares timeline histories; wal_end.h says where a primary's
+ *                  WAL ends.
+ *
+ * Timelines are terms, so a segment often has files under several of them.  Only the one of its
+ * last byte is complete.  A file's name proves nothing, since PostgreSQL recycles files, so its
+ * header is checked before it is used.
+ *
+ * Any process may call the functions below.  "history" is a result of readTimeLineHistory().
  *
  *-------------------------------------------------------------------------
  */
@@ -59,10 +80,16 @@ extern bool wal_files_copy(const char *source_path, const char *path, int length
  */
 extern uint64 wal_files_room(const char *path, uint64 reusable);
 
+/* Durably make that file a segment of pg_wal, which this server's archiver is to leave alone. */
+extern bool wal_files_install(const char *path, TimeLineID timeline, XLogSegNo segment, int elevel);
+
 /*
- * After a promotion to that timeline: write the missing files of timelines that begin and
- * end in one segment.  Failures are logged.
+ * Write the missing files of the timelines that begin and end in that segment, from its
+ * complete file, and by way of "new_file".  Logs and returns false if it cannot.
  */
+extern bool wal_files_write_forks(List *history, XLogSegNo segment, const char *source, const char *new_file);
+
+/* After a promotion to that timeline: the same for all segments of pg_wal. */
 extern void wal_files_complete_forks(TimeLineID timeline);
 
 #endif							/* PG_LEADER_WAL_FILES_H */

@@ -26,10 +26,9 @@
 #include "common/server_files.h"
 #include "error_fixture.h"
 #include "failover/archive/archive_held.h"
-#include "failover/archive/archive_send.h"
 #include "failover/archive/archive.h"
-#include "failover/archive/archive_gap.h"
 #include "failover/archive/archive_retry.h"
+#include "failover/wal/wal_fetch.h"
 #include "failover/wal/wal_retention.h"
 #include "files_fixture.h"
 #include "process/child_process.h"
@@ -52,9 +51,6 @@ static int	fetches;
  * ----------
  */
 
-static char conninfo[] = "user=rep";
-char	   *PrimaryConnInfo = conninfo;
-char		my_exec_path[MAXPGPATH];
 int			wal_segment_size = SEGMENT_SIZE;
 int			max_slot_wal_keep_size_mb = -1;
 int			max_wal_size_mb = 1024;
@@ -167,7 +163,7 @@ archive_held_settle(const ArchiveProgress *report, bool is_succeeded, bool is_ch
 }
 
 void
-archive_send_step(const ArchiveProgress *known)
+archive_held_step(const ArchiveProgress *known)
 {
 }
 
@@ -188,6 +184,30 @@ const char *
 archive_retry_step(TimeLineID timeline)
 {
 	return "";
+}
+
+void
+wal_fetch_prepare(WalSource *source, const PublishedState *published, int32 node_id,
+				  const char *application_name)
+{
+	assert_int_equal(node_id, LEADER);
+}
+
+const char *
+wal_fetch_from_node(const WalSource *source, TimeLineID timeline, XLogSegNo segment,
+					const char *path, void (*progress) (void))
+{
+	return "no child runs";
+}
+
+void
+wal_fetch_close(void)
+{
+}
+
+void
+wal_files_begin_child(void)
+{
 }
 
 XLogSegNo
@@ -244,7 +264,7 @@ receive_from(XLogSegNo first)
 	}
 }
 
-/* pg_receivewal gets all that is not archived, and exits. */
+/* The child gets all that is not archived, and exits. */
 pid_t
 child_process_start(const ChildPlan *plan, int *socket)
 {

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
- * slot_download.c
- *		Reads WAL segments from another member, by physical replication.
+ * wal_fetch.c
+ *		Gets a segment that pg_wal lacks, from another member or from the archive.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,9 +11,11 @@
 #include <unistd.h>
 
 #include "access/xlog.h"
+#include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
 #include "failover/stream/conninfo.h"
-#include "failover/slots/slot_download.h"
+#include "failover/wal/wal_fetch.h"
+#include "failover/wal/wal_files.h"
 #include "libpq-fe.h"
 #include "shared/members.h"
 #include "storage/fd.h"
@@ -39,15 +41,17 @@ typedef struct WalDownload
 static WalDownload stream;
 
 void
-slot_download_prepare(WalSource *source, const PublishedState *published, int32 node_id)
+wal_fetch_prepare(WalSource *source, const PublishedState *published, int32 node_id,
+				  const char *application_name)
 {
+	source->application_name = application_name;
 	peer_probe_prepare(&source->probe, published, node_id);
 	source->host = pstrdup(members_address(node_id)->host);
 	source->end = published->peers[node_id].position.lsn;
 }
 
 void
-slot_download_close(void)
+wal_fetch_close(void)
 {
 	PQfreemem(stream.message);
 	PQfinish(stream.connection);
@@ -74,11 +78,11 @@ describe(PGresult *result)
 static const char *
 open_stream(const WalSource *source, TimeLineID timeline, XLogRecPtr position)
 {
-	const ConninfoItem items[] = {{"hostaddr", source->probe.address}, {"application_name", "pg_leader slots"}, {NULL}};
+	const ConninfoItem items[] = {{"hostaddr", source->probe.address}, {"application_name", source->application_name}, {NULL}};
 	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, source->host, source->probe.port, true, NULL);
 	PGresult   *result;
 
-	slot_download_close();
+	wal_fetch_close();
 	stream.source = source;
 	stream.timeline = timeline;
 	stream.position = position;
@@ -115,8 +119,8 @@ receive_wal(void)
 }
 
 const char *
-slot_download_segment(const WalSource *source, TimeLineID timeline, XLogSegNo segment,
-					  const char *path, void (*progress) (void))
+wal_fetch_from_node(const WalSource *source, TimeLineID timeline, XLogSegNo segment,
+					const char *path, void (*progress) (void))
 {
 	XLogRecPtr	begin = segment * wal_segment_size;
 	XLogRecPtr	end = begin + wal_segment_size;
@@ -140,7 +144,8 @@ slot_download_segment(const WalSource *source, TimeLineID timeline, XLogSegNo se
 			break;
 		stream.used += (int) written;
 		stream.position += written;
-		progress();
+		if (progress != NULL)
+			progress();
 	}
 	if (error == NULL && stream.position < end)
 		ereport(ERROR,
@@ -148,4 +153,42 @@ slot_download_segment(const WalSource *source, TimeLineID timeline, XLogSegNo se
 				 errmsg("could not write file \"%s\": %m", path)));
 	(void) CloseTransientFile(fd);
 	return error;
+}
+
+/*
+ * Another server may have archived a timeline of the same number.  It would have
+ * archived its history file first, so a missing one is no reason for doubt.
+ */
+static bool
+is_own_timeline(RestoreFunction restore, TimeLineID timeline, const char *path)
+{
+	char		name[MAXFNAMELEN];
+	char		own_path[MAXPGPATH];
+	RestoreResult result;
+
+	TLHistoryFileName(name, timeline);
+	TLHistoryFilePath(own_path, timeline);
+	result = timeline == 1 ? RESTORE_FAILED : restore(name, path);
+	if (result != RESTORE_FOUND)
+		return result == RESTORE_FAILED;
+	if (wal_files_match(path, own_path, -1))
+		return true;
+	ereport(WARNING,
+			(errmsg("timeline %u in the archive is not that of this cluster", timeline),
+			 errdetail("The archive's file \"%s\" differs from the leader's.", name),
+			 errhint("Move the other server's files of that timeline out of the archive.")));
+	return false;
+}
+
+bool
+wal_fetch_from_archive(RestoreFunction restore, TimeLineID *checked, TimeLineID timeline,
+					   XLogSegNo segment, const char *path)
+{
+	char		name[MAXFNAMELEN];
+
+	if (timeline != *checked && !is_own_timeline(restore, timeline, path))
+		return false;
+	*checked = timeline;
+	XLogFileName(name, timeline, segment, wal_segment_size);
+	return restore(name, path) == RESTORE_FOUND;
 }
