@@ -127,7 +127,7 @@ find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best)
 
 	for (int i = 0; i < count; i++)
 	{
-		RejoinSource source = {.node_id = (first + i) % count};
+		RejoinSource source = {.node_id = (first + i) % count,.timeouts = &plan->timeouts};
 		char	   *error;
 
 		source.port = plan->ports[plan->ports[source.node_id] != 0 ? source.node_id : first];
@@ -493,7 +493,6 @@ rejoin_carry_out(const MemberList *members)
 	nodes = members;
 	no_primary_since_ns = 0;
 	paused_s = 0;
-	rejoin_tools_count_timeouts(&plan.timeouts);
 	ereport(LOG,
 			(errmsg("node %d makes its data that of its leader, node %d, before it starts",
 					config_node_id, plan.leader_id)));

@@ -19,16 +19,18 @@
 #include "failover/data/position.h"
 #include "failover/data/tablespace_place.h"
 #include "failover/rejoin/rejoin_source.h"
-#include "failover/rejoin/rejoin_tools.h"
 #include "failover/rejoin/rejoin_wal.h"
 #include "failover/stream/conninfo.h"
 #include "miscadmin.h"
 #include "process/client.h"
+#include "replication/walreceiver.h"
 #include "utils/builtins.h"
 
 /* A replication command reads no more than one small file. */
 #define COMMAND_TIMEOUT_S	10
 #define CHECKPOINT_WAIT_S	600
+
+#define DOUBLINGS_MAX		8
 
 /*
  * Lists the files as pg_rewind does, and opens all that it copies, except for those of
@@ -87,6 +89,22 @@ static const ControlField data_format[] = {
 	CONTROL_FIELD(toast_max_chunk_size, "the size of TOAST chunks"),
 	CONTROL_FIELD(loblksize, "the size of chunks of large objects")
 };
+
+/*
+ * A source is silent during its checkpoint, too.  So the limit doubles until that fits
+ * in.
+ */
+int
+rejoin_source_timeout_s(const RejoinSource *source)
+{
+	return (int) (((int64) wal_receiver_timeout + 999) / 1000) << Min(Max(*source->timeouts, 0), DOUBLINGS_MAX);
+}
+
+void
+rejoin_source_note_timeout(const RejoinSource *source)
+{
+	*source->timeouts = Min(*source->timeouts + 1, DOUBLINGS_MAX);
+}
 
 static void
 ignore_notice(void *argument, const char *message)
@@ -175,27 +193,27 @@ await_checkpoint(Client *session, const RejoinSource *source)
 {
 	for (int waited_s = 0; waited_s < CHECKPOINT_WAIT_S; waited_s++)
 	{
-		if (!ask(session, "SELECT timeline_id FROM pg_control_checkpoint()", rejoin_tools_timeout_s()) ||
+		if (!ask(session, "SELECT timeline_id FROM pg_control_checkpoint()", rejoin_source_timeout_s(source)) ||
 			strtou64(client_value(session, 0), NULL, 10) == source->position.timeline)
 			return;
 		if (waited_s % 60 == 1)
 			ereport(LOG,
 					(errmsg("waiting for the first checkpoint of node %d, which pg_rewind needs",
 							source->node_id)));
-		rejoin_tools_pause(1);
+		pg_usleep(USECS_PER_SEC);
 	}
 	session->error = psprintf("its first checkpoint has not ended in %d s", CHECKPOINT_WAIT_S);
 }
 
 /* A running server never changes these fields, so a torn read does no harm. */
 static void
-compare_data_format(Client *session)
+compare_data_format(Client *session, const RejoinSource *source)
 {
 	bool		is_sound;
 	const char *own = (const char *) get_controlfile(DataDir, &is_sound);
 	char		other[sizeof(ControlFileData)];
 
-	if (!ask(session, CONTROL_QUERY, rejoin_tools_timeout_s()))
+	if (!ask(session, CONTROL_QUERY, rejoin_source_timeout_s(source)))
 		return;
 	if (strspn(client_value(session, 0), "0123456789abcdef") < 2 * sizeof(other))
 	{
@@ -218,14 +236,14 @@ rejoin_source_check_rewind(const RejoinSource *source, XLogRecPtr fork)
 	Client		session = open_session(source, false);
 	char	   *segment = rejoin_wal_file_name(&source->history, fork / wal_segment_size);
 
-	compare_data_format(&session);
-	(void) ask(&session, FILES_QUERY, rejoin_tools_timeout_s());
+	compare_data_format(&session, source);
+	(void) ask(&session, FILES_QUERY, rejoin_source_timeout_s(source));
 	await_checkpoint(&session, source);
 
 	/* pg_rewind succeeds without the WAL that follows the fork. */
 	if (!archive_restore_is_configured() &&
 		ask(&session, psprintf("SELECT size FROM pg_stat_file('" XLOGDIR "/%s', true)", segment),
-			rejoin_tools_timeout_s()) && client_value(&session, 0)[0] == '\0')
+			rejoin_source_timeout_s(source)) && client_value(&session, 0)[0] == '\0')
 		session.error = psprintf("it has removed WAL segment %s, which follows the fork", segment);
 	return client_close(&session);
 }

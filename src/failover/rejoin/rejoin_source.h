@@ -21,6 +21,7 @@ typedef struct RejoinSource
 	int			node_id;
 	PeerName	name;
 	int			port;
+	int		   *timeouts;		/* in the plan, to outlast a restart */
 
 	/* The rest is set by rejoin_source_identify(). */
 	bool		is_primary;
@@ -29,6 +30,10 @@ typedef struct RejoinSource
 	char	   *conninfo;		/* of one host, without the password */
 	char	   *password;		/* or NULL */
 } RejoinSource;
+
+/* For how long it may send nothing; 0: no limit.  Each timeout that is noted doubles that. */
+extern int	rejoin_source_timeout_s(const RejoinSource *source);
+extern void rejoin_source_note_timeout(const RejoinSource *source);
 
 /* Returns NULL, or why no server of this database system answers there. */
 extern char *rejoin_source_identify(RejoinSource *source);

@@ -25,7 +25,6 @@
 #include "failover/wal/wal_end.h"
 #include "failover/archive/archive.h"
 #include "miscadmin.h"
-#include "replication/walreceiver.h"
 #include "utils/guc.h"
 
 /* The programs report each second, which is too much for the log. */
@@ -33,8 +32,6 @@
 
 /* What pg_rewind --progress says before it changes the first file. */
 #define REWIND_BEGINS			"pg_rewind: need to copy"
-
-#define DOUBLINGS_MAX			8
 
 /*
  * What recovery needs and notes in the control file, besides standby_limit_names.  In
@@ -50,25 +47,6 @@ typedef struct Output
 	uint64		progress_logged_ns; /* 0: never */
 	bool		has_rewind_begun;
 } Output;
-
-/* How many programs were ended for their silence. */
-static int *timeouts;
-
-void
-rejoin_tools_count_timeouts(int *counter)
-{
-	timeouts = counter;
-}
-
-/*
- * A source is silent during its checkpoint, too.  So the limit doubles until that fits
- * in.
- */
-int
-rejoin_tools_timeout_s(void)
-{
-	return (int) (((int64) wal_receiver_timeout + 999) / 1000) << Min(Max(*timeouts, 0), DOUBLINGS_MAX);
-}
 
 void
 rejoin_tools_pause(int seconds)
@@ -106,8 +84,9 @@ log_line(Program *program, const char *line)
 		output->error = pstrdup(line);
 }
 
+/* Only a program that has a source has a timeout. */
 static char *
-run(Program *program, Output *output)
+run(Program *program, const RejoinSource *source, Output *output)
 {
 	memset(output, 0, sizeof(*output));
 	program->take_line = log_line;
@@ -116,7 +95,7 @@ run(Program *program, Output *output)
 		return NULL;
 	if (!program->has_timed_out)
 		return output->error != NULL ? output->error : psprintf("%s has failed", program->name);
-	*timeouts = Min(*timeouts + 1, DOUBLINGS_MAX);
+	rejoin_source_note_timeout(source);
 	ereport(LOG,
 			(errmsg("terminated %s because it has made no progress for %d s",
 					program->name, program->timeout_s),
@@ -129,7 +108,7 @@ begin_client(Program *program, const char *name, const RejoinSource *source)
 {
 	program_begin(program, name);
 	program->password = source->password;
-	program->timeout_s = rejoin_tools_timeout_s();
+	program->timeout_s = rejoin_source_timeout_s(source);
 	program_add(program, "--progress");
 }
 
@@ -226,7 +205,7 @@ rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork
 	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
 		pass_setting(&postgres, standby_limit_names[i]);
 	program_add(&postgres, "template1");
-	return run(&postgres, &output);
+	return run(&postgres, NULL, &output);
 }
 
 /*
@@ -259,7 +238,7 @@ rejoin_tools_rewind(const char *directory, const RejoinSource *source, bool *is_
 	program_add(&rewind, "--source-server");
 	program_add(&rewind, source->conninfo);
 	program_add(&rewind, "--no-ensure-shutdown");
-	error = run(&rewind, &output);
+	error = run(&rewind, source, &output);
 	*is_untouched = error != NULL && !output.has_rewind_begun;
 
 	/*
@@ -320,7 +299,7 @@ rejoin_tools_copy(const char *directory, const char *wal_directory, List *tables
 		program_add(&basebackup, "-T");
 		program_add(&basebackup, lfirst(cell));
 	}
-	if ((error = run(&basebackup, &output)) != NULL)
+	if ((error = run(&basebackup, source, &output)) != NULL)
 		return error;
 	if (!is_same_database(directory))
 		return pstrdup("the base backup is not of this database system");

@@ -31,12 +31,6 @@ extern char *rejoin_tools_copy(const char *directory, const char *wal_directory,
 							   List *tablespaces, const RejoinSource *source,
 							   RejoinHistory *history);
 
-/* First of all: where to count timeouts, so that the count outlasts a restart. */
-extern void rejoin_tools_count_timeouts(int *counter);
-
-/* For how long a source may send nothing; 0: no limit. */
-extern int	rejoin_tools_timeout_s(void);
-
 extern void rejoin_tools_pause(int seconds);
 
 #endif							/* PG_LEADER_REJOIN_TOOLS_H */

@@ -219,11 +219,6 @@ archive_restore_is_configured(void)
 }
 
 void
-rejoin_tools_count_timeouts(int *counter)
-{
-}
-
-void
 rejoin_tools_pause(int seconds)
 {
 	now_ns += seconds * CLOCK_NS_PER_S;
