@@ -17,6 +17,7 @@
 
 #include <cmocka.h>
 
+#include "hook/leader_change.h"
 #include "shared_fixture.h"
 
 #define NOBODY		RAFT_NO_NODE
