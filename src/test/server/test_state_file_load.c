@@ -298,7 +298,7 @@ test_newer_version(void **state)
 	(void) state;
 	read_file(STATE_PATH, image);
 	put_uint32(image + OFFSET_VERSION, STATE_RECORD_VERSION + 1);
-	put_uint32(image + OFFSET_CHECKSUM, compute_checksum(image));
+	put_uint32(image + OFFSET_CHECKSUM, checksum_of(image, OFFSET_CHECKSUM));
 	patch_file(image, STATE_RECORD_SIZE, STATE_SLOT_SPACING);
 	assert_int_equal(load(file), STATE_DAMAGED);
 	assert_non_null(strstr(note, "newer version"));
