@@ -139,6 +139,8 @@ FINDING(FINDING_TABLESPACE_MOVED, "tablespace_moved", SEVERITY_WARNING,
 		"Make the location usable on this host.")
 FINDING(FINDING_WAL_NOT_KEPT, "wal_not_kept", SEVERITY_WARNING,
 		"Bring that node back, or remove it.")
+FINDING(FINDING_WAL_HELD, "wal_held", SEVERITY_WARNING,
+		"Keep this node until the segments are archived.  If this lasts, repair the archive.")
 FINDING(FINDING_ARCHIVE_PROBLEM, "archive_problem", SEVERITY_WARNING,
 		"See the server log, and the archive notes in the manual.")
 FINDING(FINDING_SLOT_NOT_COPIED, "slot_not_copied", SEVERITY_CRITICAL,

@@ -13,6 +13,7 @@
 #ifndef PG_LEADER_LIFECYCLE_H
 #define PG_LEADER_LIFECYCLE_H
 
+#include "common/finding.h"
 #include "datatype/timestamp.h"
 #include "shared/lifecycle_rules.h"
 #include "shared/published_state.h"
@@ -126,7 +127,10 @@ typedef struct Lifecycle
 	ReceiverReport receiver;
 } Lifecycle;
 
-/* The sentences that failover adds to "note", in this order. */
+/*
+ * The findings that only one process can know, in the order of "note".  Each topic has room
+ * for one; code_of_topic() has its usual code.
+ */
 typedef enum NoteTopic
 {
 	NOTE_STANDBY = 0,			/* why this standby does not follow */
@@ -148,6 +152,24 @@ typedef enum NoteTopic
 } NoteTopic;
 
 #define NOTE_TOPICS			(NOTE_ARCHIVE + 1)
+
+/* A sentence as a process posts it: "text", or "text: detail".  See Finding for the detail. */
+typedef struct PostedNote
+{
+	FindingCode code;
+	const char *text;
+	const char *detail;
+} PostedNote;
+
+/* The same in shared memory. */
+typedef struct StoredNote
+{
+	FindingCode code;
+	int			text_length;	/* the rest is for those who have logged in */
+	char		sentence[SHARED_NOTE_SIZE];
+} StoredNote;
+
+#define NOTE_SEPARATOR		": "
 
 typedef enum WriteStatus
 {

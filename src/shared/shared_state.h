@@ -116,7 +116,7 @@ typedef struct SharedState
 	History		history;
 	LoggerState logger;
 	Lifecycle	lifecycle;
-	char		failover_notes[NOTE_TOPICS][SHARED_NOTE_SIZE];
+	StoredNote	failover_notes[NOTE_TOPICS];
 	FailoverState failover;
 	SessionStarts session_starts;
 } SharedState;
@@ -201,7 +201,14 @@ extern bool lifecycle_has(uint32 gate);
 /* The definition of "takes writes", for commits, SQL and pg_leaderctl.  Lock-free. */
 extern WriteStatus lifecycle_write_status(void);
 
-/* An empty sentence ends the note. */
+/* Replaces the topic's finding. */
+extern void failover_note_post(NoteTopic topic, PostedNote note);
+extern StoredNote failover_note_read(NoteTopic topic);
+
+/*
+ * The same with the topic's usual code, and no detail: HTTP shows the whole sentence to
+ * anybody.  An empty one ends the finding.
+ */
 extern void failover_note_set(NoteTopic topic, const char *sentence);
 extern void failover_note_get(NoteTopic topic, char sentence[SHARED_NOTE_SIZE]);
 

@@ -138,40 +138,18 @@ add_sentence(Findings *findings, FindingCode code, int node_id, const char *sent
 static void
 add_posted(Findings *findings, NoteTopic topic)
 {
-	static const FindingCode codes[NOTE_TOPICS] = {
-		[NOTE_STANDBY] = FINDING_NOT_FOLLOWING,
-		[NOTE_CONFIGURATION] = FINDING_CONFIGURATION_LOST,
-		[NOTE_SERVICE] = FINDING_CANNOT_SERVE,
-		[NOTE_LOGIN] = FINDING_LOGIN_FAILED,
-		[NOTE_DIFFERENCE] = FINDING_LIMITS_DIFFER,
-		[NOTE_SWITCHOVER] = FINDING_SWITCHOVER_WAITING,
-		[NOTE_KEPT_WAL] = FINDING_WAL_NOT_KEPT,
-		[NOTE_SLOT_COPIES] = FINDING_SLOT_NOT_COPIED,
-		[NOTE_SLOT_WAL] = FINDING_SLOT_LACKS_WAL,
-		[NOTE_UNUSED_SLOTS] = FINDING_SLOT_UNUSED,
-		[NOTE_TABLESPACES] = FINDING_TABLESPACE_MOVED,
-		[NOTE_REJOIN] = FINDING_REJOIN_AT_RISK,
-		[NOTE_HTTP] = FINDING_HTTP_NOT_LISTENING,
-		[NOTE_ARCHIVE] = FINDING_ARCHIVE_PROBLEM
-	};
-	char		sentence[SHARED_NOTE_SIZE];
+	StoredNote	note = failover_note_read(topic);
 	char	   *phrase;
-	char	   *colon;
 	Finding		finding;
 
-	failover_note_get(topic, sentence);
-	if (sentence[0] == '\0')
+	if (note.sentence[0] == '\0')
 		return;
-	phrase = as_phrase(sentence);
-	finding = finding_make(codes[topic], config_node_id, phrase);
-
-	/* The sentences of these topics may quote an error after a colon. */
-	colon = strstr(phrase, ": ");
-	if (colon != NULL && (topic == NOTE_STANDBY || topic == NOTE_LOGIN || topic == NOTE_SLOT_WAL))
-	{
-		*colon = '\0';
-		finding.detail = colon + strlen(": ");
-	}
+	if (topic == NOTE_SLOT_WAL)
+		note.text_length = (int) strcspn(note.sentence, ":");
+	phrase = as_phrase(note.sentence);
+	finding = finding_make(note.code, config_node_id, pnstrdup(phrase, note.text_length));
+	if (strlen(phrase) >= note.text_length + strlen(NOTE_SEPARATOR))
+		finding.detail = phrase + note.text_length + strlen(NOTE_SEPARATOR);
 	findings_append(findings, finding);
 }
 

@@ -485,13 +485,15 @@ report_foreign(const PublishedState *published)
 	static bool is_logged = false;
 	const char *cause = origin_describe(present_origin());
 	const char *remedy = "It is replaced by a base backup of the next leader.";
-	const char *obstacle = rejoin_obstacle(published->raft.leader_term);
+	PostedNote	note = rejoin_obstacle(published->raft.leader_term);
 
 	if (published->raft.standing == RAFT_AMNESIAC && members_count() == 0)
 		remedy = "It is replaced by a base backup if this node joins a cluster.";
 	else if (!config_rejoin || published->raft.standing < RAFT_MEMBER)
 		remedy = "Replace it by a base backup of the primary.";
-	failover_note_set(NOTE_STANDBY, obstacle != NULL ? obstacle : psprintf("%s %s", cause, remedy));
+	if (note.text == NULL)
+		note.text = psprintf("%s %s", cause, remedy);
+	failover_note_post(NOTE_STANDBY, note);
 	if (!is_logged)
 		ereport(WARNING,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

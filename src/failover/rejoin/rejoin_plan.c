@@ -158,21 +158,37 @@ is_paused(void)
 	return members_current()->membership.is_paused;
 }
 
-char *
+PostedNote
 rejoin_obstacle(uint64 leader_term)
 {
 	RejoinPlan	plan;
+	PostedNote	note = {FINDING_NOT_FOLLOWING};
 
 	if (!rejoin_plan_read(&plan) || !has_failed(&plan, leader_term))
-		return config_rejoin && is_paused() ?
-			pstrdup("It cannot follow the leader, and is not rewound or cloned until the paused cluster is resumed.") : NULL;
-	if (plan.obstacle == OBSTACLE_NOT_SAVED)
-		return pstrdup("It cannot save the WAL that a rejoin would discard: free some space in its data directory, or lower pg_leader.max_saved_wal_size.");
-	if (plan.obstacle != OBSTACLE_ACKNOWLEDGED)
-		return psprintf("Its rejoin has failed, and will be retried: %s",
-						plan.failure[0] != '\0' ? plan.failure : "the server log says why.");
-	return psprintf("It keeps its data because the leader lacks %s: make a new cluster from this node, or set pg_leader.allow_discard = '%s' to accept the loss.",
-					rejoin_plan_describe_commits(&plan), rejoin_plan_name_fork(&plan));
+	{
+		if (config_rejoin && is_paused())
+			note.text = "It cannot follow the leader, and is not rewound or cloned until the paused cluster is resumed.";
+	}
+	else if (plan.obstacle == OBSTACLE_NOT_SAVED)
+	{
+		note.code = FINDING_REJOIN_FAILED;
+		note.text = "It cannot save the WAL that a rejoin would discard";
+		note.detail = "free some space in its data directory, or lower pg_leader.max_saved_wal_size.";
+	}
+	else if (plan.obstacle != OBSTACLE_ACKNOWLEDGED)
+	{
+		note.code = FINDING_REJOIN_FAILED;
+		note.text = "Its rejoin has failed, and will be retried";
+		note.detail = plan.failure[0] != '\0' ? pstrdup(plan.failure) : "the server log says why.";
+	}
+	else
+	{
+		note.code = FINDING_REJOIN_REFUSED;
+		note.text = psprintf("It keeps its data because the leader lacks %s", rejoin_plan_describe_commits(&plan));
+		note.detail = psprintf("make a new cluster from this node, or set pg_leader.allow_discard = '%s' to accept the loss.",
+							   rejoin_plan_name_fork(&plan));
+	}
+	return note;
 }
 
 /* ----------

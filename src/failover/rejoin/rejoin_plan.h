@@ -78,10 +78,10 @@ typedef struct RejoinPlan
 extern bool rejoin_may_begin(uint64 leader_term);
 
 /*
- * Any process: why the data was kept rather than replaced by that leader's, as a
- * sentence for "note".  NULL: no rejoin has failed, and no pause holds it up.
+ * Any process: why the data was kept rather than replaced by that leader's.
+ * No text: no rejoin has failed, and no pause holds it up.
  */
-extern char *rejoin_obstacle(uint64 leader_term);
+extern PostedNote rejoin_obstacle(uint64 leader_term);
 
 /* Failover worker, once the data is marked: record durably what the postmaster does. */
 extern void rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term);

@@ -39,12 +39,12 @@ typedef struct Checks
 	bool		of_role;
 } Checks;
 
-typedef struct Findings
+typedef struct Outcome
 {
 	/* The privileges were checked, and none is missing, or nobody can tell. */
 	bool		are_privileges_settled;
 	char		sentence[SHARED_NOTE_SIZE];
-} Findings;
+} Outcome;
 
 static Job job;
 static uint64 due_ns = 0;
@@ -95,7 +95,7 @@ check_role(void)
 
 /* Tells of the first obstacle, beginning with the worst. */
 static char *
-find_obstacle(const Checks *checks, Findings *findings)
+find_obstacle(const Checks *checks, Outcome *outcome)
 {
 	char	   *problem;
 
@@ -113,18 +113,18 @@ find_obstacle(const Checks *checks, Findings *findings)
 		return psprintf("A diverged node would need a base backup instead of a rewind, as %s.", problem);
 	if (checks->of_role && (problem = check_role()) != NULL)
 		return problem;
-	findings->are_privileges_settled = checks->of_role;
+	outcome->are_privileges_settled = checks->of_role;
 	return "";
 }
 
 static void
 run_checks(int socket, const void *argument)
 {
-	Findings	findings = {0};
+	Outcome		outcome = {0};
 
-	rejoin_checks_copy_text(findings.sentence, find_obstacle(argument, &findings),
-							sizeof(findings.sentence));
-	(void) child_process_send(socket, &findings, sizeof(findings));
+	rejoin_checks_copy_text(outcome.sentence, find_obstacle(argument, &outcome),
+							sizeof(outcome.sentence));
+	(void) child_process_send(socket, &outcome, sizeof(outcome));
 }
 
 /* ----------
@@ -153,8 +153,8 @@ report(const char *sentence)
 static void
 take_findings(uint64 now_ns)
 {
-	Findings	findings;
-	JobNews		news = job_receive(&job, &findings, sizeof(findings));
+	Outcome		outcome;
+	JobNews		news = job_receive(&job, &outcome, sizeof(outcome));
 
 	if (news == JOB_IS_SILENT)
 		return;
@@ -162,9 +162,9 @@ take_findings(uint64 now_ns)
 	due_ns = now_ns + INTERVAL_NS;
 	if (news == JOB_HAS_ENDED)
 		return;
-	if (findings.are_privileges_settled)
+	if (outcome.are_privileges_settled)
 		privileges_due_ns = now_ns + PRIVILEGES_INTERVAL_NS;
-	report(findings.sentence);
+	report(outcome.sentence);
 }
 
 static void

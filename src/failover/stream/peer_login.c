@@ -204,8 +204,14 @@ report_status(bool has_reloaded)
 	}
 	status.refused_by = (uint8) (refusing + 1);
 	peer_status_write(STATUS_TABLE, config_node_id, status);
-	failover_note_set(NOTE_LOGIN, refusing == RAFT_NO_NODE ? "" :
-					  psprintf("It cannot log in at node %d for replication: %s", refusing, peers[refusing].error));
+	if (refusing == RAFT_NO_NODE)
+		failover_note_set(NOTE_LOGIN, "");
+	else
+	{
+		PostedNote	note = {FINDING_LOGIN_FAILED, psprintf("It cannot log in at node %d for replication", refusing), peers[refusing].error};
+
+		failover_note_post(NOTE_LOGIN, note);
+	}
 }
 
 /* Appends "100 on nodes 0, 2, and 200 on node 1"; returns the number of values. */

@@ -156,8 +156,11 @@ connect_to_leader(bool is_idle, char **problem)
 																		   own_name, problem));
 	stream_source_note_attempt(&source, sender != NULL);
 	if (sender == NULL)
-		failover_note_set(NOTE_STANDBY,
-						  psprintf(STREAM_CONNECTION_FAILURE " %s", source.node_id, pchomp(*problem)));
+	{
+		PostedNote	note = {FINDING_STREAM_FAILED, psprintf(STREAM_CONNECTION_FAILURE, source.node_id), pchomp(*problem)};
+
+		failover_note_post(NOTE_STANDBY, note);
+	}
 }
 
 static WalReceiverConn *

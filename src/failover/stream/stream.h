@@ -10,8 +10,8 @@
 #ifndef PG_LEADER_STREAM_H
 #define PG_LEADER_STREAM_H
 
-/* How the note on a failed connection begins. */
-#define STREAM_CONNECTION_FAILURE	"Connecting to node %d failed:"
+/* The text of the finding on a failed connection. */
+#define STREAM_CONNECTION_FAILURE	"Connecting to node %d failed"
 
 /* Postmaster, in _PG_init(): put our functions into the table. */
 extern void stream_install(void);

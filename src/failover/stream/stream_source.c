@@ -233,23 +233,29 @@ report_divergence(int32 sender, TimeLineID sender_timeline, TimeLineID replayed_
 {
 	uint64		term = leader_term();
 	bool		will_rejoin = rejoin_may_begin(term);
-	char	   *obstacle = will_rejoin ? NULL : rejoin_obstacle(term);
+	PostedNote	obstacle = rejoin_obstacle(term);
+	bool		is_held_up = !will_rejoin && obstacle.text != NULL;
 
-	failover_note_set(NOTE_STANDBY, obstacle != NULL ? obstacle :
-					  psprintf(will_rejoin ? "It has WAL that node %d does not have, and will be rewound." :
-							   "It has WAL that node %d does not have: run pg_rewind, or take a new base backup.",
-							   sender));
+	if (is_held_up)
+		failover_note_post(NOTE_STANDBY, obstacle);
+	else
+		failover_note_set(NOTE_STANDBY,
+						  psprintf(will_rejoin ? "It has WAL that node %d does not have, and will be rewound." :
+								   "It has WAL that node %d does not have: run pg_rewind, or take a new base backup.",
+								   sender));
 	ereport(LOG,
 			(errmsg("node %d cannot follow node %d, because its data has diverged",
 					config_node_id, sender),
 			 errdetail("Its WAL ends at %X/%X on timeline %u, which timeline %u does not contain.",
 					   LSN_FORMAT_ARGS(replayed), replayed_timeline, sender_timeline),
-			 will_rejoin ? 0 : obstacle != NULL ? errhint("%s", obstacle) :
+			 will_rejoin ? 0 : is_held_up && obstacle.detail != NULL ?
+			 errhint("%s" NOTE_SEPARATOR "%s", obstacle.text, obstacle.detail) :
+			 is_held_up ? errhint("%s", obstacle.text) :
 			 errhint("Stop this server, run pg_rewind with the leader as its source, and start it again; or replace its data directory with a new base backup.")));
 	need_rejoin(REJOIN_DIVERGED);
 
 	/* A refusal ends by the history of a later timeline, so fetch each. */
-	await_other_leader(sender, obstacle != NULL ? sender_timeline : PG_UINT64_MAX);
+	await_other_leader(sender, is_held_up ? sender_timeline : PG_UINT64_MAX);
 }
 
 /*
@@ -328,7 +334,7 @@ divergence_note_removed_wal(int32 sender, TimeLineID sender_timeline)
 	/* Not 0 even if nothing is replayed yet. */
 	uint64		place = GetXLogReplayRecPtr(NULL) + 1;
 	uint64		term = leader_term();
-	char	   *obstacle;
+	PostedNote	obstacle;
 
 	if (sender_timeline != term)
 		return;
@@ -339,10 +345,13 @@ divergence_note_removed_wal(int32 sender, TimeLineID sender_timeline)
 		return;
 	}
 	obstacle = rejoin_obstacle(term);
-	failover_note_set(NOTE_STANDBY, obstacle != NULL ? obstacle :
-					  psprintf(rejoin_may_begin(term) ? "Node %d has removed WAL that it needs, so it takes a new base backup." :
-							   "Node %d has removed WAL that it needs: take a new base backup.",
-							   sender));
+	if (obstacle.text != NULL)
+		failover_note_post(NOTE_STANDBY, obstacle);
+	else
+		failover_note_set(NOTE_STANDBY,
+						  psprintf(rejoin_may_begin(term) ? "Node %d has removed WAL that it needs, so it takes a new base backup." :
+								   "Node %d has removed WAL that it needs: take a new base backup.",
+								   sender));
 	need_rejoin(REJOIN_TOO_OLD);
 }
 

@@ -130,10 +130,12 @@ consistency_awaited(TimeLineID *timeline)
 	return InvalidXLogRecPtr;
 }
 
-char *
+PostedNote
 rejoin_obstacle(uint64 leader_term)
 {
-	return NULL;
+	PostedNote	none = {FINDING_NOT_FOLLOWING};
+
+	return none;
 }
 
 void

@@ -75,6 +75,22 @@ test_note_is_one_line_within_its_topic(void **state)
 	assert_string_equal(note, "");
 }
 
+static void
+test_note_keeps_its_detail_apart(void **state)
+{
+	PostedNote	note = {FINDING_STREAM_FAILED, "At\t: one", "password=two"};
+	StoredNote	stored;
+
+	failover_note_post(NOTE_STANDBY, note);
+	stored = failover_note_read(NOTE_STANDBY);
+	assert_int_equal(stored.code, FINDING_STREAM_FAILED);
+	assert_string_equal(stored.sentence + stored.text_length, ": password=two");
+	failover_note_set(NOTE_STANDBY, stored.sentence);
+	stored = failover_note_read(NOTE_STANDBY);
+	assert_int_equal(stored.code, FINDING_NOT_FOLLOWING);
+	assert_int_equal(stored.text_length, strlen(stored.sentence));
+}
+
 #define TEST(function)	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
 int
@@ -82,6 +98,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_writes_need_the_lease_and_the_state),
+		TEST(test_note_keeps_its_detail_apart),
 		TEST(test_note_is_one_line_within_its_topic),
 	};
 

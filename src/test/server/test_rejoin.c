@@ -264,7 +264,8 @@ test_old_data_stays_until_there_is_a_copy(void **state)
 	failures[COPY_PRIMARY] = 1000;
 	for (int round = 0; round < 20; round++)
 		assert_string_equal(rejoin(REJOIN_TOO_OLD), "bb");
-	assert_non_null(strstr(rejoin_obstacle(TERM), "retried: error of b"));
+	assert_int_equal(rejoin_obstacle(TERM).code, FINDING_REJOIN_FAILED);
+	assert_non_null(strstr(rejoin_obstacle(TERM).detail, "error of b"));
 
 	/* A moment later it would fail again; the next leader may be luckier. */
 	assert_false(rejoin_may_begin(TERM));
@@ -301,18 +302,19 @@ test_acknowledged_commits_are_kept(void **state)
 	failures[CHECK_COMMITS] = 1000;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
 	assert_string_equal(rejoin(REJOIN_TOO_OLD), "");
-	assert_non_null(strstr(rejoin_obstacle(TERM), "90 acknowledged commits"));
-	assert_non_null(strstr(rejoin_obstacle(TERM), "allow_discard = '7:0/A28'"));
+	assert_int_equal(rejoin_obstacle(TERM).code, FINDING_REJOIN_REFUSED);
+	assert_non_null(strstr(rejoin_obstacle(TERM).text, "90 acknowledged commits"));
+	assert_non_null(strstr(rejoin_obstacle(TERM).detail, "allow_discard = '7:0/A28'"));
 	assert_false(rejoin_may_begin(TERM));
 
 	/* A new term is no reason to restart, unless its history forks elsewhere. */
 	assert_false(rejoin_may_begin(TERM + 1));
 	files_write_history(TERM + 1, "7\t0/A28\n8\t0/C00\n");
 	assert_false(rejoin_may_begin(TERM + 1));
-	assert_non_null(rejoin_obstacle(TERM + 1));
+	assert_non_null(rejoin_obstacle(TERM + 1).text);
 	files_write_history(TERM + 2, "7\t0/B00\n");
 	assert_true(rejoin_may_begin(TERM + 2));
-	assert_null(rejoin_obstacle(TERM + 2));
+	assert_null(rejoin_obstacle(TERM + 2).text);
 	failures[CHECK_COMMITS] = 0;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
 }
@@ -351,7 +353,7 @@ test_nothing_changes_before_wal_is_saved(void **state)
 	failures[SAVE_WAL] = 1000;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?w");
 	assert_string_equal(rejoin(REJOIN_TOO_OLD), "bw");
-	assert_non_null(strstr(rejoin_obstacle(TERM), "cannot save"));
+	assert_non_null(strstr(rejoin_obstacle(TERM).text, "cannot save"));
 }
 
 /* Step, is_lost, leader, term, round, time, ports, and nothing more. */

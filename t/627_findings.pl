@@ -1,0 +1,139 @@
+# If this broke, the view of findings would contradict the note, HTTP would show what libpq
+# has said, or "pg_leaderctl check" would judge by the wording, or by the extension's version.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use HTTP::Tiny;
+use JSON::PP;
+use PgLeader::Check;
+use PgLeader::Process;
+use PgLeader::Setup;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my @nodes = set_up_cluster([qw(voter voter voter replica)]);
+my @all   = (
+	'-d', 'postgres', '-h', join(',', map { $_->host } @nodes),
+	'-p', join(',', map { $_->port } @nodes));
+
+sub change { return primary_among(@nodes)->safe_psql('postgres', $_[0]) }
+
+# Waits until that server has exactly these findings, as "code severity node_id".
+sub expect_findings
+{
+	my ($about, $server, @expected) = @_;
+	my $list = join ', ', @expected;
+
+	wait_until($server, <<"END");
+SELECT coalesce(string_agg(concat_ws(' ', code, severity, node_id), ', '), '') = '$list'
+FROM pg_leader_findings
+END
+	return pass($about);
+}
+
+sub use_version
+{
+	my ($version) = @_;
+
+	change("ALTER EXTENSION pg_leader UPDATE TO '$version'");
+	wait_until($_,
+		"SELECT extversion = '$version' FROM pg_extension WHERE extname = 'pg_leader'"
+	) foreach @nodes;
+	return;
+}
+
+expect_findings('a healthy cluster has no findings', $_) foreach @nodes;
+
+#
+# What libpq has said is a detail.
+#
+my $replica = pop @nodes;
+my $port    = PostgreSQL::Test::Cluster::get_free_port();
+halt($replica);
+$replica->append_conf('postgresql.auto.conf', <<"END");
+pg_leader.http_address = '127.0.0.1:$port'
+primary_conninfo = 'sslmode=hush'
+END
+start_server($replica) or die 'the replica does not start';
+wait_until($replica, <<'END');
+SELECT count(*) > 0 FROM pg_leader_findings, pg_leader_status
+WHERE code = 'stream_failed' AND detail ~ 'hush' AND finding !~ 'hush'
+  AND strpos(note, finding || ': ' || detail) > 0
+END
+pass('the note has the detail');
+my $note = PgLeader::Process::poll(
+	sub {
+		my $answer = HTTP::Tiny->new(no_proxy => '127.0.0.1')
+		  ->get("http://127.0.0.1:$port/patroni");
+		return $answer->{content} =~ /connecting to node \d failed/
+		  && decode_json($answer->{content})->{pg_leader}{note};
+	});
+like($note, qr/\A(?!.*hush).*connecting to node/, '... and HTTP has not');
+halt($replica);
+
+#
+# A check says the same of records as of the note of an older extension.
+#
+change('SELECT pg_leader_alter_cluster(paused => true)');
+expect_findings(
+	'a pause, and a replica that is down',
+	$_,
+	'paused critical',
+	'node_silent warning 3') foreach @nodes;
+is(change(<<'END'), 't', 'the note consists of the findings');
+SELECT regexp_replace(note, '[\d.]+ s', '') =
+  regexp_replace((SELECT string_agg(finding, '; ') FROM pg_leader_findings), '[\d.]+ s', '')
+FROM pg_leader_status
+END
+
+foreach my $version ('0.3', '0.4')
+{
+	use_version($version);
+	ok( PgLeader::Process::poll(
+			sub {
+				my (undef, @findings) = check(@all);
+				return
+					 (grep { /^critical pause / } @findings)
+				  && (grep { /^notice node - 3: .* is down/ } @findings)
+				  && !grep { /^\w+ note / } @findings;
+			}),
+		"$version: what other checks report is not repeated as a note");
+}
+change('SELECT pg_leader_alter_cluster(paused => false)');
+
+my $stopped = primary_among(@nodes) == $nodes[2] ? 1 : 2;
+halt(splice @nodes, $stopped, 1);
+foreach my $version ('0.3', '0.4')
+{
+	use_version($version);
+	expect_check(
+		"$version: a voter is down",
+		\@all,
+		1,
+		qr/^critical note \d -: the cluster might not survive .* only 1 of 2/,
+		qr/^critical quorum - -: without the leader, 1 of 2 needed nodes/);
+}
+
+#
+# The words do not matter, also for codes of a later version.
+#
+change(<<'END');
+CREATE OR REPLACE FUNCTION pg_leader_get_findings(OUT code text, OUT severity text,
+  OUT node_id integer, OUT finding text, OUT detail text, OUT remedy text)
+RETURNS SETOF record LANGUAGE sql AS $$
+  VALUES ('one_copy', 'critical', NULL::integer, 'covered', NULL, ''),
+    ('later', 'notice', NULL, 'harmless', NULL, ''),
+    ('later', CASE WHEN pg_is_in_recovery() THEN 'warning' ELSE 'critical' END, NULL,
+      CASE WHEN pg_is_in_recovery() THEN 'commits wait' ELSE 'other words' END, 'why', '')
+$$
+END
+expect_check(
+	'the severity is that of the record',
+	\@all, 1,
+	qr/^critical note \d -: other words: why -- /,
+	qr/^warning note \d -: commits wait: why -- /);
+
+done_testing();
