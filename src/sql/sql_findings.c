@@ -144,8 +144,6 @@ add_posted(Findings *findings, NoteTopic topic)
 
 	if (note.sentence[0] == '\0')
 		return;
-	if (topic == NOTE_SLOT_WAL)
-		note.text_length = (int) strcspn(note.sentence, ":");
 	phrase = as_phrase(note.sentence);
 	finding = finding_make(note.code, config_node_id, pnstrdup(phrase, note.text_length));
 	if (strlen(phrase) >= note.text_length + strlen(NOTE_SEPARATOR))

@@ -720,7 +720,7 @@ static void
 publish(uint64 now_ns)
 {
 	const WatchedSlot *worst = NULL;
-	const char *note = "";
+	PostedNote	note = {FINDING_SLOT_LACKS_WAL, ""};
 
 	for (int i = 0; i < slot_count; i++)
 	{
@@ -731,14 +731,17 @@ publish(uint64 now_ns)
 	if (worst == NULL)
 		failure[0] = '\0';
 	else if (worst->state == SLOT_NEEDS_RESTART)
-		note = psprintf("It has to be restarted before it can send the WAL that it has fetched for replication slot \"%s\".",
-						NameStr(worst->name));
+		note.text = psprintf("It has to be restarted before it can send the WAL that it has fetched for replication slot \"%s\".",
+							 NameStr(worst->name));
 	else if (failure[0] != '\0')
-		note = psprintf("It lacks WAL for replication slot \"%s\": %s.", NameStr(worst->name), failure);
+	{
+		note.text = psprintf("It lacks WAL for replication slot \"%s\"", NameStr(worst->name));
+		note.detail = psprintf("%s.", failure);
+	}
 	else
-		note = psprintf("It is %s the WAL for replication slot \"%s\".",
-						report.is_fetching ? "fetching" : "checking", NameStr(worst->name));
-	failover_note_set(NOTE_SLOT_WAL, note);
+		note.text = psprintf("It is %s the WAL for replication slot \"%s\".",
+							 report.is_fetching ? "fetching" : "checking", NameStr(worst->name));
+	failover_note_post(NOTE_SLOT_WAL, note);
 	peer_status_set_lack(STATUS_TABLE, config_node_id, LACKS_SLOT_WAL, worst != NULL);
 }
 

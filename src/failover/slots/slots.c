@@ -92,14 +92,15 @@ find_unused_slots(void *argument)
 
 /* The log has each sentence once. */
 static void
-report(NoteTopic topic, const char *sentence)
+report(NoteTopic topic, FindingCode code, const char *sentence)
 {
+	PostedNote	note = {code, sentence};
 	char		former[SHARED_NOTE_SIZE];
 
 	failover_note_get(topic, former);
 	if (strncmp(former, sentence, sizeof(former) - 1) == 0)
 		return;
-	failover_note_set(topic, sentence);
+	failover_note_post(topic, note);
 	if (sentence[0] != '\0')
 		ereport(WARNING,
 				(errmsg("replication slots of this server need attention"),
@@ -113,11 +114,11 @@ slots_settle(void)
 	const char *problem = is_standby ? slot_copies_check() : slot_log_changes();
 	const char *unused = "";
 
-	report(NOTE_SLOT_COPIES, problem);
+	report(NOTE_SLOT_COPIES, is_standby ? FINDING_SLOT_NOT_COPIED : FINDING_SLOTS_NOT_LOGGED, problem);
 	peer_status_set_lack(&shared_state->failover.status_table, config_node_id, LACKS_SLOT_COPY,
 						 is_standby && problem[0] != '\0');
 	(void) slot_table_attempt(find_unused_slots, &unused);
-	report(NOTE_UNUSED_SLOTS, unused);
+	report(NOTE_UNUSED_SLOTS, FINDING_SLOT_UNUSED, unused);
 }
 
 long
