@@ -44,7 +44,6 @@
 #include "shared/lifecycle.h"
 #include "shared/members.h"
 #include "shared/published_state.h"
-#include "shared/statistics.h"
 #include "storage/lwlock.h"
 
 /* The processes of pg_leader. */
