@@ -5,7 +5,7 @@
  *
  * The server clones itself, before recovery, so its data need not be sound.  It keeps what
  * is the node's own, refuses to discard acknowledged commits, and continues after an
- * interruption.  failover/rejoin/rejoin_request.h has the files between the two.
+ * interruption.  failover/rejoin/rejoin_plan.h has the files between the two.
  *
  *-------------------------------------------------------------------------
  */

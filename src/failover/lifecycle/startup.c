@@ -29,7 +29,6 @@
 #include "failover/lifecycle/startup.h"
 #include "failover/rejoin/rejoin.h"
 #include "failover/rejoin/rejoin_checks.h"
-#include "failover/rejoin/rejoin_request.h"
 #include "failover/settings/configuration.h"
 #include "failover/settings/server_settings.h"
 #include "failover/settings/standby_limits.h"
@@ -144,10 +143,10 @@ prepare_start(void)
 		standby_signal_set();
 		await_valid_configuration();
 	}
-	rejoin_request_take();
+	rejoin_plan_take_request();
 	if (rejoin_carry_out(member_reader()))
 	{
-		rejoin_request_answer();
+		rejoin_plan_answer_request();
 		await_valid_configuration();
 		restart_server();
 	}

@@ -18,7 +18,7 @@
  * 2. Rewind, clone, or nothing yet: the failover worker, in rejoin_plan.c.
  *	  rejoin_may_begin() says whether a rejoin may begin, and rejoin_plan() chooses: a
  *	  rewind for diverged data, unless an earlier rewind has left it inconsistent, and a
- *	  clone for all else.  "pg_leaderctl reinit" also plans one (rejoin_request.h).
+ *	  clone for all else.  "pg_leaderctl reinit" also plans one, in that file.
  *
  * 3. Whether the rewind really takes place: the postmaster, in prepare_rewind() of
  *	  rejoin.c.  It goes on to pg_rewind, falls back to a clone if the files or the source

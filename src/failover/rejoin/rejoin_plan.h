@@ -102,4 +102,19 @@ extern bool rejoin_plan_may_discard(const RejoinPlan *plan);
 /* What OBSTACLE_ACKNOWLEDGED protects, as the object of a sentence. */
 extern char *rejoin_plan_describe_commits(const RejoinPlan *plan);
 
+/*
+ * Before rejoin_carry_out(): plan a clone if "pg_leaderctl reinit" has asked for one.
+ *
+ * While the server is stopped, the command writes the file "pg_leader.reinit" into the data
+ * directory: the primary's node ID, timeline and TCP port, separated by spaces.  The server
+ * removes it when the clone has ended.  If it has kept its data, it first writes the reason
+ * into "pg_leader.reinit_failed".
+ *
+ * The data is not marked, as no ticker runs.  To the vote, the clone is a restored backup.
+ */
+extern void rejoin_plan_take_request(void);
+
+/* After a plan was carried out: end the request if that has settled it. */
+extern void rejoin_plan_answer_request(void);
+
 #endif							/* PG_LEADER_REJOIN_PLAN_H */
