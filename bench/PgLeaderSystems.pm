@@ -147,6 +147,8 @@ sub _pg_leader
 	return {
 		make => sub {
 			my $database = PgLeader::Database->new(
+				fixed_list => 1,
+				steady     => 0,
 				%params,
 				settings => $timings,
 				conf     => _conf(@_, log_timezone => 'UTC'));
@@ -174,8 +176,10 @@ sub _make_floor
 {
 	# Recovery can sleep for that interval although it was asked for promotion.
 	my $database = PgLeader::Database->new(
-		nodes => 2,
-		conf  => _conf(
+		fixed_list => 1,
+		steady     => 0,
+		nodes      => 2,
+		conf       => _conf(
 			@_,
 			shared_preload_libraries    => '',
 			wal_retrieve_retry_interval => '5ms'));

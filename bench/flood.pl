@@ -25,9 +25,11 @@ use constant RECORDED => 60;
 my ($rounds) = @ARGV;
 
 my $database = PgLeader::Database->new(
-	nodes    => 3,
-	secret   => 1,
-	settings => { PgLeaderBench::default_timings() });
+	fixed_list => 1,
+	steady     => 0,
+	nodes      => 3,
+	secret     => 1,
+	settings   => { PgLeaderBench::default_timings() });
 
 # What the others send to a node that is down: whoever listens has it.
 sub record

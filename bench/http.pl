@@ -14,8 +14,10 @@ use PgLeader::HttpLoad;
 
 my ($rounds) = @ARGV;
 
-my $database =
-  PgLeader::Database->new(settings => { PgLeaderBench::default_timings() });
+my $database = PgLeader::Database->new(
+	fixed_list => 1,
+	steady     => 0,
+	settings   => { PgLeaderBench::default_timings() });
 my $http = PgLeader::Http->new($database);
 $database->start_database;
 

@@ -24,8 +24,10 @@ use constant NODES         => 3;
 my ($rounds) = @ARGV;
 
 my $database = PgLeader::Database->new(
-	nodes    => NODES,
-	settings => { PgLeaderBench::default_timings() });
+	fixed_list => 1,
+	steady     => 0,
+	nodes      => NODES,
+	settings   => { PgLeaderBench::default_timings() });
 $database->start_database;
 my $electors = PgLeader::Cluster->new(
 	nodes    => NODES,

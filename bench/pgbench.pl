@@ -19,10 +19,14 @@ use constant TURNS_PER_ROUND => 4;
 
 my ($rounds) = @ARGV;
 
-my $with =
-  PgLeader::Database->new(settings => { PgLeaderBench::default_timings() });
-my $without =
-  PgLeader::Database->new(conf => "shared_preload_libraries = ''\n"
+my $with = PgLeader::Database->new(
+	fixed_list => 1,
+	steady     => 0,
+	settings   => { PgLeaderBench::default_timings() });
+my $without = PgLeader::Database->new(
+	fixed_list => 1,
+	steady     => 0,
+	conf       => "shared_preload_libraries = ''\n"
 	  . "wal_keep_size = '1GB'\n"
 	  . "synchronous_standby_names = 'ANY 1 (node1, node2)'\n");
 

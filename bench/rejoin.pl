@@ -56,6 +56,8 @@ sub measure
 {
 	my ($name, %params) = @_;
 	my $database = PgLeader::Database->new(
+		fixed_list => 1,
+		steady     => 0,
 		%params,
 		settings => { PgLeaderBench::default_timings() },
 		conf     => $conf);

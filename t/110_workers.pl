@@ -8,6 +8,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IO::Socket::INET;
+use PgLeader::Build;
 use PgLeader::Cluster;
 use POSIX ();
 use PostgreSQL::Test::Utils;
@@ -202,16 +203,9 @@ is($cluster->value($follower, 'SELECT pg_backend_pid()'),
 # Sockets.  t/programs/faulty_socket.c makes those of the follower's workers fail.
 #
 
-SKIP:
 {
-	my $compiler = $ENV{CC} // 'cc';
-	skip "there is no C compiler \"$compiler\"", 4
-	  if system("$compiler --version >/dev/null 2>&1") != 0;
-
 	my $fault   = PostgreSQL::Test::Utils::tempdir() . '/fault';
-	my $library = "$fault.so";
-	system_or_bail("$compiler -shared -fPIC -o '$library'"
-		  . " '$FindBin::RealBin/programs/faulty_socket.c'");
+	my $library = PgLeader::Build::module('faulty_socket');
 
 	# Answers to what is sent before the receiver hears would be lost.
 	$cluster->stop('fast', $follower);

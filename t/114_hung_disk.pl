@@ -9,20 +9,15 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::Peer;
 use POSIX ();
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $compiler = $ENV{CC} // 'cc';
-plan skip_all => "there is no C compiler \"$compiler\""
-  if system("$compiler --version >/dev/null 2>&1") != 0;
-
 my $folder  = PostgreSQL::Test::Utils::tempdir();
-my $library = "$folder/hung_disk.so";
-system_or_bail("$compiler -shared -fPIC -o '$library'"
-	  . " '$FindBin::RealBin/programs/hung_disk.c'");
+my $library = PgLeader::Build::module('hung_disk');
 
 # Five, so that three are left when a disk hangs and a node is stopped.
 my $cluster = PgLeader::Cluster->new(nodes => 5);

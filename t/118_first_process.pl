@@ -10,6 +10,7 @@ use warnings;
 use Fcntl qw(O_NONBLOCK O_RDWR);
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::Container;
 use POSIX ();
@@ -103,19 +104,8 @@ check_signal($_, 'disk', "SIG$_ for the disk process")
 # Busy: a disk and a name server that do not answer, and a pipe that is full
 #
 
-my $compiler = $ENV{CC} // 'cc';
-if (system("$compiler --version >/dev/null 2>&1") != 0)
-{
-	note "no busy processes: there is no C compiler \"$compiler\"";
-	is($container->stop, 'shut down', 'the last stop: a clean shutdown');
-	done_testing();
-	exit;
-}
-
 my $folder  = PostgreSQL::Test::Utils::tempdir();
-my $library = "$folder/hung_disk.so";
-system_or_bail("$compiler -shared -fPIC -o '$library'"
-	  . " '$FindBin::RealBin/programs/hung_disk.c'");
+my $library = PgLeader::Build::module('hung_disk');
 
 POSIX::mkfifo("$folder/pipe", 0600) or die "could not make a pipe: $!";
 sysopen my $pipe, "$folder/pipe", O_RDWR | O_NONBLOCK

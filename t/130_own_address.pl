@@ -35,16 +35,6 @@ sub note_of
 	return $cluster->status($id)->{note} // '';
 }
 
-sub wait_for_note
-{
-	my ($id, $pattern, $name) = @_;
-	local $Test::Builder::Level = $Test::Builder::Level + 1;
-
-	$cluster->wait_for(sub { note_of($id) =~ $pattern }, $name);
-	pass($name);
-	return;
-}
-
 sub count_in_log
 {
 	my ($id, $pattern, $from) = @_;
@@ -85,7 +75,7 @@ foreach my $id ($cluster->ids)
 		$cluster->log_of($id),
 		qr/LOG: .*node $id uses address "10\.9\.0\.1$id:$port".*\n.*DETAIL: .*"db$id" resolves to /,
 		"node $id says so");
-	wait_for_note($id, qr/^$/, "node $id has nothing to complain of");
+	$cluster->note_ok($id, qr/^$/, "node $id has nothing to complain of");
 }
 
 #
@@ -121,7 +111,7 @@ is($cluster->peers(0)->[0]{address},
 
 $hosts->ip(1, 'link set eth0 down');
 my $from = restart(1);
-wait_for_note(
+$cluster->note_ok(
 	1,
 	qr/"db1" resolves to loopback, and there is no route/,
 	'no network: the note says what is missing');
@@ -144,7 +134,7 @@ $cluster->wait_for_log(
 	0,
 	qr/WARNING: .*host name "db1" of node 1 resolves to this host.*\n.*DETAIL: .*"127\.0\.0\.1:$port".*\n.*HINT: .*\/etc\/hosts/,
 	$misled_from);
-wait_for_note(
+$cluster->note_ok(
 	0,
 	qr/host name "db1" of node 1 resolves to this host/,
 	'a peer\'s name that leads to this host: the note says so');
@@ -167,7 +157,7 @@ $cluster->wait_for_log(
 	2,
 	qr/WARNING: .*other hosts cannot reach this node's address "127\.0\.0\.1"\n.*DETAIL: .*\n.*HINT: .*pg_leader\.cluster/,
 	$from);
-wait_for_note(
+$cluster->note_ok(
 	2,
 	qr/other hosts cannot reach this node's address/,
 	'loopback written as a number: the note says what is wrong');
@@ -183,7 +173,7 @@ my $back   = qr/LOG: .*address "10\.9\.0\.12:$port" of node 2 can be used/;
 $hosts->ip(2, 'address del 10.9.0.12/24 dev eth0');
 $cluster->set(2, cluster => $numbers);
 $from = restart(2);
-wait_for_note(
+$cluster->note_ok(
 	2,
 	qr/this host does not have the node's address/,
 	'no such address: the note says so');
@@ -201,7 +191,7 @@ $from = $cluster->log_size(2);
 $hosts->ip(2, 'address del 10.9.0.12/24 dev eth0');
 $cluster->reload(2);
 $cluster->wait_for_log(2, $absent, $from);
-wait_for_note(
+$cluster->note_ok(
 	2,
 	qr/this host does not have the node's address/,
 	'the address has gone: the note says so');
@@ -209,7 +199,7 @@ $hosts->ip(2, 'address add 10.9.0.12/24 dev eth0');
 $cluster->reload(2);
 $cluster->wait_for_log(2, $back, $from);
 $cluster->wait_for_leader;
-wait_for_note(2, qr/^$/, 'the address is back, and so is the node');
+$cluster->note_ok(2, qr/^$/, 'the address is back, and so is the node');
 
 # A node that listens on all addresses begins without its own, and its peers
 # refuse what it sends from another one.

@@ -15,10 +15,10 @@ use Test::More;
 # Line by line, under a writing client: no node notices
 #
 my $database = PgLeader::Database->new(
-	nodes  => 3,
-	steady => 1,
-	secret => 1,
-	conf   => "log_min_messages = debug1\n");
+	fixed_list => 1,
+	nodes      => 3,
+	secret     => 1,
+	conf       => "log_min_messages = debug1\n");
 my $primary = $database->start_database;
 my @files   = map { $database->node($_)->basedir . '/secret' } $database->ids;
 my $before  = $database->status($primary);

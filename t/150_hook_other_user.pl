@@ -9,20 +9,14 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::Container;
 use PgLeader::Hook;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $compiler = $ENV{CC} // 'cc';
-plan skip_all => "there is no C compiler \"$compiler\""
-  if system("$compiler --version >/dev/null 2>&1") != 0;
-
-my $library = PostgreSQL::Test::Utils::tempdir() . '/other_user.so';
-system_or_bail("$compiler -shared -fPIC -o '$library'"
-	  . " '$FindBin::RealBin/programs/other_user.c'");
-
+my $library = PgLeader::Build::module('other_user');
 my $cluster = PgLeader::Cluster->new(nodes => 1);
 my $hook    = PgLeader::Hook->new($cluster);
 chomp(my $sleep = `sh -c 'command -v sleep'`);

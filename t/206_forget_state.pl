@@ -18,7 +18,11 @@ use Test::More;
 
 # The procedure of docs/troubleshooting.md with failover.  It is checked at the end,
 # so that both clusters wait at the same time.
-my $database = PgLeader::Database->new(nodes => 3, wal_segment_mb => 1);
+my $database = PgLeader::Database->new(
+	fixed_list     => 1,
+	steady         => 0,
+	nodes          => 3,
+	wal_segment_mb => 1);
 $database->start_database;
 $database->ask_primary('INSERT INTO written VALUES (1)');
 my $former   = $database->wait_until_healthy;

@@ -7,12 +7,12 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
 use PgLeader::EventLog;
-use PgLeader::Members;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $cluster = PgLeader::Members->new(nodes => 3, steady => 1);
+my $cluster = PgLeader::Cluster->new(nodes => 3, steady => 1);
 my $events  = PgLeader::EventLog->new($cluster);
 my $setting = $cluster->membership;
 

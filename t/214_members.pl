@@ -7,10 +7,10 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
-use PgLeader::Members;
+use PgLeader::Cluster;
 use Test::More;
 
-my $cluster = PgLeader::Members->unattached;
+my $cluster = PgLeader::Cluster->new(nodes => 1, fixed_list => 0);
 
 # Runs on that node, or on whichever leads.
 sub refused

@@ -5,13 +5,13 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
 use PgLeader::Datagram;
-use PgLeader::Members;
 use PgLeader::Peer;
 use Test::More;
 
 # Only node 0 leads.
-my $cluster = PgLeader::Members->new(
+my $cluster = PgLeader::Cluster->new(
 	node_settings => { 1 => { priority => 0 }, 2 => { priority => 0 } });
 $cluster->start_all;
 $cluster->wait_for_leader;

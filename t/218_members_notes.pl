@@ -6,28 +6,19 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Members;
+use PgLeader::Database;
 use Test::More;
 
-my $cluster = PgLeader::Members->found(
-	failover => 1,
-	steady   => 1,
-	conf     => "max_wal_senders = 4\n");
+my $cluster = PgLeader::Database->new(nodes => 1);
+$cluster->start_database;
 
-sub noted
-{
-	my ($id, $pattern, $name) = @_;
-	local $Test::Builder::Level = $Test::Builder::Level + 1;
-
-	return like($cluster->wait_for_note($id, $pattern), $pattern, $name);
-}
-
-noted(0, qr/on one node only/, 'a single node has the only copy');
+$cluster->note_ok(0, qr/on one node only/, 'a single node has the only copy');
 
 $cluster->add;
 my $witness = $cluster->add(role => 'witness');
 my $primary = $cluster->wait_until_healthy;
-noted($_, qr/^$/, "node $_ of a whole cluster has no note") foreach 0 .. 2;
+$cluster->note_ok($_, qr/^$/, "node $_ of a whole cluster has no note")
+  foreach 0 .. 2;
 is($cluster->status($primary)->{copies}, 2, 'commits are on both voters');
 is($cluster->peers($primary)->[$witness]{database_role},
 	undef, 'the witness is neither primary nor standby');
@@ -36,6 +27,13 @@ is( $cluster->value(
 		"SELECT count(*) FROM pg_leader_check() WHERE peer = $witness"),
 	0,
 	'and pg_leader_check() tries no login there');
+
+# init and join make room for ten.
+$cluster->stop('fast', 1 - $primary, $primary);
+$cluster->node($_)->append_conf('postgresql.conf', 'max_wal_senders = 4')
+  foreach 0, 1;
+$cluster->start_all;
+$cluster->wait_until_healthy;
 
 my @replicas = map { $cluster->add(role => 'replica', start => 0) } 1, 2;
 like(
@@ -50,10 +48,10 @@ $cluster->remove($_) foreach @replicas;
 # --- The standby fails
 
 $cluster->change('SELECT pg_leader_alter_cluster(min_copies => 2)');
-$primary = $cluster->wait_until_healthy;
+$primary = $cluster->wait_for_standbys($cluster->wait_for_roles);
 my $standby = 1 - $primary;
 $cluster->stop('immediate', $standby);
-noted(
+$cluster->note_ok(
 	$primary,
 	qr/commits wait because only 0 of 1 .* and min_copies is 2/,
 	'commits wait for min_copies');
@@ -62,7 +60,7 @@ $cluster->change('SELECT pg_leader_alter_cluster(min_copies => 1)');
 $cluster->wait_for_roles($standby => 'witness');
 $cluster->ask_primary('INSERT INTO written VALUES (1)');
 is($cluster->status($primary)->{copies}, 1, 'lowering it lets them go on');
-noted(
+$cluster->note_ok(
 	$primary,
 	qr/on one node only; node $standby is a witness instead of a voter \(silent.*no other node can take over/,
 	'with one copy');
@@ -71,7 +69,7 @@ noted(
 
 $cluster->stop('immediate', $primary);
 $cluster->start($standby);
-noted(
+$cluster->note_ok(
 	$_,
 	qr/the only voter, node $primary, is down: start it/,
 	"node $_ tells why there is no leader") foreach $standby, $witness;
@@ -96,7 +94,10 @@ $cluster->stop('immediate', $standby);
 $cluster->start($primary, $witness);
 $cluster->wait_for_primary;
 $cluster->stop('immediate', $witness);
-noted($primary, qr/no majority is available/, 'a primary names the remedy');
+$cluster->note_ok(
+	$primary,
+	qr/no majority is available/,
+	'a primary names the remedy');
 
 # The server restarts, perhaps before it has answered.
 $cluster->session($primary)

@@ -10,13 +10,15 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
-use PgLeader::Members;
 use PostgreSQL::Test::Cluster;
 use Test::More;
 
 # Node 0 is the only voter until the last part, so nobody else can be elected.
-my $cluster = PgLeader::Members->new(nodes => 4, steady => 1, is_new => 0);
-$cluster->set($_, port => $cluster->udp_port($_)) foreach $cluster->ids;
+my $cluster = PgLeader::Cluster->new(
+	nodes      => 4,
+	fixed_list => 0,
+	steady     => 1,
+	settings   => { listen_addresses => '' });
 
 # Peers accept a node's messages only if it sends from this address.
 sub address

@@ -8,11 +8,12 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Members;
+use PgLeader::Database;
 use Test::More;
 
 # The setting has one node fewer than the cluster has in the end.
-my $cluster = PgLeader::Members->new(failover => 1, steady => 1, nodes => 3);
+my $cluster = PgLeader::Database->new(fixed_list => 1);
+$cluster->start_database;
 $cluster->store;
 my $added = $cluster->add(role => 'witness');
 $cluster->wait_for_roles;

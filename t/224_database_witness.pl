@@ -9,16 +9,24 @@ use File::Path qw(rmtree);
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Clients;
-use PgLeader::Members;
+use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-# Without a secret, psql can stand in for the walreceiver of a former member.
-my $database = PgLeader::Members->found(
-	failover => 1,
-	secret   => 0,
-	settings => { allow_unauthenticated => 'on' },
-	conf     => 'autovacuum = off');
+# Without a secret, psql can stand in for the walreceiver of a former member.  init
+# would make one.
+my $database = PgLeader::Database->new(
+	nodes      => 1,
+	fixed_list => 1,
+	steady     => 0,
+	secret     => 0,
+	settings   => { allow_unauthenticated => 'on' },
+	conf       => 'autovacuum = off');
+
+# Otherwise the server would follow its node to another address.
+$database->set(0, port => $database->udp_port(0));
+$database->start_database;
+$database->store;
 $database->ask_primary($_)
   foreach 'CREATE ROLE app LOGIN', 'CREATE ROLE hidden LOGIN',
   'CREATE DATABASE shop';

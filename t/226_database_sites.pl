@@ -6,13 +6,13 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Members;
+use PgLeader::Database;
 use Test::More;
 
-my $database = PgLeader::Members->new(failover => 1, nodes => 4);
-$database->store;
-$database->add(role => 'witness');
-$database->wait_for_roles;
+my $database = PgLeader::Database->new(
+	roles  => [qw(voter voter voter voter witness)],
+	steady => 0);
+$database->start_database;
 
 my $writer = $database->start_writer;
 $database->wait_for_rows($writer, 20);

@@ -10,12 +10,13 @@ use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use List::Util qw(max);
 use PgLeader::Build;
-use PgLeader::Members;
+use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database  = PgLeader::Members->found(failover => 1, steady => 1);
+my $database  = PgLeader::Database->new(nodes => 1);
 my $directory = PostgreSQL::Test::Utils::tempdir;
+$database->start_database;
 
 # The client reads this file for each connection, and so finds the new nodes.
 local $ENV{PGSERVICEFILE} = "$directory/service";
@@ -33,7 +34,7 @@ sub add
 	my $id = $database->add(start => 0);
 
 	list_nodes();
-	$database->start($id);
+	$database->set_up($id);
 	return $id;
 }
 
@@ -81,23 +82,13 @@ $database->remove(1);
 ok($database->wait_for(sub { !slots() }, 'no slot'),
 	'... and released at its removal');
 
-# This node has been an ordinary standby, with no trace of pg_leader.
-my $adopted = $database->add(start => 0);
-my $data    = $database->node($adopted)->data_dir;
-unlink "$data/pg_leader.timeline";
-append_to_file("$data/standby.signal", '');
-$database->set($adopted, node_id => -1);
-$database->start($adopted);
-$database->stop('fast', $adopted);
-$database->set($adopted, node_id => $adopted);
-$database->start($adopted);
-my @originals = (0, $adopted, add());
+my @originals = (0, add(), add());
 $database->wait_for_roles;
 unlike(
-	$database->log_of($adopted),
+	$database->log_of($originals[1]),
 	qr/"foreign data"|"marking"/,
-	'an adopted standby becomes a voter with its own data');
-ok(!-e "$data/pg_leader.join",
+	'a new node becomes a voter with the data that join has given it');
+ok(!-e $database->node($originals[1])->data_dir . '/pg_leader.join',
 	'... and the file that vouched for it is gone');
 goes_on('1 to 3 nodes');
 

@@ -7,15 +7,14 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
-use PgLeader::Members;
+use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 use constant REPLICA => 3;
 
-my $database = PgLeader::Members->found(
-	failover => 1,
-	steady   => 1,
+my $database = PgLeader::Database->new(
+	roles    => [qw(voter voter voter replica)],
 	settings => { stall_timeout => 0, failover_slots => 'on' },
 	conf     => "wal_level = logical\n");
 my $rewound = qr/can follow its leader again\n.*Rewinding its data/;
@@ -29,8 +28,7 @@ sub rows_of
 	return defined $rows ? $rows->[0][0] : undef;
 }
 
-$database->add foreach 1 .. 2;
-$database->add(role => 'replica');
+$database->start_database;
 $database->wait_until_healthy;
 $database->ask_primary(
 	q{SELECT pg_create_logical_replication_slot('changes', 'test_decoding')});

@@ -6,14 +6,14 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Members;
+use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Members->found(failover => 1);
-$database->add;
-my $witness = $database->add(role => 'witness');
-$database->wait_for_roles;
+my $database =
+  PgLeader::Database->new(roles => [qw(voter voter witness)], steady => 0);
+my $witness = 2;
+$database->start_database;
 
 # So that both stay voters, in whichever order they stop.
 $database->change('SELECT pg_leader_alter_cluster(min_copies => 2)');
@@ -35,7 +35,7 @@ sub new_database
 
 my $other = new_database('other');
 
-# As if the state directory and the configuration were on another volume.
+# As if the configuration were on another volume.  That database has no role pgleader.
 sub replace_data
 {
 	my ($id) = @_;
@@ -43,8 +43,11 @@ sub replace_data
 
 	system_or_bail('mv', $data, "$data.old");
 	system_or_bail('cp', '-a', $other->data_dir, $data);
-	system_or_bail('mv', "$data.old/pg_leader", "$data.old/postgresql.conf",
-		$data);
+	system_or_bail('mv', "$data.old/pg_leader.conf",
+		"$data.old/postgresql.conf", $data);
+	$database->node($id)
+	  ->append_conf('postgresql.conf',
+		"primary_conninfo = 'connect_timeout=9'");
 	return;
 }
 
@@ -126,12 +129,12 @@ sub verdict_on
 		"node $id to judge its data")->{note};
 }
 
-# Each volume keeps its files, but not the state and the configuration.
+# Each volume keeps its files, but not the configuration.
 sub swap_data
 {
 	my ($one, $two) = @_;
 
-	foreach my $name ('', '/pg_leader', '/postgresql.conf')
+	foreach my $name ('', '/pg_leader.conf', '/postgresql.conf')
 	{
 		system_or_bail('mv', "$one$name",    "$one.swapped");
 		system_or_bail('mv', "$two$name",    "$one$name");
@@ -167,7 +170,8 @@ is($database->wait_for_primary, 1, '... unless it is forced to');
 $database->stop_all;
 
 # A server runs without pg_leader on a node that has lost its state.
-system_or_bail('rm', '-rf', "$data/pg_leader", "$data/standby.signal");
+system_or_bail('rm', '-rf', $database->state_directory(1),
+	"$data/standby.signal");
 $database->set(1, node_id => -1);
 $database->start(1);
 $database->stop('fast', 1);

@@ -10,7 +10,7 @@ use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(nodes => 3, steady => 1);
+my $database = PgLeader::Database->new;
 my $primary  = $database->start_database;
 my $term     = $database->status($primary)->{term};
 

@@ -10,7 +10,7 @@ use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(nodes => 3, steady => 1);
+my $database = PgLeader::Database->new;
 $database->start_database;
 
 # The former primary is a standby again: by itself, with the data that it has.

@@ -11,28 +11,8 @@ use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $states   = PostgreSQL::Test::Utils::tempdir();
-my $database = PgLeader::Database->new(
-	nodes         => 3,
-	node_settings =>
-	  { map { $_ => { state_directory => "$states/$_" } } 0 .. 2 });
-my $primary = $database->start_database;
-
-# Waits until the node's note says so.
-sub wait_for_note
-{
-	my ($id, $words) = @_;
-
-	return $database->wait_for(
-		sub {
-			my $status = $database->try_status($id);
-			return
-				 defined $status
-			  && defined $status->{note}
-			  && $status->{note} =~ $words ? $status->{note} : undef;
-		},
-		"node $id to say $words");
-}
+my $database = PgLeader::Database->new;
+my $primary  = $database->start_database;
 
 sub standbys
 {
@@ -163,7 +143,7 @@ END
 	$database->stop('fast', $one);
 	$database->start($one);
 	like(
-		wait_for_note($one, qr/Connecting|connecting/),
+		$database->wait_for_note($one, qr/Connecting|connecting/),
 		qr/role "nobody_of_that_name" does not exist/,
 		'why a standby does not follow');
 
@@ -182,7 +162,7 @@ END
 		  ->append_conf('postgresql.conf',
 			"primary_conninfo = 'user=guarded password=$password'");
 		$database->reload($one);
-		wait_for_note($one, qr/password authentication failed/)
+		$database->wait_for_note($one, qr/password authentication failed/)
 		  if $password eq 'wrong';
 	}
 	$database->wait_for_standbys($primary);
@@ -191,7 +171,7 @@ END
 	  ->append_conf('postgresql.conf', "primary_conninfo = ''");
 	$database->reload($one);
 	like(
-		wait_for_note($one, qr/cannot stream while/),
+		$database->wait_for_note($one, qr/cannot stream while/),
 		qr/primary_conninfo is empty/,
 		'... or that it is not allowed to');
 	$database->node($one)
@@ -201,39 +181,6 @@ END
 	$database->wait_for_standbys($primary);
 	$database->wait_for(sub { !defined $database->status($one)->{note} },
 		'nothing to be left to say');
-}
-
-#
-# Replay that is held up does not hold up a promotion
-#
-foreach my $why ('paused replay', 'a query that conflicts with replay')
-{
-	foreach my $id (standbys())
-	{
-		# The session keeps its transaction, and with it a snapshot.
-		$database->ask($id,
-			$why eq 'paused replay'
-			? 'SELECT pg_wal_replay_pause()'
-			: 'BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM written'
-		);
-	}
-	if ($why ne 'paused replay')
-	{
-		$database->ask($primary, 'DELETE FROM written');
-		$database->ask($primary, 'VACUUM written');
-	}
-	my $writer = $database->start_writer;
-	$database->wait_for_rows($writer, 20);
-	$database->kill9($primary);
-	my $former = $primary;
-	$database->wait_for_primary(not => $former);
-	$database->wait_for_rows($writer, 20);
-	$database->check_writer($writer, $why);
-	$database->start($former);
-	$primary = $database->wait_for_primary;
-	$database->ask($_, 'ROLLBACK; SELECT pg_wal_replay_resume()')
-	  foreach grep { $_ != $primary && $_ != $former } $database->ids;
-	$database->wait_until_healthy;
 }
 
 #

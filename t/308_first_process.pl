@@ -15,7 +15,8 @@ my $missing = PgLeader::Container::missing();
 plan skip_all => $missing if defined $missing;
 
 # Alone, it is the primary again after each restart.
-my $database  = PgLeader::Database->new(nodes => 1);
+my $database =
+  PgLeader::Database->new(fixed_list => 1, steady => 0, nodes => 1);
 my $container = PgLeader::Container->new($database, 0);
 
 $container->start;

@@ -15,10 +15,11 @@ use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
+# 311_commits_fixed_list.pl sets it.
+our $fixed_list;
 my $database = PgLeader::Database->new(
-	nodes  => 3,
-	steady => 1,
-	conf   => 'max_prepared_transactions = 10');
+	fixed_list => $fixed_list,
+	conf       => 'max_prepared_transactions = 10');
 my $primary = $database->start_database;
 $database->ask($primary, 'CREATE TABLE had (id text PRIMARY KEY)');
 

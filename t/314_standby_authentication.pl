@@ -18,8 +18,6 @@ use Test::More;
 my ($conf, $connection) = PgLeader::Certificates::make('IP:127.0.0.1');
 $conf .= "log_connections = on\n";
 my $database = PgLeader::Database->new(
-	nodes  => 3,
-	steady => 1,
 	secret => 1,
 	conf   => $conf);
 my $primary = $database->start_database;

@@ -16,8 +16,6 @@ use Test::More;
 
 # early_count.c makes PostgreSQL wake commits too early.
 my $database = PgLeader::Database->new(
-	nodes    => 3,
-	steady   => 1,
 	settings => { stall_timeout => 0 },
 	conf     => "max_prepared_transactions = 10\nautovacuum = off");
 my $primary = $database->start_database;

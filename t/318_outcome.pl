@@ -19,7 +19,7 @@ my @blocks = $section =~ /^```\w*\n(.*?)^```$/gms;
 is(scalar @blocks, 4, 'what the document shows is tested here');
 my ($create_request, $payment, $get_token, $create_outcome) = @blocks;
 
-my $database = PgLeader::Database->new(nodes => 3, steady => 1);
+my $database = PgLeader::Database->new;
 my $primary  = $database->start_database;
 my $clients  = PgLeader::Clients->new($database, $primary);
 $database->ask($primary,

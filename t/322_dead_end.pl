@@ -13,10 +13,9 @@ use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $witness  = 2;
-my $database = PgLeader::Database->new(
-	nodes         => 3,
-	node_settings => { $witness => { priority => 0 } });
+my $witness = 2;
+my $database =
+  PgLeader::Database->new(node_settings => { $witness => { priority => 0 } });
 $database->start_database;
 
 # If the witness is elected, it hands over.

@@ -9,10 +9,7 @@ use lib "$FindBin::RealBin/lib";
 use PgLeader::Database;
 use Test::More;
 
-my $database = PgLeader::Database->new(
-	nodes  => 3,
-	steady => 1,
-	conf   => 'autovacuum = off');
+my $database = PgLeader::Database->new(conf => 'autovacuum = off');
 $database->start_database;
 
 # Hint bits would add page images to the end of WAL.

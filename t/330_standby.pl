@@ -8,7 +8,6 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use PgLeader::Database;
-use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Symbol;
 use Test::More;
@@ -17,31 +16,13 @@ use Time::HiRes qw(time);
 my ($version)      = run_command([ 'postgres', '--version' ]);
 my $has_summarizer = ($version =~ /(\d+)/)[0] >= 17;
 my $database       = PgLeader::Database->new(
-	nodes  => 3,
-	steady => 1,
-	conf   => <<'END' . ($has_summarizer ? "summarize_wal = on\n" : ''));
+	conf       => <<'END' . ($has_summarizer ? "summarize_wal = on\n" : ''));
 max_standby_streaming_delay = -1
 autovacuum = off
 archive_mode = on
 archive_command = 'true'
 END
 my $primary = $database->start_database;
-
-sub standbys
-{
-	return grep { $_ != $primary } $database->ids;
-}
-
-sub open_session
-{
-	my ($id, $sql) = @_;
-	my $node = $database->node($id);
-	my $session =
-	  PgLeaderSession->new(host => $node->host, port => $node->port);
-
-	$session->query($sql) // die $session->error;
-	return $session;
-}
 
 sub wait_for_process
 {
@@ -78,14 +59,15 @@ $database->ask_primary('BEGIN; INSERT INTO pinned VALUES (0); ROLLBACK');
 $database->ask_primary('INSERT INTO written VALUES (0)');
 $primary = $database->wait_for_standbys($primary);
 my (@sessions, @bystanders, @clients);
-foreach my $id (standbys())
+foreach my $id ($database->standbys($primary))
 {
 	push @sessions,
-	  map { open_session($id, $_) }
+	  map { $database->open_session($id, $_) }
 	  'BEGIN; DECLARE c CURSOR FOR TABLE pinned; FETCH c',
 	  'BEGIN; TABLE locked',
 	  'BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE old';
-	push @bystanders, open_session($id, 'BEGIN; SET LOCAL work_mem = 777');
+	push @bystanders,
+	  $database->open_session($id, 'BEGIN; SET LOCAL work_mem = 777');
 
 	# Nobody reads its output.
 	push @clients,
@@ -109,7 +91,7 @@ $database->ask_primary($_)
   foreach 'VACUUM pinned', 'TRUNCATE locked', 'TRUNCATE copied',
   'DELETE FROM old', 'VACUUM (TRUNCATE false) old';
 wait_for_process($_, q{backend_type = 'startup' AND wait_event = 'BufferPin'})
-  foreach standbys();
+  foreach $database->standbys($primary);
 my $former =
   fail_over(1, 'sessions that hold up replay do not stop a failover');
 is($_->query('SHOW work_mem')->[0][0], '777kB', '... and others are spared')
@@ -121,7 +103,7 @@ $primary = $database->rejoin($former);
 if ($has_summarizer)
 {
 	# Its sleep doubles while there is no work; PostgreSQL warns after 10 s.
-	my ($next) = standbys();
+	my ($next) = $database->standbys($primary);
 	my $pid = wait_for_process($next, q{backend_type = 'walsummarizer'});
 	my ($switches, $since) = ('', time);
 
@@ -144,7 +126,7 @@ if ($has_summarizer)
 }
 
 # Settings that a reload has brought.
-foreach my $id (standbys())
+foreach my $id ($database->standbys($primary))
 {
 	$database->node($id)->append_conf('postgresql.conf', <<'END');
 recovery_min_apply_delay = 1h
@@ -157,7 +139,7 @@ fsync = off
 END
 	$database->reload($id);
 }
-my ($restarted) = standbys();
+my ($restarted) = $database->standbys($primary);
 my $starts = $database->starts($restarted);
 kill 'KILL', wait_for_process($restarted, q{backend_type = 'checkpointer'});
 $database->wait_for_restart($restarted, $starts);
@@ -168,7 +150,8 @@ like(
   foreach
   qw(recovery_min_apply_delay recovery_target_name primary_slot_name fsync);
 $primary = $database->wait_for_standbys($primary);
-$database->ask($_, 'SELECT pg_wal_replay_pause()') foreach standbys();
+$database->ask($_, 'SELECT pg_wal_replay_pause()')
+  foreach $database->standbys($primary);
 fail_over(2, 'neither these settings nor a pause stop a failover');
 is($database->value($primary, 'SHOW fsync'), 'on', '... and fsync stays on');
 

@@ -9,13 +9,8 @@ use lib "$FindBin::RealBin/lib";
 use PgLeader::Database;
 use Test::More;
 
-my $database = PgLeader::Database->new(nodes => 3, steady => 1);
+my $database = PgLeader::Database->new;
 my $primary  = $database->start_database;
-
-sub standbys
-{
-	return grep { $_ != $primary } $database->ids;
-}
 
 # The states that a node has entered, once it has logged the last of them.
 sub states_until
@@ -34,9 +29,10 @@ like(
 like(
 	states_until($_, 'streaming', 0),
 	qr/^recovering, awaiting leader, .*catching up, streaming/,
-	'the way of a standby') foreach standbys();
+	'the way of a standby') foreach $database->standbys($primary);
 $database->wait_for_state($primary, 'primary');
-$database->wait_for_state($_,       'streaming') foreach standbys();
+$database->wait_for_state($_,       'streaming')
+  foreach $database->standbys($primary);
 is( $database->status($_)->{takes_writes},
 	$_ == $primary ? 't' : 'f',
 	"node $_ tells whether it takes writes") foreach $database->ids;
@@ -56,7 +52,7 @@ $database->wait_for(
 	},
 	'another failover worker');
 
-my ($next) = standbys();
+my ($next) = $database->standbys($primary);
 $database->wait_until_healthy;
 $database->session($primary)->query("SELECT pg_leader_transfer($next)");
 like(
@@ -94,11 +90,11 @@ like(
 
 # Without a majority, a primary stays one, but takes no writes.
 $primary = $database->wait_until_healthy;
-$database->freeze($_) foreach standbys();
+$database->freeze($_) foreach $database->standbys($primary);
 $database->wait_for_state($primary, 'read-only');
 is($database->status($primary)->{takes_writes},
 	'f', 'a primary without a lease takes no writes');
-$database->thaw($_) foreach standbys();
+$database->thaw($_) foreach $database->standbys($primary);
 $primary = $database->wait_until_healthy;
 $database->wait_for_state($primary, 'primary');
 

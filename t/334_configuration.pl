@@ -10,7 +10,7 @@ use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(nodes => 3, steady => 1);
+my $database = PgLeader::Database->new(fixed_list => 1, nodes => 3);
 $database->start_database;
 my $primary = $database->wait_until_healthy;
 my ($id)    = grep { $_ != $primary } $database->ids;
@@ -19,18 +19,6 @@ my $pid     = $node->{_pid};
 
 my $waits   = qr/cannot restart the server because its configuration/;
 my $retries = qr/could not restart the server, will retry/;
-
-sub wait_for_note
-{
-	$node->reload;
-	$database->wait_for(
-		sub {
-			($database->status($id)->{note} // '') =~
-			  /configuration contains errors/;
-		},
-		'the note to tell of the error');
-	return;
-}
 
 # Returns the size of the log before the crash.
 sub crash
@@ -52,7 +40,11 @@ foreach my $case (
 	my $size = -s $file;
 
 	append_to_file($file, "$line\n");
-	wait_for_note() if $name eq 'postgresql.auto.conf';
+	if ($name eq 'postgresql.auto.conf')
+	{
+		$node->reload;
+		$database->wait_for_note($id, qr/configuration contains errors/);
+	}
 	$database->wait_for_log($id, $message, crash());
 	my $starts = $database->starts($id);
 	truncate $file, $size or die "could not truncate $file: $!";

@@ -6,14 +6,15 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Database;
 use PgLeaderSession;
-use PgLeader::SickHost;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::SickHost->new(
-	steady => 1,
-	conf   => "log_connections = on\n");
+my $database = PgLeader::Database->new(
+	fixed_list => 1,
+	sick_hosts => 1,
+	conf       => "log_connections = on\n");
 my $primary   = $database->start_database;
 my $node      = $database->node($primary);
 my ($standby) = grep { $_ != $primary } $database->ids;

@@ -6,11 +6,11 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::SickHost;
+use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::SickHost->new(steady => 1);
+my $database = PgLeader::Database->new(sick_hosts => 1);
 my $newest   = $database->start_database;
 my @others   = grep { $_ != $newest } $database->ids;
 
@@ -19,7 +19,7 @@ $database->stop('fast', @others, $newest);
 
 my %from = map { $_ => $database->log_size($_) } $database->ids;
 $database->begin_fault($newest, 'recovery_waits');
-$database->launch($newest);
+$database->start_without_waiting($newest);
 $database->wait_for(
 	sub {
 		my %titles = $database->processes($newest);

@@ -6,7 +6,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::SickHost;
+use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 use Time::HiRes qw(time);
@@ -14,8 +14,10 @@ use Time::HiRes qw(time);
 use constant TIMEOUT_S => 3;
 local $ENV{PG_LEADER_TEST_PROMOTION_TIMEOUT} = TIMEOUT_S;
 
-my $database =
-  PgLeader::SickHost->new(steady => 1, conf => "wal_keep_size = 1MB\n");
+my $database = PgLeader::Database->new(
+	fixed_list => 1,
+	sick_hosts => 1,
+	conf       => "wal_keep_size = 1MB\n");
 my $leader = $database->start_database;
 my ($cloned, $third) = grep { $_ != $leader } $database->ids;
 

@@ -14,9 +14,9 @@ use Test::More;
 
 # The primary is to stay while its standbys are held up.
 my $database = PgLeader::Database->new(
-	nodes    => 3,
-	steady   => 1,
-	settings => { stall_timeout => 0 });
+	fixed_list => 1,
+	nodes      => 3,
+	settings   => { stall_timeout => 0 });
 $database->start_database;
 my $primary = $database->wait_until_healthy;
 my ($one, $other) = grep { $_ != $primary } $database->ids;

@@ -13,9 +13,9 @@ use Test::More;
 
 # With logical replication's launcher, that is one slot too few.
 my $database = PgLeader::Database->new(
-	nodes  => 3,
-	steady => 1,
-	conf   => 'max_worker_processes = 6');
+	fixed_list => 1,
+	nodes      => 3,
+	conf       => 'max_worker_processes = 6');
 
 # A standby needs as many as the control file says, and initdb has recorded 8.
 my ($original, @copies) =

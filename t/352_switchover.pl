@@ -9,14 +9,11 @@ use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use PgLeader::Database;
 use PgLeader::Process;
-use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Database->new(
-	nodes  => 3,
-	steady => 1,
-	conf   => "max_standby_streaming_delay = -1\nautovacuum = off\n");
+	conf       => "max_standby_streaming_delay = -1\nautovacuum = off\n");
 $database->start_database;
 my ($primary, $successor, $other);
 
@@ -25,17 +22,6 @@ sub await_cluster
 	$primary = $database->wait_until_healthy;
 	($successor, $other) = grep { $_ != $primary } $database->ids;
 	return;
-}
-
-sub open_session
-{
-	my ($id, $sql) = @_;
-	my $node = $database->node($id);
-	my $session =
-	  PgLeaderSession->new(host => $node->host, port => $node->port);
-
-	$session->query($sql) // die $session->error;
-	return $session;
 }
 
 sub start_query
@@ -63,15 +49,6 @@ sub finish_query
 	return $call->{output};
 }
 
-sub wait_for_note
-{
-	my ($pattern) = @_;
-
-	return $database->wait_for(
-		sub { ($database->status($primary)->{note} // '') =~ $pattern },
-		"a note like $pattern");
-}
-
 sub rows_among
 {
 	my (@ids) = @_;
@@ -89,7 +66,8 @@ sub rows_among
 await_cluster();
 {
 	my $session =
-	  open_session($primary, 'BEGIN; INSERT INTO written VALUES (1)');
+	  $database->open_session($primary,
+		'BEGIN; INSERT INTO written VALUES (1)');
 	my $file  = $database->node($successor)->data_dir . '/pg_hba.conf';
 	my $rules = slurp_file($file);
 
@@ -111,7 +89,8 @@ await_cluster();
 	$database->ask_primary('CREATE TABLE report (id integer)');
 	$database->wait_for_standbys($primary);
 	my @reports =
-	  map { open_session($_, 'BEGIN; SELECT FROM report') } $successor,
+	  map { $database->open_session($_, 'BEGIN; SELECT FROM report') }
+	  $successor,
 	  $other;
 	my $has_reports = sub {
 		return scalar grep { defined $_->query('SAVEPOINT alive') } @reports;
@@ -137,7 +116,7 @@ await_cluster();
 
 # The WAL writer flushes whole pages, so an open transaction leaves half a record.
 {
-	my $session = open_session($primary,
+	my $session = $database->open_session($primary,
 		'BEGIN; INSERT INTO written SELECT generate_series(1001, 2000)');
 	my $end =
 	  $database->value($primary, 'SELECT pg_current_wal_insert_lsn()');
@@ -159,12 +138,14 @@ await_cluster();
 {
 	$database->reload($primary, switchover_drain_timeout => '60s');
 	my $early =
-	  open_session($primary, 'BEGIN; INSERT INTO written VALUES (10)');
+	  $database->open_session($primary,
+		'BEGIN; INSERT INTO written VALUES (10)');
 	my $call = start_query("SELECT pg_leader_transfer($successor)");
 
-	wait_for_note(qr/transactions are still running/);
+	$database->wait_for_note($primary, qr/transactions are still running/);
 	my $late =
-	  open_session($primary, 'BEGIN; INSERT INTO written VALUES (11)');
+	  $database->open_session($primary,
+		'BEGIN; INSERT INTO written VALUES (11)');
 	$early->query('COMMIT');
 	$database->wait_for_state($primary, 'switchover');
 	$database->stop('fast', $successor);
@@ -182,12 +163,15 @@ await_cluster();
 {
 	$database->reload($primary, switchover_drain_timeout => '60s');
 	my $early =
-	  open_session($primary, 'BEGIN; INSERT INTO written VALUES (2)');
+	  $database->open_session($primary,
+		'BEGIN; INSERT INTO written VALUES (2)');
 	my $call = start_query("SELECT pg_leader_transfer($successor)");
 
-	wait_for_note(qr/switchover to node $successor waits: transactions/);
+	$database->wait_for_note($primary,
+		qr/switchover to node $successor waits: transactions/);
 	my $late =
-	  open_session($primary, 'BEGIN; INSERT INTO written VALUES (3)');
+	  $database->open_session($primary,
+		'BEGIN; INSERT INTO written VALUES (3)');
 	$early->query('COMMIT');
 	$database->wait_for_state($primary, 'switchover');
 	$call->{run}->signal('INT');
@@ -202,17 +186,18 @@ await_cluster();
 	$database->ask_primary('INSERT INTO written VALUES (4)');
 	$early->query('BEGIN; INSERT INTO written VALUES (5)');
 	$call = start_query("SELECT pg_leader_transfer($successor)");
-	wait_for_note(qr/node $successor has yet to receive \d+ kB/);
+	$database->wait_for_note($primary,
+		qr/node $successor has yet to receive \d+ kB/);
 	kill 'CONT', $receiver;
 
-	wait_for_note(qr/transactions are still running/);
+	$database->wait_for_note($primary, qr/transactions are still running/);
 	$late->query('BEGIN; INSERT INTO written VALUES (6)');
 	$early->query('COMMIT');
 	is($database->wait_for_state($primary, 'switchover')->{takes_writes},
 		'f', 'a primary that is closing takes no new writes');
 	$early->query('INSERT INTO written VALUES (7)');
 	is($early->sqlstate, '57P01', '... and ends a session that begins one');
-	is( open_session($primary, 'SELECT FROM written')
+	is( $database->open_session($primary, 'SELECT FROM written')
 		  ->query('SHOW default_transaction_read_only')->[0][0],
 		'on',
 		'... and new sessions are read-only');

@@ -12,9 +12,9 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Database->new(
-	nodes  => 3,
-	steady => 1,
-	conf   => <<'END');
+	fixed_list => 1,
+	nodes      => 3,
+	conf       => <<'END');
 shared_buffers = 64MB
 bgwriter_lru_maxpages = 0
 max_wal_size = 1GB

@@ -13,10 +13,10 @@ use Test::More;
 
 # No walsender is to spare beyond what a server needs to start.
 my $database = PgLeader::Database->new(
-	nodes    => 3,
-	steady   => 1,
-	settings => { stall_timeout => '3s' },
-	conf     => "max_wal_senders = 3\n");
+	fixed_list => 1,
+	nodes      => 3,
+	settings   => { stall_timeout => '3s' },
+	conf       => "max_wal_senders = 3\n");
 my $primary = $database->start_database;
 my ($one, $other) = grep { $_ != $primary } $database->ids;
 

@@ -13,8 +13,8 @@ use Test::More;
 
 my $low      = 2;
 my $database = PgLeader::Database->new(
-	steady => 1,
-	conf   => <<'END');
+	fixed_list => 1,
+	conf       => <<'END');
 max_prepared_transactions = 5
 max_locks_per_transaction = 500
 END

@@ -28,8 +28,8 @@ BEGIN
 }
 
 my $database = PgLeader::Database->new(
-	nodes  => 3,
-	steady => 1);
+	fixed_list => 1,
+	nodes      => 3);
 my @disks = map { PostgreSQL::Test::Utils::tempdir() } $database->ids;
 
 foreach my $id ($database->ids)

@@ -1,6 +1,6 @@
-# If this broke, a new minor version or a changed setting would cost a database
-# its writes, and a power cut of the whole rack, or a replay that takes its time,
-# would cost clients what they were told to be committed.
+# If this broke, a changed setting would cost a database its writes, and a power cut
+# of the whole rack, or a replay that takes its time, would cost clients what they
+# were told to be committed.
 
 use strict;
 use warnings;
@@ -11,15 +11,8 @@ use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(
-	nodes  => 3,
-	steady => 1);
+my $database = PgLeader::Database->new;
 my $primary = $database->start_database;
-
-sub standbys
-{
-	return grep { $_ != $primary } $database->ids;
-}
 
 # The one of a node's processes that has such a title
 sub process_of
@@ -33,23 +26,6 @@ sub process_of
 			return $pid;
 		},
 		"a process of node $id with a title like $title");
-}
-
-# A node that has restarted neither votes nor takes over at first.
-sub wait_until_fit
-{
-	my (@ids) = @_;
-
-	foreach my $id (@ids)
-	{
-		$database->wait_for(
-			sub {
-				my $status = $database->try_status($id);
-				return defined $status && defined $status->{rank};
-			},
-			"node $id to be able to take over");
-	}
-	return;
 }
 
 #
@@ -96,51 +72,12 @@ sub wait_until_fit
 }
 
 #
-# A new minor version, as docs/upgrade.md says: standbys first
-#
-{
-	my $writer = $database->start_writer;
-	my $former = $primary;
-	my %pids   = map { $_ => $database->node($_)->{_pid} } $database->ids;
-
-	# Another installation; without a temporary one, the same is used again.
-	my $folder = PostgreSQL::Test::Utils::tempdir();
-	my ($stage, $bindir) = ($ENV{STAGE_BINDIR} // '') =~ m{^(.*/stage)(/.*)$};
-	system_or_bail('cp', '-a', "$stage/.", $folder) if defined $stage;
-	foreach my $id (standbys(), $primary)
-	{
-		$database->stop('fast', $id);
-		{
-			local $ENV{PATH} = "$folder$bindir:$ENV{PATH}" if defined $stage;
-			$database->start($id);
-		}
-		wait_until_fit($id);
-		$database->wait_for_rows($writer, 20);
-	}
-	$primary = $database->wait_for_primary;
-	isnt($primary, $former, 'a new version: another node is the primary');
-	$database->wait_for_standbys($primary);
-	$database->check_writer($writer, '...');
-	foreach my $id ($database->ids)
-	{
-		my $pid = $database->node($id)->{_pid};
-
-		isnt($pid, $pids{$id}, "... node $id is a new process");
-		like(
-			readlink "/proc/$pid/exe",
-			qr/^\Q$folder\E/,
-			'... of the new version') if defined $stage;
-		unlike($database->log_of($id), qr/diverged/, '... with its old data');
-	}
-}
-
-#
 # Standbys that have received all, and replayed little of it
 #
 {
 	my $writer = $database->start_writer;
 	my $former = $primary;
-	my @others = standbys();
+	my @others = $database->standbys($primary);
 	my @replay = map { process_of($_, qr/startup/) } @others;
 
 	kill 'STOP', @replay;
@@ -172,7 +109,7 @@ foreach my $late ('a standby', 'the former primary')
 {
 	my $writer = $database->start_writer;
 	my $former = $primary;
-	my ($one, $other) = standbys();
+	my ($one, $other) = $database->standbys($primary);
 
 	$database->wait_for_rows($writer, 20);
 	if ($late eq 'the former primary')

@@ -10,8 +10,8 @@ use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database =
-  PgLeader::Database->new(nodes => 3, steady => 1, conf => <<'END_OF_CONF');
+my $database = PgLeader::Database->new(
+	conf       => <<'END_OF_CONF');
 wal_keep_size = 32MB
 max_wal_size = 32MB
 min_wal_size = 32MB

@@ -17,8 +17,10 @@ use Test::More;
 my ($tls, $conninfo) =
   PgLeader::Certificates::make(map { "DNS:db$_" } 0 .. 2);
 my $database = PgLeader::Database->new(
-	nodes    => 3,
-	settings => {
+	fixed_list => 1,
+	steady     => 0,
+	nodes      => 3,
+	settings   => {
 		cluster => PgLeader::Hosts::list(3),
 
 		# A busy machine is to bring no election between the steps.

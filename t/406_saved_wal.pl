@@ -15,8 +15,6 @@ my $segment_size = 1024 * 1024;
 
 # Nothing else is to flush WAL; a standby's report wakes its walsender.
 my $database = PgLeader::Database->new(
-	nodes          => 3,
-	steady         => 1,
 	wal_segment_mb => 1,
 	conf           => <<'END');
 autovacuum = off

@@ -11,7 +11,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database =
-  PgLeader::Database->new(nodes => 3, steady => 1, wal_segment_mb => 1);
+  PgLeader::Database->new( wal_segment_mb => 1);
 $database->start_database;
 my $first = $database->wait_until_healthy;
 my ($cloned, $absent) = grep { $_ != $first } $database->ids;

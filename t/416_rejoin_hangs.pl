@@ -6,13 +6,15 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Database;
 use PgLeader::Process;
-use PgLeader::SickHost;
 use POSIX qw(mkfifo);
 use Test::More;
 
-my $database =
-  PgLeader::SickHost->new(steady => 1, conf => "wal_keep_size = 1MB\n");
+my $database = PgLeader::Database->new(
+	fixed_list => 1,
+	sick_hosts => 1,
+	conf       => "wal_keep_size = 1MB\n");
 $database->start_database;
 
 #

@@ -6,17 +6,13 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Members;
+use PgLeader::Database;
 use PgLeader::WalEnd;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Members->found(
-	failover => 1,
-	steady   => 1,
-	conf     => "autovacuum = off\n");
-
-$database->add foreach 1 .. 2;
+my $database = PgLeader::Database->new(conf => "autovacuum = off\n");
+$database->start_database;
 
 #
 # The WAL of an idle primary ends with a segment, as archive_timeout leaves it.  For

@@ -21,7 +21,6 @@ my $datagrams = 40;
 
 # Processes that stand still keep their connections.
 my $database = PgLeader::Database->new(
-	nodes          => 3,
 	wal_segment_mb => 16,
 	conf           => <<'END_OF_CONF');
 wal_sender_timeout = 0
@@ -182,18 +181,6 @@ sub walsenders
 	};
 }
 
-sub wait_for_note
-{
-	my ($id, $words) = @_;
-
-	return $database->wait_for(
-		sub {
-			my $status = $database->try_status($id);
-			return defined $status && ($status->{note} // '') =~ $words;
-		},
-		"node $id to say $words");
-}
-
 # Of a server that was killed
 sub check_start
 {
@@ -297,7 +284,7 @@ sub settle
 	# It stays diverged until the end of this case.
 	$database->set($former, rejoin => 'off');
 	$database->start($former);
-	wait_for_note($former, $words);
+	$database->wait_for_note($former, $words);
 	my $status = $database->status($former);
 	ok( !defined $status->{streams_from} && !defined $status->{behind_bytes},
 		'a diverged standby streams from nobody');
@@ -314,7 +301,7 @@ sub settle
 		'it has the history of the new timeline');
 	$database->power_off($former);
 	check_start($former, '... with which it starts after a crash');
-	wait_for_note($former, $words);
+	$database->wait_for_note($former, $words);
 	$database->wait_for_heartbeats($next, $datagrams);
 	ok(!was_told($client), '... and confirms nothing either');
 	my (undef, $table) =
@@ -433,7 +420,7 @@ foreach my $share (0, 0.2, 0.4)
 	$node->append_conf('postgresql.conf',
 		"primary_conninfo = 'user=nobody_of_that_name'");
 	check_start($killed, "$about: a standby starts again");
-	wait_for_note($killed, qr/nobody_of_that_name/);
+	$database->wait_for_note($killed, qr/nobody_of_that_name/);
 	like(
 		$database->log_of($killed, $size),
 		qr/removed \d+ files of timelines that this server has not joined/,

@@ -8,26 +8,21 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use File::Find;
+use PgLeader::Build;
 use PgLeader::Database;
 use PgLeader::EventLog;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $compiler = $ENV{CC} // 'cc';
-plan skip_all => "there is no C compiler \"$compiler\""
-  if system("$compiler --version >/dev/null 2>&1") != 0;
-
 my $folder = PostgreSQL::Test::Utils::tempdir();
 my $flag   = "$folder/hangs";
-system_or_bail("$compiler -shared -fPIC -o '$folder/hung_disk.so'"
-	  . " '$FindBin::RealBin/programs/hung_disk.c'");
 
-my $database = PgLeader::Database->new(nodes => 3, steady => 1);
+my $database = PgLeader::Database->new(fixed_list => 1, nodes => 3);
 my $log      = PgLeader::EventLog->new($database);
 $log->enable($_, 'replay') foreach $database->ids;
 my $primary = do
 {
-	local $ENV{LD_PRELOAD} = "$folder/hung_disk.so";
+	local $ENV{LD_PRELOAD} = PgLeader::Build::module('hung_disk');
 	local $ENV{HUNG_DISK}  = $flag;
 	$database->start_database;
 };

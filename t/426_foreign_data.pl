@@ -11,8 +11,9 @@ use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(nodes => 3);
-my $states   = PostgreSQL::Test::Utils::tempdir();
+my $database =
+  PgLeader::Database->new(fixed_list => 1, steady => 0, nodes => 3);
+my $states = PostgreSQL::Test::Utils::tempdir();
 
 # A node whose state is restored with its data would stay out for a minute.
 $database->set($_, state_directory => "$states/$_") foreach $database->ids;

@@ -10,10 +10,11 @@ use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database =
-  PgLeader::Database->new(nodes => 3, conf => 'autovacuum = off');
-my $states = PostgreSQL::Test::Utils::tempdir();
-$database->set($_, state_directory => "$states/$_") foreach $database->ids;
+my $database = PgLeader::Database->new(
+	fixed_list => 1,
+	steady     => 0,
+	nodes      => 3,
+	conf       => 'autovacuum = off');
 $database->start_database;
 
 my $rows = 0;
@@ -115,7 +116,8 @@ my @faults = (
 			# The backup alone has to show it.
 			return sub {
 				restore_in_place($id, $copy);
-				unlink "$states/$id/progress" or die $!;
+				unlink $database->state_directory($id) . '/progress'
+				  or die $!;
 			};
 		}
 	]);

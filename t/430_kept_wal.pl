@@ -12,8 +12,6 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Database->new(
-	nodes          => 3,
-	steady         => 1,
 	wal_segment_mb => 1,
 	settings       => { stall_timeout => 0 },
 	conf => "wal_keep_size = 0\nautovacuum = off\nlog_checkpoints = on");

@@ -11,24 +11,11 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Database->new(
-	nodes          => 3,
-	steady         => 1,
 	wal_segment_mb => 1,
 	conf           => "wal_keep_size = 0\nmax_replication_slots = 0");
 my $primary = $database->start_database;
 my $standby = ($primary + 1) % 3;
 my $node    = $database->node($standby);
-
-sub wait_for_note
-{
-	my ($id, $pattern, $about) = @_;
-
-	ok( $database->wait_for(
-			sub { ($database->status($id)->{note} // '') =~ $pattern },
-			"the note of node $id to match $pattern"),
-		$about);
-	return;
-}
 
 sub slots
 {
@@ -67,14 +54,14 @@ $database->ask($primary, $_)
 ok(-e $needed, 'WAL is kept with max_replication_slots = 0');
 
 set_max_wal_size('1000TB');
-wait_for_note(
+$database->note_ok(
 	$primary,
 	qr/no longer keeps WAL for node $standby because the disk of pg_wal is short of space/,
 	'a lack of space ends that');
 set_max_wal_size('128MB');
 
 start_with_slots(1);
-wait_for_note(
+$database->note_ok(
 	$standby,
 	qr/it has no replication slot/,
 	'a lack of slots shows');

@@ -11,7 +11,7 @@ use PgLeader::Archive;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Archive->new(nodes => 3, steady => 1);
+my $database = PgLeader::Archive->new;
 my $first    = $database->start_database;
 
 # The leader that follows the primary cannot be promoted, and dies.  Returns the
@@ -93,10 +93,8 @@ $database->stop('immediate', $database->running);
 # A broken stream does not make a standby archive the segment that it is receiving.
 # Autovacuum could fill that segment.
 $database = PgLeader::Archive->new(
-	nodes  => 3,
-	steady => 1,
-	mode   => 'always',
-	conf   => "wal_keep_size = 3MB\nautovacuum = off\n");
+	mode       => 'always',
+	conf       => "wal_keep_size = 3MB\nautovacuum = off\n");
 $first = $database->start_database;
 $database->ask($first, 'SELECT pg_switch_wal()');
 $database->ask($first, 'CREATE TABLE before_the_break ()');

@@ -13,9 +13,9 @@ use Test::More;
 
 my $folder   = PostgreSQL::Test::Utils::tempdir();
 my $database = PgLeader::Archive->new(
-	nodes  => 3,
-	steady => 1,
-	conf   => <<"END");
+	fixed_list => 1,
+	nodes      => 3,
+	conf       => <<"END");
 wal_keep_size = 2MB
 autovacuum = off
 wal_retrieve_retry_interval = 100ms

@@ -13,8 +13,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Slots->new(
-	nodes => 3,
-	conf  => "pg_leader.failover_slots = on\nhot_standby_feedback = on\n"
+	conf       => "pg_leader.failover_slots = on\nhot_standby_feedback = on\n"
 	  . "wal_receiver_status_interval = 1s\nwal_keep_size = 0\n");
 my $primary = $database->start_database;
 my $standby = ($primary + 1) % 3;
@@ -118,7 +117,7 @@ ok( $database->wait_for(
 # Transactions overlap, so decoding never finds a moment without one.  Restartpoints
 # remove what no logical slot holds.
 
-my @sessions = map { $database->another_session($primary) } 0, 1;
+my @sessions = map { $database->open_session($primary) } 0, 1;
 $sessions[0]->query('BEGIN; INSERT INTO written VALUES (1)');
 foreach my $row (2 .. 4)
 {
@@ -147,7 +146,7 @@ ok( $database->wait_for_copies($primary),
 
 # The slot advances, and vacuum runs, before that is logged.
 
-my $meddler = $database->another_session($primary);
+my $meddler = $database->open_session($primary);
 $meddler->query('SELECT stop_logging_slots()');
 $database->ask_primary($_)
   foreach 'CREATE TABLE brief (id int)', 'INSERT INTO brief VALUES (7)',

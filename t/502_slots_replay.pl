@@ -12,8 +12,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Slots->new(
-	nodes => 3,
-	conf  => "pg_leader.failover_slots = on\n");
+	conf       => "pg_leader.failover_slots = on\n");
 my $primary = $database->start_database;
 my $standby = ($primary + 1) % 3;
 my $node    = $database->node($standby);
@@ -72,7 +71,7 @@ $database->wait_for_standbys($primary);
 $node->append_conf('postgresql.conf',
 	"wal_keep_size = 0\nmax_slot_wal_keep_size = 1MB");
 $database->reload($standby);
-my $delayer = $database->another_session($standby);
+my $delayer = $database->open_session($standby);
 $delayer->query('SELECT stop_dropping_slots()');
 drop_slot($primary, 'old');
 $database->wait_for_sql($standby,
@@ -141,7 +140,7 @@ $database->wait_for(
 	},
 	'the slot to advance');
 $database->wait_for_copies($primary);
-my $meddler = $database->another_session($primary);
+my $meddler = $database->open_session($primary);
 $meddler->query('SELECT stop_logging_slots()');
 
 # A restartpoint can remove the snapshot of a copy that is being created.
@@ -183,7 +182,7 @@ chmod 0600, $mark or die "could not change $mark: $!";
 # A database is dropped with its slot.  An idle session still refers to the statistics
 # of the copy that had this place before.
 
-my $watcher = $database->another_session($standby);
+my $watcher = $database->open_session($standby);
 $watcher->query(q{SELECT pg_replication_slot_advance('moved', 'FFFF/0')});
 drop_slot($primary, 'moved');
 $database->node($primary)

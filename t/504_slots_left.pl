@@ -10,7 +10,7 @@ use PgLeader::Slots;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Slots->new(nodes => 3);
+my $database = PgLeader::Slots->new;
 my $first    = $database->start_database;
 my $second   = ($first + 1) % 3;
 my $node     = $database->node($first);

@@ -14,7 +14,6 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Database->new(
-	steady         => 1,
 	wal_segment_mb => 1,
 	settings       => { failover_slots => 'on', member_wal_keep_size => 0 },
 	conf           => "wal_level = logical\nwal_keep_size = 0\n");
@@ -22,25 +21,10 @@ my $primary   = $database->start_database;
 my $consumers = PgLeader::Consumers->new($database);
 my $rows      = 0;
 
-sub standbys
-{
-	return grep { $_ != $primary } $database->ids;
-}
-
 sub note_of
 {
 	my ($id) = @_;
 	return ($database->try_status($id) // return 'down')->{note} // '';
-}
-
-sub wait_for_note
-{
-	my ($id, $pattern) = @_;
-
-	$database->wait_for(
-		sub { note_of($id) =~ $pattern },
-		"the note of node $id to match $pattern");
-	return;
 }
 
 sub wait_for_no_note
@@ -97,7 +81,7 @@ sub clone
 	forbid_fetching($id);
 	$database->stop('fast', $id);
 	$database->reclone($id);
-	wait_for_note($id, qr/lacks WAL for replication slot/);
+	$database->wait_for_note($id, qr/lacks WAL for replication slot/);
 	return;
 }
 
@@ -129,7 +113,7 @@ sub wal_file
 sub fail_over_to
 {
 	my ($id)    = @_;
-	my ($other) = grep { $_ != $id } standbys();
+	my ($other) = grep { $_ != $id } $database->standbys($primary);
 
 	$database->reload($other, priority => 0);
 	$database->wait_for_standbys($primary);
@@ -150,7 +134,7 @@ write_rows();
 foreach (1 .. 2)
 {
 	$primary = $database->wait_until_healthy;
-	my ($next) = standbys();
+	my ($next) = $database->standbys($primary);
 	$database->session($primary)->query("SELECT pg_leader_transfer($next)");
 	$database->wait_for_primary(not => $primary);
 }
@@ -159,7 +143,7 @@ write_rows();
 checkpoint_all();
 
 # A clone says what it lacks, and is the last choice.
-my ($clone, $other) = standbys();
+my ($clone, $other) = $database->standbys($primary);
 clone($clone);
 like(
 	note_of($clone),
@@ -204,7 +188,7 @@ ok(-e wal_file($clone, "archive_status/$oldest.done"),
 $primary = $database->wait_until_healthy;
 
 # A clone without the mapping files is promoted before its repair.
-($clone, $other) = standbys();
+($clone, $other) = $database->standbys($primary);
 write_rows();
 checkpoint_all();
 clone($clone);

@@ -12,7 +12,6 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Database->new(
-	steady         => 1,
 	wal_segment_mb => 1,
 	settings       => { member_wal_keep_size => 0 },
 	conf           => "wal_keep_size = 0\n");

@@ -186,22 +186,6 @@ sub string_of
 }
 my $all = string_of($cluster->ids);
 
-# Elections may come in between: asks until the answer is as expected, and
-# gives up as wait_for() does.
-sub ctl_until
-{
-	my ($expected, @arguments) = @_;
-	my @answer;
-
-	$cluster->wait_for(
-		sub {
-			@answer = ctl(@arguments);
-			return $expected->(@answer);
-		},
-		"the expected answer of pg_leaderctl @arguments");
-	return @answer;
-}
-
 ($status, $out) = ctl('wait', '--timeout=180', $all);
 is($status, 0, 'there is a leader');
 like($out, qr/^node \d leads in term \d+\n$/, '... and it is told');
@@ -210,7 +194,7 @@ like($out, qr/^node \d leads in term \d+\n$/, '... and it is told');
 # status
 #
 
-($status, $out) = ctl_until(sub { $_[0] == 0 }, 'status', $all);
+($status, $out) = ctl_until($cluster, sub { $_[0] == 0 }, 'status', $all);
 my @rows = rows_of($out);
 is_deeply(
 	[
@@ -237,7 +221,8 @@ like($rows[$leader]{lease}, qr/^\d+ ms$/, 'status: the lease of the leader');
 is(join('', map { $_->{lease} } grep { $_->{node_id} != $leader } @rows),
 	'', 'status: only that');
 
-($status, $out) = ctl_until(sub { $_[0] == 0 }, 'status', '--json', $all);
+($status, $out) =
+  ctl_until($cluster, sub { $_[0] == 0 }, 'status', '--json', $all);
 my $answer = $json->decode($out);
 is($out =~ tr/\n//, 1, 'status --json: one line');
 ok($answer->{agreed},            'status --json: they agree');
@@ -270,7 +255,8 @@ foreach my $node (@{ $answer->{nodes} })
 }
 
 # One of three: the others are not forgotten.
-($status, $out) = ctl_until(sub { $_[0] == 0 }, 'status', string_of(0));
+($status, $out) =
+  ctl_until($cluster, sub { $_[0] == 0 }, 'status', string_of(0));
 like(
 	$out,
 	qr/Of 1 server, 1 agrees\. The cluster has 3 nodes\.$/m,
@@ -344,7 +330,8 @@ foreach my $column (intervals_of('pg_leader_status'))
 		'client_min_messages=error',
 		'quote_all_identifiers=on',
 		'default_transaction_isolation=serializable');
-	my (undef, $shown) = ctl_until(sub { $_[0] == 0 }, 'status', $all);
+	my (undef, $shown) =
+	  ctl_until($cluster, sub { $_[0] == 0 }, 'status', $all);
 	is( join(' ',
 			grep { !/^(?:\d+ days? )?\d\d:\d\d:\d\d ago$/ }
 			map  { $_->{changed} } rows_of($shown)),
@@ -509,7 +496,7 @@ ok( $status == 1
 	  && $answer->{leader}{node_id} == $leader,
 	'is-leader --json');
 ($status, $out, $err) =
-  ctl_until(sub { $_[0] == 0 }, 'is-leader', '-q', $all);
+  ctl_until($cluster, sub { $_[0] == 0 }, 'is-leader', '-q', $all);
 is("$out$err", '', 'is-leader --quiet says nothing');
 
 # What is asked over and over must not fill the servers' logs.  One that is
@@ -525,22 +512,22 @@ cmp_ok($lost, '<', 15, 'is-leader: the servers do not miss the client');
 #
 
 my $ports = join ',', map { $port{$_} } $cluster->ids;
-($status) = ctl_until(sub { $_[0] == 0 },
+($status) = ctl_until($cluster, sub { $_[0] == 0 },
 	'status', '-h', "$host,$host,$host", '-p', $ports);
 is($status, 0, 'servers by options');
 {
 	local $ENV{PGHOST} = "$host,$host,$host";
 	local $ENV{PGPORT} = $ports;
-	($status, $out) = ctl_until(sub { $_[0] == 0 }, 'status');
+	($status, $out) = ctl_until($cluster, sub { $_[0] == 0 }, 'status');
 	is(scalar(rows_of($out)), 3, 'servers by environment variables');
-	($status, $out) =
-	  ctl_until(sub { $_[0] == 0 }, 'status', "host=$host port=$port{1}");
+	($status, $out) = ctl_until($cluster, sub { $_[0] == 0 },
+		'status', "host=$host port=$port{1}");
 	is(scalar(rows_of($out)),
 		1, 'a string has precedence over the environment');
 
 	# which is for one server out of a list otherwise
 	local $ENV{PGTARGETSESSIONATTRS} = 'standby';
-	($status) = ctl_until(sub { $_[0] == 0 }, 'status');
+	($status) = ctl_until($cluster, sub { $_[0] == 0 }, 'status');
 	is($status, 0, 'all servers are asked, whatever their sessions are like');
 }
 my $services = PostgreSQL::Test::Utils::tempdir . '/services';
@@ -553,24 +540,22 @@ append_to_file(
 {
 	local $ENV{PGSERVICEFILE} = $services;
 	($status, $out) =
-	  ctl_until(sub { $_[0] == 0 }, 'status', 'service=cluster');
+	  ctl_until($cluster, sub { $_[0] == 0 }, 'status', 'service=cluster');
 	is(scalar(rows_of($out)), 3, 'servers by a service file');
 	($status, $out) =
-	  ctl_until(sub { $_[0] == 0 }, 'status', 'service=addresses');
+	  ctl_until($cluster, sub { $_[0] == 0 }, 'status', 'service=addresses');
 	is(scalar(rows_of($out)), 3, '... with addresses that are empty');
 	($status, $out, $err) = ctl('status', 'service=nope');
 	is($status, 3, 'a service that is not there');
 	like($err, qr/definition of service "nope" not found/, '... is told');
 	delete local $ENV{PGHOST};
 	local $ENV{PGSERVICE} = 'cluster';
-	($status, $out) = ctl_until(sub { $_[0] == 0 }, 'status');
+	($status, $out) = ctl_until($cluster, sub { $_[0] == 0 }, 'status');
 	is(scalar(rows_of($out)), 3, 'and by a service named in the environment');
 }
 my $escaped = $host =~ s/([^\w.-])/sprintf '%%%02X', ord $1/ger;
-($status, $out) = ctl_until(
-	sub { $_[0] == 0 },
-	'status',
-	'postgresql://'
+($status, $out) = ctl_until($cluster, sub { $_[0] == 0 }, 'status',
+		'postgresql://'
 	  . join(',', map { "$escaped:$port{$_}" } $cluster->ids)
 	  . '/postgres');
 is(scalar(rows_of($out)), 3, 'servers by a URI');
@@ -585,11 +570,14 @@ like(
 #
 
 $cluster->ask($_, 'CREATE ROLE nobody LOGIN') foreach $cluster->ids;
-($status) = ctl_until(sub { $_[0] == 0 }, 'is-leader', '-U', 'nobody', $all);
+($status) =
+  ctl_until($cluster, sub { $_[0] == 0 }, 'is-leader', '-U', 'nobody', $all);
 is($status, 0, 'everybody may ask who leads');
-($status) = ctl_until(sub { $_[0] == 0 }, 'leader', '-U', 'nobody', $all);
+($status) =
+  ctl_until($cluster, sub { $_[0] == 0 }, 'leader', '-U', 'nobody', $all);
 is($status, 0, '... and where');
-($status) = ctl_until(sub { $_[0] == 0 }, 'wait', '-U', 'nobody', $all);
+($status) =
+  ctl_until($cluster, sub { $_[0] == 0 }, 'wait', '-U', 'nobody', $all);
 is($status, 0, '... and wait');
 ($status, $out) = ctl('status', '-U', 'nobody', $all);
 is($status, 2, 'but not see the views');
@@ -626,7 +614,7 @@ like(
 	'... is told, with the mend');
 foreach my $command ('status', 'peers', 'is-leader')
 {
-	($status) = ctl_until(sub { $_[0] == 0 }, $command, $all);
+	($status) = ctl_until($cluster, sub { $_[0] == 0 }, $command, $all);
 	is($status, 0, "$command: the extension in any schema");
 }
 $cluster->ask($_, 'ALTER EXTENSION pg_leader SET SCHEMA public')
@@ -640,7 +628,7 @@ foreach my $target (0 .. 2)
 {
 	# or another election was faster
 	($status, $out) =
-	  ctl_until(sub { $_[0] == 0 }, 'transfer', $target, $all);
+	  ctl_until($cluster, sub { $_[0] == 0 }, 'transfer', $target, $all);
 	like(
 		$out,
 		qr/^node $target (?:already )?leads$/,
@@ -650,25 +638,26 @@ foreach my $target (0 .. 2)
 	is($status, 0, '... and it leads');
 	like($out, qr/^node $target leads in term \d+$/, '... as is told');
 }
-($status, $out) = ctl_until(
-	sub { $_[1] =~ /already/ || $_[0] }, 'transfer',
-	($cluster->wait_for_leader)[0],      $all);
+($status, $out) = ctl_until($cluster, sub { $_[1] =~ /already/ || $_[0] },
+	'transfer', ($cluster->wait_for_leader)[0], $all);
 is($status, 0, 'transfer to the leader: nothing to do');
 
 ($status, $out) =
-  ctl_until(sub { $_[0] == 0 }, 'transfer', '--json', '1', $all);
+  ctl_until($cluster, sub { $_[0] == 0 }, 'transfer', '--json', '1', $all);
 is_deeply(
 	$json->decode($out),
 	{ done => JSON::PP::true, leader_id => 1, message => undef },
 	'transfer --json');
 ($status, $out, $err) =
-  ctl_until(sub { $_[2] !~ /is not the leader/ }, 'transfer', '3', $all);
+  ctl_until($cluster, sub { $_[2] !~ /is not the leader/ },
+	'transfer', '3', $all);
 is("$status$out", '1', 'transfer to nobody');
 like(
 	$err,
 	qr/there is no node 3 in the cluster.*detail: Node IDs range from 0 to 2/s,
 	'... is refused by the leader');
-($status, $out, $err) = ctl_until(sub { $_[2] !~ /is not the leader/ },
+($status, $out, $err) =
+  ctl_until($cluster, sub { $_[2] !~ /is not the leader/ },
 	'transfer', '--json', '3', $all);
 is_deeply(
 	$json->decode($out),
@@ -691,14 +680,15 @@ like(
 	'... as is told');
 
 ($leader, $term) = $cluster->wait_for_leader;
-($status, $out)  = ctl_until(sub { $_[0] == 0 }, 'step-down', $all);
+($status, $out)  = ctl_until($cluster, sub { $_[0] == 0 }, 'step-down', $all);
 like(
 	$out,
 	qr/^node \d has stepped down, and (?:named node \d as its|could name no) successor$/,
 	'step-down');
 (undef, my $next_term) = $cluster->wait_for_leader(above => $term);
 cmp_ok($next_term, '>', $term, '... and another term begins');
-($status, $out) = ctl_until(sub { $_[0] == 0 }, 'step-down', '--json', $all);
+($status, $out) =
+  ctl_until($cluster, sub { $_[0] == 0 }, 'step-down', '--json', $all);
 $answer = $json->decode($out);
 ok($answer->{done} && exists $answer->{successor}, 'step-down --json');
 
@@ -725,6 +715,7 @@ my $deaf     = ($leader + 1) % 3;
 my $receiver = $cluster->status($deaf)->{receiver_pid};
 kill 'STOP', $receiver or die "could not stop process $receiver: $!";
 ($status, $out) = ctl_until(
+	$cluster,
 	sub {
 		my ($its_status, $table) = @_;
 		my %view = map { $_->{node_id} => $_->{view} } rows_of($table);
@@ -740,10 +731,12 @@ like(
 	qr/^Node \d leads in term \d+\. Of 3 servers, 2 agree, 1 differs\.$/m,
 	'status: a node that hears nobody differs');
 ($status, $out) =
-  ctl_until(sub { $json->decode($_[1])->{nodes}[$deaf]{view} eq 'differs' },
+  ctl_until($cluster,
+	sub { $json->decode($_[1])->{nodes}[$deaf]{view} eq 'differs' },
 	'status', '--json', $all);
 ok(!$json->decode($out)->{agreed}, 'status --json: nor do they agree');
-($status) = ctl_until(sub { $_[0] == 1 }, 'leader', string_of($deaf));
+($status) =
+  ctl_until($cluster, sub { $_[0] == 1 }, 'leader', string_of($deaf));
 is($status, 1, 'leader: a node that hears nobody knows none');
 ($status, $out) = ctl('wait', '--for=no-leader', string_of($deaf));
 is( "$status $out",
@@ -775,6 +768,7 @@ is($status, 0, 'wait: until it knows one, by the word of others too');
 	# By the port, the last: its leader is as good as ours.
 	my ($mixed) = map { "$_," . $other->node(0)->port } $ports;
 	($status, $out) = ctl_until(
+		$cluster,
 		sub {
 			join(' ', map { $_->{view} } rows_of($_[1])) =~
 			  /^agrees agrees agrees DIFFERS$|^DIFFERS DIFFERS DIFFERS agrees$/;
@@ -829,7 +823,7 @@ is($status, 0, 'wait: until it knows one, by the word of others too');
 
 	# One server that is asked twice is not two.
 	my ($first) = map { $_->host . ' port=' . $_->port } $pair->node(0);
-	($status) = ctl_until(sub { $_[0] == 0 },
+	($status) = ctl_until($cluster, sub { $_[0] == 0 },
 		'status', 'dbname=postgres host=' . $first =~ s/^(\S+)/$1,$1/r);
 	is($status, 0, 'status: one server with two names');
 
@@ -1042,6 +1036,7 @@ my %expected = (
 	3         => 'UNREACHABLE',
 	4         => 'UNREACHABLE');
 ($status, $out) = ctl_until(
+	$cluster,
 	sub {
 		my @views = map { $_->{view} } rows_of($_[1]);
 		return "@views" eq join(' ', map { $expected{$_} } 0 .. 4);
@@ -1066,11 +1061,11 @@ is_deeply(
 ($status, $out) = ctl('peers', '-t', $node_timeout, $five);
 is($status, 1, 'peers: frozen and missing servers');
 like($out, qr/UNREACHABLE: no connection within/, '... are told');
-($status) =
-  ctl_until(sub { $_[0] == 0 }, 'leader', '-t', $node_timeout, $five);
+($status) = ctl_until($cluster, sub { $_[0] == 0 },
+	'leader', '-t', $node_timeout, $five);
 is($status, 0, 'leader: the others tell');
-($status) =
-  ctl_until(sub { $_[0] == 0 }, 'is-leader', '-t', $node_timeout, $five);
+($status) = ctl_until($cluster, sub { $_[0] == 0 },
+	'is-leader', '-t', $node_timeout, $five);
 is($status, 0, 'is-leader: one that is hung does not hide one that leads');
 ($status, $out, $err) =
   ctl('is-leader', '-t', $node_timeout, string_of($follower));

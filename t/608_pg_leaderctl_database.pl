@@ -17,10 +17,8 @@ use Test::More;
 my $json = JSON::PP->new->utf8;
 
 # Nodes 0 and 1 succeed each other: who is next is known.
-my $database = PgLeader::Database->new(
-	nodes         => 3,
-	steady        => 1,
-	node_settings => { 2 => { priority => 0 } });
+my $database =
+  PgLeader::Database->new(node_settings => { 2 => { priority => 0 } });
 my $primary = $database->start_database;
 
 sub string_of

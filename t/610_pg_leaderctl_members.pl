@@ -9,13 +9,12 @@ use lib "$FindBin::RealBin/lib";
 use JSON::PP;
 use PgLeader::Check;
 use PgLeader::Ctl;
-use PgLeader::Members;
+use PgLeader::Database;
 use Test::More;
 
-my $cluster = PgLeader::Members->new(
-	failover => 1,
-	steady   => 1,
-	conf     => 'max_worker_processes = 16');
+my $cluster = PgLeader::Database->new(
+	fixed_list => 1,
+	conf       => 'max_worker_processes = 16');
 my $primary = $cluster->start_database;
 $cluster->reload($_) foreach $cluster->running;
 my ($standby, $spare) = grep { $_ != $primary } $cluster->ids;
@@ -122,8 +121,8 @@ expect_check(
 );
 answers([ 'alter', 3, "--address=127.0.0.1:$port" ], 0, qr/was changed/);
 $cluster->{udp_ports}[3] = $port;
-$cluster->make_server(3, witness => 1);
-$cluster->start(3);
+$cluster->make_server(3, role => 'witness');
+$cluster->set_up(3);
 $cluster->wait_until_healthy;
 
 is_deeply([ expect_check('a witness and a replica', [ servers() ], 0) ],

@@ -12,7 +12,7 @@ use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(steady => 1);
+my $database = PgLeader::Database->new(fixed_list => 1);
 my $primary  = $database->start_database;
 $database->reload($_) foreach $database->running;
 my ($standby, $other) = grep { $_ != $primary } $database->ids;

@@ -15,10 +15,10 @@ use Test::More;
 
 # The primary is to stay, whatever holds up the other nodes.
 my $database = PgLeader::Database->new(
-	nodes    => 3,
-	steady   => 1,
-	settings => { stall_timeout => 0 },
-	conf     => <<'END');
+	fixed_list => 1,
+	nodes      => 3,
+	settings   => { stall_timeout => 0 },
+	conf       => <<'END');
 archive_mode = on
 archive_command = 'test ! -e refuse'
 max_wal_size = 1GB

@@ -6,9 +6,9 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Database;
 use PgLeader::Http;
 use PgLeader::Process;
-use PgLeader::SickHost;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -17,8 +17,10 @@ my ($liveness, $readiness) =
   map { $manual =~ /^${_}Probe:\n\s+httpGet: \{path: (\S+),/m }
   qw(liveness readiness);
 
-my $database =
-  PgLeader::SickHost->new(steady => 1, conf => "wal_keep_size = 1MB\n");
+my $database = PgLeader::Database->new(
+	fixed_list => 1,
+	sick_hosts => 1,
+	conf       => "wal_keep_size = 1MB\n");
 my $http = PgLeader::Http->new($database);
 $database->start_database;
 

@@ -7,7 +7,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IO::Socket::INET;
-use PgLeader::Members;
+use PgLeader::Database;
 use PgLeader::Metrics;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -16,15 +16,13 @@ PgLeader::Metrics::require_prometheus();
 
 my @addresses =
   map { '127.0.0.1:' . PostgreSQL::Test::Cluster::get_free_port() } 0 .. 3;
-my $cluster = PgLeader::Members->found(
-	failover      => 1,
-	steady        => 1,
+my $cluster = PgLeader::Database->new(
+	roles         => [qw(voter voter witness)],
 	conf          => "archive_mode = on\narchive_command = 'true'\n",
 	node_settings =>
 	  { map { $_ => { http_address => $addresses[$_] } } 0 .. 2 });
-$cluster->add;
-my $witness = $cluster->add(role => 'witness');
-my $primary = $cluster->wait_for_roles;
+my $witness = 2;
+my $primary = $cluster->start_database;
 my $standby = 1 - $primary;
 
 my %seen;

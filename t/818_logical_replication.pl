@@ -17,7 +17,7 @@ use Test::More;
 
 my $page     = 'logical_replication.md';
 my $database = PgLeader::Database->new(
-	steady   => 1,
+	fixed_list => 1,
 	settings => { stall_timeout => 0 },
 	conf     => PgLeader::Runbook::example($page, 'ini')
 	  . "\nmax_prepared_transactions = 10\nmax_wal_senders = 20");

@@ -22,7 +22,7 @@ plan
   $ENV{PATH};
 
 my $database = PgLeader::Database->new(
-	steady   => 1,
+	fixed_list => 1,
 	settings =>
 	  { cluster => PgLeader::Hosts::list(3), http_address => '*:8008' },
 	conf => "listen_addresses = '*'\n");
@@ -153,12 +153,6 @@ sub check_routes
 	return $primary;
 }
 
-sub others
-{
-	my ($id) = @_;
-	return grep { $_ != $id } $database->ids;
-}
-
 my $primary = check_routes('at first', $database->ids);
 
 # Every node says 200 to this path, so the check must not pass it.
@@ -171,19 +165,19 @@ $control->stop;
 # A kill
 #
 $database->kill9($primary);
-check_routes('after a kill', others($primary));
+check_routes('after a kill', $database->others($primary));
 $database->start_without_waiting($primary);
 $primary = check_routes('after the rejoin', $database->ids);
 
 #
 # A partition.  Proxies and poller still reach the former primary.
 #
-foreach my $other (others($primary))
+foreach my $other ($database->others($primary))
 {
 	$hosts->cut($primary, $other,   $_) foreach qw(udp tcp);
 	$hosts->cut($other,   $primary, $_) foreach qw(udp tcp);
 }
-check_routes('during a partition', others($primary));
+check_routes('during a partition', $database->others($primary));
 is(PgLeader::Http::request($endpoints[$primary], '/primary')->{status},
 	503, '... in which the former primary answers');
 $hosts->mend;
@@ -195,7 +189,7 @@ $primary = check_routes('after the partition', $database->ids);
 $database->wait_for(
 	sub {
 		$database->session($primary)->query('SELECT pg_leader_step_down()');
-		return grep { $database->takes_writes($_) } others($primary);
+		return grep { $database->takes_writes($_) } $database->others($primary);
 	},
 	'a switchover');
 $primary = check_routes('after a switchover', $database->ids);
@@ -203,7 +197,7 @@ $primary = check_routes('after a switchover', $database->ids);
 #
 # All standbys lag.
 #
-$database->ask($_, 'SELECT pg_wal_replay_pause()') foreach others($primary);
+$database->ask($_, 'SELECT pg_wal_replay_pause()') foreach $database->others($primary);
 $database->ask_primary(
 	q{SELECT pg_logical_emit_message(true, 'lag', repeat('x', 2000000))});
 $database->wait_for(sub { nodes_behind(5001) eq $primary },

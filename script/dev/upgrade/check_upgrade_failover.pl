@@ -8,7 +8,6 @@ use strict;
 use warnings;
 
 use PgLeader::Database;
-use PgLeader::Members;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -17,7 +16,7 @@ my ($new_tree, $old_tree, $hosts) = @ARGV;
 my $bindir   = $ENV{STAGE_BINDIR} =~ s{^.*/build/stage/}{}r;
 my $database = PgLeader::Database->new(
 	nodes          => 3,
-	steady         => 1,
+	fixed_list     => 1,
 	wal_segment_mb => 1,
 	install_paths  => [ map { "$hosts/$_/$bindir/.." } 0 .. 2 ]);
 my $first  = $database->start_database;
@@ -114,7 +113,6 @@ like($session->error, qr/\b$back\b.*version/s,
 
 $writer = $database->start_writer;
 upgrade($back, 'fast');
-bless $database, 'PgLeader::Members';    # which needs the views of 0.3
 $database->store;
 $database->add foreach 1, 2;
 $primary = $database->wait_until_healthy;

@@ -107,6 +107,10 @@ how many
 settings of every node, without their prefix; these are added to the default
 ones of this module
 
+=item fixed_list => 1
+
+whether pg_leader.cluster lists the nodes; if not, they start without a cluster
+
 =item steady => 0
 
 long election timeouts, for a test whose steps concern one particular leader: a
@@ -153,11 +157,12 @@ sub new
 		streaming      => 0,
 		install_paths  => [],
 		wal_segment_mb => $ENV{PG_LEADER_WAL_SEGMENT_MB} // 16,
-		is_new         => 1,
+		fixed_list     => 1,
 		steady         => 0,
 		number         => $clusters++,
 		nodes          => [],
 		udp_ports      => [],
+		roles          => [],
 		sessions       => [],
 		running        => {},
 	}, $class;
@@ -168,6 +173,7 @@ sub new
 		$self->{$name} = $params{$name};
 	}
 
+	$self->{is_new}    = $self->{fixed_list};
 	$self->{udp_ports} = [ map { _free_udp_port() } $self->ids ];
 	$self->_make_node($_) foreach $self->ids;
 	return $self;
@@ -178,8 +184,8 @@ sub _make_node
 	my ($self, $id) = @_;
 
 	my $install_path = $self->{install_paths}[$id];
-	my $node =
-	  PostgreSQL::Test::Cluster->new("cluster$self->{number}_node$id",
+	my $node = $self->{nodes}[$id]
+	  // PostgreSQL::Test::Cluster->new("cluster$self->{number}_node$id",
 		defined $install_path ? (install_path => $install_path) : ());
 	my $template = $self->_template;
 
@@ -268,30 +274,56 @@ directories that a test has made itself, and put into place by adopt().
 sub configure
 {
 	my ($self, $id) = @_;
-	my $node = $self->{nodes}[$id];
-
-	my %settings = (
-		%default_settings,
-		$self->{steady} ? %steady_settings : (),
-		cluster => $self->membership,
-		$self->{is_new} ? (initial_state => 'new') : (),
-		%{ $self->{settings} },
-		%{ $self->{node_settings}{$id} // {} },
-		node_id => $id);
-
-	if ($self->{secret})
-	{
-		$settings{secret_file} //= $node->basedir . '/secret';
-		$self->write_secret($settings{secret_file}, $secret);
-	}
+	my %settings = $self->_settings($id);
 
 	my @lines = (
-		"shared_preload_libraries = 'pg_leader'",
+		defined $settings{node_id}
+		? "shared_preload_libraries = 'pg_leader'"
+		: (),
 		'restart_after_crash = on',
 		'log_statement = none',
 		map { "pg_leader.$_ = '$settings{$_}'" } sort keys %settings);
-	$node->append_conf('postgresql.conf', join "\n", @lines, $self->{conf});
+	$self->{nodes}[$id]
+	  ->append_conf('postgresql.conf', join "\n", @lines, $self->{conf});
 	return;
+}
+
+sub _settings
+{
+	my ($self, $id) = @_;
+
+	return (
+		%default_settings,
+		$self->{steady} ? %steady_settings : (),
+		$self->_identity($id),
+		%{ $self->{settings} },
+		%{ $self->{node_settings}{$id} // {} });
+}
+
+# The settings that make a server this node of this cluster.
+sub _identity
+{
+	my ($self, $id) = @_;
+	my %settings = (node_id => $id);
+
+	if ($self->{fixed_list} && !$self->{added}{$id})
+	{
+		$settings{cluster}       = $self->membership;
+		$settings{initial_state} = 'new' if $self->{is_new};
+	}
+	else
+	{
+		$settings{port}             = $self->udp_port($id);
+		$settings{listen_addresses} = '127.0.0.1';
+	}
+	if ($self->{secret})
+	{
+		$settings{secret_file} = $self->{node_settings}{$id}{secret_file}
+		  // $self->{settings}{secret_file}
+		  // $self->{nodes}[$id]->basedir . '/secret';
+		$self->write_secret($settings{secret_file}, $secret);
+	}
+	return %settings;
 }
 
 =item $cluster->separate_databases
@@ -444,28 +476,45 @@ sub _free_udp_port
 
 =item $cluster->ids, $cluster->running
 
-Ids of all nodes; of those that were started and not stopped.  In scalar
-context, how many.
+Ids of all nodes that were not removed; of those that were started and not
+stopped.  In scalar context, how many.
+
+=item $cluster->others(@ids)
+
+Ids of all nodes but these.
 
 =item $cluster->node($id)
 
 The PostgreSQL::Test::Cluster object.  To start, stop and kill use the methods
 here instead.
 
-=item $cluster->udp_port($id), $cluster->membership
+=item $cluster->udp_port($id), $cluster->address($id), $cluster->membership
 
-The node's UDP port; the value of pg_leader.cluster.
+The node's UDP port; its address as pg_leader_nodes shows it; the value of
+pg_leader.cluster.
 
 =item $cluster->state_directory($id)
 
 Where the node keeps its durable state, unless a test has moved it.
+
+=item $cluster->node_directory($id)
+
+Where pg_leaderctl keeps the node's secrets and state, if it has set the node up.
 
 =cut
 
 sub ids
 {
 	my ($self) = @_;
-	my @ids = (0 .. $self->{count} - 1);
+	my @ids = grep { !$self->{removed}{$_} } 0 .. $self->{count} - 1;
+	return @ids;
+}
+
+sub others
+{
+	my ($self, @but) = @_;
+	my %is_left_out = map  { $_ => 1 } @but;
+	my @ids         = grep { !$is_left_out{$_} } $self->ids;
 	return @ids;
 }
 
@@ -488,6 +537,12 @@ sub udp_port
 	return $self->{udp_ports}[$id];
 }
 
+sub address
+{
+	my ($self, $id) = @_;
+	return $self->{addresses}[$id] // '127.0.0.1:' . $self->udp_port($id);
+}
+
 sub membership
 {
 	my ($self) = @_;
@@ -498,6 +553,12 @@ sub state_directory
 {
 	my ($self, $id) = @_;
 	return $self->{nodes}[$id]->data_dir . '/pg_leader';
+}
+
+sub node_directory
+{
+	my ($self, $id) = @_;
+	return $self->{nodes}[$id]->data_dir . '.pg_leader';
 }
 
 =back
@@ -572,7 +633,7 @@ sub kill9
 
 	_note_segments($self->{nodes}[$id]);
 	$self->{nodes}[$id]->kill9;
-	$self->_await_end($id);
+	$self->wait_for_end($id);
 	return;
 }
 
@@ -613,7 +674,7 @@ sub power_off
 
 	# A fork() may have been under way, and that child would wait for a lock for good.
 	kill 'KILL', PgLeader::Process::in_directory($node->data_dir);
-	$self->_await_end($id);
+	$self->wait_for_end($id);
 	return;
 }
 
@@ -655,7 +716,14 @@ sub _note_segments
 	return;
 }
 
-sub _await_end
+=item $cluster->wait_for_end($id)
+
+Waits until a server that the test has signaled has ended, so that it can be started
+again.
+
+=cut
+
+sub wait_for_end
 {
 	my ($self, $id) = @_;
 
@@ -665,6 +733,7 @@ sub _await_end
 			!PgLeader::Process::in_directory($self->{nodes}[$id]->data_dir);
 		},
 		"the end of every process of node $id");
+	$self->{nodes}[$id]{_pid} = undef;
 	$self->_forget($id);
 	return;
 }
@@ -703,6 +772,10 @@ sub _forget_session
 
 The PgLeaderSession to node $id.
 
+=item $cluster->open_session($id, $sql)
+
+Another one, which has run that statement, if any.
+
 =item $cluster->ask($id, $sql)
 
 Rows of the answer, as lists.  Dies if there is none.
@@ -725,9 +798,19 @@ sub session
 {
 	my ($self, $id) = @_;
 
-	return $self->{sessions}[$id] //= PgLeaderSession->new(
+	return $self->{sessions}[$id] //= $self->open_session($id);
+}
+
+sub open_session
+{
+	my ($self, $id, $sql) = @_;
+	my $session = PgLeaderSession->new(
 		host => $self->{nodes}[$id]->host,
 		port => $self->{nodes}[$id]->port);
+
+	die "node $id, $sql: " . $session->error
+	  if defined $sql && !defined $session->query($sql);
+	return $session;
 }
 
 sub ask
@@ -875,7 +958,7 @@ and term.  The first time, it removes pg_leader.initial_state from all nodes.
 
 =item among => [ 0, 2 ]
 
-the nodes that have to agree; unless given, all that run
+the nodes that have to agree; unless given, all members that run
 
 =item above => 7
 
@@ -892,7 +975,7 @@ another one has to lead
 sub wait_for_leader
 {
 	my ($self, %params) = @_;
-	my @among = @{ $params{among} // [ $self->running ] };
+	my @among = @{ $params{among} // [ grep { $self->{running}{$_} } $self->ids ] };
 	my $above = $params{above} // 0;
 
 	my $what = "nodes @among to agree on a leader";
@@ -963,6 +1046,37 @@ sub wait_for_no_leader
 	return;
 }
 
+=item $cluster->wait_for_note($id, $pattern)
+
+Waits until the note of that node's pg_leader_status matches, and returns it.  No note
+counts as an empty one.
+
+=item $cluster->note_ok($id, $pattern, $name)
+
+The same, as a test.
+
+=cut
+
+sub wait_for_note
+{
+	my ($self, $id, $pattern) = @_;
+
+	return $self->wait_for(
+		sub {
+			my $note = ($self->try_status($id) // return)->{note} // '';
+			return $note =~ $pattern ? [$note] : undef;
+		},
+		"the note of node $id to match $pattern")->[0];
+}
+
+sub note_ok
+{
+	my ($self, $id, $pattern, $name) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	return like($self->wait_for_note($id, $pattern), $pattern, $name);
+}
+
 =item $cluster->wait_for_heartbeats($id, $count)
 
 Waits until node $id has received so many datagrams more: for what must not
@@ -987,6 +1101,264 @@ sub datagrams
 {
 	my ($self, $id) = @_;
 	return $self->value($id, 'SELECT datagrams_received FROM pg_stat_leader');
+}
+
+=head1 A STORED MEMBERSHIP
+
+=over
+
+=item $cluster->store
+
+Has the membership of a fixed list stored, and returns the leader.
+
+=cut
+
+sub store
+{
+	my ($self) = @_;
+
+	# This removes pg_leader.initial_state.
+	$self->wait_for_leader;
+	$self->reload($_) foreach $self->running;
+	$self->wait_for(
+		sub {
+			my $leader = $self->leader;
+			return 1
+			  if defined $self->session($leader)
+			  ->query('SELECT pg_leader_store_membership()');
+
+			# The leader hears of a reload with the next acknowledgement.
+			die $self->session($leader)->error
+			  if $self->session($leader)->error !~
+			  /initial_state|is not the leader|is not known/;
+			return 0;
+		},
+		'the membership to be stored');
+	return $self->wait_for_roles;
+}
+
+=item $cluster->add(role => 'voter', start => 1, settings => {})
+
+Adds a node, makes its server, calls set_up() unless C<start> is 0, and returns its ID.
+It need not have its role by then.
+
+=cut
+
+sub add
+{
+	my ($self, %params) = @_;
+	my $role = $params{role} // 'voter';
+	my $port = _free_udp_port();
+
+	$self->change("SELECT pg_leader_add_node('127.0.0.1:$port', '$role')",
+		qr/has that address/);
+	my $id = $self->value($self->leader,
+		"SELECT node_id FROM pg_leader_nodes WHERE address = '127.0.0.1:$port'"
+	);
+
+	$self->{udp_ports}[$id] = $port;
+	$self->make_server($id, role => $role, settings => $params{settings});
+	$self->set_up($id) if $params{start} // 1;
+	return $id;
+}
+
+=item $cluster->set_up($id)
+
+Starts a server that make_server() has made for the first time.
+
+=cut
+
+sub set_up
+{
+	my ($self, $id) = @_;
+
+	$self->start($id);
+	return;
+}
+
+=item $cluster->make_server($id, role => 'voter', settings => {})
+
+Makes a server without state for that ID, in place of one that is down, if there is
+one.  The cluster is not told.
+
+=cut
+
+sub make_server
+{
+	my ($self, $id, %params) = @_;
+
+	die "node $id runs" if $self->{running}{$id};
+	$self->{udp_ports}[$id] //= _free_udp_port();
+	$self->{node_settings}{$id} =
+	  { %{ $self->{node_settings}{$id} // {} }, %{ $params{settings} // {} } };
+	$self->{count}      = $id + 1 if $id >= $self->{count};
+	$self->{roles}[$id] = $params{role};
+	$self->{added}{$id} = 1;
+	delete $self->{removed}{$id};
+
+	if (defined(my $node = $self->node($id)))
+	{
+		system_or_bail('rm', '-rf', $node->data_dir, $self->node_directory($id));
+	}
+	$self->_make_node($id);
+	return;
+}
+
+=item $cluster->remove($id)
+
+Removes a node, after a switchover if it leads.  Its server is left as it is.
+
+=cut
+
+sub remove
+{
+	my ($self, $id) = @_;
+
+	$self->switch_away_from($id);
+	$self->change("SELECT pg_leader_remove_node($id)", qr/no such node/);
+	$self->{removed}{$id} = 1;
+	return;
+}
+
+=item $cluster->switch_away_from($id)
+
+Returns the leader, once that is another node.
+
+=cut
+
+sub switch_away_from
+{
+	my ($self, $id) = @_;
+
+	$self->wait_for(
+		sub {
+			return 1 if $self->leader != $id;
+			my $rows = $self->session($id)
+			  ->query('SELECT node_id FROM pg_leader_peers WHERE rank = 0');
+			$self->session($id)
+			  ->query("SELECT pg_leader_transfer($rows->[0][0])")
+			  if defined $rows && @$rows;
+			return 0;
+		},
+		"a leader other than node $id");
+	return $self->leader;
+}
+
+=item $cluster->change($sql, $done)
+
+Runs a statement on whichever node leads.  If an election comes between, it is run
+again, and an error that matches C<$done> then means that it had taken effect.  If
+it is refused for concerning the leader, a switchover is made.
+
+=cut
+
+sub change
+{
+	my ($self, $sql, $done) = @_;
+	my $may_be_done = 0;
+
+	$self->wait_for(
+		sub {
+			my $leader  = $self->leader;
+			my $session = $self->session($leader);
+
+			return 1 if defined $session->query($sql);
+			return 1
+			  if $may_be_done && defined $done && $session->error =~ $done;
+			return 0
+			  if $session->error =~
+			  /is not the leader|Too few of the remaining/;
+			if ($session->error =~ /The node is the leader/)
+			{
+				$self->switch_away_from($leader);
+				return 0;
+			}
+			die "$sql: " . $session->error
+			  if ($session->sqlstate // '') !~ /^(40003|57P0.|08...|)$/;
+			$may_be_done = 1;
+			return 0;
+		},
+		"a leader to run $sql");
+	return;
+}
+
+=item $cluster->leader
+
+Waits until a running node holds the lease, and returns it.
+
+=item $cluster->nodes($id)
+
+The rows of that node's pg_leader_nodes, as a hash by node ID.
+
+=cut
+
+sub leader
+{
+	my ($self) = @_;
+
+	return $self->wait_for(
+		sub {
+			foreach my $id ($self->running)
+			{
+				my $rows =
+				  $self->session($id)->query('SELECT pg_leader_is_leader()');
+				return [$id] if defined $rows && $rows->[0][0] eq 't';
+			}
+			return;
+		},
+		'a leader')->[0];
+}
+
+sub nodes
+{
+	my ($self, $id) = @_;
+
+	return { map { $_->{node_id} => $_ }
+		  @{ $self->records($id, 'SELECT * FROM pg_leader_nodes') } };
+}
+
+=item $cluster->wait_for_roles($id => 'role', ...)
+
+Waits until these nodes have these roles, all others their wanted ones, and all running
+members know that.  Returns the leader.
+
+=back
+
+=cut
+
+sub wait_for_roles
+{
+	my ($self, %roles) = @_;
+
+	return $self->wait_for(
+		sub {
+			my $leader = $self->leader;
+			return $self->_have_roles($leader, \%roles) ? [$leader] : undef;
+		},
+		join(' ', 'the roles', map { "$_=$roles{$_}" } sort keys %roles)
+	)->[0];
+}
+
+sub _have_roles
+{
+	my ($self, $leader, $roles) = @_;
+	my $rows =
+	  $self->session($leader)->records('SELECT * FROM pg_leader_nodes')
+	  // return 0;
+	my ($own) = grep { $_->{is_self} eq 't' } @$rows;
+
+	foreach my $row (@$rows)
+	{
+		my $id = $row->{node_id};
+
+		return 0 if $row->{role} ne ($roles->{$id} // $row->{wanted_role});
+		next     if !$self->{running}{$id};
+		my $status = $self->try_status($id) // return 0;
+		return 0
+		  if ($status->{node_role} // '') ne $row->{role}
+		  || $status->{membership_version} != $own->{membership_version};
+	}
+	return 1;
 }
 
 =head1 LOOKING CLOSER

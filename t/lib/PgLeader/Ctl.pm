@@ -15,7 +15,7 @@ use IPC::Run;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-our @EXPORT = qw(ctl rows_of);
+our @EXPORT = qw(ctl ctl_until rows_of);
 
 =over
 
@@ -37,6 +37,27 @@ sub ctl
 	note "pg_leaderctl @arguments: exit status ", $? >> 8, "\n", $out, $err;
 	die "pg_leaderctl was ended by a signal" if $? & 127;
 	return ($? >> 8, $out, $err);
+}
+
+=item ctl_until($cluster, $is_expected, @arguments)
+
+Runs it until the function accepts what ctl() returns, as elections may come in
+between.  Gives up as the cluster's wait_for() does.
+
+=cut
+
+sub ctl_until
+{
+	my ($cluster, $is_expected, @arguments) = @_;
+	my @answer;
+
+	$cluster->wait_for(
+		sub {
+			@answer = ctl(@arguments);
+			return $is_expected->(@answer);
+		},
+		"the expected answer of pg_leaderctl @arguments");
+	return @answer;
 }
 
 =item rows_of($table)

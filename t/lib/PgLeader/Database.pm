@@ -14,7 +14,13 @@ PgLeader::Database - servers of one replicated database, for tests
 
 =head1 DESCRIPTION
 
-A L<PgLeader::Cluster> with pg_leader.failover, whose leader is the primary.
+A L<PgLeader::Cluster> with pg_leader.failover, whose leader is the primary.  It is
+what users get: C<pg_leaderctl init> and C<join> set it up, with a stored membership,
+and the nodes log in at each other as the role C<pgleader>.
+
+Until start_database(), each node has a data directory that a test may configure.  What
+it has appended to F<postgresql.conf> by then is given to pg_leaderctl with C<--set>.
+Later additions to that file override F<pg_leader.conf>.
 
 =cut
 
@@ -25,6 +31,7 @@ use warnings;
 
 use parent qw(PgLeader::Cluster);
 
+use Cwd qw(abs_path);
 use IPC::Run;
 use PgLeader::Build;
 use PgLeader::Process;
@@ -45,13 +52,37 @@ END
 # those that were lost.
 use constant ROWS_PER_WRITER => 10_000_000_000;
 
+# A server that hangs could not be stopped after a failure.
+my %faults;
+END { unlink keys %faults }
+
 =head1 METHODS
 
 =over
 
 =item PgLeader::Database->new(%params)
 
-Takes the parameters of a L<PgLeader::Cluster>.
+Takes the parameters of a L<PgLeader::Cluster>, some with other defaults:
+
+=over
+
+=item roles => [qw(voter voter witness)]
+
+the role of each node, in place of C<nodes>, which makes voters
+
+=item steady => 1
+
+=item fixed_list => 0
+
+With 1, the nodes are configured by hand and listed in pg_leader.cluster, as before
+version 0.3.  They are copies of one data directory, and any of them may be elected
+first.  Only then do C<secret> and C<install_paths> apply.
+
+=item sick_hosts => 0
+
+whether the servers load "sick_host.c", for begin_fault()
+
+=back
 
 =cut
 
@@ -59,11 +90,66 @@ sub new
 {
 	my ($class, %params) = @_;
 
-	$params{streaming} = 1;
-	$params{settings} =
-	  { failover => 'on', %{ $params{settings} // {} } };
-	$params{conf} = $conf . ($params{conf} // '');
-	return $class->SUPER::new(%params);
+	$params{nodes} //= @{ $params{roles} } if $params{roles};
+	my $has_sick_hosts = delete $params{sick_hosts};
+	my $self = $class->SUPER::new(
+		steady     => 1,
+		fixed_list => 0,
+		%params,
+		streaming => 1,
+		conf      => $conf . ($params{conf} // ''));
+
+	$self->{environment}{LD_PRELOAD} = PgLeader::Build::module('sick_host')
+	  if $has_sick_hosts;
+	return $self;
+}
+
+sub _identity
+{
+	my ($self, $id) = @_;
+
+	return if !$self->{fixed_list};
+	return ($self->SUPER::_identity($id),
+		($self->is_witness($id) ? 'witness' : 'failover') => 'on');
+}
+
+sub state_directory
+{
+	my ($self, $id) = @_;
+
+	return $self->{fixed_list}
+	  ? $self->SUPER::state_directory($id)
+	  : $self->node_directory($id) . '/state';
+}
+
+=item $database->is_witness($id), $database->data_nodes
+
+Whether that node was made as a witness, without data; all the others.
+
+=item $database->standbys($primary)
+
+The nodes with data other than that one, or than the present primary.
+
+=cut
+
+sub is_witness
+{
+	my ($self, $id) = @_;
+	return ($self->{roles}[$id] // '') eq 'witness';
+}
+
+sub data_nodes
+{
+	my ($self) = @_;
+	return grep { !$self->is_witness($_) } $self->ids;
+}
+
+sub standbys
+{
+	my ($self, $primary) = @_;
+
+	$primary //= $self->wait_for_primary;
+	return grep { $_ != $primary } $self->data_nodes;
 }
 
 =item $database->start(@ids)
@@ -76,6 +162,7 @@ sub start
 {
 	my ($self, @ids) = @_;
 
+	local %ENV = (%ENV, %{ $self->{environment} // {} });
 	foreach my $id (@ids)
 	{
 		$self->node($id)->start;
@@ -98,6 +185,7 @@ sub start_without_waiting
 
 	# That of a server that was killed.
 	unlink $file;
+	local %ENV = (%ENV, %{ $self->{environment} // {} });
 	system_or_bail('pg_ctl', '-W', '-D', $node->data_dir, '-l',
 		$node->logfile, 'start');
 	$node->{_pid} = $self->wait_for(
@@ -111,19 +199,121 @@ sub start_without_waiting
 
 =item $database->start_database
 
-Starts all nodes, makes the extension and the table C<written>, and returns the
-primary when every standby has them.
+Sets all nodes up and starts them, makes the table C<written>, and returns the primary
+when every node has its role, and every standby has the table.  A second node remains a
+replica as long as there is no third.
 
 =cut
 
 sub start_database
 {
 	my ($self) = @_;
+	my ($first, @others) = $self->ids;
 
-	$self->start_all;
-	$self->ask_primary(
-		'CREATE EXTENSION pg_leader; CREATE TABLE written (id bigint)');
+	if ($self->{fixed_list})
+	{
+		$self->start_all;
+		$self->ask_primary('CREATE EXTENSION pg_leader');
+	}
+	else
+	{
+		$self->_run_ctl($first, 'init');
+		$self->set_up($_) foreach @others;
+		$self->wait_for_roles if @others > 1;
+	}
+	$self->ask_primary('CREATE TABLE written (id bigint)');
 	return $self->wait_for_standbys($self->wait_for_primary);
+}
+
+=item $database->set_up($id)
+
+Runs C<pg_leaderctl join> for a server that has never run, which clones the primary and
+starts it.  A cluster that began with a fixed list has no join file, so there this
+is done by hand.
+
+=cut
+
+sub set_up
+{
+	my ($self, $id) = @_;
+
+	if (!$self->{fixed_list})
+	{
+		$self->_run_ctl(
+			$id,
+			'join',
+			$self->node_directory($self->wait_for_primary) . '/cluster.join',
+			'--role=' . ($self->{roles}[$id] // 'voter'));
+	}
+	elsif ($self->is_witness($id))
+	{
+		# This creates the extension.
+		$self->SUPER::start($id);
+	}
+	else
+	{
+		$self->_clone($id);
+		append_to_file($self->node($id)->data_dir . '/pg_leader.join', '');
+		$self->start($id);
+	}
+	return;
+}
+
+sub _run_ctl
+{
+	my ($self, $id, $command, @arguments) = @_;
+	my $node = $self->node($id);
+	my ($host, $udp_port) = split /:/, $self->address($id);
+	my @settings = $self->_appended_settings($id);
+
+	# init adopts the data, which saves an initdb.  The directory may be a mount point.
+	system_or_bail('find', $node->data_dir . '/', '-mindepth', 1, '-delete')
+	  if $command eq 'join';
+
+	# One log for all starts.
+	mkdir $self->node_directory($id), 0700;
+	append_to_file($node->logfile, '');
+	symlink abs_path($node->logfile), $self->node_directory($id) . '/server.log'
+	  or die "could not link the log of node $id: $!";
+
+	local %ENV = (%ENV, %{ $self->{environment} // {} });
+	my $has_failed = system_log(
+		@{ $self->{launchers}[$id] // [] },
+		PgLeader::Process::limited('pg_leaderctl', $command, @arguments),
+		'-D', $node->data_dir,
+		'--node-directory=' . $self->node_directory($id),
+		"--address=$host", "--udp-port=$udp_port",
+		map { "--set=$_" } @settings);
+
+	# So that it is stopped in the end, also after a failure.
+	$node->_update_pid(-1);
+	$self->{running}{$id} = 1 if defined $node->{_pid};
+	return unless $has_failed;
+	$self->dump_all("pg_leaderctl $command failed for node $id");
+	die "pg_leaderctl $command failed for node $id\n";
+}
+
+# As NAME=VALUE.
+sub _appended_settings
+{
+	my ($self, $id) = @_;
+	my $text = slurp_file($self->node($id)->data_dir . '/postgresql.conf',
+		-s $self->_template . '/postgresql.conf');
+
+	return map {
+		my ($name, $quoted, $bare) =
+		  /^\s*([\w.]+)\s*=\s*(?:'(.*)'|(\S+))\s*(?:#.*)?$/
+		  or die "this line cannot be given to pg_leaderctl: $_";
+		"$name=" . ($bare // $quoted =~ s/['\\](.)/$1/gr)
+	} grep { /^\s*[^\s#]/ } split /\n/, $text;
+}
+
+sub _have_roles
+{
+	my ($self, $leader, $roles) = @_;
+
+	return $self->SUPER::_have_roles($leader, $roles)
+	  && $self->takes_writes($leader);
 }
 
 =item $database->ask_primary($sql)
@@ -243,7 +433,7 @@ sub wal_writer
 
 =item $database->wait_for_standbys($primary, @ids)
 
-Waits until these, or all running ones, have replayed what the primary has
+Waits until these, or all that run, have replayed what the primary has
 written by now, and returns the primary.  If that node has been replaced, its
 successor counts.
 
@@ -254,7 +444,7 @@ sub wait_for_standbys
 	my ($self, $primary, @ids) = @_;
 	my $target;
 
-	@ids = $self->running unless @ids;
+	@ids = grep { $self->{running}{$_} } $self->data_nodes unless @ids;
 	$self->wait_for(
 		sub {
 			my $end = $self->_end_of_wal($primary);
@@ -360,8 +550,8 @@ sub remove_wal
 
 =item $database->wait_until_healthy
 
-Waits until every other node follows the primary, has what it has, and could take
-over, and returns the primary.  Only while no client writes.
+Waits until every node has its role, every running standby has what the primary has, and
+every voter could take over, and returns the primary.  Only while no client writes.
 
 =cut
 
@@ -380,19 +570,35 @@ sub wait_until_healthy
 }
 
 # An archive that is down shows after some seconds, and keeps no node from taking over.
+# Nor does a fixed list that the stored membership has outgrown.
 sub _is_obstacle
 {
 	my ($note) = @_;
 
 	return defined $note
+	  && $note !~ /^pg_leader\.cluster is ignored [^;]*$/
 	  && ( $note !~ /^the archive /
 		|| $note =~ /might not survive|has waited/);
+}
+
+# How many voters there are; undef while a node lacks its role.
+sub _voters_in_place
+{
+	my ($self, $primary) = @_;
+	my $status = $self->try_status($primary) // return undef;
+
+	return scalar $self->ids if !$status->{membership_version};
+	return undef             if !$self->_have_roles($primary, {});
+	my $rows = $self->session($primary)
+	  ->query("SELECT FROM pg_leader_nodes WHERE role = 'voter'") // return undef;
+	return scalar @$rows;
 }
 
 sub _is_healthy
 {
 	my ($self, $primary) = @_;
-	my @standbys = grep { $_ != $primary } $self->ids;
+	my @standbys = grep { $self->{running}{$_} } $self->standbys($primary);
+	my $voters   = $self->_voters_in_place($primary) // return 0;
 
 	foreach my $id (@standbys)
 	{
@@ -407,7 +613,7 @@ sub _is_healthy
 	  ->query('SELECT count(rank) FROM pg_leader_peers');
 	return
 		 defined $rows
-	  && $rows->[0][0] == @standbys
+	  && $rows->[0][0] == $voters - 1
 	  && $self->_have_replayed($end, @standbys);
 }
 
@@ -463,6 +669,15 @@ sub reclone
 {
 	my ($self, $id) = @_;
 
+	$self->_clone($id);
+	$self->start($id);
+	return;
+}
+
+sub _clone
+{
+	my ($self, $id) = @_;
+
 	my $data   = $self->node($id)->data_dir;
 	my $backup = $self->node($id)->basedir . '/anew';
 	$self->wait_for(
@@ -479,15 +694,14 @@ sub reclone
 		'a base backup of the primary');
 
 	# What is the node's own; a copy of its state would have no vote.
-	foreach my $own (grep { -e "$data/$_" }
-		qw(postgresql.conf postgresql.auto.conf pg_leader))
+	foreach my $own (
+		qw(postgresql.conf postgresql.auto.conf pg_leader.conf pg_leader))
 	{
-		system_or_bail('rm', '-rf',        "$backup/$own");
-		system_or_bail('mv', "$data/$own", "$backup/$own");
+		system_or_bail('rm', '-rf', "$backup/$own");
+		system_or_bail('mv', "$data/$own", "$backup/$own") if -e "$data/$own";
 	}
 	system_or_bail('rm', '-rf',   $data);
 	system_or_bail('mv', $backup, $data);
-	$self->start($id);
 	return;
 }
 
@@ -520,6 +734,31 @@ sub _has_postmaster
 
 	open my $file, '<', "/proc/$pid/cmdline" or return 0;
 	return index(readline($file) // '', $self->node($id)->data_dir) >= 0;
+}
+
+=item $database->begin_fault($id, $name), $database->end_fault($id, $name)
+
+With C<sick_hosts>; "sick_host.c" lists the faults.
+
+=cut
+
+sub begin_fault
+{
+	my ($self, $id, $name) = @_;
+	my $flag = $self->node($id)->basedir . "/$name";
+
+	$faults{$flag} = 1;
+	append_to_file($flag, '');
+	return;
+}
+
+sub end_fault
+{
+	my ($self, $id, $name) = @_;
+
+	unlink $self->node($id)->basedir . "/$name"
+	  or die "could not end fault $name: $!";
+	return;
 }
 
 =item $database->connection(@ids)

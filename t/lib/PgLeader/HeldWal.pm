@@ -40,7 +40,6 @@ sub new
 	my ($class, %params) = @_;
 
 	return $class->SUPER::new(
-		steady         => 1,
 		wal_segment_mb => 1,
 		%params,
 		settings => { stall_timeout => 0 },

@@ -102,7 +102,8 @@ sub list
 
 =item PgLeader::Hosts->new($cluster)
 
-Makes a host for each node.  From then on nodes are started there.
+Makes a host for each node.  From then on nodes are started there, and a stored
+membership knows them as db0, db1, ...
 
 =cut
 
@@ -124,6 +125,14 @@ sub new
 
 		# Beside the data, which may be replaced.
 		append_to_file($cluster->node($id)->basedir . '/host', "host$id\n");
+
+		# For pg_leaderctl init and join.
+		$cluster->{addresses}[$id] = "db$id:$port";
+		$cluster->{launchers}[$id] = [
+			qw(ip netns exec), "host$id", 'bash', '-c',
+			'set -e; . "$0.mounts"; exec "$@"',
+			"$self->{folder}/host$id"
+		];
 	}
 
 	# Nodes are started by the first pg_ctl in PATH.

@@ -18,7 +18,7 @@ so that they can be given hosts and clients can know them.  Methods take the num
 a server, which need not be its node ID.  From start_database() on, B<ids> lists the
 members only.
 
-Unlike L<PgLeader::Members>, it leaves changes of the membership to its caller, who may
+Unlike L<PgLeader::Database>, it leaves changes of the membership to its caller, who may
 be making faults meanwhile.
 
 =cut
@@ -55,9 +55,10 @@ sub new
 {
 	my ($class, %params) = @_;
 	my $roles = delete $params{roles};
-	my $self =
-	  $class->SUPER::new(%params, is_new => 0, settings => { cluster => '' });
+	my $self  = $class->SUPER::new(
+%params, settings => { cluster => '' });
 
+	$self->_end_bootstrap;
 	$self->{first_roles} = $roles;
 	$self->set($_,
 		PgLeader::Hosts::is_possible()

@@ -1,17 +1,11 @@
 
 =head1 NAME
 
-PgLeader::SickHost - a replicated database whose hosts can be given faults
-
-=head1 SYNOPSIS
-
-  my $database = PgLeader::SickHost->new(steady => 1);
-  my $primary  = $database->start_database;
-  $database->begin_fault($primary, 'disk_hangs');
+PgLeader::SickHost - the replicated database of L<PgLeader::Nemesis>, with a fixed list
 
 =head1 DESCRIPTION
 
-A L<PgLeader::Database> whose servers load "sick_host.c", which lists the faults.
+A L<PgLeader::Database> with C<sick_hosts> and the default election timeouts.
 
 =cut
 
@@ -22,85 +16,24 @@ use warnings;
 
 use parent qw(PgLeader::Database);
 
-use PgLeader::Build;
-use PostgreSQL::Test::Utils;
-
-# A server that hangs could not be stopped after a failure.
-my %faults;
-END { unlink keys %faults }
-
-sub start
+sub new
 {
-	my ($self, @ids) = @_;
+	my ($class, %params) = @_;
 
-	local $ENV{LD_PRELOAD} = PgLeader::Build::module('sick_host');
-	return $self->SUPER::start(@ids);
+	return $class->SUPER::new(
+		fixed_list => 1,
+		steady     => 0,
+		sick_hosts => 1,
+		%params);
 }
 
 =head1 METHODS
 
 =over
 
-=item $database->begin_fault($id, $name), $database->end_fault($id, $name)
+=item $database->servers, $database->voters, $database->witnesses
 
-=cut
-
-sub begin_fault
-{
-	my ($self, $id, $name) = @_;
-	my $flag = $self->node($id)->basedir . "/$name";
-
-	$faults{$flag} = 1;
-	append_to_file($flag, '');
-	return;
-}
-
-sub end_fault
-{
-	my ($self, $id, $name) = @_;
-
-	unlink $self->node($id)->basedir . "/$name"
-	  or die "could not end fault $name: $!";
-	return;
-}
-
-=item $database->launch($id)
-
-Starts a node without waiting for it to accept connections.
-
-=cut
-
-sub launch
-{
-	my ($self, $id) = @_;
-	my $node = $self->node($id);
-
-	local $ENV{LD_PRELOAD} = PgLeader::Build::module('sick_host');
-	system_or_bail('pg_ctl', '-W', '-D', $node->data_dir, '-l',
-		$node->logfile, 'start');
-	$self->wait_for(sub { -s $node->data_dir . '/postmaster.pid' },
-		"the postmaster of node $id");
-	$node->_update_pid(1);
-	$self->{running}{$id} = 1;
-	return;
-}
-
-=item $database->wait_for_note($id, $pattern)
-
-=cut
-
-sub wait_for_note
-{
-	my ($self, $id, $pattern) = @_;
-
-	return $self->wait_for(
-		sub { (($self->try_status($id) // {})->{note} // '') =~ $pattern },
-		"the note of node $id to match $pattern");
-}
-
-=item $database->servers, $database->voters, $database->witnesses, $database->data_nodes
-
-=item $database->is_witness($id), $database->is_only_voter($id)
+=item $database->is_only_voter($id)
 
 =item $database->node_id($id), $database->server_of($node_id)
 
@@ -126,17 +59,6 @@ sub witnesses
 {
 	my ($self) = @_;
 	return grep { $self->is_witness($_) } $self->ids;
-}
-
-sub data_nodes
-{
-	my ($self) = @_;
-	return grep { !$self->is_witness($_) } $self->ids;
-}
-
-sub is_witness
-{
-	return 0;
 }
 
 sub is_only_voter

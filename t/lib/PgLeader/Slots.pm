@@ -17,7 +17,6 @@ use warnings;
 use parent qw(PgLeader::HeldWal);
 
 use PgLeader::Build;
-use PgLeaderSession;
 use Test::More;
 
 sub start_database
@@ -37,19 +36,6 @@ END
 =head1 METHODS
 
 =over
-
-=item $database->another_session($id)
-
-=cut
-
-sub another_session
-{
-	my ($self, $id) = @_;
-
-	return PgLeaderSession->new(
-		host => $self->node($id)->host,
-		port => $self->node($id)->port);
-}
 
 =item $database->slots($id, $columns)
 
