@@ -1,6 +1,6 @@
 # If this broke, the alerts of docs/monitoring.md would stay silent about a lost or
-# lagging standby, or never end; or a node whose state directory is moved as
-# docs/backup.md says would lose its vote.
+# lagging standby or a failed hook, or never end; or a node whose state directory is
+# moved as docs/backup.md says would lose its vote.
 
 use strict;
 use warnings;
@@ -16,9 +16,9 @@ my ($block) =
   /^```sql\n(.*?)^```$/ms;
 my @alerts = $block =~ /^(SELECT .*?);/mg;
 is(scalar(@alerts), 4, 'the page has four alerts');
-my ($note, $unreachable, $lag) = @alerts;
+my ($note, $unreachable, $lag, $hook) = @alerts;
 
-my $database = PgLeader::Database->new(nodes => 3, steady => 1);
+my $database = PgLeader::Database->new;
 $database->start_database;
 $database->ask_primary('CREATE ROLE monitor IN ROLE pg_monitor');
 my $primary = $database->wait_until_healthy;
@@ -73,6 +73,13 @@ unlike(
 	$database->log_of($standby),
 	qr/state of node $standby is lost/,
 	'a moved state directory keeps its vote');
+
+# The hook runs when the node has started.
+$database->stop('fast', $standby);
+$database->set($standby, on_leader_change => 'exit 3');
+$database->start($standby);
+is(wait_for_alert($standby, $hook), 3, 'a failed hook is reported');
+$database->wait_for_standbys($primary);
 
 # A lower threshold spares the test 256 MB of WAL.
 $lag =~ s/256 \*/1 */ or die "no threshold in $lag";
