@@ -6,5 +6,8 @@ use warnings;
 
 use FindBin;
 
+# Its INIT block would not run for a file that is loaded later.
+use PostgreSQL::Test::Cluster;
+
 our $fixed_list = 1;
 require "$FindBin::RealBin/310_commits.pl";
