@@ -21,6 +21,7 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "common/controldata_utils.h"
+#include "common/server_files.h"
 #include "config.h"
 #include "failover/archive/archive_held.h"
 #include "failover/archive/archive_restore.h"
@@ -276,6 +277,7 @@ void
 archive_held_collect(HeldOccasion occasion)
 {
 	bool		is_foreign = occasion == HELD_OF_FOREIGN_DATA;
+	bool		has_report = access(ARCHIVED_FILE, F_OK) == 0;
 	List	   *unarchived = NIL;
 	const ControlFileData *control;
 	bool		is_sound;
@@ -300,11 +302,15 @@ archive_held_collect(HeldOccasion occasion)
 	{
 		HeldSegment *segment = lfirst(cell);
 
-		/* A deferred file has no status, like one that is being written. */
-		bool		is_complete = has_status(segment, ".ready") || segment->timeline < timeline ||
+		/*
+		 * A deferred file has no status, like one that is being written, and
+		 * like all from the time before any primary archived.
+		 */
+		bool		is_complete = segment->timeline < timeline ||
 		segment->number < control->checkPointCopy.redo / wal_segment_size;
+		bool		is_due = has_status(segment, ".ready") || (is_complete && has_report);
 
-		if (is_complete && !has_status(segment, ".done") && is_on_history(segment, history) &&
+		if (is_due && !has_status(segment, ".done") && is_on_history(segment, history) &&
 			(!is_foreign || is_committed(segment)) &&
 			wal_files_is_segment_of(segment->path, segment->number, control->system_identifier))
 			unarchived = lappend(unarchived, segment);
