@@ -15,8 +15,6 @@ my $segment_size = 1024 * 1024;
 
 # Nothing else is to flush WAL; a standby's report wakes its walsender.
 my $database = PgLeader::Database->new(
-	fixed_list     => 1,
-	nodes          => 3,
 	wal_segment_mb => 1,
 	conf           => "autovacuum = off\nwal_receiver_status_interval = 1s\n"
 );

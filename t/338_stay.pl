@@ -12,7 +12,6 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Database->new(
-	fixed_list => 1,
 	sick_hosts => 1,
 	conf       => "log_connections = on\n");
 my $primary   = $database->start_database;

@@ -15,7 +15,6 @@ use constant TIMEOUT_S => 3;
 local $ENV{PG_LEADER_TEST_PROMOTION_TIMEOUT} = TIMEOUT_S;
 
 my $database = PgLeader::Database->new(
-	fixed_list => 1,
 	sick_hosts => 1,
 	conf       => "wal_keep_size = 1MB\n");
 my $leader = $database->start_database;

@@ -14,8 +14,6 @@ use Test::More;
 
 # The primary is to stay while its standbys are held up.
 my $database = PgLeader::Database->new(
-	fixed_list => 1,
-	nodes      => 3,
 	settings   => { stall_timeout => 0 });
 $database->start_database;
 my $primary = $database->wait_until_healthy;

@@ -10,7 +10,7 @@ use lib "$FindBin::RealBin/lib";
 use PgLeader::Database;
 use Test::More;
 
-my $database = PgLeader::Database->new(fixed_list => 1, steady => 0);
+my $database = PgLeader::Database->new;
 my $primary  = $database->start_database;
 my $before   = $database->wait_for_state($primary, 'primary', 'streaming');
 

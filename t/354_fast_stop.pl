@@ -12,8 +12,6 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Database->new(
-	fixed_list => 1,
-	nodes      => 3,
 	conf       => <<'END');
 shared_buffers = 64MB
 bgwriter_lru_maxpages = 0

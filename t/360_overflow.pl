@@ -13,7 +13,6 @@ use Test::More;
 
 my $low      = 2;
 my $database = PgLeader::Database->new(
-	fixed_list => 1,
 	conf       => <<'END');
 max_prepared_transactions = 5
 max_locks_per_transaction = 500

@@ -17,7 +17,6 @@ use constant ROWS       => 5000;
 
 # Pages stay in the buffers, and only the test makes checkpoints and restartpoints.
 my $database = PgLeader::Database->new(
-	fixed_list     => 1,
 	wal_segment_mb => SEGMENT_MB,
 	conf           => <<'END_OF_CONF');
 shared_buffers = 32MB

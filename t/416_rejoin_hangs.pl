@@ -12,7 +12,6 @@ use POSIX qw(mkfifo);
 use Test::More;
 
 my $database = PgLeader::Database->new(
-	fixed_list => 1,
 	sick_hosts => 1,
 	conf       => "wal_keep_size = 1MB\n");
 $database->start_database;

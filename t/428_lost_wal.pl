@@ -11,9 +11,6 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Database->new(
-	fixed_list => 1,
-	steady     => 0,
-	nodes      => 3,
 	conf       => 'autovacuum = off');
 $database->start_database;
 

@@ -14,7 +14,6 @@ use Test::More;
 
 # With an archive, a promotion renames the last segment of the former timeline.
 my $database = PgLeader::Database->new(
-	fixed_list => 1,
 	settings   => { failover_slots => 'on' });
 my $backups   = PgLeader::Backups->new($database);
 my $primary   = $database->start_database;

@@ -16,7 +16,7 @@ delete $ENV{PGAPPNAME};
 
 # PostgreSQL itself would wait for ever.
 my $database =
-  PgLeader::HeldWal->new(fixed_list => 1, conf => "wal_sender_timeout = 0\n");
+  PgLeader::HeldWal->new( conf => "wal_sender_timeout = 0\n");
 my $primary = $database->start_database;
 my @streams = qw(pg_recvlogical pg_receivewal);
 my $slots   = 0;

@@ -20,7 +20,7 @@ plan skip_all => 'pgbouncer is not installed'
 my $count    = $ENV{SWITCHOVERS} || 3;
 my $top      = "$FindBin::RealBin/..";
 my $scratch  = PostgreSQL::Test::Utils::tempdir();
-my $database = PgLeader::Archive->new(fixed_list => 1, nodes => 3);
+my $database = PgLeader::Archive->new;
 my $primary  = $database->start_database;
 my @poolers  = map { PgLeader::Pooler->new($database, $primary) } 1, 2;
 

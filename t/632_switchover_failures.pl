@@ -48,7 +48,7 @@ if (!PgLeader::Pooler::program())
 	exit 0;
 }
 
-my $database = PgLeader::Database->new(fixed_list => 1, nodes => 3);
+my $database = PgLeader::Database->new;
 my $primary  = $database->start_database;
 my ($first, $other) = my @poolers =
   map { PgLeader::Pooler->new($database, $primary) } 1, 2;

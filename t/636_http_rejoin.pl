@@ -18,7 +18,6 @@ my ($liveness, $readiness) =
   qw(liveness readiness);
 
 my $database = PgLeader::Database->new(
-	fixed_list => 1,
 	sick_hosts => 1,
 	conf       => "wal_keep_size = 1MB\n");
 my $http = PgLeader::Http->new($database);

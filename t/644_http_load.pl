@@ -12,7 +12,7 @@ use PgLeader::Http;
 use PgLeader::HttpLoad;
 use Test::More;
 
-my $database = PgLeader::Database->new(fixed_list => 1);
+my $database = PgLeader::Database->new;
 my $http     = PgLeader::Http->new($database);
 $database->start_database;
 
