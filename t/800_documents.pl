@@ -224,8 +224,8 @@ foreach my $document (@texts)
 		/(?<![\w\/.])(pg_(?:stat_)?leader_\w+(?:\.\w+)?|pg_(?:stat_)?leader\.\w+)/g
 	  )
 	{
-		# The file that "pg_leaderctl init" writes, and a replication slot.
-		next if $name eq 'pg_leader.conf' || $name eq 'pg_leader_catalog';
+		# The file that "pg_leaderctl init" writes, a directory, and a replication slot.
+		next if $name =~ /^pg_leader(?:\.conf|\.unarchived|_catalog)$/;
 		my ($relation, $column) =
 		  $name =~ /^(pg_leader_\w+|pg_stat_leader\w*)\.(\w+)$/;
 		push @unknown, $name
