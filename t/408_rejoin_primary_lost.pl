@@ -13,10 +13,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Database->new(
-	fixed_list     => 1,
-	nodes          => 3,
 	wal_segment_mb => 1,
-	settings       => { cluster => PgLeader::Hosts::list(3) },
 	conf           => <<'END');
 listen_addresses = '*'
 autovacuum = off

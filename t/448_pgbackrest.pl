@@ -16,7 +16,7 @@ plan skip_all => 'pgbackrest is not installed' unless defined $program;
 
 my $folder   = PostgreSQL::Test::Utils::tempdir();
 my $rows     = 0;
-my $database = PgLeader::Database->new(fixed_list => 1, nodes => 3);
+my $database = PgLeader::Database->new;
 
 # Each node has a configuration of its own, as on a host of its own, and all have
 # one repository.

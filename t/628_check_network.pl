@@ -13,9 +13,6 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Database->new(
-	fixed_list => 1,
-	nodes      => 3,
-	settings   => { cluster => PgLeader::Hosts::list(3) },
 	conf       => "listen_addresses = '*'\n");
 my $hosts = PgLeader::Hosts->new($database);
 foreach my $id ($database->ids)
