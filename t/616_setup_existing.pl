@@ -99,7 +99,11 @@ like(
 ok( configuration($primary) eq $before && !-e join_file($primary),
 	'neither that nor the refusals have changed anything');
 
+my $of_alter_system = $primary->data_dir . '/postgresql.auto.conf.tmp';
+append_to_file($of_alter_system, '');
 set_up_ok($primary, qw(init --discard-unlogged));
+ok(unlink($of_alter_system),
+	'init leaves the temporary file of ALTER SYSTEM alone');
 is( $primary->safe_psql(
 		'postgres', q{
 		SELECT current_setting('shared_preload_libraries'), current_setting('max_worker_processes'),

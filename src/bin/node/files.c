@@ -66,13 +66,19 @@ ctl_file_read(const char *path, size_t *length)
 	return text.data;
 }
 
+/* The temporary file is not the usual one: ALTER SYSTEM may be writing postgresql.auto.conf.tmp. */
 void
 ctl_file_write_bytes(const char *path, const char *bytes, size_t length)
 {
-	const char *failed = atomic_file_write(path, bytes, length, ATOMIC_FILE_KEEP_MODE);
+	char	   *resolved = realpath(path, NULL);
+	char	   *temporary = psprintf("%s.new", resolved ? resolved : path);
+	AtomicFile	file;
+	const char *failed = atomic_file_begin(&file, path, temporary, ATOMIC_FILE_KEEP_MODE);
 
-	if (failed)
+	if (failed || (failed = atomic_file_finish(&file, bytes, length)) != NULL)
 		pg_fatal("could not %s file \"%s\": %m", failed, path);
+	free(resolved);
+	free(temporary);
 }
 
 void
