@@ -177,14 +177,14 @@ endif
 ifeq ($(with_http),yes)
 SHLIB_LINK += -lmicrohttpd
 else ifeq ($(with_http),no)
-src/http/server.o: override CPPFLAGS += -DWITHOUT_HTTP
+src/http/server.o: private override CPPFLAGS += -DWITHOUT_HTTP
 else
 $(error with_http must be "yes" or "no")
 endif
 
 # Warnings that PostgreSQL's own headers draw; the core includes none of them.
 ifneq ($(filter-out 0,$(WERROR)),)
-$(SERVER_OBJS): override CFLAGS += -Wno-unused-parameter -Wno-sign-compare \
+$(SERVER_OBJS): private override CFLAGS += -Wno-unused-parameter -Wno-sign-compare \
 	-Wno-missing-field-initializers
 endif
 
