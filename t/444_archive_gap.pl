@@ -15,7 +15,6 @@ use Test::More;
 # The archive refuses each file that it has, and at first there is no restore_command.
 # No WAL is kept for members, as that would hide what is kept for the archive.
 my $database = PgLeader::Archive->new(
-	fixed_list => 1,
 	nodes      => 3,
 	refusing   => 1,
 	settings   => { member_wal_keep_size => 0 },

@@ -21,6 +21,7 @@
 #include "access/xlogrecovery.h"
 #include "catalog/pg_control.h"
 #include "clock.h"
+#include "common/timeline_history.h"
 #include "config.h"
 #include "datatype/timestamp.h"
 #include "failover/archive/archive.h"
@@ -580,6 +581,46 @@ watch_gap(void)
  * ----------
  */
 
+/*
+ * The node that creates a cluster has been a primary, and what it has archived as such is not
+ * offered again: the archive might refuse it.  So its progress begins at the first file that
+ * PostgreSQL has yet to archive.  The survivor of "init --force" is alone, too, but it may have
+ * been a standby, whose marks mean nothing.
+ */
+static void
+begin_where_postgres_is(TimeLineID timeline, List *history, XLogSegNo own)
+{
+	TimeLineID	former;
+
+	if (members_count() != 1 || list_length(history) < 2)
+		return;
+	former = ((TimeLineHistoryEntry *) lsecond(history))->tli;
+	if (timeline - former >= FORCED_TIMELINE_JUMP)
+		return;
+
+	progress.segment = own;
+	for (XLogSegNo segment = own - 1; segment > 0; segment--)
+	{
+		char		name[MAXFNAMELEN];
+
+		XLogFileName(name, wal_files_timeline(history, segment), segment, wal_segment_size);
+		if (access(psprintf(XLOGDIR "/%s", name), F_OK) != 0)
+			break;
+		if (XLogArchiveIsBusy(name))
+			progress.segment = segment;
+	}
+	progress.first = progress.segment;
+	while (progress.history_files < former)
+	{
+		char		name[MAXFNAMELEN];
+
+		TLHistoryFileName(name, progress.history_files + 1);
+		if (XLogArchiveIsBusy(name))
+			break;
+		progress.history_files++;
+	}
+}
+
 static void
 take_over(TimeLineID timeline, List *history)
 {
@@ -588,6 +629,8 @@ take_over(TimeLineID timeline, List *history)
 
 	progress = archive_progress_read(history);
 	archive_held_settle(&progress, true, true);
+	if (progress.segment == 0)
+		begin_where_postgres_is(timeline, history, own);
 	first = survey(timeline, history, &progress, true);
 
 	/* Without a report, no segment behind the first is known to be archived. */
