@@ -159,12 +159,18 @@ $term = term();
 	append_to_file($path, "local all clerk trust\n$rules");
 	$primary->safe_psql('postgres', 'SELECT pg_reload_conf()');
 }
+my ($lagging) = others($primary);
+$lagging->safe_psql('postgres', 'SELECT pg_wal_replay_pause()');
+wait_until($lagging, "SELECT pg_get_wal_replay_pause_state() = 'paused'");
 $primary->safe_psql('postgres',
 	q{ALTER ROLE clerk SET session_preload_libraries = 'lib/own.so'});
 try_until_logged(
-	qr/in the database with OID.*successors have such a fault too/,
+	qr/in the database with OID.*successors have such a fault too|restarting this server/,
 	'user=clerk', '');
-is(term(), $term, "all nodes lack a role's library: the primary stays");
+is(term(), $term,
+	"all nodes lack a role's library: the primary stays, though one has not replayed the setting"
+);
+$lagging->safe_psql('postgres', 'SELECT pg_wal_replay_resume()');
 {
 	my ($first, $last) = others($primary);
 	my ($libraries) = run_command([qw(pg_config --pkglibdir)]);

@@ -14,13 +14,16 @@
 
 #include "access/table.h"
 #include "access/xact.h"
+#include "access/xlogrecovery.h"
 #include "catalog/pg_db_role_setting.h"
 #include "clock.h"
 #include "config.h"
+#include "failover/data/position.h"
 #include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "pipeline/session_probe.h"
 #include "postmaster/bgworker.h"
+#include "replication/walreceiver.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
 #include "storage/proc.h"
@@ -207,6 +210,7 @@ static struct
 	uint64		began_ns;		/* 0: before the last reset */
 	uint64		tried_ns;
 	SessionTarget id;
+	XLogRecPtr	received;		/* when the leader asked */
 	bool		is_given;		/* by the leader */
 	bool		is_due;
 	bool		awaits_worker;
@@ -265,8 +269,16 @@ session_probe_reset(bool is_doubted, SessionTarget asked)
 	pg_atomic_write_u64(&STARTS->failed_target, 0);
 	suspect.began_ns = 0;
 	suspect.id = asked;
+	suspect.received = asked != 0 ? GetWalRcvFlushRecPtr(NULL, NULL) : InvalidXLogRecPtr;
 	suspect.is_given = is_doubted;
 	suspect.fails = asked != 0;
+}
+
+/* Or a trial would succeed only because the setting that makes it fail has yet to be replayed. */
+static bool
+awaits_replay(void)
+{
+	return suspect.received != InvalidXLogRecPtr && position_caught_up(GetXLogReplayRecPtr(NULL)) < suspect.received;
 }
 
 /*
@@ -284,7 +296,7 @@ poll_suspect(bool begin)
 		suspect.tried_ns = suspect.began_ns;
 	}
 	suspect.is_due |= begin;
-	if (!suspect.is_due || suspect.trial != NULL)
+	if (!suspect.is_due || suspect.trial != NULL || awaits_replay())
 		return;
 	if (!suspect.is_given && !suspect.fails && !suspect.awaits_worker)
 		suspect.id = pg_atomic_exchange_u64(&STARTS->failed_target, 0);
@@ -319,7 +331,7 @@ session_probe_poll(bool begin, uint64 recent_ns)
 		trial = begin_trial(0);
 	}
 	poll_suspect(begin);
-	probe.is_under_way = trial != NULL || suspect.trial != NULL;
+	probe.is_under_way = trial != NULL || suspect.trial != NULL || awaits_replay();
 	probe.fails = trial_has_failed || (failed_ns != 0 && clock_elapsed_ns(failed_ns, clock_now_ns()) < recent_ns);
 	probe.failing_target = suspect.fails ? suspect.id : 0;
 	probe.target_tried_ns = suspect.tried_ns;
