@@ -180,10 +180,13 @@ peer_status_learn(PeerStatusTable *status_table, const RaftMessage *message)
 	return has_news;
 }
 
+/* A target mostly fails by what is in the catalogs, and so on a node that does not check, too. */
 static bool
 is_better(PeerStatusTable *status_table, uint32 verdict)
 {
-	return verdict == VERDICT_NEVER || verdict - 1 < pg_atomic_read_u32(&status_table->own_severity);
+	if (verdict == VERDICT_NEVER)
+		return pg_atomic_read_u64(&status_table->own_target) == 0;
+	return verdict - 1 < pg_atomic_read_u32(&status_table->own_severity);
 }
 
 bool

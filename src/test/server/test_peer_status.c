@@ -205,10 +205,12 @@ test_only_a_lesser_fault_is_healthier(void **state)
 	(void) deliver(heartbeat);
 	assert_int_equal(pg_atomic_read_u64(&follower->asked_target), UINT64CONST(0xF0000001C000000C));
 
-	/* During an upgrade, the leader gives way as it used to. */
+	/* During an upgrade, the leader gives way as it used to, and no more. */
 	older = message_from(FOLLOWER, TERM);
 	older.nonce = 3;
 	(void) deliver(older);
+	assert_false(peer_status_is_healthier(leader, FOLLOWER));
+	pg_atomic_write_u64(&leader->own_target, 0);
 	assert_true(peer_status_is_healthier(leader, FOLLOWER));
 
 	/* Those bits tell whether the membership can be stored. */
