@@ -1,7 +1,7 @@
 # Cases for config/prometheus_alerts.yml, run by "promtool test rules" in t/822.
 # Each cluster is one story; those that are not expected below must stay silent.
 rule_files:
-  - ../config/prometheus_alerts.yml
+  - ../../config/prometheus_alerts.yml
 evaluation_interval: 30s
 
 tests:

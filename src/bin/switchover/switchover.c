@@ -338,7 +338,7 @@ find_primary(Switchover *run)
 	for (int i = 0; i < ctl->count && !ctl->quiet; i++)
 		ctl_print_failure(&ctl->nodes[i]);
 	return fail(run, answered == ctl->count ? CTL_NO : CTL_CANNOT_TELL,
-				pg_strdup("no server has reported that it takes writes"), NULL,
+				pg_strdup("no server has reported that it accepts writes"), NULL,
 				"Name the servers of all nodes.  \"status\" shows whether there is a primary.");
 }
 
