@@ -125,8 +125,8 @@ my @attempts = map { [ split / / ] } lines_in('attempts');
 my @last     = @attempts[ -3 .. -1 ];
 is(join(' ', map { $_->[1] } @last),
 	'1 2 3', 'repeated: until it succeeds, attempts are counted');
-is($last[0][0],                $last[2][0], 'repeated: the change is the same');
-is(counters()->{hook_retries}, 2,           'repeated: this is counted');
+is($last[0][0], $last[2][0],      'repeated: the change is the same');
+is(counters()->{hook_retries}, 2, 'repeated: this is counted');
 like(
 	$cluster->log_of(0, $from),
 	qr/DETAIL:  It will be retried in 20 ms unless the leader changes first\./,

@@ -16,7 +16,7 @@ use Time::HiRes qw(time);
 my ($version)      = run_command([ 'postgres', '--version' ]);
 my $has_summarizer = ($version =~ /(\d+)/)[0] >= 17;
 my $database       = PgLeader::Database->new(
-	conf       => <<'END' . ($has_summarizer ? "summarize_wal = on\n" : ''));
+	conf => <<'END' . ($has_summarizer ? "summarize_wal = on\n" : ''));
 max_standby_streaming_delay = -1
 autovacuum = off
 archive_mode = on

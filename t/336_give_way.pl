@@ -12,7 +12,7 @@ use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new( sick_hosts => 1);
+my $database = PgLeader::Database->new(sick_hosts => 1);
 $database->start_database;
 
 # Only the node under test gets a short limit, so a busy machine deposes no other.

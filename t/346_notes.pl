@@ -13,8 +13,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 # The primary is to stay while its standbys are held up.
-my $database = PgLeader::Database->new(
-	settings   => { stall_timeout => 0 });
+my $database = PgLeader::Database->new(settings => { stall_timeout => 0 });
 $database->start_database;
 my $primary = $database->wait_until_healthy;
 my ($one, $other) = grep { $_ != $primary } $database->ids;

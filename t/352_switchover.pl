@@ -13,7 +13,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Database->new(
-	conf       => "max_standby_streaming_delay = -1\nautovacuum = off\n");
+	conf => "max_standby_streaming_delay = -1\nautovacuum = off\n");
 $database->start_database;
 my ($primary, $successor, $other);
 

@@ -11,8 +11,7 @@ use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(
-	conf       => <<'END');
+my $database = PgLeader::Database->new(conf => <<'END');
 shared_buffers = 64MB
 bgwriter_lru_maxpages = 0
 max_wal_size = 1GB

@@ -12,8 +12,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $low      = 2;
-my $database = PgLeader::Database->new(
-	conf       => <<'END');
+my $database = PgLeader::Database->new(conf => <<'END');
 max_prepared_transactions = 5
 max_locks_per_transaction = 500
 END

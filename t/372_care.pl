@@ -12,7 +12,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Database->new;
-my $primary = $database->start_database;
+my $primary  = $database->start_database;
 
 # The one of a node's processes that has such a title
 sub process_of

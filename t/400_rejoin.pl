@@ -10,8 +10,7 @@ use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(
-	conf       => <<'END_OF_CONF');
+my $database = PgLeader::Database->new(conf => <<'END_OF_CONF');
 wal_keep_size = 32MB
 max_wal_size = 32MB
 min_wal_size = 32MB

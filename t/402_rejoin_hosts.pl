@@ -17,7 +17,7 @@ use Test::More;
 my ($tls, $conninfo) =
   PgLeader::Certificates::make(map { "DNS:db$_" } 0 .. 2);
 my $database = PgLeader::Database->new(
-	settings   => {
+	settings => {
 		# A busy machine is to bring no election between the steps.
 		election_timeout_min => '1500ms',
 		election_timeout_max => '2000ms'

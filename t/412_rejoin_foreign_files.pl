@@ -13,8 +13,7 @@ use POSIX qw(mkfifo);
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database =
-  PgLeader::Database->new( wal_segment_mb => 1);
+my $database = PgLeader::Database->new(wal_segment_mb => 1);
 $database->start_database;
 
 sub make_foreign

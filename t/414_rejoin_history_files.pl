@@ -10,8 +10,7 @@ use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database =
-  PgLeader::Database->new( wal_segment_mb => 1);
+my $database = PgLeader::Database->new(wal_segment_mb => 1);
 $database->start_database;
 my $first = $database->wait_until_healthy;
 my ($cloned, $absent) = grep { $_ != $first } $database->ids;

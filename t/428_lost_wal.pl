@@ -10,8 +10,7 @@ use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(
-	conf       => 'autovacuum = off');
+my $database = PgLeader::Database->new(conf => 'autovacuum = off');
 $database->start_database;
 
 my $rows = 0;

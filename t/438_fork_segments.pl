@@ -13,8 +13,8 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 # With an archive, a promotion renames the last segment of the former timeline.
-my $database = PgLeader::Database->new(
-	settings   => { failover_slots => 'on' });
+my $database =
+  PgLeader::Database->new(settings => { failover_slots => 'on' });
 my $backups   = PgLeader::Backups->new($database);
 my $primary   = $database->start_database;
 my $consumers = PgLeader::Consumers->new($database);

@@ -93,8 +93,8 @@ $database->stop('immediate', $database->running);
 # A broken stream does not make a standby archive the segment that it is receiving.
 # Autovacuum could fill that segment.
 $database = PgLeader::Archive->new(
-	mode       => 'always',
-	conf       => "wal_keep_size = 3MB\nautovacuum = off\n");
+	mode => 'always',
+	conf => "wal_keep_size = 3MB\nautovacuum = off\n");
 $first = $database->start_database;
 $database->ask($first, 'SELECT pg_switch_wal()');
 $database->ask($first, 'CREATE TABLE before_the_break ()');

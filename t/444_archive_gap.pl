@@ -15,10 +15,10 @@ use Test::More;
 # The archive refuses each file that it has, and at first there is no restore_command.
 # No WAL is kept for members, as that would hide what is kept for the archive.
 my $database = PgLeader::Archive->new(
-	nodes      => 3,
-	refusing   => 1,
-	settings   => { member_wal_keep_size => 0 },
-	conf       => "wal_keep_size = 2MB\n");
+	nodes    => 3,
+	refusing => 1,
+	settings => { member_wal_keep_size => 0 },
+	conf     => "wal_keep_size = 2MB\n");
 my $first    = $database->start_database;
 my @standbys = grep { $_ != $first } $database->ids;
 

@@ -13,7 +13,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Slots->new(
-	conf       => "pg_leader.failover_slots = on\nhot_standby_feedback = on\n"
+	conf => "pg_leader.failover_slots = on\nhot_standby_feedback = on\n"
 	  . "wal_receiver_status_interval = 1s\nwal_keep_size = 0\n");
 my $primary = $database->start_database;
 my $standby = ($primary + 1) % 3;

@@ -11,8 +11,8 @@ use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Slots->new(
-	conf       => "pg_leader.failover_slots = on\n");
+my $database =
+  PgLeader::Slots->new(conf => "pg_leader.failover_slots = on\n");
 my $primary = $database->start_database;
 my $standby = ($primary + 1) % 3;
 my $node    = $database->node($standby);

@@ -14,7 +14,7 @@ use Test::More;
 # Programs go by their own names.
 delete $ENV{PGAPPNAME};
 
-my $database = PgLeader::HeldWal->new( conf => <<'END');
+my $database = PgLeader::HeldWal->new(conf => <<'END');
 max_prepared_transactions = 2
 logical_decoding_work_mem = 64kB
 wal_buffers = 512kB

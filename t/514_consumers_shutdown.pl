@@ -15,11 +15,10 @@ use Test::More;
 delete $ENV{PGAPPNAME};
 
 # PostgreSQL itself would wait for ever.
-my $database =
-  PgLeader::HeldWal->new( conf => "wal_sender_timeout = 0\n");
-my $primary = $database->start_database;
-my @streams = qw(pg_recvlogical pg_receivewal);
-my $slots   = 0;
+my $database = PgLeader::HeldWal->new(conf => "wal_sender_timeout = 0\n");
+my $primary  = $database->start_database;
+my @streams  = qw(pg_recvlogical pg_receivewal);
+my $slots    = 0;
 
 sub create_slot
 {

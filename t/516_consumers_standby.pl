@@ -14,7 +14,7 @@ use Test::More;
 delete $ENV{PGAPPNAME};
 
 # Of three nodes, a standby and the primary would be a majority.
-my $database = PgLeader::HeldWal->new( nodes => 5);
+my $database = PgLeader::HeldWal->new(nodes => 5);
 my $primary  = $database->start_database;
 my ($standby, @others) = grep { $_ != $primary } $database->ids;
 my $can_decode =

@@ -12,9 +12,8 @@ use PgLeader::Hosts;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(
-	conf       => "listen_addresses = '*'\n");
-my $hosts = PgLeader::Hosts->new($database);
+my $database = PgLeader::Database->new(conf => "listen_addresses = '*'\n");
+my $hosts    = PgLeader::Hosts->new($database);
 foreach my $id ($database->ids)
 {
 	$hosts->name(

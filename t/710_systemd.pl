@@ -14,8 +14,8 @@ use Test::More;
 
 my $database = PgLeader::Database->new(
 	fixed_list => 1,
-	steady => 0,
-	conf => "shared_buffers = 64MB\nbgwriter_lru_maxpages = 0\n");
+	steady     => 0,
+	conf       => "shared_buffers = 64MB\nbgwriter_lru_maxpages = 0\n");
 my @services;    # by node
 
 # What an administrator may add to these

@@ -18,8 +18,8 @@ use Test::More;
 my $page     = 'logical_replication.md';
 my $database = PgLeader::Database->new(
 	fixed_list => 1,
-	settings => { stall_timeout => 0 },
-	conf     => PgLeader::Runbook::example($page, 'ini')
+	settings   => { stall_timeout => 0 },
+	conf       => PgLeader::Runbook::example($page, 'ini')
 	  . "\nmax_prepared_transactions = 10\nmax_wal_senders = 20");
 my $primary    = $database->start_database;
 my $consumers  = PgLeader::Consumers->new($database);

@@ -23,7 +23,7 @@ plan
 
 my $database = PgLeader::Database->new(
 	fixed_list => 1,
-	settings =>
+	settings   =>
 	  { cluster => PgLeader::Hosts::list(3), http_address => '*:8008' },
 	conf => "listen_addresses = '*'\n");
 my $hosts = PgLeader::Hosts->new($database);
@@ -189,7 +189,8 @@ $primary = check_routes('after the partition', $database->ids);
 $database->wait_for(
 	sub {
 		$database->session($primary)->query('SELECT pg_leader_step_down()');
-		return grep { $database->takes_writes($_) } $database->others($primary);
+		return
+		  grep { $database->takes_writes($_) } $database->others($primary);
 	},
 	'a switchover');
 $primary = check_routes('after a switchover', $database->ids);
@@ -197,7 +198,8 @@ $primary = check_routes('after a switchover', $database->ids);
 #
 # All standbys lag.
 #
-$database->ask($_, 'SELECT pg_wal_replay_pause()') foreach $database->others($primary);
+$database->ask($_, 'SELECT pg_wal_replay_pause()')
+  foreach $database->others($primary);
 $database->ask_primary(
 	q{SELECT pg_logical_emit_message(true, 'lag', repeat('x', 2000000))});
 $database->wait_for(sub { nodes_behind(5001) eq $primary },

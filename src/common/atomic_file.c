@@ -38,7 +38,7 @@ close_keeping_errno(int fd)
 }
 
 static bool
-keep_access(const AtomicFile * file)
+keep_access(const AtomicFile *file)
 {
 	struct stat old;
 
@@ -76,7 +76,7 @@ sync_directory_of(const char *path)
 }
 
 const char *
-atomic_file_begin(AtomicFile * file, const char *path, const char *temporary, int flags)
+atomic_file_begin(AtomicFile *file, const char *path, const char *temporary, int flags)
 {
 	const char *suffix = (flags & ATOMIC_FILE_CONCURRENT) ? ".XXXXXX" : ".tmp";
 
@@ -113,7 +113,7 @@ atomic_file_begin(AtomicFile * file, const char *path, const char *temporary, in
 }
 
 const char *
-atomic_file_finish(AtomicFile * file, const void *bytes, size_t size)
+atomic_file_finish(AtomicFile *file, const void *bytes, size_t size)
 {
 	bool		syncs = (file->flags & ATOMIC_FILE_NO_SYNC) == 0;
 	const char *failed = NULL;
@@ -139,7 +139,7 @@ atomic_file_finish(AtomicFile * file, const void *bytes, size_t size)
 }
 
 void
-atomic_file_cancel(AtomicFile * file)
+atomic_file_cancel(AtomicFile *file)
 {
 	int			former_errno = errno;
 

@@ -46,16 +46,16 @@ typedef struct AtomicFile
 	int			flags;
 	char		path[PATH_MAX];
 	char		temporary[PATH_MAX];
-}			AtomicFile;
+} AtomicFile;
 
 /*
  * The same in two steps, for a caller that names the temporary file (or passes NULL), or
  * whose bytes depend on it.  If the first succeeds, one of the others has to follow.
  */
-extern const char *atomic_file_begin(AtomicFile * file, const char *path, const char *temporary, int flags);
-extern const char *atomic_file_finish(AtomicFile * file, const void *bytes, size_t size);
+extern const char *atomic_file_begin(AtomicFile *file, const char *path, const char *temporary, int flags);
+extern const char *atomic_file_finish(AtomicFile *file, const void *bytes, size_t size);
 
 /* Leaves errno as it is. */
-extern void atomic_file_cancel(AtomicFile * file);
+extern void atomic_file_cancel(AtomicFile *file);
 
 #endif							/* PG_LEADER_ATOMIC_FILE_H */

@@ -12,7 +12,8 @@
 #define PG_LEADER_SERVER_FILES_H
 
 /* In the data directory.  They belong to the data, and go where a copy of it goes. */
-#define TIMELINE_FILE			"pg_leader.timeline"	/* the timeline that it has joined */
+#define TIMELINE_FILE			"pg_leader.timeline"	/* the timeline that it
+														 * has joined */
 #define OWNER_FILE				"pg_leader.owner"
 #define REJOIN_PLAN_FILE		"pg_leader.rejoin"
 #define ARCHIVED_FILE			"pg_leader.archived"

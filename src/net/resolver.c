@@ -28,7 +28,7 @@ typedef struct ResolverWork
 	int			family;
 } ResolverWork;
 
-static Job job;
+static Job	job;
 
 bool
 resolver_needed(const PeerName *name)

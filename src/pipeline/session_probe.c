@@ -39,7 +39,7 @@ typedef enum TargetOutcome
 	TARGET_UNREACHED = 0,
 	TARGET_FAILS,
 	TARGET_WORKS
-}			TargetOutcome;
+} TargetOutcome;
 
 /* ----------
  * Clients' sessions

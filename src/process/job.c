@@ -17,7 +17,7 @@
 
 /* child_process_end() may have reaped it, and then its process ID is another's. */
 static bool
-has_child(Job * job)
+has_child(Job *job)
 {
 	if (job->child != 0 && waitpid(job->child, NULL, WNOHANG) != 0)
 		job->child = 0;
@@ -25,7 +25,7 @@ has_child(Job * job)
 }
 
 bool
-job_start(Job * job, const ChildPlan *plan)
+job_start(Job *job, const ChildPlan *plan)
 {
 	pid_t		child = child_process_start(plan, &job->socket);
 
@@ -35,7 +35,7 @@ job_start(Job * job, const ChildPlan *plan)
 }
 
 JobNews
-job_receive(Job * job, void *report, size_t size)
+job_receive(Job *job, void *report, size_t size)
 {
 	ssize_t		length = recv(job->socket, report, size, MSG_DONTWAIT);
 
@@ -45,7 +45,7 @@ job_receive(Job * job, void *report, size_t size)
 }
 
 void
-job_stop(Job * job)
+job_stop(Job *job)
 {
 	if (!job->is_running)
 		return;
@@ -56,7 +56,7 @@ job_stop(Job * job)
 }
 
 void
-job_end(Job * job, uint64 since_ns)
+job_end(Job *job, uint64 since_ns)
 {
 	if (job->is_running)
 		close(job->socket);
@@ -67,20 +67,20 @@ job_end(Job * job, uint64 since_ns)
 }
 
 bool
-job_is_idle(Job * job)
+job_is_idle(Job *job)
 {
 	return !has_child(job) && !job->is_running;
 }
 
 void
-job_back_off(Job * job, uint64 first_pause_ns, uint64 longest_pause_ns)
+job_back_off(Job *job, uint64 first_pause_ns, uint64 longest_pause_ns)
 {
 	job->pause_ns = job->pause_ns == 0 ? first_pause_ns : Min(2 * job->pause_ns, longest_pause_ns);
 	job->retry_at_ns = clock_now_ns() + job->pause_ns;
 }
 
 void
-job_retry_now(Job * job)
+job_retry_now(Job *job)
 {
 	job->pause_ns = 0;
 	job->retry_at_ns = 0;

@@ -25,32 +25,32 @@ typedef struct Job
 	pid_t		child;			/* 0: none, or it is reaped */
 	uint64		retry_at_ns;
 	uint64		pause_ns;		/* the last one; 0: none */
-}			Job;
+} Job;
 
 typedef enum JobNews
 {
 	JOB_IS_SILENT,
 	JOB_HAS_REPORTED,
 	JOB_HAS_ENDED				/* no report will follow: stop it */
-}			JobNews;
+} JobNews;
 
 /* The job has to be idle.  False, with errno: could not. */
-extern bool job_start(Job * job, const ChildPlan *plan);
+extern bool job_start(Job *job, const ChildPlan *plan);
 
 /* Of a running job.  Only JOB_HAS_REPORTED leaves a report. */
-extern JobNews job_receive(Job * job, void *report, size_t size);
+extern JobNews job_receive(Job *job, void *report, size_t size);
 
 /* Close the socket and send SIGTERM, if the job is running. */
-extern void job_stop(Job * job);
+extern void job_stop(Job *job);
 
 /* Likewise, for a caller that will not look again: see child_process_end(). */
-extern void job_end(Job * job, uint64 since_ns);
+extern void job_end(Job *job, uint64 since_ns);
 
 /* Is it stopped, and its child gone?  Call it at each turn, as it reaps the child. */
-extern bool job_is_idle(Job * job);
+extern bool job_is_idle(Job *job);
 
 /* Put off retry_at_ns by a pause that doubles with each call, until job_retry_now(). */
-extern void job_back_off(Job * job, uint64 first_pause_ns, uint64 longest_pause_ns);
-extern void job_retry_now(Job * job);
+extern void job_back_off(Job *job, uint64 first_pause_ns, uint64 longest_pause_ns);
+extern void job_retry_now(Job *job);
 
 #endif							/* PG_LEADER_JOB_H */

@@ -92,7 +92,7 @@ replay_report(XLogReaderState *record)
 static void
 replay_checkpoint(XLogReaderState *record)
 {
-	const		CheckPoint *checkpoint = (const CheckPoint *) XLogRecGetData(record);
+	const CheckPoint *checkpoint = (const CheckPoint *) XLogRecGetData(record);
 	ArchiveProgress known;
 	XLogRecPtr	redo;
 	TimeLineID	timeline;
@@ -241,7 +241,7 @@ typedef struct Fetch
 	SegmentRange missing;
 } Fetch;
 
-static Job attempt;
+static Job	attempt;
 static int32 source = RAFT_NO_NODE;
 static uint64 stalled_at_ns;
 

@@ -62,7 +62,7 @@ typedef struct HeldSegment
 	TimeLineID	timeline;
 	XLogSegNo	number;
 	bool		is_linked;		/* the file has another name */
-}			HeldSegment;
+} HeldSegment;
 
 static const char *const directories[] = {IN_WAL, IN_DATA};
 
@@ -116,8 +116,8 @@ copy_to(const char *directory, const char *path, const char *name)
 static int
 compare_segments(const ListCell *one, const ListCell *other)
 {
-	const		HeldSegment *a = lfirst(one);
-	const		HeldSegment *b = lfirst(other);
+	const HeldSegment *a = lfirst(one);
+	const HeldSegment *b = lfirst(other);
 
 	return (a->number > b->number) - (a->number < b->number);
 }
@@ -184,14 +184,14 @@ history_of_data(void)
 }
 
 static bool
-is_on_history(const HeldSegment * segment, List *history)
+is_on_history(const HeldSegment *segment, List *history)
 {
 	return history != NIL && segment->timeline == wal_files_timeline(history, segment->number);
 }
 
 /* With "always", each node may have an archive of its own, of which no primary can tell. */
 static bool
-is_orphan(const HeldSegment * segment, const ArchiveProgress *report)
+is_orphan(const HeldSegment *segment, const ArchiveProgress *report)
 {
 	return XLogArchivingAlways() || archive_progress_lacks(report, segment->number);
 }
@@ -230,7 +230,7 @@ hold(List *segments)
 		return;
 	foreach(cell, segments)
 	{
-		const		HeldSegment *segment = lfirst(cell);
+		const HeldSegment *segment = lfirst(cell);
 
 		if (access(psprintf(IN_DATA "/%s", segment->name), F_OK) != 0 &&
 			link(segment->path, psprintf(IN_WAL "/%s", segment->name)) != 0 && errno != EEXIST &&
@@ -241,7 +241,7 @@ hold(List *segments)
 }
 
 static bool
-has_status(const HeldSegment * segment, const char *suffix)
+has_status(const HeldSegment *segment, const char *suffix)
 {
 	char		path[MAXPGPATH];
 
@@ -251,7 +251,7 @@ has_status(const HeldSegment * segment, const char *suffix)
 
 /* Another server may have written the rest, under the names of the cluster's segments. */
 static bool
-is_committed(const HeldSegment * segment)
+is_committed(const HeldSegment *segment)
 {
 	RaftPosition committed = progress_read_committed();
 
@@ -266,7 +266,7 @@ release_foreign(void)
 
 	foreach(cell, list_held())
 	{
-		const		HeldSegment *segment = lfirst(cell);
+		const HeldSegment *segment = lfirst(cell);
 
 		if (segment->is_linked && !is_committed(segment))
 			(void) durable_unlink(segment->path, FATAL);
@@ -353,7 +353,7 @@ archive_held_evacuate(void)
 		return problem;
 	foreach(cell, segments)
 	{
-		const		HeldSegment *segment = lfirst(cell);
+		const HeldSegment *segment = lfirst(cell);
 		uint64		remaining = list_length(segments) - foreach_current_index(cell);
 
 		if (rename(segment->path, psprintf(IN_DATA "/%s", segment->name)) == 0)
@@ -388,7 +388,7 @@ first_needed(void)
 }
 
 static bool
-is_linked(const HeldSegment * segment)
+is_linked(const HeldSegment *segment)
 {
 	struct stat file;
 
@@ -400,7 +400,7 @@ is_linked(const HeldSegment * segment)
  * sound if the original still is afterwards.
  */
 static bool
-part_from_wal(const HeldSegment * segment)
+part_from_wal(const HeldSegment *segment)
 {
 	char	   *copy = psprintf("%s/" NEW_FILE, segment->directory);
 
@@ -420,7 +420,7 @@ part_from_wal(const HeldSegment * segment)
 
 /* There a primary archives it, and a standby keeps it, like any other. */
 static bool
-give_back(const HeldSegment * segment)
+give_back(const HeldSegment *segment)
 {
 	char	   *path = path_in_wal(segment->name);
 
@@ -452,7 +452,7 @@ archive_held_settle(const ArchiveProgress *report, bool is_succeeded, bool is_ch
 
 	foreach(cell, segments)
 	{
-		const		HeldSegment *segment = lfirst(cell);
+		const HeldSegment *segment = lfirst(cell);
 		bool		is_own = is_orphan(segment, report);
 
 		if ((history != NIL && !is_on_history(segment, history)) ||
@@ -487,16 +487,16 @@ typedef struct SendJob
 {
 	uint64		system_identifier;
 	List	   *segments;		/* of HeldSegment */
-}			SendJob;
+} SendJob;
 
 /* Sent before and after each segment. */
 typedef struct SendReport
 {
 	XLogSegNo	segment;
 	bool		is_archived;
-}			SendReport;
+} SendReport;
 
-static Job attempt;
+static Job	attempt;
 static uint64 due_ns = 0;		/* of the next report, or attempt */
 static SendReport last_report;
 
@@ -512,7 +512,7 @@ call_library(const char *name, const char *path)
 	bool		is_archived;
 
 #if PG_VERSION_NUM >= 160000
-	const		ArchiveModuleCallbacks *module = init();
+	const ArchiveModuleCallbacks *module = init();
 	ArchiveModuleState state = {0};
 
 	if (module->startup_cb != NULL)
@@ -534,7 +534,7 @@ call_library(const char *name, const char *path)
 }
 
 static bool
-offer(const HeldSegment * segment)
+offer(const HeldSegment *segment)
 {
 	MemoryContext context = CurrentMemoryContext;
 	volatile bool is_archived = false;
@@ -558,7 +558,7 @@ offer(const HeldSegment * segment)
 
 /* The same evidence counts as in archive_retry.h. */
 static bool
-archive_segment(const HeldSegment * segment)
+archive_segment(const HeldSegment *segment)
 {
 	char	   *status = psprintf("%s/" HELD_STATUS_NAME, segment->directory);
 	char	   *ready = psprintf("%s/%s.ready", status, segment->name);
@@ -580,13 +580,13 @@ archive_segment(const HeldSegment * segment)
 static void
 run_child(int socket, const void *argument)
 {
-	const		SendJob *job = argument;
+	const SendJob *job = argument;
 	ListCell   *cell;
 
 	wal_files_begin_child();
 	foreach(cell, job->segments)
 	{
-		const		HeldSegment *segment = lfirst(cell);
+		const HeldSegment *segment = lfirst(cell);
 		SendReport	report = {.segment = segment->number};
 
 		if (!child_process_send(socket, &report, sizeof(report)))
@@ -720,7 +720,7 @@ describe(void)
 
 	foreach(cell, list_held())
 	{
-		const		HeldSegment *segment = lfirst(cell);
+		const HeldSegment *segment = lfirst(cell);
 
 		if (!segment->is_linked && count++ == 0)
 			directory = segment->directory;

@@ -35,7 +35,7 @@ typedef enum HeldOccasion
 	HELD_AT_START,
 	HELD_AT_REJOIN,
 	HELD_OF_FOREIGN_DATA		/* at a rejoin, too */
-}			HeldOccasion;
+} HeldOccasion;
 
 /*
  * Postmaster, while the data is whole: hold the complete segments that this server has not

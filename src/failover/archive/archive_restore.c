@@ -75,7 +75,7 @@ run_command(int socket, const void *argument)
 }
 
 static bool
-begin_command(Job * call, const char *command, const char *name, const char *path)
+begin_command(Job *call, const char *command, const char *name, const char *path)
 {
 	const Request request = {command, name, path};
 	const ChildPlan plan = {
@@ -93,14 +93,14 @@ begin_command(Job * call, const char *command, const char *name, const char *pat
 }
 
 bool
-archive_restore_begin(Job * call, const char *name, const char *path)
+archive_restore_begin(Job *call, const char *name, const char *path)
 {
 	(void) unlink(path);
 	return begin_command(call, user_command, name, path);
 }
 
 RestoreResult
-archive_restore_poll(Job * call)
+archive_restore_poll(Job *call)
 {
 	bool		is_found = false;
 
@@ -111,7 +111,7 @@ archive_restore_poll(Job * call)
 }
 
 void
-archive_restore_cancel(Job * call)
+archive_restore_cancel(Job *call)
 {
 	/* The command may be stuck in the kernel, so do not wait. */
 	job_end(call, 0);

@@ -31,13 +31,13 @@ extern bool archive_restore_is_configured(void);
  * Start to restore the file "name" to "path"; logs and returns false if it cannot.
  * The command is killed when the calling process exits.
  */
-extern bool archive_restore_begin(Job * call, const char *name, const char *path);
+extern bool archive_restore_begin(Job *call, const char *name, const char *path);
 
 /* Does not wait for the command.  Any result but RESTORE_RUNNING ends the call. */
-extern RestoreResult archive_restore_poll(Job * call);
+extern RestoreResult archive_restore_poll(Job *call);
 
 /* End a call that is still running. */
-extern void archive_restore_cancel(Job * call);
+extern void archive_restore_cancel(Job *call);
 
 /* A worker's child: run the command to its end.  The worker limits this wait. */
 extern RestoreResult archive_restore_run(const char *name, const char *path);

@@ -65,7 +65,7 @@ static uint64 stuck_since_ns;
 
 /* The file that restore_command is asked for; empty: none. */
 static char compared[MAXFNAMELEN];
-static Job call;
+static Job	call;
 static uint64 call_deadline_ns;
 
 static Refused *

@@ -66,7 +66,7 @@ origin_depends_on_wal(const OriginRecord *record, const OriginEvidence *found)
  * leader writes one only as the last record of its timeline.
  */
 static bool
-is_wal_of_leader(const OriginWal * wal)
+is_wal_of_leader(const OriginWal *wal)
 {
 	return wal->end != InvalidXLogRecPtr &&
 		(wal->shutdown_end == InvalidXLogRecPtr || (wal->shutdown_end == wal->end && wal->end <= wal->own_end));

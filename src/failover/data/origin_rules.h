@@ -74,7 +74,7 @@ typedef struct OriginWal
 	XLogRecPtr	own_end;		/* pg_leader has had it up to here */
 	XLogRecPtr	shutdown_end;	/* of the first shutdown checkpoint; 0: none */
 	XLogRecPtr	end;			/* 0: not all of it could be read */
-}			OriginWal;
+} OriginWal;
 
 /* What the data directory shows before recovery. */
 typedef struct OriginEvidence

@@ -46,7 +46,7 @@ typedef struct Outcome
 	char		sentence[SHARED_NOTE_SIZE];
 } Outcome;
 
-static Job job;
+static Job	job;
 static uint64 due_ns = 0;
 static uint64 privileges_due_ns = 0;
 static TimestampTz reload_time;

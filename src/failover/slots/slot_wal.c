@@ -112,7 +112,7 @@ typedef struct WatchedSlot
 static WatchedSlot *slots = NULL;
 static int	slot_count = 0;
 
-static Job attempt;
+static Job	attempt;
 static uint64 heard_ns;
 static RepairReport report;		/* the last one, of any attempt */
 static char failure[SHARED_NOTE_SIZE];	/* of the last attempt that ended */

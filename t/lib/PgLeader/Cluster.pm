@@ -184,7 +184,7 @@ sub _make_node
 	my ($self, $id) = @_;
 
 	my $install_path = $self->{install_paths}[$id];
-	my $node = $self->{nodes}[$id]
+	my $node         = $self->{nodes}[$id]
 	  // PostgreSQL::Test::Cluster->new("cluster$self->{number}_node$id",
 		defined $install_path ? (install_path => $install_path) : ());
 	my $template = $self->_template;
@@ -975,7 +975,8 @@ another one has to lead
 sub wait_for_leader
 {
 	my ($self, %params) = @_;
-	my @among = @{ $params{among} // [ grep { $self->{running}{$_} } $self->ids ] };
+	my @among =
+	  @{ $params{among} // [ grep { $self->{running}{$_} } $self->ids ] };
 	my $above = $params{above} // 0;
 
 	my $what = "nodes @among to agree on a leader";
@@ -1190,7 +1191,8 @@ sub make_server
 	die "node $id runs" if $self->{running}{$id};
 	$self->{udp_ports}[$id] //= _free_udp_port();
 	$self->{node_settings}{$id} =
-	  { %{ $self->{node_settings}{$id} // {} }, %{ $params{settings} // {} } };
+	  { %{ $self->{node_settings}{$id} // {} },
+		%{ $params{settings} // {} } };
 	$self->{count}      = $id + 1 if $id >= $self->{count};
 	$self->{roles}[$id] = $params{role};
 	$self->{added}{$id} = 1;
@@ -1198,7 +1200,8 @@ sub make_server
 
 	if (defined(my $node = $self->node($id)))
 	{
-		system_or_bail('rm', '-rf', $node->data_dir, $self->node_directory($id));
+		system_or_bail('rm', '-rf', $node->data_dir,
+			$self->node_directory($id));
 	}
 	$self->_make_node($id);
 	return;

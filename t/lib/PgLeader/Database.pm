@@ -92,7 +92,7 @@ sub new
 
 	$params{nodes} //= @{ $params{roles} } if $params{roles};
 	my $has_sick_hosts = delete $params{sick_hosts};
-	my $self = $class->SUPER::new(
+	my $self           = $class->SUPER::new(
 		steady     => 1,
 		fixed_list => 0,
 		%params,
@@ -273,16 +273,19 @@ sub _run_ctl
 	# One log for all starts.
 	mkdir $self->node_directory($id), 0700;
 	append_to_file($node->logfile, '');
-	symlink abs_path($node->logfile), $self->node_directory($id) . '/server.log'
+	symlink abs_path($node->logfile),
+	  $self->node_directory($id) . '/server.log'
 	  or die "could not link the log of node $id: $!";
 
 	local %ENV = (%ENV, %{ $self->{environment} // {} });
 	my $has_failed = system_log(
 		@{ $self->{launchers}[$id] // [] },
 		PgLeader::Process::limited('pg_leaderctl', $command, @arguments),
-		'-D', $node->data_dir,
+		'-D',
+		$node->data_dir,
 		'--node-directory=' . $self->node_directory($id),
-		"--address=$host", "--udp-port=$udp_port",
+		"--address=$host",
+		"--udp-port=$udp_port",
 		map { "--set=$_" } @settings);
 
 	# So that it is stopped in the end, also after a failure.
@@ -297,7 +300,8 @@ sub _run_ctl
 sub _appended_settings
 {
 	my ($self, $id) = @_;
-	my $text = slurp_file($self->node($id)->data_dir . '/postgresql.conf',
+	my $text = slurp_file(
+		$self->node($id)->data_dir . '/postgresql.conf',
 		-s $self->_template . '/postgresql.conf');
 
 	return map {
@@ -575,7 +579,8 @@ sub _is_obstacle
 {
 	my ($note) = @_;
 
-	return defined $note
+	return
+		 defined $note
 	  && $note !~ /^pg_leader\.cluster is ignored [^;]*$/
 	  && ( $note !~ /^the archive /
 		|| $note =~ /might not survive|has waited/);
@@ -589,8 +594,10 @@ sub _voters_in_place
 
 	return scalar $self->ids if !$status->{membership_version};
 	return undef             if !$self->_have_roles($primary, {});
-	my $rows = $self->session($primary)
-	  ->query("SELECT FROM pg_leader_nodes WHERE role = 'voter'") // return undef;
+	my $rows =
+	  $self->session($primary)
+	  ->query("SELECT FROM pg_leader_nodes WHERE role = 'voter'")
+	  // return undef;
 	return scalar @$rows;
 }
 
@@ -697,7 +704,7 @@ sub _clone
 	foreach my $own (
 		qw(postgresql.conf postgresql.auto.conf pg_leader.conf pg_leader))
 	{
-		system_or_bail('rm', '-rf', "$backup/$own");
+		system_or_bail('rm', '-rf',        "$backup/$own");
 		system_or_bail('mv', "$data/$own", "$backup/$own") if -e "$data/$own";
 	}
 	system_or_bail('rm', '-rf',   $data);

@@ -129,8 +129,8 @@ sub new
 		# For pg_leaderctl init and join.
 		$cluster->{addresses}[$id] = "db$id:$port";
 		$cluster->{launchers}[$id] = [
-			qw(ip netns exec), "host$id", 'bash', '-c',
-			'set -e; . "$0.mounts"; exec "$@"',
+			qw(ip netns exec),
+			"host$id", 'bash', '-c', 'set -e; . "$0.mounts"; exec "$@"',
 			"$self->{folder}/host$id"
 		];
 	}

@@ -55,8 +55,7 @@ sub new
 {
 	my ($class, %params) = @_;
 	my $roles = delete $params{roles};
-	my $self  = $class->SUPER::new(
-%params, settings => { cluster => '' });
+	my $self  = $class->SUPER::new(%params, settings => { cluster => '' });
 
 	$self->_end_bootstrap;
 	$self->{first_roles} = $roles;
