@@ -156,6 +156,12 @@ sub check_backlog
 	}
 	remove_old_wal();
 	await_note($former, "~ 'holds \\d+ WAL segment'");
+	like(
+		(   run_command(
+				[ qw(pg_leaderctl leave --dry-run -D), $former->data_dir ])
+		)[1],
+		qr/holds WAL segments that the archive may lack/,
+		"$about: leave warns of the held segments");
 
 	end_outage();
 	await("$_ to be archived", sub { -e "$archive/$_" })

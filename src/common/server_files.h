@@ -22,6 +22,11 @@
 /* The tablespaces whose locations this host lacks. */
 #define TABLESPACE_STAND_INS	"pg_leader.tablespaces"
 
+/* WAL that is held for the archive: a directory in pg_wal, and one in the data directory. */
+#define HELD_DIRECTORY_NAME		"pgsql_tmp.unarchived"
+#define HELD_IN_DATA_PARENT		"pg_leader.unarchived"
+#define HELD_IN_DATA			HELD_IN_DATA_PARENT "/pgsql_tmp.wal"
+
 /* "pg_leaderctl join" has verified the data.  The server removes the file when it starts. */
 #define JOIN_VERIFIED_FILE		"pg_leader.join"
 

@@ -222,10 +222,12 @@ check_cppcheck()
 	# Declarations stand at the start of a function or block.  In quorum.c, it
 	# does not see that a value is kept before it is compared.  pg_leaderctl has
 	# one thread, and in POSIX the NULL that ends its lists of arguments is a pointer.
+	# finding_list.h has a meaning only where it is included.
 	cppcheck --quiet -j "$(nproc)" --std=c99 --inline-suppr \
 		--library=posix --library=script/dev/lint/cppcheck.cfg \
 		--enable=warning,performance,portability,style \
 		--suppress=variableScope --suppress=uninitvar:src/raft/quorum.c \
+		--suppress=unknownMacro:src/common/finding_list.h \
 		--suppress={varFuncNullUB,getpwnamCalled,getpwuidCalled}:'src/bin/*' \
 		--template='{file}:{line}: {id}: {message}' -Isrc "${product_files[@]}"
 }

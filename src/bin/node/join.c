@@ -221,7 +221,7 @@ check_former_node(const CtlLocal *local, const CtlPrimary *primary)
 	const char *record = ctl_file_read(ctl_local_data_file(local, TIMELINE_FILE), NULL);
 	uint32		recorded = (uint32) strtoul(record ? record : "", NULL, 10);
 	uint32		timeline = (uint32) strtoul(ctl_local_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
-	uint32		of_cluster = last_forced(primary->history, primary->timeline);
+	uint32		forced = last_forced(primary->history, primary->timeline);
 	uint32		own;
 
 	/* A promotion shows in neither at once, but has written its history file. */
@@ -235,7 +235,7 @@ check_former_node(const CtlLocal *local, const CtlPrimary *primary)
 			timeline = Max(timeline, known);
 	}
 	own = last_forced(read_history(local, timeline), timeline);
-	if ((of_cluster != 0 && timeline >= of_cluster) ||
+	if ((forced != 0 && timeline >= forced) ||
 		(own != 0 && (switch_point(primary->history, own) == 0 || !has_same_ancestors(local, primary, own))))
 		ctl_fail(psprintf("It has reached timeline %u, whose WAL need not be the primary's.", timeline), REPLACE_HINT,
 				 "the data in \"%s\" may be from another forced cluster", local->data_directory);

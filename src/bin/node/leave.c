@@ -18,6 +18,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "access/xlog_internal.h"
 #include "bin/cluster/extension.h"
 #include "bin/ctl.h"
 #include "bin/node/commands.h"
@@ -489,6 +490,22 @@ check_node(const CtlLocal *local, const CtlEditor *editor)
 	ctl_local_check_files(local);
 }
 
+/* Only pg_leader archives these segments, and this may be their only copy. */
+static void
+warn_of_held_wal(const char *directory)
+{
+	if (!ctl_file_exists(directory))
+		return;
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		if (strlen(*name) != XLOG_FNAME_LEN || strspn(*name, "0123456789ABCDEF") != XLOG_FNAME_LEN)
+			continue;
+		pg_log_warning("\"%s\" holds WAL segments that the archive may lack", directory);
+		pg_log_warning_hint("The files are kept.  Archive them by hand, or take a new base backup.");
+		return;
+	}
+}
+
 CtlExit
 ctl_commands_leave(Ctl *ctl)
 {
@@ -521,6 +538,8 @@ ctl_commands_leave(Ctl *ctl)
 		leave.is_set_up_by_hand = !ctl_editor_has_own_file(editor);
 		ctl_editor_show(plan_libraries(&leave, plan_settings(&leave)));
 	}
+	warn_of_held_wal(ctl_local_data_file(local, "pg_wal/" HELD_DIRECTORY_NAME));
+	warn_of_held_wal(ctl_local_data_file(local, HELD_IN_DATA));
 	if (ctl->dry_run)
 	{
 		ctl_say("nothing was changed; without --dry-run, this %s would leave the cluster", leave.role);

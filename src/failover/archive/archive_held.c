@@ -45,8 +45,6 @@
 #define IN_WAL			XLOGDIR "/" HELD_DIRECTORY_NAME
 
 /* pg_rewind skips names with that prefix only below the top. */
-#define IN_DATA_PARENT	"pg_leader.unarchived"
-#define IN_DATA			IN_DATA_PARENT "/pgsql_tmp.wal"
 
 /* A copy has this name until it is complete. */
 #define NEW_FILE		"new"
@@ -64,7 +62,7 @@ typedef struct HeldSegment
 	bool		is_linked;		/* the file has another name */
 } HeldSegment;
 
-static const char *const directories[] = {IN_WAL, IN_DATA};
+static const char *const directories[] = {IN_WAL, HELD_IN_DATA};
 
 static bool
 fail(const char *action, const char *path)
@@ -232,7 +230,7 @@ hold(List *segments)
 	{
 		const HeldSegment *segment = lfirst(cell);
 
-		if (access(psprintf(IN_DATA "/%s", segment->name), F_OK) != 0 &&
+		if (access(psprintf(HELD_IN_DATA "/%s", segment->name), F_OK) != 0 &&
 			link(segment->path, psprintf(IN_WAL "/%s", segment->name)) != 0 && errno != EEXIST &&
 			!copy_to(IN_WAL, segment->path, segment->name))
 			(void) fail("hold file", segment->path);
@@ -349,20 +347,20 @@ archive_held_evacuate(void)
 	char	   *problem = pstrdup("the data directory cannot take the WAL that is not archived");
 	ListCell   *cell;
 
-	if (segments != NIL && !(make_directory(".", IN_DATA_PARENT) && make_directory(IN_DATA_PARENT, IN_DATA)))
+	if (segments != NIL && !(make_directory(".", HELD_IN_DATA_PARENT) && make_directory(HELD_IN_DATA_PARENT, HELD_IN_DATA)))
 		return problem;
 	foreach(cell, segments)
 	{
 		const HeldSegment *segment = lfirst(cell);
 		uint64		remaining = list_length(segments) - foreach_current_index(cell);
 
-		if (rename(segment->path, psprintf(IN_DATA "/%s", segment->name)) == 0)
+		if (rename(segment->path, psprintf(HELD_IN_DATA "/%s", segment->name)) == 0)
 			continue;
-		if (remaining * wal_segment_size > wal_files_room(IN_DATA, 0) ||
-			!copy_to(IN_DATA, segment->path, segment->name) || durable_unlink(segment->path, WARNING) != 0)
+		if (remaining * wal_segment_size > wal_files_room(HELD_IN_DATA, 0) ||
+			!copy_to(HELD_IN_DATA, segment->path, segment->name) || durable_unlink(segment->path, WARNING) != 0)
 			return problem;
 	}
-	return access(IN_DATA, F_OK) != 0 || sync_directory(IN_DATA) ? NULL : problem;
+	return access(HELD_IN_DATA, F_OK) != 0 || sync_directory(HELD_IN_DATA) ? NULL : problem;
 }
 
 /* ----------
@@ -440,7 +438,7 @@ remove_empty(const char *directory)
 		(void) rmtree(status, true);
 	(void) unlink(psprintf("%s/" NEW_FILE, directory));
 	(void) rmdir(directory);
-	(void) rmdir(IN_DATA_PARENT);
+	(void) rmdir(HELD_IN_DATA_PARENT);
 }
 
 void

@@ -25,10 +25,8 @@
 #ifndef PG_LEADER_ARCHIVE_HELD_H
 #define PG_LEADER_ARCHIVE_HELD_H
 
+#include "common/server_files.h"
 #include "failover/archive/archive_progress.h"
-
-/* Of the directory in pg_wal. */
-#define HELD_DIRECTORY_NAME		"pgsql_tmp.unarchived"
 
 typedef enum HeldOccasion
 {

@@ -204,10 +204,10 @@ stream_source_hide_proof(char *text)
 static uint64
 leader_term(void)
 {
-	PublishedState *published = palloc(sizeof(*published));
-	uint64		term = shared_state_read(published) ? published->raft.leader_term : 0;
+	PublishedState *current = palloc(sizeof(*current));
+	uint64		term = shared_state_read(current) ? current->raft.leader_term : 0;
 
-	pfree(published);
+	pfree(current);
 	return term;
 }
 
