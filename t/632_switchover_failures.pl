@@ -187,7 +187,7 @@ is_refused(
 	$next, servers($primary));
 is_refused(
 	'a primary that is not named',
-	qr/takes writes\n.*hint: Name the servers of all nodes/,
+	qr/accepts writes\n.*hint: Name the servers of all nodes/,
 	servers($next));
 
 my $file    = $other->file;

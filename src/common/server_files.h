@@ -22,7 +22,10 @@
 /* The tablespaces whose locations this host lacks. */
 #define TABLESPACE_STAND_INS	"pg_leader.tablespaces"
 
-/* WAL that is held for the archive: a directory in pg_wal, and one in the data directory. */
+/*
+ * WAL that is held for the archive: a directory in pg_wal, and one in the data directory.
+ * pg_rewind skips names that begin with "pgsql_tmp", but only below the top.
+ */
 #define HELD_DIRECTORY_NAME		"pgsql_tmp.unarchived"
 #define HELD_IN_DATA_PARENT		"pg_leader.unarchived"
 #define HELD_IN_DATA			HELD_IN_DATA_PARENT "/pgsql_tmp.wal"

@@ -1,7 +1,18 @@
 /*-------------------------------------------------------------------------
  *
  * check.h
- *		What the files of "pg_leaderctl check" share.
+ *		"pg_leaderctl check": would the cluster survive a failover now?
+ *
+ * The command only reads, and asks all servers at once.  Each check adds findings to one
+ * CtlCheck, and check_report.c prints them at the end, and derives the exit status from their
+ * severities.  The files are:
+ *
+ *	check.c				which nodes answer, who leads, and whether they hear each other
+ *	check_findings.c	what the servers have found themselves; of an older server, its note
+ *	check_members.c		roles, copies, a pause and the quorum, by the rule that the servers
+ *						use too (common/readiness.h)
+ *	check_queries.c		what each server can tell about its own host
+ *	check_settings.c	the settings that differ between the nodes
  *
  *-------------------------------------------------------------------------
  */

@@ -44,8 +44,6 @@
 
 #define IN_WAL			XLOGDIR "/" HELD_DIRECTORY_NAME
 
-/* pg_rewind skips names with that prefix only below the top. */
-
 /* A copy has this name until it is complete. */
 #define NEW_FILE		"new"
 
