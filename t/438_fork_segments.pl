@@ -24,8 +24,11 @@ $consumers->start('receivewal');
 my $backup = $backups->take($primary);
 $database->ask_primary('INSERT INTO written VALUES (0)');
 my $first = $database->current_segment;
-$database->wait_for(
-	sub { -e "$folder/$first.partial" },
+
+# It cannot go on with a file that it was stopped from filling with zeros.
+my $size = $database->value($primary,
+	"SELECT pg_size_bytes(current_setting('wal_segment_size'))");
+$database->wait_for(sub { ((-s "$folder/$first.partial") // 0) == $size },
 	'pg_receivewal to begin the segment');
 $consumers->stop('receivewal');
 

@@ -77,7 +77,7 @@ read_wal(NodeStatus *status)
 		return;
 	}
 	status->lsn = position_received(&status->replayed_lsn, &status->timeline);
-	status->replay_backlog = status->lsn - Min(status->lsn, position_caught_up(status->replayed_lsn));
+	status->replay_backlog = status->lsn - Min(status->lsn, position_lag_begin(status->replayed_lsn, status->lsn));
 	status->replayed_at = GetLatestXTime();
 	status->is_replay_paused = GetRecoveryPauseState() != RECOVERY_NOT_PAUSED;
 }

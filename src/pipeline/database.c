@@ -185,7 +185,7 @@ commit_distance(const RaftMessage *heartbeat)
 static uint32
 replay_backlog(const RaftMessage *ack)
 {
-	XLogRecPtr	replayed = position_caught_up(GetXLogReplayRecPtr(NULL));
+	XLogRecPtr	replayed = position_lag_begin(GetXLogReplayRecPtr(NULL), ack->position.lsn);
 
 	if (ack->data_state != RAFT_DATA_STANDBY || ack->position.lsn <= replayed)
 		return 0;

@@ -60,7 +60,8 @@ sql_database_standby(const PublishedState *state)
 	StandbyFacts facts = {0};
 	ReceiverReport receiver = lifecycle_read().receiver;
 	TimeLineID	timeline;
-	RaftPosition replayed = {.lsn = position_caught_up(GetXLogReplayRecPtr(&timeline))};
+	RaftPosition replayed;
+	XLogRecPtr	received = position_received(&replayed.lsn, &timeline);
 	int32		leader_id = state->raft.leader_id;
 	TimestampTz replayed_at = GetLatestXTime();
 	XLogRecPtr	sender_end;
@@ -77,6 +78,7 @@ sql_database_standby(const PublishedState *state)
 
 	/* An elected standby lags behind what it has received itself. */
 	is_following = leader_id == config_node_id || (is_streaming && receiver.source == leader_id);
+	replayed.lsn = position_lag_begin(GetXLogReplayRecPtr(&timeline), received);
 	replayed.timeline = timeline;
 
 	/* Unchecked data may be foreign, whatever the number of its timeline. */

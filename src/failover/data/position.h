@@ -25,9 +25,18 @@ extern void position_note_incomplete(XLogRecPtr replayed, XLogRecPtr end);
 
 /*
  * Up to where nothing is left to replay if replay stands there.  A position counts part
- * of a record, too, so a lag is measured from here.
+ * of a record, too.
  */
 extern XLogRecPtr position_caught_up(XLogRecPtr replayed);
+
+/* From where a lag is measured.  Once more has come, all of that record awaits replay. */
+static inline XLogRecPtr
+position_lag_begin(XLogRecPtr replayed, XLogRecPtr received)
+{
+	XLogRecPtr	caught_up = position_caught_up(replayed);
+
+	return received <= caught_up ? caught_up : replayed;
+}
 
 /*
  * What the data is good for at this moment, and where its WAL ends.  Any process

@@ -63,7 +63,6 @@ int			MyProcPid;
 struct Latch *MyLatch;
 PGPROC	   *MyProc;
 emit_log_hook_type emit_log_hook;
-SharedState *shared_state;
 
 /* Its name in the library, and what it returns, depend on the version. */
 extern void *set_handler(int signal_number, void (*handler) (int)) asm(CppAsString2(pqsignal));

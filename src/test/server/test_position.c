@@ -217,6 +217,10 @@ test_incomplete_record(void **state)
 	assert_position(RAFT_DATA_STANDBY, 5, WITHIN);
 	assert_int_equal(position_caught_up(replayed.lsn), WITHIN);
 
+	/* That part is no lag only as long as nothing follows it. */
+	assert_int_equal(position_lag_begin(replayed.lsn, WITHIN), WITHIN);
+	assert_int_equal(position_lag_begin(replayed.lsn, WITHIN + 8), replayed.lsn);
+
 	/* A later timeline forks before it, and has other records there. */
 	replayed = received = place(WITHIN - 16, 7);
 	assert_position(RAFT_DATA_STANDBY, 7, WITHIN - 16);
