@@ -11,8 +11,9 @@ use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database =
-  PgLeader::Slots->new(conf => "pg_leader.failover_slots = on\n");
+my $database = PgLeader::Slots->new(
+	fixed_list => 1,
+	conf       => "pg_leader.failover_slots = on\n");
 my $primary = $database->start_database;
 my $standby = ($primary + 1) % 3;
 my $node    = $database->node($standby);
@@ -68,6 +69,9 @@ $database->ask($primary, $_)
   foreach ('INSERT INTO written VALUES (0)', 'SELECT pg_switch_wal()') x 4,
   'CHECKPOINT';
 $database->wait_for_standbys($primary);
+
+# A worker that is still at work on the copy would wait for the lock, too.
+$database->wait_for_copies($primary);
 $node->append_conf('postgresql.conf',
 	"wal_keep_size = 0\nmax_slot_wal_keep_size = 1MB");
 $database->reload($standby);
