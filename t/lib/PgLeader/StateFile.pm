@@ -5,7 +5,7 @@ PgLeader::StateFile - reads a node's durable state from its file
 
 =head1 DESCRIPTION
 
-The format of src/state_record.h once more, written down independently, so
+The format of src/state/state_record.h once more, written down independently, so
 that a test sees what a node would find after a crash, whatever the node says.
 
 =cut
