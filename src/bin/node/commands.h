@@ -25,12 +25,14 @@
  * join (join.c) makes any further node.  The first change is the lock in set_up(); the first
  * that the cluster sees is enter_membership(), which set_up() calls.
  * 1. Find the primary (primary.c), and check the logins and the secret there.
- * 2. Choose the node's ID and addresses.  Judge the data that is there: none, expendable, a
- *    standby of this database, or a former node.  Check that datagrams reach the primary.
+ * 2. Choose the node's ID and addresses.  Judge the data that is there (found_data.c): none,
+ *    expendable, a standby of this database, or a former node.  Check that datagrams reach the
+ *    primary.
  * 3. Lock.  Stop a former node, and have it forget its cluster.
  * 4. Enter the membership, so that the primary keeps WAL.  Check that its datagrams arrive.
  * 5. Write the secrets.  Clone the primary if needed, or run initdb for a witness (new_data.c).
- * 6. Write the settings, start the server, and wait until it has its role.
+ * 6. Write the settings, with the primary's (inherit.c).  Start the server, and wait until it
+ *    has its role.
  * On a node that is set up already, it takes the lock, and renews only secrets and settings.
  * Before their checks, join and init move data into place that an interrupted run has completed.
  *

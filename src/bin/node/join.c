@@ -13,36 +13,17 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "access/transam.h"
 #include "bin/node/address.h"
 #include "bin/node/commands.h"
 #include "bin/node/files.h"
+#include "bin/node/found_data.h"
+#include "bin/node/inherit.h"
 #include "bin/node/new_data.h"
 #include "bin/node/patroni.h"
 #include "bin/node/primary.h"
 #include "bin/node/setup.h"
 #include "bin/node/steps.h"
-#include "common/timeline_history.h"
 #include "fe_utils/string_utils.h"
-
-#define REPLACE_HINT	"With --replace-data, the directory is renamed, and the node begins with new data."
-
-#define IS_NEW_OID		" >= " CppAsString2(FirstNormalObjectId)
-
-#define USER_OBJECTS_QUERY \
-"SELECT FROM pg_database WHERE oid" IS_NEW_OID " UNION SELECT FROM pg_authid WHERE oid" IS_NEW_OID \
-" UNION SELECT FROM pg_tablespace WHERE oid" IS_NEW_OID " UNION SELECT FROM pg_namespace WHERE oid" IS_NEW_OID \
-" UNION SELECT FROM pg_depend WHERE objid" IS_NEW_OID " UNION SELECT FROM pg_largeobject_metadata"
-
-typedef enum FoundData
-{
-	DATA_NONE,
-	DATA_FRESH,					/* made by an interrupted run */
-	DATA_EXPENDABLE,			/* an unused cluster, or --replace-data was
-								 * given */
-	DATA_STANDBY,				/* of this cluster, and can follow it */
-	DATA_NODE					/* pg_leader has run on it */
-} FoundData;
 
 /* In the node directory, while an adopted standby may have slots left: its primary_slot_name. */
 #define FORMER_SLOT_FILE	"former_slot"
@@ -84,388 +65,6 @@ static PGresult *
 find_node(const Join *join, int node_id)
 {
 	return ctl_sql(join->primary->connection, NODES_QUERY " WHERE node_id = $1::integer", psprintf("%d", node_id), NULL);
-}
-
-/* ----------
- * What to do with the data that is there
- * ----------
- */
-
-static bool
-has_no_objects(const CtlLocal *local, const char *database)
-{
-	char	   *error;
-	PGconn	   *connection = ctl_local_try_connect(local, database, &error);
-	const PGresult *rows = connection ? ctl_sql_try(connection, USER_OBJECTS_QUERY, NULL) : NULL;
-
-	PQfinish(connection);
-	return rows && PQntuples(rows) == 0;
-}
-
-/* As initdb has left it.  Anything that a user creates takes an OID. */
-static bool
-is_unused(const CtlLocal *local)
-{
-	if (ctl_local_is_running(local))
-		return has_no_objects(local, "postgres") && has_no_objects(local, "template1");
-	return strcmp(ctl_local_control(local, "Database cluster state"), "shut down") == 0 &&
-		strtoul(ctl_local_control(local, "Latest checkpoint's NextOID"), NULL, 10) <= FirstNormalObjectId;
-}
-
-static uint64
-parse_lsn(const char *text)
-{
-	uint64		lsn;
-
-	return history_take_lsn(&text, &lsn) ? lsn : 0;
-}
-
-/* Where a timeline ends by a history file; 0 if it is no ancestor there. */
-static uint64
-switch_point(const char *history, uint32 timeline)
-{
-	HistoryLine line;
-
-	while (history_next_line(&history, &line))
-	{
-		if (line.is_valid && line.timeline == timeline)
-			return line.end;
-	}
-	return 0;
-}
-
-/* Empty if there is no such file. */
-static const char *
-read_history(const CtlLocal *local, uint32 timeline)
-{
-	const char *text = ctl_file_read(ctl_local_data_file(local, psprintf("pg_wal/%08X.history", timeline)), NULL);
-
-	return text ? text : "";
-}
-
-/* The same ID may have been given to another timeline, which then began elsewhere. */
-static bool
-has_same_ancestors(const CtlLocal *local, const CtlPrimary *primary, uint32 timeline)
-{
-	const char *history = read_history(local, timeline);
-	HistoryLine line;
-
-	while (history_next_line(&history, &line))
-	{
-		if (!line.is_valid || line.end != switch_point(primary->history, line.timeline))
-			return false;
-	}
-	return true;
-}
-
-/* The control file lags behind replay.  If only the rest has diverged, the server is rewound. */
-static bool
-is_ancestor(const CtlLocal *local, const CtlPrimary *primary)
-{
-	uint32		checkpoint_timeline = (uint32) strtoul(ctl_local_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
-	uint32		timeline = (uint32) strtoul(ctl_local_control(local, "Min recovery ending loc's timeline"), NULL, 10);
-	uint64		checkpoint = parse_lsn(ctl_local_control(local, "Latest checkpoint location"));
-	uint64		end = parse_lsn(ctl_local_control(local, "Minimum recovery ending location"));
-
-	timeline = Max(timeline, checkpoint_timeline);
-	return has_same_ancestors(local, primary, timeline) &&
-		(timeline == primary->timeline || Max(end, checkpoint + 1) <= switch_point(primary->history, timeline));
-}
-
-static void
-check_standby(const CtlLocal *local, const CtlPrimary *primary)
-{
-	const CtlEditor *editor = ctl_local_editor(local);
-
-	if (!ctl_file_exists(ctl_local_data_file(local, "standby.signal")) ||
-		(!ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
-		 !strstr(ctl_local_control(local, "Database cluster state"), "recovery")))
-		ctl_fail("It may have commits that the cluster lacks.", REPLACE_HINT,
-				 "\"%s\" holds a copy of this database that is not a standby", local->data_directory);
-	if (!is_ancestor(local, primary))
-		ctl_fail("It has replayed WAL that is not in the primary's history.", REPLACE_HINT,
-				 "the standby in \"%s\" has diverged from the cluster", local->data_directory);
-	if (ctl_editor_get_integer(editor, "recovery_min_apply_delay", 0) != 0)
-		ctl_fail("A node replays all WAL at once.", "Remove recovery_min_apply_delay first.", "this standby is delayed");
-}
-
-/* The first timeline of the last forced cluster on the way to that one; 0 if there is none. */
-static uint32
-last_forced(const char *history, uint32 timeline)
-{
-	HistoryLine line;
-	uint32		previous = 0;
-	uint32		forced = 0;
-	bool		has_line;
-
-	do
-	{
-		uint32		next;
-
-		has_line = history_next_line(&history, &line);
-		next = has_line ? line.timeline : timeline;
-		if (previous != 0 && next >= previous + FORCED_TIMELINE_JUMP)
-			forced = next;
-		previous = Max(previous, next);
-	} while (has_line);
-	return forced;
-}
-
-/*
- * Two survivors that were each forced can get the same timeline, from the same position
- * on.  Neither the server nor pg_rewind could tell their WAL apart.
- */
-static void
-check_former_node(const CtlLocal *local, const CtlPrimary *primary)
-{
-	const char *record = ctl_file_read(ctl_local_data_file(local, TIMELINE_FILE), NULL);
-	uint32		recorded = (uint32) strtoul(record ? record : "", NULL, 10);
-	uint32		timeline = (uint32) strtoul(ctl_local_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
-	uint32		forced = last_forced(primary->history, primary->timeline);
-	uint32		own;
-
-	/* A promotion shows in neither at once, but has written its history file. */
-	timeline = Max(timeline, recorded);
-	for (char **name = ctl_directory_list(ctl_local_data_file(local, "pg_wal")); *name; name++)
-	{
-		char	   *end;
-		uint32		known = (uint32) strtoul(*name, &end, 16);
-
-		if (strcmp(end, ".history") == 0)
-			timeline = Max(timeline, known);
-	}
-	own = last_forced(read_history(local, timeline), timeline);
-	if ((forced != 0 && timeline >= forced) ||
-		(own != 0 && (switch_point(primary->history, own) == 0 || !has_same_ancestors(local, primary, own))))
-		ctl_fail(psprintf("It has reached timeline %u, whose WAL need not be the primary's.", timeline), REPLACE_HINT,
-				 "the data in \"%s\" may be from another forced cluster", local->data_directory);
-}
-
-/*
- * Clusters that were made from copies of one database can have the same timelines.  Without
- * its secret, only a place in the membership shows that a former primary belongs here.
- */
-static void
-check_same_cluster(const CtlSetup *setup, const CtlPrimary *primary)
-{
-	const CtlLocal *local = setup->local;
-	const CtlJoinFile *file = setup->file;
-	const char *path = ctl_editor_get(ctl_local_editor(local), "pg_leader.secret_file", "");
-	size_t		length = 0;
-	const char *secret = path[0] != '\0' ? ctl_file_read(ctl_local_data_file(local, path), &length) : NULL;
-
-	if (!secret && setup->node_id < 0)
-		check_standby(local, primary);
-	if (secret && (length != file->secret_length || memcmp(secret, file->secret, length) != 0))
-		ctl_fail("Its secret is not that of the join file, and it may have commits that this cluster lacks.", REPLACE_HINT,
-				 "the data in \"%s\" may be from another cluster", local->data_directory);
-}
-
-/* Fails for any other data.  "is_member": the membership has this very server. */
-static FoundData
-judge_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
-{
-	const CtlLocal *local = setup->local;
-	const CtlEditor *editor = ctl_local_editor(local);
-	bool		is_same;
-
-	if (ctl_new_data_has_room(local) && !ctl_new_data_is_fresh(local))
-		return DATA_NONE;
-	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
-	{
-		if (ctl_new_data_is_fresh(local))
-			return DATA_FRESH;
-		ctl_fail(NULL, NULL, "directory \"%s\" is neither empty nor a data directory", local->data_directory);
-	}
-	is_same = strcmp(ctl_local_control(local, "Database system identifier"), primary->system_identifier) == 0;
-	if (ctl_new_data_is_fresh(local) && is_same != setup->is_witness)
-		return DATA_FRESH;
-	if (setup->options->replace_data || (!is_same && is_unused(local)))
-		return DATA_EXPENDABLE;
-	if (setup->is_witness && ctl_editor_get_boolean(editor, "pg_leader.witness", false))
-		return DATA_NODE;
-	if (setup->is_witness || !is_same)
-		ctl_fail(NULL, REPLACE_HINT, is_same ? "\"%s\" holds the cluster's data, which a witness does not have" :
-				 "\"%s\" holds another database", local->data_directory);
-
-	/*
-	 * An ordinary clone of a node has its configuration too, but has never
-	 * run as one.
-	 */
-	if (ctl_setup_configured_id(local) >= 0 && !ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
-		ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
-	{
-		if (!is_member)
-		{
-			check_former_node(local, primary);
-			check_same_cluster(setup, primary);
-		}
-		return DATA_NODE;
-	}
-	check_standby(local, primary);
-	return DATA_STANDBY;
-}
-
-/* ----------
- * The configuration with which it can serve as the primary
- *
- * A base backup is not enough: it may lack the files, and they name the primary's paths.
- * ----------
- */
-
-static const char *const per_node[] = {
-	"data_directory", "config_file", "hba_file", "ident_file", "external_pid_file", "cluster_name", "port",
-	"listen_addresses", "primary_slot_name", "recovery_target*", "recovery_min_apply_delay",
-	"synchronous_standby_names", "pg_leader.node_id", "pg_leader.port", "pg_leader.cluster",
-	"pg_leader.listen_addresses", "pg_leader.secret_file", "pg_leader.state_directory", "pg_leader.initial_state",
-	"pg_leader.priority", "pg_leader.failover", "pg_leader.witness", "pg_leader.log_file",
-	"pg_leader.http_address", NULL
-};
-
-/*
- * These are changed for the time of a repair, on one node.  A copy would outlast that, out
- * of the reach of ALTER SYSTEM RESET.
- */
-static const struct
-{
-	const char *name;
-	const char *usual;
-}			passing[] = {
-	{"pg_leader.commit_quorum", "on"}, {"pg_leader.allow_discard", ""}, {"default_transaction_read_only", "off"},
-	{"allow_system_table_mods", "off"}, {"ignore_checksum_failure", "off"}, {"ignore_invalid_pages", "off"},
-	{"ignore_system_indexes", "off"}, {"zero_damaged_pages", "off"}
-};
-
-/* These belong in pg_leader.conf, as they are changed for pg_leader's sake. */
-static const char *const of_own_file[] = {"shared_preload_libraries", "max_worker_processes", "primary_conninfo", "wal_log_hints", NULL};
-
-/* A server does not start if what they name is missing. */
-static const char *const paths[] = {
-	"ssl_ca_file", "ssl_cert_file", "ssl_crl_dir", "ssl_crl_file", "ssl_dh_params_file", "ssl_key_file",
-	"log_directory", "unix_socket_directories", NULL
-};
-
-static const char *const of_cluster[] = {"pg_leader.*", NULL};
-
-static bool
-is_passing(const char *name)
-{
-	for (int i = 0; i < lengthof(passing); i++)
-	{
-		if (strcmp(name, passing[i].name) == 0)
-			return true;
-	}
-	return false;
-}
-
-/* NULL if the row is not to be taken. */
-static const char *
-differing_name(const CtlPrimary *primary, int row, const CtlEditor *editor)
-{
-	const char *name = PQgetvalue(primary->configuration, row, 1);
-	const char *present = ctl_editor_get(editor, name, NULL);
-
-	if (strcmp(PQgetvalue(primary->configuration, row, 0), "setting") != 0 || ctl_is_listed(name, per_node) || is_passing(name))
-		return NULL;
-	return present && strcmp(present, PQgetvalue(primary->configuration, row, 2)) == 0 ? NULL : name;
-}
-
-/* pg_leader's settings, which every node takes. */
-static void
-inherit_cluster_settings(const CtlPrimary *primary, CtlEditor *editor)
-{
-	for (int row = 0; row < PQntuples(primary->configuration); row++)
-	{
-		const char *name = differing_name(primary, row, editor);
-
-		if (name && ctl_is_listed(name, of_cluster))
-			ctl_editor_set(editor, name, PQgetvalue(primary->configuration, row, 2));
-	}
-	for (int i = 0; i < lengthof(passing); i++)
-	{
-		const char *value = ctl_primary_get(primary, "setting", passing[i].name);
-
-		if (!value || pg_strcasecmp(value, passing[i].usual) == 0)
-			continue;
-		pg_log_warning("the primary's setting %s = '%s' is not copied, as it may be temporary", passing[i].name, value);
-		pg_log_warning_hint("If it is meant to last, give it with --set, or set it on this node later.");
-	}
-}
-
-/* What is relative to the data directory comes with the base backup, or is created. */
-static bool
-is_path_usable(const char *name, const char *value)
-{
-	return !value || !ctl_is_listed(name, paths) || !is_absolute_path(value) ||
-		access(pnstrdup(value, strcspn(value, ",")), R_OK) == 0;
-}
-
-static bool
-has_certificate(const CtlPrimary *primary)
-{
-	return is_path_usable("ssl_cert_file", ctl_primary_get(primary, "setting", "ssl_cert_file")) &&
-		is_path_usable("ssl_key_file", ctl_primary_get(primary, "setting", "ssl_key_file"));
-}
-
-/* For a clone: all others that do not describe the source's host. */
-static void
-inherit_server_settings(const CtlPrimary *primary, const CtlLocal *local, CtlEditor *editor)
-{
-	static const char *const of_certificate[] = {"ssl", "ssl_cert_file", "ssl_key_file", NULL};
-	bool		uses_tls = ctl_primary_get(primary, "setting", "ssl") && pg_strcasecmp(ctl_primary_get(primary, "setting", "ssl"), "off") != 0;
-
-	/* The base backup may have brought them along. */
-	for (int i = 0; i < lengthof(passing); i++)
-	{
-		if (ctl_primary_get(primary, "setting", passing[i].name))
-			ctl_editor_unset(editor, passing[i].name);
-	}
-	for (int row = 0; row < PQntuples(primary->configuration); row++)
-	{
-		const char *name = differing_name(primary, row, editor);
-		const char *value = PQgetvalue(primary->configuration, row, 2);
-
-		if (!name || ctl_is_listed(name, of_cluster))
-			continue;
-		if (!is_path_usable(name, value) || (ctl_is_listed(name, of_certificate) && !has_certificate(primary)))
-		{
-			if (strncmp(name, "ssl", strlen("ssl")) != 0 || uses_tls)
-				pg_log_warning("the primary's setting %s = '%s' is not copied, as it needs files that this host lacks", name, value);
-			continue;
-		}
-		if (ctl_is_listed(name, of_own_file))
-			ctl_editor_set(editor, name, value);
-		else
-			ctl_editor_set_main(editor, name, value);
-	}
-}
-
-static void
-copy_file(const CtlPrimary *primary, const CtlLocal *local, const char *setting, const char *name, bool dry_run)
-{
-	const char *path = ctl_local_config_file(local, setting, name);
-	const char *original = psprintf("%s.orig", path);
-	const char *encoded = ctl_primary_get(primary, "file", name);
-	size_t		length;
-	const char *text = ctl_hex_decode(encoded ? encoded : "", &length);
-	const char *former = ctl_file_read(path, NULL);
-
-	if (!text || (former && strcmp(former, text) == 0))
-		return;
-	ctl_say("%s the primary's %s to \"%s\"", dry_run ? "would copy" : "copying", name, path);
-	if (dry_run)
-		return;
-	if (former && !ctl_file_exists(original))
-		ctl_file_write(original, former);
-	ctl_file_write_bytes(path, text, length);
-}
-
-/* For a clone: pg_hba.conf and pg_ident.conf. */
-static void
-inherit_files(const CtlPrimary *primary, const CtlLocal *local, bool dry_run)
-{
-	copy_file(primary, local, "hba_file", "pg_hba.conf", dry_run);
-	copy_file(primary, local, "ident_file", "pg_ident.conf", dry_run);
 }
 
 /* ----------
@@ -638,7 +237,7 @@ check_data(Join *join, bool is_member)
 
 	if (ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
 		ctl_local_find_programs(local, local->version);
-	join->data = judge_data(join->setup, join->primary, is_member);
+	join->data = ctl_found_data_judge(join->setup, join->primary, is_member);
 	join->setup->keeps_state_directory = join->data == DATA_NODE;
 	if (local->cluster && local->version != version)
 		pg_fatal("cluster %s is of another major version than the primary, which runs PostgreSQL %d", local->cluster, version);
@@ -701,8 +300,8 @@ plan_settings(const Join *join)
 	if (join->superuser && join->data == DATA_STANDBY)
 		ctl_setup_keep_command_line(editor, join->superuser);
 	if (is_clone(join))
-		inherit_server_settings(join->primary, setup->local, editor);
-	inherit_cluster_settings(join->primary, editor);
+		ctl_inherit_server_settings(join->primary, setup->local, editor);
+	ctl_inherit_cluster_settings(join->primary, editor);
 	ctl_patroni_configure(setup->local, editor);
 	ctl_setup_configure(setup, editor);
 	if (workers && !setup->is_witness && ctl_editor_get_integer(editor, "max_worker_processes", 0) < strtol(workers, NULL, 10))
@@ -723,7 +322,7 @@ tell_plan(const Join *join)
 			"create an empty database in" : "clone the primary into", local->data_directory);
 	(void) plan_settings(join);
 	if (is_clone(join))
-		inherit_files(join->primary, local, true);
+		ctl_inherit_files(join->primary, local, true);
 	else
 		(void) ctl_setup_admit_role(local, setup->file, true);
 	ctl_patroni_start_at_boot(local, true);
@@ -850,7 +449,7 @@ set_up(Join *join)
 	if (join->data == DATA_STANDBY || is_clone(join))
 		ctl_file_write(ctl_local_data_file(local, JOIN_VERIFIED_FILE), "");
 	if (is_clone(join))
-		inherit_files(join->primary, local, false);
+		ctl_inherit_files(join->primary, local, false);
 	editor = plan_settings(join);
 	(void) ctl_editor_save(editor);
 	ctl_new_data_end(local);

@@ -1,0 +1,238 @@
+/*-------------------------------------------------------------------------
+ *
+ * found_data.c
+ *		Judges the data that "join" finds in the data directory.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "access/transam.h"
+#include "bin/node/files.h"
+#include "bin/node/found_data.h"
+#include "bin/node/new_data.h"
+#include "bin/node/steps.h"
+#include "common/timeline_history.h"
+
+#define REPLACE_HINT	"With --replace-data, the directory is renamed, and the node begins with new data."
+
+#define IS_NEW_OID		" >= " CppAsString2(FirstNormalObjectId)
+
+#define USER_OBJECTS_QUERY \
+"SELECT FROM pg_database WHERE oid" IS_NEW_OID " UNION SELECT FROM pg_authid WHERE oid" IS_NEW_OID \
+" UNION SELECT FROM pg_tablespace WHERE oid" IS_NEW_OID " UNION SELECT FROM pg_namespace WHERE oid" IS_NEW_OID \
+" UNION SELECT FROM pg_depend WHERE objid" IS_NEW_OID " UNION SELECT FROM pg_largeobject_metadata"
+
+static bool
+has_no_objects(const CtlLocal *local, const char *database)
+{
+	char	   *error;
+	PGconn	   *connection = ctl_local_try_connect(local, database, &error);
+	const PGresult *rows = connection ? ctl_sql_try(connection, USER_OBJECTS_QUERY, NULL) : NULL;
+
+	PQfinish(connection);
+	return rows && PQntuples(rows) == 0;
+}
+
+/* As initdb has left it.  Anything that a user creates takes an OID. */
+static bool
+is_unused(const CtlLocal *local)
+{
+	if (ctl_local_is_running(local))
+		return has_no_objects(local, "postgres") && has_no_objects(local, "template1");
+	return strcmp(ctl_local_control(local, "Database cluster state"), "shut down") == 0 &&
+		strtoul(ctl_local_control(local, "Latest checkpoint's NextOID"), NULL, 10) <= FirstNormalObjectId;
+}
+
+static uint64
+parse_lsn(const char *text)
+{
+	uint64		lsn;
+
+	return history_take_lsn(&text, &lsn) ? lsn : 0;
+}
+
+/* Where a timeline ends by a history file; 0 if it is no ancestor there. */
+static uint64
+switch_point(const char *history, uint32 timeline)
+{
+	HistoryLine line;
+
+	while (history_next_line(&history, &line))
+	{
+		if (line.is_valid && line.timeline == timeline)
+			return line.end;
+	}
+	return 0;
+}
+
+/* Empty if there is no such file. */
+static const char *
+read_history(const CtlLocal *local, uint32 timeline)
+{
+	const char *text = ctl_file_read(ctl_local_data_file(local, psprintf("pg_wal/%08X.history", timeline)), NULL);
+
+	return text ? text : "";
+}
+
+/* The same ID may have been given to another timeline, which then began elsewhere. */
+static bool
+has_same_ancestors(const CtlLocal *local, const CtlPrimary *primary, uint32 timeline)
+{
+	const char *history = read_history(local, timeline);
+	HistoryLine line;
+
+	while (history_next_line(&history, &line))
+	{
+		if (!line.is_valid || line.end != switch_point(primary->history, line.timeline))
+			return false;
+	}
+	return true;
+}
+
+/* The control file lags behind replay.  If only the rest has diverged, the server is rewound. */
+static bool
+is_ancestor(const CtlLocal *local, const CtlPrimary *primary)
+{
+	uint32		checkpoint_timeline = (uint32) strtoul(ctl_local_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
+	uint32		timeline = (uint32) strtoul(ctl_local_control(local, "Min recovery ending loc's timeline"), NULL, 10);
+	uint64		checkpoint = parse_lsn(ctl_local_control(local, "Latest checkpoint location"));
+	uint64		end = parse_lsn(ctl_local_control(local, "Minimum recovery ending location"));
+
+	timeline = Max(timeline, checkpoint_timeline);
+	return has_same_ancestors(local, primary, timeline) &&
+		(timeline == primary->timeline || Max(end, checkpoint + 1) <= switch_point(primary->history, timeline));
+}
+
+static void
+check_standby(const CtlLocal *local, const CtlPrimary *primary)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+
+	if (!ctl_file_exists(ctl_local_data_file(local, "standby.signal")) ||
+		(!ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
+		 !strstr(ctl_local_control(local, "Database cluster state"), "recovery")))
+		ctl_fail("It may have commits that the cluster lacks.", REPLACE_HINT,
+				 "\"%s\" holds a copy of this database that is not a standby", local->data_directory);
+	if (!is_ancestor(local, primary))
+		ctl_fail("It has replayed WAL that is not in the primary's history.", REPLACE_HINT,
+				 "the standby in \"%s\" has diverged from the cluster", local->data_directory);
+	if (ctl_editor_get_integer(editor, "recovery_min_apply_delay", 0) != 0)
+		ctl_fail("A node replays all WAL at once.", "Remove recovery_min_apply_delay first.", "this standby is delayed");
+}
+
+/* The first timeline of the last forced cluster on the way to that one; 0 if there is none. */
+static uint32
+last_forced(const char *history, uint32 timeline)
+{
+	HistoryLine line;
+	uint32		previous = 0;
+	uint32		forced = 0;
+	bool		has_line;
+
+	do
+	{
+		uint32		next;
+
+		has_line = history_next_line(&history, &line);
+		next = has_line ? line.timeline : timeline;
+		if (previous != 0 && next >= previous + FORCED_TIMELINE_JUMP)
+			forced = next;
+		previous = Max(previous, next);
+	} while (has_line);
+	return forced;
+}
+
+/*
+ * Two survivors that were each forced can get the same timeline, from the same position
+ * on.  Neither the server nor pg_rewind could tell their WAL apart.
+ */
+static void
+check_former_node(const CtlLocal *local, const CtlPrimary *primary)
+{
+	const char *record = ctl_file_read(ctl_local_data_file(local, TIMELINE_FILE), NULL);
+	uint32		recorded = (uint32) strtoul(record ? record : "", NULL, 10);
+	uint32		timeline = (uint32) strtoul(ctl_local_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
+	uint32		forced = last_forced(primary->history, primary->timeline);
+	uint32		own;
+
+	/* A promotion shows in neither at once, but has written its history file. */
+	timeline = Max(timeline, recorded);
+	for (char **name = ctl_directory_list(ctl_local_data_file(local, "pg_wal")); *name; name++)
+	{
+		char	   *end;
+		uint32		known = (uint32) strtoul(*name, &end, 16);
+
+		if (strcmp(end, ".history") == 0)
+			timeline = Max(timeline, known);
+	}
+	own = last_forced(read_history(local, timeline), timeline);
+	if ((forced != 0 && timeline >= forced) ||
+		(own != 0 && (switch_point(primary->history, own) == 0 || !has_same_ancestors(local, primary, own))))
+		ctl_fail(psprintf("It has reached timeline %u, whose WAL need not be the primary's.", timeline), REPLACE_HINT,
+				 "the data in \"%s\" may be from another forced cluster", local->data_directory);
+}
+
+/*
+ * Clusters that were made from copies of one database can have the same timelines.  Without
+ * its secret, only a place in the membership shows that a former primary belongs here.
+ */
+static void
+check_same_cluster(const CtlSetup *setup, const CtlPrimary *primary)
+{
+	const CtlLocal *local = setup->local;
+	const CtlJoinFile *file = setup->file;
+	const char *path = ctl_editor_get(ctl_local_editor(local), "pg_leader.secret_file", "");
+	size_t		length = 0;
+	const char *secret = path[0] != '\0' ? ctl_file_read(ctl_local_data_file(local, path), &length) : NULL;
+
+	if (!secret && setup->node_id < 0)
+		check_standby(local, primary);
+	if (secret && (length != file->secret_length || memcmp(secret, file->secret, length) != 0))
+		ctl_fail("Its secret is not that of the join file, and it may have commits that this cluster lacks.", REPLACE_HINT,
+				 "the data in \"%s\" may be from another cluster", local->data_directory);
+}
+
+FoundData
+ctl_found_data_judge(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
+{
+	const CtlLocal *local = setup->local;
+	const CtlEditor *editor = ctl_local_editor(local);
+	bool		is_same;
+
+	if (ctl_new_data_has_room(local) && !ctl_new_data_is_fresh(local))
+		return DATA_NONE;
+	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
+	{
+		if (ctl_new_data_is_fresh(local))
+			return DATA_FRESH;
+		ctl_fail(NULL, NULL, "directory \"%s\" is neither empty nor a data directory", local->data_directory);
+	}
+	is_same = strcmp(ctl_local_control(local, "Database system identifier"), primary->system_identifier) == 0;
+	if (ctl_new_data_is_fresh(local) && is_same != setup->is_witness)
+		return DATA_FRESH;
+	if (setup->options->replace_data || (!is_same && is_unused(local)))
+		return DATA_EXPENDABLE;
+	if (setup->is_witness && ctl_editor_get_boolean(editor, "pg_leader.witness", false))
+		return DATA_NODE;
+	if (setup->is_witness || !is_same)
+		ctl_fail(NULL, REPLACE_HINT, is_same ? "\"%s\" holds the cluster's data, which a witness does not have" :
+				 "\"%s\" holds another database", local->data_directory);
+
+	/*
+	 * An ordinary clone of a node has its configuration too, but has never
+	 * run as one.
+	 */
+	if (ctl_setup_configured_id(local) >= 0 && !ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
+		ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
+	{
+		if (!is_member)
+		{
+			check_former_node(local, primary);
+			check_same_cluster(setup, primary);
+		}
+		return DATA_NODE;
+	}
+	check_standby(local, primary);
+	return DATA_STANDBY;
+}
