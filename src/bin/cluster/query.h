@@ -8,19 +8,8 @@
 #ifndef CTL_QUERY_H
 #define CTL_QUERY_H
 
+#include "bin/cluster/resolver.h"
 #include "bin/cluster/servers.h"
-
-/* What a write to a pipe is sure to hold together. */
-#define CTL_RESOLVE_ANSWER_SIZE 4096
-
-/* The lookup of a host name; all zeros: none. */
-typedef struct CtlResolver
-{
-	pid_t		process;		/* 0: none */
-	int			fd;				/* readable when there is something to do */
-	size_t		length;			/* of the answer so far */
-	char		answer[CTL_RESOLVE_ANSWER_SIZE + 1];
-} CtlResolver;
 
 typedef enum CtlState
 {
