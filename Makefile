@@ -52,7 +52,7 @@
 #:   make soak            TAP tests over and over, for HOURS=1 or until one fails
 #:   make bench           medians, and ratios to a peer measured in the same run; ROUNDS=20,
 #:                        BENCH=name for one file of bench/, whose head says more
-#:   make bench BENCH=size   how long a database in use takes no writes, beside pg_promote()
+#:   make bench BENCH=size   how long a database in use accepts no writes, beside pg_promote()
 #:                        and Patroni; ROUNDS=7, CASES, FAULTS, SYSTEMS, BASE=commit
 #:   make bench BENCH=rejoin   how long a rewind takes; ROUNDS=7, BASE=commit
 #:   make bench BENCH=peers   "size" of an empty database beside all peers, for an hour

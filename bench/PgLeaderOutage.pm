@@ -1,7 +1,7 @@
 
 =head1 NAME
 
-PgLeaderOutage - how long a database takes no writes after a fault
+PgLeaderOutage - how long a database accepts no writes after a fault
 
 =head1 SYNOPSIS
 

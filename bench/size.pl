@@ -1,4 +1,4 @@
-# size.pl ROUNDS: how long does a database take no writes when it loses its primary?
+# size.pl ROUNDS: how long does a database accept no writes when it loses its primary?
 #
 # Each system (PgLeaderSystems) meets each fault in each case (PgLeaderCases).  These
 # variables choose, by lists of names:

@@ -22,7 +22,7 @@ SELECT pg_leader_wait('-1 month');
 -- Nothing is answered for a NULL argument's sake: the wait is not strict.
 SELECT pg_leader_wait(timeout => NULL) IS NOT NULL AS answered;
 
--- Giving up leadership: nobody can be named here, and the lease ends for good
+-- Giving up leadership: nobody can be named here, and the lease ends permanently
 -- in that term.  The node then elects itself again, in a greater one.
 SELECT pg_leader_term() AS old_term \gset
 SELECT pg_leader_step_down() AS successor;

@@ -1,4 +1,4 @@
-# If this broke, a database could lose commits or take no writes while its test says
+# If this broke, a database could lose commits or accept no writes while its test says
 # that all is well: it tests the judges, with histories made up for them.
 
 use strict;

@@ -226,7 +226,7 @@ is(disturbance(), $undisturbed, 'none of this has disturbed anything')
   or $cluster->dump_all('disturbed');
 
 #
-# As node 2 itself: make acquaintance, then send something twice
+# As node 2 itself: exchange probes, then send something twice
 #
 
 my $last_nonce = 1000;

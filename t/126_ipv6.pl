@@ -34,7 +34,7 @@ foreach my $id ($cluster->ids)
 }
 is($cluster->status($leader)->{leader_host}, '::1', 'and so does the status');
 
-# The successor is named by the last words, which go the same way.
+# The successor is named by the exit resignation, which goes the same way.
 $cluster->kill9($leader);
 my ($next, $next_term) = $cluster->wait_for_leader(above => $term);
 isnt($next, $leader, 'the leader was killed, another node leads');

@@ -680,7 +680,7 @@ like(
 	'a leadership is over when the next candidacy begins');
 like($out, qr/^ *\+6\.970000 +4   E  E \[L\]/m, 'whether it knows or not');
 
-# Last words of a node that ends.
+# The exit resignation of a node that ends.
 my @resignation = (
 	line(
 		2, 4000, 2, 'follower', 0,
@@ -698,7 +698,7 @@ $out = text_of(
 like(
 	$out,
 	qr/^ *\+4\.000000 +2  \[\.\] f  f     0  gives its last sign of life/m,
-	'last words are the last sign of life');
+	'the exit resignation is the last sign of life');
 my $heard = file_of(@{ $nodes[2] }[ 0 .. 3 ],
 	@resignation, @{ $nodes[2] }[ 4 .. $#{ $nodes[2] } ]);
 like(

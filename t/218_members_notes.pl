@@ -1,5 +1,5 @@
 # Two voters and a witness: what the views say while nodes fail, and that the functions
-# work on a server that takes no writes.
+# work on a server that accepts no writes.
 
 use strict;
 use warnings;

@@ -1,4 +1,4 @@
-# If this broke, a database of three servers would stop for good with one of them,
+# If this broke, a database of three servers would stop permanently with one of them,
 # or would lose what clients were told to be committed.
 
 use strict;
@@ -30,7 +30,7 @@ foreach my $id (grep { $_ != $primary } $database->ids)
 	is($status->{streams_from},  $primary,  '... of the primary');
 	my ($error, $sqlstate) =
 	  $database->error($id, 'INSERT INTO written VALUES (0)');
-	is($sqlstate, '25006', '... and takes no writes');
+	is($sqlstate, '25006', '... and accepts no writes');
 }
 
 # What the tests with random faults rely on
@@ -44,7 +44,7 @@ foreach my $id (grep { $_ != $primary } $database->ids)
 		'a server that is not seen in its directory is not started again');
 }
 
-# Each way to lose the server that takes the writes
+# Each way to lose the server that accepts the writes
 foreach my $way (qw(postmaster process immediate power))
 {
 	my $writer = $database->start_writer;

@@ -1,5 +1,5 @@
 # If this broke, each planned restart of a primary would cost a rewind or a base
-# backup, or rows; or a server would take writes that does not lead.
+# backup, or rows; or a server would accept writes that does not lead.
 
 use strict;
 use warnings;

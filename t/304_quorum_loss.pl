@@ -1,4 +1,4 @@
-# If this broke, a database would take writes that it cannot keep, stop for a
+# If this broke, a database would accept writes that it cannot keep, stop for a
 # trifle, or not go on when it could; and nobody would be told why.
 
 use strict;
@@ -52,7 +52,7 @@ END
 	$database->wait_for_rows($writer, 20);
 	$database->stop('immediate', $other);
 	$database->wait_for(sub { !$database->takes_writes($primary) },
-		'the primary to take no writes');
+		'the primary to accept no writes');
 	my ($error, $sqlstate) =
 	  $database->error($primary, 'INSERT INTO written VALUES (0)');
 	is($sqlstate, '25006',

@@ -1,5 +1,5 @@
 # If this broke, a network that is away for a moment would restart a database, or
-# one half of a network would make two servers take writes, or none.
+# one half of a network would make two servers accept writes, or none.
 
 use strict;
 use warnings;
@@ -35,7 +35,7 @@ sub insert
 }
 
 #
-# No host hears another one: nobody takes writes, nobody is restarted.
+# No host hears another one: nobody accepts writes, nobody is restarted.
 #
 {
 	my $starts = $database->starts($primary);
@@ -43,7 +43,7 @@ sub insert
 
 	$hosts->ip($_, 'link set eth0 down') foreach $database->ids;
 	$database->wait_for(sub { !$database->takes_writes($primary) },
-		'the primary to take no writes');
+		'the primary to accept no writes');
 	ok(!insert($primary), 'without a network nobody writes');
 	$database->wait_for(sub { $database->log_of($_) =~ /no longer hears/ },
 		"node $_ to miss the others")

@@ -54,7 +54,8 @@ is(join(', ', $nemesis->unmet), '', 'each fault was made');
 
 my $gaps =
   `$^X '$judges/check_liveness.pl' '$history' '$events' $patience 2>&1`;
-ok($? == 0, 'the cluster takes writes when it can, and each gap has a cause')
+ok($? == 0,
+	'the cluster accepts writes when it can, and each gap has a cause')
   ? note $gaps
   : diag $gaps;
 

@@ -1,5 +1,5 @@
 # If this broke, a primary that dies in the middle of a WAL record, as is likely in
-# a bulk load, would leave a cluster that takes no writes, and a standby that wins
+# a bulk load, would leave a cluster that accepts no writes, and a standby that wins
 # the next election with WAL that it does not have.
 
 use strict;

@@ -35,7 +35,7 @@ $database->wait_for_state($_,       'streaming')
   foreach $database->standbys($primary);
 is( $database->status($_)->{takes_writes},
 	$_ == $primary ? 't' : 'f',
-	"node $_ tells whether it takes writes") foreach $database->ids;
+	"node $_ tells whether it accepts writes") foreach $database->ids;
 
 # A new failover worker goes on in the same state.
 my $from      = $database->log_size($primary);
@@ -88,12 +88,12 @@ like(
 	qr/^marking, restarting, rewinding, restarting, recovering, .*streaming/,
 	'the way through a rewind');
 
-# Without a majority, a primary stays one, but takes no writes.
+# Without a majority, a primary stays one, but accepts no writes.
 $primary = $database->wait_until_healthy;
 $database->freeze($_) foreach $database->standbys($primary);
 $database->wait_for_state($primary, 'read-only');
 is($database->status($primary)->{takes_writes},
-	'f', 'a primary without a lease takes no writes');
+	'f', 'a primary without a lease accepts no writes');
 $database->thaw($_) foreach $database->standbys($primary);
 $primary = $database->wait_until_healthy;
 $database->wait_for_state($primary, 'primary');

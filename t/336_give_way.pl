@@ -30,7 +30,7 @@ sub gives_way
 	$database->ask($next, 'INSERT INTO written VALUES (1)');
 	$database->wait_for_log($former,
 		qr/resigns because it cannot serve clients\n.*$reason/, $from);
-	pass("$what: another node takes writes, and the log says why");
+	pass("$what: another node accepts writes, and the log says why");
 
 	$database->set($former, stall_timeout => '10s');
 	$end->($former);
@@ -96,7 +96,7 @@ gives_way(
 	chmod 0600, $file;
 	$database->wait_for_restart($former, $starts);
 	isnt($database->wait_for_primary(not => $former),
-		$former, 'new sessions fail: another node takes writes');
+		$former, 'new sessions fail: another node accepts writes');
 }
 
 # The test's own session stays open, as that of a connection pool would.

@@ -73,7 +73,7 @@ sub gives_way
 	try_until_logged(qr/restarting this server as a standby/, @options);
 	$repair->($former);
 	$primary = primary_among(others($former));
-	pass("$what: another node takes writes");
+	pass("$what: another node accepts writes");
 	await_successors();
 	return;
 }
@@ -186,7 +186,7 @@ $lagging->safe_psql('postgres', 'SELECT pg_wal_replay_resume()');
 }
 
 #
-# A tablespace takes no writes on any node.  A real one would be the same directory for all.
+# A tablespace accepts no writes on any node.  A real one would be the same directory for all.
 #
 $term = term();
 my $scratch = PostgreSQL::Test::Utils::tempdir();

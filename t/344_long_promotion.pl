@@ -70,7 +70,7 @@ $database->stop('fast', $third);
 $database->end_fault($leader, 'copy_waits');
 $database->wait_for_state($cloned, 'streaming');
 $database->ask_primary('INSERT INTO written VALUES (1)');
-pass('it takes writes when the clone is complete');
+pass('it accepts writes when the clone is complete');
 $database->start($third);
 
 # Now nobody can confirm the next leader's first record.

@@ -126,7 +126,7 @@ $database->stop('immediate', $one);
 $database->thaw($primary);
 $status = expect_note(
 	'no majority', $primary,
-	qr/takes no writes because it does not hold the lease/,
+	qr/accepts no writes because it does not hold the lease/,
 	qr/state "read-only"/);
 is(state_of($status), 'read-only f', '... as the columns say');
 

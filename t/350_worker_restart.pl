@@ -1,6 +1,6 @@
 # The launcher ends its workers by the signal of a shutdown, for example when the
 # host gets its address late.  If this broke, a primary's workers would wait for that
-# shutdown, and it would lead without a lease, so that no server takes writes.
+# shutdown, and it would lead without a lease, so that no server accepts writes.
 
 use strict;
 use warnings;

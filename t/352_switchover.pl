@@ -194,7 +194,7 @@ await_cluster();
 	$late->query('BEGIN; INSERT INTO written VALUES (6)');
 	$early->query('COMMIT');
 	is($database->wait_for_state($primary, 'switchover')->{takes_writes},
-		'f', 'a primary that is closing takes no new writes');
+		'f', 'a primary that is closing accepts no new writes');
 	$early->query('INSERT INTO written VALUES (7)');
 	is($early->sqlstate, '57P01', '... and ends a session that begins one');
 	is( $database->open_session($primary, 'SELECT FROM written')

@@ -157,7 +157,7 @@ foreach my $node ($witness, $primary)
 		qr/during recovery/,
 		'after a crash, '
 		  . $node->name
-		  . ' takes no writes without pg_leader');
+		  . ' accepts no writes without pg_leader');
 	stop($node);
 	start_server($node);
 	await_both();
@@ -196,7 +196,7 @@ is(value($primary, 'SELECT count(*) FROM visit'),
 	like(
 		substr(server_log($primary), $from),
 		qr/A server has run on its data without pg_leader/,
-		'... but not with data that has taken writes');
+		'... but not with data that has accepted writes');
 }
 
 # A crash in the moment when a promotion has removed standby.signal

@@ -1,4 +1,4 @@
-# If this broke, pg_receivewal would stop for good, and a standby would be cloned, when
+# If this broke, pg_receivewal would stop permanently, and a standby would be cloned, when
 # they have missed two changes of primary within one WAL segment.
 
 use strict;

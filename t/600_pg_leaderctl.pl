@@ -810,7 +810,8 @@ is($status, 0, 'wait: until it knows one, by the word of others too');
 		return "$status_of " . (defined $seen ? $seen ? 'yes' : 'no' : '?');
 	};
 
-	is($look->(), '1 yes', 'status: two servers of one database take writes');
+	is($look->(), '1 yes',
+		'status: two servers of one database accept writes');
 	(undef, $shown) = ctl('status', $both);
 	like(
 		$shown,
@@ -849,7 +850,7 @@ SQL
 	is($look->(), '0 no', 'status: a primary and its standby');
 	($status, $shown) = ctl('wait', '--for=writable', $both);
 	ok($status == 0 && $shown =~ /: node 0 takes writes$/,
-		'wait: the primary takes writes');
+		'wait: the primary accepts writes');
 	my ($standby) = map { $_->host . ' port=' . $_->port } $pair->node(1);
 	($status) = ctl(
 		'wait',          '--for=writable',

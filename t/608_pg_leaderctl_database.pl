@@ -1,4 +1,4 @@
-# If this broke, an operator would not see which server takes writes and which
+# If this broke, an operator would not see which server accepts writes and which
 # one lags, a script would write too early, or a database that was handed over
 # well would be reported as a failure.
 
@@ -183,14 +183,14 @@ $database->node($primary)->safe_psql(
 		OUT server_state_since timestamptz, OUT takes_writes boolean)
 	LANGUAGE sql AS 'SELECT text $$primary$$, now(), false'});
 is((ctl('wait', '--for=writable', '--timeout=0', $previous))[0],
-	1, 'wait: a primary that says that it takes no writes');
+	1, 'wait: a primary that says that it accepts no writes');
 $database->node($primary)
   ->safe_psql('previous', q{ALTER EXTENSION pg_leader UPDATE TO '0.2'});
 
 my @standbys = grep { $_ != $primary } $database->ids;
 my ($status, $told, $err) =
   ctl('wait', '--for=writable', '--timeout=0', string_of(@standbys));
-is("$status$told", '1', 'wait: standbys take no writes');
+is("$status$told", '1', 'wait: standbys accept no writes');
 like(
 	$err,
 	qr/timed out: no server has reported that it accepts writes/,
@@ -203,7 +203,7 @@ my $next = $json->decode($out)->{writable_node_id};
 is($status, 0,            'wait: until a standby is promoted');
 is($next,   1 - $primary, '... which is told');
 $database->ask($next, 'INSERT INTO written VALUES (1)');
-pass('... and takes writes');
+pass('... and accepts writes');
 $database->rejoin($primary);
 
 #
@@ -232,7 +232,7 @@ ok($database->takes_writes($primary), '... and the primary is the same');
 
 ($status, $out) = ctl(@switchover, '--json', $previous);
 ok($database->takes_writes($next),
-	'switchover returns when the successor takes writes');
+	'switchover returns when the successor accepts writes');
 my $result = $json->decode($out);
 like(
 	"$status " . delete $result->{writes_stopped},
@@ -259,7 +259,7 @@ $next    = 1 - $primary;
 ($status, $out) = ctl('transfer', $next, $all);
 is("$status $out", "0 node $next leads\n", 'transfer');
 ($status, $out) = ctl('wait', '--for=writable', '--timeout=180', $all);
-like($out, qr/: node $next takes writes$/, '... and it takes writes');
+like($out, qr/: node $next takes writes$/, '... and it accepts writes');
 
 $primary = wait_until_settled();
 ($status, $out) = ctl('step-down', $all);

@@ -145,7 +145,7 @@ set_up_ok($spare, qw(init --force --yes));
 is( $spare->safe_psql(
 		'postgres', 'INSERT INTO kept VALUES (3); SELECT count(*) FROM kept'),
 	3,
-	'the survivor takes writes alone');
+	'the survivor accepts writes alone');
 
 # Only its secret tells it from a copy of the database that had its own "init".
 my $secret = $second->data_dir . '.pg_leader/secret';

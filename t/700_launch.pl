@@ -563,7 +563,7 @@ my ($former) =
   wait_for(sub { find_primary(-1) }, 'a primary') =~ /(\d)/;
 ok( write_row(
 		'CREATE TABLE written (id int); INSERT INTO written VALUES (1)'),
-	'the primary takes writes');
+	'the primary accepts writes');
 
 my ($pid) = slurp_file("$prefix$former/postmaster.pid") =~ /\A(\d+)/;
 kill 'KILL', $pid;
@@ -571,8 +571,8 @@ my ($next) =
   wait_for(sub { find_primary($former) }, 'another primary') =~ /(\d)/;
 ok( wait_for(
 		sub { write_row('INSERT INTO written VALUES (2)') },
-		'it to take writes'),
-	'the primary is killed: another takes writes');
+		'it to accept writes'),
+	'the primary is killed: another accepts writes');
 is(value($next, 'SELECT count(*) FROM written WHERE id = 1'),
 	1, 'and has what was written');
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # demo.sh: three servers of one replicated database.  A client inserts rows, the
-# primary is killed, another server takes the writes, and the old primary comes
+# primary is killed, another server accepts the writes, and the old primary comes
 # back as a standby.  Ends with status 0 only if all of that happened, and no row
 # that the client was told to be committed is lost.
 #

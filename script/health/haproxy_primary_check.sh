@@ -2,7 +2,7 @@
 # haproxy_primary_check.sh PROXY-ADDRESS PROXY-PORT SERVER-ADDRESS SERVER-PORT
 #
 # A command for HAProxy's external-check, with pg_leader.failover: does this
-# server take writes?  Exit status 0: it does; 1: it does not; 2: it does not
+# server accept writes?  Exit status 0: it does; 1: it does not; 2: it does not
 # answer.  Being the leader is not enough, as a new leader is promoted first.
 #
 # HAProxy passes nothing of the environment on but PATH.  To connect to another

@@ -5,7 +5,7 @@
 # node becomes the leader.  DATABASE, "postgres" unless given, is one in which
 # the extension pg_leader was created.
 #
-# It demotes nobody: a former primary that runs goes on taking writes, which is
+# It demotes nobody: a former primary that runs goes on accepting writes, which is
 # split brain.  Use pg_leader.failover instead.  With that it refuses to act, as
 # the data of a standby that pg_leader has not promoted itself is replaced.
 #

@@ -19,7 +19,7 @@ States of a node:
 
 A node that crashes, or is frozen, does not say so.  The others do: when they
 lost it, and for how long it had been silent then; or it told them itself, with
-its last words.
+its exit resignation.
 
 =cut
 
@@ -75,7 +75,7 @@ sub _losses
 	return \%losses;
 }
 
-# When a node became silent for good, between two of its own events; the second
+# When a node became silent permanently, between two of its own events; the second
 # may be none; and whether it had resigned.  Empty if none of the losses that
 # were found between them says so.
 sub _end_between

@@ -38,7 +38,7 @@ typedef struct NodeStatus
 	bool		is_stopping;
 	bool		in_recovery;
 	bool		is_leader;		/* it holds the lease */
-	bool		is_primary;		/* it takes writes */
+	bool		is_primary;		/* it accepts writes */
 	bool		is_replica;		/* a standby that is fit for reads */
 	bool		is_promoting;	/* it was one until its election just now */
 	bool		is_streaming;	/* from the leader */

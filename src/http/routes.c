@@ -198,7 +198,7 @@ is_ready(const NodeStatus *status, const HttpRequest *request)
 	if (!config_failover)
 		return status->is_running && status->leader_id != RAFT_NO_NODE;
 
-	/* A new primary may need to be reached by its standbys to take writes. */
+	/* A new primary may need to be reached by its standbys to accept writes. */
 	if (status->is_leader)
 		return true;
 	if (is_given_as(request->mode, "write"))

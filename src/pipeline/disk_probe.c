@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * disk_probe.c
- *		Finds out whether the server's disks take writes, without waiting for them.
+ *		Finds out whether the server's disks accept writes, without waiting for them.
  *
  *-------------------------------------------------------------------------
  */

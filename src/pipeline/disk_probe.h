@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * disk_probe.h
- *		Finds out whether the server's disks take writes, without waiting for them.
+ *		Finds out whether the server's disks accept writes, without waiting for them.
  *
  * A child of the ticker writes and syncs a few bytes in pg_wal, the data
  * directory, the state directory and each tablespace.  Its files have no names,

@@ -32,7 +32,7 @@ typedef enum HealthFault
 
 /*
  * Severities, by which nodes compare their faults; part of the wire format.  0 is no fault,
- * and the numbers below 1000 count the tablespaces that take no writes.
+ * and the numbers below 1000 count the tablespaces that accept no writes.
  */
 #define HEALTH_SEVERITY_TARGET				1
 #define HEALTH_SEVERITY_TABLESPACE_HANGS	1000

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * promotion_watch.c
- *		Tells the core when a leader that takes no writes yet makes progress.
+ *		Tells the core when a leader that accepts no writes yet makes progress.
  *
  * Runs in the ticker.
  *

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * promotion_watch.h
- *		Tells the core when a leader that takes no writes yet makes progress.
+ *		Tells the core when a leader that accepts no writes yet makes progress.
  *
  * The core ends a leadership that is stuck (RaftConfig.promotion_timeout_ns).
  * But replay, or a standby's way back, takes as long as the database is large,

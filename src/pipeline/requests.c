@@ -109,7 +109,10 @@ goal_of(const ControlCall *call)
 static bool
 switchover_request_applies(const Drive *drive, const ControlCall *call)
 {
-	/* A primary without a lease takes no writes that a check could preserve. */
+	/*
+	 * A primary without a lease accepts no writes that a check could
+	 * preserve.
+	 */
 	if (call->request == CONTROL_STEP_DOWN && drive->view.lease_term == 0 &&
 		lifecycle_read().switchover.call_number != call->number)
 		return false;
@@ -307,7 +310,7 @@ ask_core(Drive *drive, ControlCall *call, ServerLog *lines, HistoryWriter *histo
 		case CONTROL_CHECK_SWITCHOVER:
 		case CONTROL_PREPARE_SWITCHOVER:
 			call->result = drive->view.role == RAFT_LEADER ? RAFT_NOT_ELIGIBLE : RAFT_NOT_LEADER;
-			strlcpy(shared_state->control.detail, "A switchover needs pg_leader.failover, and a primary that takes writes.",
+			strlcpy(shared_state->control.detail, "A switchover needs pg_leader.failover, and a primary that accepts writes.",
 					SHARED_NOTE_SIZE);
 			return;
 		case CONTROL_FORGET_STATE:

@@ -44,7 +44,7 @@ typedef enum RaftDataState
 	RAFT_DATA_PROMOTING,		/* promotion was asked for: only a restart
 								 * leads back from here */
 	RAFT_DATA_PRIMARY,			/* and a first record of its own timeline is
-								 * committed: it takes writes */
+								 * committed: it accepts writes */
 	RAFT_DATA_LAST = RAFT_DATA_PRIMARY
 } RaftDataState;
 

@@ -5,7 +5,7 @@
  *
  * Survivors that kept the former membership could elect a lost server that returns.  So the
  * node first stores a last membership of that cluster, by which nobody can be elected, and
- * which travels like any other.  It founds the new cluster when every node that it hears
+ * which travels like any other.  It creates the new cluster when every node that it hears
  * has stored that, too.  The last membership is the durable record of the decision: a node
  * that restarts in between goes on by itself.
  *

@@ -52,7 +52,7 @@ raft_exit_resignation(const RaftMessage *heartbeat, RaftMessage *resign)
 }
 
 /*
- * Step down for good in this term.  The lease is ended first; the caller of
+ * Step down for the rest of this term.  The lease is ended first; the caller of
  * the core publishes that before any of the messages leaves.
  */
 void

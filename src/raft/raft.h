@@ -312,7 +312,7 @@ typedef struct RaftConfig
 	bool		failover;		/* the leader is the primary of a replicated
 								 * database.  Nodes that differ in this do not
 								 * elect each other */
-	uint64_t	promotion_timeout_ns;	/* failover: a leader that takes no
+	uint64_t	promotion_timeout_ns;	/* failover: a leader that accepts no
 										 * writes yet resigns after so long
 										 * without progress, > 0 */
 	uint64_t	database;		/* failover: which it is a copy of.  Nodes of
@@ -370,7 +370,7 @@ typedef enum RaftReason
 	RAFT_REASON_TRANSFER,		/* an operator named another leader */
 	RAFT_REASON_TAKES_PART,		/* its state is known, or can be written,
 								 * again */
-	RAFT_REASON_NOT_WRITABLE,	/* elected, but took no writes in time */
+	RAFT_REASON_NOT_WRITABLE,	/* elected, but accepted no writes in time */
 	RAFT_REASON_DATA,			/* its data is not fit to lead any more */
 	RAFT_REASON_STALLED,		/* see raft_is_stalled() */
 	RAFT_REASON_UNHEALTHY,		/* its server cannot serve clients */
@@ -601,7 +601,7 @@ typedef enum RaftInputType
 	RAFT_INPUT_PERSIST_FAILED,
 
 	/*
-	 * To end the lease for good, release the voters and name a successor
+	 * To end the lease permanently, release the voters and name a successor
 	 * (docs/correctness.md, "Resignation and transfer").
 	 */
 	RAFT_INPUT_STEP_DOWN,
@@ -657,7 +657,7 @@ typedef enum RaftInputType
 	RAFT_INPUT_RENEWED,
 
 	/*
-	 * A leader that takes no writes yet has come closer to that, so
+	 * A leader that accepts no writes yet has come closer to that, so
 	 * RaftConfig.promotion_timeout_ns starts again.
 	 */
 	RAFT_INPUT_PROGRESS,
@@ -691,7 +691,7 @@ typedef enum RaftRequestKind
 	RAFT_REQUEST_FORCE,			/* likewise, leaving its present cluster */
 
 	/* To the leader. */
-	RAFT_REQUEST_STORE,			/* the setting's membership, for good */
+	RAFT_REQUEST_STORE,			/* the setting's membership, permanently */
 	RAFT_REQUEST_ADD,			/* "node_id", from membership_free_id(), at
 								 * "address", to have "role" */
 	RAFT_REQUEST_ALTER,			/* likewise; address 0 keeps it, and role NONE
@@ -823,7 +823,7 @@ extern bool raft_next_message(RaftNode *node, RaftMessage *message);
  * The resignation that follows this heartbeat of a leader, for the same peer:
  * "I shall not lead in that term any more".  Whoever sends heartbeats keeps it
  * ready, and sends it when the server ends, without asking the node, after the
- * lease was voided for good.
+ * lease was voided permanently.
  */
 extern void raft_exit_resignation(const RaftMessage *heartbeat, RaftMessage *resign);
 

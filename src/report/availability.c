@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * availability.c
- *		In words: why a replicated database takes no writes, or might not survive
+ *		In words: why a replicated database accepts no writes, or might not survive
  *		the loss of its primary.
  *
  * A busy cluster must look as healthy as an idle one, so nothing here depends on
@@ -260,11 +260,11 @@ describe_writes(Findings *findings, const AvailabilityFacts *facts, const Standb
 
 	if (is_open && !facts->has_lease)
 		findings_add(findings, FINDING_NO_LEASE, facts->node_id,
-					 "this server takes no writes because it does not hold the lease");
+					 "this server accepts no writes because it does not hold the lease");
 	else if (view->leader_id != RAFT_NO_NODE &&
 			 (leads(facts) ? !is_open : facts->peers[view->leader_id].data_state != RAFT_DATA_PRIMARY))
 		findings_add(findings, FINDING_NO_PRIMARY_YET, view->leader_id,
-					 psprintf("the cluster takes no writes until node %d has become the primary",
+					 psprintf("the cluster accepts no writes until node %d has become the primary",
 							  view->leader_id));
 
 	if (leads(facts) && is_leader_promoted(view, facts->peers, facts->node_id))

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * availability.h
- *		In words: why a replicated database takes no writes, or might not survive
+ *		In words: why a replicated database accepts no writes, or might not survive
  *		the loss of its primary.
  *
  * A function of the facts alone.  Phrases are as those of diagnosis.h.

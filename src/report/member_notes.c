@@ -176,19 +176,19 @@ describe_leaderless(Findings *findings, const MemberFacts *facts)
 	if (count_heard(facts, RAFT_NODE_NONE) == 1 && count_heard(facts, RAFT_NODE_WITNESS) < membership_majority(membership).needed &&
 		!membership_is_only(membership, facts->node_id))
 		findings_add(findings, FINDING_ISOLATED, facts->node_id,
-					 "this node hears no other: if they have a leader, it is cut off or was replaced, and force would make a second cluster");
+					 "this node cannot reach any other: if they have a leader, it is cut off or was replaced, and force would make a second cluster");
 	if (count == 1 && count_heard(facts, RAFT_NODE_VOTER) == 0)
 		findings_add(findings, FINDING_NO_MAJORITY, voters[0],
 					 psprintf("no leader can be elected because the only voter, node %d, %s, %s", voters[0],
 							  is_heard(facts, voters[0]) ? "has lost its state: to go on" :
-							  "is down: start it, or if it is gone for good", force));
+							  "is down: start it, or if it is permanently lost", force));
 	else if (count_heard(facts, RAFT_NODE_WITNESS) < membership_majority(membership).needed)
 		findings_add(findings, FINDING_NO_MAJORITY, FINDING_NO_NODE,
-					 psprintf("no majority is available: start the other nodes, or if they or their state are gone for good, %s",
+					 psprintf("no majority is available: start the other nodes, or if they or their state are permanently lost, %s",
 							  force));
 	else if (count_heard(facts, RAFT_NODE_VOTER) == 0)
 		findings_add(findings, FINDING_NO_MAJORITY, FINDING_NO_NODE,
-					 psprintf("no leader can be elected because all voters are down: start one, or if they are gone for good, %s",
+					 psprintf("no leader can be elected because all voters are down: start one, or if they are permanently lost, %s",
 							  force));
 }
 

@@ -197,7 +197,7 @@ extern Lifecycle *lifecycle_lock(void);
 /* Is that gate open in the present state?  Lock-free, and async-signal-safe. */
 extern bool lifecycle_has(uint32 gate);
 
-/* The definition of "takes writes", for commits, SQL and pg_leaderctl.  Lock-free. */
+/* The definition of "accepts writes", for commits, SQL and pg_leaderctl.  Lock-free. */
 extern WriteStatus lifecycle_write_status(void);
 
 /* Replaces the topic's finding. */

@@ -655,7 +655,7 @@ pg_leader_forget_state(PG_FUNCTION_ARGS)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("pg_leader_forget_state() applies only to a cluster that is defined by pg_leader.cluster"),
 				 errdetail("With a stored membership, the leader takes back a node that has lost its state."),
-				 errhint("If a majority of the nodes is gone for good, call pg_leader_init() with force on the node that has the newest data.")));
+				 errhint("If a majority of the nodes is permanently lost, call pg_leader_init() with force on the node that has the newest data.")));
 	if (shared_state_read(state) &&
 		diagnosis_blocks_bootstrap(&state->raft, state->peers, members_count()))
 		ereport(ERROR,

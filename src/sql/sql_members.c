@@ -138,11 +138,11 @@ prepare_birth(const Change *change)
 	if (!is_forced && !config_witness && change->members.membership.count != 0)
 		refuse(change, "This node belongs to a cluster already.",
 			   membership_is_stored(&change->members.membership) ?
-			   "Use force only if a majority of its nodes is gone for good, or if this node was removed." :
+			   "Use force only if a majority of its nodes is permanently lost, or if this node was removed." :
 			   "To change the nodes of a cluster that is defined by pg_leader.cluster, call pg_leader_store_membership().");
 	if (!is_forced && config_failover && timelines_joined() != 0)
 		refuse(change, "The data of this node has been part of a cluster.",
-			   "If that cluster still runs, its leader takes this node back, or can add it.  If it is gone for good, use force.");
+			   "If that cluster still runs, its leader takes this node back, or can add it.  If it is permanently lost, use force.");
 	if (!change->control.only_checks)
 		sql_address_check(&change->control.address, config_node_id, NULL);
 }

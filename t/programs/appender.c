@@ -61,7 +61,7 @@ static const char *way;
 static FILE *history;
 static char told[100000];		/* server, term and list, as told at last */
 static char sqlstate[6];		/* of the last error */
-static bool is_turned_away = false; /* the server takes no writes */
+static bool is_turned_away = false; /* the server accepts no writes */
 
 static void
 handle_sigterm(int signal_number)
@@ -226,7 +226,7 @@ append(long list, long number)
 	return outcome == OK ? ask("COMMIT PREPARED '%ld'", number) : outcome;
 }
 
-/* Whoever has no lease says that it takes no writes, and does not answer. */
+/* Whoever has no lease says that it accepts no writes, and does not answer. */
 static void
 read_list(void)
 {
@@ -296,7 +296,7 @@ main(int argc, char **argv)
 	setvbuf(history, NULL, _IOFBF, 2 * sizeof(told));
 	while (is_over == 0)
 	{
-		/* Somebody else takes writes now. */
+		/* Somebody else accepts writes now. */
 		if (connection != NULL && is_turned_away)
 			leave();
 		is_turned_away = false;

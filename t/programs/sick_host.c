@@ -10,7 +10,7 @@
  *	wal_hangs		likewise, but only for segments of WAL
  *	disk_is_slow	each fdatasync() of a file in pg_wal takes 0.4 s
  *	fork_fails		the postmaster cannot start processes
- *	port_closes		its next TCP connection closes the listening socket for good
+ *	port_closes		its next TCP connection closes the listening socket permanently
  *	recovery_waits	the startup process does not get to read WAL
  *	copy_waits		a base backup does not get to send files
  *	wal_is_unsynced	segments of WAL are synced only when pg_control is

@@ -1,5 +1,5 @@
 #!/usr/bin/perl
-# check_liveness.pl HISTORY EVENTS [FACTOR]: did a database take writes when it could?
+# check_liveness.pl HISTORY EVENTS [FACTOR]: did a database accept writes when it could?
 #
 # HISTORY is that of check_history.pl.  EVENTS has these lines, in any order, each
 # after its time in seconds of the same clock:

@@ -141,7 +141,7 @@ check_leader(CtlCheck *check, const CtlSummary *summary)
 
 	if (summary->leadership == CTL_LEADERSHIP_NONE)
 		ctl_check_add(check, SEVERITY_CRITICAL, "leader", CTL_NONE, CTL_NONE,
-					  check->has_failover ? "there is no leader, so no server takes writes" :
+					  check->has_failover ? "there is no leader, so no server accepts writes" :
 					  "there is no leader", remedy);
 	else if (summary->leadership == CTL_LEADERSHIP_WITHOUT_LEASE)
 		ctl_check_add(check, SEVERITY_CRITICAL, "leader", (int) (summary->leader - ctl->nodes), CTL_NONE,
@@ -149,7 +149,7 @@ check_leader(CtlCheck *check, const CtlSummary *summary)
 	else if (summary->leader && check->has_failover &&
 			 !takes_writes(check, (int) (summary->leader - ctl->nodes)))
 		ctl_check_add(check, SEVERITY_CRITICAL, "leader", (int) (summary->leader - ctl->nodes), CTL_NONE,
-					  "it leads, but takes no writes", remedy);
+					  "it leads, but accepts no writes", remedy);
 }
 
 static void
@@ -187,7 +187,7 @@ check_status(CtlCheck *check)
 		check_leader(check, &summary);
 	if (ctl_view_find_primaries(ctl->nodes, ctl->count) == CTL_PRIMARIES_RIVAL)
 		ctl_check_add(check, SEVERITY_CRITICAL, "leader", CTL_NONE, CTL_NONE,
-					  "more than one server of one database takes writes",
+					  "more than one server of one database accepts writes",
 					  "\"pg_leaderctl status\" names them.  Stop all but one, and rebuild the others from it.");
 }
 

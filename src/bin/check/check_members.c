@@ -65,7 +65,7 @@ take_node(CtlCheck *check, int told_by, const PGresult *rows, int row)
 					  psprintf("node %d is a %s instead of a %s: %s", id, role, wanted, note),
 					  ctl_check_find(check, told_by, FINDING_THIRD_NODE_NEEDED, id) ?
 					  "Add a third node, which may be a witness." :
-					  psprintf("It gets the role once it runs and has caught up.  If it is gone for good, run \"pg_leaderctl remove %d\".", id));
+					  psprintf("It gets the role once it runs and has caught up.  If it is permanently lost, run \"pg_leaderctl remove %d\".", id));
 }
 
 void

@@ -62,7 +62,7 @@ static object_access_hook_type previous_object_access = NULL;
 /* Authenticated, but the settings of role and database are still to be applied. */
 static bool is_starting = false;
 
-/* This session was made read-only because the server took no writes; and how. */
+/* This session was made read-only because the server accepted no writes; and how. */
 static bool was_turned_away = false;
 static GucSource read_only_source;
 
@@ -140,7 +140,7 @@ refuse_new_transaction(Reach reach)
 		ereport(FATAL,
 				(errcode(ERRCODE_ADMIN_SHUTDOWN),
 				 errmsg("terminating connection due to a switchover"),
-				 errhint("Connect to the server that takes writes, and repeat the transaction.")));
+				 errhint("Connect to the server that accepts writes, and repeat the transaction.")));
 }
 
 /*

@@ -5,7 +5,7 @@
  *
  * On a standby PostgreSQL itself refuses writes.  A primary that has no lease
  * refuses them the same way, in sessions that were there before as well, and lets
- * clients know that look for a server which takes writes
+ * clients know that look for a server which accepts writes
  * (target_session_attrs=read-write).  With pg_leader.stale_reads off it refuses
  * reads as well.
  *

@@ -278,10 +278,10 @@ check_owner(const PublishedState *published)
 	has_waited = true;
 	if (owner == OWNER_OTHER_CLUSTER)
 		return await_unless_empty(is_only_voter ?
-								  "Its data directory belongs to another cluster.  Put its own back, or call pg_leader_init() with force to go on with this data." :
-								  "Its data directory belongs to another cluster.  Put its own back, or replace this data by a base backup of the primary.");
+								  "Its data directory belongs to another cluster.  Restore its own, or call pg_leader_init() with force to go on with this data." :
+								  "Its data directory belongs to another cluster.  Restore its own, or replace this data by a base backup of the primary.");
 	if (is_only_voter && count_same_database(published, RAFT_NODE_REPLICA) == 0)
-		return await_unless_empty("Its data directory has another database than before.  Put its own back, or call pg_leader_init() with force to go on with this data.");
+		return await_unless_empty("Its data directory has another database than before.  Restore its own, or call pg_leader_init() with force to go on with this data.");
 	return await_same_database(published);
 }
 

@@ -37,7 +37,7 @@ was_interrupted(const OriginRecord *record, const OriginEvidence *found)
 }
 
 /*
- * No server takes writes while it has standby.signal.  One that somebody has put back is
+ * No server accepts writes while it has standby.signal.  One that somebody has put back is
  * younger than the start that was recorded; a guard has a text instead, as it is renewed.
  */
 static bool
@@ -61,7 +61,7 @@ origin_depends_on_wal(const OriginRecord *record, const OriginEvidence *found)
 
 /*
  * The signal may have been put aside for a while, and a standby may have received another
- * server's WAL.  But a server that takes writes without a new timeline does so after a
+ * server's WAL.  But a server that accepts writes without a new timeline does so after a
  * shutdown checkpoint: one that it has found, or that which ends its crash recovery.  A
  * leader writes one only as the last record of its timeline.
  */

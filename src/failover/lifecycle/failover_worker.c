@@ -17,7 +17,7 @@
  * 2. Once its data is checked (data/data_check.c), the node has a position, and follows the
  *    leader.  Queries and pauses on the standby are not allowed to hold that up.
  * 3. An elected node stops receiving, replays all that it has, and asks the ticker whether it
- *    still leads.  It is promoted to the timeline whose number is its term, and takes writes
+ *    still leads.  It is promoted to the timeline whose number is its term, and accepts writes
  *    when a quorum has the first record of that timeline.
  * 4. A primary that hands over on purpose checks its successor first.  Then it writes no more
  *    WAL, and resigns when the successor has all of it, so nothing has to be rewound.  A

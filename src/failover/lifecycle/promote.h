@@ -22,7 +22,7 @@ extern long promote_open(const Turn *turn);
 /* Before a restart: wait, for a limited time, until no promotion is under way. */
 extern void promote_await_end(void);
 
-/* Failover worker, once the primary takes writes.  Only the first call does anything. */
+/* Failover worker, once the primary accepts writes.  Only the first call does anything. */
 extern void unlogged_warn(void);
 
 #endif							/* PG_LEADER_PROMOTE_H */

@@ -14,7 +14,7 @@
  *    they are corrected, and a switchover that needs this node is refused.  ALTER SYSTEM cannot
  *    remove pg_leader, and a reload that would is ignored.
  * 3. A member may be started without pg_leader all the same.  Then only PostgreSQL can keep it
- *    from taking writes, so its data directory always has a standby.signal, also on a primary.
+ *    from accepting writes, so its data directory always has a standby.signal, also on a primary.
  * 4. PostgreSQL stops a standby whose max_connections, or a related limit, is below the
  *    primary's.  A member skips that check, and restarts with a higher value if a table in
  *    shared memory does overflow.

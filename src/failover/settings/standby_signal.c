@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * standby_signal.c
- *		Keeps a member from taking writes if it is started without pg_leader.
+ *		Keeps a member from accepting writes if it is started without pg_leader.
  *
  * Runs in the postmaster, the failover worker, the launcher and walsenders, and in the
  * processes of a server that starts without recovery; standby_signal.h says which does what.

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * standby_signal.h
- *		Keeps a member from taking writes if it is started without pg_leader.
+ *		Keeps a member from accepting writes if it is started without pg_leader.
  *
  * Only PostgreSQL itself can see to that, so a member's data directory always has a
  * standby.signal.  On a standby it is the ordinary file.  On a primary and on a witness

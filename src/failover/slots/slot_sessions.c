@@ -158,7 +158,7 @@ slot_sessions_check_use(void)
  * ----------
  */
 
-/* False: the server has ceased to take writes. */
+/* False: the server has ceased to accept writes. */
 static bool
 await_majority(XLogRecPtr end)
 {

@@ -220,7 +220,7 @@ extern void core_elect(Core *core);
 /* And on to a lease, with acknowledgements of the first round. */
 extern void core_lead(Core *core);
 
-/* And on to a primary that takes writes. */
+/* And on to a primary that accepts writes. */
 extern void core_become_primary(Core *core);
 
 /* For so long, nodes 1 to "count" acknowledge each round, and tell of that data. */

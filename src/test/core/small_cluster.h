@@ -101,7 +101,7 @@ extern RaftResult small_request(SmallCluster *cluster, int32_t id, RaftRequestKi
 extern void small_step(SmallCluster *cluster);
 extern void small_run(SmallCluster *cluster, uint64_t ms);
 
-/* The node that has a lease and takes writes, or RAFT_NO_NODE. */
+/* The node that has a lease and accepts writes, or RAFT_NO_NODE. */
 extern int32_t small_primary(const SmallCluster *cluster);
 
 /* Run until one more record is committed; false: not within that time. */

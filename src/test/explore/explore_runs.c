@@ -133,7 +133,7 @@ static const ExploreBounds default_runs[] = {
 				   .kind = RAFT_REQUEST_ALTER,.node_id = 1,.role = RAFT_NODE_WITNESS),
 	},
 	{
-		CHANGE_RUN("sites", "2+2+1 loses a voter for good; 2 faults", 5, 2, "vvvvw",
+		CHANGE_RUN("sites", "2+2+1 loses a voter permanently; 2 faults", 5, 2, "vvvvw",
 				   .kind = RAFT_REQUEST_ALTER,.node_id = 1,.role = RAFT_NODE_NONE),
 	},
 	{

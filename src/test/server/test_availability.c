@@ -30,7 +30,7 @@
 #define AT_RISK(fit) \
 	"the cluster might not survive the loss of its primary: only " #fit " of 2 needed standbys are ready"
 #define COMMITS_WAIT	"commits wait because only 0 of 1 needed standbys confirm WAL"
-#define NOT_YET			"the cluster takes no writes until node 0 has become the primary"
+#define NOT_YET			"the cluster accepts no writes until node 0 has become the primary"
 
 /* What happens to the last node, unless the name says otherwise. */
 typedef enum Fault
@@ -140,7 +140,7 @@ static const Case cases[] = {
 	COMMITS_WAIT "; " AT_RISK(0) "; node 1 does not stream from this node; node 2 is catching up"},
 	{3, ON_PRIMARY, {CANCELED}, "queries wait until standbys confirm 2 canceled commits"},
 	{3, ON_PRIMARY, {NO_LEASE},
-	"this server takes no writes because it does not hold the lease; " AT_RISK(0)
+	"this server accepts no writes because it does not hold the lease; " AT_RISK(0)
 	"; node 1 does not acknowledge heartbeats; node 2 does not acknowledge heartbeats"},
 	{3, ON_STANDBY, {NO_LEADER, MARKED},
 	"this server (state \"awaiting leader\") has waited 20.0 s for an election; node 2 cannot be promoted before its data has caught up"},

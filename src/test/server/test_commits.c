@@ -221,7 +221,7 @@ begin(void **state)
 	return 0;
 }
 
-/* A session of a primary that leads and takes writes. */
+/* A session of a primary that leads and accepts writes. */
 static int
 set_up(void **state)
 {
@@ -710,7 +710,7 @@ test_no_error_from_what_may_be_lost(void **state)
 	assert_false(is_error_sent(ERRCODE_UNIQUE_VIOLATION));
 }
 
-/* What it has confirmed to its publisher would be lost for good. */
+/* What it has confirmed to its publisher would be permanently lost. */
 static void
 test_subscriptions(void **state)
 {

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_lifecycle.c
- *		Who takes writes, and the notes of failover.
+ *		Who accepts writes, and the notes of failover.
  *
  *-------------------------------------------------------------------------
  */

@@ -3,7 +3,7 @@
  * test_rejoin_save.c
  *		Unit tests of the copy of the WAL that a rejoin discards.
  *
- * If this broke, discarded commits would be gone for good, or their copies would fill
+ * If this broke, discarded commits would be lost, or their copies would fill
  * the disk.
  *
  *-------------------------------------------------------------------------

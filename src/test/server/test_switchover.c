@@ -3,7 +3,7 @@
  * test_switchover.c
  *		Unit tests of a primary that gives up leadership on purpose.
  *
- * If this broke, it would go before its successor has all commits, or take no
+ * If this broke, it would go before its successor has all commits, or accept no
  * writes any more though nobody takes over.
  *
  * The test is the failover worker of node SELF; whatever others do happens while
@@ -297,7 +297,7 @@ _exit(int status)
 	siglongjmp(exit_point, END_RESTART);
 }
 
-/* A primary that takes writes, and has been asked to hand over. */
+/* A primary that accepts writes, and has been asked to hand over. */
 static int
 set_up(void **state)
 {

@@ -164,7 +164,7 @@ clones_start(World *world, bool is_snapshot)
 	return true;
 }
 
-/* For good; the original is alone again. */
+/* Permanently; the original is alone again. */
 void
 clones_stop(World *world)
 {
@@ -174,7 +174,7 @@ clones_stop(World *world)
 		return;
 	world_cover(world, COVER_CLONE_STOPPED);
 	host_crash(world, clone, true, false, SIM_NEVER);
-	trace_event(world, clone, "is stopped for good");
+	trace_event(world, clone, "is stopped permanently");
 	world->present--;
 	world->hosts[world->clone_of].has_address = true;
 	world_due_changed(world, clone, SIM_NEVER);

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * database.c
- *		A host's database: it recovers, follows, is promoted, takes writes, and
+ *		A host's database: it recovers, follows, is promoted, accepts writes, and
  *		is copied from another when its own data is of no use.
  *
  * Everything takes time, and nothing waits for the election: a promotion ends
@@ -325,7 +325,7 @@ database_heal(World *world)
 
 /*
  * How long it may take until a primary that does not lead has stopped, recovered,
- * and votes again, or until an elected standby takes writes; and the wait of a
+ * and votes again, or until an elected standby accepts writes; and the wait of a
  * node that has just started.
  */
 uint64_t
@@ -347,7 +347,7 @@ database_patience_ns(const World *world)
 
 /*
  * Oracle: can one of the healed nodes be elected by them?  Where a server is down
- * for good and another has lost its data, nobody may know what there was.
+ * permanently and another has lost its data, nobody may know what there was.
  */
 bool
 database_is_there(const World *world)

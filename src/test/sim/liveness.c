@@ -3,7 +3,7 @@
  * liveness.c
  *		What must happen when faults end.
  *
- * A majority of members is healed for good: good links among them, good disks,
+ * A majority of members is healed permanently: good links among them, good disks,
  * no pauses, and mostly one set of timings.  All others stay broken: down, mute, deaf,
  * deaf and crashing again and again, or cut off and mute by turns.  (None of
  * them can be heard and hear, so none can lead; whoever can, is no outsider.)
@@ -26,8 +26,8 @@
  *	3.	few terms: MAX_TERMS_SPENT from the end of faults to that lease;
  *	4.	if all are healed: every node a member, an amnesiac by asking alone,
  *		if it is the only one, within its minute;
- *	5.	if then the primary loses its streams for good, but no datagram, and the
- *		others can do without it: one of them takes writes.
+ *	5.	if then the primary loses its streams permanently, but no datagram, and the
+ *		others can do without it: one of them accepts writes.
  *
  *-------------------------------------------------------------------------
  */
@@ -382,7 +382,7 @@ core_has_lease(const World *world)
 	return false;
 }
 
-/* Somebody has a lease, and a database takes writes if there is one. */
+/* Somebody has a lease, and a database accepts writes if there is one. */
 static bool
 core_is_served(const World *world)
 {
@@ -581,7 +581,7 @@ wall_primary_off(World *world, uint64_t bound_ns, Outsider *kinds)
 	if (primary == NULL || standbys <= world->count / 2 || !may_lead)
 		return;
 
-	trace_event(world, primary, "loses its streams for good");
+	trace_event(world, primary, "loses its streams permanently");
 	primary->database.is_walled_off = true;
 	while (!world->failed && (cell_is_valid(world, primary) || !core_is_served(world)))
 	{
@@ -641,7 +641,7 @@ liveness_run(World *world)
 	began_ns = world->now_ns;
 	run_for(world, bound_ns, kinds, true);
 
-	/* A copy may have begun just as its source was broken for good. */
+	/* A copy may have begun just as its source was broken permanently. */
 	if (world->failed || !has_data(world))
 		return;
 	trace_event(world, NULL, "liveness: lease after %llu ms of %llu ms",
@@ -654,7 +654,7 @@ liveness_run(World *world)
 	}
 	if (!core_is_served(world))
 	{
-		fail(world, NULL, "no database takes writes within the bound after faults ended");
+		fail(world, NULL, "no database accepts writes within the bound after faults ended");
 		return;
 	}
 	if (world->options.failover)

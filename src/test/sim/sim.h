@@ -128,7 +128,7 @@ typedef enum FaultClass
 	FAULT_FLAP,					/* one link comes and goes */
 	FAULT_SWIZZLE,				/* links stop one by one, and come back in
 								 * another order */
-	FAULT_SEVER,				/* one direction of one link, for good */
+	FAULT_SEVER,				/* one direction of one link, permanently */
 	FAULT_CRASH_HOST,
 	FAULT_CRASH_PIPELINE,
 	FAULT_CRASH_ALL,			/* a power cut */
@@ -682,7 +682,7 @@ typedef struct Link
 	int32_t		loss_ppm;
 	uint8_t		delay_kind;
 	uint8_t		cuts;			/* faults that cut it now */
-	bool		severed;		/* for good */
+	bool		severed;		/* permanently */
 } Link;
 
 typedef struct Clock
@@ -868,7 +868,7 @@ typedef struct Database
 	uint32_t	own;			/* its first record; 0: none yet */
 	uint32_t	acknowledged;	/* LSN */
 	bool		is_open;		/* its first record is committed */
-	bool		hands_over;		/* takes no writes, until its successor has
+	bool		hands_over;		/* accepts no writes, until its successor has
 								 * all */
 	RaftReport	reports[SIM_CONNECTIONS];
 	int32_t		report_count;
@@ -1205,7 +1205,7 @@ typedef struct World
 	uint32_t	read_room;
 	uint32_t	read_free;
 	bool		is_quiet;		/* no faults any more */
-	bool	   *in_core;		/* liveness: nodes that are healed for good */
+	bool	   *in_core;		/* liveness: nodes that are healed permanently */
 
 	/* What is true. */
 	Election   *elections;		/* a hash table */

@@ -108,7 +108,7 @@ typedef struct Stage
 
 /* stage.c */
 
-/* Set up: members with that term each, acquainted with each other, ... */
+/* Set up: members with that term each, known to each other, ... */
 extern void stage_start_members(Stage *stage, int32_t count,
 								const uint64_t *terms);
 

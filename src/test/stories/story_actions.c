@@ -705,7 +705,7 @@ promote_refused(Story *story, const StoryArgument *arguments)
 
 /* Its first own record is committed. */
 static bool
-take_writes(Story *story, const StoryArgument *arguments)
+accept_writes(Story *story, const StoryArgument *arguments)
 {
 	const Core *core = &get_node(story, &arguments[0])->core;
 
@@ -795,7 +795,7 @@ const StoryAction story_actions[] = {
 	{"WAL of <node> ends nobody knows where", NULL, set_unknown},
 	{"promote <node>", NULL, promote},
 	{"promote <node>, refused: not leader", NULL, promote_refused},
-	{"<node> takes writes", NULL, take_writes},
+	{"<node> accepts writes", NULL, accept_writes},
 	{"mark the data of <node>", NULL, mark_data},
 	{"restart the server of <node>", NULL, restart_server},
 	{NULL, NULL, NULL}

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_session.c
- *		Tests of the sessions: nodes get acquainted through loss and restarts,
+ *		Tests of the sessions: nodes exchange sessions through loss and restarts,
  *		and no captured datagram is ever believed again.
  *
  *-------------------------------------------------------------------------
@@ -419,7 +419,7 @@ test_from_scratch(void **state)
 	check_probed();
 	check_no_replay();
 
-	/* probes among acquaintances are answered once and end there */
+	/* probes among nodes that know each other are answered once and end there */
 	send_probe(1);
 	assert_int_equal(settle_network(), 2);
 	check_probed();
@@ -575,7 +575,7 @@ test_dead_session_comes_first(void **state)
 }
 
 /*
- * A restarted node gets acquainted whichever of the exchange's datagrams are
+ * A restarted node learns the sessions whichever of the exchange's datagrams are
  * lost at first; the next probe of either side begins anew.
  */
 static void

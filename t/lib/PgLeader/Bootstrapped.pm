@@ -1,7 +1,7 @@
 
 =head1 NAME
 
-PgLeader::Bootstrapped - a cluster whose nodes are members for good
+PgLeader::Bootstrapped - a cluster whose nodes are permanent members
 
 =cut
 

@@ -672,7 +672,7 @@ sub power_off
 	kill 'KILL', grep { $_ != $node->{_pid} } @processes;
 	$node->kill9;
 
-	# A fork() may have been under way, and that child would wait for a lock for good.
+	# A fork() may have been under way, and that child would wait for a lock for ever.
 	kill 'KILL', PgLeader::Process::in_directory($node->data_dir);
 	$self->wait_for_end($id);
 	return;

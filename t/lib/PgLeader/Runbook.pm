@@ -320,7 +320,7 @@ Returns the condition's first true value.
 
 =item $site->primary
 
-Waits until a member takes writes, and returns the number of its host.
+Waits until a member accepts writes, and returns the number of its host.
 
 =item $site->node_of($id)
 

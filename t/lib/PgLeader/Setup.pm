@@ -225,7 +225,7 @@ sub crash_server
 
 =item primary_among(@servers)
 
-Waits until one of these takes writes, and returns it.
+Waits until one of these accepts writes, and returns it.
 
 =back
 

@@ -107,7 +107,7 @@ sub summary
 
 =item $nemesis->await_primary
 
-The node that takes writes, or undef if none does within a few seconds.
+The node that accepts writes, or undef if none does within a few seconds.
 
 =item $nemesis->is_there($id)
 

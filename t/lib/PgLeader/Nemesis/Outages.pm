@@ -90,7 +90,7 @@ sub new
 	}, $class;
 
 
-	# Longer than a failover may take.  Without a limit, replay can wait for good for the
+	# Longer than a failover may take.  Without a limit, replay can wait for ever for the
 	# snapshot of a session that waits for one of replay's locks.
 	$database->node($_)->append_conf('postgresql.conf',
 		"max_standby_streaming_delay = 60s\n" . "include '$self->{settings}'")
