@@ -10,6 +10,7 @@ use IPC::Run;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Build;
 use PgLeader::Cluster;
+use PgLeader::Process;
 use PgLeaderSession;
 use Test::More;
 
@@ -115,8 +116,7 @@ my $reader = IPC::Run::start(
 	'>' => \my $answer);
 is( $cluster->wait_for(
 		sub {
-			$reader->pump_nb;
-			return 'no wait' unless $reader->pumpable;
+			return 'no wait' if PgLeader::Process::has_ended($reader);
 			return $cluster->value(
 				$leader,
 				q{SELECT wait_event FROM pg_stat_activity

@@ -10,6 +10,7 @@ use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use PgLeader::Build;
 use PgLeader::Database;
+use PgLeader::Process;
 use PgLeaderSession;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
@@ -86,14 +87,6 @@ sub start_psql
 		$sql);
 }
 
-sub has_ended
-{
-	my ($client) = @_;
-
-	$client->{run}->pump_nb if $client->{run}->pumpable;
-	return !$client->{run}->pumpable;
-}
-
 # Sessions that wait for standbys, also if they have written nothing.  interrupt()
 # excludes those that go on waiting without a client.
 my $waiting = q{FROM pg_stat_activity WHERE wait_event = 'SyncRep'};
@@ -107,7 +100,9 @@ sub waits
 		sub {
 			return 'waits'
 			  if $database->value($primary, "SELECT count(*) $waiting");
-			return has_ended($client) ? 'does not wait' : undef;
+			return PgLeader::Process::has_ended($client->{run})
+			  ? 'does not wait'
+			  : undef;
 		},
 		'a client to wait for standbys, or not') eq 'waits';
 }
@@ -117,7 +112,8 @@ sub finish
 {
 	my ($client) = @_;
 
-	$database->wait_for(sub { has_ended($client) }, 'a client to end');
+	$database->wait_for(sub { PgLeader::Process::has_ended($client->{run}) },
+		'a client to end');
 	$client->{run}->finish;
 	note $client->{answer}, $client->{error};
 	return "$client->{answer}$client->{error}";

@@ -10,6 +10,7 @@ use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use PgLeader::Ctl;
 use PgLeader::Database;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -66,7 +67,7 @@ sub was_told
 {
 	my ($client) = @_;
 
-	$client->{run}->pump_nb if $client->{run}->pumpable;
+	PgLeader::Process::read_output($client->{run});
 	return $client->{answer} =~ /^INSERT/;
 }
 

@@ -10,6 +10,7 @@ use File::Copy  qw(copy);
 use IPC::Run;
 use PgLeader::Consumers;
 use PgLeader::Database;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -172,7 +173,7 @@ my $transfer = IPC::Run::start(
 	\$refusal);
 $database->wait_for(
 	sub {
-		$transfer->pump_nb if $transfer->pumpable;
+		PgLeader::Process::read_output($transfer);
 		return (note_of($primary) . $refusal) =~
 		  /node $clone lacks WAL that a replication slot needs/i;
 	},

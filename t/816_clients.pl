@@ -12,6 +12,7 @@ use IO::Socket::UNIX;
 use IPC::Run;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
+use PgLeader::Process;
 use PgLeaderSession;
 use POSIX ();
 use PostgreSQL::Test::Cluster;
@@ -368,8 +369,7 @@ SKIP:
 			my ($leader) = $cluster->wait_for_leader;
 			$cluster->session($leader)->query('SELECT pg_leader_step_down()')
 			  if $leader == $connected && $kept->pumpable;
-			$kept->pump_nb;
-			return !$kept->pumpable;
+			return PgLeader::Process::has_ended($kept);
 		},
 		'the connection to be closed');
 	$kept->finish;
@@ -593,8 +593,7 @@ $cluster->wait_for(
 		my $pipe;
 		$cluster->wait_for(
 			sub {
-				$late->pump_nb;
-				return !$late->pumpable
+				return PgLeader::Process::has_ended($late)
 				  || sysopen $pipe, "$scratch/pipe", O_WRONLY | O_NONBLOCK;
 			},
 			'the application to begin');

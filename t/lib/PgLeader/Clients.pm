@@ -20,6 +20,7 @@ use strict;
 use warnings;
 
 use IPC::Run;
+use PgLeader::Process;
 
 my @held;
 my $started = 0;
@@ -93,14 +94,6 @@ sub start
 	return $client;
 }
 
-sub _has_ended
-{
-	my ($client) = @_;
-
-	$client->{run}->pump_nb if $client->{run}->pumpable;
-	return !$client->{run}->pumpable;
-}
-
 =item $clients->of_process($client, $expression)
 
 Evaluates an expression on the row of pg_stat_activity of the client's process.
@@ -135,14 +128,16 @@ sub outcome
 
 	$self->{database}->wait_for(
 		sub {
-			_has_ended($client)
+			PgLeader::Process::has_ended($client->{run})
 			  || (
 				$self->of_process($client,
 					q{wait_event = 'SyncRep' OR wait_event_type = 'Lock'})
 				// '') eq 't';
 		},
 		"$client->{name} to wait or to end");
-	return _has_ended($client) ? $self->finish($client) : 'waits';
+	return PgLeader::Process::has_ended($client->{run})
+	  ? $self->finish($client)
+	  : 'waits';
 }
 
 sub finish
@@ -150,7 +145,8 @@ sub finish
 	my ($self, $client) = @_;
 
 	$self->{database}
-	  ->wait_for(sub { _has_ended($client) }, "$client->{name} to end");
+	  ->wait_for(sub { PgLeader::Process::has_ended($client->{run}) },
+		"$client->{name} to end");
 	$client->{run}->finish;
 	return $client->{heard} =~ s/\n\z//r;
 }

@@ -59,6 +59,32 @@ sub limited
 		$PostgreSQL::Test::Utils::timeout_default, @_);
 }
 
+=item PgLeader::Process::read_output($run), PgLeader::Process::has_ended($run)
+
+Takes what a program that IPC::Run has started has written so far, without waiting.
+The second also returns whether the program has ended.
+
+=cut
+
+sub read_output
+{
+	my ($run) = @_;
+
+	# pump_nb() starts a finished program again.  It dies if the program has ended,
+	# which may also have happened only since the question.
+	return if !$run->pumpable || eval { $run->pump_nb; 1 };
+	die $@ if $@ !~ /^process ended prematurely/;
+	return;
+}
+
+sub has_ended
+{
+	my ($run) = @_;
+
+	read_output($run);
+	return !$run->pumpable;
+}
+
 # A file below /proc; empty if the process has exited.
 sub _read
 {
