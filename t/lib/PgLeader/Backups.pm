@@ -174,7 +174,7 @@ sub run_alone
 	my $host    = $self->{database}->node(0)->host;
 	my $session = PgLeaderSession->new(host => $host, port => $self->{port});
 	my $from    = -s $self->{log} || 0;
-	my $is_standby = -e "$data/standby.signal";
+	my $needs_promotion = -e "$data/standby.signal";
 
 	%settings = (
 		shared_preload_libraries => '',
@@ -197,10 +197,11 @@ sub run_alone
 		POSIX::_exit(1);
 	}
 
-	# A recovery may take any time, as long as it gets further WAL.  A log that grows
-	# is no progress: each connection that is refused adds to it.
-	my ($has_ended, $is_open, $is_broken, $restored) = (0, 0, 0, -1);
-	until ($has_ended || $is_open || $is_broken)
+	# No session is used until recovery has ended: it might wait for the lock on a catalog
+	# of a transaction whose end this server never gets.  A recovery may take any time, as
+	# long as it gets further WAL.
+	my ($has_ended, $is_open, $restored) = (0, 0, -1);
+	until ($has_ended || $is_open)
 	{
 		my %files = map { $_ => 1 }
 		  slurp_file($self->{log}, $from) =~ /restored log file "(\S+)"/g;
@@ -210,14 +211,16 @@ sub run_alone
 		PgLeader::Process::poll(
 			sub {
 				return 1 if $has_ended = waitpid $pid, WNOHANG;
-				my $rows = $session->query('SELECT pg_is_in_recovery()');
+				my $log = slurp_file($self->{log}, $from);
 
-				# After pg_resetwal, the catalogs may be too corrupt for any session.
-				return $is_broken = ($session->sqlstate // '57') !~ /^(57|40)/
-				  if !defined $rows;
-				return 1 if $is_open = $rows->[0][0] eq 'f';
-				$session->query('SELECT pg_promote()') if $is_standby;
-				return 0;
+				# As pg_ctl does, which refuses while crash recovery comes first.
+				if ($needs_promotion && $log =~ /entering standby mode/)
+				{
+					append_to_file("$data/promote", '');
+					kill 'USR1', $pid;
+					$needs_promotion = 0;
+				}
+				return $is_open = $log =~ /is ready to accept connections/;
 			});
 	}
 	my $rows = $is_open ? $session->query($sql) : undef;
@@ -226,7 +229,7 @@ sub run_alone
 	$session->close;
 	if (!$has_ended)
 	{
-		kill $is_open ? 'INT' : 'QUIT', $pid;
+		kill defined $rows ? 'INT' : 'QUIT', $pid;
 		_await_end($pid, $data);
 	}
 	return ($rows, slurp_file($self->{log}, $from));
