@@ -30,7 +30,7 @@ use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC CLOCK_REALTIME);
 use Time::Local qw(timegm);
 
 my $log_line =
-  qr/^(\d+)-(\d+)-(\d+) (\d+):(\d+):(\d+)(\.\d+) UTC \[\d+\] LOG:  /m;
+  qr/^(\d+)-(\d+)-(\d+) (\d+):(\d+):(\d+)(\.\d+) UTC \[\d+\] LOG:  /;
 my $change = qr/server state of node \d+ changes from "[^"]+" to "([^"]+)"/;
 my $crash  = qr/terminating any other active server processes/;
 my $ready  = qr/database system is ready to accept connections/;
@@ -159,8 +159,11 @@ sub _read_log
 		\$self->{offsets}[$id]);
 	my $epoch = clock_gettime(CLOCK_REALTIME) - now();
 
-	while ($text =~ /$log_line(?:$change|$crash|($ready))/g)
+	# In the whole text, Perl would search from each line on for the next with "LOG:".
+	# That takes minutes if a server has refused some ten thousand connections.
+	foreach (grep { /LOG:/ } split /\n/, $text)
 	{
+		/$log_line(?:$change|$crash|($ready))/ or next;
 		my $state    = $8 // (defined $9 ? 'witness' : 'restarting');
 		my $fraction = $7;
 		my @time     = ($6, $5, $4, $3, $2 - 1, $1);
