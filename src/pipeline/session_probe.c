@@ -144,7 +144,8 @@ report_outcome(int code, Datum argument)
 
 /*
  * It does not log in as the role, whose privileges and limits are no faults.  And it leaves
- * out what any user can set, who could otherwise make it fail at will.
+ * out local_preload_libraries, by which any user could make it fail at will.  The other
+ * settings of the role apply.
  */
 static void
 try_target(SessionTarget target)
