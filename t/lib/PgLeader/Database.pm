@@ -685,7 +685,6 @@ sub _clone
 {
 	my ($self, $id) = @_;
 
-	my $data   = $self->node($id)->data_dir;
 	my $backup = $self->node($id)->basedir . '/anew';
 	$self->wait_for(
 		sub {
@@ -699,8 +698,22 @@ sub _clone
 				$self->node($primary)->port) == 0;
 		},
 		'a base backup of the primary');
+	$self->replace_data($id, $backup);
+	return;
+}
 
-	# What is the node's own; a copy of its state would have no vote.
+=item $database->replace_data($id, $directory)
+
+Moves that directory into the place of the data of a node that is down.  The node keeps
+its configuration and its state.
+
+=cut
+
+sub replace_data
+{
+	my ($self, $id, $backup) = @_;
+	my $data = $self->node($id)->data_dir;
+
 	foreach my $own (
 		qw(postgresql.conf postgresql.auto.conf pg_leader.conf pg_leader))
 	{
