@@ -17,7 +17,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 # The procedure of docs/troubleshooting.md with failover.  It is checked at the end,
-# so that both clusters wait at the same time.
+# so that both clusters wait at the same time.  It is for state that a fixed list has lost.
 my $database = PgLeader::Database->new(
 	fixed_list     => 1,
 	steady         => 0,

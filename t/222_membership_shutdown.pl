@@ -11,7 +11,7 @@ use lib "$FindBin::RealBin/lib";
 use PgLeader::Database;
 use Test::More;
 
-# The setting has one node fewer than the cluster has in the end.
+# An upgrade from a fixed list, which has one node fewer than the cluster has in the end.
 my $cluster = PgLeader::Database->new(fixed_list => 1);
 $cluster->start_database;
 $cluster->store;

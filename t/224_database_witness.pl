@@ -13,8 +13,8 @@ use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-# Without a secret, psql can stand in for the walreceiver of a former member.  init
-# would make one.
+# The cluster is upgraded from a fixed list, as only such a one can be without a secret.
+# Then psql can stand in for the walreceiver of a former member.
 my $database = PgLeader::Database->new(
 	nodes      => 1,
 	fixed_list => 1,

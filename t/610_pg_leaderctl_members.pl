@@ -12,6 +12,7 @@ use PgLeader::Ctl;
 use PgLeader::Database;
 use Test::More;
 
+# The first step is the upgrade of a fixed list to a stored membership.
 my $cluster = PgLeader::Database->new(
 	fixed_list => 1,
 	conf       => 'max_worker_processes = 16');
