@@ -25,7 +25,16 @@ free_udp_port()
 # Once more at the end, which may be all that is kept of a long run's output.
 show_failed_checks()
 {
-	grep -a -m 2 -A 4 -E '#   Failed test|^waited in vain|^timed out|^node [0-9].* line [0-9]+' tmp_check/log/regress_log_* | cut -c 1-200 || true
+	local name
+	sed -nE 's!^t/([^ ]+)\.pl +\(Wstat: .*!\1!p' tmp_check/log/prove.out |
+		while read -r name; do
+			heading "t/$name.pl"
+			grep -a -m 2 -A 4 '#   Failed test' "tmp_check/log/regress_log_$name" || true
+
+			# Why a test has died stands before the messages of the servers that it then stops.
+			tac "tmp_check/log/regress_log_$name" |
+				grep -a -m 3 -E ' line [0-9]+\.$|waited in vain|timed out|failed for node|Bail out' | tac || true
+		done | cut -c 1-300
 }
 
 run_regress()
