@@ -128,6 +128,7 @@ all_but_quick()
 
 tier_rest()
 {
+	stage "simulator, the largest cluster" $dev/test/check_core.sh largest
 	SCENARIOS=all all_but_quick
 }
 

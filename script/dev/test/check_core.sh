@@ -4,6 +4,7 @@
 #	build	compiles what "quick" runs
 #	quick	unit tests, stories, and the simulator's recorded seeds
 #	rest	fixed seeds of the simulator, the explorer with tiny bounds, the fuzz corpus
+#	largest	one simulated cluster of 128 nodes, which no seed draws by itself
 #
 # Needs no PostgreSQL, except for src/test: that is built against the server's
 # headers, and left out with a word where there are none.
@@ -19,7 +20,7 @@ build()
 	make -s -j"$(nproc)" -f script/dev/mk/sim.mk KIND=safe
 }
 
-[ $# -gt 0 ] || set -- quick rest
+[ $# -gt 0 ] || set -- quick rest largest
 for part; do
 	case $part in
 		build) build ;;
@@ -32,6 +33,11 @@ for part; do
 			env -u SEED KIND=safe SEEDS="${SEEDS:-1000}" COVERAGE=0 script/dev/test/sim.sh
 			script/dev/test/explore.sh check
 			script/dev/test/fuzz.sh check
+			;;
+		largest)
+			env -u SEED KIND=safe FIRST=4 SEEDS=1 COVERAGE=0 \
+				OPTIONS='membership=0 nodes=128 queue_room=576 steps=200000 clone_ppm=0 born=0 attack_ppm=0 part_percent=0' \
+				script/dev/test/sim.sh
 			;;
 		*) die "there is no part \"$part\"" ;;
 	esac
