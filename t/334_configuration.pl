@@ -10,7 +10,7 @@ use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(fixed_list => 1, nodes => 3);
+my $database = PgLeader::Database->new;
 $database->start_database;
 my $primary = $database->wait_until_healthy;
 my ($id)    = grep { $_ != $primary } $database->ids;
@@ -32,7 +32,7 @@ sub crash
 foreach my $case (
 	[ 'postgresql.auto.conf', "pg_leader.priority = 'high'", $waits ],
 	[ 'postgresql.conf',      "work_mem = 'lots'",           $waits ],
-	[ 'postgresql.conf',      'pg_leader.node_id = 3',       $retries ],
+	[ 'postgresql.conf',      'pg_leader.witness = on',      $retries ],
 	[ 'pg_hba.conf',          'no such line',                $retries ])
 {
 	my ($name, $line, $message) = @$case;
@@ -95,7 +95,7 @@ unlike($database->log_of($id, $from),
 	$database->wait_for_restart($id, $starts);
 }
 
-$node->append_conf('postgresql.conf', 'pg_leader.node_id = 3');
+$node->append_conf('postgresql.conf', 'pg_leader.witness = on');
 $database->wait_for_log($id, $retries, crash());
 $database->stop('fast', $id);
 ok(!-e $node->data_dir . '/postmaster.pid',

@@ -32,9 +32,13 @@
 #include "utils/guc.h"
 #include "utils/guc_tables.h"
 #include "utils/memutils.h"
+#include "utils/timestamp.h"
 #include "utils/varlena.h"
 
 #define CHECK_TIMEOUT_S		60
+
+/* Names the essentials that were in order at the last start; outlasts a restart in place. */
+#define ESSENTIALS_VARIABLE	"PG_LEADER_ESSENTIALS"
 
 /* ----------
  * Errors in the files
@@ -292,11 +296,40 @@ find_value(const ConfigVariable *first, const ConfigVariable *end, const char *n
 }
 
 static bool
+is_in_force(int essential)
+{
+	return essentials[essential].is_in_order(GetConfigOption(essentials[essential].name, false, false));
+}
+
+static void
+remember_essentials(void)
+{
+	const char *names = "";
+
+	for (int i = 0; i < lengthof(essentials); i++)
+	{
+		if (is_in_force(i))
+			names = psprintf("%s %s", names, essentials[i].name);
+	}
+	(void) setenv(ESSENTIALS_VARIABLE, names, 1);
+}
+
+/*
+ * A restart in place that has failed has the values for which it has failed.  Whoever
+ * takes one of these back corrects the configuration.
+ */
+static bool
+is_needed(int essential)
+{
+	const char *former = PgStartTime == 0 ? getenv(ESSENTIALS_VARIABLE) : NULL;
+
+	return is_in_force(essential) && (former == NULL || strstr(former, essentials[essential].name) != NULL);
+}
+
+static bool
 is_lost(int essential, const char *value)
 {
-	const char *name = essentials[essential].name;
-
-	return essentials[essential].is_in_order(GetConfigOption(name, false, false)) && !outranks_files(name) &&
+	return is_needed(essential) && !outranks_files(essentials[essential].name) &&
 		(value == NULL || !essentials[essential].is_in_order(value));
 }
 
@@ -518,6 +551,7 @@ prepare_memory(void)
 	pg_atomic_init_u32(&check->refused, 0);
 	on_shmem_exit(forget_memory, (Datum) 0);
 	reload_check = check;
+	remember_essentials();
 }
 
 void
