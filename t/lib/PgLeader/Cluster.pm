@@ -594,6 +594,27 @@ sub start_all
 	return;
 }
 
+=item $cluster->bootstrap
+
+Starts all nodes, and returns the cluster once all are members.  From then on a node
+without a state file is not taken for a new one.
+
+=cut
+
+sub bootstrap
+{
+	my ($self) = @_;
+
+	$self->start_all;
+	$self->wait_for_leader;
+	foreach my $id ($self->ids)
+	{
+		$self->wait_for(sub { $self->state_of($id)->{standing} eq 'member' },
+			"node $id to be a member");
+	}
+	return $self;
+}
+
 =item $cluster->stop($mode, @ids), $cluster->stop_all($mode)
 
 Stops nodes, by C<fast>, C<smart> or C<immediate> shutdown.
@@ -1047,16 +1068,26 @@ sub wait_for_no_leader
 	return;
 }
 
+=item $cluster->note_of($id)
+
+The note of that node's pg_leader_status: empty if there is none, C<down> if the node does
+not answer.
+
 =item $cluster->wait_for_note($id, $pattern)
 
-Waits until the note of that node's pg_leader_status matches, and returns it.  No note
-counts as an empty one.
+Waits until the node answers with a note that matches, and returns it.
 
 =item $cluster->note_ok($id, $pattern, $name)
 
 The same, as a test.
 
 =cut
+
+sub note_of
+{
+	my ($self, $id) = @_;
+	return ($self->try_status($id) // return 'down')->{note} // '';
+}
 
 sub wait_for_note
 {
@@ -1075,7 +1106,8 @@ sub note_ok
 	my ($self, $id, $pattern, $name) = @_;
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
 
-	return like($self->wait_for_note($id, $pattern), $pattern, $name);
+	return like($self->wait_for_note($id, $pattern),
+		$pattern, $name // "the note of node $id matches $pattern");
 }
 
 =item $cluster->wait_for_heartbeats($id, $count)
@@ -1373,9 +1405,13 @@ sub _have_roles
 The server log of a node, from an offset on if one is given; empty if there
 is none.
 
+=item $cluster->count_in_log($id, $pattern, $from)
+
+How often it matches there.
+
 =item $cluster->log_size($id)
 
-Such an offset: the log's size as of now.
+The log's size as of now, for use as such an offset.
 
 =cut
 
@@ -1385,6 +1421,12 @@ sub log_of
 	my $file = $self->{nodes}[$id]->logfile;
 
 	return -e $file ? slurp_file($file, $from // 0) : '';
+}
+
+sub count_in_log
+{
+	my ($self, $id, $pattern, $from) = @_;
+	return scalar(() = $self->log_of($id, $from) =~ /$pattern/g);
 }
 
 sub log_size
@@ -1445,7 +1487,7 @@ Waits until it has started more often than that, and answers.
 sub starts
 {
 	my ($self, $id) = @_;
-	return scalar(() = $self->log_of($id) =~ /LOG:  starting PostgreSQL /g);
+	return $self->count_in_log($id, qr/LOG:  starting PostgreSQL /);
 }
 
 sub wait_for_restart

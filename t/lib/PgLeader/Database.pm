@@ -506,6 +506,29 @@ sub rejoin
 	return $self->wait_for_standbys($self->wait_for_primary);
 }
 
+=item $database->make_primary($id)
+
+Switches over to that node, as soon as it can take over.  The former primary may still be
+restarting afterwards.
+
+=cut
+
+sub make_primary
+{
+	my ($self, $id) = @_;
+
+	$self->wait_for(
+		sub {
+			my $primary = $self->wait_for_primary;
+
+			$self->session($primary)->query("SELECT pg_leader_transfer($id)")
+			  if $primary != $id;
+			return $primary == $id;
+		},
+		"node $id to be the primary");
+	return;
+}
+
 =item $database->current_segment
 
 The WAL segment in which the primary's next record begins.  Its file may not exist yet.
