@@ -84,7 +84,12 @@ foreach my $kind (sort keys %damage)
 
 	# A switchover would have it replay first.
 	$database->stop('fast', $primary);
-	$database->wait_for_log($victim, qr/is not promoted because/, $from);
+	$database->wait_for_log($victim,
+		qr/is not promoted because|selected new timeline/, $from);
+	unlike(
+		$database->log_of($victim, $from),
+		qr/selected new timeline/,
+		"$kind: the elected node is not promoted") or last;
 
 	# A damaged length must not pass for part of a record, and so clear the mark.
 	$database->wait_for_log($victim,

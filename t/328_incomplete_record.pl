@@ -39,7 +39,7 @@ sub commits_again
 {
 	my ($about) = @_;
 
-	is(primary_among(@nodes), $primary, $about);
+	is(eval { primary_among(@nodes) } // $@, $primary, $about);
 	$primary->safe_psql('postgres', 'INSERT INTO t DEFAULT VALUES');
 	my $end = number($primary, 'pg_current_wal_flush_lsn()');
 	wait_until($_, "SELECT pg_last_wal_replay_lsn() - '0/0' >= $end")
