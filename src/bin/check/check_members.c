@@ -10,7 +10,6 @@
 #include "postgres_fe.h"
 
 #include "bin/check/check.h"
-#include "bin/cluster/nodes.h"
 #include "bin/cluster/view.h"
 
 /* ----------
@@ -87,7 +86,7 @@ ctl_check_members(CtlCheck *check, const CtlNode *told_by)
 	}
 
 	/* Without the roles, any other finding could be wrong. */
-	ctl_nodes_ask(check->ctl, told_by, &answer);
+	ctl_view_ask_nodes(check->ctl, told_by, &answer);
 	if (answer.state != CTL_ANSWERED)
 	{
 		ctl_check_add(check, SEVERITY_UNKNOWN, "node", CTL_NONE, CTL_NONE,

@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "bin/cluster/commands.h"
-#include "bin/cluster/nodes.h"
 #include "bin/cluster/print.h"
 #include "bin/output/json.h"
 #include "bin/output/table.h"
@@ -617,7 +616,7 @@ look_at_nodes(Ctl *ctl, FILE *file, int width)
 				  ctl_query_now_us() + ctl->limit_us, ctl_view_some_leads, NULL);
 	summary = ctl_view_judge(ctl->nodes, ctl->count);
 	if (summary.told_by)
-		ctl_nodes_ask(ctl, summary.told_by, &answer);
+		ctl_view_ask_nodes(ctl, summary.told_by, &answer);
 	rows = answer.state == CTL_ANSWERED ? answer.result : NULL;
 
 	if (ctl->json)

@@ -12,7 +12,6 @@
 #include "postgres_fe.h"
 
 #include "bin/cluster/extension.h"
-#include "bin/cluster/nodes.h"
 #include "bin/cluster/view.h"
 
 #define SECONDS(column) "'" column "', extract(epoch FROM " column ")"
@@ -173,7 +172,7 @@ ctl_view_ask_status(const CtlServers *servers, CtlNode *nodes, int count, int64 
 }
 
 void
-ctl_nodes_ask(const Ctl *ctl, const CtlNode *told_by, CtlNode *answer)
+ctl_view_ask_nodes(const Ctl *ctl, const CtlNode *told_by, CtlNode *answer)
 {
 	memset(answer, 0, sizeof(*answer));
 	answer->server = told_by->server;

@@ -8,7 +8,7 @@
 #ifndef CTL_VIEW_H
 #define CTL_VIEW_H
 
-#include "bin/cluster/query.h"
+#include "bin/ctl.h"
 
 /*
  * Two questions for a node's own view, each answered with one row.  The short
@@ -174,5 +174,25 @@ extern CtlPrimaries ctl_view_find_primaries(const CtlNode *nodes, int count);
 
 /* Does the node belong to the same cluster as who tells the leader? */
 extern bool ctl_view_same_cluster(const CtlNode *node, const CtlSummary *summary);
+
+/* Columns of the membership. */
+typedef enum CtlNodesColumn
+{
+	CTL_NODES_NODE_ID,
+	CTL_NODES_ADDRESS,
+	CTL_NODES_ROLE,
+	CTL_NODES_WANTED_ROLE,
+	CTL_NODES_IS_LEADER,		/* yes or nothing */
+	CTL_NODES_VERSION,
+	CTL_NODES_NOTE,
+	CTL_NODES_JSON
+} CtlNodesColumn;
+
+/*
+ * "told_by" has answered ctl_view_status_query, and keeps that answer.  "answer" gets a
+ * row for each node in the order of IDs, also from an older version; end it with
+ * ctl_query_end().
+ */
+extern void ctl_view_ask_nodes(const Ctl *ctl, const CtlNode *told_by, CtlNode *answer);
 
 #endif							/* CTL_VIEW_H */
