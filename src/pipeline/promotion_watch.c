@@ -14,10 +14,10 @@
 #include "compat.h"
 #include "config.h"
 #include "failover/stream/conninfo.h"
-#include "failover/data/other_nodes.h"
 #include "failover/commit/walsenders.h"
 #include "pipeline/promotion_watch.h"
 #include "report/diagnosis.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 #include "utils/backend_status.h"
 #include "utils/timestamp.h"
@@ -149,7 +149,7 @@ alone_refuses_standbys(const Drive *drive, uint64 now_ns)
 		if ((status.conditions & CONDITION_LOGS_IN) != 0)
 			admitted_elsewhere++;
 	}
-	return refused > 0 && refused + witnesses >= drive->view.quorum && admitted_elsewhere >= other_nodes_needed();
+	return refused > 0 && refused + witnesses >= drive->view.quorum && admitted_elsewhere >= members_confirmations_needed();
 }
 
 /* It has acknowledged no commit yet, so a successor needs nothing of its timeline. */

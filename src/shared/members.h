@@ -16,6 +16,7 @@
 
 #include "member_list.h"
 #include "shared/change_count.h"
+#include "shared/published_state.h"
 
 typedef struct SharedMembers
 {
@@ -36,6 +37,18 @@ extern const MemberList *members_current(void);
 extern uint64 members_changes(void);
 
 extern void members_publish(const MemberList *list);
+
+/* Is members_current() the membership of that view?  They are published one by one. */
+extern bool members_are_of_view(const RaftView *view);
+
+/* Is this node sure to be its cluster's only member? */
+extern bool members_is_alone(const RaftView *view);
+
+/* Is that another member with a copy of the database, whatever its role? */
+extern bool members_other_has_data(const PublishedState *published, int32 node_id);
+
+/* How many voters besides the primary must confirm a commit. */
+extern int	members_confirmations_needed(void);
 
 /* IDs from here on are unused. */
 static inline int

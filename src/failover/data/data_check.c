@@ -30,7 +30,6 @@
  *	those two, and		progress.c			the record of point 2
  *	the walreceiver		timelines.c			makes a timeline's number that of its term
  *	ticker, and others	position.c			the position that the core is told
- *						other_nodes.c		which other nodes have data
  *	startup process		tablespace_place.c	a tablespace whose location this host lacks
  *
  *-------------------------------------------------------------------------
@@ -45,7 +44,6 @@
 #include "failover/commit/walsenders.h"
 #include "failover/data/data_check.h"
 #include "failover/data/origin.h"
-#include "failover/data/other_nodes.h"
 #include "failover/data/position.h"
 #include "failover/data/progress.h"
 #include "failover/data/timelines.h"
@@ -54,6 +52,7 @@
 #include "process/marker_file.h"
 #include "raft/raft.h"
 #include "replication/walreceiver.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 
 /* What one look finds can be a moment of transition; what lasts so long is not. */
@@ -299,7 +298,7 @@ check_unclaimed(const PublishedState *published)
 		return is_cluster_new(published) ? DATA_SOUND : DATA_UNCHECKED;
 
 	/* pg_leader_init() has made the cluster from this data. */
-	if (view->stamp.version != 0 && !view->data_mark.is_set && other_nodes_are_none(view))
+	if (view->stamp.version != 0 && !view->data_mark.is_set && members_is_alone(view))
 		return DATA_SOUND;
 
 	/* The operator may yet accept it, by that or pg_leader_forget_state(). */
@@ -320,7 +319,7 @@ check_unclaimed(const PublishedState *published)
 static DataVerdict
 check_foreign(const PublishedState *published)
 {
-	if (other_nodes_are_none(&published->raft))
+	if (members_is_alone(&published->raft))
 		return DATA_SOUND;
 	if (published->raft.standing >= RAFT_MEMBER || published->raft.max_promise_ns != 0)
 		return DATA_FOREIGN;
@@ -368,10 +367,10 @@ check_at_start(const PublishedState *published)
 	const RaftView *view = &published->raft;
 	Origin		origin = present_origin();
 	DataVerdict verdict = DATA_SOUND;
-	bool		is_alone = other_nodes_are_none(view);
+	bool		is_alone = members_is_alone(view);
 
 	/* The view may show a mark that is not durable. */
-	if (view->storage_failed || !other_nodes_are_known(view) || check_owner(published) != DATA_SOUND)
+	if (view->storage_failed || !members_are_of_view(view) || check_owner(published) != DATA_SOUND)
 		return DATA_UNCHECKED;
 	if (origin == ORIGIN_UNCLAIMED)
 		verdict = check_unclaimed(published);

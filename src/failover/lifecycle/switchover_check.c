@@ -13,7 +13,6 @@
 #include "clock.h"
 #include "config.h"
 #include "failover/settings/configuration.h"
-#include "failover/data/other_nodes.h"
 #include "failover/wal/wal_end.h"
 #include "failover/commit/walsenders.h"
 #include "failover/lifecycle/checkpoint.h"
@@ -21,6 +20,7 @@
 #include "failover/lifecycle/sessions.h"
 #include "failover/lifecycle/switchover_check.h"
 #include "report/diagnosis.h"
+#include "shared/members.h"
 
 /* For a stage that should take no time, and for one that may have much to do. */
 #define SHORT_LIMIT_NS		(10 * CLOCK_NS_PER_S)
@@ -159,7 +159,7 @@ others_can_elect(const PublishedState *published)
 bool
 switchover_check_others_suffice(const PublishedState *published, int32 successor)
 {
-	int			needed = Min(other_nodes_needed(), membership_least_voters(&members_current()->membership) - 1);
+	int			needed = Min(members_confirmations_needed(), membership_least_voters(&members_current()->membership) - 1);
 	int			standbys = 0;
 
 	for (int32 id = 0; id < members_count(); id++)
@@ -186,7 +186,7 @@ can_follow(const Turn *turn, int32 id)
 static int
 count_missing_standbys(const Turn *turn, bool must_keep_up)
 {
-	int			missing = other_nodes_needed();
+	int			missing = members_confirmations_needed();
 
 	for (int32 id = 0; id < members_count(); id++)
 		missing -= can_follow(turn, id) && (!must_keep_up || lags[id].keeps_up);

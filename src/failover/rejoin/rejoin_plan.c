@@ -16,11 +16,11 @@
 #include "access/xlogrecovery.h"
 #include "common/server_files.h"
 #include "config.h"
-#include "failover/data/other_nodes.h"
 #include "failover/data/timelines.h"
 #include "failover/rejoin/rejoin_plan.h"
 #include "failover/wal/rejoin_history.h"
 #include "process/marker_file.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 
@@ -266,7 +266,7 @@ rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term)
 		plan.bound = published->raft.data_mark.bound;
 		for (int i = 0; i < members_count(); i++)
 		{
-			if (i != config_node_id && !other_node_has_data(published, i))
+			if (i != config_node_id && !members_other_has_data(published, i))
 				plan.ports[i] = REJOIN_NO_SOURCE;
 			else if (published->peers[i].advertised_port != 0 || plan.ports[i] == REJOIN_NO_SOURCE)
 				plan.ports[i] = published->peers[i].advertised_port;

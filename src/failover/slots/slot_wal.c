@@ -22,7 +22,6 @@
 #include "clock.h"
 #include "config.h"
 #include "failover/archive/archive_restore.h"
-#include "failover/data/other_nodes.h"
 #include "failover/rejoin/rejoin_checks.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
@@ -32,6 +31,7 @@
 #include "process/job.h"
 #include "replication/slot.h"
 #include "report/diagnosis.h"
+#include "shared/members.h"
 #include "storage/fd.h"
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
@@ -550,7 +550,7 @@ can_be_source(const Turn *turn, int32 id)
 {
 	const RaftPeerView *peer = &turn->published.peers[id];
 
-	return other_node_has_data(&turn->published, id) && !peer->is_other_database &&
+	return members_other_has_data(&turn->published, id) && !peer->is_other_database &&
 		(peer->data_state == RAFT_DATA_STANDBY || peer->data_state == RAFT_DATA_PRIMARY) &&
 		diagnosis_reachable(&turn->published.raft, peer, turn->now_ns) &&
 		(peer_status_read(STATUS_TABLE, id).conditions & CONDITION_STOPPING) == 0;

@@ -19,13 +19,13 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "config.h"
-#include "failover/data/other_nodes.h"
 #include "failover/lifecycle/shutdown.h"
 #include "failover/lifecycle/turn.h"
 #include "failover/stream/peer_login.h"
 #include "failover/stream/peer_probe.h"
 #include "process/job.h"
 #include "report/diagnosis.h"
+#include "shared/members.h"
 #include "utils/guc.h"
 #include "utils/timestamp.h"
 
@@ -278,7 +278,7 @@ accepts_connections(int32 node_id, uint64 now_ns)
 	const RaftPeerView *view = &published.peers[node_id];
 	uint8		conditions = peer_status_read(STATUS_TABLE, node_id).conditions;
 
-	if (!other_node_has_data(&published, node_id) ||
+	if (!members_other_has_data(&published, node_id) ||
 		!diagnosis_reachable(&published.raft, view, now_ns) || view->differs || view->is_other_database)
 		return false;
 	if ((conditions & CONDITION_REPORTED) == 0)

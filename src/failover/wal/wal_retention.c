@@ -18,11 +18,11 @@
 #include "clock.h"
 #include "config.h"
 #include "failover/commit/walsenders.h"
-#include "failover/data/other_nodes.h"
 #include "failover/wal/wal_files.h"
 #include "failover/wal/wal_retention.h"
 #include "failover/wal/wal_slot.h"
 #include "shared/lifecycle.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 #include "storage/lwlock.h"
@@ -186,7 +186,7 @@ update_members(const Wal *wal)
 	{
 		Member	   *member = &members[id];
 
-		if (!other_node_has_data(published, id))
+		if (!members_other_has_data(published, id))
 		{
 			memset(member, 0, sizeof(*member));
 			continue;
