@@ -19,7 +19,7 @@
 #include "failover/archive/archive_restore.h"
 #include "failover/rejoin/rejoin_counts.h"
 #include "failover/slots/slot_table.h"
-#include "failover/wal/wal_slot.h"
+#include "failover/wal/wal_retention.h"
 #include "http/documents.h"
 #include "http/metrics.h"
 #include "replication/slot.h"

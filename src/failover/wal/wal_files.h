@@ -8,8 +8,8 @@
  * The files of this folder see to that:
  *
  * wal_retention.h  The failover worker decides once a second from where on WAL is kept, and
- *                  moves a replication slot there (wal_slot.h).  wal_files_room() limits
- *                  that, and all else that takes room for WAL.
+ *                  moves a replication slot there.  wal_files_room() limits that, and
+ *                  all else that takes room for WAL.
  * wal_fetch.h      A segment that is missing all the same is fetched from another member or
  *                  from the archive: by the walreceiver if replay needs it, and by a child
  *                  of the failover worker if the archive or a slot does.

@@ -18,9 +18,10 @@
 #include "clock.h"
 #include "config.h"
 #include "failover/commit/walsenders.h"
+#include "failover/slots/slot_table.h"
 #include "failover/wal/wal_files.h"
 #include "failover/wal/wal_retention.h"
-#include "failover/wal/wal_slot.h"
+#include "replication/slot.h"
 #include "shared/lifecycle.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
@@ -299,6 +300,104 @@ report_members(const Wal *wal, XLogSegNo first)
 }
 
 /* ----------
+ * The slot
+ * ----------
+ */
+
+static void
+create_slot(void *argument)
+{
+	/* pg_basebackup needs one, also for a clone. */
+	if (slot_table_count_free() < 2)
+		ereport(ERROR,
+				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+				 errmsg("fewer than two replication slots are free"),
+				 errhint("Increase max_replication_slots.")));
+	slot_table_create_unowned(WAL_SLOT_NAME);
+}
+
+/*
+ * False if the slot is missing.  The checkpointer invalidates one that holds too much,
+ * and remains its owner, so it could not be dropped.  It is made valid again instead.
+ */
+static bool
+move_slot(XLogRecPtr position)
+{
+	ReplicationSlot *slot;
+
+	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
+	slot = SearchNamedReplicationSlot(WAL_SLOT_NAME, false);
+
+	/* A user's slot of that name is left alone. */
+	if (slot != NULL && (slot->data.persistency != RS_TEMPORARY || SlotIsLogical(slot)))
+		slot = NULL;
+	if (slot != NULL)
+	{
+		SpinLockAcquire(&slot->mutex);
+#if PG_VERSION_NUM >= 160000
+		if (slot->data.invalidated != RS_INVAL_NONE)
+			slot->active_pid = 0;
+		slot->data.invalidated = RS_INVAL_NONE;
+#else
+		if (!XLogRecPtrIsInvalid(slot->data.invalidated_at))
+			slot->active_pid = 0;
+		slot->data.invalidated_at = InvalidXLogRecPtr;
+#endif
+#if PG_VERSION_NUM >= 170000
+		slot->inactive_since = 0;	/* for idle_replication_slot_timeout */
+#endif
+		slot->data.restart_lsn = position;
+		SpinLockRelease(&slot->mutex);
+	}
+	LWLockRelease(ReplicationSlotControlLock);
+	if (slot != NULL)
+		ReplicationSlotsComputeRequiredLSN();
+	return slot != NULL;
+}
+
+static void
+drop_slot(void *argument)
+{
+	if (move_slot(InvalidXLogRecPtr))
+		ReplicationSlotDrop(WAL_SLOT_NAME, true);
+}
+
+/* Neither a full disk nor a lack of slots may end the worker, which failovers need. */
+static bool
+attempt(void (*action) (void *argument), const char *verb)
+{
+	static bool has_failed_before = false;
+	const ErrorData *error = slot_table_attempt(action, NULL);
+
+	if (error != NULL && !has_failed_before)
+		ereport(WARNING,
+				(errmsg("could not %s replication slot \"%s\": %s", verb, WAL_SLOT_NAME, error->message),
+				 errdetail("The slot keeps WAL for the other nodes and for the archive."),
+				 error->hint != NULL ? errhint("%s", error->hint) : 0));
+	has_failed_before = error != NULL;
+	return error == NULL;
+}
+
+/*
+ * Once replay has begun: keep the WAL from this position on, which may be below the
+ * last one.  InvalidXLogRecPtr drops the slot.  Returns false if the slot could not be
+ * created or dropped; the first failure in a row is logged.
+ */
+static bool
+set_slot(XLogRecPtr position)
+{
+	/* Without slots, nobody else sets what checkpoints keep for them. */
+	if (max_replication_slots == 0)
+	{
+		XLogSetReplicationSlotMinimumLSN(position);
+		return true;
+	}
+	if (XLogRecPtrIsInvalid(position))
+		return attempt(drop_slot, "drop");
+	return move_slot(position) || (attempt(create_slot, "create") && move_slot(position));
+}
+
+/* ----------
  * Each look
  * ----------
  */
@@ -324,11 +423,11 @@ keep_wal(bool is_primary)
 		first = Min(first, wal.by_member_limit);
 	first_allowed = Max(wal.by_space, wal.by_slot_limit);
 	if (first == NO_SEGMENT)
-		(void) wal_slot_set(InvalidXLogRecPtr);
+		(void) set_slot(InvalidXLogRecPtr);
 	else
 	{
 		first = Max(Min(first, wal.last), Max(first_allowed, wal.oldest));
-		if (!wal_slot_set(first * wal_segment_size))
+		if (!set_slot(first * wal_segment_size))
 			note = "It keeps no WAL for other nodes beyond wal_keep_size, because it has no replication slot: the server log says why.";
 		else if (is_for_members && is_primary)
 			note = report_members(&wal, first);

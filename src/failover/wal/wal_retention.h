@@ -22,6 +22,12 @@
 
 #include "access/xlogdefs.h"
 
+/*
+ * The replication slot that keeps the WAL.  Nobody streams through it.  It is temporary,
+ * so it is gone after a restart, and never outlasts pg_leader.
+ */
+#define WAL_SLOT_NAME		"pg_leader"
+
 /* In each turn.  Returns when to call it again, in ms. */
 extern long wal_retention_watch(void);
 
