@@ -16,15 +16,15 @@
 #include "storage/fd.h"
 
 bool
-marker_file_read(const char *path, Note *note)
+marker_file_read(const char *path, Marker *marker)
 {
-	char		text[NOTE_MAX_LENGTH] = "";
+	char		text[MARKER_MAX_LENGTH] = "";
 	char	   *rest;
 	int			fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
 	FileIdentity noted;
 	FileIdentity found;
 
-	memset(note, 0, sizeof(*note));
+	memset(marker, 0, sizeof(*marker));
 	if (fd < 0 && errno == ENOENT)
 		return false;
 	if (fd < 0 || read(fd, text, sizeof(text) - 1) < 0 || !file_identity_read(fd, &found))
@@ -33,13 +33,13 @@ marker_file_read(const char *path, Note *note)
 				 errmsg("could not read file \"%s\": %m", path)));
 	CloseTransientFile(fd);
 
-	note->number = strtou64(text, &rest, 10);
+	marker->number = strtou64(text, &rest, 10);
 	noted.inode = strtou64(rest, &rest, 10);
 	noted.birth_ns = strtou64(rest, &rest, 10);
-	note->rest_offset = (int) (rest - text);
+	marker->rest_offset = (int) (rest - text);
 	rest[strcspn(rest, "\n")] = '\0';
-	strlcpy(note->rest, rest, sizeof(note->rest));
-	note->is_copy = file_identity_differs(&noted, &found);
+	strlcpy(marker->rest, rest, sizeof(marker->rest));
+	marker->is_copy = file_identity_differs(&noted, &found);
 	return true;
 }
 
@@ -57,7 +57,7 @@ marker_file_write(const char *path, uint64 number, const char *rest)
 	}
 	if (failed == NULL)
 	{
-		char		text[NOTE_MAX_LENGTH];
+		char		text[MARKER_MAX_LENGTH];
 
 		snprintf(text, sizeof(text), UINT64_FORMAT " " UINT64_FORMAT " " UINT64_FORMAT "%s\n",
 				 number, identity.inode, identity.birth_ns, rest);
@@ -72,16 +72,16 @@ marker_file_write(const char *path, uint64 number, const char *rest)
 void
 marker_file_update(const char *path, const char *rest)
 {
-	Note		note;
-	char		text[NOTE_MAX_LENGTH];
+	Marker		marker;
+	char		text[MARKER_MAX_LENGTH];
 	int			length = snprintf(text, sizeof(text), "%s\n", rest);
 	int			fd;
 
-	(void) marker_file_read(path, &note);
+	(void) marker_file_read(path, &marker);
 	fd = OpenTransientFile(path, O_WRONLY | PG_BINARY);
 	if (fd >= 0)
 		errno = ENOSPC;			/* for a short write */
-	if (fd < 0 || pwrite(fd, text, length, note.rest_offset) != length ||
+	if (fd < 0 || pwrite(fd, text, length, marker.rest_offset) != length ||
 		pg_fsync(fd) != 0 || CloseTransientFile(fd) != 0)
 		ereport(ERROR,
 				(errcode_for_file_access(),

@@ -12,18 +12,18 @@
 #ifndef PG_LEADER_MARKER_FILE_H
 #define PG_LEADER_MARKER_FILE_H
 
-#define NOTE_MAX_LENGTH		2048
+#define MARKER_MAX_LENGTH		2048
 
-typedef struct Note
+typedef struct Marker
 {
 	uint64		number;
 	bool		is_copy;
 	int			rest_offset;
-	char		rest[NOTE_MAX_LENGTH];
-} Note;
+	char		rest[MARKER_MAX_LENGTH];
+} Marker;
 
 /* False: there is no such file.  ereport(ERROR)s if it cannot be read. */
-extern bool marker_file_read(const char *path, Note *note);
+extern bool marker_file_read(const char *path, Marker *marker);
 
 /* Durably, and whole: a new file takes the old one's place.  Or ereport(ERROR)s. */
 extern void marker_file_write(const char *path, uint64 number, const char *rest);

@@ -99,8 +99,8 @@ is_stored_member(const RaftView *view)
 static DataOwner
 data_owner_judge(const RaftView *view)
 {
-	Note		of_state;
-	Note		of_data;
+	Marker		of_state;
+	Marker		of_data;
 
 	if (!is_stored_member(view) || !marker_file_read(state_note_path(), &of_state) ||
 		of_state.number != view->cluster_id)
@@ -115,9 +115,9 @@ data_owner_judge(const RaftView *view)
 static void
 renew_note(const char *path, uint64 cluster_id, const char *rest)
 {
-	Note		note;
+	Marker		marker;
 
-	if (!marker_file_read(path, &note) || note.is_copy || note.number != cluster_id || strcmp(note.rest, rest) != 0)
+	if (!marker_file_read(path, &marker) || marker.is_copy || marker.number != cluster_id || strcmp(marker.rest, rest) != 0)
 		marker_file_write(path, cluster_id, rest);
 }
 

@@ -38,12 +38,12 @@
 static bool
 read_record(OriginRecord *record)
 {
-	Note		note;
+	Marker		marker;
 
-	(void) marker_file_read(TIMELINE_FILE, &note);
-	record->joined = (TimeLineID) note.number;
-	origin_parse(note.rest, record);
-	return note.is_copy;
+	(void) marker_file_read(TIMELINE_FILE, &marker);
+	record->joined = (TimeLineID) marker.number;
+	origin_parse(marker.rest, record);
+	return marker.is_copy;
 }
 
 /* In place if possible, so that a server with a full disk can still restart. */

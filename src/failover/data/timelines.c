@@ -35,20 +35,20 @@
 TimeLineID
 timelines_joined(void)
 {
-	Note		note;
+	Marker		marker;
 
-	return marker_file_read(TIMELINE_FILE, &note) ? (TimeLineID) note.number : 0;
+	return marker_file_read(TIMELINE_FILE, &marker) ? (TimeLineID) marker.number : 0;
 }
 
 /* The rest of the line is origin.c's. */
 void
 timelines_join(TimeLineID timeline)
 {
-	Note		note;
+	Marker		marker;
 
-	(void) marker_file_read(TIMELINE_FILE, &note);
-	if (timeline > note.number)
-		marker_file_write(TIMELINE_FILE, timeline, note.rest);
+	(void) marker_file_read(TIMELINE_FILE, &marker);
+	if (timeline > marker.number)
+		marker_file_write(TIMELINE_FILE, timeline, marker.rest);
 }
 
 /* The timeline to which a file of pg_wal belongs; 0: to none. */

@@ -25,7 +25,7 @@
 #include "storage/fd.h"
 
 #define PLAN_FORMAT			1
-#define PLAN_MAX_LENGTH		(NOTE_MAX_LENGTH - 128)
+#define PLAN_MAX_LENGTH		(MARKER_MAX_LENGTH - 128)
 
 /*
  * Each round restarts the server, and may cost the primary checkpoints.  So the pause
@@ -42,13 +42,13 @@
 bool
 rejoin_plan_read(RejoinPlan *plan)
 {
-	Note		note;
-	char	   *rest = note.rest;
+	Marker		marker;
+	char	   *rest = marker.rest;
 
 	memset(plan, 0, sizeof(*plan));
-	if (!marker_file_read(REJOIN_PLAN_FILE, &note))
+	if (!marker_file_read(REJOIN_PLAN_FILE, &marker))
 		return false;
-	if (note.number != PLAN_FORMAT)
+	if (marker.number != PLAN_FORMAT)
 		ereport(ERROR,
 				(errcode(ERRCODE_DATA_CORRUPTED),
 				 errmsg("file \"%s\" was written by another version of pg_leader", REJOIN_PLAN_FILE)));
@@ -71,7 +71,7 @@ rejoin_plan_read(RejoinPlan *plan)
 	plan->failed_s = (int64) strtou64(rest, &rest, 10);
 	plan->timeouts = (int) strtol(rest, &rest, 10);
 	strlcpy(plan->failure, rest + strspn(rest, " "), sizeof(plan->failure));
-	if (note.is_copy)
+	if (marker.is_copy)
 		return false;
 	if (plan->step < STEP_REWIND || plan->step > STEP_FAILED)
 		ereport(ERROR,

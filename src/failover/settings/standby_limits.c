@@ -118,14 +118,14 @@ forget_announced(void)
 static void
 recall_announced(const ControlFileData *control)
 {
-	Note		note;
-	char	   *place = note.rest;
+	Marker		marker;
+	char	   *place = marker.rest;
 	bool		needs_file = false;
 	char	   *text = "";
 
 	if (control->state == DB_SHUTDOWNED || control->state == DB_SHUTDOWNING || control->state == DB_IN_PRODUCTION ||
-		!marker_file_read(LIMITS_FILE, &note) || note.is_copy || note.number != LIMITS_FORMAT)
-		note.rest[0] = '\0';
+		!marker_file_read(LIMITS_FILE, &marker) || marker.is_copy || marker.number != LIMITS_FORMAT)
+		marker.rest[0] = '\0';
 	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
 	{
 		int			noted = (int) strtol(place, &place, 10);
@@ -136,7 +136,7 @@ recall_announced(const ControlFileData *control)
 	}
 	if (!needs_file)
 		forget_announced();
-	else if (strcmp(text, note.rest) != 0)
+	else if (strcmp(text, marker.rest) != 0)
 		marker_file_write(LIMITS_FILE, LIMITS_FORMAT, text);
 }
 

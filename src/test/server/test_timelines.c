@@ -175,9 +175,9 @@ join_next(void)
 static bool
 is_copy(void)
 {
-	Note		note;
+	Marker		marker;
 
-	return marker_file_read(TIMELINE_FILE, &note) && note.is_copy;
+	return marker_file_read(TIMELINE_FILE, &marker) && marker.is_copy;
 }
 
 static void
@@ -238,15 +238,15 @@ test_copied_data_is_found_out(void **state)
 static void
 test_rest_of_the_line_is_kept(void **state)
 {
-	Note		note;
+	Marker		marker;
 
 	timelines_join(5);
 	marker_file_update(TIMELINE_FILE, " 1 2");
 	assert_false(is_copy());
 	timelines_join(6);
-	assert_true(marker_file_read(TIMELINE_FILE, &note));
-	assert_int_equal(note.number, 6);
-	assert_string_equal(note.rest, " 1 2");
+	assert_true(marker_file_read(TIMELINE_FILE, &marker));
+	assert_int_equal(marker.number, 6);
+	assert_string_equal(marker.rest, " 1 2");
 }
 
 /* The data directory itself has moved, within its file system. */
