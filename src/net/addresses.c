@@ -667,7 +667,7 @@ addresses_advance(uint64 now_ns, bool is_running)
 }
 
 uint64
-addresses_next_deadline(uint64 now_ns)
+addresses_next_deadline(void)
 {
 	uint64		deadline_ns = host_names_next_deadline();
 

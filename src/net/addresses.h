@@ -46,7 +46,7 @@ extern bool addresses_ready(void);
 extern bool addresses_can_listen(uint64 now_ns);
 
 /* When to call addresses_advance() again. */
-extern uint64 addresses_next_deadline(uint64 now_ns);
+extern uint64 addresses_next_deadline(void);
 
 /* Or as soon as this is readable; PGINVALID_SOCKET: nothing is awaited. */
 extern pgsocket addresses_socket(void);

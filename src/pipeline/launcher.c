@@ -477,7 +477,7 @@ advance_hook_runner(uint64 now_ns)
 static uint64
 next_deadline(uint64 now_ns)
 {
-	uint64		deadline_ns = addresses_next_deadline(now_ns);
+	uint64		deadline_ns = addresses_next_deadline();
 
 	if (phase == PHASE_ORPHANED)
 		deadline_ns = Min(deadline_ns, now_ns + RETRY_INTERVAL_NS);

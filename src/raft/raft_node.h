@@ -334,9 +334,6 @@ extern void control_reconfigure(RaftNode *node, const RaftTimings *timings);
 
 /* timings.c */
 
-/* The greatest smoothed round trip to any peer; 0: none measured. */
-extern uint64_t timings_round_trip_ns(const RaftNode *node);
-
 /* The step between two ranks (docs/correctness.md, "Successors"). */
 extern uint64_t timings_delta_ns(const RaftNode *node);
 extern uint64_t timings_delta_cap_ns(const RaftNode *node);

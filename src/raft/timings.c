@@ -82,8 +82,9 @@ is_recent(const RaftNode *node, const RaftPeer *peer)
 	return peer->last_heard_ns + 3 * RAFT_PROBE_INTERVAL_NS >= node->now_ns;
 }
 
-uint64_t
-timings_round_trip_ns(const RaftNode *node)
+/* The greatest smoothed round trip to any peer; 0: none measured. */
+static uint64_t
+longest_round_trip_ns(const RaftNode *node)
 {
 	uint64_t	greatest = 0;
 	int32_t		i;
@@ -141,7 +142,7 @@ timings_delta_ns(const RaftNode *node)
 uint64_t
 timings_resend_interval_ns(const RaftNode *node)
 {
-	uint64_t	interval = 2 * timings_round_trip_ns(node);
+	uint64_t	interval = 2 * longest_round_trip_ns(node);
 	uint64_t	cap = node->config.timings.election_timeout_min_ns / 10;
 
 	if (interval < RAFT_RESEND_MIN_NS)

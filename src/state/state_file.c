@@ -869,9 +869,3 @@ state_file_reserve(StateFile *file)
 		return 0;
 	return member_file_reserve(file->directory_fd, 1 - file->place.number) ? 0 : errno;
 }
-
-const char *
-state_file_path(const StateFile *file)
-{
-	return file->path;
-}

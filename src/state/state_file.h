@@ -104,7 +104,4 @@ extern int	state_file_reserve(StateFile *file);
 /* Does the directory still hold this very file?  Cheap; no I/O but stat(). */
 extern bool state_file_in_place(const StateFile *file);
 
-/* The file's path, for messages. */
-extern const char *state_file_path(const StateFile *file);
-
 #endif							/* PG_LEADER_STATE_FILE_H */

@@ -107,7 +107,7 @@ has_certificate(const CtlPrimary *primary)
 }
 
 void
-ctl_inherit_server_settings(const CtlPrimary *primary, const CtlLocal *local, CtlEditor *editor)
+ctl_inherit_server_settings(const CtlPrimary *primary, CtlEditor *editor)
 {
 	static const char *const of_certificate[] = {"ssl", "ssl_cert_file", "ssl_key_file", NULL};
 	bool		uses_tls = ctl_primary_get(primary, "setting", "ssl") && pg_strcasecmp(ctl_primary_get(primary, "setting", "ssl"), "off") != 0;

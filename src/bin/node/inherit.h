@@ -16,7 +16,7 @@
 extern void ctl_inherit_cluster_settings(const CtlPrimary *primary, CtlEditor *editor);
 
 /* For a clone: all others that do not describe the source's host. */
-extern void ctl_inherit_server_settings(const CtlPrimary *primary, const CtlLocal *local, CtlEditor *editor);
+extern void ctl_inherit_server_settings(const CtlPrimary *primary, CtlEditor *editor);
 
 /* For a clone: pg_hba.conf and pg_ident.conf. */
 extern void ctl_inherit_files(const CtlPrimary *primary, const CtlLocal *local, bool dry_run);

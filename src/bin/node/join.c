@@ -300,7 +300,7 @@ plan_settings(const Join *join)
 	if (join->superuser && join->data == DATA_STANDBY)
 		ctl_setup_keep_command_line(editor, join->superuser);
 	if (is_clone(join))
-		ctl_inherit_server_settings(join->primary, setup->local, editor);
+		ctl_inherit_server_settings(join->primary, editor);
 	ctl_inherit_cluster_settings(join->primary, editor);
 	ctl_patroni_configure(setup->local, editor);
 	ctl_setup_configure(setup, editor);

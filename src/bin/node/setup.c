@@ -118,8 +118,9 @@ ctl_setup_configured_port(const CtlLocal *local)
 	return port;
 }
 
-const char *
-ctl_setup_given(const CtlSetup *setup, const char *name)
+/* The value that --set gives it, or NULL. */
+static const char *
+given_setting(const CtlSetup *setup, const char *name)
 {
 	const char *value = NULL;
 
@@ -135,7 +136,7 @@ ctl_setup_given(const CtlSetup *setup, const char *name)
 void
 ctl_setup_check_cluster_name(const CtlSetup *setup, const char *settled)
 {
-	const char *name = ctl_setup_given(setup, "pg_leader.cluster_name");
+	const char *name = given_setting(setup, "pg_leader.cluster_name");
 
 	if (!name)
 		return;
@@ -151,7 +152,7 @@ void
 ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 {
 	const CtlLocalOptions *options = setup->options;
-	const char *given_port = ctl_setup_given(setup, "port");
+	const char *given_port = given_setting(setup, "port");
 	int			present_port = ctl_local_port(setup->local);
 
 	setup->host = ctl_address_split(options->address ? options->address : default_host, &setup->udp_port);
@@ -164,7 +165,7 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 		setup->udp_port = setup->pg_port % PG_UINT16_MAX + 1;
 
 	/* Behind address translation, a node listens at another address. */
-	if (!ctl_address_is_local(setup->host) && !ctl_setup_given(setup, "pg_leader.listen_addresses") &&
+	if (!ctl_address_is_local(setup->host) && !given_setting(setup, "pg_leader.listen_addresses") &&
 		!ctl_editor_get(ctl_local_editor(setup->local), "pg_leader.listen_addresses", NULL))
 		ctl_fail(NULL, "Name an address of this host with --address.", "\"%s\" is not an address of this host", setup->host);
 	if (setup->pg_port != present_port || !ctl_local_is_running(setup->local))
@@ -301,7 +302,7 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
 		ctl_editor_set(editor, pnstrdup(cell->val, strcspn(cell->val, "=")), strchr(cell->val, '=') + 1);
 	configure_network(setup, editor);
-	if (!was_preloaded && !ctl_setup_given(setup, "max_worker_processes"))
+	if (!was_preloaded && !given_setting(setup, "max_worker_processes"))
 		set_number(editor, "max_worker_processes",
 				   own_workers + Max(workers, OTHER_WORKERS + ctl_editor_get_integer(editor, "max_parallel_workers", DEFAULT_WORKERS)));
 	ctl_editor_set(editor, "shared_preload_libraries", ctl_editor_libraries(editor, true));
@@ -507,7 +508,7 @@ inherit_http_port(const CtlSetup *setup, const CtlPrimary *primary, const char *
 void
 ctl_setup_choose_http(CtlSetup *setup, const CtlPrimary *primary)
 {
-	const char *given = setup->options->http_address ? setup->options->http_address : ctl_setup_given(setup, HTTP_SETTING);
+	const char *given = setup->options->http_address ? setup->options->http_address : given_setting(setup, HTTP_SETTING);
 	const char *value = given;
 	bool		is_inherited;
 	const char *host;

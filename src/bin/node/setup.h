@@ -44,9 +44,6 @@ extern int	ctl_setup_configured_id(const CtlLocal *local);
 /* Its UDP port by the configuration; 0: none. */
 extern int	ctl_setup_configured_port(const CtlLocal *local);
 
-/* The value that --set gives it, or NULL. */
-extern const char *ctl_setup_given(const CtlSetup *setup, const char *name);
-
 /*
  * Fails if --set gives pg_leader.cluster_name a value that the server would refuse, or
  * another than "settled", the name of the node's cluster.  NULL: there is none yet.

@@ -159,8 +159,12 @@ stream_source_await(StreamSource *source, bool is_idle)
 	ConditionVariableCancelSleep();
 }
 
-void
-stream_source_await_other(int32 node_id, uint64 last_term)
+/*
+ * Wait, idle, until a node other than that one is to be followed, or that one
+ * in a term after "last_term".
+ */
+static void
+await_other(int32 node_id, uint64 last_term)
 {
 	StreamSource source;
 
@@ -221,7 +225,7 @@ need_rejoin(RejoinNeed need)
 static void
 await_other_leader(int32 sender, uint64 last_term)
 {
-	stream_source_await_other(sender, last_term);
+	await_other(sender, last_term);
 	ereport(ERROR,
 			(errcode(ERRCODE_CONNECTION_FAILURE),
 			 errmsg("node %d is no longer the leader", sender)));

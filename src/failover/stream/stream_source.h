@@ -35,12 +35,6 @@ extern void stream_source_await(StreamSource *source, bool is_idle);
 extern void stream_source_note_attempt(const StreamSource *source, bool has_connected);
 
 /*
- * Wait, idle, until a node other than that one is to be followed, or that one
- * in a term after "last_term".
- */
-extern void stream_source_await_other(int32 node_id, uint64 last_term);
-
-/*
  * The user's connection string, palloc'd, but to that source, to which this node
  * says who it is.
  */

@@ -45,7 +45,6 @@ test_birth(void **state)
 	assert_int_equal(stat_buf.st_mode & 07777, 0600);
 	assert_int_equal(lstat(DIRECTORY, &stat_buf), 0);
 	assert_int_equal(stat_buf.st_mode & 07777, 0700);
-	assert_string_equal(state_file_path(file), STATE_PATH);
 
 	/* Declared new for a second time: the file counts. */
 	crash();
