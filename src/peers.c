@@ -617,3 +617,9 @@ peers_format_address(const PeerAddress *address, char *buffer, size_t size)
 		snprintf(buffer, size, "%s:%s", host, service);
 	return buffer;
 }
+
+char *
+peers_format_name(const PeerName *name)
+{
+	return psprintf(strchr(name->host, ':') != NULL ? "[%s]:%d" : "%s:%d", name->host, name->port);
+}

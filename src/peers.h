@@ -94,4 +94,7 @@ extern void peers_set_port(PeerAddress *address, uint16 port);
 extern const char *peers_format_address(const PeerAddress *address,
 										char *buffer, size_t size);
 
+/* As peers_parse_one() reads it; palloc'd. */
+extern char *peers_format_name(const PeerName *name);
+
 #endif							/* PG_LEADER_PEERS_H */

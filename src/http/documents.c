@@ -333,7 +333,7 @@ add_api_url(StringInfo out, int id, const MemberStatus *member)
 	if (!is_at_own_host)
 		name = config_http_name;
 	name.port = config_http_name.port;
-	json_add_text(out, "api_url", psprintf("http://%s/patroni", sql_address_format(&name)));
+	json_add_text(out, "api_url", psprintf("http://%s/patroni", peers_format_name(&name)));
 }
 
 static void

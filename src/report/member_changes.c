@@ -25,14 +25,6 @@ add(List **changes, const char *message, const char *detail)
 }
 
 static const char *
-address_of(const MemberList *list, int32 id)
-{
-	const PeerName *address = &list->addresses[id];
-
-	return psprintf(strchr(address->host, ':') != NULL ? "[%s]:%d" : "%s:%d", address->host, address->port);
-}
-
-static const char *
 describe_members(const MemberList *list)
 {
 	StringInfoData text;
@@ -44,7 +36,7 @@ describe_members(const MemberList *list)
 
 		if (role != RAFT_NODE_NONE)
 			appendStringInfo(&text, "%s %d at %s is a %s", text.len == 0 ? "Node" : ", node",
-							 id, address_of(list, id), membership_role_name(role));
+							 id, peers_format_name(&list->addresses[id]), membership_role_name(role));
 	}
 	appendStringInfoString(&text, list->membership.is_paused ? ".  Automatic failover is paused." : ".");
 	return text.data;
@@ -78,19 +70,19 @@ compare_member(List **changes, const MemberList *before, const MemberList *after
 	if (is->role == RAFT_NODE_NONE)
 	{
 		if (was->role != RAFT_NODE_NONE)
-			add(changes, psprintf("node %d at %s was removed from the cluster", id, address_of(before, id)),
+			add(changes, psprintf("node %d at %s was removed from the cluster", id, peers_format_name(&before->addresses[id])),
 				id == self ? "This node takes no part in elections unless it is added again." : NULL);
 		return;
 	}
 	if (was->role == RAFT_NODE_NONE)
 	{
-		add(changes, psprintf("node %d at %s was added as a %s", id, address_of(after, id), membership_role_name(is->role)),
+		add(changes, psprintf("node %d at %s was added as a %s", id, peers_format_name(&after->addresses[id]), membership_role_name(is->role)),
 			describe_role(&after->membership, id));
 		return;
 	}
 
 	if (was->address != is->address)
-		add(changes, psprintf("node %d was moved from %s to %s", id, address_of(before, id), address_of(after, id)), NULL);
+		add(changes, psprintf("node %d was moved from %s to %s", id, peers_format_name(&before->addresses[id]), peers_format_name(&after->addresses[id])), NULL);
 
 	/* A node is added before its incarnation is known. */
 	if (was->incarnation != is->incarnation && was->incarnation == 0 && was->role == RAFT_NODE_REPLICA)
@@ -116,7 +108,7 @@ member_changes(const MemberList *before, const MemberList *after, int32 self)
 
 	if (was->cluster_id != is->cluster_id && is->stamp.version == 1 && is->stamp.author == self)
 	{
-		add(&changes, psprintf("node %d at %s created a new cluster", self, address_of(after, self)),
+		add(&changes, psprintf("node %d at %s created a new cluster", self, peers_format_name(&after->addresses[self])),
 			was->count == 0 ? NULL : "It has left its former cluster, whose other nodes must join anew.");
 		return changes;
 	}

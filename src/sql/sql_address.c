@@ -62,18 +62,12 @@ sql_address_parse(const char *text, PeerName *address)
 				 errdetail("Other nodes cannot send to a wildcard address.")));
 }
 
-char *
-sql_address_format(const PeerName *address)
-{
-	return psprintf(strchr(address->host, ':') != NULL ? "[%s]:%d" : "%s:%d", address->host, address->port);
-}
-
 static void
 refuse(const PeerName *address, const char *detail, const char *hint)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-			 errmsg("cannot use node address \"%s\"", sql_address_format(address)),
+			 errmsg("cannot use node address \"%s\"", peers_format_name(address)),
 			 errdetail_internal("%s", detail),
 			 errhint("%s", hint)));
 }
@@ -114,7 +108,7 @@ check_own(const PeerName *address)
 static void
 check_beside(const PeerName *address, int32 other_id, const PeerName *other)
 {
-	const char *is_at = psprintf("Node %d is at \"%s\"", other_id, sql_address_format(other));
+	const char *is_at = psprintf("Node %d is at \"%s\"", other_id, peers_format_name(other));
 
 	if (address->port == other->port && is_same_host(address, other))
 		refuse(address, psprintf("Node %d has that address.", other_id),

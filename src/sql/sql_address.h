@@ -16,9 +16,6 @@
 /* ereport(ERROR)s unless the text is one "host:port". */
 extern void sql_address_parse(const char *text, PeerName *address);
 
-/* The reverse; palloc'd. */
-extern char *sql_address_format(const PeerName *address);
-
 /*
  * ereport(ERROR)s unless that node can have the address, beside the other nodes of the
  * list, which may be NULL.

@@ -96,7 +96,7 @@ static char *
 describe_purpose(const Change *change)
 {
 	const RaftRequest *request = &change->control.request;
-	const char *address = sql_address_format(&change->control.address);
+	const char *address = peers_format_name(&change->control.address);
 	const char *role = membership_role_name(request->role);
 
 	switch (request->kind)

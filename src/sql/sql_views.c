@@ -408,7 +408,7 @@ pg_leader_get_nodes(PG_FUNCTION_ARGS)
 		if (member->role == RAFT_NODE_NONE)
 			continue;
 		sql_row_add_int(&row, id);
-		sql_row_add_text(&row, sql_address_format(&list->addresses[id]));
+		sql_row_add_text(&row, peers_format_name(&list->addresses[id]));
 		sql_row_add_text(&row, membership_role_name(member->role));
 		sql_row_add_text(&row, membership_role_name(member->wanted));
 		sql_row_add_datum(&row, BoolGetDatum(id == config_node_id));

@@ -146,16 +146,6 @@ print_findings(const CtlCheck *check)
 /* --- JSON ----------------------------------------------------------------- */
 
 static void
-add_id(PQExpBuffer json, const char *key, int id)
-{
-	ctl_json_key(json, key);
-	if (id == CTL_NONE)
-		ctl_json_null(json);
-	else
-		ctl_json_number(json, id);
-}
-
-static void
 add_text(PQExpBuffer json, const char *key, const char *text)
 {
 	ctl_json_key(json, key);
@@ -185,8 +175,8 @@ print_json(const CtlCheck *check)
 		add_text(json, "check", finding->name);
 		add_text(json, "server", finding->server == CTL_NONE ? NULL :
 				 check->ctl->nodes[finding->server].server->name);
-		add_id(json, "node_id", node_of(check, finding));
-		add_id(json, "peer", finding->peer);
+		ctl_json_node_id(json, "node_id", node_of(check, finding));
+		ctl_json_node_id(json, "peer", finding->peer);
 		add_text(json, "finding", finding->text);
 		add_text(json, "remedy", finding->remedy);
 		appendPQExpBufferChar(json, '}');

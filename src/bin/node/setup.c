@@ -413,11 +413,7 @@ remove_state(const char *directory)
 {
 	static const char *const forgotten[] = {STATE_FILE_NAME "*", "member*", NULL};
 
-	for (char **name = ctl_directory_list(directory); *name; name++)
-	{
-		if (ctl_is_listed(*name, forgotten))
-			ctl_file_remove(ctl_path(directory, *name));
-	}
+	ctl_directory_remove_listed(directory, forgotten);
 }
 
 void

@@ -103,3 +103,13 @@ ctl_json_made(PQExpBuffer json, const char *made)
 	while (*made)
 		made = append_character(json, made);
 }
+
+void
+ctl_json_node_id(PQExpBuffer json, const char *key, int node_id)
+{
+	ctl_json_key(json, key);
+	if (node_id < 0)
+		ctl_json_null(json);
+	else
+		ctl_json_number(json, node_id);
+}

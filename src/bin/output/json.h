@@ -24,6 +24,9 @@ extern void ctl_json_number(PQExpBuffer json, int64 number);
 extern void ctl_json_bool(PQExpBuffer json, bool value);
 extern void ctl_json_null(PQExpBuffer json);
 
+/* A key with its value; a negative ID is written as null. */
+extern void ctl_json_node_id(PQExpBuffer json, const char *key, int node_id);
+
 /* What is JSON already, as an element of a list or as a value. */
 extern void ctl_json_made(PQExpBuffer json, const char *made);
 

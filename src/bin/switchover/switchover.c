@@ -700,16 +700,6 @@ clean_up(Switchover *run)
 /* --- the result ----------------------------------------------------------- */
 
 static void
-add_node_json(PQExpBuffer json, const char *key, int node_id)
-{
-	ctl_json_key(json, key);
-	if (node_id < 0)
-		ctl_json_null(json);
-	else
-		ctl_json_number(json, node_id);
-}
-
-static void
 tell(const Switchover *run)
 {
 	char		seconds[32] = "null";
@@ -732,9 +722,9 @@ tell(const Switchover *run)
 
 		ctl_json_open(json, '{');
 		ctl_print_verdict_json(json, "done", run->status);
-		add_node_json(json, "former_primary", run->former.node_id);
-		add_node_json(json, "successor", run->successor_id);
-		add_node_json(json, "primary", run->primary.node_id);
+		ctl_json_node_id(json, "former_primary", run->former.node_id);
+		ctl_json_node_id(json, "successor", run->successor_id);
+		ctl_json_node_id(json, "primary", run->primary.node_id);
 		ctl_json_key(json, "writes_stopped");
 		ctl_json_made(json, seconds);
 		ctl_json_key(json, "message");

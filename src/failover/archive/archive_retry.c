@@ -38,8 +38,6 @@
 #define STUCK_NS			(5 * CLOCK_NS_PER_S)
 #define TURN_NS				(10 * CLOCK_NS_PER_S)
 
-#define TIMELINE_DIGITS		8
-
 /* A file that the archiver has failed on. */
 typedef struct Refused
 {
@@ -76,15 +74,6 @@ find(const char *name)
 	while (file != NULL && strcmp(file->name, name) != 0)
 		file = file->next;
 	return file;
-}
-
-static TimeLineID
-timeline_of(const char *name)
-{
-	char		digits[TIMELINE_DIGITS + 1];
-
-	strlcpy(digits, name, sizeof(digits));
-	return (TimeLineID) strtoul(digits, NULL, 16);
 }
 
 /* The archiver would first finish the files that it has listed before. */
@@ -135,7 +124,7 @@ static void
 note_failure(const char *name, TimeLineID timeline)
 {
 	Refused    *file = find(name);
-	bool		is_own = timeline_of(name) >= timeline;
+	bool		is_own = wal_files_timeline_of(name) >= timeline;
 
 	if (!XLogArchiveIsReady(name))
 		return;
@@ -351,13 +340,13 @@ describe(const Refused *file)
 {
 	if (file->is_different && IsTLHistoryFileName(file->name))
 		return psprintf("The archive has another server's file \"%s\": move that server's files whose names begin with %08X out of the archive.",
-						file->name, timeline_of(file->name));
+						file->name, wal_files_timeline_of(file->name));
 	if (file->is_different)
 		return psprintf("The archive has a different file \"%s\": move it out of the archive.",
 						file->name);
 	if (file->is_own)
 		return psprintf("The archive refuses file \"%s\", and WAL waits behind it: if it has another server's file of that name, move the files whose names begin with %08X out of the archive.",
-						file->name, timeline_of(file->name));
+						file->name, wal_files_timeline_of(file->name));
 	if (clock_now_ns() - file->since_ns < STUCK_NS)
 		return NULL;
 	if (archive_restore_is_configured())
@@ -366,7 +355,7 @@ describe(const Refused *file)
 					 file->name);
 	if (IsTLHistoryFileName(file->name))
 		return psprintf("The archive refuses file \"%s\": if it has another server's file of that name, move the files whose names begin with %08X out of the archive; set restore_command to have it compared.",
-						file->name, timeline_of(file->name));
+						file->name, wal_files_timeline_of(file->name));
 	return psprintf("The archive refuses file \"%s\", and all nodes keep WAL for it: see whether the archive is full or down, or set restore_command, which shows whether it has that file already.",
 					file->name);
 }
@@ -385,7 +374,7 @@ archive_retry_step(TimeLineID timeline)
 	/* Some archives overwrite a history file, so a clash first shows here. */
 	if (stuck[0] != '\0' && clock_now_ns() - stuck_since_ns >= STUCK_NS)
 		return psprintf("The archive refuses file \"%s\", and WAL waits behind it: either the archive is down, or a restored copy has archived on this timeline; then move that copy's files whose names begin with %08X out of the archive.",
-						stuck, timeline_of(stuck));
+						stuck, wal_files_timeline_of(stuck));
 
 	/* The file that has failed first is the last of the list. */
 	for (const Refused *file = refused_files; file != NULL; file = file->next)

@@ -23,14 +23,12 @@
 #include "access/xlogarchive.h"
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
+#include "failover/wal/wal_files.h"
 #include "process/marker_file.h"
 #include "failover/wal/rejoin_history.h"
 #include "failover/data/timelines.h"
 #include "miscadmin.h"
 #include "storage/fd.h"
-
-/* Digits of a timeline at the beginning of a file's name in pg_wal. */
-#define TIMELINE_DIGITS		8
 
 TimeLineID
 timelines_joined(void)
@@ -55,13 +53,10 @@ timelines_join(TimeLineID timeline)
 static TimeLineID
 timeline_of_file(const char *name)
 {
-	char		digits[TIMELINE_DIGITS + 1];
-
 	if (!IsXLogFileName(name) && !IsPartialXLogFileName(name) &&
 		!IsTLHistoryFileName(name))
 		return 0;
-	strlcpy(digits, name, sizeof(digits));
-	return (TimeLineID) strtoul(digits, NULL, 16);
+	return wal_files_timeline_of(name);
 }
 
 /*

@@ -28,6 +28,9 @@
 /* pg_rewind does not copy names with this prefix. */
 #define NEW_FORK_FILE		XLOGDIR "/" PG_TEMP_FILE_PREFIX ".pg_leader_fork"
 
+/* Digits of a timeline at the beginning of a file's name in pg_wal. */
+#define TIMELINE_DIGITS		8
+
 /* No segment is smaller than this. */
 #define PIECE_SIZE			(1024 * 1024)
 
@@ -253,4 +256,13 @@ wal_files_complete_forks(TimeLineID timeline)
 		if (wal_files_is_segment(source, segment))
 			(void) wal_files_write_forks(history, segment, source, NEW_FORK_FILE);
 	}
+}
+
+TimeLineID
+wal_files_timeline_of(const char *name)
+{
+	char		digits[TIMELINE_DIGITS + 1];
+
+	strlcpy(digits, name, sizeof(digits));
+	return (TimeLineID) strtoul(digits, NULL, 16);
 }

@@ -92,4 +92,7 @@ extern bool wal_files_write_forks(List *history, XLogSegNo segment, const char *
 /* After a promotion to that timeline: the same for all segments of pg_wal. */
 extern void wal_files_complete_forks(TimeLineID timeline);
 
+/* By the name of a segment, a history file, or another file of pg_wal that has a timeline. */
+extern TimeLineID wal_files_timeline_of(const char *name);
+
 #endif							/* PG_LEADER_WAL_FILES_H */

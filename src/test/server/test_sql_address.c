@@ -77,7 +77,7 @@ test_forms(void **state)
 	PeerName	address;
 
 	sql_address_parse(" [2001:db8::1]:5\n", &address);
-	assert_string_equal(sql_address_format(&address), "[2001:db8::1]:5");
+	assert_string_equal(peers_format_name(&address), "[2001:db8::1]:5");
 	ASSERT_REFUSED(sql_address_parse("db1", &address), "The port is missing.");
 	ASSERT_REFUSED(sql_address_parse("db1:65536", &address), "outside 1 to 65535");
 	ASSERT_REFUSED(sql_address_parse("db1:1, db2:1", &address), "more than one address");
