@@ -88,10 +88,6 @@ take_note(CtlCheckedServer *server, const char *note)
  * ----------
  */
 
-/* Asked first, so that a check leaves no error in the log of an older server. */
-static const char *const is_readable_query =
-"SELECT true WHERE has_function_privilege(to_regprocedure(" CTL_NAMES("pg_leader_get_findings()") "), 'EXECUTE')";
-
 /* Without findings, there is a row for the standing alone. */
 static const char *const findings_query =
 "SELECT nullif(s.standing, 'member'), f.code, f.severity, f.node_id, f.finding, f.detail"
@@ -165,7 +161,7 @@ ctl_check_read_findings(CtlCheck *check)
 		answers[server].server = ctl->nodes[server].server;
 		chosen[server] = has_rows(&ctl->nodes[server]);
 	}
-	ctl_query_ask_some(ctl->servers, answers, ctl->count, chosen, is_readable_query, deadline_us);
+	ctl_query_ask_some(ctl->servers, answers, ctl->count, chosen, CTL_FINDINGS_ARE_READABLE, deadline_us);
 	for (int server = 0; server < ctl->count; server++)
 		chosen[server] = has_rows(&answers[server]);
 	ctl_query_ask_some(ctl->servers, answers, ctl->count, chosen, findings_query,

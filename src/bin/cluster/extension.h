@@ -24,6 +24,10 @@
 #define CTL_NAMES_MARK		"/*names*/"
 #define CTL_NAMES(text)		CTL_NAMES_MARK "'" text "'"
 
+/* Has a row if so.  Asked first, so that no error is left in the log of an older server. */
+#define CTL_FINDINGS_ARE_READABLE \
+"SELECT true WHERE has_function_privilege(to_regprocedure(" CTL_NAMES("pg_leader_get_findings()") "), 'EXECUTE')"
+
 /* Has one row, which describes the extension. */
 extern const char *const ctl_extension_query;
 

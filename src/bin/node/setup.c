@@ -9,11 +9,13 @@
 
 #include <unistd.h>
 
+#include "bin/cluster/extension.h"
 #include "bin/node/address.h"
 #include "bin/node/files.h"
 #include "bin/node/setup.h"
 #include "bin/node/steps.h"
 #include "common/cluster_name.h"
+#include "common/finding.h"
 #include "fe_utils/string_utils.h"
 #include "pqexpbuffer.h"
 
@@ -52,7 +54,7 @@
 "DO $$DECLARE what text; BEGIN FOR what IN" \
 " WITH e AS (SELECT extnamespace FROM pg_extension WHERE extname = 'pg_leader')," \
 " v AS (SELECT c.oid FROM pg_class c, e WHERE relnamespace = extnamespace AND relname IN" \
-"  ('pg_leader_status', 'pg_leader_nodes', 'pg_leader_peers', 'pg_stat_leader_drops'))" \
+"  ('pg_leader_status', 'pg_leader_nodes', 'pg_leader_peers', 'pg_leader_findings', 'pg_stat_leader_drops'))" \
 " SELECT 'USAGE ON SCHEMA ' || extnamespace::regnamespace::text FROM e" \
 " UNION SELECT 'SELECT ON ' || oid::regclass::text FROM v" \
 " UNION SELECT 'EXECUTE ON FUNCTION ' || p.oid::regprocedure::text FROM pg_proc p, e" \
@@ -656,14 +658,42 @@ observe(Progress *progress, const PGresult *status)
 		psprintf("The server's state is \"%s\".%s%s", state, note[0] != '\0' ? "  Its note: " : "", note);
 }
 
-/* Only an operator can end that wait.  The note outlasts the permission for a moment. */
-static void
-check_refusal(const CtlLocal *local, const char *note)
+/*
+ * A database whose extension is older than 0.4 has no findings, and a role that an older
+ * "init" has made may not read them.  There, only the note tells.
+ */
+static bool
+refuses_to_rejoin(PGconn *connection, const char *note)
 {
-	if (strstr(note, "pg_leader.allow_discard") &&
-		ctl_editor_get(ctl_local_editor(local), "pg_leader.allow_discard", "")[0] == '\0')
-		ctl_fail(note, "Save what you need of them.  Then run the command with --set for that setting, or with --replace-data.",
-				 "this server has acknowledged commits that the cluster lacks");
+	PGresult   *rows = ctl_sql_try(connection, CTL_FINDINGS_ARE_READABLE, NULL);
+	bool		may_read = PQntuples(rows) > 0;
+	bool		refuses;
+
+	PQclear(rows);
+	if (!may_read)
+		return strstr(note, "pg_leader.allow_discard") != NULL;
+	rows = ctl_sql_try(connection, "SELECT FROM pg_leader_get_findings() WHERE code = $1",
+					   finding_kinds[FINDING_REJOIN_REFUSED].name, NULL);
+	refuses = PQntuples(rows) > 0;
+	PQclear(rows);
+	return refuses;
+}
+
+/* Only an operator can end that wait.  The finding outlasts the permission for a moment. */
+static void
+check_refusal(const CtlLocal *local, PGconn *connection, const char *note)
+{
+	const PGresult *status;
+
+	if (note[0] == '\0' || !refuses_to_rejoin(connection, note) ||
+		ctl_editor_get(ctl_local_editor(local), "pg_leader.allow_discard", "")[0] != '\0')
+		return;
+
+	/* The finding may be newer than that note. */
+	status = ctl_sql_try(connection, "SELECT note FROM pg_leader_status", NULL);
+	ctl_fail(status ? ctl_sql_text(status, "note") : note,
+			 "Save what you need of them.  Then run the command with --set for that setting, or with --replace-data.",
+			 "this server has acknowledged commits that the cluster lacks");
 }
 
 PGconn *
@@ -688,7 +718,7 @@ ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReache
 			return connection;
 		if (status)
 		{
-			check_refusal(setup->local, ctl_sql_text(status, "note"));
+			check_refusal(setup->local, connection, ctl_sql_text(status, "note"));
 			observe(&progress, status);
 		}
 		else if (connection)
