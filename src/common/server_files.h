@@ -30,6 +30,9 @@
 #define HELD_IN_DATA_PARENT		"pg_leader.unarchived"
 #define HELD_IN_DATA			HELD_IN_DATA_PARENT "/pgsql_tmp.wal"
 
+/* The label of a base backup that becomes a member's data, and that nobody keeps. */
+#define ARCHIVE_CLONE_LABEL		"pg_leader clone"
+
 /* "pg_leaderctl join" has verified the data.  The server removes the file when it starts. */
 #define JOIN_VERIFIED_FILE		"pg_leader.join"
 

@@ -3,8 +3,8 @@
  * archive.c
  *		Keeps the archive complete across changes of the primary.
  *
- * Runs in the failover worker, but for the section on replay.  A worker that starts anew
- * repeats what its predecessor did, which at worst archives some files twice.
+ * Runs in the failover worker, but for archive_prepare() and the section on replay.  A worker that
+ * starts anew repeats what its predecessor did, which at worst archives some files twice.
  *
  *-------------------------------------------------------------------------
  */
@@ -21,7 +21,8 @@
 #include "access/xlogrecovery.h"
 #include "catalog/pg_control.h"
 #include "clock.h"
-#include "common/timeline_history.h"
+#include "common/controldata_utils.h"
+#include "common/server_files.h"
 #include "config.h"
 #include "datatype/timestamp.h"
 #include "failover/archive/archive.h"
@@ -33,6 +34,7 @@
 #include "failover/wal/wal_fetch.h"
 #include "failover/wal/wal_files.h"
 #include "failover/wal/wal_retention.h"
+#include "miscadmin.h"
 #include "process/job.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
@@ -582,43 +584,47 @@ watch_gap(void)
  */
 
 /*
- * The node that creates a cluster has been a primary, and what it has archived as such is not
- * offered again: the archive might refuse it.  So its progress begins at the first file that
- * PostgreSQL has yet to archive.  The survivor of "init --force" is alone, too, but it may have
- * been a standby, whose marks mean nothing.
+ * What a server has archived as a plain primary is not offered again: the archive might refuse
+ * it.  So its progress begins at the first file that PostgreSQL has yet to archive.  A standby's
+ * marks mean nothing, and only before recovery does the control file tell which it was.
  */
-static void
-begin_where_postgres_is(TimeLineID timeline, List *history, XLogSegNo own)
+void
+archive_prepare(void)
 {
-	TimeLineID	former;
+	bool		is_sound;
+	const ControlFileData *control = get_controlfile(DataDir, &is_sound);
+	ArchiveProgress begun = {.timeline = control->checkPointCopy.ThisTimeLineID,.author = RAFT_NO_NODE};
+	List	   *history;
+	char		name[MAXFNAMELEN];
 
-	if (members_count() != 1 || list_length(history) < 2)
+	if (!XLogArchivingActive() || timelines_joined() != 0 || access(BACKUP_LABEL_FILE, F_OK) == 0 ||
+		(control->state != DB_SHUTDOWNED && control->state != DB_IN_PRODUCTION))
 		return;
-	former = ((TimeLineHistoryEntry *) lsecond(history))->tli;
-	if (timeline - former >= FORCED_TIMELINE_JUMP)
-		return;
+	history = readTimeLineHistory(begun.timeline);
 
-	progress.segment = own;
-	for (XLogSegNo segment = own - 1; segment > 0; segment--)
+	/* After a crash, the archiver may be ahead of the checkpoint. */
+	for (begun.segment = control->checkPoint / wal_segment_size;; begun.segment++)
 	{
-		char		name[MAXFNAMELEN];
-
+		XLogFileName(name, begun.timeline, begun.segment, wal_segment_size);
+		if (access(psprintf(XLOGDIR "/archive_status/%s.done", name), F_OK) != 0)
+			break;
+	}
+	for (XLogSegNo segment = begun.segment - 1; segment > 0; segment--)
+	{
 		XLogFileName(name, wal_files_timeline(history, segment), segment, wal_segment_size);
 		if (access(psprintf(XLOGDIR "/%s", name), F_OK) != 0)
 			break;
 		if (XLogArchiveIsBusy(name))
-			progress.segment = segment;
+			begun.segment = segment;
 	}
-	progress.first = progress.segment;
-	while (progress.history_files < former)
+	begun.first = begun.segment;
+	for (; begun.history_files < begun.timeline; begun.history_files++)
 	{
-		char		name[MAXFNAMELEN];
-
-		TLHistoryFileName(name, progress.history_files + 1);
+		TLHistoryFileName(name, begun.history_files + 1);
 		if (XLogArchiveIsBusy(name))
 			break;
-		progress.history_files++;
 	}
+	archive_progress_store(&begun);
 }
 
 static void
@@ -629,8 +635,6 @@ take_over(TimeLineID timeline, List *history)
 
 	progress = archive_progress_read(history);
 	archive_held_settle(&progress, true, true);
-	if (progress.segment == 0)
-		begin_where_postgres_is(timeline, history, own);
 	first = survey(timeline, history, &progress, true);
 
 	/* Without a report, no segment behind the first is known to be archived. */

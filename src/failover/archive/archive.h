@@ -34,11 +34,11 @@
 #ifndef PG_LEADER_ARCHIVE_H
 #define PG_LEADER_ARCHIVE_H
 
-/* The label of a base backup that replaces a member's data, and that nobody keeps. */
-#define ARCHIVE_CLONE_LABEL		"pg_leader clone"
-
 /* Postmaster, in _PG_init(). */
 extern void archive_install(void);
+
+/* Postmaster, before recovery. */
+extern void archive_prepare(void);
 
 /*
  * Failover worker, in each turn.  Never waits for the archive.  Returns when to call

@@ -4,7 +4,7 @@
  *		Unarchived segments of which this server may have the only copy.
  *
  * The directories are all the state that there is.  While the startup process changes
- * them, the failover worker's child only removes files that have no other name.
+ * them, the failover worker's child only removes files that cannot be recycled.
  *
  *-------------------------------------------------------------------------
  */
@@ -35,6 +35,7 @@
 #include "process/job.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
+#include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
 
@@ -61,6 +62,9 @@ typedef struct HeldSegment
 } HeldSegment;
 
 static const char *const directories[] = {IN_WAL, HELD_IN_DATA};
+
+/* By the postmaster, until it ends; a reload could change the user's wal_recycle. */
+static bool is_recycling_off = false;
 
 static bool
 fail(const char *action, const char *path)
@@ -90,6 +94,12 @@ make_directory(const char *parent, const char *path)
 	if (MakePGDirectory(path) != 0 && errno != EEXIST)
 		return fail("create directory", path);
 	return sync_directory(parent);
+}
+
+static bool
+has_room(const char *directory, uint64 segments)
+{
+	return segments * wal_segment_size <= wal_files_room(directory, 0);
 }
 
 static bool
@@ -192,6 +202,13 @@ is_orphan(const HeldSegment *segment, const ArchiveProgress *report)
 	return XLogArchivingAlways() || archive_progress_lacks(report, segment->number);
 }
 
+/* May PostgreSQL overwrite the file?  An earlier start may have recycled it already. */
+static bool
+is_exposed(const HeldSegment *segment)
+{
+	return segment->is_linked && !(is_recycling_off && access(path_in_wal(segment->name), F_OK) == 0);
+}
+
 /* Those that this server is to archive now. */
 static List *
 list_orphans(const ArchiveProgress *known)
@@ -205,7 +222,7 @@ list_orphans(const ArchiveProgress *known)
 	{
 		HeldSegment *segment = lfirst(cell);
 
-		if (!segment->is_linked && is_orphan(segment, known) && is_on_history(segment, history))
+		if (!is_exposed(segment) && is_orphan(segment, known) && is_on_history(segment, history))
 			orphans = lappend(orphans, segment);
 	}
 	return orphans;
@@ -217,23 +234,26 @@ list_orphans(const ArchiveProgress *known)
  */
 
 /* Some file systems have no links. */
-static void
+static bool
 hold(List *segments)
 {
+	bool		are_held = true;
 	ListCell   *cell;
 
-	if (segments == NIL || !make_directory(XLOGDIR, IN_WAL))
-		return;
+	if (segments == NIL)
+		return true;
+	if (!make_directory(XLOGDIR, IN_WAL))
+		return false;
 	foreach(cell, segments)
 	{
 		const HeldSegment *segment = lfirst(cell);
 
 		if (access(psprintf(HELD_IN_DATA "/%s", segment->name), F_OK) != 0 &&
 			link(segment->path, psprintf(IN_WAL "/%s", segment->name)) != 0 && errno != EEXIST &&
-			!copy_to(IN_WAL, segment->path, segment->name))
-			(void) fail("hold file", segment->path);
+			!(has_room(IN_WAL, 1) && copy_to(IN_WAL, segment->path, segment->name)))
+			are_held = fail("hold file", segment->path);
 	}
-	(void) sync_directory(IN_WAL);
+	return sync_directory(IN_WAL) && are_held;
 }
 
 static bool
@@ -255,7 +275,7 @@ is_committed(const HeldSegment *segment)
 }
 
 /* An earlier start has not known that the data is foreign. */
-static void
+static bool
 release_foreign(void)
 {
 	ListCell   *cell;
@@ -264,13 +284,14 @@ release_foreign(void)
 	{
 		const HeldSegment *segment = lfirst(cell);
 
-		if (segment->is_linked && !is_committed(segment))
-			(void) durable_unlink(segment->path, FATAL);
+		if (segment->is_linked && !is_committed(segment) && durable_unlink(segment->path, WARNING) != 0)
+			return false;
 	}
+	return true;
 }
 
-void
-archive_held_collect(HeldOccasion occasion)
+static bool
+hold_unarchived(HeldOccasion occasion)
 {
 	bool		is_foreign = occasion == HELD_OF_FOREIGN_DATA;
 	bool		has_report = access(ARCHIVED_FILE, F_OK) == 0;
@@ -281,16 +302,13 @@ archive_held_collect(HeldOccasion occasion)
 	List	   *history;
 	ListCell   *cell;
 
-	if (is_foreign)
-		release_foreign();
-
 	/* With "always", the archive status protects the files of a standby, too. */
 	if (occasion == HELD_AT_START && XLogArchivingAlways())
-		return;
+		return true;
 
 	/* After a rewind or a restore, pg_wal is a copy of another server's. */
 	if (!XLogArchivingActive() || access(BACKUP_LABEL_FILE, F_OK) == 0)
-		return;
+		return true;
 	control = get_controlfile(DataDir, &is_sound);
 	timeline = timelines_of_data();
 	history = read_history(timeline);
@@ -311,7 +329,37 @@ archive_held_collect(HeldOccasion occasion)
 			wal_files_is_segment_of(segment->path, segment->number, control->system_identifier))
 			unarchived = lappend(unarchived, segment);
 	}
-	hold(unarchived);
+	return hold(unarchived);
+}
+
+static void
+protect_links(void)
+{
+	uint64		count = 0;
+	ListCell   *cell;
+
+	foreach(cell, list_held())
+		count += ((const HeldSegment *) lfirst(cell))->is_linked;
+	if (has_room(XLOGDIR, count))
+		return;
+	SetConfigOption("wal_recycle", "off", PGC_POSTMASTER, PGC_S_OVERRIDE);
+	is_recycling_off = true;
+	ereport(LOG,
+			(errmsg("wal_recycle is off until the next restart"),
+			 errdetail("There is no room to copy the WAL that is not archived.")));
+}
+
+char *
+archive_held_collect(HeldOccasion occasion)
+{
+	bool		is_held;
+
+	if (occasion == HELD_OF_FOREIGN_DATA && !release_foreign())
+		return pstrdup("held WAL that is not the cluster's could not be removed");
+	is_held = hold_unarchived(occasion);
+	if (occasion == HELD_AT_START)
+		protect_links();
+	return is_held ? NULL : pstrdup("the WAL that is not archived could not be held");
 }
 
 /* The former primary may be gone for ever, and the new one a recent clone. */
@@ -323,8 +371,8 @@ archive_held_adopt(const ArchiveProgress *former, const ArchiveProgress *report)
 	ListCell   *cell;
 
 	/* With "always", this server's own archiver has them. */
-	if (!XLogArchivingActive() || XLogArchivingAlways() ||
-		former->segment == 0 || former->timeline == report->timeline)
+	if (!XLogArchivingActive() || XLogArchivingAlways() || former->segment == 0 ||
+		(former->timeline == report->timeline && former->first >= report->first))
 		return;
 	history = read_history(report->timeline);
 	foreach(cell, append_segments(NIL, XLOGDIR))
@@ -335,7 +383,7 @@ archive_held_adopt(const ArchiveProgress *former, const ArchiveProgress *report)
 			wal_files_is_segment(segment->path, segment->number))
 			orphans = lappend(orphans, segment);
 	}
-	hold(orphans);
+	(void) hold(orphans);
 }
 
 char *
@@ -354,7 +402,7 @@ archive_held_evacuate(void)
 
 		if (rename(segment->path, psprintf(HELD_IN_DATA "/%s", segment->name)) == 0)
 			continue;
-		if (remaining * wal_segment_size > wal_files_room(HELD_IN_DATA, 0) ||
+		if (!has_room(HELD_IN_DATA, remaining) ||
 			!copy_to(HELD_IN_DATA, segment->path, segment->name) || durable_unlink(segment->path, WARNING) != 0)
 			return problem;
 	}
@@ -393,10 +441,10 @@ is_linked(const HeldSegment *segment)
 
 /*
  * A file that was recycled meanwhile is overwritten from its beginning, so the copy is
- * sound if the original still is afterwards.
+ * sound if the original still is afterwards.  "is_urgent": the copy is worth the last room.
  */
 static bool
-part_from_wal(const HeldSegment *segment)
+part_from_wal(const HeldSegment *segment, bool is_urgent)
 {
 	char	   *copy = psprintf("%s/" NEW_FILE, segment->directory);
 
@@ -406,7 +454,8 @@ part_from_wal(const HeldSegment *segment)
 		durable_unlink(path_in_wal(segment->name), WARNING) == 0)
 		XLogArchiveCleanup(segment->name);
 	if (!is_linked(segment) ||
-		(wal_files_copy(segment->path, copy, wal_segment_size) &&
+		(is_exposed(segment) && (is_urgent || has_room(segment->directory, 1)) &&
+		 wal_files_copy(segment->path, copy, wal_segment_size) &&
 		 wal_files_is_segment(segment->path, segment->number) &&
 		 durable_rename(copy, segment->path, WARNING) == 0))
 		return true;
@@ -421,7 +470,7 @@ give_back(const HeldSegment *segment)
 	char	   *path = path_in_wal(segment->name);
 
 	return wal_files_is_segment(path, segment->number) ||
-		(part_from_wal(segment) && link(segment->path, path) == 0 && sync_directory(XLOGDIR));
+		(part_from_wal(segment, true) && link(segment->path, path) == 0 && sync_directory(XLOGDIR));
 }
 
 /* Not by rmtree(), which would also take files that could not be listed. */
@@ -456,7 +505,7 @@ archive_held_settle(const ArchiveProgress *report, bool is_succeeded, bool is_ch
 			(!is_own && is_succeeded && give_back(segment)))
 			(void) durable_unlink(segment->path, LOG);
 		else if (segment->is_linked && (is_own || is_checkpoint))
-			(void) part_from_wal(segment);
+			(void) part_from_wal(segment, is_checkpoint);
 	}
 	for (int i = 0; i < lengthof(directories); i++)
 		remove_empty(directories[i]);
@@ -706,9 +755,9 @@ tell_primary(SegmentRange gap)
 	peer_status_set_archived(&shared_state->failover.status_table, config_node_id, gap.begin, end - gap.begin);
 }
 
-/* A file that is only a second name in pg_wal is no news. */
+/* A file that is only a second name in pg_wal is no news, unless the primary lacks it. */
 static const char *
-describe(void)
+describe(const ArchiveProgress *known)
 {
 	const char *directory = NULL;
 	int			count = 0;
@@ -718,7 +767,7 @@ describe(void)
 	{
 		const HeldSegment *segment = lfirst(cell);
 
-		if (!segment->is_linked && count++ == 0)
+		if ((!segment->is_linked || is_orphan(segment, known)) && count++ == 0)
 			directory = segment->directory;
 	}
 	if (count == 0)
@@ -746,5 +795,5 @@ archive_held_step(const ArchiveProgress *known)
 		begin_attempt(orphans);
 	}
 	tell_primary(known->gap);
-	failover_note_set(NOTE_HELD_WAL, describe());
+	failover_note_set(NOTE_HELD_WAL, describe(known));
 }

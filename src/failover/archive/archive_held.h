@@ -12,7 +12,8 @@
  * A link takes neither time nor room, and is usually gone with the successor's first
  * report.  But PostgreSQL would recycle the file.  So before a restartpoint can do that, the
  * held file is parted from pg_wal: the name there is removed if nothing needs it, and
- * otherwise the file is copied.
+ * otherwise the file is copied.  But a backlog is what fills a disk.  So a server that starts
+ * without room for the copies runs with wal_recycle off, and needs none.
  *
  * The directory is in pg_wal, as links cannot leave a file system.  pg_rewind would remove
  * it, so before a rewind the files move to the data directory, and stay there.  Neither
@@ -37,9 +38,10 @@ typedef enum HeldOccasion
 
 /*
  * Postmaster, while the data is whole: hold the complete segments that this server has not
- * archived.  Of foreign data, only what is known to be committed is held.
+ * archived.  Of foreign data, only what is known to be committed is held.  Returns why the
+ * data must not be replaced now, or NULL.
  */
-extern void archive_held_collect(HeldOccasion occasion);
+extern char *archive_held_collect(HeldOccasion occasion);
 
 /* Postmaster, before pg_rewind.  Returns why that would cost held files, or NULL. */
 extern char *archive_held_evacuate(void);

@@ -81,15 +81,19 @@ archive_progress_decode(XLogReaderState *record, const ArchiveProgress *former)
 {
 	const xl_logical_message *message = (xl_logical_message *) XLogRecGetData(record);
 	ArchiveProgress report = parse(message->message + message->prefix_size, message->message_size);
+	XLogSegNo	own;
 
-	/* Only a new primary's first report can go past a gap. */
-	if (report.author == RAFT_NO_NODE && former->segment != 0 &&
-		(report.timeline == former->timeline || report.segment <= former->segment))
-	{
-		report.first = former->first;
-		report.gap = former->gap;
-		report.gap_since_s = former->gap_since_s;
-	}
+	if (report.author != RAFT_NO_NODE || former->segment == 0)
+		return report;
+
+	/*
+	 * Version 0.3 has archived the segments that it has written.  It may lack
+	 * any that it has inherited, and go past that one in any report.
+	 */
+	own = ((TimeLineHistoryEntry *) linitial(readTimeLineHistory(report.timeline)))->begin / wal_segment_size;
+	report.first = former->segment < Min(report.segment, own) ? Max(former->first, Min(report.segment, own)) : former->first;
+	report.gap = former->gap;
+	report.gap_since_s = former->gap_since_s;
 	return report;
 }
 

@@ -167,6 +167,7 @@ prepare_start(void)
 	consumer_decoding_install();
 	timelines_clean();
 	timelines_complete();
+	archive_prepare();
 	archive_fetch_prepare();
 	standby_signal_set();
 }

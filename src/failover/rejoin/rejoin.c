@@ -448,6 +448,9 @@ carry_out_step(RejoinPlan *plan)
 	restart_tell_state(is_rewind ? SERVER_REWINDING : SERVER_CLONING);
 	if (plan->step <= STEP_COPY)
 		(void) transition_make(SET_OF(plan->step == STEP_COPY ? ON_CLONE : ON_REWIND));
+	if (!plan->is_lost && plan->step <= STEP_COPY &&
+		has_failed(plan, archive_held_collect(plan->is_foreign ? HELD_OF_FOREIGN_DATA : HELD_AT_REJOIN)))
+		go_on_with(plan, STEP_FAILED);
 	switch (plan->step)
 	{
 		case STEP_REWIND:
@@ -486,7 +489,7 @@ rejoin_carry_out(const MemberList *members)
 	rejoin_counts_load();
 	if (!rejoin_plan_read(&plan) || plan.step == STEP_DONE || plan.step == STEP_FAILED)
 	{
-		archive_held_collect(HELD_AT_START);
+		(void) archive_held_collect(HELD_AT_START);
 		return false;
 	}
 	restart_suspend_service();
@@ -498,8 +501,6 @@ rejoin_carry_out(const MemberList *members)
 					config_node_id, plan.leader_id)));
 	if (plan.timeline == 0)
 		plan.timeline = timelines_of_data();
-	if (!plan.is_lost && plan.step <= STEP_COPY)
-		archive_held_collect(plan.is_foreign ? HELD_OF_FOREIGN_DATA : HELD_AT_REJOIN);
 	while (plan.step != STEP_DONE && plan.step != STEP_FAILED)
 		carry_out_step(&plan);
 

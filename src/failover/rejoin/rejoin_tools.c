@@ -16,6 +16,7 @@
 #include "catalog/pg_control.h"
 #include "clock.h"
 #include "common/controldata_utils.h"
+#include "common/server_files.h"
 #include "failover/lifecycle/leftovers.h"
 #include "failover/rejoin/rejoin_files.h"
 #include "failover/rejoin/rejoin_tools.h"
@@ -23,7 +24,6 @@
 #include "process/program.h"
 #include "failover/settings/standby_limits.h"
 #include "failover/wal/wal_end.h"
-#include "failover/archive/archive.h"
 #include "miscadmin.h"
 #include "utils/guc.h"
 

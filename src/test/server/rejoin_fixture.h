@@ -55,6 +55,7 @@ static void check_loss(TimeLineID own_timeline, bool is_foreign);
 
 static RaftPosition known_committed;
 static TimeLineID replayed_timeline;
+static char *holding_error;
 static int	outcomes[REJOIN_OUTCOMES];
 
 void
@@ -201,9 +202,10 @@ rejoin_tools_copy(const char *directory, const char *wal_directory, List *tables
 	return error_of(source->is_primary ? COPY_PRIMARY : COPY_STANDBY);
 }
 
-void
+char *
 archive_held_collect(HeldOccasion occasion)
 {
+	return holding_error;
 }
 
 char *

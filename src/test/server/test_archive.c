@@ -28,10 +28,12 @@
 #include "failover/archive/archive_held.h"
 #include "failover/archive/archive.h"
 #include "failover/archive/archive_retry.h"
+#include "failover/data/timelines.h"
 #include "failover/wal/wal_fetch.h"
 #include "failover/wal/wal_retention.h"
 #include "files_fixture.h"
 #include "process/child_process.h"
+#include "replication/message.h"
 #include "shared_fixture.h"
 
 #define LEADER			1
@@ -45,6 +47,7 @@
 
 static bool is_in_recovery;
 static int	fetches;
+static TimeLineID joined;
 
 /* ----------
  * The server
@@ -200,6 +203,12 @@ wal_fetch_from_node(const WalSource *source, TimeLineID timeline, XLogSegNo segm
 	return "no child runs";
 }
 
+TimeLineID
+timelines_joined(void)
+{
+	return joined;
+}
+
 void
 wal_fetch_close(void)
 {
@@ -310,6 +319,7 @@ set_up(void **state)
 	shared_fixture_enter(SERVER_STREAMING);
 	is_in_recovery = true;
 	fetches = 0;
+	joined = 0;
 	report_as_old_version(UNARCHIVED);
 	return 0;
 }
@@ -376,6 +386,67 @@ test_old_version_confirms_nothing_by_itself(void **state)
 	assert_false(archive_progress_confirms(&known, UNARCHIVED));
 }
 
+/* The next report of a primary of version 0.3 on timeline 2, as a standby takes it. */
+static void
+replay_old_report(ArchiveProgress *known, XLogSegNo segment)
+{
+	const ArchiveProgress report = {.without_gap = segment,.timeline = 2};
+	xl_logical_message *message = palloc0(SizeOfLogicalMessage + 16);
+	DecodedXLogRecord decoded = {.main_data = (char *) message};
+	XLogReaderState record = {.record = &decoded};
+
+	message->message_size = 16;
+	memcpy(message->message, &report, 16);
+	*known = archive_progress_decode(&record, known);
+}
+
+/* A clone that was promoted during its fetch has the first of the backlog, and not the next. */
+static void
+test_old_version_confirms_only_what_it_has_written(void **state)
+{
+	ArchiveProgress known = {.timeline = 1,.first = 1,.segment = UNARCHIVED};
+
+	files_write_history(2, "1\t0/600100\tpromoted\n");
+	replay_old_report(&known, UNARCHIVED);
+	assert_true(archive_progress_confirms(&known, UNARCHIVED - 1));
+	replay_old_report(&known, CURRENT + 1);
+	assert_true(archive_progress_lacks(&known, UNARCHIVED + 1));
+	replay_old_report(&known, CURRENT + 2);
+	assert_true(archive_progress_lacks(&known, UNARCHIVED + 1));
+	assert_true(archive_progress_confirms(&known, CURRENT));
+}
+
+/* The first segment that is to be archived, after a start with such a control file; 0: unknown. */
+static XLogSegNo
+start_from(DBState state)
+{
+	ControlFileData control = {.state = state,.checkPoint = UNARCHIVED * SEGMENT_SIZE,.checkPointCopy.ThisTimeLineID = 1};
+
+	control.pg_control_version = PG_CONTROL_VERSION;
+	files_write(XLOG_CONTROL_FILE, "");
+	update_controlfile(DataDir, &control, false);
+	(void) unlink(ARCHIVED_FILE);
+	archive_prepare();
+	return archive_progress_read(readTimeLineHistory(1)).segment;
+}
+
+static void
+test_only_a_plain_primarys_marks_count(void **state)
+{
+	receive_from(1);
+	XLogArchiveCleanup(name_of(CURRENT));
+	assert_int_equal(start_from(DB_IN_PRODUCTION), CURRENT);
+	XLogArchiveCleanup(name_of(2));
+	assert_int_equal(start_from(DB_SHUTDOWNED), 2);
+
+	assert_int_equal(start_from(DB_SHUTDOWNED_IN_RECOVERY), 0);
+	files_write(BACKUP_LABEL_FILE, "");
+	assert_int_equal(start_from(DB_IN_PRODUCTION), 0);
+	assert_int_equal(unlink(BACKUP_LABEL_FILE), 0);
+	joined = 1;
+	assert_int_equal(start_from(DB_SHUTDOWNED), 0);
+}
+
 static void
 test_new_primary_archives_inherited_wal(void **state)
 {
@@ -402,6 +473,8 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_clone_fetches_unarchived_wal, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_gap_is_noticed_without_a_report, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_old_version_confirms_nothing_by_itself, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_old_version_confirms_only_what_it_has_written, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_only_a_plain_primarys_marks_count, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_new_primary_archives_inherited_wal, set_up, tear_down),
 	};
 

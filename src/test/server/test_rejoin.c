@@ -115,7 +115,7 @@ set_up(void **state)
 		TERM, 0xB00
 	};
 	config_rejoin = true;
-	config_allow_discard = NULL;
+	config_allow_discard = holding_error = NULL;
 	memset(successes, 0, sizeof(successes));
 	memset(failures, 0, sizeof(failures));
 	memset(outcomes, 0, sizeof(outcomes));
@@ -186,6 +186,15 @@ test_rewind_that_did_not_help_is_not_repeated(void **state)
 	assert_int_equal(outcomes[OUTCOME_REWOUND], 2);
 	assert_int_equal(outcomes[OUTCOME_FAILED], 3);
 	assert_int_equal(outcomes[OUTCOME_CLONED], 1);
+}
+
+static void
+test_data_stays_if_unarchived_wal_cannot_be_held(void **state)
+{
+	holding_error = "no room";
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "");
+	assert_int_equal(outcomes[OUTCOME_FAILED], 2);
 }
 
 static void
@@ -451,6 +460,7 @@ main(void)
 		TEST(test_rewinding_comes_first),
 		TEST(test_copy_where_rewinding_cannot_work),
 		TEST(test_rewind_that_did_not_help_is_not_repeated),
+		TEST(test_data_stays_if_unarchived_wal_cannot_be_held),
 		TEST(test_next_leader_is_asked_before_a_copy),
 		TEST(test_short_absence_causes_no_copy),
 		TEST(test_server_starts_if_there_is_no_primary),

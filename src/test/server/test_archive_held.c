@@ -1,0 +1,276 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_archive_held.c
+ *		Unit tests of held WAL on a disk that is nearly full.
+ *
+ * If this broke, a primary whose backlog has filled its disk would lose that WAL as a
+ * standby, or take the last room for copies of it.  t/445_archive_held.pl has the rest.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "error_fixture.h"
+#include "files_fixture.h"
+
+/* For its static variable, which a new postmaster would reset. */
+#undef fail
+#include "failover/archive/archive_held.c"
+
+#define SYSTEM			4242
+#define SEGMENT_SIZE	(1024 * 1024)
+
+/* The backlog: recovery still needs the second. */
+#define OLD				"000000010000000000000003"
+#define NEEDED			"000000010000000000000004"
+
+static const ArchiveProgress lacks_both = {.timeline = 2,.first = 1,.segment = 5,.gap = {3, 5}};
+
+static uint64 room;
+static bool is_full;
+static bool is_recycling;
+
+/* The server frees memory by contexts. */
+const char *
+__asan_default_options(void)
+{
+	return "detect_leaks=0";
+}
+
+/* ----------
+ * The server
+ * ----------
+ */
+
+int			wal_segment_size = SEGMENT_SIZE;
+int			max_wal_size_mb;
+
+bool
+RecoveryInProgress(void)
+{
+	return true;
+}
+
+uint64
+GetSystemIdentifier(void)
+{
+	return SYSTEM;
+}
+
+XLogRecPtr
+GetXLogReplayRecPtr(TimeLineID *replayTLI)
+{
+	*replayTLI = 1;
+	return 5 * SEGMENT_SIZE;
+}
+
+TimeLineID
+GetWALInsertionTimeLine(void)
+{
+	return 1;
+}
+
+void
+GetOldestRestartPoint(XLogRecPtr *oldrecptr, TimeLineID *oldtli)
+{
+	*oldrecptr = 4 * SEGMENT_SIZE;
+}
+
+TimeLineID
+tliOfPointInHistory(XLogRecPtr ptr, List *history)
+{
+	return 1;
+}
+
+void
+SetConfigOption(const char *name, const char *value, GucContext context, GucSource source)
+{
+	assert_string_equal(name, "wal_recycle");
+	is_recycling = strcmp(value, "off") != 0;
+}
+
+int
+MakePGDirectory(const char *directoryName)
+{
+	errno = ENOSPC;
+	return is_full ? -1 : mkdir(directoryName, 0700);
+}
+
+int
+fsync_fname_ext(const char *fname, bool isdir, bool ignore_perm, int elevel)
+{
+	return 0;
+}
+
+struct dirent *
+ReadDirExtended(DIR *dir, const char *dirname, int elevel)
+{
+	return readdir(dir);
+}
+
+bool
+rmtree(const char *path, bool rmtopdir)
+{
+	return nftw(path, remove_file, 16, FTW_DEPTH | FTW_PHYS) == 0;
+}
+
+/* No test here depends on the order. */
+void
+list_sort(List *list, list_sort_comparator cmp)
+{
+}
+
+/* ----------
+ * The rest of the extension
+ * ----------
+ */
+
+uint64
+wal_files_room(const char *path, uint64 reusable)
+{
+	return room;
+}
+
+TimeLineID
+timelines_joined(void)
+{
+	return 1;
+}
+
+TimeLineID
+timelines_of_data(void)
+{
+	return 1;
+}
+
+RaftPosition
+progress_read_committed(void)
+{
+	return (RaftPosition)
+	{
+		0
+	};
+}
+
+SlotList
+slot_table_read(void)
+{
+	return (SlotList)
+	{
+		0
+	};
+}
+
+/* ----------
+ * Tests
+ * ----------
+ */
+
+static void
+write_unarchived(const char *name, XLogSegNo segment)
+{
+	XLogLongPageHeaderData header = {.std.xlp_pageaddr = segment * SEGMENT_SIZE,.xlp_sysid = SYSTEM};
+	int			fd = open(path_in_wal(name), O_WRONLY | O_CREAT, 0600);
+
+	assert_int_equal(write(fd, &header, sizeof(header)), sizeof(header));
+	assert_int_equal(ftruncate(fd, SEGMENT_SIZE), 0);
+	assert_int_equal(close(fd), 0);
+	XLogArchiveNotify(name);
+}
+
+static int
+names_of_held(const char *name)
+{
+	struct stat file;
+
+	assert_int_equal(stat(psprintf(IN_WAL "/%s", name), &file), 0);
+	return file.st_nlink;
+}
+
+static int
+set_up(void **state)
+{
+	ControlFileData control = {.pg_control_version = PG_CONTROL_VERSION,.system_identifier = SYSTEM};
+
+	files_begin();
+	files_write(XLOG_CONTROL_FILE, "");
+	update_controlfile(DataDir, &control, false);
+	write_unarchived(OLD, 3);
+	write_unarchived(NEEDED, 4);
+	room = 2 * SEGMENT_SIZE;
+	is_full = is_recycling_off = false;
+	is_recycling = true;
+	return 0;
+}
+
+static int
+tear_down(void **state)
+{
+	files_end();
+	return 0;
+}
+
+static void
+test_start_without_room_needs_no_copy(void **state)
+{
+	room = SEGMENT_SIZE;
+	assert_null(archive_held_collect(HELD_AT_START));
+	assert_false(is_recycling);
+	archive_held_settle(&lacks_both, true, true);
+	assert_int_equal(names_of_held(OLD), 1);
+	assert_int_equal(names_of_held(NEEDED), 2);
+	assert_int_equal(list_length(list_orphans(&lacks_both)), 2);
+}
+
+static void
+test_file_that_an_earlier_start_has_recycled_is_copied(void **state)
+{
+	assert_null(archive_held_collect(HELD_AT_START));
+	assert_int_equal(rename(path_in_wal(NEEDED), path_in_wal("000000010000000000000009")), 0);
+	room = 0;
+	assert_null(archive_held_collect(HELD_AT_START));
+	archive_held_settle(&lacks_both, true, true);
+	assert_int_equal(names_of_held(NEEDED), 1);
+}
+
+static void
+test_last_room_is_taken_only_before_a_restartpoint(void **state)
+{
+	assert_null(archive_held_collect(HELD_AT_START));
+	assert_true(is_recycling);
+	room = 0;
+	archive_held_settle(&lacks_both, true, false);
+	assert_int_equal(names_of_held(NEEDED), 2);
+	assert_int_equal(list_length(list_orphans(&lacks_both)), 1);
+	assert_non_null(strstr(describe(&lacks_both), "holds 2 WAL segments"));
+	archive_held_settle(&lacks_both, true, true);
+	assert_int_equal(names_of_held(NEEDED), 1);
+	assert_true(files_exist(path_in_wal(NEEDED)));
+}
+
+static void
+test_failure_to_hold_is_told(void **state)
+{
+	is_full = true;
+	assert_non_null(archive_held_collect(HELD_AT_REJOIN));
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(test_start_without_room_needs_no_copy, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_file_that_an_earlier_start_has_recycled_is_copied, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_last_room_is_taken_only_before_a_restartpoint, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_failure_to_hold_is_told, set_up, tear_down),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
