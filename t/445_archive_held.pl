@@ -31,6 +31,10 @@ set_up_ok(
 	'autovacuum=off');
 set_up_ok($_, 'join', join_file($nodes[0])) foreach @nodes[ 1, 2 ];
 my $primary = $nodes[0];
+like(
+	slurp_file($nodes[1]->data_dir . '/backup_label.old'),
+	qr/^LABEL: pg_leader clone$/m,
+	'join takes no backup that would excuse a gap in the archive');
 
 sub await
 {
@@ -143,6 +147,27 @@ sub crash_diverged
 	return $diverged;
 }
 
+sub check_refusals
+{
+	my ($holder, $about) = @_;
+	my $refusal = qr/error: .* holds WAL segments that the archive may lack/;
+
+	command_fails_like(
+		[ qw(pg_leaderctl leave --yes --timeout=0 -D), $holder->data_dir ],
+		$refusal, "$about: leave does not strand the held segments");
+
+	# It first asks whether the cluster can do without the node.
+	await(
+		'join to refuse',
+		sub {
+			my (undef, undef, $errors) =
+			  set_up($holder, qw(join --replace-data --dry-run),
+				join_file($holder));
+			return $errors =~ $refusal;
+		});
+	return;
+}
+
 sub check_backlog
 {
 	my ($former, $backlog, $about) = @_;
@@ -156,12 +181,7 @@ sub check_backlog
 	}
 	remove_old_wal();
 	await_note($former, "~ 'holds \\d+ WAL segment'");
-	like(
-		(   run_command(
-				[ qw(pg_leaderctl leave --dry-run -D), $former->data_dir ])
-		)[1],
-		qr/holds WAL segments that the archive may lack/,
-		"$about: leave warns of the held segments");
+	check_refusals($former, $about);
 
 	end_outage();
 	await("$_ to be archived", sub { -e "$archive/$_" })

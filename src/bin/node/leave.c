@@ -18,11 +18,11 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "access/xlog_internal.h"
 #include "bin/cluster/extension.h"
 #include "bin/ctl.h"
 #include "bin/node/commands.h"
 #include "bin/node/files.h"
+#include "bin/node/held_wal.h"
 #include "bin/node/primary.h"
 #include "bin/node/setup.h"
 #include "bin/node/sql.h"
@@ -238,6 +238,19 @@ try_to_prepare(Leave *leave, PGconn *own, char **problems)
 	return leave->primary != NULL;
 }
 
+/* Each start of a former primary holds WAL, usually only until it hears from its successor. */
+static void
+await_release(const Leave *leave)
+{
+	int64		end_us = ctl_primary_deadline(leave->ctl);
+
+	if (ctl_held_wal_exists(leave->local))
+		ctl_say("waiting for the WAL that this node holds to be archived");
+	while (ctl_held_wal_exists(leave->local) && ctl_query_now_us() < end_us)
+		ctl_steps_pause();
+	ctl_held_wal_check(leave->local);
+}
+
 /* A stopped server does not show what it is: it may have been replaced as the primary. */
 static void
 prepare(Leave *leave)
@@ -253,6 +266,7 @@ prepare(Leave *leave)
 		PGconn	   *own = ctl_local_connect(leave->local);
 		bool		is_decided;
 
+		await_release(leave);
 		if (end_us == 0)
 			end_us = ctl_primary_deadline(leave->ctl);
 		is_decided = try_to_prepare(leave, own, &problems);
@@ -490,22 +504,6 @@ check_node(const CtlLocal *local, const CtlEditor *editor)
 	ctl_local_check_files(local);
 }
 
-/* Only pg_leader archives these segments, and this may be their only copy. */
-static void
-warn_of_held_wal(const char *directory)
-{
-	if (!ctl_file_exists(directory))
-		return;
-	for (char **name = ctl_directory_list(directory); *name; name++)
-	{
-		if (strlen(*name) != XLOG_FNAME_LEN || strspn(*name, "0123456789ABCDEF") != XLOG_FNAME_LEN)
-			continue;
-		pg_log_warning("\"%s\" holds WAL segments that the archive may lack", directory);
-		pg_log_warning_hint("The files are kept.  Archive them by hand, or take a new base backup.");
-		return;
-	}
-}
-
 CtlExit
 ctl_commands_leave(Ctl *ctl)
 {
@@ -538,8 +536,6 @@ ctl_commands_leave(Ctl *ctl)
 		leave.is_set_up_by_hand = !ctl_editor_has_own_file(editor);
 		ctl_editor_show(plan_libraries(&leave, plan_settings(&leave)));
 	}
-	warn_of_held_wal(ctl_local_data_file(local, "pg_wal/" HELD_DIRECTORY_NAME));
-	warn_of_held_wal(ctl_local_data_file(local, HELD_IN_DATA));
 	if (ctl->dry_run)
 	{
 		ctl_say("nothing was changed; without --dry-run, this %s would leave the cluster", leave.role);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "bin/node/files.h"
+#include "bin/node/held_wal.h"
 #include "bin/node/local.h"
 #include "bin/node/new_data.h"
 #include "bin/node/steps.h"
@@ -24,7 +25,7 @@
 #define STATEMENTS		WORK "/statements"
 
 /* The arguments of pg_basebackup other than mappings, and the NULL after them. */
-#define FIXED_ARGUMENTS	12
+#define FIXED_ARGUMENTS	13
 
 static const char *const configuration[] = {"postgresql.conf", "pg_hba.conf", "pg_ident.conf", NULL};
 
@@ -53,6 +54,7 @@ ctl_new_data_set_aside(const CtlLocal *local, bool dry_run)
 	char		stamp[32];
 	char	   *aside;
 
+	ctl_held_wal_check(local);
 	if (stat(local->data_directory, &of_data) != 0 || stat(parent, &of_parent) != 0 ||
 		of_data.st_dev != of_parent.st_dev || access(parent, W_OK) != 0 ||
 		path_is_prefix_of_path(local->data_directory, local->node_directory))
@@ -60,7 +62,10 @@ ctl_new_data_set_aside(const CtlLocal *local, bool dry_run)
 				 "Stop the server, move the directory's contents away, and run the command again.",
 				 "cannot rename data directory \"%s\"", local->data_directory);
 	if (dry_run)
+	{
+		ctl_held_wal_warn_of_queue(local);
 		return;
+	}
 	strftime(stamp, sizeof(stamp), "%Y%m%dT%H%M%SZ", gmtime_r(&now, &parts));
 	aside = psprintf("%s.old.%s", local->data_directory, stamp);
 	ctl_file_rename(local->data_directory, aside);
@@ -232,6 +237,7 @@ ctl_new_data_clone(const CtlLocal *local, const char *conninfo, const SimpleStri
 	arguments[count++] = psprintf("--dbname=%s", conninfo);
 	arguments[count++] = "--wal-method=stream";
 	arguments[count++] = "--checkpoint=fast";
+	arguments[count++] = "--label=" ARCHIVE_CLONE_LABEL;
 	arguments[count++] = "--no-manifest";
 	arguments[count++] = "--no-password";
 	if (!ctl_steps_are_quiet())
