@@ -62,9 +62,10 @@ $database->wait_for(sub { rows_of(REPLICA, 1) }, 'the replica to have it');
 $database->power_off($former);
 $client->finish;
 unlike($answer, qr/INSERT/, 'a replica confirms no commit');
-$database->wait_for_log(REPLICA, $rewound);
+ok(eval { $database->wait_for_log(REPLICA, $rewound) }, '... is rewound')
+  or die $@;
 my $primary = $database->wait_for_standbys($database->wait_for_primary);
-is(rows_of(REPLICA, 1), 0, '... is rewound, and follows the next primary');
+is(rows_of(REPLICA, 1), 0, '... and follows the next primary');
 
 #
 # A pause

@@ -67,21 +67,22 @@ $database->set($former, rejoin => 'off');
 $primary = $database->let_diverge($former);
 $database->start($former);
 $database->wait_for_state($former, 'diverged');
-my $starts = $database->starts($former);
-my $disk   = $database->disk_pid($former);
+my $disk = $database->disk_pid($former);
 $from = $database->log_size($former);
 kill 'STOP', $disk;
 $database->set($former, rejoin => 'on');
 $database->node($former)->reload;
+my $goes_on = qr/changes from "marking"/;
 $database->wait_for(
 	sub {
+		return 1 if $database->log_of($former, $from) =~ $goes_on;
 		my $status = $database->try_status($former) // return 0;
-		return $database->starts($former) > $starts
-		  || ( $status->{role} eq 'down'
-			&& $status->{server_state} eq 'marking');
+		return $status->{role} eq 'down'
+		  && $status->{server_state} eq 'marking';
 	},
 	'the ticker to wait for the disk');
-is($database->starts($former), $starts, 'a rejoin waits for the mark');
+unlike($database->log_of($former, $from),
+	$goes_on, 'a rejoin waits for the mark');
 kill 'CONT', $disk;
 like(
 	states_until($former, 'streaming', $from),
