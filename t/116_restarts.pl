@@ -21,12 +21,9 @@ my $restarts = $ENV{RESTARTS} // 16;
 my $first_ones = 2 + $restarts / 20;
 
 # A standby that never leads: a primary restarts as a whole when its workers do.
-my $id       = 2;
-my $database = PgLeader::Database->new(
-	fixed_list    => 1,
-	steady        => 0,
-	nodes         => 3,
-	node_settings => { $id => { priority => 0 } });
+my $id = 2;
+my $database =
+  PgLeader::Database->new(node_settings => { $id => { priority => 0 } });
 my $primary = $database->start_database;
 my $status  = $database->status($id);
 

@@ -14,15 +14,12 @@ use Test::More;
 #
 # Line by line, under a writing client: no node notices
 #
-my $database = PgLeader::Database->new(
-	fixed_list => 1,
-	nodes      => 3,
-	secret     => 1,
-	conf       => "log_min_messages = debug1\n");
-my $primary = $database->start_database;
-my @files   = map { $database->node($_)->basedir . '/secret' } $database->ids;
-my $before  = $database->status($primary);
-my $writer  = $database->start_writer;
+my $database = PgLeader::Database->new(conf => "log_min_messages = debug1\n");
+my $primary  = $database->start_database;
+my @files  = map { $database->node_directory($_) . '/secret' } $database->ids;
+my $secret = slurp_file($files[0]);
+my $before = $database->status($primary);
+my $writer = $database->start_writer;
 
 # Both who sign and who verify say so, the former at debug1.
 sub distribute_secret
@@ -36,13 +33,12 @@ sub distribute_secret
 
 		system_or_bail('cp', $files[0], $files[$id]) if $id != 0;
 		$database->reload($id);
-		like(
-			$database->log_of($id, $log),
-			qr/(?:has read its secret file again.*){2}/s,
+		ok( $database->wait_for_log(
+				$id, qr/(?:has read its secret file again.*){2}/s, $log),
 			"$about: node $id has read the file");
 	}
 	$database->wait_for_heartbeats($_, 20)
-	  foreach grep { $_ != $primary } $database->ids;
+	  foreach $database->standbys($primary);
 	$database->wait_for_rows($writer, 20);
 	is_deeply(
 		[ map { @{ $database->records($_, dropped()) } } $database->ids ],
@@ -66,17 +62,23 @@ is_deeply(
 	[ @{ $database->status($primary) }{qw(term leader_id since)} ],
 	[ @{$before}{qw(term leader_id since)} ],
 	'the leader has led all the time');
-isnt(
-	slurp_file($files[0]),
-	"$PgLeader::Cluster::secret\n",
-	'the secret is another one');
+isnt(slurp_file($files[0]), $secret, 'the secret is another one');
 
-# Who starts now has read no other, nor have workers that start again.
-$database->stop('fast', ($primary + 1) % 3);
-$database->start(($primary + 1) % 3);
-kill 'TERM', $database->status($primary)->{receiver_pid};
-$database->wait_for_heartbeats($_, 20)
-  foreach grep { $_ != $primary } $database->ids;
+# Who starts now has read no other, nor have workers that start again.  Those of the
+# primary would take their server with them.
+my ($one, $other) = $database->standbys($primary);
+$database->stop('fast', $one);
+$database->start($one);
+$database->wait_for_state($one, 'streaming');
+my $receiver = $database->status($other)->{receiver_pid};
+kill 'TERM', $receiver;
+$database->wait_for(
+	sub {
+		my $status = $database->try_status($other) // return 0;
+		return ($status->{receiver_pid} // $receiver) != $receiver
+		  && defined $status->{leader_id};
+	},
+	"the new workers of node $other to hear the leader");
 $database->check_writer($writer, 'a new secret');
 
 # What nobody means changes nothing.
@@ -87,8 +89,7 @@ $database->wait_for_log(
 	$primary,
 	qr/contains a line that is not a valid secret.*keeps its previous secrets/s,
 	$log);
-$database->wait_for_heartbeats($_, 20)
-  foreach grep { $_ != $primary } $database->ids;
+$database->wait_for_heartbeats($_, 20) foreach $database->standbys($primary);
 $database->stop_all;
 
 # One more line would make three secrets of this one, none of which other nodes know.
@@ -104,7 +105,7 @@ is(slurp_file($wrapped), $lines, '... stays as it is');
 #
 # As a whole, by a restart of each node
 #
-my $cluster = PgLeader::Cluster->new(nodes => 3);
+my $cluster = PgLeader::Cluster->new(steady => 1);
 $cluster->start_all;
 my ($leader, $term)   = $cluster->wait_for_leader;
 my ($first,  $second) = grep { $_ != $leader } $cluster->ids;

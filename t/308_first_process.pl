@@ -15,14 +15,14 @@ my $missing = PgLeader::Container::missing();
 plan skip_all => $missing if defined $missing;
 
 # Alone, it is the primary again after each restart.
-my $database =
-  PgLeader::Database->new(fixed_list => 1, steady => 0, nodes => 1);
+my $database  = PgLeader::Database->new(steady => 0, nodes => 1);
 my $container = PgLeader::Container->new($database, 0);
 
+$database->start_database;
+$database->stop('fast', 0);
 $container->start;
 $database->{running}{0} = 1;
 $database->wait_for_primary;
-$database->ask(0, 'CREATE TABLE written (id bigint)');
 my $outside = $container->outside(1);
 
 foreach my $row (1, 2)

@@ -12,29 +12,11 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 # With logical replication's launcher, that is one slot too few.
-my $database = PgLeader::Database->new(
-	fixed_list => 1,
-	nodes      => 3,
-	conf       => 'max_worker_processes = 6');
-
-# A standby needs as many as the control file says, and initdb has recorded 8.
-my ($original, @copies) =
-  map { $database->node($_)->data_dir } $database->ids;
-IPC::Run::run(
-	[
-		qw(postgres --single -c shared_preload_libraries= -D), $original,
-		'postgres'
-	],
-	'<',
-	\undef,
-	'>&',
-	\my $output) or die 'could not run in single-user mode';
-system_or_bail('cp', '-a', "$original/global", "$original/pg_wal", $_)
-  foreach @copies;
+my $database = PgLeader::Database->new(conf => 'max_worker_processes = 6');
 
 $database->start_database;
 my $primary  = $database->wait_until_healthy;
-my @standbys = grep { $_ != $primary } $database->ids;
+my @standbys = $database->standbys($primary);
 my $standby  = $standbys[0];
 
 is($database->status($standby)->{hook_runner_pid},

@@ -7,17 +7,14 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use IPC::Run;
 use PgLeader::Database;
 use PostgreSQL::Test::Utils;
+use Symbol qw(gensym);
 use Test::More;
 
-# No walsender is to spare beyond what a server needs to start.
-my $database = PgLeader::Database->new(
-	fixed_list => 1,
-	nodes      => 3,
-	settings   => { stall_timeout => '3s' },
-	conf       => "max_wal_senders = 3\n");
-my $primary = $database->start_database;
+my $database = PgLeader::Database->new(settings => { stall_timeout => '3s' });
+my $primary  = $database->start_database;
 my ($one, $other) = grep { $_ != $primary } $database->ids;
 
 my $healthy = qr/\A\z/;
@@ -63,8 +60,16 @@ sub streams
 #
 # A standby wants a password, which the other nodes lack
 #
-my $user = $database->value($primary, 'SELECT current_user');
-$database->ask_primary("ALTER ROLE CURRENT_USER PASSWORD 'right'");
+my $passfile = $database->node($one)->basedir . '/passwords';
+set_method('trust', $database->ids);
+system_or_bail('cp', '-p', $database->node_directory($one) . '/pgpass',
+	$passfile);
+foreach my $file (map { $database->node_directory($_) . '/pgpass' } $primary,
+	$other)
+{
+	$database->write_secret($file,
+		slurp_file($file) =~ s/^\*:\*:\*:/*:*:postgres:/mr);
+}
 $database->wait_until_healthy;
 my $streams = streams();
 
@@ -79,12 +84,10 @@ expect_note('... and so does that of the primary',
 	$one, qr/node $primary cannot log in at node $one/);
 
 # A walreceiver may insist on a primary, but its login is tried at standbys.
-my $passfile = $database->node($one)->basedir . '/passwords';
-$database->write_secret($passfile, "*:*:replication:$user:right");
 foreach my $id ($primary, $other)
 {
 	$database->node($id)->append_conf('postgresql.conf',
-		"primary_conninfo = 'passfile=$passfile target_session_attrs=primary'"
+		"primary_conninfo = 'user=pgleader passfile=$passfile target_session_attrs=primary'"
 	);
 }
 is_deeply(streams(), $streams, 'the attempts leave the streams alone');
@@ -95,6 +98,41 @@ like(
 	qr/WARNING:  node $other cannot log in at node $one.*can log in at node $one for replication again/s,
 	'the log has both events');
 set_method('trust', $one);
+
+#
+# The primary has no walsender to spare
+#
+$database->wait_until_healthy;
+my @holders;
+my $holder = $database->node($primary)->connstr
+  . ' replication=true application_name=holder';
+$database->wait_for(
+	sub {
+		return 1
+		  if $database->value($primary,
+			q{SELECT current_setting('max_wal_senders')::int - 2 = count(*) FROM pg_stat_replication WHERE application_name = 'holder'}
+		  ) eq 't';
+		push @holders,
+		  IPC::Run::start([ 'psql', '-Xd', $holder ],
+			'<pipe', gensym, '>&', '/dev/null');
+		return 0;
+	},
+	"all walsenders of the primary to be taken");
+my $from = $database->log_size($other);
+
+# One failure alone is never reported.
+foreach (1 .. 3)
+{
+	my $size = $database->log_size($primary);
+
+	$database->reload($other);
+	$database->wait_for_log($primary, qr/exceeds "?max_wal_senders/, $size);
+}
+unlike(
+	$database->log_of($other, $from),
+	qr/cannot log in/,
+	'a full primary is no problem for a node that streams');
+$_->kill_kill foreach @holders;
 
 #
 # Settings that differ

@@ -27,20 +27,19 @@ BEGIN
 	}
 }
 
-my $database = PgLeader::Database->new(
-	fixed_list => 1,
-	nodes      => 3);
-my @disks = map { PostgreSQL::Test::Utils::tempdir() } $database->ids;
+my $database = PgLeader::Database->new();
+my @disks    = map { PostgreSQL::Test::Utils::tempdir() } $database->ids;
 
+# Both the data and the node directory
 foreach my $id ($database->ids)
 {
-	my $data = $database->node($id)->data_dir;
+	my $base = $database->node($id)->basedir;
 
 	system_or_bail('mount', '-t', 'tmpfs', '-o', 'size=200m', 'none',
 		$disks[$id]);
-	system_or_bail('mv', $data, "$disks[$id]/data");
-	symlink "$disks[$id]/data", $data
-	  or die "could not make a link \"$data\": $!";
+	system_or_bail('mv', $base, "$disks[$id]/node");
+	symlink "$disks[$id]/node", $base
+	  or die "could not make a link \"$base\": $!";
 }
 my $primary = $database->start_database;
 

@@ -12,8 +12,6 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Database->new(
-	fixed_list     => 1,
-	nodes          => 3,
 	wal_segment_mb => 1,
 	conf           => <<'END');
 autovacuum = off
@@ -50,6 +48,8 @@ sub take_snapshot
 	my $base = $database->node($id)->basedir;
 
 	system_or_bail('cp', '-a', $data, "$base/snapshot");
+	system_or_bail('cp', '-a', $database->state_directory($id) . '/progress',
+		$base);
 	system_or_bail('ln', "$data/pg_leader.timeline", $base);
 	return;
 }
@@ -61,12 +61,12 @@ sub restore_snapshot
 	my ($id)  = @_;
 	my $data  = $database->node($id)->data_dir;
 	my $base  = $database->node($id)->basedir;
-	my $state = $database->state_directory($id) . '/state';
+	my $state = $database->state_directory($id);
 
 	system_or_bail(@$_)
-	  foreach [ 'mv', $state, $base ], [ 'rm', '-rf', $data ],
+	  foreach [ 'rm', '-rf', $data ],
 	  [ 'cp', '-a',                       "$base/snapshot", $data ],
-	  [ 'mv', "$base/state",              $state ],
+	  [ 'cp', "$base/progress",           $state ],
 	  [ 'cp', "$data/pg_leader.timeline", $base ],
 	  [ 'ln', '-f',                       "$base/pg_leader.timeline", $data ];
 	return;
@@ -197,6 +197,7 @@ is( join(' ',
 # keeps the survivor's data.
 #
 
+my %sizes = map { $_ => $database->log_size($_) } @majority;
 append_to_file($node->data_dir . '/pg_wal/foreign', '');
 $database->ask_primary('INSERT INTO written VALUES (3)');
 $note = restore_majority();
@@ -208,7 +209,7 @@ like(
 	$database->log_of($survivor),
 	qr/cannot be rewound\n.*pg_wal\/foreign/,
 	'... although a clone was due');
-unlike(join('', map { $database->log_of($_) } @majority),
+unlike(join('', map { $database->log_of($_, $sizes{$_}) } @majority),
 	qr/BASE_BACKUP/, '... and no copy was made in vain');
 
 ($fork) = $note =~ /allow_discard = '(.*?)'/;

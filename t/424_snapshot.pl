@@ -17,7 +17,7 @@ use Test::More;
 my $folder = PostgreSQL::Test::Utils::tempdir();
 my $flag   = "$folder/hangs";
 
-my $database = PgLeader::Database->new(fixed_list => 1, nodes => 3);
+my $database = PgLeader::Database->new;
 my $log      = PgLeader::EventLog->new($database);
 $log->enable($_, 'replay') foreach $database->ids;
 my $primary = do
@@ -39,11 +39,11 @@ is($database->counters($primary)->{lease_lapses},
 	0, 'hung disks: the lease never lapsed');
 unlink $flag or die "could not remove \"$flag\": $!";
 
-# A snapshot of a running standby, state directory included.
-my $data     = $database->node($restored)->data_dir;
+# A snapshot of a running standby, node directory included.
+my $volume   = $database->node($restored)->basedir;
 my $snapshot = "$folder/snapshot";
 $database->freeze($restored);
-system_or_bail('cp', '-a', $data, $snapshot);
+system_or_bail('cp', '-a', $volume, $snapshot);
 my $generation = $database->state_of($restored)->{generation};
 $database->thaw($restored);
 
@@ -62,19 +62,20 @@ find(
 	{
 		no_chdir => 1,
 		wanted   => sub {
-			unlink $_ if -f $_ && !-e $snapshot . substr $_, length $data;
+			unlink $_ if -f $_ && !-e $snapshot . substr $_, length $volume;
 		}
 	},
-	$data);
-unlink "$snapshot/postmaster.pid" or die "could not remove the lock file: $!";
-system_or_bail('cp', '-a', "$snapshot/.", $data);
+	$volume);
+unlink "$snapshot/pgdata/postmaster.pid"
+  or die "could not remove the lock file: $!";
+system_or_bail('cp', '-a', "$snapshot/.", $volume);
 
 my $from = $database->log_size($restored);
 $database->start($restored, $lagging);
 my $outcome = $database->wait_for(
 	sub {
 		return 'noticed'
-		  if $database->state_of($restored)->{standing} eq 'amnesiac';
+		  if $database->log_of($restored, $from) =~ /state rolled back/;
 		return (grep { $database->takes_writes($_) } $database->running)
 		  ? 'elected'
 		  : undef;

@@ -11,12 +11,7 @@ use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database =
-  PgLeader::Database->new(fixed_list => 1, steady => 0, nodes => 3);
-my $states = PostgreSQL::Test::Utils::tempdir();
-
-# A node whose state is restored with its data would stay out for a minute.
-$database->set($_, state_directory => "$states/$_") foreach $database->ids;
+my $database = PgLeader::Database->new(steady => 0);
 $database->start_database;
 
 my $rows = 0;
@@ -51,16 +46,6 @@ sub write_alone
 	return;
 }
 
-sub restore
-{
-	my ($id, $backup) = @_;
-
-	system_or_bail('mv', data_of($id) . '/postgresql.conf', $backup);
-	system_or_bail('rm', '-rf',                             data_of($id));
-	system_or_bail('mv', $backup,                           data_of($id));
-	return;
-}
-
 sub check_replaced
 {
 	my ($id, $from, $cause, $about) = @_;
@@ -87,7 +72,7 @@ my @faults = (
 		qr/Its data is on a timeline that no elected leader began/,
 		sub {
 			my ($id, $backup) = @_;
-			restore($id, $backup);
+			$database->replace_data($id, $backup);
 			append_to_file(data_of($id) . '/recovery.signal', '');
 			append_to_file(data_of($id) . '/postgresql.auto.conf',
 				"restore_command = 'false'\n");
@@ -99,7 +84,7 @@ my @faults = (
 		qr/Its data is not from this cluster, or is older/,
 		sub {
 			my ($id, $backup) = @_;
-			restore($id, $backup);
+			$database->replace_data($id, $backup);
 			unlink data_of($id) . '/pg_leader.timeline' or die $!;
 			write_alone($id, 'immediate');
 		}

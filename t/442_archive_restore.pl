@@ -12,10 +12,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $folder   = PostgreSQL::Test::Utils::tempdir();
-my $database = PgLeader::Archive->new(
-	fixed_list => 1,
-	nodes      => 3,
-	conf       => <<"END");
+my $database = PgLeader::Archive->new(conf => <<"END");
 wal_keep_size = 2MB
 autovacuum = off
 wal_retrieve_retry_interval = 100ms
@@ -51,7 +48,7 @@ unlike(
 	qr/from archive/,
 	"after a failover node $_ has taken nothing from it"
 ) foreach $database->ids;
-$database->wait_for_note($primary,
+$database->note_ok($primary,
 	qr/archive refuses file "\w+\.history", and WAL waits behind it/);
 
 # A reload changes the command; the first call ends with the worker.
@@ -78,7 +75,7 @@ $database->wait_for(
 unlink @foreign;
 $database->reload($primary);
 $database->archive_rows($primary);
-$database->wait_for_note($primary, qr/\A\z/);
+$database->note_ok($primary, qr/\A\z/);
 
 # A standby has missed WAL that the leader has removed, and a timeline.
 ($away) = grep { $_ != $primary } $database->ids;
@@ -93,7 +90,7 @@ append_to_file("$folder/hang", '');
 my $size = $database->log_size($away);
 $database->start($away);
 $database->wait_for(sub { !-e "$folder/hang" }, 'restore_command to hang');
-$database->wait_for_note($away, qr/fetches WAL from the archive/);
+$database->note_ok($away, qr/fetches WAL from the archive/);
 
 # The next primary cannot open without it.
 $former  = $primary;
@@ -120,7 +117,6 @@ like(
 unlike($log, qr/takes a base backup/, '... and is not cloned');
 
 # A member is restored from a backup without WAL.
-my $data = $database->node($away)->data_dir;
 $database->stop('fast', $away);
 command_ok(
 	[
@@ -128,14 +124,7 @@ command_ok(
 		'-d',            $database->node($primary)->connstr
 	],
 	'a backup without WAL');
-foreach my $own (grep { -e "$data/$_" }
-	qw(postgresql.conf postgresql.auto.conf pg_leader))
-{
-	system_or_bail('rm', '-rf',        "$folder/backup/$own");
-	system_or_bail('mv', "$data/$own", "$folder/backup/$own");
-}
-system_or_bail('rm', '-rf',            $data);
-system_or_bail('mv', "$folder/backup", $data);
+$database->replace_data($away, "$folder/backup");
 $database->remove_wal;
 $log = log_of_rejoin($away);
 like($log, qr/restored log file/, '... catches up from the archive');

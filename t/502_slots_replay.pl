@@ -11,9 +11,8 @@ use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Slots->new(
-	fixed_list => 1,
-	conf       => "pg_leader.failover_slots = on\n");
+my $database =
+  PgLeader::Slots->new(conf => "pg_leader.failover_slots = on\n");
 my $primary = $database->start_database;
 my $standby = ($primary + 1) % 3;
 my $node    = $database->node($standby);
@@ -92,7 +91,7 @@ $node->append_conf('postgresql.conf',
 restart_with("wal_level = replica\npg_leader.priority = 1000");
 create_slot('logical', 'test_decoding');
 replay_goes_on('wal_level is too low');
-$database->note_is(
+$database->note_ok(
 	$standby,
 	qr/slot "logical" would not survive a failover to this node: wal_level/,
 	'... which shows');
@@ -106,7 +105,7 @@ restart_with(
 );
 create_slot($_) foreach qw(a b c d);
 replay_goes_on('max_replication_slots is too low');
-$database->note_is(
+$database->note_ok(
 	$standby,
 	qr/max_replication_slots is too low/,
 	'... which shows');
@@ -120,7 +119,7 @@ $database->ask($standby, "SELECT pg_create_physical_replication_slot('$_')")
   foreach qw(own both);
 create_slot('both');
 replay_goes_on('the name is taken');
-$database->note_is(
+$database->note_ok(
 	$standby,
 	qr/slot "both" would not .*: a slot of that name was created on this server/,
 	'... which shows');
@@ -204,13 +203,13 @@ my $obstacle = $node->data_dir . '/pg_logical/pg_leader_slots.tmp';
 $database->wait_for(sub { mkdir $obstacle }, 'the directory');
 create_slot('late');
 replay_goes_on('the list cannot be stored');
-$database->note_is(
+$database->note_ok(
 	$standby,
 	qr/could not apply their list/,
 	'... which shows');
 rmdir $obstacle or die "could not remove $obstacle: $!";
 drop_slot($primary, 'late');
-$database->note_is($standby, qr/^$/, '... until the next list');
+$database->note_ok($standby, qr/^$/, '... until the next list');
 
 # Lists that cannot be read
 

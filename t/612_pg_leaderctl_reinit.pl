@@ -1,5 +1,5 @@
-# "reinit" and "leave" in a cluster that was set up by hand.  The primary leaves first,
-# while the former primary is down with WAL that nobody else has.
+# "reinit" and "leave".  The primary leaves first, while the former primary is down with
+# WAL that nobody else has.
 
 use strict;
 use warnings;
@@ -12,9 +12,8 @@ use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(fixed_list => 1);
+my $database = PgLeader::Database->new;
 my $primary  = $database->start_database;
-$database->reload($_) foreach $database->running;
 my ($standby, $other) = grep { $_ != $primary } $database->ids;
 
 sub data { return $database->node(shift)->data_dir; }
@@ -42,6 +41,20 @@ sub notice_server
 	$database->_forget_session($id);
 	$database->node($id)->{_pid} = $pid;
 	$pid ? $database->{running}{$id} = 1 : delete $database->{running}{$id};
+	return;
+}
+
+sub wait_for_replicas
+{
+	foreach my $id (@_)
+	{
+		$database->wait_for(
+			sub {
+				(($database->try_status($id) // {})->{node_role} // '') eq
+				  'replica';
+			},
+			"node $id to be a replica");
+	}
 	return;
 }
 
@@ -136,6 +149,7 @@ $primary = $database->let_diverge($former);
 ($standby) = grep { $_ != $primary && $_ != $former } $database->ids;
 $database->wait_for_standbys($primary);
 
+my $version = $database->status($primary)->{membership_version};
 answers(
 	$primary, ['leave'], 1,
 	qr/ends automatic failover.*--yes/s,
@@ -143,7 +157,8 @@ answers(
 answers($primary, [qw(leave --dry-run)], 0,
 	qr/would end failover.*nothing was changed/s,
 	'a dry run');
-is($database->status($primary)->{membership_version}, 0, 'changes nothing');
+is($database->status($primary)->{membership_version},
+	$version, 'changes nothing');
 
 # The server does not start with this.
 my $hba = data($primary) . '/pg_hba.conf';
@@ -156,13 +171,9 @@ answers(
 	'leave is interrupted while the primary is down');
 rename "$hba.away", $hba or die;
 
-# These two would be a majority of pg_leader.cluster.
+# These two would be a majority of the former voters.
 $database->start($former);
-$database->wait_for(
-	sub {
-		(($database->try_status($_) // {})->{node_role} // '') eq 'replica';
-	},
-	"node $_ to be a replica") foreach $standby, $former;
+wait_for_replicas($standby, $former);
 pass('no other node can be elected, not even one that was down');
 answers(
 	$standby, [ 'leave', '--timeout=0', at($primary) ],
@@ -214,5 +225,19 @@ foreach my $id ($database->ids)
 }
 answers($primary, ['leave'],  0, qr/nothing to do/, 'leave can be repeated');
 answers($standby, ['reinit'], 1, qr/is not a node/, 'reinit needs a node');
+$database->stop_all('immediate');
+
+# --- A fixed list, which "leave" has to upgrade to a stored membership
+
+$database = PgLeader::Database->new(fixed_list => 1);
+$database->start_database;
+$database->reload($_) foreach $database->ids;
+$primary = $database->wait_until_healthy;
+answers(
+	$primary, [qw(leave --yes)], 0,
+	qr/is a plain primary/,
+	'the primary of a fixed list leaves');
+wait_for_replicas($database->standbys($primary));
+pass('and no other node can be elected');
 
 done_testing();

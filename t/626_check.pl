@@ -15,13 +15,12 @@ use Test::More;
 
 # The primary is to stay, whatever holds up the other nodes.
 my $database = PgLeader::Database->new(
-	fixed_list => 1,
-	nodes      => 3,
-	settings   => { stall_timeout => 0 },
-	conf       => <<'END');
+	settings => { stall_timeout => 0 },
+	conf     => <<'END');
 archive_mode = on
 archive_command = 'test ! -e refuse'
 max_wal_size = 1GB
+max_worker_processes = 8
 END
 $database->start_database;
 
@@ -29,8 +28,8 @@ my $read_file = 'FUNCTION pg_read_binary_file(text)';
 $database->ask_primary(<<"END");
 CREATE ROLE monitor LOGIN IN ROLE pg_monitor;
 CREATE ROLE viewer LOGIN;
-GRANT SELECT ON pg_leader_status, pg_leader_peers TO viewer;
-GRANT EXECUTE ON FUNCTION pg_leader_get_status(), pg_leader_get_peers() TO viewer;
+GRANT SELECT ON pg_leader_status, pg_leader_peers, pg_leader_nodes TO viewer;
+GRANT EXECUTE ON FUNCTION pg_leader_get_status(), pg_leader_get_peers(), pg_leader_get_nodes() TO viewer;
 CREATE ROLE replicator REPLICATION LOGIN PASSWORD 'hush';
 GRANT EXECUTE ON $read_file, pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean),
 	pg_read_binary_file(text, bigint, bigint, boolean) TO replicator

@@ -13,7 +13,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $manual   = slurp_file("$FindBin::RealBin/../docs/http.md");
-my $database = PgLeader::Database->new(fixed_list => 1);
+my $database = PgLeader::Database->new;
 my $http     = PgLeader::Http->new($database);
 $database->start_database;
 my $primary = $database->wait_until_healthy;

@@ -17,9 +17,8 @@ use Test::More;
 
 my $page     = 'logical_replication.md';
 my $database = PgLeader::Database->new(
-	fixed_list => 1,
-	settings   => { stall_timeout => 0 },
-	conf       => PgLeader::Runbook::example($page, 'ini')
+	settings => { stall_timeout => 0 },
+	conf     => PgLeader::Runbook::example($page, 'ini')
 	  . "\nmax_prepared_transactions = 10\nmax_wal_senders = 20");
 my $primary    = $database->start_database;
 my $consumers  = PgLeader::Consumers->new($database);
@@ -194,15 +193,9 @@ wait_for_subscriber(
 
 # Back to the node whose slots the rewind has removed.  It has also given it the state
 # file of "e", which is younger than the checkpoint where its recovery began.
-$database->wait_for(
-	sub {
-		$primary = $database->wait_until_healthy;
-		return 1 if $primary == $former;
-		$database->session($primary)
-		  ->query("SELECT pg_leader_transfer($former)");
-		return 0;
-	},
-	'the switchover');
+$database->wait_until_healthy;
+$database->make_primary($former);
+$primary = $database->wait_until_healthy;
 $database->ask($primary, $_) foreach "COMMIT PREPARED 'e'", visit('f');
 
 my $all = 'a b c d e f';

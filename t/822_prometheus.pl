@@ -32,7 +32,6 @@ my @listed = slurp_file("$FindBin::RealBin/../docs/monitoring.md") =~
 is_deeply([ sort @listed ], \@alerts, 'the manual lists the alerts');
 
 my $database = PgLeader::Archive->new(
-	fixed_list     => 1,
 	wal_segment_mb => 1,
 	conf           => "wal_keep_size = 0\n");
 my $http = PgLeader::Http->new($database);

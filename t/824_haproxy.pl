@@ -22,10 +22,8 @@ plan
   $ENV{PATH};
 
 my $database = PgLeader::Database->new(
-	fixed_list => 1,
-	settings   =>
-	  { cluster => PgLeader::Hosts::list(3), http_address => '*:8008' },
-	conf => "listen_addresses = '*'\n");
+	settings => { http_address => '*:8008' },
+	conf     => "listen_addresses = '*'\n");
 my $hosts = PgLeader::Hosts->new($database);
 $hosts->enter;
 foreach my $id ($database->ids)

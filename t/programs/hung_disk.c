@@ -33,15 +33,15 @@ is_state_file(int fd)
 	char		link[64];
 	char		path[4096];
 	ssize_t		length;
-	const char *name;
 
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
 	length = readlink(link, path, sizeof(path) - 1);
 	if (length < 0)
 		return 0;
 	path[length] = '\0';
-	name = strstr(path, "/pg_leader/state");
-	return name != NULL && strchr(name + strlen("/pg_leader/"), '/') == NULL;
+
+	/* In the data directory, or in the node directory beside it. */
+	return strstr(path, "/pg_leader/state") != NULL || strstr(path, ".pg_leader/state/state") != NULL;
 }
 
 static void
