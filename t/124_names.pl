@@ -30,13 +30,6 @@ sub name_hosts
 	return;
 }
 
-sub count_in_log
-{
-	my ($of, $id, $pattern) = @_;
-	my @found = $of->log_of($id) =~ /$pattern/g;
-	return scalar @found;
-}
-
 #
 # Names that are known
 #
@@ -205,19 +198,19 @@ is($single->value(0, 'SELECT pg_leader_is_leader()'),
 
 my ($follower) = grep { $_ != $leader } 0, 1;
 $cluster->wait_for_heartbeats($follower, 110);
-is(count_in_log($cluster, $_, $complaint),
+is($cluster->count_in_log($_, $complaint),
 	1, "node $_ has complained of the name once")
   foreach 0, 1;
-is(count_in_log($cluster, 2, qr/could not resolve this node's/),
+is($cluster->count_in_log(2, qr/could not resolve this node's/),
 	1, 'and so has the node itself');
 
 # Parallel queries and others take slots and give them back: each time that
 # slots are missing has one warning and, unless it lasts, one end.
 my $again = qr/LOG:  pg_leader has background worker slots again/;
 cmp_ok(
-	count_in_log($single, 0, $warning),
+	$single->count_in_log(0, $warning),
 	'<=',
-	1 + count_in_log($single, 0, $again),
+	1 + $single->count_in_log(0, $again),
 	'no free slot: one warning');
 
 # Slots come back one at a time, and others want them, too.

@@ -41,15 +41,6 @@ sub reachable
 	return ($cluster->peers(0)->[2]{reachable} // '') eq 't';
 }
 
-# How often this is in node 0's log since then.
-sub count_in_log
-{
-	my ($pattern, $from) = @_;
-
-	my $found = () = $cluster->log_of(0, $from) =~ /$pattern/g;
-	return $found;
-}
-
 # What a server that lives does: it answers Probes that are meant for it.
 # Returns session and nonce of each.
 sub answer_probes
@@ -156,7 +147,8 @@ my $before = dropped();
 send_from($_ % 2 ? 42 : 43, PgLeader::Datagram::HEARTBEAT) foreach 1 .. 50;
 $cluster->wait_for(sub { dropped() >= $before + 50 },
 	'50 datagrams to be dropped');
-cmp_ok(count_in_log($warning, $log), '<', 10, 'and the log tells of few');
+cmp_ok($cluster->count_in_log(0, $warning, $log),
+	'<', 10, 'and the log tells of few');
 is($cluster->status(0)->{term}, $term, 'none of them changed the term');
 
 # However many challenges both answer, and a third one that is new.
@@ -170,7 +162,7 @@ $cluster->wait_for(
 	'many challenges to be answered by all');
 check_dropped('dropped_clone', 'neither is believed while both live',
 	43, PgLeader::Datagram::HEARTBEAT);
-is(count_in_log($back, $log), 0, 'and the log does not say so');
+is($cluster->count_in_log(0, $back, $log), 0, 'and the log does not say so');
 $cluster->wait_for(sub { !reachable() },
 	'node 0 not to count node 2 as reachable');
 
@@ -221,7 +213,7 @@ foreach (1 .. 5)
 	$cluster->start(2);
 }
 $cluster->wait_for(\&reachable, 'node 2 to be reachable after its restarts');
-is(count_in_log($warning, $log),
+is($cluster->count_in_log(0, $warning, $log),
 	0, 'a server that restarts quickly is not taken for two');
 
 $cluster->stop_all;

@@ -29,19 +29,6 @@ sub others
 	return map { "10.9.0.1$_ db$_" } grep { $_ != $id } $cluster->ids;
 }
 
-sub note_of
-{
-	my ($id) = @_;
-	return $cluster->status($id)->{note} // '';
-}
-
-sub count_in_log
-{
-	my ($id, $pattern, $from) = @_;
-	my $found = () = $cluster->log_of($id, $from) =~ /$pattern/g;
-	return $found;
-}
-
 sub restart
 {
 	my ($id) = @_;
@@ -127,7 +114,7 @@ my $misled_from = restart(0);
 $hosts->ip(1, 'link set eth0 up');
 $cluster->wait_for_leader(among => [ 1, 2 ]);
 pass('with the network, the node takes part by itself');
-is(count_in_log(1, qr/could not find the address/, $from),
+is($cluster->count_in_log(1, qr/could not find the address/, $from),
 	1, 'and has complained once');
 
 $cluster->wait_for_log(
@@ -143,7 +130,7 @@ $cluster->reload(0);
 $cluster->wait_for(sub { ($cluster->peers(0)->[1]{reachable} // '') eq 't' },
 	'node 0 to hear node 1');
 $cluster->reload(0);
-$cluster->wait_for(sub { note_of(0) eq '' }, 'node 0 to be content');
+$cluster->wait_for_note(0, qr/\A\z/);
 pass('/etc/hosts mended: a reload is enough');
 
 #
@@ -178,8 +165,8 @@ $cluster->note_ok(
 	qr/this host does not have the node's address/,
 	'no such address: the note says so');
 $cluster->wait_for_heartbeats(0, 100);
-is(count_in_log(2, $absent, $from), 1, 'the log says so once');
-cmp_ok(count_in_log(2, qr/pg_leader|UDP/, $from),
+is($cluster->count_in_log(2, $absent, $from), 1, 'the log says so once');
+cmp_ok($cluster->count_in_log(2, qr/pg_leader|UDP/, $from),
 	'<', 5, 'and does not grow of it');
 $hosts->ip(2, 'address add 10.9.0.12/24 dev eth0');
 $cluster->wait_for_leader;

@@ -203,13 +203,6 @@ sub wait_for_repetitions
 	return;
 }
 
-sub count_in_log
-{
-	my ($pattern) = @_;
-	my @found = $cluster->log_of(0, $from) =~ /$pattern/g;
-	return scalar(@found);
-}
-
 $term = change_leader();
 wait_for_end($term, qr/succeeded after /);
 wait_for_repetitions('a command that succeeds to be repeated');
@@ -227,7 +220,7 @@ is( "@$after{qw(hook_runs hook_retries hook_time hook_last_sequence)}",
 
 append_to_file($hook->path('removed'), '');
 wait_for_repetitions('a command that says something else to be repeated');
-is(count_in_log(qr/put back/),
+is($cluster->count_in_log(0, qr/put back/, $from),
 	1, 'repeated after a success: what is new is logged, once');
 
 append_to_file($hook->path('broken'), '');
@@ -238,7 +231,10 @@ $cluster->wait_for(
 pass('repeated after a success: a failure is logged and counted');
 unlink $hook->path('broken');
 $cluster->wait_for(
-	sub { count_in_log(qr/\(leader 0, term $term\) succeeded/) == 2 },
+	sub {
+		$cluster->count_in_log(0, qr/\(leader 0, term $term\) succeeded/,
+			$from) == 2;
+	},
 	'the repetition to succeed again');
 
 # The next hook runner goes on with it.

@@ -8,7 +8,7 @@ use File::Path qw(rmtree);
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use List::Util qw(max);
-use PgLeader::Bootstrapped;
+use PgLeader::Cluster;
 use POSIX ();
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -88,7 +88,7 @@ sub check_amnesiac
 # One slot is damaged: the other one has the same
 #
 
-my $cluster = PgLeader::Bootstrapped::start();
+my $cluster = PgLeader::Cluster->new->bootstrap;
 my @slots   = $cluster->state_slots(2);
 is(scalar(@slots), 2, 'there are two slots');
 foreach my $slot (0, 1)
@@ -187,14 +187,14 @@ $cluster->stop_all;
 # Empty, short, and no file at all
 #
 
-$cluster = PgLeader::Bootstrapped::start();
+$cluster = PgLeader::Cluster->new->bootstrap;
 $cluster->stop('fast', 2);
 truncate state_path($cluster, 2), 0 or die "could not truncate: $!";
 $cluster->start(2);
 check_amnesiac($cluster, 'empty file', qr/has 0 bytes/);
 $cluster->stop_all;
 
-$cluster = PgLeader::Bootstrapped::start();
+$cluster = PgLeader::Cluster->new->bootstrap;
 $cluster->stop('fast', 2);
 my $old_state = $cluster->state_of(2);
 my $place     = $cluster->state_directory(2);
@@ -222,7 +222,7 @@ $cluster->stop_all;
 # Copies
 #
 
-$cluster = PgLeader::Bootstrapped::start();
+$cluster = PgLeader::Cluster->new->bootstrap;
 $cluster->stop('fast', 0, 2);
 rmtree($cluster->state_directory(2));
 system_or_bail(
@@ -233,7 +233,7 @@ $cluster->start(0, 2);
 check_amnesiac($cluster, 'state of another node', qr/belongs to node 0/);
 $cluster->stop_all;
 
-$cluster = PgLeader::Bootstrapped::start();
+$cluster = PgLeader::Cluster->new->bootstrap;
 $cluster->stop('fast', 2);
 my $directory = $cluster->state_directory(2);
 system_or_bail('cp', '-a', $directory, "$directory.copy");
@@ -248,7 +248,7 @@ $cluster->stop_all;
 # Rolled back: the very file, but as it was before the last elections
 #
 
-$cluster = PgLeader::Bootstrapped::start();
+$cluster = PgLeader::Cluster->new->bootstrap;
 $cluster->stop('fast', 2);
 my $memory = read_bytes(state_path($cluster, 2));
 $cluster->start(2);
@@ -274,7 +274,7 @@ $cluster->stop_all;
 # Deleted under a running leader
 #
 
-$cluster = PgLeader::Bootstrapped::start();
+$cluster = PgLeader::Cluster->new->bootstrap;
 $cluster->start_sampler;
 ($leader, $term) = $cluster->wait_for_leader;
 my $old     = $leader;

@@ -11,18 +11,18 @@ use warnings;
 use File::Path qw(rmtree);
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Bootstrapped;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 sub new_cluster
 {
-	return PgLeader::Bootstrapped::start(
+	return PgLeader::Cluster->new(
 		settings => {
 			heartbeat_interval   => '100ms',
 			election_timeout_min => '1000ms',
 			election_timeout_max => '1500ms'
-		});
+		})->bootstrap;
 }
 
 # Node 2 starts without its state; returns its status once it waits for those.

@@ -58,23 +58,6 @@ sub all_values
 	return [ map { values_on($_, @settings) } $database->ids ];
 }
 
-sub make_primary
-{
-	my ($id) = @_;
-
-	$database->wait_for(
-		sub {
-			my $primary = $database->wait_for_primary;
-			$database->session($primary)
-			  ->query("SELECT pg_leader_transfer($id)")
-			  if $primary != $id;
-			return $primary == $id;
-		},
-		"node $id to be the primary");
-	$database->wait_for_standbys($id);
-	return;
-}
-
 sub write_row
 {
 	$database->ask_primary('INSERT INTO written VALUES (0)');
@@ -99,7 +82,8 @@ is($database->ask_primary('SELECT count(*) FROM scratch')->[0][0],
 	0, 'the new primary warns that unlogged tables are empty');
 
 # Standbys without pg_leader depend on that WAL record.
-make_primary($first);
+$database->make_primary($first);
+$database->wait_for_standbys($first);
 like(
 	(run_command([ 'pg_controldata', $database->node($_)->data_dir ]))[0],
 	qr/^max_connections setting: +50$/m,
@@ -124,7 +108,8 @@ my @expected =
   map { $_ == $first ? '200 30 12 20 128' : '40 14 7 0 16' } $database->ids;
 $database->stop_all;
 $database->start($database->ids);
-make_primary($first);
+$database->make_primary($first);
+$database->wait_for_standbys($first);
 write_row();
 is_deeply(all_values(@names), \@expected,
 	'standbys follow a primary with higher values');

@@ -42,13 +42,7 @@ sub check_note
 	my ($id, $pattern, $about) = @_;
 
 	$database->reload($id);
-	$database->wait_for(
-		sub {
-			my $status = $database->try_status($id) // return;
-			return ($status->{note} // '') =~ $pattern;
-		},
-		"the note of node $id to match $pattern");
-	pass($about);
+	$database->note_ok($id, $pattern, $about);
 	return;
 }
 

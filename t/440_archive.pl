@@ -79,15 +79,15 @@ $database->check_restore($last, 'after a leader that nobody saw');
 
 # The comment takes its place when it is removed, also under a later primary.
 my $clash = sprintf '"%08X.history": if it has another server', $unseen;
-$database->wait_for_note($last, qr/\Q$clash/);
+$database->note_ok($last, qr/\Q$clash/);
 $last = $database->hand_over($last);
 $database->archive_rows($last);
-$database->wait_for_note($last, qr/\Q$clash/);
+$database->note_ok($last, qr/\Q$clash/);
 unlink $database->archived_history($unseen)
   or die "could not remove the history file: $!";
 $database->reload($last);
 $database->check_restore($last, 'after the removal of a foreign file');
-$database->wait_for_note($last, qr/\A\z/);
+$database->note_ok($last, qr/\A\z/);
 $database->stop('immediate', $database->running);
 
 # A broken stream does not make a standby archive the segment that it is receiving.

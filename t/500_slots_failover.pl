@@ -222,7 +222,7 @@ $database->node($primary)
 $database->reload($primary);
 $database->ask($primary, $_)
   foreach ('INSERT INTO written VALUES (10)', 'SELECT pg_switch_wal()') x 3;
-$database->note_is(
+$database->note_ok(
 	$primary,
 	qr/inactive replication slot "\w+" holds more WAL .* on every node: .*max_slot_wal_keep_size/i,
 	'a forgotten slot shows');

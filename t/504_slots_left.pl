@@ -15,22 +15,6 @@ my $first    = $database->start_database;
 my $second   = ($first + 1) % 3;
 my $node     = $database->node($first);
 
-sub switch_over
-{
-	my ($from, $to) = @_;
-
-	$database->wait_for(
-		sub {
-			return 1 if $database->takes_writes($to);
-			$database->session($from)
-			  ->query("SELECT pg_leader_transfer($to)");
-			return 0;
-		},
-		"node $to to be the primary");
-	$database->wait_for_standbys($to);
-	return;
-}
-
 $database->ask($first,
 	q{SELECT pg_create_logical_replication_slot('logical', 'test_decoding'),}
 	  . q{ pg_create_physical_replication_slot('physical', true)});
@@ -51,17 +35,19 @@ is_deeply(
 	[ 0, 't', '' ],
 	'a primary that is elected again uses its slot without a warning');
 
-switch_over($first, $second);
+$database->make_primary($second);
+$database->wait_for_standbys($second);
 my $left = qr/slot "\w+" was left here when another node became the primary/;
-$database->note_is($first, $left, 'slots on a former primary show');
+$database->note_ok($first, $left, 'slots on a former primary show');
 
 $database->reload($first, failover_slots => 'on');
-switch_over($second, $first);
-$database->note_is($first, $left, '... also when it is the primary again');
+$database->make_primary($first);
+$database->wait_for_standbys($first);
+$database->note_ok($first, $left, '... also when it is the primary again');
 $database->ask($first, q{SELECT pg_create_physical_replication_slot('new')});
 $database->wait_for_standbys($first);
 is($database->slots($second), 'new', '... and they are not copied');
-$database->note_is(
+$database->note_ok(
 	$second,
 	qr/turn on pg_leader.failover_slots here/,
 	'a standby with copies tells that it lacks the setting');
@@ -88,7 +74,7 @@ command_checks_all(
 	'a physical one is used with a warning');
 
 $database->ask($first, q{SELECT pg_drop_replication_slot('logical')});
-$database->note_is($first, qr/^$/, 'the note ends when none is left');
+$database->note_ok($first, qr/^$/, 'the note ends when none is left');
 
 # A standby's own logical slot has the name of one of the primary's.  Only from
 # PostgreSQL 16 on could it be created there.
@@ -100,7 +86,7 @@ my $own = $database->node($second)->data_dir . '/pg_replslot/twice';
 mkdir $own or die "could not create $own: $!";
 system_or_bail('cp', $node->data_dir . '/pg_replslot/twice/state', $own);
 $database->rejoin($second);
-$database->note_is($second, qr/a slot of that name/, 'a namesake shows');
+$database->note_ok($second, qr/a slot of that name/, 'a namesake shows');
 
 my $third = 3 - $first - $second;
 $database->stop('fast', $third);

@@ -22,18 +22,12 @@ my $primary   = $database->start_database;
 my $consumers = PgLeader::Consumers->new($database);
 my $rows      = 0;
 
-sub note_of
-{
-	my ($id) = @_;
-	return ($database->try_status($id) // return 'down')->{note} // '';
-}
-
 sub wait_for_no_note
 {
 	my ($id) = @_;
 
 	$database->wait_for(
-		sub { note_of($id) !~ /slot|^down/ },
+		sub { $database->note_of($id) !~ /slot|^down/ },
 		"node $id to have all that the slots need");
 	return;
 }
@@ -147,7 +141,7 @@ checkpoint_all();
 my ($clone, $other) = $database->standbys($primary);
 clone($clone);
 like(
-	note_of($clone),
+	$database->note_of($clone),
 	qr/lacks WAL for replication slot "receivewal": the disk of pg_wal is short of space/,
 	'a clone names the slot that is furthest behind');
 ok(!-e wal_file($clone, $oldest), 'and does not fill its disk');
@@ -174,7 +168,7 @@ my $transfer = IPC::Run::start(
 $database->wait_for(
 	sub {
 		PgLeader::Process::read_output($transfer);
-		return (note_of($primary) . $refusal) =~
+		return ($database->note_of($primary) . $refusal) =~
 		  /node $clone lacks WAL that a replication slot needs/i;
 	},
 	'the switchover to say what it waits for');
@@ -199,7 +193,7 @@ unlink $database->node($clone)->data_dir . "/pg_logical/mappings/$_"
   foreach keys %$mappings;
 fail_over_to($clone);
 like(
-	note_of($clone),
+	$database->note_of($clone),
 	qr/lacks WAL for replication slot/,
 	'a primary says what it lacks');
 

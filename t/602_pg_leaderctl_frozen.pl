@@ -11,6 +11,7 @@ use IO::Pty;
 use IPC::Run;
 use JSON::PP;
 use PgLeader::Cluster;
+use PgLeader::Ctl ();
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -32,34 +33,15 @@ my $all =
   . ' port='
   . join(',', map { $cluster->node($_)->port } $cluster->ids);
 
-# Runs the tool; returns exit status, output and error messages.  Dies if it
-# hangs.
+# The functions of PgLeader::Ctl, for all servers.
 sub ctl
 {
-	my @arguments = @_;
-	my ($out, $err) = ('', '');
-
-	IPC::Run::run([ 'pg_leaderctl', @arguments, $all ],
-		'<', \undef, '>', \$out, '2>', \$err,
-		IPC::Run::timeout($PostgreSQL::Test::Utils::timeout_default));
-	note "pg_leaderctl @arguments: exit status ", $? >> 8, "\n", $out, $err;
-	die "pg_leaderctl was ended by a signal" if $? & 127;
-	return ($? >> 8, $out, $err);
+	return PgLeader::Ctl::ctl(@_, $all);
 }
 
-# Asks until the answer is as expected: elections may come in between.
 sub ctl_until
 {
-	my ($expected, @arguments) = @_;
-	my @answer;
-
-	$cluster->wait_for(
-		sub {
-			@answer = ctl(@arguments);
-			return $expected->(@answer);
-		},
-		"the expected answer of pg_leaderctl @arguments");
-	return @answer;
+	return PgLeader::Ctl::ctl_until($cluster, @_, $all);
 }
 
 # What a terminal shows that was empty before.

@@ -32,21 +32,6 @@ sub string_of
 }
 my $all = string_of($database->ids);
 
-# Asks until the answer is as expected; gives up as wait_for() does.
-sub ctl_until
-{
-	my ($expected, @arguments) = @_;
-	my @answer;
-
-	$database->wait_for(
-		sub {
-			@answer = ctl(@arguments);
-			return $expected->(@answer);
-		},
-		"the expected answer of pg_leaderctl @arguments");
-	return @answer;
-}
-
 # One of the two leads, and the other one may take over.  Node 2 does so if they
 # hear nobody, and hands over to them.
 sub wait_until_settled
@@ -67,6 +52,7 @@ sub wait_until_settled
 #
 
 my (undef, $out) = ctl_until(
+	$database,
 	sub {
 		my ($status, $table) = @_;
 		return $status == 0 && 2 == grep {
@@ -106,6 +92,7 @@ foreach my $status (map { $_->{status} } @{ $json->decode($out)->{nodes} })
 
 # Standbys hear of each other once a second.
 (undef, $out) = ctl_until(
+	$database,
 	sub {
 		return !
 		  grep { $_->{node_id} != $primary && $_->{behind_bytes} !~ /^\d+$/ }
@@ -123,6 +110,7 @@ is_deeply(
 $database->ask(2, 'SELECT pg_wal_replay_pause()');
 $database->ask_primary('INSERT INTO written SELECT generate_series(1, 1000)');
 (undef, $out) = ctl_until(
+	$database,
 	sub {
 		my ($row) = grep { $_->{node_id} eq '2' } rows_of($_[1]);
 		return $row->{behind_bytes} > 0 && $row->{behind_time} =~ /[1-9]/;
@@ -142,14 +130,15 @@ $database->node($primary)
 $primary = $database->wait_for_standbys($primary);
 my $former   = $all =~ s/postgres/former/r;
 my $previous = $all =~ s/postgres/previous/r;
-(undef, $out) = ctl_until(sub { $_[0] == 0 }, 'status', $previous);
+(undef, $out) = ctl_until($database, sub { $_[0] == 0 }, 'status', $previous);
 is( join(' ', map { "$_->{database_role}$_->{server_state}" } rows_of($out)),
 	join(' ', map { $_ == $primary ? 'primary' : 'standby' } $database->ids),
 	'status: version 0.2 has roles, but no states');
 
 foreach my $command ('status', 'peers')
 {
-	my ($status, $table) = ctl_until(sub { $_[0] == 0 }, $command, $former);
+	my ($status, $table) =
+	  ctl_until($database, sub { $_[0] == 0 }, $command, $former);
 	unlike($table, qr/database_role/,
 		"$command: with an extension that was not updated");
 }

@@ -173,29 +173,6 @@ sub wait_for_archive
 	return;
 }
 
-=item $database->note_of($id), $database->wait_for_note($id, $pattern)
-
-The latter is a test.
-
-=cut
-
-sub note_of
-{
-	my ($self, $id) = @_;
-	return ($self->try_status($id) // { note => 'down' })->{note} // '';
-}
-
-sub wait_for_note
-{
-	my ($self, $id, $pattern) = @_;
-
-	$self->wait_for(
-		sub { $self->note_of($id) =~ $pattern },
-		"the note of node $id to match $pattern");
-	pass("the note of node $id matches $pattern");
-	return;
-}
-
 =item $database->hand_over($primary, $successor)
 
 Returns the next primary.  Without C<$successor>, the cluster chooses one.

@@ -17,7 +17,6 @@ use warnings;
 use parent qw(PgLeader::HeldWal);
 
 use PgLeader::Build;
-use Test::More;
 
 sub start_database
 {
@@ -118,24 +117,8 @@ sub crash_primary_in_place
 	return;
 }
 
-=item $database->note_is($id, $pattern, $about)
-
-Tests that the note of a node comes to match.
-
 =back
 
 =cut
-
-sub note_is
-{
-	my ($self, $id, $pattern, $about) = @_;
-
-	local $Test::Builder::Level = $Test::Builder::Level + 1;
-	return ok(
-		$self->wait_for(
-			sub { (($self->status($id) // {})->{note} // '') =~ $pattern },
-			"the note of node $id to match $pattern"),
-		$about);
-}
 
 1;
