@@ -99,8 +99,9 @@ ctl_new_data_check_tablespace(const CtlLocal *local, const char *directory)
 				 "tablespace directory \"%s\" is not empty", directory);
 }
 
-void
-ctl_new_data_clean(const CtlLocal *local)
+/* Removes what an interrupted run has left, unless that is complete. */
+static void
+clean(const CtlLocal *local)
 {
 	SimpleStringList own = read_own_tablespaces(local);
 
@@ -156,7 +157,7 @@ ctl_new_data_end(const CtlLocal *local)
 static char *
 begin(const CtlLocal *local)
 {
-	ctl_new_data_clean(local);
+	clean(local);
 	ctl_directory_make(ctl_local_data_file(local, WORK));
 	if (chmod(local->data_directory, S_IRWXU) != 0)
 		pg_fatal("could not change permissions of directory \"%s\": %m", local->data_directory);

@@ -19,9 +19,6 @@ extern bool ctl_new_data_has_room(const CtlLocal *local);
 /* Renames the directory of a stopped server.  With "dry_run", only checks that it can. */
 extern void ctl_new_data_set_aside(const CtlLocal *local, bool dry_run);
 
-/* Removes what an interrupted run has left, unless that is complete. */
-extern void ctl_new_data_clean(const CtlLocal *local);
-
 /* Fails if a base backup could not use that directory for a tablespace. */
 extern void ctl_new_data_check_tablespace(const CtlLocal *local, const char *directory);
 

@@ -353,8 +353,12 @@ configuration_find_loss(void)
 	return lost;
 }
 
-const char *
-configuration_find_loss_by(const char *name, const char *value)
+/*
+ * Like configuration_find_loss(), for what ALTER SYSTEM would change.  No value: RESET;
+ * no name: RESET ALL.
+ */
+static const char *
+find_loss_by(const char *name, const char *value)
 {
 	ConfigVariable *first;
 	ConfigVariable *automatic;
@@ -428,7 +432,7 @@ check_alter_system(VariableSetStmt *change)
 	if (!superuser() &&
 		(change->name == NULL || pg_parameter_aclcheck(change->name, GetUserId(), ACL_ALTER_SYSTEM) != ACLCHECK_OK))
 		return;
-	lost = configuration_find_loss_by(change->name, change->kind == VAR_SET_VALUE ? ExtractSetVariableArgs(change) : NULL);
+	lost = find_loss_by(change->name, change->kind == VAR_SET_VALUE ? ExtractSetVariableArgs(change) : NULL);
 	if (lost == NULL)
 		return;
 	if (strcmp(lost, CONFIGURATION_LIBRARIES) == 0)

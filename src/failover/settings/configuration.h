@@ -30,9 +30,6 @@ extern const char *configuration_find_risk(void);
  */
 extern const char *configuration_find_loss(void);
 
-/* The same for what ALTER SYSTEM would change.  No value: RESET; no name: RESET ALL. */
-extern const char *configuration_find_loss_by(const char *name, const char *value);
-
 /* In _PG_init() of a member, after shared_state_install_hooks(). */
 extern void configuration_guard_install(void);
 
