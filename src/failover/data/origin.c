@@ -91,14 +91,14 @@ examine_wal(const ControlFileData *control, TimeLineID joined)
 {
 	OriginWal	wal = {0};
 	RaftPosition confirmed;
-	RejoinHistory history;
+	WalHistory	history;
 	RejoinScan	scan;
 	XLogRecPtr	from;
 
-	if (!rejoin_history_read(XLOGDIR, joined, &history))
+	if (!wal_history_read(XLOGDIR, joined, &history))
 		return wal;
 	(void) progress_read_confirmed(&confirmed);
-	wal.own_end = confirmed.timeline == joined ? confirmed.lsn : rejoin_history_find(&history, joined)->begin;
+	wal.own_end = confirmed.timeline == joined ? confirmed.lsn : wal_history_find(&history, joined)->begin;
 	from = wal.own_end - Min(wal.own_end, CHECKPOINT_SPAN);
 	scan = rejoin_wal_scan(&history, Min(from - from % wal_segment_size, control->checkPoint), PG_UINT64_MAX);
 	wal.shutdown_end = scan.shutdown_end;

@@ -24,8 +24,8 @@
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
 #include "failover/wal/wal_files.h"
+#include "failover/wal/wal_history.h"
 #include "process/marker_file.h"
-#include "failover/wal/rejoin_history.h"
 #include "failover/data/timelines.h"
 #include "miscadmin.h"
 #include "storage/fd.h"
@@ -137,7 +137,7 @@ read_history_file(TimeLineID timeline)
 	char	   *text;
 
 	TLHistoryFilePath(path, timeline);
-	text = rejoin_history_text(path);
+	text = wal_history_text(path);
 	if (text == NULL && errno != ENOENT)
 		ereport(ERROR,
 				(errcode_for_file_access(),

@@ -220,7 +220,7 @@ is_still_there(const RejoinSource *source)
  * "is_final" the old data is about to change, so what it loses is saved.
  */
 static bool
-may_replace(RejoinPlan *plan, const RejoinHistory *history, bool is_final)
+may_replace(RejoinPlan *plan, const WalHistory *history, bool is_final)
 {
 	RejoinLoss	loss;
 
@@ -237,7 +237,7 @@ may_replace(RejoinPlan *plan, const RejoinHistory *history, bool is_final)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("node %d refuses to discard %s", config_node_id, rejoin_plan_describe_commits(plan)),
 				 errdetail("The leader's timeline %u forks from this server's timeline %u at %X/%X, but a majority of the nodes had WAL beyond that position.",
-						   rejoin_history_timeline(history), plan->timeline, LSN_FORMAT_ARGS(loss.fork)),
+						   wal_history_timeline(history), plan->timeline, LSN_FORMAT_ARGS(loss.fork)),
 				 errhint("Make a new cluster from this node's data, or set pg_leader.allow_discard = '%s' on this node to accept the loss.",
 						 rejoin_plan_name_fork(plan))));
 		return false;
@@ -375,7 +375,7 @@ is_clone_ruled_out(RejoinPlan *plan, const char *error)
 static bool
 take_copy(RejoinPlan *plan, const RejoinSource *source)
 {
-	RejoinHistory history;
+	WalHistory	history;
 	List	   *places;
 
 	if (is_clone_ruled_out(plan, program_check("pg_basebackup")) ||

@@ -55,7 +55,7 @@ read_control_file(void)
 
 /* The control file tells even if the WAL at the fork has been removed. */
 static bool
-has_passed(const RejoinHistory *history, XLogRecPtr fork)
+has_passed(const WalHistory *history, XLogRecPtr fork)
 {
 	ControlFileData *control = read_control_file();
 
@@ -66,34 +66,34 @@ has_passed(const RejoinHistory *history, XLogRecPtr fork)
 
 /* Up to where this server's WAL is known to be committed. */
 static XLogRecPtr
-committed_end(const RejoinHistory *own, bool is_foreign, const RejoinHistory *other,
-			  const RejoinFork *fork)
+committed_end(const WalHistory *own, bool is_foreign, const WalHistory *other,
+			  const WalFork *fork)
 {
 	RaftPosition committed = progress_read_committed();
-	const TimeLineHistoryEntry *entry = rejoin_history_find(own, (TimeLineID) committed.timeline);
+	const TimeLineHistoryEntry *entry = wal_history_find(own, (TimeLineID) committed.timeline);
 
 	/* The position can outlive the data, if that is restored from a backup. */
 	if (entry == NULL)
 		return InvalidXLogRecPtr;
 
 	/* Of two timelines with that number, the foreign one is this server's. */
-	if (is_foreign && entry->tli > fork->timeline && rejoin_history_find(other, entry->tli) != NULL)
+	if (is_foreign && entry->tli > fork->timeline && wal_history_find(other, entry->tli) != NULL)
 		return InvalidXLogRecPtr;
 	return Min(committed.lsn, entry->end);
 }
 
 void
-rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, const RejoinHistory *other,
+rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, const WalHistory *other,
 				   RejoinLoss *loss)
 {
-	RejoinFork	fork;
+	WalFork		fork;
 	XLogRecPtr	committed;
 	RejoinScan	scan;
 
 	memset(loss, 0, sizeof(*loss));
-	if (!rejoin_history_read(XLOGDIR, own_timeline, &loss->history))
-		(void) rejoin_history_parse(own_timeline, "", &loss->history);
-	fork = rejoin_history_fork(&loss->history, other);
+	if (!wal_history_read(XLOGDIR, own_timeline, &loss->history))
+		(void) wal_history_parse(own_timeline, "", &loss->history);
+	fork = wal_history_fork(&loss->history, other);
 	loss->fork = fork.lsn;
 	loss->is_fork_unknown = fork.timeline == 0 || (is_foreign && fork.timeline == own_timeline);
 	loss->has_own_wal = loss->is_fork_unknown;
@@ -221,7 +221,7 @@ copy_wal_file(const char *name)
 }
 
 static bool
-copy_wal(const RejoinHistory *history, const XLogSegNo *segments, int count, const char *path)
+copy_wal(const WalHistory *history, const XLogSegNo *segments, int count, const char *path)
 {
 	if (MakePGDirectory(INCOMPLETE) != 0)
 		return fail("create directory", INCOMPLETE);
@@ -243,7 +243,7 @@ copy_wal(const RejoinHistory *history, const XLogSegNo *segments, int count, con
 }
 
 static bool
-store(const RejoinHistory *history, const XLogSegNo *segments, int count, int64 limit,
+store(const WalHistory *history, const XLogSegNo *segments, int count, int64 limit,
 	  const char *path)
 {
 	if (MakePGDirectory(REJOIN_SAVED) != 0 && errno != EEXIST)
@@ -280,7 +280,7 @@ directory_path(int64 planned_at_s, XLogRecPtr from)
 
 /* Reading goes on after a gap or a damaged record, with the next segment. */
 static uint64
-count_commits(const RejoinHistory *history, XLogRecPtr from, const XLogSegNo *segments, int count)
+count_commits(const WalHistory *history, XLogRecPtr from, const XLogSegNo *segments, int count)
 {
 	uint64		commits = 0;
 
@@ -301,7 +301,7 @@ count_commits(const RejoinHistory *history, XLogRecPtr from, const XLogSegNo *se
 static bool
 save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 {
-	const RejoinHistory *history = &loss->history;
+	const WalHistory *history = &loss->history;
 	int64		limit = (int64) config_max_saved_wal_mb * 1024 * 1024 / wal_segment_size;
 	XLogSegNo  *segments;
 	int			total = loss->has_own_wal ? rejoin_wal_segments(history, from, &segments) : 0;

@@ -17,13 +17,13 @@
 #ifndef PG_LEADER_REJOIN_LOSS_H
 #define PG_LEADER_REJOIN_LOSS_H
 
-#include "failover/wal/rejoin_history.h"
+#include "failover/wal/wal_history.h"
 
 #define REJOIN_SAVED		"pg_leader.saved"
 
 typedef struct RejoinLoss
 {
-	RejoinHistory history;		/* this server's */
+	WalHistory	history;		/* this server's */
 	XLogRecPtr	fork;
 
 	/* Has it written or replayed anything that the other server may lack? */
@@ -41,7 +41,7 @@ typedef struct RejoinLoss
 
 /* "is_foreign": see REJOIN_FOREIGN. */
 extern void rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign,
-							   const RejoinHistory *other, RejoinLoss *loss);
+							   const WalHistory *other, RejoinLoss *loss);
 
 /*
  * Save it durably, and log what it holds.  A second call for the same time and fork

@@ -18,7 +18,7 @@
 #include "config.h"
 #include "failover/data/timelines.h"
 #include "failover/rejoin/rejoin_plan.h"
-#include "failover/wal/rejoin_history.h"
+#include "failover/wal/wal_history.h"
 #include "process/marker_file.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
@@ -140,16 +140,16 @@ rejoin_plan_describe_commits(const RejoinPlan *plan)
 static bool
 has_failed(const RejoinPlan *plan, uint64 leader_term)
 {
-	RejoinHistory own;
-	RejoinHistory leaders;
+	WalHistory	own;
+	WalHistory	leaders;
 
 	if (plan->step != STEP_FAILED || plan->leader_term == leader_term)
 		return plan->step == STEP_FAILED;
 	return plan->obstacle == OBSTACLE_ACKNOWLEDGED && !plan->is_foreign &&
 		timelines_of_data() == plan->timeline &&
-		rejoin_history_read(XLOGDIR, plan->timeline, &own) &&
-		rejoin_history_read(XLOGDIR, (TimeLineID) leader_term, &leaders) &&
-		(leaders.count == 1 || rejoin_history_fork(&own, &leaders).lsn == plan->fork);
+		wal_history_read(XLOGDIR, plan->timeline, &own) &&
+		wal_history_read(XLOGDIR, (TimeLineID) leader_term, &leaders) &&
+		(leaders.count == 1 || wal_history_fork(&own, &leaders).lsn == plan->fork);
 }
 
 static bool

@@ -180,7 +180,7 @@ rejoin_source_identify(RejoinSource *source)
 	source->position.lsn |= strtou64(rest + (*rest == '/'), NULL, 16);
 	source->conninfo = make_conninfo(source, false, &source->password);
 	if ((timeline == 1 || ask(&session, psprintf("TIMELINE_HISTORY %u", timeline), COMMAND_TIMEOUT_S)) &&
-		!rejoin_history_parse(timeline, timeline == 1 ? "" : client_value(&session, 1), &source->history))
+		!wal_history_parse(timeline, timeline == 1 ? "" : client_value(&session, 1), &source->history))
 		session.error = psprintf("invalid data in its history file of timeline %u", timeline);
 	if (session.error == NULL && !source->is_primary)
 		ask_position(&session, &source->position);

@@ -11,7 +11,7 @@
 #ifndef PG_LEADER_REJOIN_SOURCE_H
 #define PG_LEADER_REJOIN_SOURCE_H
 
-#include "failover/wal/rejoin_history.h"
+#include "failover/wal/wal_history.h"
 #include "nodes/pg_list.h"
 #include "peers.h"
 #include "raft/raft.h"
@@ -26,7 +26,7 @@ typedef struct RejoinSource
 	/* The rest is set by rejoin_source_identify(). */
 	bool		is_primary;
 	RaftPosition position;		/* the end of its WAL */
-	RejoinHistory history;
+	WalHistory	history;
 	char	   *conninfo;		/* of one host, without the password */
 	char	   *password;		/* or NULL */
 } RejoinSource;

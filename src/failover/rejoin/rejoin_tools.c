@@ -130,7 +130,7 @@ pass_setting(Program *postgres, const char *name)
 static XLogRecPtr
 find_end_without_replay(const char *directory, const ControlFileData *control, TimeLineID timeline)
 {
-	RejoinHistory history;
+	WalHistory	history;
 	RejoinScan	scan;
 
 	/* pg_rewind of PostgreSQL 15 takes the timeline from the checkpoint. */
@@ -142,7 +142,7 @@ find_end_without_replay(const char *directory, const ControlFileData *control, T
 	if (!XLogRecPtrIsInvalid(control->backupStartPoint) || control->backupEndRequired ||
 		access(psprintf("%s/" BACKUP_LABEL_FILE, directory), F_OK) == 0)
 		return InvalidXLogRecPtr;
-	if (!rejoin_history_read(XLOGDIR, timeline, &history))
+	if (!wal_history_read(XLOGDIR, timeline, &history))
 		return InvalidXLogRecPtr;
 
 	/* WAL that ends before minRecoveryPoint is damaged. */
@@ -274,7 +274,7 @@ is_same_database(const char *directory)
 
 char *
 rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces,
-				  const RejoinSource *source, RejoinHistory *history)
+				  const RejoinSource *source, WalHistory *history)
 {
 	Program		basebackup;
 	Output		output;
@@ -307,9 +307,9 @@ rejoin_tools_copy(const char *directory, const char *wal_directory, List *tables
 
 	/* A standby's last restartpoint can be on an earlier timeline. */
 	control = get_controlfile(directory, &is_sound);
-	if (!rejoin_history_read(wal_directory,
-							 Max(control->checkPointCopy.ThisTimeLineID, control->minRecoveryPointTLI),
-							 history))
+	if (!wal_history_read(wal_directory,
+						  Max(control->checkPointCopy.ThisTimeLineID, control->minRecoveryPointTLI),
+						  history))
 		return pstrdup("the history file of the base backup cannot be read");
 	return NULL;
 }

@@ -22,17 +22,17 @@
 #include "storage/fd.h"
 
 char *
-rejoin_wal_file_name(const RejoinHistory *history, XLogSegNo segment)
+rejoin_wal_file_name(const WalHistory *history, XLogSegNo segment)
 {
 	char	   *name = palloc(MAXFNAMELEN);
 
-	XLogFileName(name, rejoin_history_segment_timeline(history, (segment + 1) * wal_segment_size),
+	XLogFileName(name, wal_history_segment_timeline(history, (segment + 1) * wal_segment_size),
 				 segment, wal_segment_size);
 	return name;
 }
 
 static bool
-read_wal(const RejoinHistory *history, XLogRecPtr position, void *buffer, int length)
+read_wal(const WalHistory *history, XLogRecPtr position, void *buffer, int length)
 {
 	char	   *name = rejoin_wal_file_name(history, position / wal_segment_size);
 	char		path[MAXPGPATH];
@@ -88,7 +88,7 @@ is_shutdown_on(XLogReaderState *reader, TimeLineID timeline)
 }
 
 RejoinScan
-rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to)
+rejoin_wal_scan(const WalHistory *history, XLogRecPtr from, XLogRecPtr to)
 {
 	XLogReaderRoutine routine = {.page_read = read_page};
 	RejoinScan	scan = {.end = from};
@@ -96,7 +96,7 @@ rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to)
 	char	   *error;
 
 	reader = XLogReaderAllocate(wal_segment_size, NULL, &routine,
-								unconstify(RejoinHistory *, history));
+								unconstify(WalHistory *, history));
 	if (reader == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OUT_OF_MEMORY),
@@ -110,7 +110,7 @@ rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to)
 				scan.commits++;
 			if (is_checkpoint(reader))
 				scan.checkpoints++;
-			if (scan.shutdown_end == InvalidXLogRecPtr && is_shutdown_on(reader, rejoin_history_timeline(history)))
+			if (scan.shutdown_end == InvalidXLogRecPtr && is_shutdown_on(reader, wal_history_timeline(history)))
 				scan.shutdown_end = scan.end;
 		}
 	}
@@ -120,7 +120,7 @@ rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to)
 
 /* A recycled file has the name of a future segment, and the pages of a former one. */
 static bool
-is_written(const RejoinHistory *history, XLogSegNo segment)
+is_written(const WalHistory *history, XLogSegNo segment)
 {
 	XLogPageHeaderData header;
 
@@ -138,7 +138,7 @@ compare_segments(const void *one, const void *other)
 }
 
 int
-rejoin_wal_segments(const RejoinHistory *history, XLogRecPtr from, XLogSegNo **segments)
+rejoin_wal_segments(const WalHistory *history, XLogRecPtr from, XLogSegNo **segments)
 {
 	DIR		   *directory = AllocateDir(XLOGDIR);
 	struct dirent *entry;

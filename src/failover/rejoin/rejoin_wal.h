@@ -10,7 +10,7 @@
 #ifndef PG_LEADER_REJOIN_WAL_H
 #define PG_LEADER_REJOIN_WAL_H
 
-#include "failover/wal/rejoin_history.h"
+#include "failover/wal/wal_history.h"
 
 typedef struct RejoinScan
 {
@@ -31,19 +31,19 @@ typedef struct RejoinScan
  * Read records along that history until one reaches "to", or cannot be read.  Only
  * commits that end at or before "to" are counted.
  */
-extern RejoinScan rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to);
+extern RejoinScan rejoin_wal_scan(const WalHistory *history, XLogRecPtr from, XLogRecPtr to);
 
 /*
  * The numbers, in ascending order, of the segments of that history which hold WAL from
  * that position on; returns how many there are.
  */
-extern int	rejoin_wal_segments(const RejoinHistory *history, XLogRecPtr from,
+extern int	rejoin_wal_segments(const WalHistory *history, XLogRecPtr from,
 								XLogSegNo **segments);
 
 /* Have the kernel begin to write all segments to disk.  Only a hint: it syncs nothing. */
 extern void rejoin_wal_start_writeback(void);
 
 /* The name of such a segment's file. */
-extern char *rejoin_wal_file_name(const RejoinHistory *history, XLogSegNo segment);
+extern char *rejoin_wal_file_name(const WalHistory *history, XLogSegNo segment);
 
 #endif							/* PG_LEADER_REJOIN_WAL_H */

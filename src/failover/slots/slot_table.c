@@ -18,7 +18,7 @@
 #include "common/server_files.h"
 #include "failover/data/timelines.h"
 #include "failover/slots/slot_table.h"
-#include "failover/wal/rejoin_history.h"
+#include "failover/wal/wal_history.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "process/whole_file.h"
@@ -453,9 +453,9 @@ mark_path(const char *name)
 static TimeLineID
 parent_of(TimeLineID timeline)
 {
-	RejoinHistory history;
+	WalHistory	history;
 
-	if (!rejoin_history_read(XLOGDIR, timeline, &history) || history.count < 2)
+	if (!wal_history_read(XLOGDIR, timeline, &history) || history.count < 2)
 		return 0;
 	return history.entries[history.count - 2].tli;
 }

@@ -17,7 +17,7 @@
  *                  received but not replayed, to tell an incomplete record from damage.
  * spare_segment.h  The failover worker keeps an empty segment ready, which the walreceiver
  *                  or a promotion takes for the next timeline.
- * rejoin_history.h Any process compares timeline histories; wal_end.h says where a primary's
+ * wal_history.h    Any process compares timeline histories; wal_end.h says where a primary's
  *                  WAL ends.
  *
  * Timelines are terms, so a segment often has files under several of them.  Only the one of its

@@ -16,19 +16,19 @@
 
 #include <cmocka.h>
 
+#include "failover/wal/wal_history.h"
 #include "test/server/error_fixture.h"
-#include "failover/wal/rejoin_history.h"
 #include "fuzz_files.h"
 
 static bool
-parse(FuzzInput *input, TimeLineID timeline, RejoinHistory *history)
+parse(FuzzInput *input, TimeLineID timeline, WalHistory *history)
 {
 	char	   *text = fuzz_line(input);
 	bool		is_valid;
 
 	for (char *place = text; (place = strchr(place, ';')) != NULL;)
 		*place = '\n';
-	is_valid = rejoin_history_parse(timeline, text, history);
+	is_valid = wal_history_parse(timeline, text, history);
 	free(text);
 	return is_valid;
 }
@@ -39,17 +39,17 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	FuzzInput	input = {data, size};
 	TimeLineID	one_timeline = fuzz_byte(&input);
 	TimeLineID	other_timeline = fuzz_byte(&input);
-	RejoinHistory one;
-	RejoinHistory other;
+	WalHistory	one;
+	WalHistory	other;
 	bool		is_valid = parse(&input, one_timeline, &one);
 
 	if (parse(&input, other_timeline, &other) && is_valid)
 	{
-		RejoinFork	fork = rejoin_history_fork(&one, &other);
+		WalFork		fork = wal_history_fork(&one, &other);
 
-		FUZZ_CHECK(fork.lsn == rejoin_history_fork(&other, &one).lsn);
-		FUZZ_CHECK(fork.timeline == 0 || rejoin_history_find(&other, fork.timeline) != NULL);
-		FUZZ_CHECK(rejoin_history_fork(&one, &one).lsn == HISTORY_NO_END);
+		FUZZ_CHECK(fork.lsn == wal_history_fork(&other, &one).lsn);
+		FUZZ_CHECK(fork.timeline == 0 || wal_history_find(&other, fork.timeline) != NULL);
+		FUZZ_CHECK(wal_history_fork(&one, &one).lsn == HISTORY_NO_END);
 	}
 	pfree(one.entries);
 	pfree(other.entries);

@@ -156,7 +156,7 @@ rejoin_source_places(const RejoinSource *source)
 }
 
 void
-rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, const RejoinHistory *other,
+rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, const WalHistory *other,
 				   RejoinLoss *loss)
 {
 	check_loss(own_timeline, is_foreign);
@@ -172,7 +172,7 @@ rejoin_loss_save(const RejoinLoss *loss, int64 planned_at_s)
 }
 
 RejoinScan
-rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to)
+rejoin_wal_scan(const WalHistory *history, XLogRecPtr from, XLogRecPtr to)
 {
 	RejoinScan	scan = {.end = succeeds(CHECK_FORK) ? to : from};
 
@@ -196,7 +196,7 @@ rejoin_tools_rewind(const char *directory, const RejoinSource *source, bool *is_
 
 char *
 rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces,
-				  const RejoinSource *source, RejoinHistory *history)
+				  const RejoinSource *source, WalHistory *history)
 {
 	*history = source->history;
 	return error_of(source->is_primary ? COPY_PRIMARY : COPY_STANDBY);

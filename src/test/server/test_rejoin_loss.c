@@ -50,7 +50,7 @@ progress_read_committed(void)
 }
 
 RejoinScan
-rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to)
+rejoin_wal_scan(const WalHistory *history, XLogRecPtr from, XLogRecPtr to)
 {
 	RejoinScan	scan = {.end = from};
 
@@ -87,10 +87,10 @@ tear_down(void **state)
 static RejoinLoss
 assess(TimeLineID timeline, const char *text)
 {
-	RejoinHistory other;
+	WalHistory	other;
 	RejoinLoss	loss;
 
-	assert_true(rejoin_history_parse(timeline, text, &other));
+	assert_true(wal_history_parse(timeline, text, &other));
 	rejoin_loss_assess(OWN_TIMELINE, is_foreign, &other, &loss);
 	return loss;
 }
@@ -205,22 +205,22 @@ test_missing_history_is_no_fork(void **state)
 static void
 test_invalid_history(void **state)
 {
-	RejoinHistory history;
+	WalHistory	history;
 
-	assert_false(rejoin_history_parse(3, "1\tnowhere\n", &history));
-	assert_false(rejoin_history_parse(3, "2\t0/1\n1\t0/2\n", &history));
-	assert_false(rejoin_history_parse(3, "3\t0/1\n", &history));
-	assert_false(rejoin_history_parse(0, "", &history));
+	assert_false(wal_history_parse(3, "1\tnowhere\n", &history));
+	assert_false(wal_history_parse(3, "2\t0/1\n1\t0/2\n", &history));
+	assert_false(wal_history_parse(3, "3\t0/1\n", &history));
+	assert_false(wal_history_parse(0, "", &history));
 }
 
 static void
 test_segment_of_a_switch_is_the_new_timelines(void **state)
 {
-	RejoinHistory history;
+	WalHistory	history;
 
-	assert_true(rejoin_history_parse(3, OWN_HISTORY, &history));
-	assert_int_equal(rejoin_history_segment_timeline(&history, 0x100), 1);
-	assert_int_equal(rejoin_history_segment_timeline(&history, 0x101), 3);
+	assert_true(wal_history_parse(3, OWN_HISTORY, &history));
+	assert_int_equal(wal_history_segment_timeline(&history, 0x100), 1);
+	assert_int_equal(wal_history_segment_timeline(&history, 0x101), 3);
 }
 
 #define TEST(function) \

@@ -60,13 +60,13 @@ ReadDirExtended(DIR *dir, const char *dirname, int elevel)
 }
 
 char *
-rejoin_wal_file_name(const RejoinHistory *history, XLogSegNo segment)
+rejoin_wal_file_name(const WalHistory *history, XLogSegNo segment)
 {
 	return psprintf("%08X%016X", 3, (int) segment);
 }
 
 int
-rejoin_wal_segments(const RejoinHistory *history, XLogRecPtr from, XLogSegNo **segments)
+rejoin_wal_segments(const WalHistory *history, XLogRecPtr from, XLogSegNo **segments)
 {
 	static XLogSegNo all[] = {0, 1, 2, 3, LAST_SEGMENT};
 	int			first = Max(from / MB, 1);
@@ -76,7 +76,7 @@ rejoin_wal_segments(const RejoinHistory *history, XLogRecPtr from, XLogSegNo **s
 }
 
 RejoinScan
-rejoin_wal_scan(const RejoinHistory *history, XLogRecPtr from, XLogRecPtr to)
+rejoin_wal_scan(const WalHistory *history, XLogRecPtr from, XLogRecPtr to)
 {
 	RejoinScan	scan = {.end = to};
 
@@ -91,7 +91,7 @@ set_up(void **state)
 	for (int i = 1; i <= LAST_SEGMENT; i++)
 		files_write(psprintf(XLOGDIR "/%s", rejoin_wal_file_name(NULL, i)), psprintf("%d", i));
 	files_write_history(3, "1\t0/100\n");
-	assert_true(rejoin_history_read(XLOGDIR, 3, &loss.history));
+	assert_true(wal_history_read(XLOGDIR, 3, &loss.history));
 	loss.fork = 3 * MB + 0x28;
 	loss.has_own_wal = true;
 	loss.is_fork_unknown = false;

@@ -1,6 +1,6 @@
 /*-------------------------------------------------------------------------
  *
- * rejoin_history.c
+ * wal_history.c
  *		Compares the timeline histories of two servers.
  *
  *-------------------------------------------------------------------------
@@ -13,14 +13,14 @@
 
 #include "access/xlog_internal.h"
 #include "common/timeline_history.h"
-#include "failover/wal/rejoin_history.h"
+#include "failover/wal/wal_history.h"
 #include "raft/raft.h"
 #include "storage/fd.h"
 
 StaticAssertDecl(FORCED_TIMELINE_JUMP == RAFT_FORGET_TIMELINE_JUMP, "pg_leaderctl must recognize a forced cluster");
 
 static bool
-append_timeline(RejoinHistory *history, TimeLineID timeline, XLogRecPtr end)
+append_timeline(WalHistory *history, TimeLineID timeline, XLogRecPtr end)
 {
 	TimeLineHistoryEntry *entry = &history->entries[history->count];
 	bool		is_first = history->count++ == 0;
@@ -32,7 +32,7 @@ append_timeline(RejoinHistory *history, TimeLineID timeline, XLogRecPtr end)
 }
 
 bool
-rejoin_history_parse(TimeLineID timeline, const char *text, RejoinHistory *history)
+wal_history_parse(TimeLineID timeline, const char *text, WalHistory *history)
 {
 	size_t		lines = 1;
 	HistoryLine line;
@@ -50,7 +50,7 @@ rejoin_history_parse(TimeLineID timeline, const char *text, RejoinHistory *histo
 }
 
 char *
-rejoin_history_text(const char *path)
+wal_history_text(const char *path)
 {
 	int			fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
 	struct stat found;
@@ -70,7 +70,7 @@ rejoin_history_text(const char *path)
 }
 
 bool
-rejoin_history_read(const char *directory, TimeLineID timeline, RejoinHistory *history)
+wal_history_read(const char *directory, TimeLineID timeline, WalHistory *history)
 {
 	char		name[MAXFNAMELEN];
 	char	   *path;
@@ -78,12 +78,12 @@ rejoin_history_read(const char *directory, TimeLineID timeline, RejoinHistory *h
 
 	TLHistoryFileName(name, timeline);
 	path = psprintf("%s/%s", directory, name);
-	text = rejoin_history_text(path);
+	text = wal_history_text(path);
 	if (text == NULL && errno != ENOENT)
 		ereport(LOG,
 				(errcode_for_file_access(),
 				 errmsg("could not read file \"%s\": %m", path)));
-	else if (!rejoin_history_parse(timeline, text != NULL ? text : "", history))
+	else if (!wal_history_parse(timeline, text != NULL ? text : "", history))
 		ereport(LOG,
 				(errcode(ERRCODE_DATA_CORRUPTED),
 				 errmsg("invalid data in history file \"%s\"", path)));
@@ -93,7 +93,7 @@ rejoin_history_read(const char *directory, TimeLineID timeline, RejoinHistory *h
 }
 
 const TimeLineHistoryEntry *
-rejoin_history_find(const RejoinHistory *history, TimeLineID timeline)
+wal_history_find(const WalHistory *history, TimeLineID timeline)
 {
 	for (int i = 0; i < history->count; i++)
 	{
@@ -103,18 +103,18 @@ rejoin_history_find(const RejoinHistory *history, TimeLineID timeline)
 	return NULL;
 }
 
-RejoinFork
-rejoin_history_fork(const RejoinHistory *one, const RejoinHistory *other)
+WalFork
+wal_history_fork(const WalHistory *one, const WalHistory *other)
 {
 	/* A history lacks its oldest timelines if a file was once missing. */
 	TimeLineID	first = Max(one->entries[0].tli, other->entries[0].tli);
-	const TimeLineHistoryEntry *a = rejoin_history_find(one, first);
-	const TimeLineHistoryEntry *b = rejoin_history_find(other, first);
-	RejoinFork	fork = {0, InvalidXLogRecPtr};
+	const TimeLineHistoryEntry *a = wal_history_find(one, first);
+	const TimeLineHistoryEntry *b = wal_history_find(other, first);
+	WalFork		fork = {0, InvalidXLogRecPtr};
 
 	if (a == NULL || b == NULL)
 		return fork;
-	while (a->tli != rejoin_history_timeline(one) && b->tli != rejoin_history_timeline(other) &&
+	while (a->tli != wal_history_timeline(one) && b->tli != wal_history_timeline(other) &&
 		   a->end == b->end && a[1].tli == b[1].tli)
 	{
 		a++;
@@ -126,7 +126,7 @@ rejoin_history_fork(const RejoinHistory *one, const RejoinHistory *other)
 }
 
 TimeLineID
-rejoin_history_segment_timeline(const RejoinHistory *history, XLogRecPtr segment_end)
+wal_history_segment_timeline(const WalHistory *history, XLogRecPtr segment_end)
 {
 	int			i = history->count - 1;
 
