@@ -13,9 +13,8 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Database->new(
-	fixed_list => 1,
-	steady     => 0,
-	conf       => "shared_buffers = 64MB\nbgwriter_lru_maxpages = 0\n");
+	steady => 0,
+	conf   => "shared_buffers = 64MB\nbgwriter_lru_maxpages = 0\n");
 my @services;    # by node
 
 # What an administrator may add to these
@@ -66,24 +65,6 @@ sub wait_for_all
 	return $primary;
 }
 
-# Whoever was the primary restarts in place, as after pg_leader_step_down().
-sub make_primary
-{
-	my ($id) = @_;
-
-	$database->wait_for(
-		sub {
-			return 1 if $database->takes_writes($id);
-
-			# Refused while the node is not fit
-			$database->session($_)->query("SELECT pg_leader_transfer($id)")
-			  foreach grep { $database->takes_writes($_) } $database->running;
-			return 0;
-		},
-		"node $id to be the primary");
-	return;
-}
-
 # Waits until the answer changes.
 sub change
 {
@@ -124,14 +105,11 @@ sub check_services
 
 	@services = @_;
 	start($database->ids);
-	$database->ask($database->wait_for_primary,
-			'CREATE EXTENSION IF NOT EXISTS pg_leader;'
-		  . ' CREATE TABLE IF NOT EXISTS written (id bigint)');
 
 	my @before = map { seen($_) } $database->ids;
 	foreach my $id ($database->ids)
 	{
-		make_primary($id);
+		$database->make_primary($id);
 		crash($id);
 	}
 	foreach my $id ($database->ids)
@@ -177,6 +155,9 @@ sub check_services
 	return;
 }
 
+my $first = $database->start_database;
+$database->stop('fast', $first, $database->standbys($first));
+
 my $bindir  = dirname(`which postgres`);
 my $version = basename(dirname($bindir));
 my @notify  = map { "database$_.service" } $database->ids;
@@ -209,6 +190,11 @@ foreach my $id ($database->ids)
 {
 	my $node = $database->node($id);
 
+	# postgresql.conf is moved, but not what it includes.
+	system_or_bail(
+		'sed', '-i',
+		"s|'pg_leader.conf'|'" . $node->data_dir . "/pg_leader.conf'|",
+		$node->data_dir . '/postgresql.conf');
 	PgLeader::Systemd::as_root(
 		'pg_createcluster', '--start-conf=manual',
 		'--datadir',        $node->data_dir,
