@@ -52,8 +52,8 @@ use PgLeader::Nemesis::Consumers;
 use PgLeader::Nemesis::Dba;
 use PgLeader::Hosts ();
 use PgLeader::Nemesis::Outages;
+use PgLeader::Pool;
 use PgLeader::Process;
-use PgLeader::SickHost;
 use PostgreSQL::Test::Utils;
 use Test::More;
 use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
@@ -193,7 +193,7 @@ sub new
 sub _make_database
 {
 	my ($self, $layout, %params) = @_;
-	return PgLeader::SickHost->new(%params);
+	return PgLeader::Pool->new(%params);
 }
 
 sub _kinds

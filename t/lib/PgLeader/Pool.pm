@@ -13,7 +13,8 @@ PgLeader::Pool - servers of which some are the members of a replicated database
 
 =head1 DESCRIPTION
 
-A L<PgLeader::SickHost> with a stored membership.  All servers are made at the beginning,
+The L<PgLeader::Database> of L<PgLeader::Nemesis>, with C<sick_hosts> and the default
+election timeouts.  All servers are made at the beginning,
 so that they can be given hosts and clients can know them.  Methods take the number of
 a server, which need not be its node ID.  From start_database() on, B<ids> lists the
 members only.
@@ -28,7 +29,7 @@ package PgLeader::Pool;
 use strict;
 use warnings;
 
-use parent qw(PgLeader::SickHost);
+use parent qw(PgLeader::Database);
 
 use PgLeader::Hosts ();
 use PgLeader::StateFile;
@@ -42,7 +43,8 @@ my @role_names = qw(none replica witness voter);
 
 =item PgLeader::Pool->new(roles => [qw(voter voter voter)], %params)
 
-The roles are those of the first servers.  A witness has no data.
+The roles are those of the first servers.  A witness has no data.  Without roles, all
+servers are the voters of a fixed list.
 
 =item $pool->start_database
 
@@ -55,8 +57,18 @@ sub new
 {
 	my ($class, %params) = @_;
 	my $roles = delete $params{roles};
-	my $self  = $class->SUPER::new(%params, settings => { cluster => '' });
+	my $self  = $class->SUPER::new(
+		fixed_list => 1,
+		steady     => 0,
+		sick_hosts => 1,
+		%params,
+		$roles ? (settings => { cluster => '' }) : ());
 
+	if (!$roles)
+	{
+		$self->enter($_, $_, 'voter') foreach $self->servers;
+		return $self;
+	}
 	$self->_end_bootstrap;
 	$self->{first_roles} = $roles;
 	$self->set($_,
@@ -70,7 +82,7 @@ sub new
 sub start_database
 {
 	my ($self) = @_;
-	my $roles = $self->{first_roles};
+	my $roles = $self->{first_roles} // return $self->SUPER::start_database;
 
 	$self->separate_databases;
 	$self->{wanted} = {};
@@ -237,8 +249,6 @@ The roles by the newest membership that one of these servers has on disk, as a h
 server.  A node whose incarnation no server has any more is there as C<gone> and its
 node ID.  This needs no server to run.
 
-=back
-
 =cut
 
 sub stored_roles
@@ -292,7 +302,25 @@ sub _record
 	return $newest;
 }
 
-# The methods of PgLeader::SickHost, and those that must leave out other servers.
+=item $pool->servers, $pool->voters, $pool->witnesses
+
+All servers, also those that are no members; the members with that wanted role.
+
+=item $pool->is_only_voter($id)
+
+Whether a membership that some member has on disk has no other voter.
+
+=item $pool->node_id($id), $pool->server_of($node_id)
+
+=back
+
+=cut
+
+sub servers
+{
+	my ($self) = @_;
+	return $self->SUPER::ids;
+}
 
 sub ids
 {
@@ -315,10 +343,16 @@ sub voters
 	return @ids;
 }
 
+sub witnesses
+{
+	my ($self) = @_;
+	return grep { $self->is_witness($_) } $self->ids;
+}
+
 sub is_witness
 {
 	my ($self, $id) = @_;
-	return ($self->{first_roles}[$id] // '') eq 'witness';
+	return (($self->{first_roles} // [])->[$id] // '') eq 'witness';
 }
 
 sub is_only_voter

@@ -16,7 +16,7 @@ PgLeader::Power - hosts that lose what they have not synced when their power fai
 
 =head1 DESCRIPTION
 
-The servers of a L<PgLeader::SickHost> on L<PgLeader::Hosts> get disks from
+The servers of a L<PgLeader::Pool> on L<PgLeader::Hosts> get disks from
 script/dev/test/disk_keeper.pl, so the test has to run under script/dev/test/with_disks.sh.
 
 On ext4 and XFS, any sync saves all earlier names of that file system, which hides a

@@ -72,7 +72,7 @@ my $rejoins = qr/^(rewinding|cloning)$/;
 
 =item PgLeader::Nemesis::Outages->new($nemesis, $database, $hosts, $chronicle)
 
-Configures the nodes of a L<PgLeader::SickHost>, which must not run yet.  $hosts can be
+Configures the nodes of a L<PgLeader::Pool>, which must not run yet.  $hosts can be
 undef.
 
 =cut
