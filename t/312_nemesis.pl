@@ -18,7 +18,7 @@ use Test::More;
 my $seconds = $ENV{HISTORY_SECONDS} || 20;
 my $nodes   = $ENV{HISTORY_NODES}   || 3;
 my $seed    = $ENV{HISTORY_SEED}    || 1;
-my $layout  = $ENV{HISTORY_LAYOUT}  || 'fixed';
+my $layout  = $ENV{HISTORY_LAYOUT}  || 'stored';
 my @faults  = split /, */,
   $ENV{HISTORY_FAULTS} // 'failures, archive recovery, snapshot rolled back';
 my $judges  = "$FindBin::RealBin/../script/dev/test";

@@ -161,6 +161,7 @@ tier_long()
 	stage "explorer, planted bugs" make explore BOUNDS=planted
 	stage "clients under random faults" make check-data "SEED=$seed"
 	stage "the same while the membership changes" make check-data "SEED=$seed" LAYOUT=changing
+	stage "the same with a fixed list" make check-data "SEED=$seed" LAYOUT=fixed
 	stage "the same with a witness" make check-data "SEED=$seed" LAYOUT=witness
 	stage "the same with consumers of slots" make check-data "SEED=$seed" CONSUMERS=1
 	stage "the same with power loss and pauses" make check-data "SEED=$seed" POWER=1

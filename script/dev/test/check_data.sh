@@ -17,12 +17,10 @@ check_count "$2" nodes
 [[ $2 =~ ^[3-9]$ ]] || die "this is made for 3 to 9 nodes"
 [ -z "${3-}" ] || check_count "$3" "a seed"
 export HISTORY_POWER=${8:-0}
+export HISTORY_LAYOUT=${6:-stored}
 case $HISTORY_POWER in
-	0) export HISTORY_LAYOUT=${6:-fixed} ;;
-	1 | unsynced)
-		export HISTORY_LAYOUT=${6:-stored}
-		[[ $HISTORY_LAYOUT =~ ^(stored|witness)$ ]] || die "POWER is for the layouts \"stored\" and \"witness\""
-		;;
+	0) ;;
+	1 | unsynced) [[ $HISTORY_LAYOUT =~ ^(stored|witness)$ ]] || die "POWER is for the layouts \"stored\" and \"witness\"" ;;
 	*) die "POWER is 0, 1 or \"unsynced\"" ;;
 esac
 case $HISTORY_LAYOUT in
