@@ -1,4 +1,4 @@
-# If this broke, two servers and a witness would stop taking writes when one of them
+# If this broke, two servers and a witness would stop accepting writes when one of them
 # fails, or acknowledge a commit that the next primary does not have; or a client
 # would take the witness for the database.
 

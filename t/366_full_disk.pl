@@ -138,7 +138,7 @@ foreach my $need ('CHECKPOINT', 'SELECT pg_switch_wal()')
 	$primary = $database->wait_for_primary(not => $former);
 	$database->wait_for_rows($writer, 100);
 	ok(!$database->takes_writes($former),
-		"$need on a full disk: only another server takes writes");
+		"$need on a full disk: only another server accepts writes");
 	make_room($former);
 	$database->wait_for_standbys($primary);
 	$database->check_writer($writer, '...');

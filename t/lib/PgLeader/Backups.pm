@@ -163,7 +163,7 @@ sub within
 
 Runs an ordinary server with these settings on a data directory, promotes it if it
 is a standby, runs the statements, and stops it.  It archives only with
-C<< archive_mode => 'on' >>.  Returns the rows, or undef if it never took writes, and
+C<< archive_mode => 'on' >>.  Returns the rows, or undef if it never accepted writes, and
 what the server has logged.
 
 =cut

@@ -347,7 +347,7 @@ sub ask_primary
 
 =item $database->wait_for_primary(not => $id)
 
-Waits until a node takes writes, other than that one, and returns it.
+Waits until a node accepts writes, other than that one, and returns it.
 
 =cut
 

@@ -761,7 +761,7 @@ sub _is_down
 	  && !$self->_has_postmaster($id);
 }
 
-# Whoever takes writes, if somebody but $former does now.  Any other server might keep
+# Whoever accepts writes, if somebody but $former does now.  Any other server might keep
 # the question waiting.
 sub _find_primary
 {
