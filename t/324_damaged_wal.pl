@@ -7,6 +7,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Database;
+use PgLeader::Process;
 use Test::More;
 
 my $database = PgLeader::Database->new(conf => 'autovacuum = off');
@@ -82,8 +83,14 @@ foreach my $kind (sort keys %damage)
 	overwrite($database->node($victim)->data_dir . "/pg_wal/$segment",
 		$offset + $place, $bytes);
 
-	# A switchover would have it replay first.
+	# It is elected before it replays, which a switchover would not allow.
+	my %titles = $database->processes($victim);
+	my ($startup) = grep { $titles{$_} =~ /startup/ } keys %titles;
+	PgLeader::Process::suspend($startup);
 	$database->stop('fast', $primary);
+	$database->wait_for_log($victim, qr/to "draining"/, $from);
+	$database->wait_for_heartbeats($victim, 3);
+	kill 'CONT', $startup;
 	$database->wait_for_log($victim,
 		qr/is not promoted because|selected new timeline/, $from);
 	unlike(
