@@ -11,19 +11,14 @@ use FindBin;
 use IPC::Run;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Build;
-use PgLeader::Setup;
+use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $sources  = "$FindBin::RealBin/../src";
 my $headers  = PgLeader::Build::server_headers();
-my ($server) = set_up_cluster(['voter']);
-
-sub stop
-{
-	system_or_bail(qw(pg_ctl stop -s -m fast -D), $server->data_dir);
-	return;
-}
+my $database = PgLeader::Database->new(nodes => 1);
+my $id       = $database->start_database;
 
 # The log of a start with pg_leader and the probe, if that start fails.
 sub refusal
@@ -32,17 +27,16 @@ sub refusal
 	my $probe =
 	  PgLeader::Build::module('layout_probe', "-I$sources", '-Wl,-Bsymbolic',
 		@options);
-	my $from = length server_log($server);
+	my $from = $database->log_size($id);
 
-	return substr server_log($server),
-	  $from
-	  unless start_server($server, '-o',
+	return $database->log_of($id, $from)
+	  unless $database->try_start($id,
 		"-c shared_preload_libraries=pg_leader,$probe");
-	stop();
+	$database->stop('fast', $id);
 	return 'it has started';
 }
 
-stop();
+$database->stop('fast', $id);
 like(
 	refusal('-DDISPLACE'),
 	qr/FATAL: +pg_leader was built for another size of structure PGPROC than this server has.*HINT: +Build pg_leader again/s,

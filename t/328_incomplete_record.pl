@@ -7,58 +7,67 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Ctl;
-use PgLeader::Setup;
+use PgLeader::Database;
 use PgLeader::WalEnd;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my @nodes   = set_up_cluster([qw(voter voter voter)], '--set=autovacuum=off');
-my $primary = primary_among(@nodes);
-my ($standby, $other) = grep { $_ != $primary } @nodes;
+my $database =
+  PgLeader::Database->new(initdb => 1, conf => 'autovacuum = off');
+my $primary = $database->start_database;
+my ($standby, $other) = $database->standbys($primary);
 
-$primary->safe_psql('postgres',
-	'CREATE TABLE t (); SELECT pg_leader_alter_cluster(paused => true)');
+$database->ask($primary, 'SELECT pg_leader_alter_cluster(paused => true)');
 
 sub number
 {
-	my ($server, $lsn) = @_;
-	return $server->safe_psql('postgres', "SELECT $lsn - '0/0'");
+	my ($id, $lsn) = @_;
+	return $database->value($id, "SELECT $lsn - '0/0'");
 }
 
 sub position
 {
-	my ($server) = @_;
+	my ($id) = @_;
 
-	wait_until($server,
+	$database->wait_for_sql($id,
 		q{SELECT server_state NOT IN ('recovering', 'starting') FROM pg_leader_status}
 	);
-	return number($server, '(SELECT lsn FROM pg_leader_status)');
+	return number($id, '(SELECT lsn FROM pg_leader_status)');
 }
 
 sub commits_again
 {
 	my ($about) = @_;
 
-	is(eval { primary_among(@nodes) } // $@, $primary, $about);
-	$primary->safe_psql('postgres', 'INSERT INTO t DEFAULT VALUES');
+	is(eval { $database->wait_for_primary } // $@, $primary, $about);
+	$database->ask($primary, 'INSERT INTO written DEFAULT VALUES');
 	my $end = number($primary, 'pg_current_wal_flush_lsn()');
-	wait_until($_, "SELECT pg_last_wal_replay_lsn() - '0/0' >= $end")
+	$database->wait_for_sql($_,
+		"SELECT pg_last_wal_replay_lsn() - '0/0' >= $end")
 	  foreach $standby, $other;
 	return;
 }
 
+sub leave_part
+{
+	my ($size, $offset) = @_;
+
+	return write_part($database->node($primary),
+		$size, $offset, map { $database->node($_) } $standby, $other);
+}
+
 sub files_of
 {
-	my ($server, $lsn) = @_;
+	my ($id, $lsn) = @_;
 	my $segment = sprintf '%08X%08X', $lsn >> 32, ($lsn % 2**32) / SEGMENT;
 
-	return glob $server->data_dir . "/pg_wal/????????$segment";
+	return glob $database->node($id)->data_dir . "/pg_wal/????????$segment";
 }
 
 sub overwrite_wal
 {
-	my ($server, $lsn, $bytes) = @_;
-	my $path = (files_of($server, $lsn))[-1];
+	my ($id, $lsn, $bytes) = @_;
+	my $path = (files_of($id, $lsn))[-1];
 
 	open my $file, '+<:raw', $path or die "could not open $path: $!";
 	seek $file, $lsn % SEGMENT, 0;
@@ -71,30 +80,30 @@ sub overwrite_wal
 # The beginning of a record, within one page, after which no file follows
 #
 
-my $part = write_part($primary, PAGE, SEGMENT - 4000, $standby, $other);
+my $part = leave_part(PAGE, SEGMENT - 4000);
 my ($whole, $end) = @$part{qw(whole end)};
-ok( $standby->poll_query_until(
+ok( $database->node($standby)->poll_query_until(
 		'postgres', q{SELECT behind_bytes = 0 FROM pg_leader_status}),
 	'part of a record is no lag');
 
-crash_server($primary);
-crash_server($standby);
+$database->power_off($primary);
+$database->power_off($standby);
 unlink files_of($standby, $end);
-start_server($standby);
+$database->start($standby);
 is(position($standby), $end, 'a standby has it again after a restart');
 
 # What a recycled file can hold there: a header that follows another record.
-crash_server($standby);
+$database->power_off($standby);
 overwrite_wal($standby, $whole + 8, pack 'Q', $whole - 3 * PAGE);
-start_server($standby);
+$database->start($standby);
 is(position($standby), $whole, '... but the header of an old record is none');
 
 # The other standby has the part, and its vote is needed.
-crash_server($standby);
-start_server($primary);
-is(primary_among($primary, $other),
+$database->power_off($standby);
+$database->start($primary);
+is($database->wait_for_primary,
 	$primary, 'a paused primary is elected again');
-start_server($standby);
+$database->start($standby);
 commits_again('... and all follow it');
 
 #
@@ -107,18 +116,18 @@ foreach my $case (
 {
 	my ($about, $size, $offset) = @$case;
 
-	$part = write_part($primary, $size, $offset, $standby, $other);
+	$part = leave_part($size, $offset);
 	kill 'KILL', $part->{background_writer};
-	wait_until($primary,
+	$database->wait_for_sql($primary,
 		"SELECT count(*) = 0 FROM pg_stat_activity WHERE pid = $part->{background_writer}"
 	);
 	commits_again("likewise if $about");
 }
 
-is($_->safe_psql('postgres', 'SELECT count(*) FROM t'), 3, 'no row is lost')
-  foreach @nodes;
+is($database->value($_, 'SELECT count(*) FROM written'), 3, 'no row is lost')
+  foreach $database->ids;
 unlike(
-	join('', map { server_log($_) } @nodes),
+	join('', map { $database->log_of($_) } $database->ids),
 	qr/less WAL than|is damaged|has diverged/,
 	'no node has taken a part for damage');
 
@@ -126,18 +135,16 @@ unlike(
 # A node is removed with a part before which the next timeline forks.
 #
 
-$part = write_part($primary, PAGE, 4000, $standby, $other);
-crash_server($_) foreach $other, $primary;
-start_server($primary);
-primary_among($primary);
-$primary->safe_psql('postgres',
-		'SELECT pg_leader_remove_node(node_id) FROM pg_leader_nodes'
-	  . " WHERE address LIKE '%:@{[ $other->port ]}'");
-start_server($other);
-wait_until($other,
+$part = leave_part(PAGE, 4000);
+$database->power_off($_) foreach $other, $primary;
+$database->start($primary);
+$database->wait_for_primary;
+$database->ask($primary, "SELECT pg_leader_remove_node($other)");
+$database->start($other);
+$database->wait_for_sql($other,
 	"SELECT node_role = 'removed' AND lsn - '0/0' = $part->{end} FROM pg_leader_status"
 );
-is((ctl('-D', $other->data_dir, 'leave'))[0],
+is((ctl('-D', $database->node($other)->data_dir, 'leave'))[0],
 	0, 'it can become a plain standby');
 
 done_testing();

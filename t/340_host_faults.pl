@@ -6,50 +6,52 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeaderSession;
-use PgLeader::Setup;
+use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 # With "mmap", each server's shared memory files are in its data directory.
-my @nodes = set_up_cluster(
-	[qw(voter voter voter)],
-	'--set=pg_leader.stall_timeout=3s',
-	'--set=dynamic_shared_memory_type=mmap');
-my $primary = $nodes[0];
-
-sub others
-{
-	my ($node) = @_;
-	return grep { $_ != $node } @nodes;
-}
+my $database = PgLeader::Database->new(
+	settings => { stall_timeout => '3s' },
+	conf     => 'dynamic_shared_memory_type = mmap');
+my $primary = $database->start_database;
 
 sub await_successors
 {
-	wait_until($primary, 'SELECT count(rank) = 2 FROM pg_leader_peers');
+	$database->wait_for_sql($primary,
+		'SELECT count(rank) = 2 FROM pg_leader_peers');
 	return;
 }
 
+sub takes_over
+{
+	($primary) = @_;
+	$database->wait_for_sql($primary,
+		'SELECT takes_writes FROM pg_leader_status');
+	return;
+}
+
+# In a new session.
 sub term
 {
-	return $primary->safe_psql('postgres',
-		'SELECT term FROM pg_leader_status');
+	return $database->node($primary)
+	  ->safe_psql('postgres', 'SELECT term FROM pg_leader_status');
 }
 
 # Repeats a login until the log of the primary matches.
 sub try_until_logged
 {
 	my ($pattern, @options) = @_;
-	my $from     = length server_log($primary);
+	my $from     = $database->log_size($primary);
 	my $deadline = time + $PostgreSQL::Test::Utils::timeout_default;
 
-	until (substr(server_log($primary), $from) =~ $pattern)
+	until ($database->log_of($primary, $from) =~ $pattern)
 	{
 		die "waited in vain for $pattern" if time > $deadline;
 		run_command(
 			[
 				qw(psql -XAtc SELECT -d),
-				$primary->connstr('postgres') . " $_"
+				$database->node($primary)->connstr('postgres') . " $_"
 			]) foreach @options ? @options : '';
 	}
 	return;
@@ -57,10 +59,10 @@ sub try_until_logged
 
 sub configure
 {
-	my ($node, $line) = @_;
+	my ($id, $line) = @_;
 
-	$node->append_conf('postgresql.auto.conf', $line);
-	system_or_bail(qw(pg_ctl reload -s -D), $node->data_dir);
+	$database->node($id)->append_conf('postgresql.auto.conf', $line);
+	$database->node($id)->reload;
 	return;
 }
 
@@ -72,7 +74,7 @@ sub gives_way
 	# The restart can end the ticker before it has logged its reason.
 	try_until_logged(qr/restarting this server as a standby/, @options);
 	$repair->($former);
-	$primary = primary_among(others($former));
+	$primary = $database->wait_for_primary(not => $former);
 	pass("$what: another node accepts writes");
 	await_successors();
 	return;
@@ -97,10 +99,11 @@ is(term(), $term, 'clients cannot depose a primary');
 #
 # With some hundred tables, the statistics are in a file of their own.
 #
-$primary->safe_psql('postgres',
+$database->node($primary)->safe_psql('postgres',
 	q{DO $$BEGIN FOR i IN 1..500 LOOP EXECUTE format('CREATE TABLE t%s ()', i); END LOOP; END$$}
 );
-unlink glob $primary->data_dir . '/pg_dynshmem/mmap.*'
+$database->session($primary)->close;
+unlink glob $database->node($primary)->data_dir . '/pg_dynshmem/mmap.*'
   or die 'no shared memory files';
 gives_way('its shared memory files are removed', sub { });
 
@@ -108,21 +111,19 @@ gives_way('its shared memory files are removed', sub { });
 # A fault after authentication, first on all nodes.  One session stays open.
 #
 $term = term();
-my $session =
-  PgLeaderSession->new(host => $primary->host, port => $primary->port);
-$session->query('SELECT 1') or die $session->error;
+my $session = $database->open_session($primary, 'SELECT 1');
 configure($_, 'session_preload_libraries = missing')
-  foreach others($primary), $primary;
+  foreach $database->others($primary), $primary;
 try_until_logged(qr/new sessions fail.*successors have such a fault too/);
 is($session->query('SELECT term FROM pg_leader_status')->[0][0],
 	$term, 'all nodes lack a library: the primary stays');
 $session->close;
 {
 	my $former = $primary;
-	my ($first, $last) = others($former);
+	my ($first, $last) = $database->others($former);
 
 	configure($last, q{session_preload_libraries = ''});
-	$primary = primary_among($last);
+	takes_over($last);
 	pass('... until a node has it, which then takes over');
 	configure($_, q{session_preload_libraries = ''}) foreach $first, $former;
 	await_successors();
@@ -131,14 +132,16 @@ $session->close;
 #
 # Faults of one database or role.  Other sessions start all the time.
 #
-$primary->safe_psql('postgres',
-	'CREATE DATABASE shop; CREATE ROLE clerk LOGIN');
-wait_until($_, "SELECT to_regrole('clerk') IS NOT NULL") foreach @nodes;
+$database->node($primary)
+  ->safe_psql('postgres', 'CREATE DATABASE shop; CREATE ROLE clerk LOGIN');
+$database->wait_for_sql($_, "SELECT to_regrole('clerk') IS NOT NULL")
+  foreach $database->ids;
 {
 	my $file =
-		$primary->data_dir
+		$database->node($primary)->data_dir
 	  . '/base/'
-	  . $primary->safe_psql('shop',
+	  . $database->node($primary)
+	  ->safe_psql('shop',
 		'SELECT oid FROM pg_database WHERE datname = current_database()')
 	  . '/PG_VERSION';
 
@@ -152,17 +155,21 @@ wait_until($_, "SELECT to_regrole('clerk') IS NOT NULL") foreach @nodes;
 # The library is looked for in each node's data directory.
 $term = term();
 {
-	my $path  = $primary->data_dir . '/pg_hba.conf';
+	my $path  = $database->node($primary)->data_dir . '/pg_hba.conf';
 	my $rules = slurp_file($path);
 
 	truncate $path, 0 or die "could not truncate \"$path\": $!";
 	append_to_file($path, "local all clerk trust\n$rules");
-	$primary->safe_psql('postgres', 'SELECT pg_reload_conf()');
+	$database->node($primary)
+	  ->safe_psql('postgres', 'SELECT pg_reload_conf()');
 }
-my ($lagging) = others($primary);
-$lagging->safe_psql('postgres', 'SELECT pg_wal_replay_pause()');
-wait_until($lagging, "SELECT pg_get_wal_replay_pause_state() = 'paused'");
-$primary->safe_psql('postgres',
+my ($lagging) = $database->others($primary);
+$database->node($lagging)
+  ->safe_psql('postgres', 'SELECT pg_wal_replay_pause()');
+$database->wait_for_sql($lagging,
+	"SELECT pg_get_wal_replay_pause_state() = 'paused'");
+$database->node($primary)
+  ->safe_psql('postgres',
 	q{ALTER ROLE clerk SET session_preload_libraries = 'lib/own.so'});
 try_until_logged(
 	qr/in the database with OID.*successors have such a fault too|restarting this server/,
@@ -170,18 +177,20 @@ try_until_logged(
 is(term(), $term,
 	"all nodes lack a role's library: the primary stays, though one has not replayed the setting"
 );
-$lagging->safe_psql('postgres', 'SELECT pg_wal_replay_resume()');
+$database->node($lagging)
+  ->safe_psql('postgres', 'SELECT pg_wal_replay_resume()');
 {
-	my ($first, $last) = others($primary);
+	my ($first, $last) = $database->others($primary);
 	my ($libraries) = run_command([qw(pg_config --pkglibdir)]);
 
-	mkdir $last->data_dir . '/lib';
-	symlink "$libraries/plpgsql.so", $last->data_dir . '/lib/own.so'
+	mkdir $database->node($last)->data_dir . '/lib';
+	symlink "$libraries/plpgsql.so",
+	  $database->node($last)->data_dir . '/lib/own.so'
 	  or die "could not create a link: $!";
-	$primary = primary_among($last);
+	takes_over($last);
 	pass('... until a node has it');
-	$primary->safe_psql('postgres', 'DROP ROLE clerk');
-	unlink $last->data_dir . '/lib/own.so';
+	$database->node($primary)->safe_psql('postgres', 'DROP ROLE clerk');
+	unlink $database->node($last)->data_dir . '/lib/own.so';
 	await_successors();
 }
 
@@ -191,16 +200,17 @@ $lagging->safe_psql('postgres', 'SELECT pg_wal_replay_resume()');
 $term = term();
 my $scratch = PostgreSQL::Test::Utils::tempdir();
 chmod 0500, $scratch or die "could not protect \"$scratch\": $!";
-foreach my $node (others($primary), $primary)
+foreach my $id ($database->others($primary), $primary)
 {
-	symlink $scratch, $node->data_dir . '/pg_tblspc/99999'
+	symlink $scratch, $database->node($id)->data_dir . '/pg_tblspc/99999'
 	  or die "could not create a link: $!";
 }
-wait_until($primary,
+$database->wait_for_sql($primary,
 	"SELECT note ~ 'pg_tblspc/99999.*successors have such a fault too' FROM pg_leader_status"
 );
-wait_until($_, "SELECT note ~ 'pg_tblspc/99999' FROM pg_leader_status")
-  foreach others($primary);
+$database->wait_for_sql($_,
+	"SELECT note ~ 'pg_tblspc/99999' FROM pg_leader_status")
+  foreach $database->others($primary);
 is(term(), $term, 'all nodes have a broken tablespace: the primary stays');
 
 configure($primary, 'session_preload_libraries = missing');

@@ -7,62 +7,81 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Ctl;
-use PgLeader::Setup;
+use PgLeader::Database;
+use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my @nodes   = set_up_cluster([qw(voter voter witness)]);
-my $witness = $nodes[2];
+my $database =
+  PgLeader::Database->new(roles => [qw(voter voter witness)], initdb => 1);
+my $primary = $database->start_database;
+my $witness = 2;
 my $folder  = PostgreSQL::Test::Utils::tempdir_short();
-my @without = ('-o', '-c shared_preload_libraries=');
+my $without = '-c shared_preload_libraries=';
+my @servers = map { $database->node($_) } $database->ids;
 
-sub value { return $_[0]->safe_psql('postgres', $_[1]); }
-sub error { return ($_[0]->psql('postgres', $_[1]))[2]; }
-sub guard { return $_[0]->data_dir . '/standby.signal'; }
+sub value { return $servers[ $_[0] ]->safe_psql('postgres', $_[1]); }
+sub error { return ($servers[ $_[0] ]->psql('postgres', $_[1]))[2]; }
+sub guard { return $servers[ $_[0] ]->data_dir . '/standby.signal'; }
 
 sub answer
 {
-	my ($command, @servers) = @_;
+	my ($command, @asked) = @_;
 
 	return join ' ',
 	  ctl($command, '--node-timeout=60',
 			'dbname=postgres host='
-		  . join(',', map { $_->host } @servers)
+		  . join(',', map { $_->host } @asked)
 		  . ' port='
-		  . join(',', map { $_->port } @servers));
-}
-
-sub stop
-{
-	system_or_bail(qw(pg_ctl stop -s -m fast -D), $_->data_dir) foreach @_;
-	return;
+		  . join(',', map { $_->port } @asked));
 }
 
 sub await_guard
 {
-	wait_until($_[0],
+	$database->wait_for_sql($_[0],
 		q{SELECT pg_read_file('standby.signal', 0, 11, true) = '# pg_leader'}
 	);
 	return;
 }
 
+# Returns the primary.
 sub await_both
 {
-	wait_until(primary_among(@nodes[ 0, 1 ]),
-		'SELECT copies = 2 AND note IS NULL FROM pg_leader_status');
+	my $sql = 'SELECT FROM pg_leader_status'
+	  . ' WHERE takes_writes AND copies = 2 AND note IS NULL';
+
+	return $database->wait_for(
+		sub {
+			my @found =
+			  grep { @{ $database->session($_)->query($sql) // [] } }
+			  $database->data_nodes;
+			return @found ? \@found : undef;
+		},
+		'a primary with two copies and no note')->[0];
+}
+
+# pg_ctl may give up on a node that goes on to rejoin.
+sub recover
+{
+	$database->try_start($_) foreach @_;
+	return await_both();
+}
+
+sub start_without_library
+{
+	$database->try_start($_, $without)
+	  or die "node $_ does not start"
+	  foreach @_;
 	return;
 }
 
-my ($primary, $standby) = @nodes;
-value($primary, 'CREATE TABLE visit (at timestamptz)');
-
 # ALTER SYSTEM
-foreach my $node (@nodes)
+foreach my $id ($database->ids)
 {
 	like(
-		error($node, 'ALTER SYSTEM SET shared_preload_libraries = plpgsql'),
+		error($id, 'ALTER SYSTEM SET shared_preload_libraries = plpgsql'),
 		qr/cannot remove pg_leader from shared_preload_libraries/,
-		'ALTER SYSTEM does not remove the library on ' . $node->name);
+		"ALTER SYSTEM does not remove the library on node $id");
 }
 like(
 	error($primary, "ALTER SYSTEM SET $_"),
@@ -75,7 +94,7 @@ is(error($primary, "ALTER SYSTEM $_"), '', "but it can $_")
   'RESET shared_preload_libraries',
   'SET shared_preload_libraries = pg_leader';
 
-my $own_file = $primary->data_dir . '/pg_leader.conf';
+my $own_file = $database->node($primary)->data_dir . '/pg_leader.conf';
 my $settings = slurp_file($own_file);
 
 sub write_own_file
@@ -101,107 +120,103 @@ my $kept =
 my $before = value($primary, $kept);
 
 write_own_file("work_mem = '7MB'\n");
-wait_until($primary,
+$database->wait_for_sql($primary,
 	q{SELECT note ~ 'lost pg_leader from shared_preload_libraries' FROM pg_leader_status}
 );
 like(
-	answer('check', @nodes),
+	answer('check', @servers),
 	qr/\A1 .*CRITICAL \[configuration\] node 0: it would start without/ms,
 	'files that have lost the library are critical');
 write_own_file("work_mem = '7MB'\nshared_preload_libraries = pg_leader\n");
 value($primary, 'SELECT pg_reload_conf()');
-wait_until($primary,
+$database->wait_for_sql($primary,
 	q{SELECT note ~ 'have lost pg_leader.node_id' FROM pg_leader_status});
 is(value($primary, $kept), $before, 'and a reload changes nothing');
 write_own_file("$settings\nwork_mem = '7MB'\n");
 value($primary, 'SELECT pg_reload_conf()');
-wait_until($primary, q{SELECT current_setting('work_mem') = '7MB'});
+$database->wait_for_sql($primary,
+	q{SELECT current_setting('work_mem') = '7MB'});
 await_both();
 
 # Backups
 {
-	my $copy = server('copy');
+	my $copy = PostgreSQL::Test::Cluster->new('copy');
 
 	await_guard($primary);
 	my (undef, $warnings) = run_command(
 		[
 			qw(pg_basebackup --checkpoint=fast --no-sync -D),
-			$copy->data_dir, '-d', $primary->connstr
+			$copy->data_dir, '-d', $database->node($primary)->connstr
 		]);
 	is($warnings, '', 'a base backup has no warning');
-	mkdir $copy->data_dir . '.pg_leader';
-	start_server($copy, @without, '-o', '-p ' . $copy->port);
-	is(error($copy, 'INSERT INTO visit VALUES (now())'),
+	$copy->append_conf('postgresql.auto.conf',
+		"shared_preload_libraries = ''\nport = " . $copy->port);
+	$copy->start;
+	is(($copy->psql('postgres', 'INSERT INTO written VALUES (1)'))[2],
 		'', '... and is restored as a primary');
 
 	like(
-		answer('status', $copy, @nodes),
+		answer('status', $copy, @servers),
 		qr/\A1 .*^MORE THAN ONE PRIMARY/ms,
 		'status counts a writable server without the library');
 	like(
-		answer('check', $copy, @nodes),
+		answer('check', $copy, @servers),
 		qr/\A1 .*CRITICAL \[leader\] more than one server of one database/ms,
 		'... and so does check');
-	halt($copy);
+	$copy->stop('immediate');
 }
 
 # Starts without the library
 unlink guard($primary) or die "could not remove standby.signal: $!";
-foreach my $node ($witness, $primary)
+foreach my $id ($witness, $primary)
 {
-	await_guard($node);
-	crash_server($node);
-	start_server($node, @without);
+	await_guard($id);
+	$database->power_off($id);
+	start_without_library($id);
 	like(
-		error($node, 'BEGIN READ WRITE; CREATE TABLE second ()'),
+		error($id, 'BEGIN READ WRITE; CREATE TABLE second ()'),
 		qr/during recovery/,
-		'after a crash, '
-		  . $node->name
-		  . ' accepts no writes without pg_leader');
-	stop($node);
-	start_server($node);
-	await_both();
+		"after a crash, node $id accepts no writes without pg_leader");
+	$database->stop('fast', $id);
+	recover($id);
 }
 is(value($witness, 'SELECT pg_is_in_recovery()'),
 	'f', 'with pg_leader, the witness runs as before');
 
 # All nodes crash, and come back without the library.
-$primary = primary_among(@nodes[ 0, 1 ]);
-value($primary, 'INSERT INTO visit VALUES (now())');
-crash_server($_) foreach reverse @nodes;
-start_server($_, @without) foreach @nodes;
-stop(@nodes);
-start_server($_) foreach @nodes;
-await_both();
-$primary = primary_among(@nodes[ 0, 1 ]);
-is(value($primary, 'SELECT count(*) FROM visit'),
+$primary = $database->wait_for_primary;
+value($primary, 'INSERT INTO written VALUES (1)');
+$database->power_off($_) foreach reverse $database->ids;
+start_without_library($database->ids);
+$database->stop('fast', $database->ids);
+$primary = recover($database->ids);
+is(value($primary, 'SELECT count(*) FROM written'),
 	1, 'a cluster that has run without pg_leader recovers by itself');
 
 # The guard is put aside for a while, so that only the WAL shows what has happened.
 {
-	my $from  = length server_log($primary);
+	my $from  = $database->log_size($primary);
 	my $aside = guard($primary) . '.aside';
 
 	await_guard($primary);
-	crash_server($primary);
+	$database->power_off($primary);
 	rename guard($primary), $aside or die "could not rename: $!";
-	start_server($primary, @without);
-	value($primary, 'INSERT INTO visit VALUES (now()); CHECKPOINT');
-	crash_server($primary);
+	start_without_library($primary);
+	value($primary, 'INSERT INTO written VALUES (1); CHECKPOINT');
+	$database->power_off($primary);
 	rename $aside, guard($primary) or die "could not rename: $!";
-	start_server($primary, @without);
-	stop($primary);
-	start_server($primary);
-	await_both();
+	start_without_library($primary);
+	$database->stop('fast', $primary);
+	recover($primary);
 	like(
-		substr(server_log($primary), $from),
+		$database->log_of($primary, $from),
 		qr/A server has run on its data without pg_leader/,
 		'... but not with data that has accepted writes');
 }
 
 # A crash in the moment when a promotion has removed standby.signal
-$primary = primary_among(@nodes[ 0, 1 ]);
-($standby) = grep { $_ != $primary } @nodes[ 0, 1 ];
+$primary = $database->wait_for_primary;
+my ($standby) = $database->standbys($primary);
 {
 	my $flag = "$folder/promoted";
 
@@ -209,29 +224,29 @@ $primary = primary_among(@nodes[ 0, 1 ]);
 			"ALTER SYSTEM SET recovery_end_command = 'touch $flag; "
 		  . "while [ -e $flag ]; do sleep 0.1; done'");
 	value($standby, 'SELECT pg_reload_conf()');
-	wait_until($standby,
+	$database->wait_for_sql($standby,
 		q{SELECT current_setting('recovery_end_command') <> ''});
-	crash_server($primary);
-	wait_until($standby,
+	$database->power_off($primary);
+	$database->wait_for_sql($standby,
 		"SELECT pg_stat_file('$flag', true) IS DISTINCT FROM NULL");
 	value($standby, 'ALTER SYSTEM RESET recovery_end_command');
-	crash_server($standby);
+	$database->power_off($standby);
 	unlink $flag;
-	ok( !start_server($standby, @without),
+	ok( !$database->try_start($standby, $without),
 		'a node that crashes during its promotion does not start without pg_leader'
 	);
-	start_server($_) foreach $standby, $primary;
-	await_both();
+	recover($standby, $primary);
 }
-$primary = primary_among(@nodes[ 0, 1 ]);
-($standby) = grep { $_ != $primary } @nodes[ 0, 1 ];
+$primary = $database->wait_for_primary;
+($standby) = $database->standbys($primary);
 
 # The last primary of a cluster that is stopped in order
-stop($witness, $standby);
-wait_until($primary, 'SELECT NOT takes_writes FROM pg_leader_status');
-stop($primary);
+$database->stop('fast', $witness, $standby);
+$database->wait_for_sql($primary,
+	'SELECT NOT takes_writes FROM pg_leader_status');
+$database->stop('fast', $primary);
 {
-	my $new = server('new');
+	my $new = PostgreSQL::Test::Cluster->new('new');
 
 	system_or_bail(qw(initdb -N -k -D), $new->data_dir);
 	chdir $folder or die "could not enter $folder: $!";
@@ -240,35 +255,43 @@ stop($primary);
 			qw(pg_upgrade --check -b),
 			(run_command([qw(pg_config --bindir)]))[0],
 			'-d',
-			$primary->data_dir,
+			$database->node($primary)->data_dir,
 			'-D',
 			$new->data_dir,
 			'-p',
-			$primary->port,
+			$database->node($primary)->port,
 			'-P',
 			$new->port
 		],
 		'pg_upgrade accepts the last primary');
 	chdir '/';
 	like(
-		(run_command([ 'pg_controldata', $primary->data_dir ]))[0],
+		(   run_command(
+				[ 'pg_controldata', $database->node($primary)->data_dir ])
+		)[0],
 		qr/state: +shut down$/m,
 		'... and has run it as one');
 }
-start_server($primary, @without);
+start_without_library($primary);
 is(value($primary, 'SELECT pg_is_in_recovery()'),
 	't', 'but without pg_leader it is a standby');
 
 # Servers that have lifted the guard are killed.
-stop($primary);
-start_server($primary, '-o', '-b');
+$database->stop('fast', $primary);
+$database->try_start($primary, '-b') or die 'the server does not start';
 is(value($primary, 'SELECT pg_is_in_recovery()'),
 	'f', 'a server of pg_upgrade is no standby');
-crash_server($primary);
+$database->power_off($primary);
 ok(-s guard($primary), '... but has its guard when it is killed');
-run_log([ qw(postgres --single -D), $primary->data_dir, 'postgres' ],
-	'<', \"COPY (SELECT) TO PROGRAM 'kill -KILL \$PPID'\n");
-unlink $primary->data_dir . '/postmaster.pid' or die "not killed: $!";
+run_log(
+	[
+		qw(postgres --single -D), $database->node($primary)->data_dir,
+		'postgres'
+	],
+	'<',
+	\"COPY (SELECT) TO PROGRAM 'kill -KILL \$PPID'\n");
+unlink $database->node($primary)->data_dir . '/postmaster.pid'
+  or die "not killed: $!";
 ok(-s guard($primary), '... and so has a single-user server');
 
 done_testing();

@@ -8,13 +8,16 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Build;
 use PgLeader::Ctl;
+use PgLeader::Database;
 use PgLeader::Process;
-use PgLeader::Setup;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my ($primary, $standby) = set_up_cluster([qw(voter replica)]);
-my $data   = $standby->data_dir;
+my $database = PgLeader::Database->new(roles => [qw(voter replica)]);
+my ($primary, $standby) = $database->ids;
+$database->start_database;
+$database->wait_for_roles;
+my $data   = $database->node($standby)->data_dir;
 my $folder = PostgreSQL::Test::Utils::tempdir();
 # file_trace.c records what a server does to files.
 my $library = PgLeader::Build::module('file_trace');
@@ -25,8 +28,8 @@ sub starts_and_follows
 	my ($about) = @_;
 	{
 		local @ENV{qw(LD_PRELOAD FILE_TRACE)} = ($library, $folder);
-		ok(start_server($standby), "a node starts $about")
-		  or die server_log($standby);
+		ok($database->try_start($standby), "a node starts $about")
+		  or die $database->log_of($standby);
 	}
 	follows();
 	return;
@@ -35,8 +38,9 @@ sub starts_and_follows
 sub follows
 {
 	$tables++;
-	$primary->safe_psql('postgres', "CREATE TABLE t$tables ()");
-	wait_until($standby, "SELECT to_regclass('t$tables') IS NOT NULL");
+	$database->ask($primary, "CREATE TABLE t$tables ()");
+	$database->wait_for_sql($standby,
+		"SELECT to_regclass('t$tables') IS NOT NULL");
 	return;
 }
 
@@ -49,8 +53,8 @@ sub restart_in_place
 {
 	my $query = 'SELECT pid FROM pg_stat_wal_receiver';
 
-	wait_until($standby, "SELECT EXISTS ($query)");
-	kill 'KILL', $standby->safe_psql('postgres', $query);
+	$database->wait_for_sql($standby, "SELECT EXISTS ($query)");
+	kill 'KILL', $database->value($standby, $query);
 	return;
 }
 
@@ -59,13 +63,13 @@ sub restart_in_place
 #
 PgLeader::Process::poll(sub { -e "$data/pg_replslot/pg_leader/state" })
   or die "waited in vain for the slot that keeps WAL";
-$standby->safe_psql('postgres',
+$database->ask($standby,
 	"SELECT pg_create_physical_replication_slot('kept')");
-crash_server($standby);
+$database->power_off($standby);
 unlink "$data/pg_replslot/pg_leader/state" or die "could not unlink: $!";
 starts_and_follows('with half of a slot');
-is( $standby->safe_psql(
-		'postgres',
+is( $database->value(
+		$standby,
 		"SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'kept'"),
 	1,
 	'... and keeps a whole one');
@@ -73,7 +77,8 @@ is( $standby->safe_psql(
 #
 # A restart in place has created a lock file, and has yet to write it
 #
-foreach my $file ('postmaster.pid', '.s.PGSQL.' . $standby->port . '.lock')
+foreach my $file ('postmaster.pid',
+	'.s.PGSQL.' . $database->node($standby)->port . '.lock')
 {
 	my $postmaster = postmaster();
 
@@ -85,11 +90,11 @@ foreach my $file ('postmaster.pid', '.s.PGSQL.' . $standby->port . '.lock')
 	starts_and_follows('after that');
 }
 
-my $started =
-  $standby->safe_psql('postgres', 'SELECT pg_postmaster_start_time()');
+my $started = $database->value($standby, 'SELECT pg_postmaster_start_time()');
 restart_in_place();
-wait_until($standby, "SELECT pg_postmaster_start_time() > '$started'");
-$standby->safe_psql('postgres',
+$database->wait_for_sql($standby,
+	"SELECT pg_postmaster_start_time() > '$started'");
+$database->ask($standby,
 	"COPY (SELECT WHERE false) TO PROGRAM 'printenv LD_PRELOAD >$folder/preload'"
 );
 is(slurp_file("$folder/preload"),
@@ -98,7 +103,7 @@ is(slurp_file("$folder/preload"),
 #
 # A clone, with pg_wal elsewhere.  Whatever the plan records is on disk before.
 #
-halt($standby);
+$database->stop('immediate', $standby);
 system_or_bail('mv', "$data/pg_wal", $folder);
 symlink "$folder/pg_wal", "$data/pg_wal" or die "could not create a link: $!";
 starts_and_follows('with pg_wal elsewhere');

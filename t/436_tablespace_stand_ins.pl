@@ -8,11 +8,12 @@ use File::Path qw(make_path);
 use FindBin;
 use IPC::Run;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Setup;
+use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my ($first) = set_up_cluster([qw(voter)]);
+my $database = PgLeader::Database->new(nodes => 1);
+my $first    = $database->start_database;
 
 # On one host, the location is in use for all but the primary.
 sub create
@@ -20,10 +21,11 @@ sub create
 	my ($primary, $name, $location) = @_;
 
 	$location //= PostgreSQL::Test::Utils::tempdir_short();
-	$primary->safe_psql('postgres',
+	$database->node($primary)->safe_psql('postgres',
 			"CREATE TABLESPACE $name LOCATION '$location';"
 		  . "CREATE TABLE $name TABLESPACE $name AS SELECT 1 AS id");
-	return $primary->safe_psql('postgres',
+	return $database->node($primary)
+	  ->safe_psql('postgres',
 		"SELECT oid FROM pg_tablespace WHERE spcname = '$name'");
 }
 
@@ -35,24 +37,29 @@ make_path($stand_in);
 my $early_oid = create($first, 'early', $stand_in);
 
 # What an interrupted join leaves.
-my $new  = server('new');
-my $data = $new->data_dir;
+my $new = 1;
+$database->make_server($new, role => 'replica');
+$database->empty_data($new);
+my $data = $database->node($new)->data_dir;
 make_path("$data/pg_leader.copy",
 	"$data/pg_leader.tablespaces/$early/PG_half");
 append_to_file(
 	"$data/pg_leader.copy/tablespaces",
 	"$data/pg_leader.tablespaces/$early\n");
 
-set_up_ok($new, 'join', join_file($first), '--role=replica');
-wait_until($new, 'SELECT count(*) = 1 FROM early');
+my ($status, undef, $errors) =
+  $database->try_set_up($new, 'join', $database->join_file($first),
+	'--role=replica');
+die "join failed: $errors" if $status != 0;
+$database->wait_for_sql($new, 'SELECT count(*) = 1 FROM early');
 is( readlink "$data/pg_tblspc/$early_oid",
 	"$data/pg_leader.tablespaces/$early",
 	'a node that joins a primary with a stand-in gets its own');
 
 # As a rejoin does, with one creation that is replayed again and one that is new.
 my %oid = map { $_ => create($first, $_) } qw(replayed received);
-wait_until($new, 'SELECT count(*) = 1 FROM received');
-crash_server($new);
+$database->wait_for_sql($new, 'SELECT count(*) = 1 FROM received');
+$database->power_off($new);
 
 my $former = "$data/pg_leader.former";
 system_or_bail('cp', '-a', $data, "$data.copy");
@@ -78,10 +85,12 @@ my $backup = IPC::Run::start(
 	[
 		qw(pg_basebackup --checkpoint=fast --max-rate=32k -Ft -X none -D),
 		PostgreSQL::Test::Utils::tempdir(),
-		'-d', $first->connstr
+		'-d',
+		$database->node($first)->connstr
 	]);
-wait_until($first, q{SELECT size = 0 FROM pg_stat_file('standby.signal')});
-is( $first->safe_psql(
+$database->wait_for_sql($first,
+	q{SELECT size = 0 FROM pg_stat_file('standby.signal')});
+is( $database->node($first)->safe_psql(
 		'postgres',
 		q{SELECT finding FROM pg_leader_check() WHERE check_name = 'rewind' AND peer IS NULL}
 	),

@@ -7,23 +7,24 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Ctl;
-use PgLeader::Process;
-use PgLeader::Setup;
+use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $archive = PostgreSQL::Test::Utils::tempdir();
-my ($former, $heir) = set_up_cluster(
-	[qw(voter voter voter)],
-	'--set=archive_mode=on',
-	"--set=archive_command=test ! -e $archive/%f.too_large && cp %p $archive/%f",
-	'--set=autovacuum=off');
+my $archive  = PostgreSQL::Test::Utils::tempdir();
+my $database = PgLeader::Database->new(conf => <<"END");
+archive_mode = on
+archive_command = 'test ! -e $archive/%f.too_large && cp %p $archive/%f'
+autovacuum = off
+END
+my $former = $database->start_database;
+my ($heir) = $database->standbys($former);
 
 sub switch_segment
 {
-	my ($server) = @_;
+	my ($id) = @_;
 
-	return $server->safe_psql(
+	return $database->node($id)->safe_psql(
 		'postgres', q{
 		DO $$ BEGIN PERFORM pg_current_xact_id(); END $$;
 		SELECT pg_walfile_name(pg_switch_wal() - 1)});
@@ -31,16 +32,16 @@ sub switch_segment
 
 sub await_archived
 {
-	my ($server, $name) = @_;
-	my $status = $server->data_dir . "/pg_wal/archive_status/$name.done";
+	my ($id, $name) = @_;
+	my $status =
+	  $database->node($id)->data_dir . "/pg_wal/archive_status/$name.done";
 
-	PgLeader::Process::poll(sub { -e $status })
-	  or die "waited in vain for $name to be archived";
+	$database->wait_for(sub { -e $status }, "$name to be archived");
 	return;
 }
 
 await_archived($former, switch_segment($former));
-my $large = $former->safe_psql(
+my $large = $database->node($former)->safe_psql(
 	'postgres', q{
 	CREATE TABLE filler ();
 	SELECT pg_walfile_name(pg_current_wal_insert_lsn())});
@@ -50,30 +51,32 @@ is(switch_segment($former), $large,
 
 # A node that has just joined may not be able to lead yet.
 my @switchover = (
-	'-h',         join(',', map { $_->host } $former, $heir),
-	'-p',         join(',', map { $_->port } $former, $heir),
-	'switchover', 1);
-PgLeader::Process::poll(sub { (ctl(@switchover))[0] == 0 })
-  or die 'waited in vain for the switchover';
-primary_among($heir);
+	'-h',
+	join(',', map { $database->node($_)->host } $former, $heir),
+	'-p',
+	join(',', map { $database->node($_)->port } $former, $heir),
+	'switchover',
+	$heir);
+$database->wait_for(sub { (ctl(@switchover))[0] == 0 }, 'the switchover');
+$database->wait_for_sql($heir, 'SELECT takes_writes FROM pg_leader_status');
 
 my $has_note =
   "SELECT note ~ 'refuses file \"$large\".*set restore_command' FROM pg_leader_status";
-wait_until($heir, $has_note);
+$database->wait_for_sql($heir, $has_note);
 foreach (1 .. 4)
 {
 	await_archived($heir, switch_segment($heir));
-	$heir->safe_psql('postgres', 'CHECKPOINT');
+	$database->node($heir)->safe_psql('postgres', 'CHECKPOINT');
 }
-is($heir->safe_psql('postgres', $has_note),
+is($database->node($heir)->safe_psql('postgres', $has_note),
 	't', 'later segments pass it, and the note goes on asking for it');
 ok(!-e "$archive/$large", '... as the archive still lacks it');
 
 unlink "$archive/$large.too_large" or die "could not unlink: $!";
-$heir->safe_psql('postgres', 'SELECT pg_reload_conf()');
+$database->node($heir)->safe_psql('postgres', 'SELECT pg_reload_conf()');
 await_archived($heir, $large);
 ok(-e "$archive/$large", 'it is archived when there is room');
-wait_until($heir,
+$database->wait_for_sql($heir,
 	"SELECT coalesce(note, '') !~ 'archive' FROM pg_leader_status");
 
 done_testing();

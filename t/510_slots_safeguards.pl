@@ -7,17 +7,21 @@ use warnings;
 use File::Copy;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Setup;
+use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my ($primary, $standby, $witness) = set_up_cluster([qw(voter voter witness)],
-	'--set=wal_level=logical', '--set=pg_leader.failover_slots=on');
+my $database = PgLeader::Database->new(
+	roles    => [qw(voter voter witness)],
+	settings => { failover_slots => 'on' },
+	conf     => 'wal_level = logical');
+my ($primary, $standby, $witness) = $database->ids;
+$database->start_database;
 
 sub sql
 {
-	my ($server, $sql) = @_;
-	return $server->safe_psql('postgres', $sql);
+	my ($id, $sql) = @_;
+	return $database->node($id)->safe_psql('postgres', $sql);
 }
 
 sub comes_true
@@ -25,7 +29,8 @@ sub comes_true
 	my ($query, $about) = @_;
 
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
-	return ok($standby->poll_query_until('postgres', $query), $about);
+	return ok($database->node($standby)->poll_query_until('postgres', $query),
+		$about);
 }
 
 sub note_is
@@ -55,27 +60,15 @@ sub is_lost
 
 sub configure
 {
-	my ($server, $change) = @_;
+	my ($id, $change) = @_;
 
-	sql($server, "ALTER SYSTEM $change; SELECT pg_reload_conf()");
-	return;
-}
-
-sub stop
-{
-	system_or_bail(qw(pg_ctl stop -s -m fast -D), $_->data_dir) foreach @_;
-	return;
-}
-
-sub start
-{
-	start_server(@_) or die 'a server did not start';
+	sql($id, "ALTER SYSTEM $change; SELECT pg_reload_conf()");
 	return;
 }
 
 sql($primary,
 	q{SELECT pg_create_logical_replication_slot('changes', 'test_decoding')});
-wait_until($standby, has_slot('changes'));
+$database->wait_for_sql($standby, has_slot('changes'));
 
 # A plugin that only the primary has
 
@@ -118,18 +111,20 @@ my $taken = 'a slot of that name was created on this server';
 sql($_, q{SELECT pg_create_physical_replication_slot('both')})
   foreach $standby, $primary;
 sql($primary, 'CREATE DATABASE brief');
-$primary->safe_psql('brief',
+$database->node($primary)
+  ->safe_psql('brief',
 	q{SELECT pg_create_logical_replication_slot('brief', 'test_decoding')});
-wait_until($standby, has_slot('brief'));
+$database->wait_for_sql($standby, has_slot('brief'));
 
-my $mark = $primary->data_dir . '/pg_replslot/changes/pg_leader';
+my $mark =
+  $database->node($primary)->data_dir . '/pg_replslot/changes/pg_leader';
 chmod 0, $mark or die "could not change $mark: $!";
 sql($primary, 'DROP DATABASE brief');
-wait_until($standby,
+$database->wait_for_sql($standby,
 	q{SELECT count(*) = 0 FROM pg_database WHERE datname = 'brief'});
 foreach my $time (qw(once twice))
 {
-	wait_until($standby,
+	$database->wait_for_sql($standby,
 		q{SELECT pg_drop_replication_slot('changes') IS NOT NULL});
 	comes_true(has_slot('changes'),
 		"after DROP DATABASE, a copy comes back $time");
@@ -145,38 +140,41 @@ sql($standby, q{SELECT pg_drop_replication_slot('both')});
 # It creates pg_leader_catalog when it has looked at its copies.
 
 my $empty = PostgreSQL::Test::Utils::tempdir();
-stop($standby);
-start($standby, '-o',
-	"-c pg_leader.state_directory=$empty -c pg_leader.port="
-	  . server('unused')->port);
-wait_until($standby, has_slot('pg_leader_catalog'));
+$database->stop('fast', $standby);
+$database->try_start(
+	$standby,
+	"-c pg_leader.state_directory=$empty",
+	'-c pg_leader.port=' . PgLeader::Cluster::_free_udp_port()
+) or die 'the standby does not start';
+$database->wait_for_sql($standby, has_slot('pg_leader_catalog'));
 is(sql($standby, 'SELECT count(*) FROM pg_leader_nodes'),
 	0, 'a node has no membership');
 is(is_lost('changes'), 'f', '... and keeps its copies');
-stop($standby);
+$database->stop('fast', $standby);
 
 # The standby gets a logical slot of its own under a listed name.  Only from PostgreSQL 16
 # on could it be created there.
 
-unlink $standby->data_dir . '/pg_replslot/changes/pg_leader'
+unlink $database->node($standby)->data_dir . '/pg_replslot/changes/pg_leader'
   or die "could not remove the mark: $!";
-start($standby);
+$database->start($standby);
 note_is($taken, 'a namesake shows');
 sql($primary, q{SELECT pg_create_physical_replication_slot('missing')});
-wait_until($standby, has_slot('missing'));
+$database->wait_for_sql($standby, has_slot('missing'));
 
 # Recovery that begins at a shutdown checkpoint meets no list.
 
-stop($witness, $primary);
+$database->stop('fast', $witness, $primary);
 sql($standby, 'CHECKPOINT');
-stop($standby);
-start($standby);
+$database->stop('fast', $standby);
+$database->start($standby);
 note_is($taken, '... also after a clean stop of the cluster');
 sql($standby, q{SELECT pg_drop_replication_slot('missing')});
 note_is('"missing" would not survive .*: there is no copy until',
 	'... as does a missing copy');
-start($witness);
-primary_among($standby);
+$database->start($witness);
+$database->wait_for_sql($standby,
+	'SELECT takes_writes FROM pg_leader_status');
 is(is_lost('changes'), 't', '... and the promotion invalidates the namesake');
 
 done_testing();

@@ -6,19 +6,16 @@ use warnings;
 
 use FindBin;
 use IO::Socket::UNIX;
-use IPC::Run;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::HeldWal;
-use PgLeader::Process;
-use PgLeader::Setup;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my ($primary) = set_up_cluster([qw(voter voter voter)],
-	'--set=wal_level=logical', '--set=pg_leader.stall_timeout=0');
+my $database = PgLeader::HeldWal->new;
+my $primary  = $database->start_database;
 my $socket;
 
-sub sql { return $primary->safe_psql('postgres', shift) }
+sub sql { return $database->node($primary)->safe_psql('postgres', shift) }
 
 sub send_message
 {
@@ -58,8 +55,9 @@ sub read_until
 sub start_stream
 {
 	$socket =
-	  IO::Socket::UNIX->new(
-		Peer => $primary->host . '/.s.PGSQL.' . $primary->port)
+	  IO::Socket::UNIX->new(Peer => $database->node($primary)->host
+		  . '/.s.PGSQL.'
+		  . $database->node($primary)->port)
 	  or die "could not connect: $!";
 	send_message(
 		'',
@@ -78,35 +76,19 @@ sub start_stream
 	return;
 }
 
-sql(    q{CREATE TABLE written (word text);}
+sql(    q{CREATE TABLE said (word text);}
 	  . q{ SELECT pg_create_logical_replication_slot('changes', 'test_decoding')}
 );
 start_stream();
-sql(q{INSERT INTO written VALUES ('early')});
+sql(q{INSERT INTO said VALUES ('early')});
 ok(read_until(qr/'early'/), 'a commit is sent');
 
 # The next commit is flushed, but the standbys do not get it.
 
-my @walsenders = split /\n/,
-  sql(
-	q{SELECT pid FROM pg_stat_replication WHERE application_name ~ '^pg_leader_'}
-  );
-PgLeader::Process::suspend($_) foreach @walsenders;
-my $commit = IPC::Run::start(
-	[
-		'psql', '-Xq',
-		'-d',   $primary->connstr('postgres'),
-		'-c',   q{INSERT INTO written VALUES ('late')}
-	],
-	'<',
-	'/dev/null');
-wait_until($primary,
-	q{SELECT count(*) = 1 FROM pg_stat_activity WHERE wait_event = 'SyncRep'}
-);
-wait_until($primary,
-		'SELECT '
-	  . PgLeader::HeldWal::IS_HELD
-	  . q{ FROM pg_stat_activity WHERE application_name = 'consumer'});
+$database->hold_wal($primary);
+my $commit =
+  $database->start_commit($primary, q{INSERT INTO said VALUES ('late')});
+$database->wait_until_held($primary, 'consumer');
 
 send_message('c', '');
 my @messages = read_until(qr/\AZ/);
@@ -115,8 +97,8 @@ like(join('', map { substr $_, 0, 1 } @messages),
 	'a stream that waits for a majority ends without an error');
 is(scalar(grep { /'late'/ } @messages), 0, '... and without that commit');
 
-kill 'CONT', @walsenders;
-$commit->finish;
+$database->release_wal;
+$commit->{run}->finish;
 close $socket;
 start_stream();
 ok(read_until(qr/'late'/), 'the next stream has it');

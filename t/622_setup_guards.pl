@@ -7,7 +7,8 @@ use PgLeader::Setup;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my ($first) = set_up_cluster(['voter']);
+my $first = server('first');
+set_up_ok($first, 'init');
 
 # --- Settings of a repair are not inherited
 
@@ -41,7 +42,7 @@ sub start_fails
 	my ($settings, $message, $name) = @_;
 
 	append_to_file($automatic, "$settings\n");
-	ok(!start_server($second), $name);
+	ok(!$second->start(fail_ok => 1), $name);
 	like(server_log($second), $message, '... with the reason');
 	halt($second);
 	truncate $automatic, $length or die "could not truncate $automatic: $!";
@@ -96,7 +97,7 @@ is(slurp_file("$data.pg_leader/secret"), $secret, 'the secret is kept');
 
 system_or_bail('rm', '-r', $data);
 rename "$data.away", $data or die "could not restore $data: $!";
-start_server($second) or die 'could not start the second node';
+$second->start;
 wait_until($second,
 	q{SELECT server_state = 'streaming' FROM pg_leader_status});
 unlike(
@@ -108,7 +109,7 @@ unlike(
 
 halt($_) foreach $second, $first;
 system_or_bail('rm', '-r', "$data.pg_leader/state");
-start_server($second) or die 'could not start the second node';
+$second->start;
 wait_until($second,
 	'SELECT count(*) = 1 FROM pg_replication_slots WHERE temporary');
 is($second->safe_psql('postgres', 'SELECT count(*) FROM pg_leader_nodes'),

@@ -9,25 +9,28 @@ use lib "$FindBin::RealBin/lib";
 use HTTP::Tiny;
 use JSON::PP;
 use PgLeader::Check;
+use PgLeader::Database;
 use PgLeader::Process;
-use PgLeader::Setup;
+use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my @nodes = set_up_cluster([qw(voter voter voter replica)]);
-my @all   = (
-	'-d', 'postgres', '-h', join(',', map { $_->host } @nodes),
-	'-p', join(',', map { $_->port } @nodes));
-
-sub change { return primary_among(@nodes)->safe_psql('postgres', $_[0]) }
+my $database = PgLeader::Database->new(
+	roles  => [qw(voter voter voter replica)],
+	initdb => 1);
+$database->start_database;
+my @all = (
+	'-d', 'postgres',
+	'-h', join(',', map { $database->node($_)->host } $database->ids),
+	'-p', join(',', map { $database->node($_)->port } $database->ids));
 
 # Waits until that server has exactly these findings, as "code severity node_id".
 sub expect_findings
 {
-	my ($about, $server, @expected) = @_;
+	my ($about, $id, @expected) = @_;
 	my $list = join ', ', @expected;
 
-	wait_until($server, <<"END");
+	$database->wait_for_sql($id, <<"END");
 SELECT coalesce(string_agg(concat_ws(' ', code, severity, node_id), ', '), '') = '$list'
 FROM pg_leader_findings
 END
@@ -38,27 +41,28 @@ sub use_version
 {
 	my ($version) = @_;
 
-	change("ALTER EXTENSION pg_leader UPDATE TO '$version'");
-	wait_until($_,
+	$database->ask_primary("ALTER EXTENSION pg_leader UPDATE TO '$version'");
+	$database->wait_for_sql($_,
 		"SELECT extversion = '$version' FROM pg_extension WHERE extname = 'pg_leader'"
-	) foreach @nodes;
+	) foreach $database->running;
 	return;
 }
 
-expect_findings('a healthy cluster has no findings', $_) foreach @nodes;
+expect_findings('a healthy cluster has no findings', $_)
+  foreach $database->running;
 
 #
 # What libpq has said is a detail.
 #
-my $replica = pop @nodes;
+my $replica = 3;
 my $port    = PostgreSQL::Test::Cluster::get_free_port();
-halt($replica);
-$replica->append_conf('postgresql.auto.conf', <<"END");
+$database->stop('immediate', $replica);
+$database->node($replica)->append_conf('postgresql.auto.conf', <<"END");
 pg_leader.http_address = '127.0.0.1:$port'
 primary_conninfo = 'sslmode=hush'
 END
-start_server($replica) or die 'the replica does not start';
-wait_until($replica, <<'END');
+$database->start($replica);
+$database->wait_for_sql($replica, <<'END');
 SELECT count(*) > 0 FROM pg_leader_findings, pg_leader_status
 WHERE code = 'stream_failed' AND detail ~ 'hush' AND finding !~ 'hush'
   AND strpos(note, finding || ': ' || detail) > 0
@@ -72,18 +76,19 @@ my $note = PgLeader::Process::poll(
 		  && decode_json($answer->{content})->{pg_leader}{note};
 	});
 like($note, qr/\A(?!.*hush).*connecting to node/, '... and HTTP has not');
-halt($replica);
+$database->stop('immediate', $replica);
 
 #
 # A check says the same of records as of the note of an older extension.
 #
-change('SELECT pg_leader_alter_cluster(paused => true)');
+$database->ask_primary('SELECT pg_leader_alter_cluster(paused => true)');
 expect_findings(
 	'a pause, and a replica that is down',
 	$_,
 	'paused critical',
-	'node_silent warning 3') foreach @nodes;
-is(change(<<'END'), 't', 'the note consists of the findings');
+	'node_silent warning 3') foreach $database->running;
+is( $database->ask_primary(
+		<<'END')->[0][0], 't', 'the note consists of the findings');
 SELECT regexp_replace(note, '[\d.]+ s', '') =
   regexp_replace((SELECT string_agg(finding, '; ') FROM pg_leader_findings), '[\d.]+ s', '')
 FROM pg_leader_status
@@ -102,10 +107,10 @@ foreach my $version ('0.3', '0.4')
 			}),
 		"$version: what other checks report is not repeated as a note");
 }
-change('SELECT pg_leader_alter_cluster(paused => false)');
+$database->ask_primary('SELECT pg_leader_alter_cluster(paused => false)');
 
-my $stopped = primary_among(@nodes) == $nodes[2] ? 1 : 2;
-halt(splice @nodes, $stopped, 1);
+my $stopped = $database->wait_for_primary == 2 ? 1 : 2;
+$database->stop('immediate', $stopped);
 foreach my $version ('0.3', '0.4')
 {
 	use_version($version);
@@ -120,7 +125,7 @@ foreach my $version ('0.3', '0.4')
 #
 # The words do not matter, also for codes of a later version.
 #
-change(<<'END');
+$database->ask_primary(<<'END');
 CREATE OR REPLACE FUNCTION pg_leader_get_findings(OUT code text, OUT severity text,
   OUT node_id integer, OUT finding text, OUT detail text, OUT remedy text)
 RETURNS SETOF record LANGUAGE sql AS $$

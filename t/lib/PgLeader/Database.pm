@@ -34,6 +34,7 @@ use parent qw(PgLeader::Cluster);
 use Cwd qw(abs_path);
 use IPC::Run;
 use PgLeader::Build;
+use PgLeader::Ctl ();
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -78,6 +79,11 @@ With 1, the nodes are configured by hand and listed in pg_leader.cluster, as bef
 version 0.3.  They are copies of one data directory, and any of them may be elected
 first.  Only then do C<secret> and C<install_paths> apply.
 
+=item initdb => 0
+
+With 1, C<init> finds no data and runs initdb: there are data checksums, WAL segments of
+16 MB, passwords over TCP, and none of PostgreSQL::Test's settings.
+
 =item sick_hosts => 0
 
 whether the servers load "sick_host.c", for begin_fault()
@@ -92,13 +98,17 @@ sub new
 
 	$params{nodes} //= @{ $params{roles} } if $params{roles};
 	my $has_sick_hosts = delete $params{sick_hosts};
+	my $runs_initdb    = delete $params{initdb};
 	my $self           = $class->SUPER::new(
 		steady     => 1,
 		fixed_list => 0,
 		%params,
 		streaming => 1,
-		conf      => $conf . ($params{conf} // ''));
+		conf      => $conf
+		  . ($runs_initdb ? "shared_buffers = 16MB\n" : '')
+		  . ($params{conf} // ''));
 
+	$self->{runs_initdb} = $runs_initdb;
 	$self->{environment}{LD_PRELOAD} = PgLeader::Build::module('sick_host')
 	  if $has_sick_hosts;
 	return $self;
@@ -181,13 +191,53 @@ sub start_without_waiting
 {
 	my ($self, $id) = @_;
 	my $node = $self->node($id);
-	my $file = $node->data_dir . '/postmaster.pid';
 
 	# That of a server that was killed.
-	unlink $file;
+	unlink $node->data_dir . '/postmaster.pid';
 	local %ENV = (%ENV, %{ $self->{environment} // {} });
 	system_or_bail('pg_ctl', '-W', '-D', $node->data_dir, '-l',
 		$node->logfile, 'start');
+	$self->_note_start($id);
+	return;
+}
+
+=item $database->try_start($id, @options)
+
+Starts a node with these options of C<postgres>, and returns whether pg_ctl has succeeded.
+Lock files are left for the server to deal with.
+
+=cut
+
+sub try_start
+{
+	my ($self, $id, @options) = @_;
+	my $node = $self->node($id);
+
+	local %ENV = (%ENV, %{ $self->{environment} // {} });
+	my $has_failed = system_log('pg_ctl', '-w', '-D', $node->data_dir, '-l',
+		$node->logfile, map({ ('-o', $_) } @options), 'start');
+	$has_failed ? $self->_note_whether_running($id) : $self->_note_start($id);
+	return !$has_failed;
+}
+
+# So that it is stopped in the end, also after a failure.
+sub _note_whether_running
+{
+	my ($self, $id) = @_;
+
+	$self->node($id)->_update_pid(-1);
+	delete $self->{running}{$id};
+	$self->{running}{$id} = 1 if defined $self->node($id)->{_pid};
+	return;
+}
+
+# A restart in place writes the file anew.
+sub _note_start
+{
+	my ($self, $id) = @_;
+	my $node = $self->node($id);
+	my $file = $node->data_dir . '/postmaster.pid';
+
 	$node->{_pid} = $self->wait_for(
 		sub {
 			(eval { slurp_file($file) } // '') =~ /\A(\d+)\n/ && $1;
@@ -240,9 +290,8 @@ sub set_up
 	if (!$self->{fixed_list})
 	{
 		$self->_run_ctl(
-			$id,
-			'join',
-			$self->node_directory($self->wait_for_primary) . '/cluster.join',
+			$id, 'join',
+			$self->join_file($self->wait_for_primary),
 			'--role=' . ($self->{roles}[$id] // 'voter'));
 	}
 	elsif ($self->is_witness($id))
@@ -262,38 +311,96 @@ sub set_up
 sub _run_ctl
 {
 	my ($self, $id, $command, @arguments) = @_;
-	my $node = $self->node($id);
-	my ($host, $udp_port) = split /:/, $self->address($id);
-	my @settings = $self->_appended_settings($id);
 
-	# init adopts the data, which saves an initdb.  The directory may be a mount point.
-	system_or_bail('find', $node->data_dir . '/', '-mindepth', 1, '-delete')
-	  if $command eq 'join';
-
-	# One log for all starts.
-	mkdir $self->node_directory($id), 0700;
-	append_to_file($node->logfile, '');
-	symlink abs_path($node->logfile),
-	  $self->node_directory($id) . '/server.log'
-	  or die "could not link the log of node $id: $!";
+	# init adopts the data, which saves an initdb.
+	$self->{given}[$id] = [ $self->_appended_settings($id) ];
+	$self->empty_data($id) if $command eq 'join' || $self->{runs_initdb};
+	$self->_link_log($id);
 
 	local %ENV = (%ENV, %{ $self->{environment} // {} });
 	my $has_failed = system_log(
 		@{ $self->{launchers}[$id] // [] },
 		PgLeader::Process::limited('pg_leaderctl', $command, @arguments),
-		'-D',
-		$node->data_dir,
-		'--node-directory=' . $self->node_directory($id),
-		"--address=$host",
-		"--udp-port=$udp_port",
-		map { "--set=$_" } @settings);
+		$self->_options_of($id));
 
-	# So that it is stopped in the end, also after a failure.
-	$node->_update_pid(-1);
-	$self->{running}{$id} = 1 if defined $node->{_pid};
+	$self->_note_whether_running($id);
 	return unless $has_failed;
 	$self->dump_all("pg_leaderctl $command failed for node $id");
 	die "pg_leaderctl $command failed for node $id\n";
+}
+
+=item $database->try_set_up($id, @arguments)
+
+Runs C<pg_leaderctl init> or C<join> with these arguments, and with the node's address and
+first settings, on whatever its data directory holds.  Returns exit status, output and error
+messages.
+
+=item $database->empty_data($id)
+
+Empties the data directory of a node that has never run, as C<join> expects it.
+
+=item $database->join_file($id)
+
+The path of that node's copy.
+
+=cut
+
+sub try_set_up
+{
+	my ($self, $id, @arguments) = @_;
+
+	$self->_link_log($id)
+	  unless -l $self->node_directory($id) . '/server.log';
+	local %ENV = (%ENV, %{ $self->{environment} // {} });
+	my @result = PgLeader::Ctl::ctl(@arguments, $self->_options_of($id));
+
+	$self->_note_whether_running($id);
+	return @result;
+}
+
+sub empty_data
+{
+	my ($self, $id) = @_;
+
+	$self->{given}[$id] = [ $self->_appended_settings($id) ];
+
+	# The directory may be a mount point.
+	system_or_bail('find', $self->node($id)->data_dir . '/',
+		'-mindepth', 1, '-delete');
+	return;
+}
+
+sub join_file
+{
+	my ($self, $id) = @_;
+	return $self->node_directory($id) . '/cluster.join';
+}
+
+# One log for all starts.
+sub _link_log
+{
+	my ($self, $id) = @_;
+	my $log = $self->node($id)->logfile;
+
+	mkdir $self->node_directory($id), 0700;
+	append_to_file($log, '');
+	symlink abs_path($log), $self->node_directory($id) . '/server.log'
+	  or die "could not link the log of node $id: $!";
+	return;
+}
+
+sub _options_of
+{
+	my ($self, $id) = @_;
+	my ($host, $udp_port) = split /:/, $self->address($id);
+
+	return (
+		'-D',
+		$self->node($id)->data_dir,
+		'--node-directory=' . $self->node_directory($id),
+		"--address=$host",
+		"--udp-port=$udp_port",
+		map { "--set=$_" } @{ $self->{given}[$id] });
 }
 
 # As NAME=VALUE.
@@ -390,6 +497,25 @@ sub wait_for_state
 			  : undef;
 		},
 		"node $id to be in state " . join(' or ', @states));
+}
+
+=item $database->wait_for_sql($id, $sql)
+
+Waits until a query gives true.  Until then it may fail, and the node may be down.
+
+=cut
+
+sub wait_for_sql
+{
+	my ($self, $id, $sql) = @_;
+
+	$self->wait_for(
+		sub {
+			my $rows = $self->session($id)->query($sql);
+			return $rows && @$rows && ($rows->[0][0] // '') eq 't';
+		},
+		"node $id: $sql");
+	return;
 }
 
 =item $database->takes_writes($id)

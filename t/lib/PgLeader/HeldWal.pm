@@ -183,21 +183,6 @@ sub _wait_for_process
 	return;
 }
 
-=item $database->wait_for_sql($id, $sql)
-
-Waits until a query gives true.
-
-=cut
-
-sub wait_for_sql
-{
-	my ($self, $id, $sql) = @_;
-
-	$self->wait_for(sub { ($self->value($id, $sql) // '') eq 't' },
-		"node $id: $sql");
-	return;
-}
-
 =item $database->start_outsider($primary, $connection)
 
 Starts and returns a standby without pg_leader that is named C<outsider>.
