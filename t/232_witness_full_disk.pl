@@ -44,7 +44,8 @@ link $_, "$_.kept"
 system_log('sh', '-c', "cat /dev/zero > '$disk/filler'");
 
 halt($first);
-is(primary_among($second), $second,
+ok( $second->poll_query_until(
+		'postgres', 'SELECT takes_writes FROM pg_leader_status'),
 	'a full witness lets a standby take over');
 
 # The spare file is the one that was written earlier.

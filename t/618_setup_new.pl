@@ -103,7 +103,7 @@ roles_are($second, 'voter voter witness');
 halt($witness);
 like(set_up_ok($spare, 'join', $file, qw(--replace=2 --dry-run)),
 	qr/would join/, 'a node that has just stopped can be replaced');
-start_server($witness);
+$witness->start;
 wait_until($witness, 'SELECT leader_id = 0 FROM pg_leader_status');
 
 # The first host is lost, and the file names no other.

@@ -9,6 +9,7 @@ use warnings;
 
 use PgLeader::Build;
 use PgLeader::Ctl;
+use PgLeader::Process;
 use PgLeaderPromises;
 use PgLeaderSession;
 use PgLeader::Setup;
@@ -110,7 +111,7 @@ sub wait_until_healthy
 {
 	my $standby = $nodes[ 1 - $primary ];
 
-	primary_among($nodes[$primary]);
+	wait_until($nodes[$primary], 'SELECT takes_writes FROM pg_leader_status');
 	my $last = value($primary, 'SELECT coalesce(max(id), 0) FROM written');
 	wait_until($standby, "SELECT max(id) > $last + 20 FROM written");
 	wait_until($standby,
@@ -130,7 +131,8 @@ sub install
 
 	system_or_bail("$tree/script/dev/stage.sh",   "$hosts/$id");
 	system_or_bail(qw(pg_ctl stop -s -m fast -D), $nodes[$id]->data_dir);
-	on_host($id, \&start_server) or die "node $id does not start";
+	halt($nodes[$id]);
+	on_host($id, sub { shift->start });
 	wait_until_healthy();
 	is(value($id, 'SELECT pg_leader_version()'),
 		$version, "node $id runs version $version, and takes part");
@@ -196,9 +198,10 @@ switch_over($old_tree, 'pg_leaderctl of 0.3 works with the new version');
 #
 value($primary, "ALTER EXTENSION pg_leader UPDATE TO '0.3'");
 install(1, $old_tree, '0.3');
-crash_server($nodes[0]);
+kill 'STOP', $nodes[0]{_pid};
+kill 'KILL', PgLeader::Process::in_directory($nodes[0]->data_dir);
 $primary = 1;
-primary_among($nodes[$primary]);
+wait_until($nodes[$primary], 'SELECT takes_writes FROM pg_leader_status');
 my $last = value($primary, 'SELECT max(id) FROM written');
 wait_until($nodes[$primary], "SELECT max(id) > $last + 20 FROM written");
 $writer->signal('TERM');

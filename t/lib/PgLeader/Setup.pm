@@ -1,7 +1,7 @@
 
 =head1 NAME
 
-PgLeader::Setup - servers on loopback that pg_leaderctl's init and join set up
+PgLeader::Setup - single servers, for tests of pg_leaderctl's init and join
 
 =head1 SYNOPSIS
 
@@ -10,6 +10,10 @@ PgLeader::Setup - servers on loopback that pg_leaderctl's init and join set up
   my ($first, $second) = map { server($_) } qw(first second);
   set_up_ok($first, 'init');
   set_up_ok($second, 'join', join_file($first));
+
+=head1 DESCRIPTION
+
+A test that only needs a cluster uses L<PgLeader::Database>.
 
 =cut
 
@@ -21,13 +25,13 @@ use warnings;
 use Exporter 'import';
 use IO::Socket::INET;
 use PgLeader::Ctl;
+use PgLeader::Process;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
-use Time::HiRes qw(usleep);
 
 our @EXPORT = qw(server options_of set_up set_up_ok join_file server_log halt
-  wait_until set_up_cluster start_server crash_server primary_among);
+  wait_until);
 
 my @servers;
 my $test = $$;
@@ -154,6 +158,8 @@ sub halt
 
 Waits until the query returns true.
 
+=back
+
 =cut
 
 sub wait_until
@@ -163,103 +169,9 @@ sub wait_until
 	# poll_query_until() dies of a broken pipe if psql is refused before it reads.
 	my @psql = (qw(psql -XAt -d), $server->connstr('postgres'), '-c', $query);
 
-	_wait_for($query, sub { (run_command(\@psql))[0] eq 't' });
+	PgLeader::Process::poll(sub { (run_command(\@psql))[0] eq 't' })
+	  or die "waited in vain for $query";
 	return;
-}
-
-=item set_up_cluster(\@roles, @options)
-
-Makes a server for each role, the first by C<init> with these options, the others by
-C<join>.  Returns them, in the order of their node IDs, when each has its role.
-
-=cut
-
-sub set_up_cluster
-{
-	my ($roles, @options) = @_;
-	my @nodes = map { server('node' . scalar @servers) } @$roles;
-
-	set_up_ok($nodes[0], 'init', @options);
-	set_up_ok($nodes[$_], 'join', join_file($nodes[0]), "--role=$roles->[$_]")
-	  foreach 1 .. $#nodes;
-	wait_until($_,
-		"SELECT string_agg(role, ' ' ORDER BY node_id) = '@$roles' FROM pg_leader_nodes"
-	) foreach @nodes;
-	return @nodes;
-}
-
-=item start_server($server, @options)
-
-Runs C<pg_ctl start> with these options, and returns whether it has succeeded.
-
-=cut
-
-sub start_server
-{
-	my ($server, @options) = @_;
-	my $log = $server->data_dir . '.pg_leader/server.log';
-
-	return system_log(qw(pg_ctl start -s -w -l),
-		$log, '-D', $server->data_dir, @options) == 0;
-}
-
-=item crash_server($server)
-
-Kills the postmaster and its children, and waits until they are gone.
-
-=cut
-
-sub crash_server
-{
-	my ($server)     = @_;
-	my $lock_file    = $server->data_dir . '/postmaster.pid';
-	my ($postmaster) = slurp_file($lock_file) =~ /\A(\d+)/;
-
-	kill 'STOP', $postmaster;
-	my @children = split ' ',
-	  slurp_file("/proc/$postmaster/task/$postmaster/children");
-	kill 'KILL', $postmaster, @children;
-	_wait_for('the end of a server', sub { !kill 0, $postmaster, @children });
-	return;
-}
-
-=item primary_among(@servers)
-
-Waits until one of these accepts writes, and returns it.
-
-=back
-
-=cut
-
-sub primary_among
-{
-	my @candidates   = @_;
-	my $takes_writes = sub {
-		my (undef, $answer) =
-		  shift->psql('postgres',
-			'SELECT takes_writes FROM pg_leader_status');
-		return $answer eq 't';
-	};
-
-	return _wait_for(
-		'a primary',
-		sub {
-			(grep { $takes_writes->($_) } @candidates)[0];
-		});
-}
-
-sub _wait_for
-{
-	my ($what, $condition) = @_;
-	my $deadline = time + $PostgreSQL::Test::Utils::timeout_default;
-
-	while (time < $deadline)
-	{
-		my $result = $condition->();
-		return $result if $result;
-		usleep(100_000);
-	}
-	die "waited in vain for $what";
 }
 
 1;
