@@ -123,8 +123,13 @@ compat_summarized_lsn(void)
 	GetWalSummarizerState(&timeline, &summarized, &pending, &pid);
 	return pending;
 }
+
+#define compat_summarizes_wal()		summarize_wal
+#define compat_ignore_summarizer()	((void) (summarize_wal = false))
 #else
 #define compat_summarized_lsn()		0
+#define compat_summarizes_wal()		false
+#define compat_ignore_summarizer()	((void) 0)
 #endif
 
 #if PG_VERSION_NUM >= 180000

@@ -8,6 +8,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use PgLeader::Database;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Symbol;
 use Test::More;
@@ -123,6 +124,18 @@ if ($has_summarizer)
 		$database->log_of($next),
 		qr/still waiting for WAL summarization/,
 		'a promotion does not wait for the WAL summarizer to wake up');
+
+	my @summarizers =
+	  map { wait_for_process($_, q{backend_type = 'walsummarizer'}) }
+	  $database->standbys($primary);
+	PgLeader::Process::suspend($_) foreach @summarizers;
+	$former = fail_over(-1, '... nor for one that is stuck');
+	like(
+		$database->log_of($primary),
+		qr/is promoted although its WAL summarizer is stuck/,
+		'... and the log says so');
+	kill 'CONT', @summarizers;
+	$primary = $database->rejoin($former);
 }
 
 # Settings that a reload has brought.

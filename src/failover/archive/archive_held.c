@@ -22,6 +22,7 @@
 #include "clock.h"
 #include "common/controldata_utils.h"
 #include "common/server_files.h"
+#include "compat.h"
 #include "config.h"
 #include "failover/archive/archive_held.h"
 #include "failover/archive/archive_restore.h"
@@ -422,6 +423,12 @@ first_needed(void)
 	XLogRecPtr	first;
 	TimeLineID	timeline;
 
+	/*
+	 * The WAL summarizer begins at the oldest file after each start, and a
+	 * hole stops it.
+	 */
+	if (compat_summarizes_wal())
+		return 0;
 	GetOldestRestartPoint(&first, &timeline);
 	for (int i = 0; i < slots.count; i++)
 	{

@@ -3,7 +3,7 @@
  * promote.c
  *		The actions by which an elected standby becomes the primary.
  *
- * Runs in the failover worker.
+ * Runs in the failover worker; await_summarizer(), in the startup process.
  *
  *-------------------------------------------------------------------------
  */
@@ -12,6 +12,7 @@
 #include <signal.h>
 
 #include "access/xlog.h"
+#include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "common/relpath.h"
@@ -50,6 +51,9 @@
 
 /* A restart waits so long for a promotion that is under way. */
 #define PROMOTION_WAIT_NS		(10 * CLOCK_NS_PER_S)
+
+/* The WAL summarizer tries again 10 s after an error, and gets that one chance. */
+#define SUMMARIZER_STALL_NS		(12 * CLOCK_NS_PER_S)
 
 /* When PostgreSQL was last asked for promotion; 0: never. */
 static uint64 requested_ns = 0;
@@ -162,6 +166,49 @@ promote_request(const Turn *turn)
 	replay_unblock();
 	replay_wake();
 	return TURN_URGENT_MS;
+}
+
+/*
+ * With an archive, the end of recovery waits for the WAL summarizer, and ends the server if
+ * that is stuck for a minute, for example at a missing file.  Incremental backups are not worth
+ * that.  So the wait is anticipated here, where it can be given up.
+ */
+static void
+await_summarizer(void)
+{
+	XLogRecPtr	reached = InvalidXLogRecPtr;
+	uint64		advanced_ns = clock_now_ns();
+
+	while (compat_summarizes_wal() && XLogArchivingActive() && PromoteIsTriggered())
+	{
+		XLogRecPtr	summarized = compat_summarized_lsn();
+
+		if (summarized >= GetXLogReplayRecPtr(NULL))
+			return;
+		if (summarized > reached)
+		{
+			reached = summarized;
+			advanced_ns = clock_now_ns();
+		}
+		if (clock_now_ns() - advanced_ns > SUMMARIZER_STALL_NS)
+		{
+			ereport(WARNING,
+					(errmsg("node %d is promoted although its WAL summarizer is stuck at %X/%X",
+							config_node_id, LSN_FORMAT_ARGS(reached)),
+					 errdetail("While the summarizer is stuck, incremental backups fail, and WAL is not removed."),
+					 errhint("Turn summarize_wal off until a checkpoint has removed that WAL, and then take a full backup.")));
+			compat_ignore_summarizer();
+			return;
+		}
+		compat_wake_summarizer();
+		(void) WaitLatch(NULL, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, TURN_URGENT_MS, PG_WAIT_EXTENSION);
+	}
+}
+
+void
+promote_install(void)
+{
+	RmgrTable[RM_XLOG_ID].rm_cleanup = await_summarizer;
 }
 
 /* pg_rewind takes this server's timeline from its last checkpoint. */

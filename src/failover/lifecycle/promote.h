@@ -10,6 +10,9 @@
 
 #include "failover/lifecycle/turn.h"
 
+/* Postmaster, in _PG_init(). */
+extern void promote_install(void);
+
 /* "draining": receive nothing more, replay all, and ask the ticker. */
 extern long promote_drain(const Turn *turn);
 

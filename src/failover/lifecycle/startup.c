@@ -24,6 +24,7 @@
 #include "failover/data/origin.h"
 #include "failover/data/timelines.h"
 #include "failover/lifecycle/leftovers.h"
+#include "failover/lifecycle/promote.h"
 #include "failover/lifecycle/restart.h"
 #include "failover/lifecycle/shutdown.h"
 #include "failover/lifecycle/startup.h"
@@ -182,6 +183,7 @@ startup_install(MemberReader read_members)
 	standby_signal_install();
 	stream_install();
 	archive_install();
+	promote_install();
 	write_gate_install();
 	rejoin_checks_install();
 	slots_install();
