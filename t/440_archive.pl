@@ -100,8 +100,10 @@ $database->ask($first, 'SELECT pg_switch_wal()');
 $database->ask($first, 'CREATE TABLE before_the_break ()');
 $database->wait_for_standbys($first);
 my $open = $database->current_segment;
-$database->ask($first,
-	'SELECT pg_terminate_backend(min(pid), 180000) FROM pg_stat_replication');
+$database->ask(
+	$first,
+	q{SELECT pg_terminate_backend(min(pid), 180000) FROM pg_stat_replication
+	  WHERE application_name !~ '^probe_'});
 $database->ask($first, 'CREATE TABLE after_the_break ()');
 $database->wait_for_standbys($first);
 is( join(

@@ -126,7 +126,8 @@ is_deeply(
 		map { $_->[0] } @{
 			$database->ask(
 				$primary,
-				'SELECT application_name FROM pg_stat_replication ORDER BY 1')
+				q{SELECT application_name FROM pg_stat_replication
+				  WHERE application_name !~ '^probe_' ORDER BY 1})
 		}
 	],
 	'and its standbys');
