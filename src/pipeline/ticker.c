@@ -529,7 +529,9 @@ start_node(uint64 session)
 	is_confirmed = status == STATE_VALID || list.membership.count == 0;
 	if (config_failover && database_is_replaced(&durable))
 	{
-		durable.data_mark.is_set = true;
+		Lifecycle	life = lifecycle_read();
+
+		durable.data_mark = raft_mark_of_replaced(&life.cloned_at, durable.term, &life.confirmed_before);
 		durable.generation++;
 		is_confirmed = false;
 		ereport(LOG,

@@ -69,6 +69,20 @@ raft_is_whole_again(const RaftData *data, const RaftDataMark *mark)
 		raft_compare_positions(&data->position, &mark->bound) >= 0;
 }
 
+/*
+ * The node has confirmed only what leaders up to its own term had sent it.  A primary of an
+ * earlier term may lack some of that, and so may a clone that was kept for a while.
+ */
+RaftDataMark
+raft_mark_of_replaced(const RaftPosition *cloned_at, uint64_t term, const RaftPosition *confirmed)
+{
+	RaftDataMark mark = {true, {0, 0}};
+
+	if (cloned_at->timeline >= term && raft_compare_positions(cloned_at, confirmed) >= 0)
+		mark.bound = *cloned_at;
+	return mark;
+}
+
 bool
 raft_may_confirm(const RaftDataMark *mark)
 {

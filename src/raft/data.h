@@ -113,6 +113,14 @@ extern RaftPosition raft_voting_position(const RaftData *data,
 extern bool raft_is_whole_again(const RaftData *data, const RaftDataMark *mark);
 
 /*
+ * The mark for data that was replaced while the node was down.  "cloned_at" is where a
+ * primary's WAL ended when the node began to clone it; all zero for any other data.  The node
+ * is in that term, and has confirmed at least as far as "confirmed".
+ */
+extern RaftDataMark raft_mark_of_replaced(const RaftPosition *cloned_at, uint64_t term,
+										  const RaftPosition *confirmed);
+
+/*
  * May a node with this mark confirm records?  Not until the mark has been cleared
  * on disk: after a crash it would vote by a bound below what it has confirmed.
  */

@@ -102,6 +102,8 @@ typedef struct Lifecycle
 	/* Set by the postmaster, and then by the failover worker. */
 	int			origin;			/* an Origin of failover/data/origin_rules.h */
 	bool		is_copy;		/* so the ticker has to mark the data */
+	RaftPosition cloned_at;		/* these two: see raft_mark_of_replaced() */
+	RaftPosition confirmed_before;
 	bool		has_successor;	/* another node has taken over, or could */
 
 	/*

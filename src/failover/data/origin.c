@@ -17,6 +17,7 @@
 #include "access/xlog_internal.h"
 #include "common/controldata_utils.h"
 #include "common/server_files.h"
+#include "common/timeline_history.h"
 #include "process/marker_file.h"
 #include "failover/data/origin.h"
 #include "failover/settings/standby_signal.h"
@@ -185,6 +186,36 @@ publish(Origin origin)
 	LIFECYCLE_SET(origin, origin);
 }
 
+/*
+ * A member is always stopped before it is cloned, whether by its own postmaster or by
+ * pg_leaderctl.  So the start of such a backup is not below anything that the primary has sent
+ * it, and the node can go on voting.  Recovery removes the label, which thus counts once.
+ */
+static void
+publish_start_of_clone(void)
+{
+	static const char location_key[] = "START WAL LOCATION: ";
+	static const char timeline_key[] = "\nSTART TIMELINE: ";
+	FILE	   *file = AllocateFile(BACKUP_LABEL_FILE, "r");
+	char		label[MAXPGPATH] = "";
+	const char *location = label + strlen(location_key);
+	const char *timeline;
+	RaftPosition start;
+	RaftPosition confirmed;
+
+	if (file == NULL)
+		return;
+	label[fread(label, 1, sizeof(label) - 1, file)] = '\0';
+	FreeFile(file);
+	if (strstr(label, "\nLABEL: " ARCHIVE_CLONE_LABEL "\n") == NULL || strstr(label, "\nBACKUP FROM: primary\n") == NULL ||
+		(timeline = strstr(label, timeline_key)) == NULL || !history_take_lsn(&location, &start.lsn))
+		return;
+	start.timeline = strtou64(timeline + strlen(timeline_key), NULL, 10);
+	(void) progress_read_confirmed(&confirmed);
+	LIFECYCLE_SET(confirmed_before, confirmed);
+	LIFECYCLE_SET(cloned_at, start);
+}
+
 bool
 origin_begin(void)
 {
@@ -201,6 +232,8 @@ origin_begin(void)
 		(void) durable_unlink(JOIN_VERIFIED_FILE, ERROR);
 	if (record.origin == ORIGIN_COPY || record.origin == ORIGIN_SHORT)
 		LIFECYCLE_SET(is_copy, true);
+	if (record.origin == ORIGIN_COPY)
+		publish_start_of_clone();
 	if (allow_standby(control))
 		return true;
 	on_shmem_exit(record_stop, (Datum) 0);

@@ -110,7 +110,8 @@ extern char *rejoin_plan_describe_commits(const RejoinPlan *plan);
  * removes it when the clone has ended.  If it has kept its data, it first writes the reason
  * into "pg_leader.reinit_failed".
  *
- * The data is not marked, as no ticker runs.  To the vote, the clone is a restored backup.
+ * No ticker runs that could mark the data.  The next one does, before the node votes again, with
+ * the start of the clone as the bound (raft_mark_of_replaced()).
  */
 extern void rejoin_plan_take_request(void);
 
