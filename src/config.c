@@ -16,7 +16,7 @@ char	   *config_cluster_name = NULL;
 char	   *config_listen_addresses = NULL;
 int			config_heartbeat_interval_ms = 100;
 int			config_election_timeout_min_ms = 1000;
-int			config_election_timeout_max_ms = 1500;
+int			config_election_timeout_max_ms = CONFIG_TIMEOUT_MAX_DEFAULT_MS;
 int			config_max_clock_drift_ppm = 10000;
 int			config_priority = 100;
 char	   *config_secret_file = NULL;
@@ -54,6 +54,15 @@ config_enabled(void)
 	return config_node_id >= 0;
 }
 
+int
+config_timeout_max_in_force_ms(void)
+{
+	if (config_election_timeout_max_ms == CONFIG_TIMEOUT_MAX_DEFAULT_MS &&
+		config_election_timeout_min_ms >= CONFIG_TIMEOUT_MAX_DEFAULT_MS)
+		return config_election_timeout_min_ms + config_election_timeout_min_ms / 2;
+	return config_election_timeout_max_ms;
+}
+
 bool
 config_read_timings(RaftTimings *timings, char **detail, char **hint)
 {
@@ -66,7 +75,7 @@ config_read_timings(RaftTimings *timings, char **detail, char **hint)
 	timings->election_timeout_min_ns =
 		config_election_timeout_min_ms * CLOCK_NS_PER_MS;
 	timings->election_timeout_max_ns =
-		config_election_timeout_max_ms * CLOCK_NS_PER_MS;
+		config_timeout_max_in_force_ms() * CLOCK_NS_PER_MS;
 	timings->max_clock_drift_ppm = config_max_clock_drift_ppm;
 	timings->priority = config_priority;
 
@@ -78,7 +87,7 @@ config_read_timings(RaftTimings *timings, char **detail, char **hint)
 	*detail = psprintf("pg_leader.heartbeat_interval is %d ms, pg_leader.election_timeout_min %d ms, pg_leader.election_timeout_max %d ms, but %s.",
 					   config_heartbeat_interval_ms,
 					   config_election_timeout_min_ms,
-					   config_election_timeout_max_ms,
+					   config_timeout_max_in_force_ms(),
 					   broken_rule);
 	*hint = psprintf("With this pg_leader.heartbeat_interval, set pg_leader.election_timeout_min to a value from %d ms to %d ms, and pg_leader.election_timeout_max to a higher value.",
 					 config_heartbeat_interval_ms *

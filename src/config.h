@@ -64,6 +64,10 @@ extern RaftTimings config_start_timings;
 /* Is the extension switched on (node_id >= 0)? */
 extern bool config_enabled(void);
 
+/* While pg_leader.election_timeout_max has its default, it gives way to a higher minimum. */
+#define CONFIG_TIMEOUT_MAX_DEFAULT_MS	1500
+extern int	config_timeout_max_in_force_ms(void);
+
 /*
  * The timings as the settings have them now; the rules between them are the
  * core's, raft_check_timings().  If they contradict each other,

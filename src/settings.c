@@ -362,9 +362,9 @@ define_timings(void)
 							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_leader.election_timeout_max",
 							"Sets the maximum time without a heartbeat after which a node starts an election.",
-							"It must be greater than pg_leader.election_timeout_min.",
+							"It must be greater than pg_leader.election_timeout_min.  If the default is not, 1.5 times that value is used.",
 							&config_election_timeout_max_ms,
-							1500, TIMEOUT_MIN_MS, TIMEOUT_MAX_MS,
+							CONFIG_TIMEOUT_MAX_DEFAULT_MS, TIMEOUT_MIN_MS, TIMEOUT_MAX_MS,
 							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_leader.max_clock_drift",
 							"Sets the maximum error of any node's clock rate, in parts per million.",
