@@ -257,6 +257,11 @@ set_up_server(void)
 	override_setting("recovery_min_apply_delay", "0");
 	override_setting("primary_slot_name", "");
 
+#if PG_VERSION_NUM >= 170000
+	/* It cannot work without primary_slot_name, and would keep saying so. */
+	override_setting("sync_replication_slots", "off");
+#endif
+
 	/* A restore may have left another target, and each leader has a timeline. */
 	override_setting("recovery_target_timeline", "latest");
 

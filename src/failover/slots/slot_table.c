@@ -116,6 +116,9 @@ write_data(ReplicationSlot *slot, const SlotEntry *entry)
 #endif
 #if PG_VERSION_NUM >= 170000
 	slot->data.failover = (entry->flags & SLOT_FAILOVER) != 0;
+
+	/* A standby refuses to drop such a slot, also if it has been a primary's since. */
+	slot->data.synced = false;
 #endif
 	slot->dirty = slot->just_dirtied = true;
 	SpinLockRelease(&slot->mutex);
@@ -220,6 +223,20 @@ slot_table_is_active(const char *name)
 
 	LWLockRelease(ReplicationSlotControlLock);
 	return is_active;
+}
+
+bool
+slot_table_is_synced(const char *name)
+{
+#if PG_VERSION_NUM >= 170000
+	const ReplicationSlot *slot = lock_slot(name);
+	bool		is_synced = slot != NULL && slot->data.synced;
+
+	LWLockRelease(ReplicationSlotControlLock);
+	return is_synced;
+#else
+	return false;
+#endif
 }
 
 /* ----------

@@ -35,6 +35,9 @@ extern bool slot_table_find(const char *name, SlotEntry *entry);
 /* Does a consumer use it? */
 extern bool slot_table_is_active(const char *name);
 
+/* Has sync_replication_slots made it? */
+extern bool slot_table_is_synced(const char *name);
+
 /*
  * Create a temporary slot without an owner.  One with an owner would be dropped when
  * that exits, which is before the last checkpoint of a shutdown.

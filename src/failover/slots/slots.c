@@ -90,6 +90,28 @@ find_unused_slots(void *argument)
 	}
 }
 
+/*
+ * These are left from before the standby became a member.  Nothing advances them, so they would
+ * hold up vacuum on the primary, and be in the way of the copies.  No user could drop them.
+ */
+static void
+drop_synced_slots(void *argument)
+{
+	SlotList	list = slot_table_read();
+
+	for (int i = 0; i < list.count; i++)
+	{
+		const char *name = NameStr(list.slots[i].entry.name);
+
+		if (!slot_table_is_synced(name) || slot_table_get_mark(name) != SLOT_OWN)
+			continue;
+		slot_table_drop(name);
+		ereport(LOG,
+				(errmsg("dropped replication slot \"%s\", which sync_replication_slots had made", name),
+				 errhint("In a cluster, pg_leader.failover_slots copies the primary's slots.")));
+	}
+}
+
 /* The log has each sentence once. */
 static void
 report(NoteTopic topic, FindingCode code, const char *sentence)
@@ -111,9 +133,12 @@ void
 slots_settle(void)
 {
 	bool		is_standby = RecoveryInProgress();
-	const char *problem = is_standby ? slot_copies_check() : slot_log_changes();
+	const char *problem;
 	const char *unused = "";
 
+	if (is_standby)
+		(void) slot_table_attempt(drop_synced_slots, NULL);
+	problem = is_standby ? slot_copies_check() : slot_log_changes();
 	report(NOTE_SLOT_COPIES, is_standby ? FINDING_SLOT_NOT_COPIED : FINDING_SLOTS_NOT_LOGGED, problem);
 	peer_status_set_lack(&shared_state->failover.status_table, config_node_id, LACKS_SLOT_COPY,
 						 is_standby && problem[0] != '\0');
