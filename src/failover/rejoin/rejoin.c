@@ -34,6 +34,14 @@
 #define ATTEMPTS			2
 
 /*
+ * An error that passes, such as a lack of connections, is no reason to copy a whole database.
+ * A server that can start with its old data does so, for this many rounds of its plan.  Any
+ * other tries again each second, this many times.  Either takes about ten minutes.
+ */
+#define BUSY_ROUNDS			15
+#define BUSY_ATTEMPTS		600
+
+/*
  * So long a primary is awaited before the node does without one.  It is longer where that
  * would turn a rewind into a clone.
  */
@@ -294,6 +302,8 @@ prepare_rewind(RejoinPlan *plan)
 			return STEP_REWINDING;
 		}
 		failures += is_still_there(&source);
+		if (failures == ATTEMPTS && source.is_busy && plan->round <= BUSY_ROUNDS)
+			return STEP_FAILED;
 		pause_for(1);
 	}
 	return STEP_COPY;
@@ -324,6 +334,8 @@ finish_rewind(RejoinPlan *plan, const RejoinSource *source)
 static RejoinStep
 rewind_data(RejoinPlan *plan)
 {
+	int			busy_attempts = 0;
+
 	rejoin_files_set_aside();
 	if (is_rewind_ruled_out(plan, rejoin_tools_recover(REJOIN_FORMER, plan->timeline, plan->fork)))
 		return STEP_COPY;
@@ -340,7 +352,7 @@ rewind_data(RejoinPlan *plan)
 		if (!is_rewind_ruled_out(plan, rejoin_source_check_rewind(&source, plan->fork)) &&
 			is_still_there(&source))
 		{
-			rejoin_files_add_tablespaces(rejoin_source_places(&source));
+			rejoin_files_add_tablespaces(source.places);
 			plan->is_overwritten = true;
 			go_on_with(plan, STEP_COPY);
 			if (!has_failed(plan, rejoin_tools_rewind(REJOIN_FORMER, &source, &is_untouched)))
@@ -349,8 +361,12 @@ rewind_data(RejoinPlan *plan)
 				break;
 			plan->is_overwritten = false;
 			go_on_with(plan, STEP_REWINDING);
+
+			/* The same login has just worked.  If it no longer does, the next check tells. */
+			source.is_busy = strstr(plan->failure, "connection") != NULL;
 		}
-		failures += is_still_there(&source);
+		if (!source.is_busy || ++busy_attempts > BUSY_ATTEMPTS)
+			failures += is_still_there(&source);
 		pause_for(1);
 	}
 	return STEP_COPY;
@@ -514,6 +530,6 @@ rejoin_carry_out(const MemberList *members)
 				 plan.obstacle != OBSTACLE_NONE ? 0 :
 				 no_primary_since_ns != 0 ?
 				 errdetail("No primary answers, and the other nodes may need its vote to elect one.") :
-				 errdetail("Neither pg_rewind nor pg_basebackup has worked: see above.")));
+				 errdetail("The rejoin has failed as reported above, and will be retried.")));
 	return true;
 }

@@ -230,8 +230,61 @@ compare_data_format(Client *session, const RejoinSource *source)
 	}
 }
 
+static List *
+ask_places(Client *session)
+{
+	List	   *places = NIL;
+
+	if (!ask(session, PLACES_QUERY, COMMAND_TIMEOUT_S))
+		return NIL;
+	for (int row = 0; row < PQntuples(session->result); row++)
+	{
+		TablespacePlace *place = palloc(sizeof(*place));
+
+		place->path = pstrdup(PQgetvalue(session->result, row, 0));
+		place->oid = atooid(PQgetvalue(session->result, row, 1));
+		if (is_absolute_path(place->path))
+			places = lappend(places, place);
+	}
+	return places;
+}
+
+/* A broken connection, a conflict, a lock, a lack of resources, or a cancellation. */
+static bool
+is_passing_sqlstate(const char *sqlstate)
+{
+	static const char *const prefixes[] = {"08", "40", "55P03", "53", "57"};
+
+	for (int i = 0; i < lengthof(prefixes); i++)
+	{
+		if (strncmp(sqlstate, prefixes[i], strlen(prefixes[i])) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * libpq tells the SQLSTATE of a refused login only in its message, after the severity, and
+ * only if it was asked to beforehand.  So this takes a second attempt.
+ */
+static bool
+has_passing_error(Client *session)
+{
+	static const char after_severity[] = ":  ";
+	const char *sqlstate = PQresultErrorField(session->result, PG_DIAG_SQLSTATE);
+
+	if (sqlstate != NULL || PQstatus(session->connection) == CONNECTION_OK)
+		return sqlstate != NULL && is_passing_sqlstate(sqlstate);
+	(void) PQsetErrorVerbosity(session->connection, PQERRORS_SQLSTATE);
+	PQreset(session->connection);
+	sqlstate = strstr(PQerrorMessage(session->connection), after_severity);
+	if (sqlstate != NULL)
+		return is_passing_sqlstate(sqlstate + strlen(after_severity));
+	return !PQconnectionNeedsPassword(session->connection);
+}
+
 char *
-rejoin_source_check_rewind(const RejoinSource *source, XLogRecPtr fork)
+rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 {
 	Client		session = open_session(source, false);
 	char	   *segment = rejoin_wal_file_name(&source->history, fork / wal_segment_size);
@@ -245,6 +298,8 @@ rejoin_source_check_rewind(const RejoinSource *source, XLogRecPtr fork)
 		ask(&session, psprintf("SELECT size FROM pg_stat_file('" XLOGDIR "/%s', true)", segment),
 			rejoin_source_timeout_s(source)) && client_value(&session, 0)[0] == '\0')
 		session.error = psprintf("it has removed WAL segment %s, which follows the fork", segment);
+	source->places = ask_places(&session);
+	source->is_busy = session.error != NULL && has_passing_error(&session);
 	return client_close(&session);
 }
 
@@ -252,20 +307,8 @@ List *
 rejoin_source_places(const RejoinSource *source)
 {
 	Client		session = open_session(source, false);
-	List	   *places = NIL;
+	List	   *places = ask_places(&session);
 
-	if (ask(&session, PLACES_QUERY, COMMAND_TIMEOUT_S))
-	{
-		for (int row = 0; row < PQntuples(session.result); row++)
-		{
-			TablespacePlace *place = palloc(sizeof(*place));
-
-			place->path = pstrdup(PQgetvalue(session.result, row, 0));
-			place->oid = atooid(PQgetvalue(session.result, row, 1));
-			if (is_absolute_path(place->path))
-				places = lappend(places, place);
-		}
-	}
 	(void) client_close(&session);
 	return places;
 }

@@ -23,12 +23,16 @@ typedef struct RejoinSource
 	int			port;
 	int		   *timeouts;		/* in the plan, to outlast a restart */
 
-	/* The rest is set by rejoin_source_identify(). */
+	/* Set by rejoin_source_identify(). */
 	bool		is_primary;
 	RaftPosition position;		/* the end of its WAL */
 	WalHistory	history;
 	char	   *conninfo;		/* of one host, without the password */
 	char	   *password;		/* or NULL */
+
+	/* Set by rejoin_source_check_rewind(). */
+	List	   *places;			/* as by rejoin_source_places() */
+	bool		is_busy;		/* the error is of a kind that passes */
 } RejoinSource;
 
 /* For how long it may send nothing; 0: no limit.  Each timeout that is noted doubles that. */
@@ -42,7 +46,7 @@ extern char *rejoin_source_identify(RejoinSource *source);
  * Returns NULL, or why pg_rewind would fail with that source, would not help, or would
  * leave unreadable data.  Waits for the checkpoint that follows a promotion.
  */
-extern char *rejoin_source_check_rewind(const RejoinSource *source, XLogRecPtr fork);
+extern char *rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork);
 
 /* A TablespacePlace for each of its tablespaces; NIL also if it cannot be asked. */
 extern List *rejoin_source_places(const RejoinSource *source);

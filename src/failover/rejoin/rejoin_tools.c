@@ -16,6 +16,7 @@
 #include "catalog/pg_control.h"
 #include "clock.h"
 #include "common/controldata_utils.h"
+#include "common/file_modes.h"
 #include "common/server_files.h"
 #include "failover/lifecycle/leftovers.h"
 #include "failover/rejoin/rejoin_files.h"
@@ -303,6 +304,8 @@ rejoin_tools_copy(const char *directory, const char *wal_directory, List *tables
 		return error;
 	if (!is_same_database(directory))
 		return pstrdup("the base backup is not of this database system");
+	if (!file_modes_adjust(directory))
+		return psprintf("could not change the permissions of the base backup: %m");
 	rejoin_files_sync_copy();
 
 	/* A standby's last restartpoint can be on an earlier timeline. */

@@ -144,7 +144,7 @@ rejoin_source_identify(RejoinSource *source)
 }
 
 char *
-rejoin_source_check_rewind(const RejoinSource *source, XLogRecPtr fork)
+rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 {
 	return error_of(CHECK_SOURCE);
 }
