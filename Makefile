@@ -168,9 +168,9 @@ ifeq ($(with_http),)
 override with_http := $(shell $(CC) $(CPPFLAGS) -E -include microhttpd.h -x c /dev/null >/dev/null 2>&1 && echo yes)
 ifeq ($(with_http),)
 override with_http := no
-src/http/server.o: | without-http
+all: without-http
 .PHONY: without-http
-without-http:
+without-http: all-lib pg_leader_lock_file.so pg_leaderctl
 	@echo "libmicrohttpd was not found, so pg_leader is built without its HTTP endpoint"
 endif
 endif

@@ -21,3 +21,14 @@ CREATE VIEW pg_leader_findings AS
 COMMENT ON VIEW pg_leader_findings IS
 'what this node finds wrong with itself or its cluster, a row for each finding';
 GRANT SELECT ON pg_leader_findings TO pg_monitor;
+
+CREATE FUNCTION pg_leader_get_layout(
+	OUT kind text,
+	OUT name text,
+	OUT value text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME', 'pg_leader_get_layout'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION pg_leader_get_layout() IS
+'the configuration files of this server and their modes, for a joining node';
+REVOKE ALL ON FUNCTION pg_leader_get_layout() FROM PUBLIC;

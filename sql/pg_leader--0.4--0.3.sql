@@ -3,6 +3,7 @@
 -- complain if script is sourced in psql, rather than via ALTER EXTENSION
 \echo Use "ALTER EXTENSION pg_leader UPDATE TO '0.3'" to load this file. \quit
 
--- Before a return to the library of 0.3, which lacks this function.
+-- Before a return to the library of 0.3, which lacks these functions.
 DROP VIEW pg_leader_findings;
 DROP FUNCTION pg_leader_get_findings();
+DROP FUNCTION pg_leader_get_layout();

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "auth.h"
+#include "common/server_files.h"
 #include "signer.h"
 
 typedef struct Secret
@@ -222,12 +223,42 @@ forget_signers(void)
 		signer_end(&signers[i]);
 }
 
+/*
+ * Kubernetes gives a group access to all files of a volume whenever it mounts it with fsGroup.
+ * The server would refuse such a secret, and libpq such a password file.  The files of a node
+ * directory are pg_leader's own, so it takes that back; an operator's file is left alone.
+ */
+static void
+restore_privacy(const char *secret_file)
+{
+	static const char *const names[] = {".", NODE_SECRET_FILE, NODE_PASSWORD_FILE, NODE_JOIN_FILE};
+	char		directory[MAXPGPATH];
+	char		path[MAXPGPATH];
+
+	strlcpy(directory, secret_file, sizeof(directory));
+	get_parent_directory(directory);
+	join_path_components(path, directory, NODE_OWNER_FILE);
+	if (access(path, F_OK) != 0)
+		return;
+	for (int i = 0; i < lengthof(names); i++)
+	{
+		struct stat file;
+
+		join_path_components(path, directory, names[i]);
+		if (lstat(path, &file) == 0 && (file.st_mode & (S_IWGRP | S_IRWXO)) == S_IWGRP &&
+			chmod(path, file.st_mode & S_IRWXU) == 0)
+			ereport(LOG,
+					(errmsg("removed group access from \"%s\"", path)));
+	}
+}
+
 void
 auth_load(const char *path)
 {
 	StaticAssertStmt(WIRE_TAG_SIZE == SIGNER_TAG_SIZE,
 					 "a tag is a whole HMAC-SHA256");
 
+	restore_privacy(path);
 	(void) read_secrets(path, FATAL, &secrets);
 	forget_signers();
 }

@@ -14,6 +14,7 @@
  */
 #include "postgres.h"
 
+#include "common/server_files.h"
 #include "compat.h"
 #include "config.h"
 #include "failover/commit/write_gate.h"
@@ -51,7 +52,7 @@ extern PGDLLEXPORT void _PG_init(void);
 /*
  * Say so early if there can never be a free slot for each worker.  Not fatal:
  * without an election the server still serves, and the launcher goes on
- * trying.
+ * trying.  But pg_leaderctl must not set a node up like that.
  */
 static void
 warn_of_missing_slots(void)
@@ -60,7 +61,7 @@ warn_of_missing_slots(void)
 	int			needed = worker_count() + taken;
 
 	if (max_worker_processes < needed)
-		ereport(WARNING,
+		ereport(getenv(TRIAL_VARIABLE) != NULL ? FATAL : WARNING,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
 				 errmsg("max_worker_processes is too low for pg_leader"),
 				 errdetail("It is %d; pg_leader needs %d background workers, and logical replication's launcher takes %d.",
@@ -99,6 +100,7 @@ _PG_init(void)
 	rejoin_responder_install();
 	startup_begin();
 	settings_check_at_start();
+	configuration_check_trial();
 	if (!config_enabled())
 		return;
 

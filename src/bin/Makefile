@@ -44,9 +44,9 @@ MEMBERS := $(shell grep -HoE '^CREATE (FUNCTION|VIEW) [a-z0-9_]+' $(SCRIPTS) | \
 cluster/extension.o: $(SCRIPTS)
 cluster/extension.o: override CPPFLAGS += -DPG_LEADER_MEMBERS='$(MEMBERS)'
 
-node/setup.o: ../../build/with_http
+node/http_address.o: ../../build/with_http
 ifeq ($(with_http),no)
-node/setup.o: override CPPFLAGS += -DWITHOUT_HTTP
+node/http_address.o: override CPPFLAGS += -DWITHOUT_HTTP
 endif
 
 # Made by the Makefile of the source tree, but not by its dry run.

@@ -49,9 +49,11 @@ typedef struct CtlLocalOptions
 	const char *http_address;
 	const char *node_directory;
 	SimpleStringList settings;	/* NAME=VALUE */
+	SimpleStringList networks;
+	const char *tls;			/* a connection string; never NULL */
+	const char *auto_restart;	/* "on" or "off" */
 
 	/* Of init */
-	SimpleStringList networks;
 	bool		force;
 	bool		discard_unlogged;
 
@@ -60,6 +62,7 @@ typedef struct CtlLocalOptions
 	const char *role;
 	int			replaced_id;	/* -1: not given */
 	bool		replace_data;
+	const char *wal_directory;
 	SimpleStringList tablespace_mappings;
 } CtlLocalOptions;
 
@@ -74,6 +77,7 @@ typedef struct Ctl
 	int64		watch_us;		/* between two looks; 0: look once */
 	bool		json;
 	bool		quiet;			/* only the exit status matters */
+	bool		verbose;
 	CtlGoal		goal;
 	int			node_id;		/* argument of a command, or of the goal; -1:
 								 * none */

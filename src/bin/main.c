@@ -30,8 +30,9 @@
 #include "bin/cluster/commands.h"
 #include "bin/node/address.h"
 #include "bin/node/commands.h"
-#include "bin/node/setup.h"
+#include "bin/node/http_address.h"
 #include "bin/node/steps.h"
+#include "bin/node/tls.h"
 #include "bin/switchover/pgbouncer.h"
 #include "common/logging.h"
 #include "common/string.h"
@@ -118,17 +119,18 @@ enum
 	OPTION_LIMIT, OPTION_NODE, OPTION_NODE_DIRECTORY, OPTION_PAUSE_TIMEOUT, OPTION_PG_PORT,
 	OPTION_PGBOUNCER, OPTION_PGBOUNCER_COMMAND, OPTION_PGBOUNCER_FILE, OPTION_REPLACE,
 	OPTION_REPLACE_DATA, OPTION_ROLE, OPTION_SET, OPTION_TABLESPACE_MAPPING, OPTION_TIMEOUT,
-	OPTION_UDP_PORT, OPTION_UNIT, OPTION_WATCH, OPTION_YES
+	OPTION_UDP_PORT, OPTION_UNIT, OPTION_WATCH, OPTION_YES, OPTION_AUTO_RESTART, OPTION_SSLCERT,
+	OPTION_SSLKEY, OPTION_SSLMODE, OPTION_SSLROOTCERT, OPTION_VERBOSE, OPTION_WALDIR
 };
 
-/* Any unique abbreviation is accepted, so a new name must not make one ambiguous. */
 static const struct
 {
 	struct option option;
 	int			taken_by;
 }			options[] = {
 	{{"address", required_argument, NULL, OPTION_ADDRESS}, TAKES_SETUP | TAKES_ADDRESS},
-	{{"allow", required_argument, NULL, OPTION_ALLOW}, TAKES_INIT},
+	{{"allow", required_argument, NULL, OPTION_ALLOW}, TAKES_SETUP},
+	{{"auto-restart", required_argument, NULL, OPTION_AUTO_RESTART}, TAKES_SETUP},
 	{{"cluster", required_argument, NULL, OPTION_CLUSTER}, TAKES_SERVER},
 	{{"config", required_argument, NULL, OPTION_CONFIG}, TAKES_CLUSTER},
 	{{"dbname", required_argument, NULL, 'd'}, TAKEN_BY_ALL},
@@ -156,14 +158,30 @@ static const struct
 	{{"replace-data", no_argument, NULL, OPTION_REPLACE_DATA}, TAKES_JOIN},
 	{{"role", required_argument, NULL, OPTION_ROLE}, TAKES_JOIN | TAKES_ROLE},
 	{{"set", required_argument, NULL, OPTION_SET}, TAKES_SETUP},
+	{{"sslcert", required_argument, NULL, OPTION_SSLCERT}, TAKES_SETUP},
+	{{"sslkey", required_argument, NULL, OPTION_SSLKEY}, TAKES_SETUP},
+	{{"sslmode", required_argument, NULL, OPTION_SSLMODE}, TAKES_SETUP},
+	{{"sslrootcert", required_argument, NULL, OPTION_SSLROOTCERT}, TAKES_SETUP},
 	{{"tablespace-mapping", required_argument, NULL, OPTION_TABLESPACE_MAPPING}, TAKES_JOIN},
 	{{"timeout", required_argument, NULL, OPTION_TIMEOUT}, TAKES_TIMEOUT},
 	{{"udp-port", required_argument, NULL, OPTION_UDP_PORT}, TAKES_SETUP},
 	{{"unit", required_argument, NULL, OPTION_UNIT}, TAKES_SERVER},
 	{{"username", required_argument, NULL, 'U'}, TAKEN_BY_ALL},
+	{{"verbose", no_argument, NULL, OPTION_VERBOSE}, TAKES_SERVER},
 	{{"version", no_argument, NULL, 'V'}, TAKEN_BY_ALL},
+	{{"waldir", required_argument, NULL, OPTION_WALDIR}, TAKES_JOIN},
 	{{"watch", optional_argument, NULL, OPTION_WATCH}, TAKES_WATCH},
 	{{"yes", no_argument, NULL, OPTION_YES}, TAKES_YES},
+};
+
+/* Any unique abbreviation is accepted.  These were unique in a release, and so have to stay. */
+static const struct
+{
+	const char *name;
+	int			code;
+}			abbreviations[] = {
+	{"c", OPTION_CONFIG}, {"d", 'd'}, {"f", OPTION_FOR}, {"fo", OPTION_FOR}, {"node-", 't'}, {"p", 'p'}, {"s", OPTION_SET},
+	{"t", OPTION_TIMEOUT}, {"u", 'U'}, {"v", 'V'}, {"ve", 'V'}, {"ver", 'V'}, {"w", OPTION_WATCH}, {"wa", OPTION_WATCH}
 };
 
 /* The command line, taken apart. */
@@ -254,6 +272,7 @@ print_help(void)
 	printf("      --unit=UNIT            systemd unit that runs it (default: that of the\n"
 		   "                             Debian cluster)\n");
 	printf("      --dry-run              only check, and show what would change\n");
+	printf("      --verbose              show each change\n");
 	printf("\nOptions of reinit and leave:\n");
 	printf("  -h HOSTS, -p PORTS         where the primary is, if it is not found\n");
 	printf("      --yes                  reinit: even if writes stop; leave: end failover\n");
@@ -268,8 +287,14 @@ print_help(void)
 	printf("      --node-directory=DIR   directory for secrets and state (default: the data\n"
 		   "                             directory's name plus \".pg_leader\")\n");
 	printf("      --set=NAME=VALUE       also write this setting; can be repeated\n");
-	printf("\nOptions of init:\n");
 	printf("      --allow=NETWORK        let nodes log in only from there; can be repeated\n");
+	printf("      --sslmode=MODE         how nodes use TLS, as in libpq (default: prefer;\n"
+		   "                             for join, like the cluster)\n");
+	printf("      --sslrootcert=FILE     authority of the certificates of all nodes\n");
+	printf("      --sslcert=FILE, --sslkey=FILE\n"
+		   "                             client certificate of this node, and its key\n");
+	printf("      --auto-restart=on|off  have systemd restart a killed server (default: on)\n");
+	printf("\nOptions of init:\n");
 	printf("      --discard-unlogged     accept that unlogged tables are emptied\n");
 	printf("      --force                make a new cluster from this node, after the loss\n"
 		   "                             of a majority; needs --yes\n");
@@ -279,6 +304,7 @@ print_help(void)
 	printf("      --replace-data         rename the data directory, and clone the primary\n");
 	printf("      --tablespace-mapping=OLDDIR=NEWDIR\n"
 		   "                             clone a tablespace to another directory\n");
+	printf("      --waldir=DIR           put the WAL of the clone there\n");
 	printf("\nConnection options:\n");
 	printf("      --config=FILE          read the servers from a file like\n"
 		   "                             config/pg_leader.config\n");
@@ -458,9 +484,25 @@ take_local_option(int code, const char *value, CtlLocalOptions *local)
 		case OPTION_NODE_DIRECTORY:
 			local->node_directory = make_absolute_path(value);
 			break;
+		case OPTION_WALDIR:
+			local->wal_directory = make_absolute_path(value);
+			break;
+		case OPTION_SSLMODE:
+			local->tls = ctl_conninfo_add(local->tls, "sslmode", value);
+			return ctl_tls_strictness(value) >= 0 ? NULL : "disable, allow, prefer, require, verify-ca or verify-full";
+		case OPTION_SSLROOTCERT:
+			local->tls = ctl_conninfo_add(local->tls, "sslrootcert", strcmp(value, "system") == 0 ? value : make_absolute_path(value));
+			break;
+		case OPTION_SSLCERT:
+		case OPTION_SSLKEY:
+			local->tls = ctl_conninfo_add(local->tls, code == OPTION_SSLCERT ? "sslcert" : "sslkey", make_absolute_path(value));
+			break;
+		case OPTION_AUTO_RESTART:
+			local->auto_restart = value;
+			return strcmp(value, "on") == 0 || strcmp(value, "off") == 0 ? NULL : "on or off";
 		case OPTION_HTTP_ADDRESS:
 			local->http_address = value;
-			return ctl_setup_is_http_address(value) ? NULL : "a port from 1 to 65535, HOST:PORT, or off";
+			return ctl_http_is_address(value) ? NULL : "a port from 1 to 65535, HOST:PORT, or off";
 		case OPTION_PG_PORT:
 		case OPTION_UDP_PORT:
 			return read_in_range(value, 1, PG_UINT16_MAX, code == OPTION_PG_PORT ? &local->pg_port : &local->udp_port) ?
@@ -551,6 +593,9 @@ take_option(int code, const char *value, const char *next_word, Arguments *argum
 		case OPTION_DRY_RUN:
 			ctl->dry_run = true;
 			break;
+		case OPTION_VERBOSE:
+			ctl->verbose = true;
+			break;
 		case OPTION_FORCE:
 			arguments->local.force = true;
 			break;
@@ -587,11 +632,20 @@ take_option(int code, const char *value, const char *next_word, Arguments *argum
 static void
 read_options(int argc, char **argv, Arguments *arguments)
 {
-	struct option long_options[lengthof(options) + 1] = {0};
+	struct option long_options[lengthof(options) + lengthof(abbreviations) + 1] = {0};
 	int			code;
 
 	for (size_t i = 0; i < lengthof(options); i++)
+	{
 		long_options[i] = options[i].option;
+		for (size_t j = 0; j < lengthof(abbreviations); j++)
+		{
+			if (abbreviations[j].code != options[i].option.val)
+				continue;
+			long_options[lengthof(options) + j] = options[i].option;
+			long_options[lengthof(options) + j].name = abbreviations[j].name;
+		}
+	}
 	while ((code = getopt_long(argc, argv, "D:d:h:p:qt:U:V", long_options, NULL)) != -1)
 	{
 		size_t		i = 0;
@@ -764,7 +818,7 @@ run_local(Arguments *arguments)
 					 connection->dbname ? "connection string" : "option -h or -p");
 		wrong_usage();
 	}
-	ctl_steps_set_quiet(arguments->ctl.quiet);
+	ctl_steps_set_output(arguments->ctl.quiet, arguments->ctl.verbose || arguments->ctl.dry_run);
 	return end_output(arguments->command->run(&arguments->ctl));
 }
 
@@ -839,7 +893,7 @@ int
 main(int argc, char **argv)
 {
 	Arguments	arguments = {
-		.local.replaced_id = -1,
+		.local = {.replaced_id = -1,.tls = ""},
 		.ctl = {.local = &arguments.local,.timeout_us = -1,.goal = CTL_GOAL_LEADER,.node_id = -1},
 	};
 

@@ -54,6 +54,25 @@
 #define GUARD_MARK				"# pg_leader\n"
 #define PROMOTION_FILE			"recovery.conf"
 
+/* In the node directory, which pg_leaderctl makes.  The first names the data directory. */
+#define NODE_OWNER_FILE			"data_directory"
+#define NODE_JOIN_FILE			"cluster.join"
+#define NODE_PASSWORD_FILE		"pgpass"
+#define NODE_SECRET_FILE		"secret"
+#define NODE_STATE				"state"
+
+/*
+ * In the environment of a server that pg_leaderctl runs only to try a configuration.  It lists
+ * settings that have to exist, separated by spaces.
+ */
+#define TRIAL_VARIABLE			"PG_LEADER_TRIAL"
+
+/* Where the state file says whose it is; state/state_record.h has the layout. */
+#define STATE_SLOT_SPACING		4096
+#define STATE_AT_NODE_ID		12
+#define STATE_AT_CLUSTER_ID		24
+#define STATE_AT_GENERATION		48
+
 /* In the state directory. */
 #define STATE_FILE_NAME			"state"
 #define STATE_LOCK_NAME			"lock"

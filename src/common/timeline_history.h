@@ -10,12 +10,6 @@
 #ifndef PG_LEADER_TIMELINE_HISTORY_H
 #define PG_LEADER_TIMELINE_HISTORY_H
 
-/*
- * A forced cluster begins at least so many timelines after its ancestor.  The core includes
- * nothing from outside and has its own name for it; the server asserts that they agree.
- */
-#define FORCED_TIMELINE_JUMP	100
-
 typedef struct HistoryLine
 {
 	bool		is_valid;

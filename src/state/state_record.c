@@ -17,13 +17,13 @@
 /* Where each field begins; the same numbers as in the header's table. */
 #define OFFSET_MAGIC			0
 #define OFFSET_VERSION			8
-#define OFFSET_NODE_ID			12
+#define OFFSET_NODE_ID			STATE_AT_NODE_ID
 #define OFFSET_NODE_COUNT		16
 #define OFFSET_VOTE				20
-#define OFFSET_FINGERPRINT		24
+#define OFFSET_FINGERPRINT		STATE_AT_CLUSTER_ID
 #define OFFSET_INODE			32
 #define OFFSET_BIRTH			40
-#define OFFSET_GENERATION		48
+#define OFFSET_GENERATION		STATE_AT_GENERATION
 #define OFFSET_TERM				56
 #define OFFSET_MAX_PROMISE		64
 #define OFFSET_STANDING			72

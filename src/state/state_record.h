@@ -65,6 +65,7 @@
 #ifndef PG_LEADER_STATE_RECORD_H
 #define PG_LEADER_STATE_RECORD_H
 
+#include "common/server_files.h"
 #include "raft/raft.h"
 
 /* Versions of the layout: without a stored membership, and with one. */
@@ -75,7 +76,6 @@
 #define STATE_RECORD_SIZE		1152
 
 #define STATE_SLOT_COUNT		2
-#define STATE_SLOT_SPACING		4096
 #define STATE_FILE_SIZE			(STATE_SLOT_COUNT * STATE_SLOT_SPACING)
 
 /* Where the member list is. */

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "bin/cluster/config.h"
+#include "bin/node/files.h"
 #include "mb/pg_wchar.h"
 #include "pqexpbuffer.h"
 
@@ -207,11 +208,13 @@ read_text(CtlConfigFile *file)
 	}
 
 	text = createPQExpBuffer();
-	while ((length = fread(piece, 1, sizeof(piece), stream)) > 0)
+	while (text->len <= CTL_INPUT_MAX_BYTES && (length = fread(piece, 1, sizeof(piece), stream)) > 0)
 		appendBinaryPQExpBuffer(text, piece, length);
 	if (ferror(stream))
 		file->error = psprintf("could not read configuration file \"%s\": %m",
 							   file->path);
+	else if (text->len > CTL_INPUT_MAX_BYTES)
+		fail(file, 0, "larger than 1 MB");
 	else if ((decoded = decode(text)) == NULL)
 		fail(file, 0, "not a text file");
 	else

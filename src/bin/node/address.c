@@ -7,6 +7,7 @@
  */
 #include "postgres_fe.h"
 
+#include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netdb.h>
@@ -46,8 +47,19 @@ ctl_address_split(const char *address, int *port)
 bool
 ctl_address_is_network(const char *text)
 {
-	return text[strspn(text, NETWORK_CHARACTERS)] == '\0' &&
-		(strchr(text, '/') || (!strchr(text, ':') && text[strspn(text, "0123456789.")] != '\0'));
+	const char *mask = strchr(text, '/');
+	bool		is_ipv6 = strchr(text, ':') != NULL;
+	char		number[INET6_ADDRSTRLEN];
+	struct in6_addr parsed;
+	char	   *end;
+
+	if (text[strspn(text, NETWORK_CHARACTERS)] != '\0')
+		return false;
+	if (!mask)
+		return !is_ipv6 && text[strspn(text, "0123456789.")] != '\0';
+	snprintf(number, sizeof(number), "%.*s", (int) (mask - text), text);
+	return inet_pton(is_ipv6 ? AF_INET6 : AF_INET, number, &parsed) == 1 && isdigit((unsigned char) mask[1]) &&
+		strtoul(mask + 1, &end, 10) <= (is_ipv6 ? 128 : 32) && *end == '\0';
 }
 
 static struct addrinfo *
@@ -91,6 +103,39 @@ ctl_address_is_loopback(const char *host)
 {
 	return pg_strcasecmp(host, "localhost") == 0 ||
 		(is_loopback_number(host) && look_up(host, 0, AF_UNSPEC, AI_NUMERICHOST));
+}
+
+static const unsigned char *
+bytes_of(const struct addrinfo *address)
+{
+	if (address->ai_family == AF_INET)
+		return (const unsigned char *) &((const struct sockaddr_in *) address->ai_addr)->sin_addr;
+	return (const unsigned char *) &((const struct sockaddr_in6 *) address->ai_addr)->sin6_addr;
+}
+
+bool
+ctl_address_may_be_in(const char *network, const char *host)
+{
+	static const char *const keywords[] = {"all", "samehost", "samenet", ".*", NULL};
+	const char *mask = strchr(network, '/');
+	const struct addrinfo *base = ctl_is_listed(network, keywords) ? NULL :
+	look_up(pnstrdup(network, strcspn(network, "/")), 0, AF_UNSPEC, 0);
+	int			bits = mask ? (int) strtol(mask + 1, NULL, 10) : 0;
+
+	if (!base || !mask)
+		return base || ctl_is_listed(network, keywords);
+	for (const struct addrinfo *each = look_up(host, 0, base->ai_family, 0); each; each = each->ai_next)
+	{
+		int			same = 0;
+
+		while (same < bits && ((bytes_of(base)[same / 8] ^ bytes_of(each)[same / 8]) & (0x80 >> (same % 8))) == 0)
+			same++;
+
+		/* A host's own name may be loopback only here. */
+		if (same == bits || (is_loopback_number(to_text(each->ai_addr)) && !ctl_address_is_loopback(host)))
+			return true;
+	}
+	return false;
 }
 
 /* A name is not the default, as other hosts may not know it. */

@@ -17,6 +17,9 @@ extern char *ctl_address_split(const char *address, int *port);
 /* Can it stand for the address in a line of pg_hba.conf? */
 extern bool ctl_address_is_network(const char *text);
 
+/* False if such an address certainly does not match that host. */
+extern bool ctl_address_may_be_in(const char *network, const char *host);
+
 /* The address at which other hosts most likely reach this one. */
 extern char *ctl_address_of_host(void);
 

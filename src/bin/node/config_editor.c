@@ -8,17 +8,20 @@
 #include "postgres_fe.h"
 
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "bin/node/config_editor.h"
 #include "bin/node/files.h"
+#include "bin/node/plan.h"
 #include "bin/node/steps.h"
+#include "common/file_modes.h"
 #include "pqexpbuffer.h"
 
 /* As in the server. */
 #define INCLUDE_DEPTH_MAX	10
 
 #define BLANKS				" \t\r"
+
+#define DISABLED			"# disabled by pg_leaderctl: "
 
 #define OWN_FILE_HEADING \
 "# Written by pg_leaderctl.  You may edit it.  It overrides postgresql.conf."
@@ -30,7 +33,7 @@ typedef struct Line
 	char	   *name;			/* NULL: it sets nothing */
 	char	   *value;
 	struct File *included;		/* the first file that it includes */
-	const char *change;			/* for ctl_editor_show(); NULL: none */
+	const char *change;			/* for --verbose; NULL: none */
 } Line;
 
 typedef struct File
@@ -49,7 +52,15 @@ struct CtlEditor
 	File	   *automatic;
 	File	   *own;			/* NULL: not included */
 	char	   *own_path;
+	bool		is_outside_data;	/* so backups lack the files, as on Debian */
 };
+
+const char *const ctl_editor_limits[] = {
+	"max_connections", "max_worker_processes", "max_wal_senders", "max_prepared_transactions",
+	"max_locks_per_transaction", NULL
+};
+
+static const char *const directives[] = {"include", "include_if_exists", "include_dir", NULL};
 
 /* ----------
  * Reading
@@ -59,6 +70,7 @@ struct CtlEditor
 static char *
 parse_value(const char *text)
 {
+	static const char letters[] = "bfnrt";
 	char	   *value = pg_malloc0(strlen(text) + 1);
 	char	   *end = value;
 
@@ -66,9 +78,11 @@ parse_value(const char *text)
 		return memcpy(value, text, strcspn(text, BLANKS "#"));
 	for (text++; *text != '\0' && (*text != '\'' || text[1] == '\''); text++)
 	{
+		const char *letter = NULL;
+
 		if ((*text == '\'' || *text == '\\') && text[1] != '\0')
-			text++;
-		*end++ = *text;
+			letter = strchr(letters, *++text);
+		*end++ = letter ? "\b\f\n\r\t"[letter - letters] : *text;
 	}
 	return value;
 }
@@ -91,7 +105,6 @@ static File *read_file(CtlEditor *editor, const char *path, int depth);
 static void
 read_included(CtlEditor *editor, const File *file, Line *line, int depth)
 {
-	static const char *const directives[] = {"include", "include_if_exists", "include_dir", NULL};
 	File	  **place = &line->included;
 	char	   *path;
 
@@ -100,13 +113,12 @@ read_included(CtlEditor *editor, const File *file, Line *line, int depth)
 	if (depth == INCLUDE_DEPTH_MAX)
 		pg_fatal("configuration file \"%s\" is nested too deeply", file->path);
 	path = ctl_path(ctl_path_parent(file->path), line->value);
-	canonicalize_path(path);
 	if (pg_strcasecmp(line->name, "include_dir") != 0)
 	{
 		*place = read_file(editor, path, depth + 1);
 		return;
 	}
-	for (char **name = ctl_directory_list(path); *name; name++)
+	for (char **name = ctl_plan_list(path); *name; name++)
 	{
 		const char *suffix = strrchr(*name, '.');
 
@@ -137,7 +149,7 @@ read_file(CtlEditor *editor, const char *path, int depth)
 {
 	File	   *file = add_file(editor, path);
 	Line	  **place = &file->lines;
-	char	   *text = ctl_file_read(path, NULL);
+	char	   *text = ctl_plan_read(path, NULL);
 
 	while (text && *text != '\0')
 	{
@@ -160,7 +172,35 @@ ctl_editor_open(const char *config_directory, const char *data_directory)
 	editor->own_path = ctl_path(config_directory, OWN_CONFIG_FILE);
 	editor->main = read_file(editor, ctl_path(config_directory, "postgresql.conf"), 0);
 	editor->automatic = read_file(editor, ctl_path(data_directory, "postgresql.auto.conf"), 0);
+	editor->is_outside_data = strcmp(config_directory, data_directory) != 0;
 	return editor;
+}
+
+SimpleStringList
+ctl_editor_paths(const CtlEditor *editor)
+{
+	SimpleStringList paths = {0};
+
+	for (const File *file = editor->files; file; file = file->next)
+	{
+		if (ctl_plan_exists(file->path))
+			simple_string_list_append(&paths, file->path);
+		for (const Line *line = file->lines; line; line = line->next)
+		{
+			const char *path = line->name && pg_strcasecmp(line->name, "include_dir") == 0 ?
+			ctl_path(ctl_path_parent(file->path), line->value) : NULL;
+
+			if (path && ctl_plan_exists(path))
+				simple_string_list_append(&paths, psprintf("%s/", path));
+		}
+	}
+	return paths;
+}
+
+bool
+ctl_editor_is_directive(const char *name)
+{
+	return ctl_is_listed(name, directives);
 }
 
 static bool
@@ -292,6 +332,25 @@ add_line(const CtlEditor *editor, File *file)
 	return line;
 }
 
+/* Nothing is known of the settings of other extensions. */
+static bool
+may_be_secret(const char *name, const char *value)
+{
+	static const char *const own[] = {"pg_leader.*", "pg_leaderctl.*", NULL};
+
+	if (strcasestr(name, "conninfo"))
+	{
+		for (const char *place = strstr(value, "password"); place; place = strstr(place + 1, "password"))
+		{
+			if (strncmp(place, "password=''", strlen("password=''")) != 0)
+				return true;
+		}
+		return strstr(value, "://") != NULL;
+	}
+	return strcasestr(name, "_command") || pg_strcasecmp(name, "pg_leader.on_leader_change") == 0 ||
+		(strchr(name, '.') && !ctl_is_listed(name, own));
+}
+
 static void
 fill_line(File *file, Line *line, const char *name, const char *value)
 {
@@ -311,10 +370,7 @@ fill_line(File *file, Line *line, const char *name, const char *value)
 	line->text = text->data;
 	line->name = pg_strdup(name);
 	line->value = pg_strdup(value);
-
-	/* Other values may contain a password. */
-	line->change = strstr(name, "command") || strstr(value, "password") ? psprintf("set %s", name) :
-		psprintf("set %s", line->text);
+	line->change = psprintf("set %s", may_be_secret(name, value) ? name : line->text);
 	file->is_changed = true;
 }
 
@@ -322,12 +378,15 @@ static void
 disable_line(const CtlEditor *editor, File *file, Line *line)
 {
 	line->change = psprintf(file == editor->own ? "remove %s" : "comment out %s", line->name);
-	line->text = file == editor->own ? NULL : psprintf("# disabled by pg_leaderctl: %s", line->text);
+	line->text = file == editor->own ? NULL : psprintf(DISABLED "%s", line->text);
 	line->name = NULL;
 	file->is_changed = true;
 }
 
-/* A file that is not included is left over from an interrupted run, and is replaced. */
+/*
+ * A file that is not included is left over from an interrupted run, and is replaced.  Of the
+ * files outside the data directory, Barman saves postgresql.conf, but not those that it includes.
+ */
 static void
 include_own_file(CtlEditor *editor)
 {
@@ -335,7 +394,7 @@ include_own_file(CtlEditor *editor)
 	{
 		Line	   *line = add_line(editor, editor->main);
 
-		fill_line(editor->main, line, "include", OWN_CONFIG_FILE);
+		fill_line(editor->main, line, editor->is_outside_data ? "include_if_exists" : "include", OWN_CONFIG_FILE);
 		line->change = "include " OWN_CONFIG_FILE;
 		line->included = add_file(editor, editor->own_path);
 	}
@@ -343,27 +402,136 @@ include_own_file(CtlEditor *editor)
 		add_line(editor, editor->own)->text = OWN_FILE_HEADING;
 }
 
-void
-ctl_editor_set(CtlEditor *editor, const char *name, const char *value)
+/* Debian's tools read the configuration as any user, so a new pg_leader.conf is like postgresql.conf. */
+static mode_t
+mode_of(const CtlEditor *editor, const File *file)
 {
-	File	   *file;
-	Line	   *own = NULL;
+	return ctl_plan_mode(file == editor->own && !ctl_plan_exists(file->path) ? editor->main->path : file->path) & DEFFILEMODE;
+}
+
+static mode_t
+readers_of(const CtlEditor *editor, const File *file)
+{
+	return file_modes_effective(file->path, mode_of(editor, file)) & (S_IRGRP | S_IROTH);
+}
+
+/* "source" is the mode of the file that the value comes from. */
+static bool
+would_disclose(const CtlEditor *editor, const File *file, const char *name, const char *value, mode_t source)
+{
+	return may_be_secret(name, value) && (readers_of(editor, file) & ~source & ~readers_of(editor, editor->automatic)) != 0;
+}
+
+static Line *
+put_line(const CtlEditor *editor, File *file, const char *name, const char *value)
+{
+	Line	   *found = NULL;
+
+	for (Line *line = file->lines; line; line = line->next)
+	{
+		if (sets(line, name))
+			found = line;
+	}
+	if (!found)
+		found = add_line(editor, file);
+	if (!found->value || strcmp(found->value, value) != 0)
+		fill_line(file, found, name, value);
+	return found;
+}
+
+/*
+ * A backup cannot be recovered with lower limits than the server had.  Of all configuration
+ * files, only postgresql.auto.conf is certain to be in it.
+ */
+static Line *
+repeat_for_backups(const CtlEditor *editor, Line *line)
+{
+	static const char remark[] = "\t# postgresql.auto.conf repeats this; use ALTER SYSTEM";
+
+	if (!strstr(line->text, remark))
+	{
+		line->text = psprintf("%s%s", line->text, remark);
+		editor->own->is_changed = true;
+	}
+	return put_line(editor, editor->automatic, line->name, line->value);
+}
+
+void
+ctl_editor_set_in(CtlEditor *editor, const char *path, const char *name, const char *value, mode_t source)
+{
+	File	   *file = editor->main;
+	Line	   *line;
 	Line	   *last;
 
 	include_own_file(editor);
-	find_in(editor->own, name, &file, &own);
-	if (!own)
-		own = add_line(editor, editor->own);
-	if (!own->value || strcmp(own->value, value) != 0)
-		fill_line(editor->own, own, name, value);
-	while ((last = find(editor, name, &file)) != own)
+	for (File *each = editor->files; each; each = each->next)
+	{
+		if (strcmp(each->path, path) == 0)
+			file = each;
+	}
+	if (would_disclose(editor, file, name, value, source))
+		file = editor->automatic;
+	line = put_line(editor, file, name, value);
+	if (file == editor->own && editor->is_outside_data && ctl_is_listed(name, ctl_editor_limits))
+		line = repeat_for_backups(editor, line);
+	while ((last = find(editor, name, &file)) != line)
 		disable_line(editor, file, last);
 }
 
 void
-ctl_editor_set_main(CtlEditor *editor, const char *name, const char *value)
+ctl_editor_set(CtlEditor *editor, const char *name, const char *value)
 {
-	fill_line(editor->main, add_line(editor, editor->main), name, value);
+	ctl_editor_set_in(editor, editor->own_path, name, value, 0);
+}
+
+void
+ctl_editor_prepare_backups(CtlEditor *editor)
+{
+	File	   *file;
+
+	if (!editor->is_outside_data || !editor->own)
+		return;
+	for (Line *line = editor->main->lines; line; line = line->next)
+	{
+		if (line->included == editor->own && sets(line, "include"))
+			fill_line(editor->main, line, "include_if_exists", line->value);
+	}
+	for (const char *const *name = ctl_editor_limits; *name; name++)
+	{
+		Line	   *line = find(editor, *name, &file);
+
+		if (line && file == editor->own)
+			(void) repeat_for_backups(editor, line);
+	}
+}
+
+void
+ctl_editor_include(CtlEditor *editor, const char *directive, const char *path)
+{
+	Line	   *line = add_line(editor, editor->main);
+
+	fill_line(editor->main, line, directive, path);
+	read_included(editor, editor->main, line, 0);
+}
+
+char *
+ctl_editor_rewrite(const char *text, CtlRewriter rewrite, void *context)
+{
+	PQExpBuffer result = createPQExpBuffer();
+	File		file = {0};
+
+	for (char *rest = pg_strdup(text); rest && *rest != '\0';)
+	{
+		Line		line = {.text = strsep(&rest, "\n")};
+		const char *value;
+
+		parse_line(&line);
+		value = line.name ? rewrite(line.name, line.value, context) : NULL;
+		if (value && value != line.value)
+			fill_line(&file, &line, line.name, value);
+		appendPQExpBuffer(result, "%s%s\n", line.name && !value ? DISABLED : "", line.text);
+	}
+	return result->data;
 }
 
 void
@@ -381,85 +549,73 @@ ctl_editor_unset(CtlEditor *editor, const char *name)
  * ----------
  */
 
-void
-ctl_editor_show(const CtlEditor *editor)
-{
-	for (const File *file = editor->files; file; file = file->next)
-	{
-		char	   *directory = ctl_path_parent(file->path);
-
-		if (!file->is_changed)
-			continue;
-		if (access(directory, W_OK) != 0 && errno != ENOENT)
-			pg_fatal("cannot change file \"%s\": %m", file->path);
-		ctl_say("changes in \"%s\":", file->path);
-		for (const Line *line = file->lines; line; line = line->next)
-		{
-			if (line->change)
-				ctl_say("    %s", line->change);
-		}
-	}
-}
-
-static bool
-save_file(File *file)
+static void
+save_file(const CtlEditor *editor, File *file)
 {
 	PQExpBuffer text;
 
 	if (!file || !file->is_changed)
-		return false;
+		return;
+	ctl_say_detail("changes in \"%s\":", file->path);
 	text = createPQExpBuffer();
 	for (Line *line = file->lines; line; line = line->next)
 	{
 		if (line->text)
 			appendPQExpBuffer(text, "%s\n", line->text);
+		if (line->change)
+			ctl_say_detail("    %s", line->change);
 		line->change = NULL;
 	}
-	ctl_file_write(file->path, text->data);
+	ctl_plan_write_bytes(file->path, text->data, text->len, mode_of(editor, file));
 	destroyPQExpBuffer(text);
 	file->is_changed = false;
-	return true;
 }
 
 /* A value is in pg_leader.conf, and that is included, before its former line is disabled. */
-bool
+void
 ctl_editor_save(CtlEditor *editor)
 {
-	bool		is_changed = save_file(editor->own);
-	struct stat of_main;
-
-	/* Debian's tools read the configuration as any user. */
-	if (is_changed && stat(editor->main->path, &of_main) == 0)
-		(void) chmod(editor->own_path, of_main.st_mode & 0666);
-
+	save_file(editor, editor->own);
 	for (File *file = editor->files; file; file = file->next)
-		is_changed |= save_file(file);
-	return is_changed;
+		save_file(editor, file);
+}
+
+/* What would be disclosed in that file goes to postgresql.auto.conf instead. */
+static char *
+lines_to_keep(CtlEditor *editor, const File *target, const char *dropped)
+{
+	PQExpBuffer text = createPQExpBuffer();
+	mode_t		readers = readers_of(editor, editor->own);
+	bool		keeps_comments = (readers_of(editor, target) & ~readers) == 0;
+	File	   *file;
+
+	appendPQExpBufferStr(text, "# Kept by \"pg_leaderctl leave\".");
+	for (const Line *line = editor->own->lines; line; line = line->next)
+	{
+		if (!line->text || sets(line, dropped) || strcmp(line->text, OWN_FILE_HEADING) == 0)
+			continue;
+		if (line->name ? !would_disclose(editor, target, line->name, line->value, readers) : keeps_comments)
+			appendPQExpBuffer(text, "\n%s", line->text);
+		else if (line->name && find(editor, line->name, &file) == line)
+			(void) put_line(editor, editor->automatic, line->name, line->value);
+	}
+	return text->data;
 }
 
 void
 ctl_editor_dissolve(CtlEditor *editor, const char *dropped)
 {
-	PQExpBuffer text = createPQExpBuffer();
-
-	if (!editor->own)
-		return;
-	appendPQExpBufferStr(text, "# Kept by \"pg_leaderctl leave\".");
-	for (const Line *line = editor->own->lines; line; line = line->next)
-	{
-		if (line->text && !sets(line, dropped) && strcmp(line->text, OWN_FILE_HEADING) != 0)
-			appendPQExpBuffer(text, "\n%s", line->text);
-	}
-	for (File *file = editor->files; file; file = file->next)
+	for (File *file = editor->own ? editor->files : NULL; file; file = file->next)
 	{
 		for (Line *line = file->lines; line; line = line->next)
 		{
 			if (line->included != editor->own)
 				continue;
-			line->text = text->data;
+			line->text = lines_to_keep(editor, file, dropped);
+			line->change = "take over the other lines of " OWN_CONFIG_FILE;
 			file->is_changed = true;
 		}
-		(void) save_file(file);
 	}
-	ctl_file_remove(editor->own_path);
+	save_file(editor, editor->automatic);
+	ctl_editor_save(editor);
 }

@@ -4,19 +4,31 @@
  *		Reads and edits a server's configuration files.
  *
  * The settings of a node are in one file, pg_leader.conf, which postgresql.conf includes
- * in its last line.  Changes stay in memory until ctl_editor_save().
+ * in its last line.  The editor reads the files as they are planned (plan.h), and
+ * ctl_editor_save() adds its changes to the plan.
+ *
+ * A value that may hold a secret, such as a command, never moves to a file that more users can
+ * read.  It goes to postgresql.auto.conf instead, which is as private as the data.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_CONFIG_EDITOR_H
 #define CTL_CONFIG_EDITOR_H
 
+#include "fe_utils/simple_list.h"
+
 #define OWN_CONFIG_FILE		"pg_leader.conf"
 
 typedef struct CtlEditor CtlEditor;
 
+/* The settings that must not be lower in recovery than on the primary, and then NULL. */
+extern const char *const ctl_editor_limits[];
+
 /* Reads postgresql.conf, all that it includes, and postgresql.auto.conf.  Any may be missing. */
 extern CtlEditor *ctl_editor_open(const char *config_directory, const char *data_directory);
+
+/* Those that exist, and the directories of include_dir, each with a slash at its end. */
+extern SimpleStringList ctl_editor_paths(const CtlEditor *editor);
 
 /* The value that a start would use, or "otherwise" if no file has one. */
 extern const char *ctl_editor_get(const CtlEditor *editor, const char *name, const char *otherwise);
@@ -29,8 +41,17 @@ extern bool ctl_editor_has_own_file(const CtlEditor *editor);
 /* Sets it in pg_leader.conf, and comments out lines that would override that. */
 extern void ctl_editor_set(CtlEditor *editor, const char *name, const char *value);
 
-/* Sets it at the end of postgresql.conf, before pg_leader.conf is included. */
-extern void ctl_editor_set_main(CtlEditor *editor, const char *name, const char *value);
+/*
+ * The same in that file, or in postgresql.conf if the configuration has no such file.  "source" is
+ * the mode of the file that the value comes from.
+ */
+extern void ctl_editor_set_in(CtlEditor *editor, const char *path, const char *name, const char *value, mode_t source);
+
+/* Adds a directive such as include_dir to postgresql.conf. */
+extern void ctl_editor_include(CtlEditor *editor, const char *directive, const char *path);
+
+/* Lets a backup do without a pg_leader.conf that version 0.3 has written outside the data directory. */
+extern void ctl_editor_prepare_backups(CtlEditor *editor);
 
 /* Removes it from pg_leader.conf, and comments it out elsewhere.  The name may end with "*". */
 extern void ctl_editor_unset(CtlEditor *editor, const char *name);
@@ -39,16 +60,21 @@ extern void ctl_editor_unset(CtlEditor *editor, const char *name);
 extern bool ctl_editor_is_preloaded(const CtlEditor *editor);
 extern char *ctl_editor_libraries(const CtlEditor *editor, bool with_pg_leader);
 
-/* Prints the changes, and fails if a file that they concern cannot be written. */
-extern void ctl_editor_show(const CtlEditor *editor);
-
-/* If this is interrupted, no value is lost.  Returns whether anything has changed. */
-extern bool ctl_editor_save(CtlEditor *editor);
+/* If applying the plan is interrupted, no value is lost. */
+extern void ctl_editor_save(CtlEditor *editor);
 
 /*
- * Puts the lines of pg_leader.conf, but for that setting, in the place where the file is
- * included.  That takes effect at once.  The editor must have no unsaved changes.
+ * Plans to put the lines of pg_leader.conf, but for that setting, in the place where the file is
+ * included.  The file can then be removed.
  */
 extern void ctl_editor_dissolve(CtlEditor *editor, const char *dropped);
+
+/*
+ * Copies the text of one file.  For each setting and each directive, the function returns the
+ * value that it is to have, or NULL to comment it out.
+ */
+typedef const char *(*CtlRewriter) (const char *name, const char *value, void *context);
+extern char *ctl_editor_rewrite(const char *text, CtlRewriter rewrite, void *context);
+extern bool ctl_editor_is_directive(const char *name);
 
 #endif							/* CTL_CONFIG_EDITOR_H */

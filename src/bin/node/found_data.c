@@ -12,6 +12,7 @@
 #include "bin/node/found_data.h"
 #include "bin/node/new_data.h"
 #include "bin/node/steps.h"
+#include "bin/node/trial.h"
 #include "common/timeline_history.h"
 
 #define REPLACE_HINT	"With --replace-data, the directory is renamed, and the node begins with new data."
@@ -34,10 +35,12 @@ has_no_objects(const CtlLocal *local, const char *database)
 	return rows && PQntuples(rows) == 0;
 }
 
-/* As initdb has left it.  Anything that a user creates takes an OID. */
+/* As initdb has left it.  Anything that a user creates takes an OID, but a standby may have yet to replay that. */
 static bool
 is_unused(const CtlLocal *local)
 {
+	if (ctl_file_exists(ctl_local_data_file(local, "standby.signal")) || ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
+		return false;
 	if (ctl_local_is_running(local))
 		return has_no_objects(local, "postgres") && has_no_objects(local, "template1");
 	return strcmp(ctl_local_control(local, "Database cluster state"), "shut down") == 0 &&
@@ -121,61 +124,89 @@ check_standby(const CtlLocal *local, const CtlPrimary *primary)
 		ctl_fail("A node replays all WAL at once.", "Remove recovery_min_apply_delay first.", "this standby is delayed");
 }
 
-/* The first timeline of the last forced cluster on the way to that one; 0 if there is none. */
-static uint32
-last_forced(const char *history, uint32 timeline)
+/* ----------
+ * Whose it is
+ * ----------
+ */
+
+/* The first bytes of pg_control in every version, also if the rest is damaged. */
+bool
+ctl_found_data_is_same_database(const CtlLocal *local, const CtlPrimary *primary)
 {
-	HistoryLine line;
-	uint32		previous = 0;
-	uint32		forced = 0;
-	bool		has_line;
+	uint64		wanted = strtou64(primary->system_identifier, NULL, 10);
+	size_t		length = 0;
+	const char *control = ctl_file_read(ctl_local_data_file(local, CTL_CONTROL_FILE), &length);
 
-	do
+	return length >= sizeof(wanted) && memcmp(control, &wanted, sizeof(wanted)) == 0;
+}
+
+static uint64
+little_endian(const char *bytes, int size)
+{
+	uint64		number = 0;
+
+	while (size-- > 0)
+		number = number << BITS_PER_BYTE | (unsigned char) bytes[size];
+	return number;
+}
+
+/* Whether the file is sound and current, only the server can tell; it does not trust one that is not. */
+FoundState
+ctl_found_state_judge(const char *directory, const CtlPrimary *primary, int node_id)
+{
+	size_t		length = 0;
+	const char *record = ctl_file_read(ctl_path(directory, STATE_FILE_NAME), &length);
+
+	if (length < STATE_SLOT_SPACING + STATE_AT_GENERATION + sizeof(uint64))
+		return FOUND_NO_STATE;
+	if (little_endian(record + STATE_SLOT_SPACING + STATE_AT_GENERATION, 8) > little_endian(record + STATE_AT_GENERATION, 8))
+		record += STATE_SLOT_SPACING;
+	return little_endian(record + STATE_AT_CLUSTER_ID, 8) == strtou64(primary->owner, NULL, 10) &&
+		little_endian(record + STATE_AT_NODE_ID, 4) == (uint64) node_id ? FOUND_OWN_STATE : FOUND_OTHER_STATE;
+}
+
+/*
+ * OWNER_FILE has the ID of the cluster, two numbers that identify the file, and the IDs of the
+ * clusters that a force has replaced.  A node of a fixed list has no such file.
+ */
+static bool
+is_of_cluster(const CtlLocal *local, const CtlPrimary *primary)
+{
+	const char *own = ctl_file_read(ctl_local_data_file(local, OWNER_FILE), NULL);
+	char	   *rest = pg_strdup(primary->owner);
+
+	for (int place = 0; own && rest; place++)
 	{
-		uint32		next;
-
-		has_line = history_next_line(&history, &line);
-		next = has_line ? line.timeline : timeline;
-		if (previous != 0 && next >= previous + FORCED_TIMELINE_JUMP)
-			forced = next;
-		previous = Max(previous, next);
-	} while (has_line);
-	return forced;
+		if (strtou64(strsep(&rest, " "), NULL, 10) == strtou64(own, NULL, 10) && place != 1 && place != 2)
+			return true;
+	}
+	return !own;
 }
 
 /*
  * Two survivors that were each forced can get the same timeline, from the same position
- * on.  Neither the server nor pg_rewind could tell their WAL apart.
+ * on.  Neither the server nor pg_rewind could tell their WAL apart.  And a cluster that
+ * was given up may have gone on.
  */
 static void
 check_former_node(const CtlLocal *local, const CtlPrimary *primary)
 {
 	const char *record = ctl_file_read(ctl_local_data_file(local, TIMELINE_FILE), NULL);
-	uint32		recorded = (uint32) strtoul(record ? record : "", NULL, 10);
-	uint32		timeline = (uint32) strtoul(ctl_local_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
-	uint32		forced = last_forced(primary->history, primary->timeline);
-	uint32		own;
+	uint32		timeline = (uint32) strtoul(record ? record : "", NULL, 10);
+	bool		is_in_history = timeline == primary->timeline || switch_point(primary->history, timeline) != 0;
 
-	/* A promotion shows in neither at once, but has written its history file. */
-	timeline = Max(timeline, recorded);
-	for (char **name = ctl_directory_list(ctl_local_data_file(local, "pg_wal")); *name; name++)
-	{
-		char	   *end;
-		uint32		known = (uint32) strtoul(*name, &end, 16);
-
-		if (strcmp(end, ".history") == 0)
-			timeline = Max(timeline, known);
-	}
-	own = last_forced(read_history(local, timeline), timeline);
-	if ((forced != 0 && timeline >= forced) ||
-		(own != 0 && (switch_point(primary->history, own) == 0 || !has_same_ancestors(local, primary, own))))
-		ctl_fail(psprintf("It has reached timeline %u, whose WAL need not be the primary's.", timeline), REPLACE_HINT,
+	if (!is_of_cluster(local, primary))
+		ctl_fail("Its cluster is neither the primary's, nor one that the primary has recorded as replaced.", REPLACE_HINT,
 				 "the data in \"%s\" may be from another forced cluster", local->data_directory);
+	if (timeline > primary->timeline || (is_in_history && !has_same_ancestors(local, primary, timeline)))
+		ctl_fail(psprintf("It has reached timeline %u, whose WAL is not the primary's.", timeline), REPLACE_HINT,
+				 "the data in \"%s\" has gone on in a former cluster", local->data_directory);
 }
 
 /*
- * Clusters that were made from copies of one database can have the same timelines.  Without
- * its secret, only a place in the membership shows that a former primary belongs here.
+ * A cluster that was made from a backup also records its source as replaced, but has another
+ * secret.  Without its secret, only a place in the membership shows that a former primary
+ * belongs here.
  */
 static void
 check_same_cluster(const CtlSetup *setup, const CtlPrimary *primary)
@@ -203,16 +234,16 @@ ctl_found_data_judge(const CtlSetup *setup, const CtlPrimary *primary, bool is_m
 	if (ctl_new_data_has_room(local) && !ctl_new_data_is_fresh(local))
 		return DATA_NONE;
 	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
-	{
-		if (ctl_new_data_is_fresh(local))
-			return DATA_FRESH;
 		ctl_fail(NULL, NULL, "directory \"%s\" is neither empty nor a data directory", local->data_directory);
-	}
-	is_same = strcmp(ctl_local_control(local, "Database system identifier"), primary->system_identifier) == 0;
+	is_same = ctl_found_data_is_same_database(local, primary);
 	if (ctl_new_data_is_fresh(local) && is_same != setup->is_witness)
 		return DATA_FRESH;
-	if (setup->options->replace_data || (!is_same && is_unused(local)))
-		return DATA_EXPENDABLE;
+	if (setup->options->replace_data)
+		return DATA_REPLACED;
+
+	/* Hosts from one image even have the same system identifier. */
+	if (is_unused(local))
+		return DATA_UNUSED;
 	if (setup->is_witness && ctl_editor_get_boolean(editor, "pg_leader.witness", false))
 		return DATA_NODE;
 	if (setup->is_witness || !is_same)
@@ -226,11 +257,9 @@ ctl_found_data_judge(const CtlSetup *setup, const CtlPrimary *primary, bool is_m
 	if (ctl_setup_configured_id(local) >= 0 && !ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
 		ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
 	{
+		check_former_node(local, primary);
 		if (!is_member)
-		{
-			check_former_node(local, primary);
 			check_same_cluster(setup, primary);
-		}
 		return DATA_NODE;
 	}
 	check_standby(local, primary);

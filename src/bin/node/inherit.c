@@ -7,11 +7,15 @@
  */
 #include "postgres_fe.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "bin/node/files.h"
 #include "bin/node/inherit.h"
+#include "bin/node/new_data.h"
+#include "bin/node/plan.h"
 #include "bin/node/steps.h"
+#include "bin/node/tls.h"
 
 static const char *const per_node[] = {
 	"data_directory", "config_file", "hba_file", "ident_file", "external_pid_file", "cluster_name", "port",
@@ -19,7 +23,7 @@ static const char *const per_node[] = {
 	"synchronous_standby_names", "pg_leader.node_id", "pg_leader.port", "pg_leader.cluster",
 	"pg_leader.listen_addresses", "pg_leader.secret_file", "pg_leader.state_directory", "pg_leader.initial_state",
 	"pg_leader.priority", "pg_leader.failover", "pg_leader.witness", "pg_leader.log_file",
-	"pg_leader.http_address", NULL
+	"pg_leader.http_address", "synchronized_standby_slots", "sync_replication_slots", NULL
 };
 
 /*
@@ -40,22 +44,140 @@ static const struct
 static const char *const of_own_file[] = {"shared_preload_libraries", "max_worker_processes", "primary_conninfo", "wal_log_hints", NULL};
 
 /* A server does not start if what they name is missing. */
-static const char *const paths[] = {
-	"ssl_ca_file", "ssl_cert_file", "ssl_crl_dir", "ssl_crl_file", "ssl_dh_params_file", "ssl_key_file",
-	"log_directory", "unix_socket_directories", NULL
-};
+static const char *const directories[] = {"ssl_crl_dir", "log_directory", "unix_socket_directories", NULL};
 
 static const char *const of_cluster[] = {"pg_leader.*", NULL};
+
+typedef struct Heir
+{
+	const CtlSetup *setup;
+	const CtlLocal *local;
+	const CtlPrimary *primary;
+	SimpleStringList declined;	/* settings that do not suit this host */
+	const char *path;			/* of the file that is being copied, here */
+} Heir;
 
 static bool
 is_passing(const char *name)
 {
 	for (int i = 0; i < lengthof(passing); i++)
 	{
-		if (strcmp(name, passing[i].name) == 0)
+		if (pg_strcasecmp(name, passing[i].name) == 0)
 			return true;
 	}
 	return false;
+}
+
+/* ----------
+ * The primary's files
+ * ----------
+ */
+
+/* A primary of version 0.3 does not tell its paths. */
+static const char *
+data_directory_of(const CtlLocal *local, const CtlPrimary *primary)
+{
+	const char *directory = ctl_primary_get(primary, "path", "data_directory");
+
+	return directory ? directory : local->data_directory;
+}
+
+/* The path here for a part of the primary's file of that setting; NULL if it is not beside that file. */
+static char *
+counterpart(const CtlPrimary *primary, const char *setting, const char *own, const char *path)
+{
+	const char *whole = ctl_primary_get(primary, "path", setting);
+	const char *below = whole ? ctl_path_below(ctl_path_parent(whole), ctl_path("/", path)) : NULL;
+
+	return !below ? NULL : strcmp(path, whole) == 0 ? pg_strdup(own) : ctl_path(ctl_path_parent(own), below);
+}
+
+static char *
+settings_counterpart(const CtlLocal *local, const CtlPrimary *primary, const char *path)
+{
+	if (strcmp(path, ctl_path(data_directory_of(local, primary), "postgresql.auto.conf")) == 0)
+		return ctl_local_data_file(local, "postgresql.auto.conf");
+	return counterpart(primary, "config_file", ctl_path(local->config_directory, "postgresql.conf"), path);
+}
+
+/* What is not known counts as private. */
+static mode_t
+mode_on_primary(const CtlPrimary *primary, const char *path)
+{
+	const char *mode = path ? ctl_primary_get(primary, "mode", path) : NULL;
+
+	return (mode ? strtol(mode, NULL, 8) & (S_IRGRP | S_IROTH) : 0) | S_IRUSR | S_IWUSR;
+}
+
+/* The rights within the data directory are the host's choice.  Elsewhere, a file gains no readers. */
+static mode_t
+mode_of_copy(const Heir *heir, const char *source, const char *path)
+{
+	if (ctl_path_below(heir->local->data_directory, path))
+		return 0;
+	return mode_on_primary(heir->primary, source) & (ctl_plan_exists(path) ? ctl_plan_mode(path) : DEFFILEMODE);
+}
+
+static bool
+is_of_kind(const CtlPrimary *primary, int row, const char *kind)
+{
+	return strcmp(PQgetvalue(primary->configuration, row, 0), kind) == 0;
+}
+
+static char *
+decode(const char *encoded)
+{
+	size_t		length;
+	char	   *text = ctl_hex_decode(encoded, &length);
+
+	if (!text)
+		pg_fatal("the primary has sent an invalid file");
+	return text;
+}
+
+static void
+add_if_below(SimpleStringList *names, const char *directory, const char *path)
+{
+	const char *below = path ? ctl_path_below(directory, ctl_path(directory, path)) : NULL;
+
+	if (below)
+		simple_string_list_append(names, below);
+}
+
+SimpleStringList
+ctl_inherit_files_of_source(const CtlLocal *local, const CtlPrimary *primary)
+{
+	static const char *const of_host[] = {"ssl_cert_file", "ssl_key_file"};
+	const char *directory = data_directory_of(local, primary);
+	const char *conninfo = ctl_primary_get(primary, "setting", "primary_conninfo");
+	SimpleStringList names = {0};
+
+	for (int row = 0; row < PQntuples(primary->configuration); row++)
+	{
+		if (is_of_kind(primary, row, "mode"))
+			add_if_below(&names, directory, PQgetvalue(primary->configuration, row, 1));
+	}
+	for (size_t i = 0; i < lengthof(of_host); i++)
+		add_if_below(&names, directory, ctl_tls_path(of_host[i], ctl_primary_get(primary, "setting", of_host[i]), directory));
+	add_if_below(&names, directory, conninfo ? ctl_conninfo_get(conninfo, "sslkey") : NULL);
+	add_if_below(&names, directory, conninfo ? ctl_conninfo_get(conninfo, "sslcert") : NULL);
+	return names;
+}
+
+/* ----------
+ * Settings
+ * ----------
+ */
+
+static void
+set_like_primary(const CtlLocal *local, const CtlPrimary *primary, CtlEditor *editor, const char *name)
+{
+	const char *source = ctl_primary_get(primary, "source", name);
+	const char *path = source ? settings_counterpart(local, primary, source) : NULL;
+
+	if (ctl_is_listed(name, of_own_file) || (!path && ctl_is_listed(name, of_cluster)))
+		path = ctl_path(local->config_directory, OWN_CONFIG_FILE);
+	ctl_editor_set_in(editor, path ? path : "", name, ctl_primary_get(primary, "setting", name), mode_on_primary(primary, source));
 }
 
 /* NULL if the row is not to be taken. */
@@ -65,102 +187,262 @@ differing_name(const CtlPrimary *primary, int row, const CtlEditor *editor)
 	const char *name = PQgetvalue(primary->configuration, row, 1);
 	const char *present = ctl_editor_get(editor, name, NULL);
 
-	if (strcmp(PQgetvalue(primary->configuration, row, 0), "setting") != 0 || ctl_is_listed(name, per_node) || is_passing(name))
+	if (!is_of_kind(primary, row, "setting") || ctl_is_listed(name, per_node) || is_passing(name))
 		return NULL;
 	return present && strcmp(present, PQgetvalue(primary->configuration, row, 2)) == 0 ? NULL : name;
 }
 
 void
-ctl_inherit_cluster_settings(const CtlPrimary *primary, CtlEditor *editor)
+ctl_inherit_cluster_settings(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *editor)
 {
 	for (int row = 0; row < PQntuples(primary->configuration); row++)
 	{
 		const char *name = differing_name(primary, row, editor);
 
 		if (name && ctl_is_listed(name, of_cluster))
-			ctl_editor_set(editor, name, PQgetvalue(primary->configuration, row, 2));
+			set_like_primary(setup->local, primary, editor, name);
 	}
 	for (int i = 0; i < lengthof(passing); i++)
 	{
 		const char *value = ctl_primary_get(primary, "setting", passing[i].name);
 
-		if (!value || pg_strcasecmp(value, passing[i].usual) == 0)
+		if (!value || pg_strcasecmp(value, passing[i].usual) == 0 || ctl_setup_given(setup, passing[i].name))
 			continue;
 		pg_log_warning("the primary's setting %s = '%s' is not copied, as it may be temporary", passing[i].name, value);
 		pg_log_warning_hint("If it is meant to last, give it with --set, or set it on this node later.");
 	}
 }
 
+static void
+decline_with_warning(Heir *heir, const char *name)
+{
+	simple_string_list_append(&heir->declined, name);
+	if (!ctl_setup_given(heir->setup, name))
+		pg_log_warning("the primary's setting %s = '%s' is not copied, as it needs files that this host lacks",
+					   name, ctl_primary_get(heir->primary, "setting", name));
+}
+
 /* What is relative to the data directory comes with the base backup, or is created. */
-static bool
-is_path_usable(const char *name, const char *value)
+static void
+check_directories(Heir *heir)
 {
-	return !value || !ctl_is_listed(name, paths) || !is_absolute_path(value) ||
-		access(pnstrdup(value, strcspn(value, ",")), R_OK) == 0;
-}
-
-static bool
-has_certificate(const CtlPrimary *primary)
-{
-	return is_path_usable("ssl_cert_file", ctl_primary_get(primary, "setting", "ssl_cert_file")) &&
-		is_path_usable("ssl_key_file", ctl_primary_get(primary, "setting", "ssl_key_file"));
-}
-
-void
-ctl_inherit_server_settings(const CtlPrimary *primary, CtlEditor *editor)
-{
-	static const char *const of_certificate[] = {"ssl", "ssl_cert_file", "ssl_key_file", NULL};
-	bool		uses_tls = ctl_primary_get(primary, "setting", "ssl") && pg_strcasecmp(ctl_primary_get(primary, "setting", "ssl"), "off") != 0;
-
-	/* The base backup may have brought them along. */
-	for (int i = 0; i < lengthof(passing); i++)
+	for (const char *const *name = directories; *name; name++)
 	{
-		if (ctl_primary_get(primary, "setting", passing[i].name))
-			ctl_editor_unset(editor, passing[i].name);
+		const char *value = ctl_primary_get(heir->primary, "setting", *name);
+
+		if (value && is_absolute_path(value) && access(pnstrdup(value, strcspn(value, ",")), R_OK) != 0)
+			decline_with_warning(heir, *name);
 	}
-	for (int row = 0; row < PQntuples(primary->configuration); row++)
-	{
-		const char *name = differing_name(primary, row, editor);
-		const char *value = PQgetvalue(primary->configuration, row, 2);
+}
 
-		if (!name || ctl_is_listed(name, of_cluster))
-			continue;
-		if (!is_path_usable(name, value) || (ctl_is_listed(name, of_certificate) && !has_certificate(primary)))
+/*
+ * Returns whether this host will have a file for that setting.  Its own comes first, then one at
+ * the primary's path, then a copy of the primary's.  Debian's self-signed default comes last.
+ */
+static bool
+choose_tls_file(Heir *heir, const char *name, bool uses_tls)
+{
+	const CtlLocal *local = heir->local;
+	const char *given = ctl_setup_given(heir->setup, name);
+	const char *own = ctl_tls_path(name, given ? given : ctl_editor_get(ctl_local_editor(local), name, NULL), local->data_directory);
+	const char *path = ctl_tls_path(name, ctl_primary_get(heir->primary, "setting", name), local->data_directory);
+	const char *below = path ? ctl_path_below(local->data_directory, path) : NULL;
+	const char *bytes;
+	size_t		length;
+
+	ctl_new_data_keep_tls_file(local, own);
+	ctl_new_data_keep_tls_file(local, path);
+	if (path && !given && (!own || !ctl_plan_exists(own) || (strstr(own, "snakeoil") && ctl_primary_get(heir->primary, "setting", name))))
+	{
+		if (below ? ctl_plan_exists(path) : access(path, R_OK) == 0)
+			return true;
+		if (below && uses_tls && (bytes = ctl_primary_read(heir->primary, below, &length)) != NULL)
 		{
-			if (strncmp(name, "ssl", strlen("ssl")) != 0 || uses_tls)
-				pg_log_warning("the primary's setting %s = '%s' is not copied, as it needs files that this host lacks", name, value);
-			continue;
+			bool		is_key = strcmp(name, "ssl_key_file") == 0;
+
+			ctl_plan_write_bytes(path, bytes, length, is_key ? S_IRUSR | S_IWUSR : 0);
+			if (is_key)
+			{
+				pg_log_warning("this host has no certificate, so it gets the primary's, with its private key");
+				pg_log_warning_hint("Name its own with --set=ssl_cert_file and --set=ssl_key_file.");
+			}
+			return true;
 		}
-		if (ctl_is_listed(name, of_own_file))
-			ctl_editor_set(editor, name, value);
-		else
-			ctl_editor_set_main(editor, name, value);
+		if (uses_tls && ctl_primary_get(heir->primary, "setting", name))
+			decline_with_warning(heir, name);
 	}
+	simple_string_list_append(&heir->declined, name);
+	return given || (own && ctl_plan_exists(own));
 }
 
 static void
-copy_file(const CtlPrimary *primary, const CtlLocal *local, const char *setting, const char *name, bool dry_run)
+choose_tls_files(Heir *heir)
 {
-	const char *path = ctl_local_config_file(local, setting, name);
-	const char *original = psprintf("%s.orig", path);
-	const char *encoded = ctl_primary_get(primary, "file", name);
-	size_t		length;
-	const char *text = ctl_hex_decode(encoded ? encoded : "", &length);
-	const char *former = ctl_file_read(path, NULL);
+	bool		uses_tls = strcmp(ctl_primary_show(heir->primary, "ssl"), "on") == 0;
 
-	if (!text || (former && strcmp(former, text) == 0))
-		return;
-	ctl_say("%s the primary's %s to \"%s\"", dry_run ? "would copy" : "copying", name, path);
-	if (dry_run)
-		return;
-	if (former && !ctl_file_exists(original))
-		ctl_file_write(original, former);
-	ctl_file_write_bytes(path, text, length);
+	for (const char *const *name = ctl_tls_settings; *name; name++)
+	{
+		if (!ctl_is_listed(*name, directories) && !choose_tls_file(heir, *name, uses_tls) &&
+			strcmp(*name, "ssl_key_file") == 0 && uses_tls)
+			decline_with_warning(heir, "ssl");
+	}
 }
 
-void
-ctl_inherit_files(const CtlPrimary *primary, const CtlLocal *local, bool dry_run)
+/*
+ * An included file that has no settings is not among the primary's.  What is included from
+ * elsewhere belongs to the host, if it has that.
+ */
+static const char *
+copy_directive(const Heir *heir, const char *name, const char *value)
 {
-	copy_file(primary, local, "hba_file", "pg_hba.conf", dry_run);
-	copy_file(primary, local, "ident_file", "pg_ident.conf", dry_run);
+	const char *moved = is_absolute_path(value) ? settings_counterpart(heir->local, heir->primary, value) : NULL;
+	const char *path = moved ? moved : ctl_path(ctl_path_parent(heir->path), value);
+
+	if (!ctl_path_below(heir->local->config_directory, path))
+		return access(path, R_OK) == 0 ? value : NULL;
+	if (pg_strcasecmp(name, "include_dir") == 0)
+		ctl_plan_directory(path);
+	else if (pg_strcasecmp(name, "include") == 0 && !ctl_plan_exists(path))
+		ctl_plan_write(path, "");
+	return moved ? moved : value;
+}
+
+static const char *
+copy_line(const char *name, const char *value, void *context)
+{
+	Heir	   *heir = context;
+
+	if (ctl_editor_is_directive(name))
+		return copy_directive(heir, name, value);
+	return ctl_is_listed(name, per_node) || is_passing(name) || simple_string_list_member(&heir->declined, name) ? NULL : value;
+}
+
+/* Patroni's base file is the primary's former postgresql.conf, which a host with its own does not need. */
+static bool
+is_wanted(const CtlLocal *local, const char *path)
+{
+	const char *name = path ? strrchr(path, '/') + 1 : NULL;
+
+	return name && !ctl_plan_exists(path) && strcmp(name, OWN_CONFIG_FILE) != 0 &&
+		(strcmp(name, "postgresql.base.conf") != 0 || !ctl_plan_exists(ctl_path(local->config_directory, "postgresql.conf")));
+}
+
+/*
+ * Debian's tools have to read all of the configuration as any user.  So a private file is not
+ * copied into such a directory, and its settings are placed one by one.
+ */
+static CtlEditor *
+copy_settings_files(Heir *heir)
+{
+	const CtlLocal *local = heir->local;
+	const CtlPrimary *primary = heir->primary;
+	mode_t		usual = ctl_plan_mode(ctl_path(local->config_directory, "postgresql.conf"));
+	SimpleStringList sources = {0};
+	SimpleStringList new_directories = {0};
+	CtlEditor  *editor;
+
+	for (int row = 0; row < PQntuples(primary->configuration); row++)
+	{
+		const char *source = PQgetvalue(primary->configuration, row, 1);
+		const char *path = is_of_kind(primary, row, "settings") ? settings_counterpart(local, primary, source) : NULL;
+
+		if (!is_wanted(local, path))
+			continue;
+		simple_string_list_append(&sources, source);
+		if (!ctl_plan_exists(ctl_path_parent(path)))
+			simple_string_list_append(&new_directories, ctl_path_parent(path));
+	}
+	for (const SimpleStringListCell *cell = sources.head; cell; cell = cell->next)
+	{
+		const char *path = heir->path = settings_counterpart(local, primary, cell->val);
+		bool		is_in_data = ctl_path_below(local->data_directory, path) != NULL;
+		bool		is_private = !is_in_data && local->cluster && (usual & ~mode_on_primary(primary, cell->val) & S_IROTH) != 0;
+		const char *text = is_private ? "" : ctl_editor_rewrite(decode(ctl_primary_get(primary, "settings", cell->val)), copy_line, heir);
+
+		ctl_say_detail("copy the primary's \"%s\" to \"%s\"", cell->val, path);
+		ctl_plan_write_bytes(path, text, strlen(text), is_in_data ? 0 : is_private ? usual : mode_on_primary(primary, cell->val));
+	}
+
+	editor = ctl_local_editor(local);
+	for (const SimpleStringListCell *cell = sources.head; cell; cell = cell->next)
+	{
+		const char *path = settings_counterpart(local, primary, cell->val);
+		SimpleStringList included = ctl_editor_paths(editor);
+		const char *directory = ctl_path_below(local->config_directory, ctl_path_parent(path));
+
+		if (simple_string_list_member(&included, path))
+			continue;
+		if (directory && simple_string_list_member(&new_directories, ctl_path_parent(path)))
+			ctl_editor_include(editor, "include_dir", directory);
+		else
+			ctl_editor_include(editor, "include", ctl_path_below(local->config_directory, path));
+	}
+	return editor;
+}
+
+/* ----------
+ * Authentication
+ * ----------
+ */
+
+static void
+copy_rules(const Heir *heir, const char *source, const char *path, const char *text)
+{
+	const char *original = psprintf("%s.orig", path);
+	const char *former = ctl_plan_read(path, NULL);
+
+	if (former && strcmp(former, text) == 0)
+		return;
+	ctl_say_detail("copy the primary's \"%s\" to \"%s\"", source, path);
+	if (former && !ctl_plan_exists(original))
+		ctl_plan_write(original, former);
+	ctl_plan_write_bytes(path, text, strlen(text), mode_of_copy(heir, source, path));
+}
+
+static void
+copy_authentication(const Heir *heir, const char *setting, const char *name)
+{
+	const CtlPrimary *primary = heir->primary;
+	const char *own = ctl_local_config_file(heir->local, setting, name);
+
+	if (!ctl_primary_get(primary, "path", setting) && ctl_primary_get(primary, "file", name))
+		copy_rules(heir, name, own, decode(ctl_primary_get(primary, "file", name)));
+
+	/* The parts come first, so that no interruption leaves the file without them. */
+	for (int row = PQntuples(primary->configuration) - 1; row >= 0; row--)
+	{
+		const char *source = PQgetvalue(primary->configuration, row, 1);
+		const char *path = is_of_kind(primary, row, setting) ? counterpart(primary, setting, own, source) : NULL;
+
+		if (path && PQgetisnull(primary->configuration, row, 2))
+			ctl_plan_directory(path);
+		else if (path)
+			copy_rules(heir, source, path, decode(PQgetvalue(primary->configuration, row, 2)));
+	}
+}
+
+CtlEditor *
+ctl_inherit_configuration(const CtlSetup *setup, const CtlPrimary *primary)
+{
+	Heir		heir = {.setup = setup,.local = setup->local,.primary = primary};
+	CtlEditor  *editor;
+
+	if (!ctl_primary_get(primary, "path", "config_file"))
+	{
+		pg_log_warning("the primary does not tell where it has its files, so only its settings and rules are copied");
+		pg_log_warning_hint("Run ALTER EXTENSION pg_leader UPDATE there, and then \"pg_leaderctl init\".");
+	}
+	check_directories(&heir);
+	choose_tls_files(&heir);
+	editor = copy_settings_files(&heir);
+	copy_authentication(&heir, "hba_file", "pg_hba.conf");
+	copy_authentication(&heir, "ident_file", "pg_ident.conf");
+	for (int row = 0; row < PQntuples(primary->configuration); row++)
+	{
+		const char *name = differing_name(primary, row, editor);
+
+		if (name && !ctl_is_listed(name, of_cluster) && !simple_string_list_member(&heir.declined, name))
+			set_like_primary(setup->local, primary, editor, name);
+	}
+	return editor;
 }

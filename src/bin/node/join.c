@@ -3,8 +3,7 @@
  * join.c
  *		"pg_leaderctl join": makes a server a node of an existing cluster.
  *
- * commands.h describes the course; the first change is in set_up().  A second run tells by the
- * membership and the directories how far the first has come.
+ * commands.h describes the course.  plan() changes nothing, and the first change is in apply().
  *
  *-------------------------------------------------------------------------
  */
@@ -13,20 +12,28 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include "bin/node/access.h"
 #include "bin/node/address.h"
 #include "bin/node/commands.h"
 #include "bin/node/files.h"
 #include "bin/node/found_data.h"
+#include "bin/node/http_address.h"
 #include "bin/node/inherit.h"
 #include "bin/node/new_data.h"
 #include "bin/node/patroni.h"
+#include "bin/node/plan.h"
 #include "bin/node/primary.h"
+#include "bin/node/program.h"
 #include "bin/node/setup.h"
 #include "bin/node/steps.h"
-#include "fe_utils/string_utils.h"
+#include "bin/node/tls.h"
+#include "common/file_perm.h"
 
 /* In the node directory, while an adopted standby may have slots left: its primary_slot_name. */
 #define FORMER_SLOT_FILE	"former_slot"
+
+/* In the node directory, from the first change until the server runs as a node. */
+#define JOINING_FILE		"joining"
 
 #define NODES_QUERY \
 "SELECT n.*, p.reachable FROM pg_leader_nodes n JOIN pg_leader_peers p USING (node_id)"
@@ -43,8 +50,10 @@ typedef struct Join
 	CtlPrimary *primary;
 	const char *role;			/* the wanted one */
 	FoundData	data;
-	SimpleStringList tablespaces;
-	SimpleStringList mappings;	/* the user's, then those of stand-ins */
+	CtlNewData	new_data;
+	const PGresult *node;		/* its row of NODES_QUERY; none if it is new */
+	bool		keeps_state;	/* and so its vote */
+	int			udp_socket;		/* -1 while the server has the port */
 	PGconn	   *superuser;		/* at the local server; may be NULL */
 	bool		awaits_third;
 } Join;
@@ -52,7 +61,7 @@ typedef struct Join
 static bool
 needs_new_data(const Join *join)
 {
-	return join->data == DATA_NONE || join->data == DATA_EXPENDABLE;
+	return join->data == DATA_NONE || join->data == DATA_UNUSED || join->data == DATA_REPLACED;
 }
 
 static bool
@@ -97,6 +106,18 @@ is_running(const Join *join, const PGresult *node)
 	return false;
 }
 
+static const char *
+configured_state_directory(const CtlLocal *local)
+{
+	return ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", "pg_leader");
+}
+
+static bool
+is_configured_as_witness(const CtlLocal *local)
+{
+	return ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.witness", false);
+}
+
 /* The row of the node that the local server is configured as, if the cluster has it. */
 static PGresult *
 find_self(const Join *join)
@@ -112,6 +133,12 @@ find_self(const Join *join)
 		!ctl_file_exists(ctl_local_data_file(local, secret_file)))
 		return NULL;
 
+	/* Another cluster may list the same ID and address. */
+	if (ctl_found_state_judge(ctl_local_data_file(local, configured_state_directory(local)), join->primary,
+							  ctl_setup_configured_id(local)) == FOUND_OTHER_STATE ||
+		(!is_configured_as_witness(local) && !join->setup->options->replace_data && !ctl_found_data_is_same_database(local, join->primary)))
+		return NULL;
+
 	/* On one host, an ordinary clone of a node has all that. */
 	if (!ctl_local_is_running(local) && ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
 		!ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) && is_running(join, node))
@@ -119,7 +146,7 @@ find_self(const Join *join)
 	return ctl_address_is_local(host) || ctl_editor_get(ctl_local_editor(local), "pg_leader.listen_addresses", NULL) ? node : NULL;
 }
 
-/* A node that joins again loses its vote, and only a leader can give it back. */
+/* The node is down meanwhile.  If it loses its state, only a leader can give it a vote again. */
 static void
 check_majority_without(const Join *join, int node_id)
 {
@@ -130,7 +157,7 @@ check_majority_without(const Join *join, int node_id)
 									 psprintf("%d", node_id), NULL);
 
 	if (ctl_sql_is(others, "are_too_few"))
-		ctl_fail("Too few other nodes run, so the cluster would have no leader to admit it again.",
+		ctl_fail("Too few other nodes run, so the cluster would have no leader meanwhile.",
 				 "First start, replace or remove the nodes that are down.", "the primary needs this node");
 }
 
@@ -149,6 +176,7 @@ choose_node(Join *join, const PGresult *self)
 		pg_fatal("the cluster has no node %d", replaced_id);
 	if (self && !is_self)
 		pg_fatal("this server is node %d of the cluster already", ctl_sql_integer(self, "node_id"));
+	join->node = node;
 	setup->node_id = PQntuples(node) > 0 ? ctl_sql_integer(node, "node_id") : -1;
 	if (ctl_sql_is(node, "is_leader"))
 		pg_fatal("node %d at %s is the primary", setup->node_id, ctl_sql_text(node, "address"));
@@ -158,7 +186,7 @@ choose_node(Join *join, const PGresult *self)
 	if (is_self)
 		check_majority_without(join, setup->node_id);
 	join->role = setup->options->role ? setup->options->role : PQntuples(node) > 0 ? ctl_sql_text(node, "wanted_role") :
-		ctl_editor_get_boolean(ctl_local_editor(setup->local), "pg_leader.witness", false) ? "witness" : "voter";
+		is_configured_as_witness(setup->local) ? "witness" : "voter";
 	setup->is_witness = strcmp(join->role, "witness") == 0;
 }
 
@@ -178,55 +206,41 @@ check_local_server(Join *join, bool is_member)
 				 "this server is a node of another cluster");
 }
 
-/* For pg_basebackup, the first bare equals sign parts a mapping. */
-static char *
-escape_place(const char *place)
+/* Has the leader this node already, at this address and in this role? */
+static bool
+is_entered(const Join *join)
 {
-	char	   *escaped = pg_malloc0(2 * strlen(place) + 1);
-
-	for (char *end = escaped; *place != '\0'; place++)
-	{
-		if (*place == '=')
-			*end++ = '\\';
-		*end++ = *place;
-	}
-	return escaped;
+	return pg_strcasecmp(ctl_sql_text(join->node, "address"), ctl_address_join(join->setup->host, join->setup->udp_port)) == 0 &&
+		strcmp(ctl_sql_text(join->node, "wanted_role"), join->role) == 0;
 }
 
+/*
+ * A member keeps its state, whatever becomes of its data.  As after any clone, its server then
+ * marks the data with a bound, and votes by that (raft_mark_of_replaced()).
+ */
 static void
-check_tablespaces(Join *join)
+check_state(Join *join)
 {
-	const PGresult *rows = ctl_sql(join->primary->connection,
-								   "SELECT path FROM pg_tablespace, pg_tablespace_location(oid) AS path WHERE path LIKE '/%'", NULL);
+	CtlSetup   *setup = join->setup;
+	const CtlLocal *local = setup->local;
+	const char *directory = ctl_setup_configured_id(local) >= 0 ? configured_state_directory(local) : setup->state_directory;
 
-	for (const SimpleStringListCell *cell = join->setup->options->tablespace_mappings.head; cell; cell = cell->next)
-		simple_string_list_append(&join->mappings, cell->val);
-	for (int row = 0; row < PQntuples(rows); row++)
-	{
-		const char *path = PQgetvalue(rows, row, 0);
-		const char *directory = path;
-		const char *stand_in = strstr(path, "/" TABLESPACE_STAND_INS "/");
-		const char *prefix = psprintf("%s=", directory);
+	join->keeps_state = is_entered(join) &&
+		ctl_found_state_judge(ctl_local_data_file(local, directory), join->primary, setup->node_id) == FOUND_OWN_STATE;
+	if (join->keeps_state || join->data == DATA_NODE)
+		setup->state_directory = directory;
+}
 
-		for (const SimpleStringListCell *cell = join->setup->options->tablespace_mappings.head; cell; cell = cell->next)
-		{
-			if (strncmp(cell->val, prefix, strlen(prefix)) == 0)
-				directory = cell->val + strlen(prefix);
-		}
-
-		/*
-		 * The source's stand-in is part of its data directory, so this node
-		 * gets its own.
-		 */
-		if (stand_in && directory == path)
-		{
-			directory = ctl_local_data_file(join->setup->local, stand_in + 1);
-			simple_string_list_append(&join->mappings, psprintf("%s=%s", escape_place(path), escape_place(directory)));
-		}
-		else
-			ctl_new_data_check_tablespace(join->setup->local, directory);
-		simple_string_list_append(&join->tablespaces, directory);
-	}
+/* The primary's logical slots would wait for that slot for ever. */
+static void
+check_former_slot(const Join *join, const char *name)
+{
+	if (PQntuples(ctl_sql(join->primary->connection,
+						  "SELECT FROM regexp_split_to_table(current_setting('synchronized_standby_slots', true), '[ ,\"]+') AS name"
+						  " WHERE lower(name) = $1 AND name <> ''", name, NULL)) > 0)
+		ctl_fail("A node uses no slot.  Logical decoding waits for a majority of the nodes instead.",
+				 "Take the slot out of that setting, and reload.",
+				 "synchronized_standby_slots of the primary names replication slot \"%s\" of this standby", name);
 }
 
 static void
@@ -238,15 +252,10 @@ check_data(Join *join, bool is_member)
 	if (ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
 		ctl_local_find_programs(local, local->version);
 	join->data = ctl_found_data_judge(join->setup, join->primary, is_member);
-	join->setup->keeps_state_directory = join->data == DATA_NODE;
 	if (local->cluster && local->version != version)
 		pg_fatal("cluster %s is of another major version than the primary, which runs PostgreSQL %d", local->cluster, version);
 	if (join->data != DATA_NODE)
 		ctl_local_find_programs(local, version);
-	if (join->data == DATA_EXPENDABLE)
-		ctl_new_data_set_aside(local, true);
-	if (needs_new_data(join) && is_clone(join))
-		check_tablespaces(join);
 }
 
 static int64
@@ -286,173 +295,233 @@ check_receiving(const CtlPrimary *primary, const CtlSetup *setup, int fd)
 }
 
 /* ----------
- * Changes
+ * The plan
  * ----------
  */
 
-static CtlEditor *
-plan_settings(const Join *join)
-{
-	const CtlSetup *setup = join->setup;
-	CtlEditor  *editor = ctl_local_editor(setup->local);
-	const char *workers = ctl_primary_get(join->primary, "setting", "max_worker_processes");
-
-	if (join->superuser && join->data == DATA_STANDBY)
-		ctl_setup_keep_command_line(editor, join->superuser);
-	if (is_clone(join))
-		ctl_inherit_server_settings(join->primary, editor);
-	ctl_inherit_cluster_settings(join->primary, editor);
-	ctl_patroni_configure(setup->local, editor);
-	ctl_setup_configure(setup, editor);
-	if (workers && !setup->is_witness && ctl_editor_get_integer(editor, "max_worker_processes", 0) < strtol(workers, NULL, 10))
-		ctl_editor_set(editor, "max_worker_processes", workers);
-	ctl_editor_show(editor);
-	return editor;
-}
-
-static void
-tell_plan(const Join *join)
+/* Returns the future pg_control.  "keeps_configuration" concerns data that is replaced. */
+static const char *
+plan_new_data(Join *join, bool keeps_configuration)
 {
 	const CtlSetup *setup = join->setup;
 	const CtlLocal *local = setup->local;
+	CtlNewData *data = &join->new_data;
 
-	if (join->data == DATA_EXPENDABLE)
-		ctl_say("would rename \"%s\"", local->data_directory);
-	ctl_say("would %s \"%s\"", !needs_new_data(join) ? "keep the data in" : setup->is_witness ?
-			"create an empty database in" : "clone the primary into", local->data_directory);
-	(void) plan_settings(join);
-	if (is_clone(join))
-		ctl_inherit_files(join->primary, local, true);
-	else
-		(void) ctl_setup_admit_role(local, setup->file, true);
-	ctl_patroni_start_at_boot(local, true);
-	ctl_say("nothing was changed; without --dry-run, the server would join at %s as a %s",
-			ctl_address_join(setup->host, setup->udp_port), join->role);
+	/* A host that was in use has chosen its modes. */
+	if (is_clone(join) && join->data != DATA_REPLACED &&
+		strtol(ctl_primary_show(join->primary, "data_directory_mode"), NULL, 8) == PG_DIR_MODE_GROUP)
+		SetDataDirectoryCreatePerm(PG_DIR_MODE_GROUP);
+	data->local = local;
+	if (join->data != DATA_NONE)
+	{
+		data->former = ctl_former_data_plan(local, join->keeps_state ? ctl_local_data_file(local, setup->state_directory) : NULL);
+		ctl_say_detail("rename \"%s\" to \"%s\"", local->data_directory, ctl_former_data_path(data->former));
+		ctl_new_data_plan_host_files(data, keeps_configuration, ctl_setup_tls(setup));
+	}
+	if (setup->is_witness)
+		return ctl_new_data_plan_initdb(data);
+	data->of_source = ctl_inherit_files_of_source(local, join->primary);
+	return ctl_new_data_plan_clone(data, setup->options, join->primary);
 }
 
 static void
-warn_if_unfinished(const Join *join)
+plan_settings(const Join *join, bool inherits_all)
 {
-	int			node_id = join->setup->node_id;
+	const CtlSetup *setup = join->setup;
+	CtlEditor  *editor = inherits_all ? ctl_inherit_configuration(setup, join->primary) : ctl_local_editor(setup->local);
+	const char *workers = ctl_primary_get(join->primary, "setting", "max_worker_processes");
 
-	ctl_steps_set_unfinished(psprintf("Node %d stays in the membership, and the primary keeps WAL for it.\n"
-									  "Run the command again, or remove the node with \"pg_leaderctl remove %d\" on the primary.\n",
-									  node_id, node_id));
+	if (join->data != DATA_UNUSED && !inherits_all)
+		ctl_setup_keep_command_line(setup->local, editor, join->superuser);
+	ctl_inherit_cluster_settings(setup, join->primary, editor);
+	ctl_patroni_configure(setup->local, editor);
+	ctl_setup_configure(setup, editor);
+	if (workers && !setup->is_witness && !ctl_setup_given(setup, "max_worker_processes") &&
+		ctl_editor_get_integer(editor, "max_worker_processes", 0) < strtol(workers, NULL, 10))
+		ctl_editor_set(editor, "max_worker_processes", workers);
+	ctl_editor_save(editor);
+}
+
+static void
+plan_adoption(const Join *join)
+{
+	const CtlLocal *local = join->setup->local;
+	const char *slot = ctl_editor_get(ctl_local_editor(local), "primary_slot_name", "");
+
+	check_former_slot(join, slot);
+	if (!ctl_file_exists(ctl_local_node_file(local, FORMER_SLOT_FILE)))
+		ctl_plan_write(ctl_local_node_file(local, FORMER_SLOT_FILE), slot);
+}
+
+/* The configuration of data from elsewhere describes another server. */
+static bool
+has_own_configuration(const Join *join)
+{
+	const CtlLocal *local = join->setup->local;
+
+	if (is_configured_as_witness(local) != join->setup->is_witness)
+		return false;
+	return join->data == DATA_UNUSED || join->keeps_state ||
+		(local->configured_node_directory && ctl_found_data_is_same_database(local, join->primary));
+}
+
+static void
+plan(Join *join, const PGresult *self)
+{
+	CtlSetup   *setup = join->setup;
+	const CtlLocal *local = setup->local;
+	bool		holds_port = ctl_local_is_running(local) && ctl_setup_configured_port(local) == setup->udp_port;
+	const char *control = NULL;
+	bool		is_own;
+
+	choose_node(join, self);
+	ctl_http_choose_address(setup, join->primary);
+	check_data(join, self != NULL);
+	check_state(join);
+	join->udp_socket = holds_port ? -1 : ctl_address_bind(setup->host, setup->udp_port, true);
+	if (!holds_port)
+		check_sending(join->primary, setup, join->udp_socket);
+
+	/* The leader has the last word on a new ID. */
+	if (setup->node_id < 0)
+		setup->node_id = ctl_sql_integer(ctl_sql(join->primary->connection, "SELECT least(max(node_id) + 1, 127) AS id FROM pg_leader_nodes", NULL), "id");
+	is_own = has_own_configuration(join);
+	ctl_plan_write(ctl_local_node_file(local, JOINING_FILE), "");
+	ctl_setup_plan_secrets(setup);
+	if (!needs_new_data(join) || setup->is_witness)
+		ctl_new_data_check_places(local, setup->options);
+	if (needs_new_data(join))
+		control = plan_new_data(join, is_own);
+	if (join->data == DATA_STANDBY)
+		plan_adoption(join);
+	if (join->data == DATA_STANDBY || (join->data == DATA_FRESH && is_clone(join)))
+		ctl_plan_write(ctl_local_data_file(local, JOIN_VERIFIED_FILE), "");
+
+	/* A member's configuration stays as it is, as in any other clone. */
+	plan_settings(join, is_clone(join) && !(self && is_own && join->keeps_state));
+	ctl_patroni_start_at_boot(local);
+	ctl_setup_verify(setup, control);
+}
+
+/* ----------
+ * The changes
+ * ----------
+ */
+
+static char *
+describe_membership(int node_id)
+{
+	return psprintf("Node %d stays in the membership, and the primary keeps WAL for it.\n"
+					"Run the command again, or remove the node with \"pg_leaderctl remove %d\" on the primary.\n",
+					node_id, node_id);
+}
+
+static PGresult *
+alter_node(const Join *join, const char *address, const char *role, bool may_fail)
+{
+	return (may_fail ? ctl_sql_try : ctl_sql) (join->primary->connection, "SELECT pg_leader_alter_node($1::integer, $2::text, $3::text)",
+											   psprintf("%d", join->setup->node_id), address, role, NULL);
+}
+
+/* The primary may be gone, which must not keep this server from running as before. */
+static void
+leave_membership(void *argument)
+{
+	const Join *join = argument;
+
+	if (PQntuples(join->node) > 0 ?
+		!alter_node(join, ctl_sql_text(join->node, "address"), ctl_sql_text(join->node, "wanted_role"), true) :
+		!ctl_sql_try(join->primary->connection, "SELECT pg_leader_remove_node($1::integer)", psprintf("%d", join->setup->node_id), NULL))
+		fputs(describe_membership(join->setup->node_id), stderr);
 }
 
 static void
 enter_membership(Join *join)
 {
 	CtlSetup   *setup = join->setup;
-	PGconn	   *primary = join->primary->connection;
 	const char *address = ctl_address_join(setup->host, setup->udp_port);
+	CtlEditor  *editor = ctl_local_editor(setup->local);
 
-	if (setup->node_id >= 0)
-		ctl_sql(primary, "SELECT pg_leader_alter_node($1::integer, $2::text, $3::text)",
-				psprintf("%d", setup->node_id), address, join->role, NULL);
-	else
+	if (PQntuples(join->node) == 0)
 	{
 		ctl_steps_set_unfinished("If \"pg_leaderctl nodes\" shows this node, the primary keeps WAL for it until it joins or is removed.\n");
-		setup->node_id = ctl_sql_integer(ctl_sql(primary, "SELECT pg_leader_add_node($1::text, $2::text) AS node_id",
+		setup->node_id = ctl_sql_integer(ctl_sql(join->primary->connection, "SELECT pg_leader_add_node($1::text, $2::text) AS node_id",
 												 address, join->role, NULL), "node_id");
+		ctl_editor_set(editor, "pg_leader.node_id", psprintf("%d", setup->node_id));
+		ctl_editor_save(editor);
 	}
-	warn_if_unfinished(join);
+	else if (!is_entered(join))
+		(void) alter_node(join, address, join->role, false);
+	if (!is_entered(join))
+		ctl_steps_on_failure(leave_membership, join);
+	ctl_steps_set_unfinished(describe_membership(setup->node_id));
 	ctl_say("this server is node %d, at %s", setup->node_id, address);
 }
 
-/* For pg_basebackup; without the password. */
-static char *
-make_conninfo(const CtlPrimary *primary, const CtlLocal *local)
-{
-	PQExpBuffer text = createPQExpBuffer();
-
-	appendPQExpBuffer(text, "user=" NODE_ROLE " port=%d connect_timeout=10 keepalives_idle=5 keepalives_interval=2"
-					  " tcp_user_timeout=20000 host=", primary->port);
-	appendConnStrVal(text, primary->host);
-	appendPQExpBufferStr(text, " passfile=");
-	appendConnStrVal(text, ctl_local_node_file(local, NODE_PASSWORD_FILE));
-	return text->data;
-}
-
 static void
-make_data(const Join *join)
+make_data(Join *join)
 {
 	const CtlSetup *setup = join->setup;
-	const char **of_role;
-	const char **statements;
-	int			count = 0;
+	SimpleStringList statements = {0};
 
 	if (!setup->is_witness)
 	{
-		ctl_say("cloning server %s into \"%s\"", join->primary->name, setup->local->data_directory);
-		ctl_new_data_clone(setup->local, make_conninfo(join->primary, setup->local),
-						   &join->mappings, &join->tablespaces);
+		ctl_new_data_clone(&join->new_data, join->primary, ctl_setup_tls(setup));
 		return;
 	}
 
 	/* Once it runs, a witness refuses writes. */
-	of_role = ctl_setup_role_statements(join->primary->connection, setup->file->password);
-	while (of_role[count])
-		count++;
-	statements = pg_malloc0((count + 2) * sizeof(char *));
-	statements[0] = "CREATE EXTENSION pg_leader";
-	memcpy(statements + 1, of_role, count * sizeof(char *));
-	ctl_new_data_initdb(setup->local, statements);
+	simple_string_list_append(&statements, "CREATE EXTENSION pg_leader");
+	for (const char **statement = ctl_access_role_statements(join->primary->connection, setup->file->password); *statement; statement++)
+		simple_string_list_append(&statements, *statement);
+	ctl_new_data_initdb(&join->new_data, ctl_program_arguments(&statements));
 }
 
-/* The server goes on until the last moment, unless it holds the UDP port. */
 static void
-set_up(Join *join)
+release_port(void *argument)
+{
+	Join	   *join = argument;
+
+	if (join->udp_socket >= 0)
+		close(join->udp_socket);
+	join->udp_socket = -1;
+}
+
+/* A standby that is adopted goes on until the last moment. */
+static void
+apply(Join *join)
 {
 	CtlSetup   *setup = join->setup;
 	CtlLocal   *local = setup->local;
-	bool		holds_port = ctl_local_is_running(local) && ctl_setup_configured_port(local) == setup->udp_port;
-	int			fd = holds_port ? -1 : ctl_address_bind(setup->host, setup->udp_port, true);
-	CtlEditor  *editor;
 
-	if (!holds_port)
-		check_sending(join->primary, setup, fd);
-	if (setup->ctl->dry_run)
-	{
-		tell_plan(join);
-		exit(CTL_YES);
-	}
-
-	/* Up to here, nothing was changed. */
-	ctl_local_lock(local);
-	if (holds_port || join->data == DATA_NODE)
-	{
-		join->superuser = NULL;
+	ctl_local_begin_changes(local, "join");
+	ctl_local_restore_on_failure(local);
+	ctl_steps_on_failure(release_port, join);
+	if (join->udp_socket < 0 || join->data != DATA_STANDBY)
 		ctl_local_stop(local);
-	}
-	if (holds_port)
+	if (join->udp_socket < 0)
 	{
-		fd = ctl_address_bind(setup->host, setup->udp_port, true);
-		check_sending(join->primary, setup, fd);
+		join->udp_socket = ctl_address_bind(setup->host, setup->udp_port, true);
+		if (!join->keeps_state)
+			check_sending(join->primary, setup, join->udp_socket);
 	}
-	ctl_setup_forget_cluster(setup);
+	ctl_plan_apply(local->node_directory);
+	ctl_file_remove(ctl_local_node_file(local, CREATING_FILE));
+	if (!join->keeps_state)
+		ctl_setup_forget_cluster(setup);
 	enter_membership(join);
-	check_receiving(join->primary, setup, fd);
-	close(fd);
-
-	ctl_patroni_start_at_boot(local, false);
-	ctl_setup_write_secrets(setup);
-	if (join->data == DATA_EXPENDABLE)
-	{
-		ctl_local_stop(local);
-		ctl_new_data_set_aside(local, false);
-	}
+	if (!join->keeps_state)
+		check_receiving(join->primary, setup, join->udp_socket);
+	release_port(join);
 	if (needs_new_data(join))
 		make_data(join);
-	if (join->data == DATA_STANDBY && !ctl_file_exists(ctl_local_node_file(local, FORMER_SLOT_FILE)))
-		ctl_file_write(ctl_local_node_file(local, FORMER_SLOT_FILE), ctl_editor_get(ctl_local_editor(local), "primary_slot_name", ""));
-	if (join->data == DATA_STANDBY || is_clone(join))
-		ctl_file_write(ctl_local_data_file(local, JOIN_VERIFIED_FILE), "");
-	if (is_clone(join))
-		ctl_inherit_files(join->primary, local, false);
-	editor = plan_settings(join);
-	(void) ctl_editor_save(editor);
-	ctl_new_data_end(local);
+	ctl_plan_apply(NULL);
+
+	/* A node that has run with a new state must never return to its former one. */
+	if (join->data == DATA_NODE)
+		ctl_steps_keep();
+	ctl_setup_restart(setup);
+	PQfinish(ctl_setup_await_node(setup, true));
 }
 
 /* ----------
@@ -496,7 +565,7 @@ drop_former_slots(const Join *join, PGconn *connection)
 
 	if (!name)
 		return;
-	ctl_patroni_drop_slots(local, connection, false);
+	ctl_patroni_drop_slots(connection, ctl_patroni_find_slots(local, connection));
 	dropped = ctl_sql_try(join->primary->connection, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
 						  " WHERE slot_name = $1 AND slot_type = 'physical' AND NOT temporary", name, NULL);
 	if (dropped && PQntuples(dropped) > 0)
@@ -504,6 +573,81 @@ drop_former_slots(const Join *join, PGconn *connection)
 	else if (name[0] != '\0')
 		pg_log_warning("replication slot \"%s\" was not dropped, and retains WAL on the server that has it", name);
 	ctl_file_remove(path);
+}
+
+/* ----------
+ * The command
+ * ----------
+ */
+
+/* TLS may have been turned on since the join file was written.  Then nothing counts that was learned without it. */
+static void
+find_primary(Join *join)
+{
+	CtlSetup   *setup = join->setup;
+	const char *of_primary;
+	const char *tried;
+
+	ctl_setup_choose_tls(setup, setup->file->tls);
+	tried = setup->file->tls;
+	join->primary = ctl_primary_find_for_join(setup->ctl, setup->file, ctl_setup_tls(setup));
+	of_primary = ctl_primary_get(join->primary, "setting", "primary_conninfo");
+	ctl_setup_choose_tls(setup, ctl_tls_merge(of_primary ? of_primary : "", tried));
+	if (strcmp(tried, setup->file->tls) != 0)
+	{
+		CtlJoinFile direct = *setup->file;
+
+		direct.servers.head = direct.servers.tail = NULL;
+		simple_string_list_append(&direct.servers, join->primary->name);
+		PQfinish(join->primary->connection);
+		join->primary = ctl_primary_find_for_join(setup->ctl, &direct, ctl_setup_tls(setup));
+	}
+	ctl_say("the primary is %s", join->primary->name);
+	simple_string_list_append(&setup->file->servers, join->primary->name);
+}
+
+static bool
+is_unfinished(const CtlLocal *local)
+{
+	return ctl_new_data_is_fresh(local) || ctl_file_exists(ctl_local_node_file(local, JOINING_FILE)) ||
+		ctl_file_exists(ctl_local_data_file(local, JOIN_VERIFIED_FILE));
+}
+
+/* After an interruption, the server may have been started, and have become a node that others count on. */
+static bool
+is_set_up(const Join *join, const PGresult *self)
+{
+	const CtlSetup *setup = join->setup;
+
+	return self && (!setup->options->replace_data || ctl_new_data_is_fresh(setup->local)) &&
+		strcmp(ctl_sql_text(self, "address"), ctl_address_join(setup->host, setup->udp_port)) == 0 &&
+		(setup->options->replaced_id < 0 || setup->options->replaced_id == ctl_sql_integer(self, "node_id")) &&
+		(!is_unfinished(setup->local) || (ctl_local_is_running(setup->local) && is_running(join, self)));
+}
+
+static void
+plan_update(Join *join, const PGresult *self)
+{
+	CtlSetup   *setup = join->setup;
+	CtlLocal   *local = setup->local;
+
+	setup->node_id = ctl_sql_integer(self, "node_id");
+	setup->is_witness = is_configured_as_witness(local);
+	setup->state_directory = configured_state_directory(local);
+	join->role = ctl_sql_text(self, "wanted_role");
+	if (setup->options->role && strcmp(setup->options->role, join->role) != 0)
+		ctl_fail(NULL, "Use \"pg_leaderctl alter\" to change its role.", "this server is node %d already, as a %s", setup->node_id, join->role);
+	ctl_say("this server is node %d already", setup->node_id);
+	ctl_local_find_programs(local, local->version);
+	ctl_new_data_check_places(local, setup->options);
+	ctl_http_choose_address(setup, NULL);
+	ctl_setup_update(setup);
+	if (is_unfinished(local))
+	{
+		plan_settings(join, false);
+		ctl_patroni_start_at_boot(local);
+	}
+	ctl_setup_verify(setup, NULL);
 }
 
 CtlExit
@@ -515,63 +659,46 @@ ctl_commands_join(Ctl *ctl)
 	CtlLocal   *local = setup->local;
 	Join		join = {.setup = setup};
 	const PGresult *self;
-	bool		is_set_up;
 	PGconn	   *connection;
 
 	setup->file = file;
+	if (setup->options->networks.head)
+		file->networks = setup->options->networks;
 	ctl_setup_check_cluster_name(setup, file->cluster_name);
-	join.primary = ctl_primary_find_for_join(ctl, file);
-	ctl_say("the primary is %s", join.primary->name);
-	simple_string_list_append(&file->servers, join.primary->name);
-	if (!ctl->dry_run)
-		ctl_new_data_resume(local);
-	if (local->version == 0)
-		local->version = PQserverVersion(join.primary->connection) / 10000;
-
+	find_primary(&join);
 	self = find_self(&join);
 	ctl_setup_choose_address(setup, self ? ctl_sql_text(self, "address") : ctl_address_of_socket(PQsocket(join.primary->connection)));
-	is_set_up = self && !ctl_new_data_is_fresh(local) && !setup->options->replace_data &&
-		strcmp(ctl_sql_text(self, "address"), ctl_address_join(setup->host, setup->udp_port)) == 0 &&
-		(setup->options->replaced_id < 0 || setup->options->replaced_id == ctl_sql_integer(self, "node_id"));
 	check_local_server(&join, self != NULL);
-	if (is_set_up)
+	if (is_set_up(&join, self))
+		plan_update(&join, self);
+	else
+		plan(&join, self);
+	ctl_setup_check_networks(setup, join.primary->connection);
+	PQfinish(join.superuser);
+	if (ctl->dry_run)
 	{
-		setup->node_id = ctl_sql_integer(self, "node_id");
-		setup->is_witness = ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.witness", false);
-		setup->pg_port = ctl_editor_get_integer(ctl_local_editor(local), "port", ctl_local_port(local));
-		ctl_setup_choose_http(setup, NULL);
-		join.role = ctl_sql_text(self, "wanted_role");
-		if (setup->options->role && strcmp(setup->options->role, join.role) != 0)
-			ctl_fail(NULL, "Use \"pg_leaderctl alter\" to change its role.", "this server is node %d already, as a %s", setup->node_id, join.role);
-		ctl_say("this server is node %d already", setup->node_id);
-		if (ctl->dry_run)
-			return CTL_YES;
-		ctl_local_find_programs(local, local->version);
-		ctl_local_lock(local);
-		ctl_setup_write_secrets(setup);
-		ctl_setup_update_settings(setup);
-		if (!ctl_sql_is(self, "reachable"))
-			warn_if_unfinished(&join);
+		ctl_say("nothing was changed; without --dry-run, the server would %s",
+				setup->is_update ? "reload its configuration" :
+				psprintf("join at %s as a %s, with %s", ctl_address_join(setup->host, setup->udp_port), join.role,
+						 !needs_new_data(&join) ? "its own data" : setup->is_witness ? "an empty database" : "a clone of the primary"));
+		return CTL_YES;
+	}
+
+	if (setup->is_update)
+	{
+		ctl_local_begin_changes(local, "join");
+		ctl_setup_apply_update(setup);
+		ctl_local_start(local);
 	}
 	else
-	{
-		choose_node(&join, self);
-		ctl_setup_choose_http(setup, join.primary);
-		check_data(&join, self != NULL);
-		set_up(&join);
-	}
-	PQfinish(join.superuser);
+		apply(&join);
+	ctl_steps_keep();
+	ctl_new_data_end(local);
+	ctl_file_remove(ctl_local_node_file(local, JOINING_FILE));
 
-	(void) ctl_setup_admit_role(local, file, false);
-	ctl_local_check_files(local);
-	if (ctl_file_exists(ctl_local_data_file(local, JOIN_VERIFIED_FILE)))
-		ctl_local_stop(local);
-	if (ctl_local_is_running(local))
-		ctl_local_reload(local);
-	ctl_local_start(local);
 	connection = ctl_setup_await(setup, true, psprintf("become a %s", join.role), has_role, &join);
-	ctl_steps_set_unfinished(NULL);
 	drop_former_slots(&join, connection);
+	ctl_setup_end(setup, connection);
 	if (join.awaits_third)
 		ctl_say("node %d has joined, and becomes a %s when a third node has joined; until then there is no failover",
 				setup->node_id, join.role);

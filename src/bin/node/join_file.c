@@ -13,10 +13,11 @@
 #include "bin/node/steps.h"
 #include "common/hashfn.h"
 #include "common/secret_format.h"
-#include "common/string.h"
+#include "libpq-fe.h"
 #include "pqexpbuffer.h"
 
 #define HEX_DIGITS	"0123456789abcdef"
+#define BYTE_ORDER_MARK	"\xEF\xBB\xBF"
 
 char *
 ctl_hex_encode(const char *bytes, size_t length)
@@ -68,6 +69,15 @@ take_value(CtlJoinFile *file, const char *key, const char *value)
 		file->cluster_name = value;
 	else if (strcmp(key, "password") == 0)
 		file->password = value;
+	else if (strcmp(key, "tls") == 0)
+	{
+		PQconninfoOption *options = PQconninfoParse(value, NULL);
+		bool		is_valid = options != NULL;
+
+		PQconninfoFree(options);
+		file->tls = value;
+		return is_valid;
+	}
 	else if (strcmp(key, "secret") == 0)
 	{
 		pg_free(unconstify(char *, file->secret));
@@ -90,20 +100,31 @@ take_value(CtlJoinFile *file, const char *key, const char *value)
 	return true;
 }
 
+/* Editors, mail and terminals add blanks. */
+static char *
+trim(char *text)
+{
+	size_t		length = strlen(text);
+
+	while (length > 0 && strchr(" \t\r", text[length - 1]))
+		text[--length] = '\0';
+	return text + strspn(text, " \t");
+}
+
 bool
 ctl_join_file_parse(char *text, CtlJoinFile *file)
 {
-	char	   *rest = text;
+	char	   *rest = strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0 ? text + strlen(BYTE_ORDER_MARK) : text;
 	bool		has_format = false;
 	bool		is_valid = true;
 
 	while (rest)
 	{
 		char	   *value = strsep(&rest, "\n");
-		const char *key;
+		const char *key = trim(strsep(&value, "="));
 
-		pg_strip_crlf(value);
-		key = strsep(&value, "=");
+		if (value)
+			value = trim(value);
 		has_format |= value && strcmp(key, "format") == 0 && strcmp(value, "1") == 0;
 		is_valid &= !value || take_value(file, key, value);
 	}
@@ -115,7 +136,7 @@ CtlJoinFile *
 ctl_join_file_read(const char *path)
 {
 	CtlJoinFile *file = pg_malloc0(sizeof(CtlJoinFile));
-	char	   *text = ctl_file_read(strcmp(path, "-") == 0 ? NULL : path, NULL);
+	char	   *text = ctl_file_read_input(path);
 
 	if (!text)
 		pg_fatal("join file \"%s\" does not exist", path);
@@ -125,8 +146,8 @@ ctl_join_file_read(const char *path)
 	return file;
 }
 
-void
-ctl_join_file_write(const CtlJoinFile *file, const char *path)
+char *
+ctl_join_file_format(const CtlJoinFile *file)
 {
 	PQExpBuffer text = createPQExpBuffer();
 
@@ -138,7 +159,9 @@ ctl_join_file_write(const CtlJoinFile *file, const char *path)
 		appendPQExpBuffer(text, "allow=%s\n", cell->val);
 	for (const SimpleStringListCell *cell = file->servers.head; cell; cell = cell->next)
 		appendPQExpBuffer(text, "server=%s\n", cell->val);
-	ctl_file_write(path, text->data);
+	if (file->tls && file->tls[0] != '\0')
+		appendPQExpBuffer(text, "tls=%s\n", file->tls);
+	return text->data;
 }
 
 bool
@@ -150,7 +173,10 @@ ctl_join_file_is_refusal(const char *error)
 void
 ctl_join_file_fail_login(const char *server, const char *error)
 {
-	if (strstr(error, "pg_hba.conf"))
+	if (strstr(error, "certificate") || strstr(error, "SSL error") || strstr(error, "SSL was required"))
+		ctl_fail(error, "Options --sslrootcert, --sslcert and --sslkey name the files of this host.",
+				 "could not establish TLS with server %s", server);
+	if (strstr(error, "pg_hba.conf") && !strstr(error, "password authentication"))
 		ctl_fail(error, "Add a line \"host replication,postgres " NODE_ROLE " ADDRESS scram-sha-256\" on every node, and reload.",
 				 "pg_hba.conf of server %s does not admit this host", server);
 	if (strstr(error, "password"))

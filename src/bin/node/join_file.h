@@ -5,7 +5,7 @@
  *
  * It has a line "key=value" for each of: format (1), cluster_name, secret (the contents
  * of the secret file, in hexadecimal), password, and any number of allow and server
- * (HOST:PORT).  Other keys are ignored.
+ * (HOST:PORT).  It may have tls, a connection string (tls.h).  Other keys are ignored.
  *
  *-------------------------------------------------------------------------
  */
@@ -23,6 +23,7 @@ typedef struct CtlJoinFile
 	const char *secret;
 	size_t		secret_length;
 	const char *password;
+	const char *tls;			/* may be NULL */
 	SimpleStringList networks;	/* for pg_hba.conf; none: all */
 	SimpleStringList servers;
 } CtlJoinFile;
@@ -32,7 +33,7 @@ extern bool ctl_join_file_parse(char *text, CtlJoinFile *file);
 
 /* "-" is the standard input. */
 extern CtlJoinFile *ctl_join_file_read(const char *path);
-extern void ctl_join_file_write(const CtlJoinFile *file, const char *path);
+extern char *ctl_join_file_format(const CtlJoinFile *file);
 
 /* Of the secret, as pg_leader_get_configuration() computes it. */
 extern char *ctl_join_file_checksum(const CtlJoinFile *file);

@@ -7,8 +7,9 @@
  * order does not matter.  A server leaves as the primary only if it holds the lease as the
  * only voter, and then shuts down as the primary.  Any other gets standby.signal first.
  *
- * The point of no return is the write that takes pg_leader out of the configuration.  Before
- * it, another run starts from the beginning, and trusts nothing that this one has found.
+ * One write takes pg_leader out of the configuration.  If a run is interrupted before that,
+ * another starts from the beginning, and trusts nothing that this one has found.  The node's
+ * state is removed last, so a failure can be undone until the server runs without pg_leader.
  *
  *-------------------------------------------------------------------------
  */
@@ -23,15 +24,18 @@
 #include "bin/node/commands.h"
 #include "bin/node/files.h"
 #include "bin/node/held_wal.h"
+#include "bin/node/plan.h"
 #include "bin/node/primary.h"
 #include "bin/node/setup.h"
 #include "bin/node/sql.h"
 #include "bin/node/steps.h"
+#include "bin/node/trial.h"
+#include "bin/node/unit.h"
 #include "common/timeline_history.h"
 
 /* Those that are down come first, as each change needs a majority of the rest. */
 #define OTHERS_QUERY \
-"SELECT node_id, reachable FROM pg_leader_nodes AS n JOIN pg_leader_peers AS p USING (node_id)" \
+"SELECT node_id, reachable, wanted_role FROM pg_leader_nodes AS n JOIN pg_leader_peers AS p USING (node_id)" \
 " WHERE NOT n.is_self AND wanted_role <> 'replica' ORDER BY reachable, n.role = 'voter', node_id"
 
 /* A setting, so that it is written together with the libraries.  Its value is one of these. */
@@ -39,6 +43,10 @@
 #define AS_PRIMARY		"primary"
 #define AS_STANDBY		"standby"
 #define AS_WITNESS		"witness"
+
+/* Likewise, as the settings of pg_leader go before its state. */
+#define FORMER_STATE	"pg_leaderctl.state_directory"
+#define FORMER_NODE		"pg_leaderctl.node_directory"
 
 /* What is not replayed may be part of a record, before which the primary's timeline forks. */
 #define STATUS_QUERY	"SELECT server_state, node_role, leader_id, timeline," \
@@ -51,8 +59,12 @@ typedef struct Leave
 	const Ctl  *ctl;
 	CtlLocal   *local;
 	const char *role;
-	bool		is_set_up_by_hand;
 	CtlPrimary *primary;		/* of a standby */
+	CtlEditor  *editor;
+
+	/* If failover is yet to be ended: the leader's pg_leader_status, and its OTHERS_QUERY. */
+	const PGresult *cluster;
+	const PGresult *others;
 } Leave;
 
 static bool
@@ -96,13 +108,11 @@ may_end_failover(PGconn *leader)
 								 NULL)) > 0;
 }
 
-/*
- * Makes all other nodes replicas, or in a dry run tells which.  That ends failover, so it
- * needs --yes.  Fails unless it is done.
- */
+/* All other nodes are to become replicas.  That ends failover, so it needs --yes. */
 static void
-end_failover(const Ctl *ctl, PGconn *leader)
+plan_end_of_failover(Leave *leave, PGconn *leader)
 {
+	const Ctl  *ctl = leave->ctl;
 	const PGresult *status = ctl_sql(leader, "SELECT * FROM pg_leader_status", NULL);
 	const PGresult *others = ctl_sql(leader, OTHERS_QUERY, NULL);
 
@@ -117,11 +127,48 @@ end_failover(const Ctl *ctl, PGconn *leader)
 		ctl_fail(psprintf("Node %s stays the primary, and its commits no longer wait for a standby.", ctl_sql_text(status, "node_id")),
 				 "Add --yes.  To take out only one node, run \"pg_leaderctl remove\" first.",
 				 "leaving ends automatic failover for the whole cluster");
-	ctl_say("%s failover: node %s stays the primary, and all other nodes become replicas",
-			ctl->dry_run ? "would end" : "ending", ctl_sql_text(status, "node_id"));
-	if (ctl->dry_run)
-		return;
+	leave->cluster = status;
+	leave->others = others;
+}
 
+static PGconn *
+connect_to_leader(const Leave *leave)
+{
+	CtlSetup	setup = {.ctl = leave->ctl,.local = leave->local};
+	PGconn	   *leader = leave->primary ? ctl_primary_connect(leave->local, leave->primary) :
+	ctl_setup_await(&setup, false, "accept writes", ctl_setup_takes_writes, NULL);
+
+	if (!leader)
+		pg_fatal("could not connect to the primary, %s", leave->primary->name);
+	return leader;
+}
+
+static void
+restore_failover(void *argument)
+{
+	const Leave *leave = argument;
+	PGconn	   *leader = connect_to_leader(leave);
+
+	ctl_say("giving the other nodes their roles back");
+	for (int row = PQntuples(leave->others) - 1; row >= 0; row--)
+		ctl_sql(leader, "SELECT pg_leader_alter_node($1::integer, NULL::text, $2::text)",
+				PQgetvalue(leave->others, row, 0), PQgetvalue(leave->others, row, 2), NULL);
+	for (int64 end_us = ctl_primary_deadline(leave->ctl); ctl_sql_integer(leave->cluster, "min_copies") > 1; ctl_steps_pause())
+	{
+		if ((ctl_query_now_us() < end_us ? ctl_sql_try : ctl_sql) (leader, "SELECT pg_leader_alter_cluster(NULL::boolean, $1::integer)",
+																   ctl_sql_text(leave->cluster, "min_copies"), NULL))
+			break;
+	}
+}
+
+static void
+end_failover(Leave *leave)
+{
+	const PGresult *status = leave->cluster;
+	const PGresult *others = leave->others;
+	PGconn	   *leader = connect_to_leader(leave);
+
+	ctl_steps_on_failure(restore_failover, leave);
 	if (ctl_sql_integer(status, "membership_version") == 0)
 		ctl_sql(leader, "SELECT pg_leader_store_membership()", NULL);
 	if (ctl_sql_integer(status, "min_copies") > 1)
@@ -130,6 +177,7 @@ end_failover(const Ctl *ctl, PGconn *leader)
 		ctl_sql(leader, "SELECT pg_leader_alter_node($1::integer, NULL::text, 'replica'::text)", PQgetvalue(others, row, 0), NULL);
 	if (!has_only_one_voter(leader))
 		ctl_fail(NULL, "Run the command again.", "somebody else has changed the membership meanwhile");
+	PQfinish(leader);
 }
 
 /* ----------
@@ -173,6 +221,35 @@ check_stream(PGconn *replication, int timeline, const char *lsn)
 	return pnstrdup(PQerrorMessage(replication), strcspn(PQerrorMessage(replication), "\n"));
 }
 
+/* pg_leader lets a standby have lower limits than the primary, or than its WAL says; PostgreSQL does not. */
+static void
+raise_limits(const Leave *leave, PGconn *own)
+{
+	for (const char *const *name = ctl_editor_limits; *name; name++)
+	{
+		const char *label = strcmp(*name, "max_prepared_transactions") == 0 ? "max_prepared_xacts" :
+		strcmp(*name, "max_locks_per_transaction") == 0 ? "max_locks_per_xact" : *name;
+		long		of_primary = strtol(ctl_primary_show(leave->primary, *name), NULL, 10);
+		long		of_wal = strtol(ctl_local_control(leave->local, psprintf("%s setting", label)), NULL, 10);
+		int			by_default = ctl_sql_integer(ctl_sql(own, "SELECT boot_val FROM pg_settings WHERE name = $1", *name, NULL), "boot_val");
+
+		if (ctl_editor_get_integer(leave->editor, *name, by_default) < Max(of_primary, of_wal))
+			ctl_editor_set(leave->editor, *name, psprintf("%ld", Max(of_primary, of_wal)));
+	}
+}
+
+/* Nobody tells a node that another host has taken its place, so only the leader knows. */
+static bool
+is_outside(PGconn *own, PGconn *leader)
+{
+	const PGresult *self = ctl_sql_try(own, "SELECT node_id, address FROM pg_leader_nodes WHERE is_self", NULL);
+	const PGresult *listed = PQntuples(self) == 0 ? NULL :
+	ctl_sql_try(leader, "SELECT FROM pg_leader_nodes WHERE node_id = $1::integer AND lower(address) = lower($2)",
+				ctl_sql_text(self, "node_id"), ctl_sql_text(self, "address"), NULL);
+
+	return listed && PQntuples(listed) == 0;
+}
+
 /* While it counts, the primary needs it, and a failover would leave it behind. */
 static void
 prepare_standby(Leave *leave, PGconn *own, const PGresult *status)
@@ -182,6 +259,7 @@ prepare_standby(Leave *leave, PGconn *own, const PGresult *status)
 	PGconn	   *connection;
 
 	leave->role = AS_STANDBY;
+	raise_limits(leave, own);
 	if (!has_text(status, "lsn", "") && !has_text(status, "server_state", "streaming"))
 		error = check_stream(primary->connection, ctl_sql_integer(status, "timeline"), ctl_sql_text(status, "lsn"));
 	PQfinish(primary->connection);
@@ -193,11 +271,14 @@ prepare_standby(Leave *leave, PGconn *own, const PGresult *status)
 	if (!status)
 		ctl_fail(NULL, EXTENSION_HINT, "the command needs version 0.3 of the extension");
 	connection = ctl_primary_connect(leave->local, primary);
-	if (!connection || !may_end_failover(connection))
+	if (connection && is_outside(own, connection))
+		ctl_say("this server is no longer a member, so the cluster goes on");
+	else if (!connection || !may_end_failover(connection))
 		ctl_fail("The role of primary_conninfo may not change the membership.",
 				 psprintf("Run \"pg_leaderctl leave\" on the host of the primary, %s, first.", primary->name),
 				 "this standby cannot leave before the primary");
-	end_failover(leave->ctl, connection);
+	else
+		plan_end_of_failover(leave, connection);
 	PQfinish(connection);
 }
 
@@ -218,7 +299,7 @@ try_to_prepare(Leave *leave, PGconn *own, char **problems)
 	if (has_text(status, "server_state", "primary"))
 	{
 		leave->role = AS_PRIMARY;
-		end_failover(leave->ctl, own);
+		plan_end_of_failover(leave, own);
 		return true;
 	}
 	if (!ctl_local_is_standby(leave->local))
@@ -258,9 +339,7 @@ prepare(Leave *leave)
 	int64		end_us = 0;
 	char	   *problems;
 
-	if (leave->ctl->dry_run && !ctl_local_is_running(leave->local))
-		ctl_fail(NULL, "Start it, or leave out --dry-run.", "the server does not run, so its cluster cannot be checked");
-	ctl_local_start(leave->local);
+	ctl_local_start_member(leave->local, leave->ctl->dry_run);
 	for (;;)
 	{
 		PGconn	   *own = ctl_local_connect(leave->local);
@@ -286,18 +365,18 @@ prepare(Leave *leave)
  */
 
 /* Without pg_leader, the settings that it has overridden or suggested count again. */
-static CtlEditor *
+static void
 plan_settings(const Leave *leave)
 {
 	static const char *const unwanted[] = {
 		"synchronous_standby_names", "primary_slot_name", "recovery_target*", "recovery_min_apply_delay"
 	};
-	CtlEditor  *editor = ctl_local_editor(leave->local);
+	CtlEditor  *editor = leave->editor;
 
 	if (is_role(leave, AS_WITNESS))
 	{
 		ctl_editor_set(editor, "default_transaction_read_only", "on");
-		return editor;
+		return;
 	}
 	for (size_t i = 0; i < lengthof(unwanted); i++)
 		ctl_editor_unset(editor, unwanted[i]);
@@ -305,42 +384,69 @@ plan_settings(const Leave *leave)
 		ctl_editor_set(editor, "wal_keep_size", "1GB");
 	if (leave->primary)
 		ctl_editor_set(editor, "primary_conninfo", ctl_primary_conninfo(leave->local, leave->primary));
-	return editor;
 }
 
-/* The line that "init" has overridden is the user's, and stays. */
-static CtlEditor *
-plan_libraries(const Leave *leave, CtlEditor *editor)
+/* "is_node": the configuration still runs pg_leader. */
+static void
+plan_files(const Leave *leave, bool is_node)
 {
+	CtlEditor  *editor = leave->editor;
 	const char *libraries = ctl_editor_libraries(editor, false);
+	bool		is_set_up_by_hand = !ctl_editor_has_own_file(ctl_local_editor(leave->local));
 
-	if (leave->is_set_up_by_hand)
-		ctl_editor_unset(editor, "shared_preload_libraries");
-	ctl_editor_set(editor, "shared_preload_libraries", libraries);
-	return editor;
+	ctl_editor_set(editor, FORMER_NODE, leave->local->node_directory);
+	if (is_node || !ctl_editor_get(editor, FORMER_STATE, NULL))
+		ctl_editor_set(editor, FORMER_STATE, ctl_editor_get(editor, "pg_leader.state_directory", "pg_leader"));
+	if (is_node)
+	{
+		/* These may be in several files, and do no harm while pg_leader runs. */
+		plan_settings(leave);
+		ctl_editor_save(editor);
+		ctl_plan_next_stage();
+
+		/* The line that "init" has overridden is the user's, and stays. */
+		if (is_set_up_by_hand)
+			ctl_editor_unset(editor, "shared_preload_libraries");
+		ctl_editor_set(editor, "shared_preload_libraries", libraries);
+		ctl_editor_set(editor, LEAVING, leave->role);
+		ctl_editor_save(editor);
+		ctl_plan_next_stage();
+	}
+	ctl_editor_unset(editor, "pg_leader.*");
+	ctl_editor_save(editor);
+
+	/* It takes over the rest of pg_leader.conf in the end. */
+	ctl_plan_check_writable(ctl_path(leave->local->config_directory, "postgresql.conf"));
+	ctl_unit_plan_restart(false);
 }
 
 /* A primary that has handed over, was demoted or has restarted stops as a standby. */
 static void
-switch_off(const Leave *leave)
+check_stopped_primary(const CtlLocal *local)
 {
-	CtlEditor  *editor = plan_settings(leave);
-
-	ctl_local_stop(leave->local);
-	if (is_role(leave, AS_STANDBY) && !ctl_file_exists(ctl_local_data_file(leave->local, "standby.signal")))
-		ctl_file_write(ctl_local_data_file(leave->local, "standby.signal"), "");
-	else if (is_role(leave, AS_PRIMARY) &&
-			 (ctl_local_is_standby(leave->local) ||
-			  strcmp(ctl_local_control(leave->local, "Database cluster state"), "shut down") != 0))
-	{
-		ctl_local_start(leave->local);
+	if (ctl_local_is_standby(local) || strcmp(ctl_local_control(local, "Database cluster state"), "shut down") != 0)
 		ctl_fail(NULL, NULL, "the server did not stop as the primary, so it still runs pg_leader");
-	}
+}
 
-	/* These may be in several files, and do no harm while pg_leader runs. */
-	(void) ctl_editor_save(editor);
-	ctl_editor_set(plan_libraries(leave, editor), LEAVING, leave->role);
-	(void) ctl_editor_save(editor);
+static void
+switch_off(const Leave *leave, bool is_node)
+{
+	CtlLocal   *local = leave->local;
+
+	ctl_local_restore_on_failure(local);
+	ctl_local_stop(local);
+	if (is_role(leave, AS_STANDBY) && !ctl_file_exists(ctl_local_data_file(local, "standby.signal")))
+		ctl_file_write(ctl_local_data_file(local, "standby.signal"), "");
+	if (is_role(leave, AS_PRIMARY) && is_node)
+		check_stopped_primary(local);
+	ctl_plan_apply(NULL);
+	ctl_unit_apply();
+	ctl_setup_remove_slot_copies(local, is_role(leave, AS_STANDBY));
+	if (!is_role(leave, AS_STANDBY))
+		ctl_local_remove_guard(local);
+	if (!is_role(leave, AS_WITNESS))
+		ctl_local_start(local);
+	ctl_steps_keep();
 }
 
 /* ----------
@@ -369,36 +475,6 @@ remove_state(const char *directory)
 		close(fd);
 }
 
-/* Nothing would advance a standby's copies of the primary's slots any more. */
-static void
-remove_slot_copies(const Leave *leave)
-{
-	const char *slots = ctl_local_data_file(leave->local, "pg_replslot");
-
-	for (char **name = ctl_directory_list(slots); *name; name++)
-	{
-		const char *slot = ctl_path(slots, *name);
-		const char *mark = ctl_file_read(ctl_path(slot, SLOT_MARK_FILE), NULL);
-
-		if (!mark)
-			continue;
-		if (is_role(leave, AS_STANDBY) && strcmp(mark, SLOT_COPY_MARK) == 0)
-		{
-			/*
-			 * The server would not start with half of a slot, but removes
-			 * this.
-			 */
-			const char *dropped = psprintf("%s.tmp", slot);
-
-			ctl_file_rename(slot, dropped);
-			ctl_file_remove(dropped);
-		}
-		else
-			ctl_file_remove(ctl_path(slot, SLOT_MARK_FILE));
-	}
-	ctl_file_remove(ctl_local_data_file(leave->local, SLOT_LIST_FILE));
-}
-
 /* Replication still needs the password file.  WAL that a rejoin has saved stays too. */
 static void
 remove_files(const Leave *leave)
@@ -408,20 +484,12 @@ remove_files(const Leave *leave)
 		ARCHIVED_FILE "*", OWNER_FILE "*", PROBE_FILE_NAME, NULL
 	};
 	static const char *const of_node[] = {NODE_SECRET_FILE, NODE_JOIN_FILE, NULL};
-	CtlLocal   *local = leave->local;
-	CtlEditor  *editor = ctl_local_editor(local);
+	const CtlLocal *local = leave->local;
 
-	if (!ctl_editor_get(editor, "pg_leader.*", NULL))
-		return;
-	ctl_local_stop(local);
-	remove_state(ctl_local_data_file(local, ctl_editor_get(editor, "pg_leader.state_directory", "pg_leader")));
-	remove_slot_copies(leave);
-	if (!is_role(leave, AS_STANDBY))
-		ctl_local_remove_guard(local);
+	remove_state(ctl_local_data_file(local, ctl_editor_get(leave->editor, FORMER_STATE, "pg_leader")));
+	ctl_file_remove(ctl_local_data_file(local, SLOT_LIST_FILE));
 	ctl_directory_remove_listed(local->data_directory, of_data);
 	ctl_directory_remove_listed(local->node_directory, of_node);
-	ctl_editor_unset(editor, "pg_leader.*");
-	(void) ctl_editor_save(editor);
 }
 
 static void
@@ -429,7 +497,12 @@ drop_extension(PGconn *own)
 {
 	if (ctl_sql_is(ctl_sql(own, "SELECT pg_is_in_recovery() AS is_standby", NULL), "is_standby"))
 		ctl_fail(NULL, "If no other server was made the primary, promote this one.", "this server was to be the primary, but is a standby");
-	if (!ctl_sql_try(own, "DROP EXTENSION IF EXISTS pg_leader", NULL))
+
+	/* pg_upgrade refuses a slot that has not consumed that change, and its consumer may be stopped by now. */
+	if (PQserverVersion(own) >= 170000 &&
+		PQntuples(ctl_sql(own, "SELECT FROM pg_replication_slots WHERE database = current_database()", NULL)) > 0)
+		ctl_say("the extension stays in database \"postgres\", whose logical slots would have to consume its removal");
+	else if (!ctl_sql_try(own, "DROP EXTENSION IF EXISTS pg_leader", NULL))
 		pg_log_warning("could not drop the extension: %s", PQerrorMessage(own));
 }
 
@@ -462,18 +535,15 @@ await_stream(const Leave *leave, PGconn *own)
 static void
 finish(const Leave *leave)
 {
-	CtlLocal   *local = leave->local;
-	PGconn	   *own = NULL;
+	const CtlLocal *local = leave->local;
+	PGconn	   *own = is_role(leave, AS_WITNESS) ? NULL : ctl_local_connect(local);
 
 	remove_files(leave);
-	if (!is_role(leave, AS_WITNESS))
-	{
-		ctl_local_start(local);
-		own = ctl_local_connect(local);
-	}
 	if (is_role(leave, AS_PRIMARY))
 		drop_extension(own);
-	ctl_editor_dissolve(ctl_local_editor(local), LEAVING);
+	ctl_editor_dissolve(ctl_local_editor(local), "pg_leaderctl.*");
+	ctl_plan_apply(NULL);
+	ctl_file_remove(ctl_path(local->config_directory, OWN_CONFIG_FILE));
 	ctl_local_reload(local);
 	ctl_steps_set_unfinished(NULL);
 
@@ -501,7 +571,6 @@ check_node(const CtlLocal *local, const CtlEditor *editor)
 				 "pg_leader.failover is off");
 	if (local->has_copied_configuration)
 		ctl_fail(NULL, NULL, "the configuration of this server is a copy of another node's");
-	ctl_local_check_files(local);
 }
 
 CtlExit
@@ -510,7 +579,7 @@ ctl_commands_leave(Ctl *ctl)
 	CtlLocal   *local = ctl_local_find(ctl->local);
 	CtlEditor  *editor = ctl_local_editor(local);
 	bool		is_node = ctl_setup_configured_id(local) >= 0;
-	Leave		leave = {.ctl = ctl,.local = local,.role = ctl_editor_get(editor, LEAVING, NULL)};
+	Leave		leave = {.ctl = ctl,.local = local,.editor = editor,.role = ctl_editor_get(editor, LEAVING, NULL)};
 
 	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
 		pg_fatal("\"%s\" is not a data directory", local->data_directory);
@@ -523,28 +592,35 @@ ctl_commands_leave(Ctl *ctl)
 		return CTL_YES;
 	}
 	ctl_local_find_programs(local, local->version);
+	if (!is_node)
+	{
+		CtlLocalOptions options = {.node_directory = ctl_editor_get(editor, FORMER_NODE, NULL)};
+
+		ctl_local_examine(local, &options);
+	}
+	ctl_local_check(local, ctl->dry_run);
+	local->start_options = local->former_options;
 	if (is_node)
+	{
 		check_node(local, editor);
-	if (!ctl->dry_run)
-	{
-		ctl_local_check_rights(local);
-		ctl_local_lock(local);
-	}
-	if (is_node)
-	{
 		prepare(&leave);
-		leave.is_set_up_by_hand = !ctl_editor_has_own_file(editor);
-		ctl_editor_show(plan_libraries(&leave, plan_settings(&leave)));
 	}
+	plan_files(&leave, is_node);
+	ctl_trial_run(local, NULL, &ctl->local->settings);
+	ctl_trial_end();
+	if (leave.others)
+		ctl_say("%s failover: node %s stays the primary, and all other nodes become replicas",
+				ctl->dry_run ? "would end" : "ending", ctl_sql_text(leave.cluster, "node_id"));
 	if (ctl->dry_run)
 	{
 		ctl_say("nothing was changed; without --dry-run, this %s would leave the cluster", leave.role);
 		return CTL_YES;
 	}
 
-	ctl_steps_set_unfinished("Run \"pg_leaderctl leave\" again to finish.\n");
-	if (is_node)
-		switch_off(&leave);
+	ctl_local_begin_changes(local, "leave");
+	if (leave.others)
+		end_failover(&leave);
+	switch_off(&leave, is_node);
 	finish(&leave);
 	return CTL_YES;
 }

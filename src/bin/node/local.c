@@ -1,27 +1,26 @@
 /*-------------------------------------------------------------------------
  *
  * local.c
- *		A server of this host: finds it, runs its programs, starts and stops it.
+ *		A server of this host: finds it and its programs, and starts and stops it.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
 
 #include <fcntl.h>
-#include <grp.h>
 #include <pwd.h>
 #include <signal.h>
-#include <sys/file.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "bin/cluster/query.h"
 #include "bin/node/files.h"
 #include "bin/node/local.h"
+#include "bin/node/program.h"
 #include "bin/node/steps.h"
-#include "common/string.h"
+#include "bin/node/unit.h"
+#include "common/file_perm.h"
+#include "fe_utils/string_utils.h"
 #include "pqexpbuffer.h"
 #include "utils/pidfile.h"
 
@@ -33,107 +32,8 @@
 
 #define LOG_TAIL_BYTES	1500
 
-/* ----------
- * Running programs, without a shell
- * ----------
- */
-
-static bool has_root = false;
-
-/* If we are root, continue as that user.  Only PROGRAM_AS_ROOT goes back. */
-static void
-become_user(uid_t user)
-{
-	const struct passwd *entry;
-
-	if (geteuid() != 0)
-		return;
-	entry = getpwuid(user);
-	if (!entry)
-		pg_fatal("there is no user with ID %ld", (long) user);
-	setenv("HOME", entry->pw_dir, 1);
-	setenv("USER", entry->pw_name, 1);
-	setenv("LOGNAME", entry->pw_name, 1);
-
-	/* exec() does not pass the saved user ID on. */
-	if (initgroups(entry->pw_name, entry->pw_gid) != 0 || setgid(entry->pw_gid) != 0 ||
-		setresuid(user, user, 0) != 0)
-		pg_fatal("could not become user \"%s\": %m", getenv("USER"));
-	has_root = true;
-}
-
-static void
-execute(const char *const *arguments, int flags, const char *input, int output_fd)
-{
-	/*
-	 * A server would inherit these, and use them for its replication
-	 * connections.
-	 */
-	static const char *const unwanted[] = {"PGPASSWORD", "PGUSER", "PGDATABASE", "PGAPPNAME"};
-
-	for (size_t i = 0; i < lengthof(unwanted); i++)
-		unsetenv(unwanted[i]);
-	if ((flags & PROGRAM_C_LOCALE) != 0)
-		setenv("LC_ALL", "C", 1);
-	if (!freopen(input, "r", stdin))
-		_exit(127);
-	if (output_fd >= 0)
-	{
-		dup2(output_fd, STDOUT_FILENO);
-		dup2(output_fd, STDERR_FILENO);
-	}
-	if ((flags & PROGRAM_AS_ROOT) == 0 || !has_root || setresuid(0, 0, 0) == 0)
-	{
-		(void) prctl(PR_SET_PDEATHSIG, SIGKILL);
-		execvp(arguments[0], (char *const *) arguments);
-	}
-	fprintf(stderr, "could not execute \"%s\": %m\n", arguments[0]);
-	_exit(127);
-}
-
-static bool
-run(const char *const *arguments, int flags, const char *input, char **output)
-{
-	int			ends[2] = {-1, -1};
-	int			status;
-	pid_t		child;
-
-	fflush(NULL);
-	if (output && pipe2(ends, O_CLOEXEC) != 0)
-		pg_fatal("could not create pipe: %m");
-	child = fork();
-	if (child < 0)
-		pg_fatal("could not fork: %m");
-	if (child == 0)
-		execute(arguments, flags, input, ends[1]);
-	if (output)
-	{
-		PQExpBufferData text;
-		char		block[1024];
-		ssize_t		count;
-
-		close(ends[1]);
-		initPQExpBuffer(&text);
-		while ((count = read(ends[0], block, sizeof(block))) > 0)
-			appendBinaryPQExpBuffer(&text, block, count);
-		close(ends[0]);
-		pg_strip_crlf(text.data);
-		*output = text.data;
-	}
-	return waitpid(child, &status, 0) == child && status == 0;
-}
-
-bool
-ctl_program_run(const char *const *arguments, int flags, char **output)
-{
-	return run(arguments, flags, DEVNULL, output);
-}
-
-bool
-ctl_program_feed(const char *const *arguments, const char *input, char **output)
-{
-	return run(arguments, 0, input, output);
-}
+/* pg_ctl gives paths to a shell, in double quotes. */
+#define SHELL_CHARACTERS	"$\"`\n"
 
 /* ----------
  * Directories
@@ -150,9 +50,7 @@ resolve(const char *path)
 	if (resolved)
 		return resolved;
 	resolved = resolve(ctl_path_parent(absolute));
-	resolved = ctl_path(resolved, last_dir_separator(absolute) + 1);
-	canonicalize_path(resolved);
-	return resolved;
+	return ctl_path(resolved, last_dir_separator(absolute) + 1);
 }
 
 static const char *
@@ -280,6 +178,17 @@ choose_node_directory(const CtlLocal *local)
  * ----------
  */
 
+/* Whoever can write the configuration can run any command as the server's user. */
+static void
+check_same_owner(const char *path, uid_t owner)
+{
+	struct stat found;
+
+	if (stat(path, &found) == 0 && found.st_uid != 0 && found.st_uid != owner)
+		ctl_fail("The configuration must belong to the owner of the data directory, or to root.", NULL,
+				 "the owners of \"%s\" and of the data directory do not match", path);
+}
+
 static void
 become_owner(const CtlLocal *local)
 {
@@ -298,10 +207,30 @@ become_owner(const CtlLocal *local)
 	if (found.st_uid == 0)
 		ctl_fail(NULL, "Create the directory, and give it to the user that is to run the server.",
 				 "a server cannot run as root in directory \"%s\"", directory);
-	become_user(found.st_uid);
+	if (geteuid() == 0)
+	{
+		SimpleStringList paths = ctl_editor_paths(ctl_editor_open(local->config_directory, local->config_directory));
+
+		check_same_owner(local->config_directory, found.st_uid);
+		for (const SimpleStringListCell *cell = paths.head; cell; cell = cell->next)
+			check_same_owner(cell->val, found.st_uid);
+		if (local->unit)
+			ctl_unit_begin(local->unit);
+	}
+	ctl_program_become_user(found.st_uid);
 	if (geteuid() != found.st_uid)
 		ctl_fail(NULL, "Run the command as that user, or as root.",
 				 "directory \"%s\" belongs to another user", directory);
+}
+
+/* As in the names of its unit and its log. */
+static char *
+debian_instance(const CtlLocal *local)
+{
+	char	   *instance = pg_strdup(local->cluster);
+
+	instance[strcspn(instance, "/")] = '-';
+	return instance;
 }
 
 CtlLocal *
@@ -310,56 +239,75 @@ ctl_local_find(const CtlLocalOptions *options)
 	/* They would send a connection elsewhere, also one of the server's. */
 	static const char *const unwanted[] = {"PGHOSTADDR", "PGSERVICE", "PGTARGETSESSIONATTRS", "PGOPTIONS"};
 	CtlLocal   *local = pg_malloc0(sizeof(CtlLocal));
-	const char *version;
 
 	for (size_t i = 0; i < lengthof(unwanted); i++)
 		unsetenv(unwanted[i]);
 	find_directories(local, options);
+	if (options->unit)
+		local->unit = pg_strdup(options->unit);
+	else if (local->cluster && !getenv("PG_CLUSTER_CONF_ROOT") && ctl_file_exists("/run/systemd/system"))
+		local->unit = psprintf("postgresql@%s", debian_instance(local));
 	become_owner(local);
 	if (chdir("/") != 0)
 		pg_fatal("could not change directory to \"/\": %m");
+	umask(PG_MODE_MASK_GROUP);
 	local->superuser = options->superuser;
-	local->node_directory = configured_node_directory(local);
-	if (options->node_directory)
-		local->node_directory = resolve(options->node_directory);
-	if (!local->node_directory)
-		local->node_directory = choose_node_directory(local);
-	local->log_file = ctl_local_node_file(local, "server.log");
-	if (options->unit)
-		local->unit = pg_strdup(options->unit);
-	if (local->cluster)
-	{
-		char	   *instance = pg_strdup(local->cluster);
-
-		instance[strcspn(instance, "/")] = '-';
-		local->log_file = ctl_path(local->config_directory, "log");
-		if (!ctl_file_exists(local->log_file))
-			local->log_file = psprintf("/var/log/postgresql/postgresql-%s.log", instance);
-		if (!local->unit && !getenv("PG_CLUSTER_CONF_ROOT") && ctl_file_exists("/run/systemd/system"))
-			local->unit = psprintf("postgresql@%s", instance);
-	}
-	version = local->cluster ? local->cluster : ctl_file_read(ctl_local_data_file(local, "PG_VERSION"), NULL);
-	if (version)
-		local->version = (int) strtol(version, NULL, 10);
+	ctl_local_examine(local, options);
 	return local;
 }
 
 void
-ctl_local_lock(const CtlLocal *local)
+ctl_local_examine(CtlLocal *local, const CtlLocalOptions *options)
 {
-	const char *path = ctl_local_node_file(local, NODE_OWNER_FILE);
-	const char *owner = ctl_file_read(path, NULL);
-	int			fd;
+	const char *version = local->cluster ? local->cluster : ctl_file_read(ctl_local_data_file(local, "PG_VERSION"), NULL);
+	struct stat found;
 
-	if (owner && strcmp(owner, local->data_directory) != 0 && ctl_file_exists(owner))
-		pg_fatal("node directory \"%s\" belongs to the server in \"%s\"", local->node_directory, owner);
+	local->version = version ? (int) strtol(version, NULL, 10) : 0;
+	if (stat(local->data_directory, &found) == 0 && (found.st_mode & PG_MODE_MASK_GROUP) == 0)
+		SetDataDirectoryCreatePerm(found.st_mode);
+	local->node_directory = local->configured_node_directory = configured_node_directory(local);
+	if (options->node_directory)
+		local->node_directory = resolve(options->node_directory);
+	if (!local->node_directory)
+		local->node_directory = choose_node_directory(local);
+	local->log_file = local->cluster ? ctl_path(local->config_directory, "log") : ctl_local_node_file(local, "server.log");
+	if (local->cluster && !ctl_file_exists(local->log_file))
+		local->log_file = psprintf("/var/log/postgresql/postgresql-%s.log", debian_instance(local));
+}
+
+void
+ctl_local_lock(CtlLocal *local)
+{
+	if (local->is_locked || !ctl_file_exists(local->node_directory))
+		return;
+	ctl_file_lock(local->node_directory);
+	local->is_locked = true;
+}
+
+/* It stays if it has the server's log. */
+static void
+remove_node_directory(void *argument)
+{
+	const CtlLocal *local = argument;
+
+	ctl_file_remove(ctl_local_node_file(local, NODE_OWNER_FILE));
+	(void) rmdir(local->node_directory);
+}
+
+void
+ctl_local_begin_changes(CtlLocal *local, const char *command)
+{
+	bool		is_new = !ctl_file_exists(local->node_directory);
+
+	ctl_steps_set_unfinished(psprintf("Run \"pg_leaderctl %s\" again to finish.\n", command));
 	ctl_directory_make(local->node_directory);
-	fd = open(local->node_directory, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		pg_fatal("could not open directory \"%s\": %m", local->node_directory);
-	if (flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
-		pg_fatal("another pg_leaderctl is working on \"%s\"", local->data_directory);
-	ctl_file_write(path, local->data_directory);
+	ctl_local_lock(local);
+	if (is_new)
+	{
+		ctl_steps_on_failure(remove_node_directory, local);
+		(void) chmod(local->node_directory, S_IRWXU);
+	}
+	ctl_file_write(ctl_local_node_file(local, NODE_OWNER_FILE), local->data_directory);
 }
 
 /* ----------
@@ -399,15 +347,16 @@ ctl_local_remove_guard(const CtlLocal *local)
 	}
 }
 
-static bool
-has_programs(const char *directory, int version)
+/* 0 if it has none. */
+static int
+version_of_programs(const char *directory)
 {
 	const char *const arguments[] = {ctl_path(directory, "postgres"), "-V", NULL};
 	char	   *output;
 
-	return is_absolute_path(directory) && access(arguments[0], X_OK) == 0 &&
-		ctl_program_run(arguments, PROGRAM_C_LOCALE, &output) &&
-		(version == 0 || strtol(output + strcspn(output, "0123456789"), NULL, 10) == version);
+	if (!is_absolute_path(directory) || access(arguments[0], X_OK) != 0 || !ctl_program_run(arguments, PROGRAM_C_LOCALE, &output))
+		return 0;
+	return (int) strtol(output + strcspn(output, "0123456789"), NULL, 10);
 }
 
 void
@@ -424,7 +373,8 @@ ctl_local_find_programs(CtlLocal *local, int version)
 			ctl_fail(NULL, "Install them, or add their directory to PATH.",
 					 "could not find the programs of PostgreSQL%s", version ? psprintf(" %d", version) : "");
 		local->bin_directory = strsep(&places, ":");
-	} while (!has_programs(local->bin_directory, version));
+		local->version = version_of_programs(local->bin_directory);
+	} while (local->version == 0 || (version != 0 && local->version != version));
 
 	/* It is installed with the library. */
 	if (!ctl_file_exists(ctl_local_program(local, "pg_leaderctl")))
@@ -532,24 +482,141 @@ ctl_local_port(const CtlLocal *local)
 	return port && port[0] != '\0' ? (int) strtol(port, NULL, 10) : DEF_PGPORT;
 }
 
-void
-ctl_local_check_rights(const CtlLocal *local)
+static void
+refuse_other_file(const char *setting, const char *used, const char *expected)
 {
-	if (local->unit && !has_root)
-		ctl_fail(NULL, "Run the command as root.  It changes files as the server's user.",
-				 "only root can start and stop systemd unit \"%s\"", local->unit);
+	if (strcmp(resolve(used), resolve(expected)) != 0)
+		ctl_fail(psprintf("The command would edit \"%s\", and start the server with that.", expected),
+				 strcmp(setting, "config_file") == 0 ?
+				 "Name the directory of that file with -D, if it is a postgresql.conf that sets data_directory.  Otherwise make it the only content of postgresql.conf, by \"include\", and start the server once without the option." :
+				 "Put that setting into postgresql.conf.",
+				 "the server was started with %s \"%s\"", setting, used);
+}
+
+/* Returns whether the setting names one of the files that these commands edit. */
+static bool
+check_file_setting(const CtlLocal *local, const char *name, const char *value)
+{
+	const char *expected = strcmp(name, "config_file") == 0 ? ctl_path(local->config_directory, "postgresql.conf") :
+	strcmp(name, "hba_file") == 0 ? ctl_local_config_file(local, name, "pg_hba.conf") :
+	strcmp(name, "ident_file") == 0 ? ctl_local_config_file(local, name, "pg_ident.conf") : NULL;
+
+	/* Nobody knows any more what a relative path was relative to. */
+	if (expected && (is_absolute_path(value) || !strstr(expected, ctl_path("", value))))
+		refuse_other_file(name, value, expected);
+	return expected != NULL;
 }
 
 void
-ctl_local_check_files(const CtlLocal *local)
+ctl_local_check_config_file(const CtlLocal *local, const char *used)
 {
-	const char *const arguments[] = {
-		ctl_local_program(local, "postgres"), "-D", local->config_directory, "-C", "port", NULL
-	};
-	char	   *output;
+	(void) check_file_setting(local, "config_file", used);
+}
 
-	if (!ctl_program_run(arguments, 0, &output))
-		ctl_fail(output, "Correct that, and run the command again.", "the server's configuration contains errors");
+/* The words of postmaster.opts are in double quotes, with no escapes. */
+static char *
+next_option(char **rest)
+{
+	char	   *word = *rest;
+	char	   *end;
+
+	if (!word)
+		return NULL;
+	end = strstr(word, "\" \"");
+	*rest = end ? end + strlen("\" \"") : NULL;
+	if (end || (end = strrchr(word, '"')) != NULL)
+		*end = '\0';
+	return word;
+}
+
+/* Fails if the last start has named other configuration files, and collects its other options. */
+static void
+check_command_line(CtlLocal *local)
+{
+	char	   *text = ctl_file_read(ctl_local_data_file(local, "postmaster.opts"), NULL);
+	char	   *rest = text && strchr(text, '"') ? strchr(text, '"') + 1 : NULL;
+	bool		is_running = ctl_local_is_running(local);
+	char	   *word;
+
+	while ((word = next_option(&rest)) != NULL)
+	{
+		bool		has_value = word[0] == '-' && word[1] != '\0' && strchr("-cD", word[1]);
+		char	   *value = !has_value ? NULL : word[2] != '\0' ? word + 2 : next_option(&rest);
+
+		if (value && word[1] == 'D')
+		{
+			if (!is_absolute_path(value) || strcmp(resolve(value), local->data_directory) == 0)
+				continue;
+
+			/* A copy of the data has the file of its source. */
+			if (strcmp(data_directory_of(value), local->data_directory) != 0)
+				return;
+			ctl_local_check_config_file(local, ctl_path(value, "postgresql.conf"));
+			continue;
+		}
+		if (value && strchr(value, '='))
+		{
+			char	   *name = strsep(&value, "=");
+
+			for (char *place = name; *place != '\0'; place++)
+				*place = *place == '-' ? '_' : (char) pg_tolower(*place);
+			if (check_file_setting(local, name, value))
+				continue;
+			word = psprintf("--%s=%s", name, value);
+		}
+		if (is_running)
+			simple_string_list_append(&local->former_options, word);
+	}
+}
+
+static void
+check_path(const CtlLocal *local, const char *path)
+{
+	if (!local->unit && (strpbrk(path, SHELL_CHARACTERS) || strstr(path, "\\\\")))
+		ctl_fail("It passes the path to a shell.", "Use a path without dollar signs, double quotes, backquotes and double backslashes.",
+				 "pg_ctl cannot start a server with \"%s\"", path);
+}
+
+/* The next start continues the log of a server that runs. */
+static void
+find_log_file(CtlLocal *local)
+{
+	char	   *path = realpath(psprintf("/proc/%d/fd/2", (int) find_postmaster(local)), NULL);
+	struct stat found;
+
+	if (path && stat(path, &found) == 0 && S_ISREG(found.st_mode) && access(path, W_OK) == 0 && !strpbrk(path, SHELL_CHARACTERS))
+		local->log_file = path;
+	else
+		free(path);
+}
+
+void
+ctl_local_check(CtlLocal *local, bool dry_run)
+{
+	const char *owner = ctl_file_read(ctl_local_node_file(local, NODE_OWNER_FILE), NULL);
+
+	if (ctl_unit_is_controlled())
+		ctl_unit_check();
+	else if (local->unit && dry_run)
+		pg_log_warning("without --dry-run, the command needs root, for systemd unit \"%s\"", local->unit);
+	else if (local->unit)
+		ctl_fail(NULL, "Run the command as root.  It changes files as the server's user.",
+				 "only root can start and stop systemd unit \"%s\"", local->unit);
+	if (owner && strcmp(owner, local->data_directory) != 0 && ctl_file_exists(owner))
+		pg_fatal("node directory \"%s\" belongs to the server in \"%s\"", local->node_directory, owner);
+	if (!ctl_directory_is_writable(local->node_directory))
+		pg_fatal("cannot use node directory \"%s\": %m", local->node_directory);
+	if (!ctl_directory_is_writable(local->data_directory))
+		pg_fatal("cannot use data directory \"%s\": %m", local->data_directory);
+	if (!local->cluster)
+		find_log_file(local);
+	if (!local->unit && access(local->log_file, W_OK) != 0 && errno != ENOENT)
+		pg_fatal("cannot write log file \"%s\": %m", local->log_file);
+	check_path(local, local->data_directory);
+	check_path(local, local->config_directory);
+	check_path(local, local->log_file);
+	check_command_line(local);
+	ctl_local_lock(local);
 }
 
 static char *
@@ -575,30 +642,40 @@ ctl_local_check_running(const CtlLocal *local)
 		ctl_fail(read_log_tail(local), "Correct the cause, and run the command again.", "the server has ended");
 }
 
-static bool
-run_systemctl(const CtlLocal *local, const char *action, char **output)
+/* For the option -o of pg_ctl; NULL if there are none. */
+static char *
+quote_options(const SimpleStringList *options)
 {
-	const char *const arguments[] = {"systemctl", action, "--", local->unit, NULL};
+	PQExpBuffer text = createPQExpBuffer();
 
-	return ctl_program_run(arguments, PROGRAM_AS_ROOT, output);
+	for (const SimpleStringListCell *cell = options->head; cell; cell = cell->next)
+	{
+		appendPQExpBufferChar(text, ' ');
+		(void) appendShellStringNoError(text, cell->val);
+	}
+	return text->len > 0 ? text->data : NULL;
 }
 
 /* The tools also report a failure if recovery takes long, so only the process counts. */
 void
 ctl_local_start(const CtlLocal *local)
 {
-	const char *const debian[] = {"pg_ctlcluster", local->cluster, "start", NULL};
+	const char *options = quote_options(&local->start_options);
+	const char *const debian[] = {"pg_ctlcluster", local->cluster, "start", options ? "-o" : NULL, options, NULL};
 	const char *const plain[] = {
 		ctl_local_program(local, "pg_ctl"), "start", "-s", "-w", "-t", "10", "-D", local->config_directory,
-		"-l", local->log_file, local->start_options ? "-o" : NULL, local->start_options, NULL
+		"-l", local->log_file, options ? "-o" : NULL, options, NULL
 	};
 	char	   *output;
 
+	/* An interrupted run may have asked it to stop. */
+	if (ctl_local_is_running(local) && strcmp(read_lock_line(local, LOCK_FILE_LINE_PM_STATUS), PM_STATUS_STOPPING) == 0)
+		ctl_local_stop(local);
 	if (ctl_local_is_running(local))
 		return;
 	ctl_say("starting the server, with log \"%s\"", local->log_file);
 	if (local->unit)
-		(void) run_systemctl(local, "restart", &output);
+		output = ctl_unit_start();
 	else
 		(void) ctl_program_run(local->cluster ? debian : plain, 0, &output);
 	if (!ctl_local_is_running(local))
@@ -606,37 +683,33 @@ ctl_local_start(const CtlLocal *local)
 				 "Correct the cause, and run the command again.", "could not start the server");
 }
 
-static void
-remember_log_file(CtlLocal *local, pid_t postmaster)
+void
+ctl_local_start_member(const CtlLocal *local, bool dry_run)
 {
-	char	   *path = realpath(psprintf("/proc/%d/fd/2", (int) postmaster), NULL);
-	struct stat found;
-
-	if (path && stat(path, &found) == 0 && S_ISREG(found.st_mode) && access(path, W_OK) == 0)
-		local->log_file = path;
-	else
-		free(path);
+	if (dry_run && !ctl_local_is_running(local))
+		ctl_fail(NULL, "Start it, or leave out --dry-run.", "the server does not run, so its cluster cannot be checked");
+	if (dry_run)
+		return;
+	if (!ctl_local_is_running(local))
+		ctl_directory_make(local->node_directory);
+	ctl_local_start(local);
 }
 
 void
-ctl_local_stop(CtlLocal *local)
+ctl_local_stop(const CtlLocal *local)
 {
 	const char *const arguments[] = {
 		ctl_local_program(local, "pg_ctl"), "stop", "-s", "-w", "-t", CppAsString2(PATIENCE_S), "-m", "fast",
 		"-D", local->data_directory, NULL
 	};
-	pid_t		postmaster = find_postmaster(local);
 	char	   *output;
 
-	if (postmaster == 0)
-		return;
-	ctl_say("stopping the server");
-	if (!local->cluster)
-		remember_log_file(local, postmaster);
+	if (ctl_local_is_running(local))
+		ctl_say("stopping the server");
 
-	/* Something else than the unit may have started it. */
+	/* The unit may be about to restart it, or something else may have started it. */
 	if (local->unit)
-		(void) run_systemctl(local, "stop", &output);
+		(void) ctl_unit_stop();
 	if (ctl_local_is_running(local) && !ctl_program_run(arguments, 0, &output) && ctl_local_is_running(local))
 		ctl_fail(output, NULL, "could not stop the server");
 }
@@ -648,6 +721,28 @@ ctl_local_reload(const CtlLocal *local)
 
 	if (postmaster != 0)
 		(void) kill(postmaster, SIGHUP);
+}
+
+static void
+run_as_before(void *argument)
+{
+	CtlLocal   *local = argument;
+
+	local->start_options = local->former_options;
+	ctl_local_reload(local);
+	ctl_local_start(local);
+}
+
+static void
+stop_again(void *argument)
+{
+	ctl_local_stop(argument);
+}
+
+void
+ctl_local_restore_on_failure(CtlLocal *local)
+{
+	ctl_steps_on_failure(ctl_local_is_running(local) ? run_as_before : stop_again, local);
 }
 
 static const char *
@@ -664,7 +759,7 @@ find_host(const CtlLocal *local)
 PGconn *
 ctl_local_try_connect(const CtlLocal *local, const char *database, char **error)
 {
-	return ctl_sql_connect(find_host(local), ctl_local_port(local), database, local->superuser, NULL, error);
+	return ctl_sql_connect(find_host(local), ctl_local_port(local), database, local->superuser, NULL, "", error);
 }
 
 PGconn *

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * local.h
- *		A server of this host: finds it, runs its programs, starts and stops it.
+ *		A server of this host: finds it and its programs, and starts and stops it.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,26 +13,6 @@
 #include "bin/node/sql.h"
 #include "common/server_files.h"
 
-#define PROGRAM_AS_ROOT		0x01	/* if root has started us */
-#define PROGRAM_C_LOCALE	0x02	/* its output is to be parsed */
-
-/*
- * The arguments end with NULL; the first is looked for in PATH.  Returns whether the
- * program succeeded.  All that it prints goes to *output, or to our own streams if
- * "output" is NULL.  It is ended if we are.
- */
-extern bool ctl_program_run(const char *const *arguments, int flags, char **output);
-
-/* The same with a file as its standard input. */
-extern bool ctl_program_feed(const char *const *arguments, const char *input, char **output);
-
-/* In the node directory. */
-#define NODE_OWNER_FILE		"data_directory"
-#define NODE_JOIN_FILE		"cluster.join"
-#define NODE_PASSWORD_FILE	"pgpass"
-#define NODE_SECRET_FILE	"secret"
-#define NODE_STATE			"state"
-
 /* The node directory, if it has to be in the data directory. */
 #define INNER_NODE_DIRECTORY	"pg_leader.node"
 
@@ -42,13 +22,16 @@ typedef struct CtlLocal
 	char	   *data_directory;
 	char	   *config_directory;
 	char	   *node_directory; /* secrets and state */
+	char	   *configured_node_directory;	/* NULL: none */
 	char	   *log_file;
 	char	   *cluster;		/* Debian's "15/main"; NULL: none */
 	char	   *unit;			/* NULL: systemd does not run it */
 	const char *superuser;		/* NULL: libpq's default */
-	const char *start_options;	/* for the next start by pg_ctl, or NULL */
+	SimpleStringList former_options;	/* of the server that was found running */
+	SimpleStringList start_options; /* for its starts, unless systemd makes them */
+	bool		is_locked;
 	bool		has_copied_configuration;	/* of another node of this host */
-	int			version;		/* major; 0: there is no database yet */
+	int			version;		/* major; 0: not known yet */
 	char	   *bin_directory;	/* see ctl_local_find_programs() */
 } CtlLocal;
 
@@ -58,13 +41,28 @@ typedef struct CtlLocal
  */
 extern CtlLocal *ctl_local_find(const CtlLocalOptions *options);
 
+/* Part of that, and to be repeated if the data directory has been exchanged. */
+extern void ctl_local_examine(CtlLocal *local, const CtlLocalOptions *options);
+
 /* Finds PostgreSQL's programs of that major version, or with 0 of any, beside pg_leader. */
 extern void ctl_local_find_programs(CtlLocal *local, int version);
 
 extern char *ctl_local_program(const CtlLocal *local, const char *name);
 
-/* Makes the node directory, and keeps other commands away until this one ends. */
-extern void ctl_local_lock(const CtlLocal *local);
+/* Keeps other commands away until this one ends, if the node directory exists. */
+extern void ctl_local_lock(CtlLocal *local);
+
+/*
+ * Fails unless the caller could stop the server, and start it with the files that it has now.
+ * Takes the lock.
+ */
+extern void ctl_local_check(CtlLocal *local, bool dry_run);
+
+/* Fails unless that is the postgresql.conf which the command would edit. */
+extern void ctl_local_check_config_file(const CtlLocal *local, const char *used);
+
+/* The first change of every command: makes the node directory. */
+extern void ctl_local_begin_changes(CtlLocal *local, const char *command);
 
 /* A file of the data directory, and of the node directory. */
 extern char *ctl_local_data_file(const CtlLocal *local, const char *name);
@@ -85,12 +83,6 @@ extern char *ctl_local_config_file(const CtlLocal *local, const char *setting, c
 /* The value in a line of pg_controldata's output, such as "Database cluster state". */
 extern char *ctl_local_control(const CtlLocal *local, const char *label);
 
-/* Fails unless the caller may start and stop the server.  Call it before any change. */
-extern void ctl_local_check_rights(const CtlLocal *local);
-
-/* Fails if the server would not accept its configuration files. */
-extern void ctl_local_check_files(const CtlLocal *local);
-
 extern bool ctl_local_is_running(const CtlLocal *local);
 
 /* Does it run, but not accept connections yet? */
@@ -102,8 +94,17 @@ extern int	ctl_local_port(const CtlLocal *local);
 /* Unless it runs already.  It may not accept connections yet. */
 extern void ctl_local_start(const CtlLocal *local);
 
-/* In fast mode, if it runs.  The next start continues its log file. */
-extern void ctl_local_stop(CtlLocal *local);
+/*
+ * The same for a node that has to tell what it is, before there is a plan.  It keeps running
+ * after a failure, as it may have been elected.  A dry run fails instead.
+ */
+extern void ctl_local_start_member(const CtlLocal *local, bool dry_run);
+
+/* In fast mode, if it runs. */
+extern void ctl_local_stop(const CtlLocal *local);
+
+/* If the command fails, the server runs or not as it does now, once all later steps are undone. */
+extern void ctl_local_restore_on_failure(CtlLocal *local);
 
 extern void ctl_local_reload(const CtlLocal *local);
 

@@ -3,41 +3,62 @@
  * new_data.h
  *		Fills an empty data directory, by initdb or by a base backup.
  *
- * The files are made in a subdirectory, and moved up when they are complete.  So what an
- * interruption leaves behind is known to be ours, and no server can start on it.
+ * The files are made in a subdirectory, and moved up when they are complete and have the planned
+ * configuration.  So what an interruption leaves behind is known to be ours, and no server can
+ * start on it.  Complete data is the point of no return: it may have taken hours.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_NEW_DATA_H
 #define CTL_NEW_DATA_H
 
-#include "bin/node/local.h"
+#include "bin/node/former_data.h"
+#include "bin/node/primary.h"
+
+typedef struct CtlNewData
+{
+	const CtlLocal *local;
+	CtlFormerData *former;		/* NULL: the directory is empty */
+
+	/* Of a clone. */
+	SimpleStringList options;	/* of pg_basebackup */
+	SimpleStringList places;	/* of WAL and tablespaces */
+	SimpleStringList of_source; /* files that belong to the primary's host */
+} CtlNewData;
 
 /* Does the directory hold nothing but what an interrupted run may have left? */
 extern bool ctl_new_data_has_room(const CtlLocal *local);
 
-/* Renames the directory of a stopped server.  With "dry_run", only checks that it can. */
-extern void ctl_new_data_set_aside(const CtlLocal *local, bool dry_run);
+/* Plans to take the certificates and keys over from the former data, and perhaps its configuration. */
+extern void ctl_new_data_plan_host_files(const CtlNewData *data, bool keeps_configuration, const char *tls);
 
-/* Fails if a base backup could not use that directory for a tablespace. */
-extern void ctl_new_data_check_tablespace(const CtlLocal *local, const char *directory);
+/* The same for another such file, if the former data has it.  The path may be NULL. */
+extern void ctl_new_data_keep_tls_file(const CtlLocal *local, const char *path);
 
-/* "statements" may be NULL; they are run in the database "postgres", and have one line each. */
-extern void ctl_new_data_initdb(const CtlLocal *local, const char *const *statements);
+/* Plans the configuration files that the host lacks.  Returns the future pg_control. */
+extern const char *ctl_new_data_plan_initdb(const CtlNewData *data);
 
 /*
- * Clones a server, as a standby without configuration files.  "tablespaces" are the
- * directories that they will have here.
+ * Chooses the places of WAL and tablespaces: as the options say, else where the former data has
+ * them, else as on the primary.  Returns the future pg_control.
  */
-extern void ctl_new_data_clone(const CtlLocal *local, const char *conninfo, const SimpleStringList *mappings,
-							   const SimpleStringList *tablespaces);
+extern const char *ctl_new_data_plan_clone(CtlNewData *data, const CtlLocalOptions *options, const CtlPrimary *primary);
+
+/* If there is to be no clone: fails unless the data is where the options would have put it. */
+extern void ctl_new_data_check_places(const CtlLocal *local, const CtlLocalOptions *options);
+
+/* The statements are run in the database "postgres", and have one line each. */
+extern void ctl_new_data_initdb(CtlNewData *data, const char *const *statements);
+
+/* Clones the primary, as a standby. */
+extern void ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const char *tls);
 
 /* Has one of these two made the data, and ctl_new_data_end() was not called yet? */
 extern bool ctl_new_data_is_fresh(const CtlLocal *local);
-
-/* Moves the rest of the files up, if that was interrupted. */
-extern void ctl_new_data_resume(const CtlLocal *local);
-
 extern void ctl_new_data_end(const CtlLocal *local);
+
+/* After an interruption: moves complete data into place, or else puts the former data back. */
+extern bool ctl_new_data_is_interrupted(const CtlLocal *local);
+extern void ctl_new_data_resume(const CtlLocal *local);
 
 #endif							/* CTL_NEW_DATA_H */

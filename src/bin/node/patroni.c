@@ -11,6 +11,7 @@
 
 #include "bin/node/files.h"
 #include "bin/node/patroni.h"
+#include "bin/node/plan.h"
 #include "bin/node/steps.h"
 
 /* Patroni's copy of the cluster's configuration, in the data directory. */
@@ -26,7 +27,7 @@ ctl_patroni_configure(const CtlLocal *local, CtlEditor *editor)
 
 /* Debian's Patroni makes its clusters "manual".  In any other, that is an operator's choice. */
 void
-ctl_patroni_start_at_boot(const CtlLocal *local, bool dry_run)
+ctl_patroni_start_at_boot(const CtlLocal *local)
 {
 	const char *path = ctl_path(local->config_directory, "start.conf");
 	const char *start = local->cluster ? ctl_file_read(path, NULL) : NULL;
@@ -35,9 +36,8 @@ ctl_patroni_start_at_boot(const CtlLocal *local, bool dry_run)
 
 	if (is_manual && was_managed)
 	{
-		ctl_say("%s \"auto\" into \"%s\", so that the server starts at boot", dry_run ? "would write" : "writing", path);
-		if (!dry_run)
-			ctl_file_write(path, "auto\n");
+		ctl_say_detail("write \"auto\" into \"%s\", so that the server starts at boot", path);
+		ctl_plan_write(path, "auto\n");
 	}
 	else if (is_manual)
 	{
@@ -116,14 +116,15 @@ ctl_patroni_check_gone(const CtlLocal *local, PGconn *connection)
 }
 
 /* A slot that the configuration names is an operator's. */
-void
-ctl_patroni_drop_slots(const CtlLocal *local, PGconn *connection, bool dry_run)
+char *
+ctl_patroni_find_slots(const CtlLocal *local, PGconn *connection)
 {
 	const char *dynamic = ctl_file_read(ctl_local_data_file(local, DYNAMIC_FILE), NULL);
 	PGresult   *rows;
+	char	   *names = NULL;
 
 	if (!dynamic)
-		return;
+		return NULL;
 	rows = ctl_sql(connection, "SELECT slot_name FROM pg_replication_slots"
 				   " WHERE slot_type = 'physical' AND NOT active AND NOT temporary", NULL);
 	for (int row = 0; row < PQntuples(rows); row++)
@@ -132,8 +133,19 @@ ctl_patroni_drop_slots(const CtlLocal *local, PGconn *connection, bool dry_run)
 
 		if (strstr(dynamic, psprintf("\"%s\"", name)))
 			continue;
-		ctl_say("%s Patroni's replication slot \"%s\"", dry_run ? "would drop" : "dropping", name);
-		if (!dry_run && !ctl_sql_try(connection, "SELECT pg_drop_replication_slot($1)", name, NULL))
-			pg_log_warning("%s", PQerrorMessage(connection));
+		ctl_say_detail("drop Patroni's replication slot \"%s\"", name);
+		names = names ? psprintf("%s,%s", names, name) : pg_strdup(name);
 	}
+	return names;
+}
+
+void
+ctl_patroni_drop_slots(PGconn *connection, const char *names)
+{
+	if (!names)
+		return;
+	ctl_say("dropping Patroni's unused replication slots: %s", names);
+	if (!ctl_sql_try(connection, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
+					 " WHERE slot_name::text = ANY (string_to_array($1, ',')) AND NOT active", names, NULL))
+		pg_log_warning("%s", PQerrorMessage(connection));
 }

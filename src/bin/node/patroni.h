@@ -14,13 +14,14 @@
 /* Removes a default of Patroni's that does not suit a cluster without its slots. */
 extern void ctl_patroni_configure(const CtlLocal *local, CtlEditor *editor);
 
-/* Has the host start the server at boot, if Patroni did.  Warns if nothing will. */
-extern void ctl_patroni_start_at_boot(const CtlLocal *local, bool dry_run);
+/* Plans that the host starts the server at boot, if Patroni did.  Warns if nothing will. */
+extern void ctl_patroni_start_at_boot(const CtlLocal *local);
 
 /* Fails if Patroni still runs for the server.  "connection", a superuser's, may be NULL. */
 extern void ctl_patroni_check_gone(const CtlLocal *local, PGconn *connection);
 
-/* Drops the slots that Patroni made for its members, if they are not in use. */
-extern void ctl_patroni_drop_slots(const CtlLocal *local, PGconn *connection, bool dry_run);
+/* The unused slots that Patroni has made for its members, separated by commas; NULL: none. */
+extern char *ctl_patroni_find_slots(const CtlLocal *local, PGconn *connection);
+extern void ctl_patroni_drop_slots(PGconn *connection, const char *names);
 
 #endif							/* CTL_PATRONI_H */

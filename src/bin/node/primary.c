@@ -7,7 +7,8 @@
  * on the login that this host has:
  *
  * A server that is to join has the role of the join file.  Any node tells it who leads, and
- * the leader has to accept writes.  As that takes the lease, there can be no second one.
+ * the leader has to be promoted, and hold the lease, so there can be no second one.  It need not
+ * accept writes: it may be waiting for the very copy that is to be made.
  *
  * A standby has only its primary_conninfo, which may allow nothing but replication.  It may
  * be down or damaged, and the primary may have left the cluster.  So any server is a
@@ -22,7 +23,8 @@
 #include "bin/node/files.h"
 #include "bin/node/primary.h"
 #include "bin/node/steps.h"
-#include "fe_utils/string_utils.h"
+#include "bin/node/tls.h"
+#include "pqexpbuffer.h"
 
 /* For an election. */
 #define JOIN_PATIENCE_US	INT64CONST(15000000)
@@ -30,6 +32,8 @@
 
 /* Unless primary_conninfo has its own. */
 #define TIME_LIMITS		"connect_timeout=5 keepalives_idle=5 keepalives_interval=2 tcp_user_timeout=20000"
+
+#define CONFIGURATION_QUERY	"SELECT kind, name, value FROM pg_leader_get_configuration()"
 
 typedef struct Search
 {
@@ -40,6 +44,7 @@ typedef struct Search
 	 * says most.
 	 */
 	const CtlJoinFile *file;
+	const char *tls;
 	const char *failed_server;
 	const char *error;
 	const char *note;			/* of a node that answers, but is no help */
@@ -162,8 +167,8 @@ ask_status(Search *search, CtlPrimary *candidate)
 	char	   *error = NULL;
 
 	PQfinish(candidate->connection);
-	candidate->connection = ctl_sql_connect(candidate->host, candidate->port, "postgres", NODE_ROLE, search->file->password, &error);
-	if (candidate->connection && !(status = ctl_sql_try(candidate->connection, "SELECT * FROM pg_leader_status", NULL)))
+	candidate->connection = ctl_sql_connect(candidate->host, candidate->port, "postgres", NODE_ROLE, search->file->password, search->tls, &error);
+	if (candidate->connection && !(status = ctl_sql_try(candidate->connection, "SELECT *, is_leader AND NOT pg_is_in_recovery() AS is_source FROM pg_leader_status", NULL)))
 		error = pg_strdup(PQerrorMessage(candidate->connection));
 	if (!status && (!search->error || (ctl_join_file_is_refusal(error) && !ctl_join_file_is_refusal(search->error))))
 	{
@@ -188,7 +193,7 @@ ask_for_join(Search *search, CtlPrimary *candidate)
 	/* Also if it is that server: the node will use this address. */
 	set_server(candidate, ctl_address_join(ctl_sql_text(status, "leader_host"), ctl_sql_integer(status, "leader_port")));
 	status = ask_status(search, candidate);
-	if (!status || !ctl_sql_is(status, "takes_writes"))
+	if (!status || !ctl_sql_is(status, "is_source"))
 		return false;
 	if (strcmp(ctl_sql_text(status, "cluster_name"), search->file->cluster_name) != 0)
 		pg_fatal("server %s belongs to cluster \"%s\", not \"%s\"", candidate->name,
@@ -197,10 +202,10 @@ ask_for_join(Search *search, CtlPrimary *candidate)
 }
 
 static void
-read_history(const CtlJoinFile *file, CtlPrimary *primary)
+read_history(const Search *search, CtlPrimary *primary)
 {
 	char	   *error;
-	PGconn	   *connection = ctl_sql_connect(primary->host, primary->port, NULL, NODE_ROLE, file->password, &error);
+	PGconn	   *connection = ctl_sql_connect(primary->host, primary->port, NULL, NODE_ROLE, search->file->password, search->tls, &error);
 
 	if (!connection)
 		ctl_join_file_fail_login(primary->name, error);
@@ -242,10 +247,27 @@ ctl_primary_get(const CtlPrimary *primary, const char *kind, const char *name)
 	for (int row = 0; row < PQntuples(primary->configuration); row++)
 	{
 		if (strcmp(PQgetvalue(primary->configuration, row, 0), kind) == 0 &&
-			strcmp(PQgetvalue(primary->configuration, row, 1), name) == 0)
+			(is_absolute_path(name) ? strcmp : pg_strcasecmp) (PQgetvalue(primary->configuration, row, 1), name) == 0)
 			return PQgetvalue(primary->configuration, row, 2);
 	}
 	return NULL;
+}
+
+/* The server may be writing it. */
+char *
+ctl_primary_read(const CtlPrimary *primary, const char *name, size_t *length)
+{
+	const char *encoded = "";
+	const char *former;
+	size_t		ignored;
+
+	do
+	{
+		former = encoded;
+		encoded = ctl_sql_text(ctl_sql(primary->connection, "SELECT encode(pg_read_binary_file($1, 0, 1048576, true), 'hex') AS bytes",
+									   name, NULL), "bytes");
+	} while (strcmp(encoded, former) != 0);
+	return encoded[0] != '\0' ? ctl_hex_decode(encoded, length ? length : &ignored) : NULL;
 }
 
 /* ----------
@@ -257,32 +279,21 @@ ctl_primary_get(const CtlPrimary *primary, const char *kind, const char *name)
 char *
 ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *primary)
 {
-	static const char *const replaced[] = {"host*", "port", "dbname", "replication", "target_session_attrs", NULL};
-	PQconninfoOption *options = PQconninfoParse(ctl_editor_get(ctl_local_editor(local), "primary_conninfo", ""), NULL);
-	PQExpBuffer text = createPQExpBuffer();
+	const char *own = ctl_editor_get(ctl_local_editor(local), "primary_conninfo", "");
+	bool		is_member_name = strncmp(ctl_conninfo_get(own, "application_name"), "pg_leader_", strlen("pg_leader_")) == 0;
+	const char *const replaced[] = {
+		"host*", "port", "dbname", "replication", "target_session_attrs", is_member_name ? "application_name" : NULL, NULL
+	};
 
-	if (!options)
-		pg_fatal("primary_conninfo is not a valid connection string");
-	appendPQExpBufferStr(text, "host=");
-	appendConnStrVal(text, primary->host);
-	appendPQExpBuffer(text, " port=%d", primary->port);
-	for (const PQconninfoOption *option = options; option->keyword; option++)
-	{
-		if (!option->val || ctl_is_listed(option->keyword, replaced) ||
-			(strcmp(option->keyword, "application_name") == 0 && strstr(option->val, "pg_leader_") == option->val))
-			continue;
-		appendPQExpBuffer(text, " %s=", option->keyword);
-		appendConnStrVal(text, option->val);
-	}
-	PQconninfoFree(options);
-	return text->data;
+	return psprintf("%s port=%d %s", ctl_conninfo_add("", "host", primary->host), primary->port, ctl_conninfo_select(own, replaced, false));
 }
 
 static PGconn *
 connect_with(const CtlLocal *local, const CtlPrimary *primary, const char *parameters)
 {
 	return PQconnectdb(psprintf(TIME_LIMITS " %s application_name=pg_leaderctl %s",
-								ctl_primary_conninfo(local, primary), parameters));
+								ctl_tls_resolve(ctl_primary_conninfo(local, primary), local->data_directory, local->data_directory),
+								parameters));
 }
 
 PGconn *
@@ -296,11 +307,10 @@ ctl_primary_connect(const CtlLocal *local, const CtlPrimary *primary)
 	return NULL;
 }
 
-/* Empty if the server has no such setting. */
-static const char *
-show(PGconn *connection, const char *name)
+const char *
+ctl_primary_show(const CtlPrimary *primary, const char *name)
 {
-	PGresult   *rows = PQexec(connection, psprintf("SHOW %s", name));
+	PGresult   *rows = PQexec(primary->connection, psprintf("SHOW %s", name));
 
 	return PQntuples(rows) == 1 ? PQgetvalue(rows, 0, 0) : "";
 }
@@ -316,11 +326,14 @@ find_problem(const Search *search, CtlPrimary *candidate)
 		return PQerrorMessage(connection);
 	if (strcmp(candidate->system_identifier, search->system_identifier) != 0)
 		return "it has another database";
-	if (strcmp(show(connection, "in_hot_standby"), "off") != 0)
+	if (strcmp(ctl_primary_show(candidate, "in_hot_standby"), "off") != 0)
 		return "it is a standby";
-	node_id = show(connection, "pg_leader.node_id");
-	candidate->node_id = strcmp(show(connection, "pg_leader.failover"), "on") == 0 ? (int) strtol(node_id, NULL, 10) : -1;
-	if (candidate->node_id == ctl_editor_get_integer(ctl_local_editor(search->local), "pg_leader.node_id", -1))
+	node_id = ctl_primary_show(candidate, "pg_leader.node_id");
+	candidate->node_id = strcmp(ctl_primary_show(candidate, "pg_leader.failover"), "on") == 0 ? (int) strtol(node_id, NULL, 10) : -1;
+
+	/* Unless it is the host that has replaced this one. */
+	if (candidate->node_id == ctl_editor_get_integer(ctl_local_editor(search->local), "pg_leader.node_id", -1) &&
+		(!ctl_local_is_standby(search->local) || !ctl_local_is_running(search->local)))
 		return "it has the ID of this node";
 	return NULL;
 }
@@ -376,10 +389,10 @@ search_once(Search *search)
 }
 
 CtlPrimary *
-ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file)
+ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *tls)
 {
 	const CtlLocalOptions *options = ctl->local;
-	Search		search = {.file = file};
+	Search		search = {.file = file,.tls = tls};
 	int64		end_us = ctl_query_now_us() + JOIN_PATIENCE_US;
 	int			port;
 	const char *first_host = ctl_address_split(file->servers.head->val, &port);
@@ -398,8 +411,15 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file)
 		search.error = search.note = NULL;
 		ctl_steps_pause();
 	}
-	read_history(file, primary);
-	primary->configuration = ctl_sql(primary->connection, "SELECT kind, name, value FROM pg_leader_get_configuration()", NULL);
+	read_history(&search, primary);
+
+	/* The extension may be older, and an older "init" has not granted the second function. */
+	primary->configuration = ctl_sql_try(primary->connection, CONFIGURATION_QUERY " UNION ALL SELECT * FROM pg_leader_get_layout()", NULL);
+	if (!primary->configuration)
+		primary->configuration = ctl_sql(primary->connection, CONFIGURATION_QUERY, NULL);
+	primary->owner = ctl_primary_read(primary, OWNER_FILE, NULL);
+	if (!primary->owner)
+		ctl_fail(NULL, "Its log says why.  It tries again at its next start.", "server %s has not recorded the ID of its cluster", primary->name);
 	check_secret(file, primary);
 	return primary;
 }

@@ -23,17 +23,24 @@ typedef struct CtlPrimary
 
 	/* Only for a server that is to join. */
 	const char *history;		/* the timeline's history file */
-	PGresult   *configuration;	/* of pg_leader_get_configuration() */
+	PGresult   *configuration;	/* of pg_leader_get_configuration() and pg_leader_get_layout() */
+	const char *owner;			/* its OWNER_FILE */
 
 	/* Only for a standby. */
 	int			node_id;		/* -1: it does not run pg_leader */
 } CtlPrimary;
 
 /* Waits for a primary, and checks the file's logins there and its secret, or fails. */
-extern CtlPrimary *ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file);
+extern CtlPrimary *ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *tls);
 
-/* A value of its configuration, whose kind is "setting" or "file"; NULL if there is none. */
+/* A value of its configuration; NULL if there is none. */
 extern const char *ctl_primary_get(const CtlPrimary *primary, const char *kind, const char *name);
+
+/* A small file of its data directory; NULL if that is missing or empty.  "length" may be NULL. */
+extern char *ctl_primary_read(const CtlPrimary *primary, const char *name, size_t *length);
+
+/* The value in force; empty if the server has no such setting. */
+extern const char *ctl_primary_show(const CtlPrimary *primary, const char *name);
 
 /*
  * Looks once for another server of this database that is not in recovery.  "own" is a

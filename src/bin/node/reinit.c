@@ -13,9 +13,11 @@
 
 #include "bin/node/commands.h"
 #include "bin/node/files.h"
+#include "bin/node/plan.h"
 #include "bin/node/primary.h"
 #include "bin/node/setup.h"
 #include "bin/node/steps.h"
+#include "bin/node/trial.h"
 
 #define REPORT_INTERVAL_US	INT64CONST(2000000)
 
@@ -141,9 +143,15 @@ ctl_commands_reinit(Ctl *ctl)
 		ctl_fail(NULL, "To make a new node, use \"pg_leaderctl join\".",
 				 "the server in \"%s\" is not a node with pg_leader.failover", local->data_directory);
 	ctl_local_find_programs(local, local->version);
-	ctl_local_check_files(local);
+	ctl_local_check(local, ctl->dry_run);
+	local->start_options = local->former_options;
 	if (!ctl_file_exists(request))
+	{
 		primary = check_primary(ctl, local);
+		ctl_plan_write(request, psprintf("%d %u %d\n", Max(primary->node_id, 0), primary->timeline, primary->port));
+	}
+	ctl_trial_run(local, NULL, &ctl->local->settings);
+	ctl_trial_end();
 	if (ctl->dry_run)
 	{
 		ctl_say("nothing was changed; without --dry-run, the command would %s",
@@ -151,9 +159,8 @@ ctl_commands_reinit(Ctl *ctl)
 		return CTL_YES;
 	}
 
-	ctl_local_check_rights(local);
-	ctl_local_lock(local);
-	ctl_steps_set_unfinished("Run \"pg_leaderctl reinit\" again to finish.\n");
+	ctl_local_begin_changes(local, "reinit");
+	ctl_local_restore_on_failure(local);
 	ctl_say("cloning %s; the old data stays until the clone is complete", primary ? primary->name : "again");
 
 	/*
@@ -165,9 +172,12 @@ ctl_commands_reinit(Ctl *ctl)
 		refuse_primary(local);
 		ctl_local_stop(local);
 		ctl_file_remove(ctl_local_data_file(local, REINIT_FAILURE_FILE));
-		ctl_file_write(request, psprintf("%d %u %d\n", Max(primary->node_id, 0), primary->timeline, primary->port));
+		ctl_plan_apply(NULL);
 	}
 	ctl_local_start(local);
+
+	/* From here on it is the server that returns to its old data after a failure. */
+	ctl_steps_keep();
 	await_clone(local, primary);
 	await_stream(ctl, local, primary);
 	return CTL_YES;

@@ -7,16 +7,22 @@
  */
 #include "postgres_fe.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "bin/cluster/extension.h"
+#include "bin/node/access.h"
 #include "bin/node/address.h"
 #include "bin/node/files.h"
+#include "bin/node/new_data.h"
+#include "bin/node/plan.h"
 #include "bin/node/setup.h"
 #include "bin/node/steps.h"
+#include "bin/node/tls.h"
+#include "bin/node/trial.h"
+#include "bin/node/unit.h"
 #include "common/cluster_name.h"
 #include "common/finding.h"
-#include "fe_utils/string_utils.h"
 #include "pqexpbuffer.h"
 
 /* pg_leader's without that for HTTP, and the launcher of logical replication. */
@@ -30,39 +36,11 @@
 
 #define PASSWORD_LINE_START	"*:*:*:" NODE_ROLE ":"
 
-#define HTTP_SETTING	"pg_leader.http_address"
-#define ANY_HOST		"*"
+/* In the node directory, after --auto-restart=off, so that a later run need not repeat that. */
+#define AUTO_RESTART_FILE	"auto_restart"
 
-/* How far from the primary's port another node on its host looks for one. */
-#define NEARBY_PORTS	100
-
-#ifdef WITHOUT_HTTP
-#define HAS_HTTP		false
-#else
-#define HAS_HTTP		true
-#endif
-
-#define CREATE_ROLE \
-"DO $$BEGIN IF to_regrole('" NODE_ROLE "') IS NULL THEN CREATE ROLE " NODE_ROLE "; END IF; END$$"
-
-#define GRANT_REWIND \
-"GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean)," \
-" pg_read_binary_file(text), pg_read_binary_file(text, bigint, bigint, boolean) TO " NODE_ROLE
-
-/* What "join" calls and reads.  A view's functions run with the reader's rights. */
-#define GRANT_JOIN \
-"DO $$DECLARE what text; BEGIN FOR what IN" \
-" WITH e AS (SELECT extnamespace FROM pg_extension WHERE extname = 'pg_leader')," \
-" v AS (SELECT c.oid FROM pg_class c, e WHERE relnamespace = extnamespace AND relname IN" \
-"  ('pg_leader_status', 'pg_leader_nodes', 'pg_leader_peers', 'pg_leader_findings', 'pg_stat_leader_drops'))" \
-" SELECT 'USAGE ON SCHEMA ' || extnamespace::regnamespace::text FROM e" \
-" UNION SELECT 'SELECT ON ' || oid::regclass::text FROM v" \
-" UNION SELECT 'EXECUTE ON FUNCTION ' || p.oid::regprocedure::text FROM pg_proc p, e" \
-"  WHERE pronamespace = extnamespace AND (proname IN" \
-"   ('pg_leader_add_node', 'pg_leader_alter_node', 'pg_leader_get_configuration') OR p.oid IN" \
-"   (SELECT refobjid FROM pg_depend, pg_rewrite r, v WHERE classid = 'pg_rewrite'::regclass AND" \
-"    refclassid = 'pg_proc'::regclass AND objid = r.oid AND ev_class = v.oid))" \
-" LOOP EXECUTE 'GRANT ' || what || ' TO " NODE_ROLE "'; END LOOP; END$$"
+/* In the state directory: the former state, until the command has succeeded. */
+#define FORGOTTEN			"forgotten"
 
 #define US_PER_S			INT64CONST(1000000)
 #define DEFAULT_LIMIT_US	(120 * US_PER_S)
@@ -77,15 +55,21 @@ CtlSetup *
 ctl_setup_begin(const Ctl *ctl)
 {
 	CtlSetup   *setup = pg_malloc0(sizeof(CtlSetup));
-	const CtlLocal *local;
+	CtlLocal   *local = ctl_local_find(ctl->local);
 
 	setup->ctl = ctl;
 	setup->options = ctl->local;
-	local = setup->local = ctl_local_find(ctl->local);
-	if (!ctl->dry_run)
-		ctl_local_check_rights(local);
-	if (ctl_file_exists(local->config_directory) && access(local->config_directory, W_OK) != 0)
-		pg_fatal("cannot change directory \"%s\": %m", local->config_directory);
+	setup->local = local;
+	if (ctl_new_data_is_interrupted(local))
+	{
+		if (ctl->dry_run)
+			ctl_fail(NULL, "Run the command without --dry-run.", "an interrupted run has left \"%s\" half replaced", local->data_directory);
+		ctl_local_lock(local);
+		ctl_new_data_resume(local);
+		ctl_local_examine(local, ctl->local);
+	}
+	ctl_local_check(local, ctl->dry_run);
+	setup->state_directory = ctl_local_node_file(local, NODE_STATE);
 	return setup;
 }
 
@@ -120,9 +104,8 @@ ctl_setup_configured_port(const CtlLocal *local)
 	return port;
 }
 
-/* The value that --set gives it, or NULL. */
-static const char *
-given_setting(const CtlSetup *setup, const char *name)
+const char *
+ctl_setup_given(const CtlSetup *setup, const char *name)
 {
 	const char *value = NULL;
 
@@ -138,7 +121,7 @@ given_setting(const CtlSetup *setup, const char *name)
 void
 ctl_setup_check_cluster_name(const CtlSetup *setup, const char *settled)
 {
-	const char *name = given_setting(setup, "pg_leader.cluster_name");
+	const char *name = ctl_setup_given(setup, "pg_leader.cluster_name");
 
 	if (!name)
 		return;
@@ -154,11 +137,13 @@ void
 ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 {
 	const CtlLocalOptions *options = setup->options;
-	const char *given_port = given_setting(setup, "port");
+	const char *given_port = ctl_setup_given(setup, "port");
 	int			present_port = ctl_local_port(setup->local);
 
 	setup->host = ctl_address_split(options->address ? options->address : default_host, &setup->udp_port);
 	setup->pg_port = options->pg_port ? options->pg_port : given_port ? (int) strtol(given_port, NULL, 10) : present_port;
+	if (options->address && options->udp_port && setup->udp_port != 0 && setup->udp_port != options->udp_port)
+		pg_fatal("options --address and --udp-port name different ports");
 	if (options->udp_port)
 		setup->udp_port = options->udp_port;
 	if (setup->udp_port == 0)
@@ -167,11 +152,27 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 		setup->udp_port = setup->pg_port % PG_UINT16_MAX + 1;
 
 	/* Behind address translation, a node listens at another address. */
-	if (!ctl_address_is_local(setup->host) && !given_setting(setup, "pg_leader.listen_addresses") &&
+	if (!ctl_address_is_local(setup->host) && !ctl_setup_given(setup, "pg_leader.listen_addresses") &&
 		!ctl_editor_get(ctl_local_editor(setup->local), "pg_leader.listen_addresses", NULL))
 		ctl_fail(NULL, "Name an address of this host with --address.", "\"%s\" is not an address of this host", setup->host);
 	if (setup->pg_port != present_port || !ctl_local_is_running(setup->local))
 		close(ctl_address_bind(setup->host, setup->pg_port, false));
+}
+
+void
+ctl_setup_choose_tls(CtlSetup *setup, const char *of_cluster)
+{
+	const char *given = ctl_setup_given(setup, "primary_conninfo");
+	const char *own = ctl_editor_get(ctl_local_editor(setup->local), "primary_conninfo", "");
+
+	setup->file->tls = ctl_tls_override(ctl_tls_override(ctl_tls_merge(of_cluster ? of_cluster : "", own), given ? given : ""),
+										setup->options->tls);
+}
+
+char *
+ctl_setup_tls(const CtlSetup *setup)
+{
+	return ctl_tls_resolve(setup->file->tls, setup->local->data_directory, setup->local->data_directory);
 }
 
 /* ----------
@@ -179,12 +180,21 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
  * ----------
  */
 
+/* Without a superuser, only those can be told that were given by name. */
 void
-ctl_setup_keep_command_line(CtlEditor *editor, PGconn *connection)
+ctl_setup_keep_command_line(const CtlLocal *local, CtlEditor *editor, PGconn *connection)
 {
-	PGresult   *rows = ctl_sql(connection,
-							   "SELECT name, current_setting(name) FROM pg_settings WHERE source = 'command line'", NULL);
+	const PGresult *rows = !connection ? NULL :
+	ctl_sql(connection, "SELECT name, current_setting(name) FROM pg_settings WHERE source = 'command line'", NULL);
 
+	for (const SimpleStringListCell *cell = local->former_options.head; cell; cell = cell->next)
+	{
+		char	   *value = strncmp(cell->val, "--", 2) == 0 ? pg_strdup(cell->val + 2) : NULL;
+		const char *name = strsep(&value, "=");
+
+		if (value && strcmp(name, "data_directory") != 0 && strcmp(ctl_editor_get(editor, name, ""), value) != 0)
+			ctl_editor_set(editor, name, value);
+	}
 	for (int row = 0; row < PQntuples(rows); row++)
 	{
 		if (strcmp(ctl_editor_get(editor, PQgetvalue(rows, row, 0), ""), PQgetvalue(rows, row, 1)) != 0)
@@ -199,24 +209,36 @@ set_number(CtlEditor *editor, const char *name, int value)
 }
 
 static void
-raise_number(CtlEditor *editor, const char *name, int by_default, int least)
+raise_to_default(const CtlSetup *setup, CtlEditor *editor, const char *name, int by_default)
 {
-	if (ctl_editor_get_integer(editor, name, by_default) < least)
-		set_number(editor, name, least);
+	if (ctl_editor_get_integer(editor, name, by_default) < by_default && !ctl_setup_given(setup, name))
+		set_number(editor, name, by_default);
+}
+
+static void
+configure_listening(const CtlSetup *setup, CtlEditor *editor)
+{
+	const char *listening = ctl_editor_get(editor, "listen_addresses", "");
+
+	if (ctl_address_is_covered(listening, setup->host))
+		return;
+	if (ctl_address_is_loopback(setup->host))
+		ctl_editor_set(editor, "listen_addresses", listening[0] == '\0' ? setup->host : psprintf("%s,%s", listening, setup->host));
+	else if (!ctl_setup_given(setup, "listen_addresses"))
+	{
+		/* A server that does not find a listed address at boot stays deaf there. */
+		ctl_editor_set(editor, "listen_addresses", "*");
+		pg_log_warning("listen_addresses becomes '*', which opens port %d on all addresses of this host", setup->pg_port);
+		pg_log_warning_hint("To open only some, list them with --set=listen_addresses=...");
+	}
+	else if (ctl_address_is_reached(setup->host))
+		pg_fatal("listen_addresses does not include \"%s\", the address of this node", setup->host);
 }
 
 static void
 configure_network(const CtlSetup *setup, CtlEditor *editor)
 {
-	const char *listening = ctl_editor_get(editor, "listen_addresses", NULL);
-
-	/* A server that does not find a listed address at boot stays deaf there. */
-	if (!ctl_address_is_loopback(setup->host) && !ctl_address_is_covered(listening ? listening : "", setup->host))
-		ctl_editor_set(editor, "listen_addresses", "*");
-	else if (!listening || listening[0] == '\0')
-		ctl_editor_set(editor, "listen_addresses", setup->host);
-	else if (!ctl_address_is_covered(listening, setup->host))
-		ctl_editor_set(editor, "listen_addresses", psprintf("%s,%s", listening, setup->host));
+	configure_listening(setup, editor);
 	if (ctl_editor_get_integer(editor, "port", 0) != setup->pg_port)
 		set_number(editor, "port", setup->pg_port);
 
@@ -225,7 +247,15 @@ configure_network(const CtlSetup *setup, CtlEditor *editor)
 		ctl_editor_set(editor, "unix_socket_directories", "/tmp");
 }
 
-/* Options of TLS and the like are kept. */
+static char *
+with_tls(const CtlSetup *setup, const char *conninfo)
+{
+	const char *tls = setup->file->tls;
+
+	return psprintf("%s%s%s", ctl_conninfo_select(conninfo, ctl_tls_keywords, false), tls[0] != '\0' ? " " : "", tls);
+}
+
+/* Timeouts and the like are kept. */
 static char *
 make_conninfo(const CtlSetup *setup, const char *former)
 {
@@ -233,24 +263,30 @@ make_conninfo(const CtlSetup *setup, const char *former)
 		"host*", "port", "dbname", "user", "pass*", "service", "application_name", "fallback_application_name",
 		"replication", "target_session_attrs", NULL
 	};
-	PQconninfoOption *options = PQconninfoParse(former, NULL);
-	PQExpBuffer text = createPQExpBuffer();
+	const char *given = ctl_setup_given(setup, "primary_conninfo");
 
 	/*
 	 * Without the empty password, a PGPASSWORD of whoever starts the server
 	 * would be used.
 	 */
-	appendPQExpBufferStr(text, "user=" NODE_ROLE " password='' passfile=");
-	appendConnStrVal(text, ctl_local_node_file(setup->local, NODE_PASSWORD_FILE));
-	for (const PQconninfoOption *option = options; option && option->keyword; option++)
-	{
-		if (!option->val || ctl_is_listed(option->keyword, replaced))
-			continue;
-		appendPQExpBuffer(text, " %s=", option->keyword);
-		appendConnStrVal(text, option->val);
-	}
-	PQconninfoFree(options);
-	return text->data;
+	const char *login = ctl_conninfo_add("user=" NODE_ROLE " password=''", "passfile", ctl_local_node_file(setup->local, NODE_PASSWORD_FILE));
+
+	if (given && strcmp(ctl_conninfo_select(psprintf("%s %s", login, ctl_conninfo_select(given, replaced, true)), replaced, true), login) != 0)
+		ctl_fail("The nodes log in at the leader as role \"" NODE_ROLE "\".", NULL, "option --set cannot give primary_conninfo a server or a login");
+	return with_tls(setup, psprintf("%s %s", login, ctl_conninfo_select(former, replaced, false)));
+}
+
+/* The members use no slots, so decoding would wait for ever.  It waits for a majority instead. */
+static void
+configure_slots(const CtlSetup *setup, CtlEditor *editor)
+{
+	const char *names = ctl_editor_get(editor, "synchronized_standby_slots", "");
+
+	if (names[0] == '\0' || ctl_setup_given(setup, "synchronized_standby_slots"))
+		return;
+	pg_log_warning("synchronized_standby_slots = '%s' is removed", names);
+	pg_log_warning_detail("In a cluster, logical decoding waits for a majority of the nodes instead.");
+	ctl_editor_unset(editor, "synchronized_standby_slots");
 }
 
 /* What a server with pg_leader.failover would refuse to start with. */
@@ -264,7 +300,8 @@ configure_replication(const CtlSetup *setup, CtlEditor *editor)
 	 * gone.
 	 */
 	static const char *const unwanted[] = {
-		"primary_slot_name", "recovery_target*", "recovery_min_apply_delay", "synchronous_standby_names"
+		"primary_slot_name", "recovery_target*", "recovery_min_apply_delay", "sync_replication_slots",
+		"synchronous_standby_names"
 	};
 
 	for (size_t i = 0; i < lengthof(needed); i++)
@@ -276,35 +313,67 @@ configure_replication(const CtlSetup *setup, CtlEditor *editor)
 		ctl_editor_unset(editor, unwanted[i]);
 	if (pg_strcasecmp(ctl_editor_get(editor, "wal_level", ""), "minimal") == 0)
 		ctl_editor_set(editor, "wal_level", "replica");
-	raise_number(editor, "max_wal_senders", DEFAULT_SENDERS, DEFAULT_SENDERS);
-	raise_number(editor, "max_replication_slots", DEFAULT_SLOTS, DEFAULT_SLOTS);
+	raise_to_default(setup, editor, "max_wal_senders", DEFAULT_SENDERS);
+	raise_to_default(setup, editor, "max_replication_slots", DEFAULT_SLOTS);
+	configure_slots(setup, editor);
 	ctl_editor_set(editor, "wal_log_hints", "on");
 	ctl_editor_set(editor, "primary_conninfo", make_conninfo(setup, ctl_editor_get(editor, "primary_conninfo", "")));
 }
 
-/* Returns whether it changes. */
-static bool
+static void
 configure_http(const CtlSetup *setup, CtlEditor *editor)
 {
-	if (strcmp(ctl_editor_get(editor, HTTP_SETTING, ""), setup->http_address) == 0)
-		return false;
-	ctl_editor_set(editor, HTTP_SETTING, setup->http_address);
-	return true;
+	if (strcmp(ctl_editor_get(editor, HTTP_SETTING, ""), setup->http_address) != 0)
+		ctl_editor_set(editor, HTTP_SETTING, setup->http_address);
+}
+
+static char *
+name_of(const SimpleStringListCell *setting)
+{
+	return pnstrdup(setting->val, strcspn(setting->val, "="));
+}
+
+static bool
+has_given_value(const CtlSetup *setup, const CtlEditor *editor, const char *name)
+{
+	static const char *const on[] = {"on", "true", "yes", "1", NULL};
+	static const char *const off[] = {"off", "false", "no", "0", NULL};
+	const char *given = ctl_setup_given(setup, name);
+	const char *value = ctl_editor_get(editor, name, "");
+
+	return strcmp(value, given) == 0 || (strcmp(value, "on") == 0 && ctl_is_listed(given, on)) ||
+		(value[0] == '\0' && ctl_is_listed(given, off));
+}
+
+/* The settings that the command adds to have taken effect all the same. */
+static void
+check_given_settings(const CtlSetup *setup, const CtlEditor *editor)
+{
+	static const char *const extended[] = {"shared_preload_libraries", "primary_conninfo", "listen_addresses", HTTP_SETTING, NULL};
+	static const char *const of_files[] = {"data_directory", "config_file", "include*", NULL};
+
+	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
+	{
+		const char *name = name_of(cell);
+
+		if (ctl_is_listed(name, of_files) || (!ctl_is_listed(name, extended) && !has_given_value(setup, editor, name)))
+			ctl_fail("The cluster depends on that setting, or another option gives it.", NULL, "option --set cannot change %s", name);
+	}
 }
 
 void
 ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 {
-	bool		was_preloaded = ctl_editor_is_preloaded(editor);
+	bool		has_workers = ctl_editor_is_preloaded(editor) || ctl_editor_get(editor, "pg_leader.port", NULL);
 	int			workers = ctl_editor_get_integer(editor, "max_worker_processes", DEFAULT_WORKERS);
 
 	/* A node that joins has to agree with the primary. */
 	int			own_workers = OWN_WORKERS + (setup->http_address[0] != '\0' && !setup->options->join_file);
 
 	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
-		ctl_editor_set(editor, pnstrdup(cell->val, strcspn(cell->val, "=")), strchr(cell->val, '=') + 1);
+		ctl_editor_set(editor, name_of(cell), strchr(cell->val, '=') + 1);
 	configure_network(setup, editor);
-	if (!was_preloaded && !given_setting(setup, "max_worker_processes"))
+	if (!has_workers && !ctl_setup_given(setup, "max_worker_processes"))
 		set_number(editor, "max_worker_processes",
 				   own_workers + Max(workers, OTHER_WORKERS + ctl_editor_get_integer(editor, "max_parallel_workers", DEFAULT_WORKERS)));
 	ctl_editor_set(editor, "shared_preload_libraries", ctl_editor_libraries(editor, true));
@@ -315,34 +384,100 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 	ctl_editor_unset(editor, "pg_leader.initial_state");
 	ctl_editor_unset(editor, setup->is_witness ? "pg_leader.failover" : "pg_leader.witness");
 	ctl_editor_set(editor, setup->is_witness ? "pg_leader.witness" : "pg_leader.failover", "on");
-	ctl_editor_set(editor, "pg_leader.node_id", setup->node_id < 0 ? "(a free one)" : psprintf("%d", setup->node_id));
+	set_number(editor, "pg_leader.node_id", setup->node_id);
 	set_number(editor, "pg_leader.port", setup->udp_port);
-	(void) configure_http(setup, editor);
+	configure_http(setup, editor);
 	ctl_editor_set(editor, "pg_leader.secret_file", ctl_local_node_file(setup->local, NODE_SECRET_FILE));
-	if (!setup->keeps_state_directory)
-		ctl_editor_set(editor, "pg_leader.state_directory", ctl_local_node_file(setup->local, NODE_STATE));
+	ctl_editor_set(editor, "pg_leader.state_directory", setup->state_directory);
+	ctl_editor_prepare_backups(editor);
+	check_given_settings(setup, editor);
+}
+
+/* ----------
+ * A node that is set up already
+ * ----------
+ */
+
+static void
+refuse_change(const char *what)
+{
+	ctl_fail(NULL, "Change its configuration, and restart it.  \"pg_leaderctl alter\" tells the cluster of a new UDP address.",
+			 "cannot change the %s of a node that is set up", what);
+}
+
+static bool
+has_given_tls(const CtlSetup *setup)
+{
+	return setup->options->tls[0] != '\0' || ctl_setup_given(setup, "primary_conninfo");
+}
+
+static void
+note_change(CtlSetup *setup, const CtlEditor *editor, const char *name)
+{
+	if (strcmp(ctl_editor_get(ctl_local_editor(setup->local), name, ""), ctl_editor_get(editor, name, "")) != 0 &&
+		ctl_local_is_running(setup->local) && !simple_string_list_member(&setup->changed, name))
+		simple_string_list_append(&setup->changed, name);
 }
 
 void
-ctl_setup_update_settings(const CtlSetup *setup)
+ctl_setup_update(CtlSetup *setup)
 {
-	CtlEditor  *editor = ctl_local_editor(setup->local);
+	static const char *const fixed[] = {
+		"pg_leader.node_id", "pg_leader.port", "pg_leader.cluster", "pg_leader.initial_state", "pg_leader.failover",
+		"pg_leader.witness", "pg_leader.secret_file", "pg_leader.state_directory", "synchronous_standby_names",
+		"sync_replication_slots", NULL
+	};
+	CtlLocal   *local = setup->local;
+	CtlEditor  *editor = ctl_local_editor(local);
+
+	if (setup->pg_port != ctl_local_port(local) && setup->pg_port != ctl_editor_get_integer(editor, "port", 0))
+		refuse_change("TCP port");
+	if (setup->udp_port != ctl_setup_configured_port(local))
+		refuse_change("UDP port");
+	if (local->configured_node_directory && strcmp(local->configured_node_directory, local->node_directory) != 0)
+		refuse_change("node directory");
+	setup->is_update = true;
+	local->start_options = local->former_options;
+	ctl_setup_choose_tls(setup, setup->is_witness ? setup->file->tls : NULL);
 
 	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
 	{
-		const char *name = pnstrdup(cell->val, strcspn(cell->val, "="));
-		const char *value = strchr(cell->val, '=') + 1;
+		const char *name = name_of(cell);
+		const char *present = ctl_editor_get(editor, name, NULL);
 
-		/* These are not written as they were given. */
-		if (strcmp(ctl_editor_get(editor, name, ""), value) != 0 && pg_strcasecmp(name, HTTP_SETTING) != 0 &&
-			pg_strcasecmp(name, "primary_conninfo") != 0 && pg_strcasecmp(name, "shared_preload_libraries") != 0)
-			ctl_editor_set(editor, name, value);
+		if (!ctl_is_listed(name, fixed) && (!present || strcmp(present, ctl_setup_given(setup, name)) != 0))
+			ctl_editor_set(editor, name, ctl_setup_given(setup, name));
 	}
-	if (configure_http(setup, editor) && ctl_local_is_running(setup->local))
-		pg_log_warning("the new value of %s takes effect when the server is restarted", HTTP_SETTING);
-	ctl_editor_show(editor);
-	if (ctl_editor_save(editor))
-		ctl_local_reload(setup->local);
+	if (ctl_setup_given(setup, "listen_addresses"))
+		configure_listening(setup, editor);
+	if (ctl_setup_given(setup, "shared_preload_libraries"))
+		ctl_editor_set(editor, "shared_preload_libraries", ctl_editor_libraries(editor, true));
+	if (has_given_tls(setup) && !setup->is_witness)
+		ctl_editor_set(editor, "primary_conninfo",
+					   (ctl_setup_given(setup, "primary_conninfo") ? make_conninfo : with_tls) (setup, ctl_editor_get(editor, "primary_conninfo", "")));
+	configure_http(setup, editor);
+	ctl_editor_prepare_backups(editor);
+	check_given_settings(setup, editor);
+
+	note_change(setup, editor, HTTP_SETTING);
+	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
+		note_change(setup, editor, name_of(cell));
+	ctl_setup_plan_secrets(setup);
+	ctl_editor_save(editor);
+}
+
+void
+ctl_setup_check_networks(const CtlSetup *setup, PGconn *connection)
+{
+	const PGresult *others = ctl_sql(connection, "SELECT node_id, address FROM pg_leader_nodes WHERE wanted_role <> 'witness'", NULL);
+	int			port;
+
+	for (int row = 0; row < PQntuples(others); row++)
+	{
+		if (strtol(PQgetvalue(others, row, 0), NULL, 10) != setup->node_id &&
+			!ctl_access_may_admit(&setup->options->networks, ctl_address_split(PQgetvalue(others, row, 1), &port)))
+			pg_fatal("option --allow would lock out node %s at %s", PQgetvalue(others, row, 0), PQgetvalue(others, row, 1));
+	}
 }
 
 /* ----------
@@ -350,9 +485,41 @@ ctl_setup_update_settings(const CtlSetup *setup)
  * ----------
  */
 
-void
-ctl_setup_write_secrets(const CtlSetup *setup)
+static void
+plan_private(const CtlLocal *local, const char *name, const char *bytes, size_t length)
 {
+	const char *path = ctl_local_node_file(local, name);
+
+	ctl_plan_write_bytes(path, bytes, length, ctl_plan_exists(path) ? 0 : S_IRUSR | S_IWUSR);
+}
+
+/*
+ * A node that was set up by hand has its secret elsewhere, and only a restart could change
+ * that.  With a copy in the node directory, somebody would rotate the wrong file.
+ */
+static void
+plan_secret(const CtlSetup *setup)
+{
+	const CtlLocal *local = setup->local;
+	const char *usual = ctl_local_node_file(local, NODE_SECRET_FILE);
+	const char *used = ctl_local_data_file(local, ctl_editor_get(ctl_local_editor(local), "pg_leader.secret_file", ""));
+	struct stat of_usual = {0};
+	struct stat of_used = {0};
+
+	(void) stat(usual, &of_usual);
+	(void) stat(used, &of_used);
+	if (setup->is_update && (of_used.st_ino != of_usual.st_ino || of_used.st_dev != of_usual.st_dev))
+		ctl_plan_link(usual, used);
+	if (!setup->is_update && ctl_link_read(usual))
+		ctl_plan_unlink(usual);
+	plan_private(local, setup->is_update ? used : usual, setup->file->secret, setup->file->secret_length);
+}
+
+void
+ctl_setup_plan_secrets(const CtlSetup *setup)
+{
+	static const char *const of_host[] = {"sslpassword", NULL};
+	const char *text;
 	const CtlLocal *local = setup->local;
 	CtlJoinFile copy = *setup->file;
 	PQExpBuffer line = createPQExpBuffer();
@@ -361,8 +528,8 @@ ctl_setup_write_secrets(const CtlSetup *setup)
 	for (const char *place = copy.password; *place != '\0'; place++)
 		appendPQExpBuffer(line, "%s%c", *place == ':' || *place == '\\' ? "\\" : "", *place);
 	appendPQExpBufferChar(line, '\n');
-	ctl_file_write(ctl_local_node_file(local, NODE_PASSWORD_FILE), line->data);
-	ctl_file_write_bytes(ctl_local_node_file(local, NODE_SECRET_FILE), copy.secret, copy.secret_length);
+	plan_private(local, NODE_PASSWORD_FILE, line->data, line->len);
+	plan_secret(setup);
 
 	/*
 	 * Whoever can fetch the file from this host can probably reach its
@@ -375,7 +542,9 @@ ctl_setup_write_secrets(const CtlSetup *setup)
 		if (!simple_string_list_member(&copy.servers, cell->val))
 			simple_string_list_append(&copy.servers, cell->val);
 	}
-	ctl_join_file_write(&copy, ctl_local_node_file(local, NODE_JOIN_FILE));
+	copy.tls = ctl_conninfo_select(copy.tls, of_host, false);
+	text = ctl_join_file_format(&copy);
+	plan_private(local, NODE_JOIN_FILE, text, strlen(text));
 }
 
 static char *
@@ -410,207 +579,231 @@ ctl_setup_read_secrets(const CtlLocal *local)
 	return file;
 }
 
-static void
-remove_state(const char *directory)
-{
-	static const char *const forgotten[] = {STATE_FILE_NAME "*", "member*", NULL};
+/* ----------
+ * Verifying the plan, and carrying it out
+ * ----------
+ */
 
-	ctl_directory_remove_listed(directory, forgotten);
+static void
+plan_auto_restart(const CtlSetup *setup)
+{
+	const char *path = ctl_local_node_file(setup->local, AUTO_RESTART_FILE);
+	const char *given = setup->options->auto_restart;
+	const char *value = given ? given : ctl_plan_read(path, NULL);
+
+	if (!setup->local->unit && given && strcmp(given, "on") == 0)
+		ctl_fail(NULL, "Name it with --unit.", "option --auto-restart needs a systemd unit");
+	if (setup->local->unit && given)
+		ctl_plan_write(path, given);
+	ctl_unit_plan_restart(!value || strcmp(value, "off") != 0);
 }
 
+void
+ctl_setup_verify(CtlSetup *setup, const char *control)
+{
+	const CtlLocal *local = setup->local;
+	bool		checks_tls = !setup->is_witness && (!setup->is_update || has_given_tls(setup) || setup->options->settings.head);
+
+	if (!ctl_access_may_admit(&setup->options->networks, setup->host))
+		ctl_fail("It could not log in at the other nodes after a failover.", NULL,
+				 "option --allow does not include %s, the address of this node", setup->host);
+	if (checks_tls && ctl_tls_demands(setup->file->tls, "require") && !ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false))
+		ctl_fail(NULL, "Give this host a certificate and a key, and name them with --set=ssl=on, --set=ssl_cert_file and --set=ssl_key_file.",
+				 "the nodes demand TLS of each other, but ssl is off on this server");
+	for (const char *const *keyword = ctl_tls_parameters; *keyword; keyword++)
+	{
+		const char *path = ctl_conninfo_get(setup->options->tls, *keyword);
+
+		/* libpq would do without. */
+		if (is_absolute_path(path) && access(path, R_OK) != 0)
+			pg_fatal("cannot read file \"%s\" of option --%s: %m", path, *keyword);
+	}
+	setup->admission = ctl_access_plan(local, setup->file, setup->options->networks.head != NULL);
+	plan_auto_restart(setup);
+	ctl_trial_run(local, control, &setup->options->settings);
+	if (checks_tls && ctl_tls_demands(setup->file->tls, "require"))
+		ctl_trial_tls(local, setup->host, ctl_setup_tls(setup));
+	ctl_trial_end();
+}
+
+void
+ctl_setup_apply_update(const CtlSetup *setup)
+{
+	ctl_local_restore_on_failure(setup->local);
+	ctl_plan_apply(NULL);
+	ctl_unit_apply();
+
+	/* Also without changes, which an interrupted run may have made. */
+	ctl_local_reload(setup->local);
+}
+
+static void
+move_state(const char *from, const char *to)
+{
+	static const char *const names[] = {STATE_FILE_NAME "*", "member*", NULL};
+
+	for (char **name = ctl_directory_list(from); *name; name++)
+	{
+		if (!ctl_is_listed(*name, names))
+			continue;
+		ctl_directory_make(to);
+		ctl_file_rename(ctl_path(from, *name), ctl_path(to, *name));
+	}
+}
+
+static void
+remember_cluster(void *directory)
+{
+	move_state(ctl_path(directory, FORGOTTEN), directory);
+	ctl_file_remove(ctl_path(directory, FORGOTTEN));
+}
+
+/* The files are only renamed, as a node does not trust a copy of its state. */
 void
 ctl_setup_forget_cluster(const CtlSetup *setup)
 {
-	const CtlLocal *local = setup->local;
+	char	   *directory = ctl_local_data_file(setup->local, setup->state_directory);
 
-	if (setup->keeps_state_directory)
-		remove_state(ctl_local_data_file(local, ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", "pg_leader")));
-	remove_state(ctl_local_node_file(local, NODE_STATE));
-	ctl_file_remove(ctl_local_node_file(local, CREATING_FILE));
+	ctl_file_remove(ctl_path(directory, FORGOTTEN));
+	ctl_steps_on_failure(remember_cluster, directory);
+	move_state(directory, ctl_path(directory, FORGOTTEN));
 }
 
-/* ----------
- * Where it listens for HTTP
- * ----------
- */
-
-/* "HOST:PORT" or "PORT".  Returns the host, or NULL for none; *port is 0 if it is invalid. */
-static const char *
-split_http_address(const char *text, int *port)
+/* Nothing would advance a standby's copies of the primary's slots any more. */
+void
+ctl_setup_remove_slot_copies(const CtlLocal *local, bool is_standby)
 {
-	const char *host;
+	const char *slots = ctl_local_data_file(local, "pg_replslot");
 
-	text += strspn(text, " \t");
-	if (text[strspn(text, "0123456789")] == '\0')
+	for (char **name = ctl_directory_list(slots); *name; name++)
 	{
-		(void) ctl_address_split(psprintf(":%s", text), port);
-		return NULL;
+		const char *slot = ctl_path(slots, *name);
+		const char *mark = ctl_file_read(ctl_path(slot, SLOT_MARK_FILE), NULL);
+
+		if (!mark)
+			continue;
+		if (is_standby && strcmp(mark, SLOT_COPY_MARK) == 0)
+		{
+			/*
+			 * The server would not start with half of a slot, but removes
+			 * this.
+			 */
+			const char *dropped = psprintf("%s.tmp", slot);
+
+			ctl_file_rename(slot, dropped);
+			ctl_file_remove(dropped);
+		}
+		else
+			ctl_file_remove(ctl_path(slot, SLOT_MARK_FILE));
 	}
-	host = ctl_address_split(text, port);
-	return host[0] != '\0' ? host : ANY_HOST;
+}
+
+/* What a server had before its first start as a node. */
+typedef struct FirstStart
+{
+	const CtlLocal *local;
+	const char *state_directory;
+	char	  **of_data;
+	char	  **of_state;
+} FirstStart;
+
+static void
+remove_new_files(const char *directory, char **former, const char *const *names)
+{
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		if (ctl_is_listed(*name, names) && !ctl_is_listed(*name, (const char *const *) former))
+			ctl_file_remove(ctl_path(directory, *name));
+	}
+}
+
+static void
+refuse_during_rejoin(const CtlLocal *local)
+{
+	if (ctl_file_exists(ctl_local_data_file(local, REJOIN_PLAN_FILE)))
+		pg_fatal("cannot undo the changes, as the server has begun to replace its data");
+}
+
+/* Each start of a node is that of a standby, which a former primary must not remain. */
+static void
+undo_first_start(void *argument)
+{
+	static const char *const of_data[] = {"standby.signal", PROMOTION_FILE, TIMELINE_FILE, OWNER_FILE, ARCHIVED_FILE, NULL};
+	static const char *const any[] = {"*", NULL};
+	const FirstStart *start = argument;
+	const CtlLocal *local = start->local;
+
+	refuse_during_rejoin(local);
+	ctl_local_stop(local);
+	refuse_during_rejoin(local);
+	remove_new_files(local->data_directory, start->of_data, of_data);
+	remove_new_files(start->state_directory, start->of_state, any);
+	(void) rmdir(start->state_directory);
+	if (!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
+	{
+		ctl_setup_remove_slot_copies(local, ctl_local_is_standby(local));
+		ctl_file_remove(ctl_local_data_file(local, SLOT_LIST_FILE));
+	}
+}
+
+static bool
+is_up(const PGresult *status, void *about)
+{
+	return strcmp(ctl_sql_text(status, "role"), "down") != 0;
 }
 
 bool
-ctl_setup_is_http_address(const char *text)
+ctl_setup_takes_writes(const PGresult *status, void *about)
 {
-	int			port;
-
-	(void) split_http_address(text, &port);
-	return port != 0 || strcmp(text, "off") == 0;
+	return ctl_sql_is(status, "takes_writes");
 }
 
-static bool
-is_wildcard(const char *host)
+PGconn *
+ctl_setup_await_node(const CtlSetup *setup, bool as_node)
 {
-	return strcmp(host, ANY_HOST) == 0 || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
-}
-
-/* A server that runs may hold the port itself. */
-static bool
-is_http_port_usable(const CtlSetup *setup, const char *host, int port)
-{
-	int			own_port;
-
-	(void) split_http_address(ctl_editor_get(ctl_local_editor(setup->local), HTTP_SETTING, ""), &own_port);
-	if (port == own_port && ctl_setup_configured_id(setup->local) >= 0 && ctl_local_is_running(setup->local))
-		return true;
-	errno = EADDRINUSE;
-	return port != setup->pg_port && ctl_address_can_listen(host, port);
-}
-
-/* The primary's own address stands for this node's; a wildcard or loopback means the same here. */
-static const char *
-inherit_http_host(const CtlSetup *setup, const char *host)
-{
-	if (is_wildcard(host) || (ctl_address_is_loopback(host) && !ctl_address_is_loopback(setup->host)))
-		return host;
-	return ctl_address_is_reached(setup->host) ? setup->host : ANY_HOST;
-}
-
-/* Nodes on one host keep the distance of their PostgreSQL ports, if that is small. */
-static int
-inherit_http_port(const CtlSetup *setup, const CtlPrimary *primary, const char *host, int port)
-{
-	int			distance = setup->pg_port - primary->port;
-
-	if (is_http_port_usable(setup, host, port) || !ctl_address_is_local(primary->host))
-		return port;
-	for (int step = distance > 0 && distance < NEARBY_PORTS ? distance : 1; step <= NEARBY_PORTS; step++)
-	{
-		if (port + step <= PG_UINT16_MAX && is_http_port_usable(setup, host, port + step))
-			return port + step;
-	}
-	return port;
+	return ctl_setup_await(setup, as_node, "run", is_up, NULL);
 }
 
 void
-ctl_setup_choose_http(CtlSetup *setup, const CtlPrimary *primary)
+ctl_setup_restart(const CtlSetup *setup)
 {
-	const char *given = setup->options->http_address ? setup->options->http_address : given_setting(setup, HTTP_SETTING);
-	const char *value = given;
-	bool		is_inherited;
-	const char *host;
-	int			port;
+	CtlLocal   *local = setup->local;
+	FirstStart *start = pg_malloc(sizeof(FirstStart));
 
-	/* A copy of the primary's files has the primary's address. */
-	if (!value && (!primary || ctl_setup_configured_id(setup->local) >= 0))
-		value = ctl_editor_get(ctl_local_editor(setup->local), HTTP_SETTING, NULL);
-	is_inherited = !value && primary;
-	if (is_inherited)
-		value = ctl_primary_get(primary, "setting", HTTP_SETTING);
-	setup->http_address = value && strcmp(value, "off") != 0 ? value : "";
-	if (setup->http_address[0] == '\0' || (!given && !is_inherited))
-		return;
+	ctl_plan_apply(NULL);
+	ctl_unit_apply();
+	ctl_local_stop(local);
+	ctl_new_data_end(local);
+	start->local = local;
+	start->state_directory = ctl_local_data_file(local, setup->state_directory);
+	start->of_data = ctl_directory_list(local->data_directory);
+	start->of_state = ctl_directory_list(start->state_directory);
+	ctl_steps_on_failure(undo_first_start, start);
 
-	if (!HAS_HTTP)
-		ctl_fail("It was made without libmicrohttpd.", "Build it again with that library, or use --http-address=off.",
-				 "this build of pg_leader has no HTTP endpoint");
-	host = split_http_address(value, &port);
-	if (port == 0)
-		ctl_fail(NULL, "Write it as HOST:PORT.", "invalid value \"%s\" for setting %s", value, HTTP_SETTING);
-	if (is_inherited && host)
+	/* They are in the configuration now. */
+	local->start_options.head = local->start_options.tail = NULL;
+	ctl_local_start(local);
+}
+
+void
+ctl_setup_end(const CtlSetup *setup, PGconn *connection)
+{
+	ctl_steps_keep();
+	ctl_file_remove(ctl_path(ctl_local_data_file(setup->local, setup->state_directory), FORGOTTEN));
+	ctl_steps_set_unfinished(NULL);
+	for (const SimpleStringListCell *cell = setup->changed.head; cell; cell = cell->next)
 	{
-		host = inherit_http_host(setup, host);
-		port = inherit_http_port(setup, primary, host, port);
+		const PGresult *row = ctl_sql_try(connection, "SELECT context = 'postmaster' AS needs_restart, source = 'command line' AS is_overridden"
+										  " FROM pg_settings WHERE lower(name) = lower($1)", cell->val, NULL);
+
+		/* The role of the nodes does not see all settings. */
+		if (PQntuples(row) == 0 || ctl_sql_is(row, "needs_restart") || ctl_sql_is(row, "is_overridden"))
+			pg_log_warning("the new value of %s %s when the server is restarted%s", cell->val,
+						   PQntuples(row) == 0 ? "may take effect only" : "takes effect",
+						   ctl_sql_is(row, "is_overridden") ? " without it on the command line" : "");
 	}
-
-	/* As for PostgreSQL's own listen_addresses. */
-	if (!host)
-		host = ctl_address_is_loopback(setup->host) ? setup->host : ANY_HOST;
-	if (!is_wildcard(host) && !ctl_address_is_local(host))
-		ctl_fail(NULL, "Name an address of this host, or \"*\", with --http-address.", "\"%s\" is not an address of this host", host);
-	if (!is_http_port_usable(setup, host, port))
-		ctl_fail(NULL, "Choose another one with --http-address.", "cannot use TCP port %d of %s for HTTP: %m", port, host);
-	setup->http_address = ctl_address_join(host, port);
-}
-
-/* ----------
- * The role as which the nodes log in at each other
- * ----------
- */
-
-const char **
-ctl_setup_role_statements(PGconn *connection, const char *password)
-{
-	const char *verifier = password ? PQencryptPasswordConn(connection, password, NODE_ROLE, "scram-sha-256") : NULL;
-	const char *const statements[] = {
-		/* The server sees only the verifier, and need not log that either. */
-		"SET log_statement = none", "SET log_min_duration_statement = -1",
-		"SET log_min_duration_sample = -1", "SET log_min_error_statement = panic",
-		CREATE_ROLE,
-		psprintf("ALTER ROLE " NODE_ROLE " REPLICATION LOGIN%s", verifier ? psprintf(" PASSWORD '%s'", verifier) : ""),
-		"GRANT CONNECT ON DATABASE postgres TO " NODE_ROLE, GRANT_REWIND, GRANT_JOIN, NULL
-	};
-
-	if (password && !verifier)
-		pg_fatal("could not encrypt the password: %s", PQerrorMessage(connection));
-	return memcpy(pg_malloc(sizeof(statements)), statements, sizeof(statements));
-}
-
-static bool
-has_line_for_role(const char *text)
-{
-	char	   *rest = pg_strdup(text);
-
-	while (rest)
-	{
-		char	   *line = strsep(&rest, "\n");
-
-		line[strcspn(line, "#")] = '\0';
-		while (line)
-		{
-			if (strcmp(strsep(&line, " \t,\""), NODE_ROLE) == 0)
-				return true;
-		}
-	}
-	return false;
-}
-
-/* The first line that matches counts, so ours come first. */
-bool
-ctl_setup_admit_role(const CtlLocal *local, const CtlJoinFile *file, bool dry_run)
-{
-	const char *path = ctl_local_config_file(local, "hba_file", "pg_hba.conf");
-	const char *former = ctl_file_read(path, NULL);
-	const SimpleStringListCell *network = file->networks.head;
-	PQExpBuffer text = createPQExpBuffer();
-
-	if (former && has_line_for_role(former))
-		return false;
-	ctl_say("changes in \"%s\":", path);
-	appendPQExpBufferStr(text, "# The nodes of pg_leader log in at each other.\n");
-	do
-	{
-		char	   *line = psprintf("host  replication,postgres  " NODE_ROLE "  %s  scram-sha-256",
-									network ? network->val : "all");
-
-		ctl_say("    add %s", line);
-		appendPQExpBuffer(text, "%s\n", line);
-	} while (network && (network = network->next) != NULL);
-	appendPQExpBuffer(text, "\n%s", former ? former : "");
-	if (!dry_run)
-		ctl_file_write(path, text->data);
-	return true;
+	if (setup->admission)
+		ctl_say("%s", setup->admission);
 }
 
 /* ----------
@@ -636,7 +829,8 @@ try_to_connect(const CtlSetup *setup, bool as_node, char **error)
 	if (!as_node)
 		return ctl_local_connect(setup->local);
 	ctl_local_check_running(setup->local);
-	return ctl_sql_connect(host, setup->pg_port, "postgres", NODE_ROLE, setup->file->password, error);
+	return ctl_sql_connect(host, setup->pg_port, "postgres", NODE_ROLE, setup->file->password,
+						   setup->is_witness || host != setup->host ? "" : ctl_setup_tls(setup), error);
 }
 
 /* A standby that streams receives WAL for ever, so there only a smaller lag counts. */
@@ -710,7 +904,7 @@ ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReache
 
 		/* A standby may have yet to replay the role, or its password. */
 		if (!connection && !(connection = try_to_connect(setup, as_node, &progress.note)) &&
-			ctl_join_file_is_refusal(progress.note) && (setup->is_witness || strstr(progress.note, "pg_hba.conf")))
+			ctl_join_file_is_refusal(progress.note) && (setup->is_witness || (strstr(progress.note, "pg_hba.conf") && !strstr(progress.note, "password"))))
 			ctl_join_file_fail_login(ctl_address_join(setup->host, setup->pg_port), progress.note);
 		if (connection)
 			status = ctl_sql_try(connection, "SELECT * FROM pg_leader_status", NULL);
@@ -732,7 +926,7 @@ ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReache
 		PQclear(status);
 
 		if (ctl_query_now_us() - progress.at_us >= limit_us)
-			ctl_fail(progress.note, psprintf("The server keeps trying; see \"%s\".  Run the command again to wait for it.", setup->local->log_file),
+			ctl_fail(progress.note, psprintf("See \"%s\".", setup->local->log_file),
 					 "the node does not %s", goal);
 		if (ctl_query_now_us() - progress.noted_us >= NOTE_INTERVAL_US && strcmp(progress.note, progress.shown) != 0)
 		{

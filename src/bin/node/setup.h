@@ -20,6 +20,8 @@
  */
 #define CREATING_FILE	"founding"
 
+#define HTTP_SETTING	"pg_leader.http_address"
+
 typedef struct CtlSetup
 {
 	const Ctl  *ctl;
@@ -32,11 +34,22 @@ typedef struct CtlSetup
 	const char *http_address;	/* empty: none */
 	int			node_id;
 	bool		is_witness;
-	bool		keeps_state_directory;	/* the configured one is its own */
+	const char *state_directory;	/* as in the setting */
+	const char *admission;		/* of ctl_access_plan() */
+
+	/* Of a node that is set up already. */
+	bool		is_update;
+	SimpleStringList changed;	/* settings */
 } CtlSetup;
 
-/* Finds the server, and checks that the caller can change it. */
+/*
+ * Finds the server, and checks that the caller can change it.  If an interrupted run has left
+ * the data directory half replaced, that is settled first.
+ */
 extern CtlSetup *ctl_setup_begin(const Ctl *ctl);
+
+/* The value that --set gives it, or NULL. */
+extern const char *ctl_setup_given(const CtlSetup *setup, const char *name);
 
 /* The ID that the server is configured with; -1 if it does not run pg_leader. */
 extern int	ctl_setup_configured_id(const CtlLocal *local);
@@ -53,44 +66,49 @@ extern void ctl_setup_check_cluster_name(const CtlSetup *setup, const char *sett
 /* Chooses host and ports by the options.  The TCP port is checked, the UDP port is not. */
 extern void ctl_setup_choose_address(CtlSetup *setup, const char *default_host);
 
-/* Keeps what a running server was given on its command line, which a restart would lose. */
-extern void ctl_setup_keep_command_line(CtlEditor *editor, PGconn *connection);
+/* Sets file->tls, from that connection string, the server's own, and the options. */
+extern void ctl_setup_choose_tls(CtlSetup *setup, const char *of_cluster);
+
+/* That, for the connections of this program. */
+extern char *ctl_setup_tls(const CtlSetup *setup);
+
+/* Keeps what a running server was given on its command line, which a restart would lose.  "connection" may be NULL. */
+extern void ctl_setup_keep_command_line(const CtlLocal *local, CtlEditor *editor, PGconn *connection);
 
 /* Edits the configuration so that the server can run as this node. */
 extern void ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor);
 
-/* For a node that is set up already: writes what --set and --http-address change, and reloads. */
-extern void ctl_setup_update_settings(const CtlSetup *setup);
+/* In its place for a node that is set up already: plans what the options change, and the secrets. */
+extern void ctl_setup_update(CtlSetup *setup);
 
-/* Writes the secret file, the password file, and the node's copy of the join file. */
-extern void ctl_setup_write_secrets(const CtlSetup *setup);
+/* Fails if --allow would lock out a node that this server knows. */
+extern void ctl_setup_check_networks(const CtlSetup *setup, PGconn *connection);
+
+/* Plans the secret file, the password file, and the node's copy of the join file. */
+extern void ctl_setup_plan_secrets(const CtlSetup *setup);
 
 /* The join file for what the node uses now.  Secret and password are NULL if it has none. */
 extern CtlJoinFile *ctl_setup_read_secrets(const CtlLocal *local);
 
+/* Completes the plan by pg_hba.conf and the unit, and verifies it.  "control": see ctl_trial_run(). */
+extern void ctl_setup_verify(CtlSetup *setup, const char *control);
+
+/* Both apply the plan.  The first reloads, and the second starts the server as a node. */
+extern void ctl_setup_apply_update(const CtlSetup *setup);
+extern void ctl_setup_restart(const CtlSetup *setup);
+
+/* The command has succeeded: tells what it has opened, and what waits for a restart. */
+extern void ctl_setup_end(const CtlSetup *setup, PGconn *connection);
+
+/* For a stopped server that is to run without pg_leader. */
+extern void ctl_setup_remove_slot_copies(const CtlLocal *local, bool is_standby);
+
 /* Lets a stopped server forget its cluster.  It still knows which commits it must not discard. */
 extern void ctl_setup_forget_cluster(const CtlSetup *setup);
 
-/* Can it be the value of --http-address? */
-extern bool ctl_setup_is_http_address(const char *text);
-
-/*
- * Sets setup->http_address, once host and ports are chosen.  Fails if the server could not
- * listen there.  "primary" is NULL unless the node is to follow the primary's example.
- */
-extern void ctl_setup_choose_http(CtlSetup *setup, const CtlPrimary *primary);
-
-/*
- * Statements of one line each, with NULL after the last, that create the role if it is
- * missing, and grant it what it needs.  "password" may be NULL, to leave it as it is.
- */
-extern const char **ctl_setup_role_statements(PGconn *connection, const char *password);
-
-/* Adds the lines, unless the file has one for the role.  Returns whether it does. */
-extern bool ctl_setup_admit_role(const CtlLocal *local, const CtlJoinFile *file, bool dry_run);
-
 /* "status" is the row of pg_leader_status. */
 typedef bool (*CtlReached) (const PGresult *status, void *about);
+extern bool ctl_setup_takes_writes(const PGresult *status, void *about);
 
 /*
  * Asks as the role of the nodes, or else as a superuser; also across restarts.  Fails if
@@ -98,5 +116,8 @@ typedef bool (*CtlReached) (const PGresult *status, void *about);
  * Returns the connection.
  */
 extern PGconn *ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReached reached, void *about);
+
+/* The same, until the workers of pg_leader run. */
+extern PGconn *ctl_setup_await_node(const CtlSetup *setup, bool as_node);
 
 #endif							/* CTL_SETUP_H */

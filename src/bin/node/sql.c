@@ -8,9 +8,11 @@
 #include "postgres_fe.h"
 
 #include "bin/cluster/extension.h"
+#include "bin/node/files.h"
 #include "bin/node/sql.h"
 #include "bin/node/steps.h"
 #include "common/string.h"
+#include "fe_utils/string_utils.h"
 
 #define PARAMETERS_MAX	8
 
@@ -28,21 +30,21 @@ ignore_notice(void *argument, const char *message)
 
 PGconn *
 ctl_sql_connect(const char *host, int port, const char *database, const char *user,
-				const char *password, char **error)
+				const char *password, const char *tls, char **error)
 {
 	char		port_text[16];
 	const char *const keywords[] = {
-		"host", "port", "dbname", "user", "password", "options", "fallback_application_name",
+		"dbname", "host", "port", "dbname", "user", "password", "options", "fallback_application_name",
 		"connect_timeout", "keepalives_idle", "keepalives_interval", "tcp_user_timeout", "replication", NULL
 	};
 	const char *const values[] = {
-		host, port_text, database, user, password, SESSION_OPTIONS, "pg_leaderctl",
+		tls, host, port_text, database, user, password, SESSION_OPTIONS, "pg_leaderctl",
 		getenv("PGCONNECT_TIMEOUT") ? NULL : "5", "5", "2", "20000", database ? NULL : "true", NULL
 	};
 	PGconn	   *connection;
 
 	snprintf(port_text, sizeof(port_text), "%d", port);
-	connection = PQconnectdbParams(keywords, values, false);
+	connection = PQconnectdbParams(keywords, values, tls[0] != '\0');
 	if (PQstatus(connection) != CONNECTION_OK)
 	{
 		*error = pg_strdup(PQerrorMessage(connection));
@@ -52,6 +54,51 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 	}
 	PQsetNoticeProcessor(connection, ignore_notice, NULL);
 	return connection;
+}
+
+/* The message of libpq might quote a password. */
+static PQconninfoOption *
+parse_conninfo(const char *conninfo)
+{
+	PQconninfoOption *options = PQconninfoParse(conninfo, NULL);
+
+	if (!options)
+		pg_fatal("primary_conninfo is not a valid connection string");
+	return options;
+}
+
+char *
+ctl_conninfo_select(const char *conninfo, const char *const *keywords, bool are_listed)
+{
+	char	   *selected = "";
+
+	for (const PQconninfoOption *option = parse_conninfo(conninfo); option->keyword; option++)
+	{
+		if (option->val && ctl_is_listed(option->keyword, keywords) == are_listed)
+			selected = ctl_conninfo_add(selected, option->keyword, option->val);
+	}
+	return selected;
+}
+
+char *
+ctl_conninfo_get(const char *conninfo, const char *keyword)
+{
+	for (const PQconninfoOption *option = parse_conninfo(conninfo); option->keyword; option++)
+	{
+		if (option->val && strcmp(option->keyword, keyword) == 0)
+			return option->val;
+	}
+	return "";
+}
+
+char *
+ctl_conninfo_add(const char *conninfo, const char *keyword, const char *value)
+{
+	PQExpBuffer text = createPQExpBuffer();
+
+	appendPQExpBuffer(text, "%s%s%s=", conninfo, conninfo[0] != '\0' ? " " : "", keyword);
+	appendConnStrVal(text, value);
+	return text->data;
 }
 
 static PGresult *

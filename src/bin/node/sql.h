@@ -12,10 +12,20 @@
 
 /*
  * "user" and "password" may be NULL.  Without a database, it is a replication connection.
+ * "tls" is a connection string with further parameters, and may be empty.
  * Returns NULL, and libpq's message in *error, if there is no connection.
  */
 extern PGconn *ctl_sql_connect(const char *host, int port, const char *database, const char *user,
-							   const char *password, char **error);
+							   const char *password, const char *tls, char **error);
+
+/* The parameters of a connection string that are in the list (see ctl_is_listed()), or the others. */
+extern char *ctl_conninfo_select(const char *conninfo, const char *const *keywords, bool are_listed);
+
+/* Empty if it has no such parameter. */
+extern char *ctl_conninfo_get(const char *conninfo, const char *keyword);
+
+/* The last value of a parameter counts, so this also replaces one. */
+extern char *ctl_conninfo_add(const char *conninfo, const char *keyword, const char *value);
 
 /*
  * The extension's objects need no schema (cluster/extension.h).  The parameters are strings, and

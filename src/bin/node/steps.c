@@ -15,13 +15,24 @@
 
 #define PAUSE_US	50000
 
+typedef struct Step
+{
+	struct Step *previous;
+	CtlUndo		undo;
+	void	   *argument;
+} Step;
+
 static bool is_quiet = false;
+static bool is_verbose = false;
 static const char *volatile unfinished = NULL;
+static Step *last_step = NULL;
+static bool has_kept_steps = false;
 
 void
-ctl_steps_set_quiet(bool quiet)
+ctl_steps_set_output(bool quiet, bool verbose)
 {
 	is_quiet = quiet;
+	is_verbose = verbose;
 }
 
 bool
@@ -30,18 +41,37 @@ ctl_steps_are_quiet(void)
 	return is_quiet;
 }
 
+static void say(const char *format, va_list arguments) pg_attribute_printf(1, 0);
+
+static void
+say(const char *format, va_list arguments)
+{
+	if (is_quiet)
+		return;
+	vprintf(format, arguments);
+	printf("\n");
+	fflush(stdout);
+}
+
 void
 ctl_say(const char *format,...)
 {
 	va_list		arguments;
 
-	if (is_quiet)
-		return;
 	va_start(arguments, format);
-	vprintf(format, arguments);
+	say(format, arguments);
 	va_end(arguments);
-	printf("\n");
-	fflush(stdout);
+}
+
+void
+ctl_say_detail(const char *format,...)
+{
+	va_list		arguments;
+
+	va_start(arguments, format);
+	if (is_verbose)
+		say(format, arguments);
+	va_end(arguments);
 }
 
 void
@@ -70,18 +100,68 @@ handle_interrupt(int number)
 	_exit(CTL_NO);
 }
 
-void
-ctl_steps_set_unfinished(const char *lines)
+/*
+ * This runs at exit, as PostgreSQL's own functions exit on errors too.  If it fails in turn,
+ * glibc goes on with the remaining handlers.
+ */
+static void
+undo_steps(void)
+{
+	if (!last_step || has_kept_steps)
+		return;
+	ctl_say("undoing the changes");
+	for (const Step *step = last_step; step; step = step->previous)
+		step->undo(step->argument);
+	unfinished = "The changes of this run were undone.\n";
+}
+
+/* A lost terminal, or a reader of the output that has had enough, must not leave a server down. */
+static void
+handle_lost_output(int number)
+{
+}
+
+static void
+install_handlers(void)
 {
 	static bool is_installed = false;
 
-	unfinished = lines;
 	if (is_installed)
 		return;
 	is_installed = true;
 	atexit(print_unfinished);
+	atexit(undo_steps);
 	pqsignal(SIGINT, handle_interrupt);
 	pqsignal(SIGTERM, handle_interrupt);
+	pqsignal(SIGHUP, handle_lost_output);
+	pqsignal(SIGPIPE, handle_lost_output);
+}
+
+void
+ctl_steps_on_failure(CtlUndo undo, void *argument)
+{
+	Step	   *step = pg_malloc(sizeof(Step));
+
+	install_handlers();
+	step->previous = last_step;
+	step->undo = undo;
+	step->argument = argument;
+	last_step = step;
+}
+
+void
+ctl_steps_keep(void)
+{
+	has_kept_steps = true;
+}
+
+void
+ctl_steps_set_unfinished(const char *lines)
+{
+	install_handlers();
+	unfinished = lines;
+	if (!lines)
+		ctl_steps_keep();
 }
 
 void

@@ -3,7 +3,10 @@
  * steps.h
  *		How the commands that work on a local server tell of their steps, and fail.
  *
- * Such a command can be run again after any interruption, so an error simply ends it.
+ * An error ends the program.  On its way out, the program undoes the steps that it has taken,
+ * the last one first.  A signal undoes nothing: like a power failure, it leaves a state from
+ * which the same command goes on.  So does an error in undoing, as that goes back through the
+ * same states.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,7 +17,10 @@
 
 /* Prints a line of progress, unless -q was given. */
 extern void ctl_say(const char *format,...) pg_attribute_printf(1, 2);
-extern void ctl_steps_set_quiet(bool quiet);
+
+/* The same, but only with --verbose or --dry-run. */
+extern void ctl_say_detail(const char *format,...) pg_attribute_printf(1, 2);
+extern void ctl_steps_set_output(bool quiet, bool verbose);
 extern bool ctl_steps_are_quiet(void);
 
 /* Ends the program with status 1.  "detail" and "hint" may be NULL. */
@@ -26,7 +32,14 @@ extern bool ctl_steps_are_quiet(void);
 	} while (0)
 extern void ctl_steps_fail(const char *detail, const char *hint);
 
-/* Lines to print if the program exits or is interrupted before this is called with NULL. */
+/* Call this before the step, as that may fail halfway. */
+typedef void (*CtlUndo) (void *argument);
+extern void ctl_steps_on_failure(CtlUndo undo, void *argument);
+
+/* The point of no return: from here on, a failure undoes nothing. */
+extern void ctl_steps_keep(void);
+
+/* Lines to print if the program ends with its work neither done nor undone.  NULL: it is done. */
 extern void ctl_steps_set_unfinished(const char *lines);
 
 /* Waits before the next look at a server. */

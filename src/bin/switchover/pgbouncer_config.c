@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "bin/cluster/query.h"
+#include "bin/node/files.h"
 #include "bin/switchover/pgbouncer_config.h"
 #include "common/atomic_file.h"
 #include "common/string.h"
@@ -163,6 +164,8 @@ ctl_pgbouncer_file_open(CtlPoolerFile *file, const char *path, int64 deadline_us
 		return error;
 	if (lstat(path, &status) == 0 && !S_ISREG(status.st_mode))
 		return psprintf("\"%s\" is not a regular file", path);
+	if (lstat(path, &status) == 0 && status.st_size > CTL_INPUT_MAX_BYTES)
+		return psprintf("file \"%s\" is larger than 1 MB", path);
 	if ((stream = fopen(path, "r")) == NULL)
 		return psprintf("could not open file \"%s\": %m", path);
 	error = read_entries(file, stream);

@@ -68,6 +68,10 @@ static RaftPosition first_position;
  * (marker_file.h) whose number is the cluster ID.  The one in the state directory also
  * has the system identifier.  It is written last, and both count only if it names the
  * present cluster: so neither force nor a crash between the two looks like other data.
+ *
+ * The note in the data directory goes on with the IDs of the clusters that the data has
+ * belonged to before, the latest first.  By these "pg_leaderctl join" knows a former node
+ * after a force.
  * ----------
  */
 
@@ -121,6 +125,20 @@ renew_note(const char *path, uint64 cluster_id, const char *rest)
 		marker_file_write(path, cluster_id, rest);
 }
 
+static char *
+list_former_clusters(uint64 cluster_id)
+{
+	Marker		marker;
+	char	   *list;
+
+	if (!marker_file_read(OWNER_FILE, &marker) || marker.number == cluster_id)
+		return pstrdup(marker.rest);
+	list = psprintf(" " UINT64_FORMAT "%s", marker.number, marker.rest);
+	while (strlen(list) > MARKER_MAX_LENGTH / 2)
+		*strrchr(list, ' ') = '\0';
+	return list;
+}
+
 /* In each turn once the data is accepted.  A failure is only logged. */
 static void
 data_owner_record(const RaftView *view)
@@ -136,7 +154,7 @@ data_owner_record(const RaftView *view)
 	/* A full disk must not end the worker, which failovers need. */
 	PG_TRY();
 	{
-		renew_note(OWNER_FILE, view->cluster_id, "");
+		renew_note(OWNER_FILE, view->cluster_id, list_former_clusters(view->cluster_id));
 		renew_note(state_note_path(), view->cluster_id, present_database());
 	}
 	PG_CATCH();

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "clock.h"
+#include "common/server_files.h"
 #include "compat.h"
 #include "failover/settings/configuration.h"
 #include "libpq/hba.h"
@@ -189,6 +190,32 @@ hba_file_is_valid(void)
 	MemoryContextDelete(tokens);
 #endif
 	return is_valid;
+}
+
+void
+configuration_check_trial(void)
+{
+	char	   *names = getenv(TRIAL_VARIABLE);
+
+	if (names == NULL)
+		return;
+	for (names = pstrdup(names); names != NULL;)
+	{
+		const char *name = strsep(&names, " ");
+
+		if (name[0] != '\0' && GetConfigOption(name, true, false) == NULL)
+			ereport(FATAL,
+					(errcode(ERRCODE_UNDEFINED_OBJECT),
+					 errmsg("unrecognized configuration parameter \"%s\"", name)));
+	}
+
+	/* "postgres -C" has silenced the messages that name the line. */
+	SetConfigOption("log_min_messages", "log", PGC_POSTMASTER, PGC_S_OVERRIDE);
+	if (!load_hba())
+		ereport(FATAL,
+				(errcode(ERRCODE_CONFIG_FILE_ERROR),
+				 errmsg("could not load \"%s\"", HbaFileName)));
+	SetConfigOption("log_min_messages", "fatal", PGC_POSTMASTER, PGC_S_OVERRIDE);
 }
 
 const char *

@@ -21,6 +21,12 @@ extern bool configuration_is_valid(void);
  */
 extern const char *configuration_find_risk(void);
 
+/*
+ * In _PG_init().  If pg_leaderctl only tries the configuration (bin/node/trial.h), fail for
+ * what a start would find later, or would merely warn of.
+ */
+extern void configuration_check_trial(void);
+
 #define CONFIGURATION_LIBRARIES	"shared_preload_libraries"
 
 /*

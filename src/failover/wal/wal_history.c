@@ -14,10 +14,7 @@
 #include "access/xlog_internal.h"
 #include "common/timeline_history.h"
 #include "failover/wal/wal_history.h"
-#include "raft/raft.h"
 #include "storage/fd.h"
-
-StaticAssertDecl(FORCED_TIMELINE_JUMP == RAFT_FORGET_TIMELINE_JUMP, "pg_leaderctl must recognize a forced cluster");
 
 static bool
 append_timeline(WalHistory *history, TimeLineID timeline, XLogRecPtr end)

@@ -1,0 +1,254 @@
+/*-------------------------------------------------------------------------
+ *
+ * former_data.c
+ *		Sets the data aside that "join" replaces, and puts it back if no new data arrives.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "bin/node/files.h"
+#include "bin/node/former_data.h"
+#include "bin/node/held_wal.h"
+#include "bin/node/steps.h"
+#include "pqexpbuffer.h"
+
+/* It has a line for the suffix, one for the name that is kept, and three for each volume. */
+#define RECORD_SUFFIX	".replacing"
+
+static const char *const of_wal[] = {
+	"000*", "archive_status", "summaries", "xlogtemp.*", "RECOVERY*", "pgsql_tmp*", "pg_leader.*", NULL
+};
+
+/* ----------
+ * Planning
+ * ----------
+ */
+
+static bool
+is_mount_point(const char *path)
+{
+	struct stat own;
+	struct stat of_parent;
+
+	return lstat(path, &own) == 0 && S_ISDIR(own.st_mode) && stat(ctl_path_parent(path), &of_parent) == 0 && own.st_dev != of_parent.st_dev;
+}
+
+static bool
+has_room_beside(const char *path)
+{
+	return !is_mount_point(path) && !ctl_link_read(path) && access(ctl_path_parent(path), W_OK) == 0;
+}
+
+char *
+ctl_former_data_path(const CtlFormerData *former)
+{
+	return psprintf("%s%s", former->local->data_directory, former->suffix);
+}
+
+CtlFormerData *
+ctl_former_data_plan(const CtlLocal *local, const char *state_directory)
+{
+	CtlFormerData *former = pg_malloc0(sizeof(CtlFormerData));
+	const char *kept = state_directory ? ctl_path_below(local->data_directory, state_directory) : NULL;
+	time_t		now = time(NULL);
+	struct tm	parts;
+	char		suffix[32];
+
+	ctl_held_wal_check(local);
+	if (!has_room_beside(local->data_directory) || is_mount_point(ctl_local_data_file(local, "pg_wal")) ||
+		path_is_prefix_of_path(local->data_directory, local->node_directory))
+		ctl_fail("It or its pg_wal is a mount point, or it holds the node directory, or its parent is not writable.",
+				 "For a member, use \"pg_leaderctl reinit\".  Otherwise stop the server, move the directory's contents away, and run the command again.",
+				 "cannot rename data directory \"%s\"", local->data_directory);
+	ctl_held_wal_warn_of_queue(local);
+	strftime(suffix, sizeof(suffix), ".old.%Y%m%dT%H%M%SZ", gmtime_r(&now, &parts));
+	former->local = local;
+	former->suffix = pg_strdup(suffix);
+	while (ctl_file_exists(ctl_former_data_path(former)))
+		former->suffix = psprintf("%s_", former->suffix);
+	former->kept = kept ? pnstrdup(kept, strcspn(kept, "/")) : "";
+	return former;
+}
+
+static bool
+is_tablespace(const char *name)
+{
+	return strncmp(name, "PG_", strlen("PG_")) == 0;
+}
+
+static bool
+belongs_to(const char *link, const char *name)
+{
+	return strcmp(link, "pg_wal") == 0 ? ctl_is_listed(name, of_wal) : is_tablespace(name);
+}
+
+static bool
+is_same_file(const char *one, const char *other)
+{
+	struct stat of_one;
+	struct stat of_other;
+
+	return stat(one, &of_one) == 0 && stat(other, &of_other) == 0 && of_one.st_dev == of_other.st_dev && of_one.st_ino == of_other.st_ino;
+}
+
+/* A copy of a data directory has the links of its source, whose server may run on this host. */
+static bool
+is_shared(const CtlLocal *local, const char *link)
+{
+	for (char **process = ctl_directory_list("/proc"); *process; process++)
+	{
+		const char *directory = psprintf("/proc/%s/cwd", *process);
+
+		if (is_same_file(ctl_path(directory, link), ctl_local_data_file(local, link)) && !is_same_file(directory, local->data_directory) &&
+			ctl_file_exists(ctl_path(directory, "postmaster.pid")))
+			return true;
+	}
+	return false;
+}
+
+/* pg_basebackup needs an empty directory.  Where that cannot be had, the clone gets a subdirectory. */
+const char *
+ctl_former_data_vacate(CtlFormerData *former, const char *link)
+{
+	const CtlLocal *local = former->local;
+	const char *target = ctl_link_read(ctl_local_data_file(local, link));
+	const char *place;
+	bool		has_other_files = false;
+	int			tablespaces = 0;
+
+	if (!target || ctl_path_below(local->data_directory, target) || is_shared(local, link))
+		return NULL;
+	if (access(target, W_OK) != 0)
+		ctl_fail(NULL, "Mount its volume, or remove the link.", "cannot use \"%s\", to which \"%s\" leads: %m", target, ctl_local_data_file(local, link));
+	for (char **name = ctl_directory_list(target); *name; name++)
+	{
+		has_other_files |= !belongs_to(link, *name);
+		tablespaces += is_tablespace(*name);
+	}
+	if (tablespaces > 1)
+		ctl_fail(NULL, "Choose another directory with --tablespace-mapping.", "\"%s\" holds tablespaces of several versions of PostgreSQL", target);
+	place = has_room_beside(target) && !has_other_files ? target : ctl_path(target, strrchr(link, '/') ? strrchr(link, '/') + 1 : link);
+	if (place != target && ctl_directory_list(place)[0])
+		pg_fatal("directory \"%s\" is not empty", place);
+	simple_string_list_append(&former->volumes, link);
+	simple_string_list_append(&former->volumes, target);
+	simple_string_list_append(&former->volumes, place);
+	return place;
+}
+
+/* ----------
+ * Moving
+ * ----------
+ */
+
+void
+ctl_former_data_clear(const char *directory)
+{
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		if (is_tablespace(*name) || ctl_is_listed(*name, of_wal))
+			ctl_file_remove(ctl_path(directory, *name));
+	}
+}
+
+static char *
+record_path(const CtlLocal *local)
+{
+	return psprintf("%s" RECORD_SUFFIX, local->data_directory);
+}
+
+CtlFormerData *
+ctl_former_data_read(const CtlLocal *local)
+{
+	char	   *rest = ctl_file_read(record_path(local), NULL);
+	CtlFormerData *former;
+	int			count = 0;
+
+	if (!rest)
+		return NULL;
+	former = pg_malloc0(sizeof(CtlFormerData));
+	former->local = local;
+	former->suffix = strsep(&rest, "\n");
+	former->kept = strsep(&rest, "\n");
+	for (; rest && *rest != '\0'; count++)
+		simple_string_list_append(&former->volumes, strsep(&rest, "\n"));
+	if (!rest || former->suffix[0] != '.' || count % 3 != 0)
+		pg_fatal("file \"%s\" is damaged", record_path(local));
+	return former;
+}
+
+static void
+move_volumes(const CtlFormerData *former, bool is_back)
+{
+	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+	{
+		const char *target = link->next->val;
+		const char *aside = psprintf("%s%s", link->next->next->val, former->suffix);
+		const char *from = is_back ? aside : target;
+		const char *to = is_back ? target : aside;
+
+		if (!is_back)
+			ctl_directory_make(aside);
+		for (char **name = ctl_directory_list(from); *name; name++)
+		{
+			if (belongs_to(link->val, *name))
+				ctl_file_rename(ctl_path(from, *name), ctl_path(to, *name));
+		}
+		ctl_link_write(ctl_path(ctl_former_data_path(former), link->val), to);
+		if (is_back)
+			(void) rmdir(aside);
+		if (is_back && strcmp(link->next->next->val, target) != 0)
+			(void) rmdir(link->next->next->val);
+	}
+}
+
+void
+ctl_former_data_set_aside(const CtlFormerData *former)
+{
+	PQExpBuffer text = createPQExpBuffer();
+
+	/* The server may have come to hold some while it ran. */
+	ctl_held_wal_check(former->local);
+	appendPQExpBuffer(text, "%s\n%s\n", former->suffix, former->kept);
+	for (const SimpleStringListCell *cell = former->volumes.head; cell; cell = cell->next)
+		appendPQExpBuffer(text, "%s\n", cell->val);
+	ctl_file_write(record_path(former->local), text->data);
+	ctl_file_rename(former->local->data_directory, ctl_former_data_path(former));
+	move_volumes(former, false);
+}
+
+/* Somebody may have deleted it meanwhile, or have put other data in its place. */
+void
+ctl_former_data_put_back(const CtlFormerData *former)
+{
+	const char *directory = former->local->data_directory;
+
+	if (ctl_file_exists(ctl_former_data_path(former)) && !ctl_directory_list(directory)[0])
+	{
+		ctl_say("putting the former data back into \"%s\"", directory);
+		move_volumes(former, true);
+		ctl_file_rename(ctl_former_data_path(former), directory);
+	}
+	ctl_file_remove(record_path(former->local));
+}
+
+void
+ctl_former_data_give_up(const CtlFormerData *former)
+{
+	const char *kept = ctl_path(ctl_former_data_path(former), former->kept);
+
+	if (former->kept[0] != '\0' && ctl_file_exists(kept))
+	{
+		ctl_file_remove(ctl_local_data_file(former->local, former->kept));
+		ctl_file_rename(kept, ctl_local_data_file(former->local, former->kept));
+	}
+	ctl_say("renamed the former data directory to \"%s\"; delete it when you no longer need it", ctl_former_data_path(former));
+	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+		ctl_say("its %s is in \"%s%s\"", link->val, link->next->next->val, former->suffix);
+	ctl_file_remove(record_path(former->local));
+}

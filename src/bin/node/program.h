@@ -1,0 +1,44 @@
+/*-------------------------------------------------------------------------
+ *
+ * program.h
+ *		Runs programs, without a shell, as the owner of the server.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_PROGRAM_H
+#define PG_LEADER_PROGRAM_H
+
+#include "fe_utils/simple_list.h"
+
+/* Its output is to be parsed. */
+#define PROGRAM_C_LOCALE		0x01
+
+/* It has children, which have to end with it. */
+#define PROGRAM_HAS_CHILDREN	0x02
+
+/*
+ * If we are root, continue as that user, with no way back.  From then on, programs get only
+ * a few harmless variables of our environment, as they would from pg_ctlcluster.
+ */
+extern void ctl_program_become_user(uid_t user);
+
+/*
+ * The arguments end with NULL; the first is looked for in PATH.  Returns whether the
+ * program succeeded.  All that it prints goes to *output, or to our own streams if
+ * "output" is NULL.  It is ended if we are.
+ */
+extern bool ctl_program_run(const char *const *arguments, int flags, char **output);
+
+/* The same with a file as its standard input. */
+extern bool ctl_program_feed(const char *const *arguments, const char *input, char **output);
+
+/* Does not wait for the program, whose output goes to that descriptor. */
+extern pid_t ctl_program_begin(const char *const *arguments, int output_fd);
+
+/* For the environment of the next program only. */
+extern void ctl_program_set_variable(const char *name, const char *value);
+
+/* A list, as the arguments of these. */
+extern const char **ctl_program_arguments(const SimpleStringList *list);
+
+#endif							/* PG_LEADER_PROGRAM_H */

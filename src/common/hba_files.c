@@ -1,0 +1,86 @@
+/*-------------------------------------------------------------------------
+ *
+ * hba_files.c
+ *		Finds the files that pg_hba.conf or pg_ident.conf consists of.
+ *
+ * Only the server judges whether they are valid.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef FRONTEND
+#include "postgres.h"
+#else
+#include "postgres_fe.h"
+#endif
+
+#include "common/hba_files.h"
+
+/* As in the server. */
+#define INCLUDE_DEPTH_MAX	10
+
+char *
+hba_files_next_word(const char **line)
+{
+	const char *text = *line + strspn(*line, " \t\r,");
+	char	   *word;
+	char	   *end;
+	bool		is_quoted = false;
+
+	if (*text == '\0' || *text == '#')
+		return NULL;
+	end = word = palloc0(strlen(text) + 1);
+	for (; *text != '\0' && (is_quoted || !strchr(" \t\r#,", *text)); text++)
+	{
+		if (*text == '"')
+			is_quoted = !is_quoted;
+		else
+			*end++ = *text;
+	}
+	*line = text;
+	return word;
+}
+
+static char *
+beside(const char *path, const char *name)
+{
+	char	   *joined = is_absolute_path(name) ? pstrdup(name) : psprintf("%s/../%s", path, name);
+
+	canonicalize_path(joined);
+	return joined;
+}
+
+static void
+walk(const char *path, bool is_directory, int depth, HbaVisitor visit, void *context)
+{
+	const char *text = depth > 2 * INCLUDE_DEPTH_MAX ? NULL : visit(path, is_directory, context);
+
+	for (char *rest = text ? pstrdup(text) : NULL; rest != NULL;)
+	{
+		const char *line = strsep(&rest, "\n");
+		const char *suffix = strrchr(line, '.');
+		const char *first;
+		const char *word;
+
+		if (is_directory)
+		{
+			if (line[0] != '.' && suffix && strcmp(suffix, ".conf") == 0)
+				walk(psprintf("%s/%s", path, line), false, depth + 1, visit, context);
+			continue;
+		}
+		for (first = word = hba_files_next_word(&line); word; word = hba_files_next_word(&line))
+		{
+			if (word[0] == '@' && word[1] != '\0')
+				walk(beside(path, word + 1), false, depth + 2, visit, context);
+			else if (word != first && strcmp(first, "include_dir") == 0)
+				walk(beside(path, word), true, depth + 1, visit, context);
+			else if (word != first && (strcmp(first, "include") == 0 || strcmp(first, "include_if_exists") == 0))
+				walk(beside(path, word), false, depth + 2, visit, context);
+		}
+	}
+}
+
+void
+hba_files_walk(const char *path, HbaVisitor visit, void *context)
+{
+	walk(path, false, 0, visit, context);
+}
