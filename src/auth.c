@@ -225,13 +225,13 @@ forget_signers(void)
 
 /*
  * Kubernetes gives a group access to all files of a volume whenever it mounts it with fsGroup.
- * The server would refuse such a secret, and libpq such a password file.  The files of a node
+ * The server would refuse such a secret and state, and libpq such a password file.  The files of a node
  * directory are pg_leader's own, so it takes that back; an operator's file is left alone.
  */
 static void
 restore_privacy(const char *secret_file)
 {
-	static const char *const names[] = {".", NODE_SECRET_FILE, NODE_PASSWORD_FILE, NODE_JOIN_FILE};
+	static const char *const names[] = {".", NODE_SECRET_FILE, NODE_PASSWORD_FILE, NODE_JOIN_FILE, NODE_STATE};
 	char		directory[MAXPGPATH];
 	char		path[MAXPGPATH];
 
