@@ -160,16 +160,14 @@ answers($primary, [qw(leave --dry-run)], 0,
 is($database->status($primary)->{membership_version},
 	$version, 'changes nothing');
 
-# The server does not start with this.
-my $hba = data($primary) . '/pg_hba.conf';
-rename $hba, "$hba.away" or die;
 $database->node($primary)
   ->append_conf('postgresql.conf', "synchronous_standby_names = 'nobody'");
-answers(
-	$primary, [qw(leave --yes)], 1,
-	qr/could not start the server.*again to finish/s,
+is( (   ctl_interrupted(
+			'kill',             'unlink standby.signal',
+			qw(leave --yes -D), data($primary)))[0],
+	'killed',
 	'leave is interrupted while the primary is down');
-rename "$hba.away", $hba or die;
+notice_server($primary);
 
 # These two would be a majority of the former voters.
 $database->start($former);

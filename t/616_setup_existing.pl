@@ -212,8 +212,10 @@ chmod 0, $unreadable;
 refuses(
 	$clone,
 	[ 'join', $file ],
-	qr/could not clone.*Node 2 stays in the membership/s,
-	'a join that fails says that its node holds WAL');
+	qr/could not clone.*changes of this run were undone/s,
+	'a join that fails is undone');
+ok(nodes() eq 'voter replica' && !-e $clone->data_dir,
+	'... in the cluster and on its host');
 unlink $unreadable;
 
 $output = '';

@@ -175,14 +175,13 @@ like(
 wait_until($second, 'SELECT count(*) = 3 FROM kept');
 is((stat $table)[3], 2, 'with its own files');
 
-# Its timeline is now one that a second forced survivor could have had.
+# A second forced survivor could have the same timeline, but not the same cluster ID.
 halt($second);
 $spare->safe_psql('postgres', 'SELECT pg_leader_remove_node(1)');
-refuses(
-	$second,
-	[ 'join', join_file($spare) ],
-	qr/^1 .*may be from another forced cluster/,
-	'data of the forced timeline is not taken on trust');
+like(
+	set_up_ok($second, 'join', join_file($spare), '--dry-run'),
+	qr/with its own data/,
+	'a node that was removed from the forced cluster may keep its data');
 
 # Its join file does not name the new primary, so that it finds no leader.
 set_up_ok($first, qw(init --force --yes));

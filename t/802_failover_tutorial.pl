@@ -70,7 +70,7 @@ $hosts->mend;
 $hosts->cut(0, 1, 'udp');
 like(
 	($hosts->run(1, $join . 5))[1],
-	qr/error: UDP port 10\.9\.0\.11:5433 of this host is closed\n.*Node 1 stays in the membership/s,
+	qr/error: UDP port 10\.9\.0\.11:5433 of this host is closed\n.*changes of this run were undone/s,
 	'and one of the new host before the copy');
 $hosts->mend;
 

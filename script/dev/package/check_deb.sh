@@ -7,7 +7,7 @@
 # to do, upgrades the package and removes it.  Then check_hosts.pl boots it three
 # times, and sets up a cluster with failover on those hosts.
 #
-#	PARTS='...'		only some of: life empty primary patroni
+#	PARTS='...'		only some of: life empty primary tls patroni
 #	CHROOT=dir		the Debian (default: build/chroot); later runs use it again,
 #					and it may be deleted at any time
 #	MIRROR=url		where it comes from (default: whence this machine's apt takes it)
@@ -100,7 +100,7 @@ sed -i 's/^Version: .*/Version: 0.0-1/' "$scratch/old/DEBIAN/control"
 quietly dpkg-deb --build "$scratch/old" "$root/packages/old.deb"
 
 cp script/dev/package/package_life.sh "$root/packages/"
-for part in ${PARTS:-life empty primary patroni}; do
+for part in ${PARTS:-life empty primary tls patroni}; do
 	heading "$part"
 	if [ "$part" = life ]; then
 		script/dev/package/boot.sh "$root" /packages/package_life.sh

@@ -1,12 +1,13 @@
-# check_hosts.pl ROOT empty|primary|patroni: run by check_deb.sh.
+# check_hosts.pl ROOT empty|primary|tls|patroni: run by check_deb.sh.
 #
 # Three Debian hosts with the package become a cluster, by one command on each.
-# They begin empty, with a primary that is in use, or as a cluster of Patroni's.
-# Then primaries fail and hosts reboot, while a client writes.
+# They begin empty, with a primary that is in use, with certificates, or as a cluster of
+# Patroni's.  Then primaries fail and hosts reboot, while a client writes.
 
 use strict;
 use warnings;
 
+use HTTP::Tiny;
 use IPC::Run;
 use List::Util qw(first);
 use PgLeaderDebian;
@@ -16,15 +17,16 @@ my ($root, $start) = @ARGV;
 my %starts = (
 	empty   => \&start_empty,
 	primary => \&start_with_primary,
+	tls     => \&start_with_certificates,
 	patroni => \&start_with_patroni);
-die "usage: check_hosts.pl ROOT empty|primary|patroni\n"
+die "usage: check_hosts.pl ROOT empty|primary|tls|patroni\n"
   unless $starts{ $start // '' };
 
 my $version = (glob "$root/usr/lib/postgresql/*")[0] =~ s{.*/}{}r;
 my $config  = "/etc/postgresql/$version/main";
 my $data    = "/var/lib/postgresql/$version/main";
 my $unit    = "postgresql\@$version-main";
-my $hba     = 'host shop shop 10.9.0.0/24 scram-sha-256';
+my $hba     = 'host shop,postgres shop 10.9.0.0/24 scram-sha-256';
 
 # The string of docs/clients.md
 my $conninfo =
@@ -59,7 +61,7 @@ sub create_application
 	my ($host) = @_;
 
 	$host->sql(<<'END');
-CREATE ROLE shop LOGIN PASSWORD 'secret';
+CREATE ROLE shop LOGIN PASSWORD 'secret' IN ROLE pg_monitor;
 CREATE DATABASE shop OWNER shop;
 \connect shop
 SET ROLE shop;
@@ -134,25 +136,35 @@ sub type_command
 	note("root\@$host->{name}:~# $command\n$output");
 	die "the command failed\n" unless $is_done;
 
-	# The joins of the standbys settle these two.
+	# The joins of the standbys settle the first two, and the third only informs.
 	unlike(
 		$output,
-		qr/^pg_leaderctl: warning: (?!commits do not wait|these replication slots)/m,
+		qr/^pg_leaderctl: warning: (?!commits do not wait|these replication slots|listen_addresses becomes)/m,
 		"$host->{name}: \"$command\" leaves nothing to do");
 	return $output;
 }
 
+# "options" are those of init.
 sub set_up_cluster
 {
+	my ($options) = @_;
 	my ($first, @others) = @hosts;
-	my ($path) = type_command($first, 'pg_leaderctl init') =~ m{(/\S+)\z};
+	my $address = $start eq 'tls' ? ' --address=$(hostname)' : '';
+	my ($path) =
+	  type_command($first, "pg_leaderctl init$address" . ($options // '')) =~
+	  m{(/\S+)\z};
 	my $text = $first->run("cat $path");
 
 	foreach my $host (@others)
 	{
 		$host->run('umask 077; cat >~/join', "$text\n");
-		type_command($host, 'pg_leaderctl join ~/join');
+		type_command($host, "pg_leaderctl join$address ~/join");
 	}
+
+	# The login is that of the application.
+	type_command($first,
+		"pg_leaderctl check -t 30 'host=10.9.0.10,db1,db2 dbname=postgres user=shop password=secret'"
+	) if $client;
 	return;
 }
 
@@ -169,6 +181,7 @@ sub start_empty
 	create_default_clusters();
 	set_up_cluster();
 	create_application(await_whole('after the setup'));
+	restore_copy(wait_for('a primary', \&find_primary));
 	admit_application($_) foreach @hosts;
 	start_client();
 	return;
@@ -201,6 +214,60 @@ END
 SELECT current_setting('work_mem') = '12MB' AND current_setting('max_connections') = '150'
 	AND count(*) = 10000 AND EXISTS (SELECT FROM pg_stat_statements) FROM articles
 END
+	return;
+}
+
+# A backup has only the data directory, and the new cluster only Debian's defaults.
+sub restore_copy
+{
+	my ($host) = @_;
+	my $copy = "/var/lib/postgresql/$version/copy";
+
+	$host->run(<<"END");
+pg_createcluster --start-conf=manual --port=5440 $version copy
+rm -r $copy
+runuser -u postgres -- pg_basebackup --checkpoint=fast -D $copy
+runuser -u postgres touch $copy/recovery.signal
+pg_conftool $version copy set restore_command false
+pg_ctlcluster $version copy start
+END
+	comes_true(
+		$host,
+		"\\connect - - - 5440\nSELECT NOT pg_is_in_recovery()",
+		'recovers a backup with no further setting');
+	$host->run("pg_dropcluster --stop $version copy");
+	return;
+}
+
+# Each host has a certificate for its name, under a path of its own.
+sub start_with_certificates
+{
+	my $request = 'openssl req -x509 -newkey rsa:2048 -nodes';
+
+	create_default_clusters();
+	my $authority =
+	  $hosts[0]->run("$request -subj /CN=authority -keyout - 2>/dev/null");
+	$_->run(<<"END", "$authority\n") foreach @hosts;
+cd /etc/ssl
+cat >authority.pem
+openssl x509 -in authority.pem -out db-ca.crt
+$request -subj /CN=$_->{name} -CA authority.pem -keyout $_->{name}.key -out $_->{name}.crt
+chown postgres $_->{name}.key
+pg_conftool $version main set ssl on
+pg_conftool $version main set ssl_cert_file /etc/ssl/$_->{name}.crt
+pg_conftool $version main set ssl_key_file /etc/ssl/$_->{name}.key
+pg_conftool $version main set listen_addresses '*'
+systemctl restart $unit
+END
+	create_application($hosts[0]);
+	admit_application($hosts[0]);
+	start_client();
+	set_up_cluster(' --sslmode=verify-full --sslrootcert=/etc/ssl/db-ca.crt');
+	my $primary = await_whole('after the setup');
+	comes_true(
+		$_,
+		"SELECT conninfo ~ 'sslmode=verify-full' FROM pg_stat_wal_receiver",
+		'verifies the primary') foreach grep { $_ != $primary } @hosts;
 	return;
 }
 
@@ -249,11 +316,18 @@ END
 	$_->run("runuser -u postgres touch $data/of_$_->{name}")
 	  foreach @standbys;
 
+	# The steps of docs/patroni.md
 	type_command($primary,
 		"patronictl -c /etc/patroni/$version-main.yml pause --wait");
 	type_command($_, "systemctl disable --now patroni\@$version-main")
 	  foreach @hosts;
-	set_up_cluster();
+	set_up_cluster(
+		" --http-address=8008 --set=pg_leader.cluster_name=$version-main");
+	like(
+		HTTP::Tiny->new(proxy => undef, http_proxy => undef)
+		  ->get("http://$_->{address}:8008/metrics")->{content},
+		qr/^patroni_primary\{scope="$version-main"/m,
+		"$_->{name} answers in Patroni's place") foreach @hosts;
 	ok( ($_->attempt("test -e $data/of_$_->{name}"))[0],
 		"$_->{name} was adopted without a copy") foreach @standbys;
 	$primary->run('systemctl stop etcd');
@@ -308,11 +382,9 @@ sub survive_failures
 	$primary->boot(late_network => 1);
 	$primary = await_whole('after it has booted');
 
-	# Debian's unit does not restart a server.
-	$primary->run("systemctl kill --signal=KILL $unit");
+	$primary->run("kill -KILL \$(head -n 1 $data/postmaster.pid)");
 	await_writes("after the server of $primary->{name} was killed");
-	$primary->reboot;
-	$primary = await_whole('after its reboot');
+	$primary = await_whole('after systemd has restarted it');
 
 	$primary->reboot;
 	await_writes("after a reboot of $primary->{name}, the primary");

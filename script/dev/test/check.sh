@@ -134,7 +134,7 @@ tier_rest()
 
 tier_ci()
 {
-	SEEDS=300 all_but_quick "${second_layouts[@]}"
+	SEEDS=300 STEP_STRIDE=9 all_but_quick "${second_layouts[@]}"
 }
 
 # loses_commits VARIABLE=VALUE...: whether make check-data fails, and for that reason.

@@ -522,11 +522,31 @@ test_what_makes_no_sense_is_refused(void **state)
 	core_free(&core);
 }
 
+static void
+test_clone_is_a_bound_only_if_it_is_current(void **state)
+{
+	const RaftPosition none = {0, 0};
+	const RaftPosition clone = {7, 0x2000};
+	const RaftPosition later = {7, 0x2001};
+
+	(void) state;
+	assert_true(raft_mark_of_replaced(&clone, 7, &clone).is_set);
+	assert_int_equal(raft_mark_of_replaced(&clone, 7, &clone).bound.lsn, clone.lsn);
+	assert_int_equal(raft_mark_of_replaced(&clone, 6, &none).bound.timeline, 7);
+
+	/* A deposed primary, a clone that was kept, and a restored backup. */
+	assert_int_equal(raft_mark_of_replaced(&clone, 8, &none).bound.timeline, 0);
+	assert_int_equal(raft_mark_of_replaced(&clone, 7, &later).bound.timeline, 0);
+	assert_int_equal(raft_mark_of_replaced(&none, 7, &none).bound.timeline, 0);
+	assert_true(raft_mark_of_replaced(&none, 7, &none).is_set);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_who_is_behind_gets_no_vote),
+		cmocka_unit_test(test_clone_is_a_bound_only_if_it_is_current),
 		cmocka_unit_test(test_who_refuses_stands_itself),
 		cmocka_unit_test(test_unknown_data_gives_no_vote),
 		cmocka_unit_test(test_vote_rests_on_what_is_read_after_the_reports),

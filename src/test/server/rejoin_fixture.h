@@ -56,6 +56,7 @@ static void check_loss(TimeLineID own_timeline, bool is_foreign);
 static RaftPosition known_committed;
 static TimeLineID replayed_timeline;
 static char *holding_error;
+static bool is_source_busy;
 static int	outcomes[REJOIN_OUTCOMES];
 
 void
@@ -146,6 +147,7 @@ rejoin_source_identify(RejoinSource *source)
 char *
 rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 {
+	source->is_busy = is_source_busy;
 	return error_of(CHECK_SOURCE);
 }
 

@@ -115,6 +115,7 @@ set_up(void **state)
 		TERM, 0xB00
 	};
 	config_rejoin = true;
+	is_source_busy = false;
 	config_allow_discard = holding_error = NULL;
 	memset(successes, 0, sizeof(successes));
 	memset(failures, 0, sizeof(failures));
@@ -166,6 +167,26 @@ test_copy_where_rewinding_cannot_work(void **state)
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "bwXC");
 	failures[CHECK_FORK] = 1;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RbXC");
+}
+
+static void
+test_busy_source_is_awaited_for_a_while(void **state)
+{
+	int			rounds = 0;
+
+	/* The data is set aside already. */
+	is_source_busy = true;
+	successes[CHECK_SOURCE] = 1;
+	failures[CHECK_SOURCE] = 4;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?w?w?w?w?RF");
+
+	/* The server can start in between. */
+	replayed_timeline = TERM;
+	failures[CHECK_SOURCE] = 1000;
+	while (strcmp(rejoin(REJOIN_DIVERGED), "??") == 0)
+		rounds++;
+	assert_in_range(rounds, 10, 20);
+	assert_string_equal(trace, "??bwXC");
 }
 
 static void
@@ -459,6 +480,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_rewinding_comes_first),
 		TEST(test_copy_where_rewinding_cannot_work),
+		TEST(test_busy_source_is_awaited_for_a_while),
 		TEST(test_rewind_that_did_not_help_is_not_repeated),
 		TEST(test_data_stays_if_unarchived_wal_cannot_be_held),
 		TEST(test_next_leader_is_asked_before_a_copy),

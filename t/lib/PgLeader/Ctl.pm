@@ -12,10 +12,11 @@ use warnings;
 
 use Exporter 'import';
 use IPC::Run;
+use PgLeader::Build;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-our @EXPORT = qw(ctl ctl_until rows_of);
+our @EXPORT = qw(ctl ctl_interrupted ctl_until rows_of);
 
 =over
 
@@ -37,6 +38,38 @@ sub ctl
 	note "pg_leaderctl @arguments: exit status ", $? >> 8, "\n", $out, $err;
 	die "pg_leaderctl was ended by a signal" if $? & 127;
 	return ($? >> 8, $out, $err);
+}
+
+=item ctl_interrupted($way, $step, @arguments)
+
+Runs it with "interrupter.c", which explains the first two.  Returns the exit status or
+C<killed>, the steps that it has reached, and all that it has printed.
+
+=cut
+
+sub ctl_interrupted
+{
+	my ($way, $step, @arguments) = @_;
+	my $output = '';
+
+	IPC::Run::run(
+		[
+			'env',
+			'LD_PRELOAD=' . PgLeader::Build::module('interrupter'),
+			"INTERRUPT_BY=$way",
+			"INTERRUPT_AT=$step",
+			'pg_leaderctl',
+			@arguments
+		],
+		'<',
+		\undef,
+		'>&',
+		\$output,
+		IPC::Run::timeout($PostgreSQL::Test::Utils::timeout_default));
+	my $status =
+	  ($? & 127) == 9 ? 'killed' : $? & 127 ? "signal $?" : $? >> 8;
+	note "pg_leaderctl @arguments, $way at $step: $status\n", $output;
+	return ($status, [ $output =~ /^step: (.*)$/mg ], $output);
 }
 
 =item ctl_until($cluster, $is_expected, @arguments)

@@ -23,6 +23,7 @@ use strict;
 use warnings;
 
 use Exporter 'import';
+use File::Path qw(remove_tree);
 use IO::Socket::INET;
 use PgLeader::Ctl;
 use PgLeader::Process;
@@ -31,7 +32,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 our @EXPORT = qw(server options_of set_up set_up_ok join_file server_log halt
-  wait_until);
+  wait_until plain_server wipe is_running files_of refuses_ok check_interruptions);
 
 my @servers;
 my $test = $$;
@@ -151,6 +152,168 @@ sub halt
 	return unless -e $own;
 	append_to_file($server->logfile, slurp_file($own));
 	unlink $own;
+	return;
+}
+
+=item plain_server($server, $conf)
+
+Gives it an unused database with these settings, and does not start it.  All such
+databases are copies of one, as on hosts from one image.
+
+=item wipe($server)
+
+Stops it, and removes its data directory and all beside it.
+
+=item is_running($server)
+
+=item files_of($server)
+
+The contents and modes of its configuration files and secrets, by name.
+
+=cut
+
+my $image;
+
+sub plain_server
+{
+	my ($server, $conf) = @_;
+
+	if (!$image)
+	{
+		$image = PostgreSQL::Test::Utils::tempdir() . '/image';
+		system_or_bail(
+			qw(initdb --no-sync --no-locale -A trust --wal-segsize=1 -D),
+			$image);
+	}
+	wipe($server);
+	system_or_bail('cp', '-a', $image, $server->data_dir);
+	$server->append_conf(
+		'postgresql.conf',
+		join "\n",
+		'port = ' . $server->port,
+		"unix_socket_directories = '" . $server->host . "'",
+		'shared_buffers = 16MB',
+		$conf // '');
+	return $server;
+}
+
+sub wipe
+{
+	my ($server) = @_;
+
+	halt($server);
+	remove_tree(glob $server->data_dir . '*');
+	return;
+}
+
+sub is_running
+{
+	my ($server) = @_;
+	return system_log(qw(pg_ctl status -s -D), $server->data_dir) == 0;
+}
+
+sub files_of
+{
+	my ($server) = @_;
+	my $data = $server->data_dir;
+
+	return {
+		map    { $_ => sprintf '%o %s', (stat)[2], slurp_file($_) }
+		  grep { -f }
+		  glob
+		  "$data/*.conf $data/conf.d/* $data.pg_leader/{secret,pgpass,cluster.join}"
+	};
+}
+
+=item refuses_ok($server, \@arguments, $message, $name)
+
+Tests that the command fails with that message, also as a dry run, and neither changes a
+file nor restarts the server.
+
+=cut
+
+sub refuses_ok
+{
+	my ($server, $arguments, $message, $name) = @_;
+	my $state = sub {
+		[
+			files_of($server),
+			(   eval { slurp_file($server->data_dir . '/postmaster.pid') }
+				  // '') =~ /\A(\d+)/
+		]
+	};
+	my $before = $state->();
+	my @options =
+	  $arguments->[0] =~ /^(init|join)$/
+	  ? options_of($server)
+	  : ('-D', $server->data_dir);
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	foreach my $dry_run (['--dry-run'], [])
+	{
+		my ($status, undef, $errors) = ctl(@options, @$arguments, @$dry_run);
+		like("$status $errors", qr/^[13] .*$message/s, "$name @$dry_run");
+	}
+	is_deeply($state->(), $before, '... and nothing has changed');
+	return;
+}
+
+=item check_interruptions($name, $server, \@arguments, %functions)
+
+Interrupts a command at each of its steps, by a kill and by a failure, and repeats it.  After
+every other kill the server is started in between, as by a boot.  With C<STEP_STRIDE> in the
+environment, only so many steps apart are tried.
+
+C<prepare> makes the state before the command.  C<observe> returns a text that has to be the
+same after an undone failure, and C<is_done> tells whether the command has done its work.  A
+failure has to be undone if it precedes the first step that matches C<no_return>.
+
+=cut
+
+sub check_interruptions
+{
+	my ($name, $server, $arguments, %with) = @_;
+	my $stride = $ENV{STEP_STRIDE} || 1;
+	my $state =
+	  sub { [ files_of($server), is_running($server), $with{observe}->() ] };
+	my $round = 0;
+
+	$with{prepare}->();
+	my ($status, $steps) = ctl_interrupted('kill', 0, @$arguments);
+	ok($status eq '0' && $with{is_done}->() && @$steps >= 3,
+		"$name has " . @$steps . ' steps');
+
+	foreach my $way (qw(kill failure))
+	{
+		my $first = $way eq 'kill' ? 1 + int($stride / 2) : $stride;
+
+		for (
+			my $step = $first > @$steps ? @$steps : $first;
+			$step <= @$steps;
+			$step += $stride)
+		{
+			$with{prepare}->();
+			my $before = $state->();
+			my (undef, $reached, $output) =
+			  ctl_interrupted($way, $step, @$arguments);
+			my $about = "$name, $way at step $step ($reached->[-1])";
+
+			undef $server->{_pid};
+			if ($way eq 'kill')
+			{
+				system_log(qw(pg_ctl start -s -t 5 -D),
+					$server->data_dir, '-l', $server->logfile)
+				  if $round++ % 2 == 0 && !is_running($server);
+			}
+			elsif ($output =~ /were undone/
+				|| !grep { $_ =~ $with{no_return} } @$reached)
+			{
+				is_deeply($state->(), $before, "$about: all is as before");
+			}
+			ok((ctl(@$arguments))[0] == 0 && $with{is_done}->(),
+				"$about: the next run finishes");
+		}
+	}
 	return;
 }
 

@@ -1,0 +1,83 @@
+# If this broke, an "init" or a "leave" that fails or is killed would leave a primary
+# down or read-only, with no command to bring it back.
+
+use strict;
+use warnings;
+
+use PgLeader::Ctl;
+use PgLeader::Setup;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $server = server('first');
+my @init   = (options_of($server), 'init');
+
+sub sql { return $server->safe_psql('postgres', shift) }
+
+sub is_primary_of_cluster
+{
+	return sql(
+		q{SELECT takes_writes AND has_function_privilege('pgleader', 'pg_leader_get_layout()', 'EXECUTE')
+		AND current_setting('max_worker_processes') = '15' FROM pg_leader_status}
+	) eq 't';
+}
+
+sub make_primary
+{
+	plain_server($server);
+	$server->append_conf('postgresql.auto.conf',
+		"shared_preload_libraries = 'pg_stat_statements'");
+	system_or_bail(qw(pg_ctl start -s -o --work_mem=7MB -D),
+		$server->data_dir, '-l', $server->logfile);
+	sql('CREATE TABLE kept AS SELECT 1 AS id');
+	return;
+}
+
+check_interruptions(
+	'init of a running server',
+	$server,
+	\@init,
+	prepare   => \&make_primary,
+	no_return => qr/unlink founding/,
+	observe   => sub {
+		sql('UPDATE kept SET id = 1 RETURNING id; SHOW work_mem; SELECT extname FROM pg_extension'
+		);
+	},
+	is_done => sub {
+		is_primary_of_cluster()
+		  && sql('TABLE kept; SHOW work_mem') eq "1\n7MB";
+	});
+
+check_interruptions(
+	'init without data', $server, \@init,
+	prepare   => sub { wipe($server) },
+	no_return => qr/rename complete/,
+	observe   => sub { join ' ', glob $server->data_dir . '*' },
+	is_done   => \&is_primary_of_cluster);
+
+# The second node never runs, but "leave" has to take its role away.
+my $other = server('other');
+check_interruptions(
+	'leave of the primary',
+	$server,
+	[ qw(leave --yes -D), $server->data_dir ],
+	prepare => sub {
+		make_primary();
+		set_up_ok($server, 'init');
+		sql(    "SELECT pg_leader_add_node('127.0.0.1:"
+			  . $other->port
+			  . "'); UPDATE kept SET id = 2");
+	},
+	no_return => qr/unlink (?!standby.signal)/,
+	observe   => sub {
+		sql('UPDATE kept SET id = id RETURNING id; SELECT wanted_role FROM pg_leader_nodes'
+		);
+	},
+	is_done => sub {
+		sql('UPDATE kept SET id = id RETURNING id; SHOW shared_preload_libraries'
+		  ) eq "2\npg_stat_statements"
+		  && !-e $server->data_dir . '.pg_leader/state'
+		  && !-e $server->data_dir . '/pg_leader.conf';
+	});
+
+done_testing();

@@ -1,0 +1,67 @@
+# If this broke, replacing the data of a member would cost its vote, could not be done when it
+# is needed most, or would happen for a passing lack of connections.
+
+use strict;
+use warnings;
+
+use PgLeader::Ctl;
+use PgLeader::Database;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $database = PgLeader::Database->new;
+my $primary  = $database->start_database;
+$database->wait_until_healthy;
+
+# --- The primary is lost when a clone is complete, but has never run
+
+my ($cloned, $other) = $database->standbys($primary);
+my $data = $database->node($cloned)->data_dir;
+$database->stop('fast', $cloned);
+is( (   ctl_interrupted(
+			'kill',                     'unlink tablespaces',
+			qw(join --replace-data -D), $data,
+			$database->join_file($primary)))[0],
+	'killed',
+	'the data of a member is replaced');
+$database->ask($primary, 'INSERT INTO written VALUES (1)');
+$database->power_off($primary);
+$database->start($cloned);
+is($database->wait_for_primary, $other, 'it keeps its vote');
+is($database->value($other, 'SELECT count(*) FROM written'),
+	1, 'no commit is lost');
+$database->rejoin($primary);
+
+# --- The new primary has no connection for pg_rewind
+
+my $former = $database->wait_until_healthy;
+$primary = $database->let_diverge($former);
+$database->ask($primary, 'ALTER DATABASE postgres CONNECTION LIMIT 0');
+my $from = $database->log_size($former);
+$database->start($former);
+$database->note_ok(
+	$former,
+	qr/rejoin has failed, and will be retried.*too many connections/,
+	'a rewind waits for a connection');
+$database->ask($primary, 'ALTER DATABASE postgres CONNECTION LIMIT -1');
+$database->wait_until_healthy;
+unlike(
+	$database->log_of($former, $from),
+	qr/takes a base backup/,
+	'... and does not become a clone');
+$database->stop_all('immediate');
+
+# --- The new primary waits for a second copy
+
+$database = PgLeader::Database->new(roles => [qw(voter voter witness)]);
+$database->start_database;
+$database->wait_until_healthy;
+$database->ask(0, 'SELECT pg_leader_alter_cluster(min_copies => 2)');
+$database->power_off(0);
+$database->wait_for_sql(1, 'SELECT NOT pg_is_in_recovery()');
+system_or_bail('rm', '-r', $database->node(0)->data_dir);
+is(($database->try_set_up(0, 'join', $database->join_file(1)))[0],
+	0, 'join clones a primary that cannot commit without it');
+$database->ask_primary('INSERT INTO written VALUES (1)');
+
+done_testing();
