@@ -52,7 +52,7 @@ extern PGDLLEXPORT void _PG_init(void);
 /*
  * Say so early if there can never be a free slot for each worker.  Not fatal:
  * without an election the server still serves, and the launcher goes on
- * trying.  But pg_leaderctl must not set a node up like that.
+ * trying.  But pg_leaderctl must not set up a node that lacks more than the hook runner.
  */
 static void
 warn_of_missing_slots(void)
@@ -61,7 +61,7 @@ warn_of_missing_slots(void)
 	int			needed = worker_count() + taken;
 
 	if (max_worker_processes < needed)
-		ereport(getenv(TRIAL_VARIABLE) != NULL ? FATAL : WARNING,
+		ereport(getenv(TRIAL_VARIABLE) != NULL && max_worker_processes < needed - 1 ? FATAL : WARNING,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
 				 errmsg("max_worker_processes is too low for pg_leader"),
 				 errdetail("It is %d; pg_leader needs %d background workers, and logical replication's launcher takes %d.",

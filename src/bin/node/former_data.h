@@ -20,7 +20,10 @@ typedef struct CtlFormerData
 	const char *suffix;			/* of each directory that is set aside */
 	const char *kept;			/* a name that moves on to the new data, or "" */
 
-	/* For each volume: its link in the data directory, its target, and the clone's place. */
+	/*
+	 * For each volume: its link in the data directory, its target, and the
+	 * clone's place.
+	 */
 	SimpleStringList volumes;
 } CtlFormerData;
 

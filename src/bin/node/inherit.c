@@ -408,7 +408,10 @@ copy_authentication(const Heir *heir, const char *setting, const char *name)
 	if (!ctl_primary_get(primary, "path", setting) && ctl_primary_get(primary, "file", name))
 		copy_rules(heir, name, own, decode(ctl_primary_get(primary, "file", name)));
 
-	/* The parts come first, so that no interruption leaves the file without them. */
+	/*
+	 * The parts come first, so that no interruption leaves the file without
+	 * them.
+	 */
 	for (int row = PQntuples(primary->configuration) - 1; row >= 0; row--)
 	{
 		const char *source = PQgetvalue(primary->configuration, row, 1);

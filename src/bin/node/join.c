@@ -517,7 +517,10 @@ apply(Join *join)
 		make_data(join);
 	ctl_plan_apply(NULL);
 
-	/* A node that has run with a new state must never return to its former one. */
+	/*
+	 * A node that has run with a new state must never return to its former
+	 * one.
+	 */
 	if (join->data == DATA_NODE)
 		ctl_steps_keep();
 	ctl_setup_restart(setup);
@@ -698,6 +701,8 @@ ctl_commands_join(Ctl *ctl)
 
 	connection = ctl_setup_await(setup, true, psprintf("become a %s", join.role), has_role, &join);
 	drop_former_slots(&join, connection);
+	if (!join.awaits_third)
+		ctl_setup_await_peers(connection);
 	ctl_setup_end(setup, connection);
 	if (join.awaits_third)
 		ctl_say("node %d has joined, and becomes a %s when a third node has joined; until then there is no failover",

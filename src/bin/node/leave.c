@@ -62,7 +62,10 @@ typedef struct Leave
 	CtlPrimary *primary;		/* of a standby */
 	CtlEditor  *editor;
 
-	/* If failover is yet to be ended: the leader's pg_leader_status, and its OTHERS_QUERY. */
+	/*
+	 * If failover is yet to be ended: the leader's pg_leader_status, and its
+	 * OTHERS_QUERY.
+	 */
 	const PGresult *cluster;
 	const PGresult *others;
 } Leave;
@@ -498,7 +501,10 @@ drop_extension(PGconn *own)
 	if (ctl_sql_is(ctl_sql(own, "SELECT pg_is_in_recovery() AS is_standby", NULL), "is_standby"))
 		ctl_fail(NULL, "If no other server was made the primary, promote this one.", "this server was to be the primary, but is a standby");
 
-	/* pg_upgrade refuses a slot that has not consumed that change, and its consumer may be stopped by now. */
+	/*
+	 * pg_upgrade refuses a slot that has not consumed that change, and its
+	 * consumer may be stopped by now.
+	 */
 	if (PQserverVersion(own) >= 170000 &&
 		PQntuples(ctl_sql(own, "SELECT FROM pg_replication_slots WHERE database = current_database()", NULL)) > 0)
 		ctl_say("the extension stays in database \"postgres\", whose logical slots would have to consume its removal");
@@ -585,9 +591,16 @@ ctl_commands_leave(Ctl *ctl)
 		pg_fatal("\"%s\" is not a data directory", local->data_directory);
 	if (!is_node && !leave.role)
 	{
+		const char *own_file = ctl_path(local->config_directory, OWN_CONFIG_FILE);
+		const char *left;
+
 		if (ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
 			ctl_fail(NULL, "Restore its settings, and run the command again.",
 					 "this data has been part of a cluster, but the configuration does not run pg_leader");
+
+		/* A run may have been interrupted before its last step. */
+		if (!ctl->dry_run && !ctl_editor_has_own_file(editor) && (left = ctl_file_read(own_file, NULL)) != NULL && strstr(left, LEAVING))
+			ctl_file_remove(own_file);
 		ctl_say("this server does not run pg_leader; there is nothing to do");
 		return CTL_YES;
 	}

@@ -707,7 +707,10 @@ ctl_local_stop(const CtlLocal *local)
 	if (ctl_local_is_running(local))
 		ctl_say("stopping the server");
 
-	/* The unit may be about to restart it, or something else may have started it. */
+	/*
+	 * The unit may be about to restart it, or something else may have started
+	 * it.
+	 */
 	if (local->unit)
 		(void) ctl_unit_stop();
 	if (ctl_local_is_running(local) && !ctl_program_run(arguments, 0, &output) && ctl_local_is_running(local))

@@ -27,8 +27,10 @@ typedef struct CtlLocal
 	char	   *cluster;		/* Debian's "15/main"; NULL: none */
 	char	   *unit;			/* NULL: systemd does not run it */
 	const char *superuser;		/* NULL: libpq's default */
-	SimpleStringList former_options;	/* of the server that was found running */
-	SimpleStringList start_options; /* for its starts, unless systemd makes them */
+	SimpleStringList former_options;	/* of the server that was found
+										 * running */
+	SimpleStringList start_options; /* for its starts, unless systemd makes
+									 * them */
 	bool		is_locked;
 	bool		has_copied_configuration;	/* of another node of this host */
 	int			version;		/* major; 0: not known yet */

@@ -305,7 +305,10 @@ place_tablespace(CtlNewData *data, const char *oid, const char *path, const char
 	const char *stand_in = strstr(path, "/" TABLESPACE_STAND_INS "/");
 	const char *obstacle;
 
-	/* The source's stand-in is part of its data directory, so this node gets its own. */
+	/*
+	 * The source's stand-in is part of its data directory, so this node gets
+	 * its own.
+	 */
 	if (!place && !given && stand_in)
 		place = ctl_local_data_file(data->local, stand_in + 1);
 	if (!place && (obstacle = find_obstacle(data, place = given ? given : path)) != NULL)

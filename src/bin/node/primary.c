@@ -413,7 +413,10 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 	}
 	read_history(&search, primary);
 
-	/* The extension may be older, and an older "init" has not granted the second function. */
+	/*
+	 * The extension may be older, and an older "init" has not granted the
+	 * second function.
+	 */
 	primary->configuration = ctl_sql_try(primary->connection, CONFIGURATION_QUERY " UNION ALL SELECT * FROM pg_leader_get_layout()", NULL);
 	if (!primary->configuration)
 		primary->configuration = ctl_sql(primary->connection, CONFIGURATION_QUERY, NULL);

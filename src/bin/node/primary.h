@@ -23,7 +23,8 @@ typedef struct CtlPrimary
 
 	/* Only for a server that is to join. */
 	const char *history;		/* the timeline's history file */
-	PGresult   *configuration;	/* of pg_leader_get_configuration() and pg_leader_get_layout() */
+	PGresult   *configuration;	/* of pg_leader_get_configuration() and
+								 * pg_leader_get_layout() */
 	const char *owner;			/* its OWNER_FILE */
 
 	/* Only for a standby. */

@@ -127,7 +127,7 @@ await_stream(const Ctl *ctl, CtlLocal *local, const CtlPrimary *primary)
 	if (primary && primary->node_id < 0)
 		ctl_say("the primary does not run pg_leader: run \"pg_leaderctl leave\" here to follow it");
 	else if (ctl_sql_try(own, "SELECT server_state FROM pg_leader_status", NULL))
-		PQfinish(ctl_setup_await(&setup, false, "stream from the primary", is_streaming, NULL));
+		ctl_setup_await_peers(ctl_setup_await(&setup, false, "stream from the primary", is_streaming, NULL));
 	PQfinish(own);
 	ctl_say("this node is cloned");
 }
@@ -176,7 +176,10 @@ ctl_commands_reinit(Ctl *ctl)
 	}
 	ctl_local_start(local);
 
-	/* From here on it is the server that returns to its old data after a failure. */
+	/*
+	 * From here on it is the server that returns to its old data after a
+	 * failure.
+	 */
 	ctl_steps_keep();
 	await_clone(local, primary);
 	await_stream(ctl, local, primary);

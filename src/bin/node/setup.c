@@ -48,6 +48,9 @@
 /* A server that replays WAL, or is rewound, cannot be asked for its progress. */
 #define SILENCE_LIMIT_US	(3600 * US_PER_S)
 
+/* For the other nodes to learn that this one is ready, which takes about a second. */
+#define NEWS_LIMIT_US		(10 * US_PER_S)
+
 /* Notes of the first seconds tell nothing. */
 #define NOTE_INTERVAL_US	(5 * US_PER_S)
 
@@ -226,7 +229,10 @@ configure_listening(const CtlSetup *setup, CtlEditor *editor)
 		ctl_editor_set(editor, "listen_addresses", listening[0] == '\0' ? setup->host : psprintf("%s,%s", listening, setup->host));
 	else if (!ctl_setup_given(setup, "listen_addresses"))
 	{
-		/* A server that does not find a listed address at boot stays deaf there. */
+		/*
+		 * A server that does not find a listed address at boot stays deaf
+		 * there.
+		 */
 		ctl_editor_set(editor, "listen_addresses", "*");
 		pg_log_warning("listen_addresses becomes '*', which opens port %d on all addresses of this host", setup->pg_port);
 		pg_log_warning_hint("To open only some, list them with --set=listen_addresses=...");
@@ -935,5 +941,35 @@ ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReache
 			progress.noted_us = ctl_query_now_us();
 		}
 		ctl_steps_pause();
+	}
+}
+
+/* After a restart, a node first waits out the promises that it may have made. */
+static bool
+is_about_to_be_ready(PGconn *connection)
+{
+	return PQntuples(ctl_sql_try(connection, "SELECT FROM pg_leader_findings WHERE code = $1 OR code = $2",
+								 finding_kinds[FINDING_NOT_VOTING_YET].name, finding_kinds[FINDING_DATA_BEHIND].name, NULL)) > 0;
+}
+
+/* Each message tells of its sender's state, but standbys speak to each other only once a second. */
+void
+ctl_setup_await_peers(PGconn *connection)
+{
+	int64		end_us = ctl_query_now_us() + NEWS_LIMIT_US;
+	const PGresult *before;
+
+	while (is_about_to_be_ready(connection) && ctl_query_now_us() < end_us)
+		ctl_steps_pause();
+	before = ctl_sql_try(connection, "SELECT node_id, coalesce(messages_sent, 0), coalesce(messages_received, 0) FROM pg_leader_peers"
+						 " WHERE NOT is_self", NULL);
+	for (int row = 0; row < PQntuples(before); row++)
+	{
+		while (PQntuples(ctl_sql_try(connection, "SELECT FROM pg_leader_peers WHERE node_id = $1::integer"
+									 " AND (reachable OR pg_postmaster_start_time() > now() - interval '2s')"
+									 " AND (reachable AND messages_sent > $2::bigint AND messages_received > $3::bigint) IS NOT TRUE",
+									 PQgetvalue(before, row, 0), PQgetvalue(before, row, 1), PQgetvalue(before, row, 2), NULL)) > 0 &&
+			   ctl_query_now_us() < end_us)
+			ctl_steps_pause();
 	}
 }

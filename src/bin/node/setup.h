@@ -120,4 +120,7 @@ extern PGconn *ctl_setup_await(const CtlSetup *setup, bool as_node, const char *
 /* The same, until the workers of pg_leader run. */
 extern PGconn *ctl_setup_await_node(const CtlSetup *setup, bool as_node);
 
+/* For a node that has its role: waits a little until the others that run know it to be ready. */
+extern void ctl_setup_await_peers(PGconn *connection);
+
 #endif							/* CTL_SETUP_H */

@@ -28,13 +28,14 @@ ignore_notice(void *argument, const char *message)
 {
 }
 
+/* A primary without a quorum knows this program by its application_name, and does not make it wait. */
 PGconn *
 ctl_sql_connect(const char *host, int port, const char *database, const char *user,
 				const char *password, const char *tls, char **error)
 {
 	char		port_text[16];
 	const char *const keywords[] = {
-		"dbname", "host", "port", "dbname", "user", "password", "options", "fallback_application_name",
+		"dbname", "host", "port", "dbname", "user", "password", "options", "application_name",
 		"connect_timeout", "keepalives_idle", "keepalives_interval", "tcp_user_timeout", "replication", NULL
 	};
 	const char *const values[] = {

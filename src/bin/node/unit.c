@@ -18,10 +18,13 @@
 
 #define UNIT_DIRECTORY	"/etc/systemd/system"
 
-/* With "on-failure", Debian's unit would also start a server that pg_ctl has stopped. */
+/*
+ * Debian's unit ignores how the server has ended, and fails in its ExecStop instead.  So it needs
+ * the signals by name, and with "on-failure" it would also start a server that pg_ctl has stopped.
+ */
 #define DROP_IN_TEXT \
 "# Written by pg_leaderctl, and removed by \"pg_leaderctl leave\".\n" \
-"[Service]\nRestart=on-abnormal\nRestartSec=1\n"
+"[Service]\nRestart=on-abnormal\nRestartForceExitStatus=SIGKILL SIGSEGV SIGBUS SIGILL SIGFPE SIGABRT\nRestartSec=1\n"
 
 typedef enum UnitRequest
 {
@@ -67,7 +70,11 @@ carry_out(UnitRequest request, char **output)
 		case UNIT_SHOW:
 			return ctl_program_run(show, 0, output);
 		case UNIT_START:
-			/* Or systemd's limit on starts might refuse the one that undoes a failure. */
+
+			/*
+			 * Or systemd's limit on starts might refuse the one that undoes a
+			 * failure.
+			 */
 			(void) ctl_program_run(forget, 0, output);
 			return ctl_program_run(control, 0, output);
 		case UNIT_STOP:

@@ -117,7 +117,10 @@ write_data(ReplicationSlot *slot, const SlotEntry *entry)
 #if PG_VERSION_NUM >= 170000
 	slot->data.failover = (entry->flags & SLOT_FAILOVER) != 0;
 
-	/* A standby refuses to drop such a slot, also if it has been a primary's since. */
+	/*
+	 * A standby refuses to drop such a slot, also if it has been a primary's
+	 * since.
+	 */
 	slot->data.synced = false;
 #endif
 	slot->dirty = slot->just_dirtied = true;
