@@ -40,6 +40,8 @@ longest_first()
 
 times=()
 failures=0
+root_pid=
+root_output=
 
 # stage TITLE COMMAND...
 stage()
@@ -61,6 +63,9 @@ stage()
 
 finish()
 {
+	[ -z "$root_pid" ] || kill "$root_pid" 2>/dev/null || true
+	[ -z "$root_output" ] || rm -f "$root_output"
+
 	# After sudo, the tree's owner must be able to build again.
 	[ "$(id -u)" -ne 0 ] || [ -O . ] || [ ! -d build ] || chown -R --from=0 --reference=. build
 	[ ${#times[@]} -gt 0 ] || return 0
@@ -116,13 +121,33 @@ tier_quick()
 		"${quick_tests[@]}"
 }
 
+# shellcheck disable=SC2317 # called by stage
+await_root_tests()
+{
+	local status=0
+	wait "$root_pid" || status=$?
+	root_pid=
+	cat "$root_output"
+	return "$status"
+}
+
 # all_but_quick [EXCLUDED_TEST...]
+#
+# The tests that need root have networks of their own, and mostly wait.  So they run
+# beside the two stages that leave room for them.
 all_but_quick()
 {
-	local others
-	mapfile -t others < <(without "${quick_tests[*]} $*" t/*.pl)
-	stage "simulator, explorer, fuzz corpus" $dev/test/check_core.sh rest
+	local others as_root
+	mapfile -t as_root < <(root_tests t/*.pl)
+	mapfile -t others < <(without "${quick_tests[*]} ${as_root[*]} $*" t/*.pl)
+
+	# The shell would have a background job ignore these signals, which tests send.
+	root_output=$(mktemp)
+	env --default-signal=INT,QUIT $dev/test/check_stand.sh "${as_root[@]}" >"$root_output" 2>&1 &
+	root_pid=$!
 	stage "upgrade" $dev/upgrade/check_upgrade.sh
+	stage "simulator, explorer, fuzz corpus" nice $dev/test/check_core.sh rest
+	stage "the rest of the TAP tests as root (${#as_root[@]}), which ran beside these two" await_root_tests
 	server_tests '' "${others[@]}"
 }
 
