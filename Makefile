@@ -80,7 +80,7 @@
 #:   make coverage        lines and branches of the core that the unit tests reach
 #:
 #: Change
-#:   make format          lay out C and Perl, renew typedefs.list and the diagram of states
+#:   make format          lay out C and Perl, renew typedefs.list and the generated pages
 #:   make lint            layout, layers, exports, static analysis, hygiene
 #:
 #: All but "make", "make install" and "make clean" install the Debian packages that
@@ -379,6 +379,7 @@ format:
 	@$(DEV)/lint/list_typedefs.sh > typedefs.list.new && mv typedefs.list.new typedefs.list
 	@$(DEV)/lint/format.sh
 	@$(DEV)/lint/lifecycle_page.sh > lifecycle.md.new && mv lifecycle.md.new docs/lifecycle.md
+	@perl $(DEV)/lint/findings_page.pl > monitoring.md.new && mv monitoring.md.new docs/monitoring.md
 
 lint:
 	@$(DEV)/install_packages.sh lint

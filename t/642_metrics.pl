@@ -118,6 +118,8 @@ check_metrics(
 	pg_leader_wanted_copies                                 => 2,
 	pg_leader_ready_standbys                                => 0,
 	pg_leader_has_note                                      => 1,
+	'pg_leader_findings{code="one_copy"}'                   => 1,
+	'pg_leader_findings{code="paused"}'                     => 0,
 	qq(pg_leader_peer_reachable{peer="pg_leader_$standby"}) => 0,
 	qq(pg_leader_peer_reachable{peer="pg_leader_$witness"}) => 1);
 $cluster->wait_for(

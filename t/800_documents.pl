@@ -139,25 +139,6 @@ foreach my $view ([ 'drops', 'the datagram' ], [ 'refusals', 'this node' ])
 }
 
 #
-# Findings
-#
-
-@documented = map {
-	"$_->[0] | $_->[1] | " . $_->[3] =~ s/\[(.*?)\]\(.*?\)/$1/gr =~ tr/`//dr
-} table_rows('docs/monitoring.md', 'Findings');
-@real = ();
-my $kinds = slurp_file("$top/src/common/finding_list.h");
-while ($kinds =~ /^FINDING\(\w+, "(\w+)", SEVERITY_(\w+),\s+"(.*)"\)$/mg)
-{
-	my ($code, $severity, $remedy) = ($1, lc $2, $3);
-	push @real, "$code | $severity | " . $remedy =~ s/  / /gr =~ s/\\"/"/gr;
-}
-is( scalar @real,
-	scalar(() = $kinds =~ /^FINDING\(/mg),
-	'all findings are read');
-same_lines(\@documented, \@real, 'findings, their severities and remedies');
-
-#
 # Who may use them
 #
 

@@ -260,6 +260,18 @@ write_rejoins(SeriesWriter *out, const NodeStatus *status)
  */
 
 static void
+write_findings(SeriesWriter *out, const Findings *findings)
+{
+	int			counts[FINDING_CODES] = {0};
+
+	for (int i = 0; i < findings->count; i++)
+		counts[findings->items[i].code]++;
+	series_begin(out, "pg_leader_findings", "The number of this node's findings with that code.");
+	for (int code = 0; code < FINDING_CODES; code++)
+		series_add_labeled(out, "code", finding_kinds[code].name, counts[code]);
+}
+
+static void
 write_cluster(SeriesWriter *out, const NodeStatus *status)
 {
 	const PublishedState *published = status->published;
@@ -271,6 +283,7 @@ write_cluster(SeriesWriter *out, const NodeStatus *status)
 				 status->leader_id != RAFT_NO_NODE);
 	series_write(out, "pg_leader_has_note", "Whether pg_leader_status.note reports a problem.",
 				 findings_note(&findings)[0] != '\0');
+	write_findings(out, &findings);
 	series_write(out, "pg_leader_paused", "Whether automatic failover is paused.", status->is_paused);
 	series_begin(out, "pg_leader_peer_reachable", "Whether this node hears that one.");
 	for (int id = 0; status->is_live && id < members_count(); id++)

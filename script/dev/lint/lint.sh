@@ -53,6 +53,11 @@ check_lifecycle_page()
 	script/dev/lint/lifecycle_page.sh | diff -u docs/lifecycle.md - || echo "make format renews docs/lifecycle.md"
 }
 
+check_findings_page()
+{
+	perl script/dev/lint/findings_page.pl | diff -u docs/monitoring.md - || echo "make format renews docs/monitoring.md"
+}
+
 check_text()
 {
 	local file
@@ -325,6 +330,7 @@ check_dead()
 run "layout of C and Perl" check_format
 run "typedefs.list" check_typedefs
 run "diagram of states" check_lifecycle_page
+run "tables of findings" check_findings_page
 run "ends of lines and files" check_text
 run "layers: includes of the extension" check_extension_includes
 run "layers: includes of core and wire" check_core_includes

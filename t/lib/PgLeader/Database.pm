@@ -718,21 +718,21 @@ sub wait_until_healthy
 				my $primary = $self->wait_for_primary;
 				return $self->_is_healthy($primary) ? \$primary : undef;
 			},
-			'a whole cluster')
+			'a healthy cluster')
 	};
 }
 
 # An archive that is down shows after some seconds, and keeps no node from taking over.
 # Nor does a fixed list that the stored membership has outgrown.
-sub _is_obstacle
+sub _has_obstacle
 {
-	my ($note) = @_;
+	my ($self, $id) = @_;
+	my $rows =
+	  $self->session($id)
+	  ->query("SELECT FROM pg_leader_findings WHERE severity <> 'notice'"
+		  . " AND code NOT IN ('archive_problem', 'state_problem')");
 
-	return
-		 defined $note
-	  && $note !~ /^pg_leader\.cluster is ignored [^;]*$/
-	  && ( $note !~ /^the archive /
-		|| $note =~ /might not survive|has waited/);
+	return !defined $rows || @$rows > 0;
 }
 
 # How many voters there are; undef while a node lacks its role.
@@ -762,7 +762,7 @@ sub _is_healthy
 		return 0
 		  if !defined $status
 		  || !defined $status->{streams_from}
-		  || _is_obstacle($status->{note});
+		  || (defined $status->{note} && $self->_has_obstacle($id));
 	}
 	my $end  = $self->_end_of_wal($primary) // return 0;
 	my $rows = $self->session($primary)
