@@ -12,6 +12,8 @@
  * "could not %s file \"%s\": %m".  It then leaves nothing open, and no temporary
  * file.  The old file is still in place, unless a sync after the rename has failed.
  *
+ * The state file is made without this, as it stays open, and is from then on written in place.
+ *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_ATOMIC_FILE_H

@@ -166,7 +166,7 @@ fetch_signal(const sigset_t *signals, uint64 deadline_ns)
 
 /* Until no descendant is left.  Tells the status of the shell when that ends. */
 static void
-guard(pid_t shell, int status_fd)
+supervise(pid_t shell, int status_fd)
 {
 	sigset_t	signals;
 	bool		is_ending = false;
@@ -245,7 +245,7 @@ run_supervisor(int status_fd, const void *work)
 	/* The pipe is at its end when the command's processes are. */
 	(void) dup2(STDIN_FILENO, STDOUT_FILENO);
 	(void) dup2(STDIN_FILENO, STDERR_FILENO);
-	guard(shell, status_fd);
+	supervise(shell, status_fd);
 }
 
 /*

@@ -147,7 +147,7 @@ probe_receive_reply(RaftNode *node, const RaftMessage *message)
 	if (peer->probe_sent_ns == 0 || message->nonce != peer->probe_nonce)
 		return;
 	if (node->config.failover)
-		peer->vouched_term = message->term;
+		peer->probed_term = message->term;
 	probe_note_round_trip(node, message->from,
 						  node->now_ns - peer->probe_sent_ns);
 	peer->probe_sent_ns = 0;

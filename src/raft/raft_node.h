@@ -87,7 +87,7 @@ typedef struct RaftPeer
 	RaftDataState data_state;
 	uint64_t	database;
 	RaftPosition position;
-	uint64_t	vouched_term;	/* failover: that it told in answer to a
+	uint64_t	probed_term;	/* failover: that it told in answer to a
 								 * probe, however far ahead */
 	uint16_t	advertised_port;
 	uint8_t		proves_streams;

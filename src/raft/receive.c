@@ -52,8 +52,8 @@ greatest_plausible_term(const RaftNode *node, const RaftMessage *message)
 								  message->nonce != peer->probe_nonce))
 	{
 		jump = RAFT_TIMELINE_JUMP_LIMIT;
-		if (known < peer->vouched_term)
-			known = peer->vouched_term;
+		if (known < peer->probed_term)
+			known = peer->probed_term;
 	}
 	return known + jump < greatest ? known + jump : greatest;
 }

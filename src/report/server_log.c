@@ -328,7 +328,7 @@ log_membership(const ServerLog *lines, const RaftEvent *event)
 						"all other nodes have reported their terms")));
 }
 
-/* The node has begun anew with a stored membership.  A founder waits for nobody. */
+/* The node has begun anew with a stored membership.  The first node waits for nobody. */
 static void
 log_incarnation(const ServerLog *lines, const RaftNode *node)
 {

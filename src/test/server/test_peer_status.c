@@ -23,9 +23,9 @@
 #define TARGET		2
 #define TERM		7
 
-static PeerStatusTable boards[2];
-static PeerStatusTable *const leader = &boards[LEADER];
-static PeerStatusTable *const follower = &boards[FOLLOWER];
+static PeerStatusTable tables[2];
+static PeerStatusTable *const leader = &tables[LEADER];
+static PeerStatusTable *const follower = &tables[FOLLOWER];
 
 static int
 set_up(void **state)
@@ -47,14 +47,14 @@ message_from(int32 from, uint64 term)
 		.known_leader_term = term
 	};
 
-	peer_status_tell(&boards[from], &message);
+	peer_status_tell(&tables[from], &message);
 	return message;
 }
 
 static bool
 deliver(RaftMessage message)
 {
-	return peer_status_learn(&boards[message.to], &message);
+	return peer_status_learn(&tables[message.to], &message);
 }
 
 static LoginAnswer

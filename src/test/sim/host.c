@@ -103,7 +103,7 @@ host_start(World *world, Host *host)
 	disk_load(world, host, &durable, &confirmed);
 	if (!membership_is_stored(&durable.membership))
 	{
-		durable.membership = world->membership_oracle.editions[0].membership;
+		durable.membership = world->membership_oracle.revisions[0].membership;
 		durable.membership.cluster_id = host->wire.fingerprint;
 	}
 	host->start_record = durable;

@@ -24,7 +24,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NO_EDITION			UINT32_MAX
+#define NO_REVISION			UINT32_MAX
 
 static void
 fail(World *world, int number, const Host *host, const char *detail)
@@ -34,21 +34,21 @@ fail(World *world, int number, const Host *host, const char *detail)
 }
 
 static uint32_t
-add_edition(MembershipOracle *oracle, const RaftMembership *membership, uint32_t parent)
+add_revision(MembershipOracle *oracle, const RaftMembership *membership, uint32_t parent)
 {
-	Edition    *edition;
+	Revision   *revision;
 
-	if (oracle->edition_count % 16 == 0)
+	if (oracle->revision_count % 16 == 0)
 	{
-		oracle->editions = realloc(oracle->editions, (oracle->edition_count + 16) * sizeof(Edition));
-		if (oracle->editions == NULL)
+		oracle->revisions = realloc(oracle->revisions, (oracle->revision_count + 16) * sizeof(Revision));
+		if (oracle->revisions == NULL)
 			abort();
 	}
-	edition = &oracle->editions[oracle->edition_count];
-	edition->membership = *membership;
-	edition->is_unborn = parent == NO_EDITION;
-	edition->parent = parent == NO_EDITION ? oracle->edition_count : parent;
-	return oracle->edition_count++;
+	revision = &oracle->revisions[oracle->revision_count];
+	revision->membership = *membership;
+	revision->is_unborn = parent == NO_REVISION;
+	revision->parent = parent == NO_REVISION ? oracle->revision_count : parent;
+	return oracle->revision_count++;
 }
 
 void
@@ -62,36 +62,36 @@ membership_oracle_begin(World *world)
 	if (world->founders > 0)
 		setting.cluster_id = wire_fingerprint(world->founders, "sim");
 	world->membership_oracle.cluster_id = setting.cluster_id;
-	(void) add_edition(&world->membership_oracle, &setting, 0);
+	(void) add_revision(&world->membership_oracle, &setting, 0);
 }
 
 static uint32_t
-find_edition(const World *world, const RaftMembership *membership)
+find_revision(const World *world, const RaftMembership *membership)
 {
-	for (uint32_t i = world->membership_oracle.edition_count; i-- > 0;)
+	for (uint32_t i = world->membership_oracle.revision_count; i-- > 0;)
 	{
-		const RaftMembership *made = &world->membership_oracle.editions[i].membership;
+		const RaftMembership *made = &world->membership_oracle.revisions[i].membership;
 
 		if (made->cluster_id == membership->cluster_id && membership_same_contents(&made->stamp, &membership->stamp))
 			return i;
 	}
-	return NO_EDITION;
+	return NO_REVISION;
 }
 
 static uint32_t
-edition_of(const World *world, const Host *host)
+revision_of(const World *world, const Host *host)
 {
-	return find_edition(world, memberships_of(world, host));
+	return find_revision(world, memberships_of(world, host));
 }
 
 static bool
-descends(const World *world, uint32_t edition, uint32_t ancestor)
+descends(const World *world, uint32_t revision, uint32_t ancestor)
 {
-	const Edition *editions = world->membership_oracle.editions;
+	const Revision *revisions = world->membership_oracle.revisions;
 
-	while (edition > ancestor && editions[edition].parent != edition)
-		edition = editions[edition].parent;
-	return edition == ancestor;
+	while (revision > ancestor && revisions[revision].parent != revision)
+		revision = revisions[revision].parent;
+	return revision == ancestor;
 }
 
 /* ----------
@@ -285,14 +285,14 @@ membership_oracle_check_record(World *world, Host *host, const RaftDurable *reco
 	MembershipOracle *oracle = &world->membership_oracle;
 	const RaftMembership *new = &record->membership;
 	const RaftMembership *old = memberships_of(world, host);
-	uint32_t	edition;
+	uint32_t	revision;
 
 	if (!membership_is_stored(new))
 		return;
-	edition = find_edition(world, new);
-	if (edition != NO_EDITION)
+	revision = find_revision(world, new);
+	if (revision != NO_REVISION)
 	{
-		if (differ(new, &oracle->editions[edition].membership))
+		if (differ(new, &oracle->revisions[revision].membership))
 			fail(world, 18, host, "two memberships have one stamp");
 		if (host->view.node_role != RAFT_NODE_NONE && host->view.standing == RAFT_MEMBER &&
 			host->view.cluster_id != new->cluster_id)
@@ -304,7 +304,7 @@ membership_oracle_check_record(World *world, Host *host, const RaftDurable *reco
 	if ((host->entry_type == RAFT_INPUT_REQUEST && host->asked.request.kind <= RAFT_REQUEST_FORCE) ||
 		membership_is_forced_by(old, host->id, host->disk.confirmed.incarnation))
 	{
-		(void) add_edition(oracle, new, membership_is_given_up(new) ? edition_of(world, host) : NO_EDITION);
+		(void) add_revision(oracle, new, membership_is_given_up(new) ? revision_of(world, host) : NO_REVISION);
 		return;
 	}
 	if (!is_settled(world, host))
@@ -315,23 +315,23 @@ membership_oracle_check_record(World *world, Host *host, const RaftDurable *reco
 		world_cover(world, COVER_MEMBERSHIP_STORED);
 	if (!new->is_paused)
 		oracle->paused_term = 0;
-	(void) add_edition(oracle, new, edition_of(world, host));
+	(void) add_revision(oracle, new, revision_of(world, host));
 }
 
 /* What the former cluster has committed, or has been told, is given up. */
 static void
-begin_cluster(World *world, uint32_t edition)
+begin_cluster(World *world, uint32_t revision)
 {
 	MembershipOracle *oracle = &world->membership_oracle;
-	const RaftMembership *membership = &oracle->editions[edition].membership;
+	const RaftMembership *membership = &oracle->revisions[revision].membership;
 
 	world_cover(world, oracle->cluster_id == 0 ? COVER_MEMBERSHIP_FOUNDED : COVER_MEMBERSHIP_FORCED);
 	if (membership->cluster_id == oracle->cluster_id)
 		fail(world, 21, NULL, "a birth keeps the cluster ID");
-	oracle->editions[edition].is_unborn = false;
+	oracle->revisions[revision].is_unborn = false;
 	oracle->cluster_id = membership->cluster_id;
 	oracle->first_writer = world->writer_count;
-	oracle->done = edition;
+	oracle->done = revision;
 	oracle->done_term = oracle->paused_term = 0;
 	oracle->alive_ns = world->now_ns;
 	world->committed = 0;
@@ -344,16 +344,16 @@ membership_oracle_note_durable(World *world, Host *host, const RaftDurable *reco
 	const RaftMembership *membership = &record->membership;
 	const RaftMembership *old = memberships_of(world, host);
 	Oracle	   *author = &world->hosts[membership->stamp.author].oracle;
-	uint32_t	edition;
+	uint32_t	revision;
 
 	if (!membership_is_stored(membership))
 		return;
-	edition = find_edition(world, membership);
-	if (world->membership_oracle.editions[edition].is_unborn)
-		begin_cluster(world, edition);
+	revision = find_revision(world, membership);
+	if (world->membership_oracle.revisions[revision].is_unborn)
+		begin_cluster(world, revision);
 	if (record->incarnation != host->disk.confirmed.incarnation)
 		oracle_note_incarnation(world, host, record);
-	if (old->cluster_id == membership->cluster_id && !descends(world, edition, find_edition(world, old)))
+	if (old->cluster_id == membership->cluster_id && !descends(world, revision, find_revision(world, old)))
 		world_cover(world, COVER_MEMBERSHIP_SUPERSEDED);
 	if (membership_role(old, host->id) != RAFT_NODE_NONE && membership_role(membership, host->id) == RAFT_NODE_NONE)
 		world_cover(world, COVER_MEMBERSHIP_TOLD_OF_REMOVAL);
@@ -409,7 +409,7 @@ check_keeps_done(World *world, const Host *leader)
 {
 	const MembershipOracle *oracle = &world->membership_oracle;
 
-	if (leader->view.term > oracle->done_term && !descends(world, edition_of(world, leader), oracle->done))
+	if (leader->view.term > oracle->done_term && !descends(world, revision_of(world, leader), oracle->done))
 		fail(world, 18, leader, "it leads without a change that was reported done");
 }
 
@@ -423,7 +423,7 @@ note_done(World *world, Host *host)
 		fail(world, 18, host, "it reports a change done that it has not stored");
 	if (host->view.term < oracle->done_term)
 		return;
-	oracle->done = edition_of(world, host);
+	oracle->done = revision_of(world, host);
 	oracle->done_term = host->view.term;
 	if (host->asked.request.kind == RAFT_REQUEST_PAUSE)
 	{
@@ -493,7 +493,7 @@ membership_oracle_note_rule(World *world, Host *host, const RaftCommitRule *rule
 			 (rule->quorum_count == 2 && host->oracle.settled_term != host->disk.confirmed.term))
 		fail(world, 19, host, "its commits count by a membership that is not settled");
 	published->rule = *rule;
-	published->edition = edition_of(world, host);
+	published->revision = revision_of(world, host);
 	published->number++;
 }
 
@@ -515,7 +515,7 @@ void
 membership_oracle_check_commit(World *world, Host *host, uint64_t lsn)
 {
 	const Rule *rule = &host->database.backend.rule;
-	const RaftMembership *membership = &world->membership_oracle.editions[rule->edition].membership;
+	const RaftMembership *membership = &world->membership_oracle.revisions[rule->revision].membership;
 	const RaftMembership *present = memberships_of(world, host);
 	int32_t		voters = membership_count_role(membership, RAFT_NODE_VOTER);
 	int32_t		witnesses = membership_count_role(membership, RAFT_NODE_WITNESS);

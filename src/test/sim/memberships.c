@@ -19,7 +19,7 @@ memberships_of(const World *world, const Host *host)
 {
 	const RaftMembership *membership = &host->disk.confirmed.membership;
 
-	return membership_is_stored(membership) ? membership : &world->membership_oracle.editions[0].membership;
+	return membership_is_stored(membership) ? membership : &world->membership_oracle.revisions[0].membership;
 }
 
 /* A node sends datagrams to the addresses of its membership, and takes them from these. */

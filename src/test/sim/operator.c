@@ -197,9 +197,9 @@ operator_sees_chance(const World *world)
 	/* These may be born, or recover by asking. */
 	if (unstored > 0 && unstored == world->founders)
 		return true;
-	for (uint32_t e = 0; e < oracle->edition_count; e++)
+	for (uint32_t e = 0; e < oracle->revision_count; e++)
 	{
-		const RaftMembership *membership = &oracle->editions[e].membership;
+		const RaftMembership *membership = &oracle->revisions[e].membership;
 		int32_t		voters = 0;
 		int32_t		count = 0;
 

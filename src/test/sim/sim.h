@@ -799,7 +799,7 @@ typedef enum DatabaseState
 typedef struct Rule
 {
 	RaftCommitRule rule;
-	uint32_t	edition;		/* that its leader had on disk */
+	uint32_t	revision;		/* that its leader had on disk */
 	uint32_t	number;			/* counts them */
 } Rule;
 
@@ -1127,24 +1127,27 @@ typedef struct Twin
 #define SIM_TWINS			16
 
 /* The contents of a membership, whatever its stamp's term.  The first is the setting. */
-typedef struct Edition
+typedef struct Revision
 {
 	RaftMembership membership;
 	uint32_t	parent;			/* from which it was made; a birth: itself */
 	bool		is_unborn;		/* a birth that is not surely on disk yet */
-} Edition;
+} Revision;
 
 typedef struct MembershipOracle
 {
 	uint64_t	random;
-	Edition    *editions;
-	uint32_t	edition_count;
+	Revision   *revisions;
+	uint32_t	revision_count;
 	RaftMembership *sent;		/* all that have ever travelled */
 	uint32_t	sent_count;
 	uint64_t	cluster_id;		/* of the latest birth; 0: there was none */
 	uint32_t	first_writer;	/* those before it wrote for former clusters */
 
-	/* The last edition that the operator was told to stay, and in which term. */
+	/*
+	 * The last revision that the operator was told to stay, and in which
+	 * term.
+	 */
 	uint32_t	done;
 	uint64_t	done_term;
 

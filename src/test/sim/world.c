@@ -413,7 +413,7 @@ world_clear(World *world)
 	free(world->reports);
 	free(world->timelines);
 	free(world->told);
-	free(world->membership_oracle.editions);
+	free(world->membership_oracle.revisions);
 	free(world->membership_oracle.sent);
 	twins_clear(world);
 	memset(world, 0, sizeof(World));
