@@ -69,13 +69,28 @@ sub remove_old_wal
 	return;
 }
 
+# The number of the first segment that the node does not know to be archived.
+sub first_unconfirmed
+{
+	my ($id) = @_;
+	my $file = $database->node($id)->data_dir . '/pg_leader.archived';
+
+	return -s $file ? unpack('Q', slurp_file($file)) : 0;
+}
+
+# The primary tells of its progress once a second.  A segment that it has archived without
+# saying so would be part of its successor's gap, and no node would hold it to close that.
 sub begin_outage
 {
-	my $last = switch_segment();
-	my $done = $database->node($primary)->data_dir
-	  . "/pg_wal/archive_status/$last.done";
+	my $last   = switch_segment();
+	my $number = hex substr $last, -8;
 
-	$database->wait_for(sub { -e $done }, "$last to be archived");
+	foreach my $id ($database->ids)
+	{
+		$database->wait_for(
+			sub { first_unconfirmed($id) > $number },
+			"node $id to learn that $last is archived");
+	}
 	$database->wait_for_sql($primary,
 		'SELECT count(*) = 2 FROM pg_leader_peers WHERE rank IS NOT NULL');
 	rename $archive, "$archive.away" or die "could not rename: $!";
