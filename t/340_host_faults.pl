@@ -130,6 +130,27 @@ $session->close;
 }
 
 #
+# No role can be looked up.  An index that was just built is not in shared buffers.
+#
+{
+	my $index   = 'pg_authid_rolname_index';
+	my $builder = $database->open_session($primary, 'BEGIN');
+
+	$builder->query("REINDEX INDEX $index");
+	my $path = $database->node($primary)->data_dir . '/'
+	  . $builder->query("SELECT pg_relation_filepath('$index')")->[0][0];
+	my $pages = slurp_file($path);
+
+	open my $file, '+<', $path or die "could not open \"$path\": $!";
+	truncate $file, 0 or die "could not truncate \"$path\": $!";
+	$builder->query('COMMIT');
+	$builder->close;
+	gives_way('the catalog of roles is damaged',
+		sub { syswrite $file, $pages });
+	close $file;
+}
+
+#
 # Faults of one database or role.  Other sessions start all the time.
 #
 $database->node($primary)

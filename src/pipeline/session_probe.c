@@ -27,6 +27,7 @@
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
 #include "storage/proc.h"
+#include "utils/acl.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
@@ -130,6 +131,9 @@ try_any_database(void)
 	on_shmem_exit(choose_next_database, (Datum) 0);
 	BackgroundWorkerInitializeConnection(databases[choice], NULL, BGWORKER_BYPASS_ALLOWCONN);
 	StartTransactionCommand();
+
+	/* Each client's role is looked up, by name and by OID; this one was not. */
+	(void) get_role_oid(GetUserNameFromId(GetUserId(), false), true);
 	process_session_preload_libraries();
 	CommitTransactionCommand();
 	report_start();
