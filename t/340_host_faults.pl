@@ -133,7 +133,7 @@ $session->close;
 # No role can be looked up.  An index that was just built is not in shared buffers.
 #
 {
-	my $index   = 'pg_authid_rolname_index';
+	my $index   = 'pg_authid_oid_index';
 	my $builder = $database->open_session($primary, 'BEGIN');
 
 	$builder->query("REINDEX INDEX $index");
