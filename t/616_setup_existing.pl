@@ -190,7 +190,15 @@ $stray->stop('immediate');
 ok( nodes() eq 'voter' && !-e $clone->data_dir,
 	'these joins have changed nothing');
 
-# An existing standby
+# An existing standby.  It has paused its replay, as init has raised max_worker_processes.
+wait_until($standby, 'SELECT pg_is_wal_replay_paused()');
+my $long = "$folder/" . 'x' x 110;
+mkdir $long or die "could not create $long: $!";
+refuses(
+	$standby,
+	[ 'join', $file, "--set=unix_socket_directories=$long" ],
+	qr/could not start.*keeps the primary's limits.*were undone/s,
+	'a standby that does not start as a node runs as before');
 my $table = $standby->data_dir . '/'
   . $primary->safe_psql('postgres', "SELECT pg_relation_filepath('kept')");
 link $table, $standby->basedir . '/table' or die "could not link $table: $!";

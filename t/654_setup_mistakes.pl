@@ -114,8 +114,13 @@ like(
 # --- A node that is set up
 
 foreach my $case (
-	[ '--set=work_mem=64mb',           qr/invalid value/ ],
-	[ '--set=pg_leader.node_id=5',     qr/cannot change pg_leader.node_id/ ],
+	[ '--set=work_mem=64mb',       qr/invalid value/ ],
+	[ '--set=pg_leader.node_id=5', qr/cannot change pg_leader.node_id/ ],
+	[ '--set=session_preload_libraries=missing', qr/could not access file/ ],
+	[
+		'--set=pg_leader.listen_addresses=192.0.2.1',
+		qr/not an address of this host/
+	],
 	[ '--address=127.0.0.2',           qr/is set up with address/ ],
 	[ '--pg-port=' . $second->port,    qr/cannot change the TCP port/ ],
 	[ "--node-directory=$folder/node", qr/cannot change the node directory/ ])

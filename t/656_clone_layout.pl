@@ -55,6 +55,8 @@ append_to_file("$data/pg_hba.conf",
 	"local all all trust\nhostssl all \@clerks all scram-sha-256\n");
 append_to_file("$data/clerks", "clerk\n");
 system_or_bail('chmod', '-R', 'g+rX', $data);
+chmod 0600, "$data/conf.d/shop.conf";
+append_to_file("$data/krb5.keytab", 'of first');
 give_certificate($first);
 move_wal($first, "$folder/wal0");
 
@@ -98,8 +100,16 @@ refuses_ok(
 # --- A host with an unused database from the same image
 
 $data = plain_server($prepared, "include = 'host.conf'")->data_dir;
-append_to_file("$data/host.conf", "temp_buffers = 3MB\n");
+append_to_file("$folder/managed.conf",
+	"temp_buffers = 3MB\nssl_passphrase_command = 'cat krb5.keytab'\n");
+symlink "$folder/managed.conf", "$data/host.conf" or die "could not link: $!";
+append_to_file("$data/krb5.keytab", 'of prepared');
 give_certificate($prepared);
+system_or_bail(
+	qw(openssl pkey -aes128 -passout), 'pass:of prepared',
+	'-in',                             "$keys/server.key",
+	'-out',                            "$data/server.key");
+append_to_file("$data/server.key", "of prepared\n");
 move_wal($prepared, "$folder/wal1");
 mkdir "$folder/wal1/lost+found" or die "could not create lost+found: $!";
 
@@ -124,6 +134,13 @@ sub has_own_layout
 			600,                   "3MB\n5MB\n1"
 		],
 		"the host keeps its volumes, key, modes and settings $when");
+	is_deeply(
+		[
+			slurp_file("$data/krb5.keytab"), -l "$data/host.conf",
+			mode_of("$data/conf.d/shop.conf")
+		],
+		[ 'of prepared', 1, 600 ],
+		'... and its other files, and a private one stays private');
 	return;
 }
 
@@ -134,7 +151,16 @@ ok(-d ((glob "$data.old.*")[0] . '/pg_wal/archive_status'),
 chmod 0700, $data;
 is((ctl('reinit', '-D', $data))[0], 0, 'reinit works with verify-full');
 has_own_layout(700, 600, 'in reinit');
-set_up_ok($prepared, 'join', join_file($first), @named, '--replace-data');
+
+my @replace = ('join', join_file($first), @named, '--replace-data');
+ctl_interrupted('kill', 'rename complete', options_of($prepared), @replace);
+rename "$folder/wal1", "$folder/unmounted" or die "could not rename: $!";
+like(
+	(set_up($prepared, @replace))[2],
+	qr/is missing.*Mount its volume/s,
+	'former data is not put back without its volumes');
+rename "$folder/unmounted", "$folder/wal1" or die "could not rename: $!";
+set_up_ok($prepared, @replace);
 has_own_layout(700, 600, 'in join --replace-data');
 
 # --- An empty host

@@ -19,6 +19,12 @@
 #define ARCHIVED_FILE			"pg_leader.archived"
 #define SLOT_LIST_FILE			"pg_logical/pg_leader_slots"
 
+/* What a clone replaces besides "global" and pg_wal, and the directories that each start empties. */
+#define DATABASE_FILES \
+	"base", "pg_commit_ts", "pg_logical", "pg_multixact", "pg_replslot", "pg_serial", "pg_snapshots", "pg_stat", \
+	"pg_subtrans", "pg_tblspc", "pg_twophase", "pg_xact", "backup_label", "tablespace_map", TIMELINE_FILE, OWNER_FILE
+#define EMPTIED_DIRECTORIES		"pg_dynshmem", "pg_notify", "pg_stat_tmp"
+
 /* The tablespaces whose locations this host lacks. */
 #define TABLESPACE_STAND_INS	"pg_leader.tablespaces"
 

@@ -50,7 +50,7 @@ typedef struct HbaSummary
 {
 	int			role_lines;
 	bool		admits_role_without_tls;
-	bool		demands_tls;	/* of any client */
+	bool		demands_tls;	/* of any other client */
 } HbaSummary;
 
 const char **
@@ -89,7 +89,7 @@ summarize(char *text, HbaSummary *summary)
 		const char *line = strsep(&text, "\n");
 		bool		rejects = has_word(line, "reject");
 
-		summary->demands_tls |= has_word(line, rejects ? "hostnossl" : "hostssl");
+		summary->demands_tls |= !has_word(line, NODE_ROLE) && has_word(line, rejects ? "hostnossl" : "hostssl");
 		summary->role_lines += has_word(line, NODE_ROLE);
 		summary->admits_role_without_tls |= has_word(line, NODE_ROLE) && !rejects && !has_word(line, "hostssl");
 	}
@@ -139,8 +139,10 @@ make_lines(const SimpleStringList *networks, bool demands_tls, PQExpBuffer sente
 
 /* The first line that matches counts, so ours come first. */
 char *
-ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, bool replaces_networks)
+ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, const CtlLocalOptions *options)
 {
+	bool		replaces_networks = options->networks.head != NULL;
+	bool		replaces_tls = ctl_conninfo_get(options->tls, "sslmode")[0] != '\0';
 	const char *path = ctl_local_config_file(local, "hba_file", "pg_hba.conf");
 	const char *former = ctl_plan_exists(path) ? ctl_plan_read(path, NULL) : "";
 	const char *heading = strstr(former, HEADING);
@@ -150,6 +152,7 @@ ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, bool replaces_ne
 	int			own_lines = skip_own_lines(&rest, &networks);
 	PQExpBuffer sentence = createPQExpBuffer();
 	HbaSummary	summary = {0};
+	bool		keeps_tls;
 	char	   *lines;
 	const char *text;
 
@@ -158,7 +161,9 @@ ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, bool replaces_ne
 		if (cell->val[strlen(cell->val) - 1] != '/')
 			summarize(ctl_plan_read(cell->val, NULL), &summary);
 	}
-	if (summary.role_lines > 0 && !summary.admits_role_without_tls && summary.demands_tls && !has_tls)
+	keeps_tls = summary.role_lines > 0 && !summary.admits_role_without_tls && (!replaces_tls || summary.role_lines > own_lines);
+	summary.demands_tls |= keeps_tls;
+	if (keeps_tls && !has_tls)
 		ctl_fail(NULL, "Give this host a certificate and a key, and name them with --set=ssl=on, --set=ssl_cert_file and --set=ssl_key_file.",
 				 "\"%s\" admits other nodes only with TLS, which this server would not have", path);
 	if (summary.role_lines > own_lines && replaces_networks)
@@ -177,7 +182,7 @@ ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, bool replaces_ne
 	lines = make_lines(&networks, has_tls && (summary.demands_tls || ctl_tls_demands(file->tls, "require")), sentence);
 	text = psprintf("%.*s" HEADING "%s%s", heading ? (int) (heading - former) : 0, former, lines, rest);
 	if (strcmp(text, former) == 0)
-		return NULL;
+		return sentence->data;
 	ctl_plan_write(path, text);
 	ctl_say_detail("changes in \"%s\":", path);
 	while (*lines != '\0')

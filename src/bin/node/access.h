@@ -19,10 +19,11 @@ extern const char **ctl_access_role_statements(PGconn *connection, const char *p
 
 /*
  * Plans the lines for the networks of the join file, once the settings are planned.  Lines that
- * exist keep their networks, unless "replaces_networks".  They demand TLS if the join file or
- * any other line does.  Returns a sentence on whom they admit, or NULL if nothing changes.
+ * exist keep their networks, unless --allow is given, and their demand for TLS, unless --sslmode
+ * is.  They also demand TLS if the join file or any other line does.  Returns a sentence on whom
+ * they admit, or NULL if somebody else has written lines for the role.
  */
-extern char *ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, bool replaces_networks);
+extern char *ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, const CtlLocalOptions *options);
 
 /* False if that host is certainly in none of the networks.  An empty list admits all. */
 extern bool ctl_access_may_admit(const SimpleStringList *networks, const char *host);

@@ -122,6 +122,8 @@ ctl_address_may_be_in(const char *network, const char *host)
 	look_up(pnstrdup(network, strcspn(network, "/")), 0, AF_UNSPEC, 0);
 	int			bits = mask ? (int) strtol(mask + 1, NULL, 10) : 0;
 
+	if (strcmp(network, "samehost") == 0)
+		return ctl_address_is_local(host);
 	if (!base || !mask)
 		return base || ctl_is_listed(network, keywords);
 	for (const struct addrinfo *each = look_up(host, 0, base->ai_family, 0); each; each = each->ai_next)

@@ -55,7 +55,8 @@ struct CtlEditor
 	bool		is_outside_data;	/* so backups lack the files, as on Debian */
 };
 
-const char *const ctl_editor_limits[] = {
+/* These must not be lower in recovery than on the primary. */
+static const char *const limits[] = {
 	"max_connections", "max_worker_processes", "max_wal_senders", "max_prepared_transactions",
 	"max_locks_per_transaction", NULL
 };
@@ -463,7 +464,8 @@ ctl_editor_set_in(CtlEditor *editor, const char *path, const char *name, const c
 	Line	   *line;
 	Line	   *last;
 
-	include_own_file(editor);
+	if (strcmp(path, editor->own_path) == 0)
+		include_own_file(editor);
 	for (File *each = editor->files; each; each = each->next)
 	{
 		if (strcmp(each->path, path) == 0)
@@ -472,7 +474,7 @@ ctl_editor_set_in(CtlEditor *editor, const char *path, const char *name, const c
 	if (would_disclose(editor, file, name, value, source))
 		file = editor->automatic;
 	line = put_line(editor, file, name, value);
-	if (file == editor->own && editor->is_outside_data && ctl_is_listed(name, ctl_editor_limits))
+	if (file == editor->own && editor->is_outside_data && ctl_is_listed(name, limits))
 		line = repeat_for_backups(editor, line);
 	while ((last = find(editor, name, &file)) != line)
 		disable_line(editor, file, last);
@@ -496,7 +498,7 @@ ctl_editor_prepare_backups(CtlEditor *editor)
 		if (line->included == editor->own && sets(line, "include"))
 			fill_line(editor->main, line, "include_if_exists", line->value);
 	}
-	for (const char *const *name = ctl_editor_limits; *name; name++)
+	for (const char *const *name = limits; *name; name++)
 	{
 		Line	   *line = find(editor, *name, &file);
 

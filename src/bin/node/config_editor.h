@@ -21,9 +21,6 @@
 
 typedef struct CtlEditor CtlEditor;
 
-/* The settings that must not be lower in recovery than on the primary, and then NULL. */
-extern const char *const ctl_editor_limits[];
-
 /* Reads postgresql.conf, all that it includes, and postgresql.auto.conf.  Any may be missing. */
 extern CtlEditor *ctl_editor_open(const char *config_directory, const char *data_directory);
 

@@ -15,10 +15,18 @@
 #include "bin/node/former_data.h"
 #include "bin/node/held_wal.h"
 #include "bin/node/steps.h"
+#include "common/file_utils.h"
 #include "pqexpbuffer.h"
 
 /* It has a line for the suffix, one for the name that is kept, and three for each volume. */
 #define RECORD_SUFFIX	".replacing"
+
+/* All else in a data directory belongs to the host, as in a rejoin. */
+static const char *const of_server[] = {
+	DATABASE_FILES, EMPTIED_DIRECTORIES, "global", "pg_wal", "PG_VERSION", "backup_*", "tablespace_map*", "postmaster.pid",
+	"postmaster.opts", "current_logfiles", "standby.signal", "recovery.*", "pg_leader", "pg_leader.*", "pgsql_tmp*",
+	"patroni.dynamic.json", "lost+found", NULL
+};
 
 static const char *const of_wal[] = {
 	"000*", "archive_status", "summaries", "xlogtemp.*", "RECOVERY*", "pgsql_tmp*", "pg_leader.*", NULL
@@ -182,28 +190,54 @@ ctl_former_data_read(const CtlLocal *local)
 	return former;
 }
 
+/* "link" is the first of a volume's three entries.  The directory exists as long as the data is set aside. */
+static char *
+aside_of(const CtlFormerData *former, const SimpleStringListCell *link)
+{
+	return psprintf("%s%s", link->next->next->val, former->suffix);
+}
+
+/* A volume that is not mounted looks empty, as if there were nothing to move back. */
+void
+ctl_former_data_check_volumes(const CtlFormerData *former)
+{
+	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+	{
+		if (ctl_file_exists(ctl_former_data_path(former)) && !ctl_file_exists(aside_of(former, link)))
+			ctl_fail(psprintf("An interrupted run has moved %s there.", link->val),
+					 psprintf("Mount its volume.  If that is lost, delete \"%s\".", ctl_former_data_path(former)),
+					 "directory \"%s\" is missing", aside_of(former, link));
+	}
+}
+
+/* These are empty if the former data is in its place. */
+static void
+remove_directories(const CtlFormerData *former)
+{
+	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+	{
+		(void) rmdir(aside_of(former, link));
+		if (strcmp(link->next->next->val, link->next->val) != 0)
+			(void) rmdir(link->next->next->val);
+	}
+}
+
 static void
 move_volumes(const CtlFormerData *former, bool is_back)
 {
 	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
 	{
 		const char *target = link->next->val;
-		const char *aside = psprintf("%s%s", link->next->next->val, former->suffix);
+		const char *aside = aside_of(former, link);
 		const char *from = is_back ? aside : target;
 		const char *to = is_back ? target : aside;
 
-		if (!is_back)
-			ctl_directory_make(aside);
 		for (char **name = ctl_directory_list(from); *name; name++)
 		{
 			if (belongs_to(link->val, *name))
 				ctl_file_rename(ctl_path(from, *name), ctl_path(to, *name));
 		}
 		ctl_link_write(ctl_path(ctl_former_data_path(former), link->val), to);
-		if (is_back)
-			(void) rmdir(aside);
-		if (is_back && strcmp(link->next->next->val, target) != 0)
-			(void) rmdir(link->next->next->val);
 	}
 }
 
@@ -218,6 +252,8 @@ ctl_former_data_set_aside(const CtlFormerData *former)
 	for (const SimpleStringListCell *cell = former->volumes.head; cell; cell = cell->next)
 		appendPQExpBuffer(text, "%s\n", cell->val);
 	ctl_file_write(record_path(former->local), text->data);
+	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+		ctl_directory_make(aside_of(former, link));
 	ctl_file_rename(former->local->data_directory, ctl_former_data_path(former));
 	move_volumes(former, false);
 }
@@ -234,7 +270,44 @@ ctl_former_data_put_back(const CtlFormerData *former)
 		move_volumes(former, true);
 		ctl_file_rename(ctl_former_data_path(former), directory);
 	}
+	if (!ctl_file_exists(ctl_former_data_path(former)))
+		remove_directories(former);
 	ctl_file_remove(record_path(former->local));
+}
+
+/* Hard links cost no space, and leave the former data whole. */
+static void
+link_tree(const char *from, const char *to)
+{
+	struct stat found;
+
+	if (lstat(from, &found) != 0 || (S_ISDIR(found.st_mode) ? mkdir(to, S_IRWXU) : link(from, to)) != 0)
+		pg_log_warning("could not take over \"%s\": %m", from);
+	else if (S_ISDIR(found.st_mode))
+	{
+		for (char **name = ctl_directory_list(from); *name; name++)
+			link_tree(ctl_path(from, *name), ctl_path(to, *name));
+		(void) chmod(to, (found.st_mode & ALLPERMS) | S_IRWXU);
+		(void) fsync_fname(to, true);
+	}
+}
+
+void
+ctl_former_data_keep_files(const CtlFormerData *former, const char *copy, bool are_all)
+{
+	const char *directory = ctl_former_data_path(former);
+
+	for (char **name = ctl_directory_list(copy); *name; name++)
+	{
+		if (!ctl_is_listed(*name, of_server) && (are_all || ctl_file_exists(ctl_path(directory, *name))))
+			ctl_file_remove(ctl_path(copy, *name));
+	}
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		if (!ctl_is_listed(*name, of_server) && strcmp(*name, former->kept) != 0)
+			link_tree(ctl_path(directory, *name), ctl_path(copy, *name));
+	}
+	(void) fsync_fname(copy, true);
 }
 
 void
@@ -249,6 +322,6 @@ ctl_former_data_give_up(const CtlFormerData *former)
 	}
 	ctl_say("renamed the former data directory to \"%s\"; delete it when you no longer need it", ctl_former_data_path(former));
 	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
-		ctl_say("its %s is in \"%s%s\"", link->val, link->next->next->val, former->suffix);
+		ctl_say("its %s is in \"%s\"", link->val, aside_of(former, link));
 	ctl_file_remove(record_path(former->local));
 }

@@ -45,6 +45,12 @@ extern char *ctl_former_data_path(const CtlFormerData *former);
 /* The record of an interrupted run, or NULL. */
 extern CtlFormerData *ctl_former_data_read(const CtlLocal *local);
 
+/* Fails if a part of the data that was set aside is out of reach. */
+extern void ctl_former_data_check_volumes(const CtlFormerData *former);
+
+/* Gives new data the host's files.  With "are_all", it keeps none of the source's besides. */
+extern void ctl_former_data_keep_files(const CtlFormerData *former, const char *copy, bool are_all);
+
 /* For a stopped server.  One of the other two has to follow, and each can be repeated. */
 extern void ctl_former_data_set_aside(const CtlFormerData *former);
 extern void ctl_former_data_put_back(const CtlFormerData *former);

@@ -109,13 +109,15 @@ mode_on_primary(const CtlPrimary *primary, const char *path)
 	return (mode ? strtol(mode, NULL, 8) & (S_IRGRP | S_IROTH) : 0) | S_IRUSR | S_IWUSR;
 }
 
-/* The rights within the data directory are the host's choice.  Elsewhere, a file gains no readers. */
+/* A file gains no readers, unless this host opens its whole data directory to a group, and the primary does not. */
 static mode_t
 mode_of_copy(const Heir *heir, const char *source, const char *path)
 {
-	if (ctl_path_below(heir->local->data_directory, path))
+	bool		is_in_data = ctl_path_below(heir->local->data_directory, path) != NULL;
+
+	if (is_in_data && (!ctl_primary_get(heir->primary, "mode", source) || strcmp(ctl_primary_show(heir->primary, "data_directory_mode"), "0700") == 0))
 		return 0;
-	return mode_on_primary(heir->primary, source) & (ctl_plan_exists(path) ? ctl_plan_mode(path) : DEFFILEMODE);
+	return mode_on_primary(heir->primary, source) & (is_in_data || ctl_plan_exists(path) ? ctl_plan_mode(path) : DEFFILEMODE);
 }
 
 static bool
@@ -360,7 +362,7 @@ copy_settings_files(Heir *heir)
 		const char *text = is_private ? "" : ctl_editor_rewrite(decode(ctl_primary_get(primary, "settings", cell->val)), copy_line, heir);
 
 		ctl_say_detail("copy the primary's \"%s\" to \"%s\"", cell->val, path);
-		ctl_plan_write_bytes(path, text, strlen(text), is_in_data ? 0 : is_private ? usual : mode_on_primary(primary, cell->val));
+		ctl_plan_write_bytes(path, text, strlen(text), is_private ? usual : mode_of_copy(heir, cell->val, path));
 	}
 
 	editor = ctl_local_editor(local);

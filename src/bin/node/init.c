@@ -545,7 +545,7 @@ plan_node(CtlSetup *setup, PGconn **connection)
 				 "this server is a witness, or runs pg_leader in another way");
 	ctl_local_start_member(setup->local, setup->ctl->dry_run);
 	check_extension(setup->local);
-	*connection = ctl_setup_await_node(setup, false);
+	*connection = ctl_setup_await_node(setup);
 	self = ctl_sql(*connection, SELF_QUERY, NULL);
 	address = ctl_sql_text(self, "address");
 	if (address[0] == '\0' && !setup->options->force)
@@ -621,14 +621,22 @@ ctl_commands_init(Ctl *ctl)
 
 	ctl_local_begin_changes(local, "init");
 	if (is_set_up)
+	{
 		ctl_setup_apply_update(setup);
+
+		/*
+		 * A setting with which no session starts could not be corrected by
+		 * another run.
+		 */
+		PQfinish(ctl_local_connect(local));
+	}
 	else
 	{
 		if (is_plain)
 			create_extension(local, connection = connection ? connection : start_plain_server(setup));
 		PQfinish(connection);
 		make_node(setup, new_data, is_configured);
-		connection = ctl_setup_await_node(setup, false);
+		connection = ctl_setup_await_node(setup);
 		creates = PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) == 0 ||
 			(setup->options->force && !(is_resumed && ctl_sql_is(ctl_sql(connection, SELF_QUERY, NULL), "is_alone")));
 	}

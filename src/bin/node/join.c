@@ -299,9 +299,9 @@ check_receiving(const CtlPrimary *primary, const CtlSetup *setup, int fd)
  * ----------
  */
 
-/* Returns the future pg_control.  "keeps_configuration" concerns data that is replaced. */
+/* Returns the future pg_control. */
 static const char *
-plan_new_data(Join *join, bool keeps_configuration)
+plan_new_data(Join *join)
 {
 	const CtlSetup *setup = join->setup;
 	const CtlLocal *local = setup->local;
@@ -316,7 +316,9 @@ plan_new_data(Join *join, bool keeps_configuration)
 	{
 		data->former = ctl_former_data_plan(local, join->keeps_state ? ctl_local_data_file(local, setup->state_directory) : NULL);
 		ctl_say_detail("rename \"%s\" to \"%s\"", local->data_directory, ctl_former_data_path(data->former));
-		ctl_new_data_plan_host_files(data, keeps_configuration, ctl_setup_tls(setup));
+		if (!data->keeps_files && ctl_path_below(local->data_directory, local->log_file))
+			setup->local->log_file = ctl_local_node_file(local, "server.log");
+		ctl_new_data_plan_host_files(data, ctl_setup_tls(setup));
 	}
 	if (setup->is_witness)
 		return ctl_new_data_plan_initdb(data);
@@ -372,7 +374,6 @@ plan(Join *join, const PGresult *self)
 	const CtlLocal *local = setup->local;
 	bool		holds_port = ctl_local_is_running(local) && ctl_setup_configured_port(local) == setup->udp_port;
 	const char *control = NULL;
-	bool		is_own;
 
 	choose_node(join, self);
 	ctl_http_choose_address(setup, join->primary);
@@ -385,20 +386,21 @@ plan(Join *join, const PGresult *self)
 	/* The leader has the last word on a new ID. */
 	if (setup->node_id < 0)
 		setup->node_id = ctl_sql_integer(ctl_sql(join->primary->connection, "SELECT least(max(node_id) + 1, 127) AS id FROM pg_leader_nodes", NULL), "id");
-	is_own = has_own_configuration(join);
+
+	/* A member's files stay as they are, as in any other clone. */
+	join->new_data.keeps_files = has_own_configuration(join);
+	join->new_data.takes_files = !(self && join->new_data.keeps_files && join->keeps_state);
 	ctl_plan_write(ctl_local_node_file(local, JOINING_FILE), "");
 	ctl_setup_plan_secrets(setup);
 	if (!needs_new_data(join) || setup->is_witness)
 		ctl_new_data_check_places(local, setup->options);
 	if (needs_new_data(join))
-		control = plan_new_data(join, is_own);
+		control = plan_new_data(join);
 	if (join->data == DATA_STANDBY)
 		plan_adoption(join);
 	if (join->data == DATA_STANDBY || (join->data == DATA_FRESH && is_clone(join)))
 		ctl_plan_write(ctl_local_data_file(local, JOIN_VERIFIED_FILE), "");
-
-	/* A member's configuration stays as it is, as in any other clone. */
-	plan_settings(join, is_clone(join) && !(self && is_own && join->keeps_state));
+	plan_settings(join, is_clone(join) && join->new_data.takes_files);
 	ctl_patroni_start_at_boot(local);
 	ctl_setup_verify(setup, control);
 }
@@ -433,6 +435,7 @@ leave_membership(void *argument)
 		!alter_node(join, ctl_sql_text(join->node, "address"), ctl_sql_text(join->node, "wanted_role"), true) :
 		!ctl_sql_try(join->primary->connection, "SELECT pg_leader_remove_node($1::integer)", psprintf("%d", join->setup->node_id), NULL))
 		fputs(describe_membership(join->setup->node_id), stderr);
+	ctl_steps_set_unfinished("Run \"pg_leaderctl join\" again to finish.\n");
 }
 
 static void
@@ -487,6 +490,22 @@ release_port(void *argument)
 	join->udp_socket = -1;
 }
 
+/* "init" has raised max_worker_processes.  With less, a standby only pauses while it runs, but does not start. */
+static void
+keep_standby_startable(void *argument)
+{
+	CtlLocal   *local = argument;
+	CtlEditor  *editor;
+
+	ctl_plan_discard();
+	editor = ctl_local_editor(local);
+	if (ctl_local_is_running(local) || !ctl_setup_raise_limits(local, NULL, editor, ctl_local_data_file(local, "postgresql.auto.conf")))
+		return;
+	pg_log_warning("postgresql.auto.conf keeps the primary's limits, without which this standby would not start");
+	ctl_editor_save(editor);
+	ctl_plan_apply(NULL);
+}
+
 /* A standby that is adopted goes on until the last moment. */
 static void
 apply(Join *join)
@@ -496,6 +515,8 @@ apply(Join *join)
 
 	ctl_local_begin_changes(local, "join");
 	ctl_local_restore_on_failure(local);
+	if (join->data == DATA_STANDBY && ctl_local_is_running(local))
+		ctl_steps_on_failure(keep_standby_startable, local);
 	ctl_steps_on_failure(release_port, join);
 	if (join->udp_socket < 0 || join->data != DATA_STANDBY)
 		ctl_local_stop(local);
@@ -524,7 +545,6 @@ apply(Join *join)
 	if (join->data == DATA_NODE)
 		ctl_steps_keep();
 	ctl_setup_restart(setup);
-	PQfinish(ctl_setup_await_node(setup, true));
 }
 
 /* ----------
@@ -695,6 +715,8 @@ ctl_commands_join(Ctl *ctl)
 	}
 	else
 		apply(&join);
+
+	/* The node may vote and confirm commits at any moment. */
 	ctl_steps_keep();
 	ctl_new_data_end(local);
 	ctl_file_remove(ctl_local_node_file(local, JOINING_FILE));

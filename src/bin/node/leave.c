@@ -224,23 +224,6 @@ check_stream(PGconn *replication, int timeline, const char *lsn)
 	return pnstrdup(PQerrorMessage(replication), strcspn(PQerrorMessage(replication), "\n"));
 }
 
-/* pg_leader lets a standby have lower limits than the primary, or than its WAL says; PostgreSQL does not. */
-static void
-raise_limits(const Leave *leave, PGconn *own)
-{
-	for (const char *const *name = ctl_editor_limits; *name; name++)
-	{
-		const char *label = strcmp(*name, "max_prepared_transactions") == 0 ? "max_prepared_xacts" :
-		strcmp(*name, "max_locks_per_transaction") == 0 ? "max_locks_per_xact" : *name;
-		long		of_primary = strtol(ctl_primary_show(leave->primary, *name), NULL, 10);
-		long		of_wal = strtol(ctl_local_control(leave->local, psprintf("%s setting", label)), NULL, 10);
-		int			by_default = ctl_sql_integer(ctl_sql(own, "SELECT boot_val FROM pg_settings WHERE name = $1", *name, NULL), "boot_val");
-
-		if (ctl_editor_get_integer(leave->editor, *name, by_default) < Max(of_primary, of_wal))
-			ctl_editor_set(leave->editor, *name, psprintf("%ld", Max(of_primary, of_wal)));
-	}
-}
-
 /* Nobody tells a node that another host has taken its place, so only the leader knows. */
 static bool
 is_outside(PGconn *own, PGconn *leader)
@@ -262,7 +245,7 @@ prepare_standby(Leave *leave, PGconn *own, const PGresult *status)
 	PGconn	   *connection;
 
 	leave->role = AS_STANDBY;
-	raise_limits(leave, own);
+	(void) ctl_setup_raise_limits(leave->local, primary, leave->editor, ctl_path(leave->local->config_directory, OWN_CONFIG_FILE));
 	if (!has_text(status, "lsn", "") && !has_text(status, "server_state", "streaming"))
 		error = check_stream(primary->connection, ctl_sql_integer(status, "timeline"), ctl_sql_text(status, "lsn"));
 	PQfinish(primary->connection);

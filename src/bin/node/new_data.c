@@ -117,6 +117,8 @@ ctl_new_data_resume(const CtlLocal *local)
 	const char *complete = ctl_local_data_file(local, COMPLETE);
 	const CtlFormerData *former = ctl_former_data_read(local);
 
+	if (former)
+		ctl_former_data_check_volumes(former);
 	if (!is_complete(local))
 	{
 		clean(local);
@@ -138,6 +140,14 @@ ctl_new_data_resume(const CtlLocal *local)
  * The files of the host
  * ----------
  */
+
+static bool
+gains_group_access(const CtlLocal *local)
+{
+	struct stat found;
+
+	return pg_dir_create_mode == PG_DIR_MODE_GROUP && stat(local->data_directory, &found) == 0 && (found.st_mode & S_IXGRP) == 0;
+}
 
 /* A certificate is often a link to one that gets renewed.  A key must not gain group access. */
 static void
@@ -161,11 +171,11 @@ carry_over(const CtlLocal *local, const char *path, bool is_of_tls)
 	}
 	else if ((bytes = ctl_file_read(path, &length)) != NULL)
 		ctl_plan_write_bytes(path, bytes, length, found.st_uid != geteuid() ? S_IRUSR | S_IWUSR :
-							 (found.st_mode & DEFFILEMODE) | (is_of_tls ? 0 : pg_file_create_mode));
+							 (found.st_mode & DEFFILEMODE) | (!is_of_tls && gains_group_access(local) ? S_IRGRP : 0));
 }
 
 void
-ctl_new_data_plan_host_files(const CtlNewData *data, bool keeps_configuration, const char *tls)
+ctl_new_data_plan_host_files(const CtlNewData *data, const char *tls)
 {
 	const CtlLocal *local = data->local;
 	const CtlEditor *editor = ctl_local_editor(local);
@@ -176,7 +186,7 @@ ctl_new_data_plan_host_files(const CtlNewData *data, bool keeps_configuration, c
 	};
 
 	ctl_plan_empty(local->data_directory);
-	for (size_t i = 0; i < lengthof(lists) && keeps_configuration; i++)
+	for (size_t i = 0; i < lengthof(lists) && data->keeps_files; i++)
 	{
 		for (const SimpleStringListCell *cell = lists[i].head; cell; cell = cell->next)
 			carry_over(local, cell->val, false);
@@ -412,13 +422,16 @@ begin(CtlNewData *data)
 }
 
 static void
-finish(const CtlLocal *local)
+finish(const CtlNewData *data)
 {
+	const CtlLocal *local = data->local;
 	const char *directory = ctl_local_data_file(local, UNFINISHED);
 
 	ctl_directory_remove_listed(directory, configuration);
 	if (!file_modes_adjust(directory))
 		pg_fatal("could not change permissions in directory \"%s\": %m", directory);
+	if (data->former && data->keeps_files)
+		ctl_former_data_keep_files(data->former, directory, !data->takes_files);
 	ctl_plan_apply_to_copy(local->data_directory, directory);
 	ctl_steps_keep();
 	ctl_file_rename(directory, ctl_local_data_file(local, COMPLETE));
@@ -454,7 +467,7 @@ ctl_new_data_initdb(CtlNewData *data, const char *const *statements)
 	if (!ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, &output))
 		ctl_fail(output, NULL, "initdb failed");
 	run_statements(local, directory, statements);
-	finish(local);
+	finish(data);
 }
 
 /* Secrets stay out of the command line, which all users can read. */
@@ -529,5 +542,5 @@ ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const char *tls)
 	ctl_file_write(ctl_path(directory, "postgresql.auto.conf"), "");
 	ctl_file_write(ctl_path(directory, "standby.signal"), "");
 	ctl_file_write(ctl_path(directory, JOIN_VERIFIED_FILE), "");
-	finish(local);
+	finish(data);
 }

@@ -19,6 +19,8 @@ typedef struct CtlNewData
 {
 	const CtlLocal *local;
 	CtlFormerData *former;		/* NULL: the directory is empty */
+	bool		keeps_files;	/* all of the former data that are no database */
+	bool		takes_files;	/* the primary's other such files */
 
 	/* Of a clone. */
 	SimpleStringList options;	/* of pg_basebackup */
@@ -30,7 +32,7 @@ typedef struct CtlNewData
 extern bool ctl_new_data_has_room(const CtlLocal *local);
 
 /* Plans to take the certificates and keys over from the former data, and perhaps its configuration. */
-extern void ctl_new_data_plan_host_files(const CtlNewData *data, bool keeps_configuration, const char *tls);
+extern void ctl_new_data_plan_host_files(const CtlNewData *data, const char *tls);
 
 /* The same for another such file, if the former data has it.  The path may be NULL. */
 extern void ctl_new_data_keep_tls_file(const CtlLocal *local, const char *path);

@@ -229,6 +229,12 @@ ctl_plan_next_stage(void)
 }
 
 void
+ctl_plan_discard(void)
+{
+	changes = NULL;
+}
+
+void
 ctl_plan_empty(const char *directory)
 {
 	emptied = directory;
@@ -246,12 +252,32 @@ ctl_plan_check_writable(const char *path)
 				 "cannot change file \"%s\": %m", exists ? resolved : path);
 }
 
+/* A new data directory keeps the links to files and directories that are managed elsewhere. */
+static bool
+leads_out(const char *directory, const char *path)
+{
+	char		resolved[PATH_MAX];
+
+	return realpath(path, resolved) != NULL && !ctl_path_below(directory, resolved);
+}
+
+static bool
+is_there(const FileChange *change, const char *path)
+{
+	FileContents present = {0};
+
+	return change->is_directory || change->link ||
+		((present.bytes = ctl_file_read(path, &present.length)) != NULL && has_same_bytes(present, change->wanted));
+}
+
 void
 ctl_plan_verify(void)
 {
 	for (const FileChange *change = changes; change; change = change->next)
 	{
-		if (!is_emptied(change->path) && !change->link && !change->former_link)
+		if (change->link || change->former_link)
+			continue;
+		if (!is_emptied(change->path) || (leads_out(emptied, change->path) && !is_there(change, change->path)))
 			ctl_plan_check_writable(change->path);
 	}
 }
@@ -341,6 +367,11 @@ ctl_plan_apply_to_copy(const char *directory, const char *copy)
 	const FileChange *change;
 
 	while ((change = take_change(directory)) != NULL)
-		make_change(change, ctl_path(copy, ctl_path_below(directory, change->path)));
+	{
+		const char *path = ctl_path(copy, ctl_path_below(directory, change->path));
+
+		if (!leads_out(copy, path) || !is_there(change, path))
+			make_change(change, path);
+	}
 	emptied = NULL;
 }

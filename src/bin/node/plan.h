@@ -35,6 +35,9 @@ extern void ctl_plan_unlink(const char *path);
 /* A later change of a file replaces an earlier one, unless this was called in between. */
 extern void ctl_plan_next_stage(void);
 
+/* Forgets the changes that are not made yet. */
+extern void ctl_plan_discard(void);
+
 /* The directory will be replaced, so it holds only what is planned from now on. */
 extern void ctl_plan_empty(const char *directory);
 

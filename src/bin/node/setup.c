@@ -604,6 +604,28 @@ plan_auto_restart(const CtlSetup *setup)
 	ctl_unit_plan_restart(!value || strcmp(value, "off") != 0);
 }
 
+/* With these mistakes the server would start all the same. */
+static void
+check_given_places(const CtlSetup *setup)
+{
+	const char *listening = ctl_setup_given(setup, "pg_leader.listen_addresses");
+	const char *ident_file = ctl_setup_given(setup, "ident_file");
+	int			port;
+
+	if (listening && listening[0] != '\0' && strcmp(listening, "*") != 0 && !ctl_address_is_local(ctl_address_split(listening, &port)))
+		pg_fatal("\"%s\" of pg_leader.listen_addresses is not an address of this host", listening);
+	if (ident_file && !ctl_plan_exists(ident_file))
+		pg_fatal("ident_file \"%s\" does not exist", ident_file);
+	for (const char *const *keyword = ctl_tls_parameters; *keyword; keyword++)
+	{
+		const char *path = ctl_conninfo_get(setup->options->tls, *keyword);
+
+		/* libpq would do without. */
+		if (is_absolute_path(path) && access(path, R_OK) != 0)
+			pg_fatal("cannot read file \"%s\" of option --%s: %m", path, *keyword);
+	}
+}
+
 void
 ctl_setup_verify(CtlSetup *setup, const char *control)
 {
@@ -616,15 +638,8 @@ ctl_setup_verify(CtlSetup *setup, const char *control)
 	if (checks_tls && ctl_tls_demands(setup->file->tls, "require") && !ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false))
 		ctl_fail(NULL, "Give this host a certificate and a key, and name them with --set=ssl=on, --set=ssl_cert_file and --set=ssl_key_file.",
 				 "the nodes demand TLS of each other, but ssl is off on this server");
-	for (const char *const *keyword = ctl_tls_parameters; *keyword; keyword++)
-	{
-		const char *path = ctl_conninfo_get(setup->options->tls, *keyword);
-
-		/* libpq would do without. */
-		if (is_absolute_path(path) && access(path, R_OK) != 0)
-			pg_fatal("cannot read file \"%s\" of option --%s: %m", path, *keyword);
-	}
-	setup->admission = ctl_access_plan(local, setup->file, setup->options->networks.head != NULL);
+	check_given_places(setup);
+	setup->admission = ctl_access_plan(local, setup->file, setup->options);
 	plan_auto_restart(setup);
 	ctl_trial_run(local, control, &setup->options->settings);
 	if (checks_tls && ctl_tls_demands(setup->file->tls, "require"))
@@ -673,6 +688,44 @@ ctl_setup_forget_cluster(const CtlSetup *setup)
 	ctl_file_remove(ctl_path(directory, FORGOTTEN));
 	ctl_steps_on_failure(remember_cluster, directory);
 	move_state(directory, ctl_path(directory, FORGOTTEN));
+}
+
+bool
+ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *editor, const char *path)
+{
+	static const struct
+	{
+		const char *name;
+		const char *label;		/* of pg_controldata */
+		int			by_default;
+	}			limits[] = {
+		{"max_connections", "max_connections setting", 100},
+		{"max_worker_processes", "max_worker_processes setting", DEFAULT_WORKERS},
+		{"max_wal_senders", "max_wal_senders setting", DEFAULT_SENDERS},
+		{"max_prepared_transactions", "max_prepared_xacts setting", 0},
+		{"max_locks_per_transaction", "max_locks_per_xact setting", 64}
+	};
+	bool		is_raised = false;
+
+	for (size_t i = 0; i < lengthof(limits); i++)
+	{
+		long		of_primary = primary ? strtol(ctl_primary_show(primary, limits[i].name), NULL, 10) : 0;
+		long		of_wal = strtol(ctl_local_control(local, limits[i].label), NULL, 10);
+		const char *needed = psprintf("%ld", Max(of_primary, of_wal));
+
+		if (ctl_editor_get_integer(editor, limits[i].name, limits[i].by_default) >= Max(of_primary, of_wal))
+			continue;
+		ctl_editor_set_in(editor, path, limits[i].name, needed, 0);
+
+		/*
+		 * Patroni gives them on the command line too, where the last value
+		 * counts.
+		 */
+		if (local->former_options.head)
+			simple_string_list_append(&local->former_options, psprintf("--%s=%s", limits[i].name, needed));
+		is_raised = true;
+	}
+	return is_raised;
 }
 
 /* Nothing would advance a standby's copies of the primary's slots any more. */
@@ -743,7 +796,8 @@ undo_first_start(void *argument)
 	ctl_local_stop(local);
 	refuse_during_rejoin(local);
 	remove_new_files(local->data_directory, start->of_data, of_data);
-	remove_new_files(start->state_directory, start->of_state, any);
+	if (!ctl_is_listed(STATE_FILE_NAME, (const char *const *) start->of_state))
+		remove_new_files(start->state_directory, start->of_state, any);
 	(void) rmdir(start->state_directory);
 	if (!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
 	{
@@ -765,9 +819,9 @@ ctl_setup_takes_writes(const PGresult *status, void *about)
 }
 
 PGconn *
-ctl_setup_await_node(const CtlSetup *setup, bool as_node)
+ctl_setup_await_node(const CtlSetup *setup)
 {
-	return ctl_setup_await(setup, as_node, "run", is_up, NULL);
+	return ctl_setup_await(setup, false, "run", is_up, NULL);
 }
 
 void

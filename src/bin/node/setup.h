@@ -100,6 +100,12 @@ extern void ctl_setup_restart(const CtlSetup *setup);
 /* The command has succeeded: tells what it has opened, and what waits for a restart. */
 extern void ctl_setup_end(const CtlSetup *setup, PGconn *connection);
 
+/*
+ * pg_leader lets a standby have lower limits than its WAL says, or than the primary has (which may
+ * be NULL); PostgreSQL does not.  Raises them in that file, and returns whether any was lower.
+ */
+extern bool ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *editor, const char *path);
+
 /* For a stopped server that is to run without pg_leader. */
 extern void ctl_setup_remove_slot_copies(const CtlLocal *local, bool is_standby);
 
@@ -118,7 +124,7 @@ extern bool ctl_setup_takes_writes(const PGresult *status, void *about);
 extern PGconn *ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReached reached, void *about);
 
 /* The same, until the workers of pg_leader run. */
-extern PGconn *ctl_setup_await_node(const CtlSetup *setup, bool as_node);
+extern PGconn *ctl_setup_await_node(const CtlSetup *setup);
 
 /* For a node that has its role: waits a little until the others that run know it to be ready. */
 extern void ctl_setup_await_peers(PGconn *connection);

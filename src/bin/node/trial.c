@@ -24,7 +24,7 @@
 #include "bin/node/trial.h"
 #include "common/file_perm.h"
 #include "common/hba_files.h"
-#include "pqexpbuffer.h"
+#include "fe_utils/string_utils.h"
 
 #define START_LIMIT_US	INT64CONST(60000000)
 
@@ -149,9 +149,24 @@ ctl_trial_hba_paths(const char *path)
 	return paths;
 }
 
+/* The server runs it in its data directory. */
 static const char *
-redirect_include(const char *name, const char *value, void *context)
+redirect_command(const CtlLocal *local, const char *command)
 {
+	PQExpBuffer quoted = createPQExpBuffer();
+	PQExpBuffer text = createPQExpBuffer();
+
+	(void) appendShellStringNoError(quoted, local->data_directory);
+	for (const char *place = quoted->data; *place != '\0'; place++)
+		appendPQExpBuffer(text, *place == '%' ? "%%%c" : "%c", *place);
+	return command[0] != '\0' ? psprintf("cd %s 2>/dev/null; %s", text->data, command) : command;
+}
+
+static const char *
+redirect(const char *name, const char *value, void *local)
+{
+	if (pg_strcasecmp(name, "ssl_passphrase_command") == 0)
+		return redirect_command(local, value);
 	return ctl_editor_is_directive(name) && is_absolute_path(value) ? mirror_of(value) : value;
 }
 
@@ -187,7 +202,7 @@ mirror_files(const CtlLocal *local, const CtlEditor *editor, const char *hba_fil
 	for (const SimpleStringListCell *cell = ctl_editor_paths(editor).head; cell; cell = cell->next)
 	{
 		const char *text = cell->val[strlen(cell->val) - 1] == '/' ? NULL :
-		ctl_editor_rewrite(ctl_plan_read(cell->val, NULL), redirect_include, NULL);
+		ctl_editor_rewrite(ctl_plan_read(cell->val, NULL), redirect, unconstify(CtlLocal *, local));
 
 		(void) mirror(cell->val, text, text ? strlen(text) : 0);
 	}
@@ -310,7 +325,7 @@ static pid_t
 start_empty_server(const CtlLocal *local, int port, const char *log_file)
 {
 	const CtlEditor *editor = ctl_local_editor(local);
-	const char *command = escape_single_quotes_ascii(ctl_editor_get(editor, "ssl_passphrase_command", ""));
+	const char *command = escape_single_quotes_ascii(redirect_command(local, ctl_editor_get(editor, "ssl_passphrase_command", "")));
 	SimpleStringList arguments = {0};
 
 	/* All users could read it on the command line. */

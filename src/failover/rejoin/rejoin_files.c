@@ -31,14 +31,10 @@
 #define TABLESPACES			TABLESPACE_LINKS
 
 /* All else in the data directory is the node's own. */
-static const char *const database[] = {
-	"base", "pg_commit_ts", "pg_logical", "pg_multixact", "pg_replslot", "pg_serial", "pg_snapshots", "pg_stat",
-	"pg_subtrans", TABLESPACES, "pg_twophase", "pg_xact",
-	"backup_label", "tablespace_map", TIMELINE_FILE, OWNER_FILE
-};
+static const char *const database[] = {DATABASE_FILES};
 
 /* Nothing in these outlasts a restart, so they stay, and can be mount points. */
-static const char *const emptied[] = {"pg_dynshmem", "pg_notify", "pg_stat_tmp"};
+static const char *const emptied[] = {EMPTIED_DIRECTORIES};
 
 /* Of what could not be removed.  Base backups skip such names. */
 #define LEFT_PREFIX			PG_TEMP_FILE_PREFIX ".left."

@@ -209,6 +209,9 @@ configuration_check_trial(void)
 					 errmsg("unrecognized configuration parameter \"%s\"", name)));
 	}
 
+	/* Without these, the server would start, but no session. */
+	process_session_preload_libraries();
+
 	/* "postgres -C" has silenced the messages that name the line. */
 	SetConfigOption("log_min_messages", "log", PGC_POSTMASTER, PGC_S_OVERRIDE);
 	if (!load_hba())
