@@ -132,7 +132,12 @@ value($primary, 'SELECT pg_reload_conf()');
 $database->wait_for_sql($primary,
 	q{SELECT note ~ 'have lost pg_leader.node_id' FROM pg_leader_status});
 is(value($primary, $kept), $before, 'and a reload changes nothing');
-write_own_file("$settings\nwork_mem = '7MB'\n");
+unlink $own_file or die "could not remove $own_file: $!";
+like(
+	answer('check', @servers),
+	qr/\A1 .*CRITICAL \[configuration\] node 0/ms,
+	'an included file that is gone is critical');
+append_to_file($own_file, "$settings\nwork_mem = '7MB'\n");
 value($primary, 'SELECT pg_reload_conf()');
 $database->wait_for_sql($primary,
 	q{SELECT current_setting('work_mem') = '7MB'});

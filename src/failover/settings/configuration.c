@@ -363,6 +363,20 @@ is_lost(int essential, const char *value)
 		(value == NULL || !essentials[essential].is_in_order(value));
 }
 
+/* The parser goes on after a file that it cannot open, but stops at a syntax error. */
+static bool
+is_read_to_end(const ConfigVariable *first)
+{
+	static const char missing[] = "could not open ";
+
+	for (const ConfigVariable *item = first; item != NULL; item = item->next)
+	{
+		if (item->errmsg != NULL && strncmp(item->errmsg, missing, strlen(missing)) != 0)
+			return false;
+	}
+	return true;
+}
+
 const char *
 configuration_find_loss(void)
 {
@@ -371,7 +385,7 @@ configuration_find_loss(void)
 	MemoryContext previous = MemoryContextSwitchTo(context);
 	ConfigVariable *first;
 	const char *lost = NULL;
-	bool		is_read = read_files(&first, NULL);
+	bool		is_read = read_files(&first, NULL) || is_read_to_end(first);
 
 	for (int i = 0; is_read && lost == NULL && i < lengthof(essentials); i++)
 	{
