@@ -131,6 +131,18 @@ $database->wait_for(
 $run->kill_kill;
 notice_server($standby);
 $database->stop('immediate', $standby);
+
+my $since = $database->value($primary, 'SELECT now()');
+$output = '';
+$run    = IPC::Run::start([ 'pg_leaderctl', 'reinit', '-D', data($standby) ],
+	'<', \undef, '>&', \$output);
+$database->wait_for_sql($primary,
+		q{SELECT count(*) > 0 FROM pg_stat_progress_basebackup}
+	  . " JOIN pg_stat_activity USING (pid) WHERE backend_start > '$since'");
+notice_server($standby);
+$database->stop('immediate', $standby);
+ok(!$run->finish, 'reinit fails if the server ends during the clone');
+unlike($output, qr/were undone/, 'and does not call the clone undone');
 kill 'CONT', $checkpointer;
 ok(-e data($standby) . "/$table.9", 'an interrupted clone destroys nothing');
 

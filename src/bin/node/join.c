@@ -332,14 +332,19 @@ plan_settings(const Join *join, bool inherits_all)
 	const CtlSetup *setup = join->setup;
 	CtlEditor  *editor = inherits_all ? ctl_inherit_configuration(setup, join->primary) : ctl_local_editor(setup->local);
 	const char *workers = ctl_primary_get(join->primary, "setting", "max_worker_processes");
+	long		of_primary = workers ? strtol(workers, NULL, 10) : -1;
+	int			before;
 
 	if (join->data != DATA_UNUSED && !inherits_all)
 		ctl_setup_keep_command_line(setup->local, editor, join->superuser);
 	ctl_inherit_cluster_settings(setup, join->primary, editor);
 	ctl_patroni_configure(setup->local, editor);
+	before = ctl_editor_get_integer(editor, "max_worker_processes", 0);
 	ctl_setup_configure(setup, editor);
+
+	/* The primary's number includes the workers of pg_leader already. */
 	if (workers && !setup->is_witness && !ctl_setup_given(setup, "max_worker_processes") &&
-		ctl_editor_get_integer(editor, "max_worker_processes", 0) < strtol(workers, NULL, 10))
+		(before == of_primary || ctl_editor_get_integer(editor, "max_worker_processes", 0) < of_primary))
 		ctl_editor_set(editor, "max_worker_processes", workers);
 	ctl_editor_save(editor);
 }

@@ -132,6 +132,13 @@ await_stream(const Ctl *ctl, CtlLocal *local, const CtlPrimary *primary)
 	ctl_say("this node is cloned");
 }
 
+/* A server that dies in its clone looks like one that could not start. */
+static void
+undo_start(void *local)
+{
+	ctl_setup_refuse_undo_in_rejoin(local);
+}
+
 CtlExit
 ctl_commands_reinit(Ctl *ctl)
 {
@@ -174,6 +181,7 @@ ctl_commands_reinit(Ctl *ctl)
 		ctl_file_remove(ctl_local_data_file(local, REINIT_FAILURE_FILE));
 		ctl_plan_apply(NULL);
 	}
+	ctl_steps_on_failure(undo_start, local);
 	ctl_local_start(local);
 
 	/*

@@ -776,8 +776,8 @@ remove_new_files(const char *directory, char **former, const char *const *names)
 	}
 }
 
-static void
-refuse_during_rejoin(const CtlLocal *local)
+void
+ctl_setup_refuse_undo_in_rejoin(const CtlLocal *local)
 {
 	if (ctl_file_exists(ctl_local_data_file(local, REJOIN_PLAN_FILE)))
 		pg_fatal("cannot undo the changes, as the server has begun to replace its data");
@@ -792,9 +792,9 @@ undo_first_start(void *argument)
 	const FirstStart *start = argument;
 	const CtlLocal *local = start->local;
 
-	refuse_during_rejoin(local);
+	ctl_setup_refuse_undo_in_rejoin(local);
 	ctl_local_stop(local);
-	refuse_during_rejoin(local);
+	ctl_setup_refuse_undo_in_rejoin(local);
 	remove_new_files(local->data_directory, start->of_data, of_data);
 	if (!ctl_is_listed(STATE_FILE_NAME, (const char *const *) start->of_state))
 		remove_new_files(start->state_directory, start->of_state, any);

@@ -129,4 +129,7 @@ extern PGconn *ctl_setup_await_node(const CtlSetup *setup);
 /* For a node that has its role: waits a little until the others that run know it to be ready. */
 extern void ctl_setup_await_peers(PGconn *connection);
 
+/* For a step that undoes: fails once the server has begun a rewind or a clone, which it must finish. */
+extern void ctl_setup_refuse_undo_in_rejoin(const CtlLocal *local);
+
 #endif							/* CTL_SETUP_H */
