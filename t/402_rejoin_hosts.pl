@@ -16,6 +16,9 @@ use Test::More;
 
 my ($tls, $conninfo) =
   PgLeader::Certificates::make(map { "DNS:db$_" } 0 .. 2);
+
+# The nodes log in as the role that "init" makes.
+$conninfo =~ s/^user=\w+ //;
 my $database = PgLeader::Database->new(
 	settings => {
 		# A busy machine is to bring no election between the steps.
@@ -24,7 +27,6 @@ my $database = PgLeader::Database->new(
 	},
 	conf => $tls . <<"END");
 listen_addresses = '*'
-wal_log_hints = off
 wal_keep_size = 32MB
 max_wal_size = 32MB
 min_wal_size = 32MB
@@ -70,22 +72,6 @@ foreach my $id ($database->ids)
 	$database->node($id)
 	  ->append_conf('postgresql.auto.conf', 'wal_log_hints = on');
 }
-
-# Standbys need their role before there can be a commit.
-my $role = <<'END';
-CREATE ROLE rep LOGIN REPLICATION
-GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean) TO rep
-GRANT EXECUTE ON FUNCTION pg_stat_file(text, boolean) TO rep
-GRANT EXECUTE ON FUNCTION pg_read_binary_file(text) TO rep
-GRANT EXECUTE ON FUNCTION pg_read_binary_file(text, bigint, bigint, boolean) TO rep
-END
-run_log(
-	[ qw(postgres --single -D), $database->node(0)->data_dir, 'postgres' ],
-	'<', \$role)
-  or die 'could not create the role';
-append_to_file(
-	$database->node($_)->data_dir . '/pg_hba.conf',
-	"hostssl all,replication rep 10.9.0.0/24 cert\n") foreach $database->ids;
 
 my $primary = $database->start_database;
 

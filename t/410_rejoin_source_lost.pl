@@ -57,18 +57,22 @@ sub await_waiter
 		'the rejoin to wait')->[0];
 }
 
-# Returns its port.  The postmaster reads that catalog first, and has to be let through.
+# Returns its port.  The postmaster reads that catalog first, before and after it sets
+# its data aside, and has to be let through.
 sub await_rewind
 {
-	await_waiter();
-	my ($postmaster) =
-	  slurp_file($database->node($id)->data_dir . '/postmaster.pid') =~
-	  /\A(\d+)/;
+	foreach (1, 2)
+	{
+		await_waiter();
+		my ($postmaster) =
+		  slurp_file($database->node($id)->data_dir . '/postmaster.pid') =~
+		  /\A(\d+)/;
 
-	PgLeader::Process::suspend($postmaster);
-	$locker->query($_) // die $locker->error
-	  foreach 'ROLLBACK', 'BEGIN', 'LOCK TABLE pg_tablespace';
-	kill 'CONT', $postmaster;
+		PgLeader::Process::suspend($postmaster);
+		$locker->query($_) // die $locker->error
+		  foreach 'ROLLBACK', 'BEGIN', 'LOCK TABLE pg_tablespace';
+		kill 'CONT', $postmaster;
+	}
 	return await_waiter();
 }
 

@@ -14,7 +14,7 @@ my ($first, $prepared, $empty, $split) =
   map { server($_) } qw(first prepared empty split);
 my $folder = PostgreSQL::Test::Utils::tempdir_short();
 my ($keys) =
-  (PgLeader::Certificates::make('DNS:localhost'))[0] =~ /'(.*)\/root\.crt'/;
+  (PgLeader::Certificates::make('DNS:localhost'))[0] =~ /'(.*)\/server\.crt'/;
 my @named = ('--address=localhost');
 
 sub mode_of { return sprintf '%o', (stat shift)[2] & 0777 }

@@ -46,6 +46,7 @@ kill 'KILL', $killed;
 ok( PgLeader::Process::poll(
 		sub {
 			property('NRestarts') == 1
+			  && property('ActiveState') eq 'active'
 			  && answers('SELECT takes_writes FROM pg_leader_status');
 		}),
 	'a server that was killed returns');

@@ -12,7 +12,7 @@
  *	fork_fails		the postmaster cannot start processes
  *	port_closes		its next TCP connection closes the listening socket permanently
  *	recovery_waits	the startup process does not get to read WAL
- *	copy_waits		a base backup does not get to send files
+ *	copy_waits		a base backup stops within a file of template0
  *	wal_is_unsynced	segments of WAL are synced only when pg_control is
  *
  * A host that can lose its power has a link "fuse" there.  Each fdatasync() then takes up
@@ -231,7 +231,7 @@ ssize_t
 pread(int fd, void *buffer, size_t size, off_t offset)
 {
 	while ((HAS("recovery_waits") && has_in_path(fd, "/pg_wal/0")) ||
-		   (HAS("copy_waits") && has_in_path(fd, "/PG_VERSION")))
+		   (HAS("copy_waits") && offset > 0 && has_in_path(fd, "/base/4/")))
 		usleep(10000);
 	return syscall(SYS_pread64, fd, buffer, size, offset);
 }

@@ -10,7 +10,6 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "bin/ctl.h"
 #include "bin/node/steps.h"
 
 #define PAUSE_US	50000
@@ -81,7 +80,7 @@ ctl_steps_fail(const char *detail, const char *hint)
 		pg_log_error_detail("%s", detail);
 	if (hint && hint[0] != '\0')
 		pg_log_error_hint("%s", hint);
-	exit(CTL_NO);
+	exit(EXIT_FAILURE);
 }
 
 static void
@@ -97,7 +96,7 @@ static void
 handle_interrupt(int number)
 {
 	print_unfinished();
-	_exit(CTL_NO);
+	_exit(EXIT_FAILURE);
 }
 
 /*
