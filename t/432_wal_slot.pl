@@ -12,8 +12,16 @@ use Test::More;
 
 my $database = PgLeader::Database->new(
 	wal_segment_mb => 1,
-	conf           => "wal_keep_size = 0\nmax_replication_slots = 0");
-my $primary = $database->start_database;
+	conf           => "wal_keep_size = 0\n");
+$database->start_database;
+
+# Only now, as "join" needs a slot for its clone.
+$database->stop_all;
+$database->node($_)
+  ->append_conf('postgresql.conf', 'max_replication_slots = 0')
+  foreach $database->ids;
+$database->start($database->ids);
+my $primary = $database->wait_until_healthy;
 my $standby = ($primary + 1) % 3;
 my $node    = $database->node($standby);
 
@@ -43,7 +51,6 @@ sub set_max_wal_size
 	return;
 }
 
-$database->wait_until_healthy;
 my $needed =
 	$database->node($primary)->data_dir
   . '/pg_wal/'
