@@ -1026,4 +1026,7 @@ ctl_setup_await_peers(PGconn *connection)
 			   ctl_query_now_us() < end_us)
 			ctl_steps_pause();
 	}
+
+	/* Their views may show that only with the next heartbeat. */
+	(void) ctl_sql_try(connection, "SELECT pg_sleep_for(2 * current_setting('pg_leader.heartbeat_interval')::interval)", NULL);
 }
