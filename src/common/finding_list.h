@@ -3,8 +3,8 @@
  * finding_list.h
  *		Every kind of finding, with its code, its severity and its remedy.
  *
- * To add one, add an entry here and a row in docs/monitoring.md, "Findings", which a test
- * compares.  Scripts depend on the codes, so a released one keeps its meaning.  The order
+ * To add one, add an entry here, run "make format", and give the new row in docs/monitoring.md
+ * an example.  Scripts depend on the codes, so a released one keeps its meaning.  The order
  * matters to the manual only.
  *
  * There is no include guard: the including file defines FINDING().
