@@ -26,7 +26,8 @@ package PgLeader::Systemd;
 use strict;
 use warnings;
 
-use Cwd qw(abs_path);
+use Cwd   qw(abs_path);
+use Fcntl qw(LOCK_EX);
 use File::Basename;
 use IPC::Run;
 use Test::More;
@@ -64,16 +65,28 @@ sub _missing
 	return undef;
 }
 
+# Tests that run at the same time share the stage, so only the first one copies.
+sub _copy_tests
+{
+	my ($stage) = @_;
+
+	open my $lock, '<', $stage or die "could not open $stage: $!";
+	flock $lock, LOCK_EX or die "could not lock $stage: $!";
+	return if -d "$stage/t";
+	system('cp', '-r', $tests, $stage) == 0 or die 'could not copy the tests';
+	system('cp', glob("'$tests/../script/test_stand/lib/*.pm'"),
+		"$stage/t/lib") == 0
+	  or die 'could not copy the modules of the test stand';
+	return;
+}
+
 # The same test once more, in there.
 sub _boot
 {
 	my $stage = abs_path("$tests/../build/stage");
 	my $test  = basename($0);
 
-	system('cp', '-r', $tests, $stage) == 0 or die 'could not copy the tests';
-	system('cp', glob("'$tests/../script/test_stand/lib/*.pm'"),
-		"$stage/t/lib") == 0
-	  or die 'could not copy the modules of the test stand';
+	_copy_tests($stage);
 	my $pid = open(my $output, '-|') // die "could not fork: $!";
 	if ($pid == 0)
 	{
