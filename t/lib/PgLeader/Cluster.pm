@@ -157,6 +157,7 @@ sub new
 		streaming      => 0,
 		install_paths  => [],
 		wal_segment_mb => $ENV{PG_LEADER_WAL_SEGMENT_MB} // 16,
+		failover       => 0,
 		fixed_list     => 1,
 		steady         => 0,
 		number         => $clusters++,
