@@ -10,7 +10,7 @@ use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $cluster = PgLeader::Cluster->new(
+my $cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1, 
 	nodes => 3,
 	conf  => "listen_addresses = '127.0.0.1'");
 $cluster->start_all;

@@ -15,7 +15,7 @@ use Test::More;
 my $json = JSON::PP->new->utf8;
 $ENV{PGCONNECT_TIMEOUT} = 60;
 
-my $cluster = PgLeader::Cluster->new(nodes => 3);
+my $cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1, nodes => 3);
 $cluster->start_all;
 $cluster->wait_for_leader;
 

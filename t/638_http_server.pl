@@ -16,7 +16,7 @@ use Test::More;
 
 $SIG{PIPE} = 'IGNORE';
 
-my $cluster = PgLeader::Cluster->new(steady => 1);
+my $cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1, steady => 1);
 my $http    = PgLeader::Http->new($cluster);
 
 # All that arrives until the other side closes the connection.
