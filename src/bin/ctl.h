@@ -72,6 +72,8 @@ typedef struct Ctl
 	const CtlServers *servers;	/* NULL for a command of node/ */
 	CtlNode    *nodes;			/* one for each server */
 	int			count;
+	CtlNode    *local_node;		/* the one of this host, if the program has
+								 * found it by itself; or NULL */
 	int64		limit_us;		/* for each node */
 	int64		timeout_us;		/* of waiting and acting; -1: not given */
 	int64		watch_us;		/* between two looks; 0: look once */
@@ -83,6 +85,9 @@ typedef struct Ctl
 								 * none */
 	const char *address;		/* argument of "add" */
 	int			min_copies;		/* argument of "min-copies" */
+	char	  **words;			/* arguments of "config" and "secret" */
+	int			word_count;
+	bool		only_pending;	/* of "restart" */
 	int			row_limit;		/* of the history; 0: none */
 	const CtlLocalOptions *local;
 	bool		is_confirmed;	/* --yes */

@@ -204,3 +204,25 @@ ctl_table_redraw(const char *text)
 	}
 	fputs("\033[J", stdout);
 }
+
+void
+ctl_table_print_folded(FILE *file, const char *text, int column, int indent, int width)
+{
+	while (*text != '\0')
+	{
+		size_t		blanks = strspn(text, " ");
+		size_t		length = blanks + strcspn(text + blanks, " ");
+
+		if (column > indent && column + ctl_table_width(text, length) > width)
+		{
+			fprintf(file, "\n%*s", indent, "");
+			column = indent;
+			text += blanks;
+			length -= blanks;
+		}
+		column += ctl_table_width(text, length);
+		for (; length > 0; length--, text++)
+			fputc((unsigned char) *text < ' ' ? '?' : *text, file);
+	}
+	fputc('\n', file);
+}

@@ -64,6 +64,9 @@ extern void ctl_table_add_copy(CtlTable *table, const char *text);
 extern void ctl_table_end(CtlTable *table, FILE *file, int width,
 						  const char *footer);
 
+/* Prints a paragraph that begins in that column; its further lines are indented. */
+extern void ctl_table_print_folded(FILE *file, const char *text, int column, int indent, int width);
+
 /* Characters on a line of the terminal; 0: there is none, or it is not told. */
 extern int	ctl_table_terminal_width(void);
 

@@ -1,0 +1,495 @@
+/*-------------------------------------------------------------------------
+ *
+ * arguments.c
+ *		Takes the command line apart.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <math.h>
+
+#include "bin/cluster/commands.h"
+#include "bin/node/address.h"
+#include "bin/node/http_address.h"
+#include "bin/node/sql.h"
+#include "bin/node/tls.h"
+#include "bin/switchover/pgbouncer.h"
+#include "bin/usage/arguments.h"
+#include "bin/usage/help.h"
+#include "common/logging.h"
+#include "common/string.h"
+
+#define SETTING_CHARACTERS		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_."
+
+static CtlArguments parsed = {
+	.local = {.replaced_id = -1,.tls = ""},
+	.ctl = {.local = &parsed.local,.timeout_us = -1,.goal = CTL_GOAL_LEADER,.node_id = -1},
+};
+
+void
+ctl_arguments_refuse(void)
+{
+	pg_log_error_hint("Try \"pg_leaderctl %s--help\" for more information.", parsed.command ? psprintf("%s ", parsed.command->name) : "");
+	exit(CTL_USAGE);
+}
+
+/* A number of seconds, fractions too. */
+static bool
+read_seconds(const char *text, double minimum, double *seconds)
+{
+	char	   *end;
+
+	errno = 0;
+	*seconds = strtod(text, &end);
+	return end != text && *end == '\0' && errno == 0 &&
+		*seconds >= minimum && *seconds <= SECONDS_MAX;
+}
+
+static void
+refuse_value(const char *option, const char *value, const char *expected)
+{
+	pg_log_error("invalid value \"%s\" for option %s", value, option);
+	pg_log_error_detail("It must be %s.", expected);
+	ctl_arguments_refuse();
+}
+
+static int64
+to_us(double seconds)
+{
+	return (int64) ceil(seconds * 1000000);
+}
+
+/* Returns microseconds. */
+static int64
+require_seconds(const char *option, const char *text, double minimum)
+{
+	double		seconds;
+
+	if (!read_seconds(text, minimum, &seconds))
+		refuse_value(option, text, psprintf("a number of seconds from %g to %d", minimum, SECONDS_MAX));
+	return to_us(seconds);
+}
+
+static bool
+read_in_range(const char *text, int minimum, int maximum, int *number)
+{
+	char	   *end;
+
+	errno = 0;
+	*number = strtoint(text, &end, 10);
+	return *end == '\0' && errno == 0 && *number >= minimum && *number <= maximum;
+}
+
+/* Nothing but digits. */
+static bool
+read_number(const char *text, int *number)
+{
+	return isdigit((unsigned char) text[0]) && read_in_range(text, 0, PG_INT32_MAX, number);
+}
+
+static int
+require_node(const char *text)
+{
+	int			node_id;
+
+	if (!read_number(text, &node_id))
+	{
+		pg_log_error("invalid node ID \"%s\"", text);
+		ctl_arguments_refuse();
+	}
+	return node_id;
+}
+
+static void
+read_goal(const char *text, Ctl *ctl)
+{
+	if (strcmp(text, "leader") == 0)
+		ctl->goal = CTL_GOAL_LEADER;
+	else if (strcmp(text, "no-leader") == 0)
+		ctl->goal = CTL_GOAL_NO_LEADER;
+	else if (strcmp(text, "writable") == 0)
+		ctl->goal = CTL_GOAL_WRITABLE;
+	else if (strncmp(text, "node=", strlen("node=")) == 0 &&
+			 read_number(text + strlen("node="), &ctl->node_id))
+		ctl->goal = CTL_GOAL_NODE;
+	else
+	{
+		pg_log_error("invalid value \"%s\" for option --for", text);
+		pg_log_error_detail("It must be leader, no-leader, writable, or node= followed by a node ID.");
+		pg_log_error_hint("To wait for a leader, omit --for.  To wait for a server that accepts writes, use --for=writable.");
+		exit(CTL_USAGE);
+	}
+}
+
+static void
+add_pooler(const char *string, Ctl *ctl)
+{
+	CtlPooler	pooler = {0};
+	const char *problem = ctl_pgbouncer_define(&pooler, string);
+
+	if (problem)
+	{
+		pg_log_error("invalid value for option --pgbouncer");
+		pg_log_error_detail("%s", problem);
+		ctl_arguments_refuse();
+	}
+	ctl->poolers = pg_realloc(ctl->poolers,
+							  (ctl->pooler_count + 1) * sizeof(CtlPooler));
+	ctl->poolers[ctl->pooler_count++] = pooler;
+}
+
+/* The pooler that an option with this value says how to repoint. */
+static CtlPooler *
+require_pooler(const char *option, const char *value,
+			   const Ctl *ctl)
+{
+	CtlPooler  *pooler = ctl->pooler_count > 0 ?
+	&ctl->poolers[ctl->pooler_count - 1] : NULL;
+
+	if (!pooler || pooler->file || pooler->command)
+		pg_log_error("option %s must follow a --pgbouncer of its own", option);
+	else if (value[0] == '\0')
+		pg_log_error("option %s must not be empty", option);
+	else
+		return pooler;
+	ctl_arguments_refuse();
+	return NULL;
+}
+
+/* For the options that go into CtlLocalOptions.  Returns what the value must be, if it is not. */
+static const char *
+take_local_option(int code, const char *value, CtlLocalOptions *local)
+{
+	if (value[0] == '\0')
+		return "given";
+	switch (code)
+	{
+		case 'D':
+			local->directory = value;
+			break;
+		case OPTION_CLUSTER:
+			local->cluster = value;
+			break;
+		case OPTION_UNIT:
+			local->unit = value;
+			break;
+		case OPTION_ADDRESS:
+			local->address = value;
+			break;
+		case OPTION_NODE_DIRECTORY:
+			local->node_directory = make_absolute_path(value);
+			break;
+		case OPTION_WALDIR:
+			local->wal_directory = make_absolute_path(value);
+			break;
+		case OPTION_SSLMODE:
+			local->tls = ctl_conninfo_add(local->tls, "sslmode", value);
+			return ctl_tls_strictness(value) >= 0 ? NULL : "disable, allow, prefer, require, verify-ca or verify-full";
+		case OPTION_SSLROOTCERT:
+			local->tls = ctl_conninfo_add(local->tls, "sslrootcert", strcmp(value, "system") == 0 ? value : make_absolute_path(value));
+			break;
+		case OPTION_SSLCERT:
+		case OPTION_SSLKEY:
+			local->tls = ctl_conninfo_add(local->tls, code == OPTION_SSLCERT ? "sslcert" : "sslkey", make_absolute_path(value));
+			break;
+		case OPTION_AUTO_RESTART:
+			local->auto_restart = value;
+			return strcmp(value, "on") == 0 || strcmp(value, "off") == 0 ? NULL : "on or off";
+		case OPTION_HTTP_ADDRESS:
+			local->http_address = value;
+			return ctl_http_is_address(value) ? NULL : "a port from 1 to 65535, HOST:PORT, or off";
+		case OPTION_PG_PORT:
+		case OPTION_UDP_PORT:
+			return read_in_range(value, 1, PG_UINT16_MAX, code == OPTION_PG_PORT ? &local->pg_port : &local->udp_port) ?
+				NULL : "a number from 1 to 65535";
+		case OPTION_SET:
+			simple_string_list_append(&local->settings, value);
+			return value[0] != '=' && value[strspn(value, SETTING_CHARACTERS)] == '=' ? NULL : "NAME=VALUE";
+		case OPTION_ALLOW:
+			simple_string_list_append(&local->networks, value);
+			return ctl_address_is_network(value) ? NULL :
+				"an address as in pg_hba.conf, such as 10.0.0.0/24 or samenet";
+		case OPTION_REPLACE:
+			return read_in_range(value, 0, PG_INT32_MAX, &local->replaced_id) ? NULL : "a node ID";
+		case OPTION_ROLE:
+			local->role = value;
+			return strcmp(value, "voter") == 0 || strcmp(value, "witness") == 0 || strcmp(value, "replica") == 0 ?
+				NULL : "voter, witness or replica";
+		case OPTION_TABLESPACE_MAPPING:
+			simple_string_list_append(&local->tablespace_mappings, value);
+			return value[0] == '/' && strstr(value, "=/") ? NULL : "two absolute paths with \"=\" between them";
+	}
+	return NULL;
+}
+
+/* Its value may also be the next word, as no command is a number. */
+static int64
+read_watch(const char *value, const char *next_word)
+{
+	double		seconds;
+
+	if (value)
+		return require_seconds("--watch", value, 0.1);
+	if (!next_word || !read_seconds(next_word, 0.1, &seconds))
+		return to_us(WATCH_DEFAULT_S);
+	optind++;
+	return to_us(seconds);
+}
+
+/* Returns what the value must be, if it is not. */
+static const char *
+take_option(int code, const char *value, const char *next_word, CtlArguments *arguments)
+{
+	Ctl		   *ctl = &arguments->ctl;
+
+	switch (code)
+	{
+		case 'd':
+			arguments->connection.dbname = value;
+			break;
+		case 'h':
+			arguments->connection.host = arguments->local.hosts = value;
+			break;
+		case 'p':
+			arguments->connection.port = arguments->local.ports = value;
+			break;
+		case 'U':
+			arguments->connection.user = arguments->local.superuser = value;
+			break;
+		case OPTION_CONFIG:
+			arguments->connection.config = value;
+			break;
+		case 'q':
+			ctl->quiet = true;
+			break;
+		case 't':
+			ctl->limit_us = require_seconds("-t/--node-timeout", value, 0.01);
+			break;
+		case OPTION_JSON:
+			ctl->json = true;
+			break;
+		case OPTION_TIMEOUT:
+			ctl->timeout_us = require_seconds("--timeout", value, 0);
+			break;
+		case OPTION_WATCH:
+			ctl->watch_us = read_watch(value, next_word);
+			break;
+		case OPTION_FOR:
+			read_goal(value, ctl);
+			break;
+		case OPTION_NODE:
+			ctl->node_id = require_node(value);
+			break;
+		case OPTION_LIMIT:
+			return read_number(value, &ctl->row_limit) && ctl->row_limit > 0 ? NULL : "a number of rows";
+		case OPTION_YES:
+			ctl->is_confirmed = true;
+			break;
+		case OPTION_DRY_RUN:
+			ctl->dry_run = true;
+			break;
+		case OPTION_VERBOSE:
+			ctl->verbose = true;
+			break;
+		case OPTION_FORCE:
+			arguments->local.force = true;
+			break;
+		case OPTION_DISCARD_UNLOGGED:
+			arguments->local.discard_unlogged = true;
+			break;
+		case OPTION_REPLACE_DATA:
+			arguments->local.replace_data = true;
+			break;
+		case OPTION_PAUSE_TIMEOUT:
+			ctl->pause_timeout_us = require_seconds("--pause-timeout", value, 0.01);
+			break;
+		case OPTION_PGBOUNCER:
+			add_pooler(value, ctl);
+			break;
+		case OPTION_PGBOUNCER_COMMAND:
+			require_pooler("--pgbouncer-command", value, ctl)->command = value;
+			break;
+		case OPTION_PGBOUNCER_FILE:
+			require_pooler("--pgbouncer-file", value, ctl)->file = value;
+			break;
+		case OPTION_PENDING:
+			ctl->only_pending = true;
+			break;
+		case OPTION_HELP:
+			break;
+		case 'V':
+			printf("pg_leaderctl (pg_leader) %s\n", PG_LEADER_VERSION);
+			exit(CTL_YES);
+		default:
+			return take_local_option(code, value, &arguments->local);
+	}
+	return NULL;
+}
+
+/* Returns the names of those that are given. */
+static SimpleStringList
+read_options(int argc, char **argv, CtlArguments *arguments)
+{
+	const struct option *long_options = ctl_syntax_long_options();
+	SimpleStringList given = {0};
+	int			code;
+
+	/* getopt_long() returns a question mark for a mistake. */
+	for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
+	{
+		if (strcmp(argv[i], "-?") == 0)
+			argv[i] = "--help";
+	}
+	while ((code = getopt_long(argc, argv, "D:d:h:p:qt:U:V", long_options, NULL)) != -1)
+	{
+		const CtlOption *option = ctl_syntax_find_option(code);
+		const char *expected;
+
+		if (!option)
+			ctl_arguments_refuse(); /* getopt_long() has said why */
+		simple_string_list_append(&given, option->name);
+		expected = take_option(code, optarg, argv[optind], arguments);
+		if (expected)
+			refuse_value(psprintf("--%s", option->name), optarg, expected);
+	}
+	return given;
+}
+
+static void
+check_options(const CtlArguments *arguments, SimpleStringList *given)
+{
+	const CtlCommand *command = arguments->command;
+
+	if (command->scope == CTL_SCOPE_HOST && arguments->connection.dbname)
+	{
+		pg_log_error("command \"%s\" has no connection string", command->name);
+		ctl_arguments_refuse();
+	}
+	for (const CtlOption *option = ctl_syntax_options; option->name; option++)
+	{
+		if (!simple_string_list_member(given, option->name) || ctl_syntax_takes(command, option))
+			continue;
+		if (option->code == 'h' || option->code == 'p')
+			pg_log_error("command \"%s\" has no option -h or -p", command->name);
+		else
+			pg_log_error("command \"%s\" has no option %s--%s", command->name, option->code == 'q' ? "-q/" : "", option->name);
+		ctl_arguments_refuse();
+	}
+	if (arguments->command->run == ctl_commands_forget_state && !arguments->ctl.is_confirmed)
+	{
+		pg_log_error("a node that forgets its state may vote a second time in a term");
+		pg_log_error_detail("Usually the node rejoins by itself: \"status\" shows what it is waiting for.");
+		pg_log_error_hint("To confirm that the lost state may be forgotten, add --yes.");
+		exit(CTL_USAGE);
+	}
+}
+
+static void
+check_poolers(const Ctl *ctl)
+{
+	if (ctl->pause_timeout_us > 0 && ctl->pooler_count == 0)
+	{
+		pg_log_error("option --pause-timeout needs --pgbouncer");
+		ctl_arguments_refuse();
+	}
+	for (int i = 0; i < ctl->pooler_count; i++)
+	{
+		if (!ctl->poolers[i].file && !ctl->poolers[i].command)
+		{
+			pg_log_error("PgBouncer %s needs --pgbouncer-file or --pgbouncer-command",
+						 ctl->poolers[i].name);
+			ctl_arguments_refuse();
+		}
+	}
+}
+
+/* "words" ends with NULL.  Returns what the command needs, if they do not begin with that. */
+static const char *
+take_operand(char ***words, CtlArguments *arguments)
+{
+	Ctl		   *ctl = &arguments->ctl;
+	const char *word = **words;
+
+	switch (arguments->command->operand)
+	{
+		case CTL_OPERAND_NONE:
+			return NULL;
+		case CTL_OPERAND_NODE:
+		case CTL_OPERAND_OPTIONAL_NODE:
+			if (!word || ctl_servers_is_connection_string(word))
+				return arguments->command->operand == CTL_OPERAND_NODE ? "a node ID" : NULL;
+			ctl->node_id = require_node(word);
+			break;
+		case CTL_OPERAND_ADDRESS:
+			if (!word || ctl_servers_is_connection_string(word))
+				return "an address, as HOST:PORT";
+			ctl->address = word;
+			break;
+		case CTL_OPERAND_COPIES:
+			if (!word || !read_number(word, &ctl->min_copies) || ctl->min_copies == 0)
+				return "a number of at least 1";
+			break;
+		case CTL_OPERAND_JOIN_FILE:
+			if (!word)
+				return "the file that \"init\" has written";
+			arguments->local.join_file = word;
+			break;
+		case CTL_OPERAND_WORDS:
+			for (ctl->words = *words; **words; (*words)++)
+				ctl->word_count++;
+			return arguments->command->scope == CTL_SCOPE_FILE && ctl->word_count != 2 ? "a step and a file" : NULL;
+	}
+	(*words)++;
+	return NULL;
+}
+
+/* Those after the command: its operand, and a connection string. */
+static void
+read_words(char **words, CtlArguments *arguments)
+{
+	const char *missing = take_operand(&words, arguments);
+
+	if (missing)
+	{
+		pg_log_error("command \"%s\" needs %s", arguments->command->name, missing);
+		ctl_arguments_refuse();
+	}
+	if (*words && !arguments->connection.dbname && ctl_servers_is_connection_string(*words))
+		arguments->connection.dbname = *words++;
+	if (*words)
+	{
+		pg_log_error("too many command-line arguments (first is \"%s\")", *words);
+		ctl_arguments_refuse();
+	}
+}
+
+CtlArguments *
+ctl_arguments_read(int argc, char **argv)
+{
+	SimpleStringList given = read_options(argc, argv, &parsed);
+
+	parsed.command = optind < argc ? ctl_syntax_find_command(argv[optind]) : NULL;
+	if (simple_string_list_member(&given, "help"))
+	{
+		ctl_help_print(parsed.command);
+		exit(CTL_YES);
+	}
+	if (!parsed.command)
+	{
+		if (optind < argc)
+			pg_log_error("there is no command \"%s\"", argv[optind]);
+		else
+			pg_log_error("no command given");
+		ctl_arguments_refuse();
+	}
+	read_words(argv + optind + 1, &parsed);
+
+	/* Scripts may rely on it that "secret" ignores all options. */
+	if (parsed.command->scope != CTL_SCOPE_FILE)
+		check_options(&parsed, &given);
+	check_poolers(&parsed.ctl);
+	if (parsed.ctl.pause_timeout_us == 0)
+		parsed.ctl.pause_timeout_us = to_us(PAUSE_DEFAULT_S);
+	return &parsed;
+}

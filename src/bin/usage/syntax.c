@@ -1,0 +1,259 @@
+/*-------------------------------------------------------------------------
+ *
+ * syntax.c
+ *		The commands and options of pg_leaderctl.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/cluster/commands.h"
+#include "bin/node/commands.h"
+#include "bin/usage/syntax.h"
+
+#define OF_CONNECTIONS	"json node-timeout config dbname host port username"
+#define OF_CHANGES		"quiet timeout"
+#define OF_SWITCHOVERS	OF_CHANGES " dry-run pgbouncer pgbouncer-file pgbouncer-command pause-timeout"
+#define OF_SETUP \
+"address pg-port udp-port http-address node-directory set allow sslmode sslrootcert sslcert sslkey auto-restart"
+
+static const char *const of_scope[] = {
+	[CTL_SCOPE_CLUSTER] = OF_CONNECTIONS,
+	[CTL_SCOPE_SERVERS] = OF_CONNECTIONS,
+	[CTL_SCOPE_HOST] = OF_CHANGES " dry-run verbose pgdata cluster unit username",
+	[CTL_SCOPE_FILE] = "",
+};
+
+static CtlExit
+change_secret(Ctl *ctl)
+{
+	return ctl_secret_change(ctl->words[0], ctl->words[1]);
+}
+
+const CtlCommand ctl_syntax_commands[] = {
+	{
+		"init", ctl_commands_init, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", OF_SETUP " discard-unlogged force yes",
+		"make a server of this host the first node of a cluster",
+		"On a node that is set up already, it applies the options and renews the join file."
+	},
+	{
+		"join", ctl_commands_join, CTL_SCOPE_HOST, CTL_OPERAND_JOIN_FILE, "FILE",
+		OF_SETUP " role replace replace-data tablespace-mapping waldir host port",
+		"make a server of this host a further node",
+		"FILE is the join file that \"init\" has written.  If its servers do not answer, name another node with -h and -p."
+	},
+	{
+		"check", ctl_commands_check, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "quiet",
+		"check whether the cluster would survive a failover now",
+		"The exit status is 1 if there is a critical finding or a warning."
+	},
+	{
+		"switchover", ctl_commands_switchover, CTL_SCOPE_CLUSTER, CTL_OPERAND_OPTIONAL_NODE, "[NODE]", OF_SWITCHOVERS,
+		"make a standby the primary, and wait until it accepts writes"
+	},
+	{
+		"history", ctl_commands_history, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "node limit",
+		"show the changes of leader and role of all nodes",
+		"With --node, it shows only what that node has recorded."
+	},
+	{
+		"pause", ctl_commands_pause, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", OF_CHANGES,
+		"stop automatic failover, so that the primary can restart"
+	},
+	{
+		"resume", ctl_commands_resume, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", OF_CHANGES,
+		"end the pause"
+	},
+	{
+		"nodes", ctl_commands_nodes, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "watch",
+		"show the membership"
+	},
+	{
+		"add", ctl_commands_add, CTL_SCOPE_CLUSTER, CTL_OPERAND_ADDRESS, "HOST:PORT", OF_CHANGES " role",
+		"add a node that is set up by hand, by its UDP address"
+	},
+	{
+		"alter", ctl_commands_alter, CTL_SCOPE_CLUSTER, CTL_OPERAND_NODE, "NODE", OF_CHANGES " role address",
+		"change the role or the address of a node",
+		"A new address must include the UDP port."
+	},
+	{
+		"remove", ctl_commands_remove, CTL_SCOPE_CLUSTER, CTL_OPERAND_NODE, "NODE", OF_CHANGES,
+		"remove a node from the cluster"
+	},
+	{
+		"min-copies", ctl_commands_min_copies, CTL_SCOPE_CLUSTER, CTL_OPERAND_COPIES, "N", OF_CHANGES,
+		"make commits wait for at least N voters"
+	},
+	{
+		"reinit", ctl_commands_reinit, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", "yes host port",
+		"clone a standby of this host again",
+		"It needs --yes if writes would stop.  If the primary is not found, name it with -h and -p."
+	},
+	{
+		"leave", ctl_commands_leave, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", "yes host port",
+		"return a server of this host to plain streaming replication",
+		"It needs --yes to end failover.  If the primary is not found, name it with -h and -p."
+	},
+	{
+		"status", ctl_commands_status, CTL_SCOPE_SERVERS, CTL_OPERAND_NONE, "", "watch",
+		"show each server's view, and whether they agree",
+		"The exit status is 1 if they agree on no leader, one is unreachable, or there may be more than one primary."
+	},
+	{
+		"peers", ctl_commands_peers, CTL_SCOPE_SERVERS, CTL_OPERAND_NONE, "", "watch",
+		"show what each server knows about the other nodes"
+	},
+	{
+		"leader", ctl_commands_leader, CTL_SCOPE_SERVERS, CTL_OPERAND_NONE, "", "quiet",
+		"print a connection string for the leader"
+	},
+	{
+		"is-leader", ctl_commands_is_leader, CTL_SCOPE_SERVERS, CTL_OPERAND_NONE, "", "quiet node",
+		"check by exit status whether one of the servers leads",
+		"With --node, it checks that node, by the answers of the others if it does not respond."
+	},
+	{
+		"wait", ctl_commands_wait, CTL_SCOPE_SERVERS, CTL_OPERAND_NONE, "", "quiet timeout for",
+		"wait until there is a leader",
+		"Without --timeout, there is no time limit."
+	},
+	{
+		"transfer", ctl_commands_transfer, CTL_SCOPE_CLUSTER, CTL_OPERAND_NODE, "NODE", OF_CHANGES,
+		"hand leadership over to a node"
+	},
+	{
+		"step-down", ctl_commands_step_down, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", OF_CHANGES,
+		"make the leader step down"
+	},
+	{
+		"store-membership", ctl_commands_store_membership, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", OF_CHANGES,
+		"replace pg_leader.cluster by a membership that can be changed",
+		"After that, the cluster cannot go back to pg_leader 0.2."
+	},
+	{
+		"forget-state", ctl_commands_forget_state, CTL_SCOPE_SERVERS, CTL_OPERAND_NONE, "", OF_CHANGES " yes",
+		"let a node that has lost its state rejoin",
+		"It acts on one server, and needs --yes, as the node may vote a second time in a term."
+	},
+	{
+		"secret", change_secret, CTL_SCOPE_FILE, CTL_OPERAND_WORDS, "add FILE\nuse FILE\ndrop FILE", "",
+		"change a file of secrets",
+		"The steps add a new secret, use the newest, and drop all but the first.  Take each step on all nodes before the next."
+	},
+	{NULL}
+};
+
+/* In the order of the help. */
+const CtlOption ctl_syntax_options[] = {
+	{"watch", OPTION_WATCH, "[=SECS]", "repeat the output (default: every " CppAsString2(WATCH_DEFAULT_S) " seconds)"},
+	{"for", OPTION_FOR, "=GOAL", "wait for leader (default), no-leader, node=NODE, or writable (a server that accepts writes)"},
+	{"node", OPTION_NODE, "=NODE", "consider only this node"},
+	{"limit", OPTION_LIMIT, "=ROWS", "show only the newest rows"},
+	{"pending", OPTION_PENDING, "", "restart only the nodes whose settings need it"},
+	{"pgbouncer", OPTION_PGBOUNCER, "=CONNSTR",
+	"pause, repoint and resume the PgBouncer with this admin console; can be repeated, each followed by one of the next two"},
+	{"pgbouncer-file", OPTION_PGBOUNCER_FILE, "=FILE", "file of database entries that it includes"},
+	{"pgbouncer-command", OPTION_PGBOUNCER_COMMAND, "=COMMAND", "shell command that rewrites such a file"},
+	{"pause-timeout", OPTION_PAUSE_TIMEOUT, "=SECS", "time limit for PAUSE (default: " CppAsString2(PAUSE_DEFAULT_S) ")"},
+	{"role", OPTION_ROLE, "=voter|witness|replica", "role of the node (default for a new one: voter)"},
+	{"address", OPTION_ADDRESS, "=HOST[:PORT]", "where the other nodes reach the node (default for a new one: its IP address)"},
+	{"pg-port", OPTION_PG_PORT, "=PORT", "PostgreSQL's port (default: unchanged)"},
+	{"udp-port", OPTION_UDP_PORT, "=PORT", "pg_leader's port (default: PostgreSQL's plus 1)"},
+	{"http-address", OPTION_HTTP_ADDRESS, "=[HOST:]PORT",
+	"answer health checks and metrics there, or \"off\" (default: like the primary, or else off)"},
+	{"node-directory", OPTION_NODE_DIRECTORY, "=DIR",
+	"directory for secrets and state (default: the data directory's name plus \".pg_leader\")"},
+	{"set", OPTION_SET, "=NAME=VALUE", "also write this setting; can be repeated"},
+	{"allow", OPTION_ALLOW, "=NETWORK", "let nodes log in only from there; can be repeated"},
+	{"sslmode", OPTION_SSLMODE, "=MODE", "how nodes use TLS, as in libpq (default: like the cluster, or else prefer)"},
+	{"sslrootcert", OPTION_SSLROOTCERT, "=FILE", "authority of the certificates of all nodes"},
+	{"sslcert", OPTION_SSLCERT, "=FILE", "client certificate of this node"},
+	{"sslkey", OPTION_SSLKEY, "=FILE", "key of that certificate"},
+	{"auto-restart", OPTION_AUTO_RESTART, "=on|off", "have systemd restart a killed server (default: on)"},
+	{"discard-unlogged", OPTION_DISCARD_UNLOGGED, "", "accept that unlogged tables are emptied"},
+	{"force", OPTION_FORCE, "", "make a new cluster from this node, after the loss of a majority; needs --yes"},
+	{"replace", OPTION_REPLACE, "=NODE", "take the place of a lost node"},
+	{"replace-data", OPTION_REPLACE_DATA, "", "rename the data directory, and clone the primary"},
+	{"tablespace-mapping", OPTION_TABLESPACE_MAPPING, "=OLDDIR=NEWDIR", "clone a tablespace to another directory"},
+	{"waldir", OPTION_WALDIR, "=DIR", "put the WAL of the clone there"},
+	{"yes", OPTION_YES, "", "confirm a step that has a risk"},
+	{"dry-run", OPTION_DRY_RUN, "", "only check, and change nothing"},
+	{"timeout", OPTION_TIMEOUT, "=SECS", "time limit for waiting, or for a node to act"},
+	{"json", OPTION_JSON, "", "print a JSON object on one line"},
+	{"quiet", 'q', "", "print no messages of progress or result"},
+	{"verbose", OPTION_VERBOSE, "", "show each change"},
+	{"pgdata", 'D', "=DIR", "data directory of this host's server (default: PGDATA)"},
+	{"cluster", OPTION_CLUSTER, "=VERSION/NAME", "its Debian cluster (default: the only one)"},
+	{"unit", OPTION_UNIT, "=UNIT", "systemd unit that runs it (default: that of the Debian cluster)"},
+	{"dbname", 'd', "=DBNAME", "database name, or connection string"},
+	{"host", 'h', "=HOSTS", "server hosts or socket directories, separated by commas"},
+	{"port", 'p', "=PORTS", "server ports, separated by commas, or one for all"},
+	{"username", 'U', "=USERNAME", "user name to connect as"},
+	{"config", OPTION_CONFIG, "=FILE", "read the servers from a file like config/pg_leader.config"},
+	{"node-timeout", 't', "=SECS",
+	"time limit for each node to respond (default: " CppAsString2(NODE_LIMIT_DEFAULT_S) ", or connect_timeout)"},
+	{"version", 'V', "", "output version information, then exit"},
+	{"help", OPTION_HELP, "", "show this help, then exit"},
+	{NULL}
+};
+
+/* Any unique abbreviation is accepted.  These were unique in a release, and so have to stay. */
+static const struct
+{
+	const char *name;
+	int			code;
+}			abbreviations[] = {
+	{"c", OPTION_CONFIG}, {"d", 'd'}, {"f", OPTION_FOR}, {"fo", OPTION_FOR}, {"node-", 't'}, {"p", 'p'}, {"s", OPTION_SET},
+	{"t", OPTION_TIMEOUT}, {"u", 'U'}, {"v", 'V'}, {"ve", 'V'}, {"ver", 'V'}, {"w", OPTION_WATCH}, {"wa", OPTION_WATCH}
+};
+
+const CtlCommand *
+ctl_syntax_find_command(const char *name)
+{
+	for (const CtlCommand *command = ctl_syntax_commands; command->name; command++)
+	{
+		if (strcmp(command->name, name) == 0)
+			return command;
+	}
+	return NULL;
+}
+
+const CtlOption *
+ctl_syntax_find_option(int code)
+{
+	for (const CtlOption *option = ctl_syntax_options; option->name; option++)
+	{
+		if (option->code == code)
+			return option;
+	}
+	return NULL;
+}
+
+bool
+ctl_syntax_takes(const CtlCommand *command, const CtlOption *option)
+{
+	return strstr(psprintf(" %s %s help ", command->options, of_scope[command->scope]), psprintf(" %s ", option->name)) != NULL;
+}
+
+static struct option
+long_option(const char *name, int code)
+{
+	char		first = ctl_syntax_find_option(code)->value[0];
+	struct option option = {name, first == '=' ? required_argument : first == '[' ? optional_argument : no_argument, NULL, code};
+
+	return option;
+}
+
+struct option *
+ctl_syntax_long_options(void)
+{
+	struct option *all = pg_malloc0((lengthof(ctl_syntax_options) + lengthof(abbreviations)) * sizeof(struct option));
+	int			count = 0;
+
+	for (const CtlOption *option = ctl_syntax_options; option->name; option++)
+		all[count++] = long_option(option->name, option->code);
+	for (size_t i = 0; i < lengthof(abbreviations); i++)
+		all[count++] = long_option(abbreviations[i].name, abbreviations[i].code);
+	return all;
+}

@@ -1,0 +1,89 @@
+/*-------------------------------------------------------------------------
+ *
+ * syntax.h
+ *		The commands and options of pg_leaderctl.
+ *
+ * Two tables define the command line.  arguments.c reads it by them, and help.c prints them.
+ * The completion for bash and the manual page are made from the help.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_SYNTAX_H
+#define CTL_SYNTAX_H
+
+#include "bin/ctl.h"
+#include "getopt_long.h"
+
+#define NODE_LIMIT_DEFAULT_S	3
+#define WATCH_DEFAULT_S			2
+#define PAUSE_DEFAULT_S			5
+#define SECONDS_MAX				86400
+
+/* What a command works on. */
+typedef enum CtlScope
+{
+	CTL_SCOPE_CLUSTER,			/* all members */
+	CTL_SCOPE_SERVERS,			/* the servers that it is given */
+	CTL_SCOPE_HOST,				/* a server of this host, and its files */
+	CTL_SCOPE_FILE
+} CtlScope;
+
+/* What follows a command's name. */
+typedef enum CtlOperand
+{
+	CTL_OPERAND_NONE,
+	CTL_OPERAND_NODE,
+	CTL_OPERAND_OPTIONAL_NODE,
+	CTL_OPERAND_ADDRESS,
+	CTL_OPERAND_COPIES,
+	CTL_OPERAND_JOIN_FILE,
+	CTL_OPERAND_WORDS			/* any, so none is a connection string */
+} CtlOperand;
+
+typedef struct CtlCommand
+{
+	const char *name;
+	CtlExit		(*run) (Ctl *ctl);
+	CtlScope	scope;
+	CtlOperand	operand;
+	const char *forms;			/* of the operands, a line for each */
+	const char *options;		/* besides those of its scope */
+	const char *summary;
+	const char *details;		/* for its own help; may be NULL */
+} CtlCommand;
+
+/* Of the options that have no letter. */
+enum
+{
+	OPTION_ADDRESS = 1000, OPTION_ALLOW, OPTION_CLUSTER, OPTION_CONFIG, OPTION_DISCARD_UNLOGGED,
+	OPTION_DRY_RUN, OPTION_FOR, OPTION_FORCE, OPTION_HELP, OPTION_HTTP_ADDRESS, OPTION_JSON,
+	OPTION_LIMIT, OPTION_NODE, OPTION_NODE_DIRECTORY, OPTION_PAUSE_TIMEOUT, OPTION_PG_PORT,
+	OPTION_PGBOUNCER, OPTION_PGBOUNCER_COMMAND, OPTION_PGBOUNCER_FILE, OPTION_REPLACE,
+	OPTION_REPLACE_DATA, OPTION_ROLE, OPTION_SET, OPTION_TABLESPACE_MAPPING, OPTION_TIMEOUT,
+	OPTION_UDP_PORT, OPTION_UNIT, OPTION_WATCH, OPTION_YES, OPTION_AUTO_RESTART, OPTION_SSLCERT,
+	OPTION_SSLKEY, OPTION_SSLMODE, OPTION_SSLROOTCERT, OPTION_VERBOSE, OPTION_WALDIR,
+	OPTION_PENDING
+};
+
+typedef struct CtlOption
+{
+	const char *name;
+	int			code;
+	const char *value;			/* "", "=WHAT" or "[=WHAT]" */
+	const char *help;
+} CtlOption;
+
+/* Both end with a row that has no name. */
+extern const CtlCommand ctl_syntax_commands[];
+extern const CtlOption ctl_syntax_options[];
+
+/* These return NULL if there is none. */
+extern const CtlCommand *ctl_syntax_find_command(const char *name);
+extern const CtlOption *ctl_syntax_find_option(int code);
+
+extern bool ctl_syntax_takes(const CtlCommand *command, const CtlOption *option);
+
+/* For getopt_long(). */
+extern struct option *ctl_syntax_long_options(void);
+
+#endif							/* CTL_SYNTAX_H */
