@@ -167,7 +167,7 @@ ok( $status == 2
 # A cluster
 #
 
-my $cluster = PgLeader::Cluster->new(nodes => 3);
+my $cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1, nodes => 3);
 $cluster->separate_databases;
 $cluster->start_all;
 
@@ -759,7 +759,7 @@ is($status, 0, 'wait: until it knows one, by the word of others too');
 
 # Another cluster
 {
-	my $other = PgLeader::Cluster->new(
+	my $other = PgLeader::Cluster->new(failover => 0, fixed_list => 1, 
 		nodes    => 1,
 		settings => { cluster_name => 'another_one' });
 	$other->start_all;
@@ -788,7 +788,7 @@ is($status, 0, 'wait: until it knows one, by the word of others too');
 
 # Two servers of one database: copies of one data directory.
 {
-	my $pair = PgLeader::Cluster->new(nodes => 2, streaming => 1);
+	my $pair = PgLeader::Cluster->new(failover => 0, fixed_list => 1, nodes => 2, streaming => 1);
 	my $both =
 		'dbname=postgres host='
 	  . join(',', map { $pair->node($_)->host } $pair->ids)
