@@ -32,3 +32,12 @@ LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pg_leader_get_layout() IS
 'the configuration files of this server and their modes, for a joining node';
 REVOKE ALL ON FUNCTION pg_leader_get_layout() FROM PUBLIC;
+
+---
+--- Shared configuration
+---
+
+-- The options of its user mapping hold the configuration; src/sql/sql_config.c says why.
+CREATE FOREIGN DATA WRAPPER pg_leader;
+CREATE SERVER pg_leader FOREIGN DATA WRAPPER pg_leader;
+COMMENT ON SERVER pg_leader IS 'holds what all nodes of the cluster share';

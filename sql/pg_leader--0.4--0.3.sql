@@ -7,3 +7,5 @@
 DROP VIEW pg_leader_findings;
 DROP FUNCTION pg_leader_get_findings();
 DROP FUNCTION pg_leader_get_layout();
+DROP SERVER pg_leader;
+DROP FOREIGN DATA WRAPPER pg_leader;
