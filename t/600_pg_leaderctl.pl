@@ -59,7 +59,7 @@ foreach my $wrong (
 	[ qr/too many command-line arguments \(first is "b"\)/, 'status', 'b' ],
 	[ qr/first is "$nowhere"/, 'status', '-d', $nowhere, $nowhere ],
 	[ qr/command "transfer" needs a node ID/,     'transfer' ],
-	[ qr/invalid node ID "two"/,                  'transfer', 'two' ],
+	[ qr/invalid node ID "t,o"/,                  'transfer', 't,o' ],
 	[ qr/invalid node ID "99999999999"/,          'transfer', '99999999999' ],
 	[ qr/command "status" has no option -q/,      'status',   '--quiet' ],
 	[ qr/command "leader" has no option --watch/, 'leader',   '--watch' ],
@@ -67,7 +67,7 @@ foreach my $wrong (
 	[ qr/command "peers" has no option --timeout/, 'peers',  '--timeout=1' ],
 	[ qr/command "step-down" has no option --yes/, 'step-down', '--yes' ],
 	[ qr/invalid value "0" for option --limit/,    'history',   '--limit=0' ],
-	[ qr/invalid node ID "x"/,                     'history',   '--node=x' ],
+	[ qr/invalid node ID "-x"/,                    'history',   '--node=-x' ],
 	[ qr/command "status" has no option --node/,   'status',    '--node=1' ],
 	[ qr/command "history" has no option --watch/, 'history',   '--watch' ],
 	[ qr/invalid value "king" for option --for/,   'wait', '--for', 'king' ],
@@ -167,7 +167,8 @@ ok( $status == 2
 # A cluster
 #
 
-my $cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1, nodes => 3);
+my $cluster =
+  PgLeader::Cluster->new(failover => 0, fixed_list => 1, nodes => 3);
 $cluster->separate_databases;
 $cluster->start_all;
 
@@ -409,7 +410,7 @@ is( $out,
 	'leader: at the address that a follower tells');
 like(
 	$err,
-	qr/warning: node $leader leads in term $term, as other nodes report; it did not respond itself/,
+	qr/warning: node $leader leads in term $term, as other nodes report; it was not asked itself/,
 	'leader: with a warning');
 
 # An address in the environment is for the servers named, if for any, and none
@@ -759,9 +760,11 @@ is($status, 0, 'wait: until it knows one, by the word of others too');
 
 # Another cluster
 {
-	my $other = PgLeader::Cluster->new(failover => 0, fixed_list => 1, 
-		nodes    => 1,
-		settings => { cluster_name => 'another_one' });
+	my $other = PgLeader::Cluster->new(
+		failover   => 0,
+		fixed_list => 1,
+		nodes      => 1,
+		settings   => { cluster_name => 'another_one' });
 	$other->start_all;
 	$other->wait_for_leader;
 
@@ -788,7 +791,11 @@ is($status, 0, 'wait: until it knows one, by the word of others too');
 
 # Two servers of one database: copies of one data directory.
 {
-	my $pair = PgLeader::Cluster->new(failover => 0, fixed_list => 1, nodes => 2, streaming => 1);
+	my $pair = PgLeader::Cluster->new(
+		failover   => 0,
+		fixed_list => 1,
+		nodes      => 2,
+		streaming  => 1);
 	my $both =
 		'dbname=postgres host='
 	  . join(',', map { $pair->node($_)->host } $pair->ids)

@@ -29,7 +29,7 @@ typedef enum CtlGoal
 	CTL_GOAL_NODE				/* node_id leads */
 } CtlGoal;
 
-/* The options of init, join, reinit and leave; add and alter have --role and --address too. */
+/* The options of init, join, reinit and leave; other commands share a few. */
 typedef struct CtlLocalOptions
 {
 	/* Which server; NULL: not given */
@@ -43,6 +43,7 @@ typedef struct CtlLocalOptions
 	const char *ports;
 
 	/* Of init and join; NULL or 0: not given */
+	const char *name;
 	const char *address;
 	int			pg_port;
 	int			udp_port;
@@ -61,19 +62,33 @@ typedef struct CtlLocalOptions
 	const char *join_file;
 	const char *role;
 	int			replaced_id;	/* -1: not given */
+	const char *replaced_name;	/* given in its place; or NULL */
 	bool		replace_data;
 	const char *wal_directory;
 	SimpleStringList tablespace_mappings;
 } CtlLocalOptions;
 
+/* A node of the membership. */
+typedef struct CtlMember
+{
+	int			node_id;
+	char	   *name;
+	char	   *host;
+	int			port;			/* PostgreSQL's; 0: not known */
+} CtlMember;
+
 /* What the command line says, and which servers to ask. */
 typedef struct Ctl
 {
-	const CtlServers *servers;	/* NULL for a command of node/ */
+	CtlServers *servers;		/* NULL for a command of node/ */
 	CtlNode    *nodes;			/* one for each server */
 	int			count;
 	CtlNode    *local_node;		/* the one of this host, if the program has
 								 * found it by itself; or NULL */
+	const char *node_login;		/* with it: how the nodes log in at each other */
+	uid_t		node_user;		/* and CtlServer.user for that */
+	CtlMember  *members;		/* in the order of IDs; see cluster/members.h */
+	int			member_count;
 	int64		limit_us;		/* for each node */
 	int64		timeout_us;		/* of waiting and acting; -1: not given */
 	int64		watch_us;		/* between two looks; 0: look once */
@@ -83,6 +98,7 @@ typedef struct Ctl
 	CtlGoal		goal;
 	int			node_id;		/* argument of a command, or of the goal; -1:
 								 * none */
+	const char *node_name;		/* given in its place; or NULL */
 	const char *address;		/* argument of "add" */
 	int			min_copies;		/* argument of "min-copies" */
 	char	  **words;			/* arguments of "config" and "secret" */

@@ -25,7 +25,10 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "bin/cluster/commands.h"
+#include "bin/cluster/members.h"
+#include "bin/cluster/print.h"
+#include "bin/node/address.h"
+#include "bin/node/login.h"
 #include "bin/node/steps.h"
 #include "bin/usage/arguments.h"
 #include "common/logging.h"
@@ -38,6 +41,56 @@ end_output(CtlExit status)
 		return status;
 	pg_log_error("could not write to standard output: %m");
 	return CTL_CANNOT_TELL;
+}
+
+/* "others" are asked if the server of this host cannot tell. */
+static void
+find_members(Ctl *ctl, const SimpleStringList *others)
+{
+	if (ctl_members_find(ctl) || !others->head || ctl->nodes->state == CTL_ANSWERED)
+		return;
+	for (const SimpleStringListCell *cell = others->head; cell; cell = cell->next)
+	{
+		int			port;
+		const char *host = ctl_address_split(cell->val, &port);
+
+		(void) ctl_members_add_server(ctl, host, port);
+	}
+	(void) ctl_members_find(ctl);
+}
+
+static CtlExit
+resolve_name(Ctl *ctl)
+{
+	if ((ctl->node_id = ctl_members_lookup(ctl, ctl->node_name)) >= 0)
+		return CTL_YES;
+	if (ctl->member_count > 0)
+	{
+		pg_log_error("the cluster has no node \"%s\"", ctl->node_name);
+		pg_log_error_hint("\"pg_leaderctl list\" shows the names.");
+		return CTL_USAGE;
+	}
+	for (int i = 0; i < ctl->count; i++)
+		ctl_print_failure(&ctl->nodes[i]);
+	pg_log_error("could not find out which node is \"%s\"", ctl->node_name);
+	pg_log_error_hint("That takes a server that answers, and a member of pg_monitor.");
+	return CTL_CANNOT_TELL;
+}
+
+/* Completes the servers, and finds the node that is named. */
+static CtlExit
+prepare(Ctl *ctl, CtlScope scope)
+{
+	SimpleStringList others = ctl_login_find(ctl);
+	CtlExit		status = CTL_YES;
+
+	if (scope == CTL_SCOPE_CLUSTER || ctl->node_name)
+		find_members(ctl, &others);
+	if (ctl->node_name)
+		status = resolve_name(ctl);
+	while (scope == CTL_SCOPE_SERVERS && ctl->count > ctl->servers->count)
+		ctl_query_end(&ctl->nodes[--ctl->count], 1);
+	return status;
 }
 
 static CtlExit
@@ -70,7 +123,9 @@ run_with_servers(const CtlArguments *arguments)
 	if (ctl.limit_us == 0)
 		ctl.limit_us = INT64CONST(1000000) * (servers->connect_timeout_s > 0 ? Min(servers->connect_timeout_s, SECONDS_MAX) : NODE_LIMIT_DEFAULT_S);
 
-	status = end_output(arguments->command->run(&ctl));
+	status = prepare(&ctl, arguments->command->scope);
+	if (status == CTL_YES)
+		status = end_output(arguments->command->run(&ctl));
 	ctl_query_end(ctl.nodes, ctl.count);
 	return status;
 }

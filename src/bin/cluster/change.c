@@ -11,6 +11,7 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
 #include "bin/output/json.h"
 #include "common/logging.h"
@@ -51,8 +52,12 @@ find_leader(Ctl *ctl, CtlSummary *summary, CtlExit *status)
 	if (summary->leader)
 		return summary->leader;
 
-	*status = summary->leadership == CTL_LEADERSHIP_NONE &&
-		summary->answered_count == ctl->count ? CTL_NO : CTL_CANNOT_TELL;
+	*status = summary->leadership == CTL_LEADERSHIP_NONE ? CTL_NO : CTL_CANNOT_TELL;
+	for (i = 0; i < ctl->servers->count; i++)
+	{
+		if (ctl->nodes[i].state != CTL_ANSWERED)
+			*status = CTL_CANNOT_TELL;
+	}
 	for (i = 0; i < ctl->count && !ctl->quiet; i++)
 		ctl_print_failure(&ctl->nodes[i]);
 	if (summary->answered_count > 0 && !ctl->quiet)
@@ -470,19 +475,39 @@ ctl_commands_add(Ctl *ctl)
 	return tell(ctl, NULL, &outcome);
 }
 
+/*
+ * A change of the membership cannot be rolled back, so it follows that of the name, in the same
+ * transaction.  If either is refused, nothing has changed.
+ */
 CtlExit
 ctl_commands_alter(Ctl *ctl)
 {
 	const CtlLocalOptions *options = ctl->local;
+	int			holder = options->name ? ctl_members_lookup(ctl, options->name) : -1;
+	const char *change = "";
+	const char *renaming = "";
 
-	if (!options->address && !options->role)
+	if (!options->address && !options->role && !options->name)
 	{
-		pg_log_error("command \"alter\" needs --role or --address");
+		pg_log_error("command \"alter\" needs --role or --address, or --name");
 		return CTL_USAGE;
 	}
-	return make_change(ctl,
-					   psprintf("SELECT pg_leader_alter_node(%d, %s::text, %s::text)", ctl->node_id,
-								quote(options->address), quote(options->role)),
+
+	/* The server does not know the names that nodes have by default. */
+	if (holder >= 0 && holder != ctl->node_id)
+	{
+		Outcome		outcome = {CTL_NO, "node_id", psprintf("%d", ctl->node_id)};
+
+		outcome.message = psprintf("node %d is named \"%s\" already", holder, ctl_members_name(ctl, holder));
+		if (!ctl->quiet)
+			pg_log_error("%s", outcome.message);
+		return tell(ctl, NULL, &outcome);
+	}
+	if (options->address || options->role)
+		change = psprintf("pg_leader_alter_node(%d, %s::text, %s::text)", ctl->node_id, quote(options->address), quote(options->role));
+	if (options->name)
+		renaming = psprintf(" FROM pg_leader_rename_node(%d, %s::text)", ctl->node_id, quote(options->name));
+	return make_change(ctl, psprintf("SELECT %s%s", change, renaming),
 					   psprintf("node %d was changed%s", ctl->node_id,
 								options->role && strcmp(options->role, "replica") != 0 ?
 								"; \"nodes\" shows when it has its role" : ""));

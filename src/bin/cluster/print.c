@@ -21,8 +21,9 @@ ctl_print_leader_text(const CtlSummary *summary)
 							summary->leader_id, summary->term);
 		case CTL_LEADERSHIP_NAMED:
 			return psprintf("node %d leads in term " INT64_FORMAT
-							", as other nodes report; it did not respond itself",
-							summary->leader_id, summary->term);
+							", as other nodes report; it %s itself",
+							summary->leader_id, summary->term,
+							summary->unreachable_count + summary->refused_count > 0 ? "did not respond" : "was not asked");
 		case CTL_LEADERSHIP_WITHOUT_LEASE:
 			return psprintf("node %d is reported as leader of term " INT64_FORMAT
 							", but does not hold the lease",

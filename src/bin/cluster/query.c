@@ -24,6 +24,7 @@
 
 #include "bin/cluster/extension.h"
 #include "bin/cluster/query.h"
+#include "bin/cluster/session.h"
 #include "pqexpbuffer.h"
 
 /*
@@ -31,6 +32,7 @@
  * transaction of that, and what is set here ends with it, however it ends: a
  * pooler such as PgBouncer gives the session to somebody else then.
  *
+ * A pooler does not pass on CTL_SESSION_OPTIONS, so some are repeated here.
  * The time limits are this program's own, as those of a role or a database may
  * be shorter than what the server is to wait for.  Not each version has the
  * second.  The last statement gives the first result with rows.
@@ -43,7 +45,7 @@ static const char *const preamble =
 "SET LOCAL IntervalStyle = postgres;"
 "SET LOCAL DateStyle = ISO;"
 "SET LOCAL TimeZone = 'UTC';"
-"SELECT CASE WHEN current_setting('transaction_timeout', true) IS NOT NULL"
+"SELECT CASE WHEN current_setting('transaction_timeout', true) <> '0'"
 " THEN set_config('transaction_timeout', '0', true) END;";
 
 /*
@@ -52,6 +54,10 @@ static const char *const preamble =
  */
 #define EXTENSION_RESULT	2
 #define QUESTION_RESULT		3
+
+/* A further column of that assertion, and its error. */
+#define IDENTITY_ASSERTION	", (CASE WHEN %s THEN 't' ELSE 'another node' END)::boolean"
+#define WRONG_IDENTITY		"22P02"
 
 /*
  * At the start of a session, the name would stay in it: PgBouncer does not
@@ -137,7 +143,8 @@ forget_answer(CtlNode *node)
 	pg_free(node->detail);
 	pg_free(node->hint);
 	pg_free(node->warning);
-	node->message = node->detail = node->hint = node->warning = NULL;
+	pg_free(node->reason);
+	node->message = node->detail = node->hint = node->warning = node->reason = NULL;
 	node->sqlstate[0] = '\0';
 	node->state = CTL_IDLE;
 }
@@ -159,14 +166,44 @@ give_up(CtlNode *node, const char *message)
 	disconnect(node);
 }
 
+static void take_route(const CtlServers *servers, CtlNode *node, const CtlServer *route);
+
+/* libpq gives no code for a login that fails, only a text. */
+static void
+handle_failed_login(const CtlServers *servers, CtlNode *node)
+{
+	const char *message = PQerrorMessage(node->connection);
+
+	if (!node->is_pooler && (strstr(message, "startup parameter") || strstr(message, "options")))
+	{
+		node->is_pooler = true;
+		take_route(servers, node, node->route);
+	}
+	else if (!node->limits_transactions && strstr(message, "transaction timeout"))
+	{
+		node->limits_transactions = true;
+		take_route(servers, node, node->route);
+	}
+	else
+	{
+		if (!node->first_failure)
+			node->first_failure = pg_strdup(message);
+		if (node->route->route)
+			take_route(servers, node, node->route->route);
+		else
+			give_up(node, node->first_failure);
+	}
+}
+
 static void
 connect_to(const CtlServers *servers, CtlNode *node, const char *hostaddr)
 {
-	node->connection = ctl_servers_connect(servers, node->server, hostaddr);
+	node->connection = ctl_servers_connect(servers, node->route, hostaddr, node->is_pooler ? NULL :
+										   node->limits_transactions ? CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT : CTL_SESSION_OPTIONS);
 	if (!node->connection)
 		give_up(node, "out of memory");
 	else if (PQstatus(node->connection) == CONNECTION_BAD)
-		give_up(node, PQerrorMessage(node->connection));
+		handle_failed_login(servers, node);
 	else
 	{
 		/* As if PQconnectPoll() had just asked for that. */
@@ -176,16 +213,31 @@ connect_to(const CtlServers *servers, CtlNode *node, const char *hostaddr)
 }
 
 static void
-find_and_connect(const CtlServers *servers, CtlNode *node)
+take_route(const CtlServers *servers, CtlNode *node, const CtlServer *route)
 {
-	const CtlServer *server = node->server;
-
-	if (server->hostaddr || !ctl_resolver_is_host_name(server->host))
+	disconnect(node);
+	node->route = route;
+	if (route->hostaddr || !ctl_resolver_is_host_name(route->host))
 		connect_to(servers, node, NULL);
-	else if (ctl_resolver_start(&node->resolver, server->host))
+	else if (ctl_resolver_start(&node->resolver, route->host))
 		node->state = CTL_RESOLVING;
 	else
 		give_up(node, "could not start a process to look up the host's address");
+}
+
+static void
+find_and_connect(const CtlServers *servers, CtlNode *node)
+{
+	pg_free(node->first_failure);
+	node->first_failure = NULL;
+	take_route(servers, node, node->server->route ? node->server->route : node->server);
+}
+
+/* Could transaction_timeout end this new session before the preamble has turned it off? */
+static bool
+may_time_out(const CtlNode *node)
+{
+	return node->looks_up && !node->limits_transactions && !node->is_pooler && node->version >= CTL_TRANSACTION_TIMEOUT_VERSION;
 }
 
 /* The server may have been restarted since the last time: then once more. */
@@ -194,10 +246,10 @@ handle_disconnect(const CtlServers *servers, CtlNode *node, const char *message)
 {
 	PQclear(node->result);
 	node->result = NULL;
-	if (node->reused)
+	if (node->reused || may_time_out(node))
 	{
+		node->limits_transactions |= may_time_out(node);
 		forget_answer(node);
-		disconnect(node);
 		find_and_connect(servers, node);
 	}
 	else
@@ -228,7 +280,15 @@ send_query(const CtlServers *servers, CtlNode *node)
 		char	   *assertion = ctl_extension_assertion(node->connection, node->extension);
 		char	   *question = ctl_extension_qualify(node->connection, node->extension, node->query);
 
-		appendPQExpBuffer(text, "%s;%s", assertion, question);
+		appendPQExpBufferStr(text, assertion);
+		if (node->server->identity)
+		{
+			char	   *identity = ctl_extension_qualify(node->connection, node->extension, node->server->identity);
+
+			appendPQExpBuffer(text, IDENTITY_ASSERTION, identity);
+			pg_free(identity);
+		}
+		appendPQExpBuffer(text, ";%s", question);
 		pg_free(assertion);
 		pg_free(question);
 	}
@@ -247,14 +307,18 @@ error_field(const PGresult *result, int field)
 	return text ? pnstrdup(text, strcspn(text, "\n")) : NULL;
 }
 
-/* The last warning is kept; whatever else a server remarks is dropped. */
+/*
+ * The last warning is kept; whatever else a server remarks is dropped.  So is the farewell
+ * of a primary that restarts after it has handed over.
+ */
 static void
 receive_notice(void *arg, const PGresult *notice)
 {
 	CtlNode    *node = arg;
 	const char *severity = PQresultErrorField(notice, PG_DIAG_SEVERITY_NONLOCALIZED);
+	const char *sqlstate = PQresultErrorField(notice, PG_DIAG_SQLSTATE);
 
-	if (severity && strcmp(severity, "WARNING") == 0)
+	if (severity && strcmp(severity, "WARNING") == 0 && !(sqlstate && strncmp(sqlstate, "57P", strlen("57P")) == 0))
 	{
 		pg_free(node->warning);
 		node->warning = error_field(notice, PG_DIAG_MESSAGE_PRIMARY);
@@ -264,7 +328,7 @@ receive_notice(void *arg, const PGresult *notice)
 static void
 continue_to_connect(const CtlServers *servers, CtlNode *node)
 {
-	switch (PQconnectPoll(node->connection))
+	switch (ctl_servers_poll(node->route, node->connection))
 	{
 		case PGRES_POLLING_READING:
 			node->awaited = POLLIN;
@@ -273,13 +337,14 @@ continue_to_connect(const CtlServers *servers, CtlNode *node)
 			node->awaited = POLLOUT;
 			break;
 		case PGRES_POLLING_OK:
+			node->version = PQserverVersion(node->connection);
 			if (PQsetnonblocking(node->connection, 1) != 0)
 				give_up(node, PQerrorMessage(node->connection));
 			else
 				send_query(servers, node);
 			break;
 		default:
-			give_up(node, PQerrorMessage(node->connection));
+			handle_failed_login(servers, node);
 	}
 }
 
@@ -294,6 +359,7 @@ take_error(CtlNode *node, const PGresult *result)
 	node->message = error_field(result, PG_DIAG_MESSAGE_PRIMARY);
 	node->detail = error_field(result, PG_DIAG_MESSAGE_DETAIL);
 	node->hint = error_field(result, PG_DIAG_MESSAGE_HINT);
+	node->reason = error_field(result, PG_DIAG_CONSTRAINT_NAME);
 	if (!node->message)
 		node->message = pg_strdup("the server answered in an unexpected way");
 }
@@ -306,6 +372,10 @@ take_result(CtlNode *node, PGresult *result)
 	const char *sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
 
 	node->results += rows;
+
+	/* The preamble has met a transaction_timeout, and was only just in time. */
+	if (rows && node->results == 1 && may_time_out(node) && !PQgetisnull(result, 0, 0))
+		node->lost = true;
 	if (!node->message && rows && node->looks_up && node->results == EXTENSION_RESULT)
 		node->extension = result;
 	else if (!node->message && rows && node->results == QUESTION_RESULT)
@@ -368,6 +438,12 @@ conclude(const CtlServers *servers, CtlNode *node)
 		send_query(servers, node);
 	else if (!node->message)
 		node->state = CTL_ANSWERED;
+	else if (node->results < EXTENSION_RESULT && strcmp(node->sqlstate, WRONG_IDENTITY) == 0)
+	{
+		forget_answer(node);
+		node->sent = false;
+		give_up(node, "the server at this address is not the expected node of this cluster");
+	}
 	else
 	{
 		explain_error(node);
@@ -406,16 +482,17 @@ start(const CtlServers *servers, CtlNode *node, const char *query,
 	forget_answer(node);
 	node->query = query;
 	node->sent = false;
-	if (node->connection && PQstatus(node->connection) == CONNECTION_OK)
+	if (node->known_failure)
+		give_up(node, node->known_failure);
+	else if (node->connection && PQstatus(node->connection) == CONNECTION_OK)
 	{
+		/* The node may have been moved in its array. */
+		(void) PQsetNoticeReceiver(node->connection, receive_notice, node);
 		node->reused = is_repeatable;
 		send_query(servers, node);
 	}
 	else
-	{
-		disconnect(node);
 		find_and_connect(servers, node);
-	}
 }
 
 static struct pollfd
@@ -622,11 +699,12 @@ take_answer(CtlNode *known, CtlNode *asked)
 	known->detail = asked->detail;
 	known->hint = asked->hint;
 	known->warning = asked->warning;
+	known->reason = asked->reason;
 	known->sent = asked->sent;
 	strlcpy(known->sqlstate, asked->sqlstate, sizeof(known->sqlstate));
 
 	asked->result = NULL;
-	asked->message = asked->detail = asked->hint = asked->warning = NULL;
+	asked->message = asked->detail = asked->hint = asked->warning = asked->reason = NULL;
 	asked->state = CTL_IDLE;
 	return true;
 }
@@ -739,5 +817,7 @@ ctl_query_end(CtlNode *nodes, int count)
 	{
 		disconnect(&nodes[i]);
 		forget_answer(&nodes[i]);
+		pg_free(nodes[i].first_failure);
+		nodes[i].first_failure = NULL;
 	}
 }

@@ -35,8 +35,15 @@ typedef struct CtlNode
 	char	   *warning;		/* what the server said besides, or NULL */
 	bool		sent;			/* the server may have been told the question */
 	PGresult   *plain;			/* if CTL_REFUSED: see ctl_view_ask_status() */
+	char	   *reason;			/* of the error (common/refusal.h), or NULL */
+	const char *known_failure;	/* if set, it is unreachable without a try */
 
 	/* For cluster/query.c alone. */
+	const CtlServer *route;		/* by which it is connected */
+	char	   *first_failure;	/* of an earlier route */
+	int			version;		/* of PostgreSQL */
+	bool		is_pooler;		/* it takes no settings with the login */
+	bool		limits_transactions;	/* it has a transaction_timeout */
 	const char *query;			/* the question */
 	PGconn	   *connection;		/* kept from question to question */
 	CtlResolver resolver;

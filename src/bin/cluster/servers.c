@@ -11,8 +11,13 @@
  */
 #include "postgres_fe.h"
 
+#include <grp.h>
+#include <pwd.h>
+#include <unistd.h>
+
 #include "bin/cluster/config.h"
 #include "bin/cluster/servers.h"
+#include "common/logging.h"
 #include "pqexpbuffer.h"
 
 /* Options that are another matter for one server than for a list of them. */
@@ -137,6 +142,7 @@ fill(CtlServer *server, const char *host, const char *hostaddr, const char *port
 	server->port = pg_strdup(port);
 	if (host)
 		shown = host;
+	server->node_id = -1;
 	server->name = make_name(shown, port);
 }
 
@@ -158,6 +164,7 @@ ctl_servers_free(CtlServer *server)
 	pg_free(server->hostaddr);
 	pg_free(server->port);
 	pg_free(server->name);
+	pg_free(server->identity);
 	pg_free(server);
 }
 
@@ -251,7 +258,9 @@ read_explicit(const CtlConnectionArguments *arguments, char **error)
 	set_unless_given(options, "host", arguments->host);
 	set_unless_given(options, "port", arguments->port);
 	set_unless_given(options, "user", arguments->user);
-	if (arguments->config && !add_config(options, arguments->config, error))
+	if (arguments->is_local && (arguments->config || value_of(options, "host") || value_of(options, "hostaddr") || value_of(options, "port")))
+		*error = pg_strdup("options -D and --cluster name the server, so hosts and ports cannot be given");
+	if (*error || (arguments->config && !add_config(options, arguments->config, error)))
 	{
 		PQconninfoFree(options);
 		return NULL;
@@ -317,6 +326,11 @@ ctl_servers_read(const CtlConnectionArguments *arguments, char **error)
 		servers->connect_timeout_s = timeout ? Max(0, strtol(timeout, NULL, 10)) : 0;
 		servers->hostaddr_elsewhere = value_of(defaults, "hostaddr") != NULL;
 		servers->has_application_name = VALUE("application_name") != NULL;
+		servers->session_options = pg_strdup(VALUE("options") ? VALUE("options") : "");
+		servers->has_host = VALUE("host") != NULL;
+		servers->has_port = value_of(options, "port") || getenv("PGPORT") || getenv("PGSERVICE");
+		servers->has_user = value_of(options, "user") || getenv("PGUSER") || getenv("PGSERVICE");
+		servers->has_database = VALUE("dbname") != NULL;
 		(void) make_list(servers, VALUE("host"), VALUE("hostaddr"),
 						 VALUE("port"), error);
 #undef VALUE
@@ -333,10 +347,61 @@ ctl_servers_read(const CtlConnectionArguments *arguments, char **error)
 	return NULL;
 }
 
+/*
+ * Root is a server's owner only while libpq connects, for peer authentication and the
+ * owner's files.  The files and commands of the command line stay root's.
+ */
+#define ROOT_GROUPS_MAX		1024
+
+static struct
+{
+	char	   *home;
+	gid_t		groups[ROOT_GROUPS_MAX];
+	int			group_count;
+}			of_root;
+
+static void
+begin_as_user(const CtlServer *server)
+{
+	const struct passwd *entry;
+
+	if (server->user == 0)
+		return;
+	of_root.home = pg_strdup(getenv("HOME") ? getenv("HOME") : "");
+	of_root.group_count = getgroups(ROOT_GROUPS_MAX, of_root.groups);
+	if (!(entry = getpwuid(server->user)) || setenv("HOME", entry->pw_dir, 1) != 0 || setegid(entry->pw_gid) != 0 ||
+		initgroups(entry->pw_name, entry->pw_gid) != 0 || seteuid(server->user) != 0)
+		pg_fatal("could not become the user with ID %ld: %m", (long) server->user);
+}
+
+static void
+end_as_user(const CtlServer *server)
+{
+	if (server->user == 0)
+		return;
+	if (seteuid(0) != 0 || setegid(getgid()) != 0 || setgroups(Max(of_root.group_count, 0), of_root.groups) != 0 ||
+		(of_root.home[0] != '\0' ? setenv("HOME", of_root.home, 1) : unsetenv("HOME")) != 0)
+		pg_fatal("could not become root again: %m");
+	pg_free(of_root.home);
+}
+
+PostgresPollingStatusType
+ctl_servers_poll(const CtlServer *server, PGconn *connection)
+{
+	PostgresPollingStatusType status;
+
+	begin_as_user(server);
+	status = PQconnectPoll(connection);
+	end_as_user(server);
+	return status;
+}
+
 PGconn *
 ctl_servers_connect(const CtlServers *servers, const CtlServer *server,
-					const char *hostaddr)
+					const char *hostaddr, const char *options)
 {
+	PQconninfoOption *login = server->login ? PQconninfoParse(server->login, NULL) : NULL;
+	char	   *all_options = options ? psprintf("%s %s", options, servers->session_options) : NULL;
 	const PQconninfoOption *option;
 	const char **keywords;
 	const char **values;
@@ -348,8 +413,8 @@ ctl_servers_connect(const CtlServers *servers, const CtlServer *server,
 
 	for (option = servers->options; option->keyword; option++)
 		count++;
-	keywords = pg_malloc0((count + 8) * sizeof(char *));
-	values = pg_malloc0((count + 8) * sizeof(char *));
+	keywords = pg_malloc0((2 * count + 8) * sizeof(char *));
+	values = pg_malloc0((2 * count + 8) * sizeof(char *));
 	count = 0;
 
 #define ADD(keyword, value) \
@@ -367,6 +432,9 @@ ctl_servers_connect(const CtlServers *servers, const CtlServer *server,
 		if (option->val && !contains(per_server, option->keyword))
 			ADD(option->keyword, option->val);
 	}
+	for (option = login; option && option->keyword; option++)
+		ADD(option->keyword, option->val);
+	ADD("options", all_options);
 
 	if (hostaddr && server->host)
 	{
@@ -390,7 +458,11 @@ ctl_servers_connect(const CtlServers *servers, const CtlServer *server,
 	ADD("client_encoding", "UTF8");
 #undef ADD
 
+	begin_as_user(server);
 	connection = PQconnectStartParams(keywords, values, hostaddr_hidden);
+	end_as_user(server);
+	PQconninfoFree(login);
+	pg_free(all_options);
 	pg_free(hosts);
 	pg_free(keywords);
 	pg_free(values);

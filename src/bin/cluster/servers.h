@@ -22,6 +22,16 @@ typedef struct CtlServer
 	char	   *hostaddr;		/* NULL: not given */
 	char	   *port;			/* never NULL */
 	char	   *name;			/* "host:port", to be shown */
+	int			node_id;		/* -1: not known */
+	bool		is_found;		/* the user has not named it */
+	char	   *identity;		/* a condition in SQL that it has to meet; or
+								 * NULL */
+	const char *login;			/* a connection string that overrides the
+								 * user's; or NULL */
+	uid_t		user;			/* as whom root connects; 0: as itself */
+
+	/* Tried in its place, each of which names the next; or NULL. */
+	const struct CtlServer *route;
 } CtlServer;
 
 /* What the user has said of connections. */
@@ -33,6 +43,13 @@ typedef struct CtlServers
 	int			connect_timeout_s;	/* 0: not given */
 	bool		hostaddr_elsewhere; /* environment or service file have one */
 	bool		has_application_name;	/* the user has given one */
+	const char *session_options;	/* the user's "options" */
+
+	/* What the user has chosen, also by the environment. */
+	bool		has_host;
+	bool		has_port;
+	bool		has_user;
+	bool		has_database;
 } CtlServers;
 
 /* Options of the command line; each may be NULL. */
@@ -44,6 +61,7 @@ typedef struct CtlConnectionArguments
 	const char *user;
 	const char *config;			/* a file of the scripts that names the
 								 * servers */
+	bool		is_local;		/* -D or --cluster names the server */
 } CtlConnectionArguments;
 
 extern bool ctl_servers_is_connection_string(const char *text);
@@ -57,11 +75,15 @@ extern CtlServers *ctl_servers_read(const CtlConnectionArguments *arguments,
 
 /*
  * Begins to connect to one server.  hostaddr is what its host was resolved to,
- * perhaps a list; NULL if there was nothing to resolve.
+ * perhaps a list; NULL if there was nothing to resolve.  "options" precede the
+ * user's; they may be NULL.
  */
 extern PGconn *ctl_servers_connect(const CtlServers *servers,
 								   const CtlServer *server,
-								   const char *hostaddr);
+								   const char *hostaddr, const char *options);
+
+/* PQconnectPoll() for such a connection. */
+extern PostgresPollingStatusType ctl_servers_poll(const CtlServer *server, PGconn *connection);
 
 /*
  * A connection string of one server, with what was said explicitly, except

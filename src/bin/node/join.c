@@ -19,6 +19,7 @@
 #include "bin/node/found_data.h"
 #include "bin/node/http_address.h"
 #include "bin/node/inherit.h"
+#include "bin/node/name.h"
 #include "bin/node/new_data.h"
 #include "bin/node/patroni.h"
 #include "bin/node/plan.h"
@@ -49,6 +50,7 @@ typedef struct Join
 	CtlSetup   *setup;
 	CtlPrimary *primary;
 	const char *role;			/* the wanted one */
+	int			replaced_id;	/* -1: none */
 	FoundData	data;
 	CtlNewData	new_data;
 	const PGresult *node;		/* its row of NODES_QUERY; none if it is new */
@@ -166,7 +168,7 @@ static void
 choose_node(Join *join, const PGresult *self)
 {
 	CtlSetup   *setup = join->setup;
-	int			replaced_id = setup->options->replaced_id;
+	int			replaced_id = join->replaced_id;
 	const char *address = ctl_address_join(setup->host, setup->udp_port);
 	const PGresult *node = replaced_id >= 0 ? find_node(join, replaced_id) : self ? self :
 	ctl_sql(join->primary->connection, NODES_QUERY " WHERE lower(n.address) = lower($1)", address, NULL);
@@ -649,7 +651,7 @@ is_set_up(const Join *join, const PGresult *self)
 
 	return self && (!setup->options->replace_data || ctl_new_data_is_fresh(setup->local)) &&
 		strcmp(ctl_sql_text(self, "address"), ctl_address_join(setup->host, setup->udp_port)) == 0 &&
-		(setup->options->replaced_id < 0 || setup->options->replaced_id == ctl_sql_integer(self, "node_id")) &&
+		(join->replaced_id < 0 || join->replaced_id == ctl_sql_integer(self, "node_id")) &&
 		(!is_unfinished(setup->local) || (ctl_local_is_running(setup->local) && is_running(join, self)));
 }
 
@@ -685,7 +687,7 @@ ctl_commands_join(Ctl *ctl)
 	CtlJoinFile *file = ctl_join_file_read(ctl->local->join_file);
 	CtlSetup   *setup = ctl_setup_begin(ctl);
 	CtlLocal   *local = setup->local;
-	Join		join = {.setup = setup};
+	Join		join = {.setup = setup,.replaced_id = ctl->local->replaced_id};
 	const PGresult *self;
 	PGconn	   *connection;
 
@@ -694,6 +696,8 @@ ctl_commands_join(Ctl *ctl)
 		file->networks = setup->options->networks;
 	ctl_setup_check_cluster_name(setup, file->cluster_name);
 	find_primary(&join);
+	if (ctl->local->replaced_name && (join.replaced_id = ctl_name_lookup(join.primary->connection, ctl->local->replaced_name)) < 0)
+		pg_fatal("the cluster has no node \"%s\"", ctl->local->replaced_name);
 	self = find_self(&join);
 	ctl_setup_choose_address(setup, self ? ctl_sql_text(self, "address") : ctl_address_of_socket(PQsocket(join.primary->connection)));
 	check_local_server(&join, self != NULL);
@@ -702,6 +706,7 @@ ctl_commands_join(Ctl *ctl)
 	else
 		plan(&join, self);
 	ctl_setup_check_networks(setup, join.primary->connection);
+	ctl_name_check(setup, join.primary->connection);
 	PQfinish(join.superuser);
 	if (ctl->dry_run)
 	{
@@ -731,6 +736,7 @@ ctl_commands_join(Ctl *ctl)
 	if (!join.awaits_third)
 		ctl_setup_await_peers(connection);
 	ctl_setup_end(setup, connection);
+	ctl_name_store(setup, connection, !setup->is_update && !self && !is_entered(&join));
 	if (join.awaits_third)
 		ctl_say("node %d has joined, and becomes a %s when a third node has joined; until then there is no failover",
 				setup->node_id, join.role);

@@ -79,26 +79,37 @@ data_directory_of(const char *directory)
 	return resolve(named ? ctl_path(directory, named) : directory);
 }
 
+SimpleStringList
+ctl_local_list_debian(void)
+{
+	SimpleStringList directories = {0};
+
+	for (char **version = ctl_directory_list(debian_root()); *version; version++)
+	{
+		for (char **name = ctl_directory_list(ctl_path(debian_root(), *version)); *name; name++)
+		{
+			if (is_debian_cluster(ctl_path(*version, *name)))
+				simple_string_list_append(&directories, psprintf("%s/%s/%s", debian_root(), *version, *name));
+		}
+	}
+	return directories;
+}
+
 /* The Debian cluster with that directory, or with NULL the only one. */
 static char *
 find_debian_cluster(const char *directory)
 {
 	char	   *found = NULL;
 
-	for (char **version = ctl_directory_list(debian_root()); *version; version++)
+	for (SimpleStringListCell *cell = ctl_local_list_debian().head; cell; cell = cell->next)
 	{
-		for (char **name = ctl_directory_list(ctl_path(debian_root(), *version)); *name; name++)
-		{
-			char	   *cluster = ctl_path(*version, *name);
-			char	   *config = resolve(ctl_path(debian_root(), cluster));
+		char	   *config = resolve(cell->val);
 
-			if (!is_debian_cluster(cluster) ||
-				(directory && strcmp(directory, config) != 0 && strcmp(directory, data_directory_of(config)) != 0))
-				continue;
-			if (found)
-				return NULL;
-			found = cluster;
-		}
+		if (directory && strcmp(directory, config) != 0 && strcmp(directory, data_directory_of(config)) != 0)
+			continue;
+		if (found)
+			return NULL;
+		found = cell->val + strlen(debian_root()) + strlen("/");
 	}
 	return found;
 }
@@ -252,6 +263,17 @@ ctl_local_find(const CtlLocalOptions *options)
 		pg_fatal("could not change directory to \"/\": %m");
 	umask(PG_MODE_MASK_GROUP);
 	local->superuser = options->superuser;
+	ctl_local_examine(local, options);
+	return local;
+}
+
+CtlLocal *
+ctl_local_find_to_read(const CtlLocalOptions *options)
+{
+	CtlLocal   *local = pg_malloc0(sizeof(CtlLocal));
+
+	find_directories(local, options);
+	become_owner(local);
 	ctl_local_examine(local, options);
 	return local;
 }
@@ -748,8 +770,8 @@ ctl_local_restore_on_failure(CtlLocal *local)
 	ctl_steps_on_failure(ctl_local_is_running(local) ? run_as_before : stop_again, local);
 }
 
-static const char *
-find_host(const CtlLocal *local)
+const char *
+ctl_local_host(const CtlLocal *local)
 {
 	const char *directory = read_lock_line(local, LOCK_FILE_LINE_SOCKET_DIR);
 	const char *address = read_lock_line(local, LOCK_FILE_LINE_LISTEN_ADDR);
@@ -762,7 +784,7 @@ find_host(const CtlLocal *local)
 PGconn *
 ctl_local_try_connect(const CtlLocal *local, const char *database, char **error)
 {
-	return ctl_sql_connect(find_host(local), ctl_local_port(local), database, local->superuser, NULL, "", error);
+	return ctl_sql_connect(ctl_local_host(local), ctl_local_port(local), database, local->superuser, NULL, "", error);
 }
 
 PGconn *
@@ -777,7 +799,7 @@ ctl_local_connect(const CtlLocal *local)
 	while (!(connection = ctl_local_try_connect(local, "postgres", &error)))
 	{
 		const char *const values[] = {
-			find_host(local), psprintf("%d", ctl_local_port(local)), "postgres", local->superuser, "10", NULL
+			ctl_local_host(local), psprintf("%d", ctl_local_port(local)), "postgres", local->superuser, "10", NULL
 		};
 
 		/* It may have become ready just now. */

@@ -43,7 +43,13 @@ typedef struct CtlLocal
  */
 extern CtlLocal *ctl_local_find(const CtlLocalOptions *options);
 
-/* Part of that, and to be repeated if the data directory has been exchanged. */
+/* The same for a caller that neither starts nor stops the server. */
+extern CtlLocal *ctl_local_find_to_read(const CtlLocalOptions *options);
+
+/* The configuration directories of all Debian clusters. */
+extern SimpleStringList ctl_local_list_debian(void);
+
+/* Part of finding it, and to be repeated if the data directory has been exchanged. */
 extern void ctl_local_examine(CtlLocal *local, const CtlLocalOptions *options);
 
 /* Finds PostgreSQL's programs of that major version, or with 0 of any, beside pg_leader. */
@@ -92,6 +98,9 @@ extern bool ctl_local_is_starting(const CtlLocal *local);
 
 /* Its port: the one in use if it runs, else the one that a start would use. */
 extern int	ctl_local_port(const CtlLocal *local);
+
+/* Its socket directory, or else an address, if it runs. */
+extern const char *ctl_local_host(const CtlLocal *local);
 
 /* Unless it runs already.  It may not accept connections yet. */
 extern void ctl_local_start(const CtlLocal *local);

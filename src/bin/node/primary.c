@@ -18,7 +18,6 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/cluster/extension.h"
 #include "bin/node/address.h"
 #include "bin/node/files.h"
 #include "bin/node/primary.h"
@@ -31,7 +30,7 @@
 #define STANDBY_PATIENCE_US	INT64CONST(20000000)
 
 /* Unless primary_conninfo has its own. */
-#define TIME_LIMITS		"connect_timeout=5 keepalives_idle=5 keepalives_interval=2 tcp_user_timeout=20000"
+#define TIME_LIMITS		"connect_timeout=5 " CTL_SQL_KEEPALIVES
 
 #define CONFIGURATION_QUERY	"SELECT kind, name, value FROM pg_leader_get_configuration()"
 
@@ -291,9 +290,9 @@ ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *primary)
 static PGconn *
 connect_with(const CtlLocal *local, const CtlPrimary *primary, const char *parameters)
 {
-	return PQconnectdb(psprintf(TIME_LIMITS " %s application_name=pg_leaderctl %s",
-								ctl_tls_resolve(ctl_primary_conninfo(local, primary), local->data_directory, local->data_directory),
-								parameters));
+	return ctl_sql_open(psprintf(TIME_LIMITS " %s %s",
+								 ctl_tls_resolve(ctl_primary_conninfo(local, primary), local->data_directory, local->data_directory),
+								 parameters));
 }
 
 PGconn *
@@ -301,7 +300,7 @@ ctl_primary_connect(const CtlLocal *local, const CtlPrimary *primary)
 {
 	PGconn	   *connection = connect_with(local, primary, "dbname=postgres");
 
-	if (ctl_sql_try(connection, "SET search_path = " CTL_SEARCH_PATH, NULL))
+	if (PQstatus(connection) == CONNECTION_OK)
 		return connection;
 	PQfinish(connection);
 	return NULL;

@@ -638,6 +638,8 @@ ctl_setup_verify(CtlSetup *setup, const char *control)
 	if (checks_tls && ctl_tls_demands(setup->file->tls, "require") && !ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false))
 		ctl_fail(NULL, "Give this host a certificate and a key, and name them with --set=ssl=on, --set=ssl_cert_file and --set=ssl_key_file.",
 				 "the nodes demand TLS of each other, but ssl is off on this server");
+	if (setup->is_witness && ctl_tls_demands(setup->file->tls, "require") && !ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false))
+		pg_log_warning("the nodes demand TLS, so pg_leaderctl on their hosts cannot log in at this witness until it has a certificate");
 	check_given_places(setup);
 	setup->admission = ctl_access_plan(local, setup->file, setup->options);
 	plan_auto_restart(setup);

@@ -8,6 +8,7 @@
 #include "postgres_fe.h"
 
 #include "bin/cluster/extension.h"
+#include "bin/cluster/session.h"
 #include "bin/node/files.h"
 #include "bin/node/sql.h"
 #include "bin/node/steps.h"
@@ -16,11 +17,7 @@
 
 #define PARAMETERS_MAX	8
 
-/* Whatever the role or the database sets. */
-#define SESSION_OPTIONS \
-"-c search_path=" CTL_SEARCH_PATH " -c statement_timeout=2min -c idle_session_timeout=0 " \
-"-c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed " \
-"-c client_min_messages=warning"
+#define SESSION_OPTIONS CTL_SESSION_OPTIONS " -c search_path=" CTL_SEARCH_PATH " -c statement_timeout=2min"
 
 /* A server that restarts says goodbye with a warning. */
 static void
@@ -28,24 +25,57 @@ ignore_notice(void *argument, const char *message)
 {
 }
 
-/* A primary without a quorum knows this program by its application_name, and does not make it wait. */
+static bool
+limits_transactions(PGconn *connection)
+{
+	PGresult   *row;
+	bool		limits;
+
+	if (PQserverVersion(connection) < CTL_TRANSACTION_TIMEOUT_VERSION)
+		return strstr(PQerrorMessage(connection), "transaction timeout") != NULL;
+	row = PQexec(connection, "SHOW transaction_timeout");
+	limits = strcmp(ctl_sql_text(row, "transaction_timeout"), "0") != 0;
+	PQclear(row);
+	return limits;
+}
+
+/*
+ * A primary without a quorum knows this program by its application_name, and does not make it
+ * wait.  Paths and the contents of files are bytes, so nothing is converted.
+ */
+PGconn *
+ctl_sql_open(const char *conninfo)
+{
+	const char *const keywords[] = {"dbname", "options", "application_name", "client_encoding", NULL};
+	const char *values[] = {conninfo, SESSION_OPTIONS, "pg_leaderctl", "SQL_ASCII", NULL};
+	PGconn	   *connection = PQconnectdbParams(keywords, values, true);
+
+	PQsetNoticeProcessor(connection, ignore_notice, NULL);
+	if (limits_transactions(connection))
+	{
+		PQfinish(connection);
+		values[1] = SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT;
+		connection = PQconnectdbParams(keywords, values, true);
+		PQsetNoticeProcessor(connection, ignore_notice, NULL);
+	}
+	return connection;
+}
+
 PGconn *
 ctl_sql_connect(const char *host, int port, const char *database, const char *user,
 				const char *password, const char *tls, char **error)
 {
-	char		port_text[16];
-	const char *const keywords[] = {
-		"dbname", "host", "port", "dbname", "user", "password", "options", "application_name",
-		"connect_timeout", "keepalives_idle", "keepalives_interval", "tcp_user_timeout", "replication", NULL
-	};
-	const char *const values[] = {
-		tls, host, port_text, database, user, password, SESSION_OPTIONS, "pg_leaderctl",
-		getenv("PGCONNECT_TIMEOUT") ? NULL : "5", "5", "2", "20000", database ? NULL : "true", NULL
-	};
+	const char *const keywords[] = {"host", "dbname", "user", "password", "connect_timeout", "replication"};
+	const char *const values[] = {host, database, user, password, getenv("PGCONNECT_TIMEOUT") ? NULL : "5", database ? NULL : "true"};
+	const char *conninfo = psprintf("%s port=%d " CTL_SQL_KEEPALIVES, tls, port);
 	PGconn	   *connection;
 
-	snprintf(port_text, sizeof(port_text), "%d", port);
-	connection = PQconnectdbParams(keywords, values, tls[0] != '\0');
+	for (size_t i = 0; i < lengthof(keywords); i++)
+	{
+		if (values[i] && values[i][0] != '\0')
+			conninfo = ctl_conninfo_add(conninfo, keywords[i], values[i]);
+	}
+	connection = ctl_sql_open(conninfo);
 	if (PQstatus(connection) != CONNECTION_OK)
 	{
 		*error = pg_strdup(PQerrorMessage(connection));
@@ -53,7 +83,6 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 		PQfinish(connection);
 		return NULL;
 	}
-	PQsetNoticeProcessor(connection, ignore_notice, NULL);
 	return connection;
 }
 

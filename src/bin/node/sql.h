@@ -10,6 +10,11 @@
 
 #include "libpq-fe.h"
 
+#define CTL_SQL_KEEPALIVES	"keepalives_idle=5 keepalives_interval=2 tcp_user_timeout=20000"
+
+/* PQconnectdb(), for a session that no setting of a database or role disturbs. */
+extern PGconn *ctl_sql_open(const char *conninfo);
+
 /*
  * "user" and "password" may be NULL.  Without a database, it is a replication connection.
  * "tls" is a connection string with further parameters, and may be empty.

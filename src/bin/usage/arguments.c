@@ -18,6 +18,7 @@
 #include "bin/usage/arguments.h"
 #include "bin/usage/help.h"
 #include "common/logging.h"
+#include "common/node_name.h"
 #include "common/string.h"
 
 #define SETTING_CHARACTERS		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_."
@@ -88,17 +89,22 @@ read_number(const char *text, int *number)
 	return isdigit((unsigned char) text[0]) && read_in_range(text, 0, PG_INT32_MAX, number);
 }
 
-static int
-require_node(const char *text)
+/* An ID or a name. */
+static bool
+read_node(const char *text, int *node_id, const char **name)
 {
-	int			node_id;
+	*name = node_name_is_valid(text) ? text : NULL;
+	return *name || read_number(text, node_id);
+}
 
-	if (!read_number(text, &node_id))
+static void
+require_node(const char *text, Ctl *ctl)
+{
+	if (!read_node(text, &ctl->node_id, &ctl->node_name))
 	{
 		pg_log_error("invalid node ID \"%s\"", text);
 		ctl_arguments_refuse();
 	}
-	return node_id;
 }
 
 static void
@@ -111,12 +117,12 @@ read_goal(const char *text, Ctl *ctl)
 	else if (strcmp(text, "writable") == 0)
 		ctl->goal = CTL_GOAL_WRITABLE;
 	else if (strncmp(text, "node=", strlen("node=")) == 0 &&
-			 read_number(text + strlen("node="), &ctl->node_id))
+			 read_node(text + strlen("node="), &ctl->node_id, &ctl->node_name))
 		ctl->goal = CTL_GOAL_NODE;
 	else
 	{
 		pg_log_error("invalid value \"%s\" for option --for", text);
-		pg_log_error_detail("It must be leader, no-leader, writable, or node= followed by a node ID.");
+		pg_log_error_detail("It must be leader, no-leader, writable, or node= followed by a node ID or name.");
 		pg_log_error_hint("To wait for a leader, omit --for.  To wait for a server that accepts writes, use --for=writable.");
 		exit(CTL_USAGE);
 	}
@@ -211,7 +217,10 @@ take_local_option(int code, const char *value, CtlLocalOptions *local)
 			return ctl_address_is_network(value) ? NULL :
 				"an address as in pg_hba.conf, such as 10.0.0.0/24 or samenet";
 		case OPTION_REPLACE:
-			return read_in_range(value, 0, PG_INT32_MAX, &local->replaced_id) ? NULL : "a node ID";
+			return read_node(value, &local->replaced_id, &local->replaced_name) ? NULL : "a node ID or name";
+		case OPTION_NAME:
+			local->name = value;
+			return node_name_is_valid(value) ? NULL : NODE_NAME_RULE;
 		case OPTION_ROLE:
 			local->role = value;
 			return strcmp(value, "voter") == 0 || strcmp(value, "witness") == 0 || strcmp(value, "replica") == 0 ?
@@ -279,7 +288,7 @@ take_option(int code, const char *value, const char *next_word, CtlArguments *ar
 			read_goal(value, ctl);
 			break;
 		case OPTION_NODE:
-			ctl->node_id = require_node(value);
+			require_node(value, ctl);
 			break;
 		case OPTION_LIMIT:
 			return read_number(value, &ctl->row_limit) && ctl->row_limit > 0 ? NULL : "a number of rows";
@@ -418,8 +427,8 @@ take_operand(char ***words, CtlArguments *arguments)
 		case CTL_OPERAND_NODE:
 		case CTL_OPERAND_OPTIONAL_NODE:
 			if (!word || ctl_servers_is_connection_string(word))
-				return arguments->command->operand == CTL_OPERAND_NODE ? "a node ID" : NULL;
-			ctl->node_id = require_node(word);
+				return arguments->command->operand == CTL_OPERAND_NODE ? "a node ID or name" : NULL;
+			require_node(word, ctl);
 			break;
 		case CTL_OPERAND_ADDRESS:
 			if (!word || ctl_servers_is_connection_string(word))
@@ -488,6 +497,7 @@ ctl_arguments_read(int argc, char **argv)
 	/* Scripts may rely on it that "secret" ignores all options. */
 	if (parsed.command->scope != CTL_SCOPE_FILE)
 		check_options(&parsed, &given);
+	parsed.connection.is_local = parsed.local.directory || parsed.local.cluster;
 	check_poolers(&parsed.ctl);
 	if (parsed.ctl.pause_timeout_us == 0)
 		parsed.ctl.pause_timeout_us = to_us(PAUSE_DEFAULT_S);

@@ -60,6 +60,8 @@ describe_command(const CtlCommand *command)
 	while (forms)
 		printf("  pg_leaderctl %s [OPTION]...%s%s%s\n", command->name, command->forms[0] != '\0' ? " " : "", strsep(&forms, "\n"),
 			   asks_servers(command) && command->operand != CTL_OPERAND_WORDS ? " [CONNECTION-STRING]" : "");
+	if (strstr(command->forms, "NODE"))
+		print_paragraph("NODE is the name or the ID of a node.");
 	if (command->details)
 		print_paragraph(command->details);
 }
@@ -81,7 +83,8 @@ ctl_help_print(const CtlCommand *command)
 						OPTION_WIDTH, option->help);
 	}
 	if (asks_servers(command))
-		print_paragraph("Other parameters come from PGHOST, PGPORT, PGSERVICE and the other environment variables of libpq.  "
+		print_paragraph("On a node's host, root and the server's owner need no connection options.  "
+						"Other parameters come from PGHOST, PGPORT, PGSERVICE and the other environment variables of libpq.  "
 						"There is no password prompt: use a password file.");
 	if (!command)
 		printf("\nExit status:\n"

@@ -11,11 +11,11 @@
 #include "bin/node/commands.h"
 #include "bin/usage/syntax.h"
 
-#define OF_CONNECTIONS	"json node-timeout config dbname host port username"
+#define OF_CONNECTIONS	"json node-timeout config dbname host port username pgdata cluster"
 #define OF_CHANGES		"quiet timeout"
 #define OF_SWITCHOVERS	OF_CHANGES " dry-run pgbouncer pgbouncer-file pgbouncer-command pause-timeout"
 #define OF_SETUP \
-"address pg-port udp-port http-address node-directory set allow sslmode sslrootcert sslcert sslkey auto-restart"
+"name address pg-port udp-port http-address node-directory set allow sslmode sslrootcert sslcert sslkey auto-restart"
 
 static const char *const of_scope[] = {
 	[CTL_SCOPE_CLUSTER] = OF_CONNECTIONS,
@@ -73,8 +73,8 @@ const CtlCommand ctl_syntax_commands[] = {
 		"add a node that is set up by hand, by its UDP address"
 	},
 	{
-		"alter", ctl_commands_alter, CTL_SCOPE_CLUSTER, CTL_OPERAND_NODE, "NODE", OF_CHANGES " role address",
-		"change the role or the address of a node",
+		"alter", ctl_commands_alter, CTL_SCOPE_CLUSTER, CTL_OPERAND_NODE, "NODE", OF_CHANGES " name role address",
+		"change the name, the role or the address of a node",
 		"A new address must include the UDP port."
 	},
 	{
@@ -156,6 +156,7 @@ const CtlOption ctl_syntax_options[] = {
 	{"pgbouncer-file", OPTION_PGBOUNCER_FILE, "=FILE", "file of database entries that it includes"},
 	{"pgbouncer-command", OPTION_PGBOUNCER_COMMAND, "=COMMAND", "shell command that rewrites such a file"},
 	{"pause-timeout", OPTION_PAUSE_TIMEOUT, "=SECS", "time limit for PAUSE (default: " CppAsString2(PAUSE_DEFAULT_S) ")"},
+	{"name", OPTION_NAME, "=NAME", "name of the node (default for a new one: that of its host)"},
 	{"role", OPTION_ROLE, "=voter|witness|replica", "role of the node (default for a new one: voter)"},
 	{"address", OPTION_ADDRESS, "=HOST[:PORT]", "where the other nodes reach the node (default for a new one: its IP address)"},
 	{"pg-port", OPTION_PG_PORT, "=PORT", "PostgreSQL's port (default: unchanged)"},

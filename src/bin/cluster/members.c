@@ -1,0 +1,389 @@
+/*-------------------------------------------------------------------------
+ *
+ * members.c
+ *		Finds the members of a cluster, and their names.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/cluster/extension.h"
+#include "bin/cluster/members.h"
+#include "bin/cluster/view.h"
+#include "common/node_name.h"
+
+/* As in view.c, a function that may be missing or forbidden is called in a text. */
+#define MAY_CALL(function)	"has_function_privilege(to_regprocedure(" CTL_NAMES(function) "), 'EXECUTE')"
+#define AS_XML(query)		"query_to_xml(" CTL_NAMES(query) ", false, true, '')::text"
+
+#define SERVERS \
+"SELECT concat_ws($$ $$, node_id, host, udp_port, coalesce(port, 0), cluster_id, name) AS member FROM pg_leader_get_servers()"
+
+/* Before version 0.4, only the leader's port is told. */
+#define PEERS \
+"SELECT concat_ws($$ $$, p.node_id, host, port, CASE WHEN is_self THEN current_setting($$port$$)::integer" \
+" WHEN p.node_id = leader_id THEN leader_port END) AS member FROM pg_leader_get_peers() AS p, pg_leader_get_status()"
+
+#define CLUSTER_NAME	"current_setting('pg_leader.cluster_name', true)"
+
+#define HAS_NODE_ID		"current_setting('pg_leader.node_id', true) = '%d' AND " CLUSTER_NAME " = '%s'"
+#define HAS_CLUSTER_ID \
+" AND CASE WHEN " MAY_CALL("pg_leader_get_servers()") " THEN " \
+AS_XML("SELECT cluster_id FROM pg_leader_get_servers() LIMIT 1") " ~ '^$|>%llu<' ELSE true END"
+
+/* Has a row for each member, and at least one. */
+const char *const ctl_members_query =
+"SELECT pg_leader_node_id(), pg_leader_leader_id(), current_setting('pg_leader.witness', true), " CLUSTER_NAME ","
+" field[1], field[2], field[3], field[4], field[5], field[6] FROM (SELECT) AS one LEFT JOIN regexp_matches("
+"CASE WHEN " MAY_CALL("pg_leader_get_servers()") " THEN " AS_XML(SERVERS)
+" WHEN " MAY_CALL("pg_leader_get_peers()") " AND " MAY_CALL("pg_leader_get_status()") " THEN " AS_XML(PEERS) " END,"
+" '<member>([^<]*)<', 'g') AS line ON true, string_to_array(line[1], ' ') AS field ORDER BY field[1]::integer";
+
+enum
+{
+	TELLER_ID, TELLER_LEADER_ID, TELLER_IS_WITNESS, TELLER_CLUSTER_NAME,
+	MEMBER_ID, MEMBER_HOST, MEMBER_UDP_PORT, MEMBER_PORT, MEMBER_CLUSTER_ID, MEMBER_NAME
+};
+
+/* What an answer is worth. */
+enum
+{
+	OF_NOBODY, OF_WITNESS, OF_LOST_NODE, OF_FOLLOWER, OF_LEADER
+};
+
+/* ----------
+ * Names
+ * ----------
+ */
+
+static const CtlMember *
+find_member(const Ctl *ctl, int node_id)
+{
+	for (int i = 0; i < ctl->member_count; i++)
+	{
+		if (ctl->members[i].node_id == node_id)
+			return &ctl->members[i];
+	}
+	return NULL;
+}
+
+const char *
+ctl_members_name(const Ctl *ctl, int node_id)
+{
+	const CtlMember *member = find_member(ctl, node_id);
+
+	return member ? member->name : psprintf("node%d", node_id);
+}
+
+int
+ctl_members_lookup(const Ctl *ctl, const char *name)
+{
+	for (int i = 0; i < ctl->member_count; i++)
+	{
+		if (ctl->members[i].name && pg_strcasecmp(ctl->members[i].name, name) == 0)
+			return ctl->members[i].node_id;
+	}
+	return -1;
+}
+
+char *
+ctl_members_name_of_host(const char *host)
+{
+	char	   *name = pnstrdup(host, strcspn(host, "."));
+
+	if (node_name_is_valid(name) && strcmp(name, "localhost") != 0)
+		return name;
+	pg_free(name);
+	return NULL;
+}
+
+char *
+ctl_members_free_name(const Ctl *ctl, const char *name, int node_id)
+{
+	char	   *candidate = pg_strdup(name);
+	int			holder;
+
+	for (int number = node_id; (holder = ctl_members_lookup(ctl, candidate)) >= 0 && holder != node_id; number++)
+	{
+		pg_free(candidate);
+		candidate = psprintf("%.*s-%d", CLUSTER_NAME_MAX - (int) strlen("-999"), name, number);
+	}
+	return candidate;
+}
+
+/* ----------
+ * The answer
+ * ----------
+ */
+
+static int
+number_in(const PGresult *rows, int row, int column)
+{
+	return (int) strtol(PQgetvalue(rows, row, column), NULL, 10);
+}
+
+/* Either all hosts are alike, or the nodes have the default of "init". */
+int
+ctl_members_infer_port(int udp_port, int other_udp_port, int other_port)
+{
+	return udp_port == other_udp_port ? other_port : other_udp_port == other_port + 1 ? udp_port - 1 : 0;
+}
+
+static int
+port_in(const PGresult *rows, int row)
+{
+	int			port = number_in(rows, row, MEMBER_PORT);
+
+	for (int other = 0; port == 0 && other < PQntuples(rows); other++)
+		port = ctl_members_infer_port(number_in(rows, row, MEMBER_UDP_PORT), number_in(rows, other, MEMBER_UDP_PORT),
+									  number_in(rows, other, MEMBER_PORT));
+	return port;
+}
+
+void
+ctl_members_take(Ctl *ctl, const PGresult *rows)
+{
+	for (int i = 0; i < ctl->member_count; i++)
+	{
+		pg_free(ctl->members[i].name);
+		pg_free(ctl->members[i].host);
+	}
+	ctl->member_count = PQntuples(rows) > 0 && !PQgetisnull(rows, 0, MEMBER_ID) ? PQntuples(rows) : 0;
+	ctl->members = pg_realloc(ctl->members, (ctl->member_count + 1) * sizeof(CtlMember));
+	for (int row = 0; row < ctl->member_count; row++)
+	{
+		const char *name = PQgetvalue(rows, row, MEMBER_NAME);
+
+		ctl->members[row].node_id = number_in(rows, row, MEMBER_ID);
+		ctl->members[row].name = node_name_is_valid(name) ? pg_strdup(name) : NULL;
+		ctl->members[row].host = pg_strdup(PQgetvalue(rows, row, MEMBER_HOST));
+		ctl->members[row].port = port_in(rows, row);
+	}
+	for (CtlMember *member = ctl->members; member < ctl->members + ctl->member_count; member++)
+	{
+		char	   *name;
+
+		if (member->name)
+			continue;
+		if (!(name = ctl_members_name_of_host(member->host)))
+			name = psprintf("node%d", member->node_id);
+		member->name = ctl_members_free_name(ctl, name, member->node_id);
+		pg_free(name);
+	}
+}
+
+static const char *
+text_of(const CtlNode *node, int column)
+{
+	return ctl_view_field(node, column) ? ctl_view_field(node, column) : "";
+}
+
+static int
+worth_of(const CtlNode *node)
+{
+	if (!ctl_view_field(node, MEMBER_ID) || !cluster_name_is_valid(text_of(node, TELLER_CLUSTER_NAME)))
+		return OF_NOBODY;
+	if (strcmp(text_of(node, TELLER_IS_WITNESS), "on") == 0)
+		return OF_WITNESS;
+	if (!ctl_view_field(node, TELLER_LEADER_ID))
+		return OF_LOST_NODE;
+	return strcmp(text_of(node, TELLER_ID), text_of(node, TELLER_LEADER_ID)) == 0 ? OF_LEADER : OF_FOLLOWER;
+}
+
+static const CtlNode *
+find_teller(const CtlNode *nodes, int count)
+{
+	const CtlNode *best = nodes;
+
+	for (int i = 1; i < count; i++)
+	{
+		if (worth_of(&nodes[i]) > worth_of(best))
+			best = &nodes[i];
+	}
+	return best;
+}
+
+/* ----------
+ * The servers
+ * ----------
+ */
+
+CtlServer *
+ctl_members_add_server(Ctl *ctl, const char *host, int port)
+{
+	char		port_text[16];
+	CtlServer  *server;
+
+	snprintf(port_text, sizeof(port_text), "%d", port);
+	server = ctl_servers_make(host, port_text);
+	server->is_found = true;
+	server->login = ctl->node_login;
+	server->user = ctl->node_user;
+	ctl->nodes = pg_realloc(ctl->nodes, (ctl->count + 1) * sizeof(CtlNode));
+	memset(&ctl->nodes[ctl->count], 0, sizeof(CtlNode));
+	ctl->nodes[ctl->count++].server = server;
+	if (ctl->local_node)
+		ctl->local_node = ctl->nodes;
+	return server;
+}
+
+static bool
+is_at(const CtlMember *member, const CtlServer *server)
+{
+	return member && pg_strcasecmp(member->host, server->host ? server->host : server->hostaddr) == 0 &&
+		(member->port == 0 || member->port == strtol(server->port, NULL, 10));
+}
+
+static bool
+has_server(const Ctl *ctl, int count, int node_id)
+{
+	for (int i = 0; i < count; i++)
+	{
+		if (ctl->nodes[i].server->node_id == node_id)
+			return true;
+	}
+	return false;
+}
+
+static bool
+differs(const CtlNode *one, const CtlNode *other, int column)
+{
+	return ctl_view_field(one, column) && ctl_view_field(other, column) && strcmp(text_of(one, column), text_of(other, column)) != 0;
+}
+
+/* Tells which nodes the given servers are.  Returns whether they are all of one cluster. */
+static bool
+identify_given(const Ctl *ctl, const CtlNode *teller)
+{
+	bool		is_one_cluster = true;
+
+	for (int i = 0; i < ctl->servers->count; i++)
+	{
+		CtlServer  *server = &ctl->servers->list[i];
+
+		if (differs(&ctl->nodes[i], teller, TELLER_CLUSTER_NAME) || differs(&ctl->nodes[i], teller, MEMBER_CLUSTER_ID))
+		{
+			is_one_cluster = false;
+			continue;
+		}
+		server->node_id = (int) ctl_view_number(&ctl->nodes[i], TELLER_ID, server->node_id);
+		for (int m = 0; server->node_id < 0 && m < ctl->member_count; m++)
+		{
+			if (ctl->members[m].port != 0 && is_at(&ctl->members[m], server))
+				server->node_id = ctl->members[m].node_id;
+		}
+	}
+	return is_one_cluster;
+}
+
+/* To others, such as PgBouncer, the socket of this host's node means nothing. */
+static void
+show_local_address(const Ctl *ctl)
+{
+	CtlServer  *server = ctl->servers->list;
+	const CtlMember *member = find_member(ctl, server->node_id);
+
+	if (ctl->local_node && member && !is_at(member, server))
+	{
+		CtlServer  *shown = ctl_servers_make(member->host, server->port);
+
+		server->host = pg_strdup(shown->host);
+		server->name = pg_strdup(shown->name);
+		ctl_servers_free(shown);
+	}
+}
+
+static void
+drop_outdated(Ctl *ctl)
+{
+	int			kept = ctl->servers->count;
+
+	for (int i = kept; i < ctl->count; i++)
+	{
+		CtlServer  *server = unconstify(CtlServer *, ctl->nodes[i].server);
+
+		if (is_at(find_member(ctl, server->node_id), server) && !has_server(ctl, kept, server->node_id))
+			ctl->nodes[kept++] = ctl->nodes[i];
+		else
+		{
+			ctl_query_end(&ctl->nodes[i], 1);
+			ctl_servers_free(server);
+		}
+	}
+	ctl->count = kept;
+}
+
+/* Returns whether it has added one. */
+static bool
+add_missing(Ctl *ctl, const CtlNode *teller)
+{
+	char	   *cluster_name = pg_strdup(text_of(teller, TELLER_CLUSTER_NAME));
+	unsigned long long cluster_id = strtoull(text_of(teller, MEMBER_CLUSTER_ID), NULL, 10);
+	bool		has_added = false;
+
+	drop_outdated(ctl);
+	for (const CtlMember *member = ctl->members; member < ctl->members + ctl->member_count; member++)
+	{
+		CtlServer  *server;
+
+		if (member->port == 0 || has_server(ctl, ctl->count, member->node_id))
+			continue;
+		server = ctl_members_add_server(ctl, member->host, member->port);
+		server->node_id = member->node_id;
+		server->identity = cluster_id == 0 ? psprintf(HAS_NODE_ID, member->node_id, cluster_name) :
+			psprintf(HAS_NODE_ID HAS_CLUSTER_ID, member->node_id, cluster_name, cluster_id);
+		has_added = true;
+	}
+	pg_free(cluster_name);
+	return has_added;
+}
+
+/* A name that is to be acted on has to be the latest. */
+static bool
+is_good_enough(const Ctl *ctl, const CtlNode *teller)
+{
+	return worth_of(teller) >= (ctl->node_name || ctl->local->name ? OF_LEADER : OF_LOST_NODE);
+}
+
+/*
+ * A CtlSettled about the Ctl.  Servers are only added when it is known which nodes the given
+ * ones are.  A role that one server does not tell is not told by the others either.
+ */
+static bool
+is_settled(const CtlNode *nodes, int count, const void *about)
+{
+	const Ctl  *ctl = about;
+	const CtlNode *teller = find_teller(nodes, count);
+
+	for (int i = 0; i < count && worth_of(teller) == OF_NOBODY; i++)
+	{
+		if (ctl_view_field(&nodes[i], TELLER_LEADER_ID))
+			return true;
+	}
+	if (count > ctl->servers->count)
+		return worth_of(teller) == OF_LEADER;
+	return is_good_enough(ctl, teller) && PQntuples(teller->result) <= count;
+}
+
+bool
+ctl_members_find(Ctl *ctl)
+{
+	for (int round = 0; round < 2; round++)
+	{
+		const CtlNode *teller;
+		bool		is_final;
+
+		ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_members_query, ctl_query_now_us() + ctl->limit_us, is_settled, ctl);
+		teller = find_teller(ctl->nodes, ctl->count);
+		if (worth_of(teller) == OF_NOBODY)
+			return round > 0;
+		is_final = worth_of(teller) == OF_LEADER;
+		ctl_members_take(ctl, teller->result);
+		if (!identify_given(ctl, teller) || (ctl->count == ctl->servers->count && ctl->count >= ctl->member_count && !ctl->local_node))
+			break;
+		show_local_address(ctl);
+		if (!add_missing(ctl, teller) || is_final)
+			break;
+	}
+	return true;
+}

@@ -1,0 +1,303 @@
+/*-------------------------------------------------------------------------
+ *
+ * login.c
+ *		Lets a command that is given no server use the node of this host.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "bin/cluster/members.h"
+#include "bin/node/address.h"
+#include "bin/node/files.h"
+#include "bin/node/login.h"
+#include "bin/node/setup.h"
+#include "bin/node/tls.h"
+#include "common/logging.h"
+#include "common/member_layout.h"
+#include "utils/pidfile.h"
+
+/* For the child, at least. */
+#define PATIENCE_MS		3000
+
+/* What the child reports. */
+typedef struct HostNode
+{
+	uid_t		owner;
+	int			node_id;		/* -1: the server runs without pg_leader */
+	int			port;
+	bool		is_running;
+	char		data_directory[MAXPGPATH];
+	char		host[MAXPGPATH];	/* usually a socket directory */
+	char		address[MAXPGPATH]; /* the host, for other nodes */
+	char		login[8 * MAXPGPATH];
+	char		servers[8 * MAXPGPATH]; /* each followed by a blank */
+} HostNode;
+
+/* ----------
+ * The child
+ * ----------
+ */
+
+static void
+note_server(HostNode *node, const char *server)
+{
+	if (strlen(node->servers) + strlen(server) + 1 < sizeof(node->servers))
+		strlcat(node->servers, psprintf("%s ", server), sizeof(node->servers));
+}
+
+/* The list may be outdated or damaged, but it only says whom to ask. */
+static void
+note_members(HostNode *node, const CtlLocal *local, int file)
+{
+	const char *directory = ctl_local_data_file(local, ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", "pg_leader"));
+	size_t		length = 0;
+	const uint8 *bytes = (uint8 *) ctl_file_read(psprintf("%s/" STATE_MEMBERS_PREFIX "%d", directory, file), &length);
+	size_t		at = MEMBER_LIST_HEADER_SIZE;
+	int			own_udp_port = ctl_setup_configured_port(local);
+
+	for (int id = 0; bytes && at + MEMBER_FIXED_SIZE <= length && id < bytes[MEMBER_LIST_AT_COUNT]; id++)
+	{
+		const uint8 *member = bytes + at;
+		int			port = ctl_members_infer_port(member[MEMBER_AT_PORT] | member[MEMBER_AT_PORT + 1] << 8, own_udp_port, node->port);
+
+		if (member[MEMBER_AT_ROLE] != 0 && id != node->node_id && port > 0)
+			note_server(node, ctl_address_join(pnstrdup((const char *) member + MEMBER_FIXED_SIZE, member[MEMBER_AT_HOST_LENGTH]), port));
+		at += MEMBER_FIXED_SIZE + member[MEMBER_AT_HOST_LENGTH];
+	}
+}
+
+static void
+describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
+{
+	bool		is_root = geteuid() == 0;
+	const CtlLocal *local = ctl_local_find_to_read(options);
+	const CtlEditor *editor = ctl_local_editor(local);
+	const CtlJoinFile *file = ctl_setup_read_secrets(local);
+	const char *tls = ctl_editor_get_boolean(editor, "pg_leader.witness", false) ? file->tls : ctl_editor_get(editor, "primary_conninfo", NULL);
+	int			port;
+
+	node->node_id = ctl_setup_configured_id(local);
+	node->port = ctl_local_port(local);
+	if (!is_named && !ctl_editor_is_preloaded(editor) && ctl_file_exists(ctl_path(local->config_directory, "postgresql.conf")))
+		return;
+	if (node->node_id < 0 || !file->password || !file->servers.head)
+		pg_fatal("the server in \"%s\" has not been set up by \"init\" or \"join\"", local->data_directory);
+	tls = ctl_tls_resolve(ctl_tls_override("", tls ? tls : ""), local->data_directory, local->data_directory);
+
+	/* That names a library, which root must not load for another user. */
+	if (is_root && strchr(ctl_conninfo_get(tls, "sslkey"), ':'))
+		pg_fatal("only the server's owner can use the OpenSSL engine of its sslkey");
+	node->owner = geteuid();
+	node->is_running = ctl_local_is_running(local);
+	strlcpy(node->data_directory, local->data_directory, sizeof(node->data_directory));
+	strlcpy(node->host, ctl_local_host(local), sizeof(node->host));
+	strlcpy(node->address, ctl_address_split(file->servers.head->val, &port), sizeof(node->address));
+	if (strlcpy(node->login, ctl_conninfo_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", tls), "password", file->password),
+				sizeof(node->login)) >= sizeof(node->login))
+		pg_fatal("primary_conninfo is too long");
+	if (!node->is_running)
+	{
+		char	   *directories = pg_strdup(ctl_editor_get(editor, "unix_socket_directories", DEFAULT_PGSOCKET_DIR));
+
+		strlcpy(node->host, directories[0] == '/' ? strsep(&directories, ",") : node->address, sizeof(node->host));
+	}
+	for (const SimpleStringListCell *cell = file->servers.head->next; cell; cell = cell->next)
+		note_server(node, cell->val);
+	note_members(node, local, 0);
+	note_members(node, local, 1);
+}
+
+/* NULL if the caller cannot use it.  A disk that hangs does not hold the command up. */
+static HostNode *
+examine(const Ctl *ctl, const CtlLocalOptions *options, bool is_named)
+{
+	HostNode   *node = pg_malloc0(sizeof(HostNode));
+	struct pollfd answer = {.events = POLLIN};
+	size_t		length = 0;
+	ssize_t		more = 1;
+	int			ends[2];
+	pid_t		child;
+
+	if (pipe(ends) != 0 || (child = fork()) < 0)
+		pg_fatal("could not start a process: %m");
+	if (child == 0)
+	{
+		if (!is_named)
+			(void) dup2(open("/dev/null", O_WRONLY), STDERR_FILENO);
+		describe(options, is_named, node);
+		_exit(write(ends[1], node, sizeof(*node)) != sizeof(*node));
+	}
+	close(ends[1]);
+	answer.fd = ends[0];
+	while (more > 0 && poll(&answer, 1, (int) Max(ctl->limit_us / 1000, PATIENCE_MS)) > 0)
+	{
+		more = read(ends[0], (char *) node + length, sizeof(*node) - length);
+		length += Max(more, 0);
+	}
+	close(ends[0]);
+	(void) kill(child, SIGKILL);
+	(void) waitpid(child, NULL, more > 0 ? WNOHANG : 0);
+	if (length == sizeof(*node))
+		return node;
+	pg_free(node);
+	return NULL;
+}
+
+/* ----------
+ * Which node
+ * ----------
+ */
+
+/* Its port and socket must be those that the user has chosen, if any. */
+static HostNode *
+try_directory(const Ctl *ctl, const char *directory)
+{
+	const CtlServers *servers = ctl->servers;
+	CtlLocalOptions options = {.directory = directory};
+	HostNode   *node = directory && directory[0] != '\0' ? examine(ctl, &options, false) : NULL;
+
+	if (!node || node->node_id < 0 || ((servers->has_host || servers->has_port) && node->port != strtol(servers->list->port, NULL, 10)))
+		return NULL;
+	return !servers->has_host || strcmp(node->host, servers->list->host) == 0 ? node : NULL;
+}
+
+/* The data directory that the lock file of a socket names; or NULL. */
+static char *
+read_socket_lock(const char *path)
+{
+	char	   *rest = pg_malloc0(2 * MAXPGPATH + 1);
+	char	   *line = NULL;
+	int			fd = open(path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW);
+
+	if (fd < 0)
+		return NULL;
+	if (read(fd, rest, 2 * MAXPGPATH) > 0)
+	{
+		for (int number = 0; number < LOCK_FILE_LINE_DATA_DIR; number++)
+			line = strsep(&rest, "\n");
+	}
+	close(fd);
+	return line;
+}
+
+static HostNode *
+find_only_node(const Ctl *ctl)
+{
+	const char *sockets = ctl->servers->list->host;
+	SimpleStringList directories = ctl_local_list_debian();
+	HostNode   *found = NULL;
+
+	for (char **name = ctl_directory_list(sockets); *name; name++)
+	{
+		const char *directory = fnmatch(".s.PGSQL.*.lock", *name, 0) == 0 ? read_socket_lock(ctl_path(sockets, *name)) : NULL;
+
+		if (directory)
+			simple_string_list_append(&directories, directory);
+	}
+	for (const SimpleStringListCell *cell = directories.head; cell; cell = cell->next)
+	{
+		HostNode   *node = try_directory(ctl, cell->val);
+
+		if (node && found && strcmp(node->data_directory, found->data_directory) != 0)
+		{
+			pg_log_warning("this host has several nodes");
+			pg_log_warning_hint("Choose one with -D, --cluster or -p.");
+			return NULL;
+		}
+		found = node ? node : found;
+	}
+	return found;
+}
+
+static HostNode *
+find_node(const Ctl *ctl)
+{
+	const CtlServer *server = ctl->servers->list;
+	const char *lock;
+	HostNode   *node;
+
+	if (ctl->local->directory || ctl->local->cluster)
+	{
+		if (!(node = examine(ctl, ctl->local, true)))
+			exit(CTL_USAGE);
+		return node;
+	}
+	if (ctl->count > 1 || server->hostaddr || server->host[0] != '/')
+		return NULL;
+	lock = psprintf("%s/.s.PGSQL.%s.lock", server->host, server->port);
+
+	/*
+	 * Debian creates a server at the default port, which may have been left
+	 * beside the node.
+	 */
+	if (access(lock, F_OK) == 0)
+	{
+		CtlLocalOptions options = {.directory = read_socket_lock(lock)};
+
+		if (!options.directory || !(node = examine(ctl, &options, false)) || node->port != strtol(server->port, NULL, 10))
+			return NULL;
+		strlcpy(node->host, server->host, sizeof(node->host));
+		if (node->node_id >= 0)
+			return node;
+	}
+	node = try_directory(ctl, getenv("PGDATA"));
+	return node ? node : find_only_node(ctl);
+}
+
+static CtlServer *
+make_route(const char *host, const HostNode *node, const char *login, uid_t user, const CtlServer *next)
+{
+	CtlServer  *route = ctl_servers_make(host, psprintf("%d", node->port));
+
+	route->node_id = node->node_id;
+	route->login = login;
+	route->user = user;
+	route->route = next;
+	return route;
+}
+
+SimpleStringList
+ctl_login_find(Ctl *ctl)
+{
+	CtlServers *servers = ctl->servers;
+	HostNode   *node = find_node(ctl);
+	const char *database = servers->has_database ? NULL : "dbname=postgres";
+	const CtlServer *routes = NULL;
+	SimpleStringList others = {0};
+
+	if (!node)
+		return others;
+	ctl->node_login = node->login;
+	ctl->node_user = geteuid() == 0 ? node->owner : 0;
+
+	/*
+	 * The last to be tried comes first.  A superuser may need a password that
+	 * nobody has stored.
+	 */
+	if (!servers->has_user && !servers->has_database)
+		routes = make_route(node->address, node, node->login, ctl->node_user, NULL);
+	if (ctl->node_user != 0)
+		routes = make_route(node->host, node, database, servers->has_user ? ctl->node_user : 0, routes);
+	routes = make_route(node->host, node, database, servers->has_user ? 0 : ctl->node_user, routes);
+	servers->list = make_route(node->host, node, NULL, 0, routes);
+	servers->count = ctl->count = 1;
+	ctl->nodes->server = servers->list;
+	ctl->local_node = ctl->nodes;
+
+	for (char *rest = node->servers; rest && *rest != '\0';)
+	{
+		const char *server = strsep(&rest, " ");
+
+		if (!simple_string_list_member(&others, server))
+			simple_string_list_append(&others, server);
+	}
+	return others;
+}
