@@ -8,12 +8,11 @@
 #include "postgres.h"
 
 #include "checksum.h"
+#include "common/member_layout.h"
 #include "member_list.h"
 
 #define MAGIC			"PGLNODES"
 #define MAGIC_SIZE		8
-#define HEADER_SIZE		41
-#define MEMBER_SIZE		13		/* without the host */
 #define CRC_SIZE		4
 
 /* FNV-1a, 64 bits. */
@@ -106,7 +105,7 @@ decode_member(const uint8 **at, const uint8 *end, RaftMember *member, PeerName *
 {
 	int			length;
 
-	if (end - *at < MEMBER_SIZE)
+	if (end - *at < MEMBER_FIXED_SIZE)
 		return false;
 	member->incarnation = get(at, 8);
 	member->role = (RaftNodeRole) get(at, 1);
@@ -133,7 +132,7 @@ member_list_decode(const uint8 *bytes, size_t length, MemberList *list)
 	const uint8 *end;
 	uint64		paused;
 
-	if (length < HEADER_SIZE + CRC_SIZE || memcmp(bytes, MAGIC, MAGIC_SIZE) != 0)
+	if (length < MEMBER_LIST_HEADER_SIZE + CRC_SIZE || memcmp(bytes, MAGIC, MAGIC_SIZE) != 0)
 		return false;
 	at = end = bytes + length - CRC_SIZE;
 	if (get(&at, CRC_SIZE) != checksum_of(bytes, length - CRC_SIZE))

@@ -15,6 +15,7 @@
 
 #include "access/xlog.h"
 #include "clock.h"
+#include "common/refusal.h"
 #include "config.h"
 #include "failover/data/timelines.h"
 #include "fmgr.h"
@@ -76,13 +77,20 @@ begin_change(RaftRequestKind kind)
  * ----------
  */
 
+static int
+errreason(const char *reason)
+{
+	return err_generic_string(PG_DIAG_CONSTRAINT_NAME, reason);
+}
+
 static void
-refuse(const Change *change, const char *detail, const char *hint)
+refuse(const Change *change, const char *reason, const char *detail, const char *hint)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("cannot %s", change->control.purpose),
 			 errdetail_internal("%s", detail),
+			 errreason(reason),
 			 hint[0] != '\0' ? errhint("%s", hint) : 0));
 }
 
@@ -136,12 +144,12 @@ prepare_birth(const Change *change)
 	bool		is_forced = change->control.request.kind == RAFT_REQUEST_FORCE;
 
 	if (!is_forced && !config_witness && change->members.membership.count != 0)
-		refuse(change, "This node belongs to a cluster already.",
+		refuse(change, REFUSAL_OTHER, "This node belongs to a cluster already.",
 			   membership_is_stored(&change->members.membership) ?
 			   "Use force only if a majority of its nodes is permanently lost, or if this node was removed." :
 			   "To change the nodes of a cluster that is defined by pg_leader.cluster, call pg_leader_store_membership().");
 	if (!is_forced && config_failover && timelines_joined() != 0)
-		refuse(change, "The data of this node has been part of a cluster.",
+		refuse(change, REFUSAL_OTHER, "The data of this node has been part of a cluster.",
 			   "If that cluster still runs, its leader takes this node back, or can add it.  If it is permanently lost, use force.");
 	if (!change->control.only_checks)
 		sql_address_check(&change->control.address, config_node_id, NULL);
@@ -158,7 +166,7 @@ check_wal_senders(const Change *change)
 		needed += id != change->control.request.node_id && membership_role(membership, id) != RAFT_NODE_NONE &&
 			!change->state.peers[id].is_witness;
 	if (max_wal_senders < needed)
-		refuse(change,
+		refuse(change, REFUSAL_OTHER,
 			   psprintf("The primary would serve %d standbys, and base backups, but max_wal_senders is %d.",
 						needed - 1, max_wal_senders),
 			   psprintf("Set max_wal_senders to at least %d on all nodes, and restart them.", needed));
@@ -174,10 +182,10 @@ prepare_node(Change *change)
 	{
 		request->node_id = membership_free_id(membership, request->address);
 		if (request->node_id == RAFT_NO_NODE)
-			refuse(change, psprintf("A cluster has at most %d nodes.", RAFT_MAX_NODES), "");
+			refuse(change, REFUSAL_OTHER, psprintf("A cluster has at most %d nodes.", RAFT_MAX_NODES), "");
 	}
 	else if (membership_role(membership, request->node_id) == RAFT_NODE_NONE)
-		refuse(change, "There is no such node.", "The view pg_leader_nodes lists the nodes.");
+		refuse(change, REFUSAL_NO_SUCH_NODE, "There is no such node.", "The view pg_leader_nodes lists the nodes.");
 	if (change->keeps_role)
 		request->role = membership->members[request->node_id].wanted;
 	if (request->address != 0)
@@ -192,11 +200,12 @@ report_not_leader(const Change *change)
 	const RaftView *view = &change->state.raft;
 
 	if (change->members.membership.count == 0)
-		refuse(change, "This node does not belong to a cluster.",
+		refuse(change, REFUSAL_OTHER, "This node does not belong to a cluster.",
 			   "Call the function on the leader, or create a cluster with pg_leader_init().");
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("cannot %s because node %d is not the leader", change->control.purpose, config_node_id),
+			 errreason(view->leader_id == RAFT_NO_NODE && view->is_paused ? REFUSAL_PAUSED : REFUSAL_NOT_LEADER),
 			 view->leader_id == RAFT_NO_NODE && view->is_paused ?
 			 errhint("The cluster is paused and has no leader.  Call pg_leader_alter_cluster(paused => false) on a voter.") :
 			 sql_functions_hint_at_leader()));
@@ -219,28 +228,32 @@ prepare(Change *change)
 		report_not_leader(change);
 	else if (kind != RAFT_REQUEST_STORE && change->members.membership.count != 0 &&
 			 !membership_is_stored(&change->members.membership))
-		refuse(change, "The cluster is defined by pg_leader.cluster.", "Call pg_leader_store_membership() first.");
+		refuse(change, REFUSAL_NOT_STORED, "The cluster is defined by pg_leader.cluster.", "Call pg_leader_store_membership() first.");
 	else if (kind == RAFT_REQUEST_ADD || kind == RAFT_REQUEST_ALTER)
 		prepare_node(change);
 }
 
 /* For what the core objects to. */
-static const char *
-remedy(const Change *change)
+static void
+report_objection(const Change *change)
 {
 	const RaftRequest *request = &change->control.request;
 	const RaftMembership *membership = &change->members.membership;
+	const Answer *answer = &change->answer;
 
-	if (request->kind == RAFT_REQUEST_MIN_COPIES)
-		return "Add voters first.";
-	if (request->kind != RAFT_REQUEST_ALTER)
-		return "";
-	if (request->node_id == config_node_id)
-		return "Switch over to another node first, with pg_leader_transfer().";
-	if (request->role != RAFT_NODE_VOTER && membership->members[request->node_id].wanted == RAFT_NODE_VOTER &&
-		membership_count_wanted(membership, RAFT_NODE_VOTER) <= membership->min_copies)
-		return "Add a voter, or lower min_copies with pg_leader_alter_cluster(), first.";
-	return "";
+	if (request->kind == RAFT_REQUEST_FORCE && change->state.raft.leader_id != RAFT_NO_NODE)
+		refuse(change, REFUSAL_HAS_LEADER, answer->detail, answer->hint);
+	if (answer->hint[0] == '\0' && request->kind == RAFT_REQUEST_MIN_COPIES)
+		refuse(change, REFUSAL_OTHER, answer->detail, "Add voters first.");
+	if (answer->hint[0] == '\0' && request->kind == RAFT_REQUEST_ALTER)
+	{
+		if (request->node_id == config_node_id)
+			refuse(change, REFUSAL_NODE_LEADS, answer->detail, "Switch over to another node first, with pg_leader_transfer().");
+		if (request->role != RAFT_NODE_VOTER && membership->members[request->node_id].wanted == RAFT_NODE_VOTER &&
+			membership_count_wanted(membership, RAFT_NODE_VOTER) <= membership->min_copies)
+			refuse(change, REFUSAL_MIN_COPIES, answer->detail, "Add a voter, or lower min_copies with pg_leader_alter_cluster(), first.");
+	}
+	refuse(change, REFUSAL_OTHER, answer->detail, answer->hint);
 }
 
 /* ----------
@@ -293,6 +306,7 @@ report_unknown(const Change *change, const char *detail)
 			(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 			 errmsg("outcome of the request to %s is not known", change->control.purpose),
 			 errdetail_internal("%s", detail),
+			 errreason(REFUSAL_OTHER),
 			 errhint("Check pg_leader_nodes and pg_leader_status on the next leader.")));
 }
 
@@ -349,7 +363,7 @@ attempt(Change *change)
 			return false;
 		}
 		if (answer->result == RAFT_REFUSED)
-			refuse(change, answer->detail, answer->hint[0] != '\0' ? answer->hint : remedy(change));
+			report_objection(change);
 		if (answer->result != RAFT_BUSY)
 			elog(ERROR, "change of the membership was refused with result %d", answer->result);
 		pause_before_retry(change, RETRY_MS, answer->detail);

@@ -15,6 +15,7 @@
 #include "bin/cluster/print.h"
 #include "bin/output/json.h"
 #include "common/logging.h"
+#include "common/refusal.h"
 
 /* Between two questions to a node for the next leader. */
 #define LOOK_INTERVAL_US		INT64CONST(100000)
@@ -23,6 +24,7 @@
 #define TRANSFER_LIMITS			3
 
 #define COMPLETION_UNKNOWN		"40003"
+#define UNDEFINED_FUNCTION		"42883"
 
 #define RESUME					"SELECT pg_leader_alter_cluster(false, NULL::integer)"
 
@@ -344,19 +346,33 @@ ctl_commands_forget_state(Ctl *ctl)
  * ----------
  */
 
-/* The server's hints name SQL functions. */
-static const struct
+/* Before version 0.4, only that phrase in the message or the hint tells the reason. */
+static bool
+is_refused_for(const CtlNode *node, const char *reason, const char *old_phrase)
 {
-	const char *sign;
-	const char *hint;
-}			hints[] = {
+	if (node->reason)
+		return strcmp(node->reason, reason) == 0;
+	return node->state == CTL_REFUSED && (strstr(node->message, old_phrase) || (node->hint && strstr(node->hint, old_phrase)));
+}
 
-	{"pg_leader_store_membership()",
-	"Run \"pg_leaderctl store-membership\" first.  After that, the cluster cannot go back to pg_leader 0.2."},
-	{"lower min_copies", "Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first."},
-	{"paused => false", "The cluster is paused and has no leader.  Run \"pg_leaderctl resume\"."},
-	{"pg_leader_nodes", "\"pg_leaderctl nodes\" shows the membership."},
-};
+/* The server's hints name SQL functions.  NULL: its own will do. */
+static const char *
+hint_for(const Ctl *ctl, const CtlNode *node, bool has_failover)
+{
+	if (is_refused_for(node, REFUSAL_NODE_LEADS, "pg_leader_transfer()"))
+		return has_failover ? "Run \"pg_leaderctl switchover\" first." : "Run \"pg_leaderctl step-down\" first.";
+	if (is_refused_for(node, REFUSAL_NOT_STORED, "pg_leader_store_membership()"))
+		return "Run \"pg_leaderctl store-membership\" first.  After that, the cluster cannot go back to pg_leader 0.2.";
+	if (is_refused_for(node, REFUSAL_MIN_COPIES, "lower min_copies"))
+		return "Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first.";
+	if (is_refused_for(node, REFUSAL_PAUSED, "paused => false"))
+		return "The cluster is paused and has no leader.  Run \"pg_leaderctl resume\".";
+	if (is_refused_for(node, REFUSAL_NO_SUCH_NODE, "pg_leader_nodes") || strcmp(node->sqlstate, COMPLETION_UNKNOWN) == 0)
+		return "\"pg_leaderctl nodes\" shows the membership.";
+	if (ctl->local->name && strcmp(node->sqlstate, UNDEFINED_FUNCTION) == 0)
+		return "Names need version 0.4 of the extension.  Run ALTER EXTENSION pg_leader UPDATE.";
+	return NULL;
+}
 
 static char *
 quote(const char *text)
@@ -389,14 +405,10 @@ static void
 fail(const Ctl *ctl, Outcome *outcome, CtlNode *node, bool has_failover)
 {
 	CtlExit		status;
+	const char *hint = hint_for(ctl, node, has_failover);
 
-	if (node->hint && strstr(node->hint, "pg_leader_transfer()"))
-		node->hint = psprintf("Run \"pg_leaderctl %s\" first.", has_failover ? "switchover" : "step-down");
-	for (size_t i = 0; i < lengthof(hints); i++)
-	{
-		if (node->hint && strstr(node->hint, hints[i].sign))
-			node->hint = pg_strdup(hints[i].hint);
-	}
+	if (hint)
+		node->hint = pg_strdup(hint);
 	status = explain_failure(ctl, node);
 	outcome->status = Max(outcome->status, status);
 	outcome->message = node->message;
@@ -585,7 +597,8 @@ ask_voters(Ctl *ctl, const CtlNode *told_by, Outcome *outcome)
 		return true;
 	for (int i = 0; i < ctl->count; i++)
 	{
-		if (ctl->nodes[i].state == CTL_REFUSED && strstr(ctl->nodes[i].message, "is not the leader"))
+		if (is_refused_for(&ctl->nodes[i], REFUSAL_NOT_LEADER, "is not the leader") ||
+			is_refused_for(&ctl->nodes[i], REFUSAL_PAUSED, "is not the leader"))
 			return false;
 	}
 	for (int i = 0; i < ctl->count; i++)

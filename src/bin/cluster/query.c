@@ -59,6 +59,8 @@ static const char *const preamble =
 #define IDENTITY_ASSERTION	", (CASE WHEN %s THEN 't' ELSE 'another node' END)::boolean"
 #define WRONG_IDENTITY		"22P02"
 
+#define INSUFFICIENT_PRIVILEGE	"42501"
+
 /*
  * At the start of a session, the name would stay in it: PgBouncer does not
  * take it back from a session whose next user has none.
@@ -281,9 +283,9 @@ send_query(const CtlServers *servers, CtlNode *node)
 		char	   *question = ctl_extension_qualify(node->connection, node->extension, node->query);
 
 		appendPQExpBufferStr(text, assertion);
-		if (node->server->identity)
+		if (node->route->identity)
 		{
-			char	   *identity = ctl_extension_qualify(node->connection, node->extension, node->server->identity);
+			char	   *identity = ctl_extension_qualify(node->connection, node->extension, node->route->identity);
 
 			appendPQExpBuffer(text, IDENTITY_ASSERTION, identity);
 			pg_free(identity);
@@ -447,6 +449,8 @@ conclude(const CtlServers *servers, CtlNode *node)
 	else
 	{
 		explain_error(node);
+		if (node->server->is_found && node->server->login && !node->hint && strcmp(node->sqlstate, INSUFFICIENT_PRIVILEGE) == 0)
+			node->hint = pg_strdup("After an upgrade, update the extension, and run \"pg_leaderctl init\" on the primary to renew the grants of the nodes' role.");
 		node->state = CTL_REFUSED;
 	}
 }

@@ -270,7 +270,7 @@ ctl_login_find(Ctl *ctl)
 	CtlServers *servers = ctl->servers;
 	HostNode   *node = find_node(ctl);
 	const char *database = servers->has_database ? NULL : "dbname=postgres";
-	const CtlServer *routes = NULL;
+	CtlServer  *routes = NULL;
 	SimpleStringList others = {0};
 
 	if (!node)
@@ -283,7 +283,10 @@ ctl_login_find(Ctl *ctl)
 	 * nobody has stored.
 	 */
 	if (!servers->has_user && !servers->has_database)
+	{
 		routes = make_route(node->address, node, node->login, ctl->node_user, NULL);
+		routes->identity = psprintf("pg_leader_node_id() = %d", node->node_id);
+	}
 	if (ctl->node_user != 0)
 		routes = make_route(node->host, node, database, servers->has_user ? ctl->node_user : 0, routes);
 	routes = make_route(node->host, node, database, servers->has_user ? 0 : ctl->node_user, routes);

@@ -19,6 +19,8 @@
 
 #define SESSION_OPTIONS CTL_SESSION_OPTIONS " -c search_path=" CTL_SEARCH_PATH " -c statement_timeout=2min"
 
+static PGresult *last_error;
+
 /* A server that restarts says goodbye with a warning. */
 static void
 ignore_notice(void *argument, const char *message)
@@ -193,8 +195,17 @@ ctl_sql_try(PGconn *connection, const char *statement,...)
 	va_end(arguments);
 	if (has_succeeded(result))
 		return result;
-	PQclear(result);
+	PQclear(last_error);
+	last_error = result;
 	return NULL;
+}
+
+const char *
+ctl_sql_error_field(int field)
+{
+	const char *text = PQresultErrorField(last_error, field);
+
+	return text ? text : "";
 }
 
 const char *

@@ -41,6 +41,9 @@ extern PGresult *ctl_sql(PGconn *connection, const char *statement,...);
 /* The same, but returns NULL after an error, whose message the connection has. */
 extern PGresult *ctl_sql_try(PGconn *connection, const char *statement,...);
 
+/* A field of the last such error, as for PQresultErrorField(); empty if it had none. */
+extern const char *ctl_sql_error_field(int field);
+
 /* A column of the first row; empty for NULL, or if there is no row. */
 extern const char *ctl_sql_text(const PGresult *rows, const char *column);
 extern int	ctl_sql_integer(const PGresult *rows, const char *column);
