@@ -15,9 +15,9 @@
 #include "access/timeline.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
-#include "access/xloginsert.h"
 #include "common/server_files.h"
 #include "failover/archive/archive_progress.h"
+#include "failover/wal/wal_message.h"
 #include "raft/raft.h"
 #include "replication/message.h"
 #include "storage/fd.h"
@@ -70,10 +70,9 @@ archive_progress_store(const ArchiveProgress *progress)
 bool
 archive_progress_is_report(XLogReaderState *record)
 {
-	const xl_logical_message *message = (xl_logical_message *) XLogRecGetData(record);
+	size_t		size;
 
-	return message->dbId == InvalidOid && strcmp(message->message, MESSAGE_PREFIX) == 0 &&
-		message->message_size >= OLD_SIZE;
+	return wal_message_payload(record, MESSAGE_PREFIX, &size) != NULL && size >= OLD_SIZE;
 }
 
 ArchiveProgress
@@ -122,24 +121,11 @@ archive_progress_read(List *history)
 XLogRecPtr
 archive_progress_write(const ArchiveProgress *progress)
 {
-	static char prefix[] = MESSAGE_PREFIX;
-	xl_logical_message message = {
-		.dbId = InvalidOid,
-		.prefix_size = sizeof(prefix),
-		.message_size = sizeof(*progress)
-	};
 	ArchiveProgress written = *progress;
 	XLogRecPtr	end;
 
 	written.without_gap = end_without_gap(progress);
-	XLogBeginInsert();
-	XLogRegisterData((char *) &message, SizeOfLogicalMessage);
-	XLogRegisterData(prefix, sizeof(prefix));
-	XLogRegisterData((char *) &written, sizeof(written));
-
-	/* Or archive_timeout would switch segments for ever on an idle server. */
-	XLogSetRecordFlags(XLOG_MARK_UNIMPORTANT);
-	end = XLogInsert(RM_LOGICALMSG_ID, XLOG_LOGICAL_MESSAGE);
+	end = wal_message_insert(MESSAGE_PREFIX, &written, sizeof(written));
 	XLogSetAsyncXactLSN(end);
 	archive_progress_store(progress);
 	return end;

@@ -8,13 +8,12 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
-#include "access/xloginsert.h"
 #include "config.h"
 #include "failover/slots/slot_log.h"
 #include "failover/slots/slot_plugins.h"
 #include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
-#include "replication/message.h"
+#include "failover/wal/wal_message.h"
 #include "shared/members.h"
 
 #define MESSAGE_PREFIX		"pg_leader slots"
@@ -24,38 +23,20 @@
  * ----------
  */
 
-/* It is unimportant, so that it causes no checkpoint and no archive_timeout. */
 static XLogRecPtr
 insert_record(const SlotList *list)
 {
-	xl_logical_message header;
 	StringInfoData bytes;
 
 	initStringInfo(&bytes);
-	appendBinaryStringInfo(&bytes, MESSAGE_PREFIX, sizeof(MESSAGE_PREFIX));
 	slot_list_encode(list, &bytes);
-	memset(&header, 0, sizeof(header));
-	header.prefix_size = sizeof(MESSAGE_PREFIX);
-	header.message_size = bytes.len - header.prefix_size;
-
-	XLogBeginInsert();
-	XLogRegisterData((char *) &header, SizeOfLogicalMessage);
-	XLogRegisterData(bytes.data, bytes.len);
-	XLogSetRecordFlags(XLOG_MARK_UNIMPORTANT);
-	return XLogInsert(RM_LOGICALMSG_ID, XLOG_LOGICAL_MESSAGE);
+	return wal_message_insert(MESSAGE_PREFIX, bytes.data, bytes.len);
 }
 
 const char *
 slot_log_payload(XLogReaderState *record, size_t *size)
 {
-	const xl_logical_message *message = (const xl_logical_message *) XLogRecGetData(record);
-	size_t		before = SizeOfLogicalMessage + sizeof(MESSAGE_PREFIX);
-
-	if (XLogRecGetDataLen(record) < before || OidIsValid(message->dbId) ||
-		memcmp(message->message, MESSAGE_PREFIX, sizeof(MESSAGE_PREFIX)) != 0)
-		return NULL;
-	*size = XLogRecGetDataLen(record) - before;
-	return XLogRecGetData(record) + before;
+	return wal_message_payload(record, MESSAGE_PREFIX, size);
 }
 
 /* ----------
