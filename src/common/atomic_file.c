@@ -37,6 +37,53 @@ close_keeping_errno(int fd)
 	errno = former_errno;
 }
 
+static void
+remove_temporary(const AtomicFile *file)
+{
+	if (file->directory_fd == AT_FDCWD)
+		(void) unlink(file->temporary);
+	else
+		(void) unlinkat(file->directory_fd, file->temporary, 0);
+}
+
+static bool
+rename_temporary(const AtomicFile *file)
+{
+	if (file->directory_fd == AT_FDCWD)
+		return rename(file->temporary, file->path) == 0;
+	return renameat(file->directory_fd, file->temporary, file->directory_fd, file->path) == 0;
+}
+
+static bool
+write_all(int fd, const char *bytes, size_t size)
+{
+	while (size > 0)
+	{
+		ssize_t		written = write(fd, bytes, size);
+
+		if (written < 0 && errno == EINTR)
+			continue;
+		if (written == 0)
+			errno = ENOSPC;
+		if (written <= 0)
+			return false;
+		bytes += written;
+		size -= written;
+	}
+	return true;
+}
+
+static bool
+sync_as_asked(int fd, int flags)
+{
+	int			result;
+
+	do
+		result = (flags & ATOMIC_FILE_ALWAYS_SYNC) ? fsync(fd) : pg_fsync(fd);
+	while (result != 0 && errno == EINTR);
+	return result == 0;
+}
+
 static bool
 keep_access(const AtomicFile *file)
 {
@@ -59,18 +106,18 @@ keep_access(const AtomicFile *file)
 
 /* As PostgreSQL does, this accepts a directory that cannot be read, or synced at all. */
 static bool
-sync_directory_of(const char *path)
+sync_directory_of(const AtomicFile *file)
 {
 	char		directory[PATH_MAX];
 	int			fd;
 	bool		is_synced;
 
-	strlcpy(directory, path, sizeof(directory));
+	strlcpy(directory, file->path, sizeof(directory));
 	get_parent_directory(directory);
-	fd = open(directory[0] != '\0' ? directory : ".", O_RDONLY | O_CLOEXEC);
+	fd = openat(file->directory_fd, directory[0] != '\0' ? directory : ".", O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return errno == EACCES;
-	is_synced = pg_fsync(fd) == 0 || errno == EBADF || errno == EINVAL;
+	is_synced = sync_as_asked(fd, file->flags) || errno == EBADF || errno == EINVAL;
 	close_keeping_errno(fd);
 	return is_synced;
 }
@@ -78,8 +125,15 @@ sync_directory_of(const char *path)
 const char *
 atomic_file_begin(AtomicFile *file, const char *path, const char *temporary, int flags)
 {
+	return atomic_file_begin_at(file, AT_FDCWD, path, temporary, flags);
+}
+
+const char *
+atomic_file_begin_at(AtomicFile *file, int directory_fd, const char *path, const char *temporary, int flags)
+{
 	const char *suffix = (flags & ATOMIC_FILE_CONCURRENT) ? ".XXXXXX" : ".tmp";
 
+	file->directory_fd = directory_fd;
 	file->flags = flags;
 	if ((flags & KEEP_FLAGS) == 0 || realpath(path, file->path) == NULL)
 		strlcpy(file->path, path, sizeof(file->path));
@@ -101,8 +155,8 @@ atomic_file_begin(AtomicFile *file, const char *path, const char *temporary, int
 		file->fd = mkostemp(file->temporary, O_CLOEXEC);
 	else
 	{
-		(void) unlink(file->temporary);
-		file->fd = open(file->temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, pg_file_create_mode);
+		remove_temporary(file);
+		file->fd = openat(directory_fd, file->temporary, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, pg_file_create_mode);
 	}
 	if (file->fd < 0)
 		return "create";
@@ -113,26 +167,31 @@ atomic_file_begin(AtomicFile *file, const char *path, const char *temporary, int
 }
 
 const char *
-atomic_file_finish(AtomicFile *file, const void *bytes, size_t size)
+atomic_file_install(AtomicFile *file, const void *bytes, size_t size)
 {
-	bool		syncs = (file->flags & ATOMIC_FILE_NO_SYNC) == 0;
 	const char *failed = NULL;
 
-	errno = ENOSPC;				/* for a short write */
-	if (write(file->fd, bytes, size) != (ssize_t) size)
+	if (!write_all(file->fd, bytes, size))
 		failed = "write";
-	else if (syncs && pg_fsync(file->fd) != 0)
+	else if ((file->flags & ATOMIC_FILE_NO_SYNC) == 0 && !sync_as_asked(file->fd, file->flags))
 		failed = "fsync";
-	else if (rename(file->temporary, file->path) != 0)
+	else if (!rename_temporary(file))
 		failed = "replace";
 	if (failed != NULL)
-	{
 		atomic_file_cancel(file);
+	return failed;
+}
+
+const char *
+atomic_file_finish(AtomicFile *file, const void *bytes, size_t size)
+{
+	const char *failed = atomic_file_install(file, bytes, size);
+
+	if (failed != NULL)
 		return failed;
-	}
 
 	/* The file once more, as in durable_rename(). */
-	if (syncs && (pg_fsync(file->fd) != 0 || !sync_directory_of(file->path)))
+	if ((file->flags & ATOMIC_FILE_NO_SYNC) == 0 && !(sync_as_asked(file->fd, file->flags) && sync_directory_of(file)))
 		failed = "fsync";
 	close_keeping_errno(file->fd);
 	return failed;
@@ -144,7 +203,7 @@ atomic_file_cancel(AtomicFile *file)
 	int			former_errno = errno;
 
 	close(file->fd);
-	(void) unlink(file->temporary);
+	remove_temporary(file);
 	errno = former_errno;
 }
 

@@ -12,8 +12,6 @@
  * "could not %s file \"%s\": %m".  It then leaves nothing open, and no temporary
  * file.  The old file is still in place, unless a sync after the rename has failed.
  *
- * The state file is made without this, as it stays open, and is from then on written in place.
- *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_ATOMIC_FILE_H
@@ -39,12 +37,16 @@
 #define ATOMIC_FILE_KEEP_READERS	0x08	/* the owner might lose access */
 #define ATOMIC_FILE_KEEP_OWNER		0x10	/* owner or group would change */
 
+/* Sync even if the server runs with fsync = off. */
+#define ATOMIC_FILE_ALWAYS_SYNC		0x20
+
 /* A file that is new gets pg_file_create_mode, or 0600 if it is ATOMIC_FILE_CONCURRENT. */
 extern const char *atomic_file_write(const char *path, const void *bytes, size_t size, int flags);
 
 typedef struct AtomicFile
 {
 	int			fd;				/* of the temporary file */
+	int			directory_fd;	/* where relative paths begin */
 	int			flags;
 	char		path[PATH_MAX];
 	char		temporary[PATH_MAX];
@@ -56,6 +58,12 @@ typedef struct AtomicFile
  */
 extern const char *atomic_file_begin(AtomicFile *file, const char *path, const char *temporary, int flags);
 extern const char *atomic_file_finish(AtomicFile *file, const void *bytes, size_t size);
+
+/* Begin in a directory that the caller has locked, wherever that is by now.  Only the flags for syncs apply. */
+extern const char *atomic_file_begin_at(AtomicFile *file, int directory_fd, const char *path, const char *temporary, int flags);
+
+/* Finish only as far as the rename.  The caller takes over file->fd, and syncs the directory. */
+extern const char *atomic_file_install(AtomicFile *file, const void *bytes, size_t size);
 
 /* Leaves errno as it is. */
 extern void atomic_file_cancel(AtomicFile *file);

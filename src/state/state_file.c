@@ -50,6 +50,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/atomic_file.h"
 #include "common/file_perm.h"
 #include "common/server_files.h"
 #include "file_identity.h"
@@ -709,21 +710,16 @@ static bool
 replace_file(StateFile *file, StateRecord *record)
 {
 	uint8		image[STATE_FILE_SIZE];
-	int			fd;
+	AtomicFile	next;
+	const char *failed;
 	int			i;
 
-	/* What a former attempt may have left. */
-	(void) unlinkat(file->directory_fd, STATE_TEMPORARY_NAME, 0);
-
-	fd = openat(file->directory_fd, STATE_TEMPORARY_NAME,
-				O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
-				pg_file_create_mode);
-	if (fd < 0)
+	if (atomic_file_begin_at(&next, file->directory_fd, STATE_FILE_NAME, STATE_TEMPORARY_NAME,
+							 ATOMIC_FILE_ALWAYS_SYNC) != NULL)
 		return false;
-
-	if (!file_identity_read(fd, &file->identity))
+	if (!file_identity_read(next.fd, &file->identity))
 	{
-		close_fd(&fd);
+		atomic_file_cancel(&next);
 		return false;
 	}
 	record->inode = file->identity.inode;
@@ -732,18 +728,15 @@ replace_file(StateFile *file, StateRecord *record)
 	for (i = 0; i < STATE_SLOT_COUNT; i++)
 		state_record_encode(record, image + i * STATE_SLOT_SPACING);
 
-	if (!write_bytes(fd, image, sizeof(image), 0) ||
-		!sync_fd(fd, fsync) ||
-		renameat(file->directory_fd, STATE_TEMPORARY_NAME,
-				 file->directory_fd, STATE_FILE_NAME) != 0)
-	{
-		close_fd(&fd);
+	pgstat_report_wait_start(PG_WAIT_EXTENSION);
+	failed = atomic_file_install(&next, image, sizeof(image));
+	pgstat_report_wait_end();
+	if (failed != NULL)
 		return false;
-	}
 
 	/* It is the file now, even if the directory cannot be synced. */
 	close_fd(&file->fd);
-	file->fd = fd;
+	file->fd = next.fd;
 	if (!sync_directories(file))
 		return false;
 

@@ -5,7 +5,7 @@
  *		functions of the server that it calls, and a disk whose writes and
  *		syncs can be made to fail, to tear, and to be lost with the power.
  *
- * The system calls pwrite(), fsync(), fdatasync(), renameat(), statx() and
+ * The system calls write(), pwrite(), fsync(), fdatasync(), renameat(), statx() and
  * geteuid() are replaced for the whole program.  The files are real, but stand
  * for the page cache; what has reached the disk is kept beside, for each file
  * and sector.  What was not synced may reach it or not, sector by sector.  As on
@@ -135,6 +135,13 @@ ReleaseExternalFD(void)
 {
 	reserved_fds--;
 	assert_true(reserved_fds >= 0);
+}
+
+/* As with fsync = off, which must not affect the state. */
+int
+pg_fsync(int fd)
+{
+	return 0;
 }
 
 /* ----- the disk ----- */
@@ -269,6 +276,16 @@ pwrite(int fd, const void *bytes, size_t length, off_t offset)
 		errno = disk.fault_errno;
 		return -1;
 	}
+	return written;
+}
+
+ssize_t
+write(int fd, const void *bytes, size_t length)
+{
+	ssize_t		written = pwrite(fd, bytes, length, lseek(fd, 0, SEEK_CUR));
+
+	if (written > 0)
+		assert_true(lseek(fd, written, SEEK_CUR) > 0);
 	return written;
 }
 
