@@ -14,8 +14,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/command.h"
 #include "miscadmin.h"
-#include "process/command.h"
 #include "process/program.h"
 
 #define LINE_MAX_LENGTH		1024

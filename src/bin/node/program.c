@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * program.c
- *		Runs programs, without a shell, as the owner of the server.
+ *		Runs all other programs that pg_leaderctl needs.
  *
  *-------------------------------------------------------------------------
  */
@@ -12,17 +12,25 @@
 #include <pwd.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "bin/cluster/query.h"
 #include "bin/node/files.h"
 #include "bin/node/program.h"
 #include "bin/node/steps.h"
+#include "common/command.h"
 #include "common/string.h"
 #include "pqexpbuffer.h"
 
+/* Beside the flags of program.h: see ctl_program_run_shell(). */
+#define PROGRAM_OF_USER		0x100
+
+#define LOOK_INTERVAL_US	2000
+
 static bool was_root = false;
-static char *next_variable = NULL;
+static SimpleStringList next_variables;
 
 void
 ctl_program_become_user(uid_t user)
@@ -47,7 +55,7 @@ ctl_program_become_user(uid_t user)
 void
 ctl_program_set_variable(const char *name, const char *value)
 {
-	next_variable = psprintf("%s=%s", name, value);
+	simple_string_list_append(&next_variables, psprintf("%s=%s", name, value));
 }
 
 static void
@@ -69,56 +77,53 @@ reduce_environment(void)
 	*kept = NULL;
 }
 
+/* In the child, which stays as the supervisor, and learns of our end by a signal. */
 static void
-end_group(int number)
+supervise(const char *const *arguments)
 {
-	(void) kill(0, SIGKILL);
-}
+	const Command command = {.arguments = arguments};
+	sigset_t	signals;
+	int			ended;
 
-/*
- * A pg_basebackup that is killed leaves its WAL receiver running.  So a process stays between,
- * and ends the whole group.  Returns in its child.
- */
-static void
-supervise_group(void)
-{
-	pid_t		child;
-	int			status;
-
-	if (setsid() < 0)
+	sigemptyset(&signals);
+	sigaddset(&signals, SIGTERM);
+	(void) sigprocmask(SIG_BLOCK, &signals, NULL);
+	if (setsid() < 0 || (ended = signalfd(-1, &signals, SFD_CLOEXEC)) < 0)
 		_exit(127);
-	pqsignal(SIGTERM, end_group);
 	(void) prctl(PR_SET_PDEATHSIG, SIGTERM);
-	if ((child = fork()) == 0)
-		return;
-	if (child < 0 || waitpid(child, &status, 0) != child || status != 0)
-		end_group(0);
-	_exit(0);
+	_exit(command_supervise(&command, ended) ? 0 : 1);
 }
 
+/* Returns -1, with errno, if there is no process for it. */
 static pid_t
-begin(const char *const *arguments, int flags, const char *input, int output_fd)
+try_begin(const char *const *arguments, int flags, const char *input, int output_fd)
 {
 	pid_t		parent = getpid();
 	pid_t		child;
 
 	fflush(NULL);
-	if ((child = fork()) < 0)
-		pg_fatal("could not fork: %m");
-	if (child > 0)
+	child = fork();
+
+	/* Both set the group, as either may run first. */
+	if (child >= 0 && (flags & PROGRAM_OF_USER) != 0)
+		(void) setpgid(child, child);
+	if (child != 0)
 	{
-		next_variable = NULL;
+		next_variables.head = next_variables.tail = NULL;
 		return child;
 	}
 
-	(void) prctl(PR_SET_PDEATHSIG, SIGKILL);
+	if ((flags & PROGRAM_OF_USER) != 0)
+		(void) signal(SIGPIPE, SIG_DFL);
+	else
+	{
+		(void) prctl(PR_SET_PDEATHSIG, SIGKILL);
+		reduce_environment();
+	}
 	if (getppid() != parent || !freopen(input, "r", stdin))
 		_exit(127);
-	if ((flags & PROGRAM_HAS_CHILDREN) != 0)
-		supervise_group();
-	reduce_environment();
-	if (next_variable)
-		putenv(next_variable);
+	for (SimpleStringListCell *cell = next_variables.head; cell; cell = cell->next)
+		putenv(cell->val);
 	if ((flags & PROGRAM_C_LOCALE) != 0)
 		setenv("LC_ALL", "C", 1);
 	if (output_fd >= 0)
@@ -126,9 +131,21 @@ begin(const char *const *arguments, int flags, const char *input, int output_fd)
 		dup2(output_fd, STDOUT_FILENO);
 		dup2(output_fd, STDERR_FILENO);
 	}
+	if ((flags & PROGRAM_HAS_CHILDREN) != 0)
+		supervise(arguments);
 	execvp(arguments[0], (char *const *) arguments);
 	fprintf(stderr, "could not execute \"%s\": %m\n", arguments[0]);
 	_exit(127);
+}
+
+static pid_t
+begin(const char *const *arguments, int flags, const char *input, int output_fd)
+{
+	pid_t		child = try_begin(arguments, flags, input, output_fd);
+
+	if (child < 0)
+		pg_fatal("could not fork: %m");
+	return child;
 }
 
 static bool
@@ -174,6 +191,30 @@ pid_t
 ctl_program_begin(const char *const *arguments, int output_fd)
 {
 	return begin(arguments, 0, DEVNULL, output_fd);
+}
+
+char *
+ctl_program_run_shell(const char *command, int64 deadline_us)
+{
+	const char *const arguments[] = {"/bin/sh", "-c", command, NULL};
+	pid_t		child = try_begin(arguments, PROGRAM_OF_USER, DEVNULL, STDERR_FILENO);
+	int			status = 0;
+
+	if (child < 0)
+		return psprintf("could not start the command: %m");
+	while (waitpid(child, &status, WNOHANG) == 0)
+	{
+		/* It is not waited for: under sudo it may survive. */
+		if (ctl_query_now_us() >= deadline_us)
+		{
+			(void) kill(-child, SIGKILL);
+			return pg_strdup("the command did not end in time");
+		}
+		pg_usleep(LOOK_INTERVAL_US);
+	}
+	if (WIFSIGNALED(status))
+		return psprintf("the command was terminated by signal %d", WTERMSIG(status));
+	return status == 0 ? NULL : psprintf("the command failed with status %d", WEXITSTATUS(status));
 }
 
 const char **

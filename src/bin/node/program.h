@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * program.h
- *		Runs programs, without a shell, as the owner of the server.
+ *		Runs all other programs that pg_leaderctl needs.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,7 +13,7 @@
 /* Its output is to be parsed. */
 #define PROGRAM_C_LOCALE		0x01
 
-/* It has children, which have to end with it. */
+/* It has children, which have to end with it.  It must be named by its path. */
 #define PROGRAM_HAS_CHILDREN	0x02
 
 /*
@@ -34,6 +34,13 @@ extern bool ctl_program_feed(const char *const *arguments, const char *input, ch
 
 /* Does not wait for the program, whose output goes to that descriptor. */
 extern pid_t ctl_program_begin(const char *const *arguments, int output_fd);
+
+/*
+ * A shell command of the user's.  It gets our whole environment, and is not ended if we are,
+ * but at the deadline.  It prints to standard error, as our own output may be JSON.  Returns
+ * NULL, or why it has failed.
+ */
+extern char *ctl_program_run_shell(const char *command, int64 deadline_us);
 
 /* For the environment of the next program only. */
 extern void ctl_program_set_variable(const char *name, const char *value);

@@ -13,14 +13,13 @@
 
 #include <fcntl.h>
 #include <regex.h>
-#include <signal.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "bin/cluster/query.h"
 #include "bin/node/files.h"
+#include "bin/node/program.h"
 #include "bin/switchover/pgbouncer_config.h"
 #include "common/atomic_file.h"
 #include "common/string.h"
@@ -238,46 +237,12 @@ ctl_pgbouncer_file_repoint(const CtlPoolerFile *file, const CtlPoolerTarget *tar
 	return error;
 }
 
-/* In the child.  Standard output is kept for the result, which may be JSON. */
-static void
-execute(const char *command, const CtlPoolerTarget *target)
-{
-	int			nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
-
-	(void) setpgid(0, 0);
-	(void) signal(SIGPIPE, SIG_DFL);
-	if (dup2(nothing, STDIN_FILENO) >= 0 && dup2(STDERR_FILENO, STDOUT_FILENO) >= 0 &&
-		setenv("PG_LEADER_LEADER_ID", psprintf("%d", target->node_id), 1) == 0 &&
-		setenv("PG_LEADER_TERM", psprintf(INT64_FORMAT, target->term), 1) == 0 &&
-		setenv("PG_LEADER_LEADER_HOST", target->host, 1) == 0 &&
-		setenv("PG_LEADER_LEADER_PORT", target->port, 1) == 0)
-		execl("/bin/sh", "sh", "-c", command, (char *) NULL);
-	_exit(127);
-}
-
 char *
 ctl_pgbouncer_run_command(const char *command, const CtlPoolerTarget *target, int64 deadline_us)
 {
-	pid_t		child = fork();
-	int			status = 0;
-
-	if (child < 0)
-		return psprintf("could not start the command: %m");
-	if (child == 0)
-		execute(command, target);
-	(void) setpgid(child, child);
-
-	while (waitpid(child, &status, WNOHANG) == 0)
-	{
-		/* It is not waited for: under sudo it may survive. */
-		if (ctl_query_now_us() >= deadline_us)
-		{
-			(void) kill(-child, SIGKILL);
-			return pg_strdup("the command did not end in time");
-		}
-		pg_usleep(LOOK_INTERVAL_US);
-	}
-	if (WIFSIGNALED(status))
-		return psprintf("the command was terminated by signal %d", WTERMSIG(status));
-	return status == 0 ? NULL : psprintf("the command failed with status %d", WEXITSTATUS(status));
+	ctl_program_set_variable("PG_LEADER_LEADER_ID", psprintf("%d", target->node_id));
+	ctl_program_set_variable("PG_LEADER_TERM", psprintf(INT64_FORMAT, target->term));
+	ctl_program_set_variable("PG_LEADER_LEADER_HOST", target->host);
+	ctl_program_set_variable("PG_LEADER_LEADER_PORT", target->port);
+	return ctl_program_run_shell(command, deadline_us);
 }

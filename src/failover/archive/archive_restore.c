@@ -15,9 +15,9 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "common/archive.h"
+#include "common/command.h"
 #include "compat.h"
 #include "failover/archive/archive_restore.h"
-#include "process/command.h"
 #include "utils/guc_tables.h"
 
 /* For %r: no file may be removed from the archive. */

@@ -9,8 +9,10 @@
  * their socket, or dies.  It reaps what it kills, as a postmaster with process ID 1
  * would adopt those processes, and take their end for a crash (child_process.h).
  *
- * The caller provides the process: the child of a job (job.h), or a plain fork().  The
- * hook has a supervisor of its own, which also finds what has left the process group.
+ * For the server and for pg_leaderctl.  The caller provides the process: the child of a job
+ * (process/job.h), or a plain fork().
+ *
+ * The hook has a supervisor of its own, which also finds what has left the process group.
  *
  *-------------------------------------------------------------------------
  */
@@ -30,7 +32,8 @@ typedef struct Command
 
 /*
  * Supervisor: run the command, with this process's environment and standard files,
- * until it ends or the socket becomes readable.  Has it ended with status 0?
+ * until it ends or the socket, or any other descriptor, becomes readable.  Has it ended
+ * with status 0?
  */
 extern bool command_supervise(const Command *command, int socket);
 
