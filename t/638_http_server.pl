@@ -8,6 +8,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IO::Select;
 use IO::Socket::IP;
+use List::Util qw(first);
 use PgLeader::Cluster;
 use PgLeader::Http;
 use PostgreSQL::Test::Utils;
@@ -16,8 +17,9 @@ use Test::More;
 
 $SIG{PIPE} = 'IGNORE';
 
-my $cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1, steady => 1);
-my $http    = PgLeader::Http->new($cluster);
+my $cluster =
+  PgLeader::Cluster->new(failover => 0, fixed_list => 1, steady => 1);
+my $http = PgLeader::Http->new($cluster);
 
 # All that arrives until the other side closes the connection.
 sub rest_of
@@ -134,6 +136,25 @@ like(
 		0, "GET /health HTTP/1.0\r\nCookie: " . 'x' x 17000 . "\r\n\r\n"),
 	qr{\A(HTTP\S+ 431 |\z)},
 	'one that is too long is not');
+
+# Each of these uses up the library's memory at another step.
+my %large = (
+	'parameters'      => sub { '?' . 'a=b&' x $_[0] . ' HTTP/1.0' },
+	'long parameters' =>
+	  sub { '?' . 'a&' x 99 . 'x' x (32 * $_[0]) . ' HTTP/1.0' },
+	'a long path'   => sub { 'x' x (33 * $_[0]) . ' HTTP/1.0' },
+	'headers'       => sub { ' HTTP/1.0' . "\r\nA: b" x $_[0] },
+	'a long header' => sub { " HTTP/1.0\r\nA: " . 'x' x (33 * $_[0]) },
+	'cookies'       => sub { " HTTP/1.0\r\nCookie: " . 'a=b; ' x $_[0] });
+foreach my $kind (sort keys %large)
+{
+	my $unanswered = first
+	{
+		exchange(0, 'GET /health' . $large{$kind}->($_) . "\r\n\r\n") !~
+		  /\AHTTP\S+ \d{3} /
+	} 1 .. 500;
+	is($unanswered, undef, "every request with $kind gets an answer");
+}
 unlike(exchange(0, "\x16\x03\x01 no HTTP\r\n\r\n"), qr/ 200 /,
 	'nor is noise');
 foreach my $request ('', 'GET /pri', "GET /patroni HTTP/1.0\r\n\r\n")

@@ -27,6 +27,8 @@
 /* docs/http.md states these. */
 #define CONNECTIONS_MAX		512
 #define CONNECTION_BYTES	(16 * 1024)
+#define PARAMETERS_MAX		100
+#define QUERY_URI_BYTES		(6 * 1024)
 #define IDLE_S				10
 
 /* Connections beyond the limit, which the library accepts before it closes others. */
@@ -121,6 +123,42 @@ note_answer(struct MHD_Connection *connection)
  * Requests
  * ----------
  */
+
+/*
+ * The library keeps a request and its answer's headers in CONNECTION_BYTES.  Where it runs
+ * out of these and would say nothing, we answer past it.
+ */
+#define REFUSAL(status)		"HTTP/1.1 " status "\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"
+
+static void
+refuse_directly(struct MHD_Connection *connection, const char *refusal)
+{
+	int			fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+
+	(void) send(fd, refusal, strlen(refusal), MSG_DONTWAIT | MSG_NOSIGNAL);
+	(void) shutdown(fd, SHUT_RDWR);
+}
+
+/* Called before the parameters are parsed.  If they do not fit, version 0.9.75 forgets to answer. */
+static void *
+check_uri(void *argument, const char *uri, struct MHD_Connection *connection)
+{
+	int			count = 0;
+
+	for (const char *place = uri != NULL ? strchr(uri, '?') : NULL; place != NULL; place = strchr(place + 1, '&'))
+		count++;
+	if (count > PARAMETERS_MAX || (count > 0 && strlen(uri) > QUERY_URI_BYTES))
+		refuse_directly(connection, REFUSAL("414 URI Too Long"));
+	return NULL;
+}
+
+/* Our answer fails if the request has left no room for it, or if the client has gone. */
+static void
+end_request(void *argument, struct MHD_Connection *connection, void **context, enum MHD_RequestTerminationCode code)
+{
+	if (*context != NULL && code == MHD_REQUEST_TERMINATED_WITH_ERROR)
+		refuse_directly(connection, REFUSAL("431 Request Header Fields Too Large"));
+}
 
 static CallbackResult
 send_answer(struct MHD_Connection *connection, const HttpAnswer *answer, bool names_methods)
@@ -267,6 +305,8 @@ server_start(const PeerAddress *address)
 							  MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t) CONNECTION_BYTES,
 							  MHD_OPTION_CONNECTION_TIMEOUT, (unsigned int) IDLE_S,
 							  MHD_OPTION_NOTIFY_CONNECTION, note_connection, NULL,
+							  MHD_OPTION_URI_LOG_CALLBACK, check_uri, NULL,
+							  MHD_OPTION_NOTIFY_COMPLETED, end_request, NULL,
 							  MHD_OPTION_END);
 
 	/* Whether it has closed the socket depends on how far it has come. */
