@@ -70,7 +70,11 @@ way_to_original(StateFileStatus on_disk)
 					directory);
 }
 
-/* No state is the usual case here, and so is that of a base backup's source. */
+/*
+ * No state is the usual case here, and so is that of a base backup's source.
+ * Without failover, a cluster outlives pg_upgrade; creating it anew would set
+ * its fencing tokens back.
+ */
 static void
 log_unattached(StateFileStatus on_disk, const char *note)
 {
@@ -79,7 +83,8 @@ log_unattached(StateFileStatus on_disk, const char *note)
 					config_node_id),
 			 errdetail("%s", note),
 			 errhint("%sA former member rejoins automatically.  To add a new node, call pg_leader_add_node() on the leader.  To create a cluster, call pg_leader_init() on its first node only.",
-					 on_disk == STATE_COPIED ? way_to_original(on_disk) : "")));
+					 on_disk == STATE_COPIED || !(config_failover || config_witness) ?
+					 way_to_original(on_disk) : "")));
 }
 
 /*
