@@ -18,6 +18,7 @@
 #define REJOIN_PLAN_FILE		"pg_leader.rejoin"
 #define ARCHIVED_FILE			"pg_leader.archived"
 #define SLOT_LIST_FILE			"pg_logical/pg_leader_slots"
+#define PRIMARY_CHANGES_FILE	"pg_logical/pg_leader_primaries"
 
 /* What a clone replaces besides "global" and pg_wal, and the directories that each start empties. */
 #define DATABASE_FILES \
@@ -72,6 +73,9 @@
  * settings that have to exist, separated by spaces.
  */
 #define TRIAL_VARIABLE			"PG_LEADER_TRIAL"
+
+/* In a session of pg_leaderctl: the user and host that have run it, as its role is the same for all. */
+#define INVOKER_SETTING			"pg_leaderctl.invoker"
 
 /* Where the state file says whose it is; state/state_record.h has the layout. */
 #define STATE_SLOT_SPACING		4096

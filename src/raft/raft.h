@@ -188,7 +188,9 @@ typedef struct RaftMessage
 	uint64_t	nonce;			/* PRE_VOTE, VOTE and replies: the candidacy;
 								 * PROBE and reply: the challenge; TERM_QUERY
 								 * and report: the query; HEARTBEAT, set by
-								 * the caller: RAFT_REPLAY_NOW, or 0 */
+								 * the caller: RAFT_REPLAY_NOW, or else, as in
+								 * RESIGN and TIMEOUT_NOW, what it tells for
+								 * the history of primaries */
 	uint64_t	round;			/* HEARTBEAT, ACK: round of heartbeats, from 1 */
 	uint64_t	promise_ns;		/* ACK: for how long after processing the
 								 * heartbeat its sender grants nobody else;

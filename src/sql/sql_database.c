@@ -2,7 +2,8 @@
  *
  * sql_database.c
  *		What each node's server is to the replicated database: primary or
- *		standby, whom it follows, and how far it is behind.
+ *		standby, whom it follows, and how far it is behind.  Which primaries
+ *		there have been, and what has become of their commits.
  *
  * Runs in any backend, on a standby too.  Reads copies of what is published, and
  * holds no lock while rows are formed.
@@ -13,9 +14,12 @@
 
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
+#include "catalog/objectaccess.h"
 #include "clock.h"
 #include "config.h"
 #include "failover/data/position.h"
+#include "failover/data/timelines.h"
+#include "failover/lifecycle/primary_changes.h"
 #include "fmgr.h"
 #include "funcapi.h"
 #include "replication/walreceiver.h"
@@ -25,10 +29,15 @@
 #include "sql/sql_database.h"
 #include "sql/sql_functions.h"
 #include "sql/sql_row.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/pg_lsn.h"
 #include "utils/timestamp.h"
 
 PG_FUNCTION_INFO_V1(pg_leader_get_database);
 PG_FUNCTION_INFO_V1(pg_leader_get_server_state);
+PG_FUNCTION_INFO_V1(pg_leader_get_primary_changes);
+PG_FUNCTION_INFO_V1(pg_leader_commit_outcome);
 
 /* "leads": as far as this node knows. */
 static const char *
@@ -179,4 +188,83 @@ pg_leader_get_server_state(PG_FUNCTION_ARGS)
 	else
 		sql_row_add_nulls(&row);
 	PG_RETURN_DATUM(HeapTupleGetDatum(sql_row_finish(&row)));
+}
+
+static void
+add_primary(SqlRow *row, const PrimaryNode *node)
+{
+	sql_row_add_id(row, node->id);
+	sql_row_add_foreign_text(row, node->host);
+}
+
+Datum
+pg_leader_get_primary_changes(PG_FUNCTION_ARGS)
+{
+	const PrimaryChanges *list;
+	SqlRow		row;
+
+	sql_functions_check_running();
+	sql_row_begin_set(fcinfo, &row);
+	list = primary_changes_read();
+	for (const PrimaryChange *line = list->lines; line < list->lines + list->count; line++)
+	{
+		sql_row_add_count(&row, line->term);
+		sql_row_add_timestamp(&row, line->changed_at);
+		add_primary(&row, &line->from);
+		add_primary(&row, &line->to);
+		sql_row_add_text(&row, primary_changes_reason(line));
+		sql_row_add_foreign_text(&row, line->requested_by);
+		if (line->stopped_ms >= 0)
+			sql_row_add_interval_ns(&row, line->stopped_ms * CLOCK_NS_PER_MS);
+		else
+			sql_row_add_null(&row);
+		sql_row_put(&row);
+	}
+	return (Datum) 0;
+}
+
+/*
+ * A new primary uses the IDs of lost transactions again.  It has not done so if a record of
+ * the transaction, which ends at the given position, is in its timeline's history.
+ */
+Datum
+pg_leader_commit_outcome(PG_FUNCTION_ARGS)
+{
+	LOCAL_FCINFO(call, 1);
+	int64		term = PG_GETARG_INT64(0);
+	int64		present;
+	XLogRecPtr	begin = InvalidXLogRecPtr;
+	Datum		status;
+
+	sql_functions_check_running();
+	if (!config_failover)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("this server has no database that pg_leader replicates"),
+				 errdetail("It is a witness, or pg_leader.failover is off.")));
+	if (term < 1 || term > PG_UINT32_MAX)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("term %lld is out of range", (long long) term)));
+	present = (int64) lease_cell_valid_term(&shared_state->lease, NULL);
+	if (present < term || RecoveryInProgress())
+		PG_RETURN_TEXT_P(cstring_to_text("in progress"));
+
+	/* The write gate waits here until this primary's history is final. */
+	InvokeFunctionExecuteHook(F_PG_XACT_STATUS);
+	if (present > term && !timelines_include((TimeLineID) present, (TimeLineID) term, PG_GETARG_LSN(1), &begin))
+	{
+		/* PostgreSQL takes a missing file for a timeline without ancestors. */
+		if (XLogRecPtrIsInvalid(begin))
+			ereport(ERROR,
+					(errcode(ERRCODE_UNDEFINED_FILE),
+					 errmsg("history file of timeline %u is missing or empty", (TimeLineID) present)));
+		PG_RETURN_TEXT_P(cstring_to_text("aborted"));
+	}
+
+	InitFunctionCallInfoData(*call, NULL, 1, InvalidOid, NULL, NULL);
+	call->args[0] = fcinfo->args[2];
+	status = pg_xact_status(call);
+	fcinfo->isnull = call->isnull;
+	return status;
 }

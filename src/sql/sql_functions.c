@@ -21,6 +21,7 @@
 
 #include "clock.h"
 #include "commands/dbcommands.h"
+#include "common/server_files.h"
 #include "config.h"
 #include "fmgr.h"
 #include "mb/pg_wchar.h"
@@ -332,7 +333,7 @@ describe_client(void)
 
 /*
  * Who asks, for log and history: palloc'd.  The client chooses its
- * application's name, so that comes last.
+ * application's name and who it says has run it, so these come last.
  */
 static char *
 describe_requester(void)
@@ -340,6 +341,7 @@ describe_requester(void)
 	char	   *session_user_name = GetUserNameFromId(GetSessionUserId(), true);
 	char	   *current_user_name = GetUserNameFromId(GetUserId(), true);
 	char	   *database = get_database_name(MyDatabaseId);
+	const char *invoker = GetConfigOption(INVOKER_SETTING, true, false);
 	StringInfoData out;
 
 	initStringInfo(&out);
@@ -355,6 +357,11 @@ describe_requester(void)
 	appendStringInfo(&out, ", client %s, process %d, application ",
 					 describe_client(), MyProcPid);
 	append_name(&out, application_name != NULL ? application_name : "");
+	if (invoker != NULL && invoker[0] != '\0')
+	{
+		appendStringInfoString(&out, ", run by ");
+		append_name(&out, invoker);
+	}
 
 	out.data[pg_mbcliplen(out.data, out.len, HISTORY_REQUESTER_SIZE - 1)] = '\0';
 	return out.data;

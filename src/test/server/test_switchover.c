@@ -25,6 +25,7 @@
 #include "access/xlog_internal.h"
 #include "error_fixture.h"
 #include "failover/data/origin.h"
+#include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/shutdown.h"
 #include "failover/slots/slots.h"
 #include "failover/archive/archive.h"
@@ -214,6 +215,16 @@ switchover_check_refuse(const Switchover *switchover, const char *reason)
 
 void
 origin_note_shutdown(void)
+{
+}
+
+void
+primary_changes_note_request(uint64 call_number)
+{
+}
+
+void
+primary_changes_note_shutdown(void)
 {
 }
 

@@ -1,0 +1,527 @@
+/*-------------------------------------------------------------------------
+ *
+ * primary_changes.c
+ *		The lasting history: a line for each change of primary.
+ *
+ * The new primary makes the line, as it is the only node that is sure to be there.  Just before
+ * it accepts writes, it inserts the whole list into its WAL.  So whoever has a commit of a term
+ * has that term's line, and a node that has missed lines gets them with the next change.  A
+ * table would not do: the extension may be in any database or in none, and a commit would wait.
+ *
+ * The list is in shared memory, into which the startup process merges what it replays.  A child
+ * of the failover worker copies it to a file, which the postmaster loads.  So neither replay nor
+ * a promotion waits for that file, or fails with it.  The file belongs to the data: rewinds,
+ * clones and base backups take it along.
+ *
+ * The new primary learns the rest from the old one, in two ways:
+ *
+ * - Heartbeats and resignations say for how long their sender has refused writes, and a
+ *   resignation says why.  That takes no disk, which may be what has failed.  Only durations
+ *   are sent, so the hosts' clocks need not agree.
+ * - Who has asked for a switchover does not fit into a datagram, and the resignation after a
+ *   shutdown is signed in advance (pipeline/exit_resignation.h).  These two go into WAL, of
+ *   which the successor then has all.
+ *
+ * Either counts only if it is of the timeline that the new primary continues.  No decision
+ * depends on anything here.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "access/xlogrecovery.h"
+#include "checksum.h"
+#include "clock.h"
+#include "common/atomic_file.h"
+#include "common/server_files.h"
+#include "config.h"
+#include "failover/lifecycle/primary_changes.h"
+#include "failover/lifecycle/turn.h"
+#include "failover/wal/wal_message.h"
+#include "postmaster/interrupt.h"
+#include "process/job.h"
+#include "shared/shared_state.h"
+#include "storage/shmem.h"
+#include "utils/timestamp.h"
+
+/* Another layout takes another prefix, and another name for the file. */
+#define LIST_PREFIX			"pg_leader primary changes"
+#define FAREWELL_PREFIX		"pg_leader farewell"
+
+#define LINE_HEAD_SIZE		offsetof(PrimaryChange, requested_by)
+
+/* In a nonce: 1 + the milliseconds for which writes were refused, and a cause.  0: not known. */
+#define NONCE_REFUSED_SHIFT	16
+#define NONCE_CAUSE_SHIFT	8
+
+/* A node that has heard nothing for more election timeouts may have been cut off itself. */
+#define SILENT_TIMEOUTS		4
+
+/* Between attempts to write the file. */
+#define FIRST_PAUSE_NS		CLOCK_NS_PER_S
+#define LONGEST_PAUSE_NS	(60 * CLOCK_NS_PER_S)
+
+/* These numbers are stored and sent. */
+typedef enum ChangeCause
+{
+	CAUSE_UNKNOWN = 0,
+	CAUSE_START,
+	CAUSE_UNREACHABLE,
+	CAUSE_ENDED,
+	CAUSE_SHUTDOWN,
+	CAUSE_REQUEST,
+	CAUSE_PRIORITY,
+	CAUSE_STALLED,
+	CAUSE_UNHEALTHY,
+	CAUSE_STATE,
+	CAUSE_RESIGNED
+} ChangeCause;
+
+static const char *const reasons[] = {
+	[CAUSE_START] = "no primary at start",
+	[CAUSE_UNREACHABLE] = "primary unreachable",
+	[CAUSE_ENDED] = "primary aborted",
+	[CAUSE_SHUTDOWN] = "primary shut down",
+	[CAUSE_REQUEST] = "switchover requested",
+	[CAUSE_PRIORITY] = "primary has priority 0",
+	[CAUSE_STALLED] = "replication stalled",
+	[CAUSE_UNHEALTHY] = "primary cannot serve clients",
+	[CAUSE_STATE] = "primary cannot keep its state",
+	[CAUSE_RESIGNED] = "primary resigned"
+};
+
+/* What the ticker has last heard from a primary. */
+typedef struct HeardPrimary
+{
+	uint64		term;			/* 0: none since the server's start */
+	int32		id;
+	uint32		cause;			/* if nothing more is heard */
+	uint64		at_ns;
+	int64		refused_ms;		/* before at_ns; negative: not known */
+} HeardPrimary;
+
+/* A record in WAL. */
+typedef struct Farewell
+{
+	uint32		term;
+	uint32		cause;
+	char		requested_by[HISTORY_REQUESTER_SIZE];
+} Farewell;
+
+typedef struct SharedChanges
+{
+	/*
+	 * Written by the startup process, and after its end by the failover
+	 * worker.
+	 */
+	ChangeCount list_changes;
+	PrimaryChanges list;
+	Farewell	farewell;		/* not read during recovery */
+
+	ChangeCount heard_changes;
+	HeardPrimary heard;
+} SharedChanges;
+
+static SharedChanges *shared = NULL;
+static void (*next_redo) (XLogReaderState *record);
+
+/* ----------
+ * The list, and its bytes: the lines, and then their checksum
+ * ----------
+ */
+
+/* It replaces a line of the same term, or else the oldest one of a full list. */
+static void
+put_line(PrimaryChanges *list, const PrimaryChange *line)
+{
+	PrimaryChange *lines = list->lines;
+	int			place = 0;
+
+	while (place < list->count && lines[place].term < line->term)
+		place++;
+	if (place == list->count || lines[place].term != line->term)
+	{
+		if (list->count < PRIMARY_CHANGES_MAX)
+			memmove(&lines[place + 1], &lines[place], (list->count++ - place) * sizeof(*line));
+		else if (place == 0)
+			return;
+		else
+			memmove(&lines[0], &lines[1], --place * sizeof(*line));
+	}
+	lines[place] = *line;
+}
+
+static StringInfo
+encode(const PrimaryChanges *list)
+{
+	StringInfo	bytes = makeStringInfo();
+	pg_crc32c	crc;
+
+	for (const PrimaryChange *line = list->lines; line < list->lines + list->count; line++)
+		appendBinaryStringInfo(bytes, (const char *) line, LINE_HEAD_SIZE + strlen(line->requested_by) + 1);
+	crc = checksum_of(bytes->data, bytes->len);
+	appendBinaryStringInfo(bytes, (const char *) &crc, sizeof(crc));
+	return bytes;
+}
+
+/* False: the bytes are damaged. */
+static bool
+merge(PrimaryChanges *list, const char *bytes, size_t size)
+{
+	pg_crc32c	crc;
+	size_t		done = 0;
+
+	if (size < sizeof(crc))
+		return false;
+	size -= sizeof(crc);
+	crc = checksum_of(bytes, size);
+	if (memcmp(&crc, bytes + size, sizeof(crc)) != 0)
+		return false;
+	while (done + LINE_HEAD_SIZE < size)
+	{
+		PrimaryChange line = {0};
+
+		memcpy(&line, bytes + done, Min(size - done, LINE_HEAD_SIZE + HISTORY_REQUESTER_SIZE - 1));
+		line.from.host[sizeof(line.from.host) - 1] = line.to.host[sizeof(line.to.host) - 1] = '\0';
+		put_line(list, &line);
+		done += LINE_HEAD_SIZE + strlen(line.requested_by) + 1;
+	}
+	return done == size;
+}
+
+PrimaryChanges *
+primary_changes_read(void)
+{
+	PrimaryChanges *list = palloc0(sizeof(*list));
+
+	if (shared != NULL && !change_copy(&shared->list_changes, list, &shared->list, sizeof(*list)))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_IN_USE),
+				 errmsg("could not read the changes of primary while they are being updated")));
+	return list;
+}
+
+const char *
+primary_changes_reason(const PrimaryChange *line)
+{
+	return line->cause < lengthof(reasons) ? reasons[line->cause] : NULL;
+}
+
+/* ----------
+ * Datagrams
+ * ----------
+ */
+
+/* Until when this server has accepted writes; 0: it never has. */
+static uint64 accepted_ns = 0;
+
+/* Whatever ends writes wakes the ticker, but for the end of the lease. */
+void
+primary_changes_observe(const RaftView *view)
+{
+	static uint64 accepts_until_ns = 0;
+
+	if (accepts_until_ns != 0)
+		accepted_ns = Min(clock_now_ns(), accepts_until_ns);
+	accepts_until_ns = lifecycle_write_status() == WRITES_TAKEN && !ShutdownRequestPending ? view->lease_end_ns : 0;
+}
+
+static bool
+is_resignation(const RaftMessage *message)
+{
+	return message->type == RAFT_MESSAGE_RESIGN || message->type == RAFT_MESSAGE_TIMEOUT_NOW;
+}
+
+static ChangeCause
+cause_of_resignation(RaftReason reason)
+{
+	switch (reason)
+	{
+		case RAFT_REASON_STEP_DOWN:
+			return CAUSE_REQUEST;
+		case RAFT_REASON_TRANSFER:
+			return lifecycle_read().switchover.call_number != 0 ? CAUSE_REQUEST : CAUSE_PRIORITY;
+		case RAFT_REASON_STALLED:
+			return CAUSE_STALLED;
+		case RAFT_REASON_UNHEALTHY:
+			return CAUSE_UNHEALTHY;
+		case RAFT_REASON_STORAGE:
+		case RAFT_REASON_AMNESIA:
+			return CAUSE_STATE;
+		default:
+			return CAUSE_RESIGNED;
+	}
+}
+
+void
+primary_changes_tell(const RaftView *view, RaftMessage *message)
+{
+	/* A heartbeat's nonce is also that of the exit resignation. */
+	ChangeCause cause = CAUSE_ENDED;
+
+	/* Version 0.3 knows RAFT_REPLAY_NOW only without other bits. */
+	if (is_resignation(message))
+		cause = cause_of_resignation(view->role_reason);
+	else if (message->type != RAFT_MESSAGE_HEARTBEAT || message->nonce == RAFT_REPLAY_NOW)
+		return;
+	message->nonce = (uint64) cause << NONCE_CAUSE_SHIFT;
+	primary_changes_observe(view);
+
+	/*
+	 * In these two cases it has accepted writes for a while without
+	 * completing them.
+	 */
+	if (accepted_ns != 0 && cause != CAUSE_STALLED && cause != CAUSE_UNHEALTHY)
+		message->nonce |= (1 + (clock_now_ns() - accepted_ns) / CLOCK_NS_PER_MS) << NONCE_REFUSED_SHIFT;
+}
+
+void
+primary_changes_learn(const RaftMessage *message)
+{
+	HeardPrimary heard = shared->heard;
+	uint8		told_cause = (uint8) (message->nonce >> NONCE_CAUSE_SHIFT);
+	bool		goes_on = message->subject_term == heard.term && heard.cause == CAUSE_UNREACHABLE;
+
+	if (message->data_state != RAFT_DATA_PRIMARY || message->database != GetSystemIdentifier() ||
+		(message->subject_term <= heard.term && !goes_on))
+		return;
+	if (message->type == RAFT_MESSAGE_HEARTBEAT)
+		heard.cause = CAUSE_UNREACHABLE;
+	else if (is_resignation(message))
+		heard.cause = told_cause != CAUSE_UNKNOWN ? told_cause : CAUSE_RESIGNED;
+	else
+		return;
+	heard.term = message->subject_term;
+	heard.id = message->from;
+
+	/* An exit resignation only repeats the time of the last heartbeat. */
+	if (heard.cause != CAUSE_ENDED)
+	{
+		heard.at_ns = clock_now_ns();
+		heard.refused_ms = (int64) (message->nonce >> NONCE_REFUSED_SHIFT) - 1;
+	}
+	else if (!goes_on)
+		heard.refused_ms = -1;
+	change_begin(&shared->heard_changes);
+	shared->heard = heard;
+	change_end(&shared->heard_changes);
+}
+
+/* ----------
+ * WAL
+ * ----------
+ */
+
+static void
+log_farewell(ChangeCause cause, const char *requested_by)
+{
+	Farewell	farewell = {GetWALInsertionTimeLine(), cause};
+
+	strlcpy(farewell.requested_by, requested_by, sizeof(farewell.requested_by));
+	XLogSetAsyncXactLSN(wal_message_insert(FAREWELL_PREFIX, &farewell, sizeof(farewell)));
+}
+
+void
+primary_changes_note_request(uint64 call_number)
+{
+	ControlSlot *slot = &shared_state->control;
+	ControlRequester requester;
+	bool		is_known = change_try_copy(&slot->requester_changes, &requester, &slot->requester, sizeof(requester));
+
+	log_farewell(CAUSE_REQUEST, is_known && requester.number == call_number ? requester.words : "");
+}
+
+void
+primary_changes_note_shutdown(void)
+{
+	log_farewell(CAUSE_SHUTDOWN, "");
+}
+
+/* Fills in how the primary of the parent timeline has ended, as far as that is known. */
+static void
+describe_end(PrimaryChange *line, TimeLineID parent, const RaftView *view)
+{
+	const Farewell *farewell = &shared->farewell;
+	HeardPrimary heard;
+
+	if (!change_try_copy(&shared->heard_changes, &heard, &shared->heard, sizeof(heard)))
+		return;
+	if (heard.term == 0)
+		line->cause = CAUSE_START;
+	if (heard.term != parent)
+		return;
+	line->from.id = heard.id;
+	line->from.address = members_current()->membership.members[heard.id].address;
+	line->cause = heard.cause;
+	if (farewell->term == parent && heard.cause == CAUSE_REQUEST)
+		strlcpy(line->requested_by, farewell->requested_by, sizeof(line->requested_by));
+	if (farewell->term == parent && farewell->cause == CAUSE_SHUTDOWN &&
+		(heard.cause == CAUSE_ENDED || heard.cause == CAUSE_RESIGNED || heard.cause == CAUSE_UNREACHABLE))
+		line->cause = CAUSE_SHUTDOWN;
+
+	if (heard.refused_ms < 0 ||
+		(heard.cause == CAUSE_UNREACHABLE &&
+		 clock_elapsed_ns(heard.at_ns, view->since_ns) > SILENT_TIMEOUTS * view->timings.election_timeout_max_ns))
+		return;
+	line->stopped_ms = heard.refused_ms + clock_elapsed_ns(heard.at_ns, clock_now_ns()) / CLOCK_NS_PER_MS;
+}
+
+void
+primary_changes_add(const RaftView *view, uint32 term)
+{
+	PrimaryChanges *list = &shared->list;
+	PrimaryChange line = {
+		.changed_at = GetCurrentTimestamp(),
+		.stopped_ms = -1,
+		.term = term,
+		.from.id = RAFT_NO_NODE,
+		.to.id = config_node_id,
+		.to.address = members_current()->membership.members[config_node_id].address
+	};
+	TimeLineID	parent;
+	StringInfo	bytes;
+
+	(void) gethostname(line.to.host, sizeof(line.to.host) - 1);
+	line.to.host[strcspn(line.to.host, ".")] = '\0';
+	(void) GetXLogReplayRecPtr(&parent);
+	for (const PrimaryChange *old = list->lines; old < list->lines + list->count; old++)
+	{
+		if (old->term == parent)
+			line.from = old->to;
+	}
+	describe_end(&line, parent, view);
+
+	change_begin(&shared->list_changes);
+	put_line(list, &line);
+	change_end(&shared->list_changes);
+	bytes = encode(list);
+	XLogSetAsyncXactLSN(wal_message_insert(LIST_PREFIX, bytes->data, bytes->len));
+}
+
+static void
+redo_message(XLogReaderState *record)
+{
+	const char *bytes;
+	size_t		size;
+
+	next_redo(record);
+	if ((bytes = wal_message_payload(record, FAREWELL_PREFIX, &size)) != NULL && size == sizeof(Farewell))
+		memcpy(&shared->farewell, bytes, size);
+	if ((bytes = wal_message_payload(record, LIST_PREFIX, &size)) == NULL)
+		return;
+	change_begin(&shared->list_changes);
+	(void) merge(&shared->list, bytes, size);
+	change_end(&shared->list_changes);
+	ConditionVariableBroadcast(&shared_state->changed);
+}
+
+/* ----------
+ * The file
+ * ----------
+ */
+
+/* Not whole_file_read(), as nothing here may keep the server from starting. */
+static void
+load_list(void)
+{
+	int			fd = open(PRIMARY_CHANGES_FILE, O_RDONLY | O_CLOEXEC);
+	char	   *bytes = palloc(sizeof(PrimaryChanges));
+	ssize_t		size = fd < 0 ? -1 : read(fd, bytes, sizeof(PrimaryChanges));
+
+	if (size < 0 && errno != ENOENT)
+		ereport(LOG,
+				(errcode_for_file_access(),
+				 errmsg("could not read file \"%s\": %m", PRIMARY_CHANGES_FILE)));
+	if (size >= 0 && !merge(&shared->list, bytes, size))
+		ereport(LOG,
+				(errcode(ERRCODE_DATA_CORRUPTED),
+				 errmsg("ignoring file \"%s\" because it is damaged", PRIMARY_CHANGES_FILE)));
+	if (fd >= 0)
+		close(fd);
+	pfree(bytes);
+}
+
+Size
+primary_changes_size(void)
+{
+	return sizeof(SharedChanges);
+}
+
+void
+primary_changes_prepare(void)
+{
+	bool		found;
+
+	shared = ShmemInitStruct(LIST_PREFIX, sizeof(*shared), &found);
+	memset(shared, 0, sizeof(*shared));
+	change_init(&shared->list_changes);
+	change_init(&shared->heard_changes);
+	load_list();
+	next_redo = RmgrTable[RM_LOGICALMSG_ID].rm_redo;
+	RmgrTable[RM_LOGICALMSG_ID].rm_redo = redo_message;
+}
+
+/* The child.  It reports an errno. */
+static void
+write_file(int socket, const void *list)
+{
+	StringInfo	bytes = encode(list);
+	int			error = atomic_file_write(PRIMARY_CHANGES_FILE, bytes->data, bytes->len, 0) != NULL ? errno : 0;
+
+	(void) child_process_send(socket, &error, sizeof(error));
+}
+
+/* Of a running job.  True: the file has been written. */
+static bool
+take_report(Job *job)
+{
+	int			error = 0;
+	JobNews		news = job_receive(job, &error, sizeof(error));
+
+	if (news == JOB_IS_SILENT)
+		return false;
+	job_stop(job);
+	if (news == JOB_HAS_REPORTED && error == 0)
+	{
+		job_retry_now(job);
+		return true;
+	}
+	if (error != 0 && job->pause_ns == FIRST_PAUSE_NS)
+		ereport(LOG,
+				(errmsg("could not write file \"%s\": %s", PRIMARY_CHANGES_FILE, strerror(error)),
+				 errdetail("The server keeps trying.")));
+	return false;
+}
+
+long
+primary_changes_watch(void)
+{
+	static Job	job;
+	static uint64 attempted = 0;
+	static uint64 written = 0;
+	uint64		present = pg_atomic_read_u64(&shared->list_changes.value);
+	ChildPlan	plan = {.title = "history writer",.end = CHILD_ENDS_AT_ONCE,.run = write_file};
+	PrimaryChanges *list;
+
+	if (job.is_running && take_report(&job))
+		written = attempted;
+	if (!job_is_idle(&job))
+		return TURN_WATCH_MS;
+
+	/* A promotion is not to share the disk with it. */
+	if (present == written || clock_now_ns() < job.retry_at_ns || lifecycle_has(GATE_OPENING))
+		return TURN_IDLE_MS;
+	plan.argument = list = palloc(sizeof(*list));
+	if (change_try_copy(&shared->list_changes, list, &shared->list, sizeof(*list)))
+	{
+		attempted = present;
+		job_back_off(&job, FIRST_PAUSE_NS, LONGEST_PAUSE_NS);
+		(void) job_start(&job, &plan);
+	}
+	return TURN_WATCH_MS;
+}
