@@ -22,6 +22,35 @@ COMMENT ON VIEW pg_leader_findings IS
 'what this node finds wrong with itself or its cluster, a row for each finding';
 GRANT SELECT ON pg_leader_findings TO pg_monitor;
 
+CREATE FUNCTION pg_leader_get_primary_changes(
+	OUT term bigint,
+	OUT changed_at timestamptz,
+	OUT old_primary_id integer,
+	OUT old_primary_name text,
+	OUT primary_id integer,
+	OUT primary_name text,
+	OUT reason text,
+	OUT requested_by text,
+	OUT writes_stopped interval)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME', 'pg_leader_get_primary_changes'
+LANGUAGE C STRICT VOLATILE PARALLEL SAFE ROWS 100;
+REVOKE ALL ON FUNCTION pg_leader_get_primary_changes() FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION pg_leader_get_primary_changes() TO pg_monitor;
+
+CREATE VIEW pg_leader_primary_changes AS
+	SELECT * FROM pg_leader_get_primary_changes() ORDER BY term;
+COMMENT ON VIEW pg_leader_primary_changes IS
+'the last 100 changes of primary, oldest first';
+GRANT SELECT ON pg_leader_primary_changes TO pg_monitor;
+
+CREATE FUNCTION pg_leader_commit_outcome(term bigint, lsn pg_lsn, id xid8)
+RETURNS text
+AS 'MODULE_PATHNAME', 'pg_leader_commit_outcome'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION pg_leader_commit_outcome(bigint, pg_lsn, xid8) IS
+'like pg_xact_status(), but also correct after a failover';
+
 CREATE FUNCTION pg_leader_get_layout(
 	OUT kind text,
 	OUT name text,

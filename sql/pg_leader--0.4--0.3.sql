@@ -6,6 +6,9 @@
 -- Before a return to the library of 0.3, which lacks these functions.
 DROP VIEW pg_leader_findings;
 DROP FUNCTION pg_leader_get_findings();
+DROP VIEW pg_leader_primary_changes;
+DROP FUNCTION pg_leader_get_primary_changes();
+DROP FUNCTION pg_leader_commit_outcome(bigint, pg_lsn, xid8);
 DROP FUNCTION pg_leader_get_layout();
 DROP SERVER pg_leader;
 DROP FOREIGN DATA WRAPPER pg_leader;

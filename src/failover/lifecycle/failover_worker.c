@@ -56,6 +56,7 @@
 #include "config.h"
 #include "failover/data/position.h"
 #include "failover/data/tablespace_place.h"
+#include "failover/lifecycle/primary_changes.h"
 #include "failover/rejoin/rejoin_plan.h"
 #include "failover/lifecycle/shutdown.h"
 #include "failover/slots/slot_wal.h"
@@ -338,13 +339,14 @@ pg_leader_failover_main(Datum main_arg)
 		if (wait_ms > 0)
 		{
 			long		archive_wait_ms = archive_watch();
+			long		history_wait_ms = primary_changes_watch();
 			long		slots_wait_ms = slots_watch();
 			long		slot_wal_wait_ms = slot_wal_watch(turn);
 			long		retention_wait_ms = wal_retention_watch();
 			long		login_wait_ms = peer_login_watch();
 
 			wait_ms = Min(wait_ms, Min(login_wait_ms, slots_wait_ms));
-			wait_ms = Min(wait_ms, slot_wal_wait_ms);
+			wait_ms = Min(wait_ms, Min(slot_wal_wait_ms, history_wait_ms));
 			wait_ms = Min(wait_ms, Min(archive_wait_ms, retention_wait_ms));
 			tablespace_replay_watch();
 			if (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING)

@@ -24,6 +24,7 @@
 #include "failover/data/origin.h"
 #include "failover/data/timelines.h"
 #include "failover/lifecycle/leftovers.h"
+#include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/promote.h"
 #include "failover/lifecycle/restart.h"
 #include "failover/lifecycle/shutdown.h"
@@ -69,6 +70,7 @@ request_memory(void)
 		previous_shmem_request_hook();
 	RequestAddinShmemSpace(shutdown_notice_size());
 	RequestAddinShmemSpace(standby_limits_size());
+	RequestAddinShmemSpace(primary_changes_size());
 	slots_request();
 }
 
@@ -165,6 +167,7 @@ prepare_start(void)
 	on_shmem_exit(stay_standby, (Datum) 0);
 	shutdown_notice_prepare();
 	standby_limits_prepare();
+	primary_changes_prepare();
 	consumer_decoding_install();
 	timelines_clean();
 	timelines_complete();
