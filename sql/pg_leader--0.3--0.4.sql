@@ -70,3 +70,36 @@ REVOKE ALL ON FUNCTION pg_leader_get_layout() FROM PUBLIC;
 CREATE FOREIGN DATA WRAPPER pg_leader;
 CREATE SERVER pg_leader FOREIGN DATA WRAPPER pg_leader;
 COMMENT ON SERVER pg_leader IS 'holds what all nodes of the cluster share';
+
+CREATE FUNCTION pg_leader_get_servers(
+	OUT node_id integer,
+	OUT name text,
+	OUT host text,
+	OUT port integer,
+	OUT udp_port integer,
+	OUT cluster_id text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME', 'pg_leader_get_servers'
+LANGUAGE C STRICT VOLATILE PARALLEL SAFE ROWS 3;
+COMMENT ON FUNCTION pg_leader_get_servers() IS
+'the name of each node, and where its server is';
+REVOKE ALL ON FUNCTION pg_leader_get_servers() FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION pg_leader_get_servers() TO pg_monitor;
+
+CREATE FUNCTION pg_leader_rename_node(node_id integer, name text)
+RETURNS void
+AS 'MODULE_PATHNAME', 'pg_leader_rename_node'
+LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE SECURITY DEFINER;
+COMMENT ON FUNCTION pg_leader_rename_node(integer, text) IS
+'give a node a name';
+REVOKE ALL ON FUNCTION pg_leader_rename_node(integer, text) FROM PUBLIC;
+
+-- The role that "pg_leaderctl init" or "join" of 0.3 has made.  A witness allows no other way to grant this.
+DO $$
+BEGIN
+	IF pg_catalog.has_function_privilege(pg_catalog.to_regrole('pgleader')::pg_catalog.oid,
+		'pg_leader_get_configuration()'::pg_catalog.text, 'EXECUTE'::pg_catalog.text) THEN
+		GRANT pg_monitor TO pgleader;
+	END IF;
+END
+$$;

@@ -12,3 +12,5 @@ DROP FUNCTION pg_leader_commit_outcome(bigint, pg_lsn, xid8);
 DROP FUNCTION pg_leader_get_layout();
 DROP SERVER pg_leader;
 DROP FOREIGN DATA WRAPPER pg_leader;
+DROP FUNCTION pg_leader_get_servers();
+DROP FUNCTION pg_leader_rename_node(integer, text);

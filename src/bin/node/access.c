@@ -29,7 +29,7 @@
 "GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean)," \
 " pg_read_binary_file(text), pg_read_binary_file(text, bigint, bigint, boolean) TO " NODE_ROLE
 
-/* What "join" calls and reads.  A view's functions run with the reader's rights. */
+/* What pg_leaderctl calls and reads.  A view's functions run with the reader's rights. */
 #define GRANT_JOIN \
 "DO $$DECLARE what text; BEGIN FOR what IN" \
 " WITH e AS (SELECT extnamespace FROM pg_extension WHERE extname = 'pg_leader')," \
@@ -40,6 +40,8 @@
 " UNION SELECT 'EXECUTE ON FUNCTION ' || p.oid::regprocedure::text FROM pg_proc p, e" \
 "  WHERE pronamespace = extnamespace AND (proname IN" \
 "   ('pg_leader_add_node', 'pg_leader_alter_node', 'pg_leader_remove_node'," \
+"    'pg_leader_rename_node', 'pg_leader_alter_cluster', 'pg_leader_store_membership'," \
+"    'pg_leader_prepare_switchover', 'pg_leader_transfer', 'pg_leader_step_down'," \
 "    'pg_leader_get_configuration', 'pg_leader_get_layout') OR p.oid IN" \
 "   (SELECT refobjid FROM pg_depend, pg_rewrite r, v WHERE classid = 'pg_rewrite'::regclass AND" \
 "    refclassid = 'pg_proc'::regclass AND objid = r.oid AND ev_class = v.oid))" \
@@ -63,7 +65,7 @@ ctl_access_role_statements(PGconn *connection, const char *password)
 		"SET log_min_duration_sample = -1", "SET log_min_error_statement = panic",
 		CREATE_ROLE,
 		psprintf("ALTER ROLE " NODE_ROLE " REPLICATION LOGIN%s", verifier ? psprintf(" PASSWORD '%s'", verifier) : ""),
-		"GRANT CONNECT ON DATABASE postgres TO " NODE_ROLE, GRANT_REWIND, GRANT_JOIN, NULL
+		"GRANT CONNECT ON DATABASE postgres TO " NODE_ROLE, "GRANT pg_monitor TO " NODE_ROLE, GRANT_REWIND, GRANT_JOIN, NULL
 	};
 
 	if (password && !verifier)

@@ -17,11 +17,13 @@
 #include "bin/node/commands.h"
 #include "bin/node/files.h"
 #include "bin/node/http_address.h"
+#include "bin/node/name.h"
 #include "bin/node/new_data.h"
 #include "bin/node/patroni.h"
 #include "bin/node/plan.h"
 #include "bin/node/setup.h"
 #include "bin/node/steps.h"
+#include "common/refusal.h"
 
 /* In seconds. */
 #define PING_TIMEOUT	"5"
@@ -118,7 +120,7 @@ ask_server(PGconn *connection)
 	ctl_sql(connection, "SET client_min_messages = warning", NULL);
 	if (ctl_sql_try(connection, "SELECT pg_leader_init(NULL::text, true)", NULL))
 		ctl_sql(connection, "RESET client_min_messages", NULL);
-	else if (strstr(PQerrorMessage(connection), "The cluster has a leader"))
+	else if (strcmp(ctl_sql_error_field(PG_DIAG_CONSTRAINT_NAME), REFUSAL_HAS_LEADER) == 0)
 		ctl_fail(NULL, "A cluster with a leader needs no force.  If this node is cut off, fix the network.", "the cluster has a leader");
 	else if (strstr(PQerrorMessage(connection), "address must not be null"))
 		ctl_fail(NULL, "Restart it.", "the server still runs an older version of pg_leader");
@@ -482,6 +484,7 @@ finish(const CtlSetup *setup, PGconn *connection, bool has_new_password)
 	ctl_patroni_drop_slots(connection, ctl_file_read(unused, NULL));
 	ctl_file_remove(unused);
 	ctl_setup_end(setup, connection);
+	ctl_name_store(setup, connection, !setup->is_update);
 
 	if (!setup->is_update)
 		ctl_say("UDP port %d is open for messages that are signed with the cluster's secret", setup->udp_port);
@@ -610,6 +613,8 @@ ctl_commands_init(Ctl *ctl)
 		creates = plan_node(setup, &connection);
 	else
 		connection = plan_server(setup, new_data, is_configured, is_plain);
+	if (is_set_up)
+		ctl_name_check(setup, connection);
 	if (ctl->dry_run)
 	{
 		ctl_say("nothing was changed; without --dry-run, the command would %s",
