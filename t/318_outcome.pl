@@ -17,13 +17,13 @@ my ($section) = slurp_file("$FindBin::RealBin/../docs/clients.md") =~
   /^## A commit whose outcome is unknown$(.*)/ms;
 my @blocks = $section =~ /^```\w*\n(.*?)^```$/gms;
 is(scalar @blocks, 4, 'what the document shows is tested here');
-my ($create_request, $payment, $get_token, $create_outcome) = @blocks;
+my ($create_request, $payment, $get_token, $get_outcome) = @blocks;
 
 my $database = PgLeader::Database->new;
 my $primary  = $database->start_database;
 my $clients  = PgLeader::Clients->new($database, $primary);
 $database->ask($primary,
-		"$create_request $create_outcome CREATE ROLE app;"
+		"$create_request CREATE ROLE app;"
 	  . ' CREATE TABLE account AS SELECT 1 AS number, 1000 AS balance');
 
 sub payment
@@ -34,11 +34,12 @@ sub payment
 
 sub outcome
 {
-	my ($token) = @_;
-	return $database->value($primary,
-			'SET LOCAL ROLE app; SELECT commit_outcome('
-		  . join(', ', map { "'$_'" } @$token)
-		  . ')');
+	my ($token, $id) = @_;
+	my @values = @$token;
+	return $database->value(
+		$id // $primary,
+		'SET LOCAL ROLE app; ' . $get_outcome =~
+		  s/:'\w+'/"'" . shift(@values) . "'"/ger);
 }
 
 #
@@ -74,6 +75,23 @@ is($database->value($primary, "SELECT pg_xact_status('$gone->[2]')"),
 is(outcome($gone), 'aborted',   'the function does not');
 is(outcome($open), 'aborted',   '... nor one that never committed');
 is(outcome($kept), 'committed', '... and knows the one that has lasted');
+is(outcome($kept, grep { $_ != $primary } $database->running),
+	'in progress', 'a standby does not judge');
+is( $database->error(
+		$primary, "SELECT pg_leader_commit_outcome(0, '0/0', '3')"),
+	'22023',
+	'a term must be valid');
+
+my $history = sprintf '%s/pg_wal/%08X.history',
+  $database->node($primary)->data_dir,
+  $database->value($primary, 'SELECT pg_leader_term()');
+$database->wait_for_standbys($primary);
+rename $history, "$history.away" or die "could not rename $history: $!";
+is( $database->error(
+		$primary, "SELECT pg_leader_commit_outcome($kept->[0], '0/1', '3')"),
+	'58P01',
+	'without the history, no commit is called lost');
+rename "$history.away", $history;
 
 is($database->error($primary, payment(1)),
 	'23505', 'a payment that has lasted is not repeated');
