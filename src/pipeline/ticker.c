@@ -24,6 +24,7 @@
 #include "config.h"
 #include "failover/commit/member_name.h"
 #include "failover/data/position.h"
+#include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/shutdown.h"
 #include "failover/stream/stream.h"
 #include "log/event_log.h"
@@ -219,6 +220,7 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 	if (!config_failover)
 		return;
 	database_read_message(&input->of.message, &ticker.publication.next.committed);
+	primary_changes_learn(&input->of.message);
 	if (peer_status_learn(&shared_state->failover.status_table, &input->of.message))
 		ConditionVariableBroadcast(&shared_state->changed);
 }
@@ -261,7 +263,10 @@ send_message(const RaftMessage *message)
 	if (config_failover && !database_complete_message(&ticker.drive.view, &completed))
 		return;
 	if (config_failover)
+	{
 		peer_status_tell(&shared_state->failover.status_table, &completed);
+		primary_changes_tell(&ticker.drive.view, &completed);
+	}
 	switch (queue_send(ticker.outbox, &completed))
 	{
 		case QUEUE_FULL:
@@ -721,6 +726,7 @@ pg_leader_ticker_main(Datum main_arg)
 		more = drive_has_more(&ticker.drive);
 		if (config_failover)
 		{
+			primary_changes_observe(&ticker.drive.view);
 			database_tell_state(&ticker.drive, carry_out);
 			database_serve_promotion(&ticker.drive, carry_out);
 			database_mark_data(&ticker.drive, carry_out);

@@ -59,6 +59,9 @@
 #define NONCE_REFUSED_SHIFT	16
 #define NONCE_CAUSE_SHIFT	8
 
+/* A heartbeat with one of these bits needs its whole nonce, and so tells neither. */
+#define NONCE_IS_TAKEN		(RAFT_REPLAY_NOW | CHECK_YOUR_SERVER)
+
 /* A node that has heard nothing for more election timeouts may have been cut off itself. */
 #define SILENT_TIMEOUTS		4
 
@@ -264,10 +267,9 @@ primary_changes_tell(const RaftView *view, RaftMessage *message)
 	/* A heartbeat's nonce is also that of the exit resignation. */
 	ChangeCause cause = CAUSE_ENDED;
 
-	/* Version 0.3 knows RAFT_REPLAY_NOW only without other bits. */
 	if (is_resignation(message))
 		cause = cause_of_resignation(view->role_reason);
-	else if (message->type != RAFT_MESSAGE_HEARTBEAT || message->nonce == RAFT_REPLAY_NOW)
+	else if (message->type != RAFT_MESSAGE_HEARTBEAT || message->nonce != 0)
 		return;
 	message->nonce = (uint64) cause << NONCE_CAUSE_SHIFT;
 	primary_changes_observe(view);
@@ -284,7 +286,8 @@ void
 primary_changes_learn(const RaftMessage *message)
 {
 	HeardPrimary heard = shared->heard;
-	uint8		told_cause = (uint8) (message->nonce >> NONCE_CAUSE_SHIFT);
+	uint64		nonce = (message->nonce & NONCE_IS_TAKEN) == 0 ? message->nonce : CAUSE_ENDED << NONCE_CAUSE_SHIFT;
+	uint8		told_cause = (uint8) (nonce >> NONCE_CAUSE_SHIFT);
 	bool		goes_on = message->subject_term == heard.term && heard.cause == CAUSE_UNREACHABLE;
 
 	if (message->data_state != RAFT_DATA_PRIMARY || message->database != GetSystemIdentifier() ||
@@ -303,7 +306,7 @@ primary_changes_learn(const RaftMessage *message)
 	if (heard.cause != CAUSE_ENDED)
 	{
 		heard.at_ns = clock_now_ns();
-		heard.refused_ms = (int64) (message->nonce >> NONCE_REFUSED_SHIFT) - 1;
+		heard.refused_ms = (int64) (nonce >> NONCE_REFUSED_SHIFT) - 1;
 	}
 	else if (!goes_on)
 		heard.refused_ms = -1;

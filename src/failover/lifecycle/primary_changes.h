@@ -45,7 +45,7 @@ typedef struct PrimaryChanges
 extern Size primary_changes_size(void);
 extern void primary_changes_prepare(void);
 
-/* Ticker: at each turn, with each message that it sends, and with each that the core has taken. */
+/* Ticker: at each turn, with each message that is otherwise ready to be sent, and with each that the core has taken. */
 extern void primary_changes_observe(const RaftView *view);
 extern void primary_changes_tell(const RaftView *view, RaftMessage *message);
 extern void primary_changes_learn(const RaftMessage *message);

@@ -24,6 +24,7 @@
 #include "failover/data/position.h"
 #include "failover/data/timelines.h"
 #include "failover/lifecycle/follow.h"
+#include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/promote.h"
 #include "failover/lifecycle/transition.h"
 #include "failover/settings/standby_limits.h"
@@ -262,6 +263,7 @@ promote_open(const Turn *turn)
 			flush_for_rewound(turn);
 		return TURN_URGENT_MS;
 	}
+	primary_changes_add(&turn->published.raft, timeline);
 	(void) transition_make(SET_OF(ON_QUORUM));
 	ereport(LOG,
 			(errmsg("node %d is the primary of term %u and takes writes",

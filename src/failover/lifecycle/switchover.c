@@ -17,6 +17,7 @@
 #include "config.h"
 #include "failover/data/origin.h"
 #include "failover/lifecycle/checkpoint.h"
+#include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/shutdown.h"
 #include "failover/slots/slots.h"
 #include "failover/lifecycle/transition.h"
@@ -222,8 +223,10 @@ switchover_close(const Turn *turn)
 		return TURN_URGENT_MS;
 
 	published = palloc(sizeof(*published));
+	primary_changes_note_request(switchover->call_number);
 	if (hand_over(switchover->successor, switchover, published))
 		restart(switchover, published);
+	primary_changes_note_request(0);
 	if (lifecycle_read().switchover.number == switchover->number)
 		switchover_check_refuse(switchover, psprintf("Node %d did not confirm the last WAL within %d s.  Sessions may have been terminated.",
 													 switchover->successor, (int) (HAND_OVER_NS / CLOCK_NS_PER_S)));
@@ -343,6 +346,7 @@ switchover_at_shutdown(void)
 	}
 	slots_settle();
 	(void) transition_make(SET_OF(ON_SHUTDOWN));
+	primary_changes_note_shutdown();
 	if (!make_short_checkpoint())
 	{
 		hand_over_at_shutdown();

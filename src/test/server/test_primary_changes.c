@@ -1,0 +1,156 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_primary_changes.c
+ *		Unit tests of the list of primaries, and of what a new one concludes.
+ *
+ * If this broke, the history would outgrow its memory, or state what nobody knows.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "failover/lifecycle/primary_changes.c"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define TERM		7
+#define NONCE(cause, refused_ms)	((cause) << NONCE_CAUSE_SHIFT | (1 + (refused_ms)) << NONCE_REFUSED_SHIFT)
+
+static SharedChanges memory;
+static uint64 now_ms;
+
+uint64_t
+clock_now_ns(void)
+{
+	return now_ms * CLOCK_NS_PER_MS;
+}
+
+uint64
+GetSystemIdentifier(void)
+{
+	return 0;
+}
+
+const MemberList *
+members_current(void)
+{
+	static MemberList list;
+
+	return &list;
+}
+
+static void
+hear(uint64 at_ms, RaftMessageType type, uint64 nonce)
+{
+	RaftMessage message = {.type = type,.subject_term = TERM,.nonce = nonce,.data_state = RAFT_DATA_PRIMARY};
+
+	now_ms = at_ms;
+	primary_changes_learn(&message);
+}
+
+static int
+set_up(void **state)
+{
+	shared = memset(&memory, 0, sizeof(memory));
+	hear(0, RAFT_MESSAGE_HEARTBEAT, NONCE(CAUSE_ENDED, 0));
+	return 0;
+}
+
+/* Elected and promoted at that time.  Nobody has asked for any of these changes. */
+static void
+assert_line(uint64 at_ms, TimeLineID parent, ChangeCause cause, int64 stopped_ms)
+{
+	RaftView	view = {.since_ns = at_ms * CLOCK_NS_PER_MS,.timings.election_timeout_max_ns = CLOCK_NS_PER_S};
+	PrimaryChange line = {.stopped_ms = -1};
+
+	now_ms = at_ms;
+	describe_end(&line, parent, &view);
+	assert_int_equal(line.cause, cause);
+	assert_int_equal(line.stopped_ms, stopped_ms);
+	assert_string_equal(line.requested_by, "");
+}
+
+static void
+test_only_the_newest_lines_are_kept(void **state)
+{
+	static PrimaryChanges copy;
+	StringInfo	bytes;
+
+	/* Each term twice, out of order, and with the longest text. */
+	for (int i = 0; i < 600; i++)
+	{
+		PrimaryChange line = {.term = i * 7 % 300};
+
+		memset(line.requested_by, 'x', sizeof(line.requested_by) - 1);
+		put_line(&memory.list, &line);
+	}
+	bytes = encode(&memory.list);
+	assert_true(bytes->len <= sizeof(PrimaryChanges));
+	assert_false(merge(&copy, bytes->data, bytes->len - 1));
+	assert_int_equal(copy.count, 0);
+	assert_true(merge(&copy, bytes->data, bytes->len));
+	assert_int_equal(copy.count, PRIMARY_CHANGES_MAX);
+	for (int i = 0; i < copy.count; i++)
+		assert_int_equal(copy.lines[i].term, 300 - PRIMARY_CHANGES_MAX + i);
+	pfree(bytes->data);
+	pfree(bytes);
+}
+
+static void
+test_silence_counts_only_for_a_while(void **state)
+{
+	memory.farewell = (Farewell)
+	{
+		TERM, CAUSE_REQUEST, "a switchover that was under way"
+	};
+	assert_line(1500, TERM, CAUSE_UNREACHABLE, 1500);
+	assert_line(60000, TERM, CAUSE_UNREACHABLE, -1);
+	assert_line(1500, TERM + 1, CAUSE_UNKNOWN, -1);
+}
+
+static void
+test_first_resignation_counts(void **state)
+{
+	memory.farewell = (Farewell)
+	{
+		TERM - 1, CAUSE_REQUEST, "an earlier switchover"
+	};
+	hear(500, RAFT_MESSAGE_TIMEOUT_NOW, NONCE(CAUSE_REQUEST, 30));
+	hear(600, RAFT_MESSAGE_HEARTBEAT, NONCE(CAUSE_ENDED, 0));
+	hear(700, RAFT_MESSAGE_RESIGN, NONCE(CAUSE_ENDED, 0));
+	assert_line(60500, TERM, CAUSE_REQUEST, 60030);
+}
+
+static void
+test_exit_resignation_has_no_time_of_its_own(void **state)
+{
+	hear(5000, RAFT_MESSAGE_RESIGN, NONCE(CAUSE_ENDED, 0));
+	assert_line(5100, TERM, CAUSE_ENDED, 5100);
+}
+
+static void
+test_other_nonces_tell_no_time(void **state)
+{
+	hear(100, RAFT_MESSAGE_HEARTBEAT, CHECK_YOUR_SERVER | NONCE(CAUSE_REQUEST, 30));
+	assert_line(1500, TERM, CAUSE_UNREACHABLE, -1);
+
+	/* As from version 0.3. */
+	hear(1600, RAFT_MESSAGE_TIMEOUT_NOW, 0);
+	assert_line(1700, TERM, CAUSE_RESIGNED, -1);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(test_only_the_newest_lines_are_kept, set_up),
+		cmocka_unit_test_setup(test_silence_counts_only_for_a_while, set_up),
+		cmocka_unit_test_setup(test_first_resignation_counts, set_up),
+		cmocka_unit_test_setup(test_exit_resignation_has_no_time_of_its_own, set_up),
+		cmocka_unit_test_setup(test_other_nonces_tell_no_time, set_up),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
