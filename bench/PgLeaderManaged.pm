@@ -15,7 +15,7 @@ PgLeaderManaged - a replicated database that another program manages
 =head1 DESCRIPTION
 
 Three servers on loopback, each started and watched by an agent of its own, which
-the clients, questions and faults of a L<PgLeader::Database> work with.  A peer is a
+the clients, questions and faults of a L<PgLeader::Cluster> work with.  A peer is a
 class that inherits from this one.  It has C<start_agent($id)>,
 C<wait_until_healthy>, and C<missing>: what it lacks on this machine, undef if
 nothing.
@@ -27,7 +27,7 @@ package PgLeaderManaged;
 use strict;
 use warnings;
 
-use parent qw(PgLeader::Database);
+use parent qw(PgLeader::Cluster);
 
 use POSIX ();
 use PostgreSQL::Test::Cluster;

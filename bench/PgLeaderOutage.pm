@@ -11,7 +11,7 @@ PgLeaderOutage - how long a database accepts no writes after a fault
 
 =head1 DESCRIPTION
 
-A client inserts one row after another into a L<PgLeader::Database>, or into one that
+A client inserts one row after another into a L<PgLeader::Cluster>, or into one that
 something else manages, while its primary is lost.  The outage is the longest time
 between two of its acknowledged commits, from the fault until shortly after the next
 primary's first one.  A second client knows the former primary only, and would be
@@ -27,7 +27,7 @@ use warnings;
 use Fcntl qw(SEEK_SET);
 use IPC::Run;
 use List::Util qw(max);
-use PgLeader::Build;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Time::HiRes qw(time);
 
@@ -55,16 +55,8 @@ sub _start_client
 	my $client = { path => "$folder/client$clients" };
 	append_to_file($client->{path}, '');
 	$client->{run} = IPC::Run::start(
-		[
-			PgLeader::Build::program('writer'), $connection, $first,
-			$pause_ms
-		],
-		'<',
-		'/dev/null',
-		'>>',
-		$client->{path},
-		'2>',
-		'/dev/null');
+		PgLeader::Writer::command($connection, $first, $pause_ms),
+		'<', '/dev/null', '>>', $client->{path}, '2>', '/dev/null');
 	return $running{$client} = $client;
 }
 

@@ -11,7 +11,7 @@ A system is a hash:
 
 =item C<make>
 
-takes settings of PostgreSQL, and returns a running L<PgLeader::Database>, or one that
+takes settings of PostgreSQL, and returns a running L<PgLeader::Cluster>, or one that
 something else manages
 
 =item C<faults>
@@ -42,7 +42,7 @@ use warnings;
 
 use PgLeaderAutoFailover;
 use PgLeaderBench;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeaderPatroni;
 use PostgreSQL::Test::Utils;
 
@@ -146,7 +146,7 @@ sub _pg_leader
 
 	return {
 		make => sub {
-			my $database = PgLeader::Database->new(
+			my $database = PgLeader::Cluster->new(
 				fixed_list => 1,
 				steady     => 0,
 				%params,
@@ -175,7 +175,7 @@ sub _pg_leader
 sub _make_floor
 {
 	# Recovery can sleep for that interval although it was asked for promotion.
-	my $database = PgLeader::Database->new(
+	my $database = PgLeader::Cluster->new(
 		fixed_list => 1,
 		steady     => 0,
 		nodes      => 2,

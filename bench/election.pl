@@ -24,7 +24,7 @@ if ($what !~ /^(postmaster|power)$/)
 }
 
 my $cluster = PgLeader::Cluster->new(
-	nodes    => 3,
+	failover => 0,
 	settings => { PgLeaderBench::default_timings() });
 $PgLeaderSampler::pause = 0.001;
 $cluster->start_all;

@@ -13,8 +13,9 @@ use IPC::Run;
 use List::Util    qw(max sum);
 use PgLeaderBench qw(report);
 use PgLeader::Build;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Datagram;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Time::HiRes qw(sleep time);
 
@@ -24,7 +25,7 @@ use constant RECORDED => 60;
 
 my ($rounds) = @ARGV;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	fixed_list => 1,
 	steady     => 0,
 	nodes      => 3,
@@ -122,7 +123,7 @@ $database->start_database;
 my @datagrams = map { mix(record($_)) } $database->ids;
 my $primary   = $database->wait_until_healthy;
 my ($leader, $term) = $database->wait_for_leader;
-my $writer = $database->start_writer;
+my $writer = PgLeader::Writer->start($database);
 
 # What happens in so many seconds.
 sub observe

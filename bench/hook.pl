@@ -12,13 +12,15 @@ use PgLeader::Cluster;
 my ($rounds) = @ARGV;
 
 my $asleep = PgLeader::Cluster->new(
+	failover => 0,
 	settings => {
 		PgLeaderBench::default_timings(),
 		on_leader_change => 'exec sleep infinity',
 		hook_timeout     => 0
 	});
-my $without =
-  PgLeader::Cluster->new(settings => { PgLeaderBench::default_timings() });
+my $without = PgLeader::Cluster->new(
+	failover => 0,
+	settings => { PgLeaderBench::default_timings() });
 $_->start_all foreach $asleep, $without;
 
 # Does the hook of every node sleep?

@@ -8,13 +8,13 @@ use strict;
 use warnings;
 
 use PgLeaderBench qw(report);
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Http;
 use PgLeader::HttpLoad;
 
 my ($rounds) = @ARGV;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	fixed_list => 1,
 	steady     => 0,
 	settings   => { PgLeaderBench::default_timings() });

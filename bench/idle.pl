@@ -14,7 +14,6 @@ use warnings;
 
 use PgLeaderBench qw(report);
 use PgLeader::Cluster;
-use PgLeader::Database;
 use PgLeaderEtcd;
 use Time::HiRes qw(sleep time);
 
@@ -23,13 +22,14 @@ use constant NODES         => 3;
 
 my ($rounds) = @ARGV;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	fixed_list => 1,
 	steady     => 0,
 	nodes      => NODES,
 	settings   => { PgLeaderBench::default_timings() });
 $database->start_database;
 my $electors = PgLeader::Cluster->new(
+	failover => 0,
 	nodes    => NODES,
 	settings => { PgLeaderBench::default_timings() });
 $electors->start_all;

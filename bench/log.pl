@@ -12,12 +12,14 @@ use PgLeader::EventLog;
 
 my ($rounds) = @ARGV;
 
-my $logging =
-  PgLeader::Cluster->new(settings => { PgLeaderBench::default_timings() });
+my $logging = PgLeader::Cluster->new(
+	failover => 0,
+	settings => { PgLeaderBench::default_timings() });
 my $log = PgLeader::EventLog->new($logging);
 $log->enable($_, 'replay') foreach $logging->ids;
-my $without =
-  PgLeader::Cluster->new(settings => { PgLeaderBench::default_timings() });
+my $without = PgLeader::Cluster->new(
+	failover => 0,
+	settings => { PgLeaderBench::default_timings() });
 $_->start_all foreach $logging, $without;
 
 my (@logging, @without);

@@ -9,7 +9,7 @@ use strict;
 use warnings;
 
 use PgLeaderBench;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 
 use constant SCALE           => 10;
@@ -19,11 +19,11 @@ use constant TURNS_PER_ROUND => 4;
 
 my ($rounds) = @ARGV;
 
-my $with = PgLeader::Database->new(
+my $with = PgLeader::Cluster->new(
 	fixed_list => 1,
 	steady     => 0,
 	settings   => { PgLeaderBench::default_timings() });
-my $without = PgLeader::Database->new(
+my $without = PgLeader::Cluster->new(
 	fixed_list => 1,
 	steady     => 0,
 	conf       => "shared_preload_libraries = ''\n"

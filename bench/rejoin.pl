@@ -11,7 +11,7 @@ use strict;
 use warnings;
 
 use PgLeaderBench qw(report);
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 use Time::HiRes qw(time);
@@ -55,7 +55,7 @@ sub describe_steps
 sub measure
 {
 	my ($name, %params) = @_;
-	my $database = PgLeader::Database->new(
+	my $database = PgLeader::Cluster->new(
 		fixed_list => 1,
 		steady     => 0,
 		%params,

@@ -10,7 +10,7 @@ use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $cluster = PgLeader::Cluster->new(nodes => 1);
+my $cluster = PgLeader::Cluster->new(failover => 0, nodes => 1);
 my $node    = $cluster->node(0);
 
 # All that there are, but pg_leader_node_id().

@@ -11,13 +11,13 @@ use FindBin;
 use IPC::Run;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Build;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $sources  = "$FindBin::RealBin/../src";
 my $headers  = PgLeader::Build::server_headers();
-my $database = PgLeader::Database->new(nodes => 1);
+my $database = PgLeader::Cluster->new(nodes => 1);
 my $id       = $database->start_database;
 
 # The log of a start with pg_leader and the probe, if that start fails.

@@ -12,7 +12,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $readers = 24;
-my $cluster = PgLeader::Cluster->new(nodes => 1);
+my $cluster = PgLeader::Cluster->new(failover => 0, nodes => 1);
 my $node    = $cluster->node(0);
 
 # Without compilation, which would take the seconds of this test.

@@ -16,7 +16,7 @@ use Test::More;
 
 # lock_holder.c holds the lock for as long as the test needs.
 my $module  = PgLeader::Build::module('lock_holder');
-my $cluster = PgLeader::Cluster->new(nodes => 3);
+my $cluster = PgLeader::Cluster->new(failover => 0);
 $cluster->start_all;
 $cluster->ask($_, <<"END") foreach $cluster->ids;
 CREATE FUNCTION acquire_state_lock(exclusive bool) RETURNS void LANGUAGE c AS '$module';

@@ -51,7 +51,7 @@ foreach my $case (
 {
 	my $count   = $case->{nodes};
 	my $name    = "$count nodes";
-	my $cluster = PgLeader::Cluster->new(%$case);
+	my $cluster = PgLeader::Cluster->new(failover => 0, %$case);
 	my $quorum  = int($count / 2) + 1;
 
 	$cluster->start_all;

@@ -10,7 +10,7 @@ use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $cluster = PgLeader::Cluster->new(nodes => 3, steady => 1);
+my $cluster = PgLeader::Cluster->new(failover => 0, steady => 1);
 $cluster->start_all;
 $cluster->start_sampler;
 my ($leader, $term) = $cluster->wait_for_leader;

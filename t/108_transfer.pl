@@ -16,7 +16,7 @@ my $duration = qr/\d+ ms|\d+\.\d s/;
 # Left to themselves, leaders name node 0 or 1 as their successor.
 my %priority = (0 => 300, 1 => 200, 2 => 100);
 my $cluster  = PgLeader::Cluster->new(
-	nodes         => 3,
+	failover      => 0,
 	steady        => 1,
 	node_settings => { map { $_ => { priority => $priority{$_} } } 0 .. 2 });
 $cluster->start_all;

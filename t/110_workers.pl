@@ -16,7 +16,7 @@ use Test::More;
 
 my @pipeline = qw(receiver ticker sender);
 
-my $cluster = PgLeader::Cluster->new(nodes => 3);
+my $cluster = PgLeader::Cluster->new(failover => 0);
 $cluster->start_all;
 $cluster->start_sampler;
 

@@ -20,7 +20,7 @@ my $folder  = PostgreSQL::Test::Utils::tempdir();
 my $library = PgLeader::Build::module('hung_disk');
 
 # Five, so that three are left when a disk hangs and a node is stopped.
-my $cluster = PgLeader::Cluster->new(nodes => 5);
+my $cluster = PgLeader::Cluster->new(failover => 0, nodes => 5);
 
 # The disk of node $id hangs as long as this file exists.
 sub flag

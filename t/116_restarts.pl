@@ -11,7 +11,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -23,7 +23,7 @@ my $first_ones = 2 + $restarts / 20;
 # A standby that never leads: a primary restarts as a whole when its workers do.
 my $id = 2;
 my $database =
-  PgLeader::Database->new(node_settings => { $id => { priority => 0 } });
+  PgLeader::Cluster->new(node_settings => { $id => { priority => 0 } });
 my $primary = $database->start_database;
 my $status  = $database->status($id);
 

@@ -21,7 +21,7 @@ my $missing = PgLeader::Container::missing();
 plan skip_all => $missing if defined $missing;
 
 my $rounds    = $ENV{CONTAINER_ROUNDS} // 2;
-my $cluster   = PgLeader::Cluster->new(nodes => 1);
+my $cluster   = PgLeader::Cluster->new(failover => 0, nodes => 1);
 my $container = PgLeader::Container->new($cluster, 0);
 
 sub parent_of
@@ -87,7 +87,6 @@ sub check_stop
 }
 
 $container->start;
-$cluster->ask(0, 'CREATE EXTENSION pg_leader');
 $cluster->ask(0,
 	'CREATE UNLOGGED TABLE kept AS SELECT generate_series(1, 1000)');
 
@@ -131,9 +130,10 @@ sub await_full_pipe
 	return;
 }
 
+$cluster->wait_for_leader(among => [0]);
+$cluster->ask(0, q{SELECT pg_leader_add_node('hung.invalid:1', 'replica')});
 $cluster->set(
 	0,
-	cluster    => $cluster->membership . ', hung.invalid:1',
 	enable_log => 'on',
 	log_file   => "$folder/pipe");
 $container->stop;

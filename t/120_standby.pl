@@ -16,7 +16,7 @@ use Test::More;
 # outside the data directories, where no base backup takes it along.
 my $states  = PostgreSQL::Test::Utils::tempdir();
 my $cluster = PgLeader::Cluster->new(
-	nodes         => 3,
+	failover      => 0,
 	streaming     => 1,
 	node_settings => {
 		0 => { priority => 0,   state_directory => "$states/0" },
@@ -149,7 +149,7 @@ is($cluster->status(0)->{standing},
 $cluster->stop('fast', 2);
 make_standby(2, 'copied');
 $cluster->configure(2);
-$cluster->set(2, state_directory => 'pg_leader', initial_state => 'new');
+$cluster->set(2, state_directory => 'pg_leader');
 ok( -e $cluster->node(2)->data_dir . '/pg_leader/state',
 	'a base backup brings along the state of the node it is from');
 
@@ -158,14 +158,13 @@ ok( -e $cluster->node(2)->data_dir . '/pg_leader/state',
 chmod 0700, $cluster->node(2)->data_dir . '/pg_leader'
   or die "could not protect the state of node 2: $!";
 $cluster->start(2);
-$cluster->wait_for(sub { $cluster->status(2)->{standing} eq 'amnesiac' },
-	'the copy to be amnesiac');
-$cluster->wait_for_leader(among => [ 0, 1 ]);
-$status = $cluster->status(2);
-like($status->{note} // '', qr/node 0/, 'it says whose state it found');
-is($status->{role}, 'follower', 'it follows');
-$cluster->wait_for(sub { defined $cluster->status(2)->{leader_id} },
-	'the copy to hear of the leader');
+$cluster->wait_for_log(2,
+	qr/node 2 belongs to no cluster.*\n.*DETAIL: .*node 0/);
+$cluster->wait_for_roles;
+isnt(
+	$cluster->state_of(2)->{incarnation},
+	$cluster->state_of(0)->{incarnation},
+	'the copy returns as a voter with a state of its own');
 
 $cluster->stop('fast', 2, 1, 0);
 done_testing();

@@ -17,12 +17,12 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $secret  = $PgLeader::Cluster::secret;
-my $cluster = PgLeader::Cluster->new(nodes => 3);
+my $cluster = PgLeader::Cluster->new(failover => 0);
 $cluster->start_all;
 $cluster->wait_for_leader;
 my $cluster_name = $cluster->value(0, 'SHOW pg_leader.cluster_name');
-my $fingerprint  = PgLeader::Datagram::fingerprint(3, $cluster_name);
-my $version      = 1;
+my $fingerprint  = PgLeader::Datagram::fingerprint($cluster_name);
+my $version      = 2;
 
 $cluster->stop('fast', 2);
 my $peer = PgLeader::Peer->new(cluster => $cluster, id => 2, to => 0);
@@ -88,11 +88,8 @@ my ($leader, $term) = $cluster->wait_for_leader;
 my $undisturbed = disturbance();
 
 my %forgery = (
-	type         => PgLeader::Datagram::HEARTBEAT,
-	version      => $version,
-	from         => 2,
-	to           => 0,
-	fingerprint  => $fingerprint,
+	type => PgLeader::Datagram::HEARTBEAT,
+	$peer->identity,
 	sequence     => 1,
 	from_session => 42,
 	to_session   => $heard{from_session},
@@ -124,15 +121,14 @@ check_dropped('version', 'another version', forged(version => 99));
 check_dropped(
 	'fingerprint',
 	'another cluster\'s name',
-	forged(fingerprint => PgLeader::Datagram::fingerprint(3, 'other')));
+	forged(fingerprint => PgLeader::Datagram::fingerprint('other')));
+check_dropped('addressee', 'meant for another node', forged(to => 1));
 check_dropped(
-	'fingerprint',
-	'another number of nodes',
-	forged(fingerprint => PgLeader::Datagram::fingerprint(5, $cluster_name)));
-check_dropped('addressee', 'meant for another node',     forged(to => 1));
-check_dropped('sender', 'from a node that there is not', forged(from => 3));
-check_dropped('sender', 'from the node itself',          forged(from => 0));
-check_dropped('tag',    'not signed',                    unsigned());
+	'sender',
+	'from a node that there cannot be',
+	forged(from => 128));
+check_dropped('sender', 'from the node itself', forged(from => 0));
+check_dropped('tag',    'not signed',           unsigned());
 check_dropped(
 	'tag',
 	'signed with another secret',

@@ -17,7 +17,8 @@ use Test::More;
 # and none asks a server for it.
 my $unknown = 'x' x 64 . '.invalid';
 
-my $cluster = PgLeader::Cluster->new(nodes => 3);
+# The subject is the names in a fixed list, by which a node also finds its own address.
+my $cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1);
 
 # Gives all nodes the same list of hosts, with the ports that they have.
 sub name_hosts
@@ -81,8 +82,9 @@ is($cluster->status(2)->{role},
 #
 
 my $single = PgLeader::Cluster->new(
-	nodes => 1,
-	conf  => "max_worker_processes = 4\nmax_logical_replication_workers = 0");
+	failover => 0,
+	nodes    => 1,
+	conf => "max_worker_processes = 4\nmax_logical_replication_workers = 0");
 my $thief = IO::Socket::INET->new(
 	Proto     => 'udp',
 	LocalAddr => '127.0.0.1',

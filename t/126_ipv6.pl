@@ -16,13 +16,13 @@ plan skip_all => 'this machine has no IPv6 loopback address'
 
 # Listening on the own address, and on all that the host has.
 my $cluster = PgLeader::Cluster->new(
-	nodes         => 3,
+	failover      => 0,
+	host          => '[::1]',
 	node_settings => {
 		1 => { listen_addresses => '*' },
 		2 => { listen_addresses => '::' }
 	});
-my $list = join ', ', map { "[::1]:" . $cluster->udp_port($_) } $cluster->ids;
-$cluster->set($_, cluster => $list) foreach $cluster->ids;
+my $list = $cluster->membership;
 $cluster->start_all;
 $cluster->start_sampler;
 

@@ -15,8 +15,10 @@ use Test::More;
 
 
 # Node 0 will be misled about another one, which then could not follow it.
+# The subject is how a node finds where to listen from its own entry in a fixed list.
 my $cluster = PgLeader::Cluster->new(
-	nodes         => 3,
+	failover      => 0,
+	fixed_list    => 1,
 	settings      => { cluster => PgLeader::Hosts::list(3) },
 	node_settings => { 0       => { priority => 0 } });
 my $hosts = PgLeader::Hosts->new($cluster);

@@ -7,25 +7,25 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
-use PgLeader::Database;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 #
 # Line by line, under a writing client: no node notices
 #
-my $database = PgLeader::Database->new(conf => "log_min_messages = debug1\n");
+my $database = PgLeader::Cluster->new(conf => "log_min_messages = debug1\n");
 my $primary  = $database->start_database;
 my @files  = map { $database->node_directory($_) . '/secret' } $database->ids;
 my $secret = slurp_file($files[0]);
 my $before = $database->status($primary);
-my $writer = $database->start_writer;
+my $writer = PgLeader::Writer->start($database);
 
 # Both who sign and who verify say so, the former at debug1.
 sub distribute_secret
 {
 	my ($about) = @_;
-	my $acknowledged = $database->written($writer);
+	my $acknowledged = $writer->written;
 
 	foreach my $id ($database->ids)
 	{
@@ -39,7 +39,7 @@ sub distribute_secret
 	}
 	$database->wait_for_heartbeats($_, 20)
 	  foreach $database->standbys($primary);
-	$database->wait_for_rows($writer, 20);
+	$writer->wait_for_rows(20);
 	is_deeply(
 		[ map { @{ $database->records($_, dropped()) } } $database->ids ],
 		[], "$about: every datagram is accepted");
@@ -79,7 +79,7 @@ $database->wait_for(
 		  && defined $status->{leader_id};
 	},
 	"the new workers of node $other to hear the leader");
-$database->check_writer($writer, 'a new secret');
+$writer->check('a new secret');
 
 # What nobody means changes nothing.
 my $log = $database->log_size($primary);
@@ -105,7 +105,7 @@ is(slurp_file($wrapped), $lines, '... stays as it is');
 #
 # As a whole, by a restart of each node
 #
-my $cluster = PgLeader::Cluster->new(steady => 1);
+my $cluster = PgLeader::Cluster->new(failover => 0, steady => 1);
 $cluster->start_all;
 my ($leader, $term)   = $cluster->wait_for_leader;
 my ($first,  $second) = grep { $_ != $leader } $cluster->ids;

@@ -12,22 +12,19 @@ use Test::More;
 
 my $duration = qr/\d+ ms|\d+\.\d s/;
 
-my $cluster = PgLeader::Cluster->new(nodes => 3);
+my $cluster = PgLeader::Cluster->new(failover => 0);
 $cluster->start_all;
 my ($leader, $term) = $cluster->wait_for_leader;
 my @others = grep { $_ != $leader } $cluster->ids;
 
-# The birth and the first leader
-$cluster->wait_for_log($_,
-	qr/LOG:  node $_ joined its cluster in term \d+ after $duration\n/)
-  foreach $cluster->ids;
+# The first leader
 $cluster->wait_for_log($leader,
 	qr/LOG:  node $leader became leader in term $term after $duration without a leader\n/
 );
 $cluster->wait_for_log($_,
 	qr/LOG:  node $_ follows leader $leader in term $term after $duration without a leader\n/
 ) foreach @others;
-pass('birth and first leader');
+pass('first leader');
 
 # While nothing changes, nothing: for ten seconds, which is longer than any
 # periodic task takes to come around.

@@ -15,7 +15,7 @@ use POSIX ();
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $cluster = PgLeader::Cluster->new(nodes => 3);
+my $cluster = PgLeader::Cluster->new(failover => 0);
 $cluster->start_all;
 my ($leader, $term) = $cluster->wait_for_leader;
 
@@ -231,13 +231,9 @@ my $peer = PgLeader::Peer->new(
 	cluster => $cluster,
 	id      => $victim,
 	to      => $node);
-my $name     = $cluster->value($node, 'SHOW pg_leader.cluster_name');
 my %datagram = (
-	fingerprint  => PgLeader::Datagram::fingerprint(3, $name),
-	version      => 1,
+	$peer->identity,
 	type         => PgLeader::Datagram::PROBE,
-	from         => $victim,
-	to           => $node,
 	from_session => 42,
 	generation   => 1,
 	priority     => 100);
@@ -249,12 +245,7 @@ foreach my $case (
 	[
 		'another cluster\'s name',
 		qr/another cluster name or number of nodes/,
-		{ fingerprint => PgLeader::Datagram::fingerprint(3, 'other') }
-	],
-	[
-		'another number of nodes',
-		qr/another cluster name or number of nodes/,
-		{ fingerprint => PgLeader::Datagram::fingerprint(5, $name) }
+		{ fingerprint => PgLeader::Datagram::fingerprint('other') }
 	],
 	[ 'meant for another node', qr/addressed to another node/, { to => 1 } ],
 	[ 'a field out of range',   qr/malformed/, { priority => 5000 } ],

@@ -12,7 +12,7 @@ use PgLeader::Hook;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $cluster = PgLeader::Cluster->new(nodes => 3);
+my $cluster = PgLeader::Cluster->new(failover => 0);
 my $hook    = PgLeader::Hook->new($cluster);
 $hook->install($_, ask => 1) foreach $cluster->ids;
 

@@ -15,7 +15,7 @@ use Test::More;
 
 # A node that is alone comes back when it steps down: each time it loses its
 # leader and finds one.
-my $cluster = PgLeader::Cluster->new(nodes => 1);
+my $cluster = PgLeader::Cluster->new(failover => 0, nodes => 1);
 my $hook    = PgLeader::Hook->new($cluster);
 my $from;
 

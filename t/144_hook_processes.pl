@@ -19,7 +19,7 @@ use Test::More;
 # A hook that never ends, deaf to every signal that a process can be deaf to,
 # with children in its process group and outside of it: three that are called
 # "tail".
-my $cluster = PgLeader::Cluster->new(nodes => 3);
+my $cluster = PgLeader::Cluster->new(failover => 0);
 my $hook    = PgLeader::Hook->new($cluster);
 my $deaf    = <<'SCRIPT';
 trap '' TERM HUP INT QUIT USR1
@@ -241,7 +241,7 @@ SKIP:
 	my $missing = PgLeader::Container::missing();
 	skip $missing, 1 if defined $missing;
 
-	my $alone     = PgLeader::Cluster->new(nodes => 1);
+	my $alone     = PgLeader::Cluster->new(failover => 0, nodes => 1);
 	my $container = PgLeader::Container->new($alone, 0);
 	my $its_hook  = PgLeader::Hook->new($alone);
 	$script = $its_hook->write_script('deaf', $deaf);
@@ -285,7 +285,6 @@ SKIP:
 			"container, stop $round with a hook: a clean shutdown");
 	}
 	$start->();
-	$alone->ask(0, 'CREATE EXTENSION pg_leader');
 	$signal->('hook runner ended', 'TERM', [ $its_hook->runner(0) ]);
 	$signal->('supervisor killed', 'KILL', [ $supervisor->() ], 1);
 	$signal->('both ended', 'TERM',
@@ -303,8 +302,9 @@ SKIP:
 #
 
 my $single = PgLeader::Cluster->new(
-	nodes => 1,
-	conf  => "max_worker_processes = 4\nmax_logical_replication_workers = 0");
+	failover => 0,
+	nodes    => 1,
+	conf => "max_worker_processes = 4\nmax_logical_replication_workers = 0");
 $single->start_all;
 $single->wait_for_leader;
 $single->wait_for_log(0,

@@ -16,7 +16,7 @@ use Test::More;
 
 my $changes = $ENV{HOOK_CHANGES} // 50;
 
-my $cluster = PgLeader::Cluster->new(nodes => 3);
+my $cluster = PgLeader::Cluster->new(failover => 0);
 my $hook    = PgLeader::Hook->new($cluster);
 $hook->install($_) foreach $cluster->ids;
 $cluster->start_all;

@@ -31,7 +31,7 @@ sub run_example
 # Only node 1 may lead at first, so that node 2 stays a standby.
 my $states  = PostgreSQL::Test::Utils::tempdir();
 my $cluster = PgLeader::Cluster->new(
-	nodes         => 3,
+	failover      => 0,
 	streaming     => 1,
 	node_settings => {
 		map {
@@ -125,7 +125,7 @@ $cluster->stop('fast', $standby, $promoted, 0);
 # addresses of each node in a file.
 #
 
-my $addresses = PgLeader::Cluster->new(nodes => 3);
+my $addresses = PgLeader::Cluster->new(failover => 0);
 my $hook      = PgLeader::Hook->new($addresses);
 my $programs  = $hook->path('bin');
 mkdir $programs or die "could not make \"$programs\": $!";

@@ -17,7 +17,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $library = PgLeader::Build::module('other_user');
-my $cluster = PgLeader::Cluster->new(nodes => 1);
+my $cluster = PgLeader::Cluster->new(failover => 0, nodes => 1);
 my $hook    = PgLeader::Hook->new($cluster);
 chomp(my $sleep = `sh -c 'command -v sleep'`);
 symlink $sleep, $hook->path('other_user') or die "could not link: $!";

@@ -16,7 +16,7 @@ use PgLeader::Peer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $cluster = PgLeader::Cluster->new(nodes => 2);
+my $cluster = PgLeader::Cluster->new(failover => 0, nodes => 2);
 my $hook    = PgLeader::Hook->new($cluster);
 $hook->install(0);
 $cluster->start_all;

@@ -11,7 +11,7 @@ use PgLeader::EventLog;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $cluster = PgLeader::Cluster->new(nodes => 3);
+my $cluster = PgLeader::Cluster->new(failover => 0);
 my $log     = PgLeader::EventLog->new($cluster);
 
 # Process ids of a node's logger.
@@ -347,7 +347,10 @@ $cluster->wait_for_leader;
 #
 
 my $requests = 4000;
-my $refused  = qr/^forget_state$/;
+my $refused  = qr/^step_down$/;
+
+$cluster->reload($node, priority => 0);
+$cluster->wait_for_leader(not => $node);
 
 # Returns when the log has all that it will have.
 sub make_events
@@ -360,7 +363,7 @@ sub make_events
 		BEGIN
 			FOR i IN 1 .. $requests LOOP
 				BEGIN
-					PERFORM pg_leader_forget_state();
+					PERFORM pg_leader_step_down();
 				EXCEPTION WHEN OTHERS THEN NULL;
 				END;
 			END LOOP;
@@ -419,7 +422,7 @@ restart_log($node);
 my ($hung) = pids($node, 'logger');
 $from = $cluster->log_size($node);
 kill 'STOP', $hung or die "could not stop the logger: $!";
-$cluster->session($node)->query('SELECT pg_leader_forget_state()');
+$cluster->session($node)->query('SELECT pg_leader_step_down()');
 $cluster->wait_for_log(
 	$node,
 	qr/LOG:  the disk of log file "\Q$file\E" of pg_leader has not responded/,
@@ -427,7 +430,7 @@ $cluster->wait_for_log(
 $cluster->reload($node, log_file => "$folder/events.log");
 $cluster->wait_for(
 	sub {
-		slurp_file("$folder/events.log") =~ /request=forget_state/;
+		slurp_file("$folder/events.log") =~ /request=step_down/;
 	},
 	'another file to be written');
 pass('hung logger: another one writes what it did not');
@@ -436,7 +439,7 @@ pass('hung logger: another one writes what it did not');
 my ($follower) = grep { $_ != $node } $cluster->ids;
 ($hung) = pids($follower, 'logger');
 kill 'STOP', $hung or die "could not stop the logger: $!";
-$cluster->session($follower)->query('SELECT pg_leader_forget_state()');
+$cluster->session($follower)->query('SELECT pg_leader_step_down()');
 $from = $cluster->log_size($follower);
 $cluster->stop('fast', $follower);
 unlike($cluster->log_of($follower, $from),

@@ -46,7 +46,7 @@ sub replay
 	return ($? >> 8, $output);
 }
 
-my $cluster = PgLeader::Cluster->new(nodes => 5);
+my $cluster = PgLeader::Cluster->new(failover => 0, nodes => 5);
 my $log     = PgLeader::EventLog->new($cluster);
 $log->enable($_, 'replay') foreach $cluster->ids;
 $cluster->start_all;
@@ -142,16 +142,8 @@ while (my ($name, $failover) = splice @failovers, 0, 2)
 }
 cmp_ok($done, '>=', 10, "$done failovers");
 
-# The node that has lost its state is told to forget it.
-$cluster->wait_for(
-	sub {
-		return
-		  defined $cluster->session($leader)
-		  ->query('SELECT pg_leader_forget_state()');
-	},
-	"node $leader to forget its state");
-my ($control) = $log->wait_for($leader, event => 'in_forget_state');
-ok(defined $control, 'forgetting is an input, too');
+# The node that has lost its state becomes a voter again.
+$cluster->wait_for_roles;
 
 #
 # The histories tell what the logs tell
@@ -299,7 +291,7 @@ my @edits = (
 		qr/event=out_event .*new_role=leader/,
 		's/new_role=leader/new_role=candidate/'
 	],
-	[ 'a record', qr/event=out_ready /, 's/ vote=-?\d+/ vote=4/' ],
+	[ 'a record', qr/event=out_ready /, 's/ vote=\K-?\d+/$& == 4 ? 3 : 4/e' ],
 	[
 		'a time',
 		qr/event=in_receive .*type=heartbeat from/,

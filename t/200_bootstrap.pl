@@ -12,7 +12,8 @@ use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $cluster = PgLeader::Cluster->new(nodes => 3);
+# Only a fixed list has a bootstrap.
+my $cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1);
 
 #
 # One node is late
@@ -53,6 +54,8 @@ foreach my $id ($cluster->ids)
 		"node $id to be a member");
 	is($cluster->state_of($id)->{standing},
 		'member', "node $id is a member, durably");
+	$cluster->wait_for_log($id,
+		qr/LOG:  node $id joined its cluster in term \d+ after [\d.]+ m?s\n/);
 }
 
 $cluster->stop_all;
@@ -63,7 +66,7 @@ $cluster->stop_all;
 
 foreach my $case ('a follower', 'the leader')
 {
-	$cluster = PgLeader::Cluster->new(nodes => 3);
+	$cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1);
 	$cluster->start_all;
 	($leader, $term) = $cluster->wait_for_leader;
 	my $victim = $case eq 'the leader' ? $leader : ($leader + 1) % 3;

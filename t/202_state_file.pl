@@ -88,8 +88,10 @@ sub check_amnesiac
 # One slot is damaged: the other one has the same
 #
 
-my $cluster = PgLeader::Cluster->new->bootstrap;
-my @slots   = $cluster->state_slots(2);
+# Only on a fixed list does a node that has lost its state become amnesiac.
+my $cluster =
+  PgLeader::Cluster->new(failover => 0, fixed_list => 1)->bootstrap;
+my @slots = $cluster->state_slots(2);
 is(scalar(@slots), 2, 'there are two slots');
 foreach my $slot (0, 1)
 {
@@ -187,14 +189,14 @@ $cluster->stop_all;
 # Empty, short, and no file at all
 #
 
-$cluster = PgLeader::Cluster->new->bootstrap;
+$cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1)->bootstrap;
 $cluster->stop('fast', 2);
 truncate state_path($cluster, 2), 0 or die "could not truncate: $!";
 $cluster->start(2);
 check_amnesiac($cluster, 'empty file', qr/has 0 bytes/);
 $cluster->stop_all;
 
-$cluster = PgLeader::Cluster->new->bootstrap;
+$cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1)->bootstrap;
 $cluster->stop('fast', 2);
 my $old_state = $cluster->state_of(2);
 my $place     = $cluster->state_directory(2);
@@ -222,7 +224,7 @@ $cluster->stop_all;
 # Copies
 #
 
-$cluster = PgLeader::Cluster->new->bootstrap;
+$cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1)->bootstrap;
 $cluster->stop('fast', 0, 2);
 rmtree($cluster->state_directory(2));
 system_or_bail(
@@ -233,7 +235,7 @@ $cluster->start(0, 2);
 check_amnesiac($cluster, 'state of another node', qr/belongs to node 0/);
 $cluster->stop_all;
 
-$cluster = PgLeader::Cluster->new->bootstrap;
+$cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1)->bootstrap;
 $cluster->stop('fast', 2);
 my $directory = $cluster->state_directory(2);
 system_or_bail('cp', '-a', $directory, "$directory.copy");
@@ -248,7 +250,7 @@ $cluster->stop_all;
 # Rolled back: the very file, but as it was before the last elections
 #
 
-$cluster = PgLeader::Cluster->new->bootstrap;
+$cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1)->bootstrap;
 $cluster->stop('fast', 2);
 my $memory = read_bytes(state_path($cluster, 2));
 $cluster->start(2);
@@ -274,7 +276,7 @@ $cluster->stop_all;
 # Deleted under a running leader
 #
 
-$cluster = PgLeader::Cluster->new->bootstrap;
+$cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1)->bootstrap;
 $cluster->start_sampler;
 ($leader, $term) = $cluster->wait_for_leader;
 my $old     = $leader;

@@ -12,13 +12,12 @@ use File::Path qw(rmtree);
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
-use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 # The procedure of docs/troubleshooting.md with failover.  It is checked at the end,
 # so that both clusters wait at the same time.  It is for state that a fixed list has lost.
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	fixed_list     => 1,
 	steady         => 0,
 	nodes          => 3,
@@ -35,9 +34,11 @@ $database->wait_for(
 	'a standby to have lost its state');
 $database->ask($standbys[0], 'SELECT pg_leader_forget_state()');
 
+# Only on a fixed list does a node that has lost its state become amnesiac.
 my $cluster = PgLeader::Cluster->new(
-	nodes    => 3,
-	settings => {
+	failover   => 0,
+	fixed_list => 1,
+	settings   => {
 		heartbeat_interval   => '100ms',
 		election_timeout_min => '1000ms',
 		election_timeout_max => '1500ms'

@@ -24,7 +24,9 @@ sub set_back
 }
 
 # Deleted: the node, alone in its cluster and declared new, is born again.
-my $cluster = PgLeader::Cluster->new(nodes => 1);
+# Only on a fixed list does a node that has lost its state become amnesiac.
+my $cluster =
+  PgLeader::Cluster->new(failover => 0, fixed_list => 1, nodes => 1);
 $cluster->start_all;
 my (undef, $term) = $cluster->wait_for_leader;
 my $file = $cluster->state_directory(0) . '/state';
@@ -77,6 +79,8 @@ $cluster->stop_all;
 # next record only, but outlives its ticker.  Here node 1 writes, as it makes
 # longer promises, and node 0, which leads, has nothing to write.
 $cluster = PgLeader::Cluster->new(
+	failover      => 0,
+	fixed_list    => 1,
 	nodes         => 2,
 	node_settings => { 1 => { priority => 0 } });
 $cluster->start_all;
@@ -120,6 +124,8 @@ $cluster->stop_all;
 # written.  Node 1 never leads; it comes up with an old record, and without
 # room on its disk.
 $cluster = PgLeader::Cluster->new(
+	failover      => 0,
+	fixed_list    => 1,
 	nodes         => 2,
 	node_settings => { 1 => { priority => 0 } });
 $cluster->start_all;

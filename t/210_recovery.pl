@@ -17,8 +17,11 @@ use Test::More;
 
 sub new_cluster
 {
+	# Only on a fixed list does a node that has lost its state become amnesiac.
 	return PgLeader::Cluster->new(
-		settings => {
+		failover   => 0,
+		fixed_list => 1,
+		settings   => {
 			heartbeat_interval   => '100ms',
 			election_timeout_min => '1000ms',
 			election_timeout_max => '1500ms'

@@ -12,7 +12,9 @@ use PgLeader::EventLog;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $cluster = PgLeader::Cluster->new(nodes => 3, steady => 1);
+# The first step is to store a fixed list.
+my $cluster =
+  PgLeader::Cluster->new(failover => 0, fixed_list => 1, steady => 1);
 my $events  = PgLeader::EventLog->new($cluster);
 my $setting = $cluster->membership;
 

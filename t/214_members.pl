@@ -10,7 +10,8 @@ use IPC::Run;
 use PgLeader::Cluster;
 use Test::More;
 
-my $cluster = PgLeader::Cluster->new(nodes => 1, fixed_list => 0);
+my $cluster =
+  PgLeader::Cluster->new(failover => 0, nodes => 1, without_membership => 1);
 
 # Runs on that node, or on whichever leads.
 sub refused
@@ -60,7 +61,7 @@ is( $cluster->value(
 	'and lists no nodes');
 
 my $port  = $cluster->udp_port(0);
-my $spare = PgLeader::Cluster::_free_udp_port();
+my $spare = PgLeader::Cluster::free_udp_port();
 refused(0, "add_node('127.0.0.1:$spare')", qr/does not belong to a cluster/);
 refused(0, 'alter_cluster(false)',         qr/does not belong to a cluster/);
 refused(0, 'forget_state()', qr/applies only to a cluster that/);
@@ -163,7 +164,7 @@ refused($leader, 'transfer(1)', qr/there is no node 1/);
 
 $cluster->switch_away_from(5);
 $cluster->stop('fast', 5);
-$cluster->{udp_ports}[5] = PgLeader::Cluster::_free_udp_port();
+$cluster->{udp_ports}[5] = PgLeader::Cluster::free_udp_port();
 $cluster->set(5, port => $cluster->udp_port(5));
 $cluster->wait_for(
 	sub {
@@ -257,7 +258,7 @@ $cluster->ask($survivor,
 		"SELECT pg_leader_init('"
 	  . $cluster->address($survivor)
 	  . "', force => true)");
-$cluster->{removed}{$_} = 1 foreach $gone, $last;
+$cluster->leave($_) foreach $gone, $last;
 $cluster->wait_for_leader(above => $term + 100);
 is(roles(), "$survivor:voter", 'force makes a cluster of the survivor');
 

@@ -11,7 +11,10 @@ use PgLeader::Peer;
 use Test::More;
 
 # Only node 0 leads.
+# The first step is to store a fixed list.
 my $cluster = PgLeader::Cluster->new(
+	failover      => 0,
+	fixed_list    => 1,
 	node_settings => { 1 => { priority => 0 }, 2 => { priority => 0 } });
 $cluster->start_all;
 $cluster->wait_for_leader;

@@ -6,10 +6,10 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use Test::More;
 
-my $cluster = PgLeader::Database->new(nodes => 1);
+my $cluster = PgLeader::Cluster->new(nodes => 1);
 $cluster->start_database;
 
 $cluster->note_ok(0, qr/on one node only/, 'a single node has the only copy');
@@ -40,7 +40,7 @@ like(
 	(   $cluster->error(
 			$cluster->leader,
 			"SELECT pg_leader_add_node('127.0.0.1:"
-			  . PgLeader::Cluster::_free_udp_port() . "')"))[0],
+			  . PgLeader::Cluster::free_udp_port() . "')"))[0],
 	qr/would serve 4 standbys.*max_wal_senders is 4/,
 	'a node is not added unless the primary could serve it');
 $cluster->remove($_) foreach @replicas;

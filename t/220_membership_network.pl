@@ -15,10 +15,11 @@ use Test::More;
 
 # Node 0 is the only voter until the last part, so nobody else can be elected.
 my $cluster = PgLeader::Cluster->new(
-	nodes      => 4,
-	fixed_list => 0,
-	steady     => 1,
-	settings   => { listen_addresses => '' });
+	failover           => 0,
+	nodes              => 4,
+	without_membership => 1,
+	steady             => 1,
+	settings           => { listen_addresses => '' });
 
 # Peers accept a node's messages only if it sends from this address.
 sub address

@@ -8,11 +8,11 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use Test::More;
 
 # An upgrade from a fixed list, which has one node fewer than the cluster has in the end.
-my $cluster = PgLeader::Database->new(fixed_list => 1);
+my $cluster = PgLeader::Cluster->new(fixed_list => 1);
 $cluster->start_database;
 $cluster->store;
 my $added = $cluster->add(role => 'witness');

@@ -9,13 +9,14 @@ use File::Path qw(rmtree);
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Clients;
-use PgLeader::Database;
+use PgLeader::Cluster;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 # The cluster is upgraded from a fixed list, as only such a one can be without a secret.
 # Then psql can stand in for the walreceiver of a former member.
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	nodes      => 1,
 	fixed_list => 1,
 	steady     => 0,
@@ -54,10 +55,10 @@ sub psql_with
 #
 # Each node fails in turn
 #
-my $writer = $database->start_writer;
+my $writer = PgLeader::Writer->start($database);
 
 $database->kill9($witness_id);
-$database->wait_for_rows($writer, 20);
+$writer->wait_for_rows(20);
 $database->start($witness_id);
 
 # On a busy machine, the primary may have left the other voter behind at the last
@@ -77,7 +78,7 @@ while (1)
 	$database->start($stale);
 }
 my $primary = $database->wait_for_roles($stale => 'witness');
-$database->wait_for_rows($writer, 20);
+$writer->wait_for_rows(20);
 
 $database->kill9($primary);
 $database->start($stale);
@@ -87,9 +88,9 @@ $database->wait_for(
 ok(!$database->takes_writes($stale),
 	'a node that was left behind is not promoted');
 $database->start($primary);
-$database->wait_for_rows($writer, 20);
+$writer->wait_for_rows(20);
 $database->wait_for_roles;
-$database->check_writer($writer, 'after each node has failed');
+$writer->check('after each node has failed');
 
 # From here on, the primary stays.
 my %steady = (election_timeout_min => '3s', election_timeout_max => '4s');
@@ -216,11 +217,11 @@ is( psql_with(
 	'the only voter flushes a commit before it answers');
 
 # From one copy to two, under a client that must not notice.
-$writer = $database->start_writer;
+$writer = PgLeader::Writer->start($database);
 $database->start($standby);
 $database->wait_for_roles;
-$database->wait_for_rows($writer, 20);
-$database->check_writer($writer, 'while the second voter returns');
+$writer->wait_for_rows(20);
+$writer->check('while the second voter returns');
 is($writer->{refused}, '', '... and no commit has failed');
 
 #

@@ -6,16 +6,17 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
+use PgLeader::Writer;
 use Test::More;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	roles  => [qw(voter voter voter voter witness)],
 	steady => 0);
 $database->start_database;
 
-my $writer = $database->start_writer;
-$database->wait_for_rows($writer, 20);
+my $writer = PgLeader::Writer->start($database);
+$writer->wait_for_rows(20);
 
 sub are_left_behind
 {
@@ -45,11 +46,11 @@ while (1)
 	$database->start(@$lost);
 }
 $database->wait_for_roles(map { $_ => 'witness' } @$lost);
-$database->wait_for_rows($writer, 20);
+$writer->wait_for_rows(20);
 is( $database->ask_primary('SHOW synchronous_standby_names')->[0][0],
 	"ANY 1 (pg_leader_$left->[0], pg_leader_$left->[1])",
 	'without the site of the primary, each commit is on both other servers');
-$database->check_writer($writer, 'after the loss of a site');
+$writer->check('after the loss of a site');
 
 $database->stop_all;
 done_testing();

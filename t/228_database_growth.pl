@@ -9,12 +9,12 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use List::Util qw(max);
-use PgLeader::Build;
-use PgLeader::Database;
+use PgLeader::Cluster;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database  = PgLeader::Database->new(nodes => 1);
+my $database  = PgLeader::Cluster->new(nodes => 1);
 my $directory = PostgreSQL::Test::Utils::tempdir;
 $database->start_database;
 
@@ -40,8 +40,7 @@ sub add
 
 # To a file, as a full pipe would hold it up.
 list_nodes();
-my $writer =
-  IPC::Run::start([ PgLeader::Build::program('writer'), 'service=cluster' ],
+my $writer = IPC::Run::start(PgLeader::Writer::command('service=cluster'),
 	'<', \undef, '>', "$directory/rows", '2>', "$directory/errors");
 
 # Each is [row, port, time].

@@ -7,13 +7,13 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 use constant REPLICA => 3;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	roles    => [qw(voter voter voter replica)],
 	settings => { stall_timeout => 0, failover_slots => 'on' },
 	conf     => "wal_level = logical\n");

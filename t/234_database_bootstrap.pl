@@ -7,7 +7,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::EventLog;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -58,7 +58,7 @@ sub copy
 
 sub new_database
 {
-	$database = PgLeader::Database->new(
+	$database = PgLeader::Cluster->new(
 		fixed_list     => 1,
 		steady         => 0,
 		wal_segment_mb => 1,

@@ -6,12 +6,12 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database =
-  PgLeader::Database->new(roles => [qw(voter voter witness)], steady => 0);
+  PgLeader::Cluster->new(roles => [qw(voter voter witness)], steady => 0);
 my $witness = 2;
 $database->start_database;
 

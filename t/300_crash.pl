@@ -6,11 +6,12 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new;
+my $database = PgLeader::Cluster->new;
 my $primary  = $database->start_database;
 my $term     = $database->status($primary)->{term};
 
@@ -36,7 +37,7 @@ foreach my $id (grep { $_ != $primary } $database->ids)
 # What the tests with random faults rely on
 {
 	no warnings 'once';
-	local *PgLeader::Database::processes = sub { return };
+	local *PgLeader::Cluster::processes = sub { return };
 	$database->revive($primary);
 	unlike(
 		$database->log_of($primary),
@@ -47,10 +48,10 @@ foreach my $id (grep { $_ != $primary } $database->ids)
 # Each way to lose the server that accepts the writes
 foreach my $way (qw(postmaster process immediate power))
 {
-	my $writer = $database->start_writer;
+	my $writer = PgLeader::Writer->start($database);
 	my $former = $database->wait_for_primary;
 
-	$database->wait_for_rows($writer, 20);
+	$writer->wait_for_rows(20);
 	if ($way eq 'postmaster')
 	{
 		$database->kill9($former);
@@ -73,8 +74,8 @@ foreach my $way (qw(postmaster process immediate power))
 	# Its restart in place may be quicker than another one's election.
 	my $next =
 	  $database->wait_for_primary($way eq 'process' ? () : (not => $former));
-	$database->wait_for_rows($writer, 20);
-	$database->check_writer($writer, "end of the $way");
+	$writer->wait_for_rows(20);
+	$writer->check("end of the $way");
 
 	$database->start($former) if $way ne 'process';
 	$database->wait_for_standbys($next);

@@ -6,11 +6,12 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new;
+my $database = PgLeader::Cluster->new;
 $database->start_database;
 
 # The former primary is a standby again: by itself, with the data that it has.
@@ -36,15 +37,15 @@ sub check_return
 foreach my $way ('fast stop', 'restart', 'transfer', 'step down')
 {
 	my $former = $database->wait_until_healthy;
-	my $writer = $database->start_writer;
+	my $writer = PgLeader::Writer->start($database);
 	my $pid    = $database->node($former)->{_pid};
 	my $starts = $database->starts($former);
 
-	$database->wait_for_rows($writer, 20);
+	$writer->wait_for_rows(20);
 	if ($way eq 'fast stop')
 	{
 		$database->stop('fast', $former);
-		$database->wait_for_rows($writer, 20);
+		$writer->wait_for_rows(20);
 		$database->start($former);
 	}
 	elsif ($way eq 'restart')
@@ -69,8 +70,8 @@ foreach my $way ('fast stop', 'restart', 'transfer', 'step down')
 	}
 	$database->wait_for_restart($former, $starts);
 	check_return($former, $way);
-	$database->wait_for_rows($writer, 20);
-	$database->check_writer($writer, $way);
+	$writer->wait_for_rows(20);
+	$writer->check($way);
 	like(slurp_file($database->node($former)->data_dir . '/postmaster.pid'),
 		qr/\A$pid\n/, "$way: the server keeps its process id")
 	  if $way =~ /transfer|step/;

@@ -6,12 +6,13 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeaderSession;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new;
+my $database = PgLeader::Cluster->new;
 my $primary  = $database->start_database;
 
 sub standbys
@@ -37,7 +38,7 @@ foreach my $case ([ off => '' ],
 # One standby down: nobody notices.  Two: no writes, and nothing is restarted.
 #
 {
-	my $writer = $database->start_writer;
+	my $writer = PgLeader::Writer->start($database);
 	my ($one, $other) = standbys();
 	my $pid = $database->value($primary, 'SELECT pg_backend_pid()');
 
@@ -49,7 +50,7 @@ ALTER ROLE reader SET default_transaction_read_only = on;
 ALTER ROLE writer SET default_transaction_read_only = off;
 END
 	$database->stop('immediate', $one);
-	$database->wait_for_rows($writer, 20);
+	$writer->wait_for_rows(20);
 	$database->stop('immediate', $other);
 	$database->wait_for(sub { !$database->takes_writes($primary) },
 		'the primary to accept no writes');
@@ -75,21 +76,21 @@ END
 
 	$database->start($one);
 	$database->wait_for_primary;
-	$database->wait_for_rows($writer, 20);
+	$writer->wait_for_rows(20);
 	is($database->value($primary, 'SELECT pg_backend_pid()'),
 		$pid, 'one is back: the same session writes again');
 	is($read_only->(), 'off on off',
 		'... and a read-only role stays read-only');
 	$database->start($other);
 	$database->wait_for_standbys($primary);
-	$database->check_writer($writer, 'one and two standbys down');
+	$writer->check('one and two standbys down');
 }
 
 #
 # A frozen primary, which wakes up when another one has taken over
 #
 {
-	my $writer = $database->start_writer;
+	my $writer = PgLeader::Writer->start($database);
 	my ($one, $other) = standbys();
 	my $former = $primary;
 	my $from   = $database->log_size($former);
@@ -105,8 +106,8 @@ END
 	# A stop that is asked for while the server restarts in place is a clean one.
 	$database->wait_for_log($former, qr/restarts the server in place/, $from);
 	$database->stop('fast', $former);
-	$database->wait_for_rows($writer, 20);
-	$database->check_writer($writer, 'a primary that was frozen');
+	$writer->wait_for_rows(20);
+	$writer->check('a primary that was frozen');
 
 	$database->rejoin($former);
 

@@ -6,12 +6,12 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Hosts;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(conf => "listen_addresses = '*'\n");
+my $database = PgLeader::Cluster->new(conf => "listen_addresses = '*'\n");
 my $hosts    = PgLeader::Hosts->new($database);
 foreach my $id ($database->ids)
 {
@@ -25,7 +25,7 @@ foreach my $id ($database->ids)
 }
 my $primary = $database->start_database;
 
-# A session that is there before and after, which PgLeader::Database's are
+# A session that is there before and after, which PgLeader::Cluster's are
 sub insert
 {
 	my ($id) = @_;

@@ -6,8 +6,8 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
 use PgLeader::Container;
-use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -15,7 +15,7 @@ my $missing = PgLeader::Container::missing();
 plan skip_all => $missing if defined $missing;
 
 # Alone, it is the primary again after each restart.
-my $database  = PgLeader::Database->new(steady => 0, nodes => 1);
+my $database  = PgLeader::Cluster->new(steady => 0, nodes => 1);
 my $container = PgLeader::Container->new($database, 0);
 
 $database->start_database;

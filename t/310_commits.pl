@@ -9,7 +9,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use PgLeader::Build;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Process;
 use PgLeaderSession;
 use PostgreSQL::Test::Cluster;
@@ -18,7 +18,7 @@ use Test::More;
 
 # 311_commits_fixed_list.pl sets it.
 our $fixed_list;
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	fixed_list => $fixed_list,
 	conf       => 'max_prepared_transactions = 10');
 my $primary = $database->start_database;

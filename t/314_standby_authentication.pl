@@ -8,7 +8,8 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Certificates;
-use PgLeader::Database;
+use PgLeader::Cluster;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -17,7 +18,7 @@ use Test::More;
 #
 my ($conf, $connection) = PgLeader::Certificates::make('IP:127.0.0.1');
 $conf .= "log_connections = on\n";
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	secret => 1,
 	conf   => $conf);
 my $primary = $database->start_database;
@@ -81,7 +82,7 @@ check_followers(
 	'standbys follow with their certificate',
 	grep { $_ != $primary } $database->ids);
 
-my $writer = $database->start_writer;
+my $writer = PgLeader::Writer->start($database);
 $database->kill9($primary);
 my $next = $database->wait_for_primary(not => $primary);
 my ($other) = grep { $_ != $primary && $_ != $next } $database->ids;
@@ -142,7 +143,7 @@ check_followers(
 	$next,
 	'the node itself does',
 	grep { $_ != $next } $database->ids);
-$database->check_writer($writer, 'all the time');
+$writer->check('all the time');
 
 unlike(
 	join('', map { $database->log_of($_) } $database->ids),

@@ -9,13 +9,13 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Build;
 use PgLeader::Clients;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 # early_count.c makes PostgreSQL wake commits too early.
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	settings => { stall_timeout => 0 },
 	conf     => "max_prepared_transactions = 10\nautovacuum = off");
 my $primary = $database->start_database;

@@ -6,13 +6,13 @@ use warnings;
 
 use File::Basename;
 use PgLeader::Build;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 # bystander.c stands for another extension.
 my $module   = PgLeader::Build::module('bystander');
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	roles => [qw(voter voter witness)],
 	conf  => <<"END");
 dynamic_library_path = '\$libdir:@{[ dirname($module) ]}'

@@ -9,13 +9,13 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $witness = 2;
 my $database =
-  PgLeader::Database->new(node_settings => { $witness => { priority => 0 } });
+  PgLeader::Cluster->new(node_settings => { $witness => { priority => 0 } });
 $database->start_database;
 
 # If the witness is elected, it hands over.

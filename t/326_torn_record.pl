@@ -7,14 +7,14 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Process;
 use Test::More;
 
 my $segment_size = 1024 * 1024;
 
 # Nothing else is to flush WAL; a standby's report wakes its walsender.
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	wal_segment_mb => 1,
 	conf           => "autovacuum = off\nwal_receiver_status_interval = 1s\n"
 );

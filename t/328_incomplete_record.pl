@@ -6,14 +6,14 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
 use PgLeader::Ctl;
-use PgLeader::Database;
 use PgLeader::WalEnd;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database =
-  PgLeader::Database->new(initdb => 1, conf => 'autovacuum = off');
+  PgLeader::Cluster->new(initdb => 1, conf => 'autovacuum = off');
 my $primary = $database->start_database;
 my ($standby, $other) = $database->standbys($primary);
 

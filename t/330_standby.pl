@@ -7,7 +7,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Symbol;
@@ -16,7 +16,7 @@ use Time::HiRes qw(time);
 
 my ($version)      = run_command([ 'postgres', '--version' ]);
 my $has_summarizer = ($version =~ /(\d+)/)[0] >= 17;
-my $database       = PgLeader::Database->new(
+my $database       = PgLeader::Cluster->new(
 	conf => <<'END' . ($has_summarizer ? "summarize_wal = on\n" : ''));
 max_standby_streaming_delay = -1
 autovacuum = off

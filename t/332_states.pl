@@ -6,10 +6,10 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use Test::More;
 
-my $database = PgLeader::Database->new;
+my $database = PgLeader::Cluster->new;
 my $primary  = $database->start_database;
 
 # The states that a node has entered, once it has logged the last of them.

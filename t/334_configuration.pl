@@ -5,12 +5,12 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new;
+my $database = PgLeader::Cluster->new;
 $database->start_database;
 my $primary = $database->wait_until_healthy;
 my ($id)    = grep { $_ != $primary } $database->ids;

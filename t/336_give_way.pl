@@ -7,12 +7,12 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(sick_hosts => 1);
+my $database = PgLeader::Cluster->new(sick_hosts => 1);
 $database->start_database;
 
 # Only the node under test gets a short limit, so a busy machine deposes no other.

@@ -6,12 +6,12 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	sick_hosts => 1,
 	conf       => "log_connections = on\n");
 my $primary   = $database->start_database;

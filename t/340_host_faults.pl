@@ -6,12 +6,12 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 # With "mmap", each server's shared memory files are in its data directory.
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	settings => { stall_timeout => '3s' },
 	conf     => 'dynamic_shared_memory_type = mmap');
 my $primary = $database->start_database;

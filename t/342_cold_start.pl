@@ -6,11 +6,11 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(sick_hosts => 1);
+my $database = PgLeader::Cluster->new(sick_hosts => 1);
 my $newest   = $database->start_database;
 my @others   = grep { $_ != $newest } $database->ids;
 

@@ -6,7 +6,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 use Time::HiRes qw(time);
@@ -14,7 +14,7 @@ use Time::HiRes qw(time);
 use constant TIMEOUT_S => 3;
 local $ENV{PG_LEADER_TEST_PROMOTION_TIMEOUT} = TIMEOUT_S;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	sick_hosts => 1,
 	conf       => "wal_keep_size = 1MB\n");
 my $leader = $database->start_database;

@@ -7,13 +7,14 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeaderSession;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 # The primary is to stay while its standbys are held up.
-my $database = PgLeader::Database->new(settings => { stall_timeout => 0 });
+my $database = PgLeader::Cluster->new(settings => { stall_timeout => 0 });
 $database->start_database;
 my $primary = $database->wait_until_healthy;
 my ($one, $other) = grep { $_ != $primary } $database->ids;
@@ -45,10 +46,10 @@ is(state_of(expect_note('healthy', $primary, $healthy)),
 is(state_of(expect_note('healthy', $one, $healthy)),
 	'streaming f', '... on a standby');
 
-my $writer = $database->start_writer;
-$database->wait_for_rows($writer, 50);
+my $writer = PgLeader::Writer->start($database);
+$writer->wait_for_rows(50);
 expect_note('busy', $_, $healthy) foreach $database->ids;
-$database->check_writer($writer, 'busy');
+$writer->check('busy');
 
 $database->reload($primary, commit_quorum => 'off');
 expect_note('asynchronous', $primary, qr/commit_quorum is off/);

@@ -7,12 +7,12 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 # With logical replication's launcher, that is one slot too few.
-my $database = PgLeader::Database->new(conf => 'max_worker_processes = 6');
+my $database = PgLeader::Cluster->new(conf => 'max_worker_processes = 6');
 
 $database->start_database;
 my $primary  = $database->wait_until_healthy;

@@ -7,10 +7,10 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use Test::More;
 
-my $database = PgLeader::Database->new;
+my $database = PgLeader::Cluster->new;
 my $primary  = $database->start_database;
 my $before   = $database->wait_for_state($primary, 'primary', 'streaming');
 

@@ -7,12 +7,12 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	conf => "max_standby_streaming_delay = -1\nautovacuum = off\n");
 $database->start_database;
 my ($primary, $successor, $other);

@@ -6,12 +6,13 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Process;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(conf => <<'END');
+my $database = PgLeader::Cluster->new(conf => <<'END');
 shared_buffers = 64MB
 bgwriter_lru_maxpages = 0
 max_wal_size = 1GB
@@ -57,7 +58,7 @@ foreach my $case ('many dirty buffers', 'a checkpoint that hangs')
 
 	if ($case =~ /dirty/) { $former = dirty_buffers(); }
 	else                  { $database->ask($former, 'CHECKPOINT'); }
-	my $writer       = $database->start_writer;
+	my $writer       = PgLeader::Writer->start($database);
 	my $checkpointer = $database->value($former,
 		"SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'"
 	);
@@ -68,8 +69,8 @@ foreach my $case ('many dirty buffers', 'a checkpoint that hangs')
 		qr/stopping this server without a checkpoint/);
 	kill 'CONT', $checkpointer if $case =~ /hangs/;
 	$database->wait_for_primary(not => $former);
-	$database->wait_for_rows($writer, 20);
-	$database->check_writer($writer, $case);
+	$writer->wait_for_rows(20);
+	$writer->check($case);
 
 	$database->wait_for(
 		sub { !-e $database->node($former)->data_dir . '/postmaster.pid' },

@@ -8,12 +8,12 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Symbol qw(gensym);
 use Test::More;
 
-my $database = PgLeader::Database->new(settings => { stall_timeout => '3s' });
+my $database = PgLeader::Cluster->new(settings => { stall_timeout => '3s' });
 my $primary  = $database->start_database;
 my ($one, $other) = grep { $_ != $primary } $database->ids;
 

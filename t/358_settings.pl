@@ -6,7 +6,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -14,7 +14,7 @@ my @names = qw(max_connections max_worker_processes max_wal_senders
   max_prepared_transactions max_locks_per_transaction);
 my $reset = qr/WARNING:  unlogged tables and sequences have been reset/;
 
-my $database = PgLeader::Database->new(conf => <<'END');
+my $database = PgLeader::Cluster->new(conf => <<'END');
 max_worker_processes = 20
 max_wal_senders = 10
 max_prepared_transactions = 10

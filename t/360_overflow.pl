@@ -6,13 +6,13 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $low      = 2;
-my $database = PgLeader::Database->new(conf => <<'END');
+my $database = PgLeader::Cluster->new(conf => <<'END');
 max_prepared_transactions = 5
 max_locks_per_transaction = 500
 END

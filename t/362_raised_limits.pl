@@ -4,12 +4,12 @@
 use strict;
 use warnings;
 
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	roles => [qw(voter voter witness)],
 	conf  => 'max_prepared_transactions = 5');
 my ($primary, $low, $witness) = $database->ids;

@@ -8,7 +8,7 @@ use warnings;
 use File::Copy qw(copy);
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -16,7 +16,7 @@ use constant SEGMENT_MB => 4;
 use constant ROWS       => 5000;
 
 # Pages stay in the buffers, and only the test makes checkpoints and restartpoints.
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	wal_segment_mb => SEGMENT_MB,
 	conf           => <<'END_OF_CONF');
 shared_buffers = 32MB

@@ -6,7 +6,8 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -27,7 +28,7 @@ BEGIN
 	}
 }
 
-my $database = PgLeader::Database->new();
+my $database = PgLeader::Cluster->new();
 my @disks    = map { PostgreSQL::Test::Utils::tempdir() } $database->ids;
 
 # Both the data and the node directory
@@ -106,14 +107,14 @@ sub make_room
 # There is room again soon: the same server goes on.
 #
 {
-	my $writer = $database->start_writer;
+	my $writer = PgLeader::Writer->start($database);
 
 	fill_primary($writer);
 	make_room($primary);
-	$database->wait_for_rows($writer, 20);
+	$writer->wait_for_rows(20);
 	is($database->wait_for_primary,
 		$primary, 'room again: the same server goes on');
-	$database->check_writer($writer, '...');
+	$writer->check('...');
 }
 
 #
@@ -122,7 +123,7 @@ sub make_room
 #
 foreach my $need ('CHECKPOINT', 'SELECT pg_switch_wal()')
 {
-	my $writer = $database->start_writer;
+	my $writer = PgLeader::Writer->start($database);
 	my $former = $primary;
 	my $size   = $database->log_size($former);
 
@@ -136,19 +137,19 @@ foreach my $need ('CHECKPOINT', 'SELECT pg_switch_wal()')
 		},
 		"node $former to end without room");
 	$primary = $database->wait_for_primary(not => $former);
-	$database->wait_for_rows($writer, 100);
+	$writer->wait_for_rows(100);
 	ok(!$database->takes_writes($former),
 		"$need on a full disk: only another server accepts writes");
 	make_room($former);
 	$database->wait_for_standbys($primary);
-	$database->check_writer($writer, '...');
+	$writer->check('...');
 }
 
 #
 # Whoever is to be the next primary has no room for that: another server goes on.
 #
 {
-	my $writer = $database->start_writer;
+	my $writer = PgLeader::Writer->start($database);
 	my ($full) = grep { $_ != $primary } $database->ids;
 	my $size   = $database->log_size($full);
 
@@ -158,10 +159,10 @@ foreach my $need ('CHECKPOINT', 'SELECT pg_switch_wal()')
 	$database->wait_for_log($full,
 		qr/shutting down due to startup process failure/, $size);
 	$primary = $database->wait_for_primary(not => $full);
-	$database->wait_for_rows($writer, 20);
+	$writer->wait_for_rows(20);
 	make_room($full);
 	$database->wait_for_standbys($primary);
-	$database->check_writer($writer, 'elected with a full disk');
+	$writer->check('elected with a full disk');
 }
 
 done_testing();

@@ -6,14 +6,14 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
 use PgLeader::Ctl;
-use PgLeader::Database;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database =
-  PgLeader::Database->new(roles => [qw(voter voter witness)], initdb => 1);
+  PgLeader::Cluster->new(roles => [qw(voter voter witness)], initdb => 1);
 my $primary = $database->start_database;
 my $witness = 2;
 my $folder  = PostgreSQL::Test::Utils::tempdir_short();

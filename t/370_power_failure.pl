@@ -7,13 +7,13 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Build;
+use PgLeader::Cluster;
 use PgLeader::Ctl;
-use PgLeader::Database;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(roles => [qw(voter replica)]);
+my $database = PgLeader::Cluster->new(roles => [qw(voter replica)]);
 my ($primary, $standby) = $database->ids;
 $database->start_database;
 $database->wait_for_roles;

@@ -7,11 +7,12 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new;
+my $database = PgLeader::Cluster->new;
 my $primary  = $database->start_database;
 
 # The one of a node's processes that has such a title
@@ -32,7 +33,7 @@ sub process_of
 # Reload of all nodes: nobody notices, and it is in effect.
 #
 {
-	my $writer = $database->start_writer;
+	my $writer = PgLeader::Writer->start($database);
 	my $term   = $database->status($primary)->{term};
 
 	foreach my $id ($database->ids)
@@ -61,12 +62,12 @@ sub process_of
 			},
 			"the new settings to be in effect on node $id");
 	}
-	$database->wait_for_rows($writer, 20);
+	$writer->wait_for_rows(20);
 	$database->wait_for_standbys($database->wait_for_primary);
-	$database->wait_for_rows($writer, 20);
+	$writer->wait_for_rows(20);
 	is($database->status($database->wait_for_primary)->{term},
 		$term, 'reload: the primary stays');
-	$database->check_writer($writer, '...');
+	$writer->check('...');
 	is($writer->{refused}, '', '... and refused none');
 	$primary = $database->wait_for_primary;
 }
@@ -75,7 +76,7 @@ sub process_of
 # Standbys that have received all, and replayed little of it
 #
 {
-	my $writer = $database->start_writer;
+	my $writer = PgLeader::Writer->start($database);
 	my $former = $primary;
 	my @others = $database->standbys($primary);
 	my @replay = map { process_of($_, qr/startup/) } @others;
@@ -83,7 +84,7 @@ sub process_of
 	kill 'STOP', @replay;
 	$database->ask($former,
 		'INSERT INTO written SELECT -generate_series(1, 100000)');
-	$database->wait_for_rows($writer, 20);
+	$writer->wait_for_rows(20);
 	$database->kill9($former);
 	my ($elected) = $database->wait_for_leader(among => \@others);
 	cmp_ok($database->status($elected)->{behind_bytes},
@@ -92,12 +93,12 @@ sub process_of
 		'promoting', '... and that it is to be promoted');
 	kill 'CONT', @replay;
 	$primary = $database->wait_for_primary;
-	$database->wait_for_rows($writer, 20);
+	$writer->wait_for_rows(20);
 	is( $database->value(
 			$primary, 'SELECT count(*) FROM written WHERE id < 0'),
 		100000,
 		'... then it has all');
-	$database->check_writer($writer, '...');
+	$writer->check('...');
 	$database->rejoin($former);
 	$primary = $database->wait_until_healthy;
 }
@@ -107,11 +108,11 @@ sub process_of
 #
 foreach my $late ('a standby', 'the former primary')
 {
-	my $writer = $database->start_writer;
+	my $writer = PgLeader::Writer->start($database);
 	my $former = $primary;
 	my ($one, $other) = $database->standbys($primary);
 
-	$database->wait_for_rows($writer, 20);
+	$writer->wait_for_rows(20);
 	if ($late eq 'the former primary')
 	{
 		# It has something that nobody else has.
@@ -129,10 +130,9 @@ foreach my $late ('a standby', 'the former primary')
 	$database->start(grep { $_ != $last } $database->ids);
 	$primary = $database->wait_for_primary;
 	$database->start($last);
-	$database->wait_for_rows($writer, 20);
+	$writer->wait_for_rows(20);
 	$database->wait_for_standbys($primary);
-	$database->check_writer($writer,
-		"power cut of all, $late comes back last");
+	$writer->check("power cut of all, $late comes back last");
 }
 
 done_testing();

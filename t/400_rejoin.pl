@@ -6,11 +6,11 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(conf => <<'END_OF_CONF');
+my $database = PgLeader::Cluster->new(conf => <<'END_OF_CONF');
 wal_keep_size = 32MB
 max_wal_size = 32MB
 min_wal_size = 32MB

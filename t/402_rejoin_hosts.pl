@@ -8,9 +8,9 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
 use PgLeader::Hosts;
 use PgLeader::Certificates;
-use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -19,7 +19,7 @@ my ($tls, $conninfo) =
 
 # The nodes log in as the role that "init" makes.
 $conninfo =~ s/^user=\w+ //;
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	settings => {
 		# A busy machine is to bring no election between the steps.
 		election_timeout_min => '1500ms',

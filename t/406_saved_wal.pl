@@ -6,7 +6,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -14,7 +14,7 @@ use Test::More;
 my $segment_size = 1024 * 1024;
 
 # Nothing else is to flush WAL; a standby's report wakes its walsender.
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	wal_segment_mb => 1,
 	conf           => <<'END');
 autovacuum = off

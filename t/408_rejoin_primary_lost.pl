@@ -6,13 +6,13 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
 use PgLeader::Hosts;
-use PgLeader::Database;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	wal_segment_mb => 1,
 	conf           => <<'END');
 listen_addresses = '*'

@@ -6,14 +6,14 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
 use PgLeader::Hosts;
-use PgLeader::Database;
 use PgLeader::Process;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	wal_segment_mb => 1,
 	conf           => <<'END');
 listen_addresses = '*'

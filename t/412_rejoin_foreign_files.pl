@@ -8,12 +8,12 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use POSIX qw(mkfifo);
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(wal_segment_mb => 1);
+my $database = PgLeader::Cluster->new(wal_segment_mb => 1);
 $database->start_database;
 
 sub make_foreign

@@ -6,11 +6,11 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(wal_segment_mb => 1);
+my $database = PgLeader::Cluster->new(wal_segment_mb => 1);
 $database->start_database;
 my $first = $database->wait_until_healthy;
 my ($cloned, $absent) = grep { $_ != $first } $database->ids;

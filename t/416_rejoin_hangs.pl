@@ -6,12 +6,12 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Process;
 use POSIX qw(mkfifo);
 use Test::More;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	sick_hosts => 1,
 	conf       => "wal_keep_size = 1MB\n");
 $database->start_database;

@@ -6,12 +6,12 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::WalEnd;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(conf => "autovacuum = off\n");
+my $database = PgLeader::Cluster->new(conf => "autovacuum = off\n");
 $database->start_database;
 
 #

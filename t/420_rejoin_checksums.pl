@@ -6,11 +6,11 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(initdb => 1);
+my $database = PgLeader::Cluster->new(initdb => 1);
 $database->start_database;
 
 # No node has checksums when the table is written.

@@ -8,8 +8,8 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Cluster;
 use PgLeader::Ctl;
-use PgLeader::Database;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -21,7 +21,7 @@ my $shared = 12 * 1024 * 1024;
 my $datagrams = 40;
 
 # Processes that stand still keep their connections.
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	wal_segment_mb => 16,
 	conf           => <<'END_OF_CONF');
 wal_sender_timeout = 0

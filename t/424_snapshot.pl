@@ -9,7 +9,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use File::Find;
 use PgLeader::Build;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::EventLog;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -17,7 +17,7 @@ use Test::More;
 my $folder = PostgreSQL::Test::Utils::tempdir();
 my $flag   = "$folder/hangs";
 
-my $database = PgLeader::Database->new;
+my $database = PgLeader::Cluster->new;
 my $log      = PgLeader::EventLog->new($database);
 $log->enable($_, 'replay') foreach $database->ids;
 my $primary = do

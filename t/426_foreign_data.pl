@@ -7,11 +7,11 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(steady => 0);
+my $database = PgLeader::Cluster->new(steady => 0);
 $database->start_database;
 
 my $rows = 0;

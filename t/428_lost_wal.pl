@@ -6,11 +6,11 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(conf => 'autovacuum = off');
+my $database = PgLeader::Cluster->new(conf => 'autovacuum = off');
 $database->start_database;
 
 my $rows = 0;

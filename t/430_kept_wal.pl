@@ -7,11 +7,11 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	wal_segment_mb => 1,
 	settings       => { stall_timeout => 0 },
 	conf => "wal_keep_size = 0\nautovacuum = off\nlog_checkpoints = on");

@@ -8,11 +8,11 @@ use File::Path qw(make_path);
 use FindBin;
 use IPC::Run;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(nodes => 1);
+my $database = PgLeader::Cluster->new(nodes => 1);
 my $first    = $database->start_database;
 
 # On one host, the location is in use for all but the primary.

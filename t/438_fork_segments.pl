@@ -7,16 +7,15 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Backups;
+use PgLeader::Cluster;
 use PgLeader::Consumers;
-use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 # With an archive, a promotion renames the last segment of the former timeline.
-my $database =
-  PgLeader::Database->new(settings => { failover_slots => 'on' });
-my $backups   = PgLeader::Backups->new($database);
-my $primary   = $database->start_database;
+my $database = PgLeader::Cluster->new(settings => { failover_slots => 'on' });
+my $backups  = PgLeader::Backups->new($database);
+my $primary  = $database->start_database;
 my $consumers = PgLeader::Consumers->new($database);
 my $folder    = $consumers->wal_folder;
 

@@ -8,11 +8,14 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Archive;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Archive->new;
+my $database = PgLeader::Cluster->new;
+my $archive  = PgLeader::Archive->new($database);
 my $first    = $database->start_database;
+$archive->take_backup($first);
 
 # The leader that follows the primary cannot be promoted, and dies.  Returns the
 # primary after that, and the term that nobody followed.
@@ -45,57 +48,58 @@ sub hand_over_twice
 	return ($next, $term);
 }
 
-$database->archive_rows($first);
+$archive->archive_rows($first);
 my $second = $database->hand_over($first);
-$database->archive_rows($second);
+$archive->archive_rows($second);
 my ($third, $unused) = hand_over_twice($second);
-$database->archive_rows($third);
-$database->wait_for_archive($database->archived_history($unused));
+$archive->archive_rows($third);
+$archive->wait_for_archive($archive->archived_history($unused));
 like(
-	slurp_file($database->archived_history($unused)),
+	slurp_file($archive->archived_history($unused)),
 	qr/\A# pg_leader: .*\n\z/,
 	'... whose file in the archive is a comment');
 my ($comment, $history) =
   map { sprintf '%08X', $_ } $unused, $database->timeline($third);
 like(
-	slurp_file($database->archived('order')),
+	slurp_file($archive->archived('order')),
 	qr/^$history\.history$ .* ^$comment\.history$/msx,
 	'... and never the newest, on which a restore would fail');
 my $fourth = $database->hand_over($third);
-$database->archive_rows($fourth);
-$database->check_restore($fourth, 'after failovers');
+$archive->archive_rows($fourth);
+$archive->check_restore($fourth, 'after failovers');
 
 # The archive has a real file of that number: a restore test's, or that of a leader
 # that was promoted unseen.
 my $parent = $database->timeline($fourth);
 my $real =
-  slurp_file($database->archived_history($parent)) . "$parent\t0/0\tunseen\n";
+  slurp_file($archive->archived_history($parent)) . "$parent\t0/0\tunseen\n";
 my ($last, $unseen) = hand_over_twice($fourth,
-	sub { append_to_file($database->archived_history($_[0]), $real) });
-$database->archive_rows($last);
-is(slurp_file($database->archived_history($unseen)),
+	sub { append_to_file($archive->archived_history($_[0]), $real) });
+$archive->archive_rows($last);
+is(slurp_file($archive->archived_history($unseen)),
 	$real, 'a comment neither holds up WAL nor replaces a real file');
-$database->check_restore($last, 'after a leader that nobody saw');
+$archive->check_restore($last, 'after a leader that nobody saw');
 
 # The comment takes its place when it is removed, also under a later primary.
 my $clash = sprintf '"%08X.history": if it has another server', $unseen;
 $database->note_ok($last, qr/\Q$clash/);
 $last = $database->hand_over($last);
-$database->archive_rows($last);
+$archive->archive_rows($last);
 $database->note_ok($last, qr/\Q$clash/);
-unlink $database->archived_history($unseen)
+unlink $archive->archived_history($unseen)
   or die "could not remove the history file: $!";
 $database->reload($last);
-$database->check_restore($last, 'after the removal of a foreign file');
+$archive->check_restore($last, 'after the removal of a foreign file');
 $database->note_ok($last, qr/\A\z/);
 $database->stop('immediate', $database->running);
 
 # A broken stream does not make a standby archive the segment that it is receiving.
 # Autovacuum could fill that segment.
-$database = PgLeader::Archive->new(
-	mode => 'always',
-	conf => "wal_keep_size = 3MB\nautovacuum = off\n");
-$first = $database->start_database;
+$database =
+  PgLeader::Cluster->new(conf => "wal_keep_size = 3MB\nautovacuum = off\n");
+$archive = PgLeader::Archive->new($database, mode => 'always');
+$first   = $database->start_database;
+$archive->take_backup($first);
 $database->ask($first, 'SELECT pg_switch_wal()');
 $database->ask($first, 'CREATE TABLE before_the_break ()');
 $database->wait_for_standbys($first);
@@ -129,23 +133,23 @@ my $diverged = $database->current_segment;
 $second = $database->let_diverge($first);
 $database->rejoin($first);
 $database->remove_wal;
-ok(!-e $database->archived($open),     '... nor when its timeline ends');
-ok(!-e $database->archived($diverged), '... nor by a rewind');
+ok(!-e $archive->archived($open),     '... nor when its timeline ends');
+ok(!-e $archive->archived($diverged), '... nor by a rewind');
 
 # What a primary has not archived when it dies, the others do.
-$database->begin_outage;
-my $unarchived = $database->add_rows($second);
+$archive->begin_outage;
+my $unarchived = $archive->add_rows($second);
 $database->kill9($second);
 my $heir = $database->wait_for_primary(not => $second);
-$database->add_rows($heir);
-$database->end_outage;
-$database->archive_rows($heir);
-$database->wait_for_archive($database->archived($unarchived));
-$database->check_restore($heir, 'after a crash while the archive was away');
+$archive->add_rows($heir);
+$archive->end_outage;
+$archive->archive_rows($heir);
+$archive->wait_for_archive($archive->archived($unarchived));
+$archive->check_restore($heir, 'after a crash while the archive was away');
 
 # pg_basebackup marks the segments that it has streamed to their end as archived.  Only
 # a longer backup is sure to get that far, so the test does it.
-$database->begin_outage;
+$archive->begin_outage;
 $database->reclone($second);
 $database->wait_until_healthy;
 my $data     = $database->node($second)->data_dir;
@@ -157,8 +161,8 @@ $heir = $database->hand_over($heir, $second) until $heir == $second;
 # The other nodes could archive it as well.
 ok( $database->wait_for(sub { !-e $mark }, 'the mark to be removed'),
 	'a clone that is promoted does not take its first segment for archived');
-$database->end_outage;
-$database->archive_rows($heir);
-$database->wait_for_archive($database->archived($marked));
+$archive->end_outage;
+$archive->archive_rows($heir);
+$archive->wait_for_archive($archive->archived($marked));
 
 done_testing();

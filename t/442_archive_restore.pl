@@ -8,18 +8,20 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Archive;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $folder   = PostgreSQL::Test::Utils::tempdir();
-my $database = PgLeader::Archive->new(conf => <<"END");
+my $database = PgLeader::Cluster->new(conf => <<"END");
 wal_keep_size = 2MB
 autovacuum = off
 wal_retrieve_retry_interval = 100ms
 restore_command = 'echo %f >>"$folder/asked"; sleep 1000'
 END
+my $archive = PgLeader::Archive->new($database);
 my $primary = $database->start_database;
-my ($away) = grep { $_ != $primary } $database->ids;
+my ($away)  = grep { $_ != $primary } $database->ids;
 
 # Returns what the node has logged by the time that its rejoin is over.
 sub log_of_rejoin
@@ -34,7 +36,7 @@ sub log_of_rejoin
 
 # A restore test has archived the next timelines, and restore_command hangs.
 my $timeline = $database->timeline($primary);
-my @foreign  = map { $database->archived_history($timeline + $_) } 1 .. 5;
+my @foreign  = map { $archive->archived_history($timeline + $_) } 1 .. 5;
 $database->stop('fast', $away);
 append_to_file($_, "$timeline\t0/100\tforeign\n") foreach @foreign;
 $database->rejoin($away);
@@ -54,7 +56,7 @@ $database->note_ok($primary,
 # A reload changes the command; the first call ends with the worker.
 my $command =
   qq{if [ -e "$folder/hang" ]; then echo \$\$ >"$folder/pid"; rm "$folder/hang"; sleep 1000; fi; }
-  . $database->restore_command;
+  . $archive->restore_command;
 foreach my $id ($database->ids)
 {
 	$database->node($id)
@@ -74,13 +76,13 @@ $database->wait_for(
 	'the note to name the foreign file');
 unlink @foreign;
 $database->reload($primary);
-$database->archive_rows($primary);
+$archive->archive_rows($primary);
 $database->note_ok($primary, qr/\A\z/);
 
 # A standby has missed WAL that the leader has removed, and a timeline.
 ($away) = grep { $_ != $primary } $database->ids;
 $database->stop('fast', $away);
-$database->add_rows($primary);
+$archive->add_rows($primary);
 my $starts = $database->starts($primary);
 $database->session($primary)->query('SELECT pg_leader_step_down()');
 $database->wait_for_restart($primary, $starts);
@@ -136,8 +138,8 @@ my $segment = $database->current_segment;
 $database->wait_for_standbys($primary);
 $database->stop('fast', $away);
 $database->remove_wal;
-my $length = -s $database->archived($segment);
-truncate $database->archived($segment), $_
+my $length = -s $archive->archived($segment);
+truncate $archive->archived($segment), $_
   or die "could not truncate: $!"
   foreach 64, $length;
 like(
@@ -148,7 +150,7 @@ like(
 # The archive's timeline of that number is another server's.
 $database->stop('fast', $away);
 $database->remove_wal;
-append_to_file($database->archived_history($database->timeline($primary)),
+append_to_file($archive->archived_history($database->timeline($primary)),
 	"# foreign\n");
 $log = log_of_rejoin($away);
 like(

@@ -9,17 +9,18 @@ use File::Copy;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Archive;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 # The archive refuses each file that it has, and at first there is no restore_command.
 # No WAL is kept for members, as that would hide what is kept for the archive.
-my $database = PgLeader::Archive->new(
-	nodes    => 3,
-	refusing => 1,
+my $database = PgLeader::Cluster->new(
 	settings => { member_wal_keep_size => 0 },
 	conf     => "wal_keep_size = 2MB\n");
-my $first    = $database->start_database;
+my $archive = PgLeader::Archive->new($database, refusing => 1);
+my $first   = $database->start_database;
+$archive->take_backup($first);
 my @standbys = grep { $_ != $first } $database->ids;
 
 sub in_wal
@@ -49,12 +50,12 @@ sub remove_old_wal
 }
 
 # Standbys keep what is not archived, and nothing else.
-my $archived = $database->archive_rows($first);
+my $archived = $archive->archive_rows($first);
 $database->wait_for(
 	sub { -e in_wal($first, "archive_status/$archived.done") },
 	'the archiver to finish');
-$database->begin_outage;
-my @waiting = map { $database->add_rows($first) } 1 .. 5;
+$archive->begin_outage;
+my @waiting = map { $archive->add_rows($first) } 1 .. 5;
 $database->wait_for(
 	sub {
 		remove_old_wal($first);
@@ -75,14 +76,14 @@ ok(-e in_wal($restarted, $waiting[0]), '... also when it stops');
 $database->rejoin($restarted);
 
 # The primary archives one more, and crashes before it has said so.
-copy(in_wal($first, $waiting[0]), $database->archived($waiting[0]))
+copy(in_wal($first, $waiting[0]), $archive->archived($waiting[0]))
   or die "could not copy $waiting[0]: $!";
 $database->power_off($first);
 my $second = $database->wait_for_primary(not => $first);
-$database->add_rows($second);
-$database->end_outage;
-$database->archive_rows($second);
-$database->wait_for_archive(map { $database->archived($_) } @waiting);
+$archive->add_rows($second);
+$archive->end_outage;
+$archive->archive_rows($second);
+$archive->wait_for_archive(map { $archive->archived($_) } @waiting);
 $database->wait_for_note($second,
 	qr/refuses file "$waiting[0]", .* set restore_command/);
 ok( !-e in_wal($second, "archive_status/$waiting[0].done"),
@@ -90,7 +91,7 @@ ok( !-e in_wal($second, "archive_status/$waiting[0].done"),
 );
 $database->node($_)
   ->append_conf('postgresql.conf',
-	"restore_command = '" . $database->restore_command . "'")
+	"restore_command = '" . $archive->restore_command . "'")
   foreach $database->ids;
 $database->reload($_) foreach $database->running;
 expect(
@@ -99,17 +100,17 @@ expect(
 
 # A switchover does not wait for the archive, and leaves no gap.
 $database->rejoin($first);
-$database->begin_outage;
-@waiting = map { $database->add_rows($second) } 1 .. 2;
+$archive->begin_outage;
+@waiting = map { $archive->add_rows($second) } 1 .. 2;
 my $third = $database->hand_over($second);
-$database->end_outage;
-$database->archive_rows($third);
-$database->wait_for_archive(map { $database->archived($_) } @waiting);
-$database->check_restore($third, 'after a crash and a switchover');
+$archive->end_outage;
+$archive->archive_rows($third);
+$archive->wait_for_archive(map { $archive->archived($_) } @waiting);
+$archive->check_restore($third, 'after a crash and a switchover');
 $database->wait_for(
 	sub {
 		my @ready = glob in_wal($second, 'archive_status/*.ready');
-		$database->archive_rows($third);
+		$archive->archive_rows($third);
 		return !@ready;
 	},
 	'the former primary to learn that its files are archived');
@@ -128,14 +129,14 @@ foreach my $id ($database->ids)
 	  ->append_conf('postgresql.conf', 'wal_keep_size = 32MB');
 	$database->reload($id);
 }
-$database->begin_outage;
-@waiting = map { $database->add_rows($third) } 1 .. 2;
+$archive->begin_outage;
+@waiting = map { $archive->add_rows($third) } 1 .. 2;
 $third   = $database->hand_over($third);
-push @waiting, $database->add_rows($third);
+push @waiting, $archive->add_rows($third);
 my $between = sprintf '%08X.history', $database->timeline($third);
 my $history = slurp_file(in_wal($third, $between));
 $third = $database->hand_over($third);
-push @waiting, $database->add_rows($third);
+push @waiting, $archive->add_rows($third);
 my $clone = ($third + 1) % 3;
 $database->stop('fast', $clone);
 
@@ -155,20 +156,20 @@ $database->wait_for(
 	sub { !-e in_wal($clone, 'pgsql_tmp.backlog') },
 	'the temporary directory to be removed');
 $third = $database->hand_over($third, $clone);
-$database->end_outage;
-$database->archive_rows($third);
-$database->wait_for_archive(map { $database->archived($_) } @waiting);
+$archive->end_outage;
+$archive->archive_rows($third);
+$archive->wait_for_archive(map { $archive->archived($_) } @waiting);
 $database->wait_for(
 	sub {
-		$database->archive_rows($third);
+		$archive->archive_rows($third);
 		my %archived = map { substr($_, -16) => 1 }
-		  grep { /[0-9A-F]{24}$/ } glob $database->archived('*');
+		  grep { /[0-9A-F]{24}$/ } glob $archive->archived('*');
 		my @numbers = map { hex substr $_, -8 } sort keys %archived;
 		return @numbers == $numbers[-1] - $numbers[0] + 1;
 	},
 	'the archive to have no gap');
-$database->check_restore($third, 'after a switchover to a clone');
-is(slurp_file($database->archived($between)),
+$archive->check_restore($third, 'after a switchover to a clone');
+is(slurp_file($archive->archived($between)),
 	$history, '... with a history file that the clone never had');
 unlike(
 	$database->log_of($third),
@@ -183,7 +184,7 @@ foreach my $id ($database->ids)
 		"wal_keep_size = 2MB\nmax_slot_wal_keep_size = 3MB");
 	$database->reload($id);
 }
-$database->begin_outage;
+$archive->begin_outage;
 
 # A restartpoint invalidates the slot if the worker has not moved it in time.
 my $late   = ($third + 1) % 3;
@@ -198,7 +199,7 @@ my $worker = $database->wait_for(
 	'the failover worker');
 my $is_lost = "SELECT wal_status = 'lost' FROM pg_replication_slots";
 kill 'STOP', $worker;
-@waiting = map { $database->add_rows($third) } 1 .. 5;
+@waiting = map { $archive->add_rows($third) } 1 .. 5;
 remove_old_wal($third);
 is($database->value($late, $is_lost), 't', 'the limit invalidates the slot');
 kill 'CONT', $worker;
@@ -212,8 +213,8 @@ $database->wait_for_log($fourth, qr/the archive may lack the WAL from/);
 
 # If its holder is gone, the note says so until there is a backup that does not need it.
 $database->stop('fast', $third);
-$database->end_outage;
-$database->archive_rows($fourth);
+$archive->end_outage;
+$archive->archive_rows($fourth);
 $database->wait_for_note($fourth,
 	qr/may lack the WAL from .*: take a new base backup/);
 $database->node($fourth)->backup('after_the_gap');
@@ -221,7 +222,7 @@ $database->wait_for_note($fourth, qr/\A(?!.*may lack the WAL)/);
 
 # To give up the gap is not to call it archived.
 $database->rejoin($third);
-$database->wait_for_archive(map { $database->archived($_) } @waiting);
+$archive->wait_for_archive(map { $archive->archived($_) } @waiting);
 $database->wait_for_note($third, qr/\A\z/);
 
 done_testing();

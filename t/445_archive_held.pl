@@ -7,8 +7,8 @@ use warnings;
 use File::Temp;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
 use PgLeader::Ctl;
-use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -16,7 +16,7 @@ use Test::More;
 my $archive = PostgreSQL::Test::Utils::tempdir() . '/archive';
 mkdir $archive or die "could not create $archive: $!";
 
-my $database = PgLeader::Database->new(wal_segment_mb => 1, conf => <<"END");
+my $database = PgLeader::Cluster->new(wal_segment_mb => 1, conf => <<"END");
 archive_mode = on
 archive_command = 'cp %p $archive/new\$\$ && mv $archive/new\$\$ $archive/%f'
 wal_keep_size = 3MB

@@ -6,13 +6,13 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
 use PgLeader::Ctl;
-use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $archive  = PostgreSQL::Test::Utils::tempdir();
-my $database = PgLeader::Database->new(conf => <<"END");
+my $database = PgLeader::Cluster->new(conf => <<"END");
 archive_mode = on
 archive_command = 'test ! -e $archive/%f.too_large && cp %p $archive/%f'
 autovacuum = off

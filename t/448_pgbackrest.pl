@@ -6,7 +6,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -16,7 +16,7 @@ plan skip_all => 'pgbackrest is not installed' unless defined $program;
 
 my $folder   = PostgreSQL::Test::Utils::tempdir();
 my $rows     = 0;
-my $database = PgLeader::Database->new;
+my $database = PgLeader::Cluster->new;
 
 # Each node has a configuration of its own, as on a host of its own, and all have
 # one repository.

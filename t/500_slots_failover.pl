@@ -7,15 +7,19 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use PgLeader::Check;
+use PgLeader::Cluster;
 use PgLeader::Consumers;
+use PgLeader::HeldWal;
 use PgLeader::Slots;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Slots->new(
-	conf => "pg_leader.failover_slots = on\nhot_standby_feedback = on\n"
+my $database =
+  PgLeader::Cluster->new(conf => held_wal_conf()
+	  . "pg_leader.failover_slots = on\nhot_standby_feedback = on\n"
 	  . "wal_receiver_status_interval = 1s\nwal_keep_size = 0\n");
-my $primary = $database->start_database;
+$database->start_database;
+my $primary = install_meddler($database);
 my $standby = ($primary + 1) % 3;
 
 sub checkpoint_all
@@ -51,7 +55,7 @@ foreach my $case (
 	  . " application_name=creator replication='$replication'";
 
 	$connection =~ s/ replication=''//;
-	$database->hold_wal($primary);
+	hold_wal($database, $primary);
 	my $client =
 	  IPC::Run::start([ 'psql', '-d', $connection, '-c', $command ],
 		'<', \undef, '>', \my $output);
@@ -64,14 +68,14 @@ foreach my $case (
 			},
 			'the command to wait'),
 		"waits for a majority: $command");
-	$database->release_wal;
+	release_wal();
 	ok($client->finish, '... and then succeeds');
 }
 
 $database->ask($primary,
 	q{SELECT pg_create_logical_replication_slot('logical', 'test_decoding')});
-$database->wait_for_copies($primary);
-is( $database->slots($_),
+wait_for_copies($database, $primary);
+is( slots($database, $_),
 	'logical physical',
 	"node $_ has both kinds of slots") foreach $database->ids;
 
@@ -125,9 +129,9 @@ foreach my $row (2 .. 4)
 	$sessions[ 1 - $row % 2 ]
 	  ->query("BEGIN; INSERT INTO written VALUES ($row)");
 	$sessions[ $row % 2 ]->query('COMMIT');
-	$database->consume($primary, 'logical');
+	consume($database, $primary, 'logical');
 }
-$database->wait_for_copies($primary);
+wait_for_copies($database, $primary);
 $sessions[1]->query('COMMIT');
 $database->ask_primary('ALTER TABLE written ADD COLUMN extra int');
 $database->ask_primary('INSERT INTO written VALUES (5)');
@@ -137,11 +141,11 @@ $database->ask_primary('INSERT INTO written VALUES (6)');
 checkpoint_all() foreach 1, 2;
 
 my $former = fail_over();
-like($database->consume($primary, 'logical'),
+like(consume($database, $primary, 'logical'),
 	qr/\b4 5 6$/, 'after a failover, no commit is missing');
 
 $primary = $database->rejoin($former);
-ok( $database->wait_for_copies($primary),
+ok( wait_for_copies($database, $primary),
 	'the former primary follows the slots again');
 
 # The slot advances, and vacuum runs, before that is logged.
@@ -155,7 +159,7 @@ $xid = $database->ask_primary('SELECT pg_current_xact_id()')->[0][0];
 $database->wait_for(
 	sub {
 		$database->ask($primary, 'CHECKPOINT');
-		$database->consume($primary, 'logical');
+		consume($database, $primary, 'logical');
 		return $database->value($primary,
 			"SELECT catalog_xmin::text::bigint > $xid FROM pg_replication_slots WHERE slot_name = 'logical'"
 		) eq 't';
@@ -164,7 +168,7 @@ $database->wait_for(
 $database->ask($primary, 'VACUUM pg_class, pg_attribute');
 $database->ask_primary('INSERT INTO written VALUES (8)');
 $former = fail_over();
-like($database->consume($primary, 'logical'),
+like(consume($database, $primary, 'logical'),
 	qr/\b7 8$/, 'the catalog rows for the logged position were kept');
 $primary = $database->rejoin($former);
 
@@ -175,7 +179,7 @@ $former  = $primary;
 $primary = $database->let_diverge($former);
 $primary = $database->rejoin($former);
 like($database->log_of($former), qr/pg_rewind: Done/, 'a node is rewound');
-ok($database->wait_for_copies($primary), '... and gets its copies back');
+ok(wait_for_copies($database, $primary), '... and gets its copies back');
 
 # Consumers confirm the records about their own slots.
 
@@ -199,18 +203,18 @@ ok( $database->wait_for(
 		'the WAL to stop growing'),
 	'an idle cluster writes no records about slots');
 $consumers->stop_all;
-$database->wait_for(sub { $database->slots($primary, 'active') !~ /t/ },
+$database->wait_for(sub { slots($database, $primary, 'active') !~ /t/ },
 	'the consumer to disconnect');
 
 # A consumer that got lost commits would skip new ones after the failover.
 
 $database->reload($primary, commit_quorum => 'off');
-$database->hold_wal($primary);
+hold_wal($database, $primary);
 $database->ask($primary, 'INSERT INTO written VALUES (11)');
-my $reader = $database->start_client($primary, 'reader',
+my $reader = start_client($database, $primary, 'reader',
 	q{SELECT data FROM pg_logical_slot_get_changes('logical', NULL, NULL)});
-$database->wait_until_held($primary, 'reader');
-$database->release_wal;
+wait_until_held($database, $primary, 'reader');
+release_wal();
 $reader->{run}->finish;
 like($reader->{output}, qr/id\[\w+\]:11$/m,
 	'consumers wait for a majority also without commit_quorum');
@@ -237,11 +241,11 @@ $database->wait_for(
 		$database->ask($primary, $_)
 		  foreach 'SELECT pg_switch_wal()', 'CHECKPOINT';
 		$database->wait_for_standbys($primary);
-		$database->slots($primary, 'wal_status') eq 'lost lost lost';
+		slots($database, $primary, 'wal_status') eq 'lost lost lost';
 	},
 	'the slots to be invalidated');
-$database->wait_for_copies($primary);
-is( $database->slots($_, 'wal_status'),
+wait_for_copies($database, $primary);
+is( slots($database, $_, 'wal_status'),
 	'lost lost lost',
 	"... and its invalidation reaches node $_") foreach $database->ids;
 

@@ -6,14 +6,18 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
+use PgLeader::HeldWal;
 use PgLeader::Slots;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database =
-  PgLeader::Slots->new(conf => "pg_leader.failover_slots = on\n");
-my $primary = $database->start_database;
+  PgLeader::Cluster->new(
+	conf => held_wal_conf() . "pg_leader.failover_slots = on\n");
+$database->start_database;
+my $primary = install_meddler($database);
 my $standby = ($primary + 1) % 3;
 my $node    = $database->node($standby);
 my $row     = 0;
@@ -70,7 +74,7 @@ $database->ask($primary, $_)
 $database->wait_for_standbys($primary);
 
 # A worker that is still at work on the copy would wait for the lock, too.
-$database->wait_for_copies($primary);
+wait_for_copies($database, $primary);
 $node->append_conf('postgresql.conf',
 	"wal_keep_size = 0\nmax_slot_wal_keep_size = 1MB");
 $database->reload($standby);
@@ -111,7 +115,7 @@ $database->note_ok(
 	'... which shows');
 drop_slot($primary, $_) foreach qw(a b c d);
 restart_with('max_replication_slots = 10');
-ok($database->wait_for_copies($primary), 'the copy appears once it can');
+ok(wait_for_copies($database, $primary), 'the copy appears once it can');
 
 # Slots of the standby's own
 
@@ -123,11 +127,11 @@ $database->note_ok(
 	$standby,
 	qr/slot "both" would not .*: a slot of that name was created on this server/,
 	'... which shows');
-is( $database->slots($standby, 'slot_name, restart_lsn IS NULL'),
+is( slots($database, $standby, 'slot_name, restart_lsn IS NULL'),
 	'both:t logical:f own:t',
 	'slots that were made on a standby are left alone');
 drop_slot($standby, $_) foreach qw(own both logical);
-ok($database->wait_for_copies($primary), 'a copy that is dropped comes back');
+ok(wait_for_copies($database, $primary), 'a copy that is dropped comes back');
 
 # A slot of the same name, at an earlier position
 
@@ -136,13 +140,13 @@ $database->ask($primary,
 $database->wait_for(
 	sub {
 		$database->ask($primary, 'CHECKPOINT');
-		$database->consume($primary, 'logical');
+		consume($database, $primary, 'logical');
 		return $database->value($primary,
 			q{SELECT count(DISTINCT restart_lsn) FROM pg_replication_slots WHERE plugin IS NOT NULL}
 		) == 2;
 	},
 	'the slot to advance');
-$database->wait_for_copies($primary);
+wait_for_copies($database, $primary);
 my $meddler = $database->open_session($primary);
 $meddler->query('SELECT stop_logging_slots()');
 
@@ -161,7 +165,7 @@ $database->ask($primary,
 	  . q{ SELECT pg_copy_logical_replication_slot('early', 'logical');}
 	  . q{ SELECT pg_drop_replication_slot('early'); ROLLBACK});
 $meddler->query('SELECT 1 / 0');
-ok($database->wait_for_copies($primary),
+ok(wait_for_copies($database, $primary),
 	'a slot that was replaced between two records goes back');
 
 # A database is moved, which replay takes for a drop.  The primary logs no list while it
@@ -178,7 +182,7 @@ my $mark =
 chmod 0, $mark or die "could not change $mark: $!";
 $database->ask($primary, 'ALTER DATABASE brief SET TABLESPACE other');
 replay_goes_on('a database with a slot is moved');
-is($database->slots($standby), 'both logical moved',
+is(slots($database, $standby), 'both logical moved',
 	'... and the copy stays');
 chmod 0600, $mark or die "could not change $mark: $!";
 
@@ -193,8 +197,8 @@ $database->node($primary)
 	q{SELECT pg_create_logical_replication_slot('brief', 'test_decoding')});
 $database->ask($primary, 'DROP DATABASE brief');
 replay_goes_on('a database with a slot is dropped');
-$database->wait_for_copies($primary);
-is($database->slots($standby), 'both logical', '... and the copy goes too');
+wait_for_copies($database, $primary);
+is(slots($database, $standby), 'both logical', '... and the copy goes too');
 $database->ask($primary, 'DROP TABLESPACE other');
 
 # Files that cannot be written
@@ -230,11 +234,11 @@ like(
 	$database->log_of($standby, $from),
 	qr/could not apply the list of replication slots: its version is not supported/,
 	'... and the log says so');
-is($database->slots($standby, 'wal_status'),
+is(slots($database, $standby, 'wal_status'),
 	'lost lost', '... and the copies, which cannot follow, are invalid');
 $meddler->query('SELECT 1 / 0');
 $database->ask($primary, 'CHECKPOINT');
-ok($database->wait_for_copies($primary), 'the next list makes them valid');
+ok(wait_for_copies($database, $primary), 'the next list makes them valid');
 
 # Backups.  No list follows the checkpoint of this one.
 
@@ -242,7 +246,7 @@ my $source = $database->node($primary);
 $meddler->query('SELECT stop_logging_slots()');
 $database->stop('fast', $standby);
 $database->reclone($standby);
-ok($database->wait_for_copies($primary),
+ok(wait_for_copies($database, $primary),
 	'a base backup brings the slots without any record');
 $meddler->query('SELECT 1 / 0');
 
@@ -267,11 +271,11 @@ $restored->stop;
 
 $database->reload($primary, failover_slots => 'off');
 ok( $database->wait_for(
-		sub { $database->slots($standby) eq '' },
+		sub { slots($database, $standby) eq '' },
 		'the copies to go'),
 	'without the setting, standbys drop their copies');
-$database->crash_primary_in_place($primary);
-is( $database->slots($primary),
+crash_primary_in_place($database, $primary);
+is( slots($database, $primary),
 	'after both logical',
 	'... and the primary does not, when it replays that');
 

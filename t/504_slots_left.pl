@@ -6,25 +6,28 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
+use PgLeader::HeldWal;
 use PgLeader::Slots;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Slots->new;
-my $first    = $database->start_database;
-my $second   = ($first + 1) % 3;
-my $node     = $database->node($first);
+my $database = PgLeader::Cluster->new(conf => held_wal_conf());
+$database->start_database;
+my $first  = install_meddler($database);
+my $second = ($first + 1) % 3;
+my $node   = $database->node($first);
 
 $database->ask($first,
 	q{SELECT pg_create_logical_replication_slot('logical', 'test_decoding'),}
 	  . q{ pg_create_physical_replication_slot('physical', true)});
 $database->ask_primary('INSERT INTO written VALUES (1)');
 $database->wait_for_standbys($first);
-is($database->slots($second), '', 'by default, slots are not copied');
+is(slots($database, $second), '', 'by default, slots are not copied');
 
 # With no other primary in between, nothing is lost.
 
-$database->crash_primary_in_place($first);
+crash_primary_in_place($database, $first);
 is_deeply(
 	[
 		$node->psql(
@@ -46,7 +49,7 @@ $database->wait_for_standbys($first);
 $database->note_ok($first, $left, '... also when it is the primary again');
 $database->ask($first, q{SELECT pg_create_physical_replication_slot('new')});
 $database->wait_for_standbys($first);
-is($database->slots($second), 'new', '... and they are not copied');
+is(slots($database, $second), 'new', '... and they are not copied');
 $database->note_ok(
 	$second,
 	qr/turn on pg_leader.failover_slots here/,
@@ -94,7 +97,7 @@ $database->ask_primary('INSERT INTO written VALUES (3)');
 $database->power_off($first);
 $database->start($third);
 $database->wait_for_primary(not => $first);
-like($database->slots($second, 'slot_name, wal_status'),
+like(slots($database, $second, 'slot_name, wal_status'),
 	qr/twice:lost/, '... and is invalid after a promotion');
 
 done_testing();

@@ -8,13 +8,13 @@ use warnings;
 use Digest::SHA qw(sha256_hex);
 use File::Copy  qw(copy);
 use IPC::Run;
+use PgLeader::Cluster;
 use PgLeader::Consumers;
-use PgLeader::Database;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	wal_segment_mb => 1,
 	settings       => { failover_slots => 'on', member_wal_keep_size => 0 },
 	conf           => "wal_level = logical\nwal_keep_size = 0\n");

@@ -6,12 +6,12 @@ use strict;
 use warnings;
 
 use File::Copy qw(copy);
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Http;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	wal_segment_mb => 1,
 	settings       => { member_wal_keep_size => 0 },
 	conf           => "wal_keep_size = 0\n");

@@ -7,11 +7,11 @@ use warnings;
 use File::Copy;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	roles    => [qw(voter voter witness)],
 	settings => { failover_slots => 'on' },
 	conf     => 'wal_level = logical');
@@ -144,7 +144,7 @@ $database->stop('fast', $standby);
 $database->try_start(
 	$standby,
 	"-c pg_leader.state_directory=$empty",
-	'-c pg_leader.port=' . PgLeader::Cluster::_free_udp_port()
+	'-c pg_leader.port=' . PgLeader::Cluster::free_udp_port()
 ) or die 'the standby does not start';
 $database->wait_for_sql($standby, has_slot('pg_leader_catalog'));
 is(sql($standby, 'SELECT count(*) FROM pg_leader_nodes'),

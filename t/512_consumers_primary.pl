@@ -6,6 +6,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
 use PgLeader::Consumers;
 use PgLeader::HeldWal;
 use PostgreSQL::Test::Utils;
@@ -14,7 +15,7 @@ use Test::More;
 # Programs go by their own names.
 delete $ENV{PGAPPNAME};
 
-my $database = PgLeader::HeldWal->new(conf => <<'END');
+my $database = PgLeader::Cluster->new(conf => held_wal_conf() . <<'END');
 max_prepared_transactions = 2
 logical_decoding_work_mem = 64kB
 wal_buffers = 512kB
@@ -22,7 +23,7 @@ END
 my $primary = $database->start_database;
 
 # With this timeout, it is sent a keepalive every two seconds.
-my $outsider = $database->start_outsider($primary,
+my $outsider = start_outsider($database, $primary,
 	$database->connection . ' options=-cwal_sender_timeout=4s');
 my $consumers = PgLeader::Consumers->new($database);
 $consumers->subscribe('written (id bigint)');
@@ -98,12 +99,12 @@ sub deliver
 deliver(1);
 
 # The quorum is lost for a while.
-$database->hold_wal($primary);
+hold_wal($database, $primary);
 my $committed = flushed();
 my $decoded   = $consumers->decoded;
 my @steady    = qw(subscription pg_recvlogical pg_receivewal);
 my @pids      = map { of_stream($_, 'pid') } @steady;
-my @commits   = map { $database->start_commit($primary, $_) } (
+my @commits   = map { start_commit($database, $primary, $_) } (
 	'INSERT INTO written VALUES (2)',
 	'INSERT INTO written SELECT generate_series(1000, 6000)',
 	q{BEGIN; INSERT INTO written VALUES (3); PREPARE TRANSACTION 'three'});
@@ -114,9 +115,9 @@ my %calls = (
 	  q{SELECT slot_name FROM pg_replication_slot_advance('advance', pg_current_wal_flush_lsn())}
 );
 my %clients =
-  map { $_ => $database->start_client($primary, $_, $calls{$_}) } keys %calls;
+  map { $_ => start_client($database, $primary, $_, $calls{$_}) } keys %calls;
 
-$database->wait_until_held($primary, @streams, keys %calls);
+wait_until_held($database, $primary, @streams, keys %calls);
 pass('streams and SQL functions wait');
 
 foreach my $name (qw(pg_recvlogical pg_receivewal))
@@ -169,7 +170,7 @@ foreach my $option ('--no-slot', '--dbname=application_name=nightly')
 		"a base backup with $option needs no quorum");
 }
 
-$database->release_wal;
+release_wal();
 $_->{run}->finish foreach @commits, $clients{get};
 like(
 	$clients{get}{output},
@@ -202,8 +203,8 @@ foreach my $id (grep { $_ != $primary } $database->ids)
 	PgLeader::Process::suspend(of_stream("pg_leader_$id", 'pid'));
 }
 my $lost =
-  $database->start_commit($primary, 'INSERT INTO written VALUES (5)');
-$database->wait_until_held($primary, @streams);
+  start_commit($database, $primary, 'INSERT INTO written VALUES (5)');
+wait_until_held($database, $primary, @streams);
 $database->power_off($primary);
 $lost->{run}->finish;
 

@@ -7,6 +7,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Cluster;
 use PgLeader::HeldWal;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -15,10 +16,11 @@ use Test::More;
 delete $ENV{PGAPPNAME};
 
 # PostgreSQL itself would wait for ever.
-my $database = PgLeader::HeldWal->new(conf => "wal_sender_timeout = 0\n");
-my $primary  = $database->start_database;
-my @streams  = qw(pg_recvlogical pg_receivewal);
-my $slots    = 0;
+my $database = PgLeader::Cluster->new(
+	conf => held_wal_conf() . "wal_sender_timeout = 0\n");
+my $primary = $database->start_database;
+my @streams = qw(pg_recvlogical pg_receivewal);
+my $slots   = 0;
 
 sub create_slot
 {
@@ -32,9 +34,9 @@ sub start_streams
 {
 	$database->ask($primary, create_slot());
 	return (
-		$database->start_stream($primary, 'pg_receivewal'),
-		$database->start_stream(
-			$primary, 'pg_recvlogical', "--slot=slot$slots"));
+		start_stream($database, $primary, 'pg_receivewal'),
+		start_stream(
+			$database, $primary, 'pg_recvlogical', "--slot=slot$slots"));
 }
 
 sub start_stuck_streams
@@ -56,13 +58,14 @@ sub end_clients
 
 # The creation of a slot.
 my @clients = start_streams();
-$database->hold_wal($primary);
-my $creation = $database->start_client(
+hold_wal($database, $primary);
+my $creation = start_client(
+	$database,
 	$primary,
 	'creation',
 	'CREATE_REPLICATION_SLOT exported TEMPORARY LOGICAL pgoutput EXPORT_SNAPSHOT',
 	'replication=database');
-$database->wait_until_held($primary, 'creation', @streams);
+wait_until_held($database, $primary, 'creation', @streams);
 pass('no snapshot is exported without a quorum');
 
 $clients[1]{run}->signal('INT');
@@ -82,7 +85,7 @@ $database->wait_for_sql($primary,
 );
 pass('also that of a stream');
 $database->reload($primary, commit_quorum => 'on');
-$database->release_wal;
+release_wal();
 end_clients($clients[0]);
 
 # Consumers that read nothing.
@@ -112,8 +115,8 @@ $primary = $database->wait_for_standbys($database->wait_for_primary);
 @clients = start_streams();
 $database->power_off($_) foreach grep { $_ != $primary } $database->running;
 $database->ask($primary, 'CHECKPOINT');
-my $session = $database->start_client($primary, 'session', create_slot());
-$database->wait_until_held($primary, 'session', @streams);
+my $session = start_client($database, $primary, 'session', create_slot());
+wait_until_held($database, $primary, 'session', @streams);
 $database->stop('smart', $primary);
 $_->{run}->finish foreach $session, @clients;
 like(

@@ -6,6 +6,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
 use PgLeader::HeldWal;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -14,7 +15,7 @@ use Test::More;
 delete $ENV{PGAPPNAME};
 
 # Of three nodes, a standby and the primary would be a majority.
-my $database = PgLeader::HeldWal->new(nodes => 5);
+my $database = PgLeader::Cluster->new(nodes => 5, conf => held_wal_conf());
 my $primary  = $database->start_database;
 my ($standby, @others) = grep { $_ != $primary } $database->ids;
 my $can_decode =
@@ -48,11 +49,11 @@ sub wait_for_message
 	return;
 }
 
-my @clients = $database->start_stream($standby, 'pg_receivewal');
+my @clients = start_stream($database, $standby, 'pg_receivewal');
 my @streams = 'pg_receivewal';
 if ($can_decode)
 {
-	my $creation = $database->start_client($standby, 'creation',
+	my $creation = start_client($database, $standby, 'creation',
 		q{SELECT pg_create_logical_replication_slot('slot', 'test_decoding')}
 	);
 	$database->wait_for(
@@ -65,7 +66,7 @@ if ($can_decode)
 		'a slot on the standby');
 	$creation->{run}->finish;
 	push @clients,
-	  $database->start_stream($standby, 'pg_recvlogical', '--slot=slot');
+	  start_stream($database, $standby, 'pg_recvlogical', '--slot=slot');
 	push @streams, 'pg_recvlogical';
 }
 $database->ask($primary, message('first message'));
@@ -73,12 +74,12 @@ wait_for_message('first message', @clients);
 pass('a standby passes on what is committed');
 
 # Only this standby gets a commit, and it misses the election.
-$database->hold_wal($primary, @others);
-my $lost = $database->start_commit($primary, message('lost message'));
+hold_wal($database, $primary, @others);
+my $lost = start_commit($database, $primary, message('lost message'));
 my $end  = $database->value($primary, 'SELECT pg_current_wal_flush_lsn()');
 $database->wait_for_sql($standby,
 	"SELECT pg_last_wal_replay_lsn() >= '$end'");
-$database->wait_until_held($standby, @streams);
+wait_until_held($database, $standby, @streams);
 $database->freeze($standby);
 $database->power_off($primary);
 $lost->{run}->finish;
@@ -100,7 +101,7 @@ ok( !has_received($_, 'lost message'),
 
 $database->wait_for_restart($standby, $starts);
 $primary = $database->wait_for_standbys($primary);
-my $resumed = $database->start_stream($standby, 'pg_receivewal',
+my $resumed = start_stream($database, $standby, 'pg_receivewal',
 	"--directory=$clients[0]{folder}");
 $database->ask($primary, $_)
   foreach 'SELECT pg_switch_wal()', message('next message');
@@ -114,9 +115,9 @@ my $history =
   $database->node($standby)->data_dir . '/pg_wal/00000100.history';
 append_to_file($history, "1\t0/100000\tno recovery target specified\n");
 my $reader =
-  $database->start_client($standby, 'reader', 'TIMELINE_HISTORY 256',
+  start_client($database, $standby, 'reader', 'TIMELINE_HISTORY 256',
 	'replication=true');
-$database->wait_until_held($standby, 'reader');
+wait_until_held($database, $standby, 'reader');
 $reader->{run}->kill_kill;
 unlink $history;
 $database->wait_for_sql($standby,
@@ -145,8 +146,8 @@ $database->reload(
 $database->ask($primary,
 	q{SELECT pg_create_logical_replication_slot('last', 'test_decoding')});
 my @last = (
-	$database->start_stream($primary, 'pg_receivewal'),
-	$database->start_stream($primary, 'pg_recvlogical', '--slot=last'));
+	start_stream($database, $primary, 'pg_receivewal'),
+	start_stream($database, $primary, 'pg_recvlogical', '--slot=last'));
 $database->ask($primary, message('last message'));
 wait_for_message('last message', @last);
 my $from = $database->log_size($primary);
@@ -161,7 +162,7 @@ unlike(
 $database->stop_all('immediate');
 $database->start($standby);
 wait_for_message('next message',
-	my $alone = $database->start_stream($standby, 'pg_receivewal'));
+	my $alone = start_stream($database, $standby, 'pg_receivewal'));
 pass('a standby that is alone serves what it has recorded as committed');
 $database->stop('fast', $standby);
 $alone->{run}->finish;

@@ -7,11 +7,12 @@ use warnings;
 use FindBin;
 use IO::Socket::UNIX;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
 use PgLeader::HeldWal;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::HeldWal->new;
+my $database = PgLeader::Cluster->new(conf => held_wal_conf());
 my $primary  = $database->start_database;
 my $socket;
 
@@ -85,10 +86,10 @@ ok(read_until(qr/'early'/), 'a commit is sent');
 
 # The next commit is flushed, but the standbys do not get it.
 
-$database->hold_wal($primary);
+hold_wal($database, $primary);
 my $commit =
-  $database->start_commit($primary, q{INSERT INTO said VALUES ('late')});
-$database->wait_until_held($primary, 'consumer');
+  start_commit($database, $primary, q{INSERT INTO said VALUES ('late')});
+wait_until_held($database, $primary, 'consumer');
 
 send_message('c', '');
 my @messages = read_until(qr/\AZ/);
@@ -97,7 +98,7 @@ like(join('', map { substr $_, 0, 1 } @messages),
 	'a stream that waits for a majority ends without an error');
 is(scalar(grep { /'late'/ } @messages), 0, '... and without that commit');
 
-$database->release_wal;
+release_wal();
 $commit->{run}->finish;
 close $socket;
 start_stream();

@@ -7,12 +7,12 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Cluster;
 use PgLeader::Ctl;
-use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new;
+my $database = PgLeader::Cluster->new;
 my $primary  = $database->start_database;
 my ($standby, $other) = grep { $_ != $primary } $database->ids;
 
@@ -239,7 +239,7 @@ $database->stop_all('immediate');
 
 # --- A fixed list, which "leave" has to upgrade to a stored membership
 
-$database = PgLeader::Database->new(fixed_list => 1);
+$database = PgLeader::Cluster->new(fixed_list => 1);
 $database->start_database;
 $database->reload($_) foreach $database->ids;
 $primary = $database->wait_until_healthy;

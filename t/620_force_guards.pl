@@ -3,11 +3,11 @@
 use strict;
 use warnings;
 
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	roles      => [qw(voter voter witness replica)],
 	initdb     => 1,
 	sick_hosts => 1);

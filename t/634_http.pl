@@ -6,14 +6,14 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Http;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $manual   = slurp_file("$FindBin::RealBin/../docs/http.md");
-my $database = PgLeader::Database->new;
+my $database = PgLeader::Cluster->new;
 my $http     = PgLeader::Http->new($database);
 $database->start_database;
 my $primary = $database->wait_until_healthy;

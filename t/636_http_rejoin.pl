@@ -6,7 +6,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Http;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
@@ -17,7 +17,7 @@ my ($liveness, $readiness) =
   map { $manual =~ /^${_}Probe:\n\s+httpGet: \{path: (\S+),/m }
   qw(liveness readiness);
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	sick_hosts => 1,
 	conf       => "wal_keep_size = 1MB\n");
 my $http = PgLeader::Http->new($database);

@@ -7,7 +7,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IO::Socket::INET;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Metrics;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -16,7 +16,7 @@ PgLeader::Metrics::require_prometheus();
 
 my @addresses =
   map { '127.0.0.1:' . PostgreSQL::Test::Cluster::get_free_port() } 0 .. 3;
-my $cluster = PgLeader::Database->new(
+my $cluster = PgLeader::Cluster->new(
 	roles         => [qw(voter voter witness)],
 	conf          => "archive_mode = on\narchive_command = 'true'\n",
 	node_settings =>
@@ -144,6 +144,7 @@ $cluster->stop_all('immediate');
 # Election only
 #
 $cluster = PgLeader::Cluster->new(
+	failover => 0,
 	nodes    => 1,
 	settings => { http_address => $addresses[3] });
 $cluster->start_all;

@@ -7,12 +7,12 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Http;
 use PgLeader::HttpLoad;
 use Test::More;
 
-my $database = PgLeader::Database->new;
+my $database = PgLeader::Cluster->new;
 my $http     = PgLeader::Http->new($database);
 $database->start_database;
 

@@ -4,12 +4,12 @@
 use strict;
 use warnings;
 
+use PgLeader::Cluster;
 use PgLeader::Ctl;
-use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new;
+my $database = PgLeader::Cluster->new;
 my $primary  = $database->start_database;
 $database->wait_until_healthy;
 
@@ -53,7 +53,7 @@ $database->stop_all('immediate');
 
 # --- The new primary waits for a second copy
 
-$database = PgLeader::Database->new(roles => [qw(voter voter witness)]);
+$database = PgLeader::Cluster->new(roles => [qw(voter voter witness)]);
 $database->start_database;
 $database->wait_until_healthy;
 $database->ask(0, 'SELECT pg_leader_alter_cluster(min_copies => 2)');

@@ -7,12 +7,13 @@ use warnings;
 use File::Basename;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
 use PgLeader::Systemd;
-use PgLeader::Database;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	steady => 0,
 	conf   => "shared_buffers = 64MB\nbgwriter_lru_maxpages = 0\n");
 my @services;    # by node
@@ -121,7 +122,7 @@ sub check_services
 		);
 	}
 
-	my $writer  = $database->start_writer;
+	my $writer  = PgLeader::Writer->start($database);
 	my $primary = wait_for_all();
 	change(
 		$primary,
@@ -144,10 +145,10 @@ sub check_services
 	$primary = wait_for_all();
 	stop($primary);
 	$database->ask_primary('DROP TABLE sparse');
-	$database->wait_for_rows($writer, 10);
+	$writer->wait_for_rows(10);
 	start($primary);
 	wait_for_all();
-	$database->check_writer($writer, $about);
+	$writer->check($about);
 
 	# One after the other, so that the last one has all that there is.
 	stop($database->wait_for_primary) while $database->running > 1;

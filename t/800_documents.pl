@@ -15,7 +15,7 @@ use Test::More;
 
 my $top = "$FindBin::RealBin/..";
 
-my $cluster = PgLeader::Cluster->new(nodes => 1);
+my $cluster = PgLeader::Cluster->new(failover => 0, nodes => 1);
 $cluster->start_all;
 $cluster->wait_for_leader;
 

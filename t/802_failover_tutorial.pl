@@ -12,7 +12,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 # Its data directories are not used: the tutorial makes its own.
-my $cluster = PgLeader::Cluster->new(nodes => 3);
+my $cluster = PgLeader::Cluster->new;
 my $hosts   = PgLeader::Hosts->new($cluster);
 $hosts->name(
 	$_,

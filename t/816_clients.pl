@@ -109,8 +109,8 @@ sub shell
 }
 
 my $cluster = PgLeader::Cluster->new(
-	nodes => 3,
-	conf  => "listen_addresses = '127.0.0.1'\nmax_connections = 22");
+	failover => 0,
+	conf     => "listen_addresses = '127.0.0.1'\nmax_connections = 22");
 $cluster->start_all;
 $cluster->wait_for_leader;
 $ENV{PGCONNECT_TIMEOUT} = 60;

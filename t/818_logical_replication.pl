@@ -7,8 +7,8 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Cluster;
 use PgLeader::Consumers;
-use PgLeader::Database;
 use PgLeader::Process;
 use PgLeader::Runbook;
 use PgLeaderSession;
@@ -16,7 +16,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $page     = 'logical_replication.md';
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	settings => { stall_timeout => 0 },
 	conf     => PgLeader::Runbook::example($page, 'ini')
 	  . "\nmax_prepared_transactions = 10\nmax_wal_senders = 20");

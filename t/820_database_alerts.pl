@@ -7,7 +7,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -18,7 +18,7 @@ my @alerts = $block =~ /^(SELECT .*?);/mg;
 is(scalar(@alerts), 4, 'the page has four alerts');
 my ($note, $unreachable, $lag, $hook) = @alerts;
 
-my $database = PgLeader::Database->new;
+my $database = PgLeader::Cluster->new;
 $database->start_database;
 $database->ask_primary('CREATE ROLE monitor IN ROLE pg_monitor');
 my $primary = $database->wait_until_healthy;

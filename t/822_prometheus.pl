@@ -9,6 +9,7 @@ use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use JSON::PP;
 use PgLeader::Archive;
+use PgLeader::Cluster;
 use PgLeader::Http;
 use PgLeader::Metrics;
 use PgLeader::Runbook;
@@ -31,10 +32,11 @@ my @listed = slurp_file("$FindBin::RealBin/../docs/monitoring.md") =~
   /^\| `PgLeader(\w+)`/mg;
 is_deeply([ sort @listed ], \@alerts, 'the manual lists the alerts');
 
-my $database = PgLeader::Archive->new(
+my $database = PgLeader::Cluster->new(
 	wal_segment_mb => 1,
 	conf           => "wal_keep_size = 0\n");
-my $http = PgLeader::Http->new($database);
+my $archive = PgLeader::Archive->new($database);
+my $http    = PgLeader::Http->new($database);
 
 #
 # The manual's commands install the files.  Only addresses, times and sizes differ here.
@@ -174,7 +176,7 @@ is( join(' ',
 #
 # WAL that is not replayed, not archived, and not read from a slot
 #
-$database->begin_outage;
+$archive->begin_outage;
 $database->ask($standby, 'SELECT pg_wal_replay_pause()');
 $database->ask_primary($_)
   foreach q{SELECT pg_create_physical_replication_slot('forgotten', true)},
@@ -199,7 +201,7 @@ PgLeader::Metrics::check_format($http->address($standby), 'a standby');
 
 $database->ask($standby, 'SELECT pg_wal_replay_resume()');
 $database->ask_primary(q{SELECT pg_drop_replication_slot('forgotten')});
-$database->end_outage;
+$archive->end_outage;
 check_silence('when these faults are over');
 
 #

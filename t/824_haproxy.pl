@@ -8,10 +8,11 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Hosts;
 use PgLeader::Poller;
 use PgLeader::Runbook;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -21,7 +22,7 @@ plan
   unless grep { -x "$_/haproxy" } split /:/,
   $ENV{PATH};
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	settings => { http_address => '*:8008' },
 	conf     => "listen_addresses = '*'\n");
 my $hosts = PgLeader::Hosts->new($database);
@@ -92,7 +93,9 @@ foreach my $name (sort keys %proxies)
 		'>&',
 		($PostgreSQL::Test::Utils::test_logfile =~ s/regress_log_//r)
 		  . "_$name.log");
-	$proxy->{writer} = $database->start_writer(conninfo($proxy->{port}),
+	$proxy->{writer} = PgLeader::Writer->start(
+		$database,
+		conninfo($proxy->{port}),
 		$proxy->{port} * 10**6, 100);
 }
 
@@ -138,7 +141,7 @@ sub check_routes
 				  grep { $_ != $primary } @ids;
 			},
 			"$name routes $about");
-		$database->wait_for_rows($proxy->{writer}, 3);
+		$proxy->{writer}->wait_for_rows(3);
 		pass("$name configuration: writes and reads are routed $about");
 	}
 	$database->wait_for(
@@ -204,8 +207,7 @@ $database->wait_for(sub { nodes_behind(5001) eq $primary },
 	'reads to go to the primary');
 pass('shipped configuration: the primary serves reads if no standby is fit');
 
-$database->check_writer($proxies{$_}{writer}, "$_ configuration")
-  foreach sort keys %proxies;
+$proxies{$_}{writer}->check("$_ configuration") foreach sort keys %proxies;
 my @answers = $poller->stop;
 is(PgLeader::Poller::find_overlap(@answers),
 	undef,

@@ -190,7 +190,7 @@ write_stop_script()
 
 heading "Build, and a temporary installation"
 script/dev/stage.sh "$folder/stage"
-"${CC:-cc}" -o "$folder/writer" -I"$("$PG_CONFIG" --includedir)" t/programs/writer.c \
+"${CC:-cc}" -o "$folder/writer" -I"$("$PG_CONFIG" --includedir)" t/programs/appender.c \
 	-L"$("$PG_CONFIG" --libdir)" -lpq
 # shellcheck source=/dev/null
 . "$folder/stage/env"
@@ -229,7 +229,7 @@ show_status "${nodes[@]}"
 
 heading "A client inserts a row after the other"
 echo "   $any_server"
-"$folder/writer" "$any_server" >"$folder/acknowledged" 2>"$folder/refused" &
+"$folder/writer" --rows "$any_server" >"$folder/acknowledged" 2>"$folder/refused" &
 writer=$!
 wait_until "$batch rows" has_written "$batch" "${nodes[@]}"
 wait_until "standbys that follow" is_replicated "${nodes[@]}"

@@ -21,6 +21,15 @@
  * bigint, content text); every few seconds others are in use, so that they stay
  * short.
  *
+ *		appender --rows CONNINFO [ROW [PAUSE]]
+ *
+ * This form inserts rows into the table "written" (id bigint) as fast as it can, from
+ * ROW (1) on, and waits for each answer however long it takes.  After an error it
+ * connects anew, every PAUSE (1) milliseconds.  Each acknowledged row is a line on
+ * standard output, and each other one on standard error, with the server's message:
+ *
+ *		ROW PORT TIME BACKEND		TIME: seconds since 1970, of the answer
+ *
  *-------------------------------------------------------------------------
  */
 #include <errno.h>
@@ -71,12 +80,18 @@ handle_sigterm(int signal_number)
 }
 
 static double
-now(void)
+read_clock(clockid_t clock_id)
 {
 	struct timespec time;
 
-	clock_gettime(CLOCK_MONOTONIC, &time);
+	clock_gettime(clock_id, &time);
 	return (double) time.tv_sec + (double) time.tv_nsec / 1e9;
+}
+
+static double
+now(void)
+{
+	return read_clock(CLOCK_MONOTONIC);
 }
 
 static void
@@ -273,6 +288,43 @@ ask_again(long list, long number)
 		(outcome == FAILED && is_way("prepared") && strcmp(sqlstate, "42704") == 0);
 }
 
+static bool
+insert_row(long row)
+{
+	char		statement[64];
+	PGresult   *result;
+	bool		is_committed;
+
+	snprintf(statement, sizeof(statement), "INSERT INTO written VALUES (%ld)", row);
+	result = PQexec(connection, statement);
+	is_committed = PQresultStatus(result) == PGRES_COMMAND_OK;
+	if (is_committed)
+		printf("%ld %s %.6f %d\n", row, PQport(connection), read_clock(CLOCK_REALTIME),
+			   PQbackendPID(connection));
+	else
+		fprintf(stderr, "%ld %s %.6f %s", row, PQport(connection), read_clock(CLOCK_REALTIME),
+				PQerrorMessage(connection));
+	PQclear(result);
+	return is_committed;
+}
+
+static void
+insert_rows(const char *conninfo, long row, long pause)
+{
+	setvbuf(stdout, NULL, _IOLBF, 0);
+	while (is_over == 0)
+	{
+		if (connection == NULL)
+			connection = PQconnectdb(conninfo);
+		if (PQstatus(connection) != CONNECTION_OK || !insert_row(row++))
+		{
+			leave();
+			pause_for(pause);
+		}
+	}
+	leave();
+}
+
 int
 main(int argc, char **argv)
 {
@@ -280,17 +332,23 @@ main(int argc, char **argv)
 	long		list = 0;
 	long		number;
 
+	signal(SIGTERM, handle_sigterm);
+	prctl(PR_SET_PDEATHSIG, SIGTERM);	/* or it would outlive a test */
+	if (argc >= 3 && argc <= 5 && strcmp(argv[1], "--rows") == 0)
+	{
+		insert_rows(argv[2], argc > 3 ? atol(argv[3]) : 1, argc > 4 ? atol(argv[4]) : 1);
+		return 0;
+	}
 	if (argc != 5 || (history = fopen(argv[4], "a")) == NULL)
 	{
-		fprintf(stderr, "usage: appender CONNINFO CLIENT WAY HISTORY\n");
+		fprintf(stderr, "usage: appender CONNINFO CLIENT WAY HISTORY\n"
+				"       appender --rows CONNINFO [ROW [PAUSE]]\n");
 		return 2;
 	}
 	client = argv[2];
 	way = argv[3];
 	number = atol(client);
 	srandom((unsigned int) number);
-	signal(SIGTERM, handle_sigterm);
-	prctl(PR_SET_PDEATHSIG, SIGTERM);	/* or it would outlive a test */
 
 	/* All clients write to one file: a line at a time. */
 	setvbuf(history, NULL, _IOFBF, 2 * sizeof(told));

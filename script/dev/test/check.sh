@@ -13,11 +13,14 @@ set -euo pipefail
 
 dev=script/dev
 
-# Each main feature once.  All other TAP tests belong to "rest".
+# Each main feature once.  TAP tests that no list names belong to "rest".
 quick_tests=(t/{802,400,500,634,110,202,310,140,100,300,302,108,608,014,102,122,006,800}_*.pl)
 
 # Each tour of the manual exists for two layouts; "ci" runs it in one.
 second_layouts=(t/{804,810}_*.pl)
+
+# Leaks show only over many restarts, and on a machine that does nothing else.
+long_tests=(t/116_*.pl)
 
 # without 'EXCLUDED...' FILE...
 without()
@@ -139,7 +142,7 @@ all_but_quick()
 {
 	local others as_root
 	mapfile -t as_root < <(root_tests t/*.pl)
-	mapfile -t others < <(without "${quick_tests[*]} ${as_root[*]} $*" t/*.pl)
+	mapfile -t others < <(without "${quick_tests[*]} ${long_tests[*]} ${as_root[*]} $*" t/*.pl)
 
 	# The shell would have a background job ignore these signals, which tests send.
 	root_output=$(mktemp)
@@ -192,6 +195,7 @@ tier_long()
 	stage "the same with power loss and pauses" make check-data "SEED=$seed" POWER=1
 	stage "the same without syncs of WAL, which has to fail" loses_commits "SEED=$seed" POWER=unsynced
 	stage "test stand under random faults" make check-stand "SEED=$seed" PROVE_TESTS=t/708_stand_nemesis.pl
+	server_tests '' "${long_tests[@]}"
 	stage "memory checkers" make check-memory
 	stage "all versions of PostgreSQL" env -u SEED -u SEEDS $dev/test/check_versions.sh
 	stage "Debian package" make check-deb

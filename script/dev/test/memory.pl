@@ -8,14 +8,15 @@ use strict;
 use warnings;
 
 use PgLeaderBench qw(report);
-use PgLeader::Database;
+use PgLeader::Cluster;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my ($tool, $reports) = @ARGV;
 
 # A watched server is slow, and has to be given time.
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	fixed_list => 1,
 	nodes      => 3,
 	settings   => {
@@ -72,12 +73,13 @@ sub exercise
 {
 	my $primary = $database->start_database;
 	# let_diverge() has the first thousand rows.
-	my $writer = $database->start_writer(
+	my $writer = PgLeader::Writer->start(
+		$database,
 		$database->connection =~ s/connect_timeout=\d+/connect_timeout=100/r,
 		1_000_000);
 	my $former = $primary;
 	$primary = $database->let_diverge($former);
-	$database->wait_for_rows($writer, 10);
+	$writer->wait_for_rows(10);
 	my $from = $database->log_size($former);
 	$database->start($former);
 	$database->wait_for_log($former, qr/Rewinding its data took/, $from);
@@ -89,8 +91,8 @@ sub exercise
 		"node $former to vote again");
 	$database->stop('fast', $primary);
 	$database->wait_for_primary(not => $primary);
-	$database->wait_for_rows($writer, 10);
-	$rows = $database->check_writer($writer, 'all the time');
+	$writer->wait_for_rows(10);
+	$rows = $writer->check('all the time');
 
 	foreach my $id ($database->running)
 	{

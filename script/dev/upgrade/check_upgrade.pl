@@ -25,8 +25,10 @@ my ($new_version) =
 
 # Elections take so long that none happens because the machine is busy: whoever
 # leads does so until this test asks for another.
+# The oldest versions have only the fixed list.
 my $cluster = PgLeader::Cluster->new(
-	nodes         => 3,
+	failover      => 0,
+	fixed_list    => 1,
 	streaming     => 1,
 	install_paths => [ map { "$hosts/$_/$bindir/.." } 0 .. 2 ],
 	conf          => 'max_connections = 100',   # as initdb noted for standbys

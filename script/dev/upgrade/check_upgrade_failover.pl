@@ -7,20 +7,21 @@
 use strict;
 use warnings;
 
-use PgLeader::Database;
+use PgLeader::Cluster;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my ($new_tree, $old_tree, $hosts) = @ARGV;
 
 my $bindir   = $ENV{STAGE_BINDIR} =~ s{^.*/build/stage/}{}r;
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	nodes          => 3,
 	fixed_list     => 1,
 	wal_segment_mb => 1,
 	install_paths  => [ map { "$hosts/$_/$bindir/.." } 0 .. 2 ]);
 my $first  = $database->start_database;
-my $writer = $database->start_writer;
+my $writer = PgLeader::Writer->start($database);
 
 sub upgrade
 {
@@ -31,7 +32,7 @@ sub upgrade
 	$database->rejoin($id);
 	$database->wait_for(sub { defined $database->status($id)->{rank} },
 		"node $id to be able to take over");
-	$database->wait_for_rows($writer, 20);
+	$writer->wait_for_rows(20);
 	return;
 }
 
@@ -43,7 +44,7 @@ $database->ask($first, "SELECT pg_leader_transfer($second)");
 $database->wait_for_standbys($database->wait_for_primary(not => $first));
 upgrade($first, 'fast');
 upgrade($third, 'fast');
-$database->check_writer($writer, 'an upgrade from 0.2');
+$writer->check('an upgrade from 0.2');
 $database->wait_until_healthy;
 
 foreach my $id ($database->ids)
@@ -111,7 +112,7 @@ $database->wait_for(
 like($session->error, qr/\b$back\b.*version/s,
 	'the membership is not stored beside a node of 0.2');
 
-$writer = $database->start_writer;
+$writer = PgLeader::Writer->start($database);
 upgrade($back, 'fast');
 $database->store;
 $database->add foreach 1, 2;
@@ -122,8 +123,8 @@ is($database->status($primary)->{copies},
 # Only with the new nodes is there a majority.
 $database->kill9($_) foreach $primary, ($primary + 1) % 3;
 $database->wait_for_primary(not => $primary);
-$database->wait_for_rows($writer, 20);
-$database->check_writer($writer, 'the growth of an upgraded cluster');
+$writer->wait_for_rows(20);
+$writer->check('the growth of an upgraded cluster');
 
 $database->stop_all;
 done_testing();

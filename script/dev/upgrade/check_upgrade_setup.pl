@@ -7,12 +7,12 @@
 use strict;
 use warnings;
 
-use PgLeader::Build;
 use PgLeader::Ctl;
 use PgLeader::Process;
 use PgLeaderPromises;
 use PgLeaderSession;
 use PgLeader::Setup;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -92,11 +92,9 @@ value(0,
 # A pipe would fill up, and hold the client, while this test waits.
 my $acknowledged = PostgreSQL::Test::Utils::tempdir() . '/acknowledged';
 my $writer       = IPC::Run::start(
-	[
-		PgLeader::Build::program('writer'),
+	PgLeader::Writer::command(
 		"$voters target_session_attrs=read-write",
-		1, 50
-	],
+		1, 50),
 	'<',
 	\undef,
 	'>',

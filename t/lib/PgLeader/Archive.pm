@@ -1,18 +1,15 @@
 
 =head1 NAME
 
-PgLeader::Archive - a replicated database with a WAL archive, for tests
+PgLeader::Archive - a WAL archive that the nodes of a database share, for tests
 
 =head1 SYNOPSIS
 
-  my $database = PgLeader::Archive->new(mode => 'on');
-  my $primary  = $database->start_database;
-  $database->archive_rows($primary);
-  $database->check_restore($primary, 'at first');
-
-=head1 DESCRIPTION
-
-A L<PgLeader::Database> whose nodes share an archive, with a base backup from its start.
+  my $archive = PgLeader::Archive->new($database);
+  my $primary = $database->start_database;
+  $archive->take_backup($primary);
+  $archive->archive_rows($primary);
+  $archive->check_restore($primary, 'at first');
 
 =cut
 
@@ -20,8 +17,6 @@ package PgLeader::Archive;
 
 use strict;
 use warnings;
-
-use parent qw(PgLeader::Database);
 
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
@@ -31,7 +26,9 @@ use Test::More;
 
 =over
 
-=item PgLeader::Archive->new(mode => 'on', refusing => 0, %params)
+=item PgLeader::Archive->new($database, mode => 'on', refusing => 0)
+
+Configures the nodes, which must not run yet.
 
 The archive accepts a file that it has, but no other of that name; with C<refusing>,
 neither.  It accepts nothing while it is away.  Its file C<order> lists what has come.
@@ -40,45 +37,43 @@ neither.  It accepts nothing while it is away.  Its file C<order> lists what has
 
 sub new
 {
-	my ($class, %params) = @_;
+	my ($class, $database, %params) = @_;
+	return PgLeader::Database->new->with_archive
+	  if !$database && require PgLeader::Database;
 	my $archive = PostgreSQL::Test::Utils::tempdir();
 	my $there   = "$archive/%f";
-	my $mode    = delete $params{mode} // 'on';
-	my $again = delete $params{refusing} ? 'false' : qq{cmp -s "%p" "$there"};
+	my $mode    = $params{mode} // 'on';
+	my $again   = $params{refusing} ? 'false' : qq{cmp -s "%p" "$there"};
 
-	$params{conf} = <<"END" . ($params{conf} // '');
+	$database->node($_)
+	  ->append_conf('postgresql.conf', <<"END") foreach $database->ids;
 archive_mode = $mode
 archive_command = '[ ! -e "$archive/away" ] && if [ -e "$there" ]; then $again; else echo %f >>"$archive/order" && cp "%p" "$there.\$\$" && mv "$there.\$\$" "$there"; fi'
 END
-	my $self = $class->SUPER::new(%params);
-	$self->{archive} = $archive;
-	$self->{rows}    = 0;
-	return $self;
+	return bless { database => $database, archive => $archive, rows => 0 },
+	  $class;
 }
 
-=item $database->start_database
+=item $archive->take_backup($primary)
 
-Also takes the base backup.
+Takes the base backup for check_restore().
 
 =cut
 
-sub start_database
+sub take_backup
 {
-	my ($self) = @_;
-	my $primary = $self->SUPER::start_database;
+	my ($self, $primary) = @_;
 
-	$self->{backed_up} = $self->node($primary);
+	$self->{backed_up} = $self->{database}->node($primary);
 	$self->{backed_up}->backup('base');
-	return $primary;
+	return;
 }
 
-=item $database->archived($name), $database->archived_history($timeline)
+=item $archive->archived($name), $archive->archived_history($timeline)
 
 The path of a file in the archive.
 
-=item $database->restore_command
-
-=item $database->timeline($id)
+=item $archive->restore_command
 
 =cut
 
@@ -100,13 +95,7 @@ sub restore_command
 	return qq{cp "$self->{archive}/%f" "%p"};
 }
 
-sub timeline
-{
-	my ($self, $id) = @_;
-	return $self->value($id, 'SELECT timeline FROM pg_leader_status');
-}
-
-=item $database->begin_outage, $database->end_outage
+=item $archive->begin_outage, $archive->end_outage
 
 =cut
 
@@ -125,19 +114,19 @@ sub end_outage
 	unlink $self->archived('away') or die "could not end the outage: $!";
 
 	# That wakes the archivers.
-	$self->reload($_) foreach $self->running;
+	$self->{database}->reload($_) foreach $self->{database}->running;
 	return;
 }
 
-=item $database->add_rows($primary)
+=item $archive->add_rows($primary)
 
 Returns the WAL segment in which they end, which is complete.
 
-=item $database->archive_rows($primary)
+=item $archive->archive_rows($primary)
 
 Also waits until that segment is archived.
 
-=item $database->wait_for_archive(@paths)
+=item $archive->wait_for_archive(@paths)
 
 =cut
 
@@ -145,11 +134,13 @@ sub add_rows
 {
 	my ($self, $primary) = @_;
 
-	$self->ask_primary('INSERT INTO written SELECT generate_series(1, 100)');
+	$self->{database}
+	  ->ask_primary('INSERT INTO written SELECT generate_series(1, 100)');
 	$self->{rows} += 100;
 	my $segment =
-	  $self->value($primary, 'SELECT pg_walfile_name(pg_switch_wal() - 1)');
-	$self->wait_for_standbys($primary);
+	  $self->{database}
+	  ->value($primary, 'SELECT pg_walfile_name(pg_switch_wal() - 1)');
+	$self->{database}->wait_for_standbys($primary);
 	return $segment;
 }
 
@@ -168,45 +159,12 @@ sub wait_for_archive
 
 	foreach my $path (@paths)
 	{
-		$self->wait_for(sub { -e $path }, "$path to be archived");
+		$self->{database}->wait_for(sub { -e $path }, "$path to be archived");
 	}
 	return;
 }
 
-=item $database->hand_over($primary, $successor)
-
-Returns the next primary.  Without C<$successor>, the cluster chooses one.
-
-=cut
-
-sub hand_over
-{
-	my ($self, $former, $successor) = @_;
-
-	my $next = $former;
-	my $call = defined $successor ? "transfer($successor)" : 'step_down()';
-
-	# A successor that has just started does not campaign yet.
-	while ($next == $former)
-	{
-		$self->wait_for(
-			sub {
-				grep {
-					defined $_->{rank}
-					  && $_->{node_id} ==
-					  ($successor // $_->{node_id})
-				} @{ $self->peers($former) };
-			},
-			'a successor');
-		my $starts = $self->starts($former);
-		$self->session($former)->query("SELECT pg_leader_$call");
-		$self->wait_for_restart($former, $starts);
-		$next = $self->wait_for_primary;
-	}
-	return $next;
-}
-
-=item $database->check_restore($primary, $about)
+=item $archive->check_restore($primary, $about)
 
 Tests what a server without pg_leader makes of base backup and archive.
 
@@ -217,7 +175,7 @@ my $restores = 0;
 sub check_restore
 {
 	my ($self, $primary, $about) = @_;
-	my $newest   = $self->timeline($primary);
+	my $newest   = $self->{database}->timeline($primary);
 	my $restored = PostgreSQL::Test::Cluster->new('restored_' . $restores++);
 
 	$self->wait_for_archive(map { $self->archived_history($_) } 2 .. $newest);

@@ -61,7 +61,7 @@ sub new
 	# The manual's archive_command, which also logs each file that it adds.
 	mkdir $archive or die "could not create \"$archive\": $!";
 	$database->node($_)
-	  ->append_conf('postgresql.conf', <<"END") foreach $database->ids;
+	  ->append_conf('postgresql.conf', <<"END") foreach $database->data_nodes;
 archive_mode = on
 archive_command = 'if [ -e "$archive/%f" ]; then cmp -s "%p" "$archive/%f"; else echo "archiving %f" >&2; cp "%p" "$archive/%f.\$\$" && mv "$archive/%f.\$\$" "$archive/%f"; fi'
 restore_command = 'cp "$archive/%f" "%p" 2>/dev/null'

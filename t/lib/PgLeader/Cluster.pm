@@ -1,30 +1,37 @@
 
 =head1 NAME
 
-PgLeader::Cluster - PostgreSQL servers that elect a leader, for tests
+PgLeader::Cluster - PostgreSQL servers with pg_leader, for tests
 
 =head1 SYNOPSIS
 
-  use FindBin;
-  use lib "$FindBin::RealBin/lib";
-  use PgLeader::Cluster;
+  my $database = PgLeader::Cluster->new;
+  my $primary  = $cluster->start_database;
+  $cluster->kill9($primary);
+  my $next = $cluster->wait_for_primary(not => $primary);
 
-  my $cluster = PgLeader::Cluster->new(nodes => 3);
+  my $cluster = PgLeader::Cluster->new(failover => 0);
   $cluster->start_all;
   my ($leader, $term) = $cluster->wait_for_leader;
-  $cluster->kill9($leader);
-  my ($next) = $cluster->wait_for_leader(above => $term);
 
 =head1 DESCRIPTION
 
-N nodes of PostgreSQL::Test::Cluster with pg_leader on the loopback address,
-numbered as pg_leader numbers them.  A test says what it waits for, never for
-how long: wait_for() asks again and again, and when it gives up it dies with
-the status, the peers, the counters and the last lines of the log of each
-node.
+Nodes of PostgreSQL::Test::Cluster on the loopback address, numbered as pg_leader
+numbers them.  By default they are what users get: a replicated database with a stored
+membership, which C<pg_leaderctl init> and C<join> set up.
 
-Elections may happen at any time on a machine that is busy enough: a test must
-not take a leader that it has seen for one that stays.
+A test says what it waits for, never for how long: wait_for() asks again and again, and
+when it gives up it dies with the status, the peers, the counters and the last lines of
+the log of each node.  Elections may happen at any time on a machine that is busy enough:
+a test must not take a leader that it has seen for one that stays.
+
+This file knows the nodes, and starts, stops and asks them.  The functions of four modules
+take a cluster, and are imported here, so that tests call them as methods:
+
+  PgLeader::Cluster::Servers      makes, configures and clones servers
+  PgLeader::Cluster::Membership   stores and changes the membership
+  PgLeader::Cluster::Observe      reads views, logs, processes and state files
+  PgLeader::Cluster::Replication  follows the primary and its standbys
 
 =cut
 
@@ -33,26 +40,17 @@ package PgLeader::Cluster;
 use strict;
 use warnings;
 
-use Fcntl qw(LOCK_EX);
-use IO::Socket::INET;
+use PgLeader::Build;
+use PgLeader::Cluster::Membership;
+use PgLeader::Cluster::Observe;
+use PgLeader::Cluster::Replication;
+use PgLeader::Cluster::Servers;
 use PgLeader::Process;
-use PgLeaderSampler;
 use PgLeaderSession;
-use PgLeader::StateFile;
-use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
-use Test::More;
 
 # The secret of every cluster that has one.
 our $secret = 'a secret for tests, known to everyone';
-
-# Tests count heartbeats to let time pass.  Timeouts keep their defaults.
-my %default_settings = (heartbeat_interval => '50ms');
-
-my %steady_settings = (
-	heartbeat_interval   => '100ms',
-	election_timeout_min => '3s',
-	election_timeout_max => '4s');
 
 my $clusters = 0;
 
@@ -88,33 +86,52 @@ foreach my $signal (qw(HUP INT TERM))
 	};
 }
 
+# A server that hangs could not be stopped after a failure.
+my %faults;
+END { unlink keys %faults }
+
 =head1 SETTING UP
 
 =over
 
 =item PgLeader::Cluster->new(%params)
 
-Makes the nodes, but does not start them.
+Makes the nodes, and leaves them stopped.
 
 =over
 
 =item nodes => 3
 
-how many
+how many voters
+
+=item roles => [qw(voter voter witness)]
+
+in place of C<nodes>, the role of each node of a database
+
+=item failover => 1
+
+With 0, the servers only elect a leader, and do not replicate.  They have run before, to
+store their membership, but their logs are empty.
+
+=item fixed_list => 0
+
+With 1, the nodes are configured by hand and listed in pg_leader.cluster, and have never
+run.  They are copies of one data directory, and any of them may be elected first.  A
+test says in a comment why it needs this.
+
+=item without_membership => 0
+
+With 1, and without failover, the nodes belong to no cluster yet.
+
+=item steady => 1
+
+long election timeouts, for a test whose steps concern one particular leader: a
+busy machine then causes no election; without failover, the default is 0
 
 =item settings => { heartbeat_interval => '100ms', ... }
 
 settings of every node, without their prefix; these are added to the default
 ones of this module
-
-=item fixed_list => 1
-
-whether pg_leader.cluster lists the nodes; if not, they start without a cluster
-
-=item steady => 0
-
-long election timeouts, for a test whose steps concern one particular leader: a
-busy machine then causes no election
 
 =item node_settings => { 2 => { priority => 0 } }
 
@@ -124,13 +141,17 @@ settings of single nodes
 
 lines for every node's postgresql.conf
 
+=item host => '127.0.0.1'
+
+the host in the nodes' addresses
+
 =item secret => 1
 
-whether datagrams are signed
+whether datagrams are signed; C<init> always makes a secret
 
 =item streaming => 0
 
-whether nodes can be the primary of a standby
+whether nodes without failover can be the primary of a standby
 
 =item wal_segment_mb => 16
 
@@ -140,6 +161,15 @@ the size of WAL segments; the default is PG_LEADER_WAL_SEGMENT_MB, or else 16
 
 a PostgreSQL of its own for each node, where one is named
 
+=item initdb => 0
+
+With 1, C<init> finds no data and runs initdb: there are data checksums, WAL segments of
+16 MB, passwords over TCP, and none of PostgreSQL::Test's settings.
+
+=item sick_hosts => 0
+
+whether the servers load "sick_host.c", for begin_fault()
+
 =back
 
 =cut
@@ -147,246 +177,45 @@ a PostgreSQL of its own for each node, where one is named
 sub new
 {
 	my ($class, %params) = @_;
+	my $has_failover = $params{failover} // 1;
 
 	my $self = bless {
-		count          => 3,
-		settings       => {},
-		node_settings  => {},
-		conf           => '',
-		secret         => 1,
-		streaming      => 0,
-		install_paths  => [],
-		wal_segment_mb => $ENV{PG_LEADER_WAL_SEGMENT_MB} // 16,
-		failover       => 0,
-		fixed_list     => 1,
-		steady         => 0,
-		number         => $clusters++,
-		nodes          => [],
-		udp_ports      => [],
-		roles          => [],
-		sessions       => [],
-		running        => {},
+		count => delete $params{nodes}
+		  // ($params{roles} ? scalar @{ $params{roles} } : 3),
+		roles              => [],
+		failover           => 1,
+		fixed_list         => 0,
+		without_membership => 0,
+		steady             => $has_failover,
+		settings           => {},
+		node_settings      => {},
+		conf               => '',
+		host               => '127.0.0.1',
+		secret             => 1,
+		streaming          => $has_failover,
+		wal_segment_mb     => $ENV{PG_LEADER_WAL_SEGMENT_MB} // 16,
+		install_paths      => [],
+		initdb             => 0,
+		sick_hosts         => 0,
 	}, $class;
-	$self->{count} = delete $params{nodes} if defined $params{nodes};
 	foreach my $name (keys %params)
 	{
 		die "no such parameter: $name" unless exists $self->{$name};
 		$self->{$name} = $params{$name};
 	}
 
-	$self->{is_new}    = $self->{fixed_list};
-	$self->{udp_ports} = [ map { _free_udp_port() } $self->ids ];
-	$self->_make_node($_) foreach $self->ids;
+	$self->{number}                  = $clusters++;
+	$self->{is_new}                  = $self->{fixed_list};
+	$self->{uses_init}               = $has_failover && !$self->{fixed_list};
+	$self->{udp_ports}               = [ map { free_udp_port() } $self->ids ];
+	$self->{environment}{LD_PRELOAD} = PgLeader::Build::module('sick_host')
+	  if $self->{sick_hosts};
+	$self->make_node($_) foreach $self->ids;
+	$self->create_membership
+	  unless $has_failover
+	  || $self->{fixed_list}
+	  || $self->{without_membership};
 	return $self;
-}
-
-sub _make_node
-{
-	my ($self, $id) = @_;
-
-	my $install_path = $self->{install_paths}[$id];
-	my $node         = $self->{nodes}[$id]
-	  // PostgreSQL::Test::Cluster->new("cluster$self->{number}_node$id",
-		defined $install_path ? (install_path => $install_path) : ());
-	my $template = $self->_template;
-
-	mkdir $node->backup_dir;
-	mkdir $node->archive_dir;
-	system_or_bail('cp', '-a', $template, $node->data_dir);
-	$node->append_conf('postgresql.conf',
-		sprintf "port = %d\nunix_socket_directories = '%s'",
-		$node->port, $node->host);
-
-	push @nodes, $node;
-	$self->{nodes}[$id] = $node;
-	$self->configure($id);
-	return;
-}
-
-# The data directory that nodes are copied from.  The first test that needs it runs
-# initdb, for all tests of the run.
-sub _template
-{
-	my ($self) = @_;
-	my $name   = "template_$self->{streaming}_$self->{wal_segment_mb}";
-	my $path   = "$PostgreSQL::Test::Utils::tmp_check/$name";
-
-	open my $lock, '>>', "$path.lock"
-	  or die "could not open \"$path.lock\": $!";
-	flock $lock, LOCK_EX or die "could not lock \"$path.lock\": $!";
-	if (!-d $path)
-	{
-		my $node = PostgreSQL::Test::Cluster->new($name);
-
-		$self->initdb($node, allows_streaming => $self->{streaming});
-		rename $node->data_dir, $path or die "could not create \"$path\": $!";
-	}
-	close $lock;
-	return $path;
-}
-
-=item $cluster->initdb($node, %params)
-
-Initializes a PostgreSQL::Test::Cluster with this cluster's size of WAL segments.
-
-=cut
-
-sub initdb
-{
-	my ($self, $node, %params) = @_;
-
-	$node->init(%params, extra => ["--wal-segsize=$self->{wal_segment_mb}"]);
-
-	# PostgreSQL::Test shortens it, which would hide a standby that waits it out.
-	_remove_setting($node, 'wal_retrieve_retry_interval');
-	return;
-}
-
-# By a rename, as the server may read the file at any time.
-sub _remove_setting
-{
-	my ($node, $name) = @_;
-	my $path = $node->data_dir . '/postgresql.conf';
-
-	append_to_file("$path.new",
-		slurp_file($path) =~ s/^\Q$name\E = .*\n//mgr);
-	rename "$path.new", $path or die "could not replace \"$path\": $!";
-	return;
-}
-
-# As the manual says, initial_state is removed once there is a leader.
-sub _end_bootstrap
-{
-	my ($self) = @_;
-
-	return unless delete $self->{is_new};
-	_remove_setting($_, 'pg_leader.initial_state')
-	  foreach @{ $self->{nodes} };
-	return;
-}
-
-=item $cluster->configure($id)
-
-Appends the configuration of node $id to its postgresql.conf.  For data
-directories that a test has made itself, and put into place by adopt().
-
-=cut
-
-sub configure
-{
-	my ($self, $id) = @_;
-	my %settings = $self->_settings($id);
-
-	my @lines = (
-		defined $settings{node_id}
-		? "shared_preload_libraries = 'pg_leader'"
-		: (),
-		'restart_after_crash = on',
-		'log_statement = none',
-		map { "pg_leader.$_ = '$settings{$_}'" } sort keys %settings);
-	$self->{nodes}[$id]
-	  ->append_conf('postgresql.conf', join "\n", @lines, $self->{conf});
-	return;
-}
-
-sub _settings
-{
-	my ($self, $id) = @_;
-
-	return (
-		%default_settings,
-		$self->{steady} ? %steady_settings : (),
-		$self->_identity($id),
-		%{ $self->{settings} },
-		%{ $self->{node_settings}{$id} // {} });
-}
-
-# The settings that make a server this node of this cluster.
-sub _identity
-{
-	my ($self, $id) = @_;
-	my %settings = (node_id => $id);
-
-	if ($self->{fixed_list} && !$self->{added}{$id})
-	{
-		$settings{cluster}       = $self->membership;
-		$settings{initial_state} = 'new' if $self->{is_new};
-	}
-	else
-	{
-		$settings{port}             = $self->udp_port($id);
-		$settings{listen_addresses} = '127.0.0.1';
-	}
-	if ($self->{secret})
-	{
-		$settings{secret_file} = $self->{node_settings}{$id}{secret_file}
-		  // $self->{settings}{secret_file}
-		  // $self->{nodes}[$id]->basedir . '/secret';
-		$self->write_secret($settings{secret_file}, $secret);
-	}
-	return %settings;
-}
-
-=item $cluster->separate_databases
-
-Gives each node a system identifier of its own, as initdb does: by default all
-are copies of one data directory, that is, servers of one database.  Only before
-the first start.
-
-=cut
-
-sub separate_databases
-{
-	my ($self) = @_;
-
-	foreach my $id (grep { $_ > 0 } $self->ids)
-	{
-		my $data    = $self->{nodes}[$id]->data_dir;
-		my $control = slurp_file("$data/global/pg_control");
-		my $old     = unpack 'Q', $control;
-		my $new     = pack 'Q', $old + $id;
-
-		# The CRC-32C follows what it is of.
-		my $length = 0;
-		my $crc    = 0xFFFFFFFF;
-		until ($length > 0
-			  && pack('L', $crc ^ 0xFFFFFFFF) eq substr($control, $length, 4))
-		{
-			die 'pg_control has no checksum' if $length >= 512;
-			$crc = _crc32c($crc, substr $control, $length++, 1);
-		}
-		substr $control, 0, 8, $new;
-		$crc = _crc32c(0xFFFFFFFF, substr $control, 0, $length);
-		substr $control, $length, 4, pack 'L', $crc ^ 0xFFFFFFFF;
-		_overwrite("$data/global/pg_control", 0, $control);
-
-		# The header of each segment's first page
-		_overwrite($_, 24, $new) foreach glob "$data/pg_wal/" . '?' x 24;
-	}
-	return;
-}
-
-sub _crc32c
-{
-	my ($crc, $bytes) = @_;
-
-	foreach my $byte (unpack 'C*', $bytes)
-	{
-		$crc ^= $byte;
-		$crc = $crc >> 1 ^ ($crc & 1 ? 0x82F63B78 : 0) foreach 1 .. 8;
-	}
-	return $crc;
-}
-
-sub _overwrite
-{
-	my ($path, $offset, $bytes) = @_;
-
-	open my $file, '+<:raw', $path or die "could not open $path: $!";
-	seek $file, $offset, 0 or die "could not seek in $path: $!";
-	print {$file} $bytes;
-	close $file or die "could not write $path: $!";
-	return;
 }
 
 =item $cluster->set($id, name => 'value', ...)
@@ -438,37 +267,6 @@ sub adopt
 	return;
 }
 
-=item $cluster->write_secret($path, $secret)
-
-Writes a file that only its owner can read.
-
-=cut
-
-sub write_secret
-{
-	my ($self, $path, $text) = @_;
-
-	open my $file, '>', $path or die "could not write \"$path\": $!";
-	chmod 0600, $file or die "could not protect \"$path\": $!";
-	print $file "$text\n";
-	close $file or die "could not write \"$path\": $!";
-	return;
-}
-
-# A port that is free for TCP (PostgreSQL reserves that for this test) and UDP.
-sub _free_udp_port
-{
-	while (1)
-	{
-		my $port = PostgreSQL::Test::Cluster::get_free_port();
-		return $port
-		  if defined IO::Socket::INET->new(
-			Proto     => 'udp',
-			LocalAddr => '127.0.0.1',
-			LocalPort => $port);
-	}
-}
-
 =back
 
 =head1 WHAT THERE IS
@@ -507,7 +305,7 @@ Where pg_leaderctl keeps the node's secrets and state, if it has set the node up
 sub ids
 {
 	my ($self) = @_;
-	my @ids = grep { !$self->{removed}{$_} } 0 .. $self->{count} - 1;
+	my @ids = grep { !$self->{removed}{$_} } $self->servers;
 	return @ids;
 }
 
@@ -541,25 +339,78 @@ sub udp_port
 sub address
 {
 	my ($self, $id) = @_;
-	return $self->{addresses}[$id] // '127.0.0.1:' . $self->udp_port($id);
+	return $self->{addresses}[$id] // "$self->{host}:" . $self->udp_port($id);
 }
 
 sub membership
 {
 	my ($self) = @_;
-	return join ', ', map { "127.0.0.1:$_" } @{ $self->{udp_ports} };
+	return join ', ', map { "$self->{host}:$_" } @{ $self->{udp_ports} };
 }
 
 sub state_directory
 {
 	my ($self, $id) = @_;
-	return $self->{nodes}[$id]->data_dir . '/pg_leader';
+
+	return $self->{uses_init}
+	  ? $self->node_directory($id) . '/state'
+	  : $self->node($id)->data_dir . '/pg_leader';
 }
 
 sub node_directory
 {
 	my ($self, $id) = @_;
 	return $self->{nodes}[$id]->data_dir . '.pg_leader';
+}
+
+=item $cluster->servers
+
+As ids(), but with those that were removed.
+
+=item $cluster->wanted_role($id), $cluster->is_witness($id)
+
+The role that the node was made with; undef once it is removed.  A witness has no data.
+
+=item $cluster->voters, $cluster->witnesses, $cluster->data_nodes
+
+The nodes by these roles.
+
+=cut
+
+sub servers
+{
+	my ($self) = @_;
+	return 0 .. $self->{count} - 1;
+}
+
+sub wanted_role
+{
+	my ($self, $id) = @_;
+	return $self->{removed}{$id} ? undef : $self->{roles}[$id] // 'voter';
+}
+
+sub is_witness
+{
+	my ($self, $id) = @_;
+	return ($self->{roles}[$id] // '') eq 'witness';
+}
+
+sub voters
+{
+	my ($self) = @_;
+	return grep { $self->wanted_role($_) eq 'voter' } $self->ids;
+}
+
+sub witnesses
+{
+	my ($self) = @_;
+	return grep { $self->is_witness($_) } $self->ids;
+}
+
+sub data_nodes
+{
+	my ($self) = @_;
+	return grep { !$self->is_witness($_) } $self->ids;
 }
 
 =back
@@ -570,7 +421,7 @@ sub node_directory
 
 =item $cluster->start(@ids), $cluster->start_all
 
-Starts nodes, and creates the extension in those that can write.
+Starts nodes.  Without failover, it creates the extension in those that can write.
 
 =cut
 
@@ -578,12 +429,14 @@ sub start
 {
 	my ($self, @ids) = @_;
 
+	local %ENV = (%ENV, %{ $self->{environment} // {} });
 	foreach my $id (@ids)
 	{
 		$self->{nodes}[$id]->start;
 		$self->{running}{$id} = 1;
 		$self->ask($id, 'CREATE EXTENSION IF NOT EXISTS pg_leader')
-		  if $self->value($id, 'SELECT pg_is_in_recovery()') eq 'f';
+		  if !$self->{failover}
+		  && $self->value($id, 'SELECT pg_is_in_recovery()') eq 'f';
 	}
 	return;
 }
@@ -595,25 +448,101 @@ sub start_all
 	return;
 }
 
-=item $cluster->bootstrap
+=item $cluster->start_without_waiting($id)
 
-Starts all nodes, and returns the cluster once all are members.  From then on a node
-without a state file is not taken for a new one.
+Starts a node that may accept no connections for long, as during a rejoin.
 
 =cut
 
-sub bootstrap
+sub start_without_waiting
 {
-	my ($self) = @_;
+	my ($self, $id) = @_;
+	my $node = $self->node($id);
 
-	$self->start_all;
-	$self->wait_for_leader;
-	foreach my $id ($self->ids)
-	{
-		$self->wait_for(sub { $self->state_of($id)->{standing} eq 'member' },
-			"node $id to be a member");
-	}
-	return $self;
+	# That of a server that was killed.
+	unlink $node->data_dir . '/postmaster.pid';
+	local %ENV = (%ENV, %{ $self->{environment} // {} });
+	system_or_bail('pg_ctl', '-W', '-D', $node->data_dir, '-l',
+		$node->logfile, 'start');
+	$self->_note_start($id);
+	return;
+}
+
+=item $cluster->try_start($id, @options)
+
+Starts a node with these options of C<postgres>, and returns whether pg_ctl has succeeded.
+Lock files are left for the server to deal with.
+
+=cut
+
+sub try_start
+{
+	my ($self, $id, @options) = @_;
+	my $node = $self->node($id);
+
+	local %ENV = (%ENV, %{ $self->{environment} // {} });
+	my $has_failed = system_log('pg_ctl', '-w', '-D', $node->data_dir, '-l',
+		$node->logfile, map({ ('-o', $_) } @options), 'start');
+	$has_failed ? $self->note_whether_running($id) : $self->_note_start($id);
+	return !$has_failed;
+}
+
+# So that it is stopped in the end, also after a failure.
+sub note_whether_running
+{
+	my ($self, $id) = @_;
+
+	$self->node($id)->_update_pid(-1);
+	delete $self->{running}{$id};
+	$self->{running}{$id} = 1 if defined $self->node($id)->{_pid};
+	return;
+}
+
+# A restart in place writes the file anew.
+sub _note_start
+{
+	my ($self, $id) = @_;
+	my $node = $self->node($id);
+	my $file = $node->data_dir . '/postmaster.pid';
+
+	$node->{_pid} = $self->wait_for(
+		sub {
+			(eval { slurp_file($file) } // '') =~ /\A(\d+)\n/ && $1;
+		},
+		"the process ID of node $id");
+	$self->{running}{$id} = 1;
+	return;
+}
+
+=item $cluster->revive($id)
+
+Starts a node whose server has ended by itself, or was ended.
+
+=cut
+
+sub revive
+{
+	my ($self, $id) = @_;
+
+	return if $self->processes($id) || $self->_has_postmaster($id);
+	$self->node($id)->{_pid} = undef;
+	$self->_forget($id);
+	$self->node($id)->start(fail_ok => 1);
+
+	# pg_ctl may give up on a server that goes on starting.
+	$self->{running}{$id} = 1 if defined $self->node($id)->{_pid};
+	return;
+}
+
+# Processes are known by their directory, which a postmaster that restarts in place
+# leaves for a moment.
+sub _has_postmaster
+{
+	my ($self, $id) = @_;
+	my $pid = $self->node($id)->{_pid} // return 0;
+
+	open my $file, '<', "/proc/$pid/cmdline" or return 0;
+	return index(readline($file) // '', $self->node($id)->data_dir) >= 0;
 }
 
 =item $cluster->stop($mode, @ids), $cluster->stop_all($mode)
@@ -784,6 +713,31 @@ sub _forget_session
 	return;
 }
 
+=item $cluster->begin_fault($id, $name), $cluster->end_fault($id, $name)
+
+With C<sick_hosts>; "sick_host.c" lists the faults.
+
+=cut
+
+sub begin_fault
+{
+	my ($self, $id, $name) = @_;
+	my $flag = $self->node($id)->basedir . "/$name";
+
+	$faults{$flag} = 1;
+	append_to_file($flag, '');
+	return;
+}
+
+sub end_fault
+{
+	my ($self, $id, $name) = @_;
+
+	unlink $self->node($id)->basedir . "/$name"
+	  or die "could not end fault $name: $!";
+	return;
+}
+
 =back
 
 =head1 ASKING
@@ -845,6 +799,16 @@ sub ask
 	return $rows;
 }
 
+sub records
+{
+	my ($self, $id, $sql) = @_;
+
+	my $records = $self->session($id)->records($sql);
+	die "node $id, $sql: " . $self->session($id)->error
+	  unless defined $records;
+	return $records;
+}
+
 sub value
 {
 	my ($self, $id, $sql) = @_;
@@ -860,99 +824,22 @@ sub error
 	return ($session->error, $session->sqlstate);
 }
 
-=item $cluster->status($id)
+=item $cluster->connection(@ids)
 
-The row of pg_leader_status as a hash.
-
-=item $cluster->peers($id)
-
-The rows of pg_leader_peers as hashes, in a list by node id.
-
-=item $cluster->disk_pid($id)
-
-Process id of the ticker's child that keeps the state file.
+A connection string that finds the primary among all nodes, or these.
 
 =cut
 
-sub disk_pid
+sub connection
 {
-	my ($self, $id) = @_;
-	my $ticker   = $self->status($id)->{ticker_pid};
-	my %children = PgLeader::Process::children($ticker);
-	my ($pid) =
-	  grep { PgLeader::Process::title($_) =~ /pg_leader disk/ }
-	  keys %children;
+	my ($self, @ids) = @_;
 
-	return $pid;
+	@ids = $self->ids unless @ids;
+	return join ' ', 'dbname=postgres target_session_attrs=read-write',
+	  'connect_timeout=2',
+	  'host=' . join(',', map { '127.0.0.1' } @ids),
+	  'port=' . join(',', map { $self->node($_)->port } @ids);
 }
-
-=item $cluster->counters($id)
-
-What pg_stat_leader says, as a hash, and for each reason for which datagrams
-are dropped, C<dropped_tag> for example.  NULL is 0.
-
-=back
-
-These three die if the node does not answer.  In a wait_for() that goes over a
-restart use try_status(), which returns undef then.
-
-=cut
-
-sub records
-{
-	my ($self, $id, $sql) = @_;
-
-	my $records = $self->session($id)->records($sql);
-	die "node $id, $sql: " . $self->session($id)->error
-	  unless defined $records;
-	return $records;
-}
-
-sub status
-{
-	my ($self, $id) = @_;
-	return $self->records($id, 'SELECT * FROM pg_leader_status')->[0];
-}
-
-sub try_status
-{
-	my ($self, $id) = @_;
-
-	my $records =
-	  $self->session($id)->records('SELECT * FROM pg_leader_status');
-	return defined $records ? $records->[0] : undef;
-}
-
-sub peers
-{
-	my ($self, $id) = @_;
-
-	my @peers;
-	$peers[ $_->{node_id} ] = $_
-	  foreach @{ $self->records($id, 'SELECT * FROM pg_leader_peers') };
-	return \@peers;
-}
-
-sub counters
-{
-	my ($self, $id) = @_;
-
-	my $counters = $self->records($id, 'SELECT * FROM pg_stat_leader')->[0];
-	foreach my $row (
-		@{
-			$self->ask($id,
-				'SELECT reason, dropped FROM pg_stat_leader_drops')
-		})
-	{
-		my ($reason, $dropped) = @$row;
-		$counters->{ 'dropped_' . ($reason =~ tr/ /_/r) } = $dropped;
-	}
-	return { map { $_ => $counters->{$_} // 0 } keys %$counters };
-}
-
-=head1 WAITING
-
-=over
 
 =item $cluster->wait_for($condition, $what)
 
@@ -971,684 +858,29 @@ sub wait_for
 	die "waited in vain for $what\n";
 }
 
-=item $cluster->wait_for_leader(%params)
+=item $cluster->wait_for_sql($id, $sql)
 
-Waits until all nodes agree on a leader which says so itself; returns its id
-and term.  The first time, it removes pg_leader.initial_state from all nodes.
-
-=over
-
-=item among => [ 0, 2 ]
-
-the nodes that have to agree; unless given, all members that run
-
-=item above => 7
-
-the term has to be a higher one
-
-=item not => 1
-
-another one has to lead
-
-=back
+Waits until a query gives true.  Until then it may fail, and the node may be down.
 
 =cut
 
-sub wait_for_leader
-{
-	my ($self, %params) = @_;
-	my @among =
-	  @{ $params{among} // [ grep { $self->{running}{$_} } $self->ids ] };
-	my $above = $params{above} // 0;
-
-	my $what = "nodes @among to agree on a leader";
-	$what .= " above term $above"       if $above;
-	$what .= " other than $params{not}" if defined $params{not};
-
-	my $found = $self->wait_for(
-		sub {
-			my $agreed = $self->_agreed_leader(@among);
-			return
-				 $agreed
-			  && $agreed->[1] > $above
-			  && !(defined $params{not} && $agreed->[0] == $params{not})
-			  ? $agreed
-			  : undef;
-		},
-		$what);
-	$self->_end_bootstrap;
-	return @$found;
-}
-
-# Leader and term, or undef.
-sub _agreed_leader
-{
-	my ($self, @among) = @_;
-	my ($leader, $term, $claimed);
-
-	foreach my $id (@among)
-	{
-		my $rows =
-		  $self->session($id)
-		  ->query('SELECT pg_leader_leader_id(), pg_leader_term(),'
-			  . ' pg_leader_fencing_token()');
-		return undef unless defined $rows && defined $rows->[0][0];
-
-		my ($its_leader, $its_term, $token) = @{ $rows->[0] };
-		$leader //= $its_leader;
-		$term   //= $its_term;
-		return undef      if $its_leader != $leader || $its_term != $term;
-		$claimed = $token if $its_leader == $id;
-	}
-	return defined $claimed && $claimed == $term ? [ $leader, $term ] : undef;
-}
-
-=item $cluster->wait_for_no_leader(@ids)
-
-Waits until none of these nodes knows of a leader, or leads.
-
-=cut
-
-sub wait_for_no_leader
-{
-	my ($self, @ids) = @_;
-
-	$self->wait_for(
-		sub {
-			foreach my $id (@ids)
-			{
-				my $row =
-				  $self->ask($id,
-					'SELECT pg_leader_leader_id(), pg_leader_is_leader()')
-				  ->[0];
-				return 0 if defined $row->[0] || $row->[1] eq 't';
-			}
-			return 1;
-		},
-		"nodes @ids to have no leader");
-	return;
-}
-
-=item $cluster->note_of($id)
-
-The note of that node's pg_leader_status: empty if there is none, C<down> if the node does
-not answer.
-
-=item $cluster->wait_for_note($id, $pattern)
-
-Waits until the node answers with a note that matches, and returns it.
-
-=item $cluster->note_ok($id, $pattern, $name)
-
-The same, as a test.
-
-=cut
-
-sub note_of
-{
-	my ($self, $id) = @_;
-	return ($self->try_status($id) // return 'down')->{note} // '';
-}
-
-sub wait_for_note
-{
-	my ($self, $id, $pattern) = @_;
-
-	return $self->wait_for(
-		sub {
-			my $note = ($self->try_status($id) // return)->{note} // '';
-			return $note =~ $pattern ? [$note] : undef;
-		},
-		"the note of node $id to match $pattern")->[0];
-}
-
-sub note_ok
-{
-	my ($self, $id, $pattern, $name) = @_;
-	local $Test::Builder::Level = $Test::Builder::Level + 1;
-
-	return like($self->wait_for_note($id, $pattern),
-		$pattern, $name // "the note of node $id matches $pattern");
-}
-
-=item $cluster->wait_for_heartbeats($id, $count)
-
-Waits until node $id has received so many datagrams more: for what must not
-happen while time goes by.
-
-=back
-
-=cut
-
-sub wait_for_heartbeats
-{
-	my ($self, $id, $count) = @_;
-
-	my $start = $self->datagrams($id);
-	$self->wait_for(
-		sub { $self->datagrams($id) >= $start + $count },
-		"node $id to receive $count datagrams");
-	return;
-}
-
-sub datagrams
-{
-	my ($self, $id) = @_;
-	return $self->value($id, 'SELECT datagrams_received FROM pg_stat_leader');
-}
-
-=head1 A STORED MEMBERSHIP
-
-=over
-
-=item $cluster->store
-
-Has the membership of a fixed list stored, and returns the leader.
-
-=cut
-
-sub store
-{
-	my ($self) = @_;
-
-	# This removes pg_leader.initial_state.
-	$self->wait_for_leader;
-	$self->reload($_) foreach $self->running;
-	$self->wait_for(
-		sub {
-			my $leader = $self->leader;
-			return 1
-			  if defined $self->session($leader)
-			  ->query('SELECT pg_leader_store_membership()');
-
-			# The leader hears of a reload with the next acknowledgement.
-			die $self->session($leader)->error
-			  if $self->session($leader)->error !~
-			  /initial_state|is not the leader|is not known/;
-			return 0;
-		},
-		'the membership to be stored');
-	return $self->wait_for_roles;
-}
-
-=item $cluster->add(role => 'voter', start => 1, settings => {})
-
-Adds a node, makes its server, calls set_up() unless C<start> is 0, and returns its ID.
-It need not have its role by then.
-
-=cut
-
-sub add
-{
-	my ($self, %params) = @_;
-	my $role = $params{role} // 'voter';
-	my $port = _free_udp_port();
-
-	$self->change("SELECT pg_leader_add_node('127.0.0.1:$port', '$role')",
-		qr/has that address/);
-	my $id = $self->value($self->leader,
-		"SELECT node_id FROM pg_leader_nodes WHERE address = '127.0.0.1:$port'"
-	);
-
-	$self->{udp_ports}[$id] = $port;
-	$self->make_server($id, role => $role, settings => $params{settings});
-	$self->set_up($id) if $params{start} // 1;
-	return $id;
-}
-
-=item $cluster->set_up($id)
-
-Starts a server that make_server() has made for the first time.
-
-=cut
-
-sub set_up
-{
-	my ($self, $id) = @_;
-
-	$self->start($id);
-	return;
-}
-
-=item $cluster->make_server($id, role => 'voter', settings => {})
-
-Makes a server without state for that ID, in place of one that is down, if there is
-one.  The cluster is not told.
-
-=cut
-
-sub make_server
-{
-	my ($self, $id, %params) = @_;
-
-	die "node $id runs" if $self->{running}{$id};
-	$self->{udp_ports}[$id] //= _free_udp_port();
-	$self->{node_settings}{$id} =
-	  { %{ $self->{node_settings}{$id} // {} },
-		%{ $params{settings} // {} } };
-	$self->{count}      = $id + 1 if $id >= $self->{count};
-	$self->{roles}[$id] = $params{role};
-	$self->{added}{$id} = 1;
-	delete $self->{removed}{$id};
-
-	if (defined(my $node = $self->node($id)))
-	{
-		system_or_bail('rm', '-rf', $node->data_dir,
-			$self->node_directory($id));
-	}
-	$self->_make_node($id);
-	return;
-}
-
-=item $cluster->remove($id)
-
-Removes a node, after a switchover if it leads.  Its server is left as it is.
-
-=cut
-
-sub remove
-{
-	my ($self, $id) = @_;
-
-	$self->switch_away_from($id);
-	$self->change("SELECT pg_leader_remove_node($id)", qr/no such node/);
-	$self->{removed}{$id} = 1;
-	return;
-}
-
-=item $cluster->switch_away_from($id)
-
-Returns the leader, once that is another node.
-
-=cut
-
-sub switch_away_from
-{
-	my ($self, $id) = @_;
-
-	$self->wait_for(
-		sub {
-			return 1 if $self->leader != $id;
-			my $rows = $self->session($id)
-			  ->query('SELECT node_id FROM pg_leader_peers WHERE rank = 0');
-			$self->session($id)
-			  ->query("SELECT pg_leader_transfer($rows->[0][0])")
-			  if defined $rows && @$rows;
-			return 0;
-		},
-		"a leader other than node $id");
-	return $self->leader;
-}
-
-=item $cluster->change($sql, $done)
-
-Runs a statement on whichever node leads.  If an election comes between, it is run
-again, and an error that matches C<$done> then means that it had taken effect.  If
-it is refused for concerning the leader, a switchover is made.
-
-=cut
-
-sub change
-{
-	my ($self, $sql, $done) = @_;
-	my $may_be_done = 0;
-
-	$self->wait_for(
-		sub {
-			my $leader  = $self->leader;
-			my $session = $self->session($leader);
-
-			return 1 if defined $session->query($sql);
-			return 1
-			  if $may_be_done && defined $done && $session->error =~ $done;
-			return 0
-			  if $session->error =~
-			  /is not the leader|Too few of the remaining/;
-			if ($session->error =~ /The node is the leader/)
-			{
-				$self->switch_away_from($leader);
-				return 0;
-			}
-			die "$sql: " . $session->error
-			  if ($session->sqlstate // '') !~ /^(40003|57P0.|08...|)$/;
-			$may_be_done = 1;
-			return 0;
-		},
-		"a leader to run $sql");
-	return;
-}
-
-=item $cluster->leader
-
-Waits until a running node holds the lease, and returns it.
-
-=item $cluster->nodes($id)
-
-The rows of that node's pg_leader_nodes, as a hash by node ID.
-
-=cut
-
-sub leader
-{
-	my ($self) = @_;
-
-	return $self->wait_for(
-		sub {
-			foreach my $id ($self->running)
-			{
-				my $rows =
-				  $self->session($id)->query('SELECT pg_leader_is_leader()');
-				return [$id] if defined $rows && $rows->[0][0] eq 't';
-			}
-			return;
-		},
-		'a leader')->[0];
-}
-
-sub nodes
-{
-	my ($self, $id) = @_;
-
-	return { map { $_->{node_id} => $_ }
-		  @{ $self->records($id, 'SELECT * FROM pg_leader_nodes') } };
-}
-
-=item $cluster->wait_for_roles($id => 'role', ...)
-
-Waits until these nodes have these roles, all others their wanted ones, and all running
-members know that.  Returns the leader.
-
-=back
-
-=cut
-
-sub wait_for_roles
-{
-	my ($self, %roles) = @_;
-
-	return $self->wait_for(
-		sub {
-			my $leader = $self->leader;
-			return $self->_have_roles($leader, \%roles) ? [$leader] : undef;
-		},
-		join(' ', 'the roles', map { "$_=$roles{$_}" } sort keys %roles)
-	)->[0];
-}
-
-sub _have_roles
-{
-	my ($self, $leader, $roles) = @_;
-	my $rows =
-	  $self->session($leader)->records('SELECT * FROM pg_leader_nodes')
-	  // return 0;
-	my ($own) = grep { $_->{is_self} eq 't' } @$rows;
-
-	foreach my $row (@$rows)
-	{
-		my $id = $row->{node_id};
-
-		return 0 if $row->{role} ne ($roles->{$id} // $row->{wanted_role});
-		next     if !$self->{running}{$id};
-		my $status = $self->try_status($id) // return 0;
-		return 0
-		  if ($status->{node_role} // '') ne $row->{role}
-		  || $status->{membership_version} != $own->{membership_version};
-	}
-	return 1;
-}
-
-=head1 LOOKING CLOSER
-
-=over
-
-=item $cluster->log_of($id, $from)
-
-The server log of a node, from an offset on if one is given; empty if there
-is none.
-
-=item $cluster->count_in_log($id, $pattern, $from)
-
-How often it matches there.
-
-=item $cluster->log_size($id)
-
-The log's size as of now, for use as such an offset.
-
-=cut
-
-sub log_of
-{
-	my ($self, $id, $from) = @_;
-	my $file = $self->{nodes}[$id]->logfile;
-
-	return -e $file ? slurp_file($file, $from // 0) : '';
-}
-
-sub count_in_log
-{
-	my ($self, $id, $pattern, $from) = @_;
-	return scalar(() = $self->log_of($id, $from) =~ /$pattern/g);
-}
-
-sub log_size
-{
-	my ($self, $id) = @_;
-	return -s $self->{nodes}[$id]->logfile // 0;
-}
-
-=item $cluster->wait_for_log($id, $pattern, $from)
-
-Waits until the log of a node, from an offset on, matches.
-
-=cut
-
-sub wait_for_log
-{
-	my ($self, $id, $pattern, $from) = @_;
-
-	return $self->wait_for(
-		sub { $self->log_of($id, $from) =~ $pattern },
-		"the log of node $id to match $pattern");
-}
-
-=item $cluster->processes($id)
-
-Titles of all processes of a node's server, by process id.
-
-=cut
-
-sub processes
-{
-	my ($self, $id) = @_;
-
-	my %titles = map { $_ => PgLeader::Process::title($_) }
-	  PgLeader::Process::in_directory($self->{nodes}[$id]->data_dir);
-
-	# For a moment, a child of the failover worker has its parent's title.
-	my @workers = grep { $titles{$_} =~ /pg_leader failover/ } keys %titles;
-	if (@workers > 1)
-	{
-		my %children = map { PgLeader::Process::children($_) } @workers;
-		delete @titles{ grep { exists $children{$_} } @workers };
-	}
-	return %titles;
-}
-
-=item $cluster->starts($id)
-
-How often the node's server has started.  This counts restarts in place, which
-keep the process ID.
-
-=item $cluster->wait_for_restart($id, $starts)
-
-Waits until it has started more often than that, and answers.
-
-=cut
-
-sub starts
-{
-	my ($self, $id) = @_;
-	return $self->count_in_log($id, qr/LOG:  starting PostgreSQL /);
-}
-
-sub wait_for_restart
-{
-	my ($self, $id, $starts) = @_;
-
-	$self->wait_for(
-		sub {
-			$self->starts($id) > $starts
-			  && defined $self->session($id)->query('SELECT 1');
-		},
-		"node $id to restart");
-	return;
-}
-
-=item $cluster->start_sampler(@ids)
-
-Begins to watch nodes, all unless some are named, for two leaders at a time.
-While it runs, it keeps a smart shutdown from completing.
-
-=item $cluster->stop_sampler
-
-Ends that, and returns the samples.  Both are for PgLeaderSampler.
-
-=cut
-
-sub start_sampler
-{
-	my ($self, @ids) = @_;
-	@ids = $self->ids unless @ids;
-
-	$self->{sampler} = PgLeaderSampler->start(
-		$PostgreSQL::Test::Utils::log_path,
-		map {
-			{
-				node => $_,
-				host => $self->{nodes}[$_]->host,
-				port => $self->{nodes}[$_]->port
-			}
-		} @ids);
-	return $self->{sampler};
-}
-
-sub stop_sampler
-{
-	my ($self) = @_;
-	return (delete $self->{sampler})->stop;
-}
-
-=item $cluster->check_samples($name)
-
-Ends the sampler too, and makes two tests of what it saw: that there was a
-leader at all, and never two.
-
-=cut
-
-sub check_samples
-{
-	my ($self, $name) = @_;
-	local $Test::Builder::Level = $Test::Builder::Level + 1;
-
-	my @samples    = $self->stop_sampler;
-	my @violations = PgLeaderSampler::violations(@samples);
-	my @leaders    = PgLeaderSampler::leaders(@samples);
-	note "$name:\n", map { "  $_\n" } @leaders;
-	ok(@leaders > 0, "$name: a leader was seen");
-	is(join("\n", @violations), '', "$name: never two at a time");
-	return @samples;
-}
-
-=item $cluster->state_of($id), $cluster->state_slots($id)
-
-A node's durable state as it is on disk, whether the node runs or not: the
-record that counts, or all slots; see PgLeader::StateFile.
-
-=cut
-
-sub state_of
-{
-	my ($self, $id) = @_;
-	return PgLeader::StateFile::newest(
-		$self->state_directory($id) . '/state');
-}
-
-sub state_slots
-{
-	my ($self, $id) = @_;
-	return PgLeader::StateFile::slots($self->state_directory($id) . '/state');
-}
-
-=item $cluster->wait_for_both_slots($id)
-
-Waits until the second copy of the state, which is written later, is up to date.
-
-=cut
-
-sub wait_for_both_slots
-{
-	my ($self, $id) = @_;
-
-	$self->wait_for(
-		sub {
-			my ($one, $two) =
-			  map { $_->{record}{generation} } $self->state_slots($id);
-			return defined $one && defined $two && $one == $two;
-		},
-		"both slots of node $id to hold the same record");
-	return;
-}
-
-=item $cluster->dump_all($title)
-
-Writes all there is to know about each node to the test's output.
-
-=back
-
-=cut
-
-sub dump_all
-{
-	my ($self, $title) = @_;
-
-	diag $title;
-	foreach my $id ($self->ids)
-	{
-		diag "--- node $id" . ($self->{running}{$id} ? '' : ', not started');
-		if ($self->{running}{$id})
-		{
-			$self->_dump_view($id, 'SELECT * FROM pg_leader_status');
-			$self->_dump_view($id,
-				'SELECT * FROM pg_leader_peers ORDER BY node_id');
-			$self->_dump_view($id, 'SELECT * FROM pg_stat_leader');
-			$self->_dump_view($id,
-				'SELECT * FROM pg_stat_leader_drops WHERE dropped > 0');
-			$self->_dump_view($id, 'SELECT * FROM pg_leader_history');
-		}
-		my @log = split /\n/, $self->log_of($id);
-		splice @log, 0, -40 if @log > 40;
-		diag join "\n", 'log:', @log;
-	}
-	return;
-}
-
-sub _dump_view
+sub wait_for_sql
 {
 	my ($self, $id, $sql) = @_;
-	my $session = $self->session($id);
 
-	my $records = $session->records($sql);
-	if (!defined $records)
-	{
-		diag 'no answer: ' . $session->error;
-		return;
-	}
-	foreach my $record (@$records)
-	{
-		diag join ' ',
-		  map { "$_=" . ($record->{$_} // 'null') } @{ $session->{columns} };
-	}
+	$self->wait_for(
+		sub {
+			my $rows = $self->session($id)->query($sql);
+			return $rows && @$rows && ($rows->[0][0] // '') eq 't';
+		},
+		"node $id: $sql");
 	return;
 }
+
+sub _free_udp_port { return free_udp_port() }
+
+=back
+
+=cut
 
 1;

@@ -5,7 +5,7 @@ PgLeader::Consumers - a subscription, pg_recvlogical and pg_receivewal, for test
 
 =head1 SYNOPSIS
 
-  my $database = PgLeader::Database->new(conf => 'wal_level = logical');
+  my $database = PgLeader::Cluster->new(conf => 'wal_level = logical');
   $database->start_database;
 
   my $consumers = PgLeader::Consumers->new($database);

@@ -18,6 +18,9 @@ use Test::More;
 
 our @EXPORT = qw(ctl ctl_interrupted ctl_until rows_of);
 
+# A command that ctl() runs the tool with, as on another host.
+our @launcher;
+
 =over
 
 =item ctl(@arguments)
@@ -32,7 +35,7 @@ sub ctl
 	my @arguments = @_;
 	my ($out, $err) = ('', '');
 
-	IPC::Run::run([ 'pg_leaderctl', @arguments ],
+	IPC::Run::run([ @launcher, 'pg_leaderctl', @arguments ],
 		'<', \undef, '>', \$out, '2>', \$err,
 		IPC::Run::timeout($PostgreSQL::Test::Utils::timeout_default));
 	note "pg_leaderctl @arguments: exit status ", $? >> 8, "\n", $out, $err;

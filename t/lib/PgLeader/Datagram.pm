@@ -5,7 +5,7 @@ PgLeader::Datagram - pg_leader's datagrams, made and read by a test
 
 =head1 DESCRIPTION
 
-The layout of src/wire/wire.h once more, written down independently, so that a
+Version 2 of the layout of src/wire/wire.h once more, written down independently, so that a
 test can speak to a node as a peer would, or as somebody who pretends to be
 one.
 
@@ -19,8 +19,8 @@ use warnings;
 use Digest::SHA qw(hmac_sha256);
 
 use constant {
-	SIZE        => 224,
-	SIGNED_SIZE => 192,
+	SIZE        => 288,
+	SIGNED_SIZE => 256,
 
 	PRE_VOTE       => 1,
 	PRE_VOTE_REPLY => 2,
@@ -78,13 +78,18 @@ my @layout = (
 	[ filler            => 'C' ],
 	[ wal_detail        => 'L<' ],
 	[ database          => 'Q<' ],
-	[ former_generation => 'Q<' ]);
+	[ former_generation => 'Q<' ],
+	[ cluster_id        => 'Q<' ],
+	[ incarnation       => 'Q<' ],
+	[ to_incarnation    => 'Q<' ],
+	[ stamp             => 'a22' ],
+	[ is_witness        => 'C x17' ]);
 
 my $format = join ' ', map { $_->[1] } @layout;
 
 my %default = (
 	magic        => 'PGLD',
-	version      => 1,
+	version      => 2,
 	rank         => -1,
 	standing     => MEMBER,
 	token_leader => -1,
@@ -138,9 +143,9 @@ sub decode
 	return %fields;
 }
 
-=item PgLeader::Datagram::fingerprint($node_count, $cluster_name)
+=item PgLeader::Datagram::fingerprint($cluster_name)
 
-FNV-1a of 64 bits, over the number of nodes in four bytes and the name.
+FNV-1a of 64 bits, over four zero bytes and the name.
 
 =back
 
@@ -148,13 +153,13 @@ FNV-1a of 64 bits, over the number of nodes in four bytes and the name.
 
 sub fingerprint
 {
-	my ($node_count, $cluster_name) = @_;
+	my ($cluster_name) = @_;
 
 	# Multiplication modulo 2^64.
 	use integer;
 	no warnings 'portable';
 	my $hash = unpack 'q', pack 'Q', 0xcbf29ce484222325;
-	foreach my $byte (unpack 'C*', pack('L<', $node_count) . $cluster_name)
+	foreach my $byte (unpack 'C*', pack('L<', 0) . $cluster_name)
 	{
 		$hash ^= $byte;
 		$hash *= 0x100000001b3;

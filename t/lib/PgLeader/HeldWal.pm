@@ -1,20 +1,16 @@
 
 =head1 NAME
 
-PgLeader::HeldWal - a database whose members can be kept from getting WAL, for tests
+PgLeader::HeldWal - keeps the members of a database from getting WAL, for tests
 
 =head1 SYNOPSIS
 
-  my $database = PgLeader::HeldWal->new(nodes => 3);
+  my $database = PgLeader::Cluster->new(conf => held_wal_conf());
   my $primary  = $database->start_database;
-  $database->hold_wal($primary);
-  my $client = $database->start_commit($primary, 'INSERT INTO written VALUES (1)');
-  $database->wait_until_held($primary, 'pg_receivewal');
-  $database->release_wal;
-
-=head1 DESCRIPTION
-
-A L<PgLeader::Database> with logical decoding, whose primary keeps its lease meanwhile.
+  hold_wal($database, $primary);
+  my $client = start_commit($database, $primary, 'INSERT INTO written VALUES (1)');
+  wait_until_held($database, $primary, 'pg_receivewal');
+  release_wal();
 
 =cut
 
@@ -23,39 +19,48 @@ package PgLeader::HeldWal;
 use strict;
 use warnings;
 
-use parent qw(PgLeader::Database);
-
+use Exporter 'import';
 use IPC::Run;
 use PgLeader::Process;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
+
+our @EXPORT = qw(held_wal_conf hold_wal release_wal start_client start_commit
+  start_stream wait_until_held start_outsider);
 
 # The wait event has a name from PostgreSQL 17 on.
 use constant IS_HELD => q{wait_event_type = 'Extension' AND wait_event =}
   . q{ CASE WHEN current_setting('server_version_num')::int >= 170000}
   . q{ THEN 'PgLeaderQuorum' ELSE 'Extension' END};
 
-sub new
-{
-	my ($class, %params) = @_;
-
-	return $class->SUPER::new(
-		wal_segment_mb => 1,
-		%params,
-		settings => { stall_timeout => 0 },
-		conf     => <<'END' . ($params{conf} // ''));
+my $conf = <<'END';
 wal_level = logical
 max_wal_senders = 20
 wal_keep_size = 64MB
 autovacuum = off
+pg_leader.stall_timeout = 0
 END
-}
 
-=head1 METHODS
+my @suspended;
+my $commits = 0;
+
+=head1 FUNCTIONS
 
 =over
 
-=item $database->hold_wal($primary, @ids), $database->release_wal
+=item held_wal_conf()
+
+The settings of a database with logical decoding, whose primary keeps its lease while
+its WAL is held.
+
+=cut
+
+sub held_wal_conf
+{
+	return $conf;
+}
+
+=item hold_wal($database, $primary, @ids), release_wal()
 
 Suspends the walsenders of these members, or of all; and resumes them.
 
@@ -63,30 +68,28 @@ Suspends the walsenders of these members, or of all; and resumes them.
 
 sub hold_wal
 {
-	my ($self, $primary, @ids) = @_;
+	my ($database, $primary, @ids) = @_;
 
-	@ids = grep { $_ != $primary } $self->running unless @ids;
-	$self->wait_for_standbys($primary);
+	@ids = grep { $_ != $primary } $database->running unless @ids;
+	$database->wait_for_standbys($primary);
 	foreach my $id (@ids)
 	{
-		my $pid = $self->value($primary,
+		my $pid = $database->value($primary,
 			"SELECT pid FROM pg_stat_replication WHERE application_name = 'pg_leader_$id'"
 		);
 		PgLeader::Process::suspend($pid);
-		push @{ $self->{suspended} }, $pid;
+		push @suspended, $pid;
 	}
 	return;
 }
 
 sub release_wal
 {
-	my ($self) = @_;
-
-	kill 'CONT', @{ delete $self->{suspended} };
+	kill 'CONT', splice @suspended;
 	return;
 }
 
-=item $database->start_client($id, $name, $sql, $options)
+=item start_client($database, $id, $name, $sql, $options)
 
 Runs psql with that application_name.  Returns a hash of C<run>, the harness, and
 C<output>, which has the errors too.
@@ -95,14 +98,20 @@ C<output>, which has the errors too.
 
 sub start_client
 {
-	my ($self, $id, $name, $sql, $options) = @_;
+	my ($database, $id, $name, $sql, $options) = @_;
 	my $client = { output => '' };
 
 	$client->{run} = IPC::Run::start(
 		[
-			'psql',                   '-XAt', '-c', $sql, '-d',
-			join ' ',                 $self->node($id)->connstr('postgres'),
-			"application_name=$name", $options // ()
+			'psql',
+			'-XAt',
+			'-c',
+			$sql,
+			'-d',
+			join ' ',
+			$database->node($id)->connstr('postgres'),
+			"application_name=$name",
+			$options // ()
 		],
 		'<',
 		'/dev/null',
@@ -111,7 +120,7 @@ sub start_client
 	return $client;
 }
 
-=item $database->start_commit($primary, $sql)
+=item start_commit($database, $primary, $sql)
 
 Likewise, and returns when its commit is flushed and waits for the standbys.
 
@@ -119,15 +128,15 @@ Likewise, and returns when its commit is flushed and waits for the standbys.
 
 sub start_commit
 {
-	my ($self, $primary, $sql) = @_;
-	my $name   = 'commit' . ++$self->{commits};
-	my $client = $self->start_client($primary, $name, $sql);
+	my ($database, $primary, $sql) = @_;
+	my $name   = 'commit' . ++$commits;
+	my $client = start_client($database, $primary, $name, $sql);
 
-	$self->_wait_for_process($primary, $name, q{wait_event = 'SyncRep'});
+	_wait_for_process($database, $primary, $name, q{wait_event = 'SyncRep'});
 	return $client;
 }
 
-=item $database->start_stream($id, $program, @options)
+=item start_stream($database, $id, $program, @options)
 
 Runs pg_receivewal or pg_recvlogical until its connection ends, and returns when it
 streams.  The hash also has C<folder>, into which it writes.
@@ -136,7 +145,7 @@ streams.  The hash also has C<folder>, into which it writes.
 
 sub start_stream
 {
-	my ($self, $id, $program, @options) = @_;
+	my ($database, $id, $program, @options) = @_;
 	my $folder = PostgreSQL::Test::Utils::tempdir();
 	my $client = { output => '', folder => $folder };
 
@@ -146,20 +155,20 @@ sub start_stream
 	  : ('--start', "--file=$folder/decoded");
 	$client->{run} = IPC::Run::start(
 		[
-			$program,                                            '--no-loop',
-			'--dbname=' . $self->node($id)->connstr('postgres'), @options
+			$program, '--no-loop',
+			'--dbname=' . $database->node($id)->connstr('postgres'), @options
 		],
 		'<',
 		'/dev/null',
 		'>&',
 		\$client->{output});
-	$self->wait_for_sql($id,
+	$database->wait_for_sql($id,
 		"SELECT count(*) > 0 FROM pg_stat_replication WHERE application_name = '$program' AND state <> 'startup'"
 	);
 	return $client;
 }
 
-=item $database->wait_until_held($id, @names)
+=item wait_until_held($database, $id, @names)
 
 Waits until the processes with these application names wait for a quorum.
 
@@ -167,23 +176,23 @@ Waits until the processes with these application names wait for a quorum.
 
 sub wait_until_held
 {
-	my ($self, $id, @names) = @_;
+	my ($database, $id, @names) = @_;
 
-	$self->_wait_for_process($id, $_, IS_HELD) foreach @names;
+	_wait_for_process($database, $id, $_, IS_HELD) foreach @names;
 	return;
 }
 
 sub _wait_for_process
 {
-	my ($self, $id, $name, $condition) = @_;
+	my ($database, $id, $name, $condition) = @_;
 
-	$self->wait_for_sql($id,
+	$database->wait_for_sql($id,
 		"SELECT count(*) > 0 FROM pg_stat_activity WHERE application_name = '$name' AND $condition"
 	);
 	return;
 }
 
-=item $database->start_outsider($primary, $connection)
+=item start_outsider($database, $primary, $connection)
 
 Starts and returns a standby without pg_leader that is named C<outsider>.
 
@@ -193,11 +202,11 @@ Starts and returns a standby without pg_leader that is named C<outsider>.
 
 sub start_outsider
 {
-	my ($self, $primary, $connection) = @_;
+	my ($database, $primary, $connection) = @_;
 	my $node = PostgreSQL::Test::Cluster->new('outsider');
 
-	$self->node($primary)->backup('outsider');
-	$node->init_from_backup($self->node($primary), 'outsider');
+	$database->node($primary)->backup('outsider');
+	$node->init_from_backup($database->node($primary), 'outsider');
 	$node->append_conf('postgresql.conf', <<"END");
 shared_preload_libraries = ''
 listen_addresses = ''

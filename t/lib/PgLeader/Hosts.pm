@@ -8,11 +8,10 @@ PgLeader::Hosts - several hosts with a network between them, for tests
   use PgLeader::Hosts;
 
   my $cluster = PgLeader::Cluster->new(
-	nodes    => 3,
-	settings => { cluster => PgLeader::Hosts::list(3) });
+	conf => "listen_addresses = '*'");
   my $hosts = PgLeader::Hosts->new($cluster);
   $hosts->name(0, '127.0.1.1 db0', '10.9.0.11 db1', '10.9.0.12 db2');
-  $cluster->start_all;
+  $cluster->start_database;
 
 =head1 DESCRIPTION
 
@@ -100,16 +99,23 @@ sub list
 	return join ', ', map { "db$_:$port" } 0 .. $count - 1;
 }
 
-=item PgLeader::Hosts->new($cluster)
+=item PgLeader::Hosts->new($cluster, unprivileged => 0)
 
 Makes a host for each node.  From then on nodes are started there, and a stored
 membership knows them as db0, db1, ...
+
+With C<unprivileged>, servers lose the capabilities of the test's namespace, with which no
+file would be unreadable for them.
 
 =cut
 
 sub new
 {
-	my ($class, $cluster) = @_;
+	my ($class, $cluster, %params) = @_;
+	my @setpriv =
+	  $params{unprivileged}
+	  ? qw(setpriv --inh-caps=-all --ambient-caps=-all)
+	  : ();
 
 	my $self = bless {
 		ids    => [ $cluster->ids ],
@@ -131,7 +137,7 @@ sub new
 		$cluster->{launchers}[$id] = [
 			qw(ip netns exec),
 			"host$id", 'bash', '-c', 'set -e; . "$0.mounts"; exec "$@"',
-			"$self->{folder}/host$id"
+			"$self->{folder}/host$id", @setpriv
 		];
 	}
 
@@ -145,7 +151,7 @@ for ((i = 1; i < \$#; i++)); do
 	esac
 done
 exec ip netns exec "\$host" bash -c 'set -e; . "\$0.mounts"; exec "\$@"' \\
-	"$self->{folder}/\$host" '$pg_ctl' "\$@"
+	"$self->{folder}/\$host" @setpriv '$pg_ctl' "\$@"
 END
 	chmod 0755, "$self->{folder}/pg_ctl";
 	$ENV{PATH} = "$self->{folder}:$ENV{PATH}";

@@ -5,7 +5,7 @@ PgLeader::Http - the HTTP endpoints of a test's nodes
 
 =head1 SYNOPSIS
 
-  my $database = PgLeader::Database->new;
+  my $database = PgLeader::Cluster->new;
   my $http     = PgLeader::Http->new($database);
   my $primary  = $database->start_database;
   $http->wait_for_code($primary, '/primary', 200);

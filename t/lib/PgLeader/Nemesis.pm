@@ -48,11 +48,11 @@ use IPC::Run;
 use PgLeader::Backups;
 use PgLeader::Build;
 use PgLeader::Chronicle;
+use PgLeader::Cluster;
 use PgLeader::Nemesis::Consumers;
 use PgLeader::Nemesis::Dba;
 use PgLeader::Hosts ();
 use PgLeader::Nemesis::Outages;
-use PgLeader::Pool;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -151,13 +151,10 @@ sub new
 
 	$self->{database} = $self->_make_database(
 		$params{layout},
-		nodes    => $params{nodes},
-		settings => {
-			$has_hosts
-			? (cluster => PgLeader::Hosts::list($params{nodes}))
-			: ()
-		},
-		conf => $conf
+		nodes      => $params{nodes},
+		steady     => 0,
+		sick_hosts => 1,
+		conf       => $conf
 		  . ($params{consumers} ? PgLeader::Nemesis::Consumers::CONF : '')
 		  . ($params{harsh}     ? $little_wal                : $ample_wal)
 		  . ($has_hosts         ? "listen_addresses = '*'\n" : ''),
@@ -179,7 +176,8 @@ sub new
 		@$self{qw(database hosts chronicle)});
 	$self->_choose_faults(@{ $params{faults} // [] });
 	$self->{began} = clock_gettime(CLOCK_MONOTONIC);
-	$self->{database}->start_database;
+	$self->_start_database;
+	$self->{outages}->include_settings;
 	$self->{database}->ask_primary(
 		'CREATE TABLE lists (id bigint PRIMARY KEY, content text NOT NULL)');
 	$self->{consumers} =
@@ -190,10 +188,31 @@ sub new
 	return $self;
 }
 
+# The layout "fixed" is there because a fixed list releases commits differently.
 sub _make_database
 {
 	my ($self, $layout, %params) = @_;
-	return PgLeader::Pool->new(%params);
+	my $database = PgLeader::Cluster->new(%params, fixed_list => 1);
+
+	foreach my $id ($database->ids)
+	{
+		my $place = $database->node_directory($id);
+
+		# If the state is set back with the data, only the peers can notice it.
+		mkdir $place or die "could not create \"$place\": $!";
+		$database->set($id, state_directory => "$place/state");
+		$database->set($id, cluster => PgLeader::Hosts::list($params{nodes}))
+		  if PgLeader::Hosts::is_possible();
+	}
+	return $database;
+}
+
+sub _start_database
+{
+	my ($self) = @_;
+
+	$self->{database}->start_database;
+	return;
 }
 
 sub _kinds
@@ -226,20 +245,6 @@ sub _choose_faults
 	return;
 }
 
-# With those of the test's namespace, no file would be unreadable for a server.
-sub _drop_capabilities_of_servers
-{
-	my $folder = PostgreSQL::Test::Utils::tempdir();
-
-	chomp(my $pg_ctl = `sh -c 'command -v pg_ctl'`);
-	append_to_file("$folder/pg_ctl",
-		"#!/bin/sh\nexec setpriv --inh-caps=-all --ambient-caps=-all '$pg_ctl' \"\$@\"\n"
-	);
-	chmod 0755, "$folder/pg_ctl";
-	$ENV{PATH} = "$folder:$ENV{PATH}";
-	return;
-}
-
 # A network and a disk for each node.
 sub _make_hosts
 {
@@ -251,8 +256,7 @@ sub _make_hosts
 		$database->node($_)->data_dir . '/pg_hba.conf',
 		"host all,replication all 10.9.0.0/24 trust\n"
 	) foreach $database->ids;
-	_drop_capabilities_of_servers();
-	$self->{hosts} = PgLeader::Hosts->new($database);
+	$self->{hosts} = PgLeader::Hosts->new($database, unprivileged => 1);
 	$self->{hosts}->enter;
 	$self->{hosts}->name(
 		$_,
@@ -642,7 +646,7 @@ sub start
 			  /FATAL|^postgres: |database system is shut down/m;
 		},
 		"node $id to start");
-	$database->{running}{$id} = 1;
+	$database->{running}{$id} = 1 if $database->wanted_role($id);
 	delete $self->{$_}{$id} foreach qw(is_away may_end must_end);
 	$self->announce("node $id started");
 	return;

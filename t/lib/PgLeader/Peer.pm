@@ -42,10 +42,28 @@ sub new
 		LocalAddr => '127.0.0.1',
 		LocalPort => $cluster->udp_port($self->{id})
 	) or die "could not take the port of node $self->{id}: $!";
-	$self->{fingerprint} =
-	  PgLeader::Datagram::fingerprint(scalar $cluster->ids,
-		$cluster->value($self->{to}, 'SHOW pg_leader.cluster_name'));
+
+	my %heard = $self->receive(sub { 1 }, "a datagram of node $self->{to}");
+	$self->{identity} = {
+		%heard{qw(fingerprint cluster_id stamp)},
+		from           => $self->{id},
+		to             => $self->{to},
+		incarnation    => $cluster->state_of($self->{id})->{incarnation},
+		to_incarnation => $heard{incarnation}
+	};
 	return $self;
+}
+
+=item $peer->identity
+
+The fields that say which member of which cluster speaks to which.
+
+=cut
+
+sub identity
+{
+	my ($self) = @_;
+	return %{ $self->{identity} };
 }
 
 sub close
@@ -127,6 +145,9 @@ sub _next
 	return undef unless (select $set, undef, undef, $seconds) > 0;
 
 	recv $self->{socket}, my $datagram, 65536, 0;
+
+	# The pieces of a member list have another layout.
+	return $self->_next($seconds) if $datagram =~ /^PGLM/;
 	return { PgLeader::Datagram::decode($datagram), datagram => $datagram };
 }
 
@@ -144,10 +165,8 @@ sub message
 
 	return PgLeader::Datagram::encode(
 		$PgLeader::Cluster::secret,
-		type         => PgLeader::Datagram::PROBE,
-		from         => $self->{id},
-		to           => $self->{to},
-		fingerprint  => $self->{fingerprint},
+		type => PgLeader::Datagram::PROBE,
+		$self->identity,
 		from_session => $session,
 		to_session   => $self->{to_session},
 		sequence     => $self->{sequence}++,

@@ -16,7 +16,7 @@ PgLeader::Power - hosts that lose what they have not synced when their power fai
 
 =head1 DESCRIPTION
 
-The servers of a L<PgLeader::Pool> on L<PgLeader::Hosts> get disks from
+The servers of a L<PgLeader::Cluster> on L<PgLeader::Hosts> get disks from
 script/dev/test/disk_keeper.pl, so the test has to run under script/dev/test/with_disks.sh.
 
 On ext4 and XFS, any sync saves all earlier names of that file system, which hides a
@@ -90,7 +90,8 @@ sub _ask_keeper
 sub _equip
 {
 	my ($self, $id, $kind) = @_;
-	my $place = $self->{database}->node($id)->basedir;
+	my $place          = $self->{database}->node($id)->basedir;
+	my $node_directory = $self->{database}->node_directory($id);
 
 	foreach my $use (sort keys %$kind)
 	{
@@ -107,8 +108,9 @@ sub _equip
 		$self->{volumes}[$id]{$use} = "$self->{disks}/$use$id";
 		push @{ $self->{types}[$id] }, "$use on $type";
 	}
-	_move($place,        $self->{volumes}[$id]{data} . '/server');
-	_move("$place/node", $self->{volumes}[$id]{node} . '/node')
+	_move($place, $self->{volumes}[$id]{data} . '/server');
+	mkdir $node_directory, 0700;
+	_move($node_directory, $self->{volumes}[$id]{node} . '/node')
 	  if $kind->{node};
 	symlink "$self->{fuses}/$id", "$place/fuse"
 	  or die "could not create \"$place/fuse\": $!";

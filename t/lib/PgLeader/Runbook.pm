@@ -34,7 +34,7 @@ use Cwd            qw(abs_path);
 use File::Basename qw(dirname);
 use File::Path     qw(make_path);
 use IPC::Run;
-use PgLeader::Build;
+use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 use Time::HiRes qw(time usleep);
@@ -147,7 +147,6 @@ sub new
 		],
 		profile => ($is_debian ? $debian =~ s/\b15\b/$version/gr : $plain)
 		  . $common,
-		program => PgLeader::Build::program('writer'),
 		members => [ 0 .. 2 ],
 		runs    => 0,
 	}, $class;
@@ -557,13 +556,11 @@ END
 
 	delete local @ENV{qw(PGHOST PGPORT)};
 	$self->{writer} = IPC::Run::start(
-		[
-			$self->{program},
+		PgLeader::Writer::command(
 			example('clients.md', 'conninfo') =~
 			  s/db2/db2,db3,db4/r . ' user=app dbname=postgres',
 			1,
-			100
-		],
+			100),
 		'<',
 		'/dev/null',
 		'>',

@@ -13,7 +13,7 @@ PgLeader::Setup - single servers, for tests of pg_leaderctl's init and join
 
 =head1 DESCRIPTION
 
-A test that only needs a cluster uses L<PgLeader::Database>.
+A test that only needs a cluster uses L<PgLeader::Cluster>.
 
 =cut
 
@@ -23,8 +23,8 @@ use strict;
 use warnings;
 
 use Exporter 'import';
-use File::Path qw(remove_tree);
-use IO::Socket::INET;
+use File::Path                 qw(remove_tree);
+use PgLeader::Cluster::Servers ();
 use PgLeader::Ctl;
 use PgLeader::Process;
 use PostgreSQL::Test::Cluster;
@@ -55,13 +55,8 @@ of its TCP port.
 sub server
 {
 	my ($name) = @_;
-	my $port;
+	my $port = PgLeader::Cluster::Servers::free_udp_port();
 
-	do { $port = PostgreSQL::Test::Cluster::get_free_port() }
-	  until IO::Socket::INET->new(
-		Proto     => 'udp',
-		LocalAddr => '127.0.0.1',
-		LocalPort => $port);
 	push @servers, PostgreSQL::Test::Cluster->new($name, port => $port);
 	return $servers[-1];
 }

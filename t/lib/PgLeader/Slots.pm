@@ -1,11 +1,7 @@
 
 =head1 NAME
 
-PgLeader::Slots - a database with replication slots, for tests
-
-=head1 DESCRIPTION
-
-A L<PgLeader::HeldWal> with the functions of F<slot_meddler.c>.
+PgLeader::Slots - the replication slots of a database, for tests
 
 =cut
 
@@ -14,29 +10,37 @@ package PgLeader::Slots;
 use strict;
 use warnings;
 
-use parent qw(PgLeader::HeldWal);
-
+use Exporter 'import';
 use PgLeader::Build;
 
-sub start_database
+our @EXPORT = qw(install_meddler slots wait_for_copies consume
+  crash_primary_in_place);
+
+=head1 FUNCTIONS
+
+=over
+
+=item install_meddler($database)
+
+Creates the functions of F<slot_meddler.c>, and returns the primary once all nodes have
+them.
+
+=cut
+
+sub install_meddler
 {
-	my ($self) = @_;
+	my ($database) = @_;
 	my $module = PgLeader::Build::module('slot_meddler');
 
-	$self->SUPER::start_database;
-	$self->ask_primary(<<"END");
+	$database->ask_primary(<<"END");
 CREATE FUNCTION stop_logging_slots() RETURNS void LANGUAGE c AS '$module';
 CREATE FUNCTION stop_dropping_slots() RETURNS void LANGUAGE c AS '$module';
 CREATE FUNCTION log_slot_list(bytea) RETURNS void LANGUAGE c AS '$module'
 END
-	return $self->wait_until_healthy;
+	return $database->wait_until_healthy;
 }
 
-=head1 METHODS
-
-=over
-
-=item $database->slots($id, $columns)
+=item slots($database, $id, $columns)
 
 The persistent slots of a node as one string, by default their names.
 
@@ -44,15 +48,15 @@ The persistent slots of a node as one string, by default their names.
 
 sub slots
 {
-	my ($self, $id, $columns) = @_;
+	my ($database, $id, $columns) = @_;
 
 	$columns //= 'slot_name';
-	return $self->value($id,
+	return $database->value($id,
 		"SELECT coalesce(string_agg(concat_ws(':', $columns), ' ' ORDER BY slot_name), '')"
 		  . ' FROM pg_replication_slots WHERE NOT temporary');
 }
 
-=item $database->wait_for_copies($primary, @ids)
+=item wait_for_copies($database, $primary, @ids)
 
 Waits until these nodes, or all that run, have the primary's slots at its positions.
 
@@ -60,24 +64,24 @@ Waits until these nodes, or all that run, have the primary's slots at its positi
 
 sub wait_for_copies
 {
-	my ($self, $primary, @ids) = @_;
+	my ($database, $primary, @ids) = @_;
 	my $columns =
 	  'slot_name, plugin, database, two_phase, catalog_xmin, restart_lsn';
 
-	foreach my $id (@ids ? @ids : $self->running)
+	foreach my $id (@ids ? @ids : $database->running)
 	{
-		$self->wait_for(
+		$database->wait_for(
 			sub {
-				my $copies = eval { $self->slots($id, $columns) };
+				my $copies = eval { slots($database, $id, $columns) };
 				return defined $copies
-				  && $copies eq $self->slots($primary, $columns);
+				  && $copies eq slots($database, $primary, $columns);
 			},
 			"node $id to have the slots of node $primary");
 	}
 	return 1;
 }
 
-=item $database->consume($id, $slot)
+=item consume($database, $id, $slot)
 
 Consumes the changes of a slot of test_decoding, and returns the inserted IDs.
 
@@ -85,18 +89,18 @@ Consumes the changes of a slot of test_decoding, and returns the inserted IDs.
 
 sub consume
 {
-	my ($self, $id, $slot) = @_;
+	my ($database, $id, $slot) = @_;
 
 	return join ' ',
 	  map { $_->[0] =~ /INSERT: id\[\w+\]:(\d+)/ } @{
-		$self->ask(
+		$database->ask(
 			$id,
 			"SELECT data FROM pg_logical_slot_get_changes('$slot', NULL, NULL)"
 		)
 	  };
 }
 
-=item $database->crash_primary_in_place($primary)
+=item crash_primary_in_place($database, $primary)
 
 Crashes all nodes, so that the same one is elected again: it has more WAL than the
 only other node that starts with it.
@@ -105,15 +109,15 @@ only other node that starts with it.
 
 sub crash_primary_in_place
 {
-	my ($self, $primary) = @_;
-	my @others = grep { $_ != $primary } $self->ids;
+	my ($database, $primary) = @_;
+	my @others = grep { $_ != $primary } $database->ids;
 
-	$self->stop('immediate', $others[0]);
-	$self->ask_primary('INSERT INTO written VALUES (0)');
-	$self->stop('immediate', $primary, $others[1]);
-	$self->start($primary, $others[0]);
-	$self->wait_for_primary == $primary or die 'another node was elected';
-	$self->rejoin($others[1]);
+	$database->stop('immediate', $others[0]);
+	$database->ask_primary('INSERT INTO written VALUES (0)');
+	$database->stop('immediate', $primary, $others[1]);
+	$database->start($primary, $others[0]);
+	$database->wait_for_primary == $primary or die 'another node was elected';
+	$database->rejoin($others[1]);
 	return;
 }
 

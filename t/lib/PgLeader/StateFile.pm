@@ -15,6 +15,8 @@ package PgLeader::StateFile;
 use strict;
 use warnings;
 
+use PostgreSQL::Test::Utils;
+
 use constant {
 	SLOT_SPACING => 4096,
 	RECORD_SIZE  => 1152,
@@ -23,6 +25,7 @@ use constant {
 };
 
 my @standings = qw(new met ready member amnesiac);
+my @roles     = qw(none replica witness voter);
 
 # CRC-32C of each single byte.
 my @crc_table = map {
@@ -39,7 +42,8 @@ Returns both slots, in the file's order, as hashes: C<offset> in the file,
 C<size> of the record, and C<record>, undef if it cannot be read.  A record is
 a hash with C<node_id>, C<node_count>, C<vote>, C<fingerprint>, C<inode>,
 C<birth_ns>, C<generation>, C<term>, C<max_promise_ns>, C<standing> and, by
-node id, C<peer_generations>.
+node id, C<peer_generations>.  With a stored membership, C<incarnation>, C<members_term>,
+C<members_version> and C<members_file> are set too.
 
 =cut
 
@@ -73,6 +77,11 @@ sub slots
 
 Returns the record that counts; dies if there is none.
 
+=item PgLeader::StateFile::members($path)
+
+Returns the nodes in a file of members, as hashes of C<node_id>, C<incarnation> and
+C<role>; none if the file is missing or being written.
+
 =back
 
 =cut
@@ -85,6 +94,27 @@ sub newest
 	  grep { defined } map { $_->{record} } slots($path);
 	die "no record in \"$path\" can be read" unless defined $newest;
 	return $newest;
+}
+
+# The layout is in member_list.h.
+sub members
+{
+	my ($path) = @_;
+	my $list = eval { slurp_file($path) } // '';
+	my @nodes;
+
+	return if length $list < 41;
+	my @fields = unpack 'x41 (Q< C x3 C/a)' . unpack('x9 C', $list), $list;
+	while (my ($incarnation, $role) = splice @fields, 0, 3)
+	{
+		push @nodes,
+		  {
+			node_id     => scalar @nodes,
+			incarnation => $incarnation,
+			role        => $roles[$role]
+		  };
+	}
+	return grep { $_->{role} ne 'none' } @nodes;
 }
 
 sub _parse
@@ -105,6 +135,8 @@ sub _parse
 		@peer_generations)
 	  = unpack 'x8 L< L< L< l< Q< Q< Q< Q< Q< Q< L< x4 Q<' . NODES_MAX,
 	  $bytes;
+	@record{qw(incarnation members_term members_version members_file)} =
+	  unpack '@1120 Q< Q< L< @1145 C', $bytes;
 	$record{standing} = $standings[ $record{standing} ];
 	$record{peer_generations} =
 	  [ @peer_generations[ 0 .. $record{node_count} - 1 ] ];

@@ -6,7 +6,7 @@ PgLeader::Systemd - a system booted by systemd, for tests
 =head1 SYNOPSIS
 
   use PgLeader::Systemd;
-  use PgLeader::Database;
+  use PgLeader::Cluster;
 
   PgLeader::Systemd::as_root('systemctl', 'start', 'postgresql@15-main');
   my %is = PgLeader::Systemd::properties('postgresql@15-main', 'MainPID');

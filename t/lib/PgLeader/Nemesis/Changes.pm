@@ -5,14 +5,14 @@ PgLeader::Nemesis::Changes - what an operator does to the membership while other
 
 =head1 SYNOPSIS
 
-  my $changes = PgLeader::Nemesis::Changes->new($nemesis, $pool);
+  my $changes = PgLeader::Nemesis::Changes->new($nemesis, $database);
 
   $changes->begin_round;
   my $name = $changes->choose('node removed');
   $changes->make($name,
 	{ primary => 0, place => 0.1, part => 0.3, luck => 0.7 });
   $changes->end_faults;
-  $pool->wait_for(sub { $changes->complete($pool->wait_for_primary) });
+  $database->wait_for(sub { $changes->complete($database->wait_for_primary) });
 
 =head1 DESCRIPTION
 
@@ -32,6 +32,7 @@ use warnings;
 
 use PgLeader::Backups;
 use PgLeaderSession;
+use PostgreSQL::Test::Utils;
 
 use constant {
 	LEAST_VOTERS  => 3,
@@ -59,7 +60,7 @@ my %faults = (
 
 =over
 
-=item PgLeader::Nemesis::Changes->new($nemesis, $pool)
+=item PgLeader::Nemesis::Changes->new($nemesis, $database)
 
 =item $changes->faults
 
@@ -73,11 +74,11 @@ Only in a whole cluster.
 
 sub new
 {
-	my ($class, $nemesis, $pool) = @_;
+	my ($class, $nemesis, $database) = @_;
 
 	return bless {
 		nemesis   => $nemesis,
-		pool      => $pool,
+		database  => $database,
 		calls     => [],
 		lingering => {},
 		count     => { map { $_ => 0 } qw(calls interrupted repeated) },
@@ -105,7 +106,7 @@ sub begin_round
 	my ($self) = @_;
 
 	# Those that are voters throughout the round.
-	$self->{is_firm} = { map { $_ => 1 } $self->{pool}->voters };
+	$self->{is_firm} = { map { $_ => 1 } $self->{database}->voters };
 	return;
 }
 
@@ -142,23 +143,24 @@ sub make
 # The servers that a fault can be about.
 sub _candidates
 {
-	my ($self,    $fault) = @_;
-	my ($nemesis, $pool)  = @$self{qw(nemesis pool)};
-	my @replicas = grep { $pool->wanted_role($_) eq 'replica' } $pool->ids;
+	my ($self,    $fault)    = @_;
+	my ($nemesis, $database) = @$self{qw(nemesis database)};
+	my @replicas =
+	  grep { $database->wanted_role($_) eq 'replica' } $database->ids;
 	my @spare_voters =
-	  keys %{ $self->{is_firm} } > LEAST_VOTERS ? $pool->voters : ();
+	  keys %{ $self->{is_firm} } > LEAST_VOTERS ? $database->voters : ();
 	my %candidates = (
 		'node added' =>
-		  [ $pool->ids < MOST_MEMBERS ? $self->_spare_server : () ],
+		  [ $database->ids < MOST_MEMBERS ? $self->_spare_server : () ],
 		'node removed'   => [ @replicas, @spare_voters ],
 		'made a replica' => \@spare_voters,
 		'made a voter'   => \@replicas,
 		'state lost'     => [
 			grep { $nemesis->may_lose_node && $nemesis->is_there($_) }
-			  $pool->ids
+			  $database->ids
 		],
-		'host replaced' => [ $nemesis->may_lose_node ? $pool->ids : () ],
-		'pause'         => [ $self->{is_paused}      ? () : $pool->voters ]);
+		'host replaced' => [ $nemesis->may_lose_node ? $database->ids : () ],
+		'pause'         => [ $self->{is_paused} ? () : $database->voters ]);
 
 	return @{ $candidates{$fault} };
 }
@@ -199,12 +201,12 @@ sub end_faults
 sub complete
 {
 	my ($self, $primary) = @_;
-	my $pool = $self->{pool};
+	my $database = $self->{database};
 
 	# It has the same effect whether or not the pause has begun.
 	if ($self->{is_paused})
 	{
-		my @voters = $pool->voters;
+		my @voters = $database->voters;
 		my $id     = $primary // $voters[ $self->{resumes}++ % @voters ];
 
 		$self->_session($id)
@@ -225,7 +227,7 @@ sub complete
 sub _session
 {
 	my ($self, $id) = @_;
-	my $node = $self->{pool}->node($id);
+	my $node = $self->{database}->node($id);
 
 	return PgLeaderSession->new(
 		host    => $node->host,
@@ -296,7 +298,7 @@ sub _query_interrupted
 	if (!$is_cut)
 	{
 		select undef, undef, undef, 0.03 * $case->{part}**2;
-		$self->{pool}->freeze($primary);
+		$self->{database}->freeze($primary);
 		$self->_lose_leader($primary, $case);
 	}
 	return scalar $session->_read_results;
@@ -305,7 +307,7 @@ sub _query_interrupted
 sub _lose_leader
 {
 	my ($self, $primary, $case) = @_;
-	my @others = grep { $_ != $primary } $self->{pool}->ids;
+	my @others = grep { $_ != $primary } $self->{database}->ids;
 
 	$self->{count}{interrupted}++;
 	$self->{nemesis}->interrupt(
@@ -340,12 +342,12 @@ sub _interrupt_raise
 sub _spare_server
 {
 	my ($self) = @_;
-	my ($pool, $lingering) = @$self{qw(pool lingering)};
+	my ($database, $lingering) = @$self{qw(database lingering)};
 	my ($id) =
 	  sort {
 		($lingering->{$b} // 1e9) <=> ($lingering->{$a} // 1e9) || $a <=> $b
 	  }
-	  grep { !$pool->wanted_role($_) } $pool->servers;
+	  grep { !$database->wanted_role($_) } $database->servers;
 
 	return $id;
 }
@@ -366,7 +368,19 @@ sub _clone
 
 	$self->_retire($id);
 	unlink $self->{nemesis}->_filler($id);
-	return $self->{pool}->clone($id, $case->{primary});
+	return $self->_clone_as_new($id, $case->{primary});
+}
+
+# A base backup and no state, as "pg_leaderctl join" leaves them.
+sub _clone_as_new
+{
+	my ($self, $id, $source) = @_;
+	my $database = $self->{database};
+
+	$database->clone($id, $source) or return 0;
+	append_to_file($database->node($id)->data_dir . '/pg_leader.join', '');
+	system_or_bail('rm', '-rf', $database->state_directory($id));
+	return 1;
 }
 
 sub _dismiss
@@ -381,7 +395,7 @@ sub _admit
 {
 	my ($self, $id, $node_id, $role) = @_;
 
-	$self->{pool}->enter($id, $node_id, $role);
+	$self->{database}->enter($id, $node_id, $role);
 	$self->{nemesis}->announce("node $id has ID $node_id");
 	$self->{nemesis}->start($id);
 	return 1;
@@ -394,7 +408,7 @@ sub _admit
 sub _add
 {
 	my ($self, $id, $case) = @_;
-	my $address = $self->{pool}->address($id);
+	my $address = $self->{database}->address($id);
 	my $role    = $case->{place} < 0.2 ? 'replica' : 'voter';
 	my $find =
 	  "SELECT node_id FROM pg_leader_nodes WHERE address = '$address'";
@@ -420,7 +434,8 @@ sub _remove
 	delete $self->{is_firm}{$id};
 	return $self->_call(
 		$case,
-		sql => 'pg_leader_remove_node(' . $self->{pool}->node_id($id) . ')',
+		sql => 'pg_leader_remove_node('
+		  . $self->{database}->node_id($id) . ')',
 		not_on => $id,
 		done   => qr/no such node/,
 		then   => sub { $self->_dismiss($id) });
@@ -429,14 +444,14 @@ sub _remove
 sub _set_role
 {
 	my ($self, $id, $case, $role) = @_;
-	my $node_id = $self->{pool}->node_id($id);
+	my $node_id = $self->{database}->node_id($id);
 
 	delete $self->{is_firm}{$id};
 	return $self->_call(
 		$case,
 		sql    => "pg_leader_alter_node($node_id, role => '$role')",
 		not_on => $role eq 'replica' ? $id : undef,
-		then   => sub { $self->{pool}->enter($id, $node_id, $role); 1 });
+		then   => sub { $self->{database}->enter($id, $node_id, $role); 1 });
 }
 
 sub _demote
@@ -457,19 +472,20 @@ sub _promote
 sub _lose_state
 {
 	my ($self, $id, $case) = @_;
-	my ($nemesis, $pool) = @$self{qw(nemesis pool)};
+	my ($nemesis, $database) = @$self{qw(nemesis database)};
 
 	delete $self->{is_firm}{$id};
 	$nemesis->set_harmed($id);
 	$nemesis->switch_off($id);
-	$pool->remove_state($id);
+	system_or_bail('rm', '-rf', $database->state_directory($id));
 
 	my $source = $case->{part} < 0.5 ? $nemesis->await_primary : undef;
 	$nemesis->announce(
 		"node $id has lost its state"
 		  . (
 			defined $source
-			  && $pool->clone($id, $source) ? ', and was cloned' : ''));
+			  && $self->_clone_as_new($id, $source) ? ', and was cloned' : '')
+	);
 	$nemesis->start($id);
 	return $self->_interrupt_raise($id, $case);
 }
@@ -477,10 +493,11 @@ sub _lose_state
 sub _replace_host
 {
 	my ($self, $old, $case) = @_;
-	my $pool    = $self->{pool};
-	my $new     = $self->_spare_server;
-	my $address = $pool->address($new);
-	my ($node_id, $role) = ($pool->node_id($old), $pool->wanted_role($old));
+	my $database = $self->{database};
+	my $new      = $self->_spare_server;
+	my $address  = $database->address($new);
+	my ($node_id, $role) =
+	  ($database->node_id($old), $database->wanted_role($old));
 
 	$self->_clone($new, $case) or return 0;
 	delete $self->{is_firm}{$old};

@@ -89,15 +89,6 @@ sub new
 		clashes_shown => 0,
 	}, $class;
 
-	# If the state is set back with the data, only the peers can notice it.
-	foreach my $id ($database->ids)
-	{
-		my $place = $database->node($id)->basedir . '/node';
-
-		mkdir $place or die "could not create \"$place\": $!";
-		$database->set($id, state_directory => "$place/state");
-	}
-
 	# The WAL summarizer would only delay the promotions of ordinary servers.
 	$self->{ordinary} = [
 		$database->node(0)->pg_version >= 17
@@ -371,7 +362,9 @@ sub _keep_configuration
 {
 	my ($self, $case, $restore) = @_;
 	my %own = map { $_ => slurp_file($_) }
-	  map { $self->_data($case) . "/postgresql$_.conf" } '', '.auto';
+	  grep { -e }
+	  map  { $self->_data($case) . "/$_.conf" }
+	  qw(postgresql postgresql.auto pg_leader);
 
 	$restore->();
 	unlink keys %own;

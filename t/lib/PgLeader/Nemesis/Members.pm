@@ -10,7 +10,7 @@ PgLeader::Nemesis::Members - a nemesis for clusters with a stored membership
 
 =head1 DESCRIPTION
 
-A L<PgLeader::Nemesis> on a L<PgLeader::Pool>, in one of three layouts:
+A L<PgLeader::Nemesis> on a cluster that C<init> and C<join> have made, in one of three layouts:
 
 =over
 
@@ -42,31 +42,74 @@ use warnings;
 use parent qw(PgLeader::Nemesis);
 
 use PgLeader::Backups;
+use PgLeader::Cluster;
 use PgLeader::Nemesis::Changes;
-use PgLeader::Pool;
+use PostgreSQL::Test::Utils;
 
 sub _make_database
 {
 	my ($self, $layout, %params) = @_;
-	my %layouts = (
-		stored => [
-			nodes => $params{nodes},
-			roles => [ ('voter') x $params{nodes} ]
-		],
-		changing => [
-			nodes => PgLeader::Nemesis::Changes::MOST_MEMBERS + 1,
-			roles => [ ('voter') x $params{nodes} ]
-		],
-		witness => [ nodes => 3, roles => [qw(voter voter witness)] ]);
-	my $pool = PgLeader::Pool->new(%params,
-		@{ $layouts{$layout} // die "there is no layout \"$layout\"\n" });
+	my @voters = ('voter') x delete $params{nodes};
+	my $spares = PgLeader::Nemesis::Changes::MOST_MEMBERS + 1 - @voters;
+	my %roles  = (
+		stored   => \@voters,
+		changing => [ @voters, map { 'replica' } 1 .. $spares ],
+		witness  => [qw(voter voter witness)]);
+	my $database = PgLeader::Cluster->new(%params,
+		roles => $roles{$layout} // die "there is no layout \"$layout\"\n");
 
 	if ($layout eq 'changing')
 	{
-		$self->{changes} = PgLeader::Nemesis::Changes->new($self, $pool);
+		$self->{changes} = PgLeader::Nemesis::Changes->new($self, $database);
 		$self->{decks}{changes} = [];
 	}
-	return $pool;
+	return $database;
+}
+
+# Spare servers have been members, so they have the secrets and the configuration.  They
+# can then be added by SQL, with a fault between any two steps.
+sub _start_database
+{
+	my ($self) = @_;
+	my $database = $self->{database};
+
+	$database->start_database;
+	$self->_admit_clients($_) foreach $database->witnesses;
+	foreach
+	  my $id (grep { $database->wanted_role($_) eq 'replica' } $database->ids)
+	{
+		$database->remove($id);
+		$database->stop('immediate', $id);
+		$self->{chronicle}->set_state($id, 'down');
+	}
+	return;
+}
+
+# Clients try a witness too, and libpq gives up at a server that refuses the login.
+sub _admit_clients
+{
+	my ($self, $id) = @_;
+	my $file = $self->{database}->node($id)->data_dir . '/pg_hba.conf';
+
+	append_to_file("$file.new",
+		"host all @{[ scalar getpwuid $< ]} samenet trust\n"
+		  . slurp_file($file));
+	rename "$file.new", $file or die "could not replace \"$file\": $!";
+	$self->{database}->reload($id);
+	return;
+}
+
+# A witness has nothing to keep, so it is replaced as a whole.
+sub _reclone
+{
+	my ($self, $id) = @_;
+	my $database = $self->{database};
+
+	return $self->SUPER::_reclone($id) unless $database->is_witness($id);
+	$database->make_server($id, role => 'witness');
+	$database->set_up($id);
+	$self->_admit_clients($id);
+	return;
 }
 
 sub _kinds
@@ -170,6 +213,7 @@ sub dismiss
 	my $has_data = ($self->{is_away}{$id} // '') ne 'lost';
 
 	$self->{database}->leave($id);
+	delete $self->{database}{running}{$id};
 	delete $self->{$_}{$id} foreach qw(is_away may_end must_end);
 	return $has_data;
 }

@@ -7,6 +7,7 @@ PgLeader::Nemesis::Outages - faults that a cluster has to overcome while they la
 
   my $outages = PgLeader::Nemesis::Outages->new($nemesis, $database, $hosts, $chronicle);
   $database->start_database;
+  $outages->include_settings;
 
   my $case = { primary => 0, standbys => [ 2, 1 ], part => 0.3 };
   my $is_made = $outages->make('disk hangs', $case);
@@ -72,7 +73,7 @@ my $rejoins = qr/^(rewinding|cloning)$/;
 
 =item PgLeader::Nemesis::Outages->new($nemesis, $database, $hosts, $chronicle)
 
-Configures the nodes of a L<PgLeader::Pool>, which must not run yet.  $hosts can be
+Configures the nodes of a L<PgLeader::Cluster>, which must not run yet.  $hosts can be
 undef.
 
 =cut
@@ -89,11 +90,10 @@ sub new
 		undo      => [],
 	}, $class;
 
-
 	# Longer than a failover may take.  Without a limit, replay can wait for ever for the
 	# snapshot of a session that waits for one of replay's locks.
-	$database->node($_)->append_conf('postgresql.conf',
-		"max_standby_streaming_delay = 60s\n" . "include '$self->{settings}'")
+	$database->node($_)
+	  ->append_conf('postgresql.conf', 'max_standby_streaming_delay = 60s')
 	  foreach $database->ids;
 	append_to_file($self->{settings}, '');
 	$self->{has}{witness}        = $database->witnesses;
@@ -101,6 +101,23 @@ sub new
 	$self->{has}{'slow network'} = $hosts && $self->_slow_down(0, 8);
 	$self->undo;
 	return $self;
+}
+
+=item $outages->include_settings
+
+Once the nodes are set up, lets them read the file in which faults leave settings.
+
+=cut
+
+sub include_settings
+{
+	my ($self) = @_;
+	my $database = $self->{database};
+
+	$database->node($_)
+	  ->append_conf('postgresql.conf', "include '$self->{settings}'")
+	  foreach $database->servers;
+	return;
 }
 
 =item $outages->faults
