@@ -8,6 +8,7 @@
  *
  *	disk_hangs		fdatasync() does not return
  *	wal_hangs		likewise, but only for segments of WAL
+ *	history_hangs	the file with the changes of primary is not renamed into place
  *	disk_is_slow	each fdatasync() of a file in pg_wal takes 0.4 s
  *	fork_fails		the postmaster cannot start processes
  *	port_closes		its next TCP connection closes the listening socket permanently
@@ -137,6 +138,8 @@ rename(const char *from, const char *to)
 int
 renameat(int from_fd, const char *from, int to_fd, const char *to)
 {
+	while (strstr(to, "pg_leader_primaries") != NULL && HAS("history_hangs"))
+		usleep(10000);
 	pass_fuse("rename", to_fd, to);
 	return (int) syscall(SYS_renameat2, from_fd, from, to_fd, to, 0);
 }
