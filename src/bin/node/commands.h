@@ -53,7 +53,8 @@
  * 3. Restart the server without pg_leader, or stop a witness.  There is no return from that.
  * 4. Remove pg_leader's files.
  *
- * They are built on setup.c (what init and join write), access.c (the role and pg_hba.conf),
+ * They are built on setup.c (what init and join write), setup_start.c (how they start the
+ * node), name.c, access.c (the role and pg_hba.conf),
  * tls.c, http_address.c, local.c (the server's directories and process), unit.c (systemd),
  * program.c, config_editor.c, patroni.c, join_file.c, address.c, files.c and sql.c.
  *

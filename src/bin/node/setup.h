@@ -42,6 +42,8 @@ typedef struct CtlSetup
 	SimpleStringList changed;	/* settings */
 } CtlSetup;
 
+/* node/setup.c */
+
 /*
  * Finds the server, and checks that the caller can change it.  If an interrupted run has left
  * the data directory half replaced, that is settled first.
@@ -93,18 +95,20 @@ extern CtlJoinFile *ctl_setup_read_secrets(const CtlLocal *local);
 /* Completes the plan by pg_hba.conf and the unit, and verifies it.  "control": see ctl_trial_run(). */
 extern void ctl_setup_verify(CtlSetup *setup, const char *control);
 
+/*
+ * pg_leader lets a standby have lower limits than its WAL says, or than the primary has (which may
+ * be NULL); PostgreSQL does not.  Raises them in that file, and returns whether any was lower.
+ */
+extern bool ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *editor, const char *path);
+
+/* node/setup_start.c */
+
 /* Both apply the plan.  The first reloads, and the second starts the server as a node. */
 extern void ctl_setup_apply_update(const CtlSetup *setup);
 extern void ctl_setup_restart(const CtlSetup *setup);
 
 /* The command has succeeded: tells what it has opened, and what waits for a restart. */
 extern void ctl_setup_end(const CtlSetup *setup, PGconn *connection);
-
-/*
- * pg_leader lets a standby have lower limits than its WAL says, or than the primary has (which may
- * be NULL); PostgreSQL does not.  Raises them in that file, and returns whether any was lower.
- */
-extern bool ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *editor, const char *path);
 
 /* For a stopped server that is to run without pg_leader. */
 extern void ctl_setup_remove_slot_copies(const CtlLocal *local, bool is_standby);
