@@ -22,6 +22,7 @@
 #include "postmaster/postmaster.h"
 #include "shared/shared_state.h"
 #include "sql/sql_functions.h"
+#include "sql/sql_names.h"
 #include "sql/sql_row.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
@@ -47,6 +48,12 @@ name_of(const ForeignServer * server, int node_id)
 			return strVal(option->arg);
 	}
 	return NULL;
+}
+
+const char *
+sql_names_get(int node_id)
+{
+	return name_of(GetForeignServerByName(SERVER_NAME, false), node_id);
 }
 
 Datum
@@ -80,7 +87,7 @@ change_option(int node_id, char *name, DefElemAction action)
 	return makeDefElemExtended(NULL, psprintf(OPTION_NAME, node_id), (Node *) makeString(name), action, -1);
 }
 
-/* A node that was removed loses the name, as its ID could be used again. */
+/* A node that was removed keeps its name, for the history, until another takes it. */
 static List *
 list_changes(const ForeignServer * server, int node_id, char *name)
 {
@@ -97,7 +104,7 @@ list_changes(const ForeignServer * server, int node_id, char *name)
 
 		if (other == NULL)
 			continue;
-		if (id == node_id || membership_role(membership, id) == RAFT_NODE_NONE)
+		if (id == node_id || (membership_role(membership, id) == RAFT_NODE_NONE && pg_strcasecmp(other, name) == 0))
 			changes = lappend(changes, change_option(id, name, DEFELEM_DROP));
 		else if (pg_strcasecmp(other, name) == 0)
 			ereport(ERROR,

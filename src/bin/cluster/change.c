@@ -46,6 +46,7 @@ static CtlNode *
 find_leader(Ctl *ctl, CtlSummary *summary, CtlExit *status)
 {
 	char	   *sentence;
+	bool		have_given_answered = true;
 	int			i;
 
 	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_view_leader_query,
@@ -54,20 +55,16 @@ find_leader(Ctl *ctl, CtlSummary *summary, CtlExit *status)
 	if (summary->leader)
 		return summary->leader;
 
-	*status = summary->leadership == CTL_LEADERSHIP_NONE ? CTL_NO : CTL_CANNOT_TELL;
 	for (i = 0; i < ctl->servers->count; i++)
-	{
-		if (ctl->nodes[i].state != CTL_ANSWERED)
-			*status = CTL_CANNOT_TELL;
-	}
+		have_given_answered &= ctl->nodes[i].state == CTL_ANSWERED;
+	*status = summary->leadership == CTL_LEADERSHIP_NONE && have_given_answered ? CTL_NO : CTL_CANNOT_TELL;
 	for (i = 0; i < ctl->count && !ctl->quiet; i++)
 		ctl_print_failure(&ctl->nodes[i]);
 	if (summary->answered_count > 0 && !ctl->quiet)
 	{
 		sentence = ctl_print_leader_text(summary);
 		pg_log_error("%s", sentence);
-		if (summary->leadership == CTL_LEADERSHIP_NAMED &&
-			summary->answered_count == ctl->count)
+		if (summary->leadership == CTL_LEADERSHIP_NAMED && have_given_answered && !ctl->local_node)
 			pg_log_error_hint("Include the leader's server in the connection string.");
 		pg_free(sentence);
 	}

@@ -25,6 +25,8 @@
 #include "bin/cluster/extension.h"
 #include "bin/cluster/query.h"
 #include "bin/cluster/session.h"
+#include "common/server_files.h"
+#include "common/username.h"
 #include "pqexpbuffer.h"
 
 /*
@@ -264,6 +266,29 @@ handle_disconnect(const CtlServers *servers, CtlNode *node, const char *message)
 	}
 }
 
+/* Who runs this program, for the server's log and history.  It needs no escaping in any encoding. */
+static const char *
+invoker(void)
+{
+	static char *text = NULL;
+	const char *user = getenv("SUDO_USER");
+	char		host[HOST_NAME_MAX + 1] = "";
+	char	   *error;
+
+	if (text)
+		return text;
+	if (!user && (user = getlogin()) == NULL && (user = get_user_name(&error)) == NULL)
+		user = "?";
+	(void) gethostname(host, sizeof(host));
+	text = psprintf("%.64s@%s", user, host);
+	for (char *c = text; *c != '\0'; c++)
+	{
+		if (*c < ' ' || *c > '~' || *c == '\'' || *c == '\\')
+			*c = '?';
+	}
+	return text;
+}
+
 static void
 send_query(const CtlServers *servers, CtlNode *node)
 {
@@ -275,6 +300,7 @@ send_query(const CtlServers *servers, CtlNode *node)
 	node->results = 0;
 	node->looks_up = node->extension == NULL;
 	appendPQExpBuffer(text, "%s%s", preamble, servers->has_application_name ? "" : own_name);
+	appendPQExpBuffer(text, "SET LOCAL " INVOKER_SETTING " = '%s';", invoker());
 	if (node->looks_up)
 		appendPQExpBufferStr(text, ctl_extension_query);
 	else

@@ -52,9 +52,9 @@ const CtlCommand ctl_syntax_commands[] = {
 		"make a standby the primary, and wait until it accepts writes"
 	},
 	{
-		"history", ctl_commands_history, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "node limit",
-		"show the changes of leader and role of all nodes",
-		"With --node, it shows only what that node has recorded."
+		"history", ctl_commands_history, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "node limit verbose",
+		"show when and why the primary has changed",
+		"With --verbose, or without failover, it shows each node's changes of leader and role since its start; with --node, those of one node."
 	},
 	{
 		"pause", ctl_commands_pause, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", OF_CHANGES,
