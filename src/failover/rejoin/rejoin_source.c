@@ -52,10 +52,6 @@
 #define CONTROL_QUERY \
 	"SELECT encode(pg_read_binary_file('" XLOG_CONTROL_FILE "'), 'hex')"
 
-/* The settings of the role must neither end a query nor change its meaning. */
-#define SESSION_SETUP \
-	"SET statement_timeout = 0; SELECT pg_catalog.set_config('search_path', '', false)"
-
 typedef struct ControlField
 {
 	const char *name;
@@ -135,8 +131,6 @@ open_session(const RejoinSource *source, bool is_replication)
 	(void) PQsetNoticeProcessor(session.connection, ignore_notice, NULL);
 	if (PQstatus(session.connection) != CONNECTION_OK)
 		session.error = pchomp(PQerrorMessage(session.connection));
-	if (!is_replication)
-		(void) ask(&session, SESSION_SETUP, COMMAND_TIMEOUT_S);
 	return session;
 }
 

@@ -20,6 +20,26 @@
  */
 #define INVALID_CONNINFO	"invalid_primary_conninfo=''"
 
+const ConninfoItem conninfo_session_settings[] = {
+	{"role", "none"},
+	{"search_path", "pg_catalog,pg_temp"},
+	{"local_preload_libraries", ""},
+	{"client_encoding", "SQL_ASCII"},
+	{"client_min_messages", "warning"},
+	{"default_transaction_isolation", "read committed"},
+	{"jit", "off"},
+	{"max_parallel_workers_per_gather", "0"},
+	{"statement_timeout", "0"},
+	{"lock_timeout", "0"},
+	{"idle_session_timeout", "0"},
+	{"idle_in_transaction_session_timeout", "0"},
+#if PG_VERSION_NUM >= 170000
+	{"transaction_timeout", "0"},
+#endif
+	{"tcp_user_timeout", "0"},
+	{NULL}
+};
+
 static void
 append_item(StringInfo string, const char *keyword, const char *value)
 {
@@ -45,15 +65,15 @@ is_decided(const ConninfoItem *items, const char *keyword)
 	return false;
 }
 
-static bool
-is_given(const PQconninfoOption *options, const char *keyword)
+static const char *
+given_value(const PQconninfoOption *options, const char *keyword)
 {
 	for (; options->keyword != NULL; options++)
 	{
 		if (options->val != NULL && strcmp(options->keyword, keyword) == 0)
-			return true;
+			return options->val;
 	}
-	return false;
+	return NULL;
 }
 
 char *
@@ -91,7 +111,7 @@ conninfo_change(const char *conninfo, const ConninfoItem *items, char **password
 	for (; items->keyword != NULL; items++)
 	{
 		if (items->value != NULL &&
-			!(items->is_default && is_given(options, items->keyword)))
+			!(items->is_default && given_value(options, items->keyword) != NULL))
 			append_item(&string, items->keyword, items->value);
 	}
 	PQconninfoFree(options);
@@ -118,6 +138,28 @@ conninfo_for_stream(const char *conninfo, const char *host, const char *address,
 	return conninfo_change(conninfo, items, NULL);
 }
 
+/* The user's own options come last, and so prevail. */
+static char *
+make_options(const char *conninfo)
+{
+	PQconninfoOption *options = PQconninfoParse(conninfo, NULL);
+	const char *given = options != NULL ? given_value(options, "options") : NULL;
+	StringInfoData string;
+
+	initStringInfo(&string);
+	for (const ConninfoItem *setting = conninfo_session_settings; setting->keyword != NULL; setting++)
+	{
+		appendStringInfo(&string, "--%s=", setting->keyword);
+		for (const char *place = setting->value; *place != '\0'; place++)
+			appendStringInfo(&string, "%s%c", *place == ' ' ? "\\" : "", *place);
+		appendStringInfoChar(&string, ' ');
+	}
+	if (given != NULL)
+		appendStringInfoString(&string, given);
+	PQconninfoFree(options);
+	return string.data;
+}
+
 /* With tcp_user_timeout, unanswered keepalives end a connection after that time. */
 char *
 conninfo_for_rejoin(const char *conninfo, const char *host, int port, bool is_replication,
@@ -130,6 +172,7 @@ conninfo_for_rejoin(const char *conninfo, const char *host, int port, bool is_re
 		{"dbname", is_replication ? "replication" : "postgres"},
 		{"replication", is_replication ? "true" : NULL},
 		{"application_name", REJOIN_APPLICATION_NAME},
+		{"options", make_options(conninfo)},
 		{"target_session_attrs", "any"},
 		{"connect_timeout", "5",.is_default = true},
 		{"keepalives_idle", "2",.is_default = true},

@@ -20,6 +20,13 @@ typedef struct ConninfoItem
 	bool		is_default;		/* the user's value comes first */
 } ConninfoItem;
 
+/*
+ * The settings of the server's own sessions in a database.  They override those by which the
+ * owner of the database could refuse or end such a session, or change what its queries mean.
+ * A walreceiver's connection has no database, and needs none.
+ */
+extern const ConninfoItem conninfo_session_settings[];
+
 /* NULL if libpq can parse the string; else a message that quotes nothing of it. */
 extern char *conninfo_check(const char *conninfo);
 
