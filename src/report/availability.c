@@ -55,13 +55,13 @@ has_condition(const AvailabilityFacts *facts, int id, uint8 condition)
 	return (facts->statuses[id].conditions & condition) != 0;
 }
 
-/* A node at which that one cannot log in, or RAFT_NO_NODE. */
+/* A voter at which that node cannot log in, or RAFT_NO_NODE.  No other node can be elected. */
 static int
 refusing_node(const AvailabilityFacts *facts, int id)
 {
 	int			refusing = facts->statuses[id].refused_by - 1;
 
-	return membership_role(facts->membership, refusing) != RAFT_NODE_NONE ? refusing : RAFT_NO_NODE;
+	return membership_role(facts->membership, refusing) == RAFT_NODE_VOTER ? refusing : RAFT_NO_NODE;
 }
 
 /* Could that standby follow whichever other standby is elected? */

@@ -169,7 +169,15 @@ take_result(uint64 now_ns)
  * ----------
  */
 
-/* A failure at the leader matters least: it does not keep a failover from working. */
+/* Only a failure at a voter that may be elected next keeps a failover from working. */
+static int
+weigh_failure(int32 node_id)
+{
+	if (members_role(node_id) != RAFT_NODE_VOTER)
+		return 0;
+	return node_id == published.raft.leader_id ? 1 : 2;
+}
+
 static int32
 find_refusing_node(void)
 {
@@ -178,7 +186,7 @@ find_refusing_node(void)
 	for (int32 id = 0; id < members_count(); id++)
 	{
 		if (peers[id].failures >= FAILURES_TO_REPORT &&
-			(found == RAFT_NO_NODE || found == published.raft.leader_id))
+			(found == RAFT_NO_NODE || weigh_failure(id) > weigh_failure(found)))
 			found = id;
 	}
 	return found;
