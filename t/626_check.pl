@@ -7,14 +7,14 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Check;
+use PgLeader::Cluster;
 use PgLeader::Ctl;
-use PgLeader::Database;
 use POSIX qw(mkfifo);
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 # The primary is to stay, whatever holds up the other nodes.
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	settings => { stall_timeout => 0 },
 	conf     => <<'END');
 archive_mode = on
@@ -184,7 +184,7 @@ write_file($other, 'postgresql.auto.conf', "\ninclude 'hush'");
 	qr/^notice node - $one: .*priority 0/,
 	qr/^warning initial_state $one -: .* -- Remove line 6 of ".*auto\.conf"/,
 	qr/^critical commit_quorum $primary -: /,
-	qr/^warning note $primary -: .*a failover may lose commits.* -- .*troubleshooting\.md/,
+	qr/^warning note $primary -: .*a failover may lose commits.* -- Set pg_leader\.commit_quorum/,
 	qr/^warning configuration $other -: line 2 of /);
 is(scalar(grep { / settings - -: / } @findings),
 	3, '... but not those that describe the host');
@@ -248,15 +248,19 @@ kill 'CONT', $receiver;
 # A node is down, and comes back with other limits and a wrong password.
 #
 $database->stop('fast', $other);
-@findings = expect_check(
-	'a node is down',
-	$all,
-	1,
-	qr/^warning node - $other: node $other is down.* -- Start its server/,
-	qr/^unknown node - -: .* -- The server is not running, or not listening/,
-	qr/^critical quorum - -: without the leader, 1 of 2 needed/);
-is(scalar(grep { /^\w+ (?:udp|login) \d $other/ } @findings),
-	0, '... which is said once');
+@findings = expect_check('a node is down', $all, 1,
+	qr/^critical node - $other: node $other is down.*without the leader, 1 of 2 needed.*No such file.* -- Start its server/
+);
+my $name = $database->value($primary,
+	"SELECT name FROM pg_leader_get_servers() WHERE node_id = $other");
+like(
+	(ctl('check', @$all))[1],
+	qr/\ACRITICAL \[node\] \Q$name\E is down/,
+	'... which comes first, with its name');
+is_deeply(
+	[ grep { !/^notice workers|restart is pending/ } @findings ],
+	[ $findings[0] ],
+	'... and is the only finding');
 
 # A note names the limits of a node only after a login there.
 write_file($other, 'postgresql.auto.conf', 'max_connections = 110');
@@ -310,6 +314,8 @@ $database->stop('immediate', $primary);
 # Without failover, only the election counts.
 #
 $database = PgLeader::Cluster->new(
+	failover      => 0,
+	fixed_list    => 1,
 	nodes         => 3,
 	conf          => "max_worker_processes = 6\nmax_parallel_workers = 0",
 	node_settings => { map { $_ => { priority => 0 } } 1, 2 });
@@ -325,7 +331,8 @@ $database->reload(1, priority => 50);
 is(scalar(grep { !/^notice node - 2: / } @findings),
 	0, '... compares no settings of the database');
 
-my $stranger = PgLeader::Cluster->new(nodes => 1);
+my $stranger =
+  PgLeader::Cluster->new(failover => 0, fixed_list => 1, nodes => 1);
 $stranger->start_all;
 my $pair = [
 	@$all[ 0 .. 5 ],

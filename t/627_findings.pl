@@ -9,13 +9,13 @@ use lib "$FindBin::RealBin/lib";
 use HTTP::Tiny;
 use JSON::PP;
 use PgLeader::Check;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Process;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(
+my $database = PgLeader::Cluster->new(
 	roles  => [qw(voter voter voter replica)],
 	initdb => 1);
 $database->start_database;
@@ -114,12 +114,11 @@ $database->stop('immediate', $stopped);
 foreach my $version ('0.3', '0.4')
 {
 	use_version($version);
-	expect_check(
-		"$version: a voter is down",
-		\@all,
-		1,
-		qr/^critical note \d -: the cluster might not survive .* only 1 of 2/,
-		qr/^critical quorum - -: without the leader, 1 of 2 needed nodes/);
+	my @findings = expect_check("$version: a voter is down", \@all, 1,
+		qr/^critical node - $stopped: .* is down.*without the leader, 1 of 2 needed nodes/
+	);
+	is_deeply([ grep { /^\w+ (?:note|quorum|role) / } @findings ],
+		[], '... which is not repeated');
 }
 
 #

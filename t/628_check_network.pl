@@ -7,12 +7,12 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Check;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeader::Hosts;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Database->new(conf => "listen_addresses = '*'\n");
+my $database = PgLeader::Cluster->new(conf => "listen_addresses = '*'\n");
 my $hosts    = PgLeader::Hosts->new($database);
 foreach my $id ($database->ids)
 {
@@ -50,9 +50,8 @@ expect_check(
 	'a host that answers nothing',
 	[ '-t', 1.5, @$all ],
 	1,
-	qr/^unknown node - -: could not check: /,
-	qr/^warning node - $other: .* -- .*UDP port $PgLeader::Hosts::port on db$other in the firewall/,
-	qr/^critical quorum /);
+	qr/^critical node - $other: .* -- .*UDP port $PgLeader::Hosts::port on db$other in the firewall/
+);
 $hosts->ip($other, 'link set eth0 up');
 
 done_testing();

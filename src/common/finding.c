@@ -22,7 +22,7 @@ const char *const severity_names[SEVERITIES] = {
 };
 
 const FindingKind finding_kinds[FINDING_CODES] = {
-#define FINDING(symbol, name, severity, remedy) [symbol] = {name, severity, remedy},
+#define FINDING(symbol, name, check, severity, remedy) [symbol] = {name, check, severity, remedy},
 #include "common/finding_list.h"
 #undef FINDING
 };
@@ -30,7 +30,8 @@ const FindingKind finding_kinds[FINDING_CODES] = {
 Finding
 finding_make(FindingCode code, int node_id, const char *text)
 {
-	Finding		finding = {code, finding_kinds[code].severity, node_id, text, NULL};
+	const FindingKind *kind = &finding_kinds[code];
+	Finding		finding = {code, kind->severity, node_id, text, NULL, kind->remedy, kind->check};
 
 	return finding;
 }
@@ -44,10 +45,11 @@ findings_append(Findings *findings, Finding finding)
 	findings->items[findings->count++] = finding;
 }
 
-void
+Finding *
 findings_add(Findings *findings, FindingCode code, int node_id, const char *text)
 {
 	findings_append(findings, finding_make(code, node_id, text));
+	return &findings->items[findings->count - 1];
 }
 
 static char *

@@ -9,6 +9,9 @@
  * memory.  The view pg_leader_findings shows the list; the column "note", the HTTP endpoint
  * and the metrics are rendered from it; and pg_leaderctl reads it back from the view.
  *
+ * What takes a probe, or a comparison of nodes, is found only on request: by pg_leader_check()
+ * (sql/sql_check.c) and by "pg_leaderctl check" (bin/check/check.h).  The records are the same.
+ *
  * Programs decide by code, severity and node.  The text is for people, with one exception:
  * pg_leaderctl 0.3 looks for phrases in the note.  bin/check/check_findings.c lists these,
  * and they must not be reworded.
@@ -35,15 +38,19 @@ extern const char *const severity_names[SEVERITIES];
 
 typedef enum FindingCode
 {
-#define FINDING(symbol, name, severity, remedy) symbol,
+#define FINDING(symbol, name, check, severity, remedy) symbol,
 #include "common/finding_list.h"
 #undef FINDING
 	FINDING_CODES				/* as a code: one of another version */
 } FindingCode;
 
+/* The codes below this one can be in a server's own list. */
+#define FINDING_SERVER_CODES	FINDING_NOT_CHECKED
+
 typedef struct FindingKind
 {
 	const char *name;
+	const char *check;			/* under which a check reports it */
 	Severity	severity;
 	const char *remedy;			/* whole sentences */
 } FindingKind;
@@ -66,6 +73,8 @@ typedef struct Finding
 	 * an error about a connection string may quote a password.
 	 */
 	const char *detail;
+	const char *remedy;			/* its kind's, or a more specific one */
+	const char *check;			/* likewise */
 } Finding;
 
 /* All zero is an empty list. */
@@ -75,13 +84,13 @@ typedef struct Findings
 	Finding    *items;
 } Findings;
 
-/* With the severity of its kind, and no detail.  The text is not copied. */
+/* With the severity, remedy and check of its kind, and no detail.  The text is not copied. */
 extern Finding finding_make(FindingCode code, int node_id, const char *text);
 
 extern void findings_append(Findings *findings, Finding finding);
 
-/* Both of the above. */
-extern void findings_add(Findings *findings, FindingCode code, int node_id, const char *text);
+/* Both of the above.  The result can be changed until the list grows again. */
+extern Finding *findings_add(Findings *findings, FindingCode code, int node_id, const char *text);
 
 /* All but the notices, separated by "; ".  Empty if all is well. */
 extern char *findings_note(const Findings *findings);

@@ -1,11 +1,12 @@
 /*-------------------------------------------------------------------------
  *
  * finding_list.h
- *		Every kind of finding, with its code, its severity and its remedy.
+ *		Every kind of finding, with its code, its check, its severity and its remedy.
  *
- * To add one, add an entry here, run "make format", and give the new row in docs/monitoring.md
- * an example.  Scripts depend on the codes, so a released one keeps its meaning.  The order
- * matters to the manual only.
+ * To add one, add an entry here, run "make format", and complete the new row in
+ * docs/monitoring.md or docs/check.md.  Scripts depend on codes and checks, so a released one
+ * keeps its meaning.  The check is "note" if "pg_leaderctl check" only passes on what a server
+ * has found.
  *
  * There is no include guard: the including file defines FINDING().
  *
@@ -13,141 +14,245 @@
  */
 
 /* This node's processes and settings */
-FINDING(FINDING_ADDRESS_UNUSABLE, "address_unusable", SEVERITY_WARNING,
+FINDING(FINDING_ADDRESS_UNUSABLE, "address_unusable", "note", SEVERITY_WARNING,
 		"Check DNS, /etc/hosts, pg_leader.port, and the address that pg_leader_nodes has for this node.")
-FINDING(FINDING_TICKER_DOWN, "ticker_down", SEVERITY_WARNING,
+FINDING(FINDING_TICKER_DOWN, "ticker_down", "note", SEVERITY_WARNING,
 		"If this lasts more than a few seconds, see the server log.")
-FINDING(FINDING_WORKER_DOWN, "worker_down", SEVERITY_WARNING,
+FINDING(FINDING_WORKER_DOWN, "worker_down", "note", SEVERITY_WARNING,
 		"A worker restarts after a second.  If this lasts, see the server log, and check max_worker_processes.")
-FINDING(FINDING_HTTP_NOT_LISTENING, "http_not_listening", SEVERITY_WARNING,
+FINDING(FINDING_HTTP_NOT_LISTENING, "http_not_listening", "note", SEVERITY_WARNING,
 		"Correct pg_leader.http_address, or free the port.")
-FINDING(FINDING_SETTINGS_CONFLICT, "settings_conflict", SEVERITY_WARNING,
+FINDING(FINDING_SETTINGS_CONFLICT, "settings_conflict", "note", SEVERITY_WARNING,
 		"Correct the settings, and reload.")
-FINDING(FINDING_CONFIGURATION_LOST, "configuration_lost", SEVERITY_CRITICAL,
+FINDING(FINDING_CONFIGURATION_LOST, "configuration_lost", "note", SEVERITY_CRITICAL,
 		"Restore the settings that a member must keep, and reload.")
-FINDING(FINDING_LIMITS_DIFFER, "limits_differ", SEVERITY_WARNING,
+FINDING(FINDING_LIMITS_DIFFER, "limits_differ", "note", SEVERITY_WARNING,
 		"Give all nodes the same value, and restart them.")
+FINDING(FINDING_CONFIG_REFUSED, "config_refused", "note", SEVERITY_WARNING,
+		"Correct the value with \"pg_leaderctl config set\" or \"reset\", or repair the host and set it again.")
+FINDING(FINDING_CONFIG_NOT_FETCHED, "config_not_fetched", "note", SEVERITY_WARNING,
+		"Correct what the error names; the node tries again by itself.")
 
 /* This node's part in the cluster */
-FINDING(FINDING_NOT_A_MEMBER, "not_a_member", SEVERITY_WARNING,
+FINDING(FINDING_NOT_A_MEMBER, "not_a_member", "note", SEVERITY_WARNING,
 		"Stop the server, or add the node to a cluster.")
-FINDING(FINDING_NOT_ADMITTED, "not_admitted", SEVERITY_WARNING,
+FINDING(FINDING_NOT_ADMITTED, "not_admitted", "note", SEVERITY_WARNING,
 		"None if there is a leader.  Otherwise, start the other nodes.")
-FINDING(FINDING_STATE_LOST, "state_lost", SEVERITY_WARNING,
+FINDING(FINDING_STATE_LOST, "state_lost", "note", SEVERITY_WARNING,
 		"Start the nodes that are down; the node then rejoins.")
-FINDING(FINDING_STATE_PROBLEM, "state_problem", SEVERITY_WARNING,
+FINDING(FINDING_STATE_PROBLEM, "state_problem", "note", SEVERITY_WARNING,
 		"See the server log of the last start.")
-FINDING(FINDING_STATE_NOT_WRITABLE, "state_not_writable", SEVERITY_WARNING,
+FINDING(FINDING_STATE_NOT_WRITABLE, "state_not_writable", "note", SEVERITY_WARNING,
 		"Repair the disk of the state directory, or free space on it.")
-FINDING(FINDING_STATE_DISK_FULL, "state_disk_full", SEVERITY_CRITICAL,
+FINDING(FINDING_STATE_DISK_FULL, "state_disk_full", "note", SEVERITY_CRITICAL,
 		"Free space there, as a failover may have to store a new membership.")
-FINDING(FINDING_BOOTSTRAP_WAITING, "bootstrap_waiting", SEVERITY_WARNING,
+FINDING(FINDING_BOOTSTRAP_WAITING, "bootstrap_waiting", "note", SEVERITY_WARNING,
 		"Start all nodes with pg_leader.initial_state = 'new'.")
-FINDING(FINDING_BOOTSTRAP_CONFLICT, "bootstrap_conflict", SEVERITY_WARNING,
+FINDING(FINDING_BOOTSTRAP_CONFLICT, "bootstrap_conflict", "note", SEVERITY_WARNING,
 		"Decide whose data to keep, and replace the other nodes' data by base backups of it.")
-FINDING(FINDING_FAILOVER_DIFFERS, "failover_differs", SEVERITY_WARNING,
+FINDING(FINDING_FAILOVER_DIFFERS, "failover_differs", "note", SEVERITY_WARNING,
 		"Give all nodes the same pg_leader.failover.")
-FINDING(FINDING_DATAGRAMS_DROPPED, "datagrams_dropped", SEVERITY_NOTICE,
+FINDING(FINDING_DATAGRAMS_DROPPED, "datagrams_dropped", "note", SEVERITY_NOTICE,
 		"Give both nodes the same secret, pg_leader.cluster and pg_leader.cluster_name.")
 
 /* Elections */
-FINDING(FINDING_NOT_VOTING_YET, "not_voting_yet", SEVERITY_WARNING,
+FINDING(FINDING_NOT_VOTING_YET, "not_voting_yet", "note", SEVERITY_WARNING,
 		"None.")
-FINDING(FINDING_AWAITING_LEADER, "awaiting_leader", SEVERITY_WARNING,
+FINDING(FINDING_AWAITING_LEADER, "awaiting_leader", "note", SEVERITY_WARNING,
 		"If this lasts more than a few seconds, see the findings of the other nodes.")
-FINDING(FINDING_CANNOT_LEAD, "cannot_lead", SEVERITY_WARNING,
+FINDING(FINDING_CANNOT_LEAD, "cannot_lead", "note", SEVERITY_WARNING,
 		"Start a node that can lead, or raise pg_leader.priority.")
-FINDING(FINDING_LEADER_NOT_HEARD, "leader_not_heard", SEVERITY_WARNING,
+FINDING(FINDING_LEADER_NOT_HEARD, "leader_not_heard", "note", SEVERITY_WARNING,
 		"Check the network (UDP) from the leader to this node.")
-FINDING(FINDING_NO_LEADER, "no_leader", SEVERITY_WARNING,
+FINDING(FINDING_NO_LEADER, "no_leader", "note", SEVERITY_WARNING,
 		"If this lasts more than a few seconds, start the nodes that are down, and check the network (UDP).")
-FINDING(FINDING_ISOLATED, "isolated", SEVERITY_WARNING,
+FINDING(FINDING_ISOLATED, "isolated", "note", SEVERITY_WARNING,
 		"Check the network (UDP), and the other nodes.  Do not force a new cluster while they have a leader.")
-FINDING(FINDING_NO_MAJORITY, "no_majority", SEVERITY_WARNING,
+FINDING(FINDING_NO_MAJORITY, "no_majority", "note", SEVERITY_WARNING,
 		"Start the nodes that are down.  If they are permanently lost, force a new cluster.")
-FINDING(FINDING_PAUSED, "paused", SEVERITY_CRITICAL,
+FINDING(FINDING_PAUSED, "paused", "pause", SEVERITY_CRITICAL,
 		"Run pg_leaderctl resume.")
-FINDING(FINDING_CLUSTER_GIVEN_UP, "cluster_given_up", SEVERITY_WARNING,
+FINDING(FINDING_CLUSTER_GIVEN_UP, "cluster_given_up", "note", SEVERITY_WARNING,
 		"Run pg_leaderctl join with that node's join file.")
-FINDING(FINDING_FORCE_WAITING, "force_waiting", SEVERITY_WARNING,
+FINDING(FINDING_FORCE_WAITING, "force_waiting", "note", SEVERITY_WARNING,
 		"Stop the named node if it cannot write its state.")
 
 /* Other nodes, and redundancy */
-FINDING(FINDING_NODE_SILENT, "node_silent", SEVERITY_WARNING,
+FINDING(FINDING_NODE_SILENT, "node_silent", "note", SEVERITY_WARNING,
 		"Start that node, or check the network (UDP).")
-FINDING(FINDING_NODE_NOT_READY, "node_not_ready", SEVERITY_WARNING,
+FINDING(FINDING_NODE_NOT_READY, "node_not_ready", "note", SEVERITY_WARNING,
 		"See that node's findings, and check its disk and the network (TCP).")
-FINDING(FINDING_ROLE_NOT_WANTED, "role_not_wanted", SEVERITY_WARNING,
+FINDING(FINDING_ROLE_NOT_WANTED, "role_not_wanted", "role", SEVERITY_WARNING,
 		"The node gets its role once it runs and has caught up.  If it is permanently lost, remove it.")
-FINDING(FINDING_THIRD_NODE_NEEDED, "third_node_needed", SEVERITY_WARNING,
+FINDING(FINDING_THIRD_NODE_NEEDED, "third_node_needed", "role", SEVERITY_WARNING,
 		"Add a third node, which may be a witness.")
-FINDING(FINDING_TOO_FEW_NODES, "too_few_nodes", SEVERITY_CRITICAL,
+FINDING(FINDING_TOO_FEW_NODES, "too_few_nodes", "quorum", SEVERITY_CRITICAL,
 		"Add nodes until there are three, of which one may be a witness.")
-FINDING(FINDING_ONLY_VOTER, "only_voter", SEVERITY_CRITICAL,
+FINDING(FINDING_ONLY_VOTER, "only_voter", "note", SEVERITY_CRITICAL,
 		"Bring back the other voters, or add one.")
-FINDING(FINDING_TOO_FEW_STANDBYS, "too_few_standbys", SEVERITY_CRITICAL,
+FINDING(FINDING_TOO_FEW_STANDBYS, "too_few_standbys", "quorum", SEVERITY_CRITICAL,
 		"Bring back the nodes that are down or not ready.")
-FINDING(FINDING_STANDBYS_PRIORITY_0, "standbys_priority_0", SEVERITY_WARNING,
+FINDING(FINDING_STANDBYS_PRIORITY_0, "standbys_priority_0", "note", SEVERITY_WARNING,
 		"Raise pg_leader.priority on one of them, as a failover would promote one nevertheless.")
-FINDING(FINDING_ONE_COPY, "one_copy", SEVERITY_CRITICAL,
+FINDING(FINDING_ONE_COPY, "one_copy", "copies", SEVERITY_CRITICAL,
 		"Bring back the missing voters, or add one.")
-FINDING(FINDING_FEWER_COPIES, "fewer_copies", SEVERITY_WARNING,
+FINDING(FINDING_FEWER_COPIES, "fewer_copies", "copies", SEVERITY_WARNING,
 		"Bring back the nodes that do not have their wanted roles.")
-FINDING(FINDING_COMMIT_QUORUM_OFF, "commit_quorum_off", SEVERITY_WARNING,
+FINDING(FINDING_COMMIT_QUORUM_OFF, "commit_quorum_off", "note", SEVERITY_WARNING,
 		"Set pg_leader.commit_quorum to on, and reload.")
 
 /* Writes */
-FINDING(FINDING_NO_LEASE, "no_lease", SEVERITY_WARNING,
+FINDING(FINDING_NO_LEASE, "no_lease", "note", SEVERITY_WARNING,
 		"Check the network (UDP) to the other nodes.  Another one may be the primary by now.")
-FINDING(FINDING_NO_PRIMARY_YET, "no_primary_yet", SEVERITY_WARNING,
+FINDING(FINDING_NO_PRIMARY_YET, "no_primary_yet", "note", SEVERITY_WARNING,
 		"If this lasts, see that node's findings.")
-FINDING(FINDING_TOO_FEW_VOTERS, "too_few_voters", SEVERITY_CRITICAL,
+FINDING(FINDING_TOO_FEW_VOTERS, "too_few_voters", "copies", SEVERITY_CRITICAL,
 		"Start the other voters, or run pg_leaderctl min-copies with a lower number.")
-FINDING(FINDING_COMMITS_WAITING, "commits_waiting", SEVERITY_CRITICAL,
+FINDING(FINDING_COMMITS_WAITING, "commits_waiting", "note", SEVERITY_CRITICAL,
 		"See the findings of the standbys.")
-FINDING(FINDING_CANCELED_COMMITS, "canceled_commits", SEVERITY_WARNING,
+FINDING(FINDING_CANCELED_COMMITS, "canceled_commits", "note", SEVERITY_WARNING,
 		"Bring back enough standbys to confirm the commit.")
-FINDING(FINDING_READ_ONLY, "read_only", SEVERITY_WARNING,
+FINDING(FINDING_READ_ONLY, "read_only", "note", SEVERITY_WARNING,
 		"Turn that setting off on the leader, and reload.")
-FINDING(FINDING_CONSUMERS_WAITING, "consumers_waiting", SEVERITY_WARNING,
+FINDING(FINDING_CONSUMERS_WAITING, "consumers_waiting", "note", SEVERITY_WARNING,
 		"Check the standbys, or on a standby its contact with the leader.")
 
 /* This server */
-FINDING(FINDING_SERVER_WAITING, "server_waiting", SEVERITY_WARNING,
+FINDING(FINDING_SERVER_WAITING, "server_waiting", "note", SEVERITY_WARNING,
 		"If this lasts, see the other findings, and what that state waits for.")
-FINDING(FINDING_SHUTTING_DOWN, "shutting_down", SEVERITY_WARNING,
+FINDING(FINDING_SHUTTING_DOWN, "shutting_down", "note", SEVERITY_WARNING,
 		"End the sessions that delay the shutdown, or use its fast mode.")
-FINDING(FINDING_CANNOT_SERVE, "cannot_serve", SEVERITY_WARNING,
+FINDING(FINDING_CANNOT_SERVE, "cannot_serve", "note", SEVERITY_WARNING,
 		"See the server log, and repair the fault on this host or on any standby.")
-FINDING(FINDING_SWITCHOVER_WAITING, "switchover_waiting", SEVERITY_WARNING,
+FINDING(FINDING_SWITCHOVER_WAITING, "switchover_waiting", "note", SEVERITY_WARNING,
 		"See the findings of the successor.")
-FINDING(FINDING_LOGIN_FAILED, "login_failed", SEVERITY_WARNING,
+FINDING(FINDING_LOGIN_FAILED, "login_failed", "note", SEVERITY_WARNING,
 		"Check this node's password file, and pg_hba.conf on that node.")
-FINDING(FINDING_NOT_FOLLOWING, "not_following", SEVERITY_WARNING,
+FINDING(FINDING_NOT_FOLLOWING, "not_following", "note", SEVERITY_WARNING,
 		"Do what the finding says, if anything.  The server log has more.")
-FINDING(FINDING_STREAM_FAILED, "stream_failed", SEVERITY_WARNING,
+FINDING(FINDING_STREAM_FAILED, "stream_failed", "note", SEVERITY_WARNING,
 		"Check the network (TCP), this node's password file, and pg_hba.conf on that node.")
-FINDING(FINDING_REJOIN_FAILED, "rejoin_failed", SEVERITY_WARNING,
+FINDING(FINDING_REJOIN_FAILED, "rejoin_failed", "note", SEVERITY_WARNING,
 		"Remove the cause; the rejoin is then retried automatically.")
-FINDING(FINDING_REJOIN_REFUSED, "rejoin_refused", SEVERITY_WARNING,
+FINDING(FINDING_REJOIN_REFUSED, "rejoin_refused", "note", SEVERITY_WARNING,
 		"Make a new cluster from this node, or accept the loss with pg_leader.allow_discard.")
-FINDING(FINDING_REJOIN_AT_RISK, "rejoin_at_risk", SEVERITY_WARNING,
+FINDING(FINDING_REJOIN_AT_RISK, "rejoin_at_risk", "note", SEVERITY_WARNING,
 		"Remove the cause before the next failover.")
-FINDING(FINDING_DATA_BEHIND, "data_behind", SEVERITY_WARNING,
+FINDING(FINDING_DATA_BEHIND, "data_behind", "note", SEVERITY_WARNING,
 		"None while it rejoins or streams.")
-FINDING(FINDING_TABLESPACE_MOVED, "tablespace_moved", SEVERITY_WARNING,
+FINDING(FINDING_TABLESPACE_MOVED, "tablespace_moved", "note", SEVERITY_WARNING,
 		"Make the location usable on this host.")
-FINDING(FINDING_WAL_NOT_KEPT, "wal_not_kept", SEVERITY_WARNING,
+FINDING(FINDING_WAL_NOT_KEPT, "wal_not_kept", "note", SEVERITY_WARNING,
 		"Bring that node back, or remove it.")
-FINDING(FINDING_WAL_HELD, "wal_held", SEVERITY_WARNING,
+FINDING(FINDING_WAL_HELD, "wal_held", "note", SEVERITY_WARNING,
 		"Keep this node until the segments are archived.  If this lasts, repair the archive.")
-FINDING(FINDING_ARCHIVE_PROBLEM, "archive_problem", SEVERITY_WARNING,
+FINDING(FINDING_ARCHIVE_PROBLEM, "archive_problem", "note", SEVERITY_WARNING,
 		"See the server log, and the archive notes in the manual.")
-FINDING(FINDING_SLOT_NOT_COPIED, "slot_not_copied", SEVERITY_CRITICAL,
+FINDING(FINDING_SLOT_NOT_COPIED, "slot_not_copied", "note", SEVERITY_CRITICAL,
 		"Remove the cause that the finding names, on this standby.")
-FINDING(FINDING_SLOTS_NOT_LOGGED, "slots_not_logged", SEVERITY_WARNING,
+FINDING(FINDING_SLOTS_NOT_LOGGED, "slots_not_logged", "note", SEVERITY_WARNING,
 		"Remove the cause that the finding names, on this primary.")
-FINDING(FINDING_SLOT_LACKS_WAL, "slot_lacks_wal", SEVERITY_WARNING,
+FINDING(FINDING_SLOT_LACKS_WAL, "slot_lacks_wal", "note", SEVERITY_WARNING,
 		"Do not switch over to this standby meanwhile.  If this lasts, see the server log.")
-FINDING(FINDING_SLOT_UNUSED, "slot_unused", SEVERITY_WARNING,
+FINDING(FINDING_SLOT_UNUSED, "slot_unused", "note", SEVERITY_WARNING,
 		"Drop the slot if no consumer needs it.")
+FINDING(FINDING_NO_SLOT_FOR_CLONE, "no_slot_for_clone", "clone", SEVERITY_WARNING,
+		"Drop a replication slot, or raise max_replication_slots on all nodes and restart them.")
+
+/*
+ * The remaining kinds are found only by a check.  FINDING_NOT_CHECKED has to be the first.
+ */
+
+/* Nodes and leader */
+FINDING(FINDING_NOT_CHECKED, "not_checked", "server", SEVERITY_UNKNOWN,
+		"Connect as a member of pg_monitor.")
+FINDING(FINDING_NODE_NOT_ASKED, "node_not_asked", "node", SEVERITY_UNKNOWN,
+		"Name the servers of all nodes.")
+FINDING(FINDING_NODE_DOWN, "node_down", "node", SEVERITY_WARNING,
+		"Start its server.  If that runs, open its UDP port in the firewall.")
+FINDING(FINDING_NODE_UNFIT, "node_unfit", "node", SEVERITY_WARNING,
+		"Its note and its server log say what it waits for.")
+FINDING(FINDING_NODE_PRIORITY_0, "node_priority_0", "node", SEVERITY_NOTICE,
+		"If that is not intended, raise its pg_leader.priority.")
+FINDING(FINDING_NODE_ID_SHARED, "node_id_shared", "node", SEVERITY_CRITICAL,
+		"Stop one of them, or correct its pg_leader.node_id.")
+FINDING(FINDING_SERVER_REMOVED, "server_removed", "node", SEVERITY_WARNING,
+		"Stop it and take it out of the clients' lists of hosts, or let it join.")
+FINDING(FINDING_OTHER_CLUSTER, "other_cluster", "node", SEVERITY_WARNING,
+		"Name the servers of one cluster.  If it is a member, correct pg_leader.cluster and pg_leader.cluster_name.")
+FINDING(FINDING_LEADER_MISSING, "leader_missing", "leader", SEVERITY_CRITICAL,
+		"If this lasts more than a few seconds, start the nodes that are down, and see the notes.")
+FINDING(FINDING_SEVERAL_PRIMARIES, "several_primaries", "leader", SEVERITY_CRITICAL,
+		"\"pg_leaderctl status\" names them.  Stop all but one, and rebuild the others from it.")
+FINDING(FINDING_NO_SUCCESSOR, "no_successor", "quorum", SEVERITY_CRITICAL,
+		"Raise pg_leader.priority on one of them.")
+
+/* Connections between the nodes */
+FINDING(FINDING_UDP_BLOCKED, "udp_blocked", "udp", SEVERITY_CRITICAL,
+		"Open the UDP ports of both nodes in the firewall.")
+FINDING(FINDING_UDP_REJECTED, "udp_rejected", "udp", SEVERITY_CRITICAL,
+		"Give both nodes the same secret, pg_leader.cluster and pg_leader.cluster_name.")
+FINDING(FINDING_NOT_LISTENING, "not_listening", "login", SEVERITY_CRITICAL,
+		"That server is not running, or not listening on that address and TCP port.  Start it, or check its listen_addresses.")
+FINDING(FINDING_CANNOT_STREAM, "cannot_stream", "login", SEVERITY_CRITICAL,
+		"Check primary_conninfo, the password file, pg_hba.conf and the firewall.")
+FINDING(FINDING_REWIND_LOGIN, "rewind_login", "rewind", SEVERITY_WARNING,
+		"Admit the role of primary_conninfo to database \"postgres\".")
+FINDING(FINDING_REWIND_RIGHTS, "rewind_rights", "rewind", SEVERITY_WARNING,
+		"Grant the right to execute them, on the primary.")
+FINDING(FINDING_REWIND_FILE, "rewind_file", "rewind", SEVERITY_WARNING,
+		"Move it out of the data directory, or let the server's user read it.")
+FINDING(FINDING_NO_WALSENDER_FOR_CLONE, "no_walsender_for_clone", "clone", SEVERITY_WARNING,
+		"Raise max_wal_senders on all nodes, and restart them.")
+
+/* Configuration */
+FINDING(FINDING_SETTING_DIFFERS, "setting_differs", "settings", SEVERITY_WARNING,
+		"Set the same value on all nodes, then reload or restart them.  ALTER SYSTEM changes only one node.")
+FINDING(FINDING_RESTART_PENDING, "restart_pending", "settings", SEVERITY_WARNING,
+		"Restart the server, or undo the change.  Otherwise it takes effect unattended, at the next restart.")
+FINDING(FINDING_PARAMETER_LOST, "parameter_lost", "configuration", SEVERITY_CRITICAL,
+		"Restore that parameter, or the line that includes \"pg_leader.conf\", and reload.")
+FINDING(FINDING_CONFIGURATION_ERROR, "configuration_error", "configuration", SEVERITY_WARNING,
+		"Correct it: pg_file_settings shows the error.")
+FINDING(FINDING_INITIAL_STATE_NEW, "initial_state_new", "initial_state", SEVERITY_WARNING,
+		"Remove the setting.  No restart is needed.")
+FINDING(FINDING_COMMITS_UNPROTECTED, "commits_unprotected", "commit_quorum", SEVERITY_CRITICAL,
+		"Set pg_leader.commit_quorum to on, and reload.")
+FINDING(FINDING_TOO_FEW_WORKERS, "too_few_workers", "workers", SEVERITY_WARNING,
+		"Raise max_worker_processes on all nodes, and restart them.")
+
+/* WAL */
+FINDING(FINDING_RECEIVE_LAG, "receive_lag", "receive_lag", SEVERITY_WARNING,
+		"Check the network to that node, and its disk.")
+FINDING(FINDING_REPLAY_LAG, "replay_lag", "replay_lag", SEVERITY_WARNING,
+		"End the queries that hold up replay, lower max_standby_streaming_delay, or check the disk.")
+FINDING(FINDING_ARCHIVE_BACKLOG, "archive_backlog", "archive", SEVERITY_WARNING,
+		"Fix archive_command or archive_library, or the archive: see the server log and pg_stat_archiver.")
+FINDING(FINDING_SLOT_HOLDS_WAL, "slot_holds_wal", "slot", SEVERITY_WARNING,
+		"Let its consumer catch up, or drop it with pg_drop_replication_slot().")
+FINDING(FINDING_SLOT_STAYS_BEHIND, "slot_stays_behind", "slot", SEVERITY_NOTICE,
+		"Turn on pg_leader.failover_slots on all nodes.")
+
+/* What applications need */
+FINDING(FINDING_HBA_DIFFERS, "hba_differs", "hba", SEVERITY_WARNING,
+		"Give all nodes the same rules with \"pg_leaderctl config hba FILE\".")
+FINDING(FINDING_IDENT_DIFFERS, "ident_differs", "hba", SEVERITY_WARNING,
+		"Give all nodes the same pg_ident.conf, and reload.")
+FINDING(FINDING_HBA_ERROR, "hba_error", "hba", SEVERITY_WARNING,
+		"Correct it: pg_hba_file_rules or pg_ident_file_mappings shows the error.")
+FINDING(FINDING_HBA_NOT_LOADED, "hba_not_loaded", "hba", SEVERITY_WARNING,
+		"Reload the server's configuration.")
+FINDING(FINDING_CERTIFICATE_NAME, "certificate_name", "certificate", SEVERITY_WARNING,
+		"If clients verify this host's name, install a certificate for it, and reload.")
+FINDING(FINDING_CERTIFICATE_INVALID, "certificate_invalid", "certificate", SEVERITY_WARNING,
+		"Install a valid certificate, and reload.")
+FINDING(FINDING_LOCALE_MISSING, "locale_missing", "locale", SEVERITY_CRITICAL,
+		"Install that locale on this host, and restart the server.")
+FINDING(FINDING_COLLATION_VERSION, "collation_version", "locale", SEVERITY_CRITICAL,
+		"Give all hosts the same version of the C library and of ICU.  If they have it, rebuild the affected indexes and refresh the collation version.")
+FINDING(FINDING_LIBRARY_MISSING, "library_missing", "library", SEVERITY_CRITICAL,
+		"Install the package that has it on this host.")
+FINDING(FINDING_PLUGIN_MISSING, "plugin_missing", "library", SEVERITY_WARNING,
+		"Install the plugin on this host, and allow it as on the primary.")
+FINDING(FINDING_TABLESPACE_UNUSABLE, "tablespace_unusable", "tablespace", SEVERITY_CRITICAL,
+		"Mount its volume, or correct the owner and mode of the directory.")

@@ -3,7 +3,8 @@
  * sql_check.c
  *		pg_leader_check(): the obstacles to a failover that no view can show.
  *
- * Runs in any backend, on a standby too.  It changes nothing.
+ * pg_leader_probe() is the same for pg_leaderctl: it also returns the codes, and is told the
+ * output plugins of the primary.  Both run in any backend, on a standby too, and change nothing.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,8 +21,11 @@
 #include "postmaster/bgworker.h"
 #include "process/worker.h"
 #include "replication/logicallauncher.h"
+#include "replication/walsender.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
+#include "sql/database_needs.h"
+#include "sql/sql_findings.h"
 #include "sql/sql_functions.h"
 #include "sql/sql_row.h"
 #include "storage/proc.h"
@@ -47,23 +51,27 @@
 	" (SELECT FROM pg_settings AS s WHERE pending_restart AND lower(s.name) = lower(f.name))" \
 	" ORDER BY seqno LIMIT 1"
 
+/* The walsenders of others than nodes and base backups. */
+#define CONSUMERS_QUERY \
+	"SELECT count(*) FROM pg_stat_replication WHERE state IN ('catchup', 'streaming')" \
+	" AND application_name !~ '^(pg_leader|pg_basebackup)'"
+
 PG_FUNCTION_INFO_V1(pg_leader_check);
+PG_FUNCTION_INFO_V1(pg_leader_probe);
 
-/* Names of files, and the messages of other servers, may be in any encoding. */
 static void
-add_finding(SqlRow *row, const char *name, const char *severity, int peer,
-			const char *finding, const char *remedy)
+add_with_remedy(Findings *findings, FindingCode code, int peer, const char *text, const char *remedy)
 {
-	char		text[TEXT_SIZE];
+	findings_add(findings, code, peer, text)->remedy = remedy;
+}
 
-	sql_row_add_text(row, name);
-	sql_row_add_text(row, severity);
-	sql_row_add_id(row, peer);
-	rejoin_checks_copy_text(text, finding, sizeof(text));
-	sql_row_add_text(row, text);
-	rejoin_checks_copy_text(text, remedy, sizeof(text));
-	sql_row_add_text(row, text);
-	sql_row_put(row);
+static void
+add_unknown(Findings *findings, const char *check, int peer, const char *text, const char *remedy)
+{
+	Finding    *finding = findings_add(findings, FINDING_NOT_CHECKED, peer, text);
+
+	finding->check = check;
+	finding->remedy = remedy;
 }
 
 /* The first value that the query returns, or NULL.  It lasts until SPI_finish(). */
@@ -71,31 +79,27 @@ static char *
 select_text(const char *query)
 {
 	if (SPI_execute(query, true, 1) != SPI_OK_SELECT)
-		elog(ERROR, "could not read the configuration files");
+		elog(ERROR, "could not execute \"%s\"", query);
 	return SPI_processed == 0 ? NULL : SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1);
 }
 
 static void
-check_configuration(SqlRow *row, const PublishedState *state)
+check_configuration(Findings *findings, const PublishedState *state)
 {
 	const char *lost = config_failover || config_witness ? configuration_find_loss() : NULL;
 	char	   *place;
 
 	if (lost != NULL)
-		add_finding(row, "configuration", "critical", RAFT_NO_NODE,
-					psprintf("it would start without pg_leader, as parameter \"%s\" is missing from its configuration files, or has an unsuitable value", lost),
-					"Restore that parameter, or the line that includes \"pg_leader.conf\", and reload.");
-	SPI_connect();
+		findings_add(findings, FINDING_PARAMETER_LOST, FINDING_NO_NODE,
+					 psprintf("it would start without pg_leader, as parameter \"%s\" is missing from its configuration files, or has an unsuitable value", lost));
 	place = select_text(INITIAL_STATE_QUERY);
 	if (place != NULL && state->valid && state->raft.standing == RAFT_MEMBER)
-		add_finding(row, "initial_state", "warning", RAFT_NO_NODE,
-					"pg_leader.initial_state is still \"new\", so a lost state file would be taken for a first start",
-					psprintf("Remove %s.  No restart is needed.", place));
+		add_with_remedy(findings, FINDING_INITIAL_STATE_NEW, FINDING_NO_NODE,
+						"pg_leader.initial_state is still \"new\", so a lost state file would be taken for a first start",
+						psprintf("Remove %s.  No restart is needed.", place));
 	if ((place = select_text(FILE_ERROR_QUERY)) != NULL)
-		add_finding(row, "configuration", "warning", RAFT_NO_NODE,
-					psprintf("%s has an error, so the server might not restart", place),
-					"Correct it: pg_file_settings shows the error.");
-	SPI_finish();
+		findings_add(findings, FINDING_CONFIGURATION_ERROR, FINDING_NO_NODE,
+					 psprintf("%s has an error, so the server might not restart", place));
 }
 
 /*
@@ -119,62 +123,80 @@ count_other_workers(void)
 }
 
 static void
-check_worker_slots(SqlRow *row)
+check_worker_slots(Findings *findings)
 {
 	int			own = worker_count();
 	int			used = own + count_other_workers();
 	int			left = Max(max_worker_processes - used, 0);
 	int			wanted = Min(max_parallel_workers, max_parallel_workers_per_gather);
+	Finding    *finding;
 
-	if (left < wanted)
-		add_finding(row, "workers", left == 0 ? "warning" : "notice", RAFT_NO_NODE,
-					psprintf("%d of %d worker slots %s left for parallel queries, each of which may use %d; pg_leader takes %d",
-							 left, max_worker_processes, left == 1 ? "is" : "are", wanted, own),
-					psprintf("Set max_worker_processes to %d on all nodes, and restart them.",
-							 used + max_parallel_workers));
+	if (left >= wanted)
+		return;
+	finding = findings_add(findings, FINDING_TOO_FEW_WORKERS, FINDING_NO_NODE,
+						   psprintf("%d of %d worker slots %s left for parallel queries, each of which may use %d; pg_leader takes %d",
+									left, max_worker_processes, left == 1 ? "is" : "are", wanted, own));
+	finding->remedy = psprintf("Set max_worker_processes to %d on all nodes, and restart them.",
+							   used + max_parallel_workers);
+	if (left > 0)
+		finding->severity = SEVERITY_NOTICE;
+}
+
+/* A clone takes two walsenders, but its node does not stream meanwhile, and neither does this one. */
+static void
+check_room_for_clone(Findings *findings, const PublishedState *state)
+{
+	int			needed = (int) strtol(select_text(CONSUMERS_QUERY), NULL, 10);
+
+	for (int id = 0; id < members_count(); id++)
+		needed += id == config_node_id || members_other_has_data(state, id);
+	if (max_wal_senders < needed)
+		findings_add(findings, FINDING_NO_WALSENDER_FOR_CLONE, FINDING_NO_NODE,
+					 psprintf("no node could be cloned from this one, as that would take %d walsenders in all, and max_wal_senders is %d",
+							  needed, max_wal_senders));
+	sql_findings_add_clone_slot(findings);
 }
 
 /* Any node may be the next primary, and so the source of a rejoin. */
 static void
-check_files(SqlRow *row)
+check_files(Findings *findings)
 {
-	const char *remedy = "Move it out of the data directory, or let the server's user read it.";
 	char	   *problem;
 
 	if ((problem = rejoin_checks_clone_source()) != NULL)
-		add_finding(row, "rewind", "warning", RAFT_NO_NODE,
-					psprintf("no node could be cloned or rewound from this one, as %s", problem), remedy);
+		findings_add(findings, FINDING_REWIND_FILE, FINDING_NO_NODE,
+					 psprintf("no node could be cloned or rewound from this one, as %s", problem));
 	else if ((problem = rejoin_checks_rewind_source()) != NULL)
-		add_finding(row, "rewind", "warning", RAFT_NO_NODE,
-					psprintf("no node could be rewound from this one, as %s", problem), remedy);
+		findings_add(findings, FINDING_REWIND_FILE, FINDING_NO_NODE,
+					 psprintf("no node could be rewound from this one, as %s", problem));
 }
 
 static void
-check_rewind_login(SqlRow *row, const PeerProbe *probe)
+check_rewind_login(Findings *findings, const PeerProbe *probe)
 {
 	int			peer = probe->node_id;
 	PeerRewindResult result;
 
 	peer_probe_rewind(probe, &result);
 	if (result.error != NULL)
-		add_finding(row, "rewind", "warning", peer,
-					psprintf("pg_rewind could not log in at node %d: %s", peer, result.error),
-					psprintf("Admit the role of primary_conninfo to database \"postgres\", in pg_hba.conf of node %d and in this node's password file.",
-							 peer));
+		add_with_remedy(findings, FINDING_REWIND_LOGIN, peer,
+						psprintf("pg_rewind could not log in at node %d: %s", peer, result.error),
+						psprintf("Admit the role of primary_conninfo to database \"postgres\", in pg_hba.conf of node %d and in this node's password file.",
+								 peer));
 	else if (result.missing == NULL)
-		add_finding(row, "rewind", "unknown", peer,
+		add_unknown(findings, "rewind", peer,
 					psprintf("could not check the rights of pg_rewind at node %d", peer),
 					psprintf("See the server log of node %d, or allow more time.", peer));
 	else if (result.missing[0] != '\0')
-		add_finding(row, "rewind", "warning", peer,
-					psprintf("pg_rewind would fail at node %d, as role \"%s\" may not execute all functions that it needs",
-							 peer, result.role),
-					psprintf("On the primary, in database \"postgres\": GRANT EXECUTE ON FUNCTION %s TO %s;",
-							 result.missing, quote_identifier(result.role)));
+		add_with_remedy(findings, FINDING_REWIND_RIGHTS, peer,
+						psprintf("pg_rewind would fail at node %d, as role \"%s\" may not execute all functions that it needs",
+								 peer, result.role),
+						psprintf("On the primary, in database \"postgres\": GRANT EXECUTE ON FUNCTION %s TO %s;",
+								 result.missing, quote_identifier(result.role)));
 }
 
 static void
-check_login(SqlRow *row, const PublishedState *state, int peer, int timeout_ms)
+check_login(Findings *findings, const PublishedState *state, int peer, int timeout_ms)
 {
 	PeerProbe	probe;
 	PeerProbeResult result;
@@ -182,7 +204,7 @@ check_login(SqlRow *row, const PublishedState *state, int peer, int timeout_ms)
 	peer_probe_prepare(&probe, state, peer);
 	if (probe.port == 0 || probe.address[0] == '\0')
 	{
-		add_finding(row, "login", "unknown", peer,
+		add_unknown(findings, "login", peer,
 					psprintf("could not check the login at node %d, which has not told its port", peer),
 					"Start that node, and open its UDP port in the firewall.");
 		return;
@@ -190,14 +212,19 @@ check_login(SqlRow *row, const PublishedState *state, int peer, int timeout_ms)
 	probe.timeout_ms = timeout_ms;
 	probe.wants_limits = false;
 	peer_probe_run(&probe, state, &result);
-	if (!result.works)
-		add_finding(row, "login", "critical", peer,
-					psprintf("it could not stream from node %d: %s", peer, result.error),
-					result.is_full ? "Raise max_wal_senders on all nodes, and restart them." :
-					psprintf("Check primary_conninfo and the password file on this node; on node %d, pg_hba.conf, listen_addresses, and TCP port %d in the firewall.",
-							 peer, probe.port));
+
+	/* libpq gives no code for a connection that fails, only a text. */
+	if (!result.works && strstr(result.error, strerror(ECONNREFUSED)) != NULL)
+		findings_add(findings, FINDING_NOT_LISTENING, peer,
+					 psprintf("it could not stream from node %d: %s", peer, result.error));
+	else if (!result.works)
+		add_with_remedy(findings, FINDING_CANNOT_STREAM, peer,
+						psprintf("it could not stream from node %d: %s", peer, result.error),
+						result.is_full ? "Raise max_wal_senders on all nodes, and restart them." :
+						psprintf("Check primary_conninfo and the password file on this node; on node %d, pg_hba.conf, listen_addresses, and TCP port %d in the firewall.",
+								 peer, probe.port));
 	else if (config_rejoin)
-		check_rewind_login(row, &probe);
+		check_rewind_login(findings, &probe);
 }
 
 /* Is it another node, from which this one might have to stream? */
@@ -213,7 +240,7 @@ may_become_primary(int peer)
  * and a half timeouts, however many nodes hang.
  */
 static void
-check_logins(SqlRow *row, const PublishedState *state, int timeout_ms)
+check_logins(Findings *findings, const PublishedState *state, int timeout_ms)
 {
 	uint64		start_ns = clock_now_ns();
 	uint64		end_ns = start_ns + timeout_ms * CLOCK_NS_PER_MS * 3 / 2;
@@ -226,9 +253,9 @@ check_logins(SqlRow *row, const PublishedState *state, int timeout_ms)
 			diagnosis_reachable(&state->raft, &state->peers[peer], start_ns) != (turn == peer))
 			continue;
 		if (clock_now_ns() < end_ns)
-			check_login(row, state, peer, timeout_ms);
+			check_login(findings, state, peer, timeout_ms);
 		else
-			add_finding(row, "login", "unknown", peer,
+			add_unknown(findings, "login", peer,
 						psprintf("could not check the login at node %d, as the time was up", peer),
 						"Fix the other logins first, or allow more time.");
 	}
@@ -247,22 +274,64 @@ read_timeout_ms(const Interval *timeout)
 	return (int) Min(timeout_ms, TIMEOUT_MAX_MS);
 }
 
-Datum
-pg_leader_check(PG_FUNCTION_ARGS)
+/* Names of files and objects, and the messages of other servers, may be in any encoding. */
+static void
+put_finding(SqlRow *row, const Finding *finding, bool with_code)
+{
+	char		text[TEXT_SIZE];
+
+	sql_row_add_text(row, finding->check);
+	sql_row_add_text(row, severity_names[finding->severity]);
+	sql_row_add_id(row, finding->node_id == config_node_id ? FINDING_NO_NODE : finding->node_id);
+	rejoin_checks_copy_text(text, finding->text, sizeof(text));
+	sql_row_add_text(row, text);
+	rejoin_checks_copy_text(text, finding->remedy, sizeof(text));
+	sql_row_add_text(row, text);
+	if (with_code)
+		sql_row_add_text(row, finding_kinds[finding->code].name);
+	sql_row_put(row);
+}
+
+/* The databases get what is left of the time that the logins may take at worst. */
+static void
+check_server(FunctionCallInfo fcinfo, const char *plugins, bool with_code)
 {
 	PublishedState *state = palloc0(sizeof(PublishedState));
 	int			timeout_ms = read_timeout_ms(PG_GETARG_INTERVAL_P(0));
+	uint64		deadline_ns = clock_now_ns() + timeout_ms * CLOCK_NS_PER_MS * 7 / 2;
+	Findings	findings = {0};
 	SqlRow		row;
 
 	sql_functions_check_running();
 	sql_row_begin_set(fcinfo, &row);
 	(void) shared_state_read(state);
 
+	SPI_connect();
 	if (config_failover)
-		check_logins(&row, state, timeout_ms);
+	{
+		check_logins(&findings, state, timeout_ms);
+		check_room_for_clone(&findings, state);
+		database_needs_check(&findings, plugins, deadline_ns);
+	}
 	if (config_failover && config_rejoin && !membership_is_only(&members_current()->membership, config_node_id))
-		check_files(&row);
-	check_configuration(&row, state);
-	check_worker_slots(&row);
+		check_files(&findings);
+	check_configuration(&findings, state);
+	check_worker_slots(&findings);
+	for (int i = 0; i < findings.count; i++)
+		put_finding(&row, &findings.items[i], with_code);
+	SPI_finish();
+}
+
+Datum
+pg_leader_check(PG_FUNCTION_ARGS)
+{
+	check_server(fcinfo, "", false);
+	return (Datum) 0;
+}
+
+Datum
+pg_leader_probe(PG_FUNCTION_ARGS)
+{
+	check_server(fcinfo, text_to_cstring(PG_GETARG_TEXT_PP(1)), true);
 	return (Datum) 0;
 }

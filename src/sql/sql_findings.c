@@ -16,6 +16,7 @@
 #include "failover/consumers/consumer_gate.h"
 #include "failover/commit/walsenders.h"
 #include "funcapi.h"
+#include "replication/slot.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 #include "sql/sql_findings.h"
@@ -193,6 +194,25 @@ add_drops(Findings *findings, const RaftMembership *membership, uint64 now_ns)
 	}
 }
 
+/*
+ * A session's temporary slot counts as free, as it is most likely that of a clone.  A glance
+ * without the lock is enough for a warning.
+ */
+void
+sql_findings_add_clone_slot(Findings *findings)
+{
+	for (int i = 0; i < max_replication_slots; i++)
+	{
+		const ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
+
+		if (!slot->in_use || (slot->data.persistency == RS_TEMPORARY && slot->active_pid != 0))
+			return;
+	}
+	findings_add(findings, FINDING_NO_SLOT_FOR_CLONE, config_node_id,
+				 psprintf("no node could be cloned from this one, as none of its %d replication slots is free",
+						  max_replication_slots));
+}
+
 Findings
 sql_findings_gather(const PublishedState *state, bool live, uint64 now_ns)
 {
@@ -233,6 +253,8 @@ sql_findings_gather(const PublishedState *state, bool live, uint64 now_ns)
 		AvailabilityFacts availability = sql_findings_availability_facts(state, &membership, now_ns);
 
 		availability_describe(&findings, &availability);
+		if (state->raft.data.state == RAFT_DATA_PRIMARY)
+			sql_findings_add_clone_slot(&findings);
 	}
 	if (state->raft.standing != RAFT_MEMBER || membership_is_stored(&membership))
 		add_sentence(&findings, FINDING_STATE_PROBLEM, config_node_id, state->state_note);
@@ -264,7 +286,7 @@ pg_leader_get_findings(PG_FUNCTION_ARGS)
 		sql_row_add_id(&row, finding->node_id);
 		sql_row_add_foreign_text(&row, finding->text);
 		sql_row_add_foreign_text(&row, finding->detail);
-		sql_row_add_text(&row, finding_kinds[finding->code].remedy);
+		sql_row_add_text(&row, finding->remedy);
 		sql_row_put(&row);
 	}
 	return (Datum) 0;

@@ -23,4 +23,7 @@ extern MemberFacts sql_findings_member_facts(const PublishedState *state, const 
 extern AvailabilityFacts sql_findings_availability_facts(const PublishedState *state,
 														 const RaftMembership *membership, uint64 now_ns);
 
+/* Adds a finding if pg_basebackup would get no replication slot here. */
+extern void sql_findings_add_clone_slot(Findings *findings);
+
 #endif							/* PG_LEADER_SQL_FINDINGS_H */

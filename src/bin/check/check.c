@@ -3,8 +3,7 @@
  * check.c
  *		The command "check": would the cluster survive a failover now?
  *
- * This file finds out which nodes are there, and whether they hear each other.  The
- * program ends after one check, so texts are not freed.
+ * This file finds out which nodes are there, and whether they hear each other.
  *
  *-------------------------------------------------------------------------
  */
@@ -51,16 +50,14 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 		(id < 0 || id >= check->membership.count || check->membership.members[id].role == RAFT_NODE_NONE ||
 		 strcmp(status_of(check, server, CTL_STATUS_NODE_ROLE), "removed") == 0))
 	{
-		ctl_check_add(check, SEVERITY_WARNING, "node", server, CTL_NONE,
-					  "it was removed from the cluster, or was never added",
-					  "Stop it and take it out of the clients' lists of hosts, or let it join.");
+		ctl_check_add(check, FINDING_SERVER_REMOVED, server, CTL_NONE,
+					  "it was removed from the cluster, or was never added", NULL);
 		return;
 	}
 	if (!ctl_view_same_cluster(node, summary) || id < 0 || id >= check->membership.count)
 	{
-		ctl_check_add(check, SEVERITY_WARNING, "node", server, CTL_NONE,
-					  "it belongs to another cluster",
-					  "Name the servers of one cluster.  If it is a member, correct pg_leader.cluster and pg_leader.cluster_name.");
+		ctl_check_add(check, FINDING_OTHER_CLUSTER, server, CTL_NONE,
+					  "it belongs to another cluster", NULL);
 		return;
 	}
 	check->servers[server].node_id = id;
@@ -73,15 +70,14 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 	}
 	else if (strcmp(status_of(check, server, CTL_STATUS_STARTED_AT),
 					status_of(check, other, CTL_STATUS_STARTED_AT)) != 0)
-		ctl_check_add(check, SEVERITY_CRITICAL, "node", server, CTL_NONE,
-					  psprintf("the servers %s and %s both have this node ID",
-							   check->ctl->nodes[other].server->name, node->server->name),
-					  "Stop one of them, or correct its pg_leader.node_id.");
+		ctl_check_add(check, FINDING_NODE_ID_SHARED, server, CTL_NONE,
+					  ctl_check_text(check, "the servers %s and %s both have this node ID",
+									 check->ctl->nodes[other].server->name, node->server->name), NULL);
 }
 
 /* Why that member would be no help in a failover; NULL: it would. */
 static const char *
-find_unfitness(const CtlCheck *check, int server)
+find_unfitness(CtlCheck *check, int server)
 {
 	const char *state = status_of(check, server, CTL_STATUS_SERVER_STATE);
 	const char *role = status_of(check, server, CTL_STATUS_DATABASE_ROLE);
@@ -92,7 +88,7 @@ find_unfitness(const CtlCheck *check, int server)
 		check->membership.members[check->servers[server].node_id].wanted == RAFT_NODE_WITNESS)
 		return NULL;
 	if (state[0] != '\0' && strcmp(state, "streaming") != 0)
-		return psprintf("its server is in state \"%s\"", state);
+		return ctl_check_text(check, "its server is in state \"%s\"", state);
 	if (strcmp(role, "standby") != 0 || status_of(check, server, CTL_STATUS_STREAMS_FROM)[0] == '\0')
 		return "it does not stream from the primary";
 	return NULL;
@@ -102,10 +98,9 @@ static void
 add_unfit(CtlCheck *check, int id, const char *reason)
 {
 	check->nodes[id].is_unfit = true;
-	ctl_check_add(check, SEVERITY_WARNING, "node", CTL_NONE, id,
-				  psprintf(ctl_check_is_replica(check, id) ? "node %d, a replica, does not follow the leader: %s" :
-						   "node %d is not ready for a failover: %s", id, reason),
-				  "Its note and its server log say what it waits for.");
+	ctl_check_add(check, FINDING_NODE_UNFIT, CTL_NONE, id,
+				  ctl_check_text(check, ctl_check_is_replica(check, id) ? "node %d, a replica, does not follow the leader: %s" :
+								 "node %d is not ready for a failover: %s", id, reason), NULL);
 }
 
 static void
@@ -115,9 +110,6 @@ check_member(CtlCheck *check, int server)
 
 	if (reason)
 		add_unfit(check, check->servers[server].node_id, reason);
-
-	/* Some things only that server knows, above all the primary. */
-	ctl_check_note(check, server);
 }
 
 /* Before version 0.3, it is inferred from the role. */
@@ -137,22 +129,22 @@ static void
 check_leader(CtlCheck *check, const CtlSummary *summary)
 {
 	const Ctl  *ctl = check->ctl;
-	const char *remedy = "If this lasts more than a few seconds, start the nodes that are down, and see the notes.";
 
 	if (summary->leadership == CTL_LEADERSHIP_NONE)
-		ctl_check_add(check, SEVERITY_CRITICAL, "leader", CTL_NONE, CTL_NONE,
+		ctl_check_add(check, FINDING_LEADER_MISSING, CTL_NONE, CTL_NONE,
 					  check->has_failover ? "there is no leader, so no server accepts writes" :
-					  "there is no leader", remedy);
+					  "there is no leader", NULL);
 	else if (summary->leadership == CTL_LEADERSHIP_WITHOUT_LEASE)
-		ctl_check_add(check, SEVERITY_CRITICAL, "leader", (int) (summary->leader - ctl->nodes), CTL_NONE,
-					  "it is reported as the leader, but does not hold the lease", remedy);
+		ctl_check_add(check, FINDING_LEADER_MISSING, (int) (summary->leader - ctl->nodes), CTL_NONE,
+					  "it is reported as the leader, but does not hold the lease", NULL);
 	else if (summary->leader && check->has_failover &&
 			 !takes_writes(check, (int) (summary->leader - ctl->nodes)))
-		ctl_check_add(check, SEVERITY_CRITICAL, "leader", (int) (summary->leader - ctl->nodes), CTL_NONE,
-					  "it leads, but accepts no writes", remedy);
+		ctl_check_add(check, FINDING_LEADER_MISSING, (int) (summary->leader - ctl->nodes), CTL_NONE,
+					  "it leads, but accepts no writes", NULL);
 }
 
-static void
+/* False: the membership could not be read. */
+static bool
 check_status(CtlCheck *check)
 {
 	Ctl		   *ctl = check->ctl;
@@ -162,8 +154,8 @@ check_status(CtlCheck *check)
 	summary = ctl_view_judge(ctl->nodes, ctl->count);
 	check->leader_id = summary.leader_id;
 	ctl_check_read_findings(check);
-	if (summary.told_by)
-		ctl_check_members(check, summary.told_by);
+	if (summary.told_by && !ctl_check_members(check, summary.told_by))
+		return false;
 
 	for (int server = 0; server < ctl->count; server++)
 	{
@@ -174,6 +166,7 @@ check_status(CtlCheck *check)
 		{
 			ctl_check_add_failure(check, "node", server);
 			check->silent_count++;
+			check->servers[server].is_unreachable = ctl->nodes[server].state == CTL_UNREACHABLE;
 		}
 	}
 	for (int server = 0; server < ctl->count; server++)
@@ -186,9 +179,9 @@ check_status(CtlCheck *check)
 	if (check->membership.count > 0)
 		check_leader(check, &summary);
 	if (ctl_view_find_primaries(ctl->nodes, ctl->count) == CTL_PRIMARIES_RIVAL)
-		ctl_check_add(check, SEVERITY_CRITICAL, "leader", CTL_NONE, CTL_NONE,
-					  "more than one server of one database accepts writes",
-					  "\"pg_leaderctl status\" names them.  Stop all but one, and rebuild the others from it.");
+		ctl_check_add(check, FINDING_SEVERAL_PRIMARIES, CTL_NONE, CTL_NONE,
+					  "more than one server of one database accepts writes", NULL);
+	return true;
 }
 
 /* --- what the nodes know of each other ------------------------------------ */
@@ -240,17 +233,16 @@ check_udp(CtlCheck *check, int server, int peer)
 	if (strcmp(peer_field(check, server, peer, PEER_REACHABLE), "f") != 0)
 		return;
 	if (reason[0] != '\0')
-		ctl_check_add(check, SEVERITY_CRITICAL, "udp", server, peer,
-					  psprintf("it drops the UDP datagrams of node %d: %s", peer, reason),
-					  "Give both nodes the same secret, pg_leader.cluster and pg_leader.cluster_name.");
+		ctl_check_add(check, FINDING_UDP_REJECTED, server, peer,
+					  ctl_check_text(check, "it drops the UDP datagrams of node %d: %s", peer, reason), NULL);
 	else if (!check->nodes[peer].is_down)
-		ctl_check_add(check, SEVERITY_CRITICAL, "udp", server, peer,
-					  psprintf("it receives no UDP datagrams from node %d", peer),
-					  psprintf("Open UDP port %s on %s for %s in the firewall, and port %s in the other direction.",
-							   peer_field(check, server, id, PEER_PORT),
-							   peer_field(check, server, id, PEER_HOST),
-							   peer_field(check, server, peer, PEER_HOST),
-							   peer_field(check, server, peer, PEER_PORT)));
+		ctl_check_add(check, FINDING_UDP_BLOCKED, server, peer,
+					  ctl_check_text(check, "it receives no UDP datagrams from node %d", peer),
+					  ctl_check_text(check, "Open UDP port %s on %s for %s in the firewall, and port %s in the other direction.",
+									 peer_field(check, server, id, PEER_PORT),
+									 peer_field(check, server, id, PEER_HOST),
+									 peer_field(check, server, peer, PEER_HOST),
+									 peer_field(check, server, peer, PEER_PORT)));
 }
 
 /* A node for which no given server answers. */
@@ -259,23 +251,30 @@ check_absent(CtlCheck *check, int id)
 {
 	int			witness = find_reporter(check, id, "f");
 	bool		is_replica = ctl_check_is_replica(check, id);
+	Finding    *finding;
 
 	if (witness == CTL_NONE || find_reporter(check, id, "t") != CTL_NONE)
+		finding = ctl_check_add(check, FINDING_NODE_NOT_ASKED, CTL_NONE, id,
+								ctl_check_text(check, "could not check node %d: none of the given servers answers for it", id),
+								check->silent_count == 0 ? NULL :
+								check->ctl->count < check->member_count ?
+								"Name the servers of all nodes, and check those that give no answer." :
+								"Check the servers that give no answer.");
+	else
 	{
-		ctl_check_add(check, is_replica ? SEVERITY_NOTICE : SEVERITY_UNKNOWN, "node", CTL_NONE, id,
-					  psprintf("could not check node %d: none of the given servers answers for it", id),
-					  check->silent_count == 0 ? "Name the servers of all nodes." :
-					  check->ctl->count < check->member_count ?
-					  "Name the servers of all nodes, and check those that give no answer." :
-					  "Check the servers that give no answer.");
-		return;
+		check->nodes[id].is_down = check->nodes[id].is_unfit = true;
+		finding = ctl_check_add(check, FINDING_NODE_DOWN, CTL_NONE, id,
+								ctl_check_text(check, "node %d%s is down or cut off: no node hears it", id, is_replica ? ", a replica," : ""),
+								ctl_check_text(check, "Start its server.  If that runs, open UDP port %s on %s in the firewall.",
+											   peer_field(check, witness, id, PEER_PORT),
+											   peer_field(check, witness, id, PEER_HOST)));
+		if (check->is_stored)
+			finding->remedy = ctl_check_text(check, "%s  If it is permanently lost, run \"pg_leaderctl remove %d\".", finding->remedy, id);
+		if (check->leader_id == CTL_NONE || check->leader_id == id)
+			finding->severity = SEVERITY_CRITICAL;
 	}
-	check->nodes[id].is_down = check->nodes[id].is_unfit = true;
-	ctl_check_add(check, is_replica ? SEVERITY_NOTICE : SEVERITY_WARNING, "node", CTL_NONE, id,
-				  psprintf("node %d%s is down or cut off: no node hears it", id, is_replica ? ", a replica," : ""),
-				  psprintf("Start its server.  If that runs, open UDP port %s on %s in the firewall.",
-						   peer_field(check, witness, id, PEER_PORT),
-						   peer_field(check, witness, id, PEER_HOST)));
+	if (is_replica)
+		finding->severity = SEVERITY_NOTICE;
 }
 
 static void
@@ -292,32 +291,150 @@ check_node(CtlCheck *check, int id)
 		return;
 
 	if (strcmp(peer_field(check, witness, id, PEER_STANDING), "member") != 0 && !node->is_unfit)
-		add_unfit(check, id, psprintf("it has no vote, as its standing is \"%s\"",
-									  peer_field(check, witness, id, PEER_STANDING)));
+		add_unfit(check, id, ctl_check_text(check, "it has no vote, as its standing is \"%s\"",
+											peer_field(check, witness, id, PEER_STANDING)));
 	node->never_leads = strcmp(peer_field(check, witness, id, PEER_PRIORITY), "0") == 0;
 	if (node->never_leads && check->membership.members[id].wanted == RAFT_NODE_VOTER)
-		ctl_check_add(check, SEVERITY_NOTICE, "node", CTL_NONE, id,
-					  psprintf("node %d has priority 0, so it does not become the leader", id),
-					  "If that is not intended, raise its pg_leader.priority.");
+		ctl_check_add(check, FINDING_NODE_PRIORITY_0, CTL_NONE, id,
+					  ctl_check_text(check, "node %d has priority 0, so it does not become the leader", id), NULL);
+}
+
+/* --- one finding for a node that is down ---------------------------------- */
+
+/*
+ * The node of a server that cannot be reached, or CTL_NONE.  The user may have named it by
+ * another address, but if only one server and one node are missing, they belong together.
+ */
+static int
+guess_node(const CtlCheck *check, int server)
+{
+	int			found = CTL_NONE;
+	int			absent = 0;
+
+	if (check->ctl->nodes[server].server->node_id >= 0)
+		return check->ctl->nodes[server].server->node_id;
+	for (int id = 0; id < check->membership.count; id++)
+	{
+		if (check->membership.members[id].role != RAFT_NODE_NONE && check->nodes[id].server == CTL_NONE)
+		{
+			found = id;
+			absent++;
+		}
+	}
+	return absent == 1 && check->silent_count == 1 ? found : CTL_NONE;
+}
+
+/* Why its server gives no answer is kept, as a detail. */
+static bool
+merge_into_node_down(CtlCheck *check, const CtlFinding *finding)
+{
+	const Finding *record = &finding->record;
+	bool		is_silence = finding->server != CTL_NONE && check->servers[finding->server].is_unreachable;
+	Finding    *down = ctl_check_reported(check, FINDING_NODE_DOWN,
+										  is_silence ? guess_node(check, finding->server) : record->node_id);
+
+	if (!down || record->code == FINDING_NODE_DOWN || record->code == FINDING_UDP_REJECTED)
+		return false;
+	if (is_silence)
+		down->detail = ctl_check_text(check, "%s: %s", check->ctl->nodes[finding->server].server->name, record->detail);
+	return true;
+}
+
+static void
+merge_findings(CtlCheck *check)
+{
+	for (int i = check->finding_count - 1; i >= 0; i--)
+	{
+		if (merge_into_node_down(check, &check->findings[i]))
+			memmove(&check->findings[i], &check->findings[i + 1], (--check->finding_count - i) * sizeof(CtlFinding));
+	}
+	ctl_check_rank(check);
+}
+
+/* --- the command ---------------------------------------------------------- */
+
+int
+ctl_check_leader_server(const CtlCheck *check)
+{
+	return check->leader_id >= 0 && check->leader_id < check->membership.count ?
+		check->nodes[check->leader_id].server : CTL_NONE;
+}
+
+static CtlCheck *
+survey(Ctl *ctl, bool is_probing)
+{
+	CtlCheck   *check = pg_malloc0(sizeof(CtlCheck));
+
+	check->ctl = ctl;
+	check->is_probing = is_probing;
+	check->servers = pg_malloc0(ctl->count * sizeof(CtlCheckedServer));
+	if (!check_status(check))
+		return check;
+	ctl_check_ask(check, "udp", peers_query);
+	for (int id = 0; id < check->membership.count; id++)
+	{
+		if (check->membership.members[id].role != RAFT_NODE_NONE)
+			check_node(check, id);
+	}
+	if (check->leader_id != CTL_NONE)
+		ctl_check_quorum(check);
+	if (check->is_stored && check->has_failover)
+		ctl_check_copies(check);
+
+	/* Some things only one server knows, above all the primary. */
+	for (int id = 0; id < check->membership.count; id++)
+	{
+		if (check->nodes[id].server != CTL_NONE)
+			ctl_check_note(check, check->nodes[id].server);
+	}
+	merge_findings(check);
+	return check;
+}
+
+CtlCheck *
+ctl_check_survey(Ctl *ctl)
+{
+	return survey(ctl, false);
+}
+
+void
+ctl_check_free(CtlCheck *check)
+{
+	while (check->texts.head)
+	{
+		SimplePtrListCell *cell = check->texts.head;
+
+		check->texts.head = cell->next;
+		pg_free(cell->ptr);
+		pg_free(cell);
+	}
+	for (int server = 0; server < check->ctl->count; server++)
+		pg_free(check->servers[server].findings.items);
+	pg_free(check->servers);
+	pg_free(check->nodes);
+	pg_free(check->findings);
+	pg_free(check);
 }
 
 CtlExit
 ctl_commands_check(Ctl *ctl)
 {
-	CtlCheck	check = {.ctl = ctl,.servers = pg_malloc0(ctl->count * sizeof(CtlCheckedServer))};
+	CtlCheck   *check = survey(ctl, true);
+	CtlExit		status;
 
-	check_status(&check);
-	ctl_check_ask(&check, "udp", peers_query);
-	for (int id = 0; id < check.membership.count; id++)
-	{
-		if (check.membership.members[id].role != RAFT_NODE_NONE)
-			check_node(&check, id);
-	}
-	if (check.is_stored && check.has_failover)
-		ctl_check_copies(&check);
-	if (check.leader_id != CTL_NONE)
-		ctl_check_quorum(&check);
-	ctl_check_servers(&check);
-	ctl_check_settings(&check);
-	return ctl_check_report(&check);
+	ctl_check_find_probes(check);
+
+	/*
+	 * First, as a session that has read pg_file_settings takes that for a
+	 * reload.
+	 */
+	if (check->has_failover)
+		ctl_check_access(check);
+	ctl_check_servers(check);
+	ctl_check_settings(check);
+	merge_findings(check);
+	ctl_check_report(check);
+	status = ctl_check_exit_status(check);
+	ctl_check_free(check);
+	return status;
 }

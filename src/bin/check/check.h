@@ -13,6 +13,13 @@
  *						use too (common/readiness.h)
  *	check_queries.c		what each server can tell about its own host
  *	check_settings.c	the settings that differ between the nodes
+ *	check_access.c		pg_hba.conf, pg_ident.conf and certificates that differ
+ *
+ * The first three make the *survey*, which probes nothing, and is all that "list" shows.
+ *
+ * A fault is reported once, and before what follows from it.  So a finding that several
+ * servers have is taken from the first, and that of a node that is down takes in the others
+ * that concern the node.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,18 +29,15 @@
 #include "bin/cluster/commands.h"
 #include "common/finding.h"
 #include "common/readiness.h"
+#include "pqexpbuffer.h"
 
 /* In place of a node ID or of a server's index. */
-#define CTL_NONE		(-1)
+#define CTL_NONE		FINDING_NO_NODE
 
 typedef struct CtlFinding
 {
-	Severity	severity;
-	char	   *name;			/* of the check */
+	Finding		record;			/* its node is another than the server's */
 	int			server;			/* where it was found */
-	int			peer;			/* the other node that it concerns */
-	char	   *text;
-	char	   *remedy;
 } CtlFinding;
 
 /* What is known of a given server. */
@@ -43,9 +47,11 @@ typedef struct CtlCheckedServer
 	bool		is_member;		/* it answers, and is the only one to count
 								 * for its node */
 	bool		is_witness;		/* it has no data */
+	bool		is_unreachable; /* from the start */
+	bool		has_check;		/* pg_leader_check() can be called */
+	bool		has_probes;		/* and so can the functions of version 0.4 */
 	Findings	findings;		/* its own */
 	bool		has_records;	/* these are not taken from its note */
-	const char *standing;		/* with records: NULL for a member */
 } CtlCheckedServer;
 
 /* What is known of a node of the cluster. */
@@ -56,7 +62,6 @@ typedef struct CtlCheckedNode
 	bool		is_unfit;		/* it could not vote for a new leader, or
 								 * follow it */
 	bool		never_leads;	/* its priority is 0 */
-	bool		is_refusing;	/* it is reported to refuse connections */
 } CtlCheckedNode;
 
 typedef struct CtlCheck
@@ -71,9 +76,21 @@ typedef struct CtlCheck
 	int			silent_count;	/* of the given servers that do not answer */
 	int			leader_id;
 	bool		has_failover;
+	bool		is_probing;		/* more than the survey will be made */
+	bool		lacks_quorum;	/* and that is reported */
 	CtlFinding *findings;
 	int			finding_count;
+	SimplePtrList texts;		/* of ctl_check_text() */
 } CtlCheck;
+
+/* check/check.c */
+
+/* This replaces the answers in ctl->nodes. */
+extern CtlCheck *ctl_check_survey(Ctl *ctl);
+extern void ctl_check_free(CtlCheck *check);
+
+/* The leader's server; CTL_NONE if it does not answer. */
+extern int	ctl_check_leader_server(const CtlCheck *check);
 
 /* check/check_findings.c */
 
@@ -83,13 +100,19 @@ extern void ctl_check_read_findings(CtlCheck *check);
 /* Among that server's own findings; NULL: it has no such one. */
 extern const Finding *ctl_check_find(const CtlCheck *check, int server, FindingCode code, int node_id);
 
-/* Reports, as one finding, those of a member that no other check covers. */
+/* Reports those of a member that no other check covers. */
 extern void ctl_check_note(CtlCheck *check, int server);
+
+/* FINDING_CODES if that is a code of a later version. */
+extern FindingCode ctl_check_code(const char *name);
+
+/* The code of a row of pg_leader_check() in version 0.3, as far as it makes a difference. */
+extern FindingCode ctl_check_old_code(const Finding *finding);
 
 /* check/check_members.c */
 
-/* Makes check->nodes from what that server knows, and checks the roles and a pause. */
-extern void ctl_check_members(CtlCheck *check, const CtlNode *told_by);
+/* Makes check->nodes from what that server knows, and checks the roles and a pause.  False: it has not told. */
+extern bool ctl_check_members(CtlCheck *check, const CtlNode *told_by);
 
 /* Is it a node that is not meant to vote?  The ID may be CTL_NONE. */
 extern bool ctl_check_is_replica(const CtlCheck *check, int id);
@@ -100,9 +123,21 @@ extern void ctl_check_quorum(CtlCheck *check);
 
 /* check/check_report.c */
 
-/* Copies the texts.  What concerns a replica is a warning at worst. */
-extern void ctl_check_add(CtlCheck *check, Severity severity, const char *name,
-						  int server, int peer, const char *text, const char *remedy);
+/* As psprintf(), but the result is freed with the check. */
+extern const char *ctl_check_text(CtlCheck *check, const char *format,...) pg_attribute_printf(2, 3);
+
+/* Texts are not copied.  The result can be changed until the next finding is added. */
+extern Finding *ctl_check_append(CtlCheck *check, int server, Finding record);
+
+/* The same with the severity and check of its kind, and also its remedy if none is given. */
+extern Finding *ctl_check_add(CtlCheck *check, FindingCode code, int server, int peer,
+							  const char *text, const char *remedy);
+
+/* The first finding with that code about that node, whichever server has it; or NULL. */
+extern Finding *ctl_check_reported(CtlCheck *check, FindingCode code, int peer);
+
+/* Puts the findings in order.  What concerns a replica becomes a warning at worst. */
+extern void ctl_check_rank(CtlCheck *check);
 
 /* The finding that this check was not made, as that server has not answered. */
 extern void ctl_check_add_failure(CtlCheck *check, const char *name, int server);
@@ -110,8 +145,14 @@ extern void ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 /* A name that this program does not know counts as a warning. */
 extern Severity ctl_check_severity(const char *name);
 
-/* Prints the findings, and returns the exit status. */
-extern CtlExit ctl_check_report(const CtlCheck *check);
+extern void ctl_check_report(const CtlCheck *check);
+extern CtlExit ctl_check_exit_status(const CtlCheck *check);
+
+/* Without notices, details and remedies, and within 80 columns. */
+extern void ctl_check_print_brief(const CtlCheck *check, FILE *file);
+
+/* The key "findings", and its list. */
+extern void ctl_check_add_json(const CtlCheck *check, PQExpBuffer json);
 
 /* check/check_queries.c */
 
@@ -121,11 +162,21 @@ extern CtlExit ctl_check_report(const CtlCheck *check);
  */
 extern void ctl_check_ask(CtlCheck *check, const char *name, const char *query);
 
+/* Sets has_check and has_probes, and reports what cannot be checked without. */
+extern void ctl_check_find_probes(CtlCheck *check);
+
+/* As ctl_check_ask(), for the members with data and has_probes. */
+extern void ctl_check_ask_probed(CtlCheck *check, const char *name, const char *query);
+
 /* The checks that each server makes by itself. */
 extern void ctl_check_servers(CtlCheck *check);
 
 /* check/check_settings.c */
 
 extern void ctl_check_settings(CtlCheck *check);
+
+/* check/check_access.c */
+
+extern void ctl_check_access(CtlCheck *check);
 
 #endif							/* CTL_CHECK_H */

@@ -5,7 +5,7 @@
  *
  * A server whose findings cannot be read, as before version 0.4 of the extension, has only
  * its note.  That is taken apart into findings here, so that nothing else in "check" depends
- * on its words.  The program ends after one check, so texts are not freed.
+ * on its words.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,7 +16,7 @@
 #include "bin/cluster/view.h"
 
 /* ----------
- * The note of an older server
+ * The words of an older server
  * ----------
  */
 
@@ -36,18 +36,21 @@ static const struct
 	{"can lower it", FINDING_TOO_FEW_VOTERS},
 	{"fewer than three", FINDING_TOO_FEW_NODES},
 	{"the primary is the only voter", FINDING_ONLY_VOTER},
-	{"not survive", FINDING_TOO_FEW_STANDBYS},	/* or another critical one */
+	{"needed standbys are ready", FINDING_TOO_FEW_STANDBYS},
 	{"commits wait", FINDING_COMMITS_WAITING},
 	{" silent for ", FINDING_NODE_SILENT},
 	{" never heard", FINDING_NODE_SILENT},
 };
+
+#define NOTE_REMEDY \
+"See the server logs of this node and of those that are named, and the manual's page \"Troubleshooting\" (troubleshooting.md)."
 
 static Finding
 recognize(const char *phrase)
 {
 	int			id = strncmp(phrase, "node ", strlen("node ")) == 0 ?
 	(int) strtol(phrase + strlen("node "), NULL, 10) : FINDING_NO_NODE;
-	Finding		other = {FINDING_CODES, SEVERITY_WARNING, id, phrase};
+	Finding		other = {FINDING_CODES, SEVERITY_WARNING, id, phrase,.remedy = NOTE_REMEDY};
 
 	if (strncmp(phrase, "max_", strlen("max_")) == 0 && strstr(phrase, " but "))
 		return finding_make(FINDING_LIMITS_DIFFER, id, phrase);
@@ -56,7 +59,17 @@ recognize(const char *phrase)
 		if (strstr(phrase, old_phrases[i].sign))
 			return finding_make(old_phrases[i].code, id, phrase);
 	}
+	if (strstr(phrase, "not survive"))
+		other.severity = SEVERITY_CRITICAL;
 	return other;
+}
+
+FindingCode
+ctl_check_old_code(const Finding *finding)
+{
+	if (strcmp(finding->check, "login") == 0 && strstr(finding->text, strerror(ECONNREFUSED)))
+		return FINDING_NOT_LISTENING;
+	return strstr(finding->remedy, "GRANT ") ? FINDING_REWIND_RIGHTS : FINDING_CODES;
 }
 
 /* A phrase ends at a semicolon outside of parentheses. */
@@ -71,13 +84,13 @@ phrase_length(const char *note)
 }
 
 static void
-take_note(CtlCheckedServer *server, const char *note)
+take_note(CtlCheck *check, CtlCheckedServer *server, const char *note)
 {
 	while (note && note[0] != '\0')
 	{
 		size_t		length = phrase_length(note);
 
-		findings_append(&server->findings, recognize(pnstrdup(note, length)));
+		findings_append(&server->findings, recognize(ctl_check_text(check, "%.*s", (int) length, note)));
 		note += length;
 		note += strspn(note, "; ");
 	}
@@ -88,56 +101,48 @@ take_note(CtlCheckedServer *server, const char *note)
  * ----------
  */
 
-/* Without findings, there is a row for the standing alone. */
 static const char *const findings_query =
-"SELECT nullif(s.standing, 'member'), f.code, f.severity, f.node_id, f.finding, f.detail"
-" FROM pg_leader_status AS s LEFT JOIN pg_leader_get_findings() WITH ORDINALITY AS f ON true"
-" ORDER BY f.ordinality";
+"SELECT code, severity, node_id, finding, detail, remedy FROM pg_leader_get_findings()";
 
 typedef enum RecordColumn
 {
-	RECORD_STANDING,
 	RECORD_CODE,
 	RECORD_SEVERITY,
 	RECORD_NODE_ID,
 	RECORD_TEXT,
-	RECORD_DETAIL
+	RECORD_DETAIL,
+	RECORD_REMEDY
 } RecordColumn;
 
-static char *
-copy_or_null(const PGresult *rows, int row, RecordColumn column)
+FindingCode
+ctl_check_code(const char *name)
 {
-	return PQgetisnull(rows, row, column) ? NULL : pg_strdup(PQgetvalue(rows, row, column));
-}
+	FindingCode code = 0;
 
-/* A later version may have codes that this program does not know. */
-static void
-take_record(CtlCheckedServer *server, const PGresult *rows, int row)
-{
-	Finding		finding = {
-		.severity = ctl_check_severity(PQgetvalue(rows, row, RECORD_SEVERITY)),
-		.node_id = FINDING_NO_NODE,
-		.text = pg_strdup(PQgetvalue(rows, row, RECORD_TEXT)),
-		.detail = copy_or_null(rows, row, RECORD_DETAIL)
-	};
-
-	while (finding.code < FINDING_CODES &&
-		   strcmp(finding_kinds[finding.code].name, PQgetvalue(rows, row, RECORD_CODE)) != 0)
-		finding.code++;
-	if (!PQgetisnull(rows, row, RECORD_NODE_ID))
-		finding.node_id = (int) strtol(PQgetvalue(rows, row, RECORD_NODE_ID), NULL, 10);
-	findings_append(&server->findings, finding);
+	while (code < FINDING_CODES && strcmp(finding_kinds[code].name, name) != 0)
+		code++;
+	return code;
 }
 
 static void
-take_records(CtlCheckedServer *server, const PGresult *rows)
+take_records(CtlCheck *check, CtlCheckedServer *server, const PGresult *rows)
 {
 	server->has_records = true;
-	server->standing = copy_or_null(rows, 0, RECORD_STANDING);
 	for (int row = 0; row < PQntuples(rows); row++)
 	{
-		if (!PQgetisnull(rows, row, RECORD_CODE))
-			take_record(server, rows, row);
+		Finding		finding = {
+			.code = ctl_check_code(PQgetvalue(rows, row, RECORD_CODE)),
+			.severity = ctl_check_severity(PQgetvalue(rows, row, RECORD_SEVERITY)),
+			.node_id = FINDING_NO_NODE,
+			.text = ctl_check_text(check, "%s", PQgetvalue(rows, row, RECORD_TEXT)),
+			.remedy = ctl_check_text(check, "%s", PQgetvalue(rows, row, RECORD_REMEDY))
+		};
+
+		if (!PQgetisnull(rows, row, RECORD_DETAIL))
+			finding.detail = ctl_check_text(check, "%s", PQgetvalue(rows, row, RECORD_DETAIL));
+		if (!PQgetisnull(rows, row, RECORD_NODE_ID))
+			finding.node_id = (int) strtol(PQgetvalue(rows, row, RECORD_NODE_ID), NULL, 10);
+		findings_append(&server->findings, finding);
 	}
 }
 
@@ -169,10 +174,10 @@ ctl_check_read_findings(CtlCheck *check)
 
 	for (int server = 0; server < ctl->count; server++)
 	{
-		if (has_rows(&answers[server]))
-			take_records(&check->servers[server], answers[server].result);
+		if (answers[server].state == CTL_ANSWERED)
+			take_records(check, &check->servers[server], answers[server].result);
 		else if (has_rows(&ctl->nodes[server]))
-			take_note(&check->servers[server], ctl_view_field(&ctl->nodes[server], CTL_STATUS_NOTE));
+			take_note(check, &check->servers[server], ctl_view_field(&ctl->nodes[server], CTL_STATUS_NOTE));
 	}
 	ctl_query_end(answers, ctl->count);
 	pg_free(answers);
@@ -215,7 +220,11 @@ is_covered(const CtlCheck *check, const Finding *finding)
 	switch (finding->code)
 	{
 		case FINDING_LIMITS_DIFFER:
-			return do_all_answer(check);
+			return check->is_probing && do_all_answer(check);
+		case FINDING_NO_SLOT_FOR_CLONE:
+			return check->is_probing;
+		case FINDING_TOO_FEW_STANDBYS:
+			return check->lacks_quorum;
 		case FINDING_NODE_SILENT:
 			return ctl_check_is_replica(check, finding->node_id);
 		case FINDING_PAUSED:
@@ -232,25 +241,43 @@ is_covered(const CtlCheck *check, const Finding *finding)
 	}
 }
 
+/*
+ * Has another server said the same of the cluster, or of a third node?  The words may differ
+ * in a duration.  Those of a failed login name the node that refuses it.
+ */
+static bool
+is_repeated(const CtlCheck *check, int server, const Finding *finding, bool is_about_self)
+{
+	bool		goes_by_text = finding->code == FINDING_LOGIN_FAILED || finding->code == FINDING_LIMITS_DIFFER;
+
+	if (finding->code == FINDING_CODES || (is_about_self && !goes_by_text))
+		return false;
+	for (int i = 0; i < check->finding_count; i++)
+	{
+		const Finding *other = &check->findings[i].record;
+
+		if (check->findings[i].server != server && other->code == finding->code && other->node_id == finding->node_id &&
+			(!goes_by_text || strcmp(other->text, finding->text) == 0))
+			return true;
+	}
+	return false;
+}
+
 void
 ctl_check_note(CtlCheck *check, int server)
 {
 	const CtlCheckedServer *told = &check->servers[server];
-	Findings	rest = {0};
-	Severity	worst = SEVERITY_WARNING;
-	const char *note;
 
 	for (int i = 0; i < told->findings.count; i++)
 	{
-		if (is_covered(check, &told->findings.items[i]))
-			continue;
-		findings_append(&rest, told->findings.items[i]);
-		worst = Min(worst, told->findings.items[i].severity);
+		Finding		finding = told->findings.items[i];
+		bool		is_about_self = finding.node_id == told->node_id;
+
+		finding.check = "note";
+		if (is_about_self)
+			finding.node_id = CTL_NONE;
+		if (finding.severity != SEVERITY_NOTICE && !is_covered(check, &finding) &&
+			!is_repeated(check, server, &finding, is_about_self))
+			ctl_check_append(check, server, finding);
 	}
-	note = findings_note(&rest);
-	if (told->standing)
-		note = psprintf("%s%s%s", told->standing, note[0] != '\0' ? ": " : "", note);
-	if (note[0] != '\0')
-		ctl_check_add(check, worst, "note", server, CTL_NONE, note,
-					  "See the server logs of this node and of those that are named, and the manual's page \"Troubleshooting\" (troubleshooting.md).");
 }

@@ -3,8 +3,6 @@
  * check_members.c
  *		The checks of the membership: roles, copies, a pause, and the quorum.
  *
- * The program ends after one check, so texts are not freed.
- *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
@@ -56,18 +54,18 @@ take_node(CtlCheck *check, int told_by, const PGresult *rows, int row)
 	const char *wanted = PQgetvalue(rows, row, CTL_NODES_WANTED_ROLE);
 	const char *note = PQgetvalue(rows, row, CTL_NODES_NOTE);
 	int			id = id_in(rows, row);
+	bool		needs_third = ctl_check_find(check, told_by, FINDING_THIRD_NODE_NEEDED, id) != NULL;
 
 	check->membership.members[id].role = read_role(role);
 	check->membership.members[id].wanted = read_role(wanted);
 	if (strcmp(role, wanted) != 0)
-		ctl_check_add(check, SEVERITY_WARNING, "role", CTL_NONE, id,
-					  psprintf("node %d is a %s instead of a %s: %s", id, role, wanted, note),
-					  ctl_check_find(check, told_by, FINDING_THIRD_NODE_NEEDED, id) ?
-					  "Add a third node, which may be a witness." :
-					  psprintf("It gets the role once it runs and has caught up.  If it is permanently lost, run \"pg_leaderctl remove %d\".", id));
+		ctl_check_add(check, needs_third ? FINDING_THIRD_NODE_NEEDED : FINDING_ROLE_NOT_WANTED, CTL_NONE, id,
+					  ctl_check_text(check, "node %d is a %s instead of a %s: %s", id, role, wanted, note),
+					  needs_third ? NULL :
+					  ctl_check_text(check, "It gets the role once it runs and has caught up.  If it is permanently lost, run \"pg_leaderctl remove %d\".", id));
 }
 
-void
+bool
 ctl_check_members(CtlCheck *check, const CtlNode *told_by)
 {
 	const char *paused = ctl_view_field(told_by, CTL_STATUS_PAUSED);
@@ -77,22 +75,23 @@ ctl_check_members(CtlCheck *check, const CtlNode *told_by)
 	check->member_count = within(ctl_view_number(told_by, CTL_STATUS_NODE_COUNT, 0), RAFT_MAX_NODES);
 	check->membership.min_copies = (int) ctl_view_number(told_by, CTL_STATUS_MIN_COPIES, 1);
 	if (paused && paused[0] == 't')
-		ctl_check_add(check, SEVERITY_CRITICAL, "pause", CTL_NONE, CTL_NONE,
+		ctl_check_add(check, FINDING_PAUSED, CTL_NONE, CTL_NONE,
 					  "the cluster is paused, so no other node takes over", "Run \"pg_leaderctl resume\".");
 	if (!ctl_view_is_stored(told_by))
 	{
 		make_nodes(check, check->member_count, RAFT_NODE_VOTER);
-		return;
+		return true;
 	}
 
 	/* Without the roles, any other finding could be wrong. */
 	ctl_view_ask_nodes(check->ctl, told_by, &answer);
 	if (answer.state != CTL_ANSWERED)
 	{
-		ctl_check_add(check, SEVERITY_UNKNOWN, "node", CTL_NONE, CTL_NONE,
-					  psprintf("could not read the membership at %s: %s", told_by->server->name, answer.message),
-					  "Connect as a member of pg_monitor, or allow more time with --node-timeout.");
-		exit(ctl_check_report(check));
+		ctl_check_add(check, FINDING_NOT_CHECKED, CTL_NONE, CTL_NONE,
+					  ctl_check_text(check, "could not read the membership at %s: %s", told_by->server->name, answer.message),
+					  "Connect as a member of pg_monitor, or allow more time with --node-timeout.")->check = "node";
+		ctl_query_end(&answer, 1);
+		return false;
 	}
 	check->is_stored = true;
 	for (int row = 0; row < PQntuples(answer.result); row++)
@@ -101,6 +100,7 @@ ctl_check_members(CtlCheck *check, const CtlNode *told_by)
 	for (int row = 0; row < PQntuples(answer.result); row++)
 		take_node(check, (int) (told_by - check->ctl->nodes), answer.result, row);
 	ctl_query_end(&answer, 1);
+	return true;
 }
 
 bool
@@ -120,26 +120,46 @@ count_wanted_voting(const RaftMembership *membership)
 	return membership_count_wanted(membership, RAFT_NODE_VOTER) + membership_count_wanted(membership, RAFT_NODE_WITNESS);
 }
 
+/*
+ * Without a remedy, it is enough to bring nodes back.  If one of them is down, that is the
+ * finding, and this is its consequence.
+ */
+static void
+add_shortage(CtlCheck *check, FindingCode code, const char *text, const char *remedy)
+{
+	for (int id = 0; !remedy && id < check->membership.count; id++)
+	{
+		Finding    *down = ctl_check_reported(check, FINDING_NODE_DOWN, id);
+
+		if (down && !ctl_check_is_replica(check, id))
+		{
+			down->text = ctl_check_text(check, "%s; %s", down->text, text);
+			down->severity = Min(down->severity, finding_kinds[code].severity);
+			return;
+		}
+	}
+	ctl_check_add(check, code, CTL_NONE, CTL_NONE, text, remedy);
+}
+
 void
 ctl_check_copies(CtlCheck *check)
 {
-	const char *remedy = "Bring back the nodes that do not have their wanted roles.";
 	int			voters = membership_count_role(&check->membership, RAFT_NODE_VOTER);
 	int			copies = membership_copies(&check->membership).needed;
 	int			wanted = readiness_wanted_copies(&check->membership);
 
 	if (voters < check->membership.min_copies)
-		ctl_check_add(check, SEVERITY_CRITICAL, "copies", CTL_NONE, CTL_NONE,
-					  psprintf("commits wait for %d voters, but the cluster has %d", check->membership.min_copies, voters),
-					  psprintf("%s  Or run \"pg_leaderctl min-copies %d\".", remedy, voters));
+		ctl_check_add(check, FINDING_TOO_FEW_VOTERS, CTL_NONE, CTL_NONE,
+					  ctl_check_text(check, "commits wait for %d voters, but the cluster has %d", check->membership.min_copies, voters),
+					  ctl_check_text(check, "Bring back the nodes that do not have their wanted roles.  Or run \"pg_leaderctl min-copies %d\".", voters));
 	else if (copies == 1)
-		ctl_check_add(check, SEVERITY_CRITICAL, "copies", CTL_NONE, CTL_NONE,
-					  "new commits are guaranteed to be on one node only, so no other node can take over",
-					  wanted == 1 ? "Add a voter with \"pg_leaderctl join\", or make one with \"pg_leaderctl alter\"." :
-					  count_wanted_voting(&check->membership) < 3 ? "Add a third node, which may be a witness." : remedy);
+		add_shortage(check, FINDING_ONE_COPY,
+					 "new commits are guaranteed to be on one node only, so no other node can take over",
+					 wanted == 1 ? "Add a voter with \"pg_leaderctl join\", or make one with \"pg_leaderctl alter\"." :
+					 count_wanted_voting(&check->membership) < 3 ? "Add a third node, which may be a witness." : NULL);
 	else if (copies < wanted)
-		ctl_check_add(check, SEVERITY_WARNING, "copies", CTL_NONE, CTL_NONE,
-					  psprintf("new commits are guaranteed to be on %d nodes instead of %d", copies, wanted), remedy);
+		add_shortage(check, FINDING_FEWER_COPIES,
+					 ctl_check_text(check, "new commits are guaranteed to be on %d nodes instead of %d", copies, wanted), NULL);
 }
 
 static Readiness
@@ -160,27 +180,26 @@ void
 ctl_check_quorum(CtlCheck *check)
 {
 	const RaftMembership *membership = &check->membership;
-	const char *remedy = "Bring back the nodes that are down or not ready.";
 	int			voting = membership_count_role(membership, RAFT_NODE_VOTER) + membership_count_role(membership, RAFT_NODE_WITNESS);
 	Readiness	readiness = judge(check);
 
+	check->lacks_quorum = readiness.lack == READINESS_LACKS_MAJORITY || readiness.lack == READINESS_LACKS_VOTERS;
 	if (voting == 2 && check->is_stored)
-		ctl_check_add(check, SEVERITY_CRITICAL, "quorum", CTL_NONE, CTL_NONE,
+		ctl_check_add(check, FINDING_TOO_FEW_NODES, CTL_NONE, CTL_NONE,
 					  "the two voting nodes need each other: if either fails, there is no leader",
 					  "Add a third node, which may be a witness.");
 	else if (readiness.lack == READINESS_LACKS_MAJORITY)
-		ctl_check_add(check, SEVERITY_CRITICAL, "quorum", CTL_NONE, CTL_NONE,
-					  psprintf("without the leader, %d of %d needed nodes would be ready",
-							   readiness.ready_nodes, readiness.majority),
-					  count_wanted_voting(membership) < 3 ? "Use at least three nodes." : remedy);
+		add_shortage(check, FINDING_TOO_FEW_STANDBYS,
+					 ctl_check_text(check, "without the leader, %d of %d needed nodes would be ready",
+									readiness.ready_nodes, readiness.majority),
+					 count_wanted_voting(membership) < 3 ? "Use at least three nodes." : NULL);
 	else if (readiness.lack == READINESS_LACKS_VOTERS)
-		ctl_check_add(check, SEVERITY_CRITICAL, "quorum", CTL_NONE, CTL_NONE,
-					  psprintf("without the leader, %d of %d needed voters would be ready",
-							   readiness.ready_voters, readiness.least_voters),
-					  membership_count_wanted(membership, RAFT_NODE_VOTER) > readiness.least_voters ? remedy :
-					  readiness.least_voters > 1 ? "Add a voter, or lower min_copies." : "Add a voter.");
+		add_shortage(check, FINDING_TOO_FEW_STANDBYS,
+					 ctl_check_text(check, "without the leader, %d of %d needed voters would be ready",
+									readiness.ready_voters, readiness.least_voters),
+					 membership_count_wanted(membership, RAFT_NODE_VOTER) > readiness.least_voters ? NULL :
+					 readiness.least_voters > 1 ? "Add a voter, or lower min_copies." : "Add a voter.");
 	else if (readiness.lack == READINESS_LACKS_PRIORITY && !check->has_failover)
-		ctl_check_add(check, SEVERITY_CRITICAL, "quorum", CTL_NONE, CTL_NONE,
-					  "all nodes that could take over have priority 0",
-					  "Raise pg_leader.priority on one of them.");
+		ctl_check_add(check, FINDING_NO_SUCCESSOR, CTL_NONE, CTL_NONE,
+					  "all nodes that could take over have priority 0", NULL);
 }

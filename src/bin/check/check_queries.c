@@ -3,8 +3,8 @@
  * check_queries.c
  *		The checks that each server makes by itself.
  *
- * Each is a query that returns its findings, with the columns of pg_leader_check().  All
- * that the views can tell is asked here rather than in that function, so that it is also
+ * Each is a query that returns its findings, all of one kind.  All
+ * that the views can tell is asked here rather than in pg_leader_check(), so that it is also
  * checked on servers of older versions.
  *
  *-------------------------------------------------------------------------
@@ -13,19 +13,23 @@
 
 #include "bin/check/check.h"
 #include "bin/cluster/extension.h"
+#include "bin/cluster/view.h"
 
 typedef enum FindingColumn
 {
-	FINDING_CHECK,
-	FINDING_SEVERITY,
-	FINDING_PEER,
-	FINDING_TEXT,
-	FINDING_REMEDY
+	COLUMN_PEER,
+	COLUMN_TEXT,
+	COLUMN_REMEDY,				/* NULL: that of its kind */
+	COLUMN_SEVERITY,			/* these only from the functions */
+	COLUMN_CHECK,
+	COLUMN_CODE					/* not in version 0.3 */
 } FindingColumn;
+
+#define FUNCTION_COLUMNS	"peer, finding, remedy, severity, check_name"
 
 typedef struct QueryCheck
 {
-	const char *name;
+	FindingCode code;
 	bool		needs_failover;
 	const char *query;
 } QueryCheck;
@@ -33,67 +37,73 @@ typedef struct QueryCheck
 #define LAG_LIMIT		"pg_size_bytes('16MB')"
 #define MAX_WAL_SIZE	"pg_size_bytes(current_setting('max_wal_size'))"
 
-/* A row if pg_leader_check() cannot be called. */
-static const char *const obstacle_query =
-"SELECT 'server', 'unknown', NULL,"
-" 'could not check logins, rewind, configuration files and worker slots: ' ||"
-" CASE WHEN f IS NULL THEN 'the extension is older than version 0.3'"
-" ELSE 'permission denied for function pg_leader_check' END,"
-" CASE WHEN f IS NULL THEN 'Upgrade pg_leader on all nodes, then run ALTER EXTENSION pg_leader UPDATE.'"
-" ELSE 'Connect as a member of pg_monitor.' END"
-" FROM to_regprocedure(" CTL_NAMES("pg_leader_check(interval)") ") AS f"
-" WHERE has_function_privilege(f::oid, 'EXECUTE') IS NOT TRUE";
+#define SLOTS_ARE_COPIED "coalesce(current_setting('pg_leader.failover_slots', true)::bool, false)"
+
+/* Nobody streams through pg_leader's own slot, or through a standby's copy. */
+#define FROM_SLOTS \
+" FROM pg_replication_slots," \
+" LATERAL (SELECT temporary AND slot_name = 'pg_leader' AS own, " SLOTS_ARE_COPIED " AS is_copied," \
+"  greatest(CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()" \
+"  ELSE pg_current_wal_lsn() END - restart_lsn, 0) AS held) AS s," \
+" LATERAL (SELECT restart_lsn IS NOT NULL AND (held > " MAX_WAL_SIZE " OR" \
+"  NOT (active OR temporary OR (is_copied AND pg_is_in_recovery()))) AS holds) AS h"
+
+/* NULL if there is no such function. */
+#define MAY_CALL(function)	"has_function_privilege(to_regprocedure(" CTL_NAMES(function) ")::oid, 'EXECUTE')"
+
+static const char *const functions_query =
+"SELECT " MAY_CALL("pg_leader_check(interval)") ", " MAY_CALL("pg_leader_probe(interval, text)");
+
+/* In hexadecimal, as the list goes into another query.  Standbys check the slots that they copy. */
+static const char *const plugins_query =
+"SELECT encode(convert_to(string_agg(DISTINCT regexp_replace(plugin, '.*/', ''), ','), 'SQL_ASCII'), 'hex')"
+" FROM pg_replication_slots WHERE temporary OR NOT " SLOTS_ARE_COPIED;
 
 static const QueryCheck query_checks[] = {
 	/*
 	 * A restart does not apply what is overridden.  The manual says to remove
 	 * initial_state without one.
 	 */
-	{"settings", false,
-		"SELECT 'settings', 'warning', NULL, 'a restart is pending for ' || string_agg(name, ', ' ORDER BY name),"
-		" 'Restart the server, or undo the change.  Otherwise it takes effect unattended, at the next restart.'"
+	{FINDING_RESTART_PENDING, false,
+		"SELECT NULL, 'a restart is pending for ' || string_agg(name, ', ' ORDER BY name), NULL"
 		" FROM pg_settings WHERE pending_restart AND source NOT IN ('override', 'command line')"
 	" AND name <> 'pg_leader.initial_state' HAVING count(*) > 0"},
 
-	{"commit_quorum", true,
-		"SELECT 'commit_quorum', 'critical', NULL,"
-		" 'pg_leader.commit_quorum is off, so a failover from this node may lose acknowledged commits',"
-		" 'Set pg_leader.commit_quorum to on, and reload.'"
+	{FINDING_COMMITS_UNPROTECTED, true,
+		"SELECT NULL,"
+		" 'pg_leader.commit_quorum is off, so a failover from this node may lose acknowledged commits', NULL"
 	" WHERE current_setting('pg_leader.commit_quorum', true) = 'off'"},
 
-	{"receive_lag", true,
-		"SELECT 'receive_lag', 'warning', node_id,"
-		" format('node %s has yet to receive %s of WAL', node_id, pg_size_pretty(behind_bytes)),"
-		" 'Check the network to that node, and its disk.'"
+	{FINDING_RECEIVE_LAG, true,
+		"SELECT node_id,"
+		" format('node %s has yet to receive %s of WAL', node_id, pg_size_pretty(behind_bytes)), NULL"
 	" FROM pg_leader_peers WHERE NOT pg_is_in_recovery() AND behind_bytes > " LAG_LIMIT},
 
 	/*
 	 * The last replayed transaction is also old when the first one after a
 	 * pause has just arrived.  So replay gets a second to catch up.
 	 */
-	{"replay_lag", true,
+	{FINDING_REPLAY_LAG, true,
 		"WITH s AS MATERIALIZED (SELECT behind_time, pg_last_wal_receive_lsn() AS received,"
 		"  greatest(pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn(), 0) AS lag,"
 		"  CASE WHEN in_recovery THEN pg_is_wal_replay_paused() END AS paused,"
 		"  EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup' AND"
 		"  (wait_event_type IN ('Lock', 'BufferPin') OR wait_event LIKE 'RecoveryConflict%')) AS held"
 		"  FROM pg_leader_status WHERE in_recovery)"
-		" SELECT 'replay_lag', 'warning', NULL,"
+		" SELECT NULL,"
 		" format('%s%s of WAL would have to be replayed before a promotion',"
 		"  CASE WHEN paused THEN 'replay is paused; ' WHEN held THEN 'a query holds up replay; ' END, pg_size_pretty(lag)),"
 		" CASE WHEN paused THEN 'Find the reason in the server log, then call pg_wal_replay_resume().'"
-		"  WHEN held THEN 'End the queries that hold it up (see pg_stat_activity), or lower max_standby_streaming_delay.'"
-		"  ELSE 'End the queries that hold up replay, lower max_standby_streaming_delay, or check the disk.' END"
+		"  WHEN held THEN 'End the queries that hold it up (see pg_stat_activity), or lower max_standby_streaming_delay.' END"
 		" FROM s WHERE CASE WHEN paused OR lag > " LAG_LIMIT " THEN true"
 		"  WHEN lag = 0 OR behind_time < '5 s' THEN false"
 	"  WHEN pg_sleep(1)::text = '' THEN pg_last_wal_replay_lsn() < received END"},
 
 	/* What a standby marks as ready is archived only if it is promoted. */
-	{"archive", true,
-		"SELECT 'archive', 'warning', NULL,"
+	{FINDING_ARCHIVE_BACKLOG, true,
+		"SELECT NULL,"
 		" format('the archive backlog is %s WAL file(s), the oldest of %s s ago%s', files,"
-		"  round(extract(epoch FROM age)), CASE WHEN fails THEN '; archiving fails for ' || last_failed_wal END),"
-		" 'Fix archive_command or archive_library, or the archive: see the server log and pg_stat_archiver.'"
+		"  round(extract(epoch FROM age)), CASE WHEN fails THEN '; archiving fails for ' || last_failed_wal END), NULL"
 		" FROM (SELECT count(*) AS files, clock_timestamp() - min(modification) AS age"
 		"  FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready') AS backlog,"
 		" (SELECT last_failed_wal, last_failed_time > coalesce(last_archived_time, '-infinity') AS fails"
@@ -101,36 +111,47 @@ static const QueryCheck query_checks[] = {
 		" WHERE NOT pg_is_in_recovery() AND current_setting('archive_mode') <> 'off'"
 	" AND files > 0 AND (fails OR files >= 10 OR age > '1 min')"},
 
-	/*
-	 * Nobody streams through pg_leader's own slot, or through a standby's
-	 * copy.
-	 */
-	{"slot", true,
-		"SELECT 'slot', CASE WHEN holds THEN 'warning' ELSE 'notice' END, NULL,"
-		" CASE WHEN holds THEN format('%sreplication slot \"%s\" holds %s of WAL',"
-		"  CASE WHEN NOT (active OR own) THEN 'inactive ' END, slot_name, pg_size_pretty(held))"
-		"  ELSE format('replication slot \"%s\" does not fail over', slot_name) END,"
-		" CASE WHEN own THEN 'It keeps WAL for nodes that do not stream, and for the archive: bring these up to date.'"
-		"  WHEN holds THEN 'Let its consumer catch up, or drop it with pg_drop_replication_slot().'"
-		"  ELSE 'Turn on pg_leader.failover_slots on all nodes.' END"
-		" FROM pg_replication_slots,"
-		" LATERAL (SELECT temporary AND slot_name = 'pg_leader' AS own,"
-		"  coalesce(current_setting('pg_leader.failover_slots', true)::bool, false) AS is_copied,"
-		"  greatest(CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn()"
-		"  ELSE pg_current_wal_lsn() END - restart_lsn, 0) AS held) AS s,"
-		" LATERAL (SELECT restart_lsn IS NOT NULL AND (held > " MAX_WAL_SIZE " OR"
-		"  NOT (active OR temporary OR (is_copied AND pg_is_in_recovery()))) AS holds) AS h"
-	" WHERE holds OR NOT (temporary OR is_copied OR pg_is_in_recovery()) ORDER BY slot_name"}
+	{FINDING_SLOT_HOLDS_WAL, true,
+		"SELECT NULL, format('%sreplication slot \"%s\" holds %s of WAL',"
+		"  CASE WHEN NOT (active OR own) THEN 'inactive ' END, slot_name, pg_size_pretty(held)),"
+		" CASE WHEN own THEN 'It keeps WAL for nodes that do not stream, and for the archive: bring these up to date.' END"
+	FROM_SLOTS " WHERE holds ORDER BY slot_name"},
+
+	{FINDING_SLOT_STAYS_BEHIND, true,
+		"SELECT NULL, format('replication slot \"%s\" does not fail over', slot_name), NULL"
+	FROM_SLOTS " WHERE NOT (holds OR temporary OR is_copied OR pg_is_in_recovery()) ORDER BY slot_name"}
 };
 
+/* ----------
+ * Asking
+ * ----------
+ */
+
+/* Which members are asked; flags. */
+#define WITH_DATA		0x01
+#define WITH_PROBES		0x02
+#define WITH_CHECK_ONLY	0x04
+
+static bool
+is_chosen(const CtlCheckedServer *server, int flags)
+{
+	return server->is_member &&
+		(!(flags & WITH_DATA) || !server->is_witness) &&
+		(!(flags & WITH_PROBES) || server->has_probes) &&
+		(!(flags & WITH_CHECK_ONLY) || (server->has_check && !server->has_probes));
+}
+
+/* The check of replay may take a second by intent. */
 static void
-ask_chosen(CtlCheck *check, const bool *chosen, const char *name, const char *query,
-		   int64 limit_us)
+ask_members(CtlCheck *check, int flags, const char *name, const char *query, int64 limit_us)
 {
 	Ctl		   *ctl = check->ctl;
+	bool	   *chosen = pg_malloc(ctl->count * sizeof(bool));
 
+	for (int server = 0; server < ctl->count; server++)
+		chosen[server] = is_chosen(&check->servers[server], flags);
 	ctl_query_ask_some(ctl->servers, ctl->nodes, ctl->count, chosen, query,
-					   ctl_query_now_us() + limit_us);
+					   ctl_query_now_us() + limit_us + INT64CONST(1000000));
 	for (int server = 0; server < ctl->count; server++)
 	{
 		if (chosen[server] && ctl->nodes[server].state != CTL_ANSWERED)
@@ -138,107 +159,178 @@ ask_chosen(CtlCheck *check, const bool *chosen, const char *name, const char *qu
 		if (ctl->nodes[server].state == CTL_UNREACHABLE)
 			check->servers[server].is_member = false;
 	}
-}
-
-static void
-ask_members(CtlCheck *check, const char *name, const char *query, bool needs_data)
-{
-	bool	   *chosen = pg_malloc(check->ctl->count * sizeof(bool));
-
-	for (int server = 0; server < check->ctl->count; server++)
-		chosen[server] = check->servers[server].is_member && !(needs_data && check->servers[server].is_witness);
-
-	/* The check of replay may take a second by intent. */
-	ask_chosen(check, chosen, name, query, check->ctl->limit_us + INT64CONST(1000000));
 	pg_free(chosen);
 }
 
 void
 ctl_check_ask(CtlCheck *check, const char *name, const char *query)
 {
-	ask_members(check, name, query, false);
+	ask_members(check, 0, name, query, check->ctl->limit_us);
 }
 
-/* Neither pg_hba.conf nor a password is at fault then, and all nodes find the same. */
-static void
-add_refusal(CtlCheck *check, int server, int peer, const char *text)
+void
+ctl_check_ask_probed(CtlCheck *check, const char *name, const char *query)
 {
-	if (!check->nodes[peer].is_refusing)
-		ctl_check_add(check, SEVERITY_CRITICAL, "login", server, peer, text,
-					  psprintf("The server of node %d is not running, or not listening on that address and TCP port.  Start it, or check its listen_addresses.",
-							   peer));
-	check->nodes[peer].is_refusing = true;
+	ask_members(check, WITH_DATA | WITH_PROBES, name, query, check->ctl->limit_us);
 }
 
-/* One GRANT on the primary serves all pairs of nodes. */
+static void
+add_obstacle(CtlCheck *check, int server, const char *what, bool exists, const char *function, const char *version)
+{
+	if (exists)
+		ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE,
+					  ctl_check_text(check, "could not check %s: permission denied for function %s", what, function), NULL);
+	else
+		ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE,
+					  ctl_check_text(check, "could not check %s: the extension is older than version %s", what, version),
+					  "Upgrade pg_leader on all nodes, then run ALTER EXTENSION pg_leader UPDATE.");
+}
+
+void
+ctl_check_find_probes(CtlCheck *check)
+{
+	ctl_check_ask(check, "server", functions_query);
+	for (int server = 0; server < check->ctl->count; server++)
+	{
+		CtlCheckedServer *checked = &check->servers[server];
+		const char *may_check = ctl_view_field(&check->ctl->nodes[server], 0);
+		const char *may_probe = ctl_view_field(&check->ctl->nodes[server], 1);
+
+		if (check->ctl->nodes[server].state != CTL_ANSWERED)
+			continue;
+		checked->has_check = may_check && may_check[0] == 't';
+		checked->has_probes = checked->has_check && may_probe && may_probe[0] == 't';
+		if (!checked->has_check)
+			add_obstacle(check, server, "logins, rewind, configuration files and worker slots", may_check != NULL, "pg_leader_check", "0.3");
+		else if (!checked->has_probes && check->has_failover && !checked->is_witness)
+			add_obstacle(check, server, "what applications need", may_probe != NULL, "pg_leader_probe", "0.4");
+	}
+}
+
+/* ----------
+ * Answers
+ * ----------
+ */
+
+static Finding
+read_finding(CtlCheck *check, FindingCode code, const PGresult *rows, int row)
+{
+	Finding		finding = finding_make(code, CTL_NONE, ctl_check_text(check, "%s", PQgetvalue(rows, row, COLUMN_TEXT)));
+
+	if (!PQgetisnull(rows, row, COLUMN_PEER))
+		finding.node_id = (int) strtol(PQgetvalue(rows, row, COLUMN_PEER), NULL, 10);
+	if (!PQgetisnull(rows, row, COLUMN_REMEDY))
+		finding.remedy = ctl_check_text(check, "%s", PQgetvalue(rows, row, COLUMN_REMEDY));
+	if (PQnfields(rows) > COLUMN_CHECK)
+	{
+		finding.severity = ctl_check_severity(PQgetvalue(rows, row, COLUMN_SEVERITY));
+		finding.check = ctl_check_text(check, "%s", PQgetvalue(rows, row, COLUMN_CHECK));
+		finding.code = PQnfields(rows) > COLUMN_CODE ? ctl_check_code(PQgetvalue(rows, row, COLUMN_CODE)) :
+			ctl_check_old_code(&finding);
+	}
+	return finding;
+}
+
+/* What the primary lacks too, a failover does not make worse. */
 static bool
-is_repeated_grant(const CtlCheck *check, const char *remedy)
+is_lack_of_host(FindingCode code)
+{
+	return code == FINDING_LOCALE_MISSING || code == FINDING_COLLATION_VERSION || code == FINDING_LIBRARY_MISSING ||
+		code == FINDING_PLUGIN_MISSING || code == FINDING_NO_SLOT_FOR_CLONE || code == FINDING_NO_WALSENDER_FOR_CLONE;
+}
+
+static bool
+is_repeated(const CtlCheck *check, const Finding *finding)
 {
 	for (int i = 0; i < check->finding_count; i++)
 	{
-		if (strstr(remedy, "GRANT ") && strcmp(check->findings[i].remedy, remedy) == 0)
+		const Finding *other = &check->findings[i].record;
+
+		if (other->code != finding->code)
+			continue;
+		if (finding->code == FINDING_NOT_LISTENING && other->node_id == finding->node_id)
+			return true;
+
+		/* One GRANT on the primary serves all pairs of nodes. */
+		if (finding->code == FINDING_REWIND_RIGHTS && strcmp(other->remedy, finding->remedy) == 0)
+			return true;
+		if (is_lack_of_host(finding->code) && check->findings[i].server == ctl_check_leader_server(check) &&
+			strcmp(other->text, finding->text) == 0)
 			return true;
 	}
 	return false;
 }
 
-/* That a node is down is said once, not by each of the others. */
+/* Begins with the leader.  "code" is for rows that have none. */
 static void
-take_findings(CtlCheck *check)
+take_findings(CtlCheck *check, FindingCode code)
 {
-	for (int server = 0; server < check->ctl->count; server++)
+	int			leader = ctl_check_leader_server(check);
+
+	for (int turn = 0; turn < check->ctl->count; turn++)
 	{
+		int			server = (Max(leader, 0) + turn) % check->ctl->count;
 		const CtlNode *node = &check->ctl->nodes[server];
-		const PGresult *rows = node->result;
 
-		for (int row = 0; node->state == CTL_ANSWERED && row < PQntuples(rows); row++)
+		for (int row = 0; node->state == CTL_ANSWERED && row < PQntuples(node->result); row++)
 		{
-			int			peer = PQgetisnull(rows, row, FINDING_PEER) ? CTL_NONE :
-			(int) strtol(PQgetvalue(rows, row, FINDING_PEER), NULL, 10);
-			bool		has_peer = peer >= 0 && peer < check->membership.count;
-			const char *name = PQgetvalue(rows, row, FINDING_CHECK);
-			const char *text = PQgetvalue(rows, row, FINDING_TEXT);
-			const char *remedy = PQgetvalue(rows, row, FINDING_REMEDY);
+			Finding		finding = read_finding(check, code, node->result, row);
 
-			if ((has_peer && check->nodes[peer].is_down) || is_repeated_grant(check, remedy))
-				continue;
-			if (has_peer && strcmp(name, "login") == 0 && strstr(text, strerror(ECONNREFUSED)))
-				add_refusal(check, server, peer, text);
-			else
-				ctl_check_add(check, ctl_check_severity(PQgetvalue(rows, row, FINDING_SEVERITY)),
-							  name, server, peer, text, remedy);
+			/*
+			 * A consumer's role may have settings by which it finds its
+			 * plugin.
+			 */
+			if (server == leader && is_lack_of_host(finding.code))
+				finding.severity = finding.code == FINDING_PLUGIN_MISSING ? SEVERITY_NOTICE : SEVERITY_WARNING;
+			if (!is_repeated(check, &finding))
+				ctl_check_append(check, server, finding);
 		}
 	}
 }
 
-/* The logins of one server may take three and a half times the limit of each. */
-static void
-call_function(CtlCheck *check)
+/* Returns an expression. */
+static const char *
+find_plugins(CtlCheck *check)
 {
-	const Ctl  *ctl = check->ctl;
-	bool	   *chosen = pg_malloc(ctl->count * sizeof(bool));
+	int			leader = ctl_check_leader_server(check);
+	const char *hex;
 
-	ctl_check_ask(check, "server", obstacle_query);
-	take_findings(check);
-	for (int server = 0; server < ctl->count; server++)
-		chosen[server] = ctl->nodes[server].state == CTL_ANSWERED &&
-			PQntuples(ctl->nodes[server].result) == 0;
-	ask_chosen(check, chosen, "server",
-			   psprintf("SELECT * FROM pg_leader_check(" INT64_FORMAT " * interval '1 us')", ctl->limit_us * 2 / 3),
-			   ctl->limit_us * 5 / 2);
-	take_findings(check);
-	pg_free(chosen);
+	if (leader == CTL_NONE || !check->has_failover)
+		return "''";
+	ctl_check_ask_probed(check, "library", plugins_query);
+	if ((hex = ctl_view_field(&check->ctl->nodes[leader], 0)) == NULL)
+		return "''";
+	return ctl_check_text(check, "convert_from(decode('%.*s', 'hex'), 'SQL_ASCII')", (int) strspn(hex, "0123456789abcdef"), hex);
+}
+
+/* A function may take three and a half times its timeout. */
+static void
+call_functions(CtlCheck *check)
+{
+	const char *timeout = ctl_check_text(check, INT64_FORMAT " * interval '1 us'", check->ctl->limit_us * 2 / 3);
+	int64		limit_us = check->ctl->limit_us * 5 / 2;
+
+	ask_members(check, WITH_PROBES, "server",
+				ctl_check_text(check, "SELECT " FUNCTION_COLUMNS ", code FROM pg_leader_probe(%s, %s)", timeout, find_plugins(check)),
+				limit_us);
+	take_findings(check, FINDING_NOT_CHECKED);
+	ask_members(check, WITH_CHECK_ONLY, "server",
+				ctl_check_text(check, "SELECT " FUNCTION_COLUMNS " FROM pg_leader_check(%s)", timeout), limit_us);
+	take_findings(check, FINDING_NOT_CHECKED);
 }
 
 void
 ctl_check_servers(CtlCheck *check)
 {
-	call_function(check);
+	call_functions(check);
 	for (size_t i = 0; i < lengthof(query_checks); i++)
 	{
-		if (query_checks[i].needs_failover && !check->has_failover)
+		const QueryCheck *query = &query_checks[i];
+
+		if (query->needs_failover && !check->has_failover)
 			continue;
-		ask_members(check, query_checks[i].name, query_checks[i].query, query_checks[i].needs_failover);
-		take_findings(check);
+		ask_members(check, query->needs_failover ? WITH_DATA : 0, finding_kinds[query->code].check,
+					query->query, check->ctl->limit_us);
+		take_findings(check, query->code);
 	}
 }

@@ -9,8 +9,12 @@
 
 #include "bin/check/check.h"
 #include "bin/output/json.h"
+#include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
+#include "bin/output/table.h"
 #include "mb/pg_wchar.h"
+
+#define BRIEF_WIDTH		80
 
 Severity
 ctl_check_severity(const char *name)
@@ -23,24 +27,54 @@ ctl_check_severity(const char *name)
 	return SEVERITY_WARNING;
 }
 
-/* The list is kept in the order of severity. */
-void
-ctl_check_add(CtlCheck *check, Severity severity, const char *name, int server,
-			  int peer, const char *text, const char *remedy)
+const char *
+ctl_check_text(CtlCheck *check, const char *format,...)
+{
+	va_list		arguments;
+	size_t		size;
+	char	   *text;
+
+	va_start(arguments, format);
+	size = (size_t) vsnprintf(NULL, 0, format, arguments) + 1;
+	va_end(arguments);
+	text = pg_malloc0(size);
+	va_start(arguments, format);
+	vsnprintf(text, size, format, arguments);
+	va_end(arguments);
+	simple_ptr_list_append(&check->texts, text);
+	return text;
+}
+
+Finding *
+ctl_check_append(CtlCheck *check, int server, Finding record)
 {
 	int			place = check->finding_count++;
 
-	if (severity == SEVERITY_CRITICAL &&
-		(ctl_check_is_replica(check, peer) ||
-		 (server != CTL_NONE && ctl_check_is_replica(check, check->servers[server].node_id))))
-		severity = SEVERITY_WARNING;
 	check->findings = pg_realloc(check->findings, check->finding_count * sizeof(CtlFinding));
-	for (; place > 0 && check->findings[place - 1].severity > severity; place--)
-		check->findings[place] = check->findings[place - 1];
-	check->findings[place] = (CtlFinding)
+	check->findings[place].record = record;
+	check->findings[place].server = server;
+	return &check->findings[place].record;
+}
+
+Finding *
+ctl_check_add(CtlCheck *check, FindingCode code, int server, int peer, const char *text, const char *remedy)
+{
+	Finding		record = finding_make(code, peer, text);
+
+	if (remedy)
+		record.remedy = remedy;
+	return ctl_check_append(check, server, record);
+}
+
+Finding *
+ctl_check_reported(CtlCheck *check, FindingCode code, int peer)
+{
+	for (int i = 0; i < check->finding_count; i++)
 	{
-		severity, pg_strdup(name), server, peer, pg_strdup(text), pg_strdup(remedy)
-	};
+		if (check->findings[i].record.code == code && check->findings[i].record.node_id == peer)
+			return &check->findings[i].record;
+	}
+	return NULL;
 }
 
 /* libpq gives no code for a connection that fails, only a text. */
@@ -61,13 +95,16 @@ ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 {
 	const CtlNode *node = &check->ctl->nodes[server];
 	const char *remedy = node->hint;
+	Finding    *finding;
 
 	if (node->state == CTL_UNREACHABLE)
 		remedy = remedy_for_connection(node->message);
 	else if (!remedy)
 		remedy = "Connect as a member of pg_monitor.  If an upgrade is under way, finish it on all nodes, and run ALTER EXTENSION pg_leader UPDATE.";
-	ctl_check_add(check, SEVERITY_UNKNOWN, name, server, CTL_NONE,
-				  psprintf("could not check: %s", node->message), remedy);
+	finding = ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE, "could not check",
+							ctl_check_text(check, "%s", remedy));
+	finding->detail = ctl_check_text(check, "%s", node->message);
+	finding->check = name;
 }
 
 static int
@@ -76,18 +113,72 @@ node_of(const CtlCheck *check, const CtlFinding *finding)
 	return finding->server == CTL_NONE ? CTL_NONE : check->servers[finding->server].node_id;
 }
 
+/* A node that is still joining is a replica too, and cannot be elected either. */
+static bool
+is_dispensable(const CtlCheck *check, int id)
+{
+	return ctl_check_is_replica(check, id) ||
+		(id >= 0 && id < check->membership.count && check->membership.members[id].role == RAFT_NODE_REPLICA);
+}
+
+/* Causes, then their consequences, then what is unknown or harmless; each by severity. */
+static int
+rank_of(const Finding *finding)
+{
+	int			group = 1;
+
+	if (finding->severity > SEVERITY_WARNING || finding->code == FINDING_TOO_FEW_STANDBYS ||
+		finding->code == FINDING_ONE_COPY || finding->code == FINDING_FEWER_COPIES ||
+		finding->code == FINDING_TOO_FEW_VOTERS || finding->code == FINDING_COMMITS_WAITING)
+		group = 2;
+	else if (finding->code == FINDING_NODE_DOWN)
+		group = 0;
+	return group * SEVERITIES + (int) finding->severity;
+}
+
+/* An insertion sort, as findings of one rank keep their order. */
+void
+ctl_check_rank(CtlCheck *check)
+{
+	for (int i = 0; i < check->finding_count; i++)
+	{
+		CtlFinding	finding = check->findings[i];
+		int			place = i;
+
+		if (finding.record.severity == SEVERITY_CRITICAL && finding.record.code != FINDING_NODE_DOWN &&
+			(is_dispensable(check, finding.record.node_id) || is_dispensable(check, node_of(check, &finding))))
+			finding.record.severity = SEVERITY_WARNING;
+		for (; place > 0 && rank_of(&check->findings[place - 1].record) > rank_of(&finding.record); place--)
+			check->findings[place] = check->findings[place - 1];
+		check->findings[place] = finding;
+	}
+}
+
 /* The worst severity that counts; SEVERITY_NOTICE: all is well. */
 static Severity
 result_of(const CtlCheck *check)
 {
-	return check->finding_count > 0 ? check->findings[0].severity : SEVERITY_NOTICE;
+	Severity	worst = SEVERITY_NOTICE;
+
+	for (int i = 0; i < check->finding_count; i++)
+		worst = Min(worst, check->findings[i].record.severity);
+	return worst;
+}
+
+/* The caller frees it. */
+static char *
+whole_text(const Finding *finding)
+{
+	if (!finding->detail)
+		return pg_strdup(finding->text);
+	return psprintf(finding->code == FINDING_NODE_DOWN ? "%s (%s)" : "%s: %s", finding->text, finding->detail);
 }
 
 /* --- text ----------------------------------------------------------------- */
 
 /* Users' text must neither control the terminal nor begin a line. */
 static void
-print_text(const char *text)
+append_text(PQExpBuffer line, const char *text)
 {
 	while (*text)
 	{
@@ -97,33 +188,111 @@ print_text(const char *text)
 			pg_utf8_islegal((const unsigned char *) text, length) &&
 			pg_encoding_dsplen(PG_UTF8, text) >= 0)
 		{
-			fwrite(text, 1, length, stdout);
+			appendBinaryPQExpBuffer(line, text, length);
 			text += length;
 		}
 		else
-			printf("\\x%02X", (unsigned char) *text++);
+			appendPQExpBuffer(line, "\\x%02X", (unsigned char) *text++);
 	}
+}
+
+/*
+ * The same, with names in place of "node 2", except within quotes.  The findings themselves
+ * have IDs, as a server makes most of them without a look at the catalog, where the names are.
+ */
+static void
+append_named(const CtlCheck *check, PQExpBuffer line, const char *text)
+{
+	PQExpBuffer named = createPQExpBuffer();
+
+	for (bool is_quoted = false; *text;)
+	{
+		const char *number = strncmp(text, "node ", strlen("node ")) == 0 ? text + strlen("node ") : "";
+		size_t		digits = strspn(number, "0123456789");
+		long		id = strtol(number, NULL, 10);
+
+		if (!is_quoted && digits > 0 && id < check->membership.count)
+		{
+			appendPQExpBufferStr(named, ctl_members_name(check->ctl, (int) id));
+			text = number + digits;
+		}
+		else
+		{
+			is_quoted ^= *text == '"';
+			appendPQExpBufferChar(named, *text++);
+		}
+	}
+	append_text(line, named->data);
+	destroyPQExpBuffer(named);
+}
+
+/* The caller destroys the result. */
+static PQExpBuffer
+describe(const CtlCheck *check, const CtlFinding *finding, bool with_detail)
+{
+	PQExpBuffer line = createPQExpBuffer();
+	char	   *text = whole_text(&finding->record);
+
+	for (const char *letter = severity_names[finding->record.severity]; *letter; letter++)
+		appendPQExpBufferChar(line, (char) pg_ascii_toupper((unsigned char) *letter));
+	appendPQExpBufferStr(line, " [");
+	append_text(line, finding->record.check);
+	appendPQExpBufferStr(line, "] ");
+	if (finding->server != CTL_NONE)
+	{
+		int			id = node_of(check, finding);
+
+		append_text(line, id != CTL_NONE ? ctl_members_name(check->ctl, id) : check->ctl->nodes[finding->server].server->name);
+		appendPQExpBufferStr(line, ": ");
+	}
+	append_named(check, line, with_detail ? text : finding->record.text);
+	pg_free(text);
+	return line;
 }
 
 static void
 print_finding(const CtlCheck *check, const CtlFinding *finding)
 {
-	for (const char *letter = severity_names[finding->severity]; *letter; letter++)
-		putchar(pg_ascii_toupper((unsigned char) *letter));
-	printf(" [");
-	print_text(finding->name);
-	printf("] ");
-	if (node_of(check, finding) != CTL_NONE)
-		printf("node %d: ", node_of(check, finding));
-	else if (finding->server != CTL_NONE)
+	PQExpBuffer line = describe(check, finding, true);
+
+	appendPQExpBufferStr(line, "\n  Remedy: ");
+	append_named(check, line, finding->record.remedy);
+	puts(line->data);
+	destroyPQExpBuffer(line);
+}
+
+static void
+print_wrapped(FILE *file, const char *text)
+{
+	for (int column = 0; *text; text += strspn(text, " "))
 	{
-		print_text(check->ctl->nodes[finding->server].server->name);
-		printf(": ");
+		int			length = (int) strcspn(text, " ");
+		int			width = ctl_table_width(text, length);
+
+		if (column > 0 && column + 1 + width > BRIEF_WIDTH)
+		{
+			fputs("\n ", file);
+			column = 1;
+		}
+		fprintf(file, "%s%.*s", column > 0 ? " " : "", length, text);
+		column += (column > 0) + width;
+		text += length;
 	}
-	print_text(finding->text);
-	printf("\n  Remedy: ");
-	print_text(finding->remedy);
-	putchar('\n');
+	fputc('\n', file);
+}
+
+void
+ctl_check_print_brief(const CtlCheck *check, FILE *file)
+{
+	for (int i = 0; i < check->finding_count; i++)
+	{
+		const CtlFinding *finding = &check->findings[i];
+		PQExpBuffer line = describe(check, finding, finding->record.code == FINDING_NOT_CHECKED);
+
+		if (finding->record.severity != SEVERITY_NOTICE)
+			print_wrapped(file, line->data);
+		destroyPQExpBuffer(line);
+	}
 }
 
 static void
@@ -152,6 +321,33 @@ add_text(PQExpBuffer json, const char *key, const char *text)
 	ctl_json_text(json, text);
 }
 
+void
+ctl_check_add_json(const CtlCheck *check, PQExpBuffer json)
+{
+	ctl_json_key(json, "findings");
+	ctl_json_open(json, '[');
+	for (int i = 0; i < check->finding_count; i++)
+	{
+		const CtlFinding *finding = &check->findings[i];
+		const Finding *record = &finding->record;
+		char	   *text = whole_text(record);
+
+		ctl_json_open(json, '{');
+		add_text(json, "severity", severity_names[record->severity]);
+		add_text(json, "check", record->check);
+		add_text(json, "server", finding->server == CTL_NONE ? NULL :
+				 check->ctl->nodes[finding->server].server->name);
+		ctl_json_node_id(json, "node_id", node_of(check, finding));
+		ctl_json_node_id(json, "peer", record->node_id);
+		add_text(json, "finding", text);
+		add_text(json, "remedy", record->remedy);
+		add_text(json, "code", record->code < FINDING_CODES ? finding_kinds[record->code].name : NULL);
+		appendPQExpBufferChar(json, '}');
+		pg_free(text);
+	}
+	appendPQExpBufferChar(json, ']');
+}
+
 static void
 print_json(const CtlCheck *check)
 {
@@ -164,35 +360,23 @@ print_json(const CtlCheck *check)
 		ctl_json_null(json);
 	else
 		ctl_json_bool(json, check->has_failover);
-	ctl_json_key(json, "findings");
-	ctl_json_open(json, '[');
-	for (int i = 0; i < check->finding_count; i++)
-	{
-		const CtlFinding *finding = &check->findings[i];
-
-		ctl_json_open(json, '{');
-		add_text(json, "severity", severity_names[finding->severity]);
-		add_text(json, "check", finding->name);
-		add_text(json, "server", finding->server == CTL_NONE ? NULL :
-				 check->ctl->nodes[finding->server].server->name);
-		ctl_json_node_id(json, "node_id", node_of(check, finding));
-		ctl_json_node_id(json, "peer", finding->peer);
-		add_text(json, "finding", finding->text);
-		add_text(json, "remedy", finding->remedy);
-		appendPQExpBufferChar(json, '}');
-	}
-	appendPQExpBufferStr(json, "]}");
+	ctl_check_add_json(check, json);
+	appendPQExpBufferChar(json, '}');
 	ctl_print_json(stdout, json);
 }
 
-CtlExit
+void
 ctl_check_report(const CtlCheck *check)
 {
 	if (check->ctl->json)
 		print_json(check);
 	else if (!check->ctl->quiet)
 		print_findings(check);
+}
 
+CtlExit
+ctl_check_exit_status(const CtlCheck *check)
+{
 	if (result_of(check) == SEVERITY_NOTICE)
 		return CTL_YES;
 	return result_of(check) == SEVERITY_UNKNOWN ? CTL_CANNOT_TELL : CTL_NO;

@@ -126,9 +126,13 @@ compare_setting(CtlCheck *check, int first, int row)
 		appendPQExpBuffer(text, " on node %d", check->servers[server].node_id);
 	}
 	if (differs)
-		ctl_check_add(check, PQgetvalue(rows, row, SETTING_IS_IMPORTANT)[0] == 't' ? SEVERITY_WARNING : SEVERITY_NOTICE,
-					  "settings", CTL_NONE, CTL_NONE, text->data,
-					  "Set the same value on all nodes, then reload or restart them.  ALTER SYSTEM changes only one node.");
+	{
+		Finding    *finding = ctl_check_add(check, FINDING_SETTING_DIFFERS, CTL_NONE, CTL_NONE,
+											ctl_check_text(check, "%s", text->data), NULL);
+
+		if (PQgetvalue(rows, row, SETTING_IS_IMPORTANT)[0] != 't')
+			finding->severity = SEVERITY_NOTICE;
+	}
 	destroyPQExpBuffer(text);
 }
 
@@ -156,9 +160,8 @@ ctl_check_settings(CtlCheck *check)
 
 		/* pg_settings silently leaves out what the user may not see. */
 		if (!find_value(node, "shared_preload_libraries"))
-			ctl_check_add(check, SEVERITY_UNKNOWN, "settings", server, CTL_NONE,
-						  "could not check all settings: permission denied",
-						  "Connect as a member of pg_monitor.");
+			ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE,
+						  "could not check all settings: permission denied", NULL)->check = "settings";
 		for (int row = 0; row < PQntuples(node->result); row++)
 		{
 			const char *name = PQgetvalue(node->result, row, SETTING_NAME);

@@ -63,17 +63,17 @@ is_library(const char *path)
 }
 
 /* As expand_dynamic_library_name() does, which is not exported. */
-static bool
-is_installed(const char *plugin)
+bool
+slot_plugins_is_installed(const char *library)
 {
 	char	   *rest = read_setting("dynamic_library_path");
 	const char *directory;
 
-	if (strchr(plugin, '/') != NULL)
-		return is_library(plugin);
+	if (strchr(library, '/') != NULL)
+		return is_library(library);
 	while ((directory = strsep(&rest, ":")) != NULL)
 	{
-		if (is_library(psprintf("%s/%s", directory, plugin)))
+		if (is_library(psprintf("%s/%s", directory, library)))
 			return true;
 	}
 	return false;
@@ -86,7 +86,7 @@ slot_plugins_faults(const SlotEntry *entry)
 
 	if (!slot_is_logical(entry) || entry->invalidated != 0)
 		return 0;
-	return (is_allowed(plugin) ? 0 : SLOT_PLUGIN_BARRED) | (is_installed(plugin) ? 0 : SLOT_PLUGIN_MISSING);
+	return (is_allowed(plugin) ? 0 : SLOT_PLUGIN_BARRED) | (slot_plugins_is_installed(plugin) ? 0 : SLOT_PLUGIN_MISSING);
 }
 
 const char *

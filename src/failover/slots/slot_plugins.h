@@ -15,6 +15,9 @@
 
 #include "failover/slots/slot_list.h"
 
+/* Would this session find that library, be it a plugin or not? */
+extern bool slot_plugins_is_installed(const char *library);
+
 /* SLOT_PLUGIN_BARRED and SLOT_PLUGIN_MISSING, as they apply to this server. */
 extern uint32 slot_plugins_faults(const SlotEntry *entry);
 
