@@ -49,5 +49,16 @@ ifeq ($(with_http),no)
 node/http_address.o: override CPPFLAGS += -DWITHOUT_HTTP
 endif
 
+# Where bash-completion 2.12 looks for that of a program in bindir.
+completiondir ?= $(dir $(bindir))share/bash-completion/completions
+install: install-completion
+uninstall: uninstall-completion
+
+.PHONY: install-completion uninstall-completion
+install-completion:
+	$(INSTALL) -D -m 644 usage/completion.bash '$(DESTDIR)$(completiondir)/pg_leaderctl'
+uninstall-completion:
+	rm -f '$(DESTDIR)$(completiondir)/pg_leaderctl'
+
 # Made by the Makefile of the source tree, but not by its dry run.
 ../../build/flags ../../build/with_http:

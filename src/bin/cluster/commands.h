@@ -5,7 +5,8 @@
  *
  * The user names the servers as for libpq (servers.c), or by the scripts' configuration file
  * (config.c).  They are not alternatives: each is asked, as each has only its own view, and
- * any may be down, hang, or run another version.  A command has three steps.
+ * any may be down, hang, or run another version.  For a command about the whole cluster, members.c
+ * adds the other members first.  A command has three steps.
  *
  * Ask.  query.c sends one statement to all servers at once, from one process and under one
  * time limit.  Afterwards each CtlNode holds rows, or the server's error, or why there was no
@@ -20,6 +21,7 @@
  *
  * Tell.  print.c has the phrases that all commands share.
  *
+ * 	list.c		list
  * 	status.c	status, peers, nodes
  * 	history.c	history
  * 	leader.c	leader, is-leader, wait
@@ -37,6 +39,7 @@
 
 #include "bin/ctl.h"
 
+extern CtlExit ctl_commands_list(Ctl *ctl);
 extern CtlExit ctl_commands_status(Ctl *ctl);
 extern CtlExit ctl_commands_check(Ctl *ctl);
 extern CtlExit ctl_commands_peers(Ctl *ctl);

@@ -10,11 +10,9 @@
  */
 #include "postgres_fe.h"
 
-#include <time.h>
-#include <unistd.h>
-
 #include "bin/cluster/commands.h"
 #include "bin/cluster/print.h"
+#include "bin/cluster/watch.h"
 #include "bin/output/json.h"
 #include "bin/output/table.h"
 #include "common/logging.h"
@@ -406,61 +404,6 @@ print_peers_json(PQExpBuffer json, const CtlNode *nodes, int count)
 	appendPQExpBufferStr(json, "]}");
 }
 
-/* --- watching ------------------------------------------------------------- */
-
-/*
- * Asks, and prints the answers, to a file or to memory, in lines of at most
- * width characters; 0: no limit.
- */
-typedef CtlExit (*CtlLook) (Ctl *ctl, FILE *file, int width);
-
-/* Looks every ctl->watch_us, until it is interrupted or nobody reads any more. */
-static CtlExit
-watch(Ctl *ctl, CtlLook look, const char *title)
-{
-	bool		in_place = isatty(STDOUT_FILENO) && !ctl->json;
-	bool		first = true;
-
-	for (;;)
-	{
-		int64		next_us = ctl_query_now_us() + ctl->watch_us;
-		int64		left_us;
-		char	   *text = NULL;
-		size_t		length = 0;
-		FILE	   *memory = open_memstream(&text, &length);
-		time_t		now = time(NULL);
-		struct tm	local;
-		char		clock[64] = "";
-
-		if (!memory)
-		{
-			pg_log_error("out of memory");
-			return CTL_CANNOT_TELL;
-		}
-		if (!ctl->json && localtime_r(&now, &local))
-		{
-			strftime(clock, sizeof(clock), "%Y-%m-%d %H:%M:%S", &local);
-			fprintf(memory, "%s  (every %g s)  %s\n\n", title,
-					ctl->watch_us / 1000000.0, clock);
-		}
-		(void) look(ctl, memory, ctl_table_terminal_width());
-		fclose(memory);
-
-		if (in_place)
-			ctl_table_redraw(text);
-		else
-			printf("%s%s", first || ctl->json ? "" : "\n", text);
-		free(text);
-		first = false;
-		if (fflush(stdout) != 0 || ferror(stdout))
-			return CTL_CANNOT_TELL;
-
-		left_us = next_us - ctl_query_now_us();
-		if (left_us > 0)
-			pg_usleep((long) left_us);
-	}
-}
-
 /* --- status and peers ----------------------------------------------------- */
 
 static CtlExit
@@ -517,15 +460,13 @@ look_at_peers(Ctl *ctl, FILE *file, int width)
 CtlExit
 ctl_commands_status(Ctl *ctl)
 {
-	return ctl->watch_us > 0 ? watch(ctl, look_at_status, "status") :
-		look_at_status(ctl, stdout, ctl_table_terminal_width());
+	return ctl_watch(ctl, look_at_status, "status", false);
 }
 
 CtlExit
 ctl_commands_peers(Ctl *ctl)
 {
-	return ctl->watch_us > 0 ? watch(ctl, look_at_peers, "peers") :
-		look_at_peers(ctl, stdout, ctl_table_terminal_width());
+	return ctl_watch(ctl, look_at_peers, "peers", false);
 }
 
 /* --- nodes: the membership, as the leader knows it ------------------------- */
@@ -636,6 +577,5 @@ look_at_nodes(Ctl *ctl, FILE *file, int width)
 CtlExit
 ctl_commands_nodes(Ctl *ctl)
 {
-	return ctl->watch_us > 0 ? watch(ctl, look_at_nodes, "nodes") :
-		look_at_nodes(ctl, stdout, ctl_table_terminal_width());
+	return ctl_watch(ctl, look_at_nodes, "nodes", true);
 }

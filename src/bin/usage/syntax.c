@@ -32,6 +32,11 @@ change_secret(Ctl *ctl)
 
 const CtlCommand ctl_syntax_commands[] = {
 	{
+		"list", ctl_commands_list, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "watch",
+		"show the nodes, and what is wrong with them",
+		"The exit status is 0 if the nodes could be listed, whatever their state.  For a verdict, use \"check\"."
+	},
+	{
 		"init", ctl_commands_init, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", OF_SETUP " discard-unlogged force yes",
 		"make a server of this host the first node of a cluster",
 		"On a node that is set up already, it applies the options and renews the join file."
