@@ -20,29 +20,40 @@ foreach my $command (@commands)
 {
 	my ($status, $text) = ctl($command, '--help');
 
-	ok($status == 0 && $text =~ /^  pg_leaderctl $command /m && $text !~ /^Commands:|^.{81}/m,
+	ok( $status == 0
+		  && $text =~ /^  pg_leaderctl $command /m
+		  && $text !~ /^Commands:|^.{81}/m,
 		"$command --help is about that command, within 80 columns");
 	$options{$command} = [ $text =~ /^  (?:-.,|   ) (--[\w-]+=?)/mg ];
-	$is_taken{$_} = 1 foreach @{ $options{$command} };
+	$is_taken{$_}      = 1 foreach @{ $options{$command} };
 }
-is_deeply([ grep { !$is_taken{$_} } $help =~ /^  (?:-.,|   ) (--[\w-]+=?)/mg ], [], 'each option belongs to a command');
-is(join(' ', grep { /force|replace|json/ } @{ $options{init} }), '--force', 'the help of init has no options of others');
+is_deeply(
+	[ grep { !$is_taken{$_} } $help =~ /^  (?:-.,|   ) (--[\w-]+=?)/mg ],
+	[], 'each option belongs to a command');
+is(join(' ', grep { /force|replace|json/ } @{ $options{init} }),
+	'--force', 'the help of init has no options of others');
 
 # --- Abbreviations
 
-my @of_0_1 = qw(config dbname for help host json limit node node-timeout port quiet timeout username version watch yes);
-my @of_0_3 = (@of_0_1, qw(address allow cluster discard-unlogged dry-run force http-address node-directory
-  pause-timeout pg-port pgbouncer pgbouncer-command pgbouncer-file pgdata replace
-  replace-data role set tablespace-mapping udp-port unit));
+my @of_0_1 =
+  qw(config dbname for help host json limit node node-timeout port quiet timeout username version watch yes);
+my @of_0_3 = (
+	@of_0_1,
+	qw(address allow cluster discard-unlogged dry-run force http-address node-directory
+	  pause-timeout pg-port pgbouncer pgbouncer-command pgbouncer-file pgdata replace
+	  replace-data role set tablespace-mapping udp-port unit));
 
 # The answers tell the options apart.  Each call fails before it does anything.
 sub answers_to
 {
 	my ($name) = @_;
-	my @calls = ([ 'forget-state', "--$name=1" ], [ 'leave', "--$name=1", '-D', '/nonexistent', '--cluster=0/none' ],
-	  [ 'forget-state', '-h', 'a,b', "--$name" ]);
+	my @calls = (
+		[ 'forget-state', "--$name=1" ],
+		[ 'leave', "--$name=1", '-D',  '/nonexistent', '--cluster=0/none' ],
+		[ 'forget-state', '-h', 'a,b', "--$name" ]);
 
-	return join '', map { join(':', ctl(@$_)) =~ s/option '--[\w-]+'/option/r } @calls;
+	return join '',
+	  map { join(':', ctl(@$_)) =~ s/option '--[\w-]+'/option/r } @calls;
 }
 
 my (%meaning, %expected);
@@ -52,14 +63,22 @@ foreach my $release (\@of_0_1, \@of_0_3)
 	{
 		foreach my $prefix (map { substr $name, 0, $_ } 1 .. length $name)
 		{
-			$meaning{$prefix} = $name if $prefix eq $name || 1 == grep { /^$prefix/ } @$release;
+			$meaning{$prefix} = $name
+			  if $prefix eq $name || 1 == grep { /^$prefix/ } @$release;
 		}
 	}
 }
 $expected{$_} = answers_to($_) foreach @of_0_3;
-is_deeply([ grep { $expected{$_} =~ /unrecognized|ambiguous/ } @of_0_3 ], [], 'the released options exist');
-is_deeply([ grep { answers_to($_) ne $expected{ $meaning{$_} } } sort keys %meaning ], [],
-	'all ' . keys(%meaning) . ' spellings of 0.1, 0.2 and 0.3 keep their meaning');
+is_deeply([ grep { $expected{$_} =~ /unrecognized|ambiguous/ } @of_0_3 ],
+	[], 'the released options exist');
+is_deeply(
+	[
+		grep { answers_to($_) ne $expected{ $meaning{$_} } }
+		sort keys %meaning
+	],
+	[],
+	'all ' .
+	  keys(%meaning) . ' spellings of 0.1, 0.2 and 0.3 keep their meaning');
 
 # --- Completion
 
@@ -67,7 +86,10 @@ my ($bindir) = grep { -x "$_/pg_leaderctl" } split /:/, $ENV{PATH};
 
 sub completions
 {
-	my ($output) = run_command([ 'bash', '-c', <<'END', "$bindir/../share/bash-completion/completions/pg_leaderctl", @_ ]);
+	my ($output) = run_command(
+		[
+			'bash', '-c',
+			<<'END', "$bindir/../share/bash-completion/completions/pg_leaderctl", @_ ]);
 . "$0"
 COMP_WORDS=(pg_leaderctl "$@") COMP_CWORD=$#
 _pg_leaderctl pg_leaderctl "${COMP_WORDS[-1]}" "${COMP_WORDS[-2]}"
@@ -76,9 +98,11 @@ END
 	return $output;
 }
 
-is(completions(''), "@commands", 'bash completes the commands');
-is(completions('-q', $_, '--'), "@{ $options{$_} }", "... the options of $_") foreach qw(list join);
+is(completions(''),             "@commands", 'bash completes the commands');
+is(completions('-q', $_, '--'), "@{ $options{$_} }", "... the options of $_")
+  foreach qw(list join);
 is(completions(qw(join --role = w)), 'witness', '... the value of an option');
-is(completions('secret', ''), 'add use drop', '... and the words of a command');
+is(completions('secret', ''),
+	'add use drop', '... and the words of a command');
 
 done_testing();

@@ -9,8 +9,8 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use JSON::PP;
+use PgLeader::Cluster;
 use PgLeader::Ctl;
-use PgLeader::Database;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -18,7 +18,7 @@ my $json = JSON::PP->new->utf8;
 
 # Nodes 0 and 1 succeed each other: who is next is known.
 my $database =
-  PgLeader::Database->new(node_settings => { 2 => { priority => 0 } });
+  PgLeader::Cluster->new(node_settings => { 2 => { priority => 0 } });
 my $primary = $database->start_database;
 
 sub string_of

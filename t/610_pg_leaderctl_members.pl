@@ -8,12 +8,12 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use JSON::PP;
 use PgLeader::Check;
+use PgLeader::Cluster;
 use PgLeader::Ctl;
-use PgLeader::Database;
 use Test::More;
 
 # The first step is the upgrade of a fixed list to a stored membership.
-my $cluster = PgLeader::Database->new(
+my $cluster = PgLeader::Cluster->new(
 	fixed_list => 1,
 	conf       => 'max_worker_processes = 16');
 my $primary = $cluster->start_database;
@@ -111,7 +111,7 @@ expect_check('two voters', [ servers() ],
 
 # --- A witness
 
-my $port = PgLeader::Cluster::_free_udp_port();
+my $port = PgLeader::Cluster::free_udp_port();
 answers([ 'add', '127.0.0.1:9', '--role=witness', '--json' ],
 	0, qr/"done":true,"node_id":3,/);
 expect_check(
