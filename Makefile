@@ -380,6 +380,7 @@ format:
 	@$(DEV)/lint/format.sh
 	@$(DEV)/lint/lifecycle_page.sh > lifecycle.md.new && mv lifecycle.md.new docs/lifecycle.md
 	@perl $(DEV)/lint/findings_page.pl > monitoring.md.new && mv monitoring.md.new docs/monitoring.md
+	@perl $(DEV)/lint/findings_page.pl docs/check.md > check.md.new && mv check.md.new docs/check.md
 
 lint:
 	@$(DEV)/install_packages.sh lint

@@ -96,8 +96,10 @@ answers([ 'remove', $primary ], 1, qr/Run "pg_leaderctl switchover" first/);
 unlike((ctl(servers(), 'remove', 7))[2],
 	qr/error:.*error:/s, 'a refusal is printed once');
 answers([ 'min-copies', 4, '--json' ], 1, qr/"done":false.*min_copies/);
-is((ctl(servers($standby), 'pause'))[0],
-	2, 'a change needs the server of the leader');
+like(
+	(ctl(servers($standby), 'remove', 7))[2],
+	qr/no such node/,
+	'a change reaches the leader by way of a standby');
 answers(['nodes'], 0, qr/has version 1,/,
 	'none of that has changed anything');
 
@@ -196,9 +198,7 @@ is($cluster->wait_for_primary, $standby, 'and the standby takes over');
 expect_check(
 	'a voter that is down',
 	[ servers($standby, 3) ],
-	1,
-	qr/^critical copies .*on one node only.* -- Bring back/,
-	qr/^warning role - $primary: .* a witness instead of a voter/);
+	1, qr/^critical node - $primary: .* is down.*on one node only/);
 answers(['resume'], 0, qr/is resumed/, 'resume can be repeated');
 
 done_testing();
