@@ -167,8 +167,7 @@ ok( $status == 2
 # A cluster
 #
 
-my $cluster =
-  PgLeader::Cluster->new(failover => 0, fixed_list => 1, nodes => 3);
+my $cluster = PgLeader::Cluster->new(failover => 0, nodes => 3);
 $cluster->separate_databases;
 $cluster->start_all;
 
@@ -655,7 +654,7 @@ is_deeply(
 is("$status$out", '1', 'transfer to nobody');
 like(
 	$err,
-	qr/there is no node 3 in the cluster.*detail: Node IDs range from 0 to 2/s,
+	qr/there is no node 3 in the cluster.*hint: The view pg_leader_nodes/s,
 	'... is refused by the leader');
 ($status, $out, $err) =
   ctl_until($cluster, sub { $_[2] !~ /is not the leader/ },
@@ -675,10 +674,7 @@ with_leader(
 		  ctl('transfer', $id, string_of(($id + 1) % 3));
 	});
 is($status, 2, 'transfer: the leader is not among the servers');
-like(
-	$err,
-	qr/as other nodes report.*hint: Include the leader's server/s,
-	'... as is told');
+like($err, qr/Connection refused.*as other nodes report/s, '... as is told');
 
 ($leader, $term) = $cluster->wait_for_leader;
 ($status, $out)  = ctl_until($cluster, sub { $_[0] == 0 }, 'step-down', $all);
@@ -761,10 +757,9 @@ is($status, 0, 'wait: until it knows one, by the word of others too');
 # Another cluster
 {
 	my $other = PgLeader::Cluster->new(
-		failover   => 0,
-		fixed_list => 1,
-		nodes      => 1,
-		settings   => { cluster_name => 'another_one' });
+		failover => 0,
+		nodes    => 1,
+		settings => { cluster_name => 'another_one' });
 	$other->start_all;
 	$other->wait_for_leader;
 
@@ -792,10 +787,9 @@ is($status, 0, 'wait: until it knows one, by the word of others too');
 # Two servers of one database: copies of one data directory.
 {
 	my $pair = PgLeader::Cluster->new(
-		failover   => 0,
-		fixed_list => 1,
-		nodes      => 2,
-		streaming  => 1);
+		failover  => 0,
+		nodes     => 2,
+		streaming => 1);
 	my $both =
 		'dbname=postgres host='
 	  . join(',', map { $pair->node($_)->host } $pair->ids)
@@ -1224,8 +1218,13 @@ is($status,           2, 'is-leader: those that are gone cannot deny it');
 is(($err =~ tr/\n//), 2, '... a message for each');
 
 #
-# forget-state
+# forget-state, which is for the lost state of a fixed list
 #
+
+$cluster->stop_all;
+$cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1)->bootstrap;
+%port    = map { $_ => $cluster->node($_)->port } $cluster->ids;
+$cluster->stop('immediate', @gone);
 
 ($status, $out, $err) = ctl('forget-state', '--yes', string_of($leader));
 is("$status$out", '1', 'forget-state: a node that has its state');

@@ -47,13 +47,11 @@ my @of_0_3 = (
 sub answers_to
 {
 	my ($name) = @_;
-	my @calls = (
-		[ 'forget-state', "--$name=1" ],
-		[ 'leave', "--$name=1", '-D',  '/nonexistent', '--cluster=0/none' ],
-		[ 'forget-state', '-h', 'a,b', "--$name" ]);
+	my $answers =
+	  qx{exec 2>&1; pg_leaderctl forget-state --$name=1; pg_leaderctl forget-state -h a,b --$name
+		pg_leaderctl leave --$name=1 -D /nonexistent --cluster=0/none};
 
-	return join '',
-	  map { join(':', ctl(@$_)) =~ s/option '--[\w-]+'/option/r } @calls;
+	return $answers =~ s/option '--[\w-]+'/option/gr;
 }
 
 my (%meaning, %expected);

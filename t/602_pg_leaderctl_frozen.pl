@@ -22,7 +22,7 @@ my $json = JSON::PP->new->utf8;
 # that on a busy machine too, or else it is tried once more.
 my $node_timeout = 3;
 
-my $cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1, nodes => 5);
+my $cluster = PgLeader::Cluster->new(failover => 0, nodes => 5);
 $cluster->separate_databases;
 $cluster->start_all;
 my ($leader) = $cluster->wait_for_leader;
@@ -275,7 +275,7 @@ use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 
 my ($end, $file) = @ARGV;
-my $cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1, nodes => 1);
+my $cluster = PgLeader::Cluster->new(failover => 0, nodes => 1);
 $cluster->start_all;
 my $count = keys %{ { $cluster->processes(0) } };
 $cluster->freeze(0);

@@ -85,18 +85,14 @@ like(
 	on(1, qw(alter carl --name=BERT)),
 	qr/^1: .*named "bert" already/,
 	'a name is unique');
-like(
-	$cluster->error(0, q{SELECT pg_leader_rename_node(2, 'BERT')}),
-	qr/named "bert" already/,
-	'... in SQL too');
-like(
-	$cluster->error(0, "SELECT pg_leader_rename_node($_)"),
-	qr/invalid node name|has no node/,
-	"refused: $_") foreach q{2, '1'}, q{2, 'a b'}, q{-1, 'x'}, q{1000, 'x'};
-like(
-	$cluster->error($_, q{SELECT pg_leader_rename_node(2, 'x')}),
-	qr/cannot (execute|rename)/,
-	"refused on node $_") foreach 1, 2;
+like($cluster->error(0, q{SELECT pg_leader_rename_node(2, 'BERT')}),
+	qr/42710/, '... in SQL too');
+like($cluster->error(0, "SELECT pg_leader_rename_node($_)"),
+	qr/22023/, "refused: $_")
+  foreach q{2, '1'}, q{2, 'a b'}, q{-1, 'x'}, q{1000, 'x'};
+like($cluster->error($_, q{SELECT pg_leader_rename_node(2, 'x')}),
+	qr/25006|55000/, "refused on node $_")
+  foreach 1, 2;
 like(
 	on(1, qw(alter anna --name=x --role=replica)),
 	qr/^1: .*pg_leaderctl switchover/s,
@@ -189,6 +185,16 @@ like(
 	qr/^0: .*\n.*\n 1  bert .* down\n.*carl.*\n\n.*bert/,
 	'its own host lists it, and the cause comes first');
 like(on(1, 'is-leader'), qr/^2:/, '... but is-leader cannot tell');
+
+{
+	my $node = $cluster->node(1);
+
+	mkdir "$ENV{PG_CLUSTER_CONF_ROOT}/15";
+	symlink $node->data_dir, "$ENV{PG_CLUSTER_CONF_ROOT}/15/main";
+	local @ENV{qw(PGHOST PGPORT)} = ($node->host, $node->port);
+	is((ctl('nodes'))[0], 0, 'a Debian cluster is found without PGDATA');
+	unlink "$ENV{PG_CLUSTER_CONF_ROOT}/15/main";
+}
 
 my $other =
   PostgreSQL::Test::Cluster->new('other', port => $cluster->node(1)->port);
