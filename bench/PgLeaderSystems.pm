@@ -147,7 +147,8 @@ sub _pg_leader
 	return {
 		make => sub {
 			my $database = PgLeader::Cluster->new(
-				fixed_list => 1,
+				# The commit to compare with may have only the fixed list.
+				fixed_list => defined $ENV{BASE_BINDIR},
 				steady     => 0,
 				%params,
 				settings => $timings,
@@ -174,6 +175,7 @@ sub _pg_leader
 
 sub _make_floor
 {
+	# Servers without pg_leader are configured by hand.
 	# Recovery can sleep for that interval although it was asked for promotion.
 	my $database = PgLeader::Cluster->new(
 		fixed_list => 1,

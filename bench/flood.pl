@@ -26,11 +26,9 @@ use constant RECORDED => 60;
 my ($rounds) = @ARGV;
 
 my $database = PgLeader::Cluster->new(
-	fixed_list => 1,
-	steady     => 0,
-	nodes      => 3,
-	secret     => 1,
-	settings   => { PgLeaderBench::default_timings() });
+	steady   => 0,
+	nodes    => 3,
+	settings => { PgLeaderBench::default_timings() });
 
 # What the others send to a node that is down: whoever listens has it.
 sub record
@@ -47,7 +45,8 @@ sub record
 	while (@recorded < RECORDED)
 	{
 		recv $socket, my $datagram, 65536, 0;
-		push @recorded, $datagram;
+		push @recorded, $datagram
+		  if length $datagram == PgLeader::Datagram::SIZE;
 	}
 	close $socket;
 	$database->start($id);

@@ -15,9 +15,8 @@ use PgLeader::HttpLoad;
 my ($rounds) = @ARGV;
 
 my $database = PgLeader::Cluster->new(
-	fixed_list => 1,
-	steady     => 0,
-	settings   => { PgLeaderBench::default_timings() });
+	steady   => 0,
+	settings => { PgLeaderBench::default_timings() });
 my $http = PgLeader::Http->new($database);
 $database->start_database;
 

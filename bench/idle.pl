@@ -23,10 +23,9 @@ use constant NODES         => 3;
 my ($rounds) = @ARGV;
 
 my $database = PgLeader::Cluster->new(
-	fixed_list => 1,
-	steady     => 0,
-	nodes      => NODES,
-	settings   => { PgLeaderBench::default_timings() });
+	steady   => 0,
+	nodes    => NODES,
+	settings => { PgLeaderBench::default_timings() });
 $database->start_database;
 my $electors = PgLeader::Cluster->new(
 	failover => 0,

@@ -20,9 +20,10 @@ use constant TURNS_PER_ROUND => 4;
 my ($rounds) = @ARGV;
 
 my $with = PgLeader::Cluster->new(
-	fixed_list => 1,
-	steady     => 0,
-	settings   => { PgLeaderBench::default_timings() });
+	steady   => 0,
+	settings => { PgLeaderBench::default_timings() });
+
+# Servers without pg_leader are configured by hand.
 my $without = PgLeader::Cluster->new(
 	fixed_list => 1,
 	steady     => 0,

@@ -56,7 +56,8 @@ sub measure
 {
 	my ($name, %params) = @_;
 	my $database = PgLeader::Cluster->new(
-		fixed_list => 1,
+		# The commit to compare with may have only the fixed list.
+		fixed_list => defined $ENV{BASE_BINDIR},
 		steady     => 0,
 		%params,
 		settings => { PgLeaderBench::default_timings() },

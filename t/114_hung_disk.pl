@@ -227,13 +227,6 @@ sub flood
 	return;
 }
 
-sub pids
-{
-	my ($id) = @_;
-	my $status = $cluster->status($id);
-	return join ' ', map { $status->{"${_}_pid"} } qw(receiver ticker sender);
-}
-
 # Waits until the leader counts on the node's vote ("t"), or no more ("f").
 sub wait_for_acknowledgement
 {
@@ -252,7 +245,7 @@ sub wait_for_acknowledgement
 }
 
 open_session();
-my $pids = pids($node);
+my $pids = $cluster->pipeline_pids($node);
 hang_ticker($node);
 flood('dropped_queue_full');
 pass('inbox full: what finds no room is counted');
@@ -261,7 +254,8 @@ wait_for_acknowledgement($node, 'f');
 
 let_disk_answer($node);
 wait_for_acknowledgement($node, 't');
-is(pids($node), $pids, 'inbox full: the same workers go on');
+is($cluster->pipeline_pids($node),
+	$pids, 'inbox full: the same workers go on');
 
 hang_ticker($node);
 flood('dropped_queue_full');
@@ -272,7 +266,7 @@ wait_for_acknowledgement($node, 't');
 open_session();
 
 # A sender that does not run; it does so again when the shutdown has begun.
-$pids = pids($node);
+$pids = $cluster->pipeline_pids($node);
 my $sender = $cluster->status($node)->{sender_pid};
 kill 'STOP', $sender;
 flood('outbox_full');
@@ -280,7 +274,8 @@ pass('outbox full: what finds no room is counted');
 wait_for_acknowledgement($node, 'f');
 kill 'CONT', $sender;
 wait_for_acknowledgement($node, 't');
-is(pids($node), $pids, 'outbox full: the same workers go on');
+is($cluster->pipeline_pids($node),
+	$pids, 'outbox full: the same workers go on');
 
 kill 'STOP', $sender;
 flood('outbox_full');

@@ -31,16 +31,6 @@ sub others
 	return map { "10.9.0.1$_ db$_" } grep { $_ != $id } $cluster->ids;
 }
 
-sub restart
-{
-	my ($id) = @_;
-
-	$cluster->stop('fast', $id);
-	my $from = $cluster->log_size($id);
-	$cluster->start($id);
-	return $from;
-}
-
 #
 # Own names on loopback, in each way that there is
 #
@@ -89,7 +79,7 @@ is( join(' ',
 
 $hosts->ip(0, 'address add 10.8.0.10/24 dev eth0');
 $hosts->name(0, '127.0.1.1 db0', '10.8.0.10 db0', '10.9.0.10 db0', others(0));
-restart(0);
+$cluster->restart(0);
 $cluster->wait_for_leader;
 is($cluster->peers(0)->[0]{address},
 	"10.9.0.10:$port", 'of several addresses, the one that peers know');
@@ -99,7 +89,7 @@ is($cluster->peers(0)->[0]{address},
 #
 
 $hosts->ip(1, 'link set eth0 down');
-my $from = restart(1);
+my $from = $cluster->restart(1);
 $cluster->note_ok(
 	1,
 	qr/"db1" resolves to loopback, and there is no route/,
@@ -111,7 +101,7 @@ $cluster->wait_for_log(
 
 # Meanwhile, another one is misled about node 1.
 $hosts->name(0, '10.9.0.10 db0', '127.0.0.1 localhost db1', '10.9.0.12 db2');
-my $misled_from = restart(0);
+my $misled_from = $cluster->restart(0);
 
 $hosts->ip(1, 'link set eth0 up');
 $cluster->wait_for_leader(among => [ 1, 2 ]);
@@ -141,7 +131,7 @@ pass('/etc/hosts mended: a reload is enough');
 
 my $numbers = join ', ', map { "10.9.0.1$_:$port" } $cluster->ids;
 $cluster->set(2, cluster => $numbers =~ s/10\.9\.0\.12/127.0.0.1/r);
-$from = restart(2);
+$from = $cluster->restart(2);
 $cluster->wait_for_log(
 	2,
 	qr/WARNING: .*other hosts cannot reach this node's address "127\.0\.0\.1"\n.*DETAIL: .*\n.*HINT: .*pg_leader\.cluster/,
@@ -161,7 +151,7 @@ my $absent = qr/WARNING: .*could not bind UDP address "10\.9\.0\.12:$port"/;
 my $back   = qr/LOG: .*address "10\.9\.0\.12:$port" of node 2 can be used/;
 $hosts->ip(2, 'address del 10.9.0.12/24 dev eth0');
 $cluster->set(2, cluster => $numbers);
-$from = restart(2);
+$from = $cluster->restart(2);
 $cluster->note_ok(
 	2,
 	qr/this host does not have the node's address/,
@@ -195,7 +185,7 @@ $cluster->note_ok(2, qr/^$/, 'the address is back, and so is the node');
 $hosts->ip(2, 'address del 10.9.0.12/24 dev eth0');
 $hosts->ip(2, 'address add 10.9.0.99/24 dev eth0');
 $cluster->set(2, listen_addresses => '*');
-restart(2);
+$cluster->restart(2);
 $cluster->wait_for(
 	sub {
 		($cluster->peers(0)->[2]{note} // '') =~ /not from its address/;

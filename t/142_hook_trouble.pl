@@ -34,22 +34,6 @@ sub use_hook
 	return;
 }
 
-# Lose the leader, and get one again; returns its term.
-sub change_leader
-{
-	my $term;
-	$cluster->wait_for(
-		sub {
-			(undef, $term) = $cluster->wait_for_leader;
-			return
-			  defined $cluster->session(0)
-			  ->query('SELECT pg_leader_step_down()');
-		},
-		'the leader to step down');
-	(undef, my $new_term) = $cluster->wait_for_leader(above => $term);
-	return $new_term;
-}
-
 sub counters
 {
 	return $cluster->counters(0);
@@ -80,7 +64,7 @@ $cluster->wait_for_leader;
 
 use_hook("exit 3\n");
 my $before = counters();
-my $term   = change_leader();
+my $term   = $cluster->step_down;
 wait_for_end($term, qr/failed with status 3 after \d+/);
 my $after = counters();
 is($after->{hook_last_status}, 3, 'a failure: the status is shown');
@@ -100,14 +84,14 @@ like(
 	'a failure: a warning');
 
 use_hook('/nonexistent/program');
-wait_for_end(change_leader(), qr/failed with status 127 /);
+wait_for_end($cluster->step_down, qr/failed with status 127 /);
 like(
 	$cluster->log_of(0, $from),
 	qr/LOG:  pg_leader hook \d+: .*not found$/m,
 	'no such command: the shell says so in the log');
 
 use_hook("kill -9 \$\$\n");
-wait_for_end(change_leader(), qr/failed with status 137 /);
+wait_for_end($cluster->step_down, qr/failed with status 137 /);
 pass('ended by a signal: status as a shell tells it');
 is(counters()->{hook_retries}, 0, 'nothing was repeated');
 
@@ -119,7 +103,7 @@ use_hook(<<'SCRIPT', hook_retry_interval => '20ms');
 echo "$PG_LEADER_SEQUENCE $PG_LEADER_ATTEMPT $PG_LEADER_LEADER_ID" >>@directory@/attempts
 [ $PG_LEADER_LEADER_ID = -1 ] || [ $PG_LEADER_ATTEMPT -ge 3 ]
 SCRIPT
-$term = change_leader();
+$term = $cluster->step_down;
 wait_for_end($term, qr/succeeded after /);
 my @attempts = map { [ split / / ] } lines_in('attempts');
 my @last     = @attempts[ -3 .. -1 ];
@@ -136,13 +120,13 @@ use_hook(<<'SCRIPT');
 echo "$PG_LEADER_TERM $PG_LEADER_ATTEMPT $PG_LEADER_LEADER_ID" >>@directory@/stubborn
 [ $PG_LEADER_LEADER_ID = -1 ]
 SCRIPT
-my $first_term = change_leader();
+my $first_term = $cluster->step_down;
 $cluster->wait_for(
 	sub {
 		grep { /^$first_term [5-9] 0$/ } lines_in('stubborn');
 	},
 	'many attempts');
-$term = change_leader();
+$term = $cluster->step_down;
 $cluster->wait_for(
 	sub {
 		grep { /^$term 5 0$/ } lines_in('stubborn');
@@ -172,7 +156,7 @@ ok( counters()->{hook_runs} == $ended
 use_hook("echo \$PG_LEADER_TERM >>\@directory\@/replaced\n",
 	hook_retry_interval => 0);
 my $count = lines_in('stubborn');
-$term = change_leader();
+$term = $cluster->step_down;
 wait_for_end($term, qr/succeeded/);
 my @replaced = lines_in('replaced');
 is($replaced[-1], $term,
@@ -203,7 +187,7 @@ sub wait_for_repetitions
 	return;
 }
 
-$term = change_leader();
+$term = $cluster->step_down;
 wait_for_end($term, qr/succeeded after /);
 wait_for_repetitions('a command that succeeds to be repeated');
 $before = counters();
@@ -255,7 +239,7 @@ pass('repeated after a success: a new command takes its turn');
 # An interval counts for what has ended already.
 use_hook("echo \$PG_LEADER_TERM >>\@directory\@/rarely\nexit 1\n",
 	hook_repeat_interval => 0);
-$term = change_leader();
+$term = $cluster->step_down;
 wait_for_end($term, qr/failed with status 1 /);
 my $tries = lines_in('rarely');
 $hook->change(0, hook_retry_interval => '20ms');
@@ -270,7 +254,7 @@ pass('a retry interval that is set after the failure counts');
 use_hook(<<'SCRIPT', hook_retry_interval => '20ms');
 [ $PG_LEADER_LEADER_ID = -1 ] || [ -e @directory@/mended ]
 SCRIPT
-$term = change_leader();
+$term = $cluster->step_down;
 wait_for_end($term, qr/failed/);
 my @limit = ('prlimit', '--pid', $hook->runner(0));
 my ($usual) = run_command([ @limit, qw(--nproc --noheadings --output SOFT) ]);
@@ -293,7 +277,7 @@ trap 'echo $PG_LEADER_TERM >>@directory@/polite; exit 5' TERM
 tail -f /dev/null & echo $! >>@directory@/hanging
 wait
 SCRIPT
-$term = change_leader();
+$term = $cluster->step_down;
 wait_for_end($term,
 	qr/took too long and was ended with status (143|5) after /);
 is((lines_in('polite'))[-1], $term, 'a hang: it is told to end, politely');
@@ -320,7 +304,7 @@ setsid sh -c 'echo $$ >>@directory@/deaf; exec tail -f /dev/null' &
 (setsid sh -c 'echo $$ >>@directory@/deaf; exec tail -f /dev/null' &)
 while :; do tail -f /dev/null; done
 SCRIPT
-$term = change_leader();
+$term = $cluster->step_down;
 $hook->wait_for_living('deaf', 3);
 wait_for_end($term,
 	qr/took too long and was ended with status (143|137) after /);
@@ -339,7 +323,7 @@ echo begun >>@directory@/waiting
 tail -f /dev/null &
 wait
 SCRIPT
-$term = change_leader();
+$term = $cluster->step_down;
 $cluster->wait_for(sub { lines_in('waiting') }, 'a hook to wait');
 kill 'TERM', $hook->runner(0);
 wait_for_end($term, qr/succeeded after /);
@@ -359,7 +343,7 @@ tail -f /dev/null & echo $! >>@directory@/left
 setsid sh -c 'echo $$ >>@directory@/left; exec tail -f /dev/null' &
 while [ $(wc -l <@directory@/left) -lt 2 ]; do :; done
 SCRIPT
-$term = change_leader();
+$term = $cluster->step_down;
 wait_for_end($term, qr/succeeded after /);
 cmp_ok(scalar(lines_in('left')), '>=', 2, 'left behind: there were some');
 is(scalar($hook->living('left')), 0, 'left behind: they are ended, too');
@@ -373,7 +357,7 @@ echo "term $PG_LEADER_TERM"
 printf 'one\ntwo\ttabs\001\033[31m\200\303\274\n' >&2
 printf 'no newline'
 SCRIPT
-$term = change_leader();
+$term = $cluster->step_down;
 wait_for_end($term, qr/succeeded after /);
 my $log = $cluster->log_of(0, $from);
 foreach
@@ -389,7 +373,7 @@ head -c 3000000 /dev/zero | tr '\0' x
 yes | head -n 1000000
 echo the end
 SCRIPT
-$term = change_leader();
+$term = $cluster->step_down;
 wait_for_end($term, qr/succeeded after /);
 my @lines =
   $cluster->log_of(0, $from) =~ /LOG:  pg_leader hook \d+: ([xy].*)$/mg;
@@ -415,7 +399,7 @@ echo "begin $PG_LEADER_TERM" >>@directory@/first
 read -r released <@directory@/release
 echo "end $PG_LEADER_TERM" >>@directory@/first
 SCRIPT
-$first_term = change_leader();
+$first_term = $cluster->step_down;
 $cluster->wait_for(
 	sub {
 		grep { $_ eq "begin $first_term" } lines_in('first');
@@ -427,8 +411,8 @@ $hook->change(0, on_leader_change => $second);
 
 # Coalescing, too: while it waits, the leader changes five times.
 $before = counters();
-change_leader() foreach 1 .. 4;
-$term = change_leader();
+$cluster->step_down foreach 1 .. 4;
+$term = $cluster->step_down;
 append_to_file($hook->path('release'), "now\n");
 wait_for_end($term, qr/succeeded/);
 is( join(' ', lines_in('first')),
@@ -447,7 +431,7 @@ is( $skipped,
 	'and sequence numbers show it');
 
 $hook->change(0, on_leader_change => $hook->command(0));
-$term = change_leader();
+$term = $cluster->step_down;
 my $run = $hook->wait_for_told(0, 0, $term);
 cmp_ok(
 	$run->{sequence}, '>=',
@@ -461,9 +445,9 @@ $hook->sane('runs are in order', 0);
 
 $hook->change(0, on_leader_change => '');
 $before = counters();
-change_leader();
+$cluster->step_down;
 $hook->change(0, on_leader_change => $hook->command(0));
-$term = change_leader();
+$term = $cluster->step_down;
 $hook->wait_for_told(0, 0, $term);
 my @runs = $hook->runs(0);
 is(scalar(grep { $_->{term} == $term - 1 && $_->{leader_id} == 0 } @runs),

@@ -100,14 +100,6 @@ sub is_waited_for
 	return;
 }
 
-sub change_leader
-{
-	my (undef, $term) = $cluster->wait_for_leader;
-	$cluster->session(0)->query('SELECT pg_leader_step_down()');
-	$cluster->wait_for_leader(above => $term);
-	return;
-}
-
 # Nothing that has ended waits to be buried.
 sub has_no_zombies
 {
@@ -132,7 +124,7 @@ append_to_file($hook->path('patient'), '');
 arm();
 start();
 my $pid = wait_for_other_user();
-change_leader();
+$cluster->step_down;
 $cluster->wait_for_log(0,
 	qr/WARNING:  could not end process $pid \("other_user"\) of pg_leader hook \d+ \(leader 0, term \d+\) for .*\n.*DETAIL:  It runs as another user, .*\n.*HINT:  .*sudo timeout/
 );
@@ -157,14 +149,14 @@ has_no_zombies('a time-out');
 #
 
 arm();
-change_leader();
+$cluster->step_down;
 $pid = wait_for_other_user();
 my $runner   = $hook->runner(0);
 my %children = $hook->children($runner);
 kill 'KILL', keys %children;
 $cluster->wait_for(sub { exists { $hook->children($runner) }->{$pid} },
 	'the hook runner to adopt the process');
-change_leader();
+$cluster->step_down;
 is_waited_for('the supervisor is killed', $pid);
 has_no_zombies('the supervisor is killed');
 
@@ -173,7 +165,7 @@ has_no_zombies('the supervisor is killed');
 #
 
 arm();
-change_leader();
+$cluster->step_down;
 $pid    = wait_for_other_user();
 $runner = $hook->runner(0);
 my $from = $cluster->log_size(0);
@@ -189,7 +181,7 @@ $cluster->wait_for_log(
 	qr/WARNING:  could not end process $pid \("other_user"\) of a former pg_leader hook for /,
 	$from);
 pass('the hook runner ends: the next one finds what is left');
-change_leader();
+$cluster->step_down;
 $cluster->stop('fast', 0);
 start();
 is_waited_for('the server restarts', $pid);

@@ -24,14 +24,6 @@ sub pids
 	  sort { $a <=> $b } keys %titles;
 }
 
-sub wait_for_process
-{
-	my ($id, $title) = @_;
-
-	return $cluster->wait_for(sub { (pids($id, $title))[0] },
-		"the $title of node $id to run");
-}
-
 sub names
 {
 	return join ' ', map { $_->{event} } @_;
@@ -287,7 +279,7 @@ $log->wait_for($node, event => 'settings');
 # A logger that ends is started again, alone
 #
 
-my $logger = wait_for_process($node, 'logger');
+my $logger = $cluster->wait_for_process($node, qr/pg_leader logger, node/);
 my $status = $cluster->status($node);
 kill 'TERM', $logger;
 $cluster->wait_for(

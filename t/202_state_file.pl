@@ -19,17 +19,6 @@ sub state_path
 	return $cluster->state_directory($id) . '/state';
 }
 
-sub read_bytes
-{
-	my ($path) = @_;
-
-	open my $file, '<:raw', $path or die "could not read \"$path\": $!";
-	local $/;
-	my $bytes = <$file>;
-	close $file;
-	return $bytes;
-}
-
 # In place, so that it stays the same file.
 sub write_bytes
 {
@@ -46,7 +35,7 @@ sub flip_bit
 {
 	my ($path, $offset) = @_;
 
-	my $byte = substr read_bytes($path), $offset, 1;
+	my $byte = substr slurp_file($path), $offset, 1;
 	write_bytes($path, $offset, $byte ^ "\x10");
 	return;
 }
@@ -252,7 +241,7 @@ $cluster->stop_all;
 
 $cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1)->bootstrap;
 $cluster->stop('fast', 2);
-my $memory = read_bytes(state_path($cluster, 2));
+my $memory = slurp_file(state_path($cluster, 2));
 $cluster->start(2);
 my ($leader, $term) = $cluster->wait_for_leader;
 my $target = $term;

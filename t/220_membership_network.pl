@@ -62,14 +62,6 @@ sub wait_until_in_touch
 	return;
 }
 
-sub workers
-{
-	my ($id) = @_;
-
-	my $status = $cluster->status($id);
-	return join ' ', map { $status->{"${_}_pid"} } qw(receiver ticker sender);
-}
-
 my $secret_file = $cluster->node(2)->basedir . '/secret';
 $cluster->write_secret($secret_file, 'another secret, of another cluster');
 $cluster->start(0, 1, 2);
@@ -93,10 +85,11 @@ $cluster->start(0);
 change('alter_node(0, ' . address(0, 1) . ')');
 like(members(0), qr/^0 127\./, 'a node runs although its address is gone');
 
-my @workers = map { workers($_) } 0, 1;
+my @workers = map { $cluster->pipeline_pids($_) } 0, 1;
 change('add_node(' . address(1, 1) . ", 'replica')");
 wait_until_in_touch(1);
-is(workers(1), $workers[1], 'a node joins without restarting its workers');
+is($cluster->pipeline_pids(1),
+	$workers[1], 'a node joins without restarting its workers');
 
 change('add_node(' . address(2, 1) . ", 'replica')");
 $cluster->wait_for_log(2, qr/dropped a datagram of node \d .*: tag/);
@@ -122,7 +115,8 @@ foreach my $id (2, 0)
 	change("alter_node($id, " . address($id, 2) . ')');
 	wait_until_in_touch(2);
 }
-is(workers(0), $workers[0], 'a leader moves without restarting its workers');
+is($cluster->pipeline_pids(0),
+	$workers[0], 'a leader moves without restarting its workers');
 
 $cluster->start(1, 3);
 wait_until_in_touch(1);

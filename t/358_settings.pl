@@ -20,15 +20,6 @@ max_wal_senders = 10
 max_prepared_transactions = 10
 END
 
-sub restart
-{
-	my ($id) = @_;
-
-	$database->stop('fast', $id);
-	$database->start($id);
-	return;
-}
-
 sub alter_system
 {
 	my ($id, @values) = @_;
@@ -75,7 +66,7 @@ $database->ask_primary('CREATE UNLOGGED TABLE scratch AS SELECT 1');
 my $first  = write_row();
 my @others = grep { $_ != $first } $database->ids;
 alter_system($_, 50, 15, 8, 5, 32) foreach $database->ids;
-restart($first);
+$database->restart($first);
 my $primary = write_row();
 $database->wait_for_log($primary, $reset, 0);
 is($database->ask_primary('SELECT count(*) FROM scratch')->[0][0],
@@ -91,7 +82,7 @@ like(
 
 foreach my $id (@others)
 {
-	restart($id);
+	$database->restart($id);
 	write_row();
 }
 is_deeply(

@@ -15,20 +15,6 @@ use Test::More;
 my $database = PgLeader::Cluster->new;
 my $primary  = $database->start_database;
 
-# The one of a node's processes that has such a title
-sub process_of
-{
-	my ($id, $title) = @_;
-
-	return $database->wait_for(
-		sub {
-			my %titles = $database->processes($id);
-			my ($pid) = grep { $titles{$_} =~ $title } keys %titles;
-			return $pid;
-		},
-		"a process of node $id with a title like $title");
-}
-
 #
 # Reload of all nodes: nobody notices, and it is in effect.
 #
@@ -79,7 +65,7 @@ sub process_of
 	my $writer = PgLeader::Writer->start($database);
 	my $former = $primary;
 	my @others = $database->standbys($primary);
-	my @replay = map { process_of($_, qr/startup/) } @others;
+	my @replay = map { $database->wait_for_process($_, qr/startup/) } @others;
 
 	kill 'STOP', @replay;
 	$database->ask($former,
@@ -116,7 +102,9 @@ foreach my $late ('a standby', 'the former primary')
 	if ($late eq 'the former primary')
 	{
 		# It has something that nobody else has.
-		kill 'STOP', map { process_of($_, qr/walreceiver/) } $one, $other;
+		kill 'STOP',
+		  map { $database->wait_for_process($_, qr/walreceiver/) } $one,
+		  $other;
 		$database->ask($former, $_)
 		  foreach
 		  q{SELECT pg_logical_emit_message(false, 'own', repeat(' ', 1000000))},

@@ -151,16 +151,6 @@ sub check_rows
 # Processes
 # ----------
 
-sub process_of
-{
-	my ($id, $title) = @_;
-	my %processes = $database->processes($id);
-	my @found     = grep { $processes{$_} =~ $title } keys %processes;
-
-	die "node $id has " . @found . " processes $title" if @found != 1;
-	return $found[0];
-}
-
 # A standby that has to follow another leader, or to lead, cancels queries that may
 # hold up its replay.
 sub value_of_standby
@@ -215,7 +205,8 @@ sub settle
 	my ($former, @standbys) = settle();
 	my %sender = walsenders($former);
 	my %worker =
-	  map { $_ => process_of($_, qr/pg_leader failover/) } @standbys;
+	  map { $_ => $database->wait_for_process($_, qr/pg_leader failover/) }
+	  @standbys;
 
 	# The standbys' workers would replace the stream of the former primary.
 	kill 'STOP', values %sender, values %worker;
@@ -340,7 +331,8 @@ sub kill_between_timelines
 {
 	my ($position) = @_;
 	my ($former, @standbys) = settle();
-	my %startup = map { $_ => process_of($_, qr/startup/) } @standbys;
+	my %startup =
+	  map { $_ => $database->wait_for_process($_, qr/startup/) } @standbys;
 
 	# The next primary is promoted when the others follow it, and not before.
 	kill 'STOP', values %startup;

@@ -39,16 +39,6 @@ sub expect
 	return;
 }
 
-sub remove_old_wal
-{
-	my ($primary) = @_;
-
-	$database->ask($primary, 'CHECKPOINT');
-	$database->wait_for_standbys($primary);
-	$database->ask($_, 'CHECKPOINT') foreach $database->running;
-	return;
-}
-
 # Standbys keep what is not archived, and nothing else.
 my $archived = $archive->archive_rows($first);
 $database->wait_for(
@@ -58,7 +48,7 @@ $archive->begin_outage;
 my @waiting = map { $archive->add_rows($first) } 1 .. 5;
 $database->wait_for(
 	sub {
-		remove_old_wal($first);
+		$database->checkpoint_all;
 		return !grep { -e in_wal($_, $archived) } @standbys;
 	},
 	'the standbys to remove an archived segment');
@@ -200,7 +190,7 @@ my $worker = $database->wait_for(
 my $is_lost = "SELECT wal_status = 'lost' FROM pg_replication_slots";
 kill 'STOP', $worker;
 @waiting = map { $archive->add_rows($third) } 1 .. 5;
-remove_old_wal($third);
+$database->checkpoint_all;
 is($database->value($late, $is_lost), 't', 'the limit invalidates the slot');
 kill 'CONT', $worker;
 $database->wait_for(sub { $database->value($late, $is_lost) eq 'f' },

@@ -22,15 +22,6 @@ $database->start_database;
 my $primary = install_meddler($database);
 my $standby = ($primary + 1) % 3;
 
-sub checkpoint_all
-{
-	$database->ask($primary, 'CHECKPOINT');
-	$database->wait_for_standbys($primary);
-	$database->ask($_, 'CHECKPOINT')
-	  foreach grep { $_ != $primary } $database->running;
-	return;
-}
-
 sub fail_over
 {
 	my $former = $primary;
@@ -138,7 +129,7 @@ $database->ask_primary('INSERT INTO written VALUES (5)');
 $database->ask_primary('ALTER TABLE written DROP COLUMN extra');
 $database->ask($primary, 'VACUUM FULL pg_attribute');
 $database->ask_primary('INSERT INTO written VALUES (6)');
-checkpoint_all() foreach 1, 2;
+$database->checkpoint_all foreach 1, 2;
 
 my $former = fail_over();
 like(consume($database, $primary, 'logical'),

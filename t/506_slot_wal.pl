@@ -32,18 +32,16 @@ sub wait_for_no_note
 	return;
 }
 
-sub configure
+# No disk has that much room to spare, so nothing is fetched.
+sub forbid_fetching
 {
-	my ($id, $line) = @_;
-
-	$database->node($id)->append_conf('postgresql.conf', $line);
-	$database->reload($id);
-	return;
+	return $database->reload_with($_[0], 'max_wal_size = 2000000000MB');
 }
 
-# No disk has that much room to spare, so nothing is fetched.
-sub forbid_fetching { return configure($_[0], 'max_wal_size = 2000000000MB') }
-sub allow_fetching  { return configure($_[0], 'max_wal_size = 64MB') }
+sub allow_fetching
+{
+	return $database->reload_with($_[0], 'max_wal_size = 64MB');
+}
 
 # The transaction reads catalog rows that it has written itself.  After the rewrite,
 # decoding finds those only through the mapping files.
@@ -58,14 +56,6 @@ sub write_rows
 	  . " ALTER TABLE later_$second ADD other text",
 	  'VACUUM FULL pg_class', 'VACUUM FULL pg_attribute',
 	  'SELECT pg_switch_wal()';
-	return;
-}
-
-sub checkpoint_all
-{
-	$database->ask_primary('CHECKPOINT');
-	$primary = $database->wait_for_standbys($primary);
-	$database->ask($_, 'CHECKPOINT') foreach $database->running;
 	return;
 }
 
@@ -99,12 +89,6 @@ sub first_segment
 	)->[0][0];
 }
 
-sub wal_file
-{
-	my ($id, $name) = @_;
-	return $database->node($id)->data_dir . "/pg_wal/$name";
-}
-
 sub fail_over_to
 {
 	my ($id)    = @_;
@@ -135,7 +119,7 @@ foreach (1 .. 2)
 }
 $primary = $database->wait_until_healthy;
 write_rows();
-checkpoint_all();
+$database->checkpoint_all;
 
 # A clone says what it lacks, and is the last choice.
 my ($clone, $other) = $database->standbys($primary);
@@ -144,7 +128,7 @@ like(
 	$database->note_of($clone),
 	qr/lacks WAL for replication slot "receivewal": the disk of pg_wal is short of space/,
 	'a clone names the slot that is furthest behind');
-ok(!-e wal_file($clone, $oldest), 'and does not fill its disk');
+ok(!-e $database->wal_file($clone, $oldest), 'and does not fill its disk');
 $database->wait_for(
 	sub {
 		(   $database->value($primary,
@@ -175,17 +159,17 @@ $database->wait_for(
 allow_fetching($clone);
 $transfer->finish;
 wait_for_no_note($clone);
-is( sha256_hex(slurp_file(wal_file($clone, $oldest))),
-	sha256_hex(slurp_file(wal_file($other, $oldest))),
+is( sha256_hex(slurp_file($database->wal_file($clone, $oldest))),
+	sha256_hex(slurp_file($database->wal_file($other, $oldest))),
 	'it fetches the WAL');
-ok(-e wal_file($clone, "archive_status/$oldest.done"),
+ok(-e $database->wal_file($clone, "archive_status/$oldest.done"),
 	'which is not archived again');
 $primary = $database->wait_until_healthy;
 
 # A clone without the mapping files is promoted before its repair.
 ($clone, $other) = $database->standbys($primary);
 write_rows();
-checkpoint_all();
+$database->checkpoint_all;
 clone($clone);
 my $mappings = mappings($clone);
 cmp_ok(scalar keys %$mappings, '>', 0, 'there are mapping files');
@@ -199,8 +183,9 @@ like(
 
 # With the slot's first segment, only pg_leader can keep a consumer from decoding.
 my $first = substr first_segment('recvlogical'), 8;
-my @lent  = grep { /^[0-9A-F]{8}$first$/ } slurp_dir(wal_file($other, ''));
-copy(wal_file($other, $_), wal_file($clone, $_))
+my @lent =
+  grep { /^[0-9A-F]{8}$first$/ } slurp_dir($database->wal_file($other, ''));
+copy($database->wal_file($other, $_), $database->wal_file($clone, $_))
   or die "could not copy $_: $!"
   foreach @lent;
 like(
@@ -211,7 +196,7 @@ like(
 		))[0],
 	qr/statement timeout/,
 	'decoding waits for the mapping files');
-unlink wal_file($clone, $_) foreach @lent;
+unlink $database->wal_file($clone, $_) foreach @lent;
 
 $consumers->{has_slot} = { recvlogical => 1, receivewal => 1 };
 $consumers->start('recvlogical');

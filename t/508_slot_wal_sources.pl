@@ -35,21 +35,6 @@ sub wait_for_note
 	return;
 }
 
-sub configure
-{
-	my ($id, $line) = @_;
-
-	$database->node($id)->append_conf('postgresql.conf', $line);
-	$database->reload($id);
-	return;
-}
-
-sub wal_file
-{
-	my ($id, $name) = @_;
-	return $database->node($id)->data_dir . "/pg_wal/$name";
-}
-
 my $oldest = $database->ask_primary(
 	"SELECT pg_walfile_name(lsn + 1) FROM pg_create_physical_replication_slot('late', true)"
 )->[0][0];
@@ -60,13 +45,14 @@ $database->wait_for(
 		  'CHECKPOINT';
 		$database->wait_for_standbys($primary);
 		$database->ask($_, 'CHECKPOINT') foreach $one, $other;
-		return !grep { -e wal_file($_, $oldest) } $one, $other;
+		return !grep { -e $database->wal_file($_, $oldest) } $one, $other;
 	},
 	"the standbys to remove $oldest");
 
 # Nobody has the oldest segment.
-my $segment = slurp_file(wal_file($primary, $oldest));
-unlink wal_file($primary, $oldest) or die "could not remove $oldest: $!";
+my $segment = slurp_file($database->wal_file($primary, $oldest));
+unlink $database->wal_file($primary, $oldest)
+  or die "could not remove $oldest: $!";
 $database->reload($_, failover_slots => 'on') foreach $database->ids;
 wait_for_note(
 	$one,
@@ -83,22 +69,23 @@ my $public_note = $database->wait_for(
 unlike($public_note, qr/removed/,
 	'HTTP does not quote the errors of its connections');
 
-configure($one, 'max_slot_wal_keep_size = 0');
+$database->reload_with($one, 'max_slot_wal_keep_size = 0');
 wait_for_note(
 	$one,
 	qr/"late": the slot is further behind than max_slot_wal_keep_size/,
 	'it does not fetch beyond max_slot_wal_keep_size');
 
 # The archive has another file under that name, and then the right one.
-copy(wal_file($primary, $database->current_segment), "$archive/$oldest")
+copy($database->wal_file($primary, $database->current_segment),
+	"$archive/$oldest")
   or die "could not copy a segment: $!";
-configure($one,
+$database->reload_with($one,
 	"max_slot_wal_keep_size = -1\nrestore_command = 'cp $archive/%f %p'");
 wait_for_note(
 	$one,
 	qr/archive: the file is not that segment/,
 	'it checks what it gets');
-ok(!-e wal_file($one, $oldest), 'and does not keep a wrong file');
+ok(!-e $database->wal_file($one, $oldest), 'and does not keep a wrong file');
 
 append_to_file("$archive/right", $segment);
 rename "$archive/right", "$archive/$oldest" or die "could not rename: $!";
@@ -107,7 +94,7 @@ wait_for_note(
 	$one,
 	qr/has to be restarted before it can send the WAL .* slot "late"/,
 	'it asks for a restart, as it had removed that WAL itself');
-ok( slurp_file(wal_file($one, $oldest)) eq $segment,
+ok(slurp_file($database->wal_file($one, $oldest)) eq $segment,
 	'the segment has come from the archive');
 
 # Only the restart lets it be a source for the other standby.

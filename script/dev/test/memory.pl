@@ -17,9 +17,8 @@ my ($tool, $reports) = @ARGV;
 
 # A watched server is slow, and has to be given time.
 my $database = PgLeader::Cluster->new(
-	fixed_list => 1,
-	nodes      => 3,
-	settings   => {
+	nodes    => 3,
+	settings => {
 		heartbeat_interval   => '1s',
 		election_timeout_min => '10s',
 		election_timeout_max => '15s'

@@ -14,7 +14,9 @@ use Test::More;
 
 my ($new_tree, $old_tree, $hosts) = @ARGV;
 
-my $bindir   = $ENV{STAGE_BINDIR} =~ s{^.*/build/stage/}{}r;
+my $bindir = $ENV{STAGE_BINDIR} =~ s{^.*/build/stage/}{}r;
+
+# Version 0.2 has only the fixed list.
 my $database = PgLeader::Cluster->new(
 	nodes          => 3,
 	fixed_list     => 1,

@@ -250,6 +250,21 @@ sub reload
 	return;
 }
 
+=item $cluster->reload_with($id, $lines)
+
+The same for any lines of postgresql.conf.
+
+=cut
+
+sub reload_with
+{
+	my ($self, $id, $lines) = @_;
+
+	$self->node($id)->append_conf('postgresql.conf', $lines);
+	$self->reload($id);
+	return;
+}
+
 =item $cluster->adopt($id, $node)
 
 Lets another PostgreSQL::Test::Cluster object be node $id, which must not run.
@@ -569,6 +584,22 @@ sub stop_all
 	my ($self, $mode) = @_;
 	$self->stop($mode // 'fast', $self->running);
 	return;
+}
+
+=item $cluster->restart($id)
+
+Stops a node in fast mode and starts it.  Returns the size of its log in between.
+
+=cut
+
+sub restart
+{
+	my ($self, $id) = @_;
+
+	$self->stop('fast', $id);
+	my $from = $self->log_size($id);
+	$self->start($id);
+	return $from;
 }
 
 =item $cluster->kill9($id)

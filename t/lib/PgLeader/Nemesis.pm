@@ -156,14 +156,15 @@ sub new
 		sick_hosts => 1,
 		conf       => $conf
 		  . ($params{consumers} ? PgLeader::Nemesis::Consumers::CONF : '')
-		  . ($params{harsh}     ? $little_wal                : $ample_wal)
-		  . ($has_hosts         ? "listen_addresses = '*'\n" : ''),
+		  . ($has_hosts         ? "listen_addresses = '*'\n"         : ''),
 
 		# Each round adds some segments to the archive.
 		wal_segment_mb => 1);
-	foreach
-	  my $node (map { $self->{database}->node($_) } $self->{database}->ids)
+	foreach my $node (map { $self->{database}->node($_) }
+		$self->{database}->data_nodes)
 	{
+		$node->append_conf('postgresql.conf',
+			$params{harsh} ? $little_wal : $ample_wal);
 		$node->append_conf('postgresql.conf', 'summarize_wal = on')
 		  if $params{harsh} && $node->pg_version >= 17;
 	}

@@ -18,9 +18,9 @@ use Exporter 'import';
 use PgLeader::Cluster::Servers ();
 use PgLeader::StateFile;
 
-our @EXPORT = qw(create_membership bootstrap store add remove switch_away_from
-  change leader nodes wait_for_roles have_roles enter leave node_id server_of
-  stored_roles is_only_voter);
+our @EXPORT = qw(create_membership bootstrap store add remove step_down
+  switch_away_from change leader nodes wait_for_roles have_roles enter leave
+  node_id server_of stored_roles is_only_voter);
 
 =over
 
@@ -151,6 +151,28 @@ sub remove
 	$cluster->change("SELECT pg_leader_remove_node($id)", qr/no such node/);
 	$cluster->leave($id);
 	return;
+}
+
+=item $cluster->step_down
+
+Lets the leader step down, and returns the term of the next one.
+
+=cut
+
+sub step_down
+{
+	my ($cluster) = @_;
+	my ($leader, $term);
+
+	$cluster->wait_for(
+		sub {
+			($leader, $term) = $cluster->wait_for_leader;
+			return
+			  defined $cluster->session($leader)
+			  ->query('SELECT pg_leader_step_down()');
+		},
+		'the leader to step down');
+	return ($cluster->wait_for_leader(above => $term))[1];
 }
 
 =item $cluster->switch_away_from($id)

@@ -24,9 +24,10 @@ use Test::More;
 
 our @EXPORT = qw(status try_status peers counters wait_for_leader
   wait_for_no_leader note_of wait_for_note note_ok wait_for_heartbeats
-  datagrams log_of count_in_log log_size wait_for_log processes disk_pid
-  starts wait_for_restart start_sampler stop_sampler check_samples state_of
-  state_slots wait_for_both_slots dump_all);
+  datagrams log_of count_in_log log_size wait_for_log processes
+  wait_for_process pipeline_pids disk_pid starts wait_for_restart
+  start_sampler stop_sampler check_samples state_of state_slots
+  wait_for_both_slots dump_all);
 
 =over
 
@@ -325,6 +326,38 @@ sub processes
 		delete @titles{ grep { exists $children{$_} } @workers };
 	}
 	return %titles;
+}
+
+=item $cluster->wait_for_process($id, $pattern)
+
+Waits for a process of that node with such a title, and returns its ID.
+
+=cut
+
+sub wait_for_process
+{
+	my ($cluster, $id, $pattern) = @_;
+
+	return $cluster->wait_for(
+		sub {
+			my %titles = $cluster->processes($id);
+			return (grep { $titles{$_} =~ $pattern } keys %titles)[0];
+		},
+		"a process of node $id with a title like $pattern");
+}
+
+=item $cluster->pipeline_pids($id)
+
+The process IDs of receiver, ticker and sender, as one string.
+
+=cut
+
+sub pipeline_pids
+{
+	my ($cluster, $id) = @_;
+	my $status = $cluster->status($id);
+
+	return join ' ', map { $status->{"${_}_pid"} } qw(receiver ticker sender);
 }
 
 =item $cluster->disk_pid($id)

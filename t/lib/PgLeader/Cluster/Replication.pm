@@ -22,7 +22,8 @@ use Test::More;
 
 our @EXPORT = qw(standbys ask_primary wait_for_primary wait_for_state
   takes_writes wal_writer wait_for_standbys rejoin make_primary hand_over
-  timeline current_segment remove_wal wait_until_healthy let_diverge);
+  timeline current_segment wal_file checkpoint_all remove_wal
+  wait_until_healthy let_diverge);
 
 =over
 
@@ -285,6 +286,8 @@ sub hand_over
 
 =item $cluster->timeline($id)
 
+The timeline that the node is on.
+
 =cut
 
 sub timeline
@@ -307,6 +310,35 @@ sub current_segment
 
 	return $cluster->ask_primary(
 		'SELECT pg_walfile_name(pg_current_wal_insert_lsn())')->[0][0];
+}
+
+=item $cluster->wal_file($id, $name)
+
+The path of a file in that node's pg_wal.
+
+=cut
+
+sub wal_file
+{
+	my ($cluster, $id, $name) = @_;
+	return $cluster->node($id)->data_dir . "/pg_wal/$name";
+}
+
+=item $cluster->checkpoint_all
+
+Makes a checkpoint, and a restartpoint on each standby, so that old WAL is removed.
+
+=cut
+
+sub checkpoint_all
+{
+	my ($cluster) = @_;
+
+	$cluster->ask_primary('CHECKPOINT');
+	my $primary = $cluster->wait_for_standbys($cluster->wait_for_primary);
+	$cluster->ask($_, 'CHECKPOINT')
+	  foreach grep { $_ != $primary } $cluster->running;
+	return;
 }
 
 =item $cluster->remove_wal
