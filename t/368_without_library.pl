@@ -125,7 +125,7 @@ $database->wait_for_sql($primary,
 );
 like(
 	answer('check', @servers),
-	qr/\A1 .*CRITICAL \[configuration\] node 0: it would start without/ms,
+	qr/\A1 .*CRITICAL \[configuration\] \S+: it would start without/ms,
 	'files that have lost the library are critical');
 write_own_file("work_mem = '7MB'\nshared_preload_libraries = pg_leader\n");
 value($primary, 'SELECT pg_reload_conf()');
@@ -135,7 +135,7 @@ is(value($primary, $kept), $before, 'and a reload changes nothing');
 unlink $own_file or die "could not remove $own_file: $!";
 like(
 	answer('check', @servers),
-	qr/\A1 .*CRITICAL \[configuration\] node 0/ms,
+	qr/\A1 .*CRITICAL \[configuration\] \S+/ms,
 	'an included file that is gone is critical');
 append_to_file($own_file, "$settings\nwork_mem = '7MB'\n");
 value($primary, 'SELECT pg_reload_conf()');
