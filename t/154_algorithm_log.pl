@@ -193,7 +193,10 @@ my $old_size = -s "$file.1";
 $cluster->value($node, 'SELECT pg_leader_step_down()');
 $log->wait_for($node, event => 'control', request => 'step_down');
 is(-s "$file.1", $old_size, 'rotated: the old file is left alone');
-$cluster->wait_for_leader;
+
+# From here on, it refuses to step down.
+$cluster->reload($node, priority => 0);
+$cluster->wait_for_leader(not => $node);
 
 #
 # A file that cannot be written
@@ -340,9 +343,6 @@ $cluster->wait_for_leader;
 
 my $requests = 4000;
 my $refused  = qr/^step_down$/;
-
-$cluster->reload($node, priority => 0);
-$cluster->wait_for_leader(not => $node);
 
 # Returns when the log has all that it will have.
 sub make_events

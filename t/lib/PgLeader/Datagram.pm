@@ -5,7 +5,7 @@ PgLeader::Datagram - pg_leader's datagrams, made and read by a test
 
 =head1 DESCRIPTION
 
-Version 2 of the layout of src/wire/wire.h once more, written down independently, so that a
+The layout of src/wire/wire.h once more, written down independently, so that a
 test can speak to a node as a peer would, or as somebody who pretends to be
 one.
 
@@ -21,6 +21,9 @@ use Digest::SHA qw(hmac_sha256);
 use constant {
 	SIZE        => 288,
 	SIGNED_SIZE => 256,
+
+	# Version 1, that of a fixed list, lacks the last fields.
+	SIGNED_SIZE_1 => 192,
 
 	PRE_VOTE       => 1,
 	PRE_VOTE_REPLY => 2,
@@ -112,6 +115,8 @@ sub encode
 
 	my $signed = pack $format,
 	  map { $fields{ $_->[0] } // $default{ $_->[0] } // 0 } @layout;
+	$signed = substr $signed, 0, SIGNED_SIZE_1
+	  if ($fields{version} // 0) == 1;
 	return $signed . tag($secret, $signed);
 }
 
@@ -138,8 +143,9 @@ sub decode
 	my ($datagram) = @_;
 	my %fields;
 
-	@fields{ map { $_->[0] } @layout } = unpack $format, $datagram;
-	$fields{tag} = substr $datagram, SIGNED_SIZE;
+	@fields{ map { $_->[0] } @layout } = unpack $format,
+	  pack 'a' . SIGNED_SIZE, substr $datagram, 0, -32;
+	$fields{tag} = substr $datagram, -32;
 	return %fields;
 }
 

@@ -45,7 +45,7 @@ sub new
 
 	my %heard = $self->receive(sub { 1 }, "a datagram of node $self->{to}");
 	$self->{identity} = {
-		%heard{qw(fingerprint cluster_id stamp)},
+		%heard{qw(version fingerprint cluster_id stamp)},
 		from           => $self->{id},
 		to             => $self->{to},
 		incarnation    => $cluster->state_of($self->{id})->{incarnation},
