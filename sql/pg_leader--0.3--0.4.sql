@@ -94,12 +94,103 @@ COMMENT ON FUNCTION pg_leader_rename_node(integer, text) IS
 'give a node a name';
 REVOKE ALL ON FUNCTION pg_leader_rename_node(integer, text) FROM PUBLIC;
 
--- The role that "pg_leaderctl init" or "join" of 0.3 has made.  A witness allows no other way to grant this.
+CREATE FUNCTION pg_leader_alter_config(
+	changes json,
+	check_only boolean DEFAULT false,
+	signature text DEFAULT '')
+RETURNS bigint
+AS 'MODULE_PATHNAME', 'pg_leader_alter_config'
+LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE
+SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET client_min_messages = warning;
+COMMENT ON FUNCTION pg_leader_alter_config(json, boolean, text) IS
+'change several shared settings at once; returns the new version';
+REVOKE ALL ON FUNCTION pg_leader_alter_config(json, boolean, text) FROM PUBLIC;
+
+CREATE FUNCTION pg_leader_set_config(name text, value text)
+RETURNS bigint LANGUAGE sql STRICT
+RETURN pg_leader_alter_config(pg_catalog.json_build_object(name, value), false, ''::text);
+COMMENT ON FUNCTION pg_leader_set_config(text, text) IS
+'give a setting that value on all nodes';
+REVOKE ALL ON FUNCTION pg_leader_set_config(text, text) FROM PUBLIC;
+
+CREATE FUNCTION pg_leader_reset_config(name text)
+RETURNS bigint LANGUAGE sql STRICT
+RETURN pg_leader_alter_config(pg_catalog.json_build_object(name, NULL), false, ''::text);
+COMMENT ON FUNCTION pg_leader_reset_config(text) IS
+'let each node use its own value of a setting again';
+REVOKE ALL ON FUNCTION pg_leader_reset_config(text) FROM PUBLIC;
+
+CREATE FUNCTION pg_leader_set_hba(rules text)
+RETURNS bigint LANGUAGE sql STRICT
+RETURN pg_leader_set_config('pg_hba.conf'::text, rules);
+COMMENT ON FUNCTION pg_leader_set_hba(text) IS
+'replace the rules of pg_hba.conf on all nodes';
+REVOKE ALL ON FUNCTION pg_leader_set_hba(text) FROM PUBLIC;
+
+CREATE FUNCTION pg_leader_get_config(
+	OUT name text,
+	OUT value text,
+	OUT state text,
+	OUT detail text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME', 'pg_leader_get_config'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED ROWS 10;
+REVOKE ALL ON FUNCTION pg_leader_get_config() FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION pg_leader_get_config() TO pg_monitor;
+
+CREATE VIEW pg_leader_config AS
+	SELECT * FROM pg_leader_get_config();
+COMMENT ON VIEW pg_leader_config IS
+'the shared settings, and what has become of each on this node';
+GRANT SELECT ON pg_leader_config TO pg_monitor;
+
+CREATE FUNCTION pg_leader_fetch_config(
+	OUT version bigint,
+	OUT settings text,
+	OUT hba text,
+	OUT may_undo boolean,
+	OUT refusal text,
+	OUT changed_at timestamptz,
+	OUT node_version bigint)
+RETURNS record
+AS 'MODULE_PATHNAME', 'pg_leader_fetch_config'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION pg_leader_fetch_config() IS
+'the shared configuration as the nodes fetch it';
+REVOKE ALL ON FUNCTION pg_leader_fetch_config() FROM PUBLIC;
+
+CREATE FUNCTION pg_leader_sign_config(changes json, version bigint)
+RETURNS text
+AS 'MODULE_PATHNAME', 'pg_leader_sign_config'
+LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pg_leader_sign_config(json, bigint) IS
+'allow another role to make that change to that version of the shared configuration';
+REVOKE ALL ON FUNCTION pg_leader_sign_config(json, bigint) FROM PUBLIC;
+
+CREATE FUNCTION pg_leader_undo_config(version bigint, reason text)
+RETURNS boolean
+AS 'MODULE_PATHNAME', 'pg_leader_undo_config'
+LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE
+SECURITY DEFINER SET search_path = pg_catalog, pg_temp;
+COMMENT ON FUNCTION pg_leader_undo_config(bigint, text) IS
+'take back a change of the last minute that a node has refused';
+REVOKE ALL ON FUNCTION pg_leader_undo_config(bigint, text) FROM PUBLIC;
+
+CREATE FUNCTION pg_leader_restart(check_only boolean DEFAULT false)
+RETURNS void
+AS 'MODULE_PATHNAME', 'pg_leader_restart'
+LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pg_leader_restart(boolean) IS
+'restart this server in place, after a trial of its configuration';
+REVOKE ALL ON FUNCTION pg_leader_restart(boolean) FROM PUBLIC;
+
+-- The role that "pg_leaderctl init" or "join" of 0.3 has made.  No "init" renews its grants on a witness.
 DO $$
 BEGIN
 	IF pg_catalog.has_function_privilege(pg_catalog.to_regrole('pgleader')::pg_catalog.oid,
 		'pg_leader_get_configuration()'::pg_catalog.text, 'EXECUTE'::pg_catalog.text) THEN
 		GRANT pg_monitor TO pgleader;
+		GRANT EXECUTE ON FUNCTION pg_leader_fetch_config() TO pgleader;
 	END IF;
 END
 $$;

@@ -10,6 +10,13 @@ DROP VIEW pg_leader_primary_changes;
 DROP FUNCTION pg_leader_get_primary_changes();
 DROP FUNCTION pg_leader_commit_outcome(bigint, pg_lsn, xid8);
 DROP FUNCTION pg_leader_get_layout();
+
+-- Each node keeps the shared configuration that it has in its files.
+DROP VIEW pg_leader_config;
+DROP FUNCTION pg_leader_set_hba(text), pg_leader_set_config(text, text), pg_leader_reset_config(text),
+	pg_leader_alter_config(json, boolean, text), pg_leader_get_config(), pg_leader_fetch_config(),
+	pg_leader_sign_config(json, bigint), pg_leader_undo_config(bigint, text), pg_leader_restart(boolean);
+DROP USER MAPPING IF EXISTS FOR PUBLIC SERVER pg_leader;
 DROP SERVER pg_leader;
 DROP FOREIGN DATA WRAPPER pg_leader;
 DROP FUNCTION pg_leader_get_servers();

@@ -18,6 +18,7 @@
 #include "compat.h"
 #include "config.h"
 #include "failover/commit/write_gate.h"
+#include "failover/config/config_check.h"
 #include "failover/data/tablespace_place.h"
 #include "failover/data/origin.h"
 #include "failover/lifecycle/startup.h"
@@ -101,6 +102,7 @@ _PG_init(void)
 	startup_begin();
 	settings_check_at_start();
 	configuration_check_trial();
+	config_check_trial();
 	if (!config_enabled())
 		return;
 

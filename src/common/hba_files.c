@@ -14,6 +14,7 @@
 #endif
 
 #include "common/hba_files.h"
+#include "common/shared_config.h"
 
 /* As in the server. */
 #define INCLUDE_DEPTH_MAX	10
@@ -83,4 +84,18 @@ void
 hba_files_walk(const char *path, HbaVisitor visit, void *context)
 {
 	walk(path, false, 0, visit, context);
+}
+
+static char *
+without_line(const char *text, const char *line)
+{
+	const char *place = strstr(text, line);
+
+	return place == NULL ? pstrdup(text) : psprintf("%s%s", pnstrdup(text, place - text), place + strlen(line));
+}
+
+char *
+hba_files_unshare(const char *text)
+{
+	return without_line(without_line(text, SHARED_HBA_BEGIN), SHARED_HBA_END);
 }

@@ -124,6 +124,11 @@ typedef struct Lifecycle
 
 	/* Set by the failover worker, for monitoring. */
 	ArchiveQueue archive_queue;
+	int64		config_version; /* the last shared one that it has applied or
+								 * refused */
+
+	/* Set by pg_leader_restart(). */
+	ServerEvent restart_request;
 
 	Switchover	switchover;
 	ReceiverReport receiver;
@@ -137,6 +142,7 @@ typedef enum NoteTopic
 {
 	NOTE_STANDBY = 0,			/* why this standby does not follow */
 	NOTE_CONFIGURATION,			/* what its configuration files have lost */
+	NOTE_SHARED_CONFIG,			/* why it lacks the shared configuration */
 	NOTE_SERVICE,				/* why this server cannot serve */
 	NOTE_LOGIN,					/* why it cannot log in at another node */
 	NOTE_DIFFERENCE,			/* a setting that differs between nodes */

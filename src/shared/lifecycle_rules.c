@@ -188,6 +188,8 @@ const char *const lifecycle_events[SERVER_EVENTS] = {
 	[ON_TORN_RECORD] = "Its recovery waits for the rest of a record that the former primary did not finish.",
 	[ON_ABANDONED_TIMELINE] = "Its recovery waits for a timeline that no leader continues.",
 	[ON_LOW_SETTING] = "A setting is too low to replay the WAL.",
+	[ON_STANDBY_RESTART] = "A restart of this standby was requested.",
+	[ON_PRIMARY_RESTART] = "A restart of this primary was requested, and no other node may take over.",
 	[ON_ELECTED] = "It is elected.",
 	[ON_NOT_ELECTED] = "It no longer holds the lease.",
 	[ON_GRANTED] = "All WAL is replayed, and it still holds the lease.",
@@ -235,6 +237,7 @@ const ServerTransition lifecycle_transitions[] = {
 	{CLOSING, ON_SWITCHOVER_FAILED, SERVER_PRIMARY},
 	{SERVING | IN(SWITCHOVER) | IN(DEMOTING), ON_SHUTDOWN, SERVER_STOPPING},
 	{IN(STOPPING), ON_DATA_WRITTEN, SERVER_STOPPED},
+	{SERVING, ON_PRIMARY_RESTART, SERVER_DEMOTING},
 
 	/* The former worker has failed halfway. */
 	{CLOSING, ON_WORKER_START, SERVER_PRIMARY},
@@ -255,6 +258,7 @@ const ServerTransition lifecycle_transitions[] = {
 	{IN(FOREIGN) | IN(DIVERGED), ON_MAY_REJOIN, SERVER_MARKING},
 	{IN(MARKING), ON_MARKED, SERVER_RESTARTING},
 	{ELIGIBLE, ON_ABANDONED_TIMELINE, SERVER_RESTARTING},
+	{IN(RECOVERING) | IN(FOREIGN) | ELIGIBLE, ON_STANDBY_RESTART, SERVER_RESTARTING},
 
 	/* One that can. */
 	{IN(AWAITING_LEADER), ON_LEADER, SERVER_CATCHING_UP},

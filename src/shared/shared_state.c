@@ -410,6 +410,8 @@ code_of_topic(NoteTopic topic)
 			return FINDING_NOT_FOLLOWING;
 		case NOTE_CONFIGURATION:
 			return FINDING_CONFIGURATION_LOST;
+		case NOTE_SHARED_CONFIG:
+			return FINDING_CONFIG_REFUSED;
 		case NOTE_SERVICE:
 			return FINDING_CANNOT_SERVE;
 		case NOTE_LOGIN:

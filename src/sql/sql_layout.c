@@ -8,7 +8,8 @@
  * KIND		NAME					VALUE
  * path		config_file, hba_file,	the absolute path; that of pg_wal only if it is a link
  * 			ident_file, data_directory, pg_wal
- * source		a setting				the file that has the last word on it
+ * own		a setting				its value without the shared configuration
+ * source		a setting				the file that has the last word on that
  * settings	such a file				its contents, in hexadecimal
  * hba_file,	a part of that file		likewise; NULL for a directory
  * ident_file
@@ -25,6 +26,7 @@
 #include "access/xlog_internal.h"
 #include "common/file_modes.h"
 #include "common/hba_files.h"
+#include "failover/settings/configuration.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
 #include "sql/sql_row.h"
@@ -100,6 +102,12 @@ add_file(const char *path, bool is_directory, void *context)
 	return text.data;
 }
 
+static bool
+is_own(const ConfigVariable *item)
+{
+	return item->name != NULL && !configuration_is_shared(item);
+}
+
 static void
 add_settings(LayoutRows *rows)
 {
@@ -116,15 +124,18 @@ add_settings(LayoutRows *rows)
 		bool		is_last_of_name = true;
 		bool		is_last_of_file = true;
 
-		if (item->name == NULL)
+		if (!is_own(item))
 			continue;
 		for (const ConfigVariable *later = item->next; later != NULL; later = later->next)
 		{
-			is_last_of_name &= later->name == NULL || pg_strcasecmp(later->name, item->name) != 0;
+			is_last_of_name &= !is_own(later) || pg_strcasecmp(later->name, item->name) != 0;
 			is_last_of_file &= later->name == NULL || strcmp(later->filename, item->filename) != 0;
 		}
 		if (is_last_of_name)
+		{
+			add_row(rows, "own", item->name, item->value);
 			add_row(rows, "source", item->name, item->filename);
+		}
 		if (is_last_of_file && strcmp(item->filename, ConfigFileName) != 0)
 			(void) add_file(item->filename, false, rows);
 	}

@@ -182,8 +182,19 @@ sub start_empty
 	set_up_cluster();
 	create_application(await_whole('after the setup'));
 	restore_copy(wait_for('a primary', \&find_primary));
-	admit_application($_) foreach @hosts;
+	type_command($hosts[1],
+		"{ pg_leaderctl config hba; echo '$hba'; } >rules; chmod 600 rules; pg_leaderctl config hba rules"
+	);
 	start_client();
+
+	# init has repeated the second in postgresql.auto.conf.
+	type_command($hosts[2], "pg_leaderctl $_")
+	  foreach 'config set shared_buffers=64MB max_worker_processes=20',
+	  'restart', 'list', 'check';
+	comes_true($_, <<'END', 'has the shared settings') foreach @hosts;
+SELECT current_setting('shared_buffers') = '64MB' AND current_setting('max_worker_processes') = '20'
+END
+	type_command($hosts[0], 'runuser -u nobody pg_lsclusters');
 	return;
 }
 

@@ -14,9 +14,9 @@
 #include "bin/node/tls.h"
 #include "bin/node/trial.h"
 #include "common/hba_files.h"
+#include "common/shared_config.h"
 #include "pqexpbuffer.h"
 
-#define HEADING			"# The nodes of pg_leader log in at each other.\n"
 #define ADMISSION		"%s  replication,postgres  " NODE_ROLE "  %s  scram-sha-256\n"
 
 /* Or a later line for all users might admit the role without TLS. */
@@ -34,7 +34,7 @@
 "DO $$DECLARE what text; BEGIN FOR what IN" \
 " WITH e AS (SELECT extnamespace FROM pg_extension WHERE extname = 'pg_leader')," \
 " v AS (SELECT c.oid FROM pg_class c, e WHERE relnamespace = extnamespace AND relname IN" \
-"  ('pg_leader_status', 'pg_leader_nodes', 'pg_leader_peers', 'pg_leader_findings', 'pg_stat_leader_drops'))" \
+"  ('pg_leader_status', 'pg_leader_nodes', 'pg_leader_peers', 'pg_leader_findings', 'pg_leader_config', 'pg_stat_leader_drops'))" \
 " SELECT 'USAGE ON SCHEMA ' || extnamespace::regnamespace::text FROM e" \
 " UNION SELECT 'SELECT ON ' || oid::regclass::text FROM v" \
 " UNION SELECT 'EXECUTE ON FUNCTION ' || p.oid::regprocedure::text FROM pg_proc p, e" \
@@ -42,6 +42,7 @@
 "   ('pg_leader_add_node', 'pg_leader_alter_node', 'pg_leader_remove_node'," \
 "    'pg_leader_rename_node', 'pg_leader_alter_cluster', 'pg_leader_store_membership'," \
 "    'pg_leader_prepare_switchover', 'pg_leader_transfer', 'pg_leader_step_down'," \
+"    'pg_leader_alter_config', 'pg_leader_fetch_config', 'pg_leader_undo_config', 'pg_leader_restart'," \
 "    'pg_leader_get_configuration', 'pg_leader_get_layout') OR p.oid IN" \
 "   (SELECT refobjid FROM pg_depend, pg_rewrite r, v WHERE classid = 'pg_rewrite'::regclass AND" \
 "    refclassid = 'pg_proc'::regclass AND objid = r.oid AND ev_class = v.oid))" \
@@ -147,8 +148,8 @@ ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, const CtlLocalOp
 	bool		replaces_tls = ctl_conninfo_get(options->tls, "sslmode")[0] != '\0';
 	const char *path = ctl_local_config_file(local, "hba_file", "pg_hba.conf");
 	const char *former = ctl_plan_exists(path) ? ctl_plan_read(path, NULL) : "";
-	const char *heading = strstr(former, HEADING);
-	const char *rest = heading ? heading + strlen(HEADING) : psprintf("\n%s", former);
+	const char *heading = strstr(former, NODE_RULES_HEADING);
+	const char *rest = heading ? heading + strlen(NODE_RULES_HEADING) : psprintf("\n%s", former);
 	bool		has_tls = ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false);
 	SimpleStringList networks = {0};
 	int			own_lines = skip_own_lines(&rest, &networks);
@@ -182,7 +183,7 @@ ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, const CtlLocalOp
 	if (!networks.head)
 		simple_string_list_append(&networks, "all");
 	lines = make_lines(&networks, has_tls && (summary.demands_tls || ctl_tls_demands(file->tls, "require")), sentence);
-	text = psprintf("%.*s" HEADING "%s%s", heading ? (int) (heading - former) : 0, former, lines, rest);
+	text = psprintf("%.*s" NODE_RULES_HEADING "%s%s", heading ? (int) (heading - former) : 0, former, lines, rest);
 	if (strcmp(text, former) == 0)
 		return sentence->data;
 	ctl_plan_write(path, text);

@@ -14,6 +14,8 @@
 #include "bin/node/plan.h"
 #include "bin/node/steps.h"
 #include "common/file_modes.h"
+#include "common/shared_config.h"
+#include "common/string.h"
 #include "pqexpbuffer.h"
 
 /* As in the server. */
@@ -22,6 +24,7 @@
 #define BLANKS				" \t\r"
 
 #define DISABLED			"# disabled by pg_leaderctl: "
+#define REPEATED			"\t# postgresql.auto.conf repeats this; use ALTER SYSTEM"
 
 #define OWN_FILE_HEADING \
 "# Written by pg_leaderctl.  You may edit it.  It overrides postgresql.conf."
@@ -52,6 +55,8 @@ struct CtlEditor
 	File	   *automatic;
 	File	   *own;			/* NULL: not included */
 	char	   *own_path;
+	File	   *shared;			/* likewise; only the server edits it */
+	char	   *shared_path;
 	bool		is_outside_data;	/* so backups lack the files, as on Debian */
 };
 
@@ -114,6 +119,10 @@ read_included(CtlEditor *editor, const File *file, Line *line, int depth)
 	if (depth == INCLUDE_DEPTH_MAX)
 		pg_fatal("configuration file \"%s\" is nested too deeply", file->path);
 	path = ctl_path(ctl_path_parent(file->path), line->value);
+
+	/* The data directory may be named by a link, or have been moved. */
+	if (pg_str_endswith(path, "/" SHARED_CONFIG_FILE))
+		path = editor->shared_path;
 	if (pg_strcasecmp(line->name, "include_dir") != 0)
 	{
 		*place = read_file(editor, path, depth + 1);
@@ -142,15 +151,16 @@ add_file(CtlEditor *editor, const char *path)
 	file->path = pg_strdup(path);
 	if (strcmp(path, editor->own_path) == 0)
 		editor->own = file;
+	if (strcmp(path, editor->shared_path) == 0)
+		editor->shared = file;
 	return file;
 }
 
 static File *
-read_file(CtlEditor *editor, const char *path, int depth)
+parse_file(CtlEditor *editor, const char *path, char *text, int depth)
 {
 	File	   *file = add_file(editor, path);
 	Line	  **place = &file->lines;
-	char	   *text = ctl_plan_read(path, NULL);
 
 	while (text && *text != '\0')
 	{
@@ -165,12 +175,19 @@ read_file(CtlEditor *editor, const char *path, int depth)
 	return file;
 }
 
+static File *
+read_file(CtlEditor *editor, const char *path, int depth)
+{
+	return parse_file(editor, path, ctl_plan_read(path, NULL), depth);
+}
+
 CtlEditor *
 ctl_editor_open(const char *config_directory, const char *data_directory)
 {
 	CtlEditor  *editor = pg_malloc0(sizeof(CtlEditor));
 
 	editor->own_path = ctl_path(config_directory, OWN_CONFIG_FILE);
+	editor->shared_path = ctl_path(data_directory, SHARED_CONFIG_FILE);
 	editor->main = read_file(editor, ctl_path(config_directory, "postgresql.conf"), 0);
 	editor->automatic = read_file(editor, ctl_path(data_directory, "postgresql.auto.conf"), 0);
 	editor->is_outside_data = strcmp(config_directory, data_directory) != 0;
@@ -214,9 +231,9 @@ sets(const Line *line, const char *name)
 
 /* The last line that sets it, and its file; both stay as they are if there is none. */
 static void
-find_in(File *file, const char *name, File **found_file, Line **found)
+find_in(File *file, const File *skipped, const char *name, File **found_file, Line **found)
 {
-	for (; file; file = file->sibling)
+	for (; file && file != skipped; file = file->sibling)
 	{
 		for (Line *line = file->lines; line; line = line->next)
 		{
@@ -225,18 +242,34 @@ find_in(File *file, const char *name, File **found_file, Line **found)
 				*found_file = file;
 				*found = line;
 			}
-			find_in(line->included, name, found_file, found);
+			find_in(line->included, skipped, name, found_file, found);
 		}
 	}
 }
 
 static Line *
-find(const CtlEditor *editor, const char *name, File **file)
+find_without(const CtlEditor *editor, const File *skipped, const char *name, File **file)
 {
 	Line	   *line = NULL;
 
-	find_in(editor->main, name, file, &line);
-	find_in(editor->automatic, name, file, &line);
+	find_in(editor->main, skipped, name, file, &line);
+	find_in(editor->automatic, skipped, name, file, &line);
+	return line;
+}
+
+/* Among the node's own lines. */
+static Line *
+find(const CtlEditor *editor, const char *name, File **file)
+{
+	return find_without(editor, editor->shared, name, file);
+}
+
+static Line *
+find_only_in(File *file, const File *skipped, const char *name)
+{
+	Line	   *line = NULL;
+
+	find_in(file, skipped, name, &file, &line);
 	return line;
 }
 
@@ -244,7 +277,7 @@ const char *
 ctl_editor_get(const CtlEditor *editor, const char *name, const char *otherwise)
 {
 	File	   *file;
-	const Line *line = find(editor, name, &file);
+	const Line *line = find_without(editor, NULL, name, &file);
 
 	return line ? line->value : otherwise;
 }
@@ -277,7 +310,9 @@ static bool
 list_other_libraries(const CtlEditor *editor, PQExpBuffer others)
 {
 	static const char *const spellings[] = {"pg_leader", "pg_leader.so", NULL};
-	char	   *rest = pg_strdup(ctl_editor_get(editor, "shared_preload_libraries", ""));
+	File	   *file;
+	const Line *line = find(editor, "shared_preload_libraries", &file);
+	char	   *rest = pg_strdup(line ? line->value : "");
 	bool		is_found = false;
 
 	while (rest)
@@ -318,14 +353,14 @@ ctl_editor_libraries(const CtlEditor *editor, bool with_pg_leader)
  * ----------
  */
 
-/* At the end of the file, but before a line that includes pg_leader.conf. */
+/* At the end of the file, but before a line that includes pg_leader.conf or the shared settings. */
 static Line *
 add_line(const CtlEditor *editor, File *file)
 {
 	Line	   *line = pg_malloc0(sizeof(Line));
 	Line	  **place = &file->lines;
 
-	while (*place && !(editor->own && (*place)->included == editor->own))
+	while (*place && !((*place)->included && ((*place)->included == editor->own || (*place)->included == editor->shared)))
 		place = &(*place)->next;
 	line->next = *place;
 	*place = line;
@@ -447,11 +482,9 @@ put_line(const CtlEditor *editor, File *file, const char *name, const char *valu
 static Line *
 repeat_for_backups(const CtlEditor *editor, Line *line)
 {
-	static const char remark[] = "\t# postgresql.auto.conf repeats this; use ALTER SYSTEM";
-
-	if (!strstr(line->text, remark))
+	if (!strstr(line->text, REPEATED))
 	{
-		line->text = psprintf("%s%s", line->text, remark);
+		line->text = psprintf("%s%s", line->text, REPEATED);
 		editor->own->is_changed = true;
 	}
 	return put_line(editor, editor->automatic, line->name, line->value);
@@ -474,16 +507,20 @@ ctl_editor_set_in(CtlEditor *editor, const char *path, const char *name, const c
 	if (would_disclose(editor, file, name, value, source))
 		file = editor->automatic;
 	line = put_line(editor, file, name, value);
-	if (file == editor->own && editor->is_outside_data && ctl_is_listed(name, limits))
+	if (file == editor->own && editor->is_outside_data && ctl_is_listed(name, limits) && !find_only_in(editor->shared, NULL, name))
 		line = repeat_for_backups(editor, line);
 	while ((last = find(editor, name, &file)) != line)
 		disable_line(editor, file, last);
 }
 
+/* The node needs its own list of libraries for when the shared one is reset. */
 void
 ctl_editor_set(CtlEditor *editor, const char *name, const char *value)
 {
-	ctl_editor_set_in(editor, editor->own_path, name, value, 0);
+	const Line *shared = find_only_in(editor->shared, NULL, name);
+	bool		overrides = shared && strcmp(shared->value, value) != 0 && !sets(shared, "shared_preload_libraries");
+
+	ctl_editor_set_in(editor, overrides ? editor->automatic->path : editor->own_path, name, value, 0);
 }
 
 void
@@ -502,7 +539,7 @@ ctl_editor_prepare_backups(CtlEditor *editor)
 	{
 		Line	   *line = find(editor, *name, &file);
 
-		if (line && file == editor->own)
+		if (line && file == editor->own && !find_only_in(editor->shared, NULL, *name))
 			(void) repeat_for_backups(editor, line);
 	}
 }
@@ -544,6 +581,80 @@ ctl_editor_unset(CtlEditor *editor, const char *name)
 
 	while ((line = find(editor, name, &file)) != NULL)
 		disable_line(editor, file, line);
+}
+
+/* ----------
+ * The shared settings
+ * ----------
+ */
+
+static void
+exclude_shared(CtlEditor *editor)
+{
+	for (File **place = &editor->files; *place && editor->shared;)
+	{
+		for (Line *line = (*place)->lines; line; line = line->next)
+		{
+			if (line->included != editor->shared)
+				continue;
+			disable_line(editor, *place, line);
+			line->included = NULL;
+		}
+		if (*place == editor->shared)
+			*place = (*place)->next;
+		else
+			place = &(*place)->next;
+	}
+	editor->shared = NULL;
+}
+
+/* A line that is only repeated for backups would override the shared value. */
+static void
+end_repetition(CtlEditor *editor, const char *name)
+{
+	Line	   *own = find_only_in(editor->own, editor->shared, name);
+	Line	   *copy = find_only_in(editor->automatic, NULL, name);
+
+	if (!own || !strstr(own->text, REPEATED))
+		return;
+	if (copy && strcmp(copy->value, own->value) == 0)
+		disable_line(editor, editor->automatic, copy);
+	else
+		fill_line(editor->own, own, own->name, own->value);
+}
+
+/* A relative path holds in a copy of the data directory too. */
+void
+ctl_editor_share(CtlEditor *editor, const char *text)
+{
+	Line	   *line;
+
+	exclude_shared(editor);
+	include_own_file(editor);
+	line = add_line(editor, editor->own);
+	fill_line(editor->own, line, "include_if_exists", editor->is_outside_data ? editor->shared_path : SHARED_CONFIG_FILE);
+	line->change = "include " SHARED_CONFIG_FILE;
+	line->included = parse_file(editor, editor->shared_path, pg_strdup(text), 0);
+	for (const char *const *name = limits; *name; name++)
+	{
+		if (find_only_in(editor->shared, NULL, *name))
+			end_repetition(editor, *name);
+	}
+}
+
+void
+ctl_editor_unshare(CtlEditor *editor)
+{
+	for (const Line *line = editor->shared ? editor->shared->lines : NULL; line; line = line->next)
+	{
+		File	   *file;
+
+		if (line->name && find_without(editor, NULL, line->name, &file) == line)
+			ctl_editor_set(editor, line->name, line->value);
+	}
+	ctl_editor_save(editor);
+	ctl_plan_next_stage();
+	exclude_shared(editor);
 }
 
 /* ----------

@@ -35,7 +35,10 @@ extern bool ctl_editor_get_boolean(const CtlEditor *editor, const char *name, bo
 /* Does the configuration include pg_leader.conf? */
 extern bool ctl_editor_has_own_file(const CtlEditor *editor);
 
-/* Sets it in pg_leader.conf, and comments out lines that would override that. */
+/*
+ * Sets it in pg_leader.conf, and comments out lines that would override that.  To override a shared
+ * setting, it uses postgresql.auto.conf.
+ */
 extern void ctl_editor_set(CtlEditor *editor, const char *name, const char *value);
 
 /*
@@ -53,7 +56,14 @@ extern void ctl_editor_prepare_backups(CtlEditor *editor);
 /* Removes it from pg_leader.conf, and comments it out elsewhere.  The name may end with "*". */
 extern void ctl_editor_unset(CtlEditor *editor, const char *name);
 
-/* shared_preload_libraries: is pg_leader among them, and the list with or without it. */
+/*
+ * The first includes SHARED_CONFIG_FILE, and takes it to have that text, but does not write it.  The
+ * second makes its values the node's own.
+ */
+extern void ctl_editor_share(CtlEditor *editor, const char *text);
+extern void ctl_editor_unshare(CtlEditor *editor);
+
+/* The node's own shared_preload_libraries: is pg_leader among them, and the list with or without it. */
 extern bool ctl_editor_is_preloaded(const CtlEditor *editor);
 extern char *ctl_editor_libraries(const CtlEditor *editor, bool with_pg_leader);
 

@@ -16,15 +16,9 @@
 #include "bin/node/plan.h"
 #include "bin/node/steps.h"
 #include "bin/node/tls.h"
+#include "common/shared_config.h"
 
-static const char *const per_node[] = {
-	"data_directory", "config_file", "hba_file", "ident_file", "external_pid_file", "cluster_name", "port",
-	"listen_addresses", "primary_slot_name", "recovery_target*", "recovery_min_apply_delay",
-	"synchronous_standby_names", "pg_leader.node_id", "pg_leader.port", "pg_leader.cluster",
-	"pg_leader.listen_addresses", "pg_leader.secret_file", "pg_leader.state_directory", "pg_leader.initial_state",
-	"pg_leader.priority", "pg_leader.failover", "pg_leader.witness", "pg_leader.log_file",
-	"pg_leader.http_address", "synchronized_standby_slots", "sync_replication_slots", NULL
-};
+static const char *const per_node[] = {PER_NODE_SETTINGS, NULL};
 
 /*
  * These are changed for the time of a repair, on one node.  A copy would outlast that, out
@@ -171,27 +165,48 @@ ctl_inherit_files_of_source(const CtlLocal *local, const CtlPrimary *primary)
  * ----------
  */
 
+/* A copy of a shared value would outlast its reset.  But a witness gets no other. */
+static const char *
+inherited_value(const CtlSetup *setup, const CtlPrimary *primary, const char *name)
+{
+	return ctl_primary_get(primary, !setup->is_witness && ctl_primary_get(primary, "path", "config_file") ? "own" : "setting", name);
+}
+
 static void
-set_like_primary(const CtlLocal *local, const CtlPrimary *primary, CtlEditor *editor, const char *name)
+set_like_primary(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *editor, const char *name)
 {
 	const char *source = ctl_primary_get(primary, "source", name);
-	const char *path = source ? settings_counterpart(local, primary, source) : NULL;
+	const char *path = source ? settings_counterpart(setup->local, primary, source) : NULL;
 
 	if (ctl_is_listed(name, of_own_file) || (!path && ctl_is_listed(name, of_cluster)))
-		path = ctl_path(local->config_directory, OWN_CONFIG_FILE);
-	ctl_editor_set_in(editor, path ? path : "", name, ctl_primary_get(primary, "setting", name), mode_on_primary(primary, source));
+		path = ctl_path(setup->local->config_directory, OWN_CONFIG_FILE);
+	ctl_editor_set_in(editor, path ? path : "", name, inherited_value(setup, primary, name), mode_on_primary(primary, source));
 }
 
 /* NULL if the row is not to be taken. */
 static const char *
-differing_name(const CtlPrimary *primary, int row, const CtlEditor *editor)
+differing_name(const CtlSetup *setup, const CtlPrimary *primary, int row, const CtlEditor *editor)
 {
 	const char *name = PQgetvalue(primary->configuration, row, 1);
 	const char *present = ctl_editor_get(editor, name, NULL);
+	const char *value = is_of_kind(primary, row, "setting") ? inherited_value(setup, primary, name) : NULL;
 
-	if (!is_of_kind(primary, row, "setting") || ctl_is_listed(name, per_node) || is_passing(name))
+	if (!value || ctl_is_listed(name, per_node) || is_passing(name))
 		return NULL;
-	return present && strcmp(present, PQgetvalue(primary->configuration, row, 2)) == 0 ? NULL : name;
+	return present && strcmp(present, value) == 0 ? NULL : name;
+}
+
+/* The server would fetch them by itself, but then need a restart, and the trial would not cover them. */
+static void
+take_shared_settings(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *editor)
+{
+	const char *path = ctl_local_data_file(setup->local, SHARED_CONFIG_FILE);
+	const char *text = setup->is_witness ? NULL : ctl_primary_read(primary, SHARED_CONFIG_FILE, NULL);
+
+	if (!text && !ctl_plan_exists(path))
+		return;
+	ctl_plan_write(path, text ? text : "");
+	ctl_editor_share(editor, text ? text : "");
 }
 
 void
@@ -199,14 +214,15 @@ ctl_inherit_cluster_settings(const CtlSetup *setup, const CtlPrimary *primary, C
 {
 	for (int row = 0; row < PQntuples(primary->configuration); row++)
 	{
-		const char *name = differing_name(primary, row, editor);
+		const char *name = differing_name(setup, primary, row, editor);
 
 		if (name && ctl_is_listed(name, of_cluster))
-			set_like_primary(setup->local, primary, editor, name);
+			set_like_primary(setup, primary, editor, name);
 	}
+	take_shared_settings(setup, primary, editor);
 	for (int i = 0; i < lengthof(passing); i++)
 	{
-		const char *value = ctl_primary_get(primary, "setting", passing[i].name);
+		const char *value = inherited_value(setup, primary, passing[i].name);
 
 		if (!value || pg_strcasecmp(value, passing[i].usual) == 0 || ctl_setup_given(setup, passing[i].name))
 			continue;
@@ -444,10 +460,10 @@ ctl_inherit_configuration(const CtlSetup *setup, const CtlPrimary *primary)
 	copy_authentication(&heir, "ident_file", "pg_ident.conf");
 	for (int row = 0; row < PQntuples(primary->configuration); row++)
 	{
-		const char *name = differing_name(primary, row, editor);
+		const char *name = differing_name(setup, primary, row, editor);
 
 		if (name && !ctl_is_listed(name, of_cluster) && !simple_string_list_member(&heir.declined, name))
-			set_like_primary(setup->local, primary, editor, name);
+			set_like_primary(setup, primary, editor, name);
 	}
 	return editor;
 }

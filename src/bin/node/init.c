@@ -24,6 +24,7 @@
 #include "bin/node/setup.h"
 #include "bin/node/steps.h"
 #include "common/refusal.h"
+#include "common/shared_config.h"
 
 /* In seconds. */
 #define PING_TIMEOUT	"5"
@@ -167,10 +168,38 @@ check_force_alone(const CtlSetup *setup)
 	check_all_are_reached(setup, &servers, NULL);
 }
 
+/* The file is as old as the backup that it has come from, so a server that runs knows better.  NULL: none. */
+static const char *
+read_shared_settings(const CtlLocal *local)
+{
+	char	   *error;
+	PGconn	   *connection = ctl_local_is_running(local) ? ctl_local_try_connect(local, "postgres", &error) : NULL;
+	const PGresult *stored = !connection ? NULL :
+	ctl_sql_try(connection, "SELECT option_value AS settings FROM pg_user_mappings, pg_options_to_table(umoptions)"
+				" WHERE srvname = 'pg_leader' AND umuser = 0 AND option_name = 'settings'", NULL);
+
+	PQfinish(connection);
+	return PQntuples(stored) > 0 ? ctl_sql_text(stored, "settings") : ctl_file_read(ctl_local_data_file(local, SHARED_CONFIG_FILE), NULL);
+}
+
+/* A restored backup brings them back, perhaps with the archive of a cluster that still runs. */
+static void
+show_shared_settings(const CtlLocal *local)
+{
+	const char *settings = read_shared_settings(local);
+
+	if (!settings || !strchr(settings, '='))
+		return;
+	pg_log_warning("the new cluster keeps the shared configuration that is in this data");
+	pg_log_warning_detail("Its settings are:\n%s", pnstrdup(settings, strlen(settings) - 1));
+	pg_log_warning_hint("Override any that must not apply here, such as archive_command, with --set or ALTER SYSTEM.");
+}
+
 /* Says what may be lost, and ends the program unless --yes or --dry-run was given. */
 static void
 confirm_force(const CtlSetup *setup)
 {
+	show_shared_settings(setup->local);
 	pg_log_warning("a new cluster lacks the commits that only other nodes have, even acknowledged ones");
 	pg_log_warning_detail("If a majority of the former nodes ever runs again, there will be two primaries.");
 	if (setup->ctl->is_confirmed || setup->ctl->dry_run)
@@ -341,6 +370,7 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 	const char *marker = ctl_local_node_file(local, CREATING_FILE);
 	const char *former_address = is_configured ? ctl_file_read(marker, NULL) : NULL;
 	const char *control;
+	const char *shared;
 	PGconn	   *connection;
 	CtlEditor  *editor;
 
@@ -359,6 +389,11 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 	if (connection)
 		ctl_setup_keep_command_line(local, editor, connection);
 	ctl_patroni_configure(local, editor);
+	if (setup->options->force && (shared = read_shared_settings(local)) != NULL)
+	{
+		ctl_plan_write(ctl_local_data_file(local, SHARED_CONFIG_FILE), shared);
+		ctl_editor_share(editor, shared);
+	}
 	ctl_setup_configure(setup, editor);
 	choose_secrets(setup, editor, former_address != NULL);
 	ctl_plan_write(marker, ctl_address_join(setup->host, setup->udp_port));
@@ -404,18 +439,28 @@ drop_extension(void *local)
 
 /* A node without a cluster accepts no writes, so this comes first.  A synchronous standby may be down. */
 static void
-create_extension(CtlLocal *local, PGconn *connection)
+create_extension(const CtlSetup *setup, PGconn *connection)
 {
 	if (ctl_sql_is(ctl_sql(connection, "SELECT pg_is_in_recovery() AS is_standby", NULL), "is_standby"))
 		return;
 	ctl_sql(connection, "SET synchronous_commit = local", NULL);
 	if (PQntuples(ctl_sql(connection, "SELECT FROM pg_extension WHERE extname = 'pg_leader'", NULL)) > 0)
+	{
 		ctl_sql(connection, "ALTER EXTENSION pg_leader UPDATE", NULL);
+
+		/*
+		 * "leave" has moved it into the files, which may have been edited
+		 * since.
+		 */
+		ctl_sql(connection, "SET client_min_messages = warning", NULL);
+		if (!setup->options->force)
+			ctl_sql(connection, SHARED_CONFIG_DROP, NULL);
+	}
 	else
 	{
 		ctl_sql(connection, "CREATE SCHEMA IF NOT EXISTS public", NULL);
 		ctl_sql(connection, "CREATE EXTENSION pg_leader SCHEMA public", NULL);
-		ctl_steps_on_failure(drop_extension, local);
+		ctl_steps_on_failure(drop_extension, setup->local);
 	}
 }
 
@@ -638,7 +683,7 @@ ctl_commands_init(Ctl *ctl)
 	else
 	{
 		if (is_plain)
-			create_extension(local, connection = connection ? connection : start_plain_server(setup));
+			create_extension(setup, connection = connection ? connection : start_plain_server(setup));
 		PQfinish(connection);
 		make_node(setup, new_data, is_configured);
 		connection = ctl_setup_await_node(setup);

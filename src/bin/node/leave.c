@@ -31,6 +31,8 @@
 #include "bin/node/steps.h"
 #include "bin/node/trial.h"
 #include "bin/node/unit.h"
+#include "common/hba_files.h"
+#include "common/shared_config.h"
 #include "common/timeline_history.h"
 
 /* Those that are down come first, as each change needs a majority of the rest. */
@@ -372,6 +374,18 @@ plan_settings(const Leave *leave)
 		ctl_editor_set(editor, "primary_conninfo", ctl_primary_conninfo(leave->local, leave->primary));
 }
 
+/* The shared settings and rules become this server's own. */
+static void
+plan_unsharing(const CtlLocal *local, CtlEditor *editor)
+{
+	const char *path = ctl_local_config_file(local, "hba_file", "pg_hba.conf");
+	const char *rules = ctl_plan_read(path, NULL);
+
+	ctl_editor_unshare(editor);
+	if (rules)
+		ctl_plan_write(path, hba_files_unshare(rules));
+}
+
 /* "is_node": the configuration still runs pg_leader. */
 static void
 plan_files(const Leave *leave, bool is_node)
@@ -445,7 +459,7 @@ static void
 remove_state(const char *directory)
 {
 	static const char *const names[] = {
-		STATE_FILE_NAME, STATE_FILE_NAME ".new", STATE_FILE_NAME ".tmp", STATE_MEMBERS_PREFIX "*", STATE_PROGRESS_NAME,
+		STATE_FILE_NAME, STATE_FILE_NAME ".new", STATE_FILE_NAME ".tmp", STATE_MEMBERS_PREFIX "*", STATE_CONFIG_PREFIX "*", STATE_PROGRESS_NAME,
 		STATE_DATABASE_NAME, STATE_DATABASE_NAME ".tmp", STATE_REJOINS_NAME "*", STATE_LOCK_NAME, PROBE_FILE_NAME, NULL
 	};
 	int			fd = open(ctl_path(directory, STATE_LOCK_NAME), O_RDONLY | O_CLOEXEC);
@@ -467,7 +481,7 @@ remove_files(const Leave *leave)
 {
 	static const char *const of_data[] = {
 		TIMELINE_FILE "*", REJOIN_PLAN_FILE, REINIT_REQUEST_FILE "*", REINIT_FAILURE_FILE, JOIN_VERIFIED_FILE,
-		ARCHIVED_FILE "*", OWNER_FILE "*", PROBE_FILE_NAME, NULL
+		ARCHIVED_FILE "*", SHARED_CONFIG_FILE "*", OWNER_FILE "*", PROBE_FILE_NAME, NULL
 	};
 	static const char *const of_node[] = {NODE_SECRET_FILE, NODE_JOIN_FILE, NULL};
 	const CtlLocal *local = leave->local;
@@ -492,7 +506,8 @@ drop_extension(PGconn *own)
 	if (PQserverVersion(own) >= 170000 &&
 		PQntuples(ctl_sql(own, "SELECT FROM pg_replication_slots WHERE database = current_database()", NULL)) > 0)
 		ctl_say("the extension stays in database \"postgres\", whose logical slots would have to consume its removal");
-	else if (!ctl_sql_try(own, "DROP EXTENSION IF EXISTS pg_leader", NULL))
+	else if (!ctl_sql_try(own, "SET client_min_messages = warning", NULL) || !ctl_sql_try(own, SHARED_CONFIG_DROP, NULL) ||
+			 !ctl_sql_try(own, "DROP EXTENSION IF EXISTS pg_leader", NULL))
 		pg_log_warning("could not drop the extension: %s", PQerrorMessage(own));
 }
 
@@ -600,6 +615,7 @@ ctl_commands_leave(Ctl *ctl)
 	if (is_node)
 	{
 		check_node(local, editor);
+		plan_unsharing(local, editor);
 		prepare(&leave);
 	}
 	plan_files(&leave, is_node);

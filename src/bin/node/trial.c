@@ -24,6 +24,8 @@
 #include "bin/node/trial.h"
 #include "common/file_perm.h"
 #include "common/hba_files.h"
+#include "common/shared_config.h"
+#include "common/string.h"
 #include "fe_utils/string_utils.h"
 
 #define START_LIMIT_US	INT64CONST(60000000)
@@ -167,6 +169,8 @@ redirect(const char *name, const char *value, void *local)
 {
 	if (pg_strcasecmp(name, "ssl_passphrase_command") == 0)
 		return redirect_command(local, value);
+	if (ctl_editor_is_directive(name) && pg_str_endswith(value, "/" SHARED_CONFIG_FILE))
+		value = ctl_local_data_file(local, SHARED_CONFIG_FILE);
 	return ctl_editor_is_directive(name) && is_absolute_path(value) ? mirror_of(value) : value;
 }
 
@@ -301,6 +305,53 @@ ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList
 	if (!ctl_program_run(ctl_program_arguments(&arguments), 0, &output))
 		ctl_fail(with_real_paths(output), "Correct that, and run the command again.  Line numbers count the lines that the command would add.",
 				 "the server would not start, as its configuration contains errors");
+}
+
+static void
+plan_inclusion(const CtlLocal *local, const char *settings)
+{
+	CtlEditor  *editor = ctl_local_editor(local);
+
+	ctl_editor_share(editor, settings);
+	ctl_editor_save(editor);
+}
+
+/* The server writes the two files itself, as it may have to take them back. */
+CtlExit
+ctl_trial_for_server(const char *program, char **arguments)
+{
+	CtlLocal	local = {
+		.data_directory = arguments[1],
+		.config_directory = ctl_path_parent(arguments[2]),
+		.bin_directory = ctl_path_parent(program),
+		.version = PG_MAJORVERSION_NUM
+	};
+	const char *settings = ctl_file_read(arguments[4], NULL);
+	const char *hba = ctl_file_read(arguments[5], NULL);
+	const char *hba_file = ctl_local_config_file(&local, "hba_file", "pg_hba.conf");
+	const char *present_hba = ctl_file_read(hba_file, NULL);
+	const char *used_hba = ctl_file_read(arguments[3], NULL);
+	SimpleStringList none = {0};
+
+	if (!settings || !hba || !used_hba || !GetDataDirectoryCreatePerm(local.data_directory))
+		pg_fatal("could not read the files of the server");
+	if (!pg_str_endswith(arguments[2], "/postgresql.conf") || !present_hba || strcmp(present_hba, used_hba) != 0)
+		pg_fatal("the server's command line names its configuration files, which is not supported");
+	if (settings[0] != '\0')
+	{
+		plan_inclusion(&local, settings);
+		ctl_plan_write(ctl_local_data_file(&local, SHARED_CONFIG_FILE), settings);
+	}
+	ctl_plan_write(hba_file, hba);
+	ctl_trial_run(&local, NULL, &none);
+	if (strcmp(arguments[0], TRY_CONFIG_AND_INCLUDE) == 0)
+	{
+		ctl_plan_discard();
+		plan_inclusion(&local, settings);
+		ctl_plan_apply(NULL);
+		ctl_steps_keep();
+	}
+	return CTL_YES;
 }
 
 /* ----------

@@ -24,6 +24,9 @@
 #define CTL_CONTROL_SIZE	8192
 extern void ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList *settings);
 
+/* The whole program, if a server runs it with TRY_CONFIG_OPTION (common/shared_config.h). */
+extern CtlExit ctl_trial_for_server(const char *program, char **arguments);
+
 /* Fails unless another node would accept this server's certificate at that host name. */
 extern void ctl_trial_tls(const CtlLocal *local, const char *host, const char *tls);
 

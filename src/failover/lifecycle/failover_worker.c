@@ -54,6 +54,7 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "config.h"
+#include "failover/config/config_sync.h"
 #include "failover/data/position.h"
 #include "failover/data/tablespace_place.h"
 #include "failover/lifecycle/primary_changes.h"
@@ -177,6 +178,7 @@ observe_standby(const Turn *turn)
 		EITHER(follow_is_confirming(turn), ON_CONFIRMING, ON_NOT_CONFIRMING) |
 		EITHER(life->receiver.rejoin_need != REJOIN_NOT_NEEDED, ON_DIVERGED, ON_NOT_DIVERGED) |
 		EVENT_IF(needs_rejoin && demote_may_rejoin(turn), ON_MAY_REJOIN) |
+		EVENT_IF(life->restart_request == ON_STANDBY_RESTART, ON_STANDBY_RESTART) |
 		EVENT_IF(follow_meets_torn_record(turn), ON_TORN_RECORD) |
 		EVENT_IF(has_leader && life->receiver.awaits_abandoned &&
 				 turn->now_ns - started_ns >= LEAST_LIFE_NS, ON_ABANDONED_TIMELINE) |
@@ -194,7 +196,7 @@ observe(const Turn *turn)
 	if (turn->life.asked_timeline != 0)
 		return events;
 	if (!RecoveryInProgress())
-		return events |
+		return events | EVENT_IF(turn->life.restart_request == ON_PRIMARY_RESTART, ON_PRIMARY_RESTART) |
 			EITHER(GetWALInsertionTimeLine() == turn->granted_timeline, ON_PROMOTED, ON_FOREIGN_PROMOTION) |
 			EITHER(lease_cell_valid_term(&shared_state->lease, NULL) != 0, ON_LEASE, ON_NO_LEASE);
 	if (events != 0 || turn->life.state == SERVER_MARKING || lifecycle_states[turn->life.state].is_final)
@@ -307,6 +309,12 @@ take_turn(Turn *turn)
 		wait_ms : Min(wait_ms, TURN_WATCH_MS);
 }
 
+static long
+sooner(long one_ms, long other_ms)
+{
+	return Min(one_ms, other_ms);
+}
+
 void
 pg_leader_failover_main(Datum main_arg)
 {
@@ -338,16 +346,13 @@ pg_leader_failover_main(Datum main_arg)
 		/* What does not belong to the life cycle never delays a transition. */
 		if (wait_ms > 0)
 		{
-			long		archive_wait_ms = archive_watch();
-			long		history_wait_ms = primary_changes_watch();
-			long		slots_wait_ms = slots_watch();
-			long		slot_wal_wait_ms = slot_wal_watch(turn);
-			long		retention_wait_ms = wal_retention_watch();
-			long		login_wait_ms = peer_login_watch();
-
-			wait_ms = Min(wait_ms, Min(login_wait_ms, slots_wait_ms));
-			wait_ms = Min(wait_ms, Min(slot_wal_wait_ms, history_wait_ms));
-			wait_ms = Min(wait_ms, Min(archive_wait_ms, retention_wait_ms));
+			wait_ms = sooner(wait_ms, archive_watch());
+			wait_ms = sooner(wait_ms, primary_changes_watch());
+			wait_ms = sooner(wait_ms, slots_watch());
+			wait_ms = sooner(wait_ms, slot_wal_watch(turn));
+			wait_ms = sooner(wait_ms, wal_retention_watch());
+			wait_ms = sooner(wait_ms, peer_login_watch());
+			wait_ms = sooner(wait_ms, config_sync_watch(turn));
 			tablespace_replay_watch();
 			if (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING)
 				rejoin_watch();

@@ -14,11 +14,13 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "compat.h"
 #include "failover/lifecycle/restart.h"
 #include "miscadmin.h"
+#include "postmaster/postmaster.h"
 #include "preload/lock_file.h"
 #include "utils/guc.h"
 
@@ -29,6 +31,8 @@
 /* Longest command line, and most arguments, ours included. */
 #define COMMAND_LINE_MAX	65536
 #define ARGUMENTS_MAX		1024
+
+#define CHILDREN_LIMIT_MS	20000
 
 /* Standard output and error, before a logging collector took them over. */
 static int	first_output = -1;
@@ -187,6 +191,31 @@ restart_suspend_service(void)
 		exit_at_once(stop_signal);
 }
 
+static void
+restore_output(void)
+{
+	if (first_output >= 0)
+		(void) dup2(first_output, STDOUT_FILENO);
+	if (first_error >= 0)
+		(void) dup2(first_error, STDERR_FILENO);
+}
+
+/* By these pipes they take the postmaster for dead.  A logging collector waits for the others. */
+bool
+restart_end_children(void)
+{
+	restore_output();
+	if (postmaster_alive_fds[POSTMASTER_FD_OWN] >= 0)
+		close(postmaster_alive_fds[POSTMASTER_FD_OWN]);
+	for (int waited_ms = 0; waited_ms < CHILDREN_LIMIT_MS; waited_ms++)
+	{
+		if (waitpid(-1, NULL, WNOHANG) < 0)
+			return true;
+		pg_usleep(1000);
+	}
+	return false;
+}
+
 void
 restart_set_observer(const RestartObserver *observer)
 {
@@ -244,10 +273,7 @@ restart_server(void)
 	if (restart_observer != NULL)
 		restart_observer->restarts();
 	visit_descriptors(close_on_exec);
-	if (first_output >= 0)
-		(void) dup2(first_output, STDOUT_FILENO);
-	if (first_error >= 0)
-		(void) dup2(first_error, STDERR_FILENO);
+	restore_output();
 
 	/*
 	 * A request to stop that comes now waits for the new program's handlers,

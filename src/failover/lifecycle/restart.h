@@ -36,6 +36,9 @@ extern void restart_prepare(void);
  */
 extern void restart_suspend_service(void);
 
+/* After that, if the start has failed, which can leave children.  Have they all ended? */
+extern bool restart_end_children(void);
+
 /* After that, before each step that may take long: what the server is doing. */
 extern void restart_tell_state(ServerState state);
 

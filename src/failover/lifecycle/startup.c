@@ -17,9 +17,12 @@
 
 #include "access/xlog.h"
 #include "common/file_utils.h"
+#include "common/server_files.h"
+#include "config.h"
 #include "failover/archive/archive.h"
 #include "failover/archive/archive_fetch.h"
 #include "failover/commit/write_gate.h"
+#include "failover/config/config_files.h"
 #include "failover/consumers/consumer_decoding.h"
 #include "failover/data/origin.h"
 #include "failover/data/timelines.h"
@@ -74,13 +77,24 @@ request_memory(void)
 	slots_request();
 }
 
+static bool
+make_valid(bool may_fall_back)
+{
+	while (!configuration_is_valid())
+	{
+		if (!may_fall_back || !config_files_fall_back())
+			return false;
+	}
+	return true;
+}
+
 /* Most errors can be found beforehand, without filling the log with failed starts. */
 static void
 await_valid_configuration(void)
 {
 	/* First, or clients that look for the new primary would wait here. */
 	restart_suspend_service();
-	for (int seconds = 0; !configuration_is_valid() || configuration_find_loss() != NULL; seconds++)
+	for (int seconds = 0; !make_valid(seconds % SECS_PER_MINUTE == 0) || configuration_find_loss() != NULL; seconds++)
 	{
 		restart_tell_state(SERVER_STARTING);
 		if (seconds % SECS_PER_MINUTE == 0)
@@ -118,13 +132,33 @@ retry_restart(int code, Datum argument)
 	restart_server();
 }
 
+/* At the postmaster's exit, before retry_restart().  After PgStartTime, recovery can still refuse a setting. */
+static void
+retry_with_earlier_settings(int code, Datum is_restart)
+{
+	if (MyProcPid != PostmasterPid || code == 0 || (PgStartTime != 0 && !config_files_is_first_start()) ||
+		!config_files_fall_back())
+		return;
+	restart_suspend_service();
+	if (!restart_end_children())
+		return;
+	if (!DatumGetBool(is_restart))
+		server_settings_forget_start();
+	restart_server();
+}
+
 void
 startup_begin(void)
 {
-	if (!server_settings_is_restart())
+	if (!config_failover && !server_settings_is_restart())
 		return;
 	restart_prepare();
-	on_proc_exit(retry_restart, (Datum) 0);
+	if (server_settings_is_restart())
+		on_proc_exit(retry_restart, (Datum) 0);
+	if (getenv(TRIAL_VARIABLE) != NULL)
+		return;
+	config_files_begin_start();
+	on_proc_exit(retry_with_earlier_settings, BoolGetDatum(server_settings_is_restart()));
 }
 
 static void
@@ -180,8 +214,6 @@ void
 startup_install(MemberReader read_members)
 {
 	member_reader = read_members;
-	if (!server_settings_is_restart())
-		restart_prepare();
 	server_settings_install(&read_members()->membership);
 	standby_signal_install();
 	stream_install();

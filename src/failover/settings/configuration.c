@@ -17,8 +17,11 @@
 
 #include "clock.h"
 #include "common/server_files.h"
+#include "common/shared_config.h"
+#include "common/string.h"
 #include "compat.h"
 #include "failover/settings/configuration.h"
+#include "failover/settings/setting_table.h"
 #include "libpq/hba.h"
 #include "miscadmin.h"
 #include "process/program.h"
@@ -136,15 +139,15 @@ configuration_is_valid(void)
 static bool
 outranks_files(const char *name)
 {
-	int			count;
-	struct config_generic **settings = compat_get_guc_variables(&count);
+	const struct config_generic *setting = setting_table_look_up(name);
 
-	for (int i = 0; i < count; i++)
-	{
-		if (pg_strcasecmp(settings[i]->name, name) == 0)
-			return settings[i]->source > PGC_S_FILE;
-	}
-	return false;
+	return setting != NULL && setting->source > PGC_S_FILE;
+}
+
+bool
+configuration_is_shared(const ConfigVariable *item)
+{
+	return item->filename != NULL && pg_str_endswith(item->filename, "/" SHARED_CONFIG_FILE);
 }
 
 /* By the rules of load_hba(), which only the postmaster can call. */
@@ -234,7 +237,11 @@ configuration_find_risk(void)
 		return "its pg_hba.conf contains errors";
 	for (const ConfigVariable *item = first; item != NULL; item = item->next)
 	{
-		if (!is_overridden(item) && !outranks_files(item->name) &&
+		/*
+		 * A shared value has been tried, and a start that fails does without
+		 * it.
+		 */
+		if (!is_overridden(item) && !configuration_is_shared(item) && !outranks_files(item->name) &&
 			set_config_option(item->name, item->value, PGC_SIGHUP, PGC_S_FILE, GUC_ACTION_SET,
 							  false, DEBUG1, false) == 0)
 			return psprintf("parameter \"%s\" is invalid, or would change", item->name);
@@ -243,13 +250,71 @@ configuration_find_risk(void)
 }
 
 /* ----------
+ * What has become of a shared setting
+ * ----------
+ */
+
+bool
+configuration_includes_shared(void)
+{
+	ConfigVariable *item;
+
+	(void) read_files(&item, NULL);
+	while (item != NULL && !configuration_is_shared(item))
+		item = item->next;
+	return item != NULL;
+}
+
+static const ConfigVariable *
+find_last_line(const char *name)
+{
+	ConfigVariable *item;
+	const ConfigVariable *last = NULL;
+
+	for ((void) read_files(&item, NULL); item != NULL; item = item->next)
+	{
+		if (item->name != NULL && pg_strcasecmp(item->name, name) == 0)
+			last = item;
+	}
+	return last;
+}
+
+const char *
+configuration_find_override(const char *name, const char *value)
+{
+	const struct config_generic *setting = setting_table_look_up(name);
+	const ConfigVariable *last = find_last_line(name);
+
+	if (setting != NULL && setting->reset_source == PGC_S_ARGV)
+		return "by the server's command line";
+	if (setting != NULL && setting->reset_source == PGC_S_OVERRIDE && strcmp(GetConfigOption(name, false, false), value) != 0)
+		return "by pg_leader";
+	if (last == NULL)
+		return "as no file includes " SHARED_CONFIG_FILE;
+	if (strcmp(last->value, value) == 0)
+		return NULL;
+	return pg_str_endswith(last->filename, "/" PG_AUTOCONF_FILENAME) ? "by ALTER SYSTEM" :
+		psprintf("by line %d of %s", last->sourceline, last->filename);
+}
+
+/* PostgreSQL leaves its flag set if a line is added and then removed. */
+bool
+configuration_awaits_restart(const char *name)
+{
+	const struct config_generic *setting = setting_table_look_up(name);
+
+	return setting != NULL && (setting->status & GUC_PENDING_RESTART) != 0 &&
+		(setting->reset_source == PGC_S_FILE || find_last_line(name) != NULL);
+}
+
+/* ----------
  * Settings without which the server is no member
  * ----------
  */
 
 /* A library may be named with a directory, and with its suffix. */
-static bool
-has_library(const char *value)
+bool
+configuration_has_library(const char *value)
 {
 	List	   *paths;
 	ListCell   *cell;
@@ -303,7 +368,7 @@ static const struct
 	const char *name;
 	bool		(*is_in_order) (const char *value);
 }			essentials[] = {
-	{CONFIGURATION_LIBRARIES, has_library},
+	{CONFIGURATION_LIBRARIES, configuration_has_library},
 	{"pg_leader.node_id", is_node_id},
 	{"pg_leader.failover", is_not_off},
 	{"pg_leader.witness", is_not_off},

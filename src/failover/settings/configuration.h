@@ -9,6 +9,8 @@
 #ifndef PG_LEADER_CONFIGURATION_H
 #define PG_LEADER_CONFIGURATION_H
 
+#include "utils/guc.h"
+
 /*
  * Is the syntax correct, and each single value?  Conflicts between settings only show in
  * a start.  Runs a program: for the postmaster, or a child of a worker.
@@ -27,7 +29,18 @@ extern const char *configuration_find_risk(void);
  */
 extern void configuration_check_trial(void);
 
+/* Does that line, or any, come from SHARED_CONFIG_FILE? */
+extern bool configuration_is_shared(const ConfigVariable *item);
+extern bool configuration_includes_shared(void);
+
+/* Why the server does not get that value, as in "by ALTER SYSTEM"; NULL if it does. */
+extern const char *configuration_find_override(const char *name, const char *value);
+extern bool configuration_awaits_restart(const char *name);
+
 #define CONFIGURATION_LIBRARIES	"shared_preload_libraries"
+
+/* Is pg_leader in that list? */
+extern bool configuration_has_library(const char *value);
 
 /*
  * The name of a setting that makes this server a member, and that the files no longer

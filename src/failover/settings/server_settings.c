@@ -70,6 +70,12 @@ server_settings_is_restart(void)
 	return checked != NULL && strtol(checked, NULL, 10) == getpid();
 }
 
+void
+server_settings_forget_start(void)
+{
+	(void) unsetenv(CHECKED_VARIABLE);
+}
+
 /* In force whatever the configuration says: pg_settings.source is "override". */
 static void
 override_setting(const char *name, const char *value)

@@ -13,6 +13,9 @@
 /* Postmaster, before server_settings_install(): is this start a restart in place? */
 extern bool server_settings_is_restart(void);
 
+/* Postmaster: the next start is still the operator's, and so ends if it fails. */
+extern void server_settings_forget_start(void);
+
 /*
  * Postmaster, in _PG_init(): check them, and keep reloads from changing them.
  * ereport(FATAL)s if something could not work.

@@ -14,18 +14,27 @@
 #include "utils/guc_tables.h"
 
 struct config_generic *
-setting_table_find(const char *name)
+setting_table_look_up(const char *name)
 {
 	int			count;
 	struct config_generic **settings = compat_get_guc_variables(&count);
 
 	for (int i = 0; i < count; i++)
 	{
-		if (strcmp(settings[i]->name, name) == 0)
+		if (pg_strcasecmp(settings[i]->name, name) == 0)
 			return settings[i];
 	}
-	elog(FATAL, "could not find setting %s", name);
 	return NULL;
+}
+
+struct config_generic *
+setting_table_find(const char *name)
+{
+	struct config_generic *setting = setting_table_look_up(name);
+
+	if (setting == NULL)
+		elog(FATAL, "could not find setting %s", name);
+	return setting;
 }
 
 /* ----------

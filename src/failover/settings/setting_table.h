@@ -10,7 +10,8 @@
 
 #include "utils/guc_tables.h"
 
-/* ereport(FATAL)s if there is no such setting. */
+/* If there is no such setting, the first returns NULL, and the second ereport(FATAL)s. */
+extern struct config_generic *setting_table_look_up(const char *name);
 extern struct config_generic *setting_table_find(const char *name);
 
 /* Postmaster, in _PG_init(), before the hooks that rely on it.  Only the first call acts. */

@@ -1,0 +1,23 @@
+/*-------------------------------------------------------------------------
+ *
+ * commands.h
+ *		The commands that treat the cluster as one server: "config" and "restart".
+ *
+ * Both commands only ask for a change, and then watch the nodes; the servers verify it and carry it out
+ * (failover/config/config_sync.c).  So either may be killed at any moment, and be run again.
+ *
+ * 	config_command.c	"config": has all nodes verify a change, commits it, and shows each node's verdict
+ * 	rolling_restart.c	"restart": one standby at a time, and then a switchover
+ * 	survey.c			asks all nodes, for both
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_CONFIG_COMMANDS_H
+#define CTL_CONFIG_COMMANDS_H
+
+#include "bin/ctl.h"
+
+extern CtlExit ctl_commands_config(Ctl *ctl);
+extern CtlExit ctl_commands_restart(Ctl *ctl);
+
+#endif							/* CTL_CONFIG_COMMANDS_H */

@@ -1,0 +1,59 @@
+/*-------------------------------------------------------------------------
+ *
+ * shared_config.h
+ *		What the server and pg_leaderctl both know of the shared configuration.
+ *
+ * failover/config/config_sync.c explains the design.  Names and marks are stored, so none may change.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_SHARED_CONFIG_H
+#define PG_LEADER_SHARED_CONFIG_H
+
+/* In the data directory, which is private and is in every backup.  pg_leader.conf includes it last. */
+#define SHARED_CONFIG_FILE		"pg_leader.shared.conf"
+
+/* The files that a node keeps about it in its state directory begin with this. */
+#define STATE_CONFIG_PREFIX		"config."
+
+/* In a change, and in pg_leader_config, the rules for logins appear as a setting of this name. */
+#define SHARED_HBA_NAME			"pg_hba.conf"
+
+/* Lines of pg_hba.conf.  "init" and "join" write the first. */
+#define NODE_RULES_HEADING		"# The nodes of pg_leader log in at each other.\n"
+#define SHARED_HBA_BEGIN		"# BEGIN of the shared rules.  Change them with \"pg_leaderctl config hba\".\n"
+#define SHARED_HBA_END			"# END of the shared rules.\n"
+
+/* Removes it from the database.  The nodes keep the files that they have. */
+#define SHARED_CONFIG_DROP		"DROP USER MAPPING IF EXISTS FOR PUBLIC SERVER pg_leader"
+
+/* The values of pg_leader_config.state. */
+#define CONFIG_APPLIED			"applied"
+#define CONFIG_OVERRIDDEN		"overridden"
+#define CONFIG_REFUSED			"refused"
+#define CONFIG_PENDING_RESTART	"pending restart"
+#define CONFIG_WAITING			"waiting"
+
+/*
+ * A server runs "pg_leaderctl --try-config MODE DATA_DIRECTORY CONFIG_FILE HBA_FILE SETTINGS HBA",
+ * of which the last two are files with the future contents.  Between an update of the package
+ * and the next restart, the program is newer than the server.
+ */
+#define TRY_CONFIG_OPTION		"--try-config"
+#define TRY_CONFIG_ARGUMENTS	6
+#define TRY_CONFIG_ONLY			"only"
+#define TRY_CONFIG_AND_INCLUDE	"include"
+
+/* In the environment of such a trial: the running server's shared memory, in megabytes. */
+#define SHARED_TRIAL_VARIABLE	"PG_LEADER_SHARED_TRIAL"
+
+/* These describe one node, so they are neither shared nor copied by "join". */
+#define PER_NODE_SETTINGS \
+	"data_directory", "config_file", "hba_file", "ident_file", "external_pid_file", "cluster_name", "port", \
+	"listen_addresses", "primary_slot_name", "recovery_target*", "recovery_min_apply_delay", \
+	"synchronous_standby_names", "pg_leader.node_id", "pg_leader.port", "pg_leader.cluster", \
+	"pg_leader.listen_addresses", "pg_leader.secret_file", "pg_leader.state_directory", "pg_leader.initial_state", \
+	"pg_leader.priority", "pg_leader.failover", "pg_leader.witness", "pg_leader.log_file", \
+	"pg_leader.http_address", "synchronized_standby_slots", "sync_replication_slots"
+
+#endif							/* PG_LEADER_SHARED_CONFIG_H */

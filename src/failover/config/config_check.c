@@ -1,0 +1,366 @@
+/*-------------------------------------------------------------------------
+ *
+ * config_check.c
+ *		Verifies a shared configuration without touching the running server.
+ *
+ * PostgreSQL is the judge wherever it can be: its own checks of each value, and then a trial start
+ * with all of a node's files (bin/node/trial.h).  The rules here are for values that it accepts,
+ * but with which no cluster could commit the change that takes them back.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <fnmatch.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "executor/spi.h"
+#include "failover/config/config_check.h"
+#include "failover/settings/configuration.h"
+#include "failover/settings/setting_table.h"
+#include "miscadmin.h"
+#include "process/program.h"
+#include "process/worker.h"
+#include "storage/fd.h"
+#include "storage/ipc.h"
+#include "utils/varlena.h"
+
+#define TRIAL_TIMEOUT_S			30
+
+/* For the nodes' logins at each other, and for pg_leaderctl. */
+#define LEAST_OPEN_CONNECTIONS	5
+
+/* The rest is for the processes and the kernel. */
+#define MOST_MEMORY_PERCENT		90
+#define BYTES_PER_MB			(INT64CONST(1024) * 1024)
+
+#define NAME_CHARACTERS			"abcdefghijklmnopqrstuvwxyz_0123456789"
+
+static const char *const per_node[] = {
+	PER_NODE_SETTINGS, "primary_conninfo", "promote_trigger_file", "unix_socket_*", "pg_leader.allow_discard",
+	"pg_leader.allow_unauthenticated", "pg_leader.cluster_name", NULL
+};
+
+/* With these, and with the developer options, no further change might be possible. */
+static const char *const obstructive[] = {
+	"allow_alter_system", "client_encoding", "db_user_namespace", "default_transaction_read_only", NULL
+};
+
+/* In the setting's own unit.  Where 0 is valid, it turns the limit off. */
+static const struct
+{
+	const char *name;
+	int			least;
+	const char *shown;
+}			floors[] = {
+	{"idle_in_transaction_session_timeout", 100, "100ms"},
+	{"idle_session_timeout", 1000, "1s"},
+	{"pg_leader.election_timeout_min", 200, "200ms"},
+	{"shared_buffers", 1024 * 1024 / BLCKSZ, "1MB"},
+	{"statement_timeout", 100, "100ms"},
+	{"tcp_user_timeout", 1000, "1s"},
+	{"transaction_timeout", 100, "100ms"},
+	{"wal_receiver_timeout", 1000, "1s"},
+	{"wal_sender_timeout", 1000, "1s"}
+};
+
+/* ----------
+ * A single setting
+ * ----------
+ */
+
+static void
+refuse(const char *name, const char *value, const char *reason)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("invalid value for parameter \"%s\": \"%s\"", name, value),
+			 errdetail_internal("%s", reason)));
+}
+
+static bool
+matches_any(const char *name, const char *const *patterns)
+{
+	while (*patterns != NULL && fnmatch(*patterns, name, 0) != 0)
+		patterns++;
+	return *patterns != NULL;
+}
+
+/* A library that is not loaded yet may define it.  A configuration file allows only one dot. */
+static bool
+is_of_other_extension(const char *name)
+{
+	const char *dot = name + strspn(name, NAME_CHARACTERS);
+
+	return fnmatch("[a-z_]*.[a-z_]*", name, 0) == 0 && fnmatch("pg_leader*", name, 0) != 0 &&
+		*dot == '.' && dot[1 + strspn(dot + 1, NAME_CHARACTERS)] == '\0';
+}
+
+static void
+check_name(const char *name, const struct config_generic *setting)
+{
+	if (matches_any(name, per_node))
+		ereport(ERROR,
+				(errcode(ERRCODE_CANT_CHANGE_RUNTIME_PARAM),
+				 errmsg("parameter \"%s\" cannot be shared", name),
+				 errdetail("It describes a single node, or pg_leader manages it.")));
+	if (setting == NULL && !is_of_other_extension(name))
+		ereport(ERROR,
+				(errcode(ERRCODE_UNDEFINED_OBJECT),
+				 errmsg("unrecognized configuration parameter \"%s\"", name)));
+	if (setting == NULL)
+		ereport(WARNING,
+				(errmsg("parameter \"%s\" cannot be verified, as no loaded library defines it", name)));
+	else if (matches_any(name, obstructive) || setting->group == DEVELOPER_OPTIONS || (setting->flags & GUC_DISALLOW_IN_FILE) != 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_CANT_CHANGE_RUNTIME_PARAM),
+				 errmsg("parameter \"%s\" cannot be shared", name),
+				 errdetail("It could make the whole cluster unusable."),
+				 errhint("Set it for a role or a database, or on one node at a time.")));
+}
+
+static int
+count_rows(const char *query)
+{
+	(void) SPI_execute(query, true, 0);
+	return (int) SPI_processed;
+}
+
+static void
+check_number(const char *name, const char *value, int number)
+{
+	const RaftMembership *membership = &members_current()->membership;
+	int			needed = PG_INT32_MIN;
+
+	for (int i = 0; i < lengthof(floors); i++)
+	{
+		if (strcmp(name, floors[i].name) == 0 && number > 0 && number < floors[i].least)
+			refuse(name, value, psprintf("A value below %s could stop the cluster.  Is a unit missing?", floors[i].shown));
+	}
+
+	/* One more of each is for logical replication's launcher, or for a clone. */
+	if (strcmp(name, "max_worker_processes") == 0)
+		needed = worker_count() + 1;
+	else if (strcmp(name, "max_wal_senders") == 0)
+		needed = membership_count_wanted(membership, RAFT_NODE_VOTER) + membership_count_wanted(membership, RAFT_NODE_REPLICA) + 1;
+	else if (strcmp(name, "max_replication_slots") == 0)
+		needed = count_rows("SELECT FROM pg_replication_slots") + 1;
+	if (number < needed)
+		refuse(name, value, psprintf("This cluster needs at least %d.", needed));
+}
+
+/*
+ * If a library before pg_leader failed to load, nobody would return to the former list.  Only Citus
+ * insists on the first place.
+ */
+static const char *
+order_libraries(const char *value)
+{
+	const char *before = "";
+	const char *own = NULL;
+	const char *after = "";
+	List	   *paths = NIL;
+	ListCell   *cell;
+
+	if (!SplitDirectoriesString(pstrdup(value), ',', &paths))
+		refuse(CONFIGURATION_LIBRARIES, value, "List syntax is invalid.");
+	foreach(cell, paths)
+	{
+		const char *path = psprintf(strchr(lfirst(cell), ',') != NULL ? "\"%s\"" : "%s", (const char *) lfirst(cell));
+
+		if (configuration_has_library(path))
+			own = path;
+		else if (strcmp(path, "citus") == 0)
+			before = "citus,";
+		else
+			after = psprintf("%s,%s", after, path);
+	}
+	if (own == NULL)
+		refuse(CONFIGURATION_LIBRARIES, value, "The list must include pg_leader.");
+	return psprintf("%s%s%s", before, own, after);
+}
+
+const char *
+config_check_setting(const char *name, const char *value)
+{
+	const struct config_generic *setting = setting_table_look_up(name);
+	int			number;
+
+	if (setting != NULL && (setting->flags & GUC_CUSTOM_PLACEHOLDER) != 0)
+		setting = NULL;
+	check_name(name, setting);
+	if (strpbrk(value, "\r\n") != NULL)
+		refuse(name, value, "It must not contain a newline.");
+	if (setting == NULL)
+		return value;
+
+	(void) set_config_option(name, value, PGC_POSTMASTER, PGC_S_FILE, GUC_ACTION_SET, false, ERROR, false);
+	if (setting->vartype == PGC_INT && parse_int(value, &number, setting->flags, NULL))
+		check_number(name, value, number);
+	if (strcmp(name, "default_transaction_isolation") == 0 && pg_strcasecmp(value, "serializable") == 0)
+		refuse(name, value, "No query could run on a standby.  Set it for a role or a database instead.");
+	if (strcmp(name, "wal_level") == 0 && pg_strcasecmp(value, "logical") != 0 &&
+		count_rows("SELECT FROM pg_replication_slots WHERE slot_type = 'logical'") > 0)
+		refuse(name, value, "The server has logical replication slots.");
+	return strcmp(name, CONFIGURATION_LIBRARIES) == 0 ? order_libraries(value) : value;
+}
+
+/* ----------
+ * The trial, as the running server sees it
+ * ----------
+ */
+
+/* Keeps the words of postgres, which pg_leaderctl passes on as a detail, or else its own error. */
+static void
+take_line(Program *program, const char *line)
+{
+	static const char *const labels[] = {"pg_leaderctl: ", "error: ", "detail: ", "FATAL:  ", "LOG:  ", "DETAIL:  ", "CONTEXT:  "};
+	StringInfo	reason = program->context;
+
+	if (fnmatch("pg_leaderctl: detail: *", line, 0) == 0)
+		resetStringInfo(reason);
+	for (int i = 0; i < lengthof(labels); i++)
+	{
+		if (strncmp(line, labels[i], strlen(labels[i])) == 0)
+			line += strlen(labels[i]);
+	}
+	if (pg_strncasecmp(line, "hint: ", strlen("hint: ")) != 0 && line[strspn(line, "0123456789")] != '\0')
+		appendStringInfo(reason, "%s%s", reason->len > 0 ? "; " : "", line);
+}
+
+/* The text may hold passwords, so it gets no name in a file system.  Returns a descriptor, or -1. */
+static int
+pass_text(Program *program, const char *text)
+{
+	int			fd = memfd_create("configuration", 0);
+
+	if (fd >= 0 && write(fd, text, strlen(text)) != (ssize_t) strlen(text))
+	{
+		close(fd);
+		return -1;
+	}
+	program_add(program, psprintf("/proc/self/fd/%d", fd));
+	return fd;
+}
+
+const char *
+config_check_files(const ConfigFiles * files, bool includes)
+{
+	StringInfo	reason = makeStringInfo();
+	Program		program;
+	int			fds[2];
+	bool		works = false;
+
+	if (configuration_find_loss() != NULL)
+		return "its configuration files have lost pg_leader";
+	program_begin(&program, "pg_leaderctl");
+	program_add(&program, TRY_CONFIG_OPTION);
+	program_add(&program, includes ? TRY_CONFIG_AND_INCLUDE : TRY_CONFIG_ONLY);
+	program_add(&program, DataDir);
+	program_add(&program, ConfigFileName);
+	program_add(&program, HbaFileName);
+	fds[0] = pass_text(&program, files->settings);
+	fds[1] = pass_text(&program, files->hba);
+	program.timeout_s = TRIAL_TIMEOUT_S;
+	program.take_line = take_line;
+	program.context = reason;
+
+	if (fds[0] < 0 || fds[1] < 0 || setenv(SHARED_TRIAL_VARIABLE, GetConfigOption("shared_memory_size", false, false), 1) != 0)
+		appendStringInfo(reason, "could not prepare a trial start: %m");
+	else
+		works = program_run(&program);
+	(void) unsetenv(SHARED_TRIAL_VARIABLE);
+	for (int i = 0; i < lengthof(fds); i++)
+	{
+		if (fds[i] >= 0)
+			close(fds[i]);
+	}
+	return works ? NULL : reason->len > 0 ? reason->data : "a trial start was killed, or did not end";
+}
+
+/* ----------
+ * Within the trial
+ * ----------
+ */
+
+/* The rest of the first line that begins with the label; empty if there is none. */
+static char *
+read_labeled(const char *path, const char *label)
+{
+	FILE	   *file = AllocateFile(path, "r");
+	char		line[MAXPGPATH];
+	char	   *found = NULL;
+
+	while (found == NULL && file != NULL && fgets(line, sizeof(line), file) != NULL)
+	{
+		if (strncmp(line, label, strlen(label)) == 0)
+			found = pchomp(line + strlen(label));
+	}
+	if (file != NULL)
+		(void) FreeFile(file);
+	return found != NULL ? found : pstrdup("");
+}
+
+/* That of the host, unless a control group, such as a container's, allows less. */
+static int64
+usable_memory_mb(void)
+{
+	int64		bytes = (int64) sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE);
+	char	   *group = psprintf("%s/", read_labeled("/proc/self/cgroup", "0::"));
+
+	for (char *slash = strrchr(group, '/'); slash != NULL; slash = strrchr(group, '/'))
+	{
+		int64		limit;
+
+		*slash = '\0';
+		limit = strtoll(read_labeled(psprintf("/sys/fs/cgroup%s/memory.max", group), ""), NULL, 10);
+		if (limit > 0)
+			bytes = Min(bytes, limit);
+	}
+	return bytes / BYTES_PER_MB;
+}
+
+static int64
+number_of(const char *name)
+{
+	const char *value = GetConfigOption(name, true, false);
+
+	return value != NULL ? strtoll(value, NULL, 10) : 0;
+}
+
+/*
+ * The size is known only at the exit.  Nothing is allocated: the running server holds the huge pages,
+ * and the kernel might kill it to make room.
+ */
+static void
+check_memory(int code, Datum present_mb)
+{
+	int64		needed_mb = number_of("shared_memory_size");
+	int64		huge_mb = strtoll(read_labeled("/proc/meminfo", "Hugetlb:"), NULL, 10) / 1024;
+	bool		is_huge = strcmp(GetConfigOption("huge_pages", false, false), "on") == 0;
+	int64		limit_mb = is_huge ? huge_mb : usable_memory_mb() * MOST_MEMORY_PERCENT / 100;
+
+	if (code == 0 && needed_mb > limit_mb && (is_huge || needed_mb > DatumGetInt32(present_mb)))
+		ereport(FATAL,
+				(errcode(ERRCODE_OUT_OF_MEMORY),
+				 errmsg("the server would need %lld MB of %s, but can have only %lld MB",
+						(long long) needed_mb, is_huge ? "huge pages" : "shared memory", (long long) limit_mb)));
+}
+
+void
+config_check_trial(void)
+{
+	const char *present_mb = getenv(SHARED_TRIAL_VARIABLE);
+	const char *archive_library = GetConfigOption("archive_library", false, false);
+
+	if (present_mb == NULL)
+		return;
+	if (MaxConnections - number_of("superuser_reserved_connections") - number_of("reserved_connections") < LEAST_OPEN_CONNECTIONS)
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("max_connections must exceed the reserved connections by at least %d", LEAST_OPEN_CONNECTIONS)));
+	if (archive_library[0] != '\0')
+		load_file(archive_library, false);
+	on_proc_exit(check_memory, Int32GetDatum((int32) strtol(present_mb, NULL, 10)));
+}

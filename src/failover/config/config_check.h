@@ -1,0 +1,25 @@
+/*-------------------------------------------------------------------------
+ *
+ * config_check.h
+ *		Verifies a shared configuration without touching the running server.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_CONFIG_CHECK_H
+#define PG_LEADER_CONFIG_CHECK_H
+
+#include "failover/config/config_files.h"
+
+/* Backend, connected to SPI.  Returns the value to store, or ereport(ERROR)s. */
+extern const char *config_check_setting(const char *name, const char *value);
+
+/*
+ * Backend, or child of a worker: why this server would not start with these files; NULL if it
+ * would.  In that case, "includes" also makes its configuration include SHARED_CONFIG_FILE.
+ */
+extern const char *config_check_files(const ConfigFiles * files, bool includes);
+
+/* In _PG_init().  It acts only in the "postgres -C" that the function above has run. */
+extern void config_check_trial(void);
+
+#endif							/* PG_LEADER_CONFIG_CHECK_H */

@@ -1,0 +1,473 @@
+/*-------------------------------------------------------------------------
+ *
+ * config_files.c
+ *		A node's files of the shared configuration, and its ways back to those that worked.
+ *
+ * The server reads SHARED_CONFIG_FILE, and the lines between two marks in pg_hba.conf.  What
+ * only holds for this host is in the state directory, where no base backup copies it:
+ *
+ * 	config.former	the settings before a change; it exists while that is on probation
+ * 	config.former_hba	pg_hba.conf before that change
+ * 	config.started	the settings of the last start that succeeded
+ * 	config.refused	a line with a reason, and the settings of the version that has failed
+ *
+ * Only one process at a time writes: the postmaster while it is alone, or the child of the
+ * failover worker.  Backends read.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <unistd.h>
+
+#include "access/xlogrecovery.h"
+#include "common/atomic_file.h"
+#include "common/hba_files.h"
+#include "config.h"
+#include "failover/config/config_files.h"
+#include "failover/settings/setting_table.h"
+#include "lib/stringinfo.h"
+#include "libpq-fe.h"
+#include "process/whole_file.h"
+#include "storage/fd.h"
+#include "storage/ipc.h"
+#include "utils/memutils.h"
+
+#define OWN_FILE(name)	psprintf("%s/" STATE_CONFIG_PREFIX name, config_state_directory)
+#define FORMER_FILE		OWN_FILE("former")
+#define FORMER_HBA_FILE	OWN_FILE("former_hba")
+#define STARTED_FILE	OWN_FILE("started")
+#define REFUSED_FILE	OWN_FILE("refused")
+
+/* The node's rules before they were shared. */
+#define UNSHARED_FILE	psprintf("%s.unshared", HbaFileName)
+
+#define VERSION_MARK	"# Version "
+#define HEADING			VERSION_MARK INT64_FORMAT " of the shared configuration.  Change it with \"pg_leaderctl config\".\n"
+
+#define START_REFUSAL	"the server did not start with it, and has returned to earlier values; see its log"
+
+/* Children of the postmaster inherit it. */
+static const char *settings_at_start = "";
+
+/* Empty if there is no such file. */
+static char *
+read_text(const char *path)
+{
+	size_t		size = 0;
+	const char *bytes = whole_file_read(path, &size);
+
+	return pnstrdup(bytes != NULL ? bytes : "", size);
+}
+
+/* ----------
+ * Settings
+ * ----------
+ */
+
+/* Only for what config_files_set() has made.  Other lines are skipped. */
+List *
+config_files_parse(const char *settings)
+{
+	List	   *list = NIL;
+
+	for (char *rest = pstrdup(settings); rest != NULL;)
+	{
+		char	   *line = strsep(&rest, "\n");
+		const char *quoted = strchr(line, '\'');
+		SharedSetting *setting;
+
+		if (line[0] == '#' || quoted == NULL || quoted[1] == '\0' || line[strlen(line) - 1] != '\'')
+			continue;
+		setting = palloc(sizeof(*setting));
+		setting->name = pnstrdup(line, strcspn(line, " ="));
+		setting->value = DeescapeQuotedString(quoted);
+		list = lappend(list, setting);
+	}
+	return list;
+}
+
+const char *
+config_files_get(const char *settings, const char *name)
+{
+	ListCell   *cell;
+
+	foreach(cell, config_files_parse(settings))
+	{
+		const		SharedSetting *setting = lfirst(cell);
+
+		if (pg_strcasecmp(setting->name, name) == 0)
+			return setting->value;
+	}
+	return NULL;
+}
+
+static int
+compare_names(const ListCell *one, const ListCell *other)
+{
+	return strcmp(((const SharedSetting *) lfirst(one))->name, ((const SharedSetting *) lfirst(other))->name);
+}
+
+/* The result is sorted and has no comments, so equal settings give equal texts. */
+char *
+config_files_set(const char *settings, const char *name, const char *value)
+{
+	SharedSetting changed = {name, value};
+	List	   *list = lappend(config_files_parse(settings), &changed);
+	StringInfoData text;
+	ListCell   *cell;
+
+	initStringInfo(&text);
+	list_sort(list, compare_names);
+	foreach(cell, list)
+	{
+		const		SharedSetting *setting = lfirst(cell);
+
+		if (setting->value == NULL || (setting != &changed && strcmp(setting->name, name) == 0))
+			continue;
+		appendStringInfo(&text, "%s = '", setting->name);
+		for (const char *place = setting->value; *place != '\0'; place++)
+			appendStringInfo(&text, SQL_STR_DOUBLE(*place, true) ? "%c%c" : "%c", *place, *place);
+		appendStringInfoString(&text, "'\n");
+	}
+	return text.data;
+}
+
+static bool
+have_same_values(const char *one, const char *other)
+{
+	return strcmp(config_files_set(one, "", NULL), config_files_set(other, "", NULL)) == 0;
+}
+
+int64
+config_files_version(const char *settings)
+{
+	return strncmp(settings, VERSION_MARK, strlen(VERSION_MARK)) == 0 ? strtoll(settings + strlen(VERSION_MARK), NULL, 10) : 0;
+}
+
+/* ----------
+ * Rules for logins
+ * ----------
+ */
+
+static char *
+role_of_nodes(void)
+{
+	PQconninfoOption *options = PQconninfoParse(PrimaryConnInfo, NULL);
+	char	   *role = "";
+
+	for (const PQconninfoOption *option = options; option != NULL && option->keyword != NULL; option++)
+	{
+		if (strcmp(option->keyword, "user") == 0 && option->val != NULL)
+			role = pstrdup(option->val);
+	}
+	PQconninfoFree(options);
+	return role;
+}
+
+/* Is that role the whole third field?  A rule that names others too is the applications'. */
+static bool
+is_rule_for(const char *line, const char *role)
+{
+	const char *word = NULL;
+
+	for (int field = 0; field < 3; field += field == 2 || *line != ',')
+	{
+		if ((word = hba_files_next_word(&line)) == NULL)
+			return false;
+	}
+	return *line != ',' && strcmp(word, role) == 0;
+}
+
+/* The lines for the nodes' logins, or all others.  Neither has the marks. */
+static char *
+select_rules(const char *hba, bool of_nodes)
+{
+	const char *role = role_of_nodes();
+	StringInfoData text;
+
+	initStringInfo(&text);
+	for (char *rest = pstrdup(hba); rest != NULL && *rest != '\0';)
+	{
+		char	   *rule = strsep(&rest, "\n");
+		const char *line;
+
+		if (rule[0] != '\0' && rule[strlen(rule) - 1] == '\r')
+			rule[strlen(rule) - 1] = '\0';
+		line = psprintf("%s\n", rule);
+		if (strstr(line, SHARED_HBA_BEGIN) == NULL && strstr(line, SHARED_HBA_END) == NULL &&
+			(strcmp(line, NODE_RULES_HEADING) == 0 || is_rule_for(rule, role)) == of_nodes)
+			appendStringInfoString(&text, line);
+	}
+	return text.data;
+}
+
+char *
+config_files_shareable_rules(const char *hba)
+{
+	return select_rules(hba, false);
+}
+
+bool
+config_files_has_own_rules(const char *hba)
+{
+	const char *begin = strstr(hba, SHARED_HBA_BEGIN);
+
+	for (char *rest = begin != NULL ? select_rules(pnstrdup(hba, begin - hba), false) : NULL; rest != NULL;)
+	{
+		const char *line = strsep(&rest, "\n");
+
+		if (hba_files_next_word(&line) != NULL)
+			return true;
+	}
+	return false;
+}
+
+/* A node that has joined since may have no rules of its own.  "init" may have changed those for the nodes. */
+static char *
+own_rules(const char *present)
+{
+	char	   *saved = read_text(UNSHARED_FILE);
+	const char *of_nodes = select_rules(present, true);
+
+	if (saved[0] == '\0')
+		return hba_files_unshare(present);
+	return strcmp(select_rules(saved, true), of_nodes) == 0 ? saved : psprintf("%s%s", of_nodes, select_rules(saved, false));
+}
+
+static char *
+compose_rules(const char *present, const char *shared)
+{
+	const char *begin = strstr(present, SHARED_HBA_BEGIN);
+	const char *end = begin != NULL ? strstr(begin, SHARED_HBA_END) : NULL;
+
+	if (shared == NULL)
+		return begin != NULL ? own_rules(present) : pstrdup(present);
+	return psprintf("%s" SHARED_HBA_BEGIN "%s%s",
+					begin != NULL ? pnstrdup(present, begin - present) : psprintf("%s\n", select_rules(present, true)),
+					shared, end != NULL ? end : SHARED_HBA_END);
+}
+
+/* ----------
+ * Changing the files
+ * ----------
+ */
+
+static void
+write_text(const char *path, const char *text)
+{
+	const char *failed = access(path, F_OK) == 0 && strcmp(read_text(path), text) == 0 ? NULL :
+	atomic_file_write(path, text, strlen(text), ATOMIC_FILE_KEEP_MODE);
+
+	if (failed != NULL)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not %s file \"%s\": %m", failed, path)));
+}
+
+static void
+remove_file(const char *path)
+{
+	if (access(path, F_OK) == 0)
+		(void) durable_unlink(path, ERROR);
+}
+
+ConfigFiles
+config_files_read(void)
+{
+	ConfigFiles files = {read_text(SHARED_CONFIG_FILE), read_text(HbaFileName)};
+
+	return files;
+}
+
+ConfigFiles
+config_files_compose(const SharedConfig * config)
+{
+	ConfigFiles files = {
+		psprintf(HEADING "%s", config->version, config->settings),
+		compose_rules(read_text(HbaFileName), config->hba)
+	};
+
+	return files;
+}
+
+/*
+ * Rules and settings can depend on each other, as clientcert does on ssl_ca_file.  A start between
+ * the two writes takes both back; see config_files_fall_back().
+ */
+void
+config_files_install(const ConfigFiles * files)
+{
+	ConfigFiles former = config_files_read();
+
+	if (strstr(former.hba, SHARED_HBA_BEGIN) == NULL && strstr(files->hba, SHARED_HBA_BEGIN) != NULL)
+		write_text(UNSHARED_FILE, former.hba);
+	if (strcmp(former.hba, files->hba) != 0)
+		write_text(FORMER_HBA_FILE, former.hba);
+	else
+		remove_file(FORMER_HBA_FILE);
+	write_text(FORMER_FILE, former.settings);
+	write_text(SHARED_CONFIG_FILE, files->settings);
+	write_text(HbaFileName, files->hba);
+}
+
+bool
+config_files_are_on_probation(void)
+{
+	return access(FORMER_FILE, F_OK) == 0;
+}
+
+void
+config_files_keep(void)
+{
+	remove_file(REFUSED_FILE);
+	remove_file(FORMER_FILE);
+}
+
+void
+config_files_take_back(void)
+{
+	if (access(FORMER_HBA_FILE, F_OK) == 0)
+		write_text(HbaFileName, read_text(FORMER_HBA_FILE));
+	write_text(SHARED_CONFIG_FILE, read_text(FORMER_FILE));
+}
+
+void
+config_files_refuse(const ConfigFiles * files, const char *reason)
+{
+	write_text(REFUSED_FILE, psprintf("%s\n%s", pnstrdup(reason, strcspn(reason, "\n")), files->settings));
+}
+
+const char *
+config_files_refusal(const ConfigFiles * files)
+{
+	char	   *settings = read_text(REFUSED_FILE);
+	const char *reason = strsep(&settings, "\n");
+
+	return settings != NULL && strcmp(settings, files->settings) == 0 ? reason : NULL;
+}
+
+/* ----------
+ * A start that fails
+ * ----------
+ */
+
+void
+config_files_begin_start(void)
+{
+	settings_at_start = MemoryContextStrdup(TopMemoryContext, read_text(SHARED_CONFIG_FILE));
+}
+
+static bool
+is_first_start(void)
+{
+	return !have_same_values(settings_at_start, read_text(STARTED_FILE));
+}
+
+void
+config_files_confirm_start(void)
+{
+	if (is_first_start())
+		write_text(STARTED_FILE, settings_at_start);
+}
+
+/* Those that only a start reads, or reads in earnest.  A library that has failed has defined none. */
+static bool
+is_for_start(const char *name)
+{
+	const struct config_generic *setting = setting_table_look_up(name);
+
+	return setting == NULL || setting->context == PGC_POSTMASTER || setting->group == LOGGING_WHERE ||
+		(setting->flags & GUC_CUSTOM_PLACEHOLDER) != 0;
+}
+
+static const char *
+with_values_for_start(const char *settings, const char *started)
+{
+	ListCell   *cell;
+
+	foreach(cell, list_concat(config_files_parse(settings), config_files_parse(started)))
+	{
+		const char *name = ((const SharedSetting *) lfirst(cell))->name;
+
+		if (is_for_start(name))
+			settings = config_files_set(settings, name, config_files_get(started, name));
+	}
+	return settings;
+}
+
+/*
+ * The last start may be months ago, so the first attempt keeps what reloads have changed since.
+ * If the second fails too, the shared configuration is not the cause, and is put back.
+ */
+static bool
+fall_back(void)
+{
+	ConfigFiles present = {.settings = read_text(SHARED_CONFIG_FILE)};
+	const char *started = config_files_set(read_text(STARTED_FILE), "", NULL);
+	const char *next = with_values_for_start(present.settings, started);
+	char	   *refused = read_text(REFUSED_FILE);
+
+	if (config_files_are_on_probation())
+	{
+		config_files_take_back();
+		config_files_keep();
+		return true;
+	}
+	if (have_same_values(present.settings, started))
+	{
+		if (strcmp(strsep(&refused, "\n"), START_REFUSAL) == 0 && refused != NULL)
+		{
+			write_text(SHARED_CONFIG_FILE, refused);
+			remove_file(REFUSED_FILE);
+		}
+		return false;
+	}
+
+	/* What an earlier attempt has written has no version. */
+	if (config_files_version(present.settings) != 0)
+		config_files_refuse(&present, START_REFUSAL);
+	write_text(SHARED_CONFIG_FILE, have_same_values(next, present.settings) ? started : next);
+	return true;
+}
+
+/* An error would end the postmaster, which may have other ways to go on. */
+static bool
+call_without_error(bool (*function) (void))
+{
+	MemoryContext context = CurrentMemoryContext;
+	bool		was_exiting = proc_exit_inprogress;
+	volatile bool result = false;
+
+	proc_exit_inprogress = false;
+	PG_TRY();
+	{
+		result = access(SHARED_CONFIG_FILE, F_OK) == 0 && function();
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(context);
+		EmitErrorReport();
+		FlushErrorState();
+	}
+	PG_END_TRY();
+	proc_exit_inprogress = was_exiting;
+	return result;
+}
+
+bool
+config_files_fall_back(void)
+{
+	if (!call_without_error(fall_back))
+		return false;
+	ereport(WARNING,
+			(errcode(ERRCODE_CONFIG_FILE_ERROR),
+			 errmsg("the server cannot start, so it tries earlier values of the shared configuration")));
+	return true;
+}
+
+bool
+config_files_is_first_start(void)
+{
+	return call_without_error(is_first_start);
+}

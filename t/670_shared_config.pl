@@ -1,0 +1,200 @@
+# A change of the shared configuration reaches every node, whatever that has missed, and
+# only a superuser can make one.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
+use PgLeader::Configuration;
+use PgLeader::Ctl;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $cluster = PgLeader::Cluster->new;
+my $primary = $cluster->start_database;
+
+sub file_of
+{
+	my ($id, $name) = @_;
+	return $cluster->node($id)->data_dir . "/$name";
+}
+
+typed_ok(
+	$cluster, 1, [qw(config show)], 0,
+	qr/Nothing is shared/,
+	'at first, nothing is shared');
+typed_ok(
+	$cluster, 1, [qw(config set work_mem=9MB --dry-run)],
+	0, qr/nothing was changed/,
+	'a dry run');
+unlike(slurp_file(file_of($_, 'pg_leader.conf')),
+	qr/shared\.conf/, "node $_ has the files that it had")
+  foreach $cluster->ids;
+typed_ok($cluster, 1, [ 'config', @$_ ],
+	3, qr/--help/, "\"config @$_\" is wrong usage")
+  foreach ['sett'], ['set'], [qw(set work_mem)], [qw(reset a=b)];
+
+my $odd = q{it's \\ "odd" # %p };
+typed_ok(
+	$cluster, 1,
+	[ qw(config set), q{Work_Mem = '9MB'}, "log_line_prefix=$odd" ],
+	0,
+	qr/9MB .* applied/,
+	'a change on the host of a standby');
+is( $cluster->value(
+		$_,
+		q{SELECT current_setting('work_mem') || current_setting('log_line_prefix')}
+	),
+	"9MB$odd",
+	"node $_ has it when the command ends") foreach $cluster->ids;
+
+$cluster->ask(2, $_)
+  foreach q{ALTER SYSTEM SET work_mem = '1MB'}, 'SELECT pg_reload_conf()';
+typed_ok(
+	$cluster, 0, [qw(config show)], 0,
+	qr/applied.*overridden by ALTER SYSTEM/s,
+	'an override shows');
+$cluster->ask(2, 'ALTER SYSTEM RESET work_mem');
+
+$cluster->ask_primary(
+	q{BEGIN; SELECT pg_leader_set_config('work_mem', '1GB'); ROLLBACK});
+$cluster->ask_primary(q{SELECT pg_leader_reset_config('log_line_prefix')});
+setting_ok(
+	$cluster,
+	work_mem => '9MB',
+	'a change that is rolled back reaches no node');
+
+# Rights
+my $change = q{'{"work_mem": "10MB"}'};
+my $signature =
+  $cluster->value(1, "SELECT pg_leader_sign_config($change, 2)");
+$cluster->ask_primary(
+	'CREATE ROLE writer IN ROLE pg_write_all_data, pg_monitor');
+foreach my $case (
+	[
+		writer => "SELECT pg_leader_alter_config($change)",
+		qr/permission denied/
+	],
+	[
+		writer =>
+		  q{ALTER USER MAPPING FOR PUBLIC SERVER pg_leader OPTIONS (SET settings '')},
+		qr/must be owner/
+	],
+	[
+		pgleader => "SELECT pg_leader_alter_config($change)",
+		qr/must be superuser/
+	],
+	[
+		pgleader =>
+		  "SELECT pg_leader_alter_config('{}', false, '$signature')",
+		qr/must be superuser/
+	],
+	[
+		pgleader =>
+		  "SELECT pg_leader_alter_config($change, false, '$signature');" x 2,
+		qr/changed meanwhile/
+	])
+{
+	my ($role, $sql, $pattern) = @$case;
+	like(($cluster->error($primary, "SET LOCAL ROLE $role; $sql"))[0],
+		$pattern, "$role cannot: $sql");
+}
+
+# Rules for logins
+my $rules = typed_ok($cluster, 1, [qw(config hba)], 0, qr/^local /m,
+	'the rules of the primary can be printed');
+my $file = PostgreSQL::Test::Utils::tempdir() . '/rules';
+append_to_file($file,
+	"\xEF\xBB\xBFlocal all writer reject\n$rules" =~ s/\n/\r\n/gr);
+typed_ok(
+	$cluster, 1, [ qw(config hba), $file ],
+	0,
+	qr/pg_hba.conf .* applied/,
+	'they are shared, as an editor on Windows has saved them');
+my $first_rules =
+  q{SELECT string_agg(user_name[1], ' ' ORDER BY line_number) FROM pg_hba_file_rules WHERE user_name <> '{all}'};
+is( $cluster->value($_, $first_rules),
+	'pgleader writer',
+	"node $_ has them after its line for the nodes") foreach $cluster->ids;
+is(slurp_file(file_of(0, 'pg_hba.conf.unshared')),
+	$rules, 'the former file is kept');
+append_to_file(file_of(1, 'pg_hba.conf'), "local all guest reject\n");
+
+# Nodes that miss a change
+$cluster->ask(1, 'SELECT pg_wal_replay_pause()');
+$cluster->stop('fast', 2);
+typed_ok(
+	$cluster,
+	0,
+	[qw(config set work_mem=11MB max_files_per_process=900)],
+	0,
+	qr/unknown.*pending restart.*could not verify/s,
+	'a change while a node is down');
+is($cluster->value(1, 'SHOW work_mem'),
+	'11MB', 'it reaches a node whose replay is paused');
+is( $cluster->value(1, $first_rules),
+	'pgleader writer guest',
+	'which keeps a rule of its own');
+$cluster->ask(1, 'SELECT pg_wal_replay_resume()');
+$cluster->rejoin(2);
+setting_ok($cluster, work_mem => '11MB', 'and the node that was down');
+
+$cluster->wait_until_healthy;
+$primary = $cluster->let_diverge(0);
+$cluster->ask_primary(q{SELECT pg_leader_set_config('work_mem', '12MB')});
+$cluster->rejoin(0);
+setting_ok(
+	$cluster,
+	work_mem => '12MB',
+	'a change reaches a node that is rewound');
+
+my $late = $cluster->add(role => 'replica');
+is($cluster->value($late, 'SHOW max_files_per_process'),
+	900, 'a node that joins starts with the shared settings');
+is( $cluster->value($late, $first_rules) =~ s/ guest//r,
+	'pgleader writer',
+	'and rules');
+typed_ok($cluster, $late, [qw(config reset work_mem)],
+	0, qr/not shared/, 'a reset');
+setting_ok($cluster, work_mem => '4MB', 'leaves no copy of the value behind');
+
+# A restore, and the way out
+$cluster->node($primary)->backup('copy');
+my $copy = $cluster->node($primary)->backup_dir . '/copy';
+my (undef, undef, $errors) = ctl(
+	qw(init --force --address=127.0.0.1),
+	'-D',
+	$copy,
+	'--node-directory',
+	"$copy.node",
+	map { "--$_-port=" . PostgreSQL::Test::Cluster::get_free_port() }
+	  qw(pg udp));
+like(
+	$errors,
+	qr/keeps the shared configuration.*max_files_per_process = '900'.*not confirmed/s,
+	'init shows what a backup brings back, and asks');
+
+foreach my $id ($late, $primary)
+{
+	my ($status) = ctl(qw(leave --yes -D), $cluster->node($id)->data_dir);
+	is($status, 0, "node $id leaves");
+	is( $cluster->node($id)->safe_psql(
+			'postgres',
+			q{SELECT setting, sourcefile ~ '/postgresql.conf$' FROM pg_settings WHERE name = 'max_files_per_process'}
+		),
+		'900|t',
+		'and has the value in its own file');
+	unlike(
+		slurp_file(file_of($id, $_)),
+		qr/shared\.conf|shared rules/,
+		"$_ no longer speaks of sharing"
+	) foreach qw(postgresql.conf pg_hba.conf);
+}
+is( $cluster->node($primary)
+	  ->safe_psql('postgres', 'SELECT count(*) FROM pg_foreign_server'),
+	0,
+	'the database no longer has it');
+
+done_testing();

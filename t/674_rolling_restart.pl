@@ -1,0 +1,90 @@
+# "pg_leaderctl restart", on two servers with a witness, where each of them is needed.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
+use PgLeader::Configuration;
+use PgLeader::Ctl;
+use PgLeader::Writer;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $cluster = PgLeader::Cluster->new(roles => [qw(voter voter witness)]);
+$cluster->start_database;
+my $writer = PgLeader::Writer->start($cluster);
+
+sub restarts_ok
+{
+	my ($arguments, $status, $pattern, $expected, $name) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	my @starts = map { $cluster->starts($_) } $cluster->ids;
+
+	typed_ok($cluster, 0, [ 'restart', @$arguments ],
+		$status, $pattern, $name);
+	is( join(' ', grep { $cluster->starts($_) != $starts[$_] } $cluster->ids),
+		$expected,
+		"... which restarts these nodes: $expected");
+	return;
+}
+
+restarts_ok(['--pending'], 0, qr/no node waits/, '', 'nothing is pending');
+typed_ok(
+	$cluster, 2, [qw(config set max_connections=60)],
+	0,
+	qr/restart --pending/,
+	'a change on the host of the witness');
+restarts_ok(['--dry-run'], 0, qr/is a witness.*would restart/s,
+	'', 'a dry run');
+restarts_ok(['--pending'], 0, qr/by a switchover.*2 nodes have restarted/s,
+	'0 1', 'a rolling restart');
+is($cluster->value($_, 'SHOW max_connections'), 60, "node $_ has the value")
+  foreach 0, 1;
+is($cluster->wait_for_primary, 1, 'the primary came last');
+like(
+	($cluster->error(1, 'SELECT pg_leader_restart()'))[0],
+	qr/another node could take over/,
+	'it does not restart by itself');
+
+$cluster->ask(0, 'ALTER SYSTEM SET max_files_per_process = 900');
+$cluster->reload(0);
+restarts_ok([qw(--pending --json)], 0,
+	qr/\{"done": true, "restarted": \[0\]\}/,
+	'0', 'a setting of one node is pending');
+
+$cluster->ask(1,
+	q{ALTER SYSTEM SET shared_preload_libraries = 'pg_leader', 'missing'});
+restarts_ok([], 1, qr/node 1 could not start.*missing/s,
+	'', 'the last node could not start');
+$cluster->ask(1, 'ALTER SYSTEM RESET shared_preload_libraries');
+
+$cluster->change('SELECT pg_leader_alter_cluster(paused => true)');
+restarts_ok([1], 0, qr/stays the primary/,
+	'1', 'the primary of a paused cluster');
+is($cluster->wait_for_primary, 1, 'is the primary again');
+$cluster->change('SELECT pg_leader_alter_cluster(paused => false)');
+
+$cluster->stop('fast', 2);
+$cluster->wait_for_sql(1,
+	'SELECT acknowledges IS NOT TRUE FROM pg_leader_peers WHERE node_id = 2');
+restarts_ok([qw(0 --timeout=0)], 1, qr/no majority/,
+	'', 'the witness is down');
+$cluster->start(2);
+$cluster->wait_for_sql(1,
+	'SELECT acknowledges FROM pg_leader_peers WHERE node_id = 2');
+
+$writer->check('restarts');
+$cluster->wait_until_healthy;
+$cluster->ask(0, $_)
+  foreach 'ALTER SYSTEM SET logging_collector = on',
+  q{ALTER SYSTEM SET log_filename = 'missing/log'};
+my $starts = $cluster->starts(1);
+typed_ok(
+	$cluster, 1, [qw(restart --timeout=3)], 1,
+	qr/has not returned/,
+	'a node does not return');
+is($cluster->starts(1), $starts, 'so the primary goes on');
+
+done_testing();
