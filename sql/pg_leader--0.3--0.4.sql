@@ -51,6 +51,38 @@ LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pg_leader_commit_outcome(bigint, pg_lsn, xid8) IS
 'like pg_xact_status(), but also correct after a failover';
 
+CREATE FUNCTION pg_leader_probe(
+	timeout interval,
+	plugins text,
+	OUT check_name text,
+	OUT severity text,
+	OUT peer integer,
+	OUT finding text,
+	OUT remedy text,
+	OUT code text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME', 'pg_leader_probe'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED
+SECURITY DEFINER SET search_path = pg_catalog, pg_temp;
+COMMENT ON FUNCTION pg_leader_probe(interval, text) IS
+'as pg_leader_check(), but also looks for these output plugins, and returns the code of each finding';
+REVOKE ALL ON FUNCTION pg_leader_probe(interval, text) FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION pg_leader_probe(interval, text) TO pg_monitor;
+
+-- The debug messages about a wrong line of pg_hba.conf may quote a password.
+CREATE FUNCTION pg_leader_get_access(
+	OUT kind text,
+	OUT place text,
+	OUT value text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME', 'pg_leader_get_access'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED
+SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET client_min_messages = error;
+COMMENT ON FUNCTION pg_leader_get_access() IS
+'digests of the rules of client authentication, and the state of the certificate, for a comparison of nodes';
+REVOKE ALL ON FUNCTION pg_leader_get_access() FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION pg_leader_get_access() TO pg_monitor;
+
 CREATE FUNCTION pg_leader_get_layout(
 	OUT kind text,
 	OUT name text,

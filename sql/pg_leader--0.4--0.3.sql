@@ -4,6 +4,8 @@
 \echo Use "ALTER EXTENSION pg_leader UPDATE TO '0.3'" to load this file. \quit
 
 -- Before a return to the library of 0.3, which lacks these functions.
+DROP FUNCTION pg_leader_probe(interval, text);
+DROP FUNCTION pg_leader_get_access();
 DROP VIEW pg_leader_findings;
 DROP FUNCTION pg_leader_get_findings();
 DROP VIEW pg_leader_primary_changes;

@@ -56,6 +56,7 @@ check_lifecycle_page()
 check_findings_page()
 {
 	perl script/dev/lint/findings_page.pl | diff -u docs/monitoring.md - || echo "make format renews docs/monitoring.md"
+	perl script/dev/lint/findings_page.pl docs/check.md | diff -u docs/check.md - || echo "make format renews docs/check.md"
 }
 
 check_text()
