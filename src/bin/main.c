@@ -10,6 +10,7 @@
  * 	cluster/commands.h		commands that ask the servers of a cluster, from any host
  * 	node/commands.h			init, join, reinit, leave and secret, on a server of this host
  * 	switchover/switchover.c	a planned change of primary, with PgBouncer
+ * 	config/commands.h		the shared configuration, and a rolling restart
  * 	check/check.h			whether the cluster would survive a failover
  *
  * output/ has two independent writers, of JSON and of tables.
@@ -30,8 +31,10 @@
 #include "bin/node/address.h"
 #include "bin/node/login.h"
 #include "bin/node/steps.h"
+#include "bin/node/trial.h"
 #include "bin/usage/arguments.h"
 #include "common/logging.h"
+#include "common/shared_config.h"
 
 /* A full disk must not look like an answer. */
 static CtlExit
@@ -169,6 +172,8 @@ main(int argc, char **argv)
 	allow_open_files();
 	pg_logging_init(argv[0]);
 	setlocale(LC_CTYPE, "");
+	if (argc == 2 + TRY_CONFIG_ARGUMENTS && strcmp(argv[1], TRY_CONFIG_OPTION) == 0)
+		return ctl_trial_for_server(argv[0], argv + 2);
 	arguments = ctl_arguments_read(argc, argv);
 	if (arguments->command->scope != CTL_SCOPE_HOST && arguments->command->scope != CTL_SCOPE_FILE)
 		return run_with_servers(arguments);

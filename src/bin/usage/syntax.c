@@ -8,6 +8,7 @@
 #include "postgres_fe.h"
 
 #include "bin/cluster/commands.h"
+#include "bin/config/commands.h"
 #include "bin/node/commands.h"
 #include "bin/usage/syntax.h"
 
@@ -55,6 +56,17 @@ const CtlCommand ctl_syntax_commands[] = {
 	{
 		"switchover", ctl_commands_switchover, CTL_SCOPE_CLUSTER, CTL_OPERAND_OPTIONAL_NODE, "[NODE]", OF_SWITCHOVERS,
 		"make a standby the primary, and wait until it accepts writes"
+	},
+	{
+		"config", ctl_commands_config, CTL_SCOPE_CLUSTER, CTL_OPERAND_WORDS,
+		"set NAME=VALUE...\nreset NAME...\nshow [NAME]...\nhba [FILE]", OF_CHANGES " dry-run",
+		"change or show the settings and pg_hba.conf of all nodes",
+		"\"hba\" replaces all rules by those of FILE, or of the standard input if that is \"-\".  Without FILE, it prints them."
+	},
+	{
+		"restart", ctl_commands_restart, CTL_SCOPE_CLUSTER, CTL_OPERAND_OPTIONAL_NODE, "[NODE]", OF_SWITCHOVERS " pending",
+		"restart the standbys one at a time, then switch over",
+		"It stops at the first node that does not return."
 	},
 	{
 		"history", ctl_commands_history, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "node limit verbose",
