@@ -57,7 +57,7 @@ sub wait_until_listed
 my $host = hostname() =~ s/\..*//r;
 is( listed(2, 'name'),
 	$host =~ /^(localhost|\d+)$/
-	? 'node0 node1 node2'
+	? 'id0 id1 id2'
 	: "$host $host-1 $host-2",
 	'the nodes of one host have names like it');
 like(on(2, qw(alter 0 --name=anna)), qr/^0:/, 'alter --name');

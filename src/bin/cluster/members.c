@@ -12,6 +12,9 @@
 #include "bin/cluster/view.h"
 #include "common/node_name.h"
 
+/* Not "node%d": a host that is called node1 is likely to have another ID. */
+#define NAME_BY_ID		"id%d"
+
 /* As in view.c, a function that may be missing or forbidden is called in a text. */
 #define MAY_CALL(function)	"has_function_privilege(to_regprocedure(" CTL_NAMES(function) "), 'EXECUTE')"
 #define AS_XML(query)		"query_to_xml(" CTL_NAMES(query) ", false, true, '')::text"
@@ -72,7 +75,7 @@ ctl_members_name(const Ctl *ctl, int node_id)
 {
 	const CtlMember *member = find_member(ctl, node_id);
 
-	return member ? member->name : psprintf("node%d", node_id);
+	return member ? member->name : psprintf(NAME_BY_ID, node_id);
 }
 
 int
@@ -166,7 +169,7 @@ ctl_members_take(Ctl *ctl, const PGresult *rows)
 		if (member->name)
 			continue;
 		if (!(name = ctl_members_name_of_host(member->host)))
-			name = psprintf("node%d", member->node_id);
+			name = psprintf(NAME_BY_ID, member->node_id);
 		member->name = ctl_members_free_name(ctl, name, member->node_id);
 		pg_free(name);
 	}

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "bin/cluster/session.h"
 #include "bin/node/files.h"
 #include "bin/node/new_data.h"
 #include "bin/node/plan.h"
@@ -477,7 +478,7 @@ make_conninfo(const CtlNewData *data, const CtlPrimary *primary, const char *tls
 	static const char *const secret[] = {"sslpassword", NULL};
 	const CtlLocal *local = data->local;
 	const char *password = ctl_conninfo_get(tls, "sslpassword");
-	char	   *conninfo = psprintf("user=" NODE_ROLE " port=%d connect_timeout=10 keepalives_idle=5 keepalives_interval=2 tcp_user_timeout=20000 %s",
+	char	   *conninfo = psprintf("user=" NODE_ROLE " port=%d connect_timeout=10 " CTL_SQL_KEEPALIVES " %s",
 									primary->port, ctl_conninfo_select(tls, secret, false));
 
 	if (password[0] != '\0')
@@ -489,6 +490,8 @@ make_conninfo(const CtlNewData *data, const CtlPrimary *primary, const char *tls
 		conninfo = ctl_conninfo_add(conninfo, "service", "clone");
 	}
 	conninfo = ctl_conninfo_add(ctl_conninfo_add(conninfo, "host", primary->host), "passfile", ctl_local_node_file(local, NODE_PASSWORD_FILE));
+	conninfo = ctl_conninfo_add(conninfo, "options", PQserverVersion(primary->connection) < CTL_TRANSACTION_TIMEOUT_VERSION ?
+								CTL_SESSION_OPTIONS : CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT);
 	return data->former ? ctl_tls_resolve(conninfo, local->data_directory, ctl_former_data_path(data->former)) : conninfo;
 }
 
