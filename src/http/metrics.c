@@ -267,7 +267,7 @@ write_findings(SeriesWriter *out, const Findings *findings)
 	for (int i = 0; i < findings->count; i++)
 		counts[findings->items[i].code]++;
 	series_begin(out, "pg_leader_findings", "The number of this node's findings with that code.");
-	for (int code = 0; code < FINDING_CODES; code++)
+	for (int code = 0; code < FINDING_SERVER_CODES; code++)
 		series_add_labeled(out, "code", finding_kinds[code].name, counts[code]);
 }
 

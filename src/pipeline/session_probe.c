@@ -128,6 +128,8 @@ try_any_database(void)
 	static const char *const databases[] = {"postgres", "template1"};
 	uint32		choice = pg_atomic_read_u32(&STARTS->trial_database) % lengthof(databases);
 
+	/* The server's value counts, not one that the database's owner has set. */
+	SetConfigOption("local_preload_libraries", GetConfigOption("local_preload_libraries", false, false), PGC_USERSET, PGC_S_OVERRIDE);
 	on_shmem_exit(choose_next_database, (Datum) 0);
 	BackgroundWorkerInitializeConnection(databases[choice], NULL, BGWORKER_BYPASS_ALLOWCONN);
 	StartTransactionCommand();
