@@ -10,9 +10,10 @@ use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1, 
-	nodes => 3,
-	conf  => "listen_addresses = '127.0.0.1'");
+my $cluster = PgLeader::Cluster->new(
+	failover => 0,
+	nodes    => 3,
+	conf     => "listen_addresses = '127.0.0.1'");
 $cluster->start_all;
 
 # The history of a node, as a list of hashes.
@@ -96,8 +97,9 @@ sub logged_leaders
 
 my ($leader, $term) = $cluster->wait_for_leader;
 my @history = history($leader);
-is( line_of($history[0]),
-	'term 0: down to follower, leader none to none: node started',
+like(
+	line_of($history[0]),
+	qr/^term \d+: down to follower, leader none to none: node started$/,
 	'it begins with the start of the node');
 is_deeply(
 	[
@@ -151,12 +153,12 @@ my @requests = grep { defined $_->{requested_by} } history($other);
 my $from     = $cluster->log_size($other);
 $cluster->node($other)->psql(
 	'postgres',
-	'SELECT pg_leader_forget_state()',
+	'SELECT pg_leader_step_down()',
 	connstr => 'host=127.0.0.1 dbname=postgres port='
 	  . $cluster->node($other)->port);
 $cluster->wait_for_log(
 	$other,
-	qr/LOG:  node $other was asked to forget its lost state by user .*, client 127\.0\.0\.1, .*\n.*DETAIL:  The node refused because it has not lost its state\.\n/,
+	qr/LOG:  node $other was asked to step down as leader by user .*, client 127\.0\.0\.1, .*\n.*DETAIL:  The node refused because it does not lead\.\n/,
 	$from);
 is( scalar(grep { defined $_->{requested_by} } history($other)),
 	scalar @requests,

@@ -8,7 +8,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Clients;
-use PgLeader::Database;
+use PgLeader::Cluster;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -19,7 +19,7 @@ my @blocks = $section =~ /^```\w*\n(.*?)^```$/gms;
 is(scalar @blocks, 4, 'what the document shows is tested here');
 my ($create_request, $payment, $get_token, $get_outcome) = @blocks;
 
-my $database = PgLeader::Database->new;
+my $database = PgLeader::Cluster->new;
 my $primary  = $database->start_database;
 my $clients  = PgLeader::Clients->new($database, $primary);
 $database->ask($primary,

@@ -15,7 +15,7 @@ use Test::More;
 my $json = JSON::PP->new->utf8;
 $ENV{PGCONNECT_TIMEOUT} = 60;
 
-my $cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1, nodes => 3);
+my $cluster = PgLeader::Cluster->new(failover => 0, nodes => 3);
 $cluster->start_all;
 $cluster->wait_for_leader;
 
@@ -183,11 +183,11 @@ is($status, 0, '... is an answer');
 # Who does not answer
 #
 
-($status, $out, $err) = ctl('history', '--node=2', string_of(0, 1));
+($status, $out, $err) = ctl('history', '--node=7', $all);
 is($status, 2, 'history --node: not among the servers');
 like(
 	$err,
-	qr/node 2 did not respond.*detail: None of the given servers is node 2/s,
+	qr/node 7 did not respond.*detail: None of the given servers is node 7/s,
 	'... is told');
 
 $cluster->stop('immediate', 1);

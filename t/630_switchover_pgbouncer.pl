@@ -10,6 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use PgLeader::Archive;
+use PgLeader::Cluster;
 use PgLeader::Pooler;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -20,9 +21,11 @@ plan skip_all => 'pgbouncer is not installed'
 my $count    = $ENV{SWITCHOVERS} || 3;
 my $top      = "$FindBin::RealBin/..";
 my $scratch  = PostgreSQL::Test::Utils::tempdir();
-my $database = PgLeader::Archive->new;
+my $database = PgLeader::Cluster->new;
+my $archive  = PgLeader::Archive->new($database);
 my $primary  = $database->start_database;
-my @poolers  = map { PgLeader::Pooler->new($database, $primary) } 1, 2;
+$archive->take_backup($primary);
+my @poolers = map { PgLeader::Pooler->new($database, $primary) } 1, 2;
 
 # The hook keeps the first one's file too, from all nodes at once.
 $database->reload($_,
@@ -126,7 +129,7 @@ foreach my $i (0, 1)
 	note $report;
 	unlike($report, qr/error|abort|fatal/i, '... or seen an error');
 	is(rows_of_pooler($i), $committed, '... and each commit is there once');
-	$database->{rows} += $committed;
+	$archive->{rows} += $committed;
 }
 is( slurp_file($poolers[1]->file) =~ s/\A;.*\n//r,
 	"[databases]\n" . <<"END" =~ s/PORT/$database->node($primary)->port/ger,
@@ -140,7 +143,7 @@ unlike(
 	$database->log_of($_),
 	qr/to "(?:diverged|rewinding|cloning)"/,
 	"node $_ was never rewound") foreach $database->ids;
-$database->archive_rows($primary);
+$archive->archive_rows($primary);
 $database->wait_for(
 	sub {
 		!grep { /\.ready$/ }
@@ -150,7 +153,7 @@ $database->wait_for(
 		  } $primary;
 	},
 	'the archiver to catch up');
-$database->check_restore($primary, "after $count switchovers");
+$archive->check_restore($primary, "after $count switchovers");
 
 $_->stop foreach @poolers;
 $database->stop_all('immediate');

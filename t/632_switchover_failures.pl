@@ -8,8 +8,8 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use JSON::PP;
+use PgLeader::Cluster;
 use PgLeader::Ctl;
-use PgLeader::Database;
 use PgLeader::Pooler;
 use PgLeader::Process;
 use POSIX ();
@@ -48,7 +48,7 @@ if (!PgLeader::Pooler::program())
 	exit 0;
 }
 
-my $database = PgLeader::Database->new;
+my $database = PgLeader::Cluster->new;
 my $primary  = $database->start_database;
 my ($first, $other) = my @poolers =
   map { PgLeader::Pooler->new($database, $primary) } 1, 2;

@@ -17,9 +17,8 @@ use Test::More;
 
 $SIG{PIPE} = 'IGNORE';
 
-my $cluster =
-  PgLeader::Cluster->new(failover => 0, fixed_list => 1, steady => 1);
-my $http = PgLeader::Http->new($cluster);
+my $cluster = PgLeader::Cluster->new(failover => 0, steady => 1);
+my $http    = PgLeader::Http->new($cluster);
 
 # All that arrives until the other side closes the connection.
 sub rest_of
@@ -294,7 +293,7 @@ command_fails_like(
 		'--dry-run',
 		"--pgdata=$tree/data",
 		'--pg-port=' . PostgreSQL::Test::Cluster::get_free_port(),
-		'--udp-port=' . PgLeader::Cluster::_free_udp_port()
+		'--udp-port=' . PgLeader::Cluster::free_udp_port()
 	],
 	qr/no HTTP endpoint.*without libmicrohttpd/s,
 	'init refuses the option');
