@@ -102,6 +102,19 @@ my @findings = expect_check('a healthy cluster', $all, 0,
 is_deeply([ grep { !/^notice workers/ } @findings ],
 	[], '... has no other finding');
 
+my @mixed = @$all;
+$mixed[7] =~ s/^[^,]*/127.0.0.1/;
+$mixed[3] = 'replicator';
+$database->ask_primary('GRANT pg_monitor TO replicator');
+{
+	local $ENV{PGPASSWORD} = 'hush';
+	is( scalar(
+			grep { / settings / }
+			  expect_check('by TCP and by sockets', \@mixed, 0)),
+		0,
+		'... no settings differ');
+}
+
 #
 # What could not be checked is not fine.
 #
@@ -315,7 +328,6 @@ $database->stop('immediate', $primary);
 #
 $database = PgLeader::Cluster->new(
 	failover      => 0,
-	fixed_list    => 1,
 	nodes         => 3,
 	conf          => "max_worker_processes = 6\nmax_parallel_workers = 0",
 	node_settings => { map { $_ => { priority => 0 } } 1, 2 });
@@ -331,8 +343,7 @@ $database->reload(1, priority => 50);
 is(scalar(grep { !/^notice node - 2: / } @findings),
 	0, '... compares no settings of the database');
 
-my $stranger =
-  PgLeader::Cluster->new(failover => 0, fixed_list => 1, nodes => 1);
+my $stranger = PgLeader::Cluster->new(failover => 0, nodes => 1);
 $stranger->start_all;
 my $pair = [
 	@$all[ 0 .. 5 ],

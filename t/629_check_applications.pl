@@ -13,6 +13,7 @@ use PgLeader::Check;
 use PgLeader::Cluster;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
+use Sys::Hostname;
 use Test::More;
 
 my ($own_certificate)   = PgLeader::Certificates::make('IP:127.0.0.1');
@@ -162,6 +163,23 @@ expect_only(
 	1,
 	qr/^warning certificate $one -: .* neither for its address/,
 	qr/^warning certificate $other -: .* unreadable/);
+
+my $key = $path =~ s/crt$/key/r;
+system_or_bail(
+	qw(openssl x509 -days 0),
+	-in      => $path,
+	-signkey => $key,
+	-out     => "$path.$one");
+system_or_bail(
+	qw(openssl req -x509 -subj /CN=server),
+	-key    => $key,
+	-out    => "$path.$other",
+	-addext => 'subjectAltName = DNS:' . hostname() . '.example.com');
+prepend($_, 'postgresql.auto.conf', $other_certificate,
+	"ssl_cert_file = '$path.$_'")
+  foreach $one, $other;
+expect_only("an expired one, and one for the host's name in a domain",
+	1, qr/^warning certificate $one -: .* expired/);
 prepend($_, 'postgresql.auto.conf') foreach $database->ids;
 
 #

@@ -34,6 +34,7 @@
 #define VISIT_FINDINGS_MAX	16
 #define VISIT_TEXT_SIZE		512
 #define POLL_MS				20
+#define SLOT_WAIT_NS		(5 * CLOCK_NS_PER_S)
 
 /* Of the next two queries, as SPI counts them.  Only the first query has the last one. */
 typedef enum LocaleColumn
@@ -249,9 +250,9 @@ end_worker(int code, Datum handle)
 	TerminateBackgroundWorker((BackgroundWorkerHandle *) DatumGetPointer(handle));
 }
 
-/* Returns why no worker has run to its end, or NULL. */
+/* Returns why no worker has run to its end, or NULL.  Without a slot, the time is up for all. */
 static const char *
-run_worker(dsm_segment *segment, uint64 deadline_ns)
+run_worker(dsm_segment *segment, uint64 *deadline_ns)
 {
 	BackgroundWorker worker = {
 		.bgw_name = "pg_leader database check",
@@ -265,17 +266,21 @@ run_worker(dsm_segment *segment, uint64 deadline_ns)
 		.bgw_notify_pid = MyProcPid
 	};
 	BackgroundWorkerHandle *handle;
+	uint64		slot_deadline_ns = clock_now_ns() + SLOT_WAIT_NS;
 	pid_t		pid;
 
 	/* Parallel queries may hold all slots for a while. */
 	while (!RegisterDynamicBackgroundWorker(&worker, &handle))
 	{
-		if (!wait_briefly(deadline_ns))
+		if (!wait_briefly(Min(*deadline_ns, slot_deadline_ns)))
+		{
+			*deadline_ns = 0;
 			return "no worker slot was free";
+		}
 	}
 	PG_ENSURE_ERROR_CLEANUP(end_worker, PointerGetDatum(handle));
 	{
-		while (GetBackgroundWorkerPid(handle, &pid) != BGWH_STOPPED && wait_briefly(deadline_ns))
+		while (GetBackgroundWorkerPid(handle, &pid) != BGWH_STOPPED && wait_briefly(*deadline_ns))
 			continue;
 	}
 	PG_END_ENSURE_ERROR_CLEANUP(end_worker, PointerGetDatum(handle));
@@ -287,14 +292,14 @@ run_worker(dsm_segment *segment, uint64 deadline_ns)
 
 /* Returns why the database was not checked, or NULL.  One that was dropped meanwhile needs nothing. */
 static const char *
-visit_database(Findings *findings, Oid database, uint64 deadline_ns)
+visit_database(Findings *findings, Oid database, uint64 *deadline_ns)
 {
 	dsm_segment *segment = dsm_create(sizeof(DatabaseVisit), 0);
 	DatabaseVisit *visit = memset(dsm_segment_address(segment), 0, sizeof(DatabaseVisit));
 	const char *obstacle;
 
 	visit->database = database;
-	obstacle = clock_now_ns() < deadline_ns ? run_worker(segment, deadline_ns) : "the time was up";
+	obstacle = clock_now_ns() < *deadline_ns ? run_worker(segment, deadline_ns) : "the time was up";
 	if (obstacle == NULL && !visit->is_complete)
 		obstacle = "the worker has failed";
 	for (int i = 0; obstacle == NULL && i < visit->count; i++)
@@ -322,7 +327,7 @@ database_needs_check(Findings *findings, const char *plugins, uint64 deadline_ns
 			continue;
 		if (atooid(oid) == MyDatabaseId)
 			check_own_database(findings);
-		else if ((obstacle = visit_database(findings, atooid(oid), deadline_ns)) != NULL && missed++ == 0)
+		else if ((obstacle = visit_database(findings, atooid(oid), &deadline_ns)) != NULL && missed++ == 0)
 			unknown.text = psprintf("could not check the libraries and collations of %s, as %s",
 									field(rows, row, LOCALE_OBJECT), obstacle);
 	}

@@ -17,7 +17,6 @@
 #include "failover/stream/peer_probe.h"
 #include "failover/rejoin/rejoin_checks.h"
 #include "miscadmin.h"
-#include "optimizer/cost.h"
 #include "postmaster/bgworker.h"
 #include "process/worker.h"
 #include "replication/logicallauncher.h"
@@ -50,6 +49,12 @@
 	" WHERE error IS NOT NULL AND sourcefile IS NOT NULL AND NOT EXISTS" \
 	" (SELECT FROM pg_settings AS s WHERE pending_restart AND lower(s.name) = lower(f.name))" \
 	" ORDER BY seqno LIMIT 1"
+
+/* pg_leaderctl turns off parallel queries for its own session. */
+#define WORKERS_PER_GATHER_QUERY \
+	"SELECT CASE WHEN source <> 'client' THEN setting ELSE coalesce((SELECT f.setting FROM pg_file_settings AS f" \
+	"  WHERE lower(f.name) = s.name ORDER BY seqno DESC LIMIT 1), boot_val) END" \
+	" FROM pg_settings AS s WHERE name = 'max_parallel_workers_per_gather'"
 
 /* The walsenders of others than nodes and base backups. */
 #define CONSUMERS_QUERY \
@@ -128,7 +133,8 @@ check_worker_slots(Findings *findings)
 	int			own = worker_count();
 	int			used = own + count_other_workers();
 	int			left = Max(max_worker_processes - used, 0);
-	int			wanted = Min(max_parallel_workers, max_parallel_workers_per_gather);
+	int			per_gather = (int) strtol(select_text(WORKERS_PER_GATHER_QUERY), NULL, 10);
+	int			wanted = Min(max_parallel_workers, per_gather);
 	Finding    *finding;
 
 	if (left >= wanted)

@@ -253,7 +253,9 @@ sql_findings_gather(const PublishedState *state, bool live, uint64 now_ns)
 		AvailabilityFacts availability = sql_findings_availability_facts(state, &membership, now_ns);
 
 		availability_describe(&findings, &availability);
-		if (state->raft.data.state == RAFT_DATA_PRIMARY)
+
+		/* To have no slots at all is a choice, which only a check questions. */
+		if (state->raft.data.state == RAFT_DATA_PRIMARY && max_replication_slots > 0)
 			sql_findings_add_clone_slot(&findings);
 	}
 	if (state->raft.standing != RAFT_MEMBER || membership_is_stored(&membership))

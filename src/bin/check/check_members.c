@@ -185,9 +185,9 @@ ctl_check_quorum(CtlCheck *check)
 
 	check->lacks_quorum = readiness.lack == READINESS_LACKS_MAJORITY || readiness.lack == READINESS_LACKS_VOTERS;
 	if (voting == 2 && check->is_stored)
-		ctl_check_add(check, FINDING_TOO_FEW_NODES, CTL_NONE, CTL_NONE,
-					  "the two voting nodes need each other: if either fails, there is no leader",
-					  "Add a third node, which may be a witness.");
+		add_shortage(check, FINDING_TOO_FEW_NODES,
+					 "the two voting nodes need each other: if either fails, there is no leader",
+					 count_wanted_voting(membership) < 3 ? "Add a third node, which may be a witness." : NULL);
 	else if (readiness.lack == READINESS_LACKS_MAJORITY)
 		add_shortage(check, FINDING_TOO_FEW_STANDBYS,
 					 ctl_check_text(check, "without the leader, %d of %d needed nodes would be ready",

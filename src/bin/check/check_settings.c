@@ -36,8 +36,9 @@
 #define IS_ONE_OF(names)	"name ~ '^(" names ")$'"
 
 /*
- * What this session has set is not the server's value.  Each node has its own HTTP address,
- * but a load balancer misses a node that has none.
+ * What this session or its role has set is not the server's value, and the settings of TCP
+ * show the session's socket.  Each node has its own HTTP address, but a load balancer misses
+ * a node that has none.
  */
 static const char *const settings_query =
 "SELECT name, " IS_ONE_OF(IMPORTANT) ", is_public,"
@@ -46,9 +47,9 @@ static const char *const settings_query =
 " FROM pg_settings,"
 " LATERAL (SELECT vartype <> 'string' OR " IS_ONE_OF(PUBLIC_STRINGS) " AS is_public,"
 "  coalesce(CASE WHEN name = 'pg_leader.http_address' THEN CASE reset_val WHEN '' THEN 'off' ELSE 'on' END"
-"  WHEN source = 'session' OR vartype = 'string' THEN reset_val"
+"  WHEN source = 'session' OR vartype = 'string' OR name ~ '^tcp_' THEN reset_val"
 "  ELSE current_setting(name) END, '') AS value) AS s"
-" WHERE NOT " IS_ONE_OF(PER_NODE)
+" WHERE source NOT IN ('client', 'user', 'database user') AND NOT " IS_ONE_OF(PER_NODE)
 " AND (context <> 'internal' OR name IN ('data_checksums', 'server_version'))";
 
 typedef enum SettingColumn
