@@ -107,8 +107,8 @@ my @views = lines_of(
 		AND e.extname = 'pg_leader'
 	  ORDER BY 1});
 is( "@views",
-	'pg_leader_findings pg_leader_history pg_leader_nodes pg_leader_peers'
-	  . ' pg_leader_primary_changes'
+	'pg_leader_config pg_leader_findings pg_leader_history pg_leader_nodes'
+	  . ' pg_leader_peers pg_leader_primary_changes'
 	  . ' pg_leader_status pg_stat_leader pg_stat_leader_drops pg_stat_leader_messages'
 	  . ' pg_stat_leader_refusals',
 	'the views');
@@ -206,8 +206,10 @@ foreach my $document (@texts)
 		/(?<![\w\/.])(pg_(?:stat_)?leader_\w+(?:\.\w+)?|pg_(?:stat_)?leader\.\w+)/g
 	  )
 	{
-		# The file that "pg_leaderctl init" writes, a directory, and a replication slot.
-		next if $name =~ /^pg_leader(?:\.conf|\.unarchived|_catalog)$/;
+		# Files of the configuration, a directory, and a replication slot.
+		next
+		  if $name =~
+		  /^pg_leader(?:\.conf|\.shared(?:\.conf)?|\.unarchived|_catalog)$/;
 		my ($relation, $column) =
 		  $name =~ /^(pg_leader_\w+|pg_stat_leader\w*)\.(\w+)$/;
 		push @unknown, $name

@@ -22,7 +22,11 @@ $hosts->name(
 # Stands in for the one use of ssh, as the hosts' homes are side by side.  With
 # these timeouts, a busy machine causes no election.
 my $functions = <<'END';
-pg_leaderctl() { command pg_leaderctl "$@" --set=pg_leader.election_timeout_{min=3s,max=4s}; }
+pg_leaderctl()
+{
+	[[ $1 != init && $1 != join ]] || set -- "$@" --set=pg_leader.election_timeout_{min=3s,max=4s}
+	command pg_leaderctl "$@"
+}
 ssh() { local home=${HOME%?}${1#db}; shift; "${@/#$HOME/$home}"; }
 END
 

@@ -82,10 +82,9 @@ sub _rotate_secret
 sub _configure
 {
 	my ($site, $tls) = @_;
-	my ($rule) = grep { $_->{text} =~ /^hostssl/ }
-	  PgLeader::Runbook::blocks('security.md');
-	my $rules = join '',
-	  map { $rule->{text} =~ s/[\d.]+(?=\/32)/10.9.0.1$_/r } 0 .. 2;
+	my $rules = join '', map {
+		"hostssl replication,postgres pgleader 10.9.0.1$_/32 scram-sha-256\n"
+	} 0 .. 2;
 
 	$site->run([ 0 .. 2 ], <<"END");
 sed -i -E '/^host.*(replicat|127|::1)/d' "\$CONF/pg_hba.conf"
@@ -97,12 +96,20 @@ END
 	$site->primary;
 	$site->follow('configuration.md', 'The replication password');
 	$site->follow('backup.md',        'Archiving');
-
-	_restart_each($site, 'configuration.md', 'Settings that need a restart');
+	$site->primary;
+	$site->follow('configuration.md', 'Settings that need a restart');
 	$site->check_rows('new settings, a new password, and TLS');
 	is($site->value($_, 'SHOW max_connections'),
 		'50', "... db$_ has the lower value")
 	  foreach 0 .. 2;
+
+	$site->follow('configuration.md', 'Rules for logins');
+	is( $site->value(
+			$_,
+			q{SELECT count(*) FROM pg_hba_file_rules WHERE user_name = '{reports}'}
+		),
+		'1',
+		"db$_ has the new rule") foreach 0 .. 2;
 	return;
 }
 
@@ -156,7 +163,7 @@ sub _upgrade_major
 	my $initdb = '--no-sync --no-locale --wal-segsize=1';
 
 	# The new cluster could not use the old one's archive.
-	$site->run([ 0 .. 2 ], 'configure archive_mode off');
+	$site->run([0], 'pg_leaderctl config set archive_mode=off');
 	my @standbys = _standbys($site);
 	my $primary  = $site->primary;
 	$site->follow('upgrade.md', 'A major version of PostgreSQL');
