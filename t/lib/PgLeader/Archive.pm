@@ -38,8 +38,6 @@ neither.  It accepts nothing while it is away.  Its file C<order> lists what has
 sub new
 {
 	my ($class, $database, %params) = @_;
-	return PgLeader::Database->new->with_archive
-	  if !$database && require PgLeader::Database;
 	my $archive = PostgreSQL::Test::Utils::tempdir();
 	my $there   = "$archive/%f";
 	my $mode    = $params{mode} // 'on';

@@ -378,6 +378,18 @@ sub node_directory
 	return $self->{nodes}[$id]->data_dir . '.pg_leader';
 }
 
+=item $cluster->launcher($id)
+
+The words before a command that is to run on the node's host; see L<PgLeader::Hosts>.
+
+=cut
+
+sub launcher
+{
+	my ($self, $id) = @_;
+	return @{ $self->{launchers}[$id] // [] };
+}
+
 =item $cluster->servers
 
 As ids(), but with those that were removed.
@@ -907,8 +919,6 @@ sub wait_for_sql
 		"node $id: $sql");
 	return;
 }
-
-sub _free_udp_port { return free_udp_port() }
 
 =back
 

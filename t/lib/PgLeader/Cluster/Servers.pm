@@ -148,7 +148,7 @@ sub try_set_up
 	_link_log($cluster, $id)
 	  unless -l $cluster->node_directory($id) . '/server.log';
 	local %ENV = (%ENV, %{ $cluster->{environment} // {} });
-	local @PgLeader::Ctl::launcher = @{ $cluster->{launchers}[$id] // [] };
+	local @PgLeader::Ctl::launcher = $cluster->launcher($id);
 	my @result = PgLeader::Ctl::ctl(@arguments, _options_of($cluster, $id));
 
 	$cluster->note_whether_running($id);
