@@ -28,6 +28,7 @@
 #include "shared/shared_state.h"
 #include "sql/sql_database.h"
 #include "sql/sql_functions.h"
+#include "sql/sql_names.h"
 #include "sql/sql_row.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -190,11 +191,17 @@ pg_leader_get_server_state(PG_FUNCTION_ARGS)
 	PG_RETURN_DATUM(HeapTupleGetDatum(sql_row_finish(&row)));
 }
 
+/* Whoever has its ID now may be another node. */
 static void
 add_primary(SqlRow *row, const PrimaryNode *node)
 {
+	const RaftMembership *membership = &members_current()->membership;
+	const char *name = NULL;
+
+	if (membership_role(membership, node->id) != RAFT_NODE_NONE && membership->members[node->id].address == node->address)
+		name = sql_names_get(node->id);
 	sql_row_add_id(row, node->id);
-	sql_row_add_foreign_text(row, node->host);
+	sql_row_add_foreign_text(row, name != NULL ? name : node->host);
 }
 
 Datum

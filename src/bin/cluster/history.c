@@ -274,6 +274,7 @@ ctl_commands_history(Ctl *ctl)
 {
 	int			answered = 0;
 	int			shown = 0;
+	bool		lacks_given = false;
 	CtlNode    *again;
 	Changes		steps;
 	Changes		primaries;
@@ -284,6 +285,7 @@ ctl_commands_history(Ctl *ctl)
 	for (i = 0; i < ctl->count; i++)
 	{
 		answered += ctl->nodes[i].state == CTL_ANSWERED;
+		lacks_given |= ctl->nodes[i].state != CTL_ANSWERED && !ctl->nodes[i].server->is_found;
 		shown += is_shown(ctl, &ctl->nodes[i]);
 	}
 
@@ -311,5 +313,5 @@ ctl_commands_history(Ctl *ctl)
 	}
 	if (answered == 0)
 		return CTL_CANNOT_TELL;
-	return answered == ctl->count ? CTL_YES : CTL_NO;
+	return lacks_given ? CTL_NO : CTL_YES;
 }

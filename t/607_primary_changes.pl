@@ -1,0 +1,234 @@
+# If this broke, whoever asks in the morning why the primary has changed at night would
+# get no answer or a wrong one, or keeping the answer would hold up a failover.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use JSON::PP;
+use PgLeader::Cluster;
+use PgLeader::Ctl;
+use PostgreSQL::Test::Utils;
+use Sys::Hostname;
+use Test::More;
+use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
+
+$ENV{PGCONNECT_TIMEOUT} = 60;
+
+my $database = PgLeader::Cluster->new(sick_hosts => 1);
+my $primary  = $database->start_database;
+my $all      = $database->connection;
+my $host     = hostname =~ s/\..*//r;
+$database->ask($primary, "SELECT pg_leader_rename_node($_, 'db$_')")
+  foreach $database->ids;
+
+sub file_of
+{
+	return $database->node($_[0])->data_dir
+	  . '/pg_logical/pg_leader_primaries';
+}
+
+sub lines_of
+{
+	my $query = 'SELECT json_agg(c) FROM pg_leader_primary_changes AS c';
+	return decode_json($database->value($_[0], $query) // '[]');
+}
+
+# Returns the line of the change that the action causes.
+sub changes
+{
+	my ($reason, $action) = @_;
+	$database->wait_until_healthy;
+	my ($old, $before) = ($primary, lines_of($primary));
+
+	$action->();
+	$primary = $database->wait_for_primary(not => $old);
+	$database->ask($primary, 'INSERT INTO written VALUES (1)');
+	my $lines = lines_of($primary);
+	my $line  = pop @$lines;
+	is_deeply(
+		[
+			@$line{qw(old_primary_id old_primary_name primary_id reason)},
+			$lines
+		],
+		[ $old, "db$old", $primary, $reason, $before ],
+		"one more line: $reason");
+	return $line;
+}
+
+sub wait_for_files
+{
+	$database->wait_for_standbys($primary);
+	my $count = @{ lines_of($primary) };
+
+	# Each line but the first names two hosts.
+	foreach my $file (map { file_of($_) } @_)
+	{
+		$database->wait_for(
+			sub {
+				-f $file
+				  && (() = slurp_file($file) =~ /\Q$host\E\0/g) >=
+				  2 * $count - 1;
+			},
+			$file);
+	}
+}
+
+is_deeply(
+	[
+		@{ lines_of($primary)->[0] }
+		  {qw(old_primary_id reason requested_by writes_stopped)}
+	],
+	[ undef, 'no primary at start', undef, undef ],
+	'the first primary has no predecessor');
+
+my $line = changes(
+	'switchover requested',
+	sub {
+		local $ENV{SUDO_USER} = "o'hara\e";
+		is((ctl('switchover', $all))[0], 0, 'a switchover');
+	});
+like(
+	$line->{requested_by},
+	qr/^user .*, run by "o\?hara\?\@\Q${\ hostname}\E"$/,
+	'it says who has asked');
+
+# No node can write its file.
+my $old = $primary;
+wait_for_files($database->ids);
+$database->begin_fault($_, 'history_hangs') foreach $database->ids;
+$line = changes('primary unreachable', sub { $database->let_diverge($old) });
+ok(defined $line->{writes_stopped} && !defined $line->{requested_by},
+	'it has a duration, and nobody has asked');
+is( slurp_file(file_of($primary)),
+	slurp_file(file_of($old)),
+	'a file that hangs holds up no commit');
+$database->end_fault($_, 'history_hangs') foreach $database->ids;
+$database->rejoin($old);
+is_deeply(lines_of($old), lines_of($primary), 'a rewound node has all lines');
+
+$old = $primary;
+wait_for_files($database->ids);
+mkdir file_of($_) . '.tmp' foreach $database->ids;
+
+# A session holds up the shutdown, while the primary goes on leading.
+my $held;
+$line = changes(
+	'primary shut down',
+	sub {
+		my $session   = $database->value($old, 'SELECT pg_backend_pid()');
+		my ($standby) = $database->others($old);
+		my $node      = $database->node($old);
+		my $from      = $database->log_size($old);
+
+		kill 'STOP', $session;
+		system_or_bail('pg_ctl', '-W', '-D', $node->data_dir, 'stop');
+		$database->wait_for_log($old, qr/aborting any active transactions/,
+			$from);
+		$database->wait_for_heartbeats($standby, 5);
+		$held = -clock_gettime(CLOCK_MONOTONIC);
+		$database->wait_for_heartbeats($standby, 15);
+		$held += clock_gettime(CLOCK_MONOTONIC);
+		kill 'CONT', $session;
+		$database->wait_for_end($old);
+	});
+is( $database->value(
+		$primary, "SELECT interval '$line->{writes_stopped}' >= '$held s'"),
+	't',
+	"the old primary's part of the pause counts");
+$database->wait_for_log($primary,
+	qr/could not write file "pg_logical.pg_leader_primaries"/);
+rmdir file_of($_) . '.tmp' foreach $database->ids;
+wait_for_files($database->running);
+$database->reclone($old);
+$database->wait_for_standbys($primary);
+is_deeply(lines_of($old), lines_of($primary), 'so has a clone');
+
+$old = $primary;
+changes('primary aborted', sub { $database->stop('immediate', $old) });
+$database->rejoin($old);
+
+$old  = $primary;
+$line = changes(
+	'primary cannot serve clients',
+	sub {
+		$database->reload($old, stall_timeout => '2s');
+		$database->begin_fault($old, 'disk_hangs');
+	});
+is($line->{writes_stopped}, undef, 'nobody knows since when a disk hangs');
+$database->set($old, stall_timeout => '10s');
+$database->end_fault($old, 'disk_hangs');
+
+$old  = $primary;
+$line = changes('primary has priority 0',
+	sub { $database->reload($old, priority => 0) });
+is($line->{requested_by}, undef, 'an earlier request is not blamed');
+
+# After a checkpoint, the lines can only come from the files.
+my $before = lines_of($primary);
+$database->ask($primary, 'CHECKPOINT');
+wait_for_files($database->ids);
+$database->stop('fast', $database->others($primary), $primary);
+truncate file_of($old), 200;
+$database->start_all;
+$database->ask_primary('INSERT INTO written VALUES (1)');
+$primary = $database->wait_for_standbys($database->wait_for_primary);
+my $lines = lines_of($primary);
+is_deeply([ @$lines[ 0 .. $#$before ] ],
+	$before, 'the lines survive a restart of all nodes');
+is_deeply(
+	[ @{ $lines->[-1] }{qw(old_primary_id reason writes_stopped)} ],
+	[ $before->[-1]{primary_id}, 'no primary at start', undef ],
+	'... of which nobody knows how long it took');
+$database->wait_for_log($old, qr/ignoring file .* because it is damaged/);
+is_deeply(lines_of($old), $lines, 'a damaged file is made good');
+
+#
+# pg_leaderctl
+#
+my ($status, $out) = ctl('history', $all);
+is( scalar(() = $out =~ /^ \d{4}-/mg),
+	scalar @$lines,
+	'history shows each change once');
+like(
+	$out,
+	qr/\| db0 .*\| +\d+\.\d\d s \| switchover requested; asked by .*hara/,
+	'... with names, duration and requester');
+like((ctl('history', $_, $all))[1],
+	qr/old_role/, "$_ shows the steps of elections")
+  foreach '--verbose', '--node=0';
+
+$database->stop('fast', $old);
+($status, $out) = ctl('history', '--json', '--limit=2', $all);
+my $answer = decode_json($out);
+is_deeply(
+	[
+		$status,
+		scalar @{ $answer->{history} },
+		map { $_->{term} } @{ $answer->{primary_changes} }
+	],
+	[ 1, 2, map { $_->{term} } @$lines[ -2, -1 ] ],
+	'JSON has both lists, also while a node is down');
+
+is((ctl('history', $database->connection($primary)))[0],
+	0, 'that is no failure unless its server was named');
+
+$database->remove($old);
+is_deeply(
+	[
+		@{ lines_of($primary)->[$#$before] }
+		  {qw(old_primary_id old_primary_name)}
+	],
+	[ $old, $host ],
+	'a node that is removed is shown by its host');
+
+$database->ask($primary, "ALTER EXTENSION pg_leader UPDATE TO '0.3'");
+$database->wait_for_standbys($primary);
+($status, $out) = ctl('history', $database->connection($primary));
+like(
+	"$status $out",
+	qr/^0 .*old_role/,
+	'an older extension shows what it has');
+
+done_testing();
