@@ -8,7 +8,6 @@
 #include "postgres.h"
 
 #include <poll.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "clock.h"
@@ -18,13 +17,12 @@
 #include "http/server.h"
 #include "http/rejoin_responder.h"
 #include "net/resolver.h"
-#include "process/child_process.h"
+#include "process/job.h"
 
 #define RETRY_MS		1000
 
 static PeerName name;
-static pid_t child = 0;			/* 0: none */
-static int	child_socket;
+static Job	job;
 static ServerState told_state;
 
 /* ----------
@@ -83,11 +81,7 @@ serve(int socket, const void *argument)
 static void
 end_child(void)
 {
-	if (child == 0)
-		return;
-	close(child_socket);
-	child_process_end(child, clock_now_ns());
-	child = 0;
+	job_end(&job, clock_now_ns());
 }
 
 static void
@@ -96,27 +90,21 @@ tell_state(ServerState state)
 	const ChildPlan plan = {.title = "HTTP",.end = CHILD_ENDS_AT_ONCE,.output_fd = STDERR_FILENO,.run = serve};
 	bool		is_news = state != told_state;
 	char	   *detail;
+	char		nothing;
 
 	told_state = state;
-	if (child != 0 && waitpid(child, NULL, WNOHANG) == 0)
-	{
-		if (is_news)
-			(void) child_process_send(child_socket, &state, sizeof(state));
+	if (job.is_running && job_receive(&job, &nothing, 1) == JOB_HAS_ENDED)
+		job_stop(&job);
+	if (job.is_running && is_news)
+		(void) child_process_send(job.socket, &state, sizeof(state));
+	if (!job_is_idle(&job))
 		return;
-	}
-	if (child != 0)
-		close(child_socket);
-	child = 0;
 
 	/* The start may have failed before config_http_name was filled in. */
 	if (!peers_parse_listener(config_http_address, &name, &detail))
 		return;
-	child = child_process_start(&plan, &child_socket);
-	if (child < 0)
-	{
-		child = 0;
+	if (!job_start(&job, &plan))
 		server_log_failure(psprintf("%m"));
-	}
 }
 
 void

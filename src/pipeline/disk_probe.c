@@ -9,7 +9,6 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -22,7 +21,7 @@
 #include "miscadmin.h"
 #include "nodes/pg_list.h"
 #include "pipeline/disk_probe.h"
-#include "process/child_process.h"
+#include "process/job.h"
 #include "process/worker.h"
 #include "storage/ipc.h"
 #include "utils/memutils.h"
@@ -46,8 +45,7 @@ typedef struct ProbeFile
 /* Each process has its own; the child sends it whenever it has changed. */
 static DiskProbe probe;
 
-static int	child_socket = -1;
-static pid_t child_pid = 0;
+static Job	job;
 static uint64 asked_ns;
 static bool has_open_files = false;
 
@@ -247,11 +245,7 @@ run_child(int socket, const void *argument)
 static void
 end_child(int code, Datum argument)
 {
-	if (child_socket < 0)
-		return;
-	close(child_socket);
-	child_socket = -1;
-	child_process_end(child_pid, probe.is_under_way ? asked_ns : clock_now_ns());
+	job_end(&job, probe.is_under_way ? asked_ns : clock_now_ns());
 	probe.is_under_way = false;
 	probe.error = 0;
 }
@@ -261,40 +255,35 @@ start_child(void)
 {
 	static const ChildPlan plan = {.title = "probe",.end = CHILD_ENDS_AT_ONCE,.run = run_child};
 	static LogLimit limit;
+	static bool ends_at_exit = false;
 	uint64		suppressed;
 	int			start_errno;
 
-	if (child_pid == 0)
+	if (!ends_at_exit)
 		on_proc_exit(end_child, (Datum) 0);
-	child_pid = child_process_start(&plan, &child_socket);
+	ends_at_exit = true;
+	if (job_start(&job, &plan))
+		return true;
 	start_errno = errno;
-	if (child_pid < 0 && worker_may_log(&limit, clock_now_ns(), &suppressed))
+	if (worker_may_log(&limit, clock_now_ns(), &suppressed))
 	{
 		errno = start_errno;
 		ereport(LOG,
 				(errcode(ERRCODE_INSUFFICIENT_RESOURCES),
 				 errmsg("could not start the process that checks the disks: %m")));
 	}
-	return child_pid > 0;
-}
-
-static bool
-has_report(void)
-{
-	struct pollfd readable = {.fd = child_socket,.events = POLLIN};
-
-	return child_socket >= 0 && poll(&readable, 1, 0) > 0;
+	return false;
 }
 
 const DiskProbe *
 disk_probe_poll(bool begin)
 {
 	DiskProbe	received;
+	JobNews		news;
 
-	/* A report is sent in one piece, so this does not wait. */
-	while (has_report())
+	while (job.is_running && (news = job_receive(&job, &received, sizeof(received))) != JOB_IS_SILENT)
 	{
-		if (child_process_receive(child_socket, &received, sizeof(received)))
+		if (news == JOB_HAS_REPORTED)
 			probe = received;
 		else
 		{
@@ -302,10 +291,10 @@ disk_probe_poll(bool begin)
 			end_child(0, (Datum) 0);
 		}
 	}
-	if (begin && !probe.is_under_way && (child_socket >= 0 || start_child()))
+	if (begin && !probe.is_under_way && (job.is_running || start_child()))
 	{
 		asked_ns = clock_now_ns();
-		probe.is_under_way = child_process_send(child_socket, REQUEST_ROUND, 1);
+		probe.is_under_way = child_process_send(job.socket, REQUEST_ROUND, 1);
 		has_open_files = true;
 		probe.is_wal_disk = probe.is_tablespace = false;
 		strlcpy(probe.directory, DataDir, sizeof(probe.directory));
@@ -316,7 +305,7 @@ disk_probe_poll(bool begin)
 void
 disk_probe_rest(void)
 {
-	if (has_open_files && child_socket >= 0)
-		(void) child_process_send(child_socket, REQUEST_REST, 1);
+	if (has_open_files && job.is_running)
+		(void) child_process_send(job.socket, REQUEST_REST, 1);
 	has_open_files = false;
 }
