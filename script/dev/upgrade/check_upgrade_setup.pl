@@ -189,6 +189,17 @@ is_deeply(
 is( value($_, $membership),
 	'0 voter, 1 voter, 2 witness',
 	"node $_ has the membership") foreach 0 .. 2;
+
+# As the manual says.  On the witness, a command then has only the role of the nodes.
+on_host($primary, sub { set_up_ok(shift, 'init', '--name=upgraded') });
+my @on_witness =
+  ("$new_tree/src/bin/pg_leaderctl", '-D', $nodes[2]->data_dir);
+command_like(
+	[ @on_witness, 'list' ],
+	qr/id0 .* standby .*upgraded .* primary .*id2 /s,
+	'the nodes of 0.3 are listed');
+command_ok([ @on_witness, @$_ ], "@$_ needs no login")
+  foreach ['pause'], ['resume'], [qw(history --verbose)];
 switch_over($old_tree, 'pg_leaderctl of 0.3 works with the new version');
 
 #
