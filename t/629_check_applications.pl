@@ -219,10 +219,11 @@ in_shop("SELECT pg_drop_replication_slot('orders')");
 #
 in_shop(<<'END');
 CREATE COLLATION gone (locale = 'C');
-CREATE COLLATION old_libc (locale = 'C', version = '1');
+CREATE COLLATION old_libc (locale = 'C');
 UPDATE pg_collation SET collctype = 'xx_XX' WHERE collname = 'gone';
 UPDATE pg_database SET datctype = 'yy_YY' WHERE datname = 'template0';
-CREATE COLLATION pg_catalog.unused (locale = 'C', version = '1');
+CREATE COLLATION pg_catalog.unused (locale = 'C');
+UPDATE pg_collation SET collversion = '1' WHERE collname IN ('old_libc', 'unused');
 ALTER ROLE monitor IN DATABASE shop SET session_preload_libraries = plpgsql, absent;
 END
 $database->ask_primary(
