@@ -6,6 +6,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use IPC::Run;
 use JSON::PP;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
@@ -87,7 +88,12 @@ my $line = changes(
 	'switchover requested',
 	sub {
 		local $ENV{SUDO_USER} = "o'hara\e";
-		is((ctl('switchover', $all))[0], 0, 'a switchover');
+		IPC::Run::run([ 'pg_leaderctl', 'switchover', $all ],
+			'>pty>', \my $out);
+		like(
+			$out,
+			qr/^node (\d) \(db\1\) is the primary;/m,
+			'a switchover names the new primary');
 	});
 like(
 	$line->{requested_by},

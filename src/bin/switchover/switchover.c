@@ -37,6 +37,7 @@
 
 #include "bin/cluster/commands.h"
 #include "bin/cluster/extension.h"
+#include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
 #include "bin/output/json.h"
 #include "bin/switchover/pgbouncer.h"
@@ -697,6 +698,15 @@ clean_up(Switchover *run)
 				NULL, "Check \"status\".");
 }
 
+/* Scripts may match the result's words, so only a terminal also gets the name. */
+static char *
+node_text(const Switchover *run, int node_id)
+{
+	if (!isatty(STDOUT_FILENO) || run->ctl->member_count == 0)
+		return psprintf("%d", node_id);
+	return psprintf("%d (%s)", node_id, ctl_members_name(run->ctl, node_id));
+}
+
 /* --- the result ----------------------------------------------------------- */
 
 static void
@@ -737,14 +747,14 @@ tell(const Switchover *run)
 	else if (run->ctl->quiet)
 		return;
 	else if (measured && run->primary.node_id >= 0 && run->primary.term != run->former.term)
-		printf("node %d is the primary; writes stopped for at most %s s\n",
-			   run->primary.node_id, seconds);
+		printf("node %s is the primary; writes stopped for at most %s s\n",
+			   node_text(run, run->primary.node_id), seconds);
 	else if (run->status == CTL_YES && run->primary.node_id >= 0)
-		printf("node %d is already the primary%s\n", run->primary.node_id,
+		printf("node %s is already the primary%s\n", node_text(run, run->primary.node_id),
 			   run->ctl->pooler_count == 0 ? "" :
 			   run->ctl->dry_run ? "; PgBouncer would be pointed at it" : "; PgBouncer was pointed at it");
 	else if (run->status == CTL_YES)
-		printf("node %d can take over from node %d\n", run->successor_id, run->former.node_id);
+		printf("node %s can take over from node %s\n", node_text(run, run->successor_id), node_text(run, run->former.node_id));
 }
 
 /* False in the supervisor if the worker has told the result. */
