@@ -22,7 +22,7 @@ use Test::More;
 
 my @pooler = ('--pgbouncer=host=/nowhere', '--pgbouncer-file=f');
 foreach my $wrong (
-	[ qr/invalid node ID "two"/,     'two' ],
+	[ qr/invalid node ID "t o"/,     't o' ],
 	[ qr/needs --pgbouncer-file or/, $pooler[0] ],
 	[ qr/must follow a --pgbouncer/, $pooler[1] ],
 	[ qr/must follow a --pgbouncer/, @pooler,    '--pgbouncer-command=c' ],
@@ -181,14 +181,15 @@ sub release_request
 
 my ($next, $third) = standbys();
 is_refused('a refusal of the server', qr/there is no node 9/, 9, $all, @both);
+# Given as many servers as there are members, the command looks for no others.
 is_refused(
 	'a successor that is not named',
 	qr/node $next is not among the servers/,
-	$next, servers($primary));
+	$next, servers(($primary) x 3));
 is_refused(
 	'a primary that is not named',
 	qr/accepts writes\n.*hint: Name the servers of all nodes/,
-	servers($next));
+	servers(($next) x 3));
 
 my $file    = $other->file;
 my $entries = slurp_file($file);
