@@ -133,7 +133,7 @@ CREATE FUNCTION pg_leader_alter_config(
 RETURNS bigint
 AS 'MODULE_PATHNAME', 'pg_leader_alter_config'
 LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE
-SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET client_min_messages = warning;
+SET search_path = pg_catalog, pg_temp SET client_min_messages = warning;
 COMMENT ON FUNCTION pg_leader_alter_config(json, boolean, text) IS
 'change several shared settings at once; returns the new version';
 REVOKE ALL ON FUNCTION pg_leader_alter_config(json, boolean, text) FROM PUBLIC;

@@ -32,7 +32,7 @@ sub restarts_ok
 
 restarts_ok(['--pending'], 0, qr/no node waits/, '', 'nothing is pending');
 typed_ok(
-	$cluster, 2, [qw(config set max_connections=60)],
+	$cluster, 2, [qw(config set max_connections=15)],
 	0,
 	qr/restart --pending/,
 	'a change on the host of the witness');
@@ -40,13 +40,25 @@ restarts_ok(['--dry-run'], 0, qr/is a witness.*would restart/s,
 	'', 'a dry run');
 restarts_ok(['--pending'], 0, qr/by a switchover.*2 nodes have restarted/s,
 	'0 1', 'a rolling restart');
-is($cluster->value($_, 'SHOW max_connections'), 60, "node $_ has the value")
+is($cluster->value($_, 'SHOW max_connections'), 15, "node $_ has the value")
   foreach 0, 1;
 is($cluster->wait_for_primary, 1, 'the primary came last');
 like(
 	($cluster->error(1, 'SELECT pg_leader_restart()'))[0],
 	qr/another node could take over/,
 	'it does not restart by itself');
+
+# Only the superuser's connections are left.
+my @sessions;
+push @sessions, $cluster->open_session(1, 'SET application_name = pool')
+  while $cluster->value(1, q{SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'}) < 12;
+$cluster->ask(1, q{SELECT pg_leader_reset_config('max_connections')});
+$cluster->wait_for_sql($_, q{SELECT state = 'pending restart' FROM pg_leader_config}) foreach 0, 1;
+pass('the limit can be raised on a primary that is full');
+$cluster->ask(1, q{SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE application_name = 'pool'});
+restarts_ok(['--pending'], 0, qr/2 nodes have restarted/, '0 1', 'a rolling restart after that reset');
+$cluster->make_primary(1);
+$cluster->wait_for_state(0, 'streaming');
 
 $cluster->ask(0, 'ALTER SYSTEM SET max_files_per_process = 900');
 $cluster->reload(0);

@@ -41,6 +41,16 @@ hba_files_next_word(const char **line)
 	return word;
 }
 
+bool
+hba_files_has_word(const char *line, const char *wanted)
+{
+	const char *word;
+
+	while ((word = hba_files_next_word(&line)) != NULL && strcmp(word, wanted) != 0)
+		;
+	return word != NULL;
+}
+
 static char *
 beside(const char *path, const char *name)
 {

@@ -19,6 +19,7 @@ extern void hba_files_walk(const char *path, HbaVisitor visit, void *context);
 
 /* The next word of a line, or item of a list, without its quotes; NULL at the end, or at a comment. */
 extern char *hba_files_next_word(const char **line);
+extern bool hba_files_has_word(const char *line, const char *wanted);
 
 /* The text without the marks around the shared rules, which so become the node's own. */
 extern char *hba_files_unshare(const char *text);

@@ -8,7 +8,7 @@
  * secret text that only an object's owner may change.  A table would not do: a publication FOR ALL
  * TABLES would send it to subscribers, and with pg_write_all_data one could set archive_command.
  *
- * The functions run with their owner's rights.  Only a superuser can make a change, but may have
+ * Only a superuser can make a change, but may have
  * another role deliver it to the primary, with a signature by the cluster's secret.  So
  * pg_leaderctl works on any node's host, although the role of the nodes is no superuser.
  *
@@ -21,6 +21,7 @@
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "auth.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_foreign_server.h"
 #include "catalog/pg_type.h"
 #include "clock.h"
@@ -286,7 +287,7 @@ check_rights(const char *changes, const char *signature)
 	char	   *proof;
 	int64		version = strtoll(signature, &proof, 10);
 
-	if (superuser_arg(GetOuterUserId()))
+	if (superuser())
 		return -1;
 	if (version < 0 || strlen(proof) != 1 + AUTH_PROOF_LENGTH ||
 		!auth_is_proof(signed_statement(changes, version), proof + 1, AUTH_PROOF_LENGTH))
@@ -309,10 +310,8 @@ await_verdict(void)
 
 /* Neither a mistyped name nor a second run of the same command should look like a change. */
 static void
-check_reset(const char *name, bool is_shared)
+warn_of_needless_reset(const char *name)
 {
-	if (is_shared)
-		return;
 	if (strchr(name, '.') == NULL)
 		(void) GetConfigOption(name, false, false);
 	ereport(WARNING, (errmsg("\"%s\" is not in the shared configuration", name)));
@@ -334,8 +333,10 @@ apply_changes(SharedConfig * config, Datum changes)
 		const char *value = SPI_getvalue(rows->vals[i], rows->tupdesc, 2);
 		bool		is_hba = strcmp(name, SHARED_HBA_NAME) == 0;
 
-		if (value == NULL)
-			check_reset(name, (is_hba ? config->hba : config_files_get(config->settings, name)) != NULL);
+		if (value == NULL && (is_hba ? config->hba : config_files_get(config->settings, name)) == NULL)
+			warn_of_needless_reset(name);
+		else if (value == NULL)
+			config_check_reset(name);
 		if (is_hba)
 			config->hba = value != NULL ? config_files_shareable_rules(value) : NULL;
 		else
@@ -382,7 +383,7 @@ verify(const SharedConfig * config)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("the role of primary_conninfo cannot fetch the shared configuration from node %d", config_node_id),
 				 errdetail_internal("%s", obstacle),
-				 errhint("\"pg_leaderctl init\" on the primary grants the rights.  pg_hba.conf has to admit the role from the node's own host too.")));
+				 errhint("If rights are missing, run \"pg_leaderctl init\" on the primary.  Otherwise repair the login in that node's own files.")));
 	check_start(&files);
 }
 
@@ -394,6 +395,8 @@ pg_leader_alter_config(PG_FUNCTION_ARGS)
 	int64		signed_version;
 	StoredConfig stored;
 	const char *names;
+	Oid			caller;
+	int			context;
 
 	check_place(!check_only);
 	signed_version = check_rights(TextDatumGetCString(PG_GETARG_DATUM(0)), TextDatumGetCString(PG_GETARG_DATUM(2)));
@@ -414,6 +417,10 @@ pg_leader_alter_config(PG_FUNCTION_ARGS)
 		stored.former_hba = stored.config.hba;
 		stored.refusal = NULL;
 	}
+
+	/* SECURITY DEFINER would hide who calls.  An error restores the user. */
+	GetUserIdAndSecContext(&caller, &context);
+	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, context | SECURITY_LOCAL_USERID_CHANGE);
 	SPI_connect();
 	names = apply_changes(&stored.config, PG_GETARG_DATUM(0));
 	verify(&stored.config);
@@ -425,6 +432,7 @@ pg_leader_alter_config(PG_FUNCTION_ARGS)
 				 errhidestmt(true), errhidecontext(true)));
 	}
 	SPI_finish();
+	SetUserIdAndSecContext(caller, context);
 	PG_RETURN_INT64(stored.config.version);
 }
 

@@ -329,24 +329,35 @@ alter(const Ctl *ctl, const CtlNode *node, const char *changes, bool check_only,
 	exit(status);
 }
 
+/* Why a new session is worth less than the survey's; or NULL.  The program may have fallen back on another role. */
+static const char *
+find_lockout(const Ctl *ctl, const CtlNode *node)
+{
+	const CtlNode *login = ctl_survey_call(ctl, node, "SELECT current_setting('is_superuser')::boolean AS is_superuser", 0);
+
+	if (login->state != CTL_ANSWERED)
+		return login->message;
+	return ctl_survey_is(node, "is_superuser") && !ctl_survey_is(login, "is_superuser") ? "the superuser is refused" : NULL;
+}
+
 /* A node can try the logins of its own host, but not this one.  The survey's sessions are from before the change. */
 static void
 undo_if_locked_out(Ctl *ctl, int64 version)
 {
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count && ctl_survey_primary(ctl); node++)
 	{
-		const CtlNode *login = ctl_survey_has_data(ctl, node) ? ctl_survey_call(ctl, node, "SELECT", 0) : NULL;
+		const char *reason = ctl_survey_has_data(ctl, node) ? find_lockout(ctl, node) : NULL;
 
-		if (!login || login->state == CTL_ANSWERED)
+		if (!reason)
 			continue;
 
 		/* A node that has stopped ends its old session too. */
 		ctl_survey_ask(ctl);
-		if (node->state != CTL_ANSWERED || !ctl_survey_primary(ctl) || ctl_survey_call(ctl, node, "SELECT", 0)->state == CTL_ANSWERED)
+		if (node->state != CTL_ANSWERED || !ctl_survey_primary(ctl) || !find_lockout(ctl, node))
 			continue;
 		ctl_query_act(ctl->servers, ctl_survey_primary(ctl),
 					  psprintf("SELECT pg_leader_undo_config(" INT64_FORMAT "::bigint, %s)", version,
-							   quote(psprintf("its author could no longer log in at %s: %s", ctl_survey_name(ctl, node), login->message))),
+							   quote(psprintf("its author could no longer log in at %s: %s", ctl_survey_name(ctl, node), reason))),
 					  ctl_survey_deadline(ctl, STEP_LIMIT_S));
 		(void) ctl_survey_await_verdicts(ctl, ctl_survey_deadline(ctl, STEP_LIMIT_S));
 		return;

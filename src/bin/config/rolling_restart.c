@@ -150,15 +150,20 @@ switch_over(Ctl *ctl)
 }
 
 static void
-restart(Ctl *ctl, const CtlNode *node, const char *former_start)
+restart(Ctl *ctl, const CtlNode *node)
 {
+	const char *former_start;
 	const char *name = ctl_survey_name(ctl, node);
 	bool		was_refusing = ctl_survey_text(node, "refuses")[0] != '\0';
 	bool		was_voter;
 	bool		is_primary;
 	int64		end_us;
 
+	ctl_survey_ask(ctl);
 	check_majority(ctl, node);
+	if (node->state != CTL_ANSWERED)
+		exit(ctl_survey_fail(ctl, node));
+	former_start = pg_strdup(ctl_survey_text(node, "started_at"));
 	was_voter = ctl_survey_lists(ctl, "voters", ctl_survey_node_id(node));
 	is_primary = node == ctl_survey_primary(ctl);
 	ctl_say("%s %s%s", ctl->dry_run ? "would restart" : "restarting", name,
@@ -189,11 +194,11 @@ restart(Ctl *ctl, const CtlNode *node, const char *former_start)
  * ----------
  */
 
-/* For each node that is to restart, when it last started; NULL for the others. */
-static const char **
+/* For each node, whether it is to restart. */
+static bool *
 choose_nodes(const Ctl *ctl)
 {
-	const char **starts = pg_malloc0(ctl->count * sizeof(char *));
+	bool *is_due = pg_malloc0(ctl->count * sizeof(bool));
 	bool		is_found = ctl->node_id < 0;
 
 	for (int i = 0; i < ctl->count; i++)
@@ -208,23 +213,23 @@ choose_nodes(const Ctl *ctl)
 		if (!is_wanted(ctl, node))
 			continue;
 		call_restart(ctl, node, true);
-		starts[i] = pg_strdup(ctl_survey_text(node, "started_at"));
+		is_due[i] = true;
 	}
 	if (!is_found)
 		ctl_fail(NULL, "A witness, or a node that is down, has to be restarted on its host.",
 				 "node %d does not answer as a node with data", ctl->node_id);
-	return starts;
+	return is_due;
 }
 
 /* The primary comes last, whichever node that is by now. */
 static int
-choose_next(const Ctl *ctl, const char **starts)
+choose_next(const Ctl *ctl, const bool *is_due)
 {
 	int			next = -1;
 
 	for (int i = 0; i < ctl->count; i++)
 	{
-		if (starts[i] && (next < 0 || &ctl->nodes[next] == ctl_survey_primary(ctl)))
+		if (is_due[i] && (next < 0 || &ctl->nodes[next] == ctl_survey_primary(ctl)))
 			next = i;
 	}
 	return next;
@@ -241,7 +246,7 @@ CtlExit
 ctl_commands_restart(Ctl *ctl)
 {
 	CtlExit		status = CTL_YES;
-	const char **starts;
+	bool *is_due;
 	int			count = 0;
 
 	ctl_steps_set_output(ctl->quiet || ctl->json, false);
@@ -250,7 +255,7 @@ ctl_commands_restart(Ctl *ctl)
 	(void) ctl_survey_begin(ctl);
 	if (!ctl_survey_await_verdicts(ctl, ctl_survey_deadline(ctl, SETTLE_LIMIT_S)) && ctl->node_id < 0)
 		ctl_fail(NULL, "See \"pg_leaderctl config show\".", "not all nodes have fetched the shared configuration");
-	starts = choose_nodes(ctl);
+	is_due = choose_nodes(ctl);
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count && ctl->node_id < 0; node++)
 	{
 		if (ctl_survey_is_missing(ctl, node))
@@ -261,10 +266,10 @@ ctl_commands_restart(Ctl *ctl)
 		else if (!ctl_survey_is(node, "has_data") && (!ctl->only_pending || ctl_survey_is(node, "is_pending")))
 			ctl_say("%s is a witness, which can only be restarted on its host", ctl_survey_name(ctl, node));
 	}
-	for (int next; (next = choose_next(ctl, starts)) >= 0; count++)
+	for (int next; (next = choose_next(ctl, is_due)) >= 0; count++)
 	{
-		restart(ctl, &ctl->nodes[next], starts[next]);
-		starts[next] = NULL;
+		restart(ctl, &ctl->nodes[next]);
+		is_due[next] = false;
 		if (restarted && !ctl->dry_run)
 			appendPQExpBuffer(restarted, "%s%d", count > 0 ? ", " : "", ctl_survey_node_id(&ctl->nodes[next]));
 	}

@@ -74,27 +74,17 @@ ctl_access_role_statements(PGconn *connection, const char *password)
 	return memcpy(pg_malloc(sizeof(statements)), statements, sizeof(statements));
 }
 
-static bool
-has_word(const char *line, const char *wanted)
-{
-	const char *word;
-
-	while ((word = hba_files_next_word(&line)) != NULL && strcmp(word, wanted) != 0)
-		;
-	return word != NULL;
-}
-
 static void
 summarize(char *text, HbaSummary *summary)
 {
 	while (text)
 	{
 		const char *line = strsep(&text, "\n");
-		bool		rejects = has_word(line, "reject");
+		bool		rejects = hba_files_has_word(line, "reject");
 
-		summary->demands_tls |= !has_word(line, NODE_ROLE) && has_word(line, rejects ? "hostnossl" : "hostssl");
-		summary->role_lines += has_word(line, NODE_ROLE);
-		summary->admits_role_without_tls |= has_word(line, NODE_ROLE) && !rejects && !has_word(line, "hostssl");
+		summary->demands_tls |= !hba_files_has_word(line, NODE_ROLE) && hba_files_has_word(line, rejects ? "hostnossl" : "hostssl");
+		summary->role_lines += hba_files_has_word(line, NODE_ROLE);
+		summary->admits_role_without_tls |= hba_files_has_word(line, NODE_ROLE) && !rejects && !hba_files_has_word(line, "hostssl");
 	}
 }
 

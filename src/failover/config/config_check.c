@@ -44,7 +44,8 @@ static const char *const per_node[] = {
 
 /* With these, and with the developer options, no further change might be possible. */
 static const char *const obstructive[] = {
-	"allow_alter_system", "client_encoding", "db_user_namespace", "default_transaction_read_only", NULL
+	"allow_alter_system", "client_encoding", "db_user_namespace", "default_transaction_read_only",
+	"recovery_end_command", "restrict_nonsystem_relation_kind", NULL
 };
 
 /* In the setting's own unit.  Where 0 is valid, it turns the limit off. */
@@ -128,26 +129,41 @@ count_rows(const char *query)
 }
 
 static void
-check_number(const char *name, const char *value, int number)
+check_floor(const char *name, const char *value, int number)
 {
-	const RaftMembership *membership = &members_current()->membership;
-	int			needed = PG_INT32_MIN;
-
 	for (int i = 0; i < lengthof(floors); i++)
 	{
 		if (strcmp(name, floors[i].name) == 0 && number > 0 && number < floors[i].least)
 			refuse(name, value, psprintf("A value below %s could stop the cluster.  Is a unit missing?", floors[i].shown));
 	}
+}
 
-	/* One more of each is for logical replication's launcher, or for a clone. */
+/* Why that is too little for what the cluster has now, which no trial start sees; or NULL. */
+static const char *
+find_shortage(const char *name, const char *value)
+{
+	const RaftMembership *membership = &members_current()->membership;
+	int			needed = 0;
+	int			number;
+
+	if (strcmp(name, "wal_level") == 0 && pg_strcasecmp(value, "logical") != 0 &&
+		count_rows("SELECT FROM pg_get_replication_slots() WHERE slot_type = 'logical'") > 0)
+		return "The server has logical replication slots.";
+
+	/* The one more is for the launcher of logical replication, or for a clone. */
 	if (strcmp(name, "max_worker_processes") == 0)
 		needed = worker_count() + 1;
 	else if (strcmp(name, "max_wal_senders") == 0)
 		needed = membership_count_wanted(membership, RAFT_NODE_VOTER) + membership_count_wanted(membership, RAFT_NODE_REPLICA) + 1;
 	else if (strcmp(name, "max_replication_slots") == 0)
-		needed = count_rows("SELECT FROM pg_replication_slots") + 1;
-	if (number < needed)
-		refuse(name, value, psprintf("This cluster needs at least %d.", needed));
+		needed = count_rows("SELECT FROM pg_get_replication_slots()") + 1;
+	if (strcmp(name, PG_VERSION_NUM >= 180000 ? "max_active_replication_origins" : "max_replication_slots") == 0)
+	{
+		int			origins = count_rows("SELECT FROM pg_replication_origin");
+
+		needed = Max(needed, origins);
+	}
+	return needed > 0 && parse_int(value, &number, 0, NULL) && number < needed ? psprintf("This cluster needs at least %d.", needed) : NULL;
 }
 
 /*
@@ -185,6 +201,7 @@ const char *
 config_check_setting(const char *name, const char *value)
 {
 	const struct config_generic *setting = setting_table_look_up(name);
+	const char *shortage;
 	int			number;
 
 	if (setting != NULL && (setting->flags & GUC_CUSTOM_PLACEHOLDER) != 0)
@@ -197,13 +214,28 @@ config_check_setting(const char *name, const char *value)
 
 	(void) set_config_option(name, value, PGC_POSTMASTER, PGC_S_FILE, GUC_ACTION_SET, false, ERROR, false);
 	if (setting->vartype == PGC_INT && parse_int(value, &number, setting->flags, NULL))
-		check_number(name, value, number);
+		check_floor(name, value, number);
 	if (strcmp(name, "default_transaction_isolation") == 0 && pg_strcasecmp(value, "serializable") == 0)
 		refuse(name, value, "No query could run on a standby.  Set it for a role or a database instead.");
-	if (strcmp(name, "wal_level") == 0 && pg_strcasecmp(value, "logical") != 0 &&
-		count_rows("SELECT FROM pg_replication_slots WHERE slot_type = 'logical'") > 0)
-		refuse(name, value, "The server has logical replication slots.");
+	if ((shortage = find_shortage(name, value)) != NULL)
+		refuse(name, value, shortage);
 	return strcmp(name, CONFIGURATION_LIBRARIES) == 0 ? order_libraries(value) : value;
+}
+
+void
+config_check_reset(const char *name)
+{
+	const struct config_generic *setting = setting_table_look_up(name);
+	const char *value = configuration_own_value(name);
+	const char *shortage;
+
+	if (value == NULL)
+		value = setting != NULL && setting->vartype == PGC_INT ? psprintf("%d", ((const struct config_int *) setting)->boot_val) : "";
+	if ((shortage = find_shortage(name, value)) != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot reset parameter \"%s\", as the node's own value is too low", name),
+				 errdetail_internal("%s", shortage)));
 }
 
 /* ----------

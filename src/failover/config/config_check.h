@@ -12,6 +12,7 @@
 
 /* Backend, connected to SPI.  Returns the value to store, or ereport(ERROR)s. */
 extern const char *config_check_setting(const char *name, const char *value);
+extern void config_check_reset(const char *name);
 
 /*
  * Backend, or child of a worker: why this server would not start with these files; NULL if it

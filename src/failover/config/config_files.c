@@ -23,6 +23,7 @@
 #include "access/xlogrecovery.h"
 #include "common/atomic_file.h"
 #include "common/hba_files.h"
+#include "common/string.h"
 #include "config.h"
 #include "failover/config/config_files.h"
 #include "failover/settings/setting_table.h"
@@ -179,6 +180,24 @@ is_rule_for(const char *line, const char *role)
 	return *line != ',' && strcmp(word, role) == 0;
 }
 
+/* Without its end, and with the lines that continue it. */
+static char *
+next_rule(char **rest)
+{
+	char	   *rule = pstrdup("");
+
+	while (*rest != NULL)
+	{
+		char	   *line = strsep(rest, "\n");
+		int			length = pg_strip_crlf(line);
+
+		if (length == 0 || line[length - 1] != '\\')
+			return psprintf("%s%s", rule, line);
+		rule = psprintf("%s%s", rule, pnstrdup(line, length - 1));
+	}
+	return rule;
+}
+
 /* The lines for the nodes' logins, or all others.  Neither has the marks. */
 static char *
 select_rules(const char *hba, bool of_nodes)
@@ -189,12 +208,9 @@ select_rules(const char *hba, bool of_nodes)
 	initStringInfo(&text);
 	for (char *rest = pstrdup(hba); rest != NULL && *rest != '\0';)
 	{
-		char	   *rule = strsep(&rest, "\n");
-		const char *line;
+		const char *rule = next_rule(&rest);
+		const char *line = psprintf("%s\n", rule);
 
-		if (rule[0] != '\0' && rule[strlen(rule) - 1] == '\r')
-			rule[strlen(rule) - 1] = '\0';
-		line = psprintf("%s\n", rule);
 		if (strstr(line, SHARED_HBA_BEGIN) == NULL && strstr(line, SHARED_HBA_END) == NULL &&
 			(strcmp(line, NODE_RULES_HEADING) == 0 || is_rule_for(rule, role)) == of_nodes)
 			appendStringInfoString(&text, line);
@@ -202,9 +218,36 @@ select_rules(const char *hba, bool of_nodes)
 	return text.data;
 }
 
+/* What a node keeps when its rules are first shared.  A rejection before its lines for the nodes must stay before them. */
+static char *
+select_kept_rules(const char *hba)
+{
+	const char *role = role_of_nodes();
+	const char *rejections = "";
+	char	   *kept = "";
+
+	for (char *rest = pstrdup(hba); rest != NULL;)
+	{
+		const char *rule = next_rule(&rest);
+		const char *line = psprintf("%s\n", rule);
+
+		if (strcmp(line, NODE_RULES_HEADING) == 0 || is_rule_for(rule, role))
+		{
+			kept = psprintf("%s%s%s", kept, rejections, line);
+			rejections = "";
+		}
+		else if (hba_files_has_word(rule, "reject"))
+			rejections = psprintf("%s%s", rejections, line);
+	}
+	return kept;
+}
+
 char *
 config_files_shareable_rules(const char *hba)
 {
+	if (strstr(select_rules(read_text(HbaFileName), true), select_rules(hba, true)) == NULL)
+		ereport(WARNING,
+				(errmsg("the rules for role \"%s\" are left out, as each node keeps its own", role_of_nodes())));
 	return select_rules(hba, false);
 }
 
@@ -244,7 +287,7 @@ compose_rules(const char *present, const char *shared)
 	if (shared == NULL)
 		return begin != NULL ? own_rules(present) : pstrdup(present);
 	return psprintf("%s" SHARED_HBA_BEGIN "%s%s",
-					begin != NULL ? pnstrdup(present, begin - present) : psprintf("%s\n", select_rules(present, true)),
+					begin != NULL ? pnstrdup(present, begin - present) : psprintf("%s\n", select_kept_rules(present)),
 					shared, end != NULL ? end : SHARED_HBA_END);
 }
 

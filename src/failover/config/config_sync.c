@@ -160,12 +160,26 @@ begin_as_node(const char *host, int port, bool is_replication)
 	return begin_client(conninfo_for_rejoin(PrimaryConnInfo, host, port, is_replication, NULL));
 }
 
+/* A full server is just when one needs a change.  A walsender can run SQL, and is not counted in max_connections. */
+static bool
+log_in_to_fetch(Client *client, const char *host, int port)
+{
+	*client = begin_as_node(host, port, false);
+
+	/* libpq gives no SQLSTATE for a connection, but that name is never translated. */
+	if (client_log_in(client) || strstr(client->error, "pg_hba.conf") != NULL)
+		return client->error == NULL;
+	(void) client_close(client);
+	*client = begin_client(psprintf("%s replication=database", conninfo_for_rejoin(PrimaryConnInfo, host, port, false, NULL)));
+	return client_log_in(client);
+}
+
 /* False if there is an error.  Unless it "insists", it does not ask for what does not exist. */
 static bool
 fetch(Client *client, bool insists, Fetched * fetched)
 {
 	memset(fetched, 0, sizeof(*fetched));
-	if (!client_log_in(client) || !client_ask(client, SCHEMA_QUERY))
+	if (!client_ask(client, SCHEMA_QUERY))
 		return false;
 	fetched->schema = pstrdup(client_value(client, 0));
 	fetched->superuser = pstrdup(client_value(client, 2));
@@ -185,19 +199,20 @@ fetch(Client *client, bool insists, Fetched * fetched)
 const char *
 config_sync_find_obstacle(void)
 {
-	Client		client = begin_as_node(members_address(config_node_id)->host, PostPortNumber, false);
+	Client	   *client = palloc0(sizeof(Client));
 	Fetched		fetched;
 
 	PG_TRY();
 	{
-		(void) fetch(&client, true, &fetched);
+		if (log_in_to_fetch(client, members_address(config_node_id)->host, PostPortNumber))
+			(void) fetch(client, true, &fetched);
 	}
 	PG_FINALLY();
 	{
-		(void) client_close(&client);
+		(void) client_close(client);
 	}
 	PG_END_TRY();
-	return client.error;
+	return client->error;
 }
 
 /* ----------
@@ -281,7 +296,7 @@ install(const SyncTask * task, const Fetched * fetched, const ConfigFiles * file
 	for (Login login = 0; login < LOGINS; login++)
 	{
 		before[login] = try_login(task, fetched, login, &problem);
-		if (login == LOGIN_AS_NODE && before[login] != ADMISSION_FULL)
+		if (login == LOGIN_FOR_REPLICATION && Max(before[LOGIN_AS_NODE], before[login]) != ADMISSION_FULL)
 			ereport(ERROR, (errmsg("could not log in at its own server: %s", problem)));
 	}
 	config_files_install(files);
@@ -317,7 +332,7 @@ synchronize(const SyncTask * task, Client *primary, SyncReport * report)
 	ConfigFiles wanted;
 	const char *refusal;
 
-	if (!fetch(primary, false, &fetched))
+	if (!log_in_to_fetch(primary, task->primary_host, task->primary_port) || !fetch(primary, false, &fetched))
 		ereport(ERROR, (errmsg_internal("%s", primary->error)));
 	report->is_shared = fetched.config.version != 0;
 	if (!report->is_shared)
@@ -367,10 +382,7 @@ run_sync(int socket, const void *argument)
 		if (task->accepts_sessions)
 			config_files_confirm_start();
 		if (task->accepts_sessions && task->primary_host != NULL)
-		{
-			primary = begin_as_node(task->primary_host, task->primary_port, false);
 			synchronize(task, &primary, &report);
-		}
 	}
 	PG_CATCH();
 	{

@@ -39,6 +39,9 @@
  * another directory it does not find what ALTER SYSTEM or the command line have set.
  */
 static const char *const recovery_settings[] = {
+#if PG_VERSION_NUM >= 180000
+	"max_active_replication_origins",
+#endif
 	"max_replication_slots", "track_commit_timestamp", "wal_level", "wal_log_hints"
 };
 

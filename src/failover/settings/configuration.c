@@ -224,6 +224,17 @@ configuration_check_trial(void)
 	SetConfigOption("log_min_messages", "fatal", PGC_POSTMASTER, PGC_S_OVERRIDE);
 }
 
+/* Such a change has been tried, and a start that fails does without it. */
+static bool
+is_or_was_shared(const ConfigVariable *item)
+{
+	const struct config_generic *setting = setting_table_look_up(item->name);
+
+	return configuration_is_shared(item) ||
+		(setting != NULL && setting->sourcefile != NULL && pg_str_endswith(setting->sourcefile, "/" SHARED_CONFIG_FILE) &&
+		 !pg_str_endswith(item->filename, "/" PG_AUTOCONF_FILENAME));
+}
+
 const char *
 configuration_find_risk(void)
 {
@@ -237,11 +248,7 @@ configuration_find_risk(void)
 		return "its pg_hba.conf contains errors";
 	for (const ConfigVariable *item = first; item != NULL; item = item->next)
 	{
-		/*
-		 * A shared value has been tried, and a start that fails does without
-		 * it.
-		 */
-		if (!is_overridden(item) && !configuration_is_shared(item) && !outranks_files(item->name) &&
+		if (!is_overridden(item) && !is_or_was_shared(item) && !outranks_files(item->name) &&
 			set_config_option(item->name, item->value, PGC_SIGHUP, PGC_S_FILE, GUC_ACTION_SET,
 							  false, DEBUG1, false) == 0)
 			return psprintf("parameter \"%s\" is invalid, or would change", item->name);
@@ -266,24 +273,32 @@ configuration_includes_shared(void)
 }
 
 static const ConfigVariable *
-find_last_line(const char *name)
+find_last_line(const char *name, bool may_be_shared)
 {
 	ConfigVariable *item;
 	const ConfigVariable *last = NULL;
 
 	for ((void) read_files(&item, NULL); item != NULL; item = item->next)
 	{
-		if (item->name != NULL && pg_strcasecmp(item->name, name) == 0)
+		if (item->name != NULL && pg_strcasecmp(item->name, name) == 0 && (may_be_shared || !configuration_is_shared(item)))
 			last = item;
 	}
 	return last;
 }
 
 const char *
+configuration_own_value(const char *name)
+{
+	const ConfigVariable *last = find_last_line(name, false);
+
+	return last != NULL ? last->value : NULL;
+}
+
+const char *
 configuration_find_override(const char *name, const char *value)
 {
 	const struct config_generic *setting = setting_table_look_up(name);
-	const ConfigVariable *last = find_last_line(name);
+	const ConfigVariable *last = find_last_line(name, true);
 
 	if (setting != NULL && setting->reset_source == PGC_S_ARGV)
 		return "by the server's command line";
@@ -304,7 +319,7 @@ configuration_awaits_restart(const char *name)
 	const struct config_generic *setting = setting_table_look_up(name);
 
 	return setting != NULL && (setting->status & GUC_PENDING_RESTART) != 0 &&
-		(setting->reset_source == PGC_S_FILE || find_last_line(name) != NULL);
+		(setting->reset_source == PGC_S_FILE || find_last_line(name, true) != NULL);
 }
 
 /* ----------

@@ -33,6 +33,9 @@ extern void configuration_check_trial(void);
 extern bool configuration_is_shared(const ConfigVariable *item);
 extern bool configuration_includes_shared(void);
 
+/* What the files would say without that one; NULL: nothing. */
+extern const char *configuration_own_value(const char *name);
+
 /* Why the server does not get that value, as in "by ALTER SYSTEM"; NULL if it does. */
 extern const char *configuration_find_override(const char *name, const char *value);
 extern bool configuration_awaits_restart(const char *name);
