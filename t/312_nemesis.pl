@@ -20,7 +20,8 @@ my $nodes   = $ENV{HISTORY_NODES}   || 3;
 my $seed    = $ENV{HISTORY_SEED}    || 1;
 my $layout  = $ENV{HISTORY_LAYOUT}  || 'stored';
 my @faults  = split /, */,
-  $ENV{HISTORY_FAULTS} // 'failures, archive recovery, snapshot rolled back';
+  $ENV{HISTORY_FAULTS}
+  // 'failures, archive recovery, snapshot rolled back, setting for a restart';
 my $judges  = "$FindBin::RealBin/../script/dev/test";
 my $is_long = !!$ENV{HISTORY_SECONDS};
 
@@ -48,6 +49,9 @@ my $nemesis = $class->new(
 my $has_recovered = $nemesis->run($seconds);
 my ($history, $events) = $nemesis->records;
 
+is(join("\n", $nemesis->configuration_differences),
+	'', 'all nodes have the shared configuration in force')
+  if $has_recovered && $layout ne 'fixed';
 is(join("\n", $nemesis->findings),
 	'', 'after each round all nodes are back in step without help');
 is(join(', ', $nemesis->unmet), '', 'each fault was made');

@@ -3,9 +3,11 @@
 #
 # Runs t/312_nemesis.pl for that long, and prints what it does as it does it.
 # WAYS are those of t/programs/appender.c, one for each client; FAULTS are names with commas
-# between them, as the output has them, or "failures", "dba" or "outages" for all of a
-# kind.  LAYOUT is "fixed", "stored", "changing", which adds the kind "changes", or
-# "witness".  With CONSUMERS 1, a subscription, pg_recvlogical and pg_receivewal run
+# between them, as the output has them, or "failures", "dba", "outages" or "configuration"
+# for all of a kind.  LAYOUT is "fixed", "stored", "changing", which adds the kind
+# "changes", or "witness".
+#
+# With CONSUMERS 1, a subscription, pg_recvlogical and pg_receivewal run
 # meanwhile.  POWER 1, under with_disks.sh, makes power cuts real and adds the kind
 # "cuts"; "unsynced" also skips the syncs of WAL, so the run has to fail.  If something
 # is wrong, tmp_check/log has the history, the events and the servers' logs.

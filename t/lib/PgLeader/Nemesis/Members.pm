@@ -29,6 +29,8 @@ Two voters and a witness without data.
 
 =back
 
+Each layout has the faults of L<PgLeader::Nemesis::Configuration>, whose kind is C<configuration>.
+
 A cluster is whole only when each node has its wanted role, and knows that.  At most
 one node loses its data or state in a round.
 
@@ -44,6 +46,7 @@ use parent qw(PgLeader::Nemesis);
 use PgLeader::Backups;
 use PgLeader::Cluster;
 use PgLeader::Nemesis::Changes;
+use PgLeader::Nemesis::Configuration;
 use PostgreSQL::Test::Utils;
 
 sub _make_database
@@ -82,6 +85,9 @@ sub _start_database
 		$database->stop('immediate', $id);
 		$self->{chronicle}->set_state($id, 'down');
 	}
+	$self->{configuration} =
+	  PgLeader::Nemesis::Configuration->new($self, $database);
+	$self->{decks}{configuration} = [];
 	return;
 }
 
@@ -116,7 +122,9 @@ sub _kinds
 {
 	my ($self) = @_;
 
-	return ($self->SUPER::_kinds,
+	return (
+		$self->SUPER::_kinds,
+		configuration => [ PgLeader::Nemesis::Configuration->faults ],
 		$self->{changes} ? (changes => [ $self->{changes}->faults ]) : ());
 }
 
@@ -133,12 +141,21 @@ sub run
 	return $is_whole;
 }
 
+sub configuration_differences
+{
+	my ($self) = @_;
+
+	$self->_wait_until_all_can_lead;
+	return $self->{configuration}->final_differences;
+}
+
 sub summary
 {
 	my ($self) = @_;
 
 	return (
 		$self->SUPER::summary,
+		$self->{configuration}->summary,
 		$self->{changes} ? $self->{changes}->summary : (),
 		sprintf 'log lines about a voter that became a witness: %d',
 		$self->_count_in_logs(qr/was a voter, and is now a witness/));
@@ -252,6 +269,12 @@ sub _break
 {
 	my ($self) = @_;
 
+	# Such a round often has failures too.
+	my $share =
+	  $self->_wanted('dba') || $self->_wanted('outages') ? 0.3 : 0.8;
+
+	return $self->_configure
+	  if $self->_wanted('configuration') && $self->_draw < $share;
 	return $self->SUPER::_break
 	  unless $self->{changes} && $self->_wanted('changes');
 
@@ -273,6 +296,47 @@ sub _break
 		$self->_change;
 		$self->_fail_if_asked if $self->_draw < 0.7;
 	}
+	return;
+}
+
+# The command runs in peace, or is killed, or has other faults before or beside it.
+sub _configure
+{
+	my ($self)        = @_;
+	my $configuration = $self->{configuration};
+	my $name          = $self->_next_fault('configuration');
+	my ($place, $part, $fate, $moment) = map { $self->_draw } 1 .. 4;
+
+	# Roughly how long it takes.
+	my $delay = $moment * ($name eq 'rolling restart' ? 5 : 1.2);
+
+	$self->_wait_until_all_can_lead;
+	if ($name eq 'rolling restart')
+	{
+		$configuration->begin('setting for a restart',
+			$self->{primary}, $part);
+		$configuration->complete;
+	}
+	$self->_fail_if_asked if $fate > 0.8;
+	my @hosts = grep { $self->is_there($_) } $self->{database}->ids
+	  or return $self->_miss('configuration', $name);
+
+	$self->{made}{$name}++;
+	$self->_begin_fault($name);
+	$configuration->begin($name, $hosts[ $place * @hosts ], $part);
+	return $configuration->complete           if $fate < 0.25;
+	return $configuration->kill_after($delay) if $fate < 0.45;
+	$self->_wait_a_moment($delay);
+	$self->_fail_if_asked;
+	return;
+}
+
+sub _heal
+{
+	my ($self) = @_;
+
+	$self->SUPER::_heal;
+	$self->report($_) foreach $self->{configuration}->differences;
 	return;
 }
 
@@ -333,13 +397,14 @@ sub _record_groups
 sub _is_healthy
 {
 	my ($self) = @_;
+	my $is_quiet = $self->{configuration}->has_ended;
 
 	$self->_start_ended_servers;
 	$self->_record_groups;
 	return 0
 	  if $self->{changes}
 	  && !$self->{changes}->complete(scalar $self->_find_primary);
-	return $self->SUPER::_is_healthy && $self->_have_roles;
+	return $self->SUPER::_is_healthy && $self->_have_roles && $is_quiet;
 }
 
 # Dies if the membership is not what the calls that have returned say.
