@@ -216,6 +216,11 @@ my @settings = (
 	  default_transaction_read_only=on default_transaction_isolation=serializable DateStyle=German
 	  client_encoding=SJIS role=app local_preload_libraries=missing quote_all_identifiers=on),
 	$other->pg_version >= 17 ? 'transaction_timeout=1' : ());
+push @settings,
+  'restrict_nonsystem_relation_kind=view'
+  if $cluster->value(0,
+	q{SELECT count(*) FROM pg_settings WHERE name = 'restrict_nonsystem_relation_kind'}
+  );
 $cluster->ask_primary(
 	'CREATE ROLE app; ALTER DATABASE postgres OWNER TO app; SET LOCAL ROLE app;'
 	  . join(';', map { "ALTER DATABASE postgres SET $_" } @settings));

@@ -48,7 +48,7 @@ static const char *const preamble =
 "SET LOCAL DateStyle = ISO;"
 "SET LOCAL TimeZone = 'UTC';"
 "SELECT CASE WHEN current_setting('transaction_timeout', true) <> '0'"
-" THEN set_config('transaction_timeout', '0', true) END;";
+" THEN set_config('transaction_timeout', '0', true) END, " CTL_ALLOW_VIEWS("true") ";";
 
 /*
  * A connection's first message asks for the extension, whose schema the questions need.

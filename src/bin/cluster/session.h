@@ -23,4 +23,8 @@
 #define CTL_TRANSACTION_TIMEOUT_VERSION	170000
 #define CTL_NO_TRANSACTION_TIMEOUT		" -c transaction_timeout=0"
 
+/* An expression, as early minor versions lack the setting. */
+#define CTL_ALLOW_VIEWS(is_local) \
+"(SELECT set_config(n, '', " is_local ") FROM lower('restrict_nonsystem_relation_kind') AS n WHERE current_setting(n, true) <> '')"
+
 #endif							/* CTL_SESSION_H */

@@ -150,7 +150,10 @@ execute(PGconn *connection, const char *statement, va_list arguments)
 	 */
 	if (ctl_extension_may_be_named(statement))
 	{
-		result = PQexec(connection, ctl_extension_query);
+		char	   *lookup = psprintf("SELECT " CTL_ALLOW_VIEWS("false") "; %s", ctl_extension_query);
+
+		result = PQexec(connection, lookup);
+		pg_free(lookup);
 		if (PQresultStatus(result) != PGRES_TUPLES_OK)
 			return result;
 		statement = qualified = ctl_extension_qualify(connection, result, statement);

@@ -251,7 +251,7 @@ ctl_syntax_find_option(int code)
 bool
 ctl_syntax_takes(const CtlCommand *command, const CtlOption *option)
 {
-	return strstr(psprintf(" %s %s help ", command->options, of_scope[command->scope]), psprintf(" %s ", option->name)) != NULL;
+	return strstr(psprintf(" %s %s version help ", command->options, of_scope[command->scope]), psprintf(" %s ", option->name)) != NULL;
 }
 
 static struct option
