@@ -300,7 +300,7 @@ sign(const Ctl *ctl, const char *changes)
 	}
 	if (!signer)
 	{
-		pg_log_error("must be superuser to change the shared configuration");
+		pg_log_error("a change needs a login as a superuser, which no server has accepted");
 		pg_log_error_hint("Run the command on the host of a node that is up, or name a superuser with -U.");
 		exit(CTL_NO);
 	}

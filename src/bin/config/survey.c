@@ -167,7 +167,8 @@ ctl_survey_begin(Ctl *ctl)
 	if (primary)
 		return primary;
 	pg_log_error("no server has reported that it is the primary");
-	pg_log_error_hint("The command needs pg_leader.failover, and version 0.4 of the extension in database \"postgres\".");
+	if (status == CTL_NO && !has_any_data(ctl))
+		pg_log_error_hint("The command needs pg_leader.failover, and version 0.4 of the extension in database \"postgres\".");
 	exit(status);
 }
 
