@@ -140,8 +140,8 @@ const CtlCommand ctl_syntax_commands[] = {
 		"hand leadership over to a node"
 	},
 	{
-		"step-down", ctl_commands_step_down, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", OF_CHANGES,
-		"make the leader step down"
+		"step-down", ctl_commands_step_down, CTL_SCOPE_SERVERS, CTL_OPERAND_NONE, "", OF_CHANGES,
+		"make the leader step down, if it is one of the servers"
 	},
 	{
 		"store-membership", ctl_commands_store_membership, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", OF_CHANGES,
