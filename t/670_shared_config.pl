@@ -102,7 +102,9 @@ foreach my $case (
 		$pattern, "$role cannot: $sql");
 }
 
-like(($cluster->error($primary, <<"END"))[0], qr/must be superuser/, 'nor can its code that a superuser runs');
+like(
+	(   $cluster->error($primary,
+			<<"END"))[0], qr/must be superuser/, 'nor can its code that a superuser runs');
 CREATE FUNCTION trap() RETURNS bigint LANGUAGE sql SECURITY DEFINER RETURN pg_leader_alter_config($change);
 ALTER FUNCTION trap OWNER TO pgleader;
 SELECT trap()
@@ -110,7 +112,8 @@ END
 
 # Rules for logins
 my $of_two = file_of(2, 'pg_hba.conf');
-append_to_file("$of_two.new", "host all all 192.0.2.0/24 \\\n reject\n" . slurp_file($of_two));
+append_to_file("$of_two.new",
+	"host all all 192.0.2.0/24 \\\n reject\n" . slurp_file($of_two));
 rename "$of_two.new", $of_two or die "could not rename: $!";
 my $rules = typed_ok($cluster, 1, [qw(config hba)], 0, qr/^local /m,
 	'the rules of the primary can be printed');
@@ -129,7 +132,10 @@ is( $cluster->value($_, $first_rules),
 	"node $_ has them after its line for the nodes") foreach $cluster->ids;
 is(slurp_file(file_of(0, 'pg_hba.conf.unshared')),
 	$rules, 'the former file is kept');
-like(slurp_file($of_two), qr{\Ahost all all 192.0.2.0/24 +reject\n}, 'a rejection stays before the line for the nodes');
+like(
+	slurp_file($of_two),
+	qr{\Ahost all all 192.0.2.0/24 +reject\n},
+	'a rejection stays before the line for the nodes');
 append_to_file(file_of(1, 'pg_hba.conf'), "local all guest reject\n");
 
 # Nodes that miss a change

@@ -52,7 +52,7 @@ foreach my $case (
 	[ 'recovery_min_apply_delay=1h',                   qr/cannot be shared/ ],
 	[ 'default_transaction_isolation=serializable',    qr/on a standby/ ],
 	[ 'default_transaction_read_only=on',              qr/cannot be shared/ ],
-	[ 'recovery_end_command=/no/such/script', qr/cannot be shared/ ],
+	[ 'recovery_end_command=/no/such/script',          qr/cannot be shared/ ],
 	[ 'pre_auth_delay=60',                             qr/cannot be shared/ ],
 	[ 'wal_sender_timeout=1',                          qr/unit missing/ ],
 	[ 'superuser_reserved_connections=99', qr/reserved connections/ ],
@@ -215,11 +215,22 @@ $cluster->note_ok(
 	qr/did not start with it/,
 	"node $_ survives a restart of all nodes") foreach $cluster->ids;
 
-$cluster->ask_primary(q{SELECT pg_replication_origin_create('origin' || n) FROM generate_series(1, 11) AS n});
-my $origins = $cluster->node(0)->pg_version >= 18 ? 'max_active_replication_origins' : 'max_replication_slots';
-like(($cluster->error($cluster->wait_for_primary, "SELECT pg_leader_set_config('$origins', '11'), pg_leader_reset_config('$origins')"))[0],
-	qr/own value is too low/, 'a reset is verified too');
-$cluster->ask_primary('SELECT pg_replication_origin_drop(roname) FROM pg_replication_origin');
+$cluster->ask_primary(
+	q{SELECT pg_replication_origin_create('origin' || n) FROM generate_series(1, 11) AS n}
+);
+my $origins =
+  $cluster->node(0)->pg_version >= 18
+  ? 'max_active_replication_origins'
+  : 'max_replication_slots';
+like(
+	(   $cluster->error(
+			$cluster->wait_for_primary,
+			"SELECT pg_leader_set_config('$origins', '11'), pg_leader_reset_config('$origins')"
+		))[0],
+	qr/own value is too low/,
+	'a reset is verified too');
+$cluster->ask_primary(
+	'SELECT pg_replication_origin_drop(roname) FROM pg_replication_origin');
 
 # Only recovery finds this, when the postmaster has children.
 $cluster->ask_primary(

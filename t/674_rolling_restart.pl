@@ -50,13 +50,22 @@ like(
 
 # Only the superuser's connections are left.
 my @sessions;
-push @sessions, $cluster->open_session(1, 'SET application_name = pool')
-  while $cluster->value(1, q{SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'}) < 12;
+push @sessions,
+  $cluster->open_session(1, 'SET application_name = pool')
+  while $cluster->value(
+	1,
+	q{SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'}
+  ) < 12;
 $cluster->ask(1, q{SELECT pg_leader_reset_config('max_connections')});
-$cluster->wait_for_sql($_, q{SELECT state = 'pending restart' FROM pg_leader_config}) foreach 0, 1;
+$cluster->wait_for_sql($_,
+	q{SELECT state = 'pending restart' FROM pg_leader_config})
+  foreach 0, 1;
 pass('the limit can be raised on a primary that is full');
-$cluster->ask(1, q{SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE application_name = 'pool'});
-restarts_ok(['--pending'], 0, qr/2 nodes have restarted/, '0 1', 'a rolling restart after that reset');
+$cluster->ask(1,
+	q{SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE application_name = 'pool'}
+);
+restarts_ok(['--pending'], 0, qr/2 nodes have restarted/,
+	'0 1', 'a rolling restart after that reset');
 $cluster->make_primary(1);
 $cluster->wait_for_state(0, 'streaming');
 

@@ -62,7 +62,7 @@ typedef struct StoredConfig
 								 * NULL */
 	TimestampTz changed_at;
 	int64		transaction;
-}			StoredConfig;
+} StoredConfig;
 
 PG_FUNCTION_INFO_V1(pg_leader_alter_config);
 PG_FUNCTION_INFO_V1(pg_leader_fetch_config);
@@ -85,7 +85,7 @@ option_of(List *options, const char *name, const char *otherwise)
 
 	foreach(cell, options)
 	{
-		const		DefElem *option = lfirst(cell);
+		const DefElem *option = lfirst(cell);
 
 		if (strcmp(option->defname, name) == 0)
 			return strVal(option->arg);
@@ -148,7 +148,7 @@ own_transaction(void)
 
 /* The caller is connected to SPI. */
 static void
-store(const StoredConfig * stored)
+store(const StoredConfig *stored)
 {
 	static bool has_callback = false;
 
@@ -165,7 +165,7 @@ store(const StoredConfig * stored)
 
 /* After a failover, another host's clock judges. */
 static bool
-may_undo(const StoredConfig * stored)
+may_undo(const StoredConfig *stored)
 {
 	return stored->former_settings != NULL && llabs(GetCurrentTimestamp() - stored->changed_at) < CONFIG_UNDO_LIMIT_S * USECS_PER_SEC;
 }
@@ -177,7 +177,7 @@ to_utf8(const char *text)
 }
 
 static ConfigFiles
-files_of(const SharedConfig * config)
+files_of(const SharedConfig *config)
 {
 	SharedConfig converted = {config->version, to_utf8(config->settings), to_utf8(config->hba)};
 
@@ -319,10 +319,10 @@ warn_of_needless_reset(const char *name)
 
 /* Returns the names, for the log. */
 static const char *
-apply_changes(SharedConfig * config, Datum changes)
+apply_changes(SharedConfig *config, Datum changes)
 {
 	Oid			type = JSONOID;
-	const		SPITupleTable *rows;
+	const SPITupleTable *rows;
 	const char *names = "";
 
 	(void) SPI_execute_with_args("SELECT lower(key COLLATE \"C\"), value FROM json_each_text($1)", 1, &type, &changes, NULL, true, 0);
@@ -360,7 +360,7 @@ hint_at_lines(const char *hba, const char *reason)
 }
 
 static void
-check_start(const ConfigFiles * files)
+check_start(const ConfigFiles *files)
 {
 	const char *reason = config_check_files(files, false);
 
@@ -373,7 +373,7 @@ check_start(const ConfigFiles * files)
 }
 
 static void
-verify(const SharedConfig * config)
+verify(const SharedConfig *config)
 {
 	ConfigFiles files = files_of(config);
 	const char *obstacle = config_sync_find_obstacle();
@@ -490,7 +490,7 @@ add_settings(SqlRow *row, const char *wanted, const char *present)
 
 	foreach(cell, config_files_parse(wanted))
 	{
-		const		SharedSetting *setting = lfirst(cell);
+		const SharedSetting *setting = lfirst(cell);
 		const char *own = config_files_get(present, setting->name);
 		const char *source;
 
@@ -514,7 +514,7 @@ add_other_settings(SqlRow *row, const char *wanted, const char *present)
 
 	foreach(cell, config_files_parse(present))
 	{
-		const		SharedSetting *setting = lfirst(cell);
+		const SharedSetting *setting = lfirst(cell);
 
 		if (config_files_get(wanted, setting->name) == NULL)
 			add_missing(row, setting->name, NULL);

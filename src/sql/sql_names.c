@@ -35,7 +35,7 @@ PG_FUNCTION_INFO_V1(pg_leader_rename_node);
 
 /* NULL if it has none. */
 static const char *
-name_of(const ForeignServer * server, int node_id)
+name_of(const ForeignServer *server, int node_id)
 {
 	const char *wanted = psprintf(OPTION_NAME, node_id);
 	ListCell   *cell;
@@ -61,7 +61,7 @@ pg_leader_get_servers(PG_FUNCTION_ARGS)
 {
 	bool		live;
 	const PublishedState *state = sql_functions_read_state(&live);
-	const		ForeignServer *server = GetForeignServerByName(SERVER_NAME, false);
+	const ForeignServer *server = GetForeignServerByName(SERVER_NAME, false);
 	const MemberList *list = members_current();
 	SqlRow		row;
 
@@ -89,7 +89,7 @@ change_option(int node_id, char *name, DefElemAction action)
 
 /* A node that was removed keeps its name, for the history, until another takes it. */
 static List *
-list_changes(const ForeignServer * server, int node_id, char *name)
+list_changes(const ForeignServer *server, int node_id, char *name)
 {
 	const RaftMembership *membership = &members_current()->membership;
 	List	   *changes = NIL;

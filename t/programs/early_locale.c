@@ -29,7 +29,7 @@ bindtextdomain(const char *domain, const char *directory)
 locale_t
 newlocale(int categories, const char *name, locale_t base)
 {
-	static locale_t(*libc_newlocale) (int, const char *, locale_t) = NULL;
+	static locale_t (*libc_newlocale) (int, const char *, locale_t) = NULL;
 
 	if (!is_set_up)
 		return (locale_t) 0;

@@ -36,7 +36,7 @@ typedef struct CtlNode
 	bool		sent;			/* the server may have been told the question */
 	PGresult   *plain;			/* if CTL_REFUSED: see ctl_view_ask_status() */
 	char	   *reason;			/* of the error (common/refusal.h), or NULL */
-	char *known_failure;	/* if set, it is unreachable without a try */
+	char	   *known_failure;	/* if set, it is unreachable without a try */
 
 	/* For cluster/query.c alone. */
 	const CtlServer *route;		/* by which it is connected */

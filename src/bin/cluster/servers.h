@@ -43,7 +43,7 @@ typedef struct CtlServers
 	int			connect_timeout_s;	/* 0: not given */
 	bool		hostaddr_elsewhere; /* environment or service file have one */
 	bool		has_application_name;	/* the user has given one */
-	const char *session_options;	/* the user's "options" */
+	char	   *session_options;	/* the user's "options" */
 
 	/* What the user has chosen, also by the environment. */
 	bool		has_host;

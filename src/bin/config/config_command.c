@@ -30,7 +30,7 @@ typedef enum StatesColumn
 	STATES_VALUE,
 	STATES_STATE,
 	STATES_DETAIL
-}			StatesColumn;
+} StatesColumn;
 
 #define RULES_QUERY \
 "SELECT coalesce(encode(convert_to(hba, 'UTF8'), 'hex')," \
@@ -43,7 +43,7 @@ typedef struct SettingState
 	int			node_id;
 	const char *state;
 	const char *detail;			/* may be empty */
-}			SettingState;
+} SettingState;
 
 /* ----------
  * Showing it
@@ -99,14 +99,14 @@ state_of(const Ctl *ctl, const CtlNode *node, const CtlNode *answer, const CtlNo
 }
 
 static bool
-is_same_state(const SettingState * one, const SettingState * other)
+is_same_state(const SettingState *one, const SettingState *other)
 {
 	return strcmp(one->state, other->state) == 0 && strcmp(one->detail, other->detail) == 0;
 }
 
 /* Nodes that say the same share a line. */
 static void
-add_to_table(CtlTable *table, const char *name, const char *value, const SettingState * states, int count)
+add_to_table(CtlTable *table, const char *name, const char *value, const SettingState *states, int count)
 {
 	for (int i = 0; i < count; i++)
 	{
@@ -138,7 +138,7 @@ add_pair(PQExpBuffer json, const char *key, const char *text)
 }
 
 static void
-add_to_json(PQExpBuffer json, const char *name, const char *value, const SettingState * states, int count)
+add_to_json(PQExpBuffer json, const char *name, const char *value, const SettingState *states, int count)
 {
 	ctl_json_open(json, '{');
 	add_pair(json, "name", name);

@@ -198,7 +198,7 @@ restart(Ctl *ctl, const CtlNode *node)
 static bool *
 choose_nodes(const Ctl *ctl)
 {
-	bool *is_due = pg_malloc0(ctl->count * sizeof(bool));
+	bool	   *is_due = pg_malloc0(ctl->count * sizeof(bool));
 	bool		is_found = ctl->node_id < 0;
 
 	for (int i = 0; i < ctl->count; i++)
@@ -246,7 +246,7 @@ CtlExit
 ctl_commands_restart(Ctl *ctl)
 {
 	CtlExit		status = CTL_YES;
-	bool *is_due;
+	bool	   *is_due;
 	int			count = 0;
 
 	ctl_steps_set_output(ctl->quiet || ctl->json, false);

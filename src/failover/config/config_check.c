@@ -150,7 +150,10 @@ find_shortage(const char *name, const char *value)
 		count_rows("SELECT FROM pg_get_replication_slots() WHERE slot_type = 'logical'") > 0)
 		return "The server has logical replication slots.";
 
-	/* The one more is for the launcher of logical replication, or for a clone. */
+	/*
+	 * The one more is for the launcher of logical replication, or for a
+	 * clone.
+	 */
 	if (strcmp(name, "max_worker_processes") == 0)
 		needed = worker_count() + 1;
 	else if (strcmp(name, "max_wal_senders") == 0)
@@ -277,7 +280,7 @@ pass_text(Program *program, const char *text)
 }
 
 const char *
-config_check_files(const ConfigFiles * files, bool includes)
+config_check_files(const ConfigFiles *files, bool includes)
 {
 	StringInfo	reason = makeStringInfo();
 	Program		program;

@@ -18,7 +18,7 @@ extern void config_check_reset(const char *name);
  * Backend, or child of a worker: why this server would not start with these files; NULL if it
  * would.  In that case, "includes" also makes its configuration include SHARED_CONFIG_FILE.
  */
-extern const char *config_check_files(const ConfigFiles * files, bool includes);
+extern const char *config_check_files(const ConfigFiles *files, bool includes);
 
 /* In _PG_init().  It acts only in the "postgres -C" that the function above has run. */
 extern void config_check_trial(void);

@@ -95,7 +95,7 @@ config_files_get(const char *settings, const char *name)
 
 	foreach(cell, config_files_parse(settings))
 	{
-		const		SharedSetting *setting = lfirst(cell);
+		const SharedSetting *setting = lfirst(cell);
 
 		if (pg_strcasecmp(setting->name, name) == 0)
 			return setting->value;
@@ -122,7 +122,7 @@ config_files_set(const char *settings, const char *name, const char *value)
 	list_sort(list, compare_names);
 	foreach(cell, list)
 	{
-		const		SharedSetting *setting = lfirst(cell);
+		const SharedSetting *setting = lfirst(cell);
 
 		if (setting->value == NULL || (setting != &changed && strcmp(setting->name, name) == 0))
 			continue;
@@ -324,7 +324,7 @@ config_files_read(void)
 }
 
 ConfigFiles
-config_files_compose(const SharedConfig * config)
+config_files_compose(const SharedConfig *config)
 {
 	ConfigFiles files = {
 		psprintf(HEADING "%s", config->version, config->settings),
@@ -339,7 +339,7 @@ config_files_compose(const SharedConfig * config)
  * the two writes takes both back; see config_files_fall_back().
  */
 void
-config_files_install(const ConfigFiles * files)
+config_files_install(const ConfigFiles *files)
 {
 	ConfigFiles former = config_files_read();
 
@@ -376,13 +376,13 @@ config_files_take_back(void)
 }
 
 void
-config_files_refuse(const ConfigFiles * files, const char *reason)
+config_files_refuse(const ConfigFiles *files, const char *reason)
 {
 	write_text(REFUSED_FILE, psprintf("%s\n%s", pnstrdup(reason, strcspn(reason, "\n")), files->settings));
 }
 
 const char *
-config_files_refusal(const ConfigFiles * files)
+config_files_refusal(const ConfigFiles *files)
 {
 	char	   *settings = read_text(REFUSED_FILE);
 	const char *reason = strsep(&settings, "\n");

@@ -19,20 +19,20 @@ typedef struct SharedConfig
 	int64		version;		/* 0: nothing was ever shared */
 	const char *settings;		/* lines of a configuration file */
 	const char *hba;			/* NULL: the rules are not shared */
-}			SharedConfig;
+} SharedConfig;
 
 /* The whole contents of SHARED_CONFIG_FILE and of pg_hba.conf. */
 typedef struct ConfigFiles
 {
 	const char *settings;
 	const char *hba;
-}			ConfigFiles;
+} ConfigFiles;
 
 typedef struct SharedSetting
 {
 	const char *name;			/* in lower case */
 	const char *value;
-}			SharedSetting;
+} SharedSetting;
 
 /* Text.  A list has SharedSettings, and a value NULL stands for none. */
 extern List *config_files_parse(const char *settings);
@@ -47,21 +47,21 @@ extern bool config_files_has_own_rules(const char *hba);
 
 /* The files as they are, and as they would be with that version. */
 extern ConfigFiles config_files_read(void);
-extern ConfigFiles config_files_compose(const SharedConfig * config);
+extern ConfigFiles config_files_compose(const SharedConfig *config);
 extern int64 config_files_version(const char *settings);
 
 /*
  * Child of the failover worker.  New files are on probation, and can be taken back even after a
  * power failure, until those that are in place are kept.  None of these reloads the server.
  */
-extern void config_files_install(const ConfigFiles * files);
+extern void config_files_install(const ConfigFiles *files);
 extern void config_files_keep(void);
 extern void config_files_take_back(void);
 extern bool config_files_are_on_probation(void);
 
 /* A version that has failed in the running server, or at a start, is not installed again. */
-extern void config_files_refuse(const ConfigFiles * files, const char *reason);
-extern const char *config_files_refusal(const ConfigFiles * files);
+extern void config_files_refuse(const ConfigFiles *files, const char *reason);
+extern const char *config_files_refusal(const ConfigFiles *files);
 
 /* Postmaster, in _PG_init(); and a child of the failover worker, once the server accepts sessions. */
 extern void config_files_begin_start(void);

@@ -87,7 +87,7 @@ typedef struct Fetched
 	SharedConfig config;
 	bool		is_new;			/* it can be undone, and this server ran when
 								 * it was made */
-}			Fetched;
+} Fetched;
 
 typedef enum Login
 {
@@ -96,7 +96,7 @@ typedef enum Login
 	LOGIN_AS_OWNER,
 	LOGIN_AS_SUPERUSER,
 	LOGINS
-}			Login;
+} Login;
 
 static const char *const login_names[LOGINS] = {
 	[LOGIN_AS_NODE] = "the nodes",
@@ -111,7 +111,7 @@ typedef enum Admission
 	ADMISSION_NONE,
 	ADMISSION_BY_PASSWORD,		/* which is not known here */
 	ADMISSION_FULL
-}			Admission;
+} Admission;
 
 /* What the child needs of shared memory. */
 typedef struct SyncTask
@@ -120,7 +120,7 @@ typedef struct SyncTask
 	const char *primary_host;	/* NULL: there is none */
 	int			primary_port;
 	bool		accepts_sessions;
-}			SyncTask;
+} SyncTask;
 
 typedef struct SyncReport
 {
@@ -129,7 +129,7 @@ typedef struct SyncReport
 	int64		version;		/* that it has fetched; -1: none */
 	bool		is_refused;
 	char		problem[SHARED_NOTE_SIZE];
-}			SyncReport;
+} SyncReport;
 
 static Job	job;
 static bool is_due = true;
@@ -166,7 +166,10 @@ log_in_to_fetch(Client *client, const char *host, int port)
 {
 	*client = begin_as_node(host, port, false);
 
-	/* libpq gives no SQLSTATE for a connection, but that name is never translated. */
+	/*
+	 * libpq gives no SQLSTATE for a connection, but that name is never
+	 * translated.
+	 */
 	if (client_log_in(client) || strstr(client->error, "pg_hba.conf") != NULL)
 		return client->error == NULL;
 	(void) client_close(client);
@@ -176,7 +179,7 @@ log_in_to_fetch(Client *client, const char *host, int port)
 
 /* False if there is an error.  Unless it "insists", it does not ask for what does not exist. */
 static bool
-fetch(Client *client, bool insists, Fetched * fetched)
+fetch(Client *client, bool insists, Fetched *fetched)
 {
 	memset(fetched, 0, sizeof(*fetched));
 	if (!client_ask(client, SCHEMA_QUERY))
@@ -236,7 +239,7 @@ begin_as_administrator(const char *role)
 }
 
 static Admission
-try_login(const SyncTask * task, const Fetched * fetched, Login login, const char **error)
+try_login(const SyncTask *task, const Fetched *fetched, Login login, const char **error)
 {
 	Client		client = login < LOGIN_AS_OWNER ? begin_as_node(task->own_host, PostPortNumber, login == LOGIN_FOR_REPLICATION) :
 	begin_as_administrator(login == LOGIN_AS_SUPERUSER ? fetched->superuser : NULL);
@@ -252,7 +255,7 @@ try_login(const SyncTask * task, const Fetched * fetched, Login login, const cha
 
 /* NULL if each login gets as far as before. */
 static const char *
-find_lockout(const SyncTask * task, const Fetched * fetched, const Admission * before)
+find_lockout(const SyncTask *task, const Fetched *fetched, const Admission *before)
 {
 	const char *error = NULL;
 
@@ -288,7 +291,7 @@ take_back(void)
 
 /* Returns why the files are refused, or NULL.  An error means that nothing could be found out. */
 static const char *
-install(const SyncTask * task, const Fetched * fetched, const ConfigFiles * files)
+install(const SyncTask *task, const Fetched *fetched, const ConfigFiles *files)
 {
 	Admission	before[LOGINS];
 	const char *problem;
@@ -316,7 +319,7 @@ install(const SyncTask * task, const Fetched * fetched, const ConfigFiles * file
 }
 
 static bool
-is_installed(const ConfigFiles * wanted)
+is_installed(const ConfigFiles *wanted)
 {
 	ConfigFiles present = config_files_read();
 
@@ -325,7 +328,7 @@ is_installed(const ConfigFiles * wanted)
 }
 
 static void
-synchronize(const SyncTask * task, Client *primary, SyncReport * report)
+synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 {
 	int64		own_version = config_files_version(config_files_read().settings);
 	Fetched		fetched;
@@ -366,7 +369,7 @@ synchronize(const SyncTask * task, Client *primary, SyncReport * report)
 static void
 run_sync(int socket, const void *argument)
 {
-	const		SyncTask *task = argument;
+	const SyncTask *task = argument;
 	MemoryContext context = CurrentMemoryContext;
 	static SyncReport report =
 	{
@@ -469,7 +472,7 @@ make_task(const Turn *turn)
 }
 
 static bool
-has_news(const Turn *turn, const SyncTask * task)
+has_news(const Turn *turn, const SyncTask *task)
 {
 	static uint64 known[5];
 	const uint64 present[lengthof(known)] = {

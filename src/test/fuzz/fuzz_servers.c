@@ -57,6 +57,7 @@ free_all(CtlServers *servers)
 		pg_free(servers->list[i].name);
 	}
 	pg_free(servers->list);
+	pg_free(servers->session_options);
 	PQconninfoFree(servers->options);
 	pg_free(servers);
 }
