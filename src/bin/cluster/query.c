@@ -277,6 +277,7 @@ invoker(void)
 
 	if (text)
 		return text;
+	/* cppcheck-suppress getloginCalled; there is one thread */
 	if (!user && (user = getlogin()) == NULL && (user = get_user_name(&error)) == NULL)
 		user = "?";
 	(void) gethostname(host, sizeof(host));

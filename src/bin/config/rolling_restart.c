@@ -19,8 +19,8 @@
 #include "bin/config/commands.h"
 #include "bin/config/survey.h"
 #include "bin/node/steps.h"
+#include "common/readiness.h"
 #include "pqexpbuffer.h"
-#include "raft/raft.h"
 
 /* Without --timeout.  A restart includes a checkpoint. */
 #define RESTART_LIMIT_S		300

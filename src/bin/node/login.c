@@ -133,7 +133,7 @@ examine(const Ctl *ctl, const CtlLocalOptions *options, bool is_named)
 		if (!is_named)
 			(void) dup2(open("/dev/null", O_WRONLY), STDERR_FILENO);
 		describe(options, is_named, node);
-		_exit(write(ends[1], node, sizeof(*node)) != sizeof(*node));
+		_exit(write(ends[1], node, sizeof(*node)) == sizeof(*node) ? 0 : 1);
 	}
 	close(ends[1]);
 	answer.fd = ends[0];

@@ -34,6 +34,7 @@ use Cwd            qw(abs_path);
 use File::Basename qw(dirname);
 use File::Path     qw(make_path);
 use IPC::Run;
+use PgLeader::Build;
 use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -136,6 +137,8 @@ sub new
 	my $is_debian = $layout eq 'Debian';
 	my $home      = $is_debian ? '/var/lib/postgresql' : '/run/home';
 
+	# Debian's layout will hide the headers.
+	PgLeader::Build::program('appender');
 	$site = bless {
 		folder    => $folder,
 		is_debian => $is_debian,
