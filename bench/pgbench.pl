@@ -64,7 +64,7 @@ sub measure
 	return $tps;
 }
 
-$with->start_all;
+$with->start_database;
 $without->start(0);
 PgLeaderBench::make_plain_standby($without, 0, $_) foreach 1, 2;
 pgbench($_, '-i', '-q', '-s', SCALE) foreach $with, $without;

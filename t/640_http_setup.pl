@@ -172,7 +172,7 @@ system_or_bail(qw(pg_ctl restart -s -l),
 	$second->logfile, '-D', $second->data_dir);
 like(
 	findings(),
-	qr/http_address differs: "on" on node 0, "off" on node 1/,
+	qr/http_address differs: "on" on \S+, "off" on \S+-1/,
 	'but not a node without one');
 
 done_testing();

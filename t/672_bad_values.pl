@@ -53,8 +53,16 @@ foreach my $case (
 	[ 'default_transaction_isolation=serializable',    qr/on a standby/ ],
 	[ 'default_transaction_read_only=on',              qr/cannot be shared/ ],
 	[ 'recovery_end_command=/no/such/script',          qr/cannot be shared/ ],
-	[ 'pre_auth_delay=60',                             qr/cannot be shared/ ],
-	[ 'wal_sender_timeout=1',                          qr/unit missing/ ],
+	[
+		'shared_preload_libraries=pg_leader,plpgsql plpgsql.check_asserts=banana',
+		qr/requires a Boolean/
+	],
+	[
+		'shared_preload_libraries=pg_leader,plpgsql plpgsql.check_aserts=on',
+		qr/invalid configuration parameter name/
+	],
+	[ 'pre_auth_delay=60',                 qr/cannot be shared/ ],
+	[ 'wal_sender_timeout=1',              qr/unit missing/ ],
 	[ 'superuser_reserved_connections=99', qr/reserved connections/ ],
 	[ 'archive_library=basic_archiv',      qr/basic_archiv/ ],
 	[ 'include=/dev/null',                 qr/unrecognized/ ],
@@ -75,6 +83,16 @@ typed_ok(
 	1,
 	qr/trsut.*nothing was changed/s,
 	'refused: a mistyped rule');
+typed_ok(
+	$cluster, 1, [qw(config hba -)], 1,
+	qr/no rule.*nothing was changed/s,
+	'refused: no input');
+append_to_file("$folder/one", "host all app samenet scram-sha-256\n");
+typed_ok(
+	$cluster, 1, [ qw(config hba), "$folder/one" ],
+	1,
+	qr/replaces all rules.*nothing was changed/s,
+	'refused: only the rule that is to be added');
 
 # Hosts that differ: node 2 lacks a library.
 my ($libraries) = run_command([qw(pg_config --pkglibdir)]);
@@ -106,7 +124,7 @@ setting_ok(
 	work_mem => '4MB',
 	'in SQL, the whole transaction is undone when a node refuses');
 
-append_to_file("$folder/closed", "host all app samenet scram-sha-256\n");
+append_to_file("$folder/closed", "local all app trust\n");
 my $rules_file = $cluster->node(1)->data_dir . '/pg_hba.conf';
 my $rules      = slurp_file($rules_file);
 typed_ok(
@@ -119,6 +137,11 @@ typed_ok(
 is(slurp_file($rules_file), $rules, 'and the file is as it was');
 
 append_to_file("$folder/local", "local all all trust\n");
+typed_ok(
+	$cluster, 1, [ qw(config hba --dry-run), "$folder/local" ],
+	0,
+	qr/would remove: host +all +all +127/,
+	'the rules that would go are shown');
 my ($status, undef, $errors) = ctl(
 	qw(config hba -t 30 -h 127.0.0.1 -p),
 	$cluster->node(0)->port,

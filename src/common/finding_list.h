@@ -207,7 +207,7 @@ FINDING(FINDING_NO_WALSENDER_FOR_CLONE, "no_walsender_for_clone", "clone", SEVER
 
 /* Configuration */
 FINDING(FINDING_SETTING_DIFFERS, "setting_differs", "settings", SEVERITY_WARNING,
-		"Set the same value on all nodes, as with \"pg_leaderctl config set\".  ALTER SYSTEM changes only one node.")
+		"Set the same value on all nodes, as with \"pg_leaderctl config set\".  If a node overrides it, run ALTER SYSTEM RESET there.")
 FINDING(FINDING_RESTART_PENDING, "restart_pending", "settings", SEVERITY_WARNING,
 		"Restart the server, or undo the change.  Otherwise it takes effect unattended, at the next restart.")
 FINDING(FINDING_PARAMETER_LOST, "parameter_lost", "configuration", SEVERITY_CRITICAL,

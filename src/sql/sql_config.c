@@ -338,7 +338,7 @@ apply_changes(SharedConfig *config, Datum changes)
 		else if (value == NULL)
 			config_check_reset(name);
 		if (is_hba)
-			config->hba = value != NULL ? config_files_shareable_rules(value) : NULL;
+			config->hba = value != NULL ? config_check_rules(value) : NULL;
 		else
 			config->settings = config_files_set(config->settings, name, value != NULL ? config_check_setting(name, value) : NULL);
 		names = psprintf("%s%s%s", names, i > 0 ? ", " : "", name);

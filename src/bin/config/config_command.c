@@ -14,6 +14,7 @@
 #include "bin/node/join_file.h"
 #include "bin/output/json.h"
 #include "bin/output/table.h"
+#include "common/hba_files.h"
 #include "common/logging.h"
 #include "common/shared_config.h"
 
@@ -96,6 +97,12 @@ state_of(const Ctl *ctl, const CtlNode *node, const CtlNode *answer, const CtlNo
 		state.detail = PQgetvalue(answer->result, row, STATES_DETAIL);
 	}
 	return state;
+}
+
+static int
+compare_nodes(const void *one, const void *other)
+{
+	return ((const SettingState *) one)->node_id - ((const SettingState *) other)->node_id;
 }
 
 static bool
@@ -230,6 +237,7 @@ show(const Ctl *ctl, SimpleStringList *names)
 			states[count] = state_of(ctl, &ctl->nodes[i], answers[i], of_primary, name->val);
 			add_name(&seen, states[count++].state);
 		}
+		qsort(states, count, sizeof(*states), compare_nodes);
 		add_to_table(&table, name->val, value_of(of_primary, name->val), states, count);
 		add_to_json(json, name->val, value_of(of_primary, name->val), states, count);
 	}
@@ -252,23 +260,30 @@ show(const Ctl *ctl, SimpleStringList *names)
 }
 
 /* Before any are shared, the primary's are the ones to begin with. */
-static CtlExit
-print_rules(Ctl *ctl)
+static char *
+fetch_rules(Ctl *ctl)
 {
 	const CtlNode *answer = ctl_survey_call(ctl, ctl_survey_begin(ctl), RULES_QUERY, 0);
 	size_t		length;
-	const char *rules = ctl_hex_decode(ctl_survey_text(answer, "rules"), &length);
-	PQExpBuffer json = createPQExpBuffer();
 
 	if (answer->state != CTL_ANSWERED)
-		return ctl_survey_fail(ctl, answer);
+		exit(ctl_survey_fail(ctl, answer));
+	return ctl_hex_decode(ctl_survey_text(answer, "rules"), &length);
+}
+
+static CtlExit
+print_rules(Ctl *ctl)
+{
+	const char *rules = fetch_rules(ctl);
+	PQExpBuffer json = createPQExpBuffer();
+
 	ctl_json_open(json, '{');
 	add_pair(json, "rules", rules);
 	appendPQExpBufferChar(json, '}');
 	if (ctl->json)
 		ctl_print_json(stdout, json);
-	else if (rules && length > 0)
-		printf(rules[length - 1] == '\n' ? "%s" : "%s\n", rules);
+	else if (rules && rules[0] != '\0')
+		printf(rules[strlen(rules) - 1] == '\n' ? "%s" : "%s\n", rules);
 	return CTL_YES;
 }
 
@@ -417,6 +432,24 @@ change(Ctl *ctl, const char *changes, SimpleStringList *names)
 	return show(ctl, names) == CTL_NO ? CTL_NO : is_settled ? CTL_YES : CTL_CANNOT_TELL;
 }
 
+/* A rule that was forgotten shows here, and can be put back. */
+static CtlExit
+change_rules(Ctl *ctl, const char *changes, SimpleStringList *names, const char *rules)
+{
+	char	   *former = fetch_rules(ctl);
+	CtlExit		status = change(ctl, changes, names);
+
+	while (former && !ctl->quiet && !ctl->json)
+	{
+		const char *line = strsep(&former, "\r\n");
+		const char *rest = line;
+
+		if (hba_files_next_word(&rest) && !hba_files_has_word(line, NODE_ROLE) && !strstr(psprintf("\n%s", rules), psprintf("\n%s", line)))
+			printf("%s: %s\n", ctl->dry_run ? "would remove" : "removed", line);
+	}
+	return status;
+}
+
 /* ----------
  * The command line
  * ----------
@@ -464,6 +497,7 @@ ctl_commands_config(Ctl *ctl)
 	bool		shows = strcmp(action, "show") == 0;
 	PQExpBuffer changes = createPQExpBuffer();
 	SimpleStringList names = {0};
+	const char *rules = is_hba && ctl->word_count == 2 ? read_rules(ctl->words[1]) : NULL;
 
 	if (!sets && !is_hba && !shows && strcmp(action, "reset") != 0)
 		return refuse_words(psprintf("there is no command \"config %s\"", action));
@@ -483,9 +517,11 @@ ctl_commands_config(Ctl *ctl)
 		if (!is_hba && (name[0] == '\0' || word[strlen(name) + strspn(word + strlen(name), " ")] != (sets ? '=' : '\0')))
 			return refuse_words(psprintf(sets ? "\"%s\" is not of the form NAME=VALUE" : "\"%s\" is not the name of a setting", word));
 		add_name(&names, name);
-		add_pair(changes, name, is_hba ? read_rules(word) : sets ? read_value(word) : NULL);
+		add_pair(changes, name, is_hba ? rules : sets ? read_value(word) : NULL);
 	}
 	appendPQExpBufferChar(changes, '}');
+	if (rules)
+		return change_rules(ctl, changes->data, &names, rules);
 	if (!shows)
 		return change(ctl, changes->data, &names);
 	(void) ctl_survey_begin(ctl);

@@ -159,8 +159,6 @@ restart(Ctl *ctl, const CtlNode *node)
 	bool		is_primary;
 	int64		end_us;
 
-	ctl_survey_ask(ctl);
-	check_majority(ctl, node);
 	if (node->state != CTL_ANSWERED)
 		exit(ctl_survey_fail(ctl, node));
 	former_start = pg_strdup(ctl_survey_text(node, "started_at"));
@@ -266,15 +264,21 @@ ctl_commands_restart(Ctl *ctl)
 		else if (!ctl_survey_is(node, "has_data") && (!ctl->only_pending || ctl_survey_is(node, "is_pending")))
 			ctl_say("%s is a witness, which can only be restarted on its host", ctl_survey_name(ctl, node));
 	}
-	for (int next; (next = choose_next(ctl, is_due)) >= 0; count++)
+	for (int next; (next = choose_next(ctl, is_due)) >= 0;)
 	{
+		/* A failover can come between. */
+		ctl_survey_ask(ctl);
+		check_majority(ctl, &ctl->nodes[next]);
+		if (choose_next(ctl, is_due) != next)
+			continue;
 		restart(ctl, &ctl->nodes[next]);
 		is_due[next] = false;
 		if (restarted && !ctl->dry_run)
 			appendPQExpBuffer(restarted, "%s%d", count > 0 ? ", " : "", ctl_survey_node_id(&ctl->nodes[next]));
+		count++;
 	}
 	if (count == 0)
-		ctl_say("no node waits for a restart");
+		ctl_say(status == CTL_YES ? "no node waits for a restart" : "none of the nodes that answer waits for a restart");
 	else if (!ctl->dry_run)
 		ctl_say(count == 1 ? "%d node has restarted" : "%d nodes have restarted", count);
 	is_done = status == CTL_YES;

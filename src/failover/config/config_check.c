@@ -15,6 +15,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "common/hba_files.h"
 #include "executor/spi.h"
 #include "failover/config/config_check.h"
 #include "failover/settings/configuration.h"
@@ -112,7 +113,7 @@ check_name(const char *name, const struct config_generic *setting)
 				 errmsg("unrecognized configuration parameter \"%s\"", name)));
 	if (setting == NULL)
 		ereport(WARNING,
-				(errmsg("parameter \"%s\" cannot be verified, as no loaded library defines it", name)));
+				(errmsg("no library that is loaded now defines parameter \"%s\"", name)));
 	else if (matches_any(name, obstructive) || setting->group == DEVELOPER_OPTIONS || (setting->flags & GUC_DISALLOW_IN_FILE) != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_CANT_CHANGE_RUNTIME_PARAM),
@@ -223,6 +224,40 @@ config_check_setting(const char *name, const char *value)
 	if ((shortage = find_shortage(name, value)) != NULL)
 		refuse(name, value, shortage);
 	return strcmp(name, CONFIGURATION_LIBRARIES) == 0 ? order_libraries(value) : value;
+}
+
+/* Does a line begin with such a word? */
+static bool
+has_rule(const char *hba, const char *pattern)
+{
+	for (char *rest = pstrdup(hba); rest != NULL;)
+	{
+		const char *line = strsep(&rest, "\n");
+		const char *type = hba_files_next_word(&line);
+
+		if (type != NULL && fnmatch(pattern, type, 0) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* The probation would find these mistakes too, but only after clients had been refused. */
+const char *
+config_check_rules(const char *hba)
+{
+	SharedConfig config = {.settings = "",.hba = config_files_shareable_rules(hba)};
+	const char *future = config_files_compose(&config).hba;
+
+	if (!has_rule(config.hba, "*"))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("there is no rule in the new pg_hba.conf")));
+	if (has_rule(config_files_read().hba, "local") && !has_rule(future, "local") && !has_rule(future, "include*"))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("the new pg_hba.conf admits nobody by the socket"),
+				 errhint("It replaces all rules.  Begin with those that \"pg_leaderctl config hba\" prints.")));
+	return config.hba;
 }
 
 void
@@ -383,6 +418,21 @@ check_memory(int code, Datum present_mb)
 						(long long) needed_mb, is_huge ? "huge pages" : "shared memory", (long long) limit_mb)));
 }
 
+/* All libraries are loaded by the exit.  A start would only warn of what they reject. */
+static void
+check_settings_of_libraries(int code, Datum argument)
+{
+	ListCell   *cell;
+
+	foreach(cell, code == 0 ? config_files_parse(config_files_read().settings) : NIL)
+	{
+		const SharedSetting *setting = lfirst(cell);
+
+		if (is_of_other_extension(setting->name))
+			(void) set_config_option(setting->name, setting->value, PGC_POSTMASTER, PGC_S_FILE, GUC_ACTION_SET, false, FATAL, false);
+	}
+}
+
 void
 config_check_trial(void)
 {
@@ -397,5 +447,6 @@ config_check_trial(void)
 				 errmsg("max_connections must exceed the reserved connections by at least %d", LEAST_OPEN_CONNECTIONS)));
 	if (archive_library[0] != '\0')
 		load_file(archive_library, false);
+	on_proc_exit(check_settings_of_libraries, (Datum) 0);
 	on_proc_exit(check_memory, Int32GetDatum((int32) strtol(present_mb, NULL, 10)));
 }

@@ -10,8 +10,9 @@
 
 #include "failover/config/config_files.h"
 
-/* Backend, connected to SPI.  Returns the value to store, or ereport(ERROR)s. */
+/* Backend, connected to SPI.  They return what is to be stored, or ereport(ERROR). */
 extern const char *config_check_setting(const char *name, const char *value);
+extern const char *config_check_rules(const char *hba);
 extern void config_check_reset(const char *name);
 
 /*

@@ -318,6 +318,9 @@ configuration_awaits_restart(const char *name)
 {
 	const struct config_generic *setting = setting_table_look_up(name);
 
+	/* Its library may be among those that the restart will load. */
+	if (setting != NULL && (setting->flags & GUC_CUSTOM_PLACEHOLDER) != 0)
+		return configuration_awaits_restart(CONFIGURATION_LIBRARIES);
 	return setting != NULL && (setting->status & GUC_PENDING_RESTART) != 0 &&
 		(setting->reset_source == PGC_S_FILE || find_last_line(name, true) != NULL);
 }

@@ -66,9 +66,10 @@ The directory of the server's headers.
 sub program
 {
 	my ($name) = @_;
-	my $libdir = _directory('libdir');
 
-	return $built{$name} //=
+	return $built{$name} if $built{$name};
+	my $libdir = _directory('libdir');
+	return $built{$name} =
 	  _compile($name, "-L$libdir", "-Wl,-rpath,$libdir", '-lpq');
 }
 

@@ -38,7 +38,10 @@ sub ctl
 	IPC::Run::run([ @launcher, 'pg_leaderctl', @arguments ],
 		'<', \undef, '>', \$out, '2>', \$err,
 		IPC::Run::timeout($PostgreSQL::Test::Utils::timeout_default));
-	note "pg_leaderctl @arguments: exit status ", $? >> 8, "\n", $out, $err;
+
+	# Only for the log, as benchmarks show their notes.
+	print "# pg_leaderctl @arguments: exit status ", $? >> 8, "\n", $out,
+	  $err;
 	die "pg_leaderctl was ended by a signal" if $? & 127;
 	return ($? >> 8, $out, $err);
 }
