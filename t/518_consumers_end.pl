@@ -53,7 +53,7 @@ sub read_until
 }
 
 # PostgreSQL serves only one logical stream in a connection.
-sub start_stream
+sub open_stream
 {
 	$socket =
 	  IO::Socket::UNIX->new(Peer => $database->node($primary)->host
@@ -80,7 +80,7 @@ sub start_stream
 sql(    q{CREATE TABLE said (word text);}
 	  . q{ SELECT pg_create_logical_replication_slot('changes', 'test_decoding')}
 );
-start_stream();
+open_stream();
 sql(q{INSERT INTO said VALUES ('early')});
 ok(read_until(qr/'early'/), 'a commit is sent');
 
@@ -101,7 +101,7 @@ is(scalar(grep { /'late'/ } @messages), 0, '... and without that commit');
 release_wal();
 $commit->{run}->finish;
 close $socket;
-start_stream();
+open_stream();
 ok(read_until(qr/'late'/), 'the next stream has it');
 close $socket;
 

@@ -194,6 +194,13 @@ like(on(1, 'is-leader'), qr/^2:/, '... but is-leader cannot tell');
 	symlink $node->data_dir, "$ENV{PG_CLUSTER_CONF_ROOT}/15/main";
 	local @ENV{qw(PGHOST PGPORT)} = ($node->host, $node->port);
 	is((ctl('nodes'))[0], 0, 'a Debian cluster is found without PGDATA');
+
+	my $lock = $node->host . '/.s.PGSQL.' . $node->port . '.lock';
+	unlink $lock;
+	append_to_file($lock, "1\n/no/such/directory\n");
+	is((ctl('nodes'))[0],
+		0, '... also beside the lock file of a former server');
+	unlink $lock;
 	unlink "$ENV{PG_CLUSTER_CONF_ROOT}/15/main";
 }
 

@@ -201,7 +201,10 @@ setting_ok(
 # Starts that fail
 $cluster->stop('fast', 2);
 append_to_file($cluster->node(2)->data_dir . '/recovery.signal', '');
-ok(!$cluster->try_start(2), 'a start that fails for another reason ends');
+is( system_log('timeout', $PostgreSQL::Test::Utils::timeout_default,
+		'postgres', '-D', $cluster->node(2)->data_dir) >> 8,
+	1,
+	'a start that fails for another reason ends');
 like(slurp_file($cluster->node(2)->data_dir . '/pg_leader.shared.conf'),
 	qr/extra/, 'and leaves the shared settings');
 unlink $cluster->node(2)->data_dir . '/recovery.signal', "$folder/2/extra.so";

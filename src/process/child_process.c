@@ -32,6 +32,10 @@
 #include "utils/ps_status.h"
 #include "utils/wait_event.h"
 
+#if PG_VERSION_NUM >= 180000
+#include "storage/aio_internal.h"
+#endif
+
 /* Who has not ended so long after he could have waits for a device. */
 #define GRACE_NS		(500 * CLOCK_NS_PER_MS)
 #define GRACE_STEP_MS	1
@@ -118,6 +122,10 @@ leave_server(const char *title)
 	MyProcPid = getpid();
 	pgstat_reset_wait_event_storage();
 	MyProc = NULL;
+#if PG_VERSION_NUM >= 180000
+	/* Or closing a file would look for the worker's I/O in shared memory. */
+	pgaio_my_backend = NULL;
+#endif
 	PGSharedMemoryDetach();
 	shared_state_forget();
 	init_ps_display(psprintf("pg_leader %s, node %d", title, config_node_id));

@@ -127,6 +127,9 @@ typedef struct Lifecycle
 	int64		config_version; /* the last shared one that it has applied or
 								 * refused */
 
+	/* Set by a backend that finds one in the database. */
+	bool		has_shared_config;
+
 	/* Set by pg_leader_restart(). */
 	ServerEvent restart_request;
 

@@ -539,6 +539,13 @@ pg_leader_get_config(PG_FUNCTION_ARGS)
 
 	sql_functions_check_running();
 	sql_row_begin_set(fcinfo, &row);
+
+	/*
+	 * A node that has never fetched it does not know that its failures
+	 * matter.
+	 */
+	if (stored.config.version != 0 && !lifecycle_read().has_shared_config)
+		LIFECYCLE_SET(has_shared_config, true);
 	wanted = files_of(&stored.config);
 	present = config_files_read();
 

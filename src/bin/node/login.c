@@ -11,6 +11,8 @@
 #include <fnmatch.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -217,6 +219,22 @@ find_only_node(const Ctl *ctl)
 	return found;
 }
 
+/* By a server that was killed.  One that only hangs is still the one that the user means. */
+static bool
+is_left_over(const CtlServer *server)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	int			fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0);
+	bool		is_refused;
+
+	if (fd < 0)
+		return false;
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s/.s.PGSQL.%s", server->host, server->port);
+	is_refused = connect(fd, (struct sockaddr *) &address, sizeof(address)) != 0 && (errno == ECONNREFUSED || errno == ENOENT);
+	close(fd);
+	return is_refused;
+}
+
 static HostNode *
 find_node(const Ctl *ctl)
 {
@@ -242,11 +260,17 @@ find_node(const Ctl *ctl)
 	{
 		CtlLocalOptions options = {.directory = read_socket_lock(lock)};
 
-		if (!options.directory || !(node = examine(ctl, &options, false)) || node->port != strtol(server->port, NULL, 10))
-			return NULL;
-		strlcpy(node->host, server->host, sizeof(node->host));
-		if (node->node_id >= 0)
+		node = options.directory ? examine(ctl, &options, false) : NULL;
+		if (!node || node->port != strtol(server->port, NULL, 10))
+		{
+			if (!is_left_over(server))
+				return NULL;
+		}
+		else if (node->node_id >= 0)
+		{
+			strlcpy(node->host, server->host, sizeof(node->host));
 			return node;
+		}
 	}
 	node = try_directory(ctl, getenv("PGDATA"));
 	return node ? node : find_only_node(ctl);

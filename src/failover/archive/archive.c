@@ -256,7 +256,6 @@ fetch_backlog(int socket, const void *argument)
 {
 	const Fetch *fetch = argument;
 
-	wal_files_begin_child();
 	if (MakePGDirectory(DIRECTORY) != 0)
 		ereport(ERROR,
 				(errcode_for_file_access(),

@@ -635,7 +635,6 @@ run_child(int socket, const void *argument)
 	const SendJob *job = argument;
 	ListCell   *cell;
 
-	wal_files_begin_child();
 	foreach(cell, job->segments)
 	{
 		const HeldSegment *segment = lfirst(cell);

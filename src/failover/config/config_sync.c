@@ -424,6 +424,7 @@ take_report(const Turn *turn)
 	if (job_receive(&job, &report, sizeof(report)) == JOB_IS_SILENT)
 		return;
 	job_stop(&job);
+	report.is_shared |= report.version < 0 && turn->life.has_shared_config;
 	repeat_at_ns = report.is_shared ? turn->now_ns + INTERVAL_NS : PG_UINT64_MAX;
 	if (report.version < 0 && report.problem[0] != '\0')
 	{

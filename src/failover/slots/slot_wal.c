@@ -453,7 +453,6 @@ run_child(int socket, const void *argument)
 {
 	MemoryContext context = CurrentMemoryContext;
 
-	wal_files_begin_child();
 	job = argument;
 	worker_socket = socket;
 	present_source = job->first_source;

@@ -19,10 +19,6 @@
 #include "failover/wal/wal_files.h"
 #include "storage/fd.h"
 
-#if PG_VERSION_NUM >= 180000
-#include "storage/aio_internal.h"
-#endif
-
 #define COMMENT_BEGIN		"# pg_leader: "
 
 /* pg_rewind does not copy names with this prefix. */
@@ -33,15 +29,6 @@
 
 /* No segment is smaller than this. */
 #define PIECE_SIZE			(1024 * 1024)
-
-void
-wal_files_begin_child(void)
-{
-#if PG_VERSION_NUM >= 180000
-	/* Or closing a file would look for the worker's I/O in shared memory. */
-	pgaio_my_backend = NULL;
-#endif
-}
 
 /* Returns the size of the file, or -1 if it does not have "length" bytes. */
 static off_t

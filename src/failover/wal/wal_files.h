@@ -41,9 +41,6 @@ typedef struct SegmentRange
 	XLogSegNo	end;
 } SegmentRange;
 
-/* A worker's child, before it opens any file. */
-extern void wal_files_begin_child(void);
-
 /*
  * The timeline under whose name a segment is complete: that of its last byte.  A
  * file of that segment under any other timeline is partial, or has diverged.

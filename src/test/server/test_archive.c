@@ -214,11 +214,6 @@ wal_fetch_close(void)
 {
 }
 
-void
-wal_files_begin_child(void)
-{
-}
-
 XLogSegNo
 wal_retention_keep_unarchived(XLogSegNo segment)
 {

@@ -31,8 +31,10 @@ sub typed_ok
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
 
 	delete local @ENV{qw(PGHOST PGPORT PGDATABASE)};
-	local $ENV{PGDATA} = $cluster->node($id)->data_dir;
-	my ($status, $output, $errors) = ctl('--node-timeout=30', @$arguments);
+
+	# The machine may have a server of its own at the default socket.
+	my ($status, $output, $errors) = ctl('-D', $cluster->node($id)->data_dir,
+		'--node-timeout=30', @$arguments);
 	like("$status: $output$errors", qr/\A$expected: .*$pattern/s, $name);
 	return $output;
 }

@@ -179,11 +179,11 @@ sub begin
 	};
 
 	delete local @ENV{qw(PGHOST PGPORT PGDATABASE)};
-	local $ENV{PGDATA} = $database->node($id)->data_dir;
 	$self->{nemesis}->announce("node $id: $command->{title}");
 	$command->{run} = IPC::Run::start(
 		[
 			$database->launcher($id), 'pg_leaderctl',
+			'-D',                     $database->node($id)->data_dir,
 			'--node-timeout=20',      @$arguments
 		],
 		'<',
