@@ -138,6 +138,24 @@ like(
 	'a rejection stays before the line for the nodes');
 append_to_file(file_of(1, 'pg_hba.conf'), "local all guest reject\n");
 
+# A tool replaces files.
+unlink file_of(0, 'pg_hba.conf');
+append_to_file(file_of(0, 'pg_hba.conf'), "local all all trust\n");
+$cluster->node(0)->reload;
+$cluster->wait_for_sql(0, "SELECT ($first_rules) = 'pgleader writer'");
+pass('a node gets its rules back, although it has lost its login');
+
+my $main = file_of(2, 'postgresql.conf');
+rename $main, "$main.kept" or die "could not rename: $!";
+append_to_file($main, slurp_file("$main.kept") =~ s/^.*pg_leader.*\n//mgr);
+like(
+	(   ctl('init', '-D',
+			$cluster->node(2)->data_dir,
+			'--node-directory=' . $cluster->node_directory(2)))[2],
+	qr/Put the line "include/,
+	'init names a line that is lost');
+rename "$main.kept", $main or die "could not rename: $!";
+
 # Nodes that miss a change
 $cluster->ask(1, 'SELECT pg_wal_replay_pause()');
 $cluster->stop('fast', 2);
@@ -166,6 +184,11 @@ setting_ok(
 	work_mem => '12MB',
 	'a change reaches a node that is rewound');
 
+typed_ok(
+	$cluster, 0, [qw(config set max_worker_processes=31)],
+	0,
+	qr/pending restart/,
+	'a limit that join sets too');
 my $late = $cluster->add(role => 'replica');
 is($cluster->value($late, 'SHOW max_files_per_process'),
 	900, 'a node that joins starts with the shared settings');
@@ -175,6 +198,13 @@ is( $cluster->value($late, $first_rules) =~ s/ guest//r,
 typed_ok($cluster, $late, [qw(config reset work_mem)],
 	0, qr/not shared/, 'a reset');
 setting_ok($cluster, work_mem => '4MB', 'leaves no copy of the value behind');
+unlike(slurp_file(file_of($late, 'pg_leader.conf')),
+	qr/'31'/, 'nor has join copied the limit');
+typed_ok(
+	$cluster, 0, [qw(config show work_men)],
+	1,
+	qr/not in the shared/,
+	'a mistyped name');
 
 # A restore, and the way out
 $cluster->node($primary)->backup('copy');

@@ -93,6 +93,13 @@ typed_ok(
 	1,
 	qr/replaces all rules.*nothing was changed/s,
 	'refused: only the rule that is to be added');
+append_to_file("$folder/tls",
+	"local all all trust\nhostssl all all samenet trust\n");
+typed_ok(
+	$cluster, 1, [ qw(config hba), "$folder/tls" ],
+	1,
+	qr/ssl would be off.*nothing was changed/s,
+	'refused: rules that need TLS');
 
 # Hosts that differ: node 2 lacks a library.
 my ($libraries) = run_command([qw(pg_config --pkglibdir)]);

@@ -44,7 +44,7 @@
 #define TRY_CONFIG_ONLY			"only"
 #define TRY_CONFIG_AND_INCLUDE	"include"
 
-/* In the environment of such a trial: the running server's shared memory, in megabytes. */
+/* In the environment of such a trial: the running server's shared memory in megabytes, and a mark of config_check.c. */
 #define SHARED_TRIAL_VARIABLE	"PG_LEADER_SHARED_TRIAL"
 
 /* These describe one node, so they are neither shared nor copied by "join". */

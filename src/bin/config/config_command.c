@@ -204,7 +204,7 @@ print_advice(SimpleStringList *seen)
 
 /* After a survey that has found the primary. */
 static CtlExit
-show(const Ctl *ctl, SimpleStringList *names)
+show(const Ctl *ctl, SimpleStringList *names, bool must_be_shared)
 {
 	static const CtlColumn columns[] = {{"setting", 'l'}, {"value", 'l'}, {"nodes", 'l'}, {"state", 'l'}};
 	const CtlNode *primary = ctl_survey_primary(ctl);
@@ -220,7 +220,11 @@ show(const Ctl *ctl, SimpleStringList *names)
 	if (of_primary->state != CTL_ANSWERED)
 		exit(ctl_survey_fail(ctl, of_primary));
 	for (const SimpleStringListCell *name = names->head; name; name = name->next)
+	{
+		if (must_be_shared && find_row(of_primary, name->val) < 0)
+			pg_fatal("\"%s\" is not in the shared configuration", name->val);
 		rows += ctl->count;
+	}
 	ctl_table_begin(&table, columns, lengthof(columns), rows);
 	appendPQExpBuffer(json, "{\"version\": %s", ctl_survey_text(primary, "version"));
 	add_pair(json, "undone", refusal[0] != '\0' ? refusal : NULL);
@@ -429,7 +433,7 @@ change(Ctl *ctl, const char *changes, SimpleStringList *names)
 	}
 	if (ctl_survey_number(primary, "version") == version + 1 && ctl_survey_text(primary, "refusal")[0] != '\0')
 		pg_fatal("the change was undone, as %s", ctl_survey_text(primary, "refusal"));
-	return show(ctl, names) == CTL_NO ? CTL_NO : is_settled ? CTL_YES : CTL_CANNOT_TELL;
+	return show(ctl, names, false) == CTL_NO ? CTL_NO : is_settled ? CTL_YES : CTL_CANNOT_TELL;
 }
 
 /* A rule that was forgotten shows here, and can be put back. */
@@ -525,5 +529,5 @@ ctl_commands_config(Ctl *ctl)
 	if (!shows)
 		return change(ctl, changes->data, &names);
 	(void) ctl_survey_begin(ctl);
-	return show(ctl, &names);
+	return show(ctl, &names, names.head != NULL);
 }

@@ -28,6 +28,9 @@
 /* For a node that has just started, or has yet to fetch the last change. */
 #define SETTLE_LIMIT_S		15
 
+/* For what may never come, whatever --timeout says. */
+#define NEWS_LIMIT_US		INT64CONST(8000000)
+
 /* For --json, which is printed however the command ends.  NULL: it is not wanted. */
 static PQExpBuffer restarted = NULL;
 static bool is_done = false;
@@ -233,6 +236,39 @@ choose_next(const Ctl *ctl, const bool *is_due)
 	return next;
 }
 
+/* An interrupted run may have left one restarting. */
+static void
+await_missing(Ctl *ctl)
+{
+	int64		end_us = ctl_query_now_us() + NEWS_LIMIT_US;
+
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		while (ctl_survey_is_missing(ctl, node) && ctl_survey_again(ctl, end_us))
+			;
+	}
+}
+
+static int
+count_notes(const Ctl *ctl)
+{
+	int			count = 0;
+
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+		count += ctl_survey_text(node, "note")[0] != '\0';
+	return count;
+}
+
+/* Standbys learn of each other later than the primary does, and "check" would repeat their old news. */
+static void
+await_news(Ctl *ctl, int former_notes)
+{
+	int64		end_us = ctl_query_now_us() + NEWS_LIMIT_US;
+
+	while (count_notes(ctl) > former_notes && ctl_survey_again(ctl, end_us))
+		;
+}
+
 static void
 print_json(void)
 {
@@ -246,14 +282,17 @@ ctl_commands_restart(Ctl *ctl)
 	CtlExit		status = CTL_YES;
 	bool	   *is_due;
 	int			count = 0;
+	int			notes;
 
 	ctl_steps_set_output(ctl->quiet || ctl->json, false);
 	restarted = ctl->json ? createPQExpBuffer() : NULL;
 	atexit(print_json);
 	(void) ctl_survey_begin(ctl);
+	await_missing(ctl);
 	if (!ctl_survey_await_verdicts(ctl, ctl_survey_deadline(ctl, SETTLE_LIMIT_S)) && ctl->node_id < 0)
 		ctl_fail(NULL, "See \"pg_leaderctl config show\".", "not all nodes have fetched the shared configuration");
 	is_due = choose_nodes(ctl);
+	notes = count_notes(ctl);
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count && ctl->node_id < 0; node++)
 	{
 		if (ctl_survey_is_missing(ctl, node))
@@ -277,6 +316,8 @@ ctl_commands_restart(Ctl *ctl)
 			appendPQExpBuffer(restarted, "%s%d", count > 0 ? ", " : "", ctl_survey_node_id(&ctl->nodes[next]));
 		count++;
 	}
+	if (count > 0 && !ctl->dry_run)
+		await_news(ctl, notes);
 	if (count == 0)
 		ctl_say(status == CTL_YES ? "no node waits for a restart" : "none of the nodes that answer waits for a restart");
 	else if (!ctl->dry_run)

@@ -334,6 +334,7 @@ plan_settings(const Join *join, bool inherits_all)
 	const CtlSetup *setup = join->setup;
 	CtlEditor  *editor = inherits_all ? ctl_inherit_configuration(setup, join->primary) : ctl_local_editor(setup->local);
 	const char *workers = ctl_primary_get(join->primary, "setting", "max_worker_processes");
+	const char *unshared = ctl_primary_get(join->primary, "own", "max_worker_processes");
 	long		of_primary = workers ? strtol(workers, NULL, 10) : -1;
 	int			before;
 
@@ -347,7 +348,8 @@ plan_settings(const Join *join, bool inherits_all)
 	/* The primary's number includes the workers of pg_leader already. */
 	if (workers && !setup->is_witness && !ctl_setup_given(setup, "max_worker_processes") &&
 		(before == of_primary || ctl_editor_get_integer(editor, "max_worker_processes", 0) < of_primary))
-		ctl_editor_set(editor, "max_worker_processes", workers);
+		ctl_editor_set_in(editor, ctl_path(setup->local->config_directory, OWN_CONFIG_FILE), "max_worker_processes",
+						  unshared ? unshared : workers, 0);
 	ctl_editor_save(editor);
 }
 

@@ -7,6 +7,8 @@
  */
 #include "postgres_fe.h"
 
+#include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -37,6 +39,22 @@
 /* In the node directory, after --auto-restart=off, so that a later run need not repeat that. */
 #define AUTO_RESTART_FILE	"auto_restart"
 
+/* The files would pass for those of a plain server, and the running node for a stranger. */
+static void
+check_lost_inclusion(const CtlLocal *local)
+{
+	const char *own = ctl_file_read(ctl_path(local->config_directory, OWN_CONFIG_FILE), NULL);
+	int			fd;
+
+	if (!own || !strstr(own, "pg_leader.node_id") || ctl_setup_configured_id(local) >= 0 || ctl_editor_has_own_file(ctl_local_editor(local)) ||
+		(fd = open(ctl_local_node_file(local, NODE_STATE "/" STATE_LOCK_NAME), O_RDONLY | O_CLOEXEC)) < 0)
+		return;
+	if (flock(fd, LOCK_SH | LOCK_NB) != 0)
+		ctl_fail(NULL, "Put the line \"include '" OWN_CONFIG_FILE "'\" back at its end, and reload.",
+				 "this server runs as a node, but its postgresql.conf has lost pg_leader");
+	close(fd);
+}
+
 CtlSetup *
 ctl_setup_begin(const Ctl *ctl)
 {
@@ -55,6 +73,7 @@ ctl_setup_begin(const Ctl *ctl)
 		ctl_local_examine(local, ctl->local);
 	}
 	ctl_local_check(local, ctl->dry_run);
+	check_lost_inclusion(local);
 	setup->state_directory = ctl_local_node_file(local, NODE_STATE);
 	return setup;
 }

@@ -36,6 +36,9 @@
 #define MOST_MEMORY_PERCENT		90
 #define BYTES_PER_MB			(INT64CONST(1024) * 1024)
 
+/* Ends SHARED_TRIAL_VARIABLE if the running server has such rules already. */
+#define HAS_DEAD_RULES			" hostssl without ssl"
+
 #define NAME_CHARACTERS			"abcdefghijklmnopqrstuvwxyz_0123456789"
 
 static const char *const per_node[] = {
@@ -314,10 +317,18 @@ pass_text(Program *program, const char *text)
 	return fd;
 }
 
+/* PostgreSQL only logs that they cannot match, and refuses their clients. */
+static bool
+has_dead_rules(void)
+{
+	return strcmp(GetConfigOption("ssl", false, false), "off") == 0 && has_rule(config_files_read().hba, "hostssl");
+}
+
 const char *
 config_check_files(const ConfigFiles *files, bool includes)
 {
 	StringInfo	reason = makeStringInfo();
+	const char *present = psprintf("%s%s", GetConfigOption("shared_memory_size", false, false), has_dead_rules() ? HAS_DEAD_RULES : "");
 	Program		program;
 	int			fds[2];
 	bool		works = false;
@@ -336,7 +347,7 @@ config_check_files(const ConfigFiles *files, bool includes)
 	program.take_line = take_line;
 	program.context = reason;
 
-	if (fds[0] < 0 || fds[1] < 0 || setenv(SHARED_TRIAL_VARIABLE, GetConfigOption("shared_memory_size", false, false), 1) != 0)
+	if (fds[0] < 0 || fds[1] < 0 || setenv(SHARED_TRIAL_VARIABLE, present, 1) != 0)
 		appendStringInfo(reason, "could not prepare a trial start: %m");
 	else
 		works = program_run(&program);
@@ -436,17 +447,21 @@ check_settings_of_libraries(int code, Datum argument)
 void
 config_check_trial(void)
 {
-	const char *present_mb = getenv(SHARED_TRIAL_VARIABLE);
+	const char *present = getenv(SHARED_TRIAL_VARIABLE);
 	const char *archive_library = GetConfigOption("archive_library", false, false);
 
-	if (present_mb == NULL)
+	if (present == NULL)
 		return;
 	if (MaxConnections - number_of("superuser_reserved_connections") - number_of("reserved_connections") < LEAST_OPEN_CONNECTIONS)
 		ereport(FATAL,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("max_connections must exceed the reserved connections by at least %d", LEAST_OPEN_CONNECTIONS)));
+	if (has_dead_rules() && strstr(present, HAS_DEAD_RULES) == NULL)
+		ereport(FATAL,
+				(errcode(ERRCODE_CONFIG_FILE_ERROR),
+				 errmsg("the clients of the hostssl rules would be locked out, as ssl would be off")));
 	if (archive_library[0] != '\0')
 		load_file(archive_library, false);
 	on_proc_exit(check_settings_of_libraries, (Datum) 0);
-	on_proc_exit(check_memory, Int32GetDatum((int32) strtol(present_mb, NULL, 10)));
+	on_proc_exit(check_memory, Int32GetDatum((int32) strtol(present, NULL, 10)));
 }

@@ -8,6 +8,7 @@
  *
  * 	config.former	the settings before a change; it exists while that is on probation
  * 	config.former_hba	pg_hba.conf before that change
+ * 	config.hba		the last pg_hba.conf that had the shared rules
  * 	config.started	the settings of the last start that succeeded
  * 	config.refused	a line with a reason, and the settings of the version that has failed
  *
@@ -37,6 +38,7 @@
 #define OWN_FILE(name)	psprintf("%s/" STATE_CONFIG_PREFIX name, config_state_directory)
 #define FORMER_FILE		OWN_FILE("former")
 #define FORMER_HBA_FILE	OWN_FILE("former_hba")
+#define LAST_HBA_FILE	OWN_FILE("hba")
 #define STARTED_FILE	OWN_FILE("started")
 #define REFUSED_FILE	OWN_FILE("refused")
 
@@ -247,7 +249,7 @@ config_files_shareable_rules(const char *hba)
 {
 	if (strstr(select_rules(read_text(HbaFileName), true), select_rules(hba, true)) == NULL)
 		ereport(WARNING,
-				(errmsg("the rules for role \"%s\" are left out, as each node keeps its own", role_of_nodes())));
+				(errmsg("the rules for role \"%s\" are left out, as each node has its own, which \"pg_leaderctl init\" can change", role_of_nodes())));
 	return select_rules(hba, false);
 }
 
@@ -373,6 +375,31 @@ config_files_take_back(void)
 	if (access(FORMER_HBA_FILE, F_OK) == 0)
 		write_text(HbaFileName, read_text(FORMER_HBA_FILE));
 	write_text(SHARED_CONFIG_FILE, read_text(FORMER_FILE));
+}
+
+void
+config_files_remember_rules(const ConfigFiles *files)
+{
+	if (files != NULL && strstr(files->hba, SHARED_HBA_BEGIN) != NULL)
+		write_text(LAST_HBA_FILE, files->hba);
+	else
+		remove_file(LAST_HBA_FILE);
+}
+
+bool
+config_files_repair_rules(void)
+{
+	const char *last = read_text(LAST_HBA_FILE);
+	const char *present;
+
+	if (select_rules(last, true)[0] == '\0')
+		return false;
+	present = read_text(HbaFileName);
+	if (strstr(present, SHARED_HBA_BEGIN) != NULL || select_rules(present, true)[0] != '\0')
+		return false;
+	write_text(UNSHARED_FILE, present);
+	write_text(HbaFileName, last);
+	return true;
 }
 
 void

@@ -59,6 +59,13 @@ extern void config_files_keep(void);
 extern void config_files_take_back(void);
 extern bool config_files_are_on_probation(void);
 
+/*
+ * If a tool replaces pg_hba.conf, the node may lose the login by which it would fetch the rules.  The
+ * second then puts back those that the first has seen, and returns true.  NULL: nothing is shared.
+ */
+extern void config_files_remember_rules(const ConfigFiles *files);
+extern bool config_files_repair_rules(void);
+
 /* A version that has failed in the running server, or at a start, is not installed again. */
 extern void config_files_refuse(const ConfigFiles *files, const char *reason);
 extern const char *config_files_refusal(const ConfigFiles *files);

@@ -340,6 +340,7 @@ synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 	report->is_shared = fetched.config.version != 0;
 	if (!report->is_shared)
 	{
+		config_files_remember_rules(NULL);
 		report->version = 0;
 		return;
 	}
@@ -363,6 +364,8 @@ synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 										  quote_literal_cstr(psprintf("node %d has refused it: %s", config_node_id, report->problem)))))
 			ereport(ERROR, (errmsg("could not undo a change: %s", primary->error)));
 	}
+	else
+		config_files_remember_rules(&wanted);
 	report->version = fetched.config.version;
 }
 
@@ -382,6 +385,8 @@ run_sync(int socket, const void *argument)
 		report.is_shared = access(SHARED_CONFIG_FILE, F_OK) == 0;
 		if (config_files_are_on_probation())
 			take_back();
+		if (config_files_repair_rules())
+			reload();
 		if (task->accepts_sessions)
 			config_files_confirm_start();
 		if (task->accepts_sessions && task->primary_host != NULL)
