@@ -343,6 +343,7 @@ ctl_servers_read(const CtlConnectionArguments *arguments, char **error)
 	if (servers->list)
 		return servers;
 	PQconninfoFree(options);
+	pg_free(servers->session_options);
 	pg_free(servers);
 	return NULL;
 }
