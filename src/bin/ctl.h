@@ -111,6 +111,7 @@ typedef struct Ctl
 	int64		pause_timeout_us;	/* this and the rest: of a switchover */
 	struct CtlPooler *poolers;
 	int			pooler_count;
+	SimpleStringList zones;
 } Ctl;
 
 #endif							/* CTL_H */

@@ -19,7 +19,7 @@
 "krb_server_keyfile|log_filename|log_line_prefix|syslog_ident|event_source|application_name|" \
 "primary_conninfo|primary_slot_name|synchronous_standby_names|recovery_target.*|" \
 "transaction_(isolation|read_only|deferrable)|default_transaction_read_only|" \
-"pg_leader[.](node_id|port|priority|listen_addresses|initial_state|allow_discard|enable_log)"
+"pg_leader[.](node_id|port|priority|tags|listen_addresses|initial_state|allow_discard|enable_log)"
 
 /* A difference in the others is a notice. */
 #define IMPORTANT \
