@@ -186,7 +186,13 @@ $cluster->start($follower);
 $session = $cluster->value($follower, 'SELECT pg_backend_pid()');
 my $complaint = qr/could not bind UDP address ".*": Address already in use/;
 $cluster->wait_for_log($follower, $complaint, $from);
-$cluster->wait_for_heartbeats($leader, 100);
+
+# As just after a start, the ticker does not run yet.  A request waits for it for some seconds.
+my $request = 'SELECT pg_leader_init(NULL, force => true)';
+like(
+	($cluster->error($follower, $request))[0],
+	qr/ticker process of pg_leader is not running/,
+	'the port is in use: a request gives up');
 my $complaints = () = $cluster->log_of($follower, $from) =~ /$complaint/g;
 is($complaints, 1, 'the port is in use: the log says so once');
 like(
@@ -194,6 +200,10 @@ like(
 	qr/another process uses the node's address/,
 	'the port is in use: the note says so');
 close $thief;
+like(
+	($cluster->error($follower, $request))[0],
+	qr/The cluster has a leader/,
+	'the port is free again: a request waits for the ticker');
 $cluster->wait_for(sub { pids($follower) }, 'all workers to run');
 $cluster->wait_for_leader;
 is($cluster->value($follower, 'SELECT pg_backend_pid()'),

@@ -40,6 +40,9 @@
 /* How long an acting function waits for its turn and for the answer. */
 #define REQUEST_TIMEOUT_NS		(10 * CLOCK_NS_PER_S)
 
+/* How long it waits before that for a ticker that has not started yet. */
+#define TICKER_START_NS			(5 * CLOCK_NS_PER_S)
+
 /* More than all stages of a switchover together, each of which has its limit. */
 #define HANDOVER_TIMEOUT_NS		(300 * CLOCK_NS_PER_S)
 
@@ -285,12 +288,47 @@ pg_leader_wait(PG_FUNCTION_ARGS)
  */
 
 static void
+pause_for_a_turn(void)
+{
+	(void) WaitLatch(MyLatch,
+					 WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
+					 REQUEST_TURN_MS, PG_WAIT_EXTENSION);
+	ResetLatch(MyLatch);
+	CHECK_FOR_INTERRUPTS();
+}
+
+static void
 report_no_ticker(void)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("the ticker process of pg_leader is not running"),
 			 errhint("It restarts automatically.  The server log says why it ended.")));
+}
+
+static bool
+ticker_has_started(void)
+{
+	bool		live;
+	PublishedState *state = sql_functions_read_state(&live);
+	bool		has_started = state->valid && state->ticker_pid != 0 &&
+	(uint32) state->ticker_pid == shared_state_worker_pid(WORKER_TICKER);
+
+	pfree(state);
+	return has_started;
+}
+
+void
+sql_functions_await_ticker(void)
+{
+	uint64		deadline_ns = clock_now_ns() + TICKER_START_NS;
+
+	while (!ticker_has_started() && sql_functions_remaining_ms(deadline_ns) > 0)
+		pause_for_a_turn();
+
+	/* One that hangs at its start is reported when it does not answer. */
+	if (shared_state_worker_pid(WORKER_TICKER) == 0)
+		report_no_ticker();
 }
 
 /*
@@ -377,11 +415,7 @@ lock_control_slot(uint64 deadline_ns)
 			ereport(ERROR,
 					(errcode(ERRCODE_LOCK_NOT_AVAILABLE),
 					 errmsg("another request to pg_leader is still in progress")));
-		(void) WaitLatch(MyLatch,
-						 WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
-						 REQUEST_TURN_MS, PG_WAIT_EXTENSION);
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		pause_for_a_turn();
 	}
 
 	/*
@@ -517,9 +551,7 @@ pg_leader_step_down(PG_FUNCTION_ARGS)
 {
 	Answer		answer;
 
-	sql_functions_check_running();
-	if (shared_state_worker_pid(WORKER_TICKER) == 0)
-		report_no_ticker();
+	sql_functions_await_ticker();
 
 	send_request(CONTROL_STEP_DOWN, 0, NULL, &answer);
 	if (answer.result == RAFT_NOT_LEADER)
@@ -589,10 +621,8 @@ pg_leader_transfer(PG_FUNCTION_ARGS)
 	int			leader_id;
 	bool		needs_own_vote;
 
-	sql_functions_check_running();
+	sql_functions_await_ticker();
 	successor = read_successor(fcinfo);
-	if (shared_state_worker_pid(WORKER_TICKER) == 0)
-		report_no_ticker();
 
 	send_request(CONTROL_TRANSFER, successor, NULL, &answer);
 	if (answer.result == RAFT_NOT_LEADER)
@@ -633,10 +663,8 @@ pg_leader_prepare_switchover(PG_FUNCTION_ARGS)
 	Answer		answer;
 	int32		successor;
 
-	sql_functions_check_running();
+	sql_functions_await_ticker();
 	successor = PG_ARGISNULL(0) ? CONTROL_ANY_NODE : read_successor(fcinfo);
-	if (shared_state_worker_pid(WORKER_TICKER) == 0)
-		report_no_ticker();
 
 	send_request(check_only ? CONTROL_CHECK_SWITCHOVER : CONTROL_PREPARE_SWITCHOVER, successor, NULL, &answer);
 	if (answer.result == RAFT_NOT_LEADER)
@@ -654,9 +682,7 @@ pg_leader_forget_state(PG_FUNCTION_ARGS)
 	PublishedState *state = palloc(sizeof(PublishedState));
 	Answer		answer;
 
-	sql_functions_check_running();
-	if (shared_state_worker_pid(WORKER_TICKER) == 0)
-		report_no_ticker();
+	sql_functions_await_ticker();
 	if (membership_is_stored(&members_current()->membership) || members_count() == 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

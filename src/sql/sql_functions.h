@@ -45,6 +45,13 @@ extern long sql_functions_remaining_ms(uint64 deadline_ns);
 /* Until a leader of a term above that one acts; RAFT_NO_NODE: none has. */
 extern int	sql_functions_await_leader(uint64 above_term, uint64 deadline_ns);
 
+/*
+ * For functions that act, in place of sql_functions_check_running().  A server accepts
+ * connections before its ticker has read the node's state and membership, so wait a few
+ * seconds for that.  ereport(ERROR)s if there is still no ticker.
+ */
+extern void sql_functions_await_ticker(void);
+
 /* Hand a change to the ticker; ereport(ERROR)s if that does not answer. */
 extern void sql_functions_send_change(const ControlChange *change, Answer *answer);
 

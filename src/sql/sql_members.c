@@ -67,7 +67,7 @@ begin_change(RaftRequestKind kind)
 {
 	Change	   *change = palloc0(sizeof(Change));
 
-	sql_functions_check_running();
+	sql_functions_await_ticker();
 	change->control.request.kind = kind;
 	return change;
 }
