@@ -35,7 +35,7 @@ private_shm='mount --bind "$TMPDIR" /dev/shm && export TMPDIR=/dev/shm'
 # The shell stays their first process, and reaps orphans.
 if [ "${1-}" = --one ]; then
 	# shellcheck disable=SC2016 # for the inner shell
-	exec "${namespaces[@]}" bash -c "$prepare && $private_shm"' && perl -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" "$0"; exit' "$2"
+	exec "${namespaces[@]}" bash -c "$prepare && $private_shm"' && perl -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" -MPgLeader::Failure "$0"; exit' "$2"
 fi
 
 [ "$(id -u)" -eq 0 ] || leave_out "they make network namespaces"

@@ -29,11 +29,9 @@ show_failed_checks()
 	sed -nE 's!^t/([^ ]+)\.pl +\(Wstat: .*!\1!p' tmp_check/log/prove.out |
 		while read -r name; do
 			heading "t/$name.pl"
-			grep -a -m 2 -A 4 '#   Failed test' "tmp_check/log/regress_log_$name" || true
-
-			# Why a test has died stands before the messages of the servers that it then stops.
-			tac "tmp_check/log/regress_log_$name" |
-				grep -a -m 3 -E ' line [0-9]+\.$|waited in vain|timed out|failed for node|Bail out' | tac || true
+			awk '/#   Failed test/ && ++failed <= 3 { left = 20 }
+				!/^(\[[^ ]* )?#( |$)/ { left = 0 }
+				left-- > 0 || /# died: /' "tmp_check/log/regress_log_$name" || true
 		done | cut -c 1-300
 }
 
@@ -77,7 +75,8 @@ run_tap()
 	[ "$(stat -f -c %T "$data")" != tmpfs ] || jobs=$(($(nproc) > 2 ? 8 : 3 * $(nproc)))
 
 	# shellcheck disable=SC2086 # options are words
-	prove -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" --timer -j $((jobs < $# ? jobs : $#)) ${PROVE_FLAGS-} "$@" |
+	HARNESS_PERL_SWITCHES=-MPgLeader::Failure \
+		prove -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" --timer -j $((jobs < $# ? jobs : $#)) ${PROVE_FLAGS-} "$@" |
 		tee tmp_check/log/prove.out || {
 		show_failed_checks
 		exit 1

@@ -19,7 +19,8 @@ while [ "$SECONDS" -lt "$seconds" ]; do
 	mkdir -p tmp_check/log
 	status=0
 	# shellcheck disable=SC2086 # options and patterns are words
-	prove -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" ${PROVE_FLAGS--j 2} ${PROVE_TESTS:-t/*.pl} \
+	HARNESS_PERL_SWITCHES=-MPgLeader::Failure \
+		prove -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" ${PROVE_FLAGS--j 2} ${PROVE_TESTS:-t/*.pl} \
 		>tmp_check/log/prove.out 2>&1 || status=$?
 	tally=$(sed -n 's/^Files=\([0-9]*\), Tests=\([0-9]*\),.*/\1 files, \2 tests/p' tmp_check/log/prove.out)
 	printf 'round %d: %s, %d s, %s\n' "$round" "${tally:-no tests}" "$((SECONDS - began))" \

@@ -5,8 +5,8 @@ PgLeader::Cluster - PostgreSQL servers with pg_leader, for tests
 
 =head1 SYNOPSIS
 
-  my $database = PgLeader::Cluster->new;
-  my $primary  = $cluster->start_database;
+  my $cluster = PgLeader::Cluster->new;
+  my $primary = $cluster->start_database;
   $cluster->kill9($primary);
   my $next = $cluster->wait_for_primary(not => $primary);
 
@@ -45,6 +45,7 @@ use PgLeader::Cluster::Membership;
 use PgLeader::Cluster::Observe;
 use PgLeader::Cluster::Replication;
 use PgLeader::Cluster::Servers;
+use PgLeader::Failure;
 use PgLeader::Process;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
@@ -449,6 +450,7 @@ sub data_nodes
 =item $cluster->start(@ids), $cluster->start_all
 
 Starts nodes.  Without failover, it creates the extension in those that can write.
+Their workers may not run yet, and they do not vote at once: wait for what you need.
 
 =cut
 
@@ -459,8 +461,11 @@ sub start
 	local %ENV = (%ENV, %{ $self->{environment} // {} });
 	foreach my $id (@ids)
 	{
-		$self->{nodes}[$id]->start;
-		$self->{running}{$id} = 1;
+		# The server may be restarting in place by the time that pg_ctl has ended.
+		eval { $self->{nodes}[$id]->start }
+		  or $@ =~ /^postmaster\.pid unexpectedly not present/
+		  or die "node $id: $@";
+		$self->_note_start($id);
 		$self->ask($id, 'CREATE EXTENSION IF NOT EXISTS pg_leader')
 		  if !$self->{failover}
 		  && $self->value($id, 'SELECT pg_is_in_recovery()') eq 'f';

@@ -1046,10 +1046,6 @@ sub _try
 {
 	my ($self, $step) = @_;
 
-	# PostgreSQL::Test would end the whole run if a program fails.
-	no warnings 'redefine';
-	local *Test::Builder::BAIL_OUT = sub { die "$_[1]\n" };
-
 	return 1 if eval { $self->$step; 1 };
 	$self->report($@ =~ s/\s+/ /gr =~ s/ $//r);
 	return 0;

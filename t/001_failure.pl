@@ -1,0 +1,43 @@
+# If this broke, one server that does not start would end a whole run of tests,
+# and the output would not say where or why.
+
+use strict;
+use warnings;
+
+use IPC::Run;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $folder = PostgreSQL::Test::Utils::tempdir();
+my %files  = (
+	'1_start'   => q{PostgreSQL::Test::Cluster->new('without_data')->start},
+	'2_program' => q{system_or_bail('false')},
+	'3_error'   => q{die "ERROR: first\nHINT: second\n"},
+	'4_end'     => q{END { local $?; system_or_bail('false') }},
+	'5_caught'  => q{eval { die "expected\n" }});
+
+append_to_file("$folder/$_.pl", <<"END") foreach keys %files;
+use PostgreSQL::Test::Cluster; use PostgreSQL::Test::Utils; use Test::More;
+pass; $files{$_}; done_testing;
+END
+
+# These files get PgLeader::Failure as this one does, by the environment.
+local @ENV{qw(TESTDIR TESTDATADIR TESTLOGDIR)} = ($folder) x 3;
+IPC::Run::run([ 'prove', map { "$folder/$_.pl" } sort keys %files ],
+	'>', \my $output, '2>', \my $errors);
+
+is( join(' ', $output =~ /(\w+)\.pl +\(Wstat/g),
+	'1_start 2_program 3_error 4_end',
+	'each failure is that of its file');
+like($output, qr/5_caught\.pl \.+ ok/, 'the run goes on');
+like(
+	$errors,
+	qr/^# died: pg_ctl start failed\n(# died:   from .*\n)+.*1_start\.pl line 2$/m,
+	'a failure in the library names the line of the test');
+like(
+	$errors,
+	qr/^# died: ERROR: first\n# died: HINT: second$/m,
+	'an error is shown in full');
+unlike($errors, qr/expected/, 'one that is caught is not shown');
+
+done_testing();
