@@ -17,7 +17,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $secret  = $PgLeader::Cluster::secret;
-my $cluster = PgLeader::Cluster->new(failover => 0);
+my $cluster = PgLeader::Cluster->new(failover => 0, steady => 1);
 $cluster->start_all;
 $cluster->wait_for_leader;
 my $cluster_name = $cluster->value(0, 'SHOW pg_leader.cluster_name');

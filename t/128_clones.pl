@@ -19,7 +19,7 @@ use Test::More;
 # As in src/wire/session.h.
 my $contest_answers = 5;
 
-my $cluster = PgLeader::Cluster->new(failover => 0);
+my $cluster = PgLeader::Cluster->new(failover => 0, steady => 1);
 $cluster->start_all;
 my ($leader, $term) = $cluster->wait_for_leader;
 $cluster->stop('fast', 2);

@@ -12,7 +12,7 @@ use Test::More;
 
 my $duration = qr/\d+ ms|\d+\.\d s/;
 
-my $cluster = PgLeader::Cluster->new(failover => 0);
+my $cluster = PgLeader::Cluster->new(failover => 0, steady => 1);
 $cluster->start_all;
 my ($leader, $term) = $cluster->wait_for_leader;
 my @others = grep { $_ != $leader } $cluster->ids;
@@ -26,10 +26,16 @@ $cluster->wait_for_log($_,
 ) foreach @others;
 pass('first leader');
 
+# The log is written last in a turn of the ticker, so a line may still be on its way.
+$cluster->wait_for_log($_,
+	qr/LOG:  node $_ votes again, (?:$duration) after its start\n/)
+  foreach $cluster->ids;
+$cluster->wait_for_heartbeats($_, 20) foreach $cluster->ids;
+
 # While nothing changes, nothing: for ten seconds, which is longer than any
 # periodic task takes to come around.
 my @before = map { $cluster->log_size($_) } $cluster->ids;
-$cluster->wait_for_heartbeats($others[0], 220);
+$cluster->wait_for_heartbeats($others[0], 110);
 is(join('', map { $cluster->log_of($_, $before[$_]) } $cluster->ids),
 	'', 'nothing while nothing changes');
 

@@ -19,7 +19,7 @@ use Test::More;
 # A hook that never ends, deaf to every signal that a process can be deaf to,
 # with children in its process group and outside of it: three that are called
 # "tail".
-my $cluster = PgLeader::Cluster->new(failover => 0);
+my $cluster = PgLeader::Cluster->new(failover => 0, steady => 1);
 my $hook    = PgLeader::Hook->new($cluster);
 my $deaf    = <<'SCRIPT';
 trap '' TERM HUP INT QUIT USR1

@@ -94,8 +94,9 @@ sub counters
 
 =item $cluster->wait_for_leader(%params)
 
-Waits until all nodes agree on a leader which says so itself; returns its id
-and term.  The first time, it removes pg_leader.initial_state from all nodes.
+Waits until all nodes agree on a leader which says so itself, and has heard that they
+vote: a majority may elect it while another node is still starting.  Returns its id and
+term.  The first time, it removes pg_leader.initial_state from all nodes.
 
 =over
 
@@ -132,6 +133,7 @@ sub wait_for_leader
 				 $agreed
 			  && $agreed->[1] > $above
 			  && !(defined $params{not} && $agreed->[0] == $params{not})
+			  && _have_started($cluster, $agreed->[0], @among)
 			  ? $agreed
 			  : undef;
 		},
@@ -161,6 +163,19 @@ sub _agreed_leader
 		$claimed = $token if $its_leader == $id;
 	}
 	return defined $claimed && $claimed == $term ? [ $leader, $term ] : undef;
+}
+
+# By the text of notes, as the test of upgrades has servers without findings.
+sub _have_started
+{
+	my ($cluster, $leader, @among) = @_;
+	my $ids = join ', ', grep { $_ != $leader } @among;
+
+	return 0 if grep { $cluster->note_of($_) =~ /will start voting/ } @among;
+	my $rows = $cluster->session($leader)->query(
+		"SELECT FROM pg_leader_peers WHERE node_id = ANY ('{$ids}')
+		 AND note ~ '^(never heard|silent for|not a member yet|restarted)'");
+	return defined $rows && !@$rows;
 }
 
 =item $cluster->wait_for_no_leader(@ids)
