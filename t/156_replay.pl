@@ -239,6 +239,21 @@ foreach my $id ($cluster->ids)
 }
 note "$inputs inputs";
 
+# Only a node of a fixed list can be told to forget the state that it has lost.
+my $single =
+  PgLeader::Cluster->new(failover => 0, fixed_list => 1, nodes => 1);
+my $single_log = PgLeader::EventLog->new($single);
+$single->end_bootstrap;
+$single_log->enable(0, 'replay');
+$single->start(0);
+$single->ask(0, 'SELECT pg_leader_forget_state()');
+$single_log->wait_for(0, event => 'in_forget_state');
+$single->stop_all;
+like(
+	(replay($replay, $single_log->file(0)))[1],
+	qr/^replay ok\n\z/m,
+	'forgetting is an input, too');
+
 # Whoever keeps logs reads them with later versions, too.
 ($status, $output) = replay($replay, "$top/src/test/replay/format_1.log");
 is($status, 0, 'a log of the first release with this format: no difference')

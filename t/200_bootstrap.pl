@@ -45,6 +45,26 @@ foreach my $id (0, 1)
 		undef, "node $id: waiting for a leader ends at its timeout");
 }
 
+# A node whose list is longer would count another majority.
+$cluster->set(2,
+		cluster => $cluster->membership
+	  . ', 127.0.0.1:'
+	  . $cluster->free_udp_port);
+$cluster->start(2);
+ok( $cluster->wait_for(
+		sub {
+			$cluster->peers(0)->[2]{note} =~
+			  /^never heard.*dropped: another cluster name or number of nodes$/;
+		},
+		'node 0 to drop the datagrams of node 2'),
+	'a peer with another number of nodes is not heard, and the note says why'
+);
+cmp_ok($cluster->counters(0)->{dropped_fingerprint},
+	'>', 0, '... and it is counted');
+$cluster->stop('fast', 2);
+rmtree $cluster->state_directory(2);
+$cluster->set(2, cluster => $cluster->membership);
+
 $cluster->start(2);
 my ($leader, $term) = $cluster->wait_for_leader;
 pass('with the third node there is a leader');

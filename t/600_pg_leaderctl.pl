@@ -1224,6 +1224,22 @@ is(($err =~ tr/\n//), 2, '... a message for each');
 $cluster->stop_all;
 $cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1)->bootstrap;
 %port    = map { $_ => $cluster->node($_)->port } $cluster->ids;
+
+# Without a stored membership, the leader's server is not found unless it is given.
+with_leader(
+	sub {
+		my ($id) = @_;
+		($status, $out, $err) =
+		  ctl('transfer', $id, string_of(($id + 1) % 3));
+	});
+like(
+	"$status $err",
+	qr/^2 .*as other nodes report.*hint: Include the leader's server/s,
+	'transfer: the leader of a fixed list is not among the servers');
+like(
+	($cluster->error(0, 'SELECT pg_leader_transfer(3)'))[0],
+	qr/Node IDs range from 0 to 2/,
+	'transfer: a fixed list has no such node');
 $cluster->stop('immediate', @gone);
 
 ($status, $out, $err) = ctl('forget-state', '--yes', string_of($leader));
