@@ -6,7 +6,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
-use PgLeader::Backups;
+use PgLeader::Archive;
 use PgLeader::Cluster;
 use PgLeader::Consumers;
 use PostgreSQL::Test::Utils;
@@ -14,13 +14,13 @@ use Test::More;
 
 # With an archive, a promotion renames the last segment of the former timeline.
 my $database = PgLeader::Cluster->new(settings => { failover_slots => 'on' });
-my $backups  = PgLeader::Backups->new($database);
-my $primary  = $database->start_database;
+my $archive  = PgLeader::Archive->new($database, restoring => 1);
+my $primary   = $database->start_database;
 my $consumers = PgLeader::Consumers->new($database);
 my $folder    = $consumers->wal_folder;
 
 $consumers->start('receivewal');
-my $backup = $backups->take($primary);
+my $backup = $archive->take_backup($primary);
 $database->ask_primary('INSERT INTO written VALUES (0)');
 my $first = $database->current_segment;
 
@@ -54,16 +54,16 @@ $database->wait_for(
 	'pg_receivewal to catch up');
 ok(-e "$folder/$last", 'pg_receivewal follows through both');
 
-my ($rows) = $backups->restore(
+my ($rows) = $archive->restore(
 	$backup,
 	'SELECT id FROM written ORDER BY id',
 	$consumers->recovery_settings);
 is_deeply($rows, [ [0], [1], [2] ], '... and its files restore all rows');
 
 $database->ask_primary('CHECKPOINT');
-ok($backups->wait_until_archived($PostgreSQL::Test::Utils::timeout_default),
+ok($archive->wait_until_archived($PostgreSQL::Test::Utils::timeout_default),
 	'the primary archives');
-ok(!-e $backups->folder . "/archive/$middle",
+ok(!-e $archive->archived($middle),
 	'... but not the incomplete segment of the timeline in between');
 
 $consumers->stop_all;

@@ -24,7 +24,7 @@ package PgLeader::Chronicle;
 use strict;
 use warnings;
 
-use PgLeader::Backups;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC CLOCK_REALTIME);
 use Time::Local qw(timegm);
@@ -190,7 +190,7 @@ sub wait_for_commit
 	my $offset = -s $self->{history} || 0;
 	my $writer;
 
-	PgLeader::Backups::within(
+	PgLeader::Process::within(
 		$seconds,
 		sub {
 			my $text = _new_lines($self->{history}, \$offset);

@@ -268,7 +268,7 @@ The directory of pg_receivewal.
 
 =item $consumers->recovery_settings
 
-For a restore from the files that pg_receivewal has completed; see L<PgLeader::Backups>.
+For a restore from the files that pg_receivewal has completed; see L<PgLeader::Archive>.
 
 =back
 

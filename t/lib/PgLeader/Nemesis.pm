@@ -45,7 +45,6 @@ use strict;
 use warnings;
 
 use IPC::Run;
-use PgLeader::Backups;
 use PgLeader::Build;
 use PgLeader::Chronicle;
 use PgLeader::Cluster;
@@ -1334,7 +1333,7 @@ sub _help
 			next if $harm eq '_lose_data' && $id == $self->{primary};
 			$self->announce('to help: ' . $self->$harm($id));
 		}
-		return if PgLeader::Backups::within(60, sub { $self->_is_healthy });
+		return if PgLeader::Process::within(60, sub { $self->_is_healthy });
 	}
 	die "no help makes the cluster whole\n";
 }
@@ -1391,7 +1390,7 @@ sub _is_healthy
 	  my $id (grep { $_ != $primary && !$is_lost{$_} } $database->data_nodes)
 	{
 		my $session      = $database->session($id);
-		my $has_replayed = PgLeader::Backups::within(
+		my $has_replayed = PgLeader::Process::within(
 			1,
 			sub {
 				my $rows = $session->query($sql) // return 0;

@@ -47,9 +47,23 @@ sub poll
 	return undef;
 }
 
+=item PgLeader::Process::within($seconds, $condition)
+
+Polls the condition for that long at most, and returns its value.
+
+=cut
+
+sub within
+{
+	my ($seconds, $condition) = @_;
+
+	local $PostgreSQL::Test::Utils::timeout_default = $seconds;
+	return poll($condition);
+}
+
 =item PgLeader::Process::limited(@command)
 
-That command, such that it ends after the same timeout.
+That command, such that it ends after the default timeout.
 
 =cut
 

@@ -30,7 +30,7 @@ package PgLeader::Nemesis::Changes;
 use strict;
 use warnings;
 
-use PgLeader::Backups;
+use PgLeader::Process;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 
@@ -326,7 +326,7 @@ sub _interrupt_raise
 	my $nemesis = $self->{nemesis};
 
 	return 1 if $case->{luck} < 0.75 || @{ $self->{calls} };
-	PgLeader::Backups::within(PATIENCE,
+	PgLeader::Process::within(PATIENCE,
 		sub { $nemesis->{chronicle}->state_of($id) eq 'streaming' });
 	my $primary = $nemesis->await_primary // return 1;
 	select undef, undef, undef, 0.1 * $case->{part};

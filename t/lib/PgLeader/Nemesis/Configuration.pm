@@ -28,7 +28,6 @@ use strict;
 use warnings;
 
 use IPC::Run;
-use PgLeader::Backups;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 
@@ -243,7 +242,7 @@ sub kill_after
 {
 	my ($self, $seconds) = @_;
 
-	return if PgLeader::Backups::within($seconds, sub { $self->has_ended });
+	return if PgLeader::Process::within($seconds, sub { $self->has_ended });
 	$self->{command}{run}->signal('KILL');
 	$self->{database}
 	  ->wait_for(sub { $self->has_ended }, 'the end of pg_leaderctl');

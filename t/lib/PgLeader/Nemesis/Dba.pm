@@ -30,7 +30,7 @@ use strict;
 use warnings;
 
 use IPC::Run;
-use PgLeader::Backups;
+use PgLeader::Archive;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -82,7 +82,7 @@ sub new
 	my ($class, $database) = @_;
 	my $self = bless {
 		database      => $database,
-		backups       => PgLeader::Backups->new($database),
+		archive       => PgLeader::Archive->new($database, restoring => 1),
 		recent        => [],
 		foreign_lists => 0,
 		clashes       => 0,
@@ -136,7 +136,7 @@ sub take_first_backup
 	my $database = $self->{database};
 
 	$self->{first} = $database->wait_for(
-		sub { $self->{backups}->take($database->wait_for_primary) },
+		sub { $self->{archive}->take_backup($database->wait_for_primary) },
 		'the first base backup');
 	return;
 }
@@ -194,7 +194,7 @@ sub wait_for_wal
 	my ($self, $id) = @_;
 	my $begin;
 
-	return PgLeader::Backups::within(
+	return PgLeader::Process::within(
 		PATIENCE,
 		sub {
 			my $rows =
@@ -220,12 +220,12 @@ sub resolve_clash
 {
 	my ($self, $primary) = @_;
 	my $database = $self->{database};
-	my $backups  = $self->{backups};
-	my ($lowest) = $backups->foreign_timelines or return undef;
+	my $archive  = $self->{archive};
+	my ($lowest) = $archive->foreign_timelines or return undef;
 	my $status   = $database->try_status($primary) // return undef;
 
 	return undef if ($status->{timeline} // 0) < $lowest;
-	my $is_shown = PgLeader::Backups::within(
+	my $is_shown = PgLeader::Process::within(
 		PATIENCE,
 		sub {
 			grep { ($_->{note} // '') =~ /\.history"/ }
@@ -233,8 +233,8 @@ sub resolve_clash
 		});
 	$self->{clashes}++;
 	$self->{clashes_shown}++ if $is_shown;
-	$backups->remove_foreign;
-	$backups->wait_until_archived(PATIENCE);
+	$archive->remove_foreign;
+	$archive->wait_until_archived(PATIENCE);
 	return "foreign timeline $lowest removed from the archive"
 	  . ($is_shown ? '' : ', though no note asked for that');
 }
@@ -253,13 +253,13 @@ Restores it with these settings, and returns the rows, or undef.
 sub restore_first_backup
 {
 	my ($self, $sql) = @_;
-	my $backups = $self->{backups};
+	my $archive = $self->{archive};
 
-	$backups->remove_foreign;
+	$archive->remove_foreign;
 	my $is_archived =
-	  $backups->wait_until_archived(
+	  $archive->wait_until_archived(
 		$PostgreSQL::Test::Utils::timeout_default);
-	$backups->list_archive;
+	$archive->list_archive;
 	my $rows =
 	  $self->restore_first_backup_with($sql,
 		recovery_target_timeline => 'latest');
@@ -269,7 +269,7 @@ sub restore_first_backup
 sub restore_first_backup_with
 {
 	my ($self, $sql, %settings) = @_;
-	my ($rows) = $self->{backups}
+	my ($rows) = $self->{archive}
 	  ->restore($self->{first}, $sql, @{ $self->{ordinary} }, %settings);
 
 	return $rows;
@@ -339,7 +339,7 @@ sub _foreign_writes
 sub _write
 {
 	my ($self, $case) = @_;
-	my ($rows) = $self->{backups}->run_alone(
+	my ($rows) = $self->{archive}->run_alone(
 		$self->_data($case),
 		$self->_foreign_writes($case),
 		@{ $self->{ordinary} });
@@ -353,7 +353,8 @@ sub _choose_backup
 	my ($self, $case) = @_;
 	my $recent = $self->{recent};
 
-	push @$recent, $self->{backups}->take($case->{primary}) // return 0;
+	push @$recent,
+	  $self->{archive}->take_backup($case->{primary}) // return 0;
 	system_or_bail('rm', '-rf', shift @$recent) if @$recent > 2;
 	$case->{backup} = $recent->[ _chooses($case, 4, 7) ? -1 : 0 ];
 	return 1;
@@ -427,13 +428,13 @@ sub _promote
 	my $restart  = qr/LOG:  starting PostgreSQL /;
 
 	$database->session($id)->query('SELECT pg_promote(false)') // return;
-	PgLeader::Backups::within(PATIENCE,
+	PgLeader::Process::within(PATIENCE,
 		sub { $database->log_of($id, $from) =~ $restart });
 	my ($log) = split $restart, $database->log_of($id, $from);
 	return
 	  if ($log // '') !~ /received promote request/
 	  || $log =~ /node \d+ became leader/;
-	my $files = $self->{backups}->note_foreign($log);
+	my $files = $self->{archive}->note_foreign($log);
 	return "node $id promoted by pg_promote(); it archived $files files";
 }
 
@@ -476,12 +477,12 @@ sub _reset_wal
 sub _test_restore
 {
 	my ($self, $case) = @_;
-	my $backups = $self->{backups};
+	my $archive = $self->{archive};
 	my $stopped = $self->_stop($case);
-	my (undef, $log) = $backups->restore(
+	my (undef, $log) = $archive->restore(
 		$case->{backup},        $self->_foreign_writes($case),
 		@{ $self->{ordinary} }, archive_mode => 'on');
-	my $files = $backups->note_foreign($log) or return;
+	my $files = $archive->note_foreign($log) or return;
 
 	return "$stopped, while a restore test archived $files files";
 }
@@ -502,7 +503,7 @@ sub _restore_in_place
 sub _take_snapshot
 {
 	my ($self, $case) = @_;
-	my $snapshot = $case->{backup} = $self->{backups}->folder . '/snapshot';
+	my $snapshot = $case->{backup} = $self->{archive}->folder . '/snapshot';
 
 	system_or_bail('rm', '-rf', $snapshot);
 	$self->{database}->freeze($case->{id});
@@ -531,7 +532,7 @@ sub _roll_back
 sub _pgbackrest
 {
 	my ($self, $id, @arguments) = @_;
-	my $folder = $self->{backups}->folder;
+	my $folder = $self->{archive}->folder;
 	my $is_ok  = IPC::Run::run(
 		[
 			PgLeader::Process::limited('pgbackrest'),
@@ -576,7 +577,7 @@ sub _back_up_by_pgbackrest
 		'--repo1-retention-full=1',
 		'backup');
 
-	return $is_ok && $self->{backups}->wait_until_archived(PATIENCE);
+	return $is_ok && $self->{archive}->wait_until_archived(PATIENCE);
 }
 
 sub _restore_delta
@@ -602,7 +603,7 @@ sub _damage_wal
 	my $session  = $database->session($case->{id});
 
 	$session->query('SELECT pg_wal_replay_pause()') // return;
-	PgLeader::Backups::within(
+	PgLeader::Process::within(
 		PATIENCE,
 		sub {
 			@{

@@ -43,10 +43,10 @@ use warnings;
 
 use parent qw(PgLeader::Nemesis);
 
-use PgLeader::Backups;
 use PgLeader::Cluster;
 use PgLeader::Nemesis::Changes;
 use PgLeader::Nemesis::Configuration;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 
 sub _make_database
@@ -197,7 +197,7 @@ sub await_primary
 {
 	my ($self) = @_;
 
-	return PgLeader::Backups::within(5, sub { defined $self->_find_primary })
+	return PgLeader::Process::within(5, sub { defined $self->_find_primary })
 	  ? $self->{primary}
 	  : undef;
 }

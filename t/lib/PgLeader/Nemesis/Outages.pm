@@ -32,8 +32,8 @@ use warnings;
 
 use IPC::Run;
 use POSIX qw(mkfifo);
-use PgLeader::Backups;
 use PgLeader::Chronicle;
+use PgLeader::Process;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 
@@ -273,7 +273,7 @@ sub _wait_for_state
 {
 	my ($self, $seconds, $id, $pattern) = @_;
 
-	return PgLeader::Backups::within($seconds,
+	return PgLeader::Process::within($seconds,
 		sub { $self->{chronicle}->state_of($id) =~ $pattern });
 }
 
@@ -626,7 +626,7 @@ sub _start_until_copying
 	$self->_wait_for_state(WRITE_PATIENCE, $id, qr/^($state|streaming)$/);
 
 	my $bytes = _bytes_sent_to($id) + 200_000 + 500_000 * $case->{part};
-	PgLeader::Backups::within(
+	PgLeader::Process::within(
 		SETUP_PATIENCE,
 		sub {
 			_bytes_sent_to($id) > $bytes
@@ -700,7 +700,7 @@ sub _wait_for_sessions
 	my ($self, $case, $condition) = @_;
 	my $sql = "SELECT FROM pg_stat_activity WHERE $condition";
 
-	return PgLeader::Backups::within(
+	return PgLeader::Process::within(
 		SETUP_PATIENCE,
 		sub {
 			!grep { !@{ $self->{database}->session($_)->query($sql) // [] } }

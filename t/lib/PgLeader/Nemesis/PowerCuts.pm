@@ -20,7 +20,7 @@ use warnings;
 use parent qw(PgLeader::Nemesis::Outages);
 
 use IPC::Run;
-use PgLeader::Backups;
+use PgLeader::Process;
 
 use constant {
 	SETUP_PATIENCE => PgLeader::Nemesis::Outages::SETUP_PATIENCE,
@@ -129,7 +129,7 @@ sub _cut_when_tripped
 	my ($self, $seconds, $is_too_late, @victims) = @_;
 	my $power = $self->{power};
 
-	PgLeader::Backups::within($seconds,
+	PgLeader::Process::within($seconds,
 		sub { $power->tripped_at || $is_too_late && $is_too_late->() });
 	my $call = $power->tripped_at;
 	$self->{nemesis}->switch_off(@victims);
@@ -381,7 +381,7 @@ sub _crash_within_record
 				q{SELECT pg_logical_emit_message(false, '', repeat('x', 8000000))}
 			);
 			my $is_made =
-			  PgLeader::Backups::within(SETUP_PATIENCE, $have_beginning);
+			  PgLeader::Process::within(SETUP_PATIENCE, $have_beginning);
 			my $has_power = _digit($case, 1) < 5;
 
 			$has_power
