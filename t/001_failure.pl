@@ -10,7 +10,8 @@ use Test::More;
 
 my $folder = PostgreSQL::Test::Utils::tempdir();
 my %files  = (
-	'1_start'   => q{PostgreSQL::Test::Cluster->new('without_data')->start},
+	'1_start' => q{$node = PostgreSQL::Test::Cluster->new('without_data');}
+	  . q{append_to_file($node->logfile, ''); $node->start},
 	'2_program' => q{system_or_bail('false')},
 	'3_error'   => q{die "ERROR: first\nHINT: second\n"},
 	'4_end'     => q{END { local $?; system_or_bail('false') }},

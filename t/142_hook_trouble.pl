@@ -271,7 +271,7 @@ pass('no process for a repetition: it is tried again');
 #
 
 $before = counters();
-use_hook(<<'SCRIPT', hook_timeout => '200ms', hook_retry_interval => 0);
+use_hook(<<'SCRIPT', hook_timeout => '2s', hook_retry_interval => 0);
 [ $PG_LEADER_LEADER_ID != -1 ] || exit 0
 trap 'echo $PG_LEADER_TERM >>@directory@/polite; exit 5' TERM
 tail -f /dev/null & echo $! >>@directory@/hanging

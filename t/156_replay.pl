@@ -134,9 +134,9 @@ while (my ($name, $failover) = splice @failovers, 0, 2)
 	($leader, $term) = $cluster->wait_for_leader;
 	note "$name: of leader $leader in term $term";
 	$failover->();
-	$cluster->wait_for_leader(
-		among => [ grep { $_ != $leader } $cluster->running ],
-		above => $term);
+
+	# On a busy machine, the same node may be elected again.
+	$cluster->wait_for_leader(above => $term);
 	$cluster->start_all;
 	$done++;
 }

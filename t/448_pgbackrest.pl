@@ -81,8 +81,7 @@ command_ok([ pgbackrest("node$first", '--type=full', 'backup') ],
 	'a full backup');
 add_rows($first);
 
-$database->ask($first, 'SELECT pg_leader_step_down()');
-my $second = $database->wait_for_primary(not => $first);
+my $second = $database->hand_over($first);
 add_rows($second);
 command_ok([ pgbackrest("node$second", '--type=incr', 'backup') ],
 	'an incremental one of the next primary');
@@ -91,8 +90,7 @@ command_ok([ pgbackrest("node$second", '--type=incr', 'backup') ],
 append_to_file("$folder/away", '');
 add_rows($second);
 $database->ask($second, 'SELECT pg_switch_wal()');
-$database->ask($second, 'SELECT pg_leader_step_down()');
-my $last = $database->wait_for_primary(not => $second);
+my $last = $database->hand_over($second);
 unlink "$folder/away" or die "could not remove \"$folder/away\": $!";
 $database->reload($last);
 add_rows($last);

@@ -264,20 +264,24 @@ sub hand_over
 	my $next = $former;
 	my $call = defined $successor ? "transfer($successor)" : 'step_down()';
 
-	# A successor that has just started does not campaign yet.
 	while ($next == $former)
 	{
+		my $starts  = $cluster->starts($former);
+		my $session = $cluster->session($former);
+
+		# A successor that has just started is refused, and so is one that is late with an
+		# acknowledgement.  A refusal changes nothing.
 		$cluster->wait_for(
 			sub {
-				grep {
+				return 0 if !grep {
 					defined $_->{rank}
 					  && $_->{node_id} ==
 					  ($successor // $_->{node_id})
 				} @{ $cluster->peers($former) };
+				return defined $session->query("SELECT pg_leader_$call")
+				  || $session->error !~ /can(not)? take over leadership/;
 			},
 			'a successor');
-		my $starts = $cluster->starts($former);
-		$cluster->session($former)->query("SELECT pg_leader_$call");
 		$cluster->wait_for_restart($former, $starts);
 		$next = $cluster->wait_for_primary;
 	}

@@ -53,8 +53,8 @@ END
 =item $cluster->start_database
 
 Sets all nodes up and starts them, makes the table C<written>, and returns the primary
-when every node has its role, and every standby has the table.  A second node remains a
-replica as long as there is no third.
+when every node has its role, every standby has the table, and every voter could take over.
+A second node remains a replica as long as there is no third.
 
 =cut
 
@@ -75,7 +75,20 @@ sub start_database
 		$cluster->wait_for_roles if @others > 1;
 	}
 	$cluster->ask_primary('CREATE TABLE written (id bigint)');
-	return $cluster->wait_for_standbys($cluster->wait_for_primary);
+	$cluster->wait_for_standbys($cluster->wait_for_primary);
+
+	# The primary hears of a new voter's role and data only with its next message.
+	$cluster->wait_for(
+		sub {
+			!@{
+				$cluster->ask_primary(
+					q{SELECT FROM pg_leader_peers AS p JOIN pg_leader_nodes AS n USING (node_id)
+				  WHERE n.role = 'voter' AND NOT n.is_self AND p.priority > 0 AND p.rank IS NULL}
+				)
+			};
+		},
+		'every voter to have a rank');
+	return $cluster->wait_for_primary;
 }
 
 =item $cluster->set_up($id)
