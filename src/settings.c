@@ -15,6 +15,7 @@
 #include "auth.h"
 #include "clock.h"
 #include "common/cluster_name.h"
+#include "common/tags.h"
 #include "config.h"
 #include "failover/data/position.h"
 #include "failover/settings/server_settings.h"
@@ -96,6 +97,7 @@ static GivenValue given_values[] = {
 	{"pg_leader.election_timeout_max", NULL},
 	{"pg_leader.max_clock_drift", NULL},
 	{"pg_leader.priority", NULL},
+	{"pg_leader.tags", NULL},
 	{"pg_leader.secret_file", NULL},
 	{"pg_leader.allow_unauthenticated", NULL},
 	{"pg_leader.state_directory", NULL},
@@ -214,6 +216,17 @@ check_http_address(char **newval, void **extra, GucSource source)
 	GUC_check_errhint("Write one address with a port, such as \"192.0.2.1:8008\", \"[::1]:8008\" or \"*:8008\" for every address of this host.");
 	pfree(detail);
 	return false;
+}
+
+static bool
+check_tags(char **newval, void **extra, GucSource source)
+{
+	Tags		tags;
+	const char *rule = tags_parse(*newval, &tags);
+
+	if (rule != NULL)
+		GUC_check_errdetail("%s", rule);
+	return rule == NULL;
 }
 
 static bool
@@ -378,6 +391,13 @@ define_timings(void)
 							&config_priority,
 							100, 0, 1000,
 							PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomStringVariable("pg_leader.tags",
+							   "Sets the tags of this node, as 'name=value, ...'.",
+							   "The tag \"zone\" says where the node is, and \"noloadbalance=true\" keeps load balancers from sending it reads.",
+							   &config_tags,
+							   "",
+							   PGC_SIGHUP, 0,
+							   check_tags, NULL, NULL);
 }
 
 static void
