@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * promotion_watch.c
- *		Tells the core when a leader that accepts no writes yet makes progress.
+ *		Tells the core when a leader that accepts no writes yet makes progress, or should
+ *		give way to another node.
  *
  * Runs in the ticker.
  *
@@ -10,11 +11,13 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
+#include "access/xlogrecovery.h"
 #include "clock.h"
 #include "compat.h"
 #include "config.h"
 #include "failover/stream/conninfo.h"
 #include "failover/commit/walsenders.h"
+#include "failover/data/position.h"
 #include "pipeline/promotion_watch.h"
 #include "report/diagnosis.h"
 #include "shared/members.h"
@@ -182,6 +185,25 @@ give_way(Drive *drive, DatabaseCarryOut carry_out)
 	carry_out();
 }
 
+static void
+hand_over_if_slower(Drive *drive, DatabaseCarryOut carry_out)
+{
+	XLogRecPtr	end = drive->view.data.position.lsn;
+	XLogRecPtr	replayed = position_lag_begin(GetXLogReplayRecPtr(NULL), end);
+	uint64		backlog = end - Min(replayed, end);
+	RaftInput	input = {.type = RAFT_INPUT_TRANSFER};
+
+	/* The others cannot report a greater backlog than that. */
+	input.of.successor = raft_quicker_successor(drive->node, Min(backlog, PG_UINT32_MAX));
+	if (input.of.successor == RAFT_NO_NODE)
+		return;
+	if (drive_feed(drive, &input) == RAFT_OK)
+		ereport(LOG,
+				(errmsg("node %d hands over to node %d, which can be promoted sooner", config_node_id, input.of.successor),
+				 errdetail("This node still has %llu MB of WAL to replay.", (unsigned long long) (backlog >> 20))));
+	carry_out();
+}
+
 void
 promotion_watch(Drive *drive, DatabaseCarryOut carry_out)
 {
@@ -189,6 +211,8 @@ promotion_watch(Drive *drive, DatabaseCarryOut carry_out)
 	RaftInput	input = {RAFT_INPUT_PROGRESS};
 	uint64		now_ns = clock_now_ns();
 
+	if (view->promote_to != 0)
+		hand_over_if_slower(drive, carry_out);
 	if (view->role != RAFT_LEADER || view->data.state == RAFT_DATA_PRIMARY)
 		return;
 	if (promotion.term != view->term)

@@ -23,15 +23,27 @@
  * ----------
  */
 
-/* The predecessor has been silent for long enough, or has said that it is leaving. */
+/*
+ * The predecessor has been silent for long enough, or has said that it is leaving.  The
+ * silence of others also counts from before the election, as they may have been lost with
+ * it.  But followers seldom hear each other, so each has time to answer the first round.
+ */
 void
 plan_begin_leadership(RaftNode *node)
 {
+	const RaftTimings *timings = &node->config.timings;
+	uint64_t	answered_ns = node->now_ns + timings->heartbeat_interval_ns + timings_delta_ns(node);
+
 	for (int32_t i = 0; i < node->config.node_count; i++)
 	{
-		node->peers[i].confirmed_lsn = 0;
-		node->peers[i].confirming_until_ns = i == node->wanted.membership.stamp.author ? 0 :
-			node->now_ns + node->config.timings.election_timeout_min_ns;
+		RaftPeer   *peer = &node->peers[i];
+		uint64_t	heard_ns = peer->last_heard_ns != 0 ? peer->last_heard_ns : node->now_ns;
+		uint64_t	until_ns = heard_ns + timings->election_timeout_min_ns;
+
+		if (until_ns < answered_ns)
+			until_ns = answered_ns;
+		peer->confirmed_lsn = 0;
+		peer->confirming_until_ns = i == node->wanted.membership.stamp.author ? 0 : until_ns;
 	}
 }
 

@@ -294,8 +294,10 @@ void
 primary_begin_leadership(RaftNode *node)
 {
 	cold_start_end(node);
-	if (node->config.failover)
-		node->writable_by_ns = node->now_ns + node->config.promotion_timeout_ns;
+	if (!node->config.failover)
+		return;
+	node->writable_by_ns = node->now_ns + node->config.promotion_timeout_ns;
+	node->was_handed_over_to = node->is_named_successor;
 }
 
 RaftResult

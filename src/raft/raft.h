@@ -868,6 +868,12 @@ extern bool raft_is_stalled(const RaftNode *node, uint64_t timeout_ns,
  */
 extern bool raft_is_replaceable(const RaftNode *node, const RaftPosition *needed);
 
+/*
+ * An elected standby still has so many bytes to replay.  To whom should it transfer its
+ * leadership now, so that writes resume sooner?  RAFT_NO_NODE: to nobody.
+ */
+extern int32_t raft_quicker_successor(const RaftNode *node, uint64_t own_backlog);
+
 extern const RaftCounters *raft_counters(const RaftNode *node);
 
 /*

@@ -26,6 +26,9 @@
 /* Replay backlogs count in whole steps: milliseconds of replay change no rank. */
 #define BACKLOG_STEP_BYTES		(UINT32_C(1) << 20)
 
+/* To save less replay than this is not worth another election. */
+#define WORTHWHILE_BYTES		(4 * BACKLOG_STEP_BYTES)
+
 bool
 succession_is_fresh(const RaftNode *node, const RaftPeer *peer)
 {
@@ -142,6 +145,41 @@ raft_is_replaceable(const RaftNode *node, const RaftPosition *needed)
 	}
 	return exchange_is_majority(node, &voters) &&
 		raft_compare_positions(&newest, needed) >= 0;
+}
+
+/* Has that voter replayed clearly more of this leader's WAL than the leader itself? */
+static bool
+has_replayed_more(const RaftNode *node, int32_t peer_id, uint64_t own_backlog)
+{
+	const RaftPeer *peer = &node->peers[peer_id];
+	const RaftPosition *end = &node->data.position;
+
+	return succession_is_fresh(node, peer) && peer->data_state == RAFT_DATA_STANDBY &&
+		exchange_role(node, peer_id) == RAFT_NODE_VOTER &&
+		peer->position.timeline == end->timeline && peer->position.lsn <= end->lsn &&
+		end->lsn - peer->position.lsn + peer->replay_backlog + WORTHWHILE_BYTES < own_backlog;
+}
+
+/*
+ * Votes go by received WAL, so a few bytes can elect a node that is far behind in replay.  Its
+ * followers stream these bytes from it while it replays, and then one of them can be elected.
+ * That saves time only if they can commit without this node, because a standby confirms
+ * nothing of a new timeline before it has replayed the former one.
+ */
+int32_t
+raft_quicker_successor(const RaftNode *node, uint64_t own_backlog)
+{
+	int32_t		first = succession_first(node);
+	int32_t		quicker = 0;
+
+	if (primary_promote_to(node) == 0 || node->was_handed_over_to || first == RAFT_NO_NODE)
+		return RAFT_NO_NODE;
+	if (node->peers[first].ranks_last || node->peers[first].priority < node->config.timings.priority ||
+		!succession_has_all(node, first) || !has_replayed_more(node, first, own_backlog))
+		return RAFT_NO_NODE;
+	for (int32_t i = 0; i < node->config.node_count; i++)
+		quicker += has_replayed_more(node, i, own_backlog);
+	return quicker >= membership_copies(&node->wanted.membership).needed ? first : RAFT_NO_NODE;
 }
 
 /* Leaders, at the start of a term: nobody has acknowledged anything yet. */

@@ -501,6 +501,36 @@ test_predecessor_is_not_waited_for_again(void **state)
 	assert_true(small_commits(cluster, 200));
 }
 
+/* The loss meets each phase of the probes between followers. */
+static void
+test_lost_site_is_not_waited_for_again(void **state)
+{
+	cluster = small_create_stored("vvvvw");
+	for (int phase = 0; phase < 20; phase++)
+	{
+		SmallCluster *copy = small_copy(cluster);
+
+		small_crash(copy, A);
+		small_crash(copy, B);
+		assert_true(small_commits(copy, 1400));
+		assert_null(copy->broken);
+		small_free(copy);
+		small_run(cluster, 110);
+	}
+}
+
+static void
+test_voter_has_time_to_answer_a_new_leader(void **state)
+{
+	cluster = small_create_stored("vvvvw");
+	cluster->deaf_to[B] = cluster->deaf_to[C] = SMALL_BIT(D);
+	small_run(cluster, 2000);
+	small_crash(cluster, A);
+	RUN_WHILE(VIEW(B).role != RAFT_LEADER && VIEW(C).role != RAFT_LEADER);
+	small_run(cluster, 50);
+	assert_roles(E, "vvvvw");
+}
+
 static void
 test_min_copies_makes_commits_wait(void **state)
 {
@@ -798,6 +828,8 @@ main(void)
 		cmocka_unit_test_teardown(test_two_sites_and_a_witness_lose_the_site_of_the_primary, check_and_free),
 		cmocka_unit_test_teardown(test_cluster_without_witnesses_never_keeps_fewer_copies, check_and_free),
 		cmocka_unit_test_teardown(test_predecessor_is_not_waited_for_again, check_and_free),
+		cmocka_unit_test_teardown(test_lost_site_is_not_waited_for_again, check_and_free),
+		cmocka_unit_test_teardown(test_voter_has_time_to_answer_a_new_leader, check_and_free),
 		cmocka_unit_test_teardown(test_min_copies_makes_commits_wait, check_and_free),
 		cmocka_unit_test_teardown(test_min_copies_makes_a_pair, check_and_free),
 		cmocka_unit_test_teardown(test_birth_is_an_act, check_and_free),

@@ -687,6 +687,18 @@ step_primary(World *world, Host *host)
 		answer_clients(world, host);
 }
 
+/* The model has no replay, so the leader of every third term claims a backlog. */
+static void
+promote_or_hand_over(World *world, Host *host)
+{
+	int32_t		quicker = raft_quicker_successor(host->drive.node, host->view.term % 3 == 0 ? UINT32_MAX : 0);
+
+	if (quicker == RAFT_NO_NODE)
+		promote(world, host);
+	else if (host_transfer(world, host, quicker) == RAFT_OK)
+		world_cover(world, COVER_DATA_QUICKER_SUCCESSOR);
+}
+
 static void
 step_standby(World *world, Host *host)
 {
@@ -706,7 +718,7 @@ step_standby(World *world, Host *host)
 	}
 	if (ticker_is_free(world, host) && host->view.promote_to != 0 && one_in(world, 2))
 	{
-		promote(world, host);
+		promote_or_hand_over(world, host);
 		return;
 	}
 	streams_step(world, host);
