@@ -17,7 +17,7 @@ database and its primary
 =item C<begin>
 
 takes the same, and brings the database into the state.  Returns a few words on the state
-that was reached, and a function that ends the load.
+that was reached, a function that ends the load, and any figures as pairs of name and value.
 
 =back
 
@@ -29,24 +29,25 @@ use strict;
 use warnings;
 
 use IPC::Run;
-use PgLeaderBench qw(run_or_die);
+use List::Util qw(head);
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
-use Time::HiRes qw(sleep);
+use Time::HiRes qw(sleep time);
 
 # Percent of the full size, for a quick trial of the benchmark itself.
 my $percent = $ENV{SIZE} || 100;
 
 sub _scaled { return int($_[0] * $percent / 100) || 1; }
 
-my $scale        = _scaled(50);
-my $dirty_pages  = _scaled(196_608);
-my $backlog_rows = _scaled(1_000_000);
-my $sessions     = _scaled(500);
-my $tables       = _scaled(10_000);
-my $load_seconds = 5 * $percent / 100;
+my $dirty_pages     = _scaled(196_608);
+my $backlog_batches = _scaled(100);
+my $load_seconds    = 10 * $percent / 100;
 
-use constant TABLES_PER_TRANSACTION => 500;
+use constant ROWS_PER_BATCH => 10_000;
+
+# Their WAL is about twice what slow_disk.c lets a standby replay.
+use constant LOAD_ROWS => 200;
+use constant LOAD_TPS  => 280;
 
 =head1 FUNCTIONS
 
@@ -62,7 +63,6 @@ sub settings
 {
 	return (
 		shared_buffers     => (128 + _scaled(1920)) . 'MB',
-		max_connections    => 600,
 		max_wal_size       => '8GB',
 		checkpoint_timeout => '1h',
 		wal_keep_size      => '256MB');
@@ -103,7 +103,7 @@ sub _standbys
 
 =item install_slow_disk()
 
-To be called before servers start, if they are to run the case C<dirty>.
+To be called before servers start, if they are to run the case C<dirty> or C<load>.
 
 =cut
 
@@ -115,7 +115,8 @@ sub install_slow_disk
 		$ENV{CC} // 'cc',
 		qw(-O2 -shared -fPIC -D_GNU_SOURCE -o),
 		"$folder/slow_disk.so", 'bench/slow_disk.c', '-ldl');
-	@ENV{qw(LD_PRELOAD SLOW_DISK)} = ("$folder/slow_disk.so", "$folder/slow");
+	@ENV{qw(LD_PRELOAD SLOW_DISK SLOW_REPLAY)} =
+	  map { "$folder/$_" } qw(slow_disk.so disk replay);
 	return;
 }
 
@@ -127,7 +128,7 @@ Makes the disk fast again, also after a round that has failed.
 
 sub end_slow_disk
 {
-	unlink $ENV{SLOW_DISK} if defined $ENV{SLOW_DISK};
+	unlink @ENV{qw(SLOW_DISK SLOW_REPLAY)} if defined $ENV{SLOW_DISK};
 	return;
 }
 
@@ -166,13 +167,13 @@ sub _make_dirty
 # The vacuum conflicts with their snapshots, and all later WAL waits behind it.
 sub _hold_up_replay
 {
-	my ($database, $primary) = @_;
+	my ($database, $primary, $most) = @_;
 	my @standbys = _standbys($database, $primary);
 
 	_run($database, $primary,
 		'TRUNCATE backlog; INSERT INTO reported VALUES (1)');
 	$database->wait_for_standbys($primary);
-	my @reports = map { _session($database, $_) } @standbys;
+	my @reports = map { _session($database, $_) } head $most, @standbys;
 	$_->query('BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE reported')
 	  // die $_->error
 	  foreach @reports;
@@ -181,7 +182,10 @@ sub _hold_up_replay
 		$primary,
 		'DELETE FROM reported',
 		'VACUUM (TRUNCATE off) reported',
-		"INSERT INTO backlog SELECT generate_series(1, $backlog_rows)");
+		map {
+			sprintf 'INSERT INTO backlog SELECT %d + generate_series(1, %d)',
+			  $_ * ROWS_PER_BATCH, ROWS_PER_BATCH
+		} 1 .. $backlog_batches);
 
 	my $end = $database->value($primary, 'SELECT pg_current_wal_flush_lsn()');
 	my @lags;
@@ -202,76 +206,100 @@ sub _hold_up_replay
 		sub { $_->close foreach @reports });
 }
 
-#
-# Sessions, load, and tables
-#
-
-sub _open_sessions
+sub _with_reports
 {
-	my @held = map { _session(@_) } 1 .. $sessions;
+	my ($title, $most) = @_;
 
-	$_->query('SELECT') // die $_->error foreach @held;
-	return ("$sessions sessions", sub { $_->close foreach @held });
+	return {
+		title => $title,
+		build => sub {
+			_run(@_, <<'END');
+CREATE TABLE reported (n int) WITH (autovacuum_enabled = off);
+CREATE TABLE backlog (n int PRIMARY KEY) WITH (autovacuum_enabled = off)
+END
+		},
+		begin => sub { _hold_up_replay(@_, $most) },
+		drop  => sub { _run(@_, 'DROP TABLE reported, backlog') }
+	};
 }
 
-# The cases that use these tables share them.
-sub _build_pgbench
-{
-	my ($database, $primary) = @_;
+#
+# Load that replay cannot keep up with
+#
 
-	return
-	  if defined $database->value($primary,
-		"SELECT to_regclass('pgbench_accounts')");
-	run_or_die(qw(pgbench -i -q -s), $scale, $database->connection($primary));
+sub _build_load
+{
+	_run(@_, <<'END');
+CREATE TABLE loaded (n bigserial PRIMARY KEY) WITH (autovacuum_enabled = off);
+CREATE TABLE begun (at timestamptz) WITH (autovacuum_enabled = off)
+END
 	return;
 }
 
-sub _load
-{
-	my ($what, @command) = @_;
-	my $load = IPC::Run::start(\@command, '<', '/dev/null', '>', '/dev/null',
-		'2>', '/dev/null');
-
-	sleep $load_seconds;
-	die "$what has ended before the fault\n" unless $load->pumpable;
-	return ("$what for $load_seconds s", sub { $load->kill_kill });
-}
-
-sub _run_pgbench
+# The time, and the megabytes that the primary has written and a standby has replayed.
+sub _progress
 {
 	my ($database, $primary) = @_;
+	my ($standby) = _standbys($database, $primary);
 
-	return _load(
-		'pgbench',
-		qw(pgbench -n -c 16 -M prepared -T 600),
-		$database->connection($primary));
+	return (
+		time,
+		$database->value(
+			$primary, "SELECT (pg_current_wal_flush_lsn() - '0/0') / 2 ^ 20"),
+		$database->value(
+			$standby, "SELECT (pg_last_wal_replay_lsn() - '0/0') / 2 ^ 20"));
 }
 
-sub _run_update
+sub _outrun_replay
 {
 	my ($database, $primary) = @_;
+	my $script = PostgreSQL::Test::Utils::tempdir() . '/load.sql';
 
-	return _load(
-		'UPDATE', 'psql', '-X', '-c',
-		'UPDATE pgbench_accounts SET abalance = abalance + 1',
-		$database->connection($primary));
-}
+	append_to_file($script,
+			'WITH noted AS (INSERT INTO begun VALUES (now()))'
+		  . ' INSERT INTO loaded SELECT FROM generate_series(1, '
+		  . LOAD_ROWS
+		  . ')');
+	_run($database, $primary, 'TRUNCATE loaded, begun');
+	append_to_file($ENV{SLOW_REPLAY}, '');
+	my $load = IPC::Run::start(
+		[
+			qw(pgbench -n -c 4 -T 600 -R), LOAD_TPS,
+			'-f',                          $script,
+			$database->connection($primary)
+		],
+		'<',
+		'/dev/null',
+		'>',
+		'/dev/null',
+		'2>',
+		'/dev/null');
 
-sub _build_tables
-{
-	my ($database, $primary) = @_;
-	my @statements =
-	  map { "CREATE TABLE t$_ (a text PRIMARY KEY);" } 1 .. $tables;
+	# The rates are those of the second half, when pacing has settled.
+	sleep $load_seconds / 2;
+	my @before = _progress($database, $primary);
+	sleep $load_seconds / 2;
+	my @after = _progress($database, $primary);
+	my ($seconds, $written, $replayed) =
+	  map { $after[$_] - $before[$_] } 0 .. 2;
+	die "pgbench has ended before the fault\n" unless $load->pumpable;
 
-	_run($database, $primary, join '', splice @statements,
-		0, TABLES_PER_TRANSACTION)
-	  while @statements;
-	return;
+	# A client begins a transaction only when its last one is acknowledged.
+	my $gap = $database->value($primary, <<'END');
+SELECT 1000 * extract(epoch FROM max(gap))
+FROM (SELECT lead(at, 1, now()) OVER (ORDER BY at) - at AS gap FROM begun) AS gaps
+END
+	return (
+		sprintf('%.0f MB to replay', $after[1] - $after[2]),
+		sub { $load->kill_kill; end_slow_disk() },
+		'WAL written, MB/s'  => $written / $seconds,
+		'WAL replayed, MB/s' => $replayed / $seconds,
+		'longest time without a commit under load, ms' => $gap);
 }
 
 =item all()
 
-The cases, as pairs of name and hash.  Those whose tables stay come last.
+The cases, as pairs of name and hash.
 
 =back
 
@@ -280,37 +308,21 @@ The cases, as pairs of name and hash.  Those whose tables stay come last.
 sub all
 {
 	return (
-		empty    => { title => 'empty' },
-		sessions =>
-		  { title => '500 idle sessions', begin => \&_open_sessions },
-		replay => {
-			title => 'replay held up by reports',
-			build => sub {
-				_run(@_, <<'END');
-CREATE TABLE reported (n int) WITH (autovacuum_enabled = off);
-CREATE TABLE backlog (n int PRIMARY KEY) WITH (autovacuum_enabled = off)
-END
-			},
-			begin => \&_hold_up_replay,
-			drop  => sub { _run(@_, 'DROP TABLE reported, backlog') }
+		empty => { title => 'empty' },
+		load  => {
+			title => "$load_seconds s of load at twice the rate of replay",
+			build => \&_build_load,
+			begin => \&_outrun_replay,
+			drop  => sub { _run(@_, 'DROP TABLE loaded, begun') }
 		},
-		dirty => {
+		replay => _with_reports('reports hold up both standbys', 2),
+		report => _with_reports('a report holds up one standby', 1),
+		dirty  => {
 			title => '1.5 GB dirty, disk of 125 MB/s',
 			build => \&_build_wide,
 			begin => \&_make_dirty,
 			drop  => sub { _run(@_, 'DROP TABLE wide') }
-		},
-		pgbench => {
-			title => '`pgbench`, 16 clients',
-			build => \&_build_pgbench,
-			begin => \&_run_pgbench
-		},
-		update => {
-			title => 'a long `UPDATE`',
-			build => \&_build_pgbench,
-			begin => \&_run_update
-		},
-		tables => { title => '10,000 tables', build => \&_build_tables });
+		});
 }
 
 1;

@@ -246,22 +246,11 @@ sub _peer
 	};
 }
 
-# Patroni cannot start a server while a backend of the killed one is left.
-sub _kill_orphans
-{
-	my ($database, $id) = @_;
-	my %processes = $database->processes($id);
-
-	kill 'KILL', grep { $processes{$_} =~ / UPDATE\s*$/ } keys %processes;
-	return;
-}
-
 sub _patroni
 {
 	return _peer(
 		'PgLeaderPatroni',
 		$_[0],
-		kill => [ _signal('KILL'), \&_kill_orphans ],
 		stop => [
 			sub { $_[0]->stop_agent($_[1]) },
 			sub { $_[0]->await_agent($_[1]); $_[0]->start($_[1]) }
@@ -295,6 +284,9 @@ sub all
 			%{ _pg_leader(\%default, PgLeaderBench::base_installation()) },
 			missing => sub { $ENV{BASE_BINDIR} ? undef : 'BASE' }
 		},
+		pg_leader_bounded =>
+		  _pg_leader({ %default, max_replay_lag => '500ms' }),
+		pg_leader_nine    => _pg_leader(\%default, nodes => 9),
 		pg_leader_fastest => _pg_leader(\%fastest),
 		floor             => {
 			make   => \&_make_floor,

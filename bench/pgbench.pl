@@ -1,9 +1,9 @@
 # pgbench.pl ROUNDS: does pg_leader slow a database down?
 #
 # Two clusters of three servers, in both of which a commit waits for one standby of
-# two.  In one the leader is the primary (pg_leader.failover), the other is plain
-# PostgreSQL.  A machine's speed changes more within seconds than pg_leader costs.  So
-# they take short turns, and each turn is compared with the one next to it.
+# two.  One is made by "pg_leaderctl init" and "join", and has pg_leader.max_replay_lag set; the
+# other is plain PostgreSQL.  A machine's speed changes more within seconds than pg_leader
+# costs.  So they take short turns, and each turn is compared with the one next to it.
 
 use strict;
 use warnings;
@@ -21,7 +21,8 @@ my ($rounds) = @ARGV;
 
 my $with = PgLeader::Cluster->new(
 	steady   => 0,
-	settings => { PgLeaderBench::default_timings() });
+	settings =>
+	  { PgLeaderBench::default_timings(), max_replay_lag => '500ms' });
 
 # Servers without pg_leader are configured by hand.
 my $without = PgLeader::Cluster->new(

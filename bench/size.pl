@@ -3,15 +3,19 @@
 # Each system (PgLeaderSystems) meets each fault in each case (PgLeaderCases).  These
 # variables choose, by lists of names:
 #
-#	CASES		empty sessions replay dirty pgbench update tables; all by default
+#	CASES		empty load replay report dirty; all by default
 #	FAULTS		kill stop switchover by default, and for "empty" host; also backend and
 #				immediate
-#	SYSTEMS		pg_leader floor patroni by default, and base if there is a BASE; also
-#				pg_leader_fastest, patroni_default, pg_auto_failover and
-#				pg_auto_failover_default, of which the last two run "empty" only
+#	SYSTEMS		pg_leader pg_leader_bounded pg_leader_nine floor patroni by default, and base
+#				if there is a BASE; also pg_leader_fastest, patroni_default,
+#				pg_auto_failover and pg_auto_failover_default
+#
+# pg_leader_bounded has max_replay_lag = 500ms.  pg_leader_nine, with nine nodes, and
+# pg_auto_failover run "empty" only.  Without a BASE, "pg_leaderctl init" and "join" make
+# pg_leader's clusters.
 #
 # A case can name its own faults, as in "dirty:stop,switchover", and a case or a system
-# its own rounds, as in "tables=1" or "dirty:kill=1"; then the lesser number counts.  SIZE
+# its own rounds, as in "load=1" or "dirty:kill=1"; then the lesser number counts.  SIZE
 # is a percentage of the cases' sizes.
 #
 # Fails if pg_leader loses an acknowledged row, has two primaries, or cannot be measured.
@@ -20,7 +24,7 @@
 use strict;
 use warnings;
 
-use List::Util    qw(min pairkeys sum0);
+use List::Util    qw(max min pairkeys sum0);
 use PgLeaderBench qw(median report);
 use PgLeaderCases;
 use PgLeaderOutage;
@@ -58,6 +62,7 @@ my %built;          # has the present case's tables, by system
 my %failures;       # by case, fault and system
 my %outages;        # lists, by case, fault and system
 my %step_times;     # lists of milliseconds, by system and step
+my %figures;        # lists, by what they are of
 my $has_failed = 0;
 
 #
@@ -95,8 +100,9 @@ my @case_names = grep { $plan{$_} } pairkeys PgLeaderCases::all();
 my @system_names;
 foreach (
 	chosen(
-		'SYSTEMS',                       'pg_leader',
-		$ENV{BASE_BINDIR} ? 'base' : (), qw(floor patroni)))
+		'SYSTEMS', 'pg_leader',
+		$ENV{BASE_BINDIR} ? 'base' : (),
+		qw(pg_leader_bounded pg_leader_nine floor patroni)))
 {
 	my ($name, $count) = /^(.*?)(?:=([1-9]\d*))?$/;
 	my $missing = $systems{ check_name($name, \%systems, 'system') }{missing};
@@ -117,7 +123,7 @@ sub rounds_of
 	my $count = $plan{$case}{$fault} // 0;
 
 	return 0 if !$systems{$name}{faults}{$fault};
-	return 0 if $name =~ /^pg_auto_failover/ && $case ne 'empty';
+	return 0 if $name =~ /^pg_auto_failover|_nine$/ && $case ne 'empty';
 	return min($count, $most_rounds{$name});
 }
 
@@ -149,6 +155,19 @@ sub come_to_rest
 	return $system->{settle}->($database);
 }
 
+# In milliseconds; undef if it is unknown.
+sub read_estimate
+{
+	my ($database, $primary, $fault) = @_;
+	my $column =
+	  { kill => 'after_crash', host => 'after_host_loss' }->{$fault}
+	  // return undef;
+
+	return $database->value($primary,
+		"SELECT round(1000 * extract(epoch FROM $column)) FROM pg_leader_next_failover"
+	);
+}
+
 sub measure
 {
 	my ($name, $database, $case, $fault) = @_;
@@ -157,12 +176,18 @@ sub measure
 	my $primary = come_to_rest($systems{$name}, $database);
 
 	sleep REST_SECONDS;
-	my ($state, $end_load) =
+	my ($state, $end_load, %seen) =
 	  $cases{$case}{begin} ? $cases{$case}{begin}->($database, $primary) : ();
+	my $estimate;
 	my @from   = map { $database->log_size($_) } $database->ids;
 	my $outage = PgLeaderOutage::measure(
-		$database, $primary,
-		sub { $cause->($database, $primary) },
+		$database,
+		$primary,
+		sub {
+			$estimate = read_estimate($database, $primary, $fault)
+			  if $name =~ /^pg_leader/;
+			$cause->($database, $primary);
+		},
 		anywhere => $fault ne 'stop' && $fault ne 'switchover',
 		then     => $end_load);
 
@@ -177,8 +202,15 @@ sub measure
 	# A rewind would slow the next system down.
 	$systems{$name}{settle}->($database) if $name ne 'floor';
 	push @{ $outages{$case}{$fault}{$name} }, $outage;
-	report sprintf '%-10s %-9s %-11s %6.0f ms  (%s%d rows lost, %.0f s)',
+	$seen{'outage, ms'} = $outage->{ms};
+	@seen{ 'estimate, ms', 'estimate / outage' } =
+	  ($estimate, $estimate / $outage->{ms})
+	  if defined $estimate;
+	push @{ $figures{"$name, $case, $fault: $_"} }, $seen{$_}
+	  foreach keys %seen;
+	report sprintf '%-17s %-6s %-11s %6.0f ms  (%s%s%d rows lost, %.0f s)',
 	  $name, $case, $fault, $outage->{ms}, defined $state ? "$state, " : '',
+	  defined $estimate ? "estimate $estimate ms, " : '',
 	  $outage->{lost}, time - $began;
 	return;
 }
@@ -326,6 +358,18 @@ sub report_table
 	return;
 }
 
+sub report_figures
+{
+	foreach my $what (sort keys %figures)
+	{
+		my @values = @{ $figures{$what} };
+
+		report sprintf '%s: %.2f (%d from %.2f to %.2f)', $what,
+		  median(@values), scalar @values, min(@values), max(@values);
+	}
+	return;
+}
+
 sub report_steps
 {
 	foreach my $name (sort keys %step_times)
@@ -357,14 +401,15 @@ sub report_rows
 
 # Peers may take minutes until they are whole.
 $PostgreSQL::Test::Utils::timeout_default *= 2;
-PgLeaderCases::install_slow_disk() if $plan{dirty};
+PgLeaderCases::install_slow_disk() if $plan{dirty} || $plan{load};
 
 my @in_turns = grep { $_ eq 'pg_leader' || $_ eq 'base' } @system_names;
 measure_group(@in_turns);
 measure_group($_)
   foreach grep { $_ ne 'pg_leader' && $_ ne 'base' } @system_names;
 
-foreach my $part (\&report_table, \&report_steps, \&report_rows)
+foreach
+  my $part (\&report_table, \&report_figures, \&report_steps, \&report_rows)
 {
 	report '';
 	$part->();
