@@ -10,6 +10,7 @@
  */
 #include "postgres.h"
 
+#include "common/session_settings.h"
 #include "failover/stream/conninfo.h"
 #include "lib/stringinfo.h"
 #include "libpq-fe.h"
@@ -20,23 +21,15 @@
  */
 #define INVALID_CONNINFO	"invalid_primary_conninfo=''"
 
+#define SESSION_ITEM(name, value) {name, value},
+
 const ConninfoItem conninfo_session_settings[] = {
-	{"role", "none"},
+	SESSION_SETTINGS(SESSION_ITEM, " ")
 	{"search_path", "pg_catalog,pg_temp"},
-	{"local_preload_libraries", ""},
 	{"client_encoding", "SQL_ASCII"},
-	{"client_min_messages", "warning"},
-	{"default_transaction_isolation", "read committed"},
-	{"jit", "off"},
-	{"max_parallel_workers_per_gather", "0"},
-	{"statement_timeout", "0"},
-	{"lock_timeout", "0"},
-	{"idle_session_timeout", "0"},
-	{"idle_in_transaction_session_timeout", "0"},
 #if PG_VERSION_NUM >= 170000
 	{"transaction_timeout", "0"},
 #endif
-	{"tcp_user_timeout", "0"},
 	{NULL}
 };
 
