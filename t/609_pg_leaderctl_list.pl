@@ -113,7 +113,8 @@ like(
 	qr/\A0:\ ID\ +Name\ +Address\ +Role\ +State\ +Lag\ +Restart\n
 	\ 0\ +anna\ +127\S+\ +primary\ +running\n
 	\ 1\ +bert\ +127\S+\ +standby\ +streaming\ +\d+\ k?B\n
-	\ 2\ +carl\ +127\S+\ +witness\ +running\n\z/x, "list on node $_"
+	\ 2\ +carl\ +127\S+\ +witness\ +running\n
+	\n.*\ failover\ .*\n\z/x, "list on node $_"
 ) foreach 0 .. 2;
 like(on(2, @$_), qr/^0:/, "@$_ on the witness")
   foreach ['nodes'], [qw(history --node=bert)], ['pause'], ['resume'],

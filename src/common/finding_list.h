@@ -117,6 +117,14 @@ FINDING(FINDING_READ_ONLY, "read_only", "note", SEVERITY_WARNING,
 FINDING(FINDING_CONSUMERS_WAITING, "consumers_waiting", "note", SEVERITY_WARNING,
 		"Check the standbys, or on a standby its contact with the leader.")
 
+/* The duration of a failover */
+FINDING(FINDING_REPLAY_HALTED, "replay_halted", "note", SEVERITY_WARNING,
+		"Call pg_wal_replay_resume() on that node, or see its findings, its server log and its disk.")
+FINDING(FINDING_FAILOVER_SLOW, "failover_slow", "note", SEVERITY_WARNING,
+		"Set pg_leader.max_replay_lag.  If it is set, look for large statements, and for replay that has halted.")
+FINDING(FINDING_COMMITS_PACED, "commits_paced", "note", SEVERITY_WARNING,
+		"None during a peak of load.  Otherwise, give that node a faster disk or more memory.")
+
 /* This server */
 FINDING(FINDING_SERVER_WAITING, "server_waiting", "note", SEVERITY_WARNING,
 		"If this lasts, see the other findings, and what that state waits for.")

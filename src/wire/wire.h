@@ -39,7 +39,7 @@
  *	112		8		generation
  *	120		8		generation_seen
  *	128		8		storage_ns
- *	136		4		rank_epoch
+ *	136		4		rank_epoch; ACK: rate and state of replay, see replay_lag.c
  *	140		2		token_leader, signed; -1: none
  *	142		2		successor, signed; -1: none
  *	144		2		known_leader, signed; -1: none

@@ -387,6 +387,7 @@ survey(Ctl *ctl, bool is_probing)
 		if (check->nodes[id].server != CTL_NONE)
 			ctl_check_note(check, check->nodes[id].server);
 	}
+	ctl_check_read_estimate(check);
 	merge_findings(check);
 	return check;
 }

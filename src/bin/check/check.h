@@ -78,6 +78,8 @@ typedef struct CtlCheck
 	bool		has_failover;
 	bool		is_probing;		/* more than the survey will be made */
 	bool		lacks_quorum;	/* and that is reported */
+	int64		after_crash_ms; /* the leader's estimates; 0: not known */
+	int64		after_host_loss_ms;
 	CtlFinding *findings;
 	int			finding_count;
 	SimplePtrList texts;		/* of ctl_check_text() */
@@ -102,6 +104,9 @@ extern const Finding *ctl_check_find(const CtlCheck *check, int server, FindingC
 
 /* Reports those of a member that no other check covers. */
 extern void ctl_check_note(CtlCheck *check, int server);
+
+/* Fills in the duration of a failover, if the leader can tell it.  This replaces the answers in ctl->nodes. */
+extern void ctl_check_read_estimate(CtlCheck *check);
 
 /* FINDING_CODES if that is a code of a later version. */
 extern FindingCode ctl_check_code(const char *name);
@@ -151,7 +156,10 @@ extern CtlExit ctl_check_exit_status(const CtlCheck *check);
 /* Without notices, details and remedies, and within 80 columns. */
 extern void ctl_check_print_brief(const CtlCheck *check, FILE *file);
 
-/* The key "findings", and its list. */
+/* A line on the duration of a failover. */
+extern void ctl_check_print_estimate(const CtlCheck *check, FILE *file);
+
+/* The keys "failover_estimate" and "findings", and their values. */
 extern void ctl_check_add_json(const CtlCheck *check, PQExpBuffer json);
 
 /* check/check_queries.c */

@@ -295,6 +295,16 @@ ctl_check_print_brief(const CtlCheck *check, FILE *file)
 	}
 }
 
+void
+ctl_check_print_estimate(const CtlCheck *check, FILE *file)
+{
+	if (check->after_crash_ms > 0)
+		fprintf(file, "A failover would take about %.1f s, or %.1f s if the primary's host is lost.\n",
+				check->after_crash_ms / 1000.0, check->after_host_loss_ms / 1000.0);
+	else if (check->has_failover)
+		fputs("The duration of a failover is not known.\n", file);
+}
+
 static void
 print_findings(const CtlCheck *check)
 {
@@ -307,6 +317,7 @@ print_findings(const CtlCheck *check)
 
 	for (int i = 0; i < check->finding_count; i++)
 		print_finding(check, &check->findings[i]);
+	ctl_check_print_estimate(check, stdout);
 	printf("%s\n", verdicts[result_of(check)]);
 	if (check->membership.count > 0 && !check->has_failover)
 		printf("Only the election of a leader was checked, as pg_leader.failover is off.\n");
@@ -321,9 +332,27 @@ add_text(PQExpBuffer json, const char *key, const char *text)
 	ctl_json_text(json, text);
 }
 
+static void
+add_estimate(const CtlCheck *check, PQExpBuffer json)
+{
+	ctl_json_key(json, "failover_estimate");
+	if (check->after_crash_ms == 0)
+	{
+		ctl_json_null(json);
+		return;
+	}
+	ctl_json_open(json, '{');
+	ctl_json_key(json, "after_crash_ms");
+	ctl_json_number(json, check->after_crash_ms);
+	ctl_json_key(json, "after_host_loss_ms");
+	ctl_json_number(json, check->after_host_loss_ms);
+	appendPQExpBufferChar(json, '}');
+}
+
 void
 ctl_check_add_json(const CtlCheck *check, PQExpBuffer json)
 {
+	add_estimate(check, json);
 	ctl_json_key(json, "findings");
 	ctl_json_open(json, '[');
 	for (int i = 0; i < check->finding_count; i++)

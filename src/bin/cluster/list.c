@@ -282,9 +282,10 @@ look(Ctl *ctl, FILE *file, int width)
 	{
 		if (ctl->member_count > 0)
 			print_table(file, listed, ctl->member_count);
-		if (ctl->member_count > 0 && ctl_check_exit_status(check) != CTL_YES)
+		if (ctl->member_count > 0 && (check->has_failover || ctl_check_exit_status(check) != CTL_YES))
 			fputc('\n', file);
 		ctl_check_print_brief(check, file);
+		ctl_check_print_estimate(check, file);
 	}
 	for (int m = 0; m < ctl->member_count; m++)
 	{
