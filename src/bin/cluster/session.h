@@ -11,13 +11,16 @@
 #ifndef CTL_SESSION_H
 #define CTL_SESSION_H
 
+#include "common/session_settings.h"
+
+#define CTL_SESSION_OPTION(name, value) "-c " name "=" value " "
+
+/* Unlike the server's sessions, these go on after an error, write, and quote and parse values. */
 #define CTL_SESSION_OPTIONS \
-"-c role=none -c local_preload_libraries= -c exit_on_error=off " \
-"-c statement_timeout=0 -c lock_timeout=0 -c idle_session_timeout=0 -c idle_in_transaction_session_timeout=0 " \
-"-c tcp_user_timeout=0 -c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed " \
+SESSION_SETTINGS(CTL_SESSION_OPTION, "\\ ") \
+"-c exit_on_error=off -c default_transaction_read_only=off " \
 "-c standard_conforming_strings=on -c array_nulls=on -c transform_null_equals=off -c quote_all_identifiers=off " \
-"-c DateStyle=ISO,MDY -c IntervalStyle=postgres -c extra_float_digits=1 -c bytea_output=hex " \
-"-c jit=off -c max_parallel_workers_per_gather=0 -c client_min_messages=warning"
+"-c DateStyle=ISO,MDY -c IntervalStyle=postgres -c extra_float_digits=1 -c bytea_output=hex"
 
 /* A server before this version would refuse the setting, so it takes a second connection. */
 #define CTL_TRANSACTION_TIMEOUT_VERSION	170000
