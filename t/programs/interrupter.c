@@ -104,3 +104,13 @@ PQexecParams(PGconn *connection, const char *statement, int count, const Oid *ty
 	}
 	return real(connection, statement, count, types, values, lengths, formats, format);
 }
+
+/* The commands that ask a whole cluster send their statements in this way. */
+int
+PQsendQuery(PGconn *connection, const char *statement)
+{
+	__typeof__(PQsendQuery) * real = dlsym(RTLD_NEXT, "PQsendQuery");
+	const char *change = strstr(statement, "pg_leader_alter_node(") ? "role" : strstr(statement, "pg_leader_transfer(") ? "transfer" : NULL;
+
+	return real(connection, change && fails("SQL", change) ? "SELECT 1 / 0" : statement);
+}
