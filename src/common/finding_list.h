@@ -194,6 +194,12 @@ FINDING(FINDING_SEVERAL_PRIMARIES, "several_primaries", "leader", SEVERITY_CRITI
 		"\"pg_leaderctl status\" names them.  Stop all but one, and rebuild the others from it.")
 FINDING(FINDING_NO_SUCCESSOR, "no_successor", "quorum", SEVERITY_CRITICAL,
 		"Raise pg_leader.priority on one of them.")
+FINDING(FINDING_ZONE_NEEDED, "zone_needed", "zone", SEVERITY_WARNING,
+		"Spread the voters and witnesses over three zones, so that any two have a majority, and min_copies voters.")
+FINDING(FINDING_ZONE_HOLDS_COMMITS, "zone_holds_commits", "zone", SEVERITY_WARNING,
+		"Have voters in other zones, and fewer in this one than a commit waits for.")
+FINDING(FINDING_ZONE_UNKNOWN, "zone_unknown", "zone", SEVERITY_WARNING,
+		"Give each voter and witness a zone in pg_leader.tags, and see that it answers.")
 
 /* Connections between the nodes */
 FINDING(FINDING_UDP_BLOCKED, "udp_blocked", "udp", SEVERITY_CRITICAL,

@@ -11,7 +11,8 @@
 
 #define BLANKS		" \t"
 #define LIST_RULE	"Tags must have the form NAME=VALUE, and be separated by commas."
-#define WORD_RULE	"The name and the value of a tag must have " CLUSTER_NAME_RULE "."
+#define WORD_RULE	"The name and the value of a tag must consist of ASCII letters, digits, \"_\", \"-\" and \".\", and a tag has at most " \
+	CppAsString2(CLUSTER_NAME_MAX) " characters."
 
 static bool
 read_word(const char **at, char *word)
@@ -32,7 +33,7 @@ read_tag(const char **at, Tags *tags)
 
 	if ((*at)[strcspn(*at, ",=")] != '=')
 		return LIST_RULE;
-	if (!read_word(at, name) || *(*at)++ != '=' || !read_word(at, value))
+	if (!read_word(at, name) || *(*at)++ != '=' || !read_word(at, value) || strlen(name) + strlen(value) >= CLUSTER_NAME_MAX)
 		return WORD_RULE;
 	if (**at != ',' && **at != '\0')
 		return LIST_RULE;

@@ -170,6 +170,23 @@ add_flag(StringInfo out, const char *key, bool value)
 		json_add_bool(out, key, true);
 }
 
+/* Patroni reads its tags from YAML, in which these two words are booleans. */
+static void
+add_tags(StringInfo out, const Tags *tags)
+{
+	if (tags->count == 0)
+		return;
+	json_open(out, "tags", '{');
+	for (int i = 0; i < tags->count; i++)
+	{
+		if (strcmp(tags->values[i], "true") == 0 || strcmp(tags->values[i], "false") == 0)
+			json_add_bool(out, tags->names[i], tags->values[i][0] == 't');
+		else
+			json_add_text(out, tags->names[i], tags->values[i]);
+	}
+	appendStringInfoChar(out, '}');
+}
+
 static void
 add_server(StringInfo out, const NodeStatus *status)
 {
@@ -220,6 +237,7 @@ documents_node(StringInfo out, const NodeStatus *status)
 	json_add_text(out, "role", own_role(status));
 	if (status->published != NULL)
 		add_server(out, status);
+	add_tags(out, &status->tags);
 	json_open(out, "patroni", '{');
 	json_add_text(out, "version", PATRONI_VERSION);
 	json_add_text(out, "scope", status->scope);
@@ -364,6 +382,8 @@ add_member(StringInfo out, const NodeStatus *status, int id)
 	if (has_data && member.received.timeline != 0)
 		json_add_number(out, "timeline", member.received.timeline);
 	add_flag(out, "pending_restart", id == config_node_id && status->pending_restart);
+	if (id == config_node_id)
+		add_tags(out, &status->tags);
 	if (has_data && id != status->leader_id)
 	{
 		add_progress(out, "", member.received.lsn, member.has_lag, member.receive_lag);

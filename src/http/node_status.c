@@ -128,6 +128,7 @@ node_status_read(NodeStatus *status)
 	status->version = own_version;
 	status->scope = config_cluster_name;
 	status->name = node_status_name(config_node_id);
+	(void) tags_parse(config_tags, &status->tags);
 	status->state = postmaster_state;
 	status->leader_id = status->standby.source = RAFT_NO_NODE;
 	status->now_ns = clock_now_ns();

@@ -12,6 +12,7 @@
 #define PG_LEADER_NODE_STATUS_H
 
 #include "access/xlogdefs.h"
+#include "common/tags.h"
 #include "shared/lifecycle.h"
 #include "sql/sql_database.h"
 
@@ -20,6 +21,7 @@ typedef struct NodeStatus
 	const char *version;		/* pg_leader's */
 	const char *scope;			/* pg_leader.cluster_name */
 	const char *name;			/* by node_status_name() */
+	Tags		tags;
 	uint64		now_ns;
 	ServerState state;			/* with pg_leader.failover */
 

@@ -36,6 +36,20 @@ typedef struct Route
  * ----------
  */
 
+static void
+test_tag(HttpRequest *request, const char *name, const char *value)
+{
+	Tags		tags;
+	int			i = 0;
+
+	(void) tags_parse(config_tags, &tags);
+	while (i < tags.count && strcmp(tags.names[i], name) != 0)
+		i++;
+	if ((request->tested_tags & (1U << i)) == 0 && (i == tags.count || strcmp(tags.values[i], value) != 0))
+		request->lacks_tag = true;
+	request->tested_tags |= 1U << i;
+}
+
 /* As in Patroni, an empty value is none, and the first of several counts. */
 void
 routes_add_parameter(HttpRequest *request, const char *name, const char *value)
@@ -49,7 +63,7 @@ routes_add_parameter(HttpRequest *request, const char *name, const char *value)
 	else if (strcmp(name, "replication_state") == 0 && request->replication_state == NULL)
 		request->replication_state = value;
 	else if (strncmp(name, "tag_", strlen("tag_")) == 0)
-		request->wants_tag = true;
+		test_tag(request, name + strlen("tag_"), value);
 }
 
 static bool
@@ -123,11 +137,11 @@ is_leader(const NodeStatus *status, const HttpRequest *request)
 	return status->is_leader;
 }
 
-/* Nodes have no tags, so none matches. */
 static bool
 is_replica(const NodeStatus *status, const HttpRequest *request)
 {
-	return status->is_replica && !request->wants_tag &&
+	return status->is_replica && !request->lacks_tag &&
+		!is_given_as(tags_get(&status->tags, TAG_NOLOADBALANCE), "true") &&
 		(double) replay_lag(status) <= read_lag(request->lag, INFINITY) &&
 		(request->replication_state == NULL ||
 		 (status->is_streaming && is_given_as(request->replication_state, "streaming")));
@@ -155,7 +169,7 @@ is_async(const NodeStatus *status, const HttpRequest *request)
 static bool
 is_readable_primary(const NodeStatus *status, const HttpRequest *request)
 {
-	return (status->is_primary || status->is_promoting) && !request->wants_tag;
+	return (status->is_primary || status->is_promoting) && !request->lacks_tag;
 }
 
 static bool
@@ -179,7 +193,7 @@ is_read_only_quorum(const NodeStatus *status, const HttpRequest *request)
 static bool
 is_healthy(const NodeStatus *status, const HttpRequest *request)
 {
-	return status->is_running && !request->wants_tag;
+	return status->is_running && !request->lacks_tag;
 }
 
 /* A restart cures a ticker that hangs, but nothing that a ticker has to wait for. */

@@ -19,7 +19,8 @@ typedef struct HttpRequest
 	const char *lag;
 	const char *mode;
 	const char *replication_state;
-	bool		wants_tag;
+	uint32		tested_tags;	/* a bit for each of this node's */
+	bool		lacks_tag;
 } HttpRequest;
 
 typedef struct HttpAnswer

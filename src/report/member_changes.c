@@ -119,6 +119,15 @@ member_changes(const MemberList *before, const MemberList *after, int32 self)
 		return changes;
 	}
 
+	if (membership_is_given_up(is))
+	{
+		if (!membership_is_given_up(was))
+			add(&changes, psprintf("this cluster was given up when node %d at %s forced a new one",
+								   is->stamp.author, peers_format_name(&after->addresses[is->stamp.author])),
+				"It accepts no more writes, and elects no leader.  Its nodes keep their data until they join the new cluster.");
+		return changes;
+	}
+
 	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
 		compare_member(&changes, before, after, id, self);
 	if (was->min_copies != is->min_copies)

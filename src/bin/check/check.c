@@ -433,6 +433,7 @@ ctl_commands_check(Ctl *ctl)
 		ctl_check_access(check);
 	ctl_check_servers(check);
 	ctl_check_settings(check);
+	ctl_check_zones(check);
 	merge_findings(check);
 	ctl_check_report(check);
 	status = ctl_check_exit_status(check);

@@ -13,6 +13,7 @@
  *						use too (common/readiness.h)
  *	check_queries.c		what each server can tell about its own host
  *	check_settings.c	the settings that differ between the nodes
+ *	check_zones.c		what the loss of a whole zone would do
  *	check_access.c		pg_hba.conf, pg_ident.conf and certificates that differ
  *
  * The first three make the *survey*, which probes nothing, and is all that "list" shows.
@@ -182,6 +183,10 @@ extern void ctl_check_servers(CtlCheck *check);
 /* check/check_settings.c */
 
 extern void ctl_check_settings(CtlCheck *check);
+
+/* check/check_zones.c */
+
+extern void ctl_check_zones(CtlCheck *check);
 
 /* check/check_access.c */
 

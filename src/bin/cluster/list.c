@@ -15,6 +15,7 @@
 #include "bin/cluster/watch.h"
 #include "bin/output/json.h"
 #include "bin/output/table.h"
+#include "common/tags.h"
 
 #define WIDTH			80
 #define GAP				2
@@ -23,16 +24,17 @@
 /* An address is cut before a name is, which has to be typed; but one of IPv4 is not. */
 #define ADDRESS_WIDTH	((int) strlen("255.255.255.255:65535"))
 
-/* A further column of the status. */
-#define LIST_QUERY		"SELECT *, EXISTS (SELECT FROM pg_settings WHERE pending_restart) FROM (%s) AS status"
+/* Further columns of the status. */
+#define LIST_QUERY		"SELECT *, EXISTS (SELECT FROM pg_settings WHERE pending_restart), " TAGS_SETTING " FROM (%s) AS status"
 #define PENDING_RESTART	(CTL_STATUS_JSON + 1)
+#define TAGS			(CTL_STATUS_JSON + 2)
 
 enum
 {
-	CELL_ID, CELL_NAME, CELL_ADDRESS, CELL_ROLE, CELL_STATE, CELL_LAG, CELL_RESTART, CELL_COUNT
+	CELL_ID, CELL_NAME, CELL_ADDRESS, CELL_ROLE, CELL_STATE, CELL_LAG, CELL_RESTART, CELL_TAGS, CELL_COUNT
 };
 
-static const char *const headers[CELL_COUNT] = {"ID", "Name", "Address", "Role", "State", "Lag", "Restart"};
+static const char *const headers[CELL_COUNT] = {"ID", "Name", "Address", "Role", "State", "Lag", "Restart", "Tags"};
 
 /* What is known of a node, or -1. */
 typedef struct ListedNode
@@ -41,6 +43,7 @@ typedef struct ListedNode
 	bool		has_answered;
 	int64		lag;
 	int			is_pending;
+	Tags		tags;
 	char	   *cells[CELL_COUNT];
 } ListedNode;
 
@@ -73,6 +76,7 @@ take_status(ListedNode *listed, const CtlNode *node)
 	listed->has_answered = true;
 	listed->cells[CELL_STATE] = pg_strdup(state_of(node));
 	listed->is_pending = text_of(node, PENDING_RESTART)[0] == 't';
+	(void) tags_parse(text_of(node, TAGS), &listed->tags);
 	if (!ctl_view_is_leader(node))
 		listed->lag = ctl_view_number(node, CTL_STATUS_BEHIND_BYTES, -1);
 }
@@ -146,6 +150,17 @@ format_size(int64 bytes)
 	return psprintf(INT64_FORMAT " %s", bytes, units[unit]);
 }
 
+static char *
+format_tags(const Tags *tags)
+{
+	PQExpBufferData text;
+
+	initPQExpBuffer(&text);
+	for (int i = 0; i < tags->count; i++)
+		appendPQExpBuffer(&text, "%s%s=%s", i > 0 ? ", " : "", tags->names[i], tags->values[i]);
+	return text.data;
+}
+
 static void
 complete(ListedNode *listed, const CtlCheck *check)
 {
@@ -161,6 +176,7 @@ complete(ListedNode *listed, const CtlCheck *check)
 		listed->cells[CELL_STATE] = pg_strdup(id >= 0 && id < check->membership.count && check->nodes[id].is_down ? "down" : "no answer");
 	listed->cells[CELL_LAG] = listed->lag < 0 ? pg_strdup("") : format_size(listed->lag);
 	listed->cells[CELL_RESTART] = pg_strdup(listed->is_pending > 0 ? "pending" : "");
+	listed->cells[CELL_TAGS] = format_tags(&listed->tags);
 }
 
 /* ----------
@@ -174,7 +190,7 @@ print_line(FILE *file, const char *const *cells, const int *widths)
 {
 	PQExpBuffer line = createPQExpBuffer();
 
-	for (int c = 0; c < CELL_COUNT; c++)
+	for (int c = 0; c < CELL_COUNT && widths[c] > 0; c++)
 	{
 		int			length = (int) strlen(cells[c]);
 		int			kept = widths[c] - (int) strlen(ELLIPSIS);
@@ -200,11 +216,13 @@ narrow(int *width, int least, int *excess)
 	*excess -= cut;
 }
 
+/* Tags have a column only if all of them fit.  Otherwise they go below their node. */
 static void
 print_table(FILE *file, const ListedNode *listed, int count)
 {
 	int			widths[CELL_COUNT];
 	int			excess = GAP * (CELL_COUNT - 1) - WIDTH;
+	bool		has_tags = false;
 
 	for (int c = 0; c < CELL_COUNT; c++)
 	{
@@ -213,12 +231,27 @@ print_table(FILE *file, const ListedNode *listed, int count)
 			widths[c] = Max(widths[c], (int) strlen(listed[m].cells[c]));
 		excess += widths[c];
 	}
+	for (int m = 0; m < count; m++)
+		has_tags |= listed[m].tags.count > 0;
+	if (!has_tags || excess > 0)
+	{
+		excess -= GAP + widths[CELL_TAGS];
+		widths[CELL_TAGS] = 0;
+	}
 	narrow(&widths[CELL_ADDRESS], ADDRESS_WIDTH, &excess);
 	narrow(&widths[CELL_NAME], ADDRESS_WIDTH / 2, &excess);
 	narrow(&widths[CELL_STATE], (int) strlen(headers[CELL_STATE]), &excess);
 	print_line(file, headers, widths);
 	for (int m = 0; m < count; m++)
+	{
 		print_line(file, (const char *const *) listed[m].cells, widths);
+		if (widths[CELL_TAGS] == 0 && listed[m].tags.count > 0)
+		{
+			int			indent = fprintf(file, "%*s", widths[CELL_ID] + 2 * GAP, "");
+
+			ctl_table_print_folded(file, listed[m].cells[CELL_TAGS], indent, indent, WIDTH);
+		}
+	}
 }
 
 static void
@@ -228,6 +261,18 @@ add_if_known(PQExpBuffer json, int64 number)
 		ctl_json_null(json);
 	else
 		ctl_json_number(json, number);
+}
+
+static void
+add_tags(PQExpBuffer json, const Tags *tags)
+{
+	ctl_json_open(json, '{');
+	for (int i = 0; i < tags->count; i++)
+	{
+		ctl_json_key(json, tags->names[i]);
+		ctl_json_text(json, tags->values[i]);
+	}
+	appendPQExpBufferChar(json, '}');
 }
 
 static void
@@ -256,6 +301,11 @@ print_json(FILE *file, const ListedNode *listed, int count, const CtlCheck *chec
 		add_if_known(json, listed->lag);
 		ctl_json_key(json, "pending_restart");
 		ctl_json_made(json, listed->is_pending < 0 ? "null" : listed->is_pending ? "true" : "false");
+		ctl_json_key(json, "tags");
+		if (listed->has_answered)
+			add_tags(json, &listed->tags);
+		else
+			ctl_json_null(json);
 		appendPQExpBufferChar(json, '}');
 	}
 	appendPQExpBufferChar(json, ']');

@@ -4,7 +4,7 @@
  *		The command "switchover": a planned change of primary.
  *
  * The primary does the work, in pg_leader_transfer().  This command adds the checks before,
- * the wait for the new primary after, and the poolers in between.  switch_over() is the course:
+ * the wait for the new primary after, and the poolers in between.  change_primary() is the course:
  *
  * 1. Find the one server that accepts writes.
  * 2. Check each PgBouncer (pgbouncer.c).  To prove that it includes the given file, the file
@@ -17,6 +17,8 @@
  * So whatever can be refused comes first, while clients go on.  A signal or the time limit
  * cancels the request, but that may come too late, so the command still follows it.  The
  * result is what the servers show, not what the former primary answers: that answer may be lost.
+ *
+ * With --zone, changes of roles come before and after all that (zone_move.h).
  *
  * Poolers must not stay paused if a process is killed.  So with poolers, the original process
  * only supervises.  The job is done by a child in a session of its own, which neither the
@@ -41,6 +43,7 @@
 #include "bin/cluster/print.h"
 #include "bin/output/json.h"
 #include "bin/switchover/pgbouncer.h"
+#include "bin/switchover/zone_move.h"
 #include "common/logging.h"
 
 typedef enum ForkResult
@@ -80,6 +83,7 @@ typedef struct Switchover
 	Ctl		   *ctl;
 	char	   *look_query;
 	volatile Progress *progress;
+	const RaftNodeRole *zone_roles; /* if any voter of a zone will do; or NULL */
 
 	CtlPoolerTarget former;		/* node_id is -1 while unknown, as in the next */
 	CtlPoolerTarget primary;	/* at the end */
@@ -313,6 +317,7 @@ find_primary(Switchover *run)
 	Ctl		   *ctl = run->ctl;
 	int			answered = 0;
 
+	run->former.node_id = -1;
 	look(run, ctl->nodes, ctl->count);
 	for (int i = 0; i < ctl->count; i++)
 	{
@@ -641,7 +646,7 @@ judge(Switchover *run)
 	else if (primary_id == run->former.node_id)
 		(void) fail(run, CTL_NO, psprintf(unchanged ? "node %d is still the primary" :
 										  "node %d was elected again", primary_id), NULL, NULL);
-	else if (run->ctl->node_id >= 0)
+	else if (run->zone_roles ? run->zone_roles[primary_id % RAFT_MAX_NODES] != RAFT_NODE_VOTER : run->ctl->node_id >= 0)
 		(void) fail(run, CTL_NO, psprintf("node %d became the primary, not node %d",
 										  primary_id, run->successor_id), NULL, NULL);
 	else if (!run->ctl->quiet)
@@ -649,7 +654,7 @@ judge(Switchover *run)
 }
 
 static void
-switch_over(Switchover *run)
+change_primary(Switchover *run)
 {
 	Ctl		   *ctl = run->ctl;
 
@@ -680,6 +685,60 @@ switch_over(Switchover *run)
 	}
 	else
 		resume_poolers(run);
+}
+
+static bool
+fail_at_move(Switchover *run, const CtlZoneMove *move)
+{
+	return fail(run, move->status, pg_strdup(move->message), move->detail[0] != '\0' ? move->detail : NULL, move->hint);
+}
+
+/* While both zones vote, each is needed.  So the votes end up where the primary is, if that can be done. */
+static void
+change_zone(Switchover *run)
+{
+	static CtlZoneMove move;
+	Ctl		   *ctl = run->ctl;
+	bool		is_settled;
+
+	move.ctl = ctl;
+	move.is_interrupted = is_interrupted;
+	if (!ctl_zone_move_plan(&move))
+	{
+		(void) fail_at_move(run, &move);
+		return;
+	}
+	run->zone_roles = ctl->node_id < 0 ? move.after : NULL;
+	run->successor_id = ctl->node_id = move.successor_id;
+	if (!find_primary(run) || !check_poolers(run))
+		return;
+	if (ctl->dry_run)
+	{
+		ctl_zone_move_show(&move);
+		if (!move.has_new_voters)
+			change_primary(run);
+		return;
+	}
+
+	if (ctl_zone_move_raise(&move, deadline(ctl, SWITCH_LIMIT_US)) || fail_at_move(run, &move))
+		change_primary(run);
+	if (run->primary.node_id >= 0 && move.after[run->primary.node_id % RAFT_MAX_NODES] == RAFT_NODE_VOTER)
+		is_settled = ctl_zone_move_lower(&move, deadline(ctl, SWITCH_LIMIT_US)) || fail_at_move(run, &move);
+	else
+		is_settled = ctl_zone_move_undo(&move, ctl_query_now_us() + SWITCH_LIMIT_US);
+	if (!is_settled)
+		(void) fail(run, CTL_NO, pg_strdup("the move of the voters is not finished"),
+					"While nodes of both zones vote, commits may wait for both, and the loss of either may stop the cluster.",
+					"Run the command again, with the same zone or the former one.");
+}
+
+static void
+switch_over(Switchover *run)
+{
+	if (run->ctl->zones.head)
+		change_zone(run);
+	else
+		change_primary(run);
 }
 
 /* Finishes for a worker that has died, whose connections have gone with it. */

@@ -122,15 +122,16 @@ sub quoted
 	return $command;
 }
 
-=item PgLeader::Runbook->new($layout)
+=item PgLeader::Runbook->new($layout, hosts => 5)
 
-C<plain> or C<Debian>.
+C<plain> or C<Debian>.  There can be a sixth host.
 
 =cut
 
 sub new
 {
-	my ($class, $layout) = @_;
+	my ($class, $layout, %options) = @_;
+	@all = (0 .. $options{hosts} - 1) if $options{hosts};
 	my $folder = PostgreSQL::Test::Utils::tempdir();
 	my ($plain, $debian, $common) =
 	  map { $_->{text} } blocks('setup.md', 'Prepare the shell');
@@ -164,7 +165,7 @@ sub new
 	append_to_file(
 		"$folder/hosts", join '',
 		"127.0.0.1 localhost\n",
-		map { "10.9.0.1$_ db$_\n" } @all, 5);
+		map { "10.9.0.1$_ db$_\n" } 0 .. 5);
 	append_to_file("$folder/bin/scp", <<"END");
 #!/bin/bash
 set -e
@@ -320,6 +321,10 @@ The answer of that host's server, or the error.
 
 Returns the condition's first true value.
 
+=item $site->wait_for_value($id, $sql, $expected)
+
+Waits until that host's server gives that answer.
+
 =item $site->primary
 
 Waits until a member accepts writes, and returns the number of its host.
@@ -366,6 +371,16 @@ sub wait_for
 		usleep(100_000);
 	}
 	die "waited in vain for $what";
+}
+
+sub wait_for_value
+{
+	my ($self, $id, $sql, $expected) = @_;
+
+	$self->wait_for(
+		sub { $self->value($id, $sql) eq $expected },
+		"\"$expected\" from \"$sql\" on db$id");
+	return;
 }
 
 sub primary
@@ -461,16 +476,18 @@ sub follow
 	return;
 }
 
-=item $site->left_out($page)
+=item $site->left_out($page, @headings)
 
-The blocks of a page that follow() has not run.
+The blocks of a page that follow() has not run, except those of the given sections.
 
 =cut
 
 sub left_out
 {
-	my ($self, $page) = @_;
+	my ($self, $page, @headings) = @_;
 
+	$self->{followed}{$page}{ $_->{where} . $_->{text} } = 1
+	  foreach map { blocks($page, $_) } @headings;
 	return map { $_->{text} }
 	  grep     { !$self->{followed}{$page}{ $_->{where} . $_->{text} } }
 	  blocks($page);
@@ -518,7 +535,7 @@ sub replace_hosts
 =item $site->create_database
 
 Gives C<db0> a database that is in use, by a client that keeps inserting rows with the
-connection string of F<clients.md>, for all five hosts.  The other hosts are new.
+connection string of F<clients.md>, for all hosts.  The other hosts are new.
 
 =cut
 
@@ -542,7 +559,7 @@ sub create_database
 		_shell($image);
 		$self->run([0], "initdb $options -A peer --auth-host=reject");
 	}
-	$self->replace_hosts(1 .. 4);
+	$self->replace_hosts(1 .. $#all);
 
 	# With these timeouts a busy machine causes no election between two steps.
 	$self->run([0], <<'END');
@@ -561,7 +578,8 @@ END
 	$self->{writer} = IPC::Run::start(
 		PgLeader::Writer::command(
 			example('clients.md', 'conninfo') =~
-			  s/db2/db2,db3,db4/r . ' user=app dbname=postgres',
+			  s/db2/join ",", map { "db$_" } 2 .. $#all/er
+			  . ' user=app dbname=postgres',
 			1,
 			100),
 		'<',

@@ -39,16 +39,6 @@ sub _restart_each
 	return;
 }
 
-sub _wait_for_value
-{
-	my ($site, $id, $sql, $expected) = @_;
-
-	$site->wait_for(
-		sub { $site->value($id, $sql) eq $expected },
-		"\"$expected\" from \"$sql\" on db$id");
-	return;
-}
-
 sub _rotate_secret
 {
 	my ($site) = @_;
@@ -92,7 +82,7 @@ printf %s "$rules" >> "\$CONF/pg_hba.conf"
 printf %s "$tls" >> "\$CONF/postgresql.conf"
 END
 	$site->follow('configuration.md', 'Settings that need a reload');
-	_wait_for_value($site, $_, 'SHOW work_mem', '16MB') foreach 0 .. 2;
+	$site->wait_for_value($_, 'SHOW work_mem', '16MB') foreach 0 .. 2;
 	$site->primary;
 	$site->follow('configuration.md', 'The replication password');
 	$site->follow('backup.md',        'Archiving');
@@ -139,7 +129,7 @@ cp -a $saved/backup "\$PGDATA"
 [ ! -d $saved/etc ] || cp -a $saved/etc/. "\$CONF"
 END
 	$site->follow('backup.md', 'Restoring a copy', host => 3);
-	_wait_for_value($site, 3, 'SELECT pg_is_in_recovery()', 'f');
+	$site->wait_for_value(3, 'SELECT pg_is_in_recovery()', 'f');
 	is(join(' ', $site->missing(3, @rows)),
 		'', 'a restored copy has all archived rows');
 	is($site->value(3, 'SHOW archive_mode'),

@@ -253,7 +253,15 @@ sub run
 	my @rows = _back_up($site, $archive, $saved);
 	_remove($site);
 	_restore($site, $saved, @rows);
-	is(join('', $site->left_out($_)), '', "all commands of $_ were run")
+
+	# 832_recipes.pl follows these.
+	my %recipes = (
+		'switchover.md' => ['A preferred primary'],
+		'nodes.md'      => [
+			'Join from a standby', 'Join from a backup', 'A delayed standby'
+		]);
+	is(join('', $site->left_out($_, @{ $recipes{$_} // [] })),
+		'', "all commands of $_ were run")
 	  foreach 'switchover.md', 'nodes.md', 'witnesses.md', 'disaster.md';
 	return;
 }

@@ -1,0 +1,405 @@
+/*-------------------------------------------------------------------------
+ *
+ * zone_move.c
+ *		"switchover --zone": moves the votes along with the primary.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/cluster/extension.h"
+#include "bin/cluster/members.h"
+#include "bin/cluster/view.h"
+#include "bin/switchover/zone_move.h"
+#include "common/logging.h"
+#include "common/tags.h"
+
+#define LOOK_INTERVAL_US	100000
+
+/* Without --timeout: for what an interrupted run has begun, such as the former primary's restart. */
+#define SETTLE_LIMIT_US		INT64CONST(15000000)
+
+#define MAY_CALL(function)	"has_function_privilege(to_regproc(" CTL_NAMES(function) "), 'EXECUTE')"
+
+/* A row for each member, of which the primary's count. */
+static const char *const look_query =
+"SELECT s.node_id, " TAGS_SETTING ", current_setting('pg_leader.priority'),"
+" current_setting('pg_leader.witness')::boolean::integer, (s.is_leader AND s.takes_writes)::integer,"
+" CASE WHEN s.leader_id IS NULL THEN 'it knows no leader'"
+"  WHEN s.is_leader OR current_setting('pg_leader.witness')::boolean THEN NULL"
+"  WHEN s.server_state <> 'streaming' OR NOT pg_is_in_recovery() THEN 'it does not stream from the primary'"
+"  WHEN pg_is_wal_replay_paused() THEN 'its replay is paused' END,"
+" s.min_copies, (s.membership_version > 0 AND current_setting('pg_leader.failover')::boolean)::integer,"
+" (" MAY_CALL("pg_leader_alter_node") " AND " MAY_CALL("pg_leader_transfer") " AND " MAY_CALL("pg_leader_prepare_switchover") ")::integer,"
+" (SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query ~ ('pg_leader_' || '(transfer|alter_node|prepare_switchover)[(]')),"
+" n.node_id, n.role, n.wanted_role, n.note FROM pg_leader_status AS s, pg_leader_nodes AS n";
+
+enum
+{
+	OWN_ID, OWN_TAGS, OWN_PRIORITY, OWN_IS_WITNESS, OWN_IS_PRIMARY, OWN_OBSTACLE, OWN_MIN_COPIES, OWN_HAS_ROLES,
+	OWN_MAY_CALL, OWN_REQUESTS, MEMBER_ID, MEMBER_ROLE, MEMBER_WANTED, MEMBER_NOTE
+};
+
+typedef struct ZoneNode
+{
+	const CtlNode *answer;		/* NULL: it has given none */
+	const char *note;			/* the primary's */
+	char		zone[CLUSTER_NAME_MAX + 1];
+} ZoneNode;
+
+/* As of the last look. */
+static CtlNode *primary;
+static int	primary_id;
+static RaftMembership membership;
+static ZoneNode nodes[RAFT_MAX_NODES];
+
+/* Waiting would not end the last refusal. */
+static bool is_final;
+
+static bool refuse(CtlZoneMove *move, const char *detail, const char *hint, const char *format,...) pg_attribute_printf(4, 5);
+
+/* Always returns false. */
+static bool
+refuse(CtlZoneMove *move, const char *detail, const char *hint, const char *format,...)
+{
+	va_list		arguments;
+
+	va_start(arguments, format);
+	vsnprintf(move->message, sizeof(move->message), format, arguments);
+	va_end(arguments);
+	strlcpy(move->detail, detail ? detail : "", sizeof(move->detail));
+	move->hint = hint;
+	move->status = CTL_NO;
+	return false;
+}
+
+static bool
+may_try_again(CtlZoneMove *move, int64 end_us)
+{
+	if (move->is_interrupted())
+		return refuse(move, NULL, NULL, "interrupted");
+	pg_usleep(LOOK_INTERVAL_US);
+	return !is_final && ctl_query_now_us() < end_us;
+}
+
+/* ----------
+ * Looking
+ * ----------
+ */
+
+static RaftNodeRole
+read_role(int row, int column)
+{
+	RaftNodeRole role = RAFT_NODE_VOTER;
+
+	while (role > RAFT_NODE_NONE && strcmp(membership_role_name(role), PQgetvalue(primary->result, row, column)) != 0)
+		role--;
+	return role;
+}
+
+/* A CtlSettled. */
+static bool
+has_primary(const CtlNode *asked, int count, const void *about)
+{
+	while (count > 0 && !ctl_view_number(&asked[count - 1], OWN_IS_PRIMARY, 0))
+		count--;
+	return count > 0;
+}
+
+static bool
+look(CtlZoneMove *move, CtlSettled settled)
+{
+	Ctl		   *ctl = move->ctl;
+	const char *failure = NULL;
+
+	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, look_query, ctl_query_now_us() + ctl->limit_us, settled, NULL);
+	memset(nodes, 0, sizeof(nodes));
+	memset(&membership, 0, sizeof(membership));
+	primary = NULL;
+	is_final = false;
+	for (CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		int64		id = ctl_view_number(node, OWN_ID, -1);
+		Tags		tags;
+
+		if (node->state == CTL_REFUSED || (node->state == CTL_UNREACHABLE && !failure))
+			failure = node->message;
+		if (id < 0 || id >= RAFT_MAX_NODES)
+			continue;
+		nodes[id].answer = node;
+		(void) tags_parse(ctl_view_field(node, OWN_TAGS), &tags);
+		strlcpy(nodes[id].zone, tags_get(&tags, TAG_ZONE), sizeof(nodes[id].zone));
+		if (has_primary(node, 1, NULL))
+		{
+			primary = node;
+			primary_id = (int) id;
+		}
+	}
+	if (!primary)
+	{
+		(void) refuse(move, failure, "\"status\" shows whether there is a primary.", "no server has reported that it accepts writes");
+		move->status = failure ? CTL_CANNOT_TELL : CTL_NO;
+		return false;
+	}
+	membership.count = RAFT_MAX_NODES;
+	membership.min_copies = (int) ctl_view_number(primary, OWN_MIN_COPIES, 1);
+	for (int row = 0; row < PQntuples(primary->result); row++)
+	{
+		unsigned long id = strtoul(PQgetvalue(primary->result, row, MEMBER_ID), NULL, 10) % RAFT_MAX_NODES;
+
+		membership.members[id].role = read_role(row, MEMBER_ROLE);
+		membership.members[id].wanted = read_role(row, MEMBER_WANTED);
+		nodes[id].note = PQgetvalue(primary->result, row, MEMBER_NOTE);
+	}
+	return true;
+}
+
+/* ----------
+ * The plan
+ * ----------
+ */
+
+/* Is a node of that zone meant to have that role, or a higher one? */
+static bool
+zone_has(const char *zone, RaftNodeRole least)
+{
+	for (int id = 0; zone[0] != '\0' && id < RAFT_MAX_NODES; id++)
+	{
+		if (membership.members[id].wanted >= least && strcmp(nodes[id].zone, zone) == 0)
+			return true;
+	}
+	return false;
+}
+
+static RaftNodeRole
+choose_role(Ctl *ctl, int id)
+{
+	RaftNodeRole wanted = membership.members[id].wanted;
+
+	if (wanted == RAFT_NODE_NONE || !nodes[id].answer)
+		return wanted;
+	if (simple_string_list_member(&ctl->zones, nodes[id].zone))
+		return wanted == RAFT_NODE_WITNESS || ctl_view_number(nodes[id].answer, OWN_IS_WITNESS, 0) ? RAFT_NODE_WITNESS : RAFT_NODE_VOTER;
+	return wanted == RAFT_NODE_WITNESS && !zone_has(nodes[id].zone, RAFT_NODE_VOTER) ? RAFT_NODE_WITNESS : RAFT_NODE_REPLICA;
+}
+
+/* A node without an answer may be in any zone. */
+static bool
+plan_roles(CtlZoneMove *move)
+{
+	move->has_new_voters = false;
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		move->before[id] = membership.members[id].wanted;
+		move->after[id] = choose_role(move->ctl, id);
+		if (move->after[id] < RAFT_NODE_WITNESS)
+			continue;
+		if (!nodes[id].answer)
+			return refuse(move, NULL, "Start it, and see that this user can log in there.  To go on without it, make it a replica with \"pg_leaderctl alter\".",
+						  "the zone of node %d is not known, as it does not answer", id);
+		if (ctl_view_field(nodes[id].answer, OWN_OBSTACLE))
+			return refuse(move, NULL, NULL, "node %d is not ready: %s", id, ctl_view_field(nodes[id].answer, OWN_OBSTACLE));
+		move->has_new_voters |= move->after[id] == RAFT_NODE_VOTER && membership.members[id].role != RAFT_NODE_VOTER;
+	}
+	return true;
+}
+
+static int64
+priority_of(const CtlZoneMove *move, int id)
+{
+	return id < RAFT_MAX_NODES && move->after[id] == RAFT_NODE_VOTER ? ctl_view_number(nodes[id].answer, OWN_PRIORITY, 0) : 0;
+}
+
+static bool
+plan_successor(CtlZoneMove *move)
+{
+	int			best = primary_id;
+
+	for (int id = 0; priority_of(move, primary_id) == 0 && id < RAFT_MAX_NODES; id++)
+	{
+		if (priority_of(move, id) > priority_of(move, best))
+			best = id;
+	}
+	move->successor_id = move->ctl->node_id >= 0 ? move->ctl->node_id : best;
+	if (priority_of(move, best) == 0)
+		return refuse(move, "That takes data, and a pg_leader.priority above 0.", NULL, "no node of the zone can become the primary");
+	return priority_of(move, move->successor_id) > 0 ||
+		refuse(move, "It has to be in the zone, with data, and a pg_leader.priority above 0.", NULL,
+			   "node %d cannot become the primary", move->successor_id);
+}
+
+static bool
+check_numbers(CtlZoneMove *move)
+{
+	int			voters = 0;
+	int			voting = 0;
+	int			meanwhile = 0;
+
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		voters += move->after[id] == RAFT_NODE_VOTER;
+		voting += move->after[id] >= RAFT_NODE_WITNESS;
+		meanwhile += Max(move->before[id], move->after[id]) >= RAFT_NODE_WITNESS;
+	}
+	if (voters < membership.min_copies)
+		return refuse(move, NULL, "Add nodes to the zone, or lower that with \"pg_leaderctl min-copies\".",
+					  "the zone would have fewer voters than min_copies, which is %d", membership.min_copies);
+
+	/* See raise_roles() in raft/membership_plan.c. */
+	if (meanwhile == 2 && move->has_new_voters && membership.min_copies == 1)
+		return refuse(move, NULL, "Add a node to the zone.", "a second node gets its vote only along with a third");
+	return voting >= 3 || move->ctl->is_confirmed || memcmp(move->before, move->after, sizeof(move->after)) == 0 ||
+		refuse(move, NULL, "Start or add further nodes of the zone, or accept that with --yes.",
+			   "only %d of the nodes would vote, so there would be no failover", voting);
+}
+
+static bool
+try_plan(CtlZoneMove *move)
+{
+	if (!look(move, NULL) || !plan_roles(move))
+		return false;
+	if (ctl_view_number(primary, OWN_REQUESTS, 0) > 0)
+		return refuse(move, NULL, NULL, "another switchover or change of roles is in progress");
+
+	/* A replica that is starting may be what the zone lacks. */
+	is_final = true;
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+		is_final &= move->before[id] == RAFT_NODE_NONE || nodes[id].answer;
+	if (!ctl_view_number(primary, OWN_HAS_ROLES, 0))
+		return refuse(move, NULL, NULL, "--zone needs pg_leader.failover, and a stored membership");
+	if (!ctl_view_number(primary, OWN_MAY_CALL, 0))
+		return refuse(move, "It takes EXECUTE on pg_leader_alter_node, pg_leader_prepare_switchover and pg_leader_transfer.", NULL,
+					  "permission denied to switch over to a zone");
+	for (const SimpleStringListCell *cell = move->ctl->zones.head; cell; cell = cell->next)
+	{
+		if (!zone_has(cell->val, RAFT_NODE_REPLICA))
+			return refuse(move, NULL, "\"pg_leaderctl list\" shows the tags.", "no node that answers is in zone \"%s\"", cell->val);
+	}
+	return plan_successor(move) && check_numbers(move);
+}
+
+bool
+ctl_zone_move_plan(CtlZoneMove *move)
+{
+	int64		end_us = ctl_query_now_us() + (move->ctl->timeout_us >= 0 ? move->ctl->timeout_us : SETTLE_LIMIT_US);
+	bool		is_planned;
+
+	do
+		is_planned = try_plan(move);
+	while (!is_planned && may_try_again(move, end_us));
+	for (int id = 0; id < RAFT_MAX_NODES && !move->ctl->quiet; id++)
+	{
+		if (membership.members[id].wanted == RAFT_NODE_REPLICA && !nodes[id].answer)
+			pg_log_warning("node %d does not answer, and stays a replica whatever its zone is", id);
+	}
+	return is_planned;
+}
+
+/* ----------
+ * The changes
+ * ----------
+ */
+
+static void
+say(const Ctl *ctl, int id, const char *verb, RaftNodeRole role)
+{
+	if (ctl->quiet || ctl->json)
+		return;
+	printf("node %d (%s) %s a %s\n", id, ctl_members_name(ctl, id), verb, membership_role_name(role));
+	fflush(stdout);
+}
+
+void
+ctl_zone_move_show(const CtlZoneMove *move)
+{
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		if (move->before[id] != move->after[id])
+			say(move->ctl, id, "would become", move->after[id]);
+	}
+}
+
+/* Asks whichever node is the primary now.  To ask twice does no harm. */
+static bool
+try_role(CtlZoneMove *move, int id, RaftNodeRole role, int64 end_us)
+{
+	char		statement[128];
+
+	if (move->is_interrupted() || !look(move, has_primary))
+		return false;
+	if (membership.members[id].wanted == role)
+		return true;
+	snprintf(statement, sizeof(statement), "SELECT pg_leader_alter_node(%d, NULL::text, '%s'::text)", id, membership_role_name(role));
+	ctl_query_act(move->ctl->servers, primary, statement, end_us + move->ctl->limit_us);
+	is_final = id == primary_id;
+	if (primary->state != CTL_ANSWERED)
+		return refuse(move, primary->detail, NULL, "%s: %s", primary->server->name, primary->message);
+	say(move->ctl, id, "becomes", role);
+	return true;
+}
+
+/* Gives the role "new" to the nodes that are replicas in "low", and have that role in "high". */
+static bool
+set_roles(CtlZoneMove *move, const RaftNodeRole *low, const RaftNodeRole *high, RaftNodeRole role, RaftNodeRole new, int64 end_us)
+{
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		while (low[id] == RAFT_NODE_REPLICA && high[id] == role && !try_role(move, id, new, end_us))
+		{
+			if (!may_try_again(move, end_us))
+				return false;
+		}
+	}
+	return true;
+}
+
+/* The leader gives a node its vote when that has caught up. */
+static bool
+have_votes(CtlZoneMove *move)
+{
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		if (membership.members[id].role < move->after[id] && move->after[id] >= RAFT_NODE_WITNESS)
+			return refuse(move, NULL, NULL, "node %d has not become a %s in time: %s", id, membership_role_name(move->after[id]),
+						  nodes[id].note ? nodes[id].note : "it was removed");
+	}
+	return true;
+}
+
+static bool
+await_votes(CtlZoneMove *move, int64 end_us)
+{
+	while (!look(move, has_primary) || !have_votes(move))
+	{
+		if (!may_try_again(move, end_us))
+			return false;
+	}
+	return true;
+}
+
+bool
+ctl_zone_move_raise(CtlZoneMove *move, int64 end_us)
+{
+	return set_roles(move, move->before, move->after, RAFT_NODE_VOTER, RAFT_NODE_VOTER, end_us) &&
+		set_roles(move, move->before, move->after, RAFT_NODE_WITNESS, RAFT_NODE_WITNESS, end_us) &&
+		await_votes(move, end_us);
+}
+
+/* A new primary may have left voters behind that were slow to follow it. */
+bool
+ctl_zone_move_lower(CtlZoneMove *move, int64 end_us)
+{
+	return await_votes(move, end_us) &&
+		set_roles(move, move->after, move->before, RAFT_NODE_WITNESS, RAFT_NODE_REPLICA, end_us) &&
+		set_roles(move, move->after, move->before, RAFT_NODE_VOTER, RAFT_NODE_REPLICA, end_us);
+}
+
+bool
+ctl_zone_move_undo(CtlZoneMove *move, int64 end_us)
+{
+	/* A successor that was a voter before may be so from an interrupted run. */
+	return look(move, has_primary) && move->before[primary_id] == RAFT_NODE_VOTER &&
+		set_roles(move, move->before, move->after, RAFT_NODE_WITNESS, RAFT_NODE_REPLICA, end_us) &&
+		set_roles(move, move->before, move->after, RAFT_NODE_VOTER, RAFT_NODE_REPLICA, end_us) &&
+		(move->before[move->successor_id] != RAFT_NODE_VOTER || memcmp(move->before, move->after, sizeof(move->after)) == 0);
+}

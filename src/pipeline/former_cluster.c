@@ -1,0 +1,163 @@
+/*-------------------------------------------------------------------------
+ *
+ * former_cluster.c
+ *		Tells a cluster that it was given up, when it comes back.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "clock.h"
+#include "common/atomic_file.h"
+#include "common/server_files.h"
+#include "config.h"
+#include "pipeline/former_cluster.h"
+#include "process/worker.h"
+#include "shared/shared_state.h"
+#include "wire/pieces.h"
+
+/* The sender of a list may lack the latest changes, whose versions must not be used again. */
+#define VERSION_JUMP	1000
+
+typedef struct FormerCluster
+{
+	int32		forced_id;
+	uint64		incarnation;
+	uint64		term;
+} FormerCluster;
+
+static const char *
+path_of(uint64 cluster_id)
+{
+	static char path[MAXPGPATH];
+
+	snprintf(path, sizeof(path), "%s/" STATE_GIVEN_UP_PREFIX UINT64_FORMAT, config_state_directory, cluster_id);
+	return path;
+}
+
+/* A failure does not hold up the force, which is the last resort. */
+void
+former_cluster_remember(const RaftMembership *next)
+{
+	const RaftMembership *present = &members_current()->membership;
+	int32		author = next->stamp.author;
+	const char *line;
+	const char *failed;
+
+	/* A node that counts in a cluster leaves it only by its own force. */
+	if (!membership_is_stored(present) || membership_is_given_up(present) ||
+		shared_state->published.raft.node_role == RAFT_NODE_NONE ||
+		(next->cluster_id == present->cluster_id ? !membership_is_given_up(next) :
+		 author != config_node_id || next->stamp.version != 1))
+		return;
+	line = psprintf("%d " UINT64_FORMAT " " UINT64_FORMAT "\n", author, present->members[author].incarnation, next->stamp.term);
+	failed = atomic_file_write(path_of(present->cluster_id), line, strlen(line), ATOMIC_FILE_ALWAYS_SYNC);
+	if (failed != NULL)
+		ereport(WARNING,
+				(errcode_for_file_access(),
+				 errmsg("could not %s file \"%s\": %m", failed, path_of(present->cluster_id)),
+				 errdetail("If the former cluster comes back, this node cannot tell it that it was given up.")));
+}
+
+static bool
+recall(uint64 cluster_id, FormerCluster *former)
+{
+	FILE	   *file = fopen(path_of(cluster_id), "r");
+	char		line[64];
+	char	   *at;
+
+	if (file == NULL)
+		return false;
+	at = fgets(line, sizeof(line), file);
+	fclose(file);
+	if (at == NULL)
+		return false;
+	former->forced_id = (int32) strtol(at, &at, 10);
+	former->incarnation = strtou64(at, &at, 10);
+	former->term = strtou64(at, &at, 10);
+	return *at == '\n';
+}
+
+/*
+ * False: the list needs no answer.  It takes two answers.  The first stays in the list's term,
+ * as a primary stores nothing of a later one, and would only hand over.  The second has the term
+ * of the force, so that it outranks any election by nodes that have not heard yet.
+ */
+static bool
+make_last(RaftMembership *last, const FormerCluster *former)
+{
+	int32		id = former->forced_id;
+
+	if (membership_is_given_up(last))
+	{
+		if (last->stamp.author != id || last->stamp.term >= former->term)
+			return false;
+		last->stamp.term = former->term;
+	}
+	else if (membership_role(last, id) == RAFT_NODE_NONE || last->members[id].incarnation != former->incarnation)
+		return false;
+
+	for (int i = 0; i < last->count; i++)
+		last->members[i].role = Min(last->members[i].role, RAFT_NODE_REPLICA);
+	last->members[id].role = last->members[id].wanted = RAFT_NODE_VOTER;
+	last->members[id].incarnation = MEMBERSHIP_FORCING_INCARNATION;
+	last->min_copies = 1;
+	last->is_paused = false;
+	last->stamp.author = id;
+	last->stamp.changed_term = last->stamp.term;
+	last->stamp.version += VERSION_JUMP + id;
+	return true;
+}
+
+/* What is lost is sent again at the next offer. */
+static void
+send_list(const WireConfig *wire, int udp_socket, PeerAddress address, int32 to, const MemberList *list)
+{
+	static uint8 bytes[MEMBER_LIST_MAX_SIZE];
+	size_t		length = member_list_encode(list, bytes);
+
+	peers_set_port(&address, list->addresses[to].port);
+	for (int i = 0; i < pieces_count(length); i++)
+	{
+		uint8		datagram[PIECE_MAX_SIZE];
+		size_t		size = pieces_encode(wire, to, bytes, length, i, datagram);
+
+		if (size != 0)
+			(void) sendto(udp_socket, datagram, size, MSG_DONTWAIT, (const struct sockaddr *) &address.address, address.length);
+	}
+}
+
+void
+former_cluster_answer(const WireConfig *own, int udp_socket, const PeerAddress *source,
+					  const uint8 *datagram, size_t length)
+{
+	static PieceTable pieces;
+	static MemberList list;
+	static LogLimit limit;
+	WireConfig	wire = *own;
+	WireHeader	header;
+	Piece		piece;
+	FormerCluster former;
+	const uint8 *bytes;
+	uint64		suppressed;
+	WireDrop	drop = pieces_decode(&wire, datagram, length, &header, &piece);
+
+	/* This node may have had another ID there. */
+	if (drop == WIRE_DROP_ADDRESSEE)
+	{
+		wire.node_id = header.to;
+		drop = pieces_decode(&wire, datagram, length, &header, &piece);
+	}
+	if (drop != WIRE_OK || (bytes = pieces_add(&pieces, &piece)) == NULL || !member_list_decode(bytes, piece.length, &list))
+		return;
+	if (list.membership.cluster_id == own->cluster_id || shared_state_acting_leader(0) == RAFT_NO_NODE ||
+		!recall(list.membership.cluster_id, &former) || !make_last(&list.membership, &former))
+		return;
+
+	send_list(&wire, udp_socket, *source, header.from, &list);
+	if (worker_may_log(&limit, clock_now_ns(), &suppressed))
+		ereport(LOG,
+				(errmsg("telling node %d of the former cluster, at \"%s\", that its cluster was given up",
+						header.from, list.addresses[header.from].host),
+				 errdetail("That cluster may have commits that this one lacks.")));
+}

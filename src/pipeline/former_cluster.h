@@ -1,0 +1,42 @@
+/*-------------------------------------------------------------------------
+ *
+ * former_cluster.h
+ *		Tells a cluster that it was given up, when it comes back.
+ *
+ * A force ends the former cluster with a last membership, by which nobody can be elected
+ * (raft/force.c).  But that reaches only the nodes that are heard then.  A region that was cut off
+ * may have a majority, and go on accepting writes.
+ *
+ * So each node that gives up a cluster notes that in a file, which outlasts a "join".  The former
+ * cluster keeps offering its member list to that node, as to any silent member.  The node turns
+ * the list into a last membership, and sends it back.  From there on, the usual rules apply, also
+ * in version 0.3: it is signed, stored, and passed on to all members.
+ *
+ * A node only answers, and only if all of this holds:
+ *
+ * * The list has the ID of the cluster that it gave up.  A new cluster has a new ID, so it is
+ *   never stopped by the former one, by a second force there, or by an unrelated cluster.
+ * * The list still has the forced node, with the state that it had.  A node that was removed, or
+ *   has joined again, speaks for nobody.  Nor does a restored copy, which has no member's state,
+ *   and to whose address no list is sent.
+ * * Its present cluster has a leader, so that what is left of an abandoned force stops nothing.
+ *
+ * The file is in the state directory, and has the former cluster's ID in its name.  Its one line
+ * has the ID of the forced node, that node's former incarnation, and the term of the force.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_FORMER_CLUSTER_H
+#define PG_LEADER_FORMER_CLUSTER_H
+
+#include "peers.h"
+#include "wire/wire.h"
+
+/* Ticker, before it stores a record with that membership.  Touches the disk only if a cluster is being given up. */
+extern void former_cluster_remember(const RaftMembership *next);
+
+/* Receiver, for each piece of a member list.  Any answer leaves by that socket. */
+extern void former_cluster_answer(const WireConfig *own, int udp_socket, const PeerAddress *source,
+								  const uint8 *datagram, size_t length);
+
+#endif							/* PG_LEADER_FORMER_CLUSTER_H */
