@@ -31,6 +31,7 @@
 #include "failover/lifecycle/shutdown.h"
 #include "miscadmin.h"
 #include "pgstat.h"
+#include "pipeline/former_cluster.h"
 #include "pipeline/queues.h"
 #include "net/udp.h"
 #include "postmaster/interrupt.h"
@@ -434,6 +435,8 @@ handle_piece(const Datagram *datagram)
 	const uint8 *bytes;
 	WireDrop	drop = pieces_decode(&wire_config, datagram->bytes, datagram->length, &header, &piece);
 
+	if (!needs_loopback() || peers_on_loopback(&datagram->source))
+		former_cluster_answer(&wire_config, udp_socket, &datagram->source, datagram->bytes, datagram->length);
 	if (drop == WIRE_OK && needs_loopback() && !peers_on_loopback(&datagram->source))
 		drop = WIRE_DROP_TAG;
 	if (drop == WIRE_OK && (bytes = pieces_add(&pieces, &piece)) != NULL)

@@ -9,6 +9,7 @@
 
 #include "clock.h"
 #include "config.h"
+#include "pipeline/former_cluster.h"
 #include "pipeline/membership_addresses.h"
 #include "pipeline/state_writes.h"
 #include "process/worker.h"
@@ -61,6 +62,7 @@ state_writes_persist(Drive *drive)
 	int			write_errno;
 	uint64		suppressed;
 
+	former_cluster_remember(&drive->durable.membership);
 	written = state_process_write(&drive->durable, membership_addresses_complete(&drive->durable.membership)->addresses);
 	write_errno = errno;
 	end_ns = clock_now_ns();

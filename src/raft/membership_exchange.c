@@ -245,6 +245,13 @@ exchange_take_membership(RaftNode *node, const RaftMembership *membership)
 		return RAFT_DROPPED;
 
 	/*
+	 * The last membership goes ahead of the resignation, which starts an
+	 * election.
+	 */
+	if (node->role == RAFT_LEADER && membership_is_given_up(membership))
+		exchange_set_membership(node, membership);
+
+	/*
 	 * A leader has stamped its membership, so only a later one has a newer.
 	 * But the setting has no stamp, and a predecessor may have begun to store
 	 * it.
