@@ -24,7 +24,8 @@ PGXS := $(shell $(PG_CONFIG) --pgxs)
 include $(PGXS)
 
 # What the server was linked with is not needed, and perhaps not installed.
-override LIBS := -lm
+# PostgreSQL computes an HMAC by OpenSSL, if it has that.
+override LIBS := $(filter -lcrypto,$(LIBS)) -lm
 
 # As in the Makefile of the source tree: PGXS may know no dependencies.
 $(OBJS): Makefile $(wildcard *.h */*.h ../common/*.h ../raft/*.h) ../../pg_leader.control ../../build/flags

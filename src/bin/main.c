@@ -9,6 +9,7 @@
  *
  * 	cluster/commands.h		commands that ask the servers of a cluster, from any host
  * 	node/commands.h			init, join, reinit, leave and secret, on a server of this host
+ * 	run/run.h				the entry point of a container
  * 	switchover/switchover.c	a planned change of primary, with PgBouncer
  * 	config/commands.h		the shared configuration, and a rolling restart
  * 	check/check.h			whether the cluster would survive a failover
@@ -169,13 +170,14 @@ main(int argc, char **argv)
 	CtlArguments *arguments;
 
 	occupy_standard_streams();
-	allow_open_files();
 	pg_logging_init(argv[0]);
 	setlocale(LC_CTYPE, "");
 	if (argc == 2 + TRY_CONFIG_ARGUMENTS && strcmp(argv[1], TRY_CONFIG_OPTION) == 0)
 		return ctl_trial_for_server(argv[0], argv + 2);
 	arguments = ctl_arguments_read(argc, argv);
-	if (arguments->command->scope != CTL_SCOPE_HOST && arguments->command->scope != CTL_SCOPE_FILE)
+	if (arguments->command->scope != CTL_SCOPE_CONTAINER)
+		allow_open_files();
+	if (arguments->command->scope == CTL_SCOPE_CLUSTER || arguments->command->scope == CTL_SCOPE_SERVERS)
 		return run_with_servers(arguments);
 	ctl_steps_set_output(arguments->ctl.quiet, arguments->ctl.verbose || arguments->ctl.dry_run);
 	return end_output(arguments->command->run(&arguments->ctl));

@@ -20,7 +20,6 @@
 #include "bin/node/steps.h"
 
 #define NETWORK_CHARACTERS	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.:/-"
-#define PROBE				"pg_leaderctl join"
 
 char *
 ctl_address_join(const char *host, int port)
@@ -287,11 +286,11 @@ ctl_address_bind(const char *host, int port, bool is_udp)
 }
 
 void
-ctl_address_send_probe(int fd, const char *address)
+ctl_address_send(int fd, const char *address, const char *text)
 {
 	int			port;
 	const char *host = ctl_address_split(address, &port);
 
 	for (const struct addrinfo *each = look_up(host, port, AF_UNSPEC, 0); each; each = each->ai_next)
-		(void) sendto(fd, PROBE, strlen(PROBE), 0, each->ai_addr, each->ai_addrlen);
+		(void) sendto(fd, text, strlen(text), 0, each->ai_addr, each->ai_addrlen);
 }

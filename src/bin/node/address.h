@@ -43,7 +43,7 @@ extern bool ctl_address_is_covered(const char *listen_addresses, const char *hos
 /* A socket that is bound as the server's will be.  Fails if the port is in use. */
 extern int	ctl_address_bind(const char *host, int port, bool is_udp);
 
-/* Sends a datagram that a node drops and counts. */
-extern void ctl_address_send_probe(int fd, const char *address);
+/* Sends a datagram to each address of HOST:PORT. */
+extern void ctl_address_send(int fd, const char *address, const char *text);
 
 #endif							/* CTL_ADDRESS_H */

@@ -64,11 +64,20 @@
 #define CTL_NODE_COMMANDS_H
 
 #include "bin/ctl.h"
+#include "bin/node/join_file.h"
 
 extern CtlExit ctl_commands_init(Ctl *ctl);
 extern CtlExit ctl_commands_join(Ctl *ctl);
 extern CtlExit ctl_commands_reinit(Ctl *ctl);
 extern CtlExit ctl_commands_leave(Ctl *ctl);
+
+/*
+ * For "run".  The first takes secret and password from that file, and leaves a private server
+ * running (local.h).  The second ends before the restart of step 6, and calls the function once
+ * it has logged in at the primary.
+ */
+extern void ctl_commands_init_privately(const Ctl *ctl, const CtlJoinFile *secrets);
+extern void ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found) (void *), void *argument);
 
 /*
  * The command "secret".  The steps of a change that no node notices, each to be

@@ -165,6 +165,12 @@ ctl_file_lock(const char *path)
 
 	if (fd < 0)
 		pg_fatal("could not open \"%s\": %m", path);
+	ctl_file_lock_open(fd, path);
+}
+
+void
+ctl_file_lock_open(int fd, const char *path)
+{
 	for (int attempts = 1; flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK; attempts++)
 	{
 		if (attempts == LOCK_ATTEMPTS)

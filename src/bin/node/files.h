@@ -38,6 +38,7 @@ extern void ctl_file_write(const char *path, const char *text);
 
 /* Keeps other commands away from an existing file or directory until this one ends. */
 extern void ctl_file_lock(const char *path);
+extern void ctl_file_lock_open(int fd, const char *path);
 
 extern void ctl_file_rename(const char *from, const char *to);
 

@@ -29,8 +29,6 @@
 /* In seconds. */
 #define PING_TIMEOUT	"5"
 
-#define RANDOM_BYTES		32
-
 /* In the node directory: the slots to drop once nothing can be undone any more. */
 #define UNUSED_SLOTS_FILE	"unused_slots"
 
@@ -39,16 +37,6 @@
 
 #define FORCE_HINT \
 "If that cluster still runs, use \"pg_leaderctl join\".  If it is permanently lost, use \"pg_leaderctl init --force\"."
-
-static char *
-random_text(void)
-{
-	char		bytes[RANDOM_BYTES];
-
-	if (getentropy(bytes, sizeof(bytes)) != 0)
-		pg_fatal("could not generate a random secret: %m");
-	return ctl_hex_encode(bytes, sizeof(bytes));
-}
 
 /* ----------
  * What --force would do; the server decides
@@ -346,17 +334,17 @@ check_server(const CtlSetup *setup)
 }
 
 static void
-choose_secrets(CtlSetup *setup, const CtlEditor *editor, bool is_resumed)
+choose_secrets(CtlSetup *setup, const CtlEditor *editor, bool keeps_secret)
 {
 	CtlJoinFile *file = setup->file;
 
 	/* Standbys of a former cluster may still use the password. */
 	if (!file->password)
-		file->password = random_text();
-	if (!is_resumed || !file->secret)
+		file->password = ctl_hex_random();
+	if (!keeps_secret || !file->secret)
 	{
 		file->servers.head = file->servers.tail = NULL;
-		file->secret = psprintf("%s\n", random_text());
+		file->secret = psprintf("%s\n", ctl_hex_random());
 		file->secret_length = strlen(file->secret);
 	}
 	file->cluster_name = ctl_editor_get(editor, "pg_leader.cluster_name", "pg_leader");
@@ -395,7 +383,7 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 		ctl_editor_share(editor, shared);
 	}
 	ctl_setup_configure(setup, editor);
-	choose_secrets(setup, editor, former_address != NULL);
+	choose_secrets(setup, editor, former_address != NULL || local->is_private);
 	ctl_plan_write(marker, ctl_address_join(setup->host, setup->udp_port));
 	ctl_setup_plan_secrets(setup);
 	ctl_editor_save(editor);
@@ -529,6 +517,8 @@ finish(const CtlSetup *setup, PGconn *connection, bool has_new_password)
 	ctl_patroni_drop_slots(connection, ctl_file_read(unused, NULL));
 	ctl_file_remove(unused);
 	ctl_setup_end(setup, connection);
+	if (local->is_private)
+		return;
 	ctl_name_store(setup, connection, !setup->is_update);
 
 	if (!setup->is_update)
@@ -616,7 +606,7 @@ plan_node(CtlSetup *setup, PGconn **connection)
 		ctl_setup_check_networks(setup, *connection);
 
 	if (!setup->file->password)
-		setup->file->password = random_text();
+		setup->file->password = ctl_hex_random();
 	ctl_http_choose_address(setup, NULL);
 	ctl_setup_update(setup);
 	ctl_setup_verify(setup, NULL);
@@ -624,8 +614,8 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	return creates;
 }
 
-CtlExit
-ctl_commands_init(Ctl *ctl)
+static CtlExit
+init(const Ctl *ctl, const CtlJoinFile *secrets)
 {
 	CtlSetup   *setup = ctl_setup_begin(ctl);
 	CtlLocal   *local = setup->local;
@@ -646,6 +636,9 @@ ctl_commands_init(Ctl *ctl)
 	ctl_local_find_programs(local, local->version);
 	setup->node_id = is_configured ? ctl_setup_configured_id(local) : 0;
 	setup->file = ctl_setup_read_secrets(local);
+	local->is_private = secrets != NULL;
+	if (secrets)
+		*setup->file = *secrets;
 	has_new_password = !setup->file->password;
 	if (setup->options->networks.head)
 		setup->file->networks = setup->options->networks;
@@ -698,4 +691,16 @@ ctl_commands_init(Ctl *ctl)
 		connection = ctl_setup_await(setup, false, "accept writes", ctl_setup_takes_writes, NULL);
 	finish(setup, connection, has_new_password);
 	return CTL_YES;
+}
+
+CtlExit
+ctl_commands_init(Ctl *ctl)
+{
+	return init(ctl, NULL);
+}
+
+void
+ctl_commands_init_privately(const Ctl *ctl, const CtlJoinFile *secrets)
+{
+	(void) init(ctl, secrets);
 }

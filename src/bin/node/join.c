@@ -33,14 +33,14 @@
 /* In the node directory, while an adopted standby may have slots left: its primary_slot_name. */
 #define FORMER_SLOT_FILE	"former_slot"
 
-/* In the node directory, from the first change until the server runs as a node. */
-#define JOINING_FILE		"joining"
-
 #define NODES_QUERY \
 "SELECT n.*, p.reachable FROM pg_leader_nodes n JOIN pg_leader_peers p USING (node_id)"
 
 #define DROPS_QUERY \
 "SELECT sum(dropped) AS dropped FROM pg_stat_leader_drops WHERE reason IN ('length', 'magic')"
+
+/* A node drops this datagram, and counts it. */
+#define PROBE				"pg_leaderctl join"
 
 #define LISTEN_INTERVAL_US	100000
 #define DATAGRAM_LIMIT_US	INT64CONST(15000000)
@@ -279,7 +279,7 @@ check_sending(const CtlPrimary *primary, const CtlSetup *setup, int fd)
 		if (ctl_query_now_us() >= end_us)
 			ctl_fail("Datagrams from this host do not arrive there.", "Open the UDP ports of all nodes in the firewalls between them.",
 					 "UDP port %s of the primary is closed", address);
-		ctl_address_send_probe(fd, address);
+		ctl_address_send(fd, address, PROBE);
 		ctl_steps_pause();
 	} while (strcmp(before, ctl_sql_text(ctl_sql(primary->connection, DROPS_QUERY, NULL), "dropped")) == 0);
 }
@@ -553,7 +553,6 @@ apply(Join *join)
 	 */
 	if (join->data == DATA_NODE)
 		ctl_steps_keep();
-	ctl_setup_restart(setup);
 }
 
 /* ----------
@@ -726,7 +725,10 @@ ctl_commands_join(Ctl *ctl)
 		ctl_local_start(local);
 	}
 	else
+	{
 		apply(&join);
+		ctl_setup_restart(setup);
+	}
 
 	/* The node may vote and confirm commits at any moment. */
 	ctl_steps_keep();
@@ -745,4 +747,23 @@ ctl_commands_join(Ctl *ctl)
 	else
 		ctl_say("node %d has joined as a %s", setup->node_id, join.role);
 	return CTL_YES;
+}
+
+/* The node cannot have voted before JOINING_FILE is gone, so the cluster never needs one that needs a primary. */
+void
+ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found) (void *), void *argument)
+{
+	CtlSetup   *setup = ctl_setup_begin(ctl);
+	Join		join = {.setup = setup,.replaced_id = -1};
+
+	setup->file = file;
+	ctl_setup_check_cluster_name(setup, file->cluster_name);
+	find_primary(&join);
+	found(argument);
+	ctl_setup_choose_address(setup, ctl->local->address);
+	plan(&join, find_self(&join));
+	apply(&join);
+	ctl_setup_end(setup, NULL);
+	ctl_new_data_end(setup->local);
+	ctl_file_remove(ctl_local_node_file(setup->local, JOINING_FILE));
 }

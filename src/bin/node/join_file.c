@@ -7,6 +7,8 @@
  */
 #include "postgres_fe.h"
 
+#include <unistd.h>
+
 #include "bin/node/address.h"
 #include "bin/node/files.h"
 #include "bin/node/join_file.h"
@@ -17,6 +19,7 @@
 #include "pqexpbuffer.h"
 
 #define HEX_DIGITS	"0123456789abcdef"
+#define RANDOM_BYTES	32
 #define BYTE_ORDER_MARK	"\xEF\xBB\xBF"
 
 char *
@@ -27,6 +30,16 @@ ctl_hex_encode(const char *bytes, size_t length)
 	for (size_t i = 0; i < length; i++)
 		snprintf(text + 2 * i, 3, "%02x", (unsigned char) bytes[i]);
 	return text;
+}
+
+char *
+ctl_hex_random(void)
+{
+	char		bytes[RANDOM_BYTES];
+
+	if (getentropy(bytes, sizeof(bytes)) != 0)
+		pg_fatal("could not generate a random secret: %m");
+	return ctl_hex_encode(bytes, sizeof(bytes));
 }
 
 char *

@@ -45,6 +45,7 @@ extern void ctl_join_file_fail_login(const char *server, const char *error);
 extern bool ctl_join_file_is_refusal(const char *error);
 
 extern char *ctl_hex_encode(const char *bytes, size_t length);
+extern char *ctl_hex_random(void);
 
 /* With a zero byte after it; NULL if the text is not hexadecimal. */
 extern char *ctl_hex_decode(const char *text, size_t *length);

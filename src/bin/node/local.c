@@ -169,6 +169,19 @@ configured_node_directory(CtlLocal *local)
 	return owner && !local->has_copied_configuration ? directory : NULL;
 }
 
+/* Also of a directory of the same file system, as the volumes of a container often are. */
+static bool
+is_mount_point(const char *path)
+{
+#ifdef STATX_ATTR_MOUNT_ROOT
+	struct statx found;
+
+	return statx(AT_FDCWD, path, 0, 0, &found) == 0 && (found.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+#else
+	return false;
+#endif
+}
+
 /* What lies beside a mount point may not last, as in a container. */
 static char *
 choose_node_directory(const CtlLocal *local)
@@ -181,7 +194,8 @@ choose_node_directory(const CtlLocal *local)
 
 	if (ctl_file_exists(outer) || stat(local->data_directory, &of_data) != 0 || stat(parent, &of_parent) != 0)
 		return outer;
-	return ctl_file_exists(inner) || of_data.st_dev != of_parent.st_dev || access(parent, W_OK) != 0 ? inner : outer;
+	return ctl_file_exists(inner) || of_data.st_dev != of_parent.st_dev || is_mount_point(local->data_directory) ||
+		access(parent, W_OK) != 0 ? inner : outer;
 }
 
 /* ----------
@@ -666,15 +680,17 @@ ctl_local_check_running(const CtlLocal *local)
 
 /* For the option -o of pg_ctl; NULL if there are none. */
 static char *
-quote_options(const SimpleStringList *options)
+quote_options(const CtlLocal *local)
 {
 	PQExpBuffer text = createPQExpBuffer();
 
-	for (const SimpleStringListCell *cell = options->head; cell; cell = cell->next)
+	for (const SimpleStringListCell *cell = local->start_options.head; cell; cell = cell->next)
 	{
 		appendPQExpBufferChar(text, ' ');
 		(void) appendShellStringNoError(text, cell->val);
 	}
+	if (local->is_private)
+		appendPQExpBufferStr(text, " " CTL_PRIVATE_OPTIONS);
 	return text->len > 0 ? text->data : NULL;
 }
 
@@ -682,7 +698,7 @@ quote_options(const SimpleStringList *options)
 void
 ctl_local_start(const CtlLocal *local)
 {
-	const char *options = quote_options(&local->start_options);
+	const char *options = quote_options(local);
 	const char *const debian[] = {"pg_ctlcluster", local->cluster, "start", options ? "-o" : NULL, options, NULL};
 	const char *const plain[] = {
 		ctl_local_program(local, "pg_ctl"), "start", "-s", "-w", "-t", "10", "-D", local->config_directory,
@@ -726,6 +742,9 @@ ctl_local_stop(const CtlLocal *local)
 	};
 	char	   *output;
 
+	if (find_postmaster(local) == 1)
+		ctl_fail("Its container would end, and this command with it.", "To clone a node of \"pg_leaderctl run\" again, start it with an empty volume.",
+				 "cannot stop a server that is process 1");
 	if (ctl_local_is_running(local))
 		ctl_say("stopping the server");
 

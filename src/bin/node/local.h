@@ -16,6 +16,10 @@
 /* The node directory, if it has to be in the data directory. */
 #define INNER_NODE_DIRECTORY	"pg_leader.node"
 
+/* A private server leaves no trace outside its host, not even in an archive, so its data can be discarded. */
+#define CTL_NO_TCP_OPTION		"--listen_addresses="
+#define CTL_PRIVATE_OPTIONS		CTL_NO_TCP_OPTION " --archive_command= --archive_library= --pg_leader.http_address= --pg_leader.on_leader_change="
+
 /* All paths are absolute, and none need exist. */
 typedef struct CtlLocal
 {
@@ -31,6 +35,7 @@ typedef struct CtlLocal
 										 * running */
 	SimpleStringList start_options; /* for its starts, unless systemd makes
 									 * them */
+	bool		is_private;
 	bool		is_locked;
 	bool		has_copied_configuration;	/* of another node of this host */
 	int			version;		/* major; 0: not known yet */

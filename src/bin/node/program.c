@@ -77,6 +77,21 @@ reduce_environment(void)
 	*kept = NULL;
 }
 
+void
+ctl_program_keep_environment(void)
+{
+	was_root = false;
+}
+
+void
+ctl_program_execute(const char *const *arguments)
+{
+	reduce_environment();
+	fflush(NULL);
+	execv(arguments[0], (char *const *) arguments);
+	pg_fatal("could not execute \"%s\": %m", arguments[0]);
+}
+
 /* In the child, which stays as the supervisor, and learns of our end by a signal. */
 static void
 supervise(const char *const *arguments)

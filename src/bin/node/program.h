@@ -22,6 +22,12 @@
  */
 extern void ctl_program_become_user(uid_t user);
 
+/* After that: they get all after all.  The environment of a container is meant for its server. */
+extern void ctl_program_keep_environment(void);
+
+/* Becomes that program, which is named by its path. */
+extern void ctl_program_execute(const char *const *arguments);
+
 /*
  * The arguments end with NULL; the first is looked for in PATH.  Returns whether the
  * program succeeded.  All that it prints goes to *output, or to our own streams if

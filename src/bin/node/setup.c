@@ -243,16 +243,21 @@ configure_listening(const CtlSetup *setup, CtlEditor *editor)
 		pg_fatal("listen_addresses does not include \"%s\", the address of this node", setup->host);
 }
 
+/* Debian's default is not for every user, and the root of a container may be read-only. */
+const char *
+ctl_setup_socket_directory(void)
+{
+	return access(DEFAULT_PGSOCKET_DIR, W_OK) == 0 ? DEFAULT_PGSOCKET_DIR : access("/tmp", W_OK) == 0 ? "/tmp" : "/dev/shm";
+}
+
 static void
 configure_network(const CtlSetup *setup, CtlEditor *editor)
 {
 	configure_listening(setup, editor);
 	if (ctl_editor_get_integer(editor, "port", 0) != setup->pg_port)
 		set_number(editor, "port", setup->pg_port);
-
-	/* Debian's default is not for every user. */
 	if (!ctl_editor_get(editor, "unix_socket_directories", NULL) && access(DEFAULT_PGSOCKET_DIR, W_OK) != 0)
-		ctl_editor_set(editor, "unix_socket_directories", "/tmp");
+		ctl_editor_set(editor, "unix_socket_directories", ctl_setup_socket_directory());
 }
 
 static char *

@@ -20,6 +20,9 @@
  */
 #define CREATING_FILE	"founding"
 
+/* In the node directory, from the first change of "join" until the server runs as a node. */
+#define JOINING_FILE		"joining"
+
 #define HTTP_SETTING	"pg_leader.http_address"
 
 typedef struct CtlSetup
@@ -76,6 +79,9 @@ extern char *ctl_setup_tls(const CtlSetup *setup);
 
 /* Keeps what a running server was given on its command line, which a restart would lose.  "connection" may be NULL. */
 extern void ctl_setup_keep_command_line(const CtlLocal *local, CtlEditor *editor, PGconn *connection);
+
+/* Where a server of this user can have its socket. */
+extern const char *ctl_setup_socket_directory(void);
 
 /* Edits the configuration so that the server can run as this node. */
 extern void ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor);

@@ -370,7 +370,7 @@ check_options(const CtlArguments *arguments, SimpleStringList *given)
 {
 	const CtlCommand *command = arguments->command;
 
-	if (command->scope == CTL_SCOPE_HOST && arguments->connection.dbname)
+	if ((command->scope == CTL_SCOPE_HOST || command->scope == CTL_SCOPE_CONTAINER) && arguments->connection.dbname)
 	{
 		pg_log_error("command \"%s\" has no connection string", command->name);
 		ctl_arguments_refuse();

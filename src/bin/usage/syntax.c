@@ -10,6 +10,7 @@
 #include "bin/cluster/commands.h"
 #include "bin/config/commands.h"
 #include "bin/node/commands.h"
+#include "bin/run/run.h"
 #include "bin/usage/syntax.h"
 
 #define OF_CONNECTIONS	"json node-timeout config dbname host port username pgdata cluster"
@@ -22,6 +23,7 @@ static const char *const of_scope[] = {
 	[CTL_SCOPE_CLUSTER] = OF_CONNECTIONS,
 	[CTL_SCOPE_SERVERS] = OF_CONNECTIONS,
 	[CTL_SCOPE_HOST] = OF_CHANGES " dry-run verbose pgdata cluster unit username",
+	[CTL_SCOPE_CONTAINER] = "verbose pgdata",
 	[CTL_SCOPE_FILE] = "",
 };
 
@@ -47,6 +49,13 @@ const CtlCommand ctl_syntax_commands[] = {
 		OF_SETUP " role replace replace-data tablespace-mapping waldir host port",
 		"make a server of this host a further node",
 		"FILE is the join file that \"init\" has written.  If its servers do not answer, name another node with -h and -p."
+	},
+	{
+		"run", ctl_commands_run, CTL_SCOPE_CONTAINER, CTL_OPERAND_NONE, "",
+		"role http-address set sslmode sslrootcert sslcert sslkey discard-unlogged",
+		"in a container: found or join a cluster, and run the server",
+		"PG_LEADER_NODES lists the host names of all nodes, and PG_LEADER_SECRET_FILE names a file with their secret.  "
+		"The first node founds the cluster, with POSTGRES_PASSWORD, once all others have answered that they are empty."
 	},
 	{
 		"check", ctl_commands_check, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "quiet",

@@ -25,6 +25,7 @@ typedef enum CtlScope
 	CTL_SCOPE_CLUSTER,			/* all members */
 	CTL_SCOPE_SERVERS,			/* the servers that it is given */
 	CTL_SCOPE_HOST,				/* a server of this host, and its files */
+	CTL_SCOPE_CONTAINER,		/* the server that this process becomes */
 	CTL_SCOPE_FILE
 } CtlScope;
 

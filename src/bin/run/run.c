@@ -1,0 +1,566 @@
+/*-------------------------------------------------------------------------
+ *
+ * run.c
+ *		"pg_leaderctl run": founds a cluster, joins it, or only executes the server.
+ *
+ * run.h describes the design.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <fcntl.h>
+#include <ftw.h>
+#include <netdb.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "bin/node/address.h"
+#include "bin/node/commands.h"
+#include "bin/node/files.h"
+#include "bin/node/http_address.h"
+#include "bin/node/new_data.h"
+#include "bin/node/plan.h"
+#include "bin/node/program.h"
+#include "bin/node/steps.h"
+#include "bin/run/run.h"
+#include "common/file_perm.h"
+#include "common/secret_format.h"
+#include "common/string.h"
+
+#define HOST_CHARACTERS		"abcdefghijklmnopqrstuvwxyz0123456789_.:-"
+#define HOST_MAX_BYTES		253
+#define OPEN_DIRECTORIES	8
+
+#define ROUND_US			1000000L
+#define RETRY_MAX_ROUNDS	10
+#define REMINDER_US			INT64CONST(60000000)
+
+/* The exit statuses of the children, beside 0 and 1. */
+#define FOUND_SERVER		10
+#define MAY_FOUND			11
+
+#define refuse(hint, ...) \
+	do { \
+		pg_log_error(__VA_ARGS__); \
+		pg_log_error_hint("%s", hint); \
+		exit(CTL_USAGE); \
+	} while (0)
+
+/* ----------
+ * The environment
+ * ----------
+ */
+
+static void
+read_nodes(Run *run)
+{
+	const char *hint = "List all nodes, as HOST or HOST:PORT, with commas between them, and in the same order on each.";
+	char	   *rest = pg_strdup(getenv("PG_LEADER_NODES") ? getenv("PG_LEADER_NODES") : "");
+
+	run->nodes = pg_malloc0((strlen(rest) + 1) * sizeof(RunNode));
+	for (char *place = rest; *place != '\0'; place++)
+		*place = (char) pg_ascii_tolower(*place);
+	while (rest)
+	{
+		const char *entry = strsep(&rest, ", \t\n");
+		RunNode    *node = &run->nodes[run->count];
+
+		if (entry[0] == '\0')
+			continue;
+		node->host = ctl_address_split(entry, &node->port);
+		if (node->port == 0 && strcmp(entry, node->host) == 0)
+			(void) ctl_address_split(psprintf(":%s", getenv("PGPORT") ? getenv("PGPORT") : DEF_PGPORT_STR), &node->port);
+		node->name = ctl_address_join(node->host, node->port);
+		if (node->port == 0 || node->port == PG_UINT16_MAX || node->host[0] == '\0' || strlen(node->host) > HOST_MAX_BYTES ||
+			node->host[strspn(node->host, HOST_CHARACTERS)] != '\0' || simple_string_list_member(&run->file->servers, node->name))
+			refuse(hint, "entry \"%s\" of PG_LEADER_NODES is invalid or repeated", entry);
+		simple_string_list_append(&run->file->servers, node->name);
+		run->key = ctl_roll_call_sign(run->key, strlen(run->key), node->name);
+		run->count++;
+	}
+
+	/*
+	 * A single node could not tell its first start from the loss of its
+	 * volume.
+	 */
+	if (run->count < 2)
+		refuse(hint, "PG_LEADER_NODES must list at least two nodes");
+}
+
+/* A node that the list lacks would not be asked, and a second cluster could be founded beside its data. */
+static void
+find_self(Run *run)
+{
+	char		name[NI_MAXHOST] = "";
+	int			matches = 0;
+
+	if (getenv("PG_LEADER_ADDRESS"))
+		strlcpy(name, getenv("PG_LEADER_ADDRESS"), sizeof(name));
+	if (name[0] == '\0')
+		(void) gethostname(name, sizeof(name) - 1);
+	for (RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (pg_strcasecmp(name, node->name) == 0 ||
+			(pg_strncasecmp(name, node->host, strlen(name)) == 0 && strchr(".", node->host[strlen(name)])))
+		{
+			run->self = node;
+			matches++;
+		}
+	}
+	if (matches != 1)
+		refuse("List every node.  If the host name does not tell which entry is this node, set PG_LEADER_ADDRESS.",
+			   "PG_LEADER_NODES has %s entry for \"%s\"", matches == 0 ? "no" : "more than one", name);
+	run->self->token = ctl_hex_random();
+	run->self->role = pg_strdup(run->options.role ? run->options.role : "voter");
+	if (run->self == run->nodes && strcmp(run->self->role, "voter") != 0)
+		refuse("Put another node first.", "the first node of PG_LEADER_NODES must be a voter");
+	run->options.address = run->self->host;
+	run->options.pg_port = run->self->port;
+}
+
+static void
+read_secret(Run *run)
+{
+	const char *hint = "Give all nodes the same file, such as the output of \"openssl rand -hex 32\".";
+	const CtlSetup setup = {.options = &run->options};
+	const char *name = ctl_setup_given(&setup, "pg_leader.cluster_name");
+	const char *path = getenv("PG_LEADER_SECRET_FILE");
+	char	   *text = path ? ctl_file_read_input(path) : NULL;
+	CtlJoinFile *file = run->file = pg_malloc0(sizeof(CtlJoinFile));
+
+	if (!text)
+		refuse(hint, "PG_LEADER_SECRET_FILE must name a file that exists");
+	if (secret_is_line(text, pg_strip_crlf(text)))
+	{
+		file->cluster_name = name ? name : "pg_leader";
+		file->secret = psprintf("%s\n", text);
+		file->secret_length = strlen(file->secret);
+		file->password = ctl_roll_call_sign(text, strlen(text), "password");
+	}
+	else if (!ctl_join_file_parse(text, file))
+		refuse(hint, "file \"%s\" is neither one line of %d to %d characters, nor a join file", path, AUTH_SECRET_MIN_BYTES, AUTH_SECRET_MAX_BYTES);
+	file->servers.head = file->servers.tail = NULL;
+	run->key = ctl_roll_call_sign(file->secret, file->secret_length, "roll call");
+}
+
+/* ----------
+ * The volume
+ * ----------
+ */
+
+static int
+make_private(const char *path, const struct stat *found, int kind, struct FTW *place)
+{
+	if (kind == FTW_F || kind == FTW_DP)
+		(void) chmod(path, found->st_mode & (S_IRWXU | S_ISGID));
+	return 0;
+}
+
+/* With fsGroup, Kubernetes lets the group write all files.  The directory comes last, in case of a kill. */
+static void
+correct_modes(const char *directory)
+{
+	struct stat found;
+
+	if (stat(directory, &found) == 0 && (found.st_mode & PG_MODE_MASK_GROUP) != 0)
+		(void) nftw(directory, make_private, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS);
+}
+
+/*
+ * PostgreSQL's lock files go by process IDs, which mean nothing in another container.  So process 1
+ * passes this lock on to the server, and does not heed what a former container has left.
+ */
+static void
+take_volume(const Run *run)
+{
+	const CtlLocal *local = run->local;
+	const char *path = ctl_local_node_file(local, RUN_LOCK_FILE);
+	const char *pid_file = ctl_local_data_file(local, "postmaster.pid");
+	struct stat found;
+	int			fd;
+
+	if (strcmp(local->config_directory, local->data_directory) != 0)
+		refuse("Set PGDATA to a directory in the volume.", "command \"run\" needs the configuration in the data directory");
+	if (access(psprintf("%s/.", local->data_directory), R_OK | W_OK) != 0 && errno != ENOENT)
+		pg_fatal("cannot use data directory \"%s\": %m", local->data_directory);
+	ctl_directory_make(local->node_directory);
+	if ((fd = open(path, O_RDWR | O_CREAT | (getpid() == 1 ? 0 : O_CLOEXEC), S_IRUSR | S_IWUSR)) < 0)
+		pg_fatal("could not open file \"%s\": %m", path);
+	ctl_file_lock_open(fd, local->data_directory);
+	correct_modes(local->node_directory);
+	correct_modes(local->data_directory);
+	if (getpid() != 1)
+		return;
+	(void) unlink(psprintf("%s/.s.PGSQL.%d.lock", ctl_setup_socket_directory(), run->self->port));
+	if (stat(pid_file, &found) == 0 && found.st_size == 0)
+		ctl_file_remove(pid_file);
+}
+
+static bool
+is_set_up(const CtlLocal *local)
+{
+	return ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) && ctl_setup_configured_id(local) >= 0 &&
+		ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) && !ctl_file_exists(ctl_local_node_file(local, JOINING_FILE));
+}
+
+/* A start must not need room on the disk. */
+static void
+note_membership(const Run *run)
+{
+	const char *path = ctl_local_node_file(run->local, RUN_PLEDGE_FILE);
+	const char *pledge = ctl_file_read(path, NULL);
+
+	if (!pledge || strcmp(pledge, PLEDGE_MEMBER) != 0)
+		ctl_file_write(path, PLEDGE_MEMBER);
+}
+
+/* ----------
+ * Children and signals
+ * ----------
+ */
+
+/* They stay blocked until the server has its handlers, as process 1 would lose one in between. */
+static void
+take_signals(Run *run)
+{
+	static const int numbers[] = {SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+	sigset_t	signals;
+
+	sigemptyset(&signals);
+	for (size_t i = 0; i < lengthof(numbers); i++)
+		sigaddset(&signals, numbers[i]);
+	(void) signal(SIGCHLD, SIG_DFL);
+	(void) sigprocmask(SIG_BLOCK, &signals, NULL);
+	if ((run->signals = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK)) < 0)
+		pg_fatal("could not wait for signals: %m");
+}
+
+static pid_t
+begin_child(Run *run, void (*work) (Run *run))
+{
+	pid_t		parent = getpid();
+	pid_t		child;
+	sigset_t	none;
+
+	fflush(NULL);
+	if ((child = fork()) < 0)
+		pg_fatal("could not fork: %m");
+	if (child > 0)
+		return child;
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
+		_exit(EXIT_FAILURE);
+	sigemptyset(&none);
+	(void) sigprocmask(SIG_SETMASK, &none, NULL);
+	work(run);
+	exit(EXIT_SUCCESS);
+}
+
+/* Returns the child's exit status.  Any work can be killed, so a request to stop waits for none. */
+static int
+in_child(Run *run, void (*work) (Run *run))
+{
+	pid_t		child = begin_child(run, work);
+	int			result = -1;
+
+	while (result < 0)
+	{
+		struct pollfd sources[] = {{.fd = run->signals,.events = POLLIN}, {.fd = run->socket,.events = POLLIN}};
+		struct signalfd_siginfo taken;
+		int			status;
+
+		(void) poll(sources, lengthof(sources), -1);
+		if (sources[1].revents != 0)
+			ctl_roll_call_receive(run);
+		if (read(run->signals, &taken, sizeof(taken)) > 0 && taken.ssi_signo != SIGCHLD && taken.ssi_signo != SIGHUP)
+		{
+			ctl_say("received a request to stop");
+			(void) kill(child, SIGKILL);
+			if (work == ctl_founding_draft)
+				(void) in_child(run, ctl_founding_discard);
+			exit(CTL_YES);
+		}
+		for (pid_t ended; (ended = waitpid(-1, &status, WNOHANG)) > 0;)
+		{
+			if (ended == child)
+				result = WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_FAILURE;
+		}
+	}
+	return result;
+}
+
+static void
+require(Run *run, void (*work) (Run *run))
+{
+	if (in_child(run, work) != EXIT_SUCCESS)
+		exit(CTL_NO);
+}
+
+/* ----------
+ * A node that is not set up
+ * ----------
+ */
+
+static void
+await_own_address(Run *run)
+{
+	for (int rounds = 0; !ctl_address_is_local(run->self->host); rounds++)
+	{
+		if (rounds % (REMINDER_US / ROUND_US) == 0)
+			ctl_say("waiting for the name \"%s\" to lead to this host", run->self->host);
+		pg_usleep(ROUND_US);
+	}
+}
+
+static void
+rest(Run *run)
+{
+	pg_usleep(ROUND_US);
+}
+
+/* The parent takes the answers meanwhile.  A server would complain of the question. */
+static void
+look_around(Run *run)
+{
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node != run->self &&
+			PQping(psprintf("host=%s port=%d user=" NODE_ROLE " dbname=postgres connect_timeout=2", node->host, node->port)) <= PQPING_REJECT)
+		{
+			ctl_say("a server runs at %s, so this node joins its cluster", node->name);
+			exit(FOUND_SERVER);
+		}
+	}
+	ctl_roll_call_ask(run);
+	rest(run);
+}
+
+/* Only a login shows that the server is of this cluster: an outdated address may lead to any. */
+static void
+note_login(void *run)
+{
+	note_membership(run);
+}
+
+static void
+join(Run *run)
+{
+	run->options.join_file = getenv("PG_LEADER_SECRET_FILE");
+	ctl_commands_join_without_start(run->ctl, run->file, note_login, run);
+}
+
+static void
+say_obstacles(const Run *run, const char *obstacles)
+{
+	static char *said = NULL;
+	static int64 said_us = 0;
+
+	if (said && strcmp(said, obstacles) == 0 && ctl_query_now_us() < said_us + REMINDER_US)
+		return;
+	if (obstacles[0] == '\0')
+		ctl_say("waiting for %s to found the cluster", run->nodes->name);
+	else
+		ctl_say("waiting for a server to join, or for all nodes to be empty: %s", obstacles);
+	pg_free(said);
+	said = pg_strdup(obstacles);
+	said_us = ctl_query_now_us();
+}
+
+/* Until there is something to do.  Returns FOUND_SERVER or MAY_FOUND. */
+static int
+call_roll(Run *run)
+{
+	int			outcome = 0;
+
+	require(run, await_own_address);
+	ctl_roll_call_open(run);
+	while (outcome != FOUND_SERVER && outcome != MAY_FOUND)
+	{
+		char	   *obstacles;
+
+		ctl_roll_call_begin(run);
+		outcome = in_child(run, look_around);
+		obstacles = ctl_roll_call_obstacles(run);
+		if (outcome == EXIT_SUCCESS && obstacles[0] == '\0' && run->founding)
+			outcome = MAY_FOUND;
+		else if (outcome == EXIT_SUCCESS)
+			say_obstacles(run, obstacles);
+		pg_free(obstacles);
+	}
+	close(run->socket);
+	run->socket = -1;
+	return outcome;
+}
+
+/* Others may be pledged to the founding of an earlier start.  With another list, the pledge may not be this node's own. */
+static const char *
+choose_founding(const Run *run)
+{
+	const char *pledge = ctl_file_read(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), NULL);
+	const char *own = psprintf("%s/", run->self->name);
+
+	return pledge && strncmp(pledge, own, strlen(own)) == 0 ? pledge : psprintf("%s%s", own, ctl_hex_random());
+}
+
+static void
+make_draft(Run *run)
+{
+	ctl_say("all nodes are empty, so this node founds the cluster");
+	if (in_child(run, ctl_founding_draft) != EXIT_SUCCESS)
+	{
+		require(run, ctl_founding_discard);
+		ctl_fail(NULL, "Correct the cause.  The next start begins anew.", "no cluster was founded");
+	}
+	ctl_file_write(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), run->founding);
+	run->has_draft = true;
+}
+
+static void
+set_up(Run *run)
+{
+	int			failures = 0;
+
+	if (run->self == run->nodes)
+		run->founding = choose_founding(run);
+	for (;;)
+	{
+		if (call_roll(run) == FOUND_SERVER)
+		{
+			require(run, ctl_founding_discard);
+			run->has_draft = false;
+			if (in_child(run, join) == EXIT_SUCCESS)
+				return;
+			failures = Min(failures + 1, RETRY_MAX_ROUNDS);
+			ctl_say("could not join; the next attempt is in %d s", failures);
+			for (int i = 0; i < failures; i++)
+				require(run, rest);
+		}
+		else if (!run->has_draft)
+			make_draft(run);
+		else
+			break;
+	}
+	ctl_founding_publish(run);
+	ctl_say("the cluster has been founded");
+}
+
+/* ----------
+ * Each start
+ * ----------
+ */
+
+/* A line for each, after an empty one. */
+static char *
+describe_options(const CtlLocalOptions *options)
+{
+	char	   *text = psprintf("\n--http-address %s\n--tls %s\n", options->http_address ? options->http_address : "", options->tls);
+
+	for (const SimpleStringListCell *cell = options->settings.head; cell; cell = cell->next)
+		text = psprintf("%s%s\n", text, cell->val);
+	return text;
+}
+
+/* The node would not work with PostgreSQL's defaults for some. */
+static const char *
+drop_if_given(const char *name, const char *value, void *options)
+{
+	static const char *const needed[] = {
+		"shared_preload_libraries", "max_worker_processes", "listen_addresses", "port", "primary_conninfo", "wal_log_hints",
+		"pg_leader.cluster_name", "pg_leader.failover", "pg_leader.witness", "pg_leader.node_id", "pg_leader.port",
+		"pg_leader.secret_file", "pg_leader.state_directory", NULL
+	};
+
+	return strcasestr(options, psprintf("\n%s=%s\n", name, value)) && !ctl_is_listed(name, needed) ? NULL : value;
+}
+
+/* Only if they have changed, so that no check stands between a crash and the recovery from it. */
+static void
+apply_options(Run *run)
+{
+	static const char *const files[] = {"postgresql.conf", OWN_CONFIG_FILE, "postgresql.auto.conf"};
+	const char *path = ctl_local_node_file(run->local, RUN_OPTIONS_FILE);
+	const char *wanted = describe_options(&run->options);
+	char	   *former = ctl_file_read(path, NULL);
+	CtlSetup   *setup;
+
+	if (former && strcmp(former, wanted) == 0)
+		return;
+	if (ctl_file_exists(ctl_local_data_file(run->local, REJOIN_PLAN_FILE)))
+	{
+		pg_log_warning("the changed options take effect at the next start, as the server has to finish a rejoin");
+		return;
+	}
+	setup = ctl_setup_begin(run->ctl);
+	ctl_local_find_programs(setup->local, setup->local->version);
+	setup->file = ctl_setup_read_secrets(setup->local);
+	if (!setup->file->secret || !setup->file->password)
+		pg_fatal("node directory \"%s\" lacks the secret or the password", setup->local->node_directory);
+	setup->host = run->self->host;
+	setup->pg_port = run->self->port;
+	setup->udp_port = ctl_setup_configured_port(setup->local);
+	setup->is_witness = ctl_editor_get_boolean(ctl_local_editor(setup->local), "pg_leader.witness", false);
+	for (size_t i = 0; former && i < lengthof(files); i++)
+	{
+		const char *file = ctl_local_data_file(setup->local, files[i]);
+
+		if (ctl_plan_exists(file))
+			ctl_plan_write(file, ctl_editor_rewrite(ctl_plan_read(file, NULL), drop_if_given, former));
+	}
+	ctl_setup_check_cluster_name(setup, setup->file->cluster_name);
+	ctl_http_choose_address(setup, NULL);
+	ctl_setup_update(setup);
+	ctl_setup_verify(setup, NULL);
+	ctl_plan_apply(NULL);
+	ctl_file_write_bytes(path, wanted, strlen(wanted), S_IRUSR | S_IWUSR);
+	ctl_steps_keep();
+}
+
+static void
+check_secret(const Run *run)
+{
+	const CtlJoinFile *own = ctl_setup_read_secrets(run->local);
+
+	if (!own->secret || strcmp(ctl_join_file_checksum(own), ctl_join_file_checksum(run->file)) == 0)
+		return;
+	pg_log_warning("this node keeps its secret, which is not that of PG_LEADER_SECRET_FILE");
+	pg_log_warning_detail("With that file, a node that has lost its volume cannot join.");
+}
+
+CtlExit
+ctl_commands_run(Ctl *ctl)
+{
+	static Run	run = {.socket = -1};
+	const char *server[] = {NULL, "-D", NULL, NULL};
+
+	take_signals(&run);
+	run.ctl = ctl;
+	run.options = *ctl->local;
+	ctl->local = &run.options;
+	read_secret(&run);
+	read_nodes(&run);
+	find_self(&run);
+	ctl_founding_read_variables();
+	run.local = ctl_local_find(&run.options);
+	run.options.directory = run.local->data_directory;
+	ctl_program_keep_environment();
+	take_volume(&run);
+
+	require(&run, ctl_founding_discard);
+	if (!is_set_up(run.local))
+		set_up(&run);
+	ctl_local_examine(run.local, &run.options);
+	note_membership(&run);
+	check_secret(&run);
+	ctl_local_find_programs(run.local, run.local->version);
+	require(&run, apply_options);
+
+	unsetenv("POSTGRES_PASSWORD");
+	server[0] = ctl_local_program(run.local, "postgres");
+	server[2] = run.local->data_directory;
+	ctl_program_execute(server);
+	return CTL_NO;
+}

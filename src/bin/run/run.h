@@ -1,0 +1,113 @@
+/*-------------------------------------------------------------------------
+ *
+ * run.h
+ *		"pg_leaderctl run": the one command of a container, for every node and every start.
+ *
+ * A node that is set up executes postgres, and asks nobody.  Any other goes round a loop (run.c).
+ * If a server runs on a listed node, it tries "join".  If none does, it takes part in a roll
+ * call (roll_call.c), in which the nodes tell each other what their volumes hold.
+ *
+ * Only the first node of the list founds the cluster (founding.c), in these steps:
+ *
+ * 1. Every other node answers, within one roll call, that it is empty.  Silence is no answer.
+ * 2. It makes a draft: initdb, the user's scripts, and "init".  The server has no TCP socket
+ *    meanwhile, so nobody can depend on the draft, and after an interruption it is thrown away.
+ * 3. Every other node durably pledges itself to this founding, which has a random ID.
+ * 4. It removes the mark of the draft.  Now the cluster exists.
+ *
+ * A node that has pledged itself, or has once logged in at the cluster, is not empty for any
+ * other founding.  So from step 4 on every listed volume knows of the cluster, and a second one
+ * takes the loss of them all.  The founder's volume may only seem to be lost, so that holds
+ * even if nobody has cloned it yet.  With three voters, min_copies is 2 from the beginning, and
+ * no commit is ever on that volume alone.
+ *
+ * The process may have ID 1.  It reaps orphans, and gets no signal that it does not ask for.  So
+ * it leaves all long work to children, which also lets it outlive a "join" that fails.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_RUN_H
+#define CTL_RUN_H
+
+#include "bin/node/setup.h"
+
+/* In the node directory.  A pledge is "FOUNDER/RANDOM", or else PLEDGE_MEMBER. */
+#define RUN_LOCK_FILE		"run.lock"
+#define RUN_OPTIONS_FILE	"run.options"
+#define RUN_PLEDGE_FILE		"run.pledge"
+#define PLEDGE_MEMBER		"member"
+
+typedef enum RunAnswer
+{
+	ANSWER_NONE,
+	ANSWER_FOREIGN,				/* signed for another secret or list */
+	ANSWER_HAS_DATA,
+	ANSWER_BOUND,				/* to a cluster, or to another founding */
+	ANSWER_EMPTY,
+	ANSWER_PLEDGED				/* to the founding that was asked about */
+} RunAnswer;
+
+typedef struct RunNode
+{
+	const char *host;
+	int			port;			/* PostgreSQL's; the next is for UDP */
+	const char *name;			/* both */
+	RunAnswer	answer;			/* in the present roll call */
+	char	   *role;
+	char	   *token;			/* random, and new at each of its starts */
+} RunNode;
+
+typedef struct Run
+{
+	Ctl		   *ctl;
+	CtlLocalOptions options;
+	CtlLocal   *local;
+	CtlJoinFile *file;
+	RunNode    *nodes;
+	int			count;
+	RunNode    *self;
+	int			signals;		/* a signalfd */
+	int			socket;			/* -1 outside a roll call */
+	const char *key;			/* from the secret and the list */
+	char	   *round;			/* random, and new in each roll call */
+	const char *founding;		/* its ID, on the founder; or NULL */
+	RunAnswer	volume;			/* its answer, apart from a pledge */
+	const char *pledge;			/* as in its file; or NULL */
+	bool		has_draft;		/* a complete one */
+} Run;
+
+/* run/run.c */
+extern CtlExit ctl_commands_run(Ctl *ctl);
+
+/* run/roll_call.c */
+
+/* HMAC-SHA256, in hexadecimal. */
+extern char *ctl_roll_call_sign(const char *key, size_t key_length, const char *text);
+
+/* Looks at the volume, and opens the socket. */
+extern void ctl_roll_call_open(Run *run);
+
+/* A new round: forgets all answers. */
+extern void ctl_roll_call_begin(Run *run);
+
+/* Sends the questions.  It waits for the resolver, so a child does that. */
+extern void ctl_roll_call_ask(const Run *run);
+
+/* Takes one datagram: answers a question, or notes an answer. */
+extern void ctl_roll_call_receive(Run *run);
+
+/* The nodes that keep the founding from its next step, and why; empty if none does. */
+extern char *ctl_roll_call_obstacles(const Run *run);
+
+/* run/founding.c */
+
+/* While the files of root can still be read.  A mistake counts only in ctl_founding_draft(). */
+extern void ctl_founding_read_variables(void);
+
+extern void ctl_founding_draft(Run *run);
+extern void ctl_founding_publish(const Run *run);
+
+/* Stops the server of a draft, and removes it, if there is one. */
+extern void ctl_founding_discard(Run *run);
+
+#endif							/* CTL_RUN_H */
