@@ -46,6 +46,8 @@
 #:                        installed, a cluster of three, upgraded, removed; and init,
 #:                        join and failovers on three hosts (root); PARTS=patroni for one part,
 #:                        CHROOT=dir says where (build/chroot, 1 GiB)
+#:   make check-containers   builds the image, and runs the recipes of config/container under
+#:                        a writing client (root, micromamba); CHROOT=dir says where (5 GiB)
 #:   make check-versions  make check on PostgreSQL 15 to 18, or on VERSIONS='17 18'; those
 #:                        not installed come from conda-forge (needs micromamba);
 #:                        CHROOTS=dir keeps them for later runs, 200 MB each
@@ -130,7 +132,7 @@ DEV = script/dev
 # redefining it draws a warning.  So: only goals of ours - PGXS is not needed,
 # and perhaps not installed yet; "check" among others - each goal gets a make
 # of its own, in order; anything else - PGXS.
-OUR_GOALS = bench check check-all check-core check-data check-deb check-long check-memory check-stand check-systemd check-upgrade \
+OUR_GOALS = bench check check-all check-containers check-core check-data check-deb check-long check-memory check-stand check-systemd check-upgrade \
 	check-versions coverage deb demo dist explore failover format fuzz help idle lint mutants replay sim soak
 GOALS := $(or $(MAKECMDGOALS),all)
 .DEFAULT_GOAL := all
@@ -286,6 +288,10 @@ check-all:
 check-long:
 	@$(DEV)/install_packages.sh check stand versions
 	@$(DEV)/test/check.sh long
+
+check-containers:
+	@$(DEV)/install_packages.sh containers
+	@$(DEV)/package/check_containers.sh
 
 check-core:
 	@$(DEV)/install_packages.sh core

@@ -17,6 +17,7 @@
 #	clients	load balancers, poolers and monitors that tests talk to if they are there
 #	deb	make deb
 #	check-deb	make check-deb
+#	containers	make check-containers, except micromamba
 #	dist	make dist
 #	versions	make check-versions, except micromamba, which is not installed from here
 #	upgrade	make check-upgrade
@@ -192,6 +193,14 @@ need_set()
 			need "postgresql-client-$major" "writes to their database" test -x "/usr/lib/postgresql/$major/bin/psql"
 			need util-linux "makes namespaces" has_command unshare
 			;;
+		containers)
+			need_set build
+			need_set check-deb
+			need buildah "builds the image" has_command buildah
+			need dnsmasq-base "resolves the names of the containers" has_command dnsmasq
+			need openssl "makes secrets and keys" has_command openssl
+			need procps "looks at processes" has_command pgrep
+			;;
 		dist)
 			need_set build
 			need git "packs the last commit" has_command git
@@ -275,7 +284,7 @@ install_missing()
 	echo "Installed."
 }
 
-[ $# -gt 0 ] || die "say which set of packages: build, core, fuzz, demo, check, memory, stand, power, systemd, peers, lint, clients, deb, check-deb, dist, versions, upgrade"
+[ $# -gt 0 ] || die "say which set of packages: build, core, fuzz, demo, check, memory, stand, power, systemd, peers, lint, clients, deb, check-deb, containers, dist, versions, upgrade"
 [ "$PG_CONFIG" = pg_config ] || "$PG_CONFIG" --version >/dev/null ||
 	die "PG_CONFIG=$PG_CONFIG cannot be run"
 

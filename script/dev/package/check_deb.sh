@@ -16,6 +16,7 @@
 # and an overlay that is gone afterwards.
 set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
+. script/dev/package/debian.sh
 umask 022
 
 [ "$(id -u)" -eq 0 ] || die "needs root: it installs a Debian into a directory, and boots it"
@@ -25,16 +26,6 @@ package=$(find build/deb -name 'postgresql-*-pg-leader_*.deb')
 root=${CHROOT:-build/chroot}
 mkdir -p "$(dirname "$root")"
 root=$(cd "$(dirname "$root")" && pwd)/$(basename "$root")
-scratch=$(mktemp -d)
-trap 'rm -rf "$scratch"' EXIT
-
-# What apt of this machine calls Debian: lines for sources.list.
-debian_sources()
-{
-	# shellcheck disable=SC2016 # fields of apt's
-	apt-get indextargets --format 'deb $(REPO_URI) $(RELEASE) $(COMPONENT)' \
-		'Created-By: Packages' 'Origin: Debian' | sort -u
-}
 
 # in_root COMMAND...: with this machine's network, but no process that stays.
 in_root()
@@ -42,28 +33,6 @@ in_root()
 	unshare --mount --pid --fork --kill-child --mount-proc="$root/proc" \
 		env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/ DEBIAN_FRONTEND=noninteractive \
 		${http_proxy:+"http_proxy=$http_proxy"} chroot "$root" "$@"
-}
-
-quietly()
-{
-	"$@" >"$scratch/output" 2>&1 || {
-		tail -n 30 "$scratch/output" >&2
-		die "failed: $*"
-	}
-}
-
-make_root()
-{
-	local codename
-	codename=$(. /etc/os-release && echo "${VERSION_CODENAME-}")
-	# shellcheck disable=SC2016 # a field of apt's
-	mirror=${MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' \
-		'Origin: Debian' "Codename: $codename" | sed -n 1p)}
-	[ -n "$mirror" ] || die "apt on this machine knows no mirror of Debian; say MIRROR=..."
-	heading "Debian $codename, in $root"
-	rm -rf "$root.new"
-	quietly debootstrap --variant=minbase "$codename" "$root.new" "$mirror"
-	mv "$root.new" "$root"
 }
 
 # Nothing is started there, and no cluster made, before it is booted.
@@ -78,8 +47,7 @@ prepare_root()
 	echo 'create_main_cluster = false' >"$root/etc/postgresql-common/createcluster.d/none.conf"
 }
 
-eval "$(apt-config shell http_proxy Acquire::http::Proxy)"
-[ -d "$root" ] || make_root
+[ -d "$root" ] || make_root "$root"
 prepare_root
 
 heading "apt installs $(basename "$package")"
