@@ -328,6 +328,17 @@ plan_new_data(Join *join)
 	return ctl_new_data_plan_clone(data, setup->options, join->primary);
 }
 
+/* Has the user put another node's backup here?  It comes with that node's settings. */
+static bool
+is_copy_of_other(const Join *join)
+{
+	const CtlLocal *local = join->setup->local;
+
+	return ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) &&
+		(join->data == DATA_STANDBY || (join->data == DATA_NODE && !local->configured_node_directory)) &&
+		(PQntuples(join->node) == 0 || ctl_setup_configured_id(local) != join->setup->node_id);
+}
+
 static void
 plan_settings(const Join *join, bool inherits_all)
 {
@@ -340,6 +351,11 @@ plan_settings(const Join *join, bool inherits_all)
 
 	if (join->data != DATA_UNUSED && !inherits_all)
 		ctl_setup_keep_command_line(setup->local, editor, join->superuser);
+	if (is_copy_of_other(join))
+	{
+		ctl_editor_unset(editor, "pg_leader.tags");
+		ctl_editor_unset(editor, "pg_leader.priority");
+	}
 	ctl_inherit_cluster_settings(setup, join->primary, editor);
 	ctl_patroni_configure(setup->local, editor);
 	before = ctl_editor_get_integer(editor, "max_worker_processes", 0);

@@ -322,6 +322,14 @@ take_option(int code, const char *value, const char *next_word, CtlArguments *ar
 		case OPTION_PGBOUNCER_FILE:
 			require_pooler("--pgbouncer-file", value, ctl)->file = value;
 			break;
+		case OPTION_ZONE:
+			if (!cluster_name_is_valid(value))
+			{
+				pg_log_error("the name of a zone must have " CLUSTER_NAME_RULE);
+				ctl_arguments_refuse();
+			}
+			simple_string_list_append(&ctl->zones, value);
+			break;
 		case OPTION_PENDING:
 			ctl->only_pending = true;
 			break;
