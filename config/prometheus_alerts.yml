@@ -41,6 +41,17 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has yet to replay {{ $value | humanize1024 }}B of WAL'
 
+      # Five seconds more than pg_leader.max_replay_lag allows.  That is 0 while it is off.
+      - alert: PgLeaderFailoverSlow
+        expr: |
+          max by (cluster) (pg_leader_failover_estimate_seconds{fault="crash"}
+            > ignoring (fault) pg_leader_max_replay_lag_seconds + 5)
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A failover of cluster {{ $labels.cluster }} would take {{ $value | humanizeDuration }}'
+
       # A node restarts between attempts, and misses scrapes.  It stays "diverged" or "foreign data"
       # if it refuses to discard commits, or may not rejoin.
       - alert: PgLeaderRejoinFailing

@@ -44,6 +44,28 @@ COMMENT ON VIEW pg_leader_primary_changes IS
 'the last 100 changes of primary, oldest first';
 GRANT SELECT ON pg_leader_primary_changes TO pg_monitor;
 
+CREATE FUNCTION pg_leader_get_next_failover(
+	OUT after_crash interval,
+	OUT after_host_loss interval,
+	OUT paced_commits bigint,
+	OUT paced_time interval,
+	OUT successor_id integer,
+	OUT slowest_id integer,
+	OUT replay_backlog bigint,
+	OUT replay_rate bigint)
+RETURNS record
+AS 'MODULE_PATHNAME', 'pg_leader_get_next_failover'
+LANGUAGE C STRICT VOLATILE PARALLEL SAFE;
+REVOKE ALL ON FUNCTION pg_leader_get_next_failover() FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION pg_leader_get_next_failover() TO pg_monitor;
+
+CREATE VIEW pg_leader_next_failover AS
+	SELECT after_crash, after_host_loss, successor_id, slowest_id, replay_backlog, replay_rate, paced_commits, paced_time
+	FROM pg_leader_get_next_failover();
+COMMENT ON VIEW pg_leader_next_failover IS
+'for how long writes would stop if this primary were lost now';
+GRANT SELECT ON pg_leader_next_failover TO pg_monitor;
+
 CREATE FUNCTION pg_leader_commit_outcome(term bigint, lsn pg_lsn, id xid8)
 RETURNS text
 AS 'MODULE_PATHNAME', 'pg_leader_commit_outcome'

@@ -10,6 +10,8 @@ DROP VIEW pg_leader_findings;
 DROP FUNCTION pg_leader_get_findings();
 DROP VIEW pg_leader_primary_changes;
 DROP FUNCTION pg_leader_get_primary_changes();
+DROP VIEW pg_leader_next_failover;
+DROP FUNCTION pg_leader_get_next_failover();
 DROP FUNCTION pg_leader_commit_outcome(bigint, pg_lsn, xid8);
 DROP FUNCTION pg_leader_get_layout();
 

@@ -40,6 +40,7 @@ bool		config_rejoin = true;
 char	   *config_allow_discard = NULL;
 int			config_max_saved_wal_mb = 1024;
 int			config_member_wal_keep_mb = 16384;
+int			config_max_replay_lag_ms = 0;
 int			config_stall_timeout_ms = 10000;
 int			config_drain_timeout_ms = 1000;
 char	   *config_http_address = NULL;

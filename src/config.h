@@ -46,6 +46,7 @@ extern bool config_rejoin;		/* data that cannot follow is replaced */
 extern char *config_allow_discard;	/* fork beyond which commits may be lost */
 extern int	config_max_saved_wal_mb;	/* of what rejoins have discarded */
 extern int	config_member_wal_keep_mb;	/* 0: no WAL is kept for members */
+extern int	config_max_replay_lag_ms;	/* 0: no limit */
 extern int	config_stall_timeout_ms;	/* 0: a stalled primary stays */
 extern int	config_drain_timeout_ms;
 extern char *config_http_address;	/* empty: no HTTP endpoint */

@@ -117,6 +117,7 @@ static GivenValue given_values[] = {
 	{"pg_leader.allow_discard", NULL},
 	{"pg_leader.max_saved_wal_size", NULL},
 	{"pg_leader.member_wal_keep_size", NULL},
+	{"pg_leader.max_replay_lag", NULL},
 	{"pg_leader.stall_timeout", NULL},
 	{"pg_leader.switchover_drain_timeout", NULL}
 };
@@ -125,6 +126,19 @@ static GivenValue given_values[] = {
  * Single values
  *-------------------------------------------------------------------------
  */
+
+/* Less cannot be kept by heartbeats, and is most likely seconds without their unit. */
+#define LEAST_REPLAY_LAG_MS		200
+
+static bool
+check_max_replay_lag(int *newval, void **extra, GucSource source)
+{
+	if (*newval == 0 || *newval >= LEAST_REPLAY_LAG_MS)
+		return true;
+	GUC_check_errdetail("The limit must be at least %d ms, or 0 to disable it.", LEAST_REPLAY_LAG_MS);
+	GUC_check_errhint("A value without a unit is taken as milliseconds.");
+	return false;
+}
 
 static bool
 check_cluster(char **newval, void **extra, GucSource source)
@@ -514,6 +528,12 @@ define_failover(void)
 							&config_member_wal_keep_mb,
 							16384, 0, INT_MAX,
 							PGC_SIGHUP, GUC_UNIT_MB, NULL, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.max_replay_lag",
+							"Sets the maximum time that a failover should have to wait for replay.",
+							"To keep it, queries on standbys are canceled, and commits are paced.  Zero disables the limit.",
+							&config_max_replay_lag_ms,
+							0, 0, 3600000,
+							PGC_SIGHUP, GUC_UNIT_MS, check_max_replay_lag, NULL, NULL);
 	DefineCustomIntVariable("pg_leader.stall_timeout",
 							"Sets the time after which a primary resigns if it cannot serve clients, or its standbys receive no WAL.",
 							"Zero disables the timeout.",

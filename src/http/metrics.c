@@ -363,6 +363,25 @@ write_lag(SeriesWriter *out, const StandbyFacts *standby)
 }
 
 static void
+write_next_failover(SeriesWriter *out, const NodeStatus *status)
+{
+	CommitPace *pace = &shared_state->failover.pace;
+	FailoverEstimate estimate;
+
+	series_write(out, "pg_leader_max_replay_lag_seconds", "The value of pg_leader.max_replay_lag.",
+				 config_max_replay_lag_ms / 1000.0);
+	series_write(out, "pg_leader_paced_commits_total", "Commits that have waited for pg_leader.max_replay_lag.",
+				 pg_atomic_read_u64(&pace->paced_commits));
+	series_write(out, "pg_leader_paced_seconds_total", "Time for which they have waited.",
+				 seconds(pg_atomic_read_u64(&pace->paced_ns)));
+	if (!sql_findings_estimate(status->published, status->now_ns, &estimate))
+		return;
+	series_begin(out, "pg_leader_failover_estimate_seconds", "Time for which writes would stop after that fault of this primary.");
+	series_add_labeled(out, "fault", "crash", seconds(estimate.after_crash_ns));
+	series_add_labeled(out, "fault", "host_loss", seconds(estimate.after_host_loss_ns));
+}
+
+static void
 write_archive(SeriesWriter *out)
 {
 	ArchiveQueue queue = lifecycle_read().archive_queue;
@@ -433,6 +452,7 @@ metrics_write(StringInfo text, const NodeStatus *status)
 	{
 		write_redundancy(&out, status);
 		write_lag(&out, &status->standby);
+		write_next_failover(&out, status);
 		if (XLogArchivingActive() && lifecycle_has(GATE_OPEN))
 			write_archive(&out);
 		if (max_replication_slots > 0)

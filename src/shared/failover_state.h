@@ -25,6 +25,7 @@
  *	own_lsn, committed	any					any
  *	consumer_held_ns	consumers			any
  *	doubt, abandoned	any					any
+ *	pace				ticker, backends	any
  *
  *-------------------------------------------------------------------------
  */
@@ -68,6 +69,20 @@ typedef struct TakenProof
 	uint64		session;		/* of the node that has made it */
 	uint32		serial;
 } TakenProof;
+
+/* See failover/replay/commit_pace.c. */
+typedef struct CommitPace
+{
+	pg_atomic_uint64 rate;		/* the ticker's; bytes per second, or 0 */
+	pg_atomic_uint32 waiting;	/* commits */
+	pg_atomic_uint64 spent_until_ns;	/* later time has paid for no WAL */
+	pg_atomic_uint64 passed_at_ns;	/* when the last commit went on */
+
+	/* For monitoring. */
+	pg_atomic_uint64 waited_at_ns;	/* when one last waited; 0: never */
+	pg_atomic_uint64 paced_commits;
+	pg_atomic_uint64 paced_ns;
+} CommitPace;
 
 typedef struct FailoverState
 {
@@ -174,6 +189,8 @@ typedef struct FailoverState
 	 * may be lost; 0: there is none.
 	 */
 	pg_atomic_uint64 doubt;
+
+	CommitPace	pace;
 } FailoverState;
 
 #define STREAM_ID(pid, node_id)	((uint64) (uint32) (pid) << 32 | (uint32) (node_id))

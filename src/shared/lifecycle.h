@@ -115,6 +115,7 @@ typedef struct Lifecycle
 	/* Set by the ticker. */
 	bool		is_marked;		/* durably, as GATE_MARK asks */
 	uint64		replay_now_ns;	/* when RAFT_REPLAY_NOW last came; 0: never */
+	uint64		cancel_asked_ns;	/* likewise, a request to cancel queries */
 
 	/*
 	 * Set by the failover worker: 1 + who has all WAL of this stopping
@@ -124,6 +125,7 @@ typedef struct Lifecycle
 
 	/* Set by the failover worker, for monitoring. */
 	ArchiveQueue archive_queue;
+	uint64		promotion_ns;	/* how long SERVER_PROMOTING has lasted */
 	int64		config_version; /* the last shared one that it has applied or
 								 * refused */
 

@@ -21,6 +21,30 @@
 /* Room for a few conflicts between the nodes of a new cluster, and the remedy. */
 #define CONFLICT_NOTE_SIZE		512
 
+/* Why a standby's replay is not waited for; the worst last. */
+typedef enum ReplayHalt
+{
+	HALT_NONE = 0,
+	HALT_PAUSED,
+	HALT_STUCK
+} ReplayHalt;
+
+/* The replay that a failover from this primary would wait for; see failover/replay/replay_lag.c. */
+typedef struct ReplayForecast
+{
+	uint8		halts[RAFT_MAX_NODES];	/* of the voters */
+	bool		has_successor;	/* otherwise, the rest is zero */
+	int32		successor;
+	int32		pacer;			/* for whom commits are paced, or RAFT_NO_NODE */
+
+	/* Of the standby that would take longest. */
+	int32		slowest;
+	uint64		backlog;
+	double		rate;			/* bytes per second; 0: not known */
+	double		lag;			/* seconds; negative: not known */
+	bool		is_lasting;		/* it has lagged for more than a moment */
+} ReplayForecast;
+
 /*
  * The published state: what views show.  A snapshot of the core, taken by
  * the ticker after each change has become durable.
@@ -49,6 +73,7 @@ typedef struct PublishedState
 								 * has sent since the server's start, on that
 								 * primary's timeline; all zero: none.  This
 								 * node's own WAL may end before it */
+	ReplayForecast replay;
 	TimestampTz session_starts[RAFT_MAX_NODES]; /* when this node accepted
 												 * each peer's present
 												 * session, if it has */

@@ -3,7 +3,8 @@
  * sql_database.c
  *		What each node's server is to the replicated database: primary or
  *		standby, whom it follows, and how far it is behind.  Which primaries
- *		there have been, and what has become of their commits.
+ *		there have been, what has become of their commits, and how long the next
+ *		change would take.
  *
  * Runs in any backend, on a standby too.  Reads copies of what is published, and
  * holds no lock while rows are formed.
@@ -27,6 +28,7 @@
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 #include "sql/sql_database.h"
+#include "sql/sql_findings.h"
 #include "sql/sql_functions.h"
 #include "sql/sql_names.h"
 #include "sql/sql_row.h"
@@ -38,6 +40,7 @@
 PG_FUNCTION_INFO_V1(pg_leader_get_database);
 PG_FUNCTION_INFO_V1(pg_leader_get_server_state);
 PG_FUNCTION_INFO_V1(pg_leader_get_primary_changes);
+PG_FUNCTION_INFO_V1(pg_leader_get_next_failover);
 PG_FUNCTION_INFO_V1(pg_leader_commit_outcome);
 
 /* "leads": as far as this node knows. */
@@ -204,6 +207,15 @@ add_primary(SqlRow *row, const PrimaryNode *node)
 	sql_row_add_foreign_text(row, name != NULL ? name : node->host);
 }
 
+static void
+add_duration(SqlRow *row, bool is_known, uint64 duration_ns)
+{
+	if (is_known)
+		sql_row_add_interval_ns(row, duration_ns - duration_ns % CLOCK_NS_PER_MS);
+	else
+		sql_row_add_null(row);
+}
+
 Datum
 pg_leader_get_primary_changes(PG_FUNCTION_ARGS)
 {
@@ -221,13 +233,37 @@ pg_leader_get_primary_changes(PG_FUNCTION_ARGS)
 		add_primary(&row, &line->to);
 		sql_row_add_text(&row, primary_changes_reason(line));
 		sql_row_add_foreign_text(&row, line->requested_by);
-		if (line->stopped_ms >= 0)
-			sql_row_add_interval_ns(&row, line->stopped_ms * CLOCK_NS_PER_MS);
-		else
-			sql_row_add_null(&row);
+		add_duration(&row, line->stopped_ms >= 0, line->stopped_ms * CLOCK_NS_PER_MS);
 		sql_row_put(&row);
 	}
 	return (Datum) 0;
+}
+
+Datum
+pg_leader_get_next_failover(PG_FUNCTION_ARGS)
+{
+	bool		live;
+	const PublishedState *state = sql_functions_read_state(&live);
+	const ReplayForecast *forecast = &state->replay;
+	FailoverEstimate estimate = {0};
+	bool		is_known = live && sql_findings_estimate(state, clock_now_ns(), &estimate);
+	SqlRow		row;
+
+	sql_row_begin(fcinfo, &row);
+	add_duration(&row, is_known, estimate.after_crash_ns);
+	add_duration(&row, is_known, estimate.after_host_loss_ns);
+	sql_row_add_count(&row, pg_atomic_read_u64(&shared_state->failover.pace.paced_commits));
+	add_duration(&row, true, pg_atomic_read_u64(&shared_state->failover.pace.paced_ns));
+	if (live && forecast->has_successor)
+	{
+		sql_row_add_id(&row, forecast->successor);
+		sql_row_add_id(&row, forecast->slowest);
+		sql_row_add_count(&row, forecast->backlog);
+		if (forecast->rate > 0)
+			sql_row_add_count(&row, (uint64) forecast->rate);
+	}
+	sql_row_add_nulls(&row);
+	PG_RETURN_DATUM(HeapTupleGetDatum(sql_row_finish(&row)));
 }
 
 /*

@@ -58,6 +58,18 @@ sql_findings_availability_facts(const PublishedState *state, const RaftMembershi
 	return facts;
 }
 
+bool
+sql_findings_estimate(const PublishedState *state, uint64 now_ns, FailoverEstimate *estimate)
+{
+	RaftMembership membership = members_current()->membership;
+	AvailabilityFacts facts;
+
+	if (!shared_state_is_live(state) || state->raft.is_paused || !replay_lag_estimate(state, estimate))
+		return false;
+	facts = sql_findings_availability_facts(state, &membership, now_ns);
+	return availability_readiness(&facts).lack == READINESS_COMPLETE;
+}
+
 MemberFacts
 sql_findings_member_facts(const PublishedState *state, const RaftMembership *membership, uint64 now_ns)
 {
@@ -253,6 +265,7 @@ sql_findings_gather(const PublishedState *state, bool live, uint64 now_ns)
 		AvailabilityFacts availability = sql_findings_availability_facts(state, &membership, now_ns);
 
 		availability_describe(&findings, &availability);
+		replay_lag_describe(&findings, state, now_ns);
 
 		/* To have no slots at all is a choice, which only a check questions. */
 		if (state->raft.data.state == RAFT_DATA_PRIMARY && max_replication_slots > 0)

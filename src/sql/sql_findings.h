@@ -8,6 +8,7 @@
 #ifndef PG_LEADER_SQL_FINDINGS_H
 #define PG_LEADER_SQL_FINDINGS_H
 
+#include "failover/replay/replay_lag.h"
 #include "report/availability.h"
 #include "report/member_notes.h"
 #include "shared/published_state.h"
@@ -22,6 +23,9 @@ extern MemberFacts sql_findings_member_facts(const PublishedState *state, const 
 											 uint64 now_ns);
 extern AvailabilityFacts sql_findings_availability_facts(const PublishedState *state,
 														 const RaftMembership *membership, uint64 now_ns);
+
+/* False also if this server is not the primary, or if no failover would happen. */
+extern bool sql_findings_estimate(const PublishedState *state, uint64 now_ns, FailoverEstimate *estimate);
 
 /* Adds a finding if pg_basebackup would get no replication slot here. */
 extern void sql_findings_add_clone_slot(Findings *findings);

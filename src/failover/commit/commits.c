@@ -12,7 +12,8 @@
  * is ended: then the commit stands, and the next failover may lose it.  Here every commit
  * waits, whatever synchronous_commit says.  handle_event() sees each transaction's end:
  *
- *	before the commit	no lease: refuse, or in a background worker wait for it.
+ *	before the commit	keep to the pace of replay, if there is one (replay/replay_lag.c).
+ *						No lease: refuse, or in a background worker wait for it.
  *						Have PostgreSQL wait for the standbys
  *	its wait is			disconnect the client instead of telling it "COMMIT", and
  *	interrupted			go on waiting: the commit is "abandoned", and still invisible
@@ -66,6 +67,7 @@
 #include "failover/commit/commits.h"
 #include "failover/lifecycle/shutdown.h"
 #include "failover/commit/walsenders.h"
+#include "failover/replay/commit_pace.h"
 #include "failover/settings/setting_table.h"
 #include "libpq/libpq.h"
 #include "miscadmin.h"
@@ -447,6 +449,7 @@ begin_end(bool prepares)
 	if (prepares ||
 		(XactLastRecEnd != InvalidXLogRecPtr && TransactionIdIsValid(GetTopTransactionIdIfAny())))
 	{
+		commit_pace_wait();
 		demand_lease();
 		begin_guard();
 		has_written = !prepares;

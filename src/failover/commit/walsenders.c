@@ -102,6 +102,12 @@ walsenders_flushed_by(int32 node_id)
 }
 
 XLogRecPtr
+walsenders_applied_by(int32 node_id)
+{
+	return read_member_stream(node_id).applied;
+}
+
+XLogRecPtr
 walsenders_confirmed_by(int32 node_id, uint64 incarnation)
 {
 	StreamProgress stream = read_stream(node_id);

@@ -24,6 +24,9 @@ extern XLogRecPtr walsenders_flushed_by(int32 node_id);
 /* The same for any incarnation, whatever the membership says. */
 extern XLogRecPtr walsenders_confirmed_by(int32 node_id, uint64 incarnation);
 
+/* What a member says to have replayed; 0: nothing, or it does not follow. */
+extern XLogRecPtr walsenders_applied_by(int32 node_id);
+
 /*
  * The greatest position that is known to be committed by a quorum in this life of
  * the primary, whatever pg_leader.commit_quorum says.  It never decreases.  It is 0

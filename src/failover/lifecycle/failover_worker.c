@@ -60,6 +60,7 @@
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/rejoin/rejoin_plan.h"
 #include "failover/lifecycle/shutdown.h"
+#include "failover/replay/conflicts.h"
 #include "failover/slots/slot_wal.h"
 #include "failover/slots/slots.h"
 #include "failover/settings/standby_limits.h"
@@ -90,6 +91,9 @@
 /* For how long RAFT_REPLAY_NOW holds, and how often replay is looked at meanwhile. */
 #define REPLAY_NOW_NS			CLOCK_NS_PER_S
 #define REPLAY_NOW_MS			10
+
+/* For how long a request to cancel queries holds. */
+#define CANCEL_HEARTBEATS		2
 
 #define EVENT_IF(condition, event)		((condition) ? SET_OF(event) : 0)
 #define EITHER(condition, event, other)	SET_OF((condition) ? (event) : (other))
@@ -209,16 +213,24 @@ observe(const Turn *turn)
  * ----------
  */
 
-/* The primary that prepares a switchover waits for this standby's replay. */
+static bool
+is_in_force(const Turn *turn, uint64 asked_ns, uint64 duration_ns)
+{
+	return asked_ns != 0 && clock_elapsed_ns(asked_ns, turn->now_ns) <= duration_ns;
+}
+
+/* The primary may need this standby's replay, for a switchover or for pg_leader.max_replay_lag. */
 static long
 follow(const Turn *turn)
 {
 	long		wait_ms = follow_leader(turn);
-	uint64		asked_ns = turn->life.replay_now_ns;
 
-	if (asked_ns == 0 || clock_elapsed_ns(asked_ns, turn->now_ns) > REPLAY_NOW_NS)
+	if (is_in_force(turn, turn->life.replay_now_ns, REPLAY_NOW_NS))
+		replay_unblock();
+	else if (is_in_force(turn, turn->life.cancel_asked_ns, CANCEL_HEARTBEATS * turn->published.raft.timings.heartbeat_interval_ns))
+		replay_cancel_holders();
+	else
 		return wait_ms;
-	replay_unblock();
 	return Min(wait_ms, REPLAY_NOW_MS);
 }
 
@@ -300,6 +312,8 @@ take_turn(Turn *turn)
 	{
 		if (lifecycle_read().cause == ON_NO_PROGRESS)
 			follow_end_receiver();
+		if (turn->life.state == SERVER_PROMOTING)
+			LIFECYCLE_SET(promotion_ns, clock_elapsed_ns(turn->life.since_ns, turn->now_ns));
 		return 0;
 	}
 	data_check_record_progress(&turn->published);

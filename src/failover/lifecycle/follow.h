@@ -9,6 +9,7 @@
 #define PG_LEADER_FOLLOW_H
 
 #include "failover/lifecycle/turn.h"
+#include "failover/replay/conflicts.h"
 
 /* Tell the walreceiver to exit, which takes a moment. */
 extern void follow_end_receiver(void);
@@ -27,9 +28,6 @@ extern long follow_leader(const Turn *turn);
 
 /* The action of "recovering". */
 extern long follow_recovery(const Turn *turn);
-
-/* Cancel what replay is waiting for, and resume it if it is paused. */
-extern void replay_unblock(void);
 
 /* A number that grows while recovery advances. */
 extern uint64 replay_progress(void);

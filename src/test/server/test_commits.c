@@ -33,6 +33,7 @@
 #include "failover/commit/commits.h"
 #include "failover/lifecycle/shutdown.h"
 #include "failover/commit/walsenders.h"
+#include "failover/replay/commit_pace.h"
 #include "failover/settings/setting_table.h"
 #include "libpq/libpq.h"
 #include "postmaster/interrupt.h"
@@ -107,6 +108,11 @@ bool
 RecoveryInProgress(void)
 {
 	return is_in_recovery;
+}
+
+void
+commit_pace_wait(void)
+{
 }
 
 void

@@ -1,0 +1,17 @@
+/*-------------------------------------------------------------------------
+ *
+ * commit_pace.h
+ *		The wait by which commits keep to the pace of replay.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_COMMIT_PACE_H
+#define PG_LEADER_COMMIT_PACE_H
+
+/* Ticker: the bytes of WAL per second that all commits may write together; 0: any. */
+extern void commit_pace_set(double pace);
+
+/* Before the commit of a transaction that has written.  An interrupt aborts that. */
+extern void commit_pace_wait(void);
+
+#endif							/* PG_LEADER_COMMIT_PACE_H */
