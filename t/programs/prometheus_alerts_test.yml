@@ -114,6 +114,24 @@ tests:
           - exp_labels: {cluster: main, instance: behind, severity: warning}
             exp_annotations: {summary: 'behind has yet to replay 512MiB of WAL'}
 
+  - name: slow failover
+    interval: 30s
+    input_series:
+      - series: pg_leader_failover_estimate_seconds{cluster="unbounded",instance="a",fault="crash"}
+        values: 20x10
+      - series: pg_leader_max_replay_lag_seconds{cluster="unbounded",instance="a"}
+        values: 0x10
+      - series: pg_leader_failover_estimate_seconds{cluster="allowed",instance="b",fault="crash"}
+        values: 20x10
+      - series: pg_leader_max_replay_lag_seconds{cluster="allowed",instance="b"}
+        values: 30x10
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: PgLeaderFailoverSlow
+        exp_alerts:
+          - exp_labels: {cluster: unbounded, severity: warning}
+            exp_annotations: {summary: 'A failover of cluster unbounded would take 20s'}
+
   - name: rejoin failing
     interval: 30s
     input_series:
