@@ -199,6 +199,7 @@ tier_long()
 	stage "memory checkers" make check-memory
 	stage "all versions of PostgreSQL" env -u SEED -u SEEDS $dev/test/check_versions.sh
 	stage "Debian package" make check-deb
+	stage "containers" make check-containers
 }
 
 [ $# -gt 0 ] || die "usage: check.sh quick|rest|ci|long..."
