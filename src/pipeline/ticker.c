@@ -26,6 +26,7 @@
 #include "failover/data/position.h"
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/shutdown.h"
+#include "failover/replay/replay_lag.h"
 #include "failover/stream/stream.h"
 #include "log/event_log.h"
 #include "miscadmin.h"
@@ -221,6 +222,7 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 		return;
 	database_read_message(&input->of.message, &ticker.publication.next.committed);
 	primary_changes_learn(&input->of.message);
+	replay_lag_learn(&input->of.message);
 	if (peer_status_learn(&shared_state->failover.status_table, &input->of.message))
 		ConditionVariableBroadcast(&shared_state->changed);
 }
@@ -266,6 +268,7 @@ send_message(const RaftMessage *message)
 	{
 		peer_status_tell(&shared_state->failover.status_table, &completed);
 		primary_changes_tell(&ticker.drive.view, &completed);
+		replay_lag_tell(&completed);
 	}
 	switch (queue_send(ticker.outbox, &completed))
 	{
@@ -733,6 +736,7 @@ pg_leader_ticker_main(Datum main_arg)
 			database_end_stall(&ticker.drive, carry_out);
 			promotion_watch(&ticker.drive, carry_out);
 			health_watch(&ticker.drive, carry_out);
+			replay_lag_watch(&ticker.publication.next);
 			bootstrap_report(&ticker.drive.view, ticker.publication.next.conflict_note);
 		}
 		requests_serve(&ticker.drive, carry_out, &ticker.lines, &ticker.history);

@@ -27,6 +27,7 @@
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/promote.h"
 #include "failover/lifecycle/transition.h"
+#include "failover/replay/conflicts.h"
 #include "failover/settings/standby_limits.h"
 #include "failover/settings/standby_signal.h"
 #include "failover/slots/slot_copies.h"
