@@ -9,7 +9,6 @@
 #define PG_LEADER_FOLLOW_H
 
 #include "failover/lifecycle/turn.h"
-#include "failover/replay/conflicts.h"
 
 /* Tell the walreceiver to exit, which takes a moment. */
 extern void follow_end_receiver(void);
