@@ -1,0 +1,141 @@
+# A cluster that a force has given up stops when it comes back, and no other cluster does.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $cluster =
+  PgLeader::Cluster->new(roles => [qw(voter voter voter replica replica)]);
+my @former = (0 .. 2);
+my ($forced, $copy) = (3, 4);
+my $given_up = qr/this cluster was given up when node $forced /;
+$cluster->start_database;
+$cluster->wait_until_healthy;
+
+sub force
+{
+	my ($id) = @_;
+
+	$cluster->ask($id,
+		"SELECT pg_leader_init('" . $cluster->address($id) . "', true)");
+	return;
+}
+
+sub await_writes
+{
+	my (@ids) = @_;
+
+	return $cluster->wait_for(
+		sub {
+			grep { $cluster->takes_writes($_) } @ids;
+		},
+		"one of @ids to take writes");
+}
+
+# A member list goes along with at least every fifth message to a silent node.
+sub await_offers
+{
+	my ($id) = @_;
+	my $drops = 'SELECT sum(dropped) FROM pg_stat_leader_drops';
+
+	$cluster->wait_for_sql($id,
+		"SELECT ($drops) > 15 + " . $cluster->value($id, $drops));
+	return;
+}
+
+sub goes_on
+{
+	my ($about) = @_;
+
+	await_writes(@former);
+	await_offers($forced);
+	return unlike(join('', map { $cluster->log_of($_) } @former),
+		qr/was given up/, $about);
+}
+
+sub replace
+{
+	my ($path, $text) = @_;
+	my $before = slurp_file($path);
+
+	append_to_file("$path.new", $text);
+	chmod 0600, "$path.new";
+	rename "$path.new", $path or die "could not replace $path: $!";
+	return $before;
+}
+
+$cluster->stop('fast',      $copy);
+$cluster->stop('immediate', @former);
+$cluster->wait_for_sql($forced,
+	'SELECT count(*) = 4 FROM pg_leader_peers WHERE NOT reachable');
+$cluster->wait_for_no_leader($forced);
+force($forced);
+await_writes($forced);
+
+# This copy even has the address and the secret of a member.
+my $state = $cluster->state_directory($copy);
+system_or_bail('sh', '-c',
+	"mv $state $state.lost && cp -a $state.lost $state");
+$cluster->start($copy);
+force($copy);
+is(join('', glob "$state/given_up.*"),
+	'', 'a restored copy gives up no cluster');
+$cluster->stop('immediate', $copy);
+
+# --- The former cluster comes back
+
+my $secret_file = $cluster->node_directory($forced) . '/secret';
+my $secret      = replace($secret_file, 'x' x 64);
+$cluster->restart($forced);
+await_writes($forced);
+$cluster->start(@former);
+goes_on('a node with another secret does not stop it');
+
+my ($file) = glob $cluster->state_directory($forced) . '/given_up.*';
+my $line = replace($file, slurp_file($file) =~ s/ \d+/ 1/r);
+replace($secret_file, $secret);
+$cluster->reload($forced);
+goes_on('nor does a force by a node that it no longer counts');
+
+my $primary = $cluster->wait_for_primary(not => $forced);
+replace($file, $line);
+$cluster->note_ok($_, $given_up, "node $_ learns that it was given up")
+  foreach @former;
+$cluster->wait_for_sql($_,
+	'SELECT in_recovery AND term > 100 FROM pg_leader_status')
+  foreach @former;
+like($cluster->log_of($primary),
+	$given_up, "the primary's log says why it has stopped");
+
+$cluster->stop('fast',      $forced);
+$cluster->stop('immediate', @former);
+$cluster->start(@former);
+$cluster->note_ok($_, $given_up, "node $_ knows that after a crash")
+  foreach @former;
+is((grep { $cluster->takes_writes($_) } @former), 0, 'none takes writes');
+
+# --- The way back makes two clusters with one secret, which even list each other
+
+$cluster->stop('fast', grep { $_ != $primary } @former);
+force($primary);
+$cluster->start($forced);
+my %other = ($primary => $forced, $forced => $primary);
+foreach my $id (keys %other)
+{
+	await_writes($id);
+
+	$cluster->ask($id,
+			"SELECT pg_leader_add_node('"
+		  . $cluster->address($other{$id})
+		  . "', 'replica')");
+}
+await_offers($_) foreach keys %other;
+ok(await_writes($_), "the cluster of node $_ goes on")
+  foreach sort keys %other;
+
+done_testing();

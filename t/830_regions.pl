@@ -1,0 +1,147 @@
+# If this broke, a DBA with three nodes in each of two regions, 40 ms apart, who follows
+# regions.md would lose commits in a swap, or keep two primaries after a disaster.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Hosts;
+use PgLeader::Runbook;
+use PgLeader::Runbook::Link;
+use Test::More;
+use Time::HiRes qw(time);
+
+my $site = PgLeader::Runbook->new('plain', hosts => 6);
+my $given_up =
+  q{SELECT note ~ 'given up when node \d forced' AND in_recovery FROM pg_leader_status};
+
+sub voters
+{
+	return $site->value($site->primary,
+		q{SELECT string_agg(substring(address FROM '(.):'), '' ORDER BY address) FROM pg_leader_nodes WHERE wanted_role = 'voter'}
+	);
+}
+
+sub note_commit_time
+{
+	my $output = $site->run([ $site->primary ],
+		q{echo 'INSERT INTO timed DEFAULT VALUES' | pgbench -n -t 100 -f -});
+
+	note 'commits: ', $output =~ /(latency average.*)/;
+	return;
+}
+
+PgLeader::Runbook::Link::start(0.04, 3 .. 5);
+$site->create_database;
+$site->run([0], q{psql -c 'CREATE TABLE timed ()'});
+$site->follow('setup.md',   'Create the cluster');
+$site->follow('regions.md', 'Tags');
+$site->primary;
+$site->follow('regions.md', 'Add a second region');
+$site->members(0 .. 5);
+$site->check_rows('two regions');
+$site->wait_for_value(
+	0,
+	q{SELECT count(*) >= 3 FROM pg_leader_peers WHERE round_trip >= '40 ms'},
+	't');
+note $site->run([0],
+	'pg_leaderctl list; pg_leaderctl peers; pg_leaderctl check || true');
+note_commit_time();
+
+# --- There and back
+
+$site->follow('regions.md', 'Switch over to the other region');
+is(voters(), '345', 'the voters are in the second region');
+$site->check_rows('a swap');
+note_commit_time();
+note $site->run(
+	[0],
+	PgLeader::Runbook::quoted(
+		'regions.md', 'pg_leaderctl switchover --zone=a'));
+is(voters(), '012', 'the voters are back');
+$site->check_rows('a swap back');
+
+# An election that a busy machine causes may take a rewind.
+SKIP:
+{
+	my $logs = join '', map { $site->log_of($_) } 0 .. 5;
+
+	skip 'there was a further election', 1
+	  if (() = $logs =~ /selected new timeline ID/g) > 3;
+	unlike(
+		$logs,
+		qr/pg_rewind|rewinding|cloning/,
+		'no node was rewound or cloned');
+}
+
+# --- The first region is cut off, and given up
+
+my @crossed = $site->wait_for_rows;
+$site->check_rows('before the link fails');
+PgLeader::Runbook::Link::cut();
+$site->wait_for_value($_,
+	'SELECT count(*) FROM pg_leader_peers WHERE NOT reachable', 3)
+  foreach 3 .. 5;
+$site->check_rows('commits do not wait for the link', 0 .. 2);
+$site->wait_for_value(
+	$_,
+	'SELECT coalesce(leader_id, known_leader_id) IS NULL FROM pg_leader_status',
+	't') foreach 3 .. 5;
+
+my %received =
+  map { $_ => $site->value($_, q{SELECT lsn - '0/0' FROM pg_leader_status}) }
+  3 .. 5;
+my ($forced) = sort { $received{$b} <=> $received{$a} } 3 .. 5;
+$site->members(3 .. 5);
+$site->follow(
+	'regions.md', 'Give up a region',
+	blocks => [0],
+	host   => $forced);
+$site->primary;
+$site->follow('regions.md', 'Give up a region', blocks => [1]);
+is(join(' ', $site->missing($site->primary, @crossed)),
+	'', 'the new cluster has what had crossed the link');
+
+# The others have new IDs and new states by now, and still have to tell.
+$site->run([ 3 .. 5 ], 'ready');
+$site->run([$forced],  'server stop');
+$site->primary;
+my @stranded = $site->wait_for_rows;
+my $mended   = time;
+PgLeader::Runbook::Link::mend();
+$site->wait_for(
+	sub {
+		!grep { $site->log_of($_) !~ /this cluster was given up/ } 0 .. 2;
+	},
+	'the news');
+note sprintf 'the former region has learned of it after %.1f s',
+  time - $mended;
+$site->wait_for_value($_, $given_up, 't') foreach 0 .. 2;
+like($site->run([0], 'pg_leaderctl list'),
+	qr/was\s+given\s+up/, 'the former region stops, and says why');
+$site->wait_for(
+	sub {
+		grep { !$site->missing($_, @stranded) } 0 .. 2;
+	},
+	'its own commits to be readable');
+
+# --- It is taken back
+
+$site->run([$forced], 'server start && ready');
+$site->primary;
+$site->follow('regions.md', 'Take a region back');
+$site->members(0 .. 5);
+$site->run(
+	[0],
+	PgLeader::Runbook::quoted(
+		'regions.md', 'pg_leaderctl switchover --zone=a'));
+is(voters(), '012', 'the first region has the voters again');
+is( join(' ',
+		$site->missing($site->primary, @crossed, ($site->wait_for_rows)[-1])),
+	'',
+	'... and takes writes');
+is(join('', $site->left_out('regions.md')),
+	'', 'all commands of regions.md were run');
+
+done_testing();
