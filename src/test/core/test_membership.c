@@ -736,6 +736,26 @@ test_force_waits_for_survivors_across_a_restart(void **state)
 	assert_int_not_equal(VIEW(B).cluster_id, former);
 }
 
+/* Only the primary hears of the force, as pipeline/former_cluster.c tells it. */
+static void
+test_given_up_primary_gets_no_successor(void **state)
+{
+	RaftMembership last;
+	RaftInput	offer = {.type = RAFT_INPUT_MEMBERSHIP,.of.membership = &last};
+
+	cluster = small_create_stored("vvvl");
+	small_crash(cluster, D);
+	last = cluster->nodes[A].disk.membership;
+	last.members[A].role = last.members[B].role = last.members[C].role = RAFT_NODE_REPLICA;
+	last.members[D].role = last.members[D].wanted = RAFT_NODE_VOTER;
+	last.members[D].incarnation = MEMBERSHIP_FORCING_INCARNATION;
+	last.stamp.author = D;
+	last.stamp.version++;
+	assert_int_equal(small_feed(cluster, A, &offer), RAFT_OK);
+	small_crash(cluster, A);
+	assert_no_commits(5000);
+}
+
 static void
 test_only_one_of_two_forces_succeeds(void **state)
 {
@@ -839,6 +859,7 @@ main(void)
 		cmocka_unit_test_teardown(test_force_is_refused_while_a_majority_could_elect, check_and_free),
 		cmocka_unit_test_teardown(test_survivors_never_elect_the_lost_server, check_and_free),
 		cmocka_unit_test_teardown(test_force_waits_for_survivors_across_a_restart, check_and_free),
+		cmocka_unit_test_teardown(test_given_up_primary_gets_no_successor, check_and_free),
 		cmocka_unit_test_teardown(test_only_one_of_two_forces_succeeds, check_and_free),
 		cmocka_unit_test_teardown(test_only_the_last_leader_returns_during_a_pause, check_and_free),
 		cmocka_unit_test_teardown(test_resume_without_a_leader, check_and_free),
