@@ -1,4 +1,4 @@
-# If this broke, a client that follows docs/clients.md would take a lost transaction
+# If this broke, a client that follows docs/guide/clients.md would take a lost transaction
 # for committed or make one twice, or would read old data from a deposed primary
 # although pg_leader.stale_reads is off.
 
@@ -13,7 +13,7 @@ use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my ($section) = slurp_file("$FindBin::RealBin/../docs/clients.md") =~
+my ($section) = slurp_file("$FindBin::RealBin/../docs/guide/clients.md") =~
   /^## A commit whose outcome is unknown$(.*)/ms;
 my @blocks = $section =~ /^```\w*\n(.*?)^```$/gms;
 is(scalar @blocks, 4, 'what the document shows is tested here');

@@ -12,7 +12,7 @@ use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $manual   = slurp_file("$FindBin::RealBin/../docs/http.md");
+my $manual   = slurp_file("$FindBin::RealBin/../docs/reference/http.md");
 my $database = PgLeader::Cluster->new;
 my $http     = PgLeader::Http->new($database);
 $database->start_database;

@@ -12,7 +12,7 @@ use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $manual = slurp_file("$FindBin::RealBin/../docs/http.md");
+my $manual = slurp_file("$FindBin::RealBin/../docs/reference/http.md");
 my ($liveness, $readiness) =
   map { $manual =~ /^${_}Probe:\n\s+httpGet: \{path: (\S+),/m }
   qw(liveness readiness);

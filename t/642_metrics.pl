@@ -165,7 +165,7 @@ PgLeader::Metrics::check_format($addresses[3], 'such a node');
 $cluster->stop_all;
 
 my ($table) =
-  slurp_file("$FindBin::RealBin/../docs/monitoring.md") =~
+  slurp_file("$FindBin::RealBin/../docs/guide/monitoring.md") =~
   /^## Metrics\n(.*?)^## /ms;
 is( join("\n", sort map { /`(pg_leader_\w+)/g } $table =~ /^\|(.*?)\|/mg),
 	join("\n", sort grep { /^pg_leader_/ } keys %seen),

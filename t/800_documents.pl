@@ -64,7 +64,7 @@ sub lines_of
 #
 
 my @documented;
-foreach my $row (table_rows('docs/settings.md'))
+foreach my $row (table_rows('docs/reference/settings.md'))
 {
 	my ($name, $default, $when) = @$row;
 	$default = '' if $default eq 'empty';
@@ -86,7 +86,7 @@ same_lines(
 #
 
 @documented =
-  map { "$_->[0] | $_->[1]" } table_rows('docs/sql.md', 'Functions');
+  map { "$_->[0] | $_->[1]" } table_rows('docs/reference/sql.md', 'Functions');
 @real = lines_of(
 	q{SELECT format('%s(%s)', p.proname,
 			 regexp_replace(pg_get_function_identity_arguments(p.oid),
@@ -122,7 +122,7 @@ foreach my $view (@views)
 		   WHERE attrelid = '$view'::regclass AND attnum > 0
 		   ORDER BY attnum});
 	@documented =
-	  map { "$_->[0] | $_->[1]" } table_rows('docs/sql.md', "View $view");
+	  map { "$_->[0] | $_->[1]" } table_rows('docs/reference/sql.md', "View $view");
 	same_lines(\@documented, \@real, "columns of $view and their types");
 	$columns{$view} = { map { s/ .*//r => 1 } @real };
 }
@@ -130,7 +130,7 @@ foreach my $view (@views)
 foreach my $view ([ 'drops', 'the datagram' ], [ 'refusals', 'this node' ])
 {
 	my ($name, $heading) = @$view;
-	my $reasons = slurp_file("$top/docs/sql.md");
+	my $reasons = slurp_file("$top/docs/reference/sql.md");
 	$reasons =~ s/\A.*^\| reason \| \Q$heading\E \|\n\|---\|---\|\n//ms;
 	$reasons =~ s/^(?!\|).*//ms;
 	same_lines(
@@ -148,7 +148,7 @@ my @rights =
 	join ' | ',
 	  map { $_ // '' }
 	  @{$_}[ 0 .. 3 ]
-  } table_rows('docs/security.md', 'Privileges');
+  } table_rows('docs/guide/security.md', 'Privileges');
 $cluster->ask(0, 'CREATE ROLE anybody; CREATE ROLE super SUPERUSER');
 my $may = join ', ', map {
 	"CASE WHEN has_%1\$s_privilege('$_', o.oid, '%2\$s') THEN 'yes' ELSE '' END"
@@ -191,11 +191,11 @@ my %exists =
 # t/642_metrics.pl compares these with what a server answers.
 $exists{$_} = 1
   foreach map { $_->[0] =~ /(pg_leader_\w+)/g }
-  table_rows('docs/monitoring.md', 'Metrics');
+  table_rows('docs/guide/monitoring.md', 'Metrics');
 
 my @texts =
   map { s{^\Q$top\E/}{}r } "$top/README.md", "$top/CHANGELOG.md",
-  sort glob "$top/docs/*.md";
+  sort glob "$top/docs/*/*.md";
 foreach my $document (@texts)
 {
 	my @unknown;
@@ -273,7 +273,7 @@ foreach my $source (@sources)
 {
 	my $text = slurp_file($source) =~ s/\n[\s#*]+/ /gr;
 
-	while ($text =~ /(docs\/\w+\.md)((?:(?:,| and) "[^"]+")*)/g)
+	while ($text =~ /(docs\/[\w\/]+\.md)((?:(?:,| and) "[^"]+")*)/g)
 	{
 		my ($document, $headings) = ($1, $2);
 		my @exist = -e "$top/$document" ? headings_of($document) : ();
@@ -291,7 +291,7 @@ is(join("\n", @broken), '', 'what the source refers to exists');
 
 my $core = join '', map { slurp_file($_) } glob "$top/src/raft/*.c";
 my ($rules) =
-  slurp_file("$top/docs/correctness.md") =~ /^## Rules\n(.*?)^## /ms;
+  slurp_file("$top/docs/internals/correctness.md") =~ /^## Rules\n(.*?)^## /ms;
 my @functions = $rules =~ /`(\w+)\(\)`/g;
 cmp_ok(scalar(@functions), '>', 0, 'the rules name functions');
 is(join(' ', grep { $core !~ /^$_\(/m } @functions),

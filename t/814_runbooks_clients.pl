@@ -1,4 +1,4 @@
-# If this broke, a client that connects as docs/clients.md says would hang for
+# If this broke, a client that connects as docs/guide/clients.md says would hang for
 # minutes or hours when the primary's host dies, or not find the next primary.
 
 use strict;

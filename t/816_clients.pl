@@ -1,4 +1,4 @@
-# If this broke, who follows docs/election_only.md would send clients to a server
+# If this broke, who follows docs/other/election_only.md would send clients to a server
 # that does not lead, or let a former leader write.
 
 use strict;
@@ -20,7 +20,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $top      = "$FindBin::RealBin/..";
-my $document = slurp_file("$top/docs/election_only.md");
+my $document = slurp_file("$top/docs/other/election_only.md");
 my $scratch  = PostgreSQL::Test::Utils::tempdir();
 
 # Where the path of a Unix socket is short enough
@@ -51,9 +51,9 @@ my ($application)  = @{ $blocks{bash} };
 #
 
 my ($tried) =
-  slurp_file("$top/docs/clients.md") =~
+  slurp_file("$top/docs/guide/clients.md") =~
   /^```conninfo\n.*?(connect_timeout.*)/m;
-my @files   = ("$top/README.md", glob "$top/docs/*.md");
+my @files   = ("$top/README.md", glob "$top/docs/*/*.md");
 my $strings = 0;
 find(sub { push @files, $File::Find::name if /\.sh$/ }, "$top/script");
 foreach my $file (grep { !m{/pg_leaderctl\.md$} } @files)

@@ -1,4 +1,4 @@
-# If this broke, a consumer that is set up as docs/logical_replication.md says would stop
+# If this broke, a consumer that is set up as docs/guide/logical_replication.md says would stop
 # at a failover or switchover, miss rows, or keep some that the cluster has lost.
 
 use strict;

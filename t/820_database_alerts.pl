@@ -1,6 +1,6 @@
-# If this broke, the alerts of docs/monitoring.md would stay silent about a lost or
+# If this broke, the alerts of docs/guide/monitoring.md would stay silent about a lost or
 # lagging standby or a failed hook, or never end; or a node whose state directory is
-# moved as docs/backup.md says would lose its vote.
+# moved as docs/guide/backup.md says would lose its vote.
 
 use strict;
 use warnings;
@@ -12,7 +12,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my ($block) =
-  slurp_file("$FindBin::RealBin/../docs/monitoring.md") =~
+  slurp_file("$FindBin::RealBin/../docs/guide/monitoring.md") =~
   /^```sql\n(.*?)^```$/ms;
 my @alerts = $block =~ /^(SELECT .*?);/mg;
 is(scalar(@alerts), 4, 'the page has four alerts');

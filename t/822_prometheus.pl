@@ -28,7 +28,7 @@ is( PgLeader::Metrics::promtool(
 		'rules', "$FindBin::RealBin/programs/prometheus_alerts_test.yml"),
 	'',
 	'the rules fire when they should, and only then');
-my @listed = slurp_file("$FindBin::RealBin/../docs/monitoring.md") =~
+my @listed = slurp_file("$FindBin::RealBin/../docs/guide/monitoring.md") =~
   /^\| `PgLeader(\w+)`/mg;
 is_deeply([ sort @listed ], \@alerts, 'the manual lists the alerts');
 

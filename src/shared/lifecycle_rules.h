@@ -4,7 +4,7 @@
  *		The life cycle of a server with pg_leader.failover: its states, and the events
  *		that lead from one to another.
  *
- * Pure, like the core.  docs/lifecycle.md is generated from these tables.
+ * Pure, like the core.  docs/internals/lifecycle.md is generated from these tables.
  *
  *-------------------------------------------------------------------------
  */

@@ -1,4 +1,4 @@
-# findings_page.pl [PAGE]: prints docs/monitoring.md or docs/check.md, with its tables of
+# findings_page.pl [PAGE]: prints docs/guide/monitoring.md or docs/reference/check.md, with its tables of
 # findings generated from src/common/finding_list.h.  Run it at the top of the tree.
 #
 # A row keeps its example from the page, and also the links and code spans of a remedy whose
@@ -16,9 +16,9 @@ sub read_file
 	return readline $file;
 }
 
-my $path       = $ARGV[0] // 'docs/monitoring.md';
+my $path       = $ARGV[0] // 'docs/guide/monitoring.md';
 my $page       = read_file($path);
-my $is_checked = $path eq 'docs/check.md';
+my $is_checked = $path eq 'docs/reference/check.md';
 my ($of_servers, $of_checks) =
   split /^(?=.*\nFINDING\(FINDING_NOT_CHECKED,)/m,
   read_file('src/common/finding_list.h');

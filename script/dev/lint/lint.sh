@@ -50,13 +50,13 @@ check_typedefs()
 
 check_lifecycle_page()
 {
-	script/dev/lint/lifecycle_page.sh | diff -u docs/lifecycle.md - || echo "make format renews docs/lifecycle.md"
+	script/dev/lint/lifecycle_page.sh | diff -u docs/internals/lifecycle.md - || echo "make format renews docs/internals/lifecycle.md"
 }
 
 check_findings_page()
 {
-	perl script/dev/lint/findings_page.pl | diff -u docs/monitoring.md - || echo "make format renews docs/monitoring.md"
-	perl script/dev/lint/findings_page.pl docs/check.md | diff -u docs/check.md - || echo "make format renews docs/check.md"
+	perl script/dev/lint/findings_page.pl | diff -u docs/guide/monitoring.md - || echo "make format renews docs/guide/monitoring.md"
+	perl script/dev/lint/findings_page.pl docs/reference/check.md | diff -u docs/reference/check.md - || echo "make format renews docs/reference/check.md"
 }
 
 check_text()

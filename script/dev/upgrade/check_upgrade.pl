@@ -2,7 +2,7 @@
 #
 # Three servers, a primary and its two standbys, each with a PostgreSQL of its
 # own below HOSTS, go from version 0.1 (OLD-TREE) to this tree's as
-# docs/upgrade.md says, and one of them goes back.  All the time every node
+# docs/guide/upgrade.md says, and one of them goes back.  All the time every node
 # is asked whether it leads.
 
 use strict;

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * lifecycle_page.c
- *		Prints the diagram and the table of docs/lifecycle.md.
+ *		Prints the diagram and the table of docs/internals/lifecycle.md.
  *
  * script/dev/lint/lifecycle_page.sh builds and runs it.
  *

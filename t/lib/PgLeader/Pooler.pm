@@ -11,7 +11,7 @@ PgLeader::Pooler - a PgBouncer in front of a replicated database, for tests
 
 =head1 DESCRIPTION
 
-It is configured as docs/pgbouncer.md says, and listens on a Unix socket only.
+It is configured as docs/guide/pgbouncer.md says, and listens on a Unix socket only.
 
 =cut
 
@@ -52,7 +52,7 @@ sub program
 sub examples
 {
 	my ($language) = @_;
-	my @blocks = slurp_file("$FindBin::RealBin/../docs/pgbouncer.md") =~
+	my @blocks = slurp_file("$FindBin::RealBin/../docs/guide/pgbouncer.md") =~
 	  /^```$language\n(.*?)^```$/gms;
 	return @blocks;
 }

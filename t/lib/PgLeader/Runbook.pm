@@ -89,7 +89,7 @@ A command that stands within a sentence, and begins with that pattern.
 sub blocks
 {
 	my ($page, $heading) = @_;
-	my $text = slurp_file("$docs/$page");
+	my $text = slurp_file((glob "$docs/*/$page")[0]);
 	my @blocks;
 
 	if (defined $heading)
@@ -116,7 +116,7 @@ sub example
 sub quoted
 {
 	my ($page, $pattern) = @_;
-	my ($command) = slurp_file("$docs/$page") =~ /`($pattern[^`]*)`/
+	my ($command) = slurp_file((glob "$docs/*/$page")[0]) =~ /`($pattern[^`]*)`/
 	  or die "$page has no command like $pattern";
 
 	return $command;
