@@ -25,7 +25,7 @@
  *	3. The inbox is drained before timers are acted on: after a pause the
  *	   heartbeats are waiting there.
  *	4. A lease that ended never begins again in its term
- *	   (docs/correctness.md, "Resignation and transfer"): it is revoked.
+ *	   (docs/internals/correctness.md, "Resignation and transfer"): it is revoked.
  *
  * One process owns a Drive.  No locks; the lease cell is lock-free.
  *

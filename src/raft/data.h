@@ -9,7 +9,7 @@
  *
  * A leader of term T writes timeline T and no other.  So a timeline has one
  * writer, and whoever has a record of it has all that its writer had before.
- * docs/correctness.md, "Data", has the proof.
+ * docs/internals/correctness.md, "Data", has the proof.
  *
  *-------------------------------------------------------------------------
  */

@@ -330,7 +330,7 @@ break_invariant(RaftNode *node, const RaftMessage *message)
 /*
  * A node that does not take part learns who leads, for display; it makes no
  * promise and sends no acknowledgement, for it does not know what its former
- * self has voted since (docs/correctness.md, "Lost state").
+ * self has voted since (docs/internals/correctness.md, "Lost state").
  */
 static void
 learn_leader(RaftNode *node, const RaftMessage *message)

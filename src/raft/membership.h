@@ -4,7 +4,7 @@
  *		The membership of a cluster as a value, and the quorums that follow from it.
  *
  * Every node stores a membership, and only a leader changes it.  Users read
- * "membership" for it.  docs/correctness.md, "Membership changes", has the rules.
+ * "membership" for it.  docs/internals/correctness.md, "Membership changes", has the rules.
  *
  * A membership of version 0 is not stored.  It stands for pg_leader.cluster: all nodes
  * are voters of incarnation 0, and it never changes.

@@ -14,7 +14,7 @@
  *	- whoever may vote stops to confirm older records first, and reads only then
  *	  how far its own data has come.
  *
- * docs/correctness.md, "Data", has the reasons.
+ * docs/internals/correctness.md, "Data", has the reasons.
  *
  *-------------------------------------------------------------------------
  */

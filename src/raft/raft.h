@@ -94,7 +94,7 @@ typedef enum RaftRole
 
 /*
  * How far a node belongs to the cluster; durable.  All nodes take the first four
- * in lockstep (docs/correctness.md, "Bootstrap"); only a MEMBER votes,
+ * in lockstep (docs/internals/correctness.md, "Bootstrap"); only a MEMBER votes,
  * campaigns or acknowledges.  Values are part of the wire and file formats.
  */
 typedef enum RaftStanding
@@ -604,7 +604,7 @@ typedef enum RaftInputType
 
 	/*
 	 * To end the lease permanently, release the voters and name a successor
-	 * (docs/correctness.md, "Resignation and transfer").
+	 * (docs/internals/correctness.md, "Resignation and transfer").
 	 */
 	RAFT_INPUT_STEP_DOWN,
 
@@ -618,9 +618,9 @@ typedef enum RaftInputType
 
 	/*
 	 * An operator accepts the risk that the state which an amnesiac node lost
-	 * mattered (docs/correctness.md, "Lost state").  Carried out when
-	 * RAFT_MAX_PROMISE_NS have passed since the start; RaftView.forget_at_ns
-	 * tells when that is.
+	 * mattered (docs/internals/correctness.md, "Lost state").  Carried out
+	 * when RAFT_MAX_PROMISE_NS have passed since the start;
+	 * RaftView.forget_at_ns tells when that is.
 	 */
 	RAFT_INPUT_FORGET_STATE,
 
@@ -628,9 +628,9 @@ typedef enum RaftInputType
 	RAFT_INPUT_RECONFIGURE,
 
 	/*
-	 * With RaftConfig.failover (docs/correctness.md, "Data").  DATA: what the
-	 * server's data is good for, and how far it has come.  Fed whenever the
-	 * state changes, and when raft_asks_data() says so.
+	 * With RaftConfig.failover (docs/internals/correctness.md, "Data").
+	 * DATA: what the server's data is good for, and how far it has come.  Fed
+	 * whenever the state changes, and when raft_asks_data() says so.
 	 */
 	RAFT_INPUT_DATA,
 
@@ -770,7 +770,7 @@ extern uint64_t raft_promise_ns(const RaftTimings *timings);
 
 /*
  * What a leader may use of a promise of that length: promise less the drift
- * of two clocks and their granularity (docs/correctness.md, "The lease").
+ * of two clocks and their granularity (docs/internals/correctness.md, "The lease").
  */
 extern uint64_t raft_usable_promise_ns(uint64_t promise_ns,
 									   uint32_t max_clock_drift_ppm);
@@ -810,7 +810,7 @@ extern bool raft_asks_data(const RaftNode *node);
 extern bool raft_ready(const RaftNode *node, RaftDurable *durable);
 
 /*
- * Is it time to renew the record (docs/correctness.md, "Restored snapshots")?  If
+ * Is it time to renew the record (docs/internals/correctness.md, "Restored snapshots")?  If
  * no renewal is under way, the caller then feeds RENEW, fetches the record with
  * raft_renewal() at once, and has it written while the node goes on.  A record
  * that raft_ready() asks for meanwhile must reach the disk after it.

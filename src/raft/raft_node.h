@@ -335,7 +335,7 @@ extern void control_reconfigure(RaftNode *node, const RaftTimings *timings);
 
 /* timings.c */
 
-/* The step between two ranks (docs/correctness.md, "Successors"). */
+/* The step between two ranks (docs/internals/correctness.md, "Successors"). */
 extern uint64_t timings_delta_ns(const RaftNode *node);
 extern uint64_t timings_delta_cap_ns(const RaftNode *node);
 

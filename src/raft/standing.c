@@ -8,7 +8,7 @@
  * once, by all of its nodes, who climb NEW, MET, READY, MEMBER in lockstep;
  * and a node without trustworthy state is AMNESIAC: it counts as a dead one
  * for every quorum, until all others have told it their terms, or an operator
- * accepts the risk.  The reasons are in docs/correctness.md, "Lost state" and
+ * accepts the risk.  The reasons are in docs/internals/correctness.md, "Lost state" and
  * "Bootstrap".
  *
  * With a stored membership neither is needed: an amnesiac begins anew, as another

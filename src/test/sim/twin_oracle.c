@@ -16,7 +16,7 @@
  *
  * The claims end, then, when a core believes a deed that contradicts another
  * one, of another twin, which a core has believed, too.  These are the deeds,
- * of which the proofs in docs/correctness.md need that a node keeps to them:
+ * of which the proofs in docs/internals/correctness.md need that a node keeps to them:
  *
  *	1.	Two votes of one term for two candidacies.  A twin that is elected has
  *		voted for itself; so has one that campaigns, and that is believed by
