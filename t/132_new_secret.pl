@@ -1,4 +1,4 @@
-# If this broke, an operator who changes the secret as docs/security.md says
+# If this broke, an operator who changes the secret as docs/guide/security.md says
 # would have to stop the whole cluster, or would cause an election.
 
 use strict;

@@ -15,7 +15,7 @@ use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-# The procedure of docs/troubleshooting.md with failover.  It is checked at the end,
+# The procedure of docs/guide/troubleshooting.md with failover.  It is checked at the end,
 # so that both clusters wait at the same time.  It is for state that a fixed list has lost.
 my $database = PgLeader::Cluster->new(
 	fixed_list     => 1,

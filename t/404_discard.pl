@@ -1,6 +1,6 @@
 # If this broke, a node with the last copy of acknowledged commits would replace it by
 # the data of a leader that lacks them, or the operator could not decide as
-# docs/rejoin.md says.
+# docs/concepts/rejoin.md says.
 
 use strict;
 use warnings;
@@ -27,7 +27,8 @@ my $node     = $database->node($survivor);
 sub follow_manual
 {
 	my ($heading, %variables) = @_;
-	my ($section) = slurp_file("$FindBin::RealBin/../docs/rejoin.md") =~
+	my ($section) =
+	  slurp_file("$FindBin::RealBin/../docs/concepts/rejoin.md") =~
 	  /^#+ \Q$heading\E\n(.*?)^#/ms;
 	my $commands = ($section =~ /^```\n(.*?)^```$/msg)[-1];
 	local %ENV = (

@@ -7,7 +7,7 @@
 #	long	make check-long
 #
 # A stage that fails does not end the run, unless it is a build that the others
-# need.  docs/testing.md describes the tiers.
+# need.  docs/internals/testing.md describes the tiers.
 set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
 

@@ -15,7 +15,7 @@ use FindBin;
 
 my $top      = "$FindBin::RealBin/../../..";
 my $folder   = 'src/test/mutants';
-my $document = 'docs/correctness.md';
+my $document = 'docs/internals/correctness.md';
 
 sub read_file
 {

@@ -26,7 +26,7 @@ our @EXPORT = qw(create_membership bootstrap store add remove step_down
 
 =item $cluster->create_membership
 
-For new(): gives servers without failover a stored membership, as docs/election_only.md
+For new(): gives servers without failover a stored membership, as docs/other/election_only.md
 says.  They start with a list, store it, and are stopped to go on without it.
 
 =cut
