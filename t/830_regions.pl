@@ -32,6 +32,7 @@ sub note_commit_time
 	return;
 }
 
+$site->{profile} .= "export PGCONNECT_TIMEOUT=20\n";
 PgLeader::Runbook::Link::start(0.04, 3 .. 5);
 $site->create_database;
 $site->run([0], q{psql -c 'CREATE TABLE timed ()'});
@@ -63,17 +64,10 @@ is(voters(), '012', 'the voters are back');
 $site->check_rows('a swap back');
 
 # An election that a busy machine causes may take a rewind.
-SKIP:
-{
-	my $logs = join '', map { $site->log_of($_) } 0 .. 5;
-
-	skip 'there was a further election', 1
-	  if (() = $logs =~ /selected new timeline ID/g) > 3;
-	unlike(
-		$logs,
-		qr/pg_rewind|rewinding|cloning/,
-		'no node was rewound or cloned');
-}
+my $logs       = join '', map { $site->log_of($_) } 0 .. 5;
+my $promotions = () = $logs =~ /selected new timeline ID/g;
+ok( $promotions > 3 || $logs !~ /pg_rewind|rewinding|cloning/,
+	"no rewind for the swaps, with $promotions promotions in all");
 
 # --- The first region is cut off, and given up
 
