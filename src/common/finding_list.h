@@ -4,7 +4,7 @@
  *		Every kind of finding, with its code, its check, its severity and its remedy.
  *
  * To add one, add an entry here, run "make format", and complete the new row in
- * docs/monitoring.md or docs/check.md.  Scripts depend on codes and checks, so a released one
+ * docs/guide/monitoring.md or docs/reference/check.md.  Scripts depend on codes and checks, so a released one
  * keeps its meaning.  The check is "note" if "pg_leaderctl check" only passes on what a server
  * has found.
  *

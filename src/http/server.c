@@ -24,7 +24,7 @@
 #include "lib/ilist.h"
 #include "utils/memutils.h"
 
-/* docs/http.md states these. */
+/* docs/reference/http.md states these. */
 #define CONNECTIONS_MAX		512
 #define CONNECTION_BYTES	(16 * 1024)
 #define PARAMETERS_MAX		100

@@ -17,7 +17,7 @@
 #define NAMED_NODES_MAX		10
 
 /*
- * A quiet peer is probed about every second (docs/architecture.md), and one
+ * A quiet peer is probed about every second (docs/internals/architecture.md), and one
  * probe or two may get lost.
  */
 #define REACHABLE_MIN_NS	(3 * CLOCK_NS_PER_S)
