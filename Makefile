@@ -76,7 +76,7 @@
 #:   make fuzz            any bytes at all for whatever parses something, and for the core:
 #:                        libFuzzer, for SECONDS=600 in all; TARGETS='wire state' for
 #:                        some of src/test/fuzz only
-#:   make mutants         break each rule of docs/correctness.md, and check that a test fails
+#:   make mutants         break each rule of docs/internals/correctness.md, and check that a test fails
 #:   make replay          feed the core what algorithm logs of real servers say that it
 #:                        was given, and compare: LOG=file or LOG='file file ...'
 #:   make coverage        lines and branches of the core that the unit tests reach
@@ -116,7 +116,7 @@ EXTRA_CLEAN = build tmp_regress pg_leader_lock_file.so
 SCRIPT_TREE = $(sort $(patsubst $(srcdir)/%,%,$(shell find $(srcdir)/script $(srcdir)/config \
 	-path $(srcdir)/script/dev -prune -o -type f ! -name '*~' ! -name '.*' -print)))
 DOCUMENT_TREE = README.md CHANGELOG.md CONTRIBUTING.md LICENSE src/README.md src/failover/README.md $(sort $(patsubst $(srcdir)/%,%,$(wildcard \
-	$(srcdir)/docs/*.md $(srcdir)/docs/*.svg)))
+	$(srcdir)/docs/*/*.md $(srcdir)/docs/*/*.svg)))
 script_folder = $(datadir)/pg_leader
 document_folder = $(docdir)/pg_leader
 
@@ -384,9 +384,9 @@ format:
 	@$(DEV)/install_packages.sh lint
 	@$(DEV)/lint/list_typedefs.sh > typedefs.list.new && mv typedefs.list.new typedefs.list
 	@$(DEV)/lint/format.sh
-	@$(DEV)/lint/lifecycle_page.sh > lifecycle.md.new && mv lifecycle.md.new docs/lifecycle.md
-	@perl $(DEV)/lint/findings_page.pl > monitoring.md.new && mv monitoring.md.new docs/monitoring.md
-	@perl $(DEV)/lint/findings_page.pl docs/check.md > check.md.new && mv check.md.new docs/check.md
+	@$(DEV)/lint/lifecycle_page.sh > lifecycle.md.new && mv lifecycle.md.new docs/internals/lifecycle.md
+	@perl $(DEV)/lint/findings_page.pl > monitoring.md.new && mv monitoring.md.new docs/guide/monitoring.md
+	@perl $(DEV)/lint/findings_page.pl docs/reference/check.md > check.md.new && mv check.md.new docs/reference/check.md
 
 lint:
 	@$(DEV)/install_packages.sh lint

@@ -1,4 +1,4 @@
-# Debian's PostgreSQL with pg_leader, and HAProxy.  See docs/containers.md.  In the source tree:
+# Debian's PostgreSQL with pg_leader, and HAProxy.  See docs/guide/containers.md.  In the source tree:
 #
 #   docker build -t pg_leader -f config/container/Dockerfile .
 

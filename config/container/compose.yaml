@@ -1,4 +1,4 @@
-# Three nodes and HAProxy: port 5000 for writes, port 5001 for reads.  See docs/containers.md.
+# Three nodes and HAProxy: port 5000 for writes, port 5001 for reads.  See docs/guide/containers.md.
 
 x-common: &common
   image: pg_leader

@@ -1,5 +1,5 @@
 # Three nodes, and the Services db-write and db-read.  They need the Secret "db", and the image
-# in place of "pg_leader".  See docs/containers.md.
+# in place of "pg_leader".  See docs/guide/containers.md.
 
 # The nodes have to find each other before any is ready.
 apiVersion: v1

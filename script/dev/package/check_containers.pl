@@ -1,7 +1,7 @@
 # check_containers.pl WORK PART: one part of check_containers.sh.
 #
 # The containers are those that Compose and Kubernetes make of the shipped recipes, and the
-# commands are those of docs/containers.md.
+# commands are those of docs/guide/containers.md.
 
 use strict;
 use warnings;
@@ -23,7 +23,7 @@ sub shell    { return PgLeaderImage::shell(@_) }
 sub stop     { return PgLeaderImage::stop(@_) }
 sub wait_for { return PgLeaderDebian::wait_for(@_) }
 
-my $manual = shell('cat docs/containers.md');
+my $manual = shell('cat docs/guide/containers.md');
 sub block { return ($manual =~ /^```sh\n(\Q$_[0]\E.*?)^```/ms)[0] // die }
 
 PgLeaderImage::prepare($work, $logs);

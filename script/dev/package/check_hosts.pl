@@ -28,7 +28,7 @@ my $data    = "/var/lib/postgresql/$version/main";
 my $unit    = "postgresql\@$version-main";
 my $hba     = 'host shop,postgres shop 10.9.0.0/24 scram-sha-256';
 
-# The string of docs/clients.md
+# The string of docs/guide/clients.md
 my $conninfo =
 	'host=10.9.0.10,10.9.0.11,10.9.0.12 dbname=shop user=shop password=secret'
   . ' target_session_attrs=read-write connect_timeout=2 tcp_user_timeout=5000'
@@ -327,7 +327,7 @@ END
 	$_->run("runuser -u postgres touch $data/of_$_->{name}")
 	  foreach @standbys;
 
-	# The steps of docs/patroni.md
+	# The steps of docs/guide/patroni.md
 	type_command($primary,
 		"patronictl -c /etc/patroni/$version-main.yml pause --wait");
 	type_command($_, "systemctl disable --now patroni\@$version-main")

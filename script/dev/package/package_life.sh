@@ -1,7 +1,7 @@
 #!/bin/bash
 # package_life.sh: what check_deb.sh runs in a Debian that has PostgreSQL, but not
 # pg_leader: installs /packages/old.deb, sets up a cluster of three as
-# docs/election_only.md says, upgrades to new.deb under it, removes it, and looks
+# docs/other/election_only.md says, upgrades to new.deb under it, removes it, and looks
 # for what is left.
 set -Eeuo pipefail
 cd /
