@@ -1,5 +1,6 @@
 # If this broke, a user who does what the README says would have no database, or
-# none that survives.
+# none that survives.  This is for the plain layout; "make check-deb" types the same
+# commands on Debian, unchanged.
 
 use strict;
 use warnings;
@@ -19,8 +20,8 @@ $hosts->name(
 	'127.0.0.1 localhost',
 	map { "10.9.0.1$_ db$_" } $cluster->ids) foreach $cluster->ids;
 
-# Stands in for the one use of ssh, as the hosts' homes are side by side.  With
-# these timeouts, a busy machine causes no election.
+# These stand in for the programs of a Debian host; the hosts' homes are side by side.
+# With these timeouts, a busy machine causes no election.
 my $functions = <<'END';
 pg_leaderctl()
 {
@@ -28,39 +29,44 @@ pg_leaderctl()
 	command pg_leaderctl "$@"
 }
 ssh() { local home=${HOME%?}${1#db}; shift; "${@/#$HOME/$home}"; }
+sudo() { [ "$1" != -iu ] || shift 2; PGDATABASE=postgres "$@"; }
+systemctl() { kill -KILL "$(head -n 1 "$PGDATA/postmaster.pid")"; }
 END
-
-# A block of commands, and the sentence before it that says where they are run.
-# Returns how many there were.
-sub run_commands
-{
-	my ($text) = @_;
-	my $count = 0;
-
-	while ($text =~ /([^\n]+)\n\n```\n(.*?)^```$/msg)
-	{
-		my ($where, $commands) = ($1, $2);
-		my @ids =
-		  $where =~ /every node/ ? $cluster->ids : $where =~ /`db(\d)`/g;
-
-		@ids = sort keys %{ { map { $_ => 1 } @ids } };
-		die "no host is named: $where" unless @ids;
-		foreach my $id (@ids)
-		{
-			my ($status, $output) =
-			  $hosts->run($id, "set -e\n$functions$commands");
-			is($status, 0, "db$id: " . (split /\n/, $commands)[0])
-			  or diag $output;
-			$count++;
-		}
-	}
-	return $count;
-}
 
 my ($text) = slurp_file("$FindBin::RealBin/../README.md") =~
   /^## Quick start\n(.*?)^## /ms;
-my ($first, $rest) = $text =~ /\A(.*?^```\n.*?^```\n)(.*)/ms;
-my $count = run_commands($first);
+$text =~ s{/var/lib/postgresql/15/main}{\$PGDATA}g;
+my @blocks = $text =~ /(On `db[^\n]+\n\n```sh\n.*?^)```$/msg;
+is( scalar @blocks,
+	scalar(() = $text =~ /^```sh$/mg),
+	'each block says where it runs');
+
+# Runs the next block on the hosts that it names.  With a pattern, it is repeated until its
+# output matches, as a reader would be slower than a failover.
+sub follow
+{
+	my ($awaited) = @_;
+	my ($where, $commands) = split /```sh\n/, shift @blocks;
+
+	foreach my $id ($where =~ /`db(\d)`/g)
+	{
+		my ($status, $output);
+
+		$cluster->wait_for(
+			sub {
+				($status, $output) =
+				  $hosts->run($id, "set -e\ncd\n$functions$commands");
+				note $output;
+				return !defined $awaited || $output =~ $awaited;
+			},
+			"the output of $commands");
+		is($status, 0, "db$id: " . (split /\n/, $commands)[0])
+		  or diag $output;
+	}
+	return;
+}
+
+follow();
 
 # A firewall is the usual mistake.
 my $join = $functions
@@ -78,7 +84,17 @@ like(
 	'and one of the new host before the copy');
 $hosts->mend;
 
-is($count + run_commands($rest), 6, 'all commands were run');
+follow() while @blocks > 2;
+follow(qr/^INSERT 0 1$/m);
+
+# As systemd does, when the last process of the former server has ended.
+$cluster->wait_for(
+	sub {
+		($hosts->run(0, 'pg_ctl -l "$PGDATA.pg_leader/server.log" start'))[0]
+		  == 0;
+	},
+	'the former primary to start');
+follow(qr/^ 0 .* standby +streaming .*\n(?:.+\n){2}\nA failover would take/m);
 
 my $rows;
 $cluster->wait_for(

@@ -330,7 +330,7 @@ check_dead()
 
 run "layout of C and Perl" check_format
 run "typedefs.list" check_typedefs
-run "diagram of states" check_lifecycle_page
+run "table of states" check_lifecycle_page
 run "tables of findings" check_findings_page
 run "ends of lines and files" check_text
 run "layers: includes of the extension" check_extension_includes
