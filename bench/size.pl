@@ -52,7 +52,7 @@ my @steps = (
 	[ 'the others hear of it' => qr/has lost leader/ ],
 	[ 'election'              => qr/became leader/ ],
 	[ 'replay ends'           => qr/redo done/ ],
-	[ 'PostgreSQL promotes'   => qr/ready to accept connections/ ],
+	[ 'PostgreSQL promotes'   => qr/to "awaiting quorum"/ ],
 	[ 'a standby confirms'    => qr/takes writes/ ]);
 
 my %plan;           # rounds, by case and fault
