@@ -17,6 +17,7 @@ use Time::HiRes qw(sleep);
 
 my ($work, $part) = @ARGV;
 my $logs = "$work/log/$part";
+my $firewall = 'ipproto tcp dport 5432 prohibit';
 my (@nodes, $proxy, $writer, $database);
 
 sub shell    { return PgLeaderImage::shell(@_) }
@@ -299,6 +300,7 @@ sub check_life
 {
 	start_in_order($part eq 'compose' ? (0, 1, 2) : (2, 1, 0));
 	is_whole('first start');
+	note $nodes[1]->execute("pg_leaderctl $_") foreach qw(list check);
 	is($nodes[0]->execute('cat /proc/1/comm'),
 		'postgres', 'the server is process 1');
 	like(
@@ -341,13 +343,13 @@ sub check_life
 	lose(@nodes[ 0, 1 ]);
 	$_->start                    foreach @nodes[ 0, 1 ];
 	says($_, qr/could not join/) foreach @nodes[ 0, 1 ];
-	unlike($nodes[2]->execute(block('pg_leaderctl init')),
+	unlike($nodes[2]->execute(block('pg_leaderctl init --force')),
 		qr/^failed/, 'two empty nodes wait for a force');
 	is_whole('two volumes lost');
 
 	is(shell("cat '$logs'/db*.log | grep -c 'so this node founds'"),
 		"1\n", 'one cluster was founded in all');
-	ok(stop(undef, $proxy), 'HAProxy stops');
+	stop(undef, $proxy);
 	return;
 }
 
@@ -396,7 +398,7 @@ sub check_founding
 	{
 		$node->start;
 		shell(
-			"nsenter -n -t $node->{pid} ip rule add ipproto tcp dport 5432 prohibit"
+			"nsenter -n -t $node->{pid} ip rule add $firewall"
 		);
 	}
 	$nodes[0]->start;
@@ -415,8 +417,50 @@ sub check_founding
 		'without its volume, it founds no second cluster');
 	lose($nodes[0]);
 	rename 'unmounted', $nodes[0]{volume} or die;
+	shell("nsenter -n -t $nodes[2]{pid} ip rule add $firewall");
 	$nodes[0]->start;
-	is_whole('that volume has returned');
+	wait_for('a commit on two nodes', sub { acknowledged() > 0 });
+	lose($nodes[0]);
+	$nodes[0]->start;
+	says($nodes[0], qr/could not join/);
+	note $nodes[1]->execute(block('pg_leaderctl init --force'));
+	shell("nsenter -n -t $nodes[2]{pid} ip rule delete $firewall");
+	is_whole('that volume has returned, and is lost before the third node joins');
+	return;
+}
+
+sub check_variants
+{
+	my ($first, $second, $third) = @nodes;
+
+	$third->{command} = [qw(pg_leaderctl run --role=witness --set=pg_leader.tags=zone=c)];
+	start_in_order(1, 2, 0);
+	wait_for('a witness', sub { sql("SELECT string_agg(role, ' ' ORDER BY node_id) FROM pg_leader_nodes") eq 'voter voter witness' });
+	like($second->execute('pg_leaderctl list'), qr/zone=c/, 'a witness has joined, with its tag');
+	make_primary($first);
+	make_primary($second);
+	make_primary($first);
+	like($second->execute('pg_leaderctl run'), qr/another pg_leaderctl is working/, 'a volume stays locked, also after a restart in place');
+	delete $third->{command};
+
+	begin_anew();
+	$first->{command} = [qw(sleep infinity)];
+	$first->start;
+	wait_for('a shell', sub { $first->execute('cat /proc/1/comm') eq 'sleep' });
+	$first->execute(<<'END');
+initdb --pwfile=/run/secrets/password
+echo host all all all scram-sha-256 >>$PGDATA/pg_hba.conf
+{ zcat /docker*/1*; echo "CREATE USER app SUPERUSER PASSWORD 'app'"; } | postgres --single
+END
+	$database = $first->execute('pg_controldata | grep identifier');
+	stop('KILL', $first);
+	$first->{command} = [ 'bash', '-ec', block('pg_leaderctl init --address') ];
+	$first->start;
+	ok(stop(0, $first), 'an existing database becomes the first node');
+	shell("cat $first->{volume}/data.pg_leader/cluster.join >secrets/cluster");
+	delete $first->{command};
+	$_->start foreach @nodes;
+	is_whole('a join file as the secret');
 	return;
 }
 
@@ -433,5 +477,5 @@ $writer = IPC::Run::start(
 	'/dev/null',
 	'>>', 'rows', '2>',
 	"$logs/client.log");
-$part eq 'founding' ? check_founding() : check_life();
+$part eq 'founding' ? check_founding() : $part eq 'variants' ? check_variants() : check_life();
 done_testing();

@@ -779,6 +779,7 @@ ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found)
 	ctl_setup_choose_address(setup, ctl->local->address);
 	plan(&join, find_self(&join));
 	apply(&join);
+	setup->admission = NULL;
 	ctl_setup_end(setup, NULL);
 	ctl_new_data_end(setup->local);
 	ctl_file_remove(ctl_local_node_file(setup->local, JOINING_FILE));

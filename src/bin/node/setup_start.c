@@ -212,7 +212,7 @@ ctl_setup_end(const CtlSetup *setup, PGconn *connection)
 						   PQntuples(row) == 0 ? "may take effect only" : "takes effect",
 						   ctl_sql_is(row, "is_overridden") ? " without it on the command line" : "");
 	}
-	if (setup->admission)
+	if (setup->admission && !setup->local->is_private)
 		ctl_say("%s", setup->admission);
 }
 

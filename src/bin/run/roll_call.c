@@ -108,12 +108,21 @@ ctl_roll_call_open(Run *run)
 	run->socket = ctl_address_bind(run->self->host, run->self->port + 1, true);
 }
 
+/* The one that this node makes, or awaits. */
+static const char *
+own_founding(const Run *run)
+{
+	if (run->founding)
+		return run->founding;
+	return run->pledge && strcmp(run->pledge, PLEDGE_MEMBER) != 0 ? run->pledge : NOTHING;
+}
+
 static RunAnswer
 judge_volume(const Run *run, const char *founding)
 {
 	if (run->volume != ANSWER_EMPTY || !run->pledge)
 		return run->volume;
-	return founding && strcmp(run->pledge, founding) == 0 ? ANSWER_PLEDGED : ANSWER_BOUND;
+	return strcmp(run->pledge, founding) == 0 ? ANSWER_PLEDGED : ANSWER_BOUND;
 }
 
 void
@@ -123,7 +132,7 @@ ctl_roll_call_begin(Run *run)
 	run->round = ctl_hex_random();
 	for (int i = 0; i < run->count; i++)
 		run->nodes[i].answer = ANSWER_NONE;
-	run->self->answer = judge_volume(run, run->founding);
+	run->self->answer = judge_volume(run, own_founding(run));
 }
 
 void
@@ -133,7 +142,7 @@ ctl_roll_call_ask(const Run *run)
 
 	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
 	{
-		compose(run, text, QUESTION, run->round, run->has_draft ? node->token : NOTHING, run->founding ? run->founding : NOTHING);
+		compose(run, text, QUESTION, run->round, run->has_draft ? node->token : NOTHING, own_founding(run));
 		if (node != run->self)
 			ctl_address_send(run->socket, ctl_address_join(node->host, node->port + 1), text);
 	}
@@ -210,7 +219,8 @@ ctl_roll_call_obstacles(const Run *run)
 	{
 		if (node->answer < (run->has_draft ? ANSWER_PLEDGED : ANSWER_EMPTY))
 			appendPQExpBuffer(&text, "%s%s %s", text.len > 0 ? "; " : "", node == run->self ? "this node" : node->name,
-							  answers[node->answer].meaning);
+							  node == run->nodes && node->answer == ANSWER_NONE && run->self->answer >= ANSWER_EMPTY ?
+							  "does not answer, or is busy with the founding" : answers[node->answer].meaning);
 	}
 	return text.data;
 }
