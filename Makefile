@@ -11,6 +11,7 @@
 #:                        documents; "make uninstall" removes them
 #:   make clean           remove all that was built
 #:   make deb             Debian packages for that PostgreSQL, checked by lintian
+#:   make docs            the manual as a web site in build/site; fails on a broken link
 #:   make dist            what PGXN takes: a zip of the last commit, tried by a build
 #:
 #: See it work
@@ -133,7 +134,7 @@ DEV = script/dev
 # and perhaps not installed yet; "check" among others - each goal gets a make
 # of its own, in order; anything else - PGXS.
 OUR_GOALS = bench check check-all check-containers check-core check-data check-deb check-long check-memory check-stand check-systemd check-upgrade \
-	check-versions coverage deb demo dist explore failover format fuzz help idle lint mutants replay sim soak
+	check-versions coverage deb demo dist docs explore failover format fuzz help idle lint mutants replay sim soak
 GOALS := $(or $(MAKECMDGOALS),all)
 .DEFAULT_GOAL := all
 .PHONY: $(OUR_GOALS)
@@ -387,6 +388,10 @@ format:
 	@$(DEV)/lint/lifecycle_page.sh > lifecycle.md.new && mv lifecycle.md.new docs/internals/lifecycle.md
 	@perl $(DEV)/lint/findings_page.pl > monitoring.md.new && mv monitoring.md.new docs/guide/monitoring.md
 	@perl $(DEV)/lint/findings_page.pl docs/reference/check.md > check.md.new && mv check.md.new docs/reference/check.md
+
+docs:
+	@$(DEV)/install_packages.sh docs
+	@$(DEV)/docs/site.sh
 
 lint:
 	@$(DEV)/install_packages.sh lint

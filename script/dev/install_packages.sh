@@ -15,6 +15,7 @@
 #	peers	what make failover WHAT=database and make bench BENCH='idle size' compare with
 #	lint	make lint, make format
 #	clients	load balancers, poolers and monitors that tests talk to if they are there
+#	docs	make docs
 #	deb	make deb
 #	check-deb	make check-deb
 #	containers	make check-containers, except micromamba
@@ -175,6 +176,12 @@ need_set()
 			! has_command javac >/dev/null ||
 				need libpostgresql-jdbc-java "connects Java, where there is some" test -e /usr/share/java/postgresql.jar
 			;;
+		docs)
+			need mkdocs "makes a web site of the manual" has_command mkdocs
+			need mkdocs-material "is the site's theme" test -f /usr/share/mkdocs/themes/material/mkdocs_theme.yml
+			need python3-pymdownx "gives headings their anchors" has_python pymdownx
+			need go-md2man "makes the man page" has_command go-md2man
+			;;
 		deb)
 			need_set build
 			need libmicrohttpd-dev "serves HTTP" has_header microhttpd.h
@@ -182,7 +189,7 @@ need_set()
 			need debhelper "builds Debian packages" has_command dh
 			need postgresql-common "builds for each version of PostgreSQL" has_command pg_buildext
 			need postgresql-server-dev-all "debhelper's rules for extensions" has_dh_addon pgxs_loop
-			need help2man "makes a manual page" has_command help2man
+			need go-md2man "makes the man page" has_command go-md2man
 			need lintian "checks Debian packages" has_command lintian
 			;;
 		check-deb)

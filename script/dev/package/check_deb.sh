@@ -7,7 +7,7 @@
 # to do, upgrades the package and removes it.  Then check_hosts.pl boots it three
 # times, and sets up a cluster with failover on those hosts.
 #
-#	PARTS='...'		only some of: life empty primary tls patroni
+#	PARTS='...'		only some of: life readme empty primary tls patroni
 #	CHROOT=dir		the Debian (default: build/chroot); later runs use it again,
 #					and it may be deleted at any time
 #	MIRROR=url		where it comes from (default: whence this machine's apt takes it)
@@ -58,7 +58,7 @@ quietly in_root apt-get -q update
 quietly in_root apt-get -q -y --no-install-recommends install systemd-sysv /packages/new.deb
 grep -E '^(Setting up|[0-9]+ upgraded)' "$scratch/output" | tail -n 5
 quietly in_root apt-get -q -y purge "$(dpkg-deb --field "$package" Package)"
-quietly in_root apt-get -q -y --no-install-recommends install patroni python3-etcd etcd-server
+quietly in_root apt-get -q -y --no-install-recommends install sudo patroni python3-etcd etcd-server
 quietly in_root systemctl disable etcd patroni
 rm "$root/usr/sbin/policy-rc.d"
 
@@ -68,12 +68,14 @@ sed -i 's/^Version: .*/Version: 0.0-1/' "$scratch/old/DEBIAN/control"
 quietly dpkg-deb --build "$scratch/old" "$root/packages/old.deb"
 
 cp script/dev/package/package_life.sh "$root/packages/"
-for part in ${PARTS:-life empty primary tls patroni}; do
+for part in ${PARTS:-life readme empty primary tls patroni}; do
 	heading "$part"
 	if [ "$part" = life ]; then
 		script/dev/package/boot.sh "$root" /packages/package_life.sh
 	else
+		program=check_hosts.pl
+		[ "$part" != readme ] || program=check_quick_start.pl
 		unshare --net --mount --pid --fork --kill-child --mount-proc \
-			perl -I script/dev/package script/dev/package/check_hosts.pl "$root" "$part"
+			perl -I script/dev/package "script/dev/package/$program" "$root" "$part"
 	fi
 done
