@@ -32,14 +32,14 @@ const ServerStateRules lifecycle_states[SERVER_STATES] = {
 		.name = "rewinding",
 		.waits_for = "pg_rewind",
 		.progress = "data is copied",
-		.limit = "see [Rejoin](rejoin.md)",
+		.limit = "see [Rejoin](../concepts/rejoin.md)",
 		.at_limit = ON_CLONE
 	},
 	[SERVER_CLONING] = {
 		.name = "cloning",
 		.waits_for = "pg_basebackup",
 		.progress = "data is copied",
-		.limit = "see [Rejoin](rejoin.md)",
+		.limit = "see [Rejoin](../concepts/rejoin.md)",
 		.at_limit = ON_REJOIN_END
 	},
 	[SERVER_RECOVERING] = {
