@@ -19,6 +19,11 @@ quick_tests=(t/{802,400,500,634,110,202,310,140,100,300,302,108,608,014,102,122,
 # Each tour of the manual exists for two layouts; "ci" runs it in one.
 second_layouts=(t/{804,810}_*.pl)
 
+# "ci" has a time limit, and also leaves these to "rest".  They are further cases of features
+# that it tests in other files: first of elections, hooks and fixed lists, then of databases.
+further_cases=(t/{012,104,118,124,130,144,146,148,150,156,160,206,210,234,602}_*.pl
+	t/{338,340,372,402,416,442,448,636,644}_*.pl)
+
 # Leaks show only over many restarts, and on a machine that does nothing else.
 long_tests=(t/116_*.pl)
 
@@ -162,7 +167,7 @@ tier_rest()
 
 tier_ci()
 {
-	SEEDS=300 STEP_STRIDE=9 all_but_quick "${second_layouts[@]}"
+	SEEDS=150 STEP_STRIDE=9 all_but_quick "${second_layouts[@]}" "${further_cases[@]}"
 }
 
 # loses_commits VARIABLE=VALUE...: whether make check-data fails, and for that reason.
