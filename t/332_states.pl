@@ -54,7 +54,7 @@ $database->wait_for(
 
 my ($next) = $database->standbys($primary);
 $database->wait_until_healthy;
-$database->session($primary)->query("SELECT pg_leader_transfer($next)");
+$database->hand_over($primary, $next);
 like(
 	states_until($primary, 'streaming', $from),
 	qr/^(switchover, (handed over, )?primary, )*switchover, handed over, demoting, recovering, /,

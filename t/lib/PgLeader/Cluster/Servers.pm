@@ -78,15 +78,12 @@ sub start_database
 	$cluster->wait_for_standbys($cluster->wait_for_primary);
 
 	# The primary hears of a new voter's role and data only with its next message.
-	$cluster->wait_for(
-		sub {
-			!@{
-				$cluster->ask_primary(
-					q{SELECT FROM pg_leader_peers AS p JOIN pg_leader_nodes AS n USING (node_id)
-				  WHERE n.role = 'voter' AND NOT n.is_self AND p.priority > 0 AND p.rank IS NULL}
-				)
-			};
-		},
+	my $voters = join ', ',
+	  $cluster->{fixed_list} || @others > 1 ? $cluster->voters : ();
+	my $unranked =
+		"SELECT FROM pg_leader_peers WHERE node_id = ANY ('{$voters}')"
+	  . ' AND NOT is_self AND priority > 0 AND rank IS NULL';
+	$cluster->wait_for(sub { !@{ $cluster->ask_primary($unranked) } },
 		'every voter to have a rank');
 	return $cluster->wait_for_primary;
 }
