@@ -164,9 +164,7 @@ check_metrics(
 PgLeader::Metrics::check_format($addresses[3], 'such a node');
 $cluster->stop_all;
 
-my ($table) =
-  slurp_file("$FindBin::RealBin/../docs/guide/monitoring.md") =~
-  /^## Metrics\n(.*?)^## /ms;
+my $table = slurp_file("$FindBin::RealBin/../docs/reference/metrics.md");
 is( join("\n", sort map { /`(pg_leader_\w+)/g } $table =~ /^\|(.*?)\|/mg),
 	join("\n", sort grep { /^pg_leader_/ } keys %seen),
 	'the manual lists the metrics');

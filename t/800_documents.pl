@@ -1,6 +1,6 @@
-# If this broke, the documents would send a user after a setting, a function or
-# a column that does not exist, or would tell a default that is not so; links,
-# and references of the source, would lead nowhere.
+# If this broke, the documents would send a user after a setting, a function, a
+# column or an option that does not exist, or would tell a default that is not so;
+# links, and references of the source, would lead nowhere.
 
 use strict;
 use warnings;
@@ -63,12 +63,28 @@ sub lines_of
 # Settings
 #
 
-my @documented;
-foreach my $row (table_rows('docs/reference/settings.md'))
+# The sections of a page of the reference, by their headings.
+sub sections_of
 {
-	my ($name, $default, $when) = @$row;
-	$default = '' if $default eq 'empty';
+	my ($page) = @_;
+	my (undef, %sections) = split /^##+ (.*)\n/m,
+	  slurp_file("$top/docs/reference/$page");
+
+	return %sections;
+}
+
+my %settings = sections_of('settings.md');
+my (@documented, @hidden);
+foreach my $name (sort grep { /^[a-z]/ } keys %settings)
+{
+	my ($default, $when) =
+	  $settings{$name} =~
+	  /^The default is (?|`(.*?)`|empty())\. A change needs a (\w+)\./m
+	  or die "the section of $name has no default";
+
 	push @documented, "pg_leader.$name | $default | $when";
+	push @hidden, "pg_leader.$name"
+	  if $settings{$name} =~ /pg_read_all_settings/;
 }
 my @real = lines_of(
 	q{SELECT name, boot_val || coalesce(' ' || unit, ''),
@@ -85,8 +101,17 @@ same_lines(
 # Functions and views
 #
 
-@documented =
-  map { "$_->[0] | $_->[1]" } table_rows('docs/reference/sql.md', 'Functions');
+# A list of functions follows a sentence that says who can call them.
+my ($callers, @rights);
+@documented = ();
+foreach (split /\n/, slurp_file("$top/docs/reference/sql.md"))
+{
+	$callers = $1 if /^(.*) can call th\w+ functions?:$/;
+	my ($name, $arguments, $type) = /^\* `(\w+)(\(.*?\)) \S+ (.*?)`/ or next;
+
+	push @documented, "$name$arguments | $type";
+	push @rights,     "$name | $callers";
+}
 @real = lines_of(
 	q{SELECT format('%s(%s)', p.proname,
 			 regexp_replace(pg_get_function_identity_arguments(p.oid),
@@ -122,16 +147,17 @@ foreach my $view (@views)
 		   WHERE attrelid = '$view'::regclass AND attnum > 0
 		   ORDER BY attnum});
 	@documented =
-	  map { "$_->[0] | $_->[1]" } table_rows('docs/reference/sql.md', "View $view");
+	  map { "$_->[0] | $_->[1]" }
+	  table_rows('docs/reference/sql.md', "View $view");
 	same_lines(\@documented, \@real, "columns of $view and their types");
 	$columns{$view} = { map { s/ .*//r => 1 } @real };
 }
 
-foreach my $view ([ 'drops', 'the datagram' ], [ 'refusals', 'this node' ])
+my %sql = sections_of('sql.md');
+foreach my $name (qw(drops refusals))
 {
-	my ($name, $heading) = @$view;
-	my $reasons = slurp_file("$top/docs/reference/sql.md");
-	$reasons =~ s/\A.*^\| reason \| \Q$heading\E \|\n\|---\|---\|\n//ms;
+	my $reasons = $sql{"View pg_stat_leader_$name"};
+	$reasons =~ s/\A.*^\| reason \| .*?\n\|---\|---\|\n//ms;
 	$reasons =~ s/^(?!\|).*//ms;
 	same_lines(
 		[ $reasons =~ /^\| ([a-z ]+) \|/mg ],
@@ -143,26 +169,23 @@ foreach my $view ([ 'drops', 'the datagram' ], [ 'refusals', 'this node' ])
 # Who may use them
 #
 
-my @rights =
-  map {
-	join ' | ',
-	  map { $_ // '' }
-	  @{$_}[ 0 .. 3 ]
-  } table_rows('docs/guide/security.md', 'Privileges');
-$cluster->ask(0, 'CREATE ROLE anybody; CREATE ROLE super SUPERUSER');
-my $may = join ', ', map {
-	"CASE WHEN has_%1\$s_privilege('$_', o.oid, '%2\$s') THEN 'yes' ELSE '' END"
-} qw(anybody pg_monitor super);
+my ($readers) = $sql{Privileges} =~ /^(.*) can read all views\./m;
+push @rights, map { "$_ | $readers" } @views;
+$cluster->ask(0, 'CREATE ROLE anybody');
+my $may =
+  q{CASE WHEN has_%1$s_privilege('anybody', oid, '%2$s') THEN 'Every user'
+	WHEN has_%1$s_privilege('pg_monitor', oid, '%2$s') THEN 'Members of `pg_monitor`'
+	ELSE 'Only superusers' END};
 @real = lines_of(
-		'SELECT o.proname || $$()$$, '
+		'SELECT proname, '
 	  . sprintf($may, 'function', 'EXECUTE')
-	  . q{ FROM pg_proc o WHERE proname LIKE 'pg\_leader\_%'
-		   UNION ALL SELECT o.relname, }
+	  . q{ FROM pg_proc WHERE proname LIKE 'pg\_leader\_%'
+		   UNION ALL SELECT relname, }
 	  . sprintf($may, 'table', 'SELECT')
-	  . q{ FROM pg_class o WHERE relkind = 'v' AND relname ~ '^pg_(stat_)?leader'}
+	  . q{ FROM pg_class WHERE relkind = 'v' AND relname ~ '^pg_(stat_)?leader'}
 );
 same_lines(
-	[ sort grep { !/^pg_leader\./ } @rights ],
+	[ sort @rights ],
 	[ sort @real ],
 	'who may use functions and views');
 
@@ -173,9 +196,43 @@ $cluster->ask(0, 'SET ROLE anybody');
 my %seen = map { $_ => 1 } lines_of($settings);
 $cluster->ask(0, 'RESET ROLE');
 same_lines(
-	[ map { s/ .*//r } sort grep { /^pg_leader\./ } @rights ],
+	\@hidden,
 	[ grep { !$seen{$_} } @all ],
 	'settings that not everybody sees');
+
+#
+# Commands and options
+#
+
+sub help_of
+{
+	my (@command) = @_;
+	return (run_command([ 'pg_leaderctl', @command, '--help' ]))[0];
+}
+
+my %manual = sections_of('pg_leaderctl.md');
+my @commands =
+  (help_of() =~ /^Commands:\n(.*?)\n\n/ms)[0] =~ /^  ([a-z-]+)/mg;
+same_lines(
+	[ sort grep { /^[a-z-]+$/ } keys %manual ],
+	[ sort @commands ],
+	'commands of pg_leaderctl');
+foreach my $command (@commands)
+{
+	my %takes =
+	  map { $_ => 1 } help_of($command) =~ /^  (?:-.,|   ) (--[a-z-]+)/mg;
+	my $own = $manual{$command} // '';
+
+	$own .= $manual{'Commands that set up a server'} if $takes{'--unit'};
+	$own .= $manual{'Options of init and join'}      if $takes{'--udp-port'};
+	my %named =
+	  map { $_ => 1 } "$own$manual{'Common options'}" =~ /(--[a-z-]+)/g;
+
+	is(join(' ', grep { !$named{$_} } sort keys %takes),
+		'', "the manual has the options of $command");
+	is(join(' ', grep { !$takes{$_} } $own =~ /[`\[](--[a-z-]+)/g),
+		'', '... and no others');
+}
 
 #
 # Whatever else names them
@@ -191,7 +248,7 @@ my %exists =
 # t/642_metrics.pl compares these with what a server answers.
 $exists{$_} = 1
   foreach map { $_->[0] =~ /(pg_leader_\w+)/g }
-  table_rows('docs/guide/monitoring.md', 'Metrics');
+  table_rows('docs/reference/metrics.md');
 
 my @texts =
   map { s{^\Q$top\E/}{}r } "$top/README.md", "$top/CHANGELOG.md",
@@ -291,7 +348,8 @@ is(join("\n", @broken), '', 'what the source refers to exists');
 
 my $core = join '', map { slurp_file($_) } glob "$top/src/raft/*.c";
 my ($rules) =
-  slurp_file("$top/docs/internals/correctness.md") =~ /^## Rules\n(.*?)^## /ms;
+  slurp_file("$top/docs/internals/correctness.md") =~
+  /^## Rules\n(.*?)^## /ms;
 my @functions = $rules =~ /`(\w+)\(\)`/g;
 cmp_ok(scalar(@functions), '>', 0, 'the rules name functions');
 is(join(' ', grep { $core !~ /^$_\(/m } @functions),

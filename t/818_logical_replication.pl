@@ -15,10 +15,15 @@ use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $page     = 'logical_replication.md';
+my $page = 'logical_replication.md';
+
+# t/820_database_alerts.pl runs the commands that make these settings.
+my @settings =
+  map { PgLeader::Runbook::example($_, 'sh') =~ /(\S+=\S+)/g } $page,
+  'slots.md';
 my $database = PgLeader::Cluster->new(
 	settings => { stall_timeout => 0 },
-	conf     => PgLeader::Runbook::example($page, 'ini')
+	conf     => join("\n", @settings)
 	  . "\nmax_prepared_transactions = 10\nmax_wal_senders = 20");
 my $primary    = $database->start_database;
 my $consumers  = PgLeader::Consumers->new($database);
@@ -27,17 +32,15 @@ my $folder     = PostgreSQL::Test::Utils::tempdir();
 
 sub examples
 {
-	my ($heading, $other_page) = @_;
-	return
-	  map { $_->{text} }
-	  PgLeader::Runbook::blocks($other_page // $page, $heading);
+	my ($heading) = @_;
+	return map { $_->{text} =~ s{/var/lib/postgresql/15/main}{"\$PGDATA"}gr }
+	  grep     { $_->{language} ne 'text' }
+	  PgLeader::Runbook::blocks($page, $heading);
 }
 
 my ($servers)   = $database->connection =~ /(host=.*)/;
 my $definitions = join "\n", 'set -e', "cd '$folder'",
-  PgLeader::Runbook::example($page, 'sh') =~ s/host=db0,db1,db2/$servers/r,
-  (examples('Prepare the shell', 'setup.md'))[-1],
-  'CONF=$PGDATA', 'server() { :; }', '';
+  (examples('Prepare the cluster'))[-1] =~ s/host=db0,db1,db2/$servers/r;
 
 # Runs commands on the host of a server outside the cluster.
 sub shell
@@ -50,7 +53,7 @@ sub shell
 	return;
 }
 
-# In place of the manual's "server start".
+# In place of the manual's "systemctl start".
 sub start_copy
 {
 	my ($node) = @_;
@@ -228,10 +231,10 @@ my $segment =
   $database->value($primary, 'SELECT pg_walfile_name(pg_switch_wal() - 1)');
 $database->wait_for(sub { -e "$folder/wal/$segment" },
 	'pg_receivewal to catch up');
-shell(
-	$restored, join '',
-	(examples('pg_receivewal'))[1],
-	examples('Restoring a copy', 'backup.md'));
+$restored->append_conf('postgresql.auto.conf',
+	"shared_preload_libraries = ''");
+$restored->set_recovery_mode;
+shell($restored, (examples('pg_receivewal'))[1]);
 start_copy($restored);
 $restored->poll_query_until('postgres', 'SELECT NOT pg_is_in_recovery()');
 is($restored->safe_psql('postgres', ids_in('visit')),
@@ -255,7 +258,7 @@ $database->wait_for(
 	'the slot to be free');
 like(
 	$database->node($primary)
-	  ->safe_psql('postgres', examples('Forgotten slots')),
+	  ->safe_psql('postgres', join('', examples('Forgotten slots'))),
 	qr/^changes\|f\|reserved\|\d+ \w+$/m,
 	'a forgotten slot shows');
 ok(wait_for_slots('outside two_phase visits wal'),

@@ -41,7 +41,8 @@ my $http    = PgLeader::Http->new($database);
 #
 # The manual's commands install the files.  Only addresses, times and sizes differ here.
 #
-my $install = PgLeader::Runbook::example('monitoring.md', 'sh');
+my ($install) = PgLeader::Runbook::blocks('monitoring.md', 'Prometheus');
+$install = $install->{text} =~ s/^sudo //mgr;
 $install =~ s{/usr/share/postgresql/15/pg_leader/config}{$config}g;
 $install =~ s{/etc/prometheus}{$scratch}g;
 ok(run_log([ 'bash', '-ec', $install ]), "the manual's commands work");

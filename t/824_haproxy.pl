@@ -55,7 +55,7 @@ append_to_file(
 	map { "10.9.0.1$_ db$_\n" } $database->ids);
 system_or_bail('mount', '--bind', "$scratch/hosts", '/etc/hosts');
 my ($install) = PgLeader::Runbook::blocks('clients.md', 'HAProxy');
-$install = $install->{text};
+$install = $install->{text} =~ s/^sudo //mgr;
 $install =~ s{/usr/share/postgresql/15/pg_leader}{$FindBin::RealBin/..};
 $install =~ s{/etc/haproxy}{$scratch}g;
 ok(run_log([ 'bash', '-ec', $install ]), "the manual's commands work");
