@@ -364,7 +364,7 @@ sub kill_until
 		sleep $delay;
 		stop('KILL', $node);
 		my $said = $node->said;
-		note 'killed after: ', substr(($said =~ /(.*)\n\z/)[0] // '', 0, 70);
+		note 'killed after: ', substr(($said =~ /(.*)\n(?:unshare.*\n)?\z/)[0] // '', 0, 70);
 		$node->start;
 		return if $said =~ $end;
 	}
