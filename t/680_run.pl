@@ -123,6 +123,7 @@ foreach my $case (
 	[ "PG_LEADER_NODES=$hosts[0],$hosts[0]",    qr/invalid or repeated/ ],
 	[ "PG_LEADER_NODES=$hosts[1],$hosts[2]",    qr/has no entry/ ],
 	[ "PG_LEADER_SECRET_FILE=$folder/password", qr/neither one line/ ],
+	[ '--set=port=1',                           qr/cannot choose a port/ ],
 	[ '--role=witness',                         qr/must be a voter/ ])
 {
 	start(0, $case->[0]);
@@ -156,7 +157,7 @@ append_to_file(data(1) . '/foreign', '');
 start($_) foreach 0 .. 2;
 says(
 	0,
-	qr/empty: $hosts[1]:$port has files in its data directory$/m,
+	qr/empty: $hosts[1]:$port has files in its volume$/m,
 	'a volume with any file is not empty');
 stop($_, 'INT') foreach 1, 2;
 unlink data(1) . '/foreign' or die;
@@ -287,6 +288,16 @@ is( answer_of(
 	'9MB|default',
 	'a node starts alone, after fsGroup, and its settings follow the options'
 );
+stop(0, 'INT');
+
+start(0, 'PGDATA=' . data(1));
+ok(stop(0) == 1 && said(0) =~ /volume is that of $hosts[1]/,
+	"another node's volume is refused");
+start(0, 'PGDATA=' . data(0) . '/pgdata');
+says(
+	0,
+	qr/this node has files in its volume/,
+	'another PGDATA does not make a volume empty');
 stop(0, 'INT');
 
 remove_tree("$folder/volume0", "$folder/volume1", data(2));

@@ -16,7 +16,7 @@ use Test::More;
 use Time::HiRes qw(sleep);
 
 my ($work, $part) = @ARGV;
-my $logs = "$work/log/$part";
+my $logs     = "$work/log/$part";
 my $firewall = 'ipproto tcp dport 5432 prohibit';
 my (@nodes, $proxy, $writer, $database);
 
@@ -300,7 +300,10 @@ sub check_life
 {
 	start_in_order($part eq 'compose' ? (0, 1, 2) : (2, 1, 0));
 	is_whole('first start');
-	note $nodes[1]->execute("pg_leaderctl $_") foreach qw(list check);
+	ok( wait_for(
+			'a good check',
+			sub { $nodes[1]->execute('pg_leaderctl check') !~ /^failed/ }),
+		'check finds nothing');
 	is($nodes[0]->execute('cat /proc/1/comm'),
 		'postgres', 'the server is process 1');
 	like(
@@ -364,7 +367,8 @@ sub kill_until
 		sleep $delay;
 		stop('KILL', $node);
 		my $said = $node->said;
-		note 'killed after: ', substr(($said =~ /(.*)\n(?:unshare.*\n)?\z/)[0] // '', 0, 70);
+		note 'killed after: ',
+		  substr(($said =~ /(.*)\n(?:unshare.*\n)?\z/)[0] // '', 0, 70);
 		$node->start;
 		return if $said =~ $end;
 	}
@@ -397,9 +401,7 @@ sub check_founding
 	foreach my $node (@nodes[ 1, 2 ])
 	{
 		$node->start;
-		shell(
-			"nsenter -n -t $node->{pid} ip rule add $firewall"
-		);
+		shell("nsenter -n -t $node->{pid} ip rule add $firewall");
 	}
 	$nodes[0]->start;
 	says($nodes[0], qr/ready to accept connections/);
@@ -423,9 +425,26 @@ sub check_founding
 	lose($nodes[0]);
 	$nodes[0]->start;
 	says($nodes[0], qr/could not join/);
-	note $nodes[1]->execute(block('pg_leaderctl init --force'));
+	$nodes[1]->execute(block('pg_leaderctl init --force'));
 	shell("nsenter -n -t $nodes[2]{pid} ip rule delete $firewall");
-	is_whole('that volume has returned, and is lost before the third node joins');
+	is_whole(
+		'that volume has returned, and is lost before the third node joins');
+	return;
+}
+
+sub start_from_data
+{
+	my ($procedure, $about) = @_;
+	my $first = $nodes[0];
+
+	$first->{command} = [ 'bash', '-ec', block($procedure) ];
+	$first->start;
+	stop(0, $first) or die $first->said;
+	shell(
+		"cat $first->{volume}/data.pg_leader/cluster.join >secrets/cluster");
+	delete $first->{command};
+	$_->start foreach @nodes;
+	is_whole($about);
 	return;
 }
 
@@ -433,20 +452,31 @@ sub check_variants
 {
 	my ($first, $second, $third) = @nodes;
 
-	$third->{command} = [qw(pg_leaderctl run --role=witness --set=pg_leader.tags=zone=c)];
+	$third->{command} =
+	  [qw(pg_leaderctl run --role=witness --set=pg_leader.tags=zone=c)];
 	start_in_order(1, 2, 0);
-	wait_for('a witness', sub { sql("SELECT string_agg(role, ' ' ORDER BY node_id) FROM pg_leader_nodes") eq 'voter voter witness' });
-	like($second->execute('pg_leaderctl list'), qr/zone=c/, 'a witness has joined, with its tag');
+	wait_for(
+		'a witness',
+		sub {
+			sql("SELECT string_agg(role, ' ' ORDER BY node_id) FROM pg_leader_nodes"
+			) eq 'voter voter witness';
+		});
+	like($second->execute('pg_leaderctl list'),
+		qr/zone=c/, 'a witness has joined, with its tag');
 	make_primary($first);
 	make_primary($second);
 	make_primary($first);
-	like($second->execute('pg_leaderctl run'), qr/another pg_leaderctl is working/, 'a volume stays locked, also after a restart in place');
+	like(
+		$second->execute('pg_leaderctl run'),
+		qr/another pg_leaderctl is working/,
+		'a volume stays locked, also after a restart in place');
 	delete $third->{command};
 
 	begin_anew();
 	$first->{command} = [qw(sleep infinity)];
 	$first->start;
-	wait_for('a shell', sub { $first->execute('cat /proc/1/comm') eq 'sleep' });
+	wait_for('a shell',
+		sub { $first->execute('cat /proc/1/comm') eq 'sleep' });
 	$first->execute(<<'END');
 initdb --pwfile=/run/secrets/password
 echo host all all all scram-sha-256 >>$PGDATA/pg_hba.conf
@@ -454,13 +484,21 @@ echo host all all all scram-sha-256 >>$PGDATA/pg_hba.conf
 END
 	$database = $first->execute('pg_controldata | grep identifier');
 	stop('KILL', $first);
-	$first->{command} = [ 'bash', '-ec', block('pg_leaderctl init --address') ];
-	$first->start;
-	ok(stop(0, $first), 'an existing database becomes the first node');
-	shell("cat $first->{volume}/data.pg_leader/cluster.join >secrets/cluster");
+	push @{ $first->{environment} }, 'PGDATA=/var/lib/postgresql/15/main';
 	delete $first->{command};
-	$_->start foreach @nodes;
-	is_whole('a join file as the secret');
+	$first->start;
+	ok( says($first, qr/this node has files/),
+		'a database elsewhere in the volume counts');
+	stop(undef, $first);
+	pop @{ $first->{environment} };
+	start_from_data('pg_leaderctl init --address', 'an existing database');
+
+	make_primary($second);
+	stop('KILL', @nodes);
+	shell(
+		"cp -a $second->{volume} snapshot; rm -r volumes/*; mv snapshot $first->{volume}"
+	);
+	start_from_data('rm -r', "a snapshot of another node's volume");
 	return;
 }
 
@@ -477,5 +515,7 @@ $writer = IPC::Run::start(
 	'/dev/null',
 	'>>', 'rows', '2>',
 	"$logs/client.log");
-$part eq 'founding' ? check_founding() : $part eq 'variants' ? check_variants() : check_life();
+    $part eq 'founding' ? check_founding()
+  : $part eq 'variants' ? check_variants()
+  :                       check_life();
 done_testing();

@@ -58,6 +58,22 @@ ctl_is_directory(const char *path)
 	return ctl_file_exists(psprintf("%s/.", path));
 }
 
+/* The volumes of a container are often directories of one file system. */
+bool
+ctl_is_mount_point(const char *path)
+{
+	struct stat own;
+	struct stat of_parent;
+
+#ifdef STATX_ATTR_MOUNT_ROOT
+	struct statx found;
+
+	if (statx(AT_FDCWD, path, 0, 0, &found) == 0 && (found.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
+		return true;
+#endif
+	return stat(path, &own) == 0 && stat(ctl_path_parent(path), &of_parent) == 0 && own.st_dev != of_parent.st_dev;
+}
+
 const char *
 ctl_path_below(const char *directory, const char *path)
 {

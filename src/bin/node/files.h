@@ -12,6 +12,7 @@ extern char *ctl_path(const char *directory, const char *name);
 extern char *ctl_path_parent(const char *path);
 extern bool ctl_file_exists(const char *path);
 extern bool ctl_is_directory(const char *path);
+extern bool ctl_is_mount_point(const char *path);
 
 /* The rest of a path that lies below that directory; otherwise NULL. */
 extern const char *ctl_path_below(const char *directory, const char *path);

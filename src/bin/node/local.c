@@ -169,19 +169,6 @@ configured_node_directory(CtlLocal *local)
 	return owner && !local->has_copied_configuration ? directory : NULL;
 }
 
-/* Also of a directory of the same file system, as the volumes of a container often are. */
-static bool
-is_mount_point(const char *path)
-{
-#ifdef STATX_ATTR_MOUNT_ROOT
-	struct statx found;
-
-	return statx(AT_FDCWD, path, 0, 0, &found) == 0 && (found.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
-#else
-	return false;
-#endif
-}
-
 /* What lies beside a mount point may not last, as in a container. */
 static char *
 choose_node_directory(const CtlLocal *local)
@@ -189,13 +176,10 @@ choose_node_directory(const CtlLocal *local)
 	char	   *outer = psprintf("%s.pg_leader", local->data_directory);
 	char	   *inner = ctl_local_data_file(local, INNER_NODE_DIRECTORY);
 	char	   *parent = ctl_path_parent(local->data_directory);
-	struct stat of_data;
-	struct stat of_parent;
 
-	if (ctl_file_exists(outer) || stat(local->data_directory, &of_data) != 0 || stat(parent, &of_parent) != 0)
+	if (ctl_file_exists(outer) || !ctl_file_exists(local->data_directory))
 		return outer;
-	return ctl_file_exists(inner) || of_data.st_dev != of_parent.st_dev || is_mount_point(local->data_directory) ||
-		access(parent, W_OK) != 0 ? inner : outer;
+	return ctl_file_exists(inner) || ctl_is_mount_point(local->data_directory) || access(parent, W_OK) != 0 ? inner : outer;
 }
 
 /* ----------

@@ -27,6 +27,9 @@
 #define NOTHING			"-"
 #define DATAGRAM_BYTES	1024
 
+/* As in 15/main, or data/pgdata. */
+#define VOLUME_DEPTH	2
+
 enum
 {
 	FIELD_MAGIC,
@@ -45,7 +48,7 @@ static const struct
 }			answers[] = {
 	[ANSWER_NONE] = {NOTHING, "does not answer"},
 	[ANSWER_FOREIGN] = {NOTHING, "has another secret or list of nodes"},
-	[ANSWER_HAS_DATA] = {"data", "has files in its data directory"},
+	[ANSWER_HAS_DATA] = {"data", "has files in its volume"},
 	[ANSWER_BOUND] = {"bound", "has no data, but knows that a cluster was founded"},
 	[ANSWER_EMPTY] = {"empty", "has yet to confirm the founding"},
 	[ANSWER_PLEDGED] = {"pledged", NULL},
@@ -90,6 +93,34 @@ is_signed(const Run *run, const char *text, const char *signature)
 	return difference == 0;
 }
 
+static bool
+holds_database(const char *directory, int depth)
+{
+	if (ctl_file_exists(ctl_path(directory, "PG_VERSION")))
+	{
+		pg_log_warning("there is a database in \"%s\", which is not PGDATA", directory);
+		return true;
+	}
+	for (char **name = ctl_directory_list(directory); depth > 0 && *name; name++)
+	{
+		if (holds_database(ctl_path(directory, *name), depth - 1))
+			return true;
+	}
+	return false;
+}
+
+/* PGDATA or the mount point may have changed on all nodes at once.  Only a container has a volume to itself. */
+static bool
+has_data_elsewhere(const Run *run)
+{
+	for (const char *place = run->local->data_directory; strcmp(place, "/") != 0; place = ctl_path_parent(place))
+	{
+		if (holds_database(place, run->is_contained && ctl_is_mount_point(place) ? VOLUME_DEPTH : 0))
+			return true;
+	}
+	return false;
+}
+
 /* The node directory outlasts a data directory that is lost, or is not mounted. */
 void
 ctl_roll_call_open(Run *run)
@@ -99,7 +130,7 @@ ctl_roll_call_open(Run *run)
 	run->pledge = ctl_file_read(ctl_local_node_file(local, RUN_PLEDGE_FILE), NULL);
 	if (run->has_draft)
 		run->volume = ANSWER_PLEDGED;
-	else if (!ctl_new_data_has_room(local) || ctl_new_data_is_interrupted(local))
+	else if (!ctl_new_data_has_room(local) || ctl_new_data_is_interrupted(local) || has_data_elsewhere(run))
 		run->volume = ANSWER_HAS_DATA;
 	else if (ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)) || ctl_file_exists(ctl_local_node_file(local, NODE_STATE)))
 		run->volume = ANSWER_BOUND;

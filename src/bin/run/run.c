@@ -97,6 +97,7 @@ static void
 find_self(Run *run)
 {
 	char		name[NI_MAXHOST] = "";
+	const CtlSetup setup = {.options = &run->options};
 	int			matches = 0;
 
 	if (getenv("PG_LEADER_ADDRESS"))
@@ -119,6 +120,8 @@ find_self(Run *run)
 	run->self->role = pg_strdup(run->options.role ? run->options.role : "voter");
 	if (run->self == run->nodes && strcmp(run->self->role, "voter") != 0)
 		refuse("Put another node first.", "the first node of PG_LEADER_NODES must be a voter");
+	if (ctl_setup_given(&setup, "port") || ctl_setup_given(&setup, "pg_leader.port"))
+		refuse("Use PGPORT, or HOST:PORT in PG_LEADER_NODES.", "option --set cannot choose a port");
 	run->options.address = run->self->host;
 	run->options.pg_port = run->self->port;
 }
@@ -172,8 +175,8 @@ correct_modes(const char *directory)
 }
 
 /*
- * PostgreSQL's lock files go by process IDs, which mean nothing in another container.  So process 1
- * passes this lock on to the server, and does not heed what a former container has left.
+ * PostgreSQL's lock files go by process IDs, which mean nothing in another container.  So the server
+ * inherits this lock, and what a former container has left does not count.
  */
 static void
 take_volume(const Run *run)
@@ -189,14 +192,15 @@ take_volume(const Run *run)
 	if (access(psprintf("%s/.", local->data_directory), R_OK | W_OK) != 0 && errno != ENOENT)
 		pg_fatal("cannot use data directory \"%s\": %m", local->data_directory);
 	ctl_directory_make(local->node_directory);
-	if ((fd = open(path, O_RDWR | O_CREAT | (getpid() == 1 ? 0 : O_CLOEXEC), S_IRUSR | S_IWUSR)) < 0)
+	if ((fd = open(path, O_RDWR | O_CREAT | (run->is_contained ? 0 : O_CLOEXEC), S_IRUSR | S_IWUSR)) < 0)
 		pg_fatal("could not open file \"%s\": %m", path);
 	ctl_file_lock_open(fd, local->data_directory);
 	correct_modes(local->node_directory);
 	correct_modes(local->data_directory);
-	if (getpid() != 1)
+	if (!run->is_contained)
 		return;
-	(void) unlink(psprintf("%s/.s.PGSQL.%d.lock", ctl_setup_socket_directory(), run->self->port));
+	if (getpid() == 1)
+		(void) unlink(psprintf("%s/.s.PGSQL.%d.lock", ctl_setup_socket_directory(), run->self->port));
 	if (stat(pid_file, &found) == 0 && found.st_size == 0)
 		ctl_file_remove(pid_file);
 }
@@ -469,8 +473,8 @@ static const char *
 drop_if_given(const char *name, const char *value, void *options)
 {
 	static const char *const needed[] = {
-		"shared_preload_libraries", "max_worker_processes", "listen_addresses", "port", "primary_conninfo", "wal_log_hints",
-		"pg_leader.cluster_name", "pg_leader.failover", "pg_leader.witness", "pg_leader.node_id", "pg_leader.port",
+		"shared_preload_libraries", "max_worker_processes", "listen_addresses", "primary_conninfo", "wal_log_hints",
+		"pg_leader.cluster_name", "pg_leader.failover", "pg_leader.witness", "pg_leader.node_id",
 		"pg_leader.secret_file", "pg_leader.state_directory", NULL
 	};
 
@@ -519,11 +523,15 @@ apply_options(Run *run)
 	ctl_steps_keep();
 }
 
+/* Under another name, the server would pose as the node whose volume it has, and nobody would reach it. */
 static void
-check_secret(const Run *run)
+check_identity(const Run *run)
 {
 	const CtlJoinFile *own = ctl_setup_read_secrets(run->local);
 
+	if (own->servers.head && pg_strcasecmp(own->servers.head->val, run->self->name) != 0)
+		ctl_fail(NULL, "Mount the node's own volume or an empty one, or correct its name and port.",
+				 "the volume is that of %s, but this node is %s", own->servers.head->val, run->self->name);
 	if (!own->secret || strcmp(ctl_join_file_checksum(own), ctl_join_file_checksum(run->file)) == 0)
 		return;
 	pg_log_warning("this node keeps its secret, which is not that of PG_LEADER_SECRET_FILE");
@@ -537,6 +545,7 @@ ctl_commands_run(Ctl *ctl)
 	const char *server[] = {NULL, "-D", NULL, NULL};
 
 	take_signals(&run);
+	run.is_contained = getpid() == 1 || getppid() == 1;
 	run.ctl = ctl;
 	run.options = *ctl->local;
 	ctl->local = &run.options;
@@ -554,7 +563,7 @@ ctl_commands_run(Ctl *ctl)
 		set_up(&run);
 	ctl_local_examine(run.local, &run.options);
 	note_membership(&run);
-	check_secret(&run);
+	check_identity(&run);
 	ctl_local_find_programs(run.local, run.local->version);
 	require(&run, apply_options);
 

@@ -66,6 +66,7 @@ typedef struct Run
 	RunNode    *nodes;
 	int			count;
 	RunNode    *self;
+	bool		is_contained;	/* process 1, or its child */
 	int			signals;		/* a signalfd */
 	int			socket;			/* -1 outside a roll call */
 	const char *key;			/* from the secret and the list */
