@@ -386,8 +386,7 @@ format:
 	@$(DEV)/lint/list_typedefs.sh > typedefs.list.new && mv typedefs.list.new typedefs.list
 	@$(DEV)/lint/format.sh
 	@$(DEV)/lint/lifecycle_page.sh > lifecycle.md.new && mv lifecycle.md.new docs/internals/lifecycle.md
-	@perl $(DEV)/lint/findings_page.pl > monitoring.md.new && mv monitoring.md.new docs/guide/monitoring.md
-	@perl $(DEV)/lint/findings_page.pl docs/reference/check.md > check.md.new && mv check.md.new docs/reference/check.md
+	@perl $(DEV)/lint/findings_page.pl docs/reference/findings.md > findings.md.new && mv findings.md.new docs/reference/findings.md
 
 docs:
 	@$(DEV)/install_packages.sh docs
