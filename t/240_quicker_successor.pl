@@ -1,4 +1,4 @@
-# If this broke, a standby that is far behind in replay, and is elected because it has
+# If this broke, a standby that is stuck in replay, and is elected because it has
 # received the most WAL, would keep the cluster without a primary until it has caught up.
 
 use strict;
@@ -36,7 +36,7 @@ my $startup = $database->value($slow,
 	"SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'");
 kill 'STOP', $startup;
 $database->ask($primary, 'INSERT INTO written VALUES (1)');
-write_wal(6_000_000);
+write_wal(1_500_000);
 $database->wait_for_standbys($primary, @quick);
 $database->wait_for_sql($primary, <<'END');
 SELECT count(*) = 3 FROM pg_stat_replication WHERE sent_lsn - replay_lsn < 1e6 AND sent_lsn = pg_current_wal_flush_lsn()

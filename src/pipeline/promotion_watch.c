@@ -32,6 +32,9 @@
 
 #define LOOK_INTERVAL_NS		CLOCK_NS_PER_S
 
+/* By then, the queries that held up replay have been terminated. */
+#define STUCK_NS				(2 * CLOCK_NS_PER_S)
+
 /* A rejoin that fails again and again has no connection of this age. */
 #define LEAST_REJOIN_AGE_MS		2000
 
@@ -191,16 +194,19 @@ hand_over_if_slower(Drive *drive, DatabaseCarryOut carry_out)
 	XLogRecPtr	end = drive->view.data.position.lsn;
 	XLogRecPtr	replayed = position_lag_begin(GetXLogReplayRecPtr(NULL), end);
 	uint64		backlog = end - Min(replayed, end);
+	Lifecycle	life = lifecycle_read();
+	bool		is_stuck = life.state == SERVER_DRAINING &&
+	clock_elapsed_ns(Max(life.since_ns, life.progress_ns), clock_now_ns()) > STUCK_NS;
 	RaftInput	input = {.type = RAFT_INPUT_TRANSFER};
 
 	/* The others cannot report a greater backlog than that. */
-	input.of.successor = raft_quicker_successor(drive->node, Min(backlog, PG_UINT32_MAX));
+	input.of.successor = raft_quicker_successor(drive->node, Min(backlog, PG_UINT32_MAX), is_stuck);
 	if (input.of.successor == RAFT_NO_NODE)
 		return;
 	if (drive_feed(drive, &input) == RAFT_OK)
 		ereport(LOG,
 				(errmsg("node %d hands over to node %d, which can be promoted sooner", config_node_id, input.of.successor),
-				 errdetail("This node still has %llu MB of WAL to replay.", (unsigned long long) (backlog >> 20))));
+				 errdetail("This node still has %llu bytes of WAL to replay.", (unsigned long long) backlog)));
 	carry_out();
 }
 

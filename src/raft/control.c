@@ -83,6 +83,7 @@ control_transfer(RaftNode *node, int32_t successor)
 	if (!succession_is_eligible(node, successor) ||
 		!succession_has_all(node, successor))
 		return RAFT_NOT_ELIGIBLE;
+	node->was_in_transfer = node->config.failover;
 	handover_resign(node, successor, RAFT_REASON_TRANSFER);
 	return RAFT_OK;
 }

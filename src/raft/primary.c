@@ -157,6 +157,8 @@ primary_note_leader(RaftNode *node, const RaftMessage *heartbeat)
 	if (!node->config.failover)
 		return;
 	node->term_leader = heartbeat->from;
+	if (heartbeat->data_state == RAFT_DATA_PRIMARY)
+		node->was_in_transfer = false;
 	cold_start_end(node);
 	if (!mark->is_set || node->is_data_leaving ||
 		raft_is_known(&mark->bound) || !raft_is_known(&heartbeat->position))
@@ -297,7 +299,7 @@ primary_begin_leadership(RaftNode *node)
 	if (!node->config.failover)
 		return;
 	node->writable_by_ns = node->now_ns + node->config.promotion_timeout_ns;
-	node->was_handed_over_to = node->is_named_successor;
+	node->was_in_transfer |= node->is_named_successor;
 }
 
 RaftResult

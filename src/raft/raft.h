@@ -628,8 +628,8 @@ typedef enum RaftInputType
 	RAFT_INPUT_RECONFIGURE,
 
 	/*
-	 * With RaftConfig.failover (docs/internals/correctness.md, "Data").
-	 * DATA: what the server's data is good for, and how far it has come.  Fed
+	 * With RaftConfig.failover (docs/internals/correctness.md, "Data"). DATA:
+	 * what the server's data is good for, and how far it has come.  Fed
 	 * whenever the state changes, and when raft_asks_data() says so.
 	 */
 	RAFT_INPUT_DATA,
@@ -870,9 +870,10 @@ extern bool raft_is_replaceable(const RaftNode *node, const RaftPosition *needed
 
 /*
  * An elected standby still has so many bytes to replay.  To whom should it transfer its
- * leadership now, so that writes resume sooner?  RAFT_NO_NODE: to nobody.
+ * leadership now, so that writes resume sooner?  RAFT_NO_NODE: to nobody.  "is_stuck":
+ * its replay stands still, so that even a few bytes are too many.
  */
-extern int32_t raft_quicker_successor(const RaftNode *node, uint64_t own_backlog);
+extern int32_t raft_quicker_successor(const RaftNode *node, uint64_t own_backlog, bool is_stuck);
 
 extern const RaftCounters *raft_counters(const RaftNode *node);
 

@@ -249,7 +249,8 @@ struct RaftNode
 	bool		has_waiting;	/* this message waits for fresh data */
 	RaftMessage waiting;
 	uint64_t	writable_by_ns; /* leader: or it resigns */
-	bool		was_handed_over_to; /* leader: its predecessor chose it */
+	bool		was_in_transfer;	/* at either end, since it last heard a
+									 * primary */
 	bool		is_data_leaving;	/* marked in this life */
 	int32_t		term_leader;	/* heard in this term, also if it is silent by
 								 * now; or RAFT_NO_NODE */

@@ -147,9 +147,9 @@ raft_is_replaceable(const RaftNode *node, const RaftPosition *needed)
 		raft_compare_positions(&newest, needed) >= 0;
 }
 
-/* Has that voter replayed clearly more of this leader's WAL than the leader itself? */
+/* Has that voter less than so many bytes of this leader's WAL left to replay? */
 static bool
-has_replayed_more(const RaftNode *node, int32_t peer_id, uint64_t own_backlog)
+has_less_to_replay(const RaftNode *node, int32_t peer_id, uint64_t limit)
 {
 	const RaftPeer *peer = &node->peers[peer_id];
 	const RaftPosition *end = &node->data.position;
@@ -157,7 +157,7 @@ has_replayed_more(const RaftNode *node, int32_t peer_id, uint64_t own_backlog)
 	return succession_is_fresh(node, peer) && peer->data_state == RAFT_DATA_STANDBY &&
 		exchange_role(node, peer_id) == RAFT_NODE_VOTER &&
 		peer->position.timeline == end->timeline && peer->position.lsn <= end->lsn &&
-		end->lsn - peer->position.lsn + peer->replay_backlog + WORTHWHILE_BYTES < own_backlog;
+		end->lsn - peer->position.lsn + peer->replay_backlog < limit;
 }
 
 /*
@@ -165,20 +165,24 @@ has_replayed_more(const RaftNode *node, int32_t peer_id, uint64_t own_backlog)
  * followers stream these bytes from it while it replays, and then one of them can be elected.
  * That saves time only if they can commit without this node, because a standby confirms
  * nothing of a new timeline before it has replayed the former one.
+ *
+ * A node tries this once.  Its successor may be unable to win, and then it is elected again.
  */
 int32_t
-raft_quicker_successor(const RaftNode *node, uint64_t own_backlog)
+raft_quicker_successor(const RaftNode *node, uint64_t own_backlog, bool is_stuck)
 {
+	uint64_t	margin = is_stuck ? 0 : WORTHWHILE_BYTES;
+	uint64_t	limit = own_backlog > margin ? own_backlog - margin : 0;
 	int32_t		first = succession_first(node);
 	int32_t		quicker = 0;
 
-	if (primary_promote_to(node) == 0 || node->was_handed_over_to || first == RAFT_NO_NODE)
+	if (primary_promote_to(node) == 0 || node->was_in_transfer || first == RAFT_NO_NODE)
 		return RAFT_NO_NODE;
 	if (node->peers[first].ranks_last || node->peers[first].priority < node->config.timings.priority ||
-		!succession_has_all(node, first) || !has_replayed_more(node, first, own_backlog))
+		!succession_has_all(node, first) || !has_less_to_replay(node, first, limit))
 		return RAFT_NO_NODE;
 	for (int32_t i = 0; i < node->config.node_count; i++)
-		quicker += has_replayed_more(node, i, own_backlog);
+		quicker += has_less_to_replay(node, i, limit);
 	return quicker >= membership_copies(&node->wanted.membership).needed ? first : RAFT_NO_NODE;
 }
 

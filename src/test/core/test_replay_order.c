@@ -79,7 +79,7 @@ acknowledge(Core *core, int32_t from, uint64_t lsn, uint32_t backlog)
 static int32_t
 quicker(const Core *core)
 {
-	return raft_quicker_successor(core->raft, 100 * MEGABYTE);
+	return raft_quicker_successor(core->raft, 100 * MEGABYTE, false);
 }
 
 static void
@@ -94,7 +94,9 @@ test_elected_node_hands_over_instead_of_replaying(void **state)
 	assert_int_equal(quicker(&core), RAFT_NO_NODE);
 	acknowledge(&core, 2, END_LSN, 0);
 	assert_int_equal(quicker(&core), 2);
-	assert_int_equal(raft_quicker_successor(core.raft, MEGABYTE), RAFT_NO_NODE);
+	assert_int_equal(raft_quicker_successor(core.raft, MEGABYTE, false), RAFT_NO_NODE);
+	assert_int_equal(raft_quicker_successor(core.raft, MEGABYTE, true), 2);
+	assert_int_equal(raft_quicker_successor(core.raft, 1, true), RAFT_NO_NODE);
 
 	/* The first commit would wait for node 3, to replay or to be rewound. */
 	acknowledge(&core, 3, END_LSN, 99 * MEGABYTE);
@@ -134,28 +136,69 @@ test_no_handover_to_a_less_wanted_node(void **state)
 	}
 }
 
+/* Runs until that node is about to be promoted.  With a backlog, to whom would it hand over? */
+static int32_t
+await_election(SmallCluster *cluster, int32_t id)
+{
+	uint64_t	end_ns = cluster->now_ns + 10000 * SMALL_MS;
+
+	while (cluster->nodes[id].view.promote_to == 0 || cluster->delivered != cluster->sent)
+	{
+		assert_true(cluster->now_ns < end_ns);
+		small_step(cluster);
+	}
+	return raft_quicker_successor(cluster->nodes[id].raft, 100 * MEGABYTE, false);
+}
+
+/* Node 1 is elected after a crash, and resigns in favor of node 2. */
+static SmallCluster *
+begin_handover(void)
+{
+	SmallCluster *cluster = small_create(5, 0);
+	RaftInput	input = {.type = RAFT_INPUT_TRANSFER,.of.successor = 2};
+
+	small_run(cluster, 1050);
+	small_crash(cluster, 0);
+	assert_int_equal(await_election(cluster, 1), 2);
+	assert_int_equal(small_feed(cluster, 1, &input), RAFT_OK);
+	return cluster;
+}
+
 /* So a switchover ends at its target, and leadership does not go round. */
 static void
 test_handover_is_not_passed_on(void **state)
 {
-	SmallCluster *cluster = small_create(5, 0);
-	RaftInput	input = {.type = RAFT_INPUT_TRANSFER};
-	int32_t		leader = 1;
+	SmallCluster *cluster = begin_handover();
 
-	small_run(cluster, 1050);
-	small_crash(cluster, 0);
-	while (cluster->nodes[leader].view.promote_to == 0 || cluster->delivered != cluster->sent)
-		small_step(cluster);
-	input.of.successor = raft_quicker_successor(cluster->nodes[leader].raft, 100 * MEGABYTE);
-	assert_int_equal(small_feed(cluster, leader, &input), RAFT_OK);
-
-	leader = input.of.successor;
-	while (cluster->delivered != cluster->sent)
-		small_step(cluster);
-	assert_int_not_equal(cluster->nodes[leader].view.promote_to, 0);
-	assert_int_equal(raft_quicker_successor(cluster->nodes[leader].raft, 100 * MEGABYTE), RAFT_NO_NODE);
+	assert_int_equal(await_election(cluster, 2), RAFT_NO_NODE);
 	assert_true(small_commits(cluster, 100));
 	assert_null(cluster->broken);
+	small_free(cluster);
+}
+
+/* The others hear only node 1, so nobody else can win. */
+static void
+test_failed_handover_is_not_repeated(void **state)
+{
+	SmallCluster *cluster = begin_handover();
+
+	for (int32_t id = 2; id < SMALL_NODES; id++)
+		cluster->deaf_to[id] = SMALL_ALL & ~SMALL_BIT(1);
+	assert_int_equal(await_election(cluster, 1), RAFT_NO_NODE);
+	assert_true(small_commits(cluster, 100));
+	small_free(cluster);
+}
+
+static void
+test_next_failover_may_hand_over_again(void **state)
+{
+	SmallCluster *cluster = begin_handover();
+
+	cluster->nodes[0].config.timings.priority = 1;
+	small_start(cluster, 0);
+	small_run(cluster, 3050);
+	small_crash(cluster, 2);
+	assert_int_equal(await_election(cluster, 1), 3);
 	small_free(cluster);
 }
 
@@ -167,6 +210,8 @@ main(void)
 		cmocka_unit_test(test_elected_node_hands_over_instead_of_replaying),
 		cmocka_unit_test(test_no_handover_to_a_less_wanted_node),
 		cmocka_unit_test(test_handover_is_not_passed_on),
+		cmocka_unit_test(test_failed_handover_is_not_repeated),
+		cmocka_unit_test(test_next_failover_may_hand_over_again),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -687,11 +687,11 @@ step_primary(World *world, Host *host)
 		answer_clients(world, host);
 }
 
-/* The model has no replay, so the leader of every third term claims a backlog. */
+/* The model has no replay, so every other host claims a backlog. */
 static void
 promote_or_hand_over(World *world, Host *host)
 {
-	int32_t		quicker = raft_quicker_successor(host->drive.node, host->view.term % 3 == 0 ? UINT32_MAX : 0);
+	int32_t		quicker = raft_quicker_successor(host->drive.node, host->config.node_id % 2 == 1 ? UINT32_MAX : 0, false);
 
 	if (quicker == RAFT_NO_NODE)
 		promote(world, host);
