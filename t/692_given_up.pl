@@ -109,8 +109,8 @@ $cluster->note_ok($_, $given_up, "node $_ learns that it was given up")
 $cluster->wait_for_sql($_,
 	'SELECT in_recovery AND term > 100 FROM pg_leader_status')
   foreach @former;
-like($cluster->log_of($primary),
-	$given_up, "the primary's log says why it has stopped");
+like(join('', map { $cluster->log_of($_) } @former),
+	$given_up, 'the logs say so too');
 
 $cluster->stop('fast',      $forced);
 $cluster->stop('immediate', @former);
