@@ -273,10 +273,26 @@ is( answer_of(
 is( (slurp_file(data(0) . '/postmaster.pid') =~ /(\d+)/)[0],
 	$runs[0]{KIDS}[0]{PID},
 	'the process has become the server');
-stop($_, 'INT') foreach 2, 1, 0;
+
+stop(2, 'INT');
+remove_tree("$folder/volume2");
+start(2, '--role=replica');
+is( answer_of(
+		"$hosts[2] dbname=postgres",
+		'SELECT wanted_role FROM pg_leader_nodes WHERE is_self'),
+	'voter',
+	'a node that has lost its volume joins again, in the role that it had');
+
+# An election may have cost node 0 a rejoin, in which it would not take new options.
+answer_of(
+	"$hosts[0] dbname=postgres",
+	"SELECT 1 FROM pg_leader_status WHERE takes_writes OR server_state = 'streaming'"
+);
+stop($_, 'INT') foreach 0 .. 2;
 
 # --- Later starts
 
+append_to_file(data(0) . '/postgresql.auto.conf', "shared_buffers = 17MB\n");
 system_or_bail('chmod', '-R', 'g+rwX', "$folder/volume0");
 start(0, '--set=work_mem=lots');
 ok(stop(0) == 1 && said(0) =~ /"lots"/, 'a bad setting is refused');
@@ -288,6 +304,8 @@ is( answer_of(
 	'9MB|default',
 	'a node starts alone, after fsGroup, and its settings follow the options'
 );
+is(answer_of($hosts[0], 'SHOW shared_buffers'),
+	'17MB', '... but only those that have changed');
 stop(0, 'INT');
 
 start(0, 'PGDATA=' . data(1));

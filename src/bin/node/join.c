@@ -50,6 +50,7 @@ typedef struct Join
 	CtlSetup   *setup;
 	CtlPrimary *primary;
 	const char *role;			/* the wanted one */
+	bool		keeps_role;		/* of a member, whatever the options say */
 	int			replaced_id;	/* -1: none */
 	FoundData	data;
 	CtlNewData	new_data;
@@ -189,6 +190,8 @@ choose_node(Join *join, const PGresult *self)
 		check_majority_without(join, setup->node_id);
 	join->role = setup->options->role ? setup->options->role : PQntuples(node) > 0 ? ctl_sql_text(node, "wanted_role") :
 		is_configured_as_witness(setup->local) ? "witness" : "voter";
+	if (join->keeps_role && PQntuples(node) > 0)
+		join->role = ctl_sql_text(node, "wanted_role");
 	setup->is_witness = strcmp(join->role, "witness") == 0;
 }
 
@@ -770,7 +773,7 @@ void
 ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found) (void *), void *argument)
 {
 	CtlSetup   *setup = ctl_setup_begin(ctl);
-	Join		join = {.setup = setup,.replaced_id = -1};
+	Join		join = {.setup = setup,.replaced_id = -1,.keeps_role = true};
 
 	setup->file = file;
 	ctl_setup_check_cluster_name(setup, file->cluster_name);

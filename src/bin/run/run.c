@@ -97,7 +97,6 @@ static void
 find_self(Run *run)
 {
 	char		name[NI_MAXHOST] = "";
-	const CtlSetup setup = {.options = &run->options};
 	int			matches = 0;
 
 	if (getenv("PG_LEADER_ADDRESS"))
@@ -120,10 +119,22 @@ find_self(Run *run)
 	run->self->role = pg_strdup(run->options.role ? run->options.role : "voter");
 	if (run->self == run->nodes && strcmp(run->self->role, "voter") != 0)
 		refuse("Put another node first.", "the first node of PG_LEADER_NODES must be a voter");
-	if (ctl_setup_given(&setup, "port") || ctl_setup_given(&setup, "pg_leader.port"))
-		refuse("Use PGPORT, or HOST:PORT in PG_LEADER_NODES.", "option --set cannot choose a port");
 	run->options.address = run->self->host;
 	run->options.pg_port = run->self->port;
+}
+
+static void
+check_settings(const Run *run)
+{
+	const CtlSetup setup = {.options = &run->options};
+
+	if (ctl_setup_given(&setup, "port") || ctl_setup_given(&setup, "pg_leader.port"))
+		refuse("Use PGPORT, or HOST:PORT in PG_LEADER_NODES.", "option --set cannot choose a port");
+	for (const SimpleStringListCell *cell = run->options.settings.head; cell; cell = cell->next)
+	{
+		if (strchr(cell->val, '\n'))
+			refuse("Write it in one line.", "a value of option --set has a line break");
+	}
 }
 
 static void
@@ -457,20 +468,40 @@ set_up(Run *run)
  * ----------
  */
 
-/* A line for each, after an empty one. */
+/* A line for each, after an empty one.  Of several values of a setting, the last counts. */
 static char *
 describe_options(const CtlLocalOptions *options)
 {
+	const CtlSetup setup = {.options = options};
 	char	   *text = psprintf("\n--http-address %s\n--tls %s\n", options->http_address ? options->http_address : "", options->tls);
 
 	for (const SimpleStringListCell *cell = options->settings.head; cell; cell = cell->next)
-		text = psprintf("%s%s\n", text, cell->val);
+	{
+		if (ctl_setup_given(&setup, pnstrdup(cell->val, strcspn(cell->val, "="))) == strchr(cell->val, '=') + 1)
+			text = psprintf("%s%s\n", text, cell->val);
+	}
 	return text;
+}
+
+/* The settings that only the first of two such texts has. */
+static SimpleStringList
+subtract(const char *options, const char *others)
+{
+	SimpleStringList settings = {0};
+
+	for (char *rest = pg_strdup(options); rest;)
+	{
+		const char *line = strsep(&rest, "\n");
+
+		if (line[0] != '-' && strchr(line, '=') && !strstr(others, psprintf("\n%s\n", line)))
+			simple_string_list_append(&settings, line);
+	}
+	return settings;
 }
 
 /* The node would not work with PostgreSQL's defaults for some. */
 static const char *
-drop_if_given(const char *name, const char *value, void *options)
+drop_if_given(const char *name, const char *value, void *settings)
 {
 	static const char *const needed[] = {
 		"shared_preload_libraries", "max_worker_processes", "listen_addresses", "primary_conninfo", "wal_log_hints",
@@ -478,10 +509,13 @@ drop_if_given(const char *name, const char *value, void *options)
 		"pg_leader.secret_file", "pg_leader.state_directory", NULL
 	};
 
-	return strcasestr(options, psprintf("\n%s=%s\n", name, value)) && !ctl_is_listed(name, needed) ? NULL : value;
+	return simple_string_list_member(settings, psprintf("%s=%s", name, value)) && !ctl_is_listed(name, needed) ? NULL : value;
 }
 
-/* Only if they have changed, so that no check stands between a crash and the recovery from it. */
+/*
+ * Only those that have changed.  So no check stands between a crash and the recovery from it, and
+ * what "config" has set since then stays.
+ */
 static void
 apply_options(Run *run)
 {
@@ -489,6 +523,7 @@ apply_options(Run *run)
 	const char *path = ctl_local_node_file(run->local, RUN_OPTIONS_FILE);
 	const char *wanted = describe_options(&run->options);
 	char	   *former = ctl_file_read(path, NULL);
+	SimpleStringList dropped = subtract(former ? former : "", wanted);
 	CtlSetup   *setup;
 
 	if (former && strcmp(former, wanted) == 0)
@@ -498,6 +533,7 @@ apply_options(Run *run)
 		pg_log_warning("the changed options take effect at the next start, as the server has to finish a rejoin");
 		return;
 	}
+	run->options.settings = subtract(wanted, former ? former : "");
 	setup = ctl_setup_begin(run->ctl);
 	ctl_local_find_programs(setup->local, setup->local->version);
 	setup->file = ctl_setup_read_secrets(setup->local);
@@ -507,12 +543,12 @@ apply_options(Run *run)
 	setup->pg_port = run->self->port;
 	setup->udp_port = ctl_setup_configured_port(setup->local);
 	setup->is_witness = ctl_editor_get_boolean(ctl_local_editor(setup->local), "pg_leader.witness", false);
-	for (size_t i = 0; former && i < lengthof(files); i++)
+	for (size_t i = 0; dropped.head && i < lengthof(files); i++)
 	{
 		const char *file = ctl_local_data_file(setup->local, files[i]);
 
 		if (ctl_plan_exists(file))
-			ctl_plan_write(file, ctl_editor_rewrite(ctl_plan_read(file, NULL), drop_if_given, former));
+			ctl_plan_write(file, ctl_editor_rewrite(ctl_plan_read(file, NULL), drop_if_given, &dropped));
 	}
 	ctl_setup_check_cluster_name(setup, setup->file->cluster_name);
 	ctl_http_choose_address(setup, NULL);
@@ -549,6 +585,7 @@ ctl_commands_run(Ctl *ctl)
 	run.ctl = ctl;
 	run.options = *ctl->local;
 	ctl->local = &run.options;
+	check_settings(&run);
 	read_secret(&run);
 	read_nodes(&run);
 	find_self(&run);
