@@ -148,6 +148,7 @@ foreach my $kind (qw(snapshot lock))
 	ok(is_reporting($spare), '... and that on a replica is not');
 	$_->close foreach $needed, $spare;
 }
+$cluster->wait_for_log($standby, qr/because of pg_leader\.max_replay_lag/);
 $cluster->stop('immediate', REPLICA);
 
 #
@@ -198,18 +199,28 @@ kill 'CONT', $startup;
 
 $cluster->ask($standby, 'SELECT pg_wal_replay_pause()');
 $cluster->note_ok($primary, qr/node $standby is not kept .* is paused/);
+$cluster->wait_for_sql($standby,
+	q{SELECT pg_get_wal_replay_pause_state() = 'paused'});
 run('INSERT INTO filler SELECT generate_series(1, 100000)');
 $cluster->wait_for_heartbeats($standby, 5);
 is($cluster->value($standby, 'SELECT pg_is_wal_replay_paused()'),
 	't', 'commits go on, and the pause is respected');
 
+$cluster->reload($standby, priority => 200);
+forecast_ok("successor_id = $standby", 'priority decides the successor');
 kill 'STOP', $startup;
 $cluster->ask($standby, 'SELECT pg_wal_replay_resume()');
 $cluster->note_ok($primary,
 	qr/node $standby is not kept .* does not advance/);
 forecast_ok('after_crash IS NULL', 'replay that is stuck gives no estimate');
+forecast_ok("successor_id = $other", '... makes another node the successor');
+$cluster->reload($primary, max_replay_lag => 0);
+$cluster->note_ok(
+	$primary,
+	qr/would wait for replay on node $standby, which does not advance/,
+	'... and is reported also without a limit');
 kill 'CONT', $startup;
-forecast_ok('after_crash IS NOT NULL', '... until it goes on');
+forecast_ok('after_crash IS NOT NULL', 'the estimate returns with replay');
 
 $cluster->stop('immediate', $other);
 forecast_ok('after_crash IS NULL',

@@ -46,6 +46,7 @@ failover_state_init(FailoverState *state)
 	pg_atomic_init_u32(&state->abandoned, 0);
 	pg_atomic_init_u64(&state->doubt, 0);
 	pg_atomic_init_u64(&state->pace.rate, 0);
+	pg_atomic_init_u64(&state->pace.replayed, 0);
 	pg_atomic_init_u32(&state->pace.waiting, 0);
 	pg_atomic_init_u64(&state->pace.spent_until_ns, 0);
 	pg_atomic_init_u64(&state->pace.passed_at_ns, 0);

@@ -74,6 +74,7 @@ typedef struct TakenProof
 typedef struct CommitPace
 {
 	pg_atomic_uint64 rate;		/* the ticker's; bytes per second, or 0 */
+	pg_atomic_uint64 replayed;	/* by the standby that sets it */
 	pg_atomic_uint32 waiting;	/* commits */
 	pg_atomic_uint64 spent_until_ns;	/* later time has paid for no WAL */
 	pg_atomic_uint64 passed_at_ns;	/* when the last commit went on */

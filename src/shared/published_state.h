@@ -42,7 +42,7 @@ typedef struct ReplayForecast
 	uint64		backlog;
 	double		rate;			/* bytes per second; 0: not known */
 	double		lag;			/* seconds; negative: not known */
-	bool		is_lasting;		/* it has lagged for more than a moment */
+	uint64		lagging_ns;		/* for how long it has lagged or stood still */
 } ReplayForecast;
 
 /*

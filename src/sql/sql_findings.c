@@ -63,11 +63,13 @@ sql_findings_estimate(const PublishedState *state, uint64 now_ns, FailoverEstima
 {
 	RaftMembership membership = members_current()->membership;
 	AvailabilityFacts facts;
+	ReadinessLack lack;
 
-	if (!shared_state_is_live(state) || state->raft.is_paused || !replay_lag_estimate(state, estimate))
+	if (!shared_state_is_live(state) || !replay_lag_estimate(state, estimate))
 		return false;
 	facts = sql_findings_availability_facts(state, &membership, now_ns);
-	return availability_readiness(&facts).lack == READINESS_COMPLETE;
+	lack = availability_readiness(&facts).lack;
+	return lack == READINESS_COMPLETE || lack == READINESS_LACKS_PRIORITY;
 }
 
 MemberFacts

@@ -15,6 +15,7 @@
  */
 #include "postgres.h"
 
+#include "access/xlog.h"
 #include "clock.h"
 #include "compat.h"
 #include "config.h"
@@ -37,9 +38,12 @@
 #define LONGEST_WAIT_NS		(10 * CLOCK_NS_PER_S)
 
 void
-commit_pace_set(double pace)
+commit_pace_set(double pace, XLogRecPtr replayed)
 {
 	pg_atomic_uint64 *rate = &shared_state->failover.pace.rate;
+
+	if (pace > 0)
+		pg_atomic_write_u64(&shared_state->failover.pace.replayed, replayed);
 
 	/* Every commit reads it, so its cache line is left alone if possible. */
 	if (pg_atomic_read_u64(rate) != (uint64) pace)
@@ -126,11 +130,13 @@ commit_pace_wait(void)
 	uint64		bytes = pgWalUsage.wal_bytes - paid_bytes;
 	uint64		limit_ns = config_max_replay_lag_ms * CLOCK_NS_PER_MS;
 	double		rate = read_pace(pace);
+	XLogRecPtr	replayed = pg_atomic_read_u64(&pace->replayed);
 	uint64		owed_ns;
 
 	paid_bytes = pgWalUsage.wal_bytes;
 	if (rate == 0)
 		return;
+	bytes = Min(bytes, XactLastRecEnd - Min(XactLastRecEnd, replayed));
 
 	/* To wait for all of a huge transaction would be too late to help. */
 	owed_ns = (uint64) Min(bytes / rate, Max(limit_ns, LONGEST_GAP_NS));

@@ -8,8 +8,13 @@
 #ifndef PG_LEADER_COMMIT_PACE_H
 #define PG_LEADER_COMMIT_PACE_H
 
-/* Ticker: the bytes of WAL per second that all commits may write together; 0: any. */
-extern void commit_pace_set(double pace);
+#include "access/xlogdefs.h"
+
+/*
+ * Ticker: the bytes of WAL per second that all commits may write together; 0: any.  WAL
+ * before "replayed" is free.
+ */
+extern void commit_pace_set(double pace, XLogRecPtr replayed);
 
 /* Before the commit of a transaction that has written.  An interrupt aborts that. */
 extern void commit_pace_wait(void);

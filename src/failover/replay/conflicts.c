@@ -32,6 +32,8 @@
 /* A backend that is blocked in sending to its client ignores a cancellation. */
 #define TERMINATE_NS		CLOCK_NS_PER_S
 
+#define LOG_INTERVAL_NS		(60 * CLOCK_NS_PER_S)
+
 static void
 cancel(int pid, ProcSignalReason reason, uint64 blocked_ns)
 {
@@ -172,6 +174,17 @@ end_conflicts(bool is_sparing)
 void
 replay_cancel_holders(void)
 {
+	static uint64 logged_ns = 0;
+	uint64		now_ns = clock_now_ns();
+
+	if (logged_ns == 0 || now_ns - logged_ns >= LOG_INTERVAL_NS)
+	{
+		logged_ns = now_ns;
+		ereport(LOG,
+				(errmsg("canceling queries that hold up replay, because of pg_leader.max_replay_lag on the primary"),
+				 errdetail("A failover would have to wait for replay on this standby."),
+				 errhint("Run long queries on a replica, or turn on hot_standby_feedback.")));
+	}
 	end_conflicts(true);
 }
 

@@ -58,8 +58,12 @@
 #define ELECTION_NS			(50 * CLOCK_NS_PER_MS)
 #define ELECTION_ROUND_TRIPS 10
 
-/* Without a limit, a lag is a finding from so many seconds on, if it is a segment or more. */
+/* A lag is a finding when it has lasted for so long. */
+#define NOTABLE_NS			(2 * CLOCK_NS_PER_S)
+
+/* Without a limit, it also has to be so long, in seconds, and so large. */
 #define NOTABLE_LAG			10
+#define NOTABLE_BACKLOG		(16 * 1024 * 1024)
 
 /* Pacing is a finding for so long after a commit has waited. */
 #define PACED_RECENT_NS		(2 * CLOCK_NS_PER_S)
@@ -102,6 +106,10 @@ replay_lag_tell(RaftMessage *message)
 		message->rank_epoch = (uint32) Min(meter.last.rate / RATE_UNIT, PG_UINT32_MAX >> STATE_BITS) << STATE_BITS |
 			meter.last.state;
 	}
+
+	/* Its backlog may be too small to affect its rank. */
+	if (message->data_state == RAFT_DATA_STANDBY && meter.is_stuck && GetXLogReplayRecPtr(NULL) == meter.last.replayed)
+		message->flags |= RAFT_FLAG_RANKS_LAST;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT && plan.cancels[message->to] && (message->nonce & CHECK_YOUR_SERVER) == 0)
 		message->nonce |= CANCEL_QUERIES;
 }
@@ -153,14 +161,14 @@ replay_lag_watch(PublishedState *next)
 	};
 
 	/* With no standbys to consider, all that was decided ends. */
-	if (next->raft.role == RAFT_LEADER && lifecycle_has(GATE_WRITE))
+	if (next->raft.role == RAFT_LEADER && lifecycle_has(GATE_WRITE) && !next->raft.is_paused)
 	{
 		facts.node_count = next->raft.node_count;
 		if (config_commit_quorum)
 			facts.needed = membership_copies(&members_current()->membership).needed;
 	}
 	replay_plan_decide(&plan, &facts);
-	commit_pace_set(plan.pace);
+	commit_pace_set(plan.pace, plan.pace > 0 ? plan.peers[plan.forecast.pacer].report.replayed : InvalidXLogRecPtr);
 	next->replay = plan.forecast;
 }
 
@@ -202,24 +210,41 @@ describe_halts(Findings *findings, const PublishedState *state)
 	}
 }
 
+/* A lag that is not known is judged by how long it has lasted. */
+static void
+describe_delay(Findings *findings, const ReplayForecast *forecast)
+{
+	bool		has_limit = config_max_replay_lag_ms > 0;
+	bool		is_stuck = forecast->halts[forecast->slowest] == HALT_STUCK;
+	uint64		limit_ns = has_limit ? config_max_replay_lag_ms * CLOCK_NS_PER_MS : NOTABLE_LAG * CLOCK_NS_PER_S;
+	const char *text;
+
+	if (forecast->lagging_ns < NOTABLE_NS || (forecast->lag < 0 ? forecast->lagging_ns : lag_ns(forecast)) <= limit_ns)
+		return;
+
+	/* With a limit, describe_halts() reports a standstill. */
+	if (has_limit ? is_stuck : !is_stuck && forecast->backlog < NOTABLE_BACKLOG)
+		return;
+	if (is_stuck)
+		text = psprintf("a failover would wait for replay on node %d, which does not advance", forecast->slowest);
+	else
+		text = psprintf("a failover would wait for about %s of replay on node %d",
+						forecast->lag < 0 ? psprintf(UINT64_FORMAT " MB", forecast->backlog >> 20) : diagnosis_duration(0, lag_ns(forecast)),
+						forecast->slowest);
+	findings_add(findings, FINDING_FAILOVER_SLOW, forecast->slowest, text);
+}
+
 void
 replay_lag_describe(Findings *findings, const PublishedState *state, uint64 now_ns)
 {
 	const ReplayForecast *forecast = &state->replay;
 	uint64		paced_at_ns = pg_atomic_read_u64(&shared_state->failover.pace.waited_at_ns);
-	bool		is_too_long = forecast->lag >= NOTABLE_LAG && forecast->backlog >= DEFAULT_XLOG_SEG_SIZE;
 
-	if (config_max_replay_lag_ms > 0)
-	{
-		describe_halts(findings, state);
-		is_too_long = forecast->lag * 1000 > config_max_replay_lag_ms;
-	}
 	if (!forecast->has_successor)
 		return;
-	if (is_too_long && forecast->is_lasting)
-		findings_add(findings, FINDING_FAILOVER_SLOW, forecast->slowest,
-					 psprintf("a failover would wait for about %s of replay on node %d",
-							  diagnosis_duration(0, lag_ns(forecast)), forecast->slowest));
+	if (config_max_replay_lag_ms > 0)
+		describe_halts(findings, state);
+	describe_delay(findings, forecast);
 	if (forecast->pacer != RAFT_NO_NODE && paced_at_ns != 0 && clock_elapsed_ns(paced_at_ns, now_ns) < PACED_RECENT_NS)
 		findings_add(findings, FINDING_COMMITS_PACED, forecast->pacer,
 					 psprintf("commits are paced to keep node %d within pg_leader.max_replay_lag", forecast->pacer));

@@ -48,6 +48,13 @@ seconds_of(uint64 ns)
 	return (double) ns / CLOCK_NS_PER_S;
 }
 
+/* WAL that ends with a page may end within a record, whose rest need not come soon. */
+static bool
+has_work(const ReplayReport *report)
+{
+	return report->backlog > ((report->replayed + report->backlog) % XLOG_BLCKSZ == 0 ? SMALL_BACKLOG : 0);
+}
+
 /* ----------
  * On a standby
  * ----------
@@ -115,6 +122,7 @@ replay_meter_add(ReplayMeter *meter, ReplayReport *look, uint64 segment_size, ui
 	if (bytes > 0 || !was_busy)
 		meter->begin_ns = now_ns;
 	look->rate = meter->is_measured || meter->rate >= CAUTIOUS_RATE ? meter->rate : 0;
+	meter->is_stuck = has_work(look) && now_ns - meter->begin_ns > LASTING_NS;
 	meter->last = *look;
 }
 
@@ -129,15 +137,9 @@ replay_plan_hear(ReplayPlan *plan, int32 node_id, ReplayReport report, uint64 no
 	ReplayPeer *peer = &plan->peers[node_id];
 	bool		is_excused = report.state == REPLAY_PAUSED || (report.state == REPLAY_HELD && !plan->cancels[node_id]);
 
-	/*
-	 * WAL that ends with a page may end within a record, whose rest need not
-	 * come soon.
-	 */
-	if ((report.replayed + report.backlog) % XLOG_BLCKSZ == 0 && report.backlog <= SMALL_BACKLOG)
-		is_excused = true;
 	if (peer->heard_ns == 0)
 		peer->within_ns = peer->unfavored_ns = now_ns;
-	if (report.replayed != peer->report.replayed || report.backlog == 0 || is_excused)
+	if (report.replayed != peer->report.replayed || !has_work(&report) || is_excused)
 		peer->moved_ns = now_ns;
 	peer->report = report;
 	peer->heard_ns = now_ns;
@@ -257,8 +259,10 @@ find_successor(const ReplayPlan *plan, const ReplayFacts *facts, const int32 *or
 
 	while (first < count && facts->views[order[first]].rank != 0)
 		first++;
+
+	/* If all have priority 0, one of them is promoted nevertheless. */
 	if (first == count)
-		return -1;
+		return count > 0 ? 0 : -1;
 	peer = &plan->peers[order[first]];
 	if (first < facts->needed || peer->within_ns == facts->now_ns ||
 		has_lasted(facts, Max(peer->within_ns, peer->unfavored_ns)))
@@ -287,7 +291,7 @@ add_to_forecast(ReplayPlan *plan, const ReplayFacts *facts, int32 id)
 	forecast->backlog = peer->report.backlog;
 	forecast->rate = peer->report.rate;
 	forecast->lag = lag;
-	forecast->is_lasting = has_lasted(facts, peer->within_ns);
+	forecast->lagging_ns = clock_elapsed_ns(Min(peer->within_ns, peer->moved_ns), facts->now_ns);
 }
 
 /* ----------

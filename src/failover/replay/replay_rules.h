@@ -46,6 +46,7 @@ typedef struct ReplayMeter
 	uint64		begin_ns;		/* of the next sample */
 	double		rate;
 	bool		is_measured;	/* otherwise the rate is at least that */
+	bool		is_stuck;		/* and no query or pause is the reason */
 
 	/* A ring of the samples since replay has last kept up. */
 	uint64		count;

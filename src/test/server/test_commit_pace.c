@@ -17,6 +17,7 @@
 
 #include <cmocka.h>
 
+#include "access/xlog.h"
 #include "error_fixture.h"
 #include "executor/instrument.h"
 #include "failover/replay/commit_pace.h"
@@ -32,6 +33,7 @@ static uint32 wait_event;
 
 /* What commit_pace.c needs of the server. */
 WalUsage	pgWalUsage;
+XLogRecPtr	XactLastRecEnd;
 uint32	   *my_wait_event_info = &wait_event;
 volatile sig_atomic_t QueryCancelPending;
 volatile sig_atomic_t ProcDiePending;
@@ -61,6 +63,7 @@ commit(uint64 kilobytes)
 	uint32		others = pg_atomic_read_u32(&pace->waiting);
 
 	pgWalUsage.wal_bytes += 1000 * kilobytes;
+	XactLastRecEnd += 1000 * kilobytes;
 	commit_pace_wait();
 	assert_int_equal(pg_atomic_read_u32(&pace->waiting), others);
 	return (now_ns - begin_ns + CLOCK_NS_PER_MS / 2) / CLOCK_NS_PER_MS;
@@ -77,7 +80,7 @@ set_up(void **state)
 	config_max_replay_lag_ms = 1000;
 	meanwhile = NULL;
 	QueryCancelPending = false;
-	commit_pace_set(PACE);
+	commit_pace_set(PACE, InvalidXLogRecPtr);
 	(void) commit(50);
 	return 0;
 }
@@ -111,10 +114,14 @@ test_pace_that_is_not_reached_is_free(void **state)
 	}
 
 	/* Nor is anything owed for a time without a pace. */
-	commit_pace_set(0);
+	commit_pace_set(0, InvalidXLogRecPtr);
 	assert_int_equal(commit(100000), 0);
-	commit_pace_set(PACE);
+	commit_pace_set(PACE, InvalidXLogRecPtr);
 	assert_int_equal(commit(10), 0);
+
+	/* Or for what is replayed. */
+	commit_pace_set(PACE, XactLastRecEnd + 1000 * 1000);
+	assert_int_equal(commit(1000), 0);
 	assert_int_equal(pg_atomic_read_u64(&pace->paced_commits), 0);
 }
 
@@ -142,7 +149,7 @@ cancel(void)
 static void
 lift(void)
 {
-	commit_pace_set(0);
+	commit_pace_set(0, InvalidXLogRecPtr);
 }
 
 static void
@@ -159,7 +166,7 @@ test_wait_ends_early(void **state)
 	for (size_t i = 0; i < lengthof(events); i++)
 	{
 		QueryCancelPending = false;
-		commit_pace_set(PACE);
+		commit_pace_set(PACE, InvalidXLogRecPtr);
 		meanwhile = events[i];
 		assert_in_range(commit(400), 1, 50);
 	}

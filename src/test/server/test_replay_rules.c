@@ -161,7 +161,7 @@ test_estimate_without_a_limit(void **state)
 	assert_int_equal(plan.forecast.successor, 1);
 	assert_int_equal(plan.forecast.slowest, 2);
 	assert_float_equal(plan.forecast.lag, 20, 0.1);
-	assert_true(plan.forecast.is_lasting);
+	assert_true(plan.forecast.lagging_ns > 19 * CLOCK_NS_PER_S);
 
 	/* As with commit_quorum off. */
 	facts.needed = 1;
@@ -275,6 +275,12 @@ test_preferred_successor_is_kept(void **state)
 	assert_true(run(30) < facts.limit);
 	assert_int_equal(plan.forecast.successor, 1);
 	assert_int_equal(plan.forecast.pacer, 1);
+
+	/* With priority 0, none has a rank. */
+	for (int id = 1; id < NODES; id++)
+		views[id].rank = RAFT_NO_RANK;
+	replay_plan_decide(&plan, &facts);
+	assert_int_equal(plan.forecast.successor, 2);
 }
 
 /* Node 2 is needed, and sets the pace. */
@@ -304,6 +310,7 @@ test_halted_standby_is_not_waited_for(void **state)
 	run(1);
 	assert_true(plan.pace == 0 && plan.forecast.lag < 0);
 	assert_int_equal(plan.forecast.halts[2], HALT_STUCK);
+	assert_true(standbys[2].meter.is_stuck && !standbys[1].meter.is_stuck);
 
 	pace_for_one(state);
 	standbys[2].is_silent = true;
@@ -325,6 +332,7 @@ test_incomplete_record_is_no_standstill(void **state)
 	written = TYPEALIGN64(XLOG_BLCKSZ, written);
 	run(10);
 	assert_int_equal(plan.forecast.halts[1], HALT_NONE);
+	assert_false(standbys[1].meter.is_stuck);
 }
 
 int
