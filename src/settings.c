@@ -364,7 +364,7 @@ define_identity(void)
 							   PGC_POSTMASTER, 0,
 							   check_state_directory, NULL, NULL);
 	DefineCustomEnumVariable("pg_leader.initial_state",
-							 "Sets whether a node without a state file belongs to a new cluster or has lost its state.",
+							 "Sets whether a node without a state file belongs to a new cluster or has lost that file.",
 							 NULL,
 							 &initial_state,
 							 INITIAL_STATE_EXISTING, initial_state_options,

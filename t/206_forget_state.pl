@@ -78,7 +78,7 @@ foreach my $id (1, 2)
 		"node $id to wait for node $other alone");
 	like(
 		$note,
-		qr/waiting for the term of node $other \(has lost its state\).*; nodes that have lost their state wait for each other: call pg_leader_forget_state\(\)/,
+		qr/waiting for the term of node $other \(has lost its state file\).*; nodes that have lost their state files wait for each other: call pg_leader_forget_state\(\)/,
 		"node $id says that node $other, which has lost its state, cannot help it"
 	);
 }
@@ -94,7 +94,7 @@ is($status->{standing}, 'amnesiac', 'until then it is amnesiac');
 $cluster->wait_for(
 	sub {
 		return $cluster->status(1)->{note} =~
-		  /will rejoin in .*, as requested/;
+		  /will be readmitted in .*, as requested/;
 	},
 	'node 1 to say what it waits for');
 my $from = $cluster->log_size(1);
@@ -106,10 +106,10 @@ cmp_ok(
 	'>=',
 	$term + 1000,
 	'its term is beyond any that it can have forgotten');
-$cluster->wait_for_log(1, qr/rejoined in term .*\n/, $from);
+$cluster->wait_for_log(1, qr/readmitted in term .*\n/, $from);
 like(
 	$cluster->log_of(1, $from),
-	qr/LOG:  node 1, which had lost its state, rejoined in term \d+ after \d+\.\d s: forgetting was requested\n/,
+	qr/LOG:  node 1, which had lost its state file, was readmitted in term \d+ after \d+\.\d s: forgetting was requested\n/,
 	'the log says how that came about');
 
 # And the history, with who asked

@@ -177,7 +177,8 @@ like(
 	'state set back, and no room to write that: and the status says so');
 is($cluster->state_of(1)->{standing},
 	'amnesiac', 'state set back: and now it is written');
-$cluster->wait_for_log(1, qr/WARNING: .* state of node 1 is lost\n/, $from);
+$cluster->wait_for_log(1, qr/WARNING: .* state file of node 1 is lost\n/,
+	$from);
 
 $cluster->stop_all;
 done_testing();

@@ -51,7 +51,7 @@ sub start_amnesiac
 		"$name: it knows when it can be back at the earliest");
 	like(
 		$cluster->log_of(2, $from),
-		qr/WARNING:  state of node 2 is lost\n.*HINT:  .*The node rejoins automatically when nodes 0, 1 have reported their terms, but not earlier than 60 seconds after its start\./s,
+		qr/WARNING:  state file of node 2 is lost\n.*HINT:  .*The node is readmitted automatically when nodes 0, 1 have reported their terms, but not earlier than 60 seconds after its start\./s,
 		"$name: the log says how it comes back");
 	return ($status, $from);
 }
@@ -71,7 +71,7 @@ sub check_recovered
 		'>', $generation, "$name: nobody can take its state for an old one");
 	$cluster->wait_for_log(
 		2,
-		qr/LOG:  node 2, which had lost its state, rejoined in term \d+ after \d+\.\d s: all other nodes have reported their terms\n/,
+		qr/LOG:  node 2, which had lost its state file, was readmitted in term \d+ after \d+\.\d s: all other nodes have reported their terms\n/,
 		$from);
 	$cluster->wait_for(
 		sub {
@@ -115,7 +115,7 @@ close $file or die "could not write \"$state_file\": $!";
 ($status, my $from_asking) = start_amnesiac($asking, 'damaged', 'none');
 like(
 	$status->{note},
-	qr/; it will rejoin in \d+\.\d s/,
+	qr/; it will be readmitted in \d+\.\d s/,
 	'damaged: it says when it will be back');
 my ($leader, $term_asking) = $asking->wait_for_leader(among => [ 0, 1 ]);
 is($asking->peers($leader)->[2]{acknowledges},

@@ -126,7 +126,7 @@ $cluster->start(0);
 $cluster->wait_for_log(0, qr/Membership file "[^"]+" does not exist/);
 wait_for_return(0, $former);
 is(members(0), $before, 'a node that has lost its list is a voter again');
-wait_for_change(1, 'state of node 0 was replaced');
+wait_for_change(1, 'state file of node 0 was replaced');
 
 # Node 3 is set back in place, as by a snapshot of its file system.
 $former = incarnation(3, 3);
@@ -152,7 +152,7 @@ foreach my $path (keys %snapshot)
 }
 $cluster->start(3);
 $cluster->wait_for_log(3,
-	qr/WARNING:  state of node 3 is lost: .*\n.*\n.*takes the node back automatically/
+	qr/WARNING:  state file of node 3 is lost: .*\n.*\n.*readmits the node automatically/
 );
 wait_for_return(3, $former);
 is(members(3), $before, 'a node that was restored is a voter again');

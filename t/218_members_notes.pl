@@ -62,7 +62,7 @@ $cluster->ask_primary('INSERT INTO written VALUES (1)');
 is($cluster->status($primary)->{copies}, 1, 'lowering it lets them go on');
 $cluster->note_ok(
 	$primary,
-	qr/on one node only; node $standby is a witness instead of a voter \(silent.*no other node can take over/,
+	qr/on one node only; node $standby is a suspended voter instead of a full voter \(silent.*no other node can take over/,
 	'with one copy');
 
 # --- The only voter fails

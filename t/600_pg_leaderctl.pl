@@ -1261,7 +1261,8 @@ is($cluster->status($gone[0])->{standing},
 	'amnesiac', '... or nothing happens');
 ($status, $out) = ctl('forget-state', '--yes', string_of($gone[0]));
 is($status, 0, 'forget-state');
-like($out, qr/^\S+: the node will rejoin in at most \d+ s$/, '... is told');
+like($out, qr/^\S+: the node will be readmitted in at most \d+ s$/,
+	'... is told');
 ($status, $out) = ctl('forget-state', '--yes', '--json', string_of($gone[1]));
 $answer = $json->decode($out);
 ok($status == 0 && $answer->{done} && $answer->{takes_part_in} > 0,

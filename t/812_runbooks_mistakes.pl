@@ -108,7 +108,7 @@ $site->wait_for(
 	'the note of db4 to name the remedy');
 like(
 	$site->value(4, 'SELECT pg_leader_forget_state()'),
-	qr/cannot forget its state while the other nodes form a new cluster/,
+	qr/cannot forget its state file while the other nodes form a new cluster/,
 	'a node that is not declared new cannot make the others lose their state'
 );
 $site->run([ 0 .. 4 ], 'server stop');

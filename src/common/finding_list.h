@@ -3,8 +3,8 @@
  * finding_list.h
  *		Every kind of finding, with its code, its check, its severity and its remedy.
  *
- * To add one, add an entry here, run "make format", and complete the new row in
- * docs/guide/monitoring.md or docs/reference/check.md.  Scripts depend on codes and checks, so a released one
+ * To add one, add an entry here, run "make format", and describe the new finding in
+ * docs/reference/findings.md.  Scripts depend on codes and checks, so a released one
  * keeps its meaning.  The check is "note" if "pg_leaderctl check" only passes on what a server
  * has found.
  *
@@ -39,7 +39,7 @@ FINDING(FINDING_NOT_A_MEMBER, "not_a_member", "note", SEVERITY_WARNING,
 FINDING(FINDING_NOT_ADMITTED, "not_admitted", "note", SEVERITY_WARNING,
 		"None if there is a leader.  Otherwise, start the other nodes.")
 FINDING(FINDING_STATE_LOST, "state_lost", "note", SEVERITY_WARNING,
-		"Start the nodes that are down; the node then rejoins.")
+		"Start the nodes that are down; the node is then readmitted.")
 FINDING(FINDING_STATE_PROBLEM, "state_problem", "note", SEVERITY_WARNING,
 		"See the server log of the last start.")
 FINDING(FINDING_STATE_NOT_WRITABLE, "state_not_writable", "note", SEVERITY_WARNING,
@@ -75,7 +75,7 @@ FINDING(FINDING_PAUSED, "paused", "pause", SEVERITY_CRITICAL,
 FINDING(FINDING_CLUSTER_GIVEN_UP, "cluster_given_up", "note", SEVERITY_WARNING,
 		"Run pg_leaderctl join with that node's join file.")
 FINDING(FINDING_FORCE_WAITING, "force_waiting", "note", SEVERITY_WARNING,
-		"Stop the named node if it cannot write its state.")
+		"Stop the named node if it cannot write its state file.")
 
 /* Other nodes, and redundancy */
 FINDING(FINDING_NODE_SILENT, "node_silent", "note", SEVERITY_WARNING,

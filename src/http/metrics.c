@@ -4,7 +4,7 @@
  *		The answer to /metrics, in the text format of Prometheus.
  *
  * What is unknown, or does not apply to this node, has no series: a zero would look
- * healthy.  docs/guide/monitoring.md lists the metrics, and a test compares.
+ * healthy.  docs/reference/metrics.md lists the metrics, and a test compares.
  *
  *-------------------------------------------------------------------------
  */

@@ -115,8 +115,8 @@ check_readiness(const Drive *drive)
 			continue;
 		if (peer.standing == RAFT_AMNESIAC)
 			return answer(RAFT_REFUSED,
-						  psprintf("Node %d has lost its state, so it does not report its version.", id),
-						  "Wait until it has rejoined, or stop it while you store the membership.");
+						  psprintf("Node %d has lost its state file, so it does not report its version.", id),
+						  "Wait until it has been readmitted, or stop it while you store the membership.");
 		if (readiness[id].session != peer.session)
 			return answer(RAFT_BUSY, psprintf("Node %d is running, but has not acknowledged a heartbeat.", id), "");
 		if ((readiness[id].bits & ACK_CAN_STORE) == 0)

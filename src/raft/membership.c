@@ -230,3 +230,21 @@ membership_role_name(RaftNodeRole role)
 	}
 	return "invalid";
 }
+
+static bool
+is_suspended(const RaftMember *member)
+{
+	return member->role == RAFT_NODE_WITNESS && member->wanted == RAFT_NODE_VOTER;
+}
+
+const char *
+membership_role_in_words(const RaftMember *member)
+{
+	return is_suspended(member) ? "suspended voter" : membership_role_name(member->role);
+}
+
+const char *
+membership_wanted_in_words(const RaftMember *member)
+{
+	return is_suspended(member) ? "full voter" : membership_role_name(member->wanted);
+}

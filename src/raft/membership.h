@@ -122,4 +122,8 @@ extern int32_t membership_free_id(const RaftMembership *membership, uint64_t add
 /* "voter", "witness", "replica", "removed"; constant. */
 extern const char *membership_role_name(RaftNodeRole role);
 
+/* For messages, in which a voter that counts as a witness for now is "suspended"; constant. */
+extern const char *membership_role_in_words(const RaftMember *member);
+extern const char *membership_wanted_in_words(const RaftMember *member);
+
 #endif							/* RAFT_MEMBERSHIP_H */

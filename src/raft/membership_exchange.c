@@ -312,7 +312,7 @@ exchange_birth_objection(const RaftNode *node, const RaftRequest *request)
 	if (node->config.is_witness)
 		return "A witness has no data to make a cluster from.";
 	if (node->storage_failed)
-		return "This node cannot write its state.";
+		return "This node cannot write its state file.";
 	if (node->is_data_leaving)
 		return "The data of this node is being replaced.";
 	if (request->kind == RAFT_REQUEST_FORCE)

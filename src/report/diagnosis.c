@@ -80,12 +80,12 @@ diagnosis_peer(StringInfo out, const RaftView *view, const RaftPeerView *peer,
 	else if (peer->is_other_database)
 		appendStringInfoString(out, "is a server of another database: its system identifier differs");
 	else if (peer->standing == RAFT_AMNESIAC)
-		appendStringInfoString(out, "has lost its state");
+		appendStringInfoString(out, "has lost its state file");
 	else if (peer->standing != RAFT_MEMBER)
 		appendStringInfo(out, "not a member yet (%s)",
 						 raft_standing_name(peer->standing));
 	else if (view->stamp.version != 0 && peer->node_role == RAFT_NODE_NONE)
-		appendStringInfoString(out, "has a new state, and is not yet admitted by a leader");
+		appendStringInfoString(out, "has a new state file, and is not yet admitted by a leader");
 	else if (view->leader_id == RAFT_NO_NODE &&
 			 peer->refusal != RAFT_REFUSAL_NONE)
 	{
@@ -108,7 +108,9 @@ void
 diagnosis_ineligible(StringInfo out, const RaftView *view, const RaftPeerView *peer,
 					 uint64 now_ns)
 {
-	if (view->stamp.version != 0 && peer->node_role != RAFT_NODE_VOTER)
+	if (view->stamp.version != 0 && peer->node_role == RAFT_NODE_WITNESS && !peer->is_witness)
+		appendStringInfoString(out, "It is a witness or a suspended voter, and only a full voter can lead.");
+	else if (view->stamp.version != 0 && peer->node_role != RAFT_NODE_VOTER)
 		appendStringInfo(out, "It is a %s, and only a voter can lead.",
 						 membership_role_name(Max(peer->node_role, RAFT_NODE_REPLICA)));
 	else if (peer->last_heard_ns == 0)
@@ -121,7 +123,7 @@ diagnosis_ineligible(StringInfo out, const RaftView *view, const RaftPeerView *p
 	else if (peer->is_other_database)
 		appendStringInfoString(out, "It is a server of another database.");
 	else if (peer->standing == RAFT_AMNESIAC)
-		appendStringInfoString(out, "It has lost its state.");
+		appendStringInfoString(out, "It has lost its state file.");
 	else if (peer->standing != RAFT_MEMBER)
 		appendStringInfo(out, "It is not a member yet (%s).",
 						 raft_standing_name(peer->standing));
@@ -216,7 +218,7 @@ append_recovery(StringInfo out, const RaftView *view,
 
 	if (view->forget_at_ns != 0)
 	{
-		appendStringInfo(out, "it will rejoin in %s, as requested",
+		appendStringInfo(out, "it will be readmitted in %s, as requested",
 						 diagnosis_duration(now_ns, view->forget_at_ns));
 		return;
 	}
@@ -232,7 +234,7 @@ append_recovery(StringInfo out, const RaftView *view,
 	}
 	if (count == 0)
 	{
-		appendStringInfo(out, "it will rejoin in %s",
+		appendStringInfo(out, "it will be readmitted in %s",
 						 diagnosis_duration(now_ns, view->recover_at_ns));
 		return;
 	}
@@ -257,7 +259,7 @@ append_recovery(StringInfo out, const RaftView *view,
 		appendStringInfo(out, ", and for at least %s",
 						 diagnosis_duration(now_ns, view->recover_at_ns));
 	if (is_deadlock)
-		appendStringInfoString(out, "; nodes that have lost their state wait for each other: call pg_leader_forget_state() on one of these");
+		appendStringInfoString(out, "; nodes that have lost their state files wait for each other: call pg_leader_forget_state() on one of these");
 }
 
 /* Is there nobody among the peers that are heard who may lead? */
@@ -310,9 +312,9 @@ describe_standing(Findings *findings, const RaftView *view, const RaftPeerView *
 	initStringInfo(&text);
 	if (membership_is_stored(membership) && view->node_role == RAFT_NODE_NONE)
 		findings_add(findings, FINDING_NOT_ADMITTED, node_id,
-					 "this node has a new state, and neither votes nor leads until a leader has admitted it");
+					 "this node has a new state file, and neither votes nor leads until a leader has admitted it");
 	else if (membership_is_stored(membership) && view->standing != RAFT_MEMBER)
-		findings_add(findings, FINDING_STATE_LOST, node_id, "this node has lost its state, and rejoins as a replica");
+		findings_add(findings, FINDING_STATE_LOST, node_id, "this node has lost its state file, and will be readmitted as a replica");
 	else if (view->standing == RAFT_AMNESIAC)
 	{
 		appendStringInfo(&text, "this node neither votes nor leads: %s; ", raft_amnesia_name(view->amnesia));
@@ -340,7 +342,7 @@ diagnosis_self(Findings *findings, const RaftView *view, const RaftPeerView *pee
 
 	describe_standing(findings, view, peers, node_id, membership, now_ns);
 	if (view->storage_failed)
-		findings_add(findings, FINDING_STATE_NOT_WRITABLE, node_id, "this node cannot write its state");
+		findings_add(findings, FINDING_STATE_NOT_WRITABLE, node_id, "this node cannot write its state file");
 	if (view->abstains && view->standing == RAFT_MEMBER)
 		findings_add(findings, FINDING_NOT_VOTING_YET, node_id,
 					 psprintf("this node restarted and will start voting in %s",

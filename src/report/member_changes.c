@@ -36,7 +36,7 @@ describe_members(const MemberList *list)
 
 		if (role != RAFT_NODE_NONE)
 			appendStringInfo(&text, "%s %d at %s is a %s", text.len == 0 ? "Node" : ", node",
-							 id, peers_format_name(&list->addresses[id]), membership_role_name(role));
+							 id, peers_format_name(&list->addresses[id]), membership_role_in_words(&list->membership.members[id]));
 	}
 	appendStringInfoString(&text, list->membership.is_paused ? ".  Automatic failover is paused." : ".");
 	return text.data;
@@ -56,7 +56,7 @@ describe_role(const RaftMembership *membership, int32 id)
 		meaning = "It counts for neither elections nor commits, and cannot become the leader.";
 	return psprintf("%s%s  %s", meaning,
 					member->wanted == member->role ? "" :
-					psprintf("  It becomes a %s when it is ready.", membership_role_name(member->wanted)),
+					psprintf("  It becomes a %s when it is ready.", membership_wanted_in_words(member)),
 					voters == 1 ? "The cluster has only one voter, so no other node can take over." :
 					psprintf("The cluster has %d voters.", voters));
 }
@@ -88,11 +88,11 @@ compare_member(List **changes, const MemberList *before, const MemberList *after
 	if (was->incarnation != is->incarnation && was->incarnation == 0 && was->role == RAFT_NODE_REPLICA)
 		add(changes, psprintf("node %d has joined the cluster", id), NULL);
 	else if (was->incarnation != is->incarnation)
-		add(changes, psprintf("state of node %d was replaced", id),
-			"The node has lost its state, was restored from a snapshot, or is a new server.");
+		add(changes, psprintf("state file of node %d was replaced", id),
+			"The node has lost its state file, was restored from a snapshot, or is a new server.");
 
 	if (was->role != is->role)
-		add(changes, psprintf("node %d was a %s, and is now a %s", id, membership_role_name(was->role), membership_role_name(is->role)),
+		add(changes, psprintf("node %d was a %s, and is now a %s", id, membership_role_in_words(was), membership_role_in_words(is)),
 			describe_role(&after->membership, id));
 	else if (was->wanted != is->wanted)
 		add(changes, psprintf("node %d is to %s a %s", id, is->wanted == is->role ? "remain" : "become",

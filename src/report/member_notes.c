@@ -14,7 +14,7 @@
 /* Nodes whose roles one note tells of at most. */
 #define ROLES_MAX		10
 
-#define NOT_ADMITTED	"has a new state, and is not yet admitted by a leader"
+#define NOT_ADMITTED	"has a new state file, and is not yet admitted by a leader"
 
 static bool
 is_heard(const MemberFacts *facts, int id)
@@ -120,7 +120,7 @@ describe_roles(Findings *findings, const MemberFacts *facts)
 		reason = why_not_raised(facts, id);
 		findings_add(findings, reason.code, id,
 					 psprintf("node %d is a %s instead of a %s (%s)", id,
-							  membership_role_name(member->role), membership_role_name(member->wanted), reason.text));
+							  membership_role_in_words(member), membership_wanted_in_words(member), reason.text));
 	}
 	if (count > ROLES_MAX)
 		findings_add(findings, FINDING_ROLE_NOT_WANTED, FINDING_NO_NODE,
@@ -180,11 +180,11 @@ describe_leaderless(Findings *findings, const MemberFacts *facts)
 	if (count == 1 && count_heard(facts, RAFT_NODE_VOTER) == 0)
 		findings_add(findings, FINDING_NO_MAJORITY, voters[0],
 					 psprintf("no leader can be elected because the only voter, node %d, %s, %s", voters[0],
-							  is_heard(facts, voters[0]) ? "has lost its state: to go on" :
+							  is_heard(facts, voters[0]) ? "has lost its state file: to go on" :
 							  "is down: start it, or if it is permanently lost", force));
 	else if (count_heard(facts, RAFT_NODE_WITNESS) < membership_majority(membership).needed)
 		findings_add(findings, FINDING_NO_MAJORITY, FINDING_NO_NODE,
-					 psprintf("no majority is available: start the other nodes, or if they or their state are permanently lost, %s",
+					 psprintf("no majority is available: start the other nodes, or if they or their state files are permanently lost, %s",
 							  force));
 	else if (count_heard(facts, RAFT_NODE_VOTER) == 0)
 		findings_add(findings, FINDING_NO_MAJORITY, FINDING_NO_NODE,
@@ -223,7 +223,7 @@ describe_given_up(Findings *findings, const MemberFacts *facts)
 		if (id != facts->node_id && is_heard(facts, id) &&
 			membership_compare_stamps(&facts->peers[id].stamp, &facts->membership->stamp) != 0)
 			findings_add(findings, FINDING_FORCE_WAITING, id,
-						 psprintf("node %d has not done so yet: if it cannot write its state, stop it", id));
+						 psprintf("node %d has not done so yet: if it cannot write its state file, stop it", id));
 	}
 }
 

@@ -70,7 +70,7 @@ describe_call(const ControlCall *call)
 		case CONTROL_PREPARE_SWITCHOVER:
 			return "to prepare a switchover";
 		case CONTROL_FORGET_STATE:
-			return "to forget its lost state";
+			return "to forget its lost state file";
 		case CONTROL_CHANGE:
 			return psprintf("to %s", call->change.purpose);
 		case CONTROL_STEP_DOWN:
@@ -91,7 +91,7 @@ detail_of_call(const ControlCall *call)
 		case RAFT_NOT_LEADER:
 			return errdetail("The node refused because it does not lead.");
 		case RAFT_NOT_AMNESIAC:
-			return errdetail("The node refused because it has not lost its state.");
+			return errdetail("The node refused because it has not lost its state file.");
 		case RAFT_NOT_ELIGIBLE:
 			if (call->request != CONTROL_TRANSFER)
 				return errdetail("The node refused because the switchover would fail.  %s", call->detail);
@@ -123,10 +123,10 @@ server_log_recovery_hint(const char *first, int node_id, const RaftMembership *m
 	int			id;
 
 	if (membership_is_stored(membership))
-		return errhint("%sThe leader takes the node back automatically, first as a replica.  If no leader can be elected without its vote, call pg_leader_init() with force on the node that has the newest data.",
+		return errhint("%sThe leader readmits the node automatically, first as a replica.  If no leader can be elected without its vote, call pg_leader_init() with force on the node that has the newest data.",
 					   first);
 	if (node_count == 1)
-		return errhint("%sFind out how the state was lost.  If the lost state does not matter, call pg_leader_forget_state().",
+		return errhint("%sFind out how the state file was lost.  If its contents do not matter, call pg_leader_forget_state().",
 					   first);
 
 	for (id = 0; id < node_count; id++)
@@ -136,7 +136,7 @@ server_log_recovery_hint(const char *first, int node_id, const RaftMembership *m
 	}
 	initStringInfo(&others);
 	diagnosis_nodes(&others, ids, count);
-	return errhint("%sThe node rejoins automatically when %s %s, but not earlier than %d seconds after its start.  If a node is permanently gone or has lost its state as well, call pg_leader_forget_state() on this node.",
+	return errhint("%sThe node is readmitted automatically when %s %s, but not earlier than %d seconds after its start.  If a node is permanently gone or has lost its state file as well, call pg_leader_forget_state() on this node.",
 				   first, others.data,
 				   count == 1 ? "has reported its term" : "have reported their terms",
 				   (int) (RAFT_MAX_PROMISE_NS / CLOCK_NS_PER_S));
@@ -322,7 +322,7 @@ log_membership(const ServerLog *lines, const RaftEvent *event)
 						lines->node_id, event->term, after)));
 	else
 		ereport(LOG,
-				(errmsg("node %d, which had lost its state, rejoined in term " UINT64_FORMAT " after %s: %s",
+				(errmsg("node %d, which had lost its state file, was readmitted in term " UINT64_FORMAT " after %s: %s",
 						lines->node_id, event->term, after,
 						lines->forget_requested ? "forgetting was requested" :
 						"all other nodes have reported their terms")));
@@ -337,7 +337,7 @@ log_incarnation(const ServerLog *lines, const RaftNode *node)
 	raft_view(node, &view);
 	if (view.node_role == RAFT_NODE_NONE && membership_role(raft_membership(node), lines->node_id) != RAFT_NODE_NONE)
 		ereport(LOG,
-				(errmsg("node %d has created a new state, and waits for the leader to admit it", lines->node_id)));
+				(errmsg("node %d has created a new state file, and waits for the leader to admit it", lines->node_id)));
 }
 
 static void
@@ -370,7 +370,7 @@ log_standing(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 		/* The ticker has told already what it found on disk. */
 		if (event->amnesia != RAFT_AMNESIA_RECORD)
 			ereport(WARNING,
-					(errmsg("state of node %d is lost: %s", lines->node_id,
+					(errmsg("state file of node %d is lost: %s", lines->node_id,
 							raft_amnesia_name(event->amnesia)),
 					 errdetail("The node neither votes nor leads, because it does not know its former votes and promises.%s",
 							   membership_is_stored(raft_membership(node)) ? "" :
@@ -456,7 +456,7 @@ server_log_event(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 			break;
 		case RAFT_EVENT_STORAGE_BACK:
 			ereport(LOG,
-					(errmsg("node %d can write its state again after %s",
+					(errmsg("node %d can write its state file again after %s",
 							lines->node_id,
 							diagnosis_duration(lines->storage_failed_since_ns, event->at_ns))));
 			lines->storage_failed_since_ns = 0;

@@ -687,22 +687,22 @@ pg_leader_forget_state(PG_FUNCTION_ARGS)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("pg_leader_forget_state() applies only to a cluster that is defined by pg_leader.cluster"),
-				 errdetail("With a stored membership, the leader takes back a node that has lost its state."),
+				 errdetail("With a stored membership, the leader readmits a node that has lost its state file."),
 				 errhint("If a majority of the nodes is permanently lost, call pg_leader_init() with force on the node that has the newest data.")));
 	if (shared_state_read(state) &&
 		diagnosis_blocks_bootstrap(&state->raft, state->peers, members_count()))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("node %d cannot forget its state while the other nodes form a new cluster",
+				 errmsg("node %d cannot forget its state file while the other nodes form a new cluster",
 						config_node_id),
-				 errdetail("They would lose their own state."),
+				 errdetail("They would lose their own state files."),
 				 errhint("Stop all nodes, remove their state directories, and start them with pg_leader.initial_state = 'new'.")));
 
 	send_request(CONTROL_FORGET_STATE, 0, NULL, &answer);
 	if (answer.result == RAFT_NOT_AMNESIAC)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("node %d has not lost its state", config_node_id)));
+				 errmsg("node %d has not lost its state file", config_node_id)));
 	if (answer.result != RAFT_OK)
 		elog(ERROR, "forget-state was refused with result %d", answer.result);
 

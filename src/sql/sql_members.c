@@ -376,7 +376,7 @@ attempt(Change *change)
 	if (outcome == RAFT_OUTCOME_PENDING && is_birth(change))
 		report_unknown(change, "A running node has not given up the former cluster yet.  The new one begins when it has, or is stopped.");
 	if (outcome != RAFT_OUTCOME_FAILED)
-		report_unknown(change, is_birth(change) ? "This node could not write its state, or another node was forced." :
+		report_unknown(change, is_birth(change) ? "This node could not write its state file, or another node was forced." :
 					   outcome == RAFT_OUTCOME_PENDING ? "A majority of the nodes has not confirmed the change yet." :
 					   "This node ceased to lead before a majority of the nodes had confirmed the change.");
 	answer->was_sent = false;

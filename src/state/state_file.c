@@ -318,7 +318,7 @@ confirm_existing(StateFile *file)
 				(errcode_for_file_access(),
 				 errmsg("could not make state file \"%s\" durable: %m",
 						file->path),
-				 errdetail("A node whose state is not safe on disk cannot take part in elections.")));
+				 errdetail("A node whose state file is not safe on disk cannot take part in elections.")));
 
 	file->replace = false;
 	file->mirror_pending = true;

@@ -48,7 +48,7 @@ remember_past(StateFileStatus *status, RaftDurable *durable,
 		return;
 	*status = STATE_COPIED;
 	snprintf(note, note_size, objection == STATE_RECORD_IS_OLDER ?
-			 "State file \"%s\" is older than the state that this node has written since the server's start." :
+			 "State file \"%s\" is older than the one that this node has written since the server's start." :
 			 "State file \"%s\" is out of date because a change since the server's start could not be written.",
 			 state_process_path());
 }
@@ -82,7 +82,7 @@ log_unattached(StateFileStatus on_disk, const char *note)
 			(errmsg("node %d belongs to no cluster, and waits for a leader to contact it",
 					config_node_id),
 			 errdetail("%s", note),
-			 errhint("%sA former member rejoins automatically.  To add a new node, call pg_leader_add_node() on the leader.  To create a cluster, call pg_leader_init() on its first node only.",
+			 errhint("%sA former member is readmitted automatically.  To add a new node, call pg_leader_add_node() on the leader.  To create a cluster, call pg_leader_init() on its first node only.",
 					 on_disk == STATE_COPIED || !(config_failover || config_witness) ?
 					 way_to_original(on_disk) : "")));
 }
@@ -102,7 +102,7 @@ log_status(StateFileStatus on_disk, StateFileStatus status, const RaftDurable *d
 	else if (standing == RAFT_AMNESIAC)
 		ereport(WARNING,
 				(errcode(ERRCODE_DATA_CORRUPTED),
-				 errmsg("state of node %d is lost", config_node_id),
+				 errmsg("state file of node %d is lost", config_node_id),
 				 errdetail("%s The node neither votes nor leads, because it does not know its former votes and promises.",
 						   status == STATE_VALID ?
 						   "This was detected at an earlier start." : note),

@@ -55,8 +55,7 @@ check_lifecycle_page()
 
 check_findings_page()
 {
-	perl script/dev/lint/findings_page.pl | diff -u docs/guide/monitoring.md - || echo "make format renews docs/guide/monitoring.md"
-	perl script/dev/lint/findings_page.pl docs/reference/check.md | diff -u docs/reference/check.md - || echo "make format renews docs/reference/check.md"
+	perl script/dev/lint/findings_page.pl docs/reference/findings.md | diff -u docs/reference/findings.md - || echo "make format renews docs/reference/findings.md"
 }
 
 check_text()

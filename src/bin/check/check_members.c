@@ -55,12 +55,14 @@ take_node(CtlCheck *check, int told_by, const PGresult *rows, int row)
 	const char *note = PQgetvalue(rows, row, CTL_NODES_NOTE);
 	int			id = id_in(rows, row);
 	bool		needs_third = ctl_check_find(check, told_by, FINDING_THIRD_NODE_NEEDED, id) != NULL;
+	RaftMember *member = &check->membership.members[id];
 
-	check->membership.members[id].role = read_role(role);
-	check->membership.members[id].wanted = read_role(wanted);
+	member->role = read_role(role);
+	member->wanted = read_role(wanted);
 	if (strcmp(role, wanted) != 0)
 		ctl_check_add(check, needs_third ? FINDING_THIRD_NODE_NEEDED : FINDING_ROLE_NOT_WANTED, CTL_NONE, id,
-					  ctl_check_text(check, "node %d is a %s instead of a %s: %s", id, role, wanted, note),
+					  ctl_check_text(check, "node %d is a %s instead of a %s: %s", id,
+									 membership_role_in_words(member), membership_wanted_in_words(member), note),
 					  needs_third ? NULL :
 					  ctl_check_text(check, "It gets the role once it runs and has caught up.  If it is permanently lost, run \"pg_leaderctl remove %d\".", id));
 }

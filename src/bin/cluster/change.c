@@ -332,7 +332,7 @@ ctl_commands_forget_state(Ctl *ctl)
 	else
 	{
 		outcome.value = pg_strdup(seconds ? seconds : "null");
-		outcome.sentence = psprintf("%s: the node will rejoin in at most %s s",
+		outcome.sentence = psprintf("%s: the node will be readmitted in at most %s s",
 									node->server->name, seconds ? seconds : "?");
 	}
 	return tell(ctl, node, &outcome);

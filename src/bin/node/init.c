@@ -587,7 +587,7 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	self = ctl_sql(*connection, SELF_QUERY, NULL);
 	address = ctl_sql_text(self, "address");
 	if (address[0] == '\0' && !setup->options->force)
-		ctl_fail(NULL, FORCE_HINT, "this node has lost its state, or was removed from its cluster");
+		ctl_fail(NULL, FORCE_HINT, "this node has lost its state file, or was removed from its cluster");
 	ctl_setup_choose_address(setup, address[0] != '\0' ? address : ctl_address_of_host());
 
 	/* It is alone in its cluster if an earlier run has come that far. */

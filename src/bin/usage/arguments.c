@@ -395,9 +395,9 @@ check_options(const CtlArguments *arguments, SimpleStringList *given)
 	}
 	if (arguments->command->run == ctl_commands_forget_state && !arguments->ctl.is_confirmed)
 	{
-		pg_log_error("a node that forgets its state may vote a second time in a term");
-		pg_log_error_detail("Usually the node rejoins by itself: \"status\" shows what it is waiting for.");
-		pg_log_error_hint("To confirm that the lost state may be forgotten, add --yes.");
+		pg_log_error("a node that is readmitted without its state file may vote a second time in a term");
+		pg_log_error_detail("Usually the node is readmitted automatically: \"status\" shows what it is waiting for.");
+		pg_log_error_hint("To accept that risk, add --yes.");
 		exit(CTL_USAGE);
 	}
 }

@@ -160,7 +160,7 @@ const CtlCommand ctl_syntax_commands[] = {
 	},
 	{
 		"forget-state", ctl_commands_forget_state, CTL_SCOPE_SERVERS, CTL_OPERAND_NONE, "", OF_CHANGES " yes",
-		"let a node that has lost its state rejoin",
+		"readmit a node that has lost its state file",
 		"It acts on one server, and needs --yes, as the node may vote a second time in a term."
 	},
 	{
@@ -192,7 +192,7 @@ const CtlOption ctl_syntax_options[] = {
 	{"http-address", OPTION_HTTP_ADDRESS, "=[HOST:]PORT",
 	"answer health checks and metrics there, or \"off\" (default: like the primary, or else off)"},
 	{"node-directory", OPTION_NODE_DIRECTORY, "=DIR",
-	"directory for secrets and state (default: the data directory's name plus \".pg_leader\")"},
+	"directory for secrets and the state file (default: the data directory's name plus \".pg_leader\")"},
 	{"set", OPTION_SET, "=NAME=VALUE", "also write this setting; can be repeated"},
 	{"allow", OPTION_ALLOW, "=NETWORK", "let nodes log in only from there; can be repeated"},
 	{"sslmode", OPTION_SSLMODE, "=MODE", "how nodes use TLS, as in libpq (default: like the cluster, or else prefer)"},

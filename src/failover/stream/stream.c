@@ -531,7 +531,7 @@ receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
 		return leave_sender(psprintf("node %d is no longer the leader", stream.sender));
 	ack_target = failover_state_ack_target(failover);
 	if (is_reincarnated(&ack_target))
-		return leave_sender("this node has lost its state, and connects again");
+		return leave_sender("this node has lost its state file, and connects again");
 	length = receive_or_leave(buffer, wait_fd);
 	if (length < WAL_HEADER_SIZE || (*buffer)[0] != WAL_TYPE)
 		return length;

@@ -95,7 +95,7 @@ static const Case cases[] = {
 	{3, ON_STANDBY, {SILENT}, AT_RISK(1) "; node 2 silent for 10.0 s"},
 	{5, ON_PRIMARY, {SILENT}, "node 4 silent for 10.0 s"},
 	{3, ON_PRIMARY, {NEVER_HEARD}, AT_RISK(1) "; node 2 never heard"},
-	{3, ON_PRIMARY, {AMNESIAC}, AT_RISK(1) "; node 2 has lost its state"},
+	{3, ON_PRIMARY, {AMNESIAC}, AT_RISK(1) "; node 2 has lost its state file"},
 	{3, ON_PRIMARY, {RESTARTED}, AT_RISK(1) "; node 2 restarted, not voting yet"},
 	{3, ON_STANDBY, {RECOVERING}, AT_RISK(1) "; node 2 is recovering, or has data that cannot be used"},
 	{3, ON_PRIMARY, {MARKED}, AT_RISK(1) "; node 2 cannot be promoted before its data has caught up"},

@@ -113,7 +113,7 @@ test_amnesiacs_that_wait_for_each_other(void **state)
 	make_amnesiac();
 	peers[1].standing = RAFT_AMNESIAC;
 	assert_string_equal(diagnose(),
-						"this node neither votes nor leads: state lost; waiting for the term of node 1 (has lost its state); nodes that have lost their state wait for each other: call pg_leader_forget_state() on one of these");
+						"this node neither votes nor leads: state lost; waiting for the term of node 1 (has lost its state file); nodes that have lost their state files wait for each other: call pg_leader_forget_state() on one of these");
 
 	/* Of one that is silent now, nobody knows. */
 	peers[1].last_heard_ns = NOW_NS - 12 * CLOCK_NS_PER_S;
@@ -197,13 +197,13 @@ test_votes_follow_the_membership(void **state)
 	view.node_role = RAFT_NODE_WITNESS;
 	membership.members[1].role = peers[1].node_role = RAFT_NODE_REPLICA;
 	assert_string_equal(count_votes(),
-						"1 of 2 needed votes; node 2 has a new state, and is not yet admitted by a leader");
+						"1 of 2 needed votes; node 2 has a new state file, and is not yet admitted by a leader");
 	peers[2].node_role = RAFT_NODE_VOTER;
 	assert_string_equal(count_votes(), "another node has to be elected");
 
 	view.node_role = RAFT_NODE_NONE;
 	assert_string_equal(diagnose(),
-						"this node has a new state, and neither votes nor leads until a leader has admitted it");
+						"this node has a new state file, and neither votes nor leads until a leader has admitted it");
 }
 
 int

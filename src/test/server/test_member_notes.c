@@ -99,8 +99,8 @@ test_fewer_copies(void **state)
 	set_role(4, RAFT_NODE_WITNESS, RAFT_NODE_WITNESS);
 	peers[2].data_state = RAFT_DATA_UNKNOWN;
 	assert_string_equal(describe(), "new commits are guaranteed to be on 2 nodes instead of 3; "
-						"node 2 is a witness instead of a voter (its data has not caught up); "
-						"node 3 is a witness instead of a voter (catching up)");
+						"node 2 is a suspended voter instead of a full voter (its data has not caught up); "
+						"node 3 is a suspended voter instead of a full voter (catching up)");
 	peers[3].is_witness = true;
 	ASSERT_SAYS("(has no data, as pg_leader.witness is on)");
 
@@ -158,7 +158,7 @@ test_only_witnesses_are_left(void **state)
 	set_role(4, RAFT_NODE_WITNESS, RAFT_NODE_VOTER);
 	peers[0].last_heard_ns = NOW_NS;
 	peers[0].node_role = RAFT_NODE_NONE;
-	ASSERT_SAYS("the only voter, node 0, has lost its state");
+	ASSERT_SAYS("the only voter, node 0, has lost its state file");
 }
 
 static void

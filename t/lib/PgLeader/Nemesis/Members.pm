@@ -158,7 +158,8 @@ sub summary
 		$self->{configuration}->summary,
 		$self->{changes} ? $self->{changes}->summary : (),
 		sprintf 'log lines about a voter that became a witness: %d',
-		$self->_count_in_logs(qr/was a voter, and is now a witness/));
+		$self->_count_in_logs(
+			qr/was a voter, and is now a (?:witness|suspended voter)/));
 }
 
 =head1 METHODS FOR CHANGES
