@@ -80,6 +80,7 @@
 #include "postmaster/interrupt.h"
 #include "process/worker.h"
 #include "replication/walreceiver.h"
+#include "shared/members.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
 #include "utils/guc.h"
@@ -189,11 +190,26 @@ observe_standby(const Turn *turn)
 		EVENT_IF(lifecycle_is_overdue(life->state, turn->now_ns - life->progress_ns), ON_NO_PROGRESS);
 }
 
+/*
+ * A primary that has learned of a force has no lease any more.  Its ticker has yet to tell the
+ * others, and the restart would make them elect a successor instead.
+ */
+static bool
+is_telling_of_force(const Turn *turn)
+{
+	static uint64 until_ns = 0;
+	const RaftMembership *membership = &members_current()->membership;
+
+	if (until_ns == 0 && membership_is_given_up(membership) && membership->stamp.author != config_node_id)
+		until_ns = turn->now_ns + CLOCK_NS_PER_S;
+	return turn->now_ns < until_ns;
+}
+
 static ServerSet
 observe(const Turn *turn)
 {
 	ServerSet	events = EVENT_IF(turn->granted_timeline != 0, ON_GRANTED) |
-	EVENT_IF(turn->published.raft.must_stop, ON_DEPOSED) |
+	EVENT_IF(turn->published.raft.must_stop && !is_telling_of_force(turn), ON_DEPOSED) |
 	EVENT_IF(standby_limits_need_restart(), ON_LOW_SETTING);
 
 	/* The ticker may be granting the promotion at this moment. */
