@@ -1,13 +1,18 @@
 # If this broke, the alerts of docs/guide/monitoring.md would stay silent about a lost or
 # lagging standby or a failed hook, or never end; or a node whose state directory is
-# moved as docs/guide/backup.md says would lose its vote.
+# moved as docs/guide/backup.md says would lose its vote.  Or the commands with which
+# the guide prepares a cluster for its clients would fail.
 
 use strict;
 use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use IPC::Run;
 use PgLeader::Cluster;
+use PgLeader::Configuration;
+use PgLeader::Http;
+use PgLeader::Runbook;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -71,7 +76,7 @@ $database->start($standby);
 wait_for_silence();
 unlike(
 	$database->log_of($standby),
-	qr/state of node $standby is lost/,
+	qr/of node $standby is lost/,
 	'a moved state directory keeps its vote');
 
 # The hook runs when the node has started.
@@ -88,6 +93,73 @@ $database->ask_primary(
 	q{SELECT pg_logical_emit_message(true, 'lag', repeat('x', 1000000)) FROM generate_series(1, 4)}
 );
 cmp_ok(wait_for_alert($standby, $lag), '>', 2**20, 'replay lag is reported');
+$database->ask($standby, 'SELECT pg_wal_replay_resume()');
+
+#
+# The commands that prepare a cluster for its clients, and those that show it
+#
+my @endpoints =
+  map { '127.0.0.1:' . PostgreSQL::Test::Cluster::get_free_port() }
+  $database->ids;
+
+# Runs the commands that a section has for the hosts of nodes, and returns their output.
+sub follow
+{
+	my ($page, $heading) = @_;
+	my $output = '';
+
+	$database->wait_until_healthy;
+	delete local @ENV{qw(PGHOST PGPORT PGDATABASE)};
+	foreach my $block (PgLeader::Runbook::blocks($page, $heading))
+	{
+		my ($which) = $block->{where} =~ /On (any|every) node/ or next;
+
+		foreach my $id ($which eq 'any' ? 0 : $database->ids)
+		{
+			my $node = $database->node($id);
+			my $commands =
+			  $block->{text} =~ s/\*:8008/$endpoints[$id]/r =~
+			  s/^sudo pg_leaderctl/pg_leaderctl -t 60 -D "\$1"/mgr =~
+			  s/^sudo -iu postgres psql/psql -Xd "\$2"/mgr;
+
+			IPC::Run::run(
+				[
+					'sh', '-ec', $commands, 'sh', $node->data_dir,
+					$node->connstr('postgres')
+				],
+				'<',
+				\undef,
+				'>&',
+				sub { $output .= $_[0] });
+		}
+	}
+	note $output;
+	return $output;
+}
+
+follow('clients.md', $_) foreach 'Turn on the HTTP endpoint', 'Stale reads';
+foreach my $endpoint (@endpoints)
+{
+	ok( $database->wait_for(
+			sub { PgLeader::Http::request($endpoint, '/health')->{success} },
+			"an answer from $endpoint"),
+		'a node has its HTTP endpoint');
+}
+setting_ok($database, 'pg_leader.stale_reads', 'off', 'stale reads are off');
+follow('slots.md', 'Let slots fail over');
+setting_ok($database, 'pg_leader.failover_slots', 'on', 'slots fail over');
+follow('logical_replication.md', 'Prepare the cluster');
+setting_ok($database, 'wal_level', 'logical', '... and can be logical');
+
+like(follow('troubleshooting.md'), qr/^ID +Name/m, 'the nodes are listed');
+like(
+	follow('monitoring.md', 'Check a cluster'),
+	qr/^The cluster .* failover/m,
+	'... and checked');
+like(
+	follow('monitoring.md', 'Why the primary changed'),
+	qr/no primary at start/,
+	'the history is shown');
 
 $database->stop_all;
 done_testing();

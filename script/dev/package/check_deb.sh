@@ -58,8 +58,9 @@ quietly in_root apt-get -q update
 quietly in_root apt-get -q -y --no-install-recommends install systemd-sysv /packages/new.deb
 grep -E '^(Setting up|[0-9]+ upgraded)' "$scratch/output" | tail -n 5
 quietly in_root apt-get -q -y purge "$(dpkg-deb --field "$package" Package)"
-quietly in_root apt-get -q -y --no-install-recommends install sudo patroni python3-etcd etcd-server
-quietly in_root systemctl disable etcd patroni
+quietly in_root apt-get -q -y --no-install-recommends install sudo patroni python3-etcd etcd-server \
+	vip-manager iproute2 iputils-arping
+quietly in_root systemctl disable etcd patroni vip-manager
 rm "$root/usr/sbin/policy-rc.d"
 
 # Its predecessor is the same but for the version.

@@ -2,7 +2,8 @@
 #
 # Three Debian hosts with the package become a cluster, by one command on each.
 # They begin empty, with a primary that is in use, with certificates, or as a cluster of
-# Patroni's.  Then primaries fail and hosts reboot, while a client writes.
+# Patroni's.  Then primaries fail and hosts reboot, while a client writes.  Patroni's
+# cluster goes back to it in the end.
 
 use strict;
 use warnings;
@@ -35,6 +36,8 @@ my $conninfo =
   . ' keepalives_idle=2 keepalives_interval=1 keepalives_count=3';
 my $psql         = "/usr/lib/postgresql/$version/bin/psql";
 my $acknowledged = '/mnt/acknowledged';
+
+my $virtual_ip = '10.9.0.100';
 
 my (@hosts, $client);
 
@@ -130,8 +133,8 @@ sub check_rows
 
 sub type_command
 {
-	my ($host,    $command) = @_;
-	my ($is_done, $output)  = $host->attempt($command);
+	my ($host, $command, $input) = @_;
+	my ($is_done, $output) = $host->attempt($command, $input);
 
 	note("root\@$host->{name}:~# $command\n$output");
 	die "the command failed\n" unless $is_done;
@@ -282,17 +285,77 @@ END
 	return;
 }
 
-# As the README of Debian's package has it, but with synchronous commits
+# Types the commands in a section of the guide, on the hosts that the sentence before each
+# block names, and on the primary last.  "after" is called with each host and block.
+sub follow
+{
+	my ($page, $heading, $primary, $after) = @_;
+	my @standbys = grep { $_ != $primary } @hosts;
+	my %hosts_of = (
+		'any node'     => [ $standbys[0] ],
+		'each standby' => \@standbys,
+		'the primary'  => [$primary],
+		'every node'   => [ @standbys, $primary ]);
+	my ($section) = `cat docs/guide/$page` =~ /^## \Q$heading\E\n(.*?)^## /ms
+	  or die "$page has no section \"$heading\"\n";
+
+	while ($section =~ /(\w+ \w+):\n\n```sh\n(.*?)\n```$/msg)
+	{
+		my ($where, $commands) = ($1, $2);
+		my $input =
+			$commands =~ s/^ssh db0 (.*?) \| //
+		  ? $hosts[0]->run("$1") . "\n"
+		  : '';
+
+		$commands =~ s/\b15\b/$version/g;
+		$commands =~ s/192\.0\.2\.10/$virtual_ip/g;
+		foreach my $host (
+			@{ $hosts_of{$where} // die "no host is named: $where\n" })
+		{
+			type_command($host, $commands, $input);
+			$after->($host, $commands) if $after;
+		}
+	}
+	return;
+}
+
+sub await_virtual_ip
+{
+	my ($when) = @_;
+
+	wait_for(
+		"the virtual IP address $when",
+		sub {
+			my @holders =
+			  grep { $_->run("ip address show to $virtual_ip") } @hosts;
+			return @holders == 1
+			  && $holders[0]->answers('SELECT NOT pg_is_in_recovery()');
+		});
+	pass("only the primary has the virtual IP address $when");
+	return;
+}
+
+sub ask_endpoint
+{
+	my ($host, $path) = @_;
+	return HTTP::Tiny->new(proxy => undef, http_proxy => undef)
+	  ->get("http://$host->{address}:8008$path");
+}
+
+# As the README of Debian's package has it, but with synchronous commits.  Debian's
+# vip-manager needs version 2 of etcd's protocol.
 sub start_patroni
 {
 	my ($host) = @_;
 
 	$host->run(<<"END");
-printf 'etcd3:\\n  host: $hosts[0]{address}:2379\\n' >/etc/patroni/dcs.yml
+printf 'etcd:\\n  host: $hosts[0]{address}:2379\\n' >/etc/patroni/dcs.yml
 sed -i -e 's/^#    synchronous_mode: false/    synchronous_mode: true/' -e 's/loop_wait: 10/loop_wait: 2/' \\
 	-e '/^      pg_hba:/a\\      - $hba' /etc/patroni/config.yml.in
 pg_createconfig_patroni --hostip=$host->{address} --network=10.9.0.0/24 $version main
-systemctl enable --now patroni\@$version-main
+printf 'VIP_%s\\n' IP=$virtual_ip NETMASK=24 INTERFACE=eth0 DCS_TYPE=etcd DCS_ENDPOINTS=http://$hosts[0]{address}:2379 \\
+	TRIGGER_KEY=/postgresql-common/$version-main/leader TRIGGER_VALUE=$host->{name} >/etc/patroni/$version-main.vip
+systemctl enable --now patroni\@$version-main vip-manager\@$version-main
 END
 	return;
 }
@@ -303,7 +366,7 @@ sub start_with_patroni
 	my $url = "http://$primary->{address}:2379";
 
 	$primary->run(<<"END");
-printf 'ETCD_LISTEN_CLIENT_URLS=$url\\nETCD_ADVERTISE_CLIENT_URLS=$url\\n' >/etc/default/etcd
+printf 'ETCD_ENABLE_V2=true\\nETCD_LISTEN_CLIENT_URLS=$url\\nETCD_ADVERTISE_CLIENT_URLS=$url\\n' >/etc/default/etcd
 systemctl start etcd
 END
 	start_patroni($primary);
@@ -327,16 +390,13 @@ END
 	$_->run("runuser -u postgres touch $data/of_$_->{name}")
 	  foreach @standbys;
 
-	# The steps of docs/guide/patroni.md
-	type_command($primary,
-		"patronictl -c /etc/patroni/$version-main.yml pause --wait");
-	type_command($_, "systemctl disable --now patroni\@$version-main")
-	  foreach @hosts;
-	set_up_cluster(
-		" --http-address=8008 --set=pg_leader.cluster_name=$version-main");
+	await_virtual_ip('under vip-manager');
+	follow('patroni.md', $_, $primary)
+	  foreach 'Stop vip-manager', 'Take over the cluster';
+	follow('clients.md', 'A virtual IP address', $primary);
+	await_virtual_ip('after the takeover');
 	like(
-		HTTP::Tiny->new(proxy => undef, http_proxy => undef)
-		  ->get("http://$_->{address}:8008/metrics")->{content},
+		ask_endpoint($_, '/metrics')->{content},
 		qr/^patroni_primary\{scope="$version-main"/m,
 		"$_->{name} answers in Patroni's place") foreach @hosts;
 	ok( ($_->attempt("test -e $data/of_$_->{name}"))[0],
@@ -347,6 +407,46 @@ END
 		$_,
 		"SELECT count(*) = 0 FROM pg_replication_slots WHERE slot_name ~ '^db'",
 		"has no slot of Patroni's") foreach @hosts;
+	return;
+}
+
+sub return_to_patroni
+{
+	# Patroni remembers another primary.
+	type_command($hosts[0], 'pg_leaderctl switchover db2');
+	my $primary       = await_whole('after a switchover');
+	my $await_patroni = sub {
+		my ($host) = @_;
+		my $path = $host == $primary ? '/primary' : '/replica';
+
+		wait_for(
+			"Patroni to run the server of $host->{name}",
+			sub {
+				$host->answers('SELECT true')
+				  && ask_endpoint($host, $path)->{success};
+			});
+	};
+
+	$hosts[0]->run('systemctl start etcd');
+	follow('patroni.md', 'Go back to Patroni', $primary,
+		sub { $await_patroni->(@_) if $_[1] =~ /now patroni|systemctl stop/ }
+	);
+	await_writes('under Patroni again');
+	comes_true(
+		$primary,
+		"SELECT count(*) = 2 FROM pg_stat_replication WHERE usename = 'replicator'",
+		"has Patroni's standbys");
+
+	wait_for(
+		'a switchover by Patroni',
+		sub {
+			$primary->attempt(
+				"patronictl -c /etc/patroni/$version-main.yml switchover --force"
+			);
+			return !ask_endpoint($primary, '/primary')->{success};
+		});
+	await_writes('after a switchover by Patroni');
+	await_virtual_ip('under vip-manager again');
 	return;
 }
 
@@ -381,6 +481,7 @@ sub await_whole
 			sub { ($host->attempt($is_of_unit))[0] });
 	}
 	pass("all three are voters, and run by their units, $when");
+	await_virtual_ip($when) if $start eq 'patroni';
 	return wait_for("a primary $when", \&find_primary);
 }
 
@@ -426,6 +527,7 @@ my $is_done = eval {
 	$_->run('dpkg -i /packages/new.deb') foreach @hosts;
 	$starts{$start}->();
 	survive_failures();
+	return_to_patroni() if $start eq 'patroni';
 	check_rows();
 	1;
 };
