@@ -224,6 +224,11 @@ says(
 	qr/creating the cluster.*empty: $hosts[2]:$port does not answer/s,
 	'the founder waits for all pledges');
 stop($_, 'KILL') foreach 0, 1;
+await(
+	'the end of their children',
+	sub {
+		eval { udp(LocalAddr => "0.0.0.0:$udp_port") }
+	});
 
 rename "$folder/volume0", "$folder/unmounted" or die;
 start($_) foreach 0 .. 2;

@@ -295,6 +295,7 @@ in_child(Run *run, void (*work) (Run *run))
 		{
 			ctl_say("received a request to stop");
 			(void) kill(child, SIGKILL);
+			(void) waitpid(child, NULL, 0);
 			if (work == ctl_founding_draft)
 				(void) in_child(run, ctl_founding_discard);
 			exit(CTL_YES);
