@@ -173,6 +173,7 @@ need_set()
 			need haproxy "leads clients to the leader, in tests" has_command haproxy
 			need prometheus "scrapes the nodes and tries alert rules, in tests" has_command prometheus
 			need pgbouncer "pools connections, in tests" has_command pgbouncer
+			need barman "backs up the database, in tests" has_command barman
 			! has_command javac >/dev/null ||
 				need libpostgresql-jdbc-java "connects Java, where there is some" test -e /usr/share/java/postgresql.jar
 			;;
