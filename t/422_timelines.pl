@@ -338,6 +338,9 @@ sub kill_between_timelines
 	kill 'STOP', values %startup;
 	$database->stop('fast', $former);
 	my ($next, $term) = $database->wait_for_leader(among => \@standbys);
+
+	# Otherwise it would hand over, as its replay stands still.
+	$database->reload($next, priority => 101);
 	$database->start($former);
 	my ($follower) = grep { $_ != $next } @standbys;
 	kill 'CONT', $startup{$follower};
@@ -386,6 +389,7 @@ sub kill_between_timelines
 	my $is_between = !has_page($segment, $low & 0xFFFFFF);
 	$database->power_off($follower) if $is_between;
 	kill 'CONT', $sender;
+	$database->reload($next, priority => 100);
 	return $is_between ? $follower : undef;
 }
 

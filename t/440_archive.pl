@@ -25,6 +25,7 @@ sub hand_over_twice
 	my @standbys = grep { $_ != $former } $database->ids;
 	my @startup;
 
+	$database->wait_for_standbys($former);
 	foreach my $id (@standbys)
 	{
 		my %processes = $database->processes($id);
@@ -35,10 +36,12 @@ sub hand_over_twice
 
 	# A switchover would wait for their replay.
 	$database->stop('fast', $former);
-	$database->start($former);
 	my ($elected, $term) =
 	  $database->wait_for_leader(among => \@standbys, not => $former);
 	$database->power_off($elected);
+
+	# No sooner, or the elected node could hand over.
+	$database->start($former);
 	$meanwhile->($term) if defined $meanwhile;
 	kill 'CONT', @startup;
 	$database->start($elected);
