@@ -112,8 +112,10 @@ $site->wait_for(
 note sprintf 'the former region has learned of it after %.1f s',
   time - $mended;
 $site->wait_for_value($_, $given_up, 't') foreach 0 .. 2;
-like($site->run([0], 'pg_leaderctl list'),
-	qr/was\s+given\s+up/, 'the former region stops, and says why');
+like(
+	$site->run([0], 'pg_leaderctl list'),
+	qr/\n\nCRITICAL \S+ this cluster was given up(?!.*(?:CRITICAL|WARNING))/s,
+	'the former region stops, and says why');
 $site->wait_for(
 	sub {
 		grep { !$site->missing($_, @stranded) } 0 .. 2;
@@ -124,6 +126,23 @@ $site->wait_for(
 
 $site->run([$forced], 'server start && ready');
 $site->primary;
+
+# Both clusters have the same name, and the nodes 0 and 1.
+my $as_node =
+  'PGPASSFILE=$PGDATA.pg_leader/pgpass pg_leaderctl -U pgleader -d postgres';
+like(
+	$site->run(
+		[3], "$as_node -h db3,db4,db5,db0,db1,db2 switchover --zone=b --yes"),
+	qr/\Anode \d is already the primary/,
+	'its servers do not pass for nodes of the new cluster');
+like(
+	$site->run([3], "$as_node -h db0,db1,db2,db3,db4,db5 list"),
+	qr/\AID.*\n(.*zone=b\n){3}\n(?s:.*)another cluster, which was/,
+	'... nor in a list');
+like(
+	$site->run([3], "! $as_node -h db0,db3,db4,db5 restart --dry-run"),
+	qr/do not belong to one cluster/,
+	'... nor in a restart');
 $site->follow('regions.md', 'Take a region back');
 $site->members(0 .. 5);
 $site->run(

@@ -73,7 +73,7 @@ FINDING(FINDING_NO_MAJORITY, "no_majority", "note", SEVERITY_WARNING,
 FINDING(FINDING_PAUSED, "paused", "pause", SEVERITY_CRITICAL,
 		"Run pg_leaderctl resume.")
 FINDING(FINDING_CLUSTER_GIVEN_UP, "cluster_given_up", "note", SEVERITY_WARNING,
-		"Run pg_leaderctl join with that node's join file.")
+		"Run pg_leaderctl join with the new cluster's join file.  If this node has commits that are missing there, save them first, and add --replace-data.")
 FINDING(FINDING_FORCE_WAITING, "force_waiting", "note", SEVERITY_WARNING,
 		"Stop the named node if it cannot write its state file.")
 

@@ -44,6 +44,7 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 {
 	const CtlNode *node = &check->ctl->nodes[server];
 	int			id = (int) ctl_view_number(node, CTL_STATUS_NODE_ID, CTL_NONE);
+	bool		is_given_up = ctl_check_find(check, server, FINDING_CLUSTER_GIVEN_UP, CTL_NONE) != NULL;
 	int			other;
 
 	if (ctl_view_same_cluster(node, summary) && (check->is_stored || check->membership.count == 0) &&
@@ -57,7 +58,8 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 	if (!ctl_view_same_cluster(node, summary) || id < 0 || id >= check->membership.count)
 	{
 		ctl_check_add(check, FINDING_OTHER_CLUSTER, server, CTL_NONE,
-					  "it belongs to another cluster", NULL);
+					  is_given_up ? "it belongs to another cluster, which was given up" : "it belongs to another cluster",
+					  is_given_up ? finding_kinds[FINDING_CLUSTER_GIVEN_UP].remedy : NULL);
 		return;
 	}
 	check->servers[server].node_id = id;
@@ -347,6 +349,17 @@ merge_findings(CtlCheck *check)
 	{
 		if (merge_into_node_down(check, &check->findings[i]))
 			memmove(&check->findings[i], &check->findings[i + 1], (--check->finding_count - i) * sizeof(CtlFinding));
+	}
+
+	/* All else follows from this, and has remedies that would mislead. */
+	for (int i = 0; check->leader_id == CTL_NONE && i < check->finding_count; i++)
+	{
+		if (check->findings[i].record.code != FINDING_CLUSTER_GIVEN_UP)
+			continue;
+		check->findings[0] = check->findings[i];
+		check->findings[0].server = CTL_NONE;
+		check->findings[0].record.severity = SEVERITY_CRITICAL;
+		check->finding_count = 1;
 	}
 	ctl_check_rank(check);
 }

@@ -86,15 +86,18 @@ ask_nodes(Ctl *ctl)
 {
 	ListedNode *listed = pg_malloc0((ctl->member_count + 1) * sizeof(ListedNode));
 	char	   *query = psprintf(LIST_QUERY, ctl_view_status_query);
+	CtlSummary	summary;
 
 	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, query, ctl_query_now_us() + ctl->limit_us, NULL, NULL);
+	summary = ctl_view_judge(ctl->nodes, ctl->count);
 	for (int m = 0; m < ctl->member_count; m++)
 	{
 		listed[m].member = &ctl->members[m];
 		listed[m].lag = listed[m].is_pending = -1;
 		for (int i = 0; i < ctl->count && !listed[m].has_answered; i++)
 		{
-			if (ctl_view_number(&ctl->nodes[i], CTL_STATUS_NODE_ID, -1) == ctl->members[m].node_id)
+			if (ctl_view_number(&ctl->nodes[i], CTL_STATUS_NODE_ID, -1) == ctl->members[m].node_id &&
+				ctl_view_same_cluster(&ctl->nodes[i], &summary))
 				take_status(&listed[m], &ctl->nodes[i]);
 		}
 	}

@@ -248,12 +248,6 @@ has_server(const Ctl *ctl, int count, int node_id)
 	return false;
 }
 
-static bool
-differs(const CtlNode *one, const CtlNode *other, int column)
-{
-	return ctl_view_field(one, column) && ctl_view_field(other, column) && strcmp(text_of(one, column), text_of(other, column)) != 0;
-}
-
 /* Tells which nodes the given servers are.  Returns whether they are all of one cluster. */
 static bool
 identify_given(const Ctl *ctl, const CtlNode *teller)
@@ -264,7 +258,7 @@ identify_given(const Ctl *ctl, const CtlNode *teller)
 	{
 		CtlServer  *server = &ctl->servers->list[i];
 
-		if (differs(&ctl->nodes[i], teller, TELLER_CLUSTER_NAME) || differs(&ctl->nodes[i], teller, MEMBER_CLUSTER_ID))
+		if (ctl_view_differs(&ctl->nodes[i], teller, TELLER_CLUSTER_NAME) || ctl_view_differs(&ctl->nodes[i], teller, MEMBER_CLUSTER_ID))
 		{
 			is_one_cluster = false;
 			continue;

@@ -96,7 +96,7 @@ const char *const ctl_view_status_query =
 " " LATER("database_role") ", " LATER("streams_from") ", " LATER("behind_bytes") ","
 " trim_scale(round(" LATER_INTERVAL("behind_time") ", 3)) || ' s',"
 " " LATER("server_state") ", " LATER("takes_writes") ", " IS_WITNESS ","
-" " LATER("membership_version") ", " LATER("paused") ", " LATER("min_copies") ","
+" " LATER("membership_version") ", " LATER("paused") ", " LATER("min_copies") ", " CTL_CLUSTER_ID ","
 " jsonb_set_lax(data, '{behind_time}', to_jsonb(" LATER_INTERVAL("behind_time") "), false)"
 " || jsonb_build_object("
 SECONDS("lease_remaining") ", " SECONDS("recovers_in") ", "
@@ -201,6 +201,15 @@ ctl_view_number(const CtlNode *node, int column, int64 otherwise)
 }
 
 bool
+ctl_view_differs(const CtlNode *one, const CtlNode *other, int column)
+{
+	const char *text = ctl_view_field(one, column);
+	const char *compared = ctl_view_field(other, column);
+
+	return text && compared && strcmp(text, compared) != 0;
+}
+
+bool
 ctl_view_is_leader(const CtlNode *node)
 {
 	const char *text = ctl_view_field(node, CTL_STATUS_IS_LEADER);
@@ -270,6 +279,8 @@ ctl_view_same_cluster(const CtlNode *node, const CtlSummary *summary)
 
 	if (!summary->told_by || node->state != CTL_ANSWERED)
 		return true;
+	if (ctl_view_differs(node, summary->told_by, CTL_STATUS_CLUSTER_ID))
+		return false;
 	told = ctl_view_field(summary->told_by, CTL_STATUS_CLUSTER_NAME);
 
 	/* A node may not have heard of a change of the membership yet. */

@@ -8,7 +8,17 @@
 #ifndef CTL_VIEW_H
 #define CTL_VIEW_H
 
+#include "bin/cluster/extension.h"
 #include "bin/ctl.h"
+
+/*
+ * An expression; NULL before version 0.4.  After a force, nothing else tells the two clusters
+ * apart: they have one name, and use the same node IDs.
+ */
+#define CTL_CLUSTER_ID \
+"CASE WHEN has_function_privilege(to_regprocedure(" CTL_NAMES("pg_leader_get_servers()") "), 'EXECUTE') THEN" \
+" substring(query_to_xml(" CTL_NAMES("SELECT cluster_id FROM pg_leader_get_servers() LIMIT 1") "," \
+" false, true, '')::text FROM '>([0-9]+)<') END"
 
 /*
  * Two questions for a node's own view, each answered with one row.  The short
@@ -62,6 +72,7 @@ typedef enum CtlStatusColumn
 	CTL_STATUS_MEMBERSHIP_VERSION,	/* 0 or NULL: not stored */
 	CTL_STATUS_PAUSED,			/* true or false */
 	CTL_STATUS_MIN_COPIES,
+	CTL_STATUS_CLUSTER_ID,
 	CTL_STATUS_JSON				/* the view's row as it is, times in seconds */
 } CtlStatusColumn;
 
@@ -133,6 +144,9 @@ extern const char *ctl_view_field(const CtlNode *node, int column);
 
 /* A number of the first row, or what it is if there is none. */
 extern int64 ctl_view_number(const CtlNode *node, int column, int64 otherwise);
+
+/* Have both told that field, and differently? */
+extern bool ctl_view_differs(const CtlNode *one, const CtlNode *other, int column);
 
 /* Does the node say that it holds the leader's lease? */
 extern bool ctl_view_is_leader(const CtlNode *node);

@@ -23,7 +23,7 @@
 "SELECT s.node_id, s.node_role, s.server_state, s.takes_writes, s.paused, s.note, c.version, c.node_version, c.refusal," \
 " current_setting('pg_leader.failover')::boolean AS has_data, current_setting('is_superuser')::boolean AS is_superuser," \
 " current_setting('pg_leader.priority')::integer AS priority, pg_postmaster_start_time() AS started_at," \
-" (SELECT system_identifier FROM pg_control_system())," \
+" (SELECT system_identifier FROM pg_control_system()), " CTL_CLUSTER_ID " AS cluster_id," \
 " EXISTS (SELECT FROM pg_leader_config WHERE state = '" CONFIG_PENDING_RESTART "') AS is_pending," \
 " (SELECT min(detail) FROM pg_leader_config WHERE state = '" CONFIG_REFUSED "') AS refuses," \
 " (SELECT string_agg(format(' %s ', node_id), '') FROM pg_leader_peers WHERE rank IS NOT NULL) AS successors," \
@@ -152,6 +152,7 @@ ctl_survey_begin(Ctl *ctl)
 			status = CTL_CANNOT_TELL;
 		if (primary && ctl_survey_is(node, "has_data") &&
 			(strcmp(ctl_survey_text(node, "system_identifier"), ctl_survey_text(primary, "system_identifier")) != 0 ||
+			 ctl_view_differs(node, primary, PQfnumber(primary->result, "cluster_id")) ||
 			 (ctl_survey_is(node, "takes_writes") && strcmp(ctl_survey_text(node, "started_at"), ctl_survey_text(primary, "started_at")) != 0)))
 			pg_fatal("servers %s and %s do not belong to one cluster", primary->server->name, node->server->name);
 	}

@@ -23,7 +23,7 @@
 
 /* A row for each member, of which the primary's count. */
 static const char *const look_query =
-"SELECT s.node_id, " TAGS_SETTING ", current_setting('pg_leader.priority'),"
+"SELECT s.node_id, " CTL_CLUSTER_ID ", extract(epoch FROM pg_postmaster_start_time()), " TAGS_SETTING ", current_setting('pg_leader.priority'),"
 " current_setting('pg_leader.witness')::boolean::integer, (s.is_leader AND s.takes_writes)::integer,"
 " CASE WHEN s.leader_id IS NULL THEN 'it knows no leader'"
 "  WHEN s.is_leader OR current_setting('pg_leader.witness')::boolean THEN NULL"
@@ -36,8 +36,8 @@ static const char *const look_query =
 
 enum
 {
-	OWN_ID, OWN_TAGS, OWN_PRIORITY, OWN_IS_WITNESS, OWN_IS_PRIMARY, OWN_OBSTACLE, OWN_MIN_COPIES, OWN_HAS_ROLES,
-	OWN_MAY_CALL, OWN_REQUESTS, MEMBER_ID, MEMBER_ROLE, MEMBER_WANTED, MEMBER_NOTE
+	OWN_ID, OWN_CLUSTER_ID, OWN_STARTED_AT, OWN_TAGS, OWN_PRIORITY, OWN_IS_WITNESS, OWN_IS_PRIMARY,
+	OWN_OBSTACLE, OWN_MIN_COPIES, OWN_HAS_ROLES, OWN_MAY_CALL, OWN_REQUESTS, MEMBER_ID, MEMBER_ROLE, MEMBER_WANTED, MEMBER_NOTE
 };
 
 typedef struct ZoneNode
@@ -106,6 +106,26 @@ has_primary(const CtlNode *asked, int count, const void *about)
 	return count > 0;
 }
 
+/* A region that was given up may be among the servers. */
+static bool
+take_answers(CtlZoneMove *move)
+{
+	for (const CtlNode *node = move->ctl->nodes; node < move->ctl->nodes + move->ctl->count; node++)
+	{
+		int64		id = ctl_view_number(node, OWN_ID, -1);
+		Tags		tags;
+
+		if (id < 0 || id >= RAFT_MAX_NODES || ctl_view_differs(node, primary, OWN_CLUSTER_ID))
+			continue;
+		if (nodes[id].answer && ctl_view_differs(node, nodes[id].answer, OWN_STARTED_AT))
+			return refuse(move, NULL, "Name the servers of one cluster only.", "more than one server is node %d", (int) id);
+		nodes[id].answer = node;
+		(void) tags_parse(ctl_view_field(node, OWN_TAGS), &tags);
+		strlcpy(nodes[id].zone, tags_get(&tags, TAG_ZONE), sizeof(nodes[id].zone));
+	}
+	return true;
+}
+
 static bool
 look(CtlZoneMove *move, CtlSettled settled)
 {
@@ -119,21 +139,10 @@ look(CtlZoneMove *move, CtlSettled settled)
 	is_final = false;
 	for (CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 	{
-		int64		id = ctl_view_number(node, OWN_ID, -1);
-		Tags		tags;
-
 		if (node->state == CTL_REFUSED || (node->state == CTL_UNREACHABLE && !failure))
 			failure = node->message;
-		if (id < 0 || id >= RAFT_MAX_NODES)
-			continue;
-		nodes[id].answer = node;
-		(void) tags_parse(ctl_view_field(node, OWN_TAGS), &tags);
-		strlcpy(nodes[id].zone, tags_get(&tags, TAG_ZONE), sizeof(nodes[id].zone));
 		if (has_primary(node, 1, NULL))
-		{
 			primary = node;
-			primary_id = (int) id;
-		}
 	}
 	if (!primary)
 	{
@@ -141,6 +150,9 @@ look(CtlZoneMove *move, CtlSettled settled)
 		move->status = failure ? CTL_CANNOT_TELL : CTL_NO;
 		return false;
 	}
+	if (!take_answers(move))
+		return false;
+	primary_id = (int) ((uint64) ctl_view_number(primary, OWN_ID, 0) % RAFT_MAX_NODES);
 	membership.count = RAFT_MAX_NODES;
 	membership.min_copies = (int) ctl_view_number(primary, OWN_MIN_COPIES, 1);
 	for (int row = 0; row < PQntuples(primary->result); row++)
