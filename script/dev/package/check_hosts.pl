@@ -348,7 +348,11 @@ sub start_patroni
 {
 	my ($host) = @_;
 
+	# Patroni's logging collector outlives the postmaster.  With version 1 of control groups,
+	# systemd in a namespace can miss its end, and would wait for an hour.
 	$host->run(<<"END");
+mkdir -p /etc/systemd/system/$unit.service.d
+printf '[Service]\\nTimeoutStopSec=60\\n' >/etc/systemd/system/$unit.service.d/stop.conf
 printf 'etcd:\\n  host: $hosts[0]{address}:2379\\n' >/etc/patroni/dcs.yml
 sed -i -e 's/^#    synchronous_mode: false/    synchronous_mode: true/' -e 's/loop_wait: 10/loop_wait: 2/' \\
 	-e '/^      pg_hba:/a\\      - $hba' /etc/patroni/config.yml.in
