@@ -411,7 +411,9 @@ check_movable(const char *path)
 	if (stat(".", &top) != 0 ||
 		(strcmp(path, "global") == 0 ? stat(path, &found) : lstat(path, &found)) != 0)
 		return NULL;
-	if (found.st_dev != top.st_dev)
+
+	/* On an overlay file system, a plain file has the device of its layer. */
+	if (S_ISDIR(found.st_mode) && found.st_dev != top.st_dev)
 		return psprintf("\"%s\" is on another file system than the data directory", path);
 	return NULL;
 }
