@@ -206,6 +206,17 @@ typed_ok(
 	qr/not in the shared/,
 	'a mistyped name');
 
+# As after a return to version 0.3 of the extension
+$cluster->ask_primary('DROP USER MAPPING FOR PUBLIC SERVER pg_leader');
+$cluster->ask_primary(q{SELECT pg_leader_set_config('work_mem', '7MB')});
+like(
+	$cluster->ask_primary('SELECT settings FROM pg_leader_fetch_config()')
+	  ->[0][0],
+	qr/^max_files_per_process = '900'$/m,
+	'a change keeps settings that only the files still have');
+$cluster->wait_for_sql($_, q{SELECT current_setting('work_mem') = '7MB'})
+  foreach $late, $primary;
+
 # A restore, and the way out
 $cluster->node($primary)->backup('copy');
 my $copy = $cluster->node($primary)->backup_dir . '/copy';

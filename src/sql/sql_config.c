@@ -387,6 +387,15 @@ verify(const SharedConfig *config)
 	check_start(&files);
 }
 
+/* The nodes keep their files if the extension is dropped or taken back to 0.3.  The next change builds on these. */
+static const char *
+settings_in_force(void)
+{
+	const char *settings = config_files_set(config_files_read().settings, "", NULL);
+
+	return pg_any_to_server(settings, (int) strlen(settings), PG_UTF8);
+}
+
 /* Even a change to the same values makes a version, so that a node that has refused them tries again. */
 Datum
 pg_leader_alter_config(PG_FUNCTION_ARGS)
@@ -408,6 +417,9 @@ pg_leader_alter_config(PG_FUNCTION_ARGS)
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				 errmsg("the shared configuration has been changed meanwhile"),
 				 errhint("Try again.")));
+
+	if (stored.config.version == 0)
+		stored.config.settings = settings_in_force();
 
 	/* All changes of a transaction are undone together. */
 	if (check_only || stored.transaction != own_transaction())
