@@ -262,6 +262,16 @@ sub answer_of
 }
 
 start(0, 'VALUE=2', '--set=pg_leader.priority=7');
+foreach
+  my $step ('1.sql', 'creating the cluster', 'ready to accept connections')
+{
+	await($step, sub { said(0) =~ /\Q$step/ });
+}
+await(
+	'the clones',
+	sub {
+		2 == grep { said($_) =~ /starting PostgreSQL/ } 1, 2;
+	});
 await_voters();
 is( answer_of(
 		$hosts[2],
