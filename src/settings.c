@@ -131,6 +131,7 @@ static GivenValue given_values[] = {
 #define LEAST_REPLAY_LAG_MS		200
 
 static bool
+/* cppcheck-suppress constParameter ; the type is that of all such hooks */
 check_max_replay_lag(int *newval, void **extra, GucSource source)
 {
 	if (*newval == 0 || *newval >= LEAST_REPLAY_LAG_MS)

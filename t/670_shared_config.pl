@@ -207,13 +207,16 @@ typed_ok(
 	'a mistyped name');
 
 # As after a return to version 0.3 of the extension
+my $kept =
+  q{SELECT settings ~ 'max_files_per_process', hba FROM pg_leader_fetch_config()};
+my $shared_rules = $cluster->ask_primary($kept)->[0][1]
+  // die 'no rules are shared';
 $cluster->ask_primary('DROP USER MAPPING FOR PUBLIC SERVER pg_leader');
 $cluster->ask_primary(q{SELECT pg_leader_set_config('work_mem', '7MB')});
-like(
-	$cluster->ask_primary('SELECT settings FROM pg_leader_fetch_config()')
-	  ->[0][0],
-	qr/^max_files_per_process = '900'$/m,
-	'a change keeps settings that only the files still have');
+is_deeply(
+	$cluster->ask_primary($kept),
+	[ [ 't', $shared_rules ] ],
+	'a change keeps what only the files still have');
 $cluster->wait_for_sql($_, q{SELECT current_setting('work_mem') = '7MB'})
   foreach $late, $primary;
 

@@ -388,12 +388,19 @@ verify(const SharedConfig *config)
 }
 
 /* The nodes keep their files if the extension is dropped or taken back to 0.3.  The next change builds on these. */
-static const char *
-settings_in_force(void)
+static void
+adopt_files(SharedConfig *config)
 {
-	const char *settings = config_files_set(config_files_read().settings, "", NULL);
+	ConfigFiles files = config_files_read();
+	const char *settings = config_files_set(files.settings, "", NULL);	/* without the heading */
+	const char *begin = strstr(files.hba, SHARED_HBA_BEGIN);
+	const char *end = begin != NULL ? strstr(begin, SHARED_HBA_END) : NULL;
 
-	return pg_any_to_server(settings, (int) strlen(settings), PG_UTF8);
+	config->settings = pg_any_to_server(settings, (int) strlen(settings), PG_UTF8);
+	if (end == NULL)
+		return;
+	begin += strlen(SHARED_HBA_BEGIN);
+	config->hba = pg_any_to_server(pnstrdup(begin, end - begin), (int) (end - begin), PG_UTF8);
 }
 
 /* Even a change to the same values makes a version, so that a node that has refused them tries again. */
@@ -419,7 +426,7 @@ pg_leader_alter_config(PG_FUNCTION_ARGS)
 				 errhint("Try again.")));
 
 	if (stored.config.version == 0)
-		stored.config.settings = settings_in_force();
+		adopt_files(&stored.config);
 
 	/* All changes of a transaction are undone together. */
 	if (check_only || stored.transaction != own_transaction())

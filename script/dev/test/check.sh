@@ -22,7 +22,7 @@ second_layouts=(t/{804,810}_*.pl)
 # "ci" has a time limit, and also leaves these to "rest".  They are further cases of features
 # that it tests in other files: first of elections, hooks and fixed lists, then of databases.
 further_cases=(t/{012,104,118,124,130,144,146,148,150,156,160,206,210,234,602}_*.pl
-	t/{338,340,372,402,416,442,448,636,644,809,811}_*.pl)
+	t/{338,340,372,402,416,442,448,636,644,809,811,830}_*.pl)
 
 # Leaks show only over many restarts, and on a machine that does nothing else.
 long_tests=(t/116_*.pl)
