@@ -114,8 +114,7 @@ like(
 	\ 0\ +anna\ +127\S+\ +primary\ +running\n
 	\ 1\ +bert\ +127\S+\ +standby\ +streaming\ +\d+\ k?B\n
 	\ 2\ +carl\ +127\S+\ +witness\ +running\n
-	\n.*\ failover\ .*\n\z/x, "list on node $_"
-) foreach 0 .. 2;
+	\n.*\ failover\ .*\n\z/x, "list on node $_") foreach 0 .. 2;
 like(on(2, @$_), qr/^0:/, "@$_ on the witness")
   foreach ['nodes'], [qw(history --node=bert)], ['pause'], ['resume'],
   [qw(min-copies 1)];

@@ -20,7 +20,7 @@
 #define CTL_ZONE_MOVE_H
 
 #include "bin/ctl.h"
-#include "raft/membership.h"
+#include "common/readiness.h"
 
 typedef struct CtlZoneMove
 {
