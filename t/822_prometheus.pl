@@ -69,6 +69,7 @@ adapt(
 	sub {
 		s/^ *for: .*\n//mg
 		  && s/> \d+( \* 1024)+/> 1024 * 1024/g
+		  && s/(\w+_lag_seconds) \+ 5/(3600 - $1)/
 		  && s/> 300/> 1/;
 	});
 
@@ -173,6 +174,11 @@ is( join(' ',
 		map  { split /\|/ } $rules =~ /state=~"(.*?)"/g),
 	'',
 	'the states that the rules name exist');
+
+# The estimate depends on the machine, so in the adapted rule this leaves it no time at all.
+$database->reload($_, max_replay_lag => '1h') foreach $database->ids;
+check_alert('FailoverSlow', 'if the estimate is above its threshold');
+$database->reload($_, max_replay_lag => 0) foreach $database->ids;
 
 #
 # WAL that is not replayed, not archived, and not read from a slot
