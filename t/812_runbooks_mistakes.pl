@@ -37,16 +37,12 @@ my $start = "server start && ready && configure pg_leader.initial_state\n";
 # A fixed list of nodes, from a primary and its standbys
 #
 my $settings =
-  PgLeader::Runbook::example('setup.md', 'ini') =~
-  s{/var/lib/postgresql}{\$HOME}r =~ s/node_id = 0/node_id = \$NODE/r;
-my $grant = PgLeader::Runbook::example('security.md', 'sql');
+  PgLeader::Runbook::example('fixed_list.md', 'ini') =~ s/node_id = 0/node_id = \$NODE/r;
 
 $site->create_database;
 $site->create_standbys(1, 2);
-$site->run([0], <<"END");
-pg_leaderctl secret add ~/leader.secret
-psql -c 'CREATE EXTENSION pg_leader' -c 'CREATE ROLE replicator REPLICATION LOGIN' -c "$grant"
-END
+is($site->value(0, PgLeader::Runbook::example('fixed_list.md', 'sql')), '', 'the role is created');
+$site->follow('fixed_list.md', 'Set up the cluster');
 $site->run([ 1, 2 ],   'scp -p db0:leader.secret ~');
 $site->run([ 0 .. 2 ], <<"END");
 configure 'shared_preload_libraries'
@@ -142,19 +138,12 @@ $site->run([ 0 .. 2 ], list_of(3) . $start);
 $site->check_rows('... and with a third node');
 
 #
-# The extension goes back and forth, and then the membership is stored.
+# The membership is stored.
 #
-foreach my $command ('UPDATE TO', 'UPDATE(?=`)')
-{
-	my $sql = PgLeader::Runbook::quoted('upgrade.md',
-		"ALTER EXTENSION pg_leader $command");
-	is($site->value($site->primary, $sql), '', $sql);
-}
-my @section = ('upgrade.md', 'Store the membership');
-$site->follow(@section, blocks => [0]);
-$site->follow(@section, blocks => [1], host => $_) foreach 0 .. 2;
+$site->settle;
+$site->follow('fixed_list.md', 'Store the membership');
 $site->check_rows('a stored membership');
-$site->follow(@section, blocks => [ 2, 3 ]);
+is($site->value($_, 'SHOW pg_leader.cluster'), '', "... db$_ runs without the list") foreach 0 .. 2;
 $site->replace_hosts(3, 4);
 $site->follow('nodes.md', 'Add a node', host => 3);
 $site->check_rows('... and a node that has joined', 3);

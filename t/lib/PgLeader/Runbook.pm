@@ -18,7 +18,12 @@ PgLeader::Runbook - runs the commands of the manual's pages, as they stand there
 Five hosts, C<db0> to C<db4>, in the namespaces that PgLeader::Hosts has entered.  Each
 has its own home directory, F</run/postgresql> and, with Debian's layout,
 F</etc/postgresql>.  The test's user is C<postgres> there.  Debian's tools are the real
-ones; only C<scp> and C<ssh HOST cat FILE> are stand-ins.
+ones; only C<ssh> and C<scp> are stand-ins.
+
+The pages print the commands for Debian with systemd.  They are read as "Other layouts" in
+F<setup.md> says: without C<sudo>, with the layout's paths, and with C<pg_ctlcluster> or
+C<pg_ctl> for C<systemctl>.  A test's own commands may also use C<$PGDATA>, C<$CONF>,
+C<$PRIMARY>, C<$NODE> (the host's number) and the shell functions below.
 
 A page says where a block of commands runs in the sentence before it, such as "On
 `db1` and `db2`:" or "On each standby:".
@@ -45,6 +50,29 @@ my @all  = (0 .. 4);
 
 my ($bindir)  = grep { -x "$_/postgres" } split /:/, $ENV{PATH};
 my ($version) = `$bindir/postgres --version` =~ /(\d+)/;
+
+my %definitions = (plain => <<'PLAIN', Debian => <<"DEBIAN");
+CONF=$PGDATA
+control() { mkdir -p -m 700 "$PGDATA.pg_leader" && pg_ctl -l "$PGDATA.pg_leader/server.log" "$1"; }
+PLAIN
+CONF=/etc/postgresql/$version/main PATH=/usr/lib/postgresql/$version/bin:\$PATH
+control() { pg_ctlcluster $version main "\$1"; }
+DEBIAN
+
+my $functions = <<'END';
+server() {      # ACTION: like systemctl, it does not mind stopping a server that is down
+    [[ $1 == stop && ! -e $PGDATA/postmaster.pid ]] || control "$1"
+}
+configure() {   # NAME [VALUE]: replaces a node's own setting; without a value, removes it
+    sed -i "/^\s*$1\b/d" "$CONF"/*.conf "$PGDATA/postgresql.auto.conf" &&
+    if [ $# -gt 1 ]; then echo "$1 = '$2'" >> "$CONF/postgresql.conf"; fi
+}
+ready() {       # waits until this node has its role, and accepts writes or follows the primary
+    until psql -XAtc "SELECT takes_writes OR s.leader_id IS NOT NULL AND coalesce(server_state = 'streaming', true)
+        FROM pg_leader_status s, pg_leader_nodes WHERE is_self AND node_role = wanted_role" | grep -qx t
+    do sleep 0.2; done
+}
+END
 
 # There is one in a test.
 my $site;
@@ -74,7 +102,7 @@ sub _shell
 =item PgLeader::Runbook::blocks($page, $heading)
 
 The code blocks of a page, or of one section: each with C<language>, C<text>, and
-C<where>, the sentence before it.
+C<where>, the sentence before it.  Blocks of C<text>, which show output, are left out.
 
 =item PgLeader::Runbook::example($page, $language)
 
@@ -94,14 +122,15 @@ sub blocks
 
 	if (defined $heading)
 	{
-		($text) = $text =~ /^## \Q$heading\E\n(.*?)(?:^## |\z)/ms
+		(undef, $text) =
+		  $text =~ /^(###?) \Q$heading\E\n(.*?)(?:^(?:##|\1) |\z)/ms
 		  or die "$page has no heading \"$heading\"";
 	}
-	while ($text =~ /([^.\n]*)\n\n```(\w*)\n(.*?)^```$/msg)
+	while ($text =~ /((?:[^.\n]|\n(?!\n))*)\n\n```(\w*)\n(.*?)^```$/msg)
 	{
-		push @blocks, { where => $1, language => $2, text => $3 };
+		push @blocks, { where => $1 =~ tr/\n/ /r, language => $2, text => $3 };
 	}
-	return @blocks;
+	return grep { $_->{language} ne 'text' } @blocks;
 }
 
 sub example
@@ -133,8 +162,6 @@ sub new
 	my ($class, $layout, %options) = @_;
 	@all = (0 .. $options{hosts} - 1) if $options{hosts};
 	my $folder = PostgreSQL::Test::Utils::tempdir();
-	my ($plain, $debian, $common) =
-	  map { $_->{text} } blocks('setup.md', 'Prepare the shell');
 	my $is_debian = $layout eq 'Debian';
 	my $home      = $is_debian ? '/var/lib/postgresql' : '/run/home';
 
@@ -149,8 +176,7 @@ sub new
 			$home, '/run/postgresql',
 			$is_debian ? ('/etc/postgresql', '/var/log/postgresql') : ()
 		],
-		profile => ($is_debian ? $debian =~ s/\b15\b/$version/gr : $plain)
-		  . $common,
+		profile => $definitions{$layout} . $functions,
 		members => [ 0 .. 2 ],
 		runs    => 0,
 	}, $class;
@@ -175,8 +201,10 @@ for source in "\${\@:2:\$#-2}"; do
 	cp "\$1" "$folder/\${source%%:*}"\$path "\${!#}"
 done
 END
-	append_to_file("$folder/bin/ssh",
-		qq{#!/bin/sh\nexec "\$2" "$folder/\$1\$3"\n});
+	append_to_file("$folder/bin/ssh", <<"END");
+#!/bin/bash
+exec unshare --mount sh -ec "mount --bind $folder/\$1$home $home; cd; \${*:2}"
+END
 	chmod 0755, "$folder/bin/scp", "$folder/bin/ssh";
 	_shell( "mount --bind $folder/passwd /etc/passwd;"
 		  . " mount --bind $folder/hosts /etc/hosts;"
@@ -249,6 +277,24 @@ Both, on several hosts at once.  Returns their output, and dies if one fails.
 
 =cut
 
+sub _translate
+{
+	my ($self, $commands) = @_;
+
+	for ($commands)
+	{
+		s/\bsudo (?:-i?u \w+ )?//g;
+		s/\bsystemctl (\w+) postgresql\@15-main/server $1/g;
+		s{/var/lib/postgresql/\d+/main}{$self->{data}}g;
+		s{/var/lib/postgresql}{$self->{home}}g;
+		s{/etc/postgresql/15/main}{\$CONF}g;
+		s{/etc/ssl/postgresql}{$self->{home}/ssl}g;
+		s{ssh db\d(?= cat \S+/cluster\.join)}{ssh db$self->{primary}}g
+		  if defined $self->{primary};
+	}
+	return $commands;
+}
+
 sub start
 {
 	my ($self, $id, $commands) = @_;
@@ -256,13 +302,13 @@ sub start
 	my $job    = { output => "$script.out" };
 
 	# "set -e" overlooks a failure within "a && b", unless that ends a subshell.
-	my @statements = split /(?<!&&)(?<!\\)\n(?! )/, $commands;
+	my @statements = split /(?<!&&)(?<!\\)\n(?! )/, $self->_translate($commands);
 	$commands = join '',
 	  map { /&&\s/ && !/=\$\(|\(\)/ ? "($_\n)\n" : "$_\n" } @statements;
 	append_to_file(
 		$script,
 		join '',
-		"set -e\n",
+		"set -e\nhostname db$id\n",
 		map({ "mount --bind '@{[ $self->path($id, $_) ]}' $_\n" }
 			@{ $self->{mounts} }),
 		"cd\n$self->{profile}$commands");
@@ -272,12 +318,12 @@ sub start
 			$PostgreSQL::Test::Utils::timeout_default,
 			qw(ip netns exec),
 			"host$id",
-			qw(env -i),
+			qw(unshare --uts env -i),
 			"HOME=$self->{home}",
 			"PATH=$self->{folder}/bin:$ENV{PATH}",
 			"PGDATA=$self->{data}",
 			'PGHOST=/run/postgresql',
-			'NODE=' .      ($self->{node}    // $id),
+			"NODE=$id",
 			'PRIMARY=db' . ($self->{primary} // ''),
 			'bash',
 			$script
@@ -336,6 +382,11 @@ The host's node ID.  Hosts that join at once get theirs in any order.
 =item $site->await_silence($node)
 
 Waits until the primary counts that node as down.
+
+=item $site->settle
+
+Waits until all members follow the primary and vote, as a reader does who looks at
+C<pg_leaderctl list> between two tasks.  Returns the primary.
 
 =cut
 
@@ -423,12 +474,26 @@ sub await_silence
 	return;
 }
 
+sub settle
+{
+	my ($self) = @_;
+	my $is_settled =
+	  q{SELECT takes_writes OR rank IS NOT NULL AND server_state = 'streaming' FROM pg_leader_status};
+
+	$self->wait_for_value($_, $is_settled, 't') foreach @{ $self->{members} };
+	return $self->primary;
+}
+
 =item $site->follow($page, $heading, %options)
 
-Runs a section's commands.  "The primary" is the one that primary() has found last.
-C<host> is the host of which the page says "that" or "the new", or a list of them; C<node>
-is C<$NODE>; C<blocks> chooses among the blocks, by position; the host C<first> goes ahead
-until its server answers.
+Runs a section's shell commands, and returns their output.  "The primary" is the one that
+primary() has found last, and join files are taken from there.  The options are:
+
+  host     the host that the page calls "that", "the new" or "any", or a list of them
+  blocks   the positions of the blocks to run
+  replace  a hash of texts in the commands, and what the reader would type instead
+  first    a host that goes ahead of the others
+  until    a pattern; the commands are repeated until their output matches
 
 =cut
 
@@ -437,8 +502,10 @@ sub _hosts_of
 	my ($self, $where, $host) = @_;
 	my @members = @{ $self->{members} };
 
+	return () if $where =~ /Debian's layout only/ && !$self->{is_debian};
 	return @members         if $where =~ /on every node/i;
-	return $self->{primary} if $where =~ /On the primary/;
+	return $host // $members[-1] if $where =~ /on any node/i;
+	return $self->{primary} if $where =~ /on the primary/i;
 	return grep { $_ != $self->{primary} } @members
 	  if $where =~ /On each standby/;
 	return ref $host ? @$host : $host if $where =~ /On (?:that|the new) /;
@@ -446,34 +513,51 @@ sub _hosts_of
 	return @named;
 }
 
+sub _repeat
+{
+	my ($self, $id, $commands, $pattern) = @_;
+
+	return $self->wait_for(
+		sub {
+			my (undef, $output) = $self->finish($self->start($id, $commands));
+			return $output if $output =~ $pattern;
+			note $output;
+			return 0;
+		},
+		"$pattern from $commands");
+}
+
 sub follow
 {
 	my ($self, $page, $heading, %options) = @_;
-	my @blocks = blocks($page, $heading)
+	my @blocks = grep { $_->{language} eq 'sh' } blocks($page, $heading)
 	  or die "\"$heading\" has no commands";
+	my %replace = %{ $options{replace} // {} };
+	my $texts   = join '|', map { quotemeta } sort keys %replace;
+	my $first   = $options{first} // -1;
+	my @outputs;
 
-	local $self->{node} = $options{node};
 	@blocks = @blocks[ @{ $options{blocks} } ] if $options{blocks};
 	foreach my $block (@blocks)
 	{
 		note "$heading:$block->{where}";
-		my @ids   = $self->_hosts_of($block->{where}, $options{host});
-		my $first = $options{first} // -1;
-		my @early =
-		  map { $self->start($_, $block->{text}) } grep { $_ == $first } @ids;
+		my @ids      = $self->_hosts_of($block->{where}, $options{host});
+		my $commands = $block->{text};
 
-		$self->wait_for(sub { $self->value($first, 'SELECT 1') eq '1' },
-			"db$first to start")
-		  if @early;
-		$self->run([ grep { $_ != $first } @ids ], $block->{text});
-		foreach my $job (@early)
+		$commands =~ s/($texts)/$replace{$1}/g if %replace;
+		if ($options{until})
 		{
-			my ($status, $output) = $self->finish($job);
-			die "db$first failed: $output" if $status != 0;
+			push @outputs, map { $self->_repeat($_, $commands, $options{until}) } @ids;
 		}
+		else
+		{
+			push @outputs, $self->run([$first], $commands) if grep { $_ == $first } @ids;
+			push @outputs, $self->run([ grep { $_ != $first } @ids ], $commands);
+		}
+		note $outputs[-1] if @ids;
 		$self->{followed}{$page}{ $block->{where} . $block->{text} } = 1;
 	}
-	return;
+	return join "\n", @outputs;
 }
 
 =item $site->left_out($page, @headings)
@@ -532,16 +616,17 @@ sub replace_hosts
 	return;
 }
 
-=item $site->create_database
+=item $site->create_database($count)
 
 Gives C<db0> a database that is in use, by a client that keeps inserting rows with the
-connection string of F<clients.md>, for all hosts.  The other hosts are new.
+connection string of F<clients.md>, for the first $count hosts or for all.  The other
+hosts are new.
 
 =cut
 
 sub create_database
 {
-	my ($self)  = @_;
+	my ($self, $count) = @_;
 	my $options = '--no-sync --no-locale --wal-segsize=1';
 	my $image   = "cp -a $self->{folder}/db0 $self->{folder}/new";
 
@@ -559,6 +644,9 @@ sub create_database
 		_shell($image);
 		$self->run([0], "initdb $options -A peer --auth-host=reject");
 	}
+
+	# This stands for the unused database that the pages set aside.
+	make_path("$self->{folder}/new$self->{data}", { mode => 0700 });
 	$self->replace_hosts(1 .. $#all);
 
 	# With these timeouts a busy machine causes no election between two steps.
@@ -578,7 +666,7 @@ END
 	$self->{writer} = IPC::Run::start(
 		PgLeader::Writer::command(
 			example('clients.md', 'conninfo') =~
-			  s/db2/join ",", map { "db$_" } 2 .. $#all/er
+			  s/db2/join ",", map { "db$_" } 2 .. ($count || @all) - 1/er
 			  . ' user=app dbname=postgres',
 			1,
 			100),
@@ -619,6 +707,37 @@ END
 		q{psql -c "ALTER SYSTEM SET synchronous_standby_names = '*'" -c 'SELECT pg_reload_conf()'}
 	);
 	return;
+}
+
+=item $site->create_archive
+
+Gives all hosts the directory F</mnt/archive>.
+
+=item $site->archive_rows
+
+Waits until more rows are acknowledged and archived, and returns all of them.
+
+=cut
+
+sub create_archive
+{
+	_shell('mount -t tmpfs none /mnt; mkdir /mnt/archive');
+	return;
+}
+
+sub archive_rows
+{
+	my ($self) = @_;
+	my @rows = $self->wait_for_rows;
+	my $segment = $self->wait_for(
+		sub {
+			$self->value($self->primary, 'SELECT pg_walfile_name(pg_switch_wal() - 1)')
+			  =~ /^\w{8}(\w{16})$/ && $1;
+		},
+		'a new segment');
+
+	$self->wait_for(sub { () = glob "/mnt/archive/*$segment" }, "$segment to be archived");
+	return @rows;
 }
 
 =item $site->wait_for_rows

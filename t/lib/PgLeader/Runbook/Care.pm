@@ -16,7 +16,6 @@ package PgLeader::Runbook::Care;
 use strict;
 use warnings;
 
-use PgLeader::Certificates;
 use PgLeader::Runbook;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -29,16 +28,6 @@ sub _standbys
 	return grep { $_ != $primary } 0 .. 2;
 }
 
-sub _restart_each
-{
-	my ($site, @section) = @_;
-	my $primary = $site->primary;
-
-	$site->follow(@section, host => $_)
-	  foreach (grep { $_ != $primary } 0 .. 2), $primary;
-	return;
-}
-
 sub _rotate_secret
 {
 	my ($site) = @_;
@@ -49,11 +38,8 @@ sub _rotate_secret
 	foreach my $step (qw(add use drop))
 	{
 		my @from = map { length $site->log_of($_) } 0 .. 2;
-		local $site->{profile} = "$site->{profile}STEP=$step\n";
 
-		$site->follow('security.md', 'The secret');
-		$site->run([ 1, 2 ],
-			PgLeader::Runbook::quoted('security.md', 'scp '));
+		$site->follow('security.md', 'Rotating the secret', blocks => [ 0, 1 ], replace => { 'secret add' => "secret $step" });
 		foreach my $id (0 .. 2)
 		{
 			$site->wait_for(
@@ -61,33 +47,43 @@ sub _rotate_secret
 				"db$id to read the secret");
 		}
 	}
-	$site->run([ 0 .. 2 ],
-		PgLeader::Runbook::quoted('security.md', 'pg_leaderctl init'));
+	$site->follow('security.md', 'Rotating the secret', blocks => [2]);
 	unlike(slurp_file($file), qr/\Q$old\E/, 'the old secret is gone');
 	$site->check_rows('a new secret');
+	return;
+}
+
+sub _turn_tls_on
+{
+	my ($site) = @_;
+
+	$site->follow('tls.md', $_) foreach 'Make the certificates', 'Install the certificates';
+	my $primary = $site->settle;
+	$site->follow('tls.md', 'Use host names', replace => { db0 => "db$primary", "db$primary" => 'db0' });
+	$site->follow('tls.md', 'Turn TLS on', first => $site->settle);
+	$site->primary;
+	$site->follow('tls.md', 'Verify the result', until => qr/(?:\| t +\| TLS.*){2}/s);
+	like($site->value($_, 'SHOW primary_conninfo'), qr/verify-full/, "db$_ verifies the other nodes") foreach 0 .. 2;
 	return;
 }
 
 # The restarts make every node log in anew, and start the archiver.
 sub _configure
 {
-	my ($site, $tls) = @_;
-	my $rules = join '', map {
-		"hostssl replication,postgres pgleader 10.9.0.1$_/32 scram-sha-256\n"
-	} 0 .. 2;
+	my ($site) = @_;
+	my @restart = ('configuration.md', 'Settings that need a restart');
 
-	$site->run([ 0 .. 2 ], <<"END");
-sed -i -E '/^host.*(replicat|127|::1)/d' "\$CONF/pg_hba.conf"
-printf %s "$rules" >> "\$CONF/pg_hba.conf"
-printf %s "$tls" >> "\$CONF/postgresql.conf"
-END
 	$site->follow('configuration.md', 'Settings that need a reload');
 	$site->wait_for_value($_, 'SHOW work_mem', '16MB') foreach 0 .. 2;
+	$site->follow('configuration.md', 'A setting for one node', host => 1);
+	$site->wait_for_value(1, 'SHOW work_mem', '8MB');
 	$site->primary;
-	$site->follow('configuration.md', 'The replication password');
-	$site->follow('backup.md',        'Archiving');
-	$site->primary;
-	$site->follow('configuration.md', 'Settings that need a restart');
+	$site->follow('security.md', $_) foreach 'What setup opens', 'Change the replication password';
+
+	# One round of restarts serves both sections.
+	$site->follow(@restart, blocks => [0]);
+	$site->follow('backup.md', 'Archiving');
+	$site->follow(@restart, blocks => [1]);
 	$site->check_rows('new settings, a new password, and TLS');
 	is($site->value($_, 'SHOW max_connections'),
 		'50', "... db$_ has the lower value")
@@ -96,38 +92,36 @@ END
 	$site->follow('configuration.md', 'Rules for logins');
 	is( $site->value(
 			$_,
-			q{SELECT count(*) FROM pg_hba_file_rules WHERE user_name = '{reports}'}
+			q{SELECT count(*) FROM pg_hba_file_rules WHERE user_name = '{app}'}
 		),
 		'1',
 		"db$_ has the new rule") foreach 0 .. 2;
 	return;
 }
 
+sub _upgrade_minor
+{
+	my ($site) = @_;
+	my @standbys = _standbys($site);
+
+	foreach my $id (@standbys, $site->primary)
+	{
+		$site->follow('upgrade.md', 'pg_leader, or a minor version of PostgreSQL', blocks => [0], host => $id);
+		$site->settle;
+	}
+	$site->follow('upgrade.md', 'Downgrade pg_leader');
+	$site->follow('upgrade.md', 'Update the extension', first => $site->primary);
+	$site->check_rows('a minor upgrade');
+	return;
+}
+
 sub _restore
 {
-	my ($site, $archive) = @_;
-	my $primary = $site->primary;
-	my $saved   = PostgreSQL::Test::Utils::tempdir();
+	my ($site) = @_;
+	my @rows = $site->archive_rows;
 
-	$site->run([$primary], <<"END");
-pg_basebackup -c fast --no-sync -D $saved/backup
-[ "\$CONF" = "\$PGDATA" ] || cp -a "\$CONF" $saved/etc
-END
-
-	# The backup is older than the present timeline from here on.
-	_restart_each($site, 'upgrade.md',
-		'pg_leader, or a minor version of PostgreSQL');
-	$site->check_rows('a minor upgrade');
-
-	my @rows    = $site->wait_for_rows;
-	my $segment = $site->value($site->primary,
-		'SELECT pg_walfile_name(pg_switch_wal() - 1)');
-	$site->wait_for(sub { -e "$archive/$segment" },
-		"$segment to be archived");
-	$site->run([3], <<"END");
-cp -a $saved/backup "\$PGDATA"
-[ ! -d $saved/etc ] || cp -a $saved/etc/. "\$CONF"
-END
+	# In the plain layout, the backup has the settings for TLS.
+	$site->run([3], 'scp -rp db0:ssl ~');
 	$site->follow('backup.md', 'Restoring a copy', host => 3);
 	$site->wait_for_value(3, 'SELECT pg_is_in_recovery()', 'f');
 	is(join(' ', $site->missing(3, @rows)),
@@ -138,63 +132,81 @@ END
 
 	# The join file has the new secret and the new password.
 	my ($standby) = _standbys($site);
-	my $node = $site->node_of($standby);
-	$site->run([$standby],
-		qq{server stop && rm -r "\$PGDATA" && mv $saved/backup "\$PGDATA"});
-	$site->await_silence($node);
 	$site->follow('backup.md', 'Restoring one node', host => $standby);
 	$site->check_rows('a restored node');
 	return;
 }
 
+# There is only one version, so this stands in for pg_upgradecluster.
+my $upgrade = <<'END';
+server stop
+mv "$PGDATA" ~/old
+[ "$CONF" = "$PGDATA" ] || cp -r "$CONF"/*conf* ~/old
+sed -i -E '/^(data_directory|hba_file|ident_file|external_pid_file)/d' ~/old/postgresql.conf
+initdb --no-sync --no-locale --wal-segsize=1
+cp ~/old/postgresql.auto.conf "$PGDATA"
+[ "$CONF" != "$PGDATA" ] || cp ~/old/*.conf "$PGDATA"
+bin=$(dirname "$(command -v pg_upgrade)")
+pg_upgrade --link --no-sync -b "$bin" -B "$bin" -d ~/old -D "$CONF"
+END
+
+# The client does not stop, so the slot is in another database.
 sub _upgrade_major
 {
 	my ($site) = @_;
-	my $initdb = '--no-sync --no-locale --wal-segsize=1';
-
-	# The new cluster could not use the old one's archive.
-	$site->run([0], 'pg_leaderctl config set archive_mode=off');
+	my @section = ('upgrade.md', 'A major version of PostgreSQL');
+	my @slots = ('upgrade.md', 'Logical slots', replace => { '-d postgres' => '-d shop' });
+	my $primary = $site->settle;
 	my @standbys = _standbys($site);
-	my $primary  = $site->primary;
-	$site->follow('upgrade.md', 'A major version of PostgreSQL');
 
-	$site->run([$primary], <<"END");
-mv "\$PGDATA" ~/old
-[ "\$CONF" = "\$PGDATA" ] || cp -r "\$CONF"/*conf* ~/old
-sed -i -E '/^(data_directory|hba_file|ident_file|external_pid_file)/d' ~/old/postgresql.conf
-initdb $initdb
-cp ~/old/postgresql.auto.conf "\$PGDATA"
-[ "\$CONF" != "\$PGDATA" ] || cp ~/old/*.conf "\$PGDATA"
-bin=\$(dirname "\$(command -v pg_upgrade)")
-pg_upgrade --link --no-sync -b "\$bin" -B "\$bin" -d ~/old -D "\$CONF"
-END
+	$site->run([$primary], 'createdb --strategy=file_copy shop');
+	$site->follow(@slots, blocks => [ 2, 1 ]);
+	like($site->follow(@slots, blocks => [0]), qr/changes .* shop .*\(1 row\)/s, 'the query shows the logical slot');
+	$site->follow(@section, blocks => [ 0 .. 2 ],
+		replace => { 'pg_upgradecluster --method=upgrade -v 18 15 main' => $upgrade, '--cluster=18/main' => '' });
+	$site->follow(@slots, blocks => [1]) if $site->value($primary, 'SHOW server_version_num') < 170000;
+
+	$site->run([$_], "mv ssl /mnt/ssl$_") foreach @standbys;
 	$site->replace_hosts(@standbys);
-	$site->run([$primary],
-		(PgLeader::Runbook::blocks('setup.md', 'Create the cluster'))[0]{text}
-	);
-	$site->follow('nodes.md', 'Add a node', host => \@standbys);
+	$site->run([$_], "mv /mnt/ssl$_ ssl") foreach @standbys;
+	$site->follow(@section, blocks => [3], replace => { pg_dropcluster => ':', pg_createcluster => ':' });
 	$site->check_rows('a major upgrade');
+	$site->follow(@slots, blocks => [2]);
+	$site->wait_for_value($_, q{SELECT database FROM pg_replication_slots WHERE slot_name = 'changes'}, 'shop') foreach 0 .. 2;
+	pass('... and all nodes have the logical slot');
 	return;
 }
 
 sub run
 {
 	my ($layout) = @_;
-	my ($tls)    = PgLeader::Certificates::make('DNS:db0');
-	my $shared   = PostgreSQL::Test::Utils::tempdir();
-	my $site     = PgLeader::Runbook->new($layout);
+	my $site = PgLeader::Runbook->new($layout);
 
-	mkdir "$shared/archive" or die "could not create the archive: $!";
-	system_or_bail(qw(mount --bind), $shared, '/mnt');
-	$site->create_database;
-	$site->follow('setup.md', 'Create the cluster');
+	$site->create_archive;
+	$site->create_database(3);
+
+	# An analysis would leave the logical slot a change to send.
+	$site->run([0], "configure wal_level logical\nconfigure autovacuum off");
+
+	# By IP addresses, as in the quick start.
+	$site->follow('setup.md', 'Create the cluster', replace => { '--address=$(hostname)' => '' });
 	$site->check_rows('setup');
+	$site->follow('setup.md', 'Verify the cluster', until => qr/A failover would take/);
 	_rotate_secret($site);
-	_configure($site, $tls);
-	_restore($site, "$shared/archive");
+	_turn_tls_on($site);
+	_configure($site);
+
+	# The upgrade leaves the backup on an earlier timeline.
+	$site->primary;
+	$site->follow('backup.md', 'Take a base backup');
+	_upgrade_minor($site);
+	_restore($site);
 	_upgrade_major($site);
-	is(join('', $site->left_out($_)), '', "all commands of $_ were run")
-	  foreach qw(configuration.md backup.md);
+
+	# PgLeader::Runbook::Recovery follows these.
+	my %others = ('backup.md' => ['Barman'], 'tls.md' => ['A new cluster']);
+	is(join('', $site->left_out($_, @{ $others{$_} // [] })), '', "all commands of $_ were run")
+	  foreach qw(setup.md tls.md security.md configuration.md backup.md upgrade.md);
 	return;
 }
 

@@ -70,12 +70,13 @@ sub _maintain
 		first  => $primary);
 	$site->check_rows('stop and start');
 
-	$primary = $site->primary;
-	$site->follow('switchover.md', $_) foreach 'Create a role', 'Switch over';
+	$primary = $site->settle;
+	$site->follow('switchover.md', 'Create a role', host => 3);
+	$site->follow('switchover.md', 'Switch over');
 	$site->check_rows('a switchover');
 	isnt($site->primary, $primary, '... has changed the primary');
 
-	$primary = $site->primary;
+	$primary = $site->settle;
 	$site->follow('nodes.md', 'Restart without a failover');
 	$site->check_rows('a restart during a pause');
 	is($site->primary, $primary, '... has kept the primary');
@@ -97,11 +98,10 @@ sub _resize
 	$site->check_rows('a fourth node', 3);
 	_await_roles($site, 'voter voter voter voter');
 
-	my $node = $site->node_of(3);
-	$site->follow('nodes.md', 'Replicas', node => $node);
+	$site->follow('nodes.md', 'Replicas');
 	_await_roles($site, 'replica voter voter voter');
 
-	$site->follow('nodes.md', 'Move a node', node => $node);
+	$site->follow('nodes.md', 'Move a node');
 	$site->run([3], <<'END');
 pg_ctl -D "$CONF" stop
 ip address del 10.9.0.13/24 dev eth0
@@ -110,7 +110,7 @@ pg_ctl -D "$CONF" -l /dev/null start
 END
 	$site->check_rows('a new address', 3);
 
-	$site->follow('nodes.md', 'Remove a node', node => $node);
+	$site->follow('nodes.md', 'Remove a node');
 	_await_roles($site, 'voter voter voter');
 	$site->replace_hosts(3);
 
@@ -127,7 +127,8 @@ sub _replace
 
 	$site->replace_hosts($host);
 	$site->await_silence($node);
-	$site->follow('nodes.md', 'Replace a host', host => $host, node => $node);
+	$site->follow('nodes.md', 'Replace a host', blocks => [0], host => $site->primary, until => qr/db$host .* down/);
+	$site->follow('nodes.md', 'Replace a host', blocks => [1], host => $host, replace => { db2 => "db$host" });
 	$site->check_rows('a new host');
 	_await_roles($site, 'voter voter voter');
 	return;
@@ -135,7 +136,8 @@ sub _replace
 
 sub _recover
 {
-	my ($site, $archive) = @_;
+	my ($site) = @_;
+	my $archive = '/mnt/archive';
 
 	# From its next start on; the clones take it along.
 	$site->run([2], <<"END");
@@ -155,60 +157,33 @@ END
 	$site->follow('nodes.md', 'Add a node', host => 1);
 	$site->follow(
 		'witnesses.md', 'Two servers and a witness',
-		blocks => [0],
-		host   => 0);
+host => 0);
 	_await_roles($site, 'voter voter witness');
-	$site->follow('witnesses.md', 'Two servers and a witness', blocks => [1]);
+	$site->follow('witnesses.md', 'Always keep two copies');
 	$site->run([0], 'ready');
 	$site->check_rows('two servers and a witness', 1, 2);
 	$site->members(1, 2);
 	return;
 }
 
-# The last rows are only in the archive.  Returns all that were acknowledged.
-sub _back_up
-{
-	my ($site, $archive, $saved) = @_;
-	my $primary = $site->primary;
-
-	$site->run([$primary], <<"END");
-pg_basebackup -c fast --no-sync -D $saved/backup
-[ "\$CONF" = "\$PGDATA" ] || cp -a "\$CONF" $saved/etc
-END
-	my @rows = $site->wait_for_rows;
-	my $segment =
-	  $site->value($primary, 'SELECT pg_walfile_name(pg_switch_wal() - 1)');
-	$site->wait_for(sub { -e "$archive/$segment" },
-		"$segment to be archived");
-	system_or_bail(
-		'cp', '-a',
-		glob("$archive/" . '[0-9A-F]' x 24),
-		glob("$archive/*.history"), $saved);
-	return @rows;
-}
-
 sub _restore
 {
-	my ($site, $saved, @rows) = @_;
+	my ($site, @rows) = @_;
+	my @section = ('disaster.md', 'Recover one server');
 
 	$site->replace_hosts(0 .. 2);
-	$site->run([2], <<"END");
-mv $saved/backup ~
-ln -s $saved ~/archive
-[ ! -d $saved/etc ] || cp -a $saved/etc/. "\$CONF"
-END
 	$site->follow('disaster.md', 'Restore a backup');
-	is(join(' ', $site->missing(2, @rows)),
+	$site->follow(@section, blocks => [ 0, 1 ], replace => { recovery_target_time => '#' });
+	$site->follow(@section, blocks => [2], until => qr/^f$/);
+	is(join(' ', $site->missing(0, @rows)),
 		'', 'the restore reaches the end of the archive');
 
-	# The test does not sit out the minute.
-	my ($force) =
-	  PgLeader::Runbook::blocks('disaster.md',
-		'A new cluster from one server');
-	$site->start(2, "exec $force->{text}");
+	# PgLeader::Runbook::Recovery sits out the minute.
+	my ($force) = PgLeader::Runbook::blocks('disaster.md', 'Make the new cluster');
+	$site->start(0, $force->{text} =~ s/sudo pg_leaderctl/exec pg_leaderctl/r);
 	$site->wait_for(
 		sub {
-			$site->value(2,
+			$site->value(0,
 				'SELECT node_role, server_state FROM pg_leader_status') =~
 			  /^voter\|(?:awaiting leader|primary)$/;
 		},
@@ -243,19 +218,22 @@ sub _remove
 sub run
 {
 	my ($site) = @_;
-	my ($archive, $saved) = map { PostgreSQL::Test::Utils::tempdir() } 1, 2;
 
+	$site->create_archive;
 	_set_up($site);
 	_maintain($site);
 	_resize($site);
 	_replace($site);
-	_recover($site, $archive);
-	my @rows = _back_up($site, $archive, $saved);
+	_recover($site);
+	$site->primary;
+	$site->follow('backup.md', 'Take a base backup');
+	my @rows = $site->archive_rows;
 	_remove($site);
-	_restore($site, $saved, @rows);
+	_restore($site, @rows);
 
-	# 832_recipes.pl follows these.
+	# 832_recipes.pl and PgLeader::Runbook::Recovery follow these.
 	my %recipes = (
+		'disaster.md' => ['Point-in-time recovery'],
 		'switchover.md' => ['A preferred primary'],
 		'nodes.md'      => [
 			'Join from a standby', 'Join from a backup', 'A delayed standby'
