@@ -109,7 +109,6 @@ sub _upgrade_minor
 		$site->follow('upgrade.md', 'pg_leader, or a minor version of PostgreSQL', blocks => [0], host => $id);
 		$site->settle;
 	}
-	$site->follow('upgrade.md', 'Downgrade pg_leader');
 	$site->follow('upgrade.md', 'Update the extension', first => $site->primary);
 	$site->check_rows('a minor upgrade');
 	return;
@@ -202,6 +201,7 @@ sub run
 	_upgrade_minor($site);
 	_restore($site);
 	_upgrade_major($site);
+	$site->follow('upgrade.md', 'Downgrade pg_leader');
 
 	# PgLeader::Runbook::Recovery follows these.
 	my %others = ('backup.md' => ['Barman'], 'tls.md' => ['A new cluster']);
