@@ -37,11 +37,13 @@ my $start = "server start && ready && configure pg_leader.initial_state\n";
 # A fixed list of nodes, from a primary and its standbys
 #
 my $settings =
-  PgLeader::Runbook::example('fixed_list.md', 'ini') =~ s/node_id = 0/node_id = \$NODE/r;
+  PgLeader::Runbook::example('fixed_list.md', 'ini') =~
+  s/node_id = 0/node_id = \$NODE/r;
 
 $site->create_database;
 $site->create_standbys(1, 2);
-is($site->value(0, PgLeader::Runbook::example('fixed_list.md', 'sql')), '', 'the role is created');
+is($site->value(0, PgLeader::Runbook::example('fixed_list.md', 'sql')),
+	'', 'the role is created');
 $site->follow('fixed_list.md', 'Set up the cluster');
 $site->run([ 1, 2 ],   'scp -p db0:leader.secret ~');
 $site->run([ 0 .. 2 ], <<"END");
@@ -143,7 +145,9 @@ $site->check_rows('... and with a third node');
 $site->settle;
 $site->follow('fixed_list.md', 'Store the membership');
 $site->check_rows('a stored membership');
-is($site->value($_, 'SHOW pg_leader.cluster'), '', "... db$_ runs without the list") foreach 0 .. 2;
+is($site->value($_, 'SHOW pg_leader.cluster'),
+	'', "... db$_ runs without the list")
+  foreach 0 .. 2;
 $site->replace_hosts(3, 4);
 $site->follow('nodes.md', 'Add a node', host => 3);
 $site->check_rows('... and a node that has joined', 3);

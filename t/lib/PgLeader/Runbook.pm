@@ -128,7 +128,8 @@ sub blocks
 	}
 	while ($text =~ /((?:[^.\n]|\n(?!\n))*)\n\n```(\w*)\n(.*?)^```$/msg)
 	{
-		push @blocks, { where => $1 =~ tr/\n/ /r, language => $2, text => $3 };
+		push @blocks,
+		  { where => $1 =~ tr/\n/ /r, language => $2, text => $3 };
 	}
 	return grep { $_->{language} ne 'text' } @blocks;
 }
@@ -145,7 +146,8 @@ sub example
 sub quoted
 {
 	my ($page, $pattern) = @_;
-	my ($command) = slurp_file((glob "$docs/*/$page")[0]) =~ /`($pattern[^`]*)`/
+	my ($command) =
+	  slurp_file((glob "$docs/*/$page")[0]) =~ /`($pattern[^`]*)`/
 	  or die "$page has no command like $pattern";
 
 	return $command;
@@ -161,7 +163,7 @@ sub new
 {
 	my ($class, $layout, %options) = @_;
 	@all = (0 .. $options{hosts} - 1) if $options{hosts};
-	my $folder = PostgreSQL::Test::Utils::tempdir();
+	my $folder    = PostgreSQL::Test::Utils::tempdir();
 	my $is_debian = $layout eq 'Debian';
 	my $home      = $is_debian ? '/var/lib/postgresql' : '/run/home';
 
@@ -302,7 +304,8 @@ sub start
 	my $job    = { output => "$script.out" };
 
 	# "set -e" overlooks a failure within "a && b", unless that ends a subshell.
-	my @statements = split /(?<!&&)(?<!\\)\n(?! )/, $self->_translate($commands);
+	my @statements = split /(?<!&&)(?<!\\)\n(?! )/,
+	  $self->_translate($commands);
 	$commands = join '',
 	  map { /&&\s/ && !/=\$\(|\(\)/ ? "($_\n)\n" : "$_\n" } @statements;
 	append_to_file(
@@ -503,9 +506,9 @@ sub _hosts_of
 	my @members = @{ $self->{members} };
 
 	return () if $where =~ /Debian's layout only/ && !$self->{is_debian};
-	return @members         if $where =~ /on every node/i;
+	return @members              if $where =~ /on every node/i;
 	return $host // $members[-1] if $where =~ /on any node/i;
-	return $self->{primary} if $where =~ /on the primary/i;
+	return $self->{primary}      if $where =~ /on the primary/i;
 	return grep { $_ != $self->{primary} } @members
 	  if $where =~ /On each standby/;
 	return ref $host ? @$host : $host if $where =~ /On (?:that|the new) /;
@@ -547,12 +550,15 @@ sub follow
 		$commands =~ s/($texts)/$replace{$1}/g if %replace;
 		if ($options{until})
 		{
-			push @outputs, map { $self->_repeat($_, $commands, $options{until}) } @ids;
+			push @outputs,
+			  map { $self->_repeat($_, $commands, $options{until}) } @ids;
 		}
 		else
 		{
-			push @outputs, $self->run([$first], $commands) if grep { $_ == $first } @ids;
-			push @outputs, $self->run([ grep { $_ != $first } @ids ], $commands);
+			push @outputs, $self->run([$first], $commands)
+			  if grep { $_ == $first } @ids;
+			push @outputs,
+			  $self->run([ grep { $_ != $first } @ids ], $commands);
 		}
 		note $outputs[-1] if @ids;
 		$self->{followed}{$page}{ $block->{where} . $block->{text} } = 1;
@@ -727,16 +733,18 @@ sub create_archive
 
 sub archive_rows
 {
-	my ($self) = @_;
-	my @rows = $self->wait_for_rows;
+	my ($self)  = @_;
+	my @rows    = $self->wait_for_rows;
 	my $segment = $self->wait_for(
 		sub {
-			$self->value($self->primary, 'SELECT pg_walfile_name(pg_switch_wal() - 1)')
-			  =~ /^\w{8}(\w{16})$/ && $1;
+			$self->value($self->primary,
+				'SELECT pg_walfile_name(pg_switch_wal() - 1)') =~
+			  /^\w{8}(\w{16})$/ && $1;
 		},
 		'a new segment');
 
-	$self->wait_for(sub { () = glob "/mnt/archive/*$segment" }, "$segment to be archived");
+	$self->wait_for(sub { () = glob "/mnt/archive/*$segment" },
+		"$segment to be archived");
 	return @rows;
 }
 

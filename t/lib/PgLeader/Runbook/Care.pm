@@ -39,7 +39,10 @@ sub _rotate_secret
 	{
 		my @from = map { length $site->log_of($_) } 0 .. 2;
 
-		$site->follow('security.md', 'Rotating the secret', blocks => [ 0, 1 ], replace => { 'secret add' => "secret $step" });
+		$site->follow(
+			'security.md', 'Rotating the secret',
+			blocks  => [ 0, 1 ],
+			replace => { 'secret add' => "secret $step" });
 		foreach my $id (0 .. 2)
 		{
 			$site->wait_for(
@@ -57,13 +60,22 @@ sub _turn_tls_on
 {
 	my ($site) = @_;
 
-	$site->follow('tls.md', $_) foreach 'Make the certificates', 'Install the certificates';
+	$site->follow('tls.md', $_)
+	  foreach 'Make the certificates', 'Install the certificates';
 	my $primary = $site->settle;
-	$site->follow('tls.md', 'Use host names', replace => { db0 => "db$primary", "db$primary" => 'db0' });
+	$site->follow(
+		'tls.md',
+		'Use host names',
+		replace => { db0 => "db$primary", "db$primary" => 'db0' });
 	$site->follow('tls.md', 'Turn TLS on', first => $site->settle);
 	$site->primary;
-	$site->follow('tls.md', 'Verify the result', until => qr/(?:\| t +\| TLS.*){2}/s);
-	like($site->value($_, 'SHOW primary_conninfo'), qr/verify-full/, "db$_ verifies the other nodes") foreach 0 .. 2;
+	$site->follow(
+		'tls.md',
+		'Verify the result',
+		until => qr/(?:\| t +\| TLS.*){2}/s);
+	like($site->value($_, 'SHOW primary_conninfo'),
+		qr/verify-full/, "db$_ verifies the other nodes")
+	  foreach 0 .. 2;
 	return;
 }
 
@@ -78,12 +90,13 @@ sub _configure
 	$site->follow('configuration.md', 'A setting for one node', host => 1);
 	$site->wait_for_value(1, 'SHOW work_mem', '8MB');
 	$site->primary;
-	$site->follow('security.md', $_) foreach 'What setup opens', 'Change the replication password';
+	$site->follow('security.md', $_)
+	  foreach 'What setup opens', 'Change the replication password';
 
 	# One round of restarts serves both sections.
-	$site->follow(@restart, blocks => [0]);
+	$site->follow(@restart,    blocks => [0]);
 	$site->follow('backup.md', 'Archiving');
-	$site->follow(@restart, blocks => [1]);
+	$site->follow(@restart,    blocks => [1]);
 	$site->check_rows('new settings, a new password, and TLS');
 	is($site->value($_, 'SHOW max_connections'),
 		'50', "... db$_ has the lower value")
@@ -106,10 +119,16 @@ sub _upgrade_minor
 
 	foreach my $id (@standbys, $site->primary)
 	{
-		$site->follow('upgrade.md', 'pg_leader, or a minor version of PostgreSQL', blocks => [0], host => $id);
+		$site->follow(
+			'upgrade.md', 'pg_leader, or a minor version of PostgreSQL',
+			blocks => [0],
+			host   => $id);
 		$site->settle;
 	}
-	$site->follow('upgrade.md', 'Update the extension', first => $site->primary);
+	$site->follow(
+		'upgrade.md',
+		'Update the extension',
+		first => $site->primary);
 	$site->check_rows('a minor upgrade');
 	return;
 }
@@ -152,26 +171,44 @@ END
 # The client does not stop, so the slot is in another database.
 sub _upgrade_major
 {
-	my ($site) = @_;
+	my ($site)  = @_;
 	my @section = ('upgrade.md', 'A major version of PostgreSQL');
-	my @slots = ('upgrade.md', 'Logical slots', replace => { '-d postgres' => '-d shop' });
-	my $primary = $site->settle;
+	my @slots   = (
+		'upgrade.md',
+		'Logical slots',
+		replace => { '-d postgres' => '-d shop' });
+	my $primary  = $site->settle;
 	my @standbys = _standbys($site);
 
 	$site->run([$primary], 'createdb --strategy=file_copy shop');
 	$site->follow(@slots, blocks => [ 2, 1 ]);
-	like($site->follow(@slots, blocks => [0]), qr/changes .* shop .*\(1 row\)/s, 'the query shows the logical slot');
-	$site->follow(@section, blocks => [ 0 .. 2 ],
-		replace => { 'pg_upgradecluster --method=upgrade -v 18 15 main' => $upgrade, '--cluster=18/main' => '' });
-	$site->follow(@slots, blocks => [1]) if $site->value($primary, 'SHOW server_version_num') < 170000;
+	like(
+		$site->follow(@slots, blocks => [0]),
+		qr/changes .* shop .*\(1 row\)/s,
+		'the query shows the logical slot');
+	$site->follow(
+		@section,
+		blocks  => [ 0 .. 2 ],
+		replace => {
+			'pg_upgradecluster --method=upgrade -v 18 15 main' => $upgrade,
+			'--cluster=18/main'                                => ''
+		});
+	$site->follow(@slots, blocks => [1])
+	  if $site->value($primary, 'SHOW server_version_num') < 170000;
 
 	$site->run([$_], "mv ssl /mnt/ssl$_") foreach @standbys;
 	$site->replace_hosts(@standbys);
 	$site->run([$_], "mv /mnt/ssl$_ ssl") foreach @standbys;
-	$site->follow(@section, blocks => [3], replace => { pg_dropcluster => ':', pg_createcluster => ':' });
+	$site->follow(
+		@section,
+		blocks  => [3],
+		replace => { pg_dropcluster => ':', pg_createcluster => ':' });
 	$site->check_rows('a major upgrade');
 	$site->follow(@slots, blocks => [2]);
-	$site->wait_for_value($_, q{SELECT database FROM pg_replication_slots WHERE slot_name = 'changes'}, 'shop') foreach 0 .. 2;
+	$site->wait_for_value(
+		$_,
+		q{SELECT database FROM pg_replication_slots WHERE slot_name = 'changes'},
+		'shop') foreach 0 .. 2;
 	pass('... and all nodes have the logical slot');
 	return;
 }
@@ -188,9 +225,15 @@ sub run
 	$site->run([0], "configure wal_level logical\nconfigure autovacuum off");
 
 	# By IP addresses, as in the quick start.
-	$site->follow('setup.md', 'Create the cluster', replace => { '--address=$(hostname)' => '' });
+	$site->follow(
+		'setup.md',
+		'Create the cluster',
+		replace => { '--address=$(hostname)' => '' });
 	$site->check_rows('setup');
-	$site->follow('setup.md', 'Verify the cluster', until => qr/A failover would take/);
+	$site->follow(
+		'setup.md',
+		'Verify the cluster',
+		until => qr/A failover would take/);
 	_rotate_secret($site);
 	_turn_tls_on($site);
 	_configure($site);
@@ -205,8 +248,10 @@ sub run
 
 	# PgLeader::Runbook::Recovery follows these.
 	my %others = ('backup.md' => ['Barman'], 'tls.md' => ['A new cluster']);
-	is(join('', $site->left_out($_, @{ $others{$_} // [] })), '', "all commands of $_ were run")
-	  foreach qw(setup.md tls.md security.md configuration.md backup.md upgrade.md);
+	is(join('', $site->left_out($_, @{ $others{$_} // [] })),
+		'', "all commands of $_ were run")
+	  foreach
+	  qw(setup.md tls.md security.md configuration.md backup.md upgrade.md);
 	return;
 }
 

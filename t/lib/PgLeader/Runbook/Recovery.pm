@@ -38,7 +38,8 @@ sub _await_barman
 		sub {
 			$site->run([3], 'barman cron');
 			return $site->value($site->primary,
-				q{SELECT state FROM pg_stat_replication WHERE usename = 'barman'}) eq 'streaming';
+				q{SELECT state FROM pg_stat_replication WHERE usename = 'barman'}
+			) eq 'streaming';
 		},
 		'Barman to stream');
 	return;
@@ -46,9 +47,12 @@ sub _await_barman
 
 sub _barman
 {
-	my ($site) = @_;
-	my $home = $site->{home};
-	my @section = ('backup.md', 'Barman', host => 3, replace => { '/etc/barman.d' => $home, '/var/lib/barman' => $home });
+	my ($site)  = @_;
+	my $home    = $site->{home};
+	my @section = (
+		'backup.md', 'Barman',
+		host    => 3,
+		replace => { '/etc/barman.d' => $home, '/var/lib/barman' => $home });
 
 	append_to_file($site->path(3, '~/.barman.conf'), <<"END");
 [barman]
@@ -64,7 +68,8 @@ END
 	_change_primary($site);
 	my @rows = $site->wait_for_rows;
 	_await_barman($site);
-	my $segment = $site->value($site->primary, 'SELECT pg_walfile_name(pg_switch_wal() - 1)');
+	my $segment = $site->value($site->primary,
+		'SELECT pg_walfile_name(pg_switch_wal() - 1)');
 	$site->wait_for(
 		sub {
 			$site->run([3], 'barman cron');
@@ -73,10 +78,15 @@ END
 		"Barman to have $segment");
 	$site->follow(@section, blocks => [3]);
 	$site->run([3], 'scp -rp db0:ssl ~');
-	$site->follow('backup.md', 'Restoring a copy', host => 3,
-		replace => { '/mnt/archive/base/first' => 'restored', restore_command => '#' });
+	$site->follow(
+		'backup.md', 'Restoring a copy',
+		host    => 3,
+		replace =>
+		  { '/mnt/archive/base/first' => 'restored', restore_command => '#' }
+	);
 	$site->wait_for_value(3, 'SELECT pg_is_in_recovery()', 'f');
-	is(join(' ', $site->missing(3, @rows)), '', 'Barman restores the rows of both primaries');
+	is(join(' ', $site->missing(3, @rows)),
+		'', 'Barman restores the rows of both primaries');
 	return;
 }
 
@@ -88,32 +98,44 @@ sub _recover
 	$site->value($site->primary, 'CREATE TABLE orders AS SELECT 42');
 	my @rows = $site->wait_for_rows;
 	my $time = $site->value($site->primary, 'SELECT now()');
-	is($site->value($site->primary, 'DROP TABLE orders'), '', 'a table is dropped');
+	is($site->value($site->primary, 'DROP TABLE orders'),
+		'', 'a table is dropped');
 	_change_primary($site);
 
-	my ($segment) = $site->follow('disaster.md', 'Stop the cluster', blocks => [0]) =~ /([0-9A-F]{24})/;
-	$site->wait_for(sub { -e "/mnt/archive/$segment" }, "$segment to be archived");
+	my ($segment) =
+	  $site->follow('disaster.md', 'Stop the cluster', blocks => [0]) =~
+	  /([0-9A-F]{24})/;
+	$site->wait_for(sub { -e "/mnt/archive/$segment" },
+		"$segment to be archived");
 	$site->follow('disaster.md', 'Stop the cluster', blocks => [1]);
-	$site->follow(@section, blocks => [ 0, 1 ], replace => { '2026-12-27 12:00:00+00' => $time });
+	$site->follow(
+		@section,
+		blocks  => [ 0, 1 ],
+		replace => { '2026-12-27 12:00:00+00' => $time });
 	$site->follow(@section, blocks => [2], until => qr/^f$/);
 	$site->primary;
 	{
-		local $PostgreSQL::Test::Utils::timeout_default = $PostgreSQL::Test::Utils::timeout_default + 60;
+		local $PostgreSQL::Test::Utils::timeout_default =
+		  $PostgreSQL::Test::Utils::timeout_default + 60;
 		$site->follow('disaster.md', 'Make the new cluster');
 	}
 	_change_primary($site);
 	foreach my $id (0 .. 2)
 	{
-		is($site->value($id, 'TABLE orders'), '42', "db$id has the table again");
-		is(join(' ', $site->missing($id, @rows)), '', '... and all earlier rows');
-		like($site->value($id, 'SHOW primary_conninfo'), qr/verify-full/, '... and verifies the other nodes');
+		is($site->value($id, 'TABLE orders'),
+			'42', "db$id has the table again");
+		is(join(' ', $site->missing($id, @rows)),
+			'', '... and all earlier rows');
+		like($site->value($id, 'SHOW primary_conninfo'),
+			qr/verify-full/, '... and verifies the other nodes');
 	}
 
 	my $newest = ($site->archive_rows)[-1];
 	$site->run([4], 'scp -rp db0:ssl ~');
 	$site->follow('backup.md', 'Restoring a copy', host => 4);
 	$site->wait_for_value(4, 'SELECT pg_is_in_recovery()', 'f');
-	is(join(' ', $site->missing(4, @rows, $newest)), '', 'the archive leads from the old backup into the new cluster');
+	is(join(' ', $site->missing(4, @rows, $newest)),
+		'', 'the archive leads from the old backup into the new cluster');
 	return;
 }
 
@@ -121,12 +143,17 @@ sub run
 {
 	my ($layout) = @_;
 
-	plan skip_all => 'barman is not installed' unless grep { -x "$_/barman" } split /:/, $ENV{PATH};
+	plan
+	  skip_all => 'barman is not installed'
+	  unless grep { -x "$_/barman" } split /:/,
+	  $ENV{PATH};
 	my $site = PgLeader::Runbook->new($layout);
 
 	$site->create_archive;
 	$site->create_database(3);
-	$site->follow('tls.md', $_) foreach 'Make the certificates', 'Install the certificates', 'A new cluster';
+	$site->follow('tls.md', $_)
+	  foreach 'Make the certificates', 'Install the certificates',
+	  'A new cluster';
 	$site->check_rows('a new cluster with TLS');
 	$site->follow('backup.md', 'Archiving');
 	$site->primary;

@@ -127,8 +127,16 @@ sub _replace
 
 	$site->replace_hosts($host);
 	$site->await_silence($node);
-	$site->follow('nodes.md', 'Replace a host', blocks => [0], host => $site->primary, until => qr/db$host .* down/);
-	$site->follow('nodes.md', 'Replace a host', blocks => [1], host => $host, replace => { db2 => "db$host" });
+	$site->follow(
+		'nodes.md', 'Replace a host',
+		blocks => [0],
+		host   => $site->primary,
+		until  => qr/db$host .* down/);
+	$site->follow(
+		'nodes.md', 'Replace a host',
+		blocks  => [1],
+		host    => $host,
+		replace => { db2 => "db$host" });
 	$site->check_rows('a new host');
 	_await_roles($site, 'voter voter voter');
 	return;
@@ -154,10 +162,8 @@ END
 	$site->check_rows('one survivor', 2);
 
 	# The client tries the witness first.
-	$site->follow('nodes.md', 'Add a node', host => 1);
-	$site->follow(
-		'witnesses.md', 'Two servers and a witness',
-host => 0);
+	$site->follow('nodes.md',     'Add a node',                host => 1);
+	$site->follow('witnesses.md', 'Two servers and a witness', host => 0);
 	_await_roles($site, 'voter voter witness');
 	$site->follow('witnesses.md', 'Always keep two copies');
 	$site->run([0], 'ready');
@@ -173,14 +179,19 @@ sub _restore
 
 	$site->replace_hosts(0 .. 2);
 	$site->follow('disaster.md', 'Restore a backup');
-	$site->follow(@section, blocks => [ 0, 1 ], replace => { recovery_target_time => '#' });
+	$site->follow(
+		@section,
+		blocks  => [ 0, 1 ],
+		replace => { recovery_target_time => '#' });
 	$site->follow(@section, blocks => [2], until => qr/^f$/);
 	is(join(' ', $site->missing(0, @rows)),
 		'', 'the restore reaches the end of the archive');
 
 	# PgLeader::Runbook::Recovery sits out the minute.
-	my ($force) = PgLeader::Runbook::blocks('disaster.md', 'Make the new cluster');
-	$site->start(0, $force->{text} =~ s/sudo pg_leaderctl/exec pg_leaderctl/r);
+	my ($force) =
+	  PgLeader::Runbook::blocks('disaster.md', 'Make the new cluster');
+	$site->start(0,
+		$force->{text} =~ s/sudo pg_leaderctl/exec pg_leaderctl/r);
 	$site->wait_for(
 		sub {
 			$site->value(0,
@@ -233,7 +244,7 @@ sub run
 
 	# 832_recipes.pl and PgLeader::Runbook::Recovery follow these.
 	my %recipes = (
-		'disaster.md' => ['Point-in-time recovery'],
+		'disaster.md'   => ['Point-in-time recovery'],
 		'switchover.md' => ['A preferred primary'],
 		'nodes.md'      => [
 			'Join from a standby', 'Join from a backup', 'A delayed standby'
