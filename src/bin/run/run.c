@@ -333,7 +333,7 @@ await_own_address(Run *run)
 }
 
 static void
-rest(Run *run)
+await_round(Run *run)
 {
 	pg_usleep(ROUND_US);
 }
@@ -352,7 +352,7 @@ look_around(Run *run)
 		}
 	}
 	ctl_roll_call_ask(run);
-	rest(run);
+	await_round(run);
 }
 
 /* Only a login shows that the server is of this cluster: an outdated address may lead to any. */
@@ -453,7 +453,7 @@ set_up(Run *run)
 			failures = Min(failures + 1, RETRY_MAX_ROUNDS);
 			ctl_say("could not join; the next attempt is in %d s", failures);
 			for (int i = 0; i < failures; i++)
-				require(run, rest);
+				require(run, await_round);
 		}
 		else if (!run->has_draft)
 			make_draft(run);
