@@ -80,6 +80,7 @@ $site->run([3],
 
 my $preferred = ($site->primary + 1) % 3;
 $site->run([0], 'pg_leaderctl pause');
+$site->wait_for_value($preferred, 'SELECT paused FROM pg_leader_status', 't');
 $site->follow('switchover.md', 'A preferred primary', host => $preferred);
 my $hook = $site->value($preferred, 'SHOW pg_leader.on_leader_change');
 $site->wait_for_value($preferred, 'SHOW pg_leader.tags', 'preferred=true');
