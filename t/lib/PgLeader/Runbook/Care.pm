@@ -150,7 +150,11 @@ sub _restore
 
 	# The join file has the new secret and the new password.
 	my ($standby) = _standbys($site);
-	$site->follow('backup.md', 'Restoring one node', host => $standby);
+	my $node      = $site->node_of($standby);
+	my @section   = ('backup.md', 'Restoring one node', host => $standby);
+	$site->follow(@section, blocks => [0]);
+	$site->await_silence($node);
+	$site->follow(@section, blocks => [1]);
 	$site->check_rows('a restored node');
 	return;
 }
