@@ -64,6 +64,9 @@ foreach my $file (grep { !m{/pg_leaderctl\.md$} } @files)
 	  ? qr/target_session_attrs=/
 	  : qr{\bhost=\S+(?:,| \w+=)|postgres(?:ql)?://};
 
+	# A backup of one given host has no other to turn to.
+	$text =~ s/pg_basebackup -d 'host=\w+ //g;
+
 	# pg_leaderctl has its own time limit, and "[databases]" is PgBouncer's syntax.
 	foreach
 	  my $line (grep { /$string/ && !/pg_leaderctl|\S += +host=/ } split /\n/,
