@@ -1,6 +1,6 @@
 # If this broke, a node with the last copy of acknowledged commits would replace it by
 # the data of a leader that lacks them, or the operator could not decide as
-# docs/concepts/rejoin.md says.
+# docs/guide/disaster.md says.
 
 use strict;
 use warnings;
@@ -8,6 +8,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
+use PgLeader::Runbook;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -23,19 +24,24 @@ my $survivor = $database->wait_until_healthy;
 my @majority = grep { $_ != $survivor } $database->ids;
 my $node     = $database->node($survivor);
 
-# Runs the last commands below that heading on the survivor; returns their output.
+# Runs the commands below that heading on the survivor, with other values after the
+# given texts.  Returns their output.
 sub follow_manual
 {
-	my ($heading, %variables) = @_;
-	my ($section) =
-	  slurp_file("$FindBin::RealBin/../docs/concepts/rejoin.md") =~
-	  /^#+ \Q$heading\E\n(.*?)^#/ms;
-	my $commands = ($section =~ /^```\n(.*?)^```$/msg)[-1];
+	my ($heading, %values) = @_;
+	my $commands =
+	  (PgLeader::Runbook::blocks('disaster.md', $heading))[0]{text};
+
+	$commands =~ s/\Q$_\E\K[^\s')]+/$values{$_}/ foreach keys %values;
+	$commands =~ s{sudo (?:-iu postgres |/\S+/bin/)?}{}g;
+	$commands =~ s{systemctl (\w+) \S+}{pg_ctl -s -l "\$PGDATA/log" $1}g;
+	$commands =~ s{/var/lib/postgresql/15/main}{"\$PGDATA"}g;
 	local %ENV = (
-		%ENV, %variables,
-		PGDATA => $node->data_dir,
-		PGHOST => $node->host,
-		PGPORT => $node->port);
+		%ENV,
+		PGDATABASE => 'postgres',
+		PGDATA     => $node->data_dir,
+		PGHOST     => $node->host,
+		PGPORT     => $node->port);
 
 	my ($output, $errors) = run_command([ 'sh', '-ec', $commands ]);
 	note $errors;
@@ -178,7 +184,7 @@ is($database->starts($survivor),
 
 my ($fork) = $note =~ /allow_discard = '(.*?)'/;
 $from = $database->log_size($survivor);
-follow_manual("Keep the leader's data", FORK => $fork);
+follow_manual("Keep the primary's data", "allow_discard = '" => $fork);
 $database->wait_for_log($survivor, qr/can follow its leader again/, $from);
 $database->wait_until_healthy;
 is(rows_of($survivor), '-1', "with permission it takes the leader's data");
@@ -188,8 +194,12 @@ my %saved;
   $database->log_of($survivor, $from) =~
   /discards in "(.*)"\n.*WAL: (\d+)\.  It starts at (\S+) in segment (\w+)/;
 is($saved{COMMITS}, 3, '... but has saved the commits');
-is( join(' ',
-		follow_manual('Saved WAL', %saved) =~ /desc: (COMMIT\w*|PREPARE)\b/g),
+my $dump = follow_manual(
+	'List the discarded commits',
+	'--path='  => $saved{SAVED},
+	'--start=' => $saved{START},
+	'((0x'     => substr($saved{SEGMENT}, 0, 8));
+is( join(' ', $dump =~ /desc: (COMMIT\w*|PREPARE)\b/g),
 	'COMMIT PREPARE COMMIT_PREPARED',
 	'... which pg_waldump shows');
 
@@ -215,7 +225,10 @@ unlike(join('', map { $database->log_of($_, $sizes{$_}) } @majority),
 
 ($fork) = $note =~ /allow_discard = '(.*?)'/;
 $database->stop('immediate', @majority);
-follow_manual("Keep this node's data", FORK => $fork);
+is( follow_manual(
+		"Keep this node's data", 'timeline = ' => $fork =~ s/:.*//r),
+	't',
+	'the survivor is promoted');
 $node->_update_pid(1);
 is( $node->safe_psql(
 		'postgres',

@@ -242,9 +242,12 @@ sub run
 	_remove($site);
 	_restore($site, @rows);
 
-	# 832_recipes.pl and PgLeader::Runbook::Recovery follow these.
+	# 404_discard.pl, 832_recipes.pl and PgLeader::Runbook::Recovery follow these.
 	my %recipes = (
-		'disaster.md'   => ['Point-in-time recovery'],
+		'disaster.md' => [
+			'Point-in-time recovery',
+			'A node has commits that the primary lacks'
+		],
 		'switchover.md' => ['A preferred primary'],
 		'nodes.md'      => [
 			'Join from a standby', 'Join from a backup', 'A delayed standby'
