@@ -67,7 +67,7 @@ adapt(
 adapt(
 	'prometheus_alerts.yml',
 	sub {
-		s/^ *for: .*\n//mg
+			 s/^ *for: .*\n//mg
 		  && s/> \d+( \* 1024)+/> 1024 * 1024/g
 		  && s/(\w+_lag_seconds) \+ 5/(3600 - $1)/
 		  && s/> 300/> 1/;
