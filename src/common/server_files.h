@@ -92,4 +92,7 @@
 #define STATE_DATABASE_NAME		"database"
 #define STATE_REJOINS_NAME		"rejoins"
 
+/* In the node directory of a container, locked for as long as its server runs. */
+#define RUN_LOCK_FILE			"run.lock"
+
 #endif							/* PG_LEADER_SERVER_FILES_H */

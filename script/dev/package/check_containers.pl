@@ -138,8 +138,12 @@ END
 		  --token-auth-file=tokens --authorization-mode=RBAC --service-cluster-ip-range=10.10.0.0/24
 		  --service-account-issuer=test --service-account-key-file=accounts.key --service-account-signing-key-file=accounts.key)
 	);
-	wait_for('the API server',
-		sub { `kubectl get namespace default 2>&1` =~ /Active/ });
+	wait_for(
+		'the API server',
+		sub {
+			`exec 2>&1; kubectl get --raw /healthz && kubectl get namespace default`
+			  =~ /Active/;
+		});
 	$serve->(
 		qw(kube-controller-manager --kubeconfig=kubeconfig --leader-elect=false --secure-port=0),
 		'--controllers=statefulset,deployment,replicaset,serviceaccount,disruption'

@@ -30,9 +30,9 @@
 #define CTL_RUN_H
 
 #include "bin/node/setup.h"
+#include "common/server_files.h"
 
 /* In the node directory.  A pledge is "FOUNDER/RANDOM", or else PLEDGE_MEMBER. */
-#define RUN_LOCK_FILE		"run.lock"
 #define RUN_OPTIONS_FILE	"run.options"
 #define RUN_PLEDGE_FILE		"run.pledge"
 #define PLEDGE_MEMBER		"member"

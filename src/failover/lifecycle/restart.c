@@ -17,6 +17,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/server_files.h"
+#include "common/string.h"
 #include "compat.h"
 #include "failover/lifecycle/restart.h"
 #include "miscadmin.h"
@@ -116,7 +118,16 @@ add_option(char **arguments, int count, const char *option, const char *value)
 	return count;
 }
 
-/* But for the standard ones. */
+/* The server inherits it from "pg_leaderctl run", and it keeps other containers out of the volume. */
+static bool
+is_volume_lock(DIR *directory, const char *name)
+{
+	char		path[MAXPGPATH] = "";
+
+	return readlinkat(dirfd(directory), name, path, sizeof(path) - 1) > 0 && pg_str_endswith(path, "/" RUN_LOCK_FILE);
+}
+
+/* But for that lock, and the standard ones. */
 static void
 visit_descriptors(void (*visit) (int fd))
 {
@@ -127,7 +138,7 @@ visit_descriptors(void (*visit) (int fd))
 	{
 		int			fd = (int) strtol(entry->d_name, NULL, 10);
 
-		if (fd > STDERR_FILENO)
+		if (fd > STDERR_FILENO && !is_volume_lock(directory, entry->d_name))
 			visit(fd);
 	}
 	if (directory != NULL)
