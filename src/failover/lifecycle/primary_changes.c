@@ -282,11 +282,23 @@ primary_changes_tell(const RaftView *view, RaftMessage *message)
 		message->nonce |= (1 + (clock_now_ns() - accepted_ns) / CLOCK_NS_PER_MS) << NONCE_REFUSED_SHIFT;
 }
 
+/*
+ * The restart of a primary that gives way can overtake its resignation.  The exit resignation
+ * then still has the question of its last heartbeat.
+ */
+static uint64
+told_by(uint64 nonce)
+{
+	if ((nonce & NONCE_IS_TAKEN) == 0)
+		return nonce;
+	return (uint64) ((nonce & CHECK_YOUR_SERVER) != 0 ? CAUSE_UNHEALTHY : CAUSE_ENDED) << NONCE_CAUSE_SHIFT;
+}
+
 void
 primary_changes_learn(const RaftMessage *message)
 {
 	HeardPrimary heard = shared->heard;
-	uint64		nonce = (message->nonce & NONCE_IS_TAKEN) == 0 ? message->nonce : CAUSE_ENDED << NONCE_CAUSE_SHIFT;
+	uint64		nonce = told_by(message->nonce);
 	uint8		told_cause = (uint8) (nonce >> NONCE_CAUSE_SHIFT);
 	bool		goes_on = message->subject_term == heard.term && heard.cause == CAUSE_UNREACHABLE;
 

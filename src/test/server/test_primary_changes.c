@@ -130,6 +130,13 @@ test_exit_resignation_has_no_time_of_its_own(void **state)
 }
 
 static void
+test_exit_resignation_of_a_primary_that_cannot_serve(void **state)
+{
+	hear(100, RAFT_MESSAGE_RESIGN, CHECK_YOUR_SERVER);
+	assert_line(200, TERM, CAUSE_UNHEALTHY, -1);
+}
+
+static void
 test_other_nonces_tell_no_time(void **state)
 {
 	hear(100, RAFT_MESSAGE_HEARTBEAT, CHECK_YOUR_SERVER | NONCE(CAUSE_REQUEST, 30));
@@ -148,6 +155,7 @@ main(void)
 		cmocka_unit_test_setup(test_silence_counts_only_for_a_while, set_up),
 		cmocka_unit_test_setup(test_first_resignation_counts, set_up),
 		cmocka_unit_test_setup(test_exit_resignation_has_no_time_of_its_own, set_up),
+		cmocka_unit_test_setup(test_exit_resignation_of_a_primary_that_cannot_serve, set_up),
 		cmocka_unit_test_setup(test_other_nonces_tell_no_time, set_up),
 	};
 
