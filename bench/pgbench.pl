@@ -14,13 +14,18 @@ use PostgreSQL::Test::Utils;
 
 use constant SCALE           => 10;
 use constant CLIENTS         => 4;
-use constant SECONDS         => 1;
-use constant TURNS_PER_ROUND => 4;
+use constant WARM_UP_SECONDS => 1;
+use constant SECONDS         => 2;
+use constant TURNS_PER_ROUND => 3;
+
+# The sizes that initdb chooses.  Those of the tests are much smaller.
+use constant SIZES => "shared_buffers = 128MB\nmax_wal_size = 1GB\n";
 
 my ($rounds) = @ARGV;
 
 my $with = PgLeader::Cluster->new(
 	steady   => 0,
+	conf     => SIZES,
 	settings =>
 	  { PgLeaderBench::default_timings(), max_replay_lag => '500ms' });
 
@@ -28,7 +33,8 @@ my $with = PgLeader::Cluster->new(
 my $without = PgLeader::Cluster->new(
 	fixed_list => 1,
 	steady     => 0,
-	conf       => "shared_preload_libraries = ''\n"
+	conf       => SIZES
+	  . "shared_preload_libraries = ''\n"
 	  . "wal_keep_size = '1GB'\n"
 	  . "synchronous_standby_names = 'ANY 1 (node1, node2)'\n");
 
@@ -52,13 +58,15 @@ sub pgbench
 	return $said;
 }
 
-# Transactions a second; the other cluster stands still meanwhile.
+# Transactions a second; the other cluster stands still meanwhile.  To pg_leader,
+# standing still is an outage, from which it recovers during the warm-up.
 sub measure
 {
 	my ($cluster, $other) = @_;
 
 	$other->freeze($_) foreach $other->ids;
 	$cluster->wait_for_standbys($cluster->wait_for_primary);
+	pgbench($cluster, '-c', CLIENTS, '-T', WARM_UP_SECONDS);
 	my ($tps) = pgbench($cluster, '-c', CLIENTS, '-T', SECONDS) =~
 	  /^tps = ([\d.]+) \(without/m;
 	$other->thaw($_) foreach $other->ids;
