@@ -10,7 +10,7 @@
  * would adopt those processes, and take their end for a crash (child_process.h).
  *
  * For the server and for pg_leaderctl.  The caller provides the process: the child of a job
- * (process/job.h), or a plain fork().
+ * (process/child_process.h), or a plain fork().
  *
  * The hook has a supervisor of its own, which also finds what has left the process group.
  *

@@ -95,4 +95,40 @@
 /* In the node directory of a container, locked for as long as its server runs. */
 #define RUN_LOCK_FILE			"run.lock"
 
+/* ----------------------------------------------------------------
+ * Who may read the files of a server.
+ * ----------------------------------------------------------------
+ */
+
+/*
+ * pg_basebackup takes group access from its source.  If the directory does not have
+ * pg_dir_create_mode, this sets that, or pg_file_create_mode, on all that is in it, and in
+ * the directories that it links to.  False, with errno: it could not.
+ */
+extern bool file_modes_adjust(const char *directory);
+
+/* The mode of a file at that absolute path, without the rights that a directory above it denies. */
+extern mode_t file_modes_effective(const char *path, mode_t mode);
+
+/* ----------------------------------------------------------------
+ * Finds the files that pg_hba.conf or pg_ident.conf consists of.
+ * ----------------------------------------------------------------
+ */
+
+/* Returns the text of the file, or NULL if there is none, or it is not to be followed. */
+typedef const char *(*HbaVisitor) (const char *path, bool is_directory, void *context);
+
+/*
+ * Visits that file, and each that it names by an include directive or by "@".  For a directory
+ * of include_dir, the visitor returns the names of its files, a line for each.
+ */
+extern void hba_files_walk(const char *path, HbaVisitor visit, void *context);
+
+/* The next word of a line, or item of a list, without its quotes; NULL at the end, or at a comment. */
+extern char *hba_files_next_word(const char **line);
+extern bool hba_files_has_word(const char *line, const char *wanted);
+
+/* The text without the marks around the shared rules, which so become the node's own. */
+extern char *hba_files_unshare(const char *text);
+
 #endif							/* PG_LEADER_SERVER_FILES_H */

@@ -26,7 +26,6 @@
 #include "clock.h"
 #include "config.h"
 #include "hook/hook_command.h"
-#include "hook/hook_output.h"
 #include "hook/hook_process.h"
 #include "miscadmin.h"
 #include "pgstat.h"

@@ -16,7 +16,7 @@
 #include "http/node_status.h"
 #include "http/server.h"
 #include "miscadmin.h"
-#include "net/resolver.h"
+#include "net/host_names.h"
 #include "postmaster/interrupt.h"
 #include "process/worker.h"
 #include "storage/ipc.h"

@@ -26,7 +26,6 @@
 #include "report/diagnosis.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
-#include "shared/statistics.h"
 #include "sql/sql_findings.h"
 #include "utils/guc.h"
 #include "utils/timestamp.h"

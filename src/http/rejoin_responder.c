@@ -16,8 +16,8 @@
 #include "http/node_status.h"
 #include "http/server.h"
 #include "http/rejoin_responder.h"
-#include "net/resolver.h"
-#include "process/job.h"
+#include "net/host_names.h"
+#include "process/child_process.h"
 
 #define RETRY_MS		1000
 

@@ -29,7 +29,6 @@
 #include "config.h"
 #include "net/addresses.h"
 #include "net/host_names.h"
-#include "net/resolver.h"
 #include "net/udp.h"
 #include "peers.h"
 #include "process/worker.h"

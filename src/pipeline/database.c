@@ -10,13 +10,20 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "clock.h"
+#include "compat.h"
 #include "config.h"
-#include "failover/commit/commit_queue.h"
-#include "failover/data/position.h"
+#include "failover/commit/commits.h"
 #include "failover/commit/walsenders.h"
-#include "pipeline/bootstrap.h"
+#include "failover/data/position.h"
+#include "failover/stream/conninfo.h"
+#include "lib/stringinfo.h"
 #include "pipeline/database.h"
+#include "process/worker.h"
+#include "report/diagnosis.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
+#include "utils/backend_status.h"
+#include "utils/timestamp.h"
 
 void
 database_set_commit_rule(void *context, const RaftCommitRule *rule)
@@ -237,4 +244,511 @@ database_read_message(const RaftMessage *message, RaftPosition *committed)
 	position.lsn -= message->commit_distance - 1;
 	if (raft_compare_positions(&position, committed) > 0)
 		*committed = position;
+}
+
+/* ----------------------------------------------------------------
+ * Keeps a new cluster from forming while its nodes' data has diverged.
+ * ----------------------------------------------------------------
+ */
+
+/* So many fit into CONFLICT_NOTE_SIZE, with the remedy. */
+#define NAMED_CONFLICTS_MAX		3
+
+/* The latest TERM_REPORT of each peer, passed or not; type 0: none yet. */
+static RaftMessage reports[RAFT_MAX_NODES];
+
+static bool
+is_bootstrapping(const RaftView *view)
+{
+	return view->standing < RAFT_MEMBER;
+}
+
+/* Only a member records a promise, and a change of the cluster's size keeps it. */
+static bool
+was_member(const RaftView *view)
+{
+	return view->max_promise_ns != 0;
+}
+
+/* Positions in another database mean nothing; the core deals with such a node. */
+static bool
+is_same_database(const RaftMessage *report)
+{
+	return report->database == GetSystemIdentifier();
+}
+
+/*
+ * What this server's WAL holds at the position of that node.  NULL: the failover
+ * worker has been asked, and has not answered yet.
+ */
+static const WalProbe *
+probe_wal(int32 node_id, const RaftPosition *position)
+{
+	WalProbe   *probe = &shared_state->failover.wal_probes[node_id];
+	uint32		state = pg_atomic_read_u32(&probe->state);
+
+	if (state == WAL_PROBE_ASKED)
+		return NULL;
+	pg_read_barrier();
+	if (state == WAL_PROBE_ANSWERED && raft_compare_positions(&probe->position, position) == 0)
+		return probe;
+	probe->position = *position;
+	pg_write_barrier();
+	pg_atomic_write_u32(&probe->state, WAL_PROBE_ASKED);
+	ConditionVariableBroadcast(&shared_state->changed);
+	return NULL;
+}
+
+/* ----------
+ * Comparing
+ * ----------
+ */
+
+static bool
+knows_all_positions(void)
+{
+	for (int id = 0; id < members_count(); id++)
+	{
+		if (id != config_node_id && !raft_is_known(&reports[id].position))
+			return false;
+	}
+	return true;
+}
+
+/*
+ * Is there a node that is better placed to compare?  It has more WAL, or as much
+ * and is the original, whereas a base backup has no WAL from before its start.
+ */
+static bool
+has_better_judge(const WalProbe *own)
+{
+	for (int id = 0; id < members_count(); id++)
+	{
+		const RaftMessage *report = &reports[id];
+		int			order = raft_compare_positions(&report->position, &own->position);
+
+		if (report->data_state != RAFT_DATA_STANDBY || !is_same_database(report))
+			continue;
+		if (order > 0 ||
+			(order == 0 && own->is_base_backup && report->wal_origin != WAL_ORIGIN_BASE_BACKUP))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * If a former member is on this node's timeline, an elected leader began it, and had
+ * every acknowledged commit.  WAL beyond the fork is what a crash left, and is rewound.
+ */
+static bool
+is_timeline_elected(const RaftView *view)
+{
+	for (int id = 0; id < members_count(); id++)
+	{
+		if (reports[id].wal_origin == WAL_ORIGIN_MEMBER && is_same_database(&reports[id]) &&
+			reports[id].position.timeline == view->data.position.timeline)
+			return true;
+	}
+	return was_member(view);
+}
+
+/* Compare a peer's latest report with this server's WAL.  False: not possible yet. */
+static bool
+compare(const RaftView *view, int32 peer_id, WalConflict *conflict)
+{
+	const RaftMessage *report = &reports[peer_id];
+	const WalProbe *own;
+	const WalProbe *there;
+	int			order = raft_compare_positions(&report->position, &view->data.position);
+
+	*conflict = WAL_CONFLICT_NONE;
+	if (report->wal_digest == 0 || !is_same_database(report))
+		return true;
+	if (view->data.state != RAFT_DATA_STANDBY)
+		return false;
+	if (order > 0)
+		return true;			/* the peer compares */
+
+	own = probe_wal(config_node_id, &view->data.position);
+	there = order == 0 ? own : probe_wal(peer_id, &report->position);
+	if (own == NULL || there == NULL)
+		return false;
+	if (there->digest != 0)
+	{
+		if (there->digest != report->wal_digest)
+			*conflict = WAL_CONFLICT_DIVERGED;
+		return true;
+	}
+
+	/* The WAL is gone, but the peer cannot have written any by itself. */
+	if (there->is_on_history &&
+		(report->wal_origin == WAL_ORIGIN_BASE_BACKUP || report->wal_origin == WAL_ORIGIN_MEMBER))
+		return true;
+
+	/* The rest is for the node whose data the cluster would keep. */
+	if (has_better_judge(own))
+		return true;
+	if (!knows_all_positions())
+		return false;
+	if (there->is_on_history)
+		*conflict = WAL_CONFLICT_UNVERIFIABLE;
+	else if (!is_timeline_elected(view))
+		*conflict = WAL_CONFLICT_DIVERGED;
+	return true;
+}
+
+static WalConflict
+conflict_with(const RaftView *view, int32 peer_id)
+{
+	WalConflict conflict;
+
+	(void) compare(view, peer_id, &conflict);
+	return conflict;
+}
+
+bool
+bootstrap_admit(const RaftView *view, const RaftMessage *message)
+{
+	WalConflict conflict;
+
+	if (message->type != RAFT_MESSAGE_TERM_REPORT || !is_bootstrapping(view))
+		return true;
+	reports[message->from] = *message;
+	return compare(view, message->from, &conflict) && conflict == WAL_CONFLICT_NONE;
+}
+
+bool
+bootstrap_complete(const RaftView *view, RaftMessage *report)
+{
+	const WalProbe *own;
+
+	if (report->standing >= RAFT_MEMBER)
+		return true;
+	if (was_member(view))
+		report->wal_origin = WAL_ORIGIN_MEMBER;
+
+	/* Its position is not known, or is the bound of marked data. */
+	if (report->data_state != RAFT_DATA_STANDBY)
+		return true;
+	own = probe_wal(config_node_id, &report->position);
+	if (own == NULL)
+		return false;
+	report->wal_digest = own->digest;
+	if (own->is_base_backup && !was_member(view))
+		report->wal_origin = WAL_ORIGIN_BASE_BACKUP;
+
+	/* There is room for one conflict: the addressee's own, if it has one. */
+	for (int i = 0; i < members_count() && report->conflict == WAL_CONFLICT_NONE; i++)
+	{
+		int32		id = (report->to + i) % members_count();
+
+		report->conflict = conflict_with(view, id);
+		if (report->conflict != WAL_CONFLICT_NONE)
+			report->conflict_node = id;
+	}
+	return true;
+}
+
+/* ----------
+ * Reporting
+ * ----------
+ */
+
+/* What "finder", this node or a peer, has found out about "other". */
+static WalConflict
+found_by(const RaftView *view, int32 finder, int32 other)
+{
+	if (finder == config_node_id)
+		return conflict_with(view, other);
+	return reports[finder].conflict_node == other ?
+		(WalConflict) reports[finder].conflict : WAL_CONFLICT_NONE;
+}
+
+static void
+describe_conflicts(const RaftView *view, StringInfo out)
+{
+	int			count = 0;
+
+	for (int one = 0; one < members_count(); one++)
+	{
+		for (int other = one + 1; other < members_count(); other++)
+		{
+			WalConflict by_one = found_by(view, one, other);
+			WalConflict by_other = found_by(view, other, one);
+			const char *separator = count > 0 ? "; " : "";
+
+			if (by_one == WAL_CONFLICT_NONE && by_other == WAL_CONFLICT_NONE)
+				continue;
+			if (++count > NAMED_CONFLICTS_MAX)
+				continue;
+			if (by_one == WAL_CONFLICT_DIVERGED || by_other == WAL_CONFLICT_DIVERGED)
+				appendStringInfo(out, "%snodes %d and %d have written independently of each other",
+								 separator, one, other);
+			else
+				appendStringInfo(out, "%snode %d may have written independently of node %d, which no longer has the WAL to compare",
+								 separator, by_one != WAL_CONFLICT_NONE ? other : one,
+								 by_one != WAL_CONFLICT_NONE ? one : other);
+		}
+	}
+	if (count > NAMED_CONFLICTS_MAX)
+		appendStringInfo(out, "; and %d more", count - NAMED_CONFLICTS_MAX);
+}
+
+void
+bootstrap_report(const RaftView *view, char note[CONFLICT_NOTE_SIZE])
+{
+	static LogLimit limit;
+	StringInfoData conflicts;
+	const char *text;
+	uint64		suppressed;
+
+	if (!is_bootstrapping(view))
+	{
+		note[0] = '\0';
+		return;
+	}
+
+	/* Have the digest ready when the first peer asks. */
+	if (view->data.state == RAFT_DATA_STANDBY)
+		(void) probe_wal(config_node_id, &view->data.position);
+
+	initStringInfo(&conflicts);
+	describe_conflicts(view, &conflicts);
+	if (conflicts.len == 0)
+	{
+		note[0] = '\0';
+		return;
+	}
+	text = psprintf("%s: decide which node's data to keep, and replace the other's with a base backup of it",
+					conflicts.data);
+	if (strcmp(text, note) != 0)
+		limit.last_ns = 0;
+	strlcpy(note, text, CONFLICT_NOTE_SIZE);
+	if (worker_may_log(&limit, clock_now_ns(), &suppressed))
+		ereport(WARNING,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("new cluster cannot form: %s", conflicts.data),
+				 errdetail("Whichever node were elected, commits of the other could be lost."),
+				 errhint("Decide which node's data to keep.  Stop the other node, replace its data with a base backup of the first, and start it again.  It must keep its own settings and its own state directory: move that (mv), as a copy does not work.")));
+}
+
+/* ----------------------------------------------------------------
+ * Tells the core when a leader that accepts no writes yet makes progress, or should give way
+ * to another node.
+ *
+ * Runs in the ticker.
+ * ----------------------------------------------------------------
+ */
+
+#define PROMOTION_TIMEOUT_S		60
+
+/* Lets tests do without a wait of minutes. */
+#define TEST_TIMEOUT_VARIABLE	"PG_LEADER_TEST_PROMOTION_TIMEOUT"
+
+#define LOOK_INTERVAL_NS		CLOCK_NS_PER_S
+
+/* By then, the queries that held up replay have been terminated. */
+#define STUCK_NS				(2 * CLOCK_NS_PER_S)
+
+/* A rejoin that fails again and again has no connection of this age. */
+#define LEAST_REJOIN_AGE_MS		2000
+
+/* How far things have come in one leadership. */
+typedef struct Promotion
+{
+	uint64		term;
+	uint64		looked_ns;
+	uint64		progress_ns;	/* of the life cycle */
+	uint64		refusing_ns;	/* since when it refuses its standbys; or 0 */
+	XLogRecPtr	goal;			/* what standbys need; 0: not promoted yet */
+	XLogRecPtr	sent[RAFT_MAX_NODES];
+	XLogRecPtr	reported[RAFT_MAX_NODES];
+} Promotion;
+
+static Promotion promotion;
+
+uint64
+promotion_timeout_ns(void)
+{
+	const char *text = getenv(TEST_TIMEOUT_VARIABLE);
+	long		seconds = text != NULL ? strtol(text, NULL, 10) : 0;
+
+	return (seconds > 0 && seconds < PROMOTION_TIMEOUT_S ? seconds : PROMOTION_TIMEOUT_S) * CLOCK_NS_PER_S;
+}
+
+/* A standby that gets the same WAL over and over makes no progress. */
+static bool
+advances(uint64 *furthest, uint64 position)
+{
+	if (position <= *furthest)
+		return false;
+	*furthest = position;
+	return true;
+}
+
+/*
+ * A standby with marked data reports only its bound, hence also what was sent.  WAL
+ * beyond the goal does not count, as a checkpoint or a vacuum can add to it for ever.
+ */
+static bool
+standbys_advance(const Drive *drive)
+{
+	bool		any = false;
+
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		RaftPeerView peer;
+
+		/* No commit will ever rest on the others. */
+		if (id == config_node_id || members_current()->membership.members[id].wanted != RAFT_NODE_VOTER ||
+			!raft_peer_view(drive->node, id, &peer))
+			continue;
+		if (advances(&promotion.sent[id], Min(walsenders_sent_to(id), promotion.goal)))
+			any = true;
+		if (advances(&promotion.reported[id], Min(peer.position.lsn, promotion.goal)))
+			any = true;
+	}
+	return any;
+}
+
+/* The server of such a node does not run, so only its connection tells of it. */
+static bool
+serves_rejoin(void)
+{
+	TimestampTz now = GetCurrentTimestamp();
+	int			count = pgstat_fetch_stat_numbackends();
+	bool		found = false;
+
+	for (int i = 1; i <= count && !found; i++)
+	{
+		const PgBackendStatus *status = &pgstat_get_local_beentry_by_index(i)->backendStatus;
+
+		found = strcmp(status->st_appname, REJOIN_APPLICATION_NAME) == 0 &&
+			TimestampDifferenceExceeds(status->st_proc_start_timestamp, now, LEAST_REJOIN_AGE_MS);
+	}
+	pgstat_clear_backend_activity_snapshot();
+	return found;
+}
+
+static bool
+has_progressed(const Drive *drive)
+{
+	if (RecoveryInProgress())
+		return advances(&promotion.progress_ns, lifecycle_read().progress_ns);
+	if (promotion.goal == InvalidXLogRecPtr)
+	{
+		promotion.goal = GetFlushRecPtr(NULL);
+		return true;
+	}
+	return standbys_advance(drive) || serves_rejoin();
+}
+
+/*
+ * Can a majority not log in here, while enough of these nodes can at each other?  If a
+ * password is wrong everywhere, another leader would only add a rewind to the trouble.
+ */
+static bool
+alone_refuses_standbys(const Drive *drive, uint64 now_ns)
+{
+	int32		refused = 0;
+	int32		witnesses = 0;
+	int32		admitted_elsewhere = 0;
+
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		PeerStatus	status = peer_status_read(&shared_state->failover.status_table, id);
+		RaftPeerView peer;
+
+		if (id == config_node_id || !raft_peer_view(drive->node, id, &peer) ||
+			!diagnosis_reachable(&drive->view, &peer, now_ns) || peer.known_leader_term != drive->view.term)
+			continue;
+		witnesses += peer.node_role == RAFT_NODE_WITNESS;
+		if (peer.node_role != RAFT_NODE_VOTER ||
+			(status.conditions & (CONDITION_NO_STREAM | CONDITION_STOPPING)) != CONDITION_NO_STREAM)
+			continue;
+		refused++;
+		if ((status.conditions & CONDITION_LOGS_IN) != 0)
+			admitted_elsewhere++;
+	}
+	return refused > 0 && refused + witnesses >= drive->view.quorum && admitted_elsewhere >= members_confirmations_needed();
+}
+
+/* It has acknowledged no commit yet, so a successor needs nothing of its timeline. */
+static bool
+must_give_way(const Drive *drive, uint64 now_ns)
+{
+	const RaftPosition nothing = {0, 0};
+
+	if (config_stall_timeout_ms == 0 || RecoveryInProgress() || !alone_refuses_standbys(drive, now_ns))
+	{
+		promotion.refusing_ns = 0;
+		return false;
+	}
+	if (promotion.refusing_ns == 0)
+		promotion.refusing_ns = now_ns;
+	return now_ns - promotion.refusing_ns >= database_stall_timeout_ns(&drive->view) &&
+		raft_is_replaceable(drive->node, &nothing);
+}
+
+static void
+give_way(Drive *drive, DatabaseCarryOut carry_out)
+{
+	RaftInput	input = {.type = RAFT_INPUT_STEP_DOWN,.of.reason = RAFT_REASON_UNHEALTHY};
+
+	if (drive_feed(drive, &input) == RAFT_OK)
+		ereport(LOG,
+				(errmsg("node %d resigns because its standbys cannot log in", config_node_id),
+				 errdetail("A majority of the nodes has failed to connect to it for longer than pg_leader.stall_timeout."),
+				 errhint("Check pg_hba.conf on this server.  The logs of the standbys have the error.")));
+	carry_out();
+}
+
+static void
+hand_over_if_slower(Drive *drive, DatabaseCarryOut carry_out)
+{
+	XLogRecPtr	end = drive->view.data.position.lsn;
+	XLogRecPtr	replayed = position_lag_begin(GetXLogReplayRecPtr(NULL), end);
+	uint64		backlog = end - Min(replayed, end);
+	Lifecycle	life = lifecycle_read();
+	bool		is_stuck = life.state == SERVER_DRAINING &&
+	clock_elapsed_ns(Max(life.since_ns, life.progress_ns), clock_now_ns()) > STUCK_NS;
+	RaftInput	input = {.type = RAFT_INPUT_TRANSFER};
+
+	/* The others cannot report a greater backlog than that. */
+	input.of.successor = raft_quicker_successor(drive->node, Min(backlog, PG_UINT32_MAX), is_stuck);
+	if (input.of.successor == RAFT_NO_NODE)
+		return;
+	if (drive_feed(drive, &input) == RAFT_OK)
+		ereport(LOG,
+				(errmsg("node %d hands over to node %d, which can be promoted sooner", config_node_id, input.of.successor),
+				 errdetail("This node still has %llu bytes of WAL to replay.", (unsigned long long) backlog)));
+	carry_out();
+}
+
+void
+promotion_watch(Drive *drive, DatabaseCarryOut carry_out)
+{
+	const RaftView *view = &drive->view;
+	RaftInput	input = {RAFT_INPUT_PROGRESS};
+	uint64		now_ns = clock_now_ns();
+
+	if (view->promote_to != 0)
+		hand_over_if_slower(drive, carry_out);
+	if (view->role != RAFT_LEADER || view->data.state == RAFT_DATA_PRIMARY)
+		return;
+	if (promotion.term != view->term)
+		promotion = (Promotion)
+	{
+		.term = view->term,.looked_ns = now_ns
+	};
+	if (now_ns - promotion.looked_ns < LOOK_INTERVAL_NS)
+		return;
+	promotion.looked_ns = now_ns;
+	if (must_give_way(drive, now_ns))
+		give_way(drive, carry_out);
+	else if (has_progressed(drive))
+	{
+		(void) drive_feed(drive, &input);
+		carry_out();
+	}
 }

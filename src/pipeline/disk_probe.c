@@ -21,7 +21,7 @@
 #include "miscadmin.h"
 #include "nodes/pg_list.h"
 #include "pipeline/disk_probe.h"
-#include "process/job.h"
+#include "process/child_process.h"
 #include "process/worker.h"
 #include "storage/ipc.h"
 #include "utils/memutils.h"

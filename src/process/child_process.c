@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * child_process.c
- *		Children of a worker that are no processes of the server's: how they
- *		begin and end, and how they are spoken with.
+ *		Children of a worker that are no processes of the server's: how they begin and end, and
+ *		how they are spoken with.
  *
  * Runs in the worker or in its child, as the header says.  No locks.
  *
@@ -304,4 +304,80 @@ child_process_receive(int fd, void *data, size_t length)
 		length -= (size_t) received;
 	}
 	return true;
+}
+
+/* ----------------------------------------------------------------
+ * Work that may block, done by a child while its worker goes on.
+ * ----------------------------------------------------------------
+ */
+
+/* child_process_end() may have reaped it, and then its process ID is another's. */
+static bool
+has_child(Job *job)
+{
+	if (job->child != 0 && waitpid(job->child, NULL, WNOHANG) != 0)
+		job->child = 0;
+	return job->child != 0;
+}
+
+bool
+job_start(Job *job, const ChildPlan *plan)
+{
+	pid_t		child = child_process_start(plan, &job->socket);
+
+	job->is_running = child > 0;
+	job->child = Max(child, 0);
+	return job->is_running;
+}
+
+JobNews
+job_receive(Job *job, void *report, size_t size)
+{
+	ssize_t		length = recv(job->socket, report, size, MSG_DONTWAIT);
+
+	if (length < 0 && (errno == EAGAIN || errno == EINTR))
+		return JOB_IS_SILENT;
+	return length == (ssize_t) size ? JOB_HAS_REPORTED : JOB_HAS_ENDED;
+}
+
+void
+job_stop(Job *job)
+{
+	if (!job->is_running)
+		return;
+	job->is_running = false;
+	close(job->socket);
+	if (has_child(job))
+		(void) kill(job->child, SIGTERM);
+}
+
+void
+job_end(Job *job, uint64 since_ns)
+{
+	if (job->is_running)
+		close(job->socket);
+	job->is_running = false;
+	if (job->child != 0)
+		child_process_end(job->child, since_ns);
+	job->child = 0;
+}
+
+bool
+job_is_idle(Job *job)
+{
+	return !has_child(job) && !job->is_running;
+}
+
+void
+job_back_off(Job *job, uint64 first_pause_ns, uint64 longest_pause_ns)
+{
+	job->pause_ns = job->pause_ns == 0 ? first_pause_ns : Min(2 * job->pause_ns, longest_pause_ns);
+	job->retry_at_ns = clock_now_ns() + job->pause_ns;
+}
+
+void
+job_retry_now(Job *job)
+{
+	job->pause_ns = 0;
+	job->retry_at_ns = 0;
 }

@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * child_process.h
- *		Children of a worker that are no processes of the server's: how they
- *		begin and end, and how they are spoken with.
+ *		Children of a worker that are no processes of the server's: how they begin and end, and
+ *		how they are spoken with.
  *
  * A worker's end makes orphans of its children.  Where the postmaster is the
  * first process of its PID namespace, as in a container, it adopts them, and
@@ -79,5 +79,53 @@ extern bool child_process_ends_with(pid_t parent, int signal_number);
 /* All of it over a socket, or false: the other side has gone. */
 extern bool child_process_send(int fd, const void *data, size_t length);
 extern bool child_process_receive(int fd, void *data, size_t length);
+
+/* ----------------------------------------------------------------
+ * Work that may block, done by a child while its worker goes on.
+ *
+ * The child sends reports of one size, each in one piece, by
+ * child_process_send().  The worker looks for them at each of its turns, and stops the
+ * job when it has heard enough, or no longer cares.  A stopped child may take long to
+ * end if it waits for a device, and until then the job is not started again.
+ *
+ * Only job_end() waits.
+ * ----------------------------------------------------------------
+ */
+
+/* All zero at first. */
+typedef struct Job
+{
+	bool		is_running;		/* started, and not yet stopped */
+	int			socket;			/* while it runs: readable if there is news */
+	pid_t		child;			/* 0: none, or it is reaped */
+	uint64		retry_at_ns;
+	uint64		pause_ns;		/* the last one; 0: none */
+} Job;
+
+typedef enum JobNews
+{
+	JOB_IS_SILENT,
+	JOB_HAS_REPORTED,
+	JOB_HAS_ENDED				/* no report will follow: stop it */
+} JobNews;
+
+/* The job has to be idle.  False, with errno: could not. */
+extern bool job_start(Job *job, const ChildPlan *plan);
+
+/* Of a running job.  Only JOB_HAS_REPORTED leaves a report. */
+extern JobNews job_receive(Job *job, void *report, size_t size);
+
+/* Close the socket and send SIGTERM, if the job is running. */
+extern void job_stop(Job *job);
+
+/* Likewise, for a caller that will not look again: see child_process_end(). */
+extern void job_end(Job *job, uint64 since_ns);
+
+/* Is it stopped, and its child gone?  Call it at each turn, as it reaps the child. */
+extern bool job_is_idle(Job *job);
+
+/* Put off retry_at_ns by a pause that doubles with each call, until job_retry_now(). */
+extern void job_back_off(Job *job, uint64 first_pause_ns, uint64 longest_pause_ns);
+extern void job_retry_now(Job *job);
 
 #endif							/* PG_LEADER_CHILD_PROCESS_H */

@@ -1,12 +1,14 @@
 /*-------------------------------------------------------------------------
  *
  * marker_file.c
- *		A small text file that knows whether it is the one that was written.
+ *		Small files that are read and written in one piece.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
 
+#include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/atomic_file.h"
@@ -14,6 +16,12 @@
 #include "file_identity.h"
 #include "process/marker_file.h"
 #include "storage/fd.h"
+#include "utils/memutils.h"
+
+/* ----------------------------------------------------------------
+ * A small text file that knows whether it is the one that was written.
+ * ----------------------------------------------------------------
+ */
 
 bool
 marker_file_read(const char *path, Marker *marker)
@@ -86,4 +94,53 @@ marker_file_update(const char *path, const char *rest)
 		ereport(ERROR,
 				(errcode_for_file_access(),
 				 errmsg("could not write file \"%s\": %m", path)));
+}
+
+/* ----------------------------------------------------------------
+ * Reads and writes a small file in one piece.
+ *
+ * The callers catch errors outside of a transaction, so no error leaves a file open.
+ * ----------------------------------------------------------------
+ */
+
+char *
+whole_file_read(const char *path, size_t *size)
+{
+	int			fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
+	char	   *bytes = NULL;
+	struct stat status;
+	int			problem = 0;
+
+	if (fd < 0 && errno == ENOENT)
+		return NULL;
+	if (fd < 0 || fstat(fd, &status) != 0)
+		problem = errno;
+	else
+	{
+		*size = status.st_size;
+		if (AllocSizeIsValid(*size))
+			bytes = palloc_extended(*size, MCXT_ALLOC_NO_OOM);
+		errno = bytes == NULL ? ENOMEM : EIO;	/* for a short read */
+		if (bytes == NULL || read(fd, bytes, *size) != (ssize_t) *size)
+			problem = errno;
+	}
+	if (fd >= 0)
+		(void) CloseTransientFile(fd);
+	errno = problem;
+	if (problem != 0)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not read file \"%s\": %m", path)));
+	return bytes;
+}
+
+void
+whole_file_write(const char *path, const char *bytes, size_t size)
+{
+	const char *failed = atomic_file_write(path, bytes, size, 0);
+
+	if (failed != NULL)
+		ereport(ERROR,
+				(errcode_for_file_access(),
+				 errmsg("could not %s file \"%s\": %m", failed, path)));
 }

@@ -214,7 +214,7 @@ survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 			fitness[id] = (is_self ? facts->view->timings.priority : facts->peers[id].priority) > 0 ?
 				FITNESS_WILLING : FITNESS_READY;
 
-		/* member_notes.c has named it, with its role. */
+		/* diagnosis.c has named it, with its role. */
 		if (member->role != member->wanted && !is_self && !can_vote(facts, id))
 			continue;
 

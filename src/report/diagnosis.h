@@ -1,11 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * diagnosis.h
- *		In words: what keeps this node, or a peer, from being counted.
- *
- * Used by the server log (ticker) and by the views (any backend), so that
- * both say the same.  Works on snapshots; no locks, no state.  Phrases have
- * no subject and no full stop; several are separated by "; ".
+ *		In words: what keeps a node from being counted, or the cluster from being as its
+ *		membership wants it.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,6 +12,15 @@
 #include "common/finding.h"
 #include "lib/stringinfo.h"
 #include "raft/raft.h"
+
+/* ----------------------------------------------------------------
+ * In words: what keeps this node, or a peer, from being counted.
+ *
+ * Used by the server log (ticker) and by the views (any backend), so that
+ * both say the same.  Works on snapshots; no locks, no state.  Phrases have
+ * no subject and no full stop; several are separated by "; ".
+ * ----------------------------------------------------------------
+ */
 
 /* How long a silence has to last before it is worth a word. */
 extern uint64 diagnosis_patience_ns(const RaftView *view);
@@ -80,5 +86,29 @@ extern void diagnosis_append(StringInfo note, const char *phrase);
 
 /* The time between the two, "7 ms" or "12.3 s"; palloc'd. */
 extern const char *diagnosis_duration(uint64 from_ns, uint64 to_ns);
+
+/* ----------------------------------------------------------------
+ * In words: where the cluster is not as its membership wants it, and what to do.
+ *
+ * A function of the facts alone.  Phrases are as those above.
+ * ----------------------------------------------------------------
+ */
+
+typedef struct MemberFacts
+{
+	uint64		now_ns;
+	int			node_id;
+	bool		has_database;	/* the cluster has, even if this node has none */
+	bool		commit_quorum;
+	const RaftMembership *membership;
+	const RaftView *view;
+	const RaftPeerView *peers;
+} MemberFacts;
+
+/* Only a stored membership adds any finding. */
+extern void member_notes_cluster(Findings *findings, const MemberFacts *facts);
+
+/* Append to a member's note in pg_leader_nodes. */
+extern void member_notes_node(StringInfo text, const MemberFacts *facts, int id);
 
 #endif							/* PG_LEADER_DIAGNOSIS_H */

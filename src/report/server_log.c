@@ -1,18 +1,24 @@
 /*-------------------------------------------------------------------------
  *
  * server_log.c
- *		The server log's lines about elections.
- *
- * Runs in the ticker only, after the messages of an event have left, so that
- * a slow log does not slow an election.  No locks.
+ *		The server log's lines about elections, peers and the membership.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
 
 #include "clock.h"
+#include "lib/stringinfo.h"
 #include "report/diagnosis.h"
 #include "report/server_log.h"
+
+/* ----------------------------------------------------------------
+ * The server log's lines about elections.
+ *
+ * Runs in the ticker only, after the messages of an event have left, so that
+ * a slow log does not slow an election.  No locks.
+ * ----------------------------------------------------------------
+ */
 
 /* How often to say what is missing for a leader, and for an amnesiac. */
 #define LEADERLESS_NOTE_NS	(5 * CLOCK_NS_PER_S)
@@ -514,4 +520,290 @@ server_log_note(ServerLog *lines, const RaftNode *node, uint64 now_ns)
 			(errmsg("no leader for %s: %s",
 					diagnosis_duration(lines->leaderless_since_ns, now_ns),
 					findings_note(&missing))));
+}
+
+/* ----------------------------------------------------------------
+ * Which peers this node hears: when it loses one, and when that is back.
+ *
+ * Runs in the ticker only.  No locks.
+ * ----------------------------------------------------------------
+ */
+
+#define LOOK_INTERVAL_NS	(CLOCK_NS_PER_S / 2)
+
+void
+contact_begin(Contact *contact, int32 node_id, uint64 now_ns)
+{
+	memset(contact, 0, sizeof(*contact));
+	contact->node_id = node_id;
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+		contact->peers[id].start_ns = now_ns;
+}
+
+void
+contact_heard(Contact *contact, int32 peer_id)
+{
+	if (peer_id >= 0 && peer_id < RAFT_MAX_NODES &&
+		contact->peers[peer_id].is_lost)
+		contact->next_look_ns = 0;
+}
+
+/* May the log tell of one more loss?  If so, it does. */
+static bool
+take_line(ContactPeer *peer, uint64 now_ns)
+{
+	uint64		oldest_ns = peer->told_ns[peer->next_told];
+
+	if (oldest_ns != 0 &&
+		clock_elapsed_ns(oldest_ns, now_ns) < CONTACT_LINES_NS)
+		return false;
+	peer->told_ns[peer->next_told] = now_ns;
+	peer->next_told = (peer->next_told + 1) % CONTACT_LINES;
+	return true;
+}
+
+/* Tell of the loss, now or when there may be a line again. */
+static void
+tell_loss(ContactPeer *peer, ContactChange *change, uint64 now_ns)
+{
+	peer->is_told = take_line(peer, now_ns);
+	change->is_worth_line = peer->is_told;
+	change->untold = peer->untold;
+	if (peer->is_told)
+		peer->untold = 0;
+}
+
+/* Has anything changed about this peer? */
+static bool
+look_at_peer(ContactPeer *peer, const RaftView *view,
+			 const RaftPeerView *seen, uint64 now_ns,
+			 ContactChange *change)
+{
+	uint64		last_ns = seen->last_heard_ns;
+	bool		is_reachable = diagnosis_reachable(view, seen, now_ns);
+
+	/* One that was never heard is not lost before it could have been. */
+	if (last_ns < peer->start_ns)
+	{
+		RaftPeerView since_start = *seen;
+
+		since_start.last_heard_ns = last_ns = peer->start_ns;
+		is_reachable = !peer->is_lost &&
+			diagnosis_reachable(view, &since_start, now_ns);
+	}
+
+	change->is_first = !peer->was_heard;
+	change->untold = 0;
+	if (is_reachable)
+	{
+		peer->was_heard |= (seen->last_heard_ns != 0);
+		if (!peer->is_lost)
+			return false;
+		peer->is_lost = false;
+		change->event = CONTACT_BACK;
+		change->silent_ns = clock_elapsed_ns(peer->silent_since_ns, last_ns);
+		change->is_worth_line = peer->is_told;
+		if (!peer->is_told)
+			peer->untold++;
+		return true;
+	}
+
+	change->silent_ns = clock_elapsed_ns(last_ns, now_ns);
+	peer->silent_since_ns = last_ns;
+	if (!peer->is_lost)
+	{
+		peer->is_lost = true;
+		change->event = CONTACT_LOST;
+		tell_loss(peer, change, now_ns);
+		return true;
+	}
+	if (peer->is_told)
+		return false;
+	change->event = CONTACT_STILL_LOST;
+	tell_loss(peer, change, now_ns);
+	return peer->is_told;
+}
+
+bool
+contact_next_change(Contact *contact, const RaftNode *node, uint64 now_ns,
+					ContactChange *change)
+{
+	const RaftMembership *membership = raft_membership(node);
+	RaftView	view;
+
+	if (contact->next_peer == 0 && now_ns < contact->next_look_ns)
+		return false;
+	raft_view(node, &view);
+	while (contact->next_peer < RAFT_MAX_NODES)
+	{
+		ContactPeer *peer = &contact->peers[contact->next_peer];
+		RaftPeerView seen;
+
+		change->peer_id = contact->next_peer++;
+
+		/* A removed node calls nobody, and nobody calls it. */
+		if (membership_role(membership, change->peer_id) == RAFT_NODE_NONE ||
+			membership_role(membership, contact->node_id) == RAFT_NODE_NONE)
+		{
+			memset(peer, 0, sizeof(*peer));
+			continue;
+		}
+		if (peer->start_ns == 0)
+			peer->start_ns = now_ns;
+		if (change->peer_id != contact->node_id &&
+			raft_peer_view(node, change->peer_id, &seen) &&
+			look_at_peer(peer, &view, &seen, now_ns, change))
+			return true;
+	}
+	contact->next_peer = 0;
+	contact->next_look_ns = now_ns + LOOK_INTERVAL_NS;
+	return false;
+}
+
+/* ----------------------------------------------------------------
+ * The differences between two memberships, in words for the server log and the history.
+ *
+ * A node that was away learns of several changes at once, so the words describe the
+ * result and not the steps.
+ * ----------------------------------------------------------------
+ */
+
+static void
+add(List **changes, const char *message, const char *detail)
+{
+	MemberChange *change = palloc(sizeof(*change));
+
+	change->message = message;
+	change->detail = detail;
+	*changes = lappend(*changes, change);
+}
+
+static const char *
+describe_members(const MemberList *list)
+{
+	StringInfoData text;
+
+	initStringInfo(&text);
+	for (int32 id = 0; id < list->membership.count; id++)
+	{
+		RaftNodeRole role = membership_role(&list->membership, id);
+
+		if (role != RAFT_NODE_NONE)
+			appendStringInfo(&text, "%s %d at %s is a %s", text.len == 0 ? "Node" : ", node",
+							 id, peers_format_name(&list->addresses[id]), membership_role_in_words(&list->membership.members[id]));
+	}
+	appendStringInfoString(&text, list->membership.is_paused ? ".  Automatic failover is paused." : ".");
+	return text.data;
+}
+
+/* What follows from a node's new role. */
+static const char *
+describe_role(const RaftMembership *membership, int32 id)
+{
+	const RaftMember *member = &membership->members[id];
+	int32		voters = membership_count_role(membership, RAFT_NODE_VOTER);
+	const char *meaning = "It counts for elections and commits, and can become the leader.";
+
+	if (member->role == RAFT_NODE_WITNESS)
+		meaning = "It counts for elections, but not for commits, and cannot become the leader.";
+	else if (member->role == RAFT_NODE_REPLICA)
+		meaning = "It counts for neither elections nor commits, and cannot become the leader.";
+	return psprintf("%s%s  %s", meaning,
+					member->wanted == member->role ? "" :
+					psprintf("  It becomes a %s when it is ready.", membership_wanted_in_words(member)),
+					voters == 1 ? "The cluster has only one voter, so no other node can take over." :
+					psprintf("The cluster has %d voters.", voters));
+}
+
+static void
+compare_member(List **changes, const MemberList *before, const MemberList *after, int32 id, int32 self)
+{
+	const RaftMember *was = &before->membership.members[id];
+	const RaftMember *is = &after->membership.members[id];
+
+	if (is->role == RAFT_NODE_NONE)
+	{
+		if (was->role != RAFT_NODE_NONE)
+			add(changes, psprintf("node %d at %s was removed from the cluster", id, peers_format_name(&before->addresses[id])),
+				id == self ? "This node takes no part in elections unless it is added again." : NULL);
+		return;
+	}
+	if (was->role == RAFT_NODE_NONE)
+	{
+		add(changes, psprintf("node %d at %s was added as a %s", id, peers_format_name(&after->addresses[id]), membership_role_name(is->role)),
+			describe_role(&after->membership, id));
+		return;
+	}
+
+	if (was->address != is->address)
+		add(changes, psprintf("node %d was moved from %s to %s", id, peers_format_name(&before->addresses[id]), peers_format_name(&after->addresses[id])), NULL);
+
+	/* A node is added before its incarnation is known. */
+	if (was->incarnation != is->incarnation && was->incarnation == 0 && was->role == RAFT_NODE_REPLICA)
+		add(changes, psprintf("node %d has joined the cluster", id), NULL);
+	else if (was->incarnation != is->incarnation)
+		add(changes, psprintf("state file of node %d was replaced", id),
+			"The node has lost its state file, was restored from a snapshot, or is a new server.");
+
+	if (was->role != is->role)
+		add(changes, psprintf("node %d was a %s, and is now a %s", id, membership_role_in_words(was), membership_role_in_words(is)),
+			describe_role(&after->membership, id));
+	else if (was->wanted != is->wanted)
+		add(changes, psprintf("node %d is to %s a %s", id, is->wanted == is->role ? "remain" : "become",
+							  membership_role_name(is->wanted)), NULL);
+}
+
+List *
+member_changes(const MemberList *before, const MemberList *after, int32 self)
+{
+	const RaftMembership *was = &before->membership;
+	const RaftMembership *is = &after->membership;
+	List	   *changes = NIL;
+
+	if (was->cluster_id != is->cluster_id && is->stamp.version == 1 && is->stamp.author == self)
+	{
+		add(&changes, psprintf("node %d at %s created a new cluster", self, peers_format_name(&after->addresses[self])),
+			was->count == 0 ? NULL : "It has left its former cluster, whose other nodes must join anew.");
+		return changes;
+	}
+	if (was->cluster_id != is->cluster_id || !membership_is_stored(was))
+	{
+		add(&changes, psprintf("node %d stored the membership of its cluster, version %u", self, is->stamp.version),
+			describe_members(after));
+		return changes;
+	}
+
+	if (membership_is_given_up(is))
+	{
+		if (!membership_is_given_up(was))
+			add(&changes, psprintf("this cluster was given up when node %d at %s forced a new one",
+								   is->stamp.author, peers_format_name(&after->addresses[is->stamp.author])),
+				"It accepts no more writes, and elects no leader.  Its nodes keep their data until they join the new cluster.");
+		return changes;
+	}
+
+	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
+		compare_member(&changes, before, after, id, self);
+	if (was->min_copies != is->min_copies)
+		add(&changes, psprintf("min_copies was changed from %d to %d", was->min_copies, is->min_copies), NULL);
+	if (!was->is_paused && is->is_paused)
+		add(&changes, "automatic failover was paused", "If the leader fails, no other node takes over.");
+	else if (was->is_paused && !is->is_paused)
+		add(&changes, "automatic failover was resumed", NULL);
+	return changes;
+}
+
+void
+member_changes_log(const List *changes)
+{
+	ListCell   *cell;
+
+	foreach(cell, changes)
+	{
+		const MemberChange *change = lfirst(cell);
+
+		ereport(LOG,
+				(errmsg("%s", change->message),
+				 change->detail != NULL ? errdetail("%s", change->detail) : 0));
+	}
 }

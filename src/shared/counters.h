@@ -4,7 +4,7 @@
  *		What each worker counts, and keeps for its successor.
  *
  * Each worker writes its own; others read the atomics, and set maxima to 0
- * (statistics.h).  They only grow while the server runs.
+ * (shared_state.h).  They only grow while the server runs.
  *
  *-------------------------------------------------------------------------
  */

@@ -76,7 +76,7 @@ typedef uint64 SessionTarget;
 
 /*
  * The upper half of an acknowledgement's nonce is 1 + the severity of the sender's fault, or
- * one of these.  The lower half belongs to pipeline/member_request.c.
+ * one of these.  The lower half belongs to pipeline/requests.c.
  */
 #define VERDICT_SHIFT			32
 #define VERDICT_NEVER			0	/* that version does not check */

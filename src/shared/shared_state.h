@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * shared_state.h
- *		What the processes of pg_leader share in the server's main shared
- *		memory, and who may touch it.
+ *		What the processes of pg_leader share in the server's main shared memory, and who may
+ *		touch it.
  *
  * Locks:
  *
@@ -17,7 +17,7 @@
  *	receiver, ticker, sender	each worker its own, atomics; maxima are set to 0
  *						by whoever resets the statistics
  *	hook				hook runner		counters: atomics; the rest is its own
- *	baseline			backends		its lock, exclusive; shared (statistics.h)
+ *	baseline			backends		its lock, exclusive; shared (see the end)
  *	history				ticker; see history.h
  *	logger				ticker			atomics			atomics; untold: the ticker
  *	control				see control_slot.h
@@ -210,5 +210,32 @@ extern StoredNote failover_note_read(NoteTopic topic);
  */
 extern void failover_note_set(NoteTopic topic, const char *sentence);
 extern void failover_note_get(NoteTopic topic, char sentence[SHARED_NOTE_SIZE]);
+
+/* ----------------------------------------------------------------
+ * What the workers have counted, since the statistics were last reset.
+ *
+ * The workers' counters only grow while the server runs, and no worker ever
+ * waits for those who read or reset them: a reset keeps what they were at that
+ * moment, and a reader subtracts it, so that no increment is lost.  Maxima
+ * are set to 0.  Any backend.
+ *
+ * Locks: the baseline's, shared to read and exclusive to reset; inside it,
+ * SharedState.lock.
+ * ----------------------------------------------------------------
+ */
+
+typedef struct Statistics
+{
+	Totals		totals;			/* since reset_at */
+	uint64		inbox_max;		/* messages; likewise */
+	uint64		outbox_max;
+	uint64		state_write_max_ns;
+	uint64		late_max_ns;
+	uint64		hook_run_max_ns;
+	TimestampTz reset_at;		/* or the server's start */
+} Statistics;
+
+extern void statistics_read(Statistics *statistics);
+extern void statistics_reset(void);
 
 #endif							/* PG_LEADER_SHARED_STATE_H */

@@ -10,7 +10,7 @@
 
 #include "failover/replay/replay_lag.h"
 #include "report/availability.h"
-#include "report/member_notes.h"
+#include "report/diagnosis.h"
 #include "shared/published_state.h"
 
 /* In the order of the note.  "live": by shared_state_is_live(). */

@@ -24,8 +24,7 @@
 #include <unistd.h>
 
 #include "access/xlog_internal.h"
-#include "common/file_modes.h"
-#include "common/hba_files.h"
+#include "common/server_files.h"
 #include "failover/settings/configuration.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"

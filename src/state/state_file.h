@@ -1,9 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * state_file.h
- *		The node's durable state on disk: term, vote, longest promise,
- *		standing, generation, and the generations seen of the others, and
- *		the membership.
+ *		The node's durable state on disk: term, vote, longest promise, standing, generation, and
+ *		the generations seen of the others, and the membership.
  *
  * The ticker alone uses this, through a process of its own (state_process.h), and holds
  * an exclusive lock (flock) on the state directory for its life, taken before
@@ -26,6 +25,7 @@
 #include "common/server_files.h"
 #include "member_list.h"
 #include "raft/raft.h"
+#include "state/state_record.h"
 
 /* What state_file_load() found. */
 typedef enum StateFileStatus
@@ -103,5 +103,21 @@ extern int	state_file_reserve(StateFile *file);
 
 /* Does the directory still hold this very file?  Cheap; no I/O but stat(). */
 extern bool state_file_in_place(const StateFile *file);
+
+/* ----------------------------------------------------------------
+ * The two files of the state directory that can hold the member list.
+ *
+ * A file counts only if the state record names it, by its number and its checksum.
+ * state_file.c decides which one may be overwritten.
+ * ----------------------------------------------------------------
+ */
+
+typedef enum MemberFileStatus
+{
+	MEMBER_FILE_OK = 0,
+	MEMBER_FILE_MISSING,
+	MEMBER_FILE_DAMAGED,		/* or it is not the list that the record names */
+	MEMBER_FILE_UNREADABLE		/* see errno */
+} MemberFileStatus;
 
 #endif							/* PG_LEADER_STATE_FILE_H */

@@ -44,7 +44,7 @@
  *	1136	4		stamp: version, from 1
  *	1140	4		the CRC with which the member list ends (member_list.h)
  *	1144	1		stamp: author
- *	1145	1		which file holds that list, 0 or 1 (member_file.h)
+ *	1145	1		which file holds that list, 0 or 1 (state_file.h)
  *	1146	2		kept free, zero
  *
  * The list's own term and author may be older: a new leader changes only the record.

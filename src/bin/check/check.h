@@ -10,13 +10,11 @@
  *	check.c				which nodes answer, who leads, and whether they hear each other
  *	check_findings.c	what the servers have found themselves; of an older server, its note
  *	check_members.c		roles, copies, a pause and the quorum, by the rule that the servers
- *						use too (common/readiness.h)
+ *						use too (common/readiness.h); what the loss of a zone would do
  *	check_queries.c		what each server can tell about its own host
- *	check_settings.c	the settings that differ between the nodes
- *	check_zones.c		what the loss of a whole zone would do
- *	check_access.c		pg_hba.conf, pg_ident.conf and certificates that differ
+ *	check_settings.c	the settings, rules for logins and certificates that differ
  *
- * The first three make the *survey*, which probes nothing, and is all that "list" shows.
+ * The first three, without the zones, make the *survey*, which probes nothing, and is all that "list" shows.
  *
  * A fault is reported once, and before what follows from it.  So a finding that several
  * servers have is taken from the first, and that of a node that is down takes in the others
@@ -184,11 +182,11 @@ extern void ctl_check_servers(CtlCheck *check);
 
 extern void ctl_check_settings(CtlCheck *check);
 
-/* check/check_zones.c */
+/* check/check_members.c */
 
 extern void ctl_check_zones(CtlCheck *check);
 
-/* check/check_access.c */
+/* check/check_settings.c */
 
 extern void ctl_check_access(CtlCheck *check);
 

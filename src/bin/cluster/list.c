@@ -12,7 +12,6 @@
 
 #include "bin/check/check.h"
 #include "bin/cluster/print.h"
-#include "bin/cluster/watch.h"
 #include "bin/output/json.h"
 #include "bin/output/table.h"
 #include "common/tags.h"

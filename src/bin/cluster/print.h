@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * print.h
- *		What all commands say alike: who leads, and why a server has not answered.
+ *		The output that several commands have in common.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,7 +10,13 @@
 
 #include "bin/cluster/commands.h"
 #include "bin/cluster/view.h"
+#include "bin/ctl.h"
 #include "pqexpbuffer.h"
+
+/* ----------------------------------------------------------------
+ * What all commands say alike: who leads, and why a server has not answered.
+ * ----------------------------------------------------------------
+ */
 
 /* A key whose value is true, false or null, by the exit status. */
 extern void ctl_print_verdict_json(PQExpBuffer json, const char *key, CtlExit status);
@@ -34,5 +40,19 @@ extern void ctl_print_failure(const CtlNode *node);
 
 /* Prints a line of JSON, and destroys the buffer. */
 extern void ctl_print_json(FILE *file, PQExpBuffer json);
+
+/* ----------------------------------------------------------------
+ * Repeats the output of a command, for --watch.
+ * ----------------------------------------------------------------
+ */
+
+/*
+ * Asks, and prints the answers, to a file or to memory, in lines of at most
+ * width characters; 0: no limit.
+ */
+typedef CtlExit (*CtlLook) (Ctl *ctl, FILE *file, int width);
+
+/* Looks once, or every ctl->watch_us until it is interrupted or nobody reads any more. */
+extern CtlExit ctl_watch(Ctl *ctl, CtlLook look, const char *title, bool follows_members);
 
 #endif							/* CTL_PRINT_H */

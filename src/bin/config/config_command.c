@@ -7,15 +7,15 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/config/commands.h"
 #include "bin/cluster/print.h"
+#include "bin/config/commands.h"
 #include "bin/config/survey.h"
 #include "bin/node/files.h"
 #include "bin/node/join_file.h"
 #include "bin/output/json.h"
 #include "bin/output/table.h"
-#include "common/hba_files.h"
 #include "common/logging.h"
+#include "common/server_files.h"
 #include "common/shared_config.h"
 
 /* Without --timeout, for each step. */

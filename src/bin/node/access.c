@@ -13,7 +13,7 @@
 #include "bin/node/steps.h"
 #include "bin/node/tls.h"
 #include "bin/node/trial.h"
-#include "common/hba_files.h"
+#include "common/server_files.h"
 #include "common/shared_config.h"
 #include "pqexpbuffer.h"
 

@@ -13,7 +13,7 @@
 #include "bin/node/files.h"
 #include "bin/node/plan.h"
 #include "bin/node/steps.h"
-#include "common/file_modes.h"
+#include "common/server_files.h"
 #include "common/shared_config.h"
 #include "common/string.h"
 #include "pqexpbuffer.h"

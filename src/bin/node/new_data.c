@@ -18,8 +18,8 @@
 #include "bin/node/steps.h"
 #include "bin/node/tls.h"
 #include "bin/node/trial.h"
-#include "common/file_modes.h"
 #include "common/file_perm.h"
+#include "common/server_files.h"
 #include "pqexpbuffer.h"
 
 #define WORK			"pg_leader.copy"

@@ -12,11 +12,11 @@
 #include "bin/cluster/extension.h"
 #include "bin/node/address.h"
 #include "bin/node/files.h"
+#include "bin/node/local.h"
 #include "bin/node/new_data.h"
 #include "bin/node/plan.h"
 #include "bin/node/setup.h"
 #include "bin/node/steps.h"
-#include "bin/node/unit.h"
 #include "common/finding.h"
 
 /* In the state directory: the former state, until the command has succeeded. */

@@ -23,7 +23,7 @@
 #include "bin/node/tls.h"
 #include "bin/node/trial.h"
 #include "common/file_perm.h"
-#include "common/hba_files.h"
+#include "common/server_files.h"
 #include "common/shared_config.h"
 #include "common/string.h"
 #include "fe_utils/string_utils.h"

@@ -16,6 +16,8 @@
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -29,8 +31,11 @@
 #include "bin/node/steps.h"
 #include "bin/run/run.h"
 #include "common/file_perm.h"
+#include "common/hmac.h"
 #include "common/secret_format.h"
+#include "common/sha2.h"
 #include "common/string.h"
+#include "pqexpbuffer.h"
 
 #define HOST_CHARACTERS		"abcdefghijklmnopqrstuvwxyz0123456789_.:-"
 #define HOST_MAX_BYTES		253
@@ -610,4 +615,476 @@ ctl_commands_run(Ctl *ctl)
 	server[2] = run.local->data_directory;
 	ctl_program_execute(server);
 	return CTL_NO;
+}
+
+/* ----------------------------------------------------------------
+ * Makes the first database for "run", by the variables of the official postgres image.
+ * ----------------------------------------------------------------
+ */
+
+/* A directory in the data directory, from before the first file of a draft until the cluster exists. */
+#define DRAFT_MARK		"pg_leader.draft"
+
+#define SCRIPT_DIRECTORY	"/docker-entrypoint-initdb.d"
+
+/* The arguments are quoted as for a shell. */
+#define INITDB_COMMAND	"eval \"exec \\\"\\$@\\\" $POSTGRES_INITDB_ARGS\""
+
+/* Scripts for the official image may call that function. */
+#define SCRIPT_COMMAND \
+"set -e -o pipefail\n" \
+"export PGUSER=$POSTGRES_USER\n" \
+"docker_process_sql() { psql -X -w -v ON_ERROR_STOP=1 --dbname=\"$POSTGRES_DB\" \"$@\"; }\n" \
+"case $0 in\n" \
+"*.sh) if [ -x \"$0\" ]; then \"$0\"; else . \"$0\"; fi ;;\n" \
+"*.sql) docker_process_sql -f \"$0\" ;;\n" \
+"*.sql.gz) gzip -dc <\"$0\" | docker_process_sql ;;\n" \
+"*.sql.xz) xz -dc <\"$0\" | docker_process_sql ;;\n" \
+"*.sql.zst) zstd -dc <\"$0\" | docker_process_sql ;;\n" \
+"*) echo 'it is ignored, as its name is not that of a script' ;;\n" \
+"esac"
+
+static const char *mistake = NULL;
+
+static const char *
+variable(const char *name, const char *otherwise)
+{
+	const char *value = getenv(name);
+
+	return value && value[0] != '\0' ? value : otherwise;
+}
+
+static void
+read_variable(const char *name, const char *by_default)
+{
+	const char *path = variable(psprintf("%s_FILE", name), NULL);
+	char	   *text;
+
+	if (path && variable(name, NULL))
+		mistake = psprintf("%s and %s_FILE cannot both be set", name, name);
+	else if (path && access(path, R_OK) != 0)
+		mistake = psprintf("could not read file \"%s\" of %s_FILE: %m", path, name);
+	else if (path && (text = ctl_file_read_input(path)) != NULL && pg_strip_crlf(text) > 0)
+		setenv(name, text, 1);
+	setenv(name, variable(name, by_default), 1);
+}
+
+void
+ctl_founding_read_variables(void)
+{
+	read_variable("POSTGRES_PASSWORD", "");
+	read_variable("POSTGRES_USER", "postgres");
+	read_variable("POSTGRES_DB", getenv("POSTGRES_USER"));
+	read_variable("POSTGRES_INITDB_ARGS", "");
+	read_variable("POSTGRES_HOST_AUTH_METHOD", "scram-sha-256");
+}
+
+static void
+check_variables(void)
+{
+	if (mistake)
+		pg_fatal("%s", mistake);
+	if (strcmp(variable("POSTGRES_HOST_AUTH_METHOD", ""), "trust") == 0)
+		pg_log_warning("with POSTGRES_HOST_AUTH_METHOD=trust, anyone who reaches a node can log in as any role");
+	else if (!variable("POSTGRES_PASSWORD", NULL))
+		ctl_fail(NULL, "Set POSTGRES_PASSWORD or POSTGRES_PASSWORD_FILE.", "the superuser needs a password");
+	if (strpbrk(variable("POSTGRES_PASSWORD", ""), "\r\n"))
+		pg_fatal("POSTGRES_PASSWORD must be one line");
+	if (strcmp(variable("POSTGRES_USER", ""), NODE_ROLE) == 0)
+		pg_fatal("POSTGRES_USER cannot be \"%s\", which is the role of the nodes", NODE_ROLE);
+	if (variable("POSTGRES_INITDB_WALDIR", NULL))
+		pg_fatal("POSTGRES_INITDB_WALDIR is not supported");
+}
+
+/* initdb needs an empty directory, but scripts expect the database in its final place. */
+static void
+make_database(const CtlLocal *local)
+{
+	const char *directory = ctl_local_data_file(local, DRAFT_MARK "/data");
+	const char *password_file = ctl_local_data_file(local, DRAFT_MARK "/password");
+	const char *password = variable("POSTGRES_PASSWORD", "");
+	const char *method = variable("POSTGRES_HOST_AUTH_METHOD", "");
+	const char *hba_file = ctl_local_data_file(local, "pg_hba.conf");
+	const char *const arguments[] = {
+		"/bin/sh", "-c", INITDB_COMMAND, "initdb", ctl_local_program(local, "initdb"), "--data-checksums", "--auth-local=trust",
+		strcmp(method, "trust") == 0 ? "--auth-host=trust" : "--auth-host=scram-sha-256", "-D", directory, "-U", local->superuser,
+		password[0] != '\0' ? psprintf("--pwfile=%s", password_file) : NULL, NULL
+	};
+	struct stat made;
+	char	   *output;
+
+	ctl_say("creating a database in \"%s\"", local->data_directory);
+	ctl_directory_make(ctl_local_data_file(local, DRAFT_MARK));
+	ctl_file_write_bytes(password_file, password, strlen(password), S_IRUSR | S_IWUSR);
+	if (!ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, &output))
+		ctl_fail(output, NULL, "initdb failed");
+	ctl_file_remove(password_file);
+	if (stat(directory, &made) != 0 || chmod(local->data_directory, made.st_mode & ALLPERMS) != 0)
+		pg_fatal("could not change permissions of directory \"%s\": %m", local->data_directory);
+	for (char **name = ctl_directory_list(directory); *name; name++)
+		ctl_file_rename(ctl_path(directory, *name), ctl_local_data_file(local, *name));
+	ctl_file_write(hba_file, psprintf("%s\nhost all all all %s\n", ctl_file_read(hba_file, NULL), method));
+}
+
+static void
+run_scripts(const CtlLocal *local)
+{
+	const char *directory = variable("PG_LEADER_INITDB_DIRECTORY", SCRIPT_DIRECTORY);
+
+	if (access(psprintf("%s/.", directory), R_OK) != 0 && (errno != ENOENT || strcmp(directory, SCRIPT_DIRECTORY) != 0))
+		pg_fatal("could not read directory \"%s\": %m", directory);
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		const char *path = ctl_path(directory, *name);
+		const char *const arguments[] = {"/bin/bash", "-c", SCRIPT_COMMAND, path, NULL};
+
+		/* Kubernetes has such names in each volume of a ConfigMap. */
+		if ((*name)[0] == '.')
+			continue;
+		ctl_say("running \"%s\"", path);
+		ctl_program_set_variable("PATH", psprintf("%s:%s", local->bin_directory, variable("PATH", "/usr/bin:/bin")));
+		ctl_program_set_variable("PGPASSWORD", variable("POSTGRES_PASSWORD", ""));
+		ctl_program_set_variable("PGDATA", local->data_directory);
+		ctl_program_set_variable("PGHOST", ctl_local_host(local));
+		ctl_program_set_variable("PGPORT", psprintf("%d", ctl_local_port(local)));
+		if (!ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, NULL))
+			pg_fatal("initialization script \"%s\" failed", path);
+	}
+}
+
+/* Before "init", which then verifies and completes whatever the scripts make of the configuration. */
+static void
+fill_database(const Run *run)
+{
+	CtlLocal   *local = run->local;
+	const char *database = variable("POSTGRES_DB", "");
+	const char *const sync[] = {ctl_local_program(local, "initdb"), "--sync-only", "-D", local->data_directory, NULL};
+	PGconn	   *connection;
+	char	   *output;
+
+	simple_string_list_append(&local->start_options, psprintf("--port=%d", run->self->port));
+	simple_string_list_append(&local->start_options, psprintf("--unix_socket_directories=%s", ctl_setup_socket_directory()));
+	for (const SimpleStringListCell *cell = run->options.settings.head; cell; cell = cell->next)
+		simple_string_list_append(&local->start_options, psprintf("--%s", cell->val));
+
+	ctl_local_start(local);
+	connection = ctl_local_connect(local);
+	if (PQntuples(ctl_sql(connection, "SELECT FROM pg_database WHERE datname = $1", database, NULL)) == 0)
+		ctl_sql(connection, psprintf("CREATE DATABASE %s", PQescapeIdentifier(connection, database, strlen(database))), NULL);
+	PQfinish(connection);
+	run_scripts(local);
+	ctl_local_stop(local);
+	if (!ctl_program_run(sync, 0, &output))
+		ctl_fail(output, NULL, "could not sync the new database");
+}
+
+/* Three voters need two copies anyway.  Fewer are meant to go on with one. */
+static void
+enter_nodes(const Run *run)
+{
+	PGconn	   *connection = ctl_local_connect(run->local);
+
+	for (const RunNode *node = run->nodes + 1; node < run->nodes + run->count; node++)
+		ctl_sql(connection, "SELECT pg_leader_add_node($1::text, $2::text)", ctl_address_join(node->host, node->port + 1), node->role, NULL);
+	ctl_sql(connection, "SELECT pg_leader_alter_cluster(min_copies => 2) FROM pg_leader_nodes WHERE wanted_role = 'voter' HAVING count(*) >= 3", NULL);
+	PQfinish(connection);
+}
+
+void
+ctl_founding_draft(Run *run)
+{
+	CtlLocal   *local = run->local;
+
+	check_variables();
+	local->superuser = run->options.superuser = getenv("POSTGRES_USER");
+	local->is_private = true;
+	setenv("PGPASSWORD", variable("POSTGRES_PASSWORD", ""), 1);
+	ctl_local_find_programs(local, 0);
+	make_database(local);
+	fill_database(run);
+	ctl_commands_init_privately(run->ctl, run->file);
+	enter_nodes(run);
+	ctl_local_stop(local);
+}
+
+void
+ctl_founding_publish(const Run *run)
+{
+	ctl_file_remove(ctl_local_data_file(run->local, DRAFT_MARK));
+}
+
+static void
+remove_all_but(const char *directory, const char *const *kept)
+{
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		if (!ctl_is_listed(*name, kept))
+			ctl_file_remove(ctl_path(directory, *name));
+	}
+}
+
+void
+ctl_founding_discard(Run *run)
+{
+	static const char *const kept[] = {DRAFT_MARK, INNER_NODE_DIRECTORY, "lost+found", NULL};
+	static const char *const of_init[] = {NODE_JOIN_FILE, NODE_PASSWORD_FILE, NODE_SECRET_FILE, NODE_STATE, CREATING_FILE, "server.log", NULL};
+	CtlLocal   *local = run->local;
+	const char *mark = ctl_local_data_file(local, DRAFT_MARK);
+	const char *last_start;
+
+	if (!ctl_file_exists(mark))
+		return;
+	last_start = ctl_file_read(ctl_local_data_file(local, "postmaster.opts"), NULL);
+	if (last_start && last_start[0] != '\0' && !strstr(last_start, "\"" CTL_NO_TCP_OPTION "\""))
+		ctl_fail("It may have data that is needed.", "Save that, and empty the volume.",
+				 "the unfinished database in \"%s\" has been started by other means", local->data_directory);
+	ctl_say("removing the unfinished database");
+	ctl_local_find_programs(local, 0);
+	ctl_local_stop(local);
+	ctl_directory_remove_listed(local->node_directory, of_init);
+	remove_all_but(local->data_directory, kept);
+	ctl_file_remove(mark);
+}
+
+/* ----------------------------------------------------------------
+ * How nodes without a server tell each other what their volumes hold.
+ *
+ * A datagram is text: the fields below, each followed by a blank, and their signature.  Its key
+ * depends on the secret and on the list.  An answer repeats the round of its question, and a
+ * request for a pledge repeats the token of an answer, so a late or repeated one has no effect.
+ * ----------------------------------------------------------------
+ */
+
+#define MAGIC			"pg_leaderctl-run-1"
+#define QUESTION		"ask"
+#define NOTHING			"-"
+#define DATAGRAM_BYTES	1024
+
+/* As in 15/main, or data/pgdata. */
+#define VOLUME_DEPTH	2
+
+enum
+{
+	FIELD_MAGIC,
+	FIELD_SENDER,
+	FIELD_WORD,					/* QUESTION, or an answer */
+	FIELD_ROUND,
+	FIELD_TOKEN,				/* of the node that answers */
+	FIELD_ABOUT,				/* the founding; in an answer, the role */
+	FIELD_COUNT
+};
+
+static const struct
+{
+	const char *word;
+	const char *meaning;
+}			answers[] = {
+	[ANSWER_NONE] = {NOTHING, "does not answer"},
+	[ANSWER_FOREIGN] = {NOTHING, "has another secret or list of nodes"},
+	[ANSWER_HAS_DATA] = {"data", "has files in its volume"},
+	[ANSWER_BOUND] = {"bound", "has no data, but knows that a cluster was founded"},
+	[ANSWER_EMPTY] = {"empty", "has yet to confirm the founding"},
+	[ANSWER_PLEDGED] = {"pledged", NULL},
+};
+
+char *
+ctl_roll_call_sign(const char *key, size_t key_length, const char *text)
+{
+	pg_hmac_ctx *context = pg_hmac_create(PG_SHA256);
+	uint8		tag[PG_SHA256_DIGEST_LENGTH] = {0};
+
+	if (pg_hmac_init(context, (const uint8 *) key, key_length) != 0 ||
+		pg_hmac_update(context, (const uint8 *) text, strlen(text)) != 0 || pg_hmac_final(context, tag, sizeof(tag)) != 0)
+		pg_fatal("could not compute a signature: %s", pg_hmac_error(context));
+	pg_hmac_free(context);
+	return ctl_hex_encode((char *) tag, sizeof(tag));
+}
+
+static void
+compose(const Run *run, char *text, const char *word, const char *round, const char *token, const char *about)
+{
+	char	   *signature;
+
+	snprintf(text, DATAGRAM_BYTES, MAGIC " %s %s %s %s %s ", run->self->name, word, round, token, about);
+	signature = ctl_roll_call_sign(run->key, strlen(run->key), text);
+	strlcat(text, signature, DATAGRAM_BYTES);
+	pg_free(signature);
+}
+
+/* In constant time. */
+static bool
+is_signed(const Run *run, const char *text, const char *signature)
+{
+	char	   *fields = pnstrdup(text, strlen(text) - strlen(signature));
+	char	   *expected = ctl_roll_call_sign(run->key, strlen(run->key), fields);
+	int			difference = strlen(signature) != strlen(expected);
+
+	for (size_t i = 0; signature[i] != '\0' && expected[i] != '\0'; i++)
+		difference |= signature[i] ^ expected[i];
+	pg_free(fields);
+	pg_free(expected);
+	return difference == 0;
+}
+
+static bool
+holds_database(const char *directory, int depth)
+{
+	if (ctl_file_exists(ctl_path(directory, "PG_VERSION")))
+	{
+		pg_log_warning("there is a database in \"%s\", which is not PGDATA", directory);
+		return true;
+	}
+	for (char **name = ctl_directory_list(directory); depth > 0 && *name; name++)
+	{
+		if (holds_database(ctl_path(directory, *name), depth - 1))
+			return true;
+	}
+	return false;
+}
+
+/* PGDATA or the mount point may have changed on all nodes at once.  Only a container has a volume to itself. */
+static bool
+has_data_elsewhere(const Run *run)
+{
+	for (const char *place = run->local->data_directory; strcmp(place, "/") != 0; place = ctl_path_parent(place))
+	{
+		if (holds_database(place, run->is_contained && ctl_is_mount_point(place) ? VOLUME_DEPTH : 0))
+			return true;
+	}
+	return false;
+}
+
+/* The node directory outlasts a data directory that is lost, or is not mounted. */
+void
+ctl_roll_call_open(Run *run)
+{
+	const CtlLocal *local = run->local;
+
+	run->pledge = ctl_file_read(ctl_local_node_file(local, RUN_PLEDGE_FILE), NULL);
+	if (run->has_draft)
+		run->volume = ANSWER_PLEDGED;
+	else if (!ctl_new_data_has_room(local) || ctl_new_data_is_interrupted(local) || has_data_elsewhere(run))
+		run->volume = ANSWER_HAS_DATA;
+	else if (ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)) || ctl_file_exists(ctl_local_node_file(local, NODE_STATE)))
+		run->volume = ANSWER_BOUND;
+	else
+		run->volume = ANSWER_EMPTY;
+	run->socket = ctl_address_bind(run->self->host, run->self->port + 1, true);
+}
+
+/* The one that this node makes, or awaits. */
+static const char *
+own_founding(const Run *run)
+{
+	if (run->founding)
+		return run->founding;
+	return run->pledge && strcmp(run->pledge, PLEDGE_MEMBER) != 0 ? run->pledge : NOTHING;
+}
+
+static RunAnswer
+judge_volume(const Run *run, const char *founding)
+{
+	if (run->volume != ANSWER_EMPTY || !run->pledge)
+		return run->volume;
+	return strcmp(run->pledge, founding) == 0 ? ANSWER_PLEDGED : ANSWER_BOUND;
+}
+
+void
+ctl_roll_call_begin(Run *run)
+{
+	pg_free(run->round);
+	run->round = ctl_hex_random();
+	for (int i = 0; i < run->count; i++)
+		run->nodes[i].answer = ANSWER_NONE;
+	run->self->answer = judge_volume(run, own_founding(run));
+}
+
+void
+ctl_roll_call_ask(const Run *run)
+{
+	char		text[DATAGRAM_BYTES];
+
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		compose(run, text, QUESTION, run->round, run->has_draft ? node->token : NOTHING, own_founding(run));
+		if (node != run->self)
+			ctl_address_send(run->socket, ctl_address_join(node->host, node->port + 1), text);
+	}
+}
+
+static RunAnswer
+answer_question(Run *run, char *const *fields)
+{
+	RunAnswer	answer = judge_volume(run, run->founding ? run->founding : fields[FIELD_ABOUT]);
+
+	if (answer != ANSWER_EMPTY || strcmp(fields[FIELD_TOKEN], run->self->token) != 0)
+		return answer;
+	run->pledge = pg_strdup(fields[FIELD_ABOUT]);
+	ctl_file_write(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), run->pledge);
+	ctl_say("agreed that %s founds the cluster", fields[FIELD_SENDER]);
+	return ANSWER_PLEDGED;
+}
+
+static void
+note_answer(RunNode *node, char *const *fields)
+{
+	for (RunAnswer answer = ANSWER_HAS_DATA; answer <= ANSWER_PLEDGED; answer++)
+	{
+		if (strcmp(fields[FIELD_WORD], answers[answer].word) == 0)
+			node->answer = answer;
+	}
+	pg_free(node->role);
+	node->role = pg_strdup(fields[FIELD_ABOUT]);
+	pg_free(node->token);
+	node->token = pg_strdup(fields[FIELD_TOKEN]);
+}
+
+void
+ctl_roll_call_receive(Run *run)
+{
+	char		text[DATAGRAM_BYTES] = "";
+	char		copy[DATAGRAM_BYTES];
+	char	   *rest = copy;
+	char	   *fields[FIELD_COUNT];
+	struct sockaddr_storage source;
+	socklen_t	length = sizeof(source);
+	RunNode    *sender = NULL;
+
+	(void) recvfrom(run->socket, text, sizeof(text) - 1, MSG_DONTWAIT, (struct sockaddr *) &source, &length);
+	strlcpy(copy, text, sizeof(copy));
+	for (int i = 0; i < FIELD_COUNT; i++)
+		fields[i] = strsep(&rest, " ");
+	for (int i = 0; rest && i < run->count; i++)
+	{
+		if (strcmp(fields[FIELD_SENDER], run->nodes[i].name) == 0)
+			sender = &run->nodes[i];
+	}
+	if (!sender || sender == run->self || strcmp(fields[FIELD_MAGIC], MAGIC) != 0)
+		return;
+
+	if (!is_signed(run, text, rest))
+		sender->answer = Max(sender->answer, ANSWER_FOREIGN);
+	else if (strcmp(fields[FIELD_WORD], QUESTION) == 0)
+	{
+		compose(run, text, answers[answer_question(run, fields)].word, fields[FIELD_ROUND], run->self->token, run->self->role);
+		(void) sendto(run->socket, text, strlen(text), MSG_DONTWAIT, (struct sockaddr *) &source, length);
+	}
+	else if (strcmp(fields[FIELD_ROUND], run->round) == 0)
+		note_answer(sender, fields);
+}
+
+char *
+ctl_roll_call_obstacles(const Run *run)
+{
+	PQExpBufferData text;
+
+	initPQExpBuffer(&text);
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node->answer < (run->has_draft ? ANSWER_PLEDGED : ANSWER_EMPTY))
+			appendPQExpBuffer(&text, "%s%s %s", text.len > 0 ? "; " : "", node == run->self ? "this node" : node->name,
+							  node == run->nodes && node->answer == ANSWER_NONE && run->self->answer >= ANSWER_EMPTY ?
+							  "does not answer, or is busy with the founding" : answers[node->answer].meaning);
+	}
+	return text.data;
 }

@@ -8,7 +8,7 @@
  *
  * 1. Find the one server that accepts writes.
  * 2. Check each PgBouncer (pgbouncer.c).  To prove that it includes the given file, the file
- *    gets one more entry for a moment (pgbouncer_config.c); a given command is run once.
+ *    gets one more entry for a moment (pgbouncer.c); a given command is run once.
  * 3. Have the primary choose and check its successor.  --dry-run ends here.
  * 4. Pause the poolers.  This is the first step that clients notice.
  * 5. Request the transfer, and ask all servers until one accepts writes.

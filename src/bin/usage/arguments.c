@@ -16,7 +16,7 @@
 #include "bin/node/tls.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/usage/arguments.h"
-#include "bin/usage/help.h"
+#include "bin/usage/syntax.h"
 #include "common/logging.h"
 #include "common/node_name.h"
 #include "common/string.h"

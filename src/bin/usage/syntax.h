@@ -1,10 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * syntax.h
- *		The commands and options of pg_leaderctl.
- *
- * Two tables define the command line.  arguments.c reads it by them, and help.c prints them.
- * The completion for bash and the manual page are made from the help.
+ *		The commands and options of pg_leaderctl, and their help.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,6 +10,14 @@
 
 #include "bin/ctl.h"
 #include "getopt_long.h"
+
+/* ----------------------------------------------------------------
+ * The commands and options of pg_leaderctl.
+ *
+ * Two tables define the command line.  arguments.c reads it by them, and syntax.c prints them.
+ * The completion for bash and the manual page are made from the help.
+ * ----------------------------------------------------------------
+ */
 
 #define NODE_LIMIT_DEFAULT_S	3
 #define WATCH_DEFAULT_S			2
@@ -86,5 +91,13 @@ extern bool ctl_syntax_takes(const CtlCommand *command, const CtlOption *option)
 
 /* For getopt_long(). */
 extern struct option *ctl_syntax_long_options(void);
+
+/* ----------------------------------------------------------------
+ * Prints the help of the program, or of one command.
+ * ----------------------------------------------------------------
+ */
+
+/* NULL stands for the whole program. */
+extern void ctl_help_print(const CtlCommand *command);
 
 #endif							/* CTL_SYNTAX_H */

@@ -35,7 +35,7 @@
 #include "failover/wal/wal_files.h"
 #include "failover/wal/wal_retention.h"
 #include "miscadmin.h"
-#include "process/job.h"
+#include "process/child_process.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 #include "utils/memutils.h"

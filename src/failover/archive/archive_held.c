@@ -33,7 +33,7 @@
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "postmaster/pgarch.h"
-#include "process/job.h"
+#include "process/child_process.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 #include "utils/guc.h"

@@ -20,12 +20,11 @@
 #include <signal.h>
 
 #include "config.h"
-#include "failover/commit/commit_queue.h"
+#include "failover/commit/commits.h"
 #include "failover/commit/member_name.h"
 #include "failover/commit/standby_auth.h"
 #include "failover/commit/walsenders.h"
 #include "failover/consumers/consumer_gate.h"
-#include "failover/consumers/consumer_stream.h"
 #include "failover/settings/server_settings.h"
 #include "failover/settings/setting_table.h"
 #include "libpq/libpq-be.h"
@@ -48,7 +47,7 @@
 /* ----------
  * Each turn of a member's walsender
  *
- * It releases the commits that its standby's report has made safe (commit_queue.h), and
+ * It releases the commits that its standby's report has made safe (commits.h), and
  * ends when the membership no longer names its standby.
  *
  * PostgreSQL has no hook there.  But right after it has read the standby's reports, the

@@ -15,7 +15,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "common/hba_files.h"
+#include "common/server_files.h"
 #include "executor/spi.h"
 #include "failover/config/config_check.h"
 #include "failover/settings/configuration.h"

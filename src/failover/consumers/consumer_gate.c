@@ -21,12 +21,9 @@
  * Without a quorum a consumer waits without a limit, and "note" says so.  Only a shutdown
  * ends that wait: the cluster has no primary meanwhile, so no consumer may delay it for long.
  *
- *	all of the following	this file				the limit, the wait, and the shutdown
- *	walsenders and			consumer_decoding.c		holds logical decoding
- *	backends that decode
- *	walsenders that			consumer_stream.c		holds physical streams, and the history
- *	serve no member									of a new timeline
- *							whole_records.c			where a stream can be cut
+ * The file begins with the limit, the wait and the shutdown, which all consumers share.  The
+ * sections on streams follow, which run in walsenders that serve no member.  The last one,
+ * on logical decoding, runs in walsenders and in backends that decode.
  *
  * That a consumer's slot survives a failover is the matter of slots/.
  *
@@ -43,23 +40,37 @@
 
 #include "access/timeline.h"
 #include "access/xlog.h"
+#include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
 #include "clock.h"
+#include "compat.h"
 #include "config.h"
 #include "failover/commit/walsenders.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/data/progress.h"
 #include "failover/lifecycle/shutdown.h"
+#include "failover/settings/standby_signal.h"
+#include "failover/slots/slots.h"
+#include "failover/stream/conninfo.h"
 #include "libpq/libpq-be.h"
+#include "libpq/libpq.h"
+#include "libpq/pqformat.h"
 #include "miscadmin.h"
 #include "postmaster/interrupt.h"
+#include "replication/decode.h"
+#include "replication/slot.h"
 #include "replication/walsender.h"
 #include "replication/walsender_private.h"
 #include "shared/shared_state.h"
 #include "tcop/tcopprot.h"
 #include "utils/guc.h"
 #include "utils/timeout.h"
+#include "utils/timestamp.h"
 #include "utils/wait_event.h"
+
+#if PG_VERSION_NUM >= 170000
+#include "replication/slotsync.h"
+#endif
 
 /* Nothing wakes a waiter for a smart shutdown, or for a history file that arrives. */
 #define LOOK_INTERVAL_MS		1000
@@ -380,4 +391,457 @@ consumer_gate_sleep(ConsumerWait *wait, TimeLineID timeline, XLogRecPtr seen_lim
 	 */
 	SetLatch(MyLatch);
 	return (events & WL_SOCKET_READABLE) != 0;
+}
+
+/* ----------------------------------------------------------------
+ * Where a piece of a WAL stream can be cut.
+ *
+ * Pure; for the walsenders that serve no member.
+ * ----------------------------------------------------------------
+ */
+
+static uint32
+page_header_size(XLogRecPtr page, int segment_size)
+{
+	return XLogSegmentOffset(page, segment_size) == 0 ? SizeOfXLogLongPHD : SizeOfXLogShortPHD;
+}
+
+/* Where so many bytes of a record end, with their padding and the page headers between. */
+static XLogRecPtr
+skip_bytes(XLogRecPtr position, uint32 length, int segment_size)
+{
+	uint64		left = MAXALIGN64(length);
+
+	while (left > 0)
+	{
+		uint64		step;
+
+		if (position % XLOG_BLCKSZ == 0)
+			position += page_header_size(position, segment_size);
+		step = Min(left, XLOG_BLCKSZ - position % XLOG_BLCKSZ);
+		position += step;
+		left -= step;
+	}
+	return position;
+}
+
+/* The end of the record that begins or goes on at that position; "wal" points there. */
+static XLogRecPtr
+record_end(const char *wal, XLogRecPtr position, XLogRecPtr end, int segment_size)
+{
+	uint32		offset = position % XLOG_BLCKSZ == 0 ? page_header_size(position, segment_size) : 0;
+	XLogPageHeaderData header = {0};
+	uint32		length;
+
+	if (end - position < offset + sizeof(length))
+		return end;
+	if (offset > 0)
+		memcpy(&header, wal, sizeof(header));
+	if ((header.xlp_info & XLP_FIRST_IS_CONTRECORD) != 0)
+		length = header.xlp_rem_len;
+	else
+		memcpy(&length, wal + offset, sizeof(length));
+
+	/* After a switch of segments, the rest is zeros. */
+	if (length == 0)
+		return position - position % XLOG_BLCKSZ + XLOG_BLCKSZ;
+	return skip_bytes(position, length, segment_size);
+}
+
+XLogRecPtr
+whole_records_end(const char *wal, XLogRecPtr start, XLogRecPtr end, XLogRecPtr limit, int segment_size)
+{
+	XLogRecPtr	position = start;
+
+	/* Within a page, the limit is the end of a record. */
+	if (limit % XLOG_BLCKSZ != 0)
+		return Max(start, Min(end, limit));
+	while (position < end)
+	{
+		XLogRecPtr	next = record_end(wal + (position - start), position, end, segment_size);
+
+		if (next > limit)
+			return position;
+		position = next;
+	}
+	return end;
+}
+
+/* ----------------------------------------------------------------
+ * What the walsender of a consumer sends.
+ *
+ * All messages pass through the replaceable table PqCommMethods.  WAL that may not go yet is
+ * kept here, and counts as pending output.  So the walsender reads no further WAL, but its
+ * loop goes on with replies, keepalives and timeouts, and the wait is in its attempt to flush.
+ *
+ * Runs in the walsenders that serve no member.
+ * ----------------------------------------------------------------
+ */
+
+/* Messages of the protocol. */
+#define COPY_BOTH_RESPONSE	'W'
+#define COPY_DATA			'd'
+#define COPY_DONE			'c'
+#define ROW_DESCRIPTION		'T'
+#define ERROR_RESPONSE		'E'
+#define READY_FOR_QUERY		'Z'
+
+/* Within CopyData.  Each begins with a position; the first also has an end and a time. */
+#define WAL_DATA			'w'
+#define KEEPALIVE			'k'
+#define WAL_DATA_HEADER		(1 + 3 * sizeof(int64))
+
+#define HISTORY_COMMAND		"TIMELINE_HISTORY"
+#define BACKUP_SLOT_PREFIX	"pg_basebackup_"
+
+typedef struct Stream
+{
+	bool		is_active;
+	bool		is_ending;
+	bool		is_gated;		/* physical, and not exempt */
+	TimeLineID	timeline;		/* whose history has all of its WAL */
+
+	/* The WAL that is kept in "held"; none if these are equal. */
+	XLogRecPtr	held_start;
+	XLogRecPtr	held_end;
+	ConsumerWait wait;
+} Stream;
+
+static const PQcommMethods *previous_methods;
+static PQcommMethods methods;
+
+static Stream stream;
+static StringInfoData held;
+static StringInfoData output;
+
+static bool
+is_exempt(void)
+{
+	/*
+	 * pg_basebackup may have been given another name, but then its slot
+	 * tells.
+	 */
+	if (MyReplicationSlot != NULL && MyReplicationSlot->data.persistency == RS_TEMPORARY &&
+		strncmp(NameStr(MyReplicationSlot->data.name), BACKUP_SLOT_PREFIX, strlen(BACKUP_SLOT_PREFIX)) == 0)
+		return true;
+	return strcmp(application_name, "pg_basebackup") == 0 ||
+		strcmp(application_name, "pg_leaderctl") == 0 ||
+		strcmp(application_name, REJOIN_APPLICATION_NAME) == 0;
+}
+
+static bool
+is_holding(void)
+{
+	return stream.held_start < stream.held_end;
+}
+
+/*
+ * The stream is of this timeline or of an ancestor.  The server may turn to a later one,
+ * whose history says nothing of what was read before.
+ */
+static void
+begin_stream(void)
+{
+	memset(&stream, 0, sizeof(stream));
+	stream.is_active = true;
+	stream.is_gated = (MyReplicationSlot == NULL || SlotIsPhysical(MyReplicationSlot)) && !is_exempt();
+	stream.timeline = consumer_gate_timeline();
+}
+
+static void
+hold_wal(const char *message, size_t length)
+{
+	uint64		start;
+
+	/* The stream would have a gap. */
+	if (is_holding())
+		ereport(ERROR,
+				(errcode(ERRCODE_INTERNAL_ERROR),
+				 errmsg("walsender has read further WAL while WAL at %X/%X waits for a quorum",
+						LSN_FORMAT_ARGS(stream.held_start)),
+				 errdetail("This release of PostgreSQL does not behave as pg_leader expects.")));
+	memcpy(&start, message + 1, sizeof(start));
+	resetStringInfo(&held);
+	appendBinaryStringInfo(&held, message + WAL_DATA_HEADER, length - WAL_DATA_HEADER);
+	stream.held_start = pg_ntoh64(start);
+	stream.held_end = stream.held_start + held.len;
+}
+
+/* Pass on as much of the held WAL as the limit allows. */
+static void
+release_wal(XLogRecPtr limit)
+{
+	const char *wal = held.data + held.len - (stream.held_end - stream.held_start);
+	XLogRecPtr	end = whole_records_end(wal, stream.held_start, stream.held_end, limit, wal_segment_size);
+
+	if (end == stream.held_start)
+		return;
+	resetStringInfo(&output);
+	pq_sendbyte(&output, WAL_DATA);
+	pq_sendint64(&output, stream.held_start);
+	pq_sendint64(&output, end);
+	pq_sendint64(&output, GetCurrentTimestamp());
+	appendBinaryStringInfo(&output, wal, end - stream.held_start);
+	stream.held_start = end;
+	memset(&stream.wait, 0, sizeof(stream.wait));
+	previous_methods->putmessage_noblock(COPY_DATA, output.data, output.len);
+}
+
+/* It overtakes the held WAL, so it must not tell of that. */
+static void
+put_keepalive(const char *message, size_t length)
+{
+	size_t		rest = 1 + sizeof(int64);
+
+	resetStringInfo(&output);
+	pq_sendbyte(&output, KEEPALIVE);
+	pq_sendint64(&output, stream.held_start);
+	appendBinaryStringInfo(&output, message + rest, length - rest);
+	previous_methods->putmessage_noblock(COPY_DATA, output.data, output.len);
+}
+
+static void
+await_timeline(TimeLineID timeline)
+{
+	ConsumerWait wait = {0};
+	bool		is_final;
+
+	/* A client that waits for an answer sends nothing, unless it leaves. */
+	while (consumer_gate_limit(timeline, &is_final) == InvalidXLogRecPtr && !is_final)
+	{
+		if (consumer_gate_sleep(&wait, timeline, InvalidXLogRecPtr, true))
+			ereport(FATAL,
+					(errcode(ERRCODE_CONNECTION_FAILURE),
+					 errmsg("client did not wait for the history of timeline %u", timeline)));
+	}
+}
+
+/* Before the result of a command, which has been parsed. */
+static void
+begin_result(void)
+{
+	const char *command = debug_query_string;
+
+	/* A base backup tells its start before it sends a file. */
+	if (MyWalSnd != NULL && MyWalSnd->state == WALSNDSTATE_BACKUP)
+		standby_signal_hide();
+	if (command == NULL || is_exempt())
+		return;
+	while (isspace((unsigned char) *command))
+		command++;
+	if (strncmp(command, HISTORY_COMMAND, strlen(HISTORY_COMMAND)) == 0)
+		await_timeline((TimeLineID) strtoul(command + strlen(HISTORY_COMMAND), NULL, 10));
+}
+
+static int
+put_message(char type, const char *message, size_t length)
+{
+	if (type == COPY_BOTH_RESPONSE)
+		begin_stream();
+	else if (type == ROW_DESCRIPTION)
+		begin_result();
+	else if (type == ERROR_RESPONSE || type == READY_FOR_QUERY)
+		memset(&stream, 0, sizeof(stream));
+	return previous_methods->putmessage(type, message, length);
+}
+
+static void
+put_message_noblock(char type, const char *message, size_t length)
+{
+	/* A keepalive would tell of WAL that was left out. */
+	if (type == COPY_DATA && stream.is_ending)
+		return;
+	if (type == COPY_DONE)
+	{
+		stream.is_ending = true;
+		stream.held_end = stream.held_start;
+	}
+	if (type == COPY_DATA && stream.is_gated && message[0] == WAL_DATA)
+		hold_wal(message, length);
+	else if (type == COPY_DATA && is_holding() && message[0] == KEEPALIVE)
+		put_keepalive(message, length);
+	else
+		previous_methods->putmessage_noblock(type, message, length);
+}
+
+static int
+flush_if_writable(void)
+{
+	XLogRecPtr	limit;
+	bool		is_final;
+
+	if (!is_holding())
+		return previous_methods->flush_if_writable();
+	limit = consumer_gate_limit(stream.timeline, &is_final);
+	release_wal(limit);
+	if (previous_methods->flush_if_writable() != 0)
+		return EOF;
+
+	/* Otherwise the walsender's loop does the waiting. */
+	if (is_holding() && !previous_methods->is_send_pending())
+	{
+		if (is_final)
+			consumer_gate_refuse(stream.timeline);
+
+		/* The rest of a record may be long in coming, with no quorum missing. */
+		if (limit >= stream.held_end)
+			memset(&stream.wait, 0, sizeof(stream.wait));
+		(void) consumer_gate_sleep(&stream.wait, stream.timeline, limit, true);
+	}
+	return 0;
+}
+
+/* Each loop in which a streaming walsender waits calls this. */
+static bool
+is_send_pending(void)
+{
+	if (stream.is_active)
+		consumer_shutdown_check();
+	return is_holding() || previous_methods->is_send_pending();
+}
+
+bool
+consumer_stream_is_ending(void)
+{
+	return stream.is_ending;
+}
+
+void
+consumer_stream_install(void)
+{
+	MemoryContext caller_context = MemoryContextSwitchTo(TopMemoryContext);
+
+	initStringInfo(&held);
+	initStringInfo(&output);
+	MemoryContextSwitchTo(caller_context);
+
+	previous_methods = PqCommMethods;
+	methods = *previous_methods;
+	methods.putmessage = put_message;
+	methods.putmessage_noblock = put_message_noblock;
+	methods.flush_if_writable = flush_if_writable;
+	methods.is_send_pending = is_send_pending;
+	PqCommMethods = &methods;
+	consumer_shutdown_install();
+}
+
+/* ----------------------------------------------------------------
+ * Logical decoding waits until each record is committed.
+ *
+ * PostgreSQL has no hook there, but it decodes through the table RmgrTable.
+ *
+ * Runs in walsenders and backends that decode.
+ * ----------------------------------------------------------------
+ */
+
+typedef void (*DecodeFunction) (LogicalDecodingContext *context, XLogRecordBuffer *buffer);
+
+static DecodeFunction server_decode[RM_MAX_ID + 1];
+
+/* Records that end here or before need no further look. */
+static XLogRecPtr known_committed = InvalidXLogRecPtr;
+
+/*
+ * A walsender reads replies, sends keepalives and applies its timeout in the callback by
+ * which a plugin tells of progress within a transaction.  But it does so only when half of
+ * the timeout has passed, so the timeout is off while a reply is to be read.
+ */
+static void
+serve_client(LogicalDecodingContext *context, bool has_reply)
+{
+	int			timeout = wal_sender_timeout;
+
+	/*
+	 * A keepalive may have been queued just before this record was read.  If
+	 * the connection is lost, the next check for interrupts ends the process.
+	 */
+	(void) pq_flush_if_writable();
+
+	context->end_xact = false;
+	if (has_reply && !pq_is_send_pending())
+		wal_sender_timeout = 0;
+	PG_TRY();
+	{
+		context->update_progress(context, InvalidXLogRecPtr, InvalidTransactionId, false);
+	}
+	PG_FINALLY();
+	{
+		/* Unless it was reloaded meanwhile. */
+		if (wal_sender_timeout == 0)
+			wal_sender_timeout = timeout;
+	}
+	PG_END_TRY();
+}
+
+/* Or until the client has ended the stream. */
+static void
+await_commit(LogicalDecodingContext *context, XLogRecPtr end)
+{
+	bool		has_client = am_walsender && context->update_progress != NULL;
+	ConsumerWait wait = {0};
+
+	while (!consumer_stream_is_ending())
+	{
+		/*
+		 * The record has been replayed, so it is in the history of later
+		 * timelines, too.
+		 */
+		TimeLineID	timeline = consumer_gate_timeline();
+		bool		is_final;
+		XLogRecPtr	limit = consumer_gate_limit(timeline, &is_final);
+		bool		has_reply;
+
+		if (limit >= end)
+		{
+			if (consumer_gate_is_on())
+				known_committed = limit;
+			return;
+		}
+		if (is_final)
+			consumer_gate_refuse(timeline);
+		has_reply = consumer_gate_sleep(&wait, timeline, limit, has_client);
+		if (has_client)
+			serve_client(context, has_reply);
+	}
+}
+
+static void
+decode_record(LogicalDecodingContext *context, XLogRecordBuffer *buffer)
+{
+	DecodeFunction decode = server_decode[XLogRecGetRmid(buffer->record)];
+
+	slot_sessions_check_use();
+
+	/*
+	 * PostgreSQL's synchronization of slots delivers nothing, and a promotion
+	 * waits for its end.
+	 */
+	if (buffer->endptr > known_committed && !compat_is_syncing_slots())
+		await_commit(context, buffer->endptr);
+
+	/*
+	 * The record may not be committed, and is left out.  The client cannot
+	 * confirm it, as nothing more is sent or read in this stream.  The next
+	 * one starts from the slot's position.
+	 */
+	if (consumer_stream_is_ending())
+		return;
+
+	/* As LogicalDecodingProcessRecord() does. */
+	if (decode != NULL)
+		decode(context, buffer);
+	else
+		ReorderBufferProcessXid(context->reorder, XLogRecGetXid(buffer->record), buffer->origptr);
+}
+
+void
+consumer_decoding_install(void)
+{
+	for (int id = 0; id <= RM_MAX_ID; id++)
+	{
+		if (!RmgrIdExists(id))
+			continue;
+		server_decode[id] = RmgrTable[id].rm_decode;
+		RmgrTable[id].rm_decode = decode_record;
+	}
 }

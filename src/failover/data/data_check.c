@@ -24,9 +24,9 @@
  * or that the leader cannot have sent.
  *
  *	failover worker		this file			the verdict
- *						wal_digest.c		digests, for pipeline/bootstrap.c
- *	postmaster and		origin.c			keeps the record of point 1, by which
- *	failover worker							origin_rules.c judges
+ *						wal_digest.c		digests, for pipeline/database.c
+ *	postmaster and		origin.c			keeps the record of point 1, and judges by it
+ *	failover worker
  *	those two, and		progress.c			the record of point 2
  *	the walreceiver		timelines.c			makes a timeline's number that of its term
  *	ticker, and others	position.c			the position that the core is told

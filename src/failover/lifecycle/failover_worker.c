@@ -40,7 +40,7 @@
  *					promote.c			step 3
  *					switchover_check.c	step 4: what has to hold first
  *					switchover.c		step 4, with sessions.c and checkpoint.c
- *					demote.c			step 5
+ *					this file			step 5
  *	any process		shutdown.c			how far a shutdown has come; the resignation that
  *										the postmaster sends last
  *
@@ -54,26 +54,26 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "config.h"
+#include "failover/archive/archive.h"
 #include "failover/config/config_sync.h"
+#include "failover/data/data_check.h"
 #include "failover/data/position.h"
 #include "failover/data/tablespace_place.h"
+#include "failover/data/wal_digest.h"
+#include "failover/lifecycle/follow.h"
 #include "failover/lifecycle/primary_changes.h"
-#include "failover/rejoin/rejoin_plan.h"
+#include "failover/lifecycle/promote.h"
 #include "failover/lifecycle/shutdown.h"
+#include "failover/lifecycle/switchover.h"
+#include "failover/lifecycle/transition.h"
+#include "failover/lifecycle/turn.h"
+#include "failover/rejoin/rejoin_plan.h"
+#include "failover/rejoin/rejoin_watch.h"
 #include "failover/replay/conflicts.h"
+#include "failover/settings/standby_limits.h"
 #include "failover/slots/slot_wal.h"
 #include "failover/slots/slots.h"
-#include "failover/settings/standby_limits.h"
-#include "failover/lifecycle/transition.h"
-#include "failover/archive/archive.h"
-#include "failover/data/data_check.h"
-#include "failover/lifecycle/demote.h"
-#include "failover/lifecycle/follow.h"
 #include "failover/stream/peer_login.h"
-#include "failover/lifecycle/promote.h"
-#include "failover/rejoin/rejoin_watch.h"
-#include "failover/lifecycle/switchover.h"
-#include "failover/data/wal_digest.h"
 #include "failover/wal/wal_retention.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -85,6 +85,89 @@
 #include "storage/latch.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
+
+/* ----------------------------------------------------------------
+ * The actions by which a server begins its next life, as a standby.
+ *
+ * PostgreSQL cannot turn a primary into a standby, or replace its data, while it runs.  So
+ * this process exits with status 2.  The postmaster then ends all others, and starts anew.
+ *
+ * Runs in the failover worker.
+ * ----------------------------------------------------------------
+ */
+
+/* Only foreign data is without a position by the time of a rejoin. */
+static RejoinNeed
+find_need(const Turn *turn)
+{
+	return lifecycle_has(GATE_POSITION) ? turn->life.receiver.rejoin_need : REJOIN_FOREIGN;
+}
+
+/* May a rejoin begin, with the present leader as its source? */
+static bool
+demote_may_rejoin(const Turn *turn)
+{
+	uint64		term = turn->published.raft.leader_term;
+	RejoinNeed	need = find_need(turn);
+
+	if (need == REJOIN_NOT_NEEDED || turn->leader_id == RAFT_NO_NODE)
+		return false;
+
+	/*
+	 * Until it is promoted, the leader is no source, and may need this node
+	 * for its lease.
+	 */
+	if (turn->published.peers[turn->leader_id].position.timeline != term)
+		return false;
+
+	/* The cluster may have been paused while this node was away. */
+	if (!membership_same_contents(&turn->published.peers[turn->leader_id].stamp, &members_current()->membership.stamp))
+		return false;
+	return rejoin_may_begin(term);
+}
+
+/*
+ * "marking": once the data is marked, plan the rejoin if there is to be one.
+ *
+ * The node confirms nothing more in this life, so it restarts even without a plan.
+ */
+static long
+demote_await_mark(const Turn *turn)
+{
+	if (!turn->life.is_marked)
+		return TURN_WATCH_MS;
+	if (turn->life.cause == ON_MAY_REJOIN && demote_may_rejoin(turn))
+		rejoin_plan(find_need(turn), turn->leader_id, turn->published.raft.leader_term);
+	(void) transition_make(SET_OF(ON_MARKED));
+	return 0;
+}
+
+/*
+ * "restarting" and "demoting"; does not return.
+ *
+ * A shutdown does as much as a restart, and may be the very reason why the node has
+ * resigned.  Status 2 would make a crash of it, which service managers report as a failure.
+ */
+static long
+demote_restart(const Turn *turn)
+{
+	promote_await_end();
+	if (shutdown_is_under_way())
+	{
+		LIFECYCLE_SET(has_successor, true);
+		switchover_at_shutdown();
+		proc_exit(1);
+	}
+	ereport(LOG,
+			(errmsg("restarting this server as a standby"),
+			 errdetail("%s", lifecycle_events[turn->life.cause])));
+	proc_exit(2);
+}
+
+/* ----------------------------------------------------------------
+ * The life cycle of a server: from standby to primary, and to its next start.
+ * ----------------------------------------------------------------
+ */
 
 /* A standby does not restart more often to leave an abandoned timeline. */
 #define LEAST_LIFE_NS			(10 * CLOCK_NS_PER_S)

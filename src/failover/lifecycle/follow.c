@@ -20,7 +20,7 @@
 #include "failover/lifecycle/follow.h"
 #include "failover/replay/conflicts.h"
 #include "failover/stream/stream.h"
-#include "failover/wal/spare_segment.h"
+#include "failover/wal/wal_files.h"
 #include "miscadmin.h"
 #include "replication/walreceiver.h"
 

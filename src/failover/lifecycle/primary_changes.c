@@ -44,7 +44,7 @@
 #include "failover/lifecycle/turn.h"
 #include "failover/wal/wal_message.h"
 #include "postmaster/interrupt.h"
-#include "process/job.h"
+#include "process/child_process.h"
 #include "shared/shared_state.h"
 #include "storage/shmem.h"
 #include "utils/timestamp.h"

@@ -32,7 +32,6 @@
 #include "failover/settings/standby_signal.h"
 #include "failover/slots/slot_copies.h"
 #include "failover/slots/slots.h"
-#include "failover/wal/spare_segment.h"
 #include "failover/wal/wal_files.h"
 #include "failover/wal/wal_tail.h"
 #include "miscadmin.h"

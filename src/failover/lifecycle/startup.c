@@ -23,7 +23,7 @@
 #include "failover/archive/archive_fetch.h"
 #include "failover/commit/write_gate.h"
 #include "failover/config/config_files.h"
-#include "failover/consumers/consumer_decoding.h"
+#include "failover/consumers/consumer_gate.h"
 #include "failover/data/origin.h"
 #include "failover/data/timelines.h"
 #include "failover/lifecycle/leftovers.h"

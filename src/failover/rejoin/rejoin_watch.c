@@ -19,7 +19,7 @@
 #include "failover/stream/conninfo.h"
 #include "libpq-fe.h"
 #include "postmaster/postmaster.h"
-#include "process/job.h"
+#include "process/child_process.h"
 #include "process/program.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"

@@ -42,7 +42,7 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "config.h"
-#include "failover/commit/commit_queue.h"
+#include "failover/commit/commits.h"
 #include "failover/commit/member_name.h"
 #include "failover/settings/server_settings.h"
 #include "failover/settings/setting_table.h"
@@ -235,7 +235,7 @@ standbys_needed(void)
 	return members_count() == 0 ? 0 : membership_copies(&members_current()->membership).needed - 1;
 }
 
-/* What commits wait for, also where the real value is that of commit_queue.h. */
+/* What commits wait for, also where the real value is that of commits.h. */
 static const char *
 show_standby_names(void)
 {

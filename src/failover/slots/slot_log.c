@@ -9,9 +9,8 @@
 
 #include "access/xlog.h"
 #include "config.h"
+#include "failover/slots/slot_list.h"
 #include "failover/slots/slot_log.h"
-#include "failover/slots/slot_plugins.h"
-#include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
 #include "failover/wal/wal_message.h"
 #include "shared/members.h"

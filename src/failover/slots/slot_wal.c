@@ -23,12 +23,12 @@
 #include "config.h"
 #include "failover/archive/archive_restore.h"
 #include "failover/rejoin/rejoin_checks.h"
-#include "failover/slots/slot_store.h"
+#include "failover/slots/slot_list.h"
 #include "failover/slots/slot_table.h"
 #include "failover/slots/slot_wal.h"
 #include "failover/wal/wal_fetch.h"
 #include "failover/wal/wal_files.h"
-#include "process/job.h"
+#include "process/child_process.h"
 #include "replication/slot.h"
 #include "report/diagnosis.h"
 #include "shared/members.h"
@@ -687,7 +687,7 @@ is_lacking(const WatchedSlot *slot, uint64 now_ns)
 }
 
 /*
- * For slot_sessions.c.  A complete logical slot has kept the files of all later ones, too.
+ * For slots.c.  A complete logical slot has kept the files of all later ones, too.
  * Only a primary gets no more copies, and has written the rest itself.
  */
 static void

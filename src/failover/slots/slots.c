@@ -7,17 +7,35 @@
  */
 #include "postgres.h"
 
+/* As in standby_auth.c. */
+#undef ENABLE_GSS
+#undef USE_OPENSSL
+#undef USE_SSL
+
+#include "access/timeline.h"
+#include "access/xact.h"
 #include "access/xlog.h"
+#include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
+#include "catalog/objectaccess.h"
 #include "clock.h"
 #include "config.h"
+#include "failover/commit/walsenders.h"
 #include "failover/slots/slot_copies.h"
+#include "failover/slots/slot_list.h"
 #include "failover/slots/slot_log.h"
-#include "failover/slots/slot_sessions.h"
-#include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
 #include "failover/slots/slots.h"
+#include "failover/wal/wal_files.h"
+#include "libpq/auth.h"
+#include "libpq/libpq.h"
+#include "miscadmin.h"
+#include "replication/slot.h"
+#include "replication/walsender.h"
 #include "shared/shared_state.h"
+#include "storage/latch.h"
+#include "utils/fmgroids.h"
+#include "utils/wait_event.h"
 
 /* So much of a consumer's progress can be repeated after a crash. */
 #define LOOK_INTERVAL_MS	500
@@ -166,4 +184,268 @@ slots_watch(void)
 		due_ns = now_ns + LOOK_INTERVAL_MS * CLOCK_NS_PER_MS;
 	}
 	return (long) ((due_ns - now_ns) / CLOCK_NS_PER_MS) + 1;
+}
+
+/* ----------------------------------------------------------------
+ * What sessions do about replication slots.
+ * ----------------------------------------------------------------
+ */
+
+#define SESSION_LOOK_MS		2
+
+/* A consumer waits so long for the check of its slot, and may then try again. */
+#define CHECK_WAIT_NS			(30 * CLOCK_NS_PER_S)
+
+/* Types of the server's messages. */
+#define ROW_DESCRIPTION			'T'
+#define COMMAND_COMPLETE		'C'
+#define COPY_BOTH_RESPONSE		'W'
+
+/* What has to be confirmed; each includes those before. */
+typedef enum SlotChange
+{
+	CHANGE_NONE,
+	CHANGE_DROP,
+	CHANGE_CREATE				/* or alter */
+} SlotChange;
+
+static object_access_hook_type previous_object_access = NULL;
+static ClientAuthentication_hook_type previous_client_authentication = NULL;
+static const PQcommMethods *previous_methods;
+static PQcommMethods methods;
+
+/* Of this transaction, by SQL functions. */
+static SlotChange pending_change = CHANGE_NONE;
+
+/* ----------
+ * Using a slot
+ * ----------
+ */
+
+/* From 16 on, recovery invalidates a slot when it removes the catalog rows. */
+static void
+check_left_slot(const char *name)
+{
+	bool		is_unsafe = PG_VERSION_NUM < 160000 && SlotIsLogical(MyReplicationSlot);
+
+	ereport(is_unsafe ? ERROR : WARNING,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("replication slot \"%s\" was left on this server when another node became the primary", name),
+			 is_unsafe ? errdetail("The catalog rows that it needs may have been removed.") :
+			 errdetail("It has not followed what its consumer has received from other nodes."),
+			 is_unsafe ? errhint("Drop the slot and initialize its consumer again.  With pg_leader.failover_slots, slots follow the primary.") :
+			 errhint("With pg_leader.failover_slots, slots follow the primary.")));
+	slot_table_mark_own(name);
+}
+
+static void
+look_later(uint32 wait_event)
+{
+	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, SESSION_LOOK_MS, wait_event);
+	ResetLatch(MyLatch);
+	CHECK_FOR_INTERRUPTS();
+}
+
+static bool
+has_segment_at(XLogRecPtr position)
+{
+	XLogSegNo	segment = position / wal_segment_size;
+	TimeLineID	timeline = wal_files_timeline(readTimeLineHistory(GetWALInsertionTimeLine()), segment);
+	char		path[MAXPGPATH];
+
+	XLogFilePath(path, timeline, segment, wal_segment_size);
+	return wal_files_is_segment(path, segment);
+}
+
+/*
+ * Until slot_wal.c has checked a copy, it may lack mapping files, and decoding would read
+ * the wrong catalog rows without an error.  Without its first segment, which is installed
+ * after them, decoding fails by itself.
+ */
+static void
+await_mappings(const char *name)
+{
+	XLogRecPtr	begin = MyReplicationSlot->data.restart_lsn;
+	uint64		deadline_ns = clock_now_ns() + CHECK_WAIT_NS;
+
+	if (begin >= pg_atomic_read_u64(&slot_store->mapped_from) || !has_segment_at(begin))
+		return;
+	while (begin < pg_atomic_read_u64(&slot_store->mapped_from))
+	{
+		if (clock_now_ns() > deadline_ns)
+			ereport(ERROR,
+					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					 errmsg("replication slot \"%s\" is not ready yet", name),
+					 errdetail("This server has not finished checking the files that the slot needs."),
+					 errhint("See the note in pg_leader_status, and try again.")));
+		look_later(PG_WAIT_EXTENSION);
+	}
+}
+
+void
+slot_sessions_check_use(void)
+{
+	static const ReplicationSlot *checked_slot = NULL;
+	static TimestampTz checked_statement = 0;
+	const char *name;
+	SlotMark	mark;
+
+	if (MyReplicationSlot == NULL ||
+		(MyReplicationSlot == checked_slot && GetCurrentStatementStartTimestamp() == checked_statement))
+		return;
+	name = NameStr(MyReplicationSlot->data.name);
+	mark = slot_table_get_mark(name);
+	if (mark == SLOT_COPY && RecoveryInProgress())
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot use replication slot \"%s\" on a standby", name),
+				 errdetail("It is a copy of the primary's slot."),
+				 errhint("Connect with target_session_attrs=read-write.")));
+	if (mark == SLOT_COPY && SlotIsLogical(MyReplicationSlot))
+		await_mappings(name);
+	if (mark == SLOT_LEFT)
+		check_left_slot(name);
+	checked_slot = MyReplicationSlot;
+	checked_statement = GetCurrentStatementStartTimestamp();
+}
+
+/* ----------
+ * Confirming a change
+ * ----------
+ */
+
+/* False: the server has ceased to accept writes. */
+static bool
+await_majority(XLogRecPtr end)
+{
+	while (config_commit_quorum && !walsenders_have_committed(end))
+	{
+		if (lifecycle_write_status() == WRITES_REFUSED)
+			return false;
+		look_later(WAIT_EVENT_SYNC_REP);
+	}
+	return true;
+}
+
+/* An operator may be dropping a slot to rescue a primary that has no standby. */
+static void
+confirm(SlotChange change)
+{
+	if (change == CHANGE_NONE || !config_failover_slots || RecoveryInProgress())
+		return;
+	if (lifecycle_write_status() != WRITES_REFUSED && await_majority(slot_log_now()))
+		return;
+	ereport(change == CHANGE_DROP ? WARNING : ERROR,
+			(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
+			 errmsg("could not replicate the change of a replication slot because this server does not hold the lease"),
+			 errdetail("The change was made on this server, but a failover may undo it."),
+			 errhint("Connect to the primary and check pg_replication_slots.")));
+}
+
+/* ----------
+ * SQL functions
+ * ----------
+ */
+
+static void
+note_function(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+{
+	if (previous_object_access != NULL)
+		previous_object_access(access, class_id, object_id, sub_id, arg);
+	if (access != OAT_FUNCTION_EXECUTE)
+		return;
+	switch (object_id)
+	{
+		case F_PG_CREATE_PHYSICAL_REPLICATION_SLOT:
+		case F_PG_CREATE_LOGICAL_REPLICATION_SLOT:
+		case F_PG_COPY_PHYSICAL_REPLICATION_SLOT_NAME_NAME:
+		case F_PG_COPY_PHYSICAL_REPLICATION_SLOT_NAME_NAME_BOOL:
+		case F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME:
+		case F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL:
+		case F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL_NAME:
+			pending_change = CHANGE_CREATE;
+			break;
+		case F_PG_DROP_REPLICATION_SLOT:
+			pending_change = Max(pending_change, CHANGE_DROP);
+			break;
+		default:
+			break;
+	}
+}
+
+/* After an abort, the failover worker logs the change. */
+static void
+end_transaction(XactEvent event, void *arg)
+{
+	SlotChange	change = pending_change;
+
+	pending_change = CHANGE_NONE;
+	if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE)
+		confirm(change);
+}
+
+/* ----------
+ * Replication commands
+ * ----------
+ */
+
+/*
+ * They have no hook, so this goes by their answers.  A temporary slot waits for nobody:
+ * a clone needs one while its primary has no standby.
+ */
+static SlotChange
+change_before(char type, const char *message)
+{
+	static bool is_persistent = false;
+
+	if (type == ROW_DESCRIPTION)
+		is_persistent = MyReplicationSlot != NULL && MyReplicationSlot->data.persistency == RS_PERSISTENT;
+
+	/*
+	 * START_REPLICATION can enable that.  If it were lost, a PREPARE would be
+	 * sent twice.  Without the hold there are no copies.
+	 */
+	if (type == COPY_BOTH_RESPONSE && MyReplicationSlot != NULL && MyReplicationSlot->data.two_phase &&
+		SearchNamedReplicationSlot(SLOT_HOLD_NAME, true) != NULL)
+		return CHANGE_CREATE;
+	if (type != COMMAND_COMPLETE)
+		return CHANGE_NONE;
+	if (strcmp(message, "DROP_REPLICATION_SLOT") == 0)
+		return CHANGE_DROP;
+	if (strcmp(message, "ALTER_REPLICATION_SLOT") == 0 ||
+		(strcmp(message, "CREATE_REPLICATION_SLOT") == 0 && is_persistent))
+		return CHANGE_CREATE;
+	return CHANGE_NONE;
+}
+
+static int
+put_message(char type, const char *message, size_t size)
+{
+	if (type == COPY_BOTH_RESPONSE)
+		slot_sessions_check_use();
+	confirm(change_before(type, message));
+	return previous_methods->putmessage(type, message, size);
+}
+
+static void
+admit(Port *port, int status)
+{
+	if (previous_client_authentication != NULL)
+		previous_client_authentication(port, status);
+	if (status != STATUS_OK || !am_walsender)
+		return;
+	previous_methods = PqCommMethods;
+	methods = *previous_methods;
+	methods.putmessage = put_message;
+	PqCommMethods = &methods;
+}
+
+void
+slot_sessions_install(void)
+{
+	previous_object_access = object_access_hook;
+	object_access_hook = note_function;
+	previous_client_authentication = ClientAuthentication_hook;
+	ClientAuthentication_hook = admit;
+	RegisterXactCallback(end_transaction, NULL);
 }

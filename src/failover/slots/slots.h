@@ -12,16 +12,16 @@
  * database (slot_log.h; slot_list.h has the format).  A complete list, with each logical slot's
  * snapshot file, is logged when more than positions have changed, and after each checkpoint.  A
  * session that creates or drops a slot logs the list itself, and waits for a majority before
- * it answers (slot_sessions.h).  The primary keeps the catalog rows that the last list needs
+ * it answers (slots.c).  The primary keeps the catalog rows that the last list needs
  * until the next one is logged, so any prefix of the WAL has valid slots.
  *
  * On a standby, the startup process makes real slots of the list, the *copies* (slot_copies.h).
  * They keep WAL as any slot does, but walsenders refuse them until the promotion.  Replay never
  * fails because of a copy: the failover worker tries again what has failed, and checks that the
- * output plugins would work here (slot_plugins.h).
+ * output plugins would work here (slot_table.h).
  *
  * Base backups and pg_rewind leave out pg_replslot.  So the last complete list is also in a file
- * that they copy (slot_store.h).  A copy that is made from it can be older than the server's WAL;
+ * that they copy (slot_list.h).  A copy that is made from it can be older than the server's WAL;
  * a child of the failover worker then fetches what is missing (slot_wal.h).  While a node lacks a
  * copy or its WAL, "note" says so, and the node is the last choice as a successor.
  *
@@ -46,5 +46,24 @@ extern long slots_watch(void);
 
 /* The same at once: before a promotion, and before a primary hands over or stops. */
 extern void slots_settle(void);
+
+/* ----------------------------------------------------------------
+ * What sessions do about replication slots.
+ *
+ * A session that creates or drops a slot logs that, and waits for a majority, before it
+ * answers.  Otherwise a failover could undo it, and a consumer that creates its slot
+ * again has a gap.
+ * ----------------------------------------------------------------
+ */
+
+/* Postmaster, in _PG_init(). */
+extern void slot_sessions_install(void);
+
+/*
+ * Before anything is sent through this process's slot: refuse a standby's copy, and
+ * refuse or warn of a slot that was left here; wait for the check of a logical copy's
+ * files.  Checks once for each statement.
+ */
+extern void slot_sessions_check_use(void);
 
 #endif							/* PG_LEADER_SLOTS_H */

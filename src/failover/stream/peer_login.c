@@ -23,7 +23,7 @@
 #include "failover/lifecycle/turn.h"
 #include "failover/stream/peer_login.h"
 #include "failover/stream/peer_probe.h"
-#include "process/job.h"
+#include "process/child_process.h"
 #include "report/diagnosis.h"
 #include "shared/members.h"
 #include "utils/guc.h"

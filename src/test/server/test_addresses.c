@@ -23,7 +23,7 @@
 
 #include "error_fixture.h"
 #include "net/addresses.h"
-#include "net/resolver.h"
+#include "net/host_names.h"
 #include "net/udp.h"
 #include "process/worker.h"
 #include "shared/members.h"

@@ -18,7 +18,7 @@
 
 #include "clock.h"
 #include "test/core/raft_inputs.h"
-#include "report/contact.h"
+#include "report/server_log.h"
 #include "report/diagnosis.h"
 
 #define SELF		0

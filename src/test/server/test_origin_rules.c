@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-#include "failover/data/origin_rules.h"
+#include "failover/data/origin.h"
 
 #define JOINED		5
 #define CHECKPOINT	UINT64CONST(0x3000028)

@@ -19,7 +19,7 @@
 #include <cmocka.h>
 
 #include "clock.h"
-#include "failover/replay/replay_rules.h"
+#include "failover/replay/replay_lag.h"
 
 #define MB			1000003.0	/* not a multiple of a page */
 #define SEGMENT		(16 * 1024 * 1024)
