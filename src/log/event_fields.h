@@ -1,7 +1,14 @@
 /*-------------------------------------------------------------------------
  *
  * event_fields.h
- *		The events of the algorithm log: their fields, and their lines.
+ *		The events of the algorithm log: what each is called, and which fields
+ *		it has, in which order.
+ *
+ * One table serves who writes a line (event_format.h) and who reads it back:
+ * a field that is in no table is in no line, and a test compares the tables
+ * with the core's structures.
+ *
+ * Nothing of PostgreSQL's: replay (src/test/replay) is built without it.
  *
  *-------------------------------------------------------------------------
  */
@@ -9,18 +16,6 @@
 #define PG_LEADER_EVENT_FIELDS_H
 
 #include "raft/raft.h"
-
-/* ----------------------------------------------------------------
- * The events of the algorithm log: what each is called, and which fields it has, in which
- * order.
- *
- * One table serves who writes a line and who reads it back:
- * a field that is in no table is in no line, and a test compares the tables
- * with the core's structures.
- *
- * Nothing of PostgreSQL's: replay (src/test/replay) is built without it.
- * ----------------------------------------------------------------
- */
 
 /* pg_leader.enable_log */
 typedef enum LogLevel
@@ -278,30 +273,5 @@ extern uint64_t event_fields_changed(const RaftView *old, const RaftView *new_vi
 
 /* By LogEventType. */
 extern const EventShape event_shapes[LOG_EVENT_TYPES];
-
-/* ----------------------------------------------------------------
- * A line of the algorithm log for an event.
- *
- *	time=2026-11-25T09:33:01.123456Z clock=123456789012345 node=0 term=3
- *	role=leader leader=0 event=NAME key=value ...
- *
- * on one line, in this order; the keys behind NAME are those of
- * event_fields.c.  Values that may hold blanks are quoted, with \" and \\ for
- * these two, and "?" for what is no printable ASCII character.
- *
- * Nothing of PostgreSQL's: the logger and replay (src/test/replay) use
- * the same.
- * ----------------------------------------------------------------
- */
-
-/*
- * Room for any line, with the zero at its end: the longest tells of 128 members,
- * and of their generations of 20 digits each.
- */
-#define EVENT_LINE_SIZE		16384
-
-/* Write the line, without a line feed; returns its length. */
-extern size_t event_format_line(const LogEvent *event,
-								char line[EVENT_LINE_SIZE]);
 
 #endif							/* PG_LEADER_EVENT_FIELDS_H */

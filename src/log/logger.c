@@ -24,7 +24,7 @@
 
 #include "clock.h"
 #include "config.h"
-#include "log/event_fields.h"
+#include "log/event_format.h"
 #include "log/logger.h"
 #include "postmaster/bgworker.h"
 #include "postmaster/syslogger.h"

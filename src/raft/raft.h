@@ -256,7 +256,7 @@ typedef struct RaftMessage
 									 * commit position is behind "position";
 									 * 0: not known */
 	uint32_t	wal_digest;		/* TERM_REPORT: of the WAL before "position";
-								 * 0: none.  See pipeline/database.h */
+								 * 0: none.  See pipeline/bootstrap.h */
 	uint8_t		wal_origin;		/* TERM_REPORT: a WalOrigin */
 	uint8_t		conflict;		/* TERM_REPORT: a WalConflict */
 	uint8_t		conflict_node;	/* with which node the sender has it */

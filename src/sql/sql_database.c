@@ -1,9 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * sql_database.c
- *		What each node's server is to the replicated database: primary or standby, whom it
- *		follows, and how far it is behind.  Which primaries there have been, what has become of
- *		their commits, and how long the next change would take.
+ *		What each node's server is to the replicated database: primary or
+ *		standby, whom it follows, and how far it is behind.  Which primaries
+ *		there have been, what has become of their commits, and how long the next
+ *		change would take.
  *
  * Runs in any backend, on a standby too.  Reads copies of what is published, and
  * holds no lock while rows are formed.
@@ -12,24 +13,16 @@
  */
 #include "postgres.h"
 
-#include "access/xact.h"
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "catalog/objectaccess.h"
-#include "catalog/pg_foreign_server.h"
 #include "clock.h"
-#include "commands/defrem.h"
-#include "common/node_name.h"
 #include "config.h"
 #include "failover/data/position.h"
 #include "failover/data/timelines.h"
 #include "failover/lifecycle/primary_changes.h"
 #include "fmgr.h"
-#include "foreign/foreign.h"
 #include "funcapi.h"
-#include "miscadmin.h"
-#include "nodes/makefuncs.h"
-#include "postmaster/postmaster.h"
 #include "replication/walreceiver.h"
 #include "report/availability.h"
 #include "report/diagnosis.h"
@@ -37,144 +30,12 @@
 #include "sql/sql_database.h"
 #include "sql/sql_findings.h"
 #include "sql/sql_functions.h"
+#include "sql/sql_names.h"
 #include "sql/sql_row.h"
-#include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/pg_lsn.h"
 #include "utils/timestamp.h"
-
-/* ----------------------------------------------------------------
- * The names of the nodes, for the files of this folder.
- *
- * The member list has no room for names, and no election depends on them.  So they are data:
- * options of the extension's foreign server, which are replicated as a table would be, but
- * are in no publication.  A witness has none.  Runs in any backend.
- * ----------------------------------------------------------------
- */
-
-#define SERVER_NAME		"pg_leader"
-#define OPTION_NAME		"node_%d"
-
-PG_FUNCTION_INFO_V1(pg_leader_get_servers);
-PG_FUNCTION_INFO_V1(pg_leader_rename_node);
-
-/* NULL if it has none. */
-static const char *
-name_of(const ForeignServer *server, int node_id)
-{
-	const char *wanted = psprintf(OPTION_NAME, node_id);
-	ListCell   *cell;
-
-	foreach(cell, server->options)
-	{
-		DefElem    *option = lfirst(cell);
-
-		if (strcmp(option->defname, wanted) == 0)
-			return strVal(option->arg);
-	}
-	return NULL;
-}
-
-/* NULL if it has been given none. */
-static const char *
-sql_names_get(int node_id)
-{
-	return name_of(GetForeignServerByName(SERVER_NAME, false), node_id);
-}
-
-Datum
-pg_leader_get_servers(PG_FUNCTION_ARGS)
-{
-	bool		live;
-	const PublishedState *state = sql_functions_read_state(&live);
-	const ForeignServer *server = GetForeignServerByName(SERVER_NAME, false);
-	const MemberList *list = members_current();
-	SqlRow		row;
-
-	sql_row_begin_set(fcinfo, &row);
-	for (int id = 0; id < list->membership.count; id++)
-	{
-		if (list->membership.members[id].role == RAFT_NODE_NONE)
-			continue;
-		sql_row_add_int(&row, id);
-		sql_row_add_text(&row, name_of(server, id));
-		sql_row_add_text(&row, list->addresses[id].host);
-		sql_row_add_number(&row, id == config_node_id ? PostPortNumber : state->peers[id].advertised_port);
-		sql_row_add_number(&row, list->addresses[id].port);
-		sql_row_add_text(&row, psprintf(UINT64_FORMAT, (uint64) list->membership.cluster_id));
-		sql_row_put(&row);
-	}
-	return (Datum) 0;
-}
-
-static DefElem *
-change_option(int node_id, char *name, DefElemAction action)
-{
-	return makeDefElemExtended(NULL, psprintf(OPTION_NAME, node_id), (Node *) makeString(name), action, -1);
-}
-
-/* A node that was removed keeps its name, for the history, until another takes it. */
-static List *
-list_changes(const ForeignServer *server, int node_id, char *name)
-{
-	const RaftMembership *membership = &members_current()->membership;
-	List	   *changes = NIL;
-
-	if (membership_role(membership, node_id) == RAFT_NODE_NONE)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("the cluster has no node %d", node_id)));
-	for (int id = 0; id < RAFT_MAX_NODES; id++)
-	{
-		const char *other = name_of(server, id);
-
-		if (other == NULL)
-			continue;
-		if (id == node_id || (membership_role(membership, id) == RAFT_NODE_NONE && pg_strcasecmp(other, name) == 0))
-			changes = lappend(changes, change_option(id, name, DEFELEM_DROP));
-		else if (pg_strcasecmp(other, name) == 0)
-			ereport(ERROR,
-					(errcode(ERRCODE_DUPLICATE_OBJECT),
-					 errmsg("node %d is named \"%s\" already", id, other)));
-	}
-	return lappend(changes, change_option(node_id, name, DEFELEM_ADD));
-}
-
-/* SECURITY DEFINER, as only its owner may alter the server.  It runs no SQL. */
-Datum
-pg_leader_rename_node(PG_FUNCTION_ARGS)
-{
-	char	   *name = text_to_cstring(PG_GETARG_TEXT_PP(1));
-	AlterForeignServerStmt statement = {.type = T_AlterForeignServerStmt,.servername = SERVER_NAME};
-
-	sql_functions_check_running();
-	if (!node_name_is_valid(name))
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("invalid node name \"%s\"", name),
-				 errdetail("It must be %s.", NODE_NAME_RULE)));
-	if (!config_failover)
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("cannot rename a node on a server without pg_leader.failover"),
-				 errdetail("Names are stored in the replicated database.")));
-	PreventCommandIfReadOnly("pg_leader_rename_node()");
-
-	/* One after the other, so that each sees the names that are taken. */
-	LockDatabaseObject(ForeignServerRelationId, GetForeignServerByName(SERVER_NAME, false)->serverid, 0, ShareUpdateExclusiveLock);
-	statement.options = list_changes(GetForeignServerByName(SERVER_NAME, false), PG_GETARG_INT32(0), name);
-	(void) AlterForeignServer(&statement);
-	CommandCounterIncrement();
-	PG_RETURN_VOID();
-}
-
-/* ----------------------------------------------------------------
- * What each node's server is to the replicated database: primary or standby, whom it
- * follows, and how far it is behind.  Which primaries there have been, what has become of
- * their commits, and how long the next change would take.
- * ----------------------------------------------------------------
- */
 
 PG_FUNCTION_INFO_V1(pg_leader_get_database);
 PG_FUNCTION_INFO_V1(pg_leader_get_server_state);

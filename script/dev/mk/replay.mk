@@ -1,8 +1,8 @@
 # replay.mk: builds the program that replays algorithm logs.  Called by
 # replay.sh.
 #
-#	SOURCE		tree that has the core, log/event_fields.c and
-#				test/replay/: src, or a copy of it in which a bug was planted
+#	SOURCE		tree that has the core, log/event_fields.c, log/event_format.c
+#				and test/replay/: src, or a copy of it in which a bug was planted
 #	BUILD		where the products go
 
 SOURCE := src
@@ -14,7 +14,7 @@ CFLAGS := -std=gnu99 -g -O0 -I$(SOURCE) \
 	$(if $(filter-out 0,$(WERROR)),-Werror)
 
 SOURCES := $(sort $(wildcard $(SOURCE)/raft/*.c $(SOURCE)/test/replay/*.c) \
-	$(SOURCE)/log/event_fields.c)
+	$(SOURCE)/log/event_fields.c $(SOURCE)/log/event_format.c)
 OBJS := $(SOURCES:$(SOURCE)/%.c=$(BUILD)/%.o)
 
 $(BUILD)/replay: $(OBJS)

@@ -8,39 +8,8 @@
 #ifndef CTL_QUERY_H
 #define CTL_QUERY_H
 
+#include "bin/cluster/resolver.h"
 #include "bin/cluster/servers.h"
-
-/* ----------------------------------------------------------------
- * Looks up a host name without blocking.
- *
- * libpq waits for the resolver even when it connects asynchronously.  So a child process
- * asks it, and is left behind if it takes too long.
- * ----------------------------------------------------------------
- */
-
-/* What a write to a pipe is sure to hold together. */
-#define CTL_RESOLVE_ANSWER_SIZE 4096
-
-/* The lookup of a host name; all zeros: none. */
-typedef struct CtlResolver
-{
-	pid_t		process;		/* 0: none */
-	int			fd;				/* readable when there is something to do */
-	size_t		length;			/* of the answer so far */
-	char		answer[CTL_RESOLVE_ANSWER_SIZE + 1];
-} CtlResolver;
-
-typedef enum CtlResolveResult
-{
-	CTL_RESOLVE_PENDING,
-	CTL_RESOLVE_DONE,
-	CTL_RESOLVE_FAILED
-} CtlResolveResult;
-
-/* ----------------------------------------------------------------
- * Asks several servers the same at once, with a time limit for all.
- * ----------------------------------------------------------------
- */
 
 typedef enum CtlState
 {

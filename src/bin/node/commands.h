@@ -31,8 +31,8 @@
  * join (join.c) makes any further node.  The first change is at the beginning of apply(); the
  * first that the cluster sees is enter_membership().
  * 1. Find the primary (primary.c), and check the logins, TLS and the secret there.
- * 2. Choose the node's ID and addresses.  Judge the data and the state that are there
- *    (join.c).  Plan the layout of a clone (new_data.c), and its configuration (inherit.c).
+ * 2. Choose the node's ID and addresses.  Judge the data and the state that are there.
+ *    Plan the layout of a clone (new_data.c), and its configuration (inherit.c).
  * 3. Write the secrets.  A member keeps its state; any other node forgets its cluster.
  * 4. Enter the membership, so that the primary keeps WAL.  Check that its datagrams arrive.
  * 5. If new data is needed, set the former aside (former_data.c), and clone, or run initdb for a
@@ -55,7 +55,7 @@
  *
  * They are built on setup.c (what init and join write), setup_start.c (how they start the
  * node), name.c, access.c (the role and pg_hba.conf),
- * tls.c, http_address.c, local.c (the server's directories, its process and its systemd unit),
+ * tls.c, http_address.c, local.c (the server's directories and process), unit.c (systemd),
  * program.c, config_editor.c, patroni.c, join_file.c, address.c, files.c and sql.c.
  *
  *-------------------------------------------------------------------------

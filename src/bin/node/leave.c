@@ -31,6 +31,7 @@
 #include "bin/node/sql.h"
 #include "bin/node/steps.h"
 #include "bin/node/trial.h"
+#include "bin/node/unit.h"
 #include "common/server_files.h"
 #include "common/shared_config.h"
 #include "common/timeline_history.h"

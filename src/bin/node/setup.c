@@ -22,6 +22,7 @@
 #include "bin/node/steps.h"
 #include "bin/node/tls.h"
 #include "bin/node/trial.h"
+#include "bin/node/unit.h"
 #include "common/cluster_name.h"
 #include "pqexpbuffer.h"
 

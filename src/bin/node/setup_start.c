@@ -17,6 +17,7 @@
 #include "bin/node/plan.h"
 #include "bin/node/setup.h"
 #include "bin/node/steps.h"
+#include "bin/node/unit.h"
 #include "common/finding.h"
 
 /* In the state directory: the former state, until the command has succeeded. */

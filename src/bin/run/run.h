@@ -5,9 +5,9 @@
  *
  * A node that is set up executes postgres, and asks nobody.  Any other goes round a loop (run.c).
  * If a server runs on a listed node, it tries "join".  If none does, it takes part in a roll
- * call, in which the nodes tell each other what their volumes hold.
+ * call (roll_call.c), in which the nodes tell each other what their volumes hold.
  *
- * Only the first node of the list founds the cluster, in these steps:
+ * Only the first node of the list founds the cluster (founding.c), in these steps:
  *
  * 1. Every other node answers, within one roll call, that it is empty.  Silence is no answer.
  * 2. It makes a draft: initdb, the user's scripts, and "init".  The server has no TCP socket
@@ -80,7 +80,7 @@ typedef struct Run
 /* run/run.c */
 extern CtlExit ctl_commands_run(Ctl *ctl);
 
-/* run/run.c */
+/* run/roll_call.c */
 
 /* HMAC-SHA256, in hexadecimal. */
 extern char *ctl_roll_call_sign(const char *key, size_t key_length, const char *text);
@@ -100,7 +100,7 @@ extern void ctl_roll_call_receive(Run *run);
 /* The nodes that keep the founding from its next step, and why; empty if none does. */
 extern char *ctl_roll_call_obstacles(const Run *run);
 
-/* run/run.c */
+/* run/founding.c */
 
 /* While the files of root can still be read.  A mistake counts only in ctl_founding_draft(). */
 extern void ctl_founding_read_variables(void);

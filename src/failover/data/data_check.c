@@ -24,7 +24,7 @@
  * or that the leader cannot have sent.
  *
  *	failover worker		this file			the verdict
- *						wal_digest.c		digests, for pipeline/database.c
+ *						wal_digest.c		digests, for pipeline/bootstrap.c
  *	postmaster and		origin.c			keeps the record of point 1, and judges by it
  *	failover worker
  *	those two, and		progress.c			the record of point 2

@@ -26,8 +26,8 @@
  *
  * What the postmaster does
  *
- * carry_out_step() in rejoin.c runs the steps.  It finds a source among the other nodes,
- * and runs the programs (rejoin_tools.h) on directories of their own
+ * carry_out_step() in rejoin.c runs the steps.  It finds a source among the other nodes
+ * (rejoin_source.h), and runs the programs (rejoin_tools.h) on directories of their own
  * within the data directory (rejoin_files.h).  A clone takes the old data's place only
  * when it is whole.  What is the node's own stays where it is: configuration, logs,
  * identity and vote.  So does the PID file, which keeps other servers out.  Meanwhile a

@@ -19,7 +19,7 @@
 
 #include <stdio.h>
 
-#include "log/event_fields.h"
+#include "log/event_format.h"
 
 /* Longest line that is looked at: an event behind a server log's prefix. */
 #define REPLAY_LINE_SIZE	(2 * EVENT_LINE_SIZE)

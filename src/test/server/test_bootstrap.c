@@ -18,7 +18,7 @@
 
 #include "access/xlog.h"
 #include "error_fixture.h"
-#include "pipeline/database.h"
+#include "pipeline/bootstrap.h"
 #include "process/worker.h"
 #include "shared_fixture.h"
 
@@ -35,7 +35,7 @@ static RaftView view;
 static bool is_base_backup;
 static char note[CONFLICT_NOTE_SIZE];
 
-/* What database.c needs of its neighbours. */
+/* What bootstrap.c needs of its neighbours. */
 uint64
 GetSystemIdentifier(void)
 {

@@ -22,6 +22,7 @@
 #include "failover/commit/commits.h"
 #include "failover/data/position.h"
 #include "failover/commit/walsenders.h"
+#include "pipeline/bootstrap.h"
 #include "pipeline/database.h"
 #include "test/core/core_fixture.h"
 #include "shared_fixture.h"

@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-#include "log/event_fields.h"
+#include "log/event_format.h"
 
 static LogEvent event;
 static char line[EVENT_LINE_SIZE];

@@ -1,0 +1,243 @@
+/*-------------------------------------------------------------------------
+ *
+ * founding.c
+ *		Makes the first database for "run", by the variables of the official postgres image.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bin/node/address.h"
+#include "bin/node/commands.h"
+#include "bin/node/files.h"
+#include "bin/node/program.h"
+#include "bin/node/steps.h"
+#include "bin/run/run.h"
+#include "common/string.h"
+
+/* A directory in the data directory, from before the first file of a draft until the cluster exists. */
+#define DRAFT_MARK		"pg_leader.draft"
+
+#define SCRIPT_DIRECTORY	"/docker-entrypoint-initdb.d"
+
+/* The arguments are quoted as for a shell. */
+#define INITDB_COMMAND	"eval \"exec \\\"\\$@\\\" $POSTGRES_INITDB_ARGS\""
+
+/* Scripts for the official image may call that function. */
+#define SCRIPT_COMMAND \
+"set -e -o pipefail\n" \
+"export PGUSER=$POSTGRES_USER\n" \
+"docker_process_sql() { psql -X -w -v ON_ERROR_STOP=1 --dbname=\"$POSTGRES_DB\" \"$@\"; }\n" \
+"case $0 in\n" \
+"*.sh) if [ -x \"$0\" ]; then \"$0\"; else . \"$0\"; fi ;;\n" \
+"*.sql) docker_process_sql -f \"$0\" ;;\n" \
+"*.sql.gz) gzip -dc <\"$0\" | docker_process_sql ;;\n" \
+"*.sql.xz) xz -dc <\"$0\" | docker_process_sql ;;\n" \
+"*.sql.zst) zstd -dc <\"$0\" | docker_process_sql ;;\n" \
+"*) echo 'it is ignored, as its name is not that of a script' ;;\n" \
+"esac"
+
+static const char *mistake = NULL;
+
+static const char *
+variable(const char *name, const char *otherwise)
+{
+	const char *value = getenv(name);
+
+	return value && value[0] != '\0' ? value : otherwise;
+}
+
+static void
+read_variable(const char *name, const char *by_default)
+{
+	const char *path = variable(psprintf("%s_FILE", name), NULL);
+	char	   *text;
+
+	if (path && variable(name, NULL))
+		mistake = psprintf("%s and %s_FILE cannot both be set", name, name);
+	else if (path && access(path, R_OK) != 0)
+		mistake = psprintf("could not read file \"%s\" of %s_FILE: %m", path, name);
+	else if (path && (text = ctl_file_read_input(path)) != NULL && pg_strip_crlf(text) > 0)
+		setenv(name, text, 1);
+	setenv(name, variable(name, by_default), 1);
+}
+
+void
+ctl_founding_read_variables(void)
+{
+	read_variable("POSTGRES_PASSWORD", "");
+	read_variable("POSTGRES_USER", "postgres");
+	read_variable("POSTGRES_DB", getenv("POSTGRES_USER"));
+	read_variable("POSTGRES_INITDB_ARGS", "");
+	read_variable("POSTGRES_HOST_AUTH_METHOD", "scram-sha-256");
+}
+
+static void
+check_variables(void)
+{
+	if (mistake)
+		pg_fatal("%s", mistake);
+	if (strcmp(variable("POSTGRES_HOST_AUTH_METHOD", ""), "trust") == 0)
+		pg_log_warning("with POSTGRES_HOST_AUTH_METHOD=trust, anyone who reaches a node can log in as any role");
+	else if (!variable("POSTGRES_PASSWORD", NULL))
+		ctl_fail(NULL, "Set POSTGRES_PASSWORD or POSTGRES_PASSWORD_FILE.", "the superuser needs a password");
+	if (strpbrk(variable("POSTGRES_PASSWORD", ""), "\r\n"))
+		pg_fatal("POSTGRES_PASSWORD must be one line");
+	if (strcmp(variable("POSTGRES_USER", ""), NODE_ROLE) == 0)
+		pg_fatal("POSTGRES_USER cannot be \"%s\", which is the role of the nodes", NODE_ROLE);
+	if (variable("POSTGRES_INITDB_WALDIR", NULL))
+		pg_fatal("POSTGRES_INITDB_WALDIR is not supported");
+}
+
+/* initdb needs an empty directory, but scripts expect the database in its final place. */
+static void
+make_database(const CtlLocal *local)
+{
+	const char *directory = ctl_local_data_file(local, DRAFT_MARK "/data");
+	const char *password_file = ctl_local_data_file(local, DRAFT_MARK "/password");
+	const char *password = variable("POSTGRES_PASSWORD", "");
+	const char *method = variable("POSTGRES_HOST_AUTH_METHOD", "");
+	const char *hba_file = ctl_local_data_file(local, "pg_hba.conf");
+	const char *const arguments[] = {
+		"/bin/sh", "-c", INITDB_COMMAND, "initdb", ctl_local_program(local, "initdb"), "--data-checksums", "--auth-local=trust",
+		strcmp(method, "trust") == 0 ? "--auth-host=trust" : "--auth-host=scram-sha-256", "-D", directory, "-U", local->superuser,
+		password[0] != '\0' ? psprintf("--pwfile=%s", password_file) : NULL, NULL
+	};
+	struct stat made;
+	char	   *output;
+
+	ctl_say("creating a database in \"%s\"", local->data_directory);
+	ctl_directory_make(ctl_local_data_file(local, DRAFT_MARK));
+	ctl_file_write_bytes(password_file, password, strlen(password), S_IRUSR | S_IWUSR);
+	if (!ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, &output))
+		ctl_fail(output, NULL, "initdb failed");
+	ctl_file_remove(password_file);
+	if (stat(directory, &made) != 0 || chmod(local->data_directory, made.st_mode & ALLPERMS) != 0)
+		pg_fatal("could not change permissions of directory \"%s\": %m", local->data_directory);
+	for (char **name = ctl_directory_list(directory); *name; name++)
+		ctl_file_rename(ctl_path(directory, *name), ctl_local_data_file(local, *name));
+	ctl_file_write(hba_file, psprintf("%s\nhost all all all %s\n", ctl_file_read(hba_file, NULL), method));
+}
+
+static void
+run_scripts(const CtlLocal *local)
+{
+	const char *directory = variable("PG_LEADER_INITDB_DIRECTORY", SCRIPT_DIRECTORY);
+
+	if (access(psprintf("%s/.", directory), R_OK) != 0 && (errno != ENOENT || strcmp(directory, SCRIPT_DIRECTORY) != 0))
+		pg_fatal("could not read directory \"%s\": %m", directory);
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		const char *path = ctl_path(directory, *name);
+		const char *const arguments[] = {"/bin/bash", "-c", SCRIPT_COMMAND, path, NULL};
+
+		/* Kubernetes has such names in each volume of a ConfigMap. */
+		if ((*name)[0] == '.')
+			continue;
+		ctl_say("running \"%s\"", path);
+		ctl_program_set_variable("PATH", psprintf("%s:%s", local->bin_directory, variable("PATH", "/usr/bin:/bin")));
+		ctl_program_set_variable("PGPASSWORD", variable("POSTGRES_PASSWORD", ""));
+		ctl_program_set_variable("PGDATA", local->data_directory);
+		ctl_program_set_variable("PGHOST", ctl_local_host(local));
+		ctl_program_set_variable("PGPORT", psprintf("%d", ctl_local_port(local)));
+		if (!ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, NULL))
+			pg_fatal("initialization script \"%s\" failed", path);
+	}
+}
+
+/* Before "init", which then verifies and completes whatever the scripts make of the configuration. */
+static void
+fill_database(const Run *run)
+{
+	CtlLocal   *local = run->local;
+	const char *database = variable("POSTGRES_DB", "");
+	const char *const sync[] = {ctl_local_program(local, "initdb"), "--sync-only", "-D", local->data_directory, NULL};
+	PGconn	   *connection;
+	char	   *output;
+
+	simple_string_list_append(&local->start_options, psprintf("--port=%d", run->self->port));
+	simple_string_list_append(&local->start_options, psprintf("--unix_socket_directories=%s", ctl_setup_socket_directory()));
+	for (const SimpleStringListCell *cell = run->options.settings.head; cell; cell = cell->next)
+		simple_string_list_append(&local->start_options, psprintf("--%s", cell->val));
+
+	ctl_local_start(local);
+	connection = ctl_local_connect(local);
+	if (PQntuples(ctl_sql(connection, "SELECT FROM pg_database WHERE datname = $1", database, NULL)) == 0)
+		ctl_sql(connection, psprintf("CREATE DATABASE %s", PQescapeIdentifier(connection, database, strlen(database))), NULL);
+	PQfinish(connection);
+	run_scripts(local);
+	ctl_local_stop(local);
+	if (!ctl_program_run(sync, 0, &output))
+		ctl_fail(output, NULL, "could not sync the new database");
+}
+
+/* Three voters need two copies anyway.  Fewer are meant to go on with one. */
+static void
+enter_nodes(const Run *run)
+{
+	PGconn	   *connection = ctl_local_connect(run->local);
+
+	for (const RunNode *node = run->nodes + 1; node < run->nodes + run->count; node++)
+		ctl_sql(connection, "SELECT pg_leader_add_node($1::text, $2::text)", ctl_address_join(node->host, node->port + 1), node->role, NULL);
+	ctl_sql(connection, "SELECT pg_leader_alter_cluster(min_copies => 2) FROM pg_leader_nodes WHERE wanted_role = 'voter' HAVING count(*) >= 3", NULL);
+	PQfinish(connection);
+}
+
+void
+ctl_founding_draft(Run *run)
+{
+	CtlLocal   *local = run->local;
+
+	check_variables();
+	local->superuser = run->options.superuser = getenv("POSTGRES_USER");
+	local->is_private = true;
+	setenv("PGPASSWORD", variable("POSTGRES_PASSWORD", ""), 1);
+	ctl_local_find_programs(local, 0);
+	make_database(local);
+	fill_database(run);
+	ctl_commands_init_privately(run->ctl, run->file);
+	enter_nodes(run);
+	ctl_local_stop(local);
+}
+
+void
+ctl_founding_publish(const Run *run)
+{
+	ctl_file_remove(ctl_local_data_file(run->local, DRAFT_MARK));
+}
+
+static void
+remove_all_but(const char *directory, const char *const *kept)
+{
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		if (!ctl_is_listed(*name, kept))
+			ctl_file_remove(ctl_path(directory, *name));
+	}
+}
+
+void
+ctl_founding_discard(Run *run)
+{
+	static const char *const kept[] = {DRAFT_MARK, INNER_NODE_DIRECTORY, "lost+found", NULL};
+	static const char *const of_init[] = {NODE_JOIN_FILE, NODE_PASSWORD_FILE, NODE_SECRET_FILE, NODE_STATE, CREATING_FILE, "server.log", NULL};
+	CtlLocal   *local = run->local;
+	const char *mark = ctl_local_data_file(local, DRAFT_MARK);
+	const char *last_start;
+
+	if (!ctl_file_exists(mark))
+		return;
+	last_start = ctl_file_read(ctl_local_data_file(local, "postmaster.opts"), NULL);
+	if (last_start && last_start[0] != '\0' && !strstr(last_start, "\"" CTL_NO_TCP_OPTION "\""))
+		ctl_fail("It may have data that is needed.", "Save that, and empty the volume.",
+				 "the unfinished database in \"%s\" has been started by other means", local->data_directory);
+	ctl_say("removing the unfinished database");
+	ctl_local_find_programs(local, 0);
+	ctl_local_stop(local);
+	ctl_directory_remove_listed(local->node_directory, of_init);
+	remove_all_but(local->data_directory, kept);
+	ctl_file_remove(mark);
+}

@@ -1,0 +1,257 @@
+/*-------------------------------------------------------------------------
+ *
+ * roll_call.c
+ *		How nodes without a server tell each other what their volumes hold.
+ *
+ * A datagram is text: the fields below, each followed by a blank, and their signature.  Its key
+ * depends on the secret and on the list.  An answer repeats the round of its question, and a
+ * request for a pledge repeats the token of an answer, so a late or repeated one has no effect.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <sys/socket.h>
+
+#include "bin/node/address.h"
+#include "bin/node/files.h"
+#include "bin/node/new_data.h"
+#include "bin/node/steps.h"
+#include "bin/run/run.h"
+#include "common/hmac.h"
+#include "common/sha2.h"
+#include "pqexpbuffer.h"
+
+#define MAGIC			"pg_leaderctl-run-1"
+#define QUESTION		"ask"
+#define NOTHING			"-"
+#define DATAGRAM_BYTES	1024
+
+/* As in 15/main, or data/pgdata. */
+#define VOLUME_DEPTH	2
+
+enum
+{
+	FIELD_MAGIC,
+	FIELD_SENDER,
+	FIELD_WORD,					/* QUESTION, or an answer */
+	FIELD_ROUND,
+	FIELD_TOKEN,				/* of the node that answers */
+	FIELD_ABOUT,				/* the founding; in an answer, the role */
+	FIELD_COUNT
+};
+
+static const struct
+{
+	const char *word;
+	const char *meaning;
+}			answers[] = {
+	[ANSWER_NONE] = {NOTHING, "does not answer"},
+	[ANSWER_FOREIGN] = {NOTHING, "has another secret or list of nodes"},
+	[ANSWER_HAS_DATA] = {"data", "has files in its volume"},
+	[ANSWER_BOUND] = {"bound", "has no data, but knows that a cluster was founded"},
+	[ANSWER_EMPTY] = {"empty", "has yet to confirm the founding"},
+	[ANSWER_PLEDGED] = {"pledged", NULL},
+};
+
+char *
+ctl_roll_call_sign(const char *key, size_t key_length, const char *text)
+{
+	pg_hmac_ctx *context = pg_hmac_create(PG_SHA256);
+	uint8		tag[PG_SHA256_DIGEST_LENGTH] = {0};
+
+	if (pg_hmac_init(context, (const uint8 *) key, key_length) != 0 ||
+		pg_hmac_update(context, (const uint8 *) text, strlen(text)) != 0 || pg_hmac_final(context, tag, sizeof(tag)) != 0)
+		pg_fatal("could not compute a signature: %s", pg_hmac_error(context));
+	pg_hmac_free(context);
+	return ctl_hex_encode((char *) tag, sizeof(tag));
+}
+
+static void
+compose(const Run *run, char *text, const char *word, const char *round, const char *token, const char *about)
+{
+	char	   *signature;
+
+	snprintf(text, DATAGRAM_BYTES, MAGIC " %s %s %s %s %s ", run->self->name, word, round, token, about);
+	signature = ctl_roll_call_sign(run->key, strlen(run->key), text);
+	strlcat(text, signature, DATAGRAM_BYTES);
+	pg_free(signature);
+}
+
+/* In constant time. */
+static bool
+is_signed(const Run *run, const char *text, const char *signature)
+{
+	char	   *fields = pnstrdup(text, strlen(text) - strlen(signature));
+	char	   *expected = ctl_roll_call_sign(run->key, strlen(run->key), fields);
+	int			difference = strlen(signature) != strlen(expected);
+
+	for (size_t i = 0; signature[i] != '\0' && expected[i] != '\0'; i++)
+		difference |= signature[i] ^ expected[i];
+	pg_free(fields);
+	pg_free(expected);
+	return difference == 0;
+}
+
+static bool
+holds_database(const char *directory, int depth)
+{
+	if (ctl_file_exists(ctl_path(directory, "PG_VERSION")))
+	{
+		pg_log_warning("there is a database in \"%s\", which is not PGDATA", directory);
+		return true;
+	}
+	for (char **name = ctl_directory_list(directory); depth > 0 && *name; name++)
+	{
+		if (holds_database(ctl_path(directory, *name), depth - 1))
+			return true;
+	}
+	return false;
+}
+
+/* PGDATA or the mount point may have changed on all nodes at once.  Only a container has a volume to itself. */
+static bool
+has_data_elsewhere(const Run *run)
+{
+	for (const char *place = run->local->data_directory; strcmp(place, "/") != 0; place = ctl_path_parent(place))
+	{
+		if (holds_database(place, run->is_contained && ctl_is_mount_point(place) ? VOLUME_DEPTH : 0))
+			return true;
+	}
+	return false;
+}
+
+/* The node directory outlasts a data directory that is lost, or is not mounted. */
+void
+ctl_roll_call_open(Run *run)
+{
+	const CtlLocal *local = run->local;
+
+	run->pledge = ctl_file_read(ctl_local_node_file(local, RUN_PLEDGE_FILE), NULL);
+	if (run->has_draft)
+		run->volume = ANSWER_PLEDGED;
+	else if (!ctl_new_data_has_room(local) || ctl_new_data_is_interrupted(local) || has_data_elsewhere(run))
+		run->volume = ANSWER_HAS_DATA;
+	else if (ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)) || ctl_file_exists(ctl_local_node_file(local, NODE_STATE)))
+		run->volume = ANSWER_BOUND;
+	else
+		run->volume = ANSWER_EMPTY;
+	run->socket = ctl_address_bind(run->self->host, run->self->port + 1, true);
+}
+
+/* The one that this node makes, or awaits. */
+static const char *
+own_founding(const Run *run)
+{
+	if (run->founding)
+		return run->founding;
+	return run->pledge && strcmp(run->pledge, PLEDGE_MEMBER) != 0 ? run->pledge : NOTHING;
+}
+
+static RunAnswer
+judge_volume(const Run *run, const char *founding)
+{
+	if (run->volume != ANSWER_EMPTY || !run->pledge)
+		return run->volume;
+	return strcmp(run->pledge, founding) == 0 ? ANSWER_PLEDGED : ANSWER_BOUND;
+}
+
+void
+ctl_roll_call_begin(Run *run)
+{
+	pg_free(run->round);
+	run->round = ctl_hex_random();
+	for (int i = 0; i < run->count; i++)
+		run->nodes[i].answer = ANSWER_NONE;
+	run->self->answer = judge_volume(run, own_founding(run));
+}
+
+void
+ctl_roll_call_ask(const Run *run)
+{
+	char		text[DATAGRAM_BYTES];
+
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		compose(run, text, QUESTION, run->round, run->has_draft ? node->token : NOTHING, own_founding(run));
+		if (node != run->self)
+			ctl_address_send(run->socket, ctl_address_join(node->host, node->port + 1), text);
+	}
+}
+
+static RunAnswer
+answer_question(Run *run, char *const *fields)
+{
+	RunAnswer	answer = judge_volume(run, run->founding ? run->founding : fields[FIELD_ABOUT]);
+
+	if (answer != ANSWER_EMPTY || strcmp(fields[FIELD_TOKEN], run->self->token) != 0)
+		return answer;
+	run->pledge = pg_strdup(fields[FIELD_ABOUT]);
+	ctl_file_write(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), run->pledge);
+	ctl_say("agreed that %s founds the cluster", fields[FIELD_SENDER]);
+	return ANSWER_PLEDGED;
+}
+
+static void
+note_answer(RunNode *node, char *const *fields)
+{
+	for (RunAnswer answer = ANSWER_HAS_DATA; answer <= ANSWER_PLEDGED; answer++)
+	{
+		if (strcmp(fields[FIELD_WORD], answers[answer].word) == 0)
+			node->answer = answer;
+	}
+	pg_free(node->role);
+	node->role = pg_strdup(fields[FIELD_ABOUT]);
+	pg_free(node->token);
+	node->token = pg_strdup(fields[FIELD_TOKEN]);
+}
+
+void
+ctl_roll_call_receive(Run *run)
+{
+	char		text[DATAGRAM_BYTES] = "";
+	char		copy[DATAGRAM_BYTES];
+	char	   *rest = copy;
+	char	   *fields[FIELD_COUNT];
+	struct sockaddr_storage source;
+	socklen_t	length = sizeof(source);
+	RunNode    *sender = NULL;
+
+	(void) recvfrom(run->socket, text, sizeof(text) - 1, MSG_DONTWAIT, (struct sockaddr *) &source, &length);
+	strlcpy(copy, text, sizeof(copy));
+	for (int i = 0; i < FIELD_COUNT; i++)
+		fields[i] = strsep(&rest, " ");
+	for (int i = 0; rest && i < run->count; i++)
+	{
+		if (strcmp(fields[FIELD_SENDER], run->nodes[i].name) == 0)
+			sender = &run->nodes[i];
+	}
+	if (!sender || sender == run->self || strcmp(fields[FIELD_MAGIC], MAGIC) != 0)
+		return;
+
+	if (!is_signed(run, text, rest))
+		sender->answer = Max(sender->answer, ANSWER_FOREIGN);
+	else if (strcmp(fields[FIELD_WORD], QUESTION) == 0)
+	{
+		compose(run, text, answers[answer_question(run, fields)].word, fields[FIELD_ROUND], run->self->token, run->self->role);
+		(void) sendto(run->socket, text, strlen(text), MSG_DONTWAIT, (struct sockaddr *) &source, length);
+	}
+	else if (strcmp(fields[FIELD_ROUND], run->round) == 0)
+		note_answer(sender, fields);
+}
+
+char *
+ctl_roll_call_obstacles(const Run *run)
+{
+	PQExpBufferData text;
+
+	initPQExpBuffer(&text);
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		if (node->answer < (run->has_draft ? ANSWER_PLEDGED : ANSWER_EMPTY))
+			appendPQExpBuffer(&text, "%s%s %s", text.len > 0 ? "; " : "", node == run->self ? "this node" : node->name,
+							  node == run->nodes && node->answer == ANSWER_NONE && run->self->answer >= ANSWER_EMPTY ?
+							  "does not answer, or is busy with the founding" : answers[node->answer].meaning);
+	}
+	return text.data;
+}

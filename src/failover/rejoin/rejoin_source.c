@@ -1,0 +1,308 @@
+/*-------------------------------------------------------------------------
+ *
+ * rejoin_source.c
+ *		Asks another node's server whether data can be taken from it.
+ *
+ * Runs in the postmaster.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "access/xlogrecovery.h"
+#include "clock.h"
+#include "common/controldata_utils.h"
+#include "config.h"
+#include "failover/archive/archive_restore.h"
+#include "failover/data/position.h"
+#include "failover/data/tablespace_place.h"
+#include "failover/rejoin/rejoin_source.h"
+#include "failover/rejoin/rejoin_wal.h"
+#include "failover/stream/conninfo.h"
+#include "miscadmin.h"
+#include "process/client.h"
+#include "replication/walreceiver.h"
+#include "utils/builtins.h"
+
+/* A replication command reads no more than one small file. */
+#define COMMAND_TIMEOUT_S	10
+#define CHECKPOINT_WAIT_S	600
+
+#define DOUBLINGS_MAX		8
+
+/*
+ * Lists the files as pg_rewind does, and opens all that it copies, except for those of
+ * relations.  This takes the same privileges.
+ */
+#define FILES_QUERY \
+	"WITH RECURSIVE files (path, isdir) AS (" \
+	" SELECT '.'::text, true UNION ALL" \
+	" SELECT path || '/' || name, file.isdir FROM files," \
+	"  pg_ls_dir(CASE WHEN files.isdir THEN path END, true, false) AS name," \
+	"  pg_stat_file(path || '/' || name, true) AS file)" \
+	" SELECT count(pg_read_binary_file(path, 0, 0, true)), pg_read_binary_file('PG_VERSION')" \
+	" FROM files WHERE NOT isdir AND path !~ '/[0-9._fsmv]+$|/pgsql_tmp|" \
+	"^[.]/pg_(dynshmem|notify|replslot|serial|snapshots|stat_tmp|subtrans)/'"
+
+#define PLACES_QUERY \
+	"SELECT pg_tablespace_location(oid), oid FROM pg_tablespace"
+
+#define CONTROL_QUERY \
+	"SELECT encode(pg_read_binary_file('" XLOG_CONTROL_FILE "'), 'hex')"
+
+typedef struct ControlField
+{
+	const char *name;
+	size_t		offset;
+	size_t		size;
+} ControlField;
+
+#define CONTROL_FIELD(field, name) \
+	{name, offsetof(ControlFileData, field), sizeof(((ControlFileData *) NULL)->field)}
+
+/*
+ * All that says how the data files are to be read.  pg_rewind keeps most of this server's
+ * pages, but takes these from the source.  The versions come first, as they fix the layout.
+ */
+static const ControlField data_format[] = {
+	CONTROL_FIELD(pg_control_version, "the version of pg_control"),
+	CONTROL_FIELD(catalog_version_no, "the catalog version"),
+	CONTROL_FIELD(data_checksum_version, "the use of data checksums"),
+#if PG_VERSION_NUM >= 180000
+	CONTROL_FIELD(default_char_signedness, "the signedness of characters"),
+#endif
+	CONTROL_FIELD(maxAlign, "the alignment of data"),
+	CONTROL_FIELD(floatFormat, "the format of floating-point numbers"),
+	CONTROL_FIELD(float8ByVal, "the passing of float8 values"),
+	CONTROL_FIELD(blcksz, "the block size"),
+	CONTROL_FIELD(relseg_size, "the segment size of relations"),
+	CONTROL_FIELD(xlog_blcksz, "the block size of WAL"),
+	CONTROL_FIELD(xlog_seg_size, "the segment size of WAL"),
+	CONTROL_FIELD(nameDataLen, "the length of identifiers"),
+	CONTROL_FIELD(indexMaxKeys, "the number of columns in an index"),
+	CONTROL_FIELD(toast_max_chunk_size, "the size of TOAST chunks"),
+	CONTROL_FIELD(loblksize, "the size of chunks of large objects")
+};
+
+/*
+ * A source is silent during its checkpoint, too.  So the limit doubles until that fits
+ * in.
+ */
+int
+rejoin_source_timeout_s(const RejoinSource *source)
+{
+	return (int) (((int64) wal_receiver_timeout + 999) / 1000) << Min(Max(*source->timeouts, 0), DOUBLINGS_MAX);
+}
+
+void
+rejoin_source_note_timeout(const RejoinSource *source)
+{
+	*source->timeouts = Min(*source->timeouts + 1, DOUBLINGS_MAX);
+}
+
+static void
+ignore_notice(void *argument, const char *message)
+{
+}
+
+/* As client_ask(); a timeout of 0 is none. */
+static bool
+ask(Client *session, const char *query, int timeout_s)
+{
+	session->deadline_ns = timeout_s > 0 ? clock_now_ns() + timeout_s * CLOCK_NS_PER_S : PG_UINT64_MAX;
+	session->timeout_error = psprintf("the server has not answered for %d s", timeout_s);
+	return client_ask(session, query);
+}
+
+static char *
+make_conninfo(const RejoinSource *source, bool is_replication, char **password)
+{
+	return conninfo_for_rejoin(PrimaryConnInfo, source->name.host,
+							   source->port, is_replication, password);
+}
+
+static Client
+open_session(const RejoinSource *source, bool is_replication)
+{
+	Client		session = {.connection = PQconnectdb(make_conninfo(source, is_replication, NULL))};
+
+	(void) PQsetNoticeProcessor(session.connection, ignore_notice, NULL);
+	if (PQstatus(session.connection) != CONNECTION_OK)
+		session.error = pchomp(PQerrorMessage(session.connection));
+	return session;
+}
+
+/*
+ * After a restart PostgreSQL tells the last whole record, but a bound can lie within the
+ * next one.  A node of an older version does not know the setting.
+ */
+static void
+ask_position(Client *session, RaftPosition *position)
+{
+	char	   *rest;
+
+	if (ask(session, "SHOW " POSITION_SETTING, COMMAND_TIMEOUT_S) &&
+		strtou64(client_value(session, 0), &rest, 16) == position->timeline)
+		position->lsn = Max(position->lsn, strtou64(rest, NULL, 16));
+	session->error = NULL;
+}
+
+/* Replication commands need no privilege that a standby does not need anyway. */
+char *
+rejoin_source_identify(RejoinSource *source)
+{
+	bool		is_sound;
+	ControlFileData *control = get_controlfile(DataDir, &is_sound);
+	uint64		identifier = control->system_identifier;
+	Client		session = open_session(source, true);
+	const char *in_hot_standby = PQparameterStatus(session.connection, "in_hot_standby");
+	TimeLineID	timeline;
+	char	   *rest;
+
+	pfree(control);
+	source->is_primary = in_hot_standby != NULL && strcmp(in_hot_standby, "off") == 0;
+	if (ask(&session, "IDENTIFY_SYSTEM", COMMAND_TIMEOUT_S) &&
+		strtou64(client_value(&session, 0), NULL, 10) != identifier)
+		session.error = pstrdup("the server at its address is not of this database system");
+	if (session.error != NULL)
+		return client_close(&session);
+
+	source->position.timeline = timeline = (TimeLineID) strtoul(client_value(&session, 1), NULL, 10);
+	source->position.lsn = strtou64(client_value(&session, 2), &rest, 16) << 32;
+	source->position.lsn |= strtou64(rest + (*rest == '/'), NULL, 16);
+	source->conninfo = make_conninfo(source, false, &source->password);
+	if ((timeline == 1 || ask(&session, psprintf("TIMELINE_HISTORY %u", timeline), COMMAND_TIMEOUT_S)) &&
+		!wal_history_parse(timeline, timeline == 1 ? "" : client_value(&session, 1), &source->history))
+		session.error = psprintf("invalid data in its history file of timeline %u", timeline);
+	if (session.error == NULL && !source->is_primary)
+		ask_position(&session, &source->position);
+	return client_close(&session);
+}
+
+/* pg_rewind of PostgreSQL 15 takes the source's timeline from its last checkpoint. */
+static void
+await_checkpoint(Client *session, const RejoinSource *source)
+{
+	for (int waited_s = 0; waited_s < CHECKPOINT_WAIT_S; waited_s++)
+	{
+		if (!ask(session, "SELECT timeline_id FROM pg_control_checkpoint()", rejoin_source_timeout_s(source)) ||
+			strtou64(client_value(session, 0), NULL, 10) == source->position.timeline)
+			return;
+		if (waited_s % 60 == 1)
+			ereport(LOG,
+					(errmsg("waiting for the first checkpoint of node %d, which pg_rewind needs",
+							source->node_id)));
+		pg_usleep(USECS_PER_SEC);
+	}
+	session->error = psprintf("its first checkpoint has not ended in %d s", CHECKPOINT_WAIT_S);
+}
+
+/* A running server never changes these fields, so a torn read does no harm. */
+static void
+compare_data_format(Client *session, const RejoinSource *source)
+{
+	bool		is_sound;
+	const char *own = (const char *) get_controlfile(DataDir, &is_sound);
+	char		other[sizeof(ControlFileData)];
+
+	if (!ask(session, CONTROL_QUERY, rejoin_source_timeout_s(source)))
+		return;
+	if (strspn(client_value(session, 0), "0123456789abcdef") < 2 * sizeof(other))
+	{
+		session->error = pstrdup("its control file is too short");
+		return;
+	}
+	(void) hex_decode(client_value(session, 0), 2 * sizeof(other), other);
+	for (int i = 0; i < lengthof(data_format) && session->error == NULL; i++)
+	{
+		const ControlField *field = &data_format[i];
+
+		if (memcmp(own + field->offset, other + field->offset, field->size) != 0)
+			session->error = psprintf("the source differs from this server in %s", field->name);
+	}
+}
+
+static List *
+ask_places(Client *session)
+{
+	List	   *places = NIL;
+
+	if (!ask(session, PLACES_QUERY, COMMAND_TIMEOUT_S))
+		return NIL;
+	for (int row = 0; row < PQntuples(session->result); row++)
+	{
+		TablespacePlace *place = palloc(sizeof(*place));
+
+		place->path = pstrdup(PQgetvalue(session->result, row, 0));
+		place->oid = atooid(PQgetvalue(session->result, row, 1));
+		if (is_absolute_path(place->path))
+			places = lappend(places, place);
+	}
+	return places;
+}
+
+/* A broken connection, a conflict, a lock, a lack of resources, or a cancellation. */
+static bool
+is_passing_sqlstate(const char *sqlstate)
+{
+	static const char *const prefixes[] = {"08", "40", "55P03", "53", "57"};
+
+	for (int i = 0; i < lengthof(prefixes); i++)
+	{
+		if (strncmp(sqlstate, prefixes[i], strlen(prefixes[i])) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * libpq tells the SQLSTATE of a refused login only in its message, after the severity, and
+ * only if it was asked to beforehand.  So this takes a second attempt.
+ */
+static bool
+has_passing_error(Client *session)
+{
+	static const char after_severity[] = ":  ";
+	const char *sqlstate = PQresultErrorField(session->result, PG_DIAG_SQLSTATE);
+
+	if (sqlstate != NULL || PQstatus(session->connection) == CONNECTION_OK)
+		return sqlstate != NULL && is_passing_sqlstate(sqlstate);
+	(void) PQsetErrorVerbosity(session->connection, PQERRORS_SQLSTATE);
+	PQreset(session->connection);
+	sqlstate = strstr(PQerrorMessage(session->connection), after_severity);
+	if (sqlstate != NULL)
+		return is_passing_sqlstate(sqlstate + strlen(after_severity));
+	return !PQconnectionNeedsPassword(session->connection);
+}
+
+char *
+rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
+{
+	Client		session = open_session(source, false);
+	char	   *segment = rejoin_wal_file_name(&source->history, fork / wal_segment_size);
+
+	compare_data_format(&session, source);
+	(void) ask(&session, FILES_QUERY, rejoin_source_timeout_s(source));
+	await_checkpoint(&session, source);
+
+	/* pg_rewind succeeds without the WAL that follows the fork. */
+	if (!archive_restore_is_configured() &&
+		ask(&session, psprintf("SELECT size FROM pg_stat_file('" XLOGDIR "/%s', true)", segment),
+			rejoin_source_timeout_s(source)) && client_value(&session, 0)[0] == '\0')
+		session.error = psprintf("it has removed WAL segment %s, which follows the fork", segment);
+	source->places = ask_places(&session);
+	source->is_busy = session.error != NULL && has_passing_error(&session);
+	return client_close(&session);
+}
+
+List *
+rejoin_source_places(const RejoinSource *source)
+{
+	Client		session = open_session(source, false);
+	List	   *places = ask_places(&session);
+
+	(void) client_close(&session);
+	return places;
+}

@@ -1,0 +1,239 @@
+/*-------------------------------------------------------------------------
+ *
+ * promotion_watch.c
+ *		Tells the core when a leader that accepts no writes yet makes progress, or should
+ *		give way to another node.
+ *
+ * Runs in the ticker.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/xlog.h"
+#include "access/xlogrecovery.h"
+#include "clock.h"
+#include "compat.h"
+#include "config.h"
+#include "failover/stream/conninfo.h"
+#include "failover/commit/walsenders.h"
+#include "failover/data/position.h"
+#include "pipeline/promotion_watch.h"
+#include "report/diagnosis.h"
+#include "shared/members.h"
+#include "shared/shared_state.h"
+#include "utils/backend_status.h"
+#include "utils/timestamp.h"
+
+#define PROMOTION_TIMEOUT_S		60
+
+/* Lets tests do without a wait of minutes. */
+#define TEST_TIMEOUT_VARIABLE	"PG_LEADER_TEST_PROMOTION_TIMEOUT"
+
+#define LOOK_INTERVAL_NS		CLOCK_NS_PER_S
+
+/* By then, the queries that held up replay have been terminated. */
+#define STUCK_NS				(2 * CLOCK_NS_PER_S)
+
+/* A rejoin that fails again and again has no connection of this age. */
+#define LEAST_REJOIN_AGE_MS		2000
+
+/* How far things have come in one leadership. */
+typedef struct Promotion
+{
+	uint64		term;
+	uint64		looked_ns;
+	uint64		progress_ns;	/* of the life cycle */
+	uint64		refusing_ns;	/* since when it refuses its standbys; or 0 */
+	XLogRecPtr	goal;			/* what standbys need; 0: not promoted yet */
+	XLogRecPtr	sent[RAFT_MAX_NODES];
+	XLogRecPtr	reported[RAFT_MAX_NODES];
+} Promotion;
+
+static Promotion promotion;
+
+uint64
+promotion_timeout_ns(void)
+{
+	const char *text = getenv(TEST_TIMEOUT_VARIABLE);
+	long		seconds = text != NULL ? strtol(text, NULL, 10) : 0;
+
+	return (seconds > 0 && seconds < PROMOTION_TIMEOUT_S ? seconds : PROMOTION_TIMEOUT_S) * CLOCK_NS_PER_S;
+}
+
+/* A standby that gets the same WAL over and over makes no progress. */
+static bool
+advances(uint64 *furthest, uint64 position)
+{
+	if (position <= *furthest)
+		return false;
+	*furthest = position;
+	return true;
+}
+
+/*
+ * A standby with marked data reports only its bound, hence also what was sent.  WAL
+ * beyond the goal does not count, as a checkpoint or a vacuum can add to it for ever.
+ */
+static bool
+standbys_advance(const Drive *drive)
+{
+	bool		any = false;
+
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		RaftPeerView peer;
+
+		/* No commit will ever rest on the others. */
+		if (id == config_node_id || members_current()->membership.members[id].wanted != RAFT_NODE_VOTER ||
+			!raft_peer_view(drive->node, id, &peer))
+			continue;
+		if (advances(&promotion.sent[id], Min(walsenders_sent_to(id), promotion.goal)))
+			any = true;
+		if (advances(&promotion.reported[id], Min(peer.position.lsn, promotion.goal)))
+			any = true;
+	}
+	return any;
+}
+
+/* The server of such a node does not run, so only its connection tells of it. */
+static bool
+serves_rejoin(void)
+{
+	TimestampTz now = GetCurrentTimestamp();
+	int			count = pgstat_fetch_stat_numbackends();
+	bool		found = false;
+
+	for (int i = 1; i <= count && !found; i++)
+	{
+		const PgBackendStatus *status = &pgstat_get_local_beentry_by_index(i)->backendStatus;
+
+		found = strcmp(status->st_appname, REJOIN_APPLICATION_NAME) == 0 &&
+			TimestampDifferenceExceeds(status->st_proc_start_timestamp, now, LEAST_REJOIN_AGE_MS);
+	}
+	pgstat_clear_backend_activity_snapshot();
+	return found;
+}
+
+static bool
+has_progressed(const Drive *drive)
+{
+	if (RecoveryInProgress())
+		return advances(&promotion.progress_ns, lifecycle_read().progress_ns);
+	if (promotion.goal == InvalidXLogRecPtr)
+	{
+		promotion.goal = GetFlushRecPtr(NULL);
+		return true;
+	}
+	return standbys_advance(drive) || serves_rejoin();
+}
+
+/*
+ * Can a majority not log in here, while enough of these nodes can at each other?  If a
+ * password is wrong everywhere, another leader would only add a rewind to the trouble.
+ */
+static bool
+alone_refuses_standbys(const Drive *drive, uint64 now_ns)
+{
+	int32		refused = 0;
+	int32		witnesses = 0;
+	int32		admitted_elsewhere = 0;
+
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		PeerStatus	status = peer_status_read(&shared_state->failover.status_table, id);
+		RaftPeerView peer;
+
+		if (id == config_node_id || !raft_peer_view(drive->node, id, &peer) ||
+			!diagnosis_reachable(&drive->view, &peer, now_ns) || peer.known_leader_term != drive->view.term)
+			continue;
+		witnesses += peer.node_role == RAFT_NODE_WITNESS;
+		if (peer.node_role != RAFT_NODE_VOTER ||
+			(status.conditions & (CONDITION_NO_STREAM | CONDITION_STOPPING)) != CONDITION_NO_STREAM)
+			continue;
+		refused++;
+		if ((status.conditions & CONDITION_LOGS_IN) != 0)
+			admitted_elsewhere++;
+	}
+	return refused > 0 && refused + witnesses >= drive->view.quorum && admitted_elsewhere >= members_confirmations_needed();
+}
+
+/* It has acknowledged no commit yet, so a successor needs nothing of its timeline. */
+static bool
+must_give_way(const Drive *drive, uint64 now_ns)
+{
+	const RaftPosition nothing = {0, 0};
+
+	if (config_stall_timeout_ms == 0 || RecoveryInProgress() || !alone_refuses_standbys(drive, now_ns))
+	{
+		promotion.refusing_ns = 0;
+		return false;
+	}
+	if (promotion.refusing_ns == 0)
+		promotion.refusing_ns = now_ns;
+	return now_ns - promotion.refusing_ns >= database_stall_timeout_ns(&drive->view) &&
+		raft_is_replaceable(drive->node, &nothing);
+}
+
+static void
+give_way(Drive *drive, DatabaseCarryOut carry_out)
+{
+	RaftInput	input = {.type = RAFT_INPUT_STEP_DOWN,.of.reason = RAFT_REASON_UNHEALTHY};
+
+	if (drive_feed(drive, &input) == RAFT_OK)
+		ereport(LOG,
+				(errmsg("node %d resigns because its standbys cannot log in", config_node_id),
+				 errdetail("A majority of the nodes has failed to connect to it for longer than pg_leader.stall_timeout."),
+				 errhint("Check pg_hba.conf on this server.  The logs of the standbys have the error.")));
+	carry_out();
+}
+
+static void
+hand_over_if_slower(Drive *drive, DatabaseCarryOut carry_out)
+{
+	XLogRecPtr	end = drive->view.data.position.lsn;
+	XLogRecPtr	replayed = position_lag_begin(GetXLogReplayRecPtr(NULL), end);
+	uint64		backlog = end - Min(replayed, end);
+	Lifecycle	life = lifecycle_read();
+	bool		is_stuck = life.state == SERVER_DRAINING &&
+	clock_elapsed_ns(Max(life.since_ns, life.progress_ns), clock_now_ns()) > STUCK_NS;
+	RaftInput	input = {.type = RAFT_INPUT_TRANSFER};
+
+	/* The others cannot report a greater backlog than that. */
+	input.of.successor = raft_quicker_successor(drive->node, Min(backlog, PG_UINT32_MAX), is_stuck);
+	if (input.of.successor == RAFT_NO_NODE)
+		return;
+	if (drive_feed(drive, &input) == RAFT_OK)
+		ereport(LOG,
+				(errmsg("node %d hands over to node %d, which can be promoted sooner", config_node_id, input.of.successor),
+				 errdetail("This node still has %llu bytes of WAL to replay.", (unsigned long long) backlog)));
+	carry_out();
+}
+
+void
+promotion_watch(Drive *drive, DatabaseCarryOut carry_out)
+{
+	const RaftView *view = &drive->view;
+	RaftInput	input = {RAFT_INPUT_PROGRESS};
+	uint64		now_ns = clock_now_ns();
+
+	if (view->promote_to != 0)
+		hand_over_if_slower(drive, carry_out);
+	if (view->role != RAFT_LEADER || view->data.state == RAFT_DATA_PRIMARY)
+		return;
+	if (promotion.term != view->term)
+		promotion = (Promotion)
+	{
+		.term = view->term,.looked_ns = now_ns
+	};
+	if (now_ns - promotion.looked_ns < LOOK_INTERVAL_NS)
+		return;
+	promotion.looked_ns = now_ns;
+	if (must_give_way(drive, now_ns))
+		give_way(drive, carry_out);
+	else if (has_progressed(drive))
+	{
+		(void) drive_feed(drive, &input);
+		carry_out();
+	}
+}
