@@ -201,7 +201,7 @@ sub run_or_die
 
 =item make_plain_standby($database, $primary, $standby)
 
-Makes a server anew, as a standby of plain PostgreSQL called "node" and its number
+Recreates a server, as a standby of plain PostgreSQL called "node" and its number
 that streams over TCP, as members do, and waits until it has what the primary has.
 
 =cut

@@ -21,7 +21,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} does not answer'
 
-      # By cluster, so that a change of the primary does not begin the wait anew.
+      # By cluster, so that a change of the primary does not restart the wait.
       - alert: PgLeaderRedundancyLost
         expr: |
           count by (cluster) (

@@ -305,7 +305,7 @@ start_server()
 	local offset options=() reason
 	offset=$(stat -c %s "$log")
 
-	# A state file that is there, of a node whose data directory was made anew,
+	# A state file that is there, of a node whose data directory was recreated,
 	# has the vote that counts.
 	if [ -f "$data/pg_leader.first_start" ] && [ ! -e "$state/state" ]; then
 		options=(-o "-c pg_leader.initial_state=new")

@@ -1,4 +1,4 @@
--- What a cluster of one node counts, and that a reset begins anew.
+-- What a cluster of one node counts, and that a reset clears the counts.
 CREATE EXTENSION pg_leader;
 SELECT pg_leader_wait('60 s');
 

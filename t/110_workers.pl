@@ -259,7 +259,7 @@ is($cluster->value($follower, 'SELECT pg_backend_pid()'),
 	like(
 		$cluster->log_of($follower, $from),
 		qr/ERROR: .*could not send datagrams: Bad file descriptor/,
-		'a sender whose socket has gone ends, and all begin anew');
+		'a sender whose socket has gone ends, and all start over');
 }
 
 #

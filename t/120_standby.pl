@@ -24,7 +24,7 @@ my $cluster = PgLeader::Cluster->new(
 		2 => { priority => 100, state_directory => "$states/2" }
 	});
 
-# Makes node $id anew, as a standby of node 0.
+# Recreates node $id, as a standby of node 0.
 sub make_standby
 {
 	my ($id, $name) = @_;

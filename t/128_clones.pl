@@ -85,7 +85,7 @@ sub send_from
 # is meant for them; at once, all but the first would find no hearing.
 my $turn = 0;
 
-sub speak
+sub send_as
 {
 	my (@sessions) = @_;
 
@@ -117,7 +117,7 @@ sub check_dropped
 $peer->open_session(41);
 $peer->open_session(42);
 $peer->open_session(43);
-$cluster->wait_for(sub { speak(43); reachable() },
+$cluster->wait_for(sub { send_as(43); reachable() },
 	'node 0 to count node 2 as reachable');
 check_dropped('dropped_session', 'a former session is not believed',
 	42, PgLeader::Datagram::HEARTBEAT);
@@ -127,7 +127,7 @@ is(dropped(), 0, 'a node that restarts is not taken for two');
 # The former one is alive
 #
 
-$cluster->wait_for(sub { speak(42); dropped() > 0 },
+$cluster->wait_for(sub { send_as(42); dropped() > 0 },
 	'a former session to prove that it lives');
 $cluster->wait_for_log(0, $warning, $log);
 like(
@@ -155,7 +155,7 @@ is($cluster->status(0)->{term}, $term, 'none of them changed the term');
 my %answered_by;
 $cluster->wait_for(
 	sub {
-		$answered_by{ $_->[1] }{ $_->[0] } = 1 foreach speak(42, 43, 44);
+		$answered_by{ $_->[1] }{ $_->[0] } = 1 foreach send_as(42, 43, 44);
 		return 2 * $contest_answers < grep { keys %$_ > 1 }
 		  values %answered_by;
 	},
@@ -182,7 +182,7 @@ $cluster->wait_for(
 		return $cluster->log_of(0, $log) =~ $back;
 	},
 	'the one that is left to be believed again');
-$cluster->wait_for(sub { speak(43); reachable() },
+$cluster->wait_for(sub { send_as(43); reachable() },
 	'node 0 to count node 2 as reachable again');
 check_dropped('dropped_session', 'the other one is not believed',
 	42, PgLeader::Datagram::HEARTBEAT);
@@ -194,7 +194,7 @@ check_dropped('dropped_session', 'the other one is not believed',
 $before = dropped();
 $log    = $cluster->log_size(0);
 $cluster->wait_for(
-	sub { speak(42); dropped() > $before },
+	sub { send_as(42); dropped() > $before },
 	'the other one to prove that it lives');
 $cluster->wait_for_log(0, $warning, $log);
 $peer->close;

@@ -132,7 +132,7 @@ cmp_ok(
 	$after->{datagrams_received},
 	'<',
 	$before->{datagrams_received},
-	'a reset begins anew');
+	'a reset clears the counts');
 is($after->{pipeline_starts}, 0, 'with every counter');
 is( $cluster->value(
 		$follower, "SELECT stats_reset > '$reset_before' FROM pg_stat_leader"

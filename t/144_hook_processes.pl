@@ -146,7 +146,7 @@ foreach my $id ($cluster->ids)
 	wait_for_hook($id, @before);
 	my @begun = begun($id);
 	is($begun[-1], $before[-1],
-		"runner of node $id ended: the next one begins anew with its change");
+		"runner of node $id ended: the next one starts over with its change");
 	isnt($hook->runner($id), $runner,
 		"runner of node $id ended: there is another");
 	is(wait_for_pids($id), $pids,

@@ -535,7 +535,7 @@ like(
 	qr/^ *\+86408\.640000 .* votes for node 24$/m,
 	'times are those of the wall clock');
 
-# A machine that restarts begins to count anew.
+# A machine that restarts begins to count from zero.
 my @before =
   map { line(1, $_, 2, 'follower', 0, "vote candidate=$_") } 10, 20, 30;
 my @after =

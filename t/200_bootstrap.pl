@@ -1,5 +1,5 @@
 # If this broke, a new cluster would never get its first leader, or a node
-# that lost its data and was set up anew would vote a second time, and there
+# that lost its data and was set up again would vote a second time, and there
 # could be two leaders in one term.
 
 use strict;

@@ -1,7 +1,7 @@
 # If this broke, a state file that is deleted or set back under a running
 # server would let the node's term go back, and with it the fencing token; or
 # a vote would be given twice, as no other node is there to notice, or the one
-# that is has just started its workers anew.
+# that is has just restarted its workers.
 
 use strict;
 use warnings;
@@ -42,7 +42,7 @@ cmp_ok($new_term, '>', $term, 'state deleted: the term does not go back');
 cmp_ok($cluster->value(0, 'SELECT pg_leader_fencing_token()'),
 	'>', $term, 'state deleted: nor does the token');
 
-# Set back, and then the pipeline starts anew: no peer remembers, but the
+# Set back, and then the pipeline restarts: no peer remembers, but the
 # server does.
 my $old_state = slurp_file($file);
 $cluster->ask(0, 'SELECT pg_leader_step_down()');

@@ -8,7 +8,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 use Time::HiRes ();
 
-# The witness gets a small file system of its own.  So the test begins anew where an
+# The witness gets a small file system of its own.  So the test re-executes itself where an
 # ordinary user may mount one, which goes away with that.
 BEGIN
 {

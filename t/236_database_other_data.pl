@@ -1,4 +1,4 @@
-# If this broke, a witness would elect a voter whose data directory was made anew, and
+# If this broke, a witness would elect a voter whose data directory was recreated, and
 # clients would get an empty database; or a reload would crash the logging collector.
 
 use strict;

@@ -11,7 +11,7 @@ use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-# Each node gets a small file system of its own.  So the test begins anew where an
+# Each node gets a small file system of its own.  So the test re-executes itself where an
 # ordinary user may mount one; all of them go away with that.
 BEGIN
 {

@@ -156,7 +156,7 @@ foreach my $step (1, 2, 2)
 		"step $step");
 	note "killed at step $seen";
 
-	# A restart in place writes the file anew.
+	# A restart in place rewrites the file.
 	$node->{_pid} = $database->wait_for(
 		sub {
 			my $text =

@@ -14,7 +14,7 @@ use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-# So much WAL of a segment a standby gets anew when it changes its timeline.
+# So much WAL of a segment a standby gets again when it changes its timeline.
 my $shared = 12 * 1024 * 1024;
 
 # Who may confirm something wrong has had many occasions when so many have come.
@@ -395,7 +395,7 @@ sub kill_between_timelines
 
 foreach my $share (0, 0.2, 0.4)
 {
-	my $about = "killed when it has $share of a segment anew";
+	my $about = "killed when it has $share of a segment again";
 	my $killed;
 
 	$database->wait_for(

@@ -1015,7 +1015,7 @@ my $follower = ($leader + 1) % 3;
 		'',
 		'status --watch: a connection that was ended is not missed');
 
-	# And a server that is started anew is found again.
+	# And a server that is restarted is found again.
 	$cluster->stop('fast', $follower);
 	$until->(sub { $_[0][$follower]{view} eq 'unreachable' });
 	$cluster->start($follower);

@@ -171,7 +171,7 @@ link $table, $second->basedir . '/table' or die "could not link $table: $!";
 like(
 	set_up_ok($second, 'join', join_file($spare), '--role=replica'),
 	qr/has joined as a replica/,
-	'a former primary joins anew');
+	'a former primary joins again');
 wait_until($second, 'SELECT count(*) = 3 FROM kept');
 is((stat $table)[3], 2, 'with its own files');
 

@@ -278,7 +278,7 @@ is( answer_of(
 		q{SELECT sum(id), current_setting('work_mem'), current_setting('wal_segment_size') FROM kept}
 	),
 	'3|7MB|1MB',
-	'with its own, it begins anew, and a clone has the login and the work of the scripts'
+	'with its own, it starts over, and a clone has the login and the work of the scripts'
 );
 is( answer_of(
 		"$primary dbname=postgres",

@@ -34,7 +34,7 @@ sub await_writes
 		sub {
 			grep { $cluster->takes_writes($_) } @ids;
 		},
-		"one of @ids to take writes");
+		"one of @ids to accept writes");
 }
 
 # A member list goes along with at least every fifth message to a silent node.
@@ -117,7 +117,7 @@ $cluster->stop('immediate', @former);
 $cluster->start(@former);
 $cluster->note_ok($_, $given_up, "node $_ knows that after a crash")
   foreach @former;
-is((grep { $cluster->takes_writes($_) } @former), 0, 'none takes writes');
+is((grep { $cluster->takes_writes($_) } @former), 0, 'none accepts writes');
 
 # --- The way back makes two clusters with one secret, which even list each other
 

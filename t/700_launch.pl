@@ -1,6 +1,6 @@
 # If this broke, who follows the manual's first page would get no cluster, or
 # one that loses what he has changed; or a node whose data directory was made
-# anew would vote twice.
+# again would vote twice.
 
 use strict;
 use warnings;

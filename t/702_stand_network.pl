@@ -281,7 +281,7 @@ EOF
 	elsif ($stop % 2 == 0)
 	{
 		is(($stand->net_init)[0],
-			0, "made anew after a kill at command $stop");
+			0, "recreated after a kill at command $stop");
 	}
 	is(($stand->down)[0], 0,  "taken down after a kill at command $stop");
 	is($stand->leftovers, '', 'nothing is left');

@@ -491,7 +491,7 @@ foreach my $count (3, 5)
 	is($stand->leftovers, '', 'nothing is left');
 	eval { $killed->finish };
 	is(($stand->net_init)[0], 0, 'and made again');
-	$stand->does("start; wait leader @ids", 'the nodes are made anew');
+	$stand->does("start; wait leader @ids", 'the nodes are recreated');
 	$stand->down;
 }
 

@@ -78,7 +78,7 @@ sub change
 			my $rows = $database->session($id)->query($sql);
 			return defined $rows && $rows->[0][0] ne $before;
 		},
-		"node $id to answer anew: $sql");
+		"node $id to answer again: $sql");
 	return;
 }
 

@@ -153,7 +153,7 @@ is(voters(), '012', 'the first region has the voters again');
 is( join(' ',
 		$site->missing($site->primary, @crossed, ($site->wait_for_rows)[-1])),
 	'',
-	'... and takes writes');
+	'... and accepts writes');
 is(join('', $site->left_out('regions.md')),
 	'', 'all commands of regions.md were run');
 

@@ -589,7 +589,7 @@ addresses_end(void)
 void
 addresses_look_again(void)
 {
-	host_names_ask_anew();
+	host_names_ask_again();
 	look_at_ns = 0;
 }
 

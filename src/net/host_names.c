@@ -33,7 +33,7 @@ static PeerAddress preferred;	/* length 0: the resolver was not asked */
 static bool is_preferred_due;	/* it has not answered yet */
 
 static uint64 resolve_at_ns;
-static bool is_asked_anew;		/* all names are to be resolved once more */
+static bool is_asked_again;		/* all names are to be resolved once more */
 static LogLimit resolver_limit; /* messages that no resolver starts */
 
 const HostName *
@@ -324,11 +324,11 @@ is_question(int key, bool cannot_bind, const PublishedState *published, uint64 n
 	if (host_names_own_is_unknown() && key != config_node_id && !(key == LISTEN_KEY && config_port != 0))
 		return false;
 	if (hosts[key].is_removed)
-		return !hosts[key].is_answered || is_asked_anew;
+		return !hosts[key].is_answered || is_asked_again;
 	if (hosts[key].found.length == 0 || (key == config_node_id && is_preferred_due))
 		return true;
 
-	if (is_asked_anew)
+	if (is_asked_again)
 		return true;
 
 	if (key == config_node_id || key == LISTEN_KEY)
@@ -377,7 +377,7 @@ start_resolver(bool cannot_bind, uint64 now_ns)
 		is_any_unknown |= hosts[key].found.length == 0;
 	}
 
-	is_asked_anew = false;
+	is_asked_again = false;
 	resolve_at_ns = now_ns + (is_any_unknown ? UNRESOLVED_INTERVAL_NS :
 							  SILENT_INTERVAL_NS);
 	if (count > 0 && !resolver_start(questions, count, wanted_family) &&
@@ -394,9 +394,9 @@ host_names_ask(bool cannot_bind, uint64 now_ns)
 }
 
 void
-host_names_ask_anew(void)
+host_names_ask_again(void)
 {
-	is_asked_anew = true;
+	is_asked_again = true;
 	resolve_at_ns = 0;
 }
 

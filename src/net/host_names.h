@@ -83,7 +83,7 @@ extern bool host_names_take_answers(uint64 now_ns);
 extern void host_names_ask(bool cannot_bind, uint64 now_ns);
 
 /* All names are to be resolved once more. */
-extern void host_names_ask_anew(void);
+extern void host_names_ask_again(void);
 
 /* When to call host_names_ask() again; PG_UINT64_MAX: there is no need. */
 extern uint64 host_names_next_deadline(void);

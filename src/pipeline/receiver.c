@@ -174,7 +174,7 @@ explain_drop(WireDrop drop, const Datagram *datagram,
 				return pstrdup("This node does not belong to a cluster yet.");
 			if (is_stored || membership_is_stored(&membership))
 			{
-				*hint = "If the cluster was created anew, the nodes of the former one must join it again.";
+				*hint = "If the cluster was recreated, the nodes of the former one must join it again.";
 				return pstrdup("Its sender belongs to another cluster.");
 			}
 			*hint = "Check that pg_leader.cluster and pg_leader.cluster_name are the same on all nodes.";

@@ -277,7 +277,7 @@ exchange_take_membership(RaftNode *node, const RaftMembership *membership)
 }
 
 /* ----------
- * Beginning anew
+ * Starting over
  * ----------
  */
 

@@ -284,7 +284,7 @@ typedef struct RaftDurable
 													 * write; 0: none */
 	RaftDataMark data_mark;
 	uint64_t	incarnation;	/* 0 until a node with a stored membership
-								 * begins anew */
+								 * starts over */
 	RaftMembership membership;	/* unless it is stored, raft_init() takes only
 								 * cluster ID and addresses from it */
 } RaftDurable;

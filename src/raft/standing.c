@@ -11,7 +11,7 @@
  * accepts the risk.  The reasons are in docs/internals/correctness.md, "Lost state" and
  * "Bootstrap".
  *
- * With a stored membership neither is needed: an amnesiac begins anew, as another
+ * With a stored membership neither is needed: an amnesiac starts over, as another
  * incarnation (membership_exchange.c).
  *
  *-------------------------------------------------------------------------

@@ -334,7 +334,7 @@ log_membership(const ServerLog *lines, const RaftEvent *event)
 						"all other nodes have reported their terms")));
 }
 
-/* The node has begun anew with a stored membership.  The first node waits for nobody. */
+/* The node has started over with a stored membership.  The first node waits for nobody. */
 static void
 log_incarnation(const ServerLog *lines, const RaftNode *node)
 {
@@ -763,7 +763,7 @@ member_changes(const MemberList *before, const MemberList *after, int32 self)
 	if (was->cluster_id != is->cluster_id && is->stamp.version == 1 && is->stamp.author == self)
 	{
 		add(&changes, psprintf("node %d at %s created a new cluster", self, peers_format_name(&after->addresses[self])),
-			was->count == 0 ? NULL : "It has left its former cluster, whose other nodes must join anew.");
+			was->count == 0 ? NULL : "It has left its former cluster, whose other nodes must join again.");
 		return changes;
 	}
 	if (was->cluster_id != is->cluster_id || !membership_is_stored(was))

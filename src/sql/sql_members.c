@@ -4,7 +4,7 @@
  *		The functions that change the membership.
  *
  * Run in any backend, also in a read-only transaction: they write no WAL.  Each attempt
- * makes its request anew from the current membership, and the ticker takes it only if
+ * rebuilds its request from the current membership, and the ticker takes it only if
  * that is still the same.  Attempts are repeated while the core is busy or gives up.
  *
  * Every error tells whether the change may still happen.

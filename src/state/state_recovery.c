@@ -72,7 +72,7 @@ way_to_original(StateFileStatus on_disk)
 
 /*
  * No state is the usual case here, and so is that of a base backup's source.
- * Without failover, a cluster outlives pg_upgrade; creating it anew would set
+ * Without failover, a cluster outlives pg_upgrade; recreating it would set
  * its fencing tokens back.
  */
 static void

@@ -10,7 +10,7 @@
  *	1. bits of "seen" tell of the numbers highest - SESSION_WINDOW + 1 ...
  *	   highest of the accepted session; the words of numbers above "highest"
  *	   are cleared before "highest" reaches them;
- *	2. "challenge" is drawn anew whenever "accepted" changes, and else only in
+ *	2. "challenge" is redrawn whenever "accepted" changes, and else only in
  *	   a contest when it has been answered, so that an answer under way is not
  *	   made worthless;
  *	3. no session is accepted in a contest;

@@ -81,7 +81,7 @@
  * that asked, which lets the other side accept us), and then a PROBE that
  * carries the challenge.  The answer to that is what rule 2 waits for.  Any of
  * these may be lost: both sides go on probing a peer of which they hear
- * nothing that they believe, and each probe begins the exchange anew.
+ * nothing that they believe, and each probe restarts the exchange.
  *
  * A stranger's PROBE may be a captured one, which somebody sends again as often
  * as he likes, and each is answered; so of a peer's they are limited, by

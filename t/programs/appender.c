@@ -25,7 +25,7 @@
  *
  * This form inserts rows into the table "written" (id bigint) as fast as it can, from
  * ROW (1) on, and waits for each answer however long it takes.  After an error it
- * connects anew, every PAUSE (1) milliseconds.  Each acknowledged row is a line on
+ * reconnects, every PAUSE (1) milliseconds.  Each acknowledged row is a line on
  * standard output, and each other one on standard error, with the server's message:
  *
  *		ROW PORT TIME BACKEND		TIME: seconds since 1970, of the answer

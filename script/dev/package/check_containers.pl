@@ -278,7 +278,7 @@ sub start_in_order
 	return;
 }
 
-sub begin_anew
+sub start_over
 {
 	lose(@nodes);
 	shell(': >rows');
@@ -401,7 +401,7 @@ sub check_founding
 	is_whole('a joining node killed again and again');
 
 	# The firewall of the others keeps them from their clones.
-	begin_anew();
+	start_over();
 	foreach my $node (@nodes[ 1, 2 ])
 	{
 		$node->start;
@@ -476,7 +476,7 @@ sub check_variants
 		'a volume stays locked, also after a restart in place');
 	delete $third->{command};
 
-	begin_anew();
+	start_over();
 	$first->{command} = [qw(sleep infinity)];
 	$first->start;
 	wait_for('a shell',

@@ -429,7 +429,7 @@ make_draft(Run *run)
 	if (in_child(run, ctl_founding_draft) != EXIT_SUCCESS)
 	{
 		require(run, ctl_founding_discard);
-		ctl_fail(NULL, "Correct the cause.  The next start begins anew.", "no cluster was founded");
+		ctl_fail(NULL, "Correct the cause.  The next start tries again.", "no cluster was founded");
 	}
 	ctl_file_write(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), run->founding);
 	run->has_draft = true;

@@ -4,7 +4,7 @@
  *		Keeps the archive complete across changes of the primary.
  *
  * Runs in the failover worker, but for archive_prepare() and the section on replay.  A worker that
- * starts anew repeats what its predecessor did, which at worst archives some files twice.
+ * restarts repeats what its predecessor did, which at worst archives some files twice.
  *
  *-------------------------------------------------------------------------
  */

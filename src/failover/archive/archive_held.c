@@ -555,7 +555,7 @@ static SendReport last_report;
 /* The SegmentRanges that this worker has archived. */
 static List *archived = NIL;
 
-/* As the archiver calls it, but anew for each file. */
+/* As the archiver calls it, but initialized for each file. */
 static bool
 call_library(const char *name, const char *path)
 {

@@ -18,7 +18,7 @@
  * 3. After the reload, the files are on probation.  The node logs in at its own server in the ways of
  *    the other nodes and of its administrator, and takes the files back if that works less well
  *    than before.  It does the same if the probation was interrupted.
- * 4. A postmaster that fails with new values executes itself anew with earlier ones.
+ * 4. A postmaster that fails with new values re-executes itself with earlier ones.
  *
  * A node that refuses a change in step 2 or 3 has the primary undo it, by another commit.  A node
  * that was down at the time does not: applications may rely on the change by now.  It runs on with

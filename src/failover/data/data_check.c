@@ -249,7 +249,7 @@ count_same_database(const PublishedState *published, RaftNodeRole role)
 
 /*
  * Nodes of different databases do not elect each other, but a witness votes for any.
- * So it could elect a voter whose data directory was made anew by initdb.  Left-behind
+ * So it could elect a voter whose data directory was recreated by initdb.  Left-behind
  * voters count, too: otherwise the only voter would confirm itself.
  */
 static bool
@@ -452,7 +452,7 @@ is_ahead_of_leader(const RaftPeerView *leader)
 }
 
 /*
- * PostgreSQL reads a damaged record again and again, and fetches it anew only after
+ * PostgreSQL reads a damaged record again and again, and fetches it again only after
  * a restart.  If the leader's copy cannot be replayed either, it does not continue
  * this node's WAL.
  */

@@ -137,7 +137,7 @@ extern void origin_parse(const char *text, OriginRecord *record);
 /*
  * Postmaster, before anything in the data directory changes: judge the data, and
  * record that, as recovery destroys the evidence.  A clean stop is recorded, too.
- * True: pg_control was changed, and the server has to start anew.
+ * True: pg_control was changed, and the server has to restart.
  */
 extern bool origin_begin(void);
 

@@ -10,7 +10,7 @@
  * Recovery to the newest timeline looks for the numbers one by one, too, so these
  * files have to be in the archive, where archive.c puts them.
  *
- * A standby that changes its timeline gets the segment of the fork anew.  If it
+ * A standby that changes its timeline gets the segment of the fork again.  If it
  * ends in the middle of that, recovery would prefer the shorter file, and lose
  * what the standby has confirmed; or it would recover past the fork.  So the
  * server notes durably which timeline its data has joined, before it confirms

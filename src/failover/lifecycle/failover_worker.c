@@ -24,14 +24,14 @@
  *    primary that is shut down goes on leading until its data is written, or hands over.
  * 5. A primary that has handed over or was deposed, and a standby that needs other data,
  *    begin their next life.  This worker exits with status 2, which PostgreSQL takes for a
- *    crash.  The postmaster ends all processes, and executes itself anew with the same process
+ *    crash.  The postmaster ends all processes, and re-executes itself with the same process
  *    ID, so that no service manager notices.
  *
  * Any process may be killed between two steps.  So the state is in shared memory, and the next
  * worker goes on from there.
  *
  *	postmaster		startup.c			installs all hooks of failover, and prepares each start
- *					restart.c			executes the postmaster anew
+ *					restart.c			re-executes the postmaster
  *					leftovers.c			removes files that would mislead recovery; also in
  *										the startup process
  *	failover worker	this file			the loop, and the events; turn.h: what an action gets
@@ -90,7 +90,7 @@
  * The actions by which a server begins its next life, as a standby.
  *
  * PostgreSQL cannot turn a primary into a standby, or replace its data, while it runs.  So
- * this process exits with status 2.  The postmaster then ends all others, and starts anew.
+ * this process exits with status 2.  The postmaster then ends all others, and restarts.
  *
  * Runs in the failover worker.
  * ----------------------------------------------------------------

@@ -89,7 +89,7 @@ static void (*server_redo) (XLogReaderState *record);
 
 /*
  * The record has all that the file has, and is replayed again after a crash, until a
- * restartpoint has written the file anew.
+ * restartpoint has rewritten the file.
  */
 static void
 remove_state_file(TransactionId xid)

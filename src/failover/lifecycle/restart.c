@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * restart.c
- *		Restarts the server in place: the postmaster executes itself anew, and
+ *		Restarts the server in place: the postmaster re-executes itself, and
  *		keeps its process id.
  *
  * Runs in the postmaster.

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * restart.h
- *		Restarts the server in place: the postmaster executes itself anew, and
+ *		Restarts the server in place: the postmaster re-executes itself, and
  *		keeps its process id.
  *
  * So neither pg_ctl nor systemd nor a container notices, and nobody else has to

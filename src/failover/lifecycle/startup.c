@@ -6,7 +6,7 @@
  * Runs in the postmaster.  What PostgreSQL needs for it is prepared when shared
  * memory is made, which happens at each start, before recovery.  If the same
  * postmaster makes it a second time, its processes have crashed or were ended on
- * purpose, and it begins anew (restart.h).
+ * purpose, and it starts over (restart.h).
  *
  *-------------------------------------------------------------------------
  */

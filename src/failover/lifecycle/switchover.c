@@ -146,7 +146,7 @@ knows_leader(PublishedState *published)
 	return shared_state_read(published) && published->raft.leader_id != RAFT_NO_NODE;
 }
 
-/* PostgreSQL ends what is left and starts anew, as after a crash. */
+/* PostgreSQL ends what is left and restarts, as after a crash. */
 static void
 restart(const Switchover *switchover, PublishedState *published)
 {

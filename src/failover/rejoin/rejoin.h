@@ -34,7 +34,7 @@
  * child answers HTTP (http/rejoin_responder.h).  The outcome is counted for monitoring
  * (rejoin_counts.h).
  *
- * The plan is a file, written anew before each step, and each step can begin again,
+ * The plan is a file, rewritten before each step, and each step can begin again,
  * but for pg_rewind, in whose place a base backup comes.  So whatever ends the process,
  * the next start of the server goes on.  The failover worker removes the plan when the
  * node streams and confirms again.
@@ -68,7 +68,7 @@
 
 /*
  * Postmaster, before recovery: carry out what was planned.  True: something was,
- * and the server has to start anew, as the data is not that with which it began.
+ * and the server has to restart, as the data is not that with which it began.
  */
 extern bool rejoin_carry_out(const MemberList *members);
 

@@ -3,7 +3,7 @@
  * rejoin_source.h
  *		Asks another node's server whether data can be taken from it.
  *
- * Postmaster only, before recovery.  It can use libpq, as it executes itself anew
+ * Postmaster only, before recovery.  It can use libpq, as it re-executes itself
  * afterwards.  Connecting and each query have a time limit.
  *
  *-------------------------------------------------------------------------

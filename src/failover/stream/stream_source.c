@@ -265,7 +265,7 @@ report_divergence(int32 sender, TimeLineID sender_timeline, TimeLineID replayed_
 /*
  * A leader may be gone before anybody has a record of its timeline, but not before
  * this server has its history.  PostgreSQL then goes for that timeline, and for no
- * other that does not grow from it, until it is started anew.
+ * other that does not grow from it, until it is restarted.
  */
 static void
 report_abandoned_timeline(int32 sender, TimeLineID sender_timeline, TimeLineID wanted)

@@ -85,7 +85,7 @@ test_promised_node_does_not_campaign(void **state)
 
 /*
  * A node that waits for long comes forward at a reload to shorter timeouts: by
- * a draw of these from now on, with nobody there to set its timer anew.
+ * a draw of these from now on, with nobody there to reset its timer.
  */
 static void
 test_reload_brings_a_far_timer_forward(void **state)

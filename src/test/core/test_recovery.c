@@ -213,9 +213,9 @@ test_report_that_comes_after_the_word_of_its_loss(void **state)
 	core_free(&core);
 }
 
-/* One in its place that has lost all begins to count its records anew. */
+/* One in its place that has lost all begins to count its records from zero. */
 static void
-test_report_of_a_peer_that_began_anew(void **state)
+test_report_of_a_peer_that_started_over(void **state)
 {
 	Core		core;
 	RaftMessage message;
@@ -266,7 +266,7 @@ test_report_to_another_query_does_not_count(void **state)
 
 /* What a peer's former incarnation reported was said by somebody else. */
 static void
-test_restarted_peer_is_asked_anew(void **state)
+test_restarted_peer_is_asked_again(void **state)
 {
 	Core		core;
 	RaftMessage message;
@@ -844,9 +844,9 @@ main(void)
 		cmocka_unit_test(test_whose_report_counts),
 		cmocka_unit_test(test_report_is_withdrawn_by_a_later_one),
 		cmocka_unit_test(test_report_that_comes_after_the_word_of_its_loss),
-		cmocka_unit_test(test_report_of_a_peer_that_began_anew),
+		cmocka_unit_test(test_report_of_a_peer_that_started_over),
 		cmocka_unit_test(test_report_to_another_query_does_not_count),
-		cmocka_unit_test(test_restarted_peer_is_asked_anew),
+		cmocka_unit_test(test_restarted_peer_is_asked_again),
 		cmocka_unit_test(test_recovered_term),
 		cmocka_unit_test(test_recovery_takes_a_generation_above_all),
 		cmocka_unit_test(test_amnesiac_asks_whom_it_awaits),

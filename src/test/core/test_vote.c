@@ -555,7 +555,7 @@ test_vote_for_another_ends_own_candidacy(void **state)
 	assert_true(core_granted(&core, VOTE_REPLY, 1));
 	assert_int_equal(core_view(&core).role, RAFT_FOLLOWER);
 
-	/* And the timer was drawn anew. */
+	/* And the timer was redrawn. */
 	core_run_until(&core, at_ns + TIMEOUT_MIN_NS - MS(2));
 	assert_int_equal(core_view(&core).role, RAFT_FOLLOWER);
 	assert_int_equal(raft_counters(core.raft)->candidacies_failed, 0);

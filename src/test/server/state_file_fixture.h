@@ -392,7 +392,7 @@ geteuid(void)
 	return (uid_t) syscall(SYS_geteuid) + (disk.other_user ? 1 : 0);
 }
 
-/* Nothing goes wrong any more, and the trace begins anew. */
+/* Nothing goes wrong any more, and the trace starts over. */
 static void
 reset_disk(void)
 {

@@ -153,7 +153,7 @@ stop_launcher(void **state)
 	return 0;
 }
 
-/* Some time goes by; returns whether the workers have to start anew. */
+/* Some time goes by; returns whether the workers have to restart. */
 static bool
 wait_seconds(int count)
 {

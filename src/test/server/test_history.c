@@ -326,7 +326,7 @@ test_failed_rounds_are_counted(void **state)
 	check(1, HISTORY_LEADER, RAFT_NO_NODE, "elected by a majority");
 	resign();
 
-	/* Counted anew, and in each term by itself. */
+	/* Counted from zero, and in each term by itself. */
 	fail_round();
 	fail_round();
 	check(0, HISTORY_FOLLOWER, RAFT_NO_NODE, "too few votes, 2 times in a row");

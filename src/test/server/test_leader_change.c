@@ -164,7 +164,7 @@ test_dead_ticker(void **state)
 	expect_none();
 	assert_false(leader_change_is_true(&watch));
 
-	/* One that starts anew takes a moment. */
+	/* One that restarts takes a moment. */
 	now_ns += 9 * CLOCK_NS_PER_S / 10;
 	expect_none();
 	now_ns += LONG_NS;

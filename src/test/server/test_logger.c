@@ -268,7 +268,7 @@ test_successor_is_given_the_rest(void **state)
 	assert_int_equal(event_count, 1);
 	assert_int_equal(last_number, 2);
 
-	/* It writes what it has, and the next one opens the file anew. */
+	/* It writes what it has, and the next one reopens the file. */
 	logger_reopen();
 	put(3);
 	logger_turn(true);

@@ -76,7 +76,7 @@ ask_and_answer(LoginAnswer answer)
 }
 
 static void
-test_each_round_is_answered_anew(void **state)
+test_each_round_is_answered_again(void **state)
 {
 	for (int i = 0; i < 600; i++)
 		ask_and_answer(i % 2 == 0 ? ANSWER_WORKS : ANSWER_FAILS);
@@ -223,7 +223,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_lacks_travel_with_and_without_a_check, set_up),
-		cmocka_unit_test_setup(test_each_round_is_answered_anew, set_up),
+		cmocka_unit_test_setup(test_each_round_is_answered_again, set_up),
 		cmocka_unit_test_setup(test_late_answers_do_not_count, set_up),
 		cmocka_unit_test_setup(test_answer_of_a_node_that_is_down_expires, set_up),
 		cmocka_unit_test_setup(test_older_version, set_up),

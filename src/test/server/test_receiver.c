@@ -284,7 +284,7 @@ say(Server *server, RaftMessageType type, uint64 nonce)
 	say_from(1, server, type, nonce);
 }
 
-/* So many messages have come; from now on they are counted anew. */
+/* So many messages have come; from now on they are counted from zero. */
 static void
 expect_messages(int count)
 {
@@ -409,7 +409,7 @@ move_peer(void)
 }
 
 static void
-speak_from_both_hosts(void)
+send_from_both_hosts(void)
 {
 	/* The addresses are looked at before the datagrams. */
 	expect_messages(0);
@@ -427,7 +427,7 @@ expect_new_host(void)
 static void
 test_moved_peer(void **state)
 {
-	static const Step steps[] = {move_peer, speak_from_both_hosts, expect_new_host, NULL};
+	static const Step steps[] = {move_peer, send_from_both_hosts, expect_new_host, NULL};
 
 	run(steps);
 }
@@ -512,14 +512,14 @@ test_failing_socket(void **state)
 /* ----- a peer restarts ----- */
 
 static void
-speak_as_former(void)
+send_as_former(void)
 {
 	say(&former, RAFT_MESSAGE_HEARTBEAT, 0);
 }
 
 /* Nobody has seen this session alive yet. */
 static void
-speak_as_newer(void)
+send_as_newer(void)
 {
 	expect_messages(1);
 	say(&newer, RAFT_MESSAGE_HEARTBEAT, 0);
@@ -548,7 +548,7 @@ expect_newer(void)
 static void
 test_restarted_peer(void **state)
 {
-	static const Step steps[] = {speak_as_former, speak_as_newer, prove_newer, expect_newer, NULL};
+	static const Step steps[] = {send_as_former, send_as_newer, prove_newer, expect_newer, NULL};
 	uint64		first_challenge;
 
 	run(steps);
@@ -644,7 +644,7 @@ static void
 test_two_servers_with_one_id(void **state)
 {
 	static const Step steps[] = {
-		speak_as_former, speak_as_newer, prove_newer, probe_as_former,
+		send_as_former, send_as_newer, prove_newer, probe_as_former,
 		prove_former, begin_contest, live_both, live_alone, NULL
 	};
 
@@ -663,7 +663,7 @@ store_version(uint32 version)
 
 /* Such a message must not open a session, which would keep the right node out. */
 static void
-speak_from_two_clusters(void)
+send_from_two_clusters(void)
 {
 	store_version(1);
 	peer_membership.cluster_id++;
@@ -683,7 +683,7 @@ expect_own_cluster(void)
 static void
 test_other_cluster(void **state)
 {
-	static const Step steps[] = {speak_from_two_clusters, expect_own_cluster, NULL};
+	static const Step steps[] = {send_from_two_clusters, expect_own_cluster, NULL};
 
 	run(steps);
 }
@@ -707,7 +707,7 @@ static void
 test_id_returns_to_running_server(void **state)
 {
 	static const Step steps[] = {
-		speak_as_former, speak_as_newer, prove_newer, give_id_back, prove_former, expect_no_clone, NULL
+		send_as_former, send_as_newer, prove_newer, give_id_back, prove_former, expect_no_clone, NULL
 	};
 
 	run(steps);

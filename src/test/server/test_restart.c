@@ -122,7 +122,7 @@ tear_down(void **state)
 	return 0;
 }
 
-/* Start it with these arguments; it starts anew, and that program ends well. */
+/* Start it with these arguments; it restarts, and that program ends well. */
 static void
 restart(char *const *arguments)
 {

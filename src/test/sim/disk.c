@@ -117,7 +117,7 @@ disk_crash(World *world, Host *host, bool was_writing)
 
 /*
  * At a start: what state_file_load() makes of what it finds, and what shared
- * memory still knows, unless the whole server was started anew.
+ * memory still knows, unless the whole server was restarted.
  */
 void
 disk_load(World *world, Host *host, RaftDurable *durable, bool *confirmed)

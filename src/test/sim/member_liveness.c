@@ -28,7 +28,7 @@
 #define BOUND_NS			(10 * SIM_S)
 #define BOUND_TIMEOUTS		150
 
-/* A restart begins that time anew, but only within so many times its length. */
+/* A restart resets that time, but only within so many times its length. */
 #define BOUNDS_IN_ALL		5
 
 /* For so long the operator waits for a cluster of which nothing is promised. */

@@ -228,7 +228,7 @@ check_pledge(World *world, const Host *host, const Twin *twin,
  * ----------
  */
 
-/* Its vote of that term; made anew if there is none. */
+/* Its vote of that term; created if there is none. */
 static Cast *
 find_cast(World *world, Twin *twin, uint64_t term, int32_t candidate)
 {

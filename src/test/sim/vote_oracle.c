@@ -480,7 +480,7 @@ oracle_note_start(World *world, Host *host)
 
 /*
  * The core has taken that message, and nothing has come of it yet.  A report
- * counts until its sender says that its state is lost, or starts anew.
+ * counts until its sender says that its state is lost, or restarts.
  */
 void
 oracle_note_received(World *world, Host *host, const RaftMessage *message)

@@ -576,7 +576,7 @@ test_dead_session_comes_first(void **state)
 
 /*
  * A restarted node learns the sessions whichever of the exchange's datagrams are
- * lost at first; the next probe of either side begins anew.
+ * lost at first; the next probe of either side starts over.
  */
 static void
 test_lost_exchange(void **state)

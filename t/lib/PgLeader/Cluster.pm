@@ -530,7 +530,7 @@ sub note_whether_running
 	return;
 }
 
-# A restart in place writes the file anew.
+# A restart in place rewrites the file.
 sub _note_start
 {
 	my ($self, $id) = @_;

@@ -18,7 +18,7 @@ PgLeader::Hosts - several hosts with a network between them, for tests
 Each node of a cluster gets a network namespace with an interface C<eth0>, and an
 F</etc/hosts> of its own.  Node I<n> has the address C<10.9.0.1n>.
 
-It takes no root.  "use" begins the test anew in a user namespace of its own, in
+It takes no root.  "use" re-executes the test in a user namespace of its own, in
 which an ordinary user may do all this, and whatever it makes goes away with that;
 where nobody may have one, the test is skipped.  With C<use PgLeader::Hosts 'if possible'>
 it goes on without, and is_possible() tells.
@@ -168,7 +168,7 @@ sub _bring_up
 	return;
 }
 
-=item $hosts->unplug($id), $hosts->plug_in_anew($id)
+=item $hosts->unplug($id), $hosts->plug_in_again($id)
 
 The host falls silent; and returns without its connections, as after a reboot.
 
@@ -186,7 +186,7 @@ sub unplug
 	return;
 }
 
-sub plug_in_anew
+sub plug_in_again
 {
 	my ($self, $id) = @_;
 

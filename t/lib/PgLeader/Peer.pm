@@ -93,7 +93,7 @@ sub send
 =item $peer->receive($test, $what, $again)
 
 Waits for a datagram from the node that passes the test; returns its fields,
-and all of it as C<datagram>.  What would bring it is done anew, again and
+and all of it as C<datagram>.  What would bring it is done again and
 again: datagrams may be lost.
 
 =item $peer->pending

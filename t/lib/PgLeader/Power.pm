@@ -272,7 +272,7 @@ sub boot
 	my $wal    = $self->{database}->node($id)->data_dir . '/pg_wal';
 	my $volume = $self->{volumes}[$id]{wal};
 
-	$hosts->plug_in_anew($id) if delete $self->{is_off}{$id};
+	$hosts->plug_in_again($id) if delete $self->{is_off}{$id};
 	return                    if !$volume || -l $wal || !-d $wal;
 	_move($wal, "$volume/pg_wal");
 	$self->sync($id);

@@ -82,7 +82,7 @@ sub new
 
 =item $stand->configure(%settings)
 
-Writes it anew, with these settings besides those that a stand needs.
+Rewrites it, with these settings besides those that a stand needs.
 
 =cut
 

@@ -503,7 +503,7 @@ disk.  After a crash use rejoin().
 sub clone
 {
 	my ($cluster, $id, $source) = @_;
-	my $backup = $cluster->node($id)->basedir . '/anew';
+	my $backup = $cluster->node($id)->basedir . '/reclone';
 
 	system_or_bail('rm', '-rf', $backup);
 	system_log(PgLeader::Process::limited('pg_basebackup'),

@@ -74,7 +74,7 @@ sub _turn_tls_on
 	return;
 }
 
-# The restarts make every node log in anew, and start the archiver.
+# The restarts make every node log in again, and start the archiver.
 sub _configure
 {
 	my ($site) = @_;
