@@ -114,19 +114,6 @@ check_member(CtlCheck *check, int server)
 		add_unfit(check, check->servers[server].node_id, reason);
 }
 
-/* Before version 0.3, it is inferred from the role. */
-static bool
-takes_writes(const CtlCheck *check, int server)
-{
-	const char *told = status_of(check, server, CTL_STATUS_TAKES_WRITES);
-	const char *role = status_of(check, server, CTL_STATUS_DATABASE_ROLE);
-
-	if (told[0] != '\0')
-		return told[0] == 't';
-	return strcmp(status_of(check, server, CTL_STATUS_IN_RECOVERY), "no") == 0 &&
-		(role[0] == '\0' || strcmp(role, "primary") == 0);
-}
-
 static void
 check_leader(CtlCheck *check, const CtlSummary *summary)
 {
@@ -139,8 +126,7 @@ check_leader(CtlCheck *check, const CtlSummary *summary)
 	else if (summary->leadership == CTL_LEADERSHIP_WITHOUT_LEASE)
 		ctl_check_add(check, FINDING_LEADER_MISSING, (int) (summary->leader - ctl->nodes), CTL_NONE,
 					  "it is reported as the leader, but does not hold the lease", NULL);
-	else if (summary->leader && check->has_failover &&
-			 !takes_writes(check, (int) (summary->leader - ctl->nodes)))
+	else if (summary->leader && check->has_failover && !ctl_view_accepts_writes(summary->leader))
 		ctl_check_add(check, FINDING_LEADER_MISSING, (int) (summary->leader - ctl->nodes), CTL_NONE,
 					  "it leads, but accepts no writes", NULL);
 }

@@ -79,13 +79,15 @@ ctl_check_reported(CtlCheck *check, FindingCode code, int peer)
 
 /* libpq gives no code for a connection that fails, only a text. */
 static const char *
-remedy_for_connection(const char *message)
+remedy_for_connection(const CtlNode *node)
 {
+	const char *message = node->message;
+
 	if (strstr(message, strerror(ECONNREFUSED)) || strstr(message, strerror(ENOENT)))
 		return "The server is not running, or not listening there.  Start it, or check the host, the port and listen_addresses.";
 	if (strstr(message, "password"))
 		return "Check this client's user name, and its password in the password file or PGPASSWORD.";
-	if (strstr(message, " within "))
+	if (node->has_timed_out)
 		return "Check that the server runs and can be reached, or allow more time with --node-timeout.";
 	return "Check that the server runs and admits this client.";
 }
@@ -98,7 +100,7 @@ ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 	Finding    *finding;
 
 	if (node->state == CTL_UNREACHABLE)
-		remedy = remedy_for_connection(node->message);
+		remedy = remedy_for_connection(node);
 	else if (!remedy)
 		remedy = "Connect as a member of pg_monitor.  If an upgrade is under way, finish it on all nodes, and run ALTER EXTENSION pg_leader UPDATE.";
 	finding = ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE, "could not check",

@@ -245,7 +245,7 @@ is_reached(const CtlNode *nodes, int count, const void *about)
 		case CTL_GOAL_NODE:
 			return leads && summary.leader_id == ctl->node_id;
 		case CTL_GOAL_WRITABLE:
-			return ctl_view_find_writable(nodes, count) != NULL;
+			return ctl_view_find_primary(nodes, count, NULL) != NULL;
 		case CTL_GOAL_NO_LEADER:
 			break;
 	}
@@ -311,7 +311,7 @@ ctl_commands_wait(Ctl *ctl)
 	bool		reached = wait_for_goal(ctl);
 	CtlSummary	summary = ctl_view_judge(ctl->nodes, ctl->count);
 	const CtlNode *writable = ctl->goal == CTL_GOAL_WRITABLE ?
-	ctl_view_find_writable(ctl->nodes, ctl->count) : NULL;
+	ctl_view_find_primary(ctl->nodes, ctl->count, NULL) : NULL;
 	CtlExit		status = CTL_YES;
 	char	   *sentence;
 

@@ -151,6 +151,10 @@ forget_answer(CtlNode *node)
 	node->message = node->detail = node->hint = node->warning = node->reason = NULL;
 	node->sqlstate[0] = '\0';
 	node->state = CTL_IDLE;
+
+	/* A failure that is known keeps its reason. */
+	if (!node->known_failure)
+		node->has_timed_out = false;
 }
 
 static void
@@ -651,6 +655,7 @@ end_question(CtlNode *node, int64 limit_us)
 					   (limit_us + 500) / 1000 / 1000.0);
 	forget_answer(node);
 	give_up(node, message);
+	node->has_timed_out = true;
 	pg_free(message);
 }
 
@@ -732,6 +737,7 @@ take_answer(CtlNode *known, CtlNode *asked)
 	known->warning = asked->warning;
 	known->reason = asked->reason;
 	known->sent = asked->sent;
+	known->has_timed_out = asked->has_timed_out;
 	strlcpy(known->sqlstate, asked->sqlstate, sizeof(known->sqlstate));
 
 	asked->result = NULL;

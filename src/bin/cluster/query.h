@@ -34,6 +34,7 @@ typedef struct CtlNode
 	char		sqlstate[6];	/* of the server's error; empty: none */
 	char	   *warning;		/* what the server said besides, or NULL */
 	bool		sent;			/* the server may have been told the question */
+	bool		has_timed_out;	/* if CTL_UNREACHABLE: that is the reason */
 	PGresult   *plain;			/* if CTL_REFUSED: see ctl_view_ask_status() */
 	char	   *reason;			/* of the error (common/refusal.h), or NULL */
 	char	   *known_failure;	/* if set, it is unreachable without a try */

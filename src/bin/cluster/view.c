@@ -36,8 +36,6 @@
 " substring(query_to_xml('SELECT system_identifier FROM pg_catalog.pg_control_system()'," \
 " false, true, '')::text FROM '>([0-9]+)<') END"
 
-#define STARTED_AT "(1000000 * extract(epoch FROM pg_postmaster_start_time()))::bigint"
-
 /*
  * What pg_leader_transfer() waits for at most.  The setting in force may be an
  * older one; then the limit is a little wrong.
@@ -68,9 +66,6 @@
 #define DATABASE_ROLE \
 WORD_OF("database_role", "pg_leader_get_database", "(integer)", "(pg_leader_node_id())")
 
-/* Of the answer to ctl_view_writable_query: the first after the short one's. */
-#define TAKES_WRITES_COLUMN (CTL_STATUS_HAS_FAILOVER + 1)
-
 const char *const ctl_view_leader_query =
 "SELECT " LEADER_COLUMNS " FROM pg_leader_fencing_token() AS token";
 
@@ -81,7 +76,7 @@ const char *const ctl_view_leader_query =
 const char *const ctl_view_writable_query =
 "SELECT " LEADER_COLUMNS ", CASE WHEN pg_is_in_recovery() THEN false"
 " WHEN " HAS_FAILOVER " THEN coalesce((" TAKES_WRITES ")::boolean, token IS NOT NULL AND"
-" coalesce(" DATABASE_ROLE ", 'primary') = 'primary') ELSE true END"
+" coalesce(" DATABASE_ROLE ", 'primary') = 'primary') ELSE true END AS takes_writes, " CTL_STARTED_AT
 " FROM pg_leader_fencing_token() AS token";
 
 const char *const ctl_view_status_query =
@@ -92,7 +87,7 @@ const char *const ctl_view_status_query =
 " date_trunc('second', greatest(clock_timestamp() - since, interval '0')) || ' ago',"
 " concat_ws(': ', nullif(standing, 'member'), note),"
 " leader_host, leader_port, cluster_name, node_count, " SYSTEM_IDENTIFIER ","
-" " STARTED_AT ","
+" " CTL_STARTED_AT ","
 " " LATER("database_role") ", " LATER("streams_from") ", " LATER("behind_bytes") ","
 " trim_scale(round(" LATER_INTERVAL("behind_time") ", 3)) || ' s',"
 " " LATER("server_state") ", " LATER("takes_writes") ", " IS_WITNESS ","
@@ -106,7 +101,7 @@ SECONDS("election_timeout_max") ")"
 
 /* Has a row only if the server does not run pg_leader, whose settings are then unknown to it. */
 static const char *const plain_query =
-"SELECT NOT in_recovery, " SYSTEM_IDENTIFIER ", " STARTED_AT " FROM pg_is_in_recovery() AS in_recovery"
+"SELECT NOT in_recovery, " SYSTEM_IDENTIFIER ", " CTL_STARTED_AT " FROM pg_is_in_recovery() AS in_recovery"
 " WHERE NOT EXISTS (SELECT FROM pg_settings WHERE name = 'pg_leader.node_id' AND setting <> '-1')";
 
 typedef enum PlainColumn
@@ -192,6 +187,15 @@ ctl_view_field(const CtlNode *node, int column)
 	return PQgetvalue(node->result, 0, column);
 }
 
+const char *
+ctl_view_text(const CtlNode *node, const char *column)
+{
+	int			number = node ? PQfnumber(node->result, column) : -1;
+	const char *text = number < 0 ? NULL : ctl_view_field(node, number);
+
+	return text ? text : "";
+}
+
 int64
 ctl_view_number(const CtlNode *node, int column, int64 otherwise)
 {
@@ -244,19 +248,23 @@ ctl_view_some_leads(const CtlNode *nodes, int count, const void *about)
 	return false;
 }
 
-const CtlNode *
-ctl_view_find_writable(const CtlNode *nodes, int count)
+CtlNode *
+ctl_view_find_primary(const CtlNode *nodes, int count, const CtlNode **rival)
 {
-	const char *text;
-	int			i;
+	const CtlNode *primary = NULL;
 
-	for (i = 0; i < count; i++)
+	if (rival)
+		*rival = NULL;
+	for (const CtlNode *node = nodes; node < nodes + count; node++)
 	{
-		text = ctl_view_field(&nodes[i], TAKES_WRITES_COLUMN);
-		if (text && text[0] == 't')
-			return &nodes[i];
+		if (ctl_view_text(node, "takes_writes")[0] != 't')
+			continue;
+		if (!primary)
+			primary = node;
+		else if (rival && strcmp(ctl_view_text(node, "started_at"), ctl_view_text(primary, "started_at")) != 0)
+			*rival = node;
 	}
-	return NULL;
+	return unconstify(CtlNode *, primary);
 }
 
 static int64
@@ -363,10 +371,14 @@ ctl_view_has_failover(const CtlNode *node)
 	return text && text[0] == 't';
 }
 
-/* With failover, a former primary refuses writes until it is a standby. */
-static bool
-takes_writes(const CtlNode *node)
+/*
+ * Before version 0.3 it is inferred.  With failover, a former primary refuses writes until it
+ * is a standby, and a new one until it has that role.
+ */
+bool
+ctl_view_accepts_writes(const CtlNode *node)
 {
+	const char *role = ctl_view_field(node, CTL_STATUS_DATABASE_ROLE);
 	const char *in_recovery = ctl_view_field(node, CTL_STATUS_IN_RECOVERY);
 	const char *told = ctl_view_field(node, CTL_STATUS_TAKES_WRITES);
 
@@ -374,7 +386,7 @@ takes_writes(const CtlNode *node)
 		return PQgetvalue(node->plain, 0, PLAIN_TAKES_WRITES)[0] == 't';
 	if (told)
 		return told[0] == 't';
-	return in_recovery && strcmp(in_recovery, "no") == 0 &&
+	return in_recovery && strcmp(in_recovery, "no") == 0 && (!role || strcmp(role, "primary") == 0) &&
 		(!ctl_view_has_failover(node) || ctl_view_is_leader(node));
 }
 
@@ -394,7 +406,7 @@ ctl_view_compare_primaries(const CtlNode *one, const CtlNode *other)
 	const char *compared = either_field(other, CTL_STATUS_SYSTEM_IDENTIFIER, PLAIN_SYSTEM_IDENTIFIER);
 
 	/* To the microsecond: then it is one server with two names. */
-	if (!takes_writes(one) || !takes_writes(other) ||
+	if (!ctl_view_accepts_writes(one) || !ctl_view_accepts_writes(other) ||
 		strcmp(either_field(one, CTL_STATUS_STARTED_AT, PLAIN_STARTED_AT),
 			   either_field(other, CTL_STATUS_STARTED_AT, PLAIN_STARTED_AT)) == 0)
 		return CTL_PRIMARIES_SINGLE;

@@ -20,6 +20,9 @@
 " substring(query_to_xml(" CTL_NAMES("SELECT cluster_id FROM pg_leader_get_servers() LIMIT 1") "," \
 " false, true, '')::text FROM '>([0-9]+)<') END"
 
+/* Microseconds of Unix time, which tell two servers from one that has two names. */
+#define CTL_STARTED_AT "(1000000 * extract(epoch FROM pg_postmaster_start_time()))::bigint AS started_at"
+
 /*
  * Two questions for a node's own view, each answered with one row.  The short
  * one is open to everybody, and has the first columns only; the long one is
@@ -34,7 +37,7 @@ extern const char *const ctl_view_status_query;
  */
 extern char *ctl_view_wait_query(int64 limit_us);
 
-/* The short one, and whether the node's server accepts writes. */
+/* The short one, and what ctl_view_find_primary() needs. */
 extern const char *const ctl_view_writable_query;
 
 /* Columns of the answer. */
@@ -59,9 +62,7 @@ typedef enum CtlStatusColumn
 	CTL_STATUS_NODE_COUNT,
 	CTL_STATUS_SYSTEM_IDENTIFIER,	/* of a server that accepts writes, if it
 									 * may be asked */
-	CTL_STATUS_STARTED_AT,		/* microseconds of Unix time: tells two
-								 * servers of one database from one asked
-								 * twice */
+	CTL_STATUS_STARTED_AT,
 	CTL_STATUS_DATABASE_ROLE,	/* NULL without failover, as the next */
 	CTL_STATUS_STREAMS_FROM,
 	CTL_STATUS_BEHIND_BYTES,
@@ -142,6 +143,9 @@ typedef struct CtlSummary
 /* A field of the first row; NULL if it is NULL, or there is none. */
 extern const char *ctl_view_field(const CtlNode *node, int column);
 
+/* The same by the column's name, and empty instead of NULL.  The node may be NULL. */
+extern const char *ctl_view_text(const CtlNode *node, const char *column);
+
 /* A number of the first row, or what it is if there is none. */
 extern int64 ctl_view_number(const CtlNode *node, int column, int64 otherwise);
 
@@ -165,10 +169,16 @@ extern bool ctl_view_some_leads(const CtlNode *nodes, int count,
 								const void *about);
 
 /*
- * A node whose server accepts writes, or NULL.  Answers have to be those to the
- * question for that.
+ * The first node whose server accepts writes, or NULL.  The question has to have a column
+ * "takes_writes", and CTL_STARTED_AT.
+ *
+ * Unless "rival" is NULL, it gets another server that accepts writes too, or NULL.  A command
+ * that acts has to ask for that, as two clusters can be alike in names, node IDs and terms.
  */
-extern const CtlNode *ctl_view_find_writable(const CtlNode *nodes, int count);
+extern CtlNode *ctl_view_find_primary(const CtlNode *nodes, int count, const CtlNode **rival);
+
+/* Does its server accept writes, by the answer to the long question? */
+extern bool ctl_view_accepts_writes(const CtlNode *node);
 
 /* Answers have to be those to one of the questions for a node's view. */
 extern CtlSummary ctl_view_judge(CtlNode *nodes, int count);

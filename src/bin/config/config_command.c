@@ -89,7 +89,7 @@ state_of(const Ctl *ctl, const CtlNode *node, const CtlNode *answer, const CtlNo
 			 (strcmp(name, SHARED_HBA_NAME) == 0 && Max(ctl_survey_number(node, "version"), ctl_survey_number(node, "node_version")) < version))
 	{
 		state.state = ctl_survey_number(node, "node_version") == version ? CONFIG_REFUSED : CONFIG_WAITING;
-		state.detail = ctl_survey_text(node, "note");
+		state.detail = ctl_view_text(node, "note");
 	}
 	else if (row >= 0)
 	{
@@ -208,7 +208,7 @@ show(const Ctl *ctl, SimpleStringList *names, bool must_be_shared)
 {
 	static const CtlColumn columns[] = {{"setting", 'l'}, {"value", 'l'}, {"nodes", 'l'}, {"state", 'l'}};
 	const CtlNode *primary = ctl_survey_primary(ctl);
-	const char *refusal = ctl_survey_text(primary, "refusal");
+	const char *refusal = ctl_view_text(primary, "refusal");
 	const CtlNode **answers = ask_states(ctl, names);
 	const CtlNode *of_primary = answers[primary - ctl->nodes];
 	SettingState *states = pg_malloc(ctl->count * sizeof(SettingState));
@@ -226,7 +226,7 @@ show(const Ctl *ctl, SimpleStringList *names, bool must_be_shared)
 		rows += ctl->count;
 	}
 	ctl_table_begin(&table, columns, lengthof(columns), rows);
-	appendPQExpBuffer(json, "{\"version\": %s", ctl_survey_text(primary, "version"));
+	appendPQExpBuffer(json, "{\"version\": %s", ctl_view_text(primary, "version"));
 	add_pair(json, "undone", refusal[0] != '\0' ? refusal : NULL);
 	ctl_json_key(json, "settings");
 	ctl_json_open(json, '[');
@@ -272,7 +272,7 @@ fetch_rules(Ctl *ctl)
 
 	if (answer->state != CTL_ANSWERED)
 		exit(ctl_survey_fail(ctl, answer));
-	return ctl_hex_decode(ctl_survey_text(answer, "rules"), &length);
+	return ctl_hex_decode(ctl_view_text(answer, "rules"), &length);
 }
 
 static CtlExit
@@ -329,7 +329,7 @@ sign(const Ctl *ctl, const char *changes)
 												   quote(changes), ctl_survey_number(ctl_survey_primary(ctl), "version")), 0);
 	if (signer->state != CTL_ANSWERED)
 		exit(ctl_survey_fail(ctl, signer));
-	return ctl_survey_text(signer, "signature");
+	return ctl_view_text(signer, "signature");
 }
 
 /* Ends the program unless the node agrees.  A standby that has gone verifies the change when it returns. */
@@ -431,8 +431,8 @@ change(Ctl *ctl, const char *changes, SimpleStringList *names)
 		pg_log_error("the change was committed, but then the primary was lost");
 		return CTL_CANNOT_TELL;
 	}
-	if (ctl_survey_number(primary, "version") == version + 1 && ctl_survey_text(primary, "refusal")[0] != '\0')
-		pg_fatal("the change was undone, as %s", ctl_survey_text(primary, "refusal"));
+	if (ctl_survey_number(primary, "version") == version + 1 && ctl_view_text(primary, "refusal")[0] != '\0')
+		pg_fatal("the change was undone, as %s", ctl_view_text(primary, "refusal"));
 	return show(ctl, names, false) == CTL_NO ? CTL_NO : is_settled ? CTL_YES : CTL_CANNOT_TELL;
 }
 

@@ -79,12 +79,12 @@ is_back(const Ctl *ctl, const CtlNode *node, const char *former_start, bool was_
 	const CtlNode *primary = ctl_survey_primary(ctl);
 	int			id = ctl_survey_node_id(node);
 
-	if (!primary || node->state != CTL_ANSWERED || strcmp(ctl_survey_text(node, "started_at"), former_start) == 0 ||
+	if (!primary || node->state != CTL_ANSWERED || strcmp(ctl_view_text(node, "started_at"), former_start) == 0 ||
 		ctl_survey_number(node, "node_version") != ctl_survey_number(primary, "version"))
 		return false;
 	if (node == primary)
 		return true;
-	if (strcmp(ctl_survey_text(node, "server_state"), "streaming") != 0)
+	if (strcmp(ctl_view_text(node, "server_state"), "streaming") != 0)
 		return false;
 	return !was_voter || (ctl_survey_lists(ctl, "voters", id) && ctl_survey_lists(ctl, "supporters", id) &&
 						  (ctl_survey_lists(ctl, "successors", id) || ctl_survey_number(node, "priority") == 0 || ctl_survey_is(primary, "paused")));
@@ -157,14 +157,14 @@ restart(Ctl *ctl, const CtlNode *node)
 {
 	const char *former_start;
 	const char *name = ctl_survey_name(ctl, node);
-	bool		was_refusing = ctl_survey_text(node, "refuses")[0] != '\0';
+	bool		was_refusing = ctl_view_text(node, "refuses")[0] != '\0';
 	bool		was_voter;
 	bool		is_primary;
 	int64		end_us;
 
 	if (node->state != CTL_ANSWERED)
 		exit(ctl_survey_fail(ctl, node));
-	former_start = pg_strdup(ctl_survey_text(node, "started_at"));
+	former_start = pg_strdup(ctl_view_text(node, "started_at"));
 	was_voter = ctl_survey_lists(ctl, "voters", ctl_survey_node_id(node));
 	is_primary = node == ctl_survey_primary(ctl);
 	ctl_say("%s %s%s", ctl->dry_run ? "would restart" : "restarting", name,
@@ -182,12 +182,12 @@ restart(Ctl *ctl, const CtlNode *node)
 	{
 		if (!ctl_survey_again(ctl, end_us))
 			ctl_fail(node->state != CTL_ANSWERED ? node->message :
-					 psprintf("Its state is \"%s\".  %s", ctl_survey_text(node, "server_state"), ctl_survey_text(node, "note")),
+					 psprintf("Its state is \"%s\".  %s", ctl_view_text(node, "server_state"), ctl_view_text(node, "note")),
 					 "See its server log.  No further node is restarted.", "%s has not returned", name);
 	}
-	if (!was_refusing && ctl_survey_text(node, "refuses")[0] != '\0')
+	if (!was_refusing && ctl_view_text(node, "refuses")[0] != '\0')
 		ctl_fail(NULL, "Correct the value with \"pg_leaderctl config\".  No further node is restarted.",
-				 "%s refuses the shared configuration: %s", name, ctl_survey_text(node, "refuses"));
+				 "%s refuses the shared configuration: %s", name, ctl_view_text(node, "refuses"));
 }
 
 /* ----------
@@ -207,9 +207,9 @@ choose_nodes(const Ctl *ctl)
 		const CtlNode *node = &ctl->nodes[i];
 
 		/* The others might fail in the same way. */
-		if (ctl->node_id < 0 && ctl_survey_text(node, "refuses")[0] != '\0')
+		if (ctl->node_id < 0 && ctl_view_text(node, "refuses")[0] != '\0')
 			ctl_fail(NULL, "Correct the value with \"pg_leaderctl config\", or name the node that is to restart.",
-					 "%s refuses the shared configuration: %s", ctl_survey_name(ctl, node), ctl_survey_text(node, "refuses"));
+					 "%s refuses the shared configuration: %s", ctl_survey_name(ctl, node), ctl_view_text(node, "refuses"));
 		is_found |= ctl_survey_has_data(ctl, node) && ctl_survey_node_id(node) == ctl->node_id;
 		if (!is_wanted(ctl, node))
 			continue;
@@ -255,7 +255,7 @@ count_notes(const Ctl *ctl)
 	int			count = 0;
 
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
-		count += ctl_survey_text(node, "note")[0] != '\0';
+		count += ctl_view_text(node, "note")[0] != '\0';
 	return count;
 }
 

@@ -8,7 +8,6 @@
 #include "postgres_fe.h"
 
 #include "bin/cluster/members.h"
-#include "bin/cluster/view.h"
 #include "bin/config/survey.h"
 #include "common/logging.h"
 #include "common/shared_config.h"
@@ -22,7 +21,7 @@
 #define SURVEY_QUERY \
 "SELECT s.node_id, s.node_role, s.server_state, s.takes_writes, s.paused, s.note, c.version, c.node_version, c.refusal," \
 " current_setting('pg_leader.failover')::boolean AS has_data, current_setting('is_superuser')::boolean AS is_superuser," \
-" current_setting('pg_leader.priority')::integer AS priority, pg_postmaster_start_time() AS started_at," \
+" current_setting('pg_leader.priority')::integer AS priority, " CTL_STARTED_AT "," \
 " (SELECT system_identifier FROM pg_control_system()), " CTL_CLUSTER_ID " AS cluster_id," \
 " EXISTS (SELECT FROM pg_leader_config WHERE state = '" CONFIG_PENDING_RESTART "') AS is_pending," \
 " (SELECT min(detail) FROM pg_leader_config WHERE state = '" CONFIG_REFUSED "') AS refuses," \
@@ -39,31 +38,22 @@ ctl_survey_ask(Ctl *ctl)
 	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, SURVEY_QUERY, ctl_query_now_us() + ctl->limit_us, NULL, NULL);
 }
 
-const char *
-ctl_survey_text(const CtlNode *node, const char *column)
-{
-	int			number = node ? PQfnumber(node->result, column) : -1;
-	const char *text = number < 0 ? NULL : ctl_view_field(node, number);
-
-	return text ? text : "";
-}
-
 int64
 ctl_survey_number(const CtlNode *node, const char *column)
 {
-	return strtoll(ctl_survey_text(node, column), NULL, 10);
+	return strtoll(ctl_view_text(node, column), NULL, 10);
 }
 
 bool
 ctl_survey_is(const CtlNode *node, const char *column)
 {
-	return ctl_survey_text(node, column)[0] == 't';
+	return ctl_view_text(node, column)[0] == 't';
 }
 
 int
 ctl_survey_node_id(const CtlNode *node)
 {
-	return ctl_survey_text(node, "node_id")[0] != '\0' ? (int) ctl_survey_number(node, "node_id") : node->server->node_id;
+	return ctl_view_text(node, "node_id")[0] != '\0' ? (int) ctl_survey_number(node, "node_id") : node->server->node_id;
 }
 
 const char *
@@ -80,18 +70,13 @@ ctl_survey_has_data(const Ctl *ctl, const CtlNode *node)
 		if (other->state == CTL_ANSWERED && ctl_survey_node_id(other) == ctl_survey_node_id(node))
 			return false;
 	}
-	return ctl_survey_is(node, "has_data") && strcmp(ctl_survey_text(node, "node_role"), "removed") != 0;
+	return ctl_survey_is(node, "has_data") && strcmp(ctl_view_text(node, "node_role"), "removed") != 0;
 }
 
 CtlNode *
 ctl_survey_primary(const Ctl *ctl)
 {
-	for (CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
-	{
-		if (ctl_survey_is(node, "has_data") && ctl_survey_is(node, "takes_writes"))
-			return node;
-	}
-	return NULL;
+	return ctl_view_find_primary(ctl->nodes, ctl->count, NULL);
 }
 
 bool
@@ -100,7 +85,7 @@ ctl_survey_lists(const Ctl *ctl, const char *column, int node_id)
 	char		item[16];
 
 	snprintf(item, sizeof(item), " %d ", node_id);
-	return strstr(ctl_survey_text(ctl_survey_primary(ctl), column), item) != NULL;
+	return strstr(ctl_view_text(ctl_survey_primary(ctl), column), item) != NULL;
 }
 
 bool
@@ -142,18 +127,19 @@ ctl_survey_begin(Ctl *ctl)
 	int64		end_us = ctl_survey_deadline(ctl, ELECTION_S);
 	CtlExit		status = CTL_NO;
 	CtlNode    *primary;
+	const CtlNode *rival;
 
 	ctl_survey_ask(ctl);
-	while ((primary = ctl_survey_primary(ctl)) == NULL && has_any_data(ctl) && ctl_survey_again(ctl, end_us))
+	while ((primary = ctl_view_find_primary(ctl->nodes, ctl->count, &rival)) == NULL &&
+		   has_any_data(ctl) && ctl_survey_again(ctl, end_us))
 		;
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 	{
 		if (!primary && node->state != CTL_ANSWERED && ctl_survey_fail(ctl, node) == CTL_CANNOT_TELL)
 			status = CTL_CANNOT_TELL;
 		if (primary && ctl_survey_is(node, "has_data") &&
-			(strcmp(ctl_survey_text(node, "system_identifier"), ctl_survey_text(primary, "system_identifier")) != 0 ||
-			 ctl_view_differs(node, primary, PQfnumber(primary->result, "cluster_id")) ||
-			 (ctl_survey_is(node, "takes_writes") && strcmp(ctl_survey_text(node, "started_at"), ctl_survey_text(primary, "started_at")) != 0)))
+			(strcmp(ctl_view_text(node, "system_identifier"), ctl_view_text(primary, "system_identifier")) != 0 ||
+			 ctl_view_differs(node, primary, PQfnumber(primary->result, "cluster_id")) || node == rival))
 			pg_fatal("servers %s and %s do not belong to one cluster", primary->server->name, node->server->name);
 	}
 	for (int i = 0; primary && i < ctl->member_count; i++)

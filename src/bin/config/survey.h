@@ -8,13 +8,12 @@
 #ifndef CTL_SURVEY_H
 #define CTL_SURVEY_H
 
-#include "bin/ctl.h"
+#include "bin/cluster/view.h"
 
 /* Asks all nodes.  Each that answers has the columns of SURVEY_QUERY in survey.c. */
 extern void ctl_survey_ask(Ctl *ctl);
 
-/* A column of that answer; empty, 0 or false if there is none. */
-extern const char *ctl_survey_text(const CtlNode *node, const char *column);
+/* A column of that answer, as by ctl_view_text(); 0 or false if there is none. */
 extern int64 ctl_survey_number(const CtlNode *node, const char *column);
 extern bool ctl_survey_is(const CtlNode *node, const char *column);
 

@@ -8,7 +8,7 @@
  *
  * 1. Find the one server that accepts writes.
  * 2. Check each PgBouncer (pgbouncer.c).  To prove that it includes the given file, the file
- *    gets one more entry for a moment (pgbouncer.c); a given command is run once.
+ *    gets one more entry for a moment; a given command is run once.
  * 3. Have the primary choose and check its successor.  --dry-run ends here.
  * 4. Pause the poolers.  This is the first step that clients notice.
  * 5. Request the transfer, and ask all servers until one accepts writes.
@@ -262,20 +262,10 @@ make_look_query(const Ctl *ctl)
 					ctl->pooler_count > 0 ? ", pg_leader_status AS s" : "");
 }
 
-/* A column of the answer to that query; empty if there is none. */
-static const char *
-look_up(const CtlNode *node, const char *column)
-{
-	int			number = PQfnumber(node->result, column);
-	const char *text = number < 0 ? NULL : ctl_view_field(node, number);
-
-	return text ? text : "";
-}
-
 static bool
 is_primary(const CtlNode *node)
 {
-	return ctl_view_find_writable(node, 1) && ctl_view_has_failover(node) &&
+	return ctl_view_find_primary(node, 1, NULL) && ctl_view_has_failover(node) &&
 		ctl_view_is_leader(node);
 }
 
@@ -287,8 +277,8 @@ target_of(const CtlNode *node)
 		.term = ctl_view_number(node, CTL_STATUS_TERM, 0),
 	};
 
-	strlcpy(target.host, look_up(node, "leader_host"), sizeof(target.host));
-	strlcpy(target.port, look_up(node, "leader_port"), sizeof(target.port));
+	strlcpy(target.host, ctl_view_text(node, "leader_host"), sizeof(target.host));
+	strlcpy(target.port, ctl_view_text(node, "leader_port"), sizeof(target.port));
 	return target;
 }
 
@@ -316,6 +306,8 @@ find_primary(Switchover *run)
 {
 	Ctl		   *ctl = run->ctl;
 	int			answered = 0;
+	const CtlNode *primary;
+	const CtlNode *rival;
 
 	run->former.node_id = -1;
 	look(run, ctl->nodes, ctl->count);
@@ -329,17 +321,15 @@ find_primary(Switchover *run)
 		if (!ctl_view_has_failover(node))
 			return fail(run, CTL_NO, psprintf("%s: pg_leader.failover is off", node->server->name),
 						NULL, "Use \"transfer\" or \"step-down\" to change the leader.");
-		if (!is_primary(node))
-			continue;
-		if (run->former.node_id >= 0 &&
-			(run->former.node_id != target_of(node).node_id || run->former.term != target_of(node).term))
-			return fail(run, CTL_NO, pg_strdup("more than one server accepts writes"),
-						NULL, "Name the servers of one cluster only.");
-		run->former = target_of(node);
-		run->former_index = i;
 	}
-	if (run->former.node_id >= 0)
-		return true;
+	primary = ctl_view_find_primary(ctl->nodes, ctl->count, &rival);
+	if (primary && is_primary(primary))
+	{
+		run->former = target_of(primary);
+		run->former_index = (int) (primary - ctl->nodes);
+		return !rival || fail(run, CTL_NO, pg_strdup("more than one server accepts writes"),
+							  NULL, "Name the servers of one cluster only.");
+	}
 
 	for (int i = 0; i < ctl->count && !ctl->quiet; i++)
 		ctl_print_failure(&ctl->nodes[i]);
@@ -418,7 +408,7 @@ prepare(Switchover *run)
 {
 	Ctl		   *ctl = run->ctl;
 	CtlNode    *former = &ctl->nodes[run->former_index];
-	bool		can_prepare = look_up(former, "can_prepare")[0] == 't';
+	bool		can_prepare = ctl_view_text(former, "can_prepare")[0] == 't';
 	int64		end_us = deadline(ctl, PREPARE_LIMIT_US);
 	CtlRepetition repetition;
 	char	   *query;
@@ -484,7 +474,7 @@ static bool
 is_request_pending(const Switchover *run, const CtlNode *former)
 {
 	return run->answered_us == 0 ||
-		(run->lost && (look_up(former, "has_request")[0] == 't' ||
+		(run->lost && (ctl_view_text(former, "has_request")[0] == 't' ||
 					   ctl_query_now_us() < run->answered_us + IN_FLIGHT_US));
 }
 

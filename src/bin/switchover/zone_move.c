@@ -23,8 +23,8 @@
 
 /* A row for each member, of which the primary's count. */
 static const char *const look_query =
-"SELECT s.node_id, " CTL_CLUSTER_ID ", extract(epoch FROM pg_postmaster_start_time()), " TAGS_SETTING ", current_setting('pg_leader.priority'),"
-" current_setting('pg_leader.witness')::boolean::integer, (s.is_leader AND s.takes_writes)::integer,"
+"SELECT s.node_id, " CTL_CLUSTER_ID ", " CTL_STARTED_AT ", " TAGS_SETTING ", current_setting('pg_leader.priority'),"
+" current_setting('pg_leader.witness')::boolean::integer, s.takes_writes,"
 " CASE WHEN s.leader_id IS NULL THEN 'it knows no leader'"
 "  WHEN s.is_leader OR current_setting('pg_leader.witness')::boolean THEN NULL"
 "  WHEN s.server_state <> 'streaming' OR NOT pg_is_in_recovery() THEN 'it does not stream from the primary'"
@@ -36,7 +36,7 @@ static const char *const look_query =
 
 enum
 {
-	OWN_ID, OWN_CLUSTER_ID, OWN_STARTED_AT, OWN_TAGS, OWN_PRIORITY, OWN_IS_WITNESS, OWN_IS_PRIMARY,
+	OWN_ID, OWN_CLUSTER_ID, OWN_STARTED_AT, OWN_TAGS, OWN_PRIORITY, OWN_IS_WITNESS, OWN_TAKES_WRITES,
 	OWN_OBSTACLE, OWN_MIN_COPIES, OWN_HAS_ROLES, OWN_MAY_CALL, OWN_REQUESTS, MEMBER_ID, MEMBER_ROLE, MEMBER_WANTED, MEMBER_NOTE
 };
 
@@ -101,9 +101,7 @@ read_role(int row, int column)
 static bool
 has_primary(const CtlNode *asked, int count, const void *about)
 {
-	while (count > 0 && !ctl_view_number(&asked[count - 1], OWN_IS_PRIMARY, 0))
-		count--;
-	return count > 0;
+	return ctl_view_find_primary(asked, count, NULL) != NULL;
 }
 
 /* A region that was given up may be among the servers. */
@@ -131,19 +129,20 @@ look(CtlZoneMove *move, CtlSettled settled)
 {
 	Ctl		   *ctl = move->ctl;
 	const char *failure = NULL;
+	const CtlNode *rival;
 
 	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, look_query, ctl_query_now_us() + ctl->limit_us, settled, NULL);
 	memset(nodes, 0, sizeof(nodes));
 	memset(&membership, 0, sizeof(membership));
-	primary = NULL;
+	primary = ctl_view_find_primary(ctl->nodes, ctl->count, &rival);
 	is_final = false;
 	for (CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 	{
 		if (node->state == CTL_REFUSED || (node->state == CTL_UNREACHABLE && !failure))
 			failure = node->message;
-		if (has_primary(node, 1, NULL))
-			primary = node;
 	}
+	if (rival)
+		return refuse(move, NULL, "Name the servers of one cluster only.", "more than one server accepts writes");
 	if (!primary)
 	{
 		(void) refuse(move, failure, "\"status\" shows whether there is a primary.", "no server has reported that it accepts writes");
