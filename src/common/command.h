@@ -7,7 +7,7 @@
  * WAL for ever if only its parent were killed.  So a supervisor stands between the
  * caller and the program.  It kills the program's process group when the caller closes
  * their socket, or dies.  It reaps what it kills, as a postmaster with process ID 1
- * would adopt those processes, and take their end for a crash (child_process.h).
+ * would adopt those processes, and take their end for a crash.
  *
  * For the server and for pg_leaderctl.  The caller provides the process: the child of a job
  * (process/child_process.h), or a plain fork().

@@ -19,9 +19,9 @@
 #include "common/server_files.h"
 #include "common/shared_config.h"
 
-/* ----------------------------------------------------------------
- * Who may read the files of a server.
- * ----------------------------------------------------------------
+/* ----------
+ * Who may read the files
+ * ----------
  */
 
 #define OPEN_DIRECTORIES	8
@@ -66,11 +66,11 @@ file_modes_effective(const char *path, mode_t mode)
 	return mode & DEFFILEMODE;
 }
 
-/* ----------------------------------------------------------------
- * Finds the files that pg_hba.conf or pg_ident.conf consists of.
+/* ----------
+ * The files that pg_hba.conf or pg_ident.conf consists of
  *
  * Only the server judges whether they are valid.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* As in the server. */

@@ -95,9 +95,9 @@
 /* In the node directory of a container, locked for as long as its server runs. */
 #define RUN_LOCK_FILE			"run.lock"
 
-/* ----------------------------------------------------------------
- * Who may read the files of a server.
- * ----------------------------------------------------------------
+/* ----------
+ * Who may read the files of a server
+ * ----------
  */
 
 /*
@@ -110,9 +110,9 @@ extern bool file_modes_adjust(const char *directory);
 /* The mode of a file at that absolute path, without the rights that a directory above it denies. */
 extern mode_t file_modes_effective(const char *path, mode_t mode);
 
-/* ----------------------------------------------------------------
- * Finds the files that pg_hba.conf or pg_ident.conf consists of.
- * ----------------------------------------------------------------
+/* ----------
+ * Finds the files that pg_hba.conf or pg_ident.conf consists of
+ * ----------
  */
 
 /* Returns the text of the file, or NULL if there is none, or it is not to be followed. */

@@ -389,8 +389,8 @@ hook_process_former(ProcessSurvivor *survivor)
 	return true;
 }
 
-/* ----------------------------------------------------------------
- * Finds the descendants of a process in /proc, signals them, and tells why one does not end.
+/* ----------
+ * The descendants of a process, as /proc shows them
  *
  * Runs in the hook runner and in its child, the hook's supervisor, which has
  * nothing of the server's: so this uses the C library alone.  No locks.
@@ -399,7 +399,7 @@ hook_process_former(ProcessSurvivor *survivor)
  * the signal.  For a child of the caller that cannot happen, as its id stays
  * its own until the caller has waited for it; for others it takes as many
  * forks as there are process ids, in a few microseconds.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 typedef struct Process
@@ -617,12 +617,12 @@ process_tree_find(const char *name, const char *directory)
 	return found;
 }
 
-/* ----------------------------------------------------------------
- * What a hook writes, line by line into the server log.
+/* ----------
+ * The hook's output, line by line into the server log
  *
  * Runs in the hook runner only.  No locks.  The log is the server's, which
  * also elections wait for: so little is written to it, whatever a hook says.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* Taken from the pipe at a time. */

@@ -37,14 +37,14 @@
 
 #include "lib/stringinfo.h"
 
-/* ----------------------------------------------------------------
+/* ----------
  * Signals for a process's descendants, wherever in the tree they are, and what there is to
- * know of those that do not end.
+ * know of those that do not end
  *
  * A process group ends where a program leaves it (setsid); the chain of
  * parents does not, as long as the root adopts orphans
  * (PR_SET_CHILD_SUBREAPER).
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* Of the kernel's, with the zero at the end. */
@@ -85,9 +85,9 @@ extern bool process_tree_survivor(pid_t root, ProcessSurvivor *survivor);
  */
 extern pid_t process_tree_find(const char *name, const char *directory);
 
-/* ----------------------------------------------------------------
- * Runs a shell command below a supervisor, so that nothing of it outlives the hook runner.
- * ----------------------------------------------------------------
+/* ----------
+ * The command and its supervisor
+ * ----------
  */
 
 /* How to end a command. */
@@ -140,9 +140,9 @@ extern bool hook_process_survivor(ProcessSurvivor *survivor);
  */
 extern bool hook_process_former(ProcessSurvivor *survivor);
 
-/* ----------------------------------------------------------------
- * What a hook writes, line by line into the server log.
- * ----------------------------------------------------------------
+/* ----------
+ * What a hook writes, line by line into the server log
+ * ----------
  */
 
 /* Longest part of a line that is logged as one, in bytes. */

@@ -76,7 +76,7 @@ bool		logger_is_active = false;
 /* ----------
  * In the logger: events in, lines out
  *
- * Runs in the child that logger.c starts.
+ * Runs in the child that this file starts.
  *
  * Runs in the logger, which waits for nobody but its disk, and whom nobody
  * waits for.  What has come together is written with one write().  Nothing is

@@ -406,13 +406,13 @@ host_names_next_deadline(void)
 	return name_count > 0 && resolver_socket() == PGINVALID_SOCKET ? resolve_at_ns : PG_UINT64_MAX;
 }
 
-/* ----------------------------------------------------------------
- * Resolves host names in a child process.
+/* ----------
+ * The resolver's child process
  *
  * Runs in the launcher and in a short-lived child of it, which sends its
  * answers and ends with the launcher.  The child uses nothing of the server's:
  * no shared memory, no locks, no log.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* What the child is to find out. */

@@ -88,13 +88,13 @@ extern void host_names_ask_again(void);
 /* When to call host_names_ask() again; PG_UINT64_MAX: there is no need. */
 extern uint64 host_names_next_deadline(void);
 
-/* ----------------------------------------------------------------
- * Resolves host names in a child process, so that nobody waits for DNS.
+/* ----------
+ * Resolves host names in a child process, so that nobody waits for DNS
  *
  * The launcher and the HTTP worker use this.  The system's resolver may block for
  * tens of seconds and cannot be interrupted; a launcher that waited for it could
  * neither restart the pipeline nor let the server stop.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 #define RESOLVER_PROBLEM_SIZE	128

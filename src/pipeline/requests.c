@@ -23,6 +23,10 @@
 #include "shared/shared_state.h"
 #include "utils/guc_tables.h"
 
+static void member_request_feed(Drive *drive, ControlCall *call);
+static void member_request_issue_ticket(const Drive *drive, const ControlCall *call);
+static void member_request_watch(const Drive *drive);
+
 static const ControlCall *current = NULL;
 
 /* ----------
@@ -384,9 +388,9 @@ requests_serve(Drive *drive, DatabaseCarryOut carry_out, ServerLog *lines, Histo
 		switchover_request_watch(drive, carry_out);
 }
 
-/* ----------------------------------------------------------------
- * Brings an operator's change of the membership to the core, and tells its outcome.
- * ----------------------------------------------------------------
+/* ----------
+ * Changes of the membership
+ * ----------
  */
 
 /* Bits of an acknowledgement's nonce, which older versions send as 0 and never read. */
@@ -631,7 +635,11 @@ why_busy(const RaftView *view)
 	return "The leader has not been promoted yet.";
 }
 
-void
+/*
+ * Sets the call's result, and the slot's detail and hint.  After RAFT_OK the caller
+ * carries out what the core has decided, and then has the ticket issued.
+ */
+static void
 member_request_feed(Drive *drive, ControlCall *call)
 {
 	RaftInput	input = {RAFT_INPUT_REQUEST};
@@ -653,7 +661,7 @@ member_request_feed(Drive *drive, ControlCall *call)
 		(void) membership_addresses_propose(&call->change.address);
 }
 
-void
+static void
 member_request_issue_ticket(const Drive *drive, const ControlCall *call)
 {
 	ControlSlot *control = &shared_state->control;
@@ -672,7 +680,8 @@ member_request_issue_ticket(const Drive *drive, const ControlCall *call)
 	}
 }
 
-void
+/* Each turn, before a request is taken. */
+static void
 member_request_watch(const Drive *drive)
 {
 	ControlSlot *control = &shared_state->control;

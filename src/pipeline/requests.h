@@ -23,23 +23,13 @@ extern void requests_serve(Drive *drive, DatabaseCarryOut carry_out,
 /* Within carry_out: the request that has caused what the core does; or NULL. */
 extern const ControlCall *requests_current(void);
 
-/* ----------------------------------------------------------------
- * Brings an operator's change of the membership to the core, and tells its outcome.
+/* ----------
+ * Brings an operator's change of the membership to the core, and tells its outcome
  *
  * For the ticker alone.  sql/sql_members.c makes the requests, and has checked what a
  * backend can know.
- * ----------------------------------------------------------------
+ * ----------
  */
-
-/*
- * Sets the call's result, and the slot's detail and hint.  After RAFT_OK the caller
- * carries out what the core has decided, and then has the ticket issued.
- */
-extern void member_request_feed(Drive *drive, ControlCall *call);
-extern void member_request_issue_ticket(const Drive *drive, const ControlCall *call);
-
-/* Each turn, before a request is taken. */
-extern void member_request_watch(const Drive *drive);
 
 /*
  * Until the membership is stored, each acknowledgement tells the leader whether its

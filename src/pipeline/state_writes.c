@@ -17,6 +17,8 @@
 #include "shared/shared_state.h"
 #include "state/state_process.h"
 
+static const MemberList *membership_addresses_complete(const RaftMembership *membership);
+
 /*
  * How often to look whether the state file is still in its place; and how much later
  * at most, so that a heartbeat comes first and no wake-up is needed for it.
@@ -174,9 +176,9 @@ state_writes_next_deadline(void)
 	return writes.mirror_at_ns != 0 ? Min(check_ns, writes.mirror_at_ns) : check_ns;
 }
 
-/* ----------------------------------------------------------------
- * Keeps the addresses that the core's memberships name by their digests.
- * ----------------------------------------------------------------
+/* ----------
+ * The addresses that the core's memberships name by their digests
+ * ----------
  */
 
 static MemberList durable;
@@ -208,7 +210,8 @@ membership_addresses_offer(Drive *drive, const MemberList *list)
 	return drive_feed(drive, &input);
 }
 
-const MemberList *
+/* That membership with its addresses; valid until the next call. */
+static const MemberList *
 membership_addresses_complete(const RaftMembership *membership)
 {
 	static MemberList list;

@@ -35,12 +35,12 @@ extern void state_writes_mirror(uint64 now_ns);
 /* When the last two have to be called again. */
 extern uint64 state_writes_next_deadline(void);
 
-/* ----------------------------------------------------------------
- * Keeps the addresses that the core's memberships name by their digests.
+/* ----------
+ * Keeps the addresses that the core's memberships name by their digests
  *
  * A membership that the core writes has its addresses from the last one, from one that was
  * received, or from an operator's request.  For the ticker alone.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* At the ticker's start: the list that it has loaded, or the setting's. */
@@ -54,9 +54,6 @@ extern uint64 membership_addresses_propose(const PeerName *address);
 
 /* Feed a list that another node has sent; the caller then carries out what follows. */
 extern RaftResult membership_addresses_offer(Drive *drive, const MemberList *list);
-
-/* That membership with its addresses; valid until the next call. */
-extern const MemberList *membership_addresses_complete(const RaftMembership *membership);
 
 /*
  * If the core's durable membership has changed, show it to all processes.  Returns the former

@@ -55,11 +55,11 @@
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
 
-/* ----------------------------------------------------------------
- * What the ticker tells the other processes of its node, in shared memory.
+/* ----------
+ * What the ticker publishes in shared memory
  *
  * The ticker alone uses this, where drive.h says DRIVE_PUBLISH.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* All zero before publication_begin().  Others write into "next" only. */
@@ -231,9 +231,9 @@ publication_end(Publication *publication)
 	shared_state_unlock();
 }
 
-/* ----------------------------------------------------------------
- * The process that runs the Raft core of this node.
- * ----------------------------------------------------------------
+/* ----------
+ * Running the core
+ * ----------
  */
 
 /* No event tells that another process has released its flock(). */

@@ -306,9 +306,9 @@ child_process_receive(int fd, void *data, size_t length)
 	return true;
 }
 
-/* ----------------------------------------------------------------
- * Work that may block, done by a child while its worker goes on.
- * ----------------------------------------------------------------
+/* ----------
+ * Background jobs: work that may block, while the worker goes on
+ * ----------
  */
 
 /* child_process_end() may have reaped it, and then its process ID is another's. */

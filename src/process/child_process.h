@@ -80,8 +80,8 @@ extern bool child_process_ends_with(pid_t parent, int signal_number);
 extern bool child_process_send(int fd, const void *data, size_t length);
 extern bool child_process_receive(int fd, void *data, size_t length);
 
-/* ----------------------------------------------------------------
- * Work that may block, done by a child while its worker goes on.
+/* ----------
+ * Work that may block, done by a child while its worker goes on
  *
  * The child sends reports of one size, each in one piece, by
  * child_process_send().  The worker looks for them at each of its turns, and stops the
@@ -89,7 +89,7 @@ extern bool child_process_receive(int fd, void *data, size_t length);
  * end if it waits for a device, and until then the job is not started again.
  *
  * Only job_end() waits.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* All zero at first. */

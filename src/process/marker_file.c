@@ -18,9 +18,9 @@
 #include "storage/fd.h"
 #include "utils/memutils.h"
 
-/* ----------------------------------------------------------------
- * A small text file that knows whether it is the one that was written.
- * ----------------------------------------------------------------
+/* ----------
+ * Marker files, which know whether they are copies
+ * ----------
  */
 
 bool
@@ -96,11 +96,11 @@ marker_file_update(const char *path, const char *rest)
 				 errmsg("could not write file \"%s\": %m", path)));
 }
 
-/* ----------------------------------------------------------------
- * Reads and writes a small file in one piece.
+/* ----------
+ * Any other small file
  *
  * The callers catch errors outside of a transaction, so no error leaves a file open.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 char *

@@ -8,13 +8,13 @@
 #ifndef PG_LEADER_MARKER_FILE_H
 #define PG_LEADER_MARKER_FILE_H
 
-/* ----------------------------------------------------------------
+/* ----------
  * A small text file that knows whether it is the one that was written: in a copied data
- * directory, what it says is another server's.
+ * directory, what it says is another server's
  *
  * It has a number, the file's own identity, and the rest of the line.  No locks:
  * one process at a time writes a file.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 #define MARKER_MAX_LENGTH		2048
@@ -39,9 +39,9 @@ extern void marker_file_write(const char *path, uint64 number, const char *rest)
  */
 extern void marker_file_update(const char *path, const char *rest);
 
-/* ----------------------------------------------------------------
- * Reads and writes a small file in one piece.
- * ----------------------------------------------------------------
+/* ----------
+ * Reads and writes a small file in one piece
+ * ----------
  */
 
 /* NULL: there is no such file.  ereport(ERROR)s if it cannot be read. */

@@ -12,12 +12,12 @@
 #include "common/readiness.h"
 #include "report/diagnosis.h"
 
-/* ----------------------------------------------------------------
- * In words: what keeps this node, or a peer, from being counted.
+/* ----------
+ * What keeps this node, or a peer, from being counted
  *
  * Runs in the ticker and in backends, on snapshots that the caller owns.
  * Takes no lock, keeps no state.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* Nodes that one phrase names at most. */
@@ -438,9 +438,9 @@ diagnosis_votes(Findings *findings, const RaftView *view,
 		findings_append(findings, problems.items[i]);
 }
 
-/* ----------------------------------------------------------------
- * In words: where the cluster is not as its membership wants it, and what to do.
- * ----------------------------------------------------------------
+/* ----------
+ * Where the cluster is not as its membership wants it
+ * ----------
  */
 
 /* Nodes whose roles one note tells of at most. */

@@ -13,13 +13,13 @@
 #include "lib/stringinfo.h"
 #include "raft/raft.h"
 
-/* ----------------------------------------------------------------
- * In words: what keeps this node, or a peer, from being counted.
+/* ----------
+ * In words: what keeps this node, or a peer, from being counted
  *
  * Used by the server log (ticker) and by the views (any backend), so that
  * both say the same.  Works on snapshots; no locks, no state.  Phrases have
  * no subject and no full stop; several are separated by "; ".
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* How long a silence has to last before it is worth a word. */
@@ -87,11 +87,11 @@ extern void diagnosis_append(StringInfo note, const char *phrase);
 /* The time between the two, "7 ms" or "12.3 s"; palloc'd. */
 extern const char *diagnosis_duration(uint64 from_ns, uint64 to_ns);
 
-/* ----------------------------------------------------------------
- * In words: where the cluster is not as its membership wants it, and what to do.
+/* ----------
+ * In words: where the cluster is not as its membership wants it, and what to do
  *
  * A function of the facts alone.  Phrases are as those above.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 typedef struct MemberFacts

@@ -12,12 +12,12 @@
 #include "report/diagnosis.h"
 #include "report/server_log.h"
 
-/* ----------------------------------------------------------------
- * The server log's lines about elections.
+/* ----------
+ * Elections
  *
  * Runs in the ticker only, after the messages of an event have left, so that
  * a slow log does not slow an election.  No locks.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* How often to say what is missing for a leader, and for an amnesiac. */
@@ -522,11 +522,11 @@ server_log_note(ServerLog *lines, const RaftNode *node, uint64 now_ns)
 					findings_note(&missing))));
 }
 
-/* ----------------------------------------------------------------
- * Which peers this node hears: when it loses one, and when that is back.
+/* ----------
+ * Peers that are lost, or back
  *
  * Runs in the ticker only.  No locks.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 #define LOOK_INTERVAL_NS	(CLOCK_NS_PER_S / 2)
@@ -660,12 +660,12 @@ contact_next_change(Contact *contact, const RaftNode *node, uint64 now_ns,
 	return false;
 }
 
-/* ----------------------------------------------------------------
- * The differences between two memberships, in words for the server log and the history.
+/* ----------
+ * Changes of the membership
  *
  * A node that was away learns of several changes at once, so the words describe the
  * result and not the steps.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 static void

@@ -13,8 +13,8 @@
 #include "raft/raft.h"
 #include "shared/control_slot.h"
 
-/* ----------------------------------------------------------------
- * Which peers this node hears: when it loses one, and when that is back.
+/* ----------
+ * Which peers this node hears: when it loses one, and when that is back
  *
  * The ticker alone uses this.  A peer is lost when diagnosis_reachable() says
  * so, as in the views.  Nobody is woken for it: the ticker looks when it wakes
@@ -24,7 +24,7 @@
  * line in the log is another question: a link that flaps may have a few lines
  * a minute, then the losses that are over soon are only counted.  The line
  * that comes last always tells what is.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* Losses of one peer that the log may tell of within CONTACT_LINES_NS. */
@@ -84,14 +84,14 @@ extern void contact_heard(Contact *contact, int32 peer_id);
 extern bool contact_next_change(Contact *contact, const RaftNode *node,
 								uint64 now_ns, ContactChange *change);
 
-/* ----------------------------------------------------------------
- * The server log's lines about elections.
+/* ----------
+ * The server log's lines about elections
  *
  * The ticker alone uses this: it feeds the core's events as they come and
  * asks from time to time for the line that says what is missing.  Roles and
  * health go to LOG, dangers to WARNING, the steps of an election to DEBUG1;
  * while nothing changes, nothing is logged.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* What must be remembered from line to line; fields are for server_log.c. */
@@ -161,9 +161,9 @@ extern void server_log_note(ServerLog *lines, const RaftNode *node,
 /* When server_log_note() has to be called next; UINT64_MAX: not by itself. */
 extern uint64 server_log_next_deadline(const ServerLog *lines);
 
-/* ----------------------------------------------------------------
- * The differences between two memberships, in words for the server log and the history.
- * ----------------------------------------------------------------
+/* ----------
+ * The differences between two memberships, in words for the server log and the history
+ * ----------
  */
 
 typedef struct MemberChange

@@ -458,11 +458,11 @@ failover_note_get(NoteTopic topic, char sentence[SHARED_NOTE_SIZE])
 	memcpy(sentence, note.sentence, SHARED_NOTE_SIZE);
 }
 
-/* ----------------------------------------------------------------
- * What the workers have counted, since the statistics were last reset.
+/* ----------
+ * Statistics since the last reset
  *
  * Runs in any backend.  Locks: see shared_state.h.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 #define TOTALS_WORDS	(sizeof(Totals) / sizeof(uint64))

@@ -211,8 +211,8 @@ extern StoredNote failover_note_read(NoteTopic topic);
 extern void failover_note_set(NoteTopic topic, const char *sentence);
 extern void failover_note_get(NoteTopic topic, char sentence[SHARED_NOTE_SIZE]);
 
-/* ----------------------------------------------------------------
- * What the workers have counted, since the statistics were last reset.
+/* ----------
+ * What the workers have counted, since the statistics were last reset
  *
  * The workers' counters only grow while the server runs, and no worker ever
  * waits for those who read or reset them: a reset keeps what they were at that
@@ -221,7 +221,7 @@ extern void failover_note_get(NoteTopic topic, char sentence[SHARED_NOTE_SIZE]);
  *
  * Locks: the baseline's, shared to read and exclusive to reset; inside it,
  * SharedState.lock.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 typedef struct Statistics

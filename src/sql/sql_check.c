@@ -49,15 +49,15 @@
 #include "utils/timestamp.h"
 #include "utils/wait_event.h"
 
-/* ----------------------------------------------------------------
- * Does this host have what the databases need?
+/* ----------
+ * What the databases need of this host
  *
  * Replication brings the catalogs, but not the locales, libraries and directories that they
  * name.  The calling backend checks what the shared catalogs name.  Functions and collations
  * can be read only from within their database, at which the caller may be unable to log in.
  * So a background worker visits one database after the other, and leaves its findings in a
  * segment of dynamic shared memory.  It reads only catalogs, and loads no library.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 pg_noreturn extern PGDLLEXPORT void pg_leader_visit_main(Datum main_arg);
@@ -375,9 +375,9 @@ database_needs_check(Findings *findings, const char *plugins, uint64 deadline_ns
 		findings_append(findings, unknown);
 }
 
-/* ----------------------------------------------------------------
- * pg_leader_check(): the obstacles to a failover that no view can show.
- * ----------------------------------------------------------------
+/* ----------
+ * The checks of the server, and the SQL functions
+ * ----------
  */
 
 #define TEXT_SIZE			1024

@@ -27,12 +27,12 @@
 #include "utils/pg_lsn.h"
 #include "utils/timestamp.h"
 
-/* ----------------------------------------------------------------
- * The functions behind the views of this node, its peers, its history and the membership.
+/* ----------
+ * This node, its peers, its history and the membership
  *
  * Run in any backend, on a standby too, on copies of the published state and
  * of the peers' addresses.  No lock is held while rows are formed.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 PG_FUNCTION_INFO_V1(pg_leader_get_status);
@@ -474,11 +474,11 @@ pg_leader_get_membership(PG_FUNCTION_ARGS)
 	PG_RETURN_DATUM(HeapTupleGetDatum(sql_row_finish(&row)));
 }
 
-/* ----------------------------------------------------------------
- * The functions behind the views of statistics, and their reset.
+/* ----------
+ * Statistics, and their reset
  *
  * Run in any backend, on a standby too, on copies that shared_state.h makes.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 PG_FUNCTION_INFO_V1(pg_leader_get_statistics);

@@ -59,10 +59,20 @@
 #include "storage/fd.h"
 #include "utils/memutils.h"
 
-/* ----------------------------------------------------------------
- * The two files of the state directory that can hold the member list.
- * ----------------------------------------------------------------
+/* ----------
+ * The two files that can hold the member list
+ *
+ * A file counts only if the state record names it, by its number and its checksum.
+ * ----------
  */
+
+typedef enum MemberFileStatus
+{
+	MEMBER_FILE_OK = 0,
+	MEMBER_FILE_MISSING,
+	MEMBER_FILE_DAMAGED,		/* or it is not the list that the record names */
+	MEMBER_FILE_UNREADABLE		/* see errno */
+} MemberFileStatus;
 
 /* One byte more, to notice a file that is too long. */
 static uint8 list_image[MEMBER_LIST_MAX_SIZE + 1];
@@ -195,9 +205,9 @@ member_file_write(int directory_fd, const MemberList *list, StateListPlace *plac
 	return is_written && sync_directory(directory_fd);
 }
 
-/* ----------------------------------------------------------------
- * Keeps the node's durable state on disk: opens, locks, reads, writes.
- * ----------------------------------------------------------------
+/* ----------
+ * The state file
+ * ----------
  */
 
 /* Names within the state directory. */

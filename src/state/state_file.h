@@ -104,20 +104,4 @@ extern int	state_file_reserve(StateFile *file);
 /* Does the directory still hold this very file?  Cheap; no I/O but stat(). */
 extern bool state_file_in_place(const StateFile *file);
 
-/* ----------------------------------------------------------------
- * The two files of the state directory that can hold the member list.
- *
- * A file counts only if the state record names it, by its number and its checksum.
- * state_file.c decides which one may be overwritten.
- * ----------------------------------------------------------------
- */
-
-typedef enum MemberFileStatus
-{
-	MEMBER_FILE_OK = 0,
-	MEMBER_FILE_MISSING,
-	MEMBER_FILE_DAMAGED,		/* or it is not the list that the record names */
-	MEMBER_FILE_UNREADABLE		/* see errno */
-} MemberFileStatus;
-
 #endif							/* PG_LEADER_STATE_FILE_H */

@@ -125,6 +125,9 @@ extern bool ctl_check_is_replica(const CtlCheck *check, int id);
 extern void ctl_check_copies(CtlCheck *check);
 extern void ctl_check_quorum(CtlCheck *check);
 
+/* Checks what the loss of each zone would do. */
+extern void ctl_check_zones(CtlCheck *check);
+
 /* check/check_report.c */
 
 /* As psprintf(), but the result is freed with the check. */
@@ -181,13 +184,6 @@ extern void ctl_check_servers(CtlCheck *check);
 /* check/check_settings.c */
 
 extern void ctl_check_settings(CtlCheck *check);
-
-/* check/check_members.c */
-
-extern void ctl_check_zones(CtlCheck *check);
-
-/* check/check_settings.c */
-
 extern void ctl_check_access(CtlCheck *check);
 
 #endif							/* CTL_CHECK_H */

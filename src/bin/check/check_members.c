@@ -11,11 +11,6 @@
 #include "bin/cluster/view.h"
 #include "common/tags.h"
 
-/* ----------------------------------------------------------------
- * The checks of the membership: roles, copies, a pause, and the quorum.
- * ----------------------------------------------------------------
- */
-
 /* ----------
  * Roles
  * ----------
@@ -212,13 +207,13 @@ ctl_check_quorum(CtlCheck *check)
 					  "all nodes that could take over have priority 0", NULL);
 }
 
-/* ----------------------------------------------------------------
- * What the loss of a whole zone would do.
+/* ----------
+ * Zones: what the loss of one would do
  *
  * Zones need no quorum of their own.  The cluster goes on if the nodes outside the zone could
  * elect a leader and commit, and a commit is safe if it waits for more voters than the zone has.
  * The roles and the nodes count as they are now, not as they are meant to be.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* "zones" is by node ID. */

@@ -10,12 +10,12 @@
 #include "bin/check/check.h"
 #include "pqexpbuffer.h"
 
-/* ----------------------------------------------------------------
- * Finds the settings that differ between the nodes.
+/* ----------
+ * Settings
  *
  * Any setting changes with a failover if the nodes differ in it, so all are compared,
  * except for those that describe a host.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* Regular expressions for whole names. */
@@ -178,12 +178,12 @@ ctl_check_settings(CtlCheck *check)
 	}
 }
 
-/* ----------------------------------------------------------------
- * Could the clients of the primary log in at the other nodes too?
+/* ----------
+ * Logins: could the clients of the primary log in at the other nodes too?
  *
  * Compares the answers of pg_leader_get_access(), which sql/sql_access.c describes.  A replica
  * may serve other clients, and does not become the primary, so its differences are notices.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 static const char *const access_query = "SELECT kind, place, value FROM pg_leader_get_access()";

@@ -16,9 +16,9 @@
 #include "bin/output/table.h"
 #include "common/logging.h"
 
-/* ----------------------------------------------------------------
- * What all commands say alike: who leads, and why a server has not answered.
- * ----------------------------------------------------------------
+/* ----------
+ * Who leads, and why a server has not answered
+ * ----------
  */
 
 char *
@@ -134,9 +134,9 @@ ctl_print_json(FILE *file, PQExpBuffer json)
 	destroyPQExpBuffer(json);
 }
 
-/* ----------------------------------------------------------------
- * Repeats the output of a command, for --watch.
- * ----------------------------------------------------------------
+/* ----------
+ * Repeated output, for --watch
+ * ----------
  */
 
 CtlExit

@@ -13,11 +13,6 @@
 #include "bin/ctl.h"
 #include "pqexpbuffer.h"
 
-/* ----------------------------------------------------------------
- * What all commands say alike: who leads, and why a server has not answered.
- * ----------------------------------------------------------------
- */
-
 /* A key whose value is true, false or null, by the exit status. */
 extern void ctl_print_verdict_json(PQExpBuffer json, const char *key, CtlExit status);
 
@@ -40,11 +35,6 @@ extern void ctl_print_failure(const CtlNode *node);
 
 /* Prints a line of JSON, and destroys the buffer. */
 extern void ctl_print_json(FILE *file, PQExpBuffer json);
-
-/* ----------------------------------------------------------------
- * Repeats the output of a command, for --watch.
- * ----------------------------------------------------------------
- */
 
 /*
  * Asks, and prints the answers, to a file or to memory, in lines of at most

@@ -18,10 +18,7 @@
 #include "common/file_utils.h"
 #include "pqexpbuffer.h"
 
-/* ----------------------------------------------------------------
- * Sets the data aside that "join" replaces, and puts it back if no new data arrives.
- * ----------------------------------------------------------------
- */
+static void ctl_held_wal_warn_of_queue(const CtlLocal *local);
 
 /* It has a line for the suffix, one for the name that is kept, and three for each volume. */
 #define RECORD_SUFFIX	".replacing"
@@ -331,9 +328,9 @@ ctl_former_data_give_up(const CtlFormerData *former)
 	ctl_file_remove(record_path(former->local));
 }
 
-/* ----------------------------------------------------------------
- * Keeps commands from stranding WAL that the archive may lack.
- * ----------------------------------------------------------------
+/* ----------
+ * WAL that the archive may lack
+ * ----------
  */
 
 /* The first of the directory's files that is named like a segment and that suffix, or NULL. */
@@ -374,7 +371,11 @@ ctl_held_wal_check(const CtlLocal *local)
 				 "\"%s\" holds WAL segments that the archive may lack", directory);
 }
 
-void
+/*
+ * Warns of the segments that wait for this server's archiver.  A primary that has not started
+ * since its crash holds none yet, but its successor usually has them.
+ */
+static void
 ctl_held_wal_warn_of_queue(const CtlLocal *local)
 {
 	const char *first = first_segment(ctl_local_data_file(local, XLOGDIR "/archive_status"), ".ready");

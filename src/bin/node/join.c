@@ -32,9 +32,9 @@
 #include "common/file_perm.h"
 #include "common/timeline_history.h"
 
-/* ----------------------------------------------------------------
- * Judges the data that "join" finds in the data directory.
- * ----------------------------------------------------------------
+/* ----------
+ * The data that is found in the data directory
+ * ----------
  */
 
 typedef enum FoundData
@@ -310,9 +310,9 @@ ctl_found_data_judge(const CtlSetup *setup, const CtlPrimary *primary, bool is_m
 	return DATA_STANDBY;
 }
 
-/* ----------------------------------------------------------------
- * "pg_leaderctl join": makes a server a node of an existing cluster.
- * ----------------------------------------------------------------
+/* ----------
+ * What all steps share
+ * ----------
  */
 
 /* In the node directory, while an adopted standby may have slots left: its primary_slot_name. */

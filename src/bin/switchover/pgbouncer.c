@@ -26,14 +26,29 @@
 #include "common/string.h"
 #include "pqexpbuffer.h"
 
-/* ----------------------------------------------------------------
- * Changes the server that a PgBouncer's configuration names.
+/* ----------
+ * The file of database entries
  *
  * script/hooks/proxy_target.sh rewrites the same file after a failover.  The two
  * agree on the form of an entry, on the first line, and on the lock.  An entry
  * may hold a password, so no message quotes the file.
- * ----------------------------------------------------------------
+ *
+ * Functions that can fail return a message, which the caller frees, or NULL.
+ * ----------
  */
+
+/* The name of an entry that is in a file only while it is checked. */
+#define CTL_PGBOUNCER_PROBE		"pg_leaderctl_probe"
+
+/* A file of database entries that PgBouncer includes, while it is locked. */
+typedef struct CtlPoolerFile
+{
+	const char *path;
+	int			lock;			/* its directory; -1: not open */
+	char	   *text;			/* as it was read, but for probes */
+	CtlPoolerTarget target;		/* host and port of its first entry */
+	int			other_line;		/* an entry with another target; 0: none */
+} CtlPoolerFile;
 
 #define LOOK_INTERVAL_US		2000
 #define FIRST_LINE				"; leader of term "
@@ -261,9 +276,9 @@ ctl_pgbouncer_run_command(const char *command, const CtlPoolerTarget *target, in
 	return ctl_program_run_shell(command, deadline_us);
 }
 
-/* ----------------------------------------------------------------
- * Pauses, repoints and resumes PgBouncer through its admin console.
- * ----------------------------------------------------------------
+/* ----------
+ * The console
+ * ----------
  */
 
 #define DEFAULT_PORT			"6432"
@@ -297,8 +312,6 @@ error_has(const CtlPooler *pooler, const char *text)
 {
 	return pooler->error && strstr(pooler->error, text);
 }
-
-/* --- the console ---------------------------------------------------------- */
 
 static const char *
 option_of(const CtlPooler *pooler, const char *keyword)
@@ -473,7 +486,10 @@ field(const PGresult *result, int row, const char *column)
 	return number < 0 ? "" : PQgetvalue(result, row, number);
 }
 
-/* --- where it points ------------------------------------------------------ */
+/* ----------
+ * Where it points
+ * ----------
+ */
 
 static int
 find_database(const PGresult *databases, const char *name)
@@ -587,7 +603,10 @@ ctl_pgbouncer_repoint(CtlPooler *pooler, const CtlPoolerTarget *primary)
 	return done;
 }
 
-/* --- the check ------------------------------------------------------------ */
+/* ----------
+ * The check
+ * ----------
+ */
 
 /*
  * PgBouncer never pauses its console.  But before it says so, it checks that the
@@ -702,7 +721,10 @@ ctl_pgbouncer_check(CtlPooler *pooler, const CtlPoolerTarget *primary, char *con
 	return done;
 }
 
-/* --- pause and resume ----------------------------------------------------- */
+/* ----------
+ * Pause and resume
+ * ----------
+ */
 
 /*
  * PAUSE cuts off a login to the server and counts it as failed, after which the pool

@@ -12,16 +12,6 @@
 
 #include "libpq-fe.h"
 
-/* ----------------------------------------------------------------
- * Changes the server that a PgBouncer's configuration names.
- *
- * Functions that can fail return a message, which the caller frees, or NULL.
- * ----------------------------------------------------------------
- */
-
-/* The name of an entry that is in a file only while it is checked. */
-#define CTL_PGBOUNCER_PROBE		"pg_leaderctl_probe"
-
 /* A primary, as the hook is told of it. */
 typedef struct CtlPoolerTarget
 {
@@ -30,21 +20,6 @@ typedef struct CtlPoolerTarget
 	char		host[256];
 	char		port[8];
 } CtlPoolerTarget;
-
-/* A file of database entries that PgBouncer includes, while it is locked. */
-typedef struct CtlPoolerFile
-{
-	const char *path;
-	int			lock;			/* its directory; -1: not open */
-	char	   *text;			/* as it was read, but for probes */
-	CtlPoolerTarget target;		/* host and port of its first entry */
-	int			other_line;		/* an entry with another target; 0: none */
-} CtlPoolerFile;
-
-/* ----------------------------------------------------------------
- * Pauses, repoints and resumes PgBouncer through its admin console.
- * ----------------------------------------------------------------
- */
 
 typedef struct CtlPooler
 {

@@ -16,9 +16,9 @@
 #include "bin/run/run.h"
 #include "bin/usage/syntax.h"
 
-/* ----------------------------------------------------------------
- * The commands and options of pg_leaderctl.
- * ----------------------------------------------------------------
+/* ----------
+ * Commands and options
+ * ----------
  */
 
 #define OF_CONNECTIONS	"json node-timeout config dbname host port username pgdata cluster"
@@ -295,9 +295,9 @@ ctl_syntax_long_options(void)
 	return all;
 }
 
-/* ----------------------------------------------------------------
- * Prints the help of the program, or of one command.
- * ----------------------------------------------------------------
+/* ----------
+ * Help
+ * ----------
  */
 
 #define WIDTH			79

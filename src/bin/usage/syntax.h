@@ -3,6 +3,9 @@
  * syntax.h
  *		The commands and options of pg_leaderctl, and their help.
  *
+ * Two tables define the command line.  arguments.c reads it by them, and syntax.c prints them.
+ * The completion for bash and the manual page are made from the help.
+ *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_SYNTAX_H
@@ -10,14 +13,6 @@
 
 #include "bin/ctl.h"
 #include "getopt_long.h"
-
-/* ----------------------------------------------------------------
- * The commands and options of pg_leaderctl.
- *
- * Two tables define the command line.  arguments.c reads it by them, and syntax.c prints them.
- * The completion for bash and the manual page are made from the help.
- * ----------------------------------------------------------------
- */
 
 #define NODE_LIMIT_DEFAULT_S	3
 #define WATCH_DEFAULT_S			2
@@ -91,11 +86,6 @@ extern bool ctl_syntax_takes(const CtlCommand *command, const CtlOption *option)
 
 /* For getopt_long(). */
 extern struct option *ctl_syntax_long_options(void);
-
-/* ----------------------------------------------------------------
- * Prints the help of the program, or of one command.
- * ----------------------------------------------------------------
- */
 
 /* NULL stands for the whole program. */
 extern void ctl_help_print(const CtlCommand *command);

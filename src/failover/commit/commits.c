@@ -505,11 +505,11 @@ commits_install(void)
 	emit_log_hook = handle_message;
 }
 
-/* ----------------------------------------------------------------
- * Wakes the backends that sleep in PostgreSQL's wait for synchronous replication.
+/* ----------
+ * PostgreSQL's queue of synchronous commits
  *
  * Runs in the members' walsenders, and in the ticker.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /*

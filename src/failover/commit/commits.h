@@ -35,8 +35,8 @@ extern void commits_await_abandoned(void);
 extern void commits_begin_second_phase(void);
 extern void commits_end_second_phase(void);
 
-/* ----------------------------------------------------------------
- * Wakes the backends that sleep in PostgreSQL's wait for synchronous replication.
+/* ----------
+ * Wakes the backends that sleep in PostgreSQL's wait for synchronous replication
  *
  * That wait keeps a commit invisible, so it should end exactly when the commit is safe.
  * With pg_leader.cluster, synchronous_standby_names achieves that.  A stored membership
@@ -48,8 +48,8 @@ extern void commits_end_second_phase(void);
  * commit into its queue and releases none, and pg_leader releases them by its own
  * count: in a walsender after each report, and in the ticker when the rule changes.
  *
- * Safety does not depend on this file: commit/commits.c counts again after the wait.
- * ----------------------------------------------------------------
+ * Safety does not depend on these functions: the backend counts again after the wait.
+ * ----------
  */
 
 /*

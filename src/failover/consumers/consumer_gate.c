@@ -68,6 +68,8 @@
 #include "utils/timestamp.h"
 #include "utils/wait_event.h"
 
+static bool consumer_gate_is_on(void);
+
 #if PG_VERSION_NUM >= 170000
 #include "replication/slotsync.h"
 #endif
@@ -217,7 +219,8 @@ consumer_shutdown_install(void)
  * ----------
  */
 
-bool
+/* A slot that fails over would let its consumer resume beyond WAL that was lost. */
+static bool
 consumer_gate_is_on(void)
 {
 	return config_commit_quorum || config_failover_slots;
@@ -393,11 +396,11 @@ consumer_gate_sleep(ConsumerWait *wait, TimeLineID timeline, XLogRecPtr seen_lim
 	return (events & WL_SOCKET_READABLE) != 0;
 }
 
-/* ----------------------------------------------------------------
- * Where a piece of a WAL stream can be cut.
+/* ----------
+ * Where a piece of a WAL stream can be cut
  *
  * Pure; for the walsenders that serve no member.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 static uint32
@@ -467,15 +470,15 @@ whole_records_end(const char *wal, XLogRecPtr start, XLogRecPtr end, XLogRecPtr 
 	return end;
 }
 
-/* ----------------------------------------------------------------
- * What the walsender of a consumer sends.
+/* ----------
+ * What the walsender of a consumer sends
  *
  * All messages pass through the replaceable table PqCommMethods.  WAL that may not go yet is
  * kept here, and counts as pending output.  So the walsender reads no further WAL, but its
  * loop goes on with replies, keepalives and timeouts, and the wait is in its attempt to flush.
  *
  * Runs in the walsenders that serve no member.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* Messages of the protocol. */
@@ -700,7 +703,8 @@ is_send_pending(void)
 	return is_holding() || previous_methods->is_send_pending();
 }
 
-bool
+/* Has the present stream been closed by CopyDone? */
+static bool
 consumer_stream_is_ending(void)
 {
 	return stream.is_ending;
@@ -725,13 +729,13 @@ consumer_stream_install(void)
 	consumer_shutdown_install();
 }
 
-/* ----------------------------------------------------------------
- * Logical decoding waits until each record is committed.
+/* ----------
+ * Logical decoding waits until each record is committed
  *
  * PostgreSQL has no hook there, but it decodes through the table RmgrTable.
  *
  * Runs in walsenders and backends that decode.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 typedef void (*DecodeFunction) (LogicalDecodingContext *context, XLogRecordBuffer *buffer);

@@ -19,9 +19,6 @@ typedef struct ConsumerWait
 	uint64		since_ns;
 } ConsumerWait;
 
-/* A slot that fails over would let its consumer resume beyond WAL that was lost. */
-extern bool consumer_gate_is_on(void);
-
 /* The timeline that this server writes or replays. */
 extern TimeLineID consumer_gate_timeline(void);
 
@@ -62,9 +59,9 @@ extern void consumer_shutdown_check(void);
  */
 extern void consumer_shutdown_keep_report(void);
 
-/* ----------------------------------------------------------------
+/* ----------
  * Where a piece of a WAL stream can be cut.  Pure.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /*
@@ -77,8 +74,8 @@ extern void consumer_shutdown_keep_report(void);
 extern XLogRecPtr whole_records_end(const char *wal, XLogRecPtr start, XLogRecPtr end, XLogRecPtr limit,
 									int segment_size);
 
-/* ----------------------------------------------------------------
- * What the walsender of a consumer sends.
+/* ----------
+ * What the walsender of a consumer sends
  *
  * A physical stream gets whole records that are committed.  Half a record is not safe even
  * if a majority has it, as the next timeline would begin before it.  And nobody gets the
@@ -88,17 +85,14 @@ extern XLogRecPtr whole_records_end(const char *wal, XLogRecPtr start, XLogRecPt
  * Base backups and pg_leader's own tools are exempt, as a primary may need them to get its
  * quorum back.  They are known by name.  A client that takes such a name gives up its own
  * protection, and gains nothing else.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* Once, in a walsender that serves no member. */
 extern void consumer_stream_install(void);
 
-/* Has the present stream been closed by CopyDone? */
-extern bool consumer_stream_is_ending(void);
-
-/* ----------------------------------------------------------------
- * Logical decoding waits until each record is committed.
+/* ----------
+ * Logical decoding waits until each record is committed
  *
  * Every use of a logical slot passes here, whatever its plugin: a walsender, the SQL
  * functions, advancing the slot, and its creation.  So the snapshot of a new slot shows only
@@ -106,7 +100,7 @@ extern bool consumer_stream_is_ending(void);
  *
  * To hold back only commits would not do.  A keepalive tells how far decoding has come, and
  * a client that resumed beyond the fork would skip the next primary's first transactions.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* Postmaster, once, when all libraries have registered their resource managers. */

@@ -452,7 +452,7 @@ is_ahead_of_leader(const RaftPeerView *leader)
 }
 
 /*
- * PostgreSQL reads a damaged record again and again, and fetches it again only after
+ * PostgreSQL reads a damaged record again and again, and fetches a new copy only after
  * a restart.  If the leader's copy cannot be replayed either, it does not continue
  * this node's WAL.
  */

@@ -26,12 +26,12 @@
 #include "storage/fd.h"
 #include "storage/ipc.h"
 
-/* ----------------------------------------------------------------
- * Keeps the record of who has written the data directory.
+/* ----------
+ * The record
  *
  * Runs in the postmaster, at its start and its exit, in the failover worker, and in a
  * single-user server.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 #define OPTIONS_FILE	"postmaster.opts"
@@ -323,11 +323,11 @@ origin_note_damage(XLogRecPtr position)
 	return true;
 }
 
-/* ----------------------------------------------------------------
- * Decides whether anything but pg_leader has written a data directory.
+/* ----------
+ * The verdict: has anything but pg_leader written the data?
  *
  * Pure; for the postmaster, the failover worker and a single-user server.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 #define ORIGIN_FORMAT	1

@@ -12,14 +12,14 @@
 
 #include "catalog/pg_control.h"
 
-/* ----------------------------------------------------------------
- * Decides whether anything but pg_leader has written a data directory.
+/* ----------
+ * Decides whether anything but pg_leader has written a data directory
  *
  * The election rules assume that only the leader of term T writes timeline T.  So
  * pg_leader records in the data directory how it has left it, and compares that at
  * the next start with what PostgreSQL's own files say.  The record goes wherever a
  * copy of the data goes.  These functions are pure; those below do the I/O.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* What is known against the data.  The values are stored. */
@@ -126,12 +126,12 @@ extern void origin_format(const OriginRecord *record, char text[ORIGIN_TEXT_SIZE
 /* Anything but that text gives PHASE_UNRECORDED. */
 extern void origin_parse(const char *text, OriginRecord *record);
 
-/* ----------------------------------------------------------------
- * Keeps the record of who has written the data directory.
+/* ----------
+ * Keeps the record of who has written the data directory
  *
  * The record is the rest of the line in TIMELINE_FILE.  The verdict is in
  * FailoverState.origin; data_check.h acts on it.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /*

@@ -86,14 +86,12 @@
 #include "utils/guc.h"
 #include "utils/memutils.h"
 
-/* ----------------------------------------------------------------
- * The actions by which a server begins its next life, as a standby.
+/* ----------
+ * Becoming a standby again
  *
  * PostgreSQL cannot turn a primary into a standby, or replace its data, while it runs.  So
  * this process exits with status 2.  The postmaster then ends all others, and restarts.
- *
- * Runs in the failover worker.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* Only foreign data is without a position by the time of a rejoin. */
@@ -164,9 +162,9 @@ demote_restart(const Turn *turn)
 	proc_exit(2);
 }
 
-/* ----------------------------------------------------------------
- * The life cycle of a server: from standby to primary, and to its next start.
- * ----------------------------------------------------------------
+/* ----------
+ * The worker's own state
+ * ----------
  */
 
 /* A standby does not restart more often to leave an abandoned timeline. */

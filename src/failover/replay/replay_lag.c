@@ -249,9 +249,9 @@ replay_lag_describe(Findings *findings, const PublishedState *state, uint64 now_
 					 psprintf("commits are paced to keep node %d within pg_leader.max_replay_lag", forecast->pacer));
 }
 
-/* ----------------------------------------------------------------
- * The measurement of replay, and the decisions that keep it within a limit.
- * ----------------------------------------------------------------
+/* ----------
+ * The measurement of replay, and the decisions that keep it within a limit
+ * ----------
  */
 
 #define MEGABYTE			(1024.0 * 1024.0)

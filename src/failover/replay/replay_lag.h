@@ -32,13 +32,13 @@ extern bool replay_lag_estimate(const PublishedState *state, FailoverEstimate *e
 
 extern void replay_lag_describe(Findings *findings, const PublishedState *state, uint64 now_ns);
 
-/* ----------------------------------------------------------------
+/* ----------
  * How fast a standby replays, whose replay a failover would wait for, and what is done about
- * it.
+ * it
  *
  * Pure: no I/O, clock or allocation.  replay_lag.c explains the design.  Rates are in bytes
  * per second, and lags in seconds of replay.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* Values are part of the wire format. */

@@ -36,7 +36,7 @@
 #define LINK_TARGET			"/dev/null"
 
 #define GUARD_TEXT			GUARD_MARK \
-	"# This file keeps the server from taking writes if it is started without pg_leader.\n" \
+	"# This file keeps the server from accepting writes if it is started without pg_leader.\n" \
 	"# It does not mean that the server is a standby.  Remove it only from a copy.\n"
 
 #define WATCH_MS			1000

@@ -121,9 +121,9 @@ slot_list_find(const SlotList *list, const char *name)
 	return NULL;
 }
 
-/* ----------------------------------------------------------------
- * The last complete list of slots that this server has logged or replayed.
- * ----------------------------------------------------------------
+/* ----------
+ * The last complete list of slots that this server has logged or replayed
+ * ----------
  */
 
 #define STORE_NAME			"pg_leader slots"

@@ -87,12 +87,12 @@ slot_is_logical(const SlotEntry *entry)
 	return OidIsValid(entry->database);
 }
 
-/* ----------------------------------------------------------------
- * The last complete list of slots that this server has logged or replayed.
+/* ----------
+ * The last complete list of slots that this server has logged or replayed
  *
  * It is a file that base backups and pg_rewind copy, unlike pg_replslot.  Like a data
  * page it is written after its WAL record, and replay skips the records that it reflects.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 typedef struct SlotStore

@@ -571,9 +571,9 @@ slot_table_mark_former(void)
 	}
 }
 
-/* ----------------------------------------------------------------
+/* ----------
  * Can this server use the output plugin of a logical slot?
- * ----------------------------------------------------------------
+ * ----------
  */
 
 #define LIBDIR_MACRO		"$libdir"

@@ -105,14 +105,14 @@ extern void slot_table_mark_own(const char *name);
 /* Postmaster, before pg_control changes: if this was a primary, mark its slots so. */
 extern void slot_table_mark_former(void);
 
-/* ----------------------------------------------------------------
+/* ----------
  * Can this server use the output plugin of a logical slot?
  *
  * The library is looked for, but not loaded: its code must not run in the failover worker.
  *
  * This goes by the server's settings, though a consumer's role or database may have others.
  * Those are the same on all nodes, so a fault counts only if the primary does not have it.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* Would this session find that library, be it a plugin or not? */

@@ -37,6 +37,8 @@
 #include "utils/fmgroids.h"
 #include "utils/wait_event.h"
 
+static void slot_sessions_install(void);
+
 /* So much of a consumer's progress can be repeated after a crash. */
 #define LOOK_INTERVAL_MS	500
 
@@ -186,9 +188,9 @@ slots_watch(void)
 	return (long) ((due_ns - now_ns) / CLOCK_NS_PER_MS) + 1;
 }
 
-/* ----------------------------------------------------------------
- * What sessions do about replication slots.
- * ----------------------------------------------------------------
+/* ----------
+ * What sessions do about replication slots
+ * ----------
  */
 
 #define SESSION_LOOK_MS		2
@@ -440,7 +442,8 @@ admit(Port *port, int status)
 	PqCommMethods = &methods;
 }
 
-void
+/* Postmaster, in _PG_init(). */
+static void
 slot_sessions_install(void)
 {
 	previous_object_access = object_access_hook;

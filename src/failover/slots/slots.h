@@ -12,7 +12,7 @@
  * database (slot_log.h; slot_list.h has the format).  A complete list, with each logical slot's
  * snapshot file, is logged when more than positions have changed, and after each checkpoint.  A
  * session that creates or drops a slot logs the list itself, and waits for a majority before
- * it answers (slots.c).  The primary keeps the catalog rows that the last list needs
+ * it answers.  The primary keeps the catalog rows that the last list needs
  * until the next one is logged, so any prefix of the WAL has valid slots.
  *
  * On a standby, the startup process makes real slots of the list, the *copies* (slot_copies.h).
@@ -47,17 +47,14 @@ extern long slots_watch(void);
 /* The same at once: before a promotion, and before a primary hands over or stops. */
 extern void slots_settle(void);
 
-/* ----------------------------------------------------------------
- * What sessions do about replication slots.
+/* ----------
+ * What sessions do about replication slots
  *
  * A session that creates or drops a slot logs that, and waits for a majority, before it
  * answers.  Otherwise a failover could undo it, and a consumer that creates its slot
  * again has a gap.
- * ----------------------------------------------------------------
+ * ----------
  */
-
-/* Postmaster, in _PG_init(). */
-extern void slot_sessions_install(void);
 
 /*
  * Before anything is sent through this process's slot: refuse a standby's copy, and

@@ -260,13 +260,13 @@ wal_files_timeline_of(const char *name)
 	return (TimeLineID) strtoul(digits, NULL, 16);
 }
 
-/* ----------------------------------------------------------------
- * An empty WAL segment that a standby keeps ready for the next timeline.
+/* ----------
+ * An empty WAL segment that a standby keeps ready for the next timeline
  *
  * The failover worker writes it; the worker or the walreceiver installs it.  Its blocks
  * are written, not just reserved: a sparse segment would make each commit's sync slower,
  * and a full disk a PANIC.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* pg_rewind does not copy names with this prefix. */

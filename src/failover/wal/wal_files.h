@@ -92,13 +92,13 @@ extern void wal_files_complete_forks(TimeLineID timeline);
 /* By the name of a segment, a history file, or another file of pg_wal that has a timeline. */
 extern TimeLineID wal_files_timeline_of(const char *name);
 
-/* ----------------------------------------------------------------
- * An empty WAL segment that a standby keeps ready for the next timeline.
+/* ----------
+ * An empty WAL segment that a standby keeps ready for the next timeline
  *
  * After a promotion no commit is acknowledged until a standby has created a segment of
  * the new timeline, and PostgreSQL fills and syncs the whole file first.  A standby that
  * has no spare is slower, and nothing else; so failures are only logged.
- * ----------------------------------------------------------------
+ * ----------
  */
 
 /* Failover worker: write a piece of the spare.  Returns whether more is to be written. */

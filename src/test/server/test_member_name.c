@@ -144,7 +144,10 @@ test_one_use(void **state)
 	strchr(used, ' ')[1] = 'f';
 	assert_false(is_genuine(used));
 
-	/* The follower restarts, and counts from zero.  A walsender may not know yet. */
+	/*
+	 * The follower restarts, and counts from zero.  A walsender may not know
+	 * yet.
+	 */
 	shared_state->published.peers[FOLLOWER].session = 2;
 	assert_false(is_genuine(next));
 	begin_session(2);

@@ -328,7 +328,10 @@ invariants_check_told(World *world, Host *host, const RaftMessage *message,
 	RaftStanding standing = host->writing ? host->record.standing : host->view.standing;
 	uint64_t	generation = before->generation;
 
-	/* It is told of another incarnation, or by a stranger; or has started over. */
+	/*
+	 * It is told of another incarnation, or by a stranger; or has started
+	 * over.
+	 */
 	if (message->to_incarnation != before->incarnation || host->view.incarnation != before->incarnation ||
 		message->cluster_id != before->cluster_id || message->from >= before->node_count)
 		return;

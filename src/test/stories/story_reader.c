@@ -12,8 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NOT_FOUND			(-1)
-
 /* Commas and colons are words of their own. */
 typedef struct Words
 {
