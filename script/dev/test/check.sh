@@ -17,15 +17,15 @@ dev=script/dev
 quick_tests=(t/{802,400,500,634,110,202,310,140,100,300,302,108,608,014,102,122,006,800}_*.pl)
 
 # Each tour of the manual exists for two layouts; "ci" runs it in one.
-second_layouts=(t/{804,810}_*.pl)
+second_layouts=(t/{804,809,810}_*.pl)
 
 # "ci" has a time limit, and also leaves these to "rest".  They are further cases of features
 # that it tests in other files: first of elections, hooks and fixed lists, then of databases.
 further_cases=(t/{012,104,118,124,130,144,146,148,150,156,160,206,210,234,602}_*.pl
-	t/{338,340,372,402,416,442,448,636,644,809,811,830}_*.pl)
+	t/{338,340,372,402,416,442,448,636,830}_*.pl)
 
-# Leaks show only over many restarts, and on a machine that does nothing else.
-long_tests=(t/116_*.pl)
+# Leaks show only over many restarts or requests, and on a machine that does nothing else.
+long_tests=(t/{116,644}_*.pl)
 
 # without 'EXCLUDED...' FILE...
 without()
