@@ -77,7 +77,7 @@ sub init_fails
 init_fails(
 	[],
 	'this host has been part of a cluster',
-	'init founds no second cluster on a member without data');
+	'init creates no second cluster on a member without data');
 init_fails([qw(--force --yes)], 'holds no database', 'nor with force');
 is_deeply([ glob "$data/*" ], [], '... and creates nothing');
 

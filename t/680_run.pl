@@ -1,4 +1,4 @@
-# If this broke, a container with an empty volume could found a second cluster, or one
+# If this broke, a container with an empty volume could create a second cluster, or one
 # that was interrupted would never start.  "make check-containers" runs the image itself.
 
 use strict;
@@ -131,7 +131,7 @@ foreach my $case (
 		"refused: $case->[1]");
 }
 
-# --- What permits no founding
+# --- What permits no creation
 
 make_path(map { data($_) . '/lost+found' } 0, 1);
 start($_) foreach 0, 1;
@@ -152,7 +152,7 @@ foreach my $difference ("PG_LEADER_SECRET_FILE=$folder/other",
 }
 
 stop($_, 'INT') foreach 0, 1;
-unlike(said(0), qr/founds/, 'nothing was founded so far');
+unlike(said(0), qr/creates/, 'nothing was created so far');
 append_to_file(data(1) . '/foreign', '');
 start($_) foreach 0 .. 2;
 says(
@@ -189,9 +189,9 @@ await(
 	'a verdict',
 	sub {
 		$socket->send($answer);
-		said(0) =~ /founds|empty: $hosts[2]:$port does not/;
+		said(0) =~ /creates|empty: $hosts[2]:$port does not/;
 	});
-unlike(said(0), qr/founds/, 'an old answer does not count');
+unlike(said(0), qr/creates/, 'an old answer does not count');
 stop(0, 'INT');
 
 # --- Foundings that fail
@@ -199,7 +199,7 @@ stop(0, 'INT');
 start(2);
 start(0, 'POSTGRES_PASSWORD_FILE=');
 ok(stop(0) == 1 && said(0) =~ /needs a password/,
-	'a founding needs a password');
+	'a creation needs a password');
 
 append_to_file("$scripts/1.sql", 'CREATE TABLE kept AS SELECT 1 AS id');
 append_to_file("$scripts/2.sh",
@@ -222,7 +222,7 @@ says(1, qr/agreed that/, 'a node pledges itself');
 says(
 	0,
 	qr/creating the cluster.*empty: $hosts[2]:$port does not answer/s,
-	'the founder waits for all pledges');
+	'the creator waits for all pledges');
 stop($_, 'KILL') foreach 0, 1;
 await(
 	'the end of their children',
@@ -235,7 +235,7 @@ start($_) foreach 0 .. 2;
 says(
 	0,
 	qr/empty: $hosts[1]:$port has no data, but knows/,
-	'with another volume, the founder is refused');
+	'with another volume, the creator is refused');
 stop(0, 'INT');
 remove_tree("$folder/volume0");
 rename "$folder/unmounted", "$folder/volume0" or die;

@@ -4,7 +4,7 @@
  *		Where the nodes are: what follows from their names and the ways to them.
  *
  * Runs in the launcher only.  Waits for nothing but SharedState.lock: names are
- * resolved by host_names.c, and addresses.c tells what is wrong.
+ * resolved by host_names.c, and this file tells what is wrong.
  *
  * Peers believe a datagram only if it comes from where their own list has the
  * sender.  So a node must know by which address the others know it, and its own

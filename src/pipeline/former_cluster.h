@@ -10,7 +10,8 @@
  * So each node that gives up a cluster notes that in a file, which outlasts a "join".  The former
  * cluster keeps offering its member list to that node, as to any silent member.  The node turns
  * the list into a last membership, and sends it back.  From there on, the usual rules apply:
- * it is signed, stored, and passed on to all members.
+ * it is signed, stored, and passed on to all members.  The ticker writes the file, and the
+ * receiver answers.
  *
  * A node only answers, and only if all of this holds:
  *

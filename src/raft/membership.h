@@ -73,7 +73,7 @@ extern bool membership_is_stored(const RaftMembership *membership);
 /* Is it the last of its cluster, as its author has forced a new one? */
 extern bool membership_is_given_up(const RaftMembership *membership);
 
-/* And is the node with that ID and incarnation the author, which has still to found that? */
+/* And is the node with that ID and incarnation the author, which has still to create that? */
 extern bool membership_is_forced_by(const RaftMembership *membership, int32_t node_id, uint64_t incarnation);
 
 /* Could a leader have made it? */

@@ -137,7 +137,7 @@ describe_purpose(const Change *change)
 	return psprintf("make node %d a %s", request->node_id, role);
 }
 
-/* A node that has lost its state must not found a second cluster unnoticed. */
+/* A node that has lost its state must not create a second cluster unnoticed. */
 static void
 prepare_birth(const Change *change)
 {

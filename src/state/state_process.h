@@ -9,7 +9,8 @@
  * touch the disk itself: a child of it does, which is no process of the
  * server's, and answers over a pair of sockets.  The ticker waits for each
  * answer, durable before reply as ever, but can leave at any moment.  Only a
- * renewal of the record is not waited for.
+ * renewal of the record is not waited for.  (The ticker does write one file itself, once in a
+ * force: see pipeline/former_cluster.h.)
  *
  * The child holds the lock of the state directory (state_file.h).  If it is
  * left behind in a write, the lock stays taken until that write is over, and

@@ -354,8 +354,8 @@ sub check_life
 		qr/^failed/, 'two empty nodes wait for a force');
 	is_whole('two volumes lost');
 
-	is(shell("cat '$logs'/db*.log | grep -c 'so this node founds'"),
-		"1\n", 'one cluster was founded in all');
+	is(shell("cat '$logs'/db*.log | grep -c 'so this node creates'"),
+		"1\n", 'one cluster was created in all');
 	stop(undef, $proxy);
 	return;
 }
@@ -378,7 +378,7 @@ sub kill_until
 	}
 }
 
-sub check_founding
+sub check_creation
 {
 	note 'seed ', srand $ENV{SEED};
 
@@ -390,10 +390,10 @@ sub check_founding
 	}
 	start_in_order(2, 0, 1);
 	says($nodes[0], qr/running "/);
-	ok(stop(undef, $nodes[0]), 'process 1 stops during a founding');
+	ok(stop(undef, $nodes[0]), 'process 1 stops during a creation');
 	$nodes[0]->start;
-	kill_until($nodes[0], qr/founds the cluster/, qr/starting PostgreSQL/);
-	is_whole('the founder killed again and again');
+	kill_until($nodes[0], qr/creates the cluster/, qr/starting PostgreSQL/);
+	is_whole('the creator killed again and again');
 
 	lose($nodes[1]);
 	$nodes[1]->start;
@@ -412,7 +412,7 @@ sub check_founding
 	like(
 		$nodes[0]
 		  ->execute('timeout 5 psql -c "INSERT INTO written VALUES (0)"'),
-		qr/^failed/, 'the founder alone acknowledges nothing');
+		qr/^failed/, 'the creator alone acknowledges nothing');
 	$database = $nodes[0]->execute('pg_controldata | grep identifier');
 	stop('KILL', @nodes);
 	rename $nodes[0]{volume}, 'unmounted' or die;
@@ -420,7 +420,7 @@ sub check_founding
 	ok( says(
 			$nodes[0],
 			qr/db1:5432 has no data, but knows.*db2:5432 has no data/),
-		'without its volume, it founds no second cluster');
+		'without its volume, it creates no second cluster');
 	lose($nodes[0]);
 	rename 'unmounted', $nodes[0]{volume} or die;
 	shell("nsenter -n -t $nodes[2]{pid} ip rule add $firewall");
@@ -519,7 +519,7 @@ $writer = IPC::Run::start(
 	'/dev/null',
 	'>>', 'rows', '2>',
 	"$logs/client.log");
-    $part eq 'founding' ? check_founding()
+    $part eq 'creation' ? check_creation()
   : $part eq 'variants' ? check_variants()
   :                       check_life();
 done_testing();

@@ -1,7 +1,7 @@
 #!/bin/bash
 # check_containers.sh: builds the image of config/container, and runs check_containers.pl on it.
 #
-#	PARTS='...'		only some of: image compose kubernetes founding variants; without "image", the
+#	PARTS='...'		only some of: image compose kubernetes creation variants; without "image", the
 #					last one is used
 #	CHROOT=dir		where Debian, the image, the tools and the logs are kept (default:
 #					build/containers); it may be deleted at any time
@@ -47,7 +47,7 @@ if [ ! -x "$work/tools/bin/kube-apiserver" ]; then
 fi
 gcc -O -D_GNU_SOURCE -o "$work/appender" t/programs/appender.c -I"$("$PG_CONFIG" --includedir)" -lpq
 
-for part in ${PARTS:-image compose kubernetes founding variants}; do
+for part in ${PARTS:-image compose kubernetes creation variants}; do
 	heading "$part"
 	if [ "$part" = image ]; then
 		build_image

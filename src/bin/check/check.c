@@ -166,7 +166,7 @@ check_status(CtlCheck *check)
 	}
 	if (check->membership.count > 0)
 		check_leader(check, &summary);
-	if (ctl_view_find_primaries(ctl->nodes, ctl->count) == CTL_PRIMARIES_RIVAL)
+	if (ctl_view_judge_split_brain(ctl->nodes, ctl->count) == CTL_PRIMARIES_RIVAL)
 		ctl_check_add(check, FINDING_SEVERAL_PRIMARIES, CTL_NONE, CTL_NONE,
 					  "more than one server of one database accepts writes", NULL);
 	return true;
@@ -360,7 +360,7 @@ ctl_check_leader_server(const CtlCheck *check)
 }
 
 static CtlCheck *
-survey(Ctl *ctl, bool is_probing)
+make_overview(Ctl *ctl, bool is_probing)
 {
 	CtlCheck   *check = pg_malloc0(sizeof(CtlCheck));
 
@@ -392,9 +392,9 @@ survey(Ctl *ctl, bool is_probing)
 }
 
 CtlCheck *
-ctl_check_survey(Ctl *ctl)
+ctl_check_overview(Ctl *ctl)
 {
-	return survey(ctl, false);
+	return make_overview(ctl, false);
 }
 
 void
@@ -419,7 +419,7 @@ ctl_check_free(CtlCheck *check)
 CtlExit
 ctl_commands_check(Ctl *ctl)
 {
-	CtlCheck   *check = survey(ctl, true);
+	CtlCheck   *check = make_overview(ctl, true);
 	CtlExit		status;
 
 	ctl_check_find_probes(check);

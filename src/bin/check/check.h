@@ -14,7 +14,7 @@
  *	check_queries.c		what each server can tell about its own host
  *	check_settings.c	the settings, rules for logins and certificates that differ
  *
- * The first three, without the zones, make the *survey*, which probes nothing, and is all that "list" shows.
+ * The first three, without the zones, make the *overview*, which probes nothing, and is all that "list" shows.
  *
  * A fault is reported once, and before what follows from it.  So a finding that several
  * servers have is taken from the first, and that of a node that is down takes in the others
@@ -75,7 +75,7 @@ typedef struct CtlCheck
 	int			silent_count;	/* of the given servers that do not answer */
 	int			leader_id;
 	bool		has_failover;
-	bool		is_probing;		/* more than the survey will be made */
+	bool		is_probing;		/* more than the overview will be made */
 	bool		lacks_quorum;	/* and that is reported */
 	int64		after_crash_ms; /* the leader's estimates; 0: not known */
 	int64		after_host_loss_ms;
@@ -87,7 +87,7 @@ typedef struct CtlCheck
 /* check/check.c */
 
 /* This replaces the answers in ctl->nodes. */
-extern CtlCheck *ctl_check_survey(Ctl *ctl);
+extern CtlCheck *ctl_check_overview(Ctl *ctl);
 extern void ctl_check_free(CtlCheck *check);
 
 /* The leader's server; CTL_NONE if it does not answer. */

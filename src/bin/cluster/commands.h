@@ -6,13 +6,14 @@
  * The user names the servers as for libpq (servers.c), or by the scripts' configuration file
  * (config.c).  They are not alternatives: each is asked, as each has only its own view, and
  * any may be down, hang, or run another version.  For a command about the whole cluster, members.c
- * adds the other members first.  A command has three steps.
+ * adds the other members first.  On a node's host, node/login.c supplies the server and the
+ * login.  A command has three steps.
  *
  * Ask.  query.c sends one statement to all servers at once, from one process and under one
  * time limit.  Afterwards each CtlNode holds rows, or the server's error, or why there was no
  * answer.  A command may end the question as soon as it knows enough, so that a server that
  * hangs delays nothing.  extension.c adds the schema to the extension's names, so that no
- * object of another role can stand in for one.
+ * object of another role can stand in for one.  Host names are looked up by children (resolver.c).
  *
  * Judge.  view.c has the statements, and makes a CtlSummary of the answers: who leads, how
  * sure that is, and who agrees.  Silence is never taken for "no".  So there are three results,

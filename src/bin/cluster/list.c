@@ -106,13 +106,13 @@ ask_nodes(Ctl *ctl)
 
 /* It does not wait again for a server that has just been silent. */
 static CtlCheck *
-survey(Ctl *ctl)
+make_overview(Ctl *ctl)
 {
 	CtlCheck   *check;
 
 	for (CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 		node->known_failure = node->state == CTL_UNREACHABLE ? pg_strdup(node->message) : NULL;
-	check = ctl_check_survey(ctl);
+	check = ctl_check_overview(ctl);
 	for (CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 	{
 		pg_free(node->known_failure);
@@ -320,7 +320,7 @@ static CtlExit
 look(Ctl *ctl, FILE *file, int width)
 {
 	ListedNode *listed = ask_nodes(ctl);
-	CtlCheck   *check = survey(ctl);
+	CtlCheck   *check = make_overview(ctl);
 	bool		has_answer = false;
 
 	for (int m = 0; m < ctl->member_count; m++)

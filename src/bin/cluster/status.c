@@ -77,7 +77,7 @@ append_primaries(PQExpBuffer text, const CtlNode *nodes, int count,
 static void
 append_rivalry(PQExpBuffer text, const CtlNode *nodes, int count)
 {
-	switch (ctl_view_find_primaries(nodes, count))
+	switch (ctl_view_judge_split_brain(nodes, count))
 	{
 		case CTL_PRIMARIES_RIVAL:
 			appendPQExpBufferStr(text, "\nMORE THAN ONE PRIMARY: these servers of one database all take writes: ");
@@ -336,7 +336,7 @@ static void
 print_status_json(PQExpBuffer json, const CtlNode *nodes, int count,
 				  const CtlSummary *summary)
 {
-	CtlPrimaries primaries = ctl_view_find_primaries(nodes, count);
+	CtlPrimaries primaries = ctl_view_judge_split_brain(nodes, count);
 	const char *row;
 	int			i;
 
@@ -425,7 +425,7 @@ look_at_status(Ctl *ctl, FILE *file, int width)
 	if (summary.answered_count == 0)
 		return CTL_CANNOT_TELL;
 	return summary.agreeing_count == ctl->count &&
-		ctl_view_find_primaries(ctl->nodes, ctl->count) == CTL_PRIMARIES_SINGLE &&
+		ctl_view_judge_split_brain(ctl->nodes, ctl->count) == CTL_PRIMARIES_SINGLE &&
 		(summary.leadership == CTL_LEADERSHIP_HELD ||
 		 summary.leadership == CTL_LEADERSHIP_NAMED) ? CTL_YES : CTL_NO;
 }

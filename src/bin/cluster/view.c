@@ -417,7 +417,7 @@ ctl_view_compare_primaries(const CtlNode *one, const CtlNode *other)
 }
 
 CtlPrimaries
-ctl_view_find_primaries(const CtlNode *nodes, int count)
+ctl_view_judge_split_brain(const CtlNode *nodes, int count)
 {
 	CtlPrimaries worst = CTL_PRIMARIES_SINGLE;
 	int			i,

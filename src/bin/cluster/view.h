@@ -194,7 +194,7 @@ extern CtlPrimaries ctl_view_compare_primaries(const CtlNode *one,
 											   const CtlNode *other);
 
 /* The worst that is true of two of the nodes. */
-extern CtlPrimaries ctl_view_find_primaries(const CtlNode *nodes, int count);
+extern CtlPrimaries ctl_view_judge_split_brain(const CtlNode *nodes, int count);
 
 /* Does the node belong to the same cluster as who tells the leader? */
 extern bool ctl_view_same_cluster(const CtlNode *node, const CtlSummary *summary);

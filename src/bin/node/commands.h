@@ -54,9 +54,10 @@
  * 4. Remove pg_leader's files.
  *
  * They are built on setup.c (what init and join write), setup_start.c (how they start the
- * node), name.c, access.c (the role and pg_hba.conf),
- * tls.c, http_address.c, local.c (the server's directories and process), unit.c (systemd),
- * program.c, config_editor.c, patroni.c, join_file.c, address.c, files.c and sql.c.
+ * node), name.c, access.c (the role and pg_hba.conf), tls.c, http_address.c, local.c (the
+ * server's directories and process), unit.c (systemd), program.c, config_editor.c, patroni.c,
+ * join_file.c, address.c, files.c and sql.c.  Beside them, secret.c is the command "secret", and
+ * login.c finds this host's node for the commands of cluster/.
  *
  *-------------------------------------------------------------------------
  */

@@ -18,7 +18,7 @@
 #include "common/file_utils.h"
 #include "pqexpbuffer.h"
 
-static void ctl_held_wal_warn_of_queue(const CtlLocal *local);
+static void warn_of_archive_queue(const CtlLocal *local);
 
 /* It has a line for the suffix, one for the name that is kept, and three for each volume. */
 #define RECORD_SUFFIX	".replacing"
@@ -75,7 +75,7 @@ ctl_former_data_plan(const CtlLocal *local, const char *state_directory)
 		ctl_fail("It or its pg_wal is a mount point, or it holds the node directory, or its parent is not writable.",
 				 "For a member, use \"pg_leaderctl reinit\".  Otherwise stop the server, move the directory's contents away, and run the command again.",
 				 "cannot rename data directory \"%s\"", local->data_directory);
-	ctl_held_wal_warn_of_queue(local);
+	warn_of_archive_queue(local);
 	strftime(suffix, sizeof(suffix), ".old.%Y%m%dT%H%M%SZ", gmtime_r(&now, &parts));
 	former->local = local;
 	former->suffix = pg_strdup(suffix);
@@ -376,7 +376,7 @@ ctl_held_wal_check(const CtlLocal *local)
  * since its crash holds none yet, but its successor usually has them.
  */
 static void
-ctl_held_wal_warn_of_queue(const CtlLocal *local)
+warn_of_archive_queue(const CtlLocal *local)
 {
 	const char *first = first_segment(ctl_local_data_file(local, XLOGDIR "/archive_status"), ".ready");
 

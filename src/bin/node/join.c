@@ -174,7 +174,7 @@ check_standby(const CtlLocal *local, const CtlPrimary *primary)
  * The first bytes of pg_control in every version, also if the rest is damaged.
  */
 static bool
-ctl_found_data_is_same_database(const CtlLocal *local, const CtlPrimary *primary)
+has_same_database(const CtlLocal *local, const CtlPrimary *primary)
 {
 	uint64		wanted = strtou64(primary->system_identifier, NULL, 10);
 	size_t		length = 0;
@@ -195,7 +195,7 @@ little_endian(const char *bytes, int size)
 
 /* Whether the file is sound and current, only the server can tell; it does not trust one that is not. */
 static FoundState
-ctl_found_state_judge(const char *directory, const CtlPrimary *primary, int node_id)
+judge_found_state(const char *directory, const CtlPrimary *primary, int node_id)
 {
 	size_t		length = 0;
 	const char *record = ctl_file_read(ctl_path(directory, STATE_FILE_NAME), &length);
@@ -269,7 +269,7 @@ check_same_cluster(const CtlSetup *setup, const CtlPrimary *primary)
 
 /* Fails for any other data.  "is_member": the membership has this very server. */
 static FoundData
-ctl_found_data_judge(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
+judge_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 {
 	const CtlLocal *local = setup->local;
 	const CtlEditor *editor = ctl_local_editor(local);
@@ -279,7 +279,7 @@ ctl_found_data_judge(const CtlSetup *setup, const CtlPrimary *primary, bool is_m
 		return DATA_NONE;
 	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
 		ctl_fail(NULL, NULL, "directory \"%s\" is neither empty nor a data directory", local->data_directory);
-	is_same = ctl_found_data_is_same_database(local, primary);
+	is_same = has_same_database(local, primary);
 	if (ctl_new_data_is_fresh(local) && is_same != setup->is_witness)
 		return DATA_FRESH;
 	if (setup->options->replace_data)
@@ -422,9 +422,9 @@ find_self(const Join *join)
 		return NULL;
 
 	/* Another cluster may list the same ID and address. */
-	if (ctl_found_state_judge(ctl_local_data_file(local, configured_state_directory(local)), join->primary,
-							  ctl_setup_configured_id(local)) == FOUND_OTHER_STATE ||
-		(!is_configured_as_witness(local) && !join->setup->options->replace_data && !ctl_found_data_is_same_database(local, join->primary)))
+	if (judge_found_state(ctl_local_data_file(local, configured_state_directory(local)), join->primary,
+						  ctl_setup_configured_id(local)) == FOUND_OTHER_STATE ||
+		(!is_configured_as_witness(local) && !join->setup->options->replace_data && !has_same_database(local, join->primary)))
 		return NULL;
 
 	/* On one host, an ordinary clone of a node has all that. */
@@ -516,7 +516,7 @@ check_state(Join *join)
 	const char *directory = ctl_setup_configured_id(local) >= 0 ? configured_state_directory(local) : setup->state_directory;
 
 	join->keeps_state = is_entered(join) &&
-		ctl_found_state_judge(ctl_local_data_file(local, directory), join->primary, setup->node_id) == FOUND_OWN_STATE;
+		judge_found_state(ctl_local_data_file(local, directory), join->primary, setup->node_id) == FOUND_OWN_STATE;
 	if (join->keeps_state || join->data == DATA_NODE)
 		setup->state_directory = directory;
 }
@@ -541,7 +541,7 @@ check_data(Join *join, bool is_member)
 
 	if (ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
 		ctl_local_find_programs(local, local->version);
-	join->data = ctl_found_data_judge(join->setup, join->primary, is_member);
+	join->data = judge_found_data(join->setup, join->primary, is_member);
 	if (local->cluster && local->version != version)
 		pg_fatal("cluster %s is of another major version than the primary, which runs PostgreSQL %d", local->cluster, version);
 	if (join->data != DATA_NODE)
@@ -677,7 +677,7 @@ has_own_configuration(const Join *join)
 	if (is_configured_as_witness(local) != join->setup->is_witness)
 		return false;
 	return join->data == DATA_UNUSED || join->keeps_state ||
-		(local->configured_node_directory && ctl_found_data_is_same_database(local, join->primary));
+		(local->configured_node_directory && has_same_database(local, join->primary));
 }
 
 static void

@@ -37,7 +37,7 @@ enum
 	FIELD_WORD,					/* QUESTION, or an answer */
 	FIELD_ROUND,
 	FIELD_TOKEN,				/* of the node that answers */
-	FIELD_ABOUT,				/* the founding; in an answer, the role */
+	FIELD_ABOUT,				/* the creation; in an answer, the role */
 	FIELD_COUNT
 };
 
@@ -49,8 +49,8 @@ static const struct
 	[ANSWER_NONE] = {NOTHING, "does not answer"},
 	[ANSWER_FOREIGN] = {NOTHING, "has another secret or list of nodes"},
 	[ANSWER_HAS_DATA] = {"data", "has files in its volume"},
-	[ANSWER_BOUND] = {"bound", "has no data, but knows that a cluster was founded"},
-	[ANSWER_EMPTY] = {"empty", "has yet to confirm the founding"},
+	[ANSWER_BOUND] = {"bound", "has no data, but knows that a cluster was created"},
+	[ANSWER_EMPTY] = {"empty", "has yet to confirm the creation"},
 	[ANSWER_PLEDGED] = {"pledged", NULL},
 };
 
@@ -141,19 +141,19 @@ ctl_roll_call_open(Run *run)
 
 /* The one that this node makes, or awaits. */
 static const char *
-own_founding(const Run *run)
+own_creation(const Run *run)
 {
-	if (run->founding)
-		return run->founding;
+	if (run->creation)
+		return run->creation;
 	return run->pledge && strcmp(run->pledge, PLEDGE_MEMBER) != 0 ? run->pledge : NOTHING;
 }
 
 static RunAnswer
-judge_volume(const Run *run, const char *founding)
+judge_volume(const Run *run, const char *creation)
 {
 	if (run->volume != ANSWER_EMPTY || !run->pledge)
 		return run->volume;
-	return strcmp(run->pledge, founding) == 0 ? ANSWER_PLEDGED : ANSWER_BOUND;
+	return strcmp(run->pledge, creation) == 0 ? ANSWER_PLEDGED : ANSWER_BOUND;
 }
 
 void
@@ -163,7 +163,7 @@ ctl_roll_call_begin(Run *run)
 	run->round = ctl_hex_random();
 	for (int i = 0; i < run->count; i++)
 		run->nodes[i].answer = ANSWER_NONE;
-	run->self->answer = judge_volume(run, own_founding(run));
+	run->self->answer = judge_volume(run, own_creation(run));
 }
 
 void
@@ -173,7 +173,7 @@ ctl_roll_call_ask(const Run *run)
 
 	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
 	{
-		compose(run, text, QUESTION, run->round, run->has_draft ? node->token : NOTHING, own_founding(run));
+		compose(run, text, QUESTION, run->round, run->has_draft ? node->token : NOTHING, own_creation(run));
 		if (node != run->self)
 			ctl_address_send(run->socket, ctl_address_join(node->host, node->port + 1), text);
 	}
@@ -182,13 +182,13 @@ ctl_roll_call_ask(const Run *run)
 static RunAnswer
 answer_question(Run *run, char *const *fields)
 {
-	RunAnswer	answer = judge_volume(run, run->founding ? run->founding : fields[FIELD_ABOUT]);
+	RunAnswer	answer = judge_volume(run, run->creation ? run->creation : fields[FIELD_ABOUT]);
 
 	if (answer != ANSWER_EMPTY || strcmp(fields[FIELD_TOKEN], run->self->token) != 0)
 		return answer;
 	run->pledge = pg_strdup(fields[FIELD_ABOUT]);
 	ctl_file_write(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), run->pledge);
-	ctl_say("agreed that %s founds the cluster", fields[FIELD_SENDER]);
+	ctl_say("agreed that %s creates the cluster", fields[FIELD_SENDER]);
 	return ANSWER_PLEDGED;
 }
 
@@ -251,7 +251,7 @@ ctl_roll_call_obstacles(const Run *run)
 		if (node->answer < (run->has_draft ? ANSWER_PLEDGED : ANSWER_EMPTY))
 			appendPQExpBuffer(&text, "%s%s %s", text.len > 0 ? "; " : "", node == run->self ? "this node" : node->name,
 							  node == run->nodes && node->answer == ANSWER_NONE && run->self->answer >= ANSWER_EMPTY ?
-							  "does not answer, or is busy with the founding" : answers[node->answer].meaning);
+							  "does not answer, or is busy with the creation" : answers[node->answer].meaning);
 	}
 	return text.data;
 }

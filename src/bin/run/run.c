@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * run.c
- *		"pg_leaderctl run": founds a cluster, joins it, or only executes the server.
+ *		"pg_leaderctl run": creates a cluster, joins it, or only executes the server.
  *
  * run.h describes the design.
  *
@@ -92,7 +92,7 @@ read_nodes(Run *run)
 		refuse(hint, "PG_LEADER_NODES must list at least two nodes");
 }
 
-/* A node that the list lacks would not be asked, and a second cluster could be founded beside its data. */
+/* A node that the list lacks would not be asked, and a second cluster could be created beside its data. */
 static void
 find_self(Run *run)
 {
@@ -296,8 +296,8 @@ in_child(Run *run, void (*work) (Run *run))
 			ctl_say("received a request to stop");
 			(void) kill(child, SIGKILL);
 			(void) waitpid(child, NULL, 0);
-			if (work == ctl_founding_draft)
-				(void) in_child(run, ctl_founding_discard);
+			if (work == ctl_draft_make)
+				(void) in_child(run, ctl_draft_discard);
 			exit(CTL_YES);
 		}
 		for (pid_t ended; (ended = waitpid(-1, &status, WNOHANG)) > 0;)
@@ -378,7 +378,7 @@ say_obstacles(const Run *run, const char *obstacles)
 	if (said && strcmp(said, obstacles) == 0 && ctl_query_now_us() < said_us + REMINDER_US)
 		return;
 	if (obstacles[0] == '\0')
-		ctl_say("waiting for %s to found the cluster", run->nodes->name);
+		ctl_say("waiting for %s to create the cluster", run->nodes->name);
 	else
 		ctl_say("waiting for a server to join, or for all nodes to be empty: %s", obstacles);
 	pg_free(said);
@@ -401,7 +401,7 @@ call_roll(Run *run)
 		ctl_roll_call_begin(run);
 		outcome = in_child(run, look_around);
 		obstacles = ctl_roll_call_obstacles(run);
-		if (outcome == EXIT_SUCCESS && obstacles[0] == '\0' && run->founding)
+		if (outcome == EXIT_SUCCESS && obstacles[0] == '\0' && run->creation)
 			outcome = MAY_FOUND;
 		else if (outcome == EXIT_SUCCESS)
 			say_obstacles(run, obstacles);
@@ -412,9 +412,9 @@ call_roll(Run *run)
 	return outcome;
 }
 
-/* Others may be pledged to the founding of an earlier start.  With another list, the pledge may not be this node's own. */
+/* Others may be pledged to the creation of an earlier start.  With another list, the pledge may not be this node's own. */
 static const char *
-choose_founding(const Run *run)
+choose_creation(const Run *run)
 {
 	const char *pledge = ctl_file_read(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), NULL);
 	const char *own = psprintf("%s/", run->self->name);
@@ -425,13 +425,13 @@ choose_founding(const Run *run)
 static void
 make_draft(Run *run)
 {
-	ctl_say("all nodes are empty, so this node founds the cluster");
-	if (in_child(run, ctl_founding_draft) != EXIT_SUCCESS)
+	ctl_say("all nodes are empty, so this node creates the cluster");
+	if (in_child(run, ctl_draft_make) != EXIT_SUCCESS)
 	{
-		require(run, ctl_founding_discard);
-		ctl_fail(NULL, "Correct the cause.  The next start tries again.", "no cluster was founded");
+		require(run, ctl_draft_discard);
+		ctl_fail(NULL, "Correct the cause.  The next start tries again.", "no cluster was created");
 	}
-	ctl_file_write(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), run->founding);
+	ctl_file_write(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), run->creation);
 	run->has_draft = true;
 }
 
@@ -441,12 +441,12 @@ set_up(Run *run)
 	int			failures = 0;
 
 	if (run->self == run->nodes)
-		run->founding = choose_founding(run);
+		run->creation = choose_creation(run);
 	for (;;)
 	{
 		if (call_roll(run) == FOUND_SERVER)
 		{
-			require(run, ctl_founding_discard);
+			require(run, ctl_draft_discard);
 			run->has_draft = false;
 			if (in_child(run, join) == EXIT_SUCCESS)
 				return;
@@ -460,8 +460,8 @@ set_up(Run *run)
 		else
 			break;
 	}
-	ctl_founding_publish(run);
-	ctl_say("the cluster has been founded");
+	ctl_draft_publish(run);
+	ctl_say("the cluster has been created");
 }
 
 /* ----------
@@ -590,13 +590,13 @@ ctl_commands_run(Ctl *ctl)
 	read_secret(&run);
 	read_nodes(&run);
 	find_self(&run);
-	ctl_founding_read_variables();
+	ctl_draft_read_variables();
 	run.local = ctl_local_find(&run.options);
 	run.options.directory = run.local->data_directory;
 	ctl_program_keep_environment();
 	take_volume(&run);
 
-	require(&run, ctl_founding_discard);
+	require(&run, ctl_draft_discard);
 	if (!is_set_up(run.local))
 		set_up(&run);
 	ctl_local_examine(run.local, &run.options);

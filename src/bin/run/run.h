@@ -7,17 +7,17 @@
  * If a server runs on a listed node, it tries "join".  If none does, it takes part in a roll
  * call (roll_call.c), in which the nodes tell each other what their volumes hold.
  *
- * Only the first node of the list founds the cluster (founding.c), in these steps:
+ * Only the first node of the list creates the cluster (draft.c), in these steps:
  *
  * 1. Every other node answers, within one roll call, that it is empty.  Silence is no answer.
  * 2. It makes a draft: initdb, the user's scripts, and "init".  The server has no TCP socket
  *    meanwhile, so nobody can depend on the draft, and after an interruption it is thrown away.
- * 3. Every other node durably pledges itself to this founding, which has a random ID.
+ * 3. Every other node durably pledges itself to this creation, which has a random ID.
  * 4. It removes the mark of the draft.  Now the cluster exists.
  *
  * A node that has pledged itself, or has once logged in at the cluster, is not empty for any
- * other founding.  So from step 4 on every listed volume knows of the cluster, and a second one
- * takes the loss of them all.  The founder's volume may only seem to be lost, so that holds
+ * other creation.  So from step 4 on every listed volume knows of the cluster, and a second one
+ * takes the loss of them all.  The creator's volume may only seem to be lost, so that holds
  * even if nobody has cloned it yet.  With three voters, min_copies is 2 from the beginning, and
  * no commit is ever on that volume alone.
  *
@@ -32,7 +32,7 @@
 #include "bin/node/setup.h"
 #include "common/server_files.h"
 
-/* In the node directory.  A pledge is "FOUNDER/RANDOM", or else PLEDGE_MEMBER. */
+/* In the node directory.  A pledge is "CREATOR/RANDOM", or else PLEDGE_MEMBER. */
 #define RUN_OPTIONS_FILE	"run.options"
 #define RUN_PLEDGE_FILE		"run.pledge"
 #define PLEDGE_MEMBER		"member"
@@ -42,9 +42,9 @@ typedef enum RunAnswer
 	ANSWER_NONE,
 	ANSWER_FOREIGN,				/* signed for another secret or list */
 	ANSWER_HAS_DATA,
-	ANSWER_BOUND,				/* to a cluster, or to another founding */
+	ANSWER_BOUND,				/* to a cluster, or to another creation */
 	ANSWER_EMPTY,
-	ANSWER_PLEDGED				/* to the founding that was asked about */
+	ANSWER_PLEDGED				/* to the creation that was asked about */
 } RunAnswer;
 
 typedef struct RunNode
@@ -71,7 +71,7 @@ typedef struct Run
 	int			socket;			/* -1 outside a roll call */
 	const char *key;			/* from the secret and the list */
 	char	   *round;			/* random, and new in each roll call */
-	const char *founding;		/* its ID, on the founder; or NULL */
+	const char *creation;		/* its ID, on the creator; or NULL */
 	RunAnswer	volume;			/* its answer, apart from a pledge */
 	const char *pledge;			/* as in its file; or NULL */
 	bool		has_draft;		/* a complete one */
@@ -97,18 +97,18 @@ extern void ctl_roll_call_ask(const Run *run);
 /* Takes one datagram: answers a question, or notes an answer. */
 extern void ctl_roll_call_receive(Run *run);
 
-/* The nodes that keep the founding from its next step, and why; empty if none does. */
+/* The nodes that keep the creation from its next step, and why; empty if none does. */
 extern char *ctl_roll_call_obstacles(const Run *run);
 
-/* run/founding.c */
+/* run/draft.c */
 
-/* While the files of root can still be read.  A mistake counts only in ctl_founding_draft(). */
-extern void ctl_founding_read_variables(void);
+/* While the files of root can still be read.  A mistake counts only in ctl_draft_make(). */
+extern void ctl_draft_read_variables(void);
 
-extern void ctl_founding_draft(Run *run);
-extern void ctl_founding_publish(const Run *run);
+extern void ctl_draft_make(Run *run);
+extern void ctl_draft_publish(const Run *run);
 
 /* Stops the server of a draft, and removes it, if there is one. */
-extern void ctl_founding_discard(Run *run);
+extern void ctl_draft_discard(Run *run);
 
 #endif							/* CTL_RUN_H */

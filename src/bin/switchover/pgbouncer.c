@@ -175,7 +175,7 @@ read_entries(CtlPoolerFile *file, FILE *stream)
 
 /* Locks and reads the file.  It has to be closed even if that fails. */
 static char *
-ctl_pgbouncer_file_open(CtlPoolerFile *file, const char *path, int64 deadline_us)
+file_open(CtlPoolerFile *file, const char *path, int64 deadline_us)
 {
 	struct stat status;
 	FILE	   *stream;
@@ -199,7 +199,7 @@ ctl_pgbouncer_file_open(CtlPoolerFile *file, const char *path, int64 deadline_us
 }
 
 static void
-ctl_pgbouncer_file_close(CtlPoolerFile *file)
+file_close(CtlPoolerFile *file)
 {
 	if (file->lock >= 0)
 		close(file->lock);
@@ -208,7 +208,7 @@ ctl_pgbouncer_file_close(CtlPoolerFile *file)
 
 /* Does an entry of the file, perhaps "*", apply to this database? */
 static bool
-ctl_pgbouncer_file_covers(const CtlPoolerFile *file, const char *database)
+file_covers(const CtlPoolerFile *file, const char *database)
 {
 	const char *rest = file->text;
 	char	   *quoted = psprintf("\"%s\"", database);
@@ -230,7 +230,7 @@ ctl_pgbouncer_file_covers(const CtlPoolerFile *file, const char *database)
 
 /* Replaces the file atomically: by this text, or by its own with another target. */
 static char *
-ctl_pgbouncer_file_write(const CtlPoolerFile *file, const char *text)
+file_write(const CtlPoolerFile *file, const char *text)
 {
 	/* Whoever could read the old file has to be able to read the new one. */
 	const char *failed = atomic_file_write(file->path, text, strlen(text), ATOMIC_FILE_CONCURRENT | ATOMIC_FILE_KEEP_READERS);
@@ -241,7 +241,7 @@ ctl_pgbouncer_file_write(const CtlPoolerFile *file, const char *text)
 }
 
 static char *
-ctl_pgbouncer_file_repoint(const CtlPoolerFile *file, const CtlPoolerTarget *target)
+file_repoint(const CtlPoolerFile *file, const CtlPoolerTarget *target)
 {
 	PQExpBuffer text = createPQExpBuffer();
 	const char *rest = file->text;
@@ -260,14 +260,14 @@ ctl_pgbouncer_file_repoint(const CtlPoolerFile *file, const CtlPoolerTarget *tar
 		pg_free(line);
 	}
 	error = PQExpBufferBroken(text) ? pg_strdup("out of memory") :
-		ctl_pgbouncer_file_write(file, text->data);
+		file_write(file, text->data);
 	destroyPQExpBuffer(text);
 	return error;
 }
 
 /* Has a shell command do it, which is killed at the deadline. */
 static char *
-ctl_pgbouncer_run_command(const char *command, const CtlPoolerTarget *target, int64 deadline_us)
+run_shell_command(const char *command, const CtlPoolerTarget *target, int64 deadline_us)
 {
 	ctl_program_set_variable("PG_LEADER_LEADER_ID", psprintf("%d", target->node_id));
 	ctl_program_set_variable("PG_LEADER_TERM", psprintf(INT64_FORMAT, target->term));
@@ -570,15 +570,15 @@ static bool
 run_command(CtlPooler *pooler, const CtlPoolerTarget *target)
 {
 	return set_error(pooler,
-					 ctl_pgbouncer_run_command(pooler->command, target,
-											   ctl_query_now_us() + Max(COMMAND_LIMIT_US, pooler->limit_us)));
+					 run_shell_command(pooler->command, target,
+									   ctl_query_now_us() + Max(COMMAND_LIMIT_US, pooler->limit_us)));
 }
 
 static bool
 open_file(CtlPooler *pooler, CtlPoolerFile *file)
 {
-	return set_error(pooler, ctl_pgbouncer_file_open(file, pooler->file,
-													 ctl_query_now_us() + pooler->limit_us));
+	return set_error(pooler, file_open(file, pooler->file,
+									   ctl_query_now_us() + pooler->limit_us));
 }
 
 bool
@@ -591,8 +591,8 @@ ctl_pgbouncer_repoint(CtlPooler *pooler, const CtlPoolerTarget *primary)
 	{
 		CtlPoolerFile file;
 
-		done = open_file(pooler, &file) && set_error(pooler, ctl_pgbouncer_file_repoint(&file, primary));
-		ctl_pgbouncer_file_close(&file);
+		done = open_file(pooler, &file) && set_error(pooler, file_repoint(&file, primary));
+		file_close(&file);
 	}
 	else
 		done = run_command(pooler, primary);
@@ -659,12 +659,12 @@ probe_file(CtlPooler *pooler, const CtlPoolerFile *file)
 	char	   *text = psprintf("%s%s%s = host=%s port=%s\n", file->text,
 								file->text[strlen(file->text) - 1] == '\n' ? "" : "\n",
 								name, file->target.host, file->target.port);
-	bool		done = set_error(pooler, ctl_pgbouncer_file_write(file, text));
+	bool		done = set_error(pooler, file_write(file, text));
 
 	if (done)
 	{
 		PGresult   *databases = reload(pooler);
-		char	   *error = ctl_pgbouncer_file_write(file, file->text);
+		char	   *error = file_write(file, file->text);
 
 		if (error || !databases)
 			done = error && set_error(pooler, error);
@@ -687,7 +687,7 @@ file_covers_all(CtlPooler *pooler, const CtlPoolerFile *file)
 	{
 		const char *name = field(pooler->databases, row, "name");
 
-		if (has_to_follow(pooler, name) && !ctl_pgbouncer_file_covers(file, name))
+		if (has_to_follow(pooler, name) && !file_covers(file, name))
 			return set_error(pooler, psprintf("database \"%s\" points at the primary, but is not in file \"%s\"",
 											  strcmp(name, FALLBACK_DATABASE) == 0 ? "*" : name,
 											  file->path));
@@ -717,7 +717,7 @@ ctl_pgbouncer_check(CtlPooler *pooler, const CtlPoolerTarget *primary, char *con
 	done = open_file(pooler, &file) && is_for_primary(pooler, &file, primary, addresses) &&
 		probe_file(pooler, &file) && note_databases(pooler, &file.target) &&
 		file_covers_all(pooler, &file);
-	ctl_pgbouncer_file_close(&file);
+	file_close(&file);
 	return done;
 }
 

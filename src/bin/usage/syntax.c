@@ -63,7 +63,7 @@ const CtlCommand ctl_syntax_commands[] = {
 		"role http-address set sslmode sslrootcert sslcert sslkey discard-unlogged",
 		"in a container: found or join a cluster, and run the server",
 		"PG_LEADER_NODES lists the host names of all nodes, and PG_LEADER_SECRET_FILE names a file with their secret.  "
-		"The first node founds the cluster, with POSTGRES_PASSWORD, once all others have answered that they are empty."
+		"The first node creates the cluster, with POSTGRES_PASSWORD, once all others have answered that they are empty."
 	},
 	{
 		"check", ctl_commands_check, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "quiet",

@@ -30,7 +30,8 @@
  *	those two, and		progress.c			the record of point 2
  *	the walreceiver		timelines.c			makes a timeline's number that of its term
  *	ticker, and others	position.c			the position that the core is told
- *	startup process		tablespace_place.c	a tablespace whose location this host lacks
+ *	startup process,	tablespace_place.c	a tablespace whose location this host lacks
+ *	postmaster
  *
  *-------------------------------------------------------------------------
  */

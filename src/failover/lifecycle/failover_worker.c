@@ -6,9 +6,10 @@
  * The core decides who leads, in the ticker, which must never wait.  The failover worker
  * carries that out, as it takes time, and some of it a restart.  In each turn it observes
  * events.  If the table in shared/lifecycle_rules.c has a transition for one of them it makes
- * that, and otherwise it runs the state's action; see take_turn().  Other processes never
- * change the state.  They report facts in Lifecycle, and test the state's gates, such as "may
- * write" or "may receive".  docs/internals/lifecycle.md shows all states.
+ * that, and otherwise it runs the state's action; see take_turn().  Besides, only the
+ * postmaster changes the state, during a rejoin.  Other processes report facts in Lifecycle, and
+ * test the state's gates, such as "may write" or "may receive".  docs/internals/lifecycle.md
+ * shows all states.
  *
  * PostgreSQL can promote a standby, but cannot turn a primary back.  So a server's life runs
  * one way, and has one leadership at most:

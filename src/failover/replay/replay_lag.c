@@ -23,7 +23,7 @@
  * that is paused, stuck or silent sets no pace.
  *
  *	ticker			this file		the messages; also the estimate and findings, in any process
- *									its last section is the measurement and all decisions; pure
+ *									from "The measurement of replay" on, all decisions; pure
  *	failover worker	conflicts.c		cancels queries, as it does for a change of leader
  *	backends		commit_pace.c	the wait before a commit
  *

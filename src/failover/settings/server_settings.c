@@ -29,7 +29,7 @@
  *	walsenders
  *	postmaster,				standby_limits.c	point 4
  *	startup process
- *	postmaster, walsenders	setting_table.c		replaces a setting's hook or variable
+ *	any process				setting_table.c		replaces a setting's hook or variable
  *
  * pg_leader's own settings are defined in src/settings.c.
  *

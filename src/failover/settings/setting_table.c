@@ -3,7 +3,7 @@
  * setting_table.c
  *		Changes to PostgreSQL's records of its own settings: a hook, a flag, a variable.
  *
- * Runs in the postmaster and in walsenders; the hooks, in every process.
+ * Runs in any process.
  *
  *-------------------------------------------------------------------------
  */

@@ -17,6 +17,8 @@
  *                  received but not replayed, to tell an incomplete record from damage.
  * this file        The failover worker keeps an empty segment ready, which the walreceiver
  *                  or a promotion takes for the next timeline.
+ * wal_message.h    A primary writes records of its own into the WAL, which the startup process
+ *                  of each standby reads.
  * wal_history.h    Any process compares timeline histories; wal_end.h says where a primary's
  *                  WAL ends.
  *

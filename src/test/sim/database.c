@@ -37,7 +37,7 @@ begin_as_copies(World *world)
 {
 	uint32_t	end = world->hosts[0].database.flushed;
 	uint32_t	timeline = world->records[end].timeline;
-	int32_t		original = (int32_t) sim_below(&world->data_random, (uint64_t) world->founders);
+	int32_t		original = (int32_t) sim_below(&world->data_random, (uint64_t) world->listed_nodes);
 	int32_t		i;
 
 	(void) commits_new_writer(world, &world->hosts[original], timeline);

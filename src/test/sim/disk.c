@@ -197,7 +197,7 @@ disk_has_keeper(const World *world, const Host *but)
 {
 	int32_t		i;
 
-	for (i = 0; i < world->founders; i++)
+	for (i = 0; i < world->listed_nodes; i++)
 	{
 		const Disk *disk = &world->hosts[i].disk;
 

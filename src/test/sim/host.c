@@ -46,7 +46,7 @@ host_start(World *world, Host *host)
 {
 	RaftDurable durable;
 	bool		confirmed;
-	int32_t		count = host->has_setting ? world->founders : 0;
+	int32_t		count = host->has_setting ? world->listed_nodes : 0;
 
 	if (cell_is_valid(world, host))
 		world_cover(world, COVER_CELL_OUTLIVED_TICKER);

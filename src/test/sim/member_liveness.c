@@ -240,7 +240,7 @@ await_service(World *world)
 	return false;
 }
 
-/* Demand 2; false: no host has data to found a cluster with. */
+/* Demand 2; false: no host has data to create a cluster with. */
 static bool
 force(World *world)
 {

@@ -56,11 +56,11 @@ membership_oracle_begin(World *world)
 {
 	RaftMembership setting = {0};
 
-	for (int32_t i = 0; i < world->founders; i++)
+	for (int32_t i = 0; i < world->listed_nodes; i++)
 		setting.members[i].address = (uint64_t) i + 1;
-	membership_from_setting(&setting, world->founders);
-	if (world->founders > 0)
-		setting.cluster_id = wire_fingerprint(world->founders, "sim");
+	membership_from_setting(&setting, world->listed_nodes);
+	if (world->listed_nodes > 0)
+		setting.cluster_id = wire_fingerprint(world->listed_nodes, "sim");
 	world->membership_oracle.cluster_id = setting.cluster_id;
 	(void) add_revision(&world->membership_oracle, &setting, 0);
 }
@@ -325,7 +325,7 @@ begin_cluster(World *world, uint32_t revision)
 	MembershipOracle *oracle = &world->membership_oracle;
 	const RaftMembership *membership = &oracle->revisions[revision].membership;
 
-	world_cover(world, oracle->cluster_id == 0 ? COVER_MEMBERSHIP_FOUNDED : COVER_MEMBERSHIP_FORCED);
+	world_cover(world, oracle->cluster_id == 0 ? COVER_MEMBERSHIP_CREATED : COVER_MEMBERSHIP_FORCED);
 	if (membership->cluster_id == oracle->cluster_id)
 		fail(world, 21, NULL, "a birth keeps the cluster ID");
 	oracle->revisions[revision].is_unborn = false;

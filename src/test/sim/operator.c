@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * operator.c
- *		Who founds the cluster, changes its membership, and repairs it.
+ *		Who creates the cluster, changes its membership, and repairs it.
  *
  * A host keeps its ID.  It may be in the cluster or not, get another address, and be
  * replaced by an empty one.  The operator asks whichever node takes itself for the
@@ -195,7 +195,7 @@ operator_sees_chance(const World *world)
 	}
 
 	/* These may be born, or recover by asking. */
-	if (unstored > 0 && unstored == world->founders)
+	if (unstored > 0 && unstored == world->listed_nodes)
 		return true;
 	for (uint32_t e = 0; e < oracle->revision_count; e++)
 	{
@@ -234,7 +234,7 @@ void
 operator_force(World *world)
 {
 	MembershipOracle *oracle = &world->membership_oracle;
-	Host	   *host = oracle->founder;
+	Host	   *host = oracle->creator;
 
 	if (operator_sees_chance(world))
 		oracle->alive_ns = world->now_ns;
@@ -243,11 +243,11 @@ operator_force(World *world)
 		return;
 	if (host != NULL && (host->writing || host->disk.has_stray))
 		return;
-	oracle->founder = NULL;
+	oracle->creator = NULL;
 	host = any_host(world);
 	if (can_found(world, host) &&
 		operator_ask(world, host, oracle->cluster_id == 0 ? RAFT_REQUEST_FOUND : RAFT_REQUEST_FORCE) == RAFT_OK)
-		oracle->founder = host;
+		oracle->creator = host;
 }
 
 static void

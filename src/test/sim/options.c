@@ -46,7 +46,7 @@ static const OptionName option_names[] = {
 	OPTION(break_ppm), OPTION(stall_ppm), OPTION(streams_apart), OPTION(commit_aim_ppm),
 	OPTION(promotion_aim_ppm), OPTION(copy_aim_ppm), OPTION(attack_ppm),
 	OPTION(attack_count), OPTION(attack_reach_ppm), OPTION(overtake_ppm),
-	OPTION(overtake_rate), OPTION(membership), OPTION(founders), OPTION(witnesses),
+	OPTION(overtake_rate), OPTION(membership), OPTION(listed_nodes), OPTION(witnesses),
 	OPTION(operator_percent), OPTION(deeds), OPTION(membership_loss_ppm),
 	OPTION(membership_replay_ppm), OPTION(change_aim_ppm), OPTION(ignored),
 };
@@ -242,7 +242,7 @@ static void
 draw_membership(SimOptions *options, uint64_t *random)
 {
 	options->membership = one_in(random, 4);
-	options->founders = one_in(random, 3) ? 0 : 1 + (int64_t) sim_below(random, 5);
+	options->listed_nodes = one_in(random, 3) ? 0 : 1 + (int64_t) sim_below(random, 5);
 	options->witnesses = one_in(random, 3) ? 0 : 1 + one_in(random, 5);
 	options->operator_percent = between(random, 10, 300);
 	options->deeds = one_in(random, 3) ? 0 : (int64_t) sim_below(random, 1 << DEEDS);
@@ -284,9 +284,9 @@ agree_on_membership(SimOptions *options)
 		options->witnesses = 0;
 	if (options->witnesses > options->nodes - 1)
 		options->witnesses = options->nodes - 1;
-	if (options->founders > options->nodes - options->witnesses)
-		options->founders = options->nodes - options->witnesses;
-	if (options->founders == 0)
+	if (options->listed_nodes > options->nodes - options->witnesses)
+		options->listed_nodes = options->nodes - options->witnesses;
+	if (options->listed_nodes == 0)
 		options->born = 0;
 	options->faults &= ~(INT64_C(1) << FAULT_CLONE | INT64_C(1) << FAULT_FORGET_STATE |
 						 INT64_C(1) << FAULT_MISCONFIGURE);

@@ -272,7 +272,7 @@ typedef struct SimOptions
 
 	/* With an operator who changes the membership; "nodes" counts hosts then. */
 	int64_t		membership;
-	int64_t		founders;		/* nodes of the setting; 0: one node founds
+	int64_t		listed_nodes;	/* nodes of the setting; 0: one node creates
 								 * the cluster */
 	int64_t		witnesses;		/* the last so many hosts have no data */
 	int64_t		operator_percent;	/* mean time between deeds, of a timeout */
@@ -552,7 +552,7 @@ typedef enum Coverage
 	COVER_DATA_LIVE,
 
 	/* Membership changes. */
-	COVER_MEMBERSHIP_FOUNDED,
+	COVER_MEMBERSHIP_CREATED,
 	COVER_MEMBERSHIP_STORED,
 	COVER_MEMBERSHIP_FORCED,
 	COVER_MEMBERSHIP_FORCE_REFUSED,
@@ -1157,7 +1157,7 @@ typedef struct MembershipOracle
 	QuorumSet	may_lead;
 
 	uint64_t	alive_ns;		/* real: when the cluster last had a chance */
-	Host	   *founder;		/* that was asked to found one, and may have */
+	Host	   *creator;		/* that was asked to create one, and may have */
 	uint64_t	last_address;
 } MembershipOracle;
 
@@ -1166,7 +1166,7 @@ typedef struct World
 	SimOptions	options;
 	uint64_t	seed;
 	int32_t		count;			/* of nodes */
-	int32_t		founders;		/* the first so many are in the setting */
+	int32_t		listed_nodes;	/* the first so many are in the setting */
 	int32_t		places;			/* one more if there may be a clone */
 	int32_t		present;		/* likewise, if there is one now */
 	Host	   *hosts;			/* by place */

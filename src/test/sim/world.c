@@ -294,7 +294,7 @@ build_host(World *world, Host *host, int32_t place)
 	host->id = host->place = host->twin = place;
 	host->has_address = true;
 	host->address = (uint64_t) place + 1;
-	host->has_setting = !world->options.membership || place < world->founders;
+	host->has_setting = !world->options.membership || place < world->listed_nodes;
 	host->is_dataless = world->options.membership && place >= world->count - world->options.witnesses;
 	host->oracle.has_lost = !host->has_setting;
 	host->raft = allocate(1, raft_node_size());
@@ -331,7 +331,7 @@ world_build(World *world, const SimOptions *options, uint64_t seed)
 	world->options = *options;
 	world->seed = seed;
 	world->count = (int32_t) options->nodes;
-	world->founders = options->membership ? (int32_t) options->founders : world->count;
+	world->listed_nodes = options->membership ? (int32_t) options->listed_nodes : world->count;
 	world->network_random = sim_random(&streams);
 	world->fault_random = sim_random(&streams);
 	world->disk_random = sim_random(&streams);

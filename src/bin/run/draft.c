@@ -1,6 +1,6 @@
 /*-------------------------------------------------------------------------
  *
- * founding.c
+ * draft.c
  *		Makes the first database for "run", by the variables of the official postgres image.
  *
  *-------------------------------------------------------------------------
@@ -66,7 +66,7 @@ read_variable(const char *name, const char *by_default)
 }
 
 void
-ctl_founding_read_variables(void)
+ctl_draft_read_variables(void)
 {
 	read_variable("POSTGRES_PASSWORD", "");
 	read_variable("POSTGRES_USER", "postgres");
@@ -187,7 +187,7 @@ enter_nodes(const Run *run)
 }
 
 void
-ctl_founding_draft(Run *run)
+ctl_draft_make(Run *run)
 {
 	CtlLocal   *local = run->local;
 
@@ -204,7 +204,7 @@ ctl_founding_draft(Run *run)
 }
 
 void
-ctl_founding_publish(const Run *run)
+ctl_draft_publish(const Run *run)
 {
 	ctl_file_remove(ctl_local_data_file(run->local, DRAFT_MARK));
 }
@@ -220,7 +220,7 @@ remove_all_but(const char *directory, const char *const *kept)
 }
 
 void
-ctl_founding_discard(Run *run)
+ctl_draft_discard(Run *run)
 {
 	static const char *const kept[] = {DRAFT_MARK, INNER_NODE_DIRECTORY, "lost+found", NULL};
 	static const char *const of_init[] = {NODE_JOIN_FILE, NODE_PASSWORD_FILE, NODE_SECRET_FILE, NODE_STATE, CREATING_FILE, "server.log", NULL};
