@@ -501,6 +501,19 @@ test_predecessor_is_not_waited_for_again(void **state)
 	assert_true(small_commits(cluster, 200));
 }
 
+/* It was heard a moment ago, so its silence alone would not suspend it yet. */
+static void
+test_predecessor_that_has_resigned_is_not_waited_for(void **state)
+{
+	RaftInput	input = {.type = RAFT_INPUT_TRANSFER,.of.successor = B};
+
+	cluster = small_create_stored("vvw");
+	RUN_WHILE(VIEW(A).role == RAFT_LEADER && small_feed(cluster, A, &input) != RAFT_OK);
+	RUN_WHILE(VIEW(B).role != RAFT_LEADER);
+	small_crash(cluster, A);
+	assert_true(small_commits(cluster, 200));
+}
+
 /* The loss meets each phase of the probes between followers. */
 static void
 test_lost_site_is_not_waited_for_again(void **state)
@@ -848,6 +861,7 @@ main(void)
 		cmocka_unit_test_teardown(test_two_sites_and_a_witness_lose_the_site_of_the_primary, check_and_free),
 		cmocka_unit_test_teardown(test_cluster_without_witnesses_never_keeps_fewer_copies, check_and_free),
 		cmocka_unit_test_teardown(test_predecessor_is_not_waited_for_again, check_and_free),
+		cmocka_unit_test_teardown(test_predecessor_that_has_resigned_is_not_waited_for, check_and_free),
 		cmocka_unit_test_teardown(test_lost_site_is_not_waited_for_again, check_and_free),
 		cmocka_unit_test_teardown(test_voter_has_time_to_answer_a_new_leader, check_and_free),
 		cmocka_unit_test_teardown(test_min_copies_makes_commits_wait, check_and_free),
