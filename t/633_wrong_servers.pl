@@ -44,7 +44,7 @@ my @before = leaderships();
 note "the primaries and their terms: @before";
 foreach my $case (
 	[
-		'switchover --zone=b --timeout=0.1',
+		'switchover --zone=b --timeout=3600',
 		'more than one server accepts writes'
 	],
 	[ 'restart --dry-run', 'do not belong to one cluster' ],
@@ -63,6 +63,37 @@ like(
 	join(' ', ctl(options_for(@own, $primary), qw(switchover --dry-run))),
 	qr/\A0 node \d can take over/,
 	'a primary that is named twice counts once');
+
+# --- The same, if it fails to answer at first, and then seems to be ahead
+
+$foreign->safe_psql('postgres', <<'END');
+CREATE SEQUENCE questions MINVALUE 0;
+CREATE FUNCTION late_answer() RETURNS bigint LANGUAGE sql
+	AS $$ SELECT 1000 + 0 / nextval('public.questions') $$;
+CREATE OR REPLACE FUNCTION pg_leader_fencing_token() RETURNS bigint LANGUAGE sql
+	AS 'SELECT public.late_answer()';
+ALTER FUNCTION pg_leader_fetch_config RENAME TO real_config;
+CREATE FUNCTION pg_leader_fetch_config(OUT version bigint, OUT node_version bigint, OUT refusal text)
+	LANGUAGE sql AS 'SELECT public.late_answer(), 0, NULL';
+END
+
+sub with_late_server
+{
+	my @arguments = @_;
+
+	$foreign->safe_psql('postgres', 'ALTER SEQUENCE questions RESTART');
+	return join ' ', ctl(options_for($foreign, @own), @arguments);
+}
+
+like(
+	with_late_server(qw(config set work_mem=5MB)),
+	qr/\A0 .*belongs to another cluster/s,
+	'config keeps to the cluster with which it began');
+like(
+	with_late_server(qw(switchover 1)),
+	qr/\A0 node 1 is the primary/,
+	'... and so does switchover');
+is((leaderships())[1], $before[1], 'the other cluster has not changed');
 
 # --- A port that accepts connections, and never answers
 

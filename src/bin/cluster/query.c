@@ -846,6 +846,14 @@ ctl_query_repeat(const CtlServers *servers, CtlNode *nodes, int count,
 }
 
 void
+ctl_query_exclude(CtlNode *node, const char *reason)
+{
+	forget_answer(node);
+	node->known_failure = pg_strdup(reason);
+	give_up(node, reason);
+}
+
+void
 ctl_query_end(CtlNode *nodes, int count)
 {
 	int			i;

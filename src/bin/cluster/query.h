@@ -115,6 +115,9 @@ extern bool ctl_query_repeat(const CtlServers *servers, CtlNode *nodes,
 							 int count, const CtlRepetition *repetition,
 							 CtlSettled settled, const void *about);
 
+/* Drops its answer, and makes that its known_failure. */
+extern void ctl_query_exclude(CtlNode *node, const char *reason);
+
 /* Ends connections, and frees what belongs to the nodes. */
 extern void ctl_query_end(CtlNode *nodes, int count);
 

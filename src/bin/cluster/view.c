@@ -76,7 +76,7 @@ const char *const ctl_view_leader_query =
 const char *const ctl_view_writable_query =
 "SELECT " LEADER_COLUMNS ", CASE WHEN pg_is_in_recovery() THEN false"
 " WHEN " HAS_FAILOVER " THEN coalesce((" TAKES_WRITES ")::boolean, token IS NOT NULL AND"
-" coalesce(" DATABASE_ROLE ", 'primary') = 'primary') ELSE true END AS takes_writes, " CTL_STARTED_AT
+" coalesce(" DATABASE_ROLE ", 'primary') = 'primary') ELSE true END AS takes_writes, " CTL_STARTED_AT " AS started_at"
 " FROM pg_leader_fencing_token() AS token";
 
 const char *const ctl_view_status_query =
@@ -265,6 +265,24 @@ ctl_view_find_primary(const CtlNode *nodes, int count, const CtlNode **rival)
 			*rival = node;
 	}
 	return unconstify(CtlNode *, primary);
+}
+
+bool
+ctl_view_is_foreign(const CtlNode *node, const char *cluster_id)
+{
+	const char *own = ctl_view_text(node, "cluster_id");
+
+	return own[0] != '\0' && cluster_id[0] != '\0' && strcmp(own, cluster_id) != 0;
+}
+
+void
+ctl_view_exclude_foreign(CtlNode *nodes, int count, const char *cluster_id)
+{
+	for (int i = 0; i < count; i++)
+	{
+		if (ctl_view_is_foreign(&nodes[i], cluster_id))
+			ctl_query_exclude(&nodes[i], "it belongs to another cluster");
+	}
 }
 
 static int64

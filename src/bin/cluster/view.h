@@ -21,7 +21,7 @@
 " false, true, '')::text FROM '>([0-9]+)<') END"
 
 /* Microseconds of Unix time, which tell two servers from one that has two names. */
-#define CTL_STARTED_AT "(1000000 * extract(epoch FROM pg_postmaster_start_time()))::bigint AS started_at"
+#define CTL_STARTED_AT "(1000000 * extract(epoch FROM pg_postmaster_start_time()))::bigint"
 
 /*
  * Two questions for a node's own view, each answered with one row.  The short
@@ -169,13 +169,20 @@ extern bool ctl_view_some_leads(const CtlNode *nodes, int count,
 								const void *about);
 
 /*
- * The first node whose server accepts writes, or NULL.  The question has to have a column
- * "takes_writes", and CTL_STARTED_AT.
+ * The first node whose server accepts writes, or NULL.  The question has to have the columns
+ * "takes_writes" and "started_at".  Unless "rival" is NULL, it gets another server that accepts
+ * writes too, or NULL.
  *
- * Unless "rival" is NULL, it gets another server that accepts writes too, or NULL.  A command
- * that acts has to ask for that, as two clusters can be alike in names, node IDs and terms.
+ * Two clusters can be alike in names, node IDs and terms.  So a command refuses to begin if there
+ * is a rival.  One may also answer late, so it then keeps to the primary's cluster by the next two.
  */
 extern CtlNode *ctl_view_find_primary(const CtlNode *nodes, int count, const CtlNode **rival);
+
+/* Does its column "cluster_id" name another cluster?  An ID that is empty is not known. */
+extern bool ctl_view_is_foreign(const CtlNode *node, const char *cluster_id);
+
+/* Such nodes count as unreachable from now on. */
+extern void ctl_view_exclude_foreign(CtlNode *nodes, int count, const char *cluster_id);
 
 /* Does its server accept writes, by the answer to the long question? */
 extern bool ctl_view_accepts_writes(const CtlNode *node);

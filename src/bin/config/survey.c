@@ -21,7 +21,7 @@
 #define SURVEY_QUERY \
 "SELECT s.node_id, s.node_role, s.server_state, s.takes_writes, s.paused, s.note, c.version, c.node_version, c.refusal," \
 " current_setting('pg_leader.failover')::boolean AS has_data, current_setting('is_superuser')::boolean AS is_superuser," \
-" current_setting('pg_leader.priority')::integer AS priority, " CTL_STARTED_AT "," \
+" current_setting('pg_leader.priority')::integer AS priority, " CTL_STARTED_AT " AS started_at," \
 " (SELECT system_identifier FROM pg_control_system()), " CTL_CLUSTER_ID " AS cluster_id," \
 " EXISTS (SELECT FROM pg_leader_config WHERE state = '" CONFIG_PENDING_RESTART "') AS is_pending," \
 " (SELECT min(detail) FROM pg_leader_config WHERE state = '" CONFIG_REFUSED "') AS refuses," \
@@ -32,10 +32,14 @@
 " (SELECT string_agg(format(' %s ', node_id), '') FROM pg_leader_nodes WHERE wanted_role = 'witness') AS witnesses" \
 " FROM pg_leader_status AS s, pg_leader_fetch_config() AS c"
 
+/* That of the primary at the beginning. */
+static const char *cluster_id = "";
+
 void
 ctl_survey_ask(Ctl *ctl)
 {
 	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, SURVEY_QUERY, ctl_query_now_us() + ctl->limit_us, NULL, NULL);
+	ctl_view_exclude_foreign(ctl->nodes, ctl->count, cluster_id);
 }
 
 int64
@@ -133,13 +137,14 @@ ctl_survey_begin(Ctl *ctl)
 	while ((primary = ctl_view_find_primary(ctl->nodes, ctl->count, &rival)) == NULL &&
 		   has_any_data(ctl) && ctl_survey_again(ctl, end_us))
 		;
+	cluster_id = pg_strdup(ctl_view_text(primary, "cluster_id"));
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 	{
 		if (!primary && node->state != CTL_ANSWERED && ctl_survey_fail(ctl, node) == CTL_CANNOT_TELL)
 			status = CTL_CANNOT_TELL;
 		if (primary && ctl_survey_is(node, "has_data") &&
 			(strcmp(ctl_view_text(node, "system_identifier"), ctl_view_text(primary, "system_identifier")) != 0 ||
-			 ctl_view_differs(node, primary, PQfnumber(primary->result, "cluster_id")) || node == rival))
+			 ctl_view_is_foreign(node, cluster_id) || node == rival))
 			pg_fatal("servers %s and %s do not belong to one cluster", primary->server->name, node->server->name);
 	}
 	for (int i = 0; primary && i < ctl->member_count; i++)

@@ -68,6 +68,7 @@ typedef struct Progress
 {
 	bool		finished;
 	int64		requested_term; /* of the primary that was asked; 0: none yet */
+	char		cluster_id[24]; /* of that primary; empty: not known */
 	bool		paused[FLEXIBLE_ARRAY_MEMBER];	/* for each pooler */
 } Progress;
 
@@ -87,6 +88,7 @@ typedef struct Switchover
 
 	CtlPoolerTarget former;		/* node_id is -1 while unknown, as in the next */
 	CtlPoolerTarget primary;	/* at the end */
+	int64		former_started_at;
 	int			former_index;	/* these two: among ctl->nodes */
 	int			primary_index;
 	int			successor_id;	/* -1: unknown */
@@ -252,7 +254,7 @@ deadline(const Ctl *ctl, int64 default_us)
 static char *
 make_look_query(const Ctl *ctl)
 {
-	return psprintf("SELECT w.*%s,"
+	return psprintf("SELECT w.*%s, " CTL_CLUSTER_ID " AS cluster_id,"
 					" to_regproc(" CTL_NAMES("pg_leader_prepare_switchover") ") IS NOT NULL AS can_prepare,"
 					" EXISTS (SELECT FROM pg_stat_activity WHERE state = 'active' AND"
 					" strpos(query, 'pg_leader_' || 'transfer(') > 0) AS has_request"
@@ -300,6 +302,12 @@ has_answered(const Ctl *ctl, int node_id)
 	return false;
 }
 
+static char *
+cluster_id_of(const Switchover *run)
+{
+	return unvolatize(Progress *, run->progress)->cluster_id;
+}
+
 /* Waits for all servers, or one of another cluster could pass for the successor. */
 static bool
 find_primary(Switchover *run)
@@ -311,6 +319,7 @@ find_primary(Switchover *run)
 
 	run->former.node_id = -1;
 	look(run, ctl->nodes, ctl->count);
+	ctl_view_exclude_foreign(ctl->nodes, ctl->count, cluster_id_of(run));
 	for (int i = 0; i < ctl->count; i++)
 	{
 		const CtlNode *node = &ctl->nodes[i];
@@ -327,6 +336,8 @@ find_primary(Switchover *run)
 	{
 		run->former = target_of(primary);
 		run->former_index = (int) (primary - ctl->nodes);
+		run->former_started_at = strtoll(ctl_view_text(primary, "started_at"), NULL, 10);
+		strlcpy(cluster_id_of(run), ctl_view_text(primary, "cluster_id"), sizeof(run->progress->cluster_id));
 		return !rival || fail(run, CTL_NO, pg_strdup("more than one server accepts writes"),
 							  NULL, "Name the servers of one cluster only.");
 	}
@@ -490,7 +501,8 @@ has_settled(const CtlNode *nodes, int count, const void *about)
 	{
 		CtlPoolerTarget target = target_of(&nodes[i]);
 
-		if (!is_primary(&nodes[i]) || target.term < run->primary.term ||
+		if (!is_primary(&nodes[i]) || ctl_view_is_foreign(&nodes[i], cluster_id_of(run)) ||
+			target.term < run->primary.term ||
 			(target.term <= run->progress->requested_term && is_request_pending(run, &nodes[i])))
 			continue;
 		run->primary = target;
@@ -522,7 +534,7 @@ await_primary(Switchover *run, const char *statement, int64 end_us)
 	return found;
 }
 
-/* Every server gets the statement, but only the primary of that term acts on it. */
+/* Every server gets the statement, but only the primary that was found acts on it, and only in that term. */
 static bool
 request(Switchover *run, int64 end_us)
 {
@@ -530,8 +542,8 @@ request(Switchover *run, int64 end_us)
 	bool		found;
 
 	statement = psprintf("SELECT CASE WHEN pg_leader_node_id() = %d AND pg_leader_term() = "
-						 INT64_FORMAT " THEN pg_leader_transfer(%d) END",
-						 run->former.node_id, run->former.term, run->successor_id);
+						 INT64_FORMAT " AND " CTL_STARTED_AT " = " INT64_FORMAT " THEN pg_leader_transfer(%d) END",
+						 run->former.node_id, run->former.term, run->former_started_at, run->successor_id);
 	run->progress->requested_term = run->former.term;
 	found = await_primary(run, statement, end_us);
 	pg_free(statement);

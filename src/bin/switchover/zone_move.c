@@ -23,7 +23,8 @@
 
 /* A row for each member, of which the primary's count. */
 static const char *const look_query =
-"SELECT s.node_id, " CTL_CLUSTER_ID ", " CTL_STARTED_AT ", " TAGS_SETTING ", current_setting('pg_leader.priority'),"
+"SELECT s.node_id, " CTL_CLUSTER_ID " AS cluster_id, " CTL_STARTED_AT " AS started_at,"
+" " TAGS_SETTING ", current_setting('pg_leader.priority'),"
 " current_setting('pg_leader.witness')::boolean::integer, s.takes_writes,"
 " CASE WHEN s.leader_id IS NULL THEN 'it knows no leader'"
 "  WHEN s.is_leader OR current_setting('pg_leader.witness')::boolean THEN NULL"
@@ -46,6 +47,9 @@ typedef struct ZoneNode
 	const char *note;			/* the primary's */
 	char		zone[CLUSTER_NAME_MAX + 1];
 } ZoneNode;
+
+/* That of the first primary that was found. */
+static const char *cluster_id = "";
 
 /* As of the last look. */
 static CtlNode *primary;
@@ -132,6 +136,7 @@ look(CtlZoneMove *move, CtlSettled settled)
 	const CtlNode *rival;
 
 	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, look_query, ctl_query_now_us() + ctl->limit_us, settled, NULL);
+	ctl_view_exclude_foreign(ctl->nodes, ctl->count, cluster_id);
 	memset(nodes, 0, sizeof(nodes));
 	memset(&membership, 0, sizeof(membership));
 	primary = ctl_view_find_primary(ctl->nodes, ctl->count, &rival);
@@ -142,13 +147,19 @@ look(CtlZoneMove *move, CtlSettled settled)
 			failure = node->message;
 	}
 	if (rival)
+	{
+		/* Two of one cluster have answered before and after a failover. */
+		is_final = ctl_view_differs(rival, primary, OWN_CLUSTER_ID);
 		return refuse(move, NULL, "Name the servers of one cluster only.", "more than one server accepts writes");
+	}
 	if (!primary)
 	{
 		(void) refuse(move, failure, "\"status\" shows whether there is a primary.", "no server has reported that it accepts writes");
 		move->status = failure ? CTL_CANNOT_TELL : CTL_NO;
 		return false;
 	}
+	if (cluster_id[0] == '\0')
+		cluster_id = pg_strdup(ctl_view_text(primary, "cluster_id"));
 	if (!take_answers(move))
 		return false;
 	primary_id = (int) ((uint64) ctl_view_number(primary, OWN_ID, 0) % RAFT_MAX_NODES);
