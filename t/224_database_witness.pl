@@ -14,26 +14,16 @@ use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-# The cluster is upgraded from a fixed list, as only such a one can be without a secret.
-# Then psql can stand in for the walreceiver of a former member.
 my $database = PgLeader::Cluster->new(
-	nodes      => 1,
-	fixed_list => 1,
-	steady     => 0,
-	secret     => 0,
-	settings   => { allow_unauthenticated => 'on' },
-	conf       => 'autovacuum = off');
-
-# Otherwise the server would follow its node to another address.
-$database->set(0, port => $database->udp_port(0));
+	roles  => [qw(voter voter witness)],
+	steady => 0,
+	conf   => 'autovacuum = off');
 $database->start_database;
-$database->store;
 $database->ask_primary($_)
   foreach 'CREATE ROLE app LOGIN', 'CREATE ROLE hidden LOGIN',
   'CREATE DATABASE shop';
-$database->add;
-my $witness_id = $database->add(role => 'witness');
-my $witness    = $database->node($witness_id);
+my ($witness_id) = $database->witnesses;
+my $witness = $database->node($witness_id);
 $database->wait_for_roles;
 
 sub role_of
@@ -117,23 +107,15 @@ is( psql_with(
 	'',
 	'... but roles can be managed there');
 
-my $hba = $witness->data_dir . '/pg_hba.conf';
-append_to_file("$hba.new",
-	"host all hidden all scram-sha-256\n" . slurp_file($hba));
-rename "$hba.new", $hba or die "could not replace \"$hba\": $!";
-$database->reload($witness_id);
-
-# No host may be passed over for being slow.
-my $witness_first =
-  $database->connection($witness_id, 0, 1) . ' connect_timeout=0';
-foreach my $option (
-	(   map { "target_session_attrs=$_" }
-		qw(read-write primary standby prefer-standby)),
-	(   map { "target_session_attrs=any $_" } 'user=app',
-		'dbname=shop',
-		'user=hidden password=x'))
+sub passes_over_ok
 {
-	isnt(
+	my ($option) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	# No host may be passed over for being slow.
+	my $witness_first =
+	  $database->connection($witness_id, 0, 1) . ' connect_timeout=0';
+	return isnt(
 		$database->wait_for(
 			sub {
 				psql_with("$witness_first $option", 'SHOW port') =~
@@ -144,6 +126,18 @@ foreach my $option (
 		$witness->port,
 		"libpq passes it over with $option");
 }
+
+# As join has made it, the witness asks for a password.  libpq gives up if it has none.
+passes_over_ok($_) foreach 'password=x', 'user=app password=x';
+
+$database->prepend_hba(
+	$witness_id,
+	'host all hidden all scram-sha-256',
+	'host all all 127.0.0.1/32 trust');
+passes_over_ok("target_session_attrs=$_")
+  foreach qw(read-write primary standby prefer-standby);
+passes_over_ok("target_session_attrs=any $_")
+  foreach 'user=app', 'dbname=shop', 'user=hidden password=x';
 
 #
 # What a commit waits for
@@ -241,10 +235,6 @@ $database->remove($replica);
 $database->wait_for(
 	sub { stream_of($replica, 'pid') eq '' },
 	'the stream of the removed node to end');
-like(
-	replicate_as($replica),
-	qr/node $replica is not a member/,
-	'a removed node cannot stream');
 
 # Its server takes the place of the standby, which goes on running.
 $database->stop('fast', $replica);
@@ -256,14 +246,29 @@ $database->change("SELECT pg_leader_alter_node($standby, '$address')");
 $database->start($replica);
 $database->wait_for(sub { role_of($replica) eq 'voter' },
 	'the new server to be a voter');
+isnt(stream_of($standby, 'pid'),
+	$former, 'a replaced server loses its stream');
+
+# Only without a secret can psql stand in for the walreceiver of a former member.  The
+# priority lets the same primary return.
+my @members = ($replica, $witness_id, $primary);
+$database->stop('fast', $standby, @members);
+$database->set($_, secret_file => '', allow_unauthenticated => 'on')
+  foreach @members;
+$database->set($replica, priority => 0);
+$database->start(@members);
+$database->wait_for_standbys($primary, $replica);
 my $successor = stream_of($standby, 'pid');
-isnt($successor, $former, 'a replaced server loses its stream');
 like(
 	replicate_as($standby),
 	qr/membership names another server as node $standby/,
 	'... and gets no new one');
 is(stream_of($standby, 'pid'),
 	$successor, '... nor does it displace that of its successor');
+like(
+	replicate_as($replica),
+	qr/node $replica is not a member/,
+	'a removed node cannot stream');
 
 $database->stop_all;
 done_testing();

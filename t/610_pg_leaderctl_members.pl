@@ -12,10 +12,8 @@ use PgLeader::Cluster;
 use PgLeader::Ctl;
 use Test::More;
 
-# The first step is the upgrade of a fixed list to a stored membership.
-my $cluster = PgLeader::Cluster->new(
-	fixed_list => 1,
-	conf       => 'max_worker_processes = 16');
+# Only for the first step, which is the upgrade of a fixed list to a stored membership.
+my $cluster = PgLeader::Cluster->new(fixed_list => 1);
 my $primary = $cluster->start_database;
 $cluster->reload($_) foreach $cluster->running;
 my ($standby, $spare) = grep { $_ != $primary } $cluster->ids;
@@ -81,6 +79,15 @@ $cluster->wait_for(
 	'the membership to be stored');
 $cluster->wait_for_roles;
 answers(['nodes'], 0, qr/has version 1, and min_copies is 1/);
+$cluster->stop_all('immediate');
+
+# --- From here on, a cluster as init and join make it
+
+$cluster = PgLeader::Cluster->new;
+$primary = $cluster->start_database;
+($standby, $spare) = $cluster->standbys($primary);
+my $version = $cluster->status($primary)->{membership_version};
+answers(['nodes'], 0, qr/has version $version, and min_copies is 1/);
 
 # --- Mistakes
 
@@ -100,7 +107,9 @@ like(
 	(ctl(servers($standby), 'remove', 7))[2],
 	qr/no such node/,
 	'a change reaches the leader by way of a standby');
-answers(['nodes'], 0, qr/has version 1,/,
+answers(
+	['nodes'], 0,
+	qr/has version $version,/,
 	'none of that has changed anything');
 
 # --- A replica
@@ -113,8 +122,8 @@ expect_check('two voters', [ servers() ],
 
 # --- A witness
 
-my $port = PgLeader::Cluster::free_udp_port();
-answers([ 'add', '127.0.0.1:9', '--role=witness', '--json' ],
+my ($mistaken, $port) = map { PgLeader::Cluster::free_udp_port() } 1 .. 2;
+answers([ 'add', "127.0.0.1:$mistaken", '--role=witness', '--json' ],
 	0, qr/"done":true,"node_id":3,/);
 expect_check(
 	'a node that has not started',
@@ -126,6 +135,7 @@ answers([ 'alter', 3, "--address=127.0.0.1:$port" ], 0, qr/was changed/);
 $cluster->{udp_ports}[3] = $port;
 $cluster->make_server(3, role => 'witness');
 $cluster->set_up(3);
+$cluster->prepend_hba(3, 'host all all 127.0.0.1/32 trust');
 $cluster->wait_until_healthy;
 
 is_deeply([ expect_check('a witness and a replica', [ servers() ], 0) ],

@@ -28,7 +28,7 @@ use PostgreSQL::Test::Utils;
 
 our @EXPORT = qw(start_database set_up try_set_up empty_data join_file
   make_server make_node initdb end_bootstrap configure separate_databases
-  write_secret free_udp_port clone reclone replace_data);
+  write_secret prepend_hba free_udp_port clone reclone replace_data);
 
 # Tests count heartbeats to let time pass.  Timeouts keep their defaults.
 my %default_settings = (heartbeat_interval => '50ms');
@@ -471,6 +471,24 @@ sub write_secret
 	chmod 0600, $file or die "could not protect \"$path\": $!";
 	print $file "$text\n";
 	close $file or die "could not write \"$path\": $!";
+	return;
+}
+
+=item $cluster->prepend_hba($id, @lines)
+
+Puts these lines at the beginning of a running node's F<pg_hba.conf>, and reloads the node.
+A witness that C<join> has made demands passwords over TCP until a test changes that.
+
+=cut
+
+sub prepend_hba
+{
+	my ($cluster, $id, @lines) = @_;
+	my $path = $cluster->node($id)->data_dir . '/pg_hba.conf';
+
+	append_to_file("$path.new", join "\n", @lines, slurp_file($path));
+	rename "$path.new", $path or die "could not replace \"$path\": $!";
+	$cluster->reload($id);
 	return;
 }
 
