@@ -41,4 +41,29 @@ like(
 	'an error is shown in full');
 unlike($errors, qr/expected/, 'one that is caught is not shown');
 
+# The restart stands for an election that the test has not planned.
+append_to_file("$folder/election.pl", <<'END');
+use PgLeader::Cluster; use Test::More;
+my $cluster = PgLeader::Cluster->new(failover => 0, nodes => 1, steady => 1);
+$cluster->start_all; $cluster->wait_for_leader;
+fail 'before';
+$cluster->restart(0); $cluster->change('SELECT 1');
+fail 'after';
+$cluster->leader;
+fail 'known';
+$cluster->restart(0); $cluster->change('SELECT 1');
+die "the end\n";
+END
+IPC::Run::run([ 'prove', "$folder/election.pl" ],
+	'>', \$output, '2>', \$errors);
+
+my $election =
+  qr/(election) in cluster 0 since the test saw node 0 lead: node 0 became leader in term \d+$/m;
+is( join(' ',
+		grep { defined }
+		  $errors =~ /Failed test '(\w+)'|(?:(died): )?$election/g),
+	'before after election known died election',
+	'a failure names the elections that the test has not seen'
+) or diag $errors;
+
 done_testing();

@@ -16,6 +16,7 @@ use warnings;
 
 use Exporter 'import';
 use PgLeader::Cluster::Servers ();
+use PgLeader::Failure;
 use PgLeader::StateFile;
 
 our @EXPORT = qw(create_membership bootstrap store add remove step_down
@@ -124,6 +125,7 @@ sub add
 	my ($cluster, %params) = @_;
 	my $role = $params{role} // 'voter';
 	my $port = PgLeader::Cluster::Servers::free_udp_port();
+	local $PgLeader::Failure::is_own_search = 1;
 
 	$cluster->change("SELECT pg_leader_add_node('127.0.0.1:$port', '$role')",
 		qr/has that address/);
@@ -211,6 +213,7 @@ sub change
 {
 	my ($cluster, $sql, $done) = @_;
 	my $may_be_done = 0;
+	local $PgLeader::Failure::is_own_search = 1;
 
 	$cluster->wait_for(
 		sub {
@@ -251,7 +254,7 @@ sub leader
 {
 	my ($cluster) = @_;
 
-	return $cluster->wait_for(
+	my $leader = $cluster->wait_for(
 		sub {
 			foreach my $id ($cluster->running)
 			{
@@ -263,6 +266,7 @@ sub leader
 			return;
 		},
 		'a leader')->[0];
+	return PgLeader::Failure::remember_leader($cluster, $leader);
 }
 
 sub nodes

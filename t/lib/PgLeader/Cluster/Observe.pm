@@ -16,6 +16,7 @@ use strict;
 use warnings;
 
 use Exporter 'import';
+use PgLeader::Failure;
 use PgLeader::Process;
 use PgLeader::StateFile;
 use PgLeaderSampler;
@@ -139,6 +140,7 @@ sub wait_for_leader
 		},
 		$what);
 	$cluster->end_bootstrap;
+	PgLeader::Failure::remember_leader($cluster, $found->[0]);
 	return @$found;
 }
 

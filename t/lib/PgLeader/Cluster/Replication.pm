@@ -17,6 +17,7 @@ use warnings;
 
 use Exporter 'import';
 use IPC::Run;
+use PgLeader::Failure;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -52,6 +53,7 @@ other error is fatal.
 sub ask_primary
 {
 	my ($cluster, $sql) = @_;
+	local $PgLeader::Failure::is_own_search = 1;
 
 	return $cluster->wait_for(
 		sub {
@@ -89,7 +91,7 @@ sub wait_for_primary
 			'a primary')
 	};
 	$cluster->end_bootstrap;
-	return $primary;
+	return PgLeader::Failure::remember_leader($cluster, $primary);
 }
 
 =item $cluster->wait_for_state($id, @states)
@@ -337,6 +339,7 @@ Makes a checkpoint, and a restartpoint on each standby, so that old WAL is remov
 sub checkpoint_all
 {
 	my ($cluster) = @_;
+	local $PgLeader::Failure::is_own_search = 1;
 
 	$cluster->ask_primary('CHECKPOINT');
 	my $primary = $cluster->wait_for_standbys($cluster->wait_for_primary);
@@ -357,6 +360,7 @@ sub remove_wal
 {
 	my ($cluster) = @_;
 	my $segment = $cluster->current_segment;
+	local $PgLeader::Failure::is_own_search = 1;
 
 	$cluster->set($_, member_wal_keep_size => 0) foreach $cluster->ids;
 	$cluster->reload($_) foreach $cluster->running;
