@@ -174,17 +174,7 @@ $cluster->start_all;
 my $host = $cluster->node(0)->host;
 my %port = map { $_ => $cluster->node($_)->port } $cluster->ids;
 
-# A connection string of some nodes.
-sub string_of
-{
-	my @ids = @_;
-	return
-		'dbname=postgres host='
-	  . join(',', ($host) x @ids)
-	  . ' port='
-	  . join(',', map { $port{$_} } @ids);
-}
-my $all = string_of($cluster->ids);
+my $all = $cluster->connstr($cluster->ids);
 
 ($status, $out) = ctl('wait', '--timeout=180', $all);
 is($status, 0, 'there is a leader');
@@ -256,7 +246,7 @@ foreach my $node (@{ $answer->{nodes} })
 
 # One of three: the others are not forgotten.
 ($status, $out) =
-  ctl_until($cluster, sub { $_[0] == 0 }, 'status', string_of(0));
+  ctl_until($cluster, sub { $_[0] == 0 }, 'status', $cluster->connstr(0));
 like(
 	$out,
 	qr/Of 1 server, 1 agrees\. The cluster has 3 nodes\.$/m,
@@ -299,7 +289,7 @@ sub intervals_of
 {
 	my ($view) = @_;
 	return split /\n/,
-	  psql_value(string_of(0),
+	  psql_value($cluster->connstr(0),
 		"SELECT attname FROM pg_attribute WHERE attrelid = '$view'::regclass"
 		  . " AND atttypid = 'interval'::regtype");
 }
@@ -401,7 +391,8 @@ is_deeply(
 ($leader, $term) = with_leader(
 	sub {
 		my ($id) = @_;
-		($status, $out, $err) = ctl('leader', string_of(($id + 1) % 3));
+		($status, $out, $err) =
+		  ctl('leader', $cluster->connstr(($id + 1) % 3));
 	});
 is($status, 0, 'leader: a follower knows it');
 is( $out,
@@ -420,7 +411,8 @@ like(
 		sub {
 			my ($id) = @_;
 			($status, $out) =
-			  ctl('leader', string_of(grep { $_ != $id } $cluster->ids));
+			  ctl('leader',
+				$cluster->connstr(grep { $_ != $id } $cluster->ids));
 		});
 	is( $out,
 		"host=127.0.0.1 hostaddr='' port=$port{$leader} dbname=postgres\n",
@@ -457,7 +449,7 @@ foreach my $id ($cluster->ids)
 {
 	($leader) = with_leader(
 		sub {
-			($status, $out) = ctl('is-leader', string_of($id));
+			($status, $out) = ctl('is-leader', $cluster->connstr($id));
 		});
 	is($status, $id == $leader ? 0 : 1, "is-leader: node $id");
 	like(
@@ -480,14 +472,15 @@ like(
 	sub {
 		my ($id) = @_;
 		($status, $out) =
-		  ctl('is-leader', string_of(grep { $_ != $id } $cluster->ids));
+		  ctl('is-leader',
+			$cluster->connstr(grep { $_ != $id } $cluster->ids));
 	});
 is("$status $out", "1 none of 2 servers leads\n", 'is-leader: none of two');
 ($leader) = with_leader(
 	sub {
 		my ($id) = @_;
 		($status, $out) =
-		  ctl('is-leader', '--json', string_of(($id + 1) % 3));
+		  ctl('is-leader', '--json', $cluster->connstr(($id + 1) % 3));
 	});
 $answer = $json->decode($out);
 ok( $status == 1
@@ -671,7 +664,7 @@ with_leader(
 	sub {
 		my ($id) = @_;
 		($status, $out, $err) =
-		  ctl('transfer', $id, string_of(($id + 1) % 3));
+		  ctl('transfer', $id, $cluster->connstr(($id + 1) % 3));
 	});
 is($status, 2, 'transfer: the leader is not among the servers');
 like($err, qr/Connection refused.*as other nodes report/s, '... as is told');
@@ -733,25 +726,25 @@ like(
 	'status', '--json', $all);
 ok(!$json->decode($out)->{agreed}, 'status --json: nor do they agree');
 ($status) =
-  ctl_until($cluster, sub { $_[0] == 1 }, 'leader', string_of($deaf));
+  ctl_until($cluster, sub { $_[0] == 1 }, 'leader', $cluster->connstr($deaf));
 is($status, 1, 'leader: a node that hears nobody knows none');
-($status, $out) = ctl('wait', '--for=no-leader', string_of($deaf));
+($status, $out) = ctl('wait', '--for=no-leader', $cluster->connstr($deaf));
 is( "$status $out",
 	"0 there is no leader\n",
 	'wait: until a node knows no leader');
 {
 	# of a role or a database; shorter than the server waits in one question
 	local $ENV{PGOPTIONS} = '-c statement_timeout=100ms';
-	($status) = ctl('wait', '--timeout=2', string_of($deaf));
+	($status) = ctl('wait', '--timeout=2', $cluster->connstr($deaf));
 	is($status, 1, "wait: in vain, whatever the session's statement_timeout");
 
 	# Its first answer comes after a second, as does each one after that.
 	$ENV{PGOPTIONS} = '-c post_auth_delay=1';
-	($status) = ctl('wait', '--timeout=4', string_of($deaf));
+	($status) = ctl('wait', '--timeout=4', $cluster->connstr($deaf));
 	is($status, 1, 'wait: in vain, but not without an answer if it is late');
 }
 kill 'CONT', $receiver;
-($status) = ctl('wait', '--timeout=180', string_of($deaf));
+($status) = ctl('wait', '--timeout=180', $cluster->connstr($deaf));
 is($status, 0, 'wait: until it knows one, by the word of others too');
 
 # Another cluster
@@ -1070,7 +1063,7 @@ is($status, 0, 'leader: the others tell');
 	'is-leader', '-t', $node_timeout, $five);
 is($status, 0, 'is-leader: one that is hung does not hide one that leads');
 ($status, $out, $err) =
-  ctl('is-leader', '-t', $node_timeout, string_of($follower));
+  ctl('is-leader', '-t', $node_timeout, $cluster->connstr($follower));
 is("$status$out", '2', 'is-leader: cannot tell of a frozen server');
 like($err, qr/no connection within $node_timeout s/, '... and says why');
 ($status) = ctl('wait', '--timeout=180', '-t', $node_timeout, $five);
@@ -1106,9 +1099,9 @@ is($waited->[0], 1,
 	$cluster->wait_for(
 		sub { $cluster->value($id, 'SELECT pg_leader_is_leader()') eq 'f' },
 		"the lease of node $id to lapse");
-	($status, $out) = ctl('is-leader', string_of($id));
+	($status, $out) = ctl('is-leader', $cluster->connstr($id));
 	is($status, 1, 'is-leader: not without a lease');
-	($status, $out) = ctl('leader', string_of($id));
+	($status, $out) = ctl('leader', $cluster->connstr($id));
 	is("$status$out", '1', 'leader: nor is it printed');
 	kill 'CONT', $ticker;
 }
@@ -1121,7 +1114,7 @@ $cluster->wait_for(
 		my $ticker = $cluster->status($id)->{ticker_pid};
 		kill 'STOP', $ticker or die "could not stop process $ticker: $!";
 		($status, $out, $err) =
-		  ctl('step-down', '--timeout=1', string_of($id));
+		  ctl('step-down', '--timeout=1', $cluster->connstr($id));
 		kill 'CONT', $ticker;
 		return $err =~ /no answer within 1 s/;
 	},
@@ -1146,7 +1139,7 @@ like(
 			$run = IPC::Run::start(
 				[
 					'pg_leaderctl', 'step-down', '--timeout=60',
-					string_of($id) . ' application_name=steps_down'
+					$cluster->connstr($id) . ' application_name=steps_down'
 				],
 				'>',
 				\$out,
@@ -1211,7 +1204,7 @@ is_deeply(
 	$json->decode($out),
 	{ leader => undef, connection_string => undef },
 	'leader --json: none');
-($status, $out, $err) = ctl('transfer', $gone[0], string_of($leader));
+($status, $out, $err) = ctl('transfer', $gone[0], $cluster->connstr($leader));
 is("$status$out", '1', 'transfer: nobody could hand over');
 ($status, $out, $err) = ctl('is-leader', $all);
 is($status,           2, 'is-leader: those that are gone cannot deny it');
@@ -1223,14 +1216,13 @@ is(($err =~ tr/\n//), 2, '... a message for each');
 
 $cluster->stop_all;
 $cluster = PgLeader::Cluster->new(failover => 0, fixed_list => 1)->bootstrap;
-%port    = map { $_ => $cluster->node($_)->port } $cluster->ids;
 
 # Without a stored membership, the leader's server is not found unless it is given.
 with_leader(
 	sub {
 		my ($id) = @_;
 		($status, $out, $err) =
-		  ctl('transfer', $id, string_of(($id + 1) % 3));
+		  ctl('transfer', $id, $cluster->connstr(($id + 1) % 3));
 	});
 like(
 	"$status $err",
@@ -1242,7 +1234,8 @@ like(
 	'transfer: a fixed list has no such node');
 $cluster->stop('immediate', @gone);
 
-($status, $out, $err) = ctl('forget-state', '--yes', string_of($leader));
+($status, $out, $err) =
+  ctl('forget-state', '--yes', $cluster->connstr($leader));
 is("$status$out", '1', 'forget-state: a node that has its state');
 like($err, qr/has not lost its state/, '... has nothing to forget');
 rmtree($cluster->state_directory($_)) foreach @gone;
@@ -1253,17 +1246,18 @@ foreach my $id (@gone)
 		sub { $cluster->status($id)->{standing} eq 'amnesiac' },
 		"node $id to be amnesiac");
 }
-($status, $out) = ctl('status', string_of($gone[0]));
+($status, $out) = ctl('status', $cluster->connstr($gone[0]));
 like($out, qr/\| amnesiac: /, 'status: a node has lost its state');
-($status, $out) = ctl('forget-state', string_of($gone[0]));
+($status, $out) = ctl('forget-state', $cluster->connstr($gone[0]));
 is($status, 3, 'forget-state: only if it is meant');
 is($cluster->status($gone[0])->{standing},
 	'amnesiac', '... or nothing happens');
-($status, $out) = ctl('forget-state', '--yes', string_of($gone[0]));
+($status, $out) = ctl('forget-state', '--yes', $cluster->connstr($gone[0]));
 is($status, 0, 'forget-state');
 like($out, qr/^\S+: the node will be readmitted in at most \d+ s$/,
 	'... is told');
-($status, $out) = ctl('forget-state', '--yes', '--json', string_of($gone[1]));
+($status, $out) =
+  ctl('forget-state', '--yes', '--json', $cluster->connstr($gone[1]));
 $answer = $json->decode($out);
 ok($status == 0 && $answer->{done} && $answer->{takes_part_in} > 0,
 	'forget-state --json');

@@ -19,17 +19,7 @@ my $cluster = PgLeader::Cluster->new(failover => 0, nodes => 3);
 $cluster->start_all;
 $cluster->wait_for_leader;
 
-# A connection string of some nodes.
-sub string_of
-{
-	my @ids = @_;
-	return
-		'dbname=postgres host='
-	  . join(',', map { $cluster->node($_)->host } @ids)
-	  . ' port='
-	  . join(',', map { $cluster->node($_)->port } @ids);
-}
-my $all = string_of($cluster->ids);
+my $all = $cluster->connstr($cluster->ids);
 
 #
 # What has really happened
@@ -197,7 +187,7 @@ is($status, 1, 'history: some have answered');
 is(join(' ', map { $_->{node_id} } @rows[ 0 .. 2 ]),
 	'0 0 0', '... what they have recorded is shown');
 is( $rows[3]{node_id},
-	string_of(1) =~ /host=(\S+) port=(\d+)/ ? "$1:$2" : '',
+	$cluster->connstr(1) =~ /host=(\S+) port=(\d+)/ ? "$1:$2" : '',
 	'... the other one comes last');
 like($rows[3]{reason}, qr/^UNREACHABLE: /, '... and is marked');
 ($status, $out) = ctl('history', '--json', $all);

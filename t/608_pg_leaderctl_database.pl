@@ -21,16 +21,7 @@ my $database =
   PgLeader::Cluster->new(node_settings => { 2 => { priority => 0 } });
 my $primary = $database->start_database;
 
-sub string_of
-{
-	my @ids = @_;
-	return
-		'dbname=postgres host='
-	  . join(',', map { $database->node($_)->host } @ids)
-	  . ' port='
-	  . join(',', map { $database->node($_)->port } @ids);
-}
-my $all = string_of($database->ids);
+my $all = $database->connstr($database->ids);
 
 # One of the two leads, and the other one may take over.  Node 2 does so if they
 # hear nobody, and hands over to them.
@@ -178,7 +169,7 @@ $database->node($primary)
 
 my @standbys = grep { $_ != $primary } $database->ids;
 my ($status, $told, $err) =
-  ctl('wait', '--for=writable', '--timeout=0', string_of(@standbys));
+  ctl('wait', '--for=writable', '--timeout=0', $database->connstr(@standbys));
 is("$status$told", '1', 'wait: standbys accept no writes');
 like(
 	$err,

@@ -31,12 +31,8 @@ sub answers
 	my ($arguments, $expected, $pattern, $name) = @_;
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
 
-	my ($status, $output, $errors) = ctl(servers(), @$arguments);
-	like(
-		"$status: $output$errors",
-		qr/\A$expected: .*$pattern/s,
-		$name // "@$arguments");
-	return $output;
+	return ctl_answers([ servers(), @$arguments ],
+		$expected, $pattern, $name // "@$arguments");
 }
 
 sub roles

@@ -26,8 +26,7 @@ sub answers
 	my ($id, $arguments, $expected, $pattern, $name) = @_;
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
 
-	my ($status, $output, $errors) = ctl('-D', data($id), @$arguments);
-	like("$status: $output$errors", qr/\A$expected: .*$pattern/s, $name);
+	ctl_answers([ '-D', data($id), @$arguments ], $expected, $pattern, $name);
 	notice_server($id);
 	return;
 }

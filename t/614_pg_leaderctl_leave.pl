@@ -13,17 +13,6 @@ use Test::More;
 
 my ($first, $second, $witness) = map { server($_) } qw(first second witness);
 
-sub answers
-{
-	my ($server, $arguments, $expected, $pattern, $name) = @_;
-	local $Test::Builder::Level = $Test::Builder::Level + 1;
-
-	my ($status, $output, $errors) =
-	  ctl('-D', $server->data_dir, @$arguments);
-	like("$status: $output$errors", qr/\A$expected: .*$pattern/s, $name);
-	return;
-}
-
 sub replicates
 {
 	my ($row) = @_;
@@ -48,27 +37,38 @@ $first->safe_psql('postgres', $_)
   q{SELECT pg_create_physical_replication_slot('backup', true)};
 wait_until($second, "SELECT ($slots) = 1");
 
-answers(
-	$witness, [qw(leave --yes)], 1,
+ctl_answers(
+	[ '-D', $witness->data_dir, qw(leave --yes) ],
+	1,
 	qr/may still need this witness/,
 	'a witness does not leave first');
-answers(
-	$second, ['leave'], 1,
+ctl_answers(
+	[ '-D', $second->data_dir, 'leave' ],
+	1,
 	qr/ends automatic failover.*--yes/s,
 	'a standby asks before it ends failover');
-answers(
-	$second, [qw(leave --yes)], 0,
+ctl_answers(
+	[ '-D', $second->data_dir, qw(leave --yes) ],
+	0,
 	qr/is a plain standby/,
 	'a standby leaves first');
 replicates(1);
 
 wait_until($witness, q{SELECT node_role = 'replica' FROM pg_leader_status});
-answers($witness, ['leave'], 0, qr/witness is stopped/, 'then the witness');
+ctl_answers(
+	[ '-D', $witness->data_dir, 'leave' ],
+	0,
+	qr/witness is stopped/,
+	'then the witness');
 ok(!-e $witness->data_dir . '/postmaster.pid', 'which does not run any more');
 replicates(2);
 pass('the primary commits without them');
 
-answers($first, ['leave'], 0, qr/is a plain primary/, 'then the primary');
+ctl_answers(
+	[ '-D', $first->data_dir, 'leave' ],
+	0,
+	qr/is a plain primary/,
+	'then the primary');
 replicates(3);
 is(join(' ', map { $_->safe_psql('postgres', $slots) } $first, $second),
 	'1 0', 'the primary keeps its slot, and the standby no copy');

@@ -16,16 +16,6 @@ my ($primary, $standby, $clone, $stray) =
   map { server($_) } qw(primary standby clone stray);
 my $folder = PostgreSQL::Test::Utils::tempdir_short();
 
-sub refuses
-{
-	my ($server, $arguments, $message, $about) = @_;
-	my ($status, undef, $errors) = set_up($server, @$arguments);
-	local $Test::Builder::Level = $Test::Builder::Level + 1;
-
-	like("$status $errors", qr/^1 .*$message/s, $about);
-	return;
-}
-
 sub configuration
 {
 	my ($server) = @_;
@@ -63,13 +53,13 @@ $primary->reload;
 
 # init
 my $before = configuration($primary);
-refuses(
+set_up_fails(
 	$standby, ['init'],
-	qr/this server is a standby/,
+	qr/^1 .*this server is a standby/s,
 	'init needs a primary');
-refuses(
+set_up_fails(
 	$primary, ['init'],
-	qr/unlogged relations, such as public\.scratch/,
+	qr/^1 .*unlogged relations, such as public\.scratch/s,
 	'unlogged tables are not emptied unasked');
 
 my ($input, $output) = ("SELECT 'connected';\n", '');
@@ -82,10 +72,10 @@ my $patroni = IPC::Run::start(
 	\$output,
 	IPC::Run::timeout($PostgreSQL::Test::Utils::timeout_default));
 $patroni->pump until $output =~ /connected/;
-refuses(
+set_up_fails(
 	$primary,
 	[qw(init --discard-unlogged)],
-	qr/Patroni still manages/,
+	qr/^1 .*Patroni still manages/s,
 	'Patroni has to be gone');
 $patroni->finish;
 wait_until($primary,
@@ -141,9 +131,11 @@ foreach my $case (
 	my ($key, $message) = @$case;
 
 	append_to_file("$folder/$key", $text =~ s/^$key=/$key=00/mr);
-	refuses(
-		$clone,   [ 'join', "$folder/$key" ],
-		$message, "a wrong $key is named");
+	set_up_fails(
+		$clone,
+		[ 'join', "$folder/$key" ],
+		qr/^1 .*$message/s,
+		"a wrong $key is named");
 }
 
 # Waits for the reload, which a new session shows.
@@ -161,18 +153,18 @@ sub set_hba
 my $hba = slurp_file($primary->data_dir . '/pg_hba.conf');
 set_hba("local all all trust\nhost postgres pgleader all scram-sha-256",
 	'6MB');
-refuses(
+set_up_fails(
 	$clone,
 	[ 'join', $file ],
-	qr/pg_hba\.conf of server \S+ does not admit/,
+	qr/^1 .*pg_hba\.conf of server \S+ does not admit/s,
 	'a missing line for replication is named');
 set_hba($hba, '7MB');
 
 $stray->init_from_backup($primary, 'backup');
-refuses(
+set_up_fails(
 	$stray,
 	[ 'join', $file ],
-	qr/a copy of this database that is not a standby/,
+	qr/^1 .*a copy of this database that is not a standby/s,
 	'a copy that may have commits of its own is kept');
 $stray->set_standby_mode;
 $stray->start;
@@ -181,10 +173,10 @@ $stray->safe_psql('postgres', 'CHECKPOINT');
 $stray->stop;
 $stray->set_standby_mode;
 $stray->start;
-refuses(
+set_up_fails(
 	$stray,
 	[ 'join', $file ],
-	qr/has diverged from the cluster/,
+	qr/^1 .*has diverged from the cluster/s,
 	'and so is a standby of another timeline');
 $stray->stop('immediate');
 ok( nodes() eq 'voter' && !-e $clone->data_dir,
@@ -194,10 +186,10 @@ ok( nodes() eq 'voter' && !-e $clone->data_dir,
 wait_until($standby, 'SELECT pg_is_wal_replay_paused()');
 my $long = "$folder/" . 'x' x 110;
 mkdir $long or die "could not create $long: $!";
-refuses(
+set_up_fails(
 	$standby,
 	[ 'join', $file, "--set=unix_socket_directories=$long" ],
-	qr/could not start.*keeps the primary's limits.*were undone/s,
+	qr/^1 .*could not start.*keeps the primary's limits.*were undone/s,
 	'a standby that does not start as a node runs as before');
 my $table = $standby->data_dir . '/'
   . $primary->safe_psql('postgres', "SELECT pg_relation_filepath('kept')");
@@ -217,10 +209,10 @@ is( $primary->safe_psql(
 my $unreadable = $primary->data_dir . '/unreadable';
 append_to_file($unreadable, 'x');
 chmod 0, $unreadable;
-refuses(
+set_up_fails(
 	$clone,
 	[ 'join', $file ],
-	qr/could not clone.*changes of this run were undone/s,
+	qr/^1 .*could not clone.*changes of this run were undone/s,
 	'a join that fails is undone');
 ok(nodes() eq 'voter replica' && !-e $clone->data_dir,
 	'... in the cluster and on its host');

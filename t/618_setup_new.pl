@@ -17,16 +17,6 @@ my ($first, $second, $witness, $spare) =
 my $folder = PostgreSQL::Test::Utils::tempdir_short();
 my $file   = "$folder/cluster.join";
 
-sub refuses
-{
-	my ($server, $arguments, $message, $about) = @_;
-	my ($status, undef, $errors) = set_up($server, @$arguments);
-	local $Test::Builder::Level = $Test::Builder::Level + 1;
-
-	like("$status $errors", $message, $about);
-	return;
-}
-
 sub roles_are
 {
 	my ($server, $roles) = @_;
@@ -58,13 +48,13 @@ $first->safe_psql('postgres',
 $second->init;
 $second->start;
 $second->safe_psql('postgres', 'CREATE TABLE precious ()');
-refuses(
+set_up_fails(
 	$second,
 	[ 'join', $file ],
 	qr/^1 .*holds another database/,
 	'another database is not replaced');
 $second->safe_psql('postgres', 'DROP TABLE precious');
-refuses(
+set_up_fails(
 	$second,
 	[ 'join', $file ],
 	qr/^1 .*tablespace directory \S+ is not empty/,
@@ -89,12 +79,12 @@ like(
 	qr{pgleader +127\.0\.0\.0/8},
 	'and admits only the network that init was given');
 
-refuses(
+set_up_fails(
 	$spare,
 	[ 'join', $file, '--replace=1' ],
 	qr/^1 .*node 1 at \S+ is still running/,
 	'a node that runs is not replaced');
-refuses(
+set_up_fails(
 	$second, [qw(init --force --yes)],
 	qr/^1 .*the cluster has a leader/s,
 	'a cluster with a leader is not forced');
@@ -111,12 +101,12 @@ halt($first);
 wait_until($second, 'SELECT takes_writes FROM pg_leader_status');
 wait_until($second,
 	'SELECT NOT reachable FROM pg_leader_peers WHERE node_id = 0');
-refuses(
+set_up_fails(
 	$spare,
 	[ 'join', $file ],
 	qr/^1 .*could not connect.*Option -h/s,
 	'join asks for another host');
-refuses(
+set_up_fails(
 	$witness,
 	[ 'join', $file, qw(--replace-data -h 127.0.0.1 -p), $second->port ],
 	qr/^1 .*the primary needs this node/,
@@ -137,7 +127,7 @@ halt($_) foreach $witness, $second;
 wait_until($spare,
 	'SELECT coalesce(leader_id, known_leader_id) IS NULL FROM pg_leader_status'
 );
-refuses(
+set_up_fails(
 	$spare, [qw(init --force)],
 	qr/^3 .*even acknowledged ones.*add --yes/s,
 	'force says what may be lost');
@@ -151,13 +141,13 @@ is( $spare->safe_psql(
 my $secret = $second->data_dir . '.pg_leader/secret';
 my $length = -s $secret;
 append_to_file($secret, 'x');
-refuses(
+set_up_fails(
 	$second,
 	[ 'join', join_file($spare) ],
 	qr/^1 .*may be from another cluster/,
 	'the data of another cluster is not discarded');
 rename $secret, "$secret.away" or die "could not rename $secret: $!";
-refuses(
+set_up_fails(
 	$second,
 	[ 'join', join_file($spare) ],
 	qr/^1 .*may have commits that the cluster lacks/s,
@@ -185,13 +175,13 @@ like(
 
 # Its join file does not name the new primary, so that it finds no leader.
 set_up_ok($first, qw(init --force --yes));
-refuses(
+set_up_fails(
 	$first,
 	[ 'join', join_file($spare) ],
 	qr/^1 .*a node of another cluster/,
 	'a second forced survivor does not join while it leads');
 halt($first);
-refuses(
+set_up_fails(
 	$first,
 	[ 'join', join_file($spare) ],
 	qr/^1 .*may be from another forced cluster/,
@@ -199,7 +189,7 @@ refuses(
 
 # A node that has lost its state must not found a second cluster.
 unlink glob $first->data_dir . '.pg_leader/state/*';
-refuses(
+set_up_fails(
 	$first, ['init'],
 	qr/^1 .*has lost its state/,
 	'init needs force there');

@@ -63,16 +63,7 @@ CREATE FUNCTION pg_leader_transfer(node integer) RETURNS integer LANGUAGE sql AS
 $$
 END
 
-sub servers
-{
-	my @ids = @_;
-	return
-		'dbname=postgres host='
-	  . join(',', map { $database->node($_)->host } @ids)
-	  . ' port='
-	  . join(',', map { $database->node($_)->port } @ids);
-}
-my $all = servers($database->ids);
+my $all = $database->connstr($database->ids);
 
 # No time limit is to end on a busy machine, unless it is the subject.
 my @switchover = qw(switchover -t 180 --timeout=180);
@@ -185,11 +176,11 @@ is_refused('a refusal of the server', qr/there is no node 9/, 9, $all, @both);
 is_refused(
 	'a successor that is not named',
 	qr/node $next is not among the servers/,
-	$next, servers(($primary) x 3));
+	$next, $database->connstr(($primary) x 3));
 is_refused(
 	'a primary that is not named',
 	qr/accepts writes\n.*hint: Name the servers of all nodes/,
-	servers(($next) x 3));
+	$database->connstr(($next) x 3));
 
 my $file    = $other->file;
 my $entries = slurp_file($file);

@@ -889,6 +889,22 @@ sub connection
 	  'port=' . join(',', map { $self->node($_)->port } @ids);
 }
 
+=item $cluster->connstr(@ids)
+
+Returns a connection string that lists the Unix sockets of exactly these nodes.  Unlike that
+of connection(), it does not ask for the primary.
+
+=cut
+
+sub connstr
+{
+	my ($self, @ids) = @_;
+
+	return join ' ', 'dbname=postgres',
+	  'host=' . join(',', map { $self->node($_)->host } @ids),
+	  'port=' . join(',', map { $self->node($_)->port } @ids);
+}
+
 =item $cluster->wait_for($condition, $what)
 
 Calls the condition until it returns something true, and returns that.  Gives

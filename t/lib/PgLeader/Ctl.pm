@@ -16,7 +16,7 @@ use PgLeader::Build;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-our @EXPORT = qw(ctl ctl_interrupted ctl_until rows_of);
+our @EXPORT = qw(ctl ctl_interrupted ctl_until ctl_answers rows_of);
 
 # A command that ctl() runs the tool with, as on another host.
 our @launcher;
@@ -97,6 +97,23 @@ sub ctl_until
 		},
 		"the expected answer of pg_leaderctl @arguments");
 	return @answer;
+}
+
+=item ctl_answers(\@arguments, $status, $pattern, $name)
+
+Runs the tool, and tests that it exits with that status and that its output, followed by its
+error messages, matches the pattern.  Returns the output.
+
+=cut
+
+sub ctl_answers
+{
+	my ($arguments, $expected, $pattern, $name) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	my ($status, $output, $errors) = ctl(@$arguments);
+	like("$status: $output$errors", qr/\A$expected: .*$pattern/s, $name);
+	return $output;
 }
 
 =item rows_of($table)

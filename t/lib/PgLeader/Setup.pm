@@ -31,8 +31,9 @@ use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-our @EXPORT = qw(server options_of set_up set_up_ok join_file server_log halt
-  wait_until plain_server wipe is_running files_of refuses_ok check_interruptions);
+our @EXPORT = qw(server options_of set_up set_up_ok set_up_fails join_file
+  server_log halt wait_until plain_server wipe is_running files_of refuses_ok
+  check_interruptions);
 
 my @servers;
 my $test = $$;
@@ -108,6 +109,22 @@ sub set_up_ok
 
 	die "pg_leaderctl @arguments failed: $errors" if $status != 0;
 	return $output;
+}
+
+=item set_up_fails($server, \@arguments, $pattern, $name)
+
+Calls set_up(), and tests that the exit status, followed by a blank and the error messages,
+matches the pattern.  Unlike refuses_ok(), it makes no dry run, and compares no files.
+
+=cut
+
+sub set_up_fails
+{
+	my ($server, $arguments, $pattern, $name) = @_;
+	my ($status, undef, $errors) = set_up($server, @$arguments);
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	return like("$status $errors", $pattern, $name);
 }
 
 =item join_file($server)
