@@ -11,6 +11,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::EventLog;
 use PostgreSQL::Test::Utils;
@@ -22,16 +23,6 @@ plan skip_all => "there is no C compiler \"$compiler\""
   if system("$compiler --version >/dev/null 2>&1") != 0;
 
 my $folder = PostgreSQL::Test::Utils::tempdir();
-
-# Builds the program from that tree; returns where it is.
-sub build
-{
-	my ($source, $name) = @_;
-
-	system_or_bail('make', '-s', '-C', $top, '-f', 'script/dev/mk/replay.mk',
-		"SOURCE=$source", "BUILD=$folder/$name", "$folder/$name/replay");
-	return "$folder/$name/replay";
-}
 
 # Replays; returns exit status and output.
 sub replay
@@ -218,7 +209,7 @@ $cluster->stop_all;
 # Replay
 #
 
-my $replay = build('src', 'core');
+my $replay = PgLeader::Build::replay();
 my @logs   = map { $log->file($_) } $cluster->ids;
 my ($status, $output) = replay($replay, @logs);
 note $output;
@@ -345,7 +336,7 @@ foreach my $mutant (qw(lease_from_the_receipt promise_is_not_made))
 	system_or_bail('cp', '-a', "$top/src", $source);
 	system_or_bail($^X, "$top/script/dev/test/mutate.pl",
 		'apply', $mutant, "$folder/$mutant");
-	my $broken = build($source, "$mutant/build");
+	my $broken = PgLeader::Build::replay($source);
 	($status, $output) = replay($broken, @logs);
 	is($status, 1, "core with the bug $mutant: the difference is found");
 	like($output, qr/the log has .*the core/, "$mutant: and what it is");

@@ -9,6 +9,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use List::Util qw(max);
 use PgLeader::Cluster;
+use PgLeader::Files;
 use POSIX ();
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -19,24 +20,12 @@ sub state_path
 	return $cluster->state_directory($id) . '/state';
 }
 
-# In place, so that it stays the same file.
-sub write_bytes
-{
-	my ($path, $offset, $bytes) = @_;
-
-	open my $file, '+<:raw', $path or die "could not open \"$path\": $!";
-	seek $file, $offset, 0;
-	print $file $bytes;
-	close $file or die "could not write \"$path\": $!";
-	return;
-}
-
 sub flip_bit
 {
 	my ($path, $offset) = @_;
 
 	my $byte = substr slurp_file($path), $offset, 1;
-	write_bytes($path, $offset, $byte ^ "\x10");
+	overwrite($path, $offset, $byte ^ "\x10");
 	return;
 }
 
@@ -256,7 +245,7 @@ foreach (1 .. 3)
 	($leader, $term) = $cluster->wait_for_leader(above => $term);
 }
 $cluster->stop('fast', 2);
-write_bytes(state_path($cluster, 2), 0, $memory);
+overwrite(state_path($cluster, 2), 0, $memory);
 $cluster->start(2);
 check_amnesiac($cluster, 'state rolled back', qr/rolled back/);
 $cluster->stop_all;

@@ -9,19 +9,9 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
+use PgLeader::Files;
 use PostgreSQL::Test::Utils;
 use Test::More;
-
-# In place, so that it stays the same file.
-sub set_back
-{
-	my ($path, $bytes) = @_;
-
-	open my $handle, '+<:raw', $path or die "could not open $path: $!";
-	print $handle $bytes;
-	close $handle or die "could not write $path: $!";
-	return;
-}
 
 # Deleted: the node, alone in its cluster and declared new, is born again.
 # Only on a fixed list does a node that has lost its state become amnesiac.
@@ -51,7 +41,7 @@ my $ticker = $cluster->status(0)->{ticker_pid};
 
 # The second copy is written when the node has time: not over what comes now.
 $cluster->wait_for_both_slots(0);
-set_back($file, $old_state);
+overwrite($file, 0, $old_state);
 kill 'TERM', $ticker;
 
 my $status = $cluster->wait_for(
@@ -104,7 +94,7 @@ $cluster->wait_for(
 	'node 0 to have another ticker');
 
 # With the setting that was in force then, it has nothing to write either.
-set_back($file, $old_state);
+overwrite($file, 0, $old_state);
 $cluster->set(1, election_timeout_min => '1000ms');
 $cluster->start(1);
 $status = $cluster->wait_for(
@@ -140,7 +130,7 @@ foreach (1 .. 2)
 	(undef, $term) = $cluster->wait_for_leader(above => $term);
 }
 $cluster->stop_all;
-set_back($file, $old_state);
+overwrite($file, 0, $old_state);
 $cluster->start(1);
 $cluster->wait_for(sub { $cluster->status(1)->{role} ne 'down' },
 	'node 1 to have read its state');

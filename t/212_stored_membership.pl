@@ -7,6 +7,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::EventLog;
 use PostgreSQL::Test::Utils;
@@ -185,18 +186,12 @@ SKIP:
 	skip 'there is no C compiler "gcc"', 3
 	  if system('gcc --version >/dev/null 2>&1') != 0;
 
-	my $folder = PostgreSQL::Test::Utils::tempdir();
-	my @files  = map { $events->file($_) } 0 .. 3;
-	my $text   = join '', map { slurp_file($_) } @files;
+	my @files = map { $events->file($_) } 0 .. 3;
+	my $text  = join '', map { slurp_file($_) } @files;
 
 	ok( $text =~ /event=in_request / && $text =~ /event=in_roster /,
 		'the algorithm log has requests and received memberships');
-	system_or_bail(
-		'make',          '-s',
-		'-C',            "$FindBin::RealBin/..",
-		'-f',            'script/dev/mk/replay.mk',
-		"BUILD=$folder", "$folder/replay");
-	my ($output) = run_command([ "$folder/replay", @files ]);
+	my ($output) = run_command([ PgLeader::Build::replay(), @files ]);
 	like($output, qr/^replay ok$/m, 'and it replays');
 	unlike($output, qr/skipped/, 'in full');
 }

@@ -3,27 +3,14 @@
 use strict;
 use warnings;
 
+use PgLeader::Files;
 use PgLeader::Setup;
 use PostgreSQL::Test::Utils;
 use Test::More;
 use Time::HiRes ();
 
-# The witness gets a small file system of its own.  So the test re-executes itself where an
-# ordinary user may mount one, which goes away with that.
-BEGIN
-{
-	my @unshare = qw(unshare --user --map-current-user --keep-caps --mount);
-
-	if (!$ENV{PG_LEADER_DISKS})
-	{
-		my $problem = `@unshare mount -t tmpfs none /run 2>&1`;
-		plan skip_all => "an ordinary user cannot mount here: $problem"
-		  if $? != 0;
-		$ENV{PG_LEADER_DISKS} = 1;
-		exec @unshare, $^X, map({ "-I$_" } @INC), $0
-		  or die "could not run $unshare[0]: $!";
-	}
-}
+# The witness gets a small file system of its own.
+BEGIN { allow_mounts() }
 
 my ($first, $second, $witness) = map { server($_) } qw(first second witness);
 my $disk = $witness->data_dir . '.pg_leader';

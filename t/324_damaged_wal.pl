@@ -7,6 +7,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
+use PgLeader::Files;
 use PgLeader::Process;
 use Test::More;
 
@@ -23,17 +24,6 @@ sub wait_until
 	$database->wait_for(
 		sub { $database->value($id, "SELECT $condition") eq 't' },
 		"$condition on node $id");
-	return;
-}
-
-sub overwrite
-{
-	my ($path, $offset, $bytes) = @_;
-
-	open my $file, '+<:raw', $path or die "could not open $path: $!";
-	seek $file, $offset, 0;
-	print {$file} $bytes;
-	close $file or die "could not write $path: $!";
 	return;
 }
 

@@ -8,6 +8,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
 use PgLeader::Ctl;
+use PgLeader::Files;
 use PgLeader::WalEnd;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -64,18 +65,6 @@ sub files_of
 	return glob $database->node($id)->data_dir . "/pg_wal/????????$segment";
 }
 
-sub overwrite_wal
-{
-	my ($id, $lsn, $bytes) = @_;
-	my $path = (files_of($id, $lsn))[-1];
-
-	open my $file, '+<:raw', $path or die "could not open $path: $!";
-	seek $file, $lsn % SEGMENT, 0;
-	print $file $bytes;
-	close $file or die "could not write $path: $!";
-	return;
-}
-
 #
 # The beginning of a record, within one page, after which no file follows
 #
@@ -94,7 +83,10 @@ is(position($standby), $end, 'a standby has it again after a restart');
 
 # What a recycled file can hold there: a header that follows another record.
 $database->power_off($standby);
-overwrite_wal($standby, $whole + 8, pack 'Q', $whole - 3 * PAGE);
+overwrite(
+	(files_of($standby, $whole + 8))[-1],
+	($whole + 8) % SEGMENT,
+	pack 'Q', $whole - 3 * PAGE);
 $database->start($standby);
 is(position($standby), $whole, '... but the header of an old record is none');
 

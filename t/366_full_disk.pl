@@ -7,26 +7,13 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
+use PgLeader::Files;
 use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-# Each node gets a small file system of its own.  So the test re-executes itself where an
-# ordinary user may mount one; all of them go away with that.
-BEGIN
-{
-	my @unshare = qw(unshare --user --map-current-user --keep-caps --mount);
-
-	if (!$ENV{PG_LEADER_DISKS})
-	{
-		my $problem = `@unshare mount -t tmpfs none /run 2>&1`;
-		plan skip_all => "an ordinary user cannot mount here: $problem"
-		  if $? != 0;
-		$ENV{PG_LEADER_DISKS} = 1;
-		exec @unshare, $^X, map({ "-I$_" } @INC), $0
-		  or die "could not run $unshare[0]: $!";
-	}
-}
+# Each node gets a small file system of its own.
+BEGIN { allow_mounts() }
 
 my $database = PgLeader::Cluster->new();
 my @disks    = map { PostgreSQL::Test::Utils::tempdir() } $database->ids;

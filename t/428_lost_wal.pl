@@ -7,6 +7,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
+use PgLeader::Files;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -69,10 +70,7 @@ sub send_unreplayed_record
 	return sub {
 		my $path = $database->node($id)->data_dir . "/pg_wal/$segment";
 
-		open my $file, '+<:raw', $path or die "could not open $path: $!";
-		seek $file, $offset + 10000, 0;
-		print {$file} '?';
-		close $file or die "could not write $path: $!";
+		overwrite($path, $offset + 10000, '?');
 	};
 }
 

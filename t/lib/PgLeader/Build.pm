@@ -55,6 +55,11 @@ Compiles $name.c, a client of libpq, and returns its path.
 
 Likewise for a module that the server loads.
 
+=item PgLeader::Build::replay($source)
+
+Builds the program that replays algorithm logs, and returns its path.  C<$source> can name a
+changed copy of the directory F<src>.
+
 =item PgLeader::Build::server_headers()
 
 The directory of the server's headers.
@@ -79,6 +84,19 @@ sub module
 
 	return $built{"$name @options"} //= _compile($name, '-shared', '-fPIC',
 		'-D_GNU_SOURCE', @options, '-I' . server_headers());
+}
+
+sub replay
+{
+	my ($source) = @_;
+	my $folder = PostgreSQL::Test::Utils::tempdir();
+
+	$source //= 'src';
+	system_or_bail(
+		qw(make -s -f script/dev/mk/replay.mk -C), "$sources/../..",
+		"SOURCE=$source",                          "BUILD=$folder",
+		"$folder/replay");
+	return "$folder/replay";
 }
 
 sub server_headers

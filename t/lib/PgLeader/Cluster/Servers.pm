@@ -21,6 +21,7 @@ use Cwd   qw(abs_path);
 use Fcntl qw(LOCK_EX);
 use IO::Socket::INET;
 use PgLeader::Ctl ();
+use PgLeader::Files;
 use PgLeader::Process;
 use PgLeader::StateFile;
 use PostgreSQL::Test::Cluster;
@@ -438,22 +439,11 @@ sub separate_databases
 		substr $control, 0, 8, $new;
 		substr $control, $length, 4, pack 'L',
 		  PgLeader::StateFile::crc32c(substr $control, 0, $length);
-		_overwrite("$data/global/pg_control", 0, $control);
+		overwrite("$data/global/pg_control", 0, $control);
 
 		# The header of each segment's first page
-		_overwrite($_, 24, $new) foreach glob "$data/pg_wal/" . '?' x 24;
+		overwrite($_, 24, $new) foreach glob "$data/pg_wal/" . '?' x 24;
 	}
-	return;
-}
-
-sub _overwrite
-{
-	my ($path, $offset, $bytes) = @_;
-
-	open my $file, '+<:raw', $path or die "could not open $path: $!";
-	seek $file, $offset, 0 or die "could not seek in $path: $!";
-	print {$file} $bytes;
-	close $file or die "could not write $path: $!";
 	return;
 }
 
