@@ -96,22 +96,11 @@ unlike(
 	qr/logger process.*terminated by signal/,
 	'the logging collector survives a reload');
 
-sub force
-{
-	my ($id) = @_;
-
-	$database->ask($id,
-			"SELECT pg_leader_init('"
-		  . $database->address($id)
-		  . "', force => true)");
-	return;
-}
-
 # Node 1 becomes the only member of a cluster of its own.
 my $data = $database->node(1)->data_dir;
 $database->start(1);
 $database->wait_for_state(1, 'awaiting leader');
-force(1);
+$database->force(1);
 $database->wait_for_primary;
 $database->stop_all;
 
@@ -165,7 +154,7 @@ like(
 	verdict_on(1),
 	qr/has another database than before.*force/,
 	'the only member does not go on with a new database');
-force(1);
+$database->force(1);
 is($database->wait_for_primary, 1, '... unless it is forced to');
 $database->stop_all;
 
@@ -178,7 +167,7 @@ $database->stop('fast', 1);
 $database->set(1, node_id => 1);
 $database->start(1);
 $database->wait_for_note(1, qr/replaced by a base backup/);
-force(1);
+$database->force(1);
 $database->wait_for(
 	sub { $database->status(1)->{server_state} !~ /foreign|recovering/ },
 	'the data to be accepted');

@@ -22,37 +22,20 @@ my ($one, $other) = grep { $_ != $primary } $database->ids;
 my $healthy = qr/\A\z/;
 my $at_risk = qr/might not survive the loss of its primary/;
 
-# Returns the status that has all of these in its note.
-sub expect_note
-{
-	my ($about, $id, @patterns) = @_;
-
-	my $status = $database->wait_for(
-		sub {
-			my $status = $database->try_status($id) // return undef;
-			return (grep { ($status->{note} // '') !~ $_ } @patterns)
-			  ? undef
-			  : $status;
-		},
-		"the note of node $id to match @patterns");
-	pass("$about: " . ($status->{note} // 'no note'));
-	return $status;
-}
-
 sub state_of { return "$_[0]{server_state} $_[0]{takes_writes}" }
 
-is(state_of(expect_note('healthy', $primary, $healthy)),
+is(state_of($database->note_ok($primary, $healthy, 'healthy')),
 	'primary t', '... on the primary');
-is(state_of(expect_note('healthy', $one, $healthy)),
+is(state_of($database->note_ok($one, $healthy, 'healthy')),
 	'streaming f', '... on a standby');
 
 my $writer = PgLeader::Writer->start($database);
 $writer->wait_for_rows(50);
-expect_note('busy', $_, $healthy) foreach $database->ids;
+$database->note_ok($_, $healthy, "busy, on node $_") foreach $database->ids;
 $writer->check('busy');
 
 $database->reload($primary, commit_quorum => 'off');
-expect_note('asynchronous', $primary, qr/commit_quorum is off/);
+$database->note_ok($primary, qr/commit_quorum is off/, 'asynchronous');
 $database->reload($primary, commit_quorum => 'on');
 
 foreach my $value ('on', 'off')
@@ -61,10 +44,10 @@ foreach my $value ('on', 'off')
 	  ->append_conf('postgresql.conf',
 		"default_transaction_read_only = $value");
 	$database->reload($primary);
-	expect_note("read-only by default: $value",
+	$database->note_ok(
 		$_,
-		$value eq 'on' ? qr/default_transaction_read_only is on/ : $healthy)
-	  foreach $primary, $one;
+		$value eq 'on' ? qr/default_transaction_read_only is on/ : $healthy,
+		"read-only by default: $value, on node $_") foreach $primary, $one;
 }
 
 # One standby is down, and the other has a stream that carries nothing.
@@ -91,32 +74,40 @@ my $waiting = $database->wait_for(
 	'the commit to wait');
 $database->ask($primary, "SELECT pg_cancel_backend($waiting)");
 $client->finish;
-my $status = expect_note(
-	'no standby confirms',
+my $status = $database->note_ok(
 	$primary,
-	qr/commits wait because/,
-	qr/confirm 1 canceled commit/,
-	qr/node $one has reported no new WAL/,
-	qr/node $other silent/);
+	[
+		qr/commits wait because/,
+		qr/confirm 1 canceled commit/,
+		qr/node $one has reported no new WAL/,
+		qr/node $other silent/
+	],
+	'no standby confirms');
 is(state_of($status), 'primary t', '... the state is answered meanwhile');
 is($database->peers($primary)->[$other]{behind_bytes},
 	undef, '... the lag of the silent node is unknown');
-expect_note('a node is down', $one, $at_risk, qr/node $other silent/);
+$database->note_ok(
+	$one,
+	[ $at_risk, qr/node $other silent/ ],
+	'a node is down');
 
 kill 'CONT', $receiver;
-expect_note(
-	'commits go on',
-	$primary, $at_risk,
-	qr/node $other silent/,
-	qr/\A(?!.*(?:commits wait|queries wait|node $one))/);
+$database->note_ok(
+	$primary,
+	[
+		$at_risk,
+		qr/node $other silent/,
+		qr/\A(?!.*(?:commits wait|queries wait|node $one))/
+	],
+	'commits go on');
 
 # A standby that was in step when it last heard anybody.
 $database->wait_for_standbys($primary, $one);
 $database->freeze($primary);
-$status = expect_note(
-	'no leader', $one,
-	qr/state "awaiting leader"/,
-	qr/1 of 2 needed votes/);
+$status =
+  $database->note_ok($one,
+	[ qr/state "awaiting leader"/, qr/1 of 2 needed votes/ ],
+	'no leader');
 is_deeply(
 	[ @$status{qw(behind_bytes behind_time)} ],
 	[ undef, undef ],
@@ -125,15 +116,19 @@ is_deeply(
 # A primary that is alone.
 $database->stop('immediate', $one);
 $database->thaw($primary);
-$status = expect_note(
-	'no majority', $primary,
-	qr/accepts no writes because it does not hold the lease/,
-	qr/state "read-only"/);
+$status = $database->note_ok(
+	$primary,
+	[
+		qr/accepts no writes because it does not hold the lease/,
+		qr/state "read-only"/
+	],
+	'no majority');
 is(state_of($status), 'read-only f', '... as the columns say');
 
 # Nothing is written on the way back, which must not keep a note alive.
 $database->start($one, $other);
-expect_note('healthy again', $_, $healthy) foreach $database->ids;
+$database->note_ok($_, $healthy, "healthy again, on node $_")
+  foreach $database->ids;
 
 # A session keeps each of these servers in its smart shutdown.
 $primary = $database->wait_until_healthy;
@@ -144,12 +139,15 @@ my @sessions =
 $_->query('SELECT') // die $_->error foreach @sessions;
 
 kill 'TERM', $database->node($one)->{_pid};
-expect_note('a standby in a smart shutdown',
-	$_, $at_risk, qr/node $one is shutting down/)
-  foreach $primary, $other;
+$database->note_ok(
+	$_,
+	[ $at_risk, qr/node $one is shutting down/ ],
+	"a standby in a smart shutdown, on node $_") foreach $primary, $other;
 kill 'TERM', $database->node($primary)->{_pid};
-expect_note('the primary in a smart shutdown',
-	$other, qr/the leader, node $primary, is shutting down/);
+$database->note_ok(
+	$other,
+	qr/the leader, node $primary, is shutting down/,
+	'the primary in a smart shutdown');
 
 $database->stop_all('immediate');
 done_testing();

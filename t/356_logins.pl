@@ -20,20 +20,6 @@ my ($one, $other) = grep { $_ != $primary } $database->ids;
 my $healthy = qr/\A\z/;
 my $at_risk = qr/might not survive the loss of its primary/;
 
-sub expect_note
-{
-	my ($about, $id, @patterns) = @_;
-
-	$database->wait_for(
-		sub {
-			my $status = $database->try_status($id) // return 0;
-			return !grep { ($status->{note} // '') !~ $_ } @patterns;
-		},
-		"the note of node $id to match @patterns");
-	pass("$about, on node $id");
-	return;
-}
-
 sub set_method
 {
 	my ($method, @ids) = @_;
@@ -74,14 +60,21 @@ $database->wait_until_healthy;
 my $streams = streams();
 
 set_method('scram-sha-256', $one);
-expect_note('a login fails', $other, $at_risk,
-	qr/it cannot log in at node $one for replication: .*no password supplied/
-);
-expect_note('... as the others know',
-	$_, $at_risk, qr/node $other cannot log in at node $one/)
-  foreach $primary, $one;
-expect_note('... and so does that of the primary',
-	$one, qr/node $primary cannot log in at node $one/);
+$database->note_ok(
+	$other,
+	[
+		$at_risk,
+		qr/it cannot log in at node $one for replication: .*no password supplied/
+	],
+	'a login fails');
+$database->note_ok(
+	$_,
+	[ $at_risk, qr/node $other cannot log in at node $one/ ],
+	"... as the others know, on node $_") foreach $primary, $one;
+$database->note_ok(
+	$one,
+	qr/node $primary cannot log in at node $one/,
+	'... and so does that of the primary');
 
 # A walreceiver may insist on a primary, but its login is tried at standbys.
 foreach my $id ($primary, $other)
@@ -92,7 +85,8 @@ foreach my $id ($primary, $other)
 }
 is_deeply(streams(), $streams, 'the attempts leave the streams alone');
 $database->reload($_) foreach $primary, $other;
-expect_note('the password file is used', $_, $healthy) foreach $database->ids;
+$database->note_ok($_, $healthy, "the password file is used, on node $_")
+  foreach $database->ids;
 like(
 	$database->log_of($other),
 	qr/WARNING:  node $other cannot log in at node $one.*can log in at node $one for replication again/s,
@@ -150,14 +144,16 @@ sub restart_with
 
 my $rest = join ', ', sort $primary, $one;
 restart_with($other, 120, 70);
-expect_note(
-	'a difference is named',
+$database->note_ok(
 	$_,
-	qr/max_connections is (?=[^;]*120 on node $other)(?=[^;]*100 on nodes $rest)/,
-	qr/max_locks_per_transaction is [^;]*70 on node $other/
-) foreach $database->ids;
+	[
+		qr/max_connections is (?=[^;]*120 on node $other)(?=[^;]*100 on nodes $rest)/,
+		qr/max_locks_per_transaction is [^;]*70 on node $other/
+	],
+	"a difference is named, on node $_") foreach $database->ids;
 restart_with($other, 100, 64);
-expect_note('... and forgotten', $_, $healthy) foreach $database->ids;
+$database->note_ok($_, $healthy, "... and forgotten, on node $_")
+  foreach $database->ids;
 
 #
 # A new primary admits no standby
@@ -179,8 +175,10 @@ my $refuser = ${
 my $term     = $database->status($refuser)->{term};
 my @standbys = grep { $_ != $refuser } $database->ids;
 $database->start($primary);
-expect_note('its standbys cannot log in',
-	$refuser, map { qr/node $_ cannot log in at / } @standbys);
+$database->note_ok(
+	$refuser,
+	[ map { qr/node $_ cannot log in at / } @standbys ],
+	'its standbys cannot log in');
 
 # More than stall_timeout passes.
 $database->wait_for_heartbeats($refuser, 90);

@@ -21,13 +21,7 @@ autovacuum = off
 primary_conninfo = 'connect_timeout=60'
 END
 my $hosts = PgLeader::Hosts->new($database);
-foreach my $id ($database->ids)
-{
-	$hosts->name($id, map { "10.9.0.1$_ db$_" } $database->ids);
-	append_to_file(
-		$database->node($id)->data_dir . '/pg_hba.conf',
-		"host all,replication all 10.9.0.0/24 trust\n");
-}
+$hosts->introduce($database);
 $database->start_database;
 
 my ($id, $primary, $locker, $from);

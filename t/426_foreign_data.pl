@@ -14,13 +14,6 @@ use Test::More;
 my $database = PgLeader::Cluster->new(steady => 0);
 $database->start_database;
 
-my $rows = 0;
-
-sub commit_row
-{
-	$database->ask_primary('INSERT INTO written VALUES (' . ++$rows . ')');
-	return;
-}
 
 sub data_of
 {
@@ -59,7 +52,7 @@ sub check_replaced
 		"$about: the log names the cause");
 	is( $database->value(
 			$_, q{SELECT count(*) || ' from ' || min(id) FROM written}),
-		"$rows from 1",
+		$database->committed_rows . ' from 1',
 		"... node $_ has the cluster's rows, and no others"
 	) foreach $database->ids;
 	return;
@@ -101,7 +94,7 @@ foreach my $fault (@faults)
 	system_or_bail('pg_basebackup', '-D', $backup, '-c', 'fast', '-N', '-d',
 		$database->node($primary)->connstr);
 	$database->stop('fast', $victim);
-	commit_row();
+	$database->commit_row;
 	$provoke->($victim, $backup);
 
 	my $from = $database->log_size($victim);
@@ -115,7 +108,7 @@ foreach my $fault (@faults)
 	my ($victim, $lagging) = map { ($primary + $_) % 3 } 1, 2;
 
 	$database->stop('fast', $lagging);
-	commit_row();
+	$database->commit_row;
 	$database->stop('fast', $victim);
 	$database->power_off($primary);
 	write_alone($victim, 'immediate');
@@ -146,7 +139,7 @@ foreach my $fault (@faults)
 	my $from    = $database->log_size($primary);
 
 	$database->power_off($primary);
-	commit_row();
+	$database->commit_row;
 	write_alone($primary, 'immediate');
 	$database->start($primary);
 	check_replaced(
@@ -161,7 +154,7 @@ foreach my $fault (@faults)
 	my $from    = $database->log_size($primary);
 
 	$database->power_off($primary);
-	commit_row();
+	$database->commit_row;
 	system_or_bail('pg_resetwal', '-f', data_of($primary));
 	IPC::Run::run(
 		[ 'postgres', '--single', '-D', data_of($primary), 'postgres' ],
@@ -179,7 +172,7 @@ foreach my $fault (@faults)
 	my $former = $database->wait_until_healthy;
 
 	$database->power_off($former);
-	commit_row();
+	$database->commit_row;
 
 	my $primary = $database->wait_for_standbys($database->wait_for_primary);
 	my ($victim) = grep { $_ != $primary } $database->running;
@@ -199,7 +192,7 @@ foreach my $fault (@faults)
 	my $from   = $database->log_size($victim);
 
 	$database->ask($victim, 'SELECT pg_promote(false)');
-	commit_row();
+	$database->commit_row;
 	check_replaced($victim, $from, qr/It was promoted manually/,
 		'pg_promote()');
 }
@@ -212,7 +205,7 @@ foreach my $case ([ 'ahead of the leader', 0 ], [ 'behind the leader', 1 ])
 	my $record = data_of($victim) . '/pg_leader.timeline';
 
 	$database->stop('fast', $victim);
-	commit_row();
+	$database->commit_row;
 	write_alone($victim, 'fast');
 	truncate $record, length((slurp_file($record) =~ /^(\d+ \d+ \d+)/)[0])
 	  or die "could not truncate $record: $!";

@@ -14,13 +14,6 @@ use Test::More;
 my $database = PgLeader::Cluster->new(conf => 'autovacuum = off');
 $database->start_database;
 
-my $rows = 0;
-
-sub commit_row
-{
-	$database->ask_primary('INSERT INTO written VALUES (' . ++$rows . ')');
-	return;
-}
 
 # As rsync --inplace or the rollback of a volume: files keep their identity.
 sub restore_in_place
@@ -78,7 +71,7 @@ sub check_rows
 {
 	$database->wait_until_healthy;
 	is($database->value($_, 'SELECT count(*) FROM written'),
-		$rows, "... node $_ has every acknowledged row")
+		$database->committed_rows, "... node $_ has every acknowledged row")
 	  foreach $database->ids;
 	return;
 }
@@ -127,7 +120,7 @@ foreach my $fault (@faults)
 	my ($lagging) = grep { $_ != $victim && $_ != $primary } $database->ids;
 
 	$database->stop('fast', $lagging);
-	commit_row();
+	$database->commit_row;
 	$database->power_off($_) foreach $victim, $primary;
 	$lose->();
 
@@ -156,7 +149,7 @@ foreach my $fault (@faults)
 	my $from   = $database->log_size($victim);
 
 	send_unreplayed_record($victim)->();
-	commit_row();
+	$database->commit_row;
 	$database->ask($victim, 'SELECT pg_wal_replay_resume()');
 	ok( $database->wait_for_log(
 			$victim, qr/WAL of node $victim is damaged/, $from),

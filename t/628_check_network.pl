@@ -14,16 +14,7 @@ use Test::More;
 
 my $database = PgLeader::Cluster->new(conf => "listen_addresses = '*'\n");
 my $hosts    = PgLeader::Hosts->new($database);
-foreach my $id ($database->ids)
-{
-	$hosts->name(
-		$id,
-		'127.0.0.1 localhost',
-		map { "10.9.0.1$_ db$_" } $database->ids);
-	append_to_file(
-		$database->node($id)->data_dir . '/pg_hba.conf',
-		"host all,replication all 10.9.0.0/24 trust\n");
-}
+$hosts->introduce($database);
 $hosts->enter;
 $database->start_database;
 my $primary = $database->wait_until_healthy;

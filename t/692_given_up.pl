@@ -17,15 +17,6 @@ my $given_up = qr/this cluster was given up when node $forced /;
 $cluster->start_database;
 $cluster->wait_until_healthy;
 
-sub force
-{
-	my ($id) = @_;
-
-	$cluster->ask($id,
-		"SELECT pg_leader_init('" . $cluster->address($id) . "', true)");
-	return;
-}
-
 sub await_writes
 {
 	my (@ids) = @_;
@@ -74,7 +65,7 @@ $cluster->stop('immediate', @former);
 $cluster->wait_for_sql($forced,
 	'SELECT count(*) = 4 FROM pg_leader_peers WHERE NOT reachable');
 $cluster->wait_for_no_leader($forced);
-force($forced);
+$cluster->force($forced);
 await_writes($forced);
 
 # This copy even has the address and the secret of a member.
@@ -82,7 +73,7 @@ my $state = $cluster->state_directory($copy);
 system_or_bail('sh', '-c',
 	"mv $state $state.lost && cp -a $state.lost $state");
 $cluster->start($copy);
-force($copy);
+$cluster->force($copy);
 is(join('', glob "$state/given_up.*"),
 	'', 'a restored copy gives up no cluster');
 $cluster->stop('immediate', $copy);
@@ -122,7 +113,7 @@ is((grep { $cluster->takes_writes($_) } @former), 0, 'none accepts writes');
 # --- The way back makes two clusters with one secret, which even list each other
 
 $cluster->stop('fast', grep { $_ != $primary } @former);
-force($primary);
+$cluster->force($primary);
 $cluster->start($forced);
 my %other = ($primary => $forced, $forced => $primary);
 foreach my $id (keys %other)

@@ -355,6 +355,30 @@ END
 	return ($status, slurp_file("$home/output"));
 }
 
+=item $hosts->introduce($cluster)
+
+Lets every host resolve the names of all hosts, and lets every node trust connections from
+their network.  It must be called before the nodes are started.
+
+=cut
+
+sub introduce
+{
+	my ($self, $cluster) = @_;
+
+	foreach my $id ($cluster->ids)
+	{
+		$self->name(
+			$id,
+			'127.0.0.1 localhost',
+			map { "10.9.0.1$_ db$_" } $cluster->ids);
+		append_to_file(
+			$cluster->node($id)->data_dir . '/pg_hba.conf',
+			"host all,replication all 10.9.0.0/24 trust\n");
+	}
+	return;
+}
+
 =item $hosts->name($id, @lines)
 
 Writes the F</etc/hosts> of node $id, also while it runs.

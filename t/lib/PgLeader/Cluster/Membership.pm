@@ -21,7 +21,7 @@ use PgLeader::StateFile;
 
 our @EXPORT = qw(create_membership bootstrap store add remove step_down
   switch_away_from change leader nodes wait_for_roles have_roles enter leave
-  node_id server_of stored_roles is_only_voter);
+  node_id server_of stored_roles is_only_voter force);
 
 =over
 
@@ -152,6 +152,21 @@ sub remove
 	$cluster->switch_away_from($id);
 	$cluster->change("SELECT pg_leader_remove_node($id)", qr/no such node/);
 	$cluster->leave($id);
+	return;
+}
+
+=item $cluster->force($id)
+
+Forces that node to become the first node of a new cluster, by calling pg_leader_init() there.
+
+=cut
+
+sub force
+{
+	my ($cluster, $id) = @_;
+	my $address = $cluster->address($id);
+
+	$cluster->ask($id, "SELECT pg_leader_init('$address', force => true)");
 	return;
 }
 

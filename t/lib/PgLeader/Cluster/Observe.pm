@@ -217,7 +217,9 @@ Waits until the node answers with a note that matches, and returns it.
 
 =item $cluster->note_ok($id, $pattern, $name)
 
-The same, as a test.
+Waits in the same way, counts that as a test, and returns the row of pg_leader_status that
+has the note.  Both functions also accept a reference to a list of patterns, all of which
+the same note must match.
 
 =cut
 
@@ -227,25 +229,34 @@ sub note_of
 	return ($cluster->try_status($id) // return 'down')->{note} // '';
 }
 
-sub wait_for_note
+sub _status_with_note
 {
 	my ($cluster, $id, $pattern) = @_;
+	my @patterns = ref $pattern eq 'ARRAY' ? @$pattern : $pattern;
 
 	return $cluster->wait_for(
 		sub {
-			my $note = ($cluster->try_status($id) // return)->{note} // '';
-			return $note =~ $pattern ? [$note] : undef;
+			my $status = $cluster->try_status($id) // return;
+			my $note   = $status->{note}           // '';
+			return (grep { $note !~ $_ } @patterns) ? undef : $status;
 		},
-		"the note of node $id to match $pattern")->[0];
+		"the note of node $id to match @patterns");
+}
+
+sub wait_for_note
+{
+	my ($cluster, $id, $pattern) = @_;
+	return _status_with_note($cluster, $id, $pattern)->{note} // '';
 }
 
 sub note_ok
 {
 	my ($cluster, $id, $pattern, $name) = @_;
+	my $status = _status_with_note($cluster, $id, $pattern);
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
 
-	return like($cluster->wait_for_note($id, $pattern),
-		$pattern, $name // "the note of node $id matches $pattern");
+	pass($name // "the note of node $id matches $pattern");
+	return $status;
 }
 
 =item $cluster->wait_for_heartbeats($id, $count)

@@ -21,10 +21,10 @@ use PgLeader::Failure;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-our @EXPORT = qw(standbys ask_primary wait_for_primary wait_for_state
-  takes_writes wal_writer wait_for_standbys rejoin make_primary hand_over
-  timeline current_segment wal_file checkpoint_all remove_wal
-  wait_until_healthy let_diverge);
+our @EXPORT = qw(standbys ask_primary commit_row committed_rows
+  wait_for_primary wait_for_state takes_writes wal_writer wait_for_standbys
+  rejoin make_primary hand_over timeline current_segment wal_file
+  checkpoint_all remove_wal wait_until_healthy let_diverge);
 
 =over
 
@@ -66,6 +66,31 @@ sub ask_primary
 			return $rows;
 		},
 		"a primary to run $sql");
+}
+
+=item $cluster->commit_row
+
+Inserts a row into the table C<written> on the primary.  These rows are numbered from 1.
+
+=item $cluster->committed_rows
+
+Returns the number of rows that commit_row() has inserted.
+
+=cut
+
+sub commit_row
+{
+	my ($cluster) = @_;
+	my $row = ++$cluster->{committed_rows};
+
+	$cluster->ask_primary("INSERT INTO written VALUES ($row)");
+	return;
+}
+
+sub committed_rows
+{
+	my ($cluster) = @_;
+	return $cluster->{committed_rows} // 0;
 }
 
 =item $cluster->wait_for_primary(not => $id)
