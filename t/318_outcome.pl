@@ -9,13 +9,15 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Clients;
 use PgLeader::Cluster;
+use PgLeader::Runbook;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my ($section) = slurp_file("$FindBin::RealBin/../docs/guide/clients.md") =~
-  /^## A commit whose outcome is unknown$(.*)/ms;
-my @blocks = $section =~ /^```\w*\n(.*?)^```$/gms;
+my @blocks =
+  map { $_->{text} }
+  PgLeader::Runbook::blocks('clients.md',
+	'A commit whose outcome is unknown');
 is(scalar @blocks, 4, 'what the document shows is tested here');
 my ($create_request, $payment, $get_token, $get_outcome) = @blocks;
 

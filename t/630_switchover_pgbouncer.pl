@@ -12,6 +12,7 @@ use IPC::Run;
 use PgLeader::Archive;
 use PgLeader::Cluster;
 use PgLeader::Pooler;
+use PgLeader::Runbook;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -37,7 +38,7 @@ $database->reload($_,
   foreach $database->ids;
 
 # The manual's command.  Like the real ssh, this one passes on no environment.
-my ($example) = PgLeader::Pooler::examples('sh');
+my ($example) = PgLeader::Runbook::examples('pgbouncer.md', 'sh');
 my $servers =
   'host=127.0.0.1,127.0.0.1,127.0.0.1 port='
   . join(',', map { $database->node($_)->port } $database->ids);

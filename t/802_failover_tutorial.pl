@@ -9,6 +9,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
 use PgLeader::Hosts;
+use PgLeader::Runbook;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -33,12 +34,10 @@ sudo() { [ "$1" != -iu ] || shift 2; PGDATABASE=postgres "$@"; }
 systemctl() { kill -KILL "$(head -n 1 "$PGDATA/postmaster.pid")"; }
 END
 
-my ($text) = slurp_file("$FindBin::RealBin/../README.md") =~
-  /^## Quick start\n(.*?)^## /ms;
-$text =~ s{/var/lib/postgresql/15/main}{\$PGDATA}g;
-my @blocks = $text =~ /(On `db[^\n]+\n\n```sh\n.*?^)```$/msg;
-is( scalar @blocks,
-	scalar(() = $text =~ /^```sh$/mg),
+my @blocks = grep { $_->{language} eq 'sh' }
+  PgLeader::Runbook::blocks('README.md', 'Quick start');
+is( scalar(grep { $_->{where} =~ /On `db/ } @blocks),
+	scalar @blocks,
 	'each block says where it runs');
 
 # Runs the next block on the hosts that it names.  With a pattern, it is repeated until its
@@ -46,9 +45,11 @@ is( scalar @blocks,
 sub follow
 {
 	my ($awaited) = @_;
-	my ($where, $commands) = split /```sh\n/, shift @blocks;
+	my $block = shift @blocks;
+	my $commands =
+	  $block->{text} =~ s{/var/lib/postgresql/15/main}{\$PGDATA}gr;
 
-	foreach my $id ($where =~ /`db(\d)`/g)
+	foreach my $id ($block->{where} =~ /`db(\d)`/g)
 	{
 		my ($status, $output);
 

@@ -13,15 +13,15 @@ use IPC::Run;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PgLeader::Process;
+use PgLeader::Runbook;
 use PgLeaderSession;
 use POSIX ();
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $top      = "$FindBin::RealBin/..";
-my $document = slurp_file("$top/docs/other/election_only.md");
-my $scratch  = PostgreSQL::Test::Utils::tempdir();
+my $top     = "$FindBin::RealBin/..";
+my $scratch = PostgreSQL::Test::Utils::tempdir();
 
 # Where the path of a Unix socket is short enough
 my $sockets = PostgreSQL::Test::Utils::tempdir_short();
@@ -29,14 +29,10 @@ my $sockets = PostgreSQL::Test::Utils::tempdir_short();
 # Before a program that must not outlive this test, however that ends
 my @until_test_ends = ('setpriv', '--pdeathsig', 'KILL');
 
-# What the document shows, in order, by language; without the indentation.
+# What the document shows, in order, by language.
 my %blocks;
-while ($document =~ /^( *)```(\w*)\n(.*?)^\1```$/gms)
-{
-	my ($indentation, $language, $text) = ($1, $2, $3);
-	$text =~ s/^$indentation//mg;
-	push @{ $blocks{$language} }, $text;
-}
+push @{ $blocks{ $_->{language} } }, $_->{text}
+  foreach PgLeader::Runbook::blocks('election_only.md');
 is_deeply(
 	{ map { $_ => scalar @{ $blocks{$_} } } grep { $_ ne '' } keys %blocks },
 	{ sql => 1, crontab => 1, bash => 1 },
@@ -50,9 +46,8 @@ my ($application)  = @{ $blocks{bash} };
 # Every connection string has the options that t/814_runbooks_clients.pl tries.
 #
 
-my ($tried) =
-  slurp_file("$top/docs/guide/clients.md") =~
-  /^```conninfo\n.*?(connect_timeout.*)/m;
+my ($tried) = PgLeader::Runbook::example('clients.md', 'conninfo') =~
+  /\A.*?(connect_timeout.*)/;
 my @files   = ("$top/README.md", glob "$top/docs/*/*.md");
 my $strings = 0;
 find(sub { push @files, $File::Find::name if /\.sh$/ }, "$top/script");

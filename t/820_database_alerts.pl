@@ -16,10 +16,8 @@ use PgLeader::Runbook;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my ($block) =
-  slurp_file("$FindBin::RealBin/../docs/guide/monitoring.md") =~
-  /^```sql\n(.*?)^```$/ms;
-my @alerts = $block =~ /^(SELECT .*?);/mg;
+my @alerts =
+  PgLeader::Runbook::example('monitoring.md', 'sql') =~ /^(SELECT .*?);/mg;
 is(scalar(@alerts), 4, 'the page has four alerts');
 my ($note, $unreachable, $lag, $hook) = @alerts;
 

@@ -20,8 +20,8 @@ package PgLeader::Pooler;
 use strict;
 use warnings;
 
-use FindBin;
 use IPC::Run;
+use PgLeader::Runbook;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 
@@ -35,10 +35,6 @@ use constant PORT => 6432;
 
 The path of PgBouncer; undef if it is not installed.
 
-=item PgLeader::Pooler::examples($language)
-
-What the manual's page shows in that language.
-
 =cut
 
 sub program
@@ -47,14 +43,6 @@ sub program
 	  grep { -x } map { "$_/pgbouncer" } split(/:/, $ENV{PATH}), '/usr/sbin',
 	  '/usr/local/sbin';
 	return $path;
-}
-
-sub examples
-{
-	my ($language) = @_;
-	my @blocks = slurp_file("$FindBin::RealBin/../docs/guide/pgbouncer.md") =~
-	  /^```$language\n(.*?)^```$/gms;
-	return @blocks;
 }
 
 =item PgLeader::Pooler->new($database, $primary)
@@ -69,7 +57,8 @@ sub new
 	my $directory = PostgreSQL::Test::Utils::tempdir_short();
 	my $self      = bless { database => $database, directory => $directory },
 	  $class;
-	my ($settings, $entries) = examples('ini');
+	my ($settings, $entries) =
+	  PgLeader::Runbook::examples('pgbouncer.md', 'ini');
 	my $port = $database->node($primary)->port;
 	my $user = getpwuid $>;
 

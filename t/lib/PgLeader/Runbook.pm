@@ -102,7 +102,13 @@ sub _shell
 =item PgLeader::Runbook::blocks($page, $heading)
 
 The code blocks of a page, or of one section: each with C<language>, C<text>, and
-C<where>, the sentence before it.  Blocks of C<text>, which show output, are left out.
+C<where>, the sentence before it.  Blocks of C<text>, which show output, are left out.  The page
+F<README.md> is the one at the top of the tree.  It is an error if a block is indented or does
+not follow an empty line, because no test would run it.
+
+=item PgLeader::Runbook::examples($page, $language)
+
+Returns the texts of all blocks of a page that are in that language.
 
 =item PgLeader::Runbook::example($page, $language)
 
@@ -114,16 +120,23 @@ A command that stands within a sentence, and begins with that pattern.
 
 =cut
 
+sub _page
+{
+	my ($page) = @_;
+	return slurp_file(
+		$page eq 'README.md' ? "$docs/../$page" : (glob "$docs/*/$page")[0]);
+}
+
 sub blocks
 {
 	my ($page, $heading) = @_;
-	my $text = slurp_file((glob "$docs/*/$page")[0]);
+	my $text = _page($page);
 	my @blocks;
 
 	if (defined $heading)
 	{
 		(undef, $text) =
-		  $text =~ /^(###?) \Q$heading\E\n(.*?)(?:^(?:##|\1) |\z)/ms
+		  $text =~ /^(###?) \Q$heading\E(\n.*?)(?:^(?:##|\1) |\z)/ms
 		  or die "$page has no heading \"$heading\"";
 	}
 	while ($text =~ /((?:[^.\n]|\n(?!\n))*)\n\n```(\w*)\n(.*?)^```$/msg)
@@ -131,23 +144,31 @@ sub blocks
 		push @blocks,
 		  { where => $1 =~ tr/\n/ /r, language => $2, text => $3 };
 	}
+	my $fences = () = $text =~ /^ *```/mg;
+	die "$page has a block that cannot be read" if $fences != 2 * @blocks;
 	return grep { $_->{language} ne 'text' } @blocks;
+}
+
+sub examples
+{
+	my ($page, $language) = @_;
+	return
+	  map { $_->{text} } grep { $_->{language} eq $language } blocks($page);
 }
 
 sub example
 {
 	my ($page, $language) = @_;
-	my ($block) = grep { $_->{language} eq $language } blocks($page)
+	my ($text) = examples($page, $language)
 	  or die "$page has no block of $language";
 
-	return $block->{text} =~ s/\n\z//r;
+	return $text =~ s/\n\z//r;
 }
 
 sub quoted
 {
 	my ($page, $pattern) = @_;
-	my ($command) =
-	  slurp_file((glob "$docs/*/$page")[0]) =~ /`($pattern[^`]*)`/
+	my ($command) = _page($page) =~ /`($pattern[^`]*)`/
 	  or die "$page has no command like $pattern";
 
 	return $command;
