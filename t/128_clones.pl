@@ -117,7 +117,8 @@ sub check_dropped
 $peer->open_session(41);
 $peer->open_session(42);
 $peer->open_session(43);
-$cluster->wait_for(sub { send_as(43); reachable() },
+$cluster->wait_for(
+	sub { send_as(43); reachable() },
 	'node 0 to count node 2 as reachable');
 check_dropped('dropped_session', 'a former session is not believed',
 	42, PgLeader::Datagram::HEARTBEAT);
@@ -127,7 +128,8 @@ is(dropped(), 0, 'a node that restarts is not taken for two');
 # The former one is alive
 #
 
-$cluster->wait_for(sub { send_as(42); dropped() > 0 },
+$cluster->wait_for(
+	sub { send_as(42); dropped() > 0 },
 	'a former session to prove that it lives');
 $cluster->wait_for_log(0, $warning, $log);
 like(

@@ -273,7 +273,7 @@ sub boot
 	my $volume = $self->{volumes}[$id]{wal};
 
 	$hosts->plug_in_again($id) if delete $self->{is_off}{$id};
-	return                    if !$volume || -l $wal || !-d $wal;
+	return                     if !$volume || -l $wal || !-d $wal;
 	_move($wal, "$volume/pg_wal");
 	$self->sync($id);
 	return;
