@@ -6,6 +6,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use IPC::Run;
 use PgLeader::Cluster;
 use PgLeader::Configuration;
 use PgLeader::Ctl;
@@ -157,6 +158,21 @@ like(
 	"$status $errors",
 	qr/^1 .*was undone, as its author could no longer log in/s,
 	'and so are those that lock out a remote one');
+
+my $version_query = 'SELECT version FROM pg_leader_fetch_config()';
+my $version       = $cluster->value(0, $version_query);
+my $command       = IPC::Run::start(
+	[
+		qw(pg_leaderctl config hba -t 30 -h 127.0.0.1 -p),
+		$cluster->node(0)->port,
+		"$folder/local"
+	],
+	'>&',
+	\my $output);
+$cluster->wait_for_sql(0, "SELECT ($version_query) > $version");
+$command->signal('TERM');
+$command->finish;
+like($output, qr/was undone/, '... also if a signal comes after the commit');
 is( $cluster->node($_)->safe_psql(
 		'postgres',
 		'SELECT 1',

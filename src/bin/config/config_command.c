@@ -7,6 +7,8 @@
  */
 #include "postgres_fe.h"
 
+#include <signal.h>
+
 #include "bin/cluster/print.h"
 #include "bin/config/commands.h"
 #include "bin/config/survey.h"
@@ -423,6 +425,13 @@ change(Ctl *ctl, const char *changes, SimpleStringList *names)
 		return CTL_YES;
 	}
 
+	/*
+	 * Only this process can undo a change that locks its user out.  Each wait
+	 * has a limit.
+	 */
+	(void) signal(SIGHUP, SIG_IGN);
+	(void) signal(SIGINT, SIG_IGN);
+	(void) signal(SIGTERM, SIG_IGN);
 	version = ctl_survey_number(alter(ctl, primary, changes, false, signature), "version");
 	is_settled = ctl_survey_await_verdicts(ctl, ctl_survey_deadline(ctl, STEP_LIMIT_S));
 	undo_if_locked_out(ctl, version);
