@@ -34,9 +34,10 @@ sub options_for
 		'-p' => join(',', map { $_->port } @servers));
 }
 
-my @own     = map { $clusters[0]->node($_) } $clusters[0]->ids;
-my $foreign = $clusters[1]->node($clusters[1]->wait_until_healthy);
-my $primary = $own[ $clusters[0]->wait_until_healthy ];
+my @own      = map { $clusters[0]->node($_) } $clusters[0]->ids;
+my $foreign  = $clusters[1]->node($clusters[1]->wait_until_healthy);
+my $primary  = $own[ $clusters[0]->wait_until_healthy ];
+my @standbys = grep { $_ != $primary } @own;
 
 # --- The primary of another cluster.  New clusters are alike in its node ID and its term.
 
@@ -57,12 +58,22 @@ foreach my $case (
 		qr/\A1 .*$message/s,
 		"$command refuses two primaries");
 }
+like(
+	join(' ',
+		ctl(options_for(@standbys, $foreign), qw(switchover --timeout=1))),
+	qr/\A1 .*do not belong to one cluster/s,
+	'switchover refuses that primary in place of the right one');
 is_deeply([ leaderships() ], \@before, 'neither cluster has changed');
 
 like(
 	join(' ', ctl(options_for(@own, $primary), qw(switchover --dry-run))),
 	qr/\A0 node \d can take over/,
 	'a primary that is named twice counts once');
+like(
+	join(' ',
+		ctl(options_for(@standbys, $standbys[0]), qw(switchover --dry-run))),
+	qr/\A0 node \d can take over/,
+	'... and so does a standby: the missing node is added');
 
 # --- The same, if it fails to answer at first, and then seems to be ahead
 

@@ -335,6 +335,24 @@ add_missing(Ctl *ctl, const CtlNode *teller)
 	return has_added;
 }
 
+/* How many nodes the servers can be.  Two are one if they have the same name, or answer as the same node. */
+static int
+count_distinct(const CtlNode *nodes, int count)
+{
+	int			distinct = 0;
+
+	for (int i = 0; i < count; i++)
+	{
+		int			first = 0;
+
+		while (strcmp(nodes[first].server->name, nodes[i].server->name) != 0 &&
+			   ctl_view_number(&nodes[first], TELLER_ID, -1) != ctl_view_number(&nodes[i], TELLER_ID, -2))
+			first++;
+		distinct += first == i;
+	}
+	return distinct;
+}
+
 /* A name that is to be acted on has to be the latest. */
 static bool
 is_good_enough(const Ctl *ctl, const CtlNode *teller)
@@ -359,7 +377,7 @@ is_settled(const CtlNode *nodes, int count, const void *about)
 	}
 	if (count > ctl->servers->count)
 		return worth_of(teller) == OF_LEADER;
-	return is_good_enough(ctl, teller) && PQntuples(teller->result) <= count;
+	return is_good_enough(ctl, teller) && PQntuples(teller->result) <= count_distinct(nodes, count);
 }
 
 bool
@@ -376,7 +394,8 @@ ctl_members_find(Ctl *ctl)
 			return round > 0;
 		is_final = worth_of(teller) == OF_LEADER;
 		ctl_members_take(ctl, teller->result);
-		if (!identify_given(ctl, teller) || (ctl->count == ctl->servers->count && ctl->count >= ctl->member_count && !ctl->local_node))
+		if (!identify_given(ctl, teller) ||
+			(ctl->count == ctl->servers->count && count_distinct(ctl->nodes, ctl->count) >= ctl->member_count && !ctl->local_node))
 			break;
 		show_local_address(ctl);
 		if (!add_missing(ctl, teller) || is_final)

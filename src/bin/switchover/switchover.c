@@ -284,11 +284,18 @@ target_of(const CtlNode *node)
 	return target;
 }
 
+static char *
+cluster_id_of(const Switchover *run)
+{
+	return unvolatize(Progress *, run->progress)->cluster_id;
+}
+
 static void
 look(Switchover *run, CtlNode *nodes, int count)
 {
 	ctl_query_ask(run->ctl->servers, nodes, count, run->look_query,
 				  ctl_query_now_us() + run->ctl->limit_us, NULL, NULL);
+	ctl_view_exclude_foreign(nodes, count, cluster_id_of(run));
 }
 
 static bool
@@ -302,10 +309,23 @@ has_answered(const Ctl *ctl, int node_id)
 	return false;
 }
 
-static char *
-cluster_id_of(const Switchover *run)
+/* The primary itself may be the stranger.  But a cluster that was given up has no leader, and is left out. */
+static bool
+is_one_cluster(Switchover *run, const CtlNode *primary, const CtlNode *rival)
 {
-	return unvolatize(Progress *, run->progress)->cluster_id;
+	const char *hint = "Name the servers of one cluster only.";
+	Ctl		   *ctl = run->ctl;
+
+	if (rival)
+		return fail(run, CTL_NO, pg_strdup("more than one server accepts writes"), NULL, hint);
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		if (ctl_view_is_foreign(node, cluster_id_of(run)) && ctl_view_field(node, CTL_STATUS_LEADER_ID))
+			return fail(run, CTL_NO, psprintf("servers %s and %s do not belong to one cluster",
+											  primary->server->name, node->server->name), NULL, hint);
+	}
+	ctl_view_exclude_foreign(ctl->nodes, ctl->count, cluster_id_of(run));
+	return true;
 }
 
 /* Waits for all servers, or one of another cluster could pass for the successor. */
@@ -319,7 +339,6 @@ find_primary(Switchover *run)
 
 	run->former.node_id = -1;
 	look(run, ctl->nodes, ctl->count);
-	ctl_view_exclude_foreign(ctl->nodes, ctl->count, cluster_id_of(run));
 	for (int i = 0; i < ctl->count; i++)
 	{
 		const CtlNode *node = &ctl->nodes[i];
@@ -338,8 +357,7 @@ find_primary(Switchover *run)
 		run->former_index = (int) (primary - ctl->nodes);
 		run->former_started_at = strtoll(ctl_view_text(primary, "started_at"), NULL, 10);
 		strlcpy(cluster_id_of(run), ctl_view_text(primary, "cluster_id"), sizeof(run->progress->cluster_id));
-		return !rival || fail(run, CTL_NO, pg_strdup("more than one server accepts writes"),
-							  NULL, "Name the servers of one cluster only.");
+		return is_one_cluster(run, primary, rival);
 	}
 
 	for (int i = 0; i < ctl->count && !ctl->quiet; i++)

@@ -112,12 +112,15 @@ has_primary(const CtlNode *asked, int count, const void *about)
 static bool
 take_answers(CtlZoneMove *move)
 {
+	if (cluster_id[0] == '\0')
+		cluster_id = pg_strdup(ctl_view_text(primary, "cluster_id"));
+	ctl_view_exclude_foreign(move->ctl->nodes, move->ctl->count, cluster_id);
 	for (const CtlNode *node = move->ctl->nodes; node < move->ctl->nodes + move->ctl->count; node++)
 	{
 		int64		id = ctl_view_number(node, OWN_ID, -1);
 		Tags		tags;
 
-		if (id < 0 || id >= RAFT_MAX_NODES || ctl_view_differs(node, primary, OWN_CLUSTER_ID))
+		if (id < 0 || id >= RAFT_MAX_NODES)
 			continue;
 		if (nodes[id].answer && ctl_view_differs(node, nodes[id].answer, OWN_STARTED_AT))
 			return refuse(move, NULL, "Name the servers of one cluster only.", "more than one server is node %d", (int) id);
@@ -158,8 +161,6 @@ look(CtlZoneMove *move, CtlSettled settled)
 		move->status = failure ? CTL_CANNOT_TELL : CTL_NO;
 		return false;
 	}
-	if (cluster_id[0] == '\0')
-		cluster_id = pg_strdup(ctl_view_text(primary, "cluster_id"));
 	if (!take_answers(move))
 		return false;
 	primary_id = (int) ((uint64) ctl_view_number(primary, OWN_ID, 0) % RAFT_MAX_NODES);
