@@ -172,15 +172,20 @@ sub release_request
 
 my ($next, $third) = standbys();
 is_refused('a refusal of the server', qr/there is no node 9/, 9, $all, @both);
-# Given as many servers as there are members, the command looks for no others.
+
+# For a role outside pg_monitor, the command cannot add the missing servers.
+$database->ask_primary(
+	'CREATE ROLE plain LOGIN; GRANT EXECUTE ON FUNCTION pg_leader_prepare_switchover TO plain'
+);
+$database->wait_for_sql($next, q{SELECT to_regrole('plain') IS NOT NULL});
 is_refused(
 	'a successor that is not named',
 	qr/node $next is not among the servers/,
-	$next, $database->connstr(($primary) x 3));
+	$next, $database->connstr($primary) . ' user=plain');
 is_refused(
 	'a primary that is not named',
 	qr/accepts writes\n.*hint: Name the servers of all nodes/,
-	$database->connstr(($next) x 3));
+	$database->connstr($next) . ' user=plain');
 
 my $file    = $other->file;
 my $entries = slurp_file($file);
