@@ -30,6 +30,9 @@ CREATE ROLE monitor LOGIN IN ROLE pg_monitor;
 CREATE ROLE viewer LOGIN;
 GRANT SELECT ON pg_leader_status, pg_leader_peers, pg_leader_nodes TO viewer;
 GRANT EXECUTE ON FUNCTION pg_leader_get_status(), pg_leader_get_peers(), pg_leader_get_nodes() TO viewer;
+CREATE ROLE without_peers LOGIN;
+GRANT SELECT ON pg_leader_status, pg_leader_nodes TO without_peers;
+GRANT EXECUTE ON FUNCTION pg_leader_get_status(), pg_leader_get_nodes() TO without_peers;
 CREATE ROLE replicator REPLICATION LOGIN PASSWORD 'hush';
 GRANT EXECUTE ON $read_file, pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean),
 	pg_read_binary_file(text, bigint, bigint, boolean) TO replicator
@@ -119,9 +122,10 @@ $database->ask_primary('GRANT pg_monitor TO replicator');
 # What could not be checked is not fine.
 #
 expect_check(
-	'a node that is not named',
-	servers('monitor', $primary, $one, $one),
-	2, qr/^unknown node - $other: .* -- Name the servers of all nodes/);
+	'a node that is not named, and that this user cannot find',
+	servers('without_peers', $primary, $one),
+	2,
+	qr/^unknown node - $other: .* -- Name the servers of all nodes/);
 expect_check(
 	'a user who may only read the views',
 	servers('viewer'),
@@ -261,7 +265,7 @@ kill 'CONT', $receiver;
 # A node is down, and comes back with other limits and a wrong password.
 #
 $database->stop('fast', $other);
-@findings = expect_check('a node is down', $all, 1,
+expect_check('a node is down', $all, 1,
 	qr/^critical node - $other: node $other is down.*without the leader, 1 of 2 needed.*No such file.* -- Start its server/
 );
 my $name = $database->value($primary,
@@ -270,10 +274,16 @@ like(
 	(ctl('check', @$all))[1],
 	qr/\ACRITICAL \[node\] \Q$name\E is down/,
 	'... which comes first, with its name');
-is_deeply(
-	[ grep { !/^notice workers|restart is pending/ } @findings ],
-	[ $findings[0] ],
-	'... and is the only finding');
+
+# The leader may know of a failed login there until the next heartbeat is answered.
+$database->wait_for(
+	sub {
+		(undef, @findings) = check(@$all);
+		@findings = grep { !/^notice workers|restart is pending/ } @findings;
+		return @findings == 1;
+	},
+	'one finding to be left');
+like($findings[0], qr/node $other is down/, '... and is the only finding');
 
 # A note names the limits of a node only after a login there.
 write_file($other, 'postgresql.auto.conf', 'max_connections = 110');
