@@ -348,6 +348,9 @@ sub check_life
 	# Only the primary is sure to have every commit.
 	make_primary($nodes[2]);
 	lose(@nodes[ 0, 1 ]);
+
+	# Until then, the empty nodes could still clone it.
+	wait_for('the lease to end', sub { !answers($nodes[2], '/primary') });
 	$_->start                    foreach @nodes[ 0, 1 ];
 	says($_, qr/could not join/) foreach @nodes[ 0, 1 ];
 	unlike($nodes[2]->execute(block('pg_leaderctl init --force')),
