@@ -15,6 +15,9 @@ use Test::More;
 my $database = PgLeader::Cluster->new(sick_hosts => 1);
 $database->start_database;
 
+# The restart of a primary that gives way must not overtake the line that says why.
+$database->begin_fault($_, 'log_is_slow') foreach $database->ids;
+
 # Only the node under test gets a short limit, so a busy machine deposes no other.
 sub gives_way
 {

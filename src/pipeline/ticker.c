@@ -308,6 +308,7 @@ end_at_exit(int code, Datum arg)
 	drive_end(&ticker.drive);
 	history_end(&ticker.history, ticker.publication.next.raft.term, reason);
 	event_log_stop(reason);
+	pg_atomic_write_u32(&shared_state->failover.ticker_has_led, 0);
 	publication_end(&ticker.publication);
 }
 
@@ -937,6 +938,7 @@ pg_leader_ticker_main(Datum main_arg)
 		if (queue_flush(ticker.outbox) == QUEUE_DETACHED)
 			leave_broken_pipeline();
 		event_log_flush();
+		pg_atomic_write_u32(&shared_state->failover.ticker_has_led, ticker.drive.view.role == RAFT_LEADER);
 		MemoryContextReset(ticker.turn_context);
 		sleep_until_needed(more);
 	}

@@ -8,6 +8,7 @@
  *
  *	field				written by			read by
  *	gates				transition_make()	any
+ *	ticker_has_led		ticker				failover worker
  *	granted_timeline	ticker				any
  *	acknowledgement target, incarnation	ticker			walreceiver
  *	leaving				failover worker, and the walreceiver when it has left
@@ -89,6 +90,9 @@ typedef struct FailoverState
 {
 	/* Those of the life cycle's state; changed under the lock, with it. */
 	pg_atomic_uint32 gates;
+
+	/* Was this node the leader at the end of the ticker's last turn? */
+	pg_atomic_uint32 ticker_has_led;
 
 	/*
 	 * The timeline to which the server may be promoted; 0: none.  From then

@@ -10,6 +10,7 @@
  *	wal_hangs		likewise, but only for segments of WAL
  *	history_hangs	the file with the changes of primary is not renamed into place
  *	disk_is_slow	each fdatasync() of a file in pg_wal takes 0.4 s
+ *	log_is_slow		each line of the log about a resignation takes 0.1 s
  *	fork_fails		the postmaster cannot start processes
  *	port_closes		its next TCP connection closes the listening socket permanently
  *	recovery_waits	the startup process does not get to read WAL
@@ -127,6 +128,14 @@ pass_fuse(const char *verb, int fd, const char *name)
 		sigprocmask(SIG_SETMASK, &usual, NULL);
 	}
 	errno = saved_errno;
+}
+
+ssize_t
+write(int fd, const void *bytes, size_t count)
+{
+	if (fd == STDERR_FILENO && memmem(bytes, count, " resigns ", strlen(" resigns ")) && HAS("log_is_slow"))
+		usleep(100000);
+	return syscall(SYS_write, fd, bytes, count);
 }
 
 int

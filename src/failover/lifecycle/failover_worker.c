@@ -142,6 +142,20 @@ demote_await_mark(const Turn *turn)
 }
 
 /*
+ * The ticker publishes the end of its leadership before it logs the reason, and a restart would
+ * kill it in between.  The wait is short, as the ticker may hang on a disk.
+ */
+static void
+await_ticker(const Turn *turn)
+{
+	uint64		end_ns = clock_now_ns() + CLOCK_NS_PER_S;
+
+	while (turn->published.raft.role != RAFT_LEADER &&
+		   pg_atomic_read_u32(&shared_state->failover.ticker_has_led) != 0 && clock_now_ns() < end_ns)
+		pg_usleep(TURN_URGENT_MS * 1000L);
+}
+
+/*
  * "restarting" and "demoting"; does not return.
  *
  * A shutdown does as much as a restart, and may be the very reason why the node has
@@ -151,6 +165,7 @@ static long
 demote_restart(const Turn *turn)
 {
 	promote_await_end();
+	await_ticker(turn);
 	if (shutdown_is_under_way())
 	{
 		LIFECYCLE_SET(has_successor, true);
