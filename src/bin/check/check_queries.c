@@ -48,11 +48,8 @@ typedef struct QueryCheck
 " LATERAL (SELECT restart_lsn IS NOT NULL AND (held > " MAX_WAL_SIZE " OR" \
 "  NOT (active OR temporary OR (is_copied AND pg_is_in_recovery()))) AS holds) AS h"
 
-/* NULL if there is no such function. */
-#define MAY_CALL(function)	"has_function_privilege(to_regprocedure(" CTL_NAMES(function) ")::oid, 'EXECUTE')"
-
 static const char *const functions_query =
-"SELECT " MAY_CALL("pg_leader_check(interval)") ", " MAY_CALL("pg_leader_probe(interval, text)");
+"SELECT " CTL_MAY_CALL("pg_leader_check(interval)") ", " CTL_MAY_CALL("pg_leader_probe(interval, text)");
 
 /* In hexadecimal, as the list goes into another query.  Standbys check the slots that they copy. */
 static const char *const plugins_query =

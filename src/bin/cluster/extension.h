@@ -24,9 +24,17 @@
 #define CTL_NAMES_MARK		"/*names*/"
 #define CTL_NAMES(text)		CTL_NAMES_MARK "'" text "'"
 
+/* NULL if there is no function with that signature. */
+#define CTL_MAY_CALL(function)	"has_function_privilege(to_regprocedure(" CTL_NAMES(function) ")::oid, 'EXECUTE')"
+
+/*
+ * The rows of a query as one text.  A function is looked up, and its privilege checked, even if
+ * a statement never gets to it.  In this form, a CASE can guard the call.
+ */
+#define CTL_AS_XML(query)		"query_to_xml(" CTL_NAMES(query) ", false, true, '')::text"
+
 /* Has a row if so.  Asked first, so that no error is left in the log of an older server. */
-#define CTL_FINDINGS_ARE_READABLE \
-"SELECT true WHERE has_function_privilege(to_regprocedure(" CTL_NAMES("pg_leader_get_findings()") "), 'EXECUTE')"
+#define CTL_FINDINGS_ARE_READABLE "SELECT true WHERE " CTL_MAY_CALL("pg_leader_get_findings()")
 
 /* Has one row, which describes the extension. */
 extern const char *const ctl_extension_query;

@@ -15,10 +15,6 @@
 /* Not "node%d": a host that is called node1 is likely to have another ID. */
 #define NAME_BY_ID		"id%d"
 
-/* As in view.c, a function that may be missing or forbidden is called in a text. */
-#define MAY_CALL(function)	"has_function_privilege(to_regprocedure(" CTL_NAMES(function) "), 'EXECUTE')"
-#define AS_XML(query)		"query_to_xml(" CTL_NAMES(query) ", false, true, '')::text"
-
 #define SERVERS \
 "SELECT concat_ws($$ $$, node_id, host, udp_port, coalesce(port, 0), cluster_id, name) AS member FROM pg_leader_get_servers()"
 
@@ -31,15 +27,15 @@
 
 #define HAS_NODE_ID		"current_setting('pg_leader.node_id', true) = '%d' AND " CLUSTER_NAME " = '%s'"
 #define HAS_CLUSTER_ID \
-" AND CASE WHEN " MAY_CALL("pg_leader_get_servers()") " THEN " \
-AS_XML("SELECT cluster_id FROM pg_leader_get_servers() LIMIT 1") " ~ '^$|>%llu<' ELSE true END"
+" AND CASE WHEN " CTL_MAY_CALL("pg_leader_get_servers()") " THEN " \
+CTL_AS_XML("SELECT cluster_id FROM pg_leader_get_servers() LIMIT 1") " ~ '^$|>%llu<' ELSE true END"
 
 /* Has a row for each member, and at least one. */
 const char *const ctl_members_query =
 "SELECT pg_leader_node_id(), pg_leader_leader_id(), current_setting('pg_leader.witness', true), " CLUSTER_NAME ","
 " field[1], field[2], field[3], field[4], field[5], field[6] FROM (SELECT) AS one LEFT JOIN regexp_matches("
-"CASE WHEN " MAY_CALL("pg_leader_get_servers()") " THEN " AS_XML(SERVERS)
-" WHEN " MAY_CALL("pg_leader_get_peers()") " AND " MAY_CALL("pg_leader_get_status()") " THEN " AS_XML(PEERS) " END,"
+"CASE WHEN " CTL_MAY_CALL("pg_leader_get_servers()") " THEN " CTL_AS_XML(SERVERS)
+" WHEN " CTL_MAY_CALL("pg_leader_get_peers()") " AND " CTL_MAY_CALL("pg_leader_get_status()") " THEN " CTL_AS_XML(PEERS) " END,"
 " '<member>([^<]*)<', 'g') AS line ON true, string_to_array(line[1], ' ') AS field ORDER BY field[1]::integer";
 
 enum

@@ -26,15 +26,10 @@
 
 #define YES_OR_NO(column) "CASE WHEN " column " THEN 'yes' WHEN NOT " column " THEN 'no' END"
 
-/*
- * Whether a function may be called is found out when a query begins, even if
- * it never gets there: so the call is in a text, which is run only if it may be.
- */
 #define SYSTEM_IDENTIFIER \
 "CASE WHEN NOT in_recovery AND" \
 " has_function_privilege('pg_catalog.pg_control_system()', 'EXECUTE') THEN" \
-" substring(query_to_xml('SELECT system_identifier FROM pg_catalog.pg_control_system()'," \
-" false, true, '')::text FROM '>([0-9]+)<') END"
+" substring(" CTL_AS_XML("SELECT system_identifier FROM pg_catalog.pg_control_system()") " FROM '>([0-9]+)<') END"
 
 /*
  * What pg_leader_transfer() waits for at most.  The setting in force may be an
@@ -55,11 +50,10 @@
 " CASE WHEN token IS NULL THEN pg_leader_leader_id() ELSE pg_leader_node_id() END," \
 " token IS NOT NULL, " TRANSFER_LIMIT ", " OWN_ROLE ", " HAS_FAILOVER
 
-/* As above, the call is in a text.  NULL if the function is missing, or forbidden. */
+/* NULL if the function is missing, or forbidden. */
 #define WORD_OF(column, function, signature, arguments) \
-"CASE WHEN has_function_privilege(to_regprocedure(" CTL_NAMES(function signature) "), 'EXECUTE') THEN" \
-" substring(query_to_xml(" CTL_NAMES("SELECT " column " FROM " function arguments) "," \
-" false, true, '')::text FROM '>([a-z]+)<') END"
+"CASE WHEN " CTL_MAY_CALL(function signature) " THEN" \
+" substring(" CTL_AS_XML("SELECT " column " FROM " function arguments) " FROM '>([a-z]+)<') END"
 
 #define TAKES_WRITES WORD_OF("takes_writes", "pg_leader_get_server_state", "()", "()")
 #define OWN_ROLE WORD_OF("node_role", "pg_leader_get_membership", "()", "()")

@@ -16,9 +16,8 @@
  * apart: they have one name, and use the same node IDs.
  */
 #define CTL_CLUSTER_ID \
-"CASE WHEN has_function_privilege(to_regprocedure(" CTL_NAMES("pg_leader_get_servers()") "), 'EXECUTE') THEN" \
-" substring(query_to_xml(" CTL_NAMES("SELECT cluster_id FROM pg_leader_get_servers() LIMIT 1") "," \
-" false, true, '')::text FROM '>([0-9]+)<') END"
+"CASE WHEN " CTL_MAY_CALL("pg_leader_get_servers()") " THEN" \
+" substring(" CTL_AS_XML("SELECT cluster_id FROM pg_leader_get_servers() LIMIT 1") " FROM '>([0-9]+)<') END"
 
 /* Microseconds of Unix time, which tell two servers from one that has two names. */
 #define CTL_STARTED_AT "(1000000 * extract(epoch FROM pg_postmaster_start_time()))::bigint"

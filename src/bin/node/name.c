@@ -17,7 +17,7 @@
 
 /* Has a row if so.  An older "init" has not granted it. */
 #define MAY_RENAME \
-"SELECT WHERE has_function_privilege(to_regprocedure(" CTL_NAMES("pg_leader_rename_node(integer, text)") "), 'EXECUTE')"
+"SELECT WHERE " CTL_MAY_CALL("pg_leader_rename_node(integer, text)")
 
 /* Nodes of one host that join at the same time choose the same name at first. */
 #define ATTEMPTS	3
