@@ -148,6 +148,14 @@ $cluster->node(1)
 $cluster->reload(1);
 wait_until_listed(0, 'pending_restart', '0 1 0');
 like(on(0, 'list'), qr/bert .* pending$/m, 'a pending restart');
+like(on(0, 'check'), qr/restart is pending/, '... also in check');
+
+# PostgreSQL's own flag stays set.
+$cluster->node(1)
+  ->adjust_conf('postgresql.auto.conf', 'max_files_per_process', undef);
+$cluster->reload(1);
+is(listed(0, 'pending_restart'), '0 0 0', 'none once the line is removed');
+unlike(on(0, 'check'), qr/restart is pending/, '... nor in check');
 
 $cluster->ask(1, 'SELECT pg_wal_replay_pause()');
 $cluster->ask_primary('CREATE TABLE big AS SELECT generate_series(1, 10000)');

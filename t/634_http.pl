@@ -180,11 +180,16 @@ is_deeply(
 	'the manual has all keys');
 
 $database->node($standby)
-  ->append_conf('postgresql.conf', 'shared_buffers = 17MB');
+  ->append_conf('postgresql.conf', 'max_files_per_process = 999');
 $database->reload($standby);
 ok( !$of_standby->{pending_restart}
 	  && document($standby, '/patroni', sub { $_->{pending_restart} }),
 	'a pending restart shows');
+$database->node($standby)
+  ->adjust_conf('postgresql.conf', 'max_files_per_process', undef);
+$database->reload($standby);
+ok(document($standby, '/patroni', sub { !$_->{pending_restart} }),
+	'... until the line is removed');
 
 #
 # The query

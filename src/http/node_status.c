@@ -10,14 +10,13 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "clock.h"
-#include "compat.h"
 #include "config.h"
 #include "failover/commit/member_name.h"
 #include "failover/data/position.h"
+#include "failover/settings/configuration.h"
 #include "http/node_status.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
-#include "utils/guc_tables.h"
 #include "utils/timestamp.h"
 
 static const char *own_version;
@@ -33,12 +32,7 @@ node_status_set_version(const char *version)
 void
 node_status_note_settings(void)
 {
-	int			count;
-	struct config_generic **settings = compat_get_guc_variables(&count);
-
-	pending_restart = false;
-	for (int i = 0; i < count; i++)
-		pending_restart |= (settings[i]->status & GUC_PENDING_RESTART) != 0;
+	pending_restart = configuration_list_pending() != NIL;
 }
 
 void

@@ -26,7 +26,6 @@
 #include "catalog/pg_type.h"
 #include "clock.h"
 #include "commands/dbcommands.h"
-#include "compat.h"
 #include "config.h"
 #include "executor/spi.h"
 #include "failover/config/config_check.h"
@@ -42,7 +41,6 @@
 #include "sql/sql_row.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
-#include "utils/guc_tables.h"
 #include "utils/syscache.h"
 #include "utils/timestamp.h"
 
@@ -527,8 +525,6 @@ add_settings(SqlRow *row, const char *wanted, const char *present)
 static void
 add_other_settings(SqlRow *row, const char *wanted, const char *present)
 {
-	int			count;
-	struct config_generic **settings = compat_get_guc_variables(&count);
 	ListCell   *cell;
 
 	foreach(cell, config_files_parse(present))
@@ -538,12 +534,11 @@ add_other_settings(SqlRow *row, const char *wanted, const char *present)
 		if (config_files_get(wanted, setting->name) == NULL)
 			add_missing(row, setting->name, NULL);
 	}
-	for (int i = 0; i < count; i++)
+	foreach(cell, configuration_list_pending())
 	{
-		const char *name = settings[i]->name;
+		const char *name = lfirst(cell);
 
-		if ((settings[i]->status & GUC_PENDING_RESTART) != 0 && configuration_awaits_restart(name) &&
-			config_files_get(wanted, name) == NULL && config_files_get(present, name) == NULL)
+		if (config_files_get(wanted, name) == NULL && config_files_get(present, name) == NULL)
 			add_row(row, name, NULL, CONFIG_PENDING_RESTART, "");
 	}
 }

@@ -63,7 +63,7 @@ static const QueryCheck query_checks[] = {
 	 */
 	{FINDING_RESTART_PENDING, false,
 		"SELECT NULL, 'a restart is pending for ' || string_agg(name, ', ' ORDER BY name), NULL"
-		" FROM pg_settings WHERE pending_restart AND source NOT IN ('override', 'command line')"
+		" FROM pg_settings WHERE " CTL_AWAITS_RESTART " AND source NOT IN ('override', 'command line')"
 	" AND name <> 'pg_leader.initial_state' HAVING count(*) > 0"},
 
 	{FINDING_COMMITS_UNPROTECTED, true,

@@ -11,6 +11,7 @@
 #include "postgres_fe.h"
 
 #include "bin/check/check.h"
+#include "bin/cluster/extension.h"
 #include "bin/cluster/print.h"
 #include "bin/output/json.h"
 #include "bin/output/table.h"
@@ -24,7 +25,7 @@
 #define ADDRESS_WIDTH	((int) strlen("255.255.255.255:65535"))
 
 /* Further columns of the status. */
-#define LIST_QUERY		"SELECT *, EXISTS (SELECT FROM pg_settings WHERE pending_restart), " TAGS_SETTING " FROM (%s) AS status"
+#define LIST_QUERY		"SELECT *, EXISTS (SELECT FROM pg_settings WHERE " CTL_AWAITS_RESTART "), " TAGS_SETTING " FROM (%s) AS status"
 #define PENDING_RESTART	(CTL_STATUS_JSON + 1)
 #define TAGS			(CTL_STATUS_JSON + 2)
 

@@ -19,6 +19,15 @@
 "CASE WHEN " CTL_MAY_CALL("pg_leader_get_servers()") " THEN" \
 " substring(" CTL_AS_XML("SELECT cluster_id FROM pg_leader_get_servers() LIMIT 1") " FROM '>([0-9]+)<') END"
 
+/*
+ * A condition for a row of pg_settings.  PostgreSQL leaves its flag set if a line is added and then
+ * removed.  From version 0.4 on, the server tells by not listing such a setting.
+ */
+#define CTL_AWAITS_RESTART \
+"CASE WHEN pending_restart AND " CTL_MAY_CALL("pg_leader_get_config()") " THEN" \
+" strpos(lower(" CTL_AS_XML("SELECT name FROM pg_leader_get_config()") "), '>' || lower(name) || '<') > 0" \
+" ELSE pending_restart END"
+
 /* Microseconds of Unix time, which tell two servers from one that has two names. */
 #define CTL_STARTED_AT "(1000000 * extract(epoch FROM pg_postmaster_start_time()))::bigint"
 

@@ -325,6 +325,21 @@ configuration_awaits_restart(const char *name)
 		(setting->reset_source == PGC_S_FILE || find_last_line(name, true) != NULL);
 }
 
+List *
+configuration_list_pending(void)
+{
+	int			count;
+	struct config_generic **settings = compat_get_guc_variables(&count);
+	List	   *names = NIL;
+
+	for (int i = 0; i < count; i++)
+	{
+		if ((settings[i]->status & GUC_PENDING_RESTART) != 0 && configuration_awaits_restart(settings[i]->name))
+			names = lappend(names, pstrdup(settings[i]->name));
+	}
+	return names;
+}
+
 /* ----------
  * Settings without which the server is no member
  * ----------

@@ -40,6 +40,9 @@ extern const char *configuration_own_value(const char *name);
 extern const char *configuration_find_override(const char *name, const char *value);
 extern bool configuration_awaits_restart(const char *name);
 
+/* The names of all settings that await one, shared or not. */
+extern List *configuration_list_pending(void);
+
 #define CONFIGURATION_LIBRARIES	"shared_preload_libraries"
 
 /* Is pg_leader in that list? */
