@@ -147,7 +147,7 @@ $cluster->node(1)
   ->append_conf('postgresql.auto.conf', 'max_files_per_process = 999');
 $cluster->reload(1);
 wait_until_listed(0, 'pending_restart', '0 1 0');
-like(on(0, 'list'), qr/bert .* pending$/m, 'a pending restart');
+like(on(0, 'list'),  qr/bert .* pending$/m,  'a pending restart');
 like(on(0, 'check'), qr/restart is pending/, '... also in check');
 
 # PostgreSQL's own flag stays set.
