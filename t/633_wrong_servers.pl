@@ -63,6 +63,33 @@ like(
 		ctl(options_for(@standbys, $foreign), qw(switchover --timeout=1))),
 	qr/\A1 .*do not belong to one cluster/s,
 	'switchover refuses that primary in place of the right one');
+foreach my $command ('step-down', 'transfer 1', 'remove 2', 'pause')
+{
+	foreach my $servers ([ $foreign, $primary ], [ $foreign, @standbys ])
+	{
+		like(
+			join(' ',
+				ctl(options_for(@$servers), '--json', split ' ', $command)),
+			qr/\A1 \{"done":false.*do not belong to one cluster"\}/,
+			"$command refuses that primary among ${\ scalar @$servers} servers"
+		);
+	}
+}
+
+# The delay is longer than the grace that a command gives to the remaining servers.
+$primary->safe_psql('postgres', <<'END');
+ALTER FUNCTION pg_leader_fencing_token RENAME TO real_token;
+CREATE FUNCTION pg_leader_fencing_token() RETURNS bigint LANGUAGE sql
+	AS 'SELECT public.real_token() FROM pg_sleep(0.5)';
+END
+like(
+	join(' ', ctl(options_for($foreign, $primary), 'step-down')),
+	qr/\A1 .*do not belong to one cluster/s,
+	'the leader that answers first is not taken for the right one');
+$primary->safe_psql('postgres', <<'END');
+DROP FUNCTION pg_leader_fencing_token;
+ALTER FUNCTION real_token RENAME TO pg_leader_fencing_token;
+END
 is_deeply([ leaderships() ], \@before, 'neither cluster has changed');
 
 like(
@@ -105,6 +132,24 @@ like(
 	qr/\A0 node 1 is the primary/,
 	'... and so does switchover');
 is((leaderships())[1], $before[1], 'the other cluster has not changed');
+$foreign->safe_psql('postgres', <<'END');
+CREATE OR REPLACE FUNCTION late_answer() RETURNS bigint LANGUAGE sql AS 'SELECT NULL::bigint';
+END
+
+# --- A cluster without a leader, as after a force.  Its node has the ID of the right leader.
+
+my $leader   = $clusters[0]->wait_until_healthy;
+my $survivor = $clusters[1]->node($leader);
+$survivor->poll_query_until('postgres', 'SELECT late_answer() IS NULL')
+  or die 'the other cluster does not answer';
+$survivor->stop;
+$clusters[1]->node($_)->stop('immediate')
+  foreach grep { $_ != $leader } $clusters[1]->ids;
+$survivor->start;
+like(
+	join(' ', ctl(options_for($own[$leader], $survivor), 'pause')),
+	qr/\A0 the cluster is paused/,
+	'a server of a cluster without a leader is left out');
 
 # --- A port that accepts connections, and never answers
 

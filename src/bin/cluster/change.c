@@ -11,6 +11,7 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/cluster/extension.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
 #include "bin/output/json.h"
@@ -28,6 +29,9 @@
 
 #define RESUME					"SELECT pg_leader_alter_cluster(false, NULL::integer)"
 
+/* A fixed list has the ID 0, also on a node that has yet to learn that it was stored. */
+#define WITH_CLUSTER_ID			"SELECT *, nullif(" CTL_CLUSTER_ID ", '0') AS cluster_id FROM (%s) AS leader"
+
 /* What came of it, to be told. */
 typedef struct Outcome
 {
@@ -39,25 +43,63 @@ typedef struct Outcome
 } Outcome;
 
 /*
+ * A CtlSettled.  A leader alone might be a server that was named by mistake.  But a hung
+ * server, which may be the reason for the command, should not delay it.
+ */
+static bool
+have_leader_and_majority_answered(const CtlNode *nodes, int count, const void *about)
+{
+	int			answered = 0;
+
+	for (int i = 0; i < count; i++)
+		answered += nodes[i].state == CTL_ANSWERED;
+	return 2 * answered > count && ctl_view_some_leads(nodes, count, about);
+}
+
+/* A node of a cluster that was given up may have the leader's ID, so the summary is made again without it. */
+static bool
+keep_to_one_cluster(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
+{
+	const char *message = ctl_view_find_second_cluster(ctl->nodes, ctl->count, summary->told_by);
+
+	if (!message)
+	{
+		ctl_view_exclude_foreign(ctl->nodes, ctl->count, ctl_view_text(summary->told_by, "cluster_id"));
+		*summary = ctl_view_judge(ctl->nodes, ctl->count);
+		return true;
+	}
+	outcome->status = CTL_NO;
+	outcome->message = message;
+	if (!ctl->quiet)
+	{
+		pg_log_error("%s", message);
+		pg_log_error_hint(CTL_ONE_CLUSTER_HINT);
+	}
+	return false;
+}
+
+/*
  * The node that leads, or takes itself for the leader; NULL, with a message
  * and a status, if there is none at hand.
  */
 static CtlNode *
-find_leader(Ctl *ctl, CtlSummary *summary, CtlExit *status)
+find_leader(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 {
 	char	   *sentence;
 	bool		have_given_answered = true;
 	int			i;
 
-	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_view_leader_query,
-				  ctl_query_now_us() + ctl->limit_us, ctl_view_some_leads, NULL);
+	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, psprintf(WITH_CLUSTER_ID, ctl_view_leader_query),
+				  ctl_query_now_us() + ctl->limit_us, have_leader_and_majority_answered, NULL);
 	*summary = ctl_view_judge(ctl->nodes, ctl->count);
+	if (summary->leader && !keep_to_one_cluster(ctl, summary, outcome))
+		return NULL;
 	if (summary->leader)
 		return summary->leader;
 
 	for (i = 0; i < ctl->servers->count; i++)
 		have_given_answered &= ctl->nodes[i].state == CTL_ANSWERED;
-	*status = summary->leadership == CTL_LEADERSHIP_NONE && have_given_answered ? CTL_NO : CTL_CANNOT_TELL;
+	outcome->status = summary->leadership == CTL_LEADERSHIP_NONE && have_given_answered ? CTL_NO : CTL_CANNOT_TELL;
 	for (i = 0; i < ctl->count && !ctl->quiet; i++)
 		ctl_print_failure(&ctl->nodes[i]);
 	if (summary->answered_count > 0 && !ctl->quiet)
@@ -252,7 +294,7 @@ ctl_commands_transfer(Ctl *ctl)
 {
 	Outcome		outcome = {.status = CTL_YES,.key = "leader_id"};
 	CtlSummary	summary;
-	CtlNode    *leader = find_leader(ctl, &summary, &outcome.status);
+	CtlNode    *leader = find_leader(ctl, &summary, &outcome);
 	char	   *statement;
 	int			next_id;
 
@@ -287,7 +329,7 @@ ctl_commands_step_down(Ctl *ctl)
 {
 	Outcome		outcome = {.status = CTL_YES,.key = "successor"};
 	CtlSummary	summary;
-	CtlNode    *leader = find_leader(ctl, &summary, &outcome.status);
+	CtlNode    *leader = find_leader(ctl, &summary, &outcome);
 	int64		limit_us = ctl->timeout_us < 0 ? ctl->limit_us : ctl->timeout_us;
 	int			next_id;
 
@@ -420,12 +462,13 @@ static const CtlNode *
 ask_leader(Ctl *ctl, const char *statement, Outcome *outcome)
 {
 	CtlSummary	summary;
-	CtlNode    *leader = find_leader(ctl, &summary, &outcome->status);
+	CtlNode    *leader = find_leader(ctl, &summary, outcome);
 	bool		has_failover;
 
 	if (!leader)
 	{
-		outcome->message = "no leader has answered";
+		if (!outcome->message)
+			outcome->message = "no leader has answered";
 		return NULL;
 	}
 	if (!ctl_view_field(leader, CTL_STATUS_NODE_ROLE))

@@ -269,6 +269,17 @@ ctl_view_is_foreign(const CtlNode *node, const char *cluster_id)
 	return own[0] != '\0' && cluster_id[0] != '\0' && strcmp(own, cluster_id) != 0;
 }
 
+char *
+ctl_view_find_second_cluster(const CtlNode *nodes, int count, const CtlNode *leader)
+{
+	for (const CtlNode *node = nodes; node < nodes + count; node++)
+	{
+		if (ctl_view_is_foreign(node, ctl_view_text(leader, "cluster_id")) && ctl_view_field(node, CTL_STATUS_LEADER_ID))
+			return psprintf("servers %s and %s do not belong to one cluster", leader->server->name, node->server->name);
+	}
+	return NULL;
+}
+
 void
 ctl_view_exclude_foreign(CtlNode *nodes, int count, const char *cluster_id)
 {

@@ -192,6 +192,14 @@ extern bool ctl_view_is_foreign(const CtlNode *node, const char *cluster_id);
 /* Such nodes count as unreachable from now on. */
 extern void ctl_view_exclude_foreign(CtlNode *nodes, int count, const char *cluster_id);
 
+/*
+ * An allocated message if a node is foreign to that leader, either of which may have been named by
+ * mistake; else NULL.  A cluster that was given up has no leader, and does not count.
+ */
+extern char *ctl_view_find_second_cluster(const CtlNode *nodes, int count, const CtlNode *leader);
+
+#define CTL_ONE_CLUSTER_HINT	"Name the servers of one cluster only."
+
 /* Does its server accept writes, by the answer to the long question? */
 extern bool ctl_view_accepts_writes(const CtlNode *node);
 

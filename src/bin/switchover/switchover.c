@@ -309,21 +309,16 @@ has_answered(const Ctl *ctl, int node_id)
 	return false;
 }
 
-/* The primary itself may be the stranger.  But a cluster that was given up has no leader, and is left out. */
 static bool
 is_one_cluster(Switchover *run, const CtlNode *primary, const CtlNode *rival)
 {
-	const char *hint = "Name the servers of one cluster only.";
 	Ctl		   *ctl = run->ctl;
+	char	   *message;
 
 	if (rival)
-		return fail(run, CTL_NO, pg_strdup("more than one server accepts writes"), NULL, hint);
-	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
-	{
-		if (ctl_view_is_foreign(node, cluster_id_of(run)) && ctl_view_field(node, CTL_STATUS_LEADER_ID))
-			return fail(run, CTL_NO, psprintf("servers %s and %s do not belong to one cluster",
-											  primary->server->name, node->server->name), NULL, hint);
-	}
+		return fail(run, CTL_NO, pg_strdup("more than one server accepts writes"), NULL, CTL_ONE_CLUSTER_HINT);
+	if ((message = ctl_view_find_second_cluster(ctl->nodes, ctl->count, primary)) != NULL)
+		return fail(run, CTL_NO, message, NULL, CTL_ONE_CLUSTER_HINT);
 	ctl_view_exclude_foreign(ctl->nodes, ctl->count, cluster_id_of(run));
 	return true;
 }

@@ -123,7 +123,7 @@ take_answers(CtlZoneMove *move)
 		if (id < 0 || id >= RAFT_MAX_NODES)
 			continue;
 		if (nodes[id].answer && ctl_view_differs(node, nodes[id].answer, OWN_STARTED_AT))
-			return refuse(move, NULL, "Name the servers of one cluster only.", "more than one server is node %d", (int) id);
+			return refuse(move, NULL, CTL_ONE_CLUSTER_HINT, "more than one server is node %d", (int) id);
 		nodes[id].answer = node;
 		(void) tags_parse(ctl_view_field(node, OWN_TAGS), &tags);
 		strlcpy(nodes[id].zone, tags_get(&tags, TAG_ZONE), sizeof(nodes[id].zone));
@@ -153,7 +153,7 @@ look(CtlZoneMove *move, CtlSettled settled)
 	{
 		/* Two of one cluster have answered before and after a failover. */
 		is_final = ctl_view_differs(rival, primary, OWN_CLUSTER_ID);
-		return refuse(move, NULL, "Name the servers of one cluster only.", "more than one server accepts writes");
+		return refuse(move, NULL, CTL_ONE_CLUSTER_HINT, "more than one server accepts writes");
 	}
 	if (!primary)
 	{
