@@ -198,6 +198,15 @@ COMMENT ON VIEW pg_leader_config IS
 'the shared settings, and what has become of each on this node';
 GRANT SELECT ON pg_leader_config TO pg_monitor;
 
+CREATE FUNCTION pg_leader_awaits_restart(name text)
+RETURNS boolean
+AS 'MODULE_PATHNAME', 'pg_leader_awaits_restart'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION pg_leader_awaits_restart(text) IS
+'whether a change of that setting waits for a restart of this server';
+REVOKE ALL ON FUNCTION pg_leader_awaits_restart(text) FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION pg_leader_awaits_restart(text) TO pg_monitor;
+
 CREATE FUNCTION pg_leader_fetch_config(
 	OUT version bigint,
 	OUT settings text,

@@ -20,6 +20,7 @@ DROP VIEW pg_leader_config;
 DROP FUNCTION pg_leader_set_hba(text), pg_leader_set_config(text, text), pg_leader_reset_config(text),
 	pg_leader_alter_config(json, boolean, text), pg_leader_get_config(), pg_leader_fetch_config(),
 	pg_leader_sign_config(json, bigint), pg_leader_undo_config(bigint, text), pg_leader_restart(boolean);
+DROP FUNCTION pg_leader_awaits_restart(text);
 DROP USER MAPPING IF EXISTS FOR PUBLIC SERVER pg_leader;
 DROP SERVER pg_leader;
 DROP FOREIGN DATA WRAPPER pg_leader;

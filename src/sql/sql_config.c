@@ -65,6 +65,7 @@ typedef struct StoredConfig
 PG_FUNCTION_INFO_V1(pg_leader_alter_config);
 PG_FUNCTION_INFO_V1(pg_leader_fetch_config);
 PG_FUNCTION_INFO_V1(pg_leader_get_config);
+PG_FUNCTION_INFO_V1(pg_leader_awaits_restart);
 PG_FUNCTION_INFO_V1(pg_leader_restart);
 PG_FUNCTION_INFO_V1(pg_leader_sign_config);
 PG_FUNCTION_INFO_V1(pg_leader_undo_config);
@@ -581,6 +582,13 @@ pg_leader_get_config(PG_FUNCTION_ARGS)
  * A restart in place
  * ----------
  */
+
+Datum
+pg_leader_awaits_restart(PG_FUNCTION_ARGS)
+{
+	sql_functions_check_running();
+	PG_RETURN_BOOL(configuration_awaits_restart(text_to_cstring(PG_GETARG_TEXT_PP(0))));
+}
 
 /* The restart is like one after a crash, so the checkpoint saves most of the replay. */
 Datum

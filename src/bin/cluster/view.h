@@ -19,14 +19,11 @@
 "CASE WHEN " CTL_MAY_CALL("pg_leader_get_servers()") " THEN" \
 " substring(" CTL_AS_XML("SELECT cluster_id FROM pg_leader_get_servers() LIMIT 1") " FROM '>([0-9]+)<') END"
 
-/*
- * A condition for a row of pg_settings.  PostgreSQL leaves its flag set if a line is added and then
- * removed.  From version 0.4 on, the server tells by not listing such a setting.
- */
+/* A condition for a row of pg_settings.  Before version 0.4 there is only PostgreSQL's flag, which can be set in vain. */
 #define CTL_AWAITS_RESTART \
-"CASE WHEN pending_restart AND " CTL_MAY_CALL("pg_leader_get_config()") " THEN" \
-" strpos(lower(" CTL_AS_XML("SELECT name FROM pg_leader_get_config()") "), '>' || lower(name) || '<') > 0" \
-" ELSE pending_restart END"
+"CASE WHEN pending_restart AND " CTL_MAY_CALL("pg_leader_awaits_restart(text)") " THEN" \
+" strpos(" CTL_AS_XML("SELECT name FROM pg_settings WHERE pending_restart AND pg_leader_awaits_restart(name)") "," \
+" '>' || name || '<') > 0 ELSE pending_restart END"
 
 /* Microseconds of Unix time, which tell two servers from one that has two names. */
 #define CTL_STARTED_AT "(1000000 * extract(epoch FROM pg_postmaster_start_time()))::bigint"
@@ -193,10 +190,11 @@ extern bool ctl_view_is_foreign(const CtlNode *node, const char *cluster_id);
 extern void ctl_view_exclude_foreign(CtlNode *nodes, int count, const char *cluster_id);
 
 /*
- * An allocated message if a node is foreign to that leader, either of which may have been named by
- * mistake; else NULL.  A cluster that was given up has no leader, and does not count.
+ * An allocated message if a node is foreign to "reporter", as either may have been named by mistake;
+ * else NULL.  A node without a leader may be of a cluster that was given up.  It does not count
+ * if two nodes of the reporter's cluster name their leader, which one mistake cannot explain.
  */
-extern char *ctl_view_find_second_cluster(const CtlNode *nodes, int count, const CtlNode *leader);
+extern char *ctl_view_find_second_cluster(const CtlNode *nodes, int count, const CtlNode *reporter);
 
 #define CTL_ONE_CLUSTER_HINT	"Name the servers of one cluster only."
 

@@ -23,7 +23,7 @@
 " current_setting('pg_leader.failover')::boolean AS has_data, current_setting('is_superuser')::boolean AS is_superuser," \
 " current_setting('pg_leader.priority')::integer AS priority, " CTL_STARTED_AT " AS started_at," \
 " (SELECT system_identifier FROM pg_control_system()), " CTL_CLUSTER_ID " AS cluster_id," \
-" EXISTS (SELECT FROM pg_leader_config WHERE state = '" CONFIG_PENDING_RESTART "') AS is_pending," \
+" EXISTS (SELECT FROM pg_settings WHERE " CTL_AWAITS_RESTART ") AS is_pending," \
 " (SELECT min(detail) FROM pg_leader_config WHERE state = '" CONFIG_REFUSED "') AS refuses," \
 " (SELECT string_agg(format(' %s ', node_id), '') FROM pg_leader_peers WHERE rank IS NOT NULL) AS successors," \
 " (SELECT string_agg(format(' %s ', node_id), '') FROM pg_leader_peers WHERE acknowledges) AS supporters," \

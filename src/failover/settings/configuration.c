@@ -302,7 +302,13 @@ configuration_find_override(const char *name, const char *value)
 
 	if (setting != NULL && setting->reset_source == PGC_S_ARGV)
 		return "by the server's command line";
-	if (setting != NULL && setting->reset_source == PGC_S_OVERRIDE && strcmp(GetConfigOption(name, false, false), value) != 0)
+
+	/*
+	 * A size that was chosen at the start, as for wal_buffers, has that
+	 * source too.
+	 */
+	if (setting != NULL && setting->reset_source == PGC_S_OVERRIDE &&
+		!(setting->vartype == PGC_INT && configuration_awaits_restart(name)) && strcmp(GetConfigOption(name, false, false), value) != 0)
 		return "by pg_leader";
 	if (last == NULL)
 		return "as no file includes " SHARED_CONFIG_FILE;
@@ -312,7 +318,7 @@ configuration_find_override(const char *name, const char *value)
 		psprintf("by line %d of %s", last->sourceline, last->filename);
 }
 
-/* PostgreSQL leaves its flag set if a line is added and then removed. */
+/* PostgreSQL leaves its flag set if a line is added and then removed, and sets it although the command line wins. */
 bool
 configuration_awaits_restart(const char *name)
 {
@@ -321,7 +327,7 @@ configuration_awaits_restart(const char *name)
 	/* Its library may be among those that the restart will load. */
 	if (setting != NULL && (setting->flags & GUC_CUSTOM_PLACEHOLDER) != 0)
 		return configuration_awaits_restart(CONFIGURATION_LIBRARIES);
-	return setting != NULL && (setting->status & GUC_PENDING_RESTART) != 0 &&
+	return setting != NULL && (setting->status & GUC_PENDING_RESTART) != 0 && setting->reset_source != PGC_S_ARGV &&
 		(setting->reset_source == PGC_S_FILE || find_last_line(name, true) != NULL);
 }
 
