@@ -295,5 +295,20 @@ is($err, '', '... so that there is nothing to complain of');
 is($json->decode($seen)->{several_primaries},
 	JSON::PP::false, 'status: a primary without a lease is no second one');
 
+$primary = wait_until_settled();
+$next    = 1 - $primary;
+$database->stop('fast', 2);
+$database->wait_for(
+	sub {
+		$database->value($primary,
+			'SELECT count(*) FROM pg_leader_peers WHERE node_id = 2 AND reachable'
+		) eq '0';
+	},
+	'the primary to miss node 2');
+($status, $out) = ctl('transfer', $next, '--timeout=180', $all);
+is( "$status $out",
+	"0 node $next leads\n",
+	'transfer: the election needs the vote of the former primary');
+
 $database->stop_all('immediate');
 done_testing();

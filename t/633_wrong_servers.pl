@@ -146,10 +146,27 @@ $survivor->stop;
 $clusters[1]->node($_)->stop('immediate')
   foreach grep { $_ != $leader } $clusters[1]->ids;
 $survivor->start;
+foreach my $command (qw(resume step-down switchover))
+{
+	like(
+		join(' ', ctl(options_for($own[$leader], $survivor), $command)),
+		qr/\A1 .*do not belong to one cluster/s,
+		"$command does not assume that the cluster with a leader is meant");
+}
+my ($standby) = grep { $_ != $leader } $clusters[0]->ids;
 like(
-	join(' ', ctl(options_for($own[$leader], $survivor), 'pause')),
+	join(' ', ctl(options_for(@own, $survivor), 'pause')),
 	qr/\A0 the cluster is paused/,
-	'a server of a cluster without a leader is left out');
+	'... unless several of its nodes are named');
+
+$clusters[0]->stop('fast', $leader);
+$own[$standby]
+  ->poll_query_until('postgres', 'SELECT pg_leader_leader_id() IS NULL')
+  or die 'the paused cluster still has a leader';
+like(
+	join(' ', ctl(options_for($own[$standby], $survivor), 'resume')),
+	qr/\A1 .*do not belong to one cluster/s,
+	'resume refuses two clusters without a leader');
 
 # --- A port that accepts connections, and never answers
 

@@ -56,14 +56,20 @@ have_leader_and_majority_answered(const CtlNode *nodes, int count, const void *a
 	return 2 * answered > count && ctl_view_some_leads(nodes, count, about);
 }
 
-/* A node of a cluster that was given up may have the leader's ID, so the summary is made again without it. */
+/* Returns false, with a message and a status, if it is not clear which cluster is meant. */
 static bool
-keep_to_one_cluster(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
+ask_who_leads(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 {
-	const char *message = ctl_view_find_second_cluster(ctl->nodes, ctl->count, summary->told_by);
+	const char *message;
 
-	if (!message)
+	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, psprintf(WITH_CLUSTER_ID, ctl_view_leader_query),
+				  ctl_query_now_us() + ctl->limit_us, have_leader_and_majority_answered, NULL);
+	*summary = ctl_view_judge(ctl->nodes, ctl->count);
+	if (!summary->told_by)
+		return true;
+	if ((message = ctl_view_find_second_cluster(ctl->nodes, ctl->count, summary->told_by)) == NULL)
 	{
+		/* A node of a cluster that was given up may have the leader's ID. */
 		ctl_view_exclude_foreign(ctl->nodes, ctl->count, ctl_view_text(summary->told_by, "cluster_id"));
 		*summary = ctl_view_judge(ctl->nodes, ctl->count);
 		return true;
@@ -89,10 +95,7 @@ find_leader(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 	bool		have_given_answered = true;
 	int			i;
 
-	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, psprintf(WITH_CLUSTER_ID, ctl_view_leader_query),
-				  ctl_query_now_us() + ctl->limit_us, have_leader_and_majority_answered, NULL);
-	*summary = ctl_view_judge(ctl->nodes, ctl->count);
-	if (summary->leader && !keep_to_one_cluster(ctl, summary, outcome))
+	if (!ask_who_leads(ctl, summary, outcome))
 		return NULL;
 	if (summary->leader)
 		return summary->leader;
@@ -296,6 +299,10 @@ ctl_commands_transfer(Ctl *ctl)
 	CtlSummary	summary;
 	CtlNode    *leader = find_leader(ctl, &summary, &outcome);
 	char	   *statement;
+	int64		limit_us;
+	int64		end_us;
+	bool		restarts;
+	bool		still_leads;
 	int			next_id;
 
 	if (!leader)
@@ -309,9 +316,15 @@ ctl_commands_transfer(Ctl *ctl)
 	}
 
 	statement = psprintf("SELECT pg_leader_transfer(%d)", ctl->node_id);
-	next_id = hand_over(ctl, &summary, statement, handover_limit(ctl, leader),
-						&outcome.status);
+	restarts = ctl_view_has_failover(leader);
+	limit_us = handover_limit(ctl, leader);
+	end_us = ctl_query_now_us() + limit_us;
+	next_id = hand_over(ctl, &summary, statement, limit_us, &outcome.status);
 	pg_free(statement);
+
+	/* A primary whose vote is needed answers before the election. */
+	if (next_id < 0 && restarts && leader->state == CTL_ANSWERED)
+		next_id = ask_for_next_leader(ctl, summary.term, end_us, &still_leads);
 
 	if (next_id >= 0)
 	{
@@ -592,23 +605,19 @@ ctl_commands_pause(Ctl *ctl)
  */
 
 /* Others name a leader for up to an election timeout after it has failed. */
-static CtlSummary
-await_verdict(Ctl *ctl)
+static bool
+await_verdict(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 {
 	int64		start_us = ctl_query_now_us();
 
-	for (;;)
+	while (ask_who_leads(ctl, summary, outcome))
 	{
-		CtlSummary	summary;
-
-		ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_view_leader_query,
-					  ctl_query_now_us() + ctl->limit_us, ctl_view_some_leads, NULL);
-		summary = ctl_view_judge(ctl->nodes, ctl->count);
-		if (summary.leadership != CTL_LEADERSHIP_NAMED ||
-			ctl_query_now_us() - start_us >= limit_of(ctl, summary.told_by) / TRANSFER_LIMITS)
-			return summary;
+		if (summary->leadership != CTL_LEADERSHIP_NAMED ||
+			ctl_query_now_us() - start_us >= limit_of(ctl, summary->told_by) / TRANSFER_LIMITS)
+			return true;
 		pg_usleep(LOOK_INTERVAL_US);
 	}
+	return false;
 }
 
 /* A CtlSettled. */
@@ -653,8 +662,10 @@ CtlExit
 ctl_commands_resume(Ctl *ctl)
 {
 	Outcome		outcome = {.status = CTL_YES,.key = "node_id"};
-	CtlSummary	summary = await_verdict(ctl);
+	CtlSummary	summary;
 
+	if (!await_verdict(ctl, &summary, &outcome))
+		return tell(ctl, NULL, &outcome);
 	if (!summary.told_by || summary.leadership != CTL_LEADERSHIP_NONE || !ask_voters(ctl, summary.told_by, &outcome))
 		(void) ask_leader(ctl, RESUME, &outcome);
 	if (outcome.status == CTL_YES)

@@ -269,13 +269,27 @@ ctl_view_is_foreign(const CtlNode *node, const char *cluster_id)
 	return own[0] != '\0' && cluster_id[0] != '\0' && strcmp(own, cluster_id) != 0;
 }
 
-char *
-ctl_view_find_second_cluster(const CtlNode *nodes, int count, const CtlNode *leader)
+/* Does another node of its cluster name the same leader? */
+static bool
+is_seconded(const CtlNode *nodes, int count, const CtlNode *reporter)
 {
 	for (const CtlNode *node = nodes; node < nodes + count; node++)
 	{
-		if (ctl_view_is_foreign(node, ctl_view_text(leader, "cluster_id")) && ctl_view_field(node, CTL_STATUS_LEADER_ID))
-			return psprintf("servers %s and %s do not belong to one cluster", leader->server->name, node->server->name);
+		if (ctl_view_differs(node, reporter, CTL_STATUS_NODE_ID) && !ctl_view_is_foreign(node, ctl_view_text(reporter, "cluster_id")) &&
+			ctl_view_number(node, CTL_STATUS_LEADER_ID, -1) == ctl_view_number(reporter, CTL_STATUS_LEADER_ID, -2))
+			return true;
+	}
+	return false;
+}
+
+char *
+ctl_view_find_second_cluster(const CtlNode *nodes, int count, const CtlNode *reporter)
+{
+	for (const CtlNode *node = nodes; node < nodes + count; node++)
+	{
+		if (ctl_view_is_foreign(node, ctl_view_text(reporter, "cluster_id")) &&
+			(ctl_view_field(node, CTL_STATUS_LEADER_ID) || !is_seconded(nodes, count, reporter)))
+			return psprintf("servers %s and %s do not belong to one cluster", reporter->server->name, node->server->name);
 	}
 	return NULL;
 }
