@@ -254,6 +254,18 @@ sub rejoin
 	return $cluster->wait_for_standbys($cluster->wait_for_primary);
 }
 
+# A new primary admits writers, which then wait, before its first record is committed.  Until
+# then it resigns without a switchover, and may have to be rewound.
+sub _awaits_first_commit
+{
+	my ($cluster, $id) = @_;
+	my $status = $cluster->try_status($id) // return 1;
+
+	return
+	  scalar(
+		($status->{server_state} // '') =~ /^(?:promoting|awaiting quorum)$/);
+}
+
 =item $cluster->make_primary($id)
 
 Switches over to that node, as soon as it can take over.  The former primary may still be
@@ -269,6 +281,7 @@ sub make_primary
 		sub {
 			my $primary = $cluster->wait_for_primary;
 
+			return 0 if _awaits_first_commit($cluster, $primary);
 			$cluster->session($primary)
 			  ->query("SELECT pg_leader_transfer($id)")
 			  if $primary != $id;
@@ -300,6 +313,7 @@ sub hand_over
 		# acknowledgement.  A refusal changes nothing.
 		$cluster->wait_for(
 			sub {
+				return 0 if _awaits_first_commit($cluster, $former);
 				return 0 if !grep {
 					defined $_->{rank}
 					  && $_->{node_id} ==
