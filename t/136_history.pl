@@ -7,6 +7,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -172,24 +173,39 @@ $cluster->start($leader);
 $cluster->wait_for_leader;
 is((history($leader))[0]{number}, 1, 'the history ends with the server');
 
-my $follower = ($leader + 1) % 3;
-my $before   = @{ [ history($follower) ] };
-my $old_pid  = $cluster->status($follower)->{ticker_pid};
-kill 'TERM', $cluster->status($follower)->{sender_pid};
-$cluster->wait_for(
-	sub {
-		my $pid = $cluster->status($follower)->{ticker_pid};
-		return defined $pid && $pid != $old_pid;
-	},
-	'workers to start again');
-$cluster->wait_for_leader;
-@history = history($follower);
-cmp_ok(scalar @history, '>', $before, 'and outlives its workers');
+# The ticker wakes after its lease, and steps down.  Only the message that says so shows it that
+# the sender has gone.  The launcher is suspended so that it does not end the ticker earlier.
+($leader, $term) = $cluster->wait_for_leader;
+my @silent = grep { $_ != $leader } $cluster->ids;
+my $before = @{ [ history($leader) ] };
+my $old    = $cluster->status($leader);
+$from = $cluster->log_size($leader);
+$cluster->freeze($_) foreach @silent;
+PgLeader::Process::suspend($_) foreach @$old{qw(launcher_pid ticker_pid)};
+$cluster->wait_for_sql($leader, 'SELECT pg_leader_fencing_token() IS NULL');
+kill 'TERM', $old->{sender_pid};
+$cluster->wait_for(sub { !kill 0, $old->{sender_pid} }, 'the sender to end');
+kill 'CONT', $old->{ticker_pid};
+$cluster->wait_for_log($leader, qr/"pg_leader ticker" \(PID \d+\) exited/,
+	$from);
+kill 'CONT', $old->{launcher_pid};
+$cluster->thaw($_) foreach @silent;
+$cluster->wait_for_sql($leader,
+	"SELECT ticker_pid <> $old->{ticker_pid} FROM pg_leader_status");
+$cluster->wait_for_leader(above => $term);
+@history = history($leader);
+cmp_ok(scalar @history, '>', $before, 'the history outlives the workers');
 my ($end) = grep { $_->{new_role} eq 'down' } @history;
-like(
-	$end->{reason},
-	qr/^(receiver or sender has gone|ticker process has ended)$/,
+is( $end->{reason},
+	'receiver or sender has gone',
 	'the end of the ticker is told');
+
+# If it was suspended while it sent a heartbeat, it has ended as the leader.
+is( scalar(
+		() =
+		  $cluster->log_of($leader) =~ /leader in term $term, stepped down/g),
+	$end->{old_role} eq 'leader' ? 0 : 1,
+	'its last change is in the log, too');
 
 foreach my $id ($cluster->ids)
 {

@@ -268,6 +268,7 @@ typedef struct Ticker
 	Contact		contact;
 	List	   *member_changes; /* published, but not yet in the server log */
 
+	bool		is_sender_gone;
 	const char *stop_reason;	/* why this process is to end, if not as it
 								 * was told to, or for an error; else NULL */
 	uint64		overslept_ns;	/* how much too late it woke; 0: told */
@@ -457,7 +458,8 @@ send_message(const RaftMessage *message)
 			pg_atomic_fetch_add_u64(&shared_state->ticker.outbox_full, 1);
 			break;
 		case QUEUE_DETACHED:
-			leave_broken_pipeline();
+			/* What was published has yet to be logged, so the exit waits. */
+			ticker.is_sender_gone = true;
 			break;
 		case QUEUE_OK:
 			counters_raise(&shared_state->ticker.outbox_max,
@@ -561,6 +563,8 @@ carry_out(void)
 				break;
 			case DRIVE_DONE:
 				write_server_log(events, count);
+				if (ticker.is_sender_gone)
+					leave_broken_pipeline();
 				break;
 			case DRIVE_BROKEN:
 				give_up(drive->fault);
