@@ -31,7 +31,7 @@
  * join (join.c) makes any further node.  The first change is at the beginning of apply(); the
  * first that the cluster sees is enter_membership().
  * 1. Find the primary (primary.c), and check the logins, TLS and the secret there.
- * 2. Choose the node's ID and addresses.  Judge the data and the state that are there.
+ * 2. Choose the node's ID and addresses.  Judge the data and the state that are there (found_data.c).
  *    Plan the layout of a clone (new_data.c), and its configuration (inherit.c).
  * 3. Write the secrets.  A member keeps its state; any other node forgets its cluster.
  * 4. Enter the membership, so that the primary keeps WAL.  Check that its datagrams arrive.
