@@ -58,11 +58,17 @@ foreach my $case (
 		qr/\A1 .*$message/s,
 		"$command refuses two primaries");
 }
-like(
-	join(' ',
-		ctl(options_for(@standbys, $foreign), qw(switchover --timeout=1))),
-	qr/\A1 .*do not belong to one cluster/s,
-	'switchover refuses that primary in place of the right one');
+foreach my $command ('switchover', 'switchover --zone=b')
+{
+	like(
+		join(
+			' ',
+			ctl(options_for(@standbys, $foreign),
+				split(' ', $command),
+				'--timeout=1')),
+		qr/\A1 .*do not belong to one cluster/s,
+		"$command refuses that primary in place of the right one");
+}
 foreach my $command ('step-down', 'transfer 1', 'remove 2', 'pause')
 {
 	foreach my $servers ([ $foreign, $primary ], [ $foreign, @standbys ])

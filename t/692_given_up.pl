@@ -6,6 +6,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
+use PgLeader::Ctl;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -102,6 +103,20 @@ $cluster->wait_for_sql($_,
   foreach @former;
 like(join('', map { $cluster->log_of($_) } @former),
 	$given_up, 'the logs say so too');
+
+# A script still has the list of servers from before the force.
+foreach my $command ('pause', 'resume', "switchover $forced")
+{
+	ctl_answers(
+		[
+			'-d',      $cluster->connstr(@former, $forced),
+			'-t',      $PostgreSQL::Test::Utils::timeout_default,
+			split ' ', $command
+		],
+		0,
+		qr/(the cluster is|node $forced) /,
+		"$command ignores the nodes that were given up");
+}
 
 $cluster->stop('fast',      $forced);
 $cluster->stop('immediate', @former);

@@ -67,7 +67,7 @@ ask_who_leads(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 	*summary = ctl_view_judge(ctl->nodes, ctl->count);
 	if (!summary->told_by)
 		return true;
-	if ((message = ctl_view_find_second_cluster(ctl->nodes, ctl->count, summary->told_by)) == NULL)
+	if ((message = ctl_view_find_second_cluster(ctl, summary->told_by)) == NULL)
 	{
 		/* A node of a cluster that was given up may have the leader's ID. */
 		ctl_view_exclude_foreign(ctl->nodes, ctl->count, ctl_view_text(summary->told_by, "cluster_id"));

@@ -13,6 +13,7 @@
 
 #include "bin/cluster/extension.h"
 #include "bin/cluster/view.h"
+#include "common/finding.h"
 
 #define SECONDS(column) "'" column "', extract(epoch FROM " column ")"
 #define MILLISECONDS(column) "trim_scale(round(1000 * extract(epoch FROM " column "), 1)) || ' ms'"
@@ -282,13 +283,31 @@ is_seconded(const CtlNode *nodes, int count, const CtlNode *reporter)
 	return false;
 }
 
-char *
-ctl_view_find_second_cluster(const CtlNode *nodes, int count, const CtlNode *reporter)
+/* A connection of its own leaves the node's answer as it is. */
+static bool
+is_given_up(const Ctl *ctl, const CtlNode *node)
 {
-	for (const CtlNode *node = nodes; node < nodes + count; node++)
+	CtlNode		answer = {.server = node->server};
+	char	   *query = psprintf("SELECT true FROM pg_leader_get_findings() WHERE code = '%s'",
+								 finding_kinds[FINDING_CLUSTER_GIVEN_UP].name);
+	bool		is_found;
+
+	ctl_query_ask(ctl->servers, &answer, 1, query, ctl_query_now_us() + ctl->limit_us, NULL, NULL);
+	is_found = ctl_view_field(&answer, 0) != NULL;
+	ctl_query_end(&answer, 1);
+	pg_free(query);
+	return is_found;
+}
+
+char *
+ctl_view_find_second_cluster(const Ctl *ctl, const CtlNode *reporter)
+{
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 	{
-		if (ctl_view_is_foreign(node, ctl_view_text(reporter, "cluster_id")) &&
-			(ctl_view_field(node, CTL_STATUS_LEADER_ID) || !is_seconded(nodes, count, reporter)))
+		if (!ctl_view_is_foreign(node, ctl_view_text(reporter, "cluster_id")))
+			continue;
+		if (ctl_view_field(node, CTL_STATUS_LEADER_ID) ||
+			!(is_seconded(ctl->nodes, ctl->count, reporter) || is_given_up(ctl, node)))
 			return psprintf("servers %s and %s do not belong to one cluster", reporter->server->name, node->server->name);
 	}
 	return NULL;

@@ -317,7 +317,7 @@ is_one_cluster(Switchover *run, const CtlNode *primary, const CtlNode *rival)
 
 	if (rival)
 		return fail(run, CTL_NO, pg_strdup("more than one server accepts writes"), NULL, CTL_ONE_CLUSTER_HINT);
-	if ((message = ctl_view_find_second_cluster(ctl->nodes, ctl->count, primary)) != NULL)
+	if ((message = ctl_view_find_second_cluster(ctl, primary)) != NULL)
 		return fail(run, CTL_NO, message, NULL, CTL_ONE_CLUSTER_HINT);
 	ctl_view_exclude_foreign(ctl->nodes, ctl->count, cluster_id_of(run));
 	return true;

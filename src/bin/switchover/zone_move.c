@@ -23,7 +23,7 @@
 
 /* A row for each member, of which the primary's count. */
 static const char *const look_query =
-"SELECT s.node_id, " CTL_CLUSTER_ID " AS cluster_id, " CTL_STARTED_AT " AS started_at,"
+"SELECT s.node_id, s.term, s.leader_id, " CTL_CLUSTER_ID " AS cluster_id, " CTL_STARTED_AT " AS started_at,"
 " " TAGS_SETTING ", current_setting('pg_leader.priority'),"
 " current_setting('pg_leader.witness')::boolean::integer, s.takes_writes,"
 " CASE WHEN s.leader_id IS NULL THEN 'it knows no leader'"
@@ -37,7 +37,8 @@ static const char *const look_query =
 
 enum
 {
-	OWN_ID, OWN_CLUSTER_ID, OWN_STARTED_AT, OWN_TAGS, OWN_PRIORITY, OWN_IS_WITNESS, OWN_TAKES_WRITES,
+	OWN_ID = CTL_STATUS_NODE_ID,
+	OWN_CLUSTER_ID = CTL_STATUS_LEADER_ID + 1, OWN_STARTED_AT, OWN_TAGS, OWN_PRIORITY, OWN_IS_WITNESS, OWN_TAKES_WRITES,
 	OWN_OBSTACLE, OWN_MIN_COPIES, OWN_HAS_ROLES, OWN_MAY_CALL, OWN_REQUESTS, MEMBER_ID, MEMBER_ROLE, MEMBER_WANTED, MEMBER_NOTE
 };
 
@@ -112,6 +113,13 @@ has_primary(const CtlNode *asked, int count, const void *about)
 static bool
 take_answers(CtlZoneMove *move)
 {
+	const char *message = ctl_view_find_second_cluster(move->ctl, primary);
+
+	if (message)
+	{
+		is_final = true;
+		return refuse(move, NULL, CTL_ONE_CLUSTER_HINT, "%s", message);
+	}
 	if (cluster_id[0] == '\0')
 		cluster_id = pg_strdup(ctl_view_text(primary, "cluster_id"));
 	ctl_view_exclude_foreign(move->ctl->nodes, move->ctl->count, cluster_id);
