@@ -73,8 +73,12 @@ $database->ask($primary, $_)
   'CHECKPOINT';
 $database->wait_for_standbys($primary);
 
-# A worker that is still at work on the copy would wait for the lock, too.
+# A worker that has yet to create the copy, or the slot that holds the catalog, would wait for
+# the lock first, and replay would wait for that worker instead.
 wait_for_copies($database, $primary);
+$database->wait_for_sql($standby,
+	q{SELECT true FROM pg_replication_slots WHERE slot_name = 'pg_leader_catalog'}
+);
 $node->append_conf('postgresql.conf',
 	"wal_keep_size = 0\nmax_slot_wal_keep_size = 1MB");
 $database->reload($standby);
