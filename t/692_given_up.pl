@@ -118,6 +118,22 @@ foreach my $command ('pause', 'resume', "switchover $forced")
 		"$command ignores the nodes that were given up");
 }
 
+my $unrelated = PgLeader::Cluster->new(roles => ['voter']);
+$unrelated->start_database;
+my @mistyped = ($unrelated->node(0), $cluster->node($primary));
+ctl_answers(
+	[
+		'-d' => 'postgres',
+		'-t' => $PostgreSQL::Test::Utils::timeout_default,
+		'-h' => join(',', map { $_->host } @mistyped),
+		'-p' => join(',', map { $_->port } @mistyped),
+		'pause'
+	],
+	1,
+	qr/do not belong to one cluster/,
+	'... but only beside the cluster that has replaced theirs');
+$unrelated->stop_all;
+
 $cluster->stop('fast',      $forced);
 $cluster->stop('immediate', @former);
 $cluster->start(@former);

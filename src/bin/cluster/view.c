@@ -283,20 +283,25 @@ is_seconded(const CtlNode *nodes, int count, const CtlNode *reporter)
 	return false;
 }
 
-/* A connection of its own leaves the node's answer as it is. */
+/*
+ * Was the node's cluster given up, and did it have the reporter as a member?  Connections of
+ * their own leave the answers of the two as they are.
+ */
 static bool
-is_given_up(const Ctl *ctl, const CtlNode *node)
+is_replaced_by(const Ctl *ctl, const CtlNode *node, const CtlNode *reporter)
 {
-	CtlNode		answer = {.server = node->server};
-	char	   *query = psprintf("SELECT true FROM pg_leader_get_findings() WHERE code = '%s'",
-								 finding_kinds[FINDING_CLUSTER_GIVEN_UP].name);
-	bool		is_found;
+	CtlNode		answers[] = {{.server = node->server}, {.server = reporter->server}};
+	char	   *query = psprintf("SELECT address, EXISTS (SELECT FROM pg_leader_get_findings() WHERE code = '%s') AS is_given_up"
+								 " FROM pg_leader_nodes WHERE node_id = %d",
+								 finding_kinds[FINDING_CLUSTER_GIVEN_UP].name, (int) ctl_view_number(reporter, CTL_STATUS_NODE_ID, -1));
+	bool		is_replaced;
 
-	ctl_query_ask(ctl->servers, &answer, 1, query, ctl_query_now_us() + ctl->limit_us, NULL, NULL);
-	is_found = ctl_view_field(&answer, 0) != NULL;
-	ctl_query_end(&answer, 1);
+	ctl_query_ask(ctl->servers, answers, lengthof(answers), query, ctl_query_now_us() + ctl->limit_us, NULL, NULL);
+	is_replaced = ctl_view_text(&answers[0], "is_given_up")[0] == 't' &&
+		strcmp(ctl_view_text(&answers[0], "address"), ctl_view_text(&answers[1], "address")) == 0;
+	ctl_query_end(answers, lengthof(answers));
 	pg_free(query);
-	return is_found;
+	return is_replaced;
 }
 
 char *
@@ -307,7 +312,7 @@ ctl_view_find_second_cluster(const Ctl *ctl, const CtlNode *reporter)
 		if (!ctl_view_is_foreign(node, ctl_view_text(reporter, "cluster_id")))
 			continue;
 		if (ctl_view_field(node, CTL_STATUS_LEADER_ID) ||
-			!(is_seconded(ctl->nodes, ctl->count, reporter) || is_given_up(ctl, node)))
+			!(is_seconded(ctl->nodes, ctl->count, reporter) || is_replaced_by(ctl, node, reporter)))
 			return psprintf("servers %s and %s do not belong to one cluster", reporter->server->name, node->server->name);
 	}
 	return NULL;

@@ -192,8 +192,9 @@ extern void ctl_view_exclude_foreign(CtlNode *nodes, int count, const char *clus
 /*
  * An allocated message if a node is foreign to "reporter", as either may have been named by mistake;
  * else NULL.  A node without a leader may be of a cluster that was given up.  It does not count
- * if it says so, or if two nodes of the reporter's cluster name their leader, which one mistake
- * cannot explain.  The answers need the columns up to CTL_STATUS_LEADER_ID, and "cluster_id".
+ * if it says so and lists the reporter as a member, or if two nodes of the reporter's cluster name
+ * their leader, which one mistake cannot explain.  The answers need the columns up to
+ * CTL_STATUS_LEADER_ID, and "cluster_id".
  */
 extern char *ctl_view_find_second_cluster(const Ctl *ctl, const CtlNode *reporter);
 
