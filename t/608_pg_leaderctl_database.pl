@@ -305,9 +305,8 @@ $database->wait_for(
 		) eq '0';
 	},
 	'the primary to miss node 2');
-($status, $out) = ctl('transfer', $next, '--timeout=180', $all);
-is( "$status $out",
-	"0 node $next leads\n",
+is( join(' ', ctl('transfer', $next, '--timeout=180', $all)),
+	"0 node $next leads\n ",
 	'transfer: the election needs the vote of the former primary');
 
 $database->stop_all('immediate');

@@ -116,13 +116,19 @@ find_leader(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 	return NULL;
 }
 
+static void
+print_warning(const Ctl *ctl, const CtlNode *node)
+{
+	if (node->warning && !ctl->quiet)
+		pg_log_warning("%s: %s", node->server->name, node->warning);
+}
+
 /* The first field of the answer; NULL: NULL, or no answer. */
 static const char *
 act(Ctl *ctl, CtlNode *node, const char *statement, int64 limit_us)
 {
 	ctl_query_act(ctl->servers, node, statement, ctl_query_now_us() + limit_us);
-	if (node->warning && !ctl->quiet)
-		pg_log_warning("%s: %s", node->server->name, node->warning);
+	print_warning(ctl, node);
 	return ctl_view_field(node, 0);
 }
 
@@ -259,16 +265,30 @@ ask_for_next_leader(const Ctl *ctl, int64 former_term, int64 end_us, bool *still
  */
 static int
 hand_over(Ctl *ctl, const CtlSummary *summary, const char *statement,
-		  int64 limit_us, CtlExit *status)
+		  int64 limit_us, bool awaits_election, CtlExit *status)
 {
 	CtlNode    *leader = summary->leader;
 	bool		restarts = ctl_view_has_failover(leader);
 	int64		end_us = ctl_query_now_us() + limit_us;
-	const char *next = act(ctl, leader, statement, limit_us);
-	int64		now_us = ctl_query_now_us();
+	int64		now_us;
 	bool		still_leads = false;
-	int			next_id = next ? (int) strtol(next, NULL, 10) : -1;
+	int			next_id;
 
+	ctl_query_act(ctl->servers, leader, statement, end_us);
+	now_us = ctl_query_now_us();
+	next_id = (int) ctl_view_number(leader, 0, -1);
+
+	/*
+	 * A primary whose vote is needed answers early, and warns that nobody
+	 * leads.
+	 */
+	if (awaits_election && restarts && leader->state == CTL_ANSWERED && next_id < 0 &&
+		(next_id = ask_for_next_leader(ctl, summary->term, end_us, &still_leads)) >= 0)
+	{
+		pg_free(leader->warning);
+		leader->warning = NULL;
+	}
+	print_warning(ctl, leader);
 	if (leader->state == CTL_ANSWERED)
 		return next_id;
 	if (restarts && leader->state == CTL_UNREACHABLE && leader->sent)
@@ -299,10 +319,6 @@ ctl_commands_transfer(Ctl *ctl)
 	CtlSummary	summary;
 	CtlNode    *leader = find_leader(ctl, &summary, &outcome);
 	char	   *statement;
-	int64		limit_us;
-	int64		end_us;
-	bool		restarts;
-	bool		still_leads;
 	int			next_id;
 
 	if (!leader)
@@ -316,15 +332,8 @@ ctl_commands_transfer(Ctl *ctl)
 	}
 
 	statement = psprintf("SELECT pg_leader_transfer(%d)", ctl->node_id);
-	restarts = ctl_view_has_failover(leader);
-	limit_us = handover_limit(ctl, leader);
-	end_us = ctl_query_now_us() + limit_us;
-	next_id = hand_over(ctl, &summary, statement, limit_us, &outcome.status);
+	next_id = hand_over(ctl, &summary, statement, handover_limit(ctl, leader), true, &outcome.status);
 	pg_free(statement);
-
-	/* A primary whose vote is needed answers before the election. */
-	if (next_id < 0 && restarts && leader->state == CTL_ANSWERED)
-		next_id = ask_for_next_leader(ctl, summary.term, end_us, &still_leads);
 
 	if (next_id >= 0)
 	{
@@ -352,7 +361,7 @@ ctl_commands_step_down(Ctl *ctl)
 	/* A primary first checks its successor and drains its sessions. */
 	if (ctl_view_has_failover(leader))
 		limit_us = handover_limit(ctl, leader);
-	next_id = hand_over(ctl, &summary, "SELECT pg_leader_step_down()", limit_us,
+	next_id = hand_over(ctl, &summary, "SELECT pg_leader_step_down()", limit_us, false,
 						&outcome.status);
 
 	if (next_id >= 0)
