@@ -1,4 +1,4 @@
-# "list", "config" and "restart --pending" agree on which nodes wait for a restart.  If this
+# "list", "check", "config" and "restart --pending" agree on which nodes wait for a restart.  If this
 # broke, a change would stay without effect, or nodes would be restarted again and again.
 
 use strict;
@@ -48,6 +48,9 @@ sub pending_ok
 
 	is(listed(),  $expected,           "$name: list");
 	is($restarts, $expected =~ tr/1//, "$name: restart");
+	is( !!(output_of('check') =~ /restart is pending/),
+		!!($expected =~ /1/),
+		"$name: check");
 	return;
 }
 
@@ -79,10 +82,17 @@ is( $node->safe_psql(
 	'PostgreSQL flags a line that the command line overrides');
 pending_ok('0 0 0', 'such a line');
 
+$cluster->reload_with(1, 'recovery_target_timeline = current');
+pending_ok('0 0 0', 'a line that pg_leader overrides at each start');
+
 like(
 	output_of(qw(config set wal_buffers=1MB)),
 	qr/\A(?!.*overridden).*pending restart/s,
 	'a size that PostgreSQL has chosen is no override');
 pending_ok('1 1 1', 'such a size');
+
+output_of(qw(config reset wal_buffers));
+$cluster->reload_with(1, 'wal_buffers = 1MB');
+pending_ok('0 1 0', 'such a size on that node alone');
 
 done_testing();

@@ -58,12 +58,14 @@ static const char *const plugins_query =
 
 static const QueryCheck query_checks[] = {
 	/*
-	 * A restart does not apply what is overridden.  The manual says to remove
-	 * initial_state without one.
+	 * A restart does not apply what is overridden, which before version 0.4
+	 * only the source can tell.  The manual says to remove initial_state
+	 * without one.
 	 */
 	{FINDING_RESTART_PENDING, false,
 		"SELECT NULL, 'a restart is pending for ' || string_agg(name, ', ' ORDER BY name), NULL"
-		" FROM pg_settings WHERE " CTL_AWAITS_RESTART " AND source NOT IN ('override', 'command line')"
+		" FROM pg_settings WHERE " CTL_AWAITS_RESTART
+		" AND (" CTL_MAY_CALL("pg_leader_awaits_restart(text)") " OR source NOT IN ('override', 'command line'))"
 	" AND name <> 'pg_leader.initial_state' HAVING count(*) > 0"},
 
 	{FINDING_COMMITS_UNPROTECTED, true,

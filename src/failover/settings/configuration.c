@@ -327,6 +327,13 @@ configuration_awaits_restart(const char *name)
 	/* Its library may be among those that the restart will load. */
 	if (setting != NULL && (setting->flags & GUC_CUSTOM_PLACEHOLDER) != 0)
 		return configuration_awaits_restart(CONFIGURATION_LIBRARIES);
+
+	/*
+	 * Of what each start overrides (server_settings.c), only this needs a
+	 * restart.
+	 */
+	if (setting != NULL && setting->reset_source == PGC_S_OVERRIDE && strcmp(setting->name, "recovery_target_timeline") == 0)
+		return false;
 	return setting != NULL && (setting->status & GUC_PENDING_RESTART) != 0 && setting->reset_source != PGC_S_ARGV &&
 		(setting->reset_source == PGC_S_FILE || find_last_line(name, true) != NULL);
 }
