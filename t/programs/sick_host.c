@@ -10,6 +10,7 @@
  *	wal_hangs		likewise, but only for segments of WAL
  *	history_hangs	the file with the changes of primary is not renamed into place
  *	disk_is_slow	each fdatasync() of a file in pg_wal takes 0.4 s
+ *	syncs_are_slow	each fsync() and fdatasync() takes as many milliseconds as the file says
  *	log_is_slow		each line of the log about a resignation takes 0.1 s
  *	fork_fails		the postmaster cannot start processes
  *	port_closes		its next TCP connection closes the listening socket permanently
@@ -32,6 +33,7 @@
 #include <fnmatch.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/socket.h>
@@ -130,6 +132,30 @@ pass_fuse(const char *verb, int fd, const char *name)
 	errno = saved_errno;
 }
 
+/* Sleeps as long as the fault "syncs_are_slow" says.  As in the kernel, signals wait. */
+static void
+delay_sync(void)
+{
+	int			saved_errno = errno;
+	int			fault = open("../syncs_are_slow", O_RDONLY | O_CLOEXEC);
+
+	if (fault >= 0)
+	{
+		char		text[16] = "";
+		long		delay_ms = read(fault, text, sizeof(text) - 1) > 0 ? atol(text) : 0;
+		const struct timespec delay = {delay_ms / 1000, delay_ms % 1000 * 1000000};
+		sigset_t	all;
+		sigset_t	usual;
+
+		close(fault);
+		sigfillset(&all);
+		sigprocmask(SIG_SETMASK, &all, &usual);
+		nanosleep(&delay, NULL);
+		sigprocmask(SIG_SETMASK, &usual, NULL);
+	}
+	errno = saved_errno;
+}
+
 ssize_t
 write(int fd, const void *bytes, size_t count)
 {
@@ -171,6 +197,7 @@ int
 fsync(int fd)
 {
 	pass_fuse("sync", fd, NULL);
+	delay_sync();
 
 	/*
 	 * Without its checkpoint, a server would not start and show what it has
@@ -195,6 +222,7 @@ fdatasync(int fd)
 	struct timespec now;
 
 	pass_fuse("sync", fd, NULL);
+	delay_sync();
 
 	/* As in the kernel's uninterruptible sleep, signals wait. */
 	sigfillset(&all);

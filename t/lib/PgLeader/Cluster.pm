@@ -761,19 +761,19 @@ sub _forget_session
 	return;
 }
 
-=item $cluster->begin_fault($id, $name), $cluster->end_fault($id, $name)
+=item $cluster->begin_fault($id, $name, $value), $cluster->end_fault($id, $name)
 
-With C<sick_hosts>; "sick_host.c" lists the faults.
+With C<sick_hosts>; "sick_host.c" lists the faults, and says which of them take a value.
 
 =cut
 
 sub begin_fault
 {
-	my ($self, $id, $name) = @_;
+	my ($self, $id, $name, $value) = @_;
 	my $flag = $self->node($id)->basedir . "/$name";
 
 	$faults{$flag} = 1;
-	append_to_file($flag, '');
+	append_to_file($flag, $value // '');
 	return;
 }
 
