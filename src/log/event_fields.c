@@ -402,18 +402,41 @@ static const EventField message_fields[] = {
 	FIELD(RaftMessage, conditions, FIELD_UINT8, NULL),
 	FIELD(RaftMessage, refused_by, FIELD_UINT8, NULL),
 	FIELD(RaftMessage, login_round, FIELD_UINT8, NULL),
-	FIELD(RaftMessage, login_detail, FIELD_UINT8, NULL)
+	NAMED("login_detail", RaftMessage, of_leader.login_target, FIELD_UINT8, NULL)
 };
 
 /* Behind the others, as new keys go at the end of a line. */
-static const EventField member_message_fields[] = {
+static const EventField later_message_fields[] = {
 	FIELD(RaftMessage, cluster_id, FIELD_SESSION, NULL),
 	FIELD(RaftMessage, stamp, FIELD_STAMP, NULL),
 	FIELD(RaftMessage, incarnation, FIELD_SESSION, NULL),
 	FIELD(RaftMessage, to_incarnation, FIELD_SESSION, NULL),
 	NAMED("witness", RaftMessage, is_witness, FIELD_BOOL, NULL),
 	FIELD(RaftMessage, offers_membership, FIELD_BOOL, NULL),
-	FIELD(RaftMessage, confirmed_lsn, FIELD_UINT64, NULL)
+	FIELD(RaftMessage, confirmed_lsn, FIELD_UINT64, NULL),
+	NAMED("hurries_replay", RaftMessage, of_leader.hurries_replay, FIELD_BOOL, NULL),
+	NAMED("question", RaftMessage, of_leader.question, FIELD_UINT8, NULL),
+	NAMED("failing_database", RaftMessage, of_leader.failing_database, FIELD_UINT32, NULL),
+	NAMED("failing_role", RaftMessage, of_leader.failing_role, FIELD_UINT32, NULL),
+	NAMED("cancels_queries", RaftMessage, of_leader.cancels_queries, FIELD_BOOL, NULL),
+	NAMED("trouble", RaftMessage, of_leader.trouble, FIELD_UINT8, NULL),
+	NAMED("end_cause", RaftMessage, of_leader.end_cause, FIELD_UINT8, NULL),
+	NAMED("tells_refusal", RaftMessage, of_leader.tells_refusal, FIELD_BOOL, NULL),
+	NAMED("refused_ms", RaftMessage, of_leader.refused_ms, FIELD_UINT64, NULL),
+	NAMED("can_store", RaftMessage, of_follower.can_store, FIELD_BOOL, NULL),
+	NAMED("says_new", RaftMessage, of_follower.says_new, FIELD_BOOL, NULL),
+	NAMED("login_answer", RaftMessage, of_follower.login_answer, FIELD_UINT8, NULL),
+	NAMED("lacks_slot_copy", RaftMessage, of_follower.lacks_slot_copy, FIELD_BOOL, NULL),
+	NAMED("lacks_slot_wal", RaftMessage, of_follower.lacks_slot_wal, FIELD_BOOL, NULL),
+	NAMED("room", RaftMessage, of_follower.room, FIELD_UINT8, NULL),
+	NAMED("replay_state", RaftMessage, of_follower.replay_state, FIELD_UINT8, NULL),
+	NAMED("replay_rate", RaftMessage, of_follower.replay_rate, FIELD_UINT64, NULL),
+	NAMED("archived_first", RaftMessage, of_follower.archived_first, FIELD_UINT64, NULL),
+	NAMED("archived_count", RaftMessage, of_follower.archived_count, FIELD_UINT32, NULL),
+	NAMED("answer", RaftMessage, of_follower.answer, FIELD_UINT8, NULL),
+	NAMED("sync_ms", RaftMessage, of_follower.sync_ms, FIELD_UINT16, NULL),
+	NAMED("link_ms", RaftMessage, of_follower.link_ms, FIELD_UINT16, NULL),
+	NAMED("severity", RaftMessage, of_follower.severity, FIELD_UINT32, NULL)
 };
 
 static const EventField member_init_fields[] = {
@@ -596,7 +619,7 @@ const EventShape event_shapes[LOG_EVENT_TYPES] = {
 	END_OF(of.init)},
 	[LOG_EVENT_IN_RECEIVE] = {"in_receive",
 		{INPUT, SPARSE(message_fields, AT(of.input.of.message)),
-		SPARSE(member_message_fields, AT(of.input.of.message))},
+		SPARSE(later_message_fields, AT(of.input.of.message))},
 	END_OF(of.input.of.message)},
 	[LOG_EVENT_IN_TICK] = {"in_tick", {INPUT}, END_OF(of.input.draw)},
 	[LOG_EVENT_IN_PERSISTED] = {"in_persisted",
@@ -643,7 +666,7 @@ const EventShape event_shapes[LOG_EVENT_TYPES] = {
 	END_OF(of.durable)},
 	[LOG_EVENT_OUT_EVENT] = {"out_event", {PART(event_fields, AT(of.event))}, END_OF(of.event)},
 	[LOG_EVENT_OUT_MESSAGE] = {"out_message",
-		{SPARSE(message_fields, AT(of.message)), SPARSE(member_message_fields, AT(of.message))},
+		{SPARSE(message_fields, AT(of.message)), SPARSE(later_message_fields, AT(of.message))},
 	END_OF(of.message)}
 };
 

@@ -200,8 +200,7 @@ database_complete_message(const RaftView *view, RaftMessage *message)
 		Switchover	switchover = lifecycle_read().switchover;
 
 		message->commit_distance = commit_distance(message);
-		if (switchover.goal != SWITCHOVER_NONE && switchover.hurries_replay)
-			message->nonce = RAFT_REPLAY_NOW;
+		message->of_leader.hurries_replay = switchover.goal != SWITCHOVER_NONE && switchover.hurries_replay;
 	}
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 		message->replay_backlog = replay_backlog(message);
@@ -224,7 +223,7 @@ database_read_message(const RaftMessage *message, RaftPosition *committed)
 {
 	RaftPosition position = message->position;
 
-	if (message->type == RAFT_MESSAGE_HEARTBEAT && (message->nonce & RAFT_REPLAY_NOW) != 0 &&
+	if (message->type == RAFT_MESSAGE_HEARTBEAT && message->of_leader.hurries_replay &&
 		message->database == GetSystemIdentifier())
 	{
 		LIFECYCLE_SET(replay_now_ns, clock_now_ns());

@@ -71,7 +71,7 @@ extern bool database_complete_message(const RaftView *view, RaftMessage *message
 
 /*
  * Read those fields of a message that the core has accepted: raise *committed to its
- * commit position, and pass RAFT_REPLAY_NOW on to the failover worker.
+ * commit position, and pass a request to hurry replay on to the failover worker.
  */
 extern void database_read_message(const RaftMessage *message, RaftPosition *committed);
 

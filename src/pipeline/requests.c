@@ -393,14 +393,11 @@ requests_serve(Drive *drive, DatabaseCarryOut carry_out, ServerLog *lines, Histo
  * ----------
  */
 
-/* Bits of an acknowledgement's nonce, which older versions send as 0 and never read. */
-#define ACK_CAN_STORE		0x01
-#define ACK_SAYS_NEW		0x02
-
 typedef struct Readiness
 {
 	uint64		session;		/* of the last acknowledgement */
-	uint64		bits;
+	bool		can_store;
+	bool		says_new;
 } Readiness;
 
 static Readiness readiness[RAFT_MAX_NODES];
@@ -455,7 +452,10 @@ void
 member_request_tell(RaftMessage *message)
 {
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK && message->stamp.version == 0)
-		message->nonce = ACK_CAN_STORE | (says_new() ? ACK_SAYS_NEW : 0);
+	{
+		message->of_follower.can_store = true;
+		message->of_follower.says_new = says_new();
+	}
 }
 
 void
@@ -464,7 +464,8 @@ member_request_learn(const RaftMessage *message)
 	if (message->type != RAFT_MESSAGE_HEARTBEAT_ACK)
 		return;
 	readiness[message->from].session = message->from_session;
-	readiness[message->from].bits = message->stamp.version != 0 ? ACK_CAN_STORE : message->nonce;
+	readiness[message->from].can_store = message->stamp.version != 0 || message->of_follower.can_store;
+	readiness[message->from].says_new = message->of_follower.says_new;
 }
 
 /* Nodes that lose their state with this setting would bootstrap a second cluster. */
@@ -494,10 +495,10 @@ check_readiness(const Drive *drive)
 						  "Wait until it has been readmitted, or stop it while you store the membership.");
 		if (readiness[id].session != peer.session)
 			return answer(RAFT_BUSY, psprintf("Node %d is running, but has not acknowledged a heartbeat.", id), "");
-		if ((readiness[id].bits & ACK_CAN_STORE) == 0)
+		if (!readiness[id].can_store)
 			return answer(RAFT_REFUSED, psprintf("Node %d runs an older version of pg_leader.", id),
 						  "Upgrade and restart all nodes first.");
-		if ((readiness[id].bits & ACK_SAYS_NEW) != 0)
+		if (readiness[id].says_new)
 			return refuse_new(id);
 	}
 	return RAFT_OK;

@@ -167,7 +167,7 @@ try_target(SessionTarget target)
 	snapshot = RegisterSnapshot(GetCatalogSnapshot(DbRoleSettingRelationId));
 
 	/* Each OID that the target can stand for. */
-	for (uint64 role = TARGET_ROLE(target); role <= OID_MAX; role += 1 << TARGET_ROLE_BITS)
+	for (uint64 role = TARGET_ROLE(target); role <= OID_MAX; role += 1 << RAFT_ROLE_OID_BITS)
 	{
 		ApplySetting(snapshot, MyDatabaseId, (Oid) role, settings, PGC_S_DATABASE_USER);
 		ApplySetting(snapshot, InvalidOid, (Oid) role, settings, PGC_S_USER);

@@ -43,6 +43,7 @@
 #include <stdint.h>
 
 #include "data.h"
+#include "server_report.h"
 
 /*
  * Values of RaftDurable.vote beside a node id.  A spoiled vote: no vote may
@@ -159,9 +160,6 @@ typedef enum RaftRefusal
 											 * marked or foreign */
 #define RAFT_FLAGS_ALL				0x1f
 
-/* A switchover is being prepared, so queries must not hold up replay. */
-#define RAFT_REPLAY_NOW				1
-
 /*
  * One message between two nodes.  Every field travels in every message; one
  * that a type does not use is zero (ids: RAFT_NO_NODE; rank: RAFT_NO_RANK).
@@ -187,10 +185,7 @@ typedef struct RaftMessage
 								 * RESIGN, the one that ends */
 	uint64_t	nonce;			/* PRE_VOTE, VOTE and replies: the candidacy;
 								 * PROBE and reply: the challenge; TERM_QUERY
-								 * and report: the query; HEARTBEAT, set by
-								 * the caller: RAFT_REPLAY_NOW, or else, as in
-								 * RESIGN and TIMEOUT_NOW, what it tells for
-								 * the history of primaries */
+								 * and report: the query */
 	uint64_t	round;			/* HEARTBEAT, ACK: round of heartbeats, from 1 */
 	uint64_t	promise_ns;		/* ACK: for how long after processing the
 								 * heartbeat its sender grants nobody else;
@@ -260,13 +255,12 @@ typedef struct RaftMessage
 	uint8_t		wal_origin;		/* TERM_REPORT: a WalOrigin */
 	uint8_t		conflict;		/* TERM_REPORT: a WalConflict */
 	uint8_t		conflict_node;	/* with which node the sender has it */
-	uint8_t		conditions;		/* all but TERM_REPORT: of the sender's
-								 * server.  See shared/peer_status.h */
+	uint8_t		conditions;		/* all but TERM_REPORT: CONDITION_... */
 	uint8_t		refused_by;		/* likewise: 1 + a node at which the sender
 								 * cannot log in; 0: none */
 	uint8_t		login_round;	/* HEARTBEAT, ACK: of a login check; 0: none */
-	uint8_t		login_detail;	/* HEARTBEAT: the node to log in at; ACK: the
-								 * result, and what the sender lacks */
+	RaftLeaderReport of_leader; /* HEARTBEAT, RESIGN, TIMEOUT_NOW */
+	RaftFollowerReport of_follower; /* ACK */
 } RaftMessage;
 
 /* What must survive every crash; written as one atomic record. */

@@ -77,7 +77,7 @@ typedef struct Switchover
 	pid_t		requester;		/* the session that awaits the answer; or 0 */
 
 	SwitchoverVerdict verdict;
-	bool		hurries_replay; /* heartbeats carry RAFT_REPLAY_NOW */
+	bool		hurries_replay; /* heartbeats ask the standbys for that */
 	bool		needs_own_vote; /* which this node has only after its restart */
 } Switchover;
 
@@ -114,7 +114,7 @@ typedef struct Lifecycle
 
 	/* Set by the ticker. */
 	bool		is_marked;		/* durably, as GATE_MARK asks */
-	uint64		replay_now_ns;	/* when RAFT_REPLAY_NOW last came; 0: never */
+	uint64		replay_now_ns;	/* when a leader last hurried replay; 0: never */
 	uint64		cancel_asked_ns;	/* likewise, a request to cancel queries */
 
 	/*

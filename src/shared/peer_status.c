@@ -16,9 +16,7 @@
 #define CHECK_TARGET(check)				((uint8) ((check) >> 8))
 #define ANSWER_MASK						UINT64CONST(0xff)
 
-#define LACKS_MASK						(LACKS_SLOT_COPY | LACKS_SLOT_WAL)
-
-/* A segment's number has 44 bits at most; the rest is a count.  Part of the wire format. */
+/* A segment's number has 44 bits at most; the rest of the word is a count. */
 #define ARCHIVED_SHIFT					20
 #define ARCHIVED_MAX					((UINT64CONST(1) << ARCHIVED_SHIFT) - 1)
 
@@ -34,6 +32,7 @@ peer_status_init(PeerStatusTable *status_table)
 		pg_atomic_init_u64(&status_table->answers[i], 0);
 		pg_atomic_init_u32(&status_table->lacks[i], 0);
 		pg_atomic_init_u64(&status_table->archived[i], 0);
+		pg_atomic_init_u32(&status_table->rooms[i], RAFT_ROOM_UNTOLD);
 		pg_atomic_init_u32(&status_table->verdicts[i], VERDICT_PENDING);
 	}
 	pg_atomic_init_u32(&status_table->own_severity, 0);
@@ -100,6 +99,26 @@ peer_status_set_archived(PeerStatusTable *status_table, int32 node_id, uint64 fi
 	pg_atomic_write_u64(&status_table->archived[node_id], count == 0 ? 0 : first << ARCHIVED_SHIFT | Min(count, ARCHIVED_MAX));
 }
 
+RaftRoom
+peer_status_room(PeerStatusTable *status_table, int32 node_id)
+{
+	return (RaftRoom) pg_atomic_read_u32(&status_table->rooms[node_id]);
+}
+
+void
+peer_status_set_room(PeerStatusTable *status_table, int32 node_id, RaftRoom room)
+{
+	pg_atomic_write_u32(&status_table->rooms[node_id], room <= RAFT_ROOM_NONE ? room : RAFT_ROOM_UNTOLD);
+}
+
+static uint32
+verdict_of(const RaftFollowerReport *report)
+{
+	if (report->answer == RAFT_ANSWER_GIVEN)
+		return 1 + report->severity;
+	return report->answer == RAFT_ANSWER_PENDING ? VERDICT_PENDING : VERDICT_NEVER;
+}
+
 static LoginAnswer
 answer_to(PeerStatusTable *status_table, int32 node_id, LoginCheck check)
 {
@@ -122,28 +141,47 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 		message->conditions |= CONDITION_NO_STREAM;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 	{
-		message->login_detail = peer_status_lacks(status_table, message->from);
-		message->rank_delay_ns = pg_atomic_read_u64(&status_table->archived[message->from]);
-		message->nonce |= (uint64) pg_atomic_read_u32(&status_table->verdicts[message->from]) << VERDICT_SHIFT;
+		RaftFollowerReport *report = &message->of_follower;
+		uint8		lacks = peer_status_lacks(status_table, message->from);
+		uint32		verdict = pg_atomic_read_u32(&status_table->verdicts[message->from]);
+		uint64		archived_count;
+
+		report->lacks_slot_copy = (lacks & LACKS_SLOT_COPY) != 0;
+		report->lacks_slot_wal = (lacks & LACKS_SLOT_WAL) != 0;
+		report->archived_first = peer_status_archived(status_table, message->from, &archived_count);
+		report->archived_count = (uint32) archived_count;
+		report->room = (uint8) peer_status_room(status_table, message->from);
+		report->answer = verdict == VERDICT_PENDING ? RAFT_ANSWER_PENDING : RAFT_ANSWER_GIVEN;
+		report->severity = verdict == VERDICT_PENDING ? 0 : verdict - 1;
 	}
 	if (asks && pg_atomic_read_u32(&status_table->own_severity) != 0)
-		message->nonce |= CHECK_YOUR_SERVER | pg_atomic_read_u64(&status_table->own_target);
+	{
+		SessionTarget target = pg_atomic_read_u64(&status_table->own_target);
+
+		message->of_leader.question = RAFT_QUESTION_FAULTS;
+		message->of_leader.failing_database = TARGET_DATABASE(target);
+		message->of_leader.failing_role = TARGET_ROLE(target);
+	}
 
 	if ((!asks && message->type != RAFT_MESSAGE_HEARTBEAT_ACK) || CHECK_TERM(check) != message->subject_term)
 		return;
 	message->login_round = CHECK_ROUND(check);
-	message->login_detail |= asks ? CHECK_TARGET(check) : (uint8) answer_to(status_table, message->from, check);
+	if (asks)
+		message->of_leader.login_target = CHECK_TARGET(check);
+	else
+		message->of_follower.login_answer = (uint8) answer_to(status_table, message->from, check);
 }
 
 static bool
 learn_check(PeerStatusTable *status_table, const RaftMessage *heartbeat)
 {
+	const RaftLeaderReport *report = &heartbeat->of_leader;
 	LoginCheck	check = 0;
 
-	pg_atomic_write_u32(&status_table->is_asked, (heartbeat->nonce & CHECK_YOUR_SERVER) != 0);
-	pg_atomic_write_u64(&status_table->asked_target, heartbeat->nonce & ~(uint64) (CHECK_YOUR_SERVER | RAFT_REPLAY_NOW));
+	pg_atomic_write_u32(&status_table->is_asked, report->question == RAFT_QUESTION_FAULTS);
+	pg_atomic_write_u64(&status_table->asked_target, MAKE_TARGET(report->failing_database, report->failing_role));
 	if (heartbeat->login_round != 0)
-		check = MAKE_CHECK(heartbeat->subject_term, heartbeat->login_round, heartbeat->login_detail);
+		check = MAKE_CHECK(heartbeat->subject_term, heartbeat->login_round, report->login_target);
 	return pg_atomic_exchange_u64(&status_table->received, check) != check;
 }
 
@@ -151,12 +189,15 @@ static bool
 learn_answer(PeerStatusTable *status_table, const RaftMessage *ack)
 {
 	LoginCheck	check = pg_atomic_read_u64(&status_table->asked);
-	uint8		answer = ack->login_detail & ~LACKS_MASK;
+	const RaftFollowerReport *report = &ack->of_follower;
+	uint8		answer = report->login_answer;
 	uint64		word = check | answer;
 
-	pg_atomic_write_u32(&status_table->verdicts[ack->from], (uint32) (ack->nonce >> VERDICT_SHIFT));
-	pg_atomic_write_u32(&status_table->lacks[ack->from], ack->login_detail & LACKS_MASK);
-	pg_atomic_write_u64(&status_table->archived[ack->from], ack->rank_delay_ns);
+	pg_atomic_write_u32(&status_table->verdicts[ack->from], verdict_of(report));
+	pg_atomic_write_u32(&status_table->lacks[ack->from],
+						(report->lacks_slot_copy ? LACKS_SLOT_COPY : 0) | (report->lacks_slot_wal ? LACKS_SLOT_WAL : 0));
+	peer_status_set_archived(status_table, ack->from, report->archived_first, report->archived_count);
+	peer_status_set_room(status_table, ack->from, (RaftRoom) report->room);
 	if (CHECK_TERM(check) != ack->subject_term || CHECK_ROUND(check) != ack->login_round ||
 		(answer != ANSWER_WORKS && answer != ANSWER_FAILS))
 		return false;
@@ -215,7 +256,7 @@ peer_status_rank(PeerStatusTable *status_table, RaftMessage *message)
 
 	if (pg_atomic_read_u32(&status_table->own_severity) == 0 || message->from < 0 || message->from >= RAFT_MAX_NODES)
 		return;
-	verdict = message->type == RAFT_MESSAGE_HEARTBEAT_ACK ? (uint32) (message->nonce >> VERDICT_SHIFT) :
+	verdict = message->type == RAFT_MESSAGE_HEARTBEAT_ACK ? verdict_of(&message->of_follower) :
 		pg_atomic_read_u32(&status_table->verdicts[message->from]);
 	if (!is_better(status_table, verdict))
 		message->flags |= RAFT_FLAG_RANKS_LAST;

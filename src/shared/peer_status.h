@@ -8,11 +8,11 @@
  * Also, a leader can ask all nodes to try their login at one node now.  Such a *check*
  * is repeated in each heartbeat, and its result in each acknowledgement.
  *
- * An acknowledgement also tells what a standby lacks to serve the replication slots, and, in
- * place of a rank delay, which WAL segments it has archived for the leader.
+ * An acknowledgement also tells what a standby lacks to serve the replication slots, which WAL
+ * segments it has archived for the leader, and how much room it has.
  *
  * A leader that cannot serve asks the others to check their own servers.  The question and
- * the answers travel as the nonces of heartbeats and acknowledgements.
+ * the answers travel in heartbeats and acknowledgements too.
  *
  * None of this matters to safety.  All fields are atomic.
  *
@@ -23,17 +23,6 @@
 
 #include "port/atomics.h"
 #include "raft/raft.h"
-
-/* Bits of RaftMessage.conditions; values are part of the wire format. */
-#define CONDITION_REPORTED		0x01	/* older versions send no bit at all */
-#define CONDITION_ACCEPTING		0x02	/* recovery is consistent, or over */
-#define CONDITION_STOPPING		0x04	/* any kind of shutdown has begun */
-#define CONDITION_READ_ONLY		0x08	/* default_transaction_read_only */
-#define CONDITION_NO_STREAM		0x10	/* the walreceiver could not connect
-										 * to the present leader */
-#define CONDITION_LOGS_IN		0x20	/* at some node other than the leader */
-#define CONDITION_RELOADS		0xc0	/* counts reloads, and wraps around */
-#define CONDITION_ONE_RELOAD	0x40
 
 typedef struct PeerStatus
 {
@@ -54,31 +43,20 @@ typedef enum LoginAnswer
 	ANSWER_NEVER				/* not sent: that version knows no checks */
 } LoginAnswer;
 
-/* Bits of an acknowledgement's login_detail, above the answer; part of the wire format. */
-#define LACKS_SLOT_COPY			0x40	/* a copy of one of the primary's
+/* What a standby can lack. */
+#define LACKS_SLOT_COPY			0x01	/* a copy of one of the primary's
 										 * slots */
-#define LACKS_SLOT_WAL			0x80	/* WAL or mapping files that a copy
+#define LACKS_SLOT_WAL			0x02	/* WAL or mapping files that a copy
 										 * needs */
 
-/* A bit of a heartbeat's nonce, beside RAFT_REPLAY_NOW; part of the wire format. */
-#define CHECK_YOUR_SERVER		2
-
-/*
- * The other bits of that nonce: the database and the role whose sessions fail on the leader;
- * 0: none in particular.  There is no room for the two highest bits of the role's OID.
- */
+/* The database and the role whose sessions fail on the leader; 0: none in particular. */
 typedef uint64 SessionTarget;
 
-#define TARGET_ROLE_BITS		30
-#define MAKE_TARGET(database, role) ((uint64) (database) << 32 | (uint32) ((role) << 2))
+#define MAKE_TARGET(database, role) ((uint64) (database) << 32 | ((role) & ((1U << RAFT_ROLE_OID_BITS) - 1)))
 #define TARGET_DATABASE(target) ((Oid) ((target) >> 32))
-#define TARGET_ROLE(target)		((Oid) (target) >> 2)
+#define TARGET_ROLE(target)		((Oid) (target))
 
-/*
- * The upper half of an acknowledgement's nonce is 1 + the severity of the sender's fault, or
- * one of these.  The lower half belongs to pipeline/requests.c.
- */
-#define VERDICT_SHIFT			32
+/* A verdict is 1 + the severity of a node's fault, or one of these. */
 #define VERDICT_NEVER			0	/* that version does not check */
 #define VERDICT_PENDING			PG_UINT32_MAX
 
@@ -89,6 +67,7 @@ typedef struct PeerStatusTable
 	pg_atomic_uint64 answers[RAFT_MAX_NODES];	/* with their checks */
 	pg_atomic_uint32 lacks[RAFT_MAX_NODES];
 	pg_atomic_uint64 archived[RAFT_MAX_NODES];
+	pg_atomic_uint32 rooms[RAFT_MAX_NODES];
 
 	/* The ticker's, also for the own node. */
 	pg_atomic_uint32 verdicts[RAFT_MAX_NODES];
@@ -128,6 +107,10 @@ extern void peer_status_set_lack(PeerStatusTable *status_table, int32 node_id, u
 /* The first of the segments which that node has archived by itself, and their number. */
 extern uint64 peer_status_archived(PeerStatusTable *status_table, int32 node_id, uint64 *count);
 extern void peer_status_set_archived(PeerStatusTable *status_table, int32 node_id, uint64 first, uint64 count);
+
+/* How much room that node has: this node itself, or a follower as it last told this leader. */
+extern RaftRoom peer_status_room(PeerStatusTable *status_table, int32 node_id);
+extern void peer_status_set_room(PeerStatusTable *status_table, int32 node_id, RaftRoom room);
 
 /* Ticker: fill in an outgoing message. */
 extern void peer_status_tell(PeerStatusTable *status_table, RaftMessage *message);

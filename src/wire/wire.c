@@ -138,6 +138,197 @@ is_node_or_none(int32_t id, int32_t node_count)
 	return id == RAFT_NO_NODE || is_node(id, node_count);
 }
 
+/* A run of bits within a number; wire.h lists them all. */
+typedef struct Bits
+{
+	int			first;
+	int			count;
+} Bits;
+
+/* In place of a leader's nonce. */
+static const Bits hurries_replay_bits = {0, 1};
+static const Bits asks_faults_bits = {1, 1};
+static const Bits failing_role_bits = {2, RAFT_ROLE_OID_BITS};
+static const Bits failing_database_bits = {32, 32};
+static const Bits cancels_queries_bits = {2, 1};
+static const Bits asks_times_bits = {3, 1};
+static const Bits trouble_bits = {4, 4};
+static const Bits end_cause_bits = {8, 8};
+static const Bits refusal_bits = {16, 48};
+
+/* In place of an acknowledgement's nonce. */
+static const Bits can_store_bits = {0, 1};
+static const Bits says_new_bits = {1, 1};
+static const Bits room_bits = {2, 3};
+static const Bits sync_bits = {8, 12};
+static const Bits link_bits = {20, 12};
+static const Bits answer_bits = {32, 32};
+
+/* In place of its rank delay, of its rank epoch, and of a login's target. */
+static const Bits archived_count_bits = {0, 20};
+static const Bits archived_first_bits = {20, 44};
+static const Bits replay_state_bits = {0, 3};
+static const Bits replay_rate_bits = {3, 29};
+static const Bits login_answer_bits = {0, 6};
+static const Bits lacks_slot_copy_bits = {6, 1};
+static const Bits lacks_slot_wal_bits = {7, 1};
+
+#define REPLAY_RATE_UNIT			1024
+#define ANSWER_IS_PENDING			UINT32_MAX
+
+static uint64_t
+largest_of(Bits bits)
+{
+	return (UINT64_C(1) << bits.count) - 1;
+}
+
+/* Returns the value at its place.  It never spills into other bits. */
+static uint64_t
+put_bits(Bits bits, uint64_t value)
+{
+	return (value < largest_of(bits) ? value : largest_of(bits)) << bits.first;
+}
+
+static uint64_t
+get_bits(Bits bits, uint64_t number)
+{
+	return number >> bits.first & largest_of(bits);
+}
+
+static bool
+has_leader_report(RaftMessageType type)
+{
+	return type == RAFT_MESSAGE_HEARTBEAT || type == RAFT_MESSAGE_RESIGN || type == RAFT_MESSAGE_TIMEOUT_NOW;
+}
+
+static void
+put_leader_report(uint8_t *d, const RaftLeaderReport *report)
+{
+	uint64_t	number = put_bits(hurries_replay_bits, report->hurries_replay);
+
+	if (report->question == RAFT_QUESTION_FAULTS)
+		number |= put_bits(asks_faults_bits, true) |
+			put_bits(failing_role_bits, report->failing_role & largest_of(failing_role_bits)) |
+			put_bits(failing_database_bits, report->failing_database);
+	else
+		number |= put_bits(cancels_queries_bits, report->cancels_queries) |
+			put_bits(asks_times_bits, report->question == RAFT_QUESTION_TIMES) |
+			put_bits(trouble_bits, report->trouble) |
+			put_bits(end_cause_bits, report->end_cause) |
+			put_bits(refusal_bits, report->tells_refusal ? 1 + report->refused_ms : 0);
+	put_number(d + OFFSET_NONCE, 8, number);
+}
+
+static void
+get_leader_report(const uint8_t *d, RaftLeaderReport *report)
+{
+	uint64_t	number = get_number(d + OFFSET_NONCE, 8);
+
+	report->hurries_replay = get_bits(hurries_replay_bits, number) != 0;
+	if (get_bits(asks_faults_bits, number) != 0)
+	{
+		report->question = RAFT_QUESTION_FAULTS;
+		report->failing_role = (uint32_t) get_bits(failing_role_bits, number);
+		report->failing_database = (uint32_t) get_bits(failing_database_bits, number);
+		return;
+	}
+	report->cancels_queries = get_bits(cancels_queries_bits, number) != 0;
+	report->question = get_bits(asks_times_bits, number) != 0 ? RAFT_QUESTION_TIMES : RAFT_QUESTION_NONE;
+	report->trouble = (uint8_t) get_bits(trouble_bits, number);
+	report->end_cause = (uint8_t) get_bits(end_cause_bits, number);
+	report->tells_refusal = get_bits(refusal_bits, number) != 0;
+	report->refused_ms = get_bits(refusal_bits, number) - report->tells_refusal;
+}
+
+static void
+put_follower_report(uint8_t *d, const RaftFollowerReport *report)
+{
+	uint64_t	answer = report->answer == RAFT_ANSWER_PENDING ? ANSWER_IS_PENDING : 0;
+
+	if (report->answer == RAFT_ANSWER_GIVEN)
+		answer = report->severity < ANSWER_IS_PENDING - 1 ? 1 + report->severity : ANSWER_IS_PENDING - 1;
+	put_number(d + OFFSET_NONCE, 8,
+			   put_bits(can_store_bits, report->can_store) | put_bits(says_new_bits, report->says_new) |
+			   put_bits(room_bits, report->room) | put_bits(sync_bits, report->sync_ms) |
+			   put_bits(link_bits, report->link_ms) | put_bits(answer_bits, answer));
+	put_number(d + OFFSET_RANK_DELAY, 8,
+			   put_bits(archived_count_bits, report->archived_count) |
+			   put_bits(archived_first_bits, report->archived_first));
+	put_number(d + OFFSET_RANK_EPOCH, 4,
+			   put_bits(replay_state_bits, report->replay_state) |
+			   put_bits(replay_rate_bits, report->replay_rate / REPLAY_RATE_UNIT));
+	put_number(d + OFFSET_LOGIN_DETAIL, 1,
+			   put_bits(login_answer_bits, report->login_answer) |
+			   put_bits(lacks_slot_copy_bits, report->lacks_slot_copy) |
+			   put_bits(lacks_slot_wal_bits, report->lacks_slot_wal));
+}
+
+static void
+get_follower_report(const uint8_t *d, RaftFollowerReport *report)
+{
+	uint64_t	number = get_number(d + OFFSET_NONCE, 8);
+	uint64_t	archived = get_number(d + OFFSET_RANK_DELAY, 8);
+	uint64_t	replay = get_number(d + OFFSET_RANK_EPOCH, 4);
+	uint32_t	answer = (uint32_t) get_bits(answer_bits, number);
+
+	report->can_store = get_bits(can_store_bits, number) != 0;
+	report->says_new = get_bits(says_new_bits, number) != 0;
+	report->room = (uint8_t) get_bits(room_bits, number);
+	report->sync_ms = (uint16_t) get_bits(sync_bits, number);
+	report->link_ms = (uint16_t) get_bits(link_bits, number);
+	if (answer == ANSWER_IS_PENDING)
+		report->answer = RAFT_ANSWER_PENDING;
+	else if (answer != 0)
+	{
+		report->answer = RAFT_ANSWER_GIVEN;
+		report->severity = answer - 1;
+	}
+	report->archived_count = (uint32_t) get_bits(archived_count_bits, archived);
+	report->archived_first = get_bits(archived_first_bits, archived);
+	report->replay_state = (uint8_t) get_bits(replay_state_bits, replay);
+	report->replay_rate = get_bits(replay_rate_bits, replay) * REPLAY_RATE_UNIT;
+	report->login_answer = (uint8_t) get_bits(login_answer_bits, d[OFFSET_LOGIN_DETAIL]);
+	report->lacks_slot_copy = get_bits(lacks_slot_copy_bits, d[OFFSET_LOGIN_DETAIL]) != 0;
+	report->lacks_slot_wal = get_bits(lacks_slot_wal_bits, d[OFFSET_LOGIN_DETAIL]) != 0;
+}
+
+/* Writes the bytes that have one meaning in some types of message, and another in others. */
+static void
+put_shared_bytes(uint8_t *d, const RaftMessage *message)
+{
+	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+	{
+		put_follower_report(d, &message->of_follower);
+		return;
+	}
+	if (has_leader_report(message->type))
+		put_leader_report(d, &message->of_leader);
+	else
+		put_number(d + OFFSET_NONCE, 8, message->nonce);
+	put_number(d + OFFSET_RANK_DELAY, 8, message->rank_delay_ns);
+	put_number(d + OFFSET_RANK_EPOCH, 4, message->rank_epoch);
+	if (message->type == RAFT_MESSAGE_HEARTBEAT)
+		d[OFFSET_LOGIN_DETAIL] = message->of_leader.login_target;
+}
+
+static void
+get_shared_bytes(const uint8_t *d, RaftMessage *message)
+{
+	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+	{
+		get_follower_report(d, &message->of_follower);
+		return;
+	}
+	if (has_leader_report(message->type))
+		get_leader_report(d, &message->of_leader);
+	else
+		message->nonce = get_number(d + OFFSET_NONCE, 8);
+	message->rank_delay_ns = get_number(d + OFFSET_RANK_DELAY, 8);
+	message->rank_epoch = (uint32_t) get_number(d + OFFSET_RANK_EPOCH, 4);
+	if (message->type == RAFT_MESSAGE_HEARTBEAT)
+		message->of_leader.login_target = d[OFFSET_LOGIN_DETAIL];
+}
+
 static bool
 has_login_check(RaftMessageType type)
 {
@@ -293,17 +484,15 @@ wire_encode(const WireConfig *config, const RaftMessage *message,
 	put_number(d + OFFSET_TO_SESSION, 8, message->to_session);
 	put_number(d + OFFSET_TERM, 8, message->term);
 	put_number(d + OFFSET_SUBJECT_TERM, 8, message->subject_term);
-	put_number(d + OFFSET_NONCE, 8, message->nonce);
+	put_shared_bytes(d, message);
 	put_number(d + OFFSET_ROUND, 8, message->round);
 	put_number(d + OFFSET_PROMISE, 8, message->promise_ns);
-	put_number(d + OFFSET_RANK_DELAY, 8, message->rank_delay_ns);
 	put_number(d + OFFSET_TOKEN_TERM, 8, message->token_term);
 	put_number(d + OFFSET_KNOWN_LEADER_TERM, 8, message->known_leader_term);
 	put_number(d + OFFSET_GENERATION, 8, message->generation);
 	put_number(d + OFFSET_GENERATION_SEEN, 8, message->generation_seen);
 	put_number(d + OFFSET_FORMER_GENERATION, 8, message->former_generation_seen);
 	put_number(d + OFFSET_STORAGE, 8, message->storage_ns);
-	put_number(d + OFFSET_RANK_EPOCH, 4, message->rank_epoch);
 	put_signed16(d + OFFSET_TOKEN_LEADER, message->token_leader);
 	put_signed16(d + OFFSET_SUCCESSOR, message->successor);
 	put_signed16(d + OFFSET_KNOWN_LEADER, message->known_leader);
@@ -319,10 +508,7 @@ wire_encode(const WireConfig *config, const RaftMessage *message,
 		d[OFFSET_REFUSED_BY] = message->refused_by;
 	}
 	if (has_login_check(message->type))
-	{
-		d[OFFSET_LOGIN_DETAIL] = message->login_detail;
 		d[OFFSET_LOGIN_ROUND] = message->login_round;
-	}
 	put_number(d + OFFSET_DATABASE, 8, message->database);
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 		put_number(d + OFFSET_WAL_DETAIL, 4, message->commit_distance);
@@ -420,17 +606,15 @@ wire_decode_body(const WireConfig *config,
 	decoded.to_session = get_number(d + OFFSET_TO_SESSION, 8);
 	decoded.term = get_number(d + OFFSET_TERM, 8);
 	decoded.subject_term = get_number(d + OFFSET_SUBJECT_TERM, 8);
-	decoded.nonce = get_number(d + OFFSET_NONCE, 8);
+	get_shared_bytes(d, &decoded);
 	decoded.round = get_number(d + OFFSET_ROUND, 8);
 	decoded.promise_ns = get_number(d + OFFSET_PROMISE, 8);
-	decoded.rank_delay_ns = get_number(d + OFFSET_RANK_DELAY, 8);
 	decoded.token_term = get_number(d + OFFSET_TOKEN_TERM, 8);
 	decoded.known_leader_term = get_number(d + OFFSET_KNOWN_LEADER_TERM, 8);
 	decoded.generation = get_number(d + OFFSET_GENERATION, 8);
 	decoded.generation_seen = get_number(d + OFFSET_GENERATION_SEEN, 8);
 	decoded.former_generation_seen = get_number(d + OFFSET_FORMER_GENERATION, 8);
 	decoded.storage_ns = get_number(d + OFFSET_STORAGE, 8);
-	decoded.rank_epoch = (uint32_t) get_number(d + OFFSET_RANK_EPOCH, 4);
 	decoded.token_leader = get_signed16(d + OFFSET_TOKEN_LEADER);
 	decoded.successor = get_signed16(d + OFFSET_SUCCESSOR);
 	decoded.known_leader = get_signed16(d + OFFSET_KNOWN_LEADER);
@@ -447,10 +631,7 @@ wire_decode_body(const WireConfig *config,
 		decoded.refused_by = d[OFFSET_REFUSED_BY];
 	}
 	if (has_login_check(decoded.type))
-	{
-		decoded.login_detail = d[OFFSET_LOGIN_DETAIL];
 		decoded.login_round = d[OFFSET_LOGIN_ROUND];
-	}
 	decoded.database = get_number(d + OFFSET_DATABASE, 8);
 	if (decoded.type == RAFT_MESSAGE_HEARTBEAT)
 		decoded.commit_distance = (uint32_t) get_number(d + OFFSET_WAL_DETAIL, 4);

@@ -30,16 +30,18 @@
  *	40		8		to_session, echo of the addressee's session; 0: not known
  *	48		8		term
  *	56		8		subject_term
- *	64		8		nonce
+ *	64		8		nonce; HEARTBEAT, RESIGN, TIMEOUT_NOW and ACK: see below
  *	72		8		round
  *	80		8		promise_ns
- *	88		8		rank_delay_ns; ACK: archived segments, see peer_status.h
+ *	88		8		rank_delay_ns; ACK: archived_count in bits 0-19, and
+ *					archived_first above them
  *	96		8		token_term
  *	104		8		known_leader_term
  *	112		8		generation
  *	120		8		generation_seen
  *	128		8		storage_ns
- *	136		4		rank_epoch; ACK: rate and state of replay, see replay_lag.c
+ *	136		4		rank_epoch; ACK: replay_state in bits 0-2, and replay_rate
+ *					in kilobytes above them
  *	140		2		token_leader, signed; -1: none
  *	142		2		successor, signed; -1: none
  *	144		2		known_leader, signed; -1: none
@@ -53,7 +55,9 @@
  *					zero, and ignore it
  *	169		1		proves streams: PROOFS_... of failover/commit/member_name.h; versions
  *					that know only one kind take any but zero for it
- *	170		1		TERM_REPORT: wal_origin; HEARTBEAT, ACK: login_detail
+ *	170		1		TERM_REPORT: wal_origin; HEARTBEAT: login_target; ACK:
+ *					login_answer in bits 0-5, lacks_slot_copy in 6,
+ *					lacks_slot_wal in 7
  *	171		1		HEARTBEAT, ACK: login_round
  *	172		4		TERM_REPORT: wal_digest; HEARTBEAT: commit_distance;
  *					ACK: replay_backlog
@@ -78,6 +82,32 @@
  *
  * Bytes that name a type are kept free in all other types, and by versions that
  * do not know them.
+ *
+ * In place of a nonce, HEARTBEAT, RESIGN and TIMEOUT_NOW have a RaftLeaderReport:
+ *
+ *	BITS	MEANING
+ *	0		hurries_replay
+ *	1		the question is RAFT_QUESTION_FAULTS.  If so, the other bits are:
+ *	2-31	failing_role
+ *	32-63	failing_database
+ *			If not, they are:
+ *	2		cancels_queries
+ *	3		the question is RAFT_QUESTION_TIMES
+ *	4-7		trouble
+ *	8-15	end_cause
+ *	16-63	1 + refused_ms; 0: not told
+ *
+ * An ACK has most of a RaftFollowerReport there:
+ *
+ *	0		can_store
+ *	1		says_new
+ *	2-4		room
+ *	5-7		kept free
+ *	8-19	sync_ms
+ *	20-31	link_ms
+ *	32-63	0: RAFT_ANSWER_NEVER; all set: RAFT_ANSWER_PENDING; else 1 + severity
+ *
+ * A number that is too large for its bits is sent as the largest one that fits.
  *
  * Magic and version keep their place in every version, so that a version
  * that is not spoken here is told apart from noise.

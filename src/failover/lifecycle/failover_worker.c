@@ -186,7 +186,7 @@ demote_restart(const Turn *turn)
 /* A standby does not restart more often to leave an abandoned timeline. */
 #define LEAST_LIFE_NS			(10 * CLOCK_NS_PER_S)
 
-/* For how long RAFT_REPLAY_NOW holds, and how often replay is looked at meanwhile. */
+/* For how long a request to hurry replay holds, and how often replay is looked at meanwhile. */
 #define REPLAY_NOW_NS			CLOCK_NS_PER_S
 #define REPLAY_NOW_MS			10
 

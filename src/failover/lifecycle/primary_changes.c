@@ -55,13 +55,6 @@
 
 #define LINE_HEAD_SIZE		offsetof(PrimaryChange, requested_by)
 
-/* In a nonce: 1 + the milliseconds for which writes were refused, and a cause.  0: not known. */
-#define NONCE_REFUSED_SHIFT	16
-#define NONCE_CAUSE_SHIFT	8
-
-/* A heartbeat with one of these bits needs its whole nonce, and so tells neither. */
-#define NONCE_IS_TAKEN		(RAFT_REPLAY_NOW | CHECK_YOUR_SERVER)
-
 /* A node that has heard nothing for more election timeouts may have been cut off itself. */
 #define SILENT_TIMEOUTS		4
 
@@ -264,14 +257,14 @@ cause_of_resignation(RaftReason reason)
 void
 primary_changes_tell(const RaftView *view, RaftMessage *message)
 {
-	/* A heartbeat's nonce is also that of the exit resignation. */
+	/* What a heartbeat tells is repeated in the exit resignation. */
 	ChangeCause cause = CAUSE_ENDED;
 
 	if (is_resignation(message))
 		cause = cause_of_resignation(view->role_reason);
-	else if (message->type != RAFT_MESSAGE_HEARTBEAT || message->nonce != 0)
+	else if (message->type != RAFT_MESSAGE_HEARTBEAT)
 		return;
-	message->nonce = (uint64) cause << NONCE_CAUSE_SHIFT;
+	message->of_leader.end_cause = (uint8) cause;
 	primary_changes_observe(view);
 
 	/*
@@ -279,27 +272,32 @@ primary_changes_tell(const RaftView *view, RaftMessage *message)
 	 * completing them.
 	 */
 	if (accepted_ns != 0 && cause != CAUSE_STALLED && cause != CAUSE_UNHEALTHY)
-		message->nonce |= (1 + (clock_now_ns() - accepted_ns) / CLOCK_NS_PER_MS) << NONCE_REFUSED_SHIFT;
+	{
+		message->of_leader.tells_refusal = true;
+		message->of_leader.refused_ms = (clock_now_ns() - accepted_ns) / CLOCK_NS_PER_MS;
+	}
 }
 
 /*
- * The restart of a primary that gives way can overtake its resignation.  The exit resignation
- * then still has the question of its last heartbeat.
+ * Returns the cause of a resignation.  The restart of a primary that gives way can overtake its resignation; the exit
+ * resignation then has the question of the last heartbeat in place of a cause.  A heartbeat of version 0.4 has no cause
+ * either if it hurries replay.
  */
-static uint64
-told_by(uint64 nonce)
+static uint32
+told_cause(const RaftLeaderReport *report)
 {
-	if ((nonce & NONCE_IS_TAKEN) == 0)
-		return nonce;
-	return (uint64) ((nonce & CHECK_YOUR_SERVER) != 0 ? CAUSE_UNHEALTHY : CAUSE_ENDED) << NONCE_CAUSE_SHIFT;
+	if (report->question == RAFT_QUESTION_FAULTS)
+		return CAUSE_UNHEALTHY;
+	if (report->end_cause != CAUSE_UNKNOWN)
+		return report->end_cause;
+	return report->hurries_replay ? CAUSE_ENDED : CAUSE_RESIGNED;
 }
 
 void
 primary_changes_learn(const RaftMessage *message)
 {
 	HeardPrimary heard = shared->heard;
-	uint64		nonce = told_by(message->nonce);
-	uint8		told_cause = (uint8) (nonce >> NONCE_CAUSE_SHIFT);
+	const RaftLeaderReport *report = &message->of_leader;
 	bool		goes_on = message->subject_term == heard.term && heard.cause == CAUSE_UNREACHABLE;
 
 	if (message->data_state != RAFT_DATA_PRIMARY || message->database != GetSystemIdentifier() ||
@@ -308,7 +306,7 @@ primary_changes_learn(const RaftMessage *message)
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 		heard.cause = CAUSE_UNREACHABLE;
 	else if (is_resignation(message))
-		heard.cause = told_cause != CAUSE_UNKNOWN ? told_cause : CAUSE_RESIGNED;
+		heard.cause = told_cause(report);
 	else
 		return;
 	heard.term = message->subject_term;
@@ -318,7 +316,7 @@ primary_changes_learn(const RaftMessage *message)
 	if (heard.cause != CAUSE_ENDED)
 	{
 		heard.at_ns = clock_now_ns();
-		heard.refused_ms = (int64) (nonce >> NONCE_REFUSED_SHIFT) - 1;
+		heard.refused_ms = report->tells_refusal ? (int64) report->refused_ms : -1;
 	}
 	else if (!goes_on)
 		heard.refused_ms = -1;

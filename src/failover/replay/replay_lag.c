@@ -43,13 +43,6 @@
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 
-/* Part of the wire format: a bit of a heartbeat's nonce, unless CHECK_YOUR_SERVER needs them all. */
-#define CANCEL_QUERIES		4
-
-/* Likewise, in place of an acknowledgement's rank epoch: the rate, and below it the state. */
-#define STATE_BITS			3
-#define RATE_UNIT			1024
-
 /* A sample over less time would mostly show chance. */
 #define LEAST_SAMPLE_NS		(40 * CLOCK_NS_PER_MS)
 
@@ -102,15 +95,15 @@ replay_lag_tell(RaftMessage *message)
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK && message->data_state == RAFT_DATA_STANDBY)
 	{
 		look_at_replay(message->position.lsn);
-		message->rank_epoch = (uint32) Min(meter.last.rate / RATE_UNIT, PG_UINT32_MAX >> STATE_BITS) << STATE_BITS |
-			meter.last.state;
+		message->of_follower.replay_rate = (uint64) meter.last.rate;
+		message->of_follower.replay_state = (uint8) meter.last.state;
 	}
 
 	/* Its backlog may be too small to affect its rank. */
 	if (message->data_state == RAFT_DATA_STANDBY && meter.is_stuck && GetXLogReplayRecPtr(NULL) == meter.last.replayed)
 		message->flags |= RAFT_FLAG_RANKS_LAST;
-	if (message->type == RAFT_MESSAGE_HEARTBEAT && plan.cancels[message->to] && (message->nonce & CHECK_YOUR_SERVER) == 0)
-		message->nonce |= CANCEL_QUERIES;
+	if (message->type == RAFT_MESSAGE_HEARTBEAT)
+		message->of_leader.cancels_queries = plan.cancels[message->to];
 }
 
 /* What is committed but has not reached that standby yet, it would have to replay as well. */
@@ -120,10 +113,10 @@ learn_report(const RaftMessage *ack)
 	XLogRecPtr	received = ack->position.lsn;
 	XLogRecPtr	committed = walsenders_committed();
 	XLogRecPtr	applied = ack->replay_backlog == PG_UINT32_MAX ? walsenders_applied_by(ack->from) : InvalidXLogRecPtr;
-	uint32		state = ack->rank_epoch & ((1 << STATE_BITS) - 1);
+	uint8		state = ack->of_follower.replay_state;
 	ReplayReport report = {
 		.state = state <= REPLAY_PAUSED ? (ReplayState) state : REPLAY_UNTOLD,
-		.rate = (double) (ack->rank_epoch >> STATE_BITS) * RATE_UNIT,
+		.rate = (double) ack->of_follower.replay_rate,
 		.replayed = received - Min(received, ack->replay_backlog)
 	};
 
@@ -141,7 +134,7 @@ replay_lag_learn(const RaftMessage *message)
 		return;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK && message->data_state == RAFT_DATA_STANDBY)
 		learn_report(message);
-	if (message->type == RAFT_MESSAGE_HEARTBEAT && (message->nonce & (CANCEL_QUERIES | CHECK_YOUR_SERVER)) == CANCEL_QUERIES)
+	if (message->type == RAFT_MESSAGE_HEARTBEAT && message->of_leader.cancels_queries)
 	{
 		LIFECYCLE_SET(cancel_asked_ns, clock_now_ns());
 		ConditionVariableBroadcast(&shared_state->changed);

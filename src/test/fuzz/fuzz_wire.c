@@ -19,6 +19,7 @@
 #define DATAGRAMS_MAX	256
 
 /* Places in a datagram that nothing is read from (wire.h). */
+#define FREE_BITS_OF_ACK	64
 #define FILLER			150
 #define FREE_BYTES		169
 #define FREE_IN_VERSION_2	238
@@ -75,6 +76,8 @@ check_round_trip(const WireConfig *config, const uint8_t *datagram,
 			   wire_encode(&sender, message, header->sequence, again));
 	if (header->sequence == 0)
 		return;
+	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+		again[FREE_BITS_OF_ACK] |= datagram[FREE_BITS_OF_ACK] & 0xe0;
 	memcpy(again + FILLER, datagram + FILLER, 2);
 	memcpy(again + FREE_BYTES, datagram + FREE_BYTES, 7);
 	if (message->stamp.version != 0)

@@ -200,6 +200,15 @@ test_generations_that_are_none(void **state)
 	assert_non_null(strstr(line, " peer_generations=0:5,127:18446744073709551615"));
 }
 
+static void
+set_booleans(RaftMessage *message)
+{
+	message->stranger = message->is_witness = message->offers_membership = true;
+	message->of_leader.hurries_replay = message->of_leader.cancels_queries = message->of_leader.tells_refusal = true;
+	message->of_follower.can_store = message->of_follower.says_new = true;
+	message->of_follower.lacks_slot_copy = message->of_follower.lacks_slot_wal = true;
+}
+
 /* Nothing is ever cut: every byte of every event at its longest. */
 static void
 test_the_longest_lines_fit(void **state)
@@ -227,13 +236,11 @@ test_the_longest_lines_fit(void **state)
 		else if (type == LOG_EVENT_IN_MEMBERSHIP)
 			event.of.offer.membership.is_paused = true;
 		else if (type == LOG_EVENT_IN_RECEIVE)
-			event.of.input.of.message.stranger = event.of.input.of.message.is_witness =
-				event.of.input.of.message.offers_membership = true;
+			set_booleans(&event.of.input.of.message);
 		else if (type == LOG_EVENT_IN_POSITION || type == LOG_EVENT_IN_PROMOTE)
 			event.of.input.of.data.is_provisional = true;
 		else if (type == LOG_EVENT_OUT_MESSAGE)
-			event.of.message.stranger = event.of.message.is_witness =
-				event.of.message.offers_membership = true;
+			set_booleans(&event.of.message);
 		else if (type == LOG_EVENT_LEASE || type == LOG_EVENT_SILENCE ||
 				 type == LOG_EVENT_STORAGE || type == LOG_EVENT_PEER)
 			event.of.state.begun = true;

@@ -194,28 +194,19 @@ test_only_a_lesser_fault_is_healthier(void **state)
 		assert_int_equal(peer_status_is_healthier(leader, FOLLOWER), severity < 2);
 	}
 
-	/* A fault that lasts must not slow down switchovers. */
 	heartbeat = message_from(LEADER, TERM);
-	heartbeat.nonce = RAFT_REPLAY_NOW;
-	peer_status_tell(leader, &heartbeat);
-	assert_int_equal(heartbeat.nonce, RAFT_REPLAY_NOW | CHECK_YOUR_SERVER);
-
 	pg_atomic_write_u64(&leader->own_target, MAKE_TARGET(0xF0000001, 0xF0000003));
 	peer_status_tell(leader, &heartbeat);
 	(void) deliver(heartbeat);
-	assert_int_equal(pg_atomic_read_u64(&follower->asked_target), UINT64CONST(0xF0000001C000000C));
+	assert_int_equal(pg_atomic_read_u64(&follower->asked_target), UINT64CONST(0xF000000130000003));
 
 	/* During an upgrade, the leader gives way as it used to, and no more. */
 	older = message_from(FOLLOWER, TERM);
-	older.nonce = 3;
+	older.of_follower.answer = RAFT_ANSWER_NEVER;
 	(void) deliver(older);
 	assert_false(peer_status_is_healthier(leader, FOLLOWER));
 	pg_atomic_write_u64(&leader->own_target, 0);
 	assert_true(peer_status_is_healthier(leader, FOLLOWER));
-
-	/* Those bits tell whether the membership can be stored. */
-	peer_status_tell(follower, &older);
-	assert_int_equal((uint32) older.nonce, 3);
 }
 
 int

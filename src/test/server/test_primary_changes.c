@@ -15,7 +15,8 @@
 #include <cmocka.h>
 
 #define TERM		7
-#define NONCE(cause, refused_ms)	((cause) << NONCE_CAUSE_SHIFT | (1 + (refused_ms)) << NONCE_REFUSED_SHIFT)
+#define TOLD(cause, ms)	((RaftLeaderReport) {.end_cause = (cause),.tells_refusal = true,.refused_ms = (ms)})
+#define ASKS		((RaftLeaderReport) {.question = RAFT_QUESTION_FAULTS})
 
 static SharedChanges memory;
 static uint64 now_ms;
@@ -41,9 +42,9 @@ members_current(void)
 }
 
 static void
-hear(uint64 at_ms, RaftMessageType type, uint64 nonce)
+hear(uint64 at_ms, RaftMessageType type, RaftLeaderReport report)
 {
-	RaftMessage message = {.type = type,.subject_term = TERM,.nonce = nonce,.data_state = RAFT_DATA_PRIMARY};
+	RaftMessage message = {.type = type,.subject_term = TERM,.of_leader = report,.data_state = RAFT_DATA_PRIMARY};
 
 	now_ms = at_ms;
 	primary_changes_learn(&message);
@@ -53,7 +54,7 @@ static int
 set_up(void **state)
 {
 	shared = memset(&memory, 0, sizeof(memory));
-	hear(0, RAFT_MESSAGE_HEARTBEAT, NONCE(CAUSE_ENDED, 0));
+	hear(0, RAFT_MESSAGE_HEARTBEAT, TOLD(CAUSE_ENDED, 0));
 	return 0;
 }
 
@@ -116,34 +117,34 @@ test_first_resignation_counts(void **state)
 	{
 		TERM - 1, CAUSE_REQUEST, "an earlier switchover"
 	};
-	hear(500, RAFT_MESSAGE_TIMEOUT_NOW, NONCE(CAUSE_REQUEST, 30));
-	hear(600, RAFT_MESSAGE_HEARTBEAT, NONCE(CAUSE_ENDED, 0));
-	hear(700, RAFT_MESSAGE_RESIGN, NONCE(CAUSE_ENDED, 0));
+	hear(500, RAFT_MESSAGE_TIMEOUT_NOW, TOLD(CAUSE_REQUEST, 30));
+	hear(600, RAFT_MESSAGE_HEARTBEAT, TOLD(CAUSE_ENDED, 0));
+	hear(700, RAFT_MESSAGE_RESIGN, TOLD(CAUSE_ENDED, 0));
 	assert_line(60500, TERM, CAUSE_REQUEST, 60030);
 }
 
 static void
 test_exit_resignation_has_no_time_of_its_own(void **state)
 {
-	hear(5000, RAFT_MESSAGE_RESIGN, NONCE(CAUSE_ENDED, 0));
+	hear(5000, RAFT_MESSAGE_RESIGN, TOLD(CAUSE_ENDED, 0));
 	assert_line(5100, TERM, CAUSE_ENDED, 5100);
 }
 
 static void
 test_exit_resignation_of_a_primary_that_cannot_serve(void **state)
 {
-	hear(100, RAFT_MESSAGE_RESIGN, CHECK_YOUR_SERVER);
+	hear(100, RAFT_MESSAGE_RESIGN, ASKS);
 	assert_line(200, TERM, CAUSE_UNHEALTHY, -1);
 }
 
 static void
-test_other_nonces_tell_no_time(void **state)
+test_a_question_tells_no_time(void **state)
 {
-	hear(100, RAFT_MESSAGE_HEARTBEAT, CHECK_YOUR_SERVER | NONCE(CAUSE_REQUEST, 30));
+	hear(100, RAFT_MESSAGE_HEARTBEAT, ASKS);
 	assert_line(1500, TERM, CAUSE_UNREACHABLE, -1);
 
 	/* As from version 0.3. */
-	hear(1600, RAFT_MESSAGE_TIMEOUT_NOW, 0);
+	hear(1600, RAFT_MESSAGE_TIMEOUT_NOW, (RaftLeaderReport) {0});
 	assert_line(1700, TERM, CAUSE_RESIGNED, -1);
 }
 
@@ -156,7 +157,7 @@ main(void)
 		cmocka_unit_test_setup(test_first_resignation_counts, set_up),
 		cmocka_unit_test_setup(test_exit_resignation_has_no_time_of_its_own, set_up),
 		cmocka_unit_test_setup(test_exit_resignation_of_a_primary_that_cannot_serve, set_up),
-		cmocka_unit_test_setup(test_other_nonces_tell_no_time, set_up),
+		cmocka_unit_test_setup(test_a_question_tells_no_time, set_up),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

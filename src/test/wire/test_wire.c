@@ -14,6 +14,9 @@
 #define AT_FROM				10
 #define AT_TO				12
 #define AT_FINGERPRINT		16
+#define AT_NONCE			64
+#define AT_RANK_DELAY		88
+#define AT_RANK_EPOCH		136
 #define AT_CONFLICT			150
 #define AT_DATA_STATE		168
 #define AT_WAL_ORIGIN		170
@@ -102,6 +105,43 @@ draw_node_or_none(int32_t node_count)
 	return (int32_t) draw_edgy((uint64_t) node_count + 1) - 1;
 }
 
+static void
+draw_leader_report(RaftLeaderReport *report)
+{
+	report->hurries_replay = draw_below(2);
+	report->question = (uint8_t) draw_below(RAFT_QUESTION_FAULTS + 1);
+	if (report->question == RAFT_QUESTION_FAULTS)
+	{
+		report->failing_database = (uint32_t) draw_edgy(UINT64_C(1) << 32);
+		report->failing_role = (uint32_t) draw_edgy(1 << 30);
+		return;
+	}
+	report->cancels_queries = draw_below(2);
+	report->trouble = (uint8_t) draw_edgy(16);
+	report->end_cause = (uint8_t) draw_edgy(256);
+	report->tells_refusal = draw_below(2);
+	report->refused_ms = report->tells_refusal ? draw_edgy((UINT64_C(1) << 48) - 1) : 0;
+}
+
+static void
+draw_follower_report(RaftFollowerReport *report)
+{
+	report->can_store = draw_below(2);
+	report->says_new = draw_below(2);
+	report->login_answer = (uint8_t) draw_edgy(64);
+	report->lacks_slot_copy = draw_below(2);
+	report->lacks_slot_wal = draw_below(2);
+	report->room = (uint8_t) draw_edgy(8);
+	report->replay_state = (uint8_t) draw_edgy(8);
+	report->replay_rate = 1024 * draw_edgy(1 << 29);
+	report->archived_first = draw_edgy(UINT64_C(1) << 44);
+	report->archived_count = (uint32_t) draw_edgy(1 << 20);
+	report->answer = (uint8_t) draw_below(RAFT_ANSWER_GIVEN + 1);
+	report->sync_ms = (uint16_t) draw_edgy(4096);
+	report->link_ms = (uint16_t) draw_edgy(4096);
+	report->severity = report->answer == RAFT_ANSWER_GIVEN ? (uint32_t) draw_edgy(UINT32_MAX - 1) : 0;
+}
+
 /* Any message that the ranges allow, whether or not the core would send it. */
 static RaftMessage
 draw_message(int32_t node_count)
@@ -119,12 +159,20 @@ draw_message(int32_t node_count)
 	m.to_session = draw_edgy(UINT64_MAX);
 	m.term = draw_edgy(RAFT_TERM_LIMIT);
 	m.subject_term = draw_edgy(RAFT_TERM_LIMIT);
-	m.nonce = draw_edgy(UINT64_MAX);
+	if (m.type == RAFT_MESSAGE_HEARTBEAT || m.type == RAFT_MESSAGE_RESIGN || m.type == RAFT_MESSAGE_TIMEOUT_NOW)
+		draw_leader_report(&m.of_leader);
+	else if (m.type == RAFT_MESSAGE_HEARTBEAT_ACK)
+		draw_follower_report(&m.of_follower);
+	else
+		m.nonce = draw_edgy(UINT64_MAX);
 	m.round = draw_edgy(UINT64_MAX);
 	m.promise_ns = draw_edgy(RAFT_MAX_PROMISE_NS + 1);
 	m.rank = draw_node_or_none(node_count);
-	m.rank_epoch = (uint32_t) draw_random();
-	m.rank_delay_ns = draw_edgy(UINT64_MAX);
+	if (m.type != RAFT_MESSAGE_HEARTBEAT_ACK)
+	{
+		m.rank_epoch = (uint32_t) draw_random();
+		m.rank_delay_ns = draw_edgy(UINT64_MAX);
+	}
 	m.successor = draw_node_or_none(node_count);
 	m.known_leader = draw_node_or_none(node_count);
 	m.known_leader_term = draw_edgy(RAFT_TERM_LIMIT);
@@ -158,10 +206,9 @@ draw_message(int32_t node_count)
 		m.refused_by = (uint8_t) draw_random();
 	}
 	if (m.type == RAFT_MESSAGE_HEARTBEAT || m.type == RAFT_MESSAGE_HEARTBEAT_ACK)
-	{
 		m.login_round = (uint8_t) draw_random();
-		m.login_detail = (uint8_t) draw_random();
-	}
+	if (m.type == RAFT_MESSAGE_HEARTBEAT)
+		m.of_leader.login_target = (uint8_t) draw_random();
 
 	m.token_leader = RAFT_NO_NODE;
 	if ((m.flags & RAFT_FLAG_HAS_TOKEN) != 0)
@@ -359,7 +406,7 @@ test_fields_of_one_type(void **state)
 	m.conflict_node = 2;
 	m.conditions = 5;
 	m.refused_by = 6;
-	m.login_detail = 7;
+	m.of_leader.login_target = m.of_follower.login_answer = 7;
 	m.login_round = 8;
 	assert_true(wire_encode(&sender, &m, 1, d));
 	assert_memory_equal(d + AT_CONFLICT, "\x01\x02", 2);
@@ -379,6 +426,70 @@ test_fields_of_one_type(void **state)
 	m.type = RAFT_MESSAGE_RESIGN;
 	assert_true(wire_encode(&sender, &m, 1, d));
 	assert_memory_equal(d + AT_WAL_ORIGIN, "\0\0\0\0\0\0", 6);
+}
+
+/* Encodes the message, and compares the bytes at that offset. */
+static void
+assert_bytes(const RaftMessage *message, int offset, const char *bytes, size_t count)
+{
+	WireConfig	sender = make_config(1, 3, NULL);
+	uint8_t		d[WIRE_DATAGRAM_SIZE];
+
+	assert_true(wire_encode(&sender, message, 1, d));
+	assert_memory_equal(d + offset, bytes, count);
+}
+
+/* Version 0.4 reads these bits, so their places are pinned. */
+static void
+test_bits_of_a_leader(void **state)
+{
+	RaftMessage m = make_message(RAFT_MESSAGE_HEARTBEAT);
+	RaftLeaderReport *report = &m.of_leader;
+
+	(void) state;
+	report->cancels_queries = report->tells_refusal = true;
+	report->end_cause = 3;
+	report->refused_ms = 0x0200;
+	report->failing_database = 0x11121314;
+	report->failing_role = 0xc0000001;
+	assert_bytes(&m, AT_NONCE, "\x04\x03\x01\x02\0\0\0\0", 8);
+
+	report->cancels_queries = false;
+	report->hurries_replay = true;
+	report->question = RAFT_QUESTION_TIMES;
+	report->trouble = 200;
+	assert_bytes(&m, AT_NONCE, "\xf9\x03\x01\x02\0\0\0\0", 8);
+
+	report->question = RAFT_QUESTION_FAULTS;
+	assert_bytes(&m, AT_NONCE, "\x07\0\0\0\x14\x13\x12\x11", 8);
+}
+
+static void
+test_bits_of_a_follower(void **state)
+{
+	RaftMessage m = make_message(RAFT_MESSAGE_HEARTBEAT_ACK);
+	RaftFollowerReport *report = &m.of_follower;
+
+	(void) state;
+	report->can_store = report->lacks_slot_copy = true;
+	report->answer = RAFT_ANSWER_PENDING;
+	report->archived_first = 0x123;
+	report->archived_count = UINT32_MAX;
+	report->replay_state = 2;
+	report->replay_rate = 32 * 1024 + 1023;
+	assert_bytes(&m, AT_NONCE, "\x01\0\0\0\xff\xff\xff\xff", 8);
+	assert_bytes(&m, AT_RANK_DELAY, "\xff\xff\x3f\x12\0\0\0\0", 8);
+	assert_bytes(&m, AT_RANK_EPOCH, "\x02\x01\0\0", 4);
+	assert_bytes(&m, AT_WAL_ORIGIN, "\x40", 1);
+
+	report->says_new = report->lacks_slot_wal = true;
+	report->room = RAFT_ROOM_NONE;
+	report->answer = RAFT_ANSWER_GIVEN;
+	report->severity = 0x0100;
+	report->sync_ms = UINT16_MAX;
+	report->link_ms = 0x120;
+	assert_bytes(&m, AT_NONCE, "\x13\xff\x0f\x12\x01\x01\0\0", 8);
+	assert_bytes(&m, AT_WAL_ORIGIN, "\xc0", 1);
 }
 
 /* The tag is the last 32 bytes and covers all before them, once. */
@@ -724,6 +835,8 @@ main(void)
 		cmocka_unit_test(test_receivers_fields_stay),
 		cmocka_unit_test(test_golden_datagram),
 		cmocka_unit_test(test_fields_of_one_type),
+		cmocka_unit_test(test_bits_of_a_leader),
+		cmocka_unit_test(test_bits_of_a_follower),
 		cmocka_unit_test(test_tag_covers_all),
 		cmocka_unit_test(test_every_flipped_bit),
 		cmocka_unit_test(test_every_length),

@@ -1,0 +1,113 @@
+/*-------------------------------------------------------------------------
+ *
+ * server_report.h
+ *		What a message says about its sender's PostgreSQL server.
+ *
+ * The core carries these fields, but sends them as zero and never reads them.
+ * The ticker fills them in before a message is sent, in any order, and
+ * wire/wire.c alone decides which bits they take.  A zero always means that the
+ * sender has not told, as a version that does not know a field sends that.
+ * None of them matters to safety.
+ *
+ * The values of all enums and bits here are part of the wire format.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef RAFT_SERVER_REPORT_H
+#define RAFT_SERVER_REPORT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Bits of RaftMessage.conditions. */
+#define CONDITION_REPORTED		0x01	/* older versions send no bit at all */
+#define CONDITION_ACCEPTING		0x02	/* recovery is consistent, or over */
+#define CONDITION_STOPPING		0x04	/* any kind of shutdown has begun */
+#define CONDITION_READ_ONLY		0x08	/* default_transaction_read_only */
+#define CONDITION_NO_STREAM		0x10	/* the walreceiver could not connect
+										 * to the present leader */
+#define CONDITION_LOGS_IN		0x20	/* at some node other than the leader */
+#define CONDITION_RELOADS		0xc0	/* counts reloads, and wraps around */
+#define CONDITION_ONE_RELOAD	0x40
+
+/* What a leader asks the other nodes to find out about their own servers. */
+typedef enum RaftQuestion
+{
+	RAFT_QUESTION_NONE = 0,
+	RAFT_QUESTION_TIMES,		/* how long a sync and a round trip take */
+	RAFT_QUESTION_FAULTS		/* that, and whether the server could serve */
+} RaftQuestion;
+
+/* How far a follower has come with that question. */
+typedef enum RaftAnswer
+{
+	RAFT_ANSWER_NEVER = 0,		/* its version knows no questions */
+	RAFT_ANSWER_PENDING,
+	RAFT_ANSWER_GIVEN
+} RaftAnswer;
+
+/* The free space of a node's fullest volume, from the best to the worst. */
+typedef enum RaftRoom
+{
+	RAFT_ROOM_UNTOLD = 0,
+	RAFT_ROOM_ENOUGH,
+	RAFT_ROOM_LOW,
+	RAFT_ROOM_TAKEN,			/* none, but only because of files of the
+								 * server's sessions that no standby has */
+	RAFT_ROOM_NONE
+} RaftRoom;
+
+/* A datagram has no room for the two highest bits of a role's OID. */
+#define RAFT_ROLE_OID_BITS		30
+
+/* What a leader says in a HEARTBEAT, RESIGN or TIMEOUT_NOW. */
+typedef struct RaftLeaderReport
+{
+	bool		hurries_replay; /* a switchover is being prepared, so queries
+								 * must not hold up replay */
+	uint8_t		question;		/* a RaftQuestion */
+	uint8_t		login_target;	/* HEARTBEAT with a login_round: the node at
+								 * which to log in */
+
+	/* Only with RAFT_QUESTION_FAULTS: whose sessions fail on the leader. */
+	uint32_t	failing_database;	/* 0: none in particular */
+	uint32_t	failing_role;
+
+	/* Only without it, as those two take their place in a datagram. */
+	bool		cancels_queries;	/* that hold up the addressee's replay */
+	uint8_t		trouble;		/* a HealthTrouble of the leader, up to 15 */
+	uint8_t		end_cause;		/* why it resigns, or would if it exited now;
+								 * see primary_changes.c */
+	bool		tells_refusal;
+	uint64_t	refused_ms;		/* if so: for how long it has refused writes */
+} RaftLeaderReport;
+
+/* What a follower says in a HEARTBEAT_ACK. */
+typedef struct RaftFollowerReport
+{
+	/* Of a node whose membership is not stored yet. */
+	bool		can_store;		/* its version can store one */
+	bool		says_new;		/* pg_leader.initial_state is "new" */
+
+	uint8_t		login_answer;	/* with a login_round: a LoginAnswer */
+	bool		lacks_slot_copy;	/* of one of the primary's slots */
+	bool		lacks_slot_wal; /* or WAL or mapping files that a copy needs */
+	uint8_t		room;			/* a RaftRoom */
+
+	uint8_t		replay_state;	/* a ReplayState, up to 7 */
+	uint64_t	replay_rate;	/* bytes per second, rounded down to whole
+								 * kilobytes; 0: not known */
+
+	/* The WAL segments that it has archived for the leader. */
+	uint64_t	archived_first;
+	uint32_t	archived_count;
+
+	/* Its answer to the leader's question; the times are up to 4095 ms. */
+	uint8_t		answer;			/* a RaftAnswer */
+	uint16_t	sync_ms;		/* of a write to its WAL's disk; 0: not known */
+	uint16_t	link_ms;		/* of a round trip to the voters that would
+								 * confirm its commits; 0: not known */
+	uint32_t	severity;		/* with RAFT_ANSWER_GIVEN: see health.h */
+} RaftFollowerReport;
+
+#endif							/* RAFT_SERVER_REPORT_H */
