@@ -95,6 +95,8 @@ stream_problem(const AvailabilityFacts *facts, int id)
 
 	if (facts->followers[id] == FOLLOWER_ABSENT)
 		return "does not stream from this node";
+	if (facts->admits_slow_streams)
+		return NULL;
 	if (facts->view->data.state == RAFT_DATA_PRIMARY &&
 		peer->position.lsn < facts->view->data.position.lsn && is_long_ago(facts, still_since_ns))
 		return psprintf("has reported no new WAL for %s", diagnosis_duration(still_since_ns, facts->now_ns));

@@ -41,6 +41,7 @@ typedef struct AvailabilityFacts
 	bool		commit_quorum;
 	uint32		abandoned_commits;
 	FollowerStatus followers[RAFT_MAX_NODES];
+	bool		admits_slow_streams;	/* the caller judges their progress */
 } AvailabilityFacts;
 
 /* A healthy cluster adds no finding. */

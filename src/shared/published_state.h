@@ -21,13 +21,33 @@
 /* Room for a few conflicts between the nodes of a new cluster, and the remedy. */
 #define CONFLICT_NOTE_SIZE		512
 
-/* Why a standby's replay is not waited for; the worst last. */
+/* Why a standby is not waited for; the worst last. */
 typedef enum ReplayHalt
 {
 	HALT_NONE = 0,
 	HALT_PAUSED,
-	HALT_STUCK
+	HALT_STUCK,
+	HALT_NO_RECEIPT
 } ReplayHalt;
+
+/* How long a failover would wait for one standby. */
+typedef struct ReplayWait
+{
+	int32		node_id;
+	bool		is_for_receipt; /* that stage is slower than replay */
+	uint64		backlog;		/* bytes to replay, received or not */
+	double		rate;			/* of that stage, in bytes per second; 0: not
+								 * known */
+	double		lag;			/* seconds; negative: not known */
+} ReplayWait;
+
+/* Is the wait longer than it should be? */
+typedef enum ReplayExcess
+{
+	EXCESS_NONE = 0,
+	EXCESS_RECENT,
+	EXCESS_PRESENT
+} ReplayExcess;
 
 /* The replay that a failover from this primary would wait for; see failover/replay/replay_lag.c. */
 typedef struct ReplayForecast
@@ -36,13 +56,9 @@ typedef struct ReplayForecast
 	bool		has_successor;	/* otherwise, the rest is zero */
 	int32		successor;
 	int32		pacer;			/* for whom commits are paced, or RAFT_NO_NODE */
-
-	/* Of the standby that would take longest. */
-	int32		slowest;
-	uint64		backlog;
-	double		rate;			/* bytes per second; 0: not known */
-	double		lag;			/* seconds; negative: not known */
-	uint64		lagging_ns;		/* for how long it has lagged or stood still */
+	ReplayWait	slowest;
+	ReplayExcess excess;
+	ReplayWait	excessive;		/* the last wait that was too long */
 } ReplayForecast;
 
 /*

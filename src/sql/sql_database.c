@@ -257,10 +257,10 @@ pg_leader_get_next_failover(PG_FUNCTION_ARGS)
 	if (live && forecast->has_successor)
 	{
 		sql_row_add_id(&row, forecast->successor);
-		sql_row_add_id(&row, forecast->slowest);
-		sql_row_add_count(&row, forecast->backlog);
-		if (forecast->rate > 0)
-			sql_row_add_count(&row, (uint64) forecast->rate);
+		sql_row_add_id(&row, forecast->slowest.node_id);
+		sql_row_add_count(&row, forecast->slowest.backlog);
+		if (forecast->slowest.rate > 0)
+			sql_row_add_count(&row, (uint64) forecast->slowest.rate);
 	}
 	sql_row_add_nulls(&row);
 	PG_RETURN_DATUM(HeapTupleGetDatum(sql_row_finish(&row)));

@@ -68,6 +68,7 @@ sql_findings_estimate(const PublishedState *state, uint64 now_ns, FailoverEstima
 	if (!shared_state_is_live(state) || !replay_lag_estimate(state, estimate))
 		return false;
 	facts = sql_findings_availability_facts(state, &membership, now_ns);
+	facts.admits_slow_streams = true;
 	lack = availability_readiness(&facts).lack;
 	return lack == READINESS_COMPLETE || lack == READINESS_LACKS_PRIORITY;
 }
