@@ -24,7 +24,7 @@
 #:                        PROVE_FLAGS='-j 4 -v' are options for prove
 #:   make check-all       that and all other deterministic tests; none may be skipped (root)
 #:   make check-long      fresh random seeds, fuzzers, mutants, memory checkers, all versions
-#:                        of PostgreSQL, the package (root; an hour); SEED=n repeats a run
+#:                        of PostgreSQL, the package (root; 90 minutes); SEED=n repeats a run
 #:
 #: Parts of these
 #:   make check-core      what needs no server: unit tests, stories, a short run of
@@ -34,7 +34,9 @@
 #:                        chooses the faults; LAYOUT=changing also adds, removes and replaces
 #:                        nodes, and LAYOUT=witness has two nodes and a witness; CONSUMERS=1 adds
 #:                        a subscription, pg_recvlogical and pg_receivewal; POWER=1 has pauses, and
-#:                        power cuts that lose what was not synced (root)
+#:                        power cuts that lose what was not synced (root); FAULTS=slow has slow
+#:                        disks, bad links and harmful workloads instead (SECONDS=1200 for all
+#:                        of them), and FAULTS=busy saturates the primary with pgbench
 #:   make check-memory    a failover and a rewind while AddressSanitizer, and then valgrind,
 #:                        watch the servers; TOOL=asan or TOOL=valgrind for one of them
 #:   make check-stand     test stand of five nodes in network namespaces: every scenario

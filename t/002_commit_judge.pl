@@ -123,18 +123,29 @@ like($verdict, qr/line 1: this is no history/, '... nor that');
 sub judge_gap
 {
 	my ($end, @events) = @_;
+
+	return judge_liveness(
+		[
+			'100 101 someone append 7 1 ok 0 4 1,',
+			'102 103 someone append 7 2 unknown - - -',
+			'102 104 someone read 7 0 ok 0 4 1,',
+			defined $end ? "102 $end someone append 7 3 ok 1 5 1,3," : ()
+		],
+		@events,
+		($end // 400) + 1 . ' end');
+}
+
+# Returns the exit status and what is said, for a healthy cluster that starts at 100.
+sub judge_liveness
+{
+	my ($lines, @events) = @_;
 	my ($history,    $history_path) = tempfile(UNLINK => 1);
 	my ($event_file, $events_path)  = tempfile(UNLINK => 1);
 
-	print $history "100 101 someone append 7 1 ok 0 4 1,\n",
-	  "102 103 someone append 7 2 unknown - - -\n",
-	  "102 104 someone read 7 0 ok 0 4 1,\n";
-	print $history "102 $end someone append 7 3 ok 1 5 1,3,\n"
-	  if defined $end;
+	print $history map { "$_\n" } @$lines;
 	print $event_file map { "$_\n" } @events, '90 state 0 primary',
 	  '90 state 1 streaming',        '90 state 2 streaming',
-	  '90 groups 0,1,2 0,1,2 0,1,2', '100 start 3',
-	  ($end // 400) + 1 . ' end';
+	  '90 groups 0,1,2 0,1,2 0,1,2', '100 start 3';
 	close $_ foreach $history, $event_file;
 	my $gaps =
 	  `$^X '$FindBin::RealBin/../script/dev/test/check_liveness.pl' '$history_path' '$events_path' 2>&1`;
@@ -214,5 +225,85 @@ like(
 	judge_gap(105, 'nonsense'),
 	qr/^[1-9]\d*\nline 1: this is no event/,
 	'other lines are refused');
+
+# An episode from 110 to 170.  The rates are commits per second, each from its time on.
+sub judge_episode
+{
+	my ($scope, $rates, @events) = @_;
+	my ($rate, @lines) = (20);
+
+	foreach my $second (100 .. 179)
+	{
+		$rate = $rates->{$second} // $rate;
+		push @lines, map { "$_ $_ someone append 7 1 ok 0 4 1," }
+		  map { $second + $_ / ($rate + 1) } 1 .. $rate;
+	}
+	return judge_liveness(
+		\@lines, @events,
+		'110 begins flu',
+		"110 episode $scope 0 flu",
+		'170 relief', '170 ends flu', '180 end');
+}
+
+my @failover = ('120 state 1 promoting', '121 state 1 primary');
+my @failback = ('140 state 0 promoting', '141 state 0 primary');
+
+like(
+	judge_episode('one', { 110 => 1, 140 => 10 }, @failover),
+	qr/^0\n.*\n +10.0 +flu +0 +60 s +20 +30 s +1 +ok\n/,
+	'half of the throughput after 30 s is enough');
+like(
+	judge_episode('one', { 110 => 1, 141 => 20 }),
+	qr/^1\n.*FAILED\nproblem: flu from 10.0 on: half .* took 31 s/s,
+	'... but not a second later, however much follows');
+like(
+	judge_episode('one', { 110 => 9, 170 => 20 }),
+	qr/^1\n.*problem: .* has not returned/s,
+	'... nor a little less until the relief');
+like(
+	judge_episode('one', { 150 => 1, 155 => 20 }),
+	qr/^1\n.*problem: .* took 45 s/s,
+	'... nor a throughput that does not last');
+like(
+	judge_episode('one', { 150 => 0, 152 => 20 }),
+	qr/^0\n.* 20 +0 s +0 +ok\n/s,
+	'a short stop is no relapse');
+like(
+	judge_episode('one', { 100 => 9 }),
+	qr/^1\n.*problem: .* only 9 commits per second/s,
+	'clients that hardly committed before prove nothing');
+
+foreach my $scope (qw(all workload))
+{
+	like(
+		judge_episode($scope, { 110 => 1 }, @failover),
+		qr/^0\n.* never +1 +ok\n/s,
+		"$scope: one failover and a low throughput are allowed");
+	like(
+		judge_episode($scope, {}, @failover, @failback),
+		qr/^1\n.*problem: .* failovers: 2, allowed: 1/s,
+		'... but two failovers are not');
+}
+like(
+	judge_episode('workload', { 110 => 0, 170 => 20 }),
+	qr/^0\n.* the workload holds up commits/,
+	'a workload excuses a gap');
+like(
+	judge_episode('all', { 110 => 0, 170 => 20 }),
+	qr/^1\n.*\nproblem: .* could serve for 60/,
+	'... but a fault on all nodes does not');
+like(
+	judge_episode('busy', {}, @failover),
+	qr/^1\n.*problem: .* failovers: 1, allowed: 0/s,
+	'a busy primary has to stay');
+like(
+	judge_episode(
+		'busy',
+		{},
+		'120 state 0 read-only',
+		'121 state 0 primary',
+		'171 state 1 primary'),
+	qr/^0\n.* 0 +ok\n/s,
+	'... and neither its own return nor a later failover counts');
 
 done_testing();

@@ -13,6 +13,7 @@ use PgLeader::Hosts 'if possible';
 use PgLeader::Nemesis::Members;
 use PgLeader::Nemesis;
 use PgLeader::Nemesis::Power;
+use PgLeader::Nemesis::Slow;
 use Test::More;
 
 my $seconds = $ENV{HISTORY_SECONDS} || 20;
@@ -35,13 +36,15 @@ note 'no namespaces for an ordinary user: neither networks nor disks fail'
   unless PgLeader::Hosts::is_possible();
 
 my $class =
-	$ENV{HISTORY_POWER} ? 'PgLeader::Nemesis::Power'
-  : $layout eq 'fixed'  ? 'PgLeader::Nemesis'
-  :                       'PgLeader::Nemesis::Members';
+	PgLeader::Nemesis::Slow->has_any(@faults) ? 'PgLeader::Nemesis::Slow'
+  : $ENV{HISTORY_POWER}                       ? 'PgLeader::Nemesis::Power'
+  : $layout eq 'fixed'                        ? 'PgLeader::Nemesis'
+  :                                             'PgLeader::Nemesis::Members';
 my $nemesis = $class->new(
 	layout    => $layout,
 	nodes     => $nodes,
 	seed      => $seed,
+	power     => $ENV{HISTORY_POWER},
 	harsh     => $is_long,
 	consumers => $ENV{HISTORY_CONSUMERS},
 	unsynced  => ($ENV{HISTORY_POWER} // '') eq 'unsynced',
@@ -59,7 +62,7 @@ is(join(', ', $nemesis->unmet), '', 'each fault was made');
 my $gaps =
   `$^X '$judges/check_liveness.pl' '$history' '$events' $patience 2>&1`;
 ok($? == 0,
-	'the cluster accepts writes when it can, and each gap has a cause')
+	'the cluster serves its clients when it can, and each gap has a cause')
   ? note $gaps
   : diag $gaps;
 

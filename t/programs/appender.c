@@ -4,7 +4,7 @@
  *		A client whose history can be judged: it appends numbers to lists and
  *		reads them, and notes what it was told, whatever happens to the servers.
  *
- *		appender CONNINFO CLIENT WAY HISTORY
+ *		appender [--pooled] CONNINFO CLIENT WAY HISTORY
  *
  * CLIENT is its number, below MAX_CLIENTS.  WAY is how it commits:
  *
@@ -20,6 +20,10 @@
  * explains, for each thing that it did.  Lists are rows of the table "lists" (id
  * bigint, content text); every few seconds others are in use, so that they stay
  * short.
+ *
+ * With --pooled, the client keeps its connection as a pool does: it waits for each
+ * answer however long it takes, and connects again only when the connection has
+ * ended.  It also limits its rate, so that its throughput is steady on a busy machine.
  *
  *		appender --rows CONNINFO [ROW [PAUSE]]
  *
@@ -50,6 +54,7 @@
 #define LIST_SECONDS		4
 #define PATIENCE_SECONDS	2	/* with a server that says nothing */
 #define PAUSE_MS			15
+#define POOLED_PERIOD_MS	25	/* from one request's start to the next one's */
 
 /* Number and term of the server, and the list. */
 #define SERVER				"pg_leader_node_id(), pg_leader_term()"
@@ -64,6 +69,7 @@ typedef enum Outcome
 static const char *const outcome_names[] = {"ok", "failed", "unknown"};
 
 static volatile sig_atomic_t is_over = 0;
+static bool is_pooled = false;
 static PGconn *connection = NULL;
 static const char *client;
 static const char *way;
@@ -113,14 +119,17 @@ is_way(const char *name)
  * ----------
  */
 
-/* False: the connection is lost, or the server says nothing. */
+/*
+ * Returns false if the connection is lost, or if the server has said nothing
+ * until the deadline.  A pooled client has no deadline before SIGTERM.
+ */
 static bool
 await_result(double deadline)
 {
 	while (PQisBusy(connection))
 	{
 		struct pollfd socket = {PQsocket(connection), POLLIN, 0};
-		int			left_ms = (int) ((deadline - now()) * 1000);
+		int			left_ms = is_pooled && is_over == 0 ? 1000 : (int) ((deadline - now()) * 1000);
 
 		if (left_ms <= 0 || (poll(&socket, 1, left_ms) < 0 && errno != EINTR))
 			return false;
@@ -325,6 +334,18 @@ insert_rows(const char *conninfo, long row, long pause)
 	leave();
 }
 
+/* Waits until the next request is due.  Time that was lost is not made up for. */
+static void
+await_turn(void)
+{
+	static double last_turn = 0;
+	double		left_ms = is_pooled ? POOLED_PERIOD_MS - (now() - last_turn) * 1000 : PAUSE_MS;
+
+	if (left_ms > 0)
+		pause_for((long) left_ms);
+	last_turn = now();
+}
+
 int
 main(int argc, char **argv)
 {
@@ -339,9 +360,15 @@ main(int argc, char **argv)
 		insert_rows(argv[2], argc > 3 ? atol(argv[3]) : 1, argc > 4 ? atol(argv[4]) : 1);
 		return 0;
 	}
+	if (argc > 1 && strcmp(argv[1], "--pooled") == 0)
+	{
+		is_pooled = true;
+		argc--;
+		argv++;
+	}
 	if (argc != 5 || (history = fopen(argv[4], "a")) == NULL)
 	{
-		fprintf(stderr, "usage: appender CONNINFO CLIENT WAY HISTORY\n"
+		fprintf(stderr, "usage: appender [--pooled] CONNINFO CLIENT WAY HISTORY\n"
 				"       appender --rows CONNINFO [ROW [PAUSE]]\n");
 		return 2;
 	}
@@ -355,10 +382,10 @@ main(int argc, char **argv)
 	while (is_over == 0)
 	{
 		/* Somebody else accepts writes now. */
-		if (connection != NULL && is_turned_away)
+		if (connection != NULL && is_turned_away && !is_pooled)
 			leave();
 		is_turned_away = false;
-		pause_for(PAUSE_MS);
+		await_turn();
 		if (connection == NULL && !connect_to_primary(argv[1]))
 			continue;
 		strcpy(told, "- - -");

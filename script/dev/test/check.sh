@@ -199,6 +199,8 @@ tier_long()
 	stage "the same with consumers of slots" make check-data "SEED=$seed" CONSUMERS=1
 	stage "the same with power loss and pauses" make check-data "SEED=$seed" POWER=1
 	stage "the same without syncs of WAL, which has to fail" loses_commits "SEED=$seed" POWER=unsynced
+	stage "clients of sick nodes" make check-data "SEED=$seed" FAULTS=slow SECONDS=1200
+	stage "clients of a saturated primary" make check-data "SEED=$seed" FAULTS=busy SECONDS=600
 	stage "test stand under random faults" make check-stand "SEED=$seed" PROVE_TESTS=t/708_stand_nemesis.pl
 	server_tests '' "${long_tests[@]}"
 	stage "memory checkers" make check-memory

@@ -7,6 +7,9 @@
 # for all of a kind.  LAYOUT is "fixed", "stored", "changing", which adds the kind
 # "changes", or "witness".
 #
+# The kinds "slow" (sick hosts and harmful workloads) and "busy" (pgbench) have runs of
+# their own, in the layout "stored".
+#
 # With CONSUMERS 1, a subscription, pg_recvlogical and pg_receivewal run
 # meanwhile.  POWER 1, under with_disks.sh, makes power cuts real and adds the kind
 # "cuts"; "unsynced" also skips the syncs of WAL, so the run has to fail.  If something

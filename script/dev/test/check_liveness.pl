@@ -14,6 +14,10 @@
 #						of voters and witnesses, and includes a voter
 #	begins FAULT		a fault is in force,
 #	ends FAULT			until then
+#	episode SCOPE NODES FAULT
+#						a fault begins that has rules of its own, see below; NODES are
+#						numbers with commas between them, or "-"
+#	relief				that fault is taken back
 #
 # A gap is the time between two acknowledged commits.  Prints each gap above 5 s with
 # its causes.  The exit status is 0 unless a gap has
@@ -25,16 +29,37 @@
 #
 # While the fault "pause" is in force, no other one has to be overcome.
 #
-# FACTOR multiplies these limits, for a machine that may stand still.
+# Then prints a table of the episodes.  Depending on its SCOPE, an episode has to show
+#
+#	one			(one node is sick) that within 30 s the clients have half of the
+#				throughput of the 10 s before, and keep it in every 5 s until the relief;
+#	all			(all nodes are sick) at most one failover;
+#	workload	(a user exhausts something) at most one failover; gaps are excused;
+#	busy		(the primary is saturated) no failover.
+#
+# FACTOR multiplies the limits of time, for a machine that may stand still.
 
 use strict;
 use warnings;
+
+use List::Util qw(sum0);
 
 use constant {
 	LONG_GAP     => 5,
 	SERVE_LIMIT  => 30,
 	REJOIN_LIMIT => 120
 };
+
+# Seconds over which the throughput is measured before an episode, and during it.
+use constant {
+	BASELINE => 10,
+	WINDOW   => 5
+};
+
+# Commits per second.  Half of less than this would prove nothing.
+use constant LEAST_BASELINE => 10;
+
+my %most_failovers = (all => 1, workload => 1, busy => 0);
 
 # A node that has entered one of the first confirms no commit before one of the second.
 my $begins_rejoin = qr/^(diverged|foreign data|marking|rewinding|cloning)$/;
@@ -44,6 +69,7 @@ my $leads_without_writes =
   qr/^(draining|promoting|awaiting quorum|read-only|switchover|handed over|stopping|stopped)$/;
 
 my ($nodes, $start, @groups, %roles, %state, %is_rejoining, %in_force);
+my ($primary, $episode, @episodes, @commits);
 my $last_fault = 'none';
 
 # Returns [time, verb, rest] in the order of time.
@@ -55,7 +81,8 @@ sub read_events
 	open my $file, '<', $events or die "could not open \"$events\": $!\n";
 	while (<$file>)
 	{
-		/^([\d.]+) (start|end|state|groups|roles|begins|ends)(?: (.*))?$/
+		/^([\d.]+) (start|end|state|groups|roles|begins|ends|relief)(?: (.*))?$/
+		  or /^([\d.]+) (episode) ((?:one|all|workload|busy) \S+ .+)$/
 		  or die "line $.: this is no event\n";
 		push @events, [ $1, $2, $3 // '' ];
 	}
@@ -92,7 +119,26 @@ sub apply_event
 		$state{$id}        = $name;
 		$is_rejoining{$id} = 1 if $name =~ $begins_rejoin;
 		$is_rejoining{$id} = 0 if $name =~ $ends_rejoin;
+		note_primary($id) if $name =~ /^(promoting|primary)$/;
 	}
+	push @commits, $at if $verb eq 'commit';
+	if ($verb eq 'episode')
+	{
+		push @episodes, $episode = { begin => $at, failovers => 0 };
+		@$episode{qw(scope nodes fault)} = split ' ', $rest, 3;
+	}
+	$episode->{end} = $at if $episode;
+	undef $episode        if $verb eq 'relief';
+	return;
+}
+
+# It is no failover if the same node becomes the primary again.
+sub note_primary
+{
+	my ($id) = @_;
+
+	$episode->{failovers}++ if $episode && $id != ($primary // $id);
+	$primary = $id;
 	return;
 }
 
@@ -130,6 +176,8 @@ sub find_cause
 
 	return ('excused', 'the cluster is paused')
 	  if $in_force{pause} && keys %in_force > 1;
+	return ('excused', 'the workload holds up commits')
+	  if $episode && $episode->{scope} eq 'workload';
 	return ('rejoin', describe(grep { $is_rejoining{$_} } @there))
 	  unless grep {
 		is_majority(grep { !$is_rejoining{$_} } @$_)
@@ -198,6 +246,77 @@ sub judge_gap
 	return scalar @problems;
 }
 
+# Returns the commits per second before the episode, and the seconds after which the
+# clients have half of that for good.  The second is undef if they never do.
+sub measure_throughput
+{
+	my ($begin, $end) = @_;
+	my @counts   = (0) x ($end - $begin);
+	my $baseline = 0;
+
+	foreach my $at (grep { $_ >= $begin - BASELINE } @commits)
+	{
+		last if $at - $begin >= @counts;
+		$at < $begin ? $baseline++ : $counts[ $at - $begin ]++;
+	}
+	$baseline /= BASELINE;
+
+	my $last = @counts - WINDOW;
+	my ($bad) =
+	  grep { sum0(@counts[ $_ .. $_ + WINDOW - 1 ]) < WINDOW * $baseline / 2 }
+	  reverse 0 .. $last;
+
+	# A good window can begin with seconds in which the clients still waited.
+	my ($seconds) =
+	  grep { $counts[$_] >= $baseline / 2 } ($bad // -1) + 1 .. $last;
+	return ($baseline, $seconds);
+}
+
+# Prints the episode's row of the table, and returns its problem if it has one.
+sub judge_episode
+{
+	my ($judged,   $factor)  = @_;
+	my ($baseline, $seconds) = measure_throughput(@$judged{qw(begin end)});
+	my $most = $most_failovers{ $judged->{scope} };
+	my $problem;
+
+	if ($baseline < LEAST_BASELINE)
+	{
+		$problem = "only $baseline commits per second came before it";
+	}
+	elsif (defined $most)
+	{
+		$problem = "failovers: $judged->{failovers}, allowed: $most"
+		  if $judged->{failovers} > $most;
+	}
+	elsif (!defined $seconds || $seconds > SERVE_LIMIT * $factor)
+	{
+		$problem = 'half of the throughput '
+		  . (defined $seconds ? "took $seconds s" : 'has not returned');
+	}
+	printf "%7.1f  %-26s %-9s %4.0f s %9.0f %10s %9d  %s\n",
+	  $judged->{begin} - $start, @$judged{qw(fault nodes)},
+	  $judged->{end} - $judged->{begin}, $baseline,
+	  defined $seconds ? "$seconds s" : 'never', $judged->{failovers},
+	  defined $problem ? 'FAILED' : 'ok';
+	return unless defined $problem;
+	return sprintf '%s from %.1f on: %s', $judged->{fault},
+	  $judged->{begin} - $start, $problem;
+}
+
+# Prints the table, and returns the number of problems.
+sub judge_episodes
+{
+	my ($factor) = @_;
+
+	return 0 unless @episodes;
+	printf "%7s  %-26s %-9s %6s %9s %10s %9s\n", 'from', 'fault', 'nodes',
+	  'lasted', 'commits/s', 'half after', 'failovers';
+	my @problems = map { judge_episode($_, $factor) } @episodes;
+	print "problem: $_\n" foreach @problems;
+	return scalar @problems;
+}
+
 die "usage: check_liveness.pl HISTORY EVENTS [FACTOR]\n"
   unless (@ARGV == 2 || @ARGV == 3) && ($ARGV[2] // 1) =~ /^[1-9]\d*$/;
 
@@ -223,11 +342,12 @@ foreach my $event (read_events(@ARGV))
 			$problems += judge_gap($gap, $at, $ARGV[2] // 1);
 		}
 	}
-	last if $verb eq 'end';
 	apply_event(@$event);
+	last if $verb eq 'end';
 	$gap    = new_gap($at) if $is_boundary && defined $start;
 	$before = $at;
 }
+$problems += judge_episodes($ARGV[2] // 1);
 printf "gaps: %d above %d s; at most %.1f s while a majority could serve,"
   . " %.1f s while one was up\n", $gaps, LONG_GAP, $longest_serve,
   $longest_up;

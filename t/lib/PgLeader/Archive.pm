@@ -300,6 +300,7 @@ sub run_alone
 		unix_socket_directories  => $host,
 		port                     => $self->{port},
 		archive_mode             => 'off',
+		logging_collector        => 'off',
 		restart_after_crash      => 'off',
 		recovery_target_timeline => 'current',
 		%settings);

@@ -61,11 +61,13 @@ sub new
 
 	append_to_file($history, '');
 	return bless {
-		database => $database,
-		history  => $history,
-		path     => "$PostgreSQL::Test::Utils::log_path/events",
-		offsets  => [ map { 0 } $database->ids ],
-		changes  => [ map { [] } $database->ids ],
+		database       => $database,
+		history        => $history,
+		path           => "$PostgreSQL::Test::Utils::log_path/events",
+		offsets        => [ map { 0 } $database->ids ],
+		changes        => [ map { [] } $database->ids ],
+		commits        => [],
+		history_offset => 0,
 	}, $class;
 }
 
@@ -101,6 +103,11 @@ For what a server cannot log: that it is C<down> or C<starting>.
 
 How often these nodes have entered such a state since that time.
 
+=item $chronicle->primaries
+
+The nodes that have been the primary or were being promoted, in the order of time.  Each
+but the first stands for a failover.
+
 =cut
 
 sub state_of
@@ -127,6 +134,25 @@ sub count_entries
 	$self->_read_log($_) foreach @ids;
 	return scalar grep { $_->[0] >= $since && $_->[1] =~ $pattern }
 	  map { @{ $self->{changes}[$_] } } @ids;
+}
+
+sub primaries
+{
+	my ($self) = @_;
+	my (@entries, @primaries);
+
+	foreach my $id ($self->{database}->ids)
+	{
+		$self->_read_log($id);
+		push @entries, map { [ $_->[0], $id ] }
+		  grep { $_->[1] =~ /^(promoting|primary)$/ }
+		  @{ $self->{changes}[$id] };
+	}
+	foreach my $entry (sort { $a->[0] <=> $b->[0] } @entries)
+	{
+		push @primaries, $entry->[1] if $entry->[1] != ($primaries[-1] // -1);
+	}
+	return @primaries;
 }
 
 sub _add_change
@@ -172,6 +198,27 @@ sub _read_log
 		$self->_add_change($id, timegm(@time) + $fraction - $epoch, $state);
 	}
 	return;
+}
+
+=item $chronicle->throughput($seconds)
+
+The acknowledged commits per second, in that many seconds up to now.
+
+=cut
+
+sub throughput
+{
+	my ($self, $seconds) = @_;
+	my $commits = $self->{commits};
+	my $since   = now() - $seconds;
+	my $first;
+
+	push @$commits,
+	  _new_lines($self->{history}, \$self->{history_offset}) =~
+	  /^\S+ (\S+) \S+ append \S+ \S+ ok /mg;
+	$first = @$commits;
+	$first-- while $first > 0 && $commits->[ $first - 1 ] >= $since;
+	return (@$commits - $first) / $seconds;
 }
 
 =item $chronicle->wait_for_commit($seconds, $former)

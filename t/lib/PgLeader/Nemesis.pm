@@ -162,8 +162,7 @@ sub new
 	foreach my $node (map { $self->{database}->node($_) }
 		$self->{database}->data_nodes)
 	{
-		$node->append_conf('postgresql.conf',
-			$params{harsh} ? $little_wal : $ample_wal);
+		$node->append_conf('postgresql.conf', $self->_wal_conf(%params));
 		$node->append_conf('postgresql.conf', 'summarize_wal = on')
 		  if $params{harsh} && $node->pg_version >= 17;
 	}
@@ -205,6 +204,12 @@ sub _make_database
 		  if PgLeader::Hosts::is_possible();
 	}
 	return $database;
+}
+
+sub _wal_conf
+{
+	my ($self, %params) = @_;
+	return $params{harsh} ? $little_wal : $ample_wal;
 }
 
 sub _start_database
@@ -296,13 +301,13 @@ sub run
 {
 	my ($self, $seconds) = @_;
 	my $database = $self->{database};
-	my $program  = PgLeader::Build::program('appender');
+	my @program  = $self->_client_program;
 	foreach my $client (0 .. $#ways)
 	{
 		push @{ $self->{clients} },
 		  IPC::Run::start(
 			[
-				$program, $self->_connection($client),
+				@program, $self->_connection($client),
 				$client,  $ways[$client],
 				$self->{history}
 			]);
@@ -346,6 +351,11 @@ sub _wanted
 		$has_time
 		  || !$self->{made}{$_} && ($self->{missed}{$_} // 0) < MOST_MISSES
 	} @{ $self->{faults}{$kind} };
+}
+
+sub _client_program
+{
+	return PgLeader::Build::program('appender');
 }
 
 # Clients begin their search at different servers.
@@ -572,6 +582,10 @@ Signals the postmaster, which has to exit in this round.
 
 Cuts the power of these nodes.
 
+=item $nemesis->fill_disk($id)
+
+A foreign file takes all free space of that node until the round ends.
+
 =item $nemesis->sync(@ids)
 
 What the test has done to the files of these nodes will survive that.
@@ -611,6 +625,15 @@ sub switch_off
 	my ($self, @ids) = @_;
 
 	$self->announce($self->_cut_power($_)) foreach @ids;
+	return;
+}
+
+sub fill_disk
+{
+	my ($self, $id) = @_;
+
+	system 'sh', '-c', 'cat /dev/zero >>"$0" 2>/dev/null',
+	  $self->_filler($id);
 	return;
 }
 
@@ -656,6 +679,10 @@ sub start
 
 As in L<PgLeader::Hosts>, until the round ends.
 
+=item $nemesis->allow_tcp_backoff
+
+TCP loses packets from now on, so it may remain silent for a while after the round.
+
 =item $nemesis->commit_alone($primary, $part)
 
 The primary sends nothing more, and is lost a moment later with what it has committed
@@ -670,10 +697,17 @@ sub cut
 	my ($self, $from, $to, $protocol) = @_;
 
 	$self->{is_cut}{"$from $to"} = 1;
-	$self->{tcp_cut_at} //= clock_gettime(CLOCK_MONOTONIC)
-	  if $protocol eq 'tcp';
+	$self->allow_tcp_backoff if $protocol eq 'tcp';
 	$self->_record_groups;
 	$self->{hosts}->cut($from, $to, $protocol);
+	return;
+}
+
+sub allow_tcp_backoff
+{
+	my ($self) = @_;
+
+	$self->{tcp_cut_at} //= clock_gettime(CLOCK_MONOTONIC);
 	return;
 }
 
@@ -902,9 +936,9 @@ sub _fill_disk
 {
 	my ($self, $id, $part) = @_;
 
+	$self->fill_disk($id);
+
 	# A checkpoint without room ends the server.
-	system 'sh', '-c', 'cat /dev/zero >>"$0" 2>/dev/null',
-	  $self->_filler($id);
 	$self->{database}->session($id)->query('CHECKPOINT') if $part < 0.5;
 	return "node $id: disk full";
 }

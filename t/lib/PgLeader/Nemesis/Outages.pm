@@ -120,6 +120,25 @@ sub include_settings
 	return;
 }
 
+=item $outages->set_by_reload(@lines)
+
+Replaces the content of that file, and reloads all nodes.
+
+=cut
+
+sub set_by_reload
+{
+	my ($self, @lines) = @_;
+	my $database = $self->{database};
+
+	append_to_file("$self->{settings}.new", join '', map { "$_\n" } @lines);
+	rename "$self->{settings}.new", $self->{settings}
+	  or die "could not replace \"$self->{settings}\": $!";
+	$database->session($_)->query('SELECT pg_reload_conf()')
+	  foreach $database->ids;
+	return;
+}
+
 =item $outages->faults
 
 The names of the faults that are possible here.
@@ -760,19 +779,6 @@ sub _run_long_queries
 	return $self->_fail_over($case);
 }
 
-sub _set_by_reload
-{
-	my ($self, @lines) = @_;
-	my $database = $self->{database};
-
-	append_to_file("$self->{settings}.new", join '', map { "$_\n" } @lines);
-	rename "$self->{settings}.new", $self->{settings}
-	  or die "could not replace \"$self->{settings}\": $!";
-	$database->session($_)->query('SELECT pg_reload_conf()')
-	  foreach $database->ids;
-	return;
-}
-
 # After a switchover, the former primary restarts in place with these settings.
 sub _leave_recovery_settings
 {
@@ -786,8 +792,8 @@ sub _leave_recovery_settings
 	my $choice = 2 * (1 + int($case->{part} * (2**@all - 1)));
 	my @lines  = grep { ($choice >>= 1) & 1 } @all;
 
-	$self->_at_undo(sub { $self->_set_by_reload });
-	$self->_set_by_reload(@lines);
+	$self->_at_undo(sub { $self->set_by_reload });
+	$self->set_by_reload(@lines);
 	$self->_tell('all nodes have ' . join ', ', @lines);
 	_pause(1);
 	return $self->_fail_over($case) if _digit($case, 3) < 5;
