@@ -82,6 +82,38 @@ groups:
         annotations:
           summary: 'Slot {{ $labels.slot }} of cluster {{ $labels.cluster }} keeps {{ $value | humanize1024 }}B of WAL'
 
+      # The node's own limits, which depend on the size of the volume; or a volume that will be full
+      # within four hours if it goes on filling as it did in the last hour.
+      - alert: PgLeaderDiskSpaceLow
+        expr: |
+          count by (cluster, instance) (
+            pg_leader_findings{code=~"disk_space_low|disk_space_unknown"} > 0
+            or predict_linear(pg_leader_disk_free_bytes[1h], 4 * 3600) < 0
+              and pg_leader_disk_free_bytes < pg_leader_disk_size_bytes / 4)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} is running out of disk space'
+
+      - alert: PgLeaderDiskFull
+        expr: |
+          count by (cluster, instance) (
+            pg_leader_findings{code=~"disk_full|disk_filled_by_sessions|state_disk_full"} > 0)
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.instance }} has a full disk'
+
+      - alert: PgLeaderWraparound
+        expr: min by (cluster, kind) (pg_leader_ids_left) < 100e6
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Cluster {{ $labels.cluster }} refuses writes after {{ $value | humanize }} more {{ $labels.kind }} IDs'
+
       # Whatever else is wrong, such as a pause that was forgotten.
       - alert: PgLeaderNote
         expr: count by (cluster) (pg_leader_has_note == 1)

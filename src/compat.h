@@ -97,6 +97,10 @@ compat_create_wait_event_set(int event_count)
 #define PG_MODULE_MAGIC_EXT(...) PG_MODULE_MAGIC
 #endif
 
+#if PG_VERSION_NUM < 170000
+#define TransamVariables	ShmemVariableCache
+#endif
+
 /* Has the WAL writer started (storage/proc.h)? */
 #if PG_VERSION_NUM >= 180000
 #define compat_has_wal_writer()	(ProcGlobal->walwriterProc != INVALID_PROC_NUMBER)

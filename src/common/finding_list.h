@@ -117,6 +117,20 @@ FINDING(FINDING_READ_ONLY, "read_only", "note", SEVERITY_WARNING,
 FINDING(FINDING_CONSUMERS_WAITING, "consumers_waiting", "note", SEVERITY_WARNING,
 		"Check the standbys, or on a standby its contact with the leader.")
 
+/* Disk space, and IDs */
+FINDING(FINDING_DISK_SPACE_LOW, "disk_space_low", "note", SEVERITY_WARNING,
+		"Free space on that disk, or enlarge it.")
+FINDING(FINDING_DISK_FULL, "disk_full", "note", SEVERITY_CRITICAL,
+		"Free space on that disk, or enlarge it.  Never delete files in pg_wal.")
+FINDING(FINDING_DISK_FILLED_BY_SESSIONS, "disk_filled_by_sessions", "note", SEVERITY_CRITICAL,
+		"End the sessions or drop the tables that take the space, and set temp_file_limit.")
+FINDING(FINDING_DISK_SPACE_UNKNOWN, "disk_space_unknown", "note", SEVERITY_WARNING,
+		"Look for a volume that does not respond, and check that the host can start processes.")
+FINDING(FINDING_WRAPAROUND_NEAR, "wraparound_near", "note", SEVERITY_WARNING,
+		"Remove what holds back VACUUM, and vacuum the oldest databases on the primary.")
+FINDING(FINDING_WRAPAROUND_STOP, "wraparound_stop", "note", SEVERITY_CRITICAL,
+		"Remove what holds back VACUUM, and vacuum the oldest databases on the primary, not in single-user mode.")
+
 /* The duration of a failover */
 FINDING(FINDING_REPLAY_HALTED, "replay_halted", "note", SEVERITY_WARNING,
 		"Call pg_wal_replay_resume() on that node, or see its findings, its server log and its disk.")

@@ -24,6 +24,7 @@
 #include "http/metrics.h"
 #include "replication/slot.h"
 #include "report/diagnosis.h"
+#include "report/shortage.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
 #include "sql/sql_findings.h"
@@ -172,7 +173,7 @@ write_patroni_role(SeriesWriter *out, const NodeStatus *status)
 {
 	bool		may_lead = status->is_live && members_role(config_node_id) == RAFT_NODE_VOTER;
 
-	series_write(out, "patroni_primary", "Whether this server accepts writes.", status->is_primary);
+	series_write(out, "patroni_primary", "Whether this server is the primary.", status->is_primary);
 	series_write(out, "patroni_master", "The name of patroni_primary before Patroni 4.", status->is_primary);
 	series_write(out, "patroni_replica", "Whether this server is a standby.", status->in_recovery);
 	series_write(out, "patroni_sync_standby", "Whether every commit waits for this standby.", status->is_sync);
@@ -234,7 +235,8 @@ write_role(SeriesWriter *out, const NodeStatus *status)
 	series_write(out, "pg_leader_is_leader", "Whether this node holds the leader lease.", status->is_leader);
 	if (!config_failover)
 		return;
-	series_write(out, "pg_leader_takes_writes", "Whether this server accepts writes.", status->is_primary);
+	series_write(out, "pg_leader_takes_writes", "Whether this server accepts writes.",
+				 status->is_primary && !status->is_refusing);
 	series_begin(out, "pg_leader_server_state", "Whether this server is in that state.");
 	for (ServerState state = 0; state < SERVER_STATES; state++)
 		series_add_labeled(out, "state", lifecycle_states[state].name, state == status->state);
@@ -350,6 +352,35 @@ write_redundancy(SeriesWriter *out, const NodeStatus *status)
 	series_write(out, "pg_leader_needed_standbys", "Standbys that a failover needs.", readiness.needed_voters);
 }
 
+/* A series for each volume that has such a limit. */
+static void
+write_supplies(SeriesWriter *out, const VolumeList *volumes, bool is_inodes, bool is_free)
+{
+	for (const Volume *volume = volumes->items; volume < volumes->items + volumes->count; volume++)
+	{
+		const Supply *supply = is_inodes ? &volume->inodes : &volume->bytes;
+
+		if (supply->total != 0)
+			series_add_labeled(out, "volume", shortage_volume_label(volume), is_free ? supply->free : supply->total);
+	}
+}
+
+static void
+write_room(SeriesWriter *out, const RoomReport *room)
+{
+	series_begin(out, "pg_leader_disk_free_bytes", "Space that the server can still use on this volume.");
+	write_supplies(out, &room->volumes, false, true);
+	series_begin(out, "pg_leader_disk_size_bytes", "The size of this volume.");
+	write_supplies(out, &room->volumes, false, false);
+	series_begin(out, "pg_leader_disk_free_inodes", "Files that the server can still create on this volume.");
+	write_supplies(out, &room->volumes, true, true);
+	if (!room->ids.is_known)
+		return;
+	series_begin(out, "pg_leader_ids_left", "IDs of this kind that PostgreSQL assigns before it refuses writes.");
+	series_add_labeled(out, "kind", "transaction", room->ids.transactions);
+	series_add_labeled(out, "kind", "multixact", room->ids.multixacts);
+}
+
 static void
 write_lag(SeriesWriter *out, const StandbyFacts *standby)
 {
@@ -447,6 +478,8 @@ metrics_write(StringInfo text, const NodeStatus *status)
 		write_cluster(&out, status);
 		write_statistics(&out);
 	}
+	if (status->is_live)
+		write_room(&out, &status->published->room);
 	if (status->published != NULL && config_failover)
 	{
 		write_redundancy(&out, status);

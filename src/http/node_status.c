@@ -13,6 +13,7 @@
 #include "config.h"
 #include "failover/commit/member_name.h"
 #include "failover/data/position.h"
+#include "failover/room/room_watch.h"
 #include "failover/settings/configuration.h"
 #include "http/node_status.h"
 #include "report/diagnosis.h"
@@ -102,6 +103,7 @@ read_role(NodeStatus *status)
 	life.state == SERVER_AWAITING_QUORUM;
 
 	status->state = life.state;
+	status->is_refusing = !status->in_recovery && room_watch_refuses_writes();
 	status->is_replica = is_following && status->in_recovery && has_kept_up(status, &life);
 	status->is_promoting = is_elected && has_kept_up(status, &life);
 	if (!status->in_recovery || !status->is_live)

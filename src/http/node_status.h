@@ -40,7 +40,9 @@ typedef struct NodeStatus
 	bool		is_stopping;
 	bool		in_recovery;
 	bool		is_leader;		/* it holds the lease */
-	bool		is_primary;		/* it accepts writes */
+	bool		is_primary;		/* pg_leader lets it accept writes */
+	bool		is_refusing;	/* PostgreSQL lacks the space or the IDs for
+								 * them */
 	bool		is_replica;		/* a standby that is fit for reads */
 	bool		is_promoting;	/* it was one until its election just now */
 	bool		is_streaming;	/* from the leader */

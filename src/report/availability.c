@@ -55,6 +55,13 @@ has_condition(const AvailabilityFacts *facts, int id, uint8 condition)
 	return (facts->statuses[id].conditions & condition) != 0;
 }
 
+/* Whatever has taken the room, such a standby can neither store WAL nor be promoted. */
+static bool
+lacks_room(const AvailabilityFacts *facts, int id)
+{
+	return (id == facts->node_id || leads(facts)) && facts->rooms[id] >= RAFT_ROOM_TAKEN;
+}
+
 /* A voter at which that node cannot log in, or RAFT_NO_NODE.  No other node can be elected. */
 static int
 refusing_node(const AvailabilityFacts *facts, int id)
@@ -135,6 +142,8 @@ peer_problem(const AvailabilityFacts *facts, int id)
 	if (peer->is_witness)
 		return view->leader_id != RAFT_NO_NODE && peer->known_leader != view->leader_id ?
 			"does not hear the leader" : NULL;
+	if (lacks_room(facts, id))
+		return "has a full disk";
 	if (data_problem(peer) != NULL || view->leader_id == RAFT_NO_NODE)
 		return data_problem(peer);
 	if (peer->known_leader != view->leader_id)
@@ -163,7 +172,7 @@ is_self_fit(const AvailabilityFacts *facts)
 	return facts->life.state == SERVER_STREAMING && facts->has_failover_worker &&
 		view->standing == RAFT_MEMBER && !view->abstains && !view->storage_failed &&
 		!view->data_mark.is_set && !has_condition(facts, facts->node_id, CONDITION_STOPPING) &&
-		logs_in_at_standbys(facts, facts->node_id);
+		logs_in_at_standbys(facts, facts->node_id) && !lacks_room(facts, facts->node_id);
 }
 
 static void

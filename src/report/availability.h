@@ -35,6 +35,7 @@ typedef struct AvailabilityFacts
 	Lifecycle	life;
 	bool		has_failover_worker;
 	PeerStatus	statuses[RAFT_MAX_NODES];	/* this node's too */
+	RaftRoom	rooms[RAFT_MAX_NODES];	/* of others, only on a leader */
 
 	/* These matter on a primary only. */
 	bool		has_lease;

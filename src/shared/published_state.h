@@ -14,6 +14,7 @@
 #include "datatype/timestamp.h"
 #include "peers.h"
 #include "raft/raft.h"
+#include "shared/room_report.h"
 
 /* Room for a sentence, of what the state file was found to be for example. */
 #define SHARED_NOTE_SIZE		256
@@ -90,6 +91,7 @@ typedef struct PublishedState
 								 * primary's timeline; all zero: none.  This
 								 * node's own WAL may end before it */
 	ReplayForecast replay;
+	RoomReport	room;			/* on a member of a replicated database */
 	TimestampTz session_starts[RAFT_MAX_NODES]; /* when this node accepted
 												 * each peer's present
 												 * session, if it has */

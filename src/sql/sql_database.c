@@ -22,6 +22,7 @@
 #include "failover/data/timelines.h"
 #include "failover/lifecycle/primary_changes.h"
 #include "fmgr.h"
+#include "failover/room/room_watch.h"
 #include "funcapi.h"
 #include "replication/walreceiver.h"
 #include "report/availability.h"
@@ -187,7 +188,7 @@ pg_leader_get_server_state(PG_FUNCTION_ARGS)
 
 		sql_row_add_text(&row, lifecycle_states[life.state].name);
 		sql_row_add_timestamp(&row, life.since);
-		sql_row_add_datum(&row, BoolGetDatum(lifecycle_write_status() == WRITES_TAKEN));
+		sql_row_add_datum(&row, BoolGetDatum(!room_watch_refuses_writes() && lifecycle_write_status() == WRITES_TAKEN));
 	}
 	else
 		sql_row_add_nulls(&row);

@@ -18,6 +18,7 @@
 #include "funcapi.h"
 #include "replication/slot.h"
 #include "report/diagnosis.h"
+#include "report/shortage.h"
 #include "shared/shared_state.h"
 #include "sql/sql_findings.h"
 #include "sql/sql_functions.h"
@@ -52,6 +53,7 @@ sql_findings_availability_facts(const PublishedState *state, const RaftMembershi
 	for (int id = 0; id < membership->count; id++)
 	{
 		facts.statuses[id] = peer_status_read(&shared_state->failover.status_table, id);
+		facts.rooms[id] = peer_status_room(&shared_state->failover.status_table, id);
 		if (walsenders_flushed_by(id) != InvalidXLogRecPtr)
 			facts.followers[id] = walsenders_is_catching_up(id) ? FOLLOWER_CATCHING_UP : FOLLOWER_STREAMING;
 	}
@@ -251,6 +253,7 @@ sql_findings_gather(const PublishedState *state, bool live, uint64 now_ns)
 		findings_add(&findings, FINDING_STATE_DISK_FULL, config_node_id,
 					 psprintf("the cluster might not survive the loss of a node because this one could not reserve room in its state directory: %s",
 							  strerror(state->room_errno)));
+	shortage_describe(&findings, &state->room, config_node_id, now_ns);
 	add_sentence(&findings, FINDING_BOOTSTRAP_CONFLICT, FINDING_NO_NODE, state->conflict_note);
 
 	for (NoteTopic topic = 0; topic < NOTE_TOPICS; topic++)

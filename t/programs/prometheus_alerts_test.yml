@@ -196,6 +196,74 @@ tests:
           - exp_labels: {cluster: main, slot: forgotten, severity: warning}
             exp_annotations: {summary: 'Slot forgotten of cluster main keeps 10GiB of WAL'}
 
+  - name: disk space low
+    interval: 1m
+    input_series:
+      - series: pg_leader_findings{cluster="main",instance="healthy",code="disk_space_low"}
+        values: 0x20
+      - series: pg_leader_findings{cluster="main",instance="low",code="disk_space_low"}
+        values: 1x20
+      - series: pg_leader_findings{cluster="main",instance="brief",code="disk_space_low"}
+        values: 0x7 1 1 0x11
+      - series: pg_leader_disk_size_bytes{cluster="main",instance="steady",volume="data"}
+        values: 10000x20
+      - series: pg_leader_disk_free_bytes{cluster="main",instance="steady",volume="data"}
+        values: 2000-1x20
+      - series: pg_leader_disk_size_bytes{cluster="main",instance="filling",volume="wal"}
+        values: 10000x20
+      - series: pg_leader_disk_free_bytes{cluster="main",instance="filling",volume="wal"}
+        values: 2000-20x20
+      - series: pg_leader_disk_size_bytes{cluster="main",instance="loading",volume="data"}
+        values: 10000x20
+      - series: pg_leader_disk_free_bytes{cluster="main",instance="loading",volume="data"}
+        values: 9000-100x20
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: PgLeaderDiskSpaceLow
+        exp_alerts: []
+      - eval_time: 9m
+        alertname: PgLeaderDiskSpaceLow
+        exp_alerts:
+          - exp_labels: {cluster: main, instance: low, severity: warning}
+            exp_annotations: {summary: 'low is running out of disk space'}
+          - exp_labels: {cluster: main, instance: filling, severity: warning}
+            exp_annotations: {summary: 'filling is running out of disk space'}
+
+  - name: disk full
+    interval: 30s
+    input_series:
+      - series: pg_leader_findings{cluster="main",instance="low",code="disk_space_low"}
+        values: 1x10
+      - series: pg_leader_findings{cluster="main",instance="low",code="disk_full"}
+        values: 0x10
+      - series: pg_leader_findings{cluster="main",instance="full",code="disk_full"}
+        values: 1x10
+      - series: pg_leader_findings{cluster="main",instance="one_query",code="disk_filled_by_sessions"}
+        values: 0 0 0 0 1 0x5
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: PgLeaderDiskFull
+        exp_alerts:
+          - exp_labels: {cluster: main, instance: full, severity: critical}
+            exp_annotations: {summary: 'full has a full disk'}
+
+  - name: wraparound
+    interval: 30s
+    input_series:
+      - series: pg_leader_ids_left{cluster="main",instance="a",kind="multixact"}
+        values: 2000000000x20
+      - series: pg_leader_ids_left{cluster="main",instance="a",kind="transaction"}
+        values: 50000000x20
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: PgLeaderWraparound
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: PgLeaderWraparound
+        exp_alerts:
+          - exp_labels: {cluster: main, kind: transaction, severity: warning}
+            exp_annotations: {summary: 'Cluster main refuses writes after 50M more transaction IDs'}
+
   - name: note
     interval: 30s
     input_series:

@@ -77,6 +77,16 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 									 check->ctl->nodes[other].server->name, node->server->name), NULL);
 }
 
+static bool
+lacks_room(const CtlCheck *check, int server)
+{
+	int			id = check->servers[server].node_id;
+
+	return ctl_check_find(check, server, FINDING_DISK_FULL, id) ||
+		ctl_check_find(check, server, FINDING_DISK_FILLED_BY_SESSIONS, id) ||
+		ctl_check_find(check, server, FINDING_STATE_DISK_FULL, id);
+}
+
 /* Why that member would be no help in a failover; NULL: it would. */
 static const char *
 find_unfitness(CtlCheck *check, int server)
@@ -89,6 +99,8 @@ find_unfitness(CtlCheck *check, int server)
 	if (check->servers[server].node_id == check->leader_id || role[0] == '\0' ||
 		check->membership.members[check->servers[server].node_id].wanted == RAFT_NODE_WITNESS)
 		return NULL;
+	if (lacks_room(check, server))
+		return "it has a full disk";
 	if (state[0] != '\0' && strcmp(state, "streaming") != 0)
 		return ctl_check_text(check, "its server is in state \"%s\"", state);
 	if (strcmp(role, "standby") != 0 || status_of(check, server, CTL_STATUS_STREAMS_FROM)[0] == '\0')

@@ -57,6 +57,7 @@
 " substring(" CTL_AS_XML("SELECT " column " FROM " function arguments) " FROM '>([a-z]+)<') END"
 
 #define TAKES_WRITES WORD_OF("takes_writes", "pg_leader_get_server_state", "()", "()")
+#define SERVER_STATE WORD_OF("server_state", "pg_leader_get_server_state", "()", "()")
 #define OWN_ROLE WORD_OF("node_role", "pg_leader_get_membership", "()", "()")
 #define DATABASE_ROLE \
 WORD_OF("database_role", "pg_leader_get_database", "(integer)", "(pg_leader_node_id())")
@@ -71,7 +72,9 @@ const char *const ctl_view_leader_query =
 const char *const ctl_view_writable_query =
 "SELECT " LEADER_COLUMNS ", CASE WHEN pg_is_in_recovery() THEN false"
 " WHEN " HAS_FAILOVER " THEN coalesce((" TAKES_WRITES ")::boolean, token IS NOT NULL AND"
-" coalesce(" DATABASE_ROLE ", 'primary') = 'primary') ELSE true END AS takes_writes, " CTL_STARTED_AT " AS started_at"
+" coalesce(" DATABASE_ROLE ", 'primary') = 'primary')"
+" OR (token IS NOT NULL AND " SERVER_STATE " = 'primary') IS TRUE"
+" ELSE true END AS is_primary, " CTL_STARTED_AT " AS started_at"
 " FROM pg_leader_fencing_token() AS token";
 
 const char *const ctl_view_status_query =
@@ -252,7 +255,7 @@ ctl_view_find_primary(const CtlNode *nodes, int count, const CtlNode **rival)
 		*rival = NULL;
 	for (const CtlNode *node = nodes; node < nodes + count; node++)
 	{
-		if (ctl_view_text(node, "takes_writes")[0] != 't')
+		if (ctl_view_text(node, "is_primary")[0] != 't')
 			continue;
 		if (!primary)
 			primary = node;
@@ -434,7 +437,8 @@ ctl_view_has_failover(const CtlNode *node)
 
 /*
  * Before version 0.3 it is inferred.  With failover, a former primary refuses writes until it
- * is a standby, and a new one until it has that role.
+ * is a standby, and a new one until it has that role.  What PostgreSQL itself refuses does not
+ * count, as in CTL_IS_PRIMARY.
  */
 bool
 ctl_view_accepts_writes(const CtlNode *node)
@@ -442,11 +446,12 @@ ctl_view_accepts_writes(const CtlNode *node)
 	const char *role = ctl_view_field(node, CTL_STATUS_DATABASE_ROLE);
 	const char *in_recovery = ctl_view_field(node, CTL_STATUS_IN_RECOVERY);
 	const char *told = ctl_view_field(node, CTL_STATUS_TAKES_WRITES);
+	const char *state = ctl_view_field(node, CTL_STATUS_SERVER_STATE);
 
 	if (node->plain)
 		return PQgetvalue(node->plain, 0, PLAIN_TAKES_WRITES)[0] == 't';
 	if (told)
-		return told[0] == 't';
+		return told[0] == 't' || (state && strcmp(state, "primary") == 0 && ctl_view_is_leader(node));
 	return in_recovery && strcmp(in_recovery, "no") == 0 && (!role || strcmp(role, "primary") == 0) &&
 		(!ctl_view_has_failover(node) || ctl_view_is_leader(node));
 }

@@ -19,6 +19,12 @@
 "CASE WHEN " CTL_MAY_CALL("pg_leader_get_servers()") " THEN" \
 " substring(" CTL_AS_XML("SELECT cluster_id FROM pg_leader_get_servers() LIMIT 1") " FROM '>([0-9]+)<') END"
 
+/*
+ * The column "is_primary", from pg_leader_status AS s.  A primary that lacks disk space or IDs does
+ * not take writes, but the commands have to find it all the same.
+ */
+#define CTL_IS_PRIMARY "(s.takes_writes OR s.is_leader AND s.server_state = 'primary') AS is_primary"
+
 /* A condition for a row of pg_settings.  Before version 0.4 there is only PostgreSQL's flag, which can be set in vain. */
 #define CTL_AWAITS_RESTART \
 "CASE WHEN pending_restart AND " CTL_MAY_CALL("pg_leader_awaits_restart(text)") " THEN" \
@@ -174,9 +180,8 @@ extern bool ctl_view_some_leads(const CtlNode *nodes, int count,
 								const void *about);
 
 /*
- * The first node whose server accepts writes, or NULL.  The question has to have the columns
- * "takes_writes" and "started_at".  Unless "rival" is NULL, it gets another server that accepts
- * writes too, or NULL.
+ * The first node whose server is an open primary, or NULL.  The question has to have the columns
+ * "is_primary" and "started_at".  Unless "rival" is NULL, it gets another such server, or NULL.
  *
  * Two clusters can be alike in names, node IDs and terms.  So a command refuses to begin if there
  * is a rival.  One may also answer late, so it then keeps to the primary's cluster by the next two.

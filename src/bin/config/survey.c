@@ -19,7 +19,8 @@
 
 /* The last columns count on the primary.  They list nodes, with a space on both sides of each ID. */
 #define SURVEY_QUERY \
-"SELECT s.node_id, s.node_role, s.server_state, s.takes_writes, s.paused, s.note, c.version, c.node_version, c.refusal," \
+"SELECT s.node_id, s.node_role, s.server_state, " CTL_IS_PRIMARY "," \
+" s.paused, s.note, c.version, c.node_version, c.refusal," \
 " current_setting('pg_leader.failover')::boolean AS has_data, current_setting('is_superuser')::boolean AS is_superuser," \
 " current_setting('pg_leader.priority')::integer AS priority, " CTL_STARTED_AT " AS started_at," \
 " (SELECT system_identifier FROM pg_control_system()), " CTL_CLUSTER_ID " AS cluster_id," \

@@ -25,7 +25,7 @@
 static const char *const look_query =
 "SELECT s.node_id, s.term, s.leader_id, " CTL_CLUSTER_ID " AS cluster_id, " CTL_STARTED_AT " AS started_at,"
 " " TAGS_SETTING ", current_setting('pg_leader.priority'),"
-" current_setting('pg_leader.witness')::boolean::integer, s.takes_writes,"
+" current_setting('pg_leader.witness')::boolean::integer, " CTL_IS_PRIMARY ","
 " CASE WHEN s.leader_id IS NULL THEN 'it knows no leader'"
 "  WHEN s.is_leader OR current_setting('pg_leader.witness')::boolean THEN NULL"
 "  WHEN s.server_state <> 'streaming' OR NOT pg_is_in_recovery() THEN 'it does not stream from the primary'"
@@ -38,7 +38,7 @@ static const char *const look_query =
 enum
 {
 	OWN_ID = CTL_STATUS_NODE_ID,
-	OWN_CLUSTER_ID = CTL_STATUS_LEADER_ID + 1, OWN_STARTED_AT, OWN_TAGS, OWN_PRIORITY, OWN_IS_WITNESS, OWN_TAKES_WRITES,
+	OWN_CLUSTER_ID = CTL_STATUS_LEADER_ID + 1, OWN_STARTED_AT, OWN_TAGS, OWN_PRIORITY, OWN_IS_WITNESS, OWN_IS_PRIMARY,
 	OWN_OBSTACLE, OWN_MIN_COPIES, OWN_HAS_ROLES, OWN_MAY_CALL, OWN_REQUESTS, MEMBER_ID, MEMBER_ROLE, MEMBER_WANTED, MEMBER_NOTE
 };
 

@@ -42,6 +42,7 @@
 #include "config.h"
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/turn.h"
+#include "failover/room/room_watch.h"
 #include "failover/wal/wal_message.h"
 #include "postmaster/interrupt.h"
 #include "process/child_process.h"
@@ -224,6 +225,7 @@ primary_changes_observe(const RaftView *view)
 
 	if (accepts_until_ns != 0)
 		accepted_ns = Min(clock_now_ns(), accepts_until_ns);
+	accepted_ns = Min(accepted_ns, room_watch_accepted_until_ns());
 	accepts_until_ns = lifecycle_write_status() == WRITES_TAKEN && !ShutdownRequestPending ? view->lease_end_ns : 0;
 }
 
@@ -408,6 +410,10 @@ primary_changes_add(const RaftView *view, uint32 term)
 			line.from = old->to;
 	}
 	describe_end(&line, parent, view);
+
+	/* The time without writes is not over if PostgreSQL refuses them here. */
+	if (room_watch_refuses_writes())
+		line.stopped_ms = -1;
 
 	change_begin(&shared->list_changes);
 	put_line(list, &line);

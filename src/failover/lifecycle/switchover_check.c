@@ -220,6 +220,8 @@ check_successor(const Turn *turn)
 		diagnosis_ineligible(&text, &turn->published.raft, peer, turn->now_ns);
 		obstacle.text = psprintf("Node %d cannot be elected.  %s", successor, text.data);
 	}
+	else if (peer_status_room(&shared_state->failover.status_table, successor) >= RAFT_ROOM_TAKEN)
+		obstacle.text = psprintf("Node %d has a full disk: see its note.", successor);
 	else if (!streams(&turn->published, successor))
 		obstacle.text = psprintf("Node %d does not stream from the primary.", successor);
 	return obstacle;

@@ -72,7 +72,10 @@ typedef enum Fault
 	REFUSED_BY_NO_MEMBER,
 	FIRST_REFUSED,
 	LEADER_REFUSED,
-	STREAM_REFUSED
+	STREAM_REFUSED,
+	LOW_ON_ROOM,
+	ROOM_TAKEN,
+	NO_ROOM
 } Fault;
 
 typedef struct Case
@@ -123,6 +126,12 @@ static const Case cases[] = {
 	{3, ON_PRIMARY, {REFUSED_BY_NO_MEMBER}, ""},
 	{3, ON_PRIMARY, {REFUSED_BY_FIRST, SILENT}, AT_RISK(1) "; node 2 silent for 10.0 s"},
 	{3, ON_STANDBY, {STREAM_REFUSED}, AT_RISK(1) "; node 2 cannot log in at the leader for replication"},
+
+	/* A standby knows only of its own room. */
+	{3, ON_PRIMARY, {LOW_ON_ROOM}, ""},
+	{3, ON_PRIMARY, {ROOM_TAKEN}, AT_RISK(1) "; node 2 has a full disk"},
+	{3, ON_PRIMARY, {NO_ROOM}, AT_RISK(1) "; node 2 has a full disk"},
+	{3, ON_STANDBY, {NO_ROOM}, ""},
 
 	/* Conditions of a server. */
 	{3, ON_PRIMARY, {STOPPING}, AT_RISK(1) "; node 2 is shutting down and accepts no connections"},
@@ -346,6 +355,15 @@ inflict(Fault fault)
 			break;
 		case LEADER_REFUSED:
 			facts.statuses[0].refused_by = 1 + 1;
+			break;
+		case LOW_ON_ROOM:
+			facts.rooms[id] = RAFT_ROOM_LOW;
+			break;
+		case ROOM_TAKEN:
+			facts.rooms[id] = RAFT_ROOM_TAKEN;
+			break;
+		case NO_ROOM:
+			facts.rooms[id] = RAFT_ROOM_NONE;
 			break;
 		case STREAM_REFUSED:
 			facts.statuses[id].conditions = CONDITION_NO_STREAM;

@@ -290,6 +290,17 @@ test_successor_has_to_serve_the_slots(void **state)
 }
 
 static void
+test_successor_has_to_have_room(void **state)
+{
+	PeerStatusTable *status_table = &shared_state->failover.status_table;
+
+	peer_status_set_room(status_table, SUCCESSOR, RAFT_ROOM_TAKEN);
+	assert_refused("Node 1 has a full disk");
+	peer_status_set_room(status_table, SUCCESSOR, RAFT_ROOM_LOW);
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+}
+
+static void
 test_half_a_record_is_not_waited_for(void **state)
 {
 	is_idle = true;

@@ -1,0 +1,64 @@
+/*-------------------------------------------------------------------------
+ *
+ * ids_left.c
+ *		How many transaction IDs and multixact IDs a primary has left.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/multixact.h"
+#include "access/transam.h"
+#include "access/xlog.h"
+#include "compat.h"
+#include "failover/room/ids_left.h"
+#include "storage/lwlock.h"
+
+/* PostgreSQL stops this far from the wraparound, and does not export that limit for multixacts. */
+#define MULTIXACT_RESERVE	3000000
+
+/* IDs are compared modulo 2^32. */
+static uint32
+distance(uint32 next, uint32 limit)
+{
+	return (uint32) Max((int32) (limit - next), 0);
+}
+
+static bool
+read_transactions(uint32 *left)
+{
+	if (!LWLockConditionalAcquire(XidGenLock, LW_SHARED))
+		return false;
+	*left = distance(XidFromFullTransactionId(TransamVariables->nextXid), TransamVariables->xidStopLimit);
+	LWLockRelease(XidGenLock);
+	return true;
+}
+
+static bool
+read_multixacts(uint32 *left)
+{
+	MultiXactId oldest;
+	MultiXactId next;
+
+	/*
+	 * The call takes the same lock in shared mode, which a holder gets at
+	 * once.
+	 */
+	if (!LWLockConditionalAcquire(MultiXactGenLock, LW_SHARED))
+		return false;
+	ReadMultiXactIdRange(&oldest, &next);
+	LWLockRelease(MultiXactGenLock);
+	*left = distance(next, oldest + (MaxMultiXactId >> 1) - MULTIXACT_RESERVE);
+	return true;
+}
+
+bool
+ids_left_read(IdsLeft *ids)
+{
+	IdsLeft		found = {.is_known = !RecoveryInProgress()};
+
+	if (found.is_known && (!read_transactions(&found.transactions) || !read_multixacts(&found.multixacts)))
+		return false;
+	*ids = found;
+	return true;
+}

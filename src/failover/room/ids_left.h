@@ -1,0 +1,22 @@
+/*-------------------------------------------------------------------------
+ *
+ * ids_left.h
+ *		How many transaction IDs and multixact IDs a primary has left.
+ *
+ * PostgreSQL stops assigning either kind shortly before it would wrap around, until VACUUM has
+ * frozen the oldest rows.  A standby has the same IDs, so no failover helps.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_IDS_LEFT_H
+#define PG_LEADER_IDS_LEFT_H
+
+#include "shared/room_report.h"
+
+/*
+ * Any process with shared memory.  It never waits, as PostgreSQL holds these counters' locks
+ * across I/O: if one is taken, it returns false, and leaves "ids" as it is.
+ */
+extern bool ids_left_read(IdsLeft *ids);
+
+#endif							/* PG_LEADER_IDS_LEFT_H */

@@ -1,0 +1,161 @@
+/*-------------------------------------------------------------------------
+ *
+ * room_rules.c
+ *		Decides from measurements whether a volume, and a node, has room.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "failover/room/room_rules.h"
+
+#define MEGABYTE			(UINT64CONST(1) << 20)
+
+/* A file system may refuse to extend a file while it still counts about this much as free. */
+#define UNUSABLE_BYTES		MEGABYTE
+
+/* A supply that is below one of these is low, or is gone. */
+typedef struct SupplyLimits
+{
+	uint64		low;
+	uint64		none;
+} SupplyLimits;
+
+/*
+ * A share alone would call a large volume low while it has room for months, and an amount alone
+ * would never accept a small one.  So the share applies to small volumes, and the amount to
+ * large ones; the warning comes a little earlier on those, as they also fill faster.
+ */
+static SupplyLimits
+limits_of(const Supply *supply, uint64 low_amount, uint64 none_amount, uint64 least)
+{
+	SupplyLimits limits;
+
+	limits.none = Max(Min(supply->total / 50, none_amount), least);
+	limits.low = Max(Min(supply->total / 10, low_amount + supply->total / 100), 2 * limits.none);
+	return limits;
+}
+
+/* A server that cannot make its next WAL segment crashes. */
+static SupplyLimits
+byte_limits(const Volume *volume, uint64 segment_size)
+{
+	return limits_of(&volume->bytes, 2048 * MEGABYTE, 16 * MEGABYTE, (volume->uses & VOLUME_WAL) ? segment_size : 1);
+}
+
+static SupplyLimits
+inode_limits(const Volume *volume)
+{
+	return limits_of(&volume->inodes, 10000, 16, 1);
+}
+
+/* To leave a level takes more than to avoid it, so that no level comes and goes with one file. */
+static bool
+is_gone(uint64 amount, SupplyLimits limits, const SupplyPast *past)
+{
+	return amount < limits.none + (past->level == RAFT_ROOM_NONE ? limits.none / 2 : 0);
+}
+
+static bool
+is_low(uint64 amount, SupplyLimits limits, const SupplyPast *past)
+{
+	return amount < limits.low + (past->level >= RAFT_ROOM_LOW ? limits.low / 4 : 0);
+}
+
+static bool
+is_short(const Supply *supply, SupplyLimits limits, const SupplyPast *past)
+{
+	return supply->total != 0 && is_gone(supply->free, limits, past);
+}
+
+bool
+room_rules_is_short(const Volume *volume, const VolumePast *past, uint64 segment_size)
+{
+	return is_short(&volume->bytes, byte_limits(volume, segment_size), &past->bytes) ||
+		is_short(&volume->inodes, inode_limits(volume), &past->inodes);
+}
+
+/*
+ * A sample is not taken at one instant.  A session can fill the volume, remove its files before
+ * they are counted, and fill it again; and some file systems free the space of a removed file
+ * only after seconds.  So it takes several samples to blame the host, and more if sessions have
+ * just had the space.
+ */
+static RaftRoom
+judge_supply(const Supply *supply, SupplyLimits limits, SupplyPast *past)
+{
+	uint64		without_sessions = supply->free;
+
+	past->suspicion = Max(past->suspicion - 1, 0);
+	if (!is_short(supply, limits, past))
+	{
+		past->unexplained = 0;
+		return supply->total != 0 && is_low(supply->free, limits, past) ? RAFT_ROOM_LOW : RAFT_ROOM_ENOUGH;
+	}
+
+	for (int kind = 0; kind < SESSION_FILE_KINDS; kind++)
+		without_sessions += supply->taken[kind];
+	if (!is_gone(without_sessions, limits, past))
+	{
+		past->unexplained = 0;
+		past->suspicion = ROOM_SAMPLES_AFTER_TAKEN;
+		return RAFT_ROOM_TAKEN;
+	}
+
+	past->unexplained = Min(past->unexplained + 1, ROOM_SAMPLES_FOR_NONE);
+	return past->unexplained == ROOM_SAMPLES_FOR_NONE && past->suspicion == 0 ? RAFT_ROOM_NONE : RAFT_ROOM_LOW;
+}
+
+void
+room_rules_judge(Volume *volume, VolumePast *past, uint64 segment_size)
+{
+	volume->bytes.level = judge_supply(&volume->bytes, byte_limits(volume, segment_size), &past->bytes);
+	past->bytes.level = volume->bytes.level;
+	volume->inodes.level = judge_supply(&volume->inodes, inode_limits(volume), &past->inodes);
+	past->inodes.level = volume->inodes.level;
+}
+
+RaftRoom
+room_rules_volume_level(const Volume *volume)
+{
+	return Max(volume->bytes.level, volume->inodes.level);
+}
+
+/*
+ * The state file is overwritten in place, and the next member list has its room reserved.  So a
+ * volume that holds nothing else hinders neither clients nor a failover while that reserve exists.
+ */
+RaftRoom
+room_rules_node_level(const VolumeList *volumes, bool has_reserve)
+{
+	RaftRoom	worst = RAFT_ROOM_UNTOLD;
+
+	for (const Volume *volume = volumes->items; volume < volumes->items + volumes->count; volume++)
+	{
+		RaftRoom	level = room_rules_volume_level(volume);
+
+		if (volume->uses == VOLUME_STATE && has_reserve)
+			level = Min(level, RAFT_ROOM_LOW);
+		worst = Max(worst, level);
+	}
+	return worst;
+}
+
+static bool
+is_used_up(const Supply *supply, uint64 unusable)
+{
+	return supply->total != 0 && supply->free <= Min(unusable, supply->total / 100);
+}
+
+/* Without room for WAL, PostgreSQL refuses nothing: it reuses its segments, and then crashes. */
+bool
+room_rules_refuses_writes(const VolumeList *volumes, const IdsLeft *ids)
+{
+	for (const Volume *volume = volumes->items; volume < volumes->items + volumes->count; volume++)
+	{
+		if ((volume->uses & (VOLUME_DATA | VOLUME_TABLESPACE)) != 0 &&
+			(is_used_up(&volume->bytes, UNUSABLE_BYTES) || is_used_up(&volume->inodes, 0)))
+			return true;
+	}
+	return ids->is_known && (ids->transactions == 0 || ids->multixacts == 0);
+}

@@ -1,0 +1,213 @@
+/*-------------------------------------------------------------------------
+ *
+ * room_watch.c
+ *		Watches what a server's writes use up: the space of its volumes, and IDs.
+ *
+ * The ticker of each node has a child, which lives as long as the ticker does, and takes a sample
+ * of the volumes whenever it is asked (volumes.c).  Even that can hang, as on NFS, so the ticker
+ * never waits for the answer.  room_rules.c gives each volume a level:
+ *
+ *	RAFT_ROOM_LOW	a warning, and no more
+ *	RAFT_ROOM_TAKEN	no room, but there would be without the files of the server's own sessions
+ *					(session_files.c).  Any role can cause that, on any node, so a primary stays.
+ *	RAFT_ROOM_NONE	no room, through the host's fault or the size of the database
+ *
+ * The worst level travels to the leader in each acknowledgement.  A standby without room is not
+ * ready for a failover (report/availability.c), and no switchover goes to it.  Whether a primary
+ * gives way is decided along with its other faults (pipeline/health_watch.c).
+ *
+ * On a primary, the ticker also reads how many IDs are left (ids_left.c).  While these or the space
+ * for tables are used up, PostgreSQL refuses writes although pg_leader lets them pass, and
+ * "takes_writes" and the history say so.  The server remains the primary for all who look for
+ * that, such as a load balancer, because the repair has to be made there.
+ *
+ * All results are published, and report/shortage.c puts them into words.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "clock.h"
+#include "config.h"
+#include "failover/room/ids_left.h"
+#include "failover/room/room_rules.h"
+#include "failover/room/room_watch.h"
+#include "failover/room/volumes.h"
+#include "process/child_process.h"
+#include "process/worker.h"
+#include "report/shortage.h"
+#include "shared/shared_state.h"
+#include "storage/ipc.h"
+#include "utils/memutils.h"
+
+/* Between samples while all volumes have enough room, and otherwise. */
+#define CALM_INTERVAL_NS	(2 * CLOCK_NS_PER_S)
+#define SHORT_INTERVAL_NS	CLOCK_NS_PER_S
+
+/* After so many intervals without an answer, the last sample is too old to be believed. */
+#define OVERDUE_INTERVALS	10
+
+static Job	job;
+static uint64 due_ns = 0;
+static uint64 asked_ns = 0;		/* for the sample that is awaited; 0: none is */
+static int	waited_intervals = 0;
+
+/* When each was last found to allow writes; 0: never. */
+static uint64 had_space_ns = 0;
+static uint64 had_ids_ns = 0;
+
+static uint64 accepted_until_ns = PG_UINT64_MAX;
+
+static void
+run_child(int socket, const void *argument)
+{
+	MemoryContext context = AllocSetContextCreate(TopMemoryContext, "pg_leader room", ALLOCSET_DEFAULT_SIZES);
+	VolumeList	volumes;
+	char		request;
+
+	MemoryContextSwitchTo(context);
+	while (child_process_receive(socket, &request, sizeof(request)))
+	{
+		volumes_measure(&volumes);
+		if (!child_process_send(socket, &volumes, sizeof(volumes)))
+			return;
+		MemoryContextReset(context);
+	}
+}
+
+static void
+end_child(int code, Datum argument)
+{
+	job_end(&job, waited_intervals > 0 ? asked_ns : clock_now_ns());
+}
+
+/* If no child can be started, the sample becomes overdue, and a finding says so. */
+static void
+ask_child(uint64 now_ns)
+{
+	static const ChildPlan plan = {.title = "room",.end = CHILD_ENDS_AT_ONCE,.run = run_child};
+	static bool ends_at_exit = false;
+
+	if (!ends_at_exit)
+		on_proc_exit(end_child, (Datum) 0);
+	ends_at_exit = true;
+
+	if (asked_ns != 0)
+		waited_intervals++;
+	if (job.is_running ? asked_ns == 0 : job_is_idle(&job) && job_start(&job, &plan))
+		(void) child_process_send(job.socket, "", 1);
+	if (asked_ns == 0)
+		asked_ns = now_ns;
+}
+
+static void
+take_answer(RoomReport *room)
+{
+	static const IdsLeft unknown_ids = {0};
+	VolumeList	volumes;
+	JobNews		news = job_receive(&job, &volumes, sizeof(volumes));
+
+	if (news == JOB_HAS_ENDED)
+		job_stop(&job);
+	if (news != JOB_HAS_REPORTED)
+		return;
+	room->volumes = volumes;
+	room->unanswered_ns = 0;
+	if (!room_rules_refuses_writes(&volumes, &unknown_ids))
+		had_space_ns = asked_ns;
+	if (room_rules_node_level(&volumes, false) != RAFT_ROOM_ENOUGH)
+		due_ns = Min(due_ns, asked_ns + SHORT_INTERVAL_NS);
+	asked_ns = 0;
+	waited_intervals = 0;
+}
+
+/*
+ * The refusal began at some time after the last look that found none.  The earliest such time
+ * counts, so that the history never gives too short a time without writes.
+ */
+static void
+judge_writes(const RoomReport *room, bool has_read_ids, uint64 now_ns)
+{
+	static const VolumeList no_volumes = {0};
+
+	if (has_read_ids && room->ids.is_known && !room_rules_refuses_writes(&no_volumes, &room->ids))
+		had_ids_ns = now_ns;
+	if (had_ids_ns == 0 || room_rules_refuses_writes(&room->volumes, &room->ids))
+		accepted_until_ns = Min(had_space_ns, had_ids_ns);
+	else
+		accepted_until_ns = PG_UINT64_MAX;
+}
+
+/* A role can make the level change at each sample, so a worse one is logged once a minute at most. */
+static void
+log_level(const RoomReport *room, RaftRoom level, uint64 now_ns)
+{
+	static RaftRoom logged = RAFT_ROOM_ENOUGH;
+	static LogLimit limits[RAFT_ROOM_NONE + 1];
+	uint64		suppressed;
+
+	if (level == RAFT_ROOM_UNTOLD || level == logged)
+		return;
+	if (level == RAFT_ROOM_ENOUGH)
+		ereport(LOG,
+				(errmsg("node %d has enough disk space again", config_node_id)));
+	else if (worker_may_log(&limits[level], now_ns, &suppressed))
+	{
+		Findings	findings = {0};
+
+		shortage_describe_volumes(&findings, &room->volumes, config_node_id);
+		ereport(LOG,
+				(errcode(ERRCODE_DISK_FULL),
+				 errmsg("node %d is short of disk space", config_node_id),
+				 errdetail("Its note says: %s.", findings_note(&findings))));
+	}
+	else
+		return;
+	logged = level;
+}
+
+void
+room_watch(PublishedState *next)
+{
+	RoomReport *room = &next->room;
+	uint64		now_ns = clock_now_ns();
+	RaftRoom	level;
+
+	if (job.is_running && asked_ns != 0)
+		take_answer(room);
+	if (now_ns >= due_ns)
+	{
+		ask_child(now_ns);
+		due_ns = now_ns + (waited_intervals > 0 ? SHORT_INTERVAL_NS : CALM_INTERVAL_NS);
+	}
+	if (waited_intervals >= OVERDUE_INTERVALS)
+	{
+		room->volumes.count = 0;
+		room->unanswered_ns = asked_ns;
+	}
+	judge_writes(room, config_failover && ids_left_read(&room->ids), now_ns);
+
+	level = room_rules_node_level(&room->volumes, next->room_errno == 0);
+	peer_status_set_room(&shared_state->failover.status_table, config_node_id, level);
+	log_level(room, level, now_ns);
+}
+
+uint64
+room_watch_accepted_until_ns(void)
+{
+	return accepted_until_ns;
+}
+
+/* The IDs are read afresh if possible, as a promotion may have ended since the ticker's last turn. */
+bool
+room_watch_refuses_writes(void)
+{
+	PublishedState *published = palloc(sizeof(*published));
+	bool		refuses;
+
+	(void) shared_state_read(published);
+	(void) ids_left_read(&published->room.ids);
+	refuses = room_rules_refuses_writes(&published->room.volumes, &published->room.ids);
+	pfree(published);
+	return refuses;
+}

@@ -1,0 +1,164 @@
+/*-------------------------------------------------------------------------
+ *
+ * session_files.c
+ *		Counts the files that this server's sessions have made, and that no standby has.
+ *
+ * Their names are those of the chapter "Database File Layout" in PostgreSQL's manual.  A file or
+ * directory that cannot be read has just been removed, and is left out.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <dirent.h>
+#include <sys/stat.h>
+
+#include "common/relpath.h"
+#include "common/string.h"
+#include "failover/room/session_files.h"
+#include "nodes/pg_list.h"
+
+/* The unit of st_blocks. */
+#define STAT_BLOCK_SIZE		512
+
+typedef struct FileCount
+{
+	dev_t		device;
+	Volume	   *volume;
+} FileCount;
+
+/* Sessions fill these by NOTIFY, by subtransactions, by exporting snapshots, and so on. */
+static const char *const other_directories[] = {
+	"pg_dynshmem", "pg_notify", "pg_serial", "pg_snapshots", "pg_subtrans"
+};
+
+/* Returns the names in a directory, without those that begin with a dot. */
+static List *
+list_names(const char *path)
+{
+	DIR		   *directory = opendir(path);
+	struct dirent *entry;
+	List	   *names = NIL;
+
+	if (directory == NULL)
+		return NIL;
+	/* cppcheck-suppress readdirCalled; there is one thread */
+	while ((entry = readdir(directory)) != NULL)
+	{
+		if (entry->d_name[0] != '.')
+			names = lappend(names, pstrdup(entry->d_name));
+	}
+	closedir(directory);
+	return names;
+}
+
+/* Counts a file, or a directory with all that it holds. */
+static void
+count_entry(const FileCount *count, const char *directory, const char *name, SessionFileKind kind)
+{
+	char	   *path = psprintf("%s/%s", directory, name);
+	struct stat status;
+	ListCell   *cell;
+
+	if (lstat(path, &status) != 0)
+		return;
+	if (status.st_dev == count->device)
+	{
+		count->volume->bytes.taken[kind] += (uint64) status.st_blocks * STAT_BLOCK_SIZE;
+		count->volume->inodes.taken[kind]++;
+	}
+	if (!S_ISDIR(status.st_mode))
+		return;
+	foreach(cell, list_names(path))
+		count_entry(count, path, lfirst(cell), kind);
+}
+
+static void
+count_contents(const FileCount *count, const char *directory, SessionFileKind kind)
+{
+	ListCell   *cell;
+
+	foreach(cell, list_names(directory))
+		count_entry(count, directory, lfirst(cell), kind);
+}
+
+static int
+compare_numbers(const void *one, const void *other)
+{
+	Oid			first = *(const Oid *) one;
+	Oid			second = *(const Oid *) other;
+
+	return (first > second) - (first < second);
+}
+
+/* The files of a temporary relation begin with "t", and an unlogged one has an initialization fork. */
+static void
+count_database(const FileCount *count, const char *directory)
+{
+	List	   *names = list_names(directory);
+	Oid		   *unlogged = palloc((list_length(names) + 1) * sizeof(Oid));
+	size_t		unlogged_count = 0;
+	ListCell   *cell;
+
+	foreach(cell, names)
+	{
+		if (pg_str_endswith(lfirst(cell), "_init"))
+			unlogged[unlogged_count++] = atooid(lfirst(cell));
+	}
+	qsort(unlogged, unlogged_count, sizeof(Oid), compare_numbers);
+
+	foreach(cell, names)
+	{
+		const char *name = lfirst(cell);
+		Oid			number = atooid(name);
+
+		if (name[0] == 't' && isdigit((unsigned char) name[1]))
+			count_entry(count, directory, name, SESSION_TEMPORARY_TABLES);
+		else if (!pg_str_endswith(name, "_init") &&
+				 bsearch(&number, unlogged, unlogged_count, sizeof(Oid), compare_numbers) != NULL)
+			count_entry(count, directory, name, SESSION_UNLOGGED_TABLES);
+	}
+	pfree(unlogged);
+	list_free_deep(names);
+}
+
+static void
+count_tablespace(const FileCount *count, const char *directory)
+{
+	ListCell   *cell;
+
+	count_contents(count, psprintf("%s/pgsql_tmp", directory), SESSION_TEMPORARY_FILES);
+	foreach(cell, list_names(directory))
+	{
+		if (atooid(lfirst(cell)) != InvalidOid)
+			count_database(count, psprintf("%s/%s", directory, (char *) lfirst(cell)));
+	}
+}
+
+/* Logical decoding spills large transactions into the directory of its slot. */
+static void
+count_spilled(const FileCount *count, const char *directory)
+{
+	ListCell   *cell;
+
+	foreach(cell, list_names(directory))
+	{
+		if (pg_str_endswith(lfirst(cell), ".spill"))
+			count_entry(count, directory, lfirst(cell), SESSION_OTHER_FILES);
+	}
+}
+
+void
+session_files_count(dev_t device, Volume *volume)
+{
+	FileCount	count = {.device = device,.volume = volume};
+	ListCell   *cell;
+
+	count_tablespace(&count, "base");
+	foreach(cell, list_names("pg_tblspc"))
+		count_tablespace(&count, psprintf("pg_tblspc/%s/%s", (char *) lfirst(cell), TABLESPACE_VERSION_DIRECTORY));
+	foreach(cell, list_names("pg_replslot"))
+		count_spilled(&count, psprintf("pg_replslot/%s", (char *) lfirst(cell)));
+	for (size_t i = 0; i < lengthof(other_directories); i++)
+		count_contents(&count, other_directories[i], SESSION_OTHER_FILES);
+}

@@ -1,0 +1,176 @@
+/*-------------------------------------------------------------------------
+ *
+ * volumes.c
+ *		Finds the volumes of the server's directories, and measures their room.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <dirent.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "config.h"
+#include "failover/room/room_rules.h"
+#include "failover/room/session_files.h"
+#include "failover/room/volumes.h"
+#include "miscadmin.h"
+#include "nodes/pg_list.h"
+#include "utils/memutils.h"
+
+typedef struct KnownVolume
+{
+	dev_t		device;
+	VolumePast	past;
+
+	/*
+	 * Of the present sample; "volume.uses" is 0 until a directory is found on
+	 * it.
+	 */
+	const char *path;
+	Volume		volume;
+} KnownVolume;
+
+/* In TopMemoryContext. */
+static List *known_volumes = NIL;
+
+static KnownVolume *
+find_volume(dev_t device, const struct statvfs *space)
+{
+	MemoryContext former;
+	KnownVolume *known;
+	ListCell   *cell;
+
+	/* Directories of one device that have quotas of their own differ in size. */
+	foreach(cell, known_volumes)
+	{
+		known = lfirst(cell);
+		if (known->device == device &&
+			(known->volume.uses == 0 || known->volume.bytes.total == (uint64) space->f_blocks * space->f_frsize))
+			return known;
+	}
+	former = MemoryContextSwitchTo(TopMemoryContext);
+	known = palloc0(sizeof(*known));
+	known->device = device;
+	known_volumes = lappend(known_volumes, known);
+	MemoryContextSwitchTo(former);
+	return known;
+}
+
+/* Of several looks within one sample, the one with the most room counts. */
+static void
+note_space(Volume *volume, const struct statvfs *space)
+{
+	volume->bytes.total = (uint64) space->f_blocks * space->f_frsize;
+	volume->bytes.free = Max(volume->bytes.free, (uint64) space->f_bavail * space->f_frsize);
+	volume->inodes.total = space->f_files;
+	volume->inodes.free = Max(volume->inodes.free, space->f_favail);
+}
+
+/* A directory that is missing or broken has no room to measure; the disk probe judges it. */
+static void
+add_directory(const char *path, uint8 use, Oid tablespace)
+{
+	struct stat status;
+	struct statvfs space;
+	KnownVolume *known;
+
+	if (stat(path, &status) != 0 || statvfs(path, &space) != 0)
+		return;
+	known = find_volume(status.st_dev, &space);
+	if (known->volume.uses == 0)
+	{
+		known->path = path;
+		known->volume.tablespace = tablespace;
+		note_space(&known->volume, &space);
+	}
+	known->volume.uses |= use;
+}
+
+static void
+add_tablespaces(void)
+{
+	DIR		   *directory = opendir("pg_tblspc");
+	struct dirent *entry;
+
+	if (directory == NULL)
+		return;
+	/* cppcheck-suppress readdirCalled; there is one thread */
+	while ((entry = readdir(directory)) != NULL)
+	{
+		if (atooid(entry->d_name) != InvalidOid)
+			add_directory(psprintf("pg_tblspc/%s", entry->d_name), VOLUME_TABLESPACE, atooid(entry->d_name));
+	}
+	closedir(directory);
+}
+
+static void
+judge_volume(KnownVolume *known)
+{
+	Volume	   *volume = &known->volume;
+	char		resolved[PATH_MAX];
+	struct statvfs space;
+
+	if (room_rules_is_short(volume, &known->past, wal_segment_size))
+	{
+		/* What was removed before it could be counted is free afterwards. */
+		session_files_count(known->device, volume);
+		if (statvfs(known->path, &space) == 0)
+			note_space(volume, &space);
+	}
+	room_rules_judge(volume, &known->past, wal_segment_size);
+	strlcpy(volume->directory,
+			room_rules_volume_level(volume) != RAFT_ROOM_ENOUGH && realpath(known->path, resolved) != NULL ?
+			resolved : known->path, sizeof(volume->directory));
+}
+
+/* In a full list, the volume replaces the last one that has more room. */
+static void
+report_volume(VolumeList *list, const Volume *volume)
+{
+	Volume	   *best = &list->items[0];
+
+	if (list->count < ROOM_MAX_VOLUMES)
+	{
+		list->items[list->count++] = *volume;
+		return;
+	}
+	for (Volume *other = list->items; other < list->items + list->count; other++)
+	{
+		if (room_rules_volume_level(other) <= room_rules_volume_level(best))
+			best = other;
+	}
+	if (room_rules_volume_level(best) < room_rules_volume_level(volume))
+		*best = *volume;
+}
+
+void
+volumes_measure(VolumeList *list)
+{
+	ListCell   *cell;
+
+	foreach(cell, known_volumes)
+		memset(&((KnownVolume *) lfirst(cell))->volume, 0, sizeof(Volume));
+	add_directory(DataDir, VOLUME_DATA, InvalidOid);
+	add_directory(XLOGDIR, VOLUME_WAL, InvalidOid);
+	add_tablespaces();
+	add_directory(config_state_directory, VOLUME_STATE, InvalidOid);
+
+	memset(list, 0, sizeof(*list));
+	foreach(cell, known_volumes)
+	{
+		KnownVolume *known = lfirst(cell);
+
+		if (known->volume.uses == 0)
+		{
+			known_volumes = foreach_delete_current(known_volumes, cell);
+			pfree(known);
+			continue;
+		}
+		judge_volume(known);
+		report_volume(list, &known->volume);
+	}
+}

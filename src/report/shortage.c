@@ -1,0 +1,129 @@
+/*-------------------------------------------------------------------------
+ *
+ * shortage.c
+ *		In words: which volume of this node is short of room, and which IDs run out.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "report/diagnosis.h"
+#include "report/shortage.h"
+
+/* PostgreSQL begins to warn in its log when this many IDs are left before it stops. */
+#define FEW_IDS		37000000
+
+static const char *const session_files_in_words[SESSION_FILE_KINDS] = {
+	[SESSION_TEMPORARY_FILES] = "temporary files",
+	[SESSION_TEMPORARY_TABLES] = "temporary tables",
+	[SESSION_UNLOGGED_TABLES] = "unlogged tables",
+	[SESSION_OTHER_FILES] = "notifications and other files of sessions"
+};
+
+const char *
+shortage_volume_label(const Volume *volume)
+{
+	if (volume->uses & VOLUME_DATA)
+		return "data";
+	if (volume->uses & VOLUME_WAL)
+		return "wal";
+	return (volume->uses & VOLUME_TABLESPACE) ? psprintf("tablespace_%u", volume->tablespace) : "state";
+}
+
+static const char *
+volume_in_words(const Volume *volume)
+{
+	if (volume->uses & VOLUME_DATA)
+		return "the data directory";
+	if (volume->uses & VOLUME_WAL)
+		return "the WAL";
+	return (volume->uses & VOLUME_TABLESPACE) ? psprintf("tablespace %u", volume->tablespace) : "the state directory";
+}
+
+static const char *
+amount_in_words(uint64 amount, bool is_inodes)
+{
+	static const char *const units[] = {"bytes", "kB", "MB", "GB", "TB"};
+	size_t		unit = 0;
+
+	for (; !is_inodes && amount >= 10 * 1024 && unit < lengthof(units) - 1; unit++)
+		amount /= 1024;
+	return psprintf(UINT64_FORMAT " %s", amount, is_inodes ? "inodes" : units[unit]);
+}
+
+static SessionFileKind
+largest_kind(const Supply *supply)
+{
+	SessionFileKind largest = 0;
+
+	for (SessionFileKind kind = 0; kind < SESSION_FILE_KINDS; kind++)
+	{
+		if (supply->taken[kind] > supply->taken[largest])
+			largest = kind;
+	}
+	return largest;
+}
+
+static void
+describe_volume(Findings *findings, const Volume *volume, int node_id)
+{
+	bool		is_inodes = volume->inodes.level > volume->bytes.level;
+	const Supply *supply = is_inodes ? &volume->inodes : &volume->bytes;
+	FindingCode code = FINDING_DISK_SPACE_LOW;
+	const char *text;
+
+	if (supply->level < RAFT_ROOM_LOW)
+		return;
+
+	/*
+	 * Of the state directory, only a missing reserve is critical, which has
+	 * its own finding.
+	 */
+	if (supply->level == RAFT_ROOM_NONE && volume->uses != VOLUME_STATE)
+		code = FINDING_DISK_FULL;
+	text = psprintf("the disk of %s %s, with %s free", volume_in_words(volume),
+					supply->level == RAFT_ROOM_LOW ? "is short of space" : "is full",
+					amount_in_words(supply->free, is_inodes));
+	if (supply->level == RAFT_ROOM_TAKEN)
+	{
+		SessionFileKind kind = largest_kind(supply);
+
+		code = FINDING_DISK_FILLED_BY_SESSIONS;
+		text = psprintf("%s, because %s take %s", text, session_files_in_words[kind],
+						amount_in_words(supply->taken[kind], is_inodes));
+	}
+	findings_add(findings, code, node_id, text)->detail = psprintf("\"%s\"", volume->directory);
+}
+
+void
+shortage_describe_volumes(Findings *findings, const VolumeList *volumes, int node_id)
+{
+	for (int i = 0; i < volumes->count; i++)
+		describe_volume(findings, &volumes->items[i], node_id);
+}
+
+static void
+describe_ids(Findings *findings, uint32 left, const char *kind, const char *writes, int node_id)
+{
+	if (left == 0)
+		findings_add(findings, FINDING_WRAPAROUND_STOP, node_id,
+					 psprintf("PostgreSQL refuses %s to prevent a wraparound of %s IDs", writes, kind));
+	else if (left <= FEW_IDS)
+		findings_add(findings, FINDING_WRAPAROUND_NEAR, node_id,
+					 psprintf("PostgreSQL will refuse %s after %u more %s IDs, to prevent a wraparound",
+							  writes, left, kind));
+}
+
+void
+shortage_describe(Findings *findings, const RoomReport *room, int node_id, uint64 now_ns)
+{
+	shortage_describe_volumes(findings, &room->volumes, node_id);
+	if (room->unanswered_ns != 0)
+		findings_add(findings, FINDING_DISK_SPACE_UNKNOWN, node_id,
+					 psprintf("the free disk space could not be measured for %s",
+							  diagnosis_duration(room->unanswered_ns, now_ns)));
+	if (!room->ids.is_known)
+		return;
+	describe_ids(findings, room->ids.transactions, "transaction", "writes", node_id);
+	describe_ids(findings, room->ids.multixacts, "multixact", "writes that share a row lock", node_id);
+}
