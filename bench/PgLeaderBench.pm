@@ -171,6 +171,24 @@ sub base_installation
 	return (install_paths => [ ("$ENV{BASE_BINDIR}/..") x 3 ]);
 }
 
+=item base_cluster(%params)
+
+A cluster of the commit BASE, which that commit's pg_leaderctl will set up; undef if there
+is no BASE.
+
+=cut
+
+sub base_cluster
+{
+	my (%params) = @_;
+	my $bindir   = $ENV{BASE_BINDIR} // return undef;
+	my $cluster  = PgLeader::Cluster->new(%params, base_installation());
+
+	$cluster->{launchers}[$_] = [ 'env', "PATH=$bindir:$ENV{PATH}" ]
+	  foreach $cluster->ids;
+	return $cluster;
+}
+
 =item checkpoint($database, $id)
 
 Makes one, however long a session would wait.

@@ -4,6 +4,9 @@
 # two.  One is made by "pg_leaderctl init" and "join", and has pg_leader.max_replay_lag set; the
 # other is plain PostgreSQL.  A machine's speed changes more within seconds than pg_leader
 # costs.  So they take short turns, and each turn is compared with the one next to it.
+#
+# With a BASE, the other cluster is not plain PostgreSQL, but the same as the first with
+# pg_leader as of that commit.
 
 use strict;
 use warnings;
@@ -23,14 +26,17 @@ use constant SIZES => "shared_buffers = 128MB\nmax_wal_size = 1GB\n";
 
 my ($rounds) = @ARGV;
 
-my $with = PgLeader::Cluster->new(
+my %params = (
 	steady   => 0,
 	conf     => SIZES,
 	settings =>
 	  { PgLeaderBench::default_timings(), max_replay_lag => '500ms' });
 
+my $own  = PgLeader::Cluster->new(%params);
+my $base = PgLeaderBench::base_cluster(%params);
+
 # Servers without pg_leader are configured by hand.
-my $without = PgLeader::Cluster->new(
+my $peer = $base // PgLeader::Cluster->new(
 	fixed_list => 1,
 	steady     => 0,
 	conf       => SIZES
@@ -73,25 +79,32 @@ sub measure
 	return $tps;
 }
 
-$with->start_database;
-$without->start(0);
-PgLeaderBench::make_plain_standby($without, 0, $_) foreach 1, 2;
-pgbench($_, '-i', '-q', '-s', SCALE) foreach $with, $without;
+$own->start_database;
+if (defined $base)
+{
+	$base->start_database;
+}
+else
+{
+	$peer->start(0);
+	PgLeaderBench::make_plain_standby($peer, 0, $_) foreach 1, 2;
+}
+pgbench($_, '-i', '-q', '-s', SCALE) foreach $own, $peer;
 
-my (@with, @without);
+my (@own, @peer);
 foreach my $turn (1 .. $rounds * TURNS_PER_ROUND)
 {
 	# Neither is always the first, in case a machine gets slower by and by.
-	push @with,    measure($with,    $without) if $turn % 2;
-	push @without, measure($without, $with);
-	push @with,    measure($with,    $without) unless $turn % 2;
+	push @own,  measure($own,  $peer) if $turn % 2;
+	push @peer, measure($peer, $own);
+	push @own,  measure($own,  $peer) unless $turn % 2;
 }
 
 PgLeaderBench::report(
 	'Commits wait for a standby; transactions a second of pgbench:');
 PgLeaderBench::compare(
 	'',
-	'failover = on'    => \@with,
-	'plain PostgreSQL' => \@without);
+	'failover = on'                               => \@own,
+	(defined $base ? 'base' : 'plain PostgreSQL') => \@peer);
 PgLeaderBench::report(sprintf 'median of the ratios     %.2f',
-	PgLeaderBench::median(map { $with[$_] / $without[$_] } 0 .. $#with));
+	PgLeaderBench::median(map { $own[$_] / $peer[$_] } 0 .. $#own));

@@ -358,6 +358,23 @@ sub report_table
 	return;
 }
 
+sub report_ratios_to_base
+{
+	foreach my $case (@case_names)
+	{
+		foreach my $fault (pairkeys @faults)
+		{
+			my $own  = median_of($case, $fault, 'pg_leader') // next;
+			my $base = median_of($case, $fault, 'base')      // next;
+
+			report sprintf
+			  '%s, %s: pg_leader / base, ratio of the medians: %.2f',
+			  $case, $fault, $own / $base;
+		}
+	}
+	return;
+}
+
 sub report_figures
 {
 	foreach my $what (sort keys %figures)
@@ -409,7 +426,8 @@ measure_group($_)
   foreach grep { $_ ne 'pg_leader' && $_ ne 'base' } @system_names;
 
 foreach
-  my $part (\&report_table, \&report_figures, \&report_steps, \&report_rows)
+  my $part (\&report_table, $most_rounds{base} ? \&report_ratios_to_base : (),
+	\&report_figures, \&report_steps, \&report_rows)
 {
 	report '';
 	$part->();
