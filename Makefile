@@ -56,10 +56,12 @@
 #:                        CHROOTS=dir keeps them for later runs, 200 MB each
 #:   make soak            TAP tests over and over, for HOURS=1 or until one fails
 #:   make bench           medians, and ratios to a peer measured in the same run; ROUNDS=20,
-#:                        BENCH=name for one file of bench/, whose head says more
+#:                        BENCH=name for one file of bench/, whose head says more; BASE=commit
 #:   make bench BENCH=size   how long a database in use accepts no writes, beside pg_promote()
 #:                        and Patroni; ROUNDS=7, CASES, FAULTS, SYSTEMS, BASE=commit
 #:   make bench BENCH=rejoin   how long a rewind takes; ROUNDS=7, BASE=commit
+#:   make bench BENCH=sick   how long clients suffer from a slow disk, a lossy link or a cut-off
+#:                        primary, beside Patroni; ROUNDS=3, FAULTS, SYSTEMS
 #:   make bench BENCH=peers   "size" of an empty database beside all peers, for an hour
 #:   make failover        kill the leader of three nodes 50 times and measure how
 #:                        long it takes; KILLS=n, WHAT=power kills all at once,
@@ -276,12 +278,12 @@ endif
 
 # Variables of the command line reach bench.sh through the environment.
 bench:
-	@$(DEV)/install_packages.sh $(if $(filter idle peers size,$(BENCH)),peers,check)
+	@$(DEV)/install_packages.sh $(if $(filter idle peers sick size,$(BENCH)),peers,check) $(if $(filter sick,$(BENCH)),stand)
 ifeq ($(BENCH),peers)
 	@CASES=empty FAULTS='kill host' SYSTEMS='pg_leader pg_leader_fastest floor patroni patroni_default=3 pg_auto_failover pg_auto_failover_default=3' \
 		$(DEV)/test/bench.sh $(or $(ROUNDS),7) size
 else
-	@$(DEV)/test/bench.sh $(or $(ROUNDS),$(if $(filter size rejoin,$(BENCH)),7,20)) $(BENCH)
+	@$(DEV)/test/bench.sh $(or $(ROUNDS),$(if $(filter sick,$(BENCH)),3),$(if $(filter size rejoin,$(BENCH)),7,20)) $(BENCH)
 endif
 
 check-all:

@@ -14,7 +14,7 @@ PgLeaderManaged - a replicated database that another program manages
 
 =head1 DESCRIPTION
 
-Three servers on loopback, each started and watched by an agent of its own, which
+Three servers on loopback or on L<PgLeader::Hosts>, each started and watched by an agent of its own, which
 the clients, questions and faults of a L<PgLeader::Cluster> work with.  A peer is a
 class that inherits from this one.  It has C<start_agent($id)>,
 C<wait_until_healthy>, and C<missing>: what it lacks on this machine, undef if
@@ -89,6 +89,24 @@ sub find_missing
 		return $name unless grep { -x "$_/$name" } split /:/, $ENV{PATH};
 	}
 	return undef;
+}
+
+=item $peer->is_on_hosts, $peer->ip_address($id)
+
+Whether each node has a host of its own; the address at which the others reach a node.
+
+=cut
+
+sub is_on_hosts
+{
+	my ($self) = @_;
+	return defined $self->{launchers};
+}
+
+sub ip_address
+{
+	my ($self, $id) = @_;
+	return $self->is_on_hosts ? "10.9.0.1$id" : '127.0.0.1';
 }
 
 =item $peer->launch($name, @command)

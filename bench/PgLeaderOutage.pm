@@ -17,6 +17,9 @@ between two of its acknowledged commits, from the fault until shortly after the 
 primary's first one.  A second client knows the former primary only, and would be
 the one to notice two primaries.
 
+A primary that is sick may go on committing slowly, which leaves no long gap.  For such
+faults, measure_recovery() judges the throughput of several clients.
+
 =cut
 
 package PgLeaderOutage;
@@ -26,16 +29,22 @@ use warnings;
 
 use Fcntl qw(SEEK_SET);
 use IPC::Run;
-use List::Util qw(max);
+use List::Util qw(all max);
 use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
-use Time::HiRes qw(time);
+use Time::HiRes qw(sleep time);
 
 # The next primary is watched for so long, as its first checkpoint begins then.
 use constant AFTERMATH_SECONDS => 0.3;
 
 # Each attempt makes the servers fork, on the processors that the failover needs.
 use constant RECONNECT_MS => 5;
+
+# For measure_recovery(): its clients, how long their former throughput is measured, and for
+# how many seconds in a row they must have half of it.
+use constant POOL_SIZE      => 4;
+use constant FORMER_SECONDS => 5;
+use constant STEADY_SECONDS => 5;
 
 use constant WARM_UP_SECONDS => 0.2;
 use constant ROWS_PER_CLIENT => 1_000_000_000;
@@ -93,14 +102,21 @@ sub _await_answer
 		$what);
 }
 
-# Returns all that it was told to be committed.
+# All that the client has been told to be committed.
+sub _answers
+{
+	my ($client) = @_;
+	return map { _parse($_) } slurp_file($client->{path}) =~ /(.+)\n/g;
+}
+
+# Returns its answers.
 sub _end_client
 {
 	my ($client) = @_;
 
 	delete $running{$client};
 	$client->{run}->kill_kill(grace => 1);
-	my @answers = map { _parse($_) } slurp_file($client->{path}) =~ /(.+)\n/g;
+	my @answers = _answers($client);
 	unlink $client->{path};
 	return @answers;
 }
@@ -140,6 +156,49 @@ sub _longest_gap
 	return @gap;
 }
 
+sub _commit_times
+{
+	my (@pool) = @_;
+	my @times =
+	  sort { $a <=> $b } map { $_->{time} } map { _answers($_) } @pool;
+	return @times;
+}
+
+# The first of these sorted times that begins STEADY_SECONDS seconds with at least $rate commits
+# in each; undef if none does.
+sub _first_steady
+{
+	my ($rate, @times) = @_;
+
+	foreach my $i (0 .. $#times)
+	{
+		my @counts = (0) x STEADY_SECONDS;
+
+		foreach my $later ($i .. $#times)
+		{
+			my $second = int($times[$later] - $times[$i]);
+			last if $second >= STEADY_SECONDS;
+			$counts[$second]++;
+		}
+		return $times[$i] if all { $_ >= $rate } @counts;
+	}
+	return undef;
+}
+
+# The numbers of rows that measure() describes.  The table is empty afterwards.
+sub _verify_rows
+{
+	my ($database, @answers) = @_;
+	my %there =
+	  map { $_->[0] => 1 }
+	  @{ $database->ask_primary('DELETE FROM written RETURNING id') };
+
+	return (
+		acknowledged => scalar @answers,
+		lost         => scalar(grep { !$there{ $_->{row} } } @answers),
+		late         => _count_late(@answers));
+}
+
 =head1 FUNCTIONS
 
 =over
@@ -167,8 +226,6 @@ C<lost>, and acknowledged C<late>: after another server had taken over.
 The outage ends with a commit on another server; with the option C<anywhere> also in
 a new session on the same one.  The option C<then> is called when the clients have
 ended, before the rows are verified.
-
-=back
 
 =cut
 
@@ -202,16 +259,61 @@ sub measure
 	push @answers, _end_client($loyal);
 	$option{then}->() if defined $option{then};
 
-	my %there =
-	  map { $_->[0] => 1 }
-	  @{ $database->ask_primary('DELETE FROM written RETURNING id') };
 	return {
-		ms           => 1000 * ($ended - $began),
-		began        => $began,
-		ended        => $ended,
-		acknowledged => scalar @answers,
-		lost         => scalar(grep { !$there{ $_->{row} } } @answers),
-		late         => _count_late(@answers)
+		ms    => 1000 * ($ended - $began),
+		began => $began,
+		ended => $ended,
+		_verify_rows($database, @answers)
+	};
+}
+
+=item measure_recovery($database, $connection, $fault, %option)
+
+Calls $fault while clients with that connection string write.  Each of them keeps its
+connection until it gets an error.  Returns a hash with the C<former> commits per second, the
+C<seconds> from the fault until the clients steadily have half of that again, and the commits
+per second at the C<last>.  It also has the numbers of rows that measure() returns.
+
+C<seconds> is undef if it would exceed the option C<limit>.  The option C<then> is as for measure().
+
+=back
+
+=cut
+
+sub measure_recovery
+{
+	my ($database, $connection, $fault, %option) = @_;
+	my @pool =
+	  map { _start_client($connection, RECONNECT_MS) } 1 .. POOL_SIZE;
+	my $rate = sub {
+		my $from = time - $_[0];
+		return grep({ $_ > $from } _commit_times(@pool)) / $_[0];
+	};
+
+	_await_answer($database, $_, sub { 1 }, 'the first commit') foreach @pool;
+	sleep FORMER_SECONDS;
+	my $former = $rate->(FORMER_SECONDS) or die "the clients do not commit\n";
+
+	$fault->();
+	my $fault_at = time;
+	my $steady_at;
+	while (!defined $steady_at
+		&& time < $fault_at + $option{limit} + STEADY_SECONDS)
+	{
+		sleep 1;
+		$steady_at = _first_steady($former / 2,
+			grep { $_ > $fault_at } _commit_times(@pool));
+	}
+	undef $steady_at if ($steady_at // 0) > $fault_at + $option{limit};
+	my $last = $rate->(STEADY_SECONDS);
+
+	my @answers = map { _end_client($_) } @pool;
+	$option{then}->() if defined $option{then};
+	return {
+		former  => $former,
+		seconds => defined $steady_at ? $steady_at - $fault_at : undef,
+		last    => $last,
+		_verify_rows($database, @answers)
 	};
 }
 

@@ -5,7 +5,8 @@ PgLeaderPatroni - a peer of pg_leader: Patroni with etcd
 
 =head1 DESCRIPTION
 
-A L<PgLeaderManaged> with one etcd.
+A L<PgLeaderManaged> with one etcd.  On hosts, etcd has a member on each of them, and every
+agent knows all members.
 
 Its timings are its own defaults, or faster than any that Patroni's documents allow
 (ttl 20, retry_timeout 3), as Debian's version takes them: so it cannot be said that
@@ -57,10 +58,24 @@ C<default> or C<fastest>, and settings of PostgreSQL.
 sub new
 {
 	my ($class, $timings, %settings) = @_;
-	my $self = $class->SUPER::new(etcd => PgLeaderEtcd::free_address());
 
-	$self->_configure($_, $timings{$timings}, \%settings) foreach $self->ids;
-	return $self;
+	return $class->SUPER::new(
+		timings  => $timings{$timings},
+		settings => \%settings);
+}
+
+=item $patroni->move_etcd_leader($id)
+
+Makes the member of etcd on the host of that node its leader.
+
+=cut
+
+sub move_etcd_leader
+{
+	my ($self, $id) = @_;
+
+	PgLeaderEtcd::move_leader($self, $self->{etcd}[$id], @{ $self->{etcd} });
+	return;
 }
 
 =item $patroni->stop_agent($id)
@@ -117,16 +132,16 @@ sub switch_over
 # Patroni reads YAML, and JSON is that.
 sub _configure
 {
-	my ($self, $id, $timings, $settings) = @_;
+	my ($self, $id) = @_;
 	my $node = $self->node($id);
 	my $rest = $self->{rest}[$id] =
-	  PgLeaderEtcd::free_address();
-	my $sql   = '127.0.0.1:' . $node->port;
+	  PgLeaderEtcd::free_address($self->ip_address($id));
+	my $sql   = $self->ip_address($id) . ':' . $node->port;
 	my $user  = getpwuid $>;
 	my %trust = (
 		pg_hba => [
 			'local all all trust',
-			map { "host $_ all 127.0.0.1/32 trust" } qw(all replication)
+			map { "host $_ all samenet trust" } qw(all replication)
 		]);
 
 	open my $file, '>', "$self->{folder}/$id.yml"
@@ -136,14 +151,14 @@ sub _configure
 			scope     => 'peer',
 			name      => "node$id",
 			restapi   => { listen => $rest, connect_address => $rest },
-			etcd3     => { hosts  => [ $self->{etcd} ] },
+			etcd3     => { hosts  => $self->{etcd} },
 			bootstrap => {
 				dcs => {
-					%$timings,
+					%{ $self->{timings} },
 					synchronous_mode => JSON::PP::true,
 					postgresql       => {
 						use_pg_rewind => JSON::PP::true,
-						parameters    => $settings
+						parameters    => $self->{settings}
 					}
 				},
 				initdb => [ 'data-checksums', { locale => 'C' } ],
@@ -170,14 +185,20 @@ sub _configure
 sub start_agent
 {
 	my ($self, $id) = @_;
-	return $self->launch("agent$id", 'patroni', "$self->{folder}/$id.yml");
+	return $self->launch(
+		"agent$id", $self->launcher($id),
+		'patroni',  "$self->{folder}/$id.yml");
 }
 
 sub start_database
 {
 	my ($self) = @_;
 
-	PgLeaderEtcd::launch_members($self, $self->{etcd});
+	$self->{etcd} =
+	  [ map { PgLeaderEtcd::free_address($self->ip_address($_)) }
+		  $self->is_on_hosts ? $self->ids : 0 ];
+	$self->_configure($_) foreach $self->ids;
+	PgLeaderEtcd::launch_members($self, @{ $self->{etcd} });
 	return $self->SUPER::start_database;
 }
 
@@ -208,7 +229,8 @@ sub wait_until_healthy
 sub _has_noted
 {
 	my ($self, $primary, $standby) = @_;
-	my $answer = HTTP::Tiny->new(timeout => 2)
+	my $answer =
+	  HTTP::Tiny->new(timeout => 2, no_proxy => $self->ip_address($primary))
 	  ->get("http://$self->{rest}[$primary]/cluster");
 
 	return $answer->{success}

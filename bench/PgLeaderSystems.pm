@@ -1,7 +1,7 @@
 
 =head1 NAME
 
-PgLeaderSystems - what fails over in size.pl, and how each fault is caused there
+PgLeaderSystems - what fails over in size.pl and sick.pl, and how size.pl causes each fault
 
 =head1 DESCRIPTION
 
@@ -13,6 +13,10 @@ A system is a hash:
 
 takes settings of PostgreSQL, and returns a running L<PgLeader::Cluster>, or one that
 something else manages
+
+=item C<new>
+
+does the same, but does not call start_database(); the floor lacks it
 
 =item C<faults>
 
@@ -50,6 +54,20 @@ sub _conf
 {
 	my (%settings) = @_;
 	return join '', map { "$_ = '$settings{$_}'\n" } sort keys %settings;
+}
+
+# The fields "new" and "make" of a system, given the former.
+sub _makers
+{
+	my ($new) = @_;
+
+	return (
+		new  => $new,
+		make => sub {
+			my $database = $new->(@_);
+			$database->start_database;
+			return $database;
+		});
 }
 
 sub _signal
@@ -143,19 +161,18 @@ sub _step_down
 sub _pg_leader
 {
 	my ($timings, %params) = @_;
+	my $new = sub {
+		return PgLeader::Cluster->new(
+			# The commit to compare with may have only the fixed list.
+			fixed_list => defined $ENV{BASE_BINDIR},
+			steady     => 0,
+			%params,
+			settings => $timings,
+			conf     => _conf(@_, log_timezone => 'UTC'));
+	};
 
 	return {
-		make => sub {
-			my $database = PgLeader::Cluster->new(
-				# The commit to compare with may have only the fixed list.
-				fixed_list => defined $ENV{BASE_BINDIR},
-				steady     => 0,
-				%params,
-				settings => $timings,
-				conf     => _conf(@_, log_timezone => 'UTC'));
-			$database->start_database;
-			return $database;
-		},
+		_makers($new),
 		faults => {
 			kill       => [ _signal('KILL'), \&_start_when_killed ],
 			stop       => [ _signal('INT'),  \&_start_when_stopped ],
@@ -228,11 +245,7 @@ sub _peer
 	my ($class, $timings, %faults) = @_;
 
 	return {
-		make => sub {
-			my $peer = $class->new($timings, @_);
-			$peer->start_database;
-			return $peer;
-		},
+		_makers(sub { $class->new($timings, @_) }),
 		faults => {
 			kill      => [ _signal('KILL') ],
 			backend   => [ \&_kill_backend ],

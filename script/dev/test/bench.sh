@@ -2,7 +2,8 @@
 # bench.sh [ROUNDS [NAME...]]
 #
 # The benchmarks bench/NAME.pl, with ROUNDS (20) rounds each; without a name, all but
-# the long ones, "size" and "rejoin".  If BASE names a commit, these two compare with it.
+# the long ones, "size", "rejoin" and "sick".  If BASE names a commit, "size", "rejoin",
+# "pgbench" and "idle" compare with it.
 # The head of each file says which other variables it reads.
 set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
@@ -16,7 +17,7 @@ names=("$@")
 if [ ${#names[@]} -eq 0 ]; then
 	for file in bench/*.pl; do
 		case $file in
-			bench/size.pl | bench/rejoin.pl) ;;
+			bench/size.pl | bench/rejoin.pl | bench/sick.pl) ;;
 			*) names+=("$(basename "$file" .pl)") ;;
 		esac
 	done
