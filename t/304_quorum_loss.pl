@@ -40,7 +40,10 @@ foreach my $case ([ off => '' ],
 {
 	my $writer = PgLeader::Writer->start($database);
 	my ($one, $other) = standbys();
-	my $pid = $database->value($primary, 'SELECT pg_backend_pid()');
+
+	# A session that writes would be dismissed if the standby were slow to start.
+	my $session = $database->open_session($primary);
+	my $pid     = $session->query('SELECT pg_backend_pid()')->[0][0];
 
 	$database->ask($primary, <<'END');
 CREATE ROLE plain LOGIN;
@@ -77,8 +80,8 @@ END
 	$database->start($one);
 	$database->wait_for_primary;
 	$writer->wait_for_rows(20);
-	is($database->value($primary, 'SELECT pg_backend_pid()'),
-		$pid, 'one is back: the same session writes again');
+	is( $session->query('CREATE ROLE later; SELECT pg_backend_pid()')->[0][0],
+		$pid, 'one is back: a session that was there writes');
 	is($read_only->(), 'off on off',
 		'... and a read-only role stays read-only');
 	$database->start($other);

@@ -30,7 +30,8 @@ sub insert
 #
 {
 	my $starts = $database->starts($primary);
-	my $pid    = $database->value($primary, 'SELECT pg_backend_pid()');
+	my $reader = $database->open_session($primary);
+	my $pid    = $reader->query('SELECT pg_backend_pid()')->[0][0];
 
 	$hosts->ip($_, 'link set eth0 down') foreach $database->ids;
 	$database->wait_for(sub { !$database->takes_writes($primary) },
@@ -48,8 +49,8 @@ sub insert
 		'the same primary to write again');
 	is($database->starts($primary),
 		$starts, '... its server was not restarted');
-	is($database->value($primary, 'SELECT pg_backend_pid()'),
-		$pid, '... its sessions are there');
+	is($reader->query('SELECT pg_backend_pid()')->[0][0],
+		$pid, '... its readers are there');
 }
 
 #

@@ -7,7 +7,7 @@
  * Runs in the launcher, a static worker, which also keeps the nodes'
  * addresses (addresses.c).  Waits for nothing but its latch and
  * SharedState.lock; on a member of a replicated database, it also looks at the
- * configuration files and at standby.signal.
+ * configuration files and at standby.signal, and keeps the watch of failover/commit/dismissal.c.
  *
  * The three workers are one Raft node.  When one of them ends, the others are
  * ended, the death of every one is awaited, and all start again, with a new
@@ -42,6 +42,7 @@
 
 #include "clock.h"
 #include "config.h"
+#include "failover/commit/dismissal.h"
 #include "failover/settings/configuration.h"
 #include "failover/settings/standby_signal.h"
 #include "miscadmin.h"
@@ -526,6 +527,8 @@ pg_leader_launcher_main(Datum main_arg)
 
 	/* A former launcher may have had no time for this. */
 	revoke_lease();
+	if (config_failover)
+		dismissal_watch();
 	addresses_begin();
 
 	while (!ShutdownRequestPending)

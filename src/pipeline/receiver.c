@@ -6,7 +6,8 @@
  *
  * Runs in the receiver worker only.  Takes SharedState.lock to copy new
  * addresses, and otherwise waits only for the network and its latch: what finds
- * the inbox full is dropped and counted.
+ * the inbox full is dropped and counted.  So it also keeps the watch of
+ * failover/commit/dismissal.c, which has to work when a disk hangs.
  *
  * Every message passes the same gates, in this order: header, source
  * address, tag and ranges (wire.h), cluster ID, session and sequence number
@@ -28,6 +29,7 @@
 #include "clock.h"
 #include "compat.h"
 #include "config.h"
+#include "failover/commit/dismissal.h"
 #include "failover/lifecycle/shutdown.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -585,6 +587,8 @@ pg_leader_receiver_main(Datum main_arg)
 	WaitEventSet *set;
 
 	worker_begin(WORKER_RECEIVER);
+	if (config_failover)
+		dismissal_watch();
 	set_up(queues_attach(DatumGetUInt32(main_arg)));
 	set = create_wait_set();
 

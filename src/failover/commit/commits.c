@@ -41,6 +41,7 @@
  *	transactions
  *	backends			write_gate.c	before a statement: who may write, and read; also
  *										on a witness
+ *	those, and workers	dismissal.c		ends the connections that a former primary cannot serve
  *	walsenders			standby_auth.c	admits a member, and acts on its reports
  *						member_name.c	the name and its proof, which the walreceiver makes
  *	those, and ticker	this file		wakes the waiting commits
@@ -63,6 +64,7 @@
 #include "compat.h"
 #include "config.h"
 #include "failover/commit/commits.h"
+#include "failover/commit/dismissal.h"
 #include "failover/commit/walsenders.h"
 #include "failover/lifecycle/shutdown.h"
 #include "failover/replay/commit_pace.h"
@@ -156,6 +158,12 @@ none_is_abandoned(void)
 	return pg_atomic_read_u32(&shared_state->failover.abandoned) == 0;
 }
 
+static bool
+none_is_abandoned_or_dismissing(void)
+{
+	return none_is_abandoned() || dismissal_is_due();
+}
+
 static void
 await(bool (*condition) (void))
 {
@@ -178,9 +186,9 @@ commits_await_certainty(void)
 }
 
 void
-commits_await_abandoned(void)
+commits_await_abandoned(bool may_be_stale)
 {
-	await(none_is_abandoned);
+	await(may_be_stale ? none_is_abandoned_or_dismissing : none_is_abandoned);
 }
 
 /* ----------
@@ -294,6 +302,7 @@ disconnect(void)
 	whereToSendOutput = DestNone;
 	if (MyProcPort != NULL)
 		(void) shutdown(MyProcPort->sock, SHUT_RDWR);
+	dismissal_forget();
 }
 
 /* At the next check for interrupts. */
@@ -305,6 +314,18 @@ end_process(void)
 }
 
 static void
+report_doubt(int level)
+{
+	ereport(level,
+			(errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
+			 errmsg("terminating connection because the commit is not confirmed by a quorum"),
+			 errdetail("The wait for the standbys was interrupted.  "
+					   "The transaction takes effect when enough of them confirm it, but a failover may lose it."),
+			 errhint("Reconnect and check whether the transaction was committed.")));
+}
+
+/* The client is told before the server log, which may hang. */
+static void
 abandon(void)
 {
 	is_abandoned = true;
@@ -314,12 +335,9 @@ abandon(void)
 	if (pq_is_send_pending())
 		whereToSendOutput = DestNone;
 	client_min_messages = own_settings.client_min_messages;
-	ereport(WARNING,
-			(errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
-			 errmsg("terminating connection because the commit is not confirmed by a quorum"),
-			 errdetail("The wait for the standbys was interrupted.  The transaction takes effect when enough of them confirm it, but a failover may lose it."),
-			 errhint("Reconnect and check whether the transaction was committed.")));
+	report_doubt(WARNING_CLIENT_ONLY);
 	disconnect();
+	report_doubt(WARNING);
 }
 
 /* Once the commit is visible. */
@@ -417,7 +435,7 @@ commits_begin_second_phase(void)
 	demand_lease();
 
 	/* An earlier attempt may be the reason why the transaction is gone. */
-	commits_await_abandoned();
+	commits_await_abandoned(false);
 	commits_await_certainty();
 	demand_lease();
 	begin_guard();

@@ -25,8 +25,11 @@ extern void commits_await_certainty(void);
  * Wait until the commits whose clients were disconnected have become visible.  These
  * clients are going to look for them; and each further commit would occupy another
  * process that cannot be ended.
+ *
+ * With "may_be_stale", the wait also ends while this primary dismisses its clients.  It takes no
+ * further commits then, and those that it has abandoned may stay invisible until it restarts.
  */
-extern void commits_await_abandoned(void);
+extern void commits_await_abandoned(bool may_be_stale);
 
 /*
  * Around COMMIT PREPARED and ROLLBACK PREPARED, which are no commits of their own

@@ -32,6 +32,7 @@
 #include "config.h"
 #include "executor/executor.h"
 #include "failover/commit/commits.h"
+#include "failover/commit/dismissal.h"
 #include "failover/commit/standby_auth.h"
 #include "failover/commit/write_gate.h"
 #include "failover/settings/setting_table.h"
@@ -53,7 +54,8 @@ typedef enum Reach
 	REACH_SERVER,				/* the server itself: always answered */
 	REACH_CATALOGS,
 	REACH_COMMAND,				/* a utility command, which may do anything */
-	REACH_DATA					/* what clients have stored */
+	REACH_DATA,					/* what clients have stored */
+	REACH_OUTCOMES				/* that, or what has become of transactions */
 } Reach;
 
 static planner_hook_type previous_planner = NULL;
@@ -143,21 +145,25 @@ refuse_new_transaction(Reach reach)
 				 errhint("Connect to the server that accepts writes, and repeat the transaction.")));
 }
 
-/*
- * Before a statement on a primary.  Subscribers of the database send theirs to
- * walsenders; a parallel worker's leader has passed for it.
- */
+/* Subscribers of the database send their statements to walsenders; a parallel worker's leader has passed for it. */
+static bool
+is_gated(void)
+{
+	return (MyBackendType == B_BACKEND || MyBackendType == B_WAL_SENDER) && !RecoveryInProgress();
+}
+
+/* Before a statement. */
 static void
 pass_gate(Reach reach)
 {
-	if ((MyBackendType != B_BACKEND && MyBackendType != B_WAL_SENDER) || RecoveryInProgress())
+	if (!is_gated())
 		return;
 	if (lifecycle_has(GATE_ENDING))
 		refuse_new_transaction(reach);
 	if (reach >= REACH_DATA)
 		refuse_stale_read();
 	if (reach >= REACH_COMMAND)
-		commits_await_abandoned();
+		commits_await_abandoned(reach < REACH_OUTCOMES);
 	if (reach >= REACH_CATALOGS)
 		commits_await_certainty();
 	if (lifecycle_write_status() == WRITES_REFUSED)
@@ -253,7 +259,7 @@ access_object(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 	if (previous_object_access != NULL)
 		previous_object_access(access, class_id, object_id, sub_id, arg);
 	if (access == OAT_FUNCTION_EXECUTE && reads_data(object_id))
-		pass_gate(REACH_DATA);
+		pass_gate(REACH_OUTCOMES);
 }
 
 /*
@@ -274,7 +280,12 @@ plan(Query *query, const char *text, int options, ParamListInfo parameters)
 static void
 start_executor(QueryDesc *query, int flags)
 {
-	pass_gate(reach_of_plan(query->plannedstmt));
+	const PlannedStmt *statement = query->plannedstmt;
+
+	if ((statement->commandType != CMD_SELECT || statement->hasModifyingCTE || statement->rowMarks != NIL) &&
+		(flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && is_gated())
+		dismissal_check_write();
+	pass_gate(reach_of_plan(statement));
 	next_hooks.start_executor(query, flags);
 }
 
@@ -290,6 +301,18 @@ is_second_phase(const Node *statement)
 	return kind == TRANS_STMT_COMMIT_PREPARED || kind == TRANS_STMT_ROLLBACK_PREPARED;
 }
 
+/* Is this command of use only on the present primary? */
+static bool
+needs_primary(Node *statement)
+{
+	if (IsA(statement, ListenStmt) || IsA(statement, NotifyStmt) || is_second_phase(statement))
+		return true;
+
+	/* A statement that is only prepared writes when it is executed. */
+	return reach_of_utility(statement) != REACH_SERVER && !IsA(statement, PrepareStmt) &&
+		GetCommandLogLevel(statement) <= LOGSTMT_MOD;
+}
+
 static void
 process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
 				ProcessUtilityContext context, ParamListInfo parameters,
@@ -297,6 +320,9 @@ process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
 				QueryCompletion *completion)
 {
 	bool		ends_prepared = is_second_phase(statement->utilityStmt) && !RecoveryInProgress();
+
+	if (is_gated() && needs_primary(statement->utilityStmt))
+		dismissal_check_write();
 
 	/* Transactions must always be able to end. */
 	if (!IsA(statement->utilityStmt, TransactionStmt))
@@ -350,7 +376,10 @@ admit(Port *port, int status)
 	next_hooks.authenticate(port, status);
 	if (status != STATUS_OK)
 		return;
-	is_starting = !am_walsender;
+	dismissal_admit();
+
+	/* A consumer that was dismissed has to find the other primary. */
+	is_starting = !am_walsender || dismissal_is_due();
 	if (am_walsender)
 		standby_auth_admit(port);
 }
@@ -367,6 +396,7 @@ write_gate_install(void)
 	next_hooks = session_hooks_install(hooks);
 	RegisterXactCallback(finish_startup, NULL);
 	commits_install();
+	dismissal_install();
 }
 
 /* ----------

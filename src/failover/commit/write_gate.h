@@ -7,7 +7,7 @@
  * refuses them the same way, in sessions that were there before as well, and lets
  * clients know that look for a server which accepts writes
  * (target_session_attrs=read-write).  With pg_leader.stale_reads off it refuses
- * reads as well.
+ * reads as well.  If that lasts, it ends the sessions that write; see dismissal.c.
  *
  *-------------------------------------------------------------------------
  */

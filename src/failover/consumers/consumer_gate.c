@@ -18,8 +18,9 @@
  * backups and pg_leader's own tools are exempt, as a primary may need them to get its quorum
  * back.
  *
- * Without a quorum a consumer waits without a limit, and "note" says so.  Only a shutdown
- * ends that wait: the cluster has no primary meanwhile, so no consumer may delay it for long.
+ * Without a quorum a consumer waits, and "note" says so.  A primary that may have been replaced
+ * dismisses it once (commit/dismissal.c).  Otherwise only a shutdown ends that wait: the cluster
+ * has no primary meanwhile, so no consumer may delay it for long.
  *
  * The file begins with the limit, the wait and the shutdown, which all consumers share.  The
  * sections on streams follow, which run in walsenders that serve no member.  The last one,
@@ -45,6 +46,7 @@
 #include "clock.h"
 #include "compat.h"
 #include "config.h"
+#include "failover/commit/dismissal.h"
 #include "failover/commit/walsenders.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/data/progress.h"
@@ -365,6 +367,8 @@ consumer_gate_sleep(ConsumerWait *wait, TimeLineID timeline, XLogRecPtr seen_lim
 
 	if (wait->since_ns == 0)
 		wait->since_ns = now_ns;
+	if (!am_walsender)
+		dismissal_mark();
 	if (now_ns - wait->since_ns >= LONG_WAIT_NS)
 		pg_atomic_write_u64(&shared_state->failover.consumer_held_ns, now_ns);
 	ResetLatch(MyLatch);
@@ -549,6 +553,10 @@ begin_stream(void)
 	stream.is_active = true;
 	stream.is_gated = (MyReplicationSlot == NULL || SlotIsPhysical(MyReplicationSlot)) && !is_exempt();
 	stream.timeline = consumer_gate_timeline();
+
+	/* A consumer that comes back to a former primary has no other to go to. */
+	if (!is_exempt() && !dismissal_is_due())
+		dismissal_mark();
 }
 
 static void

@@ -56,6 +56,7 @@
 #include "clock.h"
 #include "config.h"
 #include "failover/archive/archive.h"
+#include "failover/commit/dismissal.h"
 #include "failover/config/config_sync.h"
 #include "failover/data/data_check.h"
 #include "failover/data/position.h"
@@ -172,6 +173,8 @@ demote_restart(const Turn *turn)
 		switchover_at_shutdown();
 		proc_exit(1);
 	}
+	if (turn->life.cause == ON_DEPOSED)
+		dismissal_finish();
 	ereport(LOG,
 			(errmsg("restarting this server as a standby"),
 			 errdetail("%s", lifecycle_events[turn->life.cause])));

@@ -21,6 +21,7 @@
 #include "config.h"
 #include "failover/archive/archive.h"
 #include "failover/archive/archive_fetch.h"
+#include "failover/commit/dismissal.h"
 #include "failover/commit/write_gate.h"
 #include "failover/config/config_files.h"
 #include "failover/consumers/consumer_gate.h"
@@ -74,6 +75,7 @@ request_memory(void)
 	RequestAddinShmemSpace(shutdown_notice_size());
 	RequestAddinShmemSpace(standby_limits_size());
 	RequestAddinShmemSpace(primary_changes_size());
+	RequestAddinShmemSpace(dismissal_size());
 	slots_request();
 }
 
@@ -202,6 +204,7 @@ prepare_start(void)
 	shutdown_notice_prepare();
 	standby_limits_prepare();
 	primary_changes_prepare();
+	dismissal_prepare();
 	consumer_decoding_install();
 	timelines_clean();
 	timelines_complete();

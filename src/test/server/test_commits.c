@@ -31,6 +31,7 @@
 #include "compat.h"
 #include "error_fixture.h"
 #include "failover/commit/commits.h"
+#include "failover/commit/dismissal.h"
 #include "failover/lifecycle/shutdown.h"
 #include "failover/commit/walsenders.h"
 #include "failover/replay/commit_pace.h"
@@ -112,6 +113,17 @@ RecoveryInProgress(void)
 
 void
 commit_pace_wait(void)
+{
+}
+
+bool
+dismissal_is_due(void)
+{
+	return false;
+}
+
+void
+dismissal_forget(void)
 {
 }
 

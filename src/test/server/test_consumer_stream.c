@@ -22,6 +22,7 @@
 #include <cmocka.h>
 
 #include "error_fixture.h"
+#include "failover/commit/dismissal.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/settings/standby_signal.h"
 #include "libpq/libpq.h"
@@ -49,6 +50,17 @@ void
 standby_signal_hide(void)
 {
 	fail_msg("a stream is no base backup");
+}
+
+bool
+dismissal_is_due(void)
+{
+	return false;
+}
+
+void
+dismissal_mark(void)
+{
 }
 
 void

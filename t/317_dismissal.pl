@@ -1,0 +1,313 @@
+# If this broke, an application would stay with a former primary that it can still reach,
+# and be down although the cluster is up; or it would lose its connections for nothing.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use IPC::Run;
+use PgLeader::Clients;
+use PgLeader::Cluster;
+use PgLeader::Process;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $database = PgLeader::Cluster->new(
+	settings => { stall_timeout => 0 },
+	conf     => "max_prepared_transactions = 10\nautovacuum = off");
+my $primary   = $database->start_database;
+my $clients   = PgLeader::Clients->new($database, $primary);
+my @standbys  = $database->others($primary);
+my $dismissed = qr/terminating connection because this server does not hold/;
+my $in_doubt  = qr/WARNING:  08007: terminating connection/;
+my @stopped;
+
+END { kill 'CONT', @stopped; }
+
+$database->ask($primary,
+		'CREATE TABLE had (id int PRIMARY KEY); CREATE SEQUENCE number;'
+	  . ' CREATE TABLE locked (); INSERT INTO had VALUES (0)');
+
+sub start_waiting
+{
+	my $client  = $clients->start('\set VERBOSITY verbose', @_);
+	my $outcome = $clients->outcome($client);
+
+	die "\"@_\" does not wait: $outcome" if $outcome ne 'waits';
+	return $client;
+}
+
+# A commit that waits, and the arguments of pg_leader_commit_outcome() for it.
+sub start_commit
+{
+	my ($sql) = @_;
+	my $client = start_waiting(
+		'BEGIN',
+		$sql,
+		q{SELECT format('%s, %L, %L', pg_leader_term(),}
+		  . q{ pg_logical_emit_message(true, 'outcome', ''), pg_current_xact_id())},
+		'COMMIT');
+
+	$database->wait_for(
+		sub {
+			PgLeader::Process::read_output($client->{run});
+			$client->{heard} =~ /\n/;
+		},
+		'the transaction ID');
+	return ($client, $client->{heard} =~ /^(.*)/);
+}
+
+sub pid_of
+{
+	my ($session) = @_;
+	return $session->query('SELECT pg_backend_pid()')->[0][0];
+}
+
+# For the primary, this is the same as being cut off from the other nodes.
+sub lose_majority
+{
+	$database->stop('immediate', @standbys);
+	$clients->release_standbys;
+	$database->wait_for_state($primary, 'read-only');
+	return;
+}
+
+sub stop_process
+{
+	my ($pid) = @_;
+
+	push @stopped, $pid;
+	PgLeader::Process::suspend($pid);
+	return;
+}
+
+#
+# A brief lapse of the lease costs no connection.
+#
+{
+	my $writer = $database->open_session($primary, 'DELETE FROM locked');
+	my $pid    = pid_of($writer);
+
+	stop_process($database->wait_for_process($primary, qr/receiver/));
+	$database->wait_for_state($primary, 'read-only');
+	$writer->query('DELETE FROM locked');
+	is($writer->sqlstate, '25006', 'in a brief lapse, a write is refused');
+	kill 'CONT', splice @stopped;
+	$database->wait_for(sub { $writer->query('DELETE FROM locked') },
+		'the lease to return');
+	is(pid_of($writer), $pid, '... and then the same session writes');
+}
+
+#
+# A paused cluster keeps its clients.
+#
+{
+	$database->change('SELECT pg_leader_alter_cluster(paused => true)');
+	$clients->hold_standbys;
+	my $commit = start_waiting('INSERT INTO had VALUES (1)', '\echo done');
+	lose_majority();
+	$database->wait_for_sql($primary,
+		q{SELECT now() > server_state_since + '10 s' FROM pg_leader_status});
+	is($clients->outcome($commit), 'waits', 'in a pause, a commit waits on');
+	is(($database->error($primary, 'INSERT INTO had VALUES (2)'))[1],
+		'25006', '... and a write is only refused');
+	$database->start(@standbys);
+	is($clients->finish($commit), 'done', '... until the majority is back');
+	$database->wait_for_primary;
+	$database->change('SELECT pg_leader_alter_cluster(paused => false)');
+	$database->wait_until_healthy;
+}
+
+#
+# A primary that hears nothing of the others
+#
+{
+	my $starts  = $database->starts($primary);
+	my $connstr = $database->node($primary)->connstr('postgres');
+	my %idle    = (
+		'has written'         => 'INSERT INTO had VALUES (2)',
+		'is in a transaction' => 'BEGIN; INSERT INTO had VALUES (3)',
+		'listens'             => 'LISTEN news',
+		'has only read'       => 'TABLE had',
+		'was refused a write' => 'SELECT');
+	my %writes = (
+		'an INSERT'       => 'INSERT INTO had VALUES (4)',
+		'a row lock'      => 'SELECT FROM had FOR UPDATE',
+		'DDL'             => 'CREATE TABLE more ()',
+		'nextval()'       => q{SELECT nextval('number')},
+		'COMMIT PREPARED' => q{COMMIT PREPARED 'other'});
+	my %pooled = map { $_ => $database->open_session($primary, 'TABLE had') }
+	  keys %writes;
+
+	$_ = $database->open_session($primary, $_) foreach values %idle;
+	my %pids     = map { $_ => pid_of($idle{$_}) } keys %idle;
+	my $consumer = { name => 'the consumer', heard => '' };
+	$consumer->{run} = IPC::Run::start(
+		[
+			qw(setpriv --pdeathsig KILL pg_receivewal --no-loop -d),
+			"$connstr application_name=consumer",
+			'-D',
+			PostgreSQL::Test::Utils::tempdir()
+		],
+		'>&',
+		\$consumer->{heard});
+	$database->wait_for_sql($primary,
+		q{SELECT state = 'streaming' FROM pg_stat_replication WHERE application_name = 'consumer'}
+	);
+
+	$clients->hold_standbys;
+	my ($commit, $transaction) =
+	  start_commit('UPDATE had SET id = 5 WHERE id = 0; LOCK locked');
+	my $prepare = start_waiting(
+		'BEGIN',
+		'INSERT INTO had VALUES (6)',
+		q{PREPARE TRANSACTION 'six'});
+	my %busy = (
+		'a wait for a row' => start_waiting('DELETE FROM had WHERE id = 0'),
+		'a query that waits for a lock' => start_waiting('TABLE locked'),
+		'a long statement'              =>
+		  $clients->start('INSERT INTO had SELECT 7 FROM pg_sleep(600)'));
+	$database->wait_for_sql($primary,
+		q{SELECT count(*) = 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'}
+	);
+
+	lose_majority();
+	$database->wait_for_sql($primary,
+		q{SELECT now() > server_state_since + '2 s' FROM pg_leader_status});
+	$idle{'was refused a write'}->query(q{SELECT nextval('number')});
+	is($idle{'was refused a write'}->sqlstate,
+		'25006', 'at first, a write is only refused');
+	is($clients->outcome($commit), 'waits', '... and a commit waits');
+
+	like($clients->finish($commit), $in_doubt,
+		'then that commit is in doubt');
+	like($clients->finish($prepare),  $in_doubt,  '... as is PREPARE');
+	like($clients->finish($busy{$_}), $dismissed, "... $_ ends")
+	  foreach sort keys %busy;
+	like($clients->finish($consumer), $dismissed, '... a consumer leaves');
+	foreach my $name (grep { $_ ne 'has only read' } sort keys %idle)
+	{
+		ok( $database->wait_for(
+				sub { !kill 0, $pids{$name} },
+				"process $pids{$name} to end"),
+			"... an idle session that $name ends");
+	}
+	foreach my $name (sort keys %writes)
+	{
+		$pooled{$name}->query($writes{$name});
+		is($pooled{$name}->sqlstate, '57P01', "... $name ends its session");
+	}
+	like($clients->finish($clients->start('INSERT INTO had VALUES (4)')),
+		$dismissed, '... also a new one');
+	command_fails_like(
+		[
+			'psql', '-Xc', 'IDENTIFY_SYSTEM',
+			"$connstr replication=database target_session_attrs=read-write"
+		],
+		qr/session is read-only/,
+		'... and a consumer that looks for the primary passes it by');
+
+	my $reader = $idle{'has only read'};
+	is($reader->query('SELECT sum(id) FROM had')->[0][0],
+		3, 'a reader is answered, and sees no commit that is in doubt');
+	is( $database->value(
+			$primary, "SELECT pg_leader_commit_outcome($transaction)"),
+		'in progress',
+		'... whose outcome is open');
+	like($clients->finish($clients->start('TABLE pg_prepared_xacts')),
+		$dismissed, '... and nobody learns of the prepared transaction');
+
+	$database->start(@standbys);
+	is($database->wait_for_primary, $primary, 'the lease returns');
+	is( $database->value(
+			$primary, "SELECT pg_leader_commit_outcome($transaction)"),
+		'committed',
+		'... the commit takes effect');
+	ok($reader->query(q{ROLLBACK PREPARED 'six'}), '... a session can write');
+	is(pid_of($reader), $pids{'has only read'}, '... which has stayed');
+	is($database->starts($primary), $starts, '... and nothing has restarted');
+	$database->wait_until_healthy;
+}
+
+#
+# A primary that knows that it was deposed, and restarts
+#
+{
+	my $starts = $database->starts($primary);
+
+	$clients->hold_standbys;
+	my $commit = start_waiting('INSERT INTO had VALUES (8)');
+	kill 'TERM', $database->wait_for_process($primary, qr/ticker/);
+	like($clients->finish($commit),
+		$in_doubt, 'a restart reports a commit as in doubt');
+	$clients->release_standbys;
+	$database->wait_for_restart($primary, $starts);
+	$primary = $database->wait_until_healthy;
+}
+
+#
+# A primary whose log hangs, so that it cannot restart
+#
+{
+	my $former = $primary;
+
+	# Only a start turns the collector on.
+	$database->node($former)
+	  ->append_conf('postgresql.conf',
+		"logging_collector = on\nlog_statement = mod");
+	$database->stop('fast', $former);
+	$database->start($former);
+	$database->wait_until_healthy;
+	$database->make_primary($former);
+	$database->wait_until_healthy;
+	$clients = PgLeader::Clients->new($database, $former);
+
+	$clients->hold_standbys;
+	my ($commit, $transaction) = start_commit('INSERT INTO had VALUES (9)');
+
+	# Like a process that waits for a disk, this one runs no signal handler.
+	my $blocked = start_waiting('INSERT INTO had VALUES (9)');
+	stop_process($clients->of_process($blocked, 'pid'));
+
+	stop_process($database->wait_for_process($former, qr/logger/));
+	my $logging =
+	  $clients->start('DELETE FROM had WHERE id < 0 -- ' . 'x' x 100_000);
+	stop_process($database->wait_for_process($former, qr/ticker/));
+
+	like($clients->finish($commit),
+		$in_doubt, 'without a log, a commit is reported as in doubt');
+	like(
+		$clients->finish($logging),
+		qr/server closed the connection/,
+		'... a statement that is being logged loses its connection');
+  SKIP:
+	{
+		my $yama = '/proc/sys/kernel/yama/ptrace_scope';
+		my ($major, $minor) =
+		  slurp_file('/proc/sys/kernel/osrelease') =~ /^(\d+)\.(\d+)/;
+
+		skip 'the kernel gives no access to the sockets of other processes',
+		  1
+		  if ($major <=> 5 || $minor <=> 6) < 0
+		  || (-e $yama && slurp_file($yama) != 0)
+		  || slurp_file('/proc/self/status') =~ /^Seccomp:\s*[1-9]/m;
+		like(
+			$clients->finish($blocked),
+			qr/server closed the connection/,
+			'... and so does a process that cannot run');
+	}
+
+	# The walsenders go on only when the standbys have left them.
+	my $next = $database->wait_for_primary(not => $former);
+	$database->kill_postmaster($former);
+	kill 'CONT', splice @stopped;
+	$clients->release_standbys;
+	$database->wait_for_end($former);
+	is( $database->value(
+			$next, "SELECT pg_leader_commit_outcome($transaction)"),
+		'aborted',
+		'... and the next primary tells that the commit is lost');
+}
+
+done_testing();
