@@ -146,6 +146,10 @@ FINDING(FINDING_SHUTTING_DOWN, "shutting_down", "note", SEVERITY_WARNING,
 		"End the sessions that delay the shutdown, or use its fast mode.")
 FINDING(FINDING_CANNOT_SERVE, "cannot_serve", "note", SEVERITY_WARNING,
 		"See the server log, and repair the fault on this host or on any standby.")
+FINDING(FINDING_COMMITS_SLOW, "commits_slow", "note", SEVERITY_WARNING,
+		"Check the disk or the network that the finding names.  If the primary is busy, reduce its load.")
+FINDING(FINDING_RESOURCE_EXHAUSTED, "resource_exhausted", "note", SEVERITY_WARNING,
+		"See the server log for the resource, and end the sessions that hold it.")
 FINDING(FINDING_SWITCHOVER_WAITING, "switchover_waiting", "note", SEVERITY_WARNING,
 		"See the findings of the successor.")
 FINDING(FINDING_LOGIN_FAILED, "login_failed", "note", SEVERITY_WARNING,
