@@ -27,6 +27,7 @@
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/shutdown.h"
 #include "failover/replay/replay_lag.h"
+#include "failover/room/room_watch.h"
 #include "failover/stream/stream.h"
 #include "log/event_log.h"
 #include "miscadmin.h"
@@ -912,6 +913,8 @@ pg_leader_ticker_main(Datum main_arg)
 		drive_turn(&ticker.drive, MESSAGES_PER_TURN(ticker.drive.view.node_count), true);
 		carry_out();
 		more = drive_has_more(&ticker.drive);
+		if (config_failover || config_witness)
+			room_watch(&ticker.publication.next);
 		if (config_failover)
 		{
 			primary_changes_observe(&ticker.drive.view);
