@@ -25,8 +25,8 @@
  * The watch has to work when the log or a disk hangs.  It runs in the handler of a timer, takes no
  * lock, logs nothing and opens no file.  Two processes keep it: the receiver, which does not depend
  * on a disk, and the launcher, which runs when the receiver cannot.  Each step can be repeated.
- * PGPROC and the published state are read without their locks; a value that is a moment old delays
- * a dismissal by one look, or costs a client its connection.
+ * PGPROC, the life cycle and the published state are read without their locks; a value that is a
+ * moment old delays a dismissal by one look, or costs a client its connection.
  *
  *-------------------------------------------------------------------------
  */
@@ -320,6 +320,19 @@ cut(ClientConnection *connection, pid_t pid)
 	shut_down_from_outside(connection, pid);
 }
 
+static bool
+ticker_hangs(void)
+{
+	return shared_state_worker_pid(WORKER_TICKER) != 0 && !shared_state_is_live(&shared_state->published);
+}
+
+/* The restart after a switchover waits for this session, which is to hear of the successor. */
+static bool
+is_requester(pid_t pid)
+{
+	return shared_state->published.raft.must_stop && shared_state->lifecycle.switchover.requester == pid;
+}
+
 /*
  * Does an unmarked session wait for something that may never come?  The commits that nobody confirms
  * keep their locks.  On a server that could not restart, or whose ticker hangs, anything may block
@@ -341,7 +354,7 @@ is_stuck(ClientConnection *connection, const volatile PGPROC *process, uint64 no
 	if (!LocalTransactionIdIsValid(transaction) ||
 		clock_elapsed_ns(pg_atomic_read_u64(&connection->seen_ns), now_ns) < STUCK_NS)
 		return false;
-	if (shared_state->published.raft.must_stop || !shared_state_is_live(&shared_state->published))
+	if (shared_state->published.raft.must_stop || ticker_hangs())
 		return event != WAIT_EVENT_CLIENT_READ;
 	return event == WAIT_EVENT_SYNC_REP || (event & WAIT_CLASS_MASK) == PG_WAIT_LOCK;
 }
@@ -356,7 +369,7 @@ look_at_connections(bool is_due, uint64 now_ns)
 		pid_t		pid = (pid_t) pg_atomic_read_u32(&connection->pid);
 		uint64		told_ns;
 
-		if (pid == 0)
+		if (pid == 0 || is_requester(pid))
 			continue;
 		pg_read_barrier();
 		told_ns = pg_atomic_read_u64(&connection->told_ns);
@@ -432,7 +445,6 @@ tell_waiting_commits(void)
 void
 dismissal_finish(void)
 {
-	pid_t		requester = lifecycle_read().switchover.requester;
 	uint64		end_ns = clock_now_ns() + FAREWELL_NS;
 
 	while (tell_waiting_commits() && clock_now_ns() < end_ns)
@@ -443,7 +455,7 @@ dismissal_finish(void)
 		pid_t		pid = (pid_t) pg_atomic_read_u32(&connection->pid);
 		uint32		event = ProcGlobal->allProcs[i].wait_event_info;
 
-		if (pid != 0 && pid != requester && (event == 0 || (event & WAIT_CLASS_MASK) == PG_WAIT_IO))
+		if (pid != 0 && !is_requester(pid) && (event == 0 || (event & WAIT_CLASS_MASK) == PG_WAIT_IO))
 			shut_down_from_outside(connection, pid);
 	}
 }
