@@ -21,6 +21,7 @@
 #include "funcapi.h"
 #include "postmaster/startup.h"
 #include "storage/latch.h"
+#include "storage/lock.h"
 #include "utils/memutils.h"
 
 /* Where assign_synchronous_commit() is declared. */
@@ -51,6 +52,20 @@
 #if PG_VERSION_NUM < 160000
 #define pgstat_get_local_beentry_by_index(index)	pgstat_fetch_stat_local_beentry(index)
 #endif
+
+/* Does this process hold that lock on a shared catalog?  17 has another argument. */
+static inline bool
+compat_holds_shared_catalog(Oid relation, LOCKMODE mode)
+{
+	LOCKTAG		tag;
+
+	SET_LOCKTAG_RELATION(tag, InvalidOid, relation);
+#if PG_VERSION_NUM >= 170000
+	return LockHeldByMe(&tag, mode, false);
+#else
+	return LockHeldByMe(&tag, mode);
+#endif
+}
 
 /* 17 asks for a resource owner, and NULL is none; before it was a context. */
 static inline WaitEventSet *

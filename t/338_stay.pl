@@ -18,7 +18,7 @@ my $primary   = $database->start_database;
 my $node      = $database->node($primary);
 my ($standby) = grep { $_ != $primary } $database->ids;
 
-# Its disk is slow and never idle, and all connection slots are taken.
+# All connection slots are taken.
 {
 	$database->wait_until_healthy;
 	my $term = $database->status($primary)->{term};
@@ -37,12 +37,11 @@ my ($standby) = grep { $_ != $primary } $database->ids;
 	like($sessions[-1]->error, qr/too many clients/, 'no slot is left');
 
 	my $from = $database->log_size($primary);
-	$database->begin_fault($primary, 'disk_is_slow');
 
-	# The syncs of these commits alone take longer than stall_timeout.
-	$database->ask($primary, 'INSERT INTO written VALUES (1)')
+	# This takes longer than stall_timeout.
+	$database->ask($primary,
+		'INSERT INTO written SELECT 1 FROM pg_sleep(0.4)')
 	  foreach 1 .. 13;
-	$database->end_fault($primary, 'disk_is_slow');
 	is($database->status($primary)->{term}, $term, 'a busy primary stays');
 
 	# After the reload, the standbys also try their logins.

@@ -66,6 +66,15 @@ sub configure
 	return;
 }
 
+# The next fault must not seem to have followed the last failover.
+sub switch_over
+{
+	await_successors();
+	$primary = $database->hand_over($primary);
+	await_successors();
+	return;
+}
+
 sub gives_way
 {
 	my ($what, $repair, @options) = @_;
@@ -76,7 +85,7 @@ sub gives_way
 	$repair->($former);
 	$primary = $database->wait_for_primary(not => $former);
 	pass("$what: another node accepts writes");
-	await_successors();
+	switch_over();
 	return;
 }
 
@@ -126,7 +135,7 @@ $session->close;
 	takes_over($last);
 	pass('... until a node has it, which then takes over');
 	configure($_, q{session_preload_libraries = ''}) foreach $first, $former;
-	await_successors();
+	switch_over();
 }
 
 #
@@ -212,7 +221,7 @@ $database->node($lagging)
 	pass('... until a node has it');
 	$database->node($primary)->safe_psql('postgres', 'DROP ROLE clerk');
 	unlink $database->node($last)->data_dir . '/lib/own.so';
-	await_successors();
+	switch_over();
 }
 
 #

@@ -29,7 +29,6 @@ database_add_confirmation(RaftMessage *message)
 {
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK && message->from >= 0 && message->from < RAFT_MAX_NODES)
 		message->confirmed_lsn = walsenders_confirmed_by(message->from, message->incarnation);
-	peer_status_rank(&shared_state->failover.status_table, message);
 }
 
 void

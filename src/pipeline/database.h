@@ -23,7 +23,7 @@ typedef void (*DatabaseCarryOut) (void);
 /* For DriveCalls. */
 extern void database_set_commit_rule(void *context, const RaftCommitRule *rule);
 
-/* Set confirmed_lsn, and what health means for the rank, in a message that is about to be fed. */
+/* Set confirmed_lsn in a message that is about to be fed. */
 extern void database_add_confirmation(RaftMessage *message);
 
 /*

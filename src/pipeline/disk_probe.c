@@ -28,8 +28,14 @@
 
 #define TABLESPACES			"pg_tblspc"
 
-#define REQUEST_ROUND		"p"
-#define REQUEST_REST		"r"
+/* A request is the number of the process IDs that follow, which asks for a round, or this. */
+#define REQUEST_REST		(-1)
+
+/* So many always fit into the socket's buffer.  The others count when they have ended. */
+#define MOST_SESSIONS		8192
+
+/* A sync passes through about so many threads, each of which waits for a processor as the child does. */
+#define THREADS_OF_SYNC		4
 
 /*
  * The child keeps its files open.  Overwriting one takes no commit of the file
@@ -116,9 +122,86 @@ close_file(ProbeFile *file)
 	file->fd = -1;
 }
 
-/* Returns an errno, or 0. */
+/* Reads a small file of the kernel's as a string.  Returns false if there is none. */
+static bool
+read_kernel_file(const char *path, char *content, size_t size)
+{
+	int			fd = open(path, O_RDONLY);
+	ssize_t		length = fd < 0 ? -1 : read(fd, content, size - 1);
+
+	if (fd >= 0)
+		(void) close(fd);
+	content[Max(length, 0)] = '\0';
+	return length > 0;
+}
+
+/* Returns the number that follows the first occurrence of "label", or 0. */
+static uint64
+number_after(const char *content, const char *label)
+{
+	const char *place = strstr(content, label);
+
+	return place == NULL ? 0 : strtoull(place + strlen(label), NULL, 10);
+}
+
+/* Returns for how long this process has waited for a processor since its start. */
+static uint64
+processor_wait_ns(void)
+{
+	char		content[128];
+
+	return read_kernel_file("/proc/self/schedstat", content, sizeof(content)) ? number_after(content, " ") : 0;
+}
+
+/* Adds what that process has read and written, with the children that it has reaped. */
+static bool
+count_process(pid_t pid, LoadCounters *counters)
+{
+	char		path[64];
+	char		content[512];
+
+	snprintf(path, sizeof(path), "/proc/%d/io", (int) pid);
+	if (!read_kernel_file(path, content, sizeof(content)))
+		return false;
+	counters->read += number_after(content, "read_bytes:");
+	counters->written += number_after(content, "wchar:");
+	return true;
+}
+
+/* The postmaster comes first, so that a session which ends meanwhile does not count twice. */
+static LoadCounters
+count_load(const pid_t *sessions, int session_count)
+{
+	LoadCounters counters = {0};
+
+	if (count_process(PostmasterPid, &counters))
+		counters.at_ns = clock_now_ns();
+	for (int i = 0; i < session_count; i++)
+		(void) count_process(sessions[i], &counters);
+	return counters;
+}
+
+/* Returns an errno, or 0.  If sync_ns is given, it is set to the time that the disk has taken. */
 static int
-write_file(ProbeFile *file)
+write_bytes(int fd, uint64 *sync_ns)
+{
+	uint64		waited_ns = sync_ns != NULL ? processor_wait_ns() : 0;
+	uint64		began_ns = clock_now_ns();
+	uint64		taken_ns;
+
+	if (pwrite(fd, &probe.steps, sizeof(probe.steps), 0) < 0 || fdatasync(fd) != 0)
+		return errno;
+	if (sync_ns == NULL)
+		return 0;
+	taken_ns = clock_now_ns() - began_ns;
+	waited_ns = THREADS_OF_SYNC * clock_elapsed_ns(waited_ns, processor_wait_ns());
+	*sync_ns = 1 + taken_ns - Min(taken_ns, waited_ns);
+	return 0;
+}
+
+/* As write_bytes(), in a directory. */
+static int
+write_file(ProbeFile *file, uint64 *sync_ns)
 {
 	char		path[MAXPGPATH + sizeof(PROBE_FILE_NAME)];
 
@@ -134,14 +217,12 @@ write_file(ProbeFile *file)
 			return errno == EROFS || errno == EIO ? errno : 0;
 		(void) unlink(path);
 	}
-	if (pwrite(file->fd, &probe.steps, sizeof(probe.steps), 0) < 0 || fdatasync(file->fd) != 0)
-		return errno;
-	return 0;
+	return write_bytes(file->fd, sync_ns);
 }
 
 /*
- * A full disk is none of the probe's business: the standbys' disks hold the same,
- * and it takes a primary to delete something.  A tablespace may have been dropped.
+ * Free space is measured by itself, as it matters who has taken it, and sessions can
+ * use up memory.  A tablespace may have been dropped.
  */
 static bool
 is_fault(int error)
@@ -165,8 +246,9 @@ is_tablespace(const ProbeFile *file)
 }
 
 static void
-probe_disks(int socket)
+probe_disks(int socket, const pid_t *sessions, int session_count)
 {
+	uint64		sync_ns = 0;
 	const ProbeFile *failed = NULL;
 	int			first_error = 0;
 	int			failures = 0;
@@ -197,7 +279,7 @@ probe_disks(int socket)
 		file->is_wanted = false;
 		probe.is_wal_disk = is_on_wal_disk(file->directory);
 		report(socket);
-		error = write_file(file);
+		error = write_file(file, strcmp(file->directory, XLOGDIR) == 0 ? &sync_ns : NULL);
 		if (error != 0)
 			close_file(file);
 		failures += is_fault(error);
@@ -209,6 +291,8 @@ probe_disks(int socket)
 	}
 	probe.rounds++;
 	probe.error = first_error;
+	probe.sync_ns = sync_ns;
+	probe.counters = count_load(sessions, session_count);
 
 	/* Tablespaces come last. */
 	probe.failed_tablespaces = failed != NULL && is_tablespace(failed) ? failures : 0;
@@ -221,20 +305,21 @@ probe_disks(int socket)
 static void
 run_child(int socket, const void *argument)
 {
-	char		request;
+	static pid_t sessions[MOST_SESSIONS];
+	int			request;
 
 	MemoryContextSwitchTo(TopMemoryContext);
 	while (child_process_receive(socket, &request, sizeof(request)))
 	{
 		ListCell   *cell;
 
-		if (request == REQUEST_ROUND[0])
-			probe_disks(socket);
-		else
+		if (request == REQUEST_REST)
 		{
 			foreach(cell, files)
 				close_file(lfirst(cell));
 		}
+		else if (child_process_receive(socket, sessions, request * sizeof(pid_t)))
+			probe_disks(socket, sessions, request);
 	}
 }
 
@@ -276,7 +361,7 @@ start_child(void)
 }
 
 const DiskProbe *
-disk_probe_poll(bool begin)
+disk_probe_poll(bool begin, const pid_t *sessions, int session_count)
 {
 	DiskProbe	received;
 	JobNews		news;
@@ -293,8 +378,11 @@ disk_probe_poll(bool begin)
 	}
 	if (begin && !probe.is_under_way && (job.is_running || start_child()))
 	{
+		int			request = Min(session_count, MOST_SESSIONS);
+
 		asked_ns = clock_now_ns();
-		probe.is_under_way = child_process_send(job.socket, REQUEST_ROUND, 1);
+		probe.is_under_way = child_process_send(job.socket, &request, sizeof(request)) &&
+			child_process_send(job.socket, sessions, request * sizeof(pid_t));
 		has_open_files = true;
 		probe.is_wal_disk = probe.is_tablespace = false;
 		strlcpy(probe.directory, DataDir, sizeof(probe.directory));
@@ -305,7 +393,9 @@ disk_probe_poll(bool begin)
 void
 disk_probe_rest(void)
 {
+	int			request = REQUEST_REST;
+
 	if (has_open_files && job.is_running)
-		(void) child_process_send(job.socket, REQUEST_REST, 1);
+		(void) child_process_send(job.socket, &request, sizeof(request));
 	has_open_files = false;
 }

@@ -6,7 +6,8 @@
  * A child of the ticker writes and syncs a few bytes in pg_wal, the data
  * directory, the state directory and each tablespace.  Its files have no names,
  * so backups and rewinds do not meet them.  It also reads postmaster.pid, which
- * the ticker must not wait for either.
+ * the ticker must not wait for either, and the kernel's counts of what the server's
+ * sessions read and write.
  *
  * For the ticker alone.
  *
@@ -14,6 +15,8 @@
  */
 #ifndef PG_LEADER_DISK_PROBE_H
 #define PG_LEADER_DISK_PROBE_H
+
+#include "pipeline/load.h"
 
 typedef struct DiskProbe
 {
@@ -27,11 +30,16 @@ typedef struct DiskProbe
 	int			error;			/* errno of the last whole round, or 0 */
 	char		failed_directory[MAXPGPATH];
 	int			failed_tablespaces; /* 0 if another directory has failed */
+	uint64		sync_ns;		/* of its write in pg_wal; 0: that has failed */
+	LoadCounters counters;		/* at its end, but for the WAL */
 	bool		is_stopping;	/* the postmaster has begun a shutdown */
 } DiskProbe;
 
-/* Take the child's reports; with "begin", start a round unless one is under way. */
-extern const DiskProbe *disk_probe_poll(bool begin);
+/*
+ * Take the child's reports; with "begin", start a round unless one is under way.  "sessions" are the processes whose
+ * reads and writes it is to count.
+ */
+extern const DiskProbe *disk_probe_poll(bool begin, const pid_t *sessions, int session_count);
 
 /* Have the child close its files, which would keep a volume from being unmounted. */
 extern void disk_probe_rest(void);

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * health.c
- *		Decides from observations whether a server can serve clients.
+ *		Judges a server by what its clients get.
  *
  *-------------------------------------------------------------------------
  */
@@ -18,6 +18,45 @@
 
 /* Short sessions can finish.  Also, a fast shutdown looks alike at first. */
 #define SMART_SHUTDOWN_NS	CLOCK_NS_PER_S
+
+/* The time of a commit is an average over about this long. */
+#define COMMIT_MEMORY_NS	CLOCK_NS_PER_S
+
+/*
+ * Updates the time of a commit.  By Little's law it is the time that all sessions have spent waiting, divided by the
+ * number of commits.  So commits that never end count too, and no session has to read a clock.  Between the commits of
+ * a quiet database the figure is kept, but for no longer than limit_ns.
+ */
+static void
+time_commits(Health *health, const HealthSample *sample, uint64 step_ns, uint64 limit_ns)
+{
+	uint32		ended = health->last.now_ns == 0 ? 0 : sample->commits - health->last.commits;
+	double		kept = (double) COMMIT_MEMORY_NS / (double) (COMMIT_MEMORY_NS + step_ns);
+
+	if (ended == 0 && sample->committing == 0)
+	{
+		health->idle_ns += step_ns;
+		if (health->idle_ns >= limit_ns)
+			health->waited_ns = health->commits = 0;
+		return;
+	}
+	health->idle_ns = 0;
+	health->waited_ns = health->waited_ns * kept + (double) step_ns * sample->committing;
+	health->commits = health->commits * kept + ended;
+}
+
+uint32
+health_commit_ms(const Health *health)
+{
+	return (uint32) (health->waited_ns / Max(health->commits, 1) / CLOCK_NS_PER_MS);
+}
+
+/* The average includes commits that have shared another one's sync, so the threshold is lower than the host's. */
+bool
+health_commits_are_slow(const Health *health)
+{
+	return health_commit_ms(health) >= HEALTH_SLOW_MS / 2;
+}
 
 static bool
 takes_no_connections(const Health *health, const HealthSample *sample)
@@ -42,86 +81,146 @@ takes_no_connections(const Health *health, const HealthSample *sample)
 	return false;
 }
 
-/* Was it so all the time since the last sample, for all that is known? */
+/* Has the disk probe's write not succeeded since the last sample: in a tablespace, or else in another directory? */
 static bool
-persists(const Health *health, const HealthSample *sample, HealthFault fault)
+write_fails(const HealthSample *last, const HealthSample *sample, bool in_tablespace)
+{
+	/* A disk that takes WAL is only busy, even if the probe has to wait. */
+	bool		takes_wal = sample->is_wal_disk && sample->flushed != last->flushed;
+
+	if (sample->disk_fails && last->disk_fails && (sample->failed_tablespaces > 0) == in_tablespace)
+		return true;
+	return sample->awaits_disk && last->awaits_disk && sample->disk_steps == last->disk_steps &&
+		sample->is_tablespace == in_tablespace && !takes_wal;
+}
+
+/* Has one and the same trial session been at that step in both samples? */
+static bool
+trial_waits(const HealthSample *last, const HealthSample *sample, HealthTrial step)
+{
+	return sample->trial == step && last->trial == step && sample->trials == last->trials;
+}
+
+/* Has the server had that trouble all the time since the last sample, for all that is known? */
+static bool
+persists(const Health *health, const HealthSample *sample, HealthTrouble trouble)
 {
 	const HealthSample *last = &health->last;
-	bool		wal_moves = sample->flushed != last->flushed;
 
-	switch (fault)
+	switch (trouble)
 	{
-		case HEALTH_OK:
+		case TROUBLE_NONE:
+		case TROUBLE_UNTOLD:
 			break;
-		case HEALTH_DISK_FAILS:
-			return sample->disk_fails && last->disk_fails;
-		case HEALTH_DISK_HANGS:
-			return sample->awaits_disk && last->awaits_disk &&
-				sample->disk_steps == last->disk_steps && !(sample->is_wal_disk && wal_moves);
-		case HEALTH_WAL_HANGS:
-			return sample->awaits_wal && last->awaits_wal && !wal_moves &&
+		case TROUBLE_ROOM:
+			return sample->lacks_room && last->lacks_room;
+		case TROUBLE_DISK:
+			return write_fails(last, sample, false);
+		case TROUBLE_TABLESPACE:
+			return write_fails(last, sample, true);
+		case TROUBLE_WAL:
+			return sample->awaits_wal && last->awaits_wal && sample->flushed == last->flushed &&
 				sample->wal_io == last->wal_io;
-		case HEALTH_NO_CONNECTIONS:
+		case TROUBLE_LOG:
+			return trial_waits(last, sample, HEALTH_TRIAL_LOGGING) ||
+				(sample->trial == HEALTH_TRIAL_LOGS_SLOWLY && !sample->disk_is_busy);
+		case TROUBLE_CONNECT:
 			return takes_no_connections(health, sample) && takes_no_connections(health, last);
-		case HEALTH_SESSIONS_FAIL:
-			return sample->sessions_fail && last->sessions_fail;
-		case HEALTH_TARGET_FAILS:
+		case TROUBLE_START:
+			return !sample->is_stopping &&
+				(trial_waits(last, sample, HEALTH_TRIAL_STARTING) || sample->trial == HEALTH_TRIAL_FAILS);
+		case TROUBLE_TARGET:
 			return sample->target_fails && last->target_fails;
-		case HEALTH_SHUTDOWN_HANGS:
-			return last->is_stopping && sample->ends_sessions && sample->checkpointer_is_idle;
-		case HEALTH_SMART_SHUTDOWN:
-			return last->is_stopping && !sample->ends_sessions;
+		case TROUBLE_STOPPING:
+
+			/*
+			 * A shutdown's checkpoint may take long, and ends in a
+			 * switchover.
+			 */
+			return last->is_stopping && sample->ends_sessions == last->ends_sessions &&
+				(!sample->ends_sessions || sample->checkpointer_is_idle);
+		case TROUBLE_SLOW_DISK:
+			return health_commits_are_slow(health) && sample->sync_ms >= HEALTH_SLOW_MS;
+		case TROUBLE_SLOW_LINK:
+			return health_commits_are_slow(health) && sample->link_ms >= HEALTH_SLOW_MS;
+		case TROUBLE_EXHAUSTED:
+			return sample->trial == HEALTH_TRIAL_EXHAUSTED;
 	}
 	return false;
 }
 
+/*
+ * A step that succeeds once ends its trouble.  Slowness is different, as a lossy link has good moments: these are
+ * subtracted from the time that it has lasted, which in turn does not grow far beyond the limit.
+ */
 void
-health_observe(Health *health, const HealthSample *sample)
+health_observe(Health *health, const HealthSample *sample, uint64 limit_ns)
 {
-	uint64		step_ns = Min(sample->now_ns - health->last.now_ns, LONGEST_STEP_NS);
+	uint64		step_ns = health->last.now_ns == 0 ? 0 : Min(sample->now_ns - health->last.now_ns, LONGEST_STEP_NS);
 
-	for (int fault = 0; fault < HEALTH_FAULTS; fault++)
+	time_commits(health, sample, step_ns, limit_ns);
+	for (int trouble = 0; trouble < HEALTH_TROUBLES; trouble++)
 	{
-		if (persists(health, sample, (HealthFault) fault))
-			health->lasted_ns[fault] += step_ns;
+		uint64	   *lasted_ns = &health->lasted_ns[trouble];
+		bool		goes_on = persists(health, sample, (HealthTrouble) trouble);
+
+		if (!health_is_slowness((HealthTrouble) trouble))
+			*lasted_ns = goes_on ? *lasted_ns + step_ns : 0;
+		else if (goes_on)
+			*lasted_ns = Min(*lasted_ns + step_ns, limit_ns + limit_ns / 4);
 		else
-			health->lasted_ns[fault] = 0;
+			*lasted_ns -= Min(*lasted_ns, step_ns);
 	}
-	if (sample->connection == HEALTH_CONNECTION_ACCEPTED ||
-		sample->connection == HEALTH_CONNECTION_IGNORED)
+	if (sample->connection == HEALTH_CONNECTION_ACCEPTED || sample->connection == HEALTH_CONNECTION_IGNORED)
 		health->has_connected = true;
 	health->last = *sample;
 }
 
 int
-health_severity(const Health *health, HealthFault fault)
+health_severity(const Health *health, HealthTrouble trouble)
 {
-	if (fault == HEALTH_OK)
+	if (trouble == TROUBLE_NONE || trouble == TROUBLE_EXHAUSTED || health_is_slowness(trouble))
 		return 0;
 
 	/*
 	 * The least, or a database that fails on all nodes would hide other
-	 * faults.
+	 * troubles.
 	 */
-	if (fault == HEALTH_TARGET_FAILS)
+	if (trouble == TROUBLE_TARGET)
 		return HEALTH_SEVERITY_TARGET;
-	if (fault == HEALTH_DISK_FAILS && health->last.failed_tablespaces > 0)
+	if (trouble == TROUBLE_TABLESPACE && health->last.failed_tablespaces > 0)
 		return Min(health->last.failed_tablespaces, HEALTH_SEVERITY_TABLESPACE_HANGS - 1);
-	if (fault == HEALTH_DISK_HANGS && health->last.is_tablespace)
-		return HEALTH_SEVERITY_TABLESPACE_HANGS;
-	return HEALTH_SEVERITY_SERVER;
+	return trouble == TROUBLE_TABLESPACE ? HEALTH_SEVERITY_TABLESPACE_HANGS : HEALTH_SEVERITY_SERVER;
 }
 
-HealthFault
-health_fault(const Health *health, uint64 limit_ns)
+bool
+health_is_in_smart_shutdown(const Health *health)
 {
-	HealthFault worst = HEALTH_OK;
+	return health->last.is_stopping && !health->last.ends_sessions;
+}
 
-	for (int fault = HEALTH_OK + 1; fault < HEALTH_FAULTS; fault++)
+/* A smart shutdown does not pass by itself, so it counts after a second. */
+HealthTrouble
+health_trouble(const Health *health, uint64 lasted_ns)
+{
+	HealthTrouble worst = TROUBLE_NONE;
+
+	for (int i = TROUBLE_NONE + 1; i < HEALTH_TROUBLES; i++)
 	{
-		if (health->lasted_ns[fault] >= (fault == HEALTH_SMART_SHUTDOWN ? SMART_SHUTDOWN_NS : limit_ns) &&
-			health_severity(health, (HealthFault) fault) > health_severity(health, worst))
-			worst = (HealthFault) fault;
+		HealthTrouble trouble = (HealthTrouble) i;
+		bool		is_smart = trouble == TROUBLE_STOPPING && health_is_in_smart_shutdown(health);
+
+		if (health->lasted_ns[trouble] >= (is_smart ? SMART_SHUTDOWN_NS : lasted_ns) &&
+			(worst == TROUBLE_NONE || health_severity(health, trouble) > health_severity(health, worst)))
+			worst = trouble;
 	}
 	return worst;
+}
+
+HealthTrouble
+health_slowness(const Health *health, uint64 lasted_ns)
+{
+	if (health->lasted_ns[TROUBLE_SLOW_DISK] >= lasted_ns)
+		return TROUBLE_SLOW_DISK;
+	return health->lasted_ns[TROUBLE_SLOW_LINK] >= lasted_ns ? TROUBLE_SLOW_LINK : TROUBLE_NONE;
 }

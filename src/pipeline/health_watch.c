@@ -1,11 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * health_watch.c
- *		A leader whose server cannot serve clients gives way, if a node in a
- *		better state can take over.
- *
- * Runs in the ticker.  Collects observations for health.c, and acts on its
- * verdict.
+ *		A leader that serves its clients badly gives way, if that helps.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,32 +9,31 @@
 
 #include <signal.h>
 
-#include "access/xlog.h"
 #include "clock.h"
 #include "config.h"
 #include "miscadmin.h"
-#include "pipeline/connection_probe.h"
-#include "pipeline/disk_probe.h"
 #include "pipeline/health_watch.h"
-#include "pipeline/session_probe.h"
-#include "postmaster/interrupt.h"
+#include "pipeline/health_words.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
-#include "storage/proc.h"
-#include "utils/memutils.h"
-#include "utils/wait_event.h"
 
 #define SAMPLE_INTERVAL_NS		(150 * CLOCK_NS_PER_MS)
 
 /* The probes' processes and syncs would slow down the promotion. */
 #define FIRST_SAMPLE_NS			CLOCK_NS_PER_S
 
-/* Probes run this often, and at least so many times within the limit. */
-#define PROBE_INTERVAL_NS		(2 * CLOCK_NS_PER_S)
-#define PROBES_PER_LIMIT		5
+/* The usual round trips are looked at this often, in any role. */
+#define LEARN_INTERVAL_NS		CLOCK_NS_PER_S
 
-/* With pg_leader.stall_timeout off, a fault is still reported after this time. */
+/* With pg_leader.stall_timeout off, a trouble is still reported after this time. */
 #define REPORT_LIMIT_NS			(10 * CLOCK_NS_PER_S)
+
+/* The others are asked after this part of the limit, so that their answers are there in time; the note follows. */
+#define ASK_DIVISOR				4
+#define NOTE_DIVISOR			2
+
+/* A follower's trouble counts after this part. */
+#define ANSWER_DIVISOR			5
 
 #define STATUS_TABLE	(&shared_state->failover.status_table)
 
@@ -51,127 +46,203 @@ typedef enum Watch
 
 static Watch watch = WATCH_NONE;
 static uint64 began_ns;
-static uint64 rounds_before;	/* of the disk probe */
-static bool has_all_results;	/* each probe has had one in this watch */
-static Health health;
-static SessionProbe session;
-static SessionTarget asked_target;	/* by the leader */
-static uint64 bettered_ns;		/* see awaits_last_trial() */
-static uint64 probed_ns;
-static char logged[SHARED_NOTE_SIZE];	/* of the problem that lasts, or empty */
+static HealthProbes probes;
+
+/* As the leader.  facts.nodes has the others' latest answers. */
+static GiveWayFacts facts;
+static GiveWayMemory memory;
+static HealthTrouble logged_trouble;	/* that the log has last told of */
+static uint32 logged_verdicts;	/* a bit for each that it has told with it */
 static bool has_hastened_shutdown;
 
+/* As a follower: what the leader has last said, and the answer. */
+static RaftLeaderReport heard;
+static HealthTrouble heard_trouble;
+static uint64 heard_ns;
+static SessionTarget asked_target;
+static NodeHealth answer = {.answer = RAFT_ANSWER_PENDING};
+
+/* ----------
+ * Datagrams
+ * ----------
+ */
+
+static RaftQuestion
+own_question(void)
+{
+	if (watch != WATCH_AS_LEADER || facts.nascent == TROUBLE_NONE || facts.nascent == TROUBLE_STOPPING ||
+		facts.nascent == TROUBLE_EXHAUSTED)
+		return RAFT_QUESTION_NONE;
+	return health_is_slowness(facts.nascent) ? RAFT_QUESTION_TIMES : RAFT_QUESTION_FAULTS;
+}
+
+void
+health_watch_tell(RaftMessage *message)
+{
+	if (own_question() != RAFT_QUESTION_NONE)
+		message->of_leader.trouble = (uint8) facts.nascent;
+	if (message->type == RAFT_MESSAGE_HEARTBEAT)
+		message->of_leader.question = (uint8) own_question();
+	if (message->type == RAFT_MESSAGE_HEARTBEAT && facts.nascent == TROUBLE_TARGET)
+	{
+		message->of_leader.failing_database = probes.session.failing_target.database;
+		message->of_leader.failing_role = probes.session.failing_target.role;
+	}
+	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+	{
+		message->of_follower.answer = (uint8) answer.answer;
+		message->of_follower.severity = answer.severity;
+		message->of_follower.sync_ms = (uint16) Min(answer.sync_ms, PG_UINT16_MAX);
+		message->of_follower.link_ms = (uint16) Min(answer.link_ms, PG_UINT16_MAX);
+	}
+
+	/* A standby without room could not finish its promotion. */
+	if (message->data_state == RAFT_DATA_STANDBY && peer_status_room(STATUS_TABLE, config_node_id) >= RAFT_ROOM_TAKEN)
+		message->flags |= RAFT_FLAG_RANKS_LAST;
+}
+
+void
+health_watch_learn(const RaftMessage *message)
+{
+	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+	{
+		NodeHealth *node = &facts.nodes[message->from];
+
+		node->answer = (RaftAnswer) message->of_follower.answer;
+		node->severity = message->of_follower.severity;
+		node->sync_ms = message->of_follower.sync_ms;
+		node->link_ms = message->of_follower.link_ms;
+	}
+
+	/*
+	 * A question about faults leaves no room to name the trouble, but the
+	 * resignation does.
+	 */
+	if (message->type == RAFT_MESSAGE_HEARTBEAT)
+	{
+		heard = message->of_leader;
+		heard_trouble = heard.question == RAFT_QUESTION_FAULTS ? TROUBLE_UNTOLD : (HealthTrouble) heard.trouble;
+		heard_ns = clock_now_ns();
+	}
+	else if (message->of_leader.trouble != TROUBLE_NONE)
+		heard_trouble = (HealthTrouble) message->of_leader.trouble;
+}
+
+/* Being better weighs more than any other reason to rank last, but only if that tells the nodes apart. */
+void
+health_watch_rank(RaftMessage *message)
+{
+	bool		one_is_no_better = false;
+
+	if (own_question() == RAFT_QUESTION_NONE || message->from < 0 || message->from >= RAFT_MAX_NODES)
+		return;
+	for (int32 id = 0; id < facts.node_count; id++)
+		one_is_no_better |= facts.nodes[id].confirms && id != config_node_id && memory.better_since_ns[id] == 0;
+	if (memory.better_since_ns[message->from] == 0)
+		message->flags |= RAFT_FLAG_RANKS_LAST;
+	else if (one_is_no_better)
+		message->flags &= ~RAFT_FLAG_RANKS_LAST;
+}
+
+/* ----------
+ * A follower that is asked
+ * ----------
+ */
+
+static void
+post_note(HealthTrouble trouble, GiveWayVerdict verdict)
+{
+	PostedNote	note = {health_words_finding(trouble), health_words_trouble(&probes, trouble)};
+
+	if (health_words_verdict(verdict)[0] != '\0')
+		note.text = psprintf("%s  %s", note.text, health_words_verdict(verdict));
+	failover_note_post(NOTE_SERVICE, note);
+}
+
 /*
- * PostgreSQL's own calls can hang while the probe's do not.  Unflushed WAL would
- * be no evidence: that of an open transaction may stay so for a long time.
+ * A trouble counts sooner here than on the leader, as one that passes only makes the leader wait.  The answer is given
+ * when the first results are old enough to count.
  */
 static void
-observe_processes(HealthSample *sample)
+watch_for_leader(const Drive *drive, uint64 now_ns, uint64 limit_ns)
 {
-	static pid_t *sessions = NULL;
+	const Health *health = &probes.health;
+	uint64		counts_ns = limit_ns / ANSWER_DIVISOR;
+	bool		is_checked = now_ns - began_ns >= limit_ns ||
+	(probes.complete_ns != 0 && health->last.now_ns - probes.complete_ns >= counts_ns);
+	HealthTrouble trouble;
 
-	if (sessions == NULL)
-		sessions = MemoryContextAllocZero(TopMemoryContext, MaxConnections * sizeof(pid_t));
-	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
+	health_probes_sample(&probes, drive->node, now_ns, limit_ns);
+	trouble = health_trouble(health, counts_ns);
+	if (is_checked)
 	{
-		const volatile PGPROC *process = &ProcGlobal->allProcs[i];
-		uint32		event = process->wait_event_info;
-		pid_t		pid = process->pid;
-
-		if (pid == 0)
-			continue;
-		if (i < MaxConnections && sessions[i] != pid)
-		{
-			sessions[i] = pid;
-			sample->has_new_session = true;
-		}
-		if (event == WAIT_EVENT_WAL_WRITE || event == WAIT_EVENT_WAL_SYNC ||
-			event == (PG_WAIT_LWLOCK | WALWriteLock->tranche))
-			sample->awaits_wal = true;
-		if (event == WAIT_EVENT_WAL_WRITE || event == WAIT_EVENT_WAL_SYNC ||
-			event == WAIT_EVENT_WAL_INIT_WRITE || event == WAIT_EVENT_WAL_INIT_SYNC)
-			sample->wal_io += (uint64) event * (i + 1);
-		if (event == WAIT_EVENT_CHECKPOINTER_MAIN)
-			sample->checkpointer_is_idle = true;
+		answer.answer = RAFT_ANSWER_GIVEN;
+		answer.severity = trouble == TROUBLE_EXHAUSTED ? HEALTH_SEVERITY_SERVER : health_severity(health, trouble);
+		answer.sync_ms = health->last.sync_ms;
+		answer.link_ms = probes.link.link_ms;
 	}
+	post_note(health_trouble(health, limit_ns / NOTE_DIVISOR), STAY_WELL);
 }
 
-static const DiskProbe *
-observe(uint64 now_ns, uint64 limit_ns)
+/* ----------
+ * The leader
+ * ----------
+ */
+
+static void
+collect_own_facts(uint64 now_ns, uint64 limit_ns)
 {
-	bool		is_due = now_ns - probed_ns >= Min(PROBE_INTERVAL_NS, limit_ns / PROBES_PER_LIMIT);
-	const DiskProbe *disk = disk_probe_poll(is_due);
+	const Health *health = &probes.health;
+	NodeHealth *own = &facts.nodes[config_node_id];
 
-	/* So one failure alone never lasts for the limit. */
-	SessionProbe trials = session_probe_poll(is_due, limit_ns / 2);
-	HealthSample sample = {
-		.now_ns = now_ns,
-		.disk_steps = disk->steps,
-		.awaits_disk = disk->is_under_way,
-		.is_wal_disk = disk->is_wal_disk,
-		.is_tablespace = disk->is_tablespace,
-		.disk_fails = disk->error != 0,
-		.failed_tablespaces = disk->failed_tablespaces,
-		.connection = connection_probe_poll(is_due),
-		.sessions_fail = trials.fails,
-		.target_fails = trials.failing_target != 0,
-		.is_stopping = disk->is_stopping,
-		.ends_sessions = ShutdownRequestPending
-	};
-
-	session = trials;
-	if (is_due)
-		probed_ns = now_ns;
-	observe_processes(&sample);
-	if (RecoveryInProgress())
-		sample.awaits_wal = false;
-	else
-		sample.flushed = GetFlushRecPtr(NULL);
-	health_observe(&health, &sample);
-	if (disk->rounds != rounds_before && !session.is_under_way &&
-		sample.connection != HEALTH_CONNECTION_IGNORED && sample.connection != HEALTH_CONNECTION_UNREACHED)
-		has_all_results = true;
-	return disk;
+	facts.now_ns = now_ns;
+	facts.limit_ns = config_stall_timeout_ms == 0 ? 0 : limit_ns;
+	facts.own_id = config_node_id;
+	facts.trouble = health_trouble(health, limit_ns);
+	facts.nascent = facts.trouble != TROUBLE_NONE ? facts.trouble : health_trouble(health, limit_ns / ASK_DIVISOR);
+	facts.slowness = health_slowness(health, facts.trouble != TROUBLE_NONE ? limit_ns : limit_ns / ASK_DIVISOR);
+	facts.measured_ns = facts.trouble == TROUBLE_TARGET ? probes.session.target_tried_ns : now_ns;
+	facts.is_busy = facts.slowness == TROUBLE_SLOW_LINK ? probes.link.is_busy : health->last.disk_is_busy;
+	own->severity = health_severity(health, facts.nascent);
+	own->sync_ms = health->last.sync_ms;
+	own->link_ms = health->last.link_ms;
 }
 
-/* A sentence. */
-static const char *
-describe(HealthFault fault, const DiskProbe *disk)
+static void
+collect_cluster_facts(const Drive *drive, uint64 now_ns, uint64 limit_ns)
 {
-	switch (fault)
+	const RaftPosition nothing = {0, 0};
+	RaftPosition needed = database_needed_position(&drive->view);
+	RaftPeerView peer;
+
+	/*
+	 * A smart shutdown ends in a switchover, by which the successor gets all
+	 * WAL.
+	 */
+	facts.is_replaceable = facts.trouble != TROUBLE_NONE &&
+		raft_is_replaceable(drive->node, health_is_in_smart_shutdown(&probes.health) ? &nothing : &needed);
+	facts.is_paused = drive->view.is_paused;
+	facts.successor = drive->view.successor;
+	facts.confirmations = health_probes_confirmations();
+	facts.node_count = 0;
+	for (int32 id = 0; raft_peer_view(drive->node, id, &peer); id++)
 	{
-		case HEALTH_OK:
-			break;
-		case HEALTH_DISK_FAILS:
-			return psprintf("It cannot write to directory \"%.120s\": %s.",
-							disk->failed_directory, strerror(disk->error));
-		case HEALTH_DISK_HANGS:
-			return psprintf("The disk of directory \"%.120s\" does not respond.", disk->directory);
-		case HEALTH_WAL_HANGS:
-			return "A write of WAL does not finish.";
-		case HEALTH_NO_CONNECTIONS:
-			if (health.last.connection == HEALTH_CONNECTION_REFUSED)
-				return "It accepts no connections: its port is closed.";
-			if (health.last.connection == HEALTH_CONNECTION_NO_PROCESS)
-				return "It accepts no connections: the postmaster cannot start a process.";
-			return "It accepts no connections: the postmaster does not respond.";
-		case HEALTH_SESSIONS_FAIL:
-			return "It accepts no connections: new sessions fail to start.";
-		case HEALTH_TARGET_FAILS:
-			return psprintf("Some or all new sessions fail to start in the database with OID %u.",
-							TARGET_DATABASE(session.failing_target));
-		case HEALTH_SHUTDOWN_HANGS:
-			return "It accepts no connections: its shutdown makes no progress.";
-		case HEALTH_SMART_SHUTDOWN:
-			return "It accepts no connections: it is in a smart shutdown.";
+		/* A lossy link leaves gaps between acknowledgements. */
+		bool		follows = peer.data_state == RAFT_DATA_STANDBY && peer.acknowledged_ns != 0 &&
+		clock_elapsed_ns(peer.acknowledged_ns, now_ns) < limit_ns / NOTE_DIVISOR;
+
+		facts.nodes[id].confirms = members_role(id) == RAFT_NODE_VOTER && (follows || id == config_node_id);
+		facts.nodes[id].room = peer_status_room(STATUS_TABLE, id);
+		facts.node_count++;
 	}
-	return "";
 }
 
 /* A fast shutdown is a switchover: the successor gets all WAL. */
 static void
 hasten_shutdown(void)
 {
+	if (has_hastened_shutdown)
+		return;
 	has_hastened_shutdown = true;
 	(void) kill(PostmasterPid, SIGINT);
 	ereport(LOG,
@@ -179,9 +250,9 @@ hasten_shutdown(void)
 			 errdetail("It accepts no connections, and another node can take over.")));
 }
 
-/* The log comes last, as it may be on the disk that hangs. */
+/* The log comes last, as it may be what hangs. */
 static void
-resign(Drive *drive, DatabaseCarryOut carry_out, const char *problem)
+resign(Drive *drive, DatabaseCarryOut carry_out)
 {
 	RaftInput	input = {RAFT_INPUT_STEP_DOWN};
 	RaftResult	result;
@@ -192,166 +263,116 @@ resign(Drive *drive, DatabaseCarryOut carry_out, const char *problem)
 	if (result == RAFT_OK)
 		ereport(LOG,
 				(errmsg("node %d resigns because it cannot serve clients", config_node_id),
-				 errdetail("%s", problem)));
+				 errdetail("%s", health_words_trouble(&probes, facts.trouble))));
 }
 
-/* A server that stops is of no use, whatever its successor's state. */
-static bool
-needs_comparison(HealthFault fault)
+/*
+ * Logs each reason to stay once for each trouble.  Nothing is logged while the log itself is in doubt: the ticker
+ * would hang, and lose the lease that it has just decided to keep.
+ */
+static void
+log_staying(GiveWayVerdict verdict)
 {
-	return fault != HEALTH_OK && fault != HEALTH_SHUTDOWN_HANGS && fault != HEALTH_SMART_SHUTDOWN;
-}
+	const HealthSample *sample = &probes.health.last;
 
-/* Why none of the possible successors would help, a sentence; NULL: one would. */
-static const char *
-compare_successors(const Drive *drive)
-{
-	const char *obstacle = "It stays the leader because its successors have such a fault too.";
-
-	for (int32 id = 0; id < members_count(); id++)
+	if (sample->trial == HEALTH_TRIAL_LOGGING || sample->trial == HEALTH_TRIAL_LOGS_SLOWLY)
+		return;
+	if (facts.nascent == TROUBLE_NONE && logged_trouble != TROUBLE_NONE && !sample->is_stopping)
+		ereport(LOG,
+				(errmsg("node %d can serve clients again", config_node_id)));
+	if (facts.nascent == TROUBLE_NONE || (verdict != STAY_WELL && facts.trouble != logged_trouble))
 	{
-		RaftPeerView peer;
-
-		if (id == config_node_id || !raft_peer_view(drive->node, id, &peer) || !peer.is_eligible)
-			continue;
-		if (peer_status_is_healthier(STATUS_TABLE, id))
-			return NULL;
-		if (pg_atomic_read_u32(&STATUS_TABLE->verdicts[id]) == VERDICT_PENDING)
-			obstacle = "It stays the leader until a successor has checked its own server.";
+		logged_trouble = facts.trouble;
+		logged_verdicts = 0;
 	}
-	return obstacle;
-}
-
-/* Why this leader cannot give way, a sentence; NULL: it can. */
-static const char *
-find_obstacle(const Drive *drive, HealthFault fault)
-{
-	const RaftPosition nothing = {0, 0};
-	RaftPosition needed = database_needed_position(&drive->view);
-
-	if (config_stall_timeout_ms == 0)
-		return "It stays the leader because pg_leader.stall_timeout is 0.";
-	if (drive->view.is_paused)
-		return "It stays the leader because the cluster is paused.";
-	if (!raft_is_replaceable(drive->node, fault == HEALTH_SMART_SHUTDOWN ? &nothing : &needed))
-		return "It stays the leader because no other node can take over.";
-	return needs_comparison(fault) ? compare_successors(drive) : NULL;
-}
-
-/*
- * A target may fail by a setting in the catalogs, whose correction a standby can notice
- * first.  So it has to fail once more after a successor was found to be better.
- */
-static bool
-awaits_last_trial(bool would_give_way, uint64 now_ns)
-{
-	if (!would_give_way)
-		bettered_ns = 0;
-	else if (bettered_ns == 0)
-		bettered_ns = now_ns;
-	return would_give_way && session.target_tried_ns <= bettered_ns;
-}
-
-/* The note of a primary that has resigned stays until it restarts. */
-static void
-change_watch(Watch next, const RaftView *view, uint64 now_ns)
-{
-	watch = next;
-	began_ns = now_ns;
-	probed_ns = 0;
-	rounds_before = disk_probe_poll(false)->rounds;
-	has_all_results = false;
-	memset(&health, 0, sizeof(health));
-	logged[0] = '\0';
-	disk_probe_rest();
-	connection_probe_end();
-	session_probe_reset(next == WATCH_FOR_LEADER, asked_target);
-	pg_atomic_write_u32(&STATUS_TABLE->own_severity, 0);
-	pg_atomic_write_u32(&STATUS_TABLE->verdicts[config_node_id], VERDICT_PENDING);
-	if (!view->must_stop)
-		failover_note_set(NOTE_SERVICE, "");
-}
-
-/*
- * A fault counts at once here, as one that passes only makes the leader wait.  It takes two
- * samples to show, so the verdict comes one after the results.
- */
-static void
-watch_for_leader(uint64 now_ns, uint64 limit_ns)
-{
-	bool		is_checked = has_all_results || now_ns - began_ns >= limit_ns;
-	const DiskProbe *disk = observe(now_ns, limit_ns);
-
-	if (is_checked)
-		pg_atomic_write_u32(&STATUS_TABLE->verdicts[config_node_id], 1 + health_severity(&health, health_fault(&health, 1)));
-	failover_note_set(NOTE_SERVICE, describe(health_fault(&health, limit_ns / 2), disk));
+	if (verdict == STAY_WELL || (logged_verdicts & 1 << verdict) != 0)
+		return;
+	logged_verdicts |= 1 << verdict;
+	ereport(LOG,
+			(health_is_slowness(facts.trouble) ? errmsg("node %d serves clients slowly", config_node_id) :
+			 errmsg("node %d cannot serve clients", config_node_id),
+			 errdetail("%s  %s", health_words_trouble(&probes, facts.trouble), health_words_verdict(verdict))));
 }
 
 static void
 watch_as_leader(Drive *drive, DatabaseCarryOut carry_out, uint64 now_ns, uint64 limit_ns)
 {
-	const DiskProbe *disk = observe(now_ns, limit_ns);
-	HealthFault fault = health_fault(&health, limit_ns);
+	GiveWayVerdict verdict;
 
-	/* The others are asked early, so that their answers are there in time. */
-	HealthFault compared = fault != HEALTH_OK ? fault : health_fault(&health, limit_ns / 4);
-	const char *obstacle = NULL;
-	const char *problem;
-	const char *note;
+	health_probes_sample(&probes, drive->node, now_ns, limit_ns);
+	collect_own_facts(now_ns, limit_ns);
+	collect_cluster_facts(drive, now_ns, limit_ns);
+	verdict = give_way_decide(&memory, &facts);
 
-	pg_atomic_write_u32(&STATUS_TABLE->own_severity, needs_comparison(compared) ? health_severity(&health, compared) : 0);
-	pg_atomic_write_u64(&STATUS_TABLE->own_target, compared == HEALTH_TARGET_FAILS ? session.failing_target : 0);
-	if (fault != HEALTH_OK)
-		obstacle = find_obstacle(drive, fault);
-	if (awaits_last_trial(fault == HEALTH_TARGET_FAILS && obstacle == NULL, now_ns))
-		obstacle = "It stays the leader until it has tried once more.";
-
-	/* The note tells of it earlier. */
-	problem = describe(fault != HEALTH_OK ? fault : health_fault(&health, limit_ns / 2), disk);
-	note = obstacle == NULL ? problem : psprintf("%s  %s", problem, obstacle);
-	failover_note_set(NOTE_SERVICE, note);
-
-	if (fault == HEALTH_OK)
-	{
-		if (logged[0] != '\0' && !health.last.is_stopping)
-			ereport(LOG,
-					(errmsg("node %d can serve clients again", config_node_id)));
-	}
-	else if (obstacle != NULL)
-	{
-		if (strncmp(note, logged, sizeof(logged) - 1) != 0)
-			ereport(LOG,
-					(errmsg("node %d cannot serve clients", config_node_id),
-					 errdetail("%s", note)));
-	}
-	else if (fault != HEALTH_SMART_SHUTDOWN)
-		resign(drive, carry_out, problem);
-	else if (!has_hastened_shutdown)
+	post_note(verdict != STAY_WELL ? facts.trouble : health_trouble(&probes.health, limit_ns / NOTE_DIVISOR), verdict);
+	if (verdict != GIVE_WAY)
+		log_staying(verdict);
+	else if (facts.trouble == TROUBLE_STOPPING && health_is_in_smart_shutdown(&probes.health))
 		hasten_shutdown();
-	strlcpy(logged, fault == HEALTH_OK ? "" : note, sizeof(logged));
+	else
+		resign(drive, carry_out);
+}
+
+/* ----------
+ * Both
+ * ----------
+ */
+
+/* The note of a primary that has resigned stays until it restarts. */
+static void
+change_watch(Watch next, const RaftView *view, uint64 now_ns, uint64 limit_ns)
+{
+	watch = next;
+	began_ns = now_ns;
+	health_probes_begin(&probes, next == WATCH_FOR_LEADER, asked_target);
+	memset(&answer, 0, sizeof(answer));
+	memset(&facts, 0, sizeof(facts));
+	answer.answer = RAFT_ANSWER_PENDING;
+	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
+		facts.nodes[id].answer = RAFT_ANSWER_PENDING;
+	logged_trouble = TROUBLE_NONE;
+	if (next == WATCH_AS_LEADER)
+	{
+		give_way_begin(&memory, now_ns - heard_ns < 2 * limit_ns ? heard_trouble : TROUBLE_NONE, now_ns);
+		memset(&heard, 0, sizeof(heard));
+	}
+	if (!view->must_stop)
+		failover_note_set(NOTE_SERVICE, "");
 }
 
 void
 health_watch(Drive *drive, DatabaseCarryOut carry_out)
 {
+	static uint64 learned_ns = 0;
 	const RaftView *view = &drive->view;
 	uint64		now_ns = clock_now_ns();
 	uint64		limit_ns = config_stall_timeout_ms == 0 ? REPORT_LIMIT_NS : database_stall_timeout_ns(view);
 	Watch		wanted = WATCH_NONE;
-	SessionTarget former_target = asked_target;
+	SessionTarget target = {0};
 
 	if (view->role == RAFT_LEADER)
 		wanted = WATCH_AS_LEADER;
-	else if (view->leader_id != RAFT_NO_NODE && pg_atomic_read_u32(&STATUS_TABLE->is_asked) != 0)
+	else if (heard.question != RAFT_QUESTION_NONE && now_ns - heard_ns < limit_ns / NOTE_DIVISOR)
+	{
 		wanted = WATCH_FOR_LEADER;
-	asked_target = wanted == WATCH_FOR_LEADER ? pg_atomic_read_u64(&STATUS_TABLE->asked_target) : 0;
-	if (wanted != watch || asked_target != former_target)
-		change_watch(wanted, view, now_ns);
+		target.database = heard.failing_database;
+		target.role = heard.failing_role;
+	}
+	if (wanted != watch || target.database != asked_target.database || target.role != asked_target.role)
+	{
+		asked_target = target;
+		change_watch(wanted, view, now_ns, limit_ns);
+	}
+	if (now_ns - learned_ns >= LEARN_INTERVAL_NS)
+	{
+		learned_ns = now_ns;
+		link_probe_learn(drive->node);
+	}
 
-	if (watch == WATCH_NONE || now_ns - health.last.now_ns < SAMPLE_INTERVAL_NS)
+	if (watch == WATCH_NONE || now_ns - probes.health.last.now_ns < SAMPLE_INTERVAL_NS)
 		return;
 	if (watch == WATCH_FOR_LEADER)
-		watch_for_leader(now_ns, limit_ns);
+		watch_for_leader(drive, now_ns, limit_ns);
 	else if (now_ns - view->since_ns >= FIRST_SAMPLE_NS)
 		watch_as_leader(drive, carry_out, now_ns, limit_ns);
 }

@@ -1,15 +1,18 @@
 /*-------------------------------------------------------------------------
  *
  * health_watch.h
- *		A leader whose server cannot serve clients gives way, if a node in a
- *		better state can take over.
+ *		A leader that serves its clients badly gives way, if that helps.
  *
- * The ticker decides this, as the failover worker and the postmaster may hang on
- * the very disk that is at fault.  A resignation needs no write, and the others
- * elect without this node.
+ * This is the whole design; all of it runs in the ticker, which waits for none of it:
  *
- * The others probe their servers only while the leader asks them to.  Each change of the
- * leader leads to a less severe fault, so a fault that all share causes none.
+ * 1. health_probes.h measures what the clients get, by probes that run in other processes.
+ * 2. health.h finds the trouble in these measurements, and times it.
+ * 3. When a trouble has lasted for a while, the leader's heartbeats ask the others to measure themselves in the same
+ *    way.  They answer in their acknowledgements.  Otherwise they run no probe.
+ * 4. give_way.h decides, and health_words.h explains the decision in the note.
+ *
+ * The ticker does this, as the failover worker and the postmaster may hang on the very disk or log that is at fault.
+ * A resignation needs no write, and the others elect without this node.
  *
  *-------------------------------------------------------------------------
  */
@@ -18,7 +21,16 @@
 
 #include "pipeline/database.h"
 
-/* Each turn of the ticker.  Waits for nothing. */
+/* Each turn of the ticker. */
 extern void health_watch(Drive *drive, DatabaseCarryOut carry_out);
+
+/* Puts the leader's question, or this follower's answer, into an outgoing message. */
+extern void health_watch_tell(RaftMessage *message);
+
+/* Reads them from a message that the core has accepted. */
+extern void health_watch_learn(const RaftMessage *message);
+
+/* Before the core sees a message: a leader with a trouble is to be succeeded by a node that is better. */
+extern void health_watch_rank(RaftMessage *message);
 
 #endif							/* PG_LEADER_HEALTH_WATCH_H */

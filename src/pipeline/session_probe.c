@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * session_probe.c
- *		Finds out whether sessions can start on the own server, without waiting.
+ *		Finds out whether sessions can start and log on the own server, without waiting.
  *
  *-------------------------------------------------------------------------
  */
@@ -12,35 +12,24 @@
 #undef USE_OPENSSL
 #undef USE_SSL
 
-#include "access/table.h"
 #include "access/xact.h"
 #include "access/xlogrecovery.h"
-#include "catalog/pg_db_role_setting.h"
 #include "clock.h"
-#include "config.h"
 #include "failover/data/position.h"
 #include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "pipeline/session_probe.h"
-#include "postmaster/bgworker.h"
 #include "replication/walreceiver.h"
 #include "shared/shared_state.h"
-#include "storage/ipc.h"
 #include "storage/proc.h"
-#include "utils/acl.h"
-#include "utils/guc.h"
-#include "utils/memutils.h"
-#include "utils/snapmgr.h"
 
-#define FAILOVER	(&shared_state->failover)
-#define STARTS		(&shared_state->session_starts)
+#define SIGNS		(&shared_state->session_signs)
 
-typedef enum TargetOutcome
-{
-	TARGET_UNREACHED = 0,
-	TARGET_FAILS,
-	TARGET_WORKS
-} TargetOutcome;
+/* A session is seen to stand still within this time of its line, if that is what holds it up. */
+#define LOGGED_RECENT_NS	(3 * CLOCK_NS_PER_S)
+
+/* Until a backend has its slot, the ticker cannot see it.  One that has logged should have started by then. */
+#define EARLY_LINE_NS		(2 * CLOCK_NS_PER_S)
 
 /* ----------
  * Clients' sessions
@@ -51,52 +40,54 @@ static emit_log_hook_type previous_emit_log = NULL;
 static bool has_started = false;
 
 static bool
-is_starting_for_client(void)
+serves_client(void)
 {
-	return !has_started && MyBackendType == B_BACKEND && MyProcPort != NULL &&
-		MyProcPort->user_name != NULL && shared_state != NULL;
-}
-
-static void
-report_start(void)
-{
-	has_started = true;
-	pg_atomic_write_u64(&FAILOVER->startup_failed_ns, 0);
-	(void) pg_atomic_fetch_add_u32(&STARTS->succeeded, 1);
+	return MyBackendType == B_BACKEND && MyProcPort != NULL && shared_state != NULL;
 }
 
 /* The first transaction is the one in which a session starts. */
 static void
 watch_transaction(XactEvent event, void *arg)
 {
-	if (event == XACT_EVENT_COMMIT && is_starting_for_client())
-		report_start();
+	if ((event != XACT_EVENT_COMMIT && event != XACT_EVENT_PREPARE) || !serves_client())
+		return;
+	if (TransactionIdIsValid(GetTopTransactionIdIfAny()))
+		(void) pg_atomic_fetch_add_u32(&SIGNS->commits, 1);
+	if (has_started)
+		return;
+	has_started = true;
+	pg_atomic_write_u64(&SIGNS->early_line_ns, 0);
+	(void) pg_atomic_fetch_add_u32(&SIGNS->started, 1);
 }
 
 /* Unlike the server's own callbacks, this one is inherited from the postmaster. */
 static void
 watch_exit(void)
 {
-	if (!is_starting_for_client())
+	if (has_started || MyProcPort == NULL || shared_state == NULL)
 		return;
-	(void) pg_atomic_fetch_add_u32(&STARTS->failed, 1);
+	pg_atomic_write_u64(&SIGNS->early_line_ns, 0);
+	if (!serves_client() || MyProcPort->user_name == NULL)
+		return;
+	(void) pg_atomic_fetch_add_u32(&SIGNS->failed, 1);
 	if (OidIsValid(MyDatabaseId))
-		pg_atomic_write_u64(&STARTS->failed_target, MAKE_TARGET(MyDatabaseId, GetSessionUserId()));
+		pg_atomic_write_u64(&SIGNS->failed_target, (uint64) MyDatabaseId << 32 | GetSessionUserId());
 }
 
-/*
- * For a server that has no worker to spare for a trial.  From when a backend has its slot
- * until it has its line of pg_hba.conf, it does the same for every client.
- */
+/* Notes that a line is about to be written.  There is no hook for when that is done. */
 static void
-watch_error(ErrorData *error)
+watch_line(ErrorData *line)
 {
-	if (error->elevel == FATAL && is_starting_for_client() && MyProc != NULL && MyProcPort->hba == NULL &&
-		error->sqlerrcode != ERRCODE_TOO_MANY_CONNECTIONS &&
-		ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_OPERATOR_INTERVENTION)
-		pg_atomic_write_u64(&FAILOVER->startup_failed_ns, clock_now_ns());
+	uint64		none = 0;
+
 	if (previous_emit_log != NULL)
-		previous_emit_log(error);
+		previous_emit_log(line);
+	if (!line->output_to_server || MyProcPort == NULL || shared_state == NULL)
+		return;
+	if (MyProc != NULL)
+		pg_atomic_write_u64(&SIGNS->line_ns, clock_now_ns());
+	else if (!has_started)
+		(void) pg_atomic_compare_exchange_u64(&SIGNS->early_line_ns, &none, clock_now_ns());
 }
 
 void
@@ -106,97 +97,7 @@ session_probe_install(void)
 		elog(FATAL, "could not register an exit handler");
 	RegisterXactCallback(watch_transaction, NULL);
 	previous_emit_log = emit_log_hook;
-	emit_log_hook = watch_error;
-}
-
-/* ----------
- * The trial session
- * ----------
- */
-
-/* Either database may have been dropped. */
-static void
-choose_next_database(int code, Datum argument)
-{
-	if (!OidIsValid(MyDatabaseId))
-		(void) pg_atomic_fetch_add_u32(&STARTS->trial_database, 1);
-}
-
-static void
-try_any_database(void)
-{
-	static const char *const databases[] = {"postgres", "template1"};
-	uint32		choice = pg_atomic_read_u32(&STARTS->trial_database) % lengthof(databases);
-
-	/* The server's value counts, not one that the database's owner has set. */
-	SetConfigOption("local_preload_libraries", GetConfigOption("local_preload_libraries", false, false), PGC_USERSET, PGC_S_OVERRIDE);
-	on_shmem_exit(choose_next_database, (Datum) 0);
-	BackgroundWorkerInitializeConnection(databases[choice], NULL, BGWORKER_BYPASS_ALLOWCONN);
-	StartTransactionCommand();
-
-	/* Each client's role is looked up, by name and by OID; this one was not. */
-	(void) get_role_oid(GetUserNameFromId(GetUserId(), false), true);
-	process_session_preload_libraries();
-	CommitTransactionCommand();
-	report_start();
-}
-
-static void
-report_outcome(int code, Datum argument)
-{
-	if (OidIsValid(MyDatabaseId))
-		pg_atomic_write_u32(&STARTS->target_outcome, has_started ? TARGET_WORKS : TARGET_FAILS);
-}
-
-/*
- * It does not log in as the role, whose privileges and limits are no faults.  And it leaves
- * out local_preload_libraries, by which any user could make it fail at will.  The other
- * settings of the role apply.
- */
-static void
-try_target(SessionTarget target)
-{
-	Relation	settings;
-	Snapshot	snapshot;
-
-	SetConfigOption("local_preload_libraries", "", PGC_USERSET, PGC_S_OVERRIDE);
-	on_shmem_exit(report_outcome, (Datum) 0);
-	BackgroundWorkerInitializeConnectionByOid(TARGET_DATABASE(target), InvalidOid, BGWORKER_BYPASS_ALLOWCONN);
-	StartTransactionCommand();
-	settings = table_open(DbRoleSettingRelationId, AccessShareLock);
-	snapshot = RegisterSnapshot(GetCatalogSnapshot(DbRoleSettingRelationId));
-
-	/* Each OID that the target can stand for. */
-	for (uint64 role = TARGET_ROLE(target); role <= OID_MAX; role += 1 << RAFT_ROLE_OID_BITS)
-	{
-		ApplySetting(snapshot, MyDatabaseId, (Oid) role, settings, PGC_S_DATABASE_USER);
-		ApplySetting(snapshot, InvalidOid, (Oid) role, settings, PGC_S_USER);
-	}
-	UnregisterSnapshot(snapshot);
-	table_close(settings, AccessShareLock);
-	process_session_preload_libraries();
-	CommitTransactionCommand();
-	has_started = true;
-}
-
-void
-pg_leader_trial_main(Datum main_arg)
-{
-	SessionTarget target;
-
-	memcpy(&target, MyBgworkerEntry->bgw_extra, sizeof(target));
-
-	/* A client may hold a lock. */
-	SetConfigOption("lock_timeout", "0", PGC_USERSET, PGC_S_OVERRIDE);
-#if PG_VERSION_NUM >= 170000
-	SetConfigOption("transaction_timeout", "0", PGC_USERSET, PGC_S_OVERRIDE);
-#endif
-	BackgroundWorkerUnblockSignals();
-	if (target == 0)
-		try_any_database();
-	else
-		try_target(target);
-	proc_exit(0);
+	emit_log_hook = watch_line;
 }
 
 /* ----------
@@ -204,19 +105,27 @@ pg_leader_trial_main(Datum main_arg)
  * ----------
  */
 
-static BackgroundWorkerHandle *trial = NULL;
-static uint32 started_before_trial;
-static uint32 seen_started;
-static uint32 seen_failed;
-static bool has_doubt;
-static bool trial_has_failed;
-
+/* The trials of the server as a whole. */
 static struct
 {
-	BackgroundWorkerHandle *trial;
-	uint64		began_ns;		/* 0: before the last reset */
+	Trial		trial;
+	bool		counts;			/* it began after the last reset */
+	uint32		count;
+	uint32		seen_started;	/* sessions, at the last look */
+	uint32		seen_failed;
+	bool		doubts_start;
+	bool		doubts_log;
+	HealthTrial outcome;		/* of the last one */
+	uint64		ended_ns;
+}			general;
+
+/* The trials of one database and role. */
+static struct
+{
+	Trial		trial;
+	bool		counts;			/* it began after the last reset */
 	uint64		tried_ns;
-	SessionTarget id;
+	SessionTarget target;
 	XLogRecPtr	received;		/* when the leader asked */
 	bool		is_given;		/* by the leader */
 	bool		is_due;
@@ -224,61 +133,102 @@ static struct
 	bool		fails;
 }			suspect;
 
-/* NULL: no worker is free. */
-static BackgroundWorkerHandle *
-begin_trial(SessionTarget target)
-{
-	BackgroundWorker worker = {
-		.bgw_type = "pg_leader trial session",
-		.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
-		.bgw_start_time = BgWorkerStart_ConsistentState,
-		.bgw_restart_time = BGW_NEVER_RESTART,
-		.bgw_library_name = "pg_leader",
-		.bgw_function_name = "pg_leader_trial_main"
-	};
-	MemoryContext former = MemoryContextSwitchTo(TopMemoryContext);
-	BackgroundWorkerHandle *handle;
-
-	snprintf(worker.bgw_name, sizeof(worker.bgw_name), "pg_leader trial session, node %d", config_node_id);
-	memcpy(worker.bgw_extra, &target, sizeof(target));
-	if (!RegisterDynamicBackgroundWorker(&worker, &handle))
-		handle = NULL;
-	MemoryContextSwitchTo(former);
-	return handle;
-}
-
-/* True once for each trial. */
-static bool
-reap_trial(BackgroundWorkerHandle **handle)
-{
-	pid_t		pid;
-
-	if (*handle == NULL || GetBackgroundWorkerPid(*handle, &pid) != BGWH_STOPPED)
-		return false;
-	pfree(*handle);
-	*handle = NULL;
-	return true;
-}
-
-static void
-reset_doubt(bool is_doubted)
-{
-	seen_started = pg_atomic_read_u32(&STARTS->succeeded);
-	seen_failed = pg_atomic_read_u32(&STARTS->failed);
-	has_doubt = is_doubted;
-	trial_has_failed = false;
-}
-
 void
 session_probe_reset(bool is_doubted, SessionTarget asked)
 {
-	reset_doubt(is_doubted);
-	pg_atomic_write_u64(&STARTS->failed_target, 0);
-	suspect.began_ns = 0;
-	suspect.id = asked;
-	suspect.received = asked != 0 ? GetWalRcvFlushRecPtr(NULL, NULL) : InvalidXLogRecPtr;
+	general.counts = false;
+	general.seen_started = pg_atomic_read_u32(&SIGNS->started);
+	general.seen_failed = pg_atomic_read_u32(&SIGNS->failed);
+	general.doubts_start = general.doubts_log = is_doubted;
+	general.outcome = HEALTH_TRIAL_WORKS;
+
+	pg_atomic_write_u64(&SIGNS->failed_target, 0);
+	suspect.counts = false;
+	suspect.target = asked;
+	suspect.fails = OidIsValid(asked.database);
+	suspect.received = suspect.fails ? GetWalRcvFlushRecPtr(NULL, NULL) : InvalidXLogRecPtr;
 	suspect.is_given = is_doubted;
-	suspect.fails = asked != 0;
+}
+
+bool
+session_probe_has_logged(uint64 now_ns)
+{
+	uint64		line_ns = pg_atomic_read_u64(&SIGNS->line_ns);
+
+	return line_ns > general.trial.began_ns && clock_elapsed_ns(line_ns, now_ns) < LOGGED_RECENT_NS;
+}
+
+static bool
+is_failed_start(HealthTrial outcome)
+{
+	return outcome == HEALTH_TRIAL_FAILS || outcome == HEALTH_TRIAL_EXHAUSTED;
+}
+
+/* Takes the outcome of a general trial that has ended.  A start that has failed is tried again. */
+static void
+conclude_general(uint64 now_ns)
+{
+	HealthTrial outcome = trial_session_outcome(&general.trial);
+
+	general.count++;
+	if (!general.counts)
+		return;
+	general.outcome = outcome;
+	general.ended_ns = now_ns;
+	general.doubts_start &= is_failed_start(outcome) || !general.trial.plan.starts;
+
+	/* A standby has no clients that would raise the doubt again. */
+	general.doubts_log |= suspect.is_given && outcome != HEALTH_TRIAL_WORKS;
+}
+
+static void
+poll_general(bool begin, bool stands_still, uint64 now_ns)
+{
+	uint32		started = pg_atomic_read_u32(&SIGNS->started);
+	uint32		failed = pg_atomic_read_u32(&SIGNS->failed);
+	uint64		early_line_ns = pg_atomic_read_u64(&SIGNS->early_line_ns);
+	bool		has_ended = trial_session_reap(&general.trial);
+
+	if (has_ended)
+		conclude_general(now_ns);
+	if (started != general.seen_started)
+		general.doubts_start = false;
+	else if (failed != general.seen_failed)
+		general.doubts_start = true;
+	general.seen_started = started;
+	general.seen_failed = failed;
+	if (!general.doubts_start && is_failed_start(general.outcome))
+		general.outcome = HEALTH_TRIAL_WORKS;
+	if (early_line_ns != 0 && clock_elapsed_ns(early_line_ns, now_ns) >= EARLY_LINE_NS)
+	{
+		pg_atomic_write_u64(&SIGNS->early_line_ns, 0);
+		general.doubts_log = true;
+	}
+	general.doubts_log |= stands_still;
+
+	if (begin && (general.doubts_start || general.doubts_log) && general.trial.handle == NULL && !has_ended)
+	{
+		TrialPlan	plan = {.starts = general.doubts_start,.logs = general.doubts_log};
+
+		general.counts = trial_session_begin(&general.trial, plan);
+		general.doubts_log &= !general.counts;
+	}
+}
+
+/* Returns the last outcome if that is bad and still holds, and otherwise how far the present trial has come. */
+static HealthTrial
+general_state(uint64 now_ns, uint64 recent_ns)
+{
+	bool		is_recent = now_ns - general.ended_ns < recent_ns;
+	bool		is_bad = is_failed_start(general.outcome) || general.outcome == HEALTH_TRIAL_LOGS_SLOWLY;
+
+	if (general.outcome == HEALTH_TRIAL_FAILS || (is_bad && is_recent))
+		return general.outcome;
+	if (general.trial.handle == NULL)
+		return HEALTH_TRIAL_WORKS;
+
+	/* A trial that has met an error logs it before it ends. */
+	return trial_session_outcome(&general.trial) == HEALTH_TRIAL_STARTING ? HEALTH_TRIAL_STARTING : HEALTH_TRIAL_LOGGING;
 }
 
 /* Or a trial would succeed only because the setting that makes it fail has yet to be replayed. */
@@ -288,59 +238,51 @@ awaits_replay(void)
 	return suspect.received != InvalidXLogRecPtr && position_caught_up(GetXLogReplayRecPtr(NULL)) < suspect.received;
 }
 
-/*
- * If a trial does not find its database, that was dropped, or the fault is a general one.
- * But a standby may not have replayed its creation.
- */
+/* A trial that shows nothing counts neither against a leader, nor for a standby that would replace it. */
 static void
 poll_suspect(bool begin)
 {
-	if (reap_trial(&suspect.trial) && suspect.began_ns != 0)
+	if (trial_session_reap(&suspect.trial) && suspect.counts)
 	{
-		uint32		outcome = pg_atomic_read_u32(&STARTS->target_outcome);
+		HealthTrial outcome = trial_session_outcome(&suspect.trial);
 
-		suspect.fails = suspect.is_given ? outcome != TARGET_WORKS : outcome == TARGET_FAILS;
-		suspect.tried_ns = suspect.began_ns;
+		suspect.fails = suspect.is_given ? outcome != HEALTH_TRIAL_WORKS : outcome == HEALTH_TRIAL_FAILS;
+		suspect.tried_ns = suspect.trial.began_ns;
 	}
 	suspect.is_due |= begin;
-	if (!suspect.is_due || suspect.trial != NULL || awaits_replay())
+	if (!suspect.is_due || suspect.trial.handle != NULL || awaits_replay())
 		return;
 	if (!suspect.is_given && !suspect.fails && !suspect.awaits_worker)
-		suspect.id = pg_atomic_exchange_u64(&STARTS->failed_target, 0);
-	if (suspect.id != 0)
 	{
-		pg_atomic_write_u32(&STARTS->target_outcome, TARGET_UNREACHED);
-		suspect.began_ns = clock_now_ns();
-		suspect.trial = begin_trial(suspect.id);
+		uint64		failed = pg_atomic_exchange_u64(&SIGNS->failed_target, 0);
+
+		suspect.target.database = (Oid) (failed >> 32);
+		suspect.target.role = (Oid) (failed % (1 << RAFT_ROLE_OID_BITS));
+	}
+	if (OidIsValid(suspect.target.database))
+	{
+		TrialPlan	plan = {.starts = true,.target = suspect.target};
+
+		suspect.counts = trial_session_begin(&suspect.trial, plan);
 	}
 
 	/* The other trial may have taken the last worker. */
-	suspect.is_due = suspect.awaits_worker = suspect.id != 0 && suspect.trial == NULL;
+	suspect.is_due = suspect.awaits_worker = OidIsValid(suspect.target.database) && suspect.trial.handle == NULL;
 }
 
 SessionProbe
-session_probe_poll(bool begin, uint64 recent_ns)
+session_probe_poll(bool begin, bool stands_still, uint64 recent_ns)
 {
-	/* First, as a trial counts its start before it ends. */
-	bool		has_ended = reap_trial(&trial);
-	uint64		failed_ns = pg_atomic_read_u64(&FAILOVER->startup_failed_ns);
-	SessionProbe probe;
+	uint64		now_ns = clock_now_ns();
+	SessionProbe probe = {0};
 
-	if (pg_atomic_read_u32(&STARTS->succeeded) != seen_started)
-		reset_doubt(false);
-	else if (pg_atomic_read_u32(&STARTS->failed) != seen_failed)
-		has_doubt = true;
-	if (has_ended)
-		trial_has_failed = has_doubt && seen_started == started_before_trial;
-	if (begin && has_doubt && trial == NULL && !has_ended)
-	{
-		started_before_trial = seen_started;
-		trial = begin_trial(0);
-	}
+	poll_general(begin, stands_still, now_ns);
 	poll_suspect(begin);
-	probe.is_under_way = trial != NULL || suspect.trial != NULL || awaits_replay();
-	probe.fails = trial_has_failed || (failed_ns != 0 && clock_elapsed_ns(failed_ns, clock_now_ns()) < recent_ns);
-	probe.failing_target = suspect.fails ? suspect.id : 0;
+	probe.trial = general_state(now_ns, recent_ns);
+	probe.trials = general.count;
+	probe.is_under_way = general.trial.handle != NULL || suspect.trial.handle != NULL || awaits_replay();
+	if (suspect.fails)
+		probe.failing_target = suspect.target;
 	probe.target_tried_ns = suspect.tried_ns;
 	return probe;
 }

@@ -1,35 +1,36 @@
 /*-------------------------------------------------------------------------
  *
  * session_probe.h
- *		Finds out whether sessions can start on the own server, without waiting.
+ *		Finds out whether sessions can start and log on the own server, without waiting.
  *
- * That a client's session fails proves nothing, whatever the error is: the client chooses
- * role, database and options.  It only raises a doubt.  The ticker then has a background
- * worker start a *trial session*, in which no client has a say, and which needs neither a
- * password nor one of max_connections.  Any session that starts ends the doubt.
+ * That a client's session fails or hangs proves nothing, whatever the error is: the client chooses role, database,
+ * options and statements.  It only raises a doubt, which a trial session (trial_session.h) then settles.  So a server
+ * whose clients are content runs no trial, and an idle one logs nothing.
  *
- * But a host can also lack what only one database or role needs.  So if the client has come
- * as far as its database, a second trial has the same *target*: that database, and the
- * settings of that role.  It is repeated until it succeeds, whatever other sessions do.
+ * There are three doubts:
+ *
+ * - A session has failed to start.  Any session that starts ends this doubt.
+ * - That session had come as far as its database.  A host can lack what only one database or role needs, so a second
+ *   trial has the same *target*.  It is repeated until it succeeds, whatever other sessions do.
+ * - A session has begun a line of the log, and a session stands still for no reason that PostgreSQL knows of.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_SESSION_PROBE_H
 #define PG_LEADER_SESSION_PROBE_H
 
-#include "compat.h"
-#include "shared/peer_status.h"
+#include "pipeline/trial_session.h"
 
 typedef struct SessionProbe
 {
-	bool		is_under_way;	/* a trial is */
-	bool		fails;			/* the last one did, and no session has
-								 * started since */
-	SessionTarget failing_target;	/* 0: none */
+	HealthTrial trial;			/* of the server as a whole */
+	uint32		trials;			/* of that kind that have ended */
+	bool		is_under_way;	/* a trial of either kind is */
+	SessionTarget failing_target;
 	uint64		target_tried_ns;	/* when its last finished trial began */
 } SessionProbe;
 
-/* Postmaster, in _PG_init(): have each session report whether it has started. */
+/* Postmaster, in _PG_init(): have each session report its start, its lines of the log and its commits. */
 extern void session_probe_install(void);
 
 /*
@@ -38,12 +39,13 @@ extern void session_probe_install(void);
  */
 extern void session_probe_reset(bool is_doubted, SessionTarget asked);
 
-/*
- * Ticker: with "begin", it is time for another trial if there is doubt.  A session that has
- * failed before its client had a say stands for a failed trial during recent_ns.
- */
-extern SessionProbe session_probe_poll(bool begin, uint64 recent_ns);
+/* Ticker: has a session begun a line of the log so recently that it is worth looking for one that stands still? */
+extern bool session_probe_has_logged(uint64 now_ns);
 
-pg_noreturn extern PGDLLEXPORT void pg_leader_trial_main(Datum main_arg);
+/*
+ * Ticker: with "begin", it is time for another trial if there is doubt.  "stands_still" says that a session does.  A
+ * trial's outcome stands in for that of the next one for up to recent_ns.
+ */
+extern SessionProbe session_probe_poll(bool begin, bool stands_still, uint64 recent_ns);
 
 #endif							/* PG_LEADER_SESSION_PROBE_H */

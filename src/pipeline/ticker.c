@@ -370,7 +370,10 @@ take_message(void *context, RaftMessage *message)
 			contact_heard(&ticker.contact, message->from);
 			server_log_message(&ticker.lines, message);
 			if (config_failover)
+			{
 				database_add_confirmation(message);
+				health_watch_rank(message);
+			}
 			if (!config_failover || bootstrap_admit(&ticker.drive.view, message))
 				return true;
 
@@ -406,6 +409,7 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 	database_read_message(&input->of.message, &ticker.publication.next.committed);
 	primary_changes_learn(&input->of.message);
 	replay_lag_learn(&input->of.message);
+	health_watch_learn(&input->of.message);
 	if (peer_status_learn(&shared_state->failover.status_table, &input->of.message))
 		ConditionVariableBroadcast(&shared_state->changed);
 }
@@ -452,6 +456,7 @@ send_message(const RaftMessage *message)
 		peer_status_tell(&shared_state->failover.status_table, &completed);
 		primary_changes_tell(&ticker.drive.view, &completed);
 		replay_lag_tell(&completed);
+		health_watch_tell(&completed);
 	}
 	switch (queue_send(ticker.outbox, &completed))
 	{

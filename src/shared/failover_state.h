@@ -22,7 +22,6 @@
  *	proofs_taken		walsenders			walsenders
  *	rules				ticker				any
  *	table				see peer_status.h
- *	startup_failed_ns	backends			ticker
  *	own_lsn, committed	any					any
  *	consumer_held_ns	consumers			any
  *	doubt, abandoned	any					any
@@ -166,12 +165,6 @@ typedef struct FailoverState
 
 	/* What the nodes tell each other about their servers. */
 	PeerStatusTable status_table;
-
-	/*
-	 * When a backend last failed before its client had a say; 0: a session
-	 * has started since.
-	 */
-	pg_atomic_uint64 startup_failed_ns;
 
 	/* For walsenders_committed(): where it starts counting, and its result. */
 	pg_atomic_uint64 own_lsn;

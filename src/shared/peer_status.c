@@ -33,12 +33,7 @@ peer_status_init(PeerStatusTable *status_table)
 		pg_atomic_init_u32(&status_table->lacks[i], 0);
 		pg_atomic_init_u64(&status_table->archived[i], 0);
 		pg_atomic_init_u32(&status_table->rooms[i], RAFT_ROOM_UNTOLD);
-		pg_atomic_init_u32(&status_table->verdicts[i], VERDICT_PENDING);
 	}
-	pg_atomic_init_u32(&status_table->own_severity, 0);
-	pg_atomic_init_u64(&status_table->own_target, 0);
-	pg_atomic_init_u32(&status_table->is_asked, 0);
-	pg_atomic_init_u64(&status_table->asked_target, 0);
 	pg_atomic_init_u32(&status_table->rounds, 0);
 	pg_atomic_init_u64(&status_table->asked, 0);
 	pg_atomic_init_u64(&status_table->received, 0);
@@ -111,14 +106,6 @@ peer_status_set_room(PeerStatusTable *status_table, int32 node_id, RaftRoom room
 	pg_atomic_write_u32(&status_table->rooms[node_id], room <= RAFT_ROOM_NONE ? room : RAFT_ROOM_UNTOLD);
 }
 
-static uint32
-verdict_of(const RaftFollowerReport *report)
-{
-	if (report->answer == RAFT_ANSWER_GIVEN)
-		return 1 + report->severity;
-	return report->answer == RAFT_ANSWER_PENDING ? VERDICT_PENDING : VERDICT_NEVER;
-}
-
 static LoginAnswer
 answer_to(PeerStatusTable *status_table, int32 node_id, LoginCheck check)
 {
@@ -143,7 +130,6 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 	{
 		RaftFollowerReport *report = &message->of_follower;
 		uint8		lacks = peer_status_lacks(status_table, message->from);
-		uint32		verdict = pg_atomic_read_u32(&status_table->verdicts[message->from]);
 		uint64		archived_count;
 
 		report->lacks_slot_copy = (lacks & LACKS_SLOT_COPY) != 0;
@@ -151,16 +137,6 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 		report->archived_first = peer_status_archived(status_table, message->from, &archived_count);
 		report->archived_count = (uint32) archived_count;
 		report->room = (uint8) peer_status_room(status_table, message->from);
-		report->answer = verdict == VERDICT_PENDING ? RAFT_ANSWER_PENDING : RAFT_ANSWER_GIVEN;
-		report->severity = verdict == VERDICT_PENDING ? 0 : verdict - 1;
-	}
-	if (asks && pg_atomic_read_u32(&status_table->own_severity) != 0)
-	{
-		SessionTarget target = pg_atomic_read_u64(&status_table->own_target);
-
-		message->of_leader.question = RAFT_QUESTION_FAULTS;
-		message->of_leader.failing_database = TARGET_DATABASE(target);
-		message->of_leader.failing_role = TARGET_ROLE(target);
 	}
 
 	if ((!asks && message->type != RAFT_MESSAGE_HEARTBEAT_ACK) || CHECK_TERM(check) != message->subject_term)
@@ -175,13 +151,10 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 static bool
 learn_check(PeerStatusTable *status_table, const RaftMessage *heartbeat)
 {
-	const RaftLeaderReport *report = &heartbeat->of_leader;
 	LoginCheck	check = 0;
 
-	pg_atomic_write_u32(&status_table->is_asked, report->question == RAFT_QUESTION_FAULTS);
-	pg_atomic_write_u64(&status_table->asked_target, MAKE_TARGET(report->failing_database, report->failing_role));
 	if (heartbeat->login_round != 0)
-		check = MAKE_CHECK(heartbeat->subject_term, heartbeat->login_round, report->login_target);
+		check = MAKE_CHECK(heartbeat->subject_term, heartbeat->login_round, heartbeat->of_leader.login_target);
 	return pg_atomic_exchange_u64(&status_table->received, check) != check;
 }
 
@@ -193,7 +166,6 @@ learn_answer(PeerStatusTable *status_table, const RaftMessage *ack)
 	uint8		answer = report->login_answer;
 	uint64		word = check | answer;
 
-	pg_atomic_write_u32(&status_table->verdicts[ack->from], verdict_of(report));
 	pg_atomic_write_u32(&status_table->lacks[ack->from],
 						(report->lacks_slot_copy ? LACKS_SLOT_COPY : 0) | (report->lacks_slot_wal ? LACKS_SLOT_WAL : 0));
 	peer_status_set_archived(status_table, ack->from, report->archived_first, report->archived_count);
@@ -219,49 +191,6 @@ peer_status_learn(PeerStatusTable *status_table, const RaftMessage *message)
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 		return learn_answer(status_table, message) || has_news;
 	return has_news;
-}
-
-/* A target mostly fails by what is in the catalogs, and so on a node that does not check, too. */
-static bool
-is_better(PeerStatusTable *status_table, uint32 verdict)
-{
-	if (verdict == VERDICT_NEVER)
-		return pg_atomic_read_u64(&status_table->own_target) == 0;
-	return verdict - 1 < pg_atomic_read_u32(&status_table->own_severity);
-}
-
-bool
-peer_status_is_healthier(PeerStatusTable *status_table, int32 node_id)
-{
-	return is_better(status_table, pg_atomic_read_u32(&status_table->verdicts[node_id]));
-}
-
-static bool
-has_ill_peer(PeerStatusTable *status_table, int32 own_id)
-{
-	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
-	{
-		if (id != own_id && pg_atomic_read_u32(&status_table->verdicts[id]) != VERDICT_PENDING &&
-			!peer_status_is_healthier(status_table, id))
-			return true;
-	}
-	return false;
-}
-
-/* A fault weighs more than any other reason to rank last. */
-void
-peer_status_rank(PeerStatusTable *status_table, RaftMessage *message)
-{
-	uint32		verdict;
-
-	if (pg_atomic_read_u32(&status_table->own_severity) == 0 || message->from < 0 || message->from >= RAFT_MAX_NODES)
-		return;
-	verdict = message->type == RAFT_MESSAGE_HEARTBEAT_ACK ? verdict_of(&message->of_follower) :
-		pg_atomic_read_u32(&status_table->verdicts[message->from]);
-	if (!is_better(status_table, verdict))
-		message->flags |= RAFT_FLAG_RANKS_LAST;
-	else if (has_ill_peer(status_table, message->to))
-		message->flags &= ~RAFT_FLAG_RANKS_LAST;
 }
 
 void

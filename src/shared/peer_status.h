@@ -11,9 +11,6 @@
  * An acknowledgement also tells what a standby lacks to serve the replication slots, which WAL
  * segments it has archived for the leader, and how much room it has.
  *
- * A leader that cannot serve asks the others to check their own servers.  The question and
- * the answers travel in heartbeats and acknowledgements too.
- *
  * None of this matters to safety.  All fields are atomic.
  *
  *-------------------------------------------------------------------------
@@ -49,17 +46,6 @@ typedef enum LoginAnswer
 #define LACKS_SLOT_WAL			0x02	/* WAL or mapping files that a copy
 										 * needs */
 
-/* The database and the role whose sessions fail on the leader; 0: none in particular. */
-typedef uint64 SessionTarget;
-
-#define MAKE_TARGET(database, role) ((uint64) (database) << 32 | ((role) & ((1U << RAFT_ROLE_OID_BITS) - 1)))
-#define TARGET_DATABASE(target) ((Oid) ((target) >> 32))
-#define TARGET_ROLE(target)		((Oid) (target))
-
-/* A verdict is 1 + the severity of a node's fault, or one of these. */
-#define VERDICT_NEVER			0	/* that version does not check */
-#define VERDICT_PENDING			PG_UINT32_MAX
-
 /* In the arrays, the failover worker writes the own node, and the ticker all others. */
 typedef struct PeerStatusTable
 {
@@ -68,13 +54,6 @@ typedef struct PeerStatusTable
 	pg_atomic_uint32 lacks[RAFT_MAX_NODES];
 	pg_atomic_uint64 archived[RAFT_MAX_NODES];
 	pg_atomic_uint32 rooms[RAFT_MAX_NODES];
-
-	/* The ticker's, also for the own node. */
-	pg_atomic_uint32 verdicts[RAFT_MAX_NODES];
-	pg_atomic_uint32 own_severity;	/* of a leader that asks; otherwise 0 */
-	pg_atomic_uint64 own_target;
-	pg_atomic_uint32 is_asked;	/* by the last heartbeat */
-	pg_atomic_uint64 asked_target;
 
 	/* The failover worker's, on a leader. */
 	pg_atomic_uint32 rounds;
@@ -117,12 +96,6 @@ extern void peer_status_tell(PeerStatusTable *status_table, RaftMessage *message
 
 /* Ticker: read a message that the core has accepted.  Returns whether it had news. */
 extern bool peer_status_learn(PeerStatusTable *status_table, const RaftMessage *message);
-
-/* Leader that asks: is that node's server in a better state, or unable to tell? */
-extern bool peer_status_is_healthier(PeerStatusTable *status_table, int32 node_id);
-
-/* Ticker, before the core sees a message: a leader that asks is succeeded by such a node. */
-extern void peer_status_rank(PeerStatusTable *status_table, RaftMessage *message);
 
 /* Leader of that term: begin a check, or with RAFT_NO_NODE end it. */
 extern void peer_status_ask(PeerStatusTable *status_table, uint64 term, int32 target);

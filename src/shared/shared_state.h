@@ -70,16 +70,23 @@ typedef struct WorkerSlot
 	pg_atomic_uint64 starts;	/* since the server's start */
 } WorkerSlot;
 
-/* Written by sessions, read by the ticker; see pipeline/session_probe.h.  They wrap around. */
-typedef struct SessionStarts
+/* Written by sessions, read by the ticker; see pipeline/session_probe.h.  Counts wrap around. */
+typedef struct SessionSigns
 {
-	pg_atomic_uint32 succeeded;
-	pg_atomic_uint32 failed;	/* of clients, for any reason */
-	pg_atomic_uint32 trial_database;	/* counts trials that have reached
-										 * none */
-	pg_atomic_uint64 failed_target; /* of the last client that has failed */
-	pg_atomic_uint32 target_outcome;	/* of the trial of a target */
-} SessionStarts;
+	/* Of clients' sessions. */
+	pg_atomic_uint32 started;
+	pg_atomic_uint32 failed;	/* to start, for any reason */
+	pg_atomic_uint32 commits;	/* of transactions that have written */
+	pg_atomic_uint64 failed_target; /* database and role of the last failure */
+	pg_atomic_uint64 line_ns;	/* when one last began a line of the log */
+	pg_atomic_uint64 early_line_ns; /* when one without a slot did, unless one
+									 * has started or ended since; or 0 */
+
+	/* Of trial sessions. */
+	pg_atomic_uint32 trial_database;	/* counts those that reached none */
+	pg_atomic_uint32 trial_outcome; /* a HealthTrial */
+	pg_atomic_uint32 target_outcome;	/* the same of one with a target */
+} SessionSigns;
 
 typedef struct SharedState
 {
@@ -117,7 +124,7 @@ typedef struct SharedState
 	Lifecycle	lifecycle;
 	StoredNote	failover_notes[NOTE_TOPICS];
 	FailoverState failover;
-	SessionStarts session_starts;
+	SessionSigns session_signs;
 } SharedState;
 
 /* The one instance; NULL if the library was not preloaded or is off. */

@@ -165,48 +165,14 @@ test_lacks_travel_with_and_without_a_check(void **state)
 	assert_int_equal(peer_status_lacks(leader, FOLLOWER), LACKS_SLOT_WAL);
 }
 
-static bool
-ranks_last(RaftMessage ack)
-{
-	peer_status_rank(leader, &ack);
-	return (ack.flags & RAFT_FLAG_RANKS_LAST) != 0;
-}
-
 static void
-test_only_a_lesser_fault_is_healthier(void **state)
+test_room_travels(void **state)
 {
-	RaftMessage older;
-	RaftMessage heartbeat;
-
 	(void) exchange(TERM);
-	assert_false(pg_atomic_read_u32(&follower->is_asked));
-	assert_false(ranks_last(message_from(FOLLOWER, TERM)));
-
-	pg_atomic_write_u32(&leader->own_severity, 2);
+	assert_int_equal(peer_status_room(leader, FOLLOWER), RAFT_ROOM_UNTOLD);
+	peer_status_set_room(follower, FOLLOWER, RAFT_ROOM_NONE);
 	(void) exchange(TERM);
-	assert_true(pg_atomic_read_u32(&follower->is_asked));
-	assert_false(peer_status_is_healthier(leader, FOLLOWER));
-	for (int severity = 0; severity <= 3; severity++)
-	{
-		pg_atomic_write_u32(&follower->verdicts[FOLLOWER], 1 + severity);
-		assert_int_equal(ranks_last(message_from(FOLLOWER, TERM)), severity >= 2);
-		(void) exchange(TERM);
-		assert_int_equal(peer_status_is_healthier(leader, FOLLOWER), severity < 2);
-	}
-
-	heartbeat = message_from(LEADER, TERM);
-	pg_atomic_write_u64(&leader->own_target, MAKE_TARGET(0xF0000001, 0xF0000003));
-	peer_status_tell(leader, &heartbeat);
-	(void) deliver(heartbeat);
-	assert_int_equal(pg_atomic_read_u64(&follower->asked_target), UINT64CONST(0xF000000130000003));
-
-	/* During an upgrade, the leader gives way as it used to, and no more. */
-	older = message_from(FOLLOWER, TERM);
-	older.of_follower.answer = RAFT_ANSWER_NEVER;
-	(void) deliver(older);
-	assert_false(peer_status_is_healthier(leader, FOLLOWER));
-	pg_atomic_write_u64(&leader->own_target, 0);
-	assert_true(peer_status_is_healthier(leader, FOLLOWER));
+	assert_int_equal(peer_status_room(leader, FOLLOWER), RAFT_ROOM_NONE);
 }
 
 int
@@ -218,7 +184,7 @@ main(void)
 		cmocka_unit_test_setup(test_late_answers_do_not_count, set_up),
 		cmocka_unit_test_setup(test_answer_of_a_node_that_is_down_expires, set_up),
 		cmocka_unit_test_setup(test_older_version, set_up),
-		cmocka_unit_test_setup(test_only_a_lesser_fault_is_healthier, set_up),
+		cmocka_unit_test_setup(test_room_travels, set_up),
 		cmocka_unit_test_setup(test_only_news_wakes, set_up),
 		cmocka_unit_test_setup(test_refusal_belongs_to_one_leader, set_up),
 	};

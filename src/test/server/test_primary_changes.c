@@ -17,6 +17,7 @@
 #define TERM		7
 #define TOLD(cause, ms)	((RaftLeaderReport) {.end_cause = (cause),.tells_refusal = true,.refused_ms = (ms)})
 #define ASKS		((RaftLeaderReport) {.question = RAFT_QUESTION_FAULTS})
+#define NOTHING		((RaftLeaderReport) {0})
 
 static SharedChanges memory;
 static uint64 now_ms;
@@ -144,7 +145,7 @@ test_a_question_tells_no_time(void **state)
 	assert_line(1500, TERM, CAUSE_UNREACHABLE, -1);
 
 	/* As from version 0.3. */
-	hear(1600, RAFT_MESSAGE_TIMEOUT_NOW, (RaftLeaderReport) {0});
+	hear(1600, RAFT_MESSAGE_TIMEOUT_NOW, NOTHING);
 	assert_line(1700, TERM, CAUSE_RESIGNED, -1);
 }
 

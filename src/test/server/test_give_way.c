@@ -1,0 +1,285 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_give_way.c
+ *		When a primary with a trouble gives way, and when it stays.
+ *
+ * If this broke, a workload would be chased from node to node, or a sick primary would stay beside healthy standbys.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+
+#include <cmocka.h>
+
+#include "clock.h"
+#include "pipeline/give_way.h"
+
+#define LIMIT_S		10
+
+static GiveWayFacts facts;
+static GiveWayMemory memory;
+
+/* Node 0 leads three healthy nodes, and node 1 would succeed it. */
+static int
+set_up(void **state)
+{
+	memset(&facts, 0, sizeof(facts));
+	facts.now_ns = 1000 * CLOCK_NS_PER_S;
+	facts.limit_ns = LIMIT_S * CLOCK_NS_PER_S;
+	facts.is_replaceable = true;
+	facts.successor = facts.confirmations = 1;
+	facts.node_count = 3;
+	for (int id = 0; id < 5; id++)
+	{
+		NodeHealth	well = {RAFT_ANSWER_GIVEN, 0, 2, 1, RAFT_ROOM_ENOUGH, true};
+
+		facts.nodes[id] = well;
+	}
+	give_way_begin(&memory, TROUBLE_NONE, facts.now_ns);
+	return 0;
+}
+
+static void
+suffer(HealthTrouble trouble)
+{
+	bool		is_slow = health_is_slowness(trouble);
+
+	facts.trouble = facts.nascent = trouble;
+	facts.slowness = is_slow ? trouble : TROUBLE_NONE;
+	facts.nodes[0].severity = is_slow || trouble == TROUBLE_NONE ? 0 : HEALTH_SEVERITY_SERVER;
+}
+
+/* Measures and decides once a second, and returns the last verdict. */
+static GiveWayVerdict
+pass(int seconds)
+{
+	GiveWayVerdict verdict = STAY_WELL;
+
+	for (int i = 0; i < seconds; i++)
+	{
+		facts.measured_ns = facts.now_ns += CLOCK_NS_PER_S;
+		verdict = give_way_decide(&memory, &facts);
+	}
+	return verdict;
+}
+
+static void
+test_obstacles(void **state)
+{
+	assert_int_equal(pass(100), STAY_WELL);
+	suffer(TROUBLE_DISK);
+	assert_int_equal(pass(2), GIVE_WAY);
+	facts.is_replaceable = false;
+	assert_int_equal(pass(1), STAY_IRREPLACEABLE);
+	facts.is_paused = true;
+	assert_int_equal(pass(1), STAY_PAUSED);
+	facts.limit_ns = 0;
+	assert_int_equal(pass(1), STAY_DISABLED);
+}
+
+static void
+test_only_a_lesser_trouble_is_better(void **state)
+{
+	suffer(TROUBLE_TABLESPACE);
+	facts.nodes[0].severity = facts.nodes[2].severity = 2;
+	for (uint32 severity = 0; severity <= 3; severity++)
+	{
+		facts.nodes[1].severity = severity;
+		assert_int_equal(pass(100), severity < 2 ? GIVE_WAY : STAY_NO_BETTER);
+	}
+
+	/* The better node is not yet the one that would be asked. */
+	facts.nodes[2].severity = 0;
+	assert_int_equal(pass(100), STAY_UNCONFIRMED);
+	facts.successor = 2;
+	assert_int_equal(pass(1), GIVE_WAY);
+}
+
+static void
+test_unknown_is_not_better(void **state)
+{
+	facts.nodes[2].confirms = false;
+	suffer(TROUBLE_START);
+	facts.nodes[1].answer = RAFT_ANSWER_PENDING;
+	assert_int_equal(pass(100), STAY_UNANSWERED);
+
+	/* During an upgrade, the primary gives way as it used to, and no more. */
+	facts.nodes[1].answer = RAFT_ANSWER_NEVER;
+	assert_int_equal(pass(2), GIVE_WAY);
+	suffer(TROUBLE_TARGET);
+	assert_int_equal(pass(100), STAY_NO_BETTER);
+	suffer(TROUBLE_SLOW_DISK);
+	facts.nodes[0].sync_ms = 700;
+	assert_int_equal(pass(100), STAY_NO_BETTER);
+	facts.nodes[1].answer = RAFT_ANSWER_GIVEN;
+	facts.nodes[2].confirms = true;
+	facts.nodes[1].link_ms = facts.nodes[2].link_ms = 0;
+	assert_int_equal(pass(100), STAY_NO_BETTER);
+}
+
+static void
+test_trouble_is_measured_after_the_answer(void **state)
+{
+	suffer(TROUBLE_TARGET);
+	assert_int_equal(pass(1), STAY_UNCONFIRMED);
+	facts.now_ns += 100 * CLOCK_NS_PER_S;
+	assert_int_equal(give_way_decide(&memory, &facts), STAY_UNCONFIRMED);
+	assert_int_equal(pass(1), GIVE_WAY);
+}
+
+static void
+test_successor_needs_room(void **state)
+{
+	suffer(TROUBLE_ROOM);
+	facts.nodes[2].room = RAFT_ROOM_NONE;
+	for (int room = RAFT_ROOM_UNTOLD; room <= RAFT_ROOM_NONE; room++)
+	{
+		facts.nodes[1].room = (RaftRoom) room;
+		assert_int_equal(pass(100), room == RAFT_ROOM_ENOUGH || room == RAFT_ROOM_LOW ? GIVE_WAY : STAY_NO_BETTER);
+	}
+	suffer(TROUBLE_DISK);
+	assert_int_equal(pass(100), STAY_NO_BETTER);
+}
+
+static void
+test_successor_has_to_be_much_faster_for_a_while(void **state)
+{
+	suffer(TROUBLE_SLOW_DISK);
+	facts.nodes[1].sync_ms = facts.nodes[2].sync_ms = 20;
+
+	/* A commit would take 20 + 1 + 20 ms there. */
+	facts.nodes[0].sync_ms = 3 * 41 - 21 - 1;
+	assert_int_equal(pass(100), STAY_NO_BETTER);
+	facts.nodes[0].sync_ms++;
+	assert_int_equal(pass(LIMIT_S / 2), STAY_UNCONFIRMED);
+	assert_int_equal(pass(1), GIVE_WAY);
+}
+
+static void
+test_successor_needs_quick_standbys_too(void **state)
+{
+	suffer(TROUBLE_SLOW_DISK);
+	facts.nodes[0].sync_ms = facts.nodes[2].sync_ms = 700;
+	assert_int_equal(pass(100), STAY_NO_BETTER);
+
+	facts.node_count = 5;
+	facts.confirmations = 2;
+	assert_int_equal(pass(100), GIVE_WAY);
+	facts.nodes[4].confirms = false;
+	assert_int_equal(pass(100), STAY_NO_BETTER);
+}
+
+static void
+test_link_that_all_share(void **state)
+{
+	suffer(TROUBLE_SLOW_LINK);
+	facts.nodes[0].link_ms = 300;
+	facts.nodes[1].link_ms = facts.nodes[2].link_ms = 200;
+	assert_int_equal(pass(100), STAY_NO_BETTER);
+	facts.nodes[1].link_ms = 1;
+	assert_int_equal(pass(100), GIVE_WAY);
+}
+
+/* Or a broken tablespace on all nodes would hide a slow disk. */
+static void
+test_slowness_counts_beside_a_shared_trouble(void **state)
+{
+	suffer(TROUBLE_TABLESPACE);
+	facts.nodes[0].severity = facts.nodes[1].severity = facts.nodes[2].severity = 1;
+	facts.nodes[0].sync_ms = 700;
+	assert_int_equal(pass(100), STAY_NO_BETTER);
+	facts.slowness = TROUBLE_SLOW_DISK;
+	assert_int_equal(pass(100), GIVE_WAY);
+	facts.is_busy = true;
+	assert_int_equal(pass(100), STAY_NO_BETTER);
+}
+
+static void
+test_load_excuses_only_slowness(void **state)
+{
+	facts.is_busy = true;
+	facts.nodes[0].sync_ms = 700;
+	suffer(TROUBLE_SLOW_DISK);
+	assert_int_equal(pass(100), STAY_BUSY);
+	suffer(TROUBLE_EXHAUSTED);
+	assert_int_equal(pass(100), STAY_WORKLOAD);
+	suffer(TROUBLE_DISK);
+	assert_int_equal(pass(2), GIVE_WAY);
+}
+
+static void
+test_trouble_that_follows_stays(void **state)
+{
+	give_way_begin(&memory, TROUBLE_START, facts.now_ns);
+	assert_int_equal(pass(3 * LIMIT_S - 1), STAY_WELL);
+	suffer(TROUBLE_START);
+	assert_int_equal(pass(10000), STAY_FOLLOWED);
+
+	/* Also if it comes and goes. */
+	suffer(TROUBLE_NONE);
+	(void) pass(30 * LIMIT_S - 1);
+	suffer(TROUBLE_START);
+	assert_int_equal(pass(2), STAY_FOLLOWED);
+
+	suffer(TROUBLE_NONE);
+	(void) pass(30 * LIMIT_S);
+	suffer(TROUBLE_START);
+	assert_int_equal(pass(2), GIVE_WAY);
+}
+
+static void
+test_later_or_other_trouble_has_not_followed(void **state)
+{
+	give_way_begin(&memory, TROUBLE_START, facts.now_ns);
+	suffer(TROUBLE_DISK);
+	assert_int_equal(pass(2), GIVE_WAY);
+	suffer(TROUBLE_NONE);
+	(void) pass(3 * LIMIT_S - 2);
+	suffer(TROUBLE_START);
+	assert_int_equal(pass(2), GIVE_WAY);
+}
+
+static void
+test_unnamed_trouble_is_the_first_that_follows(void **state)
+{
+	give_way_begin(&memory, TROUBLE_UNTOLD, facts.now_ns);
+	suffer(TROUBLE_LOG);
+	assert_int_equal(pass(2), STAY_FOLLOWED);
+	suffer(TROUBLE_DISK);
+	assert_int_equal(pass(2), GIVE_WAY);
+}
+
+static void
+test_stopping_server_compares_nothing(void **state)
+{
+	give_way_begin(&memory, TROUBLE_UNTOLD, facts.now_ns);
+	facts.nodes[1].severity = facts.nodes[2].severity = HEALTH_SEVERITY_SERVER;
+	suffer(TROUBLE_STOPPING);
+	assert_int_equal(pass(1), GIVE_WAY);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(test_obstacles, set_up),
+		cmocka_unit_test_setup(test_only_a_lesser_trouble_is_better, set_up),
+		cmocka_unit_test_setup(test_unknown_is_not_better, set_up),
+		cmocka_unit_test_setup(test_trouble_is_measured_after_the_answer, set_up),
+		cmocka_unit_test_setup(test_successor_needs_room, set_up),
+		cmocka_unit_test_setup(test_successor_has_to_be_much_faster_for_a_while, set_up),
+		cmocka_unit_test_setup(test_successor_needs_quick_standbys_too, set_up),
+		cmocka_unit_test_setup(test_link_that_all_share, set_up),
+		cmocka_unit_test_setup(test_slowness_counts_beside_a_shared_trouble, set_up),
+		cmocka_unit_test_setup(test_load_excuses_only_slowness, set_up),
+		cmocka_unit_test_setup(test_trouble_that_follows_stays, set_up),
+		cmocka_unit_test_setup(test_later_or_other_trouble_has_not_followed, set_up),
+		cmocka_unit_test_setup(test_unnamed_trouble_is_the_first_that_follows, set_up),
+		cmocka_unit_test_setup(test_stopping_server_compares_nothing, set_up),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
