@@ -46,6 +46,8 @@ FINDING(FINDING_STATE_NOT_WRITABLE, "state_not_writable", "note", SEVERITY_WARNI
 		"Repair the disk of the state directory, or free space on it.")
 FINDING(FINDING_STATE_DISK_FULL, "state_disk_full", "note", SEVERITY_CRITICAL,
 		"Free space there, as a failover may have to store a new membership.")
+FINDING(FINDING_STATE_DISK_SLOW, "state_disk_slow", "note", SEVERITY_WARNING,
+		"Find out what slows that disk down.  A failover needs about 35 syncs in a row.")
 FINDING(FINDING_BOOTSTRAP_WAITING, "bootstrap_waiting", "note", SEVERITY_WARNING,
 		"Start all nodes with pg_leader.initial_state = 'new'.")
 FINDING(FINDING_BOOTSTRAP_CONFLICT, "bootstrap_conflict", "note", SEVERITY_WARNING,

@@ -441,7 +441,8 @@ static const EventField later_message_fields[] = {
 
 static const EventField member_init_fields[] = {
 	NAMED("witness", LogInit, config.is_witness, FIELD_BOOL, NULL),
-	NAMED("incarnation", LogInit, durable.incarnation, FIELD_SESSION, NULL)
+	NAMED("incarnation", LogInit, durable.incarnation, FIELD_SESSION, NULL),
+	NAMED("tolerates_delays", LogInit, config.tolerates_delays, FIELD_BOOL, NULL)
 };
 
 static const EventField incarnation_fields[] = {
@@ -653,6 +654,9 @@ const EventShape event_shapes[LOG_EVENT_TYPES] = {
 	[LOG_EVENT_IN_REQUEST] = {"in_request",
 		{INPUT, PART(request_fields, AT(of.input.of.request))},
 	END_OF(of.input.of.request)},
+	[LOG_EVENT_IN_KEEP_ALIVE] = {"in_keep_alive",
+		{INPUT, SPARSE(position_fields, AT(of.input)), SPARSE(provisional_fields, AT(of.input))},
+	END_OF(of.input.of.data)},
 
 	[LOG_EVENT_OUT_RESULT] = {"out_result", {PART(result_fields, 0)}, END_OF(of.result)},
 	[LOG_EVENT_OUT_VIEW] = {"out_view",

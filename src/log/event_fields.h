@@ -65,6 +65,7 @@ typedef enum LogEventType
 	LOG_EVENT_IN_SWITCHOVER,
 	LOG_EVENT_IN_MEMBERSHIP,
 	LOG_EVENT_IN_REQUEST,
+	LOG_EVENT_IN_KEEP_ALIVE,
 
 	/* ... and what it answered. */
 	LOG_EVENT_OUT_RESULT,

@@ -15,7 +15,7 @@
 #include "config.h"
 #include "log/event_log.h"
 
-StaticAssertDecl(LOG_EVENT_OF_INPUT(RAFT_INPUT_REQUEST) == LOG_EVENT_IN_REQUEST,
+StaticAssertDecl(LOG_EVENT_OF_INPUT(RAFT_INPUT_KEEP_ALIVE) == LOG_EVENT_IN_KEEP_ALIVE,
 				 "inputs and their events have one order");
 StaticAssertDecl(LOG_REQUESTER_SIZE >= HISTORY_REQUESTER_SIZE,
 				 "who has asked is logged as a whole");

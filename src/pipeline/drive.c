@@ -13,6 +13,10 @@
 #include "clock.h"
 #include "pipeline/drive.h"
 
+/* During a write the inbox is polled, so often and for so many messages at most. */
+#define KEEP_ALIVES_PER_HEARTBEAT	4
+#define KEEP_ALIVE_MESSAGES			(4 * RAFT_MAX_NODES)
+
 typedef enum DrivePhase
 {
 	PHASE_FED = 0,				/* the core has decided something */
@@ -153,7 +157,7 @@ tell_data(Drive *drive)
 static DriveStep
 carry_out_decision(Drive *drive)
 {
-	if (raft_ready(drive->node, &drive->durable))
+	if (!drive->is_keeping_alive && raft_ready(drive->node, &drive->durable))
 	{
 		drive->phase = PHASE_WRITING;
 		return DRIVE_WRITE;
@@ -161,6 +165,64 @@ carry_out_decision(Drive *drive)
 	raise_lease(drive);
 	drive->phase = PHASE_TELLING;
 	return DRIVE_PUBLISH;
+}
+
+static void
+forget_held(Drive *drive, int place)
+{
+	drive->held_count--;
+	memmove(&drive->held[place], &drive->held[place + 1], (drive->held_count - place) * sizeof(RaftMessage));
+}
+
+/* Requests are repeated many times during a write, and the last one of a kind will do. */
+static void
+hold(Drive *drive, const RaftMessage *message)
+{
+	for (int i = drive->held_count - 1; i >= 0; i--)
+	{
+		if (drive->held[i].from == message->from && drive->held[i].type == message->type)
+			forget_held(drive, i);
+	}
+	if (drive->held_count == DRIVE_HELD_MESSAGES)
+		forget_held(drive, 0);
+	drive->held[drive->held_count++] = *message;
+}
+
+static bool
+take_message(Drive *drive, RaftMessage *message)
+{
+	if (drive->held_count == 0)
+		return drive->calls->take(drive->context, message);
+	*message = drive->held[0];
+	forget_held(drive, 0);
+	return true;
+}
+
+/* Feed what has come for the lease, and then the time; false: that is done. */
+static bool
+feed_keep_alive(Drive *drive)
+{
+	RaftInput	input = {RAFT_INPUT_MESSAGE};
+
+	if (drive->keep_alive_left < 0 || !raft_keeps_alive(drive->node))
+		return false;
+	while (drive->keep_alive_left > 0 && drive->calls->take(drive->context, &input.of.message))
+	{
+		drive->keep_alive_left--;
+		if (raft_is_keep_alive(drive->node, &input.of.message))
+		{
+			(void) drive_feed(drive, &input);
+			return true;
+		}
+		hold(drive, &input.of.message);
+	}
+	drive->keep_alive_left = -1;
+	memset(&input, 0, sizeof(input));
+	input.type = RAFT_INPUT_KEEP_ALIVE;
+	if (drive->view.role == RAFT_LEADER && drive->view.data.state != RAFT_DATA_NONE)
+		drive->calls->read_data(drive->context, &input.of.data);
+	(void) drive_feed(drive, &input);
+	return true;
 }
 
 /* Feed the next of this turn's inputs; false: there is none. */
@@ -171,7 +233,7 @@ feed_next(Drive *drive)
 
 	if (drive->messages_left > 0)
 	{
-		if (drive->calls->take(drive->context, &input.of.message))
+		if (take_message(drive, &input.of.message))
 		{
 			drive->messages_left--;
 			input.type = RAFT_INPUT_MESSAGE;
@@ -214,11 +276,31 @@ drive_next(Drive *drive)
 				drive->phase = PHASE_DRAINED;
 				return DRIVE_DONE;
 			case PHASE_DRAINED:
-				if (!feed_next(drive))
-					return DRIVE_IDLE;
-				break;
+				if (drive->is_keeping_alive ? feed_keep_alive(drive) : feed_next(drive))
+					break;
+				if (drive->is_keeping_alive)
+					drive->phase = PHASE_WRITING;
+				drive->is_keeping_alive = false;
+				return DRIVE_IDLE;
 		}
 	}
+}
+
+bool
+drive_keep_alive(Drive *drive)
+{
+	if (!raft_keeps_alive(drive->node))
+		return false;
+	drive->is_keeping_alive = true;
+	drive->keep_alive_left = KEEP_ALIVE_MESSAGES;
+	drive->phase = PHASE_DRAINED;
+	return true;
+}
+
+uint64
+drive_keep_alive_interval_ns(const Drive *drive)
+{
+	return drive->view.timings.heartbeat_interval_ns / KEEP_ALIVES_PER_HEARTBEAT;
 }
 
 void
@@ -264,7 +346,7 @@ drive_renewed(Drive *drive)
 bool
 drive_has_more(const Drive *drive)
 {
-	return drive->messages_left == 0;
+	return drive->messages_left == 0 || drive->held_count > 0;
 }
 
 void

@@ -11,7 +11,8 @@
  *		for each turn: drive_turn(); then, until it says DRIVE_IDLE:
  *			drive_next()
  *				DRIVE_WRITE		make "durable" durable, then say
- *								drive_written() or drive_write_failed()
+ *								drive_written() or drive_write_failed();
+ *								drive_keep_alive() while that takes long
  *				DRIVE_PUBLISH	show "view" and what raft_next_event() tells
  *				DRIVE_SEND		send "message"
  *				DRIVE_DONE		one input has been dealt with
@@ -19,7 +20,8 @@
  * What must stay true:
  *	1. Order of effects: lower the lease, persist, raise the lease, publish,
  *	   send.  A standby stops to confirm records before its data is read,
- *	   and so does a primary begin to count by another rule.
+ *	   and so does a primary begin to count by another rule.  Only what
+ *	   keeps the lease alive, and does not rest on the record, passes a write.
  *	2. The clock is read after a message was taken from the inbox: a promise
  *	   that is dated before the heartbeat was sent is too short.
  *	3. The inbox is drained before timers are acted on: after a pause the
@@ -76,6 +78,9 @@ typedef struct DriveCalls
 	void		(*set_commit_rule) (void *context, const RaftCommitRule *rule);
 } DriveCalls;
 
+/* Messages that can wait for the end of a write; the oldest make room. */
+#define DRIVE_HELD_MESSAGES		32
+
 typedef struct Drive
 {
 	/* For the caller: what the present step is about. */
@@ -84,6 +89,7 @@ typedef struct Drive
 	RaftMessage message;
 	const char *fault;
 	RaftNode   *node;			/* to ask; drive_feed() tells it */
+	bool		is_keeping_alive;	/* the step is one of drive_keep_alive() */
 
 	/* The rest is drive.c's. */
 	LeaseCell  *lease;
@@ -97,6 +103,10 @@ typedef struct Drive
 	int			messages_left;	/* that this turn may still take */
 	bool		is_tick_due;	/* later in this turn */
 	bool		always_tick;	/* even if no timer is due */
+	int			keep_alive_left;	/* messages that it may still take */
+	int			held_count;
+	RaftMessage held[DRIVE_HELD_MESSAGES];	/* taken during a write, for after
+											 * it; the oldest first */
 } Drive;
 
 /*
@@ -117,6 +127,14 @@ extern void drive_turn(Drive *drive, int messages, bool always_tick);
 /* What is to be done next. */
 extern DriveStep drive_next(Drive *drive);
 
+/*
+ * Keep the lease alive while DRIVE_WRITE is under way (raft_keeps_alive()).  Call this
+ * each drive_keep_alive_interval_ns(), so never for a write that is quick, and then
+ * drive_next() until it says DRIVE_IDLE.  False: there is nothing to do for the rest of this write.
+ */
+extern bool drive_keep_alive(Drive *drive);
+extern uint64 drive_keep_alive_interval_ns(const Drive *drive);
+
 /* DRIVE_WRITE has been done, which took so long; or it has failed. */
 extern void drive_written(Drive *drive, uint64 took_ns);
 extern void drive_write_failed(Drive *drive);
@@ -135,7 +153,7 @@ extern RaftResult drive_feed(Drive *drive, RaftInput *input);
 extern bool drive_renew(Drive *drive, RaftDurable *record);
 extern void drive_renewed(Drive *drive);
 
-/* Has the last turn left messages, as it took as many as it might? */
+/* Are messages left, as the last turn took as many as it might, or as they were held? */
 extern bool drive_has_more(const Drive *drive);
 
 /* The end of the process, whatever the reason: so ends its lease. */

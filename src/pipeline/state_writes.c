@@ -15,6 +15,7 @@
 #include "report/diagnosis.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
+#include "state/slow_syncs.h"
 #include "state/state_process.h"
 
 static const MemberList *membership_addresses_complete(const RaftMembership *membership);
@@ -27,9 +28,9 @@ static const MemberList *membership_addresses_complete(const RaftMembership *mem
 #define STORAGE_SLACK_NS		(200 * CLOCK_NS_PER_MS)
 
 /*
- * The second copy of a record is written so much later.  Most records are votes,
- * and what follows one is the leader's first heartbeat, a round trip later: the
- * lease waits for its acknowledgement, which is not to wait for the disk.
+ * The second copy of a record is written so much later, and by twice the time of the write.
+ * Most records are votes, and what follows one is the leader's first heartbeat.  That
+ * brings another record, which is not to wait for the copy.
  */
 #define MIRROR_DELAY_NS			(50 * CLOCK_NS_PER_MS)
 
@@ -45,6 +46,7 @@ typedef struct StateWrites
 	LogLimit	write_limit;	/* messages about failed writes */
 	uint64		renewal_ns;		/* when the latest renewal began */
 	LogLimit	renewal_limit;	/* messages about failed and slow ones */
+	SlowSyncs	syncs;			/* of renewals */
 } StateWrites;
 
 static StateWrites writes;
@@ -56,7 +58,7 @@ state_writes_begin(uint64 now_ns)
 }
 
 void
-state_writes_persist(Drive *drive)
+state_writes_persist(Drive *drive, void (*keep_alive) (void))
 {
 	uint64		begin_ns = clock_now_ns();
 	uint64		end_ns;
@@ -65,7 +67,8 @@ state_writes_persist(Drive *drive)
 	uint64		suppressed;
 
 	former_cluster_remember(&drive->durable.membership);
-	written = state_process_write(&drive->durable, membership_addresses_complete(&drive->durable.membership)->addresses);
+	written = state_process_write(&drive->durable, membership_addresses_complete(&drive->durable.membership)->addresses,
+								  keep_alive, drive_keep_alive_interval_ns(drive));
 	write_errno = errno;
 	end_ns = clock_now_ns();
 
@@ -78,7 +81,7 @@ state_writes_persist(Drive *drive)
 		pg_atomic_fetch_add_u64(&counters->state_write_ns, took_ns);
 		counters_raise(&counters->state_write_max_ns, took_ns);
 
-		writes.mirror_at_ns = end_ns + MIRROR_DELAY_NS;
+		writes.mirror_at_ns = end_ns + MIRROR_DELAY_NS + 2 * took_ns;
 		drive_written(drive, took_ns);
 		return;
 	}
@@ -137,6 +140,7 @@ state_writes_renew(Drive *drive, uint64 now_ns)
 				report_renewal(renewal, now_ns);
 			break;
 		case STATE_RENEWAL_DONE:
+			slow_syncs_note(&writes.syncs, state_process_sync_ns(), now_ns);
 			drive_renewed(drive);
 			break;
 		case STATE_RENEWAL_FAILED:
@@ -146,6 +150,12 @@ state_writes_renew(Drive *drive, uint64 now_ns)
 				report_renewal(renewal, now_ns);
 			break;
 	}
+}
+
+uint64
+state_writes_slow_sync_ns(uint64 now_ns)
+{
+	return slow_syncs_duration_ns(&writes.syncs, now_ns);
 }
 
 bool

@@ -523,7 +523,7 @@ publish(RaftEvent *events)
 static void
 write_server_log(const RaftEvent *events, int count)
 {
-	if (requests_current() != NULL)
+	if (requests_current() != NULL && !ticker.drive.is_keeping_alive)
 		server_log_call(&ticker.lines, requests_current());
 	member_changes_log(ticker.member_changes);
 	ticker.member_changes = NIL;
@@ -543,6 +543,18 @@ give_up(const char *broken)
 			 errdetail("The node resigned if it was the leader, and restarts from its state file.")));
 }
 
+static void carry_out(void);
+
+/* A write of the state file takes long.  This is called from within carry_out(). */
+static void
+keep_alive(void)
+{
+	if (!drive_keep_alive(&ticker.drive))
+		return;
+	carry_out();
+	event_log_flush();
+}
+
 /* Do what the core has decided, and what it decides in the rest of this turn. */
 static void
 carry_out(void)
@@ -558,7 +570,7 @@ carry_out(void)
 			case DRIVE_WRITE:
 				event_log_view(&drive->view);
 				event_log_ready(&drive->durable);
-				state_writes_persist(&ticker.drive);
+				state_writes_persist(&ticker.drive, keep_alive);
 				break;
 			case DRIVE_PUBLISH:
 				event_log_view(&drive->view);
@@ -745,6 +757,7 @@ start_node(uint64 session)
 	config.advertised_port = (uint16_t) PostPortNumber;
 	config.failover = config_failover || config_witness;
 	config.is_witness = config_witness;
+	config.tolerates_delays = true;
 
 	/* Also without data or failover, or anybody could stream under its name. */
 	config.proves_streams = auth_enabled() ? PROOFS_FOR_ONE_USE : PROOFS_NONE;
@@ -940,6 +953,7 @@ pg_leader_ticker_main(Datum main_arg)
 		if (!state_writes_file_is_in_place(now_ns))
 			abandon_lost_file();
 		ticker.publication.next.room_errno = state_process_room_errno();
+		ticker.publication.next.slow_sync_ns = state_writes_slow_sync_ns(now_ns);
 		check_contact(now_ns);
 		server_log_note(&ticker.lines, ticker.node, now_ns);
 		report_oversleeping(now_ns);

@@ -59,6 +59,8 @@ control_is_valid(const RaftNode *node, const RaftInput *input)
 		case RAFT_INPUT_RENEWED:
 		case RAFT_INPUT_PROGRESS:
 			return node->config.failover;
+		case RAFT_INPUT_KEEP_ALIVE:
+			return false;		/* no write is under way */
 		default:
 			return true;
 	}

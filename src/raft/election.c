@@ -20,6 +20,16 @@
 /* A granted pre-vote puts off one's own candidacy at most this often. */
 #define DEFERRALS_LIMIT				2
 
+/*
+ * A candidate waits for slow voters for so many election timeouts at first, or for so many
+ * times its own write: a voter may have to finish a renewal of two syncs before it writes.
+ */
+#define VOTE_WAIT_TIMEOUTS		2
+#define VOTE_WAIT_WRITES		4
+
+/* That wait doubles up to so many election timeouts. */
+#define VOTE_WAIT_LIMIT			64
+
 /* A follower's timer, set again whenever the leader is heard. */
 void
 election_arm(RaftNode *node)
@@ -53,6 +63,7 @@ election_cap_deadline(RaftNode *node)
 		node->election_deadline_ns = latest;
 	if (node->candidacy_deadline_ns > latest_end)
 		node->candidacy_deadline_ns = latest_end;
+	node->vote_wait_ns = 0;
 }
 
 /*
@@ -363,19 +374,82 @@ is_refused_for_a_time(const RaftPeer *peer)
 }
 
 /*
+ * Could this candidate still win by voters that were there when it entered its term, and
+ * have not answered?  They may be writing their votes.  Another term would only make them
+ * write again.
+ */
+static bool
+awaits_slow_voters(const RaftNode *node)
+{
+	QuorumSet	possible = node->granted_by;
+
+	if (!node->config.tolerates_delays || node->role != RAFT_CANDIDATE)
+		return false;
+	quorum_set_add(&possible, node->config.node_id);
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		const RaftPeer *peer = &node->peers[i];
+
+		if (peer->refusal == RAFT_REFUSAL_NONE && peer->last_heard_ns != 0 &&
+			peer->last_heard_ns + node->config.timings.election_timeout_min_ns > node->campaigned_ns)
+			quorum_set_add(&possible, i);
+	}
+	return exchange_is_majority(node, &possible);
+}
+
+static uint64_t
+candidacy_end_ns(const RaftNode *node)
+{
+	uint64_t	patient_ns = node->asked_ns + node->vote_wait_ns;
+
+	return patient_ns > node->candidacy_deadline_ns && awaits_slow_voters(node) ?
+		patient_ns : node->candidacy_deadline_ns;
+}
+
+static void
+wait_for_voters(RaftNode *node, uint64_t wait_ns)
+{
+	uint64_t	limit_ns = VOTE_WAIT_LIMIT * node->config.timings.election_timeout_min_ns;
+
+	if (node->vote_wait_ns < wait_ns)
+		node->vote_wait_ns = wait_ns < limit_ns ? wait_ns : limit_ns;
+}
+
+void
+election_note_vote_written(RaftNode *node, uint64_t took_ns)
+{
+	if (!node->config.tolerates_delays || took_ns < node->config.timings.heartbeat_interval_ns)
+		return;
+	if (node->role == RAFT_FOLLOWER)
+		election_arm(node);
+	else if (node->role == RAFT_CANDIDATE)
+	{
+		node->asked_ns = node->now_ns;
+		node->candidacy_deadline_ns = node->now_ns + candidacy_duration_ns(node);
+		wait_for_voters(node, VOTE_WAIT_WRITES * took_ns);
+	}
+}
+
+/*
  * Ask everybody who has neither granted nor refused yet, and again those who
  * refused for a time that is over by now.
+ *
+ * A candidacy that drags on asks at the pace of heartbeats, and also those who have
+ * granted.  They then keep waiting, instead of starting another election.
  */
 static void
 send_requests(RaftNode *node)
 {
+	const RaftTimings *timings = &node->config.timings;
+	bool		drags_on = node->now_ns - node->asked_ns >= timings->election_timeout_min_ns / 4 &&
+	awaits_slow_voters(node);
 	int32_t		i;
 
 	for (i = 0; i < node->config.node_count; i++)
 	{
 		RaftPeer   *peer = &node->peers[i];
 
-		if (i == node->config.node_id || quorum_set_has(&node->granted_by, i) ||
+		if (i == node->config.node_id || (quorum_set_has(&node->granted_by, i) && !drags_on) ||
 			membership_role(&node->wanted.membership, i) < RAFT_NODE_WITNESS)
 			continue;
 		if (is_refused_for_a_time(peer) &&
@@ -384,7 +458,7 @@ send_requests(RaftNode *node)
 		if (peer->refusal == RAFT_REFUSAL_NONE)
 			send_request(node, i);
 	}
-	node->resend_ns = node->now_ns + timings_resend_interval_ns(node);
+	node->resend_ns = node->now_ns + (drags_on ? timings->heartbeat_interval_ns : timings_resend_interval_ns(node));
 }
 
 /* A new candidacy: no answer to an earlier one counts for it. */
@@ -454,10 +528,12 @@ election_campaign(RaftNode *node, RaftReason reason)
 	node->term_leader = RAFT_NO_NODE;
 	persistence_want(node);
 	begin_round(node, RAFT_CANDIDATE, reason);
+	node->campaigned_ns = node->asked_ns = node->now_ns;
+	wait_for_voters(node, VOTE_WAIT_TIMEOUTS * node->config.timings.election_timeout_min_ns);
 	send_requests(node);
 }
 
-/* Nothing but this spread grows: it settles duels of equal timers. */
+/* The spread before the next round grows, which settles duels of equal timers. */
 static void
 fail_round(RaftNode *node)
 {
@@ -602,8 +678,13 @@ void
 election_expire(RaftNode *node)
 {
 	if ((node->role == RAFT_PRE_CANDIDATE || node->role == RAFT_CANDIDATE) &&
-		node->now_ns >= node->candidacy_deadline_ns)
+		node->now_ns >= candidacy_end_ns(node))
+	{
+		/* The wait was too short for these voters, so the next one is longer. */
+		if (awaits_slow_voters(node))
+			wait_for_voters(node, 2 * node->vote_wait_ns);
 		fail_round(node);
+	}
 
 	if (node->role == RAFT_FOLLOWER && node->now_ns >= node->resume_by_ns)
 		node->is_resuming = false;
@@ -664,8 +745,11 @@ election_deadline(const RaftNode *node)
 	if (node->role == RAFT_FOLLOWER)
 		deadline = node->election_deadline_ns;
 	else if (node->role != RAFT_LEADER)
-		deadline = node->candidacy_deadline_ns < node->resend_ns ?
-			node->candidacy_deadline_ns : node->resend_ns;
+	{
+		deadline = candidacy_end_ns(node);
+		if (node->resend_ns < deadline)
+			deadline = node->resend_ns;
+	}
 
 	/* It goes on to ask for votes once nobody is awaited any more. */
 	if (node->role == RAFT_PRE_CANDIDATE && has_majority(node))

@@ -99,7 +99,7 @@ raft_check(const RaftNode *node)
 		return "25: a node changes the membership without leading";
 
 	/* The rings. */
-	if (node->outbox_count < 0 || node->outbox_count > RAFT_OUTBOX_SIZE ||
+	if (node->outbox_ahead < 0 || node->outbox_count < node->outbox_ahead || node->outbox_count > RAFT_OUTBOX_SIZE ||
 		node->events_count < 0 || node->events_count > RAFT_EVENTS_SIZE)
 		return "18: a ring is out of bounds";
 	return NULL;

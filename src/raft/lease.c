@@ -27,6 +27,9 @@
  */
 #define ROUNDS_PER_PROMISE		3
 
+/* A leader whose lease is running out sends so many rounds in place of one. */
+#define HURRIED_ROUNDS_PER_BEAT	4
+
 /* A lease that has begun, has not been given up and has not run out. */
 bool
 lease_is_valid(const RaftNode *node)
@@ -80,7 +83,7 @@ send_round(RaftNode *node)
 	const RaftTimings *timings = &node->config.timings;
 	int32_t		self = node->config.node_id;
 	int32_t		successor = succession_first(node);
-	uint64_t	promise = raft_promise_ns(timings);
+	uint64_t	promise = keep_alive_promise_ns(node);
 	uint64_t	delta = timings_delta_ns(node);
 	uint64_t	expiry = node->now_ns +
 	raft_usable_promise_ns(promise, timings->max_clock_drift_ppm);
@@ -145,6 +148,26 @@ beat_ns(const RaftNode *node)
 	return beat < heartbeat ? beat : heartbeat;
 }
 
+/* Is half of the lease gone?  Then rounds are being lost, and more of them may save it. */
+static bool
+is_running_out(const RaftNode *node)
+{
+	return node->config.tolerates_delays && !node->has_lapsed &&
+		node->lease_end_ns < node->now_ns + raft_promise_ns(&node->config.timings) / 2;
+}
+
+/* The ring of rounds still has to reach back for a whole promise. */
+static uint64_t
+hurried_beat_ns(const RaftNode *node)
+{
+	uint64_t	beat = beat_ns(node);
+	uint64_t	least = raft_promise_ns(&node->config.timings) / RAFT_ROUND_HISTORY;
+
+	if (beat / HURRIED_ROUNDS_PER_BEAT >= least)
+		return beat / HURRIED_ROUNDS_PER_BEAT;
+	return least < beat ? least : beat;
+}
+
 /*
  * Until the lease begins, and while the membership changes, rounds are repeated as
  * requests are: a lost one must not cost a whole heartbeat.  Not faster than the ring of rounds allows,
@@ -158,7 +181,7 @@ round_interval_ns(const RaftNode *node)
 	uint64_t	least = raft_promise_ns(&node->config.timings) / (RAFT_ROUND_HISTORY / 2);
 
 	if (node->lease_end_ns != 0 && !change_is_urgent(node))
-		return beat_ns(node);
+		return is_running_out(node) ? hurried_beat_ns(node) : beat_ns(node);
 	if (interval < least)
 		interval = least;
 	return interval < heartbeat ? interval : heartbeat;
@@ -184,6 +207,7 @@ lease_begin_leadership(RaftNode *node)
 	raft_set_leader(node, node->config.node_id, node->wanted.term,
 					RAFT_REASON_ELECTED);
 	node->failed_candidacies = 0;
+	node->vote_wait_ns = 0;
 	node->deferrals = 0;
 	node->awaits_successor = false;
 	node->promise_leader = RAFT_NO_NODE;
@@ -353,11 +377,11 @@ reject(RaftNode *node, const RaftMessage *message)
 	outbox_send(node, &reply);
 }
 
-static void
-promise_and_acknowledge(RaftNode *node, const RaftMessage *message)
+void
+lease_acknowledge(RaftNode *node, const RaftMessage *message)
 {
 	RaftMessage reply;
-	uint64_t	promise = raft_promise_ns(&node->config.timings);
+	uint64_t	promise = keep_alive_promise_ns(node);
 	uint64_t	until = node->now_ns + promise;
 
 	/*
@@ -428,6 +452,7 @@ lease_receive_heartbeat(RaftNode *node, const RaftMessage *message)
 	election_become_follower(node, RAFT_REASON_HEARTBEAT);
 	raft_set_leader(node, message->from, term, RAFT_REASON_HEARTBEAT);
 	node->failed_candidacies = 0;
+	node->vote_wait_ns = 0;
 	node->deferrals = 0;
 	node->awaits_successor = false;
 	node->resigns_left = 0;
@@ -435,7 +460,7 @@ lease_receive_heartbeat(RaftNode *node, const RaftMessage *message)
 	succession_note_rank(node, message);
 	primary_note_leader(node, message);
 	election_arm(node);
-	promise_and_acknowledge(node, message);
+	lease_acknowledge(node, message);
 }
 
 void

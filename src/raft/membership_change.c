@@ -185,7 +185,7 @@ change_begin(RaftNode *node)
 	change->is_joint = true;
 	change->commit_epoch++;
 	change->lsn = 0;
-	change->give_up_ns = node->now_ns + node->config.timings.election_timeout_min_ns;
+	change->give_up_ns = node->now_ns + node->config.timings.election_timeout_min_ns + node->slow_write_ns;
 	node->heartbeat_ns = node->now_ns;
 	return true;
 }

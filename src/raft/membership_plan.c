@@ -65,7 +65,15 @@ plan_note_ack(RaftNode *node, const RaftMessage *ack)
 static bool
 is_confirming(const RaftNode *node, int32_t node_id)
 {
-	return node_id == node->config.node_id || node->now_ns < node->peers[node_id].confirming_until_ns;
+	const RaftPeer *peer = &node->peers[node_id];
+
+	/*
+	 * A standby that still answers may take as long for a write as this node
+	 * does.
+	 */
+	uint64_t	write_ns = succession_is_fresh(node, peer) ? node->slow_write_ns : 0;
+
+	return node_id == node->config.node_id || node->now_ns < peer->confirming_until_ns + write_ns;
 }
 
 /* ----------

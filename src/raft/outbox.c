@@ -6,6 +6,7 @@
  *
  * Messages stay in the outbox while state waits to be made durable, and are
  * thrown away if that fails: nothing that was promised in them may be told.
+ * Only those of keep_alive.c go ahead of them.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,6 +18,8 @@ void
 outbox_prepare(const RaftNode *node, RaftMessage *message,
 			   RaftMessageType type, int32_t to)
 {
+	const RaftDurable *record = keep_alive_told_record(node);
+
 	memset(message, 0, sizeof(RaftMessage));
 	message->type = type;
 	message->from = node->config.node_id;
@@ -29,7 +32,7 @@ outbox_prepare(const RaftNode *node, RaftMessage *message,
 	message->successor = RAFT_NO_NODE;
 	message->known_leader = node->leader_id;
 	message->known_leader_term = node->leader_term;
-	message->generation = node->wanted.generation;
+	message->generation = record->generation;
 	standing_tell_generation(node, message);
 	message->standing = node->wanted.standing;
 	message->role = node->role;
@@ -40,9 +43,9 @@ outbox_prepare(const RaftNode *node, RaftMessage *message,
 	message->proves_streams = node->config.proves_streams;
 	message->database = node->config.database;
 	message->cluster_id = node->wanted.membership.cluster_id;
-	message->stamp = node->wanted.membership.stamp;
+	message->stamp = record->membership.stamp;
 	message->incarnation = node->wanted.incarnation;
-	message->to_incarnation = node->wanted.membership.members[to].incarnation;
+	message->to_incarnation = record->membership.members[to].incarnation;
 	message->is_witness = node->config.is_witness;
 	if (node->abstains)
 		message->flags |= RAFT_FLAG_ABSTAINS;
@@ -66,6 +69,14 @@ outbox_send(RaftNode *node, const RaftMessage *message)
 		node->counters.outbox_full++;
 		return;
 	}
+	if (node->is_keeping_alive)
+	{
+		node->outbox_first = (node->outbox_first + RAFT_OUTBOX_SIZE - 1) % RAFT_OUTBOX_SIZE;
+		node->outbox[node->outbox_first] = *message;
+		node->outbox_count++;
+		node->outbox_ahead++;
+		return;
+	}
 	place = &node->outbox[(node->outbox_first + node->outbox_count) % RAFT_OUTBOX_SIZE];
 	node->outbox_count++;
 	*place = *message;
@@ -77,7 +88,9 @@ outbox_send(RaftNode *node, const RaftMessage *message)
 bool
 raft_next_message(RaftNode *node, RaftMessage *message)
 {
-	if (raft_waits(node) || node->outbox_count == 0)
+	if (node->outbox_ahead > 0)
+		node->outbox_ahead--;
+	else if (raft_waits(node) || node->outbox_count == 0)
 		return false;
 	*message = node->outbox[node->outbox_first];
 	node->outbox_first = (node->outbox_first + 1) % RAFT_OUTBOX_SIZE;

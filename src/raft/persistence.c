@@ -11,6 +11,9 @@
  */
 #include "raft_node.h"
 
+/* A write counts for so many election timeouts at most, so that the waits which it extends have a limit. */
+#define SLOW_WRITE_TIMEOUTS		5
+
 void
 persistence_want(RaftNode *node)
 {
@@ -43,6 +46,7 @@ persistence_want(RaftNode *node)
 		node->generation_used = node->generation_reported;
 	node->wanted.generation = ++node->generation_used;
 	node->persist_pending = true;
+	node->write_began_ns = node->now_ns;
 }
 
 bool
@@ -54,12 +58,29 @@ raft_ready(const RaftNode *node, RaftDurable *durable)
 	return true;
 }
 
+/*
+ * The duration of the latest write is kept if the disk is slow, and is 0 otherwise.  A leader
+ * adds it to waits that include writes.  Renewals keep it up to date.
+ */
+void
+persistence_note_duration(RaftNode *node, uint64_t took_ns)
+{
+	uint64_t	timeout_ns = node->config.timings.election_timeout_min_ns;
+
+	if (took_ns > SLOW_WRITE_TIMEOUTS * timeout_ns)
+		took_ns = SLOW_WRITE_TIMEOUTS * timeout_ns;
+	node->slow_write_ns = node->config.tolerates_delays && took_ns >= timeout_ns / 2 ? took_ns : 0;
+}
+
 void
 persistence_done(RaftNode *node, uint64_t storage_ns)
 {
 	RaftEvent	event = {0};
 	RaftStanding old_standing = node->durable.standing;
 
+	if (node->wanted.vote >= 0 && (node->wanted.term != node->durable.term || node->wanted.vote != node->durable.vote))
+		election_note_vote_written(node, storage_ns);
+	persistence_note_duration(node, storage_ns);
 	node->persist_pending = false;
 	node->durable = node->wanted;
 	if (node->storage_ns == 0)
@@ -110,7 +131,7 @@ persistence_failed(RaftNode *node)
 	node->persist_pending = false;
 	node->wanted = node->durable;
 	node->config.node_count = node->wanted.membership.count;
-	node->outbox_count = 0;
+	node->outbox_count = node->outbox_ahead = 0;
 
 	/* But a lost state is lost, and told so, also while that is unwritten. */
 	if (node->amnesia != RAFT_AMNESIA_NONE)

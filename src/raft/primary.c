@@ -20,6 +20,9 @@
  */
 #include "raft_node.h"
 
+/* A promotion, and a standby's turn to the new timeline, take about so many syncs. */
+#define PROMOTION_WRITES	30
+
 bool
 primary_runs(const RaftNode *node)
 {
@@ -176,6 +179,13 @@ void
 primary_tell(const RaftNode *node, RaftMessage *message)
 {
 	const RaftDataMark *mark = &node->wanted.data_mark;
+
+	/*
+	 * A mark is told as soon as it is wanted, but its end only when that is
+	 * durable.
+	 */
+	if (!mark->is_set)
+		mark = &keep_alive_told_record(node)->data_mark;
 
 	if (!node->config.failover)
 		return;
@@ -353,7 +363,7 @@ primary_deadline(const RaftNode *node)
 	if (!node->config.failover || node->role != RAFT_LEADER ||
 		node->data.state == RAFT_DATA_PRIMARY)
 		return UINT64_MAX;
-	return node->writable_by_ns;
+	return node->writable_by_ns + PROMOTION_WRITES * node->slow_write_ns;
 }
 
 /*

@@ -251,14 +251,14 @@ probe_again(RaftNode *node)
 /*
  * Is it alive, as far as is known?  What is heard of a peer can have been recorded
  * while the network lost it; its answer to a probe cannot.  If it has given none
- * for long, it is asked at once.
+ * for long, it is asked at once.  A node takes no answers while it writes its votes.
  */
 bool
 probe_is_alive(RaftNode *node, int32_t peer_id)
 {
 	const RaftPeer *peer = &node->peers[peer_id];
 	uint64_t	limit_ns = 3 * (RAFT_MEASURE_INTERVAL_NS +
-								node->config.timings.election_timeout_min_ns);
+								node->config.timings.election_timeout_min_ns + node->slow_write_ns);
 
 	if (peer->measured_ns == 0 || node->now_ns - peer->measured_ns < limit_ns)
 		return true;

@@ -169,7 +169,7 @@ raft_init(RaftNode *node, const RaftConfig *config, const RaftDurable *durable,
 	memset(node, 0, sizeof(RaftNode));
 	node->config = *config;
 	raft_begin_entry(node, now_ns, draw);
-	node->start_ns = node->since_ns = node->now_ns;
+	node->start_ns = node->since_ns = node->write_began_ns = node->now_ns;
 	node->durable = *durable;
 	if (!membership_is_stored(&durable->membership))
 		membership_from_setting(&node->durable.membership, config->node_count);

@@ -25,7 +25,7 @@
  * While data is asked for, or something waits to be made durable,
  * raft_next_message() returns nothing and every other input is refused with
  * RAFT_NOT_DRAINED: a message that is sent before its state is durable cannot
- * be written with this interface.
+ * be written with this interface.  The one exception is raft_keeps_alive().
  *
  * The node is not safe for use by several threads or processes; it has one
  * owner (in the extension: the ticker).
@@ -324,6 +324,13 @@ typedef struct RaftConfig
 	uint64_t	cold_start_wait_ns; /* how long a node that has just started
 									 * waits for one with newer data */
 	bool		is_witness;		/* has no data, and is never asked for any */
+
+	/*
+	 * The rules for slow disks and lossy links
+	 * (docs/internals/correctness.md, "Slow disks and links").  False only in
+	 * the logs of versions without them.
+	 */
+	bool		tolerates_delays;
 } RaftConfig;
 
 /* Result of an entry or a control call. */
@@ -504,6 +511,10 @@ typedef struct RaftView
 								 * 0, or RAFT_NO_RANK */
 	uint64_t	rank_delay_ns;	/* from one rank's timer to the next one's */
 	int32_t		successor;		/* leaders: who would follow, or none */
+	uint64_t	vote_wait_ns;	/* how long a candidacy waits for slow voters;
+								 * 0: none since a leader was known */
+	uint64_t	slow_write_ns;	/* that a leader adds to its waits for
+								 * standbys; 0: its disk is not slow */
 	RaftTimings timings;		/* in force */
 	uint64_t	promise_ns;		/* that this node makes with each ack */
 	uint64_t	promised_until_ns;	/* 0: no promise in force */
@@ -678,7 +689,13 @@ typedef enum RaftInputType
 	 * written at once, unless a forced one waits for the survivors; of all
 	 * else, RaftView.outcome tells.
 	 */
-	RAFT_INPUT_REQUEST
+	RAFT_INPUT_REQUEST,
+
+	/*
+	 * Time has passed during a write; only if raft_keeps_alive().  With
+	 * failover a leader is told how far its data has come by now.
+	 */
+	RAFT_INPUT_KEEP_ALIVE
 } RaftInputType;
 
 typedef enum RaftRequestKind
@@ -742,7 +759,7 @@ typedef struct RaftInput
 		int32_t		successor;	/* TRANSFER */
 		RaftSwitchover switchover;	/* SWITCHOVER */
 		RaftTimings timings;	/* RECONFIGURE */
-		RaftData	data;		/* DATA; PROMOTE: a standby's */
+		RaftData	data;		/* DATA, KEEP_ALIVE; PROMOTE: a standby's */
 		const RaftMembership *membership;	/* MEMBERSHIP */
 		RaftRequest request;	/* REQUEST */
 	}			of;
@@ -802,6 +819,14 @@ extern bool raft_asks_data(const RaftNode *node);
  * the write.
  */
 extern bool raft_ready(const RaftNode *node, RaftDurable *durable);
+
+/*
+ * While that record is being written: can the lease be kept alive meanwhile?  If so, the caller
+ * may feed KEEP_ALIVE, and messages for which raft_is_keep_alive() holds, and drains the node
+ * after each with steps 1, 4 and 5.  Other messages have to wait for the end of the write.
+ */
+extern bool raft_keeps_alive(const RaftNode *node);
+extern bool raft_is_keep_alive(const RaftNode *node, const RaftMessage *message);
 
 /*
  * Is it time to renew the record (docs/internals/correctness.md, "Restored snapshots")?  If

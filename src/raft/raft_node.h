@@ -168,11 +168,15 @@ struct RaftNode
 	bool		storage_failed; /* the last write failed */
 	uint64_t	storage_retry_ns;
 	uint64_t	storage_ns;		/* smoothed duration of a write */
+	uint64_t	write_began_ns; /* when the pending record was asked for */
+	uint64_t	slow_write_ns;	/* see persistence_note_duration() */
+	bool		is_keeping_alive;	/* within an entry of keep_alive.c */
 	uint64_t	generation_loaded;	/* with which this incarnation began */
 	uint64_t	generation_used;	/* greatest, also of failed writes */
 	uint64_t	generation_reported;	/* greatest of our own that a peer
 										 * told us of */
 	uint64_t	renewal_generation; /* of the latest renewal begun; 0: none */
+	uint64_t	renewal_began_ns;	/* when that was */
 	uint64_t	renew_at_ns;	/* the next one begins no earlier */
 
 	/* All. */
@@ -221,6 +225,11 @@ struct RaftNode
 	uint64_t	nonce;			/* of the present candidacy */
 	QuorumSet	granted_by;
 	uint64_t	candidacy_deadline_ns;
+	uint64_t	campaigned_ns;	/* candidate: when it entered its term */
+	uint64_t	asked_ns;		/* and when its requests could leave */
+	uint64_t	vote_wait_ns;	/* for how long from then on it waits for
+								 * voters that are slow; 0: it has not
+								 * campaigned since it knew a leader */
 	uint64_t	patient_until_ns;	/* pre-candidate: for an answer of a
 									 * primary that has fallen silent */
 	uint64_t	resend_ns;
@@ -269,6 +278,7 @@ struct RaftNode
 	RaftMessage outbox[RAFT_OUTBOX_SIZE];
 	int32_t		outbox_first;
 	int32_t		outbox_count;
+	int32_t		outbox_ahead;	/* the first so many do not wait for the write */
 	RaftEvent	events[RAFT_EVENTS_SIZE];
 	int32_t		events_first;
 	int32_t		events_count;
@@ -313,12 +323,27 @@ extern void persistence_failed(RaftNode *node);
 extern void persistence_tick(RaftNode *node);
 extern uint64_t persistence_deadline(const RaftNode *node);
 
+/* A write, or a renewal, has taken so long. */
+extern void persistence_note_duration(RaftNode *node, uint64_t took_ns);
+
+/* keep_alive.c */
+
+/* An input that comes during a write; RAFT_NOT_DRAINED if it has to wait. */
+extern RaftResult keep_alive_step(RaftNode *node, const RaftInput *input);
+
+/* The record that a message made now tells of, and the promise that it may make. */
+extern const RaftDurable *keep_alive_told_record(const RaftNode *node);
+extern uint64_t keep_alive_promise_ns(const RaftNode *node);
+
 /* renewal.c */
 extern RaftResult renewal_begin(RaftNode *node);
 extern void renewal_done(RaftNode *node);
 
 /* receive.c */
 extern RaftResult receive_message(RaftNode *node, const RaftMessage *message);
+
+/* Does the message count, and is its sender a member whose session the node knows? */
+extern bool receive_is_from_known_peer(const RaftNode *node, const RaftMessage *message);
 
 /* One that waited for the data, which is known now. */
 extern void receive_waiting(RaftNode *node);
@@ -358,6 +383,9 @@ extern void election_expire(RaftNode *node);
 extern void election_tick(RaftNode *node);
 extern void election_campaign(RaftNode *node, RaftReason reason);
 extern void election_own_vote_durable(RaftNode *node);
+
+/* A vote has become durable after so long, which does not count against any timer. */
+extern void election_note_vote_written(RaftNode *node, uint64_t took_ns);
 extern uint64_t election_deadline(const RaftNode *node);
 extern void election_receive_pre_vote(RaftNode *node, const RaftMessage *message);
 extern void election_receive_pre_vote_reply(RaftNode *node, const RaftMessage *message);
@@ -375,6 +403,7 @@ extern void lease_cap_heartbeat(RaftNode *node);
 /* A probe was answered: a lapsed leader that hears a majority again beats at once. */
 extern void lease_note_answer(RaftNode *node);
 extern uint64_t lease_deadline(const RaftNode *node);
+extern void lease_acknowledge(RaftNode *node, const RaftMessage *message);
 extern void lease_receive_heartbeat(RaftNode *node, const RaftMessage *message);
 extern void lease_receive_heartbeat_ack(RaftNode *node, const RaftMessage *message);
 extern void lease_receive_heartbeat_reject(RaftNode *node, const RaftMessage *message);
@@ -462,6 +491,7 @@ extern void standing_become_member(RaftNode *node, uint64_t term);
 /* A term past any that this node can have forgotten, or not heard of. */
 extern uint64_t standing_term_past_all(const RaftNode *node);
 extern void standing_tell_generation(const RaftNode *node, RaftMessage *message);
+extern bool standing_is_rolled_back(const RaftNode *node, const RaftMessage *message);
 extern void standing_note_peer(RaftNode *node, const RaftMessage *message);
 extern void standing_advance(RaftNode *node);
 extern uint64_t standing_recover_at_ns(const RaftNode *node);

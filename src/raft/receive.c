@@ -153,6 +153,14 @@ differs(const RaftNode *node, const RaftMessage *message)
 		 message->database != node->config.database);
 }
 
+bool
+receive_is_from_known_peer(const RaftNode *node, const RaftMessage *message)
+{
+	return message_is_plausible(node, message) && !differs(node, message) &&
+		message->from_session == node->peers[message->from].session &&
+		exchange_is_peer(node, message->from);
+}
+
 static void
 dispatch(RaftNode *node, const RaftMessage *message)
 {

@@ -58,6 +58,7 @@ renewal_begin(RaftNode *node)
 	if (!raft_wants_renewal(node))
 		return RAFT_INVALID;
 	node->renewal_generation = ++node->generation_used;
+	node->renewal_began_ns = node->now_ns;
 	node->renew_at_ns = node->now_ns + RENEWAL_INTERVAL_NS;
 	return RAFT_OK;
 }
@@ -79,6 +80,8 @@ renewal_done(RaftNode *node)
 	/* Another record may have been written since. */
 	if (node->durable.generation < node->renewal_generation)
 		node->durable.generation = node->wanted.generation = node->renewal_generation;
+
+	persistence_note_duration(node, node->now_ns - node->renewal_began_ns);
 
 	/* A slow disk is not kept busy all the time. */
 	node->renew_at_ns = node->now_ns + RENEWAL_INTERVAL_NS;

@@ -88,6 +88,15 @@ standing_tell_generation(const RaftNode *node, RaftMessage *message)
 		message->former_generation_seen = peer->generation;
 }
 
+/* Has the sender seen a later record of this node's than it has? */
+bool
+standing_is_rolled_back(const RaftNode *node, const RaftMessage *message)
+{
+	return message->to_incarnation == node->wanted.incarnation &&
+		(message->generation_seen > node->durable.generation ||
+		 message->former_generation_seen > node->generation_loaded);
+}
+
 /*
  * Ways to learn from a peer that our state is not what it was: it has seen a
  * greater generation of us (a snapshot was restored), or it stands two or more
@@ -128,8 +137,7 @@ standing_note_peer(RaftNode *node, const RaftMessage *message)
 	if (is_being_born(node) && message->standing <= RAFT_MEMBER &&
 		(int) message->standing >= (int) node->wanted.standing + 2)
 		standing_become_amnesiac(node, RAFT_AMNESIA_LEFT_BEHIND);
-	else if (message->generation_seen > node->durable.generation ||
-			 message->former_generation_seen > node->generation_loaded)
+	else if (standing_is_rolled_back(node, message))
 		standing_become_amnesiac(node, RAFT_AMNESIA_ROLLED_BACK);
 }
 

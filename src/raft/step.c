@@ -78,8 +78,9 @@ raft_step(RaftNode *node, const RaftInput *input)
 		input->type == RAFT_INPUT_PERSIST_FAILED)
 		return end_write(node, input);
 
-	if (node->persist_pending ||
-		(node->asks_data && input->type != RAFT_INPUT_DATA))
+	if (node->persist_pending)
+		return keep_alive_step(node, input);
+	if (node->asks_data && input->type != RAFT_INPUT_DATA)
 		return RAFT_NOT_DRAINED;
 	if (!control_is_valid(node, input))
 		return RAFT_INVALID;
@@ -122,6 +123,7 @@ raft_step(RaftNode *node, const RaftInput *input)
 			return exchange_take_membership(node, input->of.membership);
 		case RAFT_INPUT_REQUEST:
 			return plan_request(node, &input->of.request);
+		case RAFT_INPUT_KEEP_ALIVE:
 		case RAFT_INPUT_PERSISTED:
 		case RAFT_INPUT_PERSIST_FAILED:
 			break;

@@ -48,6 +48,8 @@ raft_view(const RaftNode *node, RaftView *view)
 		node->rank_delay_ns : timings_delta_ns(node);
 	view->successor = node->role == RAFT_LEADER ?
 		succession_first(node) : RAFT_NO_NODE;
+	view->vote_wait_ns = node->vote_wait_ns;
+	view->slow_write_ns = node->slow_write_ns;
 	view->timings = node->config.timings;
 	view->promise_ns = raft_promise_ns(&node->config.timings);
 	view->promised_to = RAFT_NO_NODE;

@@ -82,6 +82,8 @@ typedef struct PublishedState
 	char		settings_detail[SHARED_NOTE_SIZE];	/* why not */
 	int			room_errno;		/* why no room is reserved for the next member
 								 * list; 0: it is */
+	uint64		slow_sync_ns;	/* how long a sync of the state file takes; 0:
+								 * the disk is not slow */
 	char		state_note[SHARED_NOTE_SIZE];	/* what was wrong with the
 												 * state file, or empty */
 	char		conflict_note[CONFLICT_NOTE_SIZE];	/* why a new cluster does

@@ -254,6 +254,10 @@ sql_findings_gather(const PublishedState *state, bool live, uint64 now_ns)
 					 psprintf("the cluster might not survive the loss of a node because this one could not reserve room in its state directory: %s",
 							  strerror(state->room_errno)));
 	shortage_describe(&findings, &state->room, config_node_id, now_ns);
+	if (state->slow_sync_ns != 0)
+		findings_add(&findings, FINDING_STATE_DISK_SLOW, config_node_id,
+					 psprintf("a failover would be slow because a sync in state directory \"%s\" takes %s",
+							  config_state_directory, diagnosis_duration(0, state->slow_sync_ns)));
 	add_sentence(&findings, FINDING_BOOTSTRAP_CONFLICT, FINDING_NO_NODE, state->conflict_note);
 
 	for (NoteTopic topic = 0; topic < NOTE_TOPICS; topic++)

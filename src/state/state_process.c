@@ -12,8 +12,8 @@
  *	   one that is left behind would keep the server from starting again;
  *	2. it ends when the ticker has ended, which its socket tells, and no
  *	   sooner than what it was asked to write is written, twice;
- *	3. requests are carried out in their order, and each has one answer.  Only a
- *	   write is ever sent while another request, a renewal, is under way.
+ *	3. requests are carried out in their order, and each has one answer.  Those
+ *	   under way at a time are at most a second copy, a renewal and a write, in this order.
  *
  *-------------------------------------------------------------------------
  */
@@ -75,6 +75,7 @@ typedef struct DiskAnswer
 	bool		failed;			/* a DiskError follows, and the child ends */
 	bool		ok;				/* OPEN: locked; WRITE; RENEW; IN_PLACE */
 	int			write_errno;	/* WRITE, RENEW; IN_PLACE: of reserving room */
+	uint64		took_ns;		/* RENEW */
 	StateFileStatus status;		/* LOAD: this and the next two */
 	RaftDurable durable;
 	char		note[SHARED_NOTE_SIZE];
@@ -95,10 +96,16 @@ static uint64 asked_ns = 0;		/* when the request under way was made; 0:
 								 * there is none */
 static StateRenewal renewal = STATE_RENEWAL_NONE;
 static int	renewal_errno;
+static uint64 renewal_sync_ns;
+static bool is_mirroring = false;	/* a second copy is under way */
 static int	room_errno;
 static char state_path[MAXPGPATH];
 static volatile sig_atomic_t waiting = false;
 static bool (*may_end) (void);	/* what state_process_start() was given */
+
+/* Within state_process_write(), what it was given; otherwise NULL. */
+static void (*while_writing) (void);
+static int	while_writing_ms;
 
 /* Has the other side sent something, or gone? */
 static bool
@@ -122,10 +129,21 @@ size_of_addresses(const RaftDurable *durable)
 
 static PeerName received_addresses[RAFT_MAX_NODES];
 
+/* The syncs that nobody waits for.  DISK_IN_PLACE then finds the room reserved, or tells why not. */
+static void
+tidy_up(int fd, StateFile *file)
+{
+	state_file_mirror(file);
+	if (!is_readable(fd))
+		(void) state_file_reserve(file);
+}
+
 static void
 carry_out_request(int fd, StateFile **file, const DiskRequest *request,
 				  DiskAnswer *answer)
 {
+	uint64		began_ns = clock_now_ns();
+
 	memset(answer, 0, sizeof(*answer));
 	switch (request->call)
 	{
@@ -148,13 +166,14 @@ carry_out_request(int fd, StateFile **file, const DiskRequest *request,
 		case DISK_RENEW:
 			answer->ok = state_file_write(*file, &request->durable, NULL);
 			answer->write_errno = errno;
+			answer->took_ns = clock_now_ns() - began_ns;
 
 			/* Not if a vote waits, which goes to that slot anyway. */
 			if (!is_readable(fd))
-				state_file_mirror(*file);
+				tidy_up(fd, *file);
 			break;
 		case DISK_MIRROR:
-			state_file_mirror(*file);
+			tidy_up(fd, *file);
 			break;
 		case DISK_IN_PLACE:
 			answer->ok = state_file_in_place(*file);
@@ -300,7 +319,7 @@ begin_to_wait(void)
 /*
  * Wait until there is an answer, or nobody who could give one; say so if that
  * takes long.  A process that ends meanwhile must not be within the log's
- * code, so "waiting" is false there.
+ * code, or the core's, so "waiting" is false there.
  *
  * When the postmaster has died, this process must not stay: no other one could
  * start while shared memory is in use.
@@ -315,11 +334,17 @@ await_answer(void)
 	for (;;)
 	{
 		/* Otherwise the time is over, or a signal has come. */
-		if (poll(&readable, 1, POSTMASTER_CHECK_MS) > 0)
+		if (poll(&readable, 1, while_writing != NULL ? while_writing_ms : POSTMASTER_CHECK_MS) > 0)
 			return;
 		if (!PostmasterIsAlive())
 			leave(1);
 		leave_if_told();
+		if (while_writing != NULL)
+		{
+			waiting = false;
+			while_writing();
+			begin_to_wait();
+		}
 		if (clock_now_ns() < note_at_ns)
 			continue;
 		waiting = false;
@@ -387,9 +412,30 @@ end_renewal(void)
 	take_answer(&answer, NULL);
 	renewal = answer.ok ? STATE_RENEWAL_DONE : STATE_RENEWAL_FAILED;
 	renewal_errno = answer.write_errno;
+	renewal_sync_ns = answer.took_ns;
 }
 
-/* For calls that are never made while a renewal is under way. */
+static void
+end_mirror(void)
+{
+	DiskAnswer	answer;
+
+	take_answer(&answer, NULL);
+	is_mirroring = false;
+	if (renewal == STATE_RENEWAL_UNDER_WAY)
+		asked_ns = clock_now_ns();
+}
+
+/* Is a second copy still under way?  Never waits. */
+static bool
+mirror_goes_on(void)
+{
+	if (is_mirroring && is_readable(disk_socket))
+		end_mirror();
+	return is_mirroring;
+}
+
+/* For calls that are never made while another one is under way. */
 static void
 ask(DiskRequest *request, DiskAnswer *answer)
 {
@@ -429,7 +475,8 @@ state_process_load(int node_id, int node_count, uint64 fingerprint, bool declare
 }
 
 bool
-state_process_write(const RaftDurable *durable, const PeerName *addresses)
+state_process_write(const RaftDurable *durable, const PeerName *addresses,
+					void (*meanwhile) (void), uint64 interval_ns)
 {
 	DiskRequest request = {.call = DISK_WRITE};
 	DiskAnswer	answer;
@@ -437,12 +484,18 @@ state_process_write(const RaftDurable *durable, const PeerName *addresses)
 	request.durable = *durable;
 	send_request(&request);
 	(void) child_process_send(disk_socket, addresses, size_of_addresses(durable));
-	if (renewal == STATE_RENEWAL_UNDER_WAY)
+	while_writing = meanwhile;
+	while_writing_ms = (int) Min(interval_ns / CLOCK_NS_PER_MS + 1, POSTMASTER_CHECK_MS);
+	while (is_mirroring || renewal == STATE_RENEWAL_UNDER_WAY)
 	{
-		end_renewal();
+		if (is_mirroring)
+			end_mirror();
+		else
+			end_renewal();
 		asked_ns = clock_now_ns();
 	}
 	take_answer(&answer, NULL);
+	while_writing = NULL;
 	errno = answer.write_errno;
 	return answer.ok;
 }
@@ -463,7 +516,7 @@ state_process_renewal(void)
 {
 	StateRenewal result;
 
-	if (renewal == STATE_RENEWAL_UNDER_WAY && is_readable(disk_socket))
+	if (!mirror_goes_on() && renewal == STATE_RENEWAL_UNDER_WAY && is_readable(disk_socket))
 		end_renewal();
 	result = renewal;
 	if (result != STATE_RENEWAL_UNDER_WAY)
@@ -472,14 +525,21 @@ state_process_renewal(void)
 	return result;
 }
 
+uint64
+state_process_sync_ns(void)
+{
+	return renewal_sync_ns;
+}
+
 void
 state_process_mirror(void)
 {
 	DiskRequest request = {.call = DISK_MIRROR};
-	DiskAnswer	answer;
 
-	if (renewal != STATE_RENEWAL_UNDER_WAY)
-		ask(&request, &answer);
+	if (mirror_goes_on() || renewal == STATE_RENEWAL_UNDER_WAY)
+		return;
+	send_request(&request);
+	is_mirroring = true;
 }
 
 bool
@@ -488,7 +548,7 @@ state_process_in_place(void)
 	DiskRequest request = {.call = DISK_IN_PLACE};
 	DiskAnswer	answer;
 
-	if (renewal == STATE_RENEWAL_UNDER_WAY)
+	if (mirror_goes_on() || renewal == STATE_RENEWAL_UNDER_WAY)
 		return true;
 	ask(&request, &answer);
 	room_errno = answer.write_errno;

@@ -9,7 +9,7 @@
  * touch the disk itself: a child of it does, which is no process of the
  * server's, and answers over a pair of sockets.  The ticker waits for each
  * answer, durable before reply as ever, but can leave at any moment.  Only a
- * renewal of the record is not waited for.  (The ticker does write one file itself, once in a
+ * renewal of the record and its second copy are not waited for.  (The ticker does write one file itself, once in a
  * force: see pipeline/former_cluster.h.)
  *
  * The child holds the lock of the state directory (state_file.h).  If it is
@@ -46,9 +46,14 @@ extern bool state_process_open(const char *directory);
 extern StateFileStatus state_process_load(int node_id, int node_count, uint64 fingerprint,
 										  bool declared_new, RaftDurable *durable,
 										  PeerName *addresses, char *note, size_t note_size);
-extern bool state_process_write(const RaftDurable *durable, const PeerName *addresses);
-extern void state_process_mirror(void);
 extern bool state_process_in_place(void);
+
+/* Likewise.  While the write lasts, "meanwhile" is called each interval_ns. */
+extern bool state_process_write(const RaftDurable *durable, const PeerName *addresses,
+								void (*meanwhile) (void), uint64 interval_ns);
+
+/* Have the second copy written, and room reserved, without waiting. */
+extern void state_process_mirror(void);
 
 /* state_process_in_place() also calls state_file_reserve(); its last result. */
 extern int	state_process_room_errno(void);
@@ -66,11 +71,14 @@ typedef enum StateRenewal
  * state_process_renewal() says NONE.  That function never waits either, and
  * reports the end of each renewal once.
  *
- * While a renewal is under way, state_process_write() waits for it as well.  The
- * other two calls return at once, as a renewal includes their work.
+ * While a renewal or a second copy is under way, state_process_write() waits for it as
+ * well, and state_process_in_place() and state_process_mirror() return at once.
  */
 extern void state_process_renew(const RaftDurable *durable);
 extern StateRenewal state_process_renewal(void);
+
+/* How long the last successful renewal took for its first sync. */
+extern uint64 state_process_sync_ns(void);
 
 /* The state file's path, for messages. */
 extern const char *state_process_path(void);

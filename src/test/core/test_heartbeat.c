@@ -89,7 +89,7 @@ test_missed_beats_are_not_made_up_for(void **state)
 	(void) state;
 	core_start_elected(&core, 3);
 	core_ack(&core, 1, 1, PROMISE_NS);
-	core_tick(&core, core.now_ns + 5 * HEARTBEAT_NS + MS(1));
+	core_tick(&core, core.now_ns + 3 * HEARTBEAT_NS + MS(1));
 	assert_int_equal(core_count_sent(&core, RAFT_MESSAGE_HEARTBEAT, 1), 1);
 	core_run_until(&core, core.now_ns + HEARTBEAT_NS - 1);
 	assert_int_equal(core_count_sent(&core, RAFT_MESSAGE_HEARTBEAT, 1), 0);

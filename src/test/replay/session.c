@@ -200,8 +200,15 @@ session_feed(Session *session, const LogEvent *event, char *reason)
 	bool		is_asked_for = event->type == LOG_EVENT_IN_POSITION &&
 	raft_asks_data(session->node) && session->result == RAFT_OK;
 
+	/*
+	 * Such an input comes during a write, and the write is still awaited
+	 * after it.
+	 */
+	bool		keeps_alive = session->ready_told && raft_keeps_alive(session->node) &&
+	(event->type == LOG_EVENT_IN_KEEP_ALIVE || event->type == LOG_EVENT_IN_RECEIVE);
+
 	if (!is_asked_for &&
-		!(is_answer ? awaits_persisted(session, reason) :
+		!(is_answer || keeps_alive ? awaits_persisted(session, reason) :
 		  session_is_settled(session, reason)))
 		return false;
 

@@ -119,6 +119,77 @@ test_lease_is_raised_after_the_write(void **state)
 	core_free(&core);
 }
 
+typedef struct Inbox
+{
+	RaftMessage messages[3];
+	int			taken;
+} Inbox;
+
+static bool
+take_from_inbox(void *context, RaftMessage *message)
+{
+	Inbox	   *inbox = context;
+
+	if (inbox->taken == lengthof(inbox->messages))
+		return false;
+	*message = inbox->messages[inbox->taken++];
+	return true;
+}
+
+/* Returns the message that the drive has sent, which has to be the only one. */
+static RaftMessage
+drain(Drive *drive)
+{
+	DriveStep	step;
+	int			sent = 0;
+
+	while ((step = drive_next(drive)) != DRIVE_IDLE)
+	{
+		assert_true(step != DRIVE_WRITE && step != DRIVE_BROKEN);
+		sent += step == DRIVE_SEND;
+	}
+	assert_int_equal(sent, 1);
+	return drive->message;
+}
+
+static void
+test_only_heartbeats_pass_a_write(void **state)
+{
+	const DriveCalls calls = {.take = take_from_inbox,.feed = use_fixture_clock,.answered = expect_success};
+	RaftInput	input = {RAFT_INPUT_RECONFIGURE};
+	Inbox		inbox = {0};
+	LeaseCell	cell;
+	Drive		drive;
+
+	core_start_member(&core, 0, 3, 5);
+	core_heartbeat(&core, 2, 5, 1);
+	lease_cell_init(&cell);
+	drive_begin(&drive, core.raft, &cell, &calls, &inbox);
+	input.of.timings = core_timings();
+	input.of.timings.election_timeout_min_ns += HEARTBEAT_NS;
+	drive_feed(&drive, &input);
+	assert_int_equal(drive_next(&drive), DRIVE_WRITE);
+
+	for (int i = 0; i < 2; i++)
+	{
+		inbox.messages[i] = core_message(&core, RAFT_MESSAGE_PRE_VOTE, 1, 5);
+		inbox.messages[i].subject_term = 6;
+		inbox.messages[i].nonce = 100 + i;
+	}
+	inbox.messages[2] = core_heartbeat_message(&core, 2, 5, 2);
+	assert_true(drive_keep_alive(&drive));
+	assert_int_equal(drain(&drive).type, RAFT_MESSAGE_HEARTBEAT_ACK);
+	assert_int_equal(drive_next(&drive), DRIVE_WRITE);
+
+	/* Of a request that was repeated meanwhile, the last is answered. */
+	drive_written(&drive, 0);
+	drive.messages_left = 10;
+	assert_true(drive_has_more(&drive));
+	assert_int_equal(drain(&drive).nonce, 101);
+	assert_false(drive_has_more(&drive));
+	core_free(&core);
+}
+
 int
 main(void)
 {
@@ -126,6 +197,7 @@ main(void)
 		cmocka_unit_test(test_beginning_ends_ack_target),
 		cmocka_unit_test(test_confirmations_stop_before_data_is_read),
 		cmocka_unit_test(test_lease_is_raised_after_the_write),
+		cmocka_unit_test(test_only_heartbeats_pass_a_write),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -221,7 +221,7 @@ test_the_longest_lines_fit(void **state)
 		memset(&event.of, 0xff, sizeof(event.of));
 		if (type == LOG_EVENT_IN_INIT)
 			event.of.init.confirmed = event.of.init.config.failover =
-				event.of.init.config.waits_for_standbys =
+				event.of.init.config.waits_for_standbys = event.of.init.config.tolerates_delays =
 				event.of.init.config.is_witness = event.of.init.durable.membership.is_paused =
 				event.of.init.durable.data_mark.is_set = true;
 		else if (type == LOG_EVENT_OUT_VIEW)
@@ -237,7 +237,7 @@ test_the_longest_lines_fit(void **state)
 			event.of.offer.membership.is_paused = true;
 		else if (type == LOG_EVENT_IN_RECEIVE)
 			set_booleans(&event.of.input.of.message);
-		else if (type == LOG_EVENT_IN_POSITION || type == LOG_EVENT_IN_PROMOTE)
+		else if (type == LOG_EVENT_IN_POSITION || type == LOG_EVENT_IN_PROMOTE || type == LOG_EVENT_IN_KEEP_ALIVE)
 			event.of.input.of.data.is_provisional = true;
 		else if (type == LOG_EVENT_OUT_MESSAGE)
 			set_booleans(&event.of.message);

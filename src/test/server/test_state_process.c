@@ -47,6 +47,7 @@ typedef struct Seen
 	volatile bool is_broken;	/* the next write is an error */
 	volatile bool is_dying;		/* the child dies slowly in the next write */
 	volatile bool is_awaited;	/* the ticker waits for the child to exit */
+	volatile bool is_mirror_slow;	/* the second copy waits while this is set */
 	char		calls[256];
 } Seen;
 
@@ -204,6 +205,8 @@ state_file_addresses(const StateFile *file)
 void
 state_file_mirror(StateFile *file)
 {
+	while (seen->is_mirror_slow)
+		usleep(100);
 	note_call("mirror");
 }
 
@@ -267,7 +270,7 @@ write_term(uint64 term)
 	RaftDurable durable = {.term = term};
 
 	seen->may_write = false;
-	return state_process_write(&durable, NULL);
+	return state_process_write(&durable, NULL, NULL, 0);
 }
 
 /* The child has nothing of the server's before it touches the disk. */
@@ -283,7 +286,8 @@ test_calls(void **state)
 	assert_string_equal(note, "note");
 	assert_true(state_process_in_place());
 	state_process_mirror();
-	assert_string_equal(seen->calls, "open load in_place mirror ");
+	assert_true(write_term(7));
+	assert_string_equal(seen->calls, "open load in_place mirror write(7) ");
 	assert_int_equal(state_process_room_errno(), ENOSPC);
 }
 
@@ -409,6 +413,24 @@ test_write_behind_a_renewal(void **state)
 	assert_int_equal(state_process_renewal(), STATE_RENEWAL_DONE);
 }
 
+/* The answer to the second copy must not be taken for that to the renewal. */
+static void
+test_mirror_is_not_waited_for(void **state)
+{
+	RaftDurable durable = {.term = 6};
+
+	seen->is_mirror_slow = true;
+	state_process_mirror();
+	assert_true(state_process_in_place());
+	state_process_renew(&durable);
+	assert_int_equal(state_process_renewal(), STATE_RENEWAL_UNDER_WAY);
+	assert_string_equal(seen->calls, "open ");
+
+	seen->is_mirror_slow = false;
+	assert_int_equal(finish_renewal(), STATE_RENEWAL_DONE);
+	assert_string_equal(seen->calls, "open mirror write(6) mirror ");
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -425,6 +447,7 @@ main(void)
 		TEST(test_stop_of_a_primary),
 		TEST(test_renewal_is_not_waited_for),
 		TEST(test_failed_renewal),
+		TEST(test_mirror_is_not_waited_for),
 		TEST(test_write_behind_a_renewal),
 	};
 
