@@ -80,6 +80,7 @@ batch_run_seed(World *world, const SimOptions *options, uint64_t seed)
 		member_liveness_run(world);
 	else
 		liveness_run(world);
+	lasting_run(world);
 }
 
 /* The same once more, with ticks when nothing is due: it must not matter. */

@@ -21,6 +21,12 @@ disk_write_time(World *world, Host *host)
 {
 	uint64_t	mean = (uint64_t) world->options.disk_us * SIM_US;
 
+	/*
+	 * A write may have to wait for the sync of a renewal, or of a second
+	 * copy.
+	 */
+	if (host->disk.sync_ns > 0)
+		return host->disk.sync_ns + sim_below(&world->disk_random, host->disk.sync_ns);
 	if (host->disk.slow_until_ns > world->now_ns)
 		mean = host->disk.stuck_ns;
 	if (mean == 0)

@@ -363,6 +363,8 @@ unavoidable_ns(const World *world, uint64_t former_max_ns)
 			raise_to(&longest, wait_ns(world, host, host->view.abstains_until_ns));
 		raise_to(&longest, wait_ns(world, host, host->view.promised_until_ns));
 		raise_to(&longest, wait_ns(world, host, host->view.lease_end_ns));
+		if (host->view.role == RAFT_CANDIDATE)
+			raise_to(&longest, host->view.vote_wait_ns);
 	}
 	return longest + world_timeout_ns(world) + PROBES * PROBE_NS + contest_ns(world) +
 		database_patience_ns(world);

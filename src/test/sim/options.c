@@ -48,7 +48,8 @@ static const OptionName option_names[] = {
 	OPTION(attack_count), OPTION(attack_reach_ppm), OPTION(overtake_ppm),
 	OPTION(overtake_rate), OPTION(membership), OPTION(listed_nodes), OPTION(witnesses),
 	OPTION(operator_percent), OPTION(deeds), OPTION(membership_loss_ppm),
-	OPTION(membership_replay_ppm), OPTION(change_aim_ppm), OPTION(ignored),
+	OPTION(membership_replay_ppm), OPTION(change_aim_ppm), OPTION(lasting),
+	OPTION(tolerates_delays), OPTION(ignored),
 };
 
 #define OPTION_COUNT (sizeof(option_names) / sizeof(option_names[0]))
@@ -350,6 +351,8 @@ options_draw(SimOptions *options, uint64_t seed)
 	draw_attacker(options, random);
 	draw_membership(options, random);
 	options->part_percent = perhaps(random, 20, 100);
+	options->lasting = one_in(random, 3) ? 1 << LASTING_SLOW_DISK : (int64_t) sim_below(random, 1 << LASTING_FAULTS);
+	options->tolerates_delays = 1;
 }
 
 /* "name=value name=value ..."; false: there is no such option. */

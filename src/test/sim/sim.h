@@ -38,6 +38,7 @@
  *	invariants.c	what must hold, by number
  *	liveness.c		what must happen when faults end
  *	member_liveness.c	likewise, if the membership changes
+ *	lasting.c		what must happen while faults last
  *	coverage.c		what has happened at least once
  *	trace.c			the run as text, and its hash
  *	study.c			long and many runs for figures
@@ -171,6 +172,16 @@ typedef enum Deed
 	DEEDS
 } Deed;
 
+/* What never ends, in the phase of lasting.c. */
+typedef enum LastingFault
+{
+	LASTING_SLOW_DISK = 0,
+	LASTING_LOSSY_LINKS,
+	LASTING_SLOW_LINKS,
+	LASTING_ONE_WAY,
+	LASTING_FAULTS
+} LastingFault;
+
 /* All are signed, so that one table serves for printing and overriding. */
 typedef struct SimOptions
 {
@@ -282,6 +293,9 @@ typedef struct SimOptions
 										 * one along */
 	int64_t		change_aim_ppm; /* cut off, or crash, a leader that has just
 								 * written a membership */
+
+	int64_t		lasting;		/* bit for each LastingFault */
+	int64_t		tolerates_delays;	/* RaftConfig's; 0 shows what it is for */
 
 	int64_t		ignored;		/* bit for each invariant not to be checked */
 } SimOptions;
@@ -505,6 +519,20 @@ typedef enum Coverage
 	COVER_LIVE_UNEVEN,
 	COVER_LIVE_ATTACKED,
 
+	/* Slowness; the first four are in the order of LastingFault. */
+	COVER_LASTING_SLOW_DISK,
+	COVER_LASTING_LOSSY_LINKS,
+	COVER_LASTING_SLOW_LINKS,
+	COVER_LASTING_ONE_WAY,
+	COVER_LASTING_WRITE,
+	COVER_ROUND_DURING_WRITE,
+	COVER_ACK_DURING_WRITE,
+	COVER_HELD_DURING_WRITE,
+	COVER_SLOW_VOTE_COUNTED,
+	COVER_VOTE_WAIT_GREW,
+	COVER_ROUND_HURRIED,
+	COVER_WRITES_ALLOWED_FOR,
+
 	/* Databases. */
 	COVER_DATA_VOTE_WAITED,
 	COVER_DATA_REFUSED_UNKNOWN,
@@ -617,6 +645,7 @@ typedef enum EventKind
 {
 	EVENT_PACKET = 0,			/* a datagram is due; index: packet */
 	EVENT_DISK,					/* a write ends; index: of the host's writes */
+	EVENT_KEEP_ALIVE,			/* a write goes on; likewise */
 	EVENT_RENEWAL,				/* a renewal ends; index: of the host's
 								 * renewals */
 	EVENT_START,				/* a host's pipeline starts; index: its number */
@@ -741,6 +770,7 @@ typedef struct Disk
 	uint64_t	slow_until_ns;	/* real */
 	uint64_t	failing_until_ns;
 	uint64_t	stuck_ns;		/* mean length of a slow write */
+	uint64_t	sync_ns;		/* of each sync, permanently; 0: not slow */
 	RaftDurable history[SIM_HISTORY];	/* former records, for rollbacks */
 	uint64_t	history_known[SIM_HISTORY]; /* what "known" was at their ends */
 	uint32_t	history_wal[SIM_HISTORY];	/* the last record of the WAL
@@ -1337,6 +1367,7 @@ extern void ticker_begin_entry(World *world, Host *host, RaftInputType type);
 extern RaftResult ticker_feed(World *world, Host *host, RaftInput *input);
 extern void ticker_carry_out(World *world, Host *host);
 extern void ticker_renewal_ended(World *world, Host *host);
+extern void ticker_keep_alive(World *world, Host *host);
 extern void ticker_write_ended(World *world, Host *host);
 extern void ticker_reschedule(World *world, Host *host);
 extern bool ticker_is_free(const World *world, const Host *host);
@@ -1605,6 +1636,9 @@ extern uint64_t liveness_settle(World *world);
 
 /* member_liveness.c */
 extern void member_liveness_run(World *world);
+
+/* lasting.c */
+extern void lasting_run(World *world);
 
 /* trace.c */
 extern void trace_print(const World *world, const Host *host,

@@ -86,6 +86,25 @@ ticker_renewal_ended(World *world, Host *host)
 	host->is_renewed = true;
 }
 
+/* Count the waits that the core has made longer, and the rounds that it has sent sooner. */
+static void
+cover_patience(World *world, const Host *host, const RaftView *former)
+{
+	const RaftView *view = &host->view;
+
+	if (former->role == RAFT_CANDIDATE && view->role == RAFT_LEADER &&
+		view->since_ns - former->since_ns > 2 * view->timings.election_timeout_min_ns)
+		world_cover(world, COVER_SLOW_VOTE_COUNTED);
+	if (former->role == RAFT_CANDIDATE && view->role == RAFT_FOLLOWER && view->vote_wait_ns > former->vote_wait_ns)
+		world_cover(world, COVER_VOTE_WAIT_GREW);
+	if (view->role != RAFT_LEADER || host->entry_type != RAFT_INPUT_TICK)
+		return;
+	if (view->slow_write_ns > 0)
+		world_cover(world, COVER_WRITES_ALLOWED_FOR);
+	if (view->lease_end_ns > host->entry_local_ns && view->lease_end_ns < host->entry_local_ns + view->promise_ns / 2)
+		world_cover(world, COVER_ROUND_HURRIED);
+}
+
 static void
 take_view(World *world, Host *host)
 {
@@ -94,6 +113,7 @@ take_view(World *world, Host *host)
 
 	host->view = host->drive.view;
 	database_note_view(world, host, &former);
+	cover_patience(world, host, &former);
 	if (former.role != view->role || former.term != view->term ||
 		former.leader_id != view->leader_id ||
 		former.leader_term != view->leader_term ||
@@ -101,6 +121,13 @@ take_view(World *world, Host *host)
 		invariants_check_view(world, host);
 	if (host->asked.is_pending)
 		membership_oracle_check_outcome(world, host);
+}
+
+static void
+schedule_keep_alive(World *world, const Host *host)
+{
+	world_schedule(world, world->now_ns + drive_keep_alive_interval_ns(&host->drive), EVENT_KEEP_ALIVE,
+				   host->place, host->write_number);
 }
 
 /* True: go on; false: the write takes time, or the host has crashed. */
@@ -133,6 +160,8 @@ make_durable(World *world, Host *host)
 	host->writing = true;
 	world_schedule(world, world->now_ns + time_ns, EVENT_DISK, host->place,
 				   ++host->write_number);
+	if (time_ns > drive_keep_alive_interval_ns(&host->drive))
+		schedule_keep_alive(world, host);
 	return false;
 }
 
@@ -144,6 +173,8 @@ send_message(World *world, Host *host, const RaftMessage *message)
 		host->sends_before_crash-- <= 0)
 		return !crash_here(world, host, CRASH_WHILE_SENDING,
 						   COVER_CRASH_WHILE_SENDING);
+	if (host->writing && message->round != 0)
+		world_cover(world, message->type == RAFT_MESSAGE_HEARTBEAT ? COVER_ROUND_DURING_WRITE : COVER_ACK_DURING_WRITE);
 	invariants_check_message(world, host, message);
 	oracle_note_message(world, host, message);
 	trace_note(world, 3, host->place, message->subject_term ^
@@ -192,7 +223,7 @@ next_step(World *world, Host *host)
 	DriveStep	step;
 
 	server_enter(world, host);
-	if (host->inbox_count > 0 && host->drive.messages_left > 0)
+	if (host->inbox_count > 0 && host->drive.messages_left > 0 && host->drive.held_count == 0 && !host->writing)
 		server_set_back(sim_below(&host->early_draws, world->now_ns - host->entry_ns + 1));
 	step = drive_next(&host->drive);
 	if (step == DRIVE_WRITE || step == DRIVE_PUBLISH)
@@ -229,7 +260,7 @@ ticker_carry_out(World *world, Host *host)
 				invariants_fail(world, 0, host, host->drive.fault);
 				return;
 			case DRIVE_IDLE:
-				if (host->inbox_count > 0 && !host->is_woken &&
+				if (host->inbox_count > 0 && !host->is_woken && !host->writing &&
 					!drive_has_more(&host->drive))
 					invariants_fail(world, 0, host, "its ticker leaves messages that it will not look for");
 				return;
@@ -253,6 +284,38 @@ ticker_begin_entry(World *world, Host *host, RaftInputType type)
 		host->crash_step = (CrashStep) (1 + sim_below(&world->fault_random, CRASH_AFTER_SENDING));
 		host->sends_before_crash = (int32_t) sim_below(&world->fault_random, 4);
 	}
+}
+
+/* The entry that has asked for the write goes on afterwards, so what is known of it is kept. */
+void
+ticker_keep_alive(World *world, Host *host)
+{
+	RaftInputType type = host->entry_type;
+	RaftMessage message = host->entry_message;
+	RaftView	view = host->entry_view;
+	uint64_t	entry_ns = host->entry_ns;
+	uint64_t	entry_local_ns = host->entry_local_ns;
+	bool		had_lease = host->had_lease;
+	CrashStep	crash_step = host->crash_step;
+
+	if (host->ticker_paused_ns <= world->now_ns)
+	{
+		if (!drive_keep_alive(&host->drive))
+			return;
+		ticker_carry_out(world, host);
+		if (!host->up)
+			return;
+		if (host->drive.held_count > 0)
+			world_cover(world, COVER_HELD_DURING_WRITE);
+		host->entry_type = type;
+		host->entry_message = message;
+		host->entry_view = view;
+		host->entry_ns = entry_ns;
+		host->entry_local_ns = entry_local_ns;
+		host->had_lease = had_lease;
+		host->crash_step = crash_step;
+	}
+	schedule_keep_alive(world, host);
 }
 
 void
@@ -286,8 +349,8 @@ ticker_reschedule(World *world, Host *host)
 	if (host->up && !host->writing)
 	{
 		host->deadline_ns = raft_next_deadline(host->raft);
-		due_ns = host->inbox_count > 0 || host->offer_count > 0 || host->database.is_news ||
-			host->database.asks_for_mark ? world->now_ns :
+		due_ns = host->inbox_count > 0 || host->drive.held_count > 0 || host->offer_count > 0 ||
+			host->database.is_news || host->database.asks_for_mark ? world->now_ns :
 			clock_real_ns(&host->clock, host->deadline_ns);
 		if (due_ns < host->ticker_paused_ns)
 			due_ns = host->ticker_paused_ns;

@@ -446,6 +446,10 @@ handle_event(World *world, const Event *event)
 			if (host->up && host->writing && event->index == host->write_number)
 				ticker_write_ended(world, host);
 			break;
+		case EVENT_KEEP_ALIVE:
+			if (host->up && host->writing && event->index == host->write_number)
+				ticker_keep_alive(world, host);
+			break;
 		case EVENT_RENEWAL:
 			if (host->renewing && event->index == host->renewal_number)
 				ticker_renewal_ended(world, host);
