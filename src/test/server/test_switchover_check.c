@@ -422,6 +422,7 @@ main(void)
 		TEST(test_lagging_successor_is_refused_before_anything_changes),
 		TEST(test_successor_has_to_replay),
 		TEST(test_successor_has_to_serve_the_slots),
+		TEST(test_successor_has_to_have_room),
 		TEST(test_half_a_record_is_not_waited_for),
 		TEST(test_enough_nodes_have_to_log_in),
 		TEST(test_other_standbys_may_lag_if_enough_do_not),
