@@ -58,6 +58,7 @@ typedef struct ReplayForecast
 	int32		successor;
 	int32		pacer;			/* for whom commits are paced, or RAFT_NO_NODE */
 	ReplayWait	slowest;
+	uint64		syncs_ns;		/* of the election and the promotion */
 	ReplayExcess excess;
 	ReplayWait	excessive;		/* the last wait that was too long */
 } ReplayForecast;

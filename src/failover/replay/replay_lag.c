@@ -50,6 +50,9 @@
 #define ELECTION_NS			(50 * CLOCK_NS_PER_MS)
 #define ELECTION_ROUND_TRIPS 10
 
+/* A longer promotion has waited for replay or for slow syncs, and both are measured anew. */
+#define LONGEST_PROMOTION_NS CLOCK_NS_PER_S
+
 /* Pacing is a finding for so long after a commit has waited. */
 #define PACED_RECENT_NS		(2 * CLOCK_NS_PER_S)
 
@@ -106,7 +109,8 @@ learn_report(const RaftMessage *ack)
 	ReplayReport report = {
 		.state = state <= REPLAY_PAUSED ? (ReplayState) state : REPLAY_UNTOLD,
 		.rate = (double) ack->of_follower.replay_rate,
-		.replayed = received - Min(received, ack->replay_backlog)
+		.replayed = received - Min(received, ack->replay_backlog),
+		.sync_ns = ack->storage_ns
 	};
 
 	/* A datagram has no room for 4 GB and more. */
@@ -173,11 +177,12 @@ replay_lag_estimate(const PublishedState *state, FailoverEstimate *estimate)
 {
 	const ReplayForecast *forecast = &state->replay;
 	uint64		timeout_ns = state->raft.timings.election_timeout_min_ns;
+	uint64		steps_ns = ELECTION_NS + Min(lifecycle_read().promotion_ns, LONGEST_PROMOTION_NS);
 
 	if (!forecast->has_successor || forecast->slowest.lag < 0)
 		return false;
-	estimate->after_crash_ns = ELECTION_NS + ELECTION_ROUND_TRIPS * state->peers[forecast->successor].round_trip_ns +
-		wait_ns(&forecast->slowest) + lifecycle_read().promotion_ns;
+	estimate->after_crash_ns = wait_ns(&forecast->slowest) + Max(steps_ns, forecast->syncs_ns) +
+		ELECTION_ROUND_TRIPS * state->peers[forecast->successor].round_trip_ns;
 	estimate->after_host_loss_ns = estimate->after_crash_ns + timeout_ns;
 	return true;
 }

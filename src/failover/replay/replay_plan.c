@@ -35,6 +35,13 @@
 #define NOTABLE_LAG			10
 #define NOTABLE_BACKLOG		(16 * MEGABYTE)
 
+/*
+ * A failover takes about so many syncs in series, as measured with one slow disk at a time.  Most
+ * are PostgreSQL's: each node installs a history file and a segment, and updates pg_control.
+ */
+#define SUCCESSOR_SYNCS		17
+#define FOLLOWER_SYNCS		17
+
 /* The finding stays for so long, so that it does not come and go with a wait near the limit. */
 #define EXCESS_LINGER_NS	(10 * CLOCK_NS_PER_S)
 
@@ -212,7 +219,7 @@ cost_of(const ReplayPlan *plan, const ReplayFacts *facts, int32 id)
 		replay = Min(replay, target_of(facts));
 	else if (peer->report.state == REPLAY_HELD)
 		replay += target_of(facts);
-	return Max(replay, receipt_wait_of(facts, peer, false));
+	return Max(replay, receipt_wait_of(facts, peer, false)) + wal_meter_seconds(FOLLOWER_SYNCS * peer->report.sync_ns);
 }
 
 static bool
@@ -414,6 +421,7 @@ replay_plan_decide(ReplayPlan *plan, const ReplayFacts *facts)
 	int			count;
 	int			successor;
 	int			others = facts->needed - 1;
+	uint64		follower_sync_ns = 0;
 
 	memset(plan->cancels, 0, sizeof(plan->cancels));
 	memset(forecast, 0, sizeof(*forecast));
@@ -439,8 +447,12 @@ replay_plan_decide(ReplayPlan *plan, const ReplayFacts *facts)
 		/* The standbys work side by side, so the slowest decides. */
 		if (forecast->slowest.node_id == RAFT_NO_NODE || is_longer(wait.lag, forecast->slowest.lag))
 			forecast->slowest = wait;
+		if (place != successor)
+			follower_sync_ns = Max(follower_sync_ns, plan->peers[id].report.sync_ns);
 		if (facts->limit > 0)
 			keep_within_limit(plan, facts, id);
 	}
+	forecast->syncs_ns = SUCCESSOR_SYNCS * plan->peers[forecast->successor].report.sync_ns +
+		FOLLOWER_SYNCS * follower_sync_ns;
 	judge_excess(plan, facts, former_excess);
 }

@@ -69,6 +69,7 @@ typedef struct ReplayReport
 	double		rate;			/* 0: not known */
 	uint64		replayed;
 	uint64		backlog;		/* received, but not replayed */
+	uint64		sync_ns;		/* of its disk; the meter ignores it */
 } ReplayReport;
 
 typedef struct ReplayMeter

@@ -43,6 +43,7 @@ static struct
 	uint64		flushing;		/* up to where the present flush goes */
 	uint64		flush_end_ns;
 	uint64		arrived;
+	uint64		sync_ns;		/* that it reports */
 	uint64		replayed;
 	double		speed;			/* of replay */
 	ReplayState obstacle;		/* REPLAY_HELD, REPLAY_PAUSED or none */
@@ -115,7 +116,7 @@ committed(void)
 static void
 replay(int id, double seconds)
 {
-	ReplayReport look = {.state = standbys[id].obstacle};
+	ReplayReport look = {.state = standbys[id].obstacle,.sync_ns = standbys[id].sync_ns};
 
 	if (look.state == REPLAY_UNTOLD)
 	{
@@ -706,6 +707,30 @@ test_witness_makes_the_link_irrelevant(void **state)
 	assert_true(plan.pace == 0 && plan.forecast.slowest.lag == 0);
 }
 
+static void
+test_syncs_of_the_needed_standbys_count(void **state)
+{
+	uint64		of_one;
+
+	views[4].priority = 200;
+	standbys[1].sync_ns = 700 * CLOCK_NS_PER_MS;
+	run(1);
+	assert_int_equal(plan.forecast.syncs_ns, 0);
+
+	/* Those that follow work side by side, but after the successor. */
+	standbys[2].sync_ns = standbys[1].sync_ns;
+	run(1);
+	of_one = plan.forecast.syncs_ns;
+	assert_in_range(of_one, 10 * CLOCK_NS_PER_S, 15 * CLOCK_NS_PER_S);
+	standbys[3].sync_ns = standbys[1].sync_ns;
+	run(1);
+	assert_int_equal(plan.forecast.syncs_ns, of_one);
+	standbys[4].sync_ns = standbys[1].sync_ns;
+	run(1);
+	assert_int_equal(plan.forecast.syncs_ns, 2 * of_one);
+	assert_true(plan.pace == 0);
+}
+
 int
 main(void)
 {
@@ -735,6 +760,7 @@ main(void)
 		cmocka_unit_test_setup(test_standby_that_receives_nothing, setup),
 		cmocka_unit_test_setup(test_five_voters_can_spare_one_thin_link, setup),
 		cmocka_unit_test_setup(test_witness_makes_the_link_irrelevant, setup),
+		cmocka_unit_test_setup(test_syncs_of_the_needed_standbys_count, setup),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
