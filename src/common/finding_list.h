@@ -137,9 +137,9 @@ FINDING(FINDING_WRAPAROUND_STOP, "wraparound_stop", "note", SEVERITY_CRITICAL,
 FINDING(FINDING_REPLAY_HALTED, "replay_halted", "note", SEVERITY_WARNING,
 		"Call pg_wal_replay_resume() on that node, or see its findings, its server log and its disk.")
 FINDING(FINDING_FAILOVER_SLOW, "failover_slow", "note", SEVERITY_WARNING,
-		"Set pg_leader.max_replay_lag.  If it is set, look for large statements, and for replay that has halted.")
+		"Set pg_leader.max_replay_lag.  If it is set, look for large statements, and at that node's link and disk.")
 FINDING(FINDING_COMMITS_PACED, "commits_paced", "note", SEVERITY_WARNING,
-		"None during a peak of load.  Otherwise, give that node a faster disk or more memory.")
+		"None during a peak of load.  Otherwise, give that node a faster link, a faster disk or more memory.")
 
 /* This server */
 FINDING(FINDING_SERVER_WAITING, "server_waiting", "note", SEVERITY_WARNING,

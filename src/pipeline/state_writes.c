@@ -158,6 +158,19 @@ state_writes_slow_sync_ns(uint64 now_ns)
 	return slow_syncs_duration_ns(&writes.syncs, now_ns);
 }
 
+/* The core's own figure is of its last votes, which may be months old. */
+void
+state_writes_tell(RaftMessage *message)
+{
+	uint64		sync_ns;
+
+	if (message->type != RAFT_MESSAGE_HEARTBEAT_ACK)
+		return;
+	sync_ns = slow_syncs_least_ns(&writes.syncs, clock_now_ns());
+	if (sync_ns != 0)
+		message->storage_ns = sync_ns;
+}
+
 bool
 state_writes_file_is_in_place(uint64 now_ns)
 {

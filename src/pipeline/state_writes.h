@@ -25,6 +25,9 @@ extern void state_writes_persist(Drive *drive, void (*keep_alive) (void));
 /* How long a sync of the state file takes, if that is steadily slow; otherwise 0. */
 extern uint64 state_writes_slow_sync_ns(uint64 now_ns);
 
+/* Puts the present duration of a sync into an acknowledgement, for the leader's estimate of a failover. */
+extern void state_writes_tell(RaftMessage *message);
+
 /*
  * Between two turns: take the result of the last renewal, or begin the next.  This
  * never waits for the disk, and is not worth a wake-up of its own.  drive_next() goes

@@ -455,6 +455,7 @@ send_message(const RaftMessage *message)
 	{
 		peer_status_tell(&shared_state->failover.status_table, &completed);
 		primary_changes_tell(&ticker.drive.view, &completed);
+		state_writes_tell(&completed);
 		replay_lag_tell(&completed);
 		health_watch_tell(&completed);
 	}

@@ -43,3 +43,13 @@ slow_syncs_duration_ns(const SlowSyncs *syncs, uint64 now_ns)
 {
 	return is_outdated(syncs, now_ns) ? 0 : syncs->slow_ns;
 }
+
+uint64
+slow_syncs_least_ns(const SlowSyncs *syncs, uint64 now_ns)
+{
+	uint64		least_ns = syncs->took_ns[0];
+
+	for (int i = 1; i < SLOW_SYNCS_IN_A_ROW; i++)
+		least_ns = Min(least_ns, syncs->took_ns[i]);
+	return is_outdated(syncs, now_ns) ? 0 : least_ns;
+}

@@ -35,4 +35,7 @@ extern void slow_syncs_note(SlowSyncs *syncs, uint64 took_ns, uint64 now_ns);
 /* How long a sync takes, if the disk is slow; otherwise 0. */
 extern uint64 slow_syncs_duration_ns(const SlowSyncs *syncs, uint64 now_ns);
 
+/* The shortest of the last few syncs, whether or not that is slow; 0: not known. */
+extern uint64 slow_syncs_least_ns(const SlowSyncs *syncs, uint64 now_ns);
+
 #endif							/* PG_LEADER_SLOW_SYNCS_H */

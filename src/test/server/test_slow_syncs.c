@@ -72,6 +72,18 @@ test_ages(void **state)
 	assert_int_equal(after(2, SLOW_NS), 0);
 }
 
+static void
+test_least_ignores_single_delays(void **state)
+{
+	(void) after(2, QUICK_NS);
+	assert_int_equal(slow_syncs_least_ns(&syncs, now_ns), 0);
+	(void) after(2, SLOW_NS);
+	assert_int_equal(slow_syncs_least_ns(&syncs, now_ns), QUICK_NS);
+	(void) after(1, SLOW_NS);
+	assert_int_equal(slow_syncs_least_ns(&syncs, now_ns), SLOW_NS);
+	assert_int_equal(slow_syncs_least_ns(&syncs, now_ns + SLOW_SYNCS_AGE_NS + 1), 0);
+}
+
 int
 main(void)
 {
@@ -79,6 +91,7 @@ main(void)
 		cmocka_unit_test_setup(test_begins_with_three_in_a_row, set_up),
 		cmocka_unit_test_setup(test_ends_with_three_quick_ones, set_up),
 		cmocka_unit_test_setup(test_ages, set_up),
+		cmocka_unit_test_setup(test_least_ignores_single_delays, set_up),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
