@@ -141,8 +141,13 @@ foreach my $need ('CHECKPOINT', 'SELECT pg_switch_wal()')
 	my $size   = $database->log_size($full);
 
 	wait_until_fit();
+
+	# The disk fills before the node notices, or the primary would refuse.
+	my $measurer = $database->room_pid($full);
+	kill 'STOP', $measurer or die "could not stop the measurement: $!";
 	fill($full);
 	$database->session($primary)->query("SELECT pg_leader_transfer($full)");
+	kill 'CONT', $measurer;
 	$database->wait_for_log($full,
 		qr/shutting down due to startup process failure/, $size);
 	$primary = $database->wait_for_primary(not => $full);

@@ -44,6 +44,9 @@
 #define CALM_INTERVAL_NS	(2 * CLOCK_NS_PER_S)
 #define SHORT_INTERVAL_NS	CLOCK_NS_PER_S
 
+/* Every transaction needs the locks of the IDs, so a busy ticker does not take them at each turn. */
+#define IDS_INTERVAL_NS		(100 * CLOCK_NS_PER_MS)
+
 /* After so many intervals without an answer, the last sample is too old to be believed. */
 #define OVERDUE_INTERVALS	10
 
@@ -121,17 +124,26 @@ take_answer(RoomReport *room)
 	waited_intervals = 0;
 }
 
+static void
+read_ids(IdsLeft *ids, uint64 now_ns)
+{
+	static const VolumeList no_volumes = {0};
+	static uint64 read_ns = 0;
+
+	if ((ids->is_known && now_ns - read_ns < IDS_INTERVAL_NS) || !ids_left_read(ids))
+		return;
+	read_ns = now_ns;
+	if (ids->is_known && !room_rules_refuses_writes(&no_volumes, ids))
+		had_ids_ns = now_ns;
+}
+
 /*
  * The refusal began at some time after the last look that found none.  The earliest such time
  * counts, so that the history never gives too short a time without writes.
  */
 static void
-judge_writes(const RoomReport *room, bool has_read_ids, uint64 now_ns)
+judge_writes(const RoomReport *room)
 {
-	static const VolumeList no_volumes = {0};
-
-	if (has_read_ids && room->ids.is_known && !room_rules_refuses_writes(&no_volumes, &room->ids))
-		had_ids_ns = now_ns;
 	if (had_ids_ns == 0 || room_rules_refuses_writes(&room->volumes, &room->ids))
 		accepted_until_ns = Min(had_space_ns, had_ids_ns);
 	else
@@ -185,7 +197,9 @@ room_watch(PublishedState *next)
 		room->volumes.count = 0;
 		room->unanswered_ns = asked_ns;
 	}
-	judge_writes(room, config_failover && ids_left_read(&room->ids), now_ns);
+	if (config_failover)
+		read_ids(&room->ids, now_ns);
+	judge_writes(room);
 
 	level = room_rules_node_level(&room->volumes, next->room_errno == 0);
 	peer_status_set_room(&shared_state->failover.status_table, config_node_id, level);

@@ -26,7 +26,7 @@ use Test::More;
 our @EXPORT = qw(status try_status peers counters wait_for_leader
   wait_for_no_leader note_of wait_for_note note_ok wait_for_heartbeats
   datagrams log_of count_in_log log_size wait_for_log processes
-  wait_for_process pipeline_pids disk_pid starts wait_for_restart
+  wait_for_process pipeline_pids disk_pid room_pid starts wait_for_restart
   start_sampler stop_sampler check_samples state_of state_slots
   wait_for_both_slots dump_all);
 
@@ -388,19 +388,22 @@ sub pipeline_pids
 	return join ' ', map { $status->{"${_}_pid"} } qw(receiver ticker sender);
 }
 
-=item $cluster->disk_pid($id)
+=item $cluster->disk_pid($id), $cluster->room_pid($id)
 
-Process id of the ticker's child that keeps the state file.
+Process id of the ticker's child that keeps the state file, or that measures free space.
 
 =cut
 
-sub disk_pid
+sub disk_pid { return _ticker_child(@_, 'disk') }
+sub room_pid { return _ticker_child(@_, 'room') }
+
+sub _ticker_child
 {
-	my ($cluster, $id) = @_;
+	my ($cluster, $id, $title) = @_;
 	my $ticker   = $cluster->status($id)->{ticker_pid};
 	my %children = PgLeader::Process::children($ticker);
 	my ($pid) =
-	  grep { PgLeader::Process::title($_) =~ /pg_leader disk/ }
+	  grep { PgLeader::Process::title($_) =~ /pg_leader $title/ }
 	  keys %children;
 
 	return $pid;
