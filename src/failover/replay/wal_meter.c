@@ -22,10 +22,12 @@
 #define SAMPLE_GROWTH		4
 
 /*
- * A low rate ages with a time constant of one second for each megabyte on which it was measured,
- * within these bounds.  A few slow records are thus forgotten in seconds, and a slow host is
- * remembered from one wave of load to the next.
+ * A low rate ages with a time constant within these bounds.  For replay, that is one second for each
+ * megabyte on which the rate was measured.  A few slow records are thus forgotten in seconds, and a
+ * slow host is remembered from one wave of load to the next.  Receipt does not depend on the kind of
+ * records, so its constant is a multiple of the time for which it was measured.
  */
+#define RECEIPT_AGING_FACTOR 5
 #define SHORTEST_AGING_S	0.5
 #define LONGEST_AGING_S		90.0
 
@@ -90,9 +92,9 @@ measure(WalRate *rate)
 
 /* Moves the rate toward the value that would be assumed without a measurement. */
 static void
-age(WalRate *rate, double assumed, double seconds)
+age(WalRate *rate, double assumed, double time_constant, double seconds)
 {
-	double		aging = Min(Max(rate->evidence / MEGABYTE, SHORTEST_AGING_S), LONGEST_AGING_S);
+	double		aging = Min(Max(time_constant, SHORTEST_AGING_S), LONGEST_AGING_S);
 
 	if (rate->value > assumed)
 		rate->value = Max(rate->value / (1 + seconds / HIGH_RATE_AGING_S), assumed);
@@ -134,7 +136,8 @@ wal_meter_add_replay(ReplayMeter *meter, ReplayReport *look, uint64 segment_size
 	bool		was_busy = look->state == REPLAY_BEHIND && is_running(last->state);
 
 	if (!was_busy)
-		age(rate, CAUTIOUS_RATE, wal_meter_seconds(clock_elapsed_ns(meter->looked_ns, now_ns)));
+		age(rate, CAUTIOUS_RATE, rate->evidence / MEGABYTE,
+			wal_meter_seconds(clock_elapsed_ns(meter->looked_ns, now_ns)));
 	if (last->state != REPLAY_UNTOLD && bytes > 0 && seconds > 0)
 	{
 		/* The rest of a segment may have been skipped. */
@@ -182,7 +185,7 @@ wal_meter_add_receipt(ReceiptMeter *meter, ReceiptLook look, uint64 now_ns)
 	if (look.received >= meter->begin.offered)
 	{
 		rate->count = 0;
-		age(rate, AMPLE_RATE, seconds);
+		age(rate, AMPLE_RATE, RECEIPT_AGING_FACTOR * rate->evidence / Max(rate->basis, LEAST_RATE), seconds);
 		rate->value = Max(rate->value, bytes / seconds);
 		if (rate->value >= AMPLE_RATE)
 			rate->is_measured = false;

@@ -555,14 +555,14 @@ test_repeated_segment_counts_until_the_rate_has_aged(void **state)
 	load = 0;
 	run(22);
 	assert_true(standbys[1].received == written);
-	assert_estimate_holds(10, 2);
+	assert_estimate_holds(50, 2);
 
 	/* The successor has the segment already. */
 	views[2].priority = 0;
 	run(0.1);
 	assert_true(plan.forecast.slowest.lag == 0);
 	views[2].priority = 200;
-	run(600);
+	run(660);
 	assert_true(plan.forecast.slowest.lag == 0);
 }
 
