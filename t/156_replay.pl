@@ -37,11 +37,26 @@ sub replay
 	return ($? >> 8, $output);
 }
 
-my $cluster = PgLeader::Cluster->new(failover => 0, nodes => 5);
-my $log     = PgLeader::EventLog->new($cluster);
+my $cluster =
+  PgLeader::Cluster->new(failover => 0, nodes => 5, sick_hosts => 1);
+my $log = PgLeader::EventLog->new($cluster);
 $log->enable($_, 'replay') foreach $cluster->ids;
 $cluster->start_all;
 my ($leader, $term) = $cluster->wait_for_leader;
+
+# A longer promise has to be written, and heartbeats pass that write if it is slow.
+foreach my $id ($leader, $leader == 0 ? 1 : 0)
+{
+	my $heartbeat_ms = $cluster->value($id,
+		"SELECT setting FROM pg_settings WHERE name = 'pg_leader.heartbeat_interval'"
+	);
+
+	$cluster->begin_fault($id, 'syncs_are_slow', 500);
+	$cluster->reload($id, heartbeat_interval => $heartbeat_ms - 1 . 'ms');
+	$log->wait_for($id, event => 'in_keep_alive');
+	$cluster->end_fault($id, 'syncs_are_slow');
+}
+($leader, $term) = $cluster->wait_for_leader;
 
 #
 # Failovers

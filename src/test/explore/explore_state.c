@@ -406,7 +406,8 @@ state_normalise(ExploreNode *node, const ExploreBounds *bounds)
 	raft->probe_ns = raft->query_ns = FAR_NS;
 	raft->storage_retry_ns = raft->storage_failed ? FAR_NS : 0;
 	raft->failed_candidacies = raft->deferrals = 0;
-	raft->storage_ns = 0;
+	raft->storage_ns = raft->slow_write_ns = raft->vote_wait_ns = 0;
+	raft->write_began_ns = raft->renewal_began_ns = raft->campaigned_ns = raft->asked_ns = 0;
 	raft->rank = RAFT_NO_RANK;
 	raft->rank_epoch = 0;
 	raft->rank_delay_ns = 0;
