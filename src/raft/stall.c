@@ -19,6 +19,9 @@
 /* A standby that is back has this part of the timeout to connect, at least. */
 #define RECONNECT_DIVISOR	5
 
+/* A standby that begins a segment of WAL stands still for so many writes, if its disk is as slow as this one. */
+#define SEGMENT_WRITES		2
+
 /* A few lost datagrams change nothing. */
 static bool
 follows(const RaftNode *node, const RaftPeer *peer)
@@ -91,6 +94,7 @@ raft_is_stalled(const RaftNode *node, uint64_t timeout_ns, const RaftPosition *n
 
 	if (!lease_is_valid(node))
 		return false;
+	timeout_ns += SEGMENT_WRITES * node->slow_write_ns;
 	for (i = 0; i < node->config.node_count; i++)
 	{
 		const RaftPeer *peer = &node->peers[i];

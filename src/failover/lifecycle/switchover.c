@@ -85,6 +85,13 @@ ask_for_resignation(int32 successor, const Switchover *switchover)
 	shared_state_wake_ticker();
 }
 
+/* A wait that includes two writes, here or on a node whose disk may be as slow as this one's. */
+static uint64
+with_writes_ns(uint64 wait_ns, const PublishedState *published)
+{
+	return wait_ns + 2 * published->raft.slow_write_ns;
+}
+
 /*
  * True: the node has resigned, and WALWriteLock is held.  "switchover" is NULL if the
  * server is stopping.
@@ -92,10 +99,12 @@ ask_for_resignation(int32 successor, const Switchover *switchover)
 static bool
 hand_over(int32 successor, const Switchover *switchover, PublishedState *published)
 {
-	uint64		deadline_ns = clock_now_ns() + HAND_OVER_NS;
+	uint64		deadline_ns;
 	XLogRecPtr	end = InvalidXLogRecPtr;
 	bool		is_ready = false;
 
+	(void) shared_state_read(published);
+	deadline_ns = clock_now_ns() + with_writes_ns(HAND_OVER_NS, published);
 	archive_report();
 	slots_settle();
 	while (clock_now_ns() < deadline_ns)
@@ -150,7 +159,7 @@ knows_leader(PublishedState *published)
 static void
 restart(const Switchover *switchover, PublishedState *published)
 {
-	uint64		deadline_ns = clock_now_ns() + ELECTION_NS;
+	uint64		deadline_ns = clock_now_ns() + with_writes_ns(ELECTION_NS, published);
 
 	/*
 	 * Their clients get the error of a shutdown, rather than that of a crash.
@@ -229,7 +238,8 @@ switchover_close(const Turn *turn)
 	primary_changes_note_request(0);
 	if (lifecycle_read().switchover.number == switchover->number)
 		switchover_check_refuse(switchover, psprintf("Node %d did not confirm the last WAL within %d s.  Sessions may have been terminated.",
-													 switchover->successor, (int) (HAND_OVER_NS / CLOCK_NS_PER_S)));
+													 switchover->successor,
+													 (int) (with_writes_ns(HAND_OVER_NS, published) / CLOCK_NS_PER_S)));
 	return 0;
 }
 

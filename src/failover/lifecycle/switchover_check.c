@@ -306,7 +306,8 @@ static StageObstacle
 check_lag(const Turn *turn)
 {
 	int32		successor = turn->life.switchover.successor;
-	uint64		limit_ns = LAG_LIMIT_NS + 2 * turn->published.raft.timings.heartbeat_interval_ns;
+	uint64		limit_ns = LAG_LIMIT_NS + 2 * turn->published.raft.timings.heartbeat_interval_ns +
+	turn->published.raft.slow_write_ns;
 	XLogRecPtr	flushed = GetFlushRecPtr(NULL);
 	int32		slow = successor;
 	StageObstacle obstacle = {NULL};

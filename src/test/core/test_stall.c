@@ -57,6 +57,24 @@ test_stalled_primary_names_a_successor(void **state)
 	core_free(&core);
 }
 
+/* A renewal has taken a second, so two more are allowed. */
+static void
+test_slow_disk_allows_more_time(void **state)
+{
+	RaftInput	input = {.type = RAFT_INPUT_RENEW};
+	Core		core;
+
+	start_primary(&core, 3);
+	assert_int_equal(core_feed(&core, &input), RAFT_OK);
+	raft_renewal(core.raft, &core.disk);
+	core_hear_standbys(&core, SECONDS(1), 2, &behind);
+	input.type = RAFT_INPUT_RENEWED;
+	assert_int_equal(core_feed(&core, &input), RAFT_OK);
+	core_hear_standbys(&core, SECONDS(1), 2, &behind);
+	assert_stalls_in_time(&core, &behind);
+	core_free(&core);
+}
+
 static void
 test_idle_time_does_not_count(void **state)
 {
@@ -291,6 +309,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_stalled_primary_names_a_successor),
+		cmocka_unit_test(test_slow_disk_allows_more_time),
 		cmocka_unit_test(test_idle_time_does_not_count),
 		cmocka_unit_test(test_slow_standbys_do_not_count),
 		cmocka_unit_test(test_time_of_mending_does_not_count),
