@@ -26,7 +26,8 @@ my $writer = PgLeader::Writer->start(
 	$database,
 	$database->connstr($database->ids)
 	  . ' target_session_attrs=read-write connect_timeout=2',
-	1);
+	1,
+	20);
 
 sub stays
 {
@@ -93,6 +94,7 @@ gives_way(
 stays('the trouble follows', qr/has followed the last failover/);
 $database->end_fault($primary, 'syncs_are_slow');
 $database->wait_until_healthy;
+$writer->wait_for_rows(10);
 
 #
 # A link.  Only TCP suffers, so that no lease is lost by chance.
@@ -107,6 +109,7 @@ gives_way(
 	qr/loses or delays packets/,
 	sub { system_or_bail('nft', 'delete table bridge lossy') });
 $database->wait_until_healthy;
+$writer->wait_for_rows(10);
 
 #
 # The log

@@ -6,6 +6,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use IO::Socket::UNIX;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -86,5 +87,35 @@ is($database->status($primary)->{term}, $term, 'the primary has stayed');
 try_until(sub { !defined $database->status($primary)->{note} },
 	'the finding to end', '');
 pass('the finding ends with the locks');
+
+#
+# Connections that never say a word take all of the postmaster's places for children, so
+# that up to PostgreSQL 17 it cannot start a trial either.
+#
+{
+	my $from = $database->log_size($primary);
+	my @silent;
+
+	try_until(
+		sub {
+			push @silent,
+			  IO::Socket::UNIX->new(
+				Peer => $node->host . '/.s.PGSQL.' . $node->port)
+			  // die "could not connect: $!"
+			  foreach 1 .. 20;
+			return $database->log_of($primary, $from) =~ /too many clients/;
+		},
+		'connections to be refused',
+		'');
+	try_until(
+		sub {
+			$database->log_of($primary, $from) =~
+			  /the workload would do the same|resigns|\A(?>.*?trial session[^\n]*exit code 0){7}/s;
+		},
+		'the trials to outlast stall_timeout',
+		'');
+	is($database->status($primary)->{term},
+		$term, 'silent connections do not depose the primary');
+}
 
 done_testing();

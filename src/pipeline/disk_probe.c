@@ -28,11 +28,11 @@
 
 #define TABLESPACES			"pg_tblspc"
 
-/* A request is the number of the process IDs that follow, which asks for a round, or this. */
+/* A request is the number of the CountedProcesses that follow, which asks for a round, or this. */
 #define REQUEST_REST		(-1)
 
 /* So many always fit into the socket's buffer.  The others count when they have ended. */
-#define MOST_SESSIONS		8192
+#define MOST_PROCESSES		8192
 
 /* A sync passes through about so many threads, each of which waits for a processor as the child does. */
 #define THREADS_OF_SYNC		4
@@ -155,7 +155,7 @@ processor_wait_ns(void)
 
 /* Adds what that process has read and written, with the children that it has reaped. */
 static bool
-count_process(pid_t pid, LoadCounters *counters)
+count_process(pid_t pid, bool counts_writes, LoadCounters *counters)
 {
 	char		path[64];
 	char		content[512];
@@ -164,20 +164,21 @@ count_process(pid_t pid, LoadCounters *counters)
 	if (!read_kernel_file(path, content, sizeof(content)))
 		return false;
 	counters->read += number_after(content, "read_bytes:");
-	counters->written += number_after(content, "wchar:");
+	if (counts_writes)
+		counters->written += number_after(content, "wchar:");
 	return true;
 }
 
 /* The postmaster comes first, so that a session which ends meanwhile does not count twice. */
 static LoadCounters
-count_load(const pid_t *sessions, int session_count)
+count_load(const CountedProcess *processes, int process_count)
 {
 	LoadCounters counters = {0};
 
-	if (count_process(PostmasterPid, &counters))
+	if (count_process(PostmasterPid, true, &counters))
 		counters.at_ns = clock_now_ns();
-	for (int i = 0; i < session_count; i++)
-		(void) count_process(sessions[i], &counters);
+	for (int i = 0; i < process_count; i++)
+		(void) count_process(processes[i].pid, processes[i].is_session, &counters);
 	return counters;
 }
 
@@ -246,7 +247,7 @@ is_tablespace(const ProbeFile *file)
 }
 
 static void
-probe_disks(int socket, const pid_t *sessions, int session_count)
+probe_disks(int socket, const CountedProcess *processes, int process_count)
 {
 	uint64		sync_ns = 0;
 	const ProbeFile *failed = NULL;
@@ -292,7 +293,7 @@ probe_disks(int socket, const pid_t *sessions, int session_count)
 	probe.rounds++;
 	probe.error = first_error;
 	probe.sync_ns = sync_ns;
-	probe.counters = count_load(sessions, session_count);
+	probe.counters = count_load(processes, process_count);
 
 	/* Tablespaces come last. */
 	probe.failed_tablespaces = failed != NULL && is_tablespace(failed) ? failures : 0;
@@ -305,7 +306,7 @@ probe_disks(int socket, const pid_t *sessions, int session_count)
 static void
 run_child(int socket, const void *argument)
 {
-	static pid_t sessions[MOST_SESSIONS];
+	static CountedProcess processes[MOST_PROCESSES];
 	int			request;
 
 	MemoryContextSwitchTo(TopMemoryContext);
@@ -318,8 +319,8 @@ run_child(int socket, const void *argument)
 			foreach(cell, files)
 				close_file(lfirst(cell));
 		}
-		else if (child_process_receive(socket, sessions, request * sizeof(pid_t)))
-			probe_disks(socket, sessions, request);
+		else if (child_process_receive(socket, processes, request * sizeof(CountedProcess)))
+			probe_disks(socket, processes, request);
 	}
 }
 
@@ -361,7 +362,7 @@ start_child(void)
 }
 
 const DiskProbe *
-disk_probe_poll(bool begin, const pid_t *sessions, int session_count)
+disk_probe_poll(bool begin, const CountedProcess *processes, int process_count)
 {
 	DiskProbe	received;
 	JobNews		news;
@@ -378,11 +379,11 @@ disk_probe_poll(bool begin, const pid_t *sessions, int session_count)
 	}
 	if (begin && !probe.is_under_way && (job.is_running || start_child()))
 	{
-		int			request = Min(session_count, MOST_SESSIONS);
+		int			request = Min(process_count, MOST_PROCESSES);
 
 		asked_ns = clock_now_ns();
 		probe.is_under_way = child_process_send(job.socket, &request, sizeof(request)) &&
-			child_process_send(job.socket, sessions, request * sizeof(pid_t));
+			child_process_send(job.socket, processes, request * sizeof(CountedProcess));
 		has_open_files = true;
 		probe.is_wal_disk = probe.is_tablespace = false;
 		strlcpy(probe.directory, DataDir, sizeof(probe.directory));

@@ -31,15 +31,22 @@ typedef struct DiskProbe
 	char		failed_directory[MAXPGPATH];
 	int			failed_tablespaces; /* 0 if another directory has failed */
 	uint64		sync_ns;		/* of its write in pg_wal; 0: that has failed */
-	LoadCounters counters;		/* at its end, but for the WAL */
+	LoadCounters counters;		/* at its end: the kernel's */
 	bool		is_stopping;	/* the postmaster has begun a shutdown */
 } DiskProbe;
 
+/* A process of the server.  The others read on behalf of sessions too, but they write only what is replicated. */
+typedef struct CountedProcess
+{
+	pid_t		pid;
+	bool		is_session;
+} CountedProcess;
+
 /*
- * Take the child's reports; with "begin", start a round unless one is under way.  "sessions" are the processes whose
- * reads and writes it is to count.
+ * Take the child's reports; with "begin", start a round unless one is under way.  It counts the reads and writes
+ * of these processes.
  */
-extern const DiskProbe *disk_probe_poll(bool begin, const pid_t *sessions, int session_count);
+extern const DiskProbe *disk_probe_poll(bool begin, const CountedProcess *processes, int process_count);
 
 /* Have the child close its files, which would keep a volume from being unmounted. */
 extern void disk_probe_rest(void);

@@ -31,7 +31,7 @@ give_way_begin(GiveWayMemory *memory, HealthTrouble inherited, uint64 now_ns)
 static bool
 is_inherited(const GiveWayMemory *memory, HealthTrouble trouble)
 {
-	return trouble != TROUBLE_NONE && (memory->inherited == trouble || memory->inherited == TROUBLE_UNTOLD);
+	return trouble != TROUBLE_NONE && memory->inherited == trouble;
 }
 
 /* Notes that the former primary's trouble has appeared here, or forgets it when its time is over. */
@@ -40,16 +40,15 @@ watch_inheritance(GiveWayMemory *memory, const GiveWayFacts *facts)
 {
 	uint64		limits = memory->has_followed ? FORGOTTEN_LIMITS : FOLLOWS_LIMITS;
 
+	/* The workload can only come when the promotion is over. */
+	if (facts->is_opening)
+		memory->inherited_ns = facts->now_ns;
 	if (facts->now_ns - memory->inherited_ns > limits * facts->limit_ns)
 		memory->inherited = TROUBLE_NONE;
 	if (!is_inherited(memory, facts->nascent))
 		return;
 	memory->inherited_ns = facts->now_ns;
-	if (facts->trouble == facts->nascent)
-	{
-		memory->inherited = facts->trouble;
-		memory->has_followed = true;
-	}
+	memory->has_followed |= facts->trouble != TROUBLE_NONE;
 }
 
 /* Returns the time that the slowest of the standbys needs for a sync, if the quickest ones confirm for that primary. */

@@ -35,6 +35,7 @@ typedef struct GiveWayFacts
 
 	/* The primary */
 	int32		own_id;
+	bool		is_opening;		/* it has yet to accept its first write */
 	HealthTrouble trouble;		/* the worst that has lasted for the limit */
 	HealthTrouble nascent;		/* that one, or else the worst that has lasted
 								 * for a part of the limit */
@@ -54,7 +55,7 @@ typedef struct GiveWayFacts
 /* What the rule remembers from call to call, during one leadership. */
 typedef struct GiveWayMemory
 {
-	HealthTrouble inherited;	/* with which the former primary has ended */
+	HealthTrouble inherited;	/* for which the former primary gave way */
 	uint64		inherited_ns;	/* when this one took over, or last had it */
 	bool		has_followed;	/* this one has had it too */
 
@@ -77,7 +78,7 @@ typedef enum GiveWayVerdict
 	GIVE_WAY
 } GiveWayVerdict;
 
-/* Begins a leadership.  "inherited" is the trouble that the former primary last reported, if any. */
+/* Begins a leadership.  "inherited" is the trouble for which the former primary has given way, if any. */
 extern void give_way_begin(GiveWayMemory *memory, HealthTrouble inherited, uint64 now_ns);
 
 extern GiveWayVerdict give_way_decide(GiveWayMemory *memory, const GiveWayFacts *facts);

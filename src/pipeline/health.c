@@ -85,13 +85,16 @@ takes_no_connections(const Health *health, const HealthSample *sample)
 static bool
 write_fails(const HealthSample *last, const HealthSample *sample, bool in_tablespace)
 {
-	/* A disk that takes WAL is only busy, even if the probe has to wait. */
-	bool		takes_wal = sample->is_wal_disk && sample->flushed != last->flushed;
+	/*
+	 * A disk that takes WAL, or the sessions' data, works, even if the probe
+	 * has to wait.
+	 */
+	bool		works = sample->disk_is_busy || (sample->is_wal_disk && sample->flushed != last->flushed);
 
 	if (sample->disk_fails && last->disk_fails && (sample->failed_tablespaces > 0) == in_tablespace)
 		return true;
 	return sample->awaits_disk && last->awaits_disk && sample->disk_steps == last->disk_steps &&
-		sample->is_tablespace == in_tablespace && !takes_wal;
+		sample->is_tablespace == in_tablespace && !works;
 }
 
 /* Has one and the same trial session been at that step in both samples? */
@@ -110,7 +113,6 @@ persists(const Health *health, const HealthSample *sample, HealthTrouble trouble
 	switch (trouble)
 	{
 		case TROUBLE_NONE:
-		case TROUBLE_UNTOLD:
 			break;
 		case TROUBLE_ROOM:
 			return sample->lacks_room && last->lacks_room;
@@ -120,7 +122,7 @@ persists(const Health *health, const HealthSample *sample, HealthTrouble trouble
 			return write_fails(last, sample, true);
 		case TROUBLE_WAL:
 			return sample->awaits_wal && last->awaits_wal && sample->flushed == last->flushed &&
-				sample->wal_io == last->wal_io;
+				sample->wal_io == last->wal_io && !sample->disk_is_busy;
 		case TROUBLE_LOG:
 			return trial_waits(last, sample, HEALTH_TRIAL_LOGGING) ||
 				(sample->trial == HEALTH_TRIAL_LOGS_SLOWLY && !sample->disk_is_busy);

@@ -36,9 +36,8 @@ typedef enum HealthTrouble
 	TROUBLE_TARGET,				/* as TROUBLE_START, for one database or role */
 	TROUBLE_SLOW_DISK,			/* commits are slow, and so is the WAL's disk */
 	TROUBLE_SLOW_LINK,			/* or so is the link to the standbys */
-	TROUBLE_EXHAUSTED,			/* a session does not start, as the others
+	TROUBLE_EXHAUSTED			/* a session does not start, as the others
 								 * have used up what it needs */
-	TROUBLE_UNTOLD = 15			/* another node has one, but not said which */
 } HealthTrouble;
 
 #define HEALTH_TROUBLES		(TROUBLE_EXHAUSTED + 1)
@@ -112,7 +111,7 @@ typedef struct HealthSample
 	/* How long the host takes for its share of a commit; 0: not known. */
 	uint32		sync_ms;
 	uint32		link_ms;		/* beyond the usual time of a round trip */
-	bool		disk_is_busy;	/* with the server's own work; see load.h */
+	bool		disk_is_busy;	/* it is known to be; see load.h */
 } HealthSample;
 
 /* All zero at first. */

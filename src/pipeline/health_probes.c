@@ -42,8 +42,8 @@ typedef struct SessionSlot
 } SessionSlot;
 
 static SessionSlot *slots = NULL;
-static pid_t *connected = NULL; /* the processes that are in a database */
-static int	connected_count;
+static CountedProcess *counted = NULL;
+static int	counted_count;
 
 static bool answers_leader;
 static uint64 probed_ns;
@@ -81,7 +81,7 @@ observe_processes(HealthSample *sample)
 	bool		has_logged = session_probe_has_logged(sample->now_ns);
 	bool		one_stands_still = false;
 
-	connected_count = 0;
+	counted_count = 0;
 	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
 	{
 		const volatile PGPROC *process = &ProcGlobal->allProcs[i];
@@ -92,8 +92,8 @@ observe_processes(HealthSample *sample)
 
 		if (pid == 0)
 			continue;
-		if (OidIsValid(process->databaseId))
-			connected[connected_count++] = pid;
+		counted[counted_count].pid = pid;
+		counted[counted_count++].is_session = OidIsValid(process->databaseId);
 		sample->awaits_wal |= awaits_wal;
 		if (event == WAIT_EVENT_WAL_WRITE || event == WAIT_EVENT_WAL_SYNC ||
 			event == WAIT_EVENT_WAL_INIT_WRITE || event == WAIT_EVENT_WAL_INIT_SYNC)
@@ -114,15 +114,19 @@ observe_processes(HealthSample *sample)
 static void
 observe_disk(HealthProbes *probes, HealthSample *sample, bool begin)
 {
-	const DiskProbe *disk = probes->disk = disk_probe_poll(begin, connected, connected_count);
+	const DiskProbe *disk = probes->disk = disk_probe_poll(begin, counted, counted_count);
 
 	if (disk->rounds != rounds_seen)
 	{
 		LoadCounters counters = disk->counters;
 
 		rounds_seen = disk->rounds;
+		/* The kernel does not count what is sent to syslog. */
+		counters.written += pg_atomic_read_u64(&shared_state->session_signs.logged_bytes);
 		counters.wal = sample->flushed;
+		counters.commits = sample->commits;
 		load_count_disk(&disk_load, &counters);
+		probes->knows_load = counters.at_ns != 0;
 		if (disk->sync_ns != 0)
 			probe_times_add(&sync_times, disk->sync_ns);
 	}
@@ -156,7 +160,7 @@ health_probes_sample(HealthProbes *probes, const RaftNode *node, uint64 now_ns, 
 	if (slots == NULL)
 	{
 		slots = MemoryContextAllocZero(TopMemoryContext, MaxConnections * sizeof(SessionSlot));
-		connected = MemoryContextAlloc(TopMemoryContext, ProcGlobal->allProcCount * sizeof(pid_t));
+		counted = MemoryContextAlloc(TopMemoryContext, ProcGlobal->allProcCount * sizeof(CountedProcess));
 	}
 	if (answers_leader || health_commits_are_slow(&probes->health))
 		timed_until_ns = now_ns + limit_ns;

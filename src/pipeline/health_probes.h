@@ -23,6 +23,7 @@ typedef struct HealthProbes
 	const DiskProbe *disk;
 	SessionProbe session;
 	LinkProbe	link;
+	bool		knows_load;		/* the kernel counts the sessions' I/O */
 	uint64		complete_ns;	/* when each had had a result; 0: not yet */
 } HealthProbes;
 

@@ -54,10 +54,11 @@ static GiveWayMemory memory;
 static HealthTrouble logged_trouble;	/* that the log has last told of */
 static uint32 logged_verdicts;	/* a bit for each that it has told with it */
 static bool has_hastened_shutdown;
+static HealthTrouble resigned_for;	/* until it leads again */
 
 /* As a follower: what the leader has last said, and the answer. */
 static RaftLeaderReport heard;
-static HealthTrouble heard_trouble;
+static HealthTrouble heard_trouble; /* for which it has resigned */
 static uint64 heard_ns;
 static SessionTarget asked_target;
 static NodeHealth answer = {.answer = RAFT_ANSWER_PENDING};
@@ -79,8 +80,8 @@ own_question(void)
 void
 health_watch_tell(RaftMessage *message)
 {
-	if (own_question() != RAFT_QUESTION_NONE)
-		message->of_leader.trouble = (uint8) facts.nascent;
+	if (message->type == RAFT_MESSAGE_RESIGN || message->type == RAFT_MESSAGE_TIMEOUT_NOW)
+		message->of_leader.trouble = (uint8) resigned_for;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 		message->of_leader.question = (uint8) own_question();
 	if (message->type == RAFT_MESSAGE_HEARTBEAT && facts.nascent == TROUBLE_TARGET)
@@ -113,15 +114,10 @@ health_watch_learn(const RaftMessage *message)
 		node->sync_ms = message->of_follower.sync_ms;
 		node->link_ms = message->of_follower.link_ms;
 	}
-
-	/*
-	 * A question about faults leaves no room to name the trouble, but the
-	 * resignation does.
-	 */
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 	{
 		heard = message->of_leader;
-		heard_trouble = heard.question == RAFT_QUESTION_FAULTS ? TROUBLE_UNTOLD : (HealthTrouble) heard.trouble;
+		heard_trouble = TROUBLE_NONE;
 		heard_ns = clock_now_ns();
 	}
 	else if (message->of_leader.trouble != TROUBLE_NONE)
@@ -198,14 +194,16 @@ collect_own_facts(uint64 now_ns, uint64 limit_ns)
 	facts.now_ns = now_ns;
 	facts.limit_ns = config_stall_timeout_ms == 0 ? 0 : limit_ns;
 	facts.own_id = config_node_id;
+	facts.is_opening = facts.is_opening && lifecycle_write_status() != WRITES_TAKEN;
 	facts.trouble = health_trouble(health, limit_ns);
 	facts.nascent = facts.trouble != TROUBLE_NONE ? facts.trouble : health_trouble(health, limit_ns / ASK_DIVISOR);
 	facts.slowness = health_slowness(health, facts.trouble != TROUBLE_NONE ? limit_ns : limit_ns / ASK_DIVISOR);
 	facts.measured_ns = facts.trouble == TROUBLE_TARGET ? probes.session.target_tried_ns : now_ns;
-	facts.is_busy = facts.slowness == TROUBLE_SLOW_LINK ? probes.link.is_busy : health->last.disk_is_busy;
+	facts.is_busy = facts.slowness == TROUBLE_SLOW_LINK ? probes.link.is_busy :
+		health->last.disk_is_busy || !probes.knows_load;
 	own->severity = health_severity(health, facts.nascent);
 	own->sync_ms = health->last.sync_ms;
-	own->link_ms = health->last.link_ms;
+	own->link_ms = probes.link.link_ms;
 }
 
 static void
@@ -257,6 +255,7 @@ resign(Drive *drive, DatabaseCarryOut carry_out)
 	RaftInput	input = {RAFT_INPUT_STEP_DOWN};
 	RaftResult	result;
 
+	resigned_for = facts.trouble;
 	input.of.reason = RAFT_REASON_UNHEALTHY;
 	result = drive_feed(drive, &input);
 	carry_out();
@@ -320,7 +319,7 @@ watch_as_leader(Drive *drive, DatabaseCarryOut carry_out, uint64 now_ns, uint64 
 
 /* The note of a primary that has resigned stays until it restarts. */
 static void
-change_watch(Watch next, const RaftView *view, uint64 now_ns, uint64 limit_ns)
+change_watch(Watch next, const RaftView *view, uint64 now_ns)
 {
 	watch = next;
 	began_ns = now_ns;
@@ -333,7 +332,9 @@ change_watch(Watch next, const RaftView *view, uint64 now_ns, uint64 limit_ns)
 	logged_trouble = TROUBLE_NONE;
 	if (next == WATCH_AS_LEADER)
 	{
-		give_way_begin(&memory, now_ns - heard_ns < 2 * limit_ns ? heard_trouble : TROUBLE_NONE, now_ns);
+		give_way_begin(&memory, heard_trouble, now_ns);
+		heard_trouble = resigned_for = TROUBLE_NONE;
+		facts.is_opening = true;
 		memset(&heard, 0, sizeof(heard));
 	}
 	if (!view->must_stop)
@@ -361,7 +362,7 @@ health_watch(Drive *drive, DatabaseCarryOut carry_out)
 	if (wanted != watch || target.database != asked_target.database || target.role != asked_target.role)
 	{
 		asked_target = target;
-		change_watch(wanted, view, now_ns, limit_ns);
+		change_watch(wanted, view, now_ns);
 	}
 	if (now_ns - learned_ns >= LEARN_INTERVAL_NS)
 	{

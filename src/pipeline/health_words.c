@@ -47,7 +47,6 @@ health_words_trouble(const HealthProbes *probes, HealthTrouble trouble)
 	switch (trouble)
 	{
 		case TROUBLE_NONE:
-		case TROUBLE_UNTOLD:
 			break;
 		case TROUBLE_ROOM:
 			return "One of its disks has no free space for what clients write.";

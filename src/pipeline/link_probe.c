@@ -9,6 +9,7 @@
 
 #include <ifaddrs.h>
 #include <linux/if_link.h>
+#include <net/if.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -102,28 +103,31 @@ has_address(const struct ifaddrs *interface, const PeerAddress *own)
 }
 
 /*
- * Returns the bytes that the interface with this node's address has sent and received, or else all interfaces.  The
- * count wraps around.
+ * Returns the bytes that the interface with this node's address has sent and received.  If that is no network card, the
+ * packets may take another, so all interfaces count.  The count wraps around.
  */
 static uint32
 count_traffic(const PeerAddress *own)
 {
 	struct ifaddrs *interfaces;
-	const char *name = NULL;
+	char		name[IF_NAMESIZE] = "";
 	uint32		bytes = 0;
 
 	if (getifaddrs(&interfaces) != 0)
 		return 0;
 	for (const struct ifaddrs *interface = interfaces; interface != NULL; interface = interface->ifa_next)
 	{
-		if (has_address(interface, own))
-			name = interface->ifa_name;
+		if (has_address(interface, own) && (interface->ifa_flags & (IFF_LOOPBACK | IFF_NOARP)) == 0)
+			strlcpy(name, interface->ifa_name, sizeof(name));
 	}
+
+	/* An address may have a label, such as "eth0:1". */
+	name[strcspn(name, ":")] = '\0';
 	for (const struct ifaddrs *interface = interfaces; interface != NULL; interface = interface->ifa_next)
 	{
 		const struct rtnl_link_stats *counts = interface->ifa_data;
 
-		if (counts != NULL && (name == NULL || strcmp(name, interface->ifa_name) == 0))
+		if (counts != NULL && (name[0] == '\0' || strcmp(name, interface->ifa_name) == 0))
 			bytes += counts->rx_bytes + counts->tx_bytes;
 	}
 	freeifaddrs(interfaces);

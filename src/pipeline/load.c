@@ -42,8 +42,13 @@ load_count_disk(DiskLoad *load, const LoadCounters *counters)
 	double		seconds = (double) growth(last->at_ns, counters->at_ns) / CLOCK_NS_PER_S;
 	double		read = (double) growth(last->read, counters->read);
 
-	/* A byte of WAL is written once as such, and once more in its table. */
-	double		written = (double) growth(2 * growth(last->wal, counters->wal), growth(last->written, counters->written));
+	/*
+	 * A byte of WAL is written as such and in its table, and a small commit
+	 * writes a whole page of each.
+	 */
+	uint64		replicated = 2 * growth(last->wal, counters->wal) +
+	(uint64) (uint32) (counters->commits - last->commits) * (XLOG_BLCKSZ + BLCKSZ);
+	double		written = (double) growth(replicated, growth(last->written, counters->written));
 
 	if (counters->at_ns == 0 || last->at_ns == 0)
 	{
@@ -66,12 +71,13 @@ load_count_disk(DiskLoad *load, const LoadCounters *counters)
 	last->read = Max(last->read, counters->read);
 	last->written = Max(last->written, counters->written);
 	last->wal = counters->wal;
+	last->commits = counters->commits;
 }
 
 bool
 load_disk_is_busy(const DiskLoad *load, uint64 now_ns)
 {
-	return load->last.at_ns == 0 || now_ns < Max(load->busy_until_ns, load->written_until_ns);
+	return now_ns < Max(load->busy_until_ns, load->written_until_ns);
 }
 
 bool

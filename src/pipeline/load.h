@@ -21,6 +21,7 @@ typedef struct LoadCounters
 	uint64		read;			/* by sessions, from a disk and not the cache */
 	uint64		written;		/* by sessions, to any file */
 	uint64		wal;			/* the position of the WAL */
+	uint32		commits;		/* their number, which wraps around */
 } LoadCounters;
 
 /* All zero at first. */
@@ -35,7 +36,6 @@ typedef struct DiskLoad
 /* Counters that are not newer than the last ones are ignored. */
 extern void load_count_disk(DiskLoad *load, const LoadCounters *counters);
 
-/* A load that is not known counts as busy. */
 extern bool load_disk_is_busy(const DiskLoad *load, uint64 now_ns);
 
 /* Is a network interface busy that sends and receives so many bytes a second? */

@@ -64,6 +64,7 @@ watch_transaction(XactEvent event, void *arg)
 static void
 watch_exit(void)
 {
+	trial_session_note_exit();
 	if (has_started || MyProcPort == NULL || shared_state == NULL)
 		return;
 	pg_atomic_write_u64(&SIGNS->early_line_ns, 0);
@@ -84,6 +85,8 @@ watch_line(ErrorData *line)
 		previous_emit_log(line);
 	if (!line->output_to_server || MyProcPort == NULL || shared_state == NULL)
 		return;
+	if (line->message != NULL)
+		(void) pg_atomic_fetch_add_u64(&SIGNS->logged_bytes, strlen(line->message));
 	if (MyProc != NULL)
 		pg_atomic_write_u64(&SIGNS->line_ns, clock_now_ns());
 	else if (!has_started)

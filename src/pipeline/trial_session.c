@@ -12,6 +12,7 @@
 #include "catalog/pg_db_role_setting.h"
 #include "clock.h"
 #include "config.h"
+#include "failover/commit/commits.h"
 #include "miscadmin.h"
 #include "pipeline/trial_session.h"
 #include "shared/shared_state.h"
@@ -25,6 +26,11 @@
 
 /* A line that takes longer would let a session run no more than five logged statements a second. */
 #define SLOW_LINE_NS	(200 * CLOCK_NS_PER_MS)
+
+/* In place of an outcome, until the worker runs. */
+#define NOT_BEGUN		PG_UINT32_MAX
+
+#define WORKER_TYPE		"pg_leader trial session"
 
 static pg_atomic_uint32 *
 outcome_of(const TrialPlan *plan)
@@ -151,13 +157,18 @@ void
 pg_leader_trial_main(Datum main_arg)
 {
 	memcpy(&own_plan, MyBgworkerEntry->bgw_extra, sizeof(own_plan));
+	pg_atomic_write_u32(outcome_of(&own_plan), HEALTH_TRIAL_STARTING);
 
 	/* The hook sees only what goes to the log. */
 	fix_setting("log_min_messages", "error");
 	previous_emit_log = emit_log_hook;
 	emit_log_hook = watch_error;
 
-	/* A client's lock must not look like a start that hangs. */
+	/*
+	 * A wait for standbys or for a client's lock must not look like a start
+	 * that hangs.
+	 */
+	commits_exempt_worker();
 	fix_setting("lock_timeout", "200ms");
 	fix_setting("client_encoding", "SQL_ASCII");
 #if PG_VERSION_NUM >= 170000
@@ -172,6 +183,17 @@ pg_leader_trial_main(Datum main_arg)
 	proc_exit(0);
 }
 
+void
+trial_session_note_exit(void)
+{
+	uint32		expected = NOT_BEGUN;
+
+	if (MyBgworkerEntry == NULL || shared_state == NULL || strcmp(MyBgworkerEntry->bgw_type, WORKER_TYPE) != 0)
+		return;
+	memcpy(&own_plan, MyBgworkerEntry->bgw_extra, sizeof(own_plan));
+	(void) pg_atomic_compare_exchange_u32(outcome_of(&own_plan), &expected, HEALTH_TRIAL_STARTING);
+}
+
 /* ----------
  * The ticker
  * ----------
@@ -181,7 +203,7 @@ bool
 trial_session_begin(Trial *trial, TrialPlan plan)
 {
 	BackgroundWorker worker = {
-		.bgw_type = "pg_leader trial session",
+		.bgw_type = WORKER_TYPE,
 		.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
 		.bgw_start_time = BgWorkerStart_ConsistentState,
 		.bgw_restart_time = BGW_NEVER_RESTART,
@@ -190,11 +212,11 @@ trial_session_begin(Trial *trial, TrialPlan plan)
 	};
 	MemoryContext former = MemoryContextSwitchTo(TopMemoryContext);
 
-	snprintf(worker.bgw_name, sizeof(worker.bgw_name), "pg_leader trial session, node %d", config_node_id);
+	snprintf(worker.bgw_name, sizeof(worker.bgw_name), WORKER_TYPE ", node %d", config_node_id);
 	memcpy(worker.bgw_extra, &plan, sizeof(plan));
 	trial->plan = plan;
 	trial->began_ns = clock_now_ns();
-	pg_atomic_write_u32(outcome_of(&plan), HEALTH_TRIAL_STARTING);
+	pg_atomic_write_u32(outcome_of(&plan), NOT_BEGUN);
 	if (!RegisterDynamicBackgroundWorker(&worker, &trial->handle))
 		trial->handle = NULL;
 	MemoryContextSwitchTo(former);
@@ -216,7 +238,14 @@ trial_session_reap(Trial *trial)
 HealthTrial
 trial_session_outcome(const Trial *trial)
 {
-	HealthTrial outcome = (HealthTrial) pg_atomic_read_u32(outcome_of(&trial->plan));
+	uint32		outcome = pg_atomic_read_u32(outcome_of(&trial->plan));
+
+	/*
+	 * The postmaster refuses a worker if connections have taken all of its
+	 * places for children.
+	 */
+	if (outcome == NOT_BEGUN)
+		return trial->handle == NULL ? HEALTH_TRIAL_EXHAUSTED : HEALTH_TRIAL_STARTING;
 
 	/*
 	 * A worker that has ended without a word has failed before it could
@@ -224,5 +253,5 @@ trial_session_outcome(const Trial *trial)
 	 */
 	if (trial->handle == NULL && outcome == HEALTH_TRIAL_STARTING)
 		return trial->plan.starts ? HEALTH_TRIAL_FAILS : HEALTH_TRIAL_VOID;
-	return outcome;
+	return (HealthTrial) outcome;
 }

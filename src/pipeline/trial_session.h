@@ -49,6 +49,9 @@ extern bool trial_session_reap(Trial *trial);
 /* Ticker: how far the trial has come, or how it has ended. */
 extern HealthTrial trial_session_outcome(const Trial *trial);
 
+/* Any process, as it exits: a trial that has not come as far as its own code has failed. */
+extern void trial_session_note_exit(void);
+
 pg_noreturn extern PGDLLEXPORT void pg_leader_trial_main(Datum main_arg);
 
 #endif							/* PG_LEADER_TRIAL_SESSION_H */

@@ -75,7 +75,7 @@ typedef struct RaftLeaderReport
 
 	/* Only without it, as those two take their place in a datagram. */
 	bool		cancels_queries;	/* that hold up the addressee's replay */
-	uint8_t		trouble;		/* a HealthTrouble of the leader, up to 15 */
+	uint8_t		trouble;		/* for which it resigns: a HealthTrouble */
 	uint8_t		end_cause;		/* why it resigns, or would if it exited now;
 								 * see primary_changes.c */
 	bool		tells_refusal;

@@ -17,6 +17,7 @@ static const char *const session_files_in_words[SESSION_FILE_KINDS] = {
 	[SESSION_TEMPORARY_FILES] = "temporary files",
 	[SESSION_TEMPORARY_TABLES] = "temporary tables",
 	[SESSION_UNLOGGED_TABLES] = "unlogged tables",
+	[SESSION_SERVER_LOG] = "files of the server log",
 	[SESSION_OTHER_FILES] = "notifications and other files of sessions"
 };
 

@@ -158,6 +158,7 @@ init_state(SharedState *state)
 	pg_atomic_init_u32(&state->session_signs.failed, 0);
 	pg_atomic_init_u32(&state->session_signs.commits, 0);
 	pg_atomic_init_u64(&state->session_signs.failed_target, 0);
+	pg_atomic_init_u64(&state->session_signs.logged_bytes, 0);
 	pg_atomic_init_u64(&state->session_signs.line_ns, 0);
 	pg_atomic_init_u64(&state->session_signs.early_line_ns, 0);
 	pg_atomic_init_u32(&state->session_signs.trial_database, 0);

@@ -78,6 +78,7 @@ typedef struct SessionSigns
 	pg_atomic_uint32 failed;	/* to start, for any reason */
 	pg_atomic_uint32 commits;	/* of transactions that have written */
 	pg_atomic_uint64 failed_target; /* database and role of the last failure */
+	pg_atomic_uint64 logged_bytes;
 	pg_atomic_uint64 line_ns;	/* when one last began a line of the log */
 	pg_atomic_uint64 early_line_ns; /* when one without a slot did, unless one
 									 * has started or ended since; or 0 */

@@ -103,6 +103,7 @@ static emit_log_hook_type previous_emit_log = NULL;
 static OwnSettings own_settings;
 static bool is_guarded = false; /* this commit waits, by our settings */
 static bool is_abandoned = false;	/* its client was disconnected */
+static bool is_exempt = false;	/* see commits_exempt_worker() */
 static bool has_read = false;	/* this transaction has seen stored data */
 
 /*
@@ -176,6 +177,12 @@ await(bool (*condition) (void))
 		ConditionVariableCancelSleep();
 		CHECK_FOR_INTERRUPTS();
 	}
+}
+
+void
+commits_exempt_worker(void)
+{
+	is_exempt = true;
 }
 
 void
@@ -275,7 +282,7 @@ end_reading(void)
 			commits_await_certainty();
 		return;
 	}
-	if (RecoveryInProgress())
+	if (RecoveryInProgress() || is_exempt)
 		return;
 
 	/*
@@ -492,6 +499,10 @@ handle_event(XactEvent event, void *arg)
 			break;
 		case XACT_EVENT_COMMIT:
 			has_read = false;
+
+			/* A query can write too, as by nextval(). */
+			if (has_written)
+				dismissal_mark();
 
 			/* A switchover hands over only the WAL that is flushed. */
 			if (has_written && (lifecycle_has(GATE_ENDING) || !lifecycle_has(GATE_WRITE)))

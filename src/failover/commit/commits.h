@@ -21,6 +21,9 @@ extern void commits_install(void);
  */
 extern void commits_await_certainty(void);
 
+/* This background worker passes on nothing that it reads, so the ends of its transactions need not wait. */
+extern void commits_exempt_worker(void);
+
 /*
  * Wait until the commits whose clients were disconnected have become visible.  These
  * clients are going to look for them; and each further commit would occupy another

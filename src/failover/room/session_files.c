@@ -16,7 +16,9 @@
 #include "common/relpath.h"
 #include "common/string.h"
 #include "failover/room/session_files.h"
+#include "miscadmin.h"
 #include "nodes/pg_list.h"
+#include "utils/guc.h"
 
 /* The unit of st_blocks. */
 #define STAT_BLOCK_SIZE		512
@@ -52,6 +54,15 @@ list_names(const char *path)
 	return names;
 }
 
+static void
+count_status(const FileCount *count, const struct stat *status, SessionFileKind kind)
+{
+	if (status->st_dev != count->device)
+		return;
+	count->volume->bytes.taken[kind] += (uint64) status->st_blocks * STAT_BLOCK_SIZE;
+	count->volume->inodes.taken[kind]++;
+}
+
 /* Counts a file, or a directory with all that it holds. */
 static void
 count_entry(const FileCount *count, const char *directory, const char *name, SessionFileKind kind)
@@ -62,11 +73,7 @@ count_entry(const FileCount *count, const char *directory, const char *name, Ses
 
 	if (lstat(path, &status) != 0)
 		return;
-	if (status.st_dev == count->device)
-	{
-		count->volume->bytes.taken[kind] += (uint64) status.st_blocks * STAT_BLOCK_SIZE;
-		count->volume->inodes.taken[kind]++;
-	}
+	count_status(count, &status, kind);
 	if (!S_ISDIR(status.st_mode))
 		return;
 	foreach(cell, list_names(path))
@@ -148,12 +155,43 @@ count_spilled(const FileCount *count, const char *directory)
 	}
 }
 
+static void
+count_log_file(const FileCount *count, const char *path)
+{
+	struct stat status;
+
+	if (stat(path, &status) == 0 && S_ISREG(status.st_mode))
+		count_status(count, &status, SESSION_SERVER_LOG);
+}
+
+/*
+ * Any session can write to the server log at will.  That is the postmaster's standard error, or else the files of the
+ * logging collector, which are told from others in its directory by the fixed beginning of their names.
+ */
+static void
+count_log(const FileCount *count)
+{
+	const char *directory = GetConfigOption("log_directory", false, false);
+	const char *pattern = GetConfigOption("log_filename", false, false);
+	ListCell   *cell;
+
+	count_log_file(count, psprintf("/proc/%d/fd/2", (int) PostmasterPid));
+	if (strcmp(GetConfigOption("logging_collector", false, false), "on") != 0)
+		return;
+	foreach(cell, list_names(directory))
+	{
+		if (strncmp(lfirst(cell), pattern, strcspn(pattern, "%.")) == 0)
+			count_log_file(count, psprintf("%s/%s", directory, (char *) lfirst(cell)));
+	}
+}
+
 void
 session_files_count(dev_t device, Volume *volume)
 {
 	FileCount	count = {.device = device,.volume = volume};
 	ListCell   *cell;
 
+	count_log(&count);
 	count_tablespace(&count, "base");
 	foreach(cell, list_names("pg_tblspc"))
 		count_tablespace(&count, psprintf("pg_tblspc/%s/%s", (char *) lfirst(cell), TABLESPACE_VERSION_DIRECTORY));

@@ -242,19 +242,21 @@ test_later_or_other_trouble_has_not_followed(void **state)
 }
 
 static void
-test_unnamed_trouble_is_the_first_that_follows(void **state)
+test_time_of_the_promotion_does_not_count(void **state)
 {
-	give_way_begin(&memory, TROUBLE_UNTOLD, facts.now_ns);
+	give_way_begin(&memory, TROUBLE_LOG, facts.now_ns);
+	facts.is_opening = true;
+	(void) pass(1000);
+	facts.is_opening = false;
+	(void) pass(3 * LIMIT_S - 1);
 	suffer(TROUBLE_LOG);
 	assert_int_equal(pass(2), STAY_FOLLOWED);
-	suffer(TROUBLE_DISK);
-	assert_int_equal(pass(2), GIVE_WAY);
 }
 
 static void
 test_stopping_server_compares_nothing(void **state)
 {
-	give_way_begin(&memory, TROUBLE_UNTOLD, facts.now_ns);
+	give_way_begin(&memory, TROUBLE_STOPPING, facts.now_ns);
 	facts.nodes[1].severity = facts.nodes[2].severity = HEALTH_SEVERITY_SERVER;
 	suffer(TROUBLE_STOPPING);
 	assert_int_equal(pass(1), GIVE_WAY);
@@ -276,7 +278,7 @@ main(void)
 		cmocka_unit_test_setup(test_load_excuses_only_slowness, set_up),
 		cmocka_unit_test_setup(test_trouble_that_follows_stays, set_up),
 		cmocka_unit_test_setup(test_later_or_other_trouble_has_not_followed, set_up),
-		cmocka_unit_test_setup(test_unnamed_trouble_is_the_first_that_follows, set_up),
+		cmocka_unit_test_setup(test_time_of_the_promotion_does_not_count, set_up),
 		cmocka_unit_test_setup(test_stopping_server_compares_nothing, set_up),
 	};
 

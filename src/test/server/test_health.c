@@ -102,6 +102,15 @@ test_disk_that_takes_wal_does_not_hang(void **state)
 }
 
 static void
+test_write_may_wait_behind_the_sessions(void **state)
+{
+	sample.awaits_disk = sample.awaits_wal = sample.disk_is_busy = true;
+	assert_int_equal(pass(100, NULL), TROUBLE_NONE);
+	sample.disk_is_busy = false;
+	assert_comes_in_time(TROUBLE_DISK, NULL);
+}
+
+static void
 test_disk_error_has_to_last(void **state)
 {
 	sample.disk_fails = true;
@@ -288,6 +297,7 @@ main(void)
 		cmocka_unit_test_setup(test_storm_of_connections_does_not_count, set_up),
 		cmocka_unit_test_setup(test_target_hides_no_other_fault, set_up),
 		cmocka_unit_test_setup(test_shutdowns, set_up),
+		cmocka_unit_test_setup(test_write_may_wait_behind_the_sessions, set_up),
 		cmocka_unit_test_setup(test_trial_that_hangs, set_up),
 		cmocka_unit_test_setup(test_slow_log_counts_unless_sessions_flood_it, set_up),
 		cmocka_unit_test_setup(test_what_users_do_has_no_severity, set_up),

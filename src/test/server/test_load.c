@@ -46,13 +46,9 @@ set_up(void **state)
 }
 
 static void
-test_unknown_is_busy(void **state)
+test_first_counters_are_no_load(void **state)
 {
-	assert_true(work(0, 0, 0, 0));
 	assert_false(work(1, 1000 * MB, 1000 * MB, 0));
-	counters.at_ns = 0;
-	load_count_disk(&load, &counters);
-	assert_true(load_disk_is_busy(&load, 100 * CLOCK_NS_PER_S));
 }
 
 static void
@@ -69,6 +65,8 @@ static void
 test_replicated_writes_do_not_count(void **state)
 {
 	assert_false(work(100, 0, 200 * MB, 100 * MB));
+	counters.commits += 10000;
+	assert_false(work(1, 0, 10000 * 16 * KB, 0));
 	assert_true(work(1, 0, 204 * MB, 100 * MB));
 }
 
@@ -111,7 +109,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(test_unknown_is_busy, set_up),
+		cmocka_unit_test_setup(test_first_counters_are_no_load, set_up),
 		cmocka_unit_test_setup(test_rates, set_up),
 		cmocka_unit_test_setup(test_replicated_writes_do_not_count, set_up),
 		cmocka_unit_test_setup(test_burst_counts_until_it_is_written_back, set_up),
