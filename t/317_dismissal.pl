@@ -129,6 +129,7 @@ sub stop_process
 		'has written'         => 'INSERT INTO had VALUES (2)',
 		'is in a transaction' => 'BEGIN; INSERT INTO had VALUES (3)',
 		'listens'             => 'LISTEN news',
+		'has used a sequence' => q{SELECT nextval('number')},
 		'has only read'       => 'TABLE had',
 		'was refused a write' => 'SELECT');
 	my %writes = (

@@ -76,6 +76,21 @@ room_rules_is_short(const Volume *volume, const VolumePast *past, uint64 segment
 }
 
 /*
+ * Have the sessions' files caused the lack?  Many servers always have some unlogged tables and some log, which must not
+ * hide what else has filled the volume.  So these two count only if the volume would not even be low without them.
+ */
+static bool
+is_taken(const Supply *supply, SupplyLimits limits, const SupplyPast *past)
+{
+	uint64		lasting = supply->taken[SESSION_UNLOGGED_TABLES] + supply->taken[SESSION_SERVER_LOG];
+	uint64		without_sessions = supply->free;
+
+	for (int kind = 0; kind < SESSION_FILE_KINDS; kind++)
+		without_sessions += supply->taken[kind];
+	return without_sessions >= limits.low || !is_gone(without_sessions - lasting, limits, past);
+}
+
+/*
  * A sample is not taken at one instant.  A session can fill the volume, remove its files before
  * they are counted, and fill it again; and some file systems free the space of a removed file
  * only after seconds.  So it takes several samples to blame the host, and more if sessions have
@@ -84,8 +99,6 @@ room_rules_is_short(const Volume *volume, const VolumePast *past, uint64 segment
 static RaftRoom
 judge_supply(const Supply *supply, SupplyLimits limits, SupplyPast *past)
 {
-	uint64		without_sessions = supply->free;
-
 	past->suspicion = Max(past->suspicion - 1, 0);
 	if (!is_short(supply, limits, past))
 	{
@@ -93,9 +106,7 @@ judge_supply(const Supply *supply, SupplyLimits limits, SupplyPast *past)
 		return supply->total != 0 && is_low(supply->free, limits, past) ? RAFT_ROOM_LOW : RAFT_ROOM_ENOUGH;
 	}
 
-	for (int kind = 0; kind < SESSION_FILE_KINDS; kind++)
-		without_sessions += supply->taken[kind];
-	if (!is_gone(without_sessions, limits, past))
+	if (is_taken(supply, limits, past))
 	{
 		past->unexplained = 0;
 		past->suspicion = ROOM_SAMPLES_AFTER_TAKEN;

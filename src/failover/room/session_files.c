@@ -12,9 +12,11 @@
 
 #include <dirent.h>
 #include <sys/stat.h>
+#include <time.h>
 
 #include "common/relpath.h"
 #include "common/string.h"
+#include "datatype/timestamp.h"
 #include "failover/room/session_files.h"
 #include "miscadmin.h"
 #include "nodes/pg_list.h"
@@ -155,12 +157,13 @@ count_spilled(const FileCount *count, const char *directory)
 	}
 }
 
+/* To remove older logs is the host's job. */
 static void
 count_log_file(const FileCount *count, const char *path)
 {
 	struct stat status;
 
-	if (stat(path, &status) == 0 && S_ISREG(status.st_mode))
+	if (stat(path, &status) == 0 && S_ISREG(status.st_mode) && status.st_mtime > time(NULL) - SECS_PER_DAY)
 		count_status(count, &status, SESSION_SERVER_LOG);
 }
 

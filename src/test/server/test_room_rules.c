@@ -128,6 +128,12 @@ test_sessions_have_to_explain_the_lack(void **state)
 	begin(VOLUME_DATA, 200 * MB);
 	assert_int_equal(settle(MB, 3 * MB), RAFT_ROOM_TAKEN);
 	assert_int_equal(settle(MB, 3 * MB - 1), RAFT_ROOM_NONE);
+
+	/* What a server always has some of has to explain more. */
+	volume->bytes.taken[SESSION_UNLOGGED_TABLES] = 10 * MB;
+	volume->bytes.taken[SESSION_SERVER_LOG] = 9 * MB;
+	assert_int_equal(settle(MB - 1, 0), RAFT_ROOM_NONE);
+	assert_int_equal(settle(MB, 0), RAFT_ROOM_TAKEN);
 }
 
 static void
