@@ -390,6 +390,9 @@ awaits_slow_voters(const RaftNode *node)
 	{
 		const RaftPeer *peer = &node->peers[i];
 
+		/* A resignation may have been its sender's last word. */
+		if (i == node->released_leader && node->released_term + 1 == node->wanted.term)
+			continue;
 		if (peer->refusal == RAFT_REFUSAL_NONE && peer->last_heard_ns != 0 &&
 			peer->last_heard_ns + node->config.timings.election_timeout_min_ns > node->campaigned_ns)
 			quorum_set_add(&possible, i);

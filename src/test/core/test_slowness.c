@@ -255,6 +255,19 @@ test_split_vote_ends_soon(void **state)
 }
 
 static void
+test_leader_that_has_resigned_is_not_waited_for(void **state)
+{
+	Core		core;
+
+	core_start_member(&core, 0, 3, 5);
+	core_heartbeat(&core, 2, 5, 1);
+	core_resignation(&core, RAFT_MESSAGE_RESIGN, 2, 5, 0);
+	core_refuse(&core, 1, 6, RAFT_REFUSAL_VOTED);
+	assert_candidacy_lasts(&core, MS(120));
+	core_free(&core);
+}
+
+static void
 test_waiting_candidate_holds_its_voters(void **state)
 {
 	Core		core;
@@ -350,6 +363,7 @@ main(void)
 		cmocka_unit_test(test_failed_candidacy_allows_the_next_more_time),
 		cmocka_unit_test(test_candidate_waits_by_its_own_disk),
 		cmocka_unit_test(test_split_vote_ends_soon),
+		cmocka_unit_test(test_leader_that_has_resigned_is_not_waited_for),
 		cmocka_unit_test(test_waiting_candidate_holds_its_voters),
 		cmocka_unit_test(test_voter_waits_from_the_end_of_its_write),
 		cmocka_unit_test(test_rounds_hurry_while_the_lease_runs_out),
