@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "bin/cluster/extension.h"
+#include "bin/cluster/view.h"
 #include "bin/node/access.h"
 #include "bin/node/address.h"
 #include "bin/node/commands.h"
@@ -510,9 +511,9 @@ finish(const CtlSetup *setup, PGconn *connection, bool has_new_password)
 {
 	const CtlLocal *local = setup->local;
 	const char *unused = ctl_local_node_file(local, UNUSED_SLOTS_FILE);
-	const PGresult *status = ctl_sql(connection, "SELECT * FROM pg_leader_status", NULL);
+	const PGresult *status = ctl_sql(connection, "SELECT " CTL_IS_PRIMARY " FROM pg_leader_status s", NULL);
 
-	if (ctl_sql_is(status, "takes_writes"))
+	if (ctl_sql_is(status, "is_primary"))
 		prepare_for_joins(setup, connection, has_new_password);
 	ctl_patroni_drop_slots(connection, ctl_file_read(unused, NULL));
 	ctl_file_remove(unused);
@@ -526,7 +527,7 @@ finish(const CtlSetup *setup, PGconn *connection, bool has_new_password)
 	if (!setup->is_update && setup->http_address[0] != '\0')
 		ctl_say("%s answers health checks and metrics by HTTP, without a login", setup->http_address);
 	ctl_say("node %d at %s %s", setup->node_id, ctl_address_join(setup->host, setup->udp_port),
-			ctl_sql_is(status, "takes_writes") ? "is the primary" : "belongs to a cluster");
+			ctl_sql_is(status, "is_primary") ? "is the primary" : "belongs to a cluster");
 	if (path_is_prefix_of_path(local->data_directory, local->node_directory))
 		pg_log_warning("base backups will contain the secrets in \"%s\"", local->node_directory);
 	ctl_say("\nTo add a node, copy this secret file to its host, and run \"pg_leaderctl join FILE\" there:\n    %s",
@@ -546,7 +547,7 @@ check_extension(const CtlLocal *local)
 }
 
 #define SELF_QUERY \
-"SELECT n.address, s.takes_writes, s.leader_host, s.leader_port," \
+"SELECT n.address, " CTL_IS_PRIMARY ", s.leader_host, s.leader_port," \
 " n.address IS NOT NULL AND s.node_count = 1 AND s.membership_version > 0 AS is_alone" \
 " FROM pg_leader_status s LEFT JOIN pg_leader_nodes n ON n.is_self"
 
@@ -559,7 +560,7 @@ check_login(const CtlSetup *setup, const PGresult *self)
 	PGconn	   *connection;
 	char	   *error;
 
-	if (ctl_sql_is(self, "takes_writes") || port == 0 || (setup->options->tls[0] == '\0' && !ctl_setup_given(setup, "primary_conninfo")))
+	if (ctl_sql_is(self, "is_primary") || port == 0 || (setup->options->tls[0] == '\0' && !ctl_setup_given(setup, "primary_conninfo")))
 		return;
 	if ((connection = ctl_sql_connect(host, port, NULL, NODE_ROLE, setup->file->password, ctl_setup_tls(setup), &error)) == NULL)
 		ctl_join_file_fail_login(ctl_address_join(host, port), error);
@@ -599,7 +600,7 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	}
 	else if (pg_strcasecmp(address, ctl_address_join(setup->host, setup->udp_port)) != 0)
 		ctl_fail(NULL, "Use \"pg_leaderctl alter\" to change it.", "this node is set up with address %s", address);
-	else if (!setup->file->password && !ctl_sql_is(self, "takes_writes") && !ctl_sql_is(self, "is_alone"))
+	else if (!setup->file->password && !ctl_sql_is(self, "is_primary") && !ctl_sql_is(self, "is_alone"))
 		ctl_fail(NULL, "Run the command on the primary, and then \"pg_leaderctl join\" on each other node.",
 				 "this node has no join file, and is not the primary");
 	else
@@ -688,7 +689,7 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 	ctl_steps_keep();
 	ctl_file_remove(ctl_local_node_file(local, CREATING_FILE));
 	if (creates || PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) == 1)
-		connection = ctl_setup_await(setup, false, "accept writes", ctl_setup_takes_writes, NULL);
+		connection = ctl_setup_await(setup, false, "accept writes", ctl_setup_is_primary, NULL);
 	finish(setup, connection, has_new_password);
 	return CTL_YES;
 }

@@ -142,7 +142,7 @@ connect_to_leader(const Leave *leave)
 {
 	CtlSetup	setup = {.ctl = leave->ctl,.local = leave->local};
 	PGconn	   *leader = leave->primary ? ctl_primary_connect(leave->local, leave->primary) :
-	ctl_setup_await(&setup, false, "accept writes", ctl_setup_takes_writes, NULL);
+	ctl_setup_await(&setup, false, "accept writes", ctl_setup_is_primary, NULL);
 
 	if (!leader)
 		pg_fatal("could not connect to the primary, %s", leave->primary->name);

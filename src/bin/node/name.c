@@ -12,6 +12,7 @@
 
 #include "bin/cluster/extension.h"
 #include "bin/cluster/members.h"
+#include "bin/cluster/view.h"
 #include "bin/node/name.h"
 #include "bin/node/steps.h"
 
@@ -81,7 +82,7 @@ store(const CtlSetup *setup, PGconn *primary, bool has_moved)
 
 		if (!name)
 			return NULL;
-		if (!ctl_sql_is(ctl_sql_try(primary, "SELECT takes_writes FROM pg_leader_status", NULL), "takes_writes"))
+		if (!ctl_sql_is(ctl_sql_try(primary, "SELECT " CTL_IS_PRIMARY " FROM pg_leader_status s", NULL), "is_primary"))
 			return "The primary accepts no writes.";
 		if (ctl_sql_try(primary, "SELECT pg_leader_rename_node($1::integer, $2::text)", psprintf("%d", setup->node_id), name, NULL))
 		{

@@ -111,7 +111,7 @@ await_clone(const CtlLocal *local, const CtlPrimary *primary)
 static bool
 is_streaming(const PGresult *status, void *about)
 {
-	return strcmp(ctl_sql_text(status, "server_state"), "streaming") == 0 || ctl_sql_is(status, "takes_writes") ||
+	return strcmp(ctl_sql_text(status, "server_state"), "streaming") == 0 || ctl_sql_is(status, "is_primary") ||
 		strcmp(ctl_sql_text(status, "node_role"), "removed") == 0;
 }
 

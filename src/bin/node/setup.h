@@ -124,7 +124,7 @@ extern void ctl_setup_forget_cluster(const CtlSetup *setup);
 
 /* "status" is the row of pg_leader_status. */
 typedef bool (*CtlReached) (const PGresult *status, void *about);
-extern bool ctl_setup_takes_writes(const PGresult *status, void *about);
+extern bool ctl_setup_is_primary(const PGresult *status, void *about);
 
 /*
  * Asks as the role of the nodes, or else as a superuser; also across restarts.  Fails if

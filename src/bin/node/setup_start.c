@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "bin/cluster/extension.h"
+#include "bin/cluster/view.h"
 #include "bin/node/address.h"
 #include "bin/node/files.h"
 #include "bin/node/local.h"
@@ -164,9 +165,9 @@ is_up(const PGresult *status, void *about)
 }
 
 bool
-ctl_setup_takes_writes(const PGresult *status, void *about)
+ctl_setup_is_primary(const PGresult *status, void *about)
 {
-	return ctl_sql_is(status, "takes_writes");
+	return ctl_sql_is(status, "is_primary");
 }
 
 PGconn *
@@ -318,7 +319,7 @@ ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReache
 			ctl_join_file_is_refusal(progress.note) && (setup->is_witness || (strstr(progress.note, "pg_hba.conf") && !strstr(progress.note, "password"))))
 			ctl_join_file_fail_login(ctl_address_join(setup->host, setup->pg_port), progress.note);
 		if (connection)
-			status = ctl_sql_try(connection, "SELECT * FROM pg_leader_status", NULL);
+			status = ctl_sql_try(connection, "SELECT *, " CTL_IS_PRIMARY " FROM pg_leader_status s", NULL);
 		if (status && reached(status, about))
 			return connection;
 		if (status)

@@ -125,10 +125,11 @@ lag_of(const ReplayPeer *peer)
 	return Max(time_to_receive(peer, peer->missing), replay_lag_of(peer));
 }
 
+/* After a broken stream, PostgreSQL connects again only when it has replayed all that it has. */
 static bool
 receives_nothing(const ReplayFacts *facts, const ReplayPeer *peer)
 {
-	return has_lasted(facts, peer->received_ns) &&
+	return has_lasted(facts, peer->received_ns) && peer->report.state != REPLAY_BEHIND &&
 		clock_elapsed_ns(peer->received_ns, facts->now_ns) > wal_meter_receipt_patience_ns(&peer->receipt);
 }
 

@@ -135,11 +135,15 @@ room_rules_volume_level(const Volume *volume)
 /*
  * The state file is overwritten in place, and the next member list has its room reserved.  So a
  * volume that holds nothing else hinders neither clients nor a failover while that reserve exists.
+ *
+ * Datasets of ZFS and subvolumes of btrfs share their free space.  So if sessions have filled one volume, they may
+ * have filled the others too.
  */
 RaftRoom
 room_rules_node_level(const VolumeList *volumes, bool has_reserve)
 {
 	RaftRoom	worst = RAFT_ROOM_UNTOLD;
+	bool		one_is_taken = false;
 
 	for (const Volume *volume = volumes->items; volume < volumes->items + volumes->count; volume++)
 	{
@@ -148,8 +152,9 @@ room_rules_node_level(const VolumeList *volumes, bool has_reserve)
 		if (volume->uses == VOLUME_STATE && has_reserve)
 			level = Min(level, RAFT_ROOM_LOW);
 		worst = Max(worst, level);
+		one_is_taken |= level == RAFT_ROOM_TAKEN;
 	}
-	return worst;
+	return one_is_taken ? RAFT_ROOM_TAKEN : worst;
 }
 
 static bool

@@ -33,7 +33,7 @@ typedef struct FileCount
 
 /* Sessions fill these by NOTIFY, by subtransactions, by exporting snapshots, and so on. */
 static const char *const other_directories[] = {
-	"pg_dynshmem", "pg_notify", "pg_serial", "pg_snapshots", "pg_subtrans"
+	"pg_dynshmem", "pg_notify", "pg_serial", "pg_snapshots", "pg_stat_tmp", "pg_subtrans"
 };
 
 /* Returns the names in a directory, without those that begin with a dot. */

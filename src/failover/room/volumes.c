@@ -37,6 +37,15 @@ typedef struct KnownVolume
 /* In TopMemoryContext. */
 static List *known_volumes = NIL;
 
+/* On ZFS, the size of a volume changes a little from one moment to the next. */
+static bool
+has_size(const Volume *volume, const struct statvfs *space)
+{
+	uint64		total = (uint64) space->f_blocks * space->f_frsize;
+
+	return Max(total, volume->bytes.total) - Min(total, volume->bytes.total) <= total / 100;
+}
+
 static KnownVolume *
 find_volume(dev_t device, const struct statvfs *space)
 {
@@ -49,7 +58,7 @@ find_volume(dev_t device, const struct statvfs *space)
 	{
 		known = lfirst(cell);
 		if (known->device == device &&
-			(known->volume.uses == 0 || known->volume.bytes.total == (uint64) space->f_blocks * space->f_frsize))
+			(known->volume.uses == 0 || has_size(&known->volume, space)))
 			return known;
 	}
 	former = MemoryContextSwitchTo(TopMemoryContext);

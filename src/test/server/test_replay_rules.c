@@ -672,6 +672,19 @@ test_standby_that_receives_nothing(void **state)
 }
 
 static void
+test_standby_replays_its_backlog_before_it_receives(void **state)
+{
+	three_voters(state, AMPLE, 0);
+	standbys[1].speed = MB;
+	run(10);
+	standbys[1].link = 0;
+	facts.limit = 2;
+	run(10);
+	assert_int_equal(plan.forecast.halts[1], HALT_NONE);
+	assert_true(plan.pace > 0);
+}
+
+static void
 test_five_voters_can_spare_one_thin_link(void **state)
 {
 	standbys[1].link = MB;
@@ -758,6 +771,7 @@ main(void)
 		cmocka_unit_test_setup(test_latency_is_no_rate, setup),
 		cmocka_unit_test_setup(test_hiccup_is_no_rate, setup),
 		cmocka_unit_test_setup(test_standby_that_receives_nothing, setup),
+		cmocka_unit_test_setup(test_standby_replays_its_backlog_before_it_receives, setup),
 		cmocka_unit_test_setup(test_five_voters_can_spare_one_thin_link, setup),
 		cmocka_unit_test_setup(test_witness_makes_the_link_irrelevant, setup),
 		cmocka_unit_test_setup(test_syncs_of_the_needed_standbys_count, setup),

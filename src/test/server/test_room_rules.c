@@ -189,6 +189,17 @@ test_state_directory_lives_on_its_reserve(void **state)
 }
 
 static void
+test_volumes_may_share_their_space(void **state)
+{
+	begin(VOLUME_WAL, GB);
+	(void) settle(0, 0);
+	room.volumes.items[room.volumes.count++] = *volume;
+	assert_int_equal(room_rules_node_level(&room.volumes, true), RAFT_ROOM_NONE);
+	(void) settle(0, GB);
+	assert_int_equal(room_rules_node_level(&room.volumes, true), RAFT_ROOM_TAKEN);
+}
+
+static void
 test_writes_are_refused_only_when_all_is_used(void **state)
 {
 	begin(VOLUME_DATA, GB);
@@ -253,6 +264,7 @@ main(void)
 		cmocka_unit_test(test_files_that_escape_the_count_do_not_blame_the_host),
 		cmocka_unit_test(test_inodes_count_like_bytes),
 		cmocka_unit_test(test_state_directory_lives_on_its_reserve),
+		cmocka_unit_test(test_volumes_may_share_their_space),
 		cmocka_unit_test(test_writes_are_refused_only_when_all_is_used),
 		cmocka_unit_test(test_findings),
 	};
