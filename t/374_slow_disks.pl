@@ -35,7 +35,7 @@ my @survivors = $database->others($former);
 $database->kill9($former);
 $database->wait_for_primary(not => $former);
 $database->ask_primary('INSERT INTO written VALUES (-2)');
-is($database->ask_primary('SELECT count(*) FROM written'),
+is($database->ask_primary('SELECT count(*) FROM written')->[0][0],
 	2, 'another node accepts writes, and has the earlier commit');
 
 $database->end_fault($_, 'syncs_are_slow') foreach $database->ids;
