@@ -80,12 +80,12 @@ describe_volume(Findings *findings, const Volume *volume, int node_id)
 	 * Of the state directory, only a missing reserve is critical, which has
 	 * its own finding.
 	 */
-	if (supply->level == RAFT_ROOM_NONE && volume->uses != VOLUME_STATE)
+	if (supply->level > RAFT_ROOM_LOW && volume->uses != VOLUME_STATE)
 		code = FINDING_DISK_FULL;
 	text = psprintf("the disk of %s %s, with %s free", volume_in_words(volume),
 					supply->level == RAFT_ROOM_LOW ? "is short of space" : "is full",
 					amount_in_words(supply->free, is_inodes));
-	if (supply->level == RAFT_ROOM_TAKEN)
+	if (supply->level == RAFT_ROOM_TAKEN && !supply->is_in_doubt)
 	{
 		SessionFileKind kind = largest_kind(supply);
 

@@ -40,6 +40,8 @@ typedef struct Supply
 	uint64		free;			/* for the server's user */
 	uint64		taken[SESSION_FILE_KINDS];	/* counted only without room */
 	RaftRoom	level;
+	bool		is_in_doubt;	/* RAFT_ROOM_TAKEN stands for a lack whose
+								 * cause is not known yet */
 } Supply;
 
 typedef struct Volume

@@ -94,11 +94,12 @@ is_taken(const Supply *supply, SupplyLimits limits, const SupplyPast *past)
  * A sample is not taken at one instant.  A session can fill the volume, remove its files before
  * they are counted, and fill it again; and some file systems free the space of a removed file
  * only after seconds.  So it takes several samples to blame the host, and more if sessions have
- * just had the space.
+ * just had the space.  Until then the node counts as without room, but not as at fault.
  */
 static RaftRoom
-judge_supply(const Supply *supply, SupplyLimits limits, SupplyPast *past)
+judge_supply(Supply *supply, SupplyLimits limits, SupplyPast *past)
 {
+	supply->is_in_doubt = false;
 	past->suspicion = Max(past->suspicion - 1, 0);
 	if (!is_short(supply, limits, past))
 	{
@@ -114,7 +115,8 @@ judge_supply(const Supply *supply, SupplyLimits limits, SupplyPast *past)
 	}
 
 	past->unexplained = Min(past->unexplained + 1, ROOM_SAMPLES_FOR_NONE);
-	return past->unexplained == ROOM_SAMPLES_FOR_NONE && past->suspicion == 0 ? RAFT_ROOM_NONE : RAFT_ROOM_LOW;
+	supply->is_in_doubt = past->unexplained < ROOM_SAMPLES_FOR_NONE || past->suspicion > 0;
+	return supply->is_in_doubt ? RAFT_ROOM_TAKEN : RAFT_ROOM_NONE;
 }
 
 void

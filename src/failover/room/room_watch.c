@@ -10,6 +10,7 @@
  *	RAFT_ROOM_LOW	a warning, and no more
  *	RAFT_ROOM_TAKEN	no room, but there would be without the files of the server's own sessions
  *					(session_files.c).  Any role can cause that, on any node, so a primary stays.
+ *					A lack also has this level for the few samples that it takes to rule that out.
  *	RAFT_ROOM_NONE	no room, through the host's fault or the size of the database
  *
  * The worst level travels to the leader in each acknowledgement.  A standby without room is not
@@ -88,7 +89,7 @@ end_child(int code, Datum argument)
 static void
 ask_child(uint64 now_ns)
 {
-	static const ChildPlan plan = {.title = "room",.end = CHILD_ENDS_AT_ONCE,.run = run_child};
+	const ChildPlan plan = {.title = "room",.end = CHILD_ENDS_AT_ONCE,.run = run_child};
 	static bool ends_at_exit = false;
 
 	if (!ends_at_exit)

@@ -79,7 +79,9 @@ count_entry(const FileCount *count, const char *directory, const char *name, Ses
 	if (!S_ISDIR(status.st_mode))
 		return;
 	foreach(cell, list_names(path))
+	{
 		count_entry(count, path, lfirst(cell), kind);
+	}
 }
 
 static void
@@ -88,7 +90,9 @@ count_contents(const FileCount *count, const char *directory, SessionFileKind ki
 	ListCell   *cell;
 
 	foreach(cell, list_names(directory))
+	{
 		count_entry(count, directory, lfirst(cell), kind);
+	}
 }
 
 static int
@@ -197,9 +201,13 @@ session_files_count(dev_t device, Volume *volume)
 	count_log(&count);
 	count_tablespace(&count, "base");
 	foreach(cell, list_names("pg_tblspc"))
+	{
 		count_tablespace(&count, psprintf("pg_tblspc/%s/%s", (char *) lfirst(cell), TABLESPACE_VERSION_DIRECTORY));
+	}
 	foreach(cell, list_names("pg_replslot"))
+	{
 		count_spilled(&count, psprintf("pg_replslot/%s", (char *) lfirst(cell)));
+	}
 	for (size_t i = 0; i < lengthof(other_directories); i++)
 		count_contents(&count, other_directories[i], SESSION_OTHER_FILES);
 }

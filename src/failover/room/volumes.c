@@ -162,7 +162,9 @@ volumes_measure(VolumeList *list)
 	ListCell   *cell;
 
 	foreach(cell, known_volumes)
+	{
 		memset(&((KnownVolume *) lfirst(cell))->volume, 0, sizeof(Volume));
+	}
 	add_directory(DataDir, VOLUME_DATA, InvalidOid);
 	add_directory(XLOGDIR, VOLUME_WAL, InvalidOid);
 	add_tablespaces();

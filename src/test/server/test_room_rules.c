@@ -143,15 +143,16 @@ test_files_that_escape_the_count_do_not_blame_the_host(void **state)
 	for (int round = 0; round < 5; round++)
 	{
 		for (int i = 1; i < ROOM_SAMPLES_FOR_NONE; i++)
-			assert_int_equal(sample(0, 0), RAFT_ROOM_LOW);
+			assert_int_equal(sample(0, 0), RAFT_ROOM_TAKEN);
 		assert_int_equal(sample(100 * MB, 0), RAFT_ROOM_ENOUGH);
 	}
 	for (int round = 0; round < 5; round++)
 	{
 		assert_int_equal(sample(0, 100 * MB), RAFT_ROOM_TAKEN);
 		for (int i = 1; i < ROOM_SAMPLES_AFTER_TAKEN; i++)
-			assert_int_equal(sample(0, 0), RAFT_ROOM_LOW);
+			assert_int_equal(sample(0, 0), RAFT_ROOM_TAKEN);
 	}
+	assert_finding(FINDING_DISK_FULL, "the disk of the data directory is full, with 0 bytes free: \"/srv\"");
 	assert_int_equal(sample(0, 0), RAFT_ROOM_NONE);
 }
 
