@@ -248,7 +248,7 @@ election_receive_pre_vote(RaftNode *node, const RaftMessage *message)
 	}
 	if (refusal == RAFT_REFUSAL_NONE)
 	{
-		uint64_t	hold_ns = node->now_ns + 3 * timings_delta_ns(node);
+		uint64_t	hold_ns = node->now_ns + 3 * timings_delta_ns(node) + 2 * node->slow_write_ns;
 
 		node->counters.pre_votes_granted++;
 
@@ -423,6 +423,7 @@ election_note_vote_written(RaftNode *node, uint64_t took_ns)
 {
 	if (!node->config.tolerates_delays || took_ns < node->config.timings.heartbeat_interval_ns)
 		return;
+	node->deferrals = 0;
 	if (node->role == RAFT_FOLLOWER)
 		election_arm(node);
 	else if (node->role == RAFT_CANDIDATE)
@@ -541,6 +542,7 @@ static void
 fail_round(RaftNode *node)
 {
 	uint64_t	delta = timings_delta_ns(node);
+	uint64_t	pause_ns = 2 * delta;
 	uint64_t	spread = 6 * delta;
 	uint64_t	least = node->config.timings.election_timeout_min_ns / 50;
 
@@ -549,13 +551,17 @@ fail_round(RaftNode *node)
 	spread <<= node->failed_candidacies < BACKOFF_LIMIT ? node->failed_candidacies : BACKOFF_LIMIT;
 	if (spread > node->config.timings.election_timeout_max_ns)
 		spread = node->config.timings.election_timeout_max_ns;
+
+	/* On slow disks, the winner of a split vote needs time to be heard. */
+	if (node->role == RAFT_CANDIDATE)
+		pause_ns += node->slow_write_ns;
 	node->failed_candidacies++;
 	node->counters.candidacies_failed++;
 	election_become_follower(node, RAFT_REASON_ROUND_FAILED);
 
 	/* Who did not answer may not know our session, and then hears nothing. */
 	node->probe_ns = node->now_ns;
-	node->election_deadline_ns = node->now_ns + 2 * delta +
+	node->election_deadline_ns = node->now_ns + pause_ns +
 		raft_random_below(node, spread + 1);
 }
 

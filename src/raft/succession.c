@@ -286,7 +286,8 @@ succession_timeout_ns(RaftNode *node)
 /*
  * How long a follower waits when its leader has resigned.  The successor asks
  * at once, and the others, each in a step of its own, if it fails: who is first
- * in rank need not be the successor that an operator has named.
+ * in rank need not be the successor that an operator has named.  On slow disks
+ * they give the successor time to write its vote.
  */
 uint64_t
 succession_wait_after_resignation_ns(RaftNode *node)
@@ -300,5 +301,5 @@ succession_wait_after_resignation_ns(RaftNode *node)
 		wait = node->rank_delay_ns * ((uint64_t) node->rank + 1);
 	else
 		wait = 3 * delta + raft_random_below(node, 6 * delta);
-	return wait < cap ? wait : cap;
+	return (wait < cap ? wait : cap) + 2 * node->slow_write_ns;
 }

@@ -296,6 +296,29 @@ test_voter_waits_from_the_end_of_its_write(void **state)
 	core_free(&core);
 }
 
+/* Its own last write took 3 s. */
+static void
+test_candidate_gets_time_to_write(void **state)
+{
+	for (int is_successor = 0; is_successor <= 1; is_successor++)
+	{
+		Core		core;
+
+		core_start_member(&core, 0, 3, 5);
+		core.write_ns = SECONDS(3);
+		core_heartbeat(&core, 2, 6, 1);
+		if (is_successor)
+			core_resignation(&core, RAFT_MESSAGE_RESIGN, 2, 6, 1);
+		else
+			core_ask_pre_vote(&core, 1, 7);
+		core_run_until(&core, core.now_ns + 2 * core.write_ns);
+		assert_int_equal(raft_counters(core.raft)->pre_votes_begun, 0);
+		core_run_until(&core, core.now_ns + TIMEOUT_MAX_NS);
+		assert_int_not_equal(raft_counters(core.raft)->pre_votes_begun, 0);
+		core_free(&core);
+	}
+}
+
 static void
 test_rounds_hurry_while_the_lease_runs_out(void **state)
 {
@@ -366,6 +389,7 @@ main(void)
 		cmocka_unit_test(test_leader_that_has_resigned_is_not_waited_for),
 		cmocka_unit_test(test_waiting_candidate_holds_its_voters),
 		cmocka_unit_test(test_voter_waits_from_the_end_of_its_write),
+		cmocka_unit_test(test_candidate_gets_time_to_write),
 		cmocka_unit_test(test_rounds_hurry_while_the_lease_runs_out),
 		cmocka_unit_test(test_promotion_on_a_slow_disk_has_more_time),
 	};

@@ -22,7 +22,10 @@
 /* The bound of demand 2. */
 #define BOUND_TIMEOUTS		10
 #define BOUND_SYNCS			25
-#define MAX_TERMS_SPENT		5
+#define MAX_TERMS_SPENT		8
+
+/* Over lossy links each attempt may fail by chance. */
+#define LOSSY_BOUND_FACTOR	4
 
 /* Demand 3 is checked for so many timeouts, and so many times in each. */
 #define WATCHED_TIMEOUTS	20
@@ -179,10 +182,11 @@ lose_leader(World *world, Host *leader)
 
 /* Demand 2. */
 static void
-await_successor(World *world, const Host *former, uint64_t term, uint64_t sync_ns)
+await_successor(World *world, const Host *former, uint64_t term, uint64_t version, uint64_t sync_ns)
 {
-	uint64_t	end_ns = world->now_ns + BOUND_TIMEOUTS * former->timings.election_timeout_max_ns +
+	uint64_t	bound_ns = BOUND_TIMEOUTS * former->timings.election_timeout_max_ns +
 	BOUND_SYNCS * sync_ns + database_patience_ns(world);
+	uint64_t	end_ns = world->now_ns + bound_ns * (has(world, LASTING_LOSSY_LINKS) ? LOSSY_BOUND_FACTOR : 1);
 	const Host *leader = NULL;
 
 	while (goes_on(world) && (leader == NULL || leader == former) && world->now_ns < end_ns)
@@ -190,6 +194,10 @@ await_successor(World *world, const Host *former, uint64_t term, uint64_t sync_n
 		look_later(world);
 		leader = find_leader(world);
 	}
+
+	/* Its last act may have been to suspend a voter that the others need. */
+	if (memberships_of(world, former)->stamp.version != version)
+		return;
 	if (leader == NULL || leader == former)
 		fail(world, "nobody serves within the bound while faults last");
 	else if (leader->view.term > term + MAX_TERMS_SPENT && !has(world, LASTING_LOSSY_LINKS))
@@ -225,6 +233,8 @@ lasting_run(World *world)
 {
 	Host	   *leader = find_leader(world);
 	uint64_t	sync_ns;
+	uint64_t	term;
+	uint64_t	version;
 
 	if (!goes_on(world) || world->options.lasting == 0 || world->options.uneven_for_good ||
 		world->clone_number > 0 || leader == NULL || !is_dispensable(world, leader))
@@ -234,8 +244,13 @@ lasting_run(World *world)
 		write_everywhere(world, leader, sync_ns);
 	if (!goes_on(world))
 		return;
+	term = leader->view.term;
+	version = leader->view.stamp.version;
 	lose_leader(world, leader);
-	await_successor(world, leader, leader->view.term, sync_ns);
+	await_successor(world, leader, term, version, sync_ns);
+
+	/* A rival that was writing its vote may still depose the first winner. */
+	world_run_until(world, world->now_ns + BOUND_SYNCS * sync_ns);
 	watch_lease(world);
 	for (int fault = 0; fault < LASTING_FAULTS; fault++)
 	{

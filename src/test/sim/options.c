@@ -299,6 +299,10 @@ options_agree(SimOptions *options)
 {
 	if (options->nodes > SIM_MAX_STANDBYS)
 		options->failover = 0;
+
+	/* With fewer heartbeats than by default, no lease lasts over such links. */
+	if (options->heartbeats < 10)
+		options->lasting &= ~(INT64_C(1) << LASTING_LOSSY_LINKS);
 	if (options->membership)
 		agree_on_membership(options);
 	if (!options->failover)
