@@ -582,9 +582,9 @@ Signals the postmaster, which has to exit in this round.
 
 Cuts the power of these nodes.
 
-=item $nemesis->fill_disk($id)
+=item $nemesis->fill_disks(@ids)
 
-A foreign file takes all free space of that node until the round ends.
+Foreign files take all free space of these nodes, side by side, until the round ends.
 
 =item $nemesis->sync(@ids)
 
@@ -628,12 +628,13 @@ sub switch_off
 	return;
 }
 
-sub fill_disk
+sub fill_disks
 {
-	my ($self, $id) = @_;
+	my ($self, @ids) = @_;
 
-	system 'sh', '-c', 'cat /dev/zero >>"$0" 2>/dev/null',
-	  $self->_filler($id);
+	system 'sh', '-c',
+	  'for file; do cat /dev/zero >>"$file" 2>/dev/null & done; wait', 'sh',
+	  map { $self->_filler($_) } @ids;
 	return;
 }
 
@@ -936,7 +937,7 @@ sub _fill_disk
 {
 	my ($self, $id, $part) = @_;
 
-	$self->fill_disk($id);
+	$self->fill_disks($id);
 
 	# A checkpoint without room ends the server.
 	$self->{database}->session($id)->query('CHECKPOINT') if $part < 0.5;

@@ -155,11 +155,8 @@ sub _fill_disks
 	my ($self, $part, @ids) = @_;
 
 	$self->_excuse(@ids);
-	foreach my $id (@ids)
-	{
-		$self->{nemesis}->allow_end($id);
-		$self->{nemesis}->fill_disk($id);
-	}
+	$self->{nemesis}->allow_end($_) foreach @ids;
+	$self->{nemesis}->fill_disks(@ids);
 	return 'a foreign file has filled the disk';
 }
 
