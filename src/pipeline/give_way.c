@@ -25,7 +25,7 @@ give_way_begin(GiveWayMemory *memory, HealthTrouble inherited, uint64 now_ns)
 {
 	memset(memory, 0, sizeof(*memory));
 	memory->inherited = inherited;
-	memory->inherited_ns = now_ns;
+	memory->inherited_ns = memory->decided_ns = now_ns;
 }
 
 static bool
@@ -45,6 +45,17 @@ watch_inheritance(GiveWayMemory *memory, const GiveWayFacts *facts)
 		memory->inherited_ns = facts->now_ns;
 	if (facts->now_ns - memory->inherited_ns > limits * facts->limit_ns)
 		memory->inherited = TROUBLE_NONE;
+
+	/*
+	 * The clients are back, and have not brought it.  But it takes time to
+	 * fill a disk.
+	 */
+	if (facts->serves_well && facts->nascent == TROUBLE_NONE)
+		memory->served_ns += facts->now_ns - memory->decided_ns;
+	memory->decided_ns = facts->now_ns;
+	if (memory->served_ns >= facts->limit_ns && !memory->has_followed && memory->inherited != TROUBLE_ROOM)
+		memory->inherited = TROUBLE_NONE;
+
 	if (!is_inherited(memory, facts->nascent))
 		return;
 	memory->inherited_ns = facts->now_ns;

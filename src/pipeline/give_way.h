@@ -36,6 +36,7 @@ typedef struct GiveWayFacts
 	/* The primary */
 	int32		own_id;
 	bool		is_opening;		/* it has yet to accept its first write */
+	bool		serves_well;	/* clients commit now, and quickly */
 	HealthTrouble trouble;		/* the worst that has lasted for the limit */
 	HealthTrouble nascent;		/* that one, or else the worst that has lasted
 								 * for a part of the limit */
@@ -58,6 +59,8 @@ typedef struct GiveWayMemory
 	HealthTrouble inherited;	/* for which the former primary gave way */
 	uint64		inherited_ns;	/* when this one took over, or last had it */
 	bool		has_followed;	/* this one has had it too */
+	uint64		served_ns;		/* for how long this one has served well */
+	uint64		decided_ns;		/* the time of the last call */
 
 	/* Since when each node has been a better primary; 0: it is not. */
 	uint64		better_since_ns[RAFT_MAX_NODES];

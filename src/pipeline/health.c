@@ -58,6 +58,12 @@ health_commits_are_slow(const Health *health)
 	return health_commit_ms(health) >= HEALTH_SLOW_MS / 2;
 }
 
+bool
+health_commits_are_quick(const Health *health)
+{
+	return health->commits >= 1 && health->idle_ns < COMMIT_MEMORY_NS && health_commit_ms(health) < HEALTH_SLOW_MS;
+}
+
 static bool
 takes_no_connections(const Health *health, const HealthSample *sample)
 {

@@ -146,6 +146,9 @@ extern uint32 health_commit_ms(const Health *health);
 /* Do commits take so long that it is worth finding out whether the host is the reason? */
 extern bool health_commits_are_slow(const Health *health);
 
+/* Have clients committed just now, and in less than HEALTH_SLOW_MS? */
+extern bool health_commits_are_quick(const Health *health);
+
 /* Is the server in a smart shutdown, which refuses new sessions for as long as the old ones last? */
 extern bool health_is_in_smart_shutdown(const Health *health);
 

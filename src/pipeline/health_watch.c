@@ -195,6 +195,7 @@ collect_own_facts(uint64 now_ns, uint64 limit_ns)
 	facts.limit_ns = config_stall_timeout_ms == 0 ? 0 : limit_ns;
 	facts.own_id = config_node_id;
 	facts.is_opening = facts.is_opening && lifecycle_write_status() != WRITES_TAKEN;
+	facts.serves_well = health_commits_are_quick(health);
 	facts.trouble = health_trouble(health, limit_ns);
 	facts.nascent = facts.trouble != TROUBLE_NONE ? facts.trouble : health_trouble(health, limit_ns / ASK_DIVISOR);
 	facts.slowness = health_slowness(health, facts.trouble != TROUBLE_NONE ? limit_ns : limit_ns / ASK_DIVISOR);

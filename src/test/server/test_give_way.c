@@ -242,6 +242,25 @@ test_later_or_other_trouble_has_not_followed(void **state)
 }
 
 static void
+test_good_service_ends_the_suspicion(void **state)
+{
+	facts.serves_well = true;
+	for (int served = LIMIT_S - 1; served <= LIMIT_S; served++)
+	{
+		give_way_begin(&memory, TROUBLE_LOG, facts.now_ns);
+		suffer(TROUBLE_NONE);
+		(void) pass(served);
+		suffer(TROUBLE_LOG);
+		assert_int_equal(pass(2), served < LIMIT_S ? STAY_FOLLOWED : GIVE_WAY);
+	}
+	give_way_begin(&memory, TROUBLE_ROOM, facts.now_ns);
+	suffer(TROUBLE_NONE);
+	(void) pass(2 * LIMIT_S);
+	suffer(TROUBLE_ROOM);
+	assert_int_equal(pass(2), STAY_FOLLOWED);
+}
+
+static void
 test_time_of_the_promotion_does_not_count(void **state)
 {
 	give_way_begin(&memory, TROUBLE_LOG, facts.now_ns);
@@ -278,6 +297,7 @@ main(void)
 		cmocka_unit_test_setup(test_load_excuses_only_slowness, set_up),
 		cmocka_unit_test_setup(test_trouble_that_follows_stays, set_up),
 		cmocka_unit_test_setup(test_later_or_other_trouble_has_not_followed, set_up),
+		cmocka_unit_test_setup(test_good_service_ends_the_suspicion, set_up),
 		cmocka_unit_test_setup(test_time_of_the_promotion_does_not_count, set_up),
 		cmocka_unit_test_setup(test_stopping_server_compares_nothing, set_up),
 	};

@@ -253,10 +253,12 @@ test_slowness_takes_both_clients_and_host(void **state)
 	assert_int_equal(pass(100, NULL), TROUBLE_NONE);
 	assert_int_equal(commit(100, 200), TROUBLE_NONE);
 	assert_in_range(health_commit_ms(&health), 19, 20);
+	assert_true(health_commits_are_quick(&health));
 
 	sample.sync_ms = sample.link_ms = HEALTH_SLOW_MS - 1;
 	assert_int_equal(commit(100, 4), TROUBLE_NONE);
 	assert_in_range(health_commit_ms(&health), 999, 1000);
+	assert_false(health_commits_are_quick(&health));
 
 	sample.link_ms = HEALTH_SLOW_MS;
 	assert_int_equal(commit(LIMIT_S - 1, 4), TROUBLE_NONE);
