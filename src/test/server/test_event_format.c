@@ -287,7 +287,8 @@ assert_complete(LogEventType type, size_t begin, size_t size)
 		alignment = field->size > sizeof(uint64_t) ? sizeof(uint64_t) : field->size;
 
 		/* These follow a structure within the structure, or begin one. */
-		if (strcmp(field->key, "data_marked") == 0 || strcmp(field->key, "position_mode") == 0)
+		if (strcmp(field->key, "data_marked") == 0 || strcmp(field->key, "position_mode") == 0 ||
+			strcmp(field->key, "hurries_replay") == 0)
 			alignment = sizeof(uint64_t);
 		if (place != (end + alignment - 1) / alignment * alignment)
 			fail_msg("a field before \"%s\" of %s is missing", field->key, event_shapes[type].name);
