@@ -23,6 +23,7 @@ static void
 choose_ordinary(SimOptions *options, int64_t nodes, int64_t round_trip_us)
 {
 	memset(options, 0, sizeof(SimOptions));
+	options->tolerates_delays = 1;
 	options->nodes = nodes;
 	options->timeout_min_ms = 1000;
 	options->heartbeats = 10;
