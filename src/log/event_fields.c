@@ -524,6 +524,8 @@ static const EventField view_fields[] = {
 	FIELD(RaftView, rank, FIELD_INT32, NULL),
 	NAMED("rank_delay", RaftView, rank_delay_ns, FIELD_UINT64, NULL),
 	FIELD(RaftView, successor, FIELD_INT32, NULL),
+	FIELD(RaftView, vote_wait_ns, FIELD_UNTOLD, NULL),
+	FIELD(RaftView, slow_write_ns, FIELD_UNTOLD, NULL),
 	NAMED("heartbeat_interval", RaftView, timings.heartbeat_interval_ns, FIELD_UINT64, NULL),
 	NAMED("election_timeout_min", RaftView, timings.election_timeout_min_ns, FIELD_UINT64, NULL),
 	NAMED("election_timeout_max", RaftView, timings.election_timeout_max_ns, FIELD_UINT64, NULL),

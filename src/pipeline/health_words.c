@@ -64,7 +64,8 @@ health_words_trouble(const HealthProbes *probes, HealthTrouble trouble)
 			return sample->trial == HEALTH_TRIAL_FAILS ? "It accepts no connections: new sessions fail to start." :
 				"It accepts no connections: new sessions hang while they start.";
 		case TROUBLE_STOPPING:
-			return health_is_in_smart_shutdown(&probes->health) ? "It accepts no connections: it is in a smart shutdown." :
+			return health_is_in_smart_shutdown(&probes->health) ?
+				"It accepts no connections: it is in a smart shutdown." :
 				"It accepts no connections: its shutdown makes no progress.";
 		case TROUBLE_TARGET:
 			return psprintf("Some or all new sessions fail to start in the database with OID %u.",

@@ -245,7 +245,9 @@ end_child(int code, Datum argument)
 static void
 start_child(void)
 {
-	static const ChildPlan plan = {.title = "link probe",.end = CHILD_ENDS_AT_ONCE,.run = run_child,.argument = &targets};
+	static const ChildPlan plan = {
+		.title = "link probe",.end = CHILD_ENDS_AT_ONCE,.run = run_child,.argument = &targets
+	};
 	static bool ends_at_exit = false;
 
 	if (!ends_at_exit)

@@ -231,7 +231,8 @@ general_state(uint64 now_ns, uint64 recent_ns)
 		return HEALTH_TRIAL_WORKS;
 
 	/* A trial that has met an error logs it before it ends. */
-	return trial_session_outcome(&general.trial) == HEALTH_TRIAL_STARTING ? HEALTH_TRIAL_STARTING : HEALTH_TRIAL_LOGGING;
+	return trial_session_outcome(&general.trial) == HEALTH_TRIAL_STARTING ?
+		HEALTH_TRIAL_STARTING : HEALTH_TRIAL_LOGGING;
 }
 
 /* Or a trial would succeed only because the setting that makes it fail has yet to be replayed. */

@@ -167,7 +167,8 @@ learn_answer(PeerStatusTable *status_table, const RaftMessage *ack)
 	uint64		word = check | answer;
 
 	pg_atomic_write_u32(&status_table->lacks[ack->from],
-						(report->lacks_slot_copy ? LACKS_SLOT_COPY : 0) | (report->lacks_slot_wal ? LACKS_SLOT_WAL : 0));
+						(report->lacks_slot_copy ? LACKS_SLOT_COPY : 0) |
+						(report->lacks_slot_wal ? LACKS_SLOT_WAL : 0));
 	peer_status_set_archived(status_table, ack->from, report->archived_first, report->archived_count);
 	peer_status_set_room(status_table, ack->from, (RaftRoom) report->room);
 	if (CHECK_TERM(check) != ack->subject_term || CHECK_ROUND(check) != ack->login_round ||

@@ -560,7 +560,8 @@ check_login(const CtlSetup *setup, const PGresult *self)
 	PGconn	   *connection;
 	char	   *error;
 
-	if (ctl_sql_is(self, "is_primary") || port == 0 || (setup->options->tls[0] == '\0' && !ctl_setup_given(setup, "primary_conninfo")))
+	if (ctl_sql_is(self, "is_primary") || port == 0 ||
+		(setup->options->tls[0] == '\0' && !ctl_setup_given(setup, "primary_conninfo")))
 		return;
 	if ((connection = ctl_sql_connect(host, port, NULL, NODE_ROLE, setup->file->password, ctl_setup_tls(setup), &error)) == NULL)
 		ctl_join_file_fail_login(ctl_address_join(host, port), error);

@@ -93,6 +93,12 @@ create_wait_event_set(void *owner, int count)
 	return NULL;
 }
 
+/* The watch over a former primary's clients has tests of its own. */
+void
+dismissal_watch(void)
+{
+}
+
 bool
 shutdown_may_exit(void)
 {
