@@ -56,9 +56,13 @@ sub gives_way
 # A disk
 #
 $database->begin_fault($_, 'syncs_are_slow', 200)
-  foreach $database->others($primary), $primary;
+  foreach $database->others($primary);
+stays('the disks of the standbys are slow',
+	qr/standbys that confirm them are slow.*no successor would commit/);
+
+$database->begin_fault($primary, 'syncs_are_slow', 200);
 stays('all disks are slow',
-	qr/disk of its WAL takes about 200 ms.*have such a fault too/);
+	qr/disk of its WAL takes about 200 ms.*no successor would commit/);
 
 my $sorter = IPC::Run::start(
 	[

@@ -172,6 +172,8 @@ give_way_decide(GiveWayMemory *memory, const GiveWayFacts *facts)
 		return STAY_WELL;
 	if (facts->trouble == TROUBLE_EXHAUSTED)
 		return STAY_WORKLOAD;
+	if (facts->trouble == TROUBLE_SLOW_STANDBYS)
+		return STAY_NO_BETTER;
 	if (facts->limit_ns == 0)
 		return STAY_DISABLED;
 	if (facts->is_paused)

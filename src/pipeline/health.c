@@ -51,11 +51,23 @@ health_commit_ms(const Health *health)
 	return (uint32) (health->waited_ns / Max(health->commits, 1) / CLOCK_NS_PER_MS);
 }
 
-/* The average includes commits that have shared another one's sync, so the threshold is lower than the host's. */
+/*
+ * Over a lossy link, long waits alternate with bursts of quick commits, so a slow moment counts for half of the limit.
+ * The average includes commits that have shared another one's sync, so the threshold is lower than the host's.
+ */
+static void
+note_slow_commits(Health *health, uint64 step_ns, uint64 limit_ns)
+{
+	if (health_commit_ms(health) >= HEALTH_SLOW_MS / 2)
+		health->slow_left_ns = limit_ns / 2;
+	else
+		health->slow_left_ns -= Min(health->slow_left_ns, step_ns);
+}
+
 bool
 health_commits_are_slow(const Health *health)
 {
-	return health_commit_ms(health) >= HEALTH_SLOW_MS / 2;
+	return health->slow_left_ns > 0;
 }
 
 bool
@@ -151,6 +163,8 @@ persists(const Health *health, const HealthSample *sample, HealthTrouble trouble
 			return health_commits_are_slow(health) && sample->sync_ms >= HEALTH_SLOW_MS;
 		case TROUBLE_SLOW_LINK:
 			return health_commits_are_slow(health) && sample->link_ms >= HEALTH_SLOW_MS;
+		case TROUBLE_SLOW_STANDBYS:
+			return health_commits_are_slow(health) && sample->standbys_are_slow;
 		case TROUBLE_EXHAUSTED:
 			return sample->trial == HEALTH_TRIAL_EXHAUSTED;
 	}
@@ -167,6 +181,7 @@ health_observe(Health *health, const HealthSample *sample, uint64 limit_ns)
 	uint64		step_ns = health->last.now_ns == 0 ? 0 : Min(sample->now_ns - health->last.now_ns, LONGEST_STEP_NS);
 
 	time_commits(health, sample, step_ns, limit_ns);
+	note_slow_commits(health, step_ns, limit_ns);
 	for (int trouble = 0; trouble < HEALTH_TROUBLES; trouble++)
 	{
 		uint64	   *lasted_ns = &health->lasted_ns[trouble];

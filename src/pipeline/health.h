@@ -36,6 +36,7 @@ typedef enum HealthTrouble
 	TROUBLE_TARGET,				/* as TROUBLE_START, for one database or role */
 	TROUBLE_SLOW_DISK,			/* commits are slow, and so is the WAL's disk */
 	TROUBLE_SLOW_LINK,			/* or so is the link to the standbys */
+	TROUBLE_SLOW_STANDBYS,		/* or so are the standbys' disks */
 	TROUBLE_EXHAUSTED			/* a session does not start, as the others
 								 * have used up what it needs */
 } HealthTrouble;
@@ -111,6 +112,7 @@ typedef struct HealthSample
 	/* How long the host takes for its share of a commit; 0: not known. */
 	uint32		sync_ms;
 	uint32		link_ms;		/* beyond the usual time of a round trip */
+	bool		standbys_are_slow;	/* too few of them sync quickly */
 	bool		disk_is_busy;	/* it is known to be; see load.h */
 } HealthSample;
 
@@ -125,6 +127,7 @@ typedef struct Health
 	double		waited_ns;
 	double		commits;
 	uint64		idle_ns;		/* since a commit was last seen */
+	uint64		slow_left_ns;	/* for so long, commits still count as slow */
 
 	uint64		lasted_ns[HEALTH_TROUBLES];
 } Health;
@@ -143,7 +146,7 @@ extern int	health_severity(const Health *health, HealthTrouble trouble);
 /* How long the clients' commits have recently taken on average; 0 if there were none. */
 extern uint32 health_commit_ms(const Health *health);
 
-/* Do commits take so long that it is worth finding out whether the host is the reason? */
+/* Have commits recently taken so long that it is worth finding out whether the host is the reason? */
 extern bool health_commits_are_slow(const Health *health);
 
 /* Have clients committed just now, and in less than HEALTH_SLOW_MS? */
@@ -155,7 +158,7 @@ extern bool health_is_in_smart_shutdown(const Health *health);
 static inline bool
 health_is_slowness(HealthTrouble trouble)
 {
-	return trouble == TROUBLE_SLOW_DISK || trouble == TROUBLE_SLOW_LINK;
+	return trouble == TROUBLE_SLOW_DISK || trouble == TROUBLE_SLOW_LINK || trouble == TROUBLE_SLOW_STANDBYS;
 }
 
 #endif							/* PG_LEADER_HEALTH_H */

@@ -192,6 +192,7 @@ health_probes_sample(HealthProbes *probes, const RaftNode *node, uint64 now_ns, 
 	probes->link = link_probe_poll(node, is_timed, health_probes_confirmations());
 	sample.link_ms = probes->link.link_ms - Min(probes->link.link_ms, probes->link.usual_ms);
 
+	sample.standbys_are_slow = probes->standbys_are_slow;
 	health_observe(&probes->health, &sample, limit_ns);
 	if (probes->complete_ns == 0 && probes->disk->rounds != rounds_before && !probes->session.is_under_way &&
 		sample.connection != HEALTH_CONNECTION_IGNORED && sample.connection != HEALTH_CONNECTION_UNREACHED)

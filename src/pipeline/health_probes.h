@@ -18,6 +18,7 @@
 typedef struct HealthProbes
 {
 	Health		health;
+	bool		standbys_are_slow;	/* the caller's, for the next sample */
 
 	/* What the probes have last said. */
 	const DiskProbe *disk;

@@ -51,6 +51,7 @@ static HealthProbes probes;
 /* As the leader.  facts.nodes has the others' latest answers. */
 static GiveWayFacts facts;
 static GiveWayMemory memory;
+static bool has_slow_syncs[RAFT_MAX_NODES]; /* of its state file */
 static HealthTrouble logged_trouble;	/* that the log has last told of */
 static uint32 logged_verdicts;	/* a bit for each that it has told with it */
 static bool has_hastened_shutdown;
@@ -72,7 +73,7 @@ static RaftQuestion
 own_question(void)
 {
 	if (watch != WATCH_AS_LEADER || facts.nascent == TROUBLE_NONE || facts.nascent == TROUBLE_STOPPING ||
-		facts.nascent == TROUBLE_EXHAUSTED)
+		facts.nascent == TROUBLE_SLOW_STANDBYS || facts.nascent == TROUBLE_EXHAUSTED)
 		return RAFT_QUESTION_NONE;
 	return health_is_slowness(facts.nascent) ? RAFT_QUESTION_TIMES : RAFT_QUESTION_FAULTS;
 }
@@ -113,6 +114,7 @@ health_watch_learn(const RaftMessage *message)
 		node->severity = message->of_follower.severity;
 		node->sync_ms = message->of_follower.sync_ms;
 		node->link_ms = message->of_follower.link_ms;
+		has_slow_syncs[message->from] = message->storage_ns >= HEALTH_SLOW_MS * CLOCK_NS_PER_MS;
 	}
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 	{
@@ -150,8 +152,8 @@ post_note(HealthTrouble trouble, GiveWayVerdict verdict)
 {
 	PostedNote	note = {health_words_finding(trouble), health_words_trouble(&probes, trouble)};
 
-	if (health_words_verdict(verdict)[0] != '\0')
-		note.text = psprintf("%s  %s", note.text, health_words_verdict(verdict));
+	if (health_words_verdict(trouble, verdict)[0] != '\0')
+		note.text = psprintf("%s  %s", note.text, health_words_verdict(trouble, verdict));
 	failover_note_post(NOTE_SERVICE, note);
 }
 
@@ -236,6 +238,23 @@ collect_cluster_facts(const Drive *drive, uint64 now_ns, uint64 limit_ns)
 	}
 }
 
+/* Does each commit have to wait for a standby whose disk is slow?  The standbys tell that without being asked. */
+static bool
+standbys_are_slow(void)
+{
+	int			quick = 0;
+	int			slow = 0;
+
+	for (int32 id = 0; id < facts.node_count; id++)
+	{
+		if (id == config_node_id || !facts.nodes[id].confirms)
+			continue;
+		quick += !has_slow_syncs[id];
+		slow += has_slow_syncs[id];
+	}
+	return quick < facts.confirmations && quick + slow >= facts.confirmations;
+}
+
 /* A fast shutdown is a switchover: the successor gets all WAL. */
 static void
 hasten_shutdown(void)
@@ -291,7 +310,8 @@ log_staying(GiveWayVerdict verdict)
 	ereport(LOG,
 			(health_is_slowness(facts.trouble) ? errmsg("node %d serves clients slowly", config_node_id) :
 			 errmsg("node %d cannot serve clients", config_node_id),
-			 errdetail("%s  %s", health_words_trouble(&probes, facts.trouble), health_words_verdict(verdict))));
+			 errdetail("%s  %s", health_words_trouble(&probes, facts.trouble),
+					   health_words_verdict(facts.trouble, verdict))));
 }
 
 static void
@@ -299,6 +319,7 @@ watch_as_leader(Drive *drive, DatabaseCarryOut carry_out, uint64 now_ns, uint64 
 {
 	GiveWayVerdict verdict;
 
+	probes.standbys_are_slow = standbys_are_slow();
 	health_probes_sample(&probes, drive->node, now_ns, limit_ns);
 	collect_own_facts(now_ns, limit_ns);
 	collect_cluster_facts(drive, now_ns, limit_ns);

@@ -74,7 +74,9 @@ health_words_trouble(const HealthProbes *probes, HealthTrouble trouble)
 			return psprintf("Its commits take about %u ms, and a write to the disk of its WAL takes about %u ms.",
 							commit_ms, round_ms(sample->sync_ms));
 		case TROUBLE_SLOW_LINK:
-			return psprintf("Its commits take about %u ms, and the network to its standbys loses or delays packets.",
+			return "Its commits are slow, and the network to its standbys loses or delays packets.";
+		case TROUBLE_SLOW_STANDBYS:
+			return psprintf("Its commits take about %u ms, and the disks of the standbys that confirm them are slow.",
 							commit_ms);
 		case TROUBLE_EXHAUSTED:
 			return "New sessions fail to start, as the others have used up a resource such as the lock table.";
@@ -83,7 +85,7 @@ health_words_trouble(const HealthProbes *probes, HealthTrouble trouble)
 }
 
 const char *
-health_words_verdict(GiveWayVerdict verdict)
+health_words_verdict(HealthTrouble trouble, GiveWayVerdict verdict)
 {
 	switch (verdict)
 	{
@@ -105,7 +107,8 @@ health_words_verdict(GiveWayVerdict verdict)
 		case STAY_UNANSWERED:
 			return "It stays the leader until a successor has checked its own server.";
 		case STAY_NO_BETTER:
-			return "It stays the leader because its successors have such a fault too.";
+			return health_is_slowness(trouble) ? "It stays the leader because no successor would commit much faster." :
+				"It stays the leader because its successors have such a fault too.";
 		case STAY_UNCONFIRMED:
 			return "It stays the leader until it has tried once more.";
 	}

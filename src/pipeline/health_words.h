@@ -16,7 +16,7 @@
 
 /* These return a sentence, which is constant or palloc'd; it is empty if there is nothing to say. */
 extern const char *health_words_trouble(const HealthProbes *probes, HealthTrouble trouble);
-extern const char *health_words_verdict(GiveWayVerdict verdict);
+extern const char *health_words_verdict(HealthTrouble trouble, GiveWayVerdict verdict);
 
 extern FindingCode health_words_finding(HealthTrouble trouble);
 

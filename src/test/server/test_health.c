@@ -269,7 +269,21 @@ test_slowness_takes_both_clients_and_host(void **state)
 	/* It ends with the clients' commits, however long it has lasted. */
 	assert_int_equal(commit(1000, 4), TROUBLE_SLOW_DISK);
 	sample.committing = 0;
-	assert_int_equal(pass(LIMIT_S + 3, NULL), TROUBLE_NONE);
+	assert_int_equal(pass(2 * LIMIT_S, NULL), TROUBLE_NONE);
+}
+
+static void
+test_bursts_of_quick_commits_hide_nothing(void **state)
+{
+	sample.link_ms = 300;
+	for (int i = 0; i < 4; i++)
+	{
+		(void) commit(5, 0);
+		(void) commit(4, 400);
+	}
+	assert_true(health_commit_ms(&health) < HEALTH_SLOW_MS / 2);
+	assert_int_equal(health_trouble(&health, LIMIT_NS), TROUBLE_SLOW_LINK);
+	assert_int_equal(commit(LIMIT_S, 400), TROUBLE_NONE);
 }
 
 static void
@@ -304,6 +318,7 @@ main(void)
 		cmocka_unit_test_setup(test_slow_log_counts_unless_sessions_flood_it, set_up),
 		cmocka_unit_test_setup(test_what_users_do_has_no_severity, set_up),
 		cmocka_unit_test_setup(test_slowness_takes_both_clients_and_host, set_up),
+		cmocka_unit_test_setup(test_bursts_of_quick_commits_hide_nothing, set_up),
 		cmocka_unit_test_setup(test_good_moments_do_not_end_slowness, set_up),
 		cmocka_unit_test_setup(test_other_faults_come_before_a_smart_shutdown, set_up),
 	};
