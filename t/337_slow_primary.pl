@@ -7,6 +7,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use File::Spec;
 use IPC::Run;
 use PgLeader::Cluster;
 use PgLeader::Hosts;
@@ -20,6 +21,17 @@ my $database = PgLeader::Cluster->new(
 	conf       => "listen_addresses = '*'\n");
 my $hosts = PgLeader::Hosts->new($database);
 $hosts->introduce($database);
+
+# A collector, which can be stopped, writes the same file as the server would.
+foreach my $node (map { $database->node($_) } $database->ids)
+{
+	my ($directory, $name) =
+	  File::Spec->rel2abs($node->logfile) =~ m{(.*)/(.*)};
+
+	$node->append_conf('postgresql.conf',
+		"logging_collector = on\nlog_directory = '$directory'\nlog_filename = '$name'\nlog_rotation_size = 0"
+	);
+}
 my $primary = $database->start_database;
 $database->wait_until_healthy;
 my $writer = PgLeader::Writer->start(
@@ -116,16 +128,29 @@ $database->wait_until_healthy;
 $writer->wait_for_rows(10);
 
 #
-# The log
+# The log.  Lines of this length leave room for a short one in each page of the pipe.
 #
-$database->ask($primary, "ALTER SYSTEM SET log_statement = 'mod'");
-$database->ask($primary, 'SELECT pg_reload_conf()');
-$database->wait_for_log($primary, qr/LOG: .*INSERT/i);
-$database->begin_fault($primary, 'log_hangs');
+my $collector = $database->wait_for_process($primary, qr/: logger/);
+my $script =
+  "SET log_statement = 'all';\n" . ("SELECT '" . 'x' x 3000 . "';\n") x 20;
+my $file = PostgreSQL::Test::Utils::tempdir() . '/long.sql';
+
+append_to_file($file, $script);
+kill 'STOP', $collector or die "could not stop the collector: $!";
+my $logger = IPC::Run::start(
+	[
+		qw(psql -X -o /dev/null -f),
+		$file, '-d', $database->node($primary)->connstr('postgres')
+	],
+	'<',
+	\undef,
+	'>&',
+	\$output);
 gives_way(
 	'its log hangs',
 	qr/server log, which accepts no lines/,
-	sub { $database->end_fault(shift, 'log_hangs') });
+	sub { kill 'CONT', $collector });
+$logger->finish;
 
 $writer->wait_for_rows(10);
 $writer->check('after all this');

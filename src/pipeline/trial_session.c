@@ -7,6 +7,9 @@
  */
 #include "postgres.h"
 
+#include <poll.h>
+#include <unistd.h>
+
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/pg_db_role_setting.h"
@@ -142,12 +145,19 @@ start_in_target(SessionTarget target)
 	CommitTransactionCommand();
 }
 
+/*
+ * A full pipe may still take a short line, in the rest of its last page, while the sessions' lines wait.  So the trial
+ * first waits until a line of any length would be taken.
+ */
 static HealthTrial
 write_line(void)
 {
+	struct pollfd output = {.fd = STDERR_FILENO,.events = POLLOUT};
 	uint64		began_ns = clock_now_ns();
 
 	pg_atomic_write_u32(outcome_of(&own_plan), HEALTH_TRIAL_LOGGING);
+	while (poll(&output, 1, -1) < 0 && errno == EINTR)
+		CHECK_FOR_INTERRUPTS();
 	ereport(LOG,
 			(errmsg("node %d checks that its server log accepts lines", config_node_id)));
 	return clock_now_ns() - began_ns < SLOW_LINE_NS ? HEALTH_TRIAL_WORKS : HEALTH_TRIAL_LOGS_SLOWLY;

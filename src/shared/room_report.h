@@ -10,7 +10,7 @@
 #ifndef PG_LEADER_ROOM_REPORT_H
 #define PG_LEADER_ROOM_REPORT_H
 
-#include "raft/server_report.h"
+#include "raft/raft.h"
 
 /* Of more volumes, those with the least room are reported. */
 #define ROOM_MAX_VOLUMES	16

@@ -12,7 +12,6 @@
  *	disk_is_slow	each fdatasync() of a file in pg_wal takes 0.4 s
  *	syncs_are_slow	each fsync() and fdatasync() takes as many milliseconds as the file says
  *	log_is_slow		each line of the log about a resignation takes 0.1 s
- *	log_hangs		no line of the log is written
  *	fork_fails		the postmaster cannot start processes
  *	port_closes		its next TCP connection closes the listening socket permanently
  *	recovery_waits	the startup process does not get to read WAL
@@ -162,10 +161,6 @@ write(int fd, const void *bytes, size_t count)
 {
 	if (fd == STDERR_FILENO && memmem(bytes, count, " resigns ", strlen(" resigns ")) && HAS("log_is_slow"))
 		usleep(100000);
-
-	/* One long sleep, as a process that waits for its log uses no processor. */
-	while (fd == STDERR_FILENO && HAS("log_hangs"))
-		usleep(1000000);
 	return syscall(SYS_write, fd, bytes, count);
 }
 
