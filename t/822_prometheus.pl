@@ -70,7 +70,8 @@ adapt(
 			 s/^ *for: .*\n//mg
 		  && s/> \d+( \* 1024)+/> 1024 * 1024/g
 		  && s/(\w+_lag_seconds) \+ 5/(3600 - $1)/
-		  && s/> 300/> 1/;
+		  && s/> 300/> 1/
+		  && s/< 100e6/< 2 ^ 31 - 3e6 - 5000/;
 	});
 
 my $address    = '127.0.0.1:' . PostgreSQL::Test::Cluster::get_free_port();
@@ -212,6 +213,36 @@ $archive->end_outage;
 check_silence('when these faults are over');
 
 #
+# A volume fills.  Another process mounts it, because the capabilities for that would let
+# the servers read any file.
+#
+{
+	my $point  = PostgreSQL::Test::Utils::tempdir();
+	my $link   = $database->node($standby)->data_dir . '/pg_tblspc/99999';
+	my %labels = (instance => $http->address($standby));
+	my ($input, $pid) = ('', '');
+	my $mounter = IPC::Run::start(
+		[
+			qw(unshare --user --map-root-user --mount sh -ec),
+			'mount -t tmpfs -o size=1000k none "$0"; echo $$; cat',
+			$point
+		],
+		\$input,
+		\$pid);
+
+	$mounter->pump until $pid =~ s/\n//;
+	my $disk = "/proc/$pid/root$point";
+	symlink $disk, $link or die "could not create \"$link\": $!";
+	append_to_file("$disk/filler", 'x' x (940 * 1024));
+	check_alert('DiskSpaceLow', 'if little space is left', %labels);
+	append_to_file("$disk/filler", 'x' x (52 * 1024));
+	check_alert('DiskFull', 'if next to none is', %labels);
+	unlink $link or die "could not remove \"$link\": $!";
+	$mounter->finish;
+	check_silence('when the volume is gone');
+}
+
+#
 # A standby is lost, and then cannot be cloned.
 #
 $database->stop('fast', $standby);
@@ -258,6 +289,11 @@ kill 'CONT', $checkpointer;
 
 wait_for_metrics($standby, 'pg_leader_rejoins_total{method="clone"}' => 1);
 check_silence('once the clone has worked');
+
+$database->ask_primary(
+	'DO $$BEGIN FOR n IN 1..5000 LOOP PERFORM pg_current_xact_id(); ROLLBACK; END LOOP; END$$'
+);
+check_alert('Wraparound', 'if too many IDs are used', kind => 'transaction');
 
 #
 # No primary
