@@ -221,6 +221,15 @@ ctl_commands_is_leader(Ctl *ctl)
 	return status;
 }
 
+/* Returns the primary, unless it refuses writes for lack of space or IDs. */
+static const CtlNode *
+find_writable(const CtlNode *nodes, int count)
+{
+	const CtlNode *primary = ctl_view_find_primary(nodes, count, NULL);
+
+	return primary && ctl_view_text(primary, "takes_writes")[0] == 't' ? primary : NULL;
+}
+
 /* --- waiting -------------------------------------------------------------- */
 
 /* A CtlSettled about the Ctl: is what is waited for true? */
@@ -245,7 +254,7 @@ is_reached(const CtlNode *nodes, int count, const void *about)
 		case CTL_GOAL_NODE:
 			return leads && summary.leader_id == ctl->node_id;
 		case CTL_GOAL_WRITABLE:
-			return ctl_view_find_primary(nodes, count, NULL) != NULL;
+			return find_writable(nodes, count) != NULL;
 		case CTL_GOAL_NO_LEADER:
 			break;
 	}
@@ -311,7 +320,7 @@ ctl_commands_wait(Ctl *ctl)
 	bool		reached = wait_for_goal(ctl);
 	CtlSummary	summary = ctl_view_judge(ctl->nodes, ctl->count);
 	const CtlNode *writable = ctl->goal == CTL_GOAL_WRITABLE ?
-	ctl_view_find_primary(ctl->nodes, ctl->count, NULL) : NULL;
+	find_writable(ctl->nodes, ctl->count) : NULL;
 	CtlExit		status = CTL_YES;
 	char	   *sentence;
 

@@ -70,12 +70,11 @@ const char *const ctl_view_leader_query =
  * alone, which a new primary has some moments before it lets anybody write.
  */
 const char *const ctl_view_writable_query =
-"SELECT " LEADER_COLUMNS ", CASE WHEN pg_is_in_recovery() THEN false"
+"SELECT " LEADER_COLUMNS ", takes_writes, takes_writes OR CASE WHEN token IS NOT NULL AND " HAS_FAILOVER
+" THEN (" SERVER_STATE " = 'primary') IS TRUE ELSE false END AS is_primary, " CTL_STARTED_AT " AS started_at"
+" FROM pg_leader_fencing_token() AS token, LATERAL (SELECT CASE WHEN pg_is_in_recovery() THEN false"
 " WHEN " HAS_FAILOVER " THEN coalesce((" TAKES_WRITES ")::boolean, token IS NOT NULL AND"
-" coalesce(" DATABASE_ROLE ", 'primary') = 'primary')"
-" OR (token IS NOT NULL AND " SERVER_STATE " = 'primary') IS TRUE"
-" ELSE true END AS is_primary, " CTL_STARTED_AT " AS started_at"
-" FROM pg_leader_fencing_token() AS token";
+" coalesce(" DATABASE_ROLE ", 'primary') = 'primary') ELSE true END AS takes_writes) AS writes";
 
 const char *const ctl_view_status_query =
 "SELECT node_id, term, leader_id, is_leader, " TRANSFER_LIMIT ", " LATER("node_role") ","

@@ -48,7 +48,7 @@ extern const char *const ctl_view_status_query;
  */
 extern char *ctl_view_wait_query(int64 limit_us);
 
-/* The short one, and what ctl_view_find_primary() needs. */
+/* The short one, with "takes_writes" and what ctl_view_find_primary() needs. */
 extern const char *const ctl_view_writable_query;
 
 /* Columns of the answer. */
