@@ -119,10 +119,12 @@ sub _make_database
 		conf           => "$params{conf}shared_buffers = 128MB\n");
 }
 
+# The default of wal_keep_size is more than a host's own disk holds.
 sub _wal_conf
 {
 	my ($self, %params) = @_;
-	return 'max_wal_size = ' . (_is_busy(%params) ? '1GB' : '128MB');
+	return 'max_wal_size = 1GB' if _is_busy(%params);
+	return "max_wal_size = 128MB\nwal_keep_size = 128MB";
 }
 
 # pgbench is to saturate a real disk, so its data stays in tmp_check.
