@@ -39,7 +39,7 @@
 #include "utils/builtins.h"
 
 /* The version of the sources, as in pg_leader.control. */
-#define PG_LEADER_VERSION		"0.4"
+#define PG_LEADER_VERSION		"0.5"
 
 PG_MODULE_MAGIC_EXT(
 					.name = "pg_leader",

@@ -1,0 +1,6 @@
+/* sql/pg_leader--0.5--0.4.sql */
+
+-- complain if script is sourced in psql, rather than via ALTER EXTENSION
+\echo Use "ALTER EXTENSION pg_leader UPDATE TO '0.4'" to load this file. \quit
+
+-- Before a return to the library of 0.4, which lacks these functions.
