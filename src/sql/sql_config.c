@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * sql_config.c
- *		The functions that store and show the shared configuration, and that restart a server.
+ *		The functions that store and show the shared configuration.
  *
  * failover/config/config_sync.c explains the design.  The configuration is kept in the options of
  * the user mapping for PUBLIC of the extension's foreign server.  That is PostgreSQL's place for
@@ -35,8 +35,8 @@
 #include "funcapi.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
-#include "postmaster/bgwriter.h"
 #include "shared/shared_state.h"
+#include "sql/sql_config.h"
 #include "sql/sql_functions.h"
 #include "sql/sql_row.h"
 #include "storage/lmgr.h"
@@ -65,8 +65,6 @@ typedef struct StoredConfig
 PG_FUNCTION_INFO_V1(pg_leader_alter_config);
 PG_FUNCTION_INFO_V1(pg_leader_fetch_config);
 PG_FUNCTION_INFO_V1(pg_leader_get_config);
-PG_FUNCTION_INFO_V1(pg_leader_awaits_restart);
-PG_FUNCTION_INFO_V1(pg_leader_restart);
 PG_FUNCTION_INFO_V1(pg_leader_sign_config);
 PG_FUNCTION_INFO_V1(pg_leader_undo_config);
 
@@ -217,8 +215,8 @@ pg_leader_fetch_config(PG_FUNCTION_ARGS)
  * ----------
  */
 
-static void
-check_failover(void)
+void
+sql_config_check_failover(void)
 {
 	sql_functions_check_running();
 	if (!config_failover || members_role(config_node_id) == RAFT_NODE_NONE)
@@ -232,7 +230,7 @@ check_place(bool needs_primary)
 {
 	const char *is_allowed = GetConfigOption("allow_alter_system", true, false);
 
-	check_failover();
+	sql_config_check_failover();
 	if (strcmp(get_database_name(MyDatabaseId), "postgres") != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -369,6 +367,14 @@ check_start(const ConfigFiles *files)
 				 errmsg("node %d could not start with this configuration", config_node_id),
 				 errdetail_internal("%s", reason),
 				 hint_at_lines(files->hba, reason)));
+}
+
+void
+sql_config_check_start(void)
+{
+	ConfigFiles files = config_files_read();
+
+	check_start(&files);
 }
 
 static void
@@ -576,44 +582,4 @@ pg_leader_get_config(PG_FUNCTION_ARGS)
 	else if (strstr(present.hba, SHARED_HBA_BEGIN) != NULL)
 		add_row(&row, SHARED_HBA_NAME, NULL, CONFIG_APPLIED, "");
 	return (Datum) 0;
-}
-
-/* ----------
- * A restart in place
- * ----------
- */
-
-Datum
-pg_leader_awaits_restart(PG_FUNCTION_ARGS)
-{
-	sql_functions_check_running();
-	PG_RETURN_BOOL(configuration_awaits_restart(text_to_cstring(PG_GETARG_TEXT_PP(0))));
-}
-
-/* The restart is like one after a crash, so the checkpoint saves most of the replay. */
-Datum
-pg_leader_restart(PG_FUNCTION_ARGS)
-{
-	ConfigFiles files;
-	bool		is_standby = RecoveryInProgress();
-
-	check_failover();
-	files = config_files_read();
-	check_start(&files);
-	if (PG_GETARG_BOOL(0))
-		PG_RETURN_VOID();
-	if (!is_standby && !members_current()->membership.is_paused && membership_count_role(&members_current()->membership, RAFT_NODE_VOTER) > 1)
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("cannot restart the primary while another node could take over"),
-				 errhint("A switchover restarts it.  To restart it as the primary, pause the cluster first.")));
-	RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_WAIT);
-	ereport(LOG,
-			(errmsg("user \"%s\" has asked for a restart", GetUserNameFromId(GetSessionUserId(), false)),
-			 errhidestmt(true)));
-
-	/* A standby that has been elected meanwhile ignores its request. */
-	LIFECYCLE_SET(restart_request, is_standby ? ON_STANDBY_RESTART : ON_PRIMARY_RESTART);
-	ConditionVariableBroadcast(&shared_state->changed);
-	PG_RETURN_VOID();
 }
