@@ -29,6 +29,7 @@
 #include "config.h"
 #include "executor/spi.h"
 #include "failover/config/config_check.h"
+#include "failover/config/config_rules.h"
 #include "failover/config/config_sync.h"
 #include "failover/settings/configuration.h"
 #include "foreign/foreign.h"
@@ -335,7 +336,7 @@ apply_changes(SharedConfig *config, Datum changes)
 		else if (value == NULL)
 			config_check_reset(name);
 		if (is_hba)
-			config->hba = value != NULL ? config_check_rules(value) : NULL;
+			config->hba = value != NULL ? config_rules_check(value) : NULL;
 		else
 			config->settings = config_files_set(config->settings, name, value != NULL ? config_check_setting(name, value) : NULL);
 		names = psprintf("%s%s%s", names, i > 0 ? ", " : "", name);
@@ -577,7 +578,7 @@ pg_leader_get_config(PG_FUNCTION_ARGS)
 	add_other_settings(&row, wanted.settings, present.settings);
 	if (strcmp(wanted.hba, present.hba) != 0)
 		add_missing(&row, SHARED_HBA_NAME, NULL);
-	else if (config_files_has_own_rules(present.hba))
+	else if (config_rules_has_own(present.hba))
 		add_row(&row, SHARED_HBA_NAME, NULL, CONFIG_OVERRIDDEN, "by rules of this node that come first");
 	else if (strstr(present.hba, SHARED_HBA_BEGIN) != NULL)
 		add_row(&row, SHARED_HBA_NAME, NULL, CONFIG_APPLIED, "");

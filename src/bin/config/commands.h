@@ -7,6 +7,7 @@
  * (failover/config/config_sync.c).  So either may be killed at any moment, and be run again.
  *
  * 	config_command.c	"config": has all nodes verify a change, commits it, and shows each node's verdict
+ * 	rules_command.c		"config hba"
  * 	rolling_restart.c	"restart": one standby at a time, and then a switchover
  * 	survey.c			asks all nodes, for both
  *
@@ -19,5 +20,11 @@
 
 extern CtlExit ctl_commands_config(Ctl *ctl);
 extern CtlExit ctl_commands_restart(Ctl *ctl);
+
+/* "config hba".  Without a path, it prints the rules. */
+extern CtlExit ctl_commands_config_rules(Ctl *ctl, const char *path);
+
+/* Verifies and commits the changes, which are a JSON object, and shows the state of those names. */
+extern CtlExit ctl_commands_change_config(Ctl *ctl, const char *changes, SimpleStringList *names);
 
 #endif							/* CTL_CONFIG_COMMANDS_H */

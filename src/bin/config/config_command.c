@@ -17,13 +17,10 @@
 #include "bin/output/json.h"
 #include "bin/output/table.h"
 #include "common/logging.h"
-#include "common/server_files.h"
 #include "common/shared_config.h"
 
 /* Without --timeout, for each step. */
 #define STEP_LIMIT_S	30
-
-#define BYTE_ORDER_MARK	"\xEF\xBB\xBF"
 
 #define STATES_QUERY	"SELECT name, value, state, detail FROM pg_leader_config ORDER BY name COLLATE \"C\""
 
@@ -34,10 +31,6 @@ typedef enum StatesColumn
 	STATES_STATE,
 	STATES_DETAIL
 } StatesColumn;
-
-#define RULES_QUERY \
-"SELECT coalesce(encode(convert_to(hba, 'UTF8'), 'hex')," \
-" (SELECT value FROM pg_leader_get_configuration() WHERE kind = 'file' AND name = 'pg_hba.conf')) AS rules FROM pg_leader_fetch_config()"
 
 /* What one node says about one setting. */
 typedef struct SettingState
@@ -265,34 +258,6 @@ show(const Ctl *ctl, SimpleStringList *names, bool must_be_shared)
 		simple_string_list_member(&seen, CONFIG_WAITING) || simple_string_list_member(&seen, "unknown") ? CTL_CANNOT_TELL : CTL_YES;
 }
 
-/* Before any are shared, the primary's are the ones to begin with. */
-static char *
-fetch_rules(Ctl *ctl)
-{
-	const CtlNode *answer = ctl_survey_call(ctl, ctl_survey_begin(ctl), RULES_QUERY, 0);
-	size_t		length;
-
-	if (answer->state != CTL_ANSWERED)
-		exit(ctl_survey_fail(ctl, answer));
-	return ctl_hex_decode(ctl_view_text(answer, "rules"), &length);
-}
-
-static CtlExit
-print_rules(Ctl *ctl)
-{
-	const char *rules = fetch_rules(ctl);
-	PQExpBuffer json = createPQExpBuffer();
-
-	ctl_json_open(json, '{');
-	add_pair(json, "rules", rules);
-	appendPQExpBufferChar(json, '}');
-	if (ctl->json)
-		ctl_print_json(stdout, json);
-	else if (rules && rules[0] != '\0')
-		printf(rules[strlen(rules) - 1] == '\n' ? "%s" : "%s\n", rules);
-	return CTL_YES;
-}
-
 /* ----------
  * Changing it
  * ----------
@@ -400,8 +365,8 @@ warn_of_witnesses(const Ctl *ctl, const SimpleStringList *names)
 	}
 }
 
-static CtlExit
-change(Ctl *ctl, const char *changes, SimpleStringList *names)
+CtlExit
+ctl_commands_change_config(Ctl *ctl, const char *changes, SimpleStringList *names)
 {
 	const CtlNode *primary = ctl_survey_begin(ctl);
 	const char *signature = sign(ctl, changes);
@@ -445,24 +410,6 @@ change(Ctl *ctl, const char *changes, SimpleStringList *names)
 	return show(ctl, names, false) == CTL_NO ? CTL_NO : is_settled ? CTL_YES : CTL_CANNOT_TELL;
 }
 
-/* A rule that was forgotten shows here, and can be put back. */
-static CtlExit
-change_rules(Ctl *ctl, const char *changes, SimpleStringList *names, const char *rules)
-{
-	char	   *former = fetch_rules(ctl);
-	CtlExit		status = change(ctl, changes, names);
-
-	while (former && !ctl->quiet && !ctl->json)
-	{
-		const char *line = strsep(&former, "\r\n");
-		const char *rest = line;
-
-		if (hba_files_next_word(&rest) && !hba_files_has_word(line, NODE_ROLE) && !strstr(psprintf("\n%s", rules), psprintf("\n%s", line)))
-			printf("%s: %s\n", ctl->dry_run ? "would remove" : "removed", line);
-	}
-	return status;
-}
-
 /* ----------
  * The command line
  * ----------
@@ -489,18 +436,6 @@ read_value(const char *word)
 	return value;
 }
 
-static const char *
-read_rules(const char *path)
-{
-	const char *rules = ctl_file_read_input(path);
-
-	if (!rules)
-		pg_fatal("file \"%s\" does not exist", path);
-	if ((unsigned char) rules[0] >= 0xFE)
-		pg_fatal("file \"%s\" is in UTF-16, which PostgreSQL cannot read", path);
-	return strncmp(rules, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0 ? rules + strlen(BYTE_ORDER_MARK) : rules;
-}
-
 CtlExit
 ctl_commands_config(Ctl *ctl)
 {
@@ -510,14 +445,13 @@ ctl_commands_config(Ctl *ctl)
 	bool		shows = strcmp(action, "show") == 0;
 	PQExpBuffer changes = createPQExpBuffer();
 	SimpleStringList names = {0};
-	const char *rules = is_hba && ctl->word_count == 2 ? read_rules(ctl->words[1]) : NULL;
 
 	if (!sets && !is_hba && !shows && strcmp(action, "reset") != 0)
 		return refuse_words(psprintf("there is no command \"config %s\"", action));
 	if (is_hba && ctl->word_count > 2)
 		return refuse_words("\"config hba\" takes one file");
-	if (is_hba && ctl->word_count == 1)
-		return print_rules(ctl);
+	if (is_hba)
+		return ctl_commands_config_rules(ctl, ctl->word_count == 2 ? ctl->words[1] : NULL);
 	if (!shows && ctl->word_count == 1)
 		return refuse_words(psprintf("\"config %s\" needs a setting", action));
 
@@ -525,18 +459,16 @@ ctl_commands_config(Ctl *ctl)
 	for (int i = 1; i < ctl->word_count; i++)
 	{
 		const char *word = ctl->words[i];
-		const char *name = is_hba ? SHARED_HBA_NAME : pnstrdup(word, strcspn(word, " ="));
+		const char *name = pnstrdup(word, strcspn(word, " ="));
 
-		if (!is_hba && (name[0] == '\0' || word[strlen(name) + strspn(word + strlen(name), " ")] != (sets ? '=' : '\0')))
+		if (name[0] == '\0' || word[strlen(name) + strspn(word + strlen(name), " ")] != (sets ? '=' : '\0'))
 			return refuse_words(psprintf(sets ? "\"%s\" is not of the form NAME=VALUE" : "\"%s\" is not the name of a setting", word));
 		add_name(&names, name);
-		add_pair(changes, name, is_hba ? rules : sets ? read_value(word) : NULL);
+		add_pair(changes, name, sets ? read_value(word) : NULL);
 	}
 	appendPQExpBufferChar(changes, '}');
-	if (rules)
-		return change_rules(ctl, changes->data, &names, rules);
 	if (!shows)
-		return change(ctl, changes->data, &names);
+		return ctl_commands_change_config(ctl, changes->data, &names);
 	(void) ctl_survey_begin(ctl);
 	return show(ctl, &names, names.head != NULL);
 }

@@ -18,6 +18,7 @@
 #include "common/server_files.h"
 #include "executor/spi.h"
 #include "failover/config/config_check.h"
+#include "failover/config/config_rules.h"
 #include "failover/settings/configuration.h"
 #include "failover/settings/setting_table.h"
 #include "miscadmin.h"
@@ -229,40 +230,6 @@ config_check_setting(const char *name, const char *value)
 	return strcmp(name, CONFIGURATION_LIBRARIES) == 0 ? order_libraries(value) : value;
 }
 
-/* Does a line begin with such a word? */
-static bool
-has_rule(const char *hba, const char *pattern)
-{
-	for (char *rest = pstrdup(hba); rest != NULL;)
-	{
-		const char *line = strsep(&rest, "\n");
-		const char *type = hba_files_next_word(&line);
-
-		if (type != NULL && fnmatch(pattern, type, 0) == 0)
-			return true;
-	}
-	return false;
-}
-
-/* The probation would find these mistakes too, but only after clients had been refused. */
-const char *
-config_check_rules(const char *hba)
-{
-	SharedConfig config = {.settings = "",.hba = config_files_shareable_rules(hba)};
-	const char *future = config_files_compose(&config).hba;
-
-	if (!has_rule(config.hba, "*"))
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("there is no rule in the new pg_hba.conf")));
-	if (has_rule(config_files_read().hba, "local") && !has_rule(future, "local") && !has_rule(future, "include*"))
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("the new pg_hba.conf admits nobody by the socket"),
-				 errhint("It replaces all rules.  Begin with those that \"pg_leaderctl config hba\" prints.")));
-	return config.hba;
-}
-
 void
 config_check_reset(const char *name)
 {
@@ -321,7 +288,7 @@ pass_text(Program *program, const char *text)
 static bool
 has_dead_rules(void)
 {
-	return strcmp(GetConfigOption("ssl", false, false), "off") == 0 && has_rule(config_files_read().hba, "hostssl");
+	return strcmp(GetConfigOption("ssl", false, false), "off") == 0 && config_rules_has_type(config_files_read().hba, "hostssl");
 }
 
 const char *

@@ -12,7 +12,6 @@
 
 /* Backend, connected to SPI.  They return what is to be stored, or ereport(ERROR). */
 extern const char *config_check_setting(const char *name, const char *value);
-extern const char *config_check_rules(const char *hba);
 extern void config_check_reset(const char *name);
 
 /*

@@ -8,7 +8,6 @@
  *
  * 	config.former	the settings before a change; it exists while that is on probation
  * 	config.former_hba	pg_hba.conf before that change
- * 	config.hba		the last pg_hba.conf that had the shared rules
  * 	config.started	the settings of the last start that succeeded
  * 	config.refused	a line with a reason, and the settings of the version that has failed
  *
@@ -21,15 +20,13 @@
 
 #include <unistd.h>
 
-#include "access/xlogrecovery.h"
 #include "common/atomic_file.h"
 #include "common/server_files.h"
-#include "common/string.h"
 #include "config.h"
 #include "failover/config/config_files.h"
+#include "failover/config/config_rules.h"
 #include "failover/settings/setting_table.h"
 #include "lib/stringinfo.h"
-#include "libpq-fe.h"
 #include "process/marker_file.h"
 #include "storage/fd.h"
 #include "storage/ipc.h"
@@ -38,12 +35,8 @@
 #define OWN_FILE(name)	psprintf("%s/" STATE_CONFIG_PREFIX name, config_state_directory)
 #define FORMER_FILE		OWN_FILE("former")
 #define FORMER_HBA_FILE	OWN_FILE("former_hba")
-#define LAST_HBA_FILE	OWN_FILE("hba")
 #define STARTED_FILE	OWN_FILE("started")
 #define REFUSED_FILE	OWN_FILE("refused")
-
-/* The node's rules before they were shared. */
-#define UNSHARED_FILE	psprintf("%s.unshared", HbaFileName)
 
 #define VERSION_MARK	"# Version "
 #define HEADING			VERSION_MARK INT64_FORMAT " of the shared configuration.  Change it with \"pg_leaderctl config\".\n"
@@ -149,151 +142,6 @@ config_files_version(const char *settings)
 }
 
 /* ----------
- * Rules for logins
- * ----------
- */
-
-static char *
-role_of_nodes(void)
-{
-	PQconninfoOption *options = PQconninfoParse(PrimaryConnInfo, NULL);
-	char	   *role = "";
-
-	for (const PQconninfoOption *option = options; option != NULL && option->keyword != NULL; option++)
-	{
-		if (strcmp(option->keyword, "user") == 0 && option->val != NULL)
-			role = pstrdup(option->val);
-	}
-	PQconninfoFree(options);
-	return role;
-}
-
-/* Is that role the whole third field?  A rule that names others too is the applications'. */
-static bool
-is_rule_for(const char *line, const char *role)
-{
-	const char *word = NULL;
-
-	for (int field = 0; field < 3; field += field == 2 || *line != ',')
-	{
-		if ((word = hba_files_next_word(&line)) == NULL)
-			return false;
-	}
-	return *line != ',' && strcmp(word, role) == 0;
-}
-
-/* Without its end, and with the lines that continue it. */
-static char *
-next_rule(char **rest)
-{
-	char	   *rule = pstrdup("");
-
-	while (*rest != NULL)
-	{
-		char	   *line = strsep(rest, "\n");
-		int			length = pg_strip_crlf(line);
-
-		if (length == 0 || line[length - 1] != '\\')
-			return psprintf("%s%s", rule, line);
-		rule = psprintf("%s%s", rule, pnstrdup(line, length - 1));
-	}
-	return rule;
-}
-
-/* The lines for the nodes' logins, or all others.  Neither has the marks. */
-static char *
-select_rules(const char *hba, bool of_nodes)
-{
-	const char *role = role_of_nodes();
-	StringInfoData text;
-
-	initStringInfo(&text);
-	for (char *rest = pstrdup(hba); rest != NULL && *rest != '\0';)
-	{
-		const char *rule = next_rule(&rest);
-		const char *line = psprintf("%s\n", rule);
-
-		if (strstr(line, SHARED_HBA_BEGIN) == NULL && strstr(line, SHARED_HBA_END) == NULL &&
-			(strcmp(line, NODE_RULES_HEADING) == 0 || is_rule_for(rule, role)) == of_nodes)
-			appendStringInfoString(&text, line);
-	}
-	return text.data;
-}
-
-/* What a node keeps when its rules are first shared.  A rejection before its lines for the nodes must stay before them. */
-static char *
-select_kept_rules(const char *hba)
-{
-	const char *role = role_of_nodes();
-	const char *rejections = "";
-	char	   *kept = "";
-
-	for (char *rest = pstrdup(hba); rest != NULL;)
-	{
-		const char *rule = next_rule(&rest);
-		const char *line = psprintf("%s\n", rule);
-
-		if (strcmp(line, NODE_RULES_HEADING) == 0 || is_rule_for(rule, role))
-		{
-			kept = psprintf("%s%s%s", kept, rejections, line);
-			rejections = "";
-		}
-		else if (hba_files_has_word(rule, "reject"))
-			rejections = psprintf("%s%s", rejections, line);
-	}
-	return kept;
-}
-
-char *
-config_files_shareable_rules(const char *hba)
-{
-	if (strstr(select_rules(read_text(HbaFileName), true), select_rules(hba, true)) == NULL)
-		ereport(WARNING,
-				(errmsg("the rules for role \"%s\" are left out, as each node has its own, which \"pg_leaderctl init\" can change", role_of_nodes())));
-	return select_rules(hba, false);
-}
-
-bool
-config_files_has_own_rules(const char *hba)
-{
-	const char *begin = strstr(hba, SHARED_HBA_BEGIN);
-
-	for (char *rest = begin != NULL ? select_rules(pnstrdup(hba, begin - hba), false) : NULL; rest != NULL;)
-	{
-		const char *line = strsep(&rest, "\n");
-
-		if (hba_files_next_word(&line) != NULL)
-			return true;
-	}
-	return false;
-}
-
-/* A node that has joined since may have no rules of its own.  "init" may have changed those for the nodes. */
-static char *
-own_rules(const char *present)
-{
-	char	   *saved = read_text(UNSHARED_FILE);
-	const char *of_nodes = select_rules(present, true);
-
-	if (saved[0] == '\0')
-		return hba_files_unshare(present);
-	return strcmp(select_rules(saved, true), of_nodes) == 0 ? saved : psprintf("%s%s", of_nodes, select_rules(saved, false));
-}
-
-static char *
-compose_rules(const char *present, const char *shared)
-{
-	const char *begin = strstr(present, SHARED_HBA_BEGIN);
-	const char *end = begin != NULL ? strstr(begin, SHARED_HBA_END) : NULL;
-
-	if (shared == NULL)
-		return begin != NULL ? own_rules(present) : pstrdup(present);
-	return psprintf("%s" SHARED_HBA_BEGIN "%s%s",
-					begin != NULL ? pnstrdup(present, begin - present) : psprintf("%s\n", select_kept_rules(present)),
-					shared, end != NULL ? end : SHARED_HBA_END);
-}
-
-/* ----------
  * Changing the files
  * ----------
  */
@@ -330,7 +178,7 @@ config_files_compose(const SharedConfig *config)
 {
 	ConfigFiles files = {
 		psprintf(HEADING "%s", config->version, config->settings),
-		compose_rules(read_text(HbaFileName), config->hba)
+		config_rules_compose(read_text(HbaFileName), config->hba)
 	};
 
 	return files;
@@ -345,8 +193,7 @@ config_files_install(const ConfigFiles *files)
 {
 	ConfigFiles former = config_files_read();
 
-	if (strstr(former.hba, SHARED_HBA_BEGIN) == NULL && strstr(files->hba, SHARED_HBA_BEGIN) != NULL)
-		write_text(UNSHARED_FILE, former.hba);
+	config_rules_save(former.hba, files->hba);
 	if (strcmp(former.hba, files->hba) != 0)
 		write_text(FORMER_HBA_FILE, former.hba);
 	else
@@ -378,31 +225,6 @@ config_files_take_back(void)
 }
 
 void
-config_files_remember_rules(const ConfigFiles *files)
-{
-	if (files != NULL && strstr(files->hba, SHARED_HBA_BEGIN) != NULL)
-		write_text(LAST_HBA_FILE, files->hba);
-	else
-		remove_file(LAST_HBA_FILE);
-}
-
-bool
-config_files_repair_rules(void)
-{
-	const char *last = read_text(LAST_HBA_FILE);
-	const char *present;
-
-	if (select_rules(last, true)[0] == '\0')
-		return false;
-	present = read_text(HbaFileName);
-	if (strstr(present, SHARED_HBA_BEGIN) != NULL || select_rules(present, true)[0] != '\0')
-		return false;
-	write_text(UNSHARED_FILE, present);
-	write_text(HbaFileName, last);
-	return true;
-}
-
-void
 config_files_refuse(const ConfigFiles *files, const char *reason)
 {
 	write_text(REFUSED_FILE, psprintf("%s\n%s", pnstrdup(reason, strcspn(reason, "\n")), files->settings));
@@ -415,6 +237,21 @@ config_files_refusal(const ConfigFiles *files)
 	const char *reason = strsep(&settings, "\n");
 
 	return settings != NULL && strcmp(settings, files->settings) == 0 ? reason : NULL;
+}
+
+char *
+config_files_read_text(const char *path)
+{
+	return read_text(path);
+}
+
+void
+config_files_write_text(const char *path, const char *text)
+{
+	if (text != NULL)
+		write_text(path, text);
+	else
+		remove_file(path);
 }
 
 /* ----------

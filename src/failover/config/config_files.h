@@ -39,11 +39,9 @@ extern List *config_files_parse(const char *settings);
 extern const char *config_files_get(const char *settings, const char *name);
 extern char *config_files_set(const char *settings, const char *name, const char *value);
 
-/* The lines of a pg_hba.conf that can be shared: those for the nodes' own logins cannot. */
-extern char *config_files_shareable_rules(const char *hba);
-
-/* Has the operator put rules before the shared ones? */
-extern bool config_files_has_own_rules(const char *hba);
+/* A file that is missing reads as empty.  Writing is atomic and durable, and NULL removes the file. */
+extern char *config_files_read_text(const char *path);
+extern void config_files_write_text(const char *path, const char *text);
 
 /* The files as they are, and as they would be with that version. */
 extern ConfigFiles config_files_read(void);
@@ -58,13 +56,6 @@ extern void config_files_install(const ConfigFiles *files);
 extern void config_files_keep(void);
 extern void config_files_take_back(void);
 extern bool config_files_are_on_probation(void);
-
-/*
- * If a tool replaces pg_hba.conf, the node may lose the login by which it would fetch the rules.  The
- * second then puts back those that the first has seen, and returns true.  NULL: nothing is shared.
- */
-extern void config_files_remember_rules(const ConfigFiles *files);
-extern bool config_files_repair_rules(void);
 
 /* A version that has failed in the running server, or at a start, is not installed again. */
 extern void config_files_refuse(const ConfigFiles *files, const char *reason);

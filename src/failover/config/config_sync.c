@@ -46,6 +46,7 @@
 #include "clock.h"
 #include "config.h"
 #include "failover/config/config_check.h"
+#include "failover/config/config_rules.h"
 #include "failover/config/config_sync.h"
 #include "failover/rejoin/rejoin_checks.h"
 #include "failover/settings/configuration.h"
@@ -340,7 +341,7 @@ synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 	report->is_shared = fetched.config.version != 0;
 	if (!report->is_shared)
 	{
-		config_files_remember_rules(NULL);
+		config_rules_remember(NULL);
 		report->version = 0;
 		return;
 	}
@@ -365,7 +366,7 @@ synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 			ereport(ERROR, (errmsg("could not undo a change: %s", primary->error)));
 	}
 	else
-		config_files_remember_rules(&wanted);
+		config_rules_remember(&wanted);
 	report->version = fetched.config.version;
 }
 
@@ -385,7 +386,7 @@ run_sync(int socket, const void *argument)
 		report.is_shared = access(SHARED_CONFIG_FILE, F_OK) == 0;
 		if (config_files_are_on_probation())
 			take_back();
-		if (config_files_repair_rules())
+		if (config_rules_repair())
 			reload();
 		if (task->accepts_sessions)
 			config_files_confirm_start();
