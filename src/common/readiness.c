@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * readiness.c
- *		Could the cluster go on if its leader were lost now?
+ *		The verdict on each node: could it take over, and could the cluster do without it?
  *
  *-------------------------------------------------------------------------
  */
@@ -9,12 +9,40 @@
 
 #include "common/readiness.h"
 
+const char *const takeover_names[] = {
+	[TAKEOVER_YES] = "yes",
+	[TAKEOVER_LAST_RESORT] = "last resort",
+	[TAKEOVER_NO] = "no"
+};
+
+const char *
+readiness_misfit_phrase(RaftMisfit misfit)
+{
+	switch (misfit)
+	{
+		case RAFT_MISFIT_UNTOLD:
+		case RAFT_MISFIT_NONE:
+			return NULL;
+		case RAFT_MISFIT_FILE:
+			return "lacks a program or file that its settings name";
+		case RAFT_MISFIT_SETTINGS:
+			return "has other settings than the primary";
+		case RAFT_MISFIT_CERTIFICATE:
+			return "serves an expired certificate";
+		case RAFT_MISFIT_LIBRARY:
+			return "lacks a library or locale that a database needs";
+		case RAFT_MISFIT_COLLATION:
+			return "has another collation version than the indexes were built with";
+	}
+	return "has a fault that only a later version of pg_leader can name";
+}
+
 /*
  * The next primary needs a majority for its election, and enough voters for its commits
  * once it has left the silent ones behind.
  */
 Readiness
-readiness_judge(const RaftMembership *membership, int leader_id, const Fitness *fitness, bool has_database)
+readiness_judge(const RaftMembership *membership, int leader_id, const ReadinessFacts *facts, bool has_database)
 {
 	Readiness	readiness = {
 		.majority = membership_majority(membership).needed,
@@ -27,11 +55,11 @@ readiness_judge(const RaftMembership *membership, int leader_id, const Fitness *
 	{
 		RaftNodeRole role = membership->members[id].role;
 
-		if (id == leader_id || fitness[id] == FITNESS_NONE)
+		if (id == leader_id || !facts[id].votes || (role == RAFT_NODE_VOTER && facts[id].obstacle != NULL))
 			continue;
 		witnesses += role == RAFT_NODE_WITNESS;
 		readiness.ready_voters += role == RAFT_NODE_VOTER;
-		is_one_willing |= role == RAFT_NODE_VOTER && fitness[id] == FITNESS_WILLING;
+		is_one_willing |= role == RAFT_NODE_VOTER && facts[id].has_priority;
 	}
 	readiness.ready_nodes = readiness.ready_voters + witnesses;
 	readiness.needed_voters = Max(readiness.majority - witnesses, readiness.least_voters);
@@ -43,6 +71,102 @@ readiness_judge(const RaftMembership *membership, int leader_id, const Fitness *
 	else
 		readiness.lack = is_one_willing ? READINESS_COMPLETE : READINESS_LACKS_PRIORITY;
 	return readiness;
+}
+
+/* With a database, a node of priority 0 takes over if no other can. */
+static Takeover
+judge_takeover(const RaftMember *member, const ReadinessFacts *node, bool has_database, const char **reason)
+{
+	if (member->wanted != RAFT_NODE_VOTER)
+		*reason = member->wanted == RAFT_NODE_WITNESS ? "is a witness" : "is a replica";
+	else if (node->obstacle != NULL)
+		*reason = node->obstacle;
+	else if (member->role != RAFT_NODE_VOTER)
+		*reason = "is not a voter until it has caught up";
+	else if (!node->votes)
+		*reason = "has no vote";
+	else if (!node->has_priority)
+	{
+		*reason = "has priority 0";
+		return has_database ? TAKEOVER_LAST_RESORT : TAKEOVER_NO;
+	}
+	else
+	{
+		*reason = readiness_misfit_phrase(node->misfit);
+		return *reason != NULL ? TAKEOVER_LAST_RESORT : TAKEOVER_YES;
+	}
+	return TAKEOVER_NO;
+}
+
+/*
+ * What the present leader would lack without that follower.  The quorum of votes is not that of
+ * commits: a node may vote although it does not stream, and min_copies may ask for more.
+ */
+static ReadinessLack
+find_lack_without(const RaftMembership *membership, const ReadinessFacts *facts, bool has_database, int node_id)
+{
+	RaftNodeRole own_role = membership->members[node_id].role;
+	int			votes = 0;
+	int			copies = 0;
+
+	for (int id = 0; id < membership->count; id++)
+	{
+		RaftNodeRole role = membership->members[id].role;
+
+		votes += id != node_id && role >= RAFT_NODE_WITNESS && facts[id].votes;
+		copies += id != node_id && role == RAFT_NODE_VOTER && facts[id].confirms;
+	}
+
+	/* What a node does not give now, its absence cannot take away. */
+	if (own_role >= RAFT_NODE_WITNESS && facts[node_id].votes && votes < membership_majority(membership).needed)
+		return READINESS_LACKS_MAJORITY;
+	if (has_database && own_role == RAFT_NODE_VOTER && facts[node_id].confirms &&
+		copies < membership_least_voters(membership))
+		return READINESS_LACKS_VOTERS;
+	return READINESS_COMPLETE;
+}
+
+/* Has the cluster fewer than three voting nodes, of which all but that one do their part? */
+static bool
+is_too_small(const RaftMembership *membership, const ReadinessFacts *facts, bool has_database, int node_id)
+{
+	int			voting = 0;
+
+	for (int id = 0; id < membership->count; id++)
+	{
+		RaftNodeRole role = membership->members[id].role;
+
+		if (role < RAFT_NODE_WITNESS)
+			continue;
+		if (id != node_id && (!facts[id].votes || (has_database && role == RAFT_NODE_VOTER && !facts[id].confirms)))
+			return false;
+		voting++;
+	}
+	return voting < 3;
+}
+
+Verdict
+readiness_verdict(const RaftMembership *membership, int leader_id, const ReadinessFacts *facts, bool has_database,
+				  int node_id)
+{
+	Verdict		verdict = {0};
+	bool		leads = node_id == leader_id;
+	ReadinessLack lack = leads ? readiness_judge(membership, leader_id, facts, has_database).lack :
+		find_lack_without(membership, facts, has_database, node_id);
+
+	verdict.takeover = judge_takeover(&membership->members[node_id], &facts[node_id], has_database,
+									  &verdict.takeover_reason);
+	if (lack == READINESS_LACKS_MAJORITY)
+		verdict.needed_reason = leads ? "leads, and too few other nodes are ready to elect a successor" :
+			"is needed for a majority of the votes";
+	else if (lack == READINESS_LACKS_VOTERS)
+		verdict.needed_reason = leads ? "leads, and too few standbys are ready for a successor's commits" :
+			"is needed to confirm commits";
+	else if (lack == READINESS_LACKS_PRIORITY && !has_database)
+		verdict.needed_reason = "leads, and all nodes that could take over have priority 0";
+	verdict.is_dispensable = verdict.needed_reason == NULL;
+	verdict.is_needed_anyway = !verdict.is_dispensable && is_too_small(membership, facts, has_database, node_id);
+	return verdict;
 }
 
 int

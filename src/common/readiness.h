@@ -1,11 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * readiness.h
- *		Could the cluster go on if its leader were lost now?
+ *		The verdict on each node: could it take over, and could the cluster do without it?
  *
- * The one rule behind the server's findings, its metrics, and "pg_leaderctl check".  They
- * differ only in what they can see of each node: a server has the heartbeats, and the
- * program has the servers' own answers.
+ * These are pure functions of what is known of the nodes.  The leader knows that from their
+ * acknowledgements (report/availability.h), and shows the verdicts in pg_leader_readiness,
+ * where pg_leaderctl reads them.  If the leader cannot tell them, the program gets the same
+ * facts from the servers' own answers.  The leader's ranks (raft/succession.c) go by the
+ * same RaftMisfit.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,27 +16,58 @@
 
 #include "raft/raft.h"
 
-/* What a node could do in a failover, as far as its role lets it. */
-typedef enum Fitness
+/* What is known of a member.  Phrases, here and below, follow the name of the node. */
+typedef struct ReadinessFacts
 {
-	FITNESS_NONE = 0,
-	FITNESS_READY,				/* vote for a new leader, and follow it */
-	FITNESS_WILLING				/* that, and its priority is above 0 */
-} Fitness;
+	bool		votes;			/* it is heard, and would answer a candidate */
+	bool		confirms;		/* it streams from the primary, or is that */
+	const char *obstacle;		/* why it could not follow a new leader, or
+								 * become one; NULL: it could */
+	bool		has_priority;	/* above 0 */
+	RaftMisfit	misfit;
+} ReadinessFacts;
 
-/* The first thing that is missing. */
+/* From the best to the worst. */
+typedef enum Takeover
+{
+	TAKEOVER_YES,
+	TAKEOVER_LAST_RESORT,		/* only if no better node can */
+	TAKEOVER_NO
+} Takeover;
+
+/* What the cluster would lack without a node, or without several. */
 typedef enum ReadinessLack
 {
 	READINESS_COMPLETE,
-	READINESS_LACKS_MAJORITY,	/* for the election */
-	READINESS_LACKS_VOTERS,		/* for the next leader's commits */
-	READINESS_LACKS_PRIORITY	/* no ready voter is willing */
+	READINESS_LACKS_MAJORITY,	/* for an election, or for the lease */
+	READINESS_LACKS_VOTERS,		/* for commits */
+	READINESS_LACKS_PRIORITY	/* to replace the leader, there are only nodes
+								 * of priority 0 */
 } ReadinessLack;
 
-/* The leader is not counted among the ready ones. */
+typedef struct Verdict
+{
+	Takeover	takeover;		/* the leader has its own verdict too */
+	const char *takeover_reason;	/* NULL with TAKEOVER_YES */
+
+	/*
+	 * Without this node, a majority would vote and commits would go on.  For
+	 * the leader, that is after a failover.
+	 */
+	bool		is_dispensable;
+	const char *needed_reason;	/* NULL if it is dispensable */
+
+	/*
+	 * It is needed only because the cluster has fewer than three voting
+	 * nodes, and the other one, if any, is well.  Waiting would not help.
+	 */
+	bool		is_needed_anyway;
+} Verdict;
+
+/* What is left without the leader. */
 typedef struct Readiness
 {
-	ReadinessLack lack;
+	ReadinessLack lack;			/* the first thing that is missing */
 	int			ready_nodes;	/* voters and witnesses */
 	int			majority;
 	int			ready_voters;
@@ -43,9 +76,22 @@ typedef struct Readiness
 								 * witnesses */
 } Readiness;
 
-/* "fitness" is indexed by node ID.  Without a database, there are no commits to care for. */
+/* As the view shows them, by Takeover. */
+extern const char *const takeover_names[TAKEOVER_NO + 1];
+
+/*
+ * The verdict on one member; its phrases are constant, or those of the facts.  "facts" is indexed
+ * by node ID.  Without a database, there are no commits to care for.
+ */
+extern Verdict readiness_verdict(const RaftMembership *membership, int leader_id,
+								 const ReadinessFacts *facts, bool has_database, int node_id);
+
+/* The numbers behind the verdict on the leader: could the others go on if it were lost now? */
 extern Readiness readiness_judge(const RaftMembership *membership, int leader_id,
-								 const Fitness *fitness, bool has_database);
+								 const ReadinessFacts *facts, bool has_database);
+
+/* A constant phrase; NULL if that does not count against a node. */
+extern const char *readiness_misfit_phrase(RaftMisfit misfit);
 
 /* On how many nodes a commit would be if each node had its wanted role. */
 extern int	readiness_wanted_copies(const RaftMembership *membership);

@@ -57,6 +57,24 @@ typedef enum RaftRoom
 	RAFT_ROOM_NONE
 } RaftRoom;
 
+/*
+ * The worst way in which a node would serve differently from the primary if it took over, from
+ * the best to the worst.  Only a value above RAFT_MISFIT_NONE counts against the node.
+ */
+typedef enum RaftMisfit
+{
+	RAFT_MISFIT_UNTOLD = 0,
+	RAFT_MISFIT_NONE,
+	RAFT_MISFIT_FILE,			/* it lacks a program or file that a setting
+								 * names, such as that of the archive */
+	RAFT_MISFIT_SETTINGS,		/* its sessions get other settings */
+	RAFT_MISFIT_CERTIFICATE,	/* it serves one that has expired */
+	RAFT_MISFIT_LIBRARY,		/* it lacks a library or a locale that a
+								 * database needs */
+	RAFT_MISFIT_COLLATION		/* it has another version of one, so indexes
+								 * may give wrong results */
+} RaftMisfit;
+
 /* A datagram has no room for the two highest bits of a role's OID. */
 #define RAFT_ROLE_OID_BITS		30
 
@@ -93,6 +111,7 @@ typedef struct RaftFollowerReport
 	bool		lacks_slot_copy;	/* of one of the primary's slots */
 	bool		lacks_slot_wal; /* or WAL or mapping files that a copy needs */
 	uint8_t		room;			/* a RaftRoom */
+	uint8_t		misfit;			/* a RaftMisfit, up to 7 */
 
 	uint8_t		replay_state;	/* a ReplayState, up to 7 */
 	uint64_t	replay_rate;	/* bytes per second, rounded down to whole

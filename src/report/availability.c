@@ -22,6 +22,7 @@
 typedef struct Standbys
 {
 	int			confirming;		/* voters, as the leader knows */
+	ReadinessFacts nodes[RAFT_MAX_NODES];	/* with the leader */
 	Readiness	readiness;
 	int			problem_count;
 	Findings	problems;
@@ -198,35 +199,33 @@ can_vote(const AvailabilityFacts *facts, int id)
 static void
 survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 {
-	Fitness		fitness[RAFT_MAX_NODES] = {0};
-
 	memset(standbys, 0, sizeof(*standbys));
 	for (int id = 0; id < facts->membership->count; id++)
 	{
 		const RaftMember *member = &facts->membership->members[id];
 		bool		is_self = id == facts->node_id;
 		bool		is_voter = member->role == RAFT_NODE_VOTER;
+		ReadinessFacts *node = &standbys->nodes[id];
 		const char *problem;
 
 		if (member->role == RAFT_NODE_NONE)
 			continue;
+		node->votes = can_vote(facts, id);
+		node->confirms = id == facts->view->leader_id || (leads(facts) && stream_problem(facts, id) == NULL);
+		node->has_priority = (is_self ? facts->view->timings.priority : facts->peers[id].priority) > 0;
+		node->misfit = is_self || leads(facts) ? facts->misfits[id] : RAFT_MISFIT_UNTOLD;
 		if (id == facts->view->leader_id)
 		{
 			/* It could not rejoin after a failover. */
 			add_problem(standbys, FINDING_NODE_NOT_READY, id, is_self ? NULL : login_problem(facts, id));
 			continue;
 		}
-		if (is_voter && leads(facts) && stream_problem(facts, id) == NULL)
-			standbys->confirming++;
+		standbys->confirming += is_voter && node->confirms;
 		problem = is_self ? NULL : peer_problem(facts, id);
-		if (member->role == RAFT_NODE_WITNESS && can_vote(facts, id))
-			fitness[id] = FITNESS_READY;
-		if (is_voter && (is_self ? is_self_fit(facts) : problem == NULL))
-			fitness[id] = (is_self ? facts->view->timings.priority : facts->peers[id].priority) > 0 ?
-				FITNESS_WILLING : FITNESS_READY;
+		node->obstacle = is_self && !is_self_fit(facts) ? "is not ready, as its note says" : problem;
 
 		/* diagnosis.c has named it, with its role. */
-		if (member->role != member->wanted && !is_self && !can_vote(facts, id))
+		if (member->role != member->wanted && !is_self && !node->votes)
 			continue;
 
 		/* A login that fails at the leader alone does not hinder a failover. */
@@ -237,7 +236,7 @@ survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 	if (standbys->problem_count > PROBLEMS_MAX)
 		findings_add(&standbys->problems, FINDING_NODE_NOT_READY, FINDING_NO_NODE,
 					 psprintf("and %d more nodes", standbys->problem_count - PROBLEMS_MAX));
-	standbys->readiness = readiness_judge(facts->membership, facts->view->leader_id, fitness, true);
+	standbys->readiness = readiness_judge(facts->membership, facts->view->leader_id, standbys->nodes, true);
 }
 
 /* ----------
@@ -367,6 +366,16 @@ availability_readiness(const AvailabilityFacts *facts)
 
 	survey_standbys(facts, &standbys);
 	return standbys.readiness;
+}
+
+void
+availability_verdicts(const AvailabilityFacts *facts, Verdict *verdicts)
+{
+	Standbys	standbys;
+
+	survey_standbys(facts, &standbys);
+	for (int id = 0; id < facts->membership->count; id++)
+		verdicts[id] = readiness_verdict(facts->membership, facts->view->leader_id, standbys.nodes, true, id);
 }
 
 bool

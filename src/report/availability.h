@@ -36,6 +36,7 @@ typedef struct AvailabilityFacts
 	bool		has_failover_worker;
 	PeerStatus	statuses[RAFT_MAX_NODES];	/* this node's too */
 	RaftRoom	rooms[RAFT_MAX_NODES];	/* of others, only on a leader */
+	RaftMisfit	misfits[RAFT_MAX_NODES];	/* likewise */
 
 	/* These matter on a primary only. */
 	bool		has_lease;
@@ -50,6 +51,9 @@ extern void availability_describe(Findings *findings, const AvailabilityFacts *f
 
 /* How many standbys could take part in a failover now, and how many it needs. */
 extern Readiness availability_readiness(const AvailabilityFacts *facts);
+
+/* The verdicts on all members, by node ID.  Only the leader knows enough for those on others. */
+extern void availability_verdicts(const AvailabilityFacts *facts, Verdict *verdicts);
 
 /*
  * How much of the leader's WAL a standby at that position lacks, if that is known:

@@ -33,6 +33,7 @@ peer_status_init(PeerStatusTable *status_table)
 		pg_atomic_init_u32(&status_table->lacks[i], 0);
 		pg_atomic_init_u64(&status_table->archived[i], 0);
 		pg_atomic_init_u32(&status_table->rooms[i], RAFT_ROOM_UNTOLD);
+		pg_atomic_init_u32(&status_table->misfits[i], RAFT_MISFIT_UNTOLD);
 	}
 	pg_atomic_init_u32(&status_table->rounds, 0);
 	pg_atomic_init_u64(&status_table->asked, 0);
@@ -106,6 +107,18 @@ peer_status_set_room(PeerStatusTable *status_table, int32 node_id, RaftRoom room
 	pg_atomic_write_u32(&status_table->rooms[node_id], room <= RAFT_ROOM_NONE ? room : RAFT_ROOM_UNTOLD);
 }
 
+RaftMisfit
+peer_status_misfit(PeerStatusTable *status_table, int32 node_id)
+{
+	return (RaftMisfit) pg_atomic_read_u32(&status_table->misfits[node_id]);
+}
+
+void
+peer_status_set_misfit(PeerStatusTable *status_table, int32 node_id, RaftMisfit misfit)
+{
+	pg_atomic_write_u32(&status_table->misfits[node_id], misfit);
+}
+
 static LoginAnswer
 answer_to(PeerStatusTable *status_table, int32 node_id, LoginCheck check)
 {
@@ -137,6 +150,7 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 		report->archived_first = peer_status_archived(status_table, message->from, &archived_count);
 		report->archived_count = (uint32) archived_count;
 		report->room = (uint8) peer_status_room(status_table, message->from);
+		report->misfit = (uint8) peer_status_misfit(status_table, message->from);
 	}
 
 	if ((!asks && message->type != RAFT_MESSAGE_HEARTBEAT_ACK) || CHECK_TERM(check) != message->subject_term)
@@ -171,6 +185,7 @@ learn_answer(PeerStatusTable *status_table, const RaftMessage *ack)
 						(report->lacks_slot_wal ? LACKS_SLOT_WAL : 0));
 	peer_status_set_archived(status_table, ack->from, report->archived_first, report->archived_count);
 	peer_status_set_room(status_table, ack->from, (RaftRoom) report->room);
+	peer_status_set_misfit(status_table, ack->from, (RaftMisfit) report->misfit);
 	if (CHECK_TERM(check) != ack->subject_term || CHECK_ROUND(check) != ack->login_round ||
 		(answer != ANSWER_WORKS && answer != ANSWER_FAILS))
 		return false;

@@ -9,7 +9,8 @@
  * is repeated in each heartbeat, and its result in each acknowledgement.
  *
  * An acknowledgement also tells what a standby lacks to serve the replication slots, which WAL
- * segments it has archived for the leader, and how much room it has.
+ * segments it has archived for the leader, how much room it has, and how well it would fit as
+ * the primary.
  *
  * None of this matters to safety.  All fields are atomic.
  *
@@ -54,6 +55,7 @@ typedef struct PeerStatusTable
 	pg_atomic_uint32 lacks[RAFT_MAX_NODES];
 	pg_atomic_uint64 archived[RAFT_MAX_NODES];
 	pg_atomic_uint32 rooms[RAFT_MAX_NODES];
+	pg_atomic_uint32 misfits[RAFT_MAX_NODES];
 
 	/* The failover worker's, on a leader. */
 	pg_atomic_uint32 rounds;
@@ -90,6 +92,10 @@ extern void peer_status_set_archived(PeerStatusTable *status_table, int32 node_i
 /* How much room that node has: this node itself, or a follower as it last told this leader. */
 extern RaftRoom peer_status_room(PeerStatusTable *status_table, int32 node_id);
 extern void peer_status_set_room(PeerStatusTable *status_table, int32 node_id, RaftRoom room);
+
+/* The same for how well it would fit as the primary.  Any process may set this node's. */
+extern RaftMisfit peer_status_misfit(PeerStatusTable *status_table, int32 node_id);
+extern void peer_status_set_misfit(PeerStatusTable *status_table, int32 node_id, RaftMisfit misfit);
 
 /* Ticker: fill in an outgoing message. */
 extern void peer_status_tell(PeerStatusTable *status_table, RaftMessage *message);

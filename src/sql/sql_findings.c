@@ -54,6 +54,7 @@ sql_findings_availability_facts(const PublishedState *state, const RaftMembershi
 	{
 		facts.statuses[id] = peer_status_read(&shared_state->failover.status_table, id);
 		facts.rooms[id] = peer_status_room(&shared_state->failover.status_table, id);
+		facts.misfits[id] = peer_status_misfit(&shared_state->failover.status_table, id);
 		if (walsenders_flushed_by(id) != InvalidXLogRecPtr)
 			facts.followers[id] = walsenders_is_catching_up(id) ? FOLLOWER_CATCHING_UP : FOLLOWER_STREAMING;
 	}

@@ -160,6 +160,7 @@ static const Bits refusal_bits = {16, 48};
 static const Bits can_store_bits = {0, 1};
 static const Bits says_new_bits = {1, 1};
 static const Bits room_bits = {2, 3};
+static const Bits misfit_bits = {5, 3};
 static const Bits sync_bits = {8, 12};
 static const Bits link_bits = {20, 12};
 static const Bits answer_bits = {32, 32};
@@ -249,8 +250,9 @@ put_follower_report(uint8_t *d, const RaftFollowerReport *report)
 		answer = report->severity < ANSWER_IS_PENDING - 1 ? 1 + report->severity : ANSWER_IS_PENDING - 1;
 	put_number(d + OFFSET_NONCE, 8,
 			   put_bits(can_store_bits, report->can_store) | put_bits(says_new_bits, report->says_new) |
-			   put_bits(room_bits, report->room) | put_bits(sync_bits, report->sync_ms) |
-			   put_bits(link_bits, report->link_ms) | put_bits(answer_bits, answer));
+			   put_bits(room_bits, report->room) | put_bits(misfit_bits, report->misfit) |
+			   put_bits(sync_bits, report->sync_ms) | put_bits(link_bits, report->link_ms) |
+			   put_bits(answer_bits, answer));
 	put_number(d + OFFSET_RANK_DELAY, 8,
 			   put_bits(archived_count_bits, report->archived_count) |
 			   put_bits(archived_first_bits, report->archived_first));
@@ -274,6 +276,7 @@ get_follower_report(const uint8_t *d, RaftFollowerReport *report)
 	report->can_store = get_bits(can_store_bits, number) != 0;
 	report->says_new = get_bits(says_new_bits, number) != 0;
 	report->room = (uint8_t) get_bits(room_bits, number);
+	report->misfit = (uint8_t) get_bits(misfit_bits, number);
 	report->sync_ms = (uint16_t) get_bits(sync_bits, number);
 	report->link_ms = (uint16_t) get_bits(link_bits, number);
 	if (answer == ANSWER_IS_PENDING)

@@ -102,7 +102,7 @@
  *	0		can_store
  *	1		says_new
  *	2-4		room
- *	5-7		kept free
+ *	5-7		misfit
  *	8-19	sync_ms
  *	20-31	link_ms
  *	32-63	0: RAFT_ANSWER_NEVER; all set: RAFT_ANSWER_PENDING; else 1 + severity

@@ -168,14 +168,14 @@ ctl_check_copies(CtlCheck *check)
 static Readiness
 judge(const CtlCheck *check)
 {
-	Fitness		fitness[RAFT_MAX_NODES] = {0};
+	ReadinessFacts facts[RAFT_MAX_NODES] = {0};
 
 	for (int id = 0; id < check->membership.count; id++)
 	{
 		if (!check->nodes[id].is_unfit)
-			fitness[id] = check->nodes[id].never_leads ? FITNESS_READY : FITNESS_WILLING;
+			facts[id] = (ReadinessFacts) {.votes = true,.has_priority = !check->nodes[id].never_leads};
 	}
-	return readiness_judge(&check->membership, check->leader_id, fitness, check->has_failover);
+	return readiness_judge(&check->membership, check->leader_id, facts, check->has_failover);
 }
 
 /* With failover, a node of priority 0 takes over if no other can. */
@@ -221,7 +221,7 @@ static void
 check_zone(CtlCheck *check, const char *const *zones, const char *zone)
 {
 	const RaftMembership *membership = &check->membership;
-	Fitness		fitness[RAFT_MAX_NODES] = {0};
+	ReadinessFacts facts[RAFT_MAX_NODES] = {0};
 	int			copies = membership_copies(membership).needed;
 	int			voters = 0;
 	bool		lacks_others = false;
@@ -238,9 +238,9 @@ check_zone(CtlCheck *check, const char *const *zones, const char *zone)
 		else if (check->nodes[id].is_unfit)
 			lacks_others |= member->wanted >= RAFT_NODE_WITNESS;
 		else
-			fitness[id] = check->nodes[id].never_leads ? FITNESS_READY : FITNESS_WILLING;
+			facts[id] = (ReadinessFacts) {.votes = true,.has_priority = !check->nodes[id].never_leads};
 	}
-	rest = readiness_judge(membership, CTL_NONE, fitness, check->has_failover);
+	rest = readiness_judge(membership, CTL_NONE, facts, check->has_failover);
 	if (rest.lack == READINESS_LACKS_MAJORITY)
 		lack = ctl_check_text(check, "%d of %d needed nodes would be ready", rest.ready_nodes, rest.majority);
 	else if (rest.lack == READINESS_LACKS_VOTERS)
