@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * extension.h
- *		Puts the schema before the extension's functions and views in a statement.
+ *		Fits a statement to the extension as it is installed: its schema, version and privileges.
  *
  * Other roles may create objects in the extension's schema, and a function or an operator
  * of theirs that fits its arguments better beats that of pg_catalog.  So the schema is
@@ -28,16 +28,33 @@
 #define CTL_MAY_CALL(function)	"has_function_privilege(to_regprocedure(" CTL_NAMES(function) ")::oid, 'EXECUTE')"
 
 /*
- * The rows of a query as one text.  A function is looked up, and its privilege checked, even if
- * a statement never gets to it.  In this form, a CASE can guard the call.
+ * The server looks a function up, and checks its privilege, even if a statement never gets to it.
+ * So these choose between two pieces of SQL before the statement is sent, for each server by itself.
+ * A piece may be anything from nothing to a whole statement, and may have choices of its own.
+ *
+ * CTL_SINCE("0.5", ...) chooses "then" if the extension is of that version or a later one.
+ * CTL_IF_MAY_CALL("pg_leader_f(integer)", ...) does if that function exists, and the user may call it.
+ * A function of PostgreSQL is written with "pg_catalog.".
  */
-#define CTL_AS_XML(query)		"query_to_xml(" CTL_NAMES(query) ", false, true, '')::text"
+#define CTL_IF_MARK			"/*if "
+#define CTL_ELSE_MARK		"/*else*/"
+#define CTL_END_MARK		"/*end*/"
+#define CTL_CHOICE(condition, then, otherwise) \
+	CTL_IF_MARK condition "*/" then CTL_ELSE_MARK otherwise CTL_END_MARK
+#define CTL_SINCE(version, then, otherwise)			CTL_CHOICE(version, then, otherwise)
+#define CTL_IF_MAY_CALL(function, then, otherwise)	CTL_CHOICE(function, then, otherwise)
 
 /* Has a row if so.  Asked first, so that no error is left in the log of an older server. */
 #define CTL_FINDINGS_ARE_READABLE "SELECT true WHERE " CTL_MAY_CALL("pg_leader_get_findings()")
 
-/* Has one row, which describes the extension. */
-extern const char *const ctl_extension_query;
+/*
+ * Notes the functions by which the statement chooses.  Returns whether "extension", a result of the
+ * next query or NULL, tells about all of them.
+ */
+extern bool ctl_extension_prepare(const PGresult *extension, const char *statement);
+
+/* An allocated query of one row, which describes the extension. */
+extern char *ctl_extension_query(void);
 
 typedef enum CtlExtensionColumn
 {
@@ -46,7 +63,9 @@ typedef enum CtlExtensionColumn
 	CTL_EXTENSION_USER,			/* the session's, quoted likewise */
 	CTL_EXTENSION_IS_USABLE,	/* t or f */
 	CTL_EXTENSION_VERSION,
-	CTL_EXTENSION_IDENTITY		/* changes with schema and version */
+	CTL_EXTENSION_IDENTITY,		/* changes with schema and version */
+	CTL_EXTENSION_FUNCTIONS		/* from here on: t for each noted function
+								 * that may be called */
 } CtlExtensionColumn;
 
 /* If not, the statement can be sent as it is. */

@@ -15,28 +15,27 @@
 /* Not "node%d": a host that is called node1 is likely to have another ID. */
 #define NAME_BY_ID		"id%d"
 
-#define SERVERS \
-"SELECT concat_ws($$ $$, node_id, host, udp_port, coalesce(port, 0), cluster_id, name) AS member FROM pg_leader_get_servers()"
+#define SERVERS "SELECT node_id, host, udp_port, port, cluster_id, name FROM pg_leader_get_servers()"
 
 /* Before version 0.4, only the leader's port is told. */
 #define PEERS \
-"SELECT concat_ws($$ $$, p.node_id, host, port, CASE WHEN is_self THEN current_setting($$port$$)::integer" \
-" WHEN p.node_id = leader_id THEN leader_port END) AS member FROM pg_leader_get_peers() AS p, pg_leader_get_status()"
+"SELECT p.node_id, host, port, CASE WHEN is_self THEN current_setting('port')::integer" \
+" WHEN p.node_id = leader_id THEN leader_port END, NULL, NULL FROM pg_leader_get_peers() AS p, pg_leader_get_status()"
+
+#define NOBODY	"SELECT NULL::integer AS node_id, NULL, NULL, NULL, NULL, NULL"
 
 #define CLUSTER_NAME	"current_setting('pg_leader.cluster_name', true)"
 
 #define HAS_NODE_ID		"current_setting('pg_leader.node_id', true) = '%d' AND " CLUSTER_NAME " = '%s'"
-#define HAS_CLUSTER_ID \
-" AND CASE WHEN " CTL_MAY_CALL("pg_leader_get_servers()") " THEN " \
-CTL_AS_XML("SELECT cluster_id FROM pg_leader_get_servers() LIMIT 1") " ~ '^$|>%llu<' ELSE true END"
+#define HAS_CLUSTER_ID	" AND (" CTL_CLUSTER_ID " = '%llu') IS NOT FALSE"
 
 /* Has a row for each member, and at least one. */
 const char *const ctl_members_query =
 "SELECT pg_leader_node_id(), pg_leader_leader_id(), current_setting('pg_leader.witness', true), " CLUSTER_NAME ","
-" field[1], field[2], field[3], field[4], field[5], field[6] FROM (SELECT) AS one LEFT JOIN regexp_matches("
-"CASE WHEN " CTL_MAY_CALL("pg_leader_get_servers()") " THEN " CTL_AS_XML(SERVERS)
-" WHEN " CTL_MAY_CALL("pg_leader_get_peers()") " AND " CTL_MAY_CALL("pg_leader_get_status()") " THEN " CTL_AS_XML(PEERS) " END,"
-" '<member>([^<]*)<', 'g') AS line ON true, string_to_array(line[1], ' ') AS field ORDER BY field[1]::integer";
+" member.* FROM (SELECT) AS one LEFT JOIN ("
+CTL_IF_MAY_CALL("pg_leader_get_servers()", SERVERS,
+				CTL_IF_MAY_CALL("pg_leader_get_peers()", CTL_IF_MAY_CALL("pg_leader_get_status()", PEERS, NOBODY), NOBODY))
+") AS member ON true ORDER BY member.node_id";
 
 enum
 {

@@ -126,14 +126,20 @@ stop_canceler(CtlNode *node)
 }
 
 static void
+forget_extension(CtlNode *node)
+{
+	PQclear(node->extension);
+	node->extension = NULL;
+}
+
+static void
 disconnect(CtlNode *node)
 {
 	stop_canceler(node);
 	ctl_resolver_end(&node->resolver);
 	PQfinish(node->connection);
 	node->connection = NULL;
-	PQclear(node->extension);
-	node->extension = NULL;
+	forget_extension(node);
 	node->reused = false;
 }
 
@@ -303,11 +309,19 @@ send_query(const CtlServers *servers, CtlNode *node)
 	node->state = CTL_ASKING;
 	node->lost = false;
 	node->results = 0;
-	node->looks_up = node->extension == NULL;
+	node->looks_up = !ctl_extension_prepare(node->extension, node->query);
+	if (node->route->identity && !ctl_extension_prepare(node->extension, node->route->identity))
+		node->looks_up = true;
 	appendPQExpBuffer(text, "%s%s", preamble, servers->has_application_name ? "" : own_name);
 	appendPQExpBuffer(text, "SET LOCAL " INVOKER_SETTING " = '%s';", invoker());
 	if (node->looks_up)
-		appendPQExpBufferStr(text, ctl_extension_query);
+	{
+		char	   *lookup = ctl_extension_query();
+
+		forget_extension(node);
+		appendPQExpBufferStr(text, lookup);
+		pg_free(lookup);
+	}
 	else
 	{
 		char	   *assertion = ctl_extension_assertion(node->connection, node->extension);
@@ -417,10 +431,7 @@ take_result(CtlNode *node, PGresult *result)
 	{
 		if (!node->looks_up && node->results < EXTENSION_RESULT &&
 			sqlstate && strcmp(sqlstate, CTL_EXTENSION_CHANGED) == 0)
-		{
-			PQclear(node->extension);
-			node->extension = NULL;
-		}
+			forget_extension(node);
 		else if (!node->message && !rows && PQresultStatus(result) != PGRES_COMMAND_OK)
 			take_error(node, result);
 		PQclear(result);
@@ -483,6 +494,10 @@ conclude(const CtlServers *servers, CtlNode *node)
 		if (node->server->is_found && node->server->login && !node->hint && strcmp(node->sqlstate, INSUFFICIENT_PRIVILEGE) == 0)
 			node->hint = pg_strdup("After an upgrade, update the extension, and run \"pg_leaderctl init\" on the primary to renew the grants of the nodes' role.");
 		node->state = CTL_REFUSED;
+
+		/* The question may have been chosen by a privilege that is gone. */
+		if (strcmp(node->sqlstate, INSUFFICIENT_PRIVILEGE) == 0)
+			forget_extension(node);
 	}
 }
 

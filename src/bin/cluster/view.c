@@ -28,9 +28,8 @@
 #define YES_OR_NO(column) "CASE WHEN " column " THEN 'yes' WHEN NOT " column " THEN 'no' END"
 
 #define SYSTEM_IDENTIFIER \
-"CASE WHEN NOT in_recovery AND" \
-" has_function_privilege('pg_catalog.pg_control_system()', 'EXECUTE') THEN" \
-" substring(" CTL_AS_XML("SELECT system_identifier FROM pg_catalog.pg_control_system()") " FROM '>([0-9]+)<') END"
+CTL_IF_MAY_CALL("pg_catalog.pg_control_system()", \
+				"CASE WHEN NOT in_recovery THEN (SELECT system_identifier FROM pg_control_system()) END", "NULL::bigint")
 
 /*
  * What pg_leader_transfer() waits for at most.  The setting in force may be an
@@ -53,8 +52,7 @@
 
 /* NULL if the function is missing, or forbidden. */
 #define WORD_OF(column, function, signature, arguments) \
-"CASE WHEN " CTL_MAY_CALL(function signature) " THEN" \
-" substring(" CTL_AS_XML("SELECT " column " FROM " function arguments) " FROM '>([a-z]+)<') END"
+CTL_IF_MAY_CALL(function signature, "(SELECT " column "::text FROM " function arguments ")", "NULL::text")
 
 #define TAKES_WRITES WORD_OF("takes_writes", "pg_leader_get_server_state", "()", "()")
 #define SERVER_STATE WORD_OF("server_state", "pg_leader_get_server_state", "()", "()")

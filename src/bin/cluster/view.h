@@ -16,8 +16,7 @@
  * apart: they have one name, and use the same node IDs.
  */
 #define CTL_CLUSTER_ID \
-"CASE WHEN " CTL_MAY_CALL("pg_leader_get_servers()") " THEN" \
-" substring(" CTL_AS_XML("SELECT cluster_id FROM pg_leader_get_servers() LIMIT 1") " FROM '>([0-9]+)<') END"
+CTL_IF_MAY_CALL("pg_leader_get_servers()", "(SELECT cluster_id FROM pg_leader_get_servers() LIMIT 1)", "NULL::text")
 
 /*
  * The column "is_primary", from pg_leader_status AS s.  A primary that lacks disk space or IDs does
@@ -27,9 +26,8 @@
 
 /* A condition for a row of pg_settings.  Before version 0.4 there is only PostgreSQL's flag, which can be set in vain. */
 #define CTL_AWAITS_RESTART \
-"CASE WHEN pending_restart AND " CTL_MAY_CALL("pg_leader_awaits_restart(text)") " THEN" \
-" strpos(" CTL_AS_XML("SELECT name FROM pg_settings WHERE pending_restart AND pg_leader_awaits_restart(name)") "," \
-" '>' || name || '<') > 0 ELSE pending_restart END"
+CTL_IF_MAY_CALL("pg_leader_awaits_restart(text)", \
+				"CASE WHEN pending_restart THEN pg_leader_awaits_restart(name) ELSE false END", "pending_restart")
 
 /* Microseconds of Unix time, which tell two servers from one that has two names. */
 #define CTL_STARTED_AT "(1000000 * extract(epoch FROM pg_postmaster_start_time()))::bigint"

@@ -150,8 +150,13 @@ execute(PGconn *connection, const char *statement, va_list arguments)
 	 */
 	if (ctl_extension_may_be_named(statement))
 	{
-		char	   *lookup = psprintf("SELECT " CTL_ALLOW_VIEWS("false") "; %s", ctl_extension_query);
+		char	   *query;
+		char	   *lookup;
 
+		(void) ctl_extension_prepare(NULL, statement);
+		query = ctl_extension_query();
+		lookup = psprintf("SELECT " CTL_ALLOW_VIEWS("false") "; %s", query);
+		pg_free(query);
 		result = PQexec(connection, lookup);
 		pg_free(lookup);
 		if (PQresultStatus(result) != PGRES_TUPLES_OK)
