@@ -13,6 +13,7 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "clock.h"
+#include "common/readiness.h"
 #include "compat.h"
 #include "config.h"
 #include "failover/stream/conninfo.h"
@@ -35,6 +36,9 @@
 /* By then, the queries that held up replay have been terminated. */
 #define STUCK_NS				(2 * CLOCK_NS_PER_S)
 
+/* For so long, a node that fits better may stand still before the elected one is promoted after all. */
+#define FITTER_PATIENCE_NS		(3 * CLOCK_NS_PER_S)
+
 /* A rejoin that fails again and again has no connection of this age. */
 #define LEAST_REJOIN_AGE_MS		2000
 
@@ -51,6 +55,17 @@ typedef struct Promotion
 } Promotion;
 
 static Promotion promotion;
+
+/* An elected node's wait for one that fits better. */
+typedef struct FitterWait
+{
+	uint64		term;
+	uint64		began_ns;
+	uint64		advanced_ns;	/* when that node last received WAL */
+	XLogRecPtr	received;
+	bool		is_under_way;
+	bool		is_given_up;
+} FitterWait;
 
 uint64
 promotion_timeout_ns(void)
@@ -188,6 +203,67 @@ give_way(Drive *drive, DatabaseCarryOut carry_out)
 	carry_out();
 }
 
+static RaftMisfit
+own_misfit(void)
+{
+	return peer_status_misfit(&shared_state->failover.status_table, config_node_id);
+}
+
+/* The limit leaves half of the core's timeout to the promotion. */
+static bool
+is_worth_waiting(FitterWait *wait, const Drive *drive, int32 successor)
+{
+	const RaftView *view = &drive->view;
+	uint64		patience_ns = FITTER_PATIENCE_NS + 4 * view->slow_write_ns + 2 * view->timings.heartbeat_interval_ns;
+	uint64		now_ns = clock_now_ns();
+	RaftPeerView peer;
+
+	if (wait->began_ns == 0)
+		wait->began_ns = wait->advanced_ns = now_ns;
+	if (raft_peer_view(drive->node, successor, &peer) && advances(&wait->received, peer.position.lsn))
+		wait->advanced_ns = now_ns;
+	return now_ns - wait->advanced_ns < patience_ns && now_ns - wait->began_ns < promotion_timeout_ns() / 2;
+}
+
+bool
+promotion_awaits_fitter(Drive *drive, DatabaseCarryOut carry_out)
+{
+	static FitterWait wait;
+	RaftMisfit	misfit = own_misfit();
+	RaftInput	input = {.type = RAFT_INPUT_TRANSFER};
+	bool		was_waiting = wait.is_under_way;
+	bool		is_ready;
+	int32		successor = raft_fitter_successor(drive->node, misfit, &is_ready);
+
+	if (wait.term != drive->view.term)
+		memset(&wait, 0, sizeof(wait));
+	wait.term = drive->view.term;
+	wait.is_under_way = false;
+	if (is_ready)
+	{
+		input.of.successor = successor;
+		if (drive_feed(drive, &input) == RAFT_OK)
+			ereport(LOG,
+					(errmsg("node %d hands over to node %d, which fits better", config_node_id, successor),
+					 errdetail("This node %s.", readiness_misfit_phrase(misfit))));
+		carry_out();
+	}
+	else if (successor != RAFT_NO_NODE && !wait.is_given_up)
+	{
+		wait.is_under_way = is_worth_waiting(&wait, drive, successor);
+		wait.is_given_up = !wait.is_under_way;
+		if (wait.is_given_up)
+			ereport(LOG,
+					(errmsg("node %d no longer waits for node %d to take over", config_node_id, successor),
+					 errdetail("That node has not caught up.  This node is promoted although it %s.",
+							   readiness_misfit_phrase(misfit))));
+	}
+	if (wait.is_under_way != was_waiting)
+		failover_note_set(NOTE_SWITCHOVER, was_waiting ? "" :
+						  psprintf("The promotion waits for node %d to catch up, as it may fit better.", successor));
+	return wait.is_under_way;
+}
+
 static void
 hand_over_if_slower(Drive *drive, DatabaseCarryOut carry_out)
 {
@@ -200,7 +276,7 @@ hand_over_if_slower(Drive *drive, DatabaseCarryOut carry_out)
 	RaftInput	input = {.type = RAFT_INPUT_TRANSFER};
 
 	/* The others cannot report a greater backlog than that. */
-	input.of.successor = raft_quicker_successor(drive->node, Min(backlog, PG_UINT32_MAX), is_stuck);
+	input.of.successor = raft_quicker_successor(drive->node, own_misfit(), Min(backlog, PG_UINT32_MAX), is_stuck);
 	if (input.of.successor == RAFT_NO_NODE)
 		return;
 	if (drive_feed(drive, &input) == RAFT_OK)

@@ -938,7 +938,8 @@ pg_leader_ticker_main(Datum main_arg)
 		{
 			primary_changes_observe(&ticker.drive.view);
 			database_tell_state(&ticker.drive, carry_out);
-			database_serve_promotion(&ticker.drive, carry_out);
+			if (!promotion_awaits_fitter(&ticker.drive, carry_out))
+				database_serve_promotion(&ticker.drive, carry_out);
 			database_mark_data(&ticker.drive, carry_out);
 			database_end_stall(&ticker.drive, carry_out);
 			promotion_watch(&ticker.drive, carry_out);

@@ -70,7 +70,11 @@ probe_note_peer(RaftNode *node, const RaftMessage *message)
 	peer->data_state = message->data_state;
 	peer->position = message->position;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+	{
 		peer->replay_backlog = message->replay_backlog;
+		peer->misfit = message->of_follower.misfit;
+		peer->streams = message->confirmed_lsn != 0;
+	}
 	peer->database = message->database;
 	peer->advertised_port = message->advertised_port;
 	peer->proves_streams = message->proves_streams;

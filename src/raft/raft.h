@@ -565,6 +565,7 @@ typedef struct RaftPeerView
 	int32_t		known_leader;	/* last heard of, or RAFT_NO_NODE */
 	uint64_t	known_leader_term;
 	bool		abstains;		/* last heard of */
+	bool		ranks_last;		/* last heard of */
 	uint64_t	acknowledged_ns;	/* leaders: when the newest acknowledged
 									 * round was sent; 0: none */
 	uint64_t	expiry_ns;		/* leaders: end of this voter's share of the
@@ -892,7 +893,14 @@ extern bool raft_is_replaceable(const RaftNode *node, const RaftPosition *needed
  * leadership now, so that writes resume sooner?  RAFT_NO_NODE: to nobody.  "is_stuck":
  * its replay stands still, so that even a few bytes are too many.
  */
-extern int32_t raft_quicker_successor(const RaftNode *node, uint64_t own_backlog, bool is_stuck);
+extern int32_t raft_quicker_successor(const RaftNode *node, RaftMisfit own_misfit, uint64_t own_backlog, bool is_stuck);
+
+/*
+ * For whom should an elected standby with that misfit delay its promotion?  RAFT_NO_NODE: for
+ * nobody.  With "is_ready", it can transfer its leadership to that node now.  Otherwise that
+ * node has yet to answer, or to receive the last WAL; the caller limits the wait.
+ */
+extern int32_t raft_fitter_successor(const RaftNode *node, RaftMisfit own_misfit, bool *is_ready);
 
 extern const RaftCounters *raft_counters(const RaftNode *node);
 

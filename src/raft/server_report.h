@@ -3,7 +3,7 @@
  * server_report.h
  *		What a message says about its sender's PostgreSQL server.
  *
- * The core carries these fields, but sends them as zero and never reads them.
+ * The core carries these fields, but sends them as zero, and reads only a follower's misfit.
  * The ticker fills them in before a message is sent, in any order, and
  * wire/wire.c alone decides which bits they take.  A zero always means that the
  * sender has not told, as a version that does not know a field sends that.
@@ -96,6 +96,7 @@ typedef struct RaftLeaderReport
 	uint8_t		trouble;		/* for which it resigns: a HealthTrouble */
 	uint8_t		end_cause;		/* why it resigns, or would if it exited now;
 								 * see primary_changes.c */
+	uint8_t		misfit;			/* HEARTBEAT: its own RaftMisfit, up to 7 */
 	bool		tells_refusal;
 	uint64_t	refused_ms;		/* if so: for how long it has refused writes */
 } RaftLeaderReport;

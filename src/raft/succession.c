@@ -68,12 +68,21 @@ succession_is_in_step(const RaftNode *node, int32_t peer_id)
 	return raft_compare_positions(&reached, &node->data.position) >= 0;
 }
 
+/* A node that has not told a misfit, as an older version does not, is not taken to have one. */
+static bool
+fits_worse(uint8_t one, uint8_t other)
+{
+	return one > other && one > RAFT_MISFIT_NONE;
+}
+
 /*
- * Does one of two fit peers come before the other?  One that could not hold a
- * lease, or could not write, not long ago comes last; before it one that lags
- * with the data, and would be refused.  Among the others, which are now a few
- * records ahead and now behind, priority decides, then the least WAL left to
- * replay, which a promotion waits for, then the position, then the id.
+ * Does one of two eligible peers come before the other?  One that could not hold a
+ * lease, or could not write, not long ago comes last; before it one that does not
+ * stream from this primary; before that one that fits worse; and before that one
+ * that lags with the data, and would be refused.  Among the others, which are now
+ * a few records ahead and now behind, priority decides, then the least WAL left to
+ * replay, which a promotion waits for, then that it is known to fit, then the
+ * position, then the id.
  */
 static bool
 comes_before(const RaftNode *node, int32_t one_id, int32_t other_id)
@@ -86,12 +95,18 @@ comes_before(const RaftNode *node, int32_t one_id, int32_t other_id)
 
 	if (one->ranks_last != other->ranks_last)
 		return other->ranks_last;
+	if (node->data.state == RAFT_DATA_PRIMARY && one->streams != other->streams)
+		return one->streams;
+	if (fits_worse(one->misfit, other->misfit) || fits_worse(other->misfit, one->misfit))
+		return one->misfit < other->misfit;
 	if (in_step != succession_is_in_step(node, other_id))
 		return in_step;
 	if (one->priority != other->priority)
 		return one->priority > other->priority;
 	if (one->replay_backlog / BACKLOG_STEP_BYTES != other->replay_backlog / BACKLOG_STEP_BYTES)
 		return one->replay_backlog < other->replay_backlog;
+	if (one->misfit != other->misfit)
+		return one->misfit == RAFT_MISFIT_NONE;
 	return order != 0 ? order > 0 : one_id < other_id;
 }
 
@@ -169,7 +184,7 @@ has_less_to_replay(const RaftNode *node, int32_t peer_id, uint64_t limit)
  * A node tries this once.  Its successor may be unable to win, and then it is elected again.
  */
 int32_t
-raft_quicker_successor(const RaftNode *node, uint64_t own_backlog, bool is_stuck)
+raft_quicker_successor(const RaftNode *node, RaftMisfit own_misfit, uint64_t own_backlog, bool is_stuck)
 {
 	uint64_t	margin = is_stuck ? 0 : WORTHWHILE_BYTES;
 	uint64_t	limit = own_backlog > margin ? own_backlog - margin : 0;
@@ -179,11 +194,57 @@ raft_quicker_successor(const RaftNode *node, uint64_t own_backlog, bool is_stuck
 	if (primary_promote_to(node) == 0 || node->was_in_transfer || first == RAFT_NO_NODE)
 		return RAFT_NO_NODE;
 	if (node->peers[first].ranks_last || node->peers[first].priority < node->config.timings.priority ||
+		fits_worse(node->peers[first].misfit, (uint8_t) own_misfit) ||
 		!succession_has_all(node, first) || !has_less_to_replay(node, first, limit))
 		return RAFT_NO_NODE;
 	for (int32_t i = 0; i < node->config.node_count; i++)
 		quicker += has_less_to_replay(node, i, limit);
 	return quicker >= membership_copies(&node->wanted.membership).needed ? first : RAFT_NO_NODE;
+}
+
+/* Does that peer only have to acknowledge a heartbeat of this term, or to store this leader's stamp? */
+static bool
+may_become_eligible(const RaftNode *node, int32_t peer_id)
+{
+	const RaftPeer *peer = &node->peers[peer_id];
+
+	return peer_id != node->config.node_id && probe_is_in_touch(node, peer) &&
+		(peer->acknowledged_ns == 0 || !exchange_has_own_stamp(node, &peer->stamp)) &&
+		peer->standing == RAFT_MEMBER && !peer->abstains && peer->priority > 0 && !peer->ranks_last &&
+		peer->data_state == RAFT_DATA_STANDBY && exchange_role(node, peer_id) == RAFT_NODE_VOTER;
+}
+
+/*
+ * A few bytes of WAL can also elect a node that fits worse than another.  It has to give way
+ * before its promotion, as its first writes might damage an index.  Meanwhile the other node
+ * streams these bytes from it.
+ *
+ * As above, a node tries this once, and never if its predecessor has named it.
+ */
+int32_t
+raft_fitter_successor(const RaftNode *node, RaftMisfit own_misfit, bool *is_ready)
+{
+	int32_t		first;
+
+	*is_ready = false;
+	if (own_misfit <= RAFT_MISFIT_NONE || primary_promote_to(node) == 0 || node->was_in_transfer ||
+		node->wanted.membership.is_paused)
+		return RAFT_NO_NODE;
+	first = succession_first(node);
+	if (first != RAFT_NO_NODE && !node->peers[first].ranks_last &&
+		fits_worse((uint8_t) own_misfit, node->peers[first].misfit))
+	{
+		*is_ready = succession_has_all(node, first);
+		return first;
+	}
+
+	/* The lease needs only a majority, and the fitter node may be the last to answer. */
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		if (may_become_eligible(node, i))
+			return i;
+	}
+	return RAFT_NO_NODE;
 }
 
 /* Leaders, at the start of a term: nobody has acknowledged anything yet. */

@@ -100,6 +100,7 @@ raft_peer_view(const RaftNode *node, int32_t peer_id, RaftPeerView *view)
 	view->known_leader = peer->known_leader;
 	view->known_leader_term = peer->known_leader_term;
 	view->abstains = peer->abstains;
+	view->ranks_last = peer->ranks_last;
 	view->rank = RAFT_NO_RANK;
 	if (node->role == RAFT_LEADER)
 	{

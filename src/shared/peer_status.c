@@ -38,6 +38,7 @@ peer_status_init(PeerStatusTable *status_table)
 	pg_atomic_init_u32(&status_table->rounds, 0);
 	pg_atomic_init_u64(&status_table->asked, 0);
 	pg_atomic_init_u64(&status_table->received, 0);
+	pg_atomic_init_u32(&status_table->leader_misfit, RAFT_MISFIT_UNTOLD);
 	pg_atomic_init_u64(&status_table->refused_term, 0);
 	pg_atomic_init_u64(&status_table->first_refused_ns, 0);
 	pg_atomic_init_u64(&status_table->last_refused_ns, 0);
@@ -119,6 +120,12 @@ peer_status_set_misfit(PeerStatusTable *status_table, int32 node_id, RaftMisfit 
 	pg_atomic_write_u32(&status_table->misfits[node_id], misfit);
 }
 
+RaftMisfit
+peer_status_leader_misfit(PeerStatusTable *status_table)
+{
+	return (RaftMisfit) pg_atomic_read_u32(&status_table->leader_misfit);
+}
+
 static LoginAnswer
 answer_to(PeerStatusTable *status_table, int32 node_id, LoginCheck check)
 {
@@ -139,6 +146,8 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 	if (message->known_leader_term != 0 &&
 		message->known_leader_term == pg_atomic_read_u64(&status_table->refused_term))
 		message->conditions |= CONDITION_NO_STREAM;
+	if (asks)
+		message->of_leader.misfit = (uint8) peer_status_misfit(status_table, message->from);
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 	{
 		RaftFollowerReport *report = &message->of_follower;
@@ -163,10 +172,13 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 }
 
 static bool
-learn_check(PeerStatusTable *status_table, const RaftMessage *heartbeat)
+learn_heartbeat(PeerStatusTable *status_table, const RaftMessage *heartbeat)
 {
 	LoginCheck	check = 0;
 
+	/* That question takes the place of the misfit in a datagram. */
+	if (heartbeat->of_leader.question != RAFT_QUESTION_FAULTS)
+		pg_atomic_write_u32(&status_table->leader_misfit, heartbeat->of_leader.misfit);
 	if (heartbeat->login_round != 0)
 		check = MAKE_CHECK(heartbeat->subject_term, heartbeat->login_round, heartbeat->of_leader.login_target);
 	return pg_atomic_exchange_u64(&status_table->received, check) != check;
@@ -203,7 +215,7 @@ peer_status_learn(PeerStatusTable *status_table, const RaftMessage *message)
 		return false;
 	has_news = pg_atomic_exchange_u32(&status_table->statuses[message->from], pack(status)) != pack(status);
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
-		return learn_check(status_table, message) || has_news;
+		return learn_heartbeat(status_table, message) || has_news;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 		return learn_answer(status_table, message) || has_news;
 	return has_news;

@@ -63,6 +63,7 @@ typedef struct PeerStatusTable
 
 	/* The ticker's, on a follower. */
 	pg_atomic_uint64 received;
+	pg_atomic_uint32 leader_misfit;
 
 	/*
 	 * The walreceiver's: the term of the leader to which its last attempt to
@@ -96,6 +97,9 @@ extern void peer_status_set_room(PeerStatusTable *status_table, int32 node_id, R
 /* The same for how well it would fit as the primary.  Any process may set this node's. */
 extern RaftMisfit peer_status_misfit(PeerStatusTable *status_table, int32 node_id);
 extern void peer_status_set_misfit(PeerStatusTable *status_table, int32 node_id, RaftMisfit misfit);
+
+/* What the last leader has told this follower of itself.  It outlasts an election. */
+extern RaftMisfit peer_status_leader_misfit(PeerStatusTable *status_table);
 
 /* Ticker: fill in an outgoing message. */
 extern void peer_status_tell(PeerStatusTable *status_table, RaftMessage *message);

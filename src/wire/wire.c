@@ -153,6 +153,7 @@ static const Bits failing_database_bits = {32, 32};
 static const Bits cancels_queries_bits = {2, 1};
 static const Bits asks_times_bits = {3, 1};
 static const Bits trouble_bits = {4, 4};
+static const Bits leader_misfit_bits = {4, 3};
 static const Bits end_cause_bits = {8, 8};
 static const Bits refusal_bits = {16, 48};
 
@@ -203,7 +204,7 @@ has_leader_report(RaftMessageType type)
 }
 
 static void
-put_leader_report(uint8_t *d, const RaftLeaderReport *report)
+put_leader_report(uint8_t *d, RaftMessageType type, const RaftLeaderReport *report)
 {
 	uint64_t	number = put_bits(hurries_replay_bits, report->hurries_replay);
 
@@ -214,14 +215,15 @@ put_leader_report(uint8_t *d, const RaftLeaderReport *report)
 	else
 		number |= put_bits(cancels_queries_bits, report->cancels_queries) |
 			put_bits(asks_times_bits, report->question == RAFT_QUESTION_TIMES) |
-			put_bits(trouble_bits, report->trouble) |
+			(type == RAFT_MESSAGE_HEARTBEAT ? put_bits(leader_misfit_bits, report->misfit) :
+			 put_bits(trouble_bits, report->trouble)) |
 			put_bits(end_cause_bits, report->end_cause) |
 			put_bits(refusal_bits, report->tells_refusal ? 1 + report->refused_ms : 0);
 	put_number(d + OFFSET_NONCE, 8, number);
 }
 
 static void
-get_leader_report(const uint8_t *d, RaftLeaderReport *report)
+get_leader_report(const uint8_t *d, RaftMessageType type, RaftLeaderReport *report)
 {
 	uint64_t	number = get_number(d + OFFSET_NONCE, 8);
 
@@ -235,7 +237,10 @@ get_leader_report(const uint8_t *d, RaftLeaderReport *report)
 	}
 	report->cancels_queries = get_bits(cancels_queries_bits, number) != 0;
 	report->question = get_bits(asks_times_bits, number) != 0 ? RAFT_QUESTION_TIMES : RAFT_QUESTION_NONE;
-	report->trouble = (uint8_t) get_bits(trouble_bits, number);
+	if (type == RAFT_MESSAGE_HEARTBEAT)
+		report->misfit = (uint8_t) get_bits(leader_misfit_bits, number);
+	else
+		report->trouble = (uint8_t) get_bits(trouble_bits, number);
 	report->end_cause = (uint8_t) get_bits(end_cause_bits, number);
 	report->tells_refusal = get_bits(refusal_bits, number) != 0;
 	report->refused_ms = get_bits(refusal_bits, number) - report->tells_refusal;
@@ -305,7 +310,7 @@ put_shared_bytes(uint8_t *d, const RaftMessage *message)
 		return;
 	}
 	if (has_leader_report(message->type))
-		put_leader_report(d, &message->of_leader);
+		put_leader_report(d, message->type, &message->of_leader);
 	else
 		put_number(d + OFFSET_NONCE, 8, message->nonce);
 	put_number(d + OFFSET_RANK_DELAY, 8, message->rank_delay_ns);
@@ -323,7 +328,7 @@ get_shared_bytes(const uint8_t *d, RaftMessage *message)
 		return;
 	}
 	if (has_leader_report(message->type))
-		get_leader_report(d, &message->of_leader);
+		get_leader_report(d, message->type, &message->of_leader);
 	else
 		message->nonce = get_number(d + OFFSET_NONCE, 8);
 	message->rank_delay_ns = get_number(d + OFFSET_RANK_DELAY, 8);

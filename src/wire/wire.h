@@ -93,7 +93,7 @@
  *			If not, they are:
  *	2		cancels_queries
  *	3		the question is RAFT_QUESTION_TIMES
- *	4-7		trouble
+ *	4-7		trouble; HEARTBEAT: misfit in bits 4-6
  *	8-15	end_cause
  *	16-63	1 + refused_ms; 0: not told
  *

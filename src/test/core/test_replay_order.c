@@ -79,7 +79,7 @@ acknowledge(Core *core, int32_t from, uint64_t lsn, uint32_t backlog)
 static int32_t
 quicker(const Core *core)
 {
-	return raft_quicker_successor(core->raft, 100 * MEGABYTE, false);
+	return raft_quicker_successor(core->raft, RAFT_MISFIT_NONE, 100 * MEGABYTE, false);
 }
 
 static void
@@ -94,9 +94,9 @@ test_elected_node_hands_over_instead_of_replaying(void **state)
 	assert_int_equal(quicker(&core), RAFT_NO_NODE);
 	acknowledge(&core, 2, END_LSN, 0);
 	assert_int_equal(quicker(&core), 2);
-	assert_int_equal(raft_quicker_successor(core.raft, MEGABYTE, false), RAFT_NO_NODE);
-	assert_int_equal(raft_quicker_successor(core.raft, MEGABYTE, true), 2);
-	assert_int_equal(raft_quicker_successor(core.raft, 1, true), RAFT_NO_NODE);
+	assert_int_equal(raft_quicker_successor(core.raft, RAFT_MISFIT_NONE, MEGABYTE, false), RAFT_NO_NODE);
+	assert_int_equal(raft_quicker_successor(core.raft, RAFT_MISFIT_NONE, MEGABYTE, true), 2);
+	assert_int_equal(raft_quicker_successor(core.raft, RAFT_MISFIT_NONE, 1, true), RAFT_NO_NODE);
 
 	/* The first commit would wait for node 3, to replay or to be rewound. */
 	acknowledge(&core, 3, END_LSN, 99 * MEGABYTE);
@@ -147,7 +147,7 @@ await_election(SmallCluster *cluster, int32_t id)
 		assert_true(cluster->now_ns < end_ns);
 		small_step(cluster);
 	}
-	return raft_quicker_successor(cluster->nodes[id].raft, 100 * MEGABYTE, false);
+	return raft_quicker_successor(cluster->nodes[id].raft, RAFT_MISFIT_NONE, 100 * MEGABYTE, false);
 }
 
 /* Node 1 is elected after a crash, and resigns in favor of node 2. */

@@ -175,6 +175,22 @@ test_room_travels(void **state)
 	assert_int_equal(peer_status_room(leader, FOLLOWER), RAFT_ROOM_NONE);
 }
 
+static void
+test_misfits_travel_both_ways(void **state)
+{
+	RaftMessage question = message_from(LEADER, TERM);
+
+	peer_status_set_misfit(follower, FOLLOWER, RAFT_MISFIT_COLLATION);
+	peer_status_set_misfit(leader, LEADER, RAFT_MISFIT_FILE);
+	(void) exchange(TERM);
+	assert_int_equal(peer_status_misfit(leader, FOLLOWER), RAFT_MISFIT_COLLATION);
+	assert_int_equal(peer_status_leader_misfit(follower), RAFT_MISFIT_FILE);
+
+	question.of_leader.question = RAFT_QUESTION_FAULTS;
+	(void) deliver(question);
+	assert_int_equal(peer_status_leader_misfit(follower), RAFT_MISFIT_FILE);
+}
+
 int
 main(void)
 {
@@ -185,6 +201,7 @@ main(void)
 		cmocka_unit_test_setup(test_answer_of_a_node_that_is_down_expires, set_up),
 		cmocka_unit_test_setup(test_older_version, set_up),
 		cmocka_unit_test_setup(test_room_travels, set_up),
+		cmocka_unit_test_setup(test_misfits_travel_both_ways, set_up),
 		cmocka_unit_test_setup(test_only_news_wakes, set_up),
 		cmocka_unit_test_setup(test_refusal_belongs_to_one_leader, set_up),
 	};

@@ -227,6 +227,7 @@ static const char *const names[COVER_FAULTS] = {
 	[COVER_DATA_CARETAKER] = "data: one leads that is never to lead",
 	[COVER_DATA_HANDED_OVER] = "data: and hands over",
 	[COVER_DATA_QUICKER_SUCCESSOR] = "data: an elected node hands over instead of replaying",
+	[COVER_DATA_FITTER_SUCCESSOR] = "data: or because another one fits better",
 	[COVER_DATA_REPORT_WITHHELD] = "data: a report withheld, of another term",
 	[COVER_DATA_REPORT_OFF_HISTORY] = "data: a report withheld, of another history",
 	[COVER_DATA_REPORT_OUTLIVED] = "data: a report outlives its connection",

@@ -687,13 +687,22 @@ step_primary(World *world, Host *host)
 		answer_clients(world, host);
 }
 
-/* The model has no replay, so every other host claims a backlog. */
+/* The model has neither replay nor hosts that differ, so some hosts claim a backlog, and some a misfit. */
 static void
 promote_or_hand_over(World *world, Host *host)
 {
-	int32_t		quicker = raft_quicker_successor(host->drive.node, host->config.node_id % 2 == 1 ? UINT32_MAX : 0, false);
+	RaftMisfit	misfit = host->config.node_id % 4 == 2 ? RAFT_MISFIT_COLLATION : RAFT_MISFIT_NONE;
+	uint64_t	backlog = host->config.node_id % 2 == 1 ? UINT32_MAX : 0;
+	int32_t		quicker = raft_quicker_successor(host->drive.node, misfit, backlog, false);
+	bool		is_ready;
+	int32_t		fitter = raft_fitter_successor(host->drive.node, misfit, &is_ready);
 
-	if (quicker == RAFT_NO_NODE)
+	if (is_ready)
+	{
+		if (host_transfer(world, host, fitter) == RAFT_OK)
+			world_cover(world, COVER_DATA_FITTER_SUCCESSOR);
+	}
+	else if (quicker == RAFT_NO_NODE)
 		promote(world, host);
 	else if (host_transfer(world, host, quicker) == RAFT_OK)
 		world_cover(world, COVER_DATA_QUICKER_SUCCESSOR);

@@ -106,7 +106,7 @@ draw_node_or_none(int32_t node_count)
 }
 
 static void
-draw_leader_report(RaftLeaderReport *report)
+draw_leader_report(RaftMessageType type, RaftLeaderReport *report)
 {
 	report->hurries_replay = draw_below(2);
 	report->question = (uint8_t) draw_below(RAFT_QUESTION_FAULTS + 1);
@@ -117,7 +117,10 @@ draw_leader_report(RaftLeaderReport *report)
 		return;
 	}
 	report->cancels_queries = draw_below(2);
-	report->trouble = (uint8_t) draw_edgy(16);
+	if (type == RAFT_MESSAGE_HEARTBEAT)
+		report->misfit = (uint8_t) draw_edgy(8);
+	else
+		report->trouble = (uint8_t) draw_edgy(16);
 	report->end_cause = (uint8_t) draw_edgy(256);
 	report->tells_refusal = draw_below(2);
 	report->refused_ms = report->tells_refusal ? draw_edgy((UINT64_C(1) << 48) - 1) : 0;
@@ -132,6 +135,7 @@ draw_follower_report(RaftFollowerReport *report)
 	report->lacks_slot_copy = draw_below(2);
 	report->lacks_slot_wal = draw_below(2);
 	report->room = (uint8_t) draw_edgy(8);
+	report->misfit = (uint8_t) draw_edgy(8);
 	report->replay_state = (uint8_t) draw_edgy(8);
 	report->replay_rate = 1024 * draw_edgy(1 << 29);
 	report->archived_first = draw_edgy(UINT64_C(1) << 44);
@@ -160,7 +164,7 @@ draw_message(int32_t node_count)
 	m.term = draw_edgy(RAFT_TERM_LIMIT);
 	m.subject_term = draw_edgy(RAFT_TERM_LIMIT);
 	if (m.type == RAFT_MESSAGE_HEARTBEAT || m.type == RAFT_MESSAGE_RESIGN || m.type == RAFT_MESSAGE_TIMEOUT_NOW)
-		draw_leader_report(&m.of_leader);
+		draw_leader_report(m.type, &m.of_leader);
 	else if (m.type == RAFT_MESSAGE_HEARTBEAT_ACK)
 		draw_follower_report(&m.of_follower);
 	else
@@ -458,6 +462,9 @@ test_bits_of_a_leader(void **state)
 	report->hurries_replay = true;
 	report->question = RAFT_QUESTION_TIMES;
 	report->trouble = 200;
+	report->misfit = RAFT_MISFIT_COLLATION;
+	assert_bytes(&m, AT_NONCE, "\x69\x03\x01\x02\0\0\0\0", 8);
+	m.type = RAFT_MESSAGE_RESIGN;
 	assert_bytes(&m, AT_NONCE, "\xf9\x03\x01\x02\0\0\0\0", 8);
 
 	report->question = RAFT_QUESTION_FAULTS;
@@ -490,6 +497,9 @@ test_bits_of_a_follower(void **state)
 	report->link_ms = 0x120;
 	assert_bytes(&m, AT_NONCE, "\x13\xff\x0f\x12\x01\x01\0\0", 8);
 	assert_bytes(&m, AT_WAL_ORIGIN, "\xc0", 1);
+
+	report->misfit = RAFT_MISFIT_COLLATION;
+	assert_bytes(&m, AT_NONCE, "\xd3\xff\x0f\x12\x01\x01\0\0", 8);
 }
 
 /* The tag is the last 32 bytes and covers all before them, once. */
