@@ -1,6 +1,6 @@
-# If this broke, a primary with a slow disk, a lossy link or a log that hangs would stay
-# beside two healthy standbys; or a busy one would go; or a trouble would be chased from
-# node to node.
+# If this broke, a primary with a slow disk, a lossy link, a log that hangs or sessions
+# that start slowly would stay beside two healthy standbys; or a busy one would go; or a
+# trouble would be chased from node to node.
 
 use strict;
 use warnings;
@@ -151,6 +151,20 @@ gives_way(
 	qr/server log, which accepts no lines/,
 	sub { kill 'CONT', $collector });
 $logger->finish;
+$database->wait_until_healthy;
+
+#
+# The start of a session.  Each one succeeds, well within pg_leader.stall_timeout.
+#
+$database->reload_with($primary, 'post_auth_delay = 1');
+$database->node($primary)->safe_psql('postgres', 'SELECT 1');
+gives_way(
+	'its sessions start slowly',
+	qr/take a second or more to start/,
+	sub {
+		$database->node(shift)
+		  ->append_conf('postgresql.conf', 'post_auth_delay = 0');
+	});
 
 $writer->wait_for_rows(10);
 $writer->check('after all this');

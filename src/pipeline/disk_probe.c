@@ -122,71 +122,11 @@ close_file(ProbeFile *file)
 	file->fd = -1;
 }
 
-/* Reads a small file of the kernel's as a string.  Returns false if there is none. */
-static bool
-read_kernel_file(const char *path, char *content, size_t size)
-{
-	int			fd = open(path, O_RDONLY);
-	ssize_t		length = fd < 0 ? -1 : read(fd, content, size - 1);
-
-	if (fd >= 0)
-		(void) close(fd);
-	content[Max(length, 0)] = '\0';
-	return length > 0;
-}
-
-/* Returns the number that follows the first occurrence of "label", or 0. */
-static uint64
-number_after(const char *content, const char *label)
-{
-	const char *place = strstr(content, label);
-
-	return place == NULL ? 0 : strtoull(place + strlen(label), NULL, 10);
-}
-
-/* Returns for how long this process has waited for a processor since its start. */
-static uint64
-processor_wait_ns(void)
-{
-	char		content[128];
-
-	return read_kernel_file("/proc/self/schedstat", content, sizeof(content)) ? number_after(content, " ") : 0;
-}
-
-/* Adds what that process has read and written, with the children that it has reaped. */
-static bool
-count_process(pid_t pid, bool counts_writes, LoadCounters *counters)
-{
-	char		path[64];
-	char		content[512];
-
-	snprintf(path, sizeof(path), "/proc/%d/io", (int) pid);
-	if (!read_kernel_file(path, content, sizeof(content)))
-		return false;
-	counters->read += number_after(content, "read_bytes:");
-	if (counts_writes)
-		counters->written += number_after(content, "wchar:");
-	return true;
-}
-
-/* The postmaster comes first, so that a session which ends meanwhile does not count twice. */
-static LoadCounters
-count_load(const CountedProcess *processes, int process_count)
-{
-	LoadCounters counters = {0};
-
-	if (count_process(PostmasterPid, true, &counters))
-		counters.at_ns = clock_now_ns();
-	for (int i = 0; i < process_count; i++)
-		(void) count_process(processes[i].pid, processes[i].is_session, &counters);
-	return counters;
-}
-
 /* Returns an errno, or 0.  If sync_ns is given, it is set to the time that the disk has taken. */
 static int
 write_bytes(int fd, uint64 *sync_ns)
 {
-	uint64		waited_ns = sync_ns != NULL ? processor_wait_ns() : 0;
+	uint64		waited_ns = sync_ns != NULL ? kernel_counters_processor().waited_ns : 0;
 	uint64		began_ns = clock_now_ns();
 	uint64		taken_ns;
 
@@ -195,7 +135,7 @@ write_bytes(int fd, uint64 *sync_ns)
 	if (sync_ns == NULL)
 		return 0;
 	taken_ns = clock_now_ns() - began_ns;
-	waited_ns = THREADS_OF_SYNC * clock_elapsed_ns(waited_ns, processor_wait_ns());
+	waited_ns = THREADS_OF_SYNC * clock_elapsed_ns(waited_ns, kernel_counters_processor().waited_ns);
 	*sync_ns = 1 + taken_ns - Min(taken_ns, waited_ns);
 	return 0;
 }
@@ -293,7 +233,7 @@ probe_disks(int socket, const CountedProcess *processes, int process_count)
 	probe.rounds++;
 	probe.error = first_error;
 	probe.sync_ns = sync_ns;
-	probe.counters = count_load(processes, process_count);
+	probe.counters = kernel_counters_load(processes, process_count);
 
 	/* Tablespaces come last. */
 	probe.failed_tablespaces = failed != NULL && is_tablespace(failed) ? failures : 0;

@@ -16,7 +16,7 @@
 #ifndef PG_LEADER_DISK_PROBE_H
 #define PG_LEADER_DISK_PROBE_H
 
-#include "pipeline/load.h"
+#include "pipeline/kernel_counters.h"
 
 typedef struct DiskProbe
 {
@@ -34,13 +34,6 @@ typedef struct DiskProbe
 	LoadCounters counters;		/* at its end: the kernel's */
 	bool		is_stopping;	/* the postmaster has begun a shutdown */
 } DiskProbe;
-
-/* A process of the server.  The others read on behalf of sessions too, but they write only what is replicated. */
-typedef struct CountedProcess
-{
-	pid_t		pid;
-	bool		is_session;
-} CountedProcess;
 
 /*
  * Take the child's reports; with "begin", start a round unless one is under way.  It counts the reads and writes

@@ -148,7 +148,8 @@ persists(const Health *health, const HealthSample *sample, HealthTrouble trouble
 			return takes_no_connections(health, sample) && takes_no_connections(health, last);
 		case TROUBLE_START:
 			return !sample->is_stopping &&
-				(trial_waits(last, sample, HEALTH_TRIAL_STARTING) || sample->trial == HEALTH_TRIAL_FAILS);
+				(trial_waits(last, sample, HEALTH_TRIAL_STARTING) || sample->trial == HEALTH_TRIAL_FAILS ||
+				 (sample->trial == HEALTH_TRIAL_STARTS_SLOWLY && !sample->disk_is_busy));
 		case TROUBLE_TARGET:
 			return sample->target_fails && last->target_fails;
 		case TROUBLE_STOPPING:

@@ -30,7 +30,7 @@ typedef enum HealthTrouble
 								 * written */
 	TROUBLE_LOG,				/* a session's line does not get into the log */
 	TROUBLE_CONNECT,			/* a connection is not accepted */
-	TROUBLE_START,				/* a session does not start */
+	TROUBLE_START,				/* a session does not start in time */
 	TROUBLE_STOPPING,			/* none can, as a shutdown does not get on */
 	TROUBLE_TABLESPACE,			/* as TROUBLE_DISK, in tablespaces only */
 	TROUBLE_TARGET,				/* as TROUBLE_START, for one database or role */
@@ -70,6 +70,7 @@ typedef enum HealthTrial
 {
 	HEALTH_TRIAL_WORKS = 0,		/* or none was needed */
 	HEALTH_TRIAL_STARTING,		/* it is under way */
+	HEALTH_TRIAL_STARTS_SLOWLY,
 	HEALTH_TRIAL_LOGGING,		/* it has started, and is writing to the log */
 	HEALTH_TRIAL_LOGS_SLOWLY,
 	HEALTH_TRIAL_FAILS,

@@ -61,6 +61,8 @@ health_words_trouble(const HealthProbes *probes, HealthTrouble trouble)
 		case TROUBLE_CONNECT:
 			return explain_connection(sample->connection);
 		case TROUBLE_START:
+			if (sample->trial == HEALTH_TRIAL_STARTS_SLOWLY)
+				return "New sessions take a second or more to start.";
 			return sample->trial == HEALTH_TRIAL_FAILS ? "It accepts no connections: new sessions fail to start." :
 				"It accepts no connections: new sessions hang while they start.";
 		case TROUBLE_STOPPING:

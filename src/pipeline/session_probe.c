@@ -45,7 +45,7 @@ serves_client(void)
 	return MyBackendType == B_BACKEND && MyProcPort != NULL && shared_state != NULL;
 }
 
-/* The first transaction is the one in which a session starts. */
+/* The first transaction is the one in which a session starts.  A late start counts like one that has failed. */
 static void
 watch_transaction(XactEvent event, void *arg)
 {
@@ -57,7 +57,7 @@ watch_transaction(XactEvent event, void *arg)
 		return;
 	has_started = true;
 	pg_atomic_write_u64(&SIGNS->early_line_ns, 0);
-	(void) pg_atomic_fetch_add_u32(&SIGNS->started, 1);
+	(void) pg_atomic_fetch_add_u32(trial_session_is_late(0) ? &SIGNS->failed : &SIGNS->started, 1);
 }
 
 /* Unlike the server's own callbacks, this one is inherited from the postmaster. */
@@ -164,7 +164,7 @@ session_probe_has_logged(uint64 now_ns)
 static bool
 is_failed_start(HealthTrial outcome)
 {
-	return outcome == HEALTH_TRIAL_FAILS || outcome == HEALTH_TRIAL_EXHAUSTED;
+	return outcome == HEALTH_TRIAL_FAILS || outcome == HEALTH_TRIAL_STARTS_SLOWLY || outcome == HEALTH_TRIAL_EXHAUSTED;
 }
 
 /* Takes the outcome of a general trial that has ended.  A start that has failed is tried again. */
@@ -225,7 +225,7 @@ general_state(uint64 now_ns, uint64 recent_ns)
 	bool		is_recent = now_ns - general.ended_ns < recent_ns;
 	bool		is_bad = is_failed_start(general.outcome) || general.outcome == HEALTH_TRIAL_LOGS_SLOWLY;
 
-	if (general.outcome == HEALTH_TRIAL_FAILS || (is_bad && is_recent))
+	if (general.outcome == HEALTH_TRIAL_FAILS || general.outcome == HEALTH_TRIAL_STARTS_SLOWLY || (is_bad && is_recent))
 		return general.outcome;
 	if (general.trial.handle == NULL)
 		return HEALTH_TRIAL_WORKS;

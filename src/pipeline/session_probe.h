@@ -9,7 +9,7 @@
  *
  * There are three doubts:
  *
- * - A session has failed to start.  Any session that starts ends this doubt.
+ * - A session has failed to start, or has started late.  Any session that starts in time ends this doubt.
  * - That session had come as far as its database.  A host can lack what only one database or role needs, so a second
  *   trial has the same *target*.  It is repeated until it succeeds, whatever other sessions do.
  * - A session has begun a line of the log, and a session stands still for no reason that PostgreSQL knows of.

@@ -17,6 +17,7 @@
 #include "config.h"
 #include "failover/commit/commits.h"
 #include "miscadmin.h"
+#include "pipeline/kernel_counters.h"
 #include "pipeline/trial_session.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
@@ -24,11 +25,18 @@
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
+#include "utils/timestamp.h"
 
 #define SIGNS		(&shared_state->session_signs)
 
 /* A line that takes longer would let a session run no more than five logged statements a second. */
 #define SLOW_LINE_NS	(200 * CLOCK_NS_PER_MS)
+
+/* A session normally starts in a few milliseconds.  Few clients are willing to wait much longer than this. */
+#define SLOW_START_NS	CLOCK_NS_PER_S
+
+/* A process that waits for a processor also waits for others that do, as for the holders of locks. */
+#define PROCESSES_OF_START	4
 
 /* In place of an outcome, until the worker runs. */
 #define NOT_BEGUN		PG_UINT32_MAX
@@ -163,9 +171,26 @@ write_line(void)
 	return clock_now_ns() - began_ns < SLOW_LINE_NS ? HEALTH_TRIAL_WORKS : HEALTH_TRIAL_LOGS_SLOWLY;
 }
 
+bool
+trial_session_is_late(uint64 excused_ns)
+{
+	return GetCurrentTimestamp() - MyStartTimestamp >= (int64) ((SLOW_START_NS + excused_ns) / CLOCK_NS_PER_US);
+}
+
+/* Time on a processor does not count, as users can bloat the catalogs, and nor does the wait for one. */
+static bool
+has_started_slowly(void)
+{
+	ProcessorTimes times = kernel_counters_processor();
+
+	return trial_session_is_late(times.used_ns + PROCESSES_OF_START * times.waited_ns);
+}
+
 void
 pg_leader_trial_main(Datum main_arg)
 {
+	HealthTrial outcome = HEALTH_TRIAL_WORKS;
+
 	memcpy(&own_plan, MyBgworkerEntry->bgw_extra, sizeof(own_plan));
 	pg_atomic_write_u32(outcome_of(&own_plan), HEALTH_TRIAL_STARTING);
 
@@ -188,8 +213,14 @@ pg_leader_trial_main(Datum main_arg)
 	if (OidIsValid(own_plan.target.database))
 		start_in_target(own_plan.target);
 	else if (own_plan.starts)
+	{
 		start_in_any_database();
-	pg_atomic_write_u32(outcome_of(&own_plan), own_plan.logs ? write_line() : HEALTH_TRIAL_WORKS);
+		if (has_started_slowly())
+			outcome = HEALTH_TRIAL_STARTS_SLOWLY;
+	}
+	if (own_plan.logs && outcome == HEALTH_TRIAL_WORKS)
+		outcome = write_line();
+	pg_atomic_write_u32(outcome_of(&own_plan), outcome);
 	proc_exit(0);
 }
 

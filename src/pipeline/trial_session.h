@@ -54,4 +54,7 @@ extern void trial_session_note_exit(void);
 
 pg_noreturn extern PGDLLEXPORT void pg_leader_trial_main(Datum main_arg);
 
+/* Any process: has it run for longer than a session may take to start, apart from that much time? */
+extern bool trial_session_is_late(uint64 excused_ns);
+
 #endif							/* PG_LEADER_TRIAL_SESSION_H */

@@ -220,6 +220,16 @@ test_slow_log_counts_unless_sessions_flood_it(void **state)
 }
 
 static void
+test_slow_start_counts_unless_the_disk_is_busy(void **state)
+{
+	sample.trial = HEALTH_TRIAL_STARTS_SLOWLY;
+	sample.disk_is_busy = true;
+	assert_int_equal(pass(100, NULL), TROUBLE_NONE);
+	sample.disk_is_busy = false;
+	assert_comes_in_time(TROUBLE_START, NULL);
+}
+
+static void
 test_what_users_do_has_no_severity(void **state)
 {
 	sample.trial = HEALTH_TRIAL_VOID;
@@ -316,6 +326,7 @@ main(void)
 		cmocka_unit_test_setup(test_write_may_wait_behind_the_sessions, set_up),
 		cmocka_unit_test_setup(test_trial_that_hangs, set_up),
 		cmocka_unit_test_setup(test_slow_log_counts_unless_sessions_flood_it, set_up),
+		cmocka_unit_test_setup(test_slow_start_counts_unless_the_disk_is_busy, set_up),
 		cmocka_unit_test_setup(test_what_users_do_has_no_severity, set_up),
 		cmocka_unit_test_setup(test_slowness_takes_both_clients_and_host, set_up),
 		cmocka_unit_test_setup(test_bursts_of_quick_commits_hide_nothing, set_up),
