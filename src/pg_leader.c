@@ -32,6 +32,7 @@
 #include "pipeline/session_probe.h"
 #include "process/worker.h"
 #include "replication/logicallauncher.h"
+#include "report/node_names.h"
 #include "settings.h"
 #include "shared/server_layout.h"
 #include "shared/shared_state.h"
@@ -100,6 +101,8 @@ _PG_init(void)
 	node_status_set_version(PG_LEADER_VERSION);
 	rejoin_responder_install();
 	startup_begin();
+	if (config_failover || config_witness)
+		node_names_install();
 	settings_check_at_start();
 	configuration_check_trial();
 	config_check_trial();

@@ -8,6 +8,9 @@ OBJS = $(patsubst %.c,%.o,$(sort $(wildcard *.c */*.c))) \
 
 EXTENSION_VERSION := $(shell sed -n "s/^default_version = '\(.*\)'/\1/p" ../../pg_leader.control)
 PG_CPPFLAGS = -I.. -I$(libpq_srcdir) -DPG_LEADER_VERSION='"$(EXTENSION_VERSION)"'
+
+# Every message gets the names of its nodes: see output/message.h.
+PG_CPPFLAGS += -Dpg_log_generic=ctl_message_log
 ifneq ($(filter-out 0,$(WERROR)),)
 PG_CFLAGS = -Wall -Wextra -Werror -Wno-unused-parameter -Wno-sign-compare \
 	-Wno-missing-field-initializers

@@ -5,7 +5,7 @@
  *		together; the hook runner, alone.
  *
  * Runs in the launcher, a static worker, which also keeps the nodes'
- * addresses (addresses.c).  Waits for nothing but its latch and
+ * addresses (addresses.c) and names (name_watch.c).  Waits for nothing but its latch and
  * SharedState.lock; on a member of a replicated database, it also looks at the
  * configuration files and at standby.signal, and keeps the watch of failover/commit/dismissal.c.
  *
@@ -48,6 +48,7 @@
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "net/addresses.h"
+#include "pipeline/name_watch.h"
 #include "pipeline/queues.h"
 #include "postmaster/interrupt.h"
 #include "process/worker.h"
@@ -178,6 +179,7 @@ end_launcher(int code, Datum argument)
 
 	revoke_lease();
 	addresses_end();
+	name_watch_end();
 	if (PostmasterIsAlive())
 	{
 		terminate_pipeline();
@@ -503,8 +505,9 @@ wait_for_something(uint64 now_ns)
 	{
 		long		files_ms = configuration_guard_watch();
 		long		signal_ms = standby_signal_watch();
+		long		names_ms = name_watch(now_ns);
 
-		files_ms = Min(files_ms, signal_ms);
+		files_ms = Min(Min(files_ms, signal_ms), names_ms);
 		timeout_ms = timeout_ms < 0 ? files_ms : Min(timeout_ms, files_ms);
 	}
 	if (socket != PGINVALID_SOCKET)

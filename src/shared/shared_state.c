@@ -140,6 +140,8 @@ init_state(SharedState *state)
 	pg_atomic_init_u64(&state->addresses_changes, 0);
 	ConditionVariableInit(&state->changed);
 	change_init(&state->members.changes);
+	change_init(&state->names.changes);
+	pg_atomic_init_u32(&state->names.renames, 0);
 
 	control_slot_init(&state->control, &locks[1].lock);
 	init_receiver_counters(&state->receiver);

@@ -36,6 +36,7 @@
 #ifndef PG_LEADER_SHARED_STATE_H
 #define PG_LEADER_SHARED_STATE_H
 
+#include "common/named_text.h"
 #include "shared/control_slot.h"
 #include "shared/counters.h"
 #include "shared/failover_state.h"
@@ -89,6 +90,14 @@ typedef struct SessionSigns
 	pg_atomic_uint32 target_outcome;	/* the same of one with a target */
 } SessionSigns;
 
+/* See report/node_names.h. */
+typedef struct SharedNames
+{
+	ChangeCount changes;		/* 0: the launcher has published no copy */
+	NodeNames	copy;
+	pg_atomic_uint32 renames;	/* that this server has committed */
+} SharedNames;
+
 typedef struct SharedState
 {
 	LeaseCell	lease;
@@ -113,6 +122,7 @@ typedef struct SharedState
 								 * life cycle's state */
 	PublishedState published;
 	SharedMembers members;
+	SharedNames names;
 	ControlSlot control;
 
 	ReceiverCounters receiver;

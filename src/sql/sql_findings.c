@@ -18,6 +18,7 @@
 #include "funcapi.h"
 #include "replication/slot.h"
 #include "report/diagnosis.h"
+#include "report/node_names.h"
 #include "report/shortage.h"
 #include "shared/shared_state.h"
 #include "sql/sql_findings.h"
@@ -231,8 +232,8 @@ sql_findings_add_clone_slot(Findings *findings)
 						  max_replication_slots));
 }
 
-Findings
-sql_findings_gather(const PublishedState *state, bool live, uint64 now_ns)
+static Findings
+gather(const PublishedState *state, bool live, uint64 now_ns)
 {
 	Findings	findings = {0};
 	KnownAddresses addresses;
@@ -291,6 +292,22 @@ sql_findings_gather(const PublishedState *state, bool live, uint64 now_ns)
 					 psprintf("conflicting settings; older values are in effect%s%s",
 							  state->settings_detail[0] != '\0' ? "; " : "", as_phrase(state->settings_detail)));
 	add_drops(&findings, &membership, now_ns);
+	return findings;
+}
+
+Findings
+sql_findings_gather(const PublishedState *state, bool live, uint64 now_ns)
+{
+	Findings	findings = gather(state, live, now_ns);
+
+	for (int i = 0; i < findings.count; i++)
+	{
+		Finding    *finding = &findings.items[i];
+
+		finding->text = node_names_add(finding->text);
+		finding->detail = node_names_add(finding->detail);
+		finding->remedy = node_names_add(finding->remedy);
+	}
 	return findings;
 }
 

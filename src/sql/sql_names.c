@@ -5,7 +5,8 @@
  *
  * The member list has no room for names, and no election depends on them.  So they are data:
  * options of the extension's foreign server, which are replicated as a table would be, but
- * are in no publication.  A witness has none.  Runs in any backend.
+ * are in no publication.  A witness has none.  Messages use a copy (report/node_names.h).
+ * Runs in any backend.
  *
  *-------------------------------------------------------------------------
  */
@@ -114,10 +115,23 @@ list_changes(const ForeignServer *server, int node_id, char *name)
 	return lappend(changes, change_option(node_id, name, DEFELEM_ADD));
 }
 
+static bool has_renamed = false;
+
+/* Only now can the nodes fetch the new name. */
+static void
+announce_rename(XactEvent event, void *argument)
+{
+	if (event == XACT_EVENT_COMMIT && has_renamed)
+		pg_atomic_fetch_add_u32(&shared_state->names.renames, 1);
+	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT)
+		has_renamed = false;
+}
+
 /* SECURITY DEFINER, as only its owner may alter the server.  It runs no SQL. */
 Datum
 pg_leader_rename_node(PG_FUNCTION_ARGS)
 {
+	static bool is_registered = false;
 	char	   *name = text_to_cstring(PG_GETARG_TEXT_PP(1));
 	AlterForeignServerStmt statement = {.type = T_AlterForeignServerStmt,.servername = SERVER_NAME};
 
@@ -139,5 +153,8 @@ pg_leader_rename_node(PG_FUNCTION_ARGS)
 	statement.options = list_changes(GetForeignServerByName(SERVER_NAME, false), PG_GETARG_INT32(0), name);
 	(void) AlterForeignServer(&statement);
 	CommandCounterIncrement();
+	if (!is_registered)
+		RegisterXactCallback(announce_rename, NULL);
+	is_registered = has_renamed = true;
 	PG_RETURN_VOID();
 }

@@ -12,6 +12,7 @@
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
 #include "bin/output/table.h"
+#include "common/named_text.h"
 #include "mb/pg_wchar.h"
 
 #define BRIEF_WIDTH		80
@@ -198,34 +199,18 @@ append_text(PQExpBuffer line, const char *text)
 	}
 }
 
-/*
- * The same, with names in place of "node 2", except within quotes.  The findings themselves
- * have IDs, as a server makes most of them without a look at the catalog, where the names are.
- */
+/* The same, with names in place of "node 2".  Each member has one here, as in the table of "list". */
 static void
 append_named(const CtlCheck *check, PQExpBuffer line, const char *text)
 {
-	PQExpBuffer named = createPQExpBuffer();
+	NodeNames	names = {0};
+	char	   *named;
 
-	for (bool is_quoted = false; *text;)
-	{
-		const char *number = strncmp(text, "node ", strlen("node ")) == 0 ? text + strlen("node ") : "";
-		size_t		digits = strspn(number, "0123456789");
-		long		id = strtol(number, NULL, 10);
-
-		if (!is_quoted && digits > 0 && id < check->membership.count)
-		{
-			appendPQExpBufferStr(named, ctl_members_name(check->ctl, (int) id));
-			text = number + digits;
-		}
-		else
-		{
-			is_quoted ^= *text == '"';
-			appendPQExpBufferChar(named, *text++);
-		}
-	}
-	append_text(line, named->data);
-	destroyPQExpBuffer(named);
+	for (int id = 0; id < Min(check->membership.count, RAFT_MAX_NODES); id++)
+		strlcpy(names.of[id], ctl_members_name(check->ctl, id), sizeof(names.of[id]));
+	named = named_text(text, &names, NAME_ALONE);
+	append_text(line, named);
+	pg_free(named);
 }
 
 /* The caller destroys the result. */

@@ -15,6 +15,7 @@
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
 #include "bin/output/json.h"
+#include "bin/output/message.h"
 #include "common/logging.h"
 #include "common/refusal.h"
 
@@ -174,7 +175,7 @@ tell(const Ctl *ctl, const CtlNode *node, Outcome *outcome)
 		ctl_print_json(stdout, json);
 	}
 	else if (outcome->sentence && !ctl->quiet)
-		printf("%s\n", outcome->sentence);
+		ctl_message_print("%s\n", outcome->sentence);
 	pg_free(outcome->value);
 	pg_free(outcome->sentence);
 	return outcome->status;

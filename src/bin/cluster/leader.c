@@ -13,6 +13,7 @@
 #include "bin/cluster/commands.h"
 #include "bin/cluster/print.h"
 #include "bin/output/json.h"
+#include "bin/output/message.h"
 #include "common/logging.h"
 
 /* Between two questions of "wait" to a node, unless the node itself waits. */
@@ -172,19 +173,19 @@ static void
 print_is_leader(const Ctl *ctl, const CtlSummary *summary, CtlExit status)
 {
 	if (status == CTL_YES && summary->leadership == CTL_LEADERSHIP_HELD)
-		printf("%s: node %d leads, in term " INT64_FORMAT "\n",
+		ctl_message_print("%s: node %d leads, in term " INT64_FORMAT "\n",
 			   summary->leader->server->name, summary->leader_id, summary->term);
 	else if (status == CTL_YES)
 	{
 		char	   *sentence = ctl_print_leader_text(summary);
 
-		printf("%s\n", sentence);
+		ctl_message_print("%s\n", sentence);
 		pg_free(sentence);
 	}
 	else if (status == CTL_NO && ctl->node_id >= 0)
-		printf("node %d does not lead\n", ctl->node_id);
+		ctl_message_print("node %d does not lead\n", ctl->node_id);
 	else if (status == CTL_NO && ctl->count == 1)
-		printf("%s: node %s does not lead\n", ctl->nodes[0].server->name,
+		ctl_message_print("%s: node %s does not lead\n", ctl->nodes[0].server->name,
 			   ctl_view_field(&ctl->nodes[0], CTL_STATUS_NODE_ID));
 	else if (status == CTL_NO)
 		printf("none of %d servers leads\n", ctl->count);
@@ -351,7 +352,7 @@ ctl_commands_wait(Ctl *ctl)
 	else if (status == CTL_NO && !ctl->quiet)
 		pg_log_error("timed out: %s", sentence);
 	else if (status == CTL_YES && !ctl->quiet && !ctl->json)
-		printf("%s\n", sentence);
+		ctl_message_print("%s\n", sentence);
 	pg_free(sentence);
 	return status;
 }

@@ -10,6 +10,7 @@
 #include "bin/cluster/extension.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/view.h"
+#include "bin/output/message.h"
 #include "common/node_name.h"
 
 /* Not "node%d": a host that is called node1 is likely to have another ID. */
@@ -156,6 +157,7 @@ ctl_members_take(Ctl *ctl, const PGresult *rows)
 		ctl->members[row].name = node_name_is_valid(name) ? pg_strdup(name) : NULL;
 		ctl->members[row].host = pg_strdup(PQgetvalue(rows, row, MEMBER_HOST));
 		ctl->members[row].port = port_in(rows, row);
+		ctl_message_set_name(ctl->members[row].node_id, name);
 	}
 	for (CtlMember *member = ctl->members; member < ctl->members + ctl->member_count; member++)
 	{

@@ -15,6 +15,7 @@
 #include "bin/cluster/view.h"
 #include "bin/node/name.h"
 #include "bin/node/steps.h"
+#include "bin/output/message.h"
 
 /* Has a row if so.  An older "init" has not granted it. */
 #define MAY_RENAME \
@@ -86,6 +87,7 @@ store(const CtlSetup *setup, PGconn *primary, bool has_moved)
 			return "The primary accepts no writes.";
 		if (ctl_sql_try(primary, "SELECT pg_leader_rename_node($1::integer, $2::text)", psprintf("%d", setup->node_id), name, NULL))
 		{
+			ctl_message_set_name(setup->node_id, name);
 			ctl_say("node %d is named \"%s\"", setup->node_id, name);
 			return NULL;
 		}

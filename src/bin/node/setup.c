@@ -331,7 +331,6 @@ configure_replication(const CtlSetup *setup, CtlEditor *editor)
 	raise_to_default(setup, editor, "max_replication_slots", DEFAULT_SLOTS);
 	configure_slots(setup, editor);
 	ctl_editor_set(editor, "wal_log_hints", "on");
-	ctl_editor_set(editor, "primary_conninfo", make_conninfo(setup, ctl_editor_get(editor, "primary_conninfo", "")));
 }
 
 static void
@@ -393,6 +392,9 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 	ctl_editor_set(editor, "shared_preload_libraries", ctl_editor_libraries(editor, true));
 	if (!setup->is_witness)
 		configure_replication(setup, editor);
+
+	/* A witness logs in, too, to fetch the names of the nodes. */
+	ctl_editor_set(editor, "primary_conninfo", make_conninfo(setup, ctl_editor_get(editor, "primary_conninfo", "")));
 
 	ctl_editor_unset(editor, "pg_leader.cluster");
 	ctl_editor_unset(editor, "pg_leader.initial_state");
@@ -504,9 +506,9 @@ ctl_setup_update(CtlSetup *setup)
 		configure_listening(setup, editor);
 	if (ctl_setup_given(setup, "shared_preload_libraries"))
 		ctl_editor_set(editor, "shared_preload_libraries", ctl_editor_libraries(editor, true));
-	if (has_given_tls(setup) && !setup->is_witness)
+	if (has_given_tls(setup) || setup->is_witness)
 		ctl_editor_set(editor, "primary_conninfo",
-					   (ctl_setup_given(setup, "primary_conninfo") ? make_conninfo : with_tls) (setup, ctl_editor_get(editor, "primary_conninfo", "")));
+					   (ctl_setup_given(setup, "primary_conninfo") || setup->is_witness ? make_conninfo : with_tls) (setup, ctl_editor_get(editor, "primary_conninfo", "")));
 	configure_http(setup, editor);
 	ctl_editor_prepare_backups(editor);
 	check_given_settings(setup, editor);

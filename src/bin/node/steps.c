@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "bin/node/steps.h"
+#include "bin/output/message.h"
 
 #define PAUSE_US	50000
 
@@ -47,7 +48,7 @@ say(const char *format, va_list arguments)
 {
 	if (is_quiet)
 		return;
-	vprintf(format, arguments);
+	ctl_message_vprint(format, arguments);
 	printf("\n");
 	fflush(stdout);
 }

@@ -195,9 +195,14 @@ find_refusing_node(void)
 static void
 report_status(bool has_reloaded)
 {
+	static uint32 told_renames = 0;
+	uint32		renames = pg_atomic_read_u32(&shared_state->names.renames);
 	int32		refusing = find_refusing_node();
 	PeerStatus	status = peer_status_read(STATUS_TABLE, config_node_id);
 
+	/* The nodes fetch the names after each reload of the primary. */
+	has_reloaded |= renames != told_renames;
+	told_renames = renames;
 	status.conditions = (status.conditions + (has_reloaded ? CONDITION_ONE_RELOAD : 0)) & CONDITION_RELOADS;
 	if (!RecoveryInProgress() || HotStandbyActive())
 		status.conditions |= CONDITION_ACCEPTING;

@@ -31,7 +31,7 @@ use Time::Local qw(timegm);
 
 my $log_line =
   qr/^(\d+)-(\d+)-(\d+) (\d+):(\d+):(\d+)(\.\d+) UTC \[\d+\] LOG:  /;
-my $change = qr/server state of node \d+ changes from "[^"]+" to "([^"]+)"/;
+my $change = qr/server state of node \d+ (?:\(\S+\) )?changes from "[^"]+" to "([^"]+)"/;
 my $crash  = qr/terminating any other active server processes/;
 my $ready  = qr/database system is ready to accept connections/;
 

@@ -46,6 +46,7 @@ use PgLeader::Cluster::Observe;
 use PgLeader::Cluster::Replication;
 use PgLeader::Cluster::Servers;
 use PgLeader::Failure;
+use PgLeader::Names;
 use PgLeader::Process;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
@@ -828,7 +829,7 @@ sub session
 sub open_session
 {
 	my ($self, $id, $sql) = @_;
-	my $session = PgLeaderSession->new(
+	my $session = PgLeader::Names::Session->new(
 		host => $self->{nodes}[$id]->host,
 		port => $self->{nodes}[$id]->port);
 

@@ -13,6 +13,7 @@ use warnings;
 use Exporter 'import';
 use IPC::Run;
 use PgLeader::Build;
+use PgLeader::Names;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -43,7 +44,7 @@ sub ctl
 	print "# pg_leaderctl @arguments: exit status ", $? >> 8, "\n", $out,
 	  $err;
 	die "pg_leaderctl was ended by a signal" if $? & 127;
-	return ($? >> 8, $out, $err);
+	return ($? >> 8, unnamed($out), unnamed($err));
 }
 
 =item ctl_interrupted($way, $step, @arguments)
@@ -75,7 +76,7 @@ sub ctl_interrupted
 	my $status =
 	  ($? & 127) == 9 ? 'killed' : $? & 127 ? "signal $?" : $? >> 8;
 	note "pg_leaderctl @arguments, $way at $step: $status\n", $output;
-	return ($status, [ $output =~ /^step: (.*)$/mg ], $output);
+	return ($status, [ $output =~ /^step: (.*)$/mg ], unnamed($output));
 }
 
 =item ctl_until($cluster, $is_expected, @arguments)

@@ -20,6 +20,7 @@ use warnings;
 use HTTP::Tiny;
 use IO::Socket::INET;
 use JSON::PP;
+use PgLeader::Names;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 
@@ -117,7 +118,7 @@ sub json
 
 	return $response->{status} == 599
 	  ? undef
-	  : decode_json($response->{content});
+	  : decode_json(unnamed($response->{content}));
 }
 
 =item $http->wait_for_code($id, $path, $code)

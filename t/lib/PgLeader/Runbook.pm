@@ -40,6 +40,7 @@ use File::Basename qw(dirname);
 use File::Path     qw(make_path);
 use IPC::Run;
 use PgLeader::Build;
+use PgLeader::Names;
 use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -275,7 +276,7 @@ sub log_of
 		? "/var/log/postgresql/postgresql-$version-main.log"
 		: '$PGDATA.pg_leader/server.log');
 
-	return -e $log ? slurp_file($log) : '';
+	return -e $log ? unnamed(slurp_file($log)) : '';
 }
 
 sub members
@@ -366,7 +367,7 @@ sub finish
 	delete $self->{jobs}{$job};
 	$job->{run}->finish;
 	return ($job->{run}->full_result(0),
-		slurp_file($job->{output}) =~ s/\n\z//r);
+		unnamed(slurp_file($job->{output})) =~ s/\n\z//r);
 }
 
 sub run

@@ -26,6 +26,7 @@ use Exporter 'import';
 use File::Path                 qw(remove_tree);
 use PgLeader::Cluster::Servers ();
 use PgLeader::Ctl;
+use PgLeader::Names;
 use PgLeader::Process;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
@@ -150,7 +151,7 @@ sub server_log
 	my ($server) = @_;
 	my $own = $server->data_dir . '.pg_leader/server.log';
 
-	return join '', map { slurp_file($_) } grep { -e } $server->logfile, $own;
+	return join '', map { unnamed(slurp_file($_)) } grep { -e } $server->logfile, $own;
 }
 
 sub halt

@@ -17,6 +17,7 @@ use warnings;
 
 use Exporter 'import';
 use PgLeader::Failure;
+use PgLeader::Names;
 use PgLeader::Process;
 use PgLeader::StateFile;
 use PgLeaderSampler;
@@ -303,7 +304,7 @@ sub log_of
 	my ($cluster, $id, $from) = @_;
 	my $file = $cluster->node($id)->logfile;
 
-	return -e $file ? slurp_file($file, $from // 0) : '';
+	return -e $file ? unnamed(slurp_file($file, $from // 0)) : '';
 }
 
 sub count_in_log

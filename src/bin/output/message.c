@@ -1,0 +1,88 @@
+/*-------------------------------------------------------------------------
+ *
+ * message.c
+ *		Adds the names of nodes to the program's messages.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/output/message.h"
+#include "common/logging.h"
+#include "common/named_text.h"
+
+static NodeNames names;
+
+static char *format_named(const char *format, va_list arguments) pg_attribute_printf(1, 0);
+static void log_plainly(enum pg_log_level level, enum pg_log_part part, const char *format,...) pg_attribute_printf(3, 4);
+
+void
+ctl_message_set_name(int node_id, const char *name)
+{
+	if (node_id >= 0 && node_id < RAFT_MAX_NODES)
+		strlcpy(names.of[node_id], node_name_is_valid(name) ? name : "", sizeof(names.of[node_id]));
+}
+
+/* The caller frees it.  The format may have "%m". */
+static char *
+format_named(const char *format, va_list arguments)
+{
+	int			saved_errno = errno;
+	va_list		again;
+	size_t		size;
+	char	   *text;
+	char	   *named;
+
+	va_copy(again, arguments);
+	size = (size_t) vsnprintf(NULL, 0, format, again) + 1;
+	va_end(again);
+	text = pg_malloc0(size);
+	errno = saved_errno;
+	vsnprintf(text, size, format, arguments);
+	named = named_text(text, &names, NAME_BESIDE_ID);
+	pg_free(text);
+	return named;
+}
+
+void
+ctl_message_vprint(const char *format, va_list arguments)
+{
+	char	   *text = format_named(format, arguments);
+
+	fputs(text, stdout);
+	pg_free(text);
+}
+
+void
+ctl_message_print(const char *format,...)
+{
+	va_list		arguments;
+
+	va_start(arguments, format);
+	ctl_message_vprint(format, arguments);
+	va_end(arguments);
+}
+
+static void
+log_plainly(enum pg_log_level level, enum pg_log_part part, const char *format,...)
+{
+	va_list		arguments;
+
+	va_start(arguments, format);
+	pg_log_generic_v(level, part, format, arguments);
+	va_end(arguments);
+}
+
+/* Under this name, common/logging.h declares pg_log_generic(). */
+void
+ctl_message_log(enum pg_log_level level, enum pg_log_part part, const char *pg_restrict format,...)
+{
+	va_list		arguments;
+	char	   *text;
+
+	va_start(arguments, format);
+	text = format_named(format, arguments);
+	va_end(arguments);
+	log_plainly(level, part, "%s", text);
+	pg_free(text);
+}

@@ -1,0 +1,153 @@
+/*-------------------------------------------------------------------------
+ *
+ * name_watch.c
+ *		Keeps this server's copies of the nodes' names up to date.
+ *
+ * A node fetches the names when it learns of a new primary, and when the primary's heartbeats
+ * tell of a reload.  The primary counts each change of a name as a reload.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/xlogrecovery.h"
+#include "clock.h"
+#include "config.h"
+#include "failover/stream/conninfo.h"
+#include "pipeline/name_watch.h"
+#include "postmaster/postmaster.h"
+#include "process/child_process.h"
+#include "process/client.h"
+#include "report/node_names.h"
+#include "shared/shared_state.h"
+
+#define IDLE_MS				1000
+#define BUSY_MS				20
+
+#define ANSWER_LIMIT_NS		(10 * CLOCK_NS_PER_S)
+#define FIRST_RETRY_NS		(2 * CLOCK_NS_PER_S)
+
+/* For a change that the heartbeats have not shown, and for a login that is never admitted. */
+#define INTERVAL_NS			(600 * CLOCK_NS_PER_S)
+
+/* Everybody may read this, and no version of the extension makes it fail. */
+#define NAMES_QUERY \
+"SELECT pg_catalog.array_to_string(srvoptions, E'\\n') FROM pg_catalog.pg_foreign_server" \
+" WHERE srvname OPERATOR(pg_catalog.=) 'pg_leader'"
+
+typedef struct NameSource
+{
+	const char *host;			/* NULL: there is no primary */
+	int			port;
+	uint64		term;
+	uint8		reloads;
+} NameSource;
+
+typedef struct NameReport
+{
+	bool		is_fetched;		/* otherwise the names are those of the file */
+	NodeNames	names;
+} NameReport;
+
+static Job	job;
+
+/* NULL if that fails. */
+static const char *
+ask_primary(const NameSource *source)
+{
+	const ConninfoItem items[] = {{"application_name", "pg_leader names"}, {NULL}};
+	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, source->host, source->port, false, NULL);
+	Client		client = {
+		.connection = PQconnectStart(conninfo_change(conninfo, items, NULL)),
+		.deadline_ns = clock_now_ns() + ANSWER_LIMIT_NS,
+		.timeout_error = "the server did not answer in time"
+	};
+	const char *lines = client_log_in(&client) && client_ask(&client, NAMES_QUERY) ? pstrdup(client_value(&client, 0)) : NULL;
+
+	(void) client_close(&client);
+	return lines;
+}
+
+static void
+run_fetch(int socket, const void *argument)
+{
+	const NameSource *source = argument;
+	const char *lines = source->host != NULL ? ask_primary(source) : NULL;
+	static NameReport report;
+	static NodeNames stored;
+
+	node_names_read_file(&stored);
+	report.names = stored;
+	report.is_fetched = lines != NULL;
+	if (lines != NULL)
+		node_names_parse(lines, &report.names);
+	if (memcmp(&report.names, &stored, sizeof(stored)) != 0)
+		node_names_write_file(lines);
+	(void) child_process_send(socket, &report, sizeof(report));
+}
+
+/* A witness that was set up by hand may have no login. */
+static NameSource
+find_source(void)
+{
+	static PublishedState state;
+	NameSource	source = {0};
+	int32		leader;
+
+	if (!shared_state_read(&state) || (leader = state.raft.leader_id) == RAFT_NO_NODE || PrimaryConnInfo[0] == '\0' ||
+		(leader == config_node_id ? state.raft.data.state : state.peers[leader].data_state) != RAFT_DATA_PRIMARY)
+		return source;
+	source.host = members_address(leader)->host;
+	source.port = leader == config_node_id ? PostPortNumber : state.peers[leader].advertised_port;
+	source.term = state.raft.leader_term;
+	source.reloads = peer_status_read(&shared_state->failover.status_table, leader).conditions & CONDITION_RELOADS;
+	return source;
+}
+
+static void
+take_report(uint64 now_ns)
+{
+	static NameReport report;
+	JobNews		news = job_receive(&job, &report, sizeof(report));
+
+	if (news == JOB_IS_SILENT)
+		return;
+	job_stop(&job);
+	if (news == JOB_HAS_REPORTED)
+		node_names_publish(&report.names);
+	if (news == JOB_HAS_REPORTED && report.is_fetched)
+		job.retry_at_ns = now_ns + INTERVAL_NS;
+	else
+		job_back_off(&job, FIRST_RETRY_NS, INTERVAL_NS);
+}
+
+long
+name_watch(uint64 now_ns)
+{
+	static NameSource asked;
+	static bool has_begun = false;
+	NameSource	source = find_source();
+	ChildPlan	plan = {.title = "names",.end = CHILD_ENDS_AT_ONCE,.run = run_fetch,.argument = &source};
+
+	if (job.is_running)
+		take_report(now_ns);
+	if (!job_is_idle(&job))
+		return BUSY_MS;
+	if (source.host != NULL && (source.term != asked.term || source.reloads != asked.reloads))
+		job_retry_now(&job);
+
+	/* After a crash, the file may be newer than the postmaster's copy. */
+	if (has_begun && (source.host == NULL || now_ns < job.retry_at_ns))
+		return IDLE_MS;
+	has_begun = true;
+	asked = source;
+	if (!job_start(&job, &plan))
+		job_back_off(&job, FIRST_RETRY_NS, INTERVAL_NS);
+	return BUSY_MS;
+}
+
+void
+name_watch_end(void)
+{
+	job_end(&job, clock_now_ns());
+}

@@ -1,0 +1,20 @@
+/*-------------------------------------------------------------------------
+ *
+ * name_watch.h
+ *		Keeps this server's copies of the nodes' names up to date; see report/node_names.h.
+ *
+ * Runs in the launcher of a replicated database's node, which leaves the network and the disk
+ * to a child.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_NAME_WATCH_H
+#define PG_LEADER_NAME_WATCH_H
+
+/* Returns in how many milliseconds it is to be called again. */
+extern long name_watch(uint64 now_ns);
+
+/* At the launcher's end. */
+extern void name_watch_end(void);
+
+#endif							/* PG_LEADER_NAME_WATCH_H */
