@@ -42,20 +42,42 @@ fail(Client *client)
 	return false;
 }
 
+static bool
+fail_login(Client *client)
+{
+	client->failure = login_failure_of(client->connection);
+	client->error = login_failure_text(PQerrorMessage(client->connection));
+	return false;
+}
+
 bool
 client_log_in(Client *client)
 {
 	PostgresPollingStatusType status = PGRES_POLLING_WRITING;
 
+	(void) login_begin(client->connection);
 	while (PQstatus(client->connection) != CONNECTION_BAD && status != PGRES_POLLING_FAILED)
 	{
 		if (status == PGRES_POLLING_OK)
+		{
+			login_end(client->connection);
 			return true;
+		}
 		if (!await_socket(client, status == PGRES_POLLING_READING ? POLLIN : POLLOUT))
+		{
+			client->failure = LOGIN_FAILURE_TIMEOUT;
 			return false;
+		}
 		status = PQconnectPoll(client->connection);
 	}
-	return fail(client);
+	return fail_login(client);
+}
+
+bool
+client_connect(Client *client, const char *conninfo)
+{
+	client->connection = login_connect(PQconnectStart(conninfo));
+	return PQstatus(client->connection) == CONNECTION_OK || fail_login(client);
 }
 
 bool

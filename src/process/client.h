@@ -12,7 +12,7 @@
 #ifndef PG_LEADER_CLIENT_H
 #define PG_LEADER_CLIENT_H
 
-#include "libpq-fe.h"
+#include "common/login_failure.h"
 
 /* The caller sets the first three, and may change the deadline between calls. */
 typedef struct Client
@@ -22,10 +22,14 @@ typedef struct Client
 	const char *timeout_error;	/* becomes "error" at the deadline */
 	PGresult   *result;			/* the last one of the last query */
 	char	   *error;			/* the first; later queries do nothing */
+	LoginFailure failure;		/* why client_log_in() has failed */
 } Client;
 
 /* Finish what PQconnectStart() has begun.  False: there is an error. */
 extern bool client_log_in(Client *client);
+
+/* Instead of both, in a child that may block for the string's connect_timeout at each address. */
+extern bool client_connect(Client *client, const char *conninfo);
 
 /* False: there is an error, now or from before. */
 extern bool client_ask(Client *client, const char *query);

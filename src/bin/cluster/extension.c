@@ -113,7 +113,7 @@ static size_t
 token_length(const char *text)
 {
 	const char *quote = text[0] == '\'' ? "'" : text[0] == '"' ? "\"" :
-		begins_with(text, "$$") ? "$$" : begins_with(text, "/*") ? "*/" : NULL;
+	begins_with(text, "$$") ? "$$" : begins_with(text, "/*") ? "*/" : NULL;
 	const char *end;
 
 	if (!quote)

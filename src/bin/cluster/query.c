@@ -160,7 +160,10 @@ forget_answer(CtlNode *node)
 
 	/* A failure that is known keeps its reason. */
 	if (!node->known_failure)
+	{
 		node->has_timed_out = false;
+		node->failure = LOGIN_FAILURE_NONE;
+	}
 }
 
 static void
@@ -182,18 +185,17 @@ give_up(CtlNode *node, const char *message)
 
 static void take_route(const CtlServers *servers, CtlNode *node, const CtlServer *route);
 
-/* libpq gives no code for a login that fails, only a text. */
 static void
 handle_failed_login(const CtlServers *servers, CtlNode *node)
 {
-	const char *message = PQerrorMessage(node->connection);
+	LoginFailure failure = login_failure_of(node->connection);
 
-	if (!node->is_pooler && (strstr(message, "startup parameter") || strstr(message, "options")))
+	if (!node->is_pooler && failure == LOGIN_FAILURE_OPTIONS)
 	{
 		node->is_pooler = true;
 		take_route(servers, node, node->route);
 	}
-	else if (!node->limits_transactions && strstr(message, "transaction timeout"))
+	else if (!node->limits_transactions && failure == LOGIN_FAILURE_TRANSACTION_TIMEOUT)
 	{
 		node->limits_transactions = true;
 		take_route(servers, node, node->route);
@@ -201,11 +203,17 @@ handle_failed_login(const CtlServers *servers, CtlNode *node)
 	else
 	{
 		if (!node->first_failure)
-			node->first_failure = pg_strdup(message);
+		{
+			node->first_failure = login_failure_text(PQerrorMessage(node->connection));
+			node->first_cause = failure;
+		}
 		if (node->route->route)
 			take_route(servers, node, node->route->route);
 		else
+		{
 			give_up(node, node->first_failure);
+			node->failure = node->first_cause;
+		}
 	}
 }
 
@@ -220,6 +228,8 @@ connect_to(const CtlServers *servers, CtlNode *node, const char *hostaddr)
 		handle_failed_login(servers, node);
 	else
 	{
+		(void) login_begin(node->connection);
+
 		/* As if PQconnectPoll() had just asked for that. */
 		node->state = CTL_CONNECTING;
 		node->awaited = POLLOUT;
@@ -384,6 +394,7 @@ continue_to_connect(const CtlServers *servers, CtlNode *node)
 			node->awaited = POLLOUT;
 			break;
 		case PGRES_POLLING_OK:
+			login_end(node->connection);
 			node->version = PQserverVersion(node->connection);
 			if (PQsetnonblocking(node->connection, 1) != 0)
 				give_up(node, PQerrorMessage(node->connection));
@@ -671,6 +682,7 @@ end_question(CtlNode *node, int64 limit_us)
 	forget_answer(node);
 	give_up(node, message);
 	node->has_timed_out = true;
+	node->failure = LOGIN_FAILURE_TIMEOUT;
 	pg_free(message);
 }
 
@@ -753,6 +765,7 @@ take_answer(CtlNode *known, CtlNode *asked)
 	known->reason = asked->reason;
 	known->sent = asked->sent;
 	known->has_timed_out = asked->has_timed_out;
+	known->failure = asked->failure;
 	strlcpy(known->sqlstate, asked->sqlstate, sizeof(known->sqlstate));
 
 	asked->result = NULL;

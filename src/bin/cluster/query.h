@@ -10,6 +10,7 @@
 
 #include "bin/cluster/resolver.h"
 #include "bin/cluster/servers.h"
+#include "common/login_failure.h"
 
 typedef enum CtlState
 {
@@ -35,6 +36,7 @@ typedef struct CtlNode
 	char	   *warning;		/* what the server said besides, or NULL */
 	bool		sent;			/* the server may have been told the question */
 	bool		has_timed_out;	/* if CTL_UNREACHABLE: that is the reason */
+	LoginFailure failure;		/* if CTL_UNREACHABLE: why, or else NONE */
 	PGresult   *plain;			/* if CTL_REFUSED: see ctl_view_ask_status() */
 	char	   *reason;			/* of the error (common/refusal.h), or NULL */
 	char	   *known_failure;	/* if set, it is unreachable without a try */
@@ -42,6 +44,7 @@ typedef struct CtlNode
 	/* For cluster/query.c alone. */
 	const CtlServer *route;		/* by which it is connected */
 	char	   *first_failure;	/* of an earlier route */
+	LoginFailure first_cause;	/* of that failure */
 	int			version;		/* of PostgreSQL */
 	bool		is_pooler;		/* it takes no settings with the login */
 	bool		limits_transactions;	/* it has a transaction_timeout */

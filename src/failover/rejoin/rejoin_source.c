@@ -30,6 +30,9 @@
 #define COMMAND_TIMEOUT_S	10
 #define CHECKPOINT_WAIT_S	600
 
+/* Where wal_receiver_timeout is off. */
+#define DEFAULT_TIMEOUT_S	60
+
 #define DOUBLINGS_MAX		8
 
 /*
@@ -93,7 +96,9 @@ static const ControlField data_format[] = {
 int
 rejoin_source_timeout_s(const RejoinSource *source)
 {
-	return (int) (((int64) wal_receiver_timeout + 999) / 1000) << Min(Max(*source->timeouts, 0), DOUBLINGS_MAX);
+	int			first_s = wal_receiver_timeout > 0 ? (int) (((int64) wal_receiver_timeout + 999) / 1000) : DEFAULT_TIMEOUT_S;
+
+	return first_s << Min(Max(*source->timeouts, 0), DOUBLINGS_MAX);
 }
 
 void
@@ -107,11 +112,10 @@ ignore_notice(void *argument, const char *message)
 {
 }
 
-/* As client_ask(); a timeout of 0 is none. */
 static bool
 ask(Client *session, const char *query, int timeout_s)
 {
-	session->deadline_ns = timeout_s > 0 ? clock_now_ns() + timeout_s * CLOCK_NS_PER_S : PG_UINT64_MAX;
+	session->deadline_ns = clock_now_ns() + timeout_s * CLOCK_NS_PER_S;
 	session->timeout_error = psprintf("the server has not answered for %d s", timeout_s);
 	return client_ask(session, query);
 }
@@ -126,11 +130,10 @@ make_conninfo(const RejoinSource *source, bool is_replication, char **password)
 static Client
 open_session(const RejoinSource *source, bool is_replication)
 {
-	Client		session = {.connection = PQconnectdb(make_conninfo(source, is_replication, NULL))};
+	Client		session = {0};
 
+	(void) client_connect(&session, make_conninfo(source, is_replication, NULL));
 	(void) PQsetNoticeProcessor(session.connection, ignore_notice, NULL);
-	if (PQstatus(session.connection) != CONNECTION_OK)
-		session.error = pchomp(PQerrorMessage(session.connection));
 	return session;
 }
 
@@ -257,24 +260,14 @@ is_passing_sqlstate(const char *sqlstate)
 	return false;
 }
 
-/*
- * libpq tells the SQLSTATE of a refused login only in its message, after the severity, and
- * only if it was asked to beforehand.  So this takes a second attempt.
- */
 static bool
-has_passing_error(Client *session)
+has_passing_error(const Client *session)
 {
-	static const char after_severity[] = ":  ";
 	const char *sqlstate = PQresultErrorField(session->result, PG_DIAG_SQLSTATE);
 
 	if (sqlstate != NULL || PQstatus(session->connection) == CONNECTION_OK)
 		return sqlstate != NULL && is_passing_sqlstate(sqlstate);
-	(void) PQsetErrorVerbosity(session->connection, PQERRORS_SQLSTATE);
-	PQreset(session->connection);
-	sqlstate = strstr(PQerrorMessage(session->connection), after_severity);
-	if (sqlstate != NULL)
-		return is_passing_sqlstate(sqlstate + strlen(after_severity));
-	return !PQconnectionNeedsPassword(session->connection);
+	return !LOGIN_FAILURE_IS_LASTING(session->failure);
 }
 
 char *

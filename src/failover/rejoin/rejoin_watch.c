@@ -17,9 +17,9 @@
 #include "failover/rejoin/rejoin_watch.h"
 #include "failover/settings/configuration.h"
 #include "failover/stream/conninfo.h"
-#include "libpq-fe.h"
 #include "postmaster/postmaster.h"
 #include "process/child_process.h"
+#include "process/client.h"
 #include "process/program.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
@@ -31,6 +31,8 @@
 
 /* Asking for privileges takes a connection, which the server may log. */
 #define PRIVILEGES_INTERVAL_NS	(600 * CLOCK_NS_PER_S)
+
+#define ANSWER_LIMIT_NS		(30 * CLOCK_NS_PER_S)
 
 /* Those that are wanted besides the one of the configuration. */
 typedef struct Checks
@@ -56,40 +58,28 @@ static TimestampTz reload_time;
  * ----------
  */
 
-/*
- * pg_hba.conf need not admit the role from this host, so most errors show nothing.  These
- * are recognized only in English, as libpq gives no SQLSTATE for a connection.
- */
-static bool
-is_login_refused(PGconn *connection)
-{
-	const char *error = PQerrorMessage(connection);
-
-	return PQstatus(connection) == CONNECTION_BAD &&
-		(strstr(error, "is not permitted to log in") != NULL ||
-		 strstr(error, "password authentication failed") != NULL ||
-		 strstr(error, psprintf("role \"%s\" does not exist", PQuser(connection))) != NULL);
-}
-
 /* Other nodes are taken to use the same role.  Returns a sentence, or NULL. */
 static char *
 check_role(void)
 {
 	char	   *conninfo = conninfo_for_rejoin(PrimaryConnInfo, members_address(config_node_id)->host,
 											   PostPortNumber, false, NULL);
-	PGconn	   *connection = PQconnectdb(psprintf("%s application_name='pg_leader check'", conninfo));
-	PGresult   *result;
+	Client		client = {.deadline_ns = clock_now_ns() + ANSWER_LIMIT_NS,.timeout_error = "no answer"};
 	char	   *problem = NULL;
 
-	if (is_login_refused(connection))
+	/*
+	 * pg_hba.conf need not admit the role from this host, so most errors show
+	 * nothing.
+	 */
+	if (!client_connect(&client, psprintf("%s application_name='pg_leader check'", conninfo)) &&
+		(client.failure == LOGIN_FAILURE_ROLE ||
+		 (client.failure == LOGIN_FAILURE_PASSWORD && !PQconnectionNeedsPassword(client.connection))))
 		problem = psprintf("No standby could connect after a failover, as role \"%s\" cannot log in: the server log says why.",
-						   PQuser(connection));
-	result = PQexec(connection, MISSING_PRIVILEGE_QUERY);
-	if (PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) > 0)
+						   PQuser(client.connection));
+	if (client_ask(&client, MISSING_PRIVILEGE_QUERY) && PQntuples(client.result) > 0)
 		problem = psprintf("A diverged node would need a base backup instead of a rewind, as role \"%s\" may not execute %s.",
-						   PQuser(connection), PQgetvalue(result, 0, 0));
-	PQclear(result);
-	PQfinish(connection);
+						   PQuser(client.connection), client_value(&client, 0));
+	(void) client_close(&client);
 	return problem;
 }
 

@@ -80,9 +80,6 @@ set_error(PeerProbeResult *result, const char *error)
 		if (IS_HIGHBIT_SET(*place))
 			*place = '?';
 	}
-
-	/* libpq gives no SQLSTATE for a connection, but this is never translated. */
-	result->is_full = strstr(error, "max_wal_senders") != NULL;
 }
 
 /* As libpqrcv_connect(), but the other node need not be a primary yet. */
@@ -103,6 +100,8 @@ attempt(const char *conninfo, bool wants_limits, uint64 deadline_ns, PeerProbeRe
 		result->works = client_log_in(&client);
 		if (!result->works)
 			set_error(result, client.error);
+		result->failure = client.failure;
+		result->is_full = client.failure == LOGIN_FAILURE_NO_WAL_SENDER;
 		result->has_limits = result->works && wants_limits;
 		for (int i = 0; i < STANDBY_LIMIT_COUNT && result->has_limits; i++)
 			result->has_limits = show_setting(&client, standby_limit_names[i], &result->limits[i]);

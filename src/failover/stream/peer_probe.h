@@ -17,6 +17,7 @@
 
 #include <netdb.h>
 
+#include "common/login_failure.h"
 #include "failover/settings/standby_limits.h"
 #include "shared/published_state.h"
 
@@ -34,6 +35,7 @@ typedef struct PeerProbe
 typedef struct PeerProbeResult
 {
 	bool		works;
+	LoginFailure failure;		/* NONE also if nothing was tried */
 	bool		is_full;		/* it failed for lack of max_wal_senders */
 	char		error[SHARED_NOTE_SIZE];	/* libpq's; may have several lines */
 	bool		has_limits;

@@ -1,0 +1,221 @@
+/*-------------------------------------------------------------------------
+ *
+ * login_failure.c
+ *		Tells why a connection to a server has failed, in whatever language the server speaks.
+ *
+ * With PQERRORS_VERBOSE, each error of a server has these lines in libpq's message:
+ *
+ *		connection to server ... failed: SEVERITY:  SQLSTATE: text
+ *		(DETAIL and HINT, if any)
+ *		LOCATION:  function, file.c:123
+ *
+ * All words may be translated.  Where one SQLSTATE has several causes, they are told apart by
+ * the name of a function, a file or a setting, which no translation changes.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifdef FRONTEND
+#include "postgres_fe.h"
+#else
+#include "postgres.h"
+#endif
+
+#include "common/login_failure.h"
+
+#define AFTER_LABEL		":  "
+#define SQLSTATE_LENGTH	5
+#define AFTER_SQLSTATE	": "
+#define DIGITS			"0123456789"
+
+/* The first that fits counts. */
+static const struct
+{
+	const char *sqlstate;		/* or its class */
+	const char *name;			/* that the error has to contain */
+	LoginFailure failure;
+}			causes[] = {
+
+	{"28P01", "", LOGIN_FAILURE_PASSWORD},
+	{"28", "InitializeSessionUserId, ", LOGIN_FAILURE_ROLE},
+	{"28", "auth_failed, ", LOGIN_FAILURE_IDENTITY},
+	{"28", "pg_hba.conf", LOGIN_FAILURE_NO_RULE},
+	{"28", "ClientAuthentication, ", LOGIN_FAILURE_CERTIFICATE},
+	{"53300", "max_wal_senders", LOGIN_FAILURE_NO_WAL_SENDER},
+	{"53300", "", LOGIN_FAILURE_FULL},
+	{"25P04", "", LOGIN_FAILURE_TRANSACTION_TIMEOUT},
+
+	/* Poolers have one code for everything, but speak only English. */
+	{"08P01", "authentication failed", LOGIN_FAILURE_PASSWORD},
+	{"08", "startup parameter", LOGIN_FAILURE_OPTIONS},
+	{"0", "options", LOGIN_FAILURE_OPTIONS},
+
+	{"08", "", LOGIN_FAILURE_NOT_READY},
+	{"40", "", LOGIN_FAILURE_NOT_READY},
+	{"53", "", LOGIN_FAILURE_NOT_READY},
+	{"55P03", "", LOGIN_FAILURE_NOT_READY},
+	{"57", "", LOGIN_FAILURE_NOT_READY},
+};
+
+PGconn *
+login_begin(PGconn *connection)
+{
+	(void) PQsetErrorVerbosity(connection, PQERRORS_VERBOSE);
+	return connection;
+}
+
+void
+login_end(PGconn *connection)
+{
+	(void) PQsetErrorVerbosity(connection, PQERRORS_DEFAULT);
+}
+
+/*
+ * PQconnectPoll() knows no connect_timeout, by which libpq goes on to a host's next address.
+ * PQreset() does.  The attempt that it abandons has sent nothing yet.
+ */
+PGconn *
+login_connect(PGconn *connection)
+{
+	if (PQstatus(connection) != CONNECTION_BAD)
+		PQreset(login_begin(connection));
+	login_end(connection);
+	return connection;
+}
+
+static const char *
+next_line(const char *line)
+{
+	line += strcspn(line, "\n");
+	return line + (*line == '\n');
+}
+
+/* NULL unless an error of a server begins in that line. */
+static const char *
+find_sqlstate(const char *line)
+{
+	const char *code = strstr(line, AFTER_LABEL);
+
+	if (code == NULL || code >= next_line(line))
+		return NULL;
+	code += strlen(AFTER_LABEL);
+	return strspn(code, DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ") == SQLSTATE_LENGTH &&
+		strncmp(code + SQLSTATE_LENGTH, AFTER_SQLSTATE, strlen(AFTER_SQLSTATE)) == 0 ? code : NULL;
+}
+
+/* Does the line end like "auth.c:335"? */
+static bool
+is_location(const char *line)
+{
+	const char *end = line + strcspn(line, "\n");
+	const char *number = end;
+
+	while (number > line && strchr(DIGITS, number[-1]) != NULL)
+		number--;
+	return number < end && number - line > (ptrdiff_t) strlen(".c:") &&
+		strncmp(number - strlen(".c:"), ".c:", strlen(".c:")) == 0 && find_sqlstate(line) == NULL;
+}
+
+/* The end of the error that begins in that line.  A pooler tells no location. */
+static const char *
+end_of_error(const char *first)
+{
+	for (const char *line = next_line(first); *line != '\0' && find_sqlstate(line) == NULL; line = next_line(line))
+	{
+		if (is_location(line))
+			return next_line(line);
+	}
+	return next_line(first);
+}
+
+static LoginFailure
+judge_server(const char *error, bool has_sent_password)
+{
+	for (int i = 0; i < lengthof(causes); i++)
+	{
+		if (strncmp(error, causes[i].sqlstate, strlen(causes[i].sqlstate)) != 0 ||
+			strstr(error, causes[i].name) == NULL)
+			continue;
+
+		/* LDAP, PAM and RADIUS check a password, too. */
+		if (causes[i].failure == LOGIN_FAILURE_IDENTITY && has_sent_password)
+			return LOGIN_FAILURE_PASSWORD;
+		return causes[i].failure;
+	}
+	return LOGIN_FAILURE_REFUSED;
+}
+
+/*
+ * What libpq finds itself has no code.  strerror() speaks the language of libpq in the same
+ * process.  Only pg_leaderctl asks about TLS, and it never translates its libraries' messages.
+ */
+static LoginFailure
+judge_libpq(const char *line)
+{
+	const char *cause = strstr(line, "failed: ") ? strstr(line, "failed: ") : line;
+
+	if (strstr(line, strerror(ECONNREFUSED)) || (strstr(line, ".s.PGSQL.") && strstr(line, strerror(ENOENT))))
+		return LOGIN_FAILURE_NOT_LISTENING;
+	if (strstr(cause, "certificate") || strstr(cause, "SSL error") || strstr(cause, "SSL was required") ||
+		strstr(cause, "SSL support"))
+		return LOGIN_FAILURE_TLS;
+	return LOGIN_FAILURE_NETWORK;
+}
+
+LoginFailure
+login_failure_in(const char *message, bool has_sent_password)
+{
+	LoginFailure worst = LOGIN_FAILURE_NETWORK;
+	const char *end;
+
+	for (const char *line = message; *line != '\0'; line = end)
+	{
+		const char *code = find_sqlstate(line);
+		const char *begin = code != NULL ? code : line;
+		char	   *part;
+		LoginFailure failure;
+
+		end = code != NULL ? end_of_error(line) : next_line(line);
+		part = pnstrdup(begin, end - begin);
+		failure = code != NULL ? judge_server(part, has_sent_password) : judge_libpq(part);
+		worst = Max(worst, failure);
+		pfree(part);
+	}
+	return worst;
+}
+
+LoginFailure
+login_failure_of(const PGconn *connection)
+{
+	if (PQstatus(connection) == CONNECTION_OK)
+		return LOGIN_FAILURE_NONE;
+	if (PQconnectionNeedsPassword(connection))
+		return LOGIN_FAILURE_PASSWORD;
+	return login_failure_in(PQerrorMessage(connection), PQconnectionUsedPassword(connection));
+}
+
+char *
+login_failure_text(const char *message)
+{
+	char	   *text = pstrdup(message);
+	size_t		length = 0;
+
+	for (const char *line = message; *line != '\0'; line = next_line(line))
+	{
+		const char *code = find_sqlstate(line);
+		const char *rest = code != NULL ? code + SQLSTATE_LENGTH + strlen(AFTER_SQLSTATE) : line;
+
+		if (is_location(line))
+			continue;
+		if (code != NULL)
+		{
+			memcpy(text + length, line, code - line);
+			length += code - line;
+		}
+		memcpy(text + length, rest, next_line(line) - rest);
+		length += next_line(line) - rest;
+	}
+	while (length > 0 && text[length - 1] == '\n')
+		length--;
+	text[length] = '\0';
+	return text;
+}
