@@ -154,6 +154,8 @@ FINDING(FINDING_RESOURCE_EXHAUSTED, "resource_exhausted", "note", SEVERITY_WARNI
 		"See the server log for the resource, and end the sessions that hold it.")
 FINDING(FINDING_SWITCHOVER_WAITING, "switchover_waiting", "note", SEVERITY_WARNING,
 		"See the findings of the successor.")
+FINDING(FINDING_RESTART_IN_PROGRESS, "restart_in_progress", "note", SEVERITY_WARNING,
+		"Wait.  If the node does not return, see its server log.")
 FINDING(FINDING_LOGIN_FAILED, "login_failed", "note", SEVERITY_WARNING,
 		"Check this node's password file, and pg_hba.conf on that node.")
 FINDING(FINDING_NOT_FOLLOWING, "not_following", "note", SEVERITY_WARNING,

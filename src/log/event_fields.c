@@ -438,7 +438,10 @@ static const EventField later_message_fields[] = {
 	NAMED("link_ms", RaftMessage, of_follower.link_ms, FIELD_UINT16, NULL),
 	NAMED("severity", RaftMessage, of_follower.severity, FIELD_UINT32, NULL),
 	NAMED("misfit", RaftMessage, of_follower.misfit, FIELD_UINT8, NULL),
-	NAMED("leader_misfit", RaftMessage, of_leader.misfit, FIELD_UINT8, NULL)
+	NAMED("leader_misfit", RaftMessage, of_leader.misfit, FIELD_UINT8, NULL),
+	NAMED("restart_holder", RaftMessage, restart.holder, FIELD_UINT8, NULL),
+	NAMED("restart_request", RaftMessage, restart.request, FIELD_UINT8, NULL),
+	NAMED("restart_answer", RaftMessage, restart.answer, FIELD_UINT8, NULL)
 };
 
 static const EventField member_init_fields[] = {

@@ -261,6 +261,7 @@ typedef struct RaftMessage
 	uint8_t		login_round;	/* HEARTBEAT, ACK: of a login check; 0: none */
 	RaftLeaderReport of_leader; /* HEARTBEAT, RESIGN, TIMEOUT_NOW */
 	RaftFollowerReport of_follower; /* ACK */
+	RaftRestartReport restart;	/* those four */
 } RaftMessage;
 
 /* What must survive every crash; written as one atomic record. */

@@ -130,4 +130,30 @@ typedef struct RaftFollowerReport
 	uint32_t	severity;		/* with RAFT_ANSWER_GIVEN: see health.h */
 } RaftFollowerReport;
 
+/* The leader's answer to a node that asks to restart. */
+typedef enum RaftRestartAnswer
+{
+	RAFT_RESTART_UNANSWERED = 0,
+	RAFT_RESTART_GRANTED,
+	RAFT_RESTART_AFTER_OTHER,	/* another node has the grant */
+	RAFT_RESTART_AFTER_CHANGE,	/* of the primary */
+	RAFT_RESTART_LACKS_MAJORITY,
+	RAFT_RESTART_LACKS_STANDBYS,
+	RAFT_RESTART_LACKS_COPIES	/* min_copies needs all voters */
+} RaftRestartAnswer;
+
+/* Values of RaftRestartReport.holder. */
+#define RAFT_HOLDER_UNTOLD		0
+#define RAFT_HOLDER_NONE		1
+#define RAFT_HOLDER_FIRST		2	/* plus the node's ID */
+
+/* Only with a stored membership.  See failover/restart/restart_grant.c. */
+typedef struct RaftRestartReport
+{
+	uint8_t		holder;			/* from a leader: who has the grant */
+	uint8_t		request;		/* ACK: the number of the sender's request, or
+								 * 0; HEARTBEAT: of the one that is answered */
+	uint8_t		answer;			/* HEARTBEAT: a RaftRestartAnswer */
+} RaftRestartReport;
+
 #endif							/* RAFT_SERVER_REPORT_H */

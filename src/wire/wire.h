@@ -76,7 +76,10 @@
  *	232		4		stamp: version, from 1
  *	236		2		stamp: author
  *	238		1		is_witness: not zero
- *	239		17		kept free
+ *	239		1		restart: holder
+ *	240		1		restart: request
+ *	241		1		restart: answer
+ *	242		14		kept free
  *	256		32		tag over the bytes 0 ... 255; all zero: not signed
  *	288				end
  *

@@ -342,6 +342,12 @@ tablespace_has_unlogged(const char *path)
 	return any_entry(psprintf("%s/%s", path, TABLESPACE_VERSION_DIRECTORY), database_has_unlogged);
 }
 
+bool
+unlogged_exists(void)
+{
+	return any_entry("base", database_has_unlogged) || any_entry("pg_tblspc", tablespace_has_unlogged);
+}
+
 void
 unlogged_warn(void)
 {
@@ -350,7 +356,7 @@ unlogged_warn(void)
 	if (has_looked)
 		return;
 	has_looked = true;
-	if (any_entry("base", database_has_unlogged) || any_entry("pg_tblspc", tablespace_has_unlogged))
+	if (unlogged_exists())
 		ereport(WARNING,
 				(errmsg("unlogged tables and sequences have been reset"),
 				 errdetail("With pg_leader.failover, every failover, switchover or restart of the primary resets them."),

@@ -25,6 +25,9 @@ extern long promote_open(const Turn *turn);
 /* Before a restart: wait, for a limited time, until no promotion is under way. */
 extern void promote_await_end(void);
 
+/* Has any database an unlogged table or sequence?  Any process. */
+extern bool unlogged_exists(void);
+
 /* Failover worker, once the primary accepts writes.  Only the first call does anything. */
 extern void unlogged_warn(void);
 

@@ -299,6 +299,18 @@ remember_announced(StandbyLimit limit)
 	return true;
 }
 
+/* A restart that an operator has asked for brings back the configured values, also by a switchover. */
+static void
+forget_raised(int code, Datum argument)
+{
+	const Lifecycle *life = &shared_state->lifecycle;
+
+	if (limits->exhausted != LIMIT_NONE || (life->restart_request == ON_NOTHING && life->state != SERVER_HANDED_OVER))
+		return;
+	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
+		(void) unsetenv(raised_variable(i));
+}
+
 /* Postmaster, just before it discards shared memory. */
 static void
 remember_overflow(int code, Datum argument)
@@ -369,6 +381,7 @@ standby_limits_prepare(void)
 	limits = ShmemInitStruct("pg_leader standby limits", standby_limits_size(), &found);
 	limits->exhausted = LIMIT_NONE;
 	on_shmem_exit(remember_overflow, (Datum) 0);
+	on_shmem_exit(forget_raised, (Datum) 0);
 	try_to_recall_announced(control);
 	lower_control_file(control);
 }
