@@ -28,7 +28,7 @@ use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 
 our @EXPORT = qw(start_database set_up try_set_up empty_data join_file
-  make_server make_node initdb end_bootstrap configure separate_databases
+  setup_options make_server make_node initdb end_bootstrap configure separate_databases
   write_secret prepend_hba free_udp_port clone reclone replace_data);
 
 # Tests count heartbeats to let time pass.  Timeouts keep their defaults.
@@ -142,6 +142,10 @@ Runs C<pg_leaderctl init> or C<join> with these arguments, and with the node's a
 first settings, on whatever its data directory holds.  Returns exit status, output and error
 messages.
 
+=item $cluster->setup_options($id)
+
+The options that try_set_up() adds, for a caller that runs the command itself.
+
 =item $cluster->empty_data($id)
 
 Empties the data directory of a node that has never run, as C<join> expects it.
@@ -156,11 +160,9 @@ sub try_set_up
 {
 	my ($cluster, $id, @arguments) = @_;
 
-	_link_log($cluster, $id)
-	  unless -l $cluster->node_directory($id) . '/server.log';
 	local %ENV = (%ENV, %{ $cluster->{environment} // {} });
 	local @PgLeader::Ctl::launcher = $cluster->launcher($id);
-	my @result = PgLeader::Ctl::ctl(@arguments, _options_of($cluster, $id));
+	my @result = PgLeader::Ctl::ctl(@arguments, $cluster->setup_options($id));
 
 	$cluster->note_whether_running($id);
 	return @result;
@@ -197,11 +199,13 @@ sub _link_log
 	return;
 }
 
-sub _options_of
+sub setup_options
 {
 	my ($cluster, $id) = @_;
 	my ($host, $udp_port) = split /:/, $cluster->address($id);
 
+	_link_log($cluster, $id)
+	  unless -l $cluster->node_directory($id) . '/server.log';
 	return (
 		'-D',
 		$cluster->node($id)->data_dir,
