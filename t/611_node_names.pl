@@ -13,6 +13,7 @@ my $cluster = PgLeader::Cluster->new(roles => [qw(voter voter witness)]);
 my $primary = $cluster->start_database;
 my ($standby) = grep { $_ != $primary } $cluster->voters;
 my $witness   = 2;
+my @servers   = ('-d', $cluster->connstr($primary));
 my @names;
 @names[ $primary, $standby, $witness ] = qw(anna bert carl);
 
@@ -37,9 +38,9 @@ like($error, qr/node $standby failed/, "an application's message stays as it is"
   $cluster->error($primary, "SELECT pg_leader_rename_node($standby, 'node $standby')");
 like($error, qr/name "node $standby"/, "and so does a user's text in quotes");
 
-ctl_answers([ $cluster->servers, qw(alter bert --role=voter) ],
+ctl_answers([ @servers, qw(alter bert --role=voter) ],
 	0, qr/node $standby \(bert\) was changed/, 'a message of pg_leaderctl');
-ctl_answers([ $cluster->servers, qw(transfer carl) ],
+ctl_answers([ @servers, qw(transfer carl) ],
 	1, qr/node $witness \(carl\)(?! \(carl)/, 'an error has the name once');
 
 $cluster->stop($standby);

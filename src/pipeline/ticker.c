@@ -404,6 +404,11 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 	if (input->type != RAFT_INPUT_MESSAGE || result != RAFT_OK)
 		return;
 	member_request_learn(&input->of.message);
+
+	/* A witness needs only the leader's count of reloads, for name_watch(). */
+	if (config_witness && input->of.message.type == RAFT_MESSAGE_HEARTBEAT && !input->of.message.stranger)
+		peer_status_write(&shared_state->failover.status_table, input->of.message.from,
+						  (PeerStatus) {.conditions = input->of.message.conditions});
 	if (!config_failover)
 		return;
 	database_read_message(&input->of.message, &ticker.publication.next.committed);
