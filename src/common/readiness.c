@@ -73,29 +73,71 @@ readiness_judge(const RaftMembership *membership, int leader_id, const Readiness
 	return readiness;
 }
 
-/* With a database, a node of priority 0 takes over if no other can. */
-static Takeover
-judge_takeover(const RaftMember *member, const ReadinessFacts *node, bool has_database, const char **reason)
+/* Why that node cannot be elected at all; NULL: it can. */
+static const char *
+find_bar(const RaftMember *member, const ReadinessFacts *node)
 {
 	if (member->wanted != RAFT_NODE_VOTER)
-		*reason = member->wanted == RAFT_NODE_WITNESS ? "is a witness" : "is a replica";
-	else if (node->obstacle != NULL)
-		*reason = node->obstacle;
-	else if (member->role != RAFT_NODE_VOTER)
-		*reason = "is not a voter until it has caught up";
-	else if (!node->votes)
-		*reason = "has no vote";
-	else if (!node->has_priority)
+		return member->wanted == RAFT_NODE_WITNESS ? "is a witness" : "is a replica";
+	if (node->obstacle != NULL)
+		return node->obstacle;
+	if (member->role != RAFT_NODE_VOTER)
+		return "is not a voter at present";
+	return node->votes ? NULL : "has no vote";
+}
+
+/* A misfit that the leader has too does not count against a node, unless another could do better. */
+static bool
+fits_worse(const RaftMembership *membership, int leader_id, const ReadinessFacts *facts, int node_id)
+{
+	RaftMisfit	misfit = facts[node_id].misfit;
+
+	if (misfit <= RAFT_MISFIT_NONE)
+		return false;
+	if (membership_role(membership, leader_id) == RAFT_NODE_NONE || facts[leader_id].misfit != misfit)
+		return true;
+	for (int id = 0; id < membership->count; id++)
+	{
+		if (facts[id].misfit < misfit && facts[id].has_priority &&
+			find_bar(&membership->members[id], &facts[id]) == NULL)
+			return true;
+	}
+	return false;
+}
+
+/* With a database, a node of priority 0 takes over if no other can. */
+static Takeover
+judge_takeover(const RaftMembership *membership, int leader_id, const ReadinessFacts *facts, bool has_database,
+			   int node_id, const char **reason)
+{
+	const ReadinessFacts *node = &facts[node_id];
+
+	*reason = find_bar(&membership->members[node_id], node);
+	if (*reason != NULL)
+		return TAKEOVER_NO;
+	if (!node->has_priority)
 	{
 		*reason = "has priority 0";
 		return has_database ? TAKEOVER_LAST_RESORT : TAKEOVER_NO;
 	}
-	else
-	{
+	*reason = node->handicap;
+	if (fits_worse(membership, leader_id, facts, node_id))
 		*reason = readiness_misfit_phrase(node->misfit);
-		return *reason != NULL ? TAKEOVER_LAST_RESORT : TAKEOVER_YES;
-	}
-	return TAKEOVER_NO;
+	return *reason != NULL ? TAKEOVER_LAST_RESORT : TAKEOVER_YES;
+}
+
+/* Does that node count for the present leader's lease? */
+static bool
+supports(const ReadinessFacts *node)
+{
+	return node->votes && !node->is_deaf;
+}
+
+/* The stream of a host that has died can last for a minute, so the node must also be heard. */
+static bool
+keeps_copies(const ReadinessFacts *node)
+{
+	return node->confirms && node->votes;
 }
 
 /*
@@ -113,12 +155,12 @@ find_lack_without(const RaftMembership *membership, const ReadinessFacts *facts,
 	{
 		RaftNodeRole role = membership->members[id].role;
 
-		votes += id != node_id && role >= RAFT_NODE_WITNESS && facts[id].votes;
-		copies += id != node_id && role == RAFT_NODE_VOTER && facts[id].confirms;
+		votes += id != node_id && role >= RAFT_NODE_WITNESS && supports(&facts[id]);
+		copies += id != node_id && role == RAFT_NODE_VOTER && keeps_copies(&facts[id]);
 	}
 
 	/* What a node does not give now, its absence cannot take away. */
-	if (own_role >= RAFT_NODE_WITNESS && facts[node_id].votes && votes < membership_majority(membership).needed)
+	if (own_role >= RAFT_NODE_WITNESS && supports(&facts[node_id]) && votes < membership_majority(membership).needed)
 		return READINESS_LACKS_MAJORITY;
 	if (has_database && own_role == RAFT_NODE_VOTER && facts[node_id].confirms &&
 		copies < membership_least_voters(membership))
@@ -138,7 +180,8 @@ is_too_small(const RaftMembership *membership, const ReadinessFacts *facts, bool
 
 		if (role < RAFT_NODE_WITNESS)
 			continue;
-		if (id != node_id && (!facts[id].votes || (has_database && role == RAFT_NODE_VOTER && !facts[id].confirms)))
+		if (id != node_id &&
+			(!supports(&facts[id]) || (has_database && role == RAFT_NODE_VOTER && !keeps_copies(&facts[id]))))
 			return false;
 		voting++;
 	}
@@ -154,8 +197,13 @@ readiness_verdict(const RaftMembership *membership, int leader_id, const Readine
 	ReadinessLack lack = leads ? readiness_judge(membership, leader_id, facts, has_database).lack :
 		find_lack_without(membership, facts, has_database, node_id);
 
-	verdict.takeover = judge_takeover(&membership->members[node_id], &facts[node_id], has_database,
-									  &verdict.takeover_reason);
+	verdict.takeover = judge_takeover(membership, leader_id, facts, has_database, node_id, &verdict.takeover_reason);
+	if (leads && (membership->is_paused || membership_count_wanted(membership, RAFT_NODE_VOTER) == 1))
+	{
+		verdict.needed_reason = membership->is_paused ? "leads, and the cluster is paused" : "is the only voter";
+		verdict.is_needed_anyway = true;
+		return verdict;
+	}
 	if (lack == READINESS_LACKS_MAJORITY)
 		verdict.needed_reason = leads ? "leads, and too few other nodes are ready to elect a successor" :
 			"is needed for a majority of the votes";

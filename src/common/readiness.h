@@ -20,9 +20,11 @@
 typedef struct ReadinessFacts
 {
 	bool		votes;			/* it is heard, and would answer a candidate */
+	bool		is_deaf;		/* but it does not acknowledge the leader */
 	bool		confirms;		/* it streams from the primary, or is that */
 	const char *obstacle;		/* why it could not follow a new leader, or
 								 * become one; NULL: it could */
+	const char *handicap;		/* why it ranks last; NULL: it does not */
 	bool		has_priority;	/* above 0 */
 	RaftMisfit	misfit;
 } ReadinessFacts;
@@ -58,8 +60,9 @@ typedef struct Verdict
 	const char *needed_reason;	/* NULL if it is dispensable */
 
 	/*
-	 * It is needed only because the cluster has fewer than three voting
-	 * nodes, and the other one, if any, is well.  Waiting would not help.
+	 * Waiting would not help: the cluster has fewer than three voting nodes,
+	 * of which the other one is well; or no other node may replace this
+	 * leader, as it is the only voter or the cluster is paused.
 	 */
 	bool		is_needed_anyway;
 } Verdict;

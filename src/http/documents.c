@@ -18,6 +18,7 @@
 #include "shared/shared_state.h"
 #include "sql/sql_address.h"
 #include "sql/sql_findings.h"
+#include "sql/sql_readiness.h"
 #include "utils/guc.h"
 #include "utils/json.h"
 #include "utils/timestamp.h"
@@ -210,6 +211,14 @@ add_server(StringInfo out, const NodeStatus *status)
 }
 
 static void
+add_takeover(StringInfo out, Verdict verdict)
+{
+	json_add_text(out, "can_take_over", takeover_names[verdict.takeover]);
+	if (verdict.takeover_reason != NULL)
+		json_add_text(out, "take_over_reason", verdict.takeover_reason);
+}
+
+static void
 add_own_keys(StringInfo out, const NodeStatus *status)
 {
 	json_open(out, "pg_leader", '{');
@@ -226,6 +235,8 @@ add_own_keys(StringInfo out, const NodeStatus *status)
 		json_add_number(out, "term", status->published->raft.term);
 		json_add_text(out, "note", findings_public_note(&findings));
 	}
+	if (config_failover && status->is_live)
+		add_takeover(out, sql_readiness_own(status->published));
 	appendStringInfoChar(out, '}');
 }
 
@@ -365,7 +376,19 @@ add_progress(StringInfo out, const char *prefix, XLogRecPtr lsn, bool has_lag, u
 }
 
 static void
-add_member(StringInfo out, const NodeStatus *status, int id)
+add_verdict(StringInfo out, Verdict verdict)
+{
+	json_open(out, "pg_leader", '{');
+	add_takeover(out, verdict);
+	json_add_bool(out, "dispensable", verdict.is_dispensable);
+	if (verdict.needed_reason != NULL)
+		json_add_text(out, "needed_reason", verdict.needed_reason);
+	appendStringInfoChar(out, '}');
+}
+
+/* "verdicts" is NULL unless this node leads. */
+static void
+add_member(StringInfo out, const NodeStatus *status, const Verdict *verdicts, int id)
 {
 	MemberStatus member = id == config_node_id ? describe_self(status) : describe_peer(status, id);
 	bool		has_data = (config_failover || config_witness) &&
@@ -391,18 +414,23 @@ add_member(StringInfo out, const NodeStatus *status, int id)
 		add_progress(out, "replay_", member.replayed, member.has_lag,
 					 member.receive_lag + member.received.lsn - member.replayed);
 	}
+	if (verdicts != NULL)
+		add_verdict(out, verdicts[id]);
 	appendStringInfoChar(out, '}');
 }
 
 void
 documents_cluster(StringInfo out, const NodeStatus *status)
 {
+	Verdict		verdicts[RAFT_MAX_NODES];
+	bool		has_verdicts = status->is_leader && sql_readiness_read(status->published, verdicts);
+
 	json_open(out, NULL, '{');
 	json_open(out, "members", '[');
 	for (int id = 0; status->published != NULL && id < members_count(); id++)
 	{
 		if (members_role(id) != RAFT_NODE_NONE)
-			add_member(out, status, id);
+			add_member(out, status, has_verdicts ? verdicts : NULL, id);
 	}
 	appendStringInfoChar(out, ']');
 	json_add_text(out, "scope", status->scope);

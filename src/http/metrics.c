@@ -28,6 +28,7 @@
 #include "shared/members.h"
 #include "shared/shared_state.h"
 #include "sql/sql_findings.h"
+#include "sql/sql_readiness.h"
 #include "utils/guc.h"
 #include "utils/timestamp.h"
 
@@ -329,6 +330,28 @@ write_statistics(SeriesWriter *out)
  */
 
 static void
+write_verdicts(SeriesWriter *out, const NodeStatus *status, const RaftMembership *membership)
+{
+	static const double worth[] = {[TAKEOVER_YES] = 1,[TAKEOVER_LAST_RESORT] = 0.5,[TAKEOVER_NO] = 0};
+	Verdict		verdicts[RAFT_MAX_NODES];
+
+	if (!sql_readiness_read(status->published, verdicts))
+		return;
+	series_begin(out, "pg_leader_can_take_over", "1 if this member can take over, 0.5 if only as a last resort.");
+	for (int id = 0; id < membership->count; id++)
+	{
+		if (membership->members[id].role != RAFT_NODE_NONE)
+			series_add_labeled(out, "member", node_status_name(id), worth[verdicts[id].takeover]);
+	}
+	series_begin(out, "pg_leader_dispensable", "1 if the cluster could do without this member.");
+	for (int id = 0; id < membership->count; id++)
+	{
+		if (membership->members[id].role != RAFT_NODE_NONE)
+			series_add_labeled(out, "member", node_status_name(id), verdicts[id].is_dispensable);
+	}
+}
+
+static void
 write_redundancy(SeriesWriter *out, const NodeStatus *status)
 {
 	RaftMembership membership = members_current()->membership;
@@ -350,6 +373,7 @@ write_redundancy(SeriesWriter *out, const NodeStatus *status)
 	series_write(out, "pg_leader_ready_standbys", "Standbys that could take part in a failover now.",
 				 readiness.ready_voters);
 	series_write(out, "pg_leader_needed_standbys", "Standbys that a failover needs.", readiness.needed_voters);
+	write_verdicts(out, status, &membership);
 }
 
 /* A series for each volume that has such a limit. */

@@ -14,6 +14,7 @@
 #include "http/metrics.h"
 #include "http/routes.h"
 #include "shared/shared_state.h"
+#include "sql/sql_readiness.h"
 
 #define CODE_YES			200
 #define CODE_NO				503
@@ -60,6 +61,8 @@ routes_add_parameter(HttpRequest *request, const char *name, const char *value)
 		request->lag = value;
 	else if (strcmp(name, "mode") == 0 && request->mode == NULL)
 		request->mode = value;
+	else if (strcmp(name, "verdict") == 0 && request->verdict == NULL)
+		request->verdict = value;
 	else if (strcmp(name, "replication_state") == 0 && request->replication_state == NULL)
 		request->replication_state = value;
 	else if (strncmp(name, "tag_", strlen("tag_")) == 0)
@@ -217,7 +220,8 @@ is_ready(const NodeStatus *status, const HttpRequest *request)
 		return true;
 	if (is_given_as(request->mode, "write"))
 		lag -= status->replay_backlog;
-	return status->is_replica && (double) lag <= read_lag(request->lag, READY_LAG_BYTES);
+	return status->is_replica && (double) lag <= read_lag(request->lag, READY_LAG_BYTES) &&
+		(is_given_as(request->verdict, "ignore") || sql_readiness_is_sound(status->published));
 }
 
 static bool

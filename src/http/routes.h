@@ -18,6 +18,7 @@ typedef struct HttpRequest
 	/* Of the query, by routes_add_parameter(); NULL: not given. */
 	const char *lag;
 	const char *mode;
+	const char *verdict;
 	const char *replication_state;
 	uint32		tested_tags;	/* a bit for each of this node's */
 	bool		lacks_tag;

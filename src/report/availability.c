@@ -164,16 +164,47 @@ peer_problem(const AvailabilityFacts *facts, int id)
 	return NULL;
 }
 
-/* If it is not, other findings say why. */
-static bool
-is_self_fit(const AvailabilityFacts *facts)
+/* What keeps this node from taking over, whatever the others do; NULL: nothing does. */
+static const char *
+own_fault(const AvailabilityFacts *facts)
 {
 	const RaftView *view = facts->view;
 
-	return facts->life.state == SERVER_STREAMING && facts->has_failover_worker &&
-		view->standing == RAFT_MEMBER && !view->abstains && !view->storage_failed &&
-		!view->data_mark.is_set && !has_condition(facts, facts->node_id, CONDITION_STOPPING) &&
-		logs_in_at_standbys(facts, facts->node_id) && !lacks_room(facts, facts->node_id);
+	if (!facts->has_failover_worker)
+		return "has no failover worker";
+	if (view->standing != RAFT_MEMBER || view->abstains || view->storage_failed)
+		return "has no vote";
+	if (view->data_mark.is_set)
+		return "cannot be promoted before its data has caught up";
+	if (has_condition(facts, facts->node_id, CONDITION_STOPPING))
+		return SHUTTING_DOWN;
+	return lacks_room(facts, facts->node_id) ? "has a full disk" : NULL;
+}
+
+/* As peer_problem(), for this node.  Other findings tell the details. */
+static const char *
+own_problem(const AvailabilityFacts *facts)
+{
+	if (own_fault(facts) != NULL)
+		return own_fault(facts);
+	if (facts->life.state != SERVER_STREAMING)
+		return "does not stream from the primary";
+	return logs_in_at_standbys(facts, facts->node_id) ? NULL : login_problem(facts, facts->node_id);
+}
+
+/* A peer tells that it ranks last, but not always why. */
+static const char *
+find_handicap(const AvailabilityFacts *facts, int id)
+{
+	uint8		lacks = id == facts->node_id || leads(facts) ? facts->lacks[id] : 0;
+
+	if (id == facts->view->leader_id)
+		return NULL;
+	if (lacks != 0)
+		return (lacks & LACKS_SLOT_COPY) ? "lacks a copy of a replication slot" : "lacks WAL that a replication slot needs";
+	if (id != facts->node_id && facts->peers[id].ranks_last)
+		return "is stuck in replay, or has lately been in trouble";
+	return NULL;
 }
 
 static void
@@ -196,6 +227,33 @@ can_vote(const AvailabilityFacts *facts, int id)
 	return !diagnosis_peer(&problem, view, &facts->peers[id], facts->now_ns);
 }
 
+/* All but the obstacle. */
+static ReadinessFacts
+facts_of(const AvailabilityFacts *facts, int id)
+{
+	const RaftPeerView *peer = &facts->peers[id];
+	bool		is_self = id == facts->node_id;
+	ReadinessFacts node = {
+		.votes = can_vote(facts, id),
+		.confirms = id == facts->view->leader_id,
+		.handicap = find_handicap(facts, id),
+		.has_priority = (is_self ? facts->view->timings.priority : peer->priority) > 0
+	};
+
+	if (is_self || leads(facts))
+		node.misfit = facts->misfits[id];
+	else if (id == facts->view->leader_id)
+		node.misfit = facts->leader_misfit;
+	if (leads(facts) && !is_self)
+	{
+		bool		is_stopping = has_condition(facts, id, CONDITION_STOPPING);
+
+		node.is_deaf = is_stopping || peer->known_leader != facts->node_id || peer->expiry_ns <= facts->now_ns;
+		node.confirms = !is_stopping && stream_problem(facts, id) == NULL;
+	}
+	return node;
+}
+
 static void
 survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 {
@@ -210,19 +268,16 @@ survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 
 		if (member->role == RAFT_NODE_NONE)
 			continue;
-		node->votes = can_vote(facts, id);
-		node->confirms = id == facts->view->leader_id || (leads(facts) && stream_problem(facts, id) == NULL);
-		node->has_priority = (is_self ? facts->view->timings.priority : facts->peers[id].priority) > 0;
-		node->misfit = is_self || leads(facts) ? facts->misfits[id] : RAFT_MISFIT_UNTOLD;
+		*node = facts_of(facts, id);
 		if (id == facts->view->leader_id)
 		{
 			/* It could not rejoin after a failover. */
 			add_problem(standbys, FINDING_NODE_NOT_READY, id, is_self ? NULL : login_problem(facts, id));
 			continue;
 		}
-		standbys->confirming += is_voter && node->confirms;
+		standbys->confirming += is_voter && leads(facts) && stream_problem(facts, id) == NULL;
 		problem = is_self ? NULL : peer_problem(facts, id);
-		node->obstacle = is_self && !is_self_fit(facts) ? "is not ready, as its note says" : problem;
+		node->obstacle = is_self ? own_problem(facts) : problem;
 
 		/* diagnosis.c has named it, with its role. */
 		if (member->role != member->wanted && !is_self && !node->votes)
@@ -376,6 +431,32 @@ availability_verdicts(const AvailabilityFacts *facts, Verdict *verdicts)
 	survey_standbys(facts, &standbys);
 	for (int id = 0; id < facts->membership->count; id++)
 		verdicts[id] = readiness_verdict(facts->membership, facts->view->leader_id, standbys.nodes, true, id);
+}
+
+/*
+ * An update may well change settings or files, and a certificate concerns only some clients.  But
+ * without the primary's libraries and collations, queries fail or give wrong results.
+ */
+bool
+availability_is_sound(const AvailabilityFacts *facts)
+{
+	const int	own = 0;
+	const int	leader = 1;
+	RaftMisfit	misfit = facts->misfits[facts->node_id];
+	ReadinessFacts nodes[] = {
+		{.votes = true,.obstacle = own_fault(facts),.has_priority = true},
+		{.misfit = facts->leader_misfit}
+	};
+	RaftMembership pair = {0};
+
+	if (facts->membership->members[facts->node_id].wanted != RAFT_NODE_VOTER)
+		return true;
+
+	/* A leader of an older version may have the same misfit. */
+	if (misfit >= RAFT_MISFIT_LIBRARY && facts->leader_misfit != RAFT_MISFIT_UNTOLD)
+		nodes[own].misfit = misfit;
+	membership_from_setting(&pair, lengthof(nodes));
+	return readiness_verdict(&pair, leader, nodes, true, own).takeover == TAKEOVER_YES;
 }
 
 bool

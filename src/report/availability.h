@@ -37,6 +37,8 @@ typedef struct AvailabilityFacts
 	PeerStatus	statuses[RAFT_MAX_NODES];	/* this node's too */
 	RaftRoom	rooms[RAFT_MAX_NODES];	/* of others, only on a leader */
 	RaftMisfit	misfits[RAFT_MAX_NODES];	/* likewise */
+	uint8		lacks[RAFT_MAX_NODES];	/* likewise: the LACKS_ bits */
+	RaftMisfit	leader_misfit;	/* on a follower */
 
 	/* These matter on a primary only. */
 	bool		has_lease;
@@ -54,6 +56,12 @@ extern Readiness availability_readiness(const AvailabilityFacts *facts);
 
 /* The verdicts on all members, by node ID.  Only the leader knows enough for those on others. */
 extern void availability_verdicts(const AvailabilityFacts *facts, Verdict *verdicts);
+
+/*
+ * May a rolling update go on past this standby?  This is its own verdict, without all that depends
+ * on other nodes, and without the misfits that such an update brings about on purpose.
+ */
+extern bool availability_is_sound(const AvailabilityFacts *facts);
 
 /*
  * How much of the leader's WAL a standby at that position lacks, if that is known:

@@ -30,6 +30,7 @@
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 #include "sql/sql_functions.h"
+#include "sql/sql_readiness.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
 #include "utils/builtins.h"
@@ -624,6 +625,7 @@ pg_leader_transfer(PG_FUNCTION_ARGS)
 	sql_functions_await_ticker();
 	successor = read_successor(fcinfo);
 
+	sql_readiness_warn(successor);
 	send_request(CONTROL_TRANSFER, successor, NULL, &answer);
 	if (answer.result == RAFT_NOT_LEADER)
 		report_not_leader();
@@ -673,6 +675,7 @@ pg_leader_prepare_switchover(PG_FUNCTION_ARGS)
 		report_refusal(PG_ARGISNULL(0) ? answer.successor : successor, answer.detail);
 	if (answer.result != RAFT_OK)
 		elog(ERROR, "switchover was refused with result %d", answer.result);
+	sql_readiness_warn(answer.successor);
 	PG_RETURN_INT32(answer.successor);
 }
 

@@ -15,8 +15,11 @@
 #include "shared/shared_state.h"
 #include "sql/sql_findings.h"
 #include "sql/sql_functions.h"
+#include "sql/sql_names.h"
 #include "sql/sql_readiness.h"
 #include "sql/sql_row.h"
+
+PG_FUNCTION_INFO_V1(pg_leader_get_readiness);
 
 bool
 sql_readiness_read(const PublishedState *state, Verdict *verdicts)
@@ -30,4 +33,73 @@ sql_readiness_read(const PublishedState *state, Verdict *verdicts)
 	facts = sql_findings_availability_facts(state, &membership, clock_now_ns());
 	availability_verdicts(&facts, verdicts);
 	return true;
+}
+
+Verdict
+sql_readiness_own(const PublishedState *state)
+{
+	RaftMembership membership = members_current()->membership;
+	AvailabilityFacts facts = sql_findings_availability_facts(state, &membership, clock_now_ns());
+	Verdict		verdicts[RAFT_MAX_NODES];
+
+	if (membership_role(&membership, config_node_id) == RAFT_NODE_NONE)
+		return (Verdict) {.takeover = TAKEOVER_NO,.takeover_reason = "is not a member"};
+	availability_verdicts(&facts, verdicts);
+	return verdicts[config_node_id];
+}
+
+bool
+sql_readiness_is_sound(const PublishedState *state)
+{
+	RaftMembership membership = members_current()->membership;
+	AvailabilityFacts facts = sql_findings_availability_facts(state, &membership, clock_now_ns());
+
+	return availability_is_sound(&facts);
+}
+
+/* What cannot work at all is refused by the primary's own checks, which wait for a node that is on its way. */
+void
+sql_readiness_warn(int successor)
+{
+	bool		live;
+	Verdict		verdicts[RAFT_MAX_NODES];
+
+	if (!sql_readiness_read(sql_functions_read_state(&live), verdicts) ||
+		verdicts[successor].takeover != TAKEOVER_LAST_RESORT)
+		return;
+	ereport(WARNING,
+			(errcode(ERRCODE_WARNING),
+			 errmsg("node %d should take over only as a last resort: it %s", successor,
+					verdicts[successor].takeover_reason),
+			 errhint("Run \"pg_leaderctl check\" for the details.")));
+}
+
+Datum
+pg_leader_get_readiness(PG_FUNCTION_ARGS)
+{
+	bool		live;
+	const PublishedState *state = sql_functions_read_state(&live);
+	Verdict		verdicts[RAFT_MAX_NODES];
+	SqlRow		row;
+
+	sql_row_begin_set(fcinfo, &row);
+	if (!sql_readiness_read(state, verdicts))
+		return (Datum) 0;
+	for (int id = 0; id < state->raft.node_count; id++)
+	{
+		const Verdict *verdict = &verdicts[id];
+
+		if (members_role(id) == RAFT_NODE_NONE)
+			continue;
+		sql_row_add_id(&row, id);
+		sql_row_add_foreign_text(&row, sql_names_get(id));
+		sql_row_add_text(&row, takeover_names[verdict->takeover]);
+		sql_row_add_foreign_text(&row, verdict->takeover_reason);
+		sql_row_add_id(&row, id == config_node_id ? RAFT_NO_RANK : state->peers[id].rank);
+		sql_row_add_datum(&row, BoolGetDatum(verdict->is_dispensable));
+		sql_row_add_datum(&row, BoolGetDatum(verdict->is_needed_anyway));
+		sql_row_add_text(&row, verdict->needed_reason);
+		sql_row_put(&row);
+	}
+	return (Datum) 0;
 }

@@ -185,7 +185,7 @@ make_healthy(int node_count, int node_id)
 
 	view = (RaftView)
 	{
-		.standing = RAFT_MEMBER,.leader_term = TERM,.quorum = node_count / 2 + 1,
+		.standing = RAFT_MEMBER,.node_role = RAFT_NODE_VOTER,.leader_term = TERM,.quorum = node_count / 2 + 1,
 			.timings =
 		{
 			.heartbeat_interval_ns = 100 * CLOCK_NS_PER_MS,.priority = 100
@@ -517,6 +517,72 @@ test_lag(void **state)
 	assert_false(availability_lag(&view, peers, ON_STANDBY, NOW_NS, view.data.position, true, &bytes));
 }
 
+static Verdict
+verdict_on(int id)
+{
+	Verdict		verdicts[RAFT_MAX_NODES];
+
+	availability_verdicts(&facts, verdicts);
+	return verdicts[id];
+}
+
+static void
+make_acknowledging(void)
+{
+	make_healthy(3, ON_PRIMARY);
+	peers[1].expiry_ns = peers[2].expiry_ns = NOW_NS + 1;
+}
+
+static void
+test_verdicts(void **state)
+{
+	make_acknowledging();
+	facts.misfits[1] = RAFT_MISFIT_LIBRARY;
+	facts.lacks[2] = LACKS_SLOT_COPY;
+	assert_true(verdict_on(1).is_dispensable);
+	assert_string_equal(verdict_on(1).takeover_reason, readiness_misfit_phrase(RAFT_MISFIT_LIBRARY));
+	assert_int_equal(verdict_on(2).takeover, TAKEOVER_LAST_RESORT);
+
+	make_acknowledging();
+	inflict(NO_STREAM);
+	assert_string_equal(verdict_on(1).needed_reason, "is needed to confirm commits");
+	assert_int_equal(verdict_on(2).takeover, TAKEOVER_NO);
+	assert_true(verdict_on(2).is_dispensable);
+
+	/* Node 2 is still heard, but is about to go, or no longer extends the lease. */
+	make_acknowledging();
+	facts.statuses[2].conditions = CONDITION_STOPPING;
+	assert_false(verdict_on(1).is_dispensable);
+	make_acknowledging();
+	peers[2].expiry_ns = NOW_NS;
+	assert_false(verdict_on(1).is_dispensable);
+}
+
+/* A rolling update waits for this, so it must not depend on the other nodes. */
+static void
+test_soundness(void **state)
+{
+	make_healthy(3, ON_STANDBY);
+	inflict(SILENT);
+	view.leader_id = RAFT_NO_NODE;
+	facts.life.state = SERVER_AWAITING_LEADER;
+	facts.leader_misfit = RAFT_MISFIT_NONE;
+	facts.misfits[ON_STANDBY] = RAFT_MISFIT_CERTIFICATE;
+	assert_true(availability_is_sound(&facts));
+
+	facts.misfits[ON_STANDBY] = RAFT_MISFIT_LIBRARY;
+	assert_false(availability_is_sound(&facts));
+	facts.leader_misfit = RAFT_MISFIT_LIBRARY;
+	assert_true(availability_is_sound(&facts));
+	facts.leader_misfit = RAFT_MISFIT_UNTOLD;
+	assert_true(availability_is_sound(&facts));
+
+	facts.rooms[ON_STANDBY] = RAFT_ROOM_NONE;
+	assert_false(availability_is_sound(&facts));
+	membership.members[ON_STANDBY].wanted = RAFT_NODE_REPLICA;
+	assert_true(availability_is_sound(&facts));
+}
+
 int
 main(void)
 {
@@ -527,6 +593,8 @@ main(void)
 		cmocka_unit_test(test_many_problems),
 		cmocka_unit_test(test_roles),
 		cmocka_unit_test(test_lag),
+		cmocka_unit_test(test_verdicts),
+		cmocka_unit_test(test_soundness),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
