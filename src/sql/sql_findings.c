@@ -46,6 +46,7 @@ sql_findings_availability_facts(const PublishedState *state, const RaftMembershi
 		.peers = state->peers,
 		.life = lifecycle_read(),
 		.has_failover_worker = shared_state_worker_pid(WORKER_FAILOVER) != 0,
+		.leader_misfit = peer_status_leader_misfit(&shared_state->failover.status_table),
 		.has_lease = lease_cell_valid_term(&shared_state->lease, NULL) != 0,
 		.commit_quorum = config_commit_quorum,
 		.abandoned_commits = pg_atomic_read_u32(&shared_state->failover.abandoned)
@@ -56,6 +57,7 @@ sql_findings_availability_facts(const PublishedState *state, const RaftMembershi
 		facts.statuses[id] = peer_status_read(&shared_state->failover.status_table, id);
 		facts.rooms[id] = peer_status_room(&shared_state->failover.status_table, id);
 		facts.misfits[id] = peer_status_misfit(&shared_state->failover.status_table, id);
+		facts.lacks[id] = peer_status_lacks(&shared_state->failover.status_table, id);
 		if (walsenders_flushed_by(id) != InvalidXLogRecPtr)
 			facts.followers[id] = walsenders_is_catching_up(id) ? FOLLOWER_CATCHING_UP : FOLLOWER_STREAMING;
 	}
