@@ -2,3 +2,37 @@
 
 -- complain if script is sourced in psql, rather than via ALTER EXTENSION
 \echo Use "ALTER EXTENSION pg_leader UPDATE TO '0.5'" to load this file. \quit
+
+---
+--- Changes of the shared configuration that expire
+---
+
+-- The first two check for themselves that the caller may call pg_leader_alter_config().
+CREATE FUNCTION pg_leader_propose_config(
+	changes json,
+	lifetime interval DEFAULT '30 s',
+	force boolean DEFAULT false,
+	signature text DEFAULT '')
+RETURNS bigint
+AS 'MODULE_PATHNAME', 'pg_leader_propose_config'
+LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE
+SET search_path = pg_catalog, pg_temp SET client_min_messages = warning;
+COMMENT ON FUNCTION pg_leader_propose_config(json, interval, boolean, text) IS
+'change shared settings until that lifetime ends, unless the change is confirmed; returns its version';
+
+CREATE FUNCTION pg_leader_confirm_config(version bigint)
+RETURNS void
+AS 'MODULE_PATHNAME', 'pg_leader_confirm_config'
+LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pg_leader_confirm_config(bigint) IS
+'make a proposed change of the shared configuration final';
+
+CREATE FUNCTION pg_leader_get_proposal(
+	OUT version bigint,
+	OUT expires_in interval,
+	OUT on_probation boolean)
+RETURNS record
+AS 'MODULE_PATHNAME', 'pg_leader_get_proposal'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION pg_leader_get_proposal() IS
+'whether the last change of the shared configuration awaits its confirmation';

@@ -4,3 +4,7 @@
 \echo Use "ALTER EXTENSION pg_leader UPDATE TO '0.4'" to load this file. \quit
 
 -- Before a return to the library of 0.4, which lacks these functions.
+
+DROP FUNCTION pg_leader_propose_config(json, interval, boolean, text);
+DROP FUNCTION pg_leader_confirm_config(bigint);
+DROP FUNCTION pg_leader_get_proposal();

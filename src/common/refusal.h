@@ -20,4 +20,8 @@
 #define REFUSAL_HAS_LEADER		"cluster_has_leader"
 #define REFUSAL_OTHER			"other"
 
+/* The same for a change of the shared configuration, since version 0.5. */
+#define REFUSAL_OVERRIDDEN		"overridden_value_fails"
+#define REFUSAL_UNDONE			"change_undone"
+
 #endif							/* PG_LEADER_REFUSAL_H */

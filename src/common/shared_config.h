@@ -44,8 +44,14 @@
 #define TRY_CONFIG_ONLY			"only"
 #define TRY_CONFIG_AND_INCLUDE	"include"
 
-/* In the environment of such a trial: the running server's shared memory in megabytes, and a mark of config_check.c. */
+/*
+ * In the environment of such a trial: the running server's shared memory in megabytes, its
+ * max_worker_processes, and a mark of config_check.c.
+ */
 #define SHARED_TRIAL_VARIABLE	"PG_LEADER_SHARED_TRIAL"
+
+/* Likewise, for a second trial: the names of settings whose shared values are to win, each followed by a space. */
+#define SHARED_WINNERS_VARIABLE	"PG_LEADER_SHARED_WINNERS"
 
 /* These describe one node, so they are neither shared nor copied by "join". */
 #define PER_NODE_SETTINGS \

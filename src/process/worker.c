@@ -25,10 +25,14 @@
 #include "process/worker.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
+#include "utils/guc.h"
 #include "utils/resowner.h"
 
 /* Seconds until the postmaster starts an ended static worker again. */
 #define STATIC_RESTART_S	1
+
+/* No server preloads more workers than this. */
+#define MOST_COUNTED_SLOTS	1024
 
 /* A LogLimit lets one message through in this time. */
 #define LOG_INTERVAL_NS		(60 * CLOCK_NS_PER_S)
@@ -68,6 +72,9 @@ static const char *const resource_owner_names[WORKER_KINDS] = {
 	"pg_leader sender", "pg_leader hook runner", "pg_leader failover worker",
 	"pg_leader HTTP worker"
 };
+
+/* The outcome of try_to_register(). */
+static bool is_refused;
 
 /*
  * The postmaster tells of started and ended workers by SIGUSR1, which it
@@ -207,13 +214,42 @@ worker_describe(WorkerKind kind, BackgroundWorker *worker)
 }
 
 static void
+note_refusal(ErrorData *message)
+{
+	is_refused = true;
+	message->output_to_server = false;
+}
+
+/* RegisterBackgroundWorker() has no result, and tells of a failure only by a line for the log. */
+static bool
+try_to_register(BackgroundWorker *worker)
+{
+	emit_log_hook_type hook = emit_log_hook;
+	int			level = log_min_messages;
+
+	is_refused = false;
+	emit_log_hook = note_refusal;
+	log_min_messages = LOG;
+	RegisterBackgroundWorker(worker);
+	log_min_messages = level;
+	emit_log_hook = hook;
+	return !is_refused;
+}
+
+static bool
 register_static(WorkerKind kind)
 {
 	BackgroundWorker worker;
 
 	worker_describe(kind, &worker);
 	worker.bgw_restart_time = STATIC_RESTART_S;
-	RegisterBackgroundWorker(&worker);
+	if (try_to_register(&worker))
+		return true;
+	ereport(WARNING,
+			(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+			 errmsg("too many background workers, so pg_leader runs without its %s", worker_names[kind]),
+			 errhint("Increase max_worker_processes.")));
+	return false;
 }
 
 /*
@@ -221,14 +257,33 @@ register_static(WorkerKind kind)
  * The failover worker must never lack one: its node could win an election, and
  * then not be promoted.  A node that lacks another worker is simply not elected.
  */
-void
+bool
 worker_register_static(void)
 {
-	register_static(WORKER_LAUNCHER);
+	bool		have_slots = register_static(WORKER_LAUNCHER);
+
 	if (config_failover)
-		register_static(WORKER_FAILOVER);
+		have_slots &= register_static(WORKER_FAILOVER);
 	if (config_http_name.port != 0)
-		register_static(WORKER_HTTP);
+		(void) register_static(WORKER_HTTP);
+	return have_slots;
+}
+
+/* It fills a generous number of slots, and sees how many were free.  Only "postgres" may register this late. */
+int
+worker_count_needed_slots(void)
+{
+	BackgroundWorker filler;
+	int			configured = max_worker_processes;
+	int			taken = MOST_COUNTED_SLOTS;
+
+	worker_describe(WORKER_LAUNCHER, &filler);
+	strlcpy(filler.bgw_library_name, "postgres", sizeof(filler.bgw_library_name));
+	max_worker_processes = MOST_COUNTED_SLOTS;
+	while (taken > 0 && try_to_register(&filler))
+		taken--;
+	max_worker_processes = configured;
+	return taken + (PIPELINE_END - PIPELINE_FIRST) + 1;
 }
 
 bool

@@ -46,8 +46,11 @@ extern const char *worker_name(WorkerKind kind);
  */
 extern void worker_describe(WorkerKind kind, BackgroundWorker *worker);
 
-/* Postmaster, in _PG_init(): register those that the launcher does not start. */
-extern void worker_register_static(void);
+/* Postmaster, in _PG_init(): register those that the launcher does not start.  False if a vital one has no slot. */
+extern bool worker_register_static(void);
+
+/* The slots that all libraries and the launcher's workers need.  Only for the end of a trial start, as it takes all. */
+extern int	worker_count_needed_slots(void);
 
 /*
  * At most one message a minute for each "slot": returns whether this one may

@@ -129,6 +129,10 @@ typedef struct Lifecycle
 	int64		config_version; /* the last shared one that it has applied or
 								 * refused */
 
+	/* Set by the failover worker; see failover/config/config_start.h. */
+	bool		is_start_judged;
+	bool		has_start_failed;	/* so the server has to restart */
+
 	/* Set by a backend that finds one in the database. */
 	bool		has_shared_config;
 

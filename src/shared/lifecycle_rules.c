@@ -188,6 +188,7 @@ const char *const lifecycle_events[SERVER_EVENTS] = {
 	[ON_TORN_RECORD] = "Its recovery waits for the rest of a record that the former primary did not finish.",
 	[ON_ABANDONED_TIMELINE] = "Its recovery waits for a timeline that no leader continues.",
 	[ON_LOW_SETTING] = "A setting is too low to replay the WAL.",
+	[ON_FAILED_START] = "It has not taken part in the cluster with the shared values of this start.",
 	[ON_STANDBY_RESTART] = "A restart of this standby was requested.",
 	[ON_PRIMARY_RESTART] = "A restart of this primary was requested, and no other node may take over.",
 	[ON_ELECTED] = "It is elected.",
@@ -226,6 +227,7 @@ const ServerTransition lifecycle_transitions[] = {
 	{GRANTED, ON_DEPOSED, SERVER_DEMOTING},
 	{STANDBY | IN(PROMOTING), ON_FOREIGN_PROMOTION, SERVER_DEMOTING},
 	{IN(PROMOTING), ON_LOW_SETTING, SERVER_DEMOTING},
+	{IN(PROMOTING) | IN(AWAITING_QUORUM) | SERVING, ON_FAILED_START, SERVER_DEMOTING},
 	{IN(PROMOTING), ON_PROMOTED, SERVER_AWAITING_QUORUM},
 	{IN(AWAITING_QUORUM), ON_QUORUM, SERVER_PRIMARY},
 	{IN(PRIMARY), ON_NO_LEASE, SERVER_READ_ONLY},
@@ -249,6 +251,7 @@ const ServerTransition lifecycle_transitions[] = {
 	{IN(RECOVERING) | IN(FOREIGN), ON_DATA_SOUND, SERVER_AWAITING_LEADER},
 	{ELIGIBLE | IN(DRAINING), ON_TORN_RECORD, SERVER_RESTARTING},
 	{IN(RECOVERING) | IN(FOREIGN) | ELIGIBLE | IN(DRAINING), ON_LOW_SETTING, SERVER_RESTARTING},
+	{IN(RECOVERING) | IN(FOREIGN) | ELIGIBLE | IN(DRAINING), ON_FAILED_START, SERVER_RESTARTING},
 	{ELIGIBLE, ON_ELECTED, SERVER_DRAINING},
 	{IN(DRAINING), ON_NOT_ELECTED, SERVER_AWAITING_LEADER},
 

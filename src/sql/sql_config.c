@@ -3,10 +3,7 @@
  * sql_config.c
  *		The functions that store and show the shared configuration.
  *
- * failover/config/config_sync.c explains the design.  The configuration is kept in the options of
- * the user mapping for PUBLIC of the extension's foreign server.  That is PostgreSQL's place for
- * secret text that only an object's owner may change.  A table would not do: a publication FOR ALL
- * TABLES would send it to subscribers, and with pg_write_all_data one could set archive_command.
+ * failover/config/config_sync.c explains the design, and sql_config_store.c how it is stored.
  *
  * Only a superuser can make a change, but may have
  * another role deliver it to the primary, with a signature by the cluster's secret.  So
@@ -16,150 +13,64 @@
  */
 #include "postgres.h"
 
-#include <signal.h>
-
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "auth.h"
 #include "catalog/pg_authid.h"
-#include "catalog/pg_foreign_server.h"
 #include "catalog/pg_type.h"
 #include "clock.h"
 #include "commands/dbcommands.h"
+#include "common/refusal.h"
 #include "config.h"
 #include "executor/spi.h"
+#include "failover/commit/walsenders.h"
 #include "failover/config/config_check.h"
 #include "failover/config/config_rules.h"
 #include "failover/config/config_sync.h"
 #include "failover/settings/configuration.h"
-#include "foreign/foreign.h"
+#include "failover/wal/wal_message.h"
 #include "funcapi.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "shared/shared_state.h"
 #include "sql/sql_config.h"
+#include "sql/sql_config_store.h"
 #include "sql/sql_functions.h"
 #include "sql/sql_row.h"
-#include "storage/lmgr.h"
 #include "utils/builtins.h"
-#include "utils/syscache.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
 #include "utils/timestamp.h"
-
-#define FOREIGN_SERVER		"pg_leader"
 
 /* For the verdict of this node on the previous change, which the next one makes final. */
 #define VERDICT_LIMIT_NS	(10 * CLOCK_NS_PER_S)
-#define VERDICT_POLL_US		20000
+#define POLL_US				20000
 
-/* The options of the mapping have the names of these fields.  Texts are in the database's encoding. */
-typedef struct StoredConfig
+#define PROBE_PREFIX		"pg_leader probe"
+
+/* A call of pg_leader_alter_config() or pg_leader_propose_config(). */
+typedef struct ConfigRequest
 {
-	SharedConfig config;
-	const char *former_settings;	/* NULL: this version cannot be undone */
-	const char *former_hba;
-	const char *refusal;		/* why this version undoes the one before; or
-								 * NULL */
-	TimestampTz changed_at;
-	int64		transaction;
-} StoredConfig;
+	Datum		changes;		/* a JSON object */
+	const char *signature;
+	bool		check_only;
+	int64		lifetime_us;	/* 0: the change needs no confirmation */
+	bool		is_forced;		/* it makes a version even if nothing differs */
+}			ConfigRequest;
 
 PG_FUNCTION_INFO_V1(pg_leader_alter_config);
+PG_FUNCTION_INFO_V1(pg_leader_confirm_config);
 PG_FUNCTION_INFO_V1(pg_leader_fetch_config);
 PG_FUNCTION_INFO_V1(pg_leader_get_config);
+PG_FUNCTION_INFO_V1(pg_leader_get_proposal);
+PG_FUNCTION_INFO_V1(pg_leader_propose_config);
 PG_FUNCTION_INFO_V1(pg_leader_sign_config);
 PG_FUNCTION_INFO_V1(pg_leader_undo_config);
 
-static bool has_changed = false;
-
 /* ----------
- * Storage
+ * What the nodes fetch
  * ----------
  */
-
-static const char *
-option_of(List *options, const char *name, const char *otherwise)
-{
-	ListCell   *cell;
-
-	foreach(cell, options)
-	{
-		const DefElem *option = lfirst(cell);
-
-		if (strcmp(option->defname, name) == 0)
-			return strVal(option->arg);
-	}
-	return otherwise;
-}
-
-/* The last commit's, whatever the isolation level is. */
-static StoredConfig
-load(void)
-{
-	Oid			server = get_foreign_server_oid(FOREIGN_SERVER, false);
-	List	   *options = SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(InvalidOid), ObjectIdGetDatum(server)) ?
-	GetUserMapping(InvalidOid, server)->options : NIL;
-	StoredConfig stored = {
-		.config.version = pg_strtoint64(option_of(options, "version", "0")),
-		.config.settings = option_of(options, "settings", ""),
-		.config.hba = option_of(options, "hba", NULL),
-		.former_settings = option_of(options, "former_settings", NULL),
-		.former_hba = option_of(options, "former_hba", NULL),
-		.refusal = option_of(options, "refusal", NULL),
-		.changed_at = pg_strtoint64(option_of(options, "changed_at", "0")),
-		.transaction = pg_strtoint64(option_of(options, "transaction", "0"))
-	};
-
-	return stored;
-}
-
-static StoredConfig
-load_for_update(void)
-{
-	LockDatabaseObject(ForeignServerRelationId, get_foreign_server_oid(FOREIGN_SERVER, false), 0, ExclusiveLock);
-	return load();
-}
-
-static void
-announce_change(XactEvent event, void *argument)
-{
-	if (has_changed && event == XACT_EVENT_PRE_PREPARE)
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot PREPARE a transaction that has changed the shared configuration")));
-	if (has_changed && event == XACT_EVENT_COMMIT)
-		(void) kill(PostmasterPid, SIGHUP);
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT)
-		has_changed = false;
-}
-
-static const char *
-format_option(const char *name, const char *value)
-{
-	return value != NULL ? psprintf(", %s %s", name, quote_literal_cstr(value)) : "";
-}
-
-static int64
-own_transaction(void)
-{
-	return (int64) U64FromFullTransactionId(GetTopFullTransactionId());
-}
-
-/* The caller is connected to SPI. */
-static void
-store(const StoredConfig *stored)
-{
-	static bool has_callback = false;
-
-	(void) SPI_execute(psprintf(SHARED_CONFIG_DROP "; CREATE USER MAPPING FOR PUBLIC SERVER " FOREIGN_SERVER " OPTIONS"
-								" (version '" INT64_FORMAT "', changed_at '" INT64_FORMAT "', transaction '" INT64_FORMAT "'%s%s%s%s%s)",
-								stored->config.version, GetCurrentTimestamp(), own_transaction(),
-								format_option("settings", stored->config.settings), format_option("hba", stored->config.hba),
-								format_option("former_settings", stored->former_settings), format_option("former_hba", stored->former_hba),
-								format_option("refusal", stored->refusal)), false, 0);
-	if (!has_callback)
-		RegisterXactCallback(announce_change, NULL);
-	has_callback = has_changed = true;
-}
 
 /* After a failover, another host's clock judges. */
 static bool
@@ -194,7 +105,7 @@ add_text(SqlRow *row, const char *text)
 Datum
 pg_leader_fetch_config(PG_FUNCTION_ARGS)
 {
-	StoredConfig stored = load();
+	StoredConfig stored = sql_config_store_load();
 	SqlRow		row;
 
 	sql_row_begin(fcinfo, &row);
@@ -208,6 +119,24 @@ pg_leader_fetch_config(PG_FUNCTION_ARGS)
 	else
 		sql_row_add_null(&row);
 	sql_row_add_count(&row, shared_state != NULL ? lifecycle_read().config_version : 0);
+	PG_RETURN_DATUM(HeapTupleGetDatum(sql_row_finish(&row)));
+}
+
+Datum
+pg_leader_get_proposal(PG_FUNCTION_ARGS)
+{
+	StoredConfig stored = sql_config_store_load();
+	int64		left_us = stored.changed_at + stored.lifetime_us - GetCurrentTimestamp();
+	SqlRow		row;
+
+	sql_functions_check_running();
+	sql_row_begin(fcinfo, &row);
+	sql_row_add_count(&row, stored.config.version);
+	if (stored.lifetime_us != 0)
+		sql_row_add_interval_ns(&row, Max(left_us, 0) * CLOCK_NS_PER_US);
+	else
+		sql_row_add_null(&row);
+	sql_row_add_datum(&row, BoolGetDatum(config_files_are_on_probation()));
 	PG_RETURN_DATUM(HeapTupleGetDatum(sql_row_finish(&row)));
 }
 
@@ -293,17 +222,48 @@ check_rights(const char *changes, const char *signature)
 	return version;
 }
 
+/*
+ * Whoever may call pg_leader_alter_config() may propose and confirm.  With privileges of their own,
+ * these functions would need new grants after an update of the extension.
+ */
+static void
+check_may_alter(FunctionCallInfo fcinfo)
+{
+	const char *schema = quote_identifier(get_namespace_name(get_func_namespace(fcinfo->flinfo->fn_oid)));
+	const char *function = psprintf("%s.pg_leader_alter_config(pg_catalog.json, boolean, pg_catalog.text)", schema);
+
+	if (!DatumGetBool(DirectFunctionCall2(has_function_privilege_name, CStringGetTextDatum(function),
+										  CStringGetTextDatum("EXECUTE"))))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied for function %s", get_func_name(fcinfo->flinfo->fn_oid))));
+}
+
+static void
+pause_briefly(void)
+{
+	CHECK_FOR_INTERRUPTS();
+	pg_usleep(POLL_US);
+	AcceptInvalidationMessages();
+}
+
+/* Has this transaction made that version? */
+static bool
+is_own(const StoredConfig *stored)
+{
+	return stored->transaction != 0 &&
+		stored->transaction == (int64) U64FromFullTransactionId(GetTopFullTransactionIdIfAny());
+}
+
 static void
 await_verdict(void)
 {
 	uint64		end_ns = clock_now_ns() + VERDICT_LIMIT_NS;
-	StoredConfig stored = load();
+	StoredConfig stored = sql_config_store_load();
 
-	while (!has_changed && may_undo(&stored) && lifecycle_read().config_version < stored.config.version && clock_now_ns() < end_ns)
-	{
-		CHECK_FOR_INTERRUPTS();
-		pg_usleep(VERDICT_POLL_US);
-	}
+	while (!is_own(&stored) && may_undo(&stored) && stored.lifetime_us == 0 &&
+		   lifecycle_read().config_version < stored.config.version && clock_now_ns() < end_ns)
+		pause_briefly();
 }
 
 /* Neither a mistyped name nor a second run of the same command should look like a change. */
@@ -315,33 +275,101 @@ warn_of_needless_reset(const char *name)
 	ereport(WARNING, (errmsg("\"%s\" is not in the shared configuration", name)));
 }
 
-/* Returns the names, for the log. */
-static const char *
+/* Returns the names. */
+static List *
 apply_changes(SharedConfig *config, Datum changes)
 {
+	MemoryContext context = CurrentMemoryContext;
 	Oid			type = JSONOID;
 	const SPITupleTable *rows;
-	const char *names = "";
+	List	   *names = NIL;
 
-	(void) SPI_execute_with_args("SELECT lower(key COLLATE \"C\"), value FROM json_each_text($1)", 1, &type, &changes, NULL, true, 0);
+	SPI_connect();
+	(void) SPI_execute_with_args("SELECT lower(key COLLATE \"C\"), value FROM json_each_text($1)",
+								 1, &type, &changes, NULL, true, 0);
 	rows = SPI_tuptable;
 	for (uint64 i = 0; i < rows->numvals; i++)
 	{
-		const char *name = SPI_getvalue(rows->vals[i], rows->tupdesc, 1);
-		const char *value = SPI_getvalue(rows->vals[i], rows->tupdesc, 2);
-		bool		is_hba = strcmp(name, SHARED_HBA_NAME) == 0;
+		char	   *name;
+		const char *value;
+		bool		is_hba;
 
+		MemoryContextSwitchTo(context);
+		name = SPI_getvalue(rows->vals[i], rows->tupdesc, 1);
+		value = SPI_getvalue(rows->vals[i], rows->tupdesc, 2);
+		is_hba = strcmp(name, SHARED_HBA_NAME) == 0;
 		if (value == NULL && (is_hba ? config->hba : config_files_get(config->settings, name)) == NULL)
 			warn_of_needless_reset(name);
 		else if (value == NULL)
 			config_check_reset(name);
+		if (value != NULL)
+			value = is_hba ? config_rules_check(value) : config_check_setting(name, value);
+
+		/* The checks may have run queries, which leave SPI's context current. */
+		MemoryContextSwitchTo(context);
 		if (is_hba)
-			config->hba = value != NULL ? config_rules_check(value) : NULL;
+			config->hba = value != NULL ? pstrdup(value) : NULL;
 		else
-			config->settings = config_files_set(config->settings, name, value != NULL ? config_check_setting(name, value) : NULL);
-		names = psprintf("%s%s%s", names, i > 0 ? ", " : "", name);
+			config->settings = config_files_set(config->settings, name, value);
+		names = lappend(names, name);
 	}
+	SPI_finish();
 	return names;
+}
+
+static const char *
+join_names(List *names)
+{
+	const char *text = "";
+	ListCell   *cell;
+
+	foreach(cell, names)
+		text = psprintf("%s%s%s", text, text[0] != '\0' ? ", " : "", (const char *) lfirst(cell));
+	return text;
+}
+
+static bool
+have_same_contents(const SharedConfig *one, const SharedConfig *other)
+{
+	return strcmp(one->settings, other->settings) == 0 &&
+		(one->hba != NULL && other->hba != NULL ? strcmp(one->hba, other->hba) == 0 : one->hba == other->hba);
+}
+
+/* Would the request have made just that proposal, as when one command runs on several hosts? */
+static bool
+repeats_proposal(const ConfigRequest * request, const StoredConfig *stored)
+{
+	SharedConfig config = {.settings = stored->former_settings,.hba = stored->former_hba};
+
+	if (request->lifetime_us == 0)
+		return false;
+	(void) apply_changes(&config, request->changes);
+	return have_same_contents(&config, &stored->config);
+}
+
+/*
+ * Takes the lock.  No change may build on another transaction's proposal, which it would make final.
+ * So this waits until that is confirmed or has expired, and returns it only if the request repeats it.
+ */
+static StoredConfig
+await_turn(const ConfigRequest * request)
+{
+	int64		compared = 0;
+
+	for (;;)
+	{
+		StoredConfig stored;
+
+		await_verdict();
+		sql_config_store_lock();
+		stored = sql_config_store_load();
+		if (stored.lifetime_us == 0 || is_own(&stored) ||
+			(stored.config.version != compared && repeats_proposal(request, &stored)))
+			return stored;
+		compared = stored.config.version;
+		sql_config_store_unlock();
+		pause_briefly();
+	}
 }
 
 static int
@@ -378,8 +406,26 @@ sql_config_check_start(void)
 	check_start(&files);
 }
 
+/*
+ * A value that this node overrides would come into force untried, as soon as the override is removed.
+ * But the override may exist because the value does not suit this host.  Only the caller can ask the
+ * other nodes, so that is no error for a proposal.
+ */
 static void
-verify(const SharedConfig *config)
+check_overridden(const ConfigFiles *files, List *names, int level)
+{
+	const char *reason = config_check_overridden(files, names);
+
+	if (reason != NULL)
+		ereport(level,
+				(errcode(ERRCODE_CONFIG_FILE_ERROR),
+				 errmsg("node %d overrides this change, and could not start with it otherwise", config_node_id),
+				 errdetail_internal("%s", reason),
+				 err_generic_string(PG_DIAG_CONSTRAINT_NAME, REFUSAL_OVERRIDDEN)));
+}
+
+static void
+verify(const ConfigRequest * request, const SharedConfig *config, List *names)
 {
 	ConfigFiles files = files_of(config);
 	const char *obstacle = config_sync_find_obstacle();
@@ -391,6 +437,7 @@ verify(const SharedConfig *config)
 				 errdetail_internal("%s", obstacle),
 				 errhint("If rights are missing, run \"pg_leaderctl init\" on the primary.  Otherwise repair the login in that node's own files.")));
 	check_start(&files);
+	check_overridden(&files, names, request->lifetime_us != 0 ? WARNING : ERROR);
 }
 
 /* The nodes keep their files if the extension is dropped or taken back to 0.3.  The next change builds on these. */
@@ -409,76 +456,200 @@ adopt_files(SharedConfig *config)
 	config->hba = pg_any_to_server(pnstrdup(begin, end - begin), (int) (end - begin), PG_UTF8);
 }
 
-/* Even a change to the same values makes a version, so that a node that has refused them tries again. */
-Datum
-pg_leader_alter_config(PG_FUNCTION_ARGS)
+/* Returns the version that has the change. */
+static int64
+make_version(const ConfigRequest * request, StoredConfig stored, int64 signed_version)
 {
-	bool		check_only = PG_GETARG_BOOL(1);
-	int64		signed_version;
-	StoredConfig stored;
-	const char *names;
-	Oid			caller;
-	int			context;
+	SharedConfig former;
+	List	   *names;
 
-	check_place(!check_only);
-	signed_version = check_rights(TextDatumGetCString(PG_GETARG_DATUM(0)), TextDatumGetCString(PG_GETARG_DATUM(2)));
-	if (!check_only)
-		await_verdict();
-	stored = check_only ? load() : load_for_update();
-	if (signed_version >= 0 && (check_only ? signed_version < stored.config.version : signed_version != stored.config.version))
+	if (stored.config.version == 0)
+		adopt_files(&stored.config);
+	former = stored.config;
+	names = apply_changes(&stored.config, request->changes);
+	if (!request->is_forced && former.version != 0 && stored.refusal == NULL &&
+		have_same_contents(&former, &stored.config))
+	{
+		sql_config_store_announce();
+		return former.version;
+	}
+	if (signed_version >= 0 &&
+		(request->check_only ? signed_version < former.version : signed_version != former.version))
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				 errmsg("the shared configuration has been changed meanwhile"),
 				 errhint("Try again.")));
 
-	if (stored.config.version == 0)
-		adopt_files(&stored.config);
-
 	/* All changes of a transaction are undone together. */
-	if (check_only || stored.transaction != own_transaction())
+	if (request->check_only || !is_own(&stored) || stored.former_settings == NULL)
 	{
 		stored.config.version++;
-		stored.former_settings = stored.config.settings;
-		stored.former_hba = stored.config.hba;
+		stored.former_settings = former.settings;
+		stored.former_hba = former.hba;
 		stored.refusal = NULL;
 	}
+	verify(request, &stored.config, names);
+	if (request->check_only)
+		return stored.config.version;
+
+	stored.changed_at = GetCurrentTimestamp();
+	stored.transaction = (int64) U64FromFullTransactionId(GetTopFullTransactionId());
+	stored.lifetime_us = Max(stored.lifetime_us, request->lifetime_us);
+	sql_config_store_save(&stored);
+	ereport(LOG,
+			(errmsg("version %lld of the shared configuration changes %s",
+					(long long) stored.config.version, join_names(names)),
+			 stored.lifetime_us != 0 ? errdetail("It expires unless a new login confirms it.") : 0,
+			 errhidestmt(true), errhidecontext(true)));
+	return stored.config.version;
+}
+
+static int64
+change(const ConfigRequest * request)
+{
+	int64		signed_version;
+	StoredConfig stored;
+	Oid			caller;
+	int			context;
+
+	check_place(!request->check_only);
+	signed_version = check_rights(TextDatumGetCString(request->changes), request->signature);
 
 	/* SECURITY DEFINER would hide who calls.  An error restores the user. */
 	GetUserIdAndSecContext(&caller, &context);
 	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, context | SECURITY_LOCAL_USERID_CHANGE);
-	SPI_connect();
-	names = apply_changes(&stored.config, PG_GETARG_DATUM(0));
-	verify(&stored.config);
-	if (!check_only)
+	stored = request->check_only ? sql_config_store_load() : await_turn(request);
+	if (!request->check_only && stored.lifetime_us != 0 && !is_own(&stored))
 	{
-		store(&stored);
-		ereport(LOG,
-				(errmsg("version %lld of the shared configuration changes %s", (long long) stored.config.version, names),
-				 errhidestmt(true), errhidecontext(true)));
+		/* The second author of a proposal needs as much time as the first. */
+		stored.changed_at = GetCurrentTimestamp();
+		stored.lifetime_us = Max(stored.lifetime_us, request->lifetime_us);
+		sql_config_store_save(&stored);
 	}
-	SPI_finish();
+	else
+		stored.config.version = make_version(request, stored, signed_version);
 	SetUserIdAndSecContext(caller, context);
-	PG_RETURN_INT64(stored.config.version);
+	return stored.config.version;
+}
+
+/* Even a change to the same values makes a version, so that a node that has refused them tries again. */
+Datum
+pg_leader_alter_config(PG_FUNCTION_ARGS)
+{
+	ConfigRequest request = {
+		.changes = PG_GETARG_DATUM(0),
+		.check_only = PG_GETARG_BOOL(1),
+		.signature = TextDatumGetCString(PG_GETARG_DATUM(2)),
+		.is_forced = true
+	};
+
+	PG_RETURN_INT64(change(&request));
+}
+
+Datum
+pg_leader_propose_config(PG_FUNCTION_ARGS)
+{
+	const Interval *lifetime = PG_GETARG_INTERVAL_P(1);
+	ConfigRequest request = {
+		.changes = PG_GETARG_DATUM(0),
+		.lifetime_us = lifetime->time,
+		.is_forced = PG_GETARG_BOOL(2),
+		.signature = TextDatumGetCString(PG_GETARG_DATUM(3))
+	};
+
+	check_may_alter(fcinfo);
+	if (lifetime->month != 0 || lifetime->day != 0 ||
+		lifetime->time < USECS_PER_SEC || lifetime->time > CONFIG_UNDO_LIMIT_S * USECS_PER_SEC)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("lifetime must be between 1 and %d seconds", CONFIG_UNDO_LIMIT_S)));
+	PG_RETURN_INT64(change(&request));
+}
+
+/*
+ * Waits until a quorum has a new record; false if the proposal has gone before.  If it has stopped all
+ * commits, that of its confirmation would only wait for the nodes to take it back, and then make it final.
+ */
+static bool
+await_quorum(int64 version)
+{
+	XLogRecPtr	end = wal_message_insert(PROBE_PREFIX, "", 0);
+
+	XLogFlush(end);
+	while (config_commit_quorum && !walsenders_have_committed(end))
+	{
+		if (sql_config_store_load().config.version != version)
+			return false;
+		pause_briefly();
+	}
+	return true;
+}
+
+Datum
+pg_leader_confirm_config(PG_FUNCTION_ARGS)
+{
+	int64		version = PG_GETARG_INT64(0);
+	bool		can_commit = false;
+	StoredConfig stored;
+
+	check_may_alter(fcinfo);
+	check_place(true);
+	stored = sql_config_store_load();
+	if (stored.config.version == version && stored.lifetime_us != 0)
+	{
+		if (lifecycle_read().config_version != version)
+			ereport(ERROR,
+					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					 errmsg("this server has not applied version %lld of the shared configuration yet",
+							(long long) version),
+					 errhint("Log in again when it has, and confirm it then.")));
+		can_commit = await_quorum(version);
+	}
+
+	sql_config_store_lock();
+	stored = sql_config_store_load();
+	if (version == stored.undone_version && stored.undone_reason != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("the change was undone, as %s", stored.undone_reason),
+				 err_generic_string(PG_DIAG_CONSTRAINT_NAME, REFUSAL_UNDONE)));
+	if (version <= stored.undone_version || version > stored.config.version)
+		ereport(ERROR,
+				(errcode(ERRCODE_UNDEFINED_OBJECT),
+				 errmsg("nothing is known of version %lld of the shared configuration", (long long) version)));
+	if (version < stored.config.version || stored.lifetime_us == 0)
+		PG_RETURN_VOID();
+	if (!can_commit)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("no commit has reached a quorum with version %lld of the shared configuration",
+						(long long) version)));
+
+	stored.lifetime_us = 0;
+	stored.former_settings = stored.former_hba = NULL;
+	sql_config_store_save(&stored);
+	ereport(LOG,
+			(errmsg("version %lld of the shared configuration is confirmed", (long long) version),
+			 errhidestmt(true)));
+	PG_RETURN_VOID();
 }
 
 Datum
 pg_leader_undo_config(PG_FUNCTION_ARGS)
 {
+	int64		version = PG_GETARG_INT64(0);
 	StoredConfig stored;
-	StoredConfig next = {.refusal = TextDatumGetCString(PG_GETARG_DATUM(1))};
 
 	check_place(true);
-	stored = load_for_update();
-	if (stored.config.version != PG_GETARG_INT64(0) || !may_undo(&stored))
+	sql_config_store_lock();
+	stored = sql_config_store_load();
+	if (stored.config.version != version || !may_undo(&stored))
 		PG_RETURN_BOOL(false);
-	next.config.version = stored.config.version + 1;
-	next.config.settings = stored.former_settings;
-	next.config.hba = stored.former_hba;
-	SPI_connect();
-	store(&next);
-	SPI_finish();
+	stored = sql_config_store_undo(&stored, TextDatumGetCString(PG_GETARG_DATUM(1)));
+	stored.changed_at = GetCurrentTimestamp();
+	sql_config_store_save(&stored);
 	ereport(LOG,
-			(errmsg("undoing version %lld of the shared configuration, as %s", (long long) stored.config.version, next.refusal),
+			(errmsg("undoing version %lld of the shared configuration, as %s", (long long) version, stored.refusal),
 			 errhidestmt(true)));
 	PG_RETURN_BOOL(true);
 }
@@ -554,7 +725,7 @@ add_other_settings(SqlRow *row, const char *wanted, const char *present)
 Datum
 pg_leader_get_config(PG_FUNCTION_ARGS)
 {
-	StoredConfig stored = load();
+	StoredConfig stored = sql_config_store_load();
 	ConfigFiles wanted;
 	ConfigFiles present;
 	SqlRow		row;

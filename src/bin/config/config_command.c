@@ -1,35 +1,37 @@
 /*-------------------------------------------------------------------------
  *
  * config_command.c
- *		The command "config": changes and shows the shared configuration.
+ *		The command "config": its command line, and how it shows the shared configuration.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
 
-#include <signal.h>
+#include <math.h>
 
 #include "bin/cluster/print.h"
 #include "bin/config/commands.h"
 #include "bin/config/survey.h"
-#include "bin/node/files.h"
-#include "bin/node/join_file.h"
+#include "bin/node/config_editor.h"
 #include "bin/output/json.h"
 #include "bin/output/table.h"
 #include "common/logging.h"
 #include "common/shared_config.h"
 
-/* Without --timeout, for each step. */
-#define STEP_LIMIT_S	30
+#define BLANKS			" \t\r\n"
 
-#define STATES_QUERY	"SELECT name, value, state, detail FROM pg_leader_config ORDER BY name COLLATE \"C\""
+#define STATES_QUERY \
+"SELECT c.name, value, state, detail, unit, vartype FROM pg_leader_config AS c" \
+" LEFT JOIN pg_settings AS s ON lower(s.name COLLATE \"C\") = c.name ORDER BY c.name COLLATE \"C\""
 
 typedef enum StatesColumn
 {
 	STATES_NAME,
 	STATES_VALUE,
 	STATES_STATE,
-	STATES_DETAIL
+	STATES_DETAIL,
+	STATES_UNIT,				/* such as "ms" or "8kB"; may be empty */
+	STATES_TYPE
 } StatesColumn;
 
 /* What one node says about one setting. */
@@ -63,6 +65,32 @@ value_of(const CtlNode *answer, const char *name)
 	int			row = find_row(answer, name);
 
 	return row < 0 || PQgetisnull(answer->result, row, STATES_VALUE) ? NULL : PQgetvalue(answer->result, row, STATES_VALUE);
+}
+
+/* The same, but a bare number gets the unit in which the server takes it.  0 and -1 often mean "off". */
+static const char *
+meaning_of(const CtlNode *answer, const char *name)
+{
+	const char *value = value_of(answer, name);
+	int			row = find_row(answer, name);
+	char	   *unit = value ? PQgetvalue(answer->result, row, STATES_UNIT) : "";
+	bool		is_integer;
+	char	   *end;
+	double		number;
+
+	if (unit[0] == '\0')
+		return value;
+	is_integer = strcmp(PQgetvalue(answer->result, row, STATES_TYPE), "integer") == 0;
+	number = (double) strtoll(value, &end, 0);
+	if (!is_integer || *end == '.' || *end == 'e' || *end == 'E')
+		number = strtod(value, &end);
+	if (end[strspn(end, BLANKS)] != '\0' || number <= 0)
+		return value;
+	if (is_integer)
+		number = rint(number);
+	if (unit[0] >= '1' && unit[0] <= '9')
+		number *= (double) strtol(unit, &unit, 10);
+	return psprintf("%.15g%s", number, unit);
 }
 
 /* A standby whose replay is behind may speak of an earlier version than the primary. */
@@ -140,11 +168,12 @@ add_pair(PQExpBuffer json, const char *key, const char *text)
 }
 
 static void
-add_to_json(PQExpBuffer json, const char *name, const char *value, const SettingState *states, int count)
+add_to_json(PQExpBuffer json, const char *name, const CtlNode *of_primary, const SettingState *states, int count)
 {
 	ctl_json_open(json, '{');
 	add_pair(json, "name", name);
-	add_pair(json, "value", value);
+	add_pair(json, "value", value_of(of_primary, name));
+	add_pair(json, "value_with_unit", meaning_of(of_primary, name));
 	ctl_json_key(json, "nodes");
 	ctl_json_open(json, '[');
 	for (int i = 0; i < count; i++)
@@ -197,9 +226,8 @@ print_advice(SimpleStringList *seen)
 		puts("To apply what is pending, run \"pg_leaderctl restart --pending\".");
 }
 
-/* After a survey that has found the primary. */
-static CtlExit
-show(const Ctl *ctl, SimpleStringList *names, bool must_be_shared)
+CtlExit
+ctl_commands_show_config(const Ctl *ctl, SimpleStringList *names, bool must_be_shared)
 {
 	static const CtlColumn columns[] = {{"setting", 'l'}, {"value", 'l'}, {"nodes", 'l'}, {"state", 'l'}};
 	const CtlNode *primary = ctl_survey_primary(ctl);
@@ -237,8 +265,8 @@ show(const Ctl *ctl, SimpleStringList *names, bool must_be_shared)
 			add_name(&seen, states[count++].state);
 		}
 		qsort(states, count, sizeof(*states), compare_nodes);
-		add_to_table(&table, name->val, value_of(of_primary, name->val), states, count);
-		add_to_json(json, name->val, value_of(of_primary, name->val), states, count);
+		add_to_table(&table, name->val, meaning_of(of_primary, name->val), states, count);
+		add_to_json(json, name->val, of_primary, states, count);
 	}
 	appendPQExpBufferStr(json, "]}");
 
@@ -259,158 +287,6 @@ show(const Ctl *ctl, SimpleStringList *names, bool must_be_shared)
 }
 
 /* ----------
- * Changing it
- * ----------
- */
-
-/* An expression of type text.  In this form, no setting of the session changes its meaning. */
-static char *
-quote(const char *text)
-{
-	return psprintf("convert_from(decode('%s', 'hex'), 'UTF8')", ctl_hex_encode(text, strlen(text)));
-}
-
-/* Where the program has logged in as the role of the nodes, it needs the word of a superuser. */
-static const char *
-sign(const Ctl *ctl, const char *changes)
-{
-	const CtlNode *signer = NULL;
-	bool		is_needed = false;
-
-	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
-	{
-		if (ctl_survey_is(node, "is_superuser"))
-			signer = node;
-		else if (node->state == CTL_ANSWERED)
-			is_needed = true;
-	}
-	if (!signer)
-	{
-		pg_log_error("a change needs a login as a superuser, which no server has accepted");
-		pg_log_error_hint("Run the command on the host of a node that is up, or name a superuser with -U.");
-		exit(CTL_NO);
-	}
-	if (!is_needed)
-		return "";
-	signer = ctl_survey_call(ctl, signer, psprintf("SELECT pg_leader_sign_config(%s::json, " INT64_FORMAT "::bigint) AS signature",
-												   quote(changes), ctl_survey_number(ctl_survey_primary(ctl), "version")), 0);
-	if (signer->state != CTL_ANSWERED)
-		exit(ctl_survey_fail(ctl, signer));
-	return ctl_view_text(signer, "signature");
-}
-
-/* Ends the program unless the node agrees.  A standby that has gone verifies the change when it returns. */
-static const CtlNode *
-alter(const Ctl *ctl, const CtlNode *node, const char *changes, bool check_only, const char *signature)
-{
-	const CtlNode *answer = ctl_survey_call(ctl, node, psprintf("SELECT pg_leader_alter_config(%s::json, %s, %s) AS version",
-																quote(changes), check_only ? "true" : "false", quote(signature)),
-											ctl_survey_deadline(ctl, STEP_LIMIT_S));
-	CtlExit		status;
-
-	if (answer->state == CTL_ANSWERED || (answer->state == CTL_UNREACHABLE && node != ctl_survey_primary(ctl)))
-		return answer;
-	status = ctl_survey_fail(ctl, answer);
-	pg_log_info(check_only || status == CTL_NO ? "nothing was changed" : "\"pg_leaderctl config show\" tells whether the change was made");
-	exit(status);
-}
-
-/* Why a new session is worth less than the survey's; or NULL.  The program may have fallen back on another role. */
-static const char *
-find_lockout(const Ctl *ctl, const CtlNode *node)
-{
-	const CtlNode *login = ctl_survey_call(ctl, node, "SELECT current_setting('is_superuser')::boolean AS is_superuser", 0);
-
-	if (login->state != CTL_ANSWERED)
-		return login->message;
-	return ctl_survey_is(node, "is_superuser") && !ctl_survey_is(login, "is_superuser") ? "the superuser is refused" : NULL;
-}
-
-/* A node can try the logins of its own host, but not this one.  The survey's sessions are from before the change. */
-static void
-undo_if_locked_out(Ctl *ctl, int64 version)
-{
-	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count && ctl_survey_primary(ctl); node++)
-	{
-		const char *reason = ctl_survey_has_data(ctl, node) ? find_lockout(ctl, node) : NULL;
-
-		if (!reason)
-			continue;
-
-		/* A node that has stopped ends its old session too. */
-		ctl_survey_ask(ctl);
-		if (node->state != CTL_ANSWERED || !ctl_survey_primary(ctl) || !find_lockout(ctl, node))
-			continue;
-		ctl_query_act(ctl->servers, ctl_survey_primary(ctl),
-					  psprintf("SELECT pg_leader_undo_config(" INT64_FORMAT "::bigint, %s)", version,
-							   quote(psprintf("its author could no longer log in at %s: %s", ctl_survey_name(ctl, node), reason))),
-					  ctl_survey_deadline(ctl, STEP_LIMIT_S));
-		(void) ctl_survey_await_verdicts(ctl, ctl_survey_deadline(ctl, STEP_LIMIT_S));
-		return;
-	}
-}
-
-static void
-warn_of_witnesses(const Ctl *ctl, const SimpleStringList *names)
-{
-	static const char *const timing[] = {"pg_leader.election_*", "pg_leader.heartbeat_interval", "pg_leader.max_clock_drift", NULL};
-
-	for (const SimpleStringListCell *name = names->head; name; name = name->next)
-	{
-		for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
-		{
-			if (ctl_is_listed(name->val, timing) && node->state == CTL_ANSWERED && !ctl_survey_is(node, "has_data"))
-				pg_log_warning("witness %s has its own configuration, so change %s there too", ctl_survey_name(ctl, node), name->val);
-		}
-	}
-}
-
-CtlExit
-ctl_commands_change_config(Ctl *ctl, const char *changes, SimpleStringList *names)
-{
-	const CtlNode *primary = ctl_survey_begin(ctl);
-	const char *signature = sign(ctl, changes);
-	const char *warning = alter(ctl, primary, changes, true, signature)->warning;
-	int64		version;
-	bool		is_settled;
-
-	if (warning)
-		pg_log_warning("%s", warning);
-	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
-	{
-		if (ctl_survey_is_missing(ctl, node) ||
-			(node != primary && ctl_survey_has_data(ctl, node) && alter(ctl, node, changes, true, signature)->state != CTL_ANSWERED))
-			pg_log_warning("%s does not answer, and could not verify the change", ctl_survey_name(ctl, node));
-	}
-	warn_of_witnesses(ctl, names);
-	if (ctl->dry_run)
-	{
-		if (ctl->json || !ctl->quiet)
-			puts(ctl->json ? "{\"verified\": true}" : "nothing was changed; the nodes would start with this configuration");
-		return CTL_YES;
-	}
-
-	/*
-	 * Only this process can undo a change that locks its user out.  Each wait
-	 * has a limit.
-	 */
-	(void) signal(SIGHUP, SIG_IGN);
-	(void) signal(SIGINT, SIG_IGN);
-	(void) signal(SIGTERM, SIG_IGN);
-	version = ctl_survey_number(alter(ctl, primary, changes, false, signature), "version");
-	is_settled = ctl_survey_await_verdicts(ctl, ctl_survey_deadline(ctl, STEP_LIMIT_S));
-	undo_if_locked_out(ctl, version);
-	if ((primary = ctl_survey_primary(ctl)) == NULL)
-	{
-		pg_log_error("the change was committed, but then the primary was lost");
-		return CTL_CANNOT_TELL;
-	}
-	if (ctl_survey_number(primary, "version") == version + 1 && ctl_view_text(primary, "refusal")[0] != '\0')
-		pg_fatal("the change was undone, as %s", ctl_view_text(primary, "refusal"));
-	return show(ctl, names, false) == CTL_NO ? CTL_NO : is_settled ? CTL_YES : CTL_CANNOT_TELL;
-}
-
-/* ----------
  * The command line
  * ----------
  */
@@ -423,17 +299,51 @@ refuse_words(const char *message)
 	return CTL_USAGE;
 }
 
-/* "work_mem = '16MB'", as in a file, means the same as work_mem=16MB. */
+/* Where the quoted string or the single word at the beginning of the text ends; NULL if there is none. */
 static const char *
-read_value(const char *word)
+skip_token(const char *text)
 {
-	const char *value = strchr(word, '=') + 1;
+	const char *end = text;
 
-	if (value - word > 1 && value[-2] == ' ')
-		value += strspn(value, " ");
-	if (value[0] == '\'' && strchr(value + 1, '\'') == value + strlen(value) - 1)
-		return pnstrdup(value + 1, strlen(value) - 2);
-	return value;
+	if (*text != '\'')
+	{
+		while (isalnum((unsigned char) *end) || IS_HIGHBIT_SET(*end) || (*end != '\0' && strchr("_-+.:/", *end)))
+			end++;
+		return end > text ? end : NULL;
+	}
+	for (end++; *end != '\'' || end[1] == '\''; end++)
+	{
+		if (*end == '\0' || ((*end == '\'' || *end == '\\') && *++end == '\0'))
+			return NULL;
+	}
+	return end + 1;
+}
+
+/*
+ * "text" follows the equals sign.  What would be a valid value in postgresql.conf has the meaning that it
+ * has there.  Anything else is taken literally, since the shell has removed its quotes.  Returns NULL if
+ * the word is spaced as in a file, but its quotes or its comment would become part of the value.
+ */
+static const char *
+read_value(const char *text, bool is_spaced)
+{
+	const char *value = text + strspn(text, BLANKS);
+	const char *end = skip_token(value);
+	const char *rest = end ? end + strspn(end, BLANKS) : NULL;
+	bool		is_quoted = value[0] == '\'';
+
+	if (rest && rest[0] == '#' && (is_spaced || is_quoted || rest > end))
+	{
+		/* A comment ends with its line. */
+		rest += strcspn(rest, "\n");
+		rest += strspn(rest, BLANKS);
+		is_spaced = true;
+	}
+	if (rest && rest[0] == '\0' && (is_spaced || is_quoted))
+		return ctl_editor_parse_value(pnstrdup(value, end - value));
+	if (!is_spaced)
+		return text;
+	return is_quoted || value[0] == '#' || strstr(value, " #") || strstr(value, "\t#") ? NULL : value;
 }
 
 CtlExit
@@ -458,17 +368,22 @@ ctl_commands_config(Ctl *ctl)
 	ctl_json_open(changes, '{');
 	for (int i = 1; i < ctl->word_count; i++)
 	{
-		const char *word = ctl->words[i];
-		const char *name = pnstrdup(word, strcspn(word, " ="));
+		const char *word = ctl->words[i] + strspn(ctl->words[i], BLANKS);
+		const char *name = pnstrdup(word, strcspn(word, BLANKS "="));
+		const char *sign = word + strlen(name) + strspn(word + strlen(name), BLANKS);
+		const char *value = NULL;
 
-		if (name[0] == '\0' || word[strlen(name) + strspn(word + strlen(name), " ")] != (sets ? '=' : '\0'))
-			return refuse_words(psprintf(sets ? "\"%s\" is not of the form NAME=VALUE" : "\"%s\" is not the name of a setting", word));
+		if (name[0] == '\0' || *sign != (sets ? '=' : '\0'))
+			return refuse_words(psprintf(sets ? "\"%s\" is not of the form NAME=VALUE" :
+										 "\"%s\" is not the name of a setting", word));
+		if (sets && (value = read_value(sign + 1, sign > word + strlen(name))) == NULL)
+			return refuse_words(psprintf("the value of \"%s\" is not quoted as in postgresql.conf", name));
 		add_name(&names, name);
-		add_pair(changes, name, sets ? read_value(word) : NULL);
+		add_pair(changes, name, value);
 	}
 	appendPQExpBufferChar(changes, '}');
 	if (!shows)
 		return ctl_commands_change_config(ctl, changes->data, &names);
 	(void) ctl_survey_begin(ctl);
-	return show(ctl, &names, names.head != NULL);
+	return ctl_commands_show_config(ctl, &names, names.head != NULL);
 }

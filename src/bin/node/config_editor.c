@@ -73,8 +73,8 @@ static const char *const directives[] = {"include", "include_if_exists", "includ
  * ----------
  */
 
-static char *
-parse_value(const char *text)
+char *
+ctl_editor_parse_value(const char *text)
 {
 	static const char letters[] = "bfnrt";
 	char	   *value = pg_malloc0(strlen(text) + 1);
@@ -86,6 +86,13 @@ parse_value(const char *text)
 	{
 		const char *letter = NULL;
 
+		if (*text == '\\' && text[1] >= '0' && text[1] <= '7')
+		{
+			for (int digits = 0; digits < 3 && text[1] >= '0' && text[1] <= '7'; digits++)
+				*end = (char) (*end * 8 + (*++text - '0'));
+			end++;
+			continue;
+		}
 		if ((*text == '\'' || *text == '\\') && text[1] != '\0')
 			letter = strchr(letters, *++text);
 		*end++ = letter ? "\b\f\n\r\t"[letter - letters] : *text;
@@ -103,7 +110,7 @@ parse_line(Line *line)
 		return;
 	line->name = pnstrdup(text, length);
 	text += length;
-	line->value = parse_value(text + strspn(text, BLANKS "="));
+	line->value = ctl_editor_parse_value(text + strspn(text, BLANKS "="));
 }
 
 static File *read_file(CtlEditor *editor, const char *path, int depth);

@@ -32,6 +32,9 @@ extern const char *ctl_editor_get(const CtlEditor *editor, const char *name, con
 extern int	ctl_editor_get_integer(const CtlEditor *editor, const char *name, int otherwise);
 extern bool ctl_editor_get_boolean(const CtlEditor *editor, const char *name, bool otherwise);
 
+/* The value at the beginning of that text, as the server would read it in a file. */
+extern char *ctl_editor_parse_value(const char *text);
+
 /* Does the configuration include pg_leader.conf? */
 extern bool ctl_editor_has_own_file(const CtlEditor *editor);
 

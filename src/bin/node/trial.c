@@ -316,6 +316,23 @@ plan_inclusion(const CtlLocal *local, const char *settings)
 	ctl_editor_save(editor);
 }
 
+/* Repeats the shared lines of those settings at the end of the file that is read last. */
+static void
+plan_winners(const CtlLocal *local, const char *settings, const char *winners)
+{
+	const char *path = ctl_local_data_file(local, "postgresql.auto.conf");
+	const char *text = ctl_plan_exists(path) ? ctl_plan_read(path, NULL) : "";
+
+	for (char *rest = pg_strdup(settings); rest;)
+	{
+		const char *line = strsep(&rest, "\n");
+
+		if (strstr(psprintf(" %s", winners), psprintf(" %.*s ", (int) strcspn(line, " "), line)))
+			text = psprintf("%s\n%s\n", text, line);
+	}
+	ctl_plan_write(path, text);
+}
+
 /* The server writes the two files itself, as it may have to take them back. */
 CtlExit
 ctl_trial_for_server(const char *program, char **arguments)
@@ -331,6 +348,7 @@ ctl_trial_for_server(const char *program, char **arguments)
 	const char *hba_file = ctl_local_config_file(&local, "hba_file", "pg_hba.conf");
 	const char *present_hba = ctl_file_read(hba_file, NULL);
 	const char *used_hba = ctl_file_read(arguments[3], NULL);
+	const char *winners = getenv(SHARED_WINNERS_VARIABLE);
 	SimpleStringList none = {0};
 
 	if (!settings || !hba || !used_hba || !GetDataDirectoryCreatePerm(local.data_directory))
@@ -342,6 +360,8 @@ ctl_trial_for_server(const char *program, char **arguments)
 		plan_inclusion(&local, settings);
 		ctl_plan_write(ctl_local_data_file(&local, SHARED_CONFIG_FILE), settings);
 	}
+	if (winners)
+		plan_winners(&local, settings, winners);
 	ctl_plan_write(hba_file, hba);
 	ctl_trial_run(&local, NULL, &none);
 	if (strcmp(arguments[0], TRY_CONFIG_AND_INCLUDE) == 0)

@@ -4,8 +4,8 @@
  *		Verifies a shared configuration without touching the running server.
  *
  * PostgreSQL is the judge wherever it can be: its own checks of each value, and then a trial start
- * with all of a node's files (bin/node/trial.h).  The rules here are for values that it accepts,
- * but with which no cluster could commit the change that takes them back.
+ * with all of a node's files (bin/node/trial.h).  The rules here refuse a few well-known mistakes
+ * before any client has suffered from them.  They need not be complete: see config_sync.c.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "common/server_files.h"
+#include "config.h"
 #include "executor/spi.h"
 #include "failover/config/config_check.h"
 #include "failover/config/config_rules.h"
@@ -155,13 +156,7 @@ find_shortage(const char *name, const char *value)
 		count_rows("SELECT FROM pg_get_replication_slots() WHERE slot_type = 'logical'") > 0)
 		return "The server has logical replication slots.";
 
-	/*
-	 * The one more is for the launcher of logical replication, or for a
-	 * clone.
-	 */
-	if (strcmp(name, "max_worker_processes") == 0)
-		needed = worker_count() + 1;
-	else if (strcmp(name, "max_wal_senders") == 0)
+	if (strcmp(name, "max_wal_senders") == 0)
 		needed = membership_count_wanted(membership, RAFT_NODE_VOTER) + membership_count_wanted(membership, RAFT_NODE_REPLICA) + 1;
 	else if (strcmp(name, "max_replication_slots") == 0)
 		needed = count_rows("SELECT FROM pg_get_replication_slots()") + 1;
@@ -295,7 +290,8 @@ const char *
 config_check_files(const ConfigFiles *files, bool includes)
 {
 	StringInfo	reason = makeStringInfo();
-	const char *present = psprintf("%s%s", GetConfigOption("shared_memory_size", false, false), has_dead_rules() ? HAS_DEAD_RULES : "");
+	const char *present = psprintf("%s %d%s", GetConfigOption("shared_memory_size", false, false),
+								   max_worker_processes, has_dead_rules() ? HAS_DEAD_RULES : "");
 	Program		program;
 	int			fds[2];
 	bool		works = false;
@@ -325,6 +321,36 @@ config_check_files(const ConfigFiles *files, bool includes)
 			close(fds[i]);
 	}
 	return works ? NULL : reason->len > 0 ? reason->data : "a trial start was killed, or did not end";
+}
+
+const char *
+config_check_overridden(const ConfigFiles *files, List *names)
+{
+	const char *winners = "";
+	const char *volatile reason = NULL;
+	ListCell   *cell;
+
+	foreach(cell, names)
+	{
+		const char *name = lfirst(cell);
+
+		if (config_files_get(files->settings, name) != NULL && configuration_own_value(name) != NULL)
+			winners = psprintf("%s%s ", winners, name);
+	}
+	if (winners[0] == '\0')
+		return NULL;
+	if (setenv(SHARED_WINNERS_VARIABLE, winners, 1) != 0)
+		return psprintf("could not prepare a trial start: %m");
+	PG_TRY();
+	{
+		reason = config_check_files(files, false);
+	}
+	PG_FINALLY();
+	{
+		(void) unsetenv(SHARED_WINNERS_VARIABLE);
+	}
+	PG_END_TRY();
+	return reason;
 }
 
 /* ----------
@@ -411,11 +437,25 @@ check_settings_of_libraries(int code, Datum argument)
 	}
 }
 
+/* A server that does without its hook runner now may go on so. */
+static void
+check_worker_slots(int code, Datum present)
+{
+	int			needed = code == 0 && config_enabled() ? worker_count_needed_slots() : 0;
+
+	if (max_worker_processes < needed - (max_worker_processes >= DatumGetInt32(present)))
+		ereport(FATAL,
+				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+				 errmsg("max_worker_processes is %d, but pg_leader and the other libraries need at least %d",
+						max_worker_processes, needed)));
+}
+
 void
 config_check_trial(void)
 {
 	const char *present = getenv(SHARED_TRIAL_VARIABLE);
 	const char *archive_library = GetConfigOption("archive_library", false, false);
+	char	   *rest;
 
 	if (present == NULL)
 		return;
@@ -430,5 +470,6 @@ config_check_trial(void)
 	if (archive_library[0] != '\0')
 		load_file(archive_library, false);
 	on_proc_exit(check_settings_of_libraries, (Datum) 0);
-	on_proc_exit(check_memory, Int32GetDatum((int32) strtol(present, NULL, 10)));
+	on_proc_exit(check_memory, Int32GetDatum((int32) strtol(present, &rest, 10)));
+	on_proc_exit(check_worker_slots, Int32GetDatum((int32) strtol(rest, NULL, 10)));
 }

@@ -20,7 +20,10 @@ extern void config_check_reset(const char *name);
  */
 extern const char *config_check_files(const ConfigFiles *files, bool includes);
 
-/* In _PG_init().  It acts only in the "postgres -C" that the function above has run. */
+/* Backend: the same if nothing overrode the shared values of the settings with these names. */
+extern const char *config_check_overridden(const ConfigFiles *files, List *names);
+
+/* In _PG_init().  It acts only in the "postgres -C" that the functions above have run. */
 extern void config_check_trial(void);
 
 #endif							/* PG_LEADER_CONFIG_CHECK_H */

@@ -8,7 +8,7 @@
  *
  * 	config.former	the settings before a change; it exists while that is on probation
  * 	config.former_hba	pg_hba.conf before that change
- * 	config.started	the settings of the last start that succeeded
+ * 	config.started	the settings of the last start that was good
  * 	config.refused	a line with a reason, and the settings of the version that has failed
  *
  * Only one process at a time writes: the postmaster while it is alone, or the child of the
@@ -219,9 +219,14 @@ config_files_keep(void)
 void
 config_files_take_back(void)
 {
+	ConfigFiles former = {read_text(FORMER_FILE), read_text(FORMER_HBA_FILE)};
+
 	if (access(FORMER_HBA_FILE, F_OK) == 0)
-		write_text(HbaFileName, read_text(FORMER_HBA_FILE));
-	write_text(SHARED_CONFIG_FILE, read_text(FORMER_FILE));
+	{
+		write_text(HbaFileName, former.hba);
+		config_rules_remember(&former);
+	}
+	write_text(SHARED_CONFIG_FILE, former.settings);
 }
 
 void
@@ -303,6 +308,21 @@ with_values_for_start(const char *settings, const char *started)
 	return settings;
 }
 
+/* The settings with which a start has failed, while earlier ones take their place; or NULL. */
+static const char *
+read_failed_settings(void)
+{
+	char	   *refused = read_text(REFUSED_FILE);
+
+	return strcmp(strsep(&refused, "\n"), START_REFUSAL) == 0 ? refused : NULL;
+}
+
+static bool
+has_fallen_back(void)
+{
+	return read_failed_settings() != NULL;
+}
+
 /*
  * The last start may be months ago, so the first attempt keeps what reloads have changed since.
  * If the second fails too, the shared configuration is not the cause, and is put back.
@@ -313,7 +333,7 @@ fall_back(void)
 	ConfigFiles present = {.settings = read_text(SHARED_CONFIG_FILE)};
 	const char *started = config_files_set(read_text(STARTED_FILE), "", NULL);
 	const char *next = with_values_for_start(present.settings, started);
-	char	   *refused = read_text(REFUSED_FILE);
+	const char *failed = read_failed_settings();
 
 	if (config_files_are_on_probation())
 	{
@@ -323,9 +343,9 @@ fall_back(void)
 	}
 	if (have_same_values(present.settings, started))
 	{
-		if (strcmp(strsep(&refused, "\n"), START_REFUSAL) == 0 && refused != NULL)
+		if (failed != NULL)
 		{
-			write_text(SHARED_CONFIG_FILE, refused);
+			write_text(SHARED_CONFIG_FILE, failed);
 			remove_file(REFUSED_FILE);
 		}
 		return false;
@@ -336,6 +356,13 @@ fall_back(void)
 		config_files_refuse(&present, START_REFUSAL);
 	write_text(SHARED_CONFIG_FILE, have_same_values(next, present.settings) ? started : next);
 	return true;
+}
+
+/* Values that have arrived since the start have not failed, and may be the correction. */
+bool
+config_files_give_up_start(void)
+{
+	return !have_same_values(read_text(SHARED_CONFIG_FILE), settings_at_start) || fall_back();
 }
 
 /* An error would end the postmaster, which may have other ways to go on. */
@@ -377,4 +404,10 @@ bool
 config_files_is_first_start(void)
 {
 	return call_without_error(is_first_start);
+}
+
+bool
+config_files_has_fallen_back(void)
+{
+	return call_without_error(has_fallen_back);
 }

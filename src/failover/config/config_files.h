@@ -61,9 +61,12 @@ extern bool config_files_are_on_probation(void);
 extern void config_files_refuse(const ConfigFiles *files, const char *reason);
 extern const char *config_files_refusal(const ConfigFiles *files);
 
-/* Postmaster, in _PG_init(); and a child of the failover worker, once the server accepts sessions. */
+/* Postmaster, in _PG_init(); and a child of the failover worker, if the start is good (config_start.h). */
 extern void config_files_begin_start(void);
 extern void config_files_confirm_start(void);
+
+/* That child, if the start has failed.  Returns whether the server has to restart with the files that it has now. */
+extern bool config_files_give_up_start(void);
 
 /*
  * Postmaster that has failed to start, or would: put earlier settings in place.  False if none is
@@ -71,7 +74,8 @@ extern void config_files_confirm_start(void);
  */
 extern bool config_files_fall_back(void);
 
-/* Has this postmaster begun with settings that no start has confirmed yet? */
+/* Has this postmaster begun with settings that no start has confirmed yet?  Or with such earlier ones? */
 extern bool config_files_is_first_start(void);
+extern bool config_files_has_fallen_back(void);
 
 #endif							/* PG_LEADER_CONFIG_FILES_H */

@@ -17,8 +17,11 @@
  * 2. Before it changes a file, each node makes that trial again.
  * 3. After the reload, the files are on probation.  The node logs in at its own server in the ways of
  *    the other nodes and of its administrator, and takes the files back if that works less well
- *    than before.  It does the same if the probation was interrupted.
- * 4. A postmaster that fails with new values re-executes itself with earlier ones.
+ *    than before.  It does the same if the probation was interrupted.  A change by pg_leaderctl is a
+ *    proposal, which expires unless a new login confirms it.  Its probation lasts until then, so each
+ *    node takes it back by its own clock, even if it can reach no other.
+ * 4. A start with new values is good only when the node takes part in the cluster again.  Otherwise
+ *    the server restarts with earlier ones.
  *
  * A node that refuses a change in step 2 or 3 has the primary undo it, by another commit.  A node
  * that was down at the time does not: applications may rely on the change by now.  It runs on with
@@ -27,10 +30,12 @@
  * The primary reloads after each change.  The others see that in its heartbeats, and fetch then, as
  * they do at each start, reload and change of leader, and once a minute.
  *
- * 	backends			sql/sql_config.c	stores a change, and shows its state
- * 	failover worker,	this file			when to fetch; steps 2 and 3, in a child
- * 	backends, child		config_check.c		steps 1 and 2
- * 	child, postmaster	config_files.c		the files; step 4, with lifecycle/startup.c
+ * 	backends			sql/sql_config.c		makes a change, and shows its state
+ * 						sql/sql_config_store.c	how it is stored, and how a proposal expires
+ * 	failover worker,	this file				when to fetch; steps 2 and 3, in a child
+ * 	backends, child		config_check.c			steps 1 and 2
+ * 	worker, postmaster	config_start.c			step 4, with lifecycle/startup.c
+ * 	child, postmaster	config_files.c			the files
  *
  * pg_leaderctl's side is in bin/config.
  *
@@ -47,6 +52,7 @@
 #include "config.h"
 #include "failover/config/config_check.h"
 #include "failover/config/config_rules.h"
+#include "failover/config/config_start.h"
 #include "failover/config/config_sync.h"
 #include "failover/rejoin/rejoin_checks.h"
 #include "failover/settings/configuration.h"
@@ -66,6 +72,9 @@
 #define INTERVAL_NS			(60 * CLOCK_NS_PER_S)
 #define FIRST_RETRY_NS		CLOCK_NS_PER_S
 
+/* While a proposal is on probation, or a start awaits its verdict. */
+#define WATCH_INTERVAL_NS	CLOCK_NS_PER_S
+
 /* A single failure may come from a primary that has just begun to stop. */
 #define FAILURES_TO_REPORT	3
 
@@ -79,7 +88,8 @@
 #define SCHEMA_QUERY \
 "SET search_path = pg_catalog, pg_temp;" \
 "SELECT extnamespace::regnamespace, EXISTS (SELECT FROM pg_user_mappings WHERE srvname = 'pg_leader' AND umuser = 0)," \
-" pg_get_userbyid(10) FROM pg_extension WHERE extname = 'pg_leader'"
+" pg_get_userbyid(10), to_regprocedure(extnamespace::regnamespace || '.pg_leader_get_proposal()') IS NOT NULL" \
+" FROM pg_extension WHERE extname = 'pg_leader'"
 
 typedef struct Fetched
 {
@@ -88,6 +98,8 @@ typedef struct Fetched
 	SharedConfig config;
 	bool		is_new;			/* it can be undone, and this server ran when
 								 * it was made */
+	bool		is_undoing;		/* it takes back the version before */
+	uint64		expires_at_ns;	/* 0: it is no proposal */
 } Fetched;
 
 typedef enum Login
@@ -114,6 +126,13 @@ typedef enum Admission
 	ADMISSION_FULL
 } Admission;
 
+/* The proposal whose files have passed the node's own logins. */
+typedef struct Probation
+{
+	int64		version;
+	uint64		end_ns;			/* 0: there is none */
+}			Probation;
+
 /* What the child needs of shared memory. */
 typedef struct SyncTask
 {
@@ -121,6 +140,10 @@ typedef struct SyncTask
 	const char *primary_host;	/* NULL: there is none */
 	int			primary_port;
 	bool		accepts_sessions;
+	Probation	probation;
+	bool		is_start_open;	/* then the next two count */
+	StartVerdict start_verdict;
+	StartLogins logins;
 } SyncTask;
 
 typedef struct SyncReport
@@ -130,12 +153,21 @@ typedef struct SyncReport
 	int64		version;		/* that it has fetched; -1: none */
 	bool		is_refused;
 	char		problem[SHARED_NOTE_SIZE];
+	Probation	probation;
+	bool		has_expired;	/* the task's probation */
+	StartLogins logins;
+	bool		is_start_judged;
+	bool		must_restart;
 } SyncReport;
 
 static Job	job;
 static bool is_due = true;
 static int	failures = 0;
 static uint64 repeat_at_ns = PG_UINT64_MAX;
+
+/* A new worker knows of no probation, so its child takes the files back, and begins again. */
+static Probation probation;
+static StartLogins start_logins;
 
 /* ----------
  * Asking a server
@@ -178,26 +210,65 @@ log_in_to_fetch(Client *client, const char *host, int port)
 	return client_log_in(client);
 }
 
+/* After fetch_version().  False if there is an error, or another version by now. */
+static bool
+fetch_expiry(Client *client, Fetched *fetched)
+{
+	/*
+	 * A node whose library is still of version 0.4 may have become the
+	 * primary.
+	 */
+	if (!client_ask(client, psprintf("SELECT %s.pg_leader_version()", fetched->schema)))
+		return false;
+	if (strcmp(client_value(client, 0), "0.4") == 0)
+		return true;
+	if (!client_ask(client, psprintf("SELECT version, extract(epoch FROM expires_in) * 1000"
+									 " FROM %s.pg_leader_get_proposal()", fetched->schema)))
+		return false;
+	if (client_value(client, 1)[0] != '\0')
+		fetched->expires_at_ns = clock_now_ns() + (strtoll(client_value(client, 1), NULL, 10) + 1) * CLOCK_NS_PER_MS;
+	return strtoll(client_value(client, 0), NULL, 10) == fetched->config.version;
+}
+
+/* Returns whether it can be undone, which is true of each proposal. */
+static bool
+fetch_version(Client *client, Fetched *fetched)
+{
+	bool		may_undo;
+
+	(void) client_ask(client, psprintf("SELECT version, settings, hba, may_undo,"
+									   " extract(epoch FROM clock_timestamp() - changed_at) * 1000, refusal IS NOT NULL"
+									   " FROM %s.pg_leader_fetch_config()", fetched->schema));
+	if (client->error != NULL)
+		return false;
+	may_undo = client_value(client, 3)[0] == 't';
+	fetched->config.version = strtoll(client_value(client, 0), NULL, 10);
+	fetched->config.settings = pstrdup(client_value(client, 1));
+	fetched->config.hba = PQgetisnull(client->result, 0, 2) ? NULL : pstrdup(client_value(client, 2));
+	fetched->is_new = may_undo &&
+		TimestampDifferenceExceeds(PgStartTime, GetCurrentTimestamp(), (int) strtol(client_value(client, 4), NULL, 10));
+	fetched->is_undoing = client_value(client, 5)[0] == 't';
+	fetched->expires_at_ns = 0;
+	return may_undo;
+}
+
 /* False if there is an error.  Unless it "insists", it does not ask for what does not exist. */
 static bool
 fetch(Client *client, bool insists, Fetched *fetched)
 {
+	bool		has_proposals;
+
 	memset(fetched, 0, sizeof(*fetched));
 	if (!client_ask(client, SCHEMA_QUERY))
 		return false;
 	fetched->schema = pstrdup(client_value(client, 0));
 	fetched->superuser = pstrdup(client_value(client, 2));
+	has_proposals = client_value(client, 3)[0] == 't';
 	if (!insists && client_value(client, 1)[0] != 't')
 		return true;
-	if (!client_ask(client, psprintf("SELECT version, settings, hba, may_undo, extract(epoch FROM clock_timestamp() - changed_at) * 1000"
-									 " FROM %s.pg_leader_fetch_config()", fetched->schema)))
-		return false;
-	fetched->config.version = strtoll(client_value(client, 0), NULL, 10);
-	fetched->config.settings = pstrdup(client_value(client, 1));
-	fetched->config.hba = PQgetisnull(client->result, 0, 2) ? NULL : pstrdup(client_value(client, 2));
-	fetched->is_new = client_value(client, 3)[0] == 't' &&
-		TimestampDifferenceExceeds(PgStartTime, GetCurrentTimestamp(), (int) strtol(client_value(client, 4), NULL, 10));
-	return true;
+	while (fetch_version(client, fetched) && has_proposals && !fetch_expiry(client, fetched))
+		;
+	return client->error == NULL;
 }
 
 const char *
@@ -254,7 +325,10 @@ try_login(const SyncTask *task, const Fetched *fetched, Login login, const char 
 	return admission;
 }
 
-/* NULL if each login gets as far as before. */
+/*
+ * NULL if each login gets as far as before.  The administrator may know a password that is not known here.
+ * The author of a proposal shows that, and so has the author of a change that can no longer be undone.
+ */
 static const char *
 find_lockout(const SyncTask *task, const Fetched *fetched, const Admission *before)
 {
@@ -262,7 +336,11 @@ find_lockout(const SyncTask *task, const Fetched *fetched, const Admission *befo
 
 	for (Login login = 0; login < LOGINS; login++)
 	{
-		for (int attempt = 1; before[login] != ADMISSION_NONE && try_login(task, fetched, login, &error) < before[login]; attempt++)
+		Admission	needed = before[login];
+
+		if (login >= LOGIN_AS_OWNER && (fetched->expires_at_ns != 0 || !fetched->is_new))
+			needed = Min(needed, ADMISSION_BY_PASSWORD);
+		for (int attempt = 1; needed != ADMISSION_NONE && try_login(task, fetched, login, &error) < needed; attempt++)
 		{
 			const char *cause = strstr(error, "failed: ");
 
@@ -290,7 +368,10 @@ take_back(void)
 	config_files_keep();
 }
 
-/* Returns why the files are refused, or NULL.  An error means that nothing could be found out. */
+/*
+ * Returns why the files are refused, or NULL, and then they are still on probation.  An error means that
+ * nothing could be found out.
+ */
 static const char *
 install(const SyncTask *task, const Fetched *fetched, const ConfigFiles *files)
 {
@@ -306,10 +387,7 @@ install(const SyncTask *task, const Fetched *fetched, const ConfigFiles *files)
 	config_files_install(files);
 	reload();
 	if ((problem = find_lockout(task, fetched, before)) == NULL)
-	{
-		config_files_keep();
 		return NULL;
-	}
 
 	/* A server that is full, or is stopping, refuses logins with any files. */
 	take_back();
@@ -328,6 +406,21 @@ is_installed(const ConfigFiles *wanted)
 		(config_files_parse(present.settings) == NIL || configuration_includes_shared());
 }
 
+/* Ends the probation of a proposal, unless that is still open.  Only a version that was confirmed has a successor. */
+static void
+review_probation(const Fetched *fetched, SyncReport *report)
+{
+	int64		version = report->probation.version;
+
+	if (fetched->config.version == version && fetched->expires_at_ns != 0)
+		return;
+	if (fetched->config.version == version || (fetched->config.version == version + 1 && !fetched->is_undoing))
+		config_files_keep();
+	else
+		take_back();
+	report->probation.end_ns = 0;
+}
+
 static void
 synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 {
@@ -338,6 +431,8 @@ synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 
 	if (!log_in_to_fetch(primary, task->primary_host, task->primary_port) || !fetch(primary, false, &fetched))
 		ereport(ERROR, (errmsg_internal("%s", primary->error)));
+	if (report->probation.end_ns != 0)
+		review_probation(&fetched, report);
 	report->is_shared = fetched.config.version != 0;
 	if (!report->is_shared)
 	{
@@ -366,8 +461,65 @@ synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 			ereport(ERROR, (errmsg("could not undo a change: %s", primary->error)));
 	}
 	else
+	{
 		config_rules_remember(&wanted);
+		if (fetched.expires_at_ns == 0 && config_files_are_on_probation())
+			config_files_keep();
+		report->probation.version = fetched.config.version;
+		report->probation.end_ns = config_files_are_on_probation() ? fetched.expires_at_ns : 0;
+	}
 	report->version = fetched.config.version;
+}
+
+/* ----------
+ * A start with new values, in the child
+ * ----------
+ */
+
+static StartProbe
+probe_of(bool works)
+{
+	return works ? PROBE_WORKS : PROBE_FAILS;
+}
+
+static bool
+can_fetch_from(const char *host, int port)
+{
+	Client		client;
+	bool		works = log_in_to_fetch(&client, host, port) && client_ask(&client, "SELECT");
+
+	(void) client_close(&client);
+	return works;
+}
+
+/* A login at its own server that has worked once is not tried again. */
+static void
+probe_start(const SyncTask *task, StartLogins * logins)
+{
+	const char *error;
+
+	if (task->accepts_sessions && task->own_host != NULL && logins->session != PROBE_WORKS)
+		logins->session = probe_of(can_fetch_from(task->own_host, PostPortNumber) ||
+								   try_login(task, NULL, LOGIN_AS_OWNER, &error) == ADMISSION_FULL);
+	if (task->accepts_sessions && task->own_host != NULL && logins->replication != PROBE_WORKS)
+		logins->replication = probe_of(try_login(task, NULL, LOGIN_FOR_REPLICATION, &error) == ADMISSION_FULL);
+	logins->primary = task->primary_host == NULL || task->primary_host == task->own_host ? PROBE_UNTRIED :
+		probe_of(can_fetch_from(task->primary_host, task->primary_port));
+}
+
+static void
+attend_to_start(const SyncTask *task, SyncReport *report)
+{
+	if (task->start_verdict == START_UNDECIDED)
+	{
+		probe_start(task, &report->logins);
+		return;
+	}
+	if (task->start_verdict == START_GOOD)
+		config_files_confirm_start();
+	else if (!(report->must_restart = config_files_give_up_start()))
+		reload();
+	report->is_start_judged = true;
 }
 
 static void
@@ -381,16 +533,23 @@ run_sync(int socket, const void *argument)
 	};
 	static Client primary;
 
+	report.probation = task->probation;
+	report.logins = task->logins;
 	PG_TRY();
 	{
 		report.is_shared = access(SHARED_CONFIG_FILE, F_OK) == 0;
-		if (config_files_are_on_probation())
+		if (report.probation.end_ns != 0 && clock_now_ns() >= report.probation.end_ns)
+		{
+			report.has_expired = true;
+			report.probation.end_ns = 0;
+		}
+		if (report.probation.end_ns == 0 && config_files_are_on_probation())
 			take_back();
 		if (config_rules_repair())
 			reload();
-		if (task->accepts_sessions)
-			config_files_confirm_start();
-		if (task->accepts_sessions && task->primary_host != NULL)
+		if (task->is_start_open)
+			attend_to_start(task, &report);
+		if (task->accepts_sessions && task->primary_host != NULL && !report.must_restart)
 			synchronize(task, &primary, &report);
 	}
 	PG_CATCH();
@@ -422,6 +581,32 @@ post(FindingCode code, const char *text, const char *detail)
 	failover_note_post(NOTE_SHARED_CONFIG, note);
 }
 
+/* A child that has failed may have left other files on probation than the worker knows of. */
+static void
+take_news_of_probation(const SyncReport *report)
+{
+	if (report->has_expired)
+		ereport(WARNING,
+				(errcode(ERRCODE_CONFIG_FILE_ERROR),
+				 errmsg("taking back version %lld of the shared configuration, which has not been confirmed in time",
+						(long long) probation.version)));
+	probation = report->probation;
+}
+
+static void
+take_news_of_start(const SyncReport *report)
+{
+	Lifecycle  *life;
+
+	start_logins = report->logins;
+	if (!report->is_start_judged)
+		return;
+	life = lifecycle_lock();
+	life->is_start_judged = true;
+	life->has_start_failed = report->must_restart;
+	shared_state_unlock();
+}
+
 static void
 take_report(const Turn *turn)
 {
@@ -430,6 +615,8 @@ take_report(const Turn *turn)
 	if (job_receive(&job, &report, sizeof(report)) == JOB_IS_SILENT)
 		return;
 	job_stop(&job);
+	take_news_of_probation(&report);
+	take_news_of_start(&report);
 	report.is_shared |= report.version < 0 && turn->life.has_shared_config;
 	repeat_at_ns = report.is_shared ? turn->now_ns + INTERVAL_NS : PG_UINT64_MAX;
 	if (report.version < 0 && report.problem[0] != '\0')
@@ -459,8 +646,15 @@ take_report(const Turn *turn)
 static SyncTask
 make_task(const Turn *turn)
 {
-	SyncTask	task = {.accepts_sessions = !RecoveryInProgress() || HotStandbyActive()};
+	SyncTask	task = {
+		.accepts_sessions = !RecoveryInProgress() || HotStandbyActive(),
+		.probation = probation,
+		.is_start_open = config_start_is_open(turn),
+		.logins = start_logins
+	};
 
+	if (task.is_start_open)
+		task.start_verdict = config_start_judge(turn, &start_logins);
 	if (members_role(config_node_id) == RAFT_NODE_NONE)
 		return task;
 	task.own_host = members_address(config_node_id)->host;
@@ -481,9 +675,10 @@ make_task(const Turn *turn)
 static bool
 has_news(const Turn *turn, const SyncTask *task)
 {
-	static uint64 known[5];
+	static uint64 known[6];
 	const uint64 present[lengthof(known)] = {
 		PgReloadTime, turn->published.raft.leader_term, task->accepts_sessions, task->primary_port,
+		task->start_verdict,
 		turn->leader_id == RAFT_NO_NODE ? 0 :
 		peer_status_read(&shared_state->failover.status_table, turn->leader_id).conditions & CONDITION_RELOADS
 	};
@@ -493,18 +688,40 @@ has_news(const Turn *turn, const SyncTask *task)
 	return differs;
 }
 
+/* Is there something that only the child can find out, or has to do on time? */
+static bool
+needs_watching(const SyncTask *task)
+{
+	if (task->probation.end_ns != 0)
+		return true;
+	return task->is_start_open &&
+		(task->start_verdict != START_UNDECIDED || task->primary_host != NULL ||
+		 (task->accepts_sessions && (task->logins.session != PROBE_WORKS || task->logins.replication != PROBE_WORKS)));
+}
+
 long
 config_sync_watch(const Turn *turn)
 {
-	SyncTask	task = make_task(turn);
+	static uint64 started_ns = 0;
+	SyncTask	task;
 	ChildPlan	plan = {.title = "configuration",.end = CHILD_ENDS_AT_ONCE,.run = run_sync,.argument = &task};
 
 	if (job.is_running)
+	{
 		take_report(turn);
-	is_due |= has_news(turn, &task) || turn->now_ns >= repeat_at_ns;
-	if (job_is_idle(&job) && is_due && clock_elapsed_ns(turn->life.since_ns, turn->now_ns) >= SETTLED_NS && job_start(&job, &plan))
+
+		/* The next turn sees what the report has changed. */
+		if (!job.is_running)
+			return TURN_URGENT_MS;
+	}
+	task = make_task(turn);
+	is_due |= has_news(turn, &task) || turn->now_ns >= repeat_at_ns ||
+		(needs_watching(&task) && turn->now_ns - started_ns >= WATCH_INTERVAL_NS);
+	if (job_is_idle(&job) && is_due && !turn->life.has_start_failed &&
+		clock_elapsed_ns(turn->life.since_ns, turn->now_ns) >= SETTLED_NS && job_start(&job, &plan))
 	{
 		is_due = false;
+		started_ns = turn->now_ns;
 		repeat_at_ns = PG_UINT64_MAX;
 	}
 	return is_due || !job_is_idle(&job) ? TURN_WATCH_MS : TURN_IDLE_MS;

@@ -310,7 +310,8 @@ observe(const Turn *turn)
 {
 	ServerSet	events = EVENT_IF(turn->granted_timeline != 0, ON_GRANTED) |
 	EVENT_IF(turn->published.raft.must_stop && !is_telling_of_force(turn), ON_DEPOSED) |
-	EVENT_IF(standby_limits_need_restart(), ON_LOW_SETTING);
+	EVENT_IF(standby_limits_need_restart(), ON_LOW_SETTING) |
+	EVENT_IF(turn->life.has_start_failed, ON_FAILED_START);
 
 	/* The ticker may be granting the promotion at this moment. */
 	if (turn->life.asked_timeline != 0)
@@ -420,8 +421,13 @@ take_turn(Turn *turn)
 	ServerSet	events;
 	long		wait_ms;
 
+	/* A start can fail just because no ticker has ever run. */
 	if (!begin_turn(turn))
-		return TURN_IDLE_MS;
+	{
+		if (turn->life.state == SERVER_RESTARTING)
+			return act(turn);
+		return transition_make(EVENT_IF(turn->life.has_start_failed, ON_FAILED_START)) ? 0 : TURN_IDLE_MS;
+	}
 	watch_progress(turn);
 	events = observe(turn);
 	if (transition_make(events))

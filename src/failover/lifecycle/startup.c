@@ -24,6 +24,7 @@
 #include "failover/commit/dismissal.h"
 #include "failover/commit/write_gate.h"
 #include "failover/config/config_files.h"
+#include "failover/config/config_start.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/data/origin.h"
 #include "failover/data/timelines.h"
@@ -160,6 +161,7 @@ startup_begin(void)
 	if (getenv(TRIAL_VARIABLE) != NULL)
 		return;
 	config_files_begin_start();
+	config_start_begin();
 	on_proc_exit(retry_with_earlier_settings, BoolGetDatum(server_settings_is_restart()));
 }
 
@@ -180,6 +182,7 @@ prepare_start(void)
 	{
 		/* A request to stop may end the postmaster from here on. */
 		standby_signal_set();
+		config_start_before_restart();
 		await_valid_configuration();
 	}
 	rejoin_plan_take_request();
@@ -201,6 +204,7 @@ prepare_start(void)
 
 	/* Callbacks run in reverse order, and the other nodes wait for the last. */
 	on_shmem_exit(stay_standby, (Datum) 0);
+	config_start_watch_crashes();
 	shutdown_notice_prepare();
 	standby_limits_prepare();
 	primary_changes_prepare();

@@ -1,0 +1,358 @@
+/*-------------------------------------------------------------------------
+ *
+ * sql_config_store.c
+ *		The shared configuration in the database.
+ *
+ * It is kept in the options of the user mapping for PUBLIC of the extension's foreign server.  That
+ * is PostgreSQL's place for secret text that only an object's owner may change.  A table would not
+ * do: a publication FOR ALL TABLES would send it to subscribers, and with pg_write_all_data one
+ * could set archive_command.  The mapping is written without SQL, as the text of a statement reaches
+ * the log and pg_stat_statements.
+ *
+ * The options have the names of the fields of StoredConfig.  A proposal is stored as the version that
+ * undoes it, with three more options: "proposed_settings", "proposed_hba" and "lifetime".  A reader sees
+ * the proposal only during that lifetime.  So it expires without a commit or a login, on whichever
+ * node is the primary by then.  Version 0.4 ignores those options, and so sees it as expired.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <signal.h>
+
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "catalog/dependency.h"
+#include "catalog/pg_authid.h"
+#include "catalog/pg_foreign_server.h"
+#include "commands/defrem.h"
+#include "commands/extension.h"
+#include "foreign/foreign.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "shared/shared_state.h"
+#include "sql/sql_config_store.h"
+#include "storage/lmgr.h"
+#include "tcop/utility.h"
+#include "utils/builtins.h"
+#include "utils/memutils.h"
+#include "utils/syscache.h"
+#include "utils/timestamp.h"
+
+#define EXTENSION			"pg_leader"
+#define FOREIGN_SERVER		"pg_leader"
+
+static RoleSpec everybody =
+{
+	.type = T_RoleSpec,.roletype = ROLESPEC_PUBLIC,.location = -1
+};
+
+static bool has_changed = false;
+
+/* ----------
+ * The user mapping
+ * ----------
+ */
+
+/* NIL if there is no mapping. */
+static List *
+read_options(void)
+{
+	Oid			server = get_foreign_server_oid(FOREIGN_SERVER, false);
+
+	if (!SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(InvalidOid), ObjectIdGetDatum(server)))
+		return NIL;
+	return GetUserMapping(InvalidOid, server)->options;
+}
+
+/* Without options, it removes the mapping. */
+static void
+write_options(List *options)
+{
+	DropUserMappingStmt drop = {.type = T_DropUserMappingStmt,.user = &everybody,.servername = FOREIGN_SERVER};
+	CreateUserMappingStmt create = {
+		.type = T_CreateUserMappingStmt,.user = &everybody,.servername = FOREIGN_SERVER,.options = options
+	};
+
+	if (read_options() != NIL)
+		(void) RemoveUserMapping(&drop);
+	CommandCounterIncrement();
+	if (options != NIL)
+		(void) CreateUserMapping(&create);
+	CommandCounterIncrement();
+}
+
+static const char *
+text_option(List *options, const char *name, const char *otherwise)
+{
+	ListCell   *cell;
+
+	foreach(cell, options)
+	{
+		const DefElem *option = lfirst(cell);
+
+		if (strcmp(option->defname, name) == 0)
+			return strVal(option->arg);
+	}
+	return otherwise;
+}
+
+static int64
+number_option(List *options, const char *name)
+{
+	return pg_strtoint64(text_option(options, name, "0"));
+}
+
+static void
+add_text(List **options, const char *name, const char *value)
+{
+	if (value != NULL)
+		*options = lappend(*options, makeDefElem(pstrdup(name), (Node *) makeString(pstrdup(value)), -1));
+}
+
+static void
+add_number(List **options, const char *name, int64 value)
+{
+	add_text(options, name, psprintf(INT64_FORMAT, value));
+}
+
+/* ----------
+ * Versions
+ * ----------
+ */
+
+/*
+ * The primary's clock judges.  After a failover that is another host's, which may be behind.  A
+ * standby goes by what it has fetched, as its replay may have stopped before the confirmation.
+ */
+static bool
+is_in_force(int64 version, TimestampTz proposed_at, int64 lifetime_us)
+{
+	int64		fetched = shared_state != NULL && RecoveryInProgress() ? lifecycle_read().config_version : 0;
+
+	return fetched >= version ? fetched == version : llabs(GetCurrentTimestamp() - proposed_at) < lifetime_us;
+}
+
+StoredConfig
+sql_config_store_load(void)
+{
+	List	   *options = read_options();
+	int64		lifetime_us = number_option(options, "lifetime");
+	StoredConfig stored = {
+		.config.version = number_option(options, "version"),
+		.config.settings = text_option(options, "settings", ""),
+		.config.hba = text_option(options, "hba", NULL),
+		.former_settings = text_option(options, "former_settings", NULL),
+		.former_hba = text_option(options, "former_hba", NULL),
+		.refusal = text_option(options, "refusal", NULL),
+		.changed_at = number_option(options, "changed_at"),
+		.transaction = number_option(options, "transaction"),
+		.undone_version = number_option(options, "undone_version"),
+		.undone_reason = text_option(options, "undone_reason", NULL)
+	};
+
+	if (lifetime_us != 0 && is_in_force(stored.config.version - 1, stored.changed_at, lifetime_us))
+	{
+		stored.former_settings = stored.config.settings;
+		stored.former_hba = stored.config.hba;
+		stored.config.version--;
+		stored.config.settings = text_option(options, "proposed_settings", "");
+		stored.config.hba = text_option(options, "proposed_hba", NULL);
+		stored.refusal = NULL;
+		stored.lifetime_us = lifetime_us;
+	}
+	else if (stored.refusal != NULL)
+	{
+		stored.changed_at += lifetime_us;
+		stored.undone_version = stored.config.version - 1;
+		stored.undone_reason = stored.refusal;
+	}
+	return stored;
+}
+
+void
+sql_config_store_lock(void)
+{
+	LockDatabaseObject(ForeignServerRelationId, get_foreign_server_oid(FOREIGN_SERVER, false), 0, ExclusiveLock);
+}
+
+void
+sql_config_store_unlock(void)
+{
+	UnlockDatabaseObject(ForeignServerRelationId, get_foreign_server_oid(FOREIGN_SERVER, false), 0, ExclusiveLock);
+}
+
+StoredConfig
+sql_config_store_undo(const StoredConfig *stored, const char *reason)
+{
+	StoredConfig next = *stored;
+
+	next.config.version++;
+	next.config.settings = stored->former_settings;
+	next.config.hba = stored->former_hba;
+	next.former_settings = next.former_hba = NULL;
+	next.refusal = reason;
+	next.lifetime_us = 0;
+	return next;
+}
+
+static void
+end_transaction(XactEvent event, void *argument)
+{
+	if (has_changed && event == XACT_EVENT_PRE_PREPARE)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot PREPARE a transaction that has changed the shared configuration")));
+	if (has_changed && event == XACT_EVENT_COMMIT)
+		(void) kill(PostmasterPid, SIGHUP);
+	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT)
+		has_changed = false;
+}
+
+void
+sql_config_store_announce(void)
+{
+	static bool has_callback = false;
+
+	if (!has_callback)
+		RegisterXactCallback(end_transaction, NULL);
+	has_callback = has_changed = true;
+}
+
+static List *
+make_options(StoredConfig stored)
+{
+	List	   *options = NIL;
+
+	if (stored.lifetime_us != 0)
+	{
+		add_text(&options, "proposed_settings", stored.config.settings);
+		add_text(&options, "proposed_hba", stored.config.hba);
+		add_number(&options, "lifetime", stored.lifetime_us);
+		stored = sql_config_store_undo(&stored, psprintf("no new login has confirmed it within %g s",
+														 stored.lifetime_us / (double) USECS_PER_SEC));
+	}
+	add_number(&options, "version", stored.config.version);
+	add_text(&options, "settings", stored.config.settings);
+	add_text(&options, "hba", stored.config.hba);
+	add_text(&options, "former_settings", stored.former_settings);
+	add_text(&options, "former_hba", stored.former_hba);
+	add_text(&options, "refusal", stored.refusal);
+	add_number(&options, "changed_at", stored.changed_at);
+	add_number(&options, "transaction", stored.transaction);
+	add_number(&options, "undone_version", stored.undone_version);
+	add_text(&options, "undone_reason", stored.undone_reason);
+	return options;
+}
+
+void
+sql_config_store_save(const StoredConfig *stored)
+{
+	Oid			caller;
+	int			context;
+
+	PreventCommandIfReadOnly("a change of the shared configuration");
+
+	/* Only the server's owner may do it.  An error restores the user. */
+	GetUserIdAndSecContext(&caller, &context);
+	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, context | SECURITY_LOCAL_USERID_CHANGE);
+	write_options(make_options(*stored));
+	SetUserIdAndSecContext(caller, context);
+	sql_config_store_announce();
+}
+
+/* ----------
+ * DROP EXTENSION
+ *
+ * A user mapping cannot belong to an extension, so it would be in the way of "pg_restore --clean",
+ * which drops the extension and creates it again.  The mapping is therefore dropped first.  No dump has
+ * its options, or those of the server, which are the names of the nodes.  So the session keeps both, and
+ * puts them back if it creates the extension again.
+ * ----------
+ */
+
+static ProcessUtility_hook_type next_process_utility;
+static List *kept_names = NIL;
+static List *kept_options = NIL;
+
+/* NULL if the extension is not installed, or is too old to have one. */
+static ForeignServer *
+find_server(void)
+{
+	ForeignServer *server = GetForeignServerByName(FOREIGN_SERVER, true);
+	Oid			extension = get_extension_oid(EXTENSION, true);
+
+	if (server == NULL || !OidIsValid(extension))
+		return NULL;
+	return getExtensionOfObject(ForeignServerRelationId, server->serverid) == extension ? server : NULL;
+}
+
+static bool
+drops_extension(const Node *statement)
+{
+	return IsA(statement, DropStmt) && ((const DropStmt *) statement)->removeType == OBJECT_EXTENSION &&
+		list_member(((const DropStmt *) statement)->objects, makeString(EXTENSION));
+}
+
+static bool
+creates_extension(const Node *statement)
+{
+	return IsA(statement, CreateExtensionStmt) &&
+		strcmp(((const CreateExtensionStmt *) statement)->extname, EXTENSION) == 0 &&
+		!OidIsValid(get_extension_oid(EXTENSION, true));
+}
+
+static void
+set_aside(void)
+{
+	List	   *names;
+	List	   *options;
+	MemoryContext context;
+
+	sql_config_store_lock();
+	names = GetForeignServerByName(FOREIGN_SERVER, false)->options;
+	options = read_options();
+	context = MemoryContextSwitchTo(TopMemoryContext);
+	kept_names = copyObjectImpl(names);
+	kept_options = copyObjectImpl(options);
+	MemoryContextSwitchTo(context);
+	write_options(NIL);
+}
+
+static void
+put_back(void)
+{
+	AlterForeignServerStmt names = {
+		.type = T_AlterForeignServerStmt,.servername = FOREIGN_SERVER,.options = kept_names
+	};
+
+	if (kept_names != NIL)
+		(void) AlterForeignServer(&names);
+	if (kept_options == NIL)
+		return;
+	write_options(kept_options);
+	sql_config_store_announce();
+}
+
+/* PostgreSQL itself refuses what others than a superuser ask for, and a write on a standby. */
+static void
+process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
+				ProcessUtilityContext context, ParamListInfo parameters,
+				QueryEnvironment *environment, DestReceiver *receiver,
+				QueryCompletion *completion)
+{
+	bool		creates = creates_extension(statement->utilityStmt);
+
+	if (drops_extension(statement->utilityStmt) && !XactReadOnly && superuser() && find_server() != NULL)
+		set_aside();
+	next_process_utility(statement, query, read_only_tree, context, parameters, environment, receiver, completion);
+	if (creates && find_server() != NULL)
+		put_back();
+}
+
+void
+sql_config_store_install(void)
+{
+	next_process_utility = ProcessUtility_hook != NULL ? ProcessUtility_hook : standard_ProcessUtility;
+	ProcessUtility_hook = process_utility;
+}
