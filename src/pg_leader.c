@@ -19,6 +19,7 @@
 #include "config.h"
 #include "failover/commit/write_gate.h"
 #include "failover/config/config_check.h"
+#include "failover/config/config_start.h"
 #include "failover/data/tablespace_place.h"
 #include "failover/data/origin.h"
 #include "failover/lifecycle/startup.h"
@@ -36,6 +37,7 @@
 #include "settings.h"
 #include "shared/server_layout.h"
 #include "shared/shared_state.h"
+#include "sql/sql_config_store.h"
 #include "state/state_recovery.h"
 #include "utils/builtins.h"
 
@@ -62,7 +64,8 @@ warn_of_missing_slots(void)
 	int			taken = (max_logical_replication_workers > 0) ? 1 : 0;
 	int			needed = worker_count() + taken;
 
-	if (max_worker_processes < needed)
+	/* The trial of a shared configuration counts the workers of other libraries too. */
+	if (max_worker_processes < needed && getenv(SHARED_TRIAL_VARIABLE) == NULL)
 		ereport(getenv(TRIAL_VARIABLE) != NULL && max_worker_processes < needed - 1 ? FATAL : WARNING,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
 				 errmsg("max_worker_processes is too low for pg_leader"),
@@ -115,6 +118,7 @@ _PG_init(void)
 	settings_check_later();
 	if (config_failover)
 	{
+		sql_config_store_install();
 		startup_install(state_preload_read);
 		tablespace_replay_install();
 		connection_probe_install();
@@ -128,7 +132,8 @@ _PG_init(void)
 	if (config_failover || config_witness)
 		configuration_guard_install();
 	server_layout_install();
-	worker_register_static();
+	if (!worker_register_static())
+		config_start_without_workers();
 }
 
 /*
