@@ -36,3 +36,25 @@ AS 'MODULE_PATHNAME', 'pg_leader_get_proposal'
 LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pg_leader_get_proposal() IS
 'whether the last change of the shared configuration awaits its confirmation';
+
+CREATE FUNCTION pg_leader_get_readiness(
+	OUT node_id integer,
+	OUT name text,
+	OUT can_take_over text,
+	OUT take_over_reason text,
+	OUT rank integer,
+	OUT dispensable boolean,
+	OUT needed_anyway boolean,
+	OUT needed_reason text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME', 'pg_leader_get_readiness'
+LANGUAGE C STRICT VOLATILE PARALLEL SAFE ROWS 3;
+REVOKE ALL ON FUNCTION pg_leader_get_readiness() FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION pg_leader_get_readiness() TO pg_monitor;
+
+CREATE VIEW pg_leader_readiness AS
+	SELECT node_id, name, can_take_over, take_over_reason, rank, dispensable, needed_anyway, needed_reason
+	FROM pg_leader_get_readiness();
+COMMENT ON VIEW pg_leader_readiness IS
+'whether each node can take over, and whether the cluster can do without it';
+GRANT SELECT ON pg_leader_readiness TO pg_monitor;

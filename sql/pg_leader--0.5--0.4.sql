@@ -8,3 +8,5 @@
 DROP FUNCTION pg_leader_propose_config(json, interval, boolean, text);
 DROP FUNCTION pg_leader_confirm_config(bigint);
 DROP FUNCTION pg_leader_get_proposal();
+DROP VIEW pg_leader_readiness;
+DROP FUNCTION pg_leader_get_readiness();
