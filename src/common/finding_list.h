@@ -189,6 +189,22 @@ FINDING(FINDING_SLOT_UNUSED, "slot_unused", "note", SEVERITY_WARNING,
 FINDING(FINDING_NO_SLOT_FOR_CLONE, "no_slot_for_clone", "clone", SEVERITY_WARNING,
 		"Drop a replication slot, or raise max_replication_slots on all nodes and restart them.")
 
+/* What this host lacks */
+FINDING(FINDING_LOCALE_MISSING, "locale_missing", "locale", SEVERITY_CRITICAL,
+		"Install that locale on this host, and restart the server.")
+FINDING(FINDING_COLLATION_VERSION, "collation_version", "locale", SEVERITY_CRITICAL,
+		"Give all hosts the same version of the C library and of ICU.  If they have it, rebuild the affected indexes and refresh the collation version.")
+FINDING(FINDING_LIBRARY_MISSING, "library_missing", "library", SEVERITY_CRITICAL,
+		"Install the package that has it on this host.")
+FINDING(FINDING_TABLESPACE_UNUSABLE, "tablespace_unusable", "tablespace", SEVERITY_CRITICAL,
+		"Mount its volume, or correct the owner and mode of the directory.")
+FINDING(FINDING_DATABASE_UNUSABLE, "database_unusable", "library", SEVERITY_WARNING,
+		"Repair what the error names on this host.  If the data is damaged, run pg_leaderctl reinit there.")
+FINDING(FINDING_PROGRAM_MISSING, "program_missing", "files", SEVERITY_WARNING,
+		"Install that program on this host.  If it is installed, give its full path in the setting.")
+FINDING(FINDING_FILE_MISSING, "file_missing", "files", SEVERITY_WARNING,
+		"Create or mount it on this host, and let the server's user use it.  Otherwise, correct the setting.")
+
 /*
  * The remaining kinds are found only by a check.  FINDING_NOT_CHECKED has to be the first.
  */
@@ -282,13 +298,7 @@ FINDING(FINDING_CERTIFICATE_NAME, "certificate_name", "certificate", SEVERITY_WA
 		"If clients verify this host's name, install a certificate for it, and reload.")
 FINDING(FINDING_CERTIFICATE_INVALID, "certificate_invalid", "certificate", SEVERITY_WARNING,
 		"Install a valid certificate, and reload.")
-FINDING(FINDING_LOCALE_MISSING, "locale_missing", "locale", SEVERITY_CRITICAL,
-		"Install that locale on this host, and restart the server.")
-FINDING(FINDING_COLLATION_VERSION, "collation_version", "locale", SEVERITY_CRITICAL,
-		"Give all hosts the same version of the C library and of ICU.  If they have it, rebuild the affected indexes and refresh the collation version.")
-FINDING(FINDING_LIBRARY_MISSING, "library_missing", "library", SEVERITY_CRITICAL,
-		"Install the package that has it on this host.")
+FINDING(FINDING_STILL_CHECKING, "still_checking", "library", SEVERITY_UNKNOWN,
+		"Call the function again at once, in the same session, or allow more time.")
 FINDING(FINDING_PLUGIN_MISSING, "plugin_missing", "library", SEVERITY_WARNING,
 		"Install the plugin on this host, and allow it as on the primary.")
-FINDING(FINDING_TABLESPACE_UNUSABLE, "tablespace_unusable", "tablespace", SEVERITY_CRITICAL,
-		"Mount its volume, or correct the owner and mode of the directory.")

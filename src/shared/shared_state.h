@@ -10,6 +10,7 @@
  *	published			ticker			lock, exclusive	lock, shared
  *	addresses			launcher		lock, exclusive	lock, shared
  *	lifecycle, failover_notes	see lifecycle.h: lock, exclusive; shared
+ *	fit					see fit_state.h: lock, exclusive; shared
  *	ticker_latch		ticker			none			none: a pointer
  *	members				see members.h, lock-free
  *	lease				see lease_cell.h, lock-free
@@ -40,6 +41,7 @@
 #include "shared/control_slot.h"
 #include "shared/counters.h"
 #include "shared/failover_state.h"
+#include "shared/fit_state.h"
 #include "shared/history.h"
 #include "shared/lease_cell.h"
 #include "shared/lifecycle.h"
@@ -135,6 +137,7 @@ typedef struct SharedState
 	Lifecycle	lifecycle;
 	StoredNote	failover_notes[NOTE_TOPICS];
 	FailoverState failover;
+	FitState	fit;
 	SessionSigns session_signs;
 } SharedState;
 

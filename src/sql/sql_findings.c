@@ -15,6 +15,7 @@
 #include "config.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/commit/walsenders.h"
+#include "failover/fit/assessment.h"
 #include "funcapi.h"
 #include "replication/slot.h"
 #include "report/diagnosis.h"
@@ -280,6 +281,7 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 
 		availability_describe(&findings, &availability);
 		replay_lag_describe(&findings, state, now_ns);
+		assessment_describe(&findings);
 
 		/* To have no slots at all is a choice, which only a check questions. */
 		if (state->raft.data.state == RAFT_DATA_PRIMARY && max_replication_slots > 0)

@@ -221,6 +221,13 @@ is_covered(const CtlCheck *check, const Finding *finding)
 	{
 		case FINDING_LIMITS_DIFFER:
 			return check->is_probing && do_all_answer(check);
+		case FINDING_LOCALE_MISSING:
+		case FINDING_COLLATION_VERSION:
+		case FINDING_LIBRARY_MISSING:
+		case FINDING_TABLESPACE_UNUSABLE:
+		case FINDING_DATABASE_UNUSABLE:
+		case FINDING_PROGRAM_MISSING:
+		case FINDING_FILE_MISSING:
 		case FINDING_NO_SLOT_FOR_CLONE:
 			return check->is_probing;
 		case FINDING_TOO_FEW_STANDBYS:

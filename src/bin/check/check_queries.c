@@ -34,6 +34,9 @@ typedef struct QueryCheck
 	const char *query;
 } QueryCheck;
 
+/* For all calls of pg_leader_probe() together.  That is enough for tens of thousands of databases. */
+#define PROBES_LIMIT_US	(15 * 60 * INT64CONST(1000000))
+
 #define LAG_LIMIT		"pg_size_bytes('16MB')"
 #define MAX_WAL_SIZE	"pg_size_bytes(current_setting('max_wal_size'))"
 
@@ -142,13 +145,10 @@ is_chosen(const CtlCheckedServer *server, int flags)
 
 /* The check of replay may take a second by intent. */
 static void
-ask_members(CtlCheck *check, int flags, const char *name, const char *query, int64 limit_us)
+ask_chosen(CtlCheck *check, const bool *chosen, const char *name, const char *query, int64 limit_us)
 {
 	Ctl		   *ctl = check->ctl;
-	bool	   *chosen = pg_malloc(ctl->count * sizeof(bool));
 
-	for (int server = 0; server < ctl->count; server++)
-		chosen[server] = is_chosen(&check->servers[server], flags);
 	ctl_query_ask_some(ctl->servers, ctl->nodes, ctl->count, chosen, query,
 					   ctl_query_now_us() + limit_us + INT64CONST(1000000));
 	for (int server = 0; server < ctl->count; server++)
@@ -158,6 +158,24 @@ ask_members(CtlCheck *check, int flags, const char *name, const char *query, int
 		if (ctl->nodes[server].state == CTL_UNREACHABLE)
 			check->servers[server].is_member = false;
 	}
+}
+
+static bool *
+choose_members(const CtlCheck *check, int flags)
+{
+	bool	   *chosen = pg_malloc(check->ctl->count * sizeof(bool));
+
+	for (int server = 0; server < check->ctl->count; server++)
+		chosen[server] = is_chosen(&check->servers[server], flags);
+	return chosen;
+}
+
+static void
+ask_members(CtlCheck *check, int flags, const char *name, const char *query, int64 limit_us)
+{
+	bool	   *chosen = choose_members(check, flags);
+
+	ask_chosen(check, chosen, name, query, limit_us);
 	pg_free(chosen);
 }
 
@@ -235,6 +253,7 @@ static bool
 is_lack_of_host(FindingCode code)
 {
 	return code == FINDING_LOCALE_MISSING || code == FINDING_COLLATION_VERSION || code == FINDING_LIBRARY_MISSING ||
+		code == FINDING_PROGRAM_MISSING || code == FINDING_FILE_MISSING || code == FINDING_DATABASE_UNUSABLE ||
 		code == FINDING_PLUGIN_MISSING || code == FINDING_NO_SLOT_FOR_CLONE || code == FINDING_NO_WALSENDER_FOR_CLONE;
 }
 
@@ -260,31 +279,88 @@ is_repeated(const CtlCheck *check, const Finding *finding)
 	return false;
 }
 
-/* Begins with the leader.  "code" is for rows that have none. */
+/* "code" is for rows that have none. */
+static void
+take_rows(CtlCheck *check, int server, const PGresult *rows, FindingCode code)
+{
+	for (int row = 0; row < PQntuples(rows); row++)
+	{
+		Finding		finding = read_finding(check, code, rows, row);
+
+		/* A consumer's role may have settings by which it finds its plugin. */
+		if (server == ctl_check_leader_server(check) && is_lack_of_host(finding.code))
+			finding.severity = finding.code == FINDING_PLUGIN_MISSING ? SEVERITY_NOTICE : SEVERITY_WARNING;
+		if (!is_repeated(check, &finding))
+			ctl_check_append(check, server, finding);
+	}
+}
+
+/* The leader's findings come first, so that the others can be told from them. */
+static int
+server_of_turn(const CtlCheck *check, int turn)
+{
+	return (Max(ctl_check_leader_server(check), 0) + turn) % check->ctl->count;
+}
+
 static void
 take_findings(CtlCheck *check, FindingCode code)
 {
-	int			leader = ctl_check_leader_server(check);
-
 	for (int turn = 0; turn < check->ctl->count; turn++)
 	{
-		int			server = (Max(leader, 0) + turn) % check->ctl->count;
-		const CtlNode *node = &check->ctl->nodes[server];
+		int			server = server_of_turn(check, turn);
 
-		for (int row = 0; node->state == CTL_ANSWERED && row < PQntuples(node->result); row++)
-		{
-			Finding		finding = read_finding(check, code, node->result, row);
-
-			/*
-			 * A consumer's role may have settings by which it finds its
-			 * plugin.
-			 */
-			if (server == leader && is_lack_of_host(finding.code))
-				finding.severity = finding.code == FINDING_PLUGIN_MISSING ? SEVERITY_NOTICE : SEVERITY_WARNING;
-			if (!is_repeated(check, &finding))
-				ctl_check_append(check, server, finding);
-		}
+		if (check->ctl->nodes[server].state == CTL_ANSWERED)
+			take_rows(check, server, check->ctl->nodes[server].result, code);
 	}
+}
+
+static bool
+is_still_checking(const PGresult *rows)
+{
+	for (int row = 0; row < PQntuples(rows); row++)
+	{
+		if (ctl_check_code(PQgetvalue(rows, row, COLUMN_CODE)) == FINDING_STILL_CHECKING)
+			return true;
+	}
+	return false;
+}
+
+/* A server with many databases is asked again for as long as it says that it advances (sql/sql_assessment.c). */
+static void
+call_probes(CtlCheck *check, const char *query, int64 limit_us)
+{
+	int			count = check->ctl->count;
+	bool	   *chosen = choose_members(check, WITH_PROBES);
+	PGresult  **answers = pg_malloc0(count * sizeof(PGresult *));
+	int64		end_us = ctl_query_now_us() + PROBES_LIMIT_US;
+	bool		goes_on;
+
+	do
+	{
+		ask_chosen(check, chosen, "server", query, limit_us);
+		goes_on = false;
+		for (int server = 0; server < count; server++)
+		{
+			CtlNode    *node = &check->ctl->nodes[server];
+
+			if (!chosen[server])
+				continue;
+			PQclear(answers[server]);
+			answers[server] = node->state == CTL_ANSWERED ? PQcopyResult(node->result, PG_COPYRES_TUPLES) : NULL;
+			chosen[server] = is_still_checking(answers[server]);
+			goes_on |= chosen[server];
+		}
+	} while (goes_on && ctl_query_now_us() < end_us);
+
+	for (int turn = 0; turn < count; turn++)
+	{
+		int			server = server_of_turn(check, turn);
+
+		take_rows(check, server, answers[server], FINDING_NOT_CHECKED);
+		PQclear(answers[server]);
+	}
+	pg_free(answers);
+	pg_free(chosen);
 }
 
 /* Returns an expression. */
@@ -309,10 +385,9 @@ call_functions(CtlCheck *check)
 	const char *timeout = ctl_check_text(check, INT64_FORMAT " * interval '1 us'", check->ctl->limit_us * 2 / 3);
 	int64		limit_us = check->ctl->limit_us * 5 / 2;
 
-	ask_members(check, WITH_PROBES, "server",
-				ctl_check_text(check, "SELECT " FUNCTION_COLUMNS ", code FROM pg_leader_probe(%s, %s)", timeout, find_plugins(check)),
+	call_probes(check, ctl_check_text(check, "SELECT " FUNCTION_COLUMNS ", code FROM pg_leader_probe(%s, %s)",
+									  timeout, find_plugins(check)),
 				limit_us);
-	take_findings(check, FINDING_NOT_CHECKED);
 	ask_members(check, WITH_CHECK_ONLY, "server",
 				ctl_check_text(check, "SELECT " FUNCTION_COLUMNS " FROM pg_leader_check(%s)", timeout), limit_us);
 	take_findings(check, FINDING_NOT_CHECKED);

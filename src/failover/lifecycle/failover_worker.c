@@ -62,6 +62,7 @@
 #include "failover/data/position.h"
 #include "failover/data/tablespace_place.h"
 #include "failover/data/wal_digest.h"
+#include "failover/fit/assessment.h"
 #include "failover/lifecycle/follow.h"
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/promote.h"
@@ -489,6 +490,7 @@ pg_leader_failover_main(Datum main_arg)
 			wait_ms = sooner(wait_ms, wal_retention_watch());
 			wait_ms = sooner(wait_ms, peer_login_watch());
 			wait_ms = sooner(wait_ms, config_sync_watch(turn));
+			wait_ms = sooner(wait_ms, assessment_watch(turn));
 			tablespace_replay_watch();
 			if (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING)
 				rejoin_watch();

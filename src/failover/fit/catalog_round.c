@@ -1,0 +1,151 @@
+/*-------------------------------------------------------------------------
+ *
+ * catalog_round.c
+ *		A round of visits to the shared catalogs and to all databases, one at a time.
+ *
+ * Each visit has a time limit, but the round has none, so the number of databases does not matter.
+ * A round takes one of max_worker_processes, and waits while none is free.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "clock.h"
+#include "failover/fit/catalog_round.h"
+#include "failover/fit/catalog_visit.h"
+#include "failover/fit/fit_list.h"
+#include "shared/shared_state.h"
+
+/* A visit takes milliseconds, unless a session has locked a catalog. */
+#define VISIT_LIMIT_NS	(10 * CLOCK_NS_PER_S)
+
+static bool
+is_listing(const CatalogRound *round)
+{
+	return round->next == round->listed;
+}
+
+void
+catalog_round_begin(CatalogRound *round, uint64 now_ns)
+{
+	round->progress = (FitProgress) {.began_ns = now_ns};
+	round->found.count = round->listed = round->next = round->failures = 0;
+	round->has_last_list = false;
+	round->is_worker_unwanted = round->worker != NULL;
+}
+
+static void
+end_visit(CatalogRound *round)
+{
+	round->failures = 0;
+	if (!is_listing(round))
+	{
+		round->next++;
+		round->progress.database_count++;
+	}
+}
+
+/* Without a list of databases, the round ends. */
+static void
+miss_visit(CatalogRound *round, const char *obstacle)
+{
+	if (round->progress.missed_count++ == 0)
+	{
+		round->progress.missed = round->progress.database;
+		strlcpy(round->progress.obstacle, obstacle, sizeof(round->progress.obstacle));
+	}
+	round->has_last_list |= is_listing(round);
+	end_visit(round);
+}
+
+/* A client would get the same error. */
+static void
+fail_visit(CatalogRound *round, const char *error)
+{
+	fit_list_add(&round->found, FINDING_DATABASE_UNUSABLE, "",
+				 is_listing(round) ? psprintf("the shared catalogs cannot be read: %s", error) :
+				 psprintf("the database with OID %u cannot be used: %s", round->progress.database, error));
+	round->has_last_list |= is_listing(round);
+	end_visit(round);
+}
+
+/* A failed visit is repeated, as DROP DATABASE or a conflict with recovery may have ended it. */
+static void
+take_result(CatalogRound *round)
+{
+	FitVisit   *visit = palloc(sizeof(FitVisit));
+	bool		was_listing = is_listing(round);
+
+	shared_state_lock_shared();
+	*visit = shared_state->fit.visit;
+	shared_state_unlock();
+
+	if (visit->outcome == VISIT_DONE)
+	{
+		fit_list_merge(&round->found, &visit->found);
+		end_visit(round);
+		if (!was_listing)
+			return;
+		memcpy(round->databases, visit->databases, sizeof(round->databases));
+		round->listed = visit->database_count;
+		round->next = 0;
+		round->has_last_list = round->listed < FIT_DATABASES_MAX;
+	}
+	else if (visit->outcome == VISIT_NO_DATABASE && !was_listing)
+		end_visit(round);
+	else if (++round->failures < VISIT_ENTRANCES)
+		return;
+	else if (visit->outcome == VISIT_FAILED)
+		fail_visit(round, visit->error);
+	else
+		miss_visit(round, visit->outcome == VISIT_UNFINISHED ? "the worker has failed" :
+				   psprintf("the worker has failed: %s", visit->error));
+}
+
+/* Returns whether the worker has gone.  One that hangs on a device keeps its slot, so no other is started. */
+static bool
+watch_worker(CatalogRound *round, uint64 now_ns)
+{
+	pid_t		pid;
+
+	if (GetBackgroundWorkerPid(round->worker, &pid) == BGWH_STOPPED)
+	{
+		if (!round->is_worker_unwanted)
+			take_result(round);
+		pfree(round->worker);
+		round->worker = NULL;
+		return true;
+	}
+	if (now_ns - round->worker_ns >= VISIT_LIMIT_NS)
+	{
+		TerminateBackgroundWorker(round->worker);
+		if (!round->is_worker_unwanted)
+			miss_visit(round, "the time was up");
+		round->is_worker_unwanted = true;
+	}
+	return false;
+}
+
+void
+catalog_round_advance(CatalogRound *round, uint64 now_ns)
+{
+	VisitPlan	plan = {0};
+
+	if (round->worker != NULL && !watch_worker(round, now_ns))
+		return;
+	round->progress.is_complete = is_listing(round) && round->has_last_list;
+	if (round->progress.is_complete)
+		return;
+
+	if (!is_listing(round))
+		plan.database = round->databases[round->next];
+	else if (round->listed > 0)
+		plan.after = round->databases[round->listed - 1];
+	plan.entrance = round->failures;
+
+	round->worker = catalog_visit_start(plan);
+	round->worker_ns = now_ns;
+	round->is_worker_unwanted = false;
+	round->progress.database = plan.database;
+	round->progress.lacks_slot = round->worker == NULL;
+}

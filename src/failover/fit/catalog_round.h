@@ -1,0 +1,39 @@
+/*-------------------------------------------------------------------------
+ *
+ * catalog_round.h
+ *		A round of visits to the shared catalogs and to all databases, one at a time.
+ *
+ * Failover worker only.  Nothing here waits.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_CATALOG_ROUND_H
+#define PG_LEADER_CATALOG_ROUND_H
+
+#include "shared/fit_state.h"
+
+/* All zero at first. */
+typedef struct CatalogRound
+{
+	FitProgress progress;
+	FitList		found;
+
+	/* The rest is private. */
+	Oid			databases[FIT_DATABASES_MAX];
+	int			listed;
+	int			next;			/* index in "databases" */
+	bool		has_last_list;
+	int			failures;		/* of the present visit */
+
+	struct BackgroundWorkerHandle *worker;	/* NULL: none runs */
+	uint64		worker_ns;		/* when it was started */
+	bool		is_worker_unwanted;
+} CatalogRound;
+
+/* Also gives up a round that is not complete. */
+extern void catalog_round_begin(CatalogRound *round, uint64 now_ns);
+
+/* Takes the result of a visit that has ended, and starts the next.  The end of a visit sets the latch. */
+extern void catalog_round_advance(CatalogRound *round, uint64 now_ns);
+
+#endif							/* PG_LEADER_CATALOG_ROUND_H */

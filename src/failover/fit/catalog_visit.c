@@ -1,0 +1,317 @@
+/*-------------------------------------------------------------------------
+ *
+ * catalog_visit.c
+ *		A background worker that compares what one database's catalogs name with what this host has.
+ *
+ * Replication brings the catalogs, but not the locales, libraries and directories that they name.
+ * Functions and collations can be read only from within their database, and a process can connect
+ * to one database only.  So each database gets a worker of its own.  Another one reads the shared
+ * catalogs, and lists the databases.
+ *
+ * A worker reads only catalogs, loads no library, and logs nothing.  It takes SharedState.lock
+ * once, as it exits.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <locale.h>
+#include <unistd.h>
+
+#include "access/transam.h"
+#include "access/xact.h"
+#include "common/relpath.h"
+#include "executor/spi.h"
+#include "failover/commit/commits.h"
+#include "failover/data/tablespace_place.h"
+#include "failover/fit/catalog_visit.h"
+#include "failover/fit/fit_list.h"
+#include "failover/slots/slot_table.h"
+#include "failover/stream/conninfo.h"
+#include "miscadmin.h"
+#include "shared/shared_state.h"
+#include "storage/ipc.h"
+#include "tcop/tcopprot.h"
+#include "utils/guc.h"
+#include "utils/memutils.h"
+#include "utils/snapmgr.h"
+
+#define WORKER_TYPE		"pg_leader database check"
+
+/* Of the next two queries, as SPI counts them.  Only the first query has the last one. */
+typedef enum LocaleColumn
+{
+	LOCALE_OBJECT = 1,
+	LOCALE_COLLATE,
+	LOCALE_CTYPE,
+	LOCALE_RECORDED_VERSION,
+	LOCALE_ACTUAL_VERSION,
+	LOCALE_DATABASE				/* NULL: nobody can connect to it */
+} LocaleColumn;
+
+/* A limit of -2 marks a database that is half dropped. */
+#define DATABASES_QUERY \
+	"SELECT format('database \"%%s\"', datname), datcollate, datctype, datcollversion," \
+	" pg_database_collation_actual_version(oid), CASE WHEN datallowconn THEN oid END" \
+	" FROM pg_database WHERE datconnlimit <> -2 AND oid > '%u' ORDER BY oid"
+
+/*
+ * initdb has imported all locales of its host, of which few are ever used.  The conditions on OIDs,
+ * here and below, spare a visit most pages of the catalogs.
+ */
+#define USERS_OID	CppAsString2(FirstNormalObjectId)
+#define COLLATIONS_QUERY \
+	"SELECT format('collation \"%s\" of database \"%s\"', collname, current_database())," \
+	" collcollate, collctype, collversion, pg_collation_actual_version(oid) FROM pg_collation" \
+	" WHERE (oid >= " USERS_OID " AND collnamespace <> 'pg_catalog'::regnamespace) OR oid = ANY" \
+	" (ARRAY(SELECT DISTINCT refobjid FROM pg_depend WHERE refclassid = 'pg_collation'::regclass)) ORDER BY collname"
+
+/* Since version 18, a function's library is looked for in all of dynamic_library_path. */
+#if PG_VERSION_NUM >= 180000
+#define FUNCTION_LIBRARY	"regexp_replace(probin, '^[$]libdir/([^/]*)$', E'\\\\1')"
+#else
+#define FUNCTION_LIBRARY	"probin"
+#endif
+
+/* The functions that initdb has made are the same in all databases. */
+#define LIBRARIES_QUERY \
+	"SELECT " FUNCTION_LIBRARY ", current_database() FROM pg_proc WHERE probin <> ''" \
+	" AND oid >= CASE current_database() WHEN 'postgres' THEN 0 ELSE " USERS_OID " END::oid" \
+	" AND prolang = (SELECT oid FROM pg_language WHERE lanname = 'c')" \
+	" UNION SELECT btrim(item, ' \"'), current_database() FROM pg_db_role_setting, unnest(setconfig) AS setting," \
+	"  string_to_table(substring(setting FROM '^session_preload_libraries=(.*)'), ',') AS item" \
+	" WHERE btrim(item, ' \"') <> '' AND" \
+	"  setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database())) ORDER BY 1"
+
+#define TABLESPACES_QUERY \
+	"SELECT oid, spcname FROM pg_tablespace WHERE spcname NOT IN ('pg_default', 'pg_global') ORDER BY 2"
+
+/* What a worker is started with. */
+typedef struct VisitOrder
+{
+	VisitPlan	plan;
+	uint64		number;
+} VisitOrder;
+
+static VisitOrder order;
+static FitVisit visit;
+
+/* ----------
+ * The checks
+ * ----------
+ */
+
+static SPITupleTable *
+select_rows(const char *query)
+{
+	if (SPI_execute(query, true, 0) != SPI_OK_SELECT)
+		elog(ERROR, "could not execute \"%s\"", query);
+	return SPI_tuptable;
+}
+
+static char *
+field(const SPITupleTable *rows, uint64 row, int column)
+{
+	return SPI_getvalue(rows->vals[row], rows->tupdesc, column);
+}
+
+static bool
+has_locale(int category_mask, const char *name)
+{
+	locale_t	locale = newlocale(category_mask, name != NULL ? name : "C", (locale_t) 0);
+
+	if (locale == (locale_t) 0)
+		return false;
+	freelocale(locale);
+	return true;
+}
+
+/* False: a locale is missing.  ICU lacks none, as it falls back to another, with another version. */
+static bool
+check_collation(const SPITupleTable *rows, uint64 row)
+{
+	const char *object = field(rows, row, LOCALE_OBJECT);
+	const char *collate = field(rows, row, LOCALE_COLLATE);
+	const char *ctype = field(rows, row, LOCALE_CTYPE);
+	const char *recorded = field(rows, row, LOCALE_RECORDED_VERSION);
+	const char *actual = field(rows, row, LOCALE_ACTUAL_VERSION);
+	const char *missing = !has_locale(LC_COLLATE_MASK, collate) ? collate :
+		!has_locale(LC_CTYPE_MASK, ctype) ? ctype : NULL;
+
+	if (missing != NULL)
+		fit_list_add(&visit.found, FINDING_LOCALE_MISSING, missing,
+					 psprintf("%s needs locale \"%s\", which is not installed", object, missing));
+	else if (recorded != NULL && (actual == NULL || strcmp(recorded, actual) != 0))
+		fit_list_add(&visit.found, FINDING_COLLATION_VERSION, recorded,
+					 psprintf("%s has collation version %s, but this host provides %s, so indexes may give wrong results",
+							  object, recorded, actual != NULL ? actual : "none"));
+	return missing == NULL;
+}
+
+static void
+check_database(void)
+{
+	const SPITupleTable *rows = select_rows(LIBRARIES_QUERY);
+
+	for (uint64 row = 0; row < rows->numvals; row++)
+	{
+		const char *library = field(rows, row, 1);
+
+		if (!slot_plugins_is_installed(library))
+			fit_list_add(&visit.found, FINDING_LIBRARY_MISSING, library,
+						 psprintf("database \"%s\" needs library \"%s\", which is not installed",
+								  field(rows, row, 2), library));
+	}
+	rows = select_rows(COLLATIONS_QUERY);
+	for (uint64 row = 0; row < rows->numvals; row++)
+		(void) check_collation(rows, row);
+}
+
+/* A tablespace in a stand-in works, and has a finding of its own (tablespace_place.h). */
+static void
+check_tablespaces(void)
+{
+	const SPITupleTable *rows = select_rows(TABLESPACES_QUERY);
+
+	for (uint64 row = 0; row < rows->numvals; row++)
+	{
+		const char *path = psprintf(TABLESPACE_LINKS "/%s/" TABLESPACE_VERSION_DIRECTORY, field(rows, row, 1));
+		const char *name = field(rows, row, 2);
+
+		if (access(path, R_OK | W_OK | X_OK) != 0)
+			fit_list_add(&visit.found, FINDING_TABLESPACE_UNUSABLE, name,
+						 psprintf("directory \"%s\" of tablespace \"%s\" cannot be used: %m", path, name));
+	}
+}
+
+/* If the list of databases is full, a later visit goes on after its last one. */
+static void
+check_shared_catalogs(Oid after)
+{
+	const SPITupleTable *rows = select_rows(psprintf(DATABASES_QUERY, after));
+
+	for (uint64 row = 0; row < rows->numvals && visit.database_count < FIT_DATABASES_MAX; row++)
+	{
+		if (check_collation(rows, row) && field(rows, row, LOCALE_DATABASE) != NULL)
+			visit.databases[visit.database_count++] = atooid(field(rows, row, LOCALE_DATABASE));
+	}
+	if (!OidIsValid(after))
+		check_tablespaces();
+}
+
+/* ----------
+ * The worker
+ * ----------
+ */
+
+/* A database whose drop has begun is not in the "prerequisite state". */
+static VisitOutcome
+classify_error(int code)
+{
+	int			class = ERRCODE_TO_CATEGORY(code);
+
+	if (!OidIsValid(MyDatabaseId) && (code == ERRCODE_UNDEFINED_DATABASE || code == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE))
+		return VISIT_NO_DATABASE;
+	if (class == ERRCODE_INSUFFICIENT_RESOURCES || class == ERRCODE_OPERATOR_INTERVENTION ||
+		class == ERRCODE_TRANSACTION_ROLLBACK || class == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE)
+		return VISIT_DISTURBED;
+	return VISIT_FAILED;
+}
+
+/* The error goes to whoever asks.  In the log, it would be repeated in each round. */
+static void
+take_error(ErrorData *error)
+{
+	if (error->elevel < ERROR || error->elevel == PANIC || visit.outcome != VISIT_UNFINISHED)
+		return;
+	visit.outcome = classify_error(error->sqlerrcode);
+	strlcpy(visit.error, error->message != NULL ? error->message : "", sizeof(visit.error));
+	error->output_to_server = false;
+}
+
+/* Runs after the transaction has ended, so the worker holds no other lock. */
+static void
+hand_over(int code, Datum argument)
+{
+	(void) lifecycle_lock();
+	if (shared_state->fit.visit_number == order.number)
+		shared_state->fit.visit = visit;
+	shared_state_unlock();
+}
+
+static void
+connect_to_database(void)
+{
+	static const char *const entrances[VISIT_ENTRANCES] = {"postgres", "template1", "template0"};
+
+	for (const ConninfoItem *setting = conninfo_session_settings; setting->keyword != NULL; setting++)
+		SetConfigOption(setting->keyword, setting->value, PGC_USERSET, PGC_S_OVERRIDE);
+	SetConfigOption("log_min_messages", "error", PGC_SUSET, PGC_S_OVERRIDE);
+	SetConfigOption("track_counts", "off", PGC_SUSET, PGC_S_OVERRIDE);
+	emit_log_hook = take_error;
+	commits_exempt_worker();
+
+	if (OidIsValid(order.plan.database))
+		BackgroundWorkerInitializeConnectionByOid(order.plan.database, InvalidOid, BGWORKER_BYPASS_ALLOWCONN);
+	else
+		BackgroundWorkerInitializeConnection(entrances[order.plan.entrance], NULL, BGWORKER_BYPASS_ALLOWCONN);
+}
+
+void
+pg_leader_visit_main(Datum main_arg)
+{
+	memcpy(&order, MyBgworkerEntry->bgw_extra, sizeof(order));
+	before_shmem_exit(hand_over, (Datum) 0);
+	pqsignal(SIGTERM, die);
+	BackgroundWorkerUnblockSignals();
+	connect_to_database();
+
+	StartTransactionCommand();
+	SPI_connect();
+	PushActiveSnapshot(GetTransactionSnapshot());
+	if (OidIsValid(order.plan.database))
+		check_database();
+	else
+		check_shared_catalogs(order.plan.after);
+	PopActiveSnapshot();
+	SPI_finish();
+	CommitTransactionCommand();
+	visit.outcome = VISIT_DONE;
+
+	/*
+	 * Autovacuum passes over a database without statistics.  Those of this
+	 * visit would make it start a worker there once a minute, for ever.
+	 */
+	MyDatabaseId = InvalidOid;
+	proc_exit(0);
+}
+
+BackgroundWorkerHandle *
+catalog_visit_start(VisitPlan plan)
+{
+	BackgroundWorker worker = {
+		.bgw_name = WORKER_TYPE,
+		.bgw_type = WORKER_TYPE,
+		.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
+		.bgw_start_time = BgWorkerStart_ConsistentState,
+		.bgw_restart_time = BGW_NEVER_RESTART,
+		.bgw_library_name = "pg_leader",
+		.bgw_function_name = "pg_leader_visit_main",
+		.bgw_notify_pid = MyProcPid
+	};
+	VisitOrder	next = {.plan = plan};
+	BackgroundWorkerHandle *handle = NULL;
+	MemoryContext previous;
+
+	(void) lifecycle_lock();
+	next.number = ++shared_state->fit.visit_number;
+	shared_state->fit.visit.outcome = VISIT_UNFINISHED;
+	shared_state_unlock();
+
+	memcpy(worker.bgw_extra, &next, sizeof(next));
+	previous = MemoryContextSwitchTo(TopMemoryContext);
+	if (!RegisterDynamicBackgroundWorker(&worker, &handle))
+		handle = NULL;
+	MemoryContextSwitchTo(previous);
+	return handle;
+}

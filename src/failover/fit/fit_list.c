@@ -1,0 +1,127 @@
+/*-------------------------------------------------------------------------
+ *
+ * fit_list.c
+ *		A list of fixed size of what a host lacks, and what that means for its rank.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "common/hashfn.h"
+#include "failover/fit/fit_list.h"
+
+#define ITEMS_PER_CAUSE		5
+
+typedef struct FitKind
+{
+	FindingCode code;
+	RaftMisfit	misfit;
+	const char *phrase;			/* for readers who have not logged in */
+} FitKind;
+
+static const FitKind kinds[] = {
+	{FINDING_PROGRAM_MISSING, RAFT_MISFIT_FILE, "this host lacks a program"},
+	{FINDING_FILE_MISSING, RAFT_MISFIT_FILE, "this host lacks a file or directory"},
+	{FINDING_LIBRARY_MISSING, RAFT_MISFIT_LIBRARY, "this host lacks a library"},
+	{FINDING_LOCALE_MISSING, RAFT_MISFIT_LIBRARY, "this host lacks a locale"},
+	{FINDING_TABLESPACE_UNUSABLE, RAFT_MISFIT_LIBRARY, "this host lacks a tablespace"},
+	{FINDING_DATABASE_UNUSABLE, RAFT_MISFIT_LIBRARY, "a database cannot be used on this host"},
+	{FINDING_COLLATION_VERSION, RAFT_MISFIT_COLLATION, "this host has another version of a collation"}
+};
+
+static const FitKind *
+find_kind(FindingCode code)
+{
+	size_t		i = 0;
+
+	while (i < lengthof(kinds) - 1 && kinds[i].code != code)
+		i++;
+	Assert(kinds[i].code == code);
+	return &kinds[i];
+}
+
+/* An item that is not listed is counted in the last one of its cause, or else of its code. */
+static void
+add_item(FitList *list, const FitItem *item, bool is_summary)
+{
+	FitItem    *of_code = NULL;
+	FitItem    *of_cause = NULL;
+	int			same_cause = 0;
+
+	for (FitItem *other = list->items; other < list->items + list->count; other++)
+	{
+		if (other->code != item->code)
+			continue;
+		of_code = other;
+		if (other->cause == item->cause)
+		{
+			of_cause = other;
+			same_cause++;
+		}
+	}
+	if (of_code == NULL ||
+		(!is_summary && same_cause < ITEMS_PER_CAUSE && list->count < FIT_ITEMS_MAX - (int) lengthof(kinds)))
+		list->items[list->count++] = *item;
+	else
+		(of_cause != NULL ? of_cause : of_code)->more += 1 + item->more;
+}
+
+void
+fit_list_add(FitList *list, FindingCode code, const char *cause, const char *text)
+{
+	FitItem		item = {.code = code,.cause = hash_bytes((const unsigned char *) cause, (int) strlen(cause))};
+
+	strlcpy(item.text, text, sizeof(item.text));
+	add_item(list, &item, false);
+}
+
+void
+fit_list_merge(FitList *list, const FitList *other)
+{
+	for (int i = 0; i < other->count; i++)
+		add_item(list, &other->items[i], false);
+}
+
+void
+fit_list_summarize(FitList *summary, const FitList *other)
+{
+	for (int i = 0; i < other->count; i++)
+		add_item(summary, &other->items[i], true);
+}
+
+RaftMisfit
+fit_list_misfit(const FitList *list)
+{
+	RaftMisfit	worst = RAFT_MISFIT_NONE;
+
+	for (int i = 0; i < list->count; i++)
+		worst = Max(worst, find_kind(list->items[i].code)->misfit);
+	return worst;
+}
+
+static const char *
+describe(const FitItem *item)
+{
+	return item->more == 0 ? pstrdup(item->text) : psprintf("%s (and %d more of this kind)", item->text, item->more);
+}
+
+void
+fit_list_report(const FitList *list, Findings *findings)
+{
+	for (int i = 0; i < list->count; i++)
+		findings_add(findings, list->items[i].code, FINDING_NO_NODE, describe(&list->items[i]));
+}
+
+/* A lack is critical only if the primary does not share it, which a node does not know. */
+void
+fit_list_report_own(const FitList *summary, Findings *findings, int node_id)
+{
+	for (int i = 0; i < summary->count; i++)
+	{
+		const FitItem *item = &summary->items[i];
+		Finding    *finding = findings_add(findings, item->code, node_id, find_kind(item->code)->phrase);
+
+		finding->severity = SEVERITY_WARNING;
+		finding->detail = describe(item);
+	}
+}

@@ -1,0 +1,153 @@
+/*-------------------------------------------------------------------------
+ *
+ * sql_assessment.c
+ *		How a check gets a new assessment of this host from the failover worker.
+ *
+ * A call has a time limit, but a round through the databases takes as long as their number makes it.
+ * A call that has seen the round advance therefore ends with the finding "still_checking", and the
+ * session's next call goes on waiting for the same round.  pg_leaderctl repeats its call until it
+ * has the result, and can still tell a server that hangs.
+ *
+ * Runs in any backend.  Takes SharedState.lock only to copy.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "clock.h"
+#include "commands/dbcommands.h"
+#include "failover/fit/fit_list.h"
+#include "miscadmin.h"
+#include "process/worker.h"
+#include "sql/sql_assessment.h"
+#include "storage/latch.h"
+#include "utils/lsyscache.h"
+#include "utils/wait_event.h"
+
+#define POLL_MS				10
+
+/* A later call wants a result of its own time. */
+#define CONTINUATION_NS		(30 * CLOCK_NS_PER_S)
+
+/* Parallel queries may hold all slots for a while. */
+#define SLOT_WAIT_NS		(5 * CLOCK_NS_PER_S)
+
+#define UNKNOWN_REMEDY		"Allow more time, raise max_worker_processes, or see the server log."
+
+/* This session's request, and until when its next call takes that up again. */
+static uint64 asked_ns = 0;
+static uint64 continues_until_ns = 0;
+
+static bool
+is_answer(const FitRound *round)
+{
+	return round->progress.began_ns > asked_ns;
+}
+
+void
+sql_assessment_ask(void)
+{
+	bool		continues = clock_now_ns() < continues_until_ns;
+
+	continues_until_ns = 0;
+	if (continues)
+		return;
+	asked_ns = clock_now_ns();
+	(void) lifecycle_lock();
+	shared_state->fit.asked_ns = Max(shared_state->fit.asked_ns, asked_ns);
+	shared_state_unlock();
+	worker_wake(WORKER_FAILOVER);
+}
+
+/* Returns whether a visit has begun in the second half of the wait, so that another call is worth while. */
+static bool
+wait_for_answer(uint64 deadline_ns)
+{
+	const FitState *fit = &shared_state->fit;
+	uint64		start_ns = clock_now_ns();
+	uint64		advanced_ns = start_ns;
+	uint64		visit_number = 0;
+
+	for (;;)
+	{
+		uint64		now_ns = clock_now_ns();
+		bool		is_answered;
+		bool		lacks_slot;
+
+		shared_state_lock_shared();
+		is_answered = fit->files_ns > asked_ns && is_answer(&fit->finished);
+		lacks_slot = fit->present.progress.lacks_slot;
+		if (fit->visit_number != visit_number && !lacks_slot)
+			advanced_ns = now_ns;
+		visit_number = fit->visit_number;
+		shared_state_unlock();
+
+		if (is_answered || now_ns >= deadline_ns || (lacks_slot && now_ns - advanced_ns >= SLOT_WAIT_NS))
+			return !lacks_slot && now_ns - advanced_ns < (now_ns - start_ns) / 2;
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, POLL_MS, PG_WAIT_EXTENSION);
+		ResetLatch(MyLatch);
+		CHECK_FOR_INTERRUPTS();
+	}
+}
+
+static void
+add_unknown(Findings *findings, FindingCode of_check, const char *text)
+{
+	Finding    *finding = findings_add(findings, FINDING_NOT_CHECKED, FINDING_NO_NODE, text);
+
+	finding->check = finding_kinds[of_check].check;
+	finding->remedy = UNKNOWN_REMEDY;
+}
+
+static const char *
+describe_miss(Oid database, const char *obstacle)
+{
+	const char *name = OidIsValid(database) ? get_database_name(database) : NULL;
+
+	return psprintf("could not check the libraries and collations of %s, as %s",
+					name != NULL ? psprintf("database \"%s\"", name) : "the databases", obstacle);
+}
+
+static void
+add_unfinished(Findings *findings, const FitProgress *progress, bool advances)
+{
+	if (advances)
+	{
+		continues_until_ns = clock_now_ns() + CONTINUATION_NS;
+		findings_add(findings, FINDING_STILL_CHECKING, FINDING_NO_NODE,
+					 psprintf("the check of libraries and collations is not finished after %d databases",
+							  progress->database_count));
+	}
+	else
+		add_unknown(findings, FINDING_LIBRARY_MISSING,
+					describe_miss(progress->is_complete ? InvalidOid : progress->database,
+								  progress->lacks_slot ? "no worker slot was free" : "the time was up"));
+}
+
+void
+sql_assessment_await(Findings *findings, uint64 deadline_ns)
+{
+	FitState   *fit = palloc(sizeof(FitState));
+	bool		advances = wait_for_answer(deadline_ns);
+	const FitProgress *progress = &fit->finished.progress;
+
+	shared_state_lock_shared();
+	*fit = shared_state->fit;
+	shared_state_unlock();
+
+	if (fit->files_ns > asked_ns)
+		fit_list_report(&fit->files, findings);
+	else
+		add_unknown(findings, FINDING_FILE_MISSING,
+					"could not check the programs and files that the settings name, as the time was up");
+	if (is_answer(&fit->present))
+		fit_list_report(is_answer(&fit->finished) ? &fit->finished.found : &fit->present.found, findings);
+	if (!is_answer(&fit->finished))
+		add_unfinished(findings, &fit->present.progress, advances);
+	else if (progress->missed_count == 1)
+		add_unknown(findings, FINDING_LIBRARY_MISSING, describe_miss(progress->missed, progress->obstacle));
+	else if (progress->missed_count > 1)
+		add_unknown(findings, FINDING_LIBRARY_MISSING,
+					psprintf("%s; %d databases in all were not checked",
+							 describe_miss(progress->missed, progress->obstacle), progress->missed_count));
+}

@@ -1,0 +1,155 @@
+# If this broke, a host that lacks its archiving program, a file or a library would count as ready,
+# only "pg_leaderctl check" would know of it, or a check would give up on many databases.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Check;
+use PgLeader::Cluster;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $database = PgLeader::Cluster->new;
+my $primary  = $database->start_database;
+my ($one, $other) = grep { $_ != $primary } $database->ids;
+my @servers = (
+	'-d', 'postgres',
+	'-h', join(',', map { $database->node($_)->host } $database->ids),
+	'-p', join(',', map { $database->node($_)->port } $database->ids));
+my @all = ('-t', $PostgreSQL::Test::Utils::timeout_default, @servers);
+
+# A relative path is another file on each node, although the settings are equal.
+sub file_of { return $database->node($_[0])->data_dir . "/$_[1]" }
+
+sub install
+{
+	my ($id, $interpreter, $mode) = @_;
+	my $path = file_of($id, 'tell');
+
+	unlink $path;
+	append_to_file($path, "#!$interpreter\ntouch told\n");
+	chmod $mode // 0700, $path;
+	return;
+}
+
+# The findings of one check, without notices and remedies.
+sub findings
+{
+	my (undef, @findings) = check(@all);
+	return join "\n", map { s/ -- .*//r } grep { !/^notice/ } @findings;
+}
+
+sub wait_for_codes
+{
+	my ($id, $codes, $about) = @_;
+
+	$database->wait_for_sql($id,
+		"SELECT coalesce(string_agg(code, ' ' ORDER BY code), '') = '$codes' FROM pg_leader_findings WHERE node_id = $id"
+	);
+	return pass($about);
+}
+
+#
+# Programs and files
+#
+install($_, '/bin/sh') foreach $primary, $other;
+$database->reload_with($_, <<'END') foreach $database->ids;
+archive_cleanup_command = 'test ! -f %r && env KEY=hush "./tell" %r | cat'
+archive_command = 'absent %p'
+END
+$database->note_ok(
+	$one,
+	qr{lacks a program: archive_cleanup_command needs program "\./tell", which does not exist},
+	'a node finds a missing program after a reload');
+expect_check('... and so does a check',
+	\@all, 1, qr{^warning files $one -: .* "\./tell", which does not exist});
+like(
+	findings(),
+	qr/\Awarning files $one -: [^\n]*\z/,
+	'... once, and not that of an archive that is off');
+
+install($one, '/bin/sh', 0600);
+like(findings(), qr/cannot be used: Permission denied/,
+	'a program that cannot be run');
+install($one, '/usr/bin/env absent');
+like(
+	findings(),
+	qr/is a script for "absent", which is not in the server's PATH/,
+	'a script without its interpreter');
+install($one, '/bin/sh');
+expect_check('a check ends the finding at once', \@all, 0);
+wait_for_codes($one, '', '... also in the note');
+ok(!-e file_of($one, 'told'), 'the command was never run');
+
+$database->reload_with($_, "krb_server_keyfile = 'FILE:keytab'")
+  foreach $database->ids;
+like(
+	findings(),
+	qr/\Awarning files $primary -: krb_server_keyfile needs file "keytab"[^\n]*\z/,
+	'what all hosts lack is reported once');
+append_to_file(file_of($_, 'keytab'), 'key') foreach $database->ids;
+
+#
+# Values that name objects of a database
+#
+$database->reload_with($_,
+	"default_text_search_config = 'public.products'\ntemp_tablespaces = 'later'"
+) foreach $database->ids;
+expect_check('an object of another database is no error in the file',
+	\@all, 0);
+$database->node($one)
+  ->append_conf('postgresql.conf', "temp_tablespaces = '\"open'");
+like(
+	findings(),
+	qr/^warning configuration $one -: line \d+ .* has an error/m,
+	'... but a value that a start refuses is');
+$database->reload_with($_,
+	"default_text_search_config = 'pg_catalog.english'\ntemp_tablespaces = ''"
+) foreach $database->ids;
+
+#
+# Databases
+#
+$database->ask_primary('CREATE DATABASE shop');
+$database->node($primary)->safe_psql('shop', <<'END');
+CREATE FUNCTION handler() RETURNS language_handler LANGUAGE c AS 'plpgsql', 'plpgsql_call_handler';
+UPDATE pg_proc SET probin = './extra' WHERE proname = 'handler';
+END
+append_to_file(file_of($_, 'extra'), 'code') foreach $primary, $other;
+$database->note_ok(
+	$one,
+	qr{lacks a library: database "shop" needs library "\./extra"},
+	'a node notices by itself what a new database needs');
+wait_for_codes($other, '', '... and one that has it says nothing');
+
+my $files = $database->value($other,
+	"SELECT 'base/' || oid FROM pg_database WHERE datname = 'shop'");
+rename file_of($other, "$files/PG_VERSION"), file_of($other, 'aside');
+like(
+	findings(),
+	qr/^warning library $other -: the database with OID \d+ cannot be used/m,
+	'a database in which no session can start');
+rename file_of($other, 'aside'), file_of($other, "$files/PG_VERSION");
+
+my @copies = map { "copy$_" } 1 .. 7;
+$database->ask_primary("CREATE DATABASE $_ TEMPLATE shop") foreach @copies;
+
+# Each visit now takes a second, and one call with that timeout ends after seven.
+$database->reload($one, post_auth_delay => 1);
+my @findings = expect_check(
+	'a check waits for as long as a server advances',
+	[ '-t', '3', @servers ],
+	1,
+	qr/^critical library $one -: database "copy4" .* \(and 3 more of this kind\)/
+);
+is(scalar(grep { /^\w+ library / } @findings),
+	5, '... and names five databases for one cause');
+is( $database->value(
+		$primary,
+		"SELECT sum(xact_commit) FROM pg_stat_database WHERE datname ~ '^copy'"),
+	0,
+	'the visits leave no statistics, which would attract autovacuum');
+
+done_testing();
