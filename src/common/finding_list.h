@@ -220,6 +220,8 @@ FINDING(FINDING_NODE_UNFIT, "node_unfit", "node", SEVERITY_WARNING,
 		"Its note and its server log say what it waits for.")
 FINDING(FINDING_NODE_PRIORITY_0, "node_priority_0", "node", SEVERITY_NOTICE,
 		"If that is not intended, raise its pg_leader.priority.")
+FINDING(FINDING_NODE_LAST_RESORT, "node_last_resort", "node", SEVERITY_NOTICE,
+		"Correct what the other findings of that node name.")
 FINDING(FINDING_NODE_ID_SHARED, "node_id_shared", "node", SEVERITY_CRITICAL,
 		"Stop one of them, or correct its pg_leader.node_id.")
 FINDING(FINDING_SERVER_REMOVED, "server_removed", "node", SEVERITY_WARNING,

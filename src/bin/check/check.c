@@ -77,55 +77,6 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 									 check->ctl->nodes[other].server->name, node->server->name), NULL);
 }
 
-static bool
-lacks_room(const CtlCheck *check, int server)
-{
-	int			id = check->servers[server].node_id;
-
-	return ctl_check_find(check, server, FINDING_DISK_FULL, id) ||
-		ctl_check_find(check, server, FINDING_DISK_FILLED_BY_SESSIONS, id) ||
-		ctl_check_find(check, server, FINDING_STATE_DISK_FULL, id);
-}
-
-/* Why that member would be no help in a failover; NULL: it would. */
-static const char *
-find_unfitness(CtlCheck *check, int server)
-{
-	const char *state = status_of(check, server, CTL_STATUS_SERVER_STATE);
-	const char *role = status_of(check, server, CTL_STATUS_DATABASE_ROLE);
-
-	if (strcmp(status_of(check, server, CTL_STATUS_ROLE), "down") == 0)
-		return "its ticker process does not run";
-	if (check->servers[server].node_id == check->leader_id || role[0] == '\0' ||
-		check->membership.members[check->servers[server].node_id].wanted == RAFT_NODE_WITNESS)
-		return NULL;
-	if (lacks_room(check, server))
-		return "it has a full disk";
-	if (state[0] != '\0' && strcmp(state, "streaming") != 0)
-		return ctl_check_text(check, "its server is in state \"%s\"", state);
-	if (strcmp(role, "standby") != 0 || status_of(check, server, CTL_STATUS_STREAMS_FROM)[0] == '\0')
-		return "it does not stream from the primary";
-	return NULL;
-}
-
-static void
-add_unfit(CtlCheck *check, int id, const char *reason)
-{
-	check->nodes[id].is_unfit = true;
-	ctl_check_add(check, FINDING_NODE_UNFIT, CTL_NONE, id,
-				  ctl_check_text(check, ctl_check_is_replica(check, id) ? "node %d, a replica, does not follow the leader: %s" :
-								 "node %d is not ready for a failover: %s", id, reason), NULL);
-}
-
-static void
-check_member(CtlCheck *check, int server)
-{
-	const char *reason = find_unfitness(check, server);
-
-	if (reason)
-		add_unfit(check, check->servers[server].node_id, reason);
-}
-
 static void
 check_leader(CtlCheck *check, const CtlSummary *summary)
 {
@@ -174,7 +125,7 @@ check_status(CtlCheck *check)
 		if (!check->servers[server].is_member)
 			continue;
 		check->has_failover |= ctl_view_has_failover(&ctl->nodes[server]);
-		check_member(check, server);
+		ctl_check_own_answer(check, server);
 	}
 	if (check->membership.count > 0)
 		check_leader(check, &summary);
@@ -262,7 +213,8 @@ check_absent(CtlCheck *check, int id)
 								"Check the servers that give no answer.");
 	else
 	{
-		check->nodes[id].is_down = check->nodes[id].is_unfit = true;
+		check->nodes[id].is_down = check->nodes[id].lacks_vote = true;
+		check->nodes[id].obstacle = "is down or cut off";
 		finding = ctl_check_add(check, FINDING_NODE_DOWN, CTL_NONE, id,
 								ctl_check_text(check, "node %d%s is down or cut off: no node hears it", id, is_replica ? ", a replica," : ""),
 								ctl_check_text(check, "Start its server.  If that runs, open UDP port %s on %s in the firewall.",
@@ -290,9 +242,7 @@ check_node(CtlCheck *check, int id)
 	if (witness == CTL_NONE || peer_field(check, witness, id, PEER_STANDING)[0] == '\0')
 		return;
 
-	if (strcmp(peer_field(check, witness, id, PEER_STANDING), "member") != 0 && !node->is_unfit)
-		add_unfit(check, id, ctl_check_text(check, "it has no vote, as its standing is \"%s\"",
-											peer_field(check, witness, id, PEER_STANDING)));
+	ctl_check_standing(check, id, peer_field(check, witness, id, PEER_STANDING));
 	node->never_leads = strcmp(peer_field(check, witness, id, PEER_PRIORITY), "0") == 0;
 	if (node->never_leads && check->membership.members[id].wanted == RAFT_NODE_VOTER)
 		ctl_check_add(check, FINDING_NODE_PRIORITY_0, CTL_NONE, id,
@@ -387,6 +337,7 @@ make_overview(Ctl *ctl, bool is_probing)
 		if (check->membership.members[id].role != RAFT_NODE_NONE)
 			check_node(check, id);
 	}
+	ctl_check_verdicts(check);
 	if (check->leader_id != CTL_NONE)
 		ctl_check_quorum(check);
 	if (check->is_stored && check->has_failover)

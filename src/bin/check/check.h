@@ -9,12 +9,13 @@
  *
  *	check.c				which nodes answer, who leads, and whether they hear each other
  *	check_findings.c	what the servers have found themselves; of an older server, its note
+ *	check_verdicts.c	whether each node can take over, and whether the cluster can do without it
  *	check_members.c		roles, copies, a pause and the quorum, by the rule that the servers
  *						use too (common/readiness.h); what the loss of a zone would do
  *	check_queries.c		what each server can tell about its own host
  *	check_settings.c	the settings, rules for logins and certificates that differ
  *
- * The first three, without the zones, make the *overview*, which probes nothing, and is all that "list" shows.
+ * The first four, without the zones, make the *overview*, which probes nothing, and is all that "list" shows.
  *
  * A fault is reported once, and before what follows from it.  So a finding that several
  * servers have is taken from the first, and that of a node that is down takes in the others
@@ -58,9 +59,12 @@ typedef struct CtlCheckedNode
 {
 	int			server;			/* CTL_NONE: no given server answers for it */
 	bool		is_down;		/* and no node hears it */
-	bool		is_unfit;		/* it could not vote for a new leader, or
-								 * follow it */
+	bool		lacks_vote;
+	const char *obstacle;		/* why it could not vote for a new leader, or
+								 * follow it; NULL: it could */
 	bool		never_leads;	/* its priority is 0 */
+	bool		has_verdict;
+	Verdict		verdict;
 } CtlCheckedNode;
 
 typedef struct CtlCheck
@@ -112,6 +116,21 @@ extern FindingCode ctl_check_code(const char *name);
 
 /* The code of a row of pg_leader_check() in version 0.3, as far as it makes a difference. */
 extern FindingCode ctl_check_old_code(const Finding *finding);
+
+/* check/check_verdicts.c */
+
+/* Take in what a member's status says of it, and the standing of a node as others know it. */
+extern void ctl_check_own_answer(CtlCheck *check, int server);
+extern void ctl_check_standing(CtlCheck *check, int id, const char *standing);
+
+/* After those: fills in the verdicts.  This replaces the answers in ctl->nodes. */
+extern void ctl_check_verdicts(CtlCheck *check);
+
+/* For the functions of common/readiness.h, by node ID. */
+extern void ctl_check_facts(const CtlCheck *check, ReadinessFacts *facts);
+
+/* The key "readiness", and its value. */
+extern void ctl_check_add_verdicts_json(const CtlCheck *check, PQExpBuffer json);
 
 /* check/check_members.c */
 

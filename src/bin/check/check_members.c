@@ -77,7 +77,8 @@ ctl_check_members(CtlCheck *check, const CtlNode *told_by)
 
 	check->member_count = within(ctl_view_number(told_by, CTL_STATUS_NODE_COUNT, 0), RAFT_MAX_NODES);
 	check->membership.min_copies = (int) ctl_view_number(told_by, CTL_STATUS_MIN_COPIES, 1);
-	if (paused && paused[0] == 't')
+	check->membership.is_paused = paused && paused[0] == 't';
+	if (check->membership.is_paused)
 		ctl_check_add(check, FINDING_PAUSED, CTL_NONE, CTL_NONE,
 					  "the cluster is paused, so no other node takes over", "Run \"pg_leaderctl resume\".");
 	if (!ctl_view_is_stored(told_by))
@@ -168,13 +169,9 @@ ctl_check_copies(CtlCheck *check)
 static Readiness
 judge(const CtlCheck *check)
 {
-	ReadinessFacts facts[RAFT_MAX_NODES] = {0};
+	ReadinessFacts facts[RAFT_MAX_NODES];
 
-	for (int id = 0; id < check->membership.count; id++)
-	{
-		if (!check->nodes[id].is_unfit)
-			facts[id] = (ReadinessFacts) {.votes = true,.has_priority = !check->nodes[id].never_leads};
-	}
+	ctl_check_facts(check, facts);
 	return readiness_judge(&check->membership, check->leader_id, facts, check->has_failover);
 }
 
@@ -221,7 +218,7 @@ static void
 check_zone(CtlCheck *check, const char *const *zones, const char *zone)
 {
 	const RaftMembership *membership = &check->membership;
-	ReadinessFacts facts[RAFT_MAX_NODES] = {0};
+	ReadinessFacts facts[RAFT_MAX_NODES];
 	int			copies = membership_copies(membership).needed;
 	int			voters = 0;
 	bool		lacks_others = false;
@@ -229,16 +226,18 @@ check_zone(CtlCheck *check, const char *const *zones, const char *zone)
 	const char *remedy;
 	Readiness	rest;
 
+	ctl_check_facts(check, facts);
 	for (int id = 0; id < membership->count; id++)
 	{
 		const RaftMember *member = &membership->members[id];
 
 		if (strcmp(zones[id], zone) == 0)
+		{
 			voters += member->role == RAFT_NODE_VOTER;
-		else if (check->nodes[id].is_unfit)
+			facts[id].votes = false;
+		}
+		else if (facts[id].obstacle)
 			lacks_others |= member->wanted >= RAFT_NODE_WITNESS;
-		else
-			facts[id] = (ReadinessFacts) {.votes = true,.has_priority = !check->nodes[id].never_leads};
 	}
 	rest = readiness_judge(membership, CTL_NONE, facts, check->has_failover);
 	if (rest.lack == READINESS_LACKS_MAJORITY)

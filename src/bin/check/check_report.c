@@ -276,7 +276,7 @@ ctl_check_print_brief(const CtlCheck *check, FILE *file)
 		const CtlFinding *finding = &check->findings[i];
 		PQExpBuffer line = describe(check, finding, finding->record.code == FINDING_NOT_CHECKED);
 
-		if (finding->record.severity != SEVERITY_NOTICE)
+		if (finding->record.severity != SEVERITY_NOTICE || finding->record.code == FINDING_NODE_LAST_RESORT)
 			print_wrapped(file, line->data);
 		destroyPQExpBuffer(line);
 	}
@@ -340,6 +340,7 @@ void
 ctl_check_add_json(const CtlCheck *check, PQExpBuffer json)
 {
 	add_estimate(check, json);
+	ctl_check_add_verdicts_json(check, json);
 	ctl_json_key(json, "findings");
 	ctl_json_open(json, '[');
 	for (int i = 0; i < check->finding_count; i++)
