@@ -30,7 +30,7 @@ readiness_misfit_phrase(RaftMisfit misfit)
 		case RAFT_MISFIT_CERTIFICATE:
 			return "serves an expired certificate";
 		case RAFT_MISFIT_LIBRARY:
-			return "lacks a library or locale that a database needs";
+			return "lacks a library, locale or tablespace that a database needs";
 		case RAFT_MISFIT_COLLATION:
 			return "has another collation version than the indexes were built with";
 	}

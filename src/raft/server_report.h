@@ -69,8 +69,8 @@ typedef enum RaftMisfit
 								 * names, such as that of the archive */
 	RAFT_MISFIT_SETTINGS,		/* its sessions get other settings */
 	RAFT_MISFIT_CERTIFICATE,	/* it serves one that has expired */
-	RAFT_MISFIT_LIBRARY,		/* it lacks a library or a locale that a
-								 * database needs */
+	RAFT_MISFIT_LIBRARY,		/* it lacks a library, locale or tablespace
+								 * that a database needs */
 	RAFT_MISFIT_COLLATION		/* it has another version of one, so indexes
 								 * may give wrong results */
 } RaftMisfit;
