@@ -81,6 +81,26 @@ typedef struct Switchover
 	bool		needs_own_vote; /* which this node has only after its restart */
 } Switchover;
 
+/* This node's request for a grant; see failover/restart/restart_grant.c. */
+typedef struct RestartRequest
+{
+	uint64		until_ns;		/* when it lapses, unless a backend renews it */
+	uint8		number;			/* from 1; wraps around */
+	bool		is_of_standby;	/* so it lapses if this node is elected */
+	uint8		answer;			/* the ticker's: a RaftRestartAnswer */
+} RestartRequest;
+
+/* The one grant of the cluster, as this node has given it or has heard of it.  The ticker's. */
+typedef struct RestartGrant
+{
+	bool		is_held;		/* otherwise, the rest is zero */
+	int32		holder;
+	uint8		request;		/* that was granted; 0: none stands */
+	bool		awaits_stream;	/* the holder is back only when it streams */
+	bool		is_for_switchover;	/* the holder is the former primary */
+	uint64		since_ns;
+} RestartGrant;
+
 /* The complete WAL segments that a primary has yet to archive. */
 typedef struct ArchiveQueue
 {
@@ -139,6 +159,8 @@ typedef struct Lifecycle
 	/* Set by pg_leader_restart(). */
 	ServerEvent restart_request;
 
+	RestartRequest restart;
+	RestartGrant grant;
 	Switchover	switchover;
 	ReceiverReport receiver;
 } Lifecycle;
@@ -156,6 +178,7 @@ typedef enum NoteTopic
 	NOTE_LOGIN,					/* why it cannot log in at another node */
 	NOTE_DIFFERENCE,			/* a setting that differs between nodes */
 	NOTE_SWITCHOVER,			/* what a switchover waits for */
+	NOTE_RESTART,				/* what a restart waits for, or who restarts */
 	NOTE_KEPT_WAL,				/* for whom no WAL is kept */
 	NOTE_SLOT_COPIES,			/* why a replication slot does not fail over */
 	NOTE_SLOT_WAL,				/* what a copy of one lacks */

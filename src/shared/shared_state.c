@@ -427,6 +427,8 @@ code_of_topic(NoteTopic topic)
 			return FINDING_LIMITS_DIFFER;
 		case NOTE_SWITCHOVER:
 			return FINDING_SWITCHOVER_WAITING;
+		case NOTE_RESTART:
+			return FINDING_RESTART_IN_PROGRESS;
 		case NOTE_KEPT_WAL:
 			return FINDING_WAL_NOT_KEPT;
 		case NOTE_SLOT_COPIES:

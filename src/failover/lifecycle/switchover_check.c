@@ -35,6 +35,7 @@
 
 typedef enum SwitchoverStage
 {
+	STAGE_RESTART,
 	STAGE_LOGIN,
 	STAGE_RECEIVE,
 	STAGE_CHECKPOINT,
@@ -354,11 +355,25 @@ check_slots(const Switchover *switchover)
 					(lacks & LACKS_SLOT_COPY) ? "a copy of a replication slot" : "WAL that a replication slot needs");
 }
 
+/* The ticker grants no further restart once it has asked for a switchover. */
+static StageObstacle
+check_restart(const RestartGrant *grant)
+{
+	StageObstacle obstacle = {NULL};
+
+	if (grant->is_held && !grant->is_for_switchover)
+		obstacle.text = psprintf("The restart of node %d is not over.", grant->holder);
+	return obstacle;
+}
+
 static StageObstacle
 check_stage(const Turn *turn)
 {
-	StageObstacle obstacle = check_successor(turn);
+	StageObstacle obstacle;
 
+	if (stage == STAGE_RESTART)
+		return check_restart(&turn->life.grant);
+	obstacle = check_successor(turn);
 	if (obstacle.text == NULL && (stage == STAGE_LOGIN || !has_standbys(turn, false)))
 		obstacle = check_logins(turn);
 	if (obstacle.text != NULL)
@@ -470,13 +485,14 @@ switchover_check_advance(const Turn *turn)
 		(switchover->verdict == SWITCHOVER_READY && switchover->goal != SWITCHOVER_RESIGN))
 		return false;
 	if (attempt != switchover->number)
-		enter_stage(turn, STAGE_LOGIN);
+		enter_stage(turn, STAGE_RESTART);
 	attempt = switchover->number;
 
 	while (stage != STAGE_DONE)
 	{
 		StageObstacle obstacle = check_stage(turn);
-		bool		is_over = turn->now_ns - stage_ns >= (stage <= STAGE_RECEIVE ? short_ns : LONG_LIMIT_NS);
+		bool		is_short = stage == STAGE_LOGIN || stage == STAGE_RECEIVE;
+		bool		is_over = turn->now_ns - stage_ns >= (is_short ? short_ns : LONG_LIMIT_NS);
 
 		if (obstacle.text != NULL && !(is_over && obstacle.is_tolerable))
 		{
