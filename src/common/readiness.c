@@ -212,6 +212,7 @@ readiness_verdict(const RaftMembership *membership, int leader_id, const Readine
 			"is needed to confirm commits";
 	else if (lack == READINESS_LACKS_PRIORITY && !has_database)
 		verdict.needed_reason = "leads, and all nodes that could take over have priority 0";
+	verdict.lack = lack;
 	verdict.is_dispensable = verdict.needed_reason == NULL;
 	verdict.is_needed_anyway = !verdict.is_dispensable && is_too_small(membership, facts, has_database, node_id);
 	return verdict;

@@ -58,6 +58,7 @@ typedef struct Verdict
 	 */
 	bool		is_dispensable;
 	const char *needed_reason;	/* NULL if it is dispensable */
+	ReadinessLack lack;			/* the same reason as a code */
 
 	/*
 	 * Waiting would not help: the cluster has fewer than three voting nodes,
