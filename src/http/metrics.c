@@ -368,7 +368,7 @@ write_redundancy(SeriesWriter *out, const NodeStatus *status)
 	/* No other node sees which standbys stream. */
 	if (!status->is_leader || !status->is_live)
 		return;
-	facts = sql_findings_availability_facts(status->published, &membership, status->now_ns);
+	facts = availability_facts_gather(status->published, &membership, status->now_ns);
 	readiness = availability_readiness(&facts);
 	series_write(out, "pg_leader_ready_standbys", "Standbys that could take part in a failover now.",
 				 readiness.ready_voters);

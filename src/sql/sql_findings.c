@@ -14,7 +14,6 @@
 #include "clock.h"
 #include "config.h"
 #include "failover/consumers/consumer_gate.h"
-#include "failover/commit/walsenders.h"
 #include "failover/fit/assessment.h"
 #include "funcapi.h"
 #include "replication/slot.h"
@@ -36,35 +35,6 @@ PG_FUNCTION_INFO_V1(pg_leader_get_findings);
  * ----------
  */
 
-AvailabilityFacts
-sql_findings_availability_facts(const PublishedState *state, const RaftMembership *membership, uint64 now_ns)
-{
-	AvailabilityFacts facts = {
-		.now_ns = now_ns,
-		.node_id = config_node_id,
-		.membership = membership,
-		.view = &state->raft,
-		.peers = state->peers,
-		.life = lifecycle_read(),
-		.has_failover_worker = shared_state_worker_pid(WORKER_FAILOVER) != 0,
-		.leader_misfit = peer_status_leader_misfit(&shared_state->failover.status_table),
-		.has_lease = lease_cell_valid_term(&shared_state->lease, NULL) != 0,
-		.commit_quorum = config_commit_quorum,
-		.abandoned_commits = pg_atomic_read_u32(&shared_state->failover.abandoned)
-	};
-
-	for (int id = 0; id < membership->count; id++)
-	{
-		facts.statuses[id] = peer_status_read(&shared_state->failover.status_table, id);
-		facts.rooms[id] = peer_status_room(&shared_state->failover.status_table, id);
-		facts.misfits[id] = peer_status_misfit(&shared_state->failover.status_table, id);
-		facts.lacks[id] = peer_status_lacks(&shared_state->failover.status_table, id);
-		if (walsenders_flushed_by(id) != InvalidXLogRecPtr)
-			facts.followers[id] = walsenders_is_catching_up(id) ? FOLLOWER_CATCHING_UP : FOLLOWER_STREAMING;
-	}
-	return facts;
-}
-
 bool
 sql_findings_estimate(const PublishedState *state, uint64 now_ns, FailoverEstimate *estimate)
 {
@@ -74,7 +44,7 @@ sql_findings_estimate(const PublishedState *state, uint64 now_ns, FailoverEstima
 
 	if (!shared_state_is_live(state) || !replay_lag_estimate(state, estimate))
 		return false;
-	facts = sql_findings_availability_facts(state, &membership, now_ns);
+	facts = availability_facts_gather(state, &membership, now_ns);
 	facts.admits_slow_streams = true;
 	lack = availability_readiness(&facts).lack;
 	return lack == READINESS_COMPLETE || lack == READINESS_LACKS_PRIORITY;
@@ -277,7 +247,7 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 	add_missing_workers(&findings);
 	if (config_failover)
 	{
-		AvailabilityFacts availability = sql_findings_availability_facts(state, &membership, now_ns);
+		AvailabilityFacts availability = availability_facts_gather(state, &membership, now_ns);
 
 		availability_describe(&findings, &availability);
 		replay_lag_describe(&findings, state, now_ns);

@@ -8,6 +8,7 @@
 #ifndef PG_LEADER_SQL_FINDINGS_H
 #define PG_LEADER_SQL_FINDINGS_H
 
+#include "failover/lifecycle/availability_facts.h"
 #include "failover/replay/replay_lag.h"
 #include "report/availability.h"
 #include "report/diagnosis.h"
@@ -21,8 +22,6 @@ extern const char *sql_findings_drop_reason(int peer_id, uint64 now_ns);
 
 extern MemberFacts sql_findings_member_facts(const PublishedState *state, const RaftMembership *membership,
 											 uint64 now_ns);
-extern AvailabilityFacts sql_findings_availability_facts(const PublishedState *state,
-														 const RaftMembership *membership, uint64 now_ns);
 
 /* False also if this server is not the primary, or if no failover would happen. */
 extern bool sql_findings_estimate(const PublishedState *state, uint64 now_ns, FailoverEstimate *estimate);

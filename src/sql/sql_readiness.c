@@ -30,7 +30,7 @@ sql_readiness_read(const PublishedState *state, Verdict *verdicts)
 	if (!config_failover || !shared_state_is_live(state) || state->raft.leader_id != config_node_id)
 		return false;
 	memset(verdicts, 0, RAFT_MAX_NODES * sizeof(Verdict));
-	facts = sql_findings_availability_facts(state, &membership, clock_now_ns());
+	facts = availability_facts_gather(state, &membership, clock_now_ns());
 	availability_verdicts(&facts, verdicts);
 	return true;
 }
@@ -39,7 +39,7 @@ Verdict
 sql_readiness_own(const PublishedState *state)
 {
 	RaftMembership membership = members_current()->membership;
-	AvailabilityFacts facts = sql_findings_availability_facts(state, &membership, clock_now_ns());
+	AvailabilityFacts facts = availability_facts_gather(state, &membership, clock_now_ns());
 	Verdict		verdicts[RAFT_MAX_NODES];
 
 	if (membership_role(&membership, config_node_id) == RAFT_NODE_NONE)
@@ -52,7 +52,7 @@ bool
 sql_readiness_is_sound(const PublishedState *state)
 {
 	RaftMembership membership = members_current()->membership;
-	AvailabilityFacts facts = sql_findings_availability_facts(state, &membership, clock_now_ns());
+	AvailabilityFacts facts = availability_facts_gather(state, &membership, clock_now_ns());
 
 	return availability_is_sound(&facts);
 }

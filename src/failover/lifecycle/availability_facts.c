@@ -1,0 +1,44 @@
+/*-------------------------------------------------------------------------
+ *
+ * availability_facts.c
+ *		Gathers from shared memory what report/availability.h judges.
+ *
+ * For any backend or worker.  It waits for nothing but SharedState.lock.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "config.h"
+#include "failover/commit/walsenders.h"
+#include "failover/lifecycle/availability_facts.h"
+#include "shared/shared_state.h"
+
+AvailabilityFacts
+availability_facts_gather(const PublishedState *state, const RaftMembership *membership, uint64 now_ns)
+{
+	AvailabilityFacts facts = {
+		.now_ns = now_ns,
+		.node_id = config_node_id,
+		.membership = membership,
+		.view = &state->raft,
+		.peers = state->peers,
+		.life = lifecycle_read(),
+		.has_failover_worker = shared_state_worker_pid(WORKER_FAILOVER) != 0,
+		.leader_misfit = peer_status_leader_misfit(&shared_state->failover.status_table),
+		.has_lease = lease_cell_valid_term(&shared_state->lease, NULL) != 0,
+		.commit_quorum = config_commit_quorum,
+		.abandoned_commits = pg_atomic_read_u32(&shared_state->failover.abandoned)
+	};
+
+	for (int id = 0; id < membership->count; id++)
+	{
+		facts.statuses[id] = peer_status_read(&shared_state->failover.status_table, id);
+		facts.rooms[id] = peer_status_room(&shared_state->failover.status_table, id);
+		facts.misfits[id] = peer_status_misfit(&shared_state->failover.status_table, id);
+		facts.lacks[id] = peer_status_lacks(&shared_state->failover.status_table, id);
+		if (walsenders_flushed_by(id) != InvalidXLogRecPtr)
+			facts.followers[id] = walsenders_is_catching_up(id) ? FOLLOWER_CATCHING_UP : FOLLOWER_STREAMING;
+	}
+	return facts;
+}
