@@ -112,10 +112,10 @@ ask_server(PGconn *connection)
 		ctl_sql(connection, "RESET client_min_messages", NULL);
 	else if (strcmp(ctl_sql_error_field(PG_DIAG_CONSTRAINT_NAME), REFUSAL_HAS_LEADER) == 0)
 		ctl_fail(NULL, "A cluster with a leader needs no force.  If this node is cut off, fix the network.", "the cluster has a leader");
-	else if (strstr(PQerrorMessage(connection), "address must not be null"))
+	else if (strstr(ctl_answer_error(connection), "address must not be null"))
 		ctl_fail(NULL, "Restart it.", "the server still runs an older version of pg_leader");
 	else
-		pg_fatal("the server refuses: %s", PQerrorMessage(connection));
+		pg_fatal("the server refuses: %s", ctl_answer_error(connection));
 }
 
 /* Fails if the server would refuse, or another one runs that it cannot reach. */
@@ -484,7 +484,7 @@ create_cluster(const CtlSetup *setup, PGconn *connection)
 	ctl_say("creating the cluster, with node %d at %s", setup->node_id, address);
 	if (!ctl_sql_try(connection, "SELECT pg_leader_init($1::text, $2::boolean)", address, setup->options->force ? "t" : "f", NULL) &&
 		PQstatus(connection) == CONNECTION_OK)
-		pg_fatal("could not create the cluster: %s", PQerrorMessage(connection));
+		pg_fatal("could not create the cluster: %s", ctl_answer_error(connection));
 	PQfinish(connection);
 }
 
@@ -564,7 +564,7 @@ check_login(const CtlSetup *setup, const PGresult *self)
 		(setup->options->tls[0] == '\0' && !ctl_setup_given(setup, "primary_conninfo")))
 		return;
 	if ((connection = ctl_sql_connect(host, port, NULL, NODE_ROLE, setup->file->password, ctl_setup_tls(setup), &error)) == NULL)
-		ctl_join_file_fail_login(ctl_address_join(host, port), error);
+		ctl_join_file_fail_login(ctl_address_join(host, port), ctl_sql_login_failure(), error);
 	PQfinish(connection);
 }
 

@@ -12,6 +12,7 @@
 #ifndef CTL_JOIN_FILE_H
 #define CTL_JOIN_FILE_H
 
+#include "common/login_failure.h"
 #include "fe_utils/simple_list.h"
 
 /* As which the nodes log in at each other.  Names that begin with "pg_" are reserved. */
@@ -39,10 +40,7 @@ extern char *ctl_join_file_format(const CtlJoinFile *file);
 extern char *ctl_join_file_checksum(const CtlJoinFile *file);
 
 /* Reports why a login of NODE_ROLE has failed with that message of libpq's. */
-extern void ctl_join_file_fail_login(const char *server, const char *error);
-
-/* Has the server refused the login, rather than not answered? */
-extern bool ctl_join_file_is_refusal(const char *error);
+extern void ctl_join_file_fail_login(const char *server, LoginFailure failure, const char *error);
 
 extern char *ctl_hex_encode(const char *bytes, size_t length);
 extern char *ctl_hex_random(void);

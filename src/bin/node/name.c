@@ -92,7 +92,7 @@ store(const CtlSetup *setup, PGconn *primary, bool has_moved)
 			return NULL;
 		}
 	}
-	return pg_strdup(PQerrorMessage(primary));
+	return ctl_answer_error(primary);
 }
 
 void

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "bin/cluster/session.h"
+#include "bin/node/base_backup.h"
 #include "bin/node/files.h"
 #include "bin/node/new_data.h"
 #include "bin/node/plan.h"
@@ -527,8 +528,7 @@ ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const char *tls)
 	for (const SimpleStringListCell *cell = data->options.head; cell; cell = cell->next)
 		simple_string_list_append(&arguments, cell->val);
 	ctl_say("cloning server %s into \"%s\"", primary->name, local->data_directory);
-	if (!ctl_program_run(ctl_program_arguments(&arguments), PROGRAM_HAS_CHILDREN, NULL))
-		ctl_fail(NULL, NULL, "could not clone the primary");
+	ctl_base_backup_run(ctl_program_arguments(&arguments), primary->connection);
 
 	/*
 	 * pg_basebackup syncs what is in the directories that it makes, but not

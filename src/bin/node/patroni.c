@@ -147,5 +147,5 @@ ctl_patroni_drop_slots(PGconn *connection, const char *names)
 	ctl_say("dropping Patroni's unused replication slots: %s", names);
 	if (!ctl_sql_try(connection, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
 					 " WHERE slot_name::text = ANY (string_to_array($1, ',')) AND NOT active", names, NULL))
-		pg_log_warning("%s", PQerrorMessage(connection));
+		pg_log_warning("%s", ctl_answer_error(connection));
 }

@@ -46,6 +46,7 @@ typedef struct Search
 	const char *tls;
 	const char *failed_server;
 	const char *error;
+	LoginFailure failure;
 	const char *note;			/* of a node that answers, but is no help */
 
 	/* Of a standby. */
@@ -146,7 +147,7 @@ set_server(CtlPrimary *candidate, const char *server)
 static bool
 identify_system(PGconn *connection, CtlPrimary *candidate)
 {
-	PGresult   *system = PQstatus(connection) == CONNECTION_OK ? PQexec(connection, "IDENTIFY_SYSTEM") : NULL;
+	PGresult   *system = PQstatus(connection) == CONNECTION_OK ? ctl_sql_command(connection, "IDENTIFY_SYSTEM") : NULL;
 
 	candidate->system_identifier = ctl_sql_text(system, "systemid");
 	candidate->timeline = (uint32) strtoul(ctl_sql_text(system, "timeline"), NULL, 10);
@@ -164,15 +165,18 @@ ask_status(Search *search, CtlPrimary *candidate)
 {
 	PGresult   *status = NULL;
 	char	   *error = NULL;
+	LoginFailure failure;
 
 	PQfinish(candidate->connection);
 	candidate->connection = ctl_sql_connect(candidate->host, candidate->port, "postgres", NODE_ROLE, search->file->password, search->tls, &error);
 	if (candidate->connection && !(status = ctl_sql_try(candidate->connection, "SELECT *, is_leader AND NOT pg_is_in_recovery() AS is_source FROM pg_leader_status", NULL)))
-		error = pg_strdup(PQerrorMessage(candidate->connection));
-	if (!status && (!search->error || (ctl_join_file_is_refusal(error) && !ctl_join_file_is_refusal(search->error))))
+		error = ctl_answer_error(candidate->connection);
+	failure = ctl_answer_is_overdue(candidate->connection) ? LOGIN_FAILURE_TIMEOUT : ctl_sql_login_failure();
+	if (!status && (!search->error || failure > search->failure))
 	{
 		search->failed_server = candidate->name;
 		search->error = error;
+		search->failure = failure;
 	}
 	return status;
 }
@@ -207,17 +211,17 @@ read_history(const Search *search, CtlPrimary *primary)
 	PGconn	   *connection = ctl_sql_connect(primary->host, primary->port, NULL, NODE_ROLE, search->file->password, search->tls, &error);
 
 	if (!connection)
-		ctl_join_file_fail_login(primary->name, error);
+		ctl_join_file_fail_login(primary->name, ctl_sql_login_failure(), error);
 	if (!identify_system(connection, primary))
-		pg_fatal("could not send replication command \"%s\": %s", "IDENTIFY_SYSTEM", PQerrorMessage(connection));
+		pg_fatal("could not send replication command \"%s\": %s", "IDENTIFY_SYSTEM", ctl_answer_error(connection));
 	primary->history = "";
 	if (primary->timeline != 1)
 	{
 		const char *command = psprintf("TIMELINE_HISTORY %u", primary->timeline);
-		const PGresult *rows = PQexec(connection, command);
+		const PGresult *rows = ctl_sql_command(connection, command);
 
 		if (PQresultStatus(rows) != PGRES_TUPLES_OK)
-			pg_fatal("could not send replication command \"%s\": %s", command, PQerrorMessage(connection));
+			pg_fatal("could not send replication command \"%s\": %s", command, ctl_answer_error(connection));
 		primary->history = ctl_sql_text(rows, "content");
 	}
 	PQfinish(connection);
@@ -309,7 +313,7 @@ ctl_primary_connect(const CtlLocal *local, const CtlPrimary *primary)
 const char *
 ctl_primary_show(const CtlPrimary *primary, const char *name)
 {
-	PGresult   *rows = PQexec(primary->connection, psprintf("SHOW %s", name));
+	PGresult   *rows = ctl_sql_command(primary->connection, psprintf("SHOW %s", name));
 
 	return PQntuples(rows) == 1 ? PQgetvalue(rows, 0, 0) : "";
 }
@@ -322,7 +326,7 @@ find_problem(const Search *search, CtlPrimary *candidate)
 	const char *node_id;
 
 	if (!identify_system(connection, candidate))
-		return PQerrorMessage(connection);
+		return ctl_answer_error(connection);
 	if (strcmp(candidate->system_identifier, search->system_identifier) != 0)
 		return "it has another database";
 	if (strcmp(ctl_primary_show(candidate, "in_hot_standby"), "off") != 0)
@@ -402,8 +406,8 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 	add_from_file(&search, file);
 	while ((primary = search_once(&search)) == NULL)
 	{
-		if (search.error && (!search.note || ctl_join_file_is_refusal(search.error)))
-			ctl_join_file_fail_login(search.failed_server, search.error);
+		if (search.error && (!search.note || LOGIN_FAILURE_IS_LASTING(search.failure)))
+			ctl_join_file_fail_login(search.failed_server, search.failure, search.error);
 		if (ctl_query_now_us() >= end_us)
 			ctl_fail(search.error ? psprintf("%s\n%s", search.note, search.error) : search.note,
 					 "Option -h names another node.", "could not find a primary");

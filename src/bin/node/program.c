@@ -28,6 +28,7 @@
 #define PROGRAM_OF_USER		0x100
 
 #define LOOK_INTERVAL_US	2000
+#define WATCH_INTERVAL_US	20000
 
 static bool was_root = false;
 static SimpleStringList next_variables;
@@ -194,6 +195,26 @@ bool
 ctl_program_run(const char *const *arguments, int flags, char **output)
 {
 	return run(arguments, flags, DEVNULL, output);
+}
+
+bool
+ctl_program_watch(const char *const *arguments, int64 interval_us, bool (*goes_on) (void *), void *argument)
+{
+	pid_t		child = begin(arguments, PROGRAM_HAS_CHILDREN, DEVNULL, -1);
+	int64		due_us = ctl_query_now_us() + interval_us;
+	int			status = -1;
+
+	while (waitpid(child, &status, WNOHANG) == 0)
+	{
+		if (ctl_query_now_us() >= due_us)
+		{
+			if (!goes_on(argument))
+				(void) kill(child, SIGTERM);
+			due_us = ctl_query_now_us() + interval_us;
+		}
+		pg_usleep(WATCH_INTERVAL_US);
+	}
+	return status == 0;
 }
 
 bool

@@ -35,7 +35,13 @@ extern void ctl_program_execute(const char *const *arguments);
  */
 extern bool ctl_program_run(const char *const *arguments, int flags, char **output);
 
-/* The same with a file as its standard input. */
+/*
+ * The same for a program with children whose output is ours.  "goes_on" is called at that
+ * interval, and the program is ended if it returns false.
+ */
+extern bool ctl_program_watch(const char *const *arguments, int64 interval_us, bool (*goes_on) (void *), void *argument);
+
+/* ctl_program_run() with a file as its standard input. */
 extern bool ctl_program_feed(const char *const *arguments, const char *input, char **output);
 
 /* Does not wait for the program, whose output goes to that descriptor. */

@@ -245,6 +245,13 @@ try_to_connect(const CtlSetup *setup, bool as_node, char **error)
 						   setup->is_witness || host != setup->host ? "" : ctl_setup_tls(setup), error);
 }
 
+/* A standby may have yet to replay the role, or its password. */
+static bool
+is_refused_for_good(const CtlSetup *setup, LoginFailure failure)
+{
+	return failure == LOGIN_FAILURE_NO_RULE || (setup->is_witness && LOGIN_FAILURE_IS_LASTING(failure));
+}
+
 /* A standby that streams receives WAL for ever, so there only a smaller lag counts. */
 static void
 observe(Progress *progress, const PGresult *status)
@@ -314,10 +321,9 @@ ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReache
 		PGresult   *status = NULL;
 		int64		limit_us;
 
-		/* A standby may have yet to replay the role, or its password. */
 		if (!connection && !(connection = try_to_connect(setup, as_node, &progress.note)) &&
-			ctl_join_file_is_refusal(progress.note) && (setup->is_witness || (strstr(progress.note, "pg_hba.conf") && !strstr(progress.note, "password"))))
-			ctl_join_file_fail_login(ctl_address_join(setup->host, setup->pg_port), progress.note);
+			is_refused_for_good(setup, ctl_sql_login_failure()))
+			ctl_join_file_fail_login(ctl_address_join(setup->host, setup->pg_port), ctl_sql_login_failure(), progress.note);
 		if (connection)
 			status = ctl_sql_try(connection, "SELECT *, " CTL_IS_PRIMARY " FROM pg_leader_status s", NULL);
 		if (status && reached(status, about))
@@ -329,7 +335,7 @@ ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReache
 		}
 		else if (connection)
 		{
-			progress.note = pg_strdup(PQerrorMessage(connection));
+			progress.note = ctl_answer_error(connection);
 			PQfinish(connection);
 			connection = NULL;
 		}

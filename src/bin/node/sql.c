@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * sql.c
- *		Runs statements on one server, and waits for each.
+ *		Runs statements on one server, and waits for each within the limits of answer.h.
  *
  *-------------------------------------------------------------------------
  */
@@ -12,7 +12,6 @@
 #include "bin/node/files.h"
 #include "bin/node/sql.h"
 #include "bin/node/steps.h"
-#include "common/string.h"
 #include "fe_utils/string_utils.h"
 
 #define PARAMETERS_MAX	8
@@ -20,11 +19,18 @@
 #define SESSION_OPTIONS CTL_SESSION_OPTIONS " -c search_path=" CTL_SEARCH_PATH " -c statement_timeout=2min"
 
 static PGresult *last_error;
+static LoginFailure last_login_failure;
 
 /* A server that restarts says goodbye with a warning. */
 static void
 ignore_notice(void *argument, const char *message)
 {
+}
+
+PGresult *
+ctl_sql_command(PGconn *connection, const char *command)
+{
+	return PQsendQuery(connection, command) ? ctl_answer_take(connection) : NULL;
 }
 
 static bool
@@ -34,8 +40,8 @@ limits_transactions(PGconn *connection)
 	bool		limits;
 
 	if (PQserverVersion(connection) < CTL_TRANSACTION_TIMEOUT_VERSION)
-		return strstr(PQerrorMessage(connection), "transaction timeout") != NULL;
-	row = PQexec(connection, "SHOW transaction_timeout");
+		return login_failure_of(connection) == LOGIN_FAILURE_TRANSACTION_TIMEOUT;
+	row = ctl_sql_command(connection, "SHOW transaction_timeout");
 	limits = strcmp(ctl_sql_text(row, "transaction_timeout"), "0") != 0;
 	PQclear(row);
 	return limits;
@@ -45,22 +51,45 @@ limits_transactions(PGconn *connection)
  * A primary without a quorum knows this program by its application_name, and does not make it
  * wait.  Paths and the contents of files are bytes, so nothing is converted.
  */
+static PGconn *
+open_with(const char *conninfo, const char *options)
+{
+	const char *const keywords[] = {"dbname", "options", "application_name", "client_encoding", NULL};
+	const char *const values[] = {conninfo, options, "pg_leaderctl", "SQL_ASCII", NULL};
+	PGconn	   *connection = login_connect(PQconnectStartParams(keywords, values, true));
+
+	ctl_answer_begin(connection);
+	PQsetNoticeProcessor(connection, ignore_notice, NULL);
+	return connection;
+}
+
 PGconn *
 ctl_sql_open(const char *conninfo)
 {
-	const char *const keywords[] = {"dbname", "options", "application_name", "client_encoding", NULL};
-	const char *values[] = {conninfo, SESSION_OPTIONS, "pg_leaderctl", "SQL_ASCII", NULL};
-	PGconn	   *connection = PQconnectdbParams(keywords, values, true);
+	PGconn	   *connection = open_with(conninfo, SESSION_OPTIONS);
 
-	PQsetNoticeProcessor(connection, ignore_notice, NULL);
-	if (limits_transactions(connection))
+	if (limits_transactions(connection) && !ctl_answer_is_overdue(connection))
 	{
 		PQfinish(connection);
-		values[1] = SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT;
-		connection = PQconnectdbParams(keywords, values, true);
-		PQsetNoticeProcessor(connection, ignore_notice, NULL);
+		connection = open_with(conninfo, SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT);
 	}
+	last_login_failure = ctl_answer_is_overdue(connection) ? LOGIN_FAILURE_TIMEOUT : login_failure_of(connection);
 	return connection;
+}
+
+LoginFailure
+ctl_sql_login_failure(void)
+{
+	return last_login_failure;
+}
+
+/* libpq takes 0 for no limit. */
+static bool
+has_given_connect_timeout(void)
+{
+	const char *seconds = getenv("PGCONNECT_TIMEOUT");
+
+	return seconds && strtol(seconds, NULL, 10) > 0;
 }
 
 PGconn *
@@ -68,7 +97,7 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 				const char *password, const char *tls, char **error)
 {
 	const char *const keywords[] = {"host", "dbname", "user", "password", "connect_timeout", "replication"};
-	const char *const values[] = {host, database, user, password, getenv("PGCONNECT_TIMEOUT") ? NULL : "5", database ? NULL : "true"};
+	const char *const values[] = {host, database, user, password, has_given_connect_timeout() ? NULL : "5", database ? NULL : "true"};
 	const char *conninfo = psprintf("%s port=%d " CTL_SQL_KEEPALIVES, tls, port);
 	PGconn	   *connection;
 
@@ -80,8 +109,7 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 	connection = ctl_sql_open(conninfo);
 	if (PQstatus(connection) != CONNECTION_OK)
 	{
-		*error = pg_strdup(PQerrorMessage(connection));
-		pg_strip_crlf(*error);
+		*error = ctl_answer_error(connection);
 		PQfinish(connection);
 		return NULL;
 	}
@@ -157,14 +185,15 @@ execute(PGconn *connection, const char *statement, va_list arguments)
 		query = ctl_extension_query();
 		lookup = psprintf("SELECT " CTL_ALLOW_VIEWS("false") "; %s", query);
 		pg_free(query);
-		result = PQexec(connection, lookup);
+		result = ctl_sql_command(connection, lookup);
 		pg_free(lookup);
 		if (PQresultStatus(result) != PGRES_TUPLES_OK)
 			return result;
 		statement = qualified = ctl_extension_qualify(connection, result, statement);
 		PQclear(result);
 	}
-	result = PQexecParams(connection, statement, count, NULL, parameters, NULL, NULL, 0);
+	result = PQsendQueryParams(connection, statement, count, NULL, parameters, NULL, NULL, 0) ?
+		ctl_answer_take(connection) : NULL;
 	pg_free(qualified);
 	return result;
 }
@@ -187,9 +216,11 @@ ctl_sql(PGconn *connection, const char *statement,...)
 	va_end(arguments);
 	if (has_succeeded(result))
 		return result;
+	if (ctl_answer_is_overdue(connection))
+		ctl_fail(NULL, CTL_SILENCE_HINT, "%s", ctl_answer_error(connection));
 	message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
 	ctl_fail(PQresultErrorField(result, PG_DIAG_MESSAGE_DETAIL), PQresultErrorField(result, PG_DIAG_MESSAGE_HINT),
-			 "%s", message ? message : PQerrorMessage(connection));
+			 "%s", message ? message : ctl_answer_error(connection));
 }
 
 PGresult *

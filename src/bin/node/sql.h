@@ -1,14 +1,15 @@
 /*-------------------------------------------------------------------------
  *
  * sql.h
- *		Runs statements on one server, and waits for each.
+ *		Runs statements on one server, and waits for each within the limits of answer.h.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_SQL_H
 #define CTL_SQL_H
 
-#include "libpq-fe.h"
+#include "bin/node/answer.h"
+#include "common/login_failure.h"
 
 #define CTL_SQL_KEEPALIVES	"keepalives_idle=5 keepalives_interval=2 tcp_user_timeout=20000"
 
@@ -22,6 +23,9 @@ extern PGconn *ctl_sql_open(const char *conninfo);
  */
 extern PGconn *ctl_sql_connect(const char *host, int port, const char *database, const char *user,
 							   const char *password, const char *tls, char **error);
+
+/* Why the last of these calls has failed. */
+extern LoginFailure ctl_sql_login_failure(void);
 
 /* The parameters of a connection string that are in the list (see ctl_is_listed()), or the others. */
 extern char *ctl_conninfo_select(const char *conninfo, const char *const *keywords, bool are_listed);
@@ -38,8 +42,11 @@ extern char *ctl_conninfo_add(const char *conninfo, const char *keyword, const c
  */
 extern PGresult *ctl_sql(PGconn *connection, const char *statement,...);
 
-/* The same, but returns NULL after an error, whose message the connection has. */
+/* The same, but returns NULL after an error, whose message ctl_answer_error() has. */
 extern PGresult *ctl_sql_try(PGconn *connection, const char *statement,...);
+
+/* Instead of PQexec(), for a text that is sent as it is, such as a replication command. */
+extern PGresult *ctl_sql_command(PGconn *connection, const char *command);
 
 /* A field of the last such error, as for PQresultErrorField(); empty if it had none. */
 extern const char *ctl_sql_error_field(int field);
