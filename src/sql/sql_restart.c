@@ -1,7 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * sql_restart.c
- *		The functions that restart a server in place.
+ *		The functions that restart a server in place, or prepare for a restart by other means.
+ *
+ * Both wait for the primary's grant; failover/restart/restart_grant.c explains that.
  *
  *-------------------------------------------------------------------------
  */
@@ -9,6 +11,8 @@
 
 #include "access/xlog.h"
 #include "config.h"
+#include "failover/lifecycle/promote.h"
+#include "failover/restart/restart_grant.h"
 #include "failover/settings/configuration.h"
 #include "fmgr.h"
 #include "miscadmin.h"
@@ -19,6 +23,7 @@
 #include "utils/builtins.h"
 
 PG_FUNCTION_INFO_V1(pg_leader_awaits_restart);
+PG_FUNCTION_INFO_V1(pg_leader_prepare_restart);
 PG_FUNCTION_INFO_V1(pg_leader_restart);
 
 Datum
@@ -28,7 +33,38 @@ pg_leader_awaits_restart(PG_FUNCTION_ARGS)
 	PG_RETURN_BOOL(configuration_awaits_restart(text_to_cstring(PG_GETARG_TEXT_PP(0))));
 }
 
-/* The restart is like one after a crash, so the checkpoint saves most of the replay. */
+static void
+refuse_replaceable_primary(bool is_standby)
+{
+	const RaftMembership *membership = &members_current()->membership;
+
+	if (!is_standby && !membership->is_paused && membership_count_role(membership, RAFT_NODE_VOTER) > 1)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot restart the primary while another node could take over"),
+				 errhint("A switchover restarts it.  To restart it as the primary, pause the cluster first.")));
+}
+
+/*
+ * The checkpoint saves most of the replay of a restart in place, and shortens a shutdown.  It comes
+ * first, so that the grant is fresh when the server goes down.
+ */
+static void
+await_turn(bool is_standby)
+{
+	refuse_replaceable_primary(is_standby);
+	RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_WAIT);
+	restart_grant_await(is_standby);
+}
+
+Datum
+pg_leader_prepare_restart(PG_FUNCTION_ARGS)
+{
+	sql_config_check_failover();
+	await_turn(RecoveryInProgress());
+	PG_RETURN_VOID();
+}
+
 Datum
 pg_leader_restart(PG_FUNCTION_ARGS)
 {
@@ -36,14 +72,13 @@ pg_leader_restart(PG_FUNCTION_ARGS)
 
 	sql_config_check_failover();
 	sql_config_check_start();
+	if (!is_standby && unlogged_exists())
+		ereport(WARNING,
+				(errmsg("a restart of the primary empties all unlogged tables, and resets unlogged sequences"),
+				 errhint("Use ALTER TABLE ... SET LOGGED for tables whose rows must be kept.")));
 	if (PG_GETARG_BOOL(0))
 		PG_RETURN_VOID();
-	if (!is_standby && !members_current()->membership.is_paused && membership_count_role(&members_current()->membership, RAFT_NODE_VOTER) > 1)
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("cannot restart the primary while another node could take over"),
-				 errhint("A switchover restarts it.  To restart it as the primary, pause the cluster first.")));
-	RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_WAIT);
+	await_turn(is_standby);
 	ereport(LOG,
 			(errmsg("user \"%s\" has asked for a restart", GetUserNameFromId(GetSessionUserId(), false)),
 			 errhidestmt(true)));

@@ -1,0 +1,436 @@
+/*-------------------------------------------------------------------------
+ *
+ * restart_grant.c
+ *		The primary's permission for one node at a time to restart.
+ *
+ * Whoever looks at the cluster and then restarts a node may do so at the same moment as somebody
+ * else.  So the leader's ticker decides, which also begins each switchover.  It grants a restart if
+ * no other is under way, and if the cluster can do without that node (common/readiness.h).
+ *
+ * 1. A backend numbers a request, and renews it while it waits.  So the request lapses if the
+ *    backend ends in any way.
+ * 2. The node's acknowledgements carry the request, and the leader's heartbeats the answer.  That
+ *    takes neither a login at the primary, which may be what the restart is to repair, nor the
+ *    extension's SQL.
+ * 3. The grant lasts until its holder is back, or for a limited time (grant_rules.c).  A switchover
+ *    waits for that.
+ *
+ * Each heartbeat also names the holder, so the next leader knows it.  A primary that hands over
+ * names itself, as it restarts too.
+ *
+ * A leader of version 0.4 gives no answers, and the datagrams of a fixed list have no room for
+ * them.  A node then restarts without a grant, as it does if there is no leader.  No commit's
+ * safety depends on anything here.
+ *
+ * The state is in Lifecycle, so that the next ticker goes on with it.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "config.h"
+#include "failover/commit/walsenders.h"
+#include "failover/lifecycle/availability_facts.h"
+#include "failover/restart/grant_rules.h"
+#include "failover/restart/restart_grant.h"
+#include "miscadmin.h"
+#include "pgstat.h"
+#include "shared/shared_state.h"
+#include "storage/latch.h"
+
+/* For how long a request stands after its last renewal, and after it was granted. */
+#define RENEWAL_NS			(2 * CLOCK_NS_PER_S)
+#define DEPARTURE_NS		(60 * CLOCK_NS_PER_S)
+#define POLL_MS				20
+
+/* A backend waits so long in all, and so long for a cluster that cannot do without its node. */
+#define WAIT_LIMIT_NS		(GRANT_LIMIT_NS + 60 * CLOCK_NS_PER_S)
+#define OBJECTION_LIMIT_NS	(15 * CLOCK_NS_PER_S)
+
+/* For an election or a promotion.  One that takes longer may need the restart. */
+#define CHANGE_LIMIT_NS		(10 * CLOCK_NS_PER_S)
+
+/* Between the preparation of a switchover and its request, poolers are paused. */
+#define PREPARED_NS			(5 * CLOCK_NS_PER_S)
+
+/* Other nodes count only if they have reached a mark that is one or two such periods old. */
+#define MARK_PERIOD_NS		CLOCK_NS_PER_S
+
+typedef struct Mark
+{
+	uint64		at_ns;
+	XLogRecPtr	flushed;
+} Mark;
+
+/* A leader's: the last acknowledgement of each node in this term, and the answer to it. */
+static uint64 heard_ns[RAFT_MAX_NODES];
+static uint8 requests[RAFT_MAX_NODES];
+static uint8 answers[RAFT_MAX_NODES];
+
+/* What the next message tells. */
+static uint8 own_request = 0;
+static uint8 told_holder = RAFT_HOLDER_NONE;
+
+/* Why the request waits, as a sentence. */
+static const char *
+describe(const Lifecycle *life)
+{
+	switch ((RaftRestartAnswer) life->restart.answer)
+	{
+		case RAFT_RESTART_AFTER_OTHER:
+			return life->grant.is_held ? psprintf("The restart of node %d is not over.", life->grant.holder) :
+				"Another node restarts first.";
+		case RAFT_RESTART_AFTER_CHANGE:
+			return "The primary is about to change, or has just changed.";
+		case RAFT_RESTART_LACKS_MAJORITY:
+			return "Without this node, the cluster would have no majority.";
+		case RAFT_RESTART_LACKS_STANDBYS:
+			return "Without this node, too few standbys would confirm commits.";
+		case RAFT_RESTART_LACKS_COPIES:
+			return "Without this node, the cluster has fewer voters than min_copies.";
+		case RAFT_RESTART_UNANSWERED:
+		case RAFT_RESTART_GRANTED:
+			break;
+	}
+	return "The primary has not answered.";
+}
+
+/* ----------
+ * The backend that asks
+ * ----------
+ */
+
+/* Begins a request, or renews the one that stands.  Returns the state after that. */
+static Lifecycle
+renew_request(bool is_of_standby)
+{
+	Lifecycle  *life = lifecycle_lock();
+	RestartRequest *request = &life->restart;
+	uint64		now_ns = clock_now_ns();
+	Lifecycle	copy;
+
+	if (now_ns >= request->until_ns)
+	{
+		request->number = request->number % PG_UINT8_MAX + 1;
+		request->answer = RAFT_RESTART_UNANSWERED;
+	}
+	request->is_of_standby = is_of_standby;
+	request->until_ns = now_ns + (request->answer == RAFT_RESTART_GRANTED ? DEPARTURE_NS : RENEWAL_NS);
+	copy = *life;
+	shared_state_unlock();
+	return copy;
+}
+
+static bool
+has_leader_to_ask(PublishedState *published)
+{
+	return shared_state_read(published) && shared_state_is_live(published) &&
+		published->raft.leader_id != RAFT_NO_NODE && published->raft.standing == RAFT_MEMBER &&
+		published->raft.node_role != RAFT_NODE_NONE;
+}
+
+static void
+refuse(const Lifecycle *life)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("the primary has not granted a restart of node %d", config_node_id),
+			 errdetail_internal("%s", describe(life)),
+			 life->restart.answer == RAFT_RESTART_LACKS_COPIES ?
+			 errhint("Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first.") :
+			 errhint("\"pg_leaderctl list\" shows which nodes are not ready.  Repair them, and try again.")));
+}
+
+void
+restart_grant_await(bool is_standby)
+{
+	PublishedState *published = palloc(sizeof(PublishedState));
+	uint64		began_ns = clock_now_ns();
+	uint64		queued_ns = began_ns;
+	uint64		led_ns = began_ns;
+
+	for (;;)
+	{
+		Lifecycle	life = renew_request(is_standby);
+		uint64		now_ns = clock_now_ns();
+		RaftRestartAnswer answer = (RaftRestartAnswer) life.restart.answer;
+		bool		has_leader = has_leader_to_ask(published);
+
+		if (is_standby && has_leader && published->raft.leader_id == config_node_id)
+			ereport(ERROR,
+					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					 errmsg("cannot restart node %d as a standby, as it has been elected", config_node_id),
+					 errhint("A switchover restarts it.")));
+		if (answer == RAFT_RESTART_GRANTED)
+			break;
+		if (has_leader)
+			led_ns = now_ns;
+		else if (now_ns - led_ns >= Max(CHANGE_LIMIT_NS, 2 * published->raft.timings.election_timeout_max_ns))
+			break;
+		if (!has_leader || answer == RAFT_RESTART_AFTER_OTHER || answer == RAFT_RESTART_AFTER_CHANGE)
+			queued_ns = now_ns;
+		if (answer == RAFT_RESTART_LACKS_COPIES || now_ns - began_ns >= WAIT_LIMIT_NS ||
+			now_ns - queued_ns >= OBJECTION_LIMIT_NS + 2 * published->raft.timings.heartbeat_interval_ns)
+			refuse(&life);
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, POLL_MS, PG_WAIT_EXTENSION);
+		ResetLatch(MyLatch);
+		CHECK_FOR_INTERRUPTS();
+	}
+	pfree(published);
+}
+
+/* ----------
+ * Messages
+ * ----------
+ */
+
+/* Once given, a grant is not taken back, as the backend may have acted on it. */
+static void
+take_answer(uint8 number, uint8 answer)
+{
+	RestartRequest *request = &lifecycle_lock()->restart;
+
+	if (request->number == number && request->answer != RAFT_RESTART_GRANTED)
+		request->answer = answer;
+	shared_state_unlock();
+}
+
+/* This node will go on with that grant if it is elected. */
+static void
+learn_holder(const RaftMessage *message)
+{
+	static int	known = -1;
+	uint8		holder = message->restart.holder;
+	RestartGrant grant = {0};
+
+	if (holder == known)
+		return;
+	known = holder;
+	if (holder >= RAFT_HOLDER_FIRST && holder - RAFT_HOLDER_FIRST < RAFT_MAX_NODES)
+	{
+		grant.is_held = grant.awaits_stream = true;
+		grant.holder = holder - RAFT_HOLDER_FIRST;
+		grant.is_for_switchover = grant.holder == message->from;
+		grant.since_ns = clock_now_ns();
+	}
+	LIFECYCLE_SET(grant, grant);
+}
+
+void
+restart_grant_learn(const RaftMessage *message)
+{
+	const RaftRestartReport *report = &message->restart;
+
+	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+	{
+		heard_ns[message->from] = clock_now_ns();
+		if (requests[message->from] != report->request)
+			answers[message->from] = RAFT_RESTART_UNANSWERED;
+		requests[message->from] = report->request;
+	}
+	if (message->type == RAFT_MESSAGE_HEARTBEAT || report->holder != RAFT_HOLDER_UNTOLD)
+		learn_holder(message);
+	if (message->type != RAFT_MESSAGE_HEARTBEAT)
+		return;
+	if (own_request != 0 && report->holder == RAFT_HOLDER_UNTOLD)
+		take_answer(own_request, RAFT_RESTART_GRANTED);
+	else if (own_request != 0 && report->request == own_request)
+		take_answer(own_request, report->answer);
+}
+
+void
+restart_grant_tell(RaftMessage *message)
+{
+	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+		message->restart.request = own_request;
+	if (message->type == RAFT_MESSAGE_HEARTBEAT || message->type == RAFT_MESSAGE_RESIGN ||
+		message->type == RAFT_MESSAGE_TIMEOUT_NOW)
+		message->restart.holder = told_holder;
+	if (message->type != RAFT_MESSAGE_HEARTBEAT)
+		return;
+	message->restart.request = requests[message->to];
+	message->restart.answer = answers[message->to];
+}
+
+/* ----------
+ * The leader
+ * ----------
+ */
+
+/* Returns the older of two marks, so that a node that keeps up has had the time to reach it. */
+static Mark
+advance_marks(const RaftView *view, uint64 now_ns)
+{
+	static Mark older;
+	static Mark newer;
+	uint64		period_ns = Max(MARK_PERIOD_NS, RAFT_FRESH_HEARTBEATS * view->timings.heartbeat_interval_ns);
+	Mark		present = {now_ns, view->data.state == RAFT_DATA_PRIMARY ? view->data.position.lsn : InvalidXLogRecPtr};
+
+	if (now_ns - newer.at_ns >= period_ns)
+	{
+		older = now_ns - newer.at_ns < 2 * period_ns ? newer : present;
+		newer = present;
+	}
+	return older;
+}
+
+/* The node's own stream is a loss even if it lags. */
+static RaftRestartAnswer
+find_objection(AvailabilityFacts facts, int32 id, FollowerStatus own_stream)
+{
+	const RaftMembership *membership = facts.membership;
+	Verdict    *verdicts = palloc0(RAFT_MAX_NODES * sizeof(Verdict));
+
+	facts.followers[id] = own_stream;
+	availability_verdicts(&facts, verdicts);
+	if (verdicts[id].is_dispensable || verdicts[id].is_needed_anyway)
+		return RAFT_RESTART_GRANTED;
+	if (membership->members[id].role == RAFT_NODE_VOTER &&
+		membership_count_wanted(membership, RAFT_NODE_VOTER) <= membership->min_copies)
+		return RAFT_RESTART_LACKS_COPIES;
+	return verdicts[id].lack == READINESS_LACKS_MAJORITY ? RAFT_RESTART_LACKS_MAJORITY : RAFT_RESTART_LACKS_STANDBYS;
+}
+
+/*
+ * The findings are patient with a node that has just hung, or lags.  But commits would wait for it,
+ * so here it counts only if it has answered, and has confirmed WAL, since the mark.
+ */
+static void
+gather_nodes(const PublishedState *published, GrantFacts *facts)
+{
+	RaftMembership membership = members_current()->membership;
+	AvailabilityFacts availability = availability_facts_gather(published, &membership, facts->now_ns);
+	RaftPeerView *peers = palloc(sizeof(published->peers));
+	Mark		mark = advance_marks(&published->raft, facts->now_ns);
+	FollowerStatus streams[RAFT_MAX_NODES];
+
+	memcpy(streams, availability.followers, sizeof(streams));
+	availability.peers = memcpy(peers, published->peers, sizeof(published->peers));
+	for (int32 id = 0; id < membership.count; id++)
+	{
+		GrantNode  *node = &facts->nodes[id];
+
+		if (membership_role(&membership, id) == RAFT_NODE_NONE || id == config_node_id)
+			continue;
+		node->is_member = true;
+		node->heard_ns = heard_ns[id];
+		node->request = requests[id];
+		node->votes = heard_ns[id] >= mark.at_ns && !peers[id].abstains;
+		if (heard_ns[id] < mark.at_ns)
+			peers[id].last_heard_ns = 0;
+		if (walsenders_flushed_by(id) < mark.flushed)
+			availability.followers[id] = FOLLOWER_ABSENT;
+		node->confirms = availability.followers[id] == FOLLOWER_STREAMING;
+	}
+	for (int32 id = 0; id < membership.count; id++)
+	{
+		if (facts->nodes[id].request != 0 && heard_ns[id] >= mark.at_ns)
+			facts->nodes[id].objection = find_objection(availability, id, streams[id]);
+	}
+
+	/* pg_leader_restart() has made sure that no other node may take over. */
+	facts->nodes[config_node_id] = (GrantNode)
+	{
+		true, facts->now_ns, own_request, true, true, RAFT_RESTART_GRANTED
+	};
+}
+
+static bool
+is_primary_changing(const RaftView *view, const Lifecycle *life, uint64 now_ns)
+{
+	static uint64 prepared_until_ns = 0;
+
+	if (life->switchover.goal >= SWITCHOVER_PREPARE && life->switchover.verdict != SWITCHOVER_REFUSED)
+		prepared_until_ns = now_ns + PREPARED_NS;
+	return now_ns < prepared_until_ns ||
+		(life->state != SERVER_PRIMARY && clock_elapsed_ns(view->since_ns, now_ns) < CHANGE_LIMIT_NS);
+}
+
+static bool
+has_requests(void)
+{
+	static const uint8 none[RAFT_MAX_NODES];
+
+	return own_request != 0 || memcmp(requests, none, sizeof(none)) != 0;
+}
+
+static void
+lead(const PublishedState *published, Lifecycle *life, uint64 now_ns)
+{
+	bool		is_changing = is_primary_changing(&published->raft, life, now_ns);
+	RestartGrant former = life->grant;
+
+	/* A node that was lost while it asked would be judged in each turn. */
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		if (requests[id] != 0 && now_ns - heard_ns[id] >= GRANT_SILENCE_NS)
+			requests[id] = 0;
+	}
+	if (life->grant.is_held || has_requests())
+	{
+		GrantFacts *facts = palloc0(sizeof(GrantFacts));
+
+		facts->now_ns = now_ns;
+		facts->is_changing = is_changing;
+		gather_nodes(published, facts);
+		grant_rules_decide(&life->grant, facts, answers);
+	}
+	if (life->grant.since_ns != former.since_ns || life->grant.request != former.request)
+		LIFECYCLE_SET(grant, life->grant);
+	if (life->grant.is_held && life->grant.since_ns != former.since_ns)
+		ereport(LOG,
+				(errmsg("granting a restart to node %d", life->grant.holder)));
+	if (own_request != 0)
+		take_answer(own_request, answers[config_node_id]);
+}
+
+static uint8
+name_holder(const Lifecycle *life)
+{
+	bool		hands_over = life->switchover.goal == SWITCHOVER_RESIGN && life->switchover.verdict != SWITCHOVER_REFUSED;
+
+	if (hands_over && (!life->grant.is_held || life->grant.is_for_switchover))
+		return RAFT_HOLDER_FIRST + config_node_id;
+	return life->grant.is_held ? RAFT_HOLDER_FIRST + life->grant.holder : RAFT_HOLDER_NONE;
+}
+
+/* After a switchover, other findings tell of the former primary. */
+static void
+post_note(const Lifecycle *life, bool leads)
+{
+	static bool has_note = true;
+	const char *text = "";
+
+	if (own_request != 0 && life->restart.answer > RAFT_RESTART_GRANTED)
+	{
+		const char *reason = describe(life);
+
+		text = psprintf("A restart of this node waits: %c%s", pg_tolower((unsigned char) reason[0]), reason + 1);
+	}
+	else if (leads && life->grant.is_held && !life->grant.is_for_switchover)
+		text = psprintf("A restart is granted to node %d, and no other until it is back.", life->grant.holder);
+	if (has_note || text[0] != '\0')
+		failover_note_set(NOTE_RESTART, text);
+	has_note = text[0] != '\0';
+}
+
+void
+restart_grant_watch(const PublishedState *published)
+{
+	static uint64 led_term = 0;
+	Lifecycle	life = lifecycle_read();
+	uint64		now_ns = clock_now_ns();
+	bool		leads = published->raft.role == RAFT_LEADER;
+
+	own_request = now_ns < life.restart.until_ns && !(leads && life.restart.is_of_standby) ? life.restart.number : 0;
+	if (leads && led_term != published->raft.term)
+	{
+		led_term = published->raft.term;
+		memset(heard_ns, 0, sizeof(heard_ns));
+		memset(requests, 0, sizeof(requests));
+	}
+	if (leads)
+		lead(published, &life, now_ns);
+	told_holder = name_holder(&life);
+	post_note(&life, leads);
+}
