@@ -89,6 +89,7 @@ typedef struct Ctl
 	uid_t		node_user;		/* and CtlServer.user for that */
 	CtlMember  *members;		/* in the order of IDs; see cluster/members.h */
 	int			member_count;
+	int64		began_us;		/* the start of the program */
 	int64		limit_us;		/* for each node */
 	int64		timeout_us;		/* of waiting and acting; -1: not given */
 	int64		watch_us;		/* between two looks; 0: look once */
@@ -111,6 +112,8 @@ typedef struct Ctl
 	int64		pause_timeout_us;	/* this and the rest: of a switchover */
 	struct CtlPooler *poolers;
 	int			pooler_count;
+	int			replaced_primary_id;	/* nothing is to do unless that is
+										 * still the primary; -1: any */
 	SimpleStringList zones;
 } Ctl;
 

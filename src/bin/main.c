@@ -64,9 +64,14 @@ find_members(Ctl *ctl, const SimpleStringList *others)
 }
 
 static CtlExit
-resolve_name(Ctl *ctl)
+resolve_name(Ctl *ctl, const CtlCommand *command)
 {
 	if ((ctl->node_id = ctl_members_lookup(ctl, ctl->node_name)) >= 0)
+		return CTL_YES;
+
+	/* The same command on another host may have been faster. */
+	if (ctl->member_count > 0 && command->run == ctl_commands_remove &&
+		(ctl->node_id = ctl_members_find_former(ctl, -1, ctl->node_name)) >= 0)
 		return CTL_YES;
 	if (ctl->member_count > 0)
 	{
@@ -83,15 +88,16 @@ resolve_name(Ctl *ctl)
 
 /* Completes the servers, and finds the node that is named. */
 static CtlExit
-prepare(Ctl *ctl, CtlScope scope)
+prepare(Ctl *ctl, const CtlCommand *command)
 {
+	CtlScope	scope = command->scope;
 	SimpleStringList others = ctl_login_find(ctl);
 	CtlExit		status = CTL_YES;
 
 	if (scope == CTL_SCOPE_CLUSTER || ctl->node_name)
 		find_members(ctl, &others);
 	if (ctl->node_name)
-		status = resolve_name(ctl);
+		status = resolve_name(ctl, command);
 	while (scope == CTL_SCOPE_SERVERS && ctl->count > ctl->servers->count)
 		ctl_query_end(&ctl->nodes[--ctl->count], 1);
 	return status;
@@ -118,6 +124,8 @@ run_with_servers(const CtlArguments *arguments)
 		ctl_arguments_refuse();
 	}
 
+	ctl.began_us = ctl_query_now_us();
+	ctl.replaced_primary_id = -1;
 	ctl.servers = servers;
 	ctl.count = servers->count;
 	ctl.nodes = pg_malloc0(servers->count * sizeof(CtlNode));
@@ -127,7 +135,7 @@ run_with_servers(const CtlArguments *arguments)
 	if (ctl.limit_us == 0)
 		ctl.limit_us = INT64CONST(1000000) * (servers->connect_timeout_s > 0 ? Min(servers->connect_timeout_s, SECONDS_MAX) : NODE_LIMIT_DEFAULT_S);
 
-	status = prepare(&ctl, arguments->command->scope);
+	status = prepare(&ctl, arguments->command);
 	if (status == CTL_YES)
 		status = end_output(arguments->command->run(&ctl));
 	ctl_query_end(ctl.nodes, ctl.count);

@@ -7,6 +7,9 @@
  * not answer in time, nobody knows whether it has done it.  The program ends after one
  * change, so not every text is freed.
  *
+ * A command may run on all hosts at once.  The leader makes one change of the membership after the
+ * other, and a run that finds its change made has succeeded.  Changes of the leader take turns.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
@@ -14,6 +17,7 @@
 #include "bin/cluster/extension.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
+#include "bin/cluster/turn.h"
 #include "bin/output/json.h"
 #include "bin/output/message.h"
 #include "common/logging.h"
@@ -29,6 +33,14 @@
 #define UNDEFINED_FUNCTION		"42883"
 
 #define RESUME					"SELECT pg_leader_alter_cluster(false, NULL::integer)"
+
+/* Without --timeout, for another run that changes the leader. */
+#define TURN_LIMIT_US			INT64CONST(60000000)
+
+/* Has that node been added, and has not started yet? */
+#define AWAITED_QUERY \
+"SELECT node_id FROM pg_leader_nodes AS n JOIN pg_leader_peers AS p USING (node_id)" \
+" WHERE lower(n.address) = lower(%s) AND wanted_role = lower(%s) AND last_heard IS NULL AND NOT n.is_self"
 
 /* A fixed list has the ID 0, also on a node that has yet to learn that it was stored. */
 #define WITH_CLUSTER_ID			"SELECT *, nullif(" CTL_CLUSTER_ID ", '0') AS cluster_id FROM (%s) AS leader"
@@ -313,16 +325,23 @@ hand_over(Ctl *ctl, const CtlSummary *summary, const char *statement,
 	return -1;
 }
 
+static const CtlTurn *
+take_turn(const Ctl *ctl)
+{
+	return ctl_turn_take(ctl, "switchover", ctl->timeout_us >= 0 ? ctl->timeout_us : TURN_LIMIT_US, NULL);
+}
+
 CtlExit
 ctl_commands_transfer(Ctl *ctl)
 {
 	Outcome		outcome = {.status = CTL_YES,.key = "leader_id"};
 	CtlSummary	summary;
-	CtlNode    *leader = find_leader(ctl, &summary, &outcome);
+	CtlNode    *leader;
 	char	   *statement;
 	int			next_id;
 
-	if (!leader)
+	(void) take_turn(ctl);
+	if ((leader = find_leader(ctl, &summary, &outcome)) == NULL)
 		return tell(ctl, NULL, &outcome);
 	if (summary.leadership == CTL_LEADERSHIP_HELD &&
 		summary.leader_id == ctl->node_id)
@@ -352,11 +371,23 @@ ctl_commands_step_down(Ctl *ctl)
 {
 	Outcome		outcome = {.status = CTL_YES,.key = "successor"};
 	CtlSummary	summary;
-	CtlNode    *leader = find_leader(ctl, &summary, &outcome);
+	const CtlTurn *turn = take_turn(ctl);
+	CtlNode    *leader;
 	int64		limit_us = ctl->timeout_us < 0 ? ctl->limit_us : ctl->timeout_us;
 	int			next_id;
 
-	if (!leader)
+	if (turn->is_shared && turn->leader_id >= 0)
+	{
+		if (!ask_who_leads(ctl, &summary, &outcome))
+			return tell(ctl, NULL, &outcome);
+		if (summary.answered_count > 0 &&
+			(summary.leader_id != turn->leader_id || summary.leadership != CTL_LEADERSHIP_HELD))
+		{
+			outcome.sentence = psprintf("node %d has stepped down meanwhile", turn->leader_id);
+			return tell(ctl, NULL, &outcome);
+		}
+	}
+	if ((leader = find_leader(ctl, &summary, &outcome)) == NULL)
 		return tell(ctl, NULL, &outcome);
 
 	/* A primary first checks its successor and drains its sessions. */
@@ -480,12 +511,16 @@ fail(const Ctl *ctl, Outcome *outcome, CtlNode *node, bool has_failover)
 		outcome->status = CTL_CANNOT_TELL;
 }
 
-/* Returns the leader with its answer, or NULL if the change has failed. */
+/* Returns the leader's row if another run has made the change that it has just refused; or NULL. */
+typedef const CtlNode *(*MadeBefore) (const Ctl *ctl, const CtlNode *leader);
+
+/* Returns the leader with its answer, or NULL if the change has failed.  "made_before" may be NULL. */
 static const CtlNode *
-ask_leader(Ctl *ctl, const char *statement, Outcome *outcome)
+ask_leader(Ctl *ctl, const char *statement, MadeBefore made_before, Outcome *outcome)
 {
 	CtlSummary	summary;
 	CtlNode    *leader = find_leader(ctl, &summary, outcome);
+	const CtlNode *former;
 	bool		has_failover;
 
 	if (!leader)
@@ -509,6 +544,8 @@ ask_leader(Ctl *ctl, const char *statement, Outcome *outcome)
 	(void) act(ctl, leader, statement, limit_of(ctl, leader));
 	if (leader->state == CTL_ANSWERED)
 		return leader;
+	if (made_before && leader->state == CTL_REFUSED && (former = made_before(ctl, leader)) != NULL)
+		return former;
 	fail(ctl, outcome, leader, has_failover);
 	return NULL;
 }
@@ -520,7 +557,7 @@ make_change(Ctl *ctl, const char *statement, const char *sentence)
 
 	if (ctl->node_id >= 0)
 		outcome.value = psprintf("%d", ctl->node_id);
-	if (ask_leader(ctl, statement, &outcome))
+	if (ask_leader(ctl, statement, NULL, &outcome))
 		outcome.sentence = pg_strdup(sentence);
 	return tell(ctl, NULL, &outcome);
 }
@@ -532,13 +569,30 @@ ctl_commands_store_membership(Ctl *ctl)
 					   "the membership is stored; the cluster cannot go back to pg_leader 0.2");
 }
 
+static const char *
+role_to_add(const Ctl *ctl)
+{
+	return quote(ctl->local->role ? ctl->local->role : "voter");
+}
+
+/* A MadeBefore. */
+static const CtlNode *
+was_added(const Ctl *ctl, const CtlNode *leader)
+{
+	CtlNode    *answer = pg_malloc0(sizeof(CtlNode));
+
+	answer->server = leader->server;
+	ctl_query_ask(ctl->servers, answer, 1, psprintf(AWAITED_QUERY, quote(ctl->address), role_to_add(ctl)),
+				  ctl_query_now_us() + ctl->limit_us, NULL, NULL);
+	return ctl_view_field(answer, 0) ? answer : NULL;
+}
+
 CtlExit
 ctl_commands_add(Ctl *ctl)
 {
 	Outcome		outcome = {.status = CTL_YES,.key = "node_id"};
-	const char *statement = psprintf("SELECT pg_leader_add_node(%s::text, %s::text)", quote(ctl->address),
-									 quote(ctl->local->role ? ctl->local->role : "voter"));
-	const CtlNode *leader = ask_leader(ctl, statement, &outcome);
+	const char *statement = psprintf("SELECT pg_leader_add_node(%s::text, %s::text)", quote(ctl->address), role_to_add(ctl));
+	const CtlNode *leader = ask_leader(ctl, statement, was_added, &outcome);
 
 	if (leader)
 	{
@@ -588,11 +642,25 @@ ctl_commands_alter(Ctl *ctl)
 								"; \"nodes\" shows when it has its role" : ""));
 }
 
+/* A MadeBefore.  The node was a member when this run began, or has left its name behind. */
+static const CtlNode *
+was_removed(const Ctl *ctl, const CtlNode *leader)
+{
+	bool		was_member = ctl_members_lookup(ctl, ctl_members_name(ctl, ctl->node_id)) == ctl->node_id;
+
+	if (!is_refused_for(leader, REFUSAL_NO_SUCH_NODE, "pg_leader_nodes"))
+		return NULL;
+	return was_member || ctl_members_find_former(ctl, ctl->node_id, NULL) >= 0 ? leader : NULL;
+}
+
 CtlExit
 ctl_commands_remove(Ctl *ctl)
 {
-	return make_change(ctl, psprintf("SELECT pg_leader_remove_node(%d)", ctl->node_id),
-					   psprintf("node %d was removed; its server can be stopped", ctl->node_id));
+	Outcome		outcome = {CTL_YES, "node_id", psprintf("%d", ctl->node_id)};
+
+	if (ask_leader(ctl, psprintf("SELECT pg_leader_remove_node(%d)", ctl->node_id), was_removed, &outcome))
+		outcome.sentence = psprintf("node %d was removed; its server can be stopped", ctl->node_id);
+	return tell(ctl, NULL, &outcome);
 }
 
 CtlExit
@@ -677,7 +745,7 @@ ctl_commands_resume(Ctl *ctl)
 	if (!await_verdict(ctl, &summary, &outcome))
 		return tell(ctl, NULL, &outcome);
 	if (!summary.told_by || summary.leadership != CTL_LEADERSHIP_NONE || !ask_voters(ctl, summary.told_by, &outcome))
-		(void) ask_leader(ctl, RESUME, &outcome);
+		(void) ask_leader(ctl, RESUME, NULL, &outcome);
 	if (outcome.status == CTL_YES)
 		outcome.sentence = pg_strdup("the cluster is resumed");
 	return tell(ctl, NULL, &outcome);

@@ -85,6 +85,34 @@ ctl_members_lookup(const Ctl *ctl, const char *name)
 	return -1;
 }
 
+/* A node keeps its name when it is removed; see sql/sql_names.c. */
+int
+ctl_members_find_former(const Ctl *ctl, int node_id, const char *name)
+{
+	CtlNode    *nodes = pg_malloc0(ctl->count * sizeof(CtlNode));
+	int			found = -1;
+
+	for (int i = 0; i < ctl->count; i++)
+		nodes[i].server = ctl->nodes[i].server;
+	ctl_query_ask(ctl->servers, nodes, ctl->count,
+				  "SELECT substr(option_name, length('node_') + 1), option_value"
+				  " FROM pg_foreign_server, pg_options_to_table(srvoptions) WHERE srvname = 'pg_leader'",
+				  ctl_query_now_us() + ctl->limit_us, NULL, NULL);
+	for (const CtlNode *node = nodes; node < nodes + ctl->count; node++)
+	{
+		for (int row = 0; row < PQntuples(node->result); row++)
+		{
+			int			id = (int) strtol(PQgetvalue(node->result, row, 0), NULL, 10);
+
+			if (!find_member(ctl, id) && (name ? pg_strcasecmp(PQgetvalue(node->result, row, 1), name) == 0 : id == node_id))
+				found = id;
+		}
+	}
+	ctl_query_end(nodes, ctl->count);
+	pg_free(nodes);
+	return found;
+}
+
 char *
 ctl_members_name_of_host(const char *host)
 {

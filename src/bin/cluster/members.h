@@ -42,6 +42,9 @@ extern const char *ctl_members_name(const Ctl *ctl, int node_id);
 /* The ID of the node with that name, in any case; or -1. */
 extern int	ctl_members_lookup(const Ctl *ctl, const char *name);
 
+/* The ID of a removed node that had that ID, or else that name; or -1.  It asks the servers. */
+extern int	ctl_members_find_former(const Ctl *ctl, int node_id, const char *name);
+
 /* The first part of a host's name; NULL if that would not do for a node. */
 extern char *ctl_members_name_of_host(const char *host);
 

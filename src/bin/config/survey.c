@@ -24,6 +24,8 @@
 " current_setting('pg_leader.failover')::boolean AS has_data, current_setting('is_superuser')::boolean AS is_superuser," \
 " current_setting('pg_leader.priority')::integer AS priority, " CTL_STARTED_AT " AS started_at," \
 " (SELECT system_identifier FROM pg_control_system()), " CTL_CLUSTER_ID " AS cluster_id," \
+" (1000000 * extract(epoch FROM clock_timestamp() - pg_postmaster_start_time()))::bigint AS uptime, s.min_copies, s.leader_id," \
+" (SELECT string_agg(code, ' ') FROM pg_leader_findings) AS findings," \
 " EXISTS (SELECT FROM pg_settings WHERE " CTL_AWAITS_RESTART ") AS is_pending," \
 " (SELECT min(detail) FROM pg_leader_config WHERE state = '" CONFIG_REFUSED "') AS refuses," \
 " (SELECT string_agg(format(' %s ', node_id), '') FROM pg_leader_peers WHERE rank IS NOT NULL) AS successors," \
@@ -36,9 +38,18 @@
 /* That of the primary at the beginning. */
 static const char *cluster_id = "";
 
+static int64 asked_us = 0;
+
+int64
+ctl_survey_asked_us(void)
+{
+	return asked_us;
+}
+
 void
 ctl_survey_ask(Ctl *ctl)
 {
+	asked_us = ctl_query_now_us();
 	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, SURVEY_QUERY, ctl_query_now_us() + ctl->limit_us, NULL, NULL);
 	ctl_view_exclude_foreign(ctl->nodes, ctl->count, cluster_id);
 }

@@ -13,6 +13,9 @@
 /* Asks all nodes.  Each that answers has the columns of SURVEY_QUERY in survey.c. */
 extern void ctl_survey_ask(Ctl *ctl);
 
+/* When the nodes were last asked; no answer is older. */
+extern int64 ctl_survey_asked_us(void);
+
 /* A column of that answer, as by ctl_view_text(); 0 or false if there is none. */
 extern int64 ctl_survey_number(const CtlNode *node, const char *column);
 extern bool ctl_survey_is(const CtlNode *node, const char *column);

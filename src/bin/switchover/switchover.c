@@ -18,6 +18,9 @@
  * cancels the request, but that may come too late, so the command still follows it.  The
  * result is what the servers show, not what the former primary answers: that answer may be lost.
  *
+ * Runs of the command take turns (cluster/turn.h).  If the primary has changed since the first of
+ * them began, the others only point their own poolers at it.
+ *
  * With --zone, changes of roles come before and after all that (zone_move.h).
  *
  * Poolers must not stay paused if a process is killed.  So with poolers, the original process
@@ -41,7 +44,9 @@
 #include "bin/cluster/extension.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
+#include "bin/cluster/turn.h"
 #include "bin/output/json.h"
+#include "bin/output/message.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/switchover/zone_move.h"
 #include "common/logging.h"
@@ -59,6 +64,18 @@ typedef enum ForkResult
 
 #define LOOK_INTERVAL_US		INT64CONST(20000)
 #define RESUME_INTERVAL_US		200000
+
+/* For a promotion that is under way, or a successor that has just started. */
+#define SETTLE_LIMIT_US			INT64CONST(10000000)
+
+/* A measured pause that is longer may include a wait during which writes went on. */
+#define BRIEF_PAUSE_US			INT64CONST(1000000)
+
+/* How long ago the former primary stopped accepting writes, as the new one knows. */
+#define STOP_QUERY \
+"SELECT " CTL_IF_MAY_CALL("pg_leader_get_primary_changes()", \
+	"(SELECT (1000000 * extract(epoch FROM clock_timestamp() - changed_at + writes_stopped))::bigint" \
+	" FROM pg_leader_get_primary_changes() WHERE term = " INT64_FORMAT " AND old_primary_id = %d)", "NULL")
 
 /* A request whose connection broke may take so long to show at the server. */
 #define IN_FLIGHT_US			INT64CONST(1000000)
@@ -84,6 +101,7 @@ typedef struct Switchover
 	Ctl		   *ctl;
 	char	   *look_query;
 	volatile Progress *progress;
+	CtlTurn    *turn;
 	const RaftNodeRole *zone_roles; /* if any voter of a zone will do; or NULL */
 
 	CtlPoolerTarget former;		/* node_id is -1 while unknown, as in the next */
@@ -309,6 +327,18 @@ has_answered(const Ctl *ctl, int node_id)
 	return false;
 }
 
+/* Why the server of that node has not answered; NULL if no server is known to be that node's. */
+static const char *
+failure_of(const Ctl *ctl, int node_id)
+{
+	for (int i = 0; i < ctl->count; i++)
+	{
+		if (ctl->nodes[i].server->node_id == node_id)
+			return ctl->nodes[i].message;
+	}
+	return NULL;
+}
+
 static bool
 is_one_cluster(Switchover *run, const CtlNode *primary, const CtlNode *rival)
 {
@@ -323,6 +353,30 @@ is_one_cluster(Switchover *run, const CtlNode *primary, const CtlNode *rival)
 	return true;
 }
 
+/* Is there no primary only because an election or a promotion is not over? */
+static bool
+is_changing(const Switchover *run)
+{
+	const Ctl  *ctl = run->ctl;
+	const CtlNode *primary = ctl_view_find_primary(ctl->nodes, ctl->count, NULL);
+	bool		has_failover = false;
+
+	for (int i = 0; i < ctl->count; i++)
+		has_failover |= ctl_view_has_failover(&ctl->nodes[i]);
+	return has_failover && !primary && (run->turn->is_shared || ctl_view_some_leads(ctl->nodes, ctl->count, NULL));
+}
+
+/* Returns false, without a look, if there is no time left. */
+static bool
+look_again(Switchover *run, int64 end_us)
+{
+	if (is_interrupted() || ctl_query_now_us() >= end_us)
+		return false;
+	pg_usleep(LOOK_INTERVAL_US);
+	look(run, run->ctl->nodes, run->ctl->count);
+	return true;
+}
+
 /* Waits for all servers, or one of another cluster could pass for the successor. */
 static bool
 find_primary(Switchover *run)
@@ -331,9 +385,12 @@ find_primary(Switchover *run)
 	int			answered = 0;
 	const CtlNode *primary;
 	const CtlNode *rival;
+	int64		end_us = deadline(ctl, SETTLE_LIMIT_US);
 
 	run->former.node_id = -1;
 	look(run, ctl->nodes, ctl->count);
+	while (is_changing(run) && look_again(run, end_us))
+		;
 	for (int i = 0; i < ctl->count; i++)
 	{
 		const CtlNode *node = &ctl->nodes[i];
@@ -359,6 +416,7 @@ find_primary(Switchover *run)
 		ctl_print_failure(&ctl->nodes[i]);
 	return fail(run, answered == ctl->count ? CTL_NO : CTL_CANNOT_TELL,
 				pg_strdup("no server has reported that it accepts writes"), NULL,
+				ctl->member_count > 0 ? "\"pg_leaderctl list\" shows why there is no primary." :
 				"Name the servers of all nodes.  \"status\" shows whether there is a primary.");
 }
 
@@ -464,10 +522,16 @@ prepare(Switchover *run)
 	ctl_query_end(former, 1);
 	if (!has_answered(ctl, run->successor_id))
 		look(run, ctl->nodes, ctl->count);
+
+	/* A server that has just restarted streams before it accepts sessions. */
+	end_us = deadline(ctl, SETTLE_LIMIT_US);
+	while (!has_answered(ctl, run->successor_id) && failure_of(ctl, run->successor_id) && look_again(run, end_us))
+		;
 	return has_answered(ctl, run->successor_id) ||
 		fail(run, CTL_NO,
 			 psprintf("node %d is not among the servers that answer", run->successor_id),
-			 NULL, "Name the servers of all nodes.");
+			 failure_of(ctl, run->successor_id),
+			 failure_of(ctl, run->successor_id) ? "Try again when it accepts this login." : "Name the servers of all nodes.");
 }
 
 static bool
@@ -668,12 +732,45 @@ judge(Switchover *run)
 		pg_log_warning("node %d became the primary, not node %d", primary_id, run->successor_id);
 }
 
+/* The primary may have waited for transactions, for replay or for a restart, while writes went on. */
+static void
+correct_pause(Switchover *run)
+{
+	CtlNode    *node = &run->ctl->nodes[run->primary_index];
+	int64		asked_us = ctl_query_now_us();
+	char	   *query;
+
+	if (run->ctl->pooler_count > 0 || run->primary.node_id < 0 || run->primary.term == run->former.term ||
+		run->resumed_us - run->stopped_us < BRIEF_PAUSE_US)
+		return;
+	query = psprintf(STOP_QUERY, run->primary.term, run->former.node_id);
+	ctl_query_ask(run->ctl->servers, node, 1, query, asked_us + run->ctl->limit_us, NULL, NULL);
+	pg_free(query);
+	if (ctl_view_field(node, 0))
+		run->stopped_us = Min(Max(run->stopped_us, asked_us - ctl_view_number(node, 0, 0)), run->resumed_us);
+}
+
+/* Has the primary that was to go been replaced while this run waited? */
+static bool
+is_replaced(const Switchover *run)
+{
+	int			replaced_id = run->ctl->replaced_primary_id;
+
+	if (replaced_id < 0 && run->turn->is_shared)
+		replaced_id = run->turn->leader_id;
+	return run->ctl->node_id < 0 && replaced_id >= 0 && replaced_id != run->former.node_id;
+}
+
 static void
 change_primary(Switchover *run)
 {
 	Ctl		   *ctl = run->ctl;
 
-	if (!find_primary(run) || !check_poolers(run))
+	if (!find_primary(run))
+		return;
+	if (is_replaced(run))
+		ctl->node_id = run->former.node_id;
+	if (!check_poolers(run))
 		return;
 	if (ctl->node_id == run->former.node_id)
 	{
@@ -696,6 +793,7 @@ change_primary(Switchover *run)
 		if (request(run, end_us) && ctl->pooler_count > 0 && run->primary.term != run->former.term)
 			repoint_poolers(run, end_us);
 		resume_poolers(run);
+		correct_pause(run);
 		judge(run);
 	}
 	else
@@ -750,10 +848,12 @@ change_zone(Switchover *run)
 static void
 switch_over(Switchover *run)
 {
+	run->turn = ctl_turn_take(run->ctl, "switchover", deadline(run->ctl, PREPARE_LIMIT_US) - ctl_query_now_us(), is_interrupted);
 	if (run->ctl->zones.head)
 		change_zone(run);
 	else
 		change_primary(run);
+	ctl_turn_end(run->turn);
 }
 
 /* Finishes for a worker that has died, whose connections have gone with it. */
@@ -770,15 +870,6 @@ clean_up(Switchover *run)
 	resume_poolers(run);
 	(void) fail(run, CTL_CANNOT_TELL, pg_strdup("the process that ran the switchover has died"),
 				NULL, "Check \"status\".");
-}
-
-/* Scripts may match the result's words, so only a terminal also gets the name. */
-static char *
-node_text(const Switchover *run, int node_id)
-{
-	if (!isatty(STDOUT_FILENO) || run->ctl->member_count == 0)
-		return psprintf("%d", node_id);
-	return psprintf("%d (%s)", node_id, ctl_members_name(run->ctl, node_id));
 }
 
 /* --- the result ----------------------------------------------------------- */
@@ -821,14 +912,13 @@ tell(const Switchover *run)
 	else if (run->ctl->quiet)
 		return;
 	else if (measured && run->primary.node_id >= 0 && run->primary.term != run->former.term)
-		printf("node %s is the primary; writes stopped for at most %s s\n",
-			   node_text(run, run->primary.node_id), seconds);
+		ctl_message_print("node %d is the primary; writes stopped for at most %s s\n", run->primary.node_id, seconds);
 	else if (run->status == CTL_YES && run->primary.node_id >= 0)
-		printf("node %s is already the primary%s\n", node_text(run, run->primary.node_id),
-			   run->ctl->pooler_count == 0 ? "" :
-			   run->ctl->dry_run ? "; PgBouncer would be pointed at it" : "; PgBouncer was pointed at it");
+		ctl_message_print("node %d is already the primary%s\n", run->primary.node_id,
+					 run->ctl->pooler_count == 0 ? "" :
+					 run->ctl->dry_run ? "; PgBouncer would be pointed at it" : "; PgBouncer was pointed at it");
 	else if (run->status == CTL_YES)
-		printf("node %s can take over from node %s\n", node_text(run, run->successor_id), node_text(run, run->former.node_id));
+		ctl_message_print("node %d can take over from node %d\n", run->successor_id, run->former.node_id);
 }
 
 /* False in the supervisor if the worker has told the result. */

@@ -7,14 +7,18 @@ PgLeader::Nemesis::Configuration - changes of the shared configuration, and roll
 
   my $configuration = PgLeader::Nemesis::Configuration->new($nemesis, $database);
 
-  $configuration->begin('setting changed', $id, 0.3);
+  $configuration->begin('setting changed', [$id], 0.3);
   $database->wait_for(sub { $configuration->has_ended }, 'the command');
   note $configuration->differences;
 
 =head1 DESCRIPTION
 
 Each of these faults of L<PgLeader::Nemesis::Members> is a command of pg_leaderctl on the host
-of some node.  It runs in the background, so that it can be killed, or meet other faults.
+of some node, or on all hosts at once.  It runs in the background, so that it can be killed, or meet
+other faults.
+
+Unless other faults disturb it, a majority has to stream all the time.  Several runs that are not
+killed must restart no node twice, and change the primary at most once.
 
 A command that succeeds decides the value of its settings.  After one that does not, they
 may have the former values or the new ones, but the same on all nodes.  A command with a bad
@@ -27,7 +31,7 @@ package PgLeader::Nemesis::Configuration;
 use strict;
 use warnings;
 
-use IPC::Run;
+use PgLeader::Playbook;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 
@@ -58,8 +62,10 @@ my %faults = (
 	'setting reset'   => \&_reset,
 	'rules changed'   => \&_set_rules,
 	'bad value'       => \&_set_bad_value,
-	'rolling restart' => sub { [ 'restart', $_[0] < 0.4 ? '--pending' : () ] }
-);
+	'rolling restart' => sub { [ 'restart', $_[0] < 0.4 ? '--pending' : () ] },
+	'switchover on all hosts' => sub { ['switchover'] });
+$faults{'restart on all hosts'} = $faults{'rolling restart'};
+$faults{'setting on all hosts'} = $faults{'setting changed'};
 
 sub _set
 {
@@ -149,9 +155,9 @@ sub summary
 	  @{ $self->{count} }{qw(succeeded failed killed)};
 }
 
-=item $configuration->begin($fault, $id, $part)
+=item $configuration->begin($fault, \@ids, $part)
 
-Starts the command on the host of that node.  A number from 0 to 1 chooses its values.
+Starts the command on the hosts of these nodes.  A number from 0 to 1 chooses its values.
 
 =item $configuration->has_ended
 
@@ -167,28 +173,17 @@ Waits for the command, which nothing may disturb.  It then has to do what was as
 
 sub begin
 {
-	my ($self, $fault, $id, $part) = @_;
+	my ($self, $fault, $ids, $part) = @_;
 	my $database = $self->{database};
 	my ($arguments, %values) = $faults{$fault}->($part);
 	my $command = $self->{command} = {
 		title  => "pg_leaderctl @$arguments",
 		values => \%values,
-		is_bad => $fault eq 'bad value',
-		output => PostgreSQL::Test::Utils::tempdir() . '/output'
+		is_bad => $fault eq 'bad value'
 	};
 
-	delete local @ENV{qw(PGHOST PGPORT PGDATABASE)};
-	$self->{nemesis}->announce("node $id: $command->{title}");
-	$command->{run} = IPC::Run::start(
-		[
-			$database->launcher($id), 'pg_leaderctl',
-			'-D',                     $database->node($id)->data_dir,
-			'--node-timeout=20',      @$arguments
-		],
-		'<',
-		'/dev/null',
-		'>&',
-		$command->{output});
+	$self->{nemesis}->announce("nodes @$ids: $command->{title}");
+	$command->{play} = PgLeader::Playbook->start($database, $ids, @$arguments);
 	return;
 }
 
@@ -197,29 +192,30 @@ sub has_ended
 	my ($self) = @_;
 	my $command = $self->{command} // return 1;
 
-	return 0 if $command->{run}->pumpable;
-	$command->{run}->finish;
+	return 0 unless $command->{play}->has_ended;
 	delete $self->{command};
 
-	my $status  = $command->{run}->full_result(0);
-	my $signal  = $status & 127;
-	my $outcome = $signal ? 'killed' : $status ? 'failed' : 'succeeded';
+	my $statuses = $command->{play}->statuses;
+	my $has_succeeded = $statuses =~ /(?:^|(?<!signal) )0\b/;
+	my $outcome =
+		$statuses =~ /signal/ ? 'killed'
+	  : $statuses =~ /[1-9]/  ? 'failed'
+	  :                         'succeeded';
 
 	$self->{count}{$outcome}++;
-	$command->{has_failed} = $status != 0;
+	$command->{has_failed} = $outcome ne 'succeeded';
 	$command->{report} =
-	  "$command->{title}: $outcome: " . slurp_file($command->{output}) =~
+	  "$command->{title}: $outcome: " . $command->{play}->output =~
 	  s/\s+/ /gr;
 	$self->{nemesis}->announce($command->{report});
-	$self->{nemesis}
-	  ->report("$command->{title} has crashed with signal $signal")
-	  if $signal && $signal != 9;
+	$self->{nemesis}->report("$command->{title} has crashed with $1")
+	  if $statuses =~ /(signal (?!9\b)\d+)/;
 	$self->{nemesis}->report($command->{report})
-	  if $command->{is_bad} && $status == 0;
+	  if $command->{is_bad} && $has_succeeded;
 
 	while (my ($name, $value) = each %{ $command->{values} })
 	{
-		$self->{possible}{$name} = [] if $status == 0;
+		$self->{possible}{$name} = [] if $has_succeeded;
 		push @{ $self->{possible}{$name} }, $value;
 	}
 	return 1;
@@ -235,15 +231,25 @@ sub complete
 	  if $command->{is_bad}
 	  ? $command->{report} !~ /nothing was changed/
 	  : $command->{has_failed};
+
+	my $restarts = $command->{play}->restarts;
+	$self->{nemesis}
+	  ->report("$command->{title} has restarted the nodes $restarts times")
+	  if $restarts =~ ($command->{title} =~ /switchover/ ? qr/[2-9]|1.*1/ : qr/[2-9]/);
 	return;
 }
 
 sub kill_after
 {
 	my ($self, $seconds) = @_;
+	my ($play, $title) = @{ $self->{command} }{qw(play title)};
+	my $has_ended = PgLeader::Process::within($seconds,
+		sub { $play->look; $self->has_ended });
 
-	return if PgLeader::Process::within($seconds, sub { $self->has_ended });
-	$self->{command}{run}->signal('KILL');
+	$self->{nemesis}->report("during $title, " . $play->outages)
+	  if $play->outages =~ /only/;
+	return if $has_ended;
+	$play->signal('KILL');
 	$self->{database}
 	  ->wait_for(sub { $self->has_ended }, 'the end of pg_leaderctl');
 	return;
@@ -281,7 +287,7 @@ sub final_differences
 {
 	my ($self) = @_;
 
-	$self->begin('rolling restart', $self->{database}->wait_for_primary, 0);
+	$self->begin('rolling restart', [ $self->{database}->wait_for_primary ], 0);
 	$self->complete;
 	return $self->differences('final');
 }

@@ -308,14 +308,16 @@ sub _configure
 	my $name          = $self->_next_fault('configuration');
 	my ($place, $part, $fate, $moment) = map { $self->_draw } 1 .. 4;
 
+	my $is_restart = $name =~ /^rolling restart|^restart on/;
+
 	# Roughly how long it takes.
-	my $delay = $moment * ($name eq 'rolling restart' ? 5 : 1.2);
+	my $delay = $moment * ($is_restart ? 5 : 1.2);
 
 	$self->_wait_until_all_can_lead;
-	if ($name eq 'rolling restart')
+	if ($is_restart)
 	{
 		$configuration->begin('setting for a restart',
-			$self->{primary}, $part);
+			[ $self->{primary} ], $part);
 		$configuration->complete;
 	}
 	$self->_fail_if_asked if $fate > 0.8;
@@ -324,9 +326,13 @@ sub _configure
 
 	$self->{made}{$name}++;
 	$self->_begin_fault($name);
-	$configuration->begin($name, $hosts[ $place * @hosts ], $part);
-	return $configuration->complete           if $fate < 0.25;
-	return $configuration->kill_after($delay) if $fate < 0.45;
+	@hosts = $hosts[ $place * @hosts ] unless $name =~ /all hosts/;
+	$configuration->begin($name, \@hosts, $part);
+
+	# Only without other faults can several runs be judged, so they get more such rounds.
+	my $peace = @hosts > 1 ? 0.55 : 0.25;
+	return $configuration->complete           if $fate < $peace;
+	return $configuration->kill_after($delay) if $fate < $peace + 0.2;
 	$self->_wait_a_moment($delay);
 	$self->_fail_if_asked;
 	return;

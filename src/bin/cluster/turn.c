@@ -1,0 +1,234 @@
+/*-------------------------------------------------------------------------
+ *
+ * turn.c
+ *		Lets runs of a command that began on several hosts at once take turns.
+ *
+ * An announcement is "pg_leaderctl QUEUE TICKET ID PURPOSE LEADER BEGAN", of which the ticket is 0
+ * while the run chooses one.  BEGAN is in milliseconds by the clock of that server, so the clocks
+ * of the hosts need not agree.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <unistd.h>
+
+#include "bin/cluster/turn.h"
+#include "bin/cluster/view.h"
+#include "common/logging.h"
+
+#define PAUSE_US		50000
+
+/* A hung server may be the reason for the command, so it is soon left out. */
+#define ANSWER_LIMIT_US	INT64CONST(1000000)
+
+/*
+ * Any role can choose its application_name, so only those count that could run the command anyway.
+ * A session that has been silent for long may be that of a host that is lost.
+ */
+#define ANNOUNCE \
+"SELECT pg_leader_leader_id(), pg_leader_term(), to_hex(now_ms)," \
+" (SELECT string_agg(substr(application_name, length(prefix) + 1), ',') FROM pg_stat_activity, pg_roles AS r" \
+"  WHERE starts_with(application_name, prefix) AND application_name <> own AND r.oid = usesysid AND" \
+"   (rolsuper OR rolreplication OR rolname = session_user) AND" \
+"   (state_change < now() - interval '10 min') IS NOT TRUE)" \
+" FROM (SELECT (1000 * extract(epoch FROM now()))::bigint, 'pg_leaderctl %s ') AS given(now_ms, prefix)," \
+" set_config('application_name', prefix || '%x %08x %04x %d ' || to_hex(now_ms - " INT64_FORMAT "), false) AS own"
+
+enum
+{
+	OWN_LEADER_ID, OWN_TERM, OWN_NOW, OTHERS
+};
+
+/* What the other runs in the queue have announced. */
+typedef struct Others
+{
+	uint32		last_ticket;
+	bool		is_one_ahead;
+} Others;
+
+static CtlTurn *turns = NULL;
+
+/* The leader as the node with the latest term knows it. */
+static int
+find_leader(const CtlTurn *turn)
+{
+	const CtlNode *latest = turn->nodes;
+
+	for (const CtlNode *node = turn->nodes; node < turn->nodes + turn->count; node++)
+	{
+		if (ctl_view_field(node, OWN_LEADER_ID) && (!ctl_view_field(latest, OWN_LEADER_ID) ||
+													ctl_view_number(node, OWN_TERM, 0) > ctl_view_number(latest, OWN_TERM, 0)))
+			latest = node;
+	}
+	return (int) ctl_view_number(latest, OWN_LEADER_ID, -1);
+}
+
+/*
+ * Each run adopts the beginning of the runs that are ahead of it.  An age is taken to be of the
+ * moment of the answer, so it never grows by being passed on.
+ */
+static void
+read_others(CtlTurn *turn, const CtlNode *node, Others *others)
+{
+	char	   *list = pg_strdup(ctl_view_field(node, OTHERS));
+	int64		now_ms = strtoll(ctl_view_field(node, OWN_NOW), NULL, 16);
+
+	for (char *rest = list; rest;)
+	{
+		char	   *place = strsep(&rest, ",");
+		uint32		ticket = (uint32) strtoul(place, &place, 16);
+		uint32		id = (uint32) strtoul(place, &place, 16);
+		uint32		purpose = (uint32) strtoul(place, &place, 16);
+		int			leader_id = (int) strtol(place, &place, 10);
+		int64		age_ms = now_ms - strtoll(place, NULL, 16);
+		bool		is_ahead = ticket < turn->ticket || (ticket == turn->ticket && id < turn->id);
+
+		if (id == turn->id)
+			continue;
+		others->last_ticket = Max(others->last_ticket, ticket);
+		others->is_one_ahead |= is_ahead;
+		if (purpose != turn->purpose || ticket == 0 || (turn->ticket != 0 && !is_ahead) ||
+			age_ms < 0 || age_ms > now_ms / 2)
+			continue;
+		turn->is_shared = true;
+		turn->began_us = Min(turn->began_us, ctl_query_now_us() - 1000 * age_ms);
+		if (leader_id >= 0 && ticket < turn->adopted_ticket)
+		{
+			turn->leader_id = leader_id;
+			turn->adopted_ticket = ticket;
+		}
+	}
+	pg_free(list);
+}
+
+/* Returns how many servers have answered. */
+static int
+announce(CtlTurn *turn, int64 limit_us, Others *others)
+{
+	char	   *query = psprintf(ANNOUNCE, turn->queue, turn->ticket, turn->id, turn->purpose, turn->leader_id,
+								 (ctl_query_now_us() - turn->began_us) / 1000);
+	int			answered = 0;
+
+	memset(others, 0, sizeof(*others));
+	ctl_query_ask_some(&turn->servers, turn->nodes, turn->count, turn->is_asked, query, ctl_query_now_us() + limit_us);
+	pg_free(query);
+	for (int i = 0; i < turn->count; i++)
+	{
+		CtlNode    *node = &turn->nodes[i];
+
+		/* A pooler would give the session to another client, name and all. */
+		turn->is_asked[i] &= !node->is_pooler && !node->has_timed_out && node->state != CTL_REFUSED;
+		answered += node->state == CTL_ANSWERED;
+		if (ctl_view_field(node, OTHERS))
+			read_others(turn, node, others);
+	}
+	return answered;
+}
+
+/* Runs with the same arguments have the same purpose. */
+static uint32
+digest_purpose(const Ctl *ctl)
+{
+	const char *text = psprintf("%d %d %d", ctl->node_id, ctl->only_pending, ctl->replaced_primary_id);
+	uint32		digest = 0;
+
+	for (const SimpleStringListCell *cell = ctl->zones.head; cell; cell = cell->next)
+		text = psprintf("%s %s", text, cell->val);
+	for (; *text != '\0'; text++)
+		digest = (digest * 31 + (unsigned char) *text) % 65521;
+	return digest;
+}
+
+static void
+end_all(void)
+{
+	for (CtlTurn *turn = turns; turn; turn = turn->next)
+		ctl_turn_end(turn);
+}
+
+static CtlTurn *
+make_turn(const Ctl *ctl, const char *queue)
+{
+	CtlTurn    *turn = pg_malloc0(sizeof(CtlTurn));
+
+	turn->began_us = ctl->began_us;
+	turn->leader_id = -1;
+	turn->adopted_ticket = PG_UINT32_MAX;
+	turn->queue = queue;
+	turn->purpose = digest_purpose(ctl);
+	turn->owner = getpid();
+	turn->count = ctl->dry_run ? 0 : ctl->count;
+	turn->nodes = pg_malloc0(ctl->count * sizeof(CtlNode));
+	turn->is_asked = pg_malloc0(ctl->count * sizeof(bool));
+	for (int i = 0; i < turn->count; i++)
+	{
+		turn->nodes[i].server = ctl->nodes[i].server;
+		turn->is_asked[i] = !ctl->nodes[i].is_pooler && !ctl->nodes[i].has_timed_out;
+		turn->nodes[i].is_pooler = ctl->nodes[i].is_pooler;
+		if (ctl->nodes[i].known_failure)
+			ctl_query_exclude(&turn->nodes[i], ctl->nodes[i].known_failure);
+	}
+
+	/* Otherwise each question would replace the announcement for a moment. */
+	turn->servers = *ctl->servers;
+	turn->servers.has_application_name = true;
+	if (getentropy(&turn->id, sizeof(turn->id)) != 0)
+		turn->id = (uint32) (turn->owner ^ turn->began_us);
+	if (!turns)
+		atexit(end_all);
+	turn->next = turns;
+	return turns = turn;
+}
+
+CtlTurn *
+ctl_turn_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_interrupted) (void))
+{
+	CtlTurn    *turn = make_turn(ctl, queue);
+	int64		end_us = ctl_query_now_us() + limit_us;
+	int64		answer_us = Min(ANSWER_LIMIT_US, ctl->limit_us);
+	bool		has_told = ctl->quiet || ctl->json;
+	Others		others;
+
+	if (turn->count == 0)
+		return turn;
+	(void) announce(turn, answer_us, &others);
+	if (turn->leader_id < 0)
+		turn->leader_id = find_leader(turn);
+	turn->ticket = others.last_ticket + 1;
+	while (announce(turn, answer_us, &others) > 0 && others.is_one_ahead && ctl_query_now_us() < end_us &&
+		   !(is_interrupted && is_interrupted()))
+	{
+		if (!has_told)
+			pg_log_info("waiting for another run of \"%s\"", queue);
+		has_told = true;
+		pg_usleep(PAUSE_US);
+		answer_us = ctl->limit_us;
+	}
+	return turn;
+}
+
+void
+ctl_turn_renew(CtlTurn *turn)
+{
+	Others		others;
+
+	for (int i = 0; i < turn->count; i++)
+		turn->is_asked[i] = !turn->nodes[i].is_pooler;
+	if (turn->count > 0)
+		(void) announce(turn, ANSWER_LIMIT_US, &others);
+}
+
+/* A session outlasts its connection by a moment, in which the next command might join this run. */
+void
+ctl_turn_end(CtlTurn *turn)
+{
+	if (turn->count == 0 || turn->owner != getpid())
+		return;
+	for (int i = 0; i < turn->count; i++)
+		turn->is_asked[i] = turn->nodes[i].state == CTL_ANSWERED;
+	ctl_query_ask_some(&turn->servers, turn->nodes, turn->count, turn->is_asked,
+					   "SELECT set_config('application_name', 'pg_leaderctl', false)", ctl_query_now_us() + ANSWER_LIMIT_US);
+	ctl_query_end(turn->nodes, turn->count);
+	turn->count = 0;
+}
