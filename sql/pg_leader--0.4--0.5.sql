@@ -58,3 +58,11 @@ CREATE VIEW pg_leader_readiness AS
 COMMENT ON VIEW pg_leader_readiness IS
 'whether each node can take over, and whether the cluster can do without it';
 GRANT SELECT ON pg_leader_readiness TO pg_monitor;
+
+CREATE FUNCTION pg_leader_prepare_restart()
+RETURNS void
+AS 'MODULE_PATHNAME', 'pg_leader_prepare_restart'
+LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pg_leader_prepare_restart() IS
+'wait until the primary grants that this server goes down';
+REVOKE ALL ON FUNCTION pg_leader_prepare_restart() FROM PUBLIC;

@@ -10,3 +10,5 @@ DROP FUNCTION pg_leader_confirm_config(bigint);
 DROP FUNCTION pg_leader_get_proposal();
 DROP VIEW pg_leader_readiness;
 DROP FUNCTION pg_leader_get_readiness();
+
+DROP FUNCTION pg_leader_prepare_restart();
