@@ -42,6 +42,7 @@ static const struct
 	{"28", "ClientAuthentication, ", LOGIN_FAILURE_CERTIFICATE},
 	{"53300", "max_wal_senders", LOGIN_FAILURE_NO_WAL_SENDER},
 	{"53300", "", LOGIN_FAILURE_FULL},
+	{"53200", "", LOGIN_FAILURE_EXHAUSTED},
 	{"25P04", "", LOGIN_FAILURE_TRANSACTION_TIMEOUT},
 
 	/* Poolers have one code for everything, but speak only English. */

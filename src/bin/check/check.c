@@ -14,7 +14,8 @@
 
 static const char *const peers_query =
 "SELECT node_id, host, port, reachable, priority, standing,"
-" substring(note FROM 'datagrams from it are dropped: (.*)')"
+" substring(note FROM 'datagrams from it are dropped: (.*)'),"
+" regexp_replace(substring(current_setting('cluster_name') FROM '^[0-9]+/[a-zA-Z0-9_]+$'), '/', '-')"
 " FROM pg_leader_peers";
 
 typedef enum PeerColumn
@@ -25,7 +26,8 @@ typedef enum PeerColumn
 	PEER_REACHABLE,				/* empty while the ticker does not run */
 	PEER_PRIORITY,
 	PEER_STANDING,
-	PEER_DROP_REASON			/* for servers without records */
+	PEER_DROP_REASON,			/* for servers without records */
+	PEER_DEBIAN_CLUSTER			/* of the server that is asked, as "15-main" */
 } PeerColumn;
 
 /* --- each server's own status --------------------------------------------- */
@@ -118,6 +120,7 @@ check_status(CtlCheck *check)
 			ctl_check_add_failure(check, "node", server);
 			check->silent_count++;
 			check->servers[server].is_unreachable = ctl->nodes[server].state == CTL_UNREACHABLE;
+			check->servers[server].failure = ctl->nodes[server].failure;
 		}
 	}
 	for (int server = 0; server < ctl->count; server++)
@@ -196,6 +199,20 @@ check_udp(CtlCheck *check, int server, int peer)
 									 peer_field(check, server, peer, PEER_PORT)));
 }
 
+/* A server that is down cannot tell how it is started, but its host is probably like the others. */
+static const char *
+find_start_command(CtlCheck *check)
+{
+	for (int server = 0; server < check->ctl->count; server++)
+	{
+		const char *cluster = ctl_view_field(&check->ctl->nodes[server], PEER_DEBIAN_CLUSTER);
+
+		if (cluster)
+			return ctl_check_text(check, "sudo systemctl start postgresql@%s", cluster);
+	}
+	return "pg_ctl start";
+}
+
 /* A node for which no given server answers. */
 static void
 check_absent(CtlCheck *check, int id)
@@ -217,11 +234,12 @@ check_absent(CtlCheck *check, int id)
 		check->nodes[id].obstacle = "is down or cut off";
 		finding = ctl_check_add(check, FINDING_NODE_DOWN, CTL_NONE, id,
 								ctl_check_text(check, "node %d%s is down or cut off: no node hears it", id, is_replica ? ", a replica," : ""),
-								ctl_check_text(check, "Start its server.  If that runs, open UDP port %s on %s in the firewall.",
+								ctl_check_text(check, "Start its server, with \"%s\" on its host.  If that runs, open UDP port %s on %s in the firewall.",
+											   check->start_command,
 											   peer_field(check, witness, id, PEER_PORT),
 											   peer_field(check, witness, id, PEER_HOST)));
-		if (check->is_stored)
-			finding->remedy = ctl_check_text(check, "%s  If it is permanently lost, run \"pg_leaderctl remove %d\".", finding->remedy, id);
+		if (check->is_stored && check->leader_id != CTL_NONE)
+			finding->remedy = ctl_check_text(check, "%s  %s", finding->remedy, ctl_check_loss_remedy(check, id));
 		if (check->leader_id == CTL_NONE || check->leader_id == id)
 			finding->severity = SEVERITY_CRITICAL;
 	}
@@ -251,12 +269,9 @@ check_node(CtlCheck *check, int id)
 
 /* --- one finding for a node that is down ---------------------------------- */
 
-/*
- * The node of a server that cannot be reached, or CTL_NONE.  The user may have named it by
- * another address, but if only one server and one node are missing, they belong together.
- */
-static int
-guess_node(const CtlCheck *check, int server)
+/* The user may have named it by another address, but if only one server and one node are missing, they belong together. */
+int
+ctl_check_guess_node(const CtlCheck *check, int server)
 {
 	int			found = CTL_NONE;
 	int			absent = 0;
@@ -281,7 +296,7 @@ merge_into_node_down(CtlCheck *check, const CtlFinding *finding)
 	const Finding *record = &finding->record;
 	bool		is_silence = finding->server != CTL_NONE && check->servers[finding->server].is_unreachable;
 	Finding    *down = ctl_check_reported(check, FINDING_NODE_DOWN,
-										  is_silence ? guess_node(check, finding->server) : record->node_id);
+										  is_silence ? ctl_check_guess_node(check, finding->server) : record->node_id);
 
 	if (!down || record->code == FINDING_NODE_DOWN || record->code == FINDING_UDP_REJECTED)
 		return false;
@@ -332,6 +347,7 @@ make_overview(Ctl *ctl, bool is_probing)
 	if (!check_status(check))
 		return check;
 	ctl_check_ask(check, "udp", peers_query);
+	check->start_command = find_start_command(check);
 	for (int id = 0; id < check->membership.count; id++)
 	{
 		if (check->membership.members[id].role != RAFT_NODE_NONE)
@@ -357,7 +373,10 @@ make_overview(Ctl *ctl, bool is_probing)
 CtlCheck *
 ctl_check_overview(Ctl *ctl)
 {
-	return make_overview(ctl, false);
+	CtlCheck   *check = make_overview(ctl, false);
+
+	ctl_check_find_causes(check);
+	return check;
 }
 
 void
@@ -397,6 +416,7 @@ ctl_commands_check(Ctl *ctl)
 	ctl_check_settings(check);
 	ctl_check_zones(check);
 	merge_findings(check);
+	ctl_check_find_causes(check);
 	ctl_check_report(check);
 	status = ctl_check_exit_status(check);
 	ctl_check_free(check);

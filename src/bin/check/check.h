@@ -14,12 +14,13 @@
  *						use too (common/readiness.h); what the loss of a zone would do
  *	check_queries.c		what each server can tell about its own host
  *	check_settings.c	the settings, rules for logins and certificates that differ
+ *	check_cause.c		which findings are causes, and whether the database takes writes
  *
  * The first four, without the zones, make the *overview*, which probes nothing, and is all that "list" shows.
  *
  * A fault is reported once, and before what follows from it.  So a finding that several
  * servers have is taken from the first, and that of a node that is down takes in the others
- * that concern the node.
+ * that concern the node.  The text leaves out what follows from another finding.
  *
  *-------------------------------------------------------------------------
  */
@@ -38,7 +39,21 @@ typedef struct CtlFinding
 {
 	Finding		record;			/* its node is another than the server's */
 	int			server;			/* where it was found */
+	int			cause;			/* the index of the finding that it follows
+								 * from, or CTL_NONE */
+	bool		is_outage;		/* it tells why no leader can be elected */
 } CtlFinding;
+
+/* What becomes of a client's write. */
+typedef enum CtlWrites
+{
+	CTL_WRITES_TAKEN,			/* or nothing is known against it */
+	CTL_WRITES_REFUSED,
+	CTL_WRITES_REFUSED_HERE,	/* by the servers that answer, a minority */
+	CTL_WRITES_WAIT,			/* for standbys */
+	CTL_WRITES_NO_SESSION,		/* the primary can start none */
+	CTL_WRITES_NO_ANSWER		/* from any server */
+} CtlWrites;
 
 /* What is known of a given server. */
 typedef struct CtlCheckedServer
@@ -48,6 +63,7 @@ typedef struct CtlCheckedServer
 								 * for its node */
 	bool		is_witness;		/* it has no data */
 	bool		is_unreachable; /* from the start */
+	LoginFailure failure;		/* and why */
 	bool		has_check;		/* pg_leader_check() can be called */
 	bool		has_probes;		/* and so can the functions of version 0.4 */
 	Findings	findings;		/* its own */
@@ -83,6 +99,8 @@ typedef struct CtlCheck
 	bool		lacks_quorum;	/* and that is reported */
 	int64		after_crash_ms; /* the leader's estimates; 0: not known */
 	int64		after_host_loss_ms;
+	const char *start_command;	/* for a server like those that answer */
+	CtlWrites	writes;
 	CtlFinding *findings;
 	int			finding_count;
 	SimplePtrList texts;		/* of ctl_check_text() */
@@ -96,6 +114,14 @@ extern void ctl_check_free(CtlCheck *check);
 
 /* The leader's server; CTL_NONE if it does not answer. */
 extern int	ctl_check_leader_server(const CtlCheck *check);
+
+/* The node of a server that cannot be reached, or CTL_NONE. */
+extern int	ctl_check_guess_node(const CtlCheck *check, int server);
+
+/* check/check_cause.c */
+
+/* When all findings are there and ranked: sets their causes, and check->writes. */
+extern void ctl_check_find_causes(CtlCheck *check);
 
 /* check/check_findings.c */
 
@@ -137,6 +163,9 @@ extern void ctl_check_add_verdicts_json(const CtlCheck *check, PQExpBuffer json)
 /* Makes check->nodes from what that server knows, and checks the roles and a pause.  False: it has not told. */
 extern bool ctl_check_members(CtlCheck *check, const CtlNode *told_by);
 
+/* A sentence on what to do if that node does not return.  It takes a leader. */
+extern const char *ctl_check_loss_remedy(CtlCheck *check, int id);
+
 /* Is it a node that is not meant to vote?  The ID may be CTL_NONE. */
 extern bool ctl_check_is_replica(const CtlCheck *check, int id);
 
@@ -174,11 +203,8 @@ extern Severity ctl_check_severity(const char *name);
 extern void ctl_check_report(const CtlCheck *check);
 extern CtlExit ctl_check_exit_status(const CtlCheck *check);
 
-/* Without notices, details and remedies, and within 80 columns. */
+/* What follows the table of "list": the findings within 80 columns, and a line on writes or failover. */
 extern void ctl_check_print_brief(const CtlCheck *check, FILE *file);
-
-/* A line on the duration of a failover. */
-extern void ctl_check_print_estimate(const CtlCheck *check, FILE *file);
 
 /* The keys "failover_estimate" and "findings", and their values. */
 extern void ctl_check_add_json(const CtlCheck *check, PQExpBuffer json);

@@ -8,6 +8,7 @@
 #include "postgres_fe.h"
 
 #include "bin/check/check.h"
+#include "bin/cluster/members.h"
 #include "bin/cluster/view.h"
 #include "common/tags.h"
 
@@ -48,6 +49,15 @@ id_in(const PGresult *rows, int row)
 	return within(strtol(PQgetvalue(rows, row, CTL_NODES_NODE_ID), NULL, 10), RAFT_MAX_NODES - 1);
 }
 
+/* A removal would leave the cluster smaller, and takes a majority without that node. */
+const char *
+ctl_check_loss_remedy(CtlCheck *check, int id)
+{
+	return ctl_check_text(check, check->has_failover ?
+						  "If its host is permanently lost, run \"pg_leaderctl join FILE --replace=%s\" on a new one." :
+						  "If it is permanently lost, run \"pg_leaderctl remove %s\".", ctl_members_name(check->ctl, id));
+}
+
 static void
 take_node(CtlCheck *check, int told_by, const PGresult *rows, int row)
 {
@@ -65,7 +75,7 @@ take_node(CtlCheck *check, int told_by, const PGresult *rows, int row)
 					  ctl_check_text(check, "node %d is a %s instead of a %s: %s", id,
 									 membership_role_in_words(member), membership_wanted_in_words(member), note),
 					  needs_third ? NULL :
-					  ctl_check_text(check, "It gets the role once it runs and has caught up.  If it is permanently lost, run \"pg_leaderctl remove %d\".", id));
+					  ctl_check_text(check, "It gets the role once it runs and has caught up.  %s", ctl_check_loss_remedy(check, id)));
 }
 
 bool
@@ -75,6 +85,7 @@ ctl_check_members(CtlCheck *check, const CtlNode *told_by)
 	CtlNode		answer;
 	int			count = 0;
 
+	check->has_failover = ctl_view_has_failover(told_by);
 	check->member_count = within(ctl_view_number(told_by, CTL_STATUS_NODE_COUNT, 0), RAFT_MAX_NODES);
 	check->membership.min_copies = (int) ctl_view_number(told_by, CTL_STATUS_MIN_COPIES, 1);
 	check->membership.is_paused = paused && paused[0] == 't';
@@ -124,6 +135,19 @@ count_wanted_voting(const RaftMembership *membership)
 	return membership_count_wanted(membership, RAFT_NODE_VOTER) + membership_count_wanted(membership, RAFT_NODE_WITNESS);
 }
 
+#define THIRD_NODE_REMEDY	"Add a third node, which may be a witness, with \"pg_leaderctl join FILE\" on its host."
+
+static const char *
+voter_remedy(CtlCheck *check)
+{
+	for (int id = 0; id < check->membership.count; id++)
+	{
+		if (ctl_check_is_replica(check, id) && !check->nodes[id].is_down)
+			return ctl_check_text(check, "Add a voter, or make one with \"pg_leaderctl alter %s --role=voter\".", ctl_members_name(check->ctl, id));
+	}
+	return "Add a voter, with \"pg_leaderctl join FILE\" on its host.";
+}
+
 /*
  * Without a remedy, it is enough to bring nodes back.  If one of them is down, that is the
  * finding, and this is its consequence.
@@ -159,8 +183,8 @@ ctl_check_copies(CtlCheck *check)
 	else if (copies == 1)
 		add_shortage(check, FINDING_ONE_COPY,
 					 "new commits are guaranteed to be on one node only, so no other node can take over",
-					 wanted == 1 ? "Add a voter with \"pg_leaderctl join\", or make one with \"pg_leaderctl alter\"." :
-					 count_wanted_voting(&check->membership) < 3 ? "Add a third node, which may be a witness." : NULL);
+					 wanted == 1 ? voter_remedy(check) :
+					 count_wanted_voting(&check->membership) < 3 ? THIRD_NODE_REMEDY : NULL);
 	else if (copies < wanted)
 		add_shortage(check, FINDING_FEWER_COPIES,
 					 ctl_check_text(check, "new commits are guaranteed to be on %d nodes instead of %d", copies, wanted), NULL);
@@ -187,7 +211,7 @@ ctl_check_quorum(CtlCheck *check)
 	if (voting == 2 && check->is_stored)
 		add_shortage(check, FINDING_TOO_FEW_NODES,
 					 "the two voting nodes need each other: if either fails, there is no leader",
-					 count_wanted_voting(membership) < 3 ? "Add a third node, which may be a witness." : NULL);
+					 count_wanted_voting(membership) < 3 ? THIRD_NODE_REMEDY : NULL);
 	else if (readiness.lack == READINESS_LACKS_MAJORITY)
 		add_shortage(check, FINDING_TOO_FEW_STANDBYS,
 					 ctl_check_text(check, "without the leader, %d of %d needed nodes would be ready",
@@ -198,7 +222,7 @@ ctl_check_quorum(CtlCheck *check)
 					 ctl_check_text(check, "without the leader, %d of %d needed voters would be ready",
 									readiness.ready_voters, readiness.least_voters),
 					 membership_count_wanted(membership, RAFT_NODE_VOTER) > readiness.least_voters ? NULL :
-					 readiness.least_voters > 1 ? "Add a voter, or lower min_copies." : "Add a voter.");
+					 readiness.least_voters > 1 ? ctl_check_text(check, "%s  Or lower min_copies.", voter_remedy(check)) : voter_remedy(check));
 	else if (readiness.lack == READINESS_LACKS_PRIORITY && !check->has_failover)
 		ctl_check_add(check, FINDING_NO_SUCCESSOR, CTL_NONE, CTL_NONE,
 					  "all nodes that could take over have priority 0", NULL);

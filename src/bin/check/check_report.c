@@ -52,8 +52,7 @@ ctl_check_append(CtlCheck *check, int server, Finding record)
 	int			place = check->finding_count++;
 
 	check->findings = pg_realloc(check->findings, check->finding_count * sizeof(CtlFinding));
-	check->findings[place].record = record;
-	check->findings[place].server = server;
+	check->findings[place] = (CtlFinding) {.record = record,.server = server,.cause = CTL_NONE};
 	return &check->findings[place].record;
 }
 
@@ -78,19 +77,34 @@ ctl_check_reported(CtlCheck *check, FindingCode code, int peer)
 	return NULL;
 }
 
-/* libpq gives no code for a connection that fails, only a text. */
 static const char *
-remedy_for_connection(const CtlNode *node)
+remedy_for_connection(LoginFailure failure)
 {
-	const char *message = node->message;
-
-	if (strstr(message, strerror(ECONNREFUSED)) || strstr(message, strerror(ENOENT)))
-		return "The server is not running, or not listening there.  Start it, or check the host, the port and listen_addresses.";
-	if (strstr(message, "password"))
-		return "Check this client's user name, and its password in the password file or PGPASSWORD.";
-	if (node->has_timed_out)
-		return "Check that the server runs and can be reached, or allow more time with --node-timeout.";
-	return "Check that the server runs and admits this client.";
+	switch (failure)
+	{
+		case LOGIN_FAILURE_NOT_LISTENING:
+			return "The server is not running, or not listening there.  Start it, or check the host, the port and listen_addresses.";
+		case LOGIN_FAILURE_TIMEOUT:
+			return "Check that the server runs and can be reached, or allow more time with --node-timeout.";
+		case LOGIN_FAILURE_NOT_READY:
+			return "The server is starting or stopping.  Wait, or see its server log.";
+		case LOGIN_FAILURE_EXHAUSTED:
+			return "End the sessions that hold many locks or much memory, from the application or with \"pg_ctl kill TERM PID\" on that host.";
+		case LOGIN_FAILURE_FULL:
+			return "All of its connections are in use.  End some sessions, or connect as a superuser.";
+		case LOGIN_FAILURE_NO_RULE:
+			return "Admit this client in that server's pg_hba.conf, or run the command with sudo on a node.";
+		case LOGIN_FAILURE_IDENTITY:
+		case LOGIN_FAILURE_ROLE:
+			return "Run the command with sudo on a node, or name a role that is a member of pg_monitor with -U.";
+		case LOGIN_FAILURE_PASSWORD:
+			return "Check this client's user name, and its password in the password file or PGPASSWORD.";
+		case LOGIN_FAILURE_CERTIFICATE:
+		case LOGIN_FAILURE_TLS:
+			return "Check this client's sslmode and certificates, and the server's certificate.";
+		default:
+			return "Check that the server runs and admits this client.";
+	}
 }
 
 void
@@ -101,13 +115,20 @@ ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 	Finding    *finding;
 
 	if (node->state == CTL_UNREACHABLE)
-		remedy = remedy_for_connection(node);
+		remedy = remedy_for_connection(node->failure);
 	else if (!remedy)
 		remedy = "Connect as a member of pg_monitor.  If an upgrade is under way, finish it on all nodes, and run ALTER EXTENSION pg_leader UPDATE.";
 	finding = ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE, "could not check",
 							ctl_check_text(check, "%s", remedy));
 	finding->detail = ctl_check_text(check, "%s", node->message);
 	finding->check = name;
+
+	/* Such a server cannot be asked for its own finding, so the cause is not certain. */
+	if (node->state == CTL_UNREACHABLE && node->failure == LOGIN_FAILURE_EXHAUSTED)
+	{
+		finding->code = FINDING_RESOURCE_EXHAUSTED;
+		finding->text = "no session can start, as the others have used up a resource such as the lock table";
+	}
 }
 
 static int
@@ -174,7 +195,8 @@ whole_text(const Finding *finding)
 {
 	if (!finding->detail)
 		return pg_strdup(finding->text);
-	return psprintf(finding->code == FINDING_NODE_DOWN ? "%s (%s)" : "%s: %s", finding->text, finding->detail);
+	return psprintf(finding->code == FINDING_NODE_DOWN || finding->code == FINDING_LEADER_MISSING ?
+					"%s (%s)" : "%s: %s", finding->text, finding->detail);
 }
 
 /* --- text ----------------------------------------------------------------- */
@@ -213,50 +235,71 @@ append_named(const CtlCheck *check, PQExpBuffer line, const char *text)
 	pg_free(named);
 }
 
+/* A cause is as bad as the worst that follows from it. */
+static Severity
+shown_severity(const CtlCheck *check, const CtlFinding *finding)
+{
+	Severity	worst = finding->record.severity;
+
+	for (int i = 0; i < check->finding_count && !check->ctl->verbose; i++)
+	{
+		if (check->findings[i].cause == finding - check->findings)
+			worst = Min(worst, check->findings[i].record.severity);
+	}
+	return worst;
+}
+
 /* The caller destroys the result. */
 static PQExpBuffer
-describe(const CtlCheck *check, const CtlFinding *finding, bool with_detail)
+describe(const CtlCheck *check, const CtlFinding *finding)
 {
 	PQExpBuffer line = createPQExpBuffer();
 	char	   *text = whole_text(&finding->record);
 
-	for (const char *letter = severity_names[finding->record.severity]; *letter; letter++)
+	for (const char *letter = severity_names[shown_severity(check, finding)]; *letter; letter++)
 		appendPQExpBufferChar(line, (char) pg_ascii_toupper((unsigned char) *letter));
 	appendPQExpBufferStr(line, " [");
 	append_text(line, finding->record.check);
 	appendPQExpBufferStr(line, "] ");
 	if (finding->server != CTL_NONE)
 	{
+		const CtlServer *server = check->ctl->nodes[finding->server].server;
 		int			id = node_of(check, finding);
 
-		append_text(line, id != CTL_NONE ? ctl_members_name(check->ctl, id) : check->ctl->nodes[finding->server].server->name);
+		if (id == CTL_NONE && check->servers[finding->server].is_unreachable && server->node_id >= 0)
+			id = server->node_id;
+		append_text(line, id != CTL_NONE ? ctl_members_name(check->ctl, id) : server->name);
 		appendPQExpBufferStr(line, ": ");
 	}
-	append_named(check, line, with_detail ? text : finding->record.text);
+	append_named(check, line, text);
+	if (finding->record.code < FINDING_CODES)
+		appendPQExpBuffer(line, " [%s]", finding_kinds[finding->record.code].name);
 	pg_free(text);
 	return line;
 }
 
-static void
-print_finding(const CtlCheck *check, const CtlFinding *finding)
+/* The length of the first word.  A command in quotes is one, so that it can be copied. */
+static int
+word_length(const char *text)
 {
-	PQExpBuffer line = describe(check, finding, true);
+	const char *end = text[0] == '"' ? strchr(text + 1, '"') : NULL;
 
-	appendPQExpBufferStr(line, "\n  Remedy: ");
-	append_named(check, line, finding->record.remedy);
-	puts(line->data);
-	destroyPQExpBuffer(line);
+	if (end == NULL || end - text > BRIEF_WIDTH - (int) strlen("  \"."))
+		end = text;
+	return (int) (end - text + strcspn(end, " "));
 }
 
 static void
 print_wrapped(FILE *file, const char *text)
 {
-	for (int column = 0; *text; text += strspn(text, " "))
+	int			column = fprintf(file, "%.*s", (int) strspn(text, " ") / 2, "  ");
+
+	for (text += strspn(text, " "); *text; text += strspn(text, " "))
 	{
-		int			length = (int) strcspn(text, " ");
+		int			length = word_length(text);
 		int			width = ctl_table_width(text, length);
 
-		if (column > 0 && column + 1 + width > BRIEF_WIDTH)
+		if (column > 1 && column + 1 + width > BRIEF_WIDTH)
 		{
 			fputs("\n ", file);
 			column = 1;
@@ -268,32 +311,74 @@ print_wrapped(FILE *file, const char *text)
 	fputc('\n', file);
 }
 
-void
-ctl_check_print_brief(const CtlCheck *check, FILE *file)
+/* Destroys the line. */
+static void
+print_line(FILE *file, PQExpBuffer line, bool is_brief)
 {
-	for (int i = 0; i < check->finding_count; i++)
-	{
-		const CtlFinding *finding = &check->findings[i];
-		PQExpBuffer line = describe(check, finding, finding->record.code == FINDING_NOT_CHECKED);
-
-		if (finding->record.severity != SEVERITY_NOTICE || finding->record.code == FINDING_NODE_LAST_RESORT)
-			print_wrapped(file, line->data);
-		destroyPQExpBuffer(line);
-	}
+	if (is_brief)
+		print_wrapped(file, line->data);
+	else
+		fprintf(file, "%s\n", line->data);
+	destroyPQExpBuffer(line);
 }
 
-void
-ctl_check_print_estimate(const CtlCheck *check, FILE *file)
+static void
+print_findings(const CtlCheck *check, FILE *file, bool is_brief)
 {
-	if (check->after_crash_ms > 0)
+	int			left_out = 0;
+
+	for (const CtlFinding *finding = check->findings; finding < check->findings + check->finding_count; finding++)
+	{
+		bool		is_notice = finding->record.severity == SEVERITY_NOTICE;
+		PQExpBuffer remedy;
+
+		if (is_brief && is_notice && finding->record.code != FINDING_NODE_LAST_RESORT)
+			continue;
+		if (!check->ctl->verbose && (finding->cause != CTL_NONE || (is_notice && check->writes != CTL_WRITES_TAKEN)))
+		{
+			left_out++;
+			continue;
+		}
+		print_line(file, describe(check, finding), is_brief);
+		remedy = createPQExpBuffer();
+		appendPQExpBufferStr(remedy, "  Remedy: ");
+		append_named(check, remedy, finding->record.remedy);
+		print_line(file, remedy, is_brief);
+	}
+	if (left_out > 0)
+		fprintf(file, "Use --verbose to see %d more finding%s, such as consequences.\n", left_out, left_out == 1 ? "" : "s");
+}
+
+/* Prints the last line if the database takes no writes, and otherwise the duration of a failover. */
+static void
+print_service(const CtlCheck *check, FILE *file)
+{
+	static const char *const outages[] = {
+		[CTL_WRITES_REFUSED] = "The database takes no writes.",
+		[CTL_WRITES_REFUSED_HERE] = "The database takes no writes on any server that answers.",
+		[CTL_WRITES_WAIT] = "The database takes no writes: commits wait for standbys.",
+		[CTL_WRITES_NO_SESSION] = "The database takes no writes from new sessions.",
+		[CTL_WRITES_NO_ANSWER] = "No server answers, so the database takes no writes from this host."
+	};
+
+	if (check->writes != CTL_WRITES_TAKEN)
+		fprintf(file, "%s\n", outages[check->writes]);
+	else if (check->after_crash_ms > 0)
 		fprintf(file, "A failover would take about %.1f s, or %.1f s if the primary's host is lost.\n",
 				check->after_crash_ms / 1000.0, check->after_host_loss_ms / 1000.0);
 	else if (check->has_failover)
 		fputs("The duration of a failover is not known.\n", file);
 }
 
+void
+ctl_check_print_brief(const CtlCheck *check, FILE *file)
+{
+	print_findings(check, file, true);
+	print_service(check, file);
+}
+
 static void
-print_findings(const CtlCheck *check)
+print_text(const CtlCheck *check)
 {
 	static const char *const verdicts[SEVERITIES] = {
 		[SEVERITY_CRITICAL] = "The cluster might not survive a failover now.",
@@ -302,10 +387,10 @@ print_findings(const CtlCheck *check)
 		[SEVERITY_NOTICE] = "The cluster is ready for a failover."
 	};
 
-	for (int i = 0; i < check->finding_count; i++)
-		print_finding(check, &check->findings[i]);
-	ctl_check_print_estimate(check, stdout);
-	printf("%s\n", verdicts[result_of(check)]);
+	print_findings(check, stdout, false);
+	print_service(check, stdout);
+	if (check->writes == CTL_WRITES_TAKEN)
+		printf("%s\n", verdicts[result_of(check)]);
 	if (check->membership.count > 0 && !check->has_failover)
 		printf("Only the election of a leader was checked, as pg_leader.failover is off.\n");
 }
@@ -359,6 +444,7 @@ ctl_check_add_json(const CtlCheck *check, PQExpBuffer json)
 		add_text(json, "finding", text);
 		add_text(json, "remedy", record->remedy);
 		add_text(json, "code", record->code < FINDING_CODES ? finding_kinds[record->code].name : NULL);
+		add_text(json, "follows_from", finding->cause == CTL_NONE ? NULL : finding_kinds[check->findings[finding->cause].record.code].name);
 		appendPQExpBufferChar(json, '}');
 		pg_free(text);
 	}
@@ -388,7 +474,7 @@ ctl_check_report(const CtlCheck *check)
 	if (check->ctl->json)
 		print_json(check);
 	else if (!check->ctl->quiet)
-		print_findings(check);
+		print_text(check);
 }
 
 CtlExit

@@ -338,7 +338,6 @@ look(Ctl *ctl, FILE *file, int width)
 		if (ctl->member_count > 0 && (check->has_failover || ctl_check_exit_status(check) != CTL_YES))
 			fputc('\n', file);
 		ctl_check_print_brief(check, file);
-		ctl_check_print_estimate(check, file);
 	}
 	for (int m = 0; m < ctl->member_count; m++)
 	{

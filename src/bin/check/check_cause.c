@@ -1,0 +1,530 @@
+/*-------------------------------------------------------------------------
+ *
+ * check_cause.c
+ *		Tells the causes among the findings from their consequences.
+ *
+ * One fault gives many findings, as each node reports its own view of it.  The remedies of the
+ * consequences are useless at best, so the text of "list" and "check" has only the causes.  No
+ * finding is dropped, and no severity changes: JSON and exit status have them all.
+ *
+ * The kinds of finding that take part have a *depth*, which says how far down a chain of
+ * consequences they are.  A finding follows from one of a lesser depth that involves its node,
+ * and one about the whole cluster follows from any such finding.  Other kinds, such as a setting
+ * that differs, are always shown.
+ *
+ * A cluster without a leader is judged first, because hardly any command works there.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <ctype.h>
+
+#include "bin/check/check.h"
+
+typedef enum Depth
+{
+	DEPTH_NONE,					/* neither a cause nor a consequence */
+	DEPTH_DOWN,					/* a node is gone */
+	DEPTH_FAULT,				/* of one server; always a cause */
+	DEPTH_DATAGRAMS,			/* two nodes do not hear each other */
+	DEPTH_TRIAL,				/* a trial login has failed */
+	DEPTH_LOGIN,				/* so has another */
+	DEPTH_DATA,					/* a server does not get the primary's WAL */
+	DEPTH_WAIT,					/* a server waits for something */
+	DEPTH_UNFIT,				/* a node is no help in a failover */
+	DEPTH_REPORTED,				/* another node says so */
+	DEPTH_LEADER,				/* there is no primary */
+	DEPTH_CLUSTER,				/* what the cluster lacks */
+	DEPTH_REMARK				/* about a node; never a cause */
+} Depth;
+
+static const Depth depths[FINDING_CODES + 1] = {
+	[FINDING_NODE_DOWN] = DEPTH_DOWN,
+
+	[FINDING_ADDRESS_UNUSABLE] = DEPTH_FAULT,
+	[FINDING_TICKER_DOWN] = DEPTH_FAULT,
+	[FINDING_STATE_LOST] = DEPTH_FAULT,
+	[FINDING_STATE_NOT_WRITABLE] = DEPTH_FAULT,
+	[FINDING_STATE_DISK_FULL] = DEPTH_FAULT,
+	[FINDING_BOOTSTRAP_CONFLICT] = DEPTH_FAULT,
+	[FINDING_FAILOVER_DIFFERS] = DEPTH_FAULT,
+	[FINDING_DISK_FULL] = DEPTH_FAULT,
+	[FINDING_DISK_FILLED_BY_SESSIONS] = DEPTH_FAULT,
+	[FINDING_WRAPAROUND_STOP] = DEPTH_FAULT,
+	[FINDING_READ_ONLY] = DEPTH_FAULT,
+	[FINDING_SHUTTING_DOWN] = DEPTH_FAULT,
+	[FINDING_CANNOT_SERVE] = DEPTH_FAULT,
+	[FINDING_RESOURCE_EXHAUSTED] = DEPTH_FAULT,
+	[FINDING_REJOIN_REFUSED] = DEPTH_FAULT,
+	[FINDING_NODE_ID_SHARED] = DEPTH_FAULT,
+
+	[FINDING_UDP_BLOCKED] = DEPTH_DATAGRAMS,
+	[FINDING_UDP_REJECTED] = DEPTH_DATAGRAMS,
+
+	[FINDING_NOT_LISTENING] = DEPTH_TRIAL,
+	[FINDING_CANNOT_STREAM] = DEPTH_TRIAL,
+
+	[FINDING_LOGIN_FAILED] = DEPTH_LOGIN,
+	[FINDING_STREAM_FAILED] = DEPTH_LOGIN,
+	[FINDING_REJOIN_FAILED] = DEPTH_LOGIN,
+
+	[FINDING_NOT_FOLLOWING] = DEPTH_DATA,
+	[FINDING_DATA_BEHIND] = DEPTH_DATA,
+
+	[FINDING_SERVER_WAITING] = DEPTH_WAIT,
+	[FINDING_NOT_ADMITTED] = DEPTH_WAIT,
+	[FINDING_NOT_VOTING_YET] = DEPTH_WAIT,
+	[FINDING_LEADER_NOT_HEARD] = DEPTH_WAIT,
+	[FINDING_ISOLATED] = DEPTH_WAIT,
+	[FINDING_NO_LEASE] = DEPTH_WAIT,
+
+	[FINDING_NODE_UNFIT] = DEPTH_UNFIT,
+
+	[FINDING_NODE_SILENT] = DEPTH_REPORTED,
+	[FINDING_NODE_NOT_READY] = DEPTH_REPORTED,
+	[FINDING_ROLE_NOT_WANTED] = DEPTH_REPORTED,
+
+	[FINDING_LEADER_MISSING] = DEPTH_LEADER,
+
+	[FINDING_NO_LEADER] = DEPTH_CLUSTER,
+	[FINDING_NO_MAJORITY] = DEPTH_CLUSTER,
+	[FINDING_AWAITING_LEADER] = DEPTH_CLUSTER,
+	[FINDING_NO_PRIMARY_YET] = DEPTH_CLUSTER,
+	[FINDING_TOO_FEW_NODES] = DEPTH_CLUSTER,
+	[FINDING_ONLY_VOTER] = DEPTH_CLUSTER,
+	[FINDING_TOO_FEW_STANDBYS] = DEPTH_CLUSTER,
+	[FINDING_TOO_FEW_VOTERS] = DEPTH_CLUSTER,
+	[FINDING_ONE_COPY] = DEPTH_CLUSTER,
+	[FINDING_FEWER_COPIES] = DEPTH_CLUSTER,
+	[FINDING_COMMITS_WAITING] = DEPTH_CLUSTER,
+	[FINDING_CANCELED_COMMITS] = DEPTH_CLUSTER,
+	[FINDING_CONSUMERS_WAITING] = DEPTH_CLUSTER,
+
+	[FINDING_NOT_CHECKED] = DEPTH_REMARK,
+	[FINDING_NODE_NOT_ASKED] = DEPTH_REMARK,
+	[FINDING_CONFIG_NOT_FETCHED] = DEPTH_REMARK,
+	[FINDING_REWIND_LOGIN] = DEPTH_REMARK,
+	[FINDING_REPLAY_HALTED] = DEPTH_REMARK,
+	[FINDING_FAILOVER_SLOW] = DEPTH_REMARK,
+	[FINDING_RECEIVE_LAG] = DEPTH_REMARK,
+	[FINDING_ZONE_UNKNOWN] = DEPTH_REMARK
+};
+
+/* What a server has found itself, and a check has found on it again. */
+static const FindingCode twins[][2] = {
+	{FINDING_PARAMETER_LOST, FINDING_CONFIGURATION_LOST},
+	{FINDING_COMMITS_UNPROTECTED, FINDING_COMMIT_QUORUM_OFF}
+};
+
+/* ----------
+ * What a finding is about
+ * ----------
+ */
+
+static Depth
+depth_of(const CtlFinding *finding)
+{
+	const Finding *record = &finding->record;
+
+	/* A cluster that is too small as it was planned has a remedy of its own. */
+	if (depths[record->code] == DEPTH_CLUSTER && record->code != FINDING_TOO_FEW_VOTERS && finding->server == CTL_NONE &&
+		record->remedy != finding_kinds[record->code].remedy)
+		return DEPTH_NONE;
+	return record->severity == SEVERITY_NOTICE ? DEPTH_NONE : depths[record->code];
+}
+
+/* The node at whose server it was found, even if that server does not answer; or CTL_NONE. */
+static int
+place_of(const CtlCheck *check, const CtlFinding *finding)
+{
+	if (finding->server == CTL_NONE)
+		return CTL_NONE;
+	if (check->servers[finding->server].is_unreachable)
+		return ctl_check_guess_node(check, finding->server);
+	return check->servers[finding->server].node_id;
+}
+
+static int
+subject_of(const CtlCheck *check, const CtlFinding *finding)
+{
+	return finding->record.node_id != CTL_NONE ? finding->record.node_id : place_of(check, finding);
+}
+
+/* A server's own findings about a login have the other node only in their words. */
+static int
+other_end_of(const CtlFinding *finding)
+{
+	const char *mention = strstr(finding->record.text, " node ");
+
+	if (finding->record.node_id != CTL_NONE || depth_of(finding) != DEPTH_LOGIN || !mention)
+		return finding->record.node_id;
+	mention += strlen(" node ");
+	return isdigit((unsigned char) mention[0]) ? (int) strtol(mention, NULL, 10) : CTL_NONE;
+}
+
+/* A node that reports another's trouble has no part in it, but one that fails to reach it has. */
+static bool
+involves(const CtlCheck *check, const CtlFinding *finding, int id)
+{
+	if (id == CTL_NONE)
+		return false;
+	if (depth_of(finding) >= DEPTH_DATAGRAMS && depth_of(finding) <= DEPTH_LOGIN)
+		return place_of(check, finding) == id || other_end_of(finding) == id;
+	return subject_of(check, finding) == id;
+}
+
+static bool
+is_same(int id, int other)
+{
+	return id != CTL_NONE && id == other;
+}
+
+/* ----------
+ * Consequences
+ * ----------
+ */
+
+static void
+attach(CtlCheck *check, CtlFinding *consequence, CtlFinding *cause)
+{
+	int			root = cause->cause != CTL_NONE ? cause->cause : (int) (cause - check->findings);
+	int			own = (int) (consequence - check->findings);
+
+	if (root == own)
+		return;
+	for (int i = 0; i < check->finding_count; i++)
+	{
+		if (i == own || check->findings[i].cause == own)
+			check->findings[i].cause = root;
+	}
+}
+
+static bool
+is_twin(const CtlFinding *cause, const CtlFinding *finding)
+{
+	for (size_t i = 0; i < lengthof(twins); i++)
+	{
+		if (cause->record.code == twins[i][0] && finding->record.code == twins[i][1] && cause->server == finding->server)
+			return true;
+	}
+	return false;
+}
+
+/* Is it the same trouble, as seen from another node? */
+static bool
+is_echo(const CtlCheck *check, const CtlFinding *first, const CtlFinding *finding)
+{
+	Depth		depth = depth_of(finding);
+
+	if (first->record.code == FINDING_NOT_CHECKED && finding->record.code == FINDING_NOT_CHECKED)
+		return first->server != CTL_NONE && finding->server != CTL_NONE && check->servers[first->server].is_unreachable &&
+			check->servers[finding->server].is_unreachable && LOGIN_FAILURE_IS_LASTING(check->servers[first->server].failure) &&
+			check->servers[first->server].failure == check->servers[finding->server].failure;
+	if (depth != depth_of(first))
+		return false;
+	if (depth == DEPTH_DATAGRAMS)
+		return first->record.code == finding->record.code &&
+			(involves(check, first, place_of(check, finding)) || involves(check, first, other_end_of(finding)));
+	if (depth == DEPTH_TRIAL || depth == DEPTH_LOGIN)
+		return is_same(other_end_of(first), other_end_of(finding)) ||
+			(first->record.code == finding->record.code && is_same(place_of(check, first), place_of(check, finding)));
+	return depth >= DEPTH_WAIT && depth <= DEPTH_REPORTED && is_same(subject_of(check, first), subject_of(check, finding));
+}
+
+static bool
+follows_from(const CtlCheck *check, const CtlFinding *finding, const CtlFinding *cause)
+{
+	Depth		depth = depth_of(finding);
+
+	if (is_twin(cause, finding))
+		return true;
+
+	/* The server that gives no answer is the node that was not asked. */
+	if (finding->record.code == FINDING_NODE_NOT_ASKED && cause->record.code == FINDING_NOT_CHECKED)
+		return cause->server != CTL_NONE && check->servers[cause->server].node_id == CTL_NONE &&
+			(place_of(check, cause) == CTL_NONE || place_of(check, cause) == finding->record.node_id);
+	if (depth <= DEPTH_FAULT || depth_of(cause) == DEPTH_NONE || depth_of(cause) >= Min(depth, DEPTH_CLUSTER))
+		return false;
+	if (depth == DEPTH_LEADER || depth == DEPTH_CLUSTER)
+		return !ctl_check_is_replica(check, subject_of(check, cause)) && (depth == DEPTH_CLUSTER || depth_of(cause) < DEPTH_WAIT);
+
+	/* An error of a connection tells more than that a node is not ready. */
+	if (finding->record.code == FINDING_NOT_CHECKED && depth_of(cause) > DEPTH_TRIAL)
+		return false;
+
+	/* A full disk, say, keeps no datagram from arriving, and no login from working. */
+	if (depth <= DEPTH_LOGIN && depth_of(cause) == DEPTH_FAULT && cause->record.code != FINDING_TICKER_DOWN &&
+		cause->record.code != FINDING_ADDRESS_UNUSABLE && cause->record.code != FINDING_SHUTTING_DOWN &&
+		cause->record.code != FINDING_RESOURCE_EXHAUSTED && cause->record.code != FINDING_NODE_ID_SHARED)
+		return false;
+
+	/* Both ends of a link that works otherwise may have faults of their own. */
+	if (depth <= DEPTH_LOGIN && depth_of(cause) >= DEPTH_DATAGRAMS)
+		return involves(check, cause, place_of(check, finding)) &&
+			(other_end_of(finding) == CTL_NONE || involves(check, cause, other_end_of(finding)));
+	return involves(check, cause, subject_of(check, finding)) ||
+		(depth <= DEPTH_LOGIN && (involves(check, cause, other_end_of(finding)) || involves(check, cause, place_of(check, finding))));
+}
+
+/* The findings of a depth are attached before those of the next, and each to the deepest lying cause. */
+static void
+attach_consequences(CtlCheck *check)
+{
+	CtlFinding *end = check->findings + check->finding_count;
+
+	for (Depth depth = DEPTH_NONE; depth <= DEPTH_REMARK; depth++)
+	{
+		for (CtlFinding *finding = check->findings; finding < end; finding++)
+		{
+			CtlFinding *best = NULL;
+
+			if (depth_of(finding) != depth || finding->cause != CTL_NONE || finding->is_outage)
+				continue;
+			for (CtlFinding *other = check->findings; other < end; other++)
+			{
+				if (other != finding && (!best || depth_of(other) < depth_of(best)) &&
+					(follows_from(check, finding, other) || (other < finding && is_echo(check, other, finding))))
+					best = other;
+			}
+			if (best)
+				attach(check, finding, best);
+		}
+	}
+}
+
+/* Only before any finding is attached. */
+static CtlFinding *
+move_to_front(CtlCheck *check, const CtlFinding *finding)
+{
+	CtlFinding	moved = *finding;
+
+	memmove(check->findings + 1, check->findings, (finding - check->findings) * sizeof(CtlFinding));
+	check->findings[0] = moved;
+	return check->findings;
+}
+
+static CtlFinding *
+find_first(const CtlCheck *check, FindingCode code)
+{
+	for (int i = 0; i < check->finding_count; i++)
+	{
+		if (check->findings[i].record.code == code)
+			return &check->findings[i];
+	}
+	return NULL;
+}
+
+/* ----------
+ * A node that is cut off
+ * ----------
+ */
+
+/* If a node hears none of the others, the fault is at that node, whatever they say of it. */
+static void
+single_out_deaf_node(CtlCheck *check)
+{
+	for (int server = 0; check->member_count > 2 && server < check->ctl->count; server++)
+	{
+		const CtlFinding *first = NULL;
+		int			count = 0;
+
+		for (const CtlFinding *finding = check->findings; finding < check->findings + check->finding_count; finding++)
+		{
+			if (finding->server == server && finding->record.code == FINDING_UDP_BLOCKED && count++ == 0)
+				first = finding;
+		}
+		if (count == check->member_count - 1 && first->record.severity == SEVERITY_CRITICAL)
+		{
+			Finding    *record = &move_to_front(check, first)->record;
+
+			record->text = ctl_check_text(check, "%s, nor from any other node: it is cut off", record->text);
+			record->remedy = ctl_check_text(check, "%s  Do so for each other node, or repair that host's network.", record->remedy);
+			return;
+		}
+	}
+}
+
+/* ----------
+ * A cluster without a leader
+ * ----------
+ */
+
+/* "node 1 is", or "node 1 and node 2 are"; NULL if no node with a vote is down. */
+static const char *
+describe_down(CtlCheck *check)
+{
+	const char *others = NULL;
+	int			last = CTL_NONE;
+
+	for (int id = 0; id < check->membership.count; id++)
+	{
+		if (!check->nodes[id].is_down || check->membership.members[id].role < RAFT_NODE_WITNESS)
+			continue;
+		if (last != CTL_NONE)
+			others = others ? ctl_check_text(check, "%s, node %d", others, last) : ctl_check_text(check, "node %d", last);
+		last = id;
+	}
+	if (last == CTL_NONE)
+		return NULL;
+	return others ? ctl_check_text(check, "%s and node %d are", others, last) : ctl_check_text(check, "node %d is", last);
+}
+
+static int
+count_up(const CtlCheck *check, RaftNodeRole least)
+{
+	int			count = 0;
+
+	for (int id = 0; id < check->membership.count; id++)
+		count += !check->nodes[id].is_down && check->membership.members[id].role >= least;
+	return count;
+}
+
+/* How the lost nodes can be given up.  "init --force" itself refuses a node that is not the best one. */
+static const char *
+describe_force(CtlCheck *check)
+{
+	if (!check->is_stored)
+		return "";
+	if (!check->has_failover)
+		return "  Only if they are permanently lost, call pg_leader_init() with force on one node.";
+	for (int id = 0; id < check->membership.count; id++)
+	{
+		if (check->nodes[id].server != CTL_NONE && !check->servers[check->nodes[id].server].is_witness)
+			return ctl_check_text(check, "  Only if they are permanently lost, run \"pg_leaderctl init --force\" on node %d, which may lose commits.", id);
+	}
+	return "  If they are permanently lost, restore a backup.";
+}
+
+/* The errors of the servers that are down. */
+static const char *
+describe_silence(CtlCheck *check)
+{
+	const char *text = NULL;
+
+	for (const CtlFinding *finding = check->findings; finding < check->findings + check->finding_count; finding++)
+	{
+		if (finding->record.code == FINDING_NODE_DOWN && finding->record.detail)
+			text = text ? ctl_check_text(check, "%s; %s", text, finding->record.detail) : finding->record.detail;
+	}
+	return text;
+}
+
+/* Puts the finding that explains why nobody leads first, and returns it; or NULL. */
+static CtlFinding *
+explain_outage(CtlCheck *check)
+{
+	const CtlFinding *missing = find_first(check, FINDING_LEADER_MISSING);
+	const CtlFinding *paused = find_first(check, FINDING_PAUSED);
+	const char *down = describe_down(check);
+	int			majority = membership_majority(&check->membership).needed;
+	CtlFinding *cause;
+
+	if (missing && down && (count_up(check, RAFT_NODE_WITNESS) < majority || count_up(check, RAFT_NODE_VOTER) == 0))
+	{
+		cause = move_to_front(check, missing);
+		cause->server = CTL_NONE;
+		cause->record.text = ctl_check_text(check, "%s: %s down or cut off, and an election needs %s", check->has_failover ?
+											"there is no leader, so no server accepts writes" : "there is no leader", down,
+											count_up(check, RAFT_NODE_WITNESS) >= majority ? "a voter" :
+											ctl_check_text(check, "%d nodes", majority));
+		cause->record.detail = describe_silence(check);
+		cause->record.remedy = ctl_check_text(check, "Start the servers that are down, with \"%s\" on their hosts.  If they run, repair the network (UDP); they may have a leader.%s",
+											  check->start_command, describe_force(check));
+		return cause;
+	}
+	if (!missing || !paused || check->leader_id != CTL_NONE)
+		return NULL;
+	cause = move_to_front(check, paused);
+	cause->record.text = down ? ctl_check_text(check, "there is no leader: %s down or cut off, and %s", down, cause->record.text) :
+		ctl_check_text(check, "there is no leader: %s", cause->record.text);
+	return cause;
+}
+
+/* Is it a server that is gone, rather than one that refuses this client? */
+static bool
+is_silence(const CtlCheck *check, const CtlFinding *finding)
+{
+	return finding->server != CTL_NONE && check->servers[finding->server].is_unreachable &&
+		check->servers[finding->server].failure <= LOGIN_FAILURE_TIMEOUT;
+}
+
+static void
+attach_to_outage(CtlCheck *check, CtlFinding *cause)
+{
+	cause->is_outage = true;
+	for (CtlFinding *finding = check->findings; finding < check->findings + check->finding_count; finding++)
+	{
+		Depth		depth = depths[finding->record.code];
+
+		if (finding->record.code == FINDING_NOT_CHECKED ? is_silence(check, finding) || finding->record.node_id != CTL_NONE :
+			finding->record.code == FINDING_PAUSED || depth == DEPTH_DOWN || depth >= DEPTH_LOGIN)
+			attach(check, finding, cause);
+	}
+}
+
+/* While a node can be elected, the others' waiting is no news. */
+static void
+attach_to_election(CtlCheck *check, CtlFinding *missing)
+{
+	for (CtlFinding *finding = check->findings; finding < check->findings + check->finding_count; finding++)
+	{
+		if (finding->cause == CTL_NONE && depth_of(finding) >= DEPTH_WAIT && depth_of(finding) <= DEPTH_REPORTED)
+			attach(check, finding, missing);
+	}
+}
+
+/* ----------
+ * The whole
+ * ----------
+ */
+
+static CtlWrites
+judge_writes(const CtlCheck *check)
+{
+	int			leader = check->leader_id;
+	bool		is_gone = leader >= 0 && leader < check->membership.count && check->nodes[leader].is_down;
+	bool		all_are_silent = check->membership.count == 0;
+
+	for (int i = 0; i < check->finding_count; i++)
+		all_are_silent &= is_silence(check, &check->findings[i]);
+	if (all_are_silent && check->finding_count > 0)
+		return CTL_WRITES_NO_ANSWER;
+	if (!check->has_failover)
+		return CTL_WRITES_TAKEN;
+
+	/* Nodes that answer neither here nor to the others may be the other side of a partition. */
+	if (is_gone || find_first(check, FINDING_LEADER_MISSING) || (leader == CTL_NONE && find_first(check, FINDING_CLUSTER_GIVEN_UP)))
+	{
+		for (int server = 0; server < check->ctl->count; server++)
+		{
+			if (check->servers[server].is_unreachable && check->servers[server].failure != LOGIN_FAILURE_NOT_LISTENING &&
+				count_up(check, RAFT_NODE_WITNESS) < membership_majority(&check->membership).needed)
+				return CTL_WRITES_REFUSED_HERE;
+		}
+		return CTL_WRITES_REFUSED;
+	}
+	if (find_first(check, FINDING_COMMITS_WAITING) || find_first(check, FINDING_TOO_FEW_VOTERS))
+		return CTL_WRITES_WAIT;
+	for (int i = 0; i < check->finding_count; i++)
+	{
+		if (check->findings[i].record.code == FINDING_RESOURCE_EXHAUSTED && is_same(subject_of(check, &check->findings[i]), leader))
+			return CTL_WRITES_NO_SESSION;
+	}
+	return CTL_WRITES_TAKEN;
+}
+
+void
+ctl_check_find_causes(CtlCheck *check)
+{
+	CtlFinding *outage;
+	CtlFinding *missing;
+
+	single_out_deaf_node(check);
+	if ((outage = explain_outage(check)) != NULL)
+		attach_to_outage(check, outage);
+	attach_consequences(check);
+	if (check->leader_id == CTL_NONE && (missing = find_first(check, FINDING_LEADER_MISSING)) != NULL)
+		attach_to_election(check, missing);
+	check->writes = judge_writes(check);
+}
