@@ -30,6 +30,7 @@
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
 #include "bin/node/address.h"
+#include "bin/node/answer.h"
 #include "bin/node/login.h"
 #include "bin/node/steps.h"
 #include "bin/node/trial.h"
@@ -187,6 +188,7 @@ main(int argc, char **argv)
 		allow_open_files();
 	if (arguments->command->scope == CTL_SCOPE_CLUSTER || arguments->command->scope == CTL_SCOPE_SERVERS)
 		return run_with_servers(arguments);
+	ctl_answer_set_timeout(arguments->ctl.timeout_us);
 	ctl_steps_set_output(arguments->ctl.quiet, arguments->ctl.verbose || arguments->ctl.dry_run);
 	return end_output(arguments->command->run(&arguments->ctl));
 }

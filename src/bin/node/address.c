@@ -91,6 +91,56 @@ resolves_to(const char *host, const char *number)
 	return false;
 }
 
+/* An IPv4 address can also be written as one of IPv6. */
+static const char *
+plain_number(const struct sockaddr *address)
+{
+	const char *number = to_text(address);
+
+	return strchr(number, '.') && strchr(number, ':') ? strrchr(number, ':') + 1 : number;
+}
+
+static bool
+has_number(const struct addrinfo *list, const struct sockaddr *address)
+{
+	for (; list; list = list->ai_next)
+	{
+		if (strcmp(plain_number(list->ai_addr), plain_number(address)) == 0)
+			return true;
+	}
+	return false;
+}
+
+bool
+ctl_address_is_same(const char *one, const char *other)
+{
+	const struct addrinfo *of_other = look_up(other, 0, AF_UNSPEC, 0);
+
+	for (const struct addrinfo *each = look_up(one, 0, AF_UNSPEC, 0); each; each = each->ai_next)
+	{
+		if (has_number(of_other, each->ai_addr))
+			return true;
+	}
+	return pg_strcasecmp(one, other) == 0;
+}
+
+/* Not by bind(), which ip_nonlocal_bind lets succeed for any address. */
+bool
+ctl_address_is_of_interface(const char *host)
+{
+	const struct addrinfo *of_host = look_up(host, 0, AF_UNSPEC, 0);
+	struct ifaddrs *interfaces = NULL;
+	bool		is_own = false;
+
+	(void) getifaddrs(&interfaces);
+	for (const struct ifaddrs *each = interfaces; each && !is_own; each = each->ifa_next)
+		is_own = each->ifa_addr && (each->ifa_flags & IFF_LOOPBACK) == 0 &&
+			(each->ifa_addr->sa_family == AF_INET || each->ifa_addr->sa_family == AF_INET6) &&
+			has_number(of_host, each->ifa_addr);
+	freeifaddrs(interfaces);
+	return is_own;
+}
+
 static bool
 is_loopback_number(const char *number)
 {

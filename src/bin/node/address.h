@@ -28,6 +28,12 @@ extern char *ctl_address_of_socket(int fd);
 
 extern bool ctl_address_is_local(const char *host);
 
+/* Do the two resolve to a common address, or are they one name? */
+extern bool ctl_address_is_same(const char *one, const char *other);
+
+/* Does it resolve to the address of one of this host's interfaces, other than loopback? */
+extern bool ctl_address_is_of_interface(const char *host);
+
 /* A host's own name does not count, although it often resolves to loopback there. */
 extern bool ctl_address_is_loopback(const char *host);
 

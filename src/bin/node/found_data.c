@@ -238,7 +238,9 @@ ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 	if (ctl_new_data_has_room(local) && !ctl_new_data_is_fresh(local))
 		return DATA_NONE;
 	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
-		ctl_fail(NULL, NULL, "directory \"%s\" is neither empty nor a data directory", local->data_directory);
+		ctl_fail(psprintf("It has no PG_VERSION, but holds \"%s\".", ctl_directory_list(local->data_directory)[0]),
+				 "If its contents are not needed, stop any server that uses it, and empty it.  Otherwise name another directory with -D.",
+				 "directory \"%s\" is neither empty nor a data directory", local->data_directory);
 	is_same = ctl_found_same_database(local, primary);
 	if (ctl_new_data_is_fresh(local) && is_same != setup->is_witness)
 		return DATA_FRESH;

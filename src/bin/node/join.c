@@ -19,6 +19,7 @@
 #include "bin/node/found_data.h"
 #include "bin/node/http_address.h"
 #include "bin/node/inherit.h"
+#include "bin/node/lost_node.h"
 #include "bin/node/name.h"
 #include "bin/node/new_data.h"
 #include "bin/node/patroni.h"
@@ -115,6 +116,14 @@ is_running(const Join *join, const PGresult *node)
 	return false;
 }
 
+static bool
+node_runs(int node_id, const void *join)
+{
+	const PGresult *node = find_node(join, node_id);
+
+	return ctl_sql_is(node, "is_leader") || is_running(join, node);
+}
+
 static const char *
 configured_state_directory(const CtlLocal *local)
 {
@@ -194,6 +203,8 @@ choose_node(Join *join, const PGresult *self)
 				 setup->node_id, ctl_sql_text(node, "address"));
 	if (is_self)
 		check_majority_without(join, setup->node_id);
+	else
+		ctl_lost_node_check(setup, join->primary->connection, node_runs, join);
 	join->role = setup->options->role ? setup->options->role : PQntuples(node) > 0 ? ctl_sql_text(node, "wanted_role") :
 		is_configured_as_witness(setup->local) ? "witness" : "voter";
 	if (join->keeps_role && PQntuples(node) > 0)

@@ -32,6 +32,11 @@
 
 static const char *const configuration[] = {"postgresql.conf", "pg_hba.conf", "pg_ident.conf", NULL};
 
+/* What a running server writes anew after its data directory was emptied.  It means nothing without the data. */
+static const char *const leftovers[] = {
+	"standby.signal", TIMELINE_FILE "*", OWNER_FILE "*", ARCHIVED_FILE "*", PROBE_FILE_NAME, "current_logfiles", NULL
+};
+
 bool
 ctl_new_data_has_room(const CtlLocal *local)
 {
@@ -40,7 +45,8 @@ ctl_new_data_has_room(const CtlLocal *local)
 
 	for (char **name = ctl_directory_list(local->data_directory); *name; name++)
 	{
-		if (!ctl_is_listed(*name, harmless) && !(has_cloned && strcmp(*name, TABLESPACE_STAND_INS) == 0))
+		if (!ctl_is_listed(*name, harmless) && !ctl_is_listed(*name, leftovers) &&
+			!(has_cloned && strcmp(*name, TABLESPACE_STAND_INS) == 0))
 			return false;
 	}
 	return true;
@@ -83,6 +89,7 @@ clean(const CtlLocal *local)
 		ctl_former_data_clear(cell->val);
 	if (own.head)
 		ctl_file_remove(ctl_local_data_file(local, TABLESPACE_STAND_INS));
+	ctl_directory_remove_listed(local->data_directory, leftovers);
 	remove_work(local);
 }
 
