@@ -82,6 +82,17 @@ check_overflow(
 		}
 	});
 
+# Once the WAL that needed it is behind, a restart ends the raised limit.
+$database->ask_primary('CHECKPOINT');
+$database->wait_for_standbys($primary);
+cmp_ok($database->value($low, 'SHOW max_connections'),
+	'>', 10, 'the standby keeps the raised limit');
+my $restarts = $database->starts($low);
+$database->session($low)->query('SELECT pg_leader_restart()');
+$database->wait_for_restart($low, $restarts);
+is($database->value($low, 'SHOW max_connections'),
+	10, '... until it is asked to restart');
+
 check_overflow(
 	'too many locks',
 	'max_locks_per_transaction',
