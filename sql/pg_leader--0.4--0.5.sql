@@ -66,3 +66,23 @@ LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pg_leader_prepare_restart() IS
 'wait until the primary grants that this server goes down';
 REVOKE ALL ON FUNCTION pg_leader_prepare_restart() FROM PUBLIC;
+
+---
+--- The comparison of nodes
+---
+
+CREATE FUNCTION pg_leader_get_settings(
+	timeout_ms integer,
+	OUT name text,
+	OUT kind text,
+	OUT is_default boolean,
+	OUT is_public boolean,
+	OUT value text,
+	OUT comparand text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME', 'pg_leader_get_settings'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION pg_leader_get_settings(integer) IS
+'the settings with which a new session of this server begins, for a comparison of nodes';
+REVOKE ALL ON FUNCTION pg_leader_get_settings(integer) FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION pg_leader_get_settings(integer) TO pg_monitor;

@@ -118,6 +118,7 @@ expect_only(
 	'an included file, an error, and a missing reload',
 	1,
 	qr/^warning hba $one -: .* lacks the rule in line 2 /,
+	qr/^warning hba $one -: .* a file that they include has changed/,
 	qr/^warning hba $replica -: line 3 of \S+ has an error/,
 	qr/^warning hba $other -: .* has changed since it was loaded/);
 prepend($_, 'pg_hba.conf') foreach $database->ids;

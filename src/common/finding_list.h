@@ -205,6 +205,14 @@ FINDING(FINDING_PROGRAM_MISSING, "program_missing", "files", SEVERITY_WARNING,
 FINDING(FINDING_FILE_MISSING, "file_missing", "files", SEVERITY_WARNING,
 		"Create or mount it on this host, and let the server's user use it.  Otherwise, correct the setting.")
 
+/* Credentials */
+FINDING(FINDING_CERTIFICATE_INVALID, "certificate_invalid", "certificate", SEVERITY_WARNING,
+		"Install a valid certificate, and reload.")
+FINDING(FINDING_CERTIFICATE_EXPIRY, "certificate_expiry", "note", SEVERITY_WARNING,
+		"Install a new certificate, and reload.")
+FINDING(FINDING_PASSWORD_EXPIRY, "password_expiry", "note", SEVERITY_WARNING,
+		"Extend it with ALTER ROLE ... VALID UNTIL on the primary.")
+
 /*
  * The remaining kinds are found only by a check.  FINDING_NOT_CHECKED has to be the first.
  */
@@ -296,10 +304,12 @@ FINDING(FINDING_HBA_ERROR, "hba_error", "hba", SEVERITY_WARNING,
 		"Correct it: pg_hba_file_rules or pg_ident_file_mappings shows the error.")
 FINDING(FINDING_HBA_NOT_LOADED, "hba_not_loaded", "hba", SEVERITY_WARNING,
 		"Reload the server's configuration.")
+FINDING(FINDING_AUTHORITIES_DIFFER, "authorities_differ", "certificate", SEVERITY_WARNING,
+		"Give all nodes the same contents in ssl_ca_file, ssl_crl_file and ssl_crl_dir, and reload.")
+FINDING(FINDING_CERTIFICATE_NOT_LOADED, "certificate_not_loaded", "certificate", SEVERITY_WARNING,
+		"Reload the server's configuration.  If the finding stays, see the server log.")
 FINDING(FINDING_CERTIFICATE_NAME, "certificate_name", "certificate", SEVERITY_WARNING,
 		"If clients verify this host's name, install a certificate for it, and reload.")
-FINDING(FINDING_CERTIFICATE_INVALID, "certificate_invalid", "certificate", SEVERITY_WARNING,
-		"Install a valid certificate, and reload.")
 FINDING(FINDING_STILL_CHECKING, "still_checking", "library", SEVERITY_UNKNOWN,
 		"Call the function again at once, in the same session, or allow more time.")
 FINDING(FINDING_PLUGIN_MISSING, "plugin_missing", "library", SEVERITY_WARNING,

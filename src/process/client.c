@@ -81,6 +81,25 @@ client_connect(Client *client, const char *conninfo)
 }
 
 bool
+client_negotiate_tls(Client *client)
+{
+	PostgresPollingStatusType status = PGRES_POLLING_WRITING;
+	bool		has_asked = false;
+
+	while (PQstatus(client->connection) != CONNECTION_BAD && status != PGRES_POLLING_FAILED)
+	{
+		if (PQstatus(client->connection) == CONNECTION_SSL_STARTUP)
+			has_asked = true;
+		else if (has_asked || status == PGRES_POLLING_OK)
+			return true;
+		if (!await_socket(client, status == PGRES_POLLING_READING ? POLLIN : POLLOUT))
+			return false;
+		status = PQconnectPoll(client->connection);
+	}
+	return fail(client);
+}
+
+bool
 client_ask(Client *client, const char *query)
 {
 	if (client->error == NULL && !PQsendQuery(client->connection, query))

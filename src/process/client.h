@@ -31,6 +31,9 @@ extern bool client_log_in(Client *client);
 /* Instead of both, in a child that may block for the string's connect_timeout at each address. */
 extern bool client_connect(Client *client, const char *conninfo);
 
+/* Go on only until it is settled whether TLS is used.  The server gets no login. */
+extern bool client_negotiate_tls(Client *client);
+
 /* False: there is an error, now or from before. */
 extern bool client_ask(Client *client, const char *query);
 

@@ -86,6 +86,8 @@ typedef struct RaftLeaderReport
 	uint8_t		question;		/* a RaftQuestion */
 	uint8_t		login_target;	/* HEARTBEAT with a login_round: the node at
 								 * which to log in */
+	uint64_t	settings_digest;	/* HEARTBEAT of a stored membership: of
+									 * the settings that applications get */
 
 	/* Only with RAFT_QUESTION_FAULTS: whose sessions fail on the leader. */
 	uint32_t	failing_database;	/* 0: none in particular */

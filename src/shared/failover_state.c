@@ -38,6 +38,7 @@ failover_state_init(FailoverState *state)
 	}
 	pg_atomic_init_u64(&state->rule_changes, 0);
 	memset(state->rules, 0, sizeof(state->rules));
+	loaded_state_init(&state->loaded);
 	peer_status_init(&state->status_table);
 	pg_atomic_init_u64(&state->own_lsn, 0);
 	pg_atomic_init_u64(&state->committed, 0);

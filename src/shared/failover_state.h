@@ -22,6 +22,7 @@
  *	proofs_taken		walsenders			walsenders
  *	rules				ticker				any
  *	table				see peer_status.h
+ *	loaded				see loaded_state.h
  *	own_lsn, committed	any					any
  *	consumer_held_ns	consumers			any
  *	doubt, abandoned	any					any
@@ -34,6 +35,7 @@
 
 #include "port/atomics.h"
 #include "raft/raft.h"
+#include "shared/loaded_state.h"
 #include "shared/peer_status.h"
 #include "storage/condition_variable.h"
 
@@ -165,6 +167,8 @@ typedef struct FailoverState
 
 	/* What the nodes tell each other about their servers. */
 	PeerStatusTable status_table;
+
+	LoadedState loaded;
 
 	/* For walsenders_committed(): where it starts counting, and its result. */
 	pg_atomic_uint64 own_lsn;

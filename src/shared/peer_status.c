@@ -35,6 +35,8 @@ peer_status_init(PeerStatusTable *status_table)
 		pg_atomic_init_u32(&status_table->rooms[i], RAFT_ROOM_UNTOLD);
 		pg_atomic_init_u32(&status_table->misfits[i], RAFT_MISFIT_UNTOLD);
 	}
+	pg_atomic_init_u64(&status_table->own_settings, 0);
+	pg_atomic_init_u64(&status_table->leader_settings, 0);
 	pg_atomic_init_u32(&status_table->rounds, 0);
 	pg_atomic_init_u64(&status_table->asked, 0);
 	pg_atomic_init_u64(&status_table->received, 0);
@@ -147,7 +149,11 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 		message->known_leader_term == pg_atomic_read_u64(&status_table->refused_term))
 		message->conditions |= CONDITION_NO_STREAM;
 	if (asks)
+	{
 		message->of_leader.misfit = (uint8) peer_status_misfit(status_table, message->from);
+		message->of_leader.settings_digest = pg_atomic_read_u64(&status_table->own_settings);
+		pg_atomic_write_u64(&status_table->leader_settings, 0);
+	}
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 	{
 		RaftFollowerReport *report = &message->of_follower;
@@ -175,6 +181,8 @@ static bool
 learn_heartbeat(PeerStatusTable *status_table, const RaftMessage *heartbeat)
 {
 	LoginCheck	check = 0;
+
+	pg_atomic_write_u64(&status_table->leader_settings, heartbeat->of_leader.settings_digest);
 
 	/* That question takes the place of the misfit in a datagram. */
 	if (heartbeat->of_leader.question != RAFT_QUESTION_FAULTS)

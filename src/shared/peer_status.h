@@ -57,6 +57,14 @@ typedef struct PeerStatusTable
 	pg_atomic_uint32 rooms[RAFT_MAX_NODES];
 	pg_atomic_uint32 misfits[RAFT_MAX_NODES];
 
+	/*
+	 * Digests of the settings that applications get; 0: not known.  The
+	 * failover worker writes this node's, and the ticker that of the last
+	 * leader, unless that is this node.
+	 */
+	pg_atomic_uint64 own_settings;
+	pg_atomic_uint64 leader_settings;
+
 	/* The failover worker's, on a leader. */
 	pg_atomic_uint32 rounds;
 	pg_atomic_uint64 asked;

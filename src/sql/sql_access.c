@@ -8,11 +8,13 @@
  * hba, ident: a rule, in the order of the files, as a digest.
  * error: a line of these files that is not valid.
  * changed: one of these files that is newer than the last reload.
- * certificate: the server's, if ssl is on; see judge_certificate().
+ * unloaded: the files named by the place do not have what the server has loaded.  The value is
+ * "rules", "authorities" or "certificate".
+ * certificate: the one that the server presents, if ssl is on; see judge_certificate().
+ * trust: the authorities, or the revocation lists, by which it verifies clients, as a digest.
  *
- * Members of pg_monitor may not read the rules, which can hold passwords, and must not be
- * able to test guesses either.  So the digests are keyed by the nonce in pg_control, which is
- * secret, and the same in all copies of a database.
+ * Members of pg_monitor may not read the rules, which can hold passwords, so their digests
+ * are keyed.
  *
  * Runs in any backend, with the rights of the function's owner.
  *
@@ -20,21 +22,17 @@
  */
 #include "postgres.h"
 
-#include <dlfcn.h>
-#include <unistd.h>
+#include <time.h>
 
-#include "access/xlog.h"
-#include "catalog/pg_control.h"
-#include "common/hmac.h"
-#include "common/sha2.h"
-#include "common/string.h"
 #include "config.h"
 #include "executor/spi.h"
+#include "failover/compare/certificates.h"
+#include "failover/compare/compare.h"
+#include "failover/compare/setting_list.h"
 #include "shared/members.h"
 #include "sql/sql_functions.h"
 #include "sql/sql_row.h"
 #include "storage/fd.h"
-#include "utils/builtins.h"
 #include "utils/guc.h"
 
 /* Before version 16, these files can include only lists of names, which the views expand. */
@@ -62,97 +60,18 @@
 	"  VALUES (current_setting('hba_file')), (current_setting('ident_file'))) AS f" \
 	" WHERE (pg_stat_file(file, true)).modification BETWEEN pg_conf_load_time() AND now()"
 
-#define DEBIAN_CERTIFICATE	"ssl-cert-snakeoil.pem"
+#define CLIENT_CERTIFICATES_QUERY \
+	"SELECT FROM pg_hba_file_rules WHERE auth_method = 'cert' OR" \
+	" EXISTS (SELECT FROM unnest(options) AS option WHERE option LIKE 'clientcert=%')"
 
-/*
- * A server with ssl on has loaded OpenSSL.  Its functions are looked up there, so that this
- * library is built without OpenSSL, and cannot bring a second version into the process.
- */
-static struct
-{
-	void	   *(*PEM_read_X509) (FILE *file, void *into, void *callback, void *argument);
-	int			(*X509_check_host) (void *certificate, const char *name, size_t length, unsigned flags, char **match);
-	int			(*X509_check_ip_asc) (void *certificate, const char *address, unsigned flags);
-	int			(*X509_print_fp) (FILE *file, void *certificate);
-	const void *(*X509_get0_notAfter) (const void *certificate);
-	int			(*X509_cmp_current_time) (const void *time);
-	void		(*X509_free) (void *certificate);
-	void		(*ERR_clear_error) (void);
-}			openssl;
-
-#define LOOK_UP(name)	((openssl.name = dlsym(RTLD_DEFAULT, #name)) != NULL)
+#define HANDSHAKE_TIMEOUT_MS	5000
 
 PG_FUNCTION_INFO_V1(pg_leader_get_access);
 
-/* A host need not know its domain, and a name server might not answer.  So any domain will do. */
-static bool
-is_for_host(void *certificate, const char *host)
-{
-	const char *in_domain = psprintf("DNS:%s.", host);
-	char	   *text;
-	size_t		size;
-	FILE	   *stream;
-	bool		is_named;
-
-	if (openssl.X509_check_host(certificate, host, 0, 0, NULL) == 1 ||
-		openssl.X509_check_ip_asc(certificate, host, 0) == 1)
-		return true;
-	if ((stream = open_memstream(&text, &size)) == NULL)
-		return false;
-	(void) openssl.X509_print_fp(stream, certificate);
-	is_named = fclose(stream) == 0 && strcasestr(text, in_domain) != NULL;
-	free(text);
-	return is_named;
-}
-
-/* "own" if it is for the node's address or for the host's name; NULL if that cannot be told. */
 static const char *
-judge_certificate(const char *path)
+setting(const char *name)
 {
-	char		host[256] = "";
-	const char *verdict = "other";
-	void	   *certificate;
-	FILE	   *file;
-
-	if (pg_str_endswith(path, DEBIAN_CERTIFICATE))
-		return "default";
-	if (!(LOOK_UP(PEM_read_X509) && LOOK_UP(X509_check_host) && LOOK_UP(X509_check_ip_asc) &&
-		  LOOK_UP(X509_print_fp) && LOOK_UP(X509_get0_notAfter) && LOOK_UP(X509_cmp_current_time) &&
-		  LOOK_UP(X509_free) && LOOK_UP(ERR_clear_error)))
-		return NULL;
-	if ((file = AllocateFile(path, "r")) == NULL)
-		return "unreadable";
-	certificate = openssl.PEM_read_X509(file, NULL, NULL, "");
-	FreeFile(file);
-
-	if (certificate == NULL)
-		verdict = "unreadable";
-	else if (openssl.X509_cmp_current_time(openssl.X509_get0_notAfter(certificate)) < 0)
-		verdict = "expired";
-	else if (is_for_host(certificate, members_address(config_node_id)->host) ||
-			 (gethostname(host, sizeof(host) - 1) == 0 && is_for_host(certificate, host)))
-		verdict = "own";
-	openssl.X509_free(certificate);
-	openssl.ERR_clear_error();
-	return verdict;
-}
-
-/* This is not done in the query, as any user may ask to be shown its plan, and so the key. */
-static char *
-digest_of(const char *rule)
-{
-	pg_hmac_ctx *hmac = pg_hmac_create(PG_SHA256);
-	uint8		digest[PG_SHA256_DIGEST_LENGTH];
-	char	   *text = palloc0(2 * sizeof(digest) + 1);
-
-	if (hmac == NULL ||
-		pg_hmac_init(hmac, (const uint8 *) GetMockAuthenticationNonce(), MOCK_AUTH_NONCE_LEN) < 0 ||
-		pg_hmac_update(hmac, (const uint8 *) rule, strlen(rule)) < 0 ||
-		pg_hmac_final(hmac, digest, sizeof(digest)) < 0)
-		elog(ERROR, "could not compute a digest: %s", pg_hmac_error(hmac));
-	pg_hmac_free(hmac);
-	(void) hex_encode((const char *) digest, sizeof(digest), text);
-	return text;
+	return GetConfigOption(name, false, false);
 }
 
 static void
@@ -164,10 +83,10 @@ put_row(SqlRow *row, const char *kind, const char *place, const char *value)
 	sql_row_put(row);
 }
 
+/* The digests are not made in the query, as any user may ask to be shown its plan, and so the key. */
 static void
 put_rules(SqlRow *row)
 {
-	SPI_connect();
 	if (SPI_execute(RULES_QUERY, true, 0) != SPI_OK_SELECT)
 		elog(ERROR, "could not read the rules of client authentication");
 	for (uint64 i = 0; i < SPI_processed; i++)
@@ -177,9 +96,81 @@ put_rules(SqlRow *row)
 		const char *rule = SPI_getvalue(tuple, columns, 3);
 
 		put_row(row, SPI_getvalue(tuple, columns, 1), SPI_getvalue(tuple, columns, 2),
-				rule != NULL ? digest_of(rule) : NULL);
+				rule != NULL ? setting_list_keyed_digest(rule) : NULL);
 	}
-	SPI_finish();
+	if (compare_rules_are_unloaded())
+		put_row(row, "unloaded", "pg_hba.conf, pg_ident.conf or a file that they include", "rules");
+}
+
+/*
+ * "own" if it is valid, and for the node's address or for the host's name; NULL if that cannot be
+ * told.  pg_leaderctl shows what it does not know as the reason for a warning.
+ */
+static const char *
+judge_certificate(const ServedCertificate *served, const char *path)
+{
+	if (served->state == SERVED_UNKNOWN)
+		return NULL;
+	if (served->state == SERVED_CERTIFICATE && served->ends_at <= time(NULL))
+		return served->is_as_in_file ? "expired" : "not loaded, and the one that it serves has expired";
+	if (certificates_read(path).digest == 0)
+		return "unreadable";
+	if (served->state == SERVED_NONE)
+		return "not served, although ssl is on";
+	if (served->begins_at > time(NULL))
+		return "not valid yet";
+	return served->is_for_host ? "own" : "other";
+}
+
+static void
+put_certificate(SqlRow *row)
+{
+	const char *path = setting("ssl_cert_file");
+	ServedCertificate served;
+
+	if (certificates_is_default())
+	{
+		put_row(row, "certificate", path, "default");
+		return;
+	}
+	served = certificates_ask_server(certificates_own_address(), members_address(config_node_id)->host,
+									 HANDSHAKE_TIMEOUT_MS);
+	put_row(row, "certificate", path, judge_certificate(&served, path));
+	if (served.state == SERVED_CERTIFICATE && !served.is_as_in_file)
+		put_row(row, "unloaded", path, "certificate");
+}
+
+/* OpenSSL reads the files of that directory when it needs them. */
+static uint64
+digest_revocations(void)
+{
+	const char *path = setting("ssl_crl_dir");
+	uint64		digest = certificates_read_revocations(setting("ssl_crl_file")).digest;
+	DIR		   *directory = path[0] != '\0' ? AllocateDir(path) : NULL;
+	const struct dirent *entry;
+
+	while (directory != NULL && (entry = ReadDirExtended(directory, path, DEBUG1)) != NULL)
+	{
+		/* It finds them by names such as "5d30f3c5.r0". */
+		if (strspn(entry->d_name, "0123456789abcdef") == 8 && strncmp(entry->d_name + 8, ".r", 2) == 0)
+			digest += certificates_read_revocations(psprintf("%s/%s", path, entry->d_name)).digest;
+	}
+	(void) FreeDir(directory);
+	return digest;
+}
+
+/* The authorities decide who is admitted only if a rule demands a certificate. */
+static void
+put_trust(SqlRow *row)
+{
+	if (SPI_execute(CLIENT_CERTIFICATES_QUERY, true, 1) != SPI_OK_SELECT)
+		elog(ERROR, "could not read the rules of client authentication");
+	if (SPI_processed == 0)
+		return;
+	put_row(row, "trust", "authorities", psprintf(UINT64_FORMAT, certificates_read(setting("ssl_ca_file")).digest));
+	put_row(row, "trust", "revocation lists", psprintf(UINT64_FORMAT, digest_revocations()));
+	if (compare_authorities_are_unloaded())
+		put_row(row, "unloaded", "its ssl_ca_file or ssl_crl_file", "authorities");
 }
 
 Datum
@@ -189,12 +180,13 @@ pg_leader_get_access(PG_FUNCTION_ARGS)
 
 	sql_functions_check_running();
 	sql_row_begin_set(fcinfo, &row);
+	SPI_connect();
 	put_rules(&row);
-	if (strcmp(GetConfigOption("ssl", false, false), "on") == 0)
+	if (certificates_are_on())
 	{
-		const char *path = GetConfigOption("ssl_cert_file", false, false);
-
-		put_row(&row, "certificate", path, judge_certificate(path));
+		put_certificate(&row);
+		put_trust(&row);
 	}
+	SPI_finish();
 	return (Datum) 0;
 }

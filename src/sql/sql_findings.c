@@ -13,6 +13,7 @@
 
 #include "clock.h"
 #include "config.h"
+#include "failover/compare/compare.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/fit/assessment.h"
 #include "funcapi.h"
@@ -251,6 +252,7 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 
 		availability_describe(&findings, &availability);
 		replay_lag_describe(&findings, state, now_ns);
+		compare_describe(&findings);
 		assessment_describe(&findings);
 
 		/* To have no slots at all is a choice, which only a check questions. */

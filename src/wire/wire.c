@@ -74,6 +74,7 @@
 #define OFFSET_RESTART_HOLDER		(OFFSET_IS_WITNESS + 1)
 #define OFFSET_RESTART_REQUEST		(OFFSET_RESTART_HOLDER + 1)
 #define OFFSET_RESTART_ANSWER		(OFFSET_RESTART_REQUEST + 1)
+#define OFFSET_SETTINGS_DIGEST		(WIRE_MAX_SIZE - WIRE_TAG_SIZE - 8)
 
 /* Bytes that have another meaning in a TERM_REPORT. */
 #define OFFSET_CONDITIONS			OFFSET_CONFLICT
@@ -83,7 +84,7 @@
 
 _Static_assert(OFFSET_END == WIRE_DATAGRAM_SIZE,
 			   "fields must fill the datagram");
-_Static_assert(OFFSET_RESTART_ANSWER < WIRE_MAX_SIZE - WIRE_TAG_SIZE,
+_Static_assert(OFFSET_RESTART_ANSWER < OFFSET_SETTINGS_DIGEST,
 			   "fields of version 2 must lie before its tag");
 _Static_assert(OFFSET_TAG == WIRE_SIGNED_SIZE,
 			   "tag must cover all that is before it");
@@ -439,6 +440,8 @@ put_membership(uint8_t *d, const RaftMessage *message)
 	d[OFFSET_RESTART_HOLDER] = message->restart.holder;
 	d[OFFSET_RESTART_REQUEST] = message->restart.request;
 	d[OFFSET_RESTART_ANSWER] = message->restart.answer;
+	if (message->type == RAFT_MESSAGE_HEARTBEAT)
+		put_number(d + OFFSET_SETTINGS_DIGEST, 8, message->of_leader.settings_digest);
 }
 
 static void
@@ -455,6 +458,8 @@ get_membership(const uint8_t *d, RaftMessage *message)
 	message->restart.holder = d[OFFSET_RESTART_HOLDER];
 	message->restart.request = d[OFFSET_RESTART_REQUEST];
 	message->restart.answer = d[OFFSET_RESTART_ANSWER];
+	if (message->type == RAFT_MESSAGE_HEARTBEAT)
+		message->of_leader.settings_digest = get_number(d + OFFSET_SETTINGS_DIGEST, 8);
 }
 
 static bool

@@ -13,7 +13,8 @@
  *	check_members.c		roles, copies, a pause and the quorum, by the rule that the servers
  *						use too (common/readiness.h); what the loss of a zone would do
  *	check_queries.c		what each server can tell about its own host
- *	check_settings.c	the settings, rules for logins and certificates that differ
+ *	check_settings.c	the settings that differ
+ *	check_access.c		the rules for logins that differ, and the certificates
  *	check_cause.c		which findings are causes, and whether the database takes writes
  *
  * The first four, without the zones, make the *overview*, which probes nothing, and is all that "list" shows.
@@ -229,6 +230,12 @@ extern void ctl_check_servers(CtlCheck *check);
 /* check/check_settings.c */
 
 extern void ctl_check_settings(CtlCheck *check);
+
+/* check/check_access.c */
+
 extern void ctl_check_access(CtlCheck *check);
+
+/* Is that server a member that is meant to vote? */
+extern bool ctl_check_may_become_primary(const CtlCheck *check, int server);
 
 #endif							/* CTL_CHECK_H */

@@ -228,6 +228,7 @@ is_covered(const CtlCheck *check, const Finding *finding)
 		case FINDING_DATABASE_UNUSABLE:
 		case FINDING_PROGRAM_MISSING:
 		case FINDING_FILE_MISSING:
+		case FINDING_CERTIFICATE_INVALID:
 		case FINDING_NO_SLOT_FOR_CLONE:
 			return check->is_probing;
 		case FINDING_TOO_FEW_STANDBYS:

@@ -1,20 +1,25 @@
 /*-------------------------------------------------------------------------
  *
  * check_settings.c
- *		Finds what differs between the nodes: settings, and who can log in.
+ *		Finds the settings that differ between the nodes.
+ *
+ * Any setting changes with a failover if the nodes differ in it, so all are compared, except
+ * for those that describe a host.  Each server lists its own with pg_leader_get_settings(), and
+ * failover/compare/setting_list.c decides what a difference means.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
 
 #include "bin/check/check.h"
+#include "bin/cluster/extension.h"
 #include "pqexpbuffer.h"
 
 /* ----------
- * Settings
+ * The settings as this session sees them
  *
- * Any setting changes with a failover if the nodes differ in it, so all are compared,
- * except for those that describe a host.
+ * That is all there is before version 0.5 of the extension.  It is also enough for a witness, and
+ * without failover: only settings of pg_leader count there, and no session can change these.
  * ----------
  */
 
@@ -45,36 +50,74 @@
  * show the session's socket.  Each node has its own HTTP address, but a load balancer misses
  * a node that has none.
  */
-static const char *const settings_query =
-"SELECT name, " IS_ONE_OF(IMPORTANT) ", is_public,"
-" CASE WHEN is_public THEN replace(value, ', ', ',')"
-" ELSE sha256(convert_to(value, getdatabaseencoding()))::text END"
-" FROM pg_settings,"
-" LATERAL (SELECT vartype <> 'string' OR " IS_ONE_OF(PUBLIC_STRINGS) " AS is_public,"
-"  coalesce(CASE WHEN name = 'pg_leader.http_address' THEN CASE reset_val WHEN '' THEN 'off' ELSE 'on' END"
-"  WHEN source = 'session' OR vartype = 'string' OR name ~ '^tcp_' THEN reset_val"
-"  ELSE current_setting(name) END, '') AS value) AS s"
-" WHERE source NOT IN ('client', 'user', 'database user') AND NOT " IS_ONE_OF(PER_NODE)
-" AND (context <> 'internal' OR name IN ('data_checksums', 'server_version'))";
+#define SESSION_QUERY \
+"SELECT false, name, CASE WHEN " IS_ONE_OF(IMPORTANT) " THEN 'cluster' ELSE 'tuning' END, true, is_public," \
+" CASE WHEN is_public THEN replace(value, ', ', ',') END," \
+" CASE WHEN is_public THEN replace(value, ', ', ',')" \
+" ELSE sha256(convert_to(value, getdatabaseencoding()))::text END" \
+" FROM pg_settings," \
+" LATERAL (SELECT vartype <> 'string' OR " IS_ONE_OF(PUBLIC_STRINGS) " AS is_public," \
+"  coalesce(CASE WHEN name = 'pg_leader.http_address' THEN CASE reset_val WHEN '' THEN 'off' ELSE 'on' END" \
+"  WHEN source = 'session' OR vartype = 'string' OR name ~ '^tcp_' THEN reset_val" \
+"  ELSE current_setting(name) END, '') AS value) AS s" \
+" WHERE source NOT IN ('client', 'user', 'database user') AND NOT " IS_ONE_OF(PER_NODE) \
+" AND (context <> 'internal' OR name IN ('data_checksums', 'server_version'))"
+
+/* ----------
+ * The comparison
+ * ----------
+ */
+
+#define HAS_FAILOVER	"current_setting('pg_leader.failover')::bool"
+
+/* Takes the timeout, in milliseconds. */
+#define SETTINGS_QUERY \
+SESSION_QUERY \
+CTL_IF_MAY_CALL("pg_leader_get_settings(integer)", \
+				" AND NOT " HAS_FAILOVER " UNION ALL SELECT true, name, kind, is_default, is_public, value, comparand" \
+				" FROM pg_leader_get_settings(%d) WHERE " HAS_FAILOVER " AND kind <> 'host' ORDER BY 2", "")
 
 typedef enum SettingColumn
 {
+	SETTING_IS_OF_SERVER,		/* and not of the session */
 	SETTING_NAME,
-	SETTING_IS_IMPORTANT,
+	SETTING_KIND,
+	SETTING_IS_DEFAULT,
 	SETTING_IS_PUBLIC,
-	SETTING_VALUE
+	SETTING_VALUE,
+	SETTING_COMPARAND
 } SettingColumn;
 
-/* NULL if that server has not told, as one of another version may not. */
-static const char *
-find_value(const CtlNode *node, const char *name)
+/* The arrays are by server. */
+typedef struct Comparison
 {
-	for (int row = 0; node->state == CTL_ANSWERED && row < PQntuples(node->result); row++)
+	CtlCheck   *check;
+	bool	   *has_list;		/* that can be compared with the others */
+	int		   *rows;			/* of the present setting; CTL_NONE: it has
+								 * none */
+} Comparison;
+
+static const char *
+field(const CtlCheck *check, int server, int row, SettingColumn column)
+{
+	return PQgetvalue(check->ctl->nodes[server].result, row, column);
+}
+
+static int
+count_rows(const CtlCheck *check, int server)
+{
+	return check->ctl->nodes[server].state == CTL_ANSWERED ? PQntuples(check->ctl->nodes[server].result) : 0;
+}
+
+static int
+find_row(const CtlCheck *check, int server, const char *name)
+{
+	for (int row = 0; row < count_rows(check, server); row++)
 	{
-		if (strcmp(PQgetvalue(node->result, row, SETTING_NAME), name) == 0)
-			return PQgetvalue(node->result, row, SETTING_VALUE);
+		if (strcmp(field(check, server, row, SETTING_NAME), name) == 0)
+			return row;
 	}
-	return NULL;
+	return CTL_NONE;
 }
 
 static bool
@@ -83,276 +126,157 @@ begins_with(const char *text, const char *prefix)
 	return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* The same, but NULL also if that server need not agree with the others in it. */
-static const char *
-find_shared_value(const CtlCheck *check, int server, const char *name)
+/* Does that server have to agree with the others in this setting? */
+static bool
+has_to_agree(const Comparison *comparison, int server, const char *name)
 {
-	if (check->is_stored && strcmp(name, "pg_leader.cluster") == 0)
-		return NULL;
-	if (check->servers[server].is_witness && !begins_with(name, "pg_leader.election_timeout_") &&
-		!begins_with(name, "pg_leader.heartbeat_interval") && !begins_with(name, "pg_leader.max_clock_drift"))
-		return NULL;
+	const CtlCheck *check = comparison->check;
+
+	if (!comparison->has_list[server] || (check->is_stored && strcmp(name, "pg_leader.cluster") == 0))
+		return false;
+	if (check->servers[server].is_witness)
+		return begins_with(name, "pg_leader.election_timeout_") || begins_with(name, "pg_leader.heartbeat_interval") ||
+			begins_with(name, "pg_leader.max_clock_drift");
 
 	/* Without failover, the servers need not have more in common. */
-	if (!check->has_failover && !begins_with(name, "pg_leader."))
-		return NULL;
-	return find_value(&check->ctl->nodes[server], name);
+	return check->has_failover || begins_with(name, "pg_leader.");
 }
 
-/* Compares one row of a server's answer with the servers that follow it. */
-static void
-compare_setting(CtlCheck *check, int first, int row)
+/* Of the present setting; empty if that server lacks it. */
+static const char *
+value_at(const Comparison *comparison, int server, SettingColumn column)
 {
-	const Ctl  *ctl = check->ctl;
-	const PGresult *rows = ctl->nodes[first].result;
-	const char *name = PQgetvalue(rows, row, SETTING_NAME);
-	const char *value = PQgetvalue(rows, row, SETTING_VALUE);
-	bool		is_public = PQgetvalue(rows, row, SETTING_IS_PUBLIC)[0] == 't';
-	bool		differs = false;
-	PQExpBuffer text = createPQExpBuffer();
+	int			row = comparison->rows[server];
 
-	appendPQExpBuffer(text, "%s differs: ", name);
-	if (is_public)
-		appendPQExpBuffer(text, "\"%s\" on node %d", value, check->servers[first].node_id);
+	return row != CTL_NONE ? field(comparison->check, server, row, column) : "";
+}
+
+static bool
+do_agree(const Comparison *comparison, int one, int other)
+{
+	return strcmp(value_at(comparison, one, SETTING_COMPARAND), value_at(comparison, other, SETTING_COMPARAND)) == 0;
+}
+
+static void
+append_value(PQExpBuffer text, const Comparison *comparison, int server, int first)
+{
+	if (comparison->rows[server] == CTL_NONE)
+		appendPQExpBufferStr(text, "not set");
+	else if (value_at(comparison, server, SETTING_IS_PUBLIC)[0] == 't')
+		appendPQExpBuffer(text, "\"%s\"", value_at(comparison, server, SETTING_VALUE));
 	else
-		appendPQExpBuffer(text, "one value on node %d", check->servers[first].node_id);
-	for (int server = first + 1; server < ctl->count; server++)
-	{
-		const char *other = find_shared_value(check, server, name);
-		bool		is_same;
+		appendPQExpBufferStr(text, server == first ? "one value" :
+							 do_agree(comparison, server, first) ? "that one" : "another");
+	appendPQExpBuffer(text, " on node %d", comparison->check->servers[server].node_id);
+}
 
-		if (!other)
+/*
+ * Compares the setting of that row, unless an earlier server has it too.  A server may lack a setting, as
+ * it has another version or other libraries.  That is a difference only if another server has changed it.
+ */
+static void
+compare_setting(Comparison *comparison, int first, int row)
+{
+	CtlCheck   *check = comparison->check;
+	const char *name = field(check, first, row, SETTING_NAME);
+	const char *kind = field(check, first, row, SETTING_KIND);
+	int			first_voter = CTL_NONE;
+	bool		is_changed = false;
+	bool		differs = false;
+	bool		do_voters_differ = false;
+	PQExpBuffer text;
+
+	for (int server = 0; server < check->ctl->count; server++)
+	{
+		comparison->rows[server] = has_to_agree(comparison, server, name) ? find_row(check, server, name) : CTL_NONE;
+		if (server < first && comparison->rows[server] != CTL_NONE)
+			return;
+		is_changed |= value_at(comparison, server, SETTING_IS_DEFAULT)[0] == 'f';
+	}
+	text = createPQExpBuffer();
+	for (int server = 0; server < check->ctl->count; server++)
+	{
+		if (!has_to_agree(comparison, server, name) || (comparison->rows[server] == CTL_NONE && !is_changed))
 			continue;
-		is_same = strcmp(other, value) == 0;
-		differs |= !is_same;
-		if (is_public)
-			appendPQExpBuffer(text, ", \"%s\"", other);
-		else
-			appendPQExpBufferStr(text, is_same ? ", that one" : ", another");
-		appendPQExpBuffer(text, " on node %d", check->servers[server].node_id);
+		if (text->len > 0)
+			appendPQExpBufferStr(text, ", ");
+		append_value(text, comparison, server, first);
+		differs |= !do_agree(comparison, server, first);
+		if (!ctl_check_may_become_primary(check, server))
+			continue;
+		if (first_voter == CTL_NONE)
+			first_voter = server;
+		do_voters_differ |= !do_agree(comparison, server, first_voter);
 	}
 	if (differs)
 	{
 		Finding    *finding = ctl_check_add(check, FINDING_SETTING_DIFFERS, CTL_NONE, CTL_NONE,
-											ctl_check_text(check, "%s", text->data), NULL);
+											ctl_check_text(check, "%s differs: %s", name, text->data), NULL);
 
-		if (PQgetvalue(rows, row, SETTING_IS_IMPORTANT)[0] != 't')
+		/* A replica may serve other applications. */
+		if (strcmp(kind, "tuning") == 0 || (strcmp(kind, "applications") == 0 && !do_voters_differ))
 			finding->severity = SEVERITY_NOTICE;
 	}
 	destroyPQExpBuffer(text);
 }
 
 static bool
-is_compared(const CtlCheck *check, int server, const char *name)
+has_list_of_server(const CtlCheck *check, int server)
 {
-	for (int earlier = 0; earlier < server; earlier++)
+	return count_rows(check, server) > 0 && field(check, server, 0, SETTING_IS_OF_SERVER)[0] == 't';
+}
+
+static void
+add_unchecked(CtlCheck *check, int server, const char *text, const char *remedy)
+{
+	ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE, text, remedy)->check = "settings";
+}
+
+/* The two kinds of lists spell their strings differently. */
+static void
+choose_lists(Comparison *comparison)
+{
+	CtlCheck   *check = comparison->check;
+	bool		wants_server_lists = false;
+
+	for (int server = 0; server < check->ctl->count; server++)
+		wants_server_lists |= has_list_of_server(check, server);
+	for (int server = 0; server < check->ctl->count; server++)
 	{
-		if (find_shared_value(check, earlier, name))
-			return true;
+		if (check->ctl->nodes[server].state != CTL_ANSWERED)
+			continue;
+		comparison->has_list[server] = !wants_server_lists || has_list_of_server(check, server) ||
+			check->servers[server].is_witness;
+
+		/* pg_settings silently leaves out what the user may not see. */
+		if (find_row(check, server, "shared_preload_libraries") == CTL_NONE)
+			add_unchecked(check, server, "could not check all settings: permission denied", NULL);
+		else if (!comparison->has_list[server])
+			add_unchecked(check, server, "could not compare its settings with those of the other nodes",
+						  "Turn on pg_leader.failover there, and let it replay the update of the extension.");
 	}
-	return false;
 }
 
 void
 ctl_check_settings(CtlCheck *check)
 {
-	ctl_check_ask(check, "settings", settings_query);
+	Comparison	comparison = {
+		.check = check,
+		.has_list = pg_malloc0(check->ctl->count * sizeof(bool)),
+		.rows = pg_malloc(check->ctl->count * sizeof(int))
+	};
+	int			timeout_ms = (int) Min(check->ctl->limit_us / 1000 + 1, PG_INT32_MAX);
+
+	ctl_check_ask(check, "settings", ctl_check_text(check, SETTINGS_QUERY, timeout_ms));
+	choose_lists(&comparison);
 	for (int server = 0; server < check->ctl->count; server++)
 	{
-		const CtlNode *node = &check->ctl->nodes[server];
-
-		if (node->state != CTL_ANSWERED)
-			continue;
-
-		/* pg_settings silently leaves out what the user may not see. */
-		if (!find_value(node, "shared_preload_libraries"))
-			ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE,
-						  "could not check all settings: permission denied", NULL)->check = "settings";
-		for (int row = 0; row < PQntuples(node->result); row++)
+		for (int row = 0; row < count_rows(check, server); row++)
 		{
-			const char *name = PQgetvalue(node->result, row, SETTING_NAME);
-
-			if (find_shared_value(check, server, name) && !is_compared(check, server, name))
-				compare_setting(check, server, row);
+			if (has_to_agree(&comparison, server, field(check, server, row, SETTING_NAME)))
+				compare_setting(&comparison, server, row);
 		}
 	}
-}
-
-/* ----------
- * Logins: could the clients of the primary log in at the other nodes too?
- *
- * Compares the answers of pg_leader_get_access(), which sql/sql_access.c describes.  A replica
- * may serve other clients, and does not become the primary, so its differences are notices.
- * ----------
- */
-
-static const char *const access_query = "SELECT kind, place, value FROM pg_leader_get_access()";
-
-typedef enum AccessColumn
-{
-	ACCESS_KIND,
-	ACCESS_PLACE,
-	ACCESS_VALUE
-} AccessColumn;
-
-static const char *
-field(const CtlCheck *check, int server, int row, AccessColumn column)
-{
-	return PQgetvalue(check->ctl->nodes[server].result, row, column);
-}
-
-/* The first row of that kind from this one on, with that value unless it is NULL; or CTL_NONE. */
-static int
-find_row(const CtlCheck *check, int server, int row, const char *kind, const char *value)
-{
-	const CtlNode *node = &check->ctl->nodes[server];
-
-	for (; node->state == CTL_ANSWERED && row < PQntuples(node->result); row++)
-	{
-		if (strcmp(field(check, server, row, ACCESS_KIND), kind) == 0 &&
-			(!value || strcmp(field(check, server, row, ACCESS_VALUE), value) == 0))
-			return row;
-	}
-	return CTL_NONE;
-}
-
-static bool
-may_become_primary(const CtlCheck *check, int server)
-{
-	return check->servers[server].is_member &&
-		check->membership.members[check->servers[server].node_id].wanted == RAFT_NODE_VOTER;
-}
-
-/* ----------
- * Rules
- * ----------
- */
-
-/* A rule that repeats an earlier one has no effect. */
-static int
-next_rule(const CtlCheck *check, int server, int row, const char *kind)
-{
-	do
-		row = find_row(check, server, row + 1, kind, NULL);
-	while (row != CTL_NONE && find_row(check, server, 0, kind, field(check, server, row, ACCESS_VALUE)) != row);
-	return row;
-}
-
-/* Describes the first difference; NULL: there is none. */
-static const char *
-find_difference(CtlCheck *check, int server, int model, const char *kind)
-{
-	int			own = CTL_NONE;
-	int			wanted = CTL_NONE;
-
-	for (;;)
-	{
-		own = next_rule(check, server, own, kind);
-		wanted = next_rule(check, model, wanted, kind);
-		if (wanted != CTL_NONE && find_row(check, server, 0, kind, field(check, model, wanted, ACCESS_VALUE)) == CTL_NONE)
-			return ctl_check_text(check, "it lacks the rule in %s there", field(check, model, wanted, ACCESS_PLACE));
-		if (own == CTL_NONE)
-			return NULL;
-		if (find_row(check, model, 0, kind, field(check, server, own, ACCESS_VALUE)) == CTL_NONE)
-			return ctl_check_text(check, "it has an additional rule in %s", field(check, server, own, ACCESS_PLACE));
-		if (find_row(check, model, 0, kind, field(check, server, own, ACCESS_VALUE)) != wanted)
-			return ctl_check_text(check, "the order of the rules differs from %s on", field(check, server, own, ACCESS_PLACE));
-	}
-}
-
-static void
-compare_rules(CtlCheck *check, int server, int model, const char *kind, FindingCode code)
-{
-	const char *difference = find_difference(check, server, model, kind);
-	Finding    *finding;
-
-	if (!difference)
-		return;
-	finding = ctl_check_add(check, code, server, CTL_NONE,
-							ctl_check_text(check, "its pg_%s.conf differs from that of node %d: %s",
-										   kind, check->servers[model].node_id, difference), NULL);
-	if (!may_become_primary(check, server))
-		finding->severity = SEVERITY_NOTICE;
-}
-
-/* In both cases, the server goes by other rules than those that are compared. */
-static void
-check_files(CtlCheck *check, int server)
-{
-	int			row;
-
-	if ((row = find_row(check, server, 0, "error", NULL)) != CTL_NONE)
-		ctl_check_add(check, FINDING_HBA_ERROR, server, CTL_NONE,
-					  ctl_check_text(check, "%s has an error, so the file cannot be loaded", field(check, server, row, ACCESS_PLACE)), NULL);
-	else if ((row = find_row(check, server, 0, "changed", NULL)) != CTL_NONE)
-		ctl_check_add(check, FINDING_HBA_NOT_LOADED, server, CTL_NONE,
-					  ctl_check_text(check, "\"%s\" has changed since it was loaded", field(check, server, row, ACCESS_PLACE)), NULL);
-}
-
-/* ----------
- * Certificates
- * ----------
- */
-
-static bool
-does_voter_have(const CtlCheck *check, const char *verdict)
-{
-	for (int server = 0; server < check->ctl->count; server++)
-	{
-		if (may_become_primary(check, server) && find_row(check, server, 0, "certificate", verdict) != CTL_NONE)
-			return true;
-	}
-	return false;
-}
-
-/*
- * What clients verify is not known.  If no node has a certificate for its own name, they use
- * a common name, or verify none.  So a warning needs a voter with a better certificate.
- */
-static void
-check_certificate(CtlCheck *check, int server, const char *path, const char *verdict)
-{
-	bool		is_default = strcmp(verdict, "default") == 0;
-	bool		is_worse = does_voter_have(check, "own") || (is_default && does_voter_have(check, "other"));
-	Finding    *finding;
-
-	if (strcmp(verdict, "own") == 0 || (is_default && !is_worse))
-		return;
-	if (is_default || strcmp(verdict, "other") == 0)
-	{
-		finding = ctl_check_add(check, FINDING_CERTIFICATE_NAME, server, CTL_NONE,
-								ctl_check_text(check, "its certificate \"%s\" is %s", path, is_default ? "Debian's self-signed default" :
-											   "neither for its address nor for its host's name"), NULL);
-		if (!is_worse || !may_become_primary(check, server))
-			finding->severity = SEVERITY_NOTICE;
-	}
-	else if (verdict[0] != '\0')
-		ctl_check_add(check, FINDING_CERTIFICATE_INVALID, server, CTL_NONE,
-					  ctl_check_text(check, "its certificate \"%s\" is %s", path, verdict), NULL);
-	else
-		ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE, "could not check its certificate",
-					  "Use a server that is linked dynamically with OpenSSL 1.1 or later.")->check = "certificate";
-}
-
-/* If the leader does not answer, the first server that does is the model. */
-void
-ctl_check_access(CtlCheck *check)
-{
-	int			model = ctl_check_leader_server(check);
-
-	ctl_check_ask_probed(check, "hba", access_query);
-	for (int server = 0; server < check->ctl->count; server++)
-	{
-		int			row = find_row(check, server, 0, "certificate", NULL);
-
-		if (check->ctl->nodes[server].state != CTL_ANSWERED)
-			continue;
-		if (model == CTL_NONE || check->ctl->nodes[model].state != CTL_ANSWERED)
-			model = server;
-		check_files(check, server);
-		compare_rules(check, server, model, "hba", FINDING_HBA_DIFFERS);
-		compare_rules(check, server, model, "ident", FINDING_IDENT_DIFFERS);
-		if (row != CTL_NONE)
-			check_certificate(check, server, field(check, server, row, ACCESS_PLACE), field(check, server, row, ACCESS_VALUE));
-	}
+	pg_free(comparison.has_list);
+	pg_free(comparison.rows);
 }

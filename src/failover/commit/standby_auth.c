@@ -24,6 +24,7 @@
 #include "failover/commit/member_name.h"
 #include "failover/commit/standby_auth.h"
 #include "failover/commit/walsenders.h"
+#include "failover/compare/compare.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/settings/server_settings.h"
 #include "failover/settings/setting_table.h"
@@ -335,6 +336,7 @@ standby_auth_admit(Port *port)
 	{
 		admit_probe(port->application_name);
 		cut_name(port);
+		compare_note_password();
 	}
 	if (member_name_node(port->application_name) == RAFT_NO_NODE)
 		consumer_stream_install();

@@ -57,6 +57,7 @@
 #include "config.h"
 #include "failover/archive/archive.h"
 #include "failover/commit/dismissal.h"
+#include "failover/compare/compare.h"
 #include "failover/config/config_sync.h"
 #include "failover/data/data_check.h"
 #include "failover/data/position.h"
@@ -489,6 +490,7 @@ pg_leader_failover_main(Datum main_arg)
 			wait_ms = sooner(wait_ms, slot_wal_watch(turn));
 			wait_ms = sooner(wait_ms, wal_retention_watch());
 			wait_ms = sooner(wait_ms, peer_login_watch());
+			wait_ms = sooner(wait_ms, compare_watch());
 			wait_ms = sooner(wait_ms, config_sync_watch(turn));
 			wait_ms = sooner(wait_ms, assessment_watch(turn));
 			tablespace_replay_watch();

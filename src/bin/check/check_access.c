@@ -1,0 +1,240 @@
+/*-------------------------------------------------------------------------
+ *
+ * check_access.c
+ *		Could the clients of the primary log in at the other nodes too?
+ *
+ * Compares the answers of pg_leader_get_access(), which sql/sql_access.c describes.  A replica
+ * may serve other clients, and does not become the primary, so its differences are notices.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/check/check.h"
+#include "bin/cluster/extension.h"
+
+/* Until the extension is updated, the command warns of no more than its version 0.4 did. */
+static const char *const access_query =
+"SELECT kind, place, value FROM pg_leader_get_access()" CTL_SINCE("0.5", "", " WHERE kind NOT IN ('unloaded', 'trust')");
+
+typedef enum AccessColumn
+{
+	ACCESS_KIND,
+	ACCESS_PLACE,
+	ACCESS_VALUE
+} AccessColumn;
+
+static const char *
+field(const CtlCheck *check, int server, int row, AccessColumn column)
+{
+	return PQgetvalue(check->ctl->nodes[server].result, row, column);
+}
+
+/* The first row of that kind from this one on, with that value unless it is NULL; or CTL_NONE. */
+static int
+find_row(const CtlCheck *check, int server, int row, const char *kind, const char *value)
+{
+	const CtlNode *node = &check->ctl->nodes[server];
+
+	for (; node->state == CTL_ANSWERED && row < PQntuples(node->result); row++)
+	{
+		if (strcmp(field(check, server, row, ACCESS_KIND), kind) == 0 &&
+			(!value || strcmp(field(check, server, row, ACCESS_VALUE), value) == 0))
+			return row;
+	}
+	return CTL_NONE;
+}
+
+bool
+ctl_check_may_become_primary(const CtlCheck *check, int server)
+{
+	return check->servers[server].is_member &&
+		check->membership.members[check->servers[server].node_id].wanted == RAFT_NODE_VOTER;
+}
+
+/* ----------
+ * Rules
+ * ----------
+ */
+
+/* A rule that repeats an earlier one has no effect. */
+static int
+next_rule(const CtlCheck *check, int server, int row, const char *kind)
+{
+	do
+		row = find_row(check, server, row + 1, kind, NULL);
+	while (row != CTL_NONE && find_row(check, server, 0, kind, field(check, server, row, ACCESS_VALUE)) != row);
+	return row;
+}
+
+/* Describes the first difference; NULL: there is none. */
+static const char *
+find_difference(CtlCheck *check, int server, int model, const char *kind)
+{
+	int			own = CTL_NONE;
+	int			wanted = CTL_NONE;
+
+	for (;;)
+	{
+		own = next_rule(check, server, own, kind);
+		wanted = next_rule(check, model, wanted, kind);
+		if (wanted != CTL_NONE && find_row(check, server, 0, kind, field(check, model, wanted, ACCESS_VALUE)) == CTL_NONE)
+			return ctl_check_text(check, "it lacks the rule in %s there", field(check, model, wanted, ACCESS_PLACE));
+		if (own == CTL_NONE)
+			return NULL;
+		if (find_row(check, model, 0, kind, field(check, server, own, ACCESS_VALUE)) == CTL_NONE)
+			return ctl_check_text(check, "it has an additional rule in %s", field(check, server, own, ACCESS_PLACE));
+		if (find_row(check, model, 0, kind, field(check, server, own, ACCESS_VALUE)) != wanted)
+			return ctl_check_text(check, "the order of the rules differs from %s on", field(check, server, own, ACCESS_PLACE));
+	}
+}
+
+static void
+compare_rules(CtlCheck *check, int server, int model, const char *kind, FindingCode code)
+{
+	const char *difference = find_difference(check, server, model, kind);
+	Finding    *finding;
+
+	if (!difference)
+		return;
+	finding = ctl_check_add(check, code, server, CTL_NONE,
+							ctl_check_text(check, "its pg_%s.conf differs from that of node %d: %s",
+										   kind, check->servers[model].node_id, difference), NULL);
+	if (!ctl_check_may_become_primary(check, server))
+		finding->severity = SEVERITY_NOTICE;
+}
+
+static void
+add_unloaded(CtlCheck *check, FindingCode code, int server, int row)
+{
+	const char *files = field(check, server, row, ACCESS_PLACE);
+
+	ctl_check_add(check, code, server, CTL_NONE,
+				  ctl_check_text(check, "%s has changed since it was loaded", files), NULL);
+}
+
+/* In each case, the server goes by other rules than those that are compared. */
+static void
+check_files(CtlCheck *check, int server)
+{
+	int			row;
+
+	if ((row = find_row(check, server, 0, "error", NULL)) != CTL_NONE)
+		ctl_check_add(check, FINDING_HBA_ERROR, server, CTL_NONE,
+					  ctl_check_text(check, "%s has an error, so the file cannot be loaded", field(check, server, row, ACCESS_PLACE)), NULL);
+	else if ((row = find_row(check, server, 0, "changed", NULL)) != CTL_NONE)
+		ctl_check_add(check, FINDING_HBA_NOT_LOADED, server, CTL_NONE,
+					  ctl_check_text(check, "\"%s\" has changed since it was loaded", field(check, server, row, ACCESS_PLACE)), NULL);
+	else if ((row = find_row(check, server, 0, "unloaded", "rules")) != CTL_NONE)
+		add_unloaded(check, FINDING_HBA_NOT_LOADED, server, row);
+}
+
+/* ----------
+ * Certificates
+ * ----------
+ */
+
+static bool
+does_voter_have(const CtlCheck *check, const char *verdict)
+{
+	for (int server = 0; server < check->ctl->count; server++)
+	{
+		if (ctl_check_may_become_primary(check, server) && find_row(check, server, 0, "certificate", verdict) != CTL_NONE)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * What clients verify is not known.  If no node has a certificate for its own name, they use
+ * a common name, or verify none.  So a warning needs a voter with a better certificate.
+ */
+static void
+check_certificate(CtlCheck *check, int server, const char *path, const char *verdict)
+{
+	bool		is_default = strcmp(verdict, "default") == 0;
+	bool		is_worse = does_voter_have(check, "own") || (is_default && does_voter_have(check, "other"));
+	Finding    *finding;
+
+	if (strcmp(verdict, "own") == 0 || (is_default && !is_worse))
+		return;
+	if (is_default || strcmp(verdict, "other") == 0)
+	{
+		finding = ctl_check_add(check, FINDING_CERTIFICATE_NAME, server, CTL_NONE,
+								ctl_check_text(check, "its certificate \"%s\" is %s", path, is_default ? "Debian's self-signed default" :
+											   "neither for its address nor for its host's name"), NULL);
+		if (!is_worse || !ctl_check_may_become_primary(check, server))
+			finding->severity = SEVERITY_NOTICE;
+	}
+	else if (verdict[0] != '\0')
+		ctl_check_add(check, FINDING_CERTIFICATE_INVALID, server, CTL_NONE,
+					  ctl_check_text(check, "its certificate \"%s\" is %s", path, verdict), NULL);
+	else
+		ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE, "could not check its certificate",
+					  "Let the server listen at its node's address.  "
+					  "It must be linked dynamically with OpenSSL 1.1.1 or later.")->check = "certificate";
+}
+
+/* The certificate that is served has been judged by itself, so a newer file is only a notice. */
+static void
+check_unloaded_files(CtlCheck *check, int server)
+{
+	int			row;
+
+	if ((row = find_row(check, server, 0, "unloaded", "authorities")) != CTL_NONE)
+		add_unloaded(check, FINDING_CERTIFICATE_NOT_LOADED, server, row);
+	if ((row = find_row(check, server, 0, "unloaded", "certificate")) != CTL_NONE &&
+		(find_row(check, server, 0, "certificate", "own") != CTL_NONE ||
+		 find_row(check, server, 0, "certificate", "other") != CTL_NONE))
+		ctl_check_add(check, FINDING_CERTIFICATE_NOT_LOADED, server, CTL_NONE,
+					  ctl_check_text(check, "it does not serve the certificate that is in \"%s\" now",
+									 field(check, server, row, ACCESS_PLACE)), NULL)->severity = SEVERITY_NOTICE;
+}
+
+/* A server has no such rows or all of them, in the same order. */
+static void
+compare_trust(CtlCheck *check, int server, int model)
+{
+	int			own = CTL_NONE;
+	int			wanted = CTL_NONE;
+
+	while ((own = find_row(check, server, own + 1, "trust", NULL)) != CTL_NONE &&
+		   (wanted = find_row(check, model, wanted + 1, "trust", NULL)) != CTL_NONE)
+	{
+		Finding    *finding;
+
+		if (strcmp(field(check, server, own, ACCESS_VALUE), field(check, model, wanted, ACCESS_VALUE)) == 0)
+			continue;
+		finding = ctl_check_add(check, FINDING_AUTHORITIES_DIFFER, server, CTL_NONE,
+								ctl_check_text(check, "it verifies client certificates by other %s than node %d",
+											   field(check, server, own, ACCESS_PLACE), check->servers[model].node_id),
+								NULL);
+		if (!ctl_check_may_become_primary(check, server))
+			finding->severity = SEVERITY_NOTICE;
+	}
+}
+
+/* If the leader does not answer, the first server that does is the model. */
+void
+ctl_check_access(CtlCheck *check)
+{
+	int			model = ctl_check_leader_server(check);
+
+	ctl_check_ask_probed(check, "hba", access_query);
+	for (int server = 0; server < check->ctl->count; server++)
+	{
+		int			row = find_row(check, server, 0, "certificate", NULL);
+
+		if (check->ctl->nodes[server].state != CTL_ANSWERED)
+			continue;
+		if (model == CTL_NONE || check->ctl->nodes[model].state != CTL_ANSWERED)
+			model = server;
+		check_files(check, server);
+		compare_rules(check, server, model, "hba", FINDING_HBA_DIFFERS);
+		compare_rules(check, server, model, "ident", FINDING_IDENT_DIFFERS);
+		if (row != CTL_NONE)
+			check_certificate(check, server, field(check, server, row, ACCESS_PLACE), field(check, server, row, ACCESS_VALUE));
+		check_unloaded_files(check, server);
+		compare_trust(check, server, model);
+	}
+}

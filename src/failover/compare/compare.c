@@ -1,0 +1,414 @@
+/*-------------------------------------------------------------------------
+ *
+ * compare.c
+ *		Keeps what the server has loaded in shared memory, and derives findings from it.
+ *
+ * compare_watch() runs in the failover worker, and examine() in its child.  compare.h explains
+ * the design.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <pwd.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "access/htup_details.h"
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "access/xlogrecovery.h"
+#include "catalog/pg_authid.h"
+#include "clock.h"
+#include "common/hashfn.h"
+#include "config.h"
+#include "failover/compare/certificates.h"
+#include "failover/compare/compare.h"
+#include "failover/compare/setting_list.h"
+#include "failover/lifecycle/turn.h"
+#include "libpq-fe.h"
+#include "libpq/hba.h"
+#include "process/child_process.h"
+#include "storage/fd.h"
+#include "storage/lmgr.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/memutils.h"
+#include "utils/syscache.h"
+#include "utils/timestamp.h"
+
+#define LOADED				(&shared_state->failover.loaded)
+
+#define WARNING_SECONDS		(14 * SECS_PER_DAY)
+#define HANDSHAKE_TIMEOUT_MS	5000
+#define FIRST_RETRY_NS		CLOCK_NS_PER_S
+#define POLL_MS				10
+
+/* libpq reads the files of primary_conninfo for each connection, so they change without a reload. */
+#define FILES_INTERVAL_NS	(60 * CLOCK_NS_PER_S)
+
+/* What the child is to examine, beside the files of primary_conninfo. */
+typedef struct Request
+{
+	bool		wants_files;	/* that the server has just loaded */
+	bool		wants_handshake;
+	const char *address;
+	const char *host;
+} Request;
+
+typedef struct Report
+{
+	uint64		rules;
+	uint64		authorities;
+	bool		has_handshake;
+	pg_time_t	ends_at[EXPIRY_KINDS];
+} Report;
+
+static const char *
+setting(const char *name)
+{
+	return GetConfigOption(name, false, false);
+}
+
+/* A parameter of primary_conninfo, or NULL. */
+static const char *
+login_parameter(const char *keyword)
+{
+	PQconninfoOption *options = PQconninfoParse(PrimaryConnInfo, NULL);
+	const char *value = NULL;
+
+	for (const PQconninfoOption *option = options; option != NULL && option->keyword != NULL; option++)
+	{
+		if (option->val != NULL && option->val[0] != '\0' && strcmp(option->keyword, keyword) == 0)
+			value = pstrdup(option->val);
+	}
+	PQconninfoFree(options);
+	return value;
+}
+
+/* ----------
+ * Digests of files
+ * ----------
+ */
+
+static uint64
+digest_lines(List *lines, uint64 digest)
+{
+	ListCell   *line;
+	ListCell   *field;
+	ListCell   *cell;
+
+	foreach(line, lines)
+	{
+		foreach(field, ((TokenizedAuthLine *) lfirst(line))->fields)
+		{
+			foreach(cell, (List *) lfirst(field))
+			{
+				const AuthToken *token = lfirst(cell);
+
+				digest = hash_bytes_extended((const unsigned char *) token->string, (int) strlen(token->string),
+											 digest + token->quoted);
+			}
+			digest++;
+		}
+	}
+	return digest;
+}
+
+/* The tokens include those of other files, but neither comments nor layout. */
+static uint64
+digest_rule_file(const char *path, uint64 digest)
+{
+	List	   *lines = NIL;
+
+#if PG_VERSION_NUM >= 160000
+	FILE	   *file = open_auth_file(path, DEBUG1, 0, NULL);
+
+	if (file == NULL)
+		return digest;
+	tokenize_auth_file(path, file, &lines, DEBUG1, 0);
+	digest = digest_lines(lines, digest);
+	free_auth_file(file, 0);
+#else
+	FILE	   *file = AllocateFile(path, "r");
+	MemoryContext tokens;
+
+	if (file == NULL)
+		return digest;
+	tokens = tokenize_auth_file(path, file, &lines, DEBUG1);
+	(void) FreeFile(file);
+	digest = digest_lines(lines, digest);
+	MemoryContextDelete(tokens);
+#endif
+	return digest;
+}
+
+static uint64
+digest_rules(void)
+{
+	return digest_rule_file(IdentFileName, digest_rule_file(HbaFileName, 0));
+}
+
+/* Of several authorities, the last one counts, as an old one often stays in the file. */
+static void
+read_authorities(Report *report)
+{
+	CertificateFile authorities;
+	CertificateFile revocations;
+
+	if (!certificates_are_on() || setting("ssl_ca_file")[0] == '\0')
+		return;
+	authorities = certificates_read(setting("ssl_ca_file"));
+	revocations = certificates_read_revocations(setting("ssl_crl_file"));
+	report->authorities = authorities.digest + revocations.digest;
+	report->ends_at[EXPIRY_OF_AUTHORITY] = authorities.last_end;
+	report->ends_at[EXPIRY_OF_REVOCATIONS] = revocations.first_end;
+}
+
+static bool
+is_reload_examined(void)
+{
+	return (TimestampTz) pg_atomic_read_u64(&LOADED->reloaded_at) >= PgReloadTime;
+}
+
+bool
+compare_rules_are_unloaded(void)
+{
+	return is_reload_examined() && digest_rules() != pg_atomic_read_u64(&LOADED->rules);
+}
+
+bool
+compare_authorities_are_unloaded(void)
+{
+	Report		report = {0};
+
+	read_authorities(&report);
+	return is_reload_examined() && report.authorities != pg_atomic_read_u64(&LOADED->authorities);
+}
+
+/* ----------
+ * The examination after a reload
+ * ----------
+ */
+
+static Job	job;
+static Request request;
+
+static void
+examine(int socket, const void *argument)
+{
+	Report		report = {.has_handshake = true};
+
+	if (request.wants_files)
+	{
+		report.rules = digest_rules();
+		read_authorities(&report);
+	}
+	report.ends_at[EXPIRY_OF_LOGIN_CERTIFICATE] = certificates_read(login_parameter("sslcert")).first_end;
+	report.ends_at[EXPIRY_OF_LOGIN_AUTHORITY] = certificates_read(login_parameter("sslrootcert")).last_end;
+	if (request.wants_handshake && certificates_are_on() && !certificates_is_default())
+	{
+		ServedCertificate served = certificates_ask_server(request.address, request.host, HANDSHAKE_TIMEOUT_MS);
+
+		report.has_handshake = served.state != SERVED_UNKNOWN;
+		report.ends_at[EXPIRY_OF_SERVED] = served.ends_at;
+	}
+	(void) child_process_send(socket, &report, sizeof(report));
+}
+
+static void
+publish_expiry(const Report *report, ExpiryKind kind)
+{
+	pg_atomic_write_u64(&LOADED->ends_at[kind], (uint64) report->ends_at[kind]);
+}
+
+static void
+publish(const Report *report)
+{
+	publish_expiry(report, EXPIRY_OF_LOGIN_CERTIFICATE);
+	publish_expiry(report, EXPIRY_OF_LOGIN_AUTHORITY);
+	if (request.wants_handshake && report->has_handshake)
+	{
+		publish_expiry(report, EXPIRY_OF_SERVED);
+		request.wants_handshake = false;
+	}
+	if (request.wants_files)
+	{
+		publish_expiry(report, EXPIRY_OF_AUTHORITY);
+		publish_expiry(report, EXPIRY_OF_REVOCATIONS);
+		pg_atomic_write_u64(&LOADED->rules, report->rules);
+		pg_atomic_write_u64(&LOADED->authorities, report->authorities);
+		pg_write_barrier();
+		pg_atomic_write_u64(&LOADED->reloaded_at, (uint64) PgReloadTime);
+		request.wants_files = false;
+	}
+}
+
+static void
+take_report(void)
+{
+	Report		report;
+	JobNews		news = job_receive(&job, &report, sizeof(report));
+
+	if (news == JOB_IS_SILENT)
+		return;
+	job_stop(&job);
+	if (news == JOB_HAS_REPORTED)
+		publish(&report);
+	if (request.wants_files || request.wants_handshake)
+		job_back_off(&job, FIRST_RETRY_NS, FILES_INTERVAL_NS);
+	else if (login_parameter("sslcert") != NULL || login_parameter("sslrootcert") != NULL)
+		job.retry_at_ns = clock_now_ns() + FILES_INTERVAL_NS;
+	else
+		job.retry_at_ns = PG_UINT64_MAX;
+}
+
+long
+compare_watch(void)
+{
+	static TimestampTz known_reload = 0;
+	static uint64 started_ns = 0;
+	const ChildPlan plan = {.title = "reload check",.end = CHILD_ENDS_AT_ONCE,.run = examine};
+
+	if (known_reload != PgReloadTime)
+	{
+		/* A worker that is restarted must not take newer files for the loaded ones. */
+		request.wants_files = known_reload != 0 || !is_reload_examined();
+		request.wants_handshake = true;
+		known_reload = PgReloadTime;
+		pg_atomic_write_u64(&shared_state->failover.status_table.own_settings, setting_list_digest());
+		job_stop(&job);
+		job_retry_now(&job);
+	}
+	if (job.is_running)
+		take_report();
+	if (job_is_idle(&job) && clock_now_ns() >= job.retry_at_ns)
+	{
+		request.address = certificates_own_address();
+		request.host = members_address(config_node_id)->host;
+		started_ns = clock_now_ns();
+		if (!job_start(&job, &plan))
+			job_back_off(&job, FIRST_RETRY_NS, FILES_INTERVAL_NS);
+	}
+
+	/* A child that waits for a disk is not worth frequent looks. */
+	return job_is_idle(&job) || clock_now_ns() - started_ns > CLOCK_NS_PER_S ? TURN_IDLE_MS : POLL_MS;
+}
+
+/* ----------
+ * The nodes' password
+ *
+ * No worker of pg_leader reads catalogs.  So the time is looked up by each session that lists the
+ * findings, and at each login of another node.
+ * ----------
+ */
+
+/* libpq's default is the name of the operating system's user. */
+static const char *
+nodes_role(void)
+{
+	const char *role = login_parameter("user");
+	const struct passwd *user;
+
+	if (role == NULL && (role = getenv("PGUSER")) == NULL && (user = getpwuid(geteuid())) != NULL)
+		role = pstrdup(user->pw_name);
+	return role != NULL ? role : "";
+}
+
+void
+compare_note_password(void)
+{
+	pg_time_t	ends_at = 0;
+	HeapTuple	tuple;
+
+	/* The findings must be listed whatever the trouble is, so this waits for no lock. */
+	if (!IsTransactionState() || !ConditionalLockRelationOid(AuthIdRelationId, AccessShareLock))
+		return;
+	tuple = SearchSysCache1(AUTHNAME, CStringGetDatum(nodes_role()));
+	if (HeapTupleIsValid(tuple))
+	{
+		bool		is_null;
+		TimestampTz until = DatumGetTimestampTz(SysCacheGetAttr(AUTHNAME, tuple, Anum_pg_authid_rolvaliduntil, &is_null));
+
+		if (!is_null && !TIMESTAMP_IS_NOEND(until) && !heap_attisnull(tuple, Anum_pg_authid_rolpassword, NULL))
+			ends_at = Max(timestamptz_to_time_t(until), 1);
+		ReleaseSysCache(tuple);
+	}
+	UnlockRelationOid(AuthIdRelationId, AccessShareLock);
+	pg_atomic_write_u64(&LOADED->ends_at[EXPIRY_OF_PASSWORD], (uint64) ends_at);
+}
+
+/* ----------
+ * Results
+ * ----------
+ */
+
+static bool
+ends_within(ExpiryKind kind, int seconds)
+{
+	pg_time_t	ends_at = (pg_time_t) pg_atomic_read_u64(&LOADED->ends_at[kind]);
+
+	return ends_at != 0 && ends_at <= time(NULL) + seconds;
+}
+
+RaftMisfit
+compare_misfit(void)
+{
+	PeerStatusTable *table = &shared_state->failover.status_table;
+
+	if (ends_within(EXPIRY_OF_SERVED, 0))
+		return RAFT_MISFIT_CERTIFICATE;
+	if (setting_list_digests_differ(pg_atomic_read_u64(&table->own_settings), pg_atomic_read_u64(&table->leader_settings)))
+		return RAFT_MISFIT_SETTINGS;
+	return RAFT_MISFIT_NONE;
+}
+
+static const char *
+describe_end(const char *subject, ExpiryKind kind)
+{
+	time_t		ends_at = (time_t) pg_atomic_read_u64(&LOADED->ends_at[kind]);
+	struct tm	fields;
+	char		text[32] = "";
+
+	if (gmtime_r(&ends_at, &fields) != NULL)
+		(void) strftime(text, sizeof(text), "%Y-%m-%d %H:%M UTC", &fields);
+	return psprintf("%s %s on %s", subject, ends_within(kind, 0) ? "expired" : "expires", text);
+}
+
+void
+compare_describe(Findings *findings)
+{
+	/* A revocation list is often valid for less than two weeks from the start. */
+	static const struct
+	{
+		int			warning_seconds;
+		const char *subject;
+		const char *remedy;
+	}			kinds[EXPIRY_OF_PASSWORD] = {
+		[EXPIRY_OF_SERVED] = {WARNING_SECONDS, "the certificate that it serves"},
+		[EXPIRY_OF_AUTHORITY] = {WARNING_SECONDS, "the authority in its ssl_ca_file"},
+		[EXPIRY_OF_REVOCATIONS] = {0, "the revocation list in its ssl_crl_file", "Install a current list, and reload."},
+		[EXPIRY_OF_LOGIN_CERTIFICATE] = {WARNING_SECONDS, "the certificate with which it logs in at other nodes",
+		"Renew the file that sslcert in primary_conninfo names."},
+		[EXPIRY_OF_LOGIN_AUTHORITY] = {WARNING_SECONDS, "the authority by which it verifies other nodes",
+		"Renew the file that sslrootcert in primary_conninfo names."}
+	};
+
+	for (ExpiryKind kind = 0; kind < EXPIRY_OF_PASSWORD; kind++)
+	{
+		bool		is_invalid = kind == EXPIRY_OF_SERVED && ends_within(kind, 0);
+		Finding    *finding;
+
+		if (!ends_within(kind, kinds[kind].warning_seconds))
+			continue;
+		finding = findings_add(findings, is_invalid ? FINDING_CERTIFICATE_INVALID : FINDING_CERTIFICATE_EXPIRY,
+							   config_node_id, describe_end(kinds[kind].subject, kind));
+		if (kinds[kind].remedy != NULL)
+			finding->remedy = kinds[kind].remedy;
+	}
+	compare_note_password();
+	if (ends_within(EXPIRY_OF_PASSWORD, WARNING_SECONDS))
+		findings_add(findings, FINDING_PASSWORD_EXPIRY, FINDING_NO_NODE,
+					 describe_end("the password with which the nodes log in at each other", EXPIRY_OF_PASSWORD))->remedy =
+			psprintf("On the primary: ALTER ROLE %s VALID UNTIL 'infinity';", quote_identifier(nodes_role()));
+}
