@@ -17,7 +17,6 @@
 
 #include "common/file_perm.h"
 #include "common/server_files.h"
-#include "common/shared_config.h"
 
 /* ----------
  * Who may read the files
@@ -151,18 +150,4 @@ void
 hba_files_walk(const char *path, HbaVisitor visit, void *context)
 {
 	walk(path, false, 0, visit, context);
-}
-
-static char *
-without_line(const char *text, const char *line)
-{
-	const char *place = strstr(text, line);
-
-	return place == NULL ? pstrdup(text) : psprintf("%s%s", pnstrdup(text, place - text), place + strlen(line));
-}
-
-char *
-hba_files_unshare(const char *text)
-{
-	return without_line(without_line(text, SHARED_HBA_BEGIN), SHARED_HBA_END);
 }

@@ -128,7 +128,4 @@ extern void hba_files_walk(const char *path, HbaVisitor visit, void *context);
 extern char *hba_files_next_word(const char **line);
 extern bool hba_files_has_word(const char *line, const char *wanted);
 
-/* The text without the marks around the shared rules, which so become the node's own. */
-extern char *hba_files_unshare(const char *text);
-
 #endif							/* PG_LEADER_SERVER_FILES_H */

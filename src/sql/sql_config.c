@@ -17,7 +17,6 @@
 #include "access/xlog.h"
 #include "auth.h"
 #include "catalog/pg_authid.h"
-#include "catalog/pg_type.h"
 #include "clock.h"
 #include "commands/dbcommands.h"
 #include "common/refusal.h"
@@ -33,6 +32,7 @@
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "shared/shared_state.h"
+#include "sql/sql_changes.h"
 #include "sql/sql_config.h"
 #include "sql/sql_config_store.h"
 #include "sql/sql_functions.h"
@@ -277,33 +277,29 @@ warn_of_needless_reset(const char *name)
 
 /* Returns the names. */
 static List *
-apply_changes(SharedConfig *config, Datum changes)
+apply_changes(SharedConfig *config, const ConfigRequest * request)
 {
 	MemoryContext context = CurrentMemoryContext;
-	Oid			type = JSONOID;
-	const SPITupleTable *rows;
+	List	   *changes = sql_changes_parse(request->changes);
 	List	   *names = NIL;
+	ListCell   *cell;
 
 	SPI_connect();
-	(void) SPI_execute_with_args("SELECT lower(key COLLATE \"C\"), value FROM json_each_text($1)",
-								 1, &type, &changes, NULL, true, 0);
-	rows = SPI_tuptable;
-	for (uint64 i = 0; i < rows->numvals; i++)
+	foreach(cell, changes)
 	{
-		char	   *name;
-		const char *value;
-		bool		is_hba;
+		const char *name = ((const SharedSetting *) lfirst(cell))->name;
+		const char *value = ((const SharedSetting *) lfirst(cell))->value;
+		bool		is_hba = strcmp(name, SHARED_HBA_NAME) == 0;
 
 		MemoryContextSwitchTo(context);
-		name = SPI_getvalue(rows->vals[i], rows->tupdesc, 1);
-		value = SPI_getvalue(rows->vals[i], rows->tupdesc, 2);
-		is_hba = strcmp(name, SHARED_HBA_NAME) == 0;
 		if (value == NULL && (is_hba ? config->hba : config_files_get(config->settings, name)) == NULL)
 			warn_of_needless_reset(name);
 		else if (value == NULL)
 			config_check_reset(name);
-		if (value != NULL)
-			value = is_hba ? config_rules_check(value) : config_check_setting(name, value);
+		if (is_hba)
+			value = config_rules_check(value, request->check_only);
+		else if (value != NULL)
+			value = config_check_setting(name, value);
 
 		/* The checks may have run queries, which leave SPI's context current. */
 		MemoryContextSwitchTo(context);
@@ -311,7 +307,7 @@ apply_changes(SharedConfig *config, Datum changes)
 			config->hba = value != NULL ? pstrdup(value) : NULL;
 		else
 			config->settings = config_files_set(config->settings, name, value);
-		names = lappend(names, name);
+		names = lappend(names, pstrdup(name));
 	}
 	SPI_finish();
 	return names;
@@ -343,7 +339,7 @@ repeats_proposal(const ConfigRequest * request, const StoredConfig *stored)
 
 	if (request->lifetime_us == 0)
 		return false;
-	(void) apply_changes(&config, request->changes);
+	(void) apply_changes(&config, request);
 	return have_same_contents(&config, &stored->config);
 }
 
@@ -375,13 +371,10 @@ await_turn(const ConfigRequest * request)
 static int
 hint_at_lines(const char *hba, const char *reason)
 {
-	const char *begin = strstr(hba, SHARED_HBA_BEGIN);
-	int			lines = 1;
+	int			lines = config_rules_offset(hba);
 
-	if (begin == NULL || strstr(reason, HbaFileName) == NULL)
+	if (lines == 0 || strstr(reason, HbaFileName) == NULL)
 		return 0;
-	for (; hba < begin; hba++)
-		lines += *hba == '\n';
 	return errhint("The shared rules would begin after line %d of that file.", lines);
 }
 
@@ -446,14 +439,10 @@ adopt_files(SharedConfig *config)
 {
 	ConfigFiles files = config_files_read();
 	const char *settings = config_files_set(files.settings, "", NULL);	/* without the heading */
-	const char *begin = strstr(files.hba, SHARED_HBA_BEGIN);
-	const char *end = begin != NULL ? strstr(begin, SHARED_HBA_END) : NULL;
+	const char *hba = config_rules_find_shared(files.hba);
 
 	config->settings = pg_any_to_server(settings, (int) strlen(settings), PG_UTF8);
-	if (end == NULL)
-		return;
-	begin += strlen(SHARED_HBA_BEGIN);
-	config->hba = pg_any_to_server(pnstrdup(begin, end - begin), (int) (end - begin), PG_UTF8);
+	config->hba = hba != NULL ? pg_any_to_server(hba, (int) strlen(hba), PG_UTF8) : NULL;
 }
 
 /* Returns the version that has the change. */
@@ -466,7 +455,7 @@ make_version(const ConfigRequest * request, StoredConfig stored, int64 signed_ve
 	if (stored.config.version == 0)
 		adopt_files(&stored.config);
 	former = stored.config;
-	names = apply_changes(&stored.config, request->changes);
+	names = apply_changes(&stored.config, request);
 	if (!request->is_forced && former.version != 0 && stored.refusal == NULL &&
 		have_same_contents(&former, &stored.config))
 	{
@@ -499,8 +488,7 @@ make_version(const ConfigRequest * request, StoredConfig stored, int64 signed_ve
 	ereport(LOG,
 			(errmsg("version %lld of the shared configuration changes %s",
 					(long long) stored.config.version, join_names(names)),
-			 stored.lifetime_us != 0 ? errdetail("It expires unless a new login confirms it.") : 0,
-			 errhidestmt(true), errhidecontext(true)));
+			 stored.lifetime_us != 0 ? errdetail("It expires unless a new login confirms it.") : 0));
 	return stored.config.version;
 }
 
@@ -511,7 +499,9 @@ change(const ConfigRequest * request)
 	StoredConfig stored;
 	Oid			caller;
 	int			context;
+	ErrorContextCallback hiding;
 
+	sql_changes_hide_statement(&hiding);
 	check_place(!request->check_only);
 	signed_version = check_rights(TextDatumGetCString(request->changes), request->signature);
 
@@ -529,6 +519,7 @@ change(const ConfigRequest * request)
 	else
 		stored.config.version = make_version(request, stored, signed_version);
 	SetUserIdAndSecContext(caller, context);
+	error_context_stack = hiding.previous;
 	return stored.config.version;
 }
 
@@ -751,7 +742,7 @@ pg_leader_get_config(PG_FUNCTION_ARGS)
 		add_missing(&row, SHARED_HBA_NAME, NULL);
 	else if (config_rules_has_own(present.hba))
 		add_row(&row, SHARED_HBA_NAME, NULL, CONFIG_OVERRIDDEN, "by rules of this node that come first");
-	else if (strstr(present.hba, SHARED_HBA_BEGIN) != NULL)
+	else if (config_rules_offset(present.hba) > 0)
 		add_row(&row, SHARED_HBA_NAME, NULL, CONFIG_APPLIED, "");
 	return (Datum) 0;
 }

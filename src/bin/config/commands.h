@@ -9,6 +9,7 @@
  * 	config_command.c	"config": reads the command line, and shows each node's verdict
  * 	config_change.c		has all nodes verify a change, proposes it, and confirms it by new logins
  * 	rules_command.c		"config hba"
+ * 	concealed.c			keeps a change, which may hold a password, out of the servers' logs
  * 	rolling_restart.c	"restart": one standby at a time, and then a switchover
  * 	survey.c			asks all nodes, for both
  *

@@ -20,6 +20,7 @@
 
 #include "bin/cluster/extension.h"
 #include "bin/config/commands.h"
+#include "bin/config/concealed.h"
 #include "bin/config/survey.h"
 #include "bin/node/files.h"
 #include "bin/node/join_file.h"
@@ -86,9 +87,10 @@ sign(const Ctl *ctl, const char *changes)
 	}
 	if (!is_needed)
 		return "";
-	signer = ctl_survey_call(ctl, signer,
-							 psprintf("SELECT pg_leader_sign_config(%s::json, " INT64_FORMAT "::bigint) AS signature",
-									  quote(changes), ctl_survey_number(ctl_survey_primary(ctl), "version")), 0);
+	signer = ctl_concealed_call(ctl, signer,
+								psprintf("SELECT pg_leader_sign_config(%s::json, " INT64_FORMAT "::bigint) AS signature",
+										 CTL_CONCEALED, ctl_survey_number(ctl_survey_primary(ctl), "version")),
+								changes, 0);
 	if (signer->state != CTL_ANSWERED)
 		exit(ctl_survey_fail(ctl, signer));
 	return ctl_view_text(signer, "signature");
@@ -99,10 +101,10 @@ static const CtlNode *
 send_change(const Ctl *ctl, const CtlNode *node, const ConfigChange * change, const char *function,
 			const char *arguments, int limit_s)
 {
-	return ctl_survey_call(ctl, node,
-						   psprintf("SELECT %s(%s::json, %s, %s) AS version",
-									function, quote(change->changes), arguments, quote(change->signature)),
-						   ctl_survey_deadline(ctl, limit_s));
+	return ctl_concealed_call(ctl, node,
+							  psprintf("SELECT %s(" CTL_CONCEALED "::json, %s, %s) AS version",
+									   function, arguments, quote(change->signature)),
+							  change->changes, ctl_survey_deadline(ctl, limit_s));
 }
 
 static bool
@@ -135,6 +137,8 @@ verify(const Ctl *ctl, const ConfigChange * change, SimpleStringList *warnings)
 
 		if (node == primary && answer->warning)
 			simple_string_list_append(warnings, answer->warning);
+		else if (answer->warning && !simple_string_list_member(warnings, answer->warning))
+			simple_string_list_append(warnings, psprintf("%s: %s", ctl_survey_name(ctl, node), answer->warning));
 		if (answer->state == CTL_ANSWERED)
 			works = true;
 		else if (has_reason(answer, REFUSAL_OVERRIDDEN))

@@ -20,6 +20,9 @@
 
 #define BLANKS			" \t\r\n"
 
+/* Stands for CONFIG_OVERRIDDEN where that is said of the rules, which need other advice. */
+#define OWN_RULES		"own rules"
+
 #define STATES_QUERY \
 "SELECT c.name, value, state, detail, unit, vartype FROM pg_leader_config AS c" \
 " LEFT JOIN pg_settings AS s ON lower(s.name COLLATE \"C\") = c.name ORDER BY c.name COLLATE \"C\""
@@ -218,6 +221,8 @@ ask_states(const Ctl *ctl, SimpleStringList *names)
 static void
 print_advice(SimpleStringList *seen)
 {
+	if (simple_string_list_member(seen, OWN_RULES))
+		puts("A node's own rules hold until they are removed from its pg_hba.conf.");
 	if (simple_string_list_member(seen, CONFIG_OVERRIDDEN))
 		puts("A node's own value holds until it is removed there, as by ALTER SYSTEM RESET.");
 	if (simple_string_list_member(seen, "unknown"))
@@ -262,7 +267,9 @@ ctl_commands_show_config(const Ctl *ctl, SimpleStringList *names, bool must_be_s
 			if (!answers[i])
 				continue;
 			states[count] = state_of(ctl, &ctl->nodes[i], answers[i], of_primary, name->val);
-			add_name(&seen, states[count++].state);
+			add_name(&seen, strcmp(name->val, SHARED_HBA_NAME) == 0 && strcmp(states[count].state, CONFIG_OVERRIDDEN) == 0 ?
+					 OWN_RULES : states[count].state);
+			count++;
 		}
 		qsort(states, count, sizeof(*states), compare_nodes);
 		add_to_table(&table, name->val, meaning_of(of_primary, name->val), states, count);

@@ -16,6 +16,7 @@
 #include "bin/node/plan.h"
 #include "bin/node/steps.h"
 #include "bin/node/tls.h"
+#include "common/hba_sharing.h"
 #include "common/shared_config.h"
 
 static const char *const per_node[] = {PER_NODE_SETTINGS, NULL};
@@ -403,6 +404,24 @@ copy_settings_files(Heir *heir)
  * ----------
  */
 
+/* For a host that had rules of its own, joining is its first sharing. */
+static void
+warn_of_lost_rules(const char *path, const char *former, const char *text)
+{
+	HbaNode		node = {.present = former,.last = "",.role = NODE_ROLE};
+	bool		has_warned = false;
+
+	for (const HbaChange *change = hba_sharing_compare(&node, text, ""); change; change = change->next)
+	{
+		if (change->kind == HBA_GAINED)
+			continue;
+		pg_log_warning("with the shared rules, \"%s\" %s", path, hba_sharing_describe(change));
+		has_warned = true;
+	}
+	if (has_warned)
+		pg_log_warning_hint("The former file is kept as \"%s.orig\".", path);
+}
+
 static void
 copy_rules(const Heir *heir, const char *source, const char *path, const char *text)
 {
@@ -412,6 +431,8 @@ copy_rules(const Heir *heir, const char *source, const char *path, const char *t
 	if (former && strcmp(former, text) == 0)
 		return;
 	ctl_say_detail("copy the primary's \"%s\" to \"%s\"", source, path);
+	if (former && !ctl_plan_exists(original) && hba_sharing_is_marked(text))
+		warn_of_lost_rules(path, former, text);
 	if (former && !ctl_plan_exists(original))
 		ctl_plan_write(original, former);
 	ctl_plan_write_bytes(path, text, strlen(text), mode_of_copy(heir, source, path));

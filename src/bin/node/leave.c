@@ -32,6 +32,7 @@
 #include "bin/node/steps.h"
 #include "bin/node/trial.h"
 #include "bin/node/unit.h"
+#include "common/hba_sharing.h"
 #include "common/server_files.h"
 #include "common/shared_config.h"
 #include "common/timeline_history.h"
@@ -384,7 +385,7 @@ plan_unsharing(const CtlLocal *local, CtlEditor *editor)
 
 	ctl_editor_unshare(editor);
 	if (rules)
-		ctl_plan_write(path, hba_files_unshare(rules));
+		ctl_plan_write(path, hba_sharing_unmark(rules));
 }
 
 /* "is_node": the configuration still runs pg_leader. */

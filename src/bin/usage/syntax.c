@@ -77,7 +77,7 @@ const CtlCommand ctl_syntax_commands[] = {
 	},
 	{
 		"config", ctl_commands_config, CTL_SCOPE_CLUSTER, CTL_OPERAND_WORDS,
-		"set NAME=VALUE...\nreset NAME...\nshow [NAME]...\nhba [FILE]", OF_CHANGES " dry-run",
+		"set NAME=VALUE...\nreset NAME...\nshow [NAME]...\nhba [FILE]", OF_CHANGES " dry-run yes",
 		"change or show the settings and pg_hba.conf of all nodes",
 		"\"hba\" replaces all rules by those of FILE, or of the standard input if that is \"-\".  Without FILE, it prints them."
 	},

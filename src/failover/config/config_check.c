@@ -15,6 +15,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "common/hba_rules.h"
 #include "common/server_files.h"
 #include "config.h"
 #include "executor/spi.h"
@@ -320,7 +321,9 @@ config_check_files(const ConfigFiles *files, bool includes)
 		if (fds[i] >= 0)
 			close(fds[i]);
 	}
-	return works ? NULL : reason->len > 0 ? reason->data : "a trial start was killed, or did not end";
+	if (works)
+		return NULL;
+	return reason->len > 0 ? hba_rules_redact(reason->data, files->hba) : "a trial start was killed, or did not end";
 }
 
 const char *

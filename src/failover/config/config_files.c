@@ -219,14 +219,9 @@ config_files_keep(void)
 void
 config_files_take_back(void)
 {
-	ConfigFiles former = {read_text(FORMER_FILE), read_text(FORMER_HBA_FILE)};
-
 	if (access(FORMER_HBA_FILE, F_OK) == 0)
-	{
-		write_text(HbaFileName, former.hba);
-		config_rules_remember(&former);
-	}
-	write_text(SHARED_CONFIG_FILE, former.settings);
+		write_text(HbaFileName, read_text(FORMER_HBA_FILE));
+	write_text(SHARED_CONFIG_FILE, read_text(FORMER_FILE));
 }
 
 void

@@ -3,26 +3,40 @@
  * config_rules.c
  *		A node's pg_hba.conf, while the rules for logins are shared.
  *
+ * Beside that file, pg_hba.conf.unshared has the node's rules from before the sharing.  The state directory has:
+ *
+ * 	config.hba		the last pg_hba.conf with the shared rules that has passed its probation
+ * 	config.new_hba	a pg_hba.conf that the node has written since, and may have taken back
+ * 	config.news		warnings that are not logged yet, each as lines with its message, detail and hint
+ * 	config.edited.N	a pg_hba.conf in which the node has reverted an edit; it is never read again
+ *
+ * A rule may hold a password, so a message shows it only by hba_rules_show().
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
 
 #include <fnmatch.h>
+#include <unistd.h>
 
 #include "access/xlogrecovery.h"
+#include "common/hba_sharing.h"
 #include "common/server_files.h"
-#include "common/string.h"
 #include "config.h"
 #include "failover/config/config_rules.h"
 #include "lib/stringinfo.h"
 #include "libpq-fe.h"
 #include "utils/guc.h"
 
-/* The last pg_hba.conf that had the shared rules. */
-#define LAST_HBA_FILE	psprintf("%s/" STATE_CONFIG_PREFIX "hba", config_state_directory)
-
-/* The node's rules before they were shared. */
+#define LAST_FILE		psprintf("%s/" STATE_CONFIG_PREFIX "hba", config_state_directory)
+#define NEW_FILE		psprintf("%s/" STATE_CONFIG_PREFIX "new_hba", config_state_directory)
+#define NEWS_FILE		psprintf("%s/" STATE_CONFIG_PREFIX "news", config_state_directory)
+#define EDITED_FILE(n)	psprintf("%s/" STATE_EDITED_PREFIX "%d", config_state_directory, (n))
 #define UNSHARED_FILE	psprintf("%s.unshared", HbaFileName)
+
+/* Of a file that has been replaced as a whole, the copy tells more than a list would. */
+#define MOST_CHANGES_SHOWN	20
+#define LONGEST_DETAIL		4000
 
 static char *
 role_of_nodes(void)
@@ -39,138 +53,69 @@ role_of_nodes(void)
 	return role;
 }
 
-/* Is that role the whole third field?  A rule that names others too is the applications'. */
 static bool
-is_rule_for(const char *line, const char *role)
+are_equal(const char *one, const char *other)
 {
-	const char *word = NULL;
-
-	for (int field = 0; field < 3; field += field == 2 || *line != ',')
-	{
-		if ((word = hba_files_next_word(&line)) == NULL)
-			return false;
-	}
-	return *line != ',' && strcmp(word, role) == 0;
+	return one != NULL && other != NULL && strcmp(one, other) == 0;
 }
 
-/* Without its end, and with the lines that continue it. */
-static char *
-next_rule(char **rest)
+/* What the node itself has written must not pass for an edit, however far the probation has come. */
+static HbaNode
+this_node(const char *present)
 {
-	char	   *rule = pstrdup("");
+	HbaNode		node = {.present = present,.last = config_files_read_text(LAST_FILE),.role = role_of_nodes()};
+	const char *written = config_files_read_text(NEW_FILE);
+	const char *shared = hba_sharing_enclosed(written);
 
-	while (*rest != NULL)
-	{
-		char	   *line = strsep(rest, "\n");
-		int			length = pg_strip_crlf(line);
-
-		if (length == 0 || line[length - 1] != '\\')
-			return psprintf("%s%s", rule, line);
-		rule = psprintf("%s%s", rule, pnstrdup(line, length - 1));
-	}
-	return rule;
+	if (written[0] != '\0' &&
+		(config_files_are_on_probation() || are_equal(present, written) || are_equal(hba_sharing_enclosed(present), shared)))
+		node.last = shared != NULL ? written : "";
+	return node;
 }
 
-/* The lines for the nodes' logins, or all others.  Neither has the marks. */
-static char *
-select_rules(const char *hba, bool of_nodes)
+/* ----------
+ * The file as it is, and as it will be
+ * ----------
+ */
+
+const char *
+config_rules_find_shared(const char *hba)
 {
-	const char *role = role_of_nodes();
-	StringInfoData text;
+	HbaNode		node = this_node(hba);
 
-	initStringInfo(&text);
-	for (char *rest = pstrdup(hba); rest != NULL && *rest != '\0';)
-	{
-		const char *rule = next_rule(&rest);
-		const char *line = psprintf("%s\n", rule);
-
-		if (strstr(line, SHARED_HBA_BEGIN) == NULL && strstr(line, SHARED_HBA_END) == NULL &&
-			(strcmp(line, NODE_RULES_HEADING) == 0 || is_rule_for(rule, role)) == of_nodes)
-			appendStringInfoString(&text, line);
-	}
-	return text.data;
+	return hba_sharing_enclosed(hba_sharing_is_rearranged(&node) ? node.last : hba);
 }
 
-/* What a node keeps when its rules are first shared.  A rejection before its lines for the nodes must stay before them. */
-static char *
-select_kept_rules(const char *hba)
+int
+config_rules_offset(const char *hba)
 {
-	const char *role = role_of_nodes();
-	const char *rejections = "";
-	char	   *kept = "";
+	HbaParts	parts = hba_sharing_split(hba);
 
-	for (char *rest = pstrdup(hba); rest != NULL;)
-	{
-		const char *rule = next_rule(&rest);
-		const char *line = psprintf("%s\n", rule);
-
-		if (strcmp(line, NODE_RULES_HEADING) == 0 || is_rule_for(rule, role))
-		{
-			kept = psprintf("%s%s%s", kept, rejections, line);
-			rejections = "";
-		}
-		else if (hba_files_has_word(rule, "reject"))
-			rejections = psprintf("%s%s", rejections, line);
-	}
-	return kept;
-}
-
-static char *
-config_rules_shareable(const char *hba)
-{
-	if (strstr(select_rules(config_files_read_text(HbaFileName), true), select_rules(hba, true)) == NULL)
-		ereport(WARNING,
-				(errmsg("the rules for role \"%s\" are left out, as each node has its own, which \"pg_leaderctl init\" can change", role_of_nodes())));
-	return select_rules(hba, false);
+	return parts.has_pair ? parts.all.lines[parts.before.count].number + SHARED_HBA_NOTICE_LINES : 0;
 }
 
 bool
 config_rules_has_own(const char *hba)
 {
-	const char *begin = strstr(hba, SHARED_HBA_BEGIN);
+	HbaParts	parts = hba_sharing_split(hba);
+	const char *role = role_of_nodes();
 
-	for (char *rest = begin != NULL ? select_rules(pnstrdup(hba, begin - hba), false) : NULL; rest != NULL;)
+	for (int i = 0; parts.has_pair && i < parts.before.count; i++)
 	{
-		const char *line = strsep(&rest, "\n");
-
-		if (hba_files_next_word(&line) != NULL)
+		if (parts.before.lines[i].key != NULL && !hba_rules_is_only_for(&parts.before.lines[i], role))
 			return true;
 	}
 	return false;
 }
 
-/* A node that has joined since may have no rules of its own.  "init" may have changed those for the nodes. */
-static char *
-own_rules(const char *present)
-{
-	char	   *saved = config_files_read_text(UNSHARED_FILE);
-	const char *of_nodes = select_rules(present, true);
-
-	if (saved[0] == '\0')
-		return hba_files_unshare(present);
-	return strcmp(select_rules(saved, true), of_nodes) == 0 ? saved : psprintf("%s%s", of_nodes, select_rules(saved, false));
-}
-
-char *
-config_rules_compose(const char *present, const char *shared)
-{
-	const char *begin = strstr(present, SHARED_HBA_BEGIN);
-	const char *end = begin != NULL ? strstr(begin, SHARED_HBA_END) : NULL;
-
-	if (shared == NULL)
-		return begin != NULL ? own_rules(present) : pstrdup(present);
-	return psprintf("%s" SHARED_HBA_BEGIN "%s%s",
-					begin != NULL ? pnstrdup(present, begin - present) : psprintf("%s\n", select_kept_rules(present)),
-					shared, end != NULL ? end : SHARED_HBA_END);
-}
-
-/* Does a line begin with such a word? */
 bool
 config_rules_has_type(const char *hba, const char *pattern)
 {
-	for (char *rest = pstrdup(hba); rest != NULL;)
+	HbaRules	rules = hba_rules_parse(hba);
+
+	for (int i = 0; i < rules.count; i++)
 	{
-		const char *line = strsep(&rest, "\n");
+		const char *line = rules.lines[i].text;
 		const char *type = hba_files_next_word(&line);
 
 		if (type != NULL && fnmatch(pattern, type, 0) == 0)
@@ -179,53 +124,236 @@ config_rules_has_type(const char *hba, const char *pattern)
 	return false;
 }
 
-/* The probation would find these mistakes too, but only after clients had been refused. */
-const char *
-config_rules_check(const char *hba)
+char *
+config_rules_compose(const char *present, const char *shared)
 {
-	SharedConfig config = {.settings = "",.hba = config_rules_shareable(hba)};
-	const char *future = config_files_compose(&config).hba;
+	HbaNode		node = this_node(present);
 
-	if (!config_rules_has_type(config.hba, "*"))
+	if (shared == NULL)
+		return hba_sharing_end(&node, hba_sharing_is_marked(present) ? config_files_read_text(UNSHARED_FILE) : "");
+	return hba_sharing_compose(&node, shared);
+}
+
+/* ----------
+ * Saying what changes
+ * ----------
+ */
+
+/* In ASCII, as the file has no encoding.  Empty if there are no changes. */
+static const char *
+describe(const HbaChange *changes)
+{
+	StringInfoData text;
+
+	initStringInfo(&text);
+	for (int count = 0; changes != NULL && count <= MOST_CHANGES_SHOWN; changes = changes->next, count++)
+		appendStringInfo(&text, "%s%s", count > 0 ? "; it " : "",
+						 count < MOST_CHANGES_SHOWN ? hba_sharing_describe(changes) : "has further changes");
+	for (char *place = text.data; *place != '\0'; place++)
+	{
+		if (IS_HIGHBIT_SET(*place))
+			*place = '?';
+	}
+	return text.data;
+}
+
+static void
+warn_of_changes(const char *present, const char *future)
+{
+	HbaNode		node = this_node(present);
+	const char *changes = describe(hba_sharing_compare(&node, future, ""));
+
+	if (changes[0] != '\0')
+		ereport(WARNING,
+				(errmsg("with this change, pg_hba.conf %s", changes)));
+}
+
+/* The probation would find these mistakes too, but only after clients had been refused. */
+static void
+check_completeness(const char *shared, const char *present, const char *future)
+{
+	if (!config_rules_has_type(shared, "*"))
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("there is no rule in the new pg_hba.conf")));
-	if (config_rules_has_type(config_files_read().hba, "local") && !config_rules_has_type(future, "local") && !config_rules_has_type(future, "include*"))
+	if (config_rules_has_type(present, "local") &&
+		!config_rules_has_type(future, "local") && !config_rules_has_type(future, "include*"))
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("the new pg_hba.conf admits nobody by the socket"),
 				 errhint("It replaces all rules.  Begin with those that \"pg_leaderctl config hba\" prints.")));
-	return config.hba;
+}
+
+static bool
+has_foreign_rule_of_nodes(const char *hba, const char *present, const char *role)
+{
+	HbaRules	given = hba_rules_parse(hba);
+	HbaRules	own = hba_rules_parse(present);
+
+	for (int i = 0; i < given.count; i++)
+	{
+		if (hba_rules_is_only_for(&given.lines[i], role) && hba_rules_find(own, &given.lines[i]) < 0)
+			return true;
+	}
+	return false;
+}
+
+const char *
+config_rules_check(const char *hba, bool check_only)
+{
+	const char *role = role_of_nodes();
+	const char *shared = hba != NULL ? hba_sharing_select(hba, role, false) : NULL;
+	const char *present = config_files_read_text(HbaFileName);
+	const char *future = config_rules_compose(present, shared);
+
+	if (shared != NULL)
+		check_completeness(shared, present, future);
+	if (shared == NULL || (!check_only && config_rules_find_shared(present) == NULL))
+		warn_of_changes(present, future);
+	if (shared != NULL && !check_only && hba_rules_has_password(shared))
+		ereport(WARNING,
+				(errmsg(SHARED_HBA_PASSWORD_WARNING)));
+	if (shared != NULL && has_foreign_rule_of_nodes(hba, present, role))
+		ereport(WARNING,
+				(errmsg("the rules for role \"%s\" are left out, as each node has its own, which \"pg_leaderctl init\" can change",
+						role)));
+	return shared;
+}
+
+/* ----------
+ * Changing the files
+ * ----------
+ */
+
+/* A tool that writes the same file again and again makes only one copy. */
+static const char *
+keep_edited(const char *present)
+{
+	int			number = 1;
+
+	while (access(EDITED_FILE(number), F_OK) == 0 && strcmp(config_files_read_text(EDITED_FILE(number)), present) != 0)
+		number++;
+	config_files_write_text(EDITED_FILE(number), present);
+	return EDITED_FILE(number);
+}
+
+static bool
+has_any_loss(const HbaChange *changes)
+{
+	while (changes != NULL && changes->kind != HBA_LOST)
+		changes = changes->next;
+	return changes != NULL;
+}
+
+/* They go through a file, so that they outlast a child that is killed after it has replaced pg_hba.conf. */
+static void
+leave_news(const char *message, const HbaChange *changes, const char *hint)
+{
+	const char *detail = changes != NULL ? psprintf("The file %.*s.", LONGEST_DETAIL, describe(changes)) : "";
+
+	config_files_write_text(NEWS_FILE, psprintf("%s%s\n%s\n%s\n", config_files_read_text(NEWS_FILE), message, detail, hint));
+}
+
+void
+config_rules_take_news(char *news)
+{
+	strlcpy(news, config_files_read_text(NEWS_FILE), CONFIG_RULES_NEWS_SIZE);
+	if (news[0] != '\0')
+		(void) unlink(NEWS_FILE);
+}
+
+void
+config_rules_log_news(char *news)
+{
+	while (news != NULL)
+	{
+		const char *message = strsep(&news, "\n");
+		const char *detail = strsep(&news, "\n");
+		const char *hint = strsep(&news, "\n");
+
+		if (hint != NULL)
+			ereport(WARNING,
+					(errcode(ERRCODE_CONFIG_FILE_ERROR),
+					 errmsg_internal("%s", message),
+					 detail[0] != '\0' ? errdetail_internal("%s", detail) : 0,
+					 errhint("%s", hint)));
+	}
+}
+
+/* The file begins to have shared rules, or ceases to. */
+static void
+note_transition(const HbaNode *node, const char *future, bool is_first)
+{
+	const HbaChange *changes = hba_sharing_compare(node, future, "");
+
+	if (changes != NULL)
+		leave_news(psprintf("%s changes the rules in \"%s\"", is_first ? "the first sharing" : "the end of the sharing", HbaFileName),
+				   changes,
+				   psprintf("The former file is kept as \"%s\".", is_first ? UNSHARED_FILE : keep_edited(node->present)));
+}
+
+/* A node that has just joined knows no last file, and takes what is between the marks for an earlier version. */
+static void
+note_reversal(const HbaNode *node, const char *future)
+{
+	const char *enclosed = hba_sharing_enclosed(node->present);
+	const char *former = hba_sharing_enclosed(node->last[0] != '\0' ? node->last : node->present);
+	const HbaChange *changes = hba_sharing_compare(node, future, former != NULL ? former : "");
+
+	if (!has_any_loss(changes) && (are_equal(enclosed, former) || are_equal(enclosed, hba_sharing_enclosed(future))))
+		return;
+	leave_news(psprintf("reverting an edit of the shared rules in \"%s\"", HbaFileName), changes,
+			   psprintf("The edited file is kept as \"%s\".  Change the shared rules with \"pg_leaderctl config hba\".",
+						keep_edited(node->present)));
 }
 
 void
 config_rules_save(const char *present, const char *future)
 {
-	if (strstr(present, SHARED_HBA_BEGIN) == NULL && strstr(future, SHARED_HBA_BEGIN) != NULL)
+	HbaNode		node = this_node(present);
+	bool		was_marked = hba_sharing_is_marked(present);
+	bool		will_be_marked = hba_sharing_is_marked(future);
+
+	if (!was_marked && will_be_marked)
 		config_files_write_text(UNSHARED_FILE, present);
+	if (will_be_marked && (was_marked || node.last[0] != '\0'))
+		note_reversal(&node, future);
+	else if (was_marked || will_be_marked)
+		note_transition(&node, future, will_be_marked);
+
+	/* If the new file is taken back, this is the one to which the node returns. */
+	if (!config_files_are_on_probation())
+		config_files_write_text(LAST_FILE, node.last[0] != '\0' ? node.last : NULL);
+	config_files_write_text(NEW_FILE, was_marked || will_be_marked ? future : NULL);
 }
 
 void
 config_rules_remember(const ConfigFiles *files)
 {
-	if (files != NULL && strstr(files->hba, SHARED_HBA_BEGIN) != NULL)
-		config_files_write_text(LAST_HBA_FILE, files->hba);
-	else
-		config_files_write_text(LAST_HBA_FILE, NULL);
+	config_files_write_text(LAST_FILE, files != NULL && hba_sharing_split(files->hba).has_pair ? files->hba : NULL);
+	config_files_write_text(NEW_FILE, NULL);
 }
 
+/* Any other edit waits for the next fetch, which tries the file before it writes it. */
 bool
 config_rules_repair(void)
 {
-	const char *last = config_files_read_text(LAST_HBA_FILE);
-	const char *present;
+	HbaNode		node = this_node(config_files_read_text(HbaFileName));
+	const char *future;
+	const HbaChange *change;
 
-	if (select_rules(last, true)[0] == '\0')
+	if (!hba_sharing_is_rearranged(&node))
 		return false;
-	present = config_files_read_text(HbaFileName);
-	if (strstr(present, SHARED_HBA_BEGIN) != NULL || select_rules(present, true)[0] != '\0')
+	future = hba_sharing_compose(&node, hba_sharing_enclosed(node.last));
+	for (change = hba_sharing_compare(&node, future, node.last); change != NULL; change = change->next)
+	{
+		if (change->kind != HBA_LOST &&
+			hba_rules_is_only_for(change->kind == HBA_GAINED ? change->rule : change->other, node.role))
+			break;
+	}
+	if (change == NULL)
 		return false;
-	config_files_write_text(UNSHARED_FILE, present);
-	config_files_write_text(HbaFileName, last);
+	config_rules_save(node.present, future);
+	config_files_write_text(HbaFileName, future);
 	return true;
 }

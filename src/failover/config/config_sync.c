@@ -158,6 +158,7 @@ typedef struct SyncReport
 	StartLogins logins;
 	bool		is_start_judged;
 	bool		must_restart;
+	char		news_of_rules[CONFIG_RULES_NEWS_SIZE];
 } SyncReport;
 
 static Job	job;
@@ -462,9 +463,10 @@ synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 	}
 	else
 	{
-		config_rules_remember(&wanted);
 		if (fetched.expires_at_ns == 0 && config_files_are_on_probation())
 			config_files_keep();
+		if (!config_files_are_on_probation())
+			config_rules_remember(&wanted);
 		report->probation.version = fetched.config.version;
 		report->probation.end_ns = config_files_are_on_probation() ? fetched.expires_at_ns : 0;
 	}
@@ -559,6 +561,7 @@ run_sync(int socket, const void *argument)
 	}
 	PG_END_TRY();
 	(void) client_close(&primary);
+	config_rules_take_news(report.news_of_rules);
 	(void) child_process_send(socket, &report, sizeof(report));
 }
 
@@ -617,6 +620,7 @@ take_report(const Turn *turn)
 	job_stop(&job);
 	take_news_of_probation(&report);
 	take_news_of_start(&report);
+	config_rules_log_news(report.news_of_rules);
 	report.is_shared |= report.version < 0 && turn->life.has_shared_config;
 	repeat_at_ns = report.is_shared ? turn->now_ns + INTERVAL_NS : PG_UINT64_MAX;
 	if (report.version < 0 && report.problem[0] != '\0')

@@ -1,0 +1,20 @@
+/*-------------------------------------------------------------------------
+ *
+ * concealed.h
+ *		Passes a text to a server so that no log and no view of statements shows it.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_CONCEALED_H
+#define CTL_CONCEALED_H
+
+#include "bin/ctl.h"
+
+/* Stands for the text in a statement, once. */
+#define CTL_CONCEALED	"<concealed>"
+
+/* As ctl_survey_call().  The text is in UTF-8. */
+extern CtlNode *ctl_concealed_call(const Ctl *ctl, const CtlNode *node, const char *statement, const char *text,
+								   int64 end_us);
+
+#endif							/* CTL_CONCEALED_H */

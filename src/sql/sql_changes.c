@@ -1,0 +1,66 @@
+/*-------------------------------------------------------------------------
+ *
+ * sql_changes.c
+ *		The argument that changes the shared configuration.  It may hold passwords, which no log must show.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "executor/executor.h"
+#include "failover/config/config_files.h"
+#include "sql/sql_changes.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/formatting.h"
+
+/* This calls json_each_text() without a query, whose plan and parameters auto_explain would log. */
+List *
+sql_changes_parse(Datum changes)
+{
+	LOCAL_FCINFO(call, 1);
+	ReturnSetInfo rows = {.type = T_ReturnSetInfo,.allowedModes = SFRM_Materialize};
+	FmgrInfo	function;
+	TupleTableSlot *slot;
+	List	   *pairs = NIL;
+
+	rows.econtext = CreateStandaloneExprContext();
+	fmgr_info(F_JSON_EACH_TEXT, &function);
+	InitFunctionCallInfoData(*call, &function, 1, InvalidOid, NULL, (Node *) &rows);
+	call->args[0].value = changes;
+	call->args[0].isnull = false;
+	(void) FunctionCallInvoke(call);
+
+	slot = MakeSingleTupleTableSlot(rows.setDesc, &TTSOpsMinimalTuple);
+	while (tuplestore_gettupleslot(rows.setResult, true, false, slot))
+	{
+		SharedSetting *pair = palloc(sizeof(*pair));
+		bool		is_null;
+		const char *name = TextDatumGetCString(slot_getattr(slot, 1, &is_null));
+		Datum		value = slot_getattr(slot, 2, &is_null);
+
+		pair->name = asc_tolower(name, strlen(name));
+		pair->value = is_null ? NULL : TextDatumGetCString(value);
+		pairs = lappend(pairs, pair);
+	}
+	ExecDropSingleTupleTableSlot(slot);
+	tuplestore_end(rows.setResult);
+	return pairs;
+}
+
+/* The context of an outer function may quote a statement too. */
+static void
+hide_statement(void *argument)
+{
+	(void) errhidestmt(true);
+	(void) errhidecontext(true);
+}
+
+void
+sql_changes_hide_statement(ErrorContextCallback *callback)
+{
+	callback->callback = hide_statement;
+	callback->arg = NULL;
+	callback->previous = error_context_stack;
+	error_context_stack = callback;
+}
