@@ -214,18 +214,27 @@ check_stream(PGconn *replication, int timeline, const char *lsn)
 {
 	uint64		position = 0;
 	char	   *bytes = NULL;
+	char	   *error;
 	PGresult   *result;
 
 	(void) history_take_lsn(&lsn, &position);
 	position--;
-	result = PQexec(replication, psprintf("START_REPLICATION %X/%X TIMELINE %d",
-										  (uint32) (position >> 32), (uint32) position, timeline));
-	if (PQresultStatus(result) == PGRES_COPY_BOTH && PQgetCopyData(replication, &bytes, false) < 0)
-		result = PQgetResult(replication);
+	result = ctl_sql_command(replication, psprintf("START_REPLICATION %X/%X TIMELINE %d",
+												   (uint32) (position >> 32), (uint32) position, timeline));
+	if (PQresultStatus(result) == PGRES_COPY_BOTH)
+	{
+		int			length;
+
+		while ((length = PQgetCopyData(replication, &bytes, true)) == 0 && ctl_answer_await(replication))
+			;
+		if (length <= 0)
+			result = length == -1 ? ctl_answer_take(replication) : NULL;
+	}
 	PQfreemem(bytes);
 	if (PQresultStatus(result) != PGRES_FATAL_ERROR)
 		return NULL;
-	return pnstrdup(PQerrorMessage(replication), strcspn(PQerrorMessage(replication), "\n"));
+	error = ctl_answer_error(replication);
+	return strsep(&error, "\n");
 }
 
 /* Nobody tells a node that another host has taken its place, so only the leader knows. */
@@ -510,7 +519,7 @@ drop_extension(PGconn *own)
 		ctl_say("the extension stays in database \"postgres\", whose logical slots would have to consume its removal");
 	else if (!ctl_sql_try(own, "SET client_min_messages = warning", NULL) || !ctl_sql_try(own, SHARED_CONFIG_DROP, NULL) ||
 			 !ctl_sql_try(own, "DROP EXTENSION IF EXISTS pg_leader", NULL))
-		pg_log_warning("could not drop the extension: %s", PQerrorMessage(own));
+		pg_log_warning("could not drop the extension: %s", ctl_answer_error(own));
 }
 
 /* It first replays the WAL that it has. */
