@@ -7,6 +7,8 @@
  * order does not matter.  A server leaves as the primary only if it holds the lease as the
  * only voter, and then shuts down as the primary.  Any other gets standby.signal first.
  *
+ * The command may run on all hosts at once, so the primary may leave while a standby talks to it.
+ *
  * One write takes pg_leader out of the configuration.  If a run is interrupted before that,
  * another starts from the beginning, and trusts nothing that this one has found.  The node's
  * state is removed last, so a failure can be undone until the server runs without pg_leader.
@@ -55,6 +57,9 @@
 /* What is not replayed may be part of a record, before which the primary's timeline forks. */
 #define STATUS_QUERY	"SELECT server_state, node_role, leader_id, timeline," \
 	" least(lsn, pg_last_wal_replay_lsn()) AS lsn, note FROM pg_leader_status"
+
+/* For what the same command is doing on another host. */
+#define OTHER_HOST_US	INT64CONST(10000000)
 
 #define EXTENSION_HINT	"Run CREATE EXTENSION pg_leader, or ALTER EXTENSION pg_leader UPDATE, in database \"postgres\" of the primary."
 
@@ -168,22 +173,63 @@ restore_failover(void *argument)
 	}
 }
 
+/* After the primary has failed to answer a standby: is that because the primary is leaving? */
+static bool
+has_ended_elsewhere(const Leave *leave)
+{
+	PGconn	   *own = leave->primary ? ctl_local_connect(leave->local) : NULL;
+	bool		has_ended = false;
+
+	for (int64 end_us = ctl_query_now_us() + OTHER_HOST_US; own && !has_ended && ctl_query_now_us() < end_us; ctl_steps_pause())
+	{
+		char	   *problems;
+		CtlPrimary *primary = ctl_primary_find_for_standby(leave->ctl, leave->local, own, &problems);
+
+		has_ended = has_only_one_voter(own) || (primary && primary->node_id < 0);
+		if (primary)
+		{
+			PQfinish(primary->connection);
+			break;
+		}
+	}
+	PQfinish(own);
+	return has_ended;
+}
+
+/* Returns false at the first change that fails. */
+static bool
+demote_others(const Leave *leave, PGconn *leader)
+{
+	const PGresult *status = leave->cluster;
+	bool		works = leader != NULL;
+
+	if (works && ctl_sql_integer(status, "membership_version") == 0)
+		works = ctl_sql_try(leader, "SELECT pg_leader_store_membership()", NULL) != NULL;
+	if (works && ctl_sql_integer(status, "min_copies") > 1)
+		works = ctl_sql_try(leader, "SELECT pg_leader_alter_cluster(NULL::boolean, 1)", NULL) != NULL;
+	for (int row = 0; works && row < PQntuples(leave->others); row++)
+		works = ctl_sql_try(leader, "SELECT pg_leader_alter_node($1::integer, NULL::text, 'replica'::text)",
+							PQgetvalue(leave->others, row, 0), NULL) != NULL;
+	return works;
+}
+
 static void
 end_failover(Leave *leave)
 {
-	const PGresult *status = leave->cluster;
-	const PGresult *others = leave->others;
-	PGconn	   *leader = connect_to_leader(leave);
+	PGconn	   *leader = leave->primary ? ctl_primary_connect(leave->local, leave->primary) : connect_to_leader(leave);
+	bool		is_demoted;
 
-	ctl_steps_on_failure(restore_failover, leave);
-	if (ctl_sql_integer(status, "membership_version") == 0)
-		ctl_sql(leader, "SELECT pg_leader_store_membership()", NULL);
-	if (ctl_sql_integer(status, "min_copies") > 1)
-		ctl_sql(leader, "SELECT pg_leader_alter_cluster(NULL::boolean, 1)", NULL);
-	for (int row = 0; row < PQntuples(others); row++)
-		ctl_sql(leader, "SELECT pg_leader_alter_node($1::integer, NULL::text, 'replica'::text)", PQgetvalue(others, row, 0), NULL);
-	if (!has_only_one_voter(leader))
+	if (leader)
+		ctl_steps_on_failure(restore_failover, leave);
+	is_demoted = demote_others(leave, leader);
+	if ((!is_demoted || !has_only_one_voter(leader)) && !has_ended_elsewhere(leave))
+	{
+		if (!leader)
+			pg_fatal("could not connect to the primary, %s", leave->primary->name);
+		if (!is_demoted)
+			ctl_fail(PQerrorMessage(leader), NULL, "could not make the other nodes replicas");
 		ctl_fail(NULL, "Run the command again.", "somebody else has changed the membership meanwhile");
+	}
 	PQfinish(leader);
 }
 
@@ -194,9 +240,17 @@ end_failover(Leave *leave)
 
 /* A witness has no login at the primary. */
 static void
-prepare_witness(Leave *leave, const PGresult *status)
+prepare_witness(Leave *leave, PGconn *own, const PGresult *status)
 {
+	int64		end_us = ctl_query_now_us() + OTHER_HOST_US;
+
 	leave->role = AS_WITNESS;
+	while (leave->ctl->is_confirmed && has_text(status, "node_role", "witness") && !has_text(status, "leader_id", "") &&
+		   ctl_query_now_us() < end_us)
+	{
+		ctl_steps_pause();
+		status = ctl_sql(own, STATUS_QUERY, NULL);
+	}
 	if (has_text(status, "node_role", "replica") || has_text(status, "node_role", "removed"))
 		return;
 	if (!has_text(status, "leader_id", "") || !leave->ctl->is_confirmed)
@@ -272,12 +326,12 @@ prepare_standby(Leave *leave, PGconn *own, const PGresult *status)
 	connection = ctl_primary_connect(leave->local, primary);
 	if (connection && is_outside(own, connection))
 		ctl_say("this server is no longer a member, so the cluster goes on");
-	else if (!connection || !may_end_failover(connection))
+	else if (connection && may_end_failover(connection))
+		plan_end_of_failover(leave, connection);
+	else if (!has_ended_elsewhere(leave))
 		ctl_fail("The role of primary_conninfo may not change the membership.",
 				 psprintf("Run \"pg_leaderctl leave\" on the host of the primary, %s, first.", primary->name),
 				 "this standby cannot leave before the primary");
-	else
-		plan_end_of_failover(leave, connection);
 	PQfinish(connection);
 }
 
@@ -292,7 +346,7 @@ try_to_prepare(Leave *leave, PGconn *own, char **problems)
 		return false;
 	if (ctl_editor_get_boolean(ctl_local_editor(leave->local), "pg_leader.witness", false))
 	{
-		prepare_witness(leave, status);
+		prepare_witness(leave, own, status);
 		return true;
 	}
 	if (has_text(status, "server_state", "primary"))

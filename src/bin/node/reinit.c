@@ -11,6 +11,7 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/cluster/extension.h"
 #include "bin/node/commands.h"
 #include "bin/node/files.h"
 #include "bin/node/plan.h"
@@ -76,6 +77,20 @@ check_primary(const Ctl *ctl, const CtlLocal *local)
 	PQfinish(own);
 	PQfinish(primary->connection);
 	return primary;
+}
+
+/* The same command may run on the other hosts, each of which has found that the primary can do without it. */
+static void
+await_grant(const CtlLocal *local)
+{
+	char	   *error;
+	PGconn	   *own = ctl_local_is_running(local) ? ctl_local_try_connect(local, "postgres", &error) : NULL;
+
+	if (own && !ctl_sql_try(own, "SELECT " CTL_IF_MAY_CALL("pg_leader_prepare_restart()", "pg_leader_prepare_restart()", ""), NULL) &&
+		PQstatus(own) == CONNECTION_OK)
+		ctl_fail(PQerrorMessage(own), "Run the command again when the other nodes are ready, or add --yes.",
+				 "the primary needs this node");
+	PQfinish(own);
 }
 
 /* "primary" is NULL if an earlier run has chosen it. */
@@ -166,6 +181,8 @@ ctl_commands_reinit(Ctl *ctl)
 		return CTL_YES;
 	}
 
+	if (primary && !ctl->is_confirmed)
+		await_grant(local);
 	ctl_local_begin_changes(local, "reinit");
 	ctl_local_restore_on_failure(local);
 	ctl_say("cloning %s; the old data stays until the clone is complete", primary ? primary->name : "again");
