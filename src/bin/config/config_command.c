@@ -10,6 +10,7 @@
 #include <math.h>
 
 #include "bin/cluster/print.h"
+#include "bin/cluster/turn.h"
 #include "bin/config/commands.h"
 #include "bin/config/survey.h"
 #include "bin/node/config_editor.h"
@@ -17,6 +18,9 @@
 #include "bin/output/table.h"
 #include "common/logging.h"
 #include "common/shared_config.h"
+
+/* Without --timeout, for the runs on other hosts that come first. */
+#define TURN_LIMIT_S		120
 
 #define BLANKS			" \t\r\n"
 
@@ -367,6 +371,10 @@ ctl_commands_config(Ctl *ctl)
 		return refuse_words(psprintf("there is no command \"config %s\"", action));
 	if (is_hba && ctl->word_count > 2)
 		return refuse_words("\"config hba\" takes one file");
+
+	/* A change that another run has yet to confirm or undo is no base for this one. */
+	if (!shows && ctl->word_count > 1)
+		(void) ctl_turn_take(ctl, "config", ctl_survey_deadline(ctl, TURN_LIMIT_S) - ctl_query_now_us(), NULL);
 	if (is_hba)
 		return ctl_commands_config_rules(ctl, ctl->word_count == 2 ? ctl->words[1] : NULL);
 	if (!shows && ctl->word_count == 1)
