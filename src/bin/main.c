@@ -71,8 +71,11 @@ resolve_name(Ctl *ctl, const CtlCommand *command)
 		return CTL_YES;
 
 	/* The same command on another host may have been faster. */
-	if (ctl->member_count > 0 && command->run == ctl_commands_remove &&
-		(ctl->node_id = ctl_members_find_former(ctl, -1, ctl->node_name)) >= 0)
+	if (ctl->member_count > 0 && command->run == ctl_commands_remove)
+		ctl->node_id = ctl_members_find_removed(ctl, -1, ctl->node_name);
+	if (command->run == ctl_commands_alter && ctl->local->name)
+		ctl->node_id = ctl_members_find_renamed(ctl, ctl->node_name, ctl->local->name);
+	if (ctl->node_id >= 0)
 		return CTL_YES;
 	if (ctl->member_count > 0)
 	{

@@ -31,14 +31,16 @@
 #define SERVER_NAME		"pg_leader"
 #define OPTION_NAME		"node_%d"
 
+/* By this, "pg_leaderctl alter" knows a renaming that it has just made from another host. */
+#define OPTION_FORMER	"former_%d"
+
 PG_FUNCTION_INFO_V1(pg_leader_get_servers);
 PG_FUNCTION_INFO_V1(pg_leader_rename_node);
 
 /* NULL if it has none. */
 static const char *
-name_of(const ForeignServer *server, int node_id)
+option_of(const ForeignServer *server, const char *wanted)
 {
-	const char *wanted = psprintf(OPTION_NAME, node_id);
 	ListCell   *cell;
 
 	foreach(cell, server->options)
@@ -49,6 +51,12 @@ name_of(const ForeignServer *server, int node_id)
 			return strVal(option->arg);
 	}
 	return NULL;
+}
+
+static const char *
+name_of(const ForeignServer *server, int node_id)
+{
+	return option_of(server, psprintf(OPTION_NAME, node_id));
 }
 
 const char *
@@ -93,6 +101,8 @@ static List *
 list_changes(const ForeignServer *server, int node_id, char *name)
 {
 	const RaftMembership *membership = &members_current()->membership;
+	const char *former = name_of(server, node_id);
+	char	   *former_option = psprintf(OPTION_FORMER, node_id);
 	List	   *changes = NIL;
 
 	if (membership_role(membership, node_id) == RAFT_NODE_NONE)
@@ -112,6 +122,9 @@ list_changes(const ForeignServer *server, int node_id, char *name)
 					(errcode(ERRCODE_DUPLICATE_OBJECT),
 					 errmsg("node %d is named \"%s\" already", id, other)));
 	}
+	if (former != NULL && strcmp(former, name) != 0)
+		changes = lappend(changes, makeDefElemExtended(NULL, former_option, (Node *) makeString(pstrdup(former)),
+													   option_of(server, former_option) ? DEFELEM_SET : DEFELEM_ADD, -1));
 	return lappend(changes, change_option(node_id, name, DEFELEM_ADD));
 }
 

@@ -650,7 +650,7 @@ was_removed(const Ctl *ctl, const CtlNode *leader)
 
 	if (!is_refused_for(leader, REFUSAL_NO_SUCH_NODE, "pg_leader_nodes"))
 		return NULL;
-	return was_member || ctl_members_find_former(ctl, ctl->node_id, NULL) >= 0 ? leader : NULL;
+	return was_member || ctl_members_find_removed(ctl, ctl->node_id, NULL) >= 0 ? leader : NULL;
 }
 
 CtlExit

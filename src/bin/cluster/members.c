@@ -85,9 +85,12 @@ ctl_members_lookup(const Ctl *ctl, const char *name)
 	return -1;
 }
 
-/* A node keeps its name when it is removed; see sql/sql_names.c. */
-int
-ctl_members_find_former(const Ctl *ctl, int node_id, const char *name)
+/*
+ * Among the stored names of that kind (sql/sql_names.c), finds one of a member or of a removed node.
+ * A node_id of -1 and a name of NULL match any.
+ */
+static int
+find_stored_name(const Ctl *ctl, const char *kind, bool of_member, int node_id, const char *name)
 {
 	CtlNode    *nodes = pg_malloc0(ctl->count * sizeof(CtlNode));
 	int			found = -1;
@@ -95,8 +98,9 @@ ctl_members_find_former(const Ctl *ctl, int node_id, const char *name)
 	for (int i = 0; i < ctl->count; i++)
 		nodes[i].server = ctl->nodes[i].server;
 	ctl_query_ask(ctl->servers, nodes, ctl->count,
-				  "SELECT substr(option_name, length('node_') + 1), option_value"
-				  " FROM pg_foreign_server, pg_options_to_table(srvoptions) WHERE srvname = 'pg_leader'",
+				  psprintf("SELECT split_part(option_name, '_', 2), option_value"
+						   " FROM pg_foreign_server, pg_options_to_table(srvoptions)"
+						   " WHERE srvname = 'pg_leader' AND split_part(option_name, '_', 1) = '%s'", kind),
 				  ctl_query_now_us() + ctl->limit_us, NULL, NULL);
 	for (const CtlNode *node = nodes; node < nodes + ctl->count; node++)
 	{
@@ -104,13 +108,28 @@ ctl_members_find_former(const Ctl *ctl, int node_id, const char *name)
 		{
 			int			id = (int) strtol(PQgetvalue(node->result, row, 0), NULL, 10);
 
-			if (!find_member(ctl, id) && (name ? pg_strcasecmp(PQgetvalue(node->result, row, 1), name) == 0 : id == node_id))
+			if ((find_member(ctl, id) != NULL) == of_member && (node_id < 0 || id == node_id) &&
+				(!name || pg_strcasecmp(PQgetvalue(node->result, row, 1), name) == 0))
 				found = id;
 		}
 	}
 	ctl_query_end(nodes, ctl->count);
 	pg_free(nodes);
 	return found;
+}
+
+int
+ctl_members_find_removed(const Ctl *ctl, int node_id, const char *name)
+{
+	return find_stored_name(ctl, "node", false, node_id, name);
+}
+
+int
+ctl_members_find_renamed(const Ctl *ctl, const char *former_name, const char *name)
+{
+	int			node_id = ctl_members_lookup(ctl, name);
+
+	return node_id >= 0 ? find_stored_name(ctl, "former", true, node_id, former_name) : -1;
 }
 
 char *

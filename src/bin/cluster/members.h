@@ -42,8 +42,11 @@ extern const char *ctl_members_name(const Ctl *ctl, int node_id);
 /* The ID of the node with that name, in any case; or -1. */
 extern int	ctl_members_lookup(const Ctl *ctl, const char *name);
 
-/* The ID of a removed node that had that ID, or else that name; or -1.  It asks the servers. */
-extern int	ctl_members_find_former(const Ctl *ctl, int node_id, const char *name);
+/* These ask the servers.  The ID of a removed node that had that name, or if it is NULL, that ID; or -1. */
+extern int	ctl_members_find_removed(const Ctl *ctl, int node_id, const char *name);
+
+/* The ID of the member that was last renamed from one name to the other; or -1. */
+extern int	ctl_members_find_renamed(const Ctl *ctl, const char *former_name, const char *name);
 
 /* The first part of a host's name; NULL if that would not do for a node. */
 extern char *ctl_members_name_of_host(const char *host);
