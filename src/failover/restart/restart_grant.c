@@ -53,7 +53,7 @@
 /* Between the preparation of a switchover and its request, poolers are paused. */
 #define PREPARED_NS			(5 * CLOCK_NS_PER_S)
 
-/* Other nodes count only if they have reached a mark that is one or two such periods old. */
+/* Other nodes count only if they have reached a mark of at most two such periods ago. */
 #define MARK_PERIOD_NS		CLOCK_NS_PER_S
 
 typedef struct Mark
@@ -66,6 +66,9 @@ typedef struct Mark
 static uint64 heard_ns[RAFT_MAX_NODES];
 static uint8 requests[RAFT_MAX_NODES];
 static uint8 answers[RAFT_MAX_NODES];
+
+/* The newest mark.  Each new request sets it back, so that only what has happened since then counts. */
+static Mark newer;
 
 /* What the next message tells. */
 static uint8 own_request = 0;
@@ -226,6 +229,8 @@ restart_grant_learn(const RaftMessage *message)
 		heard_ns[message->from] = clock_now_ns();
 		if (requests[message->from] != report->request)
 			answers[message->from] = RAFT_RESTART_UNANSWERED;
+		if (requests[message->from] != report->request && report->request != 0)
+			newer.at_ns = 0;
 		requests[message->from] = report->request;
 	}
 	if (message->type == RAFT_MESSAGE_HEARTBEAT || report->holder != RAFT_HOLDER_UNTOLD)
@@ -262,13 +267,12 @@ static Mark
 advance_marks(const RaftView *view, uint64 now_ns)
 {
 	static Mark older;
-	static Mark newer;
 	uint64		period_ns = Max(MARK_PERIOD_NS, RAFT_FRESH_HEARTBEATS * view->timings.heartbeat_interval_ns);
 	Mark		present = {now_ns, view->data.state == RAFT_DATA_PRIMARY ? view->data.position.lsn : InvalidXLogRecPtr};
 
 	if (now_ns - newer.at_ns >= period_ns)
 	{
-		older = now_ns - newer.at_ns < 2 * period_ns ? newer : present;
+		older = now_ns - newer.at_ns < 2 * period_ns && newer.at_ns != 0 ? newer : present;
 		newer = present;
 	}
 	return older;

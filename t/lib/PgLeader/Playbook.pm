@@ -63,9 +63,12 @@ sub start
 		my $run = { id => $id, file => "$folder/$id" };
 		my @own = map { ref $_ ? $_->($id) : $_ } @arguments;
 
+		unshift @own, '--pgdata=' . $database->node($id)->data_dir
+		  unless grep { $_ eq '-d' } @own;
+
 		# The commands for a local server have no such option.
 		push @own, '--node-timeout=30'
-		  unless $own[0] =~ /^(?:init|join|reinit|leave)$/;
+		  unless $arguments[0] =~ /^(?:init|join|reinit|leave)$/;
 
 		# Each waits for a line, so that all begin together even on a busy machine.
 		pipe my $gate, $run->{opener} or die "could not create a pipe: $!";
@@ -73,7 +76,7 @@ sub start
 			[
 				'sh', '-c', 'read -r go && exec "$@"',
 				'sh', $database->launcher($id),
-				'pg_leaderctl', '-D', $database->node($id)->data_dir, @own
+				'pg_leaderctl', @own
 			],
 			'<', $gate, '>&',
 			$run->{file});
