@@ -71,7 +71,9 @@ like(
 	'... once, and not that of an archive that is off');
 
 install($one, '/bin/sh', 0600);
-like(findings(), qr/cannot be used: Permission denied/,
+like(
+	findings(),
+	qr/cannot be used: Permission denied/,
 	'a program that cannot be run');
 install($one, '/usr/bin/env absent');
 like(
@@ -148,7 +150,8 @@ is(scalar(grep { /^\w+ library / } @findings),
 	5, '... and names five databases for one cause');
 is( $database->value(
 		$primary,
-		"SELECT sum(xact_commit) FROM pg_stat_database WHERE datname ~ '^copy'"),
+		"SELECT sum(xact_commit) FROM pg_stat_database WHERE datname ~ '^copy'"
+	),
 	0,
 	'the visits leave no statistics, which would attract autovacuum');
 

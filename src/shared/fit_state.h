@@ -59,6 +59,7 @@ typedef struct FitProgress
 	bool		is_complete;
 	bool		lacks_slot;		/* it waits for one of max_worker_processes */
 	Oid			database;		/* being visited; or InvalidOid */
+	uint64		visit_ns;		/* when the last visit began */
 	int			database_count; /* visited so far */
 	int			missed_count;	/* of these, could not be read */
 	Oid			missed;			/* the first; InvalidOid: the shared catalogs */

@@ -38,6 +38,9 @@
 static uint64 asked_ns = 0;
 static uint64 continues_until_ns = 0;
 
+/* When the present call began. */
+static uint64 called_ns;
+
 static bool
 is_answer(const FitRound *round)
 {
@@ -47,43 +50,39 @@ is_answer(const FitRound *round)
 void
 sql_assessment_ask(void)
 {
-	bool		continues = clock_now_ns() < continues_until_ns;
+	bool		continues;
 
+	called_ns = clock_now_ns();
+	continues = called_ns < continues_until_ns;
 	continues_until_ns = 0;
 	if (continues)
 		return;
-	asked_ns = clock_now_ns();
+	asked_ns = called_ns;
 	(void) lifecycle_lock();
 	shared_state->fit.asked_ns = Max(shared_state->fit.asked_ns, asked_ns);
 	shared_state_unlock();
 	worker_wake(WORKER_FAILOVER);
 }
 
-/* Returns whether a visit has begun in the second half of the wait, so that another call is worth while. */
-static bool
+static void
 wait_for_answer(uint64 deadline_ns)
 {
 	const FitState *fit = &shared_state->fit;
-	uint64		start_ns = clock_now_ns();
-	uint64		advanced_ns = start_ns;
-	uint64		visit_number = 0;
 
 	for (;;)
 	{
 		uint64		now_ns = clock_now_ns();
-		bool		is_answered;
-		bool		lacks_slot;
+		bool		is_over;
 
 		shared_state_lock_shared();
-		is_answered = fit->files_ns > asked_ns && is_answer(&fit->finished);
-		lacks_slot = fit->present.progress.lacks_slot;
-		if (fit->visit_number != visit_number && !lacks_slot)
-			advanced_ns = now_ns;
-		visit_number = fit->visit_number;
+		is_over = fit->files_ns > asked_ns &&
+			(is_answer(&fit->finished) ||
+			 (fit->present.progress.lacks_slot &&
+			  now_ns >= Max(called_ns, fit->present.progress.visit_ns) + SLOT_WAIT_NS));
 		shared_state_unlock();
 
-		if (is_answered || now_ns >= deadline_ns || (lacks_slot && now_ns - advanced_ns >= SLOT_WAIT_NS))
-			return !lacks_slot && now_ns - advanced_ns < (now_ns - start_ns) / 2;
+		if (is_over || now_ns >= deadline_ns)
+			return;
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, POLL_MS, PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);
 		CHECK_FOR_INTERRUPTS();
@@ -108,10 +107,11 @@ describe_miss(Oid database, const char *obstacle)
 					name != NULL ? psprintf("database \"%s\"", name) : "the databases", obstacle);
 }
 
+/* Another call is worth while only if a visit has begun in the second half of this one. */
 static void
-add_unfinished(Findings *findings, const FitProgress *progress, bool advances)
+add_unfinished(Findings *findings, const FitProgress *progress)
 {
-	if (advances)
+	if (progress->visit_ns > called_ns + (clock_now_ns() - called_ns) / 2)
 	{
 		continues_until_ns = clock_now_ns() + CONTINUATION_NS;
 		findings_add(findings, FINDING_STILL_CHECKING, FINDING_NO_NODE,
@@ -128,9 +128,9 @@ void
 sql_assessment_await(Findings *findings, uint64 deadline_ns)
 {
 	FitState   *fit = palloc(sizeof(FitState));
-	bool		advances = wait_for_answer(deadline_ns);
 	const FitProgress *progress = &fit->finished.progress;
 
+	wait_for_answer(deadline_ns);
 	shared_state_lock_shared();
 	*fit = shared_state->fit;
 	shared_state_unlock();
@@ -143,7 +143,7 @@ sql_assessment_await(Findings *findings, uint64 deadline_ns)
 	if (is_answer(&fit->present))
 		fit_list_report(is_answer(&fit->finished) ? &fit->finished.found : &fit->present.found, findings);
 	if (!is_answer(&fit->finished))
-		add_unfinished(findings, &fit->present.progress, advances);
+		add_unfinished(findings, &fit->present.progress);
 	else if (progress->missed_count == 1)
 		add_unknown(findings, FINDING_LIBRARY_MISSING, describe_miss(progress->missed, progress->obstacle));
 	else if (progress->missed_count > 1)

@@ -18,6 +18,8 @@
  * without notice.  The interval of the catalogs grows with the number of databases, so the cost does
  * not, and it is much longer while no WAL is written.
  *
+ * The misfit also covers the certificate and the values of settings, which failover/compare watches.
+ *
  * A check has no probes of its own for these things.  It asks for a new assessment, and waits for
  * the result (sql/sql_assessment.c).
  *
@@ -31,6 +33,7 @@
 #include "access/xlogrecovery.h"
 #include "clock.h"
 #include "config.h"
+#include "failover/compare/compare.h"
 #include "failover/fit/assessment.h"
 #include "failover/fit/catalog_round.h"
 #include "failover/fit/fit_list.h"
@@ -62,6 +65,9 @@ static FitList files_found;
 
 static CatalogRound catalogs;
 static FitList former_round;
+
+/* Have both parts been finished once? */
+static bool is_assessed = false;
 
 /* A part that began before these times is out of date. */
 static uint64 reloaded_ns = 0;
@@ -105,7 +111,8 @@ watch_files(uint64 now_ns)
 	if (files_job.is_running)
 		take_files(now_ns);
 	interval_ns = files_found.count == 0 && files_found_ns == files_began_ns ? CHILD_INTERVAL_NS : SHORT_INTERVAL_NS;
-	if (job_is_idle(&files_job) && (files_began_ns <= Max(reloaded_ns, asked_ns) || now_ns - files_began_ns >= interval_ns))
+	if (job_is_idle(&files_job) &&
+		(files_began_ns <= Max(reloaded_ns, asked_ns) || now_ns - files_began_ns >= interval_ns))
 	{
 		files_began_ns = now_ns;
 		(void) job_start(&files_job, &plan);
@@ -146,13 +153,13 @@ watch_catalogs(const Turn *turn)
 	bool		is_under_way = progress->began_ns != 0 && !progress->is_complete;
 	bool		is_asked = asked_ns > progress->began_ns;
 	bool		is_calm = (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING) &&
-		clock_elapsed_ns(turn->life.since_ns, turn->now_ns) >= SETTLED_NS;
+	clock_elapsed_ns(turn->life.since_ns, turn->now_ns) >= SETTLED_NS;
+	bool		is_due;
 
 	if (RecoveryInProgress() && !HotStandbyActive())
 		return TURN_WATCH_MS;
-	if (is_under_way ? is_asked && !is_awaited :
-		is_asked || progress->began_ns == 0 ||
-		(is_calm && (reloaded_ns > progress->began_ns || turn->now_ns - ended_ns >= round_interval_ns(position_at_round))))
+	is_due = reloaded_ns > progress->began_ns || turn->now_ns - ended_ns >= round_interval_ns(position_at_round);
+	if (is_under_way ? is_asked && !is_awaited : is_asked || progress->began_ns == 0 || (is_calm && is_due))
 	{
 		catalog_round_begin(&catalogs, turn->now_ns);
 		position_at_round = wal_position();
@@ -218,7 +225,6 @@ log_change(const FitList *summary)
 static void
 publish(void)
 {
-	static bool is_assessed = false;
 	FitState   *fit = &shared_state->fit;
 	FitList    *summary = palloc0(sizeof(FitList));
 	bool		has_result;
@@ -240,10 +246,17 @@ publish(void)
 	shared_state_unlock();
 
 	if (has_result)
-	{
-		peer_status_set_misfit(&shared_state->failover.status_table, config_node_id, fit_list_misfit(summary));
 		log_change(summary);
-	}
+}
+
+/* That nothing is lacking is told only once it is known.  This worker alone writes the summary. */
+static void
+tell_misfit(void)
+{
+	RaftMisfit	misfit = Max(fit_list_misfit(&shared_state->fit.summary), compare_misfit());
+
+	if (is_assessed || misfit > RAFT_MISFIT_NONE)
+		peer_status_set_misfit(&shared_state->failover.status_table, config_node_id, misfit);
 }
 
 long
@@ -268,6 +281,7 @@ assessment_watch(const Turn *turn)
 	catalogs_ms = watch_catalogs(turn);
 	if (was_busy || !catalogs.progress.is_complete)
 		publish();
+	tell_misfit();
 	return Min(wait_ms, catalogs_ms);
 }
 

@@ -28,7 +28,10 @@ is_listing(const CatalogRound *round)
 void
 catalog_round_begin(CatalogRound *round, uint64 now_ns)
 {
-	round->progress = (FitProgress) {.began_ns = now_ns};
+	round->progress = (FitProgress)
+	{
+		.began_ns = now_ns,.visit_ns = round->progress.visit_ns
+	};
 	round->found.count = round->listed = round->next = round->failures = 0;
 	round->has_last_list = false;
 	round->is_worker_unwanted = round->worker != NULL;
@@ -116,7 +119,7 @@ watch_worker(CatalogRound *round, uint64 now_ns)
 		round->worker = NULL;
 		return true;
 	}
-	if (now_ns - round->worker_ns >= VISIT_LIMIT_NS)
+	if (now_ns - round->progress.visit_ns >= VISIT_LIMIT_NS)
 	{
 		TerminateBackgroundWorker(round->worker);
 		if (!round->is_worker_unwanted)
@@ -144,7 +147,8 @@ catalog_round_advance(CatalogRound *round, uint64 now_ns)
 	plan.entrance = round->failures;
 
 	round->worker = catalog_visit_start(plan);
-	round->worker_ns = now_ns;
+	if (round->worker != NULL)
+		round->progress.visit_ns = now_ns;
 	round->is_worker_unwanted = false;
 	round->progress.database = plan.database;
 	round->progress.lacks_slot = round->worker == NULL;

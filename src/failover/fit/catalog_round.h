@@ -26,7 +26,6 @@ typedef struct CatalogRound
 	int			failures;		/* of the present visit */
 
 	struct BackgroundWorkerHandle *worker;	/* NULL: none runs */
-	uint64		worker_ns;		/* when it was started */
 	bool		is_worker_unwanted;
 } CatalogRound;
 

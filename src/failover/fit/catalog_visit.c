@@ -136,14 +136,15 @@ check_collation(const SPITupleTable *rows, uint64 row)
 	const char *recorded = field(rows, row, LOCALE_RECORDED_VERSION);
 	const char *actual = field(rows, row, LOCALE_ACTUAL_VERSION);
 	const char *missing = !has_locale(LC_COLLATE_MASK, collate) ? collate :
-		!has_locale(LC_CTYPE_MASK, ctype) ? ctype : NULL;
+	!has_locale(LC_CTYPE_MASK, ctype) ? ctype : NULL;
 
 	if (missing != NULL)
 		fit_list_add(&visit.found, FINDING_LOCALE_MISSING, missing,
 					 psprintf("%s needs locale \"%s\", which is not installed", object, missing));
 	else if (recorded != NULL && (actual == NULL || strcmp(recorded, actual) != 0))
 		fit_list_add(&visit.found, FINDING_COLLATION_VERSION, recorded,
-					 psprintf("%s has collation version %s, but this host provides %s, so indexes may give wrong results",
+					 psprintf("%s has collation version %s, but this host provides %s,"
+							  " so indexes may give wrong results",
 							  object, recorded, actual != NULL ? actual : "none"));
 	return missing == NULL;
 }
@@ -210,7 +211,8 @@ classify_error(int code)
 {
 	int			class = ERRCODE_TO_CATEGORY(code);
 
-	if (!OidIsValid(MyDatabaseId) && (code == ERRCODE_UNDEFINED_DATABASE || code == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE))
+	if (!OidIsValid(MyDatabaseId) &&
+		(code == ERRCODE_UNDEFINED_DATABASE || code == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE))
 		return VISIT_NO_DATABASE;
 	if (class == ERRCODE_INSUFFICIENT_RESOURCES || class == ERRCODE_OPERATOR_INTERVENTION ||
 		class == ERRCODE_TRANSACTION_ROLLBACK || class == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE)

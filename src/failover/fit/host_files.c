@@ -139,7 +139,7 @@ judge_program(const ShellNeed *need, bool with_interpreter)
 {
 	const char *path = need->name;
 	const char *problem = strchr(path, '/') == NULL ? search_program(need, &path) :
-		judge_path(path, false, X_OK, need->as_other_user);
+	judge_path(path, false, X_OK, need->as_other_user);
 
 	return problem == NULL && with_interpreter ? judge_interpreter(need, path) : problem;
 }
@@ -150,7 +150,7 @@ check_need(FitList *found, const char *setting, const ShellNeed *need)
 	bool		is_program = need->kind == SHELL_NEEDS_PROGRAM;
 	bool		is_directory = need->kind == SHELL_NEEDS_DIRECTORY;
 	const char *problem = is_program ? judge_program(need, true) :
-		judge_path(need->name, is_directory, is_directory ? X_OK : R_OK, need->as_other_user);
+	judge_path(need->name, is_directory, is_directory ? X_OK : R_OK, need->as_other_user);
 
 	if (problem != NULL)
 		fit_list_add(found, is_program ? FINDING_PROGRAM_MISSING : FINDING_FILE_MISSING, need->name,
@@ -169,9 +169,9 @@ check_libraries(FitList *found, const char *setting, const char *value, const ch
 		return;
 	foreach(cell, names)
 	{
-		const char *name = strchr(lfirst(cell), '/') != NULL ? lfirst(cell) : psprintf("%s%s", directory, (char *) lfirst(cell));
+		const char *name = lfirst(cell);
 
-		if (!slot_plugins_is_installed(name))
+		if (!slot_plugins_is_installed(strchr(name, '/') != NULL ? name : psprintf("%s%s", directory, name)))
 			fit_list_add(found, FINDING_LIBRARY_MISSING, name,
 						 psprintf("%s needs library \"%s\", which is not installed", setting, name));
 	}

@@ -28,7 +28,8 @@
 /* Sets of words. */
 #define KEYWORDS		" ! { } if then else elif fi while until do done "
 #define NOT_FOLLOWED	" case for select function alias coproc "
-#define PLAIN_BUILTINS	" : echo printf true false pwd set shift trap umask ulimit wait kill times jobs break continue shopt "
+#define PLAIN_BUILTINS	" : echo printf true false pwd set shift trap umask ulimit wait kill times jobs " \
+						"break continue shopt "
 #define ASSIGNING		" export readonly local declare typeset "
 #define UNSETTLING		" . source eval read unset getopts let "
 #define TESTS			" test [ [[ "
@@ -38,6 +39,8 @@
 #define INTERPRETERS	" python python2 python3 perl ruby zsh "
 #define COPIERS			" cp mv ln cat cmp tee rsync gzip gunzip zcat pigz bzip2 bunzip2 xz unxz lz4 zstd unzstd "
 #define DIRECTORY_MAKERS " mkdir install mount "
+#define LONG_OPTIONS	" --user= --group= --signal= --kill-after= --adjustment= --class= --wait= --timeout= " \
+						"--preserve-env= --preserve-env --non-interactive --foreground --preserve-status --nonblock "
 
 /* A program that starts the one in its arguments. */
 typedef struct Wrapper
@@ -108,7 +111,10 @@ add_need(Reader *reader, const Scope *scope, ShellNeedKind kind, const char *nam
 			return;
 	}
 	*end = palloc(sizeof(ShellNeed));
-	**end = (ShellNeed) {kind, name, search_path, scope->as_other_user};
+	**end = (ShellNeed)
+	{
+		kind, name, search_path, scope->as_other_user
+	};
 }
 
 static void
@@ -257,9 +263,7 @@ skip_options(const Wrapper *wrapper, Scope *scope, char **words)
 		if ((*words)[1] == '-')
 		{
 			/* Without "=", the next word may be the option's value. */
-			if (!is_in(pnstrdup(*words, strcspn(*words, "=") + 1),
-					   " --user= --group= --signal= --kill-after= --adjustment= --class= --wait= --timeout= --preserve-env= "
-					   "--preserve-env --non-interactive --foreground --preserve-status --nonblock "))
+			if (!is_in(pnstrdup(*words, strcspn(*words, "=") + 1), LONG_OPTIONS))
 				return NULL;
 			continue;
 		}
@@ -378,7 +382,8 @@ read_command(Reader *reader, Scope *scope, const char **line)
 	const char *files[WORDS_MAX];
 	int			word_count = 0;
 	int			file_count = 0;
-	bool		is_in_brackets = false; /* of bash, in which operators are words */
+	bool		is_in_brackets = false; /* of bash, in which operators are
+										 * words */
 	ShellToken	token;
 
 	for (;;)

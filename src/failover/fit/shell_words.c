@@ -52,7 +52,10 @@ shell_words_assign(const ShellVariable *variables, const char *assignment)
 
 	for (char *place = value; (place = strpbrk(place, SHELL_BREAK)) != NULL;)
 		*place = ' ';
-	*variable = (ShellVariable) {pnstrdup(assignment, name_length(assignment)), value, variables};
+	*variable = (ShellVariable)
+	{
+		pnstrdup(assignment, name_length(assignment)), value, variables
+	};
 	return variable;
 }
 
@@ -160,6 +163,13 @@ may_expand_tilde(const StringInfoData *word)
 	return word->len == 0 || (shell_words_is_assignment(word->data) && is_one_of(word->data[word->len - 1], "=:"));
 }
 
+/* The brackets of a test and of a group are words of their own. */
+static bool
+begins_pattern(const char *text)
+{
+	return is_one_of(*text, "*?") || (is_one_of(*text, "[{") && !is_one_of(text[1], BLANKS "[\n"));
+}
+
 /* Returns what follows the word, or NULL. */
 static const char *
 read_word(StringInfo word, const char *text, const ShellVariable *variables)
@@ -185,7 +195,7 @@ read_word(StringInfo word, const char *text, const ShellVariable *variables)
 		}
 		else if (quote == '\0' && *text == '~' && may_expand_tilde(word))
 			appendStringInfoString(word, text[1] == '/' && home != NULL ? home : SHELL_UNKNOWN);
-		else if (quote == '\0' && (is_one_of(*text, "*?") || (is_one_of(*text, "[{") && !is_one_of(text[1], BLANKS "["))))
+		else if (quote == '\0' && begins_pattern(text))
 			appendStringInfoString(word, SHELL_UNKNOWN);
 		else
 			appendStringInfoChar(word, *text);
@@ -226,5 +236,8 @@ shell_words_next(const char **rest, const ShellVariable *variables)
 		text = read_word(&word, text, variables);
 
 	*rest = text != NULL ? text : "";
-	return (ShellToken) {text != NULL ? kind : SHELL_UNREADABLE, word.data};
+	return (ShellToken)
+	{
+		text != NULL ? kind : SHELL_UNREADABLE, word.data
+	};
 }

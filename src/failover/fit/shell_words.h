@@ -14,7 +14,8 @@
 /* Strings of one character, which no command has by itself. */
 #define SHELL_UNKNOWN		"\001"
 #define SHELL_PLACEHOLDER	"\002"	/* such as %f */
-#define SHELL_BREAK			"\003"	/* white space in a variable without quotes */
+#define SHELL_BREAK			"\003"	/* white space in a variable without
+									 * quotes */
 
 /* A list that is only ever extended at its head, so a copy of the pointer is a scope. */
 typedef struct ShellVariable

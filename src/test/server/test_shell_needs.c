@@ -27,7 +27,9 @@ typedef struct Example
 	const char *needs;
 } Example;
 
-static char *const environment[] = {"PATH=" SERVER_PATH, "HOME=/home/pg", "TOOLS=/opt/tools", "PUSH=wal-g wal-push", NULL};
+static char *const environment[] = {
+	"PATH=" SERVER_PATH, "HOME=/home/pg", "TOOLS=/opt/tools", "PUSH=wal-g wal-push", NULL
+};
 
 /* The server frees what is allocated, with the memory's context. */
 extern const char *__asan_default_options(void);
@@ -41,7 +43,9 @@ __asan_default_options(void)
 static const char *
 list_needs(const ShellNeed *need)
 {
-	static const char *const signs[] = {[SHELL_NEEDS_PROGRAM] = "", [SHELL_NEEDS_FILE] = "<", [SHELL_NEEDS_DIRECTORY] = ">"};
+	static const char *const signs[] = {
+[SHELL_NEEDS_PROGRAM] = "", [SHELL_NEEDS_FILE] = "<", [SHELL_NEEDS_DIRECTORY] = ">"
+};
 
 	if (need == NULL)
 		return "";
@@ -52,8 +56,12 @@ static void
 expect(const Example *examples)
 {
 	for (; examples->command != NULL; examples++)
-		assert_string_equal(psprintf("%s: %s", examples->command, list_needs(shell_needs_find(examples->command, environment))),
+	{
+		const char *needs = list_needs(shell_needs_find(examples->command, environment));
+
+		assert_string_equal(psprintf("%s: %s", examples->command, needs),
 							psprintf("%s: %s", examples->command, examples->needs));
+	}
 }
 
 static void
@@ -153,7 +161,8 @@ test_search_path(void **state)
 static void
 test_every_prefix_is_read_safely(void **state)
 {
-	const char *command = "A=${B:-c} env -u X sudo -u y timeout 5 flock z -c \"sh -o e -c 'x \\$(a \\\"(\\\") `b` 2>&1' ~/%\" $(c ')' \\)) \\";
+	const char *command = "A=${B:-c} env -u X sudo -u y timeout 5 flock z -c "
+"\"sh -o e -c 'x \\$(a \\\"(\\\") `b` 2>&1' ~/%\" $(c ')' \\)) \\";
 
 	for (size_t length = 0; length <= strlen(command); length++)
 		(void) shell_needs_find(pnstrdup(command, length), environment);
