@@ -88,7 +88,8 @@ sign(const Ctl *ctl, const char *changes)
 	if (!is_needed)
 		return "";
 	signer = ctl_concealed_call(ctl, signer,
-								psprintf("SELECT pg_leader_sign_config(%s::json, " INT64_FORMAT "::bigint) AS signature",
+								psprintf("SELECT pg_leader_sign_config(%s::json, " INT64_FORMAT "::bigint)"
+										 " AS signature",
 										 CTL_CONCEALED, ctl_survey_number(ctl_survey_primary(ctl), "version")),
 								changes, 0);
 	if (signer->state != CTL_ANSWERED)
@@ -376,7 +377,8 @@ decide(Ctl *ctl, const ConfigChange * change)
 		tell_primary(ctl, change,
 					 psprintf("SELECT count(pg_leader_undo_config(" INT64_FORMAT "::bigint, %s))%s",
 							  change->version, quote(objection),
-							  change->is_proposal ? " FROM pg_leader_get_proposal() WHERE expires_in IS NOT NULL" : ""));
+							  change->is_proposal ?
+							  " FROM pg_leader_get_proposal() WHERE expires_in IS NOT NULL" : ""));
 	else
 		ctl_survey_ask(ctl);
 
@@ -390,7 +392,8 @@ decide(Ctl *ctl, const ConfigChange * change)
 		pg_fatal("the change was undone, as %s", refusal);
 	}
 	if (change->is_proposal)
-		tell_primary(ctl, change, psprintf("SELECT pg_leader_confirm_config(" INT64_FORMAT "::bigint)", change->version));
+		tell_primary(ctl, change,
+					 psprintf("SELECT pg_leader_confirm_config(" INT64_FORMAT "::bigint)", change->version));
 }
 
 /* A node that stopped before it has learned of the confirmation would begin with its former values. */
@@ -418,7 +421,8 @@ ctl_commands_change_config(Ctl *ctl, const char *changes, SimpleStringList *name
 	if (ctl->dry_run)
 	{
 		if (ctl->json || !ctl->quiet)
-			puts(ctl->json ? "{\"verified\": true}" : "nothing was changed; the nodes would start with this configuration");
+			puts(ctl->json ? "{\"verified\": true}" :
+				 "nothing was changed; the nodes would start with this configuration");
 		return CTL_YES;
 	}
 	end_us = ctl_survey_deadline(ctl, STEP_LIMIT_S);

@@ -32,6 +32,9 @@
 #define FAULT_LIMIT_S		15
 #define STALL_LIMIT_S		45
 
+/* A longer time between two turns means that the host has stood still, and does not count. */
+#define LONGEST_TURN_NS		(2 * CLOCK_NS_PER_S)
+
 /* The number of crashes in a row outlasts a restart in place in this variable. */
 #define CRASHES_VARIABLE	"PG_LEADER_CRASHES"
 #define MOST_CRASHES		5
@@ -166,16 +169,18 @@ find_holdup(const Turn *turn, const StartLogins * logins)
 StartVerdict
 config_start_judge(const Turn *turn, const StartLogins * logins)
 {
-	static uint64 since_ns = 0;
+	static uint64 former_ns = 0;
+	static double used = 0;		/* of the time that a holdup may last */
 	static bool is_logged = false;
+	uint64		turn_ns = Min(turn->now_ns - former_ns, LONGEST_TURN_NS);
 	const		Holdup *holdup;
 
 	if (takes_part(turn, logins))
 		return START_GOOD;
 	holdup = find_holdup(turn, logins);
-	if (holdup == NULL || since_ns == 0)
-		since_ns = turn->now_ns;
-	if (holdup == NULL || turn->now_ns - since_ns < holdup->limit_s * CLOCK_NS_PER_S)
+	former_ns = turn->now_ns;
+	used = holdup == NULL ? 0 : used + (double) turn_ns / CLOCK_NS_PER_S / holdup->limit_s;
+	if (holdup == NULL || used < 1)
 		return START_UNDECIDED;
 	if (!is_logged)
 		ereport(WARNING,

@@ -199,12 +199,7 @@ static bool
 log_in_to_fetch(Client *client, const char *host, int port)
 {
 	*client = begin_as_node(host, port, false);
-
-	/*
-	 * libpq gives no SQLSTATE for a connection, but that name is never
-	 * translated.
-	 */
-	if (client_log_in(client) || strstr(client->error, "pg_hba.conf") != NULL)
+	if (client_log_in(client) || client->failure == LOGIN_FAILURE_NO_RULE)
 		return client->error == NULL;
 	(void) client_close(client);
 	*client = begin_client(psprintf("%s replication=database", conninfo_for_rejoin(PrimaryConnInfo, host, port, false, NULL)));

@@ -1,0 +1,118 @@
+# A start with new shared values is good only if the node takes part in the cluster again.
+# All hosts restart at once, and nobody helps them.
+
+use strict;
+use warnings;
+
+use File::Basename;
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Build;
+use PgLeader::Cluster;
+use PgLeader::Configuration;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $folder  = dirname(PgLeader::Build::module('troublemaker'));
+my $cluster = PgLeader::Cluster->new;
+$cluster->start_database;
+my $own_value = $cluster->value(0, 'SHOW max_worker_processes');
+
+# The host gets another library, which no trial has seen.
+sub make_trouble
+{
+	my ($id, %settings) = @_;
+
+	append_to_file(
+		$cluster->node($id)->data_dir . '/postgresql.auto.conf',
+		join '',
+		"dynamic_library_path = '\$libdir:$folder'\n",
+		"shared_preload_libraries = 'troublemaker,pg_leader'\n",
+		map { "trouble.$_ = $settings{$_}\n" } sort keys %settings);
+	return;
+}
+
+sub has_returned_ok
+{
+	my ($id, $value, $cause, $name) = @_;
+
+	$cluster->wait_for_log($id, $cause, 0);
+	$cluster->wait_for_sql($id,
+		"SELECT current_setting('max_worker_processes') = '$value'");
+	$cluster->note_ok($id, qr/did not start with it/, $name);
+	return;
+}
+
+sub started_with
+{
+	my ($id) = @_;
+	my $path = $cluster->state_directory($id) . '/config.started';
+
+	return -e $path ? slurp_file($path) : '';
+}
+
+typed_ok(
+	$cluster, 0, [qw(config set max_worker_processes=7)],
+	0,
+	qr/pending restart/,
+	'the slots suffice for pg_leader alone');
+$cluster->stop_all('immediate');
+make_trouble($_, workers => 2) foreach 0, 1;
+my $starts = $cluster->starts(2);
+$cluster->start(2);
+$cluster->wait_for_state(2, 'awaiting leader');
+$cluster->start(0, 1);
+is(started_with($_), '', "the start of node $_ is not good yet")
+  foreach $cluster->ids;
+has_returned_ok(
+	$_, $own_value,
+	qr/workers of pg_leader do not run/,
+	"node $_, which had no slot for its ticker, returns to the earlier value")
+  foreach 0, 1;
+$cluster->wait_for(sub { started_with(2) =~ /'7'/ }, 'a good start');
+is_deeply(
+	[
+		$cluster->value(2, 'SHOW max_worker_processes'),
+		$cluster->starts(2) - $starts
+	],
+	[ 7, 1 ],
+	'a node that has only waited for the others keeps the new value');
+$cluster->commit_row;
+
+typed_ok(
+	$cluster,
+	0,
+	[qw(config set max_worker_processes=8)],
+	1,
+	qr/other libraries need at least 9.*nothing was changed/s,
+	'the trial counts the workers of other libraries');
+typed_ok(
+	$cluster, 0, [qw(config set max_worker_processes=9)],
+	0,
+	qr/pending restart/,
+	'and accepts the number that it has named');
+
+$cluster->stop_all('immediate');
+make_trouble(0, crash_at  => 9);
+make_trouble(1, workers   => 9);
+make_trouble(2, refuse_at => 9);
+$cluster->start_without_waiting($_) foreach $cluster->ids;
+has_returned_ok(
+	0, $own_value,
+	qr/troublemaker.* exit code 2/,
+	'a server that keeps crashing returns');
+has_returned_ok(
+	1, $own_value,
+	qr/FATAL: .*no background worker slot/,
+	'so does one without a slot for any worker of pg_leader');
+has_returned_ok(2, 7, qr/admits no session/, 'and one that refuses all logins');
+$cluster->commit_row;
+
+# The earlier values are no better.
+$cluster->stop('fast', 1);
+make_trouble(1, workers => $own_value);
+$cluster->start(1);
+like(slurp_file($cluster->node(1)->data_dir . '/pg_leader.shared.conf'),
+	qr/'9'/, 'values that are not the cause are put back');
+
+done_testing();
