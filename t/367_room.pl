@@ -95,7 +95,7 @@ $database->note_ok(
 	[ qr/node $standby has a full disk/, qr/only 1 of 2 needed/ ],
 	'... nor does the primary');
 ctl_answers(
-	[ 'check', $all ],
+	[ 'check', '--verbose', $all ],
 	1,
 	qr/is not ready for a failover: it has a full disk/,
 	'... nor "check"');

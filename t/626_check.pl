@@ -137,7 +137,7 @@ expect_check(
 my ($status, $out) = ctl('check', @{ servers("\e[2J\"") });
 like(
 	$out,
-	qr/^UNKNOWN \[node\] .*role "\\x1B\[2J"" does not exist\n  Remedy: /m,
+	qr/^UNKNOWN \[node\] .*role "\\x1B\[2J"" does not exist \[not_checked\]\n  Remedy: /m,
 	"a user's text does not control the terminal");
 expect_check('... and stays text in JSON',
 	servers("\e[2J\""), 2, qr/role "\e\[2J"" does not exist/);

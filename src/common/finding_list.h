@@ -25,7 +25,7 @@ FINDING(FINDING_HTTP_NOT_LISTENING, "http_not_listening", "note", SEVERITY_WARNI
 FINDING(FINDING_SETTINGS_CONFLICT, "settings_conflict", "note", SEVERITY_WARNING,
 		"Correct the settings, and reload.")
 FINDING(FINDING_CONFIGURATION_LOST, "configuration_lost", "note", SEVERITY_CRITICAL,
-		"Restore the settings that a member must keep, and reload.")
+		"Restore the settings that a member must keep, and run \"SELECT pg_reload_conf()\".")
 FINDING(FINDING_LIMITS_DIFFER, "limits_differ", "note", SEVERITY_WARNING,
 		"Give all nodes the same value, and restart them.")
 FINDING(FINDING_CONFIG_REFUSED, "config_refused", "note", SEVERITY_WARNING,
@@ -73,7 +73,7 @@ FINDING(FINDING_ISOLATED, "isolated", "note", SEVERITY_WARNING,
 FINDING(FINDING_NO_MAJORITY, "no_majority", "note", SEVERITY_WARNING,
 		"Start the nodes that are down.  If they are permanently lost, force a new cluster.")
 FINDING(FINDING_PAUSED, "paused", "pause", SEVERITY_CRITICAL,
-		"Run pg_leaderctl resume.")
+		"Run \"pg_leaderctl resume\".")
 FINDING(FINDING_CLUSTER_GIVEN_UP, "cluster_given_up", "note", SEVERITY_WARNING,
 		"Run pg_leaderctl join with the new cluster's join file.  If this node has commits that are missing there, save them first, and add --replace-data.")
 FINDING(FINDING_FORCE_WAITING, "force_waiting", "note", SEVERITY_WARNING,
@@ -85,7 +85,7 @@ FINDING(FINDING_NODE_SILENT, "node_silent", "note", SEVERITY_WARNING,
 FINDING(FINDING_NODE_NOT_READY, "node_not_ready", "note", SEVERITY_WARNING,
 		"See that node's findings, and check its disk and the network (TCP).")
 FINDING(FINDING_ROLE_NOT_WANTED, "role_not_wanted", "role", SEVERITY_WARNING,
-		"The node gets its role once it runs and has caught up.  If it is permanently lost, remove it.")
+		"The node gets its role once it runs and has caught up.  If it is permanently lost, replace it.")
 FINDING(FINDING_THIRD_NODE_NEEDED, "third_node_needed", "role", SEVERITY_WARNING,
 		"Add a third node, which may be a witness.")
 FINDING(FINDING_TOO_FEW_NODES, "too_few_nodes", "quorum", SEVERITY_CRITICAL,
@@ -131,7 +131,7 @@ FINDING(FINDING_DISK_SPACE_UNKNOWN, "disk_space_unknown", "note", SEVERITY_WARNI
 FINDING(FINDING_WRAPAROUND_NEAR, "wraparound_near", "note", SEVERITY_WARNING,
 		"Remove what holds back VACUUM, and vacuum the oldest databases on the primary.")
 FINDING(FINDING_WRAPAROUND_STOP, "wraparound_stop", "note", SEVERITY_CRITICAL,
-		"Remove what holds back VACUUM, and vacuum the oldest databases on the primary, not in single-user mode.")
+		"Remove what holds back VACUUM, and run \"vacuumdb --all --no-truncate\" on the primary.  Do not use single-user mode.")
 
 /* The duration of a failover */
 FINDING(FINDING_REPLAY_HALTED, "replay_halted", "note", SEVERITY_WARNING,
@@ -157,11 +157,11 @@ FINDING(FINDING_SWITCHOVER_WAITING, "switchover_waiting", "note", SEVERITY_WARNI
 FINDING(FINDING_RESTART_IN_PROGRESS, "restart_in_progress", "note", SEVERITY_WARNING,
 		"Wait.  If the node does not return, see its server log.")
 FINDING(FINDING_LOGIN_FAILED, "login_failed", "note", SEVERITY_WARNING,
-		"Check this node's password file, and pg_hba.conf on that node.")
+		"Correct what the error names.  This node logs in with its primary_conninfo.")
 FINDING(FINDING_NOT_FOLLOWING, "not_following", "note", SEVERITY_WARNING,
 		"Do what the finding says, if anything.  The server log has more.")
 FINDING(FINDING_STREAM_FAILED, "stream_failed", "note", SEVERITY_WARNING,
-		"Check the network (TCP), this node's password file, and pg_hba.conf on that node.")
+		"Correct what the error names.  \"pg_leaderctl check\" tries that login, and gives a remedy for its error.")
 FINDING(FINDING_REJOIN_FAILED, "rejoin_failed", "note", SEVERITY_WARNING,
 		"Remove the cause; the rejoin is then retried automatically.")
 FINDING(FINDING_REJOIN_REFUSED, "rejoin_refused", "note", SEVERITY_WARNING,
@@ -231,7 +231,7 @@ FINDING(FINDING_NODE_PRIORITY_0, "node_priority_0", "node", SEVERITY_NOTICE,
 FINDING(FINDING_NODE_LAST_RESORT, "node_last_resort", "node", SEVERITY_NOTICE,
 		"Correct what the other findings of that node name.")
 FINDING(FINDING_NODE_ID_SHARED, "node_id_shared", "node", SEVERITY_CRITICAL,
-		"Stop one of them, or correct its pg_leader.node_id.")
+		"Stop one of them with \"pg_ctl stop\", or correct its pg_leader.node_id.")
 FINDING(FINDING_SERVER_REMOVED, "server_removed", "node", SEVERITY_WARNING,
 		"Stop it and take it out of the clients' lists of hosts, or let it join.")
 FINDING(FINDING_OTHER_CLUSTER, "other_cluster", "node", SEVERITY_WARNING,
@@ -239,9 +239,9 @@ FINDING(FINDING_OTHER_CLUSTER, "other_cluster", "node", SEVERITY_WARNING,
 FINDING(FINDING_LEADER_MISSING, "leader_missing", "leader", SEVERITY_CRITICAL,
 		"If this lasts more than a few seconds, start the nodes that are down, and see the notes.")
 FINDING(FINDING_SEVERAL_PRIMARIES, "several_primaries", "leader", SEVERITY_CRITICAL,
-		"\"pg_leaderctl status\" names them.  Stop all but one, and rebuild the others from it.")
+		"\"pg_leaderctl status\" names them.  Stop all but one with \"pg_ctl stop\", and rebuild the others from it.")
 FINDING(FINDING_NO_SUCCESSOR, "no_successor", "quorum", SEVERITY_CRITICAL,
-		"Raise pg_leader.priority on one of them.")
+		"On one of them, run \"ALTER SYSTEM SET pg_leader.priority = 100\", and then \"SELECT pg_reload_conf()\".")
 FINDING(FINDING_ZONE_NEEDED, "zone_needed", "zone", SEVERITY_WARNING,
 		"Spread the voters and witnesses over three zones, so that any two have a majority, and min_copies voters.")
 FINDING(FINDING_ZONE_HOLDS_COMMITS, "zone_holds_commits", "zone", SEVERITY_WARNING,
@@ -253,11 +253,11 @@ FINDING(FINDING_ZONE_UNKNOWN, "zone_unknown", "zone", SEVERITY_WARNING,
 FINDING(FINDING_UDP_BLOCKED, "udp_blocked", "udp", SEVERITY_CRITICAL,
 		"Open the UDP ports of both nodes in the firewall.")
 FINDING(FINDING_UDP_REJECTED, "udp_rejected", "udp", SEVERITY_CRITICAL,
-		"Give both nodes the same secret, pg_leader.cluster and pg_leader.cluster_name.")
+		"Give both nodes the same secret, pg_leader.cluster and pg_leader.cluster_name, and run \"SELECT pg_reload_conf()\".")
 FINDING(FINDING_NOT_LISTENING, "not_listening", "login", SEVERITY_CRITICAL,
 		"That server is not running, or not listening on that address and TCP port.  Start it, or check its listen_addresses.")
 FINDING(FINDING_CANNOT_STREAM, "cannot_stream", "login", SEVERITY_CRITICAL,
-		"Check primary_conninfo, the password file, pg_hba.conf and the firewall.")
+		"Correct what the error names.  This node logs in with its primary_conninfo.")
 FINDING(FINDING_REWIND_LOGIN, "rewind_login", "rewind", SEVERITY_WARNING,
 		"Admit the role of primary_conninfo to database \"postgres\".")
 FINDING(FINDING_REWIND_RIGHTS, "rewind_rights", "rewind", SEVERITY_WARNING,
@@ -273,13 +273,13 @@ FINDING(FINDING_SETTING_DIFFERS, "setting_differs", "settings", SEVERITY_WARNING
 FINDING(FINDING_RESTART_PENDING, "restart_pending", "settings", SEVERITY_WARNING,
 		"Restart the server, or undo the change.  Otherwise it takes effect unattended, at the next restart.")
 FINDING(FINDING_PARAMETER_LOST, "parameter_lost", "configuration", SEVERITY_CRITICAL,
-		"Restore that parameter, or the line that includes \"pg_leader.conf\", and reload.")
+		"Restore that parameter, or the line that includes pg_leader.conf, and run \"SELECT pg_reload_conf()\".")
 FINDING(FINDING_CONFIGURATION_ERROR, "configuration_error", "configuration", SEVERITY_WARNING,
 		"Correct it: pg_file_settings shows the error.")
 FINDING(FINDING_INITIAL_STATE_NEW, "initial_state_new", "initial_state", SEVERITY_WARNING,
 		"Remove the setting.  No restart is needed.")
 FINDING(FINDING_COMMITS_UNPROTECTED, "commits_unprotected", "commit_quorum", SEVERITY_CRITICAL,
-		"Set pg_leader.commit_quorum to on, and reload.")
+		"On that node, run \"ALTER SYSTEM SET pg_leader.commit_quorum = on\", and then \"SELECT pg_reload_conf()\".")
 FINDING(FINDING_TOO_FEW_WORKERS, "too_few_workers", "workers", SEVERITY_WARNING,
 		"Raise max_worker_processes on all nodes, and restart them.")
 

@@ -115,15 +115,20 @@ stream_problem(const AvailabilityFacts *facts, int id)
 
 /* A marked node reports the position that it has to reach. */
 static const char *
-data_problem(const RaftPeerView *peer)
+data_problem(const AvailabilityFacts *facts, const RaftPeerView *peer)
 {
 	if (peer->data_state == RAFT_DATA_STANDBY)
 		return NULL;
+
+	/* A primary that was killed has had no time to report anything else. */
+	if (peer->data_state != RAFT_DATA_UNKNOWN &&
+		clock_elapsed_ns(peer->last_heard_ns, facts->now_ns) > RAFT_FRESH_HEARTBEATS * facts->view->timings.heartbeat_interval_ns)
+		return psprintf("was the primary when it was last heard, %s ago", diagnosis_duration(peer->last_heard_ns, facts->now_ns));
 	if (peer->data_state != RAFT_DATA_UNKNOWN)
 		return "still runs as a primary";
 	if (peer->position.timeline != 0)
 		return "cannot be promoted before its data has caught up";
-	return "is recovering, or has data that cannot be used";
+	return "is not a standby yet, as during recovery or a rejoin";
 }
 
 /* Why that node is no help in a failover; NULL: it is. */
@@ -145,8 +150,8 @@ peer_problem(const AvailabilityFacts *facts, int id)
 			"does not hear the leader" : NULL;
 	if (lacks_room(facts, id))
 		return "has a full disk";
-	if (data_problem(peer) != NULL || view->leader_id == RAFT_NO_NODE)
-		return data_problem(peer);
+	if (data_problem(facts, peer) != NULL || view->leader_id == RAFT_NO_NODE)
+		return data_problem(facts, peer);
 	if (peer->known_leader != view->leader_id)
 		return "does not hear the leader";
 	if (leads(facts) && !facts->has_lease && peer->expiry_ns <= facts->now_ns)

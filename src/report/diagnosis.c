@@ -429,6 +429,8 @@ diagnosis_votes(Findings *findings, const RaftView *view,
 		votes = view->granted_count;
 	if (votes < view->quorum)
 		text = psprintf("%d of %d needed votes", votes, view->quorum);
+	else if (membership->is_paused && (membership->stamp.author != node_id || !can_be_elected(view)))
+		text = psprintf("the cluster is paused, and elects no other than node %d until it is resumed", membership->stamp.author);
 	else if (can_be_elected(view) && (!is_stored || view->node_role == RAFT_NODE_VOTER))
 		text = "enough nodes can vote";
 	else
@@ -590,7 +592,7 @@ describe_leaderless(Findings *findings, const MemberFacts *facts)
 {
 	const RaftMembership *membership = facts->membership;
 	const char *force = facts->has_database ?
-	"call pg_leader_init() with force on the node that has the newest data, which may lose commits" :
+	"run \"pg_leaderctl init --force\" on the node that has the newest data, which may lose commits" :
 	"call pg_leader_init() with force on one node";
 	int			voters[RAFT_MAX_NODES];
 	int			count = 0;

@@ -199,12 +199,14 @@ typedef struct PostedNote
 	FindingCode code;
 	const char *text;
 	const char *detail;
+	int			login_failure;	/* a LoginFailure, for the remedy; 0: none */
 } PostedNote;
 
 /* The same in shared memory. */
 typedef struct StoredNote
 {
 	FindingCode code;
+	int			login_failure;
 	int			text_length;	/* the rest is for those who have logged in */
 	char		sentence[SHARED_NOTE_SIZE];
 } StoredNote;

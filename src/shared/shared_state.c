@@ -379,7 +379,7 @@ void
 failover_note_post(NoteTopic topic, PostedNote note)
 {
 	StoredNote	present = failover_note_read(topic);
-	StoredNote	next = {.code = note.code};
+	StoredNote	next = {.code = note.code,.login_failure = note.login_failure};
 
 	append_to_line(next.sentence, note.text);
 	next.text_length = (int) strlen(next.sentence);

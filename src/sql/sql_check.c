@@ -26,6 +26,7 @@
 #include "replication/logicallauncher.h"
 #include "replication/walsender.h"
 #include "report/diagnosis.h"
+#include "report/login_advice.h"
 #include "shared/shared_state.h"
 #include "sql/sql_assessment.h"
 #include "sql/sql_findings.h"
@@ -288,9 +289,7 @@ check_login(Findings *findings, const PublishedState *state, int peer, int timeo
 	else if (!result.works)
 		add_with_remedy(findings, FINDING_CANNOT_STREAM, peer,
 						psprintf("it could not stream from node %d: %s", peer, result.error),
-						result.is_full ? "Raise max_wal_senders on all nodes, and restart them." :
-						psprintf("Check primary_conninfo and the password file on this node; on node %d, pg_hba.conf, listen_addresses, and TCP port %d in the firewall.",
-								 peer, probe.port));
+						login_advice(result.failure, probe.port));
 	else if (config_rejoin)
 		check_rewind_login(findings, &probe);
 }

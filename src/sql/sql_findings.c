@@ -19,6 +19,7 @@
 #include "funcapi.h"
 #include "replication/slot.h"
 #include "report/diagnosis.h"
+#include "report/login_advice.h"
 #include "report/node_names.h"
 #include "report/shortage.h"
 #include "shared/shared_state.h"
@@ -142,6 +143,8 @@ add_posted(Findings *findings, NoteTopic topic)
 	finding = finding_make(note.code, config_node_id, pnstrdup(phrase, note.text_length));
 	if (strlen(phrase) >= note.text_length + strlen(NOTE_SEPARATOR))
 		finding.detail = phrase + note.text_length + strlen(NOTE_SEPARATOR);
+	if (note.login_failure != LOGIN_FAILURE_NONE)
+		finding.remedy = login_advice(note.login_failure, 0);
 	findings_append(findings, finding);
 }
 

@@ -1,7 +1,7 @@
 # findings_page.pl PAGE: prints PAGE, which is docs/reference/findings.md, with its lists
 # generated from src/common/finding_list.h.  Run it at the top of the tree.
 #
-# An entry keeps its description from the page, and also the links and code spans of a
+# Each code is an anchor.  An entry keeps its description from the page, and also the links and code spans of a
 # remedy whose words have not changed.
 
 use strict;
@@ -34,11 +34,13 @@ sub entry_of
 	  $definition =~ /\A\w+, "(\w+)", "(\w+)", SEVERITY_(\w+),\s+"(.*)"\)$/m
 	  or die "cannot read the finding $definition\n";
 	my ($description, $marked) =
-	  $page =~ /^\* \*\*`$code`\*\* \(.*?\)\.(.*)\n  \*Remedy:\* (.*)$/m;
+	  $page =~ /^\* (?:<a id="\w+"><\/a>)?\*\*`$code`\*\* \(.*?\)\.(.*)\n  \*Remedy:\* (.*)$/m;
 
 	$remedy = $remedy =~ s/  / /gr =~ s/\\"/"/gr;
+	$remedy =~ s/"(.*?)"/`$1`/g;
 	$remedy = $marked if words_of($marked // '') eq words_of($remedy);
-	return sprintf "* **`%s`** (%s%s).%s\n  *Remedy:* %s\n", $code,
+	return sprintf qq{* <a id="%s"></a>**`%s`** (%s%s).%s\n  *Remedy:* %s\n},
+	  $code, $code,
 	  lc $severity, $check eq 'note' ? '' : ", check `$check`",
 	  $description // '', $remedy;
 }

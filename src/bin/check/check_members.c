@@ -135,17 +135,27 @@ count_wanted_voting(const RaftMembership *membership)
 	return membership_count_wanted(membership, RAFT_NODE_VOTER) + membership_count_wanted(membership, RAFT_NODE_WITNESS);
 }
 
-#define THIRD_NODE_REMEDY	"Add a third node, which may be a witness, with \"pg_leaderctl join FILE\" on its host."
+#define THIRD_NODE		"a third node, which may be a witness"
 
+/* Names enough replicas to have three nodes with a vote, and at least one.  Otherwise a node has to join. */
 static const char *
-voter_remedy(CtlCheck *check)
+voter_remedy(CtlCheck *check, const char *what_to_add)
 {
-	for (int id = 0; id < check->membership.count; id++)
+	int			missing = Max(3 - count_wanted_voting(&check->membership), 1);
+	const char *commands = NULL;
+
+	for (int id = 0; id < check->membership.count && missing > 0; id++)
 	{
-		if (ctl_check_is_replica(check, id) && !check->nodes[id].is_down)
-			return ctl_check_text(check, "Add a voter, or make one with \"pg_leaderctl alter %s --role=voter\".", ctl_members_name(check->ctl, id));
+		if (!ctl_check_is_replica(check, id) || check->nodes[id].is_down)
+			continue;
+		commands = ctl_check_text(check, "%s%s\"pg_leaderctl alter %s --role=voter\"", commands ? commands : "",
+								  commands ? " and " : "", ctl_members_name(check->ctl, id));
+		missing--;
 	}
-	return "Add a voter, with \"pg_leaderctl join FILE\" on its host.";
+	if (missing == 0)
+		return ctl_check_text(check, "Add %s, or run %s.", what_to_add, commands);
+	return ctl_check_text(check, "Add %s: run \"pg_leaderctl join FILE\" on its host.%s", what_to_add,
+						  missing > 1 ? "  It takes two of them." : "");
 }
 
 /*
@@ -183,8 +193,8 @@ ctl_check_copies(CtlCheck *check)
 	else if (copies == 1)
 		add_shortage(check, FINDING_ONE_COPY,
 					 "new commits are guaranteed to be on one node only, so no other node can take over",
-					 wanted == 1 ? voter_remedy(check) :
-					 count_wanted_voting(&check->membership) < 3 ? THIRD_NODE_REMEDY : NULL);
+					 wanted == 1 ? voter_remedy(check, "a voter") :
+					 count_wanted_voting(&check->membership) < 3 ? voter_remedy(check, THIRD_NODE) : NULL);
 	else if (copies < wanted)
 		add_shortage(check, FINDING_FEWER_COPIES,
 					 ctl_check_text(check, "new commits are guaranteed to be on %d nodes instead of %d", copies, wanted), NULL);
@@ -211,7 +221,7 @@ ctl_check_quorum(CtlCheck *check)
 	if (voting == 2 && check->is_stored)
 		add_shortage(check, FINDING_TOO_FEW_NODES,
 					 "the two voting nodes need each other: if either fails, there is no leader",
-					 count_wanted_voting(membership) < 3 ? THIRD_NODE_REMEDY : NULL);
+					 count_wanted_voting(membership) < 3 ? voter_remedy(check, THIRD_NODE) : NULL);
 	else if (readiness.lack == READINESS_LACKS_MAJORITY)
 		add_shortage(check, FINDING_TOO_FEW_STANDBYS,
 					 ctl_check_text(check, "without the leader, %d of %d needed nodes would be ready",
@@ -222,7 +232,7 @@ ctl_check_quorum(CtlCheck *check)
 					 ctl_check_text(check, "without the leader, %d of %d needed voters would be ready",
 									readiness.ready_voters, readiness.least_voters),
 					 membership_count_wanted(membership, RAFT_NODE_VOTER) > readiness.least_voters ? NULL :
-					 readiness.least_voters > 1 ? ctl_check_text(check, "%s  Or lower min_copies.", voter_remedy(check)) : voter_remedy(check));
+					 readiness.least_voters > 1 ? ctl_check_text(check, "%s  Or lower min_copies.", voter_remedy(check, "a voter")) : voter_remedy(check, "a voter"));
 	else if (readiness.lack == READINESS_LACKS_PRIORITY && !check->has_failover)
 		ctl_check_add(check, FINDING_NO_SUCCESSOR, CTL_NONE, CTL_NONE,
 					  "all nodes that could take over have priority 0", NULL);

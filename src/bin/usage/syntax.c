@@ -43,7 +43,7 @@ change_secret(Ctl *ctl)
 
 const CtlCommand ctl_syntax_commands[] = {
 	{
-		"list", ctl_commands_list, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "watch",
+		"list", ctl_commands_list, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "watch verbose",
 		"show the nodes, and what is wrong with them",
 		"The exit status is 0 if the nodes could be listed, whatever their state.  For a verdict, use \"check\"."
 	},
@@ -66,7 +66,7 @@ const CtlCommand ctl_syntax_commands[] = {
 		"The first node creates the cluster, with POSTGRES_PASSWORD, once all others have answered that they are empty."
 	},
 	{
-		"check", ctl_commands_check, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "quiet",
+		"check", ctl_commands_check, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "quiet verbose",
 		"check whether the cluster would survive a failover now",
 		"The exit status is 1 if there is a critical finding or a warning."
 	},
@@ -219,7 +219,7 @@ const CtlOption ctl_syntax_options[] = {
 	{"timeout", OPTION_TIMEOUT, "=SECS", "time limit for waiting, or for a node to act"},
 	{"json", OPTION_JSON, "", "print a JSON object on one line"},
 	{"quiet", 'q', "", "print no messages of progress or result"},
-	{"verbose", OPTION_VERBOSE, "", "show each change"},
+	{"verbose", OPTION_VERBOSE, "", "show each change, or each finding"},
 	{"pgdata", 'D', "=DIR", "data directory of this host's server (default: PGDATA)"},
 	{"cluster", OPTION_CLUSTER, "=VERSION/NAME", "its Debian cluster (default: the only one)"},
 	{"unit", OPTION_UNIT, "=UNIT", "systemd unit that runs it (default: that of the Debian cluster)"},

@@ -335,6 +335,13 @@ forget_archived(void)
 	}
 }
 
+/*
+ * Most refusals come from an archive that is down or not set up.  So only a comparison
+ * can be the reason for the advice to move files out of it.
+ */
+#define WAL_WAITS			"The archive refuses file \"%s\", and WAL waits behind it: the server log has the error"
+#define ASK_FOR_COMPARISON	"; set restore_command, which shows whether the archive has that file already"
+
 static const char *
 describe(const Refused *file)
 {
@@ -345,8 +352,7 @@ describe(const Refused *file)
 		return psprintf("The archive has a different file \"%s\": move it out of the archive.",
 						file->name);
 	if (file->is_own)
-		return psprintf("The archive refuses file \"%s\", and WAL waits behind it: if it has another server's file of that name, move the files whose names begin with %08X out of the archive.",
-						file->name, wal_files_timeline_of(file->name));
+		return psprintf(WAL_WAITS "%s.", file->name, archive_restore_is_configured() ? "" : ASK_FOR_COMPARISON);
 	if (clock_now_ns() - file->since_ns < STUCK_NS)
 		return NULL;
 	if (archive_restore_is_configured())
@@ -354,8 +360,7 @@ describe(const Refused *file)
 			psprintf("The archive refuses file \"%s\", and restore_command does not find it: the server log says why.",
 					 file->name);
 	if (IsTLHistoryFileName(file->name))
-		return psprintf("The archive refuses file \"%s\": if it has another server's file of that name, move the files whose names begin with %08X out of the archive; set restore_command to have it compared.",
-						file->name, wal_files_timeline_of(file->name));
+		return psprintf("The archive refuses file \"%s\": the server log has the error" ASK_FOR_COMPARISON ".", file->name);
 	return psprintf("The archive refuses file \"%s\", and all nodes keep WAL for it: see whether the archive is full or down, or set restore_command, which shows whether it has that file already.",
 					file->name);
 }
@@ -373,8 +378,7 @@ archive_retry_step(TimeLineID timeline)
 
 	/* Some archives overwrite a history file, so a clash first shows here. */
 	if (stuck[0] != '\0' && clock_now_ns() - stuck_since_ns >= STUCK_NS)
-		return psprintf("The archive refuses file \"%s\", and WAL waits behind it: either the archive is down, or a restored copy has archived on this timeline; then move that copy's files whose names begin with %08X out of the archive.",
-						stuck, wal_files_timeline_of(stuck));
+		return psprintf(WAL_WAITS ".", stuck);
 
 	/* The file that has failed first is the last of the list. */
 	for (const Refused *file = refused_files; file != NULL; file = file->next)

@@ -25,6 +25,7 @@
 #include "failover/stream/peer_probe.h"
 #include "process/child_process.h"
 #include "report/diagnosis.h"
+#include "report/login_advice.h"
 #include "shared/members.h"
 #include "utils/guc.h"
 #include "utils/timestamp.h"
@@ -53,6 +54,7 @@ typedef struct Peer
 	uint64		due_ns;
 	bool		works;			/* and nothing has cast doubt on that since */
 	int			failures;		/* in a row */
+	LoginFailure failure;		/* the last one, and its message */
 	char		error[SHARED_NOTE_SIZE];
 	bool		has_limits;
 	int			limits[STANDBY_LIMIT_COUNT];
@@ -130,6 +132,7 @@ record_result(int32 node_id, const PeerProbeResult *result, uint64 now_ns)
 		peer->due_ns = now_ns + (is_leader && peer->has_limits ? LEADER_INTERVAL_NS : INTERVAL_NS);
 		return;
 	}
+	peer->failure = result->failure;
 	strlcpy(peer->error, result->error, sizeof(peer->error));
 	peer->due_ns = now_ns + Min(FIRST_RETRY_NS << Min(peer->failures, 10), INTERVAL_NS);
 
@@ -140,8 +143,7 @@ record_result(int32 node_id, const PeerProbeResult *result, uint64 now_ns)
 		ereport(WARNING,
 				(errmsg("node %d cannot log in at node %d for replication", config_node_id, node_id),
 				 errdetail_internal("%s", peer->error),
-				 errhint("Check pg_hba.conf on node %d, and primary_conninfo and the password file on node %d.",
-						 node_id, config_node_id)));
+				 errhint("%s", login_advice(peer->failure, 0))));
 }
 
 static void
@@ -221,7 +223,10 @@ report_status(bool has_reloaded)
 		failover_note_set(NOTE_LOGIN, "");
 	else
 	{
-		PostedNote	note = {FINDING_LOGIN_FAILED, psprintf("It cannot log in at node %d for replication", refusing), peers[refusing].error};
+		PostedNote	note = {
+			FINDING_LOGIN_FAILED, psprintf("It cannot log in at node %d for replication", refusing),
+			peers[refusing].error, peers[refusing].failure
+		};
 
 		failover_note_post(NOTE_LOGIN, note);
 	}

@@ -44,6 +44,7 @@ typedef enum Fault
 	RECOVERING,
 	MARKED,
 	FORMER_PRIMARY,
+	KILLED_PRIMARY,
 	DEAF,
 	NO_STREAM,
 	CATCHING_UP,
@@ -100,9 +101,10 @@ static const Case cases[] = {
 	{3, ON_PRIMARY, {NEVER_HEARD}, AT_RISK(1) "; node 2 never heard"},
 	{3, ON_PRIMARY, {AMNESIAC}, AT_RISK(1) "; node 2 has lost its state file"},
 	{3, ON_PRIMARY, {RESTARTED}, AT_RISK(1) "; node 2 restarted, not voting yet"},
-	{3, ON_STANDBY, {RECOVERING}, AT_RISK(1) "; node 2 is recovering, or has data that cannot be used"},
+	{3, ON_STANDBY, {RECOVERING}, AT_RISK(1) "; node 2 is not a standby yet, as during recovery or a rejoin"},
 	{3, ON_PRIMARY, {MARKED}, AT_RISK(1) "; node 2 cannot be promoted before its data has caught up"},
 	{3, ON_PRIMARY, {FORMER_PRIMARY}, AT_RISK(1) "; node 2 still runs as a primary"},
+	{3, ON_PRIMARY, {KILLED_PRIMARY}, AT_RISK(1) "; node 2 was the primary when it was last heard, 2.0 s ago"},
 	{3, ON_PRIMARY, {DEAF}, AT_RISK(1) "; node 2 does not hear the leader"},
 	{3, ON_PRIMARY, {NO_STREAM}, AT_RISK(1) "; node 2 does not stream from this node"},
 	{3, ON_PRIMARY, {CATCHING_UP}, AT_RISK(1) "; node 2 is catching up"},
@@ -272,7 +274,12 @@ inflict(Fault fault)
 		case MARKED:
 			last->data_state = RAFT_DATA_UNKNOWN;
 			break;
+		case KILLED_PRIMARY:
+			last->last_heard_ns = AGO(2);
+			last->data_state = RAFT_DATA_PRIMARY;
+			break;
 		case FORMER_PRIMARY:
+			last->last_heard_ns = AGO(0);
 			last->data_state = RAFT_DATA_PRIMARY;
 			break;
 		case DEAF:

@@ -191,6 +191,18 @@ test_votes_are_counted_only_if_too_few(void **state)
 }
 
 static void
+test_a_pause_is_named(void **state)
+{
+	membership.is_paused = true;
+	membership.stamp.author = 2;
+	peers[2].last_heard_ns = 0;
+	assert_string_equal(count_votes(),
+						"the cluster is paused, and elects no other than node 2 until it is resumed; node 2 never heard");
+	membership.stamp.author = SELF;
+	assert_string_equal(count_votes(), "enough nodes can vote; node 2 never heard");
+}
+
+static void
 test_votes_follow_the_membership(void **state)
 {
 	view.stamp.version = membership.stamp.version = 1;
@@ -218,6 +230,7 @@ main(void)
 		cmocka_unit_test_setup(test_priority_of_zero, set_up),
 		cmocka_unit_test_setup(test_failover_on_some_nodes_only, set_up),
 		cmocka_unit_test_setup(test_votes_are_counted_only_if_too_few, set_up),
+		cmocka_unit_test_setup(test_a_pause_is_named, set_up),
 		cmocka_unit_test_setup(test_votes_follow_the_membership, set_up),
 	};
 

@@ -1,0 +1,46 @@
+/*-------------------------------------------------------------------------
+ *
+ * login_advice.c
+ *		In words: what to do if this node cannot log in at another for replication.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "report/login_advice.h"
+
+char *
+login_advice(LoginFailure failure, int port)
+{
+	const char *tcp_port = port != 0 ? psprintf("TCP port %d", port) : "PostgreSQL's TCP port";
+
+	switch (failure)
+	{
+		case LOGIN_FAILURE_TIMEOUT:
+			return psprintf("Open %s of that node in the firewall.  If it is open, see whether that server hangs.", tcp_port);
+		case LOGIN_FAILURE_NETWORK:
+			return psprintf("Check that %s of that node can be reached, and what primary_conninfo on this node demands of TLS.", tcp_port);
+		case LOGIN_FAILURE_NOT_LISTENING:
+			return psprintf("Start that node's server, or have it listen on %s with listen_addresses.", tcp_port);
+		case LOGIN_FAILURE_NOT_READY:
+			return pstrdup("That server is starting or stopping.  Wait, or see its server log.");
+		case LOGIN_FAILURE_EXHAUSTED:
+			return pstrdup("End the sessions that hold many locks or much memory on that node.");
+		case LOGIN_FAILURE_FULL:
+			return pstrdup("End some sessions on that node, or raise max_connections on all nodes.");
+		case LOGIN_FAILURE_NO_WAL_SENDER:
+			return pstrdup("Raise max_wal_senders on all nodes, and restart them.");
+		case LOGIN_FAILURE_NO_RULE:
+		case LOGIN_FAILURE_IDENTITY:
+			return pstrdup("Admit this node for replication in pg_hba.conf of that node, and run \"SELECT pg_reload_conf()\" there.");
+		case LOGIN_FAILURE_ROLE:
+			return pstrdup("On the primary, let the role of primary_conninfo log in: see ALTER ROLE.");
+		case LOGIN_FAILURE_PASSWORD:
+			return pstrdup("Correct this node's password file, or if the role's password has expired, renew it on the primary.");
+		case LOGIN_FAILURE_CERTIFICATE:
+		case LOGIN_FAILURE_TLS:
+			return pstrdup("Check the certificates of both nodes, and the TLS parameters in primary_conninfo on this node.");
+		default:
+			return pstrdup("Correct what the error names.  This node logs in with its primary_conninfo.");
+	}
+}
