@@ -359,7 +359,7 @@ put_finding(SqlRow *row, const Finding *finding, bool with_code)
 	sql_row_put(row);
 }
 
-/* The assessment runs during the logins, and gets what is left of the time that they may take at worst. */
+/* The assessment runs during the other checks, and gets what is left of the time that the logins may take at worst. */
 static void
 check_server(FunctionCallInfo fcinfo, const char *plugins, bool with_code)
 {
@@ -380,12 +380,13 @@ check_server(FunctionCallInfo fcinfo, const char *plugins, bool with_code)
 		sql_assessment_ask();
 		check_logins(&findings, state, timeout_ms);
 		check_room_for_clone(&findings, state);
-		sql_assessment_await(&findings, deadline_ns);
 	}
 	if (config_failover && config_rejoin && !membership_is_only(&members_current()->membership, config_node_id))
 		check_files(&findings);
 	check_configuration(&findings, state);
 	check_worker_slots(&findings);
+	if (config_failover)
+		sql_assessment_await(&findings, deadline_ns);
 	for (int i = 0; i < findings.count; i++)
 		put_finding(&row, &findings.items[i], with_code);
 	SPI_finish();
