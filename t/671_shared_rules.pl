@@ -1,4 +1,4 @@
-# Sharing pg_hba.conf never first sharing changes without saying so, and keeps a rule's
+# Sharing pg_hba.conf never changes who is admitted without saying so, and keeps a rule's
 # password out of the logs.
 
 use strict;
@@ -104,7 +104,7 @@ share_ok(
 share_ok($rules, ['--yes'], 0, qr/applied/, 'unless the author insists');
 $cluster->rejoin(2);
 $cluster->wait_for_log(2,
-	qr/changes who is admitted.*\n.*loses line 1, "host all report .*\n.*unshared/
+	qr/first sharing changes.*\n.*loses line 1, "host all report .*\n.*unshared/
 );
 $cluster->wait_for(sub { admitting('report') eq '' }, 'the shared rules');
 is(admitting('app'), '0 1 2', 'an admission stays before its rejection');
