@@ -518,6 +518,10 @@ prepare(Switchover *run)
 		return fail(run, CTL_NO, pg_strdup("no node can take over"), NULL,
 					"\"peers\" shows what the primary knows about the others.");
 
+	/* The primary warns of a successor that is only a last resort. */
+	if (former->warning && !ctl->quiet)
+		pg_log_warning("%s", former->warning);
+
 	/* It may have come up while the primary waited for it. */
 	ctl_query_end(former, 1);
 	if (!has_answered(ctl, run->successor_id))
