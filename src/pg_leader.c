@@ -20,6 +20,7 @@
 #include "failover/commit/write_gate.h"
 #include "failover/config/config_check.h"
 #include "failover/config/config_start.h"
+#include "failover/config/login_log.h"
 #include "failover/data/tablespace_place.h"
 #include "failover/data/origin.h"
 #include "failover/lifecycle/startup.h"
@@ -122,6 +123,7 @@ _PG_init(void)
 		startup_install(state_preload_read);
 		tablespace_replay_install();
 		connection_probe_install();
+		login_log_install();
 		session_probe_install();
 	}
 	if (config_witness)

@@ -325,10 +325,20 @@ hba_rules_show(const HbaRule *rule)
 	return shown;
 }
 
+int
+hba_rules_find_password(const char *text)
+{
+	const char *ldap = strcasestr(text, "ldapbindpasswd");
+	const char *radius = strcasestr(text, "radiussecret");
+	const char *first = ldap == NULL || (radius != NULL && radius < ldap) ? radius : ldap;
+
+	return first != NULL ? (int) (first - text) : -1;
+}
+
 bool
 hba_rules_has_password(const char *text)
 {
-	return strcasestr(text, "ldapbindpasswd") != NULL || strcasestr(text, "radiussecret") != NULL;
+	return hba_rules_find_password(text) >= 0;
 }
 
 /* Only where it is a whole word, or a short password would garble the message. */

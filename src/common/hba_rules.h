@@ -65,7 +65,8 @@ extern bool hba_rules_conflict(const HbaRule *one, const HbaRule *other);
 /* The rule without its options and comment, which may hold a password. */
 extern char *hba_rules_show(const HbaRule *rule);
 
-/* Also in a comment, which is stored with the rules. */
+/* The offset of the first option with a password, or -1.  A comment counts too, as it is stored with the rules. */
+extern int	hba_rules_find_password(const char *text);
 extern bool hba_rules_has_password(const char *text);
 
 /* A message of PostgreSQL's about that file, without the passwords that it may quote from a malformed rule. */

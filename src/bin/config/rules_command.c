@@ -140,9 +140,10 @@ foresee(const RulesChange *change, const char *name, const CtlNode *answer)
 
 	/* A node of 0.4 trusts the marks. */
 	if (!is_first && !node.is_of_0_4)
-		node.last = psprintf(SHARED_HBA_BEGIN "%s" SHARED_HBA_END, hba_sharing_select(change->former, node.role, false));
+		node.last = psprintf(SHARED_HBA_BEGIN "%s" SHARED_HBA_END,
+							 hba_sharing_select(change->former, node.role, false));
 	future = hba_sharing_compose(&node, hba_sharing_select(change->future, change->role, false));
-	parts = hba_sharing_split(node.is_of_0_4 && !is_first && hba_sharing_enclosed(node.present) ? node.present : future);
+	parts = hba_sharing_split(node.is_of_0_4 && hba_sharing_enclosed(node.present) ? node.present : future);
 	warn_of_remains(change, name, parts.before, node.role);
 	warn_of_remains(change, name, parts.after, node.role);
 	for (const HbaChange *found = is_first ? hba_sharing_compare(&node, future, change->former) : NULL; found;
@@ -198,7 +199,8 @@ examine_nodes(const Ctl *ctl, const RulesChange *change)
 		return;
 	pg_log_error(has_risk ? "sharing these rules would change who is admitted, so nothing was changed" :
 				 "sharing these rules might change who is admitted, so nothing was changed");
-	pg_log_error_hint(has_risk ? "Add those rules to the file, or correct them on their nodes; or accept that with --yes." :
+	pg_log_error_hint(has_risk ?
+					  "Add those rules to the file, or correct them on their nodes; or accept that with --yes." :
 					  "Run the command again when all nodes answer, or accept that with --yes.");
 	exit(CTL_NO);
 }
@@ -225,7 +227,7 @@ print_removed(const Ctl *ctl, const RulesChange *change)
  * ----------
  */
 
-/* The rules are stored as text, and the nodes write them in UTF-8.  A name in another encoding would no longer match. */
+/* The nodes write the rules in UTF-8, so a name in another encoding would no longer match. */
 static char *
 to_utf8(const HbaRule *rule, const char *path)
 {
@@ -262,7 +264,10 @@ read_rules(const char *path)
 	rules = hba_rules_parse(text);
 	for (int i = 0; i < rules.count; i++)
 	{
-		/* To PostgreSQL, such a line end is a space, and a comment would hide the rules after it. */
+		/*
+		 * To PostgreSQL, such a line end is a space, and a comment would hide
+		 * the rules after it.
+		 */
 		if (strchr(rules.lines[i].comment, '\r'))
 			pg_fatal("line %d of file \"%s\" ends with a carriage return alone", rules.lines[i].number, path);
 		appendPQExpBuffer(converted, "%s\n", to_utf8(&rules.lines[i], path));
@@ -284,7 +289,7 @@ change_rules(Ctl *ctl, const char *rules)
 	{
 		pg_log_warning(SHARED_HBA_PASSWORD_WARNING);
 		if (ctl_survey_is(primary, "is_of_0_4"))
-			pg_log_warning_detail("The primary runs version 0.4, so pg_stat_statements and the log may show it too.");
+			pg_log_warning_detail("The primary runs version 0.4, so pg_stat_statements and the log may show it.");
 		pg_log_warning_hint("To keep it out of the database, make its rule each node's own.");
 	}
 	simple_string_list_append(&names, SHARED_HBA_NAME);

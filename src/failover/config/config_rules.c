@@ -68,7 +68,8 @@ this_node(const char *present)
 	const char *shared = hba_sharing_enclosed(written);
 
 	if (written[0] != '\0' &&
-		(config_files_are_on_probation() || are_equal(present, written) || are_equal(hba_sharing_enclosed(present), shared)))
+		(config_files_are_on_probation() || are_equal(present, written) ||
+		 are_equal(hba_sharing_enclosed(present), shared)))
 		node.last = shared != NULL ? written : "";
 	return node;
 }
@@ -215,8 +216,8 @@ config_rules_check(const char *hba, bool check_only)
 				(errmsg(SHARED_HBA_PASSWORD_WARNING)));
 	if (shared != NULL && has_foreign_rule_of_nodes(hba, present, role))
 		ereport(WARNING,
-				(errmsg("the rules for role \"%s\" are left out, as each node has its own, which \"pg_leaderctl init\" can change",
-						role)));
+				(errmsg("the rules for role \"%s\" are left out, as each node has its own,"
+						" which \"pg_leaderctl init\" can change", role)));
 	return shared;
 }
 
@@ -251,7 +252,8 @@ leave_news(const char *message, const HbaChange *changes, const char *hint)
 {
 	const char *detail = changes != NULL ? psprintf("The file %.*s.", LONGEST_DETAIL, describe(changes)) : "";
 
-	config_files_write_text(NEWS_FILE, psprintf("%s%s\n%s\n%s\n", config_files_read_text(NEWS_FILE), message, detail, hint));
+	config_files_write_text(NEWS_FILE,
+							psprintf("%s%s\n%s\n%s\n", config_files_read_text(NEWS_FILE), message, detail, hint));
 }
 
 void
@@ -287,9 +289,11 @@ note_transition(const HbaNode *node, const char *future, bool is_first)
 	const HbaChange *changes = hba_sharing_compare(node, future, "");
 
 	if (changes != NULL)
-		leave_news(psprintf("%s changes the rules in \"%s\"", is_first ? "the first sharing" : "the end of the sharing", HbaFileName),
+		leave_news(psprintf("%s changes the rules in \"%s\"",
+							is_first ? "the first sharing" : "the end of the sharing", HbaFileName),
 				   changes,
-				   psprintf("The former file is kept as \"%s\".", is_first ? UNSHARED_FILE : keep_edited(node->present)));
+				   psprintf("The former file is kept as \"%s\".",
+							is_first ? UNSHARED_FILE : keep_edited(node->present)));
 }
 
 /* A node that has just joined knows no last file, and takes what is between the marks for an earlier version. */
@@ -321,7 +325,10 @@ config_rules_save(const char *present, const char *future)
 	else if (was_marked || will_be_marked)
 		note_transition(&node, future, will_be_marked);
 
-	/* If the new file is taken back, this is the one to which the node returns. */
+	/*
+	 * If the new file is taken back, this is the one to which the node
+	 * returns.
+	 */
 	if (!config_files_are_on_probation())
 		config_files_write_text(LAST_FILE, node.last[0] != '\0' ? node.last : NULL);
 	config_files_write_text(NEW_FILE, was_marked || will_be_marked ? future : NULL);

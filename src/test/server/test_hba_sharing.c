@@ -104,7 +104,8 @@ test_whose_order_matters(void **state)
 		{ADMIT, "host all @names all reject", true}, {ADMIT, "host replication app all reject", false},
 		{ADMIT, "include other.conf", true}, {ADMIT, "hostssl all app all cert", true},
 		{"hostnossl all app all reject", "hostssl all app all cert", false},
-		{"host a app all reject", "host b app all md5", false}, {"host a app all reject", "host sameuser app all md5", true}
+		{"host a app all reject", "host b app all md5", false},
+		{"host a app all reject", "host sameuser app all md5", true}
 	};
 
 	for (int i = 0; i < lengthof(cases); i++)
@@ -127,7 +128,8 @@ test_first_sharing_keeps_the_order(void **state)
 	assert_string_equal(future, TOP "\n" MARKED(ADMIT REJECT LOCAL));
 	assert_string_equal(changes(present, future, present), "");
 	assert_string_equal(changes(present, hba_sharing_compose(&old, ADMIT REJECT LOCAL), present),
-						"puts line 2, \"host all app all reject\", before line 1, \"host all app 10.0.0.1/32 trust\"\n");
+						"puts line 2, \"host all app all reject\","
+						" before line 1, \"host all app 10.0.0.1/32 trust\"\n");
 }
 
 static void
@@ -145,7 +147,8 @@ test_first_sharing_keeps_what_rejects_the_nodes(void **state)
 
 	/* Who belongs to a group is not known. */
 	present = "host all +all all reject\n" TOP;
-	assert_non_null(strstr(changes(present, compose(present, "", "host all +all all reject\n"), present), "puts line 3"));
+	assert_non_null(strstr(changes(present, compose(present, "", "host all +all all reject\n"), present),
+						   "puts line 3"));
 }
 
 static void
@@ -160,7 +163,8 @@ test_what_the_author_has_not_asked_for(void **state)
 						"loses line 6, \"host all report 10.0.0.0/24 md5\"\n");
 	assert_string_equal(changes(TOP ADMIT, future, primary), "gains \"host all app all reject\"\n");
 	assert_string_equal(changes(TOP REJECT ADMIT, future, primary),
-						"puts line 4, \"host all app 10.0.0.1/32 trust\", before line 3, \"host all app all reject\"\n");
+						"puts line 4, \"host all app 10.0.0.1/32 trust\","
+						" before line 3, \"host all app all reject\"\n");
 	assert_string_equal(changes(FORMER TOP ADMIT REJECT ADMIT, future, primary), "");
 }
 
@@ -169,7 +173,8 @@ test_file_of_0_4(void **state)
 {
 	const char *present = REJECT TOP "\n" MARKED_BY_0_4(LOCAL FORMER) "# caf\xE9\r\n" REPORT;
 
-	assert_string_equal(compose(present, present, LOCAL FORMER), REJECT TOP "\n" MARKED(LOCAL FORMER) "# caf\xE9\r\n" REPORT);
+	assert_string_equal(compose(present, present, LOCAL FORMER),
+						REJECT TOP "\n" MARKED(LOCAL FORMER) "# caf\xE9\r\n" REPORT);
 	assert_string_equal(compose(present, "", LOCAL), REJECT TOP "\n" MARKED(LOCAL) "# caf\xE9\r\n" REPORT);
 }
 
@@ -200,7 +205,8 @@ test_comments_may_stand_anywhere(void **state)
 			char	   *present = "";
 
 			for (int i = 0; i < lengthof(lines); i++)
-				present = psprintf("%s%s%s%s", present, i == begin ? SHARED_HBA_BEGIN : "", i == end ? SHARED_HBA_END : "", lines[i]);
+				present = psprintf("%s%s%s%s", present, i == begin ? SHARED_HBA_BEGIN : "",
+								   i == end ? SHARED_HBA_END : "", lines[i]);
 			assert_string_equal(meaning(compose(present, last, LOCAL CLOSE)), meaning(REJECT NODES LOCAL CLOSE REPORT));
 		}
 	}
@@ -217,15 +223,19 @@ test_sorted_file(void **state)
 	assert_string_equal(compose(COMMENTS FORMER LOCAL CLOSE RESPELLED, last, "# why\n" LOCAL FORMER CLOSE), last);
 
 	/* A new rule goes to the side where it means the same. */
-	assert_string_equal(compose(COMMENTS NODES LOCAL FORMER REPORT CLOSE, last, LOCAL CLOSE), TOP REPORT MARKED(LOCAL CLOSE));
-	assert_string_equal(compose(COMMENTS NODES LOCAL FORMER CLOSE REPORT, last, LOCAL CLOSE), TOP MARKED(LOCAL CLOSE) REPORT);
+	assert_string_equal(compose(COMMENTS NODES LOCAL FORMER REPORT CLOSE, last, LOCAL CLOSE),
+						TOP REPORT MARKED(LOCAL CLOSE));
+	assert_string_equal(compose(COMMENTS NODES LOCAL FORMER CLOSE REPORT, last, LOCAL CLOSE),
+						TOP MARKED(LOCAL CLOSE) REPORT);
 
 	/* It has no such side, or stands in for a shared rule. */
-	assert_string_equal(compose(COMMENTS NODES LOCAL FORMER "host all former all md5\n" CLOSE, last, LOCAL), TOP MARKED(LOCAL));
+	assert_string_equal(compose(COMMENTS NODES LOCAL FORMER "host all former all md5\n" CLOSE, last, LOCAL),
+						TOP MARKED(LOCAL));
 	assert_string_equal(compose(COMMENTS NODES "local all all trust\n" FORMER CLOSE, last, LOCAL), TOP MARKED(LOCAL));
 
 	/* On a node that has just joined. */
-	assert_string_equal(compose(COMMENTS NODES LOCAL FORMER, "", "# why\n" LOCAL FORMER), TOP MARKED("# why\n" LOCAL FORMER));
+	assert_string_equal(compose(COMMENTS NODES LOCAL FORMER, "", "# why\n" LOCAL FORMER),
+						TOP MARKED("# why\n" LOCAL FORMER));
 }
 
 static void
@@ -252,10 +262,12 @@ static void
 test_no_password_is_shown(void **state)
 {
 	static const char *const rules[] = {
-		"host all all all ldap ldapbindpasswd=sesame", "host all all all ldapbindpasswd=sesame", "ldapbindpasswd=sesame",
+		"host all all all ldap ldapbindpasswd=sesame", "host all all all ldapbindpasswd=sesame",
+		"ldapbindpasswd=sesame",
 		"host all all all ldap ldapbindpasswd=\"open sesame\"", "host all all all ldap ldapbindpasswd=open sesame",
 		"host all all all ldap ldapbindpasswd= sesame", "local all all ldap ldapbindpaswd=open sesame=1",
-		"host all all all radius \\\n radiussecrets=\"open,sesame\"", "host all all all radius radiussecrets=open,sesame"
+		"host all all all radius \\\n radiussecrets=\"open,sesame\"",
+		"host all all all radius radiussecrets=open,sesame"
 	};
 
 	for (int i = 0; i < lengthof(rules); i++)
@@ -266,7 +278,8 @@ test_no_password_is_shown(void **state)
 		assert_null(strstr(hba_rules_redact(psprintf("invalid: \"%s\"", line), rules[i]), "sesame"));
 	}
 	assert_string_equal(hba_rules_show(hba_rules_parse(rules[0]).lines), "host all all all ldap ...");
-	assert_string_equal(hba_rules_redact("a name: a", "local all all ldap ldapbindpasswd=a ldapserver=name"), "******** name: ********");
+	assert_string_equal(hba_rules_redact("a name: a", "local all all ldap ldapbindpasswd=a ldapserver=name"),
+						"******** name: ********");
 	assert_true(hba_rules_has_password("# local all all ldap ldapbindpasswd=a"));
 	assert_false(hba_rules_has_password("local all all password"));
 }

@@ -12,6 +12,8 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $cluster = PgLeader::Cluster->new(conf => <<'END');
+shared_preload_libraries = 'pg_leader,pg_stat_statements'
+pg_stat_statements.track = all
 log_statement = all
 log_min_duration_statement = 0
 log_parameter_max_length_on_error = -1
@@ -67,8 +69,8 @@ sub admitting
 	return join ' ', grep {
 		my $port = $cluster->node($_)->port;
 		$cluster->node($_)->psql('postgres', 'SELECT',
-			connstr =>
-			  "host=127.0.0.1 port=$port dbname=postgres user=$role") == 0;
+			connstr => "host=127.0.0.1 port=$port dbname=postgres user=$role")
+		  == 0;
 	} $cluster->running;
 }
 
@@ -92,8 +94,10 @@ share_ok(
 	1,
 	qr/puts line 3, "host all app,report,former all reject", before line 1/,
 	'and so does one that would come too late');
-share_ok($report . $rules,
-	['--dry-run'], 0, qr/would start/,
+share_ok(
+	$report . $rules,
+	['--dry-run'], 0,
+	qr/would start/,
 	'but not one that keeps its place');
 
 $cluster->stop('fast', 2);
@@ -112,11 +116,11 @@ is(admitting('app'), '0 1 2', 'an admission stays before its rejection');
 # An edit between the marks
 my $shared = slurp_file(path_of(1));
 like($shared, qr/reverts any edit.*\n.*config\.edited/, 'the marks warn');
-edit(1,
-	sub { s/^(?=host all app )/host all app all ldap ldapserver=a ldapbasedn=b ldapbinddn=c ldapbindpasswd=sesame\n/m }
-);
+my $radius =
+  'host all guest all radius radiusservers=127.0.0.1 radiussecrets=';
+edit(1, sub { s/^(?=host all app )/${radius}sesame\n/m });
 $cluster->wait_for_log(1,
-	qr/reverting an edit.*\n.*loses line \d+, "host all app all ldap \.\.\.".*\n.*config\.edited\.1"/
+	qr/reverting an edit.*\n.*loses line \d+, "host all guest all radius \.\.\.".*\n.*config\.edited\.1"/
 );
 $cluster->wait_for(sub { slurp_file(path_of(1)) eq $shared }, 'the reversal');
 like(slurp_file($cluster->state_directory(1) . '/config.edited.1'),
@@ -126,9 +130,9 @@ like(slurp_file($cluster->state_directory(1) . '/config.edited.1'),
 my $former = "host all former 127.0.0.1/32 trust\n";
 my $close  = "host all all all reject\n";
 share_ok($former . $rules . $close, [], 0, qr/applied/, 'a further change');
-is($cluster->count_in_log($_, qr/reverting an edit/),
-	$_ == 1 ? 1 : 0, "is no edit on node $_")
-  foreach $cluster->ids;
+is( $cluster->count_in_log($_, qr/reverting an edit/),
+	$_ == 1 ? 1 : 0,
+	"is no edit on node $_") foreach $cluster->ids;
 foreach my $id ($cluster->ids)
 {
 	edit(
@@ -148,7 +152,8 @@ share_ok(
 	'a rule is removed after a tool has sorted the files');
 is(admitting('former'), '',      'and no longer admits its role');
 is(admitting('report'), '0 1 2', 'the rule that the tool has added stays');
-share_ok($report . $rules . $close, [], 0, qr/overridden/, 'it is shared too');
+share_ok($report . $rules . $close, [], 0, qr/overridden/,
+	'it is shared too');
 share_ok(
 	$rules . $close,
 	[], 0,
@@ -165,26 +170,39 @@ auto_explain.log_nested_statements = on
 auto_explain.log_verbose = on
 END
 }
-my $ldap =
-  'host all guest all ldap ldapserver=a ldapbasedn=b ldapbinddn=c ldapbindpasswd=';
 share_ok(
-	"$rules${ldap}open sesame\n",
+	"$rules${radius}open sesame\n",
 	[], 1,
 	qr/name=value format: \*+;/,
 	'an error does not quote a password');
-share_ok("$rules${ldap}sesame\n", [], 0, qr/pg_read_all_data can read/,
+share_ok(
+	"${radius}sesame\n$rules", [], 0,
+	qr/pg_read_all_data can read/,
 	'the command says who can read one');
 like(slurp_file(path_of($_)), qr/=sesame$/m, "node $_ has the rule")
   foreach $cluster->ids;
+
+# RADIUS takes no password of this length, so no server is asked.
+admitting('guest password=' . 'x' x 200);
+$cluster->wait_for_log(0, qr/Connection matched .*radiusservers=127/);
 share_ok(
 	$rules, [], 0,
-	qr/removed: host all guest all ldap \.\.\.\n(?!.*pg_read_all_data)/s,
+	qr/removed: host all guest all radius \.\.\.\n(?!.*pg_read_all_data)/s,
 	'and does not print it');
 my $hex = unpack 'H*', 'sesame';
 
+$cluster->ask_primary('CREATE EXTENSION pg_stat_statements');
 foreach my $id ($cluster->ids)
 {
 	my $log = $cluster->log_of($id);
+
+	$cluster->wait_for_sql($id,
+		q{SELECT to_regclass('pg_stat_statements') IS NOT NULL});
+	my $statements = $cluster->value($id,
+		q{SELECT string_agg(query, '') FROM pg_stat_statements});
+	ok( $statements =~ /pg_leader_alter_config/
+		  && $statements !~ /sesame|$hex/,
+		"pg_stat_statements of node $id has the calls, without the password");
 
 	like(
 		$log,
@@ -195,13 +213,28 @@ foreach my $id ($cluster->ids)
 }
 
 # Files that are not in UTF-8
-share_ok("# caf\xE9\n$rules", ['--dry-run'], 0, qr/would start/,
+share_ok(
+	"# caf\xE9\n$rules",
+	['--dry-run'], 0,
+	qr/would start/,
 	'a comment may be in any encoding');
 share_ok(
 	"${rules}local all caf\xE9 peer\n",
 	[], 1,
 	qr/line \d+ .* is not in UTF-8/,
 	'but a name is not changed');
+
+# A host that joins later
+my $late = $cluster->add(role => 'replica', start => 0);
+$cluster->{given}[$late] = [];
+append_to_file(path_of($late), "host all backup 192.0.2.0/24 md5\n");
+like(
+	(   $cluster->try_set_up(
+			$late, 'join',
+			$cluster->join_file($cluster->wait_for_primary),
+			qw(--role=replica --dry-run)))[2],
+	qr/loses line \d+, "host all backup/,
+	'join names the rules that it replaces');
 
 typed_ok(
 	$cluster, 1, [qw(config reset pg_hba.conf)],
