@@ -6,13 +6,17 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use JSON::PP;
 use PgLeader::Ctl;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my (undef, $help) = ctl('--help');
-my ($listed) = $help =~ /^Commands:\n(.*?)^$/ms;
-my @commands = $listed =~ /^  ([\w-]+)/mg;
+my @groups   = $help             =~ /^Commands .*:\n((?:  .*\n)+)/mg;
+my @commands = join('', @groups) =~ /^  ([\w-]+)/mg;
+is( join(' ', map { /^  ([\w-]+)/ } @groups),
+	'list switchover init nodes status store-membership',
+	'the help groups the commands');
 is($commands[0], 'list', 'the help begins with list');
 
 my (%options, %is_taken);
@@ -22,7 +26,7 @@ foreach my $command (@commands)
 
 	ok( $status == 0
 		  && $text =~ /^  pg_leaderctl $command /m
-		  && $text !~ /^Commands:|^.{81}/m,
+		  && $text !~ /^Commands.*:\n|^.{81}/m,
 		"$command --help is about that command, within 80 columns");
 	$options{$command} = [ $text =~ /^  (?:-.,|   ) (--[\w-]+=?)/mg ];
 	$is_taken{$_}      = 1 foreach @{ $options{$command} };
@@ -77,6 +81,33 @@ is_deeply(
 	[],
 	'all ' .
 	  keys(%meaning) . ' spellings of 0.1, 0.2 and 0.3 keep their meaning');
+
+# --- Errors as JSON
+
+my $nobody = '--host=' . PostgreSQL::Test::Utils::tempdir_short();
+foreach my $case (
+	[ 3, qr/no command "lst"/,     qw(lst --json) ],
+	[ 3, qr/"--wrong" is unknown/, qw(list --wrong --json) ],
+	[ 3, qr/"-x" is unknown/,      qw(list -xq --json) ],
+	[ 3, qr/invalid value "\\"/,   'pause', '--timeout=\\', '--js' ],
+	[ 3, qr/needs a node/,         qw(remove --json) ],
+	[ 3, qr/has no option/,        qw(init --json) ],
+	[ 2, qr/which node is "anna"/, qw(switchover anna --json) ],
+	[ 2, qr/./,                    qw(config show --json) ])
+{
+	my ($expected, $pattern, @arguments) = @$case;
+	my ($status,   $output,  $errors)    = ctl($nobody, @arguments);
+
+	like(decode_json($output)->{error}, $pattern, "@arguments prints JSON");
+	ok($status == $expected && $errors ne '', '... besides its message');
+}
+like(
+	decode_json((ctl(qw(remove --json)))[1])->{hint},
+	qr/remove --help/,
+	'the JSON has the hint');
+is((ctl('remove'))[1], '', 'without --json, an error prints none');
+ok(exists decode_json((ctl($nobody, qw(leader --json)))[1])->{leader},
+	'a negative result stays the only object');
 
 # --- Completion
 

@@ -212,7 +212,7 @@ sub help_of
 
 my %manual = sections_of('pg_leaderctl.md');
 my @commands =
-  (help_of() =~ /^Commands:\n(.*?)\n\n/ms)[0] =~ /^  ([a-z-]+)/mg;
+  join('', help_of() =~ /^Commands .*:\n((?:  .*\n)+)/mg) =~ /^  ([a-z-]+)/mg;
 same_lines(
 	[ sort grep { /^[a-z-]+$/ } keys %manual ],
 	[ sort @commands ],

@@ -139,7 +139,7 @@ sub program
 	die "$path --help failed" if $status != 0;
 
 	# Words that begin a line, and options wherever one does.
-	my ($commands) = $help =~ /^Commands:\n((?:  .*\n)+)/m
+	my $commands = join '', $help =~ /^Commands.*:\n((?:  .*\n)+)/mg
 	  or die "$path --help has no commands";
 	my @options;
 	foreach my $line ($help =~ /^\s{2,6}(-.*)/mg)

@@ -13,6 +13,7 @@
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
 #include "bin/output/json.h"
+#include "bin/output/json_error.h"
 #include "bin/output/table.h"
 #include "common/logging.h"
 
@@ -131,6 +132,7 @@ void
 ctl_print_json(FILE *file, PQExpBuffer json)
 {
 	fprintf(file, "%s\n", json->data);
+	ctl_json_error_disable();
 	destroyPQExpBuffer(json);
 }
 

@@ -7,6 +7,7 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/output/json_error.h"
 #include "bin/output/message.h"
 #include "common/logging.h"
 #include "common/named_text.h"
@@ -84,5 +85,6 @@ ctl_message_log(enum pg_log_level level, enum pg_log_part part, const char *pg_r
 	text = format_named(format, arguments);
 	va_end(arguments);
 	log_plainly(level, part, "%s", text);
+	ctl_json_error_note(level, part, text);
 	pg_free(text);
 }

@@ -7,6 +7,8 @@
  */
 #include "postgres_fe.h"
 
+#include <limits.h>
+
 #include <math.h>
 
 #include "bin/cluster/commands.h"
@@ -15,6 +17,7 @@
 #include "bin/node/sql.h"
 #include "bin/node/tls.h"
 #include "bin/switchover/pgbouncer.h"
+#include "bin/output/json_error.h"
 #include "bin/usage/arguments.h"
 #include "bin/usage/syntax.h"
 #include "common/logging.h"
@@ -22,6 +25,8 @@
 #include "common/string.h"
 
 #define SETTING_CHARACTERS		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_."
+
+#define SHORT_OPTIONS			"D:d:h:p:qt:U:V"
 
 static CtlArguments parsed = {
 	.local = {.replaced_id = -1,.tls = ""},
@@ -344,6 +349,32 @@ take_option(int code, const char *value, const char *next_word, CtlArguments *ar
 	return NULL;
 }
 
+/* A mistake may come before that option.  getopt_long() reorders the words, so it gets a copy. */
+static bool
+asks_for_json(int argc, char **argv, const struct option *long_options)
+{
+	char	  **words = memcpy(pg_malloc((argc + 1) * sizeof(char *)), argv, (argc + 1) * sizeof(char *));
+	int			code;
+
+	opterr = 0;
+	while ((code = getopt_long(argc, words, SHORT_OPTIONS, long_options, NULL)) != -1 && code != OPTION_JSON)
+		;
+	opterr = 1;
+	optind = 0;
+	pg_free(words);
+	return code == OPTION_JSON;
+}
+
+/* getopt_long() has said why, but only on the standard error. */
+static void
+refuse_option(const char *word)
+{
+	ctl_json_error_note(PG_LOG_ERROR, PG_LOG_PRIMARY,
+						psprintf("option \"%s\" is unknown or ambiguous, or has a missing or unexpected value",
+								 optopt > 0 && optopt <= CHAR_MAX && !ctl_syntax_find_option(optopt) ? psprintf("-%c", optopt) : word));
+	ctl_arguments_refuse();
+}
+
 /* Returns the names of those that are given. */
 static SimpleStringList
 read_options(int argc, char **argv, CtlArguments *arguments)
@@ -358,13 +389,15 @@ read_options(int argc, char **argv, CtlArguments *arguments)
 		if (strcmp(argv[i], "-?") == 0)
 			argv[i] = "--help";
 	}
-	while ((code = getopt_long(argc, argv, "D:d:h:p:qt:U:V", long_options, NULL)) != -1)
+	if (asks_for_json(argc, argv, long_options))
+		ctl_json_error_enable();
+	while ((code = getopt_long(argc, argv, SHORT_OPTIONS, long_options, NULL)) != -1)
 	{
 		const CtlOption *option = ctl_syntax_find_option(code);
 		const char *expected;
 
 		if (!option)
-			ctl_arguments_refuse(); /* getopt_long() has said why */
+			refuse_option(argv[optind - 1]);
 		simple_string_list_append(&given, option->name);
 		expected = take_option(code, optarg, argv[optind], arguments);
 		if (expected)

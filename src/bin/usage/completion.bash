@@ -17,7 +17,7 @@ _pg_leaderctl()
 	local program=$1 current=$2 previous=$3 IFS=$' \t\n'
 	local commands command='' help word value first second choices=''
 
-	commands=$("$program" --help 2>/dev/null | sed -n '/^Commands:/,/^$/s/^  \([a-z][a-z-]*\).*/\1/p')
+	commands=$("$program" --help 2>/dev/null | sed -n '/^Commands.*:$/,/^$/s/^  \([a-z][a-z-]*\).*/\1/p')
 	for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
 		[[ -z $command && $'\n'$commands$'\n' == *$'\n'"$word"$'\n'* ]] && command=$word
 	done

@@ -41,11 +41,65 @@ change_secret(Ctl *ctl)
 	return ctl_secret_change(ctl->words[0], ctl->words[1]);
 }
 
+/* As in the reference.  Each group reaches up to the first command of the next. */
+static const struct
+{
+	const char *first;
+	const char *title;
+}			groups[] = {
+
+	{"list", "Commands that show the cluster"},
+	{"switchover", "Commands that operate the cluster"},
+	{"init", "Commands that set up a server"},
+	{"nodes", "Commands for the membership"},
+	{"status", "Commands for the election"},
+	{"store-membership", "Commands for a fixed list of nodes"},
+};
+
 const CtlCommand ctl_syntax_commands[] = {
 	{
 		"list", ctl_commands_list, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "watch verbose",
 		"show the nodes, and what is wrong with them",
 		"The exit status is 0 if the nodes could be listed, whatever their state.  For a verdict, use \"check\"."
+	},
+	{
+		"check", ctl_commands_check, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "quiet verbose",
+		"check whether the cluster would survive a failover now",
+		"The exit status is 1 if there is a critical finding or a warning."
+	},
+	{
+		"history", ctl_commands_history, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "node limit verbose",
+		"show when and why the primary has changed",
+		"With --verbose, or without failover, it shows each node's changes of leader and role since its start; with --node, those of one node."
+	},
+	{
+		"switchover", ctl_commands_switchover, CTL_SCOPE_CLUSTER, CTL_OPERAND_OPTIONAL_NODE, "[NODE]", OF_SWITCHOVERS " zone yes",
+		"make a standby the primary, and wait until it accepts writes",
+		"With --zone, the nodes of that zone become the voters, and the other voters become replicas.  That needs --yes if fewer than three nodes would vote."
+	},
+	{
+		"config", ctl_commands_config, CTL_SCOPE_CLUSTER, CTL_OPERAND_WORDS,
+		"set NAME=VALUE...\nreset NAME...\nshow [NAME]...\nhba [FILE]", OF_CHANGES " dry-run yes",
+		"change or show the settings and pg_hba.conf of all nodes",
+		"\"hba\" replaces all rules by those of FILE, or of the standard input if that is \"-\".  Without FILE, it prints them."
+	},
+	{
+		"restart", ctl_commands_restart, CTL_SCOPE_CLUSTER, CTL_OPERAND_OPTIONAL_NODE, "[NODE]", OF_SWITCHOVERS " pending",
+		"restart the standbys one at a time, then switch over",
+		"It stops at the first node that does not return."
+	},
+	{
+		"pause", ctl_commands_pause, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", OF_CHANGES,
+		"stop automatic failover, so that the primary can restart"
+	},
+	{
+		"resume", ctl_commands_resume, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", OF_CHANGES,
+		"end the pause"
+	},
+	{
+		"secret", change_secret, CTL_SCOPE_FILE, CTL_OPERAND_WORDS, "add FILE\nuse FILE\ndrop FILE", "",
+		"change a file of secrets",
+		"The steps add a new secret, use the newest, and drop all but the first.  Take each step on all nodes before the next."
 	},
 	{
 		"init", ctl_commands_init, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", OF_SETUP " discard-unlogged force yes",
@@ -66,46 +120,18 @@ const CtlCommand ctl_syntax_commands[] = {
 		"The first node creates the cluster, with POSTGRES_PASSWORD, once all others have answered that they are empty."
 	},
 	{
-		"check", ctl_commands_check, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "quiet verbose",
-		"check whether the cluster would survive a failover now",
-		"The exit status is 1 if there is a critical finding or a warning."
+		"reinit", ctl_commands_reinit, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", "yes host port",
+		"clone a standby of this host again",
+		"It needs --yes if writes would stop.  If the primary is not found, name it with -h and -p."
 	},
 	{
-		"switchover", ctl_commands_switchover, CTL_SCOPE_CLUSTER, CTL_OPERAND_OPTIONAL_NODE, "[NODE]", OF_SWITCHOVERS " zone yes",
-		"make a standby the primary, and wait until it accepts writes",
-		"With --zone, the nodes of that zone become the voters, and the other voters become replicas.  That needs --yes if fewer than three nodes would vote."
-	},
-	{
-		"config", ctl_commands_config, CTL_SCOPE_CLUSTER, CTL_OPERAND_WORDS,
-		"set NAME=VALUE...\nreset NAME...\nshow [NAME]...\nhba [FILE]", OF_CHANGES " dry-run yes",
-		"change or show the settings and pg_hba.conf of all nodes",
-		"\"hba\" replaces all rules by those of FILE, or of the standard input if that is \"-\".  Without FILE, it prints them."
-	},
-	{
-		"restart", ctl_commands_restart, CTL_SCOPE_CLUSTER, CTL_OPERAND_OPTIONAL_NODE, "[NODE]", OF_SWITCHOVERS " pending",
-		"restart the standbys one at a time, then switch over",
-		"It stops at the first node that does not return."
-	},
-	{
-		"history", ctl_commands_history, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "node limit verbose",
-		"show when and why the primary has changed",
-		"With --verbose, or without failover, it shows each node's changes of leader and role since its start; with --node, those of one node."
-	},
-	{
-		"pause", ctl_commands_pause, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", OF_CHANGES,
-		"stop automatic failover, so that the primary can restart"
-	},
-	{
-		"resume", ctl_commands_resume, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", OF_CHANGES,
-		"end the pause"
+		"leave", ctl_commands_leave, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", "yes host port",
+		"return a server of this host to plain streaming replication",
+		"It needs --yes to end failover.  If the primary is not found, name it with -h and -p."
 	},
 	{
 		"nodes", ctl_commands_nodes, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "watch",
 		"show the membership"
-	},
-	{
-		"add", ctl_commands_add, CTL_SCOPE_CLUSTER, CTL_OPERAND_ADDRESS, "HOST:PORT", OF_CHANGES " role",
-		"add a node that is set up by hand, by its UDP address"
 	},
 	{
 		"alter", ctl_commands_alter, CTL_SCOPE_CLUSTER, CTL_OPERAND_NODE, "NODE", OF_CHANGES " name role address",
@@ -117,18 +143,12 @@ const CtlCommand ctl_syntax_commands[] = {
 		"remove a node from the cluster"
 	},
 	{
+		"add", ctl_commands_add, CTL_SCOPE_CLUSTER, CTL_OPERAND_ADDRESS, "HOST:PORT", OF_CHANGES " role",
+		"add a node that is set up by hand, by its UDP address"
+	},
+	{
 		"min-copies", ctl_commands_min_copies, CTL_SCOPE_CLUSTER, CTL_OPERAND_COPIES, "N", OF_CHANGES,
 		"make commits wait for at least N voters"
-	},
-	{
-		"reinit", ctl_commands_reinit, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", "yes host port",
-		"clone a standby of this host again",
-		"It needs --yes if writes would stop.  If the primary is not found, name it with -h and -p."
-	},
-	{
-		"leave", ctl_commands_leave, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", "yes host port",
-		"return a server of this host to plain streaming replication",
-		"It needs --yes to end failover.  If the primary is not found, name it with -h and -p."
 	},
 	{
 		"status", ctl_commands_status, CTL_SCOPE_SERVERS, CTL_OPERAND_NONE, "", "watch",
@@ -170,11 +190,6 @@ const CtlCommand ctl_syntax_commands[] = {
 		"forget-state", ctl_commands_forget_state, CTL_SCOPE_SERVERS, CTL_OPERAND_NONE, "", OF_CHANGES " yes",
 		"readmit a node that has lost its state file",
 		"It acts on one server, and needs --yes, as the node may vote a second time in a term."
-	},
-	{
-		"secret", change_secret, CTL_SCOPE_FILE, CTL_OPERAND_WORDS, "add FILE\nuse FILE\ndrop FILE", "",
-		"change a file of secrets",
-		"The steps add a new secret, use the newest, and drop all but the first.  Take each step on all nodes before the next."
 	},
 	{NULL}
 };
@@ -332,11 +347,17 @@ describe_program(void)
 {
 	printf("pg_leaderctl sets up, shows and changes a pg_leader cluster.\n\n"
 		   "Usage:\n"
-		   "  pg_leaderctl [OPTION]... COMMAND [CONNECTION-STRING]\n\n"
-		   "Commands:\n");
+		   "  pg_leaderctl [OPTION]... COMMAND [CONNECTION-STRING]\n");
 	for (const CtlCommand *command = ctl_syntax_commands; command->name; command++)
+	{
+		for (size_t i = 0; i < lengthof(groups); i++)
+		{
+			if (strcmp(groups[i].first, command->name) == 0)
+				printf("\n%s:\n", groups[i].title);
+		}
 		print_entry(psprintf("  %s%s%s", command->name, command->forms[0] != '\0' ? " " : "",
 							 strchr(command->forms, '\n') ? "..." : command->forms), COMMAND_WIDTH, command->summary);
+	}
 }
 
 static void

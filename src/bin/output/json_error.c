@@ -1,0 +1,90 @@
+/*-------------------------------------------------------------------------
+ *
+ * json_error.c
+ *		Gives a script that has asked for JSON an object also if the command fails.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <unistd.h>
+
+#include "bin/output/json.h"
+#include "bin/output/json_error.h"
+#include "fe_utils/simple_list.h"
+
+/* The process that is to print, rather than a child of it; 0: none. */
+static pid_t printer = 0;
+
+/* The last error is the command's conclusion, and those before it have led there. */
+static char *parts[PG_LOG_HINT + 1];
+static SimpleStringList causes;
+
+static void
+print_error(int status, void *argument)
+{
+	PQExpBuffer json;
+
+	if (status == 0 || printer != getpid())
+		return;
+	json = createPQExpBuffer();
+	ctl_json_open(json, '{');
+	ctl_json_key(json, "error");
+	ctl_json_text(json, parts[PG_LOG_PRIMARY] ? parts[PG_LOG_PRIMARY] : "the command has failed");
+	ctl_json_key(json, "detail");
+	ctl_json_text(json, parts[PG_LOG_DETAIL]);
+	ctl_json_key(json, "hint");
+	ctl_json_text(json, parts[PG_LOG_HINT]);
+	ctl_json_key(json, "causes");
+	ctl_json_open(json, '[');
+	for (const SimpleStringListCell *cell = causes.head; cell; cell = cell->next)
+	{
+		if (cell != causes.head)
+			appendPQExpBufferChar(json, ',');
+		ctl_json_text(json, cell->val);
+	}
+	printf("%s]}\n", json->data);
+	destroyPQExpBuffer(json);
+}
+
+void
+ctl_json_error_enable(void)
+{
+	printer = getpid();
+	(void) on_exit(print_error, NULL);
+}
+
+void
+ctl_json_error_disable(void)
+{
+	printer = 0;
+}
+
+void
+ctl_json_error_note(enum pg_log_level level, enum pg_log_part part, const char *text)
+{
+	char	   *former = parts[part];
+	size_t		length = strlen(text);
+	char	   *line;
+
+	if (printer == 0 || level != PG_LOG_ERROR)
+		return;
+	line = pnstrdup(text, length - (length > 0 && text[length - 1] == '\n'));
+	if (part == PG_LOG_PRIMARY)
+	{
+		if (former)
+			simple_string_list_append(&causes, former);
+		pg_free(parts[PG_LOG_DETAIL]);
+		pg_free(parts[PG_LOG_HINT]);
+		parts[PG_LOG_DETAIL] = parts[PG_LOG_HINT] = NULL;
+	}
+	else if (former)
+	{
+		char	   *joined = psprintf("%s\n%s", former, line);
+
+		pg_free(line);
+		line = joined;
+	}
+	pg_free(former);
+	parts[part] = line;
+}
