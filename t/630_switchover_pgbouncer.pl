@@ -112,7 +112,7 @@ foreach my $round (1 .. $count)
 	my $done = IPC::Run::run([ 'sh', '-c', $example ], '>', \$said, '2>&1');
 	note $said;
 	($primary) = $said =~
-	  /^node (\d) is the primary; writes stopped for at most \d+\.\d{3} s$/m;
+	  /^node (\d) \(\S+\) is the primary; writes stopped for at most \d+\.\d{3} s$/m;
 	ok($done && $primary != $former && $database->takes_writes($primary),
 		"switchover $round")
 	  or die $said;

@@ -10,6 +10,7 @@ use IPC::Run;
 use JSON::PP;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
+use PgLeader::Names;
 use PgLeader::Pooler;
 use PgLeader::Process;
 use POSIX ();
@@ -140,7 +141,8 @@ sub finish_ctl
 
 	$ctl->{run}->finish;
 	note $ctl->{out}, $ctl->{err};
-	return ($ctl->{run}->full_result(0) >> 8) . " $ctl->{out}$ctl->{err}";
+	return ($ctl->{run}->full_result(0) >> 8)
+	  . unnamed(" $ctl->{out}$ctl->{err}");
 }
 
 # Returns when its request waits at the lock, and the process that runs it.

@@ -1,0 +1,137 @@
+# The primary grants one restart at a time, and only if commits go on meanwhile.
+#
+# If this broke, two administrators or two hosts could take a majority down between them.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
+use PgLeader::Configuration;
+use PgLeader::Playbook;
+use PgLeader::Process;
+use PgLeader::Writer;
+use Test::More;
+
+my $cluster = PgLeader::Cluster->new;
+$cluster->start_database;
+my $writer = PgLeader::Writer->start($cluster);
+
+sub start_call
+{
+	my ($id, $sql) = @_;
+	my $output = '';
+
+	return IPC::Run::start(
+		[ 'psql', '-Xq', '-d', $cluster->node($id)->connstr('postgres'), '-c', $sql ],
+		'<', \undef, '>&', \$output);
+}
+
+sub watch { return PgLeader::Playbook->start($cluster, []); }
+
+sub await_restarts
+{
+	my ($watch, $expected) = @_;
+
+	$cluster->wait_for(sub { $watch->look; $watch->restarts eq $expected },
+		"restarts $expected");
+	$cluster->wait_until_healthy;
+	return;
+}
+
+# Two callers in SQL, of which neither knows the other.
+my $watch = watch();
+my @calls = map { start_call($_, 'SELECT pg_leader_restart()') } 1, 2;
+await_restarts($watch, '0 1 1');
+$_->finish foreach @calls;
+is($watch->outages, '', 'two standbys that ask at once restart in turn');
+
+# Node 1 has the grant, and is slow to go.
+$watch = watch();
+$cluster->ask(1, 'SELECT pg_leader_prepare_restart()');
+$cluster->note_ok(
+	0,
+	qr/a restart is granted to node 1/,
+	'the primary shows the grant');
+
+my $play = PgLeader::Playbook->start($cluster, [0], qw(restart 2));
+$cluster->note_ok(
+	2,
+	qr/restart of this node waits: the restart of node 1 is not over/,
+	'another node waits');
+$play->signal('INT');
+like(
+	$play->finish->output,
+	qr/interrupted; no further node is restarted/,
+	'Control-C says what becomes of the restart');
+$cluster->wait_for_sql(2,
+	q{SELECT NOT EXISTS (SELECT FROM pg_leader_findings WHERE code = 'restart_in_progress')}
+);
+pass('... and withdraws the request');
+
+$play = PgLeader::Playbook->start($cluster, [0], qw(switchover 2));
+$cluster->note_ok(
+	0,
+	qr/switchover to node 2 waits: the restart of node 1 is not over/,
+	'a switchover waits as well');
+is($watch->restarts, '0 0 0', 'nothing has restarted so far');
+$cluster->restart(1);
+is($play->finish->statuses, '0', 'it goes on when the node is back');
+await_restarts($watch, '1 1 0');
+
+# The grant outlasts a failover.
+$cluster->ask(0, 'SELECT pg_leader_prepare_restart()');
+$cluster->reload(0, priority => 0);
+$cluster->wait_for_sql(2,
+	'SELECT priority = 0 FROM pg_leader_peers WHERE node_id = 0');
+$cluster->kill9(2);
+is($cluster->wait_for_primary(not => 2), 1, 'after a failover');
+$cluster->note_ok(
+	1,
+	qr/a restart is granted to node 0/,
+	'... the new primary knows the grant');
+$cluster->rejoin(2);
+$cluster->reload(0, priority => 1);
+$cluster->restart(0);
+$cluster->wait_until_healthy;
+
+# Node 2 votes and has a stream, but confirms nothing.
+my $receiver = $cluster->value(2, 'SELECT pid FROM pg_stat_wal_receiver');
+PgLeader::Process::suspend($receiver);
+$cluster->commit_row;
+my $call = start_call(0, 'SELECT pg_leader_restart()');
+$watch = watch();
+$cluster->wait_for_note(0, qr/too few standbys would confirm commits/);
+$cluster->wait_for_heartbeats(0, 5);
+is($watch->restarts, '0 0 0', 'the last standby that confirms commits stays');
+kill 'CONT', $receiver;
+await_restarts($watch, '1 0 0');
+$call->finish;
+pass('... until another one does');
+
+$cluster->change('SELECT pg_leader_alter_cluster(min_copies => 3)');
+like(
+	join(' ', $cluster->error(0, 'SELECT pg_leader_restart()')),
+	qr/not granted.*min_copies/s,
+	'min_copies needs all voters');
+typed_ok($cluster, 0, [qw(restart --dry-run)], 1,
+	qr/min_copies.*min-copies/s, '... which the command knows beforehand');
+$cluster->change('SELECT pg_leader_alter_cluster(min_copies => 1)');
+
+unlike(
+	join('', PgLeader::Playbook->start($cluster, [1], qw(restart --dry-run))->finish->output),
+	qr/unlogged/, 'no warning without unlogged tables');
+$cluster->ask(1, 'CREATE UNLOGGED TABLE scratch (n integer)');
+typed_ok($cluster, 0, [qw(restart --dry-run)], 0,
+	qr/warning: .*empties all unlogged tables/, 'a warning with one');
+$writer->check('restarts');
+
+# The judge of this file, and of "make check-data", can fail.
+$watch = watch();
+$cluster->stop('immediate', 0, 2);
+$cluster->wait_for(sub { $watch->look; $watch->outages =~ /only 1 of 2/ },
+	'the judge');
+pass('standbys that are stopped together are noticed');
+
+done_testing();

@@ -1,0 +1,133 @@
+# Each command that changes something, on all hosts at once, as a playbook runs it.
+#
+# If this broke, a playbook would restart nodes or move the primary once for each host, or fail on some.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
+use PgLeader::Playbook;
+use PgLeader::Writer;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $cluster = PgLeader::Cluster->new(
+	node_settings => { map { $_ => { tags => "zone=z$_" } } 0 .. 2 });
+$cluster->start_database;
+my $writer = PgLeader::Writer->start($cluster);
+
+sub changes
+{
+	return $cluster->ask_primary(
+		'SELECT count(*) FROM pg_leader_primary_changes')->[0][0];
+}
+
+# The primary has to change so many times.
+sub play_ok
+{
+	my ($hosts, $expected, @arguments) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	my $name    = join ' ', grep { !ref } @arguments;
+	my $changes = changes();
+	my $play = PgLeader::Playbook->start($cluster, $hosts, @arguments)->finish;
+
+	is( $play->statuses,
+		join(' ', ('0') x @$hosts),
+		"\"$name\" succeeds on all hosts") or diag $play->output;
+	is(changes() - $changes, $expected, "... with $expected changes of primary");
+	return $play;
+}
+
+sub restarts_ok
+{
+	my (@arguments) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	my $play = play_ok([ 0 .. 2 ], 1, 'restart', @arguments);
+
+	is($play->restarts, '1 1 1', '... and restarts each node once');
+	is($play->outages,  '',      '... while a majority streams');
+	return;
+}
+
+sub standby { return ($cluster->standbys($cluster->wait_for_primary))[0]; }
+
+my @all = (0 .. 2);
+
+play_ok(\@all, 0, qw(config set max_files_per_process=900));
+restarts_ok('--pending');
+play_ok(\@all, 0, qw(config reset max_files_per_process));
+restarts_ok();
+
+foreach my $arguments (
+	sub { 'switchover' },
+	sub { 'switchover', standby() },
+	sub { 'transfer',   standby() },
+	sub { 'step-down', '-d', $cluster->connstr($cluster->ids) })
+{
+	$cluster->wait_until_healthy;
+	my $output = play_ok(\@all, 1, $arguments->())->output;
+
+	cmp_ok(scalar(() = $output =~ /writes stopped/g),
+		'<=', 1, '... of which only the run that made it reports a pause');
+}
+
+$cluster->wait_until_healthy;
+play_ok(\@all, 0, @$_)
+  foreach ['pause'], ['resume'], [qw(min-copies 2)], [qw(min-copies 1)],
+  [qw(alter 2 --name=third)], ['init'], ['store-membership'];
+
+play_ok(\@all, 0, qw(alter third --name=last));
+play_ok([0], 0, qw(alter third --name=last));
+is( PgLeader::Playbook->start($cluster, [0], qw(alter other --name=last))
+	  ->finish->statuses,
+	3,
+	'a name that the node never had is still refused');
+
+my $port = PgLeader::Cluster::Servers::free_udp_port();
+play_ok(\@all, 0, 'add', "127.0.0.1:$port", '--role=replica');
+is($cluster->ask_primary('SELECT count(*) FROM pg_leader_nodes')->[0][0],
+	4, '... and adds one node');
+play_ok(\@all, 0, qw(alter 3 --name=fourth));
+play_ok(\@all, 0, qw(remove fourth));
+play_ok([0], 0, qw(remove fourth));
+
+my $primary = $cluster->wait_for_primary;
+my $play    = play_ok([ $cluster->standbys($primary) ], 0, 'reinit');
+is($play->outages, '', '... and clones one standby at a time');
+
+$cluster->wait_until_healthy;
+play_ok(\@all, 1, 'switchover', '--zone=z' . standby(), '--yes');
+play_ok(\@all, 0, 'switchover', map { "--zone=z$_" } @all);
+$cluster->wait_until_healthy;
+$writer->check('the playbooks');
+
+# Which of the new hosts gets which ID is open, so the library cannot follow from here on.
+my $join_file = $cluster->join_file($cluster->wait_for_primary);
+foreach my $id (3, 4)
+{
+	$cluster->make_server($id, role => 'voter');
+	$cluster->empty_data($id);
+}
+$play = PgLeader::Playbook->start($cluster, [ 3, 4 ],
+	'join', $join_file, sub { $cluster->setup_options(shift) });
+$cluster->wait_for(sub { $play->has_ended }, 'the end of "join"');
+$cluster->note_whether_running($_) foreach 3, 4;
+is($play->statuses, '0 0', 'two hosts join at once') or diag $play->output;
+is( $cluster->ask_primary(
+		q{SELECT count(DISTINCT name) FROM pg_leader_get_servers()})->[0][0],
+	5,
+	'... and each gets a name of its own');
+
+push @all, 3, 4;
+$play = PgLeader::Playbook->start($cluster, \@all, qw(leave --yes));
+$cluster->wait_for(sub { $play->has_ended }, 'the end of "leave"');
+is($play->statuses, '0 0 0 0 0', '"leave" succeeds on all hosts')
+  or diag $play->output;
+is( join(' ',
+		sort map { $cluster->value($_, 'SELECT pg_is_in_recovery()') } @all),
+	'f t t t t',
+	'... and leaves one primary');
+
+done_testing();
