@@ -14,7 +14,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Cluster->new(settings => { stall_timeout => 0 });
-my $http = PgLeader::Http->new($database);
+my $http     = PgLeader::Http->new($database);
 $database->start_database;
 my $first = $database->wait_until_healthy;
 my ($bad, $good) = $database->standbys($first);
@@ -76,14 +76,14 @@ $database->wait_for_standbys($first);
 $database->reload_with($bad, 'pg_leader.priority = 1000');
 ctl('check', @servers);
 verdict_ok(
-	$first, $bad,
+	$first,
+	$bad,
 	"can_take_over = 'last resort' AND take_over_reason = '$lack' AND rank = 1",
 	'a node that lacks a library ranks last, whatever its priority');
 
 ctl_answers(
 	[ 'list', @servers ],
-	0,
-	qr/^NOTICE \[node\] \S+ takes over only as a last resort/m,
+	0, qr/^NOTICE \[node\] \S+ takes over only as a last resort/m,
 	'list says so');
 my (undef, $json) = ctl('check', '--json', @servers);
 is_deeply(
@@ -96,8 +96,10 @@ is_deeply(
 		needed_reason    => undef
 	},
 	'so does check');
-is($http->json($first, '/cluster')->{members}[$bad]{pg_leader}{can_take_over},
-	'last resort', 'so does the leader by HTTP');
+is( $http->json($first, '/cluster')
+	  ->{members}[$bad]{pg_leader}{can_take_over},
+	'last resort',
+	'so does the leader by HTTP');
 is($http->json($bad, '/patroni')->{pg_leader}{take_over_reason},
 	$lack, 'and the node itself');
 like(
@@ -158,7 +160,7 @@ $database->make_primary($good);
 # The last resort
 #
 verdict_ok($good, $first, "can_take_over = 'yes'", 'the good node is back');
-verdict_ok($good, $bad, "take_over_reason = '$lack'", 'and the bad one');
+verdict_ok($good, $bad,   "take_over_reason = '$lack'", 'and the bad one');
 $database->wait_for_standbys($good);
 
 # Without its startup process, that node votes but fetches no WAL.  A process that has paused holds no lock.

@@ -195,7 +195,7 @@ readiness_verdict(const RaftMembership *membership, int leader_id, const Readine
 	Verdict		verdict = {0};
 	bool		leads = node_id == leader_id;
 	ReadinessLack lack = leads ? readiness_judge(membership, leader_id, facts, has_database).lack :
-		find_lack_without(membership, facts, has_database, node_id);
+	find_lack_without(membership, facts, has_database, node_id);
 
 	verdict.takeover = judge_takeover(membership, leader_id, facts, has_database, node_id, &verdict.takeover_reason);
 	if (leads && (membership->is_paused || membership_count_wanted(membership, RAFT_NODE_VOTER) == 1))

@@ -238,7 +238,10 @@ raft_fitter_successor(const RaftNode *node, RaftMisfit own_misfit, bool *is_read
 		return first;
 	}
 
-	/* The lease needs only a majority, and the fitter node may be the last to answer. */
+	/*
+	 * The lease needs only a majority, and the fitter node may be the last to
+	 * answer.
+	 */
 	for (int32_t i = 0; i < node->config.node_count; i++)
 	{
 		if (may_become_eligible(node, i))

@@ -206,7 +206,8 @@ find_handicap(const AvailabilityFacts *facts, int id)
 	if (id == facts->view->leader_id)
 		return NULL;
 	if (lacks != 0)
-		return (lacks & LACKS_SLOT_COPY) ? "lacks a copy of a replication slot" : "lacks WAL that a replication slot needs";
+		return (lacks & LACKS_SLOT_COPY) ? "lacks a copy of a replication slot" :
+			"lacks WAL that a replication slot needs";
 	if (id != facts->node_id && facts->peers[id].ranks_last)
 		return "is stuck in replay, or has lately been in trouble";
 	return NULL;

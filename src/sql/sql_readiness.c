@@ -43,7 +43,10 @@ sql_readiness_own(const PublishedState *state)
 	Verdict		verdicts[RAFT_MAX_NODES];
 
 	if (membership_role(&membership, config_node_id) == RAFT_NODE_NONE)
-		return (Verdict) {.takeover = TAKEOVER_NO,.takeover_reason = "is not a member"};
+		return (Verdict)
+	{
+		.takeover = TAKEOVER_NO,.takeover_reason = "is not a member"
+	};
 	availability_verdicts(&facts, verdicts);
 	return verdicts[config_node_id];
 }

@@ -47,7 +47,8 @@ add_obstacle(CtlCheck *check, int id, const char *reason)
 		return;
 	check->nodes[id].obstacle = ctl_check_text(check, "is not ready: %s", reason);
 	ctl_check_add(check, FINDING_NODE_UNFIT, CTL_NONE, id,
-				  ctl_check_text(check, ctl_check_is_replica(check, id) ? "node %d, a replica, does not follow the leader: %s" :
+				  ctl_check_text(check, ctl_check_is_replica(check, id) ?
+								 "node %d, a replica, does not follow the leader: %s" :
 								 "node %d is not ready for a failover: %s", id, reason), NULL);
 }
 
@@ -89,7 +90,8 @@ ctl_check_facts(const CtlCheck *check, ReadinessFacts *facts)
 		const CtlCheckedNode *node = &check->nodes[id];
 
 		/* A suspended voter is to count only once it streams again. */
-		facts[id].votes = !node->lacks_vote && (!node->obstacle || check->membership.members[id].role == RAFT_NODE_VOTER);
+		facts[id].votes = !node->lacks_vote &&
+			(!node->obstacle || check->membership.members[id].role == RAFT_NODE_VOTER);
 		facts[id].confirms = !node->obstacle;
 		facts[id].obstacle = node->obstacle;
 		facts[id].has_priority = !node->never_leads;
@@ -157,7 +159,8 @@ read_verdicts(CtlCheck *check)
 		return;
 	chosen = pg_malloc0(ctl->count * sizeof(bool));
 	chosen[leader] = true;
-	ctl_query_ask_some(ctl->servers, ctl->nodes, ctl->count, chosen, verdicts_query, ctl_query_now_us() + ctl->limit_us);
+	ctl_query_ask_some(ctl->servers, ctl->nodes, ctl->count, chosen, verdicts_query,
+					   ctl_query_now_us() + ctl->limit_us);
 	for (int row = 0; ctl->nodes[leader].state == CTL_ANSWERED && row < PQntuples(ctl->nodes[leader].result); row++)
 		take_verdict(check, ctl->nodes[leader].result, row);
 	pg_free(chosen);
