@@ -59,7 +59,9 @@ sub expect_only
 	ok( PgLeader::Process::poll(
 			sub {
 				($found, @findings) = check(@$all);
-				@findings = grep { !/^notice (?:settings|slot) / } @findings;
+				@findings = grep {
+					!/^notice (?:settings|slot) |^notice node .* last resort/
+				} @findings;
 				foreach my $pattern (@patterns)
 				{
 					return 0 unless grep { /$pattern/ } @findings;

@@ -22,6 +22,7 @@
  */
 #include "postgres.h"
 
+#include <sys/stat.h>
 #include <time.h>
 
 #include "config.h"
@@ -34,6 +35,7 @@
 #include "sql/sql_row.h"
 #include "storage/fd.h"
 #include "utils/guc.h"
+#include "utils/timestamp.h"
 
 /* Before version 16, these files can include only lists of names, which the views expand. */
 #if PG_VERSION_NUM >= 160000
@@ -102,6 +104,15 @@ put_rules(SqlRow *row)
 		put_row(row, "unloaded", "pg_hba.conf, pg_ident.conf or a file that they include", "rules");
 }
 
+static bool
+is_older_than_reload(const char *path)
+{
+	struct stat status;
+
+	return stat(path, &status) == 0 &&
+		time_t_to_timestamptz(status.st_ctim.tv_sec) + status.st_ctim.tv_nsec / 1000 < PgReloadTime;
+}
+
 /*
  * "own" if it is valid, and for the node's address or for the host's name; NULL if that cannot be
  * told.  pg_leaderctl shows what it does not know as the reason for a warning.
@@ -117,6 +128,10 @@ judge_certificate(const ServedCertificate *served, const char *path)
 		return "unreadable";
 	if (served->state == SERVED_NONE)
 		return "not served, although ssl is on";
+
+	/* A start would fail where a reload has, as when the key does not match. */
+	if (!served->is_as_in_file && is_older_than_reload(path))
+		return "not served, as the last reload has failed to load it";
 	if (served->begins_at > time(NULL))
 		return "not valid yet";
 	return served->is_for_host ? "own" : "other";

@@ -15,7 +15,8 @@
 
 /* Until the extension is updated, the command warns of no more than its version 0.4 did. */
 static const char *const access_query =
-"SELECT kind, place, value FROM pg_leader_get_access()" CTL_SINCE("0.5", "", " WHERE kind NOT IN ('unloaded', 'trust')");
+"SELECT kind, place, value FROM pg_leader_get_access()"
+CTL_SINCE("0.5", "", " WHERE kind NOT IN ('unloaded', 'trust')");
 
 typedef enum AccessColumn
 {
@@ -78,14 +79,16 @@ find_difference(CtlCheck *check, int server, int model, const char *kind)
 	{
 		own = next_rule(check, server, own, kind);
 		wanted = next_rule(check, model, wanted, kind);
-		if (wanted != CTL_NONE && find_row(check, server, 0, kind, field(check, model, wanted, ACCESS_VALUE)) == CTL_NONE)
+		if (wanted != CTL_NONE &&
+			find_row(check, server, 0, kind, field(check, model, wanted, ACCESS_VALUE)) == CTL_NONE)
 			return ctl_check_text(check, "it lacks the rule in %s there", field(check, model, wanted, ACCESS_PLACE));
 		if (own == CTL_NONE)
 			return NULL;
 		if (find_row(check, model, 0, kind, field(check, server, own, ACCESS_VALUE)) == CTL_NONE)
 			return ctl_check_text(check, "it has an additional rule in %s", field(check, server, own, ACCESS_PLACE));
 		if (find_row(check, model, 0, kind, field(check, server, own, ACCESS_VALUE)) != wanted)
-			return ctl_check_text(check, "the order of the rules differs from %s on", field(check, server, own, ACCESS_PLACE));
+			return ctl_check_text(check, "the order of the rules differs from %s on",
+								  field(check, server, own, ACCESS_PLACE));
 	}
 }
 
@@ -121,10 +124,12 @@ check_files(CtlCheck *check, int server)
 
 	if ((row = find_row(check, server, 0, "error", NULL)) != CTL_NONE)
 		ctl_check_add(check, FINDING_HBA_ERROR, server, CTL_NONE,
-					  ctl_check_text(check, "%s has an error, so the file cannot be loaded", field(check, server, row, ACCESS_PLACE)), NULL);
+					  ctl_check_text(check, "%s has an error, so the file cannot be loaded",
+									 field(check, server, row, ACCESS_PLACE)), NULL);
 	else if ((row = find_row(check, server, 0, "changed", NULL)) != CTL_NONE)
 		ctl_check_add(check, FINDING_HBA_NOT_LOADED, server, CTL_NONE,
-					  ctl_check_text(check, "\"%s\" has changed since it was loaded", field(check, server, row, ACCESS_PLACE)), NULL);
+					  ctl_check_text(check, "\"%s\" has changed since it was loaded",
+									 field(check, server, row, ACCESS_PLACE)), NULL);
 	else if ((row = find_row(check, server, 0, "unloaded", "rules")) != CTL_NONE)
 		add_unloaded(check, FINDING_HBA_NOT_LOADED, server, row);
 }
@@ -139,7 +144,8 @@ does_voter_have(const CtlCheck *check, const char *verdict)
 {
 	for (int server = 0; server < check->ctl->count; server++)
 	{
-		if (ctl_check_may_become_primary(check, server) && find_row(check, server, 0, "certificate", verdict) != CTL_NONE)
+		if (ctl_check_may_become_primary(check, server) &&
+			find_row(check, server, 0, "certificate", verdict) != CTL_NONE)
 			return true;
 	}
 	return false;
@@ -161,7 +167,8 @@ check_certificate(CtlCheck *check, int server, const char *path, const char *ver
 	if (is_default || strcmp(verdict, "other") == 0)
 	{
 		finding = ctl_check_add(check, FINDING_CERTIFICATE_NAME, server, CTL_NONE,
-								ctl_check_text(check, "its certificate \"%s\" is %s", path, is_default ? "Debian's self-signed default" :
+								ctl_check_text(check, "its certificate \"%s\" is %s", path,
+											   is_default ? "Debian's self-signed default" :
 											   "neither for its address nor for its host's name"), NULL);
 		if (!is_worse || !ctl_check_may_become_primary(check, server))
 			finding->severity = SEVERITY_NOTICE;
@@ -233,7 +240,8 @@ ctl_check_access(CtlCheck *check)
 		compare_rules(check, server, model, "hba", FINDING_HBA_DIFFERS);
 		compare_rules(check, server, model, "ident", FINDING_IDENT_DIFFERS);
 		if (row != CTL_NONE)
-			check_certificate(check, server, field(check, server, row, ACCESS_PLACE), field(check, server, row, ACCESS_VALUE));
+			check_certificate(check, server, field(check, server, row, ACCESS_PLACE),
+							  field(check, server, row, ACCESS_VALUE));
 		check_unloaded_files(check, server);
 		compare_trust(check, server, model);
 	}

@@ -88,13 +88,11 @@ typedef enum SettingColumn
 	SETTING_COMPARAND
 } SettingColumn;
 
-/* The arrays are by server. */
+/* The setting that is being compared. */
 typedef struct Comparison
 {
 	CtlCheck   *check;
-	bool	   *has_list;		/* that can be compared with the others */
-	int		   *rows;			/* of the present setting; CTL_NONE: it has
-								 * none */
+	int		   *rows;			/* by server; CTL_NONE: it has none */
 } Comparison;
 
 static const char *
@@ -128,11 +126,9 @@ begins_with(const char *text, const char *prefix)
 
 /* Does that server have to agree with the others in this setting? */
 static bool
-has_to_agree(const Comparison *comparison, int server, const char *name)
+has_to_agree(const CtlCheck *check, int server, const char *name)
 {
-	const CtlCheck *check = comparison->check;
-
-	if (!comparison->has_list[server] || (check->is_stored && strcmp(name, "pg_leader.cluster") == 0))
+	if (count_rows(check, server) == 0 || (check->is_stored && strcmp(name, "pg_leader.cluster") == 0))
 		return false;
 	if (check->servers[server].is_witness)
 		return begins_with(name, "pg_leader.election_timeout_") || begins_with(name, "pg_leader.heartbeat_interval") ||
@@ -188,7 +184,7 @@ compare_setting(Comparison *comparison, int first, int row)
 
 	for (int server = 0; server < check->ctl->count; server++)
 	{
-		comparison->rows[server] = has_to_agree(comparison, server, name) ? find_row(check, server, name) : CTL_NONE;
+		comparison->rows[server] = has_to_agree(check, server, name) ? find_row(check, server, name) : CTL_NONE;
 		if (server < first && comparison->rows[server] != CTL_NONE)
 			return;
 		is_changed |= value_at(comparison, server, SETTING_IS_DEFAULT)[0] == 'f';
@@ -196,7 +192,7 @@ compare_setting(Comparison *comparison, int first, int row)
 	text = createPQExpBuffer();
 	for (int server = 0; server < check->ctl->count; server++)
 	{
-		if (!has_to_agree(comparison, server, name) || (comparison->rows[server] == CTL_NONE && !is_changed))
+		if (!has_to_agree(check, server, name) || (comparison->rows[server] == CTL_NONE && !is_changed))
 			continue;
 		if (text->len > 0)
 			appendPQExpBufferStr(text, ", ");
@@ -220,63 +216,40 @@ compare_setting(Comparison *comparison, int first, int row)
 	destroyPQExpBuffer(text);
 }
 
+/* The two kinds of lists spell their strings differently.  A standby may lag behind an update of the extension. */
 static bool
-has_list_of_server(const CtlCheck *check, int server)
+are_lists_mixed(const CtlCheck *check)
 {
-	return count_rows(check, server) > 0 && field(check, server, 0, SETTING_IS_OF_SERVER)[0] == 't';
-}
+	bool		has_kind[2] = {false, false};
 
-static void
-add_unchecked(CtlCheck *check, int server, const char *text, const char *remedy)
-{
-	ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE, text, remedy)->check = "settings";
-}
-
-/* The two kinds of lists spell their strings differently. */
-static void
-choose_lists(Comparison *comparison)
-{
-	CtlCheck   *check = comparison->check;
-	bool		wants_server_lists = false;
-
-	for (int server = 0; server < check->ctl->count; server++)
-		wants_server_lists |= has_list_of_server(check, server);
 	for (int server = 0; server < check->ctl->count; server++)
 	{
-		if (check->ctl->nodes[server].state != CTL_ANSWERED)
-			continue;
-		comparison->has_list[server] = !wants_server_lists || has_list_of_server(check, server) ||
-			check->servers[server].is_witness;
-
-		/* pg_settings silently leaves out what the user may not see. */
-		if (find_row(check, server, "shared_preload_libraries") == CTL_NONE)
-			add_unchecked(check, server, "could not check all settings: permission denied", NULL);
-		else if (!comparison->has_list[server])
-			add_unchecked(check, server, "could not compare its settings with those of the other nodes",
-						  "Turn on pg_leader.failover there, and let it replay the update of the extension.");
+		if (count_rows(check, server) > 0 && !check->servers[server].is_witness)
+			has_kind[field(check, server, 0, SETTING_IS_OF_SERVER)[0] == 't'] = true;
 	}
+	return has_kind[0] && has_kind[1];
 }
 
 void
 ctl_check_settings(CtlCheck *check)
 {
-	Comparison	comparison = {
-		.check = check,
-		.has_list = pg_malloc0(check->ctl->count * sizeof(bool)),
-		.rows = pg_malloc(check->ctl->count * sizeof(int))
-	};
+	Comparison	comparison = {.check = check,.rows = pg_malloc(check->ctl->count * sizeof(int))};
 	int			timeout_ms = (int) Min(check->ctl->limit_us / 1000 + 1, PG_INT32_MAX);
 
 	ctl_check_ask(check, "settings", ctl_check_text(check, SETTINGS_QUERY, timeout_ms));
-	choose_lists(&comparison);
+	if (are_lists_mixed(check))
+		ctl_check_ask(check, "settings", SESSION_QUERY);
 	for (int server = 0; server < check->ctl->count; server++)
 	{
+		/* pg_settings silently leaves out what the user may not see. */
+		if (count_rows(check, server) > 0 && find_row(check, server, "shared_preload_libraries") == CTL_NONE)
+			ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE,
+						  "could not check all settings: permission denied", NULL)->check = "settings";
 		for (int row = 0; row < count_rows(check, server); row++)
 		{
-			if (has_to_agree(&comparison, server, field(check, server, row, SETTING_NAME)))
+			if (has_to_agree(check, server, field(check, server, row, SETTING_NAME)))
 				compare_setting(&comparison, server, row);
 		}
 	}
-	pg_free(comparison.has_list);
 	pg_free(comparison.rows);
 }

@@ -113,7 +113,8 @@ read_file(const char *path, bool wants_lists)
 		return result;
 	while ((item = (wants_lists ? openssl.PEM_read_X509_CRL : openssl.PEM_read_X509) (file, NULL, NULL, "")) != NULL)
 	{
-		pg_time_t	end = seconds_of((wants_lists ? openssl.X509_CRL_get0_nextUpdate : openssl.X509_get0_notAfter) (item));
+		const void *until = (wants_lists ? openssl.X509_CRL_get0_nextUpdate : openssl.X509_get0_notAfter) (item);
+		pg_time_t	end = seconds_of(until);
 		uint8		digest[PG_SHA256_DIGEST_LENGTH] = {0};
 		uint64		part;
 
@@ -239,7 +240,8 @@ ServedCertificate
 certificates_ask_server(const char *address, const char *host, int timeout_ms)
 {
 	const char *keywords[] = {"hostaddr", "port", "user", "sslmode", "gssencmode", "sslrootcert", "sslcert", NULL};
-	const char *values[] = {address, psprintf("%d", PostPortNumber), "pgleader", "prefer", "disable", NO_FILE, NO_FILE, NULL};
+	const char *port = psprintf("%d", PostPortNumber);
+	const char *values[] = {address, port, "pgleader", "prefer", "disable", NO_FILE, NO_FILE, NULL};
 	ServedCertificate served = {.state = SERVED_UNKNOWN};
 	Client		client = {.deadline_ns = clock_now_ns() + timeout_ms * CLOCK_NS_PER_MS,.timeout_error = "timeout"};
 

@@ -25,7 +25,10 @@ typedef struct ServedCertificate
 {
 	ServedState state;
 
-	/* The rest is only for SERVED_CERTIFICATE.  The times cover the whole chain. */
+	/*
+	 * The rest is only for SERVED_CERTIFICATE.  The times cover the whole
+	 * chain.
+	 */
 	pg_time_t	begins_at;
 	pg_time_t	ends_at;
 	bool		is_for_host;	/* the node's address, or the host's name */

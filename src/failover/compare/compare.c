@@ -272,7 +272,10 @@ compare_watch(void)
 
 	if (known_reload != PgReloadTime)
 	{
-		/* A worker that is restarted must not take newer files for the loaded ones. */
+		/*
+		 * A worker that is restarted must not take newer files for the loaded
+		 * ones.
+		 */
 		request.wants_files = known_reload != 0 || !is_reload_examined();
 		request.wants_handshake = true;
 		known_reload = PgReloadTime;
@@ -321,16 +324,20 @@ compare_note_password(void)
 	pg_time_t	ends_at = 0;
 	HeapTuple	tuple;
 
-	/* The findings must be listed whatever the trouble is, so this waits for no lock. */
+	/*
+	 * The findings must be listed whatever the trouble is, so this waits for
+	 * no lock.
+	 */
 	if (!IsTransactionState() || !ConditionalLockRelationOid(AuthIdRelationId, AccessShareLock))
 		return;
 	tuple = SearchSysCache1(AUTHNAME, CStringGetDatum(nodes_role()));
 	if (HeapTupleIsValid(tuple))
 	{
 		bool		is_null;
-		TimestampTz until = DatumGetTimestampTz(SysCacheGetAttr(AUTHNAME, tuple, Anum_pg_authid_rolvaliduntil, &is_null));
+		Datum		datum = SysCacheGetAttr(AUTHNAME, tuple, Anum_pg_authid_rolvaliduntil, &is_null);
+		TimestampTz until = is_null ? DT_NOEND : DatumGetTimestampTz(datum);
 
-		if (!is_null && !TIMESTAMP_IS_NOEND(until) && !heap_attisnull(tuple, Anum_pg_authid_rolpassword, NULL))
+		if (!TIMESTAMP_IS_NOEND(until) && !heap_attisnull(tuple, Anum_pg_authid_rolpassword, NULL))
 			ends_at = Max(timestamptz_to_time_t(until), 1);
 		ReleaseSysCache(tuple);
 	}
@@ -358,7 +365,8 @@ compare_misfit(void)
 
 	if (ends_within(EXPIRY_OF_SERVED, 0))
 		return RAFT_MISFIT_CERTIFICATE;
-	if (setting_list_digests_differ(pg_atomic_read_u64(&table->own_settings), pg_atomic_read_u64(&table->leader_settings)))
+	if (setting_list_digests_differ(pg_atomic_read_u64(&table->own_settings),
+									pg_atomic_read_u64(&table->leader_settings)))
 		return RAFT_MISFIT_SETTINGS;
 	return RAFT_MISFIT_NONE;
 }
@@ -378,7 +386,10 @@ describe_end(const char *subject, ExpiryKind kind)
 void
 compare_describe(Findings *findings)
 {
-	/* A revocation list is often valid for less than two weeks from the start. */
+	/*
+	 * A revocation list is often valid for less than two weeks from the
+	 * start.
+	 */
 	static const struct
 	{
 		int			warning_seconds;
@@ -408,7 +419,10 @@ compare_describe(Findings *findings)
 	}
 	compare_note_password();
 	if (ends_within(EXPIRY_OF_PASSWORD, WARNING_SECONDS))
-		findings_add(findings, FINDING_PASSWORD_EXPIRY, FINDING_NO_NODE,
-					 describe_end("the password with which the nodes log in at each other", EXPIRY_OF_PASSWORD))->remedy =
+	{
+		const char *text = describe_end("the password with which the nodes log in at each other", EXPIRY_OF_PASSWORD);
+
+		findings_add(findings, FINDING_PASSWORD_EXPIRY, FINDING_NO_NODE, text)->remedy =
 			psprintf("On the primary: ALTER ROLE %s VALID UNTIL 'infinity';", quote_identifier(nodes_role()));
+	}
 }

@@ -79,7 +79,7 @@ static const char *const tuning_settings[] = {
 	"allow_alter_system", "authentication_timeout", "client_connection_check_interval", "default_toast_compression",
 	"gin_pending_list_limit", "jit_provider", "md5_password_warnings", "ssl_passphrase_command*",
 	"ssl_prefer_server_ciphers", "synchronize_seqscans", "tcp_*", "vacuum_*", "auto_explain.*", "pg_prewarm.*",
-	"pg_stat_statements.*", "pg_leader.on_leader_change", NULL
+	"pg_stat_statements.*", "timescaledb.last_tuned*", "pg_leader.on_leader_change", NULL
 };
 
 /* Commands, and the strings of other extensions and of applications, may hold passwords. */
@@ -314,7 +314,8 @@ describe(const struct config_generic *setting)
 	value = read_value(setting);
 	listed->is_default = (setting->flags & GUC_CUSTOM_PLACEHOLDER) == 0 && has_default(setting);
 	listed->is_public = setting->vartype != PGC_STRING ||
-		(is_custom(setting) ? is_among(setting->name, public_custom_settings) : !is_among(setting->name, secret_settings));
+		(is_custom(setting) ? is_among(setting->name, public_custom_settings) :
+		 !is_among(setting->name, secret_settings));
 	if (listed->is_public)
 		strlcpy(listed->shown, value, sizeof(listed->shown));
 
@@ -327,7 +328,7 @@ describe(const struct config_generic *setting)
 		value = spell_string(setting, value);
 	if (setting->vartype == PGC_STRING || (is_custom(setting) && listed->kind != SETTING_OF_CLUSTER))
 		value = setting_list_keyed_digest(psprintf("%s=%s", listed->name, value));
-	strlcpy(listed->comparand, value, sizeof(listed->comparand));
+	strlcpy(listed->comparand, value[0] != '\0' ? value : "empty", sizeof(listed->comparand));
 	return listed;
 }
 
@@ -371,7 +372,7 @@ setting_list_digest(void)
 	int			count;
 	struct config_generic **settings = compat_get_guc_variables(&count);
 	uint64		digest = DIGEST_IS_KNOWN |
-		part_of_digest(spell_list("shared_preload_libraries", shared_preload_libraries_string), DIGEST_LIBRARIES);
+	part_of_digest(spell_list("shared_preload_libraries", shared_preload_libraries_string), DIGEST_LIBRARIES);
 
 	for (int i = 0; i < count; i++)
 	{
