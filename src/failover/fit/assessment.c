@@ -66,7 +66,7 @@ static FitList files_found;
 static CatalogRound catalogs;
 static FitList former_round;
 
-/* Have both parts been finished once? */
+/* Have both parts been finished once?  A server without a free worker slot goes by the files alone. */
 static bool is_assessed = false;
 
 /* A part that began before these times is out of date. */
@@ -229,7 +229,7 @@ publish(void)
 	FitList    *summary = palloc0(sizeof(FitList));
 	bool		has_result;
 
-	is_assessed |= catalogs.progress.is_complete && files_found_ns != 0;
+	is_assessed |= (catalogs.progress.is_complete || catalogs.progress.lacks_slot) && files_found_ns != 0;
 	summarize_catalogs(summary);
 	fit_list_summarize(summary, &files_found);
 	has_result = is_assessed || fit_list_misfit(summary) > fit_list_misfit(&fit->summary);
