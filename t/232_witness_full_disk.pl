@@ -4,6 +4,7 @@ use strict;
 use warnings;
 
 use PgLeader::Files;
+use PgLeader::Remedies;
 use PgLeader::Setup;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -47,7 +48,11 @@ my $is_noted =
 ok( $witness->poll_query_until('postgres', $is_noted),
 	'without reserved room, its note warns');
 
-unlink "$disk/filler" or die "could not remove the filler: $!";
+remedy_ok(
+	'state_disk_full',
+	[ '-d', $witness->connstr('postgres') ],
+	qr/Free space/,
+	sub { unlink "$disk/filler" or die "could not remove the filler: $!" });
 ok($witness->poll_query_until('postgres', $is_noted, 'f'),
 	'... until there is room again');
 ok(-s $spare, '... which it reserves');

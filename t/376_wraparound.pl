@@ -5,6 +5,7 @@ use strict;
 use warnings;
 
 use PgLeader::Ctl;
+use PgLeader::Remedies;
 use PgLeader::Setup;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -110,7 +111,13 @@ is( value_of(
 #
 # The repair.  Autovacuum does the templates.
 #
-value_of('VACUUM (TRUNCATE false)');
+remedy_ok(
+	'wraparound_stop',
+	[ '-d', $primary->connstr('postgres') ],
+	qr/vacuumdb/,
+	sub {
+		system_or_bail(split(' ', $_[0]), '-h', $primary->host, '-p', $primary->port);
+	});
 wait_until($primary,
 	q{SELECT takes_writes AND coalesce(note, '') NOT LIKE '%wraparound%' FROM pg_leader_status}
 );

@@ -4,6 +4,8 @@
 use strict;
 use warnings;
 
+use FindBin;
+use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PostgreSQL::Test::Utils;
@@ -43,13 +45,13 @@ ctl_answers([ @servers, qw(alter bert --role=voter) ],
 ctl_answers([ @servers, qw(transfer carl) ],
 	1, qr/node $witness \(carl\)(?! \(carl)/, 'an error has the name once');
 
-$cluster->stop($standby);
+$cluster->stop('immediate', $standby);
 $cluster->note_ok($primary, qr/node $standby \(bert\) /, 'a note');
 $cluster->wait_for_log($witness, qr/node $witness \(carl\) .* node $standby \(bert\)/);
 pass('the log of a witness');
 
-$cluster->stop($primary);
-$cluster->stop($witness);
+$cluster->stop('immediate', $primary);
+$cluster->stop('immediate', $witness);
 my $from = $cluster->log_size($standby);
 $cluster->start($standby);
 $cluster->wait_for_log($standby, qr/node $standby \(bert\).*node $primary \(anna\)/, $from);

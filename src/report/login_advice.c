@@ -19,7 +19,7 @@ login_advice(LoginFailure failure, int port)
 		case LOGIN_FAILURE_TIMEOUT:
 			return psprintf("Open %s of that node in the firewall.  If it is open, see whether that server hangs.", tcp_port);
 		case LOGIN_FAILURE_NETWORK:
-			return psprintf("Check that %s of that node can be reached, and what primary_conninfo on this node demands of TLS.", tcp_port);
+			return psprintf("Open %s of that node in the firewall.  If it is open, see what this node's primary_conninfo demands of TLS.", tcp_port);
 		case LOGIN_FAILURE_NOT_LISTENING:
 			return psprintf("Start that node's server, or have it listen on %s with listen_addresses.", tcp_port);
 		case LOGIN_FAILURE_NOT_READY:

@@ -228,6 +228,7 @@ is_echo(const CtlCheck *check, const CtlFinding *first, const CtlFinding *findin
 			(involves(check, first, place_of(check, finding)) || involves(check, first, other_end_of(finding)));
 	if (depth == DEPTH_TRIAL || depth == DEPTH_LOGIN)
 		return is_same(other_end_of(first), other_end_of(finding)) ||
+			(is_same(place_of(check, first), other_end_of(finding)) && is_same(other_end_of(first), place_of(check, finding))) ||
 			(first->record.code == finding->record.code && is_same(place_of(check, first), place_of(check, finding)));
 	return depth >= DEPTH_WAIT && depth <= DEPTH_REPORTED && is_same(subject_of(check, first), subject_of(check, finding));
 }
@@ -483,6 +484,7 @@ static CtlWrites
 judge_writes(const CtlCheck *check)
 {
 	int			leader = check->leader_id;
+	int			leader_server = ctl_check_leader_server(check);
 	bool		is_gone = leader >= 0 && leader < check->membership.count && check->nodes[leader].is_down;
 	bool		all_are_silent = check->membership.count == 0;
 
@@ -504,7 +506,10 @@ judge_writes(const CtlCheck *check)
 		}
 		return CTL_WRITES_REFUSED;
 	}
-	if (find_first(check, FINDING_COMMITS_WAITING) || find_first(check, FINDING_TOO_FEW_VOTERS))
+
+	/* A former primary that is cut off also says that its commits wait. */
+	if (find_first(check, FINDING_TOO_FEW_VOTERS) ||
+		(leader_server != CTL_NONE && ctl_check_find(check, leader_server, FINDING_COMMITS_WAITING, CTL_NONE)))
 		return CTL_WRITES_WAIT;
 	for (int i = 0; i < check->finding_count; i++)
 	{

@@ -1,0 +1,126 @@
+# If this broke, the command that "check" names for a cluster with too few nodes, or with one too
+# many, would fail or change nothing.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
+use PgLeader::Ctl;
+use PgLeader::Remedies;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $cluster = PgLeader::Cluster->new;
+my $primary = $cluster->start_database;
+my ($one, $other) = $cluster->standbys($primary);
+my $all = [ '-t', 20, '-d', $cluster->connstr($cluster->ids) ];
+
+sub run_ctl
+{
+	foreach my $command (@_)
+	{
+		my (undef, @words) = split ' ', $command;
+
+		is((ctl(@words, @$all))[0], 0, "$command works");
+	}
+	return;
+}
+
+sub own_codes
+{
+	return map { @$_ } @{ $cluster->ask($primary, 'SELECT code FROM pg_leader_findings') };
+}
+
+run_ctl(map { "pg_leaderctl alter $_ --role=replica" } $one, $other);
+remedy_ok('one_copy', $all, qr/--role=voter/, \&run_ctl);
+
+run_ctl('pg_leaderctl min-copies 2', "pg_leaderctl alter $other --role=replica");
+remedy_ok('too_few_nodes', $all, qr/third node.*--role=voter/, \&run_ctl);
+
+$cluster->stop('immediate', $cluster->ids);
+
+#
+# Two voters and a witness.  The leader suspends a voter that is down.
+#
+$cluster = PgLeader::Cluster->new(roles => [qw(voter voter witness)]);
+$primary = $cluster->start_database;
+($one) = grep { $_ != $primary } $cluster->voters;
+$all = [ '-t', 20, '-d', $cluster->connstr($cluster->ids) ];
+
+sub pg_ctl_on
+{
+	my ($target, $id, $command) = @_;
+	my $node = $target->node($id);
+
+	system_or_bail(split(' ', $command), '-D', $node->data_dir, '-l', $node->logfile);
+	$target->note_whether_running($id);
+	return;
+}
+
+$cluster->stop('immediate', $one);
+$cluster->wait_for(sub { grep { $_ eq 'only_voter' } own_codes() }, 'a suspension');
+run_ctl('pg_leaderctl min-copies 2');
+causes_ok([ 'list', @$all ], 'node_down', qr/takes no writes: commits wait/, 'commits wait for a voter that is down');
+remedy_ok('too_few_voters', $all, qr/min-copies 1/, \&run_ctl, own => 1);
+remedy_ok(
+	'node_down only_voter one_copy', $all, qr/\AStart its server/,
+	sub { pg_ctl_on($cluster, $one, $_[0]) },
+	also => \&own_codes);
+
+#
+# Without a majority, a new cluster is forced, and a node of the former one joins it.
+#
+$primary = $cluster->wait_until_healthy;
+($one) = grep { $_ != $primary } $cluster->voters;
+$cluster->stop('immediate', $primary, 2);
+remedy_ok(
+	'leader_missing',
+	[ '-t', 20, '-d', $cluster->connstr($one) ],
+	qr/init --force/,
+	sub {
+		my (undef, @words) = split ' ', $_[1];
+		is(($cluster->try_set_up($one, @words, '--yes'))[0], 0, "$_[1] works");
+	});
+$cluster->start(2);
+remedy_ok(
+	'cluster_given_up',
+	[ '-t', 20, '-d', $cluster->connstr(2) ],
+	qr/pg_leaderctl join/,
+	sub {
+		is(($cluster->try_set_up(2, 'join', $cluster->join_file($one), '--role=witness'))[0],
+			0, 'join works');
+	});
+$cluster->stop('immediate', $one, 2);
+
+#
+# Servers that only elect a leader, and a copy of one.  They have a fixed list, as a stored
+# membership would make the copy a node of another cluster.
+#
+my ($original, $copy) = map {
+	PgLeader::Cluster->new(
+		failover      => 0,
+		fixed_list    => 1,
+		settings      => { cluster_name => 'twins' },
+		node_settings => { map { $_ => { priority => 0 } } 1, 2 })
+} 1, 2;
+$original->separate_databases;
+$original->start_all;
+$original->wait_for_leader;
+$all = [ '-t', 20, '-d', $original->connstr($original->ids) ];
+remedy_ok('no_successor', $all, qr/ALTER SYSTEM/, sub { $original->ask(1, $_) foreach @_ });
+
+my @servers = ((map { $original->node($_) } $original->ids), $copy->node(0));
+$copy->start(0);
+remedy_ok(
+	'node_id_shared several_primaries',
+	[
+		'-t', 20, '-d', 'postgres',
+		'-h', join(',', map { $_->host } @servers),
+		'-p', join(',', map { $_->port } @servers)
+	],
+	qr/Stop one of them/,
+	sub { pg_ctl_on($copy, 0, $_[0]) });
+
+done_testing();
