@@ -242,6 +242,10 @@ check_banned()
 {
 	grep -nHE '\b(strcpy|strcat|strncpy|strncat|sprintf|vsprintf|gets|scanf|sscanf|atoi|atol|atof|strtok|rand|srand|random|srandom|drand48|system|popen|alloca|gethostbyname|tmpnam|mktemp|sleep|usleep|asctime|ctime|localtime|gmtime)[[:blank:]]*\(' \
 		"${product_files[@]}" || true
+
+	# A server may lack libxml, and pg_leaderctl has to limit each wait for an answer.
+	grep -nHE '_to_xml|\bxpath\(|\bxmltable\(' "${product_files[@]}" || true
+	grep -rnE --include='*.c' '\bPQexec(Params)?\([a-z]' src/bin || true
 }
 
 # --- the repository ---------------------------------------------------------

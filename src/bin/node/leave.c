@@ -227,7 +227,7 @@ end_failover(Leave *leave)
 		if (!leader)
 			pg_fatal("could not connect to the primary, %s", leave->primary->name);
 		if (!is_demoted)
-			ctl_fail(PQerrorMessage(leader), NULL, "could not make the other nodes replicas");
+			ctl_fail(ctl_answer_error(leader), NULL, "could not make the other nodes replicas");
 		ctl_fail(NULL, "Run the command again.", "somebody else has changed the membership meanwhile");
 	}
 	PQfinish(leader);

@@ -88,7 +88,7 @@ await_grant(const CtlLocal *local)
 
 	if (own && !ctl_sql_try(own, "SELECT " CTL_IF_MAY_CALL("pg_leader_prepare_restart()", "pg_leader_prepare_restart()", ""), NULL) &&
 		PQstatus(own) == CONNECTION_OK)
-		ctl_fail(PQerrorMessage(own), "Run the command again when the other nodes are ready, or add --yes.",
+		ctl_fail(ctl_answer_error(own), "Run the command again when the other nodes are ready, or add --yes.",
 				 "the primary needs this node");
 	PQfinish(own);
 }

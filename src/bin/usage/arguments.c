@@ -8,7 +8,6 @@
 #include "postgres_fe.h"
 
 #include <limits.h>
-
 #include <math.h>
 
 #include "bin/cluster/commands.h"
@@ -16,8 +15,8 @@
 #include "bin/node/http_address.h"
 #include "bin/node/sql.h"
 #include "bin/node/tls.h"
-#include "bin/switchover/pgbouncer.h"
 #include "bin/output/json_error.h"
+#include "bin/switchover/pgbouncer.h"
 #include "bin/usage/arguments.h"
 #include "bin/usage/syntax.h"
 #include "common/logging.h"
