@@ -41,12 +41,10 @@ sql_readiness_own(const PublishedState *state)
 	RaftMembership membership = members_current()->membership;
 	AvailabilityFacts facts = availability_facts_gather(state, &membership, clock_now_ns());
 	Verdict		verdicts[RAFT_MAX_NODES];
+	Verdict		of_outsider = {.takeover = TAKEOVER_NO,.takeover_reason = "is not a member"};
 
 	if (membership_role(&membership, config_node_id) == RAFT_NODE_NONE)
-		return (Verdict)
-	{
-		.takeover = TAKEOVER_NO,.takeover_reason = "is not a member"
-	};
+		return of_outsider;
 	availability_verdicts(&facts, verdicts);
 	return verdicts[config_node_id];
 }
