@@ -30,14 +30,23 @@ typedef enum Place
  * ----------
  */
 
-/* Is the line a comment that equals one of those lines? */
-static bool
-is_comment_of(const HbaRule *line, const char *lines)
+/* Without the spaces at its end. */
+static size_t
+comment_length(const HbaRule *line)
 {
 	size_t		length = strlen(line->comment);
 
 	while (length > 0 && (line->comment[length - 1] == ' ' || line->comment[length - 1] == '\t'))
 		length--;
+	return length;
+}
+
+/* Is the line a comment that equals one of those lines? */
+static bool
+is_comment_of(const HbaRule *line, const char *lines)
+{
+	size_t		length = comment_length(line);
+
 	for (; line->key == NULL && *lines != '\0'; lines = strchr(lines, '\n') + 1)
 	{
 		if (strncmp(lines, line->comment, length) == 0 && lines[length] == '\n')
@@ -280,14 +289,15 @@ hba_sharing_is_rearranged(const HbaNode *node)
 static Place
 place_comment(const HbaRule *line, const HbaParts *last)
 {
-	const char *comment = psprintf("%s\n", line->comment);
+	size_t		length = comment_length(line);
 
-	if (line->comment[0] == '\0' || is_mark(line) || is_comment_of(line, NODE_RULES_HEADING))
+	if (length == 0 || is_mark(line) || is_comment_of(line, NODE_RULES_HEADING))
 		return PLACE_NONE;
 	for (int i = 0; i < last->shared.count; i++)
 	{
-		if (is_comment_of(line, psprintf("%s\n", last->shared.lines[i].comment)) ||
-			is_comment_of(&last->shared.lines[i], comment))
+		const HbaRule *shared = &last->shared.lines[i];
+
+		if (comment_length(shared) == length && strncmp(shared->comment, line->comment, length) == 0)
 			return PLACE_NONE;
 	}
 	return PLACE_BEFORE;

@@ -100,7 +100,7 @@ local all rejected_$number reject
 local all,replication all trust
 host all,replication all samenet trust
 END
-	return ([ qw(config hba), $file ], RULES, $number);
+	return ([ qw(config hba --yes), $file ], RULES, $number);
 }
 
 # The good value beside it must not take effect either.
