@@ -86,6 +86,7 @@
 /* In the state directory. */
 #define STATE_FILE_NAME			"state"
 #define STATE_LOCK_NAME			"lock"
+#define STATE_NAMES_NAME		"names"
 #define STATE_MEMBERS_PREFIX	"members."	/* followed by 0 or 1 */
 #define STATE_GIVEN_UP_PREFIX	"given_up." /* followed by a cluster ID */
 #define STATE_PROGRESS_NAME		"progress"

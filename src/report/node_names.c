@@ -11,12 +11,12 @@
 #include <dlfcn.h>
 
 #include "common/atomic_file.h"
+#include "common/server_files.h"
 #include "config.h"
 #include "miscadmin.h"
 #include "report/node_names.h"
 #include "shared/shared_state.h"
 
-#define NAMES_FILE		"names"
 #define LINE_START		"node_"
 #define LINE_SIZE		(sizeof(LINE_START "999=\n") + CLUSTER_NAME_MAX)
 
@@ -45,7 +45,7 @@ node_names_parse(const char *lines, NodeNames *names)
 static char *
 file_path(void)
 {
-	return psprintf("%s/" NAMES_FILE, config_state_directory);
+	return psprintf("%s/" STATE_NAMES_NAME, config_state_directory);
 }
 
 void
