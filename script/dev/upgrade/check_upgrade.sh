@@ -3,8 +3,8 @@
 #
 # Upgrades running clusters of three to this tree's version, node by node: one of
 # version 0.1 that only elects (check_upgrade.pl), a replicated database of
-# version 0.2 (check_upgrade_failover.pl), and one that "init" and "join" of version
-# 0.3 have made (check_upgrade_setup.pl).  RELEASES='0.2 0.3' chooses among them.
+# version 0.2 (check_upgrade_failover.pl), and those that "init" and "join" of versions
+# 0.3 and 0.4 have made (check_upgrade_setup.pl).  RELEASES='0.2 0.3' chooses among them.
 #
 # Their source comes from the repository's history, which the copy of the tree
 # that as_test_user.sh works in does not have: it is taken out first.
@@ -15,11 +15,13 @@ declare -A released=(
 	[0.1]=554ca0d4fb1c4ef15b6a3581b9e5dcd48ffdaa6c
 	[0.2]=23b6934c01e7d4e0c39e03bc814068971764c880
 	[0.3]=41a25f117fe22eba1c2c95e69f51c53e8cf73e4c
+	[0.4]=f74d83e13047d9e5e25a5cfde4f61521b2f90056
 )
 declare -A tests=(
 	[0.1]=check_upgrade.pl
 	[0.2]=check_upgrade_failover.pl
 	[0.3]=check_upgrade_setup.pl
+	[0.4]=check_upgrade_setup.pl
 )
 
 # take_released_source VERSION FOLDER

@@ -1,8 +1,9 @@
 # check_upgrade_setup.pl TREE OLD-TREE HOSTS: run by check_upgrade.sh.
 #
-# Two voters and a witness, which "init" and "join" of version 0.3 have set up, are
-# upgraded node by node under a writing client.  If this broke, the new version would
-# lose rows, slots or the stored membership, or could not work beside the old one.
+# Two voters and a witness, which "init" and "join" of version 0.3 or later have set up,
+# are upgraded node by node under a writing client, and taken back.  If this broke, the new
+# version would lose rows, slots, the stored membership or the shared configuration, could
+# not work beside the old one, or would raise other alarms.
 
 use strict;
 use warnings;
@@ -17,10 +18,12 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my ($new_tree, $old_tree, $hosts) = @ARGV;
-my ($new_version) =
-  slurp_file("$new_tree/pg_leader.control") =~ /^default_version = '(.*)'/m;
+my ($new_version, $old_version) =
+  map { slurp_file("$_/pg_leader.control") =~ /^default_version = '(.*)'/m }
+  $new_tree, $old_tree;
+my $shares_config = $old_version ne '0.3';
 my $bindir = $ENV{STAGE_BINDIR} =~ s{^.*/build/stage/}{}r;
-my @nodes  = map { server("from_0_3_node$_") } 0 .. 2;
+my @nodes  = map { server("from_${old_version}_node$_" =~ tr/./_/r) } 0 .. 2;
 my $voters =
 	'dbname=postgres host='
   . join(',', map { $_->host } @nodes[ 0, 1 ])
@@ -64,7 +67,7 @@ sub promises
 }
 
 #
-# Version 0.3
+# The old version
 #
 on_host(
 	0,
@@ -80,7 +83,8 @@ my $membership =
   "SELECT string_agg(node_id || ' ' || role, ', ' ORDER BY node_id) FROM pg_leader_nodes";
 wait_until($_, "SELECT ($membership) = '0 voter, 1 voter, 2 witness'")
   foreach @nodes;
-is(value($_, 'SELECT pg_leader_version()'), '0.3', "node $_ runs version 0.3")
+is(value($_, 'SELECT pg_leader_version()'),
+	$old_version, "node $_ runs version $old_version")
   foreach 0 .. 2;
 my $released = promises(0, $old_tree);
 
@@ -102,7 +106,8 @@ my $writer       = IPC::Run::start(
 	'2>',
 	"$acknowledged.errors");
 
-my $primary = 0;
+my $primary          = 0;
+my $is_extension_old = 1;
 
 # The standby has what was written since this call, and could take over with the slots.
 sub wait_until_healthy
@@ -130,6 +135,7 @@ sub install
 	system_or_bail("$tree/script/dev/stage.sh",   "$hosts/$id");
 	system_or_bail(qw(pg_ctl stop -s -m fast -D), $nodes[$id]->data_dir);
 	halt($nodes[$id]);
+	checks_agree(1, "node $id is down") if $is_extension_old && $shares_config;
 	on_host($id, sub { shift->start });
 	wait_until_healthy();
 	is(value($id, 'SELECT pg_leader_version()'),
@@ -149,12 +155,123 @@ sub switch_over
 	return;
 }
 
+# The pg_leaderctl of that tree, as on the primary's host.
+sub on_primary
+{
+	my ($tree, @arguments) = @_;
+
+	return [
+		"$tree/src/bin/pg_leaderctl", '-D',
+		$nodes[$primary]->data_dir,   @arguments
+	];
+}
+
+#
+# What the nodes share
+#
+my $rules = slurp_file($nodes[0]->data_dir . '/pg_hba.conf');
+my $round = 0;
+
+# Each round changes a setting and adds a rule.  Those of the first round have to stay.
+sub share
+{
+	my ($tree, $about) = @_;
+	my $file = PostgreSQL::Test::Utils::tempdir() . '/rules';
+
+	return if !$shares_config;
+	$round++;
+	append_to_file($file, $rules .= "local all user$round reject\n");
+	command_ok(
+		on_primary(
+			$tree, qw(config set), "work_mem=${round}MB",
+			$round == 1 ? 'temp_buffers=9MB' : ()),
+		"$about shares a setting");
+	command_ok(on_primary($tree, qw(config hba), $file), '... and rules');
+	check_shared('... which both voters have');
+	return;
+}
+
+sub check_shared
+{
+	my ($about) = @_;
+
+	return if !$shares_config;
+	wait_until($_, <<"END") foreach @nodes[ 0, 1 ];
+SELECT current_setting('work_mem') = '${round}MB' AND current_setting('temp_buffers') = '9MB'
+  AND count(*) = $round FROM pg_hba_file_rules WHERE auth_method = 'reject'
+END
+	pass($about);
+	return;
+}
+
+#
+# Monitoring raises the same alarms, until the extension is updated.
+#
+sub status_of_check
+{
+	my ($tree) = @_;
+	my $output;
+
+	IPC::Run::run(on_primary($tree, 'check'), '>&', \$output);
+	return ($? >> 8, $output);
+}
+
+sub checks_agree
+{
+	my ($expected, $about) = @_;
+	my (@old, @new);
+
+	PgLeader::Process::poll(
+		sub {
+			@old = status_of_check($old_tree);
+			@new = status_of_check($new_tree) if $old[0] == $expected;
+			return @new && $new[0] == $expected;
+		});
+	is("$old[0] $new[0]", "$expected $expected", "both checks: $about")
+	  or diag "old: $old[1]new: $new[1]";
+	return;
+}
+
+sub compare_checks
+{
+	my ($libraries) = @_;
+	my $standby = 1 - $primary;
+
+	return if !$shares_config;
+	checks_agree(0, "healthy, with $libraries libraries");
+	foreach my $case (
+		[ 0, 'search_path',             'other' ],
+		[ 1, 'pg_leader.commit_quorum', 'off' ],
+		[ 1, 'max_files_per_process',   500 ])
+	{
+		my ($expected, $name, $value) = @$case;
+
+		value($standby,
+			"ALTER SYSTEM SET $name = '$value'; SELECT pg_reload_conf()");
+		wait_until($nodes[$standby],
+			"SELECT setting = '$value' OR pending_restart FROM pg_settings WHERE name = '$name'"
+		);
+		checks_agree($expected, "a standby has another $name");
+		value($standby, "ALTER SYSTEM RESET $name; SELECT pg_reload_conf()");
+		checks_agree(0, '... no longer') if $expected != 0;
+	}
+	system_or_bail(@{ on_primary($old_tree, 'pause', '-q') });
+	checks_agree(1, 'paused');
+	system_or_bail(@{ on_primary($old_tree, 'resume', '-q') });
+	return;
+}
+
+wait_until_healthy();
+share($old_tree, "version $old_version");
+compare_checks('old');
+
 #
 # Node by node, the primary last.  Each version follows the other.
 #
-wait_until_healthy();
 install(1, $new_tree, $new_version);
-switch_over($new_tree, 'a primary of 0.3 hands over to the new version');
+share($new_tree, 'the new program, at an old primary,');
+switch_over($new_tree, 'an old primary hands over to the new version');
+share($old_tree, 'the old program, at a new primary,');
 install(2, $new_tree, $new_version);
 
 # Version 0.3 shows its proof, which holds for the term.
@@ -174,18 +291,22 @@ sub refusal
 			]))[1];
 }
 
-is(refusal(), '', 'the proof of a node of 0.3 counts');
+is(refusal(), '', 'the proof of a node of 0.3 counts') if $old_version eq '0.3';
 install(0, $new_tree, $new_version);
 is(value($primary, 'SELECT pg_leader_term()'), $term, 'in the same term ...');
-like(refusal(), qr/does not prove/, '... it is void once that is upgraded');
+like(refusal(), qr/does not prove/, '... it is void once that is upgraded')
+  if $old_version eq '0.3';
+check_shared('the upgraded voters have what is shared');
+compare_checks('new');
 
+$is_extension_old = 0;
 value($_, 'ALTER EXTENSION pg_leader UPDATE') foreach $primary, 2;
 wait_until($_,
 	"SELECT extversion = '$new_version' FROM pg_extension WHERE extname = 'pg_leader'"
 ) foreach @nodes;
 is_deeply(
 	[ PgLeaderPromises::broken($released, promises($primary, $new_tree)) ],
-	[], 'all ' . @$released . ' names of 0.3 are kept');
+	[], 'all ' . @$released . " names of $old_version are kept");
 is( value($_, $membership),
 	'0 voter, 1 voter, 2 witness',
 	"node $_ has the membership") foreach 0 .. 2;
@@ -196,17 +317,22 @@ my @on_witness =
   ("$new_tree/src/bin/pg_leaderctl", '-D', $nodes[2]->data_dir);
 command_like(
 	[ @on_witness, 'list' ],
-	qr/id0 .* standby .*upgraded .* primary .*id2 /s,
-	'the nodes of 0.3 are listed');
+	$old_version eq '0.3'
+	? qr/id0 .* standby .*upgraded .* primary .*id2 /s
+	: qr/ standby .*upgraded .* primary .* witness /s,
+	'the nodes are listed');
 command_ok([ @on_witness, @$_ ], "@$_ needs no login")
   foreach ['pause'], ['resume'], [qw(history --verbose)];
-switch_over($old_tree, 'pg_leaderctl of 0.3 works with the new version');
+share($new_tree, 'the new version');
+switch_over($old_tree, 'the old pg_leaderctl works with the new version');
 
 #
 # The way back, and a failover to it
 #
-value($primary, "ALTER EXTENSION pg_leader UPDATE TO '0.3'");
-install(1, $old_tree, '0.3');
+value($primary, "ALTER EXTENSION pg_leader UPDATE TO '$old_version'");
+install(1, $old_tree, $old_version);
+check_shared('the old version reads what the new one has shared');
+share($old_tree, 'after the way back, the old program');
 kill 'STOP', $nodes[0]{_pid};
 kill 'KILL', PgLeader::Process::in_directory($nodes[0]->data_dir);
 $primary = 1;
