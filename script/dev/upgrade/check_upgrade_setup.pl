@@ -22,8 +22,8 @@ my ($new_version, $old_version) =
   map { slurp_file("$_/pg_leader.control") =~ /^default_version = '(.*)'/m }
   $new_tree, $old_tree;
 my $shares_config = $old_version ne '0.3';
-my $bindir = $ENV{STAGE_BINDIR} =~ s{^.*/build/stage/}{}r;
-my @nodes  = map { server("from_${old_version}_node$_" =~ tr/./_/r) } 0 .. 2;
+my $bindir        = $ENV{STAGE_BINDIR} =~ s{^.*/build/stage/}{}r;
+my @nodes = map { server("from_${old_version}_node$_" =~ tr/./_/r) } 0 .. 2;
 my $voters =
 	'dbname=postgres host='
   . join(',', map { $_->host } @nodes[ 0, 1 ])
@@ -135,7 +135,8 @@ sub install
 	system_or_bail("$tree/script/dev/stage.sh",   "$hosts/$id");
 	system_or_bail(qw(pg_ctl stop -s -m fast -D), $nodes[$id]->data_dir);
 	halt($nodes[$id]);
-	checks_agree(1, "node $id is down") if $is_extension_old && $shares_config;
+	checks_agree(1, "node $id is down")
+	  if $is_extension_old && $shares_config;
 	on_host($id, sub { shift->start });
 	wait_until_healthy();
 	is(value($id, 'SELECT pg_leader_version()'),
@@ -183,8 +184,8 @@ sub share
 	append_to_file($file, $rules .= "local all user$round reject\n");
 	command_ok(
 		on_primary(
-			$tree, qw(config set), "work_mem=${round}MB",
-			$round == 1 ? 'temp_buffers=9MB' : ()),
+			$tree,                 qw(config set),
+			"work_mem=${round}MB", $round == 1 ? 'temp_buffers=9MB' : ()),
 		"$about shares a setting");
 	command_ok(on_primary($tree, qw(config hba), $file), '... and rules');
 	check_shared('... which both voters have');
@@ -291,7 +292,8 @@ sub refusal
 			]))[1];
 }
 
-is(refusal(), '', 'the proof of a node of 0.3 counts') if $old_version eq '0.3';
+is(refusal(), '', 'the proof of a node of 0.3 counts')
+  if $old_version eq '0.3';
 install(0, $new_tree, $new_version);
 is(value($primary, 'SELECT pg_leader_term()'), $term, 'in the same term ...');
 like(refusal(), qr/does not prove/, '... it is void once that is upgraded')
