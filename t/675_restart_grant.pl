@@ -24,8 +24,14 @@ sub start_call
 	my $output = '';
 
 	return IPC::Run::start(
-		[ 'psql', '-Xq', '-d', $cluster->node($id)->connstr('postgres'), '-c', $sql ],
-		'<', \undef, '>&', \$output);
+		[
+			'psql', '-Xq', '-d', $cluster->node($id)->connstr('postgres'),
+			'-c',   $sql
+		],
+		'<',
+		\undef,
+		'>&',
+		\$output);
 }
 
 sub watch { return PgLeader::Playbook->start($cluster, []); }
@@ -120,11 +126,16 @@ typed_ok($cluster, 0, [qw(restart --dry-run)], 1,
 $cluster->change('SELECT pg_leader_alter_cluster(min_copies => 1)');
 
 unlike(
-	join('', PgLeader::Playbook->start($cluster, [1], qw(restart --dry-run))->finish->output),
-	qr/unlogged/, 'no warning without unlogged tables');
+	join('',
+		PgLeader::Playbook->start($cluster, [1], qw(restart --dry-run))
+		  ->finish->output),
+	qr/unlogged/,
+	'no warning without unlogged tables');
 $cluster->ask(1, 'CREATE UNLOGGED TABLE scratch (n integer)');
-typed_ok($cluster, 0, [qw(restart --dry-run)], 0,
-	qr/warning: .*empties all unlogged tables/, 'a warning with one');
+typed_ok(
+	$cluster, 0, [qw(restart --dry-run)], 0,
+	qr/warning: .*empties all unlogged tables/,
+	'a warning with one');
 $writer->check('restarts');
 
 # The judge of this file, and of "make check-data", can fail.

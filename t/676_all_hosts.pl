@@ -31,12 +31,14 @@ sub play_ok
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
 	my $name    = join ' ', grep { !ref } @arguments;
 	my $changes = changes();
-	my $play = PgLeader::Playbook->start($cluster, $hosts, @arguments)->finish;
+	my $play =
+	  PgLeader::Playbook->start($cluster, $hosts, @arguments)->finish;
 
 	is( $play->statuses,
 		join(' ', ('0') x @$hosts),
 		"\"$name\" succeeds on all hosts") or diag $play->output;
-	is(changes() - $changes, $expected, "... with $expected changes of primary");
+	is(changes() - $changes,
+		$expected, "... with $expected changes of primary");
 	return $play;
 }
 
@@ -64,7 +66,7 @@ foreach my $arguments (
 	sub { 'switchover' },
 	sub { 'switchover', standby() },
 	sub { 'transfer',   standby() },
-	sub { 'step-down', '-d', $cluster->connstr($cluster->ids) })
+	sub { 'step-down',  '-d', $cluster->connstr($cluster->ids) })
 {
 	$cluster->wait_until_healthy;
 	my $output = play_ok(\@all, 1, $arguments->())->output;
@@ -79,7 +81,7 @@ play_ok(\@all, 0, @$_)
   [qw(alter 2 --name=third)], ['init'], ['store-membership'];
 
 play_ok(\@all, 0, qw(alter third --name=last));
-play_ok([0], 0, qw(alter third --name=last));
+play_ok([0],   0, qw(alter third --name=last));
 is( PgLeader::Playbook->start($cluster, [0], qw(alter other --name=last))
 	  ->finish->statuses,
 	3,
@@ -91,7 +93,7 @@ is($cluster->ask_primary('SELECT count(*) FROM pg_leader_nodes')->[0][0],
 	4, '... and adds one node');
 play_ok(\@all, 0, qw(alter 3 --name=fourth));
 play_ok(\@all, 0, qw(remove fourth));
-play_ok([0], 0, qw(remove fourth));
+play_ok([0],   0, qw(remove fourth));
 
 my $primary = $cluster->wait_for_primary;
 my $play    = play_ok([ $cluster->standbys($primary) ], 0, 'reinit');

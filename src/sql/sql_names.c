@@ -123,8 +123,9 @@ list_changes(const ForeignServer *server, int node_id, char *name)
 					 errmsg("node %d is named \"%s\" already", id, other)));
 	}
 	if (former != NULL && strcmp(former, name) != 0)
-		changes = lappend(changes, makeDefElemExtended(NULL, former_option, (Node *) makeString(pstrdup(former)),
-													   option_of(server, former_option) ? DEFELEM_SET : DEFELEM_ADD, -1));
+		changes = lappend(changes,
+						  makeDefElemExtended(NULL, former_option, (Node *) makeString(pstrdup(former)),
+											  option_of(server, former_option) ? DEFELEM_SET : DEFELEM_ADD, -1));
 	return lappend(changes, change_option(node_id, name, DEFELEM_ADD));
 }
 

@@ -591,7 +591,8 @@ CtlExit
 ctl_commands_add(Ctl *ctl)
 {
 	Outcome		outcome = {.status = CTL_YES,.key = "node_id"};
-	const char *statement = psprintf("SELECT pg_leader_add_node(%s::text, %s::text)", quote(ctl->address), role_to_add(ctl));
+	const char *statement = psprintf("SELECT pg_leader_add_node(%s::text, %s::text)",
+									 quote(ctl->address), role_to_add(ctl));
 	const CtlNode *leader = ask_leader(ctl, statement, was_added, &outcome);
 
 	if (leader)

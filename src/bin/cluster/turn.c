@@ -57,8 +57,9 @@ find_leader(const CtlTurn *turn)
 
 	for (const CtlNode *node = turn->nodes; node < turn->nodes + turn->count; node++)
 	{
-		if (ctl_view_field(node, OWN_LEADER_ID) && (!ctl_view_field(latest, OWN_LEADER_ID) ||
-													ctl_view_number(node, OWN_TERM, 0) > ctl_view_number(latest, OWN_TERM, 0)))
+		if (ctl_view_field(node, OWN_LEADER_ID) &&
+			(!ctl_view_field(latest, OWN_LEADER_ID) ||
+			 ctl_view_number(node, OWN_TERM, 0) > ctl_view_number(latest, OWN_TERM, 0)))
 			latest = node;
 	}
 	return (int) ctl_view_number(latest, OWN_LEADER_ID, -1);
@@ -102,7 +103,7 @@ read_others(CtlTurn *turn, const CtlNode *node, Others *others)
 	pg_free(list);
 }
 
-/* Returns how many servers have answered. */
+/* Tells the servers of this run, and reads what the others have told.  Returns how many have answered. */
 static int
 announce(CtlTurn *turn, int64 limit_us, Others *others)
 {
@@ -228,7 +229,8 @@ ctl_turn_end(CtlTurn *turn)
 	for (int i = 0; i < turn->count; i++)
 		turn->is_asked[i] = turn->nodes[i].state == CTL_ANSWERED;
 	ctl_query_ask_some(&turn->servers, turn->nodes, turn->count, turn->is_asked,
-					   "SELECT set_config('application_name', 'pg_leaderctl', false)", ctl_query_now_us() + ANSWER_LIMIT_US);
+					   "SELECT set_config('application_name', 'pg_leaderctl', false)",
+					   ctl_query_now_us() + ANSWER_LIMIT_US);
 	ctl_query_end(turn->nodes, turn->count);
 	turn->count = 0;
 }

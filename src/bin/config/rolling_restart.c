@@ -159,7 +159,8 @@ find_objection(const Ctl *ctl, const CtlNode *node)
 	if (verdict.is_dispensable || verdict.is_needed_anyway ||
 		(node == primary && count_listed(ctl, "voters") == 1))
 		return NULL;
-	if (count_listed(ctl, "voters") <= membership.min_copies && ctl_survey_lists(ctl, "voters", ctl_survey_node_id(node)))
+	if (count_listed(ctl, "voters") <= membership.min_copies &&
+		ctl_survey_lists(ctl, "voters", ctl_survey_node_id(node)))
 		return "commits would wait for it because of min_copies";
 	return verdict.lack == READINESS_LACKS_MAJORITY ? "the cluster would have no majority" :
 		"too few standbys would confirm commits";
@@ -190,7 +191,9 @@ is_back(const Ctl *ctl, const CtlNode *node, const char *former_start, bool was_
 static char *
 make_json(void)
 {
-	return restarted ? psprintf("{\"done\": %s, \"restarted\": [%s]}\n", is_done ? "true" : "false", restarted->data) : "";
+	if (!restarted)
+		return "";
+	return psprintf("{\"done\": %s, \"restarted\": [%s]}\n", is_done ? "true" : "false", restarted->data);
 }
 
 static void
@@ -203,10 +206,11 @@ print_json(void)
 static void
 prepare_parting(const char *name)
 {
+	const char *detail = name ? psprintf("pg_leaderctl: detail: If %s has begun to restart, it goes on.\n", name) : "";
+
 	parting_json = make_json();
 	parting_message = psprintf("pg_leaderctl: error: interrupted; no further node is restarted\n%s"
-							   "pg_leaderctl: hint: Run the command again; with --pending, it leaves out the nodes that are done.\n",
-							   name ? psprintf("pg_leaderctl: detail: If the restart of %s has begun, it goes on.\n", name) : "");
+							   "pg_leaderctl: hint: Run the command again; --pending leaves out what is done.\n", detail);
 }
 
 /* The program then ends by that signal. */
@@ -249,7 +253,8 @@ await_dispensable(Ctl *ctl, const CtlNode *node)
 static void
 try_start(const Ctl *ctl, const CtlNode *node)
 {
-	const CtlNode *answer = ctl_survey_call(ctl, node, "SELECT pg_leader_restart(true)", ctl_survey_deadline(ctl, RESTART_LIMIT_S));
+	const CtlNode *answer = ctl_survey_call(ctl, node, "SELECT pg_leader_restart(true)",
+											ctl_survey_deadline(ctl, RESTART_LIMIT_S));
 
 	/* Somebody else may be restarting it, and has made the same trial. */
 	if (answer->state != CTL_ANSWERED && (answer->state == CTL_REFUSED || answer->has_timed_out))
@@ -337,14 +342,17 @@ await_return(Ctl *ctl, const CtlNode *node, const char *former_start, bool was_v
 	Pause		pause = {ctl_query_now_us() - ANSWER_DELAY_US};
 
 	ctl_survey_ask(ctl);
-	for (measure_pause(ctl, &pause); pause.is_open || !is_back(ctl, node, former_start, was_voter); measure_pause(ctl, &pause))
+	measure_pause(ctl, &pause);
+	while (pause.is_open || !is_back(ctl, node, former_start, was_voter))
 	{
 		if (has_become_leader(node, was_primary) && strcmp(ctl_view_text(node, "started_at"), former_start) == 0)
 			return false;
 		if (!ask_again(ctl, end_us))
 			ctl_fail(node->state != CTL_ANSWERED ? node->message :
-					 psprintf("Its state is \"%s\".  %s", ctl_view_text(node, "server_state"), ctl_view_text(node, "note")),
+					 psprintf("Its state is \"%s\".  %s",
+							  ctl_view_text(node, "server_state"), ctl_view_text(node, "note")),
 					 "See its server log.  No further node is restarted.", "%s has not returned", name);
+		measure_pause(ctl, &pause);
 	}
 	if (pause.total_us > 0)
 		ctl_say("%s is back; writes stopped for at most %.3f s", name, pause.total_us / 1e6);
@@ -473,7 +481,8 @@ take_over(Ctl *ctl, const bool *is_due)
 	{
 		if (ctl_survey_is_missing(ctl, node) && ctl->node_id < 0)
 			ctl_fail(node->message, "See its server log, and run the command again.",
-					 "%s does not answer, and another run of the command may have restarted it", ctl_survey_name(ctl, node));
+					 "%s does not answer, and another run of the command may have restarted it",
+					 ctl_survey_name(ctl, node));
 		if (ctl_survey_has_data(ctl, node) && has_restarted(node))
 			(void) await_return(ctl, node, "", false, true);
 	}
@@ -495,7 +504,8 @@ ctl_commands_restart(Ctl *ctl)
 	if (signal(SIGINT, handle_interrupt) == SIG_IGN)
 		(void) signal(SIGINT, SIG_IGN);
 	(void) signal(SIGTERM, handle_interrupt);
-	turn = ctl_turn_take(ctl, "restart", (ctl->count + 1) * (ctl_survey_deadline(ctl, RESTART_LIMIT_S) - ctl_query_now_us()), NULL);
+	turn = ctl_turn_take(ctl, "restart",
+						 (ctl->count + 1) * (ctl_survey_deadline(ctl, RESTART_LIMIT_S) - ctl_query_now_us()), NULL);
 	(void) ctl_survey_begin(ctl);
 	await_missing(ctl);
 	if (!ctl_survey_await_verdicts(ctl, ctl_survey_deadline(ctl, SETTLE_LIMIT_S)) && ctl->node_id < 0)

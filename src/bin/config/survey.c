@@ -24,7 +24,8 @@
 " current_setting('pg_leader.failover')::boolean AS has_data, current_setting('is_superuser')::boolean AS is_superuser," \
 " current_setting('pg_leader.priority')::integer AS priority, " CTL_STARTED_AT " AS started_at," \
 " (SELECT system_identifier FROM pg_control_system()), " CTL_CLUSTER_ID " AS cluster_id," \
-" (1000000 * extract(epoch FROM clock_timestamp() - pg_postmaster_start_time()))::bigint AS uptime, s.min_copies, s.leader_id," \
+" (1000000 * extract(epoch FROM clock_timestamp() - pg_postmaster_start_time()))::bigint AS uptime," \
+" s.min_copies, s.leader_id," \
 " (SELECT string_agg(code, ' ') FROM pg_leader_findings) AS findings," \
 " EXISTS (SELECT FROM pg_settings WHERE " CTL_AWAITS_RESTART ") AS is_pending," \
 " (SELECT min(detail) FROM pg_leader_config WHERE state = '" CONFIG_REFUSED "') AS refuses," \

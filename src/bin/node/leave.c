@@ -178,9 +178,10 @@ static bool
 has_ended_elsewhere(const Leave *leave)
 {
 	PGconn	   *own = leave->primary ? ctl_local_connect(leave->local) : NULL;
+	int64		end_us = ctl_query_now_us() + OTHER_HOST_US;
 	bool		has_ended = false;
 
-	for (int64 end_us = ctl_query_now_us() + OTHER_HOST_US; own && !has_ended && ctl_query_now_us() < end_us; ctl_steps_pause())
+	for (; own && !has_ended && ctl_query_now_us() < end_us; ctl_steps_pause())
 	{
 		char	   *problems;
 		CtlPrimary *primary = ctl_primary_find_for_standby(leave->ctl, leave->local, own, &problems);
@@ -216,7 +217,8 @@ demote_others(const Leave *leave, PGconn *leader)
 static void
 end_failover(Leave *leave)
 {
-	PGconn	   *leader = leave->primary ? ctl_primary_connect(leave->local, leave->primary) : connect_to_leader(leave);
+	PGconn	   *leader = leave->primary ? ctl_primary_connect(leave->local, leave->primary) :
+	connect_to_leader(leave);
 	bool		is_demoted;
 
 	if (leader)

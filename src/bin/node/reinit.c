@@ -30,6 +30,8 @@
 " FROM pg_leader_status, pg_leader_nodes AS n JOIN pg_leader_peers AS p USING (node_id)" \
 " WHERE reachable AND NOT n.is_self GROUP BY node_role, quorum, min_copies"
 
+#define GRANT_QUERY "SELECT " CTL_IF_MAY_CALL("pg_leader_prepare_restart()", "pg_leader_prepare_restart()", "")
+
 #define PROGRESS_QUERY \
 "SELECT concat(phase, ': ', pg_size_pretty(backup_streamed), ' of ' || pg_size_pretty(backup_total)) AS progress" \
 " FROM pg_stat_progress_basebackup JOIN pg_stat_activity USING (pid)" \
@@ -86,8 +88,7 @@ await_grant(const CtlLocal *local)
 	char	   *error;
 	PGconn	   *own = ctl_local_is_running(local) ? ctl_local_try_connect(local, "postgres", &error) : NULL;
 
-	if (own && !ctl_sql_try(own, "SELECT " CTL_IF_MAY_CALL("pg_leader_prepare_restart()", "pg_leader_prepare_restart()", ""), NULL) &&
-		PQstatus(own) == CONNECTION_OK)
+	if (own && !ctl_sql_try(own, GRANT_QUERY, NULL) && PQstatus(own) == CONNECTION_OK)
 		ctl_fail(ctl_answer_error(own), "Run the command again when the other nodes are ready, or add --yes.",
 				 "the primary needs this node");
 	PQfinish(own);

@@ -535,7 +535,8 @@ prepare(Switchover *run)
 		fail(run, CTL_NO,
 			 psprintf("node %d is not among the servers that answer", run->successor_id),
 			 failure_of(ctl, run->successor_id),
-			 failure_of(ctl, run->successor_id) ? "Try again when it accepts this login." : "Name the servers of all nodes.");
+			 failure_of(ctl, run->successor_id) ? "Try again when it accepts this login." :
+			 "Name the servers of all nodes.");
 }
 
 static bool
@@ -852,7 +853,8 @@ change_zone(Switchover *run)
 static void
 switch_over(Switchover *run)
 {
-	run->turn = ctl_turn_take(run->ctl, "switchover", deadline(run->ctl, PREPARE_LIMIT_US) - ctl_query_now_us(), is_interrupted);
+	run->turn = ctl_turn_take(run->ctl, "switchover", deadline(run->ctl, PREPARE_LIMIT_US) - ctl_query_now_us(),
+							  is_interrupted);
 	if (run->ctl->zones.head)
 		change_zone(run);
 	else
@@ -919,8 +921,8 @@ tell(const Switchover *run)
 		ctl_message_print("node %d is the primary; writes stopped for at most %s s\n", run->primary.node_id, seconds);
 	else if (run->status == CTL_YES && run->primary.node_id >= 0)
 		ctl_message_print("node %d is already the primary%s\n", run->primary.node_id,
-					 run->ctl->pooler_count == 0 ? "" :
-					 run->ctl->dry_run ? "; PgBouncer would be pointed at it" : "; PgBouncer was pointed at it");
+						  run->ctl->pooler_count == 0 ? "" :
+						  run->ctl->dry_run ? "; PgBouncer would be pointed at it" : "; PgBouncer was pointed at it");
 	else if (run->status == CTL_YES)
 		ctl_message_print("node %d can take over from node %d\n", run->successor_id, run->former.node_id);
 }

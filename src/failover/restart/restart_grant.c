@@ -391,7 +391,8 @@ lead(const PublishedState *published, Lifecycle *life, uint64 now_ns)
 static uint8
 name_holder(const Lifecycle *life)
 {
-	bool		hands_over = life->switchover.goal == SWITCHOVER_RESIGN && life->switchover.verdict != SWITCHOVER_REFUSED;
+	bool		hands_over = life->switchover.goal == SWITCHOVER_RESIGN &&
+	life->switchover.verdict != SWITCHOVER_REFUSED;
 
 	if (hands_over && (!life->grant.is_held || life->grant.is_for_switchover))
 		return RAFT_HOLDER_FIRST + config_node_id;

@@ -38,7 +38,9 @@ decide(uint64 elapsed_ns, bool is_heard)
 static int
 let_both_ask(void **state)
 {
-	GrantNode	node = {.is_member = true,.request = 7,.votes = true,.confirms = true,.objection = RAFT_RESTART_GRANTED};
+	GrantNode	node = {
+		.is_member = true,.request = 7,.votes = true,.confirms = true,.objection = RAFT_RESTART_GRANTED
+	};
 
 	memset(&grant, 0, sizeof(grant));
 	memset(&facts, 0, sizeof(facts));

@@ -74,9 +74,10 @@ sub start
 		pipe my $gate, $run->{opener} or die "could not create a pipe: $!";
 		$run->{harness} = IPC::Run::start(
 			[
-				'sh', '-c', 'read -r go && exec "$@"',
-				'sh', $database->launcher($id),
-				'pg_leaderctl', @own
+				'sh',                      '-c',
+				'read -r go && exec "$@"', 'sh',
+				$database->launcher($id),  'pg_leaderctl',
+				@own
 			],
 			'<', $gate, '>&',
 			$run->{file});
@@ -131,7 +132,8 @@ sub finish
 {
 	my ($self) = @_;
 
-	$self->{database}->wait_for(sub { $self->look; $self->has_ended },
+	$self->{database}->wait_for(
+		sub { $self->look; $self->has_ended },
 		'the end of pg_leaderctl on all hosts');
 	print "# on the host of node $_->{id}: exit status $_->{status}\n",
 	  slurp_file($_->{file})
@@ -199,7 +201,7 @@ sub look
 			$self->{looks}++;
 			$self->{outages}{
 				"node $id was the primary while only $copies of $needed needed voters had its WAL"
-			} = 1
+			  } = 1
 			  if $copies < $needed;
 		}
 	}

@@ -59,10 +59,11 @@ my @bad_values =
 my %faults = (
 	'setting changed'       => sub { _set($_[0], %by_reload) },
 	'setting for a restart' => sub { _set($_[0], %by_restart) },
-	'setting reset'   => \&_reset,
-	'rules changed'   => \&_set_rules,
-	'bad value'       => \&_set_bad_value,
-	'rolling restart' => sub { [ 'restart', $_[0] < 0.4 ? '--pending' : () ] },
+	'setting reset'         => \&_reset,
+	'rules changed'         => \&_set_rules,
+	'bad value'             => \&_set_bad_value,
+	'rolling restart'       =>
+	  sub { [ 'restart', $_[0] < 0.4 ? '--pending' : () ] },
 	'switchover on all hosts' => sub { ['switchover'] });
 $faults{'restart on all hosts'} = $faults{'rolling restart'};
 $faults{'setting on all hosts'} = $faults{'setting changed'};
@@ -183,7 +184,8 @@ sub begin
 	};
 
 	$self->{nemesis}->announce("nodes @$ids: $command->{title}");
-	$command->{play} = PgLeader::Playbook->start($database, $ids, @$arguments);
+	$command->{play} =
+	  PgLeader::Playbook->start($database, $ids, @$arguments);
 	return;
 }
 
@@ -195,7 +197,7 @@ sub has_ended
 	return 0 unless $command->{play}->has_ended;
 	delete $self->{command};
 
-	my $statuses = $command->{play}->statuses;
+	my $statuses      = $command->{play}->statuses;
 	my $has_succeeded = $statuses =~ /(?:^|(?<!signal) )0\b/;
 	my $outcome =
 		$statuses =~ /signal/ ? 'killed'
@@ -235,14 +237,15 @@ sub complete
 	my $restarts = $command->{play}->restarts;
 	$self->{nemesis}
 	  ->report("$command->{title} has restarted the nodes $restarts times")
-	  if $restarts =~ ($command->{title} =~ /switchover/ ? qr/[2-9]|1.*1/ : qr/[2-9]/);
+	  if $restarts =~
+	  ($command->{title} =~ /switchover/ ? qr/[2-9]|1.*1/ : qr/[2-9]/);
 	return;
 }
 
 sub kill_after
 {
 	my ($self, $seconds) = @_;
-	my ($play, $title) = @{ $self->{command} }{qw(play title)};
+	my ($play, $title)   = @{ $self->{command} }{qw(play title)};
 	my $has_ended = PgLeader::Process::within($seconds,
 		sub { $play->look; $self->has_ended });
 
@@ -287,7 +290,8 @@ sub final_differences
 {
 	my ($self) = @_;
 
-	$self->begin('rolling restart', [ $self->{database}->wait_for_primary ], 0);
+	$self->begin('rolling restart',
+		[ $self->{database}->wait_for_primary ], 0);
 	$self->complete;
 	return $self->differences('final');
 }
