@@ -154,7 +154,7 @@ typedef struct SyncReport
 	bool		is_refused;
 	char		problem[SHARED_NOTE_SIZE];
 	Probation	probation;
-	bool		has_expired;	/* the task's probation */
+	bool		is_taken_back;	/* the proposal of the task's probation */
 	StartLogins logins;
 	bool		is_start_judged;
 	bool		must_restart;
@@ -410,10 +410,12 @@ review_probation(const Fetched *fetched, SyncReport *report)
 
 	if (fetched->config.version == version && fetched->expires_at_ns != 0)
 		return;
-	if (fetched->config.version == version || (fetched->config.version == version + 1 && !fetched->is_undoing))
-		config_files_keep();
-	else
+	report->is_taken_back = fetched->config.version != version &&
+		(fetched->config.version != version + 1 || fetched->is_undoing);
+	if (report->is_taken_back)
 		take_back();
+	else
+		config_files_keep();
 	report->probation.end_ns = 0;
 }
 
@@ -537,7 +539,7 @@ run_sync(int socket, const void *argument)
 		report.is_shared = access(SHARED_CONFIG_FILE, F_OK) == 0;
 		if (report.probation.end_ns != 0 && clock_now_ns() >= report.probation.end_ns)
 		{
-			report.has_expired = true;
+			report.is_taken_back = true;
 			report.probation.end_ns = 0;
 		}
 		if (report.probation.end_ns == 0 && config_files_are_on_probation())
@@ -583,10 +585,10 @@ post(FindingCode code, const char *text, const char *detail)
 static void
 take_news_of_probation(const SyncReport *report)
 {
-	if (report->has_expired)
+	if (report->is_taken_back)
 		ereport(WARNING,
 				(errcode(ERRCODE_CONFIG_FILE_ERROR),
-				 errmsg("taking back version %lld of the shared configuration, which has not been confirmed in time",
+				 errmsg("taking back version %lld of the shared configuration, which has not been confirmed",
 						(long long) probation.version)));
 	probation = report->probation;
 }

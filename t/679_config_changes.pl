@@ -188,6 +188,7 @@ $cluster->wait_for(sub { can_log_in($_, '127.0.0.1') }, 'a login')
   foreach $cluster->ids;
 await_version($version + 1);
 unlike(stored('settings'), qr/extra/, 'it expires all the same');
+$cluster->wait_for_log($primary, qr/taking back version $version /, 0);
 
 $version = propose('{"work_mem": "8MB"}', '8 s');
 setting_ok($cluster, work_mem => '8MB', 'a proposal reaches all nodes');
