@@ -116,7 +116,8 @@ remedy_ok(
 	[ '-d', $primary->connstr('postgres') ],
 	qr/vacuumdb/,
 	sub {
-		system_or_bail(split(' ', $_[0]), '-h', $primary->host, '-p', $primary->port);
+		system_or_bail(split(' ', $_[0]),
+			'-h', $primary->host, '-p', $primary->port);
 	});
 wait_until($primary,
 	q{SELECT takes_writes AND coalesce(note, '') NOT LIKE '%wraparound%' FROM pg_leader_status}

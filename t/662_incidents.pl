@@ -14,7 +14,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Cluster->new(conf => "listen_addresses = '*'\n");
-my $hosts = PgLeader::Hosts->new($database);
+my $hosts    = PgLeader::Hosts->new($database);
 $hosts->introduce($database);
 $hosts->enter;
 $database->start_database;
@@ -39,7 +39,8 @@ sub run_on
 	my ($id, $command) = @_;
 	my $node = $database->node($id);
 
-	system_or_bail(split(' ', $command), '-D', $node->data_dir, '-l', $node->logfile);
+	system_or_bail(split(' ', $command),
+		'-D', $node->data_dir, '-l', $node->logfile);
 	$database->note_whether_running($id);
 	return;
 }
@@ -58,7 +59,9 @@ sub run_ctl
 settle();
 $hosts->cut($_, $one, 'tcp') foreach $primary, $other;
 like(
-	causes_ok([ 'check', @all ], 'cannot_stream', $at_risk, 'a blocked TCP port is one finding'),
+	causes_ok(
+		[ 'check', @all ], 'cannot_stream',
+		$at_risk,          'a blocked TCP port is one finding'),
 	qr/Remedy: Open TCP port \d+ (?!.*pg_hba)/,
 	'... whose remedy fits the error');
 remedy_ok('cannot_stream', \@all, qr/Open TCP port/, sub { $hosts->mend });
@@ -69,13 +72,22 @@ remedy_ok('cannot_stream', \@all, qr/Open TCP port/, sub { $hosts->mend });
 settle();
 $hosts->drop($primary, 'udp');
 $database->wait_for(
-	sub { grep { $database->takes_writes($_) } $one, $other }, 'a new primary');
+	sub {
+		grep { $database->takes_writes($_) } $one, $other;
+	},
+	'a new primary');
 like(
-	causes_ok([ $_, @all ], 'udp_blocked', qr/failover/, "$_: a primary that is cut off is one finding"),
+	causes_ok(
+		[ $_, @all ], 'udp_blocked',
+		qr/failover/, "$_: a primary that is cut off is one finding"),
 	qr/^CRITICAL \S+ db$primary: .* it is cut off(?!.*force)/ms,
 	'... which names it, and no force') foreach qw(list check);
-like((ctl('list', '--verbose', @all))[1], qr/\[isolated\]/, '--verbose has the consequences');
-remedy_ok('udp_blocked', \@all, qr/Open UDP port/, sub { $hosts->drop($primary) });
+like((ctl('list', '--verbose', @all))[1],
+	qr/\[isolated\]/, '--verbose has the consequences');
+remedy_ok(
+	'udp_blocked', \@all,
+	qr/Open UDP port/,
+	sub { $hosts->drop($primary) });
 
 #
 # A pause keeps the others from taking over.
@@ -84,10 +96,14 @@ settle();
 run_ctl('pg_leaderctl pause');
 $database->stop('immediate', $primary);
 like(
-	causes_ok([ 'list', @all ], 'paused', $no_writes, 'a pause is why nobody is elected'),
+	causes_ok(
+		[ 'list', @all ], 'paused',
+		$no_writes,       'a pause is why nobody is elected'),
 	qr/no leader: .*paused.*\n  Remedy: Run "pg_leaderctl resume"/,
 	'... and "list" has the command');
-$database->wait_for_log($one, qr/no leader for .*paused, and elects no other than node $primary \(db$primary\)/);
+$database->wait_for_log($one,
+	qr/no leader for .*paused, and elects no other than node $primary \(db$primary\)/
+);
 remedy_ok('paused leader_missing', \@all, qr/resume/, \&run_ctl);
 
 #
@@ -97,7 +113,9 @@ my $lost = $primary;
 $primary = $database->wait_for_primary;
 my ($standby) = grep { $_ != $primary } $one, $other;
 like(
-	causes_ok([ 'check', @all ], 'node_down', $at_risk, 'a node that is down is one finding'),
+	causes_ok(
+		[ 'check', @all ], 'node_down',
+		$at_risk,          'a node that is down is one finding'),
 	qr/join FILE --replace=db$lost"/,
 	'... and is to be replaced if it is lost');
 $database->stop('immediate', $standby);
@@ -105,12 +123,19 @@ like(
 	causes_ok([ $_, @all ], 'leader_missing', $no_writes, "$_: so are two"),
 	qr/db\d and db\d are down(?!.*(?:remove|--replace)).*"pg_leaderctl init --force" on db$primary/s,
 	'... with no command that needs a leader') foreach qw(list check);
-remedy_ok('leader_missing', \@all, qr/\AStart the servers/, sub { run_on($standby, $_[0]) });
 remedy_ok(
-	'node_down too_few_standbys', \@all, qr/\AStart its server/,
+	'leader_missing', \@all,
+	qr/\AStart the servers/,
+	sub { run_on($standby, $_[0]) });
+remedy_ok(
+	'node_down too_few_standbys',
+	\@all,
+	qr/\AStart its server/,
 	sub { run_on($lost, $_[0]) },
 	also => sub {
-		map { @$_ } @{ $database->ask($standby, 'SELECT code FROM pg_leader_findings') };
+		map { @$_ }
+		  @{ $database->ask($standby, 'SELECT code FROM pg_leader_findings')
+		  };
 	});
 
 #
@@ -118,19 +143,35 @@ remedy_ok(
 #
 settle();
 like(
-	causes_ok([ 'list', @all, '-U', 'dba' ], 'not_checked', qr//, 'a role that does not exist is one finding'),
+	causes_ok(
+		[ 'list', @all, '-U', 'dba' ],
+		'not_checked', qr//, 'a role that does not exist is one finding'),
 	qr/role "dba" does not exist.*\n  Remedy: .*sudo.* -U/,
 	'... with a hint');
 
 my $session = $database->open_session($primary);
 my $pid     = $session->query('SELECT pg_backend_pid()')->[0][0];
-$session->query('SELECT count(pg_advisory_lock(n)) FROM generate_series(1, 10000000) AS n');
-causes_ok([ $_, @all ], 'resource_exhausted', qr/takes no writes from new sessions/, "$_: a full lock table")
-  foreach qw(list check);
-remedy_ok('resource_exhausted', \@all, qr/pg_ctl kill/,
-	sub { system_or_bail('sh', '-c', 'PATH=${PATH#*:}; ' . $_[0] =~ s/PID/$pid/r) });
+$session->query(
+	'SELECT count(pg_advisory_lock(n)) FROM generate_series(1, 10000000) AS n'
+);
+causes_ok(
+	[ $_, @all ],
+	'resource_exhausted',
+	qr/takes no writes from new sessions/,
+	"$_: a full lock table") foreach qw(list check);
+remedy_ok(
+	'resource_exhausted',
+	\@all,
+	qr/pg_ctl kill/,
+	sub {
+		system_or_bail('sh', '-c',
+			'PATH=${PATH#*:}; ' . $_[0] =~ s/PID/$pid/r);
+	});
 
 $database->stop('immediate', $database->ids);
-like((ctl('list', @all))[1], qr/takes no writes from this host\.\n\z/, 'no server answers');
+like(
+	(ctl('list', @all))[1],
+	qr/takes no writes from this host\.\n\z/,
+	'no server answers');
 
 done_testing();

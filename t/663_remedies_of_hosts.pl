@@ -13,6 +13,9 @@ use Test::More;
 
 BEGIN { allow_mounts() }
 
+# Each server looks for locales in its data directory, too.
+$ENV{LOCPATH} = '/proc/self/cwd';
+
 my $database = PgLeader::Cluster->new(
 	settings => { stall_timeout => 0, failover_slots => 'on' },
 	conf     => "wal_level = logical\n");
@@ -47,25 +50,42 @@ sub replace
 #
 $database->ask($one, 'ALTER SYSTEM SET pg_leader.commit_quorum = off');
 $database->reload($one);
-remedy_ok('commits_unprotected', $all, qr/ALTER SYSTEM/, sub { run_sql($one, @_) });
+remedy_ok(
+	'commits_unprotected', $all,
+	qr/ALTER SYSTEM/,
+	sub { run_sql($one, @_) });
 
 my $path = file_of($one, 'pg_leader.conf');
-my $text = replace($path, slurp_file($path) =~ s/^shared_preload_libraries.*//mr);
-remedy_ok('parameter_lost configuration_lost', $all, qr/Restore that parameter/,
+my $text =
+  replace($path, slurp_file($path) =~ s/^shared_preload_libraries.*//mr);
+remedy_ok(
+	'parameter_lost configuration_lost',
+	$all,
+	qr/Restore that parameter/,
 	sub { replace($path, $text); run_sql($one, @_) });
 
 $path = $database->node_directory($one) . '/secret';
 $text = replace($path, 'x' x 40);
 $database->reload($one);
-remedy_ok('udp_rejected', $all, qr/the same secret/, sub { replace($path, $text); run_sql($one, @_) });
+remedy_ok(
+	'udp_rejected', $all,
+	qr/the same secret/,
+	sub { replace($path, $text); run_sql($one, @_) });
 
 $database->wait_until_healthy;
 $path = file_of($primary, 'pg_hba.conf');
-$text = replace($path, "host replication pgleader all reject\n" . slurp_file($path));
+$text = replace($path,
+	"host replication pgleader all reject\n" . slurp_file($path));
 $database->reload($primary);
-$database->ask($primary, 'SELECT pg_terminate_backend(pid) FROM pg_stat_replication');
-causes_ok([ 'check', @$all ], 'cannot_stream', qr/takes no writes: commits wait/, 'a rule that rejects the standbys');
-remedy_ok('commits_waiting cannot_stream', $all, qr/pg_hba\.conf/,
+$database->ask($primary,
+	'SELECT pg_terminate_backend(pid) FROM pg_stat_replication');
+causes_ok(
+	[ 'check', @$all ],
+	'cannot_stream',
+	qr/takes no writes: commits wait/,
+	'a rule that rejects the standbys');
+remedy_ok('commits_waiting cannot_stream',
+	$all, qr/pg_hba\.conf/,
 	sub { replace($path, $text); run_sql($primary, @_) });
 
 #
@@ -73,13 +93,27 @@ remedy_ok('commits_waiting cannot_stream', $all, qr/pg_hba\.conf/,
 #
 $database->wait_until_healthy;
 $database->ask($one, $_)
-  foreach q{ALTER SYSTEM SET listen_addresses = ''}, 'ALTER SYSTEM SET wal_level = replica';
+  foreach q{ALTER SYSTEM SET listen_addresses = ''},
+  'ALTER SYSTEM SET wal_level = replica';
 $database->restart($one);
-remedy_ok('not_listening', $all, qr/listen_addresses/,
-		sub { $database->ask($one, 'ALTER SYSTEM RESET listen_addresses'); $database->restart($one) });
-$database->ask($primary, q{SELECT pg_create_logical_replication_slot('feed', 'pgoutput')});
-remedy_ok('slot_not_copied', $all, qr/Remove the cause/,
-	sub { $database->ask($one, 'ALTER SYSTEM RESET wal_level'); $database->restart($one) });
+remedy_ok(
+	'not_listening',
+	$all,
+	qr/listen_addresses/,
+	sub {
+		$database->ask($one, 'ALTER SYSTEM RESET listen_addresses');
+		$database->restart($one);
+	});
+$database->ask($primary,
+	q{SELECT pg_create_logical_replication_slot('feed', 'pgoutput')});
+remedy_ok(
+	'slot_not_copied',
+	$all,
+	qr/Remove the cause/,
+	sub {
+		$database->ask($one, 'ALTER SYSTEM RESET wal_level');
+		$database->restart($one);
+	});
 $database->ask($primary, q{SELECT pg_drop_replication_slot('feed')});
 
 #
@@ -87,22 +121,34 @@ $database->ask($primary, q{SELECT pg_drop_replication_slot('feed')});
 #
 sub install_locale
 {
-	return system_or_bail('cp', '-r', '/usr/lib/locale/C.utf8', file_of($_[0], 'locale'));
+	return system_or_bail('cp', '-r', '/usr/lib/locale/C.utf8',
+		file_of($_[0], 'own_locale'));
 }
 
 append_to_file(file_of($_, 'extra'), 'code') foreach $primary, $other;
-install_locale($_) foreach $primary, $other;
+install_locale($_)                           foreach $primary, $other;
 $database->ask($primary, <<'END');
 CREATE FUNCTION handler() RETURNS language_handler LANGUAGE c AS 'plpgsql', 'plpgsql_call_handler';
 UPDATE pg_proc SET probin = './extra' WHERE proname = 'handler';
 CREATE COLLATION own (locale = 'C');
-UPDATE pg_collation SET collctype = '/proc/self/cwd/locale' WHERE collname = 'own';
+UPDATE pg_collation SET collctype = 'own_locale' WHERE collname = 'own';
 CREATE COLLATION outdated (provider = icu, locale = 'de', version = '1')
 END
-remedy_ok('library_missing', $all, qr/Install the package/, sub { append_to_file(file_of($one, 'extra'), 'code') });
-remedy_ok('locale_missing',  $all, qr/Install that locale/, sub { install_locale($one) });
-remedy_ok('collation_version', $all, qr/refresh the collation version/,
-	sub { $database->ask($primary, 'ALTER COLLATION outdated REFRESH VERSION') });
+remedy_ok(
+	'library_missing', $all,
+	qr/Install the package/,
+	sub { append_to_file(file_of($one, 'extra'), 'code') });
+remedy_ok(
+	'locale_missing', $all,
+	qr/Install that locale/,
+	sub { install_locale($one) });
+remedy_ok(
+	'collation_version',
+	$all,
+	qr/refresh the collation version/,
+	sub {
+		$database->ask($primary, 'ALTER COLLATION outdated REFRESH VERSION');
+	});
 
 #
 # Disks
@@ -110,24 +156,39 @@ remedy_ok('collation_version', $all, qr/refresh the collation version/,
 my @disks = map { PostgreSQL::Test::Utils::tempdir() } $database->ids;
 foreach my $id ($database->ids)
 {
-	system_or_bail(qw(mount -t tmpfs -o), 'size=20m,mode=700', 'none', $disks[$id]);
-	symlink $disks[$id], file_of($id, 'volume') or die "could not create a link: $!";
+	system_or_bail(qw(mount -t tmpfs -o),
+		'size=20m,mode=700', 'none', $disks[$id]);
+	symlink $disks[$id], file_of($id, 'volume')
+	  or die "could not create a link: $!";
 }
-$database->ask($primary, q{CREATE TABLESPACE small LOCATION '/proc/self/cwd/volume'});
+$database->ask($primary,
+	q{CREATE TABLESPACE small LOCATION '/proc/self/cwd/volume'});
 $database->wait_for_standbys($primary);
 
-rename file_of($one, 'volume'), file_of($one, 'aside') or die "could not rename: $!";
-remedy_ok('tablespace_unusable', $all, qr/Mount its volume/,
-	sub { rename file_of($one, 'aside'), file_of($one, 'volume') or die "could not rename: $!" });
+rename file_of($one, 'volume'), file_of($one, 'aside')
+  or die "could not rename: $!";
+remedy_ok(
+	'tablespace_unusable',
+	$all,
+	qr/Mount its volume/,
+	sub {
+		rename file_of($one, 'aside'), file_of($one, 'volume')
+		  or die "could not rename: $!";
+	});
 
 system "cat /dev/zero >'$disks[$one]/filler' 2>/dev/null";
-remedy_ok('disk_full', $all, qr/Free space/, sub { unlink "$disks[$one]/filler" });
+remedy_ok('disk_full', $all, qr/Free space/,
+	sub { unlink "$disks[$one]/filler" });
 
 my $session = $database->open_session($primary,
-	'SET temp_tablespaces = small; SET temp_buffers = 100;'
-	  . ' CREATE TEMPORARY TABLE own AS SELECT repeat(n::text, 100) FROM generate_series(1, 10000) AS n');
+		'SET temp_tablespaces = small; SET temp_buffers = 100;'
+	  . ' CREATE TEMPORARY TABLE own AS SELECT repeat(n::text, 100) FROM generate_series(1, 10000) AS n'
+);
 system "cat /dev/zero >'$disks[$primary]/filler' 2>/dev/null";
-remedy_ok('disk_filled_by_sessions', $all, qr/End the sessions/, sub { $session->close });
+remedy_ok(
+	'disk_filled_by_sessions', $all,
+	qr/End the sessions/,
+	sub { $session->close });
 
 $database->stop('immediate', $database->ids);
 system_or_bail('umount', '--lazy', $_) foreach @disks;

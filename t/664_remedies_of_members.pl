@@ -30,13 +30,16 @@ sub run_ctl
 
 sub own_codes
 {
-	return map { @$_ } @{ $cluster->ask($primary, 'SELECT code FROM pg_leader_findings') };
+	return
+	  map { @$_ }
+	  @{ $cluster->ask($primary, 'SELECT code FROM pg_leader_findings') };
 }
 
 run_ctl(map { "pg_leaderctl alter $_ --role=replica" } $one, $other);
 remedy_ok('one_copy', $all, qr/--role=voter/, \&run_ctl);
 
-run_ctl('pg_leaderctl min-copies 2', "pg_leaderctl alter $other --role=replica");
+run_ctl('pg_leaderctl min-copies 2',
+	"pg_leaderctl alter $other --role=replica");
 remedy_ok('too_few_nodes', $all, qr/third node.*--role=voter/, \&run_ctl);
 
 $cluster->stop('immediate', $cluster->ids);
@@ -54,18 +57,29 @@ sub pg_ctl_on
 	my ($target, $id, $command) = @_;
 	my $node = $target->node($id);
 
-	system_or_bail(split(' ', $command), '-D', $node->data_dir, '-l', $node->logfile);
+	system_or_bail(split(' ', $command),
+		'-D', $node->data_dir, '-l', $node->logfile);
 	$target->note_whether_running($id);
 	return;
 }
 
 $cluster->stop('immediate', $one);
-$cluster->wait_for(sub { grep { $_ eq 'only_voter' } own_codes() }, 'a suspension');
+$cluster->wait_for(
+	sub {
+		grep { $_ eq 'only_voter' } own_codes();
+	},
+	'a suspension');
 run_ctl('pg_leaderctl min-copies 2');
-causes_ok([ 'list', @$all ], 'node_down', qr/takes no writes: commits wait/, 'commits wait for a voter that is down');
+causes_ok(
+	[ 'list', @$all ],
+	'node_down',
+	qr/takes no writes: commits wait/,
+	'commits wait for a voter that is down');
 remedy_ok('too_few_voters', $all, qr/min-copies 1/, \&run_ctl, own => 1);
 remedy_ok(
-	'node_down only_voter one_copy', $all, qr/\AStart its server/,
+	'node_down only_voter one_copy',
+	$all,
+	qr/\AStart its server/,
 	sub { pg_ctl_on($cluster, $one, $_[0]) },
 	also => \&own_codes);
 
@@ -81,7 +95,8 @@ remedy_ok(
 	qr/init --force/,
 	sub {
 		my (undef, @words) = split ' ', $_[1];
-		is(($cluster->try_set_up($one, @words, '--yes'))[0], 0, "$_[1] works");
+		is(($cluster->try_set_up($one, @words, '--yes'))[0], 0,
+			"$_[1] works");
 	});
 $cluster->start(2);
 remedy_ok(
@@ -89,8 +104,11 @@ remedy_ok(
 	[ '-t', 20, '-d', $cluster->connstr(2) ],
 	qr/pg_leaderctl join/,
 	sub {
-		is(($cluster->try_set_up(2, 'join', $cluster->join_file($one), '--role=witness'))[0],
-			0, 'join works');
+		is( (   $cluster->try_set_up(
+					2, 'join', $cluster->join_file($one),
+					'--role=witness'))[0],
+			0,
+			'join works');
 	});
 $cluster->stop('immediate', $one, 2);
 
@@ -109,14 +127,18 @@ $original->separate_databases;
 $original->start_all;
 $original->wait_for_leader;
 $all = [ '-t', 20, '-d', $original->connstr($original->ids) ];
-remedy_ok('no_successor', $all, qr/ALTER SYSTEM/, sub { $original->ask(1, $_) foreach @_ });
+remedy_ok(
+	'no_successor', $all,
+	qr/ALTER SYSTEM/,
+	sub { $original->ask(1, $_) foreach @_ });
 
 my @servers = ((map { $original->node($_) } $original->ids), $copy->node(0));
 $copy->start(0);
 remedy_ok(
 	'node_id_shared several_primaries',
 	[
-		'-t', 20, '-d', 'postgres',
+		'-t', 20,
+		'-d', 'postgres',
 		'-h', join(',', map { $_->host } @servers),
 		'-p', join(',', map { $_->port } @servers)
 	],

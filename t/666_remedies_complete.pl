@@ -11,15 +11,18 @@ my $top   = "$FindBin::RealBin/..";
 my $list  = slurp_file("$top/src/common/finding_list.h");
 my $page  = slurp_file("$top/docs/reference/findings.md");
 my %cases = map { $_ => 1 } map { split ' ' }
-  map { slurp_file($_) =~ /^\s*remedy_ok\(\s*'([\w ]+)'/mg } glob "$top/t/*.pl";
+  map { slurp_file($_) =~ /^\s*remedy_ok\(\s*'([\w ]+)'/mg }
+  glob "$top/t/*.pl";
 
 # "check" makes the last two critical by the state of the cluster.
-my @critical = ($list =~ /^FINDING\(\w+, "(\w+)", "\w+", SEVERITY_CRITICAL/mg,
+my @critical = (
+	$list =~ /^FINDING\(\w+, "(\w+)", "\w+", SEVERITY_CRITICAL/mg,
 	'node_down', 'cluster_given_up');
 cmp_ok(scalar @critical, '>', 20, 'the critical findings are found');
 ok($cases{$_}, "$_ has a call of remedy_ok()") foreach @critical;
 
-is_deeply([ grep { $page !~ /<a id="$_">/ } $list =~ /^FINDING\(\w+, "(\w+)"/mg ],
+is_deeply(
+	[ grep { $page !~ /<a id="$_">/ } $list =~ /^FINDING\(\w+, "(\w+)"/mg ],
 	[], 'each code has an anchor in the manual');
 
 done_testing();

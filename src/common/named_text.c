@@ -59,8 +59,8 @@ name_at(const char *text, const NodeNames *names)
 {
 	long		id = strtol(text, NULL, 10);
 
-	return id < RAFT_MAX_NODES && memchr(names->of[id], '\0', sizeof(names->of[id])) && node_name_is_valid(names->of[id]) ?
-		names->of[id] : NULL;
+	return id < RAFT_MAX_NODES && memchr(names->of[id], '\0', sizeof(names->of[id])) &&
+		node_name_is_valid(names->of[id]) ? names->of[id] : NULL;
 }
 
 /* Appends the node whose ID is at "place", and returns where the text goes on. */

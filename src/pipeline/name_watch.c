@@ -62,7 +62,8 @@ ask_primary(const NameSource *source)
 		.deadline_ns = clock_now_ns() + ANSWER_LIMIT_NS,
 		.timeout_error = "the server did not answer in time"
 	};
-	const char *lines = client_log_in(&client) && client_ask(&client, NAMES_QUERY) ? pstrdup(client_value(&client, 0)) : NULL;
+	const char *lines = client_log_in(&client) && client_ask(&client, NAMES_QUERY) ?
+	pstrdup(client_value(&client, 0)) : NULL;
 
 	(void) client_close(&client);
 	return lines;

@@ -122,7 +122,8 @@ data_problem(const AvailabilityFacts *facts, const RaftPeerView *peer)
 
 	/* A primary that was killed has had no time to report anything else. */
 	if (peer->data_state != RAFT_DATA_UNKNOWN &&
-		clock_elapsed_ns(peer->last_heard_ns, facts->now_ns) > RAFT_FRESH_HEARTBEATS * facts->view->timings.heartbeat_interval_ns)
+		clock_elapsed_ns(peer->last_heard_ns, facts->now_ns) >
+		RAFT_FRESH_HEARTBEATS * facts->view->timings.heartbeat_interval_ns)
 		return psprintf("was the primary when it was last heard, %s ago", diagnosis_duration(peer->last_heard_ns, facts->now_ns));
 	if (peer->data_state != RAFT_DATA_UNKNOWN)
 		return "still runs as a primary";
@@ -430,7 +431,7 @@ availability_readiness(const AvailabilityFacts *facts)
 }
 
 void
-availability_verdicts(const AvailabilityFacts *facts, Verdict *verdicts)
+availability_verdicts(const AvailabilityFacts *facts, Verdict * verdicts)
 {
 	Standbys	standbys;
 

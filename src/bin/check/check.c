@@ -269,7 +269,10 @@ check_node(CtlCheck *check, int id)
 
 /* --- one finding for a node that is down ---------------------------------- */
 
-/* The user may have named it by another address, but if only one server and one node are missing, they belong together. */
+/*
+ * The user may have named it by another address, but if only one server and one node are
+ * missing, they belong together.
+ */
 int
 ctl_check_guess_node(const CtlCheck *check, int server)
 {

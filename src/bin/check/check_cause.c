@@ -128,8 +128,8 @@ depth_of(const CtlFinding *finding)
 	const Finding *record = &finding->record;
 
 	/* A cluster that is too small as it was planned has a remedy of its own. */
-	if (depths[record->code] == DEPTH_CLUSTER && record->code != FINDING_TOO_FEW_VOTERS && finding->server == CTL_NONE &&
-		record->remedy != finding_kinds[record->code].remedy)
+	if (depths[record->code] == DEPTH_CLUSTER && record->code != FINDING_TOO_FEW_VOTERS &&
+		finding->server == CTL_NONE && record->remedy != finding_kinds[record->code].remedy)
 		return DEPTH_NONE;
 	return record->severity == SEVERITY_NOTICE ? DEPTH_NONE : depths[record->code];
 }
@@ -205,10 +205,18 @@ is_twin(const CtlFinding *cause, const CtlFinding *finding)
 {
 	for (size_t i = 0; i < lengthof(twins); i++)
 	{
-		if (cause->record.code == twins[i][0] && finding->record.code == twins[i][1] && cause->server == finding->server)
+		if (cause->record.code == twins[i][0] && finding->record.code == twins[i][1] &&
+			cause->server == finding->server)
 			return true;
 	}
 	return false;
+}
+
+/* Why its server has let this client not log in; LOGIN_FAILURE_NONE if it has. */
+static LoginFailure
+failure_of(const CtlCheck *check, const CtlFinding *finding)
+{
+	return finding->server != CTL_NONE ? check->servers[finding->server].failure : LOGIN_FAILURE_NONE;
 }
 
 /* Is it the same trouble, as seen from another node? */
@@ -216,21 +224,22 @@ static bool
 is_echo(const CtlCheck *check, const CtlFinding *first, const CtlFinding *finding)
 {
 	Depth		depth = depth_of(finding);
+	int			place = place_of(check, finding);
+	int			other_end = other_end_of(finding);
+	bool		is_same_kind = first->record.code == finding->record.code;
 
-	if (first->record.code == FINDING_NOT_CHECKED && finding->record.code == FINDING_NOT_CHECKED)
-		return first->server != CTL_NONE && finding->server != CTL_NONE && check->servers[first->server].is_unreachable &&
-			check->servers[finding->server].is_unreachable && LOGIN_FAILURE_IS_LASTING(check->servers[first->server].failure) &&
-			check->servers[first->server].failure == check->servers[finding->server].failure;
+	if (is_same_kind && finding->record.code == FINDING_NOT_CHECKED)
+		return LOGIN_FAILURE_IS_LASTING(failure_of(check, first)) &&
+			failure_of(check, first) == failure_of(check, finding);
 	if (depth != depth_of(first))
 		return false;
 	if (depth == DEPTH_DATAGRAMS)
-		return first->record.code == finding->record.code &&
-			(involves(check, first, place_of(check, finding)) || involves(check, first, other_end_of(finding)));
+		return is_same_kind && (involves(check, first, place) || involves(check, first, other_end));
 	if (depth == DEPTH_TRIAL || depth == DEPTH_LOGIN)
-		return is_same(other_end_of(first), other_end_of(finding)) ||
-			(is_same(place_of(check, first), other_end_of(finding)) && is_same(other_end_of(first), place_of(check, finding))) ||
-			(first->record.code == finding->record.code && is_same(place_of(check, first), place_of(check, finding)));
-	return depth >= DEPTH_WAIT && depth <= DEPTH_REPORTED && is_same(subject_of(check, first), subject_of(check, finding));
+		return is_same(other_end_of(first), other_end) || (is_same_kind && is_same(place_of(check, first), place)) ||
+			(involves(check, first, place) && involves(check, first, other_end));
+	return depth >= DEPTH_WAIT && depth <= DEPTH_REPORTED &&
+		is_same(subject_of(check, first), subject_of(check, finding));
 }
 
 static bool
@@ -248,13 +257,17 @@ follows_from(const CtlCheck *check, const CtlFinding *finding, const CtlFinding 
 	if (depth <= DEPTH_FAULT || depth_of(cause) == DEPTH_NONE || depth_of(cause) >= Min(depth, DEPTH_CLUSTER))
 		return false;
 	if (depth == DEPTH_LEADER || depth == DEPTH_CLUSTER)
-		return !ctl_check_is_replica(check, subject_of(check, cause)) && (depth == DEPTH_CLUSTER || depth_of(cause) < DEPTH_WAIT);
+		return !ctl_check_is_replica(check, subject_of(check, cause)) &&
+			(depth == DEPTH_CLUSTER || depth_of(cause) < DEPTH_WAIT);
 
 	/* An error of a connection tells more than that a node is not ready. */
 	if (finding->record.code == FINDING_NOT_CHECKED && depth_of(cause) > DEPTH_TRIAL)
 		return false;
 
-	/* A full disk, say, keeps no datagram from arriving, and no login from working. */
+	/*
+	 * A full disk, say, keeps no datagram from arriving, and no login from
+	 * working.
+	 */
 	if (depth <= DEPTH_LOGIN && depth_of(cause) == DEPTH_FAULT && cause->record.code != FINDING_TICKER_DOWN &&
 		cause->record.code != FINDING_ADDRESS_UNUSABLE && cause->record.code != FINDING_SHUTTING_DOWN &&
 		cause->record.code != FINDING_RESOURCE_EXHAUSTED && cause->record.code != FINDING_NODE_ID_SHARED)
@@ -265,10 +278,11 @@ follows_from(const CtlCheck *check, const CtlFinding *finding, const CtlFinding 
 		return involves(check, cause, place_of(check, finding)) &&
 			(other_end_of(finding) == CTL_NONE || involves(check, cause, other_end_of(finding)));
 	return involves(check, cause, subject_of(check, finding)) ||
-		(depth <= DEPTH_LOGIN && (involves(check, cause, other_end_of(finding)) || involves(check, cause, place_of(check, finding))));
+		(depth <= DEPTH_LOGIN &&
+		 (involves(check, cause, other_end_of(finding)) || involves(check, cause, place_of(check, finding))));
 }
 
-/* The findings of a depth are attached before those of the next, and each to the deepest lying cause. */
+/* The findings of a depth are attached before those of the next, each to the cause of the least depth. */
 static void
 attach_consequences(CtlCheck *check)
 {
@@ -458,7 +472,8 @@ attach_to_outage(CtlCheck *check, CtlFinding *cause)
 	{
 		Depth		depth = depths[finding->record.code];
 
-		if (finding->record.code == FINDING_NOT_CHECKED ? is_silence(check, finding) || finding->record.node_id != CTL_NONE :
+		if (finding->record.code == FINDING_NOT_CHECKED ?
+			is_silence(check, finding) || finding->record.node_id != CTL_NONE :
 			finding->record.code == FINDING_PAUSED || depth == DEPTH_DOWN || depth >= DEPTH_LOGIN)
 			attach(check, finding, cause);
 	}
@@ -495,12 +510,17 @@ judge_writes(const CtlCheck *check)
 	if (!check->has_failover)
 		return CTL_WRITES_TAKEN;
 
-	/* Nodes that answer neither here nor to the others may be the other side of a partition. */
-	if (is_gone || find_first(check, FINDING_LEADER_MISSING) || (leader == CTL_NONE && find_first(check, FINDING_CLUSTER_GIVEN_UP)))
+	/*
+	 * Nodes that answer neither here nor to the others may be the other side
+	 * of a partition.
+	 */
+	if (is_gone || find_first(check, FINDING_LEADER_MISSING) ||
+		(leader == CTL_NONE && find_first(check, FINDING_CLUSTER_GIVEN_UP)))
 	{
 		for (int server = 0; server < check->ctl->count; server++)
 		{
-			if (check->servers[server].is_unreachable && check->servers[server].failure != LOGIN_FAILURE_NOT_LISTENING &&
+			if (check->servers[server].is_unreachable &&
+				check->servers[server].failure != LOGIN_FAILURE_NOT_LISTENING &&
 				count_up(check, RAFT_NODE_WITNESS) < membership_majority(&check->membership).needed)
 				return CTL_WRITES_REFUSED_HERE;
 		}
@@ -513,7 +533,8 @@ judge_writes(const CtlCheck *check)
 		return CTL_WRITES_WAIT;
 	for (int i = 0; i < check->finding_count; i++)
 	{
-		if (check->findings[i].record.code == FINDING_RESOURCE_EXHAUSTED && is_same(subject_of(check, &check->findings[i]), leader))
+		if (check->findings[i].record.code == FINDING_RESOURCE_EXHAUSTED &&
+			is_same(subject_of(check, &check->findings[i]), leader))
 			return CTL_WRITES_NO_SESSION;
 	}
 	return CTL_WRITES_TAKEN;

@@ -52,7 +52,10 @@ ctl_check_append(CtlCheck *check, int server, Finding record)
 	int			place = check->finding_count++;
 
 	check->findings = pg_realloc(check->findings, check->finding_count * sizeof(CtlFinding));
-	check->findings[place] = (CtlFinding) {.record = record,.server = server,.cause = CTL_NONE};
+	check->findings[place] = (CtlFinding)
+	{
+		.record = record,.server = server,.cause = CTL_NONE
+	};
 	return &check->findings[place].record;
 }
 
@@ -123,7 +126,10 @@ ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 	finding->detail = ctl_check_text(check, "%s", node->message);
 	finding->check = name;
 
-	/* Such a server cannot be asked for its own finding, so the cause is not certain. */
+	/*
+	 * Such a server cannot be asked for its own finding, so the cause is not
+	 * certain.
+	 */
 	if (node->state == CTL_UNREACHABLE && node->failure == LOGIN_FAILURE_EXHAUSTED)
 	{
 		finding->code = FINDING_RESOURCE_EXHAUSTED;

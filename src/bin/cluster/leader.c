@@ -174,7 +174,7 @@ print_is_leader(const Ctl *ctl, const CtlSummary *summary, CtlExit status)
 {
 	if (status == CTL_YES && summary->leadership == CTL_LEADERSHIP_HELD)
 		ctl_message_print("%s: node %d leads, in term " INT64_FORMAT "\n",
-			   summary->leader->server->name, summary->leader_id, summary->term);
+						  summary->leader->server->name, summary->leader_id, summary->term);
 	else if (status == CTL_YES)
 	{
 		char	   *sentence = ctl_print_leader_text(summary);
@@ -186,7 +186,7 @@ print_is_leader(const Ctl *ctl, const CtlSummary *summary, CtlExit status)
 		ctl_message_print("node %d does not lead\n", ctl->node_id);
 	else if (status == CTL_NO && ctl->count == 1)
 		ctl_message_print("%s: node %s does not lead\n", ctl->nodes[0].server->name,
-			   ctl_view_field(&ctl->nodes[0], CTL_STATUS_NODE_ID));
+						  ctl_view_field(&ctl->nodes[0], CTL_STATUS_NODE_ID));
 	else if (status == CTL_NO)
 		printf("none of %d servers leads\n", ctl->count);
 }

@@ -15,7 +15,8 @@
 static NodeNames names;
 
 static char *format_named(const char *format, va_list arguments) pg_attribute_printf(1, 0);
-static void log_plainly(enum pg_log_level level, enum pg_log_part part, const char *format,...) pg_attribute_printf(3, 4);
+static void log_plainly(enum pg_log_level level, enum pg_log_part part, const char *format,...)
+			pg_attribute_printf(3, 4);
 
 void
 ctl_message_set_name(int node_id, const char *name)

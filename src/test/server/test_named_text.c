@@ -20,7 +20,10 @@ static const NodeNames names = {{"anna", "bert", "", "a\nb"}};
 static void
 test_names(void **state)
 {
-	/* The text, with names beside the IDs, and with names alone; NULL: unchanged. */
+	/*
+	 * The text, with names beside the IDs, and with names alone; NULL:
+	 * unchanged.
+	 */
 	static const char *const cases[][3] = {
 		{"node 0 hears node 1", "node 0 (anna) hears node 1 (bert)", "anna hears bert"},
 		{"Node 1 follows leader 0.", "Node 1 (bert) follows leader 0 (anna).", "bert follows leader anna."},

@@ -31,9 +31,10 @@ use Time::Local qw(timegm);
 
 my $log_line =
   qr/^(\d+)-(\d+)-(\d+) (\d+):(\d+):(\d+)(\.\d+) UTC \[\d+\] LOG:  /;
-my $change = qr/server state of node \d+ (?:\(\S+\) )?changes from "[^"]+" to "([^"]+)"/;
-my $crash  = qr/terminating any other active server processes/;
-my $ready  = qr/database system is ready to accept connections/;
+my $change =
+  qr/server state of node \d+ (?:\(\S+\) )?changes from "[^"]+" to "([^"]+)"/;
+my $crash = qr/terminating any other active server processes/;
+my $ready = qr/database system is ready to accept connections/;
 
 =head1 METHODS
 

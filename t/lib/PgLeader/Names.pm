@@ -27,7 +27,8 @@ sub unnamed
 {
 	my ($text) = @_;
 
-	return defined $text ? $text =~ s/(?<=\d) \(\Q$host\E(?:-\d+)?\)//gr : undef;
+	return
+	  defined $text ? $text =~ s/(?<=\d) \(\Q$host\E(?:-\d+)?\)//gr : undef;
 }
 
 package PgLeader::Names::Session;

@@ -42,7 +42,9 @@ sub remedy_ok
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
 
 	my $count_present = sub {
-		@findings = @{ decode_json((ctl('check', '--json', @$arguments))[1])->{findings} };
+		@findings =
+		  @{ decode_json((ctl('check', '--json', @$arguments))[1])->{findings}
+		  };
 		my %is_present = map { $_ => 1 } (map { $_->{code} } @findings),
 		  $options{also} ? $options{also}->() : ();
 		return scalar grep { $is_present{$_} } @codes;
@@ -54,11 +56,13 @@ sub remedy_ok
 			my ($first) = grep { $_->{code} eq $codes[0] } @findings;
 			my $cause = $options{own} ? undef : $first->{follows_from};
 
-			($first) = grep { $_->{code} eq $cause && !$_->{follows_from} } @findings
+			($first) =
+			  grep { $_->{code} eq $cause && !$_->{follows_from} } @findings
 			  if $cause;
 			return ($remedy = $first->{remedy}) =~ $pattern;
 		})
-	  or die "waited in vain for $codes, with a remedy like $pattern: ", explain \@findings;
+	  or die "waited in vain for $codes, with a remedy like $pattern: ",
+	  explain \@findings;
 
 	$action->($remedy =~ /"(.*?)"/g);
 	ok(PgLeader::Process::poll(sub { $count_present->() == 0 }),
@@ -85,7 +89,9 @@ sub causes_ok
 	ok( PgLeader::Process::poll(
 			sub {
 				$text = (ctl(@$arguments))[1] =~ s/\n  (?!Remedy)/ /gr;
-				return join(' ', $text =~ /^(?:CRITICAL|WARNING|UNKNOWN) .* \[(\w+)\]$/mg) eq $codes
+				return join(' ',
+					$text =~ /^(?:CRITICAL|WARNING|UNKNOWN) .* \[(\w+)\]$/mg)
+				  eq $codes
 				  && (split /\n/, $text)[-1] =~ $last_line;
 			}),
 		$name) or diag $text;

@@ -151,7 +151,8 @@ sub server_log
 	my ($server) = @_;
 	my $own = $server->data_dir . '.pg_leader/server.log';
 
-	return join '', map { unnamed(slurp_file($_)) } grep { -e } $server->logfile, $own;
+	return join '',
+	  map { unnamed(slurp_file($_)) } grep { -e } $server->logfile, $own;
 }
 
 sub halt
