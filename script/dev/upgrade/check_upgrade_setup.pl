@@ -22,7 +22,10 @@ my ($new_version, $old_version) =
   map { slurp_file("$_/pg_leader.control") =~ /^default_version = '(.*)'/m }
   $new_tree, $old_tree;
 my $shares_config = $old_version ne '0.3';
-my $bindir        = $ENV{STAGE_BINDIR} =~ s{^.*/build/stage/}{}r;
+
+# "check" warns of these slots, as nobody reads them, so its exit status would tell nothing.
+my $has_slots = !$shares_config;
+my $bindir    = $ENV{STAGE_BINDIR} =~ s{^.*/build/stage/}{}r;
 my @nodes = map { server("from_${old_version}_node$_" =~ tr/./_/r) } 0 .. 2;
 my $voters =
 	'dbname=postgres host='
@@ -89,9 +92,13 @@ is(value($_, 'SELECT pg_leader_version()'),
 my $released = promises(0, $old_tree);
 
 value(0, 'CREATE TABLE written (id bigint)');
-value(0, "SELECT pg_create_physical_replication_slot('receiver', true)");
-value(0,
-	"SELECT pg_create_logical_replication_slot('consumer', 'test_decoding')");
+if ($has_slots)
+{
+	value(0, "SELECT pg_create_physical_replication_slot('receiver', true)");
+	value(0,
+		"SELECT pg_create_logical_replication_slot('consumer', 'test_decoding')"
+	);
+}
 
 # A pipe would fill up, and hold the client, while this test waits.
 my $acknowledged = PostgreSQL::Test::Utils::tempdir() . '/acknowledged';
@@ -119,7 +126,7 @@ sub wait_until_healthy
 	wait_until($standby, "SELECT max(id) > $last + 20 FROM written");
 	wait_until($standby,
 		"SELECT count(*) = 2 FROM pg_replication_slots WHERE slot_name IN ('receiver', 'consumer')"
-	);
+	) if $has_slots;
 	wait_until($nodes[2],
 		"SELECT leader_id = $primary FROM pg_leader_status");
 	wait_until($nodes[$primary],
@@ -346,21 +353,23 @@ $writer->finish;
 
 my @told   = slurp_file($acknowledged) =~ /^(\d+)/mg;
 my %stored = map { $_ => 1 } split ' ', value($primary, 'TABLE written');
-my %decoded =
-  map { $_ => 1 }
-  value($primary,
-	"SELECT data FROM pg_logical_slot_get_changes('consumer', NULL, NULL)")
-  =~ /INSERT: id\[bigint\]:(\d+)/g;
 cmp_ok(scalar @told, '>', 100, 'the client has written all the time');
 is_deeply([ grep { !$stored{$_} } @told ], [], 'no acknowledged row is lost');
-is_deeply([ grep { !$decoded{$_} } @told ],
-	[], 'the logical slot has them all');
-is( value(
-		$primary,
-		"SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'receiver'"
-	),
-	'reserved',
-	'the physical slot has its WAL');
+if ($has_slots)
+{
+	my %decoded =
+	  map { $_ => 1 } value($primary,
+		"SELECT data FROM pg_logical_slot_get_changes('consumer', NULL, NULL)"
+	  ) =~ /INSERT: id\[bigint\]:(\d+)/g;
+	is_deeply([ grep { !$decoded{$_} } @told ],
+		[], 'the logical slot has them all');
+	is( value(
+			$primary,
+			"SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'receiver'"
+		),
+		'reserved',
+		'the physical slot has its WAL');
+}
 unlike(
 	join('', map { server_log($_) } @nodes),
 	qr/pg_rewind|pg_basebackup -|cannot be used|has less WAL/,
