@@ -193,7 +193,15 @@ ctl_turn_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_inter
 
 	if (turn->count == 0)
 		return turn;
-	(void) announce(turn, answer_us, &others);
+
+	/* If most servers are that slow, it is no reason to leave them out. */
+	if (2 * announce(turn, answer_us, &others) <= turn->count)
+	{
+		for (int i = 0; i < turn->count; i++)
+			turn->is_asked[i] |= turn->nodes[i].has_timed_out;
+		answer_us = ctl->limit_us;
+		(void) announce(turn, answer_us, &others);
+	}
 	if (turn->leader_id < 0)
 		turn->leader_id = find_leader(turn);
 	turn->ticket = others.last_ticket + 1;

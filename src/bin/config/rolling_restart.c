@@ -257,7 +257,7 @@ try_start(const Ctl *ctl, const CtlNode *node)
 											ctl_survey_deadline(ctl, RESTART_LIMIT_S));
 
 	/* Somebody else may be restarting it, and has made the same trial. */
-	if (answer->state != CTL_ANSWERED && (answer->state == CTL_REFUSED || answer->has_timed_out))
+	if (answer->state != CTL_ANSWERED && (answer->state == CTL_REFUSED || !is_one_restarting(ctl)))
 		exit(ctl_survey_fail(ctl, answer));
 	if (answer->warning && !ctl->quiet)
 		pg_log_warning("%s: %s", ctl_survey_name(ctl, node), answer->warning);
@@ -277,10 +277,12 @@ call_restart(Ctl *ctl, const CtlNode *node, const char *former_start, bool is_pr
 	const CtlNode *answer = ctl_survey_call(ctl, node, psprintf(RESTART_STATEMENT, former_start),
 											ctl_survey_deadline(ctl, RESTART_LIMIT_S));
 
-	if (answer->state == CTL_ANSWERED || (answer->state == CTL_UNREACHABLE && !answer->has_timed_out))
+	if (answer->state == CTL_ANSWERED ||
+		(answer->state == CTL_UNREACHABLE && answer->sent && !answer->has_timed_out))
 		return;
 	ctl_survey_ask(ctl);
-	if (has_become_leader(node, is_primary) || has_restarted(node))
+	if (has_become_leader(node, is_primary) || has_restarted(node) ||
+		(node->state == CTL_UNREACHABLE && is_one_restarting(ctl)))
 		return;
 	if (answer->has_timed_out && answer->sent)
 		ctl_fail(ctl_view_text(node, "note"), "Allow more time with --timeout.",
