@@ -166,7 +166,7 @@ says(
 $cluster->ask(3, 'SELECT pg_wal_replay_resume()');
 says(
 	'switchover --zone=b --dry-run',
-	qr/^0 (node [0134] .* would become .*\n){4}node 4 can take over/,
+	qr/^0 (node [0134] would become .*\n){4}node 4 can take over/,
 	'a witness in a third zone would stay');
 set_zones('aaabb');
 says(
