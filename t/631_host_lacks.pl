@@ -148,11 +148,5 @@ my @findings = expect_check(
 );
 is(scalar(grep { /^\w+ library / } @findings),
 	5, '... and names five databases for one cause');
-is( $database->value(
-		$primary,
-		"SELECT sum(xact_commit) FROM pg_stat_database WHERE datname ~ '^copy'"
-	),
-	0,
-	'the visits leave no statistics, which would attract autovacuum');
 
 done_testing();

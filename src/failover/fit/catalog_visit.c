@@ -279,12 +279,6 @@ pg_leader_visit_main(Datum main_arg)
 	SPI_finish();
 	CommitTransactionCommand();
 	visit.outcome = VISIT_DONE;
-
-	/*
-	 * Autovacuum passes over a database without statistics.  Those of this
-	 * visit would make it start a worker there once a minute, for ever.
-	 */
-	MyDatabaseId = InvalidOid;
 	proc_exit(0);
 }
 
