@@ -135,6 +135,19 @@ like(
 	'a database in which no session can start');
 rename file_of($other, 'aside'), file_of($other, "$files/PG_VERSION");
 
+# The visit has read pg_proc, and waits for pg_collation as long as the check lasts.
+my $connstr = $database->node($primary)->connstr('postgres');
+my (undef, $answer, $errors) = $database->node($primary)->psql('shop', <<"END");
+BEGIN;
+SET deadlock_timeout = '5 s';
+LOCK pg_collation;
+\\! psql -XAt "$connstr" -c "SELECT * FROM pg_leader_check('0.5 s')"
+LOCK pg_proc;
+COMMIT;
+END
+like($answer, qr/as the time was up/, 'a visit waits for a locked catalog');
+is($errors, '', '... but makes no session the victim of a deadlock');
+
 my @copies = map { "copy$_" } 1 .. 7;
 $database->ask_primary("CREATE DATABASE $_ TEMPLATE shop") foreach @copies;
 

@@ -38,6 +38,7 @@ typedef enum VisitOutcome
 	VISIT_UNFINISHED = 0,
 	VISIT_DONE,
 	VISIT_NO_DATABASE,			/* it was dropped */
+	VISIT_LOCKED_OUT,			/* it has given up waiting for a lock */
 	VISIT_DISTURBED,			/* by other sessions, or by recovery */
 	VISIT_FAILED				/* through a fault of this host */
 } VisitOutcome;

@@ -33,7 +33,7 @@ catalog_round_begin(CatalogRound *round, uint64 now_ns)
 		.began_ns = now_ns,.visit_ns = round->progress.visit_ns
 	};
 	round->found.count = round->listed = round->next = round->failures = 0;
-	round->has_last_list = false;
+	round->has_last_list = round->is_locked_out = false;
 	round->is_worker_unwanted = round->worker != NULL;
 }
 
@@ -96,6 +96,8 @@ take_result(CatalogRound *round)
 	}
 	else if (visit->outcome == VISIT_NO_DATABASE && !was_listing)
 		end_visit(round);
+	else if (visit->outcome == VISIT_LOCKED_OUT)
+		round->is_locked_out = true;
 	else if (++round->failures < VISIT_ENTRANCES)
 		return;
 	else if (visit->outcome == VISIT_FAILED)
@@ -147,9 +149,9 @@ catalog_round_advance(CatalogRound *round, uint64 now_ns)
 	plan.entrance = round->failures;
 
 	round->worker = catalog_visit_start(plan);
-	if (round->worker != NULL)
+	if (round->worker != NULL && !round->is_locked_out)
 		round->progress.visit_ns = now_ns;
-	round->is_worker_unwanted = false;
+	round->is_worker_unwanted = round->is_locked_out = false;
 	round->progress.database = plan.database;
 	round->progress.lacks_slot = round->worker == NULL;
 }

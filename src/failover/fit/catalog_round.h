@@ -24,6 +24,7 @@ typedef struct CatalogRound
 	int			next;			/* index in "databases" */
 	bool		has_last_list;
 	int			failures;		/* of the present visit */
+	bool		is_locked_out;	/* the next worker continues that visit */
 
 	struct BackgroundWorkerHandle *worker;	/* NULL: none runs */
 	bool		is_worker_unwanted;

@@ -11,6 +11,9 @@
  * A worker reads only catalogs, loads no library, and logs nothing.  It takes SharedState.lock
  * once, as it exits.
  *
+ * While a worker waits for a lock, its own locks and its snapshot may hold up a session or replay.
+ * So it leaves after LOCK_WAIT, before a session would find a deadlock, and another one tries again.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
@@ -37,6 +40,7 @@
 #include "utils/snapmgr.h"
 
 #define WORKER_TYPE		"pg_leader database check"
+#define LOCK_WAIT		"500ms"
 
 /* Of the next two queries, as SPI counts them.  Only the first query has the last one. */
 typedef enum LocaleColumn
@@ -205,7 +209,10 @@ check_shared_catalogs(Oid after)
  * ----------
  */
 
-/* A database whose drop has begun is not in the "prerequisite state". */
+/*
+ * A database whose drop has begun is not in the "prerequisite state".  An object is "undefined" if it
+ * is dropped while a query asks for its collation version.
+ */
 static VisitOutcome
 classify_error(int code)
 {
@@ -214,8 +221,11 @@ classify_error(int code)
 	if (!OidIsValid(MyDatabaseId) &&
 		(code == ERRCODE_UNDEFINED_DATABASE || code == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE))
 		return VISIT_NO_DATABASE;
+	if (code == ERRCODE_LOCK_NOT_AVAILABLE)
+		return VISIT_LOCKED_OUT;
 	if (class == ERRCODE_INSUFFICIENT_RESOURCES || class == ERRCODE_OPERATOR_INTERVENTION ||
-		class == ERRCODE_TRANSACTION_ROLLBACK || class == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE)
+		class == ERRCODE_TRANSACTION_ROLLBACK || class == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE ||
+		code == ERRCODE_UNDEFINED_OBJECT)
 		return VISIT_DISTURBED;
 	return VISIT_FAILED;
 }
@@ -248,6 +258,7 @@ connect_to_database(void)
 
 	for (const ConninfoItem *setting = conninfo_session_settings; setting->keyword != NULL; setting++)
 		SetConfigOption(setting->keyword, setting->value, PGC_USERSET, PGC_S_OVERRIDE);
+	SetConfigOption("lock_timeout", LOCK_WAIT, PGC_USERSET, PGC_S_OVERRIDE);
 	SetConfigOption("log_min_messages", "error", PGC_SUSET, PGC_S_OVERRIDE);
 	SetConfigOption("track_counts", "off", PGC_SUSET, PGC_S_OVERRIDE);
 	emit_log_hook = take_error;
