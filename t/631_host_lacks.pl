@@ -134,6 +134,10 @@ like(
 	qr/^warning library $other -: the database with OID \d+ cannot be used/m,
 	'a database in which no session can start');
 rename file_of($other, 'aside'), file_of($other, "$files/PG_VERSION");
+unlike(
+	slurp_file($database->node($other)->logfile),
+	qr/"pg_leader database check" \(PID \d+\) exited|not a valid data directory/,
+	'... adds nothing to the log');
 
 # The visit has read pg_proc, and waits for pg_collation as long as the check lasts.
 my $connstr = $database->node($primary)->connstr('postgres');

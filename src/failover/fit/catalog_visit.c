@@ -230,15 +230,15 @@ classify_error(int code)
 	return VISIT_FAILED;
 }
 
-/* The error goes to whoever asks.  In the log, it would be repeated in each round. */
+/* An error goes to whoever asks.  In the log, it would be repeated in each round, as would plans and audit lines. */
 static void
 take_error(ErrorData *error)
 {
-	if (error->elevel < ERROR || error->elevel == PANIC || visit.outcome != VISIT_UNFINISHED)
+	error->output_to_server = error->elevel == PANIC;
+	if (error->elevel < ERROR || visit.outcome != VISIT_UNFINISHED)
 		return;
 	visit.outcome = classify_error(error->sqlerrcode);
 	strlcpy(visit.error, error->message != NULL ? error->message : "", sizeof(visit.error));
-	error->output_to_server = false;
 }
 
 /* Runs after the transaction has ended, so the worker holds no other lock. */
@@ -249,6 +249,10 @@ hand_over(int code, Datum argument)
 	if (shared_state->fit.visit_number == order.number)
 		shared_state->fit.visit = visit;
 	shared_state_unlock();
+
+	/* The postmaster logs any other status. */
+	if (code != 0)
+		proc_exit(0);
 }
 
 static void
@@ -261,6 +265,9 @@ connect_to_database(void)
 	SetConfigOption("lock_timeout", LOCK_WAIT, PGC_USERSET, PGC_S_OVERRIDE);
 	SetConfigOption("log_min_messages", "error", PGC_SUSET, PGC_S_OVERRIDE);
 	SetConfigOption("track_counts", "off", PGC_SUSET, PGC_S_OVERRIDE);
+
+	/* pg_stat_statements would evict the users' entries for those of each database. */
+	SetConfigOption("compute_query_id", "off", PGC_SUSET, PGC_S_OVERRIDE);
 	emit_log_hook = take_error;
 	commits_exempt_worker();
 
