@@ -61,14 +61,18 @@ typedef enum LocaleColumn
 
 /*
  * initdb has imported all locales of its host, of which few are ever used.  The conditions on OIDs,
- * here and below, spare a visit most pages of the catalogs.
+ * here and below, spare a visit most pages of the catalogs.  pg_depend has no rows for "unicode", which
+ * is built in since version 16.
  */
 #define USERS_OID	CppAsString2(FirstNormalObjectId)
 #define COLLATIONS_QUERY \
 	"SELECT format('collation \"%s\" of database \"%s\"', collname, current_database())," \
 	" collcollate, collctype, collversion, pg_collation_actual_version(oid) FROM pg_collation" \
 	" WHERE (oid >= " USERS_OID " AND collnamespace <> 'pg_catalog'::regnamespace) OR oid = ANY" \
-	" (ARRAY(SELECT DISTINCT refobjid FROM pg_depend WHERE refclassid = 'pg_collation'::regclass)) ORDER BY collname"
+	" (ARRAY(SELECT DISTINCT refobjid FROM pg_depend WHERE refclassid = 'pg_collation'::regclass" \
+	"  UNION ALL SELECT oid FROM pg_collation AS c WHERE collname = 'unicode' AND CASE" \
+	"  WHEN collversion <> pg_collation_actual_version(oid)" \
+	"  THEN EXISTS (SELECT FROM pg_index WHERE c.oid = ANY (indcollation)) END)) ORDER BY collname"
 
 /* Since version 18, a function's library is looked for in all of dynamic_library_path. */
 #if PG_VERSION_NUM >= 180000
