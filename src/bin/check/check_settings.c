@@ -156,6 +156,8 @@ do_agree(const Comparison *comparison, int one, int other)
 static void
 append_value(PQExpBuffer text, const Comparison *comparison, int server, int first)
 {
+	const char *name = value_at(comparison, server, SETTING_NAME);
+
 	if (comparison->rows[server] == CTL_NONE)
 		appendPQExpBufferStr(text, "not set");
 	else if (value_at(comparison, server, SETTING_IS_PUBLIC)[0] == 't')
@@ -164,6 +166,11 @@ append_value(PQExpBuffer text, const Comparison *comparison, int server, int fir
 		appendPQExpBufferStr(text, server == first ? "one value" :
 							 do_agree(comparison, server, first) ? "that one" : "another");
 	appendPQExpBuffer(text, " on node %d", comparison->check->servers[server].node_id);
+
+	/* A time zone is compared by its offsets, which depend on the host's version of the rules. */
+	if ((strcmp(name, "TimeZone") == 0 || strcmp(name, "log_timezone") == 0) && !do_agree(comparison, server, first) &&
+		strcmp(value_at(comparison, server, SETTING_VALUE), value_at(comparison, first, SETTING_VALUE)) == 0)
+		appendPQExpBufferStr(text, " (with other time zone data)");
 }
 
 /*
