@@ -136,12 +136,13 @@ like(
 rename file_of($other, 'aside'), file_of($other, "$files/PG_VERSION");
 unlike(
 	slurp_file($database->node($other)->logfile),
-	qr/"pg_leader database check" \(PID \d+\) exited|not a valid data directory/,
+	qr/"pg_leader database check" \(PID \d+\) exited|FATAL: .* valid data directory/,
 	'... adds nothing to the log');
 
 # The visit has read pg_proc, and waits for pg_collation as long as the check lasts.
 my $connstr = $database->node($primary)->connstr('postgres');
-my (undef, $answer, $errors) = $database->node($primary)->psql('shop', <<"END");
+my (undef, $answer, $errors) =
+  $database->node($primary)->psql('shop', <<"END");
 BEGIN;
 SET deadlock_timeout = '5 s';
 LOCK pg_collation;

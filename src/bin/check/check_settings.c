@@ -167,7 +167,10 @@ append_value(PQExpBuffer text, const Comparison *comparison, int server, int fir
 							 do_agree(comparison, server, first) ? "that one" : "another");
 	appendPQExpBuffer(text, " on node %d", comparison->check->servers[server].node_id);
 
-	/* A time zone is compared by its offsets, which depend on the host's version of the rules. */
+	/*
+	 * A time zone is compared by its offsets, which depend on the host's
+	 * version of the rules.
+	 */
 	if ((strcmp(name, "TimeZone") == 0 || strcmp(name, "log_timezone") == 0) && !do_agree(comparison, server, first) &&
 		strcmp(value_at(comparison, server, SETTING_VALUE), value_at(comparison, first, SETTING_VALUE)) == 0)
 		appendPQExpBufferStr(text, " (with other time zone data)");

@@ -270,7 +270,10 @@ connect_to_database(void)
 	SetConfigOption("log_min_messages", "error", PGC_SUSET, PGC_S_OVERRIDE);
 	SetConfigOption("track_counts", "off", PGC_SUSET, PGC_S_OVERRIDE);
 
-	/* pg_stat_statements would evict the users' entries for those of each database. */
+	/*
+	 * pg_stat_statements would evict the users' entries for those of each
+	 * database.
+	 */
 	SetConfigOption("compute_query_id", "off", PGC_SUSET, PGC_S_OVERRIDE);
 	emit_log_hook = take_error;
 	commits_exempt_worker();
