@@ -69,7 +69,8 @@ sub can_log_in
 	my ($id, $host) = @_;
 
 	return system_log('psql', '-X', '-h', $host, '-p',
-		$cluster->node($id)->port, '-d', 'postgres', '-c', '') == 0;
+		$cluster->node($id)->port,
+		'-d', 'postgres', '-c', '') == 0;
 }
 
 # On all hosts at once
@@ -110,7 +111,8 @@ is( $cluster->value(
 		q{SELECT string_agg(current_setting(name), '|') FROM unnest('{work_mem,trial.a,trial.b,trial.c}'::text[]) AS name}
 	),
 	q{6MB|it's # A\|'/my bin/x' %p "y"|a#b},
-	'lines of postgresql.conf keep their meaning, and other words are literal');
+	'lines of postgresql.conf keep their meaning, and other words are literal'
+);
 typed_ok($cluster, 0, [ qw(config set), $_ ],
 	3, qr/not quoted/, "refused: $_")
   foreach q{search_path = 'a', 'b'}, q{search_path = a, b # c},
@@ -121,7 +123,8 @@ my ($libraries) = run_command([qw(pg_config --pkglibdir)]);
 foreach my $id ($cluster->ids)
 {
 	mkdir "$folder/$id";
-	symlink "$libraries/plpgsql.so", "$folder/$id/extra.so" if $id != $primary;
+	symlink "$libraries/plpgsql.so", "$folder/$id/extra.so"
+	  if $id != $primary;
 	$cluster->ask($id, "ALTER SYSTEM SET $_")
 	  foreach "dynamic_library_path = '\$libdir:$folder/$id'",
 	  'session_preload_libraries = plpgsql';
@@ -156,8 +159,8 @@ $cluster->ask_primary('CREATE ROLE watcher IN ROLE pg_monitor');
 like(
 	($cluster->error($primary, "SET LOCAL ROLE watcher; SELECT $_"))[0],
 	qr/permission denied/,
-	"others cannot call $_")
-  foreach q{pg_leader_propose_config('{}')}, 'pg_leader_confirm_config(1)';
+	"others cannot call $_"
+) foreach q{pg_leader_propose_config('{}')}, 'pg_leader_confirm_config(1)';
 like(
 	(   $cluster->error(
 			$primary, "SELECT pg_leader_propose_config('{}', '$_')"))[0],
@@ -166,7 +169,9 @@ like(
 
 my $version = propose('{"work_mem": "7MB"}', '2 s');
 $cluster->ask_primary(q{SELECT pg_leader_set_config('temp_buffers', '10MB')});
-like(stored('settings'), qr/'10MB'.*work_mem = '6MB'/s,
+like(
+	stored('settings'),
+	qr/'10MB'.*work_mem = '6MB'/s,
 	'a change waits for a proposal to expire, and does not make it final');
 like(
 	($cluster->error($primary, "SELECT pg_leader_confirm_config($version)"))
@@ -214,23 +219,32 @@ $command->signal('KILL');
 $command->finish;
 kill 'CONT', $worker;
 is( $cluster->value(
-		$primary, q{SELECT expires_in <= '30 s' FROM pg_leader_get_proposal()}),
+		$primary,
+		q{SELECT expires_in <= '30 s' FROM pg_leader_get_proposal()}),
 	't',
 	'the change of a command that was killed is going to expire');
+append_to_file($cluster->node($primary)->data_dir . '/pg_hba.conf',
+	"host all rescuer 127.0.0.1/32 trust\n");
 $cluster->ask_primary(
 	q{SELECT pg_leader_undo_config(version, 'the test goes on') FROM pg_leader_get_proposal()}
 );
 await_version(stored('version'));
+$cluster->wait_for_log($primary,
+	qr/reverting an edit.*\n.*loses line \d+, "host all rescuer /, 0);
+like(slurp_file($cluster->state_directory($primary) . '/config.edited.1'),
+	qr/rescuer/, 'an edit that goes with a proposal is logged and kept');
 
 # pg_restore --clean
 $cluster->ask_primary(q{SELECT pg_leader_rename_node(0, 'first')});
 my $settings = stored('settings');
-my @server =
-  ('-h', '127.0.0.1', '-p', $cluster->node($primary)->port, '-d', 'postgres');
+my @server   = (
+	'-h', '127.0.0.1', '-p', $cluster->node($primary)->port,
+	'-d', 'postgres');
 system_or_bail('pg_dump', @server, '-Fc', '-f', "$folder/dump");
 foreach my $options ([], ['--single-transaction'])
 {
-	command_ok([ 'pg_restore', @server, '--clean', @$options, "$folder/dump" ],
+	command_ok(
+		[ 'pg_restore', @server, '--clean', @$options, "$folder/dump" ],
 		"pg_restore --clean @$options");
 	is( stored(
 			'settings || (SELECT name FROM pg_leader_get_servers() WHERE node_id = 0)'

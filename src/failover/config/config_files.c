@@ -220,7 +220,12 @@ void
 config_files_take_back(void)
 {
 	if (access(FORMER_HBA_FILE, F_OK) == 0)
-		write_text(HbaFileName, read_text(FORMER_HBA_FILE));
+	{
+		const char *former = read_text(FORMER_HBA_FILE);
+
+		config_rules_save_edit(read_text(HbaFileName), former);
+		write_text(HbaFileName, former);
+	}
 	write_text(SHARED_CONFIG_FILE, read_text(FORMER_FILE));
 }
 

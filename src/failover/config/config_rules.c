@@ -335,6 +335,19 @@ config_rules_save(const char *present, const char *future)
 }
 
 void
+config_rules_save_edit(const char *present, const char *former)
+{
+	HbaNode		node = this_node(present);
+	const char *written = config_files_read_text(NEW_FILE);
+
+	if (strcmp(present, written) == 0 || strcmp(present, former) == 0)
+		return;
+	leave_news(psprintf("reverting an edit of \"%s\" along with a change of the shared rules", HbaFileName),
+			   hba_sharing_compare(&node, former, written),
+			   psprintf("The edited file is kept as \"%s\".", keep_edited(present)));
+}
+
+void
 config_rules_remember(const ConfigFiles *files)
 {
 	config_files_write_text(LAST_FILE, files != NULL && hba_sharing_split(files->hba).has_pair ? files->hba : NULL);

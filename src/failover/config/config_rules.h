@@ -37,6 +37,9 @@ extern char *config_rules_compose(const char *present, const char *shared);
 /* Before the file is replaced: keeps a copy if anything of the operator's would be lost, and leaves news of that. */
 extern void config_rules_save(const char *present, const char *future);
 
+/* Likewise, before a file on probation is taken back. */
+extern void config_rules_save_edit(const char *present, const char *former);
+
 /* The child of the failover worker has no log.  It takes the news, and the worker logs them. */
 #define CONFIG_RULES_NEWS_SIZE	16384
 extern void config_rules_take_news(char *news);
