@@ -66,8 +66,9 @@
 #include "utils/timestamp.h"
 #include "utils/varlena.h"
 
-/* It keeps out of a failover's way. */
+/* It keeps out of a failover's way, but a bad value may be why the state never settles. */
 #define SETTLED_NS			(500 * CLOCK_NS_PER_MS)
+#define LONGEST_DELAY_NS	(5 * CLOCK_NS_PER_S)
 
 #define INTERVAL_NS			(60 * CLOCK_NS_PER_S)
 #define FIRST_RETRY_NS		CLOCK_NS_PER_S
@@ -439,8 +440,9 @@ synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 		return;
 	}
 
+	/* A second installation would make the proposal its own way back. */
 	wanted = config_files_compose(&fetched.config);
-	if (!is_installed(&wanted) &&
+	if (report->probation.end_ns == 0 && !is_installed(&wanted) &&
 		((refusal = config_files_refusal(&wanted)) != NULL ||
 		 (refusal = config_check_files(&wanted, true)) != NULL ||
 		 (refusal = install(task, &fetched, &wanted)) != NULL))
@@ -704,6 +706,7 @@ long
 config_sync_watch(const Turn *turn)
 {
 	static uint64 started_ns = 0;
+	static uint64 due_since_ns = 0;
 	SyncTask	task;
 	ChildPlan	plan = {.title = "configuration",.end = CHILD_ENDS_AT_ONCE,.run = run_sync,.argument = &task};
 
@@ -718,10 +721,14 @@ config_sync_watch(const Turn *turn)
 	task = make_task(turn);
 	is_due |= has_news(turn, &task) || turn->now_ns >= repeat_at_ns ||
 		(needs_watching(&task) && turn->now_ns - started_ns >= WATCH_INTERVAL_NS);
+	if (is_due && due_since_ns == 0)
+		due_since_ns = turn->now_ns;
 	if (job_is_idle(&job) && is_due && !turn->life.has_start_failed &&
-		clock_elapsed_ns(turn->life.since_ns, turn->now_ns) >= SETTLED_NS && job_start(&job, &plan))
+		(clock_elapsed_ns(turn->life.since_ns, turn->now_ns) >= SETTLED_NS ||
+		 turn->now_ns - due_since_ns >= LONGEST_DELAY_NS) && job_start(&job, &plan))
 	{
 		is_due = false;
+		due_since_ns = 0;
 		started_ns = turn->now_ns;
 		repeat_at_ns = PG_UINT64_MAX;
 	}
