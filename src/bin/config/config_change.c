@@ -279,6 +279,17 @@ have_verdicts(const Ctl *ctl, const ConfigChange * change)
 	return ctl_survey_primary(ctl) != NULL;
 }
 
+/* Each wait for a server that was silent before the commit would use up the proposal's lifetime. */
+static void
+exclude_silent_nodes(Ctl *ctl)
+{
+	for (CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		if (node->state == CTL_UNREACHABLE && node->has_timed_out)
+			ctl_query_exclude(node, pg_strdup(node->message));
+	}
+}
+
 /* Without a primary that has the change, no login would prove anything, whatever --timeout says. */
 static void
 await_verdicts(Ctl *ctl, const ConfigChange * change, int64 end_us)
@@ -426,6 +437,7 @@ ctl_commands_change_config(Ctl *ctl, const char *changes, SimpleStringList *name
 		return CTL_YES;
 	}
 	end_us = ctl_survey_deadline(ctl, STEP_LIMIT_S);
+	exclude_silent_nodes(ctl);
 	await_verdicts(ctl, &change, end_us);
 	decide(ctl, &change);
 	while ((!have_verdicts(ctl, &change) || is_on_probation(ctl, &change)) && !is_interrupted &&
