@@ -248,11 +248,15 @@ UPDATE pg_database SET datctype = 'C' WHERE datname = 'template0';
 ALTER ROLE monitor IN DATABASE shop RESET ALL;
 END
 
+# A slow server needs more time to get as far as that database.
+my $until_shop =
+  "SELECT c.* FROM generate_series(1, 20) AS n, pg_leader_check(n * interval '0.2 s') AS c"
+  . " WHERE finding ~ 'shop.*time was up' LIMIT 1";
 like(
 	in_shop(
 			"BEGIN; LOCK pg_collation;\n\\! psql -XAt \""
 		  . $database->node($primary)->connstr('postgres')
-		  . "\" -c \"SELECT * FROM pg_leader_check('0.2 s')\"\nCOMMIT"),
+		  . "\" -c \"$until_shop\"\nCOMMIT"),
 	qr/^library\|unknown\|.* database "shop", as the time was up/m,
 	'a database that cannot be read is unknown');
 

@@ -141,12 +141,15 @@ unlike(
 
 # The visit has read pg_proc, and waits for pg_collation as long as the check lasts.
 my $connstr = $database->node($primary)->connstr('postgres');
+my $until_shop =
+  "SELECT c.* FROM generate_series(1, 10) AS n, pg_leader_check(n * interval '0.6 s') AS c"
+  . " WHERE finding ~ 'shop.*time was up' LIMIT 1";
 my (undef, $answer, $errors) =
   $database->node($primary)->psql('shop', <<"END");
 BEGIN;
 SET deadlock_timeout = '5 s';
 LOCK pg_collation;
-\\! psql -XAt "$connstr" -c "SELECT * FROM pg_leader_check('0.5 s')"
+\\! psql -XAt "$connstr" -c "$until_shop"
 LOCK pg_proc;
 COMMIT;
 END
