@@ -193,7 +193,10 @@ handle_failed_login(const CtlServers *servers, CtlNode *node)
 	if (!node->is_pooler && failure == LOGIN_FAILURE_OPTIONS)
 	{
 		node->is_pooler = true;
-		take_route(servers, node, node->route);
+		if (node->changes_session)
+			give_up(node, "it is a connection pooler");
+		else
+			take_route(servers, node, node->route);
 	}
 	else if (!node->limits_transactions && failure == LOGIN_FAILURE_TRANSACTION_TIMEOUT)
 	{

@@ -40,6 +40,8 @@ typedef struct CtlNode
 	PGresult   *plain;			/* if CTL_REFUSED: see ctl_view_ask_status() */
 	char	   *reason;			/* of the error (common/refusal.h), or NULL */
 	char	   *known_failure;	/* if set, it is unreachable without a try */
+	bool		changes_session;	/* set by a caller whose question must not
+									 * reach a pooler */
 
 	/* For cluster/query.c alone. */
 	const CtlServer *route;		/* by which it is connected */

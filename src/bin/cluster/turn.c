@@ -167,6 +167,7 @@ make_turn(const Ctl *ctl, const char *queue)
 		turn->nodes[i].server = ctl->nodes[i].server;
 		turn->is_asked[i] = !ctl->nodes[i].is_pooler && !ctl->nodes[i].has_timed_out;
 		turn->nodes[i].is_pooler = ctl->nodes[i].is_pooler;
+		turn->nodes[i].changes_session = true;
 		if (ctl->nodes[i].known_failure)
 			ctl_query_exclude(&turn->nodes[i], ctl->nodes[i].known_failure);
 	}
