@@ -152,7 +152,8 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 	{
 		message->of_leader.misfit = (uint8) peer_status_misfit(status_table, message->from);
 		message->of_leader.settings_digest = pg_atomic_read_u64(&status_table->own_settings);
-		pg_atomic_write_u64(&status_table->leader_settings, 0);
+		if (message->data_state == RAFT_DATA_PRIMARY)
+			pg_atomic_write_u64(&status_table->leader_settings, 0);
 	}
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 	{
@@ -182,7 +183,9 @@ learn_heartbeat(PeerStatusTable *status_table, const RaftMessage *heartbeat)
 {
 	LoginCheck	check = 0;
 
-	pg_atomic_write_u64(&status_table->leader_settings, heartbeat->of_leader.settings_digest);
+	/* An elected node may yet hand over because its settings differ. */
+	if (heartbeat->data_state == RAFT_DATA_PRIMARY)
+		pg_atomic_write_u64(&status_table->leader_settings, heartbeat->of_leader.settings_digest);
 
 	/* That question takes the place of the misfit in a datagram. */
 	if (heartbeat->of_leader.question != RAFT_QUESTION_FAULTS)

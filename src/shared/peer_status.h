@@ -60,7 +60,7 @@ typedef struct PeerStatusTable
 	/*
 	 * Digests of the settings that applications get; 0: not known.  The
 	 * failover worker writes this node's, and the ticker that of the last
-	 * leader, unless that is this node.
+	 * primary, unless that is this node.
 	 */
 	pg_atomic_uint64 own_settings;
 	pg_atomic_uint64 leader_settings;

@@ -191,6 +191,29 @@ test_misfits_travel_both_ways(void **state)
 	assert_int_equal(peer_status_leader_misfit(follower), RAFT_MISFIT_FILE);
 }
 
+/* Or the winner of an election would fit by definition, and the others would not. */
+static void
+test_settings_count_from_the_promotion(void **state)
+{
+	RaftMessage heartbeat = {.type = RAFT_MESSAGE_HEARTBEAT,.from = LEADER,.to = FOLLOWER};
+
+	pg_atomic_write_u64(&leader->own_settings, 2);
+	pg_atomic_write_u64(&leader->leader_settings, 1);
+	pg_atomic_write_u64(&follower->leader_settings, 1);
+
+	heartbeat.data_state = RAFT_DATA_STANDBY;
+	peer_status_tell(leader, &heartbeat);
+	(void) deliver(heartbeat);
+	assert_int_equal(pg_atomic_read_u64(&leader->leader_settings), 1);
+	assert_int_equal(pg_atomic_read_u64(&follower->leader_settings), 1);
+
+	heartbeat.data_state = RAFT_DATA_PRIMARY;
+	peer_status_tell(leader, &heartbeat);
+	(void) deliver(heartbeat);
+	assert_int_equal(pg_atomic_read_u64(&leader->leader_settings), 0);
+	assert_int_equal(pg_atomic_read_u64(&follower->leader_settings), 2);
+}
+
 int
 main(void)
 {
@@ -202,6 +225,7 @@ main(void)
 		cmocka_unit_test_setup(test_older_version, set_up),
 		cmocka_unit_test_setup(test_room_travels, set_up),
 		cmocka_unit_test_setup(test_misfits_travel_both_ways, set_up),
+		cmocka_unit_test_setup(test_settings_count_from_the_promotion, set_up),
 		cmocka_unit_test_setup(test_only_news_wakes, set_up),
 		cmocka_unit_test_setup(test_refusal_belongs_to_one_leader, set_up),
 	};
