@@ -78,11 +78,11 @@ fits_worse(uint8_t one, uint8_t other)
 /*
  * Does one of two eligible peers come before the other?  One that could not hold a
  * lease, or could not write, not long ago comes last; before it one that does not
- * stream from this primary; before that one that fits worse; and before that one
- * that lags with the data, and would be refused.  Among the others, which are now
- * a few records ahead and now behind, priority decides, then the least WAL left to
- * replay, which a promotion waits for, then that it is known to fit, then the
- * position, then the id.
+ * stream from this primary; before that one that fits worse; before that one that
+ * lags with the data, and would be refused; and before that one that has yet to
+ * assess its host.  Among the others, which are now a few records ahead and now
+ * behind, priority decides, then the least WAL left to replay, which a promotion
+ * waits for, then that it is known to fit, then the position, then the id.
  */
 static bool
 comes_before(const RaftNode *node, int32_t one_id, int32_t other_id)
@@ -101,6 +101,8 @@ comes_before(const RaftNode *node, int32_t one_id, int32_t other_id)
 		return one->misfit < other->misfit;
 	if (in_step != succession_is_in_step(node, other_id))
 		return in_step;
+	if ((one->misfit == RAFT_MISFIT_UNASSESSED) != (other->misfit == RAFT_MISFIT_UNASSESSED))
+		return other->misfit == RAFT_MISFIT_UNASSESSED;
 	if (one->priority != other->priority)
 		return one->priority > other->priority;
 	if (one->replay_backlog / BACKLOG_STEP_BYTES != other->replay_backlog / BACKLOG_STEP_BYTES)

@@ -166,7 +166,7 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 		report->archived_first = peer_status_archived(status_table, message->from, &archived_count);
 		report->archived_count = (uint32) archived_count;
 		report->room = (uint8) peer_status_room(status_table, message->from);
-		report->misfit = (uint8) peer_status_misfit(status_table, message->from);
+		report->misfit = (uint8) Max(peer_status_misfit(status_table, message->from), RAFT_MISFIT_UNASSESSED);
 	}
 
 	if ((!asks && message->type != RAFT_MESSAGE_HEARTBEAT_ACK) || CHECK_TERM(check) != message->subject_term)

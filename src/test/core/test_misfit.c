@@ -63,6 +63,9 @@ test_order(void **state)
 		{RAFT_MISFIT_FILE, 1000, RAFT_MISFIT_UNTOLD, 2},
 		{RAFT_MISFIT_UNTOLD, 1000, RAFT_MISFIT_NONE, 1},
 		{RAFT_MISFIT_UNTOLD, 100, RAFT_MISFIT_NONE, 2},
+		{RAFT_MISFIT_UNASSESSED, 1000, RAFT_MISFIT_NONE, 2},
+		{RAFT_MISFIT_UNASSESSED, 1000, RAFT_MISFIT_UNASSESSED, 1},
+		{RAFT_MISFIT_FILE, 1000, RAFT_MISFIT_UNASSESSED, 2},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
@@ -105,6 +108,7 @@ test_elected_node_waits_and_hands_over(void **state)
 	assert_fitter(&core, RAFT_MISFIT_FILE, RAFT_NO_NODE, false);
 	assert_fitter(&core, RAFT_MISFIT_NONE, RAFT_NO_NODE, false);
 	assert_fitter(&core, RAFT_MISFIT_UNTOLD, RAFT_NO_NODE, false);
+	assert_fitter(&core, RAFT_MISFIT_UNASSESSED, RAFT_NO_NODE, false);
 
 	/* Such a node may be unable to finish its promotion. */
 	ack.flags |= RAFT_FLAG_RANKS_LAST;

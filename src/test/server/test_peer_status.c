@@ -180,6 +180,10 @@ test_misfits_travel_both_ways(void **state)
 {
 	RaftMessage question = message_from(LEADER, TERM);
 
+	(void) exchange(TERM);
+	assert_int_equal(peer_status_misfit(leader, FOLLOWER), RAFT_MISFIT_UNASSESSED);
+	assert_int_equal(peer_status_leader_misfit(follower), RAFT_MISFIT_UNTOLD);
+
 	peer_status_set_misfit(follower, FOLLOWER, RAFT_MISFIT_COLLATION);
 	peer_status_set_misfit(leader, LEADER, RAFT_MISFIT_FILE);
 	(void) exchange(TERM);

@@ -463,7 +463,7 @@ test_bits_of_a_leader(void **state)
 	report->question = RAFT_QUESTION_TIMES;
 	report->trouble = 200;
 	report->misfit = RAFT_MISFIT_COLLATION;
-	assert_bytes(&m, AT_NONCE, "\x69\x03\x01\x02\0\0\0\0", 8);
+	assert_bytes(&m, AT_NONCE, "\x79\x03\x01\x02\0\0\0\0", 8);
 	m.type = RAFT_MESSAGE_RESIGN;
 	assert_bytes(&m, AT_NONCE, "\xf9\x03\x01\x02\0\0\0\0", 8);
 
@@ -499,7 +499,7 @@ test_bits_of_a_follower(void **state)
 	assert_bytes(&m, AT_WAL_ORIGIN, "\xc0", 1);
 
 	report->misfit = RAFT_MISFIT_COLLATION;
-	assert_bytes(&m, AT_NONCE, "\xd3\xff\x0f\x12\x01\x01\0\0", 8);
+	assert_bytes(&m, AT_NONCE, "\xf3\xff\x0f\x12\x01\x01\0\0", 8);
 }
 
 /* The tag is the last 32 bytes and covers all before them, once. */
