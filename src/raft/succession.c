@@ -204,14 +204,23 @@ raft_quicker_successor(const RaftNode *node, RaftMisfit own_misfit, uint64_t own
 	return quicker >= membership_copies(&node->wanted.membership).needed ? first : RAFT_NO_NODE;
 }
 
-/* Does that peer only have to acknowledge a heartbeat of this term, or to store this leader's stamp? */
+/*
+ * Might that peer fit better, and does it only have to acknowledge a heartbeat of this term, or to
+ * store this leader's stamp?  It may have died with the primary, so only a misfit that breaks queries
+ * is worth more than one round of heartbeats.
+ */
 static bool
-may_become_eligible(const RaftNode *node, int32_t peer_id)
+may_become_eligible(const RaftNode *node, int32_t peer_id, RaftMisfit own_misfit)
 {
 	const RaftPeer *peer = &node->peers[peer_id];
+	bool		is_awaited;
 
-	return peer_id != node->config.node_id && probe_is_in_touch(node, peer) &&
-		(peer->acknowledged_ns == 0 || !exchange_has_own_stamp(node, &peer->stamp)) &&
+	if (peer->acknowledged_ns != 0)
+		is_awaited = fits_worse((uint8_t) own_misfit, peer->misfit) && !exchange_has_own_stamp(node, &peer->stamp);
+	else
+		is_awaited = own_misfit >= RAFT_MISFIT_LIBRARY ||
+			node->now_ns - node->since_ns < node->config.timings.heartbeat_interval_ns;
+	return is_awaited && peer_id != node->config.node_id && probe_is_in_touch(node, peer) &&
 		peer->standing == RAFT_MEMBER && !peer->abstains && peer->priority > 0 && !peer->ranks_last &&
 		peer->data_state == RAFT_DATA_STANDBY && exchange_role(node, peer_id) == RAFT_NODE_VOTER;
 }
@@ -246,7 +255,7 @@ raft_fitter_successor(const RaftNode *node, RaftMisfit own_misfit, bool *is_read
 	 */
 	for (int32_t i = 0; i < node->config.node_count; i++)
 	{
-		if (may_become_eligible(node, i))
+		if (may_become_eligible(node, i, own_misfit))
 			return i;
 	}
 	return RAFT_NO_NODE;

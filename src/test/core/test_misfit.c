@@ -252,6 +252,31 @@ test_last_answer_is_awaited(void **state)
 	small_free(cluster);
 }
 
+/* All standbys may have the same mild misfit, so this is an ordinary loss of a zone. */
+static void
+test_dead_standby_is_not_awaited_for_little(void **state)
+{
+	SmallCluster *cluster = small_create(5, 0);
+	bool		is_ready;
+
+	for (int32_t id = 2; id <= 3; id++)
+	{
+		RaftInput	input = {.type = RAFT_INPUT_RECONFIGURE,.of.timings = cluster->nodes[id].config.timings};
+
+		input.of.timings.priority = 0;
+		assert_int_equal(small_feed(cluster, id, &input), RAFT_OK);
+	}
+	small_run(cluster, 2050);
+	small_crash(cluster, 0);
+	small_crash(cluster, 4);
+	assert_int_equal(await_election(cluster, 1, &is_ready), 4);
+	assert_int_equal(raft_fitter_successor(cluster->nodes[1].raft, RAFT_MISFIT_SETTINGS, &is_ready), 4);
+
+	small_run(cluster, 2 * cluster->nodes[1].config.timings.heartbeat_interval_ns / SMALL_MS);
+	assert_int_equal(raft_fitter_successor(cluster->nodes[1].raft, RAFT_MISFIT_SETTINGS, &is_ready), RAFT_NO_NODE);
+	small_free(cluster);
+}
+
 int
 main(void)
 {
@@ -263,6 +288,7 @@ main(void)
 		cmocka_unit_test(test_standby_without_a_stream_ranks_later),
 		cmocka_unit_test(test_named_successor_stays),
 		cmocka_unit_test(test_last_answer_is_awaited),
+		cmocka_unit_test(test_dead_standby_is_not_awaited_for_little),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
