@@ -15,6 +15,7 @@
 #include "failover/settings/configuration.h"
 #include "failover/wal/wal_end.h"
 #include "failover/commit/walsenders.h"
+#include "failover/lifecycle/availability_facts.h"
 #include "failover/lifecycle/checkpoint.h"
 #include "failover/stream/peer_login.h"
 #include "failover/lifecycle/sessions.h"
@@ -205,12 +206,27 @@ has_standbys(const Turn *turn, bool must_keep_up)
  * ----------
  */
 
-/* These have to hold in every stage. */
+/* The stages measure lag themselves, and try the logins that this successor would need. */
+static Verdict
+judge_successor(const Turn *turn, int32 successor)
+{
+	RaftMembership membership = members_current()->membership;
+	AvailabilityFacts facts = availability_facts_gather(&turn->published, &membership, turn->now_ns);
+	Verdict		verdicts[RAFT_MAX_NODES] = {{0}};
+
+	facts.admits_slow_streams = true;
+	facts.statuses[successor].refused_by = 0;
+	availability_verdicts(&facts, verdicts);
+	return verdicts[successor];
+}
+
+/* In every stage, the core has to accept the successor, and the verdict must not be "no". */
 static StageObstacle
 check_successor(const Turn *turn)
 {
 	int32		successor = turn->life.switchover.successor;
 	const RaftPeerView *peer = &turn->published.peers[successor];
+	Verdict		verdict = judge_successor(turn, successor);
 	StageObstacle obstacle = {NULL};
 
 	if (!peer->is_eligible)
@@ -221,10 +237,8 @@ check_successor(const Turn *turn)
 		diagnosis_ineligible(&text, &turn->published.raft, peer, turn->now_ns);
 		obstacle.text = psprintf("Node %d cannot be elected.  %s", successor, text.data);
 	}
-	else if (peer_status_room(&shared_state->failover.status_table, successor) >= RAFT_ROOM_TAKEN)
-		obstacle.text = psprintf("Node %d has a full disk: see its note.", successor);
-	else if (!streams(&turn->published, successor))
-		obstacle.text = psprintf("Node %d does not stream from the primary.", successor);
+	else if (verdict.takeover == TAKEOVER_NO)
+		obstacle.text = psprintf("Node %d %s.", successor, verdict.takeover_reason);
 	return obstacle;
 }
 
@@ -357,7 +371,7 @@ check_slots(const Switchover *switchover)
 
 /* The ticker grants no further restart once it has asked for a switchover. */
 static StageObstacle
-check_restart(const RestartGrant *grant)
+check_restart(const RestartGrant * grant)
 {
 	StageObstacle obstacle = {NULL};
 

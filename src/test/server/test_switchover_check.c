@@ -82,6 +82,12 @@ walsenders_flushed_by(int32 node_id)
 	return nodes[node_id].is_down || node_id == SELF ? InvalidXLogRecPtr : turn.published.peers[node_id].position.lsn;
 }
 
+bool
+walsenders_is_catching_up(int32 node_id)
+{
+	return nodes[node_id].receive_lag > 0;
+}
+
 void
 peer_login_ask(int32 target)
 {
@@ -195,7 +201,8 @@ pass_time(void)
 	turn.now_ns += STEP_MS * CLOCK_NS_PER_MS;
 	turn.published.published_ns = turn.now_ns;
 	turn.life = lifecycle_read();
-	view->term = TERM;
+	view->term = view->leader_term = view->data.position.timeline = TERM;
+	view->leader_id = SELF;
 	view->quorum = membership_majority(&members_current()->membership).needed;
 	view->timings.heartbeat_interval_ns = STEP_MS * CLOCK_NS_PER_MS;
 	for (int id = 0; id < NODES; id++)
@@ -204,6 +211,9 @@ pass_time(void)
 
 		peer->is_eligible = !nodes[id].is_down;
 		peer->acknowledged_ns = nodes[id].is_down ? 0 : turn.now_ns;
+		peer->last_heard_ns = peer->acknowledged_ns;
+		peer->expiry_ns = peer->acknowledged_ns + CLOCK_NS_PER_S;
+		peer->known_leader = SELF;
 		peer->standing = RAFT_MEMBER;
 		peer->node_role = members_role(id);
 		peer->data_state = RAFT_DATA_STANDBY;
@@ -297,6 +307,21 @@ test_successor_has_to_have_room(void **state)
 	peer_status_set_room(status_table, SUCCESSOR, RAFT_ROOM_TAKEN);
 	assert_refused("Node 1 has a full disk");
 	peer_status_set_room(status_table, SUCCESSOR, RAFT_ROOM_LOW);
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+}
+
+static void
+test_successor_needs_a_verdict(void **state)
+{
+	PeerStatusTable *status_table = &shared_state->failover.status_table;
+	PeerStatus	stopping = {.conditions = CONDITION_STOPPING};
+	PeerStatus	refused = {.refused_by = 2 + 1};
+
+	peer_status_write(status_table, SUCCESSOR, stopping);
+	assert_refused("Node 1 is shutting down");
+
+	/* As the primary, it need not log in at node 2. */
+	peer_status_write(status_table, SUCCESSOR, refused);
 	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
 }
 
@@ -423,6 +448,7 @@ main(void)
 		TEST(test_successor_has_to_replay),
 		TEST(test_successor_has_to_serve_the_slots),
 		TEST(test_successor_has_to_have_room),
+		TEST(test_successor_needs_a_verdict),
 		TEST(test_half_a_record_is_not_waited_for),
 		TEST(test_enough_nodes_have_to_log_in),
 		TEST(test_other_standbys_may_lag_if_enough_do_not),
