@@ -19,16 +19,19 @@
 #include "bin/node/setup.h"
 #include "bin/node/steps.h"
 #include "bin/node/trial.h"
+#include "common/readiness.h"
 
 #define REPORT_INTERVAL_US	INT64CONST(2000000)
 
-/* Would the nodes that this one reaches go on without it? */
-#define DISPENSABLE_QUERY \
-"SELECT node_role NOT IN ('voter', 'witness') OR" \
-" (count(*) FILTER (WHERE n.role <> 'replica') >= quorum AND" \
-"  count(*) FILTER (WHERE n.role = 'voter') >= min_copies) AS is_dispensable" \
-" FROM pg_leader_status, pg_leader_nodes AS n JOIN pg_leader_peers AS p USING (node_id)" \
-" WHERE reachable AND NOT n.is_self GROUP BY node_role, quorum, min_copies"
+/* What this node knows of each member. */
+#define MEMBERS_QUERY \
+"SELECT node_id, n.role, wanted_role, n.is_self, n.is_self OR reachable, min_copies" \
+" FROM (SELECT min_copies FROM pg_leader_status) AS s, pg_leader_nodes AS n JOIN pg_leader_peers USING (node_id)"
+
+enum
+{
+	MEMBER_ID, MEMBER_ROLE, MEMBER_WANTED_ROLE, MEMBER_IS_SELF, MEMBER_RUNS
+};
 
 #define GRANT_QUERY "SELECT " CTL_IF_MAY_CALL("pg_leader_prepare_restart()", "pg_leader_prepare_restart()", "")
 
@@ -65,15 +68,47 @@ find_primary(const Ctl *ctl, const CtlLocal *local, PGconn *own)
 	}
 }
 
+/* A suspended voter counts as a witness. */
+static RaftNodeRole
+read_role(const char *name)
+{
+	return strcmp(name, "voter") == 0 ? RAFT_NODE_VOTER :
+		strcmp(name, "replica") == 0 ? RAFT_NODE_REPLICA : RAFT_NODE_WITNESS;
+}
+
+/*
+ * The verdict by this node's own view, as not every primary grants restarts.  A grant is also given to
+ * a node that is needed anyway, but a clone takes much longer than a restart.
+ */
+static bool
+is_dispensable(const PGresult *rows)
+{
+	RaftMembership membership = {.count = RAFT_MAX_NODES,.min_copies = ctl_sql_integer(rows, "min_copies")};
+	ReadinessFacts facts[RAFT_MAX_NODES] = {{0}};
+	int			own_id = RAFT_NO_NODE;
+
+	for (int row = 0; row < PQntuples(rows); row++)
+	{
+		int			id = (int) (strtoul(PQgetvalue(rows, row, MEMBER_ID), NULL, 10) % RAFT_MAX_NODES);
+
+		membership.members[id].role = read_role(PQgetvalue(rows, row, MEMBER_ROLE));
+		membership.members[id].wanted = read_role(PQgetvalue(rows, row, MEMBER_WANTED_ROLE));
+		facts[id].votes = facts[id].confirms = PQgetvalue(rows, row, MEMBER_RUNS)[0] == 't';
+		if (PQgetvalue(rows, row, MEMBER_IS_SELF)[0] == 't')
+			own_id = id;
+	}
+	return own_id == RAFT_NO_NODE || readiness_verdict(&membership, RAFT_NO_NODE, facts, true, own_id).is_dispensable;
+}
+
 static CtlPrimary *
 check_primary(const Ctl *ctl, const CtlLocal *local)
 {
 	char	   *error;
 	PGconn	   *own = ctl_local_is_running(local) ? ctl_local_try_connect(local, "postgres", &error) : NULL;
 	CtlPrimary *primary = find_primary(ctl, local, own);
-	const PGresult *rows = own ? ctl_sql_try(own, DISPENSABLE_QUERY, NULL) : NULL;
+	const PGresult *rows = own ? ctl_sql_try(own, MEMBERS_QUERY, NULL) : NULL;
 
-	if (rows && ctl_sql_text(rows, "is_dispensable")[0] == 'f' && !ctl->is_confirmed)
+	if (rows && !is_dispensable(rows) && !ctl->is_confirmed)
 		ctl_fail("Too few other nodes run, so writes would stop until the clone is complete.",
 				 "Start the other nodes, or add --yes.", "the primary needs this node");
 	PQfinish(own);
