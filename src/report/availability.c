@@ -442,7 +442,8 @@ availability_verdicts(const AvailabilityFacts *facts, Verdict * verdicts)
 
 /*
  * An update may well change settings or files, and a certificate concerns only some clients.  But
- * without the primary's libraries and collations, queries fail or give wrong results.
+ * without the primary's libraries and collations, queries fail or give wrong results.  So a host has
+ * to be assessed first.
  */
 bool
 availability_is_sound(const AvailabilityFacts *facts)
@@ -459,9 +460,14 @@ availability_is_sound(const AvailabilityFacts *facts)
 	if (facts->membership->members[facts->node_id].wanted != RAFT_NODE_VOTER)
 		return true;
 
-	/* A leader of an older version may have the same misfit. */
-	if (misfit >= RAFT_MISFIT_LIBRARY && facts->leader_misfit != RAFT_MISFIT_UNTOLD)
-		nodes[own].misfit = misfit;
+	/* A leader that tells no misfit, or a worse one, may have this one too. */
+	if (facts->leader_misfit != RAFT_MISFIT_UNTOLD)
+	{
+		if (misfit == RAFT_MISFIT_UNTOLD)
+			return false;
+		if (misfit >= RAFT_MISFIT_LIBRARY && misfit > facts->leader_misfit)
+			nodes[own].misfit = misfit;
+	}
 	membership_from_setting(&pair, lengthof(nodes));
 	return readiness_verdict(&pair, leader, nodes, true, own).takeover == TAKEOVER_YES;
 }

@@ -259,6 +259,17 @@ tell_misfit(void)
 		peer_status_set_misfit(&shared_state->failover.status_table, config_node_id, misfit);
 }
 
+/* What has cured the primary, such as REINDEX, may have cured its standbys.  Until they know, they are not ready. */
+static bool
+has_leader_recovered(void)
+{
+	static RaftMisfit known = RAFT_MISFIT_UNTOLD;
+	RaftMisfit	former = known;
+
+	known = peer_status_leader_misfit(&shared_state->failover.status_table);
+	return former >= RAFT_MISFIT_LIBRARY && known < former;
+}
+
 long
 assessment_watch(const Turn *turn)
 {
@@ -267,7 +278,7 @@ assessment_watch(const Turn *turn)
 	long		wait_ms;
 	long		catalogs_ms;
 
-	if (reload_time != PgReloadTime)
+	if (has_leader_recovered() || reload_time != PgReloadTime)
 		reloaded_ns = turn->now_ns - 1;
 	reload_time = PgReloadTime;
 

@@ -556,7 +556,10 @@ test_verdicts(void **state)
 	assert_int_equal(verdict_on(2).takeover, TAKEOVER_NO);
 	assert_true(verdict_on(2).is_dispensable);
 
-	/* Node 2 is still heard, but is about to go, or no longer extends the lease. */
+	/*
+	 * Node 2 is still heard, but is about to go, or no longer extends the
+	 * lease.
+	 */
 	make_acknowledging();
 	facts.statuses[2].conditions = CONDITION_STOPPING;
 	assert_false(verdict_on(1).is_dispensable);
@@ -577,8 +580,12 @@ test_soundness(void **state)
 	facts.misfits[ON_STANDBY] = RAFT_MISFIT_CERTIFICATE;
 	assert_true(availability_is_sound(&facts));
 
+	facts.misfits[ON_STANDBY] = RAFT_MISFIT_UNTOLD;
+	assert_false(availability_is_sound(&facts));
 	facts.misfits[ON_STANDBY] = RAFT_MISFIT_LIBRARY;
 	assert_false(availability_is_sound(&facts));
+	facts.leader_misfit = RAFT_MISFIT_COLLATION;
+	assert_true(availability_is_sound(&facts));
 	facts.leader_misfit = RAFT_MISFIT_LIBRARY;
 	assert_true(availability_is_sound(&facts));
 	facts.leader_misfit = RAFT_MISFIT_UNTOLD;
