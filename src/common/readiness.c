@@ -43,7 +43,7 @@ readiness_misfit_phrase(RaftMisfit misfit)
  * once it has left the silent ones behind.
  */
 Readiness
-readiness_judge(const RaftMembership *membership, int leader_id, const ReadinessFacts * facts, bool has_database)
+readiness_judge(const RaftMembership *membership, int leader_id, const ReadinessFacts *facts, bool has_database)
 {
 	Readiness	readiness = {
 		.majority = membership_majority(membership).needed,
@@ -76,7 +76,7 @@ readiness_judge(const RaftMembership *membership, int leader_id, const Readiness
 
 /* Why that node cannot be elected at all; NULL: it can. */
 static const char *
-find_bar(const RaftMember *member, const ReadinessFacts * node)
+find_bar(const RaftMember *member, const ReadinessFacts *node)
 {
 	if (member->wanted != RAFT_NODE_VOTER)
 		return member->wanted == RAFT_NODE_WITNESS ? "is a witness" : "is a replica";
@@ -89,7 +89,7 @@ find_bar(const RaftMember *member, const ReadinessFacts * node)
 
 /* A misfit that the leader has too does not count against a node, unless another could do better. */
 static bool
-fits_worse(const RaftMembership *membership, int leader_id, const ReadinessFacts * facts, int node_id)
+fits_worse(const RaftMembership *membership, int leader_id, const ReadinessFacts *facts, int node_id)
 {
 	RaftMisfit	misfit = facts[node_id].misfit;
 
@@ -108,10 +108,10 @@ fits_worse(const RaftMembership *membership, int leader_id, const ReadinessFacts
 
 /* With a database, a node of priority 0 takes over if no other can. */
 static Takeover
-judge_takeover(const RaftMembership *membership, int leader_id, const ReadinessFacts * facts, bool has_database,
+judge_takeover(const RaftMembership *membership, int leader_id, const ReadinessFacts *facts, bool has_database,
 			   int node_id, const char **reason)
 {
-	const		ReadinessFacts *node = &facts[node_id];
+	const ReadinessFacts *node = &facts[node_id];
 
 	*reason = find_bar(&membership->members[node_id], node);
 	if (*reason != NULL)
@@ -129,14 +129,14 @@ judge_takeover(const RaftMembership *membership, int leader_id, const ReadinessF
 
 /* Does that node count for the present leader's lease? */
 static bool
-supports(const ReadinessFacts * node)
+supports(const ReadinessFacts *node)
 {
 	return node->votes && !node->is_deaf;
 }
 
 /* The stream of a host that has died can last for a minute, so the node must also be heard. */
 static bool
-keeps_copies(const ReadinessFacts * node)
+keeps_copies(const ReadinessFacts *node)
 {
 	return node->confirms && node->votes;
 }
@@ -146,7 +146,7 @@ keeps_copies(const ReadinessFacts * node)
  * commits: a node may vote although it does not stream, and min_copies may ask for more.
  */
 static ReadinessLack
-find_lack_without(const RaftMembership *membership, const ReadinessFacts * facts, bool has_database, int node_id)
+find_lack_without(const RaftMembership *membership, const ReadinessFacts *facts, bool has_database, int node_id)
 {
 	RaftNodeRole own_role = membership->members[node_id].role;
 	int			votes = 0;
@@ -171,7 +171,7 @@ find_lack_without(const RaftMembership *membership, const ReadinessFacts * facts
 
 /* Has the cluster fewer than three voting nodes, of which all but that one do their part? */
 static bool
-is_too_small(const RaftMembership *membership, const ReadinessFacts * facts, bool has_database, int node_id)
+is_too_small(const RaftMembership *membership, const ReadinessFacts *facts, bool has_database, int node_id)
 {
 	int			voting = 0;
 
@@ -190,7 +190,7 @@ is_too_small(const RaftMembership *membership, const ReadinessFacts * facts, boo
 }
 
 Verdict
-readiness_verdict(const RaftMembership *membership, int leader_id, const ReadinessFacts * facts, bool has_database,
+readiness_verdict(const RaftMembership *membership, int leader_id, const ReadinessFacts *facts, bool has_database,
 				  int node_id)
 {
 	Verdict		verdict = {0};

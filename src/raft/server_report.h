@@ -75,7 +75,7 @@ typedef enum RaftMisfit
 								 * that a database needs */
 	RAFT_MISFIT_COLLATION		/* it has another version of one, so indexes
 								 * may give wrong results */
-}			RaftMisfit;
+} RaftMisfit;
 
 /* A datagram has no room for the two highest bits of a role's OID. */
 #define RAFT_ROLE_OID_BITS		30
@@ -144,7 +144,7 @@ typedef enum RaftRestartAnswer
 	RAFT_RESTART_LACKS_MAJORITY,
 	RAFT_RESTART_LACKS_STANDBYS,
 	RAFT_RESTART_LACKS_COPIES	/* min_copies needs all voters */
-}			RaftRestartAnswer;
+} RaftRestartAnswer;
 
 /* Values of RaftRestartReport.holder. */
 #define RAFT_HOLDER_UNTOLD		0
@@ -158,6 +158,6 @@ typedef struct RaftRestartReport
 	uint8_t		request;		/* ACK: the number of the sender's request, or
 								 * 0; HEARTBEAT: of the one that is answered */
 	uint8_t		answer;			/* HEARTBEAT: a RaftRestartAnswer */
-}			RaftRestartReport;
+} RaftRestartReport;
 
 #endif							/* RAFT_SERVER_REPORT_H */

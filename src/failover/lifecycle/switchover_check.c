@@ -371,7 +371,7 @@ check_slots(const Switchover *switchover)
 
 /* The ticker grants no further restart once it has asked for a switchover. */
 static StageObstacle
-check_restart(const RestartGrant * grant)
+check_restart(const RestartGrant *grant)
 {
 	StageObstacle obstacle = {NULL};
 
