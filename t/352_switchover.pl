@@ -8,6 +8,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use PgLeader::Cluster;
+use PgLeader::Names;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -46,7 +47,7 @@ sub finish_query
 	my ($call) = @_;
 
 	$call->{run}->finish;
-	return $call->{output};
+	return unnamed($call->{output});
 }
 
 sub rows_among
