@@ -103,17 +103,21 @@ find_sqlstate(const char *line)
 		strncmp(code + SQLSTATE_LENGTH, AFTER_SQLSTATE, strlen(AFTER_SQLSTATE)) == 0 ? code : NULL;
 }
 
-/* Does the line end like "auth.c:335"? */
+/* Does the line end like "auth.c:335"?  In French and Greek, libpq puts blanks beside the colon. */
 static bool
 is_location(const char *line)
 {
 	const char *end = line + strcspn(line, "\n");
 	const char *number = end;
+	const char *file_end;
 
 	while (number > line && strchr(DIGITS, number[-1]) != NULL)
 		number--;
-	return number < end && number - line > (ptrdiff_t) strlen(".c:") &&
-		strncmp(number - strlen(".c:"), ".c:", strlen(".c:")) == 0 && find_sqlstate(line) == NULL;
+	file_end = number;
+	while (file_end > line && strchr(": ", file_end[-1]) != NULL)
+		file_end--;
+	return number < end && file_end < number && file_end - line > (ptrdiff_t) strlen(".c") &&
+		strncmp(file_end - strlen(".c"), ".c", strlen(".c")) == 0 && find_sqlstate(line) == NULL;
 }
 
 /* The end of the error that begins in that line.  A pooler tells no location. */
