@@ -93,6 +93,7 @@ foreach my $case (
 	[ 3, qr/needs a node/,         qw(remove --json) ],
 	[ 3, qr/has no option/,        qw(init --json) ],
 	[ 2, qr/which node is "anna"/, qw(switchover anna --json) ],
+	[ 2, qr/primary/,              qw(restart --json) ],
 	[ 2, qr/./,                    qw(config show --json) ])
 {
 	my ($expected, $pattern, @arguments) = @$case;

@@ -23,6 +23,7 @@
 #include "bin/config/commands.h"
 #include "bin/config/survey.h"
 #include "bin/node/steps.h"
+#include "bin/output/json_error.h"
 #include "common/finding.h"
 #include "common/readiness.h"
 #include "pqexpbuffer.h"
@@ -50,9 +51,9 @@ typedef struct Pause
 	int64		committed_us;	/* when it last could */
 	bool		is_open;
 	int64		total_us;
-} Pause;
+}			Pause;
 
-static CtlTurn *turn;
+static CtlTurn * turn;
 
 /* What a signal prints. */
 static const char *volatile parting_message = "";
@@ -189,17 +190,25 @@ is_back(const Ctl *ctl, const CtlNode *node, const char *former_start, bool was_
  */
 
 static char *
-make_json(void)
+make_json(bool has_failed)
 {
+	PQExpBufferData json;
+
 	if (!restarted)
 		return "";
-	return psprintf("{\"done\": %s, \"restarted\": [%s]}\n", is_done ? "true" : "false", restarted->data);
+	initPQExpBuffer(&json);
+	appendPQExpBuffer(&json, "{\"done\": %s, \"restarted\": [%s]", is_done ? "true" : "false", restarted->data);
+	if (has_failed)
+		ctl_json_error_append(&json);
+	appendPQExpBufferStr(&json, "}\n");
+	return json.data;
 }
 
 static void
 print_json(void)
 {
-	printf("%s", make_json());
+	printf("%s", make_json(!is_done));
+	ctl_json_error_disable();
 }
 
 /* "name" is of the node whose restart begins, or NULL between two nodes. */
@@ -208,7 +217,7 @@ prepare_parting(const char *name)
 {
 	const char *detail = name ? psprintf("pg_leaderctl: detail: If %s has begun to restart, it goes on.\n", name) : "";
 
-	parting_json = make_json();
+	parting_json = make_json(false);
 	parting_message = psprintf("pg_leaderctl: error: interrupted; no further node is restarted\n%s"
 							   "pg_leaderctl: hint: Run the command again; --pending leaves out what is done.\n", detail);
 }
@@ -320,7 +329,7 @@ switch_over(Ctl *ctl, const CtlNode *primary)
 
 /* After each survey.  The result is an upper bound, as that of a switchover is. */
 static void
-measure_pause(const Ctl *ctl, Pause *pause)
+measure_pause(const Ctl *ctl, Pause * pause)
 {
 	const CtlNode *primary = ctl_survey_primary(ctl);
 

@@ -20,15 +20,9 @@ static pid_t printer = 0;
 static char *parts[PG_LOG_HINT + 1];
 static SimpleStringList causes;
 
-static void
-print_error(int status, void *argument)
+void
+ctl_json_error_append(PQExpBuffer json)
 {
-	PQExpBuffer json;
-
-	if (status == 0 || printer != getpid())
-		return;
-	json = createPQExpBuffer();
-	ctl_json_open(json, '{');
 	ctl_json_key(json, "error");
 	ctl_json_text(json, parts[PG_LOG_PRIMARY] ? parts[PG_LOG_PRIMARY] : "the command has failed");
 	ctl_json_key(json, "detail");
@@ -43,7 +37,20 @@ print_error(int status, void *argument)
 			appendPQExpBufferChar(json, ',');
 		ctl_json_text(json, cell->val);
 	}
-	printf("%s]}\n", json->data);
+	appendPQExpBufferChar(json, ']');
+}
+
+static void
+print_error(int status, void *argument)
+{
+	PQExpBuffer json;
+
+	if (status == 0 || printer != getpid())
+		return;
+	json = createPQExpBuffer();
+	ctl_json_open(json, '{');
+	ctl_json_error_append(json);
+	printf("%s}\n", json->data);
 	destroyPQExpBuffer(json);
 }
 

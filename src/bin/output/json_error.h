@@ -12,12 +12,16 @@
 #define CTL_JSON_ERROR_H
 
 #include "common/logging.h"
+#include "pqexpbuffer.h"
 
 /* --json was given. */
 extern void ctl_json_error_enable(void);
 
 /* Takes each part of each message. */
 extern void ctl_json_error_note(enum pg_log_level level, enum pg_log_part part, const char *text);
+
+/* Adds the keys of the error to an open object. */
+extern void ctl_json_error_append(PQExpBuffer json);
 
 /* The command has printed an object of its own. */
 extern void ctl_json_error_disable(void);
