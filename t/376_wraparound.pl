@@ -94,6 +94,10 @@ like(
 	qr/not accepting commands/,
 	'PostgreSQL refuses all writes');
 finding_ok('wraparound_stop', 'transaction IDs');
+like(
+	(ctl($_, '-d', $all))[1],
+	qr/^The database takes no writes\.\n\z/m,
+	"... as the last line of $_ says") foreach qw(list check);
 
 wait_until($primary,
 	'SELECT count(*) = 2 FROM pg_leader_peers WHERE rank IS NOT NULL');

@@ -139,6 +139,24 @@ remedy_ok(
 	});
 
 #
+# The primary leads, but its transactions are read-only.
+#
+settle();
+$database->ask($primary,
+	'ALTER SYSTEM SET default_transaction_read_only = on');
+my $administrator = $database->open_session($primary);
+$administrator->query('SET default_transaction_read_only = off');
+$database->reload($primary);
+causes_ok(
+	[ 'list', @all ],
+	'read_only',
+	qr/takes no writes: transactions are read-only/,
+	'a primary that is read-only by default');
+$administrator->query('ALTER SYSTEM RESET default_transaction_read_only');
+$administrator->close;
+$database->reload($primary);
+
+#
 # No session can start, or not for this user.
 #
 settle();

@@ -53,8 +53,9 @@ typedef enum CtlWrites
 	CTL_WRITES_REFUSED_HERE,	/* by the servers that answer, a minority */
 	CTL_WRITES_WAIT,			/* for standbys */
 	CTL_WRITES_NO_SESSION,		/* the primary can start none */
+	CTL_WRITES_READ_ONLY,		/* unless a session overrides the default */
 	CTL_WRITES_NO_ANSWER		/* from any server */
-} CtlWrites;
+}			CtlWrites;
 
 /* What is known of a given server. */
 typedef struct CtlCheckedServer
@@ -97,6 +98,7 @@ typedef struct CtlCheck
 	int			leader_id;
 	bool		has_failover;
 	bool		is_probing;		/* more than the overview will be made */
+	bool		leader_refuses_writes;	/* as its own status says */
 	bool		lacks_quorum;	/* and that is reported */
 	int64		after_crash_ms; /* the leader's estimates; 0: not known */
 	int64		after_host_loss_ms;
@@ -154,7 +156,7 @@ extern void ctl_check_standing(CtlCheck *check, int id, const char *standing);
 extern void ctl_check_verdicts(CtlCheck *check);
 
 /* For the functions of common/readiness.h, by node ID. */
-extern void ctl_check_facts(const CtlCheck *check, ReadinessFacts *facts);
+extern void ctl_check_facts(const CtlCheck *check, ReadinessFacts * facts);
 
 /* The key "readiness", and its value. */
 extern void ctl_check_add_verdicts_json(const CtlCheck *check, PQExpBuffer json);

@@ -37,7 +37,7 @@ typedef enum Depth
 	DEPTH_LEADER,				/* there is no primary */
 	DEPTH_CLUSTER,				/* what the cluster lacks */
 	DEPTH_REMARK				/* about a node; never a cause */
-} Depth;
+}			Depth;
 
 static const Depth depths[FINDING_CODES + 1] = {
 	[FINDING_NODE_DOWN] = DEPTH_DOWN,
@@ -233,6 +233,9 @@ is_echo(const CtlCheck *check, const CtlFinding *first, const CtlFinding *findin
 			failure_of(check, first) == failure_of(check, finding);
 	if (depth != depth_of(first))
 		return false;
+	if (depth == DEPTH_FAULT)
+		return is_same_kind && first->server != finding->server && strcmp(first->record.text, finding->record.text) == 0 &&
+			is_same(subject_of(check, first), subject_of(check, finding));
 	if (depth == DEPTH_DATAGRAMS)
 		return is_same_kind && (involves(check, first, place) || involves(check, first, other_end));
 	if (depth == DEPTH_TRIAL || depth == DEPTH_LOGIN)
@@ -533,11 +536,17 @@ judge_writes(const CtlCheck *check)
 		return CTL_WRITES_WAIT;
 	for (int i = 0; i < check->finding_count; i++)
 	{
-		if (check->findings[i].record.code == FINDING_RESOURCE_EXHAUSTED &&
+		FindingCode code = check->findings[i].record.code;
+
+		if ((code == FINDING_RESOURCE_EXHAUSTED || code == FINDING_SHUTTING_DOWN) &&
 			is_same(subject_of(check, &check->findings[i]), leader))
 			return CTL_WRITES_NO_SESSION;
 	}
-	return CTL_WRITES_TAKEN;
+
+	/* A primary without space or transaction IDs still leads. */
+	if (check->leader_refuses_writes || (leader_server == CTL_NONE && find_first(check, FINDING_NO_PRIMARY_YET)))
+		return CTL_WRITES_REFUSED;
+	return find_first(check, FINDING_READ_ONLY) ? CTL_WRITES_READ_ONLY : CTL_WRITES_TAKEN;
 }
 
 void
