@@ -85,7 +85,8 @@ check_leader(CtlCheck *check, const CtlSummary *summary)
 	const Ctl  *ctl = check->ctl;
 
 	if (summary->leader)
-		check->leader_refuses_writes = status_of(check, (int) (summary->leader - ctl->nodes), CTL_STATUS_TAKES_WRITES)[0] == 'f';
+		check->leader_refuses_writes =
+			status_of(check, (int) (summary->leader - ctl->nodes), CTL_STATUS_TAKES_WRITES)[0] == 'f';
 	if (summary->leadership == CTL_LEADERSHIP_NONE)
 		ctl_check_add(check, FINDING_LEADER_MISSING, CTL_NONE, CTL_NONE,
 					  check->has_failover ? "there is no leader, so no server accepts writes" :

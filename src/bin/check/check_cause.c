@@ -234,7 +234,8 @@ is_echo(const CtlCheck *check, const CtlFinding *first, const CtlFinding *findin
 	if (depth != depth_of(first))
 		return false;
 	if (depth == DEPTH_FAULT)
-		return is_same_kind && first->server != finding->server && strcmp(first->record.text, finding->record.text) == 0 &&
+		return is_same_kind && first->server != finding->server &&
+			strcmp(first->record.text, finding->record.text) == 0 &&
 			is_same(subject_of(check, first), subject_of(check, finding));
 	if (depth == DEPTH_DATAGRAMS)
 		return is_same_kind && (involves(check, first, place) || involves(check, first, other_end));

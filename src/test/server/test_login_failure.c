@@ -33,7 +33,7 @@ test_causes(void **state)
 		{PASSWORD, LOGIN_FAILURE_PASSWORD},
 		{NO_RULE, LOGIN_FAILURE_NO_RULE},
 		{ERROR_OF("28000", "Rolle pg_hba.conf existiert nicht", "InitializeSessionUserId"), LOGIN_FAILURE_ROLE},
-		{AT "FATAL:  28000: le role n'existe pas\nEMPLACEMENT : InitializeSessionUserId, miscinit.c : 802\n", LOGIN_FAILURE_ROLE},
+		{AT "FATAL:  28000: role\nEMPLACEMENT : InitializeSessionUserId, miscinit.c : 802\n", LOGIN_FAILURE_ROLE},
 		{AT "FATAL:  28000: peer\nLOCATION:  auth_failed, auth.c: 335\n", LOGIN_FAILURE_IDENTITY},
 		{ERROR_OF("28000", "Peer-Authentifizierung fehlgeschlagen", "auth_failed"), LOGIN_FAILURE_IDENTITY},
 		{ERROR_OF("28000", "Verbindung erfordert ein Zertifikat", "ClientAuthentication"), LOGIN_FAILURE_CERTIFICATE},
