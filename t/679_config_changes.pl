@@ -118,6 +118,12 @@ typed_ok($cluster, 0, [ qw(config set), $_ ],
   foreach q{search_path = 'a', 'b'}, q{search_path = a, b # c},
   q{search_path = 'a};
 
+typed_ok(
+	$cluster, 0, [qw(config set pre_auth_delay=1)],
+	1,
+	qr/hint: Set it on one node/,
+	'no role is suggested for a setting of the server');
+
 # Overridden values
 my ($libraries) = run_command([qw(pg_config --pkglibdir)]);
 foreach my $id ($cluster->ids)
@@ -223,12 +229,17 @@ is( $cluster->value(
 		q{SELECT expires_in <= '30 s' FROM pg_leader_get_proposal()}),
 	't',
 	'the change of a command that was killed is going to expire');
+$cluster->wait_for_sql($primary,
+	q{SELECT note ~ 'not confirmed yet, and expires in \d+ s' FROM pg_leader_status}
+);
 append_to_file($cluster->node($primary)->data_dir . '/pg_hba.conf',
 	"host all rescuer 127.0.0.1/32 trust\n");
 $cluster->ask_primary(
 	q{SELECT pg_leader_undo_config(version, 'the test goes on') FROM pg_leader_get_proposal()}
 );
 await_version(stored('version'));
+$cluster->wait_for_sql($primary,
+	q{SELECT concat(note) !~ 'not confirmed yet' FROM pg_leader_status});
 $cluster->wait_for_log($primary,
 	qr/reverting an edit.*\n.*loses line \d+, "host all rescuer /, 0);
 like(slurp_file($cluster->state_directory($primary) . '/config.edited.1'),

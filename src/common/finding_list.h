@@ -32,6 +32,8 @@ FINDING(FINDING_CONFIG_REFUSED, "config_refused", "note", SEVERITY_WARNING,
 		"Correct the value with \"pg_leaderctl config set\" or \"reset\", or repair the host and set it again.")
 FINDING(FINDING_CONFIG_NOT_FETCHED, "config_not_fetched", "note", SEVERITY_WARNING,
 		"Correct what the error names; the node tries again by itself.")
+FINDING(FINDING_CONFIG_UNCONFIRMED, "config_unconfirmed", "note", SEVERITY_WARNING,
+		"None if its command is still running.  Otherwise, wait until the change is undone, and make it again if you want it.")
 
 /* This node's part in the cluster */
 FINDING(FINDING_NOT_A_MEMBER, "not_a_member", "note", SEVERITY_WARNING,
@@ -229,7 +231,7 @@ FINDING(FINDING_NODE_UNFIT, "node_unfit", "node", SEVERITY_WARNING,
 FINDING(FINDING_NODE_PRIORITY_0, "node_priority_0", "node", SEVERITY_NOTICE,
 		"If that is not intended, raise its pg_leader.priority.")
 FINDING(FINDING_NODE_LAST_RESORT, "node_last_resort", "node", SEVERITY_NOTICE,
-		"Correct what the other findings of that node name.")
+		"Correct what the other findings of that node name.  If it has only given way, this ends by itself.")
 FINDING(FINDING_NODE_ID_SHARED, "node_id_shared", "node", SEVERITY_CRITICAL,
 		"Stop one of them with \"pg_ctl stop\", or correct its pg_leader.node_id.")
 FINDING(FINDING_SERVER_REMOVED, "server_removed", "node", SEVERITY_WARNING,
@@ -297,7 +299,7 @@ FINDING(FINDING_SLOT_STAYS_BEHIND, "slot_stays_behind", "slot", SEVERITY_NOTICE,
 
 /* What applications need */
 FINDING(FINDING_HBA_DIFFERS, "hba_differs", "hba", SEVERITY_WARNING,
-		"Give all nodes the same rules with \"pg_leaderctl config hba FILE\".")
+		"Give all nodes the same rules with \"pg_leaderctl config hba FILE\".  A rule outside the marks of the shared rules is a node's own, and stays: remove it from that file, or add it to the others, and reload.")
 FINDING(FINDING_IDENT_DIFFERS, "ident_differs", "hba", SEVERITY_WARNING,
 		"Give all nodes the same pg_ident.conf, and reload.")
 FINDING(FINDING_HBA_ERROR, "hba_error", "hba", SEVERITY_WARNING,

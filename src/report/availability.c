@@ -210,7 +210,7 @@ find_handicap(const AvailabilityFacts *facts, int id)
 		return (lacks & LACKS_SLOT_COPY) ? "lacks a copy of a replication slot" :
 			"lacks WAL that a replication slot needs";
 	if (id != facts->node_id && facts->peers[id].ranks_last)
-		return "is stuck in replay, or has lately been in trouble";
+		return "has recently given way as the leader, or else has a problem with its host or its replay";
 	return NULL;
 }
 

@@ -174,6 +174,7 @@ typedef enum NoteTopic
 	NOTE_STANDBY = 0,			/* why this standby does not follow */
 	NOTE_CONFIGURATION,			/* what its configuration files have lost */
 	NOTE_SHARED_CONFIG,			/* why it lacks the shared configuration */
+	NOTE_PROPOSAL,				/* a change of it that is not confirmed */
 	NOTE_SERVICE,				/* why this server cannot serve */
 	NOTE_LOGIN,					/* why it cannot log in at another node */
 	NOTE_DIFFERENCE,			/* a setting that differs between nodes */

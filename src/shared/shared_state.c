@@ -419,6 +419,8 @@ code_of_topic(NoteTopic topic)
 			return FINDING_CONFIGURATION_LOST;
 		case NOTE_SHARED_CONFIG:
 			return FINDING_CONFIG_REFUSED;
+		case NOTE_PROPOSAL:
+			return FINDING_CONFIG_UNCONFIRMED;
 		case NOTE_SERVICE:
 			return FINDING_CANNOT_SERVE;
 		case NOTE_LOGIN:

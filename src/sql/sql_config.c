@@ -136,7 +136,10 @@ pg_leader_get_proposal(PG_FUNCTION_ARGS)
 		sql_row_add_interval_ns(&row, Max(left_us, 0) * CLOCK_NS_PER_US);
 	else
 		sql_row_add_null(&row);
-	sql_row_add_datum(&row, BoolGetDatum(config_files_are_on_probation()));
+
+	/* The note goes a moment after the files.  A command waits for both. */
+	sql_row_add_datum(&row, BoolGetDatum(config_files_are_on_probation() ||
+										 failover_note_read(NOTE_PROPOSAL).sentence[0] != '\0'));
 	PG_RETURN_DATUM(HeapTupleGetDatum(sql_row_finish(&row)));
 }
 

@@ -105,6 +105,18 @@ is_of_other_extension(const char *name)
 		*dot == '.' && dot[1 + strspn(dot + 1, NAME_CHARACTERS)] == '\0';
 }
 
+/* For ereport(): where a setting that cannot be shared can be made instead. */
+static int
+hint_at_other_places(const struct config_generic *setting)
+{
+	bool		suits_role = setting->context >= PGC_SUSET;
+
+	if ((setting->flags & GUC_DISALLOW_IN_FILE) != 0)
+		return suits_role ? errhint("Set it in the sessions that need it.") : 0;
+	return suits_role ? errhint("Set it for a role or a database, or on one node at a time.") :
+		errhint("Set it on one node at a time.");
+}
+
 static void
 check_name(const char *name, const struct config_generic *setting)
 {
@@ -125,7 +137,7 @@ check_name(const char *name, const struct config_generic *setting)
 				(errcode(ERRCODE_CANT_CHANGE_RUNTIME_PARAM),
 				 errmsg("parameter \"%s\" cannot be shared", name),
 				 errdetail("It could make the whole cluster unusable."),
-				 errhint("Set it for a role or a database, or on one node at a time.")));
+				 hint_at_other_places(setting)));
 }
 
 static int

@@ -76,6 +76,9 @@
 /* While a proposal is on probation, or a start awaits its verdict. */
 #define WATCH_INTERVAL_NS	CLOCK_NS_PER_S
 
+/* A command usually confirms its proposal sooner. */
+#define UNCONFIRMED_NS		(3 * CLOCK_NS_PER_S)
+
 /* A single failure may come from a primary that has just begun to stop. */
 #define FAILURES_TO_REPORT	3
 
@@ -169,6 +172,7 @@ static uint64 repeat_at_ns = PG_UINT64_MAX;
 
 /* A new worker knows of no probation, so its child takes the files back, and begins again. */
 static Probation probation;
+static uint64 probation_since_ns;
 static StartLogins start_logins;
 
 /* ----------
@@ -592,7 +596,24 @@ take_news_of_probation(const SyncReport *report)
 				(errcode(ERRCODE_CONFIG_FILE_ERROR),
 				 errmsg("taking back version %lld of the shared configuration, which has not been confirmed",
 						(long long) probation.version)));
+	if (probation.end_ns == 0 || probation.version != report->probation.version)
+		probation_since_ns = clock_now_ns();
 	probation = report->probation;
+}
+
+/* All nodes wait for the same confirmation, so only the primary reports it. */
+static void
+note_proposal(const Turn *turn)
+{
+	uint64		left_ns = clock_elapsed_ns(turn->now_ns, probation.end_ns);
+
+	if (probation.end_ns == 0 || turn->life.state != SERVER_PRIMARY ||
+		clock_elapsed_ns(probation_since_ns, turn->now_ns) < UNCONFIRMED_NS)
+		failover_note_set(NOTE_PROPOSAL, "");
+	else
+		failover_note_set(NOTE_PROPOSAL,
+						  psprintf("Version " INT64_FORMAT " of the shared configuration is not confirmed yet, "
+								   "and expires in %d s.", probation.version, (int) (left_ns / CLOCK_NS_PER_S) + 1));
 }
 
 static void
@@ -718,6 +739,7 @@ config_sync_watch(const Turn *turn)
 		if (!job.is_running)
 			return TURN_URGENT_MS;
 	}
+	note_proposal(turn);
 	task = make_task(turn);
 	is_due |= has_news(turn, &task) || turn->now_ns >= repeat_at_ns ||
 		(needs_watching(&task) && turn->now_ns - started_ns >= WATCH_INTERVAL_NS);
