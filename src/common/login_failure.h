@@ -26,6 +26,7 @@ typedef enum LoginFailure
 	LOGIN_FAILURE_NETWORK,		/* no server has said anything */
 	LOGIN_FAILURE_NOT_LISTENING,	/* nothing listens at that port or socket */
 	LOGIN_FAILURE_TIMEOUT,		/* only a caller with a deadline can tell */
+	LOGIN_FAILURE_SLOW,			/* likewise, but the connection was made */
 	LOGIN_FAILURE_NOT_READY,	/* it starts or stops, or lacks a resource */
 	LOGIN_FAILURE_EXHAUSTED,	/* it is out of memory, or its lock table is full */
 	LOGIN_FAILURE_FULL,			/* too many connections */

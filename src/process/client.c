@@ -65,7 +65,10 @@ client_log_in(Client *client)
 		}
 		if (!await_socket(client, status == PGRES_POLLING_READING ? POLLIN : POLLOUT))
 		{
-			client->failure = LOGIN_FAILURE_TIMEOUT;
+			client->failure = PQstatus(client->connection) == CONNECTION_STARTED ?
+				LOGIN_FAILURE_TIMEOUT : LOGIN_FAILURE_SLOW;
+			if (client->failure == LOGIN_FAILURE_SLOW)
+				client->error = psprintf("%s, although it accepted the connection", client->error);
 			return false;
 		}
 		status = PQconnectPoll(client->connection);

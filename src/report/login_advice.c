@@ -18,6 +18,8 @@ login_advice(LoginFailure failure, int port)
 	{
 		case LOGIN_FAILURE_TIMEOUT:
 			return psprintf("Open %s of that node in the firewall.  If it is open, see whether that server hangs.", tcp_port);
+		case LOGIN_FAILURE_SLOW:
+			return pstrdup("That server is slow or hangs: see its server log, and the load of its host.");
 		case LOGIN_FAILURE_NETWORK:
 			return psprintf("Open %s of that node in the firewall.  If it is open, see what this node's primary_conninfo demands of TLS.", tcp_port);
 		case LOGIN_FAILURE_NOT_LISTENING:

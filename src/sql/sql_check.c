@@ -241,6 +241,14 @@ check_files(Findings *findings)
 					 psprintf("no node could be rewound from this one, as %s", problem));
 }
 
+/* The caller of a check has chosen its time limit. */
+static char *
+advise_on_login(LoginFailure failure, int port)
+{
+	return psprintf("%s%s", login_advice(failure, port), failure != LOGIN_FAILURE_SLOW ? "" :
+					"  To allow more time, use --node-timeout of pg_leaderctl, or the function's timeout.");
+}
+
 static void
 check_rewind_login(Findings *findings, const PeerProbe *probe)
 {
@@ -251,6 +259,7 @@ check_rewind_login(Findings *findings, const PeerProbe *probe)
 	if (result.error != NULL)
 		add_with_remedy(findings, FINDING_REWIND_LOGIN, peer,
 						psprintf("pg_rewind could not log in at node %d: %s", peer, result.error),
+						result.failure == LOGIN_FAILURE_SLOW ? advise_on_login(result.failure, probe->port) :
 						psprintf("Admit the role of primary_conninfo to database \"postgres\", in pg_hba.conf of node %d and in this node's password file.",
 								 peer));
 	else if (result.missing == NULL)
@@ -289,7 +298,7 @@ check_login(Findings *findings, const PublishedState *state, int peer, int timeo
 	else if (!result.works)
 		add_with_remedy(findings, FINDING_CANNOT_STREAM, peer,
 						psprintf("it could not stream from node %d: %s", peer, result.error),
-						login_advice(result.failure, probe.port));
+						advise_on_login(result.failure, probe.port));
 	else if (config_rejoin)
 		check_rewind_login(findings, &probe);
 }

@@ -167,6 +167,7 @@ peer_probe_rewind(const PeerProbe *probe, PeerRewindResult *result)
 		}
 		else
 			result->error = client.error;
+		result->failure = client.failure;
 	}
 	PG_FINALLY();
 	{

@@ -52,6 +52,7 @@ extern void peer_probe_run(const PeerProbe *probe, const PublishedState *publish
 typedef struct PeerRewindResult
 {
 	const char *error;			/* why the login failed; NULL: it worked */
+	LoginFailure failure;
 	const char *role;
 	const char *missing;		/* the functions that it may not execute, or
 								 * ""; NULL: not known */
