@@ -66,6 +66,22 @@ like(
 	'... whose remedy fits the error');
 remedy_ok('cannot_stream', \@all, qr/Open TCP port/, sub { $hosts->mend });
 
+# A slow server is not behind a firewall.
+settle();
+$database->ask($one, $_)
+  foreach 'ALTER SYSTEM SET post_auth_delay = 1', 'SELECT pg_reload_conf()';
+$database->wait_for_sql(
+	$primary, qq{SELECT count(*) > 0 FROM pg_leader_check('0.5 s')
+	WHERE peer = $one AND finding ~ 'accepted the connection'
+	AND remedy ~ 'is slow.*--node-timeout' AND remedy !~ 'firewall'});
+$database->ask($one, $_)
+  foreach 'ALTER SYSTEM RESET post_auth_delay', 'SELECT pg_reload_conf()';
+
+like(
+	(ctl('min-copies', 9, @all))[2],
+	qr/error: \S+ \(db$primary\): /,
+	"a server's error has the name of its node");
+
 #
 # The primary is cut off, and the others elect a new one.
 #

@@ -133,7 +133,7 @@ static void
 print_warning(const Ctl *ctl, const CtlNode *node)
 {
 	if (node->warning && !ctl->quiet)
-		pg_log_warning("%s: %s", node->server->name, node->warning);
+		pg_log_warning("%s: %s", ctl_print_server(node), node->warning);
 }
 
 /* The first field of the answer; NULL: NULL, or no answer. */
@@ -535,7 +535,7 @@ ask_leader(Ctl *ctl, const char *statement, MadeBefore made_before, Outcome *out
 		outcome->message = "this command needs version 0.3 of the extension";
 		if (!ctl->quiet)
 		{
-			pg_log_error("%s: %s", leader->server->name, outcome->message);
+			pg_log_error("%s: %s", ctl_print_server(leader), outcome->message);
 			pg_log_error_hint("Upgrade pg_leader on all nodes, then run ALTER EXTENSION pg_leader UPDATE.");
 		}
 		return NULL;

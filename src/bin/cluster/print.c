@@ -15,6 +15,7 @@
 #include "bin/output/json.h"
 #include "bin/output/json_error.h"
 #include "bin/output/table.h"
+#include "bin/output/message.h"
 #include "common/logging.h"
 
 /* ----------
@@ -64,12 +65,18 @@ ctl_print_marked_failure(const CtlNode *node)
 	return marked;
 }
 
+const char *
+ctl_print_server(const CtlNode *node)
+{
+	return ctl_message_server(node->server->name, node->server->node_id);
+}
+
 void
 ctl_print_failure(const CtlNode *node)
 {
 	if (!node->message)
 		return;
-	pg_log_error("%s: %s", node->server->name, node->message);
+	pg_log_error("%s: %s", ctl_print_server(node), node->message);
 	if (node->detail)
 		pg_log_error_detail("%s", node->detail);
 	if (node->hint)

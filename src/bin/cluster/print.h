@@ -33,6 +33,9 @@ extern void ctl_print_message_json(PQExpBuffer json, const CtlNode *node);
 /* Why a node has not answered, as an error message, if it was asked. */
 extern void ctl_print_failure(const CtlNode *node);
 
+/* How a message refers to that server. */
+extern const char *ctl_print_server(const CtlNode *node);
+
 /* Prints a line of JSON, and destroys the buffer. */
 extern void ctl_print_json(FILE *file, PQExpBuffer json);
 

@@ -166,6 +166,15 @@ forget_answer(CtlNode *node)
 	}
 }
 
+/* The node of this host is shown with its TCP address, but reached by its socket. */
+static bool
+is_of_unshown_socket(const CtlNode *node, const char *message)
+{
+	return node->first_cause == LOGIN_FAILURE_NOT_LISTENING &&
+		node->server->host && node->server->host[0] != '/' && node->server->host[0] != '@' &&
+		strncmp(message, "connection to server on socket ", strlen("connection to server on socket ")) == 0;
+}
+
 static void
 give_up(CtlNode *node, const char *message)
 {
@@ -173,7 +182,8 @@ give_up(CtlNode *node, const char *message)
 	const char *reason;
 
 	/* Where it tried to connect to is known already. */
-	if (strncmp(message, "connection to server ", strlen("connection to server ")) == 0 &&
+	if (!is_of_unshown_socket(node, message) &&
+		strncmp(message, "connection to server ", strlen("connection to server ")) == 0 &&
 		(reason = strstr(message, "failed: ")) != NULL &&
 		reason - message < (ptrdiff_t) strcspn(message, "\n"))
 		told = reason + strlen("failed: ");

@@ -25,6 +25,14 @@ ctl_message_set_name(int node_id, const char *name)
 		strlcpy(names.of[node_id], node_name_is_valid(name) ? name : "", sizeof(names.of[node_id]));
 }
 
+const char *
+ctl_message_server(const char *address, int node_id)
+{
+	if (node_id < 0 || node_id >= RAFT_MAX_NODES || names.of[node_id][0] == '\0')
+		return address;
+	return psprintf("%s (%s)", address, names.of[node_id]);
+}
+
 /* The caller frees it.  The format may have "%m". */
 static char *
 format_named(const char *format, va_list arguments)

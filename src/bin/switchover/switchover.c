@@ -241,7 +241,7 @@ fail(Switchover *run, CtlExit status, char *message, const char *detail, const c
 static bool
 fail_at_node(Switchover *run, CtlExit status, const CtlNode *node)
 {
-	return fail(run, status, psprintf("%s: %s", node->server->name, node->message),
+	return fail(run, status, psprintf("%s: %s", ctl_print_server(node), node->message),
 				node->detail, node->hint);
 }
 
@@ -399,7 +399,7 @@ find_primary(Switchover *run)
 			continue;
 		answered++;
 		if (!ctl_view_has_failover(node))
-			return fail(run, CTL_NO, psprintf("%s: pg_leader.failover is off", node->server->name),
+			return fail(run, CTL_NO, psprintf("%s: pg_leader.failover is off", ctl_print_server(node)),
 						NULL, "Use \"transfer\" or \"step-down\" to change the leader.");
 	}
 	primary = ctl_view_find_primary(ctl->nodes, ctl->count, &rival);

@@ -9,6 +9,7 @@
 
 #include "bin/cluster/extension.h"
 #include "bin/cluster/members.h"
+#include "bin/cluster/print.h"
 #include "bin/cluster/view.h"
 #include "bin/switchover/zone_move.h"
 #include "common/logging.h"
@@ -364,7 +365,7 @@ try_role(CtlZoneMove *move, int id, RaftNodeRole role, int64 end_us)
 	ctl_query_act(move->ctl->servers, primary, statement, end_us + move->ctl->limit_us);
 	is_final = id == primary_id;
 	if (primary->state != CTL_ANSWERED)
-		return refuse(move, primary->detail, NULL, "%s: %s", primary->server->name, primary->message);
+		return refuse(move, primary->detail, NULL, "%s: %s", ctl_print_server(primary), primary->message);
 	say(move->ctl, id, "becomes", role);
 	return true;
 }
