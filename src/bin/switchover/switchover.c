@@ -46,6 +46,7 @@
 #include "bin/cluster/print.h"
 #include "bin/cluster/turn.h"
 #include "bin/output/json.h"
+#include "bin/output/json_error.h"
 #include "bin/output/message.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/switchover/zone_move.h"
@@ -946,6 +947,8 @@ switch_over_supervised(Switchover *run)
 			if (run->progress->finished)
 			{
 				run->status = WIFEXITED(wait_status) ? WEXITSTATUS(wait_status) : CTL_CANNOT_TELL;
+				if (run->ctl->json)
+					ctl_json_error_disable();
 				return false;
 			}
 			clean_up(run);
