@@ -111,7 +111,7 @@ sub replicate
 }
 
 my $name    = "pg_leader_$primary";
-my $refusal = qr/connection does not prove to be that of node $primary$/m;
+my $refusal = qr/connection does not prove to be that of node $primary\b/;
 my $no_name = "application_name=''";
 my $logical = 'replication=database dbname=postgres';
 

@@ -125,7 +125,7 @@ expect_check(
 	'a node that has not started',
 	[ servers() ],
 	1,
-	qr/^critical node - 3: node 3 is down.*two voting nodes need each other.*remove 3/
+	qr/^critical node - 3: node 3 is down.*two voting nodes need each other.*--replace=id3/
 );
 answers([ 'alter', 3, "--address=127.0.0.1:$port" ], 0, qr/was changed/);
 $cluster->{udp_ports}[3] = $port;

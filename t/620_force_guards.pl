@@ -113,11 +113,12 @@ is( $database->node($replica)
 like(force($replica), qr/^0 /, 'the replica is forced');
 $database->node($replica)
   ->safe_psql('postgres', 'INSERT INTO written VALUES (3)');
-noted($_, 'given up when node 3 forced a new one') foreach $first, $witness;
+noted($_, 'given up when node 3 (%) forced a new one')
+  foreach $first, $witness;
 
 # With them, it was a majority.
 $database->start($second);
-noted($second, 'given up when node 3 forced a new one');
+noted($second, 'given up when node 3 (%) forced a new one');
 is( $database->node($second)
 	  ->safe_psql('postgres', 'SELECT takes_writes FROM pg_leader_status'),
 	'f',

@@ -72,7 +72,7 @@ my $note = PgLeader::Process::poll(
 	sub {
 		my $answer = HTTP::Tiny->new(no_proxy => '127.0.0.1')
 		  ->get("http://127.0.0.1:$port/patroni");
-		return $answer->{content} =~ /connecting to node \d failed/
+		return $answer->{content} =~ /connecting to node \d \S+ failed/
 		  && decode_json($answer->{content})->{pg_leader}{note};
 	});
 like($note, qr/\A(?!.*hush).*connecting to node/, '... and HTTP has not');

@@ -14,7 +14,7 @@ use Time::HiRes qw(time);
 
 my $site = PgLeader::Runbook->new('plain', hosts => 6);
 my $given_up =
-  q{SELECT note ~ 'given up when node \d forced' AND in_recovery FROM pg_leader_status};
+  q{SELECT note ~ 'given up when node \d \S+ forced' AND in_recovery FROM pg_leader_status};
 
 sub voters
 {
