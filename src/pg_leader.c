@@ -65,7 +65,10 @@ warn_of_missing_slots(void)
 	int			taken = (max_logical_replication_workers > 0) ? 1 : 0;
 	int			needed = worker_count() + taken;
 
-	/* The trial of a shared configuration counts the workers of other libraries too. */
+	/*
+	 * The trial of a shared configuration counts the workers of other
+	 * libraries too.
+	 */
 	if (max_worker_processes < needed && getenv(SHARED_TRIAL_VARIABLE) == NULL)
 		ereport(getenv(TRIAL_VARIABLE) != NULL && max_worker_processes < needed - 1 ? FATAL : WARNING,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),

@@ -38,7 +38,8 @@ typed_ok(
 	'a change on the host of the witness');
 restarts_ok(['--dry-run'], 0, qr/is a witness.*would restart/s,
 	'', 'a dry run');
-restarts_ok(['--pending'], 0, qr/is back; writes stopped.*by a switchover.*2 nodes have restarted/s,
+restarts_ok(['--pending'], 0,
+	qr/is back; writes stopped.*by a switchover.*2 nodes have restarted/s,
 	'0 1', 'a rolling restart');
 is($cluster->value($_, 'SHOW max_connections'), 15, "node $_ has the value")
   foreach 0, 1;

@@ -64,9 +64,7 @@ $cluster->wait_for_state(2, 'awaiting leader');
 $cluster->start(0, 1);
 is(started_with($_), '', "the start of node $_ is not good yet")
   foreach $cluster->ids;
-has_returned_ok(
-	$_, $own_value,
-	qr/workers of pg_leader do not run/,
+has_returned_ok($_, $own_value, qr/workers of pg_leader do not run/,
 	"node $_, which had no slot for its ticker, returns to the earlier value")
   foreach 0, 1;
 $cluster->wait_for(sub { started_with(2) =~ /'7'/ }, 'a good start');
@@ -105,7 +103,10 @@ has_returned_ok(
 	1, $own_value,
 	qr/FATAL: .*no background worker slot/,
 	'so does one without a slot for any worker of pg_leader');
-has_returned_ok(2, 7, qr/admits no session/, 'and one that refuses all logins');
+has_returned_ok(
+	2, 7,
+	qr/admits no session/,
+	'and one that refuses all logins');
 $cluster->commit_row;
 
 # The earlier values are no better.

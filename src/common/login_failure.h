@@ -28,7 +28,8 @@ typedef enum LoginFailure
 	LOGIN_FAILURE_TIMEOUT,		/* only a caller with a deadline can tell */
 	LOGIN_FAILURE_SLOW,			/* likewise, but the connection was made */
 	LOGIN_FAILURE_NOT_READY,	/* it starts or stops, or lacks a resource */
-	LOGIN_FAILURE_EXHAUSTED,	/* it is out of memory, or its lock table is full */
+	LOGIN_FAILURE_EXHAUSTED,	/* it is out of memory, or its lock table is
+								 * full */
 	LOGIN_FAILURE_FULL,			/* too many connections */
 	LOGIN_FAILURE_NO_WAL_SENDER,	/* too many for max_wal_senders */
 	LOGIN_FAILURE_TRANSACTION_TIMEOUT,	/* that setting has ended the login */
@@ -45,7 +46,7 @@ typedef enum LoginFailure
 
 	/* The handshake has failed, for good or not.  Only pg_leaderctl can tell. */
 	LOGIN_FAILURE_TLS
-}			LoginFailure;
+} LoginFailure;
 
 #define LOGIN_FAILURE_IS_LASTING(failure)	((failure) >= LOGIN_FAILURE_REFUSED && (failure) != LOGIN_FAILURE_TLS)
 

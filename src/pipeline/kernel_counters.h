@@ -24,7 +24,7 @@ typedef struct ProcessorTimes
 {
 	uint64		used_ns;
 	uint64		waited_ns;		/* for a processor */
-}			ProcessorTimes;
+} ProcessorTimes;
 
 /* Returns the times of the calling process. */
 extern ProcessorTimes kernel_counters_processor(void);

@@ -408,8 +408,11 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 
 	/* A witness needs only the leader's count of reloads, for name_watch(). */
 	if (config_witness && input->of.message.type == RAFT_MESSAGE_HEARTBEAT && !input->of.message.stranger)
-		peer_status_write(&shared_state->failover.status_table, input->of.message.from,
-						  (PeerStatus) {.conditions = input->of.message.conditions});
+	{
+		PeerStatus	status = {.conditions = input->of.message.conditions};
+
+		peer_status_write(&shared_state->failover.status_table, input->of.message.from, status);
+	}
 	if (!config_failover)
 		return;
 	database_read_message(&input->of.message, &ticker.publication.next.committed);

@@ -431,7 +431,7 @@ availability_readiness(const AvailabilityFacts *facts)
 }
 
 void
-availability_verdicts(const AvailabilityFacts *facts, Verdict * verdicts)
+availability_verdicts(const AvailabilityFacts *facts, Verdict *verdicts)
 {
 	Standbys	standbys;
 

@@ -56,7 +56,7 @@ typedef struct ConfigRequest
 	bool		check_only;
 	int64		lifetime_us;	/* 0: the change needs no confirmation */
 	bool		is_forced;		/* it makes a version even if nothing differs */
-}			ConfigRequest;
+} ConfigRequest;
 
 PG_FUNCTION_INFO_V1(pg_leader_alter_config);
 PG_FUNCTION_INFO_V1(pg_leader_confirm_config);
@@ -280,7 +280,7 @@ warn_of_needless_reset(const char *name)
 
 /* Returns the names. */
 static List *
-apply_changes(SharedConfig *config, const ConfigRequest * request)
+apply_changes(SharedConfig *config, const ConfigRequest *request)
 {
 	MemoryContext context = CurrentMemoryContext;
 	List	   *changes = sql_changes_parse(request->changes);
@@ -336,7 +336,7 @@ have_same_contents(const SharedConfig *one, const SharedConfig *other)
 
 /* Would the request have made just that proposal, as when one command runs on several hosts? */
 static bool
-repeats_proposal(const ConfigRequest * request, const StoredConfig *stored)
+repeats_proposal(const ConfigRequest *request, const StoredConfig *stored)
 {
 	SharedConfig config = {.settings = stored->former_settings,.hba = stored->former_hba};
 
@@ -351,7 +351,7 @@ repeats_proposal(const ConfigRequest * request, const StoredConfig *stored)
  * So this waits until that is confirmed or has expired, and returns it only if the request repeats it.
  */
 static StoredConfig
-await_turn(const ConfigRequest * request)
+await_turn(const ConfigRequest *request)
 {
 	int64		compared = 0;
 
@@ -421,7 +421,7 @@ check_overridden(const ConfigFiles *files, List *names, int level)
 }
 
 static void
-verify(const ConfigRequest * request, const SharedConfig *config, List *names)
+verify(const ConfigRequest *request, const SharedConfig *config, List *names)
 {
 	ConfigFiles files = files_of(config);
 	const char *obstacle = config_sync_find_obstacle();
@@ -450,7 +450,7 @@ adopt_files(SharedConfig *config)
 
 /* Returns the version that has the change. */
 static int64
-make_version(const ConfigRequest * request, StoredConfig stored, int64 signed_version)
+make_version(const ConfigRequest *request, StoredConfig stored, int64 signed_version)
 {
 	SharedConfig former;
 	List	   *names;
@@ -496,7 +496,7 @@ make_version(const ConfigRequest * request, StoredConfig stored, int64 signed_ve
 }
 
 static int64
-change(const ConfigRequest * request)
+change(const ConfigRequest *request)
 {
 	int64		signed_version;
 	StoredConfig stored;

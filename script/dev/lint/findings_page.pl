@@ -34,14 +34,14 @@ sub entry_of
 	  $definition =~ /\A\w+, "(\w+)", "(\w+)", SEVERITY_(\w+),\s+"(.*)"\)$/m
 	  or die "cannot read the finding $definition\n";
 	my ($description, $marked) =
-	  $page =~ /^\* (?:<a id="\w+"><\/a>)?\*\*`$code`\*\* \(.*?\)\.(.*)\n  \*Remedy:\* (.*)$/m;
+	  $page =~
+	  /^\* (?:<a id="\w+"><\/a>)?\*\*`$code`\*\* \(.*?\)\.(.*)\n  \*Remedy:\* (.*)$/m;
 
 	$remedy = $remedy =~ s/  / /gr =~ s/\\"/"/gr;
 	$remedy =~ s/"(.*?)"/`$1`/g;
 	$remedy = $marked if words_of($marked // '') eq words_of($remedy);
 	return sprintf qq{* <a id="%s"></a>**`%s`** (%s%s).%s\n  *Remedy:* %s\n},
-	  $code, $code,
-	  lc $severity, $check eq 'note' ? '' : ", check `$check`",
+	  $code, $code, lc $severity, $check eq 'note' ? '' : ", check `$check`",
 	  $description // '', $remedy;
 }
 

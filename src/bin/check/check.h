@@ -55,7 +55,7 @@ typedef enum CtlWrites
 	CTL_WRITES_NO_SESSION,		/* the primary can start none */
 	CTL_WRITES_READ_ONLY,		/* unless a session overrides the default */
 	CTL_WRITES_NO_ANSWER		/* from any server */
-}			CtlWrites;
+} CtlWrites;
 
 /* What is known of a given server. */
 typedef struct CtlCheckedServer
@@ -156,7 +156,7 @@ extern void ctl_check_standing(CtlCheck *check, int id, const char *standing);
 extern void ctl_check_verdicts(CtlCheck *check);
 
 /* For the functions of common/readiness.h, by node ID. */
-extern void ctl_check_facts(const CtlCheck *check, ReadinessFacts * facts);
+extern void ctl_check_facts(const CtlCheck *check, ReadinessFacts *facts);
 
 /* The key "readiness", and its value. */
 extern void ctl_check_add_verdicts_json(const CtlCheck *check, PQExpBuffer json);

@@ -37,7 +37,7 @@ typedef enum Depth
 	DEPTH_LEADER,				/* there is no primary */
 	DEPTH_CLUSTER,				/* what the cluster lacks */
 	DEPTH_REMARK				/* about a node; never a cause */
-}			Depth;
+} Depth;
 
 static const Depth depths[FINDING_CODES + 1] = {
 	[FINDING_NODE_DOWN] = DEPTH_DOWN,

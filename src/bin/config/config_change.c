@@ -49,7 +49,7 @@ typedef struct ConfigChange
 	bool		is_proposal;
 	int64		version;		/* once it is committed */
 	bool	   *was_superuser;	/* for each of Ctl.nodes, before the change */
-}			ConfigChange;
+} ConfigChange;
 
 static volatile sig_atomic_t is_interrupted = false;
 
@@ -99,7 +99,7 @@ sign(const Ctl *ctl, const char *changes)
 
 /* "arguments" are those between the changes and the signature. */
 static const CtlNode *
-send_change(const Ctl *ctl, const CtlNode *node, const ConfigChange * change, const char *function,
+send_change(const Ctl *ctl, const CtlNode *node, const ConfigChange *change, const char *function,
 			const char *arguments, int limit_s)
 {
 	return ctl_concealed_call(ctl, node,
@@ -120,7 +120,7 @@ has_reason(const CtlNode *answer, const char *reason)
  * works on some node.
  */
 static const CtlNode *
-verify(const Ctl *ctl, const ConfigChange * change, SimpleStringList *warnings)
+verify(const Ctl *ctl, const ConfigChange *change, SimpleStringList *warnings)
 {
 	const CtlNode *primary = ctl_survey_primary(ctl);
 	const CtlNode *overriding = NULL;
@@ -200,7 +200,7 @@ catch_interrupts(void)
 
 /* Values that are shared already make no new version, unless a node that has refused them is to try again. */
 static const CtlNode *
-commit(const Ctl *ctl, ConfigChange * change)
+commit(const Ctl *ctl, ConfigChange *change)
 {
 	const CtlNode *primary = ctl_survey_primary(ctl);
 	const CtlNode *answer = ctl_survey_call(ctl, primary, CAN_PROPOSE_QUERY, 0);
@@ -223,7 +223,7 @@ commit(const Ctl *ctl, ConfigChange * change)
 
 /* Ends the program if it fails.  A signature holds for one version, so after another change it begins again. */
 static void
-verify_and_commit(Ctl *ctl, ConfigChange * change, const SimpleStringList *names)
+verify_and_commit(Ctl *ctl, ConfigChange *change, const SimpleStringList *names)
 {
 	int64		end_us = ctl_survey_deadline(ctl, TURN_LIMIT_S);
 	SimpleStringList warnings;
@@ -263,13 +263,13 @@ verify_and_commit(Ctl *ctl, ConfigChange * change, const SimpleStringList *names
  */
 
 static bool
-has_verdict(const CtlNode *node, const ConfigChange * change)
+has_verdict(const CtlNode *node, const ConfigChange *change)
 {
 	return node && ctl_survey_number(node, "node_version") >= change->version;
 }
 
 static bool
-have_verdicts(const Ctl *ctl, const ConfigChange * change)
+have_verdicts(const Ctl *ctl, const ConfigChange *change)
 {
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 	{
@@ -292,7 +292,7 @@ exclude_silent_nodes(Ctl *ctl)
 
 /* Without a primary that has the change, no login would prove anything, whatever --timeout says. */
 static void
-await_verdicts(Ctl *ctl, const ConfigChange * change, int64 end_us)
+await_verdicts(Ctl *ctl, const ConfigChange *change, int64 end_us)
 {
 	int64		now_us = ctl_query_now_us();
 	int64		standbys_end_us = Min(end_us, now_us + PATIENCE_S * US_PER_S);
@@ -306,7 +306,7 @@ await_verdicts(Ctl *ctl, const ConfigChange * change, int64 end_us)
 
 /* Why a new session is worth less than one before the change; or NULL.  It may have fallen back on another role. */
 static const char *
-try_login(const Ctl *ctl, const ConfigChange * change, const CtlNode *node)
+try_login(const Ctl *ctl, const ConfigChange *change, const CtlNode *node)
 {
 	const CtlNode *login = ctl_survey_call(ctl, node,
 										   "SELECT current_setting('is_superuser')::boolean AS is_superuser", 0);
@@ -320,7 +320,7 @@ try_login(const Ctl *ctl, const ConfigChange * change, const CtlNode *node)
 
 /* Why the change must not be confirmed; or NULL. */
 static const char *
-find_objection(Ctl *ctl, const ConfigChange * change)
+find_objection(Ctl *ctl, const ConfigChange *change)
 {
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count && !is_interrupted; node++)
 	{
@@ -339,7 +339,7 @@ find_objection(Ctl *ctl, const ConfigChange * change)
 
 /* Ends the program. */
 static void
-give_up(const ConfigChange * change)
+give_up(const ConfigChange *change)
 {
 	if (change->is_proposal)
 		pg_log_error("the primary has not acknowledged the confirmation of the change");
@@ -355,7 +355,7 @@ give_up(const ConfigChange * change)
  * program unless that succeeds.
  */
 static void
-tell_primary(Ctl *ctl, const ConfigChange * change, const char *statement)
+tell_primary(Ctl *ctl, const ConfigChange *change, const char *statement)
 {
 	CtlNode    *primary = ctl_survey_primary(ctl);
 	const char *message;
@@ -379,7 +379,7 @@ tell_primary(Ctl *ctl, const ConfigChange * change, const char *statement)
 
 /* Ends the program unless the change is final.  A proposal that was withdrawn cannot be confirmed. */
 static void
-decide(Ctl *ctl, const ConfigChange * change)
+decide(Ctl *ctl, const ConfigChange *change)
 {
 	const char *objection = find_objection(ctl, change);
 	const CtlNode *primary;
@@ -409,7 +409,7 @@ decide(Ctl *ctl, const ConfigChange * change)
 
 /* A node that stopped before it has learned of the confirmation would begin with its former values. */
 static bool
-is_on_probation(const Ctl *ctl, const ConfigChange * change)
+is_on_probation(const Ctl *ctl, const ConfigChange *change)
 {
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count && change->is_proposal; node++)
 	{

@@ -372,7 +372,10 @@ ctl_commands_config(Ctl *ctl)
 	if (is_hba && ctl->word_count > 2)
 		return refuse_words("\"config hba\" takes one file");
 
-	/* A change that another run has yet to confirm or undo is no base for this one. */
+	/*
+	 * A change that another run has yet to confirm or undo is no base for
+	 * this one.
+	 */
 	if (!shows && ctl->word_count > 1)
 		(void) ctl_turn_take(ctl, "config", ctl_survey_deadline(ctl, TURN_LIMIT_S) - ctl_query_now_us(), NULL);
 	if (is_hba)

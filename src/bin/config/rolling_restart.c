@@ -51,9 +51,9 @@ typedef struct Pause
 	int64		committed_us;	/* when it last could */
 	bool		is_open;
 	int64		total_us;
-}			Pause;
+} Pause;
 
-static CtlTurn * turn;
+static CtlTurn *turn;
 
 /* What a signal prints. */
 static const char *volatile parting_message = "";
@@ -329,7 +329,7 @@ switch_over(Ctl *ctl, const CtlNode *primary)
 
 /* After each survey.  The result is an upper bound, as that of a switchover is. */
 static void
-measure_pause(const Ctl *ctl, Pause * pause)
+measure_pause(const Ctl *ctl, Pause *pause)
 {
 	const CtlNode *primary = ctl_survey_primary(ctl);
 

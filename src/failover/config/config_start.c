@@ -43,7 +43,7 @@ typedef struct Holdup
 {
 	const char *detail;
 	int			limit_s;
-}			Holdup;
+} Holdup;
 
 static const Holdup no_workers = {"The workers of pg_leader do not run.", FAULT_LIMIT_S};
 static const Holdup no_sessions = {"The server admits no session.", FAULT_LIMIT_S};
@@ -121,7 +121,7 @@ config_start_is_open(const Turn *turn)
 
 /* The WAL senders of a primary may all be in use.  A standby has to admit others when it is promoted. */
 static bool
-takes_part(const Turn *turn, const StartLogins * logins)
+takes_part(const Turn *turn, const StartLogins *logins)
 {
 	return logins->session == PROBE_WORKS &&
 		(turn->life.state == SERVER_PRIMARY ||
@@ -140,7 +140,7 @@ lacks_address(void)
 
 /* NULL if the node makes progress, or waits for other nodes. */
 static const Holdup *
-find_holdup(const Turn *turn, const StartLogins * logins)
+find_holdup(const Turn *turn, const StartLogins *logins)
 {
 	static uint64 known_progress_ns = 0;
 	bool		advances = turn->life.progress_ns != known_progress_ns;
@@ -167,13 +167,13 @@ find_holdup(const Turn *turn, const StartLogins * logins)
 }
 
 StartVerdict
-config_start_judge(const Turn *turn, const StartLogins * logins)
+config_start_judge(const Turn *turn, const StartLogins *logins)
 {
 	static uint64 former_ns = 0;
 	static double used = 0;		/* of the time that a holdup may last */
 	static bool is_logged = false;
 	uint64		turn_ns = Min(turn->now_ns - former_ns, LONGEST_TURN_NS);
-	const		Holdup *holdup;
+	const Holdup *holdup;
 
 	if (takes_part(turn, logins))
 		return START_GOOD;

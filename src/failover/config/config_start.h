@@ -17,7 +17,7 @@ typedef enum StartVerdict
 	START_UNDECIDED = 0,
 	START_GOOD,
 	START_FAILED
-}			StartVerdict;
+} StartVerdict;
 
 /* What came of a login. */
 typedef enum StartProbe
@@ -25,14 +25,14 @@ typedef enum StartProbe
 	PROBE_UNTRIED = 0,
 	PROBE_FAILS,
 	PROBE_WORKS
-}			StartProbe;
+} StartProbe;
 
 typedef struct StartLogins
 {
 	StartProbe	session;		/* at this server */
 	StartProbe	replication;	/* likewise */
 	StartProbe	primary;		/* at the primary, if that is another node */
-}			StartLogins;
+} StartLogins;
 
 /* Postmaster, in _PG_init(): after config_files_begin_start(), and if a static worker has got no slot. */
 extern void config_start_begin(void);
@@ -44,6 +44,6 @@ extern void config_start_before_restart(void);
 
 /* Failover worker: does this start still need a verdict?  If so, it calls the second at each turn. */
 extern bool config_start_is_open(const Turn *turn);
-extern StartVerdict config_start_judge(const Turn *turn, const StartLogins * logins);
+extern StartVerdict config_start_judge(const Turn *turn, const StartLogins *logins);
 
 #endif							/* PG_LEADER_CONFIG_START_H */

@@ -135,7 +135,7 @@ typedef struct Probation
 {
 	int64		version;
 	uint64		end_ns;			/* 0: there is none */
-}			Probation;
+} Probation;
 
 /* What the child needs of shared memory. */
 typedef struct SyncTask
@@ -499,7 +499,7 @@ can_fetch_from(const char *host, int port)
 
 /* A login at its own server that has worked once is not tried again. */
 static void
-probe_start(const SyncTask *task, StartLogins * logins)
+probe_start(const SyncTask *task, StartLogins *logins)
 {
 	const char *error;
 

@@ -44,8 +44,10 @@ static const char *
 list_needs(const ShellNeed *need)
 {
 	static const char *const signs[] = {
-[SHELL_NEEDS_PROGRAM] = "", [SHELL_NEEDS_FILE] = "<", [SHELL_NEEDS_DIRECTORY] = ">"
-};
+		[SHELL_NEEDS_PROGRAM] = "",
+		[SHELL_NEEDS_FILE] = "<",
+		[SHELL_NEEDS_DIRECTORY] = ">"
+	};
 
 	if (need == NULL)
 		return "";
@@ -67,7 +69,7 @@ expect(const Example *examples)
 static void
 test_usual_commands(void **state)
 {
-	expect((const Example[]) {
+	static const Example examples[] = {
 		{"pgbackrest --stanza=main archive-push %p", "pgbackrest"},
 		{"test ! -f /mnt/wal/%f && cp %p /mnt/wal/%f", "cp, >/mnt/wal"},
 		{"[ ! -f /mnt/wal/%f ] && gzip <%p >/mnt/wal/%f.gz", "gzip, >/mnt/wal"},
@@ -80,13 +82,15 @@ test_usual_commands(void **state)
 		{"push %p >/dev/null 2>&1 || { echo failed >&2; exit 1; }", "push"},
 		{"cp %p /a/$(date +%%F)/%f", "cp, >/a"},
 		{NULL}
-	});
+	};
+
+	expect(examples);
 }
 
 static void
 test_quotes_and_variables(void **state)
 {
-	expect((const Example[]) {
+	static const Example examples[] = {
 		{"\"/opt/my tools/push\" '%p'", "/opt/my tools/push"},
 		{"/opt/my\\ tools/push 'a && b' \"c; d\" # e; f", "/opt/my tools/push"},
 		{"KEY='a b' REGION=eu push %p", "push"},
@@ -97,13 +101,15 @@ test_quotes_and_variables(void **state)
 		{"B=/b; export C=$B/c; $C/push %p", "/b/c/push"},
 		{"/opt/100%%/push", "/opt/100%/push"},
 		{NULL}
-	});
+	};
+
+	expect(examples);
 }
 
 static void
 test_wrappers(void **state)
 {
-	expect((const Example[]) {
+	static const Example examples[] = {
 		{"/usr/bin/env -u X A=b wal-g wal-push %p", "/usr/bin/env, wal-g"},
 		{"envdir /etc/wal-g.d/env wal-g wal-push %p", "envdir, >/etc/wal-g.d/env, wal-g"},
 		{"sudo -n -u barman /opt/push %p", "sudo, /opt/push"},
@@ -114,13 +120,15 @@ test_wrappers(void **state)
 		{"sh /opt/push.sh %p && python3 /opt/tell.py", "sh, </opt/push.sh, python3, </opt/tell.py"},
 		{"sudo --user barman push %p", "sudo"},
 		{NULL}
-	});
+	};
+
+	expect(examples);
 }
 
 static void
 test_no_need_in_doubt(void **state)
 {
-	expect((const Example[]) {
+	static const Example examples[] = {
 		{"", ""}, {"true", ""}, {":", ""}, {"cd .", ""}, {"exit 0; push %p", ""}, {"true || push %p", ""},
 		{"$(which wal-g) wal-push %p; `which a` b; /opt/pg*/push", ""},
 		{". /etc/wal-g.env && wal-g wal-push %p && $BIN/x && /opt/tell", "</etc/wal-g.env, /opt/tell"},
@@ -138,7 +146,9 @@ test_no_need_in_doubt(void **state)
 		{"push() { cp $1 /a; }; push %p", ""},
 		{"sh <<END\nfoo\nEND", ""},
 		{NULL}
-	});
+	};
+
+	expect(examples);
 }
 
 static void
@@ -162,7 +172,7 @@ static void
 test_every_prefix_is_read_safely(void **state)
 {
 	const char *command = "A=${B:-c} env -u X sudo -u y timeout 5 flock z -c "
-"\"sh -o e -c 'x \\$(a \\\"(\\\") `b` 2>&1' ~/%\" $(c ')' \\)) \\";
+	"\"sh -o e -c 'x \\$(a \\\"(\\\") `b` 2>&1' ~/%\" $(c ')' \\)) \\";
 
 	for (size_t length = 0; length <= strlen(command); length++)
 		(void) shell_needs_find(pnstrdup(command, length), environment);
