@@ -400,7 +400,8 @@ test_own_segment_is_reported(void **state)
 	let_minute_pass();
 	refuse(OWN);
 	assert_non_null(strstr(problem, "refuses file \"" OWN));
-	assert_non_null(strstr(problem, "begin with 00000007 out of the archive."));
+	assert_non_null(strstr(problem, "WAL waits behind it: the server log has the error"));
+	assert_null(strstr(problem, "out of the archive"));
 	assert_true(strlen(problem) < SHARED_NOTE_SIZE - strlen(".00000028.backup"));
 	XLogArchiveForceDone(OWN);
 	watch();
@@ -415,7 +416,8 @@ test_foreign_history_is_reported(void **state)
 	files_write("archive/00000007.history", "foreign");
 	add_file("00000007.history", HISTORY);
 	refuse("00000007.history");
-	assert_non_null(strstr(problem, "if it has another server's file"));
+	assert_non_null(strstr(problem, "set restore_command"));
+	assert_null(strstr(problem, "out of the archive"));
 	*setting.variable = restore_command;
 	refuse("00000007.history");
 	assert_non_null(strstr(problem, "has another server's file \"00000007.history\": move"));
