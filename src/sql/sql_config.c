@@ -138,7 +138,7 @@ pg_leader_get_proposal(PG_FUNCTION_ARGS)
 		sql_row_add_null(&row);
 
 	/* The note goes a moment after the files.  A command waits for both. */
-	sql_row_add_datum(&row, BoolGetDatum(config_files_are_on_probation() ||
+	sql_row_add_datum(&row, BoolGetDatum(config_store_is_on_probation() ||
 										 failover_note_read(NOTE_PROPOSAL).sentence[0] != '\0'));
 	PG_RETURN_DATUM(HeapTupleGetDatum(sql_row_finish(&row)));
 }

@@ -32,11 +32,9 @@
 #include "storage/ipc.h"
 #include "utils/memutils.h"
 
-#define OWN_FILE(name)	psprintf("%s/" STATE_CONFIG_PREFIX name, config_state_directory)
-#define FORMER_FILE		OWN_FILE("former")
-#define FORMER_HBA_FILE	OWN_FILE("former_hba")
-#define STARTED_FILE	OWN_FILE("started")
-#define REFUSED_FILE	OWN_FILE("refused")
+#define FORMER_HBA_FILE	CONFIG_STORE_FILE("former_hba")
+#define STARTED_FILE	CONFIG_STORE_FILE("started")
+#define REFUSED_FILE	CONFIG_STORE_FILE("refused")
 
 #define VERSION_MARK	"# Version "
 #define HEADING			VERSION_MARK INT64_FORMAT " of the shared configuration.  Change it with \"pg_leaderctl config\".\n"
@@ -45,16 +43,6 @@
 
 /* Children of the postmaster inherit it. */
 static const char *settings_at_start = "";
-
-/* Empty if there is no such file. */
-static char *
-read_text(const char *path)
-{
-	size_t		size = 0;
-	const char *bytes = whole_file_read(path, &size);
-
-	return pnstrdup(bytes != NULL ? bytes : "", size);
-}
 
 /* ----------
  * Settings
@@ -146,29 +134,10 @@ config_files_version(const char *settings)
  * ----------
  */
 
-static void
-write_text(const char *path, const char *text)
-{
-	const char *failed = access(path, F_OK) == 0 && strcmp(read_text(path), text) == 0 ? NULL :
-	atomic_file_write(path, text, strlen(text), ATOMIC_FILE_KEEP_MODE);
-
-	if (failed != NULL)
-		ereport(ERROR,
-				(errcode_for_file_access(),
-				 errmsg("could not %s file \"%s\": %m", failed, path)));
-}
-
-static void
-remove_file(const char *path)
-{
-	if (access(path, F_OK) == 0)
-		(void) durable_unlink(path, ERROR);
-}
-
 ConfigFiles
 config_files_read(void)
 {
-	ConfigFiles files = {read_text(SHARED_CONFIG_FILE), read_text(HbaFileName)};
+	ConfigFiles files = {config_store_read(SHARED_CONFIG_FILE), config_store_read(HbaFileName)};
 
 	return files;
 }
@@ -178,7 +147,7 @@ config_files_compose(const SharedConfig *config)
 {
 	ConfigFiles files = {
 		psprintf(HEADING "%s", config->version, config->settings),
-		config_rules_compose(read_text(HbaFileName), config->hba)
+		config_rules_compose(config_store_read(HbaFileName), config->hba)
 	};
 
 	return files;
@@ -195,25 +164,19 @@ config_files_install(const ConfigFiles *files)
 
 	config_rules_save(former.hba, files->hba);
 	if (strcmp(former.hba, files->hba) != 0)
-		write_text(FORMER_HBA_FILE, former.hba);
+		config_store_write(FORMER_HBA_FILE, former.hba);
 	else
-		remove_file(FORMER_HBA_FILE);
-	write_text(FORMER_FILE, former.settings);
-	write_text(SHARED_CONFIG_FILE, files->settings);
-	write_text(HbaFileName, files->hba);
-}
-
-bool
-config_files_are_on_probation(void)
-{
-	return access(FORMER_FILE, F_OK) == 0;
+		config_store_write(FORMER_HBA_FILE, NULL);
+	config_store_write(CONFIG_FORMER_FILE, former.settings);
+	config_store_write(SHARED_CONFIG_FILE, files->settings);
+	config_store_write(HbaFileName, files->hba);
 }
 
 void
 config_files_keep(void)
 {
-	remove_file(REFUSED_FILE);
-	remove_file(FORMER_FILE);
+	config_store_write(REFUSED_FILE, NULL);
+	config_store_write(CONFIG_FORMER_FILE, NULL);
 }
 
 void
@@ -221,42 +184,27 @@ config_files_take_back(void)
 {
 	if (access(FORMER_HBA_FILE, F_OK) == 0)
 	{
-		const char *former = read_text(FORMER_HBA_FILE);
+		const char *former = config_store_read(FORMER_HBA_FILE);
 
-		config_rules_save_edit(read_text(HbaFileName), former);
-		write_text(HbaFileName, former);
+		config_rules_save_edit(config_store_read(HbaFileName), former);
+		config_store_write(HbaFileName, former);
 	}
-	write_text(SHARED_CONFIG_FILE, read_text(FORMER_FILE));
+	config_store_write(SHARED_CONFIG_FILE, config_store_read(CONFIG_FORMER_FILE));
 }
 
 void
 config_files_refuse(const ConfigFiles *files, const char *reason)
 {
-	write_text(REFUSED_FILE, psprintf("%s\n%s", pnstrdup(reason, strcspn(reason, "\n")), files->settings));
+	config_store_write(REFUSED_FILE, psprintf("%s\n%s", pnstrdup(reason, strcspn(reason, "\n")), files->settings));
 }
 
 const char *
 config_files_refusal(const ConfigFiles *files)
 {
-	char	   *settings = read_text(REFUSED_FILE);
+	char	   *settings = config_store_read(REFUSED_FILE);
 	const char *reason = strsep(&settings, "\n");
 
 	return settings != NULL && strcmp(settings, files->settings) == 0 ? reason : NULL;
-}
-
-char *
-config_files_read_text(const char *path)
-{
-	return read_text(path);
-}
-
-void
-config_files_write_text(const char *path, const char *text)
-{
-	if (text != NULL)
-		write_text(path, text);
-	else
-		remove_file(path);
 }
 
 /* ----------
@@ -267,20 +215,20 @@ config_files_write_text(const char *path, const char *text)
 void
 config_files_begin_start(void)
 {
-	settings_at_start = MemoryContextStrdup(TopMemoryContext, read_text(SHARED_CONFIG_FILE));
+	settings_at_start = MemoryContextStrdup(TopMemoryContext, config_store_read(SHARED_CONFIG_FILE));
 }
 
 static bool
 is_first_start(void)
 {
-	return !have_same_values(settings_at_start, read_text(STARTED_FILE));
+	return !have_same_values(settings_at_start, config_store_read(STARTED_FILE));
 }
 
 void
 config_files_confirm_start(void)
 {
 	if (is_first_start())
-		write_text(STARTED_FILE, settings_at_start);
+		config_store_write(STARTED_FILE, settings_at_start);
 }
 
 /* Those that only a start reads, or reads in earnest.  A library that has failed has defined none. */
@@ -312,7 +260,7 @@ with_values_for_start(const char *settings, const char *started)
 static const char *
 read_failed_settings(void)
 {
-	char	   *refused = read_text(REFUSED_FILE);
+	char	   *refused = config_store_read(REFUSED_FILE);
 
 	return strcmp(strsep(&refused, "\n"), START_REFUSAL) == 0 ? refused : NULL;
 }
@@ -330,12 +278,12 @@ has_fallen_back(void)
 static bool
 fall_back(void)
 {
-	ConfigFiles present = {.settings = read_text(SHARED_CONFIG_FILE)};
-	const char *started = config_files_set(read_text(STARTED_FILE), "", NULL);
+	ConfigFiles present = {.settings = config_store_read(SHARED_CONFIG_FILE)};
+	const char *started = config_files_set(config_store_read(STARTED_FILE), "", NULL);
 	const char *next = with_values_for_start(present.settings, started);
 	const char *failed = read_failed_settings();
 
-	if (config_files_are_on_probation())
+	if (config_store_is_on_probation())
 	{
 		config_files_take_back();
 		config_files_keep();
@@ -345,8 +293,8 @@ fall_back(void)
 	{
 		if (failed != NULL)
 		{
-			write_text(SHARED_CONFIG_FILE, failed);
-			remove_file(REFUSED_FILE);
+			config_store_write(SHARED_CONFIG_FILE, failed);
+			config_store_write(REFUSED_FILE, NULL);
 		}
 		return false;
 	}
@@ -354,7 +302,7 @@ fall_back(void)
 	/* What an earlier attempt has written has no version. */
 	if (config_files_version(present.settings) != 0)
 		config_files_refuse(&present, START_REFUSAL);
-	write_text(SHARED_CONFIG_FILE, have_same_values(next, present.settings) ? started : next);
+	config_store_write(SHARED_CONFIG_FILE, have_same_values(next, present.settings) ? started : next);
 	return true;
 }
 
@@ -362,7 +310,7 @@ fall_back(void)
 bool
 config_files_give_up_start(void)
 {
-	return !have_same_values(read_text(SHARED_CONFIG_FILE), settings_at_start) || fall_back();
+	return !have_same_values(config_store_read(SHARED_CONFIG_FILE), settings_at_start) || fall_back();
 }
 
 /* An error would end the postmaster, which may have other ways to go on. */

@@ -11,22 +11,8 @@
 #define PG_LEADER_CONFIG_FILES_H
 
 #include "common/shared_config.h"
+#include "failover/config/config_store.h"
 #include "nodes/pg_list.h"
-
-/* One version of the shared configuration. */
-typedef struct SharedConfig
-{
-	int64		version;		/* 0: nothing was ever shared */
-	const char *settings;		/* lines of a configuration file */
-	const char *hba;			/* NULL: the rules are not shared */
-} SharedConfig;
-
-/* The whole contents of SHARED_CONFIG_FILE and of pg_hba.conf. */
-typedef struct ConfigFiles
-{
-	const char *settings;
-	const char *hba;
-} ConfigFiles;
 
 typedef struct SharedSetting
 {
@@ -38,10 +24,6 @@ typedef struct SharedSetting
 extern List *config_files_parse(const char *settings);
 extern const char *config_files_get(const char *settings, const char *name);
 extern char *config_files_set(const char *settings, const char *name, const char *value);
-
-/* A file that is missing reads as empty.  Writing is atomic and durable, and NULL removes the file. */
-extern char *config_files_read_text(const char *path);
-extern void config_files_write_text(const char *path, const char *text);
 
 /* The files as they are, and as they would be with that version. */
 extern ConfigFiles config_files_read(void);
@@ -55,7 +37,6 @@ extern int64 config_files_version(const char *settings);
 extern void config_files_install(const ConfigFiles *files);
 extern void config_files_keep(void);
 extern void config_files_take_back(void);
-extern bool config_files_are_on_probation(void);
 
 /* A version that has failed in the running server, or at a start, is not installed again. */
 extern void config_files_refuse(const ConfigFiles *files, const char *reason);

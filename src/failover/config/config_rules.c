@@ -28,9 +28,9 @@
 #include "libpq-fe.h"
 #include "utils/guc.h"
 
-#define LAST_FILE		psprintf("%s/" STATE_CONFIG_PREFIX "hba", config_state_directory)
-#define NEW_FILE		psprintf("%s/" STATE_CONFIG_PREFIX "new_hba", config_state_directory)
-#define NEWS_FILE		psprintf("%s/" STATE_CONFIG_PREFIX "news", config_state_directory)
+#define LAST_FILE		CONFIG_STORE_FILE("hba")
+#define NEW_FILE		CONFIG_STORE_FILE("new_hba")
+#define NEWS_FILE		CONFIG_STORE_FILE("news")
 #define EDITED_FILE(n)	psprintf("%s/" STATE_EDITED_PREFIX "%d", config_state_directory, (n))
 #define UNSHARED_FILE	psprintf("%s.unshared", HbaFileName)
 
@@ -63,12 +63,12 @@ are_equal(const char *one, const char *other)
 static HbaNode
 this_node(const char *present)
 {
-	HbaNode		node = {.present = present,.last = config_files_read_text(LAST_FILE),.role = role_of_nodes()};
-	const char *written = config_files_read_text(NEW_FILE);
+	HbaNode		node = {.present = present,.last = config_store_read(LAST_FILE),.role = role_of_nodes()};
+	const char *written = config_store_read(NEW_FILE);
 	const char *shared = hba_sharing_enclosed(written);
 
 	if (written[0] != '\0' &&
-		(config_files_are_on_probation() || are_equal(present, written) ||
+		(config_store_is_on_probation() || are_equal(present, written) ||
 		 are_equal(hba_sharing_enclosed(present), shared)))
 		node.last = shared != NULL ? written : "";
 	return node;
@@ -131,7 +131,7 @@ config_rules_compose(const char *present, const char *shared)
 	HbaNode		node = this_node(present);
 
 	if (shared == NULL)
-		return hba_sharing_end(&node, hba_sharing_is_marked(present) ? config_files_read_text(UNSHARED_FILE) : "");
+		return hba_sharing_end(&node, hba_sharing_is_marked(present) ? config_store_read(UNSHARED_FILE) : "");
 	return hba_sharing_compose(&node, shared);
 }
 
@@ -204,7 +204,7 @@ config_rules_check(const char *hba, bool check_only)
 {
 	const char *role = role_of_nodes();
 	const char *shared = hba != NULL ? hba_sharing_select(hba, role, false) : NULL;
-	const char *present = config_files_read_text(HbaFileName);
+	const char *present = config_store_read(HbaFileName);
 	const char *future = config_rules_compose(present, shared);
 
 	if (shared != NULL)
@@ -232,9 +232,9 @@ keep_edited(const char *present)
 {
 	int			number = 1;
 
-	while (access(EDITED_FILE(number), F_OK) == 0 && strcmp(config_files_read_text(EDITED_FILE(number)), present) != 0)
+	while (access(EDITED_FILE(number), F_OK) == 0 && strcmp(config_store_read(EDITED_FILE(number)), present) != 0)
 		number++;
-	config_files_write_text(EDITED_FILE(number), present);
+	config_store_write(EDITED_FILE(number), present);
 	return EDITED_FILE(number);
 }
 
@@ -252,14 +252,14 @@ leave_news(const char *message, const HbaChange *changes, const char *hint)
 {
 	const char *detail = changes != NULL ? psprintf("The file %.*s.", LONGEST_DETAIL, describe(changes)) : "";
 
-	config_files_write_text(NEWS_FILE,
-							psprintf("%s%s\n%s\n%s\n", config_files_read_text(NEWS_FILE), message, detail, hint));
+	config_store_write(NEWS_FILE,
+					   psprintf("%s%s\n%s\n%s\n", config_store_read(NEWS_FILE), message, detail, hint));
 }
 
 void
 config_rules_take_news(char *news)
 {
-	strlcpy(news, config_files_read_text(NEWS_FILE), CONFIG_RULES_NEWS_SIZE);
+	strlcpy(news, config_store_read(NEWS_FILE), CONFIG_RULES_NEWS_SIZE);
 	if (news[0] != '\0')
 		(void) unlink(NEWS_FILE);
 }
@@ -319,7 +319,7 @@ config_rules_save(const char *present, const char *future)
 	bool		will_be_marked = hba_sharing_is_marked(future);
 
 	if (!was_marked && will_be_marked)
-		config_files_write_text(UNSHARED_FILE, present);
+		config_store_write(UNSHARED_FILE, present);
 	if (will_be_marked && (was_marked || node.last[0] != '\0'))
 		note_reversal(&node, future);
 	else if (was_marked || will_be_marked)
@@ -329,16 +329,16 @@ config_rules_save(const char *present, const char *future)
 	 * If the new file is taken back, this is the one to which the node
 	 * returns.
 	 */
-	if (!config_files_are_on_probation())
-		config_files_write_text(LAST_FILE, node.last[0] != '\0' ? node.last : NULL);
-	config_files_write_text(NEW_FILE, was_marked || will_be_marked ? future : NULL);
+	if (!config_store_is_on_probation())
+		config_store_write(LAST_FILE, node.last[0] != '\0' ? node.last : NULL);
+	config_store_write(NEW_FILE, was_marked || will_be_marked ? future : NULL);
 }
 
 void
 config_rules_save_edit(const char *present, const char *former)
 {
 	HbaNode		node = this_node(present);
-	const char *written = config_files_read_text(NEW_FILE);
+	const char *written = config_store_read(NEW_FILE);
 
 	if (strcmp(present, written) == 0 || strcmp(present, former) == 0)
 		return;
@@ -350,15 +350,15 @@ config_rules_save_edit(const char *present, const char *former)
 void
 config_rules_remember(const ConfigFiles *files)
 {
-	config_files_write_text(LAST_FILE, files != NULL && hba_sharing_split(files->hba).has_pair ? files->hba : NULL);
-	config_files_write_text(NEW_FILE, NULL);
+	config_store_write(LAST_FILE, files != NULL && hba_sharing_split(files->hba).has_pair ? files->hba : NULL);
+	config_store_write(NEW_FILE, NULL);
 }
 
 /* Any other edit waits for the next fetch, which tries the file before it writes it. */
 bool
 config_rules_repair(void)
 {
-	HbaNode		node = this_node(config_files_read_text(HbaFileName));
+	HbaNode		node = this_node(config_store_read(HbaFileName));
 	const char *future;
 	const HbaChange *change;
 
@@ -374,6 +374,6 @@ config_rules_repair(void)
 	if (change == NULL)
 		return false;
 	config_rules_save(node.present, future);
-	config_files_write_text(HbaFileName, future);
+	config_store_write(HbaFileName, future);
 	return true;
 }

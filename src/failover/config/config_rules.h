@@ -10,7 +10,7 @@
 #ifndef PG_LEADER_CONFIG_RULES_H
 #define PG_LEADER_CONFIG_RULES_H
 
-#include "failover/config/config_files.h"
+#include "failover/config/config_store.h"
 
 /*
  * Backend.  Returns the lines of a pg_hba.conf that can be shared, or raises an error.  NULL stands for the end of the

@@ -466,12 +466,12 @@ synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 	}
 	else
 	{
-		if (fetched.expires_at_ns == 0 && config_files_are_on_probation())
+		if (fetched.expires_at_ns == 0 && config_store_is_on_probation())
 			config_files_keep();
-		if (!config_files_are_on_probation())
+		if (!config_store_is_on_probation())
 			config_rules_remember(&wanted);
 		report->probation.version = fetched.config.version;
-		report->probation.end_ns = config_files_are_on_probation() ? fetched.expires_at_ns : 0;
+		report->probation.end_ns = config_store_is_on_probation() ? fetched.expires_at_ns : 0;
 	}
 	report->version = fetched.config.version;
 }
@@ -548,7 +548,7 @@ run_sync(int socket, const void *argument)
 			report.is_taken_back = true;
 			report.probation.end_ns = 0;
 		}
-		if (report.probation.end_ns == 0 && config_files_are_on_probation())
+		if (report.probation.end_ns == 0 && config_store_is_on_probation())
 			take_back();
 		if (config_rules_repair())
 			reload();
