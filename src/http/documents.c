@@ -423,7 +423,7 @@ void
 documents_cluster(StringInfo out, const NodeStatus *status)
 {
 	Verdict		verdicts[RAFT_MAX_NODES];
-	bool		has_verdicts = status->is_leader && sql_readiness_read(status->published, verdicts);
+	bool		has_verdicts = status->is_leader && availability_facts_verdicts(status->published, verdicts);
 
 	json_open(out, NULL, '{');
 	json_open(out, "members", '[');

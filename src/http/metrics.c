@@ -335,7 +335,7 @@ write_verdicts(SeriesWriter *out, const NodeStatus *status, const RaftMembership
 	static const double worth[] = {[TAKEOVER_YES] = 1,[TAKEOVER_LAST_RESORT] = 0.5,[TAKEOVER_NO] = 0};
 	Verdict		verdicts[RAFT_MAX_NODES];
 
-	if (!sql_readiness_read(status->published, verdicts))
+	if (!availability_facts_verdicts(status->published, verdicts))
 		return;
 	series_begin(out, "pg_leader_can_take_over", "1 if this member can take over, 0.5 if only as a last resort.");
 	for (int id = 0; id < membership->count; id++)

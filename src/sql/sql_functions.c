@@ -23,6 +23,7 @@
 #include "commands/dbcommands.h"
 #include "common/server_files.h"
 #include "config.h"
+#include "failover/lifecycle/availability_facts.h"
 #include "fmgr.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
@@ -30,7 +31,6 @@
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 #include "sql/sql_functions.h"
-#include "sql/sql_readiness.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
 #include "utils/builtins.h"
@@ -611,6 +611,26 @@ wait_for_next_leader(uint64 term)
 }
 
 /*
+ * Warns the client of a primary if that node should take over only as a last resort.  What cannot work at all is
+ * refused by the primary's own checks, which wait for a node that is on its way.
+ */
+static void
+warn_of_last_resort(int successor)
+{
+	bool		live;
+	Verdict		verdicts[RAFT_MAX_NODES];
+
+	if (!availability_facts_verdicts(sql_functions_read_state(&live), verdicts) ||
+		verdicts[successor].takeover != TAKEOVER_LAST_RESORT)
+		return;
+	ereport(WARNING,
+			(errcode(ERRCODE_WARNING),
+			 errmsg("node %d should take over only as a last resort: it %s", successor,
+					verdicts[successor].takeover_reason),
+			 errhint("Run \"pg_leaderctl check\" for the details.")));
+}
+
+/*
  * Once leadership is given up there is no way back, so what becomes of it
  * then is told by a warning, never by an error.
  */
@@ -625,7 +645,7 @@ pg_leader_transfer(PG_FUNCTION_ARGS)
 	sql_functions_await_ticker();
 	successor = read_successor(fcinfo);
 
-	sql_readiness_warn(successor);
+	warn_of_last_resort(successor);
 	send_request(CONTROL_TRANSFER, successor, NULL, &answer);
 	if (answer.result == RAFT_NOT_LEADER)
 		report_not_leader();
@@ -675,7 +695,7 @@ pg_leader_prepare_switchover(PG_FUNCTION_ARGS)
 		report_refusal(PG_ARGISNULL(0) ? answer.successor : successor, answer.detail);
 	if (answer.result != RAFT_OK)
 		elog(ERROR, "switchover was refused with result %d", answer.result);
-	sql_readiness_warn(answer.successor);
+	warn_of_last_resort(answer.successor);
 	PG_RETURN_INT32(answer.successor);
 }
 

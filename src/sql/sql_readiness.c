@@ -21,20 +21,6 @@
 
 PG_FUNCTION_INFO_V1(pg_leader_get_readiness);
 
-bool
-sql_readiness_read(const PublishedState *state, Verdict *verdicts)
-{
-	RaftMembership membership = members_current()->membership;
-	AvailabilityFacts facts;
-
-	if (!config_failover || !shared_state_is_live(state) || state->raft.leader_id != config_node_id)
-		return false;
-	memset(verdicts, 0, RAFT_MAX_NODES * sizeof(Verdict));
-	facts = availability_facts_gather(state, &membership, clock_now_ns());
-	availability_verdicts(&facts, verdicts);
-	return true;
-}
-
 Verdict
 sql_readiness_own(const PublishedState *state)
 {
@@ -58,23 +44,6 @@ sql_readiness_is_sound(const PublishedState *state)
 	return availability_is_sound(&facts);
 }
 
-/* What cannot work at all is refused by the primary's own checks, which wait for a node that is on its way. */
-void
-sql_readiness_warn(int successor)
-{
-	bool		live;
-	Verdict		verdicts[RAFT_MAX_NODES];
-
-	if (!sql_readiness_read(sql_functions_read_state(&live), verdicts) ||
-		verdicts[successor].takeover != TAKEOVER_LAST_RESORT)
-		return;
-	ereport(WARNING,
-			(errcode(ERRCODE_WARNING),
-			 errmsg("node %d should take over only as a last resort: it %s", successor,
-					verdicts[successor].takeover_reason),
-			 errhint("Run \"pg_leaderctl check\" for the details.")));
-}
-
 Datum
 pg_leader_get_readiness(PG_FUNCTION_ARGS)
 {
@@ -84,7 +53,7 @@ pg_leader_get_readiness(PG_FUNCTION_ARGS)
 	SqlRow		row;
 
 	sql_row_begin_set(fcinfo, &row);
-	if (!sql_readiness_read(state, verdicts))
+	if (!availability_facts_verdicts(state, verdicts))
 		return (Datum) 0;
 	for (int id = 0; id < state->raft.node_count; id++)
 	{

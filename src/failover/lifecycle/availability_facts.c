@@ -9,9 +9,11 @@
  */
 #include "postgres.h"
 
+#include "clock.h"
 #include "config.h"
 #include "failover/commit/walsenders.h"
 #include "failover/lifecycle/availability_facts.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 
 AvailabilityFacts
@@ -41,4 +43,18 @@ availability_facts_gather(const PublishedState *state, const RaftMembership *mem
 			facts.followers[id] = walsenders_is_catching_up(id) ? FOLLOWER_CATCHING_UP : FOLLOWER_STREAMING;
 	}
 	return facts;
+}
+
+bool
+availability_facts_verdicts(const PublishedState *state, Verdict *verdicts)
+{
+	RaftMembership membership = members_current()->membership;
+	AvailabilityFacts facts;
+
+	if (!config_failover || !shared_state_is_live(state) || state->raft.leader_id != config_node_id)
+		return false;
+	memset(verdicts, 0, RAFT_MAX_NODES * sizeof(Verdict));
+	facts = availability_facts_gather(state, &membership, clock_now_ns());
+	availability_verdicts(&facts, verdicts);
+	return true;
 }

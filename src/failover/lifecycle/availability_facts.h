@@ -16,4 +16,10 @@
 extern AvailabilityFacts availability_facts_gather(const PublishedState *state, const RaftMembership *membership,
 												   uint64 now_ns);
 
+/*
+ * Fills in RAFT_MAX_NODES verdicts, by node ID; phrases are in the current memory context.
+ * Returns false unless this node is the leader, with pg_leader.failover.  Any backend or worker.
+ */
+extern bool availability_facts_verdicts(const PublishedState *state, Verdict *verdicts);
+
 #endif							/* PG_LEADER_AVAILABILITY_FACTS_H */
