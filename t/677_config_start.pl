@@ -1,5 +1,5 @@
 # A start with new shared values is good only if the node takes part in the cluster again.
-# All hosts restart at once, and nobody helps them.
+# All hosts restart at once, and nobody helps them.  troublemaker.c spoils their starts.
 
 use strict;
 use warnings;

@@ -16,7 +16,7 @@
 #define PG_LEADER_NAMED_TEXT_H
 
 #include "common/node_name.h"
-#include "raft/quorum.h"
+#include "raft/raft.h"
 
 /* By node ID.  An entry that is not a valid name, such as an empty one, is ignored. */
 typedef struct NodeNames

@@ -28,7 +28,7 @@ typedef struct Example
 } Example;
 
 static char *const environment[] = {
-	"PATH=" SERVER_PATH, "HOME=/home/pg", "TOOLS=/opt/tools", "PUSH=wal-g wal-push", NULL
+	"PATH=" SERVER_PATH, "HOME=/srv/pg", "TOOLS=/opt/tools", "PUSH=wal-g wal-push", NULL
 };
 
 /* The server frees what is allocated, with the memory's context. */
@@ -97,7 +97,7 @@ test_quotes_and_variables(void **state)
 		{"$TOOLS/push %p; \"${TOOLS}\"/pull; '$TOOLS'/x", "/opt/tools/push, /opt/tools/pull, $TOOLS/x"},
 		{"$PUSH %p", "wal-g"},
 		{"$UNSET push %p; $UNSET/push; ${UNSET:-/usr/bin}/pull", "push, /push, /usr/bin/pull"},
-		{"~/bin/push %p; ~barman/push", "/home/pg/bin/push"},
+		{"~/bin/push %p; ~barman/push", "/srv/pg/bin/push"},
 		{"B=/b; export C=$B/c; $C/push %p", "/b/c/push"},
 		{"/opt/100%%/push", "/opt/100%/push"},
 		{NULL}
@@ -159,7 +159,7 @@ test_search_path(void **state)
 	assert_string_equal(need->search_path, SERVER_PATH);
 	assert_string_equal((need = need->next)->search_path, "/x:" SERVER_PATH);
 	assert_string_equal((need = need->next)->search_path, SERVER_PATH);
-	assert_string_equal((need = need->next)->search_path, "/home/pg/y");
+	assert_string_equal((need = need->next)->search_path, "/srv/pg/y");
 	assert_false((need = need->next)->as_other_user);
 	assert_true((need = need->next)->as_other_user);
 	assert_non_null(strstr(need->search_path, ":/usr/bin:"));
