@@ -186,7 +186,7 @@ is_same(int id, int other)
  */
 
 static void
-attach(CtlCheck *check, CtlFinding *consequence, CtlFinding *cause)
+attach(CtlCheck *check, const CtlFinding *consequence, const CtlFinding *cause)
 {
 	int			root = cause->cause != CTL_NONE ? cause->cause : (int) (cause - check->findings);
 	int			own = (int) (consequence - check->findings);

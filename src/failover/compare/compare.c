@@ -313,6 +313,7 @@ nodes_role(void)
 	const char *role = login_parameter("user");
 	const struct passwd *user;
 
+	/* cppcheck-suppress getpwuidCalled; there is one thread */
 	if (role == NULL && (role = getenv("PGUSER")) == NULL && (user = getpwuid(geteuid())) != NULL)
 		role = pstrdup(user->pw_name);
 	return role != NULL ? role : "";

@@ -151,7 +151,7 @@ need_directory_of(Reader *reader, const Scope *scope, const char *path)
 	if (directory[0] != '/' || strncmp(directory, "/dev/", strlen("/dev/")) == 0 || reader->makes_directories)
 		return;
 	*strrchr(directory, '/') = '\0';
-	if (directory[0] != '\0')
+	if (strlen(directory) > 0)
 		add_need(reader, scope, SHELL_NEEDS_DIRECTORY, directory, NULL);
 }
 
