@@ -84,7 +84,7 @@ is(slurp_file($archive->archived_history($unseen)),
 $archive->check_restore($last, 'after a leader that nobody saw');
 
 # The comment takes its place when it is removed, also under a later primary.
-my $clash = sprintf '"%08X.history": if it has another server', $unseen;
+my $clash = sprintf '"%08X.history": the server log has the error', $unseen;
 $database->note_ok($last, qr/\Q$clash/);
 $last = $database->hand_over($last);
 $archive->archive_rows($last);
