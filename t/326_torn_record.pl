@@ -13,11 +13,16 @@ use Test::More;
 
 my $segment_size = 1024 * 1024;
 
-# Nothing else is to flush WAL; a standby's report wakes its walsender.
+# Nothing else is to flush WAL, as a session would that evicts a buffer; a standby's
+# report wakes its walsender.
 my $database = PgLeader::Cluster->new(
 	wal_segment_mb => 1,
-	conf           => "autovacuum = off\nwal_receiver_status_interval = 1s\n"
-);
+	conf           => <<'END');
+autovacuum = off
+shared_buffers = 16MB
+wal_buffers = 64kB
+wal_receiver_status_interval = 1s
+END
 $database->start_database;
 
 my $rows = 0;

@@ -13,11 +13,14 @@ use Test::More;
 
 my $segment_size = 1024 * 1024;
 
-# Nothing else is to flush WAL; a standby's report wakes its walsender.
+# Nothing else is to flush WAL, as a session would that evicts a buffer; a standby's
+# report wakes its walsender.
 my $database = PgLeader::Cluster->new(
 	wal_segment_mb => 1,
 	conf           => <<'END');
 autovacuum = off
+shared_buffers = 16MB
+wal_buffers = 64kB
 wal_keep_size = 1GB
 wal_receiver_status_interval = 1s
 END

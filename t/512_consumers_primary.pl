@@ -18,6 +18,7 @@ delete $ENV{PGAPPNAME};
 my $database = PgLeader::Cluster->new(conf => held_wal_conf() . <<'END');
 max_prepared_transactions = 2
 logical_decoding_work_mem = 64kB
+shared_buffers = 16MB
 wal_buffers = 512kB
 END
 my $primary = $database->start_database;
