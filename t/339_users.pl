@@ -69,7 +69,8 @@ foreach my $object ('DATABASE store', 'ROLE CURRENT_USER IN DATABASE shop')
 #
 # The lock table is full.
 #
-my $worker = $database->open_session($primary);
+my $worker     = $database->open_session($primary);
+my $worker_pid = $worker->query('SELECT pg_backend_pid()')->[0][0];
 $worker->query(
 	'SELECT count(pg_advisory_lock(id)) FROM generate_series(1, 1000000) AS id'
 );
@@ -82,6 +83,7 @@ try_until(
 	'the log to blame the workload',
 	'');
 $worker->close;
+$database->wait_for(sub { !kill 0, $worker_pid }, 'that session to end');
 is($database->status($primary)->{term}, $term, 'the primary has stayed');
 
 try_until(sub { !defined $database->status($primary)->{note} },
