@@ -86,11 +86,14 @@ $cluster->restart(1);
 is($play->finish->statuses, '0', 'it goes on when the node is back');
 await_restarts($watch, '1 1 0');
 
-# The grant outlasts a failover.
+# The grant outlasts a failover.  Node 0 must not have more WAL than node 1, or it
+# would be elected as a caretaker, and restart.
+$writer->check('restarts in turn');
 $cluster->ask(0, 'SELECT pg_leader_prepare_restart()');
 $cluster->reload(0, priority => 0);
 $cluster->wait_for_sql(2,
 	'SELECT priority = 0 FROM pg_leader_peers WHERE node_id = 0');
+$cluster->wait_for_standbys(2);
 $cluster->kill9(2);
 is($cluster->wait_for_primary(not => 2), 1, 'after a failover');
 $cluster->note_ok(
@@ -101,6 +104,7 @@ $cluster->rejoin(2);
 $cluster->reload(0, priority => 1);
 $cluster->restart(0);
 $cluster->wait_until_healthy;
+$writer = PgLeader::Writer->start($cluster);
 
 # Node 2 votes and has a stream, but confirms nothing.
 my $receiver = $cluster->value(2, 'SELECT pid FROM pg_stat_wal_receiver');
