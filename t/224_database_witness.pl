@@ -267,7 +267,7 @@ is(stream_of($standby, 'pid'),
 	$successor, '... nor does it displace that of its successor');
 like(
 	replicate_as($replica),
-	qr/node $replica is not a member/,
+	qr/node $replica \S+ is not a member/,
 	'a removed node cannot stream');
 
 $database->stop_all;
