@@ -65,6 +65,12 @@ foreach my $object ('DATABASE store', 'ROLE CURRENT_USER IN DATABASE shop')
 		qr/cannot serve/,
 		"a setting of $object does not count against the host");
 }
+is( $database->value(
+		$primary,
+		q{SELECT count(*) FROM pg_leader_probe('60 s', '') WHERE code = 'database_unusable'}
+	),
+	0,
+	'... nor in its assessment of itself');
 
 #
 # The lock table is full.

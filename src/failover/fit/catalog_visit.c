@@ -23,7 +23,9 @@
 
 #include "access/transam.h"
 #include "access/xact.h"
+#include "catalog/pg_db_role_setting.h"
 #include "common/relpath.h"
+#include "compat.h"
 #include "executor/spi.h"
 #include "failover/commit/commits.h"
 #include "failover/data/tablespace_place.h"
@@ -231,6 +233,13 @@ classify_error(int code)
 		class == ERRCODE_TRANSACTION_ROLLBACK || class == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE ||
 		code == ERRCODE_UNDEFINED_OBJECT)
 		return VISIT_DISTURBED;
+
+	/*
+	 * That catalog is open while its settings are applied.  They are a user's
+	 * choice, and close the database on all hosts alike.
+	 */
+	if (IsTransactionState() && compat_holds_shared_catalog(DbRoleSettingRelationId, AccessShareLock))
+		return VISIT_NO_DATABASE;
 	return VISIT_FAILED;
 }
 
