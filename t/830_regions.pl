@@ -133,7 +133,7 @@ my $as_node =
 like(
 	$site->run(
 		[3], "$as_node -h db3,db4,db5,db0,db1,db2 switchover --zone=b --yes"),
-	qr/\Anode \d is already the primary/,
+	qr/\Anode \d \(\w+\) is already the primary/,
 	'its servers do not pass for nodes of the new cluster');
 like(
 	$site->run([3], "$as_node -h db0,db1,db2,db3,db4,db5 list"),
