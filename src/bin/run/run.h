@@ -80,6 +80,9 @@ typedef struct Run
 /* run/run.c */
 extern CtlExit ctl_commands_run(Ctl *ctl);
 
+/* run/options.c */
+extern void ctl_run_options_apply(Run *run);
+
 /* run/roll_call.c */
 
 /* HMAC-SHA256, in hexadecimal. */
