@@ -114,12 +114,27 @@ $database->reload_with($_,
 #
 # Databases
 #
-$database->ask_primary('CREATE DATABASE shop');
-$database->node($primary)->safe_psql('shop', <<'END');
+my $needs_extra = <<'END';
 CREATE FUNCTION handler() RETURNS language_handler LANGUAGE c AS 'plpgsql', 'plpgsql_call_handler';
 UPDATE pg_proc SET probin = './extra' WHERE proname = 'handler';
 END
 append_to_file(file_of($_, 'extra'), 'code') foreach $primary, $other;
+$database->node($primary)->safe_psql('template1', $needs_extra);
+like(
+	findings(),
+	qr{database "template1" needs library "\./extra"},
+	'a check reads the templates');
+$database->node($primary)->safe_psql('template1', 'DROP FUNCTION handler');
+$database->ask_primary('CREATE DATABASE shop');
+
+# The change has its transaction ID before the nodes read the catalogs, and is committed after that.
+my $status = $database->node($primary)->safe_psql('shop', <<"END");
+BEGIN;
+$needs_extra
+\\! pg_leaderctl check @all >/dev/null; echo \$?
+COMMIT;
+END
+is($status, 0, 'a change that is not committed needs nothing');
 $database->note_ok(
 	$one,
 	qr{lacks a library: database "shop" needs library "\./extra"},

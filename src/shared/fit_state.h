@@ -50,6 +50,7 @@ typedef struct FitVisit
 	char		error[FIT_TEXT_SIZE];
 	int			database_count; /* from the shared catalogs, by OID */
 	Oid			databases[FIT_DATABASES_MAX];
+	TransactionId oldest_unseen;	/* all earlier transactions had ended */
 	FitList		found;
 } FitVisit;
 

@@ -16,7 +16,8 @@
  *
  * Both are made at a start and after a reload.  They are repeated at intervals, as a host changes
  * without notice.  The interval of the catalogs grows with the number of databases, so the cost does
- * not, and it is much longer while no WAL is written.
+ * not, and it is much longer while no transaction writes.  Templates serve no client, and a visit would
+ * make autovacuum process them, so they are visited only for a check, or while something is lacking.
  *
  * The misfit also covers the certificate and the values of settings, which failover/compare watches.
  *
@@ -47,11 +48,11 @@
 /* The least intervals: while something is lacking or may have changed, and otherwise. */
 #define SHORT_INTERVAL_NS		(10 * CLOCK_NS_PER_S)
 #define CHILD_INTERVAL_NS		(60 * CLOCK_NS_PER_S)
-#define IDLE_INTERVAL_NS		(300 * CLOCK_NS_PER_S)
+#define IDLE_INTERVAL_NS		(600 * CLOCK_NS_PER_S)
 
 /* The same for each database.  A visit takes about 10 ms. */
 #define SHORT_PER_DATABASE_NS	(2 * CLOCK_NS_PER_S)
-#define IDLE_PER_DATABASE_NS	(60 * CLOCK_NS_PER_S)
+#define IDLE_PER_DATABASE_NS	(120 * CLOCK_NS_PER_S)
 
 #define CHILD_LIMIT_NS			(30 * CLOCK_NS_PER_S)
 
@@ -125,19 +126,12 @@ watch_files(uint64 now_ns)
  * ----------
  */
 
-static XLogRecPtr
-wal_position(void)
-{
-	return RecoveryInProgress() ? GetXLogReplayRecPtr(NULL) : GetFlushRecPtr(NULL);
-}
-
-/* No catalog changes without WAL. */
 static uint64
-round_interval_ns(XLogRecPtr position_at_round)
+round_interval_ns(void)
 {
 	uint64		count = catalogs.progress.database_count;
 
-	if (catalogs.found.count > 0 || catalogs.progress.missed_count > 0 || wal_position() != position_at_round)
+	if (catalogs.found.count > 0 || catalogs.progress.missed_count > 0 || catalog_round_may_be_stale(&catalogs))
 		return Max(SHORT_INTERVAL_NS, count * SHORT_PER_DATABASE_NS);
 	return Max(IDLE_INTERVAL_NS, count * IDLE_PER_DATABASE_NS);
 }
@@ -146,7 +140,6 @@ round_interval_ns(XLogRecPtr position_at_round)
 static long
 watch_catalogs(const Turn *turn)
 {
-	static XLogRecPtr position_at_round;
 	static uint64 ended_ns = 0;
 	static bool is_awaited = false;
 	const FitProgress *progress = &catalogs.progress;
@@ -158,11 +151,10 @@ watch_catalogs(const Turn *turn)
 
 	if (RecoveryInProgress() && !HotStandbyActive())
 		return TURN_WATCH_MS;
-	is_due = reloaded_ns > progress->began_ns || turn->now_ns - ended_ns >= round_interval_ns(position_at_round);
+	is_due = reloaded_ns > progress->began_ns || turn->now_ns - ended_ns >= round_interval_ns();
 	if (is_under_way ? is_asked && !is_awaited : is_asked || progress->began_ns == 0 || (is_calm && is_due))
 	{
-		catalog_round_begin(&catalogs, turn->now_ns);
-		position_at_round = wal_position();
+		catalog_round_begin(&catalogs, is_asked || catalogs.found.count + former_round.count > 0, turn->now_ns);
 		is_awaited = is_asked;
 	}
 	if (progress->is_complete)

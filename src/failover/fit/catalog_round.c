@@ -10,6 +10,9 @@
  */
 #include "postgres.h"
 
+#include "access/transam.h"
+#include "access/xlog.h"
+#include "access/xlogrecovery.h"
 #include "clock.h"
 #include "failover/fit/catalog_round.h"
 #include "failover/fit/catalog_visit.h"
@@ -25,9 +28,28 @@ is_listing(const CatalogRound *round)
 	return round->next == round->listed;
 }
 
-void
-catalog_round_begin(CatalogRound *round, uint64 now_ns)
+static XLogRecPtr
+wal_position(void)
 {
+	return RecoveryInProgress() ? GetXLogReplayRecPtr(NULL) : GetFlushRecPtr(NULL);
+}
+
+/*
+ * A catalog changes only by a transaction that has an ID and writes WAL.  WAL alone says too little: a visit
+ * can write some itself, by setting hint bits, and each round would then cause the next.
+ */
+bool
+catalog_round_may_be_stale(const CatalogRound *round)
+{
+	return wal_position() != round->wal_at_begin && ReadNextTransactionId() != round->oldest_unseen;
+}
+
+void
+catalog_round_begin(CatalogRound *round, bool has_templates, uint64 now_ns)
+{
+	round->has_templates = has_templates;
+	round->wal_at_begin = wal_position();
+	round->oldest_unseen = InvalidTransactionId;
 	round->progress = (FitProgress)
 	{
 		.began_ns = now_ns,.visit_ns = round->progress.visit_ns
@@ -89,6 +111,8 @@ take_result(CatalogRound *round)
 		end_visit(round);
 		if (!was_listing)
 			return;
+		if (!TransactionIdIsValid(round->oldest_unseen))
+			round->oldest_unseen = visit->oldest_unseen;
 		memcpy(round->databases, visit->databases, sizeof(round->databases));
 		round->listed = visit->database_count;
 		round->next = 0;
@@ -134,7 +158,7 @@ watch_worker(CatalogRound *round, uint64 now_ns)
 void
 catalog_round_advance(CatalogRound *round, uint64 now_ns)
 {
-	VisitPlan	plan = {0};
+	VisitPlan	plan = {.lists_templates = round->has_templates};
 
 	if (round->worker != NULL && !watch_worker(round, now_ns))
 		return;

@@ -10,6 +10,7 @@
 #ifndef PG_LEADER_CATALOG_ROUND_H
 #define PG_LEADER_CATALOG_ROUND_H
 
+#include "access/xlogdefs.h"
 #include "shared/fit_state.h"
 
 /* All zero at first. */
@@ -19,6 +20,9 @@ typedef struct CatalogRound
 	FitList		found;
 
 	/* The rest is private. */
+	bool		has_templates;
+	XLogRecPtr	wal_at_begin;
+	TransactionId oldest_unseen;	/* by the first visit */
 	Oid			databases[FIT_DATABASES_MAX];
 	int			listed;
 	int			next;			/* index in "databases" */
@@ -31,7 +35,10 @@ typedef struct CatalogRound
 } CatalogRound;
 
 /* Also gives up a round that is not complete. */
-extern void catalog_round_begin(CatalogRound *round, uint64 now_ns);
+extern void catalog_round_begin(CatalogRound *round, bool has_templates, uint64 now_ns);
+
+/* May a transaction have changed a catalog since the round read it? */
+extern bool catalog_round_may_be_stale(const CatalogRound *round);
 
 /* Takes the result of a visit that has ended, and starts the next.  The end of a visit sets the latch. */
 extern void catalog_round_advance(CatalogRound *round, uint64 now_ns);

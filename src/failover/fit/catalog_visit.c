@@ -52,13 +52,13 @@ typedef enum LocaleColumn
 	LOCALE_CTYPE,
 	LOCALE_RECORDED_VERSION,
 	LOCALE_ACTUAL_VERSION,
-	LOCALE_DATABASE				/* NULL: nobody can connect to it */
+	LOCALE_DATABASE				/* NULL: it is not to be visited */
 } LocaleColumn;
 
 /* A limit of -2 marks a database that is half dropped. */
 #define DATABASES_QUERY \
 	"SELECT format('database \"%%s\"', datname), datcollate, datctype, datcollversion," \
-	" pg_database_collation_actual_version(oid), CASE WHEN datallowconn THEN oid END" \
+	" pg_database_collation_actual_version(oid), CASE WHEN datallowconn AND (%s OR NOT datistemplate) THEN oid END" \
 	" FROM pg_database WHERE datconnlimit <> -2 AND oid > '%u' ORDER BY oid"
 
 /*
@@ -197,16 +197,17 @@ check_tablespaces(void)
 
 /* If the list of databases is full, a later visit goes on after its last one. */
 static void
-check_shared_catalogs(Oid after)
+check_shared_catalogs(VisitPlan plan)
 {
-	const SPITupleTable *rows = select_rows(psprintf(DATABASES_QUERY, after));
+	const char *query = psprintf(DATABASES_QUERY, plan.lists_templates ? "true" : "false", plan.after);
+	const SPITupleTable *rows = select_rows(query);
 
 	for (uint64 row = 0; row < rows->numvals && visit.database_count < FIT_DATABASES_MAX; row++)
 	{
 		if (check_collation(rows, row) && field(rows, row, LOCALE_DATABASE) != NULL)
 			visit.databases[visit.database_count++] = atooid(field(rows, row, LOCALE_DATABASE));
 	}
-	if (!OidIsValid(after))
+	if (!OidIsValid(plan.after))
 		check_tablespaces();
 }
 
@@ -305,10 +306,11 @@ pg_leader_visit_main(Datum main_arg)
 	StartTransactionCommand();
 	SPI_connect();
 	PushActiveSnapshot(GetTransactionSnapshot());
+	visit.oldest_unseen = GetActiveSnapshot()->xmin;
 	if (OidIsValid(order.plan.database))
 		check_database();
 	else
-		check_shared_catalogs(order.plan.after);
+		check_shared_catalogs(order.plan);
 	PopActiveSnapshot();
 	SPI_finish();
 	CommitTransactionCommand();

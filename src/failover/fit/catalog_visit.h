@@ -19,9 +19,10 @@ typedef struct VisitPlan
 {
 	Oid			database;		/* InvalidOid: the shared catalogs */
 
-	/* These two are for the shared catalogs. */
+	/* These are for the shared catalogs. */
 	int			entrance;		/* from 0 */
 	Oid			after;			/* list the databases with higher OIDs */
+	bool		lists_templates;
 } VisitPlan;
 
 /*
