@@ -442,7 +442,8 @@ static const EventField later_message_fields[] = {
 	NAMED("restart_holder", RaftMessage, restart.holder, FIELD_UINT8, NULL),
 	NAMED("restart_request", RaftMessage, restart.request, FIELD_UINT8, NULL),
 	NAMED("restart_answer", RaftMessage, restart.answer, FIELD_UINT8, NULL),
-	NAMED("settings_digest", RaftMessage, of_leader.settings_digest, FIELD_SESSION, NULL)
+	NAMED("settings_digest", RaftMessage, of_leader.settings_digest, FIELD_SESSION, NULL),
+	NAMED("restored", RaftMessage, is_restored, FIELD_BOOL, NULL)
 };
 
 static const EventField member_init_fields[] = {

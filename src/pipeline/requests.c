@@ -402,8 +402,9 @@ typedef struct Readiness
 
 static Readiness readiness[RAFT_MAX_NODES];
 
-/* This process's first turn. */
+/* This process's first turn, or the last in which a new cluster has taken this node in. */
 static uint64 listening_since_ns = 0;
+static uint64 listening_cluster_id = 0;
 
 /* Whose outcome the core has still to tell; 0: none. */
 static uint64 pending_ticket = 0;
@@ -588,6 +589,9 @@ check_force(const Drive *drive, const RaftRequest *request)
 		case RAFT_FORCE_NEWER_DATA:
 			hint = psprintf("Force node %d instead.", id);
 			break;
+		case RAFT_FORCE_OTHER_FORCE:
+			hint = psprintf("Wait for the new cluster of node %d.", id);
+			break;
 	}
 	return answer(RAFT_REFUSED, objection, hint);
 }
@@ -695,6 +699,11 @@ member_request_watch(const Drive *drive)
 		if (control_slot_outcome(control, control->ticket) == RAFT_OUTCOME_PENDING)
 			control_slot_set_outcome(control, control->ticket, RAFT_OUTCOME_UNKNOWN);
 	}
+
+	/* A force that still waits must not take that cluster's leader for dead. */
+	if (drive->view.cluster_id != listening_cluster_id && drive->view.node_role == RAFT_NODE_NONE)
+		listening_since_ns = clock_now_ns();
+	listening_cluster_id = drive->view.cluster_id;
 	if (pending_ticket == 0)
 		return;
 	outcome = is_force_pending ? birth_outcome(drive) : drive->view.outcome;

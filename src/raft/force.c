@@ -9,13 +9,14 @@
  * has stored that, too.  The last membership is the durable record of the decision: a node
  * that restarts in between goes on by itself.
  *
+ * restore.c adds what is needed if some of the nodes were restored.
+ *
  *-------------------------------------------------------------------------
  */
 #include "raft_node.h"
 
-/* It need not hear this node: that it runs is enough. */
-static bool
-is_running_peer(const RaftNode *node, int32_t node_id)
+bool
+force_hears(const RaftNode *node, int32_t node_id)
 {
 	const RaftPeer *peer = &node->peers[node_id];
 
@@ -34,12 +35,23 @@ is_under_way(const RaftNode *node)
  * ----------
  */
 
+static bool
+is_forced_by_peer(const RaftNode *node)
+{
+	int32_t		author = node->wanted.membership.stamp.author;
+
+	/* Its last message may be older than its membership. */
+	return membership_is_given_up(&node->wanted.membership) && force_hears(node, author) &&
+		(node->peers[author].incarnation == MEMBERSHIP_FORCING_INCARNATION ||
+		 !exchange_has_own_stamp(node, &node->peers[author].stamp));
+}
+
 /* In which role that node would take part in an election now. */
 static RaftNodeRole
 running_role(const RaftNode *node, int32_t node_id)
 {
 	bool		takes_part = node_id == node->config.node_id ? node->wanted.standing == RAFT_MEMBER :
-	is_running_peer(node, node_id) && node->peers[node_id].standing == RAFT_MEMBER;
+	force_hears(node, node_id) && node->peers[node_id].standing == RAFT_MEMBER;
 
 	return takes_part ? exchange_role(node, node_id) : RAFT_NODE_NONE;
 }
@@ -48,6 +60,7 @@ running_role(const RaftNode *node, int32_t node_id)
 static RaftData
 told_data(const RaftNode *node, int32_t node_id)
 {
+	static const RaftPosition unknown = {0, 0};
 	RaftMessage own = {0};
 
 	if (node_id != node->config.node_id)
@@ -58,7 +71,7 @@ told_data(const RaftNode *node, int32_t node_id)
 	primary_tell(node, &own);
 	return (RaftData)
 	{
-		own.data_state, own.position, false
+		own.data_state, own.is_restored ? unknown : own.position, false
 	};
 }
 
@@ -100,14 +113,15 @@ static RaftForceObstacle
 data_obstacle(const RaftNode *node, int32_t peer_id)
 {
 	const RaftPeer *peer = &node->peers[peer_id];
+	RaftPosition end = restore_end_of_wal(node, peer_id);
 
-	if (!node->config.failover || !is_running_peer(node, peer_id) || peer->is_witness)
+	if (!node->config.failover || !force_hears(node, peer_id) || peer->is_witness)
 		return RAFT_FORCE_FREE;
-	if (peer->data_state < RAFT_DATA_STANDBY)
+	if (peer->data_state < RAFT_DATA_STANDBY && !raft_is_known(&end))
 		return RAFT_FORCE_UNKNOWN_DATA;
 	if (peer->database != node->config.database)
 		return RAFT_FORCE_OTHER_DATABASE;
-	return raft_compare_positions(&peer->position, &node->data.position) > 0 ? RAFT_FORCE_NEWER_DATA : RAFT_FORCE_FREE;
+	return raft_compare_positions(&end, &node->data.position) > 0 ? RAFT_FORCE_NEWER_DATA : RAFT_FORCE_FREE;
 }
 
 RaftForceObstacle
@@ -123,6 +137,11 @@ raft_force_obstacle(const RaftNode *node, int32_t *node_id)
 		*node_id = lease_acting_leader(node);
 	if (*node_id != RAFT_NO_NODE)
 		return RAFT_FORCE_LEADER;
+	if (is_forced_by_peer(node))
+	{
+		*node_id = node->wanted.membership.stamp.author;
+		return RAFT_FORCE_OTHER_FORCE;
+	}
 	if (could_elect(node))
 		return RAFT_FORCE_MAJORITY;
 	for (int32_t i = 0; i < node->config.node_count; i++)
@@ -147,6 +166,7 @@ force_objection(const RaftNode *node)
 		[RAFT_FORCE_UNKNOWN_DATA] = "Another node that is running has no final WAL position, so it may have newer data.",
 		[RAFT_FORCE_OTHER_DATABASE] = "Another node that is running has a different database.",
 		[RAFT_FORCE_NEWER_DATA] = "Another node that is running has newer data.",
+		[RAFT_FORCE_OTHER_FORCE] = "Another node that is running is being forced.",
 	};
 	int32_t		node_id;
 
@@ -164,7 +184,7 @@ awaits_survivor(const RaftNode *node)
 {
 	for (int32_t i = 0; i < node->config.node_count; i++)
 	{
-		if (is_running_peer(node, i) &&
+		if (force_hears(node, i) &&
 			!(membership_is_given_up(&node->wanted.membership) && exchange_has_own_stamp(node, &node->peers[i].stamp)))
 			return true;
 	}
@@ -197,6 +217,7 @@ give_up_cluster(RaftNode *node, uint64_t address, uint64_t term)
 		MEMBERSHIP_FORCING_INCARNATION, address, RAFT_NODE_VOTER, RAFT_NODE_VOTER
 	};
 	last->min_copies = 1;
+	restore_mark_followers(node, last);
 	last->is_paused = false;
 	last->stamp.term = last->stamp.changed_term = term;
 	last->stamp.author = self;

@@ -65,6 +65,9 @@ typedef struct RaftMembership
  */
 #define MEMBERSHIP_FORCING_INCARNATION	UINT64_MAX
 
+/* Likewise, of each node that it takes along into the new cluster.  No node ever has it. */
+#define MEMBERSHIP_FOLLOWING_INCARNATION	(UINT64_MAX - 1)
+
 /* Give it the roles of a setting with so many nodes; ID and addresses stay. */
 extern void membership_from_setting(RaftMembership *membership, int32_t node_count);
 

@@ -196,6 +196,9 @@ primary_tell(const RaftNode *node, RaftMessage *message)
 	message->position = raft_voting_position(&node->data, mark);
 	if (mark->is_set)
 		message->data_state = RAFT_DATA_UNKNOWN;
+	message->is_restored = restore_tells_position(node);
+	if (message->is_restored)
+		message->position = node->data.position;
 }
 
 /* Under a term that is durable, and not while a vote in another one is decided. */

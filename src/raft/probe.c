@@ -41,6 +41,7 @@ probe_peer(RaftNode *node, int32_t peer_id)
 void
 probe_note_peer(RaftNode *node, const RaftMessage *message)
 {
+	static const RaftPosition unknown = {0, 0};
 	RaftPeer   *peer = &node->peers[message->from];
 
 	if (peer->session != message->from_session)
@@ -68,7 +69,8 @@ probe_note_peer(RaftNode *node, const RaftMessage *message)
 	peer->ranks_last = (message->flags & RAFT_FLAG_RANKS_LAST) != 0;
 	peer->storage_ns = message->storage_ns;
 	peer->data_state = message->data_state;
-	peer->position = message->position;
+	peer->position = message->is_restored ? unknown : message->position;
+	peer->restored_position = message->is_restored ? message->position : unknown;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 	{
 		peer->replay_backlog = message->replay_backlog;

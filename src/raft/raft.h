@@ -240,6 +240,8 @@ typedef struct RaftMessage
 	uint64_t	to_incarnation; /* addressee's by the membership; the
 								 * generations seen are of that one */
 	bool		is_witness;		/* sender's RaftConfig.is_witness */
+	bool		is_restored;	/* "position" is where its WAL ends, and it
+								 * does not vote by that */
 	bool		offers_membership;	/* not on the wire: the caller sends
 									 * raft_membership() ahead of this message */
 	uint64_t	confirmed_lsn;	/* not on the wire: set by the caller on an
@@ -536,6 +538,10 @@ typedef struct RaftView
 	/* With RaftConfig.failover; else all zero. */
 	RaftData	data;			/* as the node was told last */
 	RaftDataMark data_mark;		/* durable */
+	bool		is_restored;	/* only a leader can make it count again */
+	int32_t		newest_node;	/* without a leader: which of the running
+								 * nodes to force, or RAFT_NO_NODE if one of
+								 * them has no final position */
 	RaftAckTarget confirms;		/* a standby: the records of that leader */
 	uint64_t	promote_to;		/* the timeline to which this leader is to be
 								 * promoted, PROMOTE first; 0: not now */
@@ -595,6 +601,7 @@ typedef struct RaftPeerView
 	RaftStamp	stamp;			/* last heard of; likewise the next two */
 	uint64_t	incarnation;
 	bool		is_witness;
+	bool		is_restored;	/* as in RaftView; false unless it is heard */
 } RaftPeerView;
 
 /* What can be fed into a node. */
@@ -738,7 +745,8 @@ typedef enum RaftForceObstacle
 	RAFT_FORCE_MAJORITY,		/* the running nodes can elect one */
 	RAFT_FORCE_UNKNOWN_DATA,	/* of a running node; likewise the next two */
 	RAFT_FORCE_OTHER_DATABASE,
-	RAFT_FORCE_NEWER_DATA
+	RAFT_FORCE_NEWER_DATA,
+	RAFT_FORCE_OTHER_FORCE		/* a running node is about to create a cluster */
 } RaftForceObstacle;
 
 typedef struct RaftSwitchover

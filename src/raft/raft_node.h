@@ -87,6 +87,7 @@ typedef struct RaftPeer
 	RaftDataState data_state;
 	uint64_t	database;
 	RaftPosition position;
+	RaftPosition restored_position; /* told in place of that; see restore.c */
 	uint64_t	probed_term;	/* failover: that it told in answer to a
 								 * probe, however far ahead */
 	uint16_t	advertised_port;
@@ -529,11 +530,32 @@ extern void exchange_found(RaftNode *node, uint64_t address, uint64_t term, bool
 
 /* force.c */
 
+/* Does that peer run?  It need not hear this node. */
+extern bool force_hears(const RaftNode *node, int32_t node_id);
+
 extern const char *force_objection(const RaftNode *node);
 extern void force_begin(RaftNode *node, uint64_t address);
 
 /* Found the new cluster once the survivors have given up the former one. */
 extern void force_tick(RaftNode *node);
+
+/* restore.c */
+
+/* Does this node tell where its WAL ends, although it has no position to vote by? */
+extern bool restore_tells_position(const RaftNode *node);
+
+/* Is that node restored?  False for one that is not heard. */
+extern bool restore_applies_to(const RaftNode *node, int32_t node_id);
+
+/* Of this node or a peer, restored or not; all zero: not known. */
+extern RaftPosition restore_end_of_wal(const RaftNode *node, int32_t node_id);
+
+/* See RaftView.newest_node. */
+extern int32_t restore_newest_node(const RaftNode *node);
+
+/* Complete the last membership of the present cluster, and the first of the new one. */
+extern void restore_mark_followers(const RaftNode *node, RaftMembership *last);
+extern void restore_add_followers(const RaftMembership *last, RaftMembership *first);
 
 /* membership_change.c */
 

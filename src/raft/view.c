@@ -70,6 +70,8 @@ raft_view(const RaftNode *node, RaftView *view)
 	view->commit_epoch = node->change.commit_epoch;
 	view->data = node->data;
 	view->data_mark = node->durable.data_mark;
+	view->is_restored = restore_applies_to(node, node->config.node_id);
+	view->newest_node = node->config.failover && view->acting_leader == RAFT_NO_NODE ? restore_newest_node(node) : RAFT_NO_NODE;
 	view->confirms = primary_ack_target(node);
 	view->promote_to = primary_promote_to(node);
 	view->must_stop = primary_must_stop(node);
@@ -129,6 +131,7 @@ raft_peer_view(const RaftNode *node, int32_t peer_id, RaftPeerView *view)
 	view->stamp = peer->stamp;
 	view->incarnation = peer->incarnation;
 	view->is_witness = peer->is_witness;
+	view->is_restored = restore_applies_to(node, peer_id);
 	return true;
 }
 

@@ -75,6 +75,7 @@
 #define OFFSET_RESTART_REQUEST		(OFFSET_RESTART_HOLDER + 1)
 #define OFFSET_RESTART_ANSWER		(OFFSET_RESTART_REQUEST + 1)
 #define OFFSET_SETTINGS_DIGEST		(WIRE_MAX_SIZE - WIRE_TAG_SIZE - 8)
+#define OFFSET_IS_RESTORED			(OFFSET_SETTINGS_DIGEST - 1)
 
 /* Bytes that have another meaning in a TERM_REPORT. */
 #define OFFSET_CONDITIONS			OFFSET_CONFLICT
@@ -84,7 +85,7 @@
 
 _Static_assert(OFFSET_END == WIRE_DATAGRAM_SIZE,
 			   "fields must fill the datagram");
-_Static_assert(OFFSET_RESTART_ANSWER < OFFSET_SETTINGS_DIGEST,
+_Static_assert(OFFSET_RESTART_ANSWER < OFFSET_IS_RESTORED,
 			   "fields of version 2 must lie before its tag");
 _Static_assert(OFFSET_TAG == WIRE_SIGNED_SIZE,
 			   "tag must cover all that is before it");
@@ -437,6 +438,7 @@ put_membership(uint8_t *d, const RaftMessage *message)
 	put_number(d + OFFSET_STAMP_VERSION, 4, message->stamp.version);
 	put_signed16(d + OFFSET_STAMP_AUTHOR, message->stamp.author);
 	d[OFFSET_IS_WITNESS] = message->is_witness;
+	d[OFFSET_IS_RESTORED] = message->is_restored;
 	d[OFFSET_RESTART_HOLDER] = message->restart.holder;
 	d[OFFSET_RESTART_REQUEST] = message->restart.request;
 	d[OFFSET_RESTART_ANSWER] = message->restart.answer;
@@ -455,6 +457,7 @@ get_membership(const uint8_t *d, RaftMessage *message)
 	message->stamp.version = (uint32_t) get_number(d + OFFSET_STAMP_VERSION, 4);
 	message->stamp.author = get_signed16(d + OFFSET_STAMP_AUTHOR);
 	message->is_witness = d[OFFSET_IS_WITNESS] != 0;
+	message->is_restored = d[OFFSET_IS_RESTORED] != 0;
 	message->restart.holder = d[OFFSET_RESTART_HOLDER];
 	message->restart.request = d[OFFSET_RESTART_REQUEST];
 	message->restart.answer = d[OFFSET_RESTART_ANSWER];

@@ -79,7 +79,8 @@
  *	239		1		restart: holder
  *	240		1		restart: request
  *	241		1		restart: answer
- *	242		6		kept free
+ *	242		5		kept free
+ *	247		1		is_restored: not zero
  *	248		8		HEARTBEAT: settings_digest
  *	256		32		tag over the bytes 0 ... 255; all zero: not signed
  *	288				end

@@ -203,6 +203,26 @@ small_lose_state(SmallCluster *cluster, int32_t id)
 }
 
 void
+small_copy_state(SmallCluster *cluster, int32_t id)
+{
+	RaftDurable *disk = &cluster->nodes[id].disk;
+	RaftDurable former = *disk;
+
+	small_lose_state(cluster, id);
+	disk->term = former.term;
+	disk->generation = former.generation + 1;
+	disk->membership = former.membership;
+}
+
+void
+small_copy_data(SmallCluster *cluster, int32_t id)
+{
+	static const RaftDataMark without_bound = {true, {0, 0}};
+
+	cluster->nodes[id].disk.data_mark = without_bound;
+}
+
+void
 small_partition(SmallCluster *cluster, unsigned nodes)
 {
 	for (int32_t i = 0; i < SMALL_NODES; i++)

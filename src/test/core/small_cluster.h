@@ -87,6 +87,10 @@ extern void small_crash(SmallCluster *cluster, int32_t id);
 /* A node that is down loses its state, but not its data. */
 extern void small_lose_state(SmallCluster *cluster, int32_t id);
 
+/* A node that is down gets a copy of its state, as state_file_load() finds it, or of its data alone. */
+extern void small_copy_state(SmallCluster *cluster, int32_t id);
+extern void small_copy_data(SmallCluster *cluster, int32_t id);
+
 /* Cut all links between these nodes and the rest; end all faults, but start no node. */
 extern void small_partition(SmallCluster *cluster, unsigned nodes);
 extern void small_heal(SmallCluster *cluster);

@@ -1,0 +1,149 @@
+/*-------------------------------------------------------------------------
+ *
+ * restore.c
+ *		What a force does for nodes that were restored or moved.
+ *
+ * A node is "restored" if it does not know what it has voted or confirmed: its state or its data
+ * is a copy, or was set back.  Only a leader can make it count again, so a cluster in which a
+ * majority is restored elects nobody.  It cannot end that by itself, as no copy can tell whether
+ * the originals still run elsewhere.  That takes the operator's word, which is a force.
+ *
+ * Restored nodes keep their membership, and so hear each other.  While there is no leader, each
+ * tells where its WAL ends, so that a force can compare them as it compares other survivors.
+ *
+ * A force among restored nodes takes the nodes that it hears along.  The last membership marks
+ * these followers by an incarnation that no node has.  So they count for nothing in the former
+ * cluster, and take the membership of the new one, which has them with their IDs and wanted roles.
+ * A silent node is never taken along: it may have newer data, or be an original that still serves.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "raft_node.h"
+
+/* ----------
+ * Who is restored, and who has the newest data
+ * ----------
+ */
+
+bool
+restore_tells_position(const RaftNode *node)
+{
+	const RaftDataMark *mark = &node->wanted.data_mark;
+
+	return mark->is_set && !raft_is_known(&mark->bound) && node->leader_id == RAFT_NO_NODE &&
+		membership_is_stored(&node->wanted.membership) && !node->is_data_leaving &&
+		node->data.state == RAFT_DATA_STANDBY && !node->data.is_provisional;
+}
+
+bool
+restore_applies_to(const RaftNode *node, int32_t node_id)
+{
+	const RaftMembership *membership = &node->wanted.membership;
+	bool		is_self = node_id == node->config.node_id;
+
+	if (!node->config.failover || !membership_is_stored(membership) || membership_role(membership, node_id) == RAFT_NODE_NONE ||
+		(!is_self && !force_hears(node, node_id)))
+		return false;
+	return exchange_role(node, node_id) == RAFT_NODE_NONE ||
+		(is_self ? restore_tells_position(node) : raft_is_known(&node->peers[node_id].restored_position));
+}
+
+RaftPosition
+restore_end_of_wal(const RaftNode *node, int32_t node_id)
+{
+	const RaftPeer *peer = &node->peers[node_id];
+
+	if (node_id == node->config.node_id)
+		return node->data.position;
+	return peer->data_state >= RAFT_DATA_STANDBY ? peer->position : peer->restored_position;
+}
+
+/* Among nodes with the same data, a voter stays one, and the last leader keeps its place. */
+static int
+preference(const RaftMembership *membership, int32_t node_id)
+{
+	return (int) membership->members[node_id].wanted + (membership->stamp.author == node_id);
+}
+
+int32_t
+restore_newest_node(const RaftNode *node)
+{
+	const RaftMembership *membership = &node->wanted.membership;
+	RaftPosition newest = {0, 0};
+	int32_t		newest_id = RAFT_NO_NODE;
+
+	for (int32_t i = 0; i < membership->count; i++)
+	{
+		RaftPosition end = restore_end_of_wal(node, i);
+		int			order = raft_compare_positions(&end, &newest);
+
+		if (i == node->config.node_id ? node->config.is_witness : !force_hears(node, i) || node->peers[i].is_witness)
+			continue;
+		if (!raft_is_known(&end))
+			return RAFT_NO_NODE;
+		if (order > 0 || (order == 0 && preference(membership, i) > preference(membership, newest_id)))
+		{
+			newest = end;
+			newest_id = i;
+		}
+	}
+	return newest_id;
+}
+
+/* ----------
+ * The followers of a force
+ * ----------
+ */
+
+static void
+keep_min_copies(RaftMembership *next, const RaftMembership *former)
+{
+	int32_t		voters = membership_count_wanted(next, RAFT_NODE_VOTER);
+
+	next->min_copies = former->min_copies < voters ? former->min_copies : voters;
+}
+
+void
+restore_mark_followers(const RaftNode *node, RaftMembership *last)
+{
+	static const RaftMember nobody = {0};
+	int32_t		self = node->config.node_id;
+	bool		has_restored = false;
+
+	for (int32_t i = 0; i < last->count; i++)
+		has_restored |= restore_applies_to(node, i);
+	if (!has_restored)
+		return;
+	for (int32_t i = 0; i < last->count; i++)
+	{
+		if (i == self || last->members[i].role == RAFT_NODE_NONE)
+			continue;
+
+		/* A copy does not speak for the cluster of the originals. */
+		if (force_hears(node, i))
+			last->members[i].incarnation = MEMBERSHIP_FOLLOWING_INCARNATION;
+		else if (restore_applies_to(node, self))
+			last->members[i] = nobody;
+	}
+	keep_min_copies(last, &node->wanted.membership);
+}
+
+void
+restore_add_followers(const RaftMembership *last, RaftMembership *first)
+{
+	for (int32_t i = 0; i < last->count; i++)
+	{
+		const RaftMember *follower = &last->members[i];
+
+		if (follower->incarnation != MEMBERSHIP_FOLLOWING_INCARNATION || follower->role == RAFT_NODE_NONE ||
+			first->members[i].role != RAFT_NODE_NONE || membership_find_address(first, follower->address) != RAFT_NO_NODE)
+			continue;
+		first->members[i] = (RaftMember)
+		{
+			0, follower->address, RAFT_NODE_REPLICA, follower->wanted
+		};
+		if (first->count <= i)
+			first->count = i + 1;
+		keep_min_copies(first, last);
+	}
+}
