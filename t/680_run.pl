@@ -285,9 +285,11 @@ is( answer_of(
 		'SELECT min_copies FROM pg_leader_status'),
 	2,
 	'no commit is on one volume only');
-is( (slurp_file(data(0) . '/postmaster.pid') =~ /(\d+)/)[0],
-	$runs[0]{KIDS}[0]{PID},
-	'the process has become the server');
+my ($postmaster) = slurp_file(data(0) . '/postmaster.pid') =~ /(\d+)/;
+like(
+	slurp_file("/proc/$postmaster/status"),
+	qr/^PPid:\t$runs[0]{KIDS}[0]{PID}$/m,
+	'the process stays as the parent of the server');
 
 stop(2, 'INT');
 remove_tree("$folder/volume2");

@@ -14,7 +14,7 @@
  * 	config/commands.h		the shared configuration, and a rolling restart
  * 	check/check.h			whether the cluster would survive a failover
  *
- * output/ has two independent writers, of JSON and of tables.
+ * output/ has two independent writers, of JSON and of tables.  process/ starts and reaps all children.
  *
  * usage/ defines and reads the command line.  Wrong usage ends the program with CTL_USAGE
  * before anything is tried.
@@ -34,6 +34,7 @@
 #include "bin/node/login.h"
 #include "bin/node/steps.h"
 #include "bin/node/trial.h"
+#include "bin/process/child.h"
 #include "bin/usage/arguments.h"
 #include "common/logging.h"
 #include "common/shared_config.h"
@@ -182,6 +183,7 @@ main(int argc, char **argv)
 	CtlArguments *arguments;
 
 	occupy_standard_streams();
+	ctl_child_prepare();
 	pg_logging_init(argv[0]);
 	setlocale(LC_CTYPE, "");
 	if (argc == 2 + TRY_CONFIG_ARGUMENTS && strcmp(argv[1], TRY_CONFIG_OPTION) == 0)

@@ -93,7 +93,7 @@
 #define STATE_DATABASE_NAME		"database"
 #define STATE_REJOINS_NAME		"rejoins"
 
-/* In the node directory of a container, locked for as long as its server runs. */
+/* In the node directory of a container, locked by "pg_leaderctl run" and its server. */
 #define RUN_LOCK_FILE			"run.lock"
 
 /* ----------

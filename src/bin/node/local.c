@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "bin/cluster/query.h"
+#include "bin/node/container.h"
 #include "bin/node/files.h"
 #include "bin/node/local.h"
 #include "bin/node/program.h"
@@ -474,8 +475,10 @@ find_postmaster(const CtlLocal *local)
 	if (pid == 0 || kill(pid, 0) != 0)
 		return 0;
 	if (stat(psprintf("/proc/%d/cwd", (int) pid), &of_process) != 0)
-		return errno == ENOENT && ctl_file_exists("/proc/self") ? 0 : pid;
-	return stat(local->data_directory, &of_data) == 0 && of_data.st_ino == of_process.st_ino ? pid : 0;
+		return ctl_container_may_be_server(pid) ? pid : 0;
+	if (stat(local->data_directory, &of_data) != 0)
+		return 0;
+	return of_data.st_dev == of_process.st_dev && of_data.st_ino == of_process.st_ino ? pid : 0;
 }
 
 bool
@@ -636,6 +639,8 @@ ctl_local_check(CtlLocal *local, bool dry_run)
 	check_path(local, local->config_directory);
 	check_path(local, local->log_file);
 	check_command_line(local);
+	if (!ctl_local_is_running(local))
+		ctl_container_refuse_hidden_server(local);
 	ctl_local_lock(local);
 }
 
@@ -718,6 +723,15 @@ ctl_local_start_member(const CtlLocal *local, bool dry_run)
 }
 
 void
+ctl_local_check_stop(const CtlLocal *local)
+{
+	if (ctl_container_ends_with_server(local, find_postmaster(local)))
+		ctl_fail("The container would end, and this command with it.",
+				 "To clone a node of \"pg_leaderctl run\" again, start it with an empty volume.",
+				 "cannot stop the server of a container");
+}
+
+void
 ctl_local_stop(const CtlLocal *local)
 {
 	const char *const arguments[] = {
@@ -726,9 +740,7 @@ ctl_local_stop(const CtlLocal *local)
 	};
 	char	   *output;
 
-	if (find_postmaster(local) == 1)
-		ctl_fail("Its container would end, and this command with it.", "To clone a node of \"pg_leaderctl run\" again, start it with an empty volume.",
-				 "cannot stop a server that is process 1");
+	ctl_local_check_stop(local);
 	if (ctl_local_is_running(local))
 		ctl_say("stopping the server");
 

@@ -116,6 +116,9 @@ extern void ctl_local_start(const CtlLocal *local);
  */
 extern void ctl_local_start_member(const CtlLocal *local, bool dry_run);
 
+/* Fails if a stop would end a container.  A command that needs a stop asks before its first change. */
+extern void ctl_local_check_stop(const CtlLocal *local);
+
 /* In fast mode, if it runs. */
 extern void ctl_local_stop(const CtlLocal *local);
 

@@ -109,13 +109,13 @@ holds_database(const char *directory, int depth)
 	return false;
 }
 
-/* PGDATA or the mount point may have changed on all nodes at once.  Only a container has a volume to itself. */
+/* PGDATA or the mount point may have changed on all nodes at once.  Any mount above PGDATA may be the volume. */
 static bool
 has_data_elsewhere(const Run *run)
 {
 	for (const char *place = run->local->data_directory; strcmp(place, "/") != 0; place = ctl_path_parent(place))
 	{
-		if (holds_database(place, run->is_contained && ctl_is_mount_point(place) ? VOLUME_DEPTH : 0))
+		if (holds_database(place, ctl_is_mount_point(place) ? VOLUME_DEPTH : 0))
 			return true;
 	}
 	return false;

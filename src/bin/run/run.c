@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * run.c
- *		"pg_leaderctl run": creates a cluster, joins it, or only executes the server.
+ *		"pg_leaderctl run": creates a cluster, joins it, or only runs the server.
  *
  * run.h describes the design.
  *
@@ -9,30 +9,22 @@
  */
 #include "postgres_fe.h"
 
-#include <fcntl.h>
-#include <ftw.h>
 #include <netdb.h>
-#include <poll.h>
-#include <signal.h>
-#include <sys/prctl.h>
-#include <sys/signalfd.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "bin/node/address.h"
 #include "bin/node/commands.h"
+#include "bin/node/container.h"
 #include "bin/node/files.h"
 #include "bin/node/new_data.h"
 #include "bin/node/program.h"
 #include "bin/node/steps.h"
 #include "bin/run/run.h"
-#include "common/file_perm.h"
 #include "common/secret_format.h"
 #include "common/string.h"
 
 #define HOST_CHARACTERS		"abcdefghijklmnopqrstuvwxyz0123456789_.:-"
 #define HOST_MAX_BYTES		253
-#define OPEN_DIRECTORIES	8
 
 #define ROUND_US			1000000L
 #define RETRY_MAX_ROUNDS	10
@@ -165,55 +157,6 @@ read_secret(Run *run)
  * ----------
  */
 
-static int
-make_private(const char *path, const struct stat *found, int kind, struct FTW *place)
-{
-	if (kind == FTW_F || kind == FTW_DP)
-		(void) chmod(path, found->st_mode & (S_IRWXU | S_ISGID));
-	return 0;
-}
-
-/* With fsGroup, Kubernetes lets the group write all files.  The directory comes last, in case of a kill. */
-static void
-correct_modes(const char *directory)
-{
-	struct stat found;
-
-	if (stat(directory, &found) == 0 && (found.st_mode & PG_MODE_MASK_GROUP) != 0)
-		(void) nftw(directory, make_private, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS);
-}
-
-/*
- * PostgreSQL's lock files go by process IDs, which mean nothing in another container.  So the server
- * inherits this lock, and what a former container has left does not count.
- */
-static void
-take_volume(const Run *run)
-{
-	const CtlLocal *local = run->local;
-	const char *path = ctl_local_node_file(local, RUN_LOCK_FILE);
-	const char *pid_file = ctl_local_data_file(local, "postmaster.pid");
-	struct stat found;
-	int			fd;
-
-	if (strcmp(local->config_directory, local->data_directory) != 0)
-		refuse("Set PGDATA to a directory in the volume.", "command \"run\" needs the configuration in the data directory");
-	if (access(psprintf("%s/.", local->data_directory), R_OK | W_OK) != 0 && errno != ENOENT)
-		pg_fatal("cannot use data directory \"%s\": %m", local->data_directory);
-	ctl_directory_make(local->node_directory);
-	if ((fd = open(path, O_RDWR | O_CREAT | (run->is_contained ? 0 : O_CLOEXEC), S_IRUSR | S_IWUSR)) < 0)
-		pg_fatal("could not open file \"%s\": %m", path);
-	ctl_file_lock_open(fd, local->data_directory);
-	correct_modes(local->node_directory);
-	correct_modes(local->data_directory);
-	if (!run->is_contained)
-		return;
-	if (getpid() == 1)
-		(void) unlink(psprintf("%s/.s.PGSQL.%d.lock", ctl_setup_socket_directory(), run->self->port));
-	if (stat(pid_file, &found) == 0 && found.st_size == 0)
-		ctl_file_remove(pid_file);
-}
-
 static bool
 is_set_up(const CtlLocal *local)
 {
@@ -233,91 +176,16 @@ note_membership(const Run *run)
 }
 
 /* ----------
- * Children and signals
+ * A node that is not set up
  * ----------
  */
-
-/* They stay blocked until the server has its handlers, as process 1 would lose one in between. */
-static void
-take_signals(Run *run)
-{
-	static const int numbers[] = {SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM};
-	sigset_t	signals;
-
-	sigemptyset(&signals);
-	for (size_t i = 0; i < lengthof(numbers); i++)
-		sigaddset(&signals, numbers[i]);
-	(void) signal(SIGCHLD, SIG_DFL);
-	(void) sigprocmask(SIG_BLOCK, &signals, NULL);
-	if ((run->signals = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK)) < 0)
-		pg_fatal("could not wait for signals: %m");
-}
-
-static pid_t
-begin_child(Run *run, void (*work) (Run *run))
-{
-	pid_t		parent = getpid();
-	pid_t		child;
-	sigset_t	none;
-
-	fflush(NULL);
-	if ((child = fork()) < 0)
-		pg_fatal("could not fork: %m");
-	if (child > 0)
-		return child;
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
-		_exit(EXIT_FAILURE);
-	sigemptyset(&none);
-	(void) sigprocmask(SIG_SETMASK, &none, NULL);
-	work(run);
-	exit(EXIT_SUCCESS);
-}
-
-/* Returns the child's exit status.  Any work can be killed, so a request to stop waits for none. */
-static int
-in_child(Run *run, void (*work) (Run *run))
-{
-	pid_t		child = begin_child(run, work);
-	int			result = -1;
-
-	while (result < 0)
-	{
-		struct pollfd sources[] = {{.fd = run->signals,.events = POLLIN}, {.fd = run->socket,.events = POLLIN}};
-		struct signalfd_siginfo taken;
-		int			status;
-
-		(void) poll(sources, lengthof(sources), -1);
-		if (sources[1].revents != 0)
-			ctl_roll_call_receive(run);
-		if (read(run->signals, &taken, sizeof(taken)) > 0 && taken.ssi_signo != SIGCHLD && taken.ssi_signo != SIGHUP)
-		{
-			ctl_say("received a request to stop");
-			(void) kill(child, SIGKILL);
-			(void) waitpid(child, NULL, 0);
-			if (work == ctl_draft_make)
-				(void) in_child(run, ctl_draft_discard);
-			exit(CTL_YES);
-		}
-		for (pid_t ended; (ended = waitpid(-1, &status, WNOHANG)) > 0;)
-		{
-			if (ended == child)
-				result = WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_FAILURE;
-		}
-	}
-	return result;
-}
 
 static void
 require(Run *run, void (*work) (Run *run))
 {
-	if (in_child(run, work) != EXIT_SUCCESS)
+	if (ctl_run_process_work(run, work) != EXIT_SUCCESS)
 		exit(CTL_NO);
 }
-
-/* ----------
- * A node that is not set up
- * ----------
- */
 
 static void
 await_own_address(Run *run)
@@ -397,7 +265,7 @@ call_roll(Run *run)
 		char	   *obstacles;
 
 		ctl_roll_call_begin(run);
-		outcome = in_child(run, look_around);
+		outcome = ctl_run_process_work(run, look_around);
 		obstacles = ctl_roll_call_obstacles(run);
 		if (outcome == EXIT_SUCCESS && obstacles[0] == '\0' && run->creation)
 			outcome = MAY_FOUND;
@@ -424,7 +292,7 @@ static void
 make_draft(Run *run)
 {
 	ctl_say("all nodes are empty, so this node creates the cluster");
-	if (in_child(run, ctl_draft_make) != EXIT_SUCCESS)
+	if (ctl_run_process_work(run, ctl_draft_make) != EXIT_SUCCESS)
 	{
 		require(run, ctl_draft_discard);
 		ctl_fail(NULL, "Correct the cause.  The next start tries again.", "no cluster was created");
@@ -446,7 +314,7 @@ set_up(Run *run)
 		{
 			require(run, ctl_draft_discard);
 			run->has_draft = false;
-			if (in_child(run, join) == EXIT_SUCCESS)
+			if (ctl_run_process_work(run, join) == EXIT_SUCCESS)
 				return;
 			failures = Min(failures + 1, RETRY_MAX_ROUNDS);
 			ctl_say("could not join; the next attempt is in %d s", failures);
@@ -486,10 +354,9 @@ CtlExit
 ctl_commands_run(Ctl *ctl)
 {
 	static Run	run = {.socket = -1};
-	const char *server[] = {NULL, "-D", NULL, NULL};
+	char	   *password = getenv("POSTGRES_PASSWORD");
 
-	take_signals(&run);
-	run.is_contained = getpid() == 1 || getppid() == 1;
+	ctl_run_process_begin(&run);
 	run.ctl = ctl;
 	run.options = *ctl->local;
 	ctl->local = &run.options;
@@ -501,7 +368,7 @@ ctl_commands_run(Ctl *ctl)
 	run.local = ctl_local_find(&run.options);
 	run.options.directory = run.local->data_directory;
 	ctl_program_keep_environment();
-	take_volume(&run);
+	ctl_run_volume_take(&run);
 
 	require(&run, ctl_draft_discard);
 	if (!is_set_up(run.local))
@@ -512,9 +379,12 @@ ctl_commands_run(Ctl *ctl)
 	ctl_local_find_programs(run.local, run.local->version);
 	require(&run, ctl_run_options_apply);
 
+	/* The server could also read it in /proc, as this process stays. */
 	unsetenv("POSTGRES_PASSWORD");
-	server[0] = ctl_local_program(run.local, "postgres");
-	server[2] = run.local->data_directory;
-	ctl_program_execute(server);
+	if (password)
+		memset(password, 0, strlen(password));
+	ctl_run_volume_clear_sockets(&run);
+	ctl_container_begin_service(run.lock);
+	ctl_run_process_serve(&run);
 	return CTL_NO;
 }

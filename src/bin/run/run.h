@@ -3,7 +3,7 @@
  * run.h
  *		"pg_leaderctl run": the one command of a container, for every node and every start.
  *
- * A node that is set up executes postgres, and asks nobody.  Any other goes round a loop (run.c).
+ * A node that is set up starts postgres, and asks nobody.  Any other goes round a loop (run.c).
  * If a server runs on a listed node, it tries "join".  If none does, it takes part in a roll
  * call (roll_call.c), in which the nodes tell each other what their volumes hold.
  *
@@ -21,8 +21,9 @@
  * even if nobody has cloned it yet.  With three voters, min_copies is 2 from the beginning, and
  * no commit is ever on that volume alone.
  *
- * The process may have ID 1.  It reaps orphans, and gets no signal that it does not ask for.  So
- * it leaves all long work to children, which also lets it outlive a "join" that fails.
+ * "run" stays as the parent of the server (process.c), and has the volume to itself (volume.c).
+ * It leaves all long work to children, so that it can always reap orphans and take a request to
+ * stop.  That also lets it outlive a "join" that fails.
  *
  *-------------------------------------------------------------------------
  */
@@ -66,7 +67,8 @@ typedef struct Run
 	RunNode    *nodes;
 	int			count;
 	RunNode    *self;
-	bool		is_contained;	/* process 1, or its child */
+	pid_t		process;		/* of "run" itself, also in its children */
+	int			lock;			/* of the volume */
 	int			signals;		/* a signalfd */
 	int			socket;			/* -1 outside a roll call */
 	const char *key;			/* from the secret and the list */
@@ -82,6 +84,28 @@ extern CtlExit ctl_commands_run(Ctl *ctl);
 
 /* run/options.c */
 extern void ctl_run_options_apply(Run *run);
+
+/* run/process.c */
+
+/* From here on signals wait until one of the next two functions takes them. */
+extern void ctl_run_process_begin(Run *run);
+
+/*
+ * Does the work in a child, and returns its exit status.  Any work can be killed, so a request
+ * to stop waits for none, and ends the program.
+ */
+extern int	ctl_run_process_work(Run *run, void (*work) (Run *run));
+
+/* Runs the server, and ends the program as that has ended. */
+extern void ctl_run_process_serve(Run *run);
+
+/* run/volume.c */
+
+/* Locks the volume, corrects its modes, and removes stale lock files. */
+extern void ctl_run_volume_take(Run *run);
+
+/* The last of these for the sockets again, as a join or an option may have named other directories. */
+extern void ctl_run_volume_clear_sockets(const Run *run);
 
 /* run/roll_call.c */
 

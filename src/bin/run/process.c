@@ -1,0 +1,200 @@
+/*-------------------------------------------------------------------------
+ *
+ * process.c
+ *		"run" as the parent of a container's processes: signals, children and orphans.
+ *
+ * A postmaster takes the failure of any child for the crash of a backend, and process 1
+ * adopts every process of the container that loses its parent.  So the server is a child of
+ * "run", which behaves the same whether it has ID 1 or not.  It reaps orphans, passes signals
+ * on, and ends as the server has ended.  A restart in place, a rejoin and a clone all happen
+ * within the postmaster's process, so "run" does not notice them.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "bin/node/files.h"
+#include "bin/node/program.h"
+#include "bin/node/steps.h"
+#include "bin/process/child.h"
+#include "bin/run/run.h"
+
+/* A logging collector outlives its postmaster, and needs this time for the last lines. */
+#define GRACE_US		1000000
+#define KILL_LIMIT_US	5000000
+#define LOOK_US			5000
+
+/* ----------
+ * What is left in the end
+ * ----------
+ */
+
+/* Reaps all that have ended.  Does any child still run? */
+static bool
+has_children(void)
+{
+	pid_t		ended;
+
+	while ((ended = waitpid(-1, NULL, WNOHANG)) > 0)
+		;
+	return ended == 0;
+}
+
+/* Only waitpid() decides what is a child, as /proc may belong to another namespace. */
+static void
+kill_children(void)
+{
+	for (char **name = ctl_directory_list("/proc"); *name; name++)
+	{
+		pid_t		process = (pid_t) strtol(*name, NULL, 10);
+
+		if (process > 0 && waitpid(process, NULL, WNOHANG) == 0)
+			(void) kill(process, SIGKILL);
+	}
+}
+
+/* The kernel would do this for process 1 alone.  What survived would keep the volume locked. */
+static void
+end_descendants(int status, void *run)
+{
+	int64		began_us = ctl_query_now_us();
+
+	if (getpid() != ((const Run *) run)->process)
+		return;
+	while (has_children() && ctl_query_now_us() < began_us + KILL_LIMIT_US)
+	{
+		if (ctl_query_now_us() >= began_us + GRACE_US)
+			kill_children();
+		pg_usleep(LOOK_US);
+	}
+}
+
+/* ----------
+ * Signals and children
+ * ----------
+ */
+
+/* The signals are those that a postmaster handles or ignores.  Process 1 gets none that it neither blocks nor handles. */
+void
+ctl_run_process_begin(Run *run)
+{
+	static const int numbers[] = {SIGALRM, SIGCHLD, SIGHUP, SIGINT, SIGPIPE, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
+	sigset_t	signals;
+
+	sigemptyset(&signals);
+	for (size_t i = 0; i < lengthof(numbers); i++)
+		sigaddset(&signals, numbers[i]);
+	(void) signal(SIGCHLD, SIG_DFL);
+	(void) sigprocmask(SIG_BLOCK, &signals, NULL);
+	if ((run->signals = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK)) < 0)
+		pg_fatal("could not wait for signals: %m");
+	(void) prctl(PR_SET_CHILD_SUBREAPER, 1);
+	run->process = getpid();
+	(void) on_exit(end_descendants, run);
+}
+
+static pid_t
+begin_child(void)
+{
+	pid_t		child = ctl_child_fork(SIGKILL);
+
+	if (child < 0)
+		pg_fatal("could not fork: %m");
+	return child;
+}
+
+/*
+ * Returns the next signal other than SIGCHLD; or 0 when the child has ended, with its status
+ * as from waitpid().  Meanwhile it reaps orphans, and takes part in a roll call.
+ */
+static int
+await_signal(Run *run, pid_t child, int *status)
+{
+	for (;;)
+	{
+		struct pollfd sources[] = {{.fd = run->signals,.events = POLLIN}, {.fd = run->socket,.events = POLLIN}};
+		struct signalfd_siginfo taken;
+
+		for (pid_t ended; (ended = waitpid(-1, status, WNOHANG)) > 0;)
+		{
+			if (ended == child)
+				return 0;
+		}
+		(void) poll(sources, lengthof(sources), -1);
+		if (sources[1].revents != 0)
+			ctl_roll_call_receive(run);
+		if (read(run->signals, &taken, sizeof(taken)) > 0 && taken.ssi_signo != SIGCHLD)
+			return (int) taken.ssi_signo;
+	}
+}
+
+int
+ctl_run_process_work(Run *run, void (*work) (Run *run))
+{
+	pid_t		child = begin_child();
+	int			status = 0;
+
+	if (child == 0)
+	{
+		sigset_t	none;
+
+		sigemptyset(&none);
+		(void) sigprocmask(SIG_SETMASK, &none, NULL);
+		work(run);
+		exit(EXIT_SUCCESS);
+	}
+	for (int number; (number = await_signal(run, child, &status)) != 0;)
+	{
+		if (number != SIGINT && number != SIGQUIT && number != SIGTERM)
+			continue;
+		ctl_say("received a request to stop");
+		(void) kill(child, SIGKILL);
+		(void) waitpid(child, NULL, 0);
+		if (work == ctl_draft_make)
+			(void) ctl_run_process_work(run, ctl_draft_discard);
+		exit(CTL_YES);
+	}
+	return WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_FAILURE;
+}
+
+/* ----------
+ * The server
+ * ----------
+ */
+
+void
+ctl_run_process_serve(Run *run)
+{
+	const char *const arguments[] = {ctl_local_program(run->local, "postgres"), "-D", run->local->data_directory, NULL};
+	const struct rlimit no_core = {0};
+	pid_t		server = begin_child();
+	int			status = 0;
+
+	/*
+	 * The signals stay blocked until the server has its handlers.  All its
+	 * processes hold the volume's lock, as they can outlive a killed "run".
+	 */
+	if (server == 0)
+	{
+		(void) fcntl(run->lock, F_SETFD, 0);
+		ctl_program_execute(arguments);
+	}
+	for (int number; (number = await_signal(run, server, &status)) != 0;)
+		(void) kill(server, number);
+	if (WIFEXITED(status))
+		exit(WEXITSTATUS(status));
+
+	pg_log_error("the server was terminated by signal %d: %s", WTERMSIG(status), pg_strsignal(WTERMSIG(status)));
+	end_descendants(status, run);
+	(void) setrlimit(RLIMIT_CORE, &no_core);
+	ctl_child_die(WTERMSIG(status));
+}

@@ -1,0 +1,148 @@
+/*-------------------------------------------------------------------------
+ *
+ * volume.c
+ *		"run" takes a container's volume: its lock, its modes, and what a crash has left.
+ *
+ * PostgreSQL's lock files go by process IDs, which mean nothing in another container.  After
+ * a crash any process can have the ID, and the server would then never start.  So "run" has a
+ * lock that the kernel keeps (node/container.h), and removes the files that are stale.  A
+ * server that was started by other means does not have that lock, and is looked for first.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <fcntl.h>
+#include <ftw.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "bin/node/container.h"
+#include "bin/node/files.h"
+#include "bin/node/steps.h"
+#include "bin/run/run.h"
+#include "common/file_perm.h"
+
+#define OPEN_DIRECTORIES	8
+
+static int
+make_private(const char *path, const struct stat *found, int kind, struct FTW *place)
+{
+	if (kind == FTW_F || kind == FTW_DP)
+		(void) chmod(path, found->st_mode & (S_IRWXU | S_ISGID));
+	return 0;
+}
+
+/* With fsGroup, Kubernetes lets the group write all files.  The directory comes last, in case of a kill. */
+static void
+correct_modes(const char *directory)
+{
+	struct stat found;
+
+	if (stat(directory, &found) == 0 && (found.st_mode & PG_MODE_MASK_GROUP) != 0)
+		(void) nftw(directory, make_private, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS);
+}
+
+/* Is the process that a lock file names a PostgreSQL server?  A file that cannot be read is another user's. */
+static bool
+names_server(const char *path)
+{
+	const char *text;
+
+	if (access(path, R_OK) != 0)
+		return true;
+	text = ctl_file_read(path, NULL);
+	return text && ctl_container_may_be_server((pid_t) labs(strtol(text, NULL, 10)));
+}
+
+static void
+remove_stale(const char *path)
+{
+	if (unlink(path) == 0)
+		ctl_say("removed stale lock file \"%s\"", path);
+}
+
+static bool
+is_listened_on(const char *path)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	int			fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	bool		is_vacant;
+
+	strlcpy(address.sun_path, path, sizeof(address.sun_path));
+	is_vacant = connect(fd, (struct sockaddr *) &address, sizeof(address)) != 0 && (errno == ECONNREFUSED || errno == ENOENT);
+	close(fd);
+	return !is_vacant;
+}
+
+/* The list is as in unix_socket_directories.  Other servers may use these directories too. */
+static void
+clear_socket_directories(const Run *run, const char *list)
+{
+	for (char *rest = list ? pg_strdup(list) : NULL; rest;)
+	{
+		char	   *directory = strsep(&rest, ",");
+		const char *socket_file;
+		const char *lock_file;
+
+		directory += strspn(directory, " \t\"");
+		for (size_t length = strlen(directory); length > 0 && strchr(" \t\"", directory[length - 1]); length--)
+			directory[length - 1] = '\0';
+		if (directory[0] == '\0' || directory[0] == '@')
+			continue;
+		socket_file = psprintf("%s/.s.PGSQL.%d", ctl_local_data_file(run->local, directory), run->self->port);
+		lock_file = psprintf("%s.lock", socket_file);
+		if (!names_server(lock_file) && !is_listened_on(socket_file))
+			remove_stale(lock_file);
+	}
+}
+
+/* A draft uses the directories of the first two lists, and a node those of the last. */
+void
+ctl_run_volume_clear_sockets(const Run *run)
+{
+	const CtlSetup setup = {.options = &run->options};
+
+	clear_socket_directories(run, ctl_setup_socket_directory());
+	clear_socket_directories(run, ctl_setup_given(&setup, "unix_socket_directories"));
+	clear_socket_directories(run, ctl_editor_get(ctl_local_editor(run->local), "unix_socket_directories", NULL));
+}
+
+/*
+ * A server that this container can see keeps its file: the server of a draft is stopped next,
+ * and beside any other, postgres refuses to start.  A node in another container shows by the
+ * lock on its state directory.  PostgreSQL finds surviving backends by their shared memory,
+ * for which it does not need the file.
+ */
+static void
+clear_data_directory(const CtlLocal *local)
+{
+	const char *path = ctl_local_data_file(local, "postmaster.pid");
+
+	if (names_server(path) && (!ctl_file_exists(path) || ctl_local_is_running(local)))
+		return;
+	ctl_container_refuse_hidden_server(local);
+	remove_stale(path);
+}
+
+void
+ctl_run_volume_take(Run *run)
+{
+	const CtlLocal *local = run->local;
+
+	if (strcmp(local->config_directory, local->data_directory) != 0)
+	{
+		pg_log_error("command \"run\" needs the configuration in the data directory");
+		pg_log_error_hint("Set PGDATA to a directory in the volume.");
+		exit(CTL_USAGE);
+	}
+	if (access(psprintf("%s/.", local->data_directory), R_OK | W_OK) != 0 && errno != ENOENT)
+		pg_fatal("cannot use data directory \"%s\": %m", local->data_directory);
+	ctl_directory_make(local->node_directory);
+	run->lock = ctl_container_lock_volume(local);
+	correct_modes(local->node_directory);
+	correct_modes(local->data_directory);
+	clear_data_directory(local);
+	ctl_run_volume_clear_sockets(run);
+}
