@@ -106,7 +106,8 @@ $cluster->restart(0);
 $cluster->wait_until_healthy;
 $writer = PgLeader::Writer->start($cluster);
 
-# Node 2 votes and has a stream, but confirms nothing.
+# Node 2 votes and has a stream, but confirms nothing.  The grant that node 0 got before does not count.
+$cluster->ask(0, 'SELECT pg_leader_prepare_restart()');
 my $receiver = $cluster->value(2, 'SELECT pid FROM pg_stat_wal_receiver');
 PgLeader::Process::suspend($receiver);
 $cluster->commit_row;

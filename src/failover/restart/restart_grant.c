@@ -103,22 +103,28 @@ describe(const Lifecycle *life)
  * ----------
  */
 
-/* Begins a request, or renews the one that stands.  Returns the state after that. */
+/*
+ * Begins a request, or renews the one that stands.  Returns the state after that.  The cluster may have
+ * changed since an earlier caller got its grant, so a new caller has the request judged again.  The
+ * earlier one keeps its time to go.
+ */
 static Lifecycle
-renew_request(bool is_of_standby)
+renew_request(bool is_of_standby, bool is_new_caller)
 {
 	Lifecycle  *life = lifecycle_lock();
 	RestartRequest *request = &life->restart;
 	uint64		now_ns = clock_now_ns();
+	uint64		until_ns;
 	Lifecycle	copy;
 
-	if (now_ns >= request->until_ns)
+	if (now_ns >= request->until_ns || (is_new_caller && request->answer == RAFT_RESTART_GRANTED))
 	{
 		request->number = request->number % PG_UINT8_MAX + 1;
 		request->answer = RAFT_RESTART_UNANSWERED;
 	}
 	request->is_of_standby = is_of_standby;
-	request->until_ns = now_ns + (request->answer == RAFT_RESTART_GRANTED ? DEPARTURE_NS : RENEWAL_NS);
+	until_ns = now_ns + (request->answer == RAFT_RESTART_GRANTED ? DEPARTURE_NS : RENEWAL_NS);
+	request->until_ns = Max(request->until_ns, until_ns);
 	copy = *life;
 	shared_state_unlock();
 	return copy;
@@ -152,9 +158,9 @@ restart_grant_await(bool is_standby)
 	uint64		queued_ns = began_ns;
 	uint64		led_ns = began_ns;
 
-	for (;;)
+	for (bool is_first = true;; is_first = false)
 	{
-		Lifecycle	life = renew_request(is_standby);
+		Lifecycle	life = renew_request(is_standby, is_first);
 		uint64		now_ns = clock_now_ns();
 		RaftRestartAnswer answer = (RaftRestartAnswer) life.restart.answer;
 		bool		has_leader = has_leader_to_ask(published);
