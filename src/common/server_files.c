@@ -88,7 +88,10 @@ hba_files_next_word(const char **line)
 	end = word = palloc0(strlen(text) + 1);
 	for (; *text != '\0' && (is_quoted || !strchr(" \t\r#,", *text)); text++)
 	{
-		if (*text == '"')
+		/* Within quotes, two quotes stand for one. */
+		if (*text == '"' && is_quoted && text[1] == '"')
+			*end++ = *text++;
+		else if (*text == '"')
 			is_quoted = !is_quoted;
 		else
 			*end++ = *text;

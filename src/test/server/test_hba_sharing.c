@@ -280,6 +280,9 @@ test_no_password_is_shown(void **state)
 	assert_string_equal(hba_rules_show(hba_rules_parse(rules[0]).lines), "host all all all ldap ...");
 	assert_string_equal(hba_rules_redact("a name: a", "local all all ldap ldapbindpasswd=a ldapserver=name"),
 						"******** name: ********");
+	assert_string_equal(hba_rules_redact("the list \"\"a b\",\"c\"",
+										 "local all all radius radiussecrets=\"\"\"a b\"\",\"\"c\""),
+						"the list \"********\"");
 	assert_true(hba_rules_has_password("# local all all ldap ldapbindpasswd=a"));
 	assert_false(hba_rules_has_password("local all all password"));
 }
