@@ -26,7 +26,7 @@
 #include "failover/compare/compare.h"
 #include "failover/compare/setting_list.h"
 #include "failover/lifecycle/turn.h"
-#include "libpq-fe.h"
+#include "failover/stream/conninfo.h"
 #include "libpq/hba.h"
 #include "process/child_process.h"
 #include "storage/fd.h"
@@ -68,22 +68,6 @@ static const char *
 setting(const char *name)
 {
 	return GetConfigOption(name, false, false);
-}
-
-/* A parameter of primary_conninfo, or NULL. */
-static const char *
-login_parameter(const char *keyword)
-{
-	PQconninfoOption *options = PQconninfoParse(PrimaryConnInfo, NULL);
-	const char *value = NULL;
-
-	for (const PQconninfoOption *option = options; option != NULL && option->keyword != NULL; option++)
-	{
-		if (option->val != NULL && option->val[0] != '\0' && strcmp(option->keyword, keyword) == 0)
-			value = pstrdup(option->val);
-	}
-	PQconninfoFree(options);
-	return value;
 }
 
 /* ----------
@@ -198,14 +182,16 @@ static void
 examine(int socket, const void *argument)
 {
 	Report		report = {.has_handshake = true};
+	const char *certificate = conninfo_value(PrimaryConnInfo, "sslcert");
+	const char *authority = conninfo_value(PrimaryConnInfo, "sslrootcert");
 
 	if (request.wants_files)
 	{
 		report.rules = digest_rules();
 		read_authorities(&report);
 	}
-	report.ends_at[EXPIRY_OF_LOGIN_CERTIFICATE] = certificates_read(login_parameter("sslcert")).first_end;
-	report.ends_at[EXPIRY_OF_LOGIN_AUTHORITY] = certificates_read(login_parameter("sslrootcert")).last_end;
+	report.ends_at[EXPIRY_OF_LOGIN_CERTIFICATE] = certificates_read(certificate).first_end;
+	report.ends_at[EXPIRY_OF_LOGIN_AUTHORITY] = certificates_read(authority).last_end;
 	if (request.wants_handshake && certificates_are_on() && !certificates_is_default())
 	{
 		ServedCertificate served = certificates_ask_server(request.address, request.host, HANDSHAKE_TIMEOUT_MS);
@@ -257,7 +243,8 @@ take_report(void)
 		publish(&report);
 	if (request.wants_files || request.wants_handshake)
 		job_back_off(&job, FIRST_RETRY_NS, FILES_INTERVAL_NS);
-	else if (login_parameter("sslcert") != NULL || login_parameter("sslrootcert") != NULL)
+	else if (conninfo_value(PrimaryConnInfo, "sslcert") != NULL ||
+			 conninfo_value(PrimaryConnInfo, "sslrootcert") != NULL)
 		job.retry_at_ns = clock_now_ns() + FILES_INTERVAL_NS;
 	else
 		job.retry_at_ns = PG_UINT64_MAX;
@@ -310,7 +297,7 @@ compare_watch(void)
 static const char *
 nodes_role(void)
 {
-	const char *role = login_parameter("user");
+	const char *role = conninfo_value(PrimaryConnInfo, "user");
 	const struct passwd *user;
 
 	/* cppcheck-suppress getpwuidCalled; there is one thread */

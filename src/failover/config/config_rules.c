@@ -24,8 +24,8 @@
 #include "common/server_files.h"
 #include "config.h"
 #include "failover/config/config_rules.h"
+#include "failover/stream/conninfo.h"
 #include "lib/stringinfo.h"
-#include "libpq-fe.h"
 #include "utils/guc.h"
 
 #define LAST_FILE		CONFIG_STORE_FILE("hba")
@@ -38,19 +38,13 @@
 #define MOST_CHANGES_SHOWN	20
 #define LONGEST_DETAIL		4000
 
-static char *
+/* Only a role that primary_conninfo names has rules of its own.  libpq's default is the administrator's role. */
+static const char *
 role_of_nodes(void)
 {
-	PQconninfoOption *options = PQconninfoParse(PrimaryConnInfo, NULL);
-	char	   *role = "";
+	const char *role = conninfo_value(PrimaryConnInfo, "user");
 
-	for (const PQconninfoOption *option = options; option != NULL && option->keyword != NULL; option++)
-	{
-		if (strcmp(option->keyword, "user") == 0 && option->val != NULL)
-			role = pstrdup(option->val);
-	}
-	PQconninfoFree(options);
-	return role;
+	return role != NULL ? role : "";
 }
 
 static bool

@@ -70,6 +70,17 @@ given_value(const PQconninfoOption *options, const char *keyword)
 }
 
 char *
+conninfo_value(const char *conninfo, const char *keyword)
+{
+	PQconninfoOption *options = PQconninfoParse(conninfo, NULL);
+	const char *given = options != NULL ? given_value(options, keyword) : NULL;
+	char	   *value = given != NULL && given[0] != '\0' ? pstrdup(given) : NULL;
+
+	PQconninfoFree(options);
+	return value;
+}
+
+char *
 conninfo_check(const char *conninfo)
 {
 	PQconninfoOption *options = PQconninfoParse(conninfo, NULL);
@@ -135,8 +146,7 @@ conninfo_for_stream(const char *conninfo, const char *host, const char *address,
 static char *
 make_options(const char *conninfo)
 {
-	PQconninfoOption *options = PQconninfoParse(conninfo, NULL);
-	const char *given = options != NULL ? given_value(options, "options") : NULL;
+	const char *given = conninfo_value(conninfo, "options");
 	StringInfoData string;
 
 	initStringInfo(&string);
@@ -149,7 +159,6 @@ make_options(const char *conninfo)
 	}
 	if (given != NULL)
 		appendStringInfoString(&string, given);
-	PQconninfoFree(options);
 	return string.data;
 }
 

@@ -27,6 +27,9 @@ typedef struct ConninfoItem
  */
 extern const ConninfoItem conninfo_session_settings[];
 
+/* The value of one parameter; NULL if it is missing or empty, or if libpq cannot parse the string. */
+extern char *conninfo_value(const char *conninfo, const char *keyword);
+
 /* NULL if libpq can parse the string; else a message that quotes nothing of it. */
 extern char *conninfo_check(const char *conninfo);
 
