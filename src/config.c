@@ -20,6 +20,7 @@ int			config_election_timeout_max_ms = CONFIG_TIMEOUT_MAX_DEFAULT_MS;
 int			config_max_clock_drift_ppm = 10000;
 int			config_priority = 100;
 char	   *config_tags = NULL;
+char	   *config_host_settings = NULL;
 char	   *config_secret_file = NULL;
 bool		config_allow_unauthenticated = false;
 char	   *config_state_directory = NULL;

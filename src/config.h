@@ -25,6 +25,7 @@ extern int	config_election_timeout_max_ms;
 extern int	config_max_clock_drift_ppm;
 extern int	config_priority;
 extern char *config_tags;		/* see common/tags.h */
+extern char *config_host_settings;	/* names that are not compared */
 extern char *config_secret_file;	/* empty: datagrams are not signed */
 extern bool config_allow_unauthenticated;
 extern char *config_state_directory;	/* relative to the data directory */

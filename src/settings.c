@@ -27,6 +27,7 @@
 #include "storage/ipc.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
+#include "utils/varlena.h"
 #include "wire/wire.h"
 
 /*
@@ -98,6 +99,7 @@ static GivenValue given_values[] = {
 	{"pg_leader.max_clock_drift", NULL},
 	{"pg_leader.priority", NULL},
 	{"pg_leader.tags", NULL},
+	{"pg_leader.host_settings", NULL},
 	{"pg_leader.secret_file", NULL},
 	{"pg_leader.allow_unauthenticated", NULL},
 	{"pg_leader.state_directory", NULL},
@@ -242,6 +244,24 @@ check_tags(char **newval, void **extra, GucSource source)
 	if (rule != NULL)
 		GUC_check_errdetail("%s", rule);
 	return rule == NULL;
+}
+
+static bool
+check_host_settings(char **newval, void **extra, GucSource source)
+{
+	char	   *copy = pstrdup(*newval);
+	List	   *names;
+	ListCell   *cell;
+	bool		is_valid = SplitIdentifierString(copy, ',', &names);
+
+	foreach(cell, names)
+		is_valid &= strchr(lfirst(cell), '*') == NULL &&
+			pg_strncasecmp(lfirst(cell), "pg_leader.", strlen("pg_leader.")) != 0;
+	if (!is_valid)
+		GUC_check_errdetail("The list consists of exact names, of which none is a setting of pg_leader.");
+	list_free(names);
+	pfree(copy);
+	return is_valid;
 }
 
 static bool
@@ -413,6 +433,13 @@ define_timings(void)
 							   "",
 							   PGC_SIGHUP, 0,
 							   check_tags, NULL, NULL);
+	DefineCustomStringVariable("pg_leader.host_settings",
+							   "Lists further settings that describe a host, and may differ between the nodes.",
+							   NULL,
+							   &config_host_settings,
+							   "",
+							   PGC_SIGHUP, GUC_LIST_INPUT,
+							   check_host_settings, NULL, NULL);
 }
 
 static void

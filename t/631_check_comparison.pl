@@ -122,6 +122,20 @@ configure(
 expect_only('equal values in other spellings', 0);
 expect_verdict('... do not count against a standby', $one, '^$');
 
+configure(
+	$_,
+	"pg_leader.host_settings = 'app.zone, App.Host'",
+	"app.host = 'db$_'",
+	"cron.host = '/run/$_'") foreach $database->ids;
+expect_only('settings that are said to describe a host', 0);
+expect_verdict('... do not count against a standby either', $one, '^$');
+like(
+	(   $database->error(
+			$one, "ALTER SYSTEM SET pg_leader.host_settings = '$_'"))[0],
+	qr/invalid value/,
+	"$_ cannot be exempted"
+) foreach 'app.*', 'pg_leader.stall_timeout', 'a,,b';
+
 configure($_) foreach $primary, $other;
 configure($one, "work_mem = '5MB'");
 append_to_file(file_of($other, 'postgresql.auto.conf'), "search_path = x\n");

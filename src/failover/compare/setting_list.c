@@ -3,8 +3,8 @@
  * setting_list.c
  *		The settings of this process, in a form that can be compared between nodes.
  *
- * Every setting is compared unless it is named in host_settings.  The other lists only decide
- * how grave a difference is.
+ * Every setting is compared unless it is named in host_settings, or in pg_leader.host_settings.  The
+ * other lists only decide how grave a difference is.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,6 +15,7 @@
 #include "common/hmac.h"
 #include "common/string.h"
 #include "compat.h"
+#include "config.h"
 #include "failover/compare/setting_list.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
@@ -31,7 +32,7 @@
 /* Exact names.  docs/reference/findings.md has the same list. */
 static const char *const host_settings[] = {
 	/* Addresses and names */
-	"bonjour", "bonjour_name", "cluster_name", "listen_addresses", "port", "unix_socket_directories",
+	"bonjour", "bonjour_name", "cluster_name", "cron.host", "listen_addresses", "port", "unix_socket_directories",
 	"unix_socket_group", "unix_socket_permissions",
 
 	/* Paths */
@@ -88,7 +89,7 @@ static const char *const secret_settings[] = {
 	NULL
 };
 static const char *const public_custom_settings[] = {
-	"pg_leader.cluster", "pg_leader.cluster_name", "pg_leader.http_address", NULL
+	"pg_leader.cluster", "pg_leader.cluster_name", "pg_leader.host_settings", "pg_leader.http_address", NULL
 };
 
 static bool
@@ -109,10 +110,25 @@ is_custom(const struct config_generic *setting)
 	return strchr(setting->name, GUC_QUALIFIER_SEPARATOR) != NULL;
 }
 
+static bool
+is_exempted(const char *name)
+{
+	List	   *names;
+	ListCell   *cell;
+
+	(void) SplitIdentifierString(pstrdup(config_host_settings), ',', &names);
+	foreach(cell, names)
+	{
+		if (pg_strcasecmp(lfirst(cell), name) == 0)
+			return true;
+	}
+	return false;
+}
+
 static SettingKind
 kind_of(const struct config_generic *setting)
 {
-	if (is_among(setting->name, host_settings))
+	if (is_among(setting->name, host_settings) || is_exempted(setting->name))
 		return SETTING_OF_HOST;
 	if (is_among(setting->name, tuning_settings))
 		return SETTING_OF_TUNING;
