@@ -20,11 +20,11 @@ SET search_path = pg_catalog, pg_temp SET client_min_messages = warning;
 COMMENT ON FUNCTION pg_leader_propose_config(json, interval, boolean, text) IS
 'change shared settings until that lifetime ends, unless the change is confirmed; returns its version';
 
-CREATE FUNCTION pg_leader_confirm_config(version bigint)
+CREATE FUNCTION pg_leader_confirm_config(version bigint, signature text DEFAULT '')
 RETURNS void
 AS 'MODULE_PATHNAME', 'pg_leader_confirm_config'
 LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pg_leader_confirm_config(bigint) IS
+COMMENT ON FUNCTION pg_leader_confirm_config(bigint, text) IS
 'make a proposed change of the shared configuration final';
 
 CREATE FUNCTION pg_leader_get_proposal(

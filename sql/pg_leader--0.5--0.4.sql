@@ -6,7 +6,7 @@
 -- Before a return to the library of 0.4, which lacks these functions.
 
 DROP FUNCTION pg_leader_propose_config(json, interval, boolean, text);
-DROP FUNCTION pg_leader_confirm_config(bigint);
+DROP FUNCTION pg_leader_confirm_config(bigint, text);
 DROP FUNCTION pg_leader_get_proposal();
 DROP VIEW pg_leader_readiness;
 DROP FUNCTION pg_leader_get_readiness();

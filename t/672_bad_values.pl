@@ -24,6 +24,13 @@ sub has_huge_pages
 	return slurp_file('/proc/meminfo') =~ /^Hugetlb:\s+[1-9]/m;
 }
 
+sub has_setting
+{
+	my ($name) = @_;
+	return $cluster->value($primary,
+		"SELECT count(*) FROM pg_settings WHERE name = '$name'");
+}
+
 # Refused before the commit
 foreach my $case (
 	[ 'work_mem=16mb',              qr/invalid value/ ],
@@ -51,9 +58,18 @@ foreach my $case (
 	[ 'logging_collector=on log_directory=/proc/logs', qr/log_directory/ ],
 	[ 'max_worker_processes=2',                        qr/at least 7/ ],
 	[ 'recovery_min_apply_delay=1h',                   qr/cannot be shared/ ],
-	[ 'default_transaction_isolation=serializable',    qr/on a standby/ ],
-	[ 'default_transaction_read_only=on',              qr/cannot be shared/ ],
-	[ 'recovery_end_command=/no/such/script',          qr/cannot be shared/ ],
+	[ 'default_transaction_isolation=serializable',    qr/in a hot standby/ ],
+	[ 'default_transaction_read_only=on',              qr/accept no writes/ ],
+	[ 'statement_timeout=60',   qr/statement timeout; is a unit missing/ ],
+	[ 'idle_session_timeout=1', qr/session could not work/ ],
+	[ 'idle_in_transaction_session_timeout=30', qr/session could not work/ ],
+	has_setting('transaction_timeout')
+	? [ 'transaction_timeout=30', qr/session could not work/ ]
+	: (),
+	has_setting('restrict_nonsystem_relation_kind')
+	? [ 'restrict_nonsystem_relation_kind=view', qr/pg_leader_status/ ]
+	: (),
+	[ 'recovery_end_command=/no/such/script', qr/cannot be shared/ ],
 	[
 		'shared_preload_libraries=pg_leader,plpgsql plpgsql.check_asserts=banana',
 		qr/requires a Boolean/
@@ -78,6 +94,13 @@ foreach my $case (
 		"refused: $words" =~ tr/\n/ /r);
 	$writer->wait_for_rows(1);
 }
+typed_ok(
+	$cluster,
+	1,
+	[ qw(config set --dry-run statement_timeout=5s), 'search_path="a b\\"' ],
+	0,
+	qr/would start/,
+	'a time limit that a client can keep is accepted');
 append_to_file("$folder/typo", "local all all trsut\n");
 typed_ok(
 	$cluster, 1, [ qw(config hba), "$folder/typo" ],
@@ -131,6 +154,20 @@ setting_ok(
 	$cluster,
 	work_mem => '4MB',
 	'in SQL, the whole transaction is undone when a node refuses');
+
+$cluster->ask_primary(
+	q{SELECT pg_leader_set_config('default_transaction_isolation', 'serializable')}
+);
+$cluster->wait_for_sql($_,
+	q{SELECT node_version = 4 AND refusal ~ 'in a hot standby' FROM pg_leader_fetch_config()}
+) foreach $cluster->ids;
+pass('so is a value with which only the sessions of standbys fail');
+typed_ok(
+	$cluster, 1, [qw(config set db_user_namespace=on)],
+	1,
+	qr/was undone.*could no longer log in/,
+	'a setting that makes logins fail is undone'
+) if has_setting('db_user_namespace');
 
 append_to_file("$folder/closed", "local all app trust\n");
 my $rules_file = $cluster->node(1)->data_dir . '/pg_hba.conf';

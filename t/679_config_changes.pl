@@ -160,6 +160,16 @@ symlink "$libraries/plpgsql.so", "$folder/$primary/extra.so";
 $cluster->ask($_, 'ALTER SYSTEM RESET session_preload_libraries')
   foreach $cluster->ids;
 
+$cluster->ask($_, 'ALTER SYSTEM SET default_transaction_read_only = off')
+  foreach $cluster->ids;
+typed_ok(
+	$cluster,
+	1,
+	[qw(config set default_transaction_read_only=on)],
+	1,
+	qr/accept no writes.*nothing was changed/s,
+	'an overridden value is tried in a session too');
+
 # Proposals in SQL
 $cluster->ask_primary('CREATE ROLE watcher IN ROLE pg_monitor');
 like(
@@ -173,7 +183,24 @@ like(
 	qr/between 1 and 60/,
 	"a lifetime of $_ is refused") foreach '0.9 s', '61 s', '1 day 5 s';
 
-my $version = propose('{"work_mem": "7MB"}', '2 s');
+my $version    = propose('{"work_mem": "7MB"}', '2 s');
+my %signatures = (
+	'no signature'            => q{''},
+	'that of another version' =>
+	  qq{pg_leader_sign_config('"confirm"', $version - 1)},
+	'that of a change' => qq{pg_leader_sign_config('{}', $version)});
+foreach my $name (sort keys %signatures)
+{
+	my $signature = $cluster->value($primary, "SELECT $signatures{$name}");
+
+	like(
+		(   $cluster->error(
+				$primary,
+				"SET LOCAL ROLE pgleader; SELECT pg_leader_confirm_config($version, '$signature')"
+			))[0],
+		qr/must be superuser/,
+		"the role of the nodes cannot confirm with $name");
+}
 $cluster->ask_primary(q{SELECT pg_leader_set_config('temp_buffers', '10MB')});
 like(
 	stored('settings'),

@@ -27,6 +27,9 @@
 /* Removes it from the database.  The nodes keep the files that they have. */
 #define SHARED_CONFIG_DROP		"DROP USER MAPPING IF EXISTS FOR PUBLIC SERVER pg_leader"
 
+/* In place of the changes, pg_leader_sign_config() takes this JSON to sign the confirmation of a version. */
+#define SHARED_CONFIRMATION		"\"confirm\""
+
 /* The values of pg_leader_config.state. */
 #define CONFIG_APPLIED			"applied"
 #define CONFIG_OVERRIDDEN		"overridden"

@@ -5,8 +5,8 @@
  *
  * failover/config/config_sync.c explains the design, and sql_config_store.c how it is stored.
  *
- * Only a superuser can make a change, but may have
- * another role deliver it to the primary, with a signature by the cluster's secret.  So
+ * Only a superuser can make or confirm a change, but may have
+ * another role deliver that to the primary, with a signature by the cluster's secret.  So
  * pg_leaderctl works on any node's host, although the role of the nodes is no superuser.
  *
  *-------------------------------------------------------------------------
@@ -25,6 +25,7 @@
 #include "failover/commit/walsenders.h"
 #include "failover/config/config_check.h"
 #include "failover/config/config_rules.h"
+#include "failover/config/config_session.h"
 #include "failover/config/config_sync.h"
 #include "failover/settings/configuration.h"
 #include "failover/wal/wal_message.h"
@@ -226,7 +227,7 @@ check_rights(const char *changes, const char *signature)
 }
 
 /*
- * Whoever may call pg_leader_alter_config() may propose and confirm.  With privileges of their own,
+ * Whoever may call pg_leader_alter_config() may call those that propose and confirm.  With privileges of their own,
  * these functions would need new grants after an update of the extension.
  */
 static void
@@ -421,6 +422,19 @@ check_overridden(const ConfigFiles *files, List *names, int level)
 }
 
 static void
+check_session(const ConfigFiles *files)
+{
+	const char *reason = config_session_find_problem(files);
+
+	if (reason != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("node %d could not serve clients with this configuration", config_node_id),
+				 errdetail_internal("%s", reason),
+				 errhint("To give only some sessions such a value, set it for a role or a database.")));
+}
+
+static void
 verify(const ConfigRequest *request, const SharedConfig *config, List *names)
 {
 	ConfigFiles files = files_of(config);
@@ -433,6 +447,7 @@ verify(const ConfigRequest *request, const SharedConfig *config, List *names)
 				 errdetail_internal("%s", obstacle),
 				 errhint("If rights are missing, run \"pg_leaderctl init\" on the primary.  Otherwise repair the login in that node's own files.")));
 	check_start(&files);
+	check_session(&files);
 	check_overridden(&files, names, request->lifetime_us != 0 ? WARNING : ERROR);
 }
 
@@ -584,10 +599,14 @@ pg_leader_confirm_config(PG_FUNCTION_ARGS)
 {
 	int64		version = PG_GETARG_INT64(0);
 	bool		can_commit = false;
+	int64		signed_version;
 	StoredConfig stored;
 
 	check_may_alter(fcinfo);
 	check_place(true);
+	signed_version = check_rights(SHARED_CONFIRMATION, TextDatumGetCString(PG_GETARG_DATUM(1)));
+	if (signed_version >= 0 && signed_version != version)
+		deny();
 	stored = sql_config_store_load();
 	if (stored.config.version == version && stored.lifetime_us != 0)
 	{

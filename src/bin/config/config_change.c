@@ -67,7 +67,7 @@ quote(const char *text)
 
 /* Where the program has logged in as the role of the nodes, it needs the word of a superuser. */
 static const char *
-sign(const Ctl *ctl, const char *changes)
+sign(const Ctl *ctl, const char *changes, int64 version)
 {
 	const CtlNode *signer = NULL;
 	bool		is_needed = false;
@@ -90,7 +90,7 @@ sign(const Ctl *ctl, const char *changes)
 	signer = ctl_concealed_call(ctl, signer,
 								psprintf("SELECT pg_leader_sign_config(%s::json, " INT64_FORMAT "::bigint)"
 										 " AS signature",
-										 CTL_CONCEALED, ctl_survey_number(ctl_survey_primary(ctl), "version")),
+										 CTL_CONCEALED, version),
 								changes, 0);
 	if (signer->state != CTL_ANSWERED)
 		exit(ctl_survey_fail(ctl, signer));
@@ -233,9 +233,10 @@ verify_and_commit(Ctl *ctl, ConfigChange *change, const SimpleStringList *names)
 
 	do
 	{
-		(void) ctl_survey_begin(ctl);
+		int64		version = ctl_survey_number(ctl_survey_begin(ctl), "version");
+
 		memset(&warnings, 0, sizeof(warnings));
-		change->signature = sign(ctl, change->changes);
+		change->signature = sign(ctl, change->changes, version);
 		answer = verify(ctl, change, &warnings);
 		is_sent = !answer && !ctl->dry_run;
 		if (is_sent)
@@ -403,8 +404,13 @@ decide(Ctl *ctl, const ConfigChange *change)
 		pg_fatal("the change was undone, as %s", refusal);
 	}
 	if (change->is_proposal)
+	{
+		bool		is_superuser = ctl_survey_is(primary, "is_superuser");
+
 		tell_primary(ctl, change,
-					 psprintf("SELECT pg_leader_confirm_config(" INT64_FORMAT "::bigint)", change->version));
+					 psprintf("SELECT pg_leader_confirm_config(" INT64_FORMAT "::bigint, %s)", change->version,
+							  quote(is_superuser ? "" : sign(ctl, SHARED_CONFIRMATION, change->version))));
+	}
 }
 
 /* A node that stopped before it has learned of the confirmation would begin with its former values. */

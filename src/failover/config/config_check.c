@@ -4,8 +4,9 @@
  *		Verifies a shared configuration without touching the running server.
  *
  * PostgreSQL is the judge wherever it can be: its own checks of each value, and then a trial start
- * with all of a node's files (bin/node/trial.h).  The rules here refuse a few well-known mistakes
- * before any client has suffered from them.  They need not be complete: see config_sync.c.
+ * with all of a node's files (bin/node/trial.h).  A value that fails in a trial, after a reload or at a
+ * start needs no rule here; see config_sync.c.  The rules are only for harm that cannot be taken back, or
+ * that shows too late for that, and each says which.
  *
  *-------------------------------------------------------------------------
  */
@@ -32,7 +33,7 @@
 
 #define TRIAL_TIMEOUT_S			30
 
-/* For the nodes' logins at each other, and for pg_leaderctl. */
+/* Clients that come after a good start must leave some for the nodes and for pg_leaderctl. */
 #define LEAST_OPEN_CONNECTIONS	5
 
 /* The rest is for the processes and the kernel. */
@@ -49,26 +50,26 @@ static const char *const per_node[] = {
 	"pg_leader.allow_unauthenticated", "pg_leader.cluster_name", NULL
 };
 
-/* With these, and with the developer options, no further change might be possible. */
-static const char *const obstructive[] = {
-	"allow_alter_system", "client_encoding", "db_user_namespace", "default_transaction_read_only",
-	"recovery_end_command", "restrict_nonsystem_relation_kind", NULL
-};
+/*
+ * allow_alter_system forbids the change that would take it back.  With client_encoding, and with the
+ * developer options, wrong data may be stored.  recovery_end_command first runs at a promotion, and
+ * can make each one fail.
+ */
+static const char *const irrevocable[] = {"allow_alter_system", "client_encoding", "recovery_end_command", NULL};
 
-/* In the setting's own unit.  Where 0 is valid, it turns the limit off. */
+/*
+ * Below these values, elections, streams or queries fail only now and then.  So a change would pass each
+ * trial, and later break the commit that is to undo it.  In the setting's own unit; 0 turns a limit off.
+ */
 static const struct
 {
 	const char *name;
 	int			least;
 	const char *shown;
 }			floors[] = {
-	{"idle_in_transaction_session_timeout", 100, "100ms"},
-	{"idle_session_timeout", 1000, "1s"},
 	{"pg_leader.election_timeout_min", 200, "200ms"},
 	{"shared_buffers", 1024 * 1024 / BLCKSZ, "1MB"},
-	{"statement_timeout", 100, "100ms"},
 	{"tcp_user_timeout", 1000, "1s"},
-	{"transaction_timeout", 100, "100ms"},
 	{"wal_receiver_timeout", 1000, "1s"},
 	{"wal_sender_timeout", 1000, "1s"}
 };
@@ -132,7 +133,8 @@ check_name(const char *name, const struct config_generic *setting)
 	if (setting == NULL)
 		ereport(WARNING,
 				(errmsg("no library that is loaded now defines parameter \"%s\"", name)));
-	else if (matches_any(name, obstructive) || setting->group == DEVELOPER_OPTIONS || (setting->flags & GUC_DISALLOW_IN_FILE) != 0)
+	else if (matches_any(name, irrevocable) || setting->group == DEVELOPER_OPTIONS ||
+			 (setting->flags & GUC_DISALLOW_IN_FILE) != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_CANT_CHANGE_RUNTIME_PARAM),
 				 errmsg("parameter \"%s\" cannot be shared", name),
@@ -157,7 +159,11 @@ check_floor(const char *name, const char *value, int number)
 	}
 }
 
-/* Why that is too little for what the cluster has now, which no trial start sees; or NULL. */
+/*
+ * Why that is too little for what the cluster has now; or NULL.  A standby starts well with such a value.
+ * Only after its promotion would it make logical slots useless, or have no WAL senders for a quorum.  And
+ * its replay would fail only at the next commit of a replication origin.
+ */
 static const char *
 find_shortage(const char *name, const char *value)
 {
@@ -171,14 +177,8 @@ find_shortage(const char *name, const char *value)
 
 	if (strcmp(name, "max_wal_senders") == 0)
 		needed = membership_count_wanted(membership, RAFT_NODE_VOTER) + membership_count_wanted(membership, RAFT_NODE_REPLICA) + 1;
-	else if (strcmp(name, "max_replication_slots") == 0)
-		needed = count_rows("SELECT FROM pg_get_replication_slots()") + 1;
 	if (strcmp(name, PG_VERSION_NUM >= 180000 ? "max_active_replication_origins" : "max_replication_slots") == 0)
-	{
-		int			origins = count_rows("SELECT FROM pg_replication_origin");
-
-		needed = Max(needed, origins);
-	}
+		needed = count_rows("SELECT FROM pg_replication_origin");
 	return needed > 0 && parse_int(value, &number, 0, NULL) && number < needed ? psprintf("This cluster needs at least %d.", needed) : NULL;
 }
 
@@ -231,8 +231,6 @@ config_check_setting(const char *name, const char *value)
 	(void) set_config_option(name, value, PGC_POSTMASTER, PGC_S_FILE, GUC_ACTION_SET, false, ERROR, false);
 	if (setting->vartype == PGC_INT && parse_int(value, &number, setting->flags, NULL))
 		check_floor(name, value, number);
-	if (strcmp(name, "default_transaction_isolation") == 0 && pg_strcasecmp(value, "serializable") == 0)
-		refuse(name, value, "No query could run on a standby.  Set it for a role or a database instead.");
 	if ((shortage = find_shortage(name, value)) != NULL)
 		refuse(name, value, shortage);
 	return strcmp(name, CONFIGURATION_LIBRARIES) == 0 ? order_libraries(value) : value;

@@ -12,9 +12,9 @@
  * A bad value would reach all nodes at once, and only a cluster that works could take it back.  So
  * there are four lines of defense:
  *
- * 1. Before the commit, the primary checks each value, and makes a trial start with its own files.
- *    pg_leaderctl has all other nodes do the same.
- * 2. Before it changes a file, each node makes that trial again.
+ * 1. Before the commit, the primary checks each value, makes a trial start with its own files, and tries
+ *    the new values in one session.  pg_leaderctl has all other nodes do the same.
+ * 2. Before it changes a file, each node makes these trials again.
  * 3. After the reload, the files are on probation.  The node logs in at its own server in the ways of
  *    the other nodes and of its administrator, and takes the files back if that works less well
  *    than before.  It does the same if the probation was interrupted.  A change by pg_leaderctl is a
@@ -33,7 +33,7 @@
  * 	backends			sql/sql_config.c		makes a change, and shows its state
  * 						sql/sql_config_store.c	how it is stored, and how a proposal expires
  * 	failover worker,	this file				when to fetch; steps 2 and 3, in a child
- * 	backends, child		config_check.c			steps 1 and 2
+ * 	backends, child		config_check.c			steps 1 and 2, with config_session.c
  * 	worker, postmaster	config_start.c			step 4, with lifecycle/startup.c
  * 	child, postmaster	config_files.c			the files
  *
@@ -52,6 +52,7 @@
 #include "config.h"
 #include "failover/config/config_check.h"
 #include "failover/config/config_rules.h"
+#include "failover/config/config_session.h"
 #include "failover/config/config_start.h"
 #include "failover/config/config_sync.h"
 #include "failover/rejoin/rejoin_checks.h"
@@ -448,6 +449,7 @@ synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 	wanted = config_files_compose(&fetched.config);
 	if (report->probation.end_ns == 0 && !is_installed(&wanted) &&
 		((refusal = config_files_refusal(&wanted)) != NULL ||
+		 (refusal = config_session_find_problem(&wanted)) != NULL ||
 		 (refusal = config_check_files(&wanted, true)) != NULL ||
 		 (refusal = install(task, &fetched, &wanted)) != NULL))
 	{
