@@ -1,0 +1,58 @@
+/*-------------------------------------------------------------------------
+ *
+ * sql_run_note.c
+ *		Keeps what the last run of pg_leaderctl has left for the next one.
+ *
+ * The server does not interpret the note, and no decision of its own depends on it.
+ * bin/cluster/run_note.h explains what it is for.  It is never written to disk.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "clock.h"
+#include "common/string.h"
+#include "fmgr.h"
+#include "shared/shared_state.h"
+#include "sql/sql_functions.h"
+#include "utils/builtins.h"
+
+#define NOTE_LIFE_NS	(600 * CLOCK_NS_PER_S)
+
+PG_FUNCTION_INFO_V1(pg_leader_run_note);
+
+static void
+replace_note(const char *words)
+{
+	RunNote		note = {clock_now_ns() + NOTE_LIFE_NS};
+
+	if (strlcpy(note.words, words, sizeof(note.words)) >= sizeof(note.words))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("note must not be longer than %d bytes", RUN_NOTE_SIZE - 1)));
+
+	/* Another database may have another encoding. */
+	if (!pg_is_ascii(words))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("note must consist of ASCII characters")));
+	(void) lifecycle_lock();
+	shared_state->run_note = note;
+	shared_state_unlock();
+}
+
+Datum
+pg_leader_run_note(PG_FUNCTION_ARGS)
+{
+	RunNote		note;
+
+	sql_functions_check_running();
+	if (!PG_ARGISNULL(0))
+		replace_note(text_to_cstring(PG_GETARG_TEXT_PP(0)));
+	shared_state_lock_shared();
+	note = shared_state->run_note;
+	shared_state_unlock();
+	if (clock_now_ns() >= note.until_ns)
+		PG_RETURN_NULL();
+	PG_RETURN_TEXT_P(cstring_to_text(note.words));
+}
