@@ -67,6 +67,14 @@ COMMENT ON FUNCTION pg_leader_prepare_restart() IS
 'wait until the primary grants that this server goes down';
 REVOKE ALL ON FUNCTION pg_leader_prepare_restart() FROM PUBLIC;
 
+CREATE FUNCTION pg_leader_run_note(note text)
+RETURNS text
+AS 'MODULE_PATHNAME', 'pg_leader_run_note'
+LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pg_leader_run_note(text) IS
+'replace or read what the last run of pg_leaderctl has left for the next';
+REVOKE ALL ON FUNCTION pg_leader_run_note(text) FROM PUBLIC;
+
 ---
 --- The comparison of nodes
 ---

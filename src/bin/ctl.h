@@ -89,6 +89,7 @@ typedef struct Ctl
 	uid_t		node_user;		/* and CtlServer.user for that */
 	CtlMember  *members;		/* in the order of IDs; see cluster/members.h */
 	int			member_count;
+	const char *command;		/* its name */
 	int64		began_us;		/* the start of the program */
 	int64		limit_us;		/* for each node */
 	int64		timeout_us;		/* of waiting and acting; -1: not given */

@@ -11,6 +11,7 @@
  *	addresses			launcher		lock, exclusive	lock, shared
  *	lifecycle, failover_notes	see lifecycle.h: lock, exclusive; shared
  *	fit					see fit_state.h: lock, exclusive; shared
+ *	run_note			backends		lock, exclusive	lock, shared
  *	ticker_latch		ticker			none			none: a pointer
  *	members				see members.h, lock-free
  *	lease				see lease_cell.h, lock-free
@@ -100,6 +101,15 @@ typedef struct SharedNames
 	pg_atomic_uint32 renames;	/* that this server has committed */
 } SharedNames;
 
+#define RUN_NOTE_SIZE	2048
+
+/* See sql/sql_run_note.c. */
+typedef struct RunNote
+{
+	uint64		until_ns;		/* when it is forgotten; 0: there is none */
+	char		words[RUN_NOTE_SIZE];
+} RunNote;
+
 typedef struct SharedState
 {
 	LeaseCell	lease;
@@ -125,6 +135,7 @@ typedef struct SharedState
 	PublishedState published;
 	SharedMembers members;
 	SharedNames names;
+	RunNote		run_note;
 	ControlSlot control;
 
 	ReceiverCounters receiver;
