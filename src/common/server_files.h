@@ -77,6 +77,9 @@
 /* In a session of pg_leaderctl: the user and host that have run it, as its role is the same for all. */
 #define INVOKER_SETTING			"pg_leaderctl.invoker"
 
+/* Likewise, its version.  pg_leaderctl 0.4 sets only the former. */
+#define CLIENT_VERSION_SETTING	"pg_leaderctl.version"
+
 /* Where the state file says whose it is; state/state_record.h has the layout. */
 #define STATE_SLOT_SPACING		4096
 #define STATE_AT_NODE_ID		12

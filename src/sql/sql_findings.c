@@ -12,6 +12,7 @@
 #include "postgres.h"
 
 #include "clock.h"
+#include "common/server_files.h"
 #include "config.h"
 #include "failover/compare/compare.h"
 #include "failover/consumers/consumer_gate.h"
@@ -26,6 +27,7 @@
 #include "sql/sql_findings.h"
 #include "sql/sql_functions.h"
 #include "sql/sql_row.h"
+#include "utils/guc.h"
 
 /* A refused datagram of a peer is news for this long. */
 #define DROP_RECENT_NS			(3 * CLOCK_NS_PER_S)
@@ -274,11 +276,22 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 	return findings;
 }
 
+static bool
+is_set(const char *name)
+{
+	const char *value = GetConfigOption(name, true, false);
+
+	return value != NULL && value[0] != '\0';
+}
+
 Findings
 sql_findings_gather(const PublishedState *state, bool live, uint64 now_ns)
 {
 	Findings	findings = gather(state, live, now_ns);
 
+	/* pg_leaderctl 0.4 replaces each ID by the name, and would show it twice. */
+	if (is_set(INVOKER_SETTING) && !is_set(CLIENT_VERSION_SETTING))
+		return findings;
 	for (int i = 0; i < findings.count; i++)
 	{
 		Finding    *finding = &findings.items[i];

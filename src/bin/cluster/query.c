@@ -337,6 +337,7 @@ send_query(const CtlServers *servers, CtlNode *node)
 		node->looks_up = true;
 	appendPQExpBuffer(text, "%s%s", preamble, servers->has_application_name ? "" : own_name);
 	appendPQExpBuffer(text, "SET LOCAL " INVOKER_SETTING " = '%s';", invoker());
+	appendPQExpBufferStr(text, "SET LOCAL " CLIENT_VERSION_SETTING " = '" PG_LEADER_VERSION "';");
 	if (node->looks_up)
 	{
 		char	   *lookup = ctl_extension_query();
