@@ -129,6 +129,7 @@ run_with_servers(const CtlArguments *arguments)
 		ctl_arguments_refuse();
 	}
 
+	ctl.command = arguments->command->name;
 	ctl.began_us = ctl_query_now_us();
 	ctl.replaced_primary_id = -1;
 	ctl.servers = servers;
