@@ -94,3 +94,17 @@ COMMENT ON FUNCTION pg_leader_get_settings(integer) IS
 'the settings with which a new session of this server begins, for a comparison of nodes';
 REVOKE ALL ON FUNCTION pg_leader_get_settings(integer) FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION pg_leader_get_settings(integer) TO pg_monitor;
+
+---
+--- Restored nodes
+---
+
+-- "pg_leaderctl init --force" calls it as the role of the nodes, on the node that has the newest data.
+DO $$
+BEGIN
+	IF pg_catalog.has_function_privilege(pg_catalog.to_regrole('pgleader')::pg_catalog.oid,
+		'pg_leader_remove_node(integer)'::pg_catalog.text, 'EXECUTE'::pg_catalog.text) THEN
+		GRANT EXECUTE ON FUNCTION pg_leader_init(text, boolean) TO pgleader;
+	END IF;
+END
+$$;

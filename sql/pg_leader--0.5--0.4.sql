@@ -14,3 +14,12 @@ DROP FUNCTION pg_leader_get_readiness();
 DROP FUNCTION pg_leader_prepare_restart();
 DROP FUNCTION pg_leader_run_note(text);
 DROP FUNCTION pg_leader_get_settings(integer);
+
+DO $$
+BEGIN
+	IF pg_catalog.has_function_privilege(pg_catalog.to_regrole('pgleader')::pg_catalog.oid,
+		'pg_leader_remove_node(integer)'::pg_catalog.text, 'EXECUTE'::pg_catalog.text) THEN
+		REVOKE EXECUTE ON FUNCTION pg_leader_init(text, boolean) FROM pgleader;
+	END IF;
+END
+$$;

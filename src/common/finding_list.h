@@ -74,6 +74,8 @@ FINDING(FINDING_ISOLATED, "isolated", "note", SEVERITY_WARNING,
 		"Check the network (UDP), and the other nodes.  Do not force a new cluster while they have a leader.")
 FINDING(FINDING_NO_MAJORITY, "no_majority", "note", SEVERITY_WARNING,
 		"Start the nodes that are down.  If they are permanently lost, force a new cluster.")
+FINDING(FINDING_NODES_RESTORED, "nodes_restored", "note", SEVERITY_WARNING,
+		"Start all nodes that you have.  If no leader is elected then, make sure that the originals cannot run, and run \"pg_leaderctl init --force --yes\" on any node.")
 FINDING(FINDING_PAUSED, "paused", "pause", SEVERITY_CRITICAL,
 		"Run \"pg_leaderctl resume\".")
 FINDING(FINDING_CLUSTER_GIVEN_UP, "cluster_given_up", "note", SEVERITY_WARNING,

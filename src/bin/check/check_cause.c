@@ -89,6 +89,7 @@ static const Depth depths[FINDING_CODES + 1] = {
 
 	[FINDING_NO_LEADER] = DEPTH_CLUSTER,
 	[FINDING_NO_MAJORITY] = DEPTH_CLUSTER,
+	[FINDING_NODES_RESTORED] = DEPTH_CLUSTER,
 	[FINDING_AWAITING_LEADER] = DEPTH_CLUSTER,
 	[FINDING_NO_PRIMARY_YET] = DEPTH_CLUSTER,
 	[FINDING_TOO_FEW_NODES] = DEPTH_CLUSTER,
@@ -435,6 +436,7 @@ explain_outage(CtlCheck *check)
 {
 	const CtlFinding *missing = find_first(check, FINDING_LEADER_MISSING);
 	const CtlFinding *paused = find_first(check, FINDING_PAUSED);
+	const CtlFinding *restored = find_first(check, FINDING_NODES_RESTORED);
 	const char *down = describe_down(check);
 	int			majority = membership_majority(&check->membership).needed;
 	CtlFinding *cause;
@@ -450,6 +452,17 @@ explain_outage(CtlCheck *check)
 		cause->record.detail = describe_silence(check);
 		cause->record.remedy = ctl_check_text(check, "Start the servers that are down, with \"%s\" on their hosts.  If they run, repair the network (UDP); they may have a leader.%s",
 											  check->start_command, describe_force(check));
+		return cause;
+	}
+	if (missing && restored)
+	{
+		const char *reason = restored->record.text;
+
+		cause = move_to_front(check, missing);
+		cause->server = CTL_NONE;
+		cause->record.text = ctl_check_text(check, "there is no leader, so no server accepts writes: %s%s", reason,
+											down ? ctl_check_text(check, "; %s down or cut off", down) : "");
+		cause->record.remedy = finding_kinds[FINDING_NODES_RESTORED].remedy;
 		return cause;
 	}
 	if (!missing || !paused || check->leader_id != CTL_NONE)

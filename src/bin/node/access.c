@@ -39,7 +39,7 @@
 " UNION SELECT 'SELECT ON ' || oid::regclass::text FROM v" \
 " UNION SELECT 'EXECUTE ON FUNCTION ' || p.oid::regprocedure::text FROM pg_proc p, e" \
 "  WHERE pronamespace = extnamespace AND (proname IN" \
-"   ('pg_leader_add_node', 'pg_leader_alter_node', 'pg_leader_remove_node'," \
+"   ('pg_leader_init', 'pg_leader_add_node', 'pg_leader_alter_node', 'pg_leader_remove_node'," \
 "    'pg_leader_rename_node', 'pg_leader_alter_cluster', 'pg_leader_store_membership'," \
 "    'pg_leader_prepare_switchover', 'pg_leader_transfer', 'pg_leader_step_down'," \
 "    'pg_leader_alter_config', 'pg_leader_fetch_config', 'pg_leader_undo_config', 'pg_leader_restart'," \
