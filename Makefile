@@ -113,7 +113,8 @@ REGRESS = $(filter-out pg_leader--%,$(sort $(basename $(notdir $(wildcard sql/*.
 REGRESS_OPTS = --temp-instance=tmp_regress --temp-config=regress.conf
 TAP_TESTS = 1
 
-EXTRA_CLEAN = build tmp_regress pg_leader_lock_file.so
+PRELOADED = pg_leader_lock_file.so pg_leader_user_name.so
+EXTRA_CLEAN = build tmp_regress $(PRELOADED)
 
 # Beside the extension: what users run, and what they read.  Both lie in the
 # order of this tree, so that the scripts find each other, and the links and the
@@ -177,7 +178,7 @@ ifeq ($(with_http),)
 override with_http := no
 all: without-http
 .PHONY: without-http
-without-http: all-lib pg_leader_lock_file.so pg_leaderctl
+without-http: all-lib $(PRELOADED) pg_leaderctl
 	@echo "libmicrohttpd was not found, so pg_leader is built without its HTTP endpoint"
 endif
 endif
@@ -207,18 +208,18 @@ build/with_http: FORCE
 .PHONY: FORCE
 FORCE:
 
-# A library of its own, which the postmaster loads before any extension.
-all: pg_leader_lock_file.so
-install: install-lock_file
-uninstall: uninstall-lock_file
+# Libraries of their own, for LD_PRELOAD.
+all: $(PRELOADED)
+install: install-preloaded
+uninstall: uninstall-preloaded
 
-.PHONY: install-lock_file uninstall-lock_file
-pg_leader_lock_file.so: src/preload/lock_file.c src/preload/lock_file.h build/flags
+.PHONY: install-preloaded uninstall-preloaded
+$(PRELOADED): pg_leader_%.so: src/preload/%.c $(wildcard src/preload/*.h) build/flags
 	$(CC) $(CFLAGS) $(CPPFLAGS) -fPIC -fvisibility=default -shared -o $@ $< $(LDFLAGS)
-install-lock_file: pg_leader_lock_file.so
-	@$(INSTALL) -D -m 755 $< '$(DESTDIR)$(pkglibdir)/$<'
-uninstall-lock_file:
-	@rm -f '$(DESTDIR)$(pkglibdir)/pg_leader_lock_file.so'
+install-preloaded: $(PRELOADED)
+	@$(INSTALL) -D -m 755 -t '$(DESTDIR)$(pkglibdir)' $^
+uninstall-preloaded:
+	@rm -f $(foreach name,$(PRELOADED),'$(DESTDIR)$(pkglibdir)/$(name)')
 
 # pg_leaderctl is a program of its own, with a Makefile of its own.
 all: pg_leaderctl

@@ -27,6 +27,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "bin/cluster/commands.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
 #include "bin/node/address.h"
@@ -34,10 +35,13 @@
 #include "bin/node/login.h"
 #include "bin/node/steps.h"
 #include "bin/node/trial.h"
+#include "bin/node/user.h"
 #include "bin/process/child.h"
 #include "bin/usage/arguments.h"
 #include "common/logging.h"
 #include "common/shared_config.h"
+
+#define LOGIN_INTERVAL_US	500000
 
 /* A full disk must not look like an answer. */
 static CtlExit
@@ -91,12 +95,41 @@ resolve_name(Ctl *ctl, const CtlCommand *command)
 	return CTL_CANNOT_TELL;
 }
 
+/*
+ * In a container, whoever names no server waits for the cluster, as any node may become its primary.  A single
+ * test is a health check, which is about this server.
+ */
+static bool
+waits_for_any_primary(const Ctl *ctl, const CtlCommand *command)
+{
+	return command->run == ctl_commands_wait && ctl->goal == CTL_GOAL_WRITABLE && ctl->timeout_us != 0 &&
+		ctl_user_is_in_container() && !ctl->servers->has_host && !ctl->servers->list->hostaddr && !ctl->local->directory;
+}
+
+/* A node that has yet to join has no login for the others.  The time counts towards --timeout. */
+static SimpleStringList
+await_login(Ctl *ctl)
+{
+	SimpleStringList others = ctl_login_find(ctl);
+
+	while (!ctl->local_node && ctl->servers->count == 1 && getenv("PGDATA") &&
+		   (ctl->timeout_us < 0 || ctl_query_now_us() < ctl->began_us + ctl->timeout_us))
+	{
+		pg_usleep(LOGIN_INTERVAL_US);
+		others = ctl_login_find(ctl);
+	}
+	if (ctl->timeout_us > 0)
+		ctl->timeout_us = Max(ctl->began_us + ctl->timeout_us - ctl_query_now_us(), 0);
+	return others;
+}
+
 /* Completes the servers, and finds the node that is named. */
 static CtlExit
 prepare(Ctl *ctl, const CtlCommand *command)
 {
-	CtlScope	scope = command->scope;
-	SimpleStringList others = ctl_login_find(ctl);
+	bool		is_for_cluster = waits_for_any_primary(ctl, command);
+	CtlScope	scope = is_for_cluster ? CTL_SCOPE_CLUSTER : command->scope;
+	SimpleStringList others = is_for_cluster ? await_login(ctl) : ctl_login_find(ctl);
 	CtlExit		status = CTL_YES;
 
 	if (scope == CTL_SCOPE_CLUSTER || ctl->node_name)
@@ -190,6 +223,7 @@ main(int argc, char **argv)
 	if (argc == 2 + TRY_CONFIG_ARGUMENTS && strcmp(argv[1], TRY_CONFIG_OPTION) == 0)
 		return ctl_trial_for_server(argv[0], argv + 2);
 	arguments = ctl_arguments_read(argc, argv);
+	ctl_user_choose_role();
 	if (arguments->command->scope != CTL_SCOPE_CONTAINER)
 		allow_open_files();
 	if (arguments->command->scope == CTL_SCOPE_CLUSTER || arguments->command->scope == CTL_SCOPE_SERVERS)

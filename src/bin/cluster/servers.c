@@ -12,11 +12,11 @@
 #include "postgres_fe.h"
 
 #include <grp.h>
-#include <pwd.h>
 #include <unistd.h>
 
 #include "bin/cluster/config.h"
 #include "bin/cluster/servers.h"
+#include "bin/node/user.h"
 #include "common/logging.h"
 #include "pqexpbuffer.h"
 
@@ -329,7 +329,7 @@ ctl_servers_read(const CtlConnectionArguments *arguments, char **error)
 		servers->session_options = pg_strdup(VALUE("options") ? VALUE("options") : "");
 		servers->has_host = VALUE("host") != NULL;
 		servers->has_port = value_of(options, "port") || getenv("PGPORT") || getenv("PGSERVICE");
-		servers->has_user = value_of(options, "user") || getenv("PGUSER") || getenv("PGSERVICE");
+		servers->has_user = value_of(options, "user") || (getenv("PGUSER") && !ctl_user_chosen_role()) || getenv("PGSERVICE");
 		servers->has_database = VALUE("dbname") != NULL;
 		(void) make_list(servers, VALUE("host"), VALUE("hostaddr"),
 						 VALUE("port"), error);
@@ -370,8 +370,9 @@ begin_as_user(const CtlServer *server)
 		return;
 	of_root.home = pg_strdup(getenv("HOME") ? getenv("HOME") : "");
 	of_root.group_count = getgroups(ROOT_GROUPS_MAX, of_root.groups);
-	if (!(entry = getpwuid(server->user)) || setenv("HOME", entry->pw_dir, 1) != 0 || setegid(entry->pw_gid) != 0 ||
-		initgroups(entry->pw_name, entry->pw_gid) != 0 || seteuid(server->user) != 0)
+	entry = ctl_user_find(server->user);
+	if (setenv("HOME", entry->pw_dir, 1) != 0 || setegid(entry->pw_gid) != 0 ||
+		!ctl_user_take_groups(entry) || seteuid(server->user) != 0)
 		pg_fatal("could not become the user with ID %ld: %m", (long) server->user);
 }
 

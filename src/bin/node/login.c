@@ -22,6 +22,7 @@
 #include "bin/node/login.h"
 #include "bin/node/setup.h"
 #include "bin/node/tls.h"
+#include "bin/node/user.h"
 #include "common/logging.h"
 #include "common/member_layout.h"
 #include "utils/pidfile.h"
@@ -311,6 +312,14 @@ ctl_login_find(Ctl *ctl)
 		routes = make_route(node->address, node, node->login, ctl->node_user, NULL);
 		routes->identity = psprintf("pg_leader_node_id() = %d", node->node_id);
 	}
+
+	/*
+	 * Data from elsewhere, or a witness of version 0.4, has a superuser with
+	 * the owner's name.
+	 */
+	if (!servers->has_user && ctl_user_chosen_role())
+		routes = make_route(node->host, node, ctl_conninfo_add(database ? database : "", "user", ctl_user_find(node->owner)->pw_name),
+							ctl->node_user, routes);
 	if (ctl->node_user != 0)
 		routes = make_route(node->host, node, database, servers->has_user ? ctl->node_user : 0, routes);
 	routes = make_route(node->host, node, database, servers->has_user ? 0 : ctl->node_user, routes);

@@ -19,6 +19,7 @@
 #include "bin/node/steps.h"
 #include "bin/node/tls.h"
 #include "bin/node/trial.h"
+#include "bin/node/user.h"
 #include "common/file_perm.h"
 #include "common/server_files.h"
 #include "pqexpbuffer.h"
@@ -469,7 +470,15 @@ ctl_new_data_initdb(CtlNewData *data, const char *const *statements)
 {
 	const CtlLocal *local = data->local;
 	const char *directory = begin(data);
-	const char *const arguments[] = {ctl_local_program(local, "initdb"), CTL_INITDB_OPTIONS, "-D", directory, NULL};
+	const char *role = ctl_user_is_in_container() ? ctl_user_chosen_role() : NULL;
+
+	/*
+	 * In a container the logins are as on the other nodes, so that they
+	 * outlast a change of the user ID.
+	 */
+	const char *const arguments[] = {
+		ctl_local_program(local, "initdb"), CTL_INITDB_OPTIONS, "-D", directory, role ? "--auth-local=trust" : NULL, "-U", role, NULL
+	};
 	char	   *output;
 
 	ctl_say("creating a database in \"%s\"", local->data_directory);

@@ -8,8 +8,6 @@
 #include "postgres_fe.h"
 
 #include <fcntl.h>
-#include <grp.h>
-#include <pwd.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
@@ -20,6 +18,7 @@
 #include "bin/node/files.h"
 #include "bin/node/program.h"
 #include "bin/node/steps.h"
+#include "bin/node/user.h"
 #include "common/command.h"
 #include "common/string.h"
 #include "pqexpbuffer.h"
@@ -31,6 +30,7 @@
 #define WATCH_INTERVAL_US	20000
 
 static bool was_root = false;
+static const char *preloaded = NULL;
 static SimpleStringList next_variables;
 
 void
@@ -40,15 +40,13 @@ ctl_program_become_user(uid_t user)
 
 	if (geteuid() != 0)
 		return;
-	entry = getpwuid(user);
-	if (!entry)
-		pg_fatal("there is no user with ID %ld", (long) user);
+	entry = ctl_user_find(user);
 	if (entry->pw_gid == 0)
 		ctl_fail(NULL, "Run the command as that user.", "the group of user \"%s\" is root", entry->pw_name);
 	setenv("HOME", entry->pw_dir, 1);
 	setenv("USER", entry->pw_name, 1);
 	setenv("LOGNAME", entry->pw_name, 1);
-	if (initgroups(entry->pw_name, entry->pw_gid) != 0 || setgid(entry->pw_gid) != 0 || setuid(user) != 0)
+	if (!ctl_user_take_groups(entry) || setgid(entry->pw_gid) != 0 || setuid(user) != 0)
 		pg_fatal("could not become user \"%s\": %m", getenv("USER"));
 	was_root = true;
 }
@@ -76,6 +74,16 @@ reduce_environment(void)
 			*kept++ = *variable;
 	}
 	*kept = NULL;
+	if (preloaded && !getenv("LD_PRELOAD"))
+		setenv("LD_PRELOAD", preloaded, 1);
+	else if (preloaded && !strstr(getenv("LD_PRELOAD"), preloaded))
+		setenv("LD_PRELOAD", psprintf("%s:%s", getenv("LD_PRELOAD"), preloaded), 1);
+}
+
+void
+ctl_program_preload(const char *library)
+{
+	preloaded = library;
 }
 
 void
